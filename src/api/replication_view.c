@@ -134,9 +134,8 @@ look_at_leader(HaReplication *replication)
 {
 	const HaLagSample *last = ha_lag_last(replication->ring);
 	const HaHistoryEntry *entry;
-	bool gap;
 
-	replication->own_lsn = Max(ha_standby_flushed(&gap), GetXLogReplayRecPtr(NULL));
+	replication->own_lsn = Max(ha_standby_flushed(NULL), GetXLogReplayRecPtr(NULL));
 	replication->primary_note = "the position of the primary is not known here: see upstream_lag_bytes";
 	if (replication->status == NULL)
 		return;

@@ -80,6 +80,15 @@ show_loss(const HaStatus *self)
 		   "rewound or cloned, and vote again when they follow it.\n");
 }
 
+static bool
+has_removed(const HaStatus *other, const HaStatus *self)
+{
+	const HaMember *member = ha_config_member(&other->config, self->id);
+
+	return other->has_config && ha_version_compare(other->config.version, self->config.version) >= 0 &&
+		(member == NULL || !ha_uuid_equal(&member->incarnation, &self->incarnation));
+}
+
 /*
  * Does somebody hear a leader whom this member can't reach? He may lead with a majority, and nothing has to be forced.
  */
@@ -90,8 +99,18 @@ check_heard(HaReach *reach, const HaStatus *self, HaSet *answered, HaStatus *fur
 
 	for (uint32_t i = 0; i < self->config.member_count; i++)
 	{
-		if (!ha_contact_member(&reach->contact, &self->config.member[i], &status, HA_CONTACT_ONE_US, fault))
+		const HaMember *member = &self->config.member[i];
+		HaFault why = {.text = ""};
+		bool answers = ha_contact_member(&reach->contact, member, &status, HA_CONTACT_ONE_US, &why);
+
+		if (!answers && why.lasting)
+			return ha_fault(fault, "if this member was removed, join it anew; otherwise stop that one first",
+							"%s runs, and may have a leader: %.800s", member->name, why.text);
+		if (!answers)
 			continue;
+		if (has_removed(&status, self))
+			return ha_fault(fault, "join it anew with pg_haops join",
+							"%s says that this member was removed from the cluster", member->name);
 		*answered |= ha_set_of(status.id);
 		if (status.leader != 0 && status.leader != self->id && status.timeout_left_us > 0)
 			return ha_fault(fault, "mend the connection between the two, or stop the leader if it must not lead",

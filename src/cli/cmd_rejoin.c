@@ -26,6 +26,7 @@ static struct
 	bool resume;
 	bool clone;
 	bool allow_clone;
+	bool auto_clone;
 	long patience_s;
 } given = {.patience_s = 30};
 
@@ -41,6 +42,7 @@ static const HaOption options[] =
 	 {"programs", HA_OPTION_TEXT, &given.places.programs, "DIR", "where PostgreSQL's programs are", 0, 0},
 	 {"in-place", HA_OPTION_FLAG, &given.in_place, NULL, "for the library: become the server given after --", 0, 0},
 	 {"resume", HA_OPTION_FLAG, &given.resume, NULL, "for the library: go on with what was begun", 0, 0},
+	 {"auto-clone", HA_OPTION_FLAG, &given.auto_clone, NULL, "for the library: pg_haops.auto_clone is on", 0, 0},
 	 {"lineage", HA_OPTION_TEXT, &given.lineage, "HOW", "for the library: stream, rewind, clone or clone-now", 0, 0},
 	 {"leader", HA_OPTION_TEXT, &given.leader, "ID", "for the library: who leads", 0, 0},
 	 {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
@@ -219,6 +221,8 @@ ha_cmd_rejoin(int argc, char **argv)
 		given.places.config = find_config(argv + operand);
 	order.patience_us = (HaUs) given.patience_s * 1000 * HA_US_PER_MS;
 	order.allow_clone = given.allow_clone;
+	order.auto_clone = given.auto_clone;
+	order.stays = given.in_place;
 	if (!ha_local_open(&local, &given.places, &fault))
 	{
 		if (!given.in_place)

@@ -11,7 +11,8 @@
 
 /*
  * A member that did not get the leader's WAL does not campaign for so many election timeouts after the last heartbeat:
- * a leader whose server was only restarted holds all WAL, and may campaign after one (R10).
+ * a leader whose server was only restarted holds all WAL, and may campaign after one (R10). Nor does one to which
+ * nobody can connect: as the leader it would have no standby.
  */
 #define YIELD_TIMEOUTS 5
 
@@ -134,7 +135,8 @@ ask(HaNode *node, HaEffects *fx)
 	const HaConfig *config = &node->hard.config;
 	const HaMember *self = ha_config_member(config, node->hard.id);
 	bool vote = node->phase == HA_PHASE_VOTE;
-	HaMessage *m = ha_node_send(node, fx, (config->voters | config->voters_previous) & ~node->granted,
+	HaSet done = node->granted & (node->vouched | ~ha_config_data(config));
+	HaMessage *m = ha_node_send(node, fx, (config->voters | config->voters_previous) & ~done,
 								vote ? HA_MESSAGE_VOTE : HA_MESSAGE_PREVOTE);
 
 	m->term = node->proposed;
@@ -153,7 +155,7 @@ ha_candidate_campaign(HaNode *node, HaEffects *fx, HaToken token)
 	node->campaign_us = HA_US_NEVER;
 	node->campaign_at_end = false;
 	node->token = token;
-	node->granted = ha_node_self(node);
+	node->granted = node->vouched = ha_node_self(node);
 	node->proposed = (node->hard.term > node->term_seen ? node->hard.term : node->term_seen) + 1;
 
 	ask(node, fx);
@@ -164,7 +166,7 @@ static bool
 won(const HaNode *node)
 {
 	const HaConfig *config = &node->hard.config;
-	HaSet data = ha_config_data_voters(config);
+	HaSet data = ha_config_data_voters(config) & node->vouched;
 
 	return ha_majority_joint(node->granted, config->voters, config->voters_previous) &&
 		ha_data_quorum(&config->rule, config->leader, node->granted & data);
@@ -182,7 +184,7 @@ ask_for_votes(HaNode *node, HaEffects *fx)
 	node->term_seen = node->proposed;
 	node->phase = HA_PHASE_VOTE;
 	node->phase_until_us = node->now.boot_us + vote_us(node);
-	node->granted = ha_node_self(node);
+	node->granted = node->vouched = ha_node_self(node);
 
 	ask(node, fx);
 }
@@ -254,8 +256,12 @@ learn_config(HaNode *node, HaEffects *fx, const HaMessage *m)
 
 /* A member that granted an earlier campaign may have lost its vote since. */
 static void
-count_grant(HaNode *node, HaId voter)
+count_grant(HaNode *node, const HaMessage *m)
 {
+	HaId voter = m->from;
+
+	if (m->position.lsn != 0)
+		node->vouched |= ha_set_of(voter);
 	node->granted |= ha_set_of(voter) & (node->hard.config.voters | node->hard.config.voters_previous);
 }
 
@@ -274,7 +280,7 @@ ha_candidate_prevote_r(HaNode *node, HaEffects *fx, const HaMessage *m)
 	if (node->role != HA_ROLE_CANDIDATE || (node->phase != HA_PHASE_PREVOTE && !newer))
 		return;
 	if (m->refusal == HA_REFUSAL_NONE && m->term == node->proposed)
-		count_grant(node, m->from);
+		count_grant(node, m);
 	else if (learned)
 	{
 		ha_candidate_drop(node, fx);
@@ -294,7 +300,7 @@ ha_candidate_vote_r(HaNode *node, HaEffects *fx, const HaMessage *m)
 		return;
 	if (m->refusal == HA_REFUSAL_NONE && m->term == node->hard.term)
 	{
-		count_grant(node, m->from);
+		count_grant(node, m);
 		if (node->summary_count == 0)
 			ha_round_take_seen(node, m); /* it has heard no leader since its start */
 	}

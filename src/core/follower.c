@@ -141,7 +141,7 @@ ha_follower_heartbeat(HaNode *node, HaEffects *fx, const HaMessage *m)
 	tell_leader(node, fx, m->election_timeout_ms);
 	node->attempts = 0;
 	node->campaign_us = HA_US_NEVER;
-	node->yield_us = node->pg.no_wal ? node->now.boot_us : 0;
+	node->yield_us = node->pg.no_wal || node->pg.unreached ? node->now.boot_us : 0;
 	node->lost_us = node->refused_us = node->failed_us = 0;
 	node->vote_pending = false;
 	answer_round(node, fx, m->from, m->round_us);
@@ -187,7 +187,7 @@ rejoin(HaNode *node, HaEffects *fx, HaComparison how)
 		ha_node_note(node, fx, HA_NOTE_ROGUE, node->hard.id);
 	node->upstream = 0;
 	if (how.lineage != HA_LINEAGE_STREAM && node->leader != 0)
-		answer_round(node, fx, node->leader, 0)->blocks |= HA_BLOCK_BEING_COPIED; /* the others wait for it (R38) */
+		answer_round(node, fx, node->leader, 0)->blocks |= HA_BLOCK_BEING_COPIED; /* no commit waits for it */
 	ha_node_move(node, fx, HA_TRIGGER_REJOIN);
 	fx->acts |= HA_ACT_REJOIN;
 	fx->rejoin = how;
@@ -218,20 +218,13 @@ join(HaNode *node, HaEffects *fx)
 	if (!timeline_known(node))
 		return;
 	/* A member that was rewound needs more WAL to become consistent: it joins at the end of what it has. */
-	if (pg->state == HA_PG_NONE || (pg->state != HA_PG_PRIMARY && (pg->receiving || !pg->settled)))
+	if (pg->state != HA_PG_PRIMARY && (pg->receiving || !pg->settled))
 		return;
 	how = ha_history_compare(&node->hard.history, lsn, pg->tli, pg->tli_start, &node->hard.config.history);
 
 	/* Before the new leader's first checkpoint pg_rewind sees no difference (E9b): wait for it. */
 	if (how.lineage == HA_LINEAGE_REWIND && node->hard.config.checkpoint_term != node->hard.term)
 		return;
-	if (how.lineage != HA_LINEAGE_STREAM && ha_lineage_waits(node))
-	{
-		/* It may not stay a primary meanwhile; as a standby it can vote and campaign. */
-		if (pg->state == HA_PG_PRIMARY)
-			rejoin(node, fx, (HaComparison){HA_LINEAGE_STREAM, 0});
-		return;
-	}
 	if (how.lineage != HA_LINEAGE_STREAM || pg->state == HA_PG_PRIMARY)
 	{
 		rejoin(node, fx, how);
@@ -426,7 +419,7 @@ ha_follower_progress(HaNode *node, HaEffects *fx)
 	}
 	if (node->leader != 0)
 	{
-		if (ha_node_is_data(node) && !node->vote_pending)
+		if (node->pg.state != HA_PG_NONE && ha_node_is_data(node) && !node->vote_pending)
 			follow(node, fx);
 		return;
 	}

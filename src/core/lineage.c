@@ -3,10 +3,6 @@
  */
 #include "core/lineage.h"
 
-/* The longest wait for another member's turn, and in election timeouts how long a silent one is expected back. */
-#define TURN_US (60 * 1000 * HA_US_PER_MS)
-#define BACK_TIMEOUTS 3
-
 void
 ha_lineage_forget_unreceived(HaNode *node, HaEffects *fx)
 {
@@ -62,44 +58,19 @@ ha_lineage_misled(const HaNode *node)
 		(node->pg.target_tli != 0 && !ha_history_names(&node->hard.config.history, node->pg.target_tli, 0));
 }
 
-/* Will this member be copied before the one that asks? The lower number goes first. */
-static bool
-goes_first(const HaNode *node, const HaSummary *other)
+HaPosition
+ha_lineage_bound(const HaNode *node)
 {
-	const HaMember *member = ha_config_member(&node->hard.config, other->id);
+	const HaHistory *known = &node->hard.config.history;
+	const HaHistoryEntry *last = ha_history_last(&node->hard.history);
+	HaTerm term = last != NULL ? last->term : node->hard.term;
 
-	return other->joined_term != node->hard.term && other->id < node->hard.id && member != NULL &&
-		(member->flags & HA_MEMBER_DATA) != 0 && (other->blocks & (HA_BLOCKS_CLONE | HA_BLOCK_REJOIN_FAILED)) == 0;
-}
-
-bool
-ha_lineage_waits(HaNode *node)
-{
-	const HaConfig *config = &node->hard.config;
-	HaUs timeout_us = ha_node_timeout_us(node);
-	HaSet there = 0;
-	bool expected = false;
-
-	for (uint32_t i = 0; i < node->summary_count; i++)
+	for (uint32_t i = 0; i < known->count; i++)
 	{
-		const HaSummary *other = &node->summary[i];
-		HaUs seen_us = (HaUs) other->seen_ms * HA_US_PER_MS;
-		bool copied = (other->blocks & HA_BLOCK_BEING_COPIED) != 0;
+		const HaHistoryEntry *before = ha_history_at(known, known->entry[i].start);
 
-		if (other->id == node->hard.id)
-			continue;
-		if (!copied && seen_us <= timeout_us && !goes_first(node, other))
-			there |= ha_set_of(other->id);
-		else if (copied || seen_us <= BACK_TIMEOUTS * timeout_us)
-			expected = true;
+		if (known->entry[i].term > term && before != NULL)
+			return (HaPosition){before->term, known->entry[i].start};
 	}
-	if (!expected || ha_majority_joint(there, config->voters, config->voters_previous))
-	{
-		node->turn_us = 0;
-		return false;
-	}
-	if (node->turn_us == 0)
-		node->turn_us = node->now.boot_us;
-	ha_node_wake(node, node->turn_us + TURN_US);
-	return node->now.boot_us - node->turn_us < TURN_US;
+	return (HaPosition){term + 1, 1};
 }

@@ -34,10 +34,9 @@ extern void ha_lineage_check(HaNode *node, HaEffects *fx);
 extern bool ha_lineage_misled(const HaNode *node);
 
 /*
- * "A member whose data is rewound or cloned does not vote. While the leader needs its vote, and another member that has
- * to be copied is expected back, it waits for that one, at most a minute" (R38). Without this, a crash of the leader
- * would leave a cluster of three without anybody to elect it.
+ * For a member whose WAL does not tell what it has acknowledged (R14): a position that includes every acknowledged
+ * commit that it ever held. That is where a later leader began; when none is known, any WAL of a later term.
  */
-extern bool ha_lineage_waits(HaNode *node);
+extern HaPosition ha_lineage_bound(const HaNode *node);
 
 #endif

@@ -31,7 +31,7 @@ typedef struct HaHard
 
 typedef enum HaPgState
 {
-	HA_PG_NONE,		/* unknown yet, or a witness */
+	HA_PG_NONE,		/* unknown yet, a witness, or a deputy */
 	HA_PG_STARTING, /* replaying, not consistent yet */
 	HA_PG_STANDBY,	/* in recovery and consistent */
 	HA_PG_PRIMARY	/* out of recovery */
@@ -56,9 +56,13 @@ typedef struct HaPg
 	bool no_wal;		   /* a standby: for a good while no WAL has come from its upstream */
 	uint32_t told_blocks;  /* HA_BLOCK_... for the leader only: without one it may campaign all the same */
 	bool checkpointed;	   /* primary: a checkpoint on the present timeline is complete */
-	HaSet copies;		   /* primary: members that a clone or a rewind makes a copy of it: they can't answer */
+	HaSet copies;		   /* primary: members that a clone or a rewind makes a copy of it */
 	bool held_shut;		   /* the operator's command is to end before this member accepts writes */
+	bool unreached;		   /* no other member can open a connection to this one */
 } HaPg;
+
+/* What a deputy knows, which answers for a member while that is rewound or cloned (R38). */
+#define HA_PG_OF_DEPUTY ((HaPg){.settled = true, .blocks = HA_BLOCK_INCONSISTENT | HA_BLOCK_BEING_COPIED})
 
 /* Settings that shape a running member; may be changed between two steps. */
 typedef struct HaTimes
@@ -123,9 +127,8 @@ typedef struct HaNode
 	bool vote_pending;	  /* a vote is asked for, and the receiver has to stop first */
 	HaMessage vote_asked; /* its message; config and summary are NULL */
 	HaUs vote_until_us;	  /* when to answer it by what is known then */
-	HaUs yield_us;		  /* when a leader was heard last whose WAL did not come; 0 = it came */
+	HaUs yield_us;		  /* when a leader was heard last while others were fitter to lead; 0 = they were not */
 	HaUs failed_us;		  /* start of a member that won its last term and never opened it; 0 = another leader since */
-	HaUs turn_us;		  /* since when it waits for others to be rewound or cloned first; 0 = it doesn't */
 	HaUs lost_us;		  /* since when an ex-leader knows no leader, 0 = it does */
 	HaId leader_told;	  /* leader in the last note of one, 0 = the last note was of a loss */
 	HaTerm term_told;	  /* and its term */
@@ -149,6 +152,7 @@ typedef struct HaNode
 	HaUs phase_until_us;
 	HaUs ask_us; /* when those who have not granted are asked again; a follower: when it asks around */
 	HaSet granted;
+	HaSet vouched; /* those of them that hold no acknowledged commit which this member lacks (R15) */
 	HaToken token;
 	HaPosition claimed; /* position that the vote was asked with */
 	HaTerm term_seen;	/* highest term heard of: the next campaign uses a higher one */

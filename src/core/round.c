@@ -92,9 +92,6 @@ ha_round_seen_ms(const HaNode *node, HaId id)
 {
 	HaUs ms = (node->now.boot_us - node->heard_us[id]) / HA_US_PER_MS;
 
-	/* It can't answer, however lately it did. */
-	if (ha_set_has(node->pg.copies, id) && ms <= (HaUs) node->times.election_timeout_ms)
-		ms = (HaUs) node->times.election_timeout_ms + 1;
 	return ms < UINT32_MAX ? (uint32_t) ms : UINT32_MAX;
 }
 

@@ -25,7 +25,7 @@ belongs(const HaNode *node, HaId id)
 	if (id == node->drop_id || !ha_node_alive(node, id))
 		return false;
 	if (inside)
-		return fed || node->now.boot_us < node->grace_us;
+		return fed || (node->now.boot_us < node->grace_us && !(peer->blocks & HA_BLOCK_BEING_COPIED));
 	return fed && peer->position.lsn + ENTER_LAG_BYTES_MAX >= node->pg.flush_lsn;
 }
 

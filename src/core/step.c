@@ -149,7 +149,7 @@ check_invariants(HaNode *node, HaEffects *fx)
 
 /*
  * Time that is no silence of the others: this member stood still and did not listen, or a member cannot answer because
- * it is being cloned or rewound. Shorter gaps count, so that time passes for a member that is merely slow.
+ * it joins, and is being cloned. Shorter gaps count, so that time passes for a member that is merely slow.
  */
 static void
 pass_over_gap(HaNode *node, HaUs gap_us)

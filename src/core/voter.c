@@ -5,6 +5,7 @@
 
 #include "core/candidate.h"
 #include "core/leadership.h"
+#include "core/lineage.h"
 #include "core/round.h"
 
 /* Is it too early to vote: during the vote lockout, its own lease, or the election timeout after a heartbeat? */
@@ -70,12 +71,31 @@ gives_way(const HaNode *node, const HaMessage *m)
 		node->refused_us != 0 && node->now.boot_us - node->refused_us >= GIVE_WAY_TIMEOUTS * ha_node_timeout_us(node);
 }
 
+/*
+ * R14: this member is being rewound or cloned, or its WAL ends before its data is consistent. It may have acknowledged
+ * more than it can show, and can't lead with any of it.
+ */
+static bool
+incomplete(const HaNode *node)
+{
+	return (node->pg.blocks & HA_BLOCK_INCONSISTENT) != 0 && node->pg.settled;
+}
+
+/* What an answer tells of this member's WAL. Without a position a vote counts as that of a witness (R15). */
+static HaPosition
+told_position(const HaNode *node, const HaMessage *m)
+{
+	if (!incomplete(node))
+		return ha_node_position(node);
+	return ha_position_compare(m->position, ha_lineage_bound(node)) >= 0 ? m->position : (HaPosition){0, 0};
+}
+
 /* Does the candidate hold less WAL than this member (R12)? A witness has none to compare. */
 static bool
 behind(const HaNode *node, const HaMessage *m)
 {
 	return ha_node_is_data(node) && ha_position_compare(m->position, ha_node_binding_position(node)) < 0 &&
-		!gives_way(node, m);
+		!incomplete(node) && !gives_way(node, m);
 }
 
 /*
@@ -104,7 +124,7 @@ answer(const HaNode *node, HaEffects *fx, const HaMessage *m, HaMessageType type
 	HaMessage *r = ha_node_send(node, fx, ha_set_of(m->from), type);
 
 	r->refusal = why;
-	r->position = ha_node_position(node);
+	r->position = told_position(node, m);
 	if (ha_version_compare(node->hard.config.version, m->version) > 0)
 		r->config = &node->hard.config;
 	return r;

@@ -11,6 +11,9 @@
 
 #define ASK_EVENTS_US (10 * 1000 * HA_US_PER_MS)
 
+/* Longer than the others take to connect again. */
+#define UNREACHED_US (3 * 1000 * HA_US_PER_MS)
+
 /* ---- Opening and closing ---- */
 
 /* A connection to a peer is up: what does it know that this member does not? */
@@ -116,8 +119,13 @@ ha_engine_close(HaEngine *engine)
 void
 ha_engine_facts(HaEngine *engine, const HaPg *pg)
 {
-	HaEvent event = {.kind = HA_EVENT_PG, .pg = pg};
+	HaUs now_us = ha_clock_now().boot_us;
+	HaPg facts = *pg;
+	HaEvent event = {.kind = HA_EVENT_PG, .pg = &facts};
 
+	if (ha_peers_reached_by(engine->peers) != 0 || ha_peers_reaches(engine->peers) == 0)
+		engine->reached_us = now_us;
+	facts.unreached = now_us - engine->reached_us >= UNREACHED_US;
 	ha_effects_step(engine, &event);
 }
 

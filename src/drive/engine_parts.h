@@ -46,8 +46,9 @@ struct HaEngine
 	HaVersion sealed; /* the last configuration that this member has sealed */
 
 	HaGossip gossip;
-	HaUs ask_us;   /* when to ask a member for events */
-	HaId ask_last; /* who was asked last */
+	HaUs reached_us; /* when another member last had a connection to this one, or none was there */
+	HaUs ask_us;	 /* when to ask a member for events */
+	HaId ask_last;	 /* who was asked last */
 
 	HaPending pending[PENDING_MAX];
 	uint64_t pending_last; /* number of the newest */

@@ -16,6 +16,7 @@
 #include <string.h>
 
 #include "drive/aside.h"
+#include "drive/deputy.h"
 #include "drive/gap.h"
 #include "drive/lengths.h"
 #include "drive/places.h"
@@ -53,7 +54,7 @@ ha_rejoin_leader(const HaRejoin *r)
 
 /* ---- Beginning ---- */
 
-/* Opens and locks the state, and learns whom to ask. */
+/* Opens and locks the state, learns whom to ask, and starts the deputy. */
 static bool
 open_member(HaRejoin *r)
 {
@@ -70,6 +71,7 @@ open_member(HaRejoin *r)
 	ha_contact_add_config(&r->contact, &r->store.hard.config);
 	r->contact.absent = r->store.hard.id;
 	r->contact.absent_term = r->store.hard.term;
+	r->deputy = ha_deputy_begin(r->local, &r->store, r->teller);
 	return true;
 }
 
@@ -78,14 +80,15 @@ ha_rejoin_await_leader(HaRejoin *r)
 {
 	HaUs until_us = ha_clock_now().mono_us + r->order->patience_us;
 
-	/* A server whose data is as it was can vote: the others may need it for a leader. */
+	/* A server whose data is as it was can be elected: the others may need it. */
 	if (!r->marked && !r->order->anew && r->order->patience_us > START_SOON_US)
 		until_us += START_SOON_US - r->order->patience_us;
 	for (;;)
 	{
 		HaUs left_us = until_us - ha_clock_now().mono_us;
 
-		if (!ha_contact_leader(&r->contact, &r->leader, NULL, left_us > 0 ? left_us : 1, r->fault))
+		r->leaderless = !ha_contact_leader(&r->contact, &r->leader, NULL, left_us > 0 ? left_us : 1, r->fault);
+		if (r->leaderless)
 			return false;
 		if (r->leader.config.checkpoint_term == r->leader.term && r->leader.id != r->store.hard.id &&
 			ha_rejoin_leader(r) != NULL)
@@ -114,9 +117,14 @@ ha_rejoin_leader_stays(HaRejoin *r)
 bool
 ha_rejoin_save(HaRejoin *r)
 {
-	HaHard hard = r->store.hard;
+	HaHard hard;
 	HaStoreError error;
 
+	ha_deputy_end(&r->deputy);
+	error = ha_store_reload(&r->store);
+	if (error != HA_STORE_OK)
+		return ha_local_store_fault(r->local, error, r->fault);
+	hard = r->store.hard;
 	hard.history = r->leader.config.history;
 	if (r->leader.term > hard.term)
 	{
@@ -125,7 +133,10 @@ ha_rejoin_save(HaRejoin *r)
 	}
 	hard.joined_term = r->leader.term;
 	error = ha_store_save(&r->store, &hard);
-	return error == HA_STORE_OK || ha_local_store_fault(r->local, error, r->fault);
+	if (error != HA_STORE_OK)
+		return ha_local_store_fault(r->local, error, r->fault);
+	r->deputy = ha_deputy_begin(r->local, &r->store, r->teller); /* it takes time to remove the old files */
+	return true;
 }
 
 bool
@@ -244,6 +255,7 @@ clone_copy(HaRejoin *r)
 static HaRejoinResult
 clone(HaRejoin *r)
 {
+	ha_files_remove(r->local->state, HA_LOCAL_NEEDS_CLONE);
 	ha_rejoin_tell(r, "cloning from %s", ha_rejoin_leader(r)->name);
 	if (!clone_copy(r))
 	{
@@ -269,7 +281,7 @@ ha_rejoin_clone_or_hold(HaRejoin *r)
 		return HA_REJOIN_FAILED;
 	if (!r->fault->lasting && !r->marked)
 		return HA_REJOIN_START;
-	if (r->order->allow_clone)
+	if (r->order->allow_clone || (r->order->auto_clone && r->marked))
 	{
 		ha_rejoin_tell(r, "%s", why);
 		memset(r->fault, 0, sizeof(*r->fault));
@@ -329,16 +341,6 @@ decide(HaRejoin *r)
 	return lineage;
 }
 
-HaLineage
-ha_rejoin_compare(const HaHistory *own, const HaControl *control, const HaHistory *leader)
-{
-	HaLsn end = control->checkpoint + 1;
-
-	if (control->min_recovery > end)
-		end = control->min_recovery;
-	return ha_history_compare(own, end, ha_pgdata_control_tli(control), 0, leader).lineage;
-}
-
 static HaRejoinResult
 begin(HaRejoin *r)
 {
@@ -379,6 +381,24 @@ ha_rejoin_pause_us(unsigned failures)
 	return PAUSE_MIN_US << (failures <= 1 ? 0 : failures <= PAUSE_DOUBLINGS ? failures - 1 : PAUSE_DOUBLINGS);
 }
 
+/* No server can start in this directory. The member keeps its vote, and it is tried again until somebody stops it. */
+static HaRejoinResult
+stay(HaRejoin *r)
+{
+	HaRejoinResult result = HA_REJOIN_FAILED;
+
+	for (unsigned failures = 1; result == HA_REJOIN_FAILED && r->deputy != 0 && !ha_process_interrupted(); failures++)
+	{
+		ha_rejoin_tell(r, "%s%s%s", r->fault->text, r->fault->hint[0] != '\0' ? "; " : "", r->fault->hint);
+		if (!ha_process_pause(ha_rejoin_pause_us(r->leaderless ? 1 : failures)) ||
+			!ha_marker_read(r->local->state, &r->marker, &r->marked, r->fault) || !r->marked)
+			break;
+		memset(r->fault, 0, sizeof(*r->fault));
+		result = go_on(r);
+	}
+	return result;
+}
+
 /* It asks again once it runs; the server waits by the number, and tells the sentence as an event. */
 static void
 remember_failure(const HaLocal *local, const char *why)
@@ -405,8 +425,6 @@ ha_rejoin_run(const HaLocal *local, const HaRejoinOrder *order, HaTeller teller,
 	r.store.fd = -1;
 	if (!ha_marker_read(local->state, &r.marker, &r.marked, fault))
 		return HA_REJOIN_FAILED;
-	if (!r.marked && order->lineage == HA_LINEAGE_STREAM)
-		return HA_REJOIN_START;
 	/* On the data directory's own file system, wherever the state directory is. */
 	if (!ha_files_path(r.work, local->data, HA_LOCAL_STATE "/work") ||
 		!ha_files_path(r.clone, local->data, HA_LOCAL_STATE "/clone") || !open_member(&r))
@@ -415,8 +433,11 @@ ha_rejoin_run(const HaLocal *local, const HaRejoinOrder *order, HaTeller teller,
 	{
 		if (order->anew)
 			ha_files_remove(local->state, HA_LOCAL_NEEDS_CLONE); /* written again when it is still so */
-		result = r.marked ? go_on(&r) : clear(&r) ? begin(&r) : HA_REJOIN_START;
+		result = r.marked ? go_on(&r) : clear(&r) && order->lineage != HA_LINEAGE_STREAM ? begin(&r) : HA_REJOIN_START;
+		if (result == HA_REJOIN_FAILED && order->stays)
+			result = stay(&r);
 	}
+	ha_deputy_end(&r.deputy);
 	ha_store_close(&r.store);
 	ha_contact_end(&r.contact);
 	if (result == HA_REJOIN_START && fault->text[0] != '\0')

@@ -7,6 +7,7 @@
  * somebody to clone it.
  *
  * The state file is open and locked all the time; configuration, key and state stay where they are and as they are.
+ * A deputy takes the member's part meanwhile (deputy.h).
  * A run that was cut off anywhere is taken up again by the next one: the marker says where.
  */
 #ifndef HA_DRIVE_REJOIN_H
@@ -21,6 +22,8 @@ typedef struct HaRejoinOrder
 	HaLineage lineage; /* what the member found out; a marker comes before it */
 	bool anew;		   /* REWIND: only if the comparison with the present leader's history says so, too */
 	bool allow_clone;
+	bool auto_clone;  /* the same for a rewind that was begun, and can't be completed */
+	bool stays;		  /* what was begun is tried again until it is done or interrupted */
 	HaUs patience_us; /* how long a leader is waited for */
 } HaRejoinOrder;
 

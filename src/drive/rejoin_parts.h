@@ -17,11 +17,13 @@ typedef struct HaRejoin
 	HaTeller teller;
 	HaFault *fault;
 	HaStore store;
+	pid_t deputy; /* has the store meanwhile; 0 = none */
 	HaContact contact;
 	HaStatus leader; /* as it was when it was found, term and history */
 	HaControl control;
-	bool again;	 /* nothing was touched, and the leader has changed: to be decided anew */
-	bool halted; /* it crashed as a standby, and was stopped before it had replayed all of its WAL */
+	bool again;		 /* nothing was touched, and the leader has changed: to be decided anew */
+	bool halted;	 /* it crashed as a standby, and was stopped before it had replayed all of its WAL */
+	bool leaderless; /* none was found when one was last looked for */
 	bool marked;
 	HaMarker marker;
 	char work[PATH_MAX];

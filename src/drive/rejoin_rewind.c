@@ -21,6 +21,16 @@
 /* After so many it is cloned, when that is allowed. */
 #define TRIES_MAX 3
 
+HaLineage
+ha_rejoin_compare(const HaHistory *own, const HaControl *control, const HaHistory *leader)
+{
+	HaLsn end = control->checkpoint + 1;
+
+	if (control->min_recovery > end)
+		end = control->min_recovery;
+	return ha_history_compare(own, end, ha_pgdata_control_tli(control), 0, leader).lineage;
+}
+
 /*
  * As it was before the first try, as far as pg_rewind looks at it: the control file that stayed behind, the WAL that
  * was kept, the lengths of the files. Even when that try seems to have ended: nobody knows what of it a loss of power
@@ -104,24 +114,6 @@ ask_source(HaRejoin *r, HaLsn *flush_lsn)
 }
 
 /*
- * The source does not lead any more. When another member does, the rewind begins again. When nobody does, that may be
- * for want of this member's vote: then its server starts with the WAL that it has. It is not consistent, and gets the
- * rest from whoever is elected.
- */
-static bool
-start_to_vote(HaRejoin *r)
-{
-	static HaStatus source;
-
-	source = r->leader;
-	if (ha_rejoin_await_leader(r) || ha_process_interrupted())
-		return false;
-	r->leader = source;
-	ha_rejoin_tell(r, "nobody leads: the server starts without the last WAL of %s, to vote", ha_rejoin_leader(r)->name);
-	return true;
-}
-
-/*
  * The rewind has ended, and is not begun again because the source has no free WAL sender at the moment: only when it
  * leads no more.
  */
@@ -131,13 +123,7 @@ fetch_rest(HaRejoin *r, const HaRewind *rewind, HaLsn from)
 	for (unsigned failures = 1; !ha_fetch_wal(rewind, r->work, from, r->fault); failures++)
 	{
 		ha_rejoin_tell(r, "%s", r->fault->text);
-		if (!source_stays(r))
-		{
-			if (!start_to_vote(r))
-				return false;
-			break;
-		}
-		if (!ha_process_pause(ha_rejoin_pause_us(failures)))
+		if (!source_stays(r) || !ha_process_pause(ha_rejoin_pause_us(failures)))
 			return false;
 	}
 	memset(r->fault, 0, sizeof(*r->fault));

@@ -3,8 +3,10 @@
  */
 #include <stdio.h>
 #include <signal.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/utsname.h>
+#include <unistd.h>
 
 #include "drive/durable.h"
 #include "drive/rewind.h"
@@ -47,6 +49,21 @@ sync_method(const HaLocal *local)
 	return once ? "recovery_init_sync_method=syncfs" : "recovery_init_sync_method=fsync";
 }
 
+/* A server takes the lock file of its parent over, and removes it. pg_ctl finds a rejoin in place by that file. */
+static bool
+run_server(const HaLocal *local, const HaProcessJob *job, HaProcessEnd *end)
+{
+	char path[PATH_MAX];
+	size_t bytes = 0;
+	char *lock = ha_files_path(path, local->data, "postmaster.pid") ? ha_files_read(path, 4096, &bytes) : NULL;
+	bool ok = ha_process_run(job, end);
+
+	if (lock != NULL && strtol(lock, NULL, 10) == getpid())
+		(void) ha_files_write(path, lock, bytes, 0600);
+	free(lock);
+	return ok;
+}
+
 bool
 ha_rewind_recover(const HaLocal *local, HaFault *fault)
 {
@@ -75,7 +92,7 @@ ha_rewind_recover(const HaLocal *local, HaFault *fault)
 	/* A server alone is no standby; the library writes the file again at the next start. */
 	ha_files_remove(local->data, HA_PGDATA_SIGNAL_STANDBY);
 	ha_files_remove(local->data, HA_PGDATA_SIGNAL_RECOVERY);
-	if (ha_files_path(program, local->programs, "postgres") && ha_process_run(&job, &end))
+	if (ha_files_path(program, local->programs, "postgres") && run_server(local, &job, &end))
 		return true;
 	ha_process_end_text(&end, why, sizeof(why));
 	return ha_fault(fault, NULL, "crash recovery of \"%s\" failed: postgres --single %s", local->data, why);
@@ -137,7 +154,7 @@ ha_rewind_stop_standby(const HaLocal *local, HaTli tli, HaFault *fault)
 
 	snprintf(data, sizeof(data), "%s", local->data);
 	snprintf(timeline, sizeof(timeline), "recovery_target_timeline=%u", tli);
-	if (ha_files_path(program, local->programs, "postgres") && ha_process_run(&job, &end))
+	if (ha_files_path(program, local->programs, "postgres") && run_server(local, &job, &end))
 		return true;
 	ha_process_end_text(&end, why, sizeof(why));
 	return ha_fault(fault, NULL, "the standby in \"%s\" can't be stopped: postgres %s", local->data, why);

@@ -5,14 +5,11 @@
 
 #include <errno.h>
 #include <limits.h>
-#include <poll.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/signalfd.h>
 #include <unistd.h>
 
-#include "drive/engine.h"
+#include "drive/alone.h"
 #include "io/clock.h"
 #include "io/files.h"
 #include "io/mac.h"
@@ -23,9 +20,6 @@
 #define CLUSTER_KEY_FILE "key" /* of a witness that joined before it had a key of its own */
 #define CALL_US (3 * 1000 * HA_US_PER_MS)
 #define AGAIN_US (200 * HA_US_PER_MS)
-#define HEARTBEATS_A_TIMEOUT 6
-#define TIMEOUT_MS_UNKNOWN 3000
-#define WAIT_MS_MAX 60000
 
 /* ---- Files ---- */
 
@@ -313,50 +307,6 @@ on_fatal(void *self, const char *text)
 	_exit(1);
 }
 
-/* A descriptor on which the signals that end us are read; they are blocked from now on. */
-static int
-open_signals(void)
-{
-	sigset_t set;
-
-	sigemptyset(&set);
-	sigaddset(&set, SIGTERM);
-	sigaddset(&set, SIGINT);
-	(void) sigprocmask(SIG_BLOCK, &set, NULL);
-	(void) signal(SIGHUP, SIG_IGN);
-	return signalfd(-1, &set, SFD_NONBLOCK | SFD_CLOEXEC);
-}
-
-/* Turns until a signal comes. */
-static void
-turn(HaEngine *engine, int signals)
-{
-	for (;;)
-	{
-		struct pollfd wait[2] = {{ha_engine_fd(engine), POLLIN, 0}, {signals, POLLIN, 0}};
-		HaUs left_us;
-
-		ha_engine_serve(engine);
-		left_us = ha_engine_wake_us(engine) - ha_clock_now().boot_us;
-		if (left_us > WAIT_MS_MAX * HA_US_PER_MS)
-			left_us = WAIT_MS_MAX * HA_US_PER_MS;
-		(void) poll(wait, 2, left_us <= 0 ? 0 : (int) ((left_us + 999) / HA_US_PER_MS));
-		if (wait[1].revents != 0)
-			return;
-	}
-}
-
-static HaTimes
-witness_times(const HaHard *hard)
-{
-	HaTimes times = {.election_timeout_ms = hard->election_timeout_ms};
-
-	if (times.election_timeout_ms < HA_ELECTION_TIMEOUT_MS_MIN)
-		times.election_timeout_ms = TIMEOUT_MS_UNKNOWN;
-	times.heartbeat_interval_ms = times.election_timeout_ms / HEARTBEATS_A_TIMEOUT;
-	return times;
-}
-
 bool
 ha_witness_run(const char *state, const char *listen_host, uint16_t listen_port,
 			   void (*log)(HaSeverity severity, const char *text), HaFault *fault)
@@ -366,9 +316,7 @@ ha_witness_run(const char *state, const char *listen_host, uint16_t listen_port,
 	HaEngineOptions options = {.listen_port = listen_port, .has_own_key = true, .software = HA_VERSION};
 	HaStore store;
 	HaStoreError error = ha_store_open(&store, state, NULL);
-	HaEngine *engine = NULL;
-	char text[256] = "";
-	int signals;
+	HaEngine *engine;
 
 	if (error != HA_STORE_OK)
 		return store_fault(error, state, fault);
@@ -382,22 +330,17 @@ ha_witness_run(const char *state, const char *listen_host, uint16_t listen_port,
 		log(HA_SEVERITY_WARNING, "one of the two slots of the state file could not be read; it was written anew");
 	snprintf(options.listen_host, sizeof(options.listen_host), "%s", listen_host);
 	options.store = &store;
-	options.times = witness_times(&store.hard);
-	signals = open_signals();
-	if (signals >= 0)
-		engine = ha_engine_open(&options, &world, text, sizeof(text));
-	ha_keyring_wipe(&options.keys);
+	engine = ha_alone_open(&options, &world, fault);
 	if (engine != NULL)
 	{
 		log(HA_SEVERITY_INFO, "the witness takes part");
-		turn(engine, signals);
+		while (ha_alone_turn(engine))
+			;
 		log(HA_SEVERITY_INFO, "the witness ends: it was told to");
 		ha_engine_close(engine);
 	}
 	else
-		(void) ha_fault(fault, NULL, "the witness can not take part: %s", text);
-	if (signals >= 0)
-		close(signals);
+		(void) ha_fault_prefix(fault, "the witness can not take part: ");
 	ha_store_close(&store);
 	return engine != NULL;
 }

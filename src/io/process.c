@@ -41,6 +41,7 @@ fill_caught(sigset_t *set)
 	sigaddset(set, SIGTERM);
 	sigaddset(set, SIGQUIT);
 	sigaddset(set, SIGHUP);
+	sigaddset(set, SIGUSR1); /* pg_ctl logrotate, when this process was a postmaster */
 }
 
 bool
@@ -63,7 +64,7 @@ ha_process_interrupted(void)
 
 	while (signals_fd >= 0 && read(signals_fd, &info, sizeof(info)) == (ssize_t) sizeof(info))
 	{
-		if (info.ssi_signo != SIGHUP)
+		if (info.ssi_signo != SIGHUP && info.ssi_signo != SIGUSR1)
 			signalled = true;
 	}
 	return signalled;

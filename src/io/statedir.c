@@ -111,3 +111,16 @@ ha_statedir_lock_file(const HaStateDir *dir, int *fd)
 		ha_statedir_close_fd(fd);
 	return error;
 }
+
+bool
+ha_store_busy(const char *directory)
+{
+	HaStateDir dir;
+	int fd = -1;
+	bool busy = ha_statedir_open(&dir, directory, false) == HA_STORE_OK &&
+		ha_statedir_lock_file(&dir, &fd) == HA_STORE_BUSY;
+
+	ha_statedir_close_fd(&fd);
+	ha_statedir_close(&dir);
+	return busy;
+}

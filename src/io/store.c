@@ -246,24 +246,15 @@ mend(const HaStore *store, const Slots *slots)
 }
 
 /*
- * Opens, locks and reads, wherever the file was made; *own says whether it was here. The caller calls
- * finish().
- *
  * A process that ended after a failed fsync may have left pages that the kernel calls clean and the disk
  * never saw; and one that ended before its fsync, pages that are not durable yet. So they are written first,
  * then forgotten, then read.
  */
 static HaStoreError
-take(HaStore *store, HaStateDir *dir, const char *directory, Slots *slots, bool *own)
+load(HaStore *store, Slots *slots)
 {
-	HaStoreError error = ha_statedir_open(dir, directory, false);
-	HaPlace place;
-	int matches;
+	HaStoreError error;
 
-	if (error == HA_STORE_OK)
-		error = ha_statedir_lock_file(dir, &store->fd);
-	if (error != HA_STORE_OK)
-		return error;
 	if (store->calls->fdatasync(store->fd) != 0)
 		return HA_STORE_FAILED;
 	(void) store->calls->fadvise(store->fd, 0, 0, POSIX_FADV_DONTNEED);
@@ -274,6 +265,26 @@ take(HaStore *store, HaStateDir *dir, const char *directory, Slots *slots, bool 
 	store->binding = slots->choice.record.binding;
 	store->hard = slots->choice.record.hard;
 	store->repaired = slots->choice.other_lost;
+	return HA_STORE_OK;
+}
+
+/*
+ * Opens, locks and reads, wherever the file was made; *own says whether it was here. The caller calls
+ * finish().
+ */
+static HaStoreError
+take(HaStore *store, HaStateDir *dir, const char *directory, Slots *slots, bool *own)
+{
+	HaStoreError error = ha_statedir_open(dir, directory, false);
+	HaPlace place;
+	int matches;
+
+	if (error == HA_STORE_OK)
+		error = ha_statedir_lock_file(dir, &store->fd);
+	if (error == HA_STORE_OK)
+		error = load(store, slots);
+	if (error != HA_STORE_OK)
+		return error;
 	place = place_of(store, dir);
 	matches = ha_binding_matches(&place, &store->binding);
 	*own = matches == 1;
@@ -295,6 +306,15 @@ ha_store_open(HaStore *store, const char *directory, const HaStoreCalls *calls)
 	if (error == HA_STORE_OK)
 		error = mend(store, &slots);
 	return finish(store, &dir, error);
+}
+
+HaStoreError
+ha_store_reload(HaStore *store)
+{
+	Slots slots;
+	HaStoreError error = load(store, &slots);
+
+	return error == HA_STORE_OK ? mend(store, &slots) : error;
 }
 
 /* True when this would take back what the disk holds, and others may have been told. */

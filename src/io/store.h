@@ -85,6 +85,12 @@ ha_store_create(HaStore *store, const char *directory, const HaHard *hard, const
  */
 extern HaStoreError ha_store_open(HaStore *store, const char *directory, const HaStoreCalls *calls);
 
+/* Reads an open store again, after the end of a child process that has saved to it. */
+extern HaStoreError ha_store_reload(HaStore *store);
+
+/* True when some process has the state file of this directory open. */
+extern bool ha_store_busy(const char *directory);
+
 /*
  * Makes `hard` durable. Identity (cluster, id, incarnation) must be as it was; term, run and the configuration's
  * version must not go back, nor a given vote change within its term; otherwise the store is dead as after any

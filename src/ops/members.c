@@ -41,6 +41,8 @@ state_of(const HaStatus *status, const HaMember *member, const HaSummary *summar
 		return "needs a clone";
 	if (summary->blocks & HA_BLOCK_REJOIN_FAILED)
 		return "can't rejoin";
+	if (summary->blocks & HA_BLOCK_BEING_COPIED)
+		return "joining";
 	if (summary->primary)
 		return "deposed primary";
 	if (summary->joined_term != status->term)
@@ -142,7 +144,10 @@ ha_members_reason(const HaSummary *summary, HaEventLog log)
 			 strncmp(event->text, HA_MEMBERS_MISCONFIGURED, strlen(HA_MEMBERS_MISCONFIGURED)) == 0))
 			return event->text;
 	}
-	return ha_members_next_block(summary->blocks, &bit);
+	return ha_members_next_block(summary->blocks & HA_BLOCK_BEING_COPIED ?
+									 summary->blocks & ~(uint32_t) HA_BLOCK_INCONSISTENT :
+									 summary->blocks,
+								 &bit);
 }
 
 const char *
@@ -162,19 +167,15 @@ ha_members_remedy(uint32_t blocks)
 bool
 ha_members_spared(const HaStatus *status)
 {
-	HaSet there = 0;
-
 	for (uint32_t i = 0; i < status->summary_count; i++)
 	{
 		const HaSummary *other = &status->summary[i];
-		bool first = other->id < status->id && (other->blocks & HA_BLOCKS_CLONE) != 0;
 
-		if (other->blocks & HA_BLOCK_BEING_COPIED)
+		if (other->id != status->id &&
+			(other->blocks & (HA_BLOCK_BEING_COPIED | HA_BLOCK_NEEDS_CLONE)) == HA_BLOCK_BEING_COPIED)
 			return false;
-		if (other->id != status->id && other->seen_ms <= status->election_timeout_ms && !first)
-			there |= ha_set_of(other->id);
 	}
-	return status->leader != 0 && ha_majority_joint(there, status->config.voters, status->config.voters_previous);
+	return status->leader != 0;
 }
 
 const char *

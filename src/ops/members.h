@@ -52,10 +52,7 @@ extern const char *ha_members_reason(const HaSummary *summary, HaEventLog log);
 /* What to do about the blocks, NULL = it depends. */
 extern const char *ha_members_remedy(uint32_t blocks);
 
-/*
- * May the member whose status this is be away for as long as a clone takes? The others must be a majority without it,
- * and none of them is being copied. Of two that need a clone the one with the lower number goes first.
- */
+/* May the member whose status this is begin a clone? Not while the leader is being copied for another one. */
 extern bool ha_members_spared(const HaStatus *status);
 
 /* Names of the blocks that are set (R18), one by one: bit by bit, NULL when there are no more. *bit is 0 at first. */

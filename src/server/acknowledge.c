@@ -31,7 +31,7 @@ ha_acknowledge_wait(long timeout_ms)
 }
 
 bool
-ha_acknowledge_judge(HaTerm term, HaLsn lsn, HaUs *lease_until_us)
+ha_acknowledge_judge(HaPermit *permit, HaLsn lsn)
 {
 	HaUs deadline_us = 0;
 	long poll_ms = 1;
@@ -43,21 +43,20 @@ ha_acknowledge_judge(HaTerm term, HaLsn lsn, HaUs *lease_until_us)
 		HaVerdictOfGate verdict;
 		HaUs now_us;
 
-		if (ha_gate_may_answer(*lease_until_us))
+		if (ha_gate_may_answer(permit))
 		{
-			bool known = ha_gate_read(&view) && view.gate.term == term;
+			bool known = ha_gate_read(&view) && view.gate.term == permit->term;
 			bool counts = ha_gate_waits(&view.gate) || ha_guc_async_lag_limit_kb != 0;
 
 			/* Counting takes time: the lease must still be there after it. */
-			if (known && (lsn == 0 || ha_holders_satisfy(&view, lsn)) &&
-				(!counts || ha_gate_may_answer(*lease_until_us)))
+			if (known && (lsn == 0 || ha_holders_satisfy(&view, lsn)) && (!counts || ha_gate_may_answer(permit)))
 				return true;
 		}
 		ha_gate_enter(HA_IN_FLIGHT_JUDGING);
 		verdict = ha_gate_look(&view);
-		*lease_until_us = view.lease_until_us;
-		if (verdict == HA_GATE_CLOSED || view.gate.term != term)
+		if (verdict == HA_GATE_CLOSED || view.gate.term != permit->term)
 			return false;
+		*permit = ha_gate_permit(&view);
 		if (verdict == HA_GATE_OPEN && (lsn == 0 || ha_holders_satisfy(&view, lsn)))
 		{
 			/* Counting took time: the lease must still be there after it. */
@@ -152,6 +151,8 @@ close_connection(bool client)
 void
 ha_acknowledge_refuse(bool told, bool client)
 {
+	if (MyProcPort != NULL && pq_is_send_pending())
+		close_connection(client); /* first: what is waiting in the buffer would leave with the warning */
 	if (told)
 		pg_atomic_fetch_add_u64(&ha_shmem->unacknowledged, 1);
 	else
@@ -167,21 +168,19 @@ ha_acknowledge_refuse(bool told, bool client)
 static struct
 {
 	const PQcommMethods *methods; /* the connection's own; NULL = no answer is held */
-	HaTerm term;				  /* of the first commit that the client does not know of yet */
-	HaUs lease_until_us;		  /* as it was when that was last judged */
+	bool undecided;				  /* a commit is under way that what waits in the buffer would acknowledge */
+	HaPermit permit;			  /* of the last commit that the client does not know of yet; term 0 = there is none */
 	size_t bytes;				  /* waiting to be sent, at the least */
 	bool complete;				  /* the answer to the client's message ends here (ReadyForQuery) */
 } held;
 
-/*
- * May something leave now? The lease by which the commit was judged may have been closed in good order meanwhile, for a
- * switchover: then the others wait until the commits in flight have ended, and the answer may still leave. When it is
- * out, the present one decides. Either way the process judges a commit in flight until the caller has sent.
- */
+/* May something leave now? If so, the process judges a commit in flight until the caller has sent. */
 static bool
 may_leave(void)
 {
-	if (ha_gate_may_answer(held.lease_until_us) || ha_acknowledge_judge(held.term, 0, &held.lease_until_us))
+	if (held.undecided)
+		return false;
+	if (ha_gate_may_answer(&held.permit) || ha_acknowledge_judge(&held.permit, 0))
 		return true;
 	ha_gate_leave();
 	close_connection(true); /* first: what is waiting in the buffer would leave with the warning */
@@ -190,6 +189,23 @@ may_leave(void)
 }
 
 static const PQcommMethods holding;
+
+static void
+begin_holding(void)
+{
+	if (held.methods != NULL)
+		return;
+	memset(&held, 0, sizeof(held));
+	held.methods = PqCommMethods;
+	PqCommMethods = &holding;
+}
+
+static void
+end_holding(void)
+{
+	PqCommMethods = held.methods;
+	held.methods = NULL;
+}
 
 static void
 held_reset(void)
@@ -214,7 +230,7 @@ held_flush(void)
 		result = held.methods->flush_if_writable();
 		if (result == 0 && !held.methods->is_send_pending() && held.complete)
 			break;
-		ha_gate_answer();
+		ha_gate_answer(&held.permit);
 		if (result != 0 || !held.methods->is_send_pending() || ProcDiePending)
 			break;
 		(void) WaitLatchOrSocket(MyLatch, WL_LATCH_SET | WL_SOCKET_WRITEABLE | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH,
@@ -230,8 +246,7 @@ held_flush(void)
 	if (!held.complete)
 		return result;
 	ha_gate_leave();
-	PqCommMethods = held.methods;
-	held.methods = NULL;
+	end_holding();
 	return result;
 }
 
@@ -243,7 +258,7 @@ held_flush_if_writable(void)
 	if (!may_leave())
 		return 0;
 	result = held.methods->flush_if_writable();
-	ha_gate_answer();
+	ha_gate_answer(&held.permit);
 	return result;
 }
 
@@ -262,6 +277,11 @@ held_message(char type, const char *text, size_t length)
 	PqCommMethods = &holding;
 	held.bytes += length;
 	held.complete = type == 'Z';
+	if (type == 'E')
+	{
+		ha_acknowledge_abort(); /* an error is sent before its transaction is aborted, and must leave at once */
+		return 0;
+	}
 	return held.bytes > HELD_BYTES_MAX ? held_flush() : 0;
 }
 
@@ -281,17 +301,31 @@ static const PQcommMethods holding = {
 };
 
 void
-ha_acknowledge_hold(HaTerm term, HaUs lease_until_us)
+ha_acknowledge_withhold(void)
 {
-	ha_gate_answer();
-	if (held.methods != NULL)
+	if (!pq_is_send_pending())
 		return;
-	held.methods = PqCommMethods;
-	held.term = term;
-	held.lease_until_us = lease_until_us;
-	held.bytes = 0;
-	held.complete = false;
-	PqCommMethods = &holding;
+	begin_holding();
+	held.undecided = true;
+}
+
+void
+ha_acknowledge_abort(void)
+{
+	if (PqCommMethods != &holding)
+		return;
+	held.undecided = false;
+	if (held.permit.term == 0)
+		end_holding();
+}
+
+void
+ha_acknowledge_hold(const HaPermit *permit)
+{
+	ha_gate_answer(permit);
+	begin_holding();
+	held.undecided = false;
+	held.permit = *permit;
 }
 
 /* ---- Decoded changes on their way to a subscriber ---- */

@@ -11,23 +11,28 @@
 #ifndef HA_SERVER_ACKNOWLEDGE_H
 #define HA_SERVER_ACKNOWLEDGE_H
 
-#include "core/types.h"
+#include "server/gate.h"
 
 /*
- * Decides whether a commit of this term may be acknowledged. Waits as long as a synchronous rule is not met, and for
+ * Decides whether a commit may be acknowledged. Waits as long as a synchronous rule is not met, and for
  * the lease as long as pg_haops.fence_wait. lsn: the end of the WAL that the rule must hold for; 0 = the lease alone
- * decides. On return the process judges a commit in flight (gate.h): the caller calls ha_gate_leave(), or one of the
- * two functions below.
+ * decides. On return the process judges a commit in flight (gate.h): the caller calls ha_gate_leave(), or
+ * ha_acknowledge_hold().
  *
- * *lease_until_us: the end of the lease under which the commit was admitted, 0 = unknown; then of that by which it was
- * decided. A lease that was closed in good order, for a switchover, still counts for the commits that were admitted
- * before: the others wait for them.
+ * *permit: that under which the commit was admitted; then that by which it was decided.
  */
-extern bool ha_acknowledge_judge(HaTerm term, HaLsn lsn, HaUs *lease_until_us);
+extern bool ha_acknowledge_judge(HaPermit *permit, HaLsn lsn);
 
-/* The commit may be acknowledged: from now until its answer has left, whatever is sent to the client needs the lease.
+/*
+ * Before the commit record of a client's transaction. With the extended protocol the statement's CommandComplete is in
+ * the buffer by now, and any warning would take it along (E25): nothing leaves until the commit is judged, or until
+ * ha_acknowledge_abort() says that it has failed.
  */
-extern void ha_acknowledge_hold(HaTerm term, HaUs lease_until_us);
+extern void ha_acknowledge_withhold(void);
+extern void ha_acknowledge_abort(void);
+
+/* The commit may be acknowledged: until its answer has left, whatever is sent to the client needs the lease. */
+extern void ha_acknowledge_hold(const HaPermit *permit);
 
 /*
  * Closes the connection without an acknowledgement (E5). `told`: the client has already been told why. `client`: the

@@ -322,7 +322,7 @@ stop_receiver(HaUs now_us)
 	return receiver_again_us;
 }
 
-/* The pause after a failure is over; for a clone the leader may need this member now. */
+/* The pause after a failure is over; for a clone another member may have come first. */
 static void
 stop_unless_needed(void)
 {

@@ -55,7 +55,7 @@ extern bool ha_control_may_leave(HaUs now_us);
 
 /*
  * What has to be said again; every turn. With pg_haops.auto_clone a standby that needs a clone stops for it, as soon as
- * the others are a majority without it. Returns BOOTTIME at which it wants to be called next.
+ * no other member is being copied. Returns BOOTTIME at which it wants to be called next.
  */
 extern HaUs ha_control_progress(const HaNode *node, HaUs now_us);
 

@@ -154,8 +154,30 @@ is_consistent(void)
 	return HotStandbyActive() || pg_atomic_read_u32(&ha_shmem->consistent) != 0;
 }
 
+/*
+ * Does nothing come from the leader, although it has more? The receiver, the sender or the disk may hang while all of
+ * them live; a synchronous commit would wait for this member without end.
+ */
+static bool
+stands_still(const HaNode *node, const HaPg *pg)
+{
+	static HaLsn last_lsn = 0;
+	static HaUs since_us = 0;
+	HaUs now_us = ha_clock_now().boot_us;
+	bool behind = false;
+
+	for (uint32_t i = 0; i < node->summary_count; i++)
+		behind = behind || (node->summary[i].id == node->leader && node->summary[i].position.lsn > pg->flush_lsn);
+	if (!behind || pg->state != HA_PG_STANDBY || pg->flush_lsn != last_lsn || since_us == 0)
+	{
+		last_lsn = pg->flush_lsn;
+		since_us = now_us;
+	}
+	return now_us - since_us >= NO_WAL_US;
+}
+
 static void
-read_standby(HaPg *pg, const HaOrders *orders)
+read_standby(HaPg *pg, const HaOrders *orders, const HaNode *node)
 {
 	bool locked = pg_atomic_read_u32(&ha_shmem->receivers_locked) != 0;
 	bool alive = receiver_alive(locked);
@@ -171,14 +193,15 @@ read_standby(HaPg *pg, const HaOrders *orders)
 	at_end = read_to_the_end(!alive && in_force && (orders->upstream == 0 || orders->archive));
 	pg->settled = !pg->receiving && at_end;
 	pg_memory_barrier();
-	pg->flush_lsn = ha_standby_flushed(&pg->gap);
+	pg->flush_lsn = ha_standby_flushed(&node->hard.history);
+	pg->gap = pg_atomic_read_u32(&ha_shmem->gap) != 0;
 	pg->replay_lsn = GetXLogReplayRecPtr(&pg->tli);
 	pg->state = is_consistent() ? HA_PG_STANDBY : HA_PG_STARTING;
 	if (pg_atomic_read_u32(&ha_shmem->history_tli) == pg->tli)
 		pg->tli_start = pg_atomic_read_u64(&ha_shmem->history_start);
 	pg->promoting = PromoteIsTriggered();
 	pg->blocks = pg_atomic_read_u32(&ha_shmem->config_blocks);
-	pg->no_wal = removed || without_us >= NO_WAL_US;
+	pg->no_wal = removed || without_us >= NO_WAL_US || stands_still(node, pg);
 	pg->target_tli = without_us >= MISLED_US ? recovery_target() : 0;
 	if (removed)
 		pg->told_blocks |= HA_BLOCK_WAL_REMOVED;
@@ -206,11 +229,11 @@ ha_facts_at_end(void)
 }
 
 void
-ha_facts_read(HaPg *pg, const HaOrders *orders)
+ha_facts_read(HaPg *pg, const HaOrders *orders, const HaNode *node)
 {
 	memset(pg, 0, sizeof(*pg));
 	if (RecoveryInProgress())
-		read_standby(pg, orders);
+		read_standby(pg, orders, node);
 	else
 		read_primary(pg);
 }

@@ -13,7 +13,7 @@
  * `orders` are the last that were written (control.h): as long as the startup process has not read them, or as they
  * name an upstream, a WAL receiver may be started at any moment (HaPg.receiving).
  */
-extern void ha_facts_read(HaPg *pg, const HaOrders *orders);
+extern void ha_facts_read(HaPg *pg, const HaOrders *orders, const HaNode *node);
 
 /* Did replay stand at the end of all WAL when the facts were read last, with no receiver that could bring more? */
 extern bool ha_facts_at_end(void);

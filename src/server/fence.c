@@ -50,8 +50,7 @@ static struct
 	bool irrevocable;			/* it changed files or another server already: its commit can't be refused any more */
 	bool wrote;					/* it has WAL that the quorum must hold */
 	bool remote;				/* a client waits for the answer */
-	HaTerm term;				/* in which it was admitted */
-	HaUs lease_until_us;		/* end of the lease then */
+	HaPermit permit;			/* under which it was admitted */
 	XLogRecPtr last_commit_end; /* XactLastCommitEnd before it */
 	bool synchronous_raised;
 	int synchronous_saved;
@@ -184,11 +183,12 @@ admit(void)
 
 	current.wrote = XactLastRecEnd != InvalidXLogRecPtr;
 	current.remote = whereToSendOutput == DestRemote;
+	if (current.remote)
+		ha_acknowledge_withhold();
 	if (!enter(&view))
 		return; /* it commits all the same, and is acknowledged only when the lease and the standbys are there then */
 	current.admitted = true;
-	current.term = view.gate.term;
-	current.lease_until_us = view.lease_until_us;
+	current.permit = ha_gate_permit(&view);
 	if (!keeps_records)
 		harden(&view.gate);
 }
@@ -263,15 +263,15 @@ end_of_wal(bool prepared, bool moved)
 static void
 after_commit(bool prepared)
 {
-	bool client = current.admitted ? current.remote : whereToSendOutput == DestRemote;
+	bool client = current.remote || whereToSendOutput == DestRemote;
 	bool moved = prepared || XactLastCommitEnd != current.last_commit_end;
-	HaTerm term = current.admitted ? current.term : pg_atomic_read_u64(&ha_shmem->lease_term);
-	HaUs lease_until_us = current.lease_until_us;
 	bool acknowledge;
 
 	if (!current.admitted && !current.irrevocable && !(moved && TransactionIdIsValid(GetTopTransactionIdIfAny())))
 		return;
-	acknowledge = ha_acknowledge_judge(term, end_of_wal(prepared, moved), &lease_until_us);
+	if (!current.admitted)
+		current.permit.term = pg_atomic_read_u64(&ha_shmem->lease_term);
+	acknowledge = ha_acknowledge_judge(&current.permit, end_of_wal(prepared, moved));
 
 	/* PostgreSQL's own wait was cut by a SIGTERM: it has told the client, but would still let the answer out. */
 	if (client && whereToSendOutput == DestNone)
@@ -280,7 +280,7 @@ after_commit(bool prepared)
 		ha_acknowledge_refuse(false, client);
 	else if (client)
 	{
-		ha_acknowledge_hold(term, lease_until_us);
+		ha_acknowledge_hold(&current.permit);
 		return;
 	}
 	ha_gate_leave();
@@ -312,6 +312,7 @@ on_transaction(XactEvent event, void *arg)
 		case XACT_EVENT_ABORT:
 			if (current.admitted)
 				ha_gate_leave();
+			ha_acknowledge_abort();
 			forget();
 			break;
 		case XACT_EVENT_PARALLEL_PRE_COMMIT:
@@ -353,7 +354,8 @@ before_transaction_statement(const TransactionStmt *statement)
 	{
 		case TRANS_STMT_COMMIT_PREPARED:
 		case TRANS_STMT_ROLLBACK_PREPARED:
-			if (current.admitted)
+			/* PostgreSQL refuses it there, and the transaction could go on after the error. */
+			if (current.admitted || IsTransactionBlock() || IsSubTransaction())
 				return;
 			admit();
 			current.wrote = true;

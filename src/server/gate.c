@@ -96,50 +96,39 @@ lives(const PGPROC *proc)
 	return pid > 0 && kill(pid, 0) == 0;
 }
 
-/* Answers of commits that entered under an older generation need the lease from now on. */
-static void
-refuse_answers(uint64 generation)
+/* Is a commit in flight that entered under an older generation, and is worth waiting for? */
+static bool
+in_flight_before(uint64 generation, HaPatience patience)
 {
-	pg_atomic_write_u64(&ha_shmem->answers_refused, generation);
-	pg_memory_barrier();
-}
-
-bool
-ha_gate_drained(bool patient)
-{
-	uint64 generation = pg_atomic_read_u64(&ha_shmem->generation);
-
-	if (!patient)
-		refuse_answers(generation);
-
 	for (uint32 i = 0; i < ha_shmem->in_flight_count; i++)
 	{
 		uint64 in_flight = pg_atomic_read_u64(&ha_shmem->in_flight[i].word);
 		const PGPROC *proc = &ProcGlobal->allProcs[i];
+		bool writes;
 
 		if (in_flight == 0 || in_flight / IN_FLIGHT_UNIT >= generation)
 			continue;
-		if (in_flight % IN_FLIGHT_UNIT != HA_IN_FLIGHT_JUDGING && !patient)
-			continue;
-		if (in_flight % IN_FLIGHT_UNIT == HA_IN_FLIGHT_WRITING && proc->syncRepState == SYNC_REP_WAITING)
-			continue;
-		if (lives(proc))
-			return false;
+		writes = in_flight % IN_FLIGHT_UNIT == HA_IN_FLIGHT_WRITING && proc->syncRepState != SYNC_REP_WAITING;
+		if ((in_flight % IN_FLIGHT_UNIT == HA_IN_FLIGHT_JUDGING || patience == HA_PATIENCE_ANSWERS ||
+			 (writes && patience == HA_PATIENCE_WRITING)) &&
+			lives(proc))
+			return true;
 	}
-	return true;
+	return false;
 }
 
 bool
-ha_gate_drained_by_death(void)
+ha_gate_drained(HaPatience patience)
 {
-	refuse_answers(pg_atomic_read_u64(&ha_shmem->generation));
-	for (uint32 i = 0; i < ha_shmem->in_flight_count; i++)
-	{
-		if (pg_atomic_read_u64(&ha_shmem->in_flight[i].word) % IN_FLIGHT_UNIT == HA_IN_FLIGHT_JUDGING &&
-			lives(&ProcGlobal->allProcs[i]))
-			return false;
-	}
-	return true;
+	uint64 generation = pg_atomic_read_u64(&ha_shmem->generation);
+
+	if (patience != HA_PATIENCE_NONE && in_flight_before(generation, patience))
+		return false;
+
+	/* Revoked first, then looked at: who uses an older permit is seen here, or sees this. */
+	pg_atomic_write_u64(&ha_shmem->permits_from, generation);
+	pg_memory_barrier();
+	return !in_flight_before(generation, HA_PATIENCE_NONE);
 }
 
 HaLsn
@@ -227,32 +216,35 @@ ha_gate_leave(void)
 		ha_shmem_wake(&ha_shmem->ha_proc);
 }
 
-/* Keeps the generation. Returns it. */
-static uint64
-change_kind(HaInFlightKind kind)
+HaPermit
+ha_gate_permit(const HaGateView *view)
+{
+	return (HaPermit){view->gate.term, view->generation, view->lease_until_us};
+}
+
+/* In flight again, under the permit's generation. */
+static void
+resume(const HaPermit *permit, HaInFlightKind kind)
 {
 	HaInFlight *in_flight = my_in_flight();
-	uint64 generation;
 
-	if (in_flight == NULL)
-		return 0;
-	generation = pg_atomic_read_u64(&in_flight->word) / IN_FLIGHT_UNIT;
-	pg_atomic_exchange_u64(&in_flight->word, generation * IN_FLIGHT_UNIT + kind);
-	return generation;
+	if (in_flight != NULL)
+		pg_atomic_exchange_u64(&in_flight->word, permit->generation * IN_FLIGHT_UNIT + kind);
 }
 
 void
-ha_gate_answer(void)
+ha_gate_answer(const HaPermit *permit)
 {
-	change_kind(HA_IN_FLIGHT_ANSWERING);
+	resume(permit, HA_IN_FLIGHT_ANSWERING);
 }
 
 bool
-ha_gate_may_answer(HaUs lease_until_us)
+ha_gate_may_answer(const HaPermit *permit)
 {
 	/* Judging again first, then looking: the ha worker waits for it, or it sees what the ha worker wrote. */
-	return change_kind(HA_IN_FLIGHT_JUDGING) >= pg_atomic_read_u64(&ha_shmem->answers_refused) &&
-		ha_clock_boot_us() < lease_until_us;
+	resume(permit, HA_IN_FLIGHT_JUDGING);
+	return permit->generation >= pg_atomic_read_u64(&ha_shmem->permits_from) &&
+		ha_clock_boot_us() < permit->lease_until_us;
 }
 
 bool

@@ -28,15 +28,19 @@ extern void ha_gate_publish_owners(const HaConfig *config);
 /* Publishes a gate; `fresh`: with a new generation, so that older commits have to drain. */
 extern void ha_gate_publish(const HaGate *gate, HaId self, bool fresh);
 
-/*
- * True when no commit is being judged, and with `patient` none being written or answered either, that entered under an
- * older generation than the present one. Who sleeps in PostgreSQL's own wait for standbys has been written. Without
- * `patient`, answers that have not left yet need the lease again.
- */
-extern bool ha_gate_drained(bool patient);
+/* What is waited for besides commits that are being judged. */
+typedef enum HaPatience
+{
+	HA_PATIENCE_NONE,
+	HA_PATIENCE_WRITING, /* those that are being written; who sleeps in PostgreSQL's wait for standbys has been */
+	HA_PATIENCE_ANSWERS	 /* all, until their answers have left */
+} HaPatience;
 
-/* True when nobody who is still alive judges a commit: after a crash of another process, when all are being killed. */
-extern bool ha_gate_drained_by_death(void);
+/*
+ * True when no such commit is left that entered under an older generation than the present one. Then all older permits
+ * are revoked: answers that have not left yet need the lease again. Takes no lock, so it may be called after a crash.
+ */
+extern bool ha_gate_drained(HaPatience patience);
 
 /*
  * End of the WAL that is inserted, as a position that a flush can reach; the WAL writer is asked to get there soon.
@@ -70,14 +74,24 @@ typedef enum HaInFlightKind
 extern bool ha_gate_enter(HaInFlightKind kind);
 extern void ha_gate_leave(void);
 
-/* The commit that this process judged may be acknowledged, and its answer is on its way. */
-extern void ha_gate_answer(void);
-
 /*
- * May that answer leave now? True as long as the lease lasts by which it was judged, even when the lease was closed in
- * good order meanwhile. This process judges again from here on: ha_gate_answer() or ha_gate_leave() ends that.
+ * What a commit keeps of an open gate. It lets the commit's answer out as long as that lease would have lasted, even
+ * when it was closed in good order meanwhile; but not after the ha worker has stopped waiting (ha_gate_drained()).
  */
-extern bool ha_gate_may_answer(HaUs lease_until_us);
+typedef struct HaPermit
+{
+	HaTerm term;
+	uint64 generation;
+	HaUs lease_until_us; /* 0 = it permits nothing: the present gate decides */
+} HaPermit;
+
+extern HaPermit ha_gate_permit(const HaGateView *view);
+
+/* The commit that this process judged may be acknowledged, and its answer is on its way. */
+extern void ha_gate_answer(const HaPermit *permit);
+
+/* May that answer leave now? This process judges again from here on: ha_gate_answer() or ha_gate_leave() ends that. */
+extern bool ha_gate_may_answer(const HaPermit *permit);
 
 /* Does some rule of the gate ask for a standby? */
 extern bool ha_gate_waits(const HaGate *gate);

@@ -169,8 +169,8 @@ define_limits(void)
 							PGC_SIGHUP, GUC_UNIT_S, NULL, NULL, NULL);
 	DefineCustomBoolVariable("pg_haops.auto_clone",
 							 "This member is cloned from the leader by itself when nothing else brings it back.",
-							 "Only while the other members are a majority without it.", &ha_guc_auto_clone, false,
-							 PGC_SIGHUP, 0, NULL, NULL, NULL);
+							 "Not while another member is being copied.", &ha_guc_auto_clone, false, PGC_SIGHUP, 0,
+							 NULL, NULL, NULL);
 }
 
 static void

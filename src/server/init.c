@@ -16,6 +16,7 @@
 #include "server/guc_monitor.h"
 #include "server/guc_sender.h"
 #include "server/preflight.h"
+#include "server/receiver.h"
 #include "server/sessions.h"
 #include "server/shmem.h"
 #include "server/standby.h"
@@ -50,5 +51,6 @@ _PG_init(void)
 	ha_tablespace_install(); /* before the fence, which is asked first then */
 	ha_fence_install();
 	ha_admission_install();
+	ha_receiver_install();
 	ha_sessions_install();
 }

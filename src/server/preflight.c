@@ -13,6 +13,7 @@
 #include "access/xlogrecovery.h"
 #include "common/file_perm.h"
 #include "drive/durable.h"
+#include "drive/local.h"
 #include "io/process.h"
 #include "postmaster/syslogger.h"
 #include "server/control.h"
@@ -127,6 +128,8 @@ become_program(const char *lineage, HaId leader)
 	command[count++] = "--in-place";
 	command[count++] = "--data";
 	command[count++] = DataDir;
+	if (ha_guc_auto_clone)
+		command[count++] = "--auto-clone";
 	if (lineage == NULL)
 		command[count++] = "--resume";
 	else
@@ -230,6 +233,13 @@ at_the_end(int code, Datum arg)
 
 /* ---- Before: the start ---- */
 
+/* Did a clone end before its copy was whole? */
+static bool
+copy_left(void)
+{
+	return access(HA_LOCAL_STATE "/clone", F_OK) == 0;
+}
+
 static void
 finish_what_was_begun(void)
 {
@@ -258,6 +268,11 @@ finish_what_was_begun(void)
 		become_program(lineage, leader);
 		_exit(1);
 	}
+	if (!tried && copy_left())
+	{
+		become_program(NULL, 0);
+		_exit(1);
+	}
 	if (!tried)
 	{
 		/* Somebody starts it: what earlier runs found is looked at again, and at once. */
@@ -266,6 +281,19 @@ finish_what_was_begun(void)
 		ha_guc_state_path(REJOIN_FAILED_FILE, path);
 		unlink(path);
 	}
+}
+
+/* `pg_haops rejoin` would exchange the files under this server. */
+static void
+refuse_second(void)
+{
+	char directory[MAXPGPATH];
+
+	ha_guc_state_path(NULL, directory);
+	if (ha_store_busy(directory))
+		ereport(FATAL,
+				(errmsg("pg_haops: another process works with the state in \"%s\"", directory),
+				 errhint("If \"pg_haops rejoin\" runs, start the server when it has ended.")));
 }
 
 void
@@ -283,6 +311,7 @@ ha_preflight_install(void)
 	if (ha_preflight_member)
 	{
 		ha_stops_of_member();
+		refuse_second();
 		finish_what_was_begun();
 	}
 	else

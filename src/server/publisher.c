@@ -22,8 +22,8 @@ send_under_lease(WalReceiverConn *connection, const char *message, int length)
 void
 ha_publisher_confirm_under_lease(void)
 {
-	/* The worker loads the library before its first transaction. */
-	if (WalReceiverFunctions == NULL || WalReceiverFunctions == &functions)
+	/* The postmaster has loaded the library (receiver.h). */
+	if (WalReceiverFunctions == &functions)
 		return;
 	functions = *WalReceiverFunctions;
 	send_at_once = functions.walrcv_send;

@@ -150,7 +150,7 @@ init_atomics(void)
 		&s->receiver_error_box.version,
 		&s->channels_box.version,
 		&s->observed_box.version,
-		&s->answers_refused,
+		&s->permits_from,
 		&s->alerts_round_us,
 		&s->alerts_waiting_us,
 	};
@@ -171,6 +171,7 @@ init_atomics(void)
 		&s->stall_limit_ms,
 		&s->auto_clone,
 		&s->unreadable,
+		&s->gap,
 		&s->demands_unmet,
 		&s->replay_wanted,
 		&s->orders_in_force,

@@ -153,9 +153,9 @@ typedef struct HaShmem
 	/* What each commit reads. Written by the ha worker. */
 	pg_atomic_uint64 lease_until_us; /* BOOTTIME; 0 = closed; PG_INT64_MAX = paused, no lease needed (R29) */
 	pg_atomic_uint64 lease_term;
-	pg_atomic_uint64 generation;	  /* the gate's, see HaGateView */
-	pg_atomic_uint32 drain_wanted;	  /* the ha worker waits for commits in flight to end: set its latch */
-	pg_atomic_uint64 answers_refused; /* generation: answers of commits of an older one need the lease again */
+	pg_atomic_uint64 generation;   /* the gate's, see HaGateView */
+	pg_atomic_uint32 drain_wanted; /* the ha worker waits for commits in flight to end: set its latch */
+	pg_atomic_uint64 permits_from; /* generation: permits of an older one are revoked (gate.h) */
 	HaBox gate_box;
 	HaGateView gate[2];
 	char pad[PG_CACHE_LINE_SIZE];
@@ -197,6 +197,7 @@ typedef struct HaShmem
 	pg_atomic_uint32 startup_target;   /* the timeline that recovery aims at */
 	pg_atomic_uint32 consistent;	   /* 1 = recovery has reached a consistent state (standby.c) */
 	pg_atomic_uint32 unreadable;	   /* 1 = recovery could not read WAL that is there (standby.c) */
+	pg_atomic_uint32 gap;			   /* 1 = recovery asks for WAL that is not the next (receiver.c) */
 
 	/* Written by the maintenance worker: what it read in the configuration and in the control file. */
 	pg_atomic_uint32 election_timeout_ms;

@@ -47,29 +47,30 @@ tells_missing_wal(const ErrorData *error)
 }
 
 HaLsn
-ha_standby_flushed(bool *gap)
+ha_standby_flushed(const HaHistory *history)
 {
 	TimeLineID replayed;
 	TimeLineID received;
 	XLogRecPtr replay_lsn = GetXLogReplayRecPtr(&replayed);
 	XLogRecPtr flush_lsn;
 	XLogRecPtr start;
+	const HaHistoryEntry *entry;
 
 	SpinLockAcquire(&WalRcv->mutex);
 	flush_lsn = WalRcv->flushedUpto;
 	received = WalRcv->receivedTLI;
 	start = WalRcv->receiveStart;
 	SpinLockRelease(&WalRcv->mutex);
-	*gap = received != 0 && received != replayed && start > replay_lsn;
-	return *gap ? 0 : flush_lsn;
+	if (received != replayed && start > replay_lsn)
+		return 0;
+	entry = history != NULL ? ha_history_at(history, flush_lsn) : NULL;
+	return entry != NULL && entry->tli > received ? 0 : flush_lsn;
 }
 
 static HaLsn
 held(void)
 {
-	bool gap;
-
-	return Max(ha_standby_flushed(&gap), GetXLogReplayRecPtr(NULL));
+	return Max(ha_standby_flushed(NULL), GetXLogReplayRecPtr(NULL));
 }
 
 static void

@@ -48,9 +48,10 @@ extern bool ha_standby_look(const ControlFileData *control);
  * End of the WAL that was received and flushed, 0 = none. PostgreSQL's own word is at first the position that it has
  * asked for (RequestXLogStreaming(), 15 to 19), which is no lie as long as that lies within the WAL that is there. But
  * the WAL of a lost primary may end in the midst of a record: then the next segment is asked for, on the next leader's
- * timeline, and what lies between is never received: there is a gap (E24).
+ * timeline, and what lies between is never received: there is a gap (E24). Nor does the beginning of such a record
+ * count where `history` (may be NULL) says that a newer timeline is: it is not that one's WAL.
  */
-extern HaLsn ha_standby_flushed(bool *gap);
+extern HaLsn ha_standby_flushed(const HaHistory *history);
 
 /* Of any process of a server in recovery. */
 extern void ha_standby_read(HaStandby *standby);

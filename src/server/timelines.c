@@ -18,7 +18,6 @@
 #include "common/controldata_utils.h"
 #include "common/file_perm.h"
 #include "io/store.h"
-#include "replication/walreceiver.h"
 #include "server/guc.h"
 #include "server/shmem.h"
 #include "server/timelines.h"
@@ -27,35 +26,16 @@
 /* More are no gap between two timelines of a cluster. */
 #define RESERVED_MAX 1024
 
-#define COMPARED_BYTES (64 * 1024)
-
-/* What the last WAL receiver got is in shared memory: zero before the first one. */
-static void
-drop_begun_segment(XLogRecPtr replay_lsn, TimeLineID replayed)
-{
-	TimeLineID received;
-	XLogRecPtr flush_lsn = GetWalRcvFlushRecPtr(NULL, &received);
-	XLogSegNo segment;
-	char path[MAXPGPATH];
-
-	if (received == 0 || received == replayed || flush_lsn >= replay_lsn)
-		return;
-	XLByteToPrevSeg(replay_lsn, segment, wal_segment_size);
-	for (TimeLineID tli = replayed + 1; tli <= received; tli++)
-	{
-		XLogFilePath(path, tli, segment, wal_segment_size);
-		(void) unlink(path);
-	}
-}
+/* So many bytes at the beginning of a timeline hold no commit: the record that ends the recovery comes first. */
+#define FIRST_BYTES 64
 
 bool
 ha_timelines_prepare(HaTli last)
 {
 	TimeLineID tli;
-	XLogRecPtr replay_lsn = GetXLogReplayRecPtr(&tli);
 	bool ok;
 
-	drop_begun_segment(replay_lsn, tli);
+	(void) GetXLogReplayRecPtr(&tli);
 	ok = last <= tli || last - tli <= RESERVED_MAX;
 	while (ok && tli < last)
 	{
@@ -69,42 +49,67 @@ ha_timelines_prepare(HaTli last)
 	return ok;
 }
 
-/* Of the same WAL up to `end`, and zeros. The archive does not get it. */
-static void
-copy_segment(const char *from, TimeLineID tli, XLogSegNo segment, off_t end)
+/*
+ * Makes the file `path`, whole and durable or not at all: `end` bytes of `from`, and zeros. False with errno when it
+ * can't be made.
+ */
+static bool
+copy_segment(const char *from, const char *path, off_t end)
 {
 	PGAlignedXLogBlock block;
 	char temporary[MAXPGPATH];
-	char path[MAXPGPATH];
-	char name[MAXFNAMELEN];
-	int in = OpenTransientFile(from, O_RDONLY | PG_BINARY);
+	int in = end > 0 ? OpenTransientFile(from, O_RDONLY | PG_BINARY) : -1;
 	int out;
+	int error;
 	bool ok;
 
+	if (end > 0 && in < 0)
+		return false;
 	snprintf(temporary, sizeof(temporary), XLOGDIR "/xlogtemp.%d", (int) getpid());
-	XLogFilePath(path, tli, segment, wal_segment_size);
-	XLogFileName(name, tli, segment, wal_segment_size);
 	out = OpenTransientFile(temporary, O_WRONLY | O_CREAT | O_TRUNC | PG_BINARY);
-	ok = in >= 0 && out >= 0;
+	ok = out >= 0;
 	for (off_t at = 0; ok && at < wal_segment_size; at += XLOG_BLCKSZ)
 	{
 		off_t valid = at < end ? Min(end - at, XLOG_BLCKSZ) : 0;
 
-		ok = pg_pread(in, block.data, valid, at) == valid;
+		errno = ENOSPC; /* a short write sets none */
+		ok = valid == 0 || pg_pread(in, block.data, valid, at) == valid;
 		memset(block.data + valid, 0, XLOG_BLCKSZ - valid);
 		ok = ok && write(out, block.data, XLOG_BLCKSZ) == XLOG_BLCKSZ;
 	}
-	ok = ok && pg_fsync(out) == 0;
+	ok = ok && pg_fsync(out) == 0 && durable_rename(temporary, path, LOG) == 0;
+	error = errno;
 	if (in >= 0)
 		CloseTransientFile(in);
 	if (out >= 0)
 		CloseTransientFile(out);
-	if (ok && XLogArchivingActive())
-		XLogArchiveForceDone(name);
-	if (ok && durable_rename(temporary, path, LOG) == 0)
-		ereport(LOG, (errmsg("pg_haops: made \"%s\" again: standbys on older timelines need it", path)));
-	else
+	if (!ok)
 		unlink(temporary);
+	errno = error;
+	return ok;
+}
+
+void
+ha_timelines_begin(HaTli tli)
+{
+	List *history = readTimeLineHistory(tli);
+	XLogRecPtr fork = ((const TimeLineHistoryEntry *) linitial(history))->begin;
+	off_t end = XLogSegmentOffset(fork, wal_segment_size);
+	XLogSegNo segment;
+	char from[MAXPGPATH] = "";
+	char path[MAXPGPATH];
+
+	/* The file that recovery has read: that of the newest timeline which has one. */
+	XLByteToSeg(fork, segment, wal_segment_size);
+	for (int i = 0; i < list_length(history) && access(from, F_OK) != 0; i++)
+		XLogFilePath(from, ((const TimeLineHistoryEntry *) list_nth(history, i))->tli, segment, wal_segment_size);
+	list_free_deep(history);
+
+	/* A first record that crosses the end of the segment is received again as a whole, see receiver.h. */
+	XLogFilePath(path, tli, segment, wal_segment_size);
+	if ((access(path, F_OK) != 0 || end >= wal_segment_size - FIRST_BYTES) && !copy_segment(from, path, end))
+		ereport(ERROR,
+				(errcode_for_file_access(), errmsg("pg_haops: could not copy \"%s\" to \"%s\": %m", from, path)));
 }
 
 void
@@ -123,8 +128,12 @@ ha_timelines_complete(void)
 		char path[MAXPGPATH];
 
 		XLogFilePath(path, entry->tli, segment, wal_segment_size);
-		if (XLByteInSeg(entry->begin, segment, wal_segment_size) && access(path, F_OK) != 0)
-			copy_segment(from, entry->tli, segment, XLogSegmentOffset(own->begin, wal_segment_size));
+		if (!XLByteInSeg(entry->begin, segment, wal_segment_size) || access(path, F_OK) == 0)
+			continue;
+		if (XLogArchivingActive())
+			XLogArchiveForceDone(last_dir_separator(path) + 1);
+		if (copy_segment(from, path, XLogSegmentOffset(own->begin, wal_segment_size)))
+			ereport(LOG, (errmsg("pg_haops: made \"%s\" again: standbys on older timelines need it", path)));
 	}
 	list_free_deep(history);
 }
@@ -208,116 +217,6 @@ why_not(const HaHard *hard, const ControlFileData *control, const char *name, co
 	return NULL;
 }
 
-/*
- * Does one file have only the beginning of what the other one has up to the fork? A WAL receiver writes in order, into
- * a file of zeros.
- */
-static bool
-has_less(int fd, int parent_fd, off_t fork)
-{
-	char *bytes = palloc(2 * COMPARED_BYTES);
-	char *parent = bytes + COMPARED_BYTES;
-	bool less = false;
-	bool ended = false;
-
-	for (off_t at = 0; !ended && at < fork; at += COMPARED_BYTES)
-	{
-		ssize_t size = Min(COMPARED_BYTES, fork - at);
-		ssize_t i = 0;
-
-		ended = pread(fd, bytes, size, at) != size || pread(parent_fd, parent, size, at) != size;
-		if (ended || (!less && memcmp(bytes, parent, size) == 0))
-			continue;
-		while (!less && bytes[i] == parent[i])
-			i++;
-		less = true;
-		while (i < size && bytes[i] == 0)
-			i++;
-		ended = i < size;
-	}
-	pfree(bytes);
-	return less && !ended;
-}
-
-static void
-drop_if_begun(TimeLineID tli, TimeLineID parent, XLogRecPtr fork)
-{
-	off_t offset = XLogSegmentOffset(fork, wal_segment_size);
-	XLogSegNo segment;
-	char path[MAXPGPATH];
-	char parent_path[MAXPGPATH];
-	int fd;
-	int parent_fd;
-
-	XLByteToSeg(fork, segment, wal_segment_size);
-	XLogFilePath(path, tli, segment, wal_segment_size);
-	XLogFilePath(parent_path, parent, segment, wal_segment_size);
-	fd = open(path, O_RDONLY | O_CLOEXEC);
-	parent_fd = fd >= 0 ? open(parent_path, O_RDONLY | O_CLOEXEC) : -1;
-	if (parent_fd >= 0 && has_less(fd, parent_fd, offset) && unlink(path) == 0)
-		ereport(LOG,
-				(errmsg("pg_haops: removed \"%s\": \"%s\" has more of the WAL before the fork", path, parent_path)));
-	if (fd >= 0)
-		close(fd);
-	if (parent_fd >= 0)
-		close(parent_fd);
-}
-
-static void
-drop_begun(TimeLineID newest)
-{
-	List *history = readTimeLineHistory(newest);
-
-	/* The newest is the first. A file begins with the WAL of all timelines before that reach into its segment. */
-	for (int i = 0; i + 1 < list_length(history); i++)
-	{
-		const TimeLineHistoryEntry *entry = list_nth(history, i);
-		XLogRecPtr fork = entry->begin;
-		XLogSegNo segment;
-
-		XLByteToSeg(fork, segment, wal_segment_size);
-		for (int j = i + 1; j < list_length(history) && XLByteInSeg(fork, segment, wal_segment_size); j++)
-		{
-			const TimeLineHistoryEntry *before = list_nth(history, j);
-
-			drop_if_begun(entry->tli, before->tli, fork);
-			fork = before->begin;
-		}
-	}
-	list_free_deep(history);
-}
-
-/*
- * This member has joined the newest timeline, and streams it. What it has of the timeline before ends at the fork,
- * perhaps in the midst of a record: without the length of that one, recovery looks for its next record there.
- */
-static void
-end_at_fork(TimeLineID newest)
-{
-	static const char end[8] = {0};
-	List *history = readTimeLineHistory(newest);
-	const TimeLineHistoryEntry *own = linitial(history);
-	XLogSegNo segment;
-	char path[MAXPGPATH];
-	char there[sizeof(end)];
-	off_t offset = XLogSegmentOffset(own->begin, wal_segment_size);
-	int fd;
-
-	if (list_length(history) > 1)
-	{
-		XLByteToSeg(own->begin, segment, wal_segment_size);
-		XLogFilePath(path, ((const TimeLineHistoryEntry *) lsecond(history))->tli, segment, wal_segment_size);
-		fd = open(path, O_RDWR | O_CLOEXEC);
-		if (fd >= 0 && pg_pread(fd, there, sizeof(there), offset) == sizeof(there) &&
-			memcmp(there, end, sizeof(end)) != 0 &&
-			(pg_pwrite(fd, end, sizeof(end), offset) != sizeof(end) || pg_fsync(fd) != 0))
-			ereport(FATAL, (errcode_for_file_access(), errmsg("pg_haops: could not write \"%s\": %m", path)));
-		if (fd >= 0)
-			close(fd);
-	}
-	list_free_deep(history);
-}
-
 void
 ha_timelines_tidy(void)
 {
@@ -351,9 +250,6 @@ ha_timelines_tidy(void)
 		ereport(LOG, (errmsg("pg_haops: removed \"%s\": %s", path, why)));
 	}
 	FreeDir(dir);
-	drop_begun(newest);
-	if (ha_history_names(&hard->history, newest, 0))
-		end_at_fork(newest);
 	pfree(control);
 	pfree(hard);
 }

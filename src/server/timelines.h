@@ -16,11 +16,6 @@
  * A standby that received more of a lost leader's WAL than the next leader has may hold that one's history file
  * already. With it as its target PostgreSQL would not start at all. Without the file it starts, and the ha worker finds
  * out that the member must be rewound. WAL receivers fetch history files anew.
- *
- * A standby receives a new timeline from the beginning of the segment in which it forks, into a file of its own. Of two
- * files for a segment, recovery reads that of the newer timeline (XLogFileReadAnyTLI(), 15 to 19). As long as the new
- * one does not reach the fork, a promotion or a restart would end before WAL that the standby has acknowledged, and
- * that is in the older file (E23; test/t/092_begun_timeline.pl). So the new file goes then.
  */
 #ifndef HA_SERVER_TIMELINES_H
 #define HA_SERVER_TIMELINES_H
@@ -28,17 +23,23 @@
 #include "core/types.h"
 
 /*
- * Puts placeholders for the numbers up to `last`, and removes a segment that was only begun. False when a number can't
+ * Puts placeholders for the numbers up to `last`. False when a number can't
  * be taken: then no promotion may be asked for. Of the ha worker, right before it asks; without an fsync: PostgreSQL
  * makes pg_wal durable when it writes the new timeline's own history file.
  */
 extern bool ha_timelines_prepare(HaTli last);
 
 /*
+ * Of a WAL receiver, before it receives a timeline at whose fork replay stands: makes the timeline's first file, a
+ * durable copy of the WAL up to the fork (E23, see receiver.h). Raises an error when it can't.
+ */
+extern void ha_timelines_begin(HaTli tli);
+
+/*
  * Of the maintenance worker, after a promotion: makes the files that a standby on an older timeline needs. Its WAL
  * sender reads the last segment of a timeline from the file of the next one (WalSndSegmentOpen(), 15 to 19). When that
  * one ends in the same segment, the promotion has renamed its file to ".partial", if there is an archive; or it was
- * only begun, and removed. "requested WAL segment has already been removed" would cost the standby a clone.
+ * never received. "requested WAL segment has already been removed" would cost the standby a clone.
  */
 extern void ha_timelines_complete(void);
 
@@ -49,7 +50,7 @@ extern bool ha_timelines_placeholder(const char *path);
  * Removes history files and WAL files of timelines that neither the control file nor this member's history nor the
  * configuration's history knows, and placeholders, unless they lie below a timeline that is known: without them
  * recovery would not find it. The same for history files of timelines that left this server's before the end of its
- * WAL, and for segments that were only begun. Before recovery, in the postmaster. When the state can't be read nothing
+ * WAL. Before recovery, in the postmaster. When the state can't be read nothing
  * is touched.
  */
 extern void ha_timelines_tidy(void);

@@ -24,12 +24,12 @@
 #include "storage/ipc.h"
 
 /* How often PostgreSQL is looked at while a decision waits for it. */
-#define STANDS_STILL_US (15 * 1000 * HA_US_PER_MS)
 #define POLL_FAST_US (2 * HA_US_PER_MS)
 #define POLL_JOINING_US (10 * HA_US_PER_MS)
 
-/* Longer than this no commit that is only being written is waited for; it decides nothing (gate.h). */
-#define DRAIN_WRITING_US (200 * HA_US_PER_MS)
+/* Longer than this no commit is waited for that is not being judged (gate.h); and in a switchover. */
+#define DRAIN_US (200 * HA_US_PER_MS)
+#define DRAIN_PLANNED_US (500 * HA_US_PER_MS)
 
 /* So long sessions have to end before a switchover; one that stays may cost a rewind. */
 #define SILENCE_US (700 * HA_US_PER_MS)
@@ -201,12 +201,23 @@ ha_world_hurry(void)
 	world.hurry = true;
 }
 
+/* Behind a gate that stays open an answer can leave later, too. */
+static HaPatience
+patience(const HaNode *node, HaUs waited_us)
+{
+	bool planned = node->role == HA_ROLE_TRANSFERRING;
+
+	if (world.hurry || world.silent || waited_us >= (planned ? DRAIN_PLANNED_US : DRAIN_US))
+		return HA_PATIENCE_NONE;
+	return node->gate.open ? HA_PATIENCE_WRITING : HA_PATIENCE_ANSWERS;
+}
+
 static void
 look_at_commits_in_flight(HaEngine *engine)
 {
 	HaUs waited_us = ha_clock_now().boot_us - world.drain_since_us;
 
-	if (!world.draining || !ha_gate_drained(!world.hurry && waited_us < DRAIN_WRITING_US))
+	if (!world.draining || !ha_gate_drained(patience(ha_engine_node(engine), waited_us)))
 		return;
 	if (world.silent && waited_us < SILENCE_US && !ha_sessions_end_all())
 		return;
@@ -223,7 +234,7 @@ ha_world_resign_in_crash(HaEngine *engine, HaUs limit_us)
 
 	ha_gate_close_lease();
 	ha_engine_resign(engine, HA_RESIGN_POSTMASTER_DIED);
-	while (!ha_gate_drained_by_death())
+	while (!ha_gate_drained(HA_PATIENCE_NONE))
 	{
 		if (ha_clock_now().boot_us >= until_us)
 			return; /* a commit may still be acknowledged: the others wait for the election timeout */
@@ -365,28 +376,6 @@ publish_views(const HaEngine *engine)
 	ha_shmem_wake(&ha_shmem->sender_proc);
 }
 
-/*
- * Does nothing come from the leader, although it has more? The receiver, the sender or the disk may hang while all of
- * them live; a synchronous commit would wait for this member without end.
- */
-static bool
-stands_still(const HaNode *node, const HaPg *pg)
-{
-	static HaLsn last_lsn = 0;
-	static HaUs since_us = 0;
-	HaUs now_us = ha_clock_now().boot_us;
-	bool behind = false;
-
-	for (uint32_t i = 0; i < node->summary_count; i++)
-		behind = behind || (node->summary[i].id == node->leader && node->summary[i].position.lsn > pg->flush_lsn);
-	if (!behind || pg->state != HA_PG_STANDBY || pg->flush_lsn != last_lsn || since_us == 0)
-	{
-		last_lsn = pg->flush_lsn;
-		since_us = now_us;
-	}
-	return now_us - since_us >= STANDS_STILL_US;
-}
-
 /* It has a vote to give, or campaigns (R14), or would if its replay were not paused. */
 static bool
 waits_for_replay(const HaNode *node)
@@ -404,10 +393,9 @@ ha_world_turn(HaEngine *engine)
 	HaPg pg;
 
 	take_times(engine);
-	ha_facts_read(&pg, ha_control_orders());
+	ha_facts_read(&pg, ha_control_orders(), ha_engine_node(engine));
 	pg.told_blocks |= ha_control_rejoin_blocks() |
 		(pg_atomic_read_u32(&ha_shmem->misconfigured) != 0 ? HA_BLOCK_MISCONFIGURED : 0);
-	pg.no_wal = pg.no_wal || stands_still(ha_engine_node(engine), &pg);
 	pg.held_shut = held_shut(ha_engine_node(engine), &pg);
 	ha_engine_facts(engine, &pg);
 	ha_engine_serve(engine);

@@ -175,11 +175,11 @@ sim_check_judged(SimWorld *w, const SimHost *h, const SimCommit *c)
 }
 
 /*
- * Whoever may take part in electing x, as it is now: configuration and WAL not ahead of x's (R11, R12). `now`:
- * without those whose ha worker can't run before there is a leader to copy from.
+ * Whoever may take part in electing x, as it is now: configuration and WAL not ahead of x's (R11, R12). Those whose
+ * data is not whole come into *incomplete: they count for the majority (R14); `now`: for nothing else.
  */
 static HaSet
-would_grant(SimWorld *w, const SimHost *x, bool now)
+would_grant(SimWorld *w, const SimHost *x, bool now, HaSet *incomplete)
 {
 	const HaConfig *config = &x->durable.config;
 	HaPosition position = sim_wal_position(&w->wal, x->pg.tip);
@@ -189,9 +189,14 @@ would_grant(SimWorld *w, const SimHost *x, bool now)
 	{
 		const SimHost *v = sim_host_of(w, config, ha_set_first(s));
 
-		if (v == NULL || v->out || (now && v->pg.half_done) ||
-			ha_version_compare(v->durable.config.version, config->version) > 0)
+		if (v == NULL || v->out || ha_version_compare(v->durable.config.version, config->version) > 0)
 			continue;
+		if (v->pg.half_done || v->pg.consistent_at >= 0)
+		{
+			*incomplete |= ha_set_of(ha_set_first(s));
+			if (now)
+				continue;
+		}
 		if (!v->witness &&
 			(w->wal.record[v->pg.tip].rogue || ha_position_compare(sim_wal_position(&w->wal, v->pg.tip), position) > 0))
 			continue;
@@ -202,9 +207,10 @@ would_grant(SimWorld *w, const SimHost *x, bool now)
 
 /* Would this set elect x, by x's configuration (R15)? */
 static bool
-would_elect(const HaConfig *config, HaSet set)
+would_elect(const HaConfig *config, HaSet whole, HaSet incomplete)
 {
-	HaSet data = set & ha_config_data_voters(config);
+	HaSet set = whole | incomplete;
+	HaSet data = whole & ha_config_data_voters(config);
 	HaSet others = config->rule.sync_set & ~ha_set_of(config->leader);
 
 	if (2 * ha_set_count(set & config->voters) <= ha_set_count(config->voters))
@@ -220,10 +226,12 @@ bool
 sim_check_electable(SimWorld *w, const SimHost *x, bool now)
 {
 	const HaConfig *config = &x->durable.config;
+	HaSet incomplete = 0;
+	HaSet whole = would_grant(w, x, now, &incomplete);
 
 	return !x->witness && !x->out && !x->pg.half_done && x->pg.consistent_at < 0 && !w->wal.record[x->pg.tip].rogue &&
 		(config->paused ? config->leader == x->id : ha_set_has(ha_config_data_voters(config), x->id)) &&
-		would_elect(config, would_grant(w, x, now));
+		would_elect(config, whole, incomplete);
 }
 
 /* What 2.1 and 2.2 are for: from this moment on no election that the members could hold loses the entry. */

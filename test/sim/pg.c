@@ -48,7 +48,7 @@ sim_pg_facts(const SimWorld *w, SimHost *h)
 	HaPg facts = {0};
 
 	if (!sim_pg_alive(h))
-		return facts;
+		return HA_PG_OF_DEPUTY;
 	facts.state = primary ? HA_PG_PRIMARY : pg->state == SIM_PG_STARTING ? HA_PG_STARTING : HA_PG_STANDBY;
 	facts.blocks = pg->blocks | (w->now < pg->paused_until ? HA_BLOCK_PAUSED_REPLAY : 0) |
 		(pg->state == SIM_PG_STARTING ? HA_BLOCK_INCONSISTENT : 0);
@@ -131,10 +131,12 @@ recover(SimWorld *w, SimHost *h)
 void
 sim_pg_start(SimWorld *w, SimHost *h)
 {
+	sim_worker_end(w, h); /* the deputy */
 	if (h->pg.half_done)
 	{
 		/* The marker of an interrupted rewind is found first (S43). */
 		h->pg.state = SIM_PG_REJOINING;
+		sim_timer_set(h, SIM_TIMER_WORKER, w->now + SIM_MS);
 		sim_timer_set(h, SIM_TIMER_PG, w->now + sim_between(w, 20 * SIM_MS, 100 * SIM_MS));
 		return;
 	}

@@ -1,14 +1,14 @@
 /*
  * rejoin.c: what the program does to a stopped server so that it can follow; see pg.h.
  *
- * The ha worker does not run meanwhile. What is assumed of the program, beyond running pg_rewind:
+ * A deputy runs in the place of the ha worker. What is assumed of the program, beyond running pg_rewind:
  *	- It copies only from a node that holds WAL of the deciding term or a later one, so that nothing that this member
  *	  shares with the leader is given up.
  *	- It compares the histories itself with those of the very source that it copies from, and clones when they collide,
  *or when pg_rewind finds nothing to do.
  *	- When the copy is done, and before PostgreSQL starts, the state file's history becomes the source's.
  *	- As long as nothing was touched, and nobody to copy from is found, it gives up after a while and starts the server
- *	  as it is: its vote may be needed. Once something was touched it goes on until it succeeds.
+ *	  as it is: it may have to lead. Once something was touched it goes on until it succeeds.
  */
 #include "test/sim/world.h"
 
@@ -20,6 +20,8 @@ sim_rejoin_begin(SimWorld *w, SimHost *h, const HaEffects *fx)
 	SimPg *pg = &h->pg;
 	SimHost *leader = fx->rejoin_leader == 0 ? NULL : sim_host_of(w, &h->node.hard.config, fx->rejoin_leader);
 	HaTerm term = h->node.hard.term;
+	bool copies = fx->rejoin.lineage != HA_LINEAGE_STREAM;
+	bool slow = copies && w->calm_from == SIM_NEVER && sim_chance(w, 300);
 
 	if (!sim_pg_alive(h) || pg->state == SIM_PG_DYING)
 		return;
@@ -41,7 +43,12 @@ sim_rejoin_begin(SimWorld *w, SimHost *h, const HaEffects *fx)
 	sim_worker_end(w, h);
 	sim_pg_crash(w, h, true);
 	pg->state = SIM_PG_REJOINING;
-	sim_timer_set(h, SIM_TIMER_PG, w->now + sim_between(w, 30 * SIM_MS, 400 * SIM_MS));
+	sim_timer_set(h, SIM_TIMER_PG,
+				  w->now +
+					  sim_between(w, 30 * SIM_MS,
+								  slow ? 3 * (SimUs) w->plan.election_timeout_ms * SIM_MS : 400 * SIM_MS));
+	if (copies)
+		sim_timer_set(h, SIM_TIMER_WORKER, w->now + sim_between(w, SIM_MS, 30 * SIM_MS));
 }
 
 /* Can this node be copied from? */

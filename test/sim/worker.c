@@ -216,7 +216,8 @@ void
 sim_worker_start(SimWorld *w, SimHost *h)
 {
 	sim_timer_set(h, SIM_TIMER_WORKER, SIM_NEVER);
-	if (h->running || !h->powered || h->out || (!h->witness && (!sim_pg_alive(h) || h->pg.state == SIM_PG_DYING)))
+	if (h->running || !h->powered || h->out ||
+		(!h->witness && (h->pg.state == SIM_PG_DOWN || h->pg.state == SIM_PG_DYING)))
 		return;
 	h->running = true;
 	h->pending = false;

@@ -4,8 +4,8 @@
 use strict;
 use warnings;
 use Test::More;
-use IO::Socket::UNIX;
 use HaOps;
+use HaWire;
 
 my $cluster = HaOps->new(
 	nodes => 1, options => "pg_haops.election_timeout = 1s\npg_haops.heartbeat_interval = 100ms\n"
@@ -30,47 +30,6 @@ sub unfence
 	kill 'CONT', $pid;
 	$cluster->until_true(sub { $cluster->sql('n1', 'SELECT open FROM haops.fence') eq 't' }, 'the lease is back');
 	return;
-}
-
-# ---- A client that sends messages as they are, and may send several before it asks for an answer ----
-
-sub message
-{
-	my ($type, $text) = @_;
-
-	return $type . pack('N', length($text) + 4) . $text;
-}
-
-sub extended
-{
-	my ($query) = @_;
-
-	return message('P', "\0$query\0" . pack('n', 0)) . message('B', "\0\0" . pack('nnn', 0, 0, 0))
-	  . message('E', "\0" . pack('N', 0));
-}
-
-sub connect_raw
-{
-	my $port = $cluster->node('n1')->{port};
-	my $socket = IO::Socket::UNIX->new(Peer => $cluster->dir . "/.s.PGSQL.$port") or die "no connection: $!";
-	my $user = getpwuid($<);
-
-	syswrite $socket, message('', pack('N', 196608) . "user\0$user\0database\0postgres\0\0");
-	read_until($socket, qr/Z\x00\x00\x00\x05I$/);
-	return $socket;
-}
-
-# Everything until it looks like this, or until the server closes.
-sub read_until
-{
-	my ($socket, $like) = @_;
-	my $all = '';
-
-	while ($all !~ $like)
-	{
-		sysread($socket, $all, 65536, length $all) or last;
-	}
-	return $all;
 }
 
 # ---- The answer comes when the lease has ended ----
@@ -119,7 +78,7 @@ is(late_psql(sprintf($several, 4, 100_000)), '', 'and a result that is larger th
 is(late(
 		sub
 		{
-			my $socket = connect_raw();
+			my $socket = connect_raw($cluster, 'n1');
 
 			syswrite $socket, join('', map { extended($_) } 'BEGIN', 'INSERT INTO t VALUES (5)', 'COMMIT',
 				'SELECT pg_advisory_lock(7)') . message('S', '');
@@ -130,6 +89,18 @@ is(late(
 is($cluster->sql('n1', "SELECT string_agg(i::text, ' ' ORDER BY i) FROM t"), '1 2 2 3 4 5',
 	'they are committed, and nobody was told');
 cmp_ok($cluster->sql('n1', 'SELECT unacknowledged FROM haops.fence'), '>=', 4, 'which is counted');
+
+# ---- A statement that is refused, and its transaction goes on ----
+
+my $session = $cluster->session('n1');
+$session->do('BEGIN; SAVEPOINT s');
+like($session->error("COMMIT PREPARED 'none'"), qr/cannot run inside a transaction block/, 'COMMIT PREPARED fails');
+$session->do('ROLLBACK TO s; CREATE TABLE after_savepoint ()');
+my $stopped = fence();
+like($session->error("PREPARE TRANSACTION 'late'"), qr/does not hold the lease|administrator command/,
+	'and has not admitted the transaction');
+unfence($stopped);
+is($cluster->sql('n1', 'SELECT count(*) FROM pg_prepared_xacts'), '0', 'which has left nothing');
 
 # ---- What is done before the commit ----
 

@@ -169,19 +169,10 @@ File::Copy::copy("$dir/hba.kept", $hba);
 $cluster->run_ok('pg_ctl', '-D', $cluster->data('n1'), 'reload');
 
 # A copy that fails half way: the member is taken out again, the copy removed. Other stories share the program.
-{
-	my ($bin) = grep { -x "$_/pg_basebackup" } split(/:/, $ENV{PATH});
-
-	rename "$bin/pg_basebackup", "$bin/pg_basebackup.kept" or die $!;
-	open(my $fake, '>', "$bin/pg_basebackup") or die $!;
-	print $fake "#!/bin/sh\ncase \"\$*\" in *$dir/*) ;; *) exec \$0.kept \"\$@\" ;; esac\n"
-		. "mkdir -p \"\$2\"; echo half >\"\$2/half\"; "
-		. "echo 'pg_basebackup: error: the disk is on fire' >&2; exit 1\n";
-	close $fake;
-	chmod 0755, "$bin/pg_basebackup";
-	refused('a copy that fails', 1, 'the disk is on fire', "$dir/n3", join_words());
-	rename "$bin/pg_basebackup.kept", "$bin/pg_basebackup" or die $!;
-}
+$cluster->replace_program('pg_basebackup',
+	'mkdir -p "$2"; echo half >"$2/half"; echo "pg_basebackup: error: the disk is on fire" >&2; exit 1');
+refused('a copy that fails', 1, 'the disk is on fire', "$dir/n3", join_words());
+$cluster->replace_program('pg_basebackup');
 is(join(',', map { $_->{name} } @{ $cluster->status('n1')->{members} }), 'n1,n2,w1', 'nobody was added');
 
 # ---- The state of a member ----

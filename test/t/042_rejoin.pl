@@ -9,7 +9,6 @@ use HaOps;
 # With two witnesses one node of three can lead.
 my $cluster = HaOps->new(nodes => 3, witnesses => 2);
 my $dir = $cluster->dir;
-my ($bin) = grep { -x "$_/pg_rewind" } split(/:/, $ENV{PATH});
 my $round = 0;
 
 sub pg_haops { return $cluster->run('pg_haops', @_) }
@@ -74,11 +73,7 @@ sub break_pg_rewind
 	my ($how, $name) = @_;
 	my $data = $cluster->data($name);
 
-	rename "$bin/pg_rewind", "$bin/pg_rewind.kept" or die $!;
-	open(my $fake, '>', "$bin/pg_rewind") or die $!;
-	print $fake <<"END";
-#!/bin/bash
-real=\${0%/*}/pg_rewind.kept
+	$cluster->replace_program('pg_rewind', <<"END");
 # Another one may be rewound, too, when the first to be elected did not stay.
 [[ "\$*" = *$data* ]] || exec "\$real" "\$@"
 case "\$*" in
@@ -107,19 +102,11 @@ fi
 [ $how = fails ] || kill -KILL \$PPID
 exit 1
 END
-	close $fake;
-	chmod 0755, "$bin/pg_rewind";
 	unlink "$dir/broken";
 	return;
 }
 
-sub mend_pg_rewind
-{
-	rename "$bin/pg_rewind.kept", "$bin/pg_rewind" if -e "$bin/pg_rewind.kept";
-	return;
-}
-
-END { mend_pg_rewind() }
+sub mend_pg_rewind { return $cluster->replace_program('pg_rewind') }
 
 sub until_logged
 {

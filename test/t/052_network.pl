@@ -50,6 +50,7 @@ sub writer
 	my ($name) = @_;
 	my $writer = { map { $_ => $cluster->dir . "/writer.$_" } qw(in out err) };
 
+	$cluster->until_synchronous($cluster->others($name));
 	open(my $in, '>', $writer->{in}) or die $!;
 	print $in "\\set VERBOSITY terse\n", map { "INSERT INTO t VALUES ($_) RETURNING i;\n" } $rows + 1 .. $rows + 20000;
 	close $in;

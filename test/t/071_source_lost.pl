@@ -10,7 +10,6 @@ use HaOps;
 
 # With two witnesses one node of three can lead.
 my $cluster = HaOps->new(nodes => 3, witnesses => 2);
-my ($bin) = grep { -x "$_/pg_rewind" } split(/:/, $ENV{PATH});
 
 # Rows that no standby gets, and the end of the leader.
 sub freeze_senders
@@ -28,22 +27,6 @@ sub lose
 	$cluster->until_true(sub { !$cluster->postmaster($leader) }, "$leader is gone");
 	return;
 }
-
-# Every rewind of this cluster fails as long as there is this program in its place. Other stories share it.
-sub break_pg_rewind
-{
-	rename "$bin/pg_rewind", "$bin/pg_rewind.kept" or die $!;
-	open(my $fake, '>', "$bin/pg_rewind") or die $!;
-	print $fake "#!/bin/sh\ncase \"\$*\" in *" . $cluster->dir . "/*) ;; *) exec \$0.kept \"\$@\" ;; esac\n"
-	  . "echo 'pg_rewind: error: no free connection'\nexit 1\n";
-	close $fake or die $!;
-	chmod 0755, "$bin/pg_rewind";
-	return;
-}
-
-sub mend_pg_rewind { return -e "$bin/pg_rewind.kept" && rename "$bin/pg_rewind.kept", "$bin/pg_rewind" }
-
-END { mend_pg_rewind() }
 
 $cluster->sql('n1', 'CREATE TABLE t AS SELECT generate_series(1, 1000) AS i');
 my @senders = freeze_senders('n1');
@@ -65,7 +48,7 @@ lose($source, @senders);
 eval { $load->{run}->finish };
 is($cluster->until_writable(30, $next), $next, 'the third one leads, without the WAL of the second');
 
-break_pg_rewind();
+$cluster->replace_program('pg_rewind', 'echo "pg_rewind: error: no free connection"; exit 1');
 my $from = length $cluster->log_of('n1');
 $cluster->start('n1');
 $cluster->until_logged('n1', qr/tried again in/, $from);
@@ -74,7 +57,7 @@ like(substr($cluster->log_of('n1'), $from), qr/consistent recovery state reached
 
 $cluster->kill_postmaster('n1');
 copy($_, $cluster->data('n1') . '/pg_wal/') or die $! for glob $cluster->data($next) . '/pg_wal/*.history';
-mend_pg_rewind();
+$cluster->replace_program('pg_rewind');
 $from = length $cluster->log_of('n1');
 $cluster->start('n1');
 like(substr($cluster->log_of('n1'), $from),

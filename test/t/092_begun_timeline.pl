@@ -1,9 +1,10 @@
-# E23: a standby that has just begun to receive the next leader's timeline has WAL twice: whole in the file of the old
-# timeline, and its beginning in that of the new one, which PostgreSQL prefers. When the leader is lost in that moment,
-# the standby leads with all that it has acknowledged; when it is restarted, too.
+# E23: a standby that has just begun to receive the next leader's timeline has WAL twice, and PostgreSQL prefers the
+# file of the new timeline. That one is whole from its first moment. When the leader is lost then, the standby leads
+# with all that it has acknowledged; when it is restarted, too.
 use strict;
 use warnings;
 use Test::More;
+use Digest::MD5 qw(md5_hex);
 use HaOps;
 
 my $cluster = HaOps->new(nodes => 2, witnesses => 1, sync => 1, options => "pg_haops.election_timeout = 1s\n" .
@@ -15,6 +16,15 @@ sub timelines
 {
 	my ($name) = @_;
 	return map { m{/([0-9A-F]{8})[0-9A-F]{16}$} ? hex $1 : () } glob $cluster->data($name) . '/pg_wal/0*';
+}
+
+# Of the first 10 MB of the file.
+sub beginning
+{
+	my ($path) = @_;
+	open(my $in, '<:raw', $path) or die "$path: $!";
+	read($in, my $bytes, 10 << 20);
+	return md5_hex($bytes);
 }
 
 sub title
@@ -50,12 +60,15 @@ for my $restart (0, 1)
 	my $old = $cluster->until_writable;
 	my ($new) = $cluster->others($old);
 
-	$cluster->until_streaming($new, $old);
+	$cluster->until_synchronous($new);
 	$cluster->sql($old, $_) for 'SELECT pg_switch_wal()', 'CHECKPOINT',
 		"INSERT INTO bulk SELECT repeat('x', 900) FROM generate_series(1, 12000)",
 		'INSERT INTO t SELECT generate_series(1, 10)';
 	$rows += 10;
+	my $segment = substr($cluster->sql($old, 'SELECT pg_walfile_name(pg_current_wal_lsn())'), 8);
 	my $receiver = catch_switchover($old, $new);
+	my ($newer, $older) = reverse glob $cluster->data($old) . "/pg_wal/*$segment";
+	is(beginning($newer), beginning($older), 'whichever of its pages reach the disk, the new file has the old WAL');
 	kill 'KILL', $cluster->pids($new);
 	$cluster->until_true(sub { !$cluster->postmaster($new) }, "$new has lost its power");
 	if ($restart)

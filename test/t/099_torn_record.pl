@@ -40,10 +40,15 @@ truncate $file, $segment or die $!;
 
 is($cluster->until_writable(undef, $new), $new, "$new leads");
 $cluster->sql($new, "INSERT INTO t VALUES ($_)") for 2 .. 5;
+$cluster->sql($new, "SELECT pg_logical_emit_message(true, 'beyond the segment', repeat('b', 200000))");
+my $from = length $cluster->log_of($old);
 $cluster->start($old);
 $cluster->until_true(sub { ($cluster->sql_or_error($old, 'SELECT count(*) FROM t') // '') eq '5' },
 	"$old has all rows");
 pass("$old follows it, and has all rows");
+my $behind = sprintf('0/%X', hex(substr($next, 16)) * $segment);
+unlike(substr($cluster->log_of($old), $from), qr/streaming (?:WAL from primary )?at $behind /,
+	'no receiver has started behind the gap');
 $cluster->until_streaming($old, $new);
 $cluster->until_true(sub {
 		($cluster->run('pg_haops', 'status', '--data', $cluster->data($new)))[1] =~ /commits wait for 1 of 1/ },

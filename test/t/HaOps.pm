@@ -27,6 +27,7 @@ BEGIN
 		my ($signal, @pids) = @_;
 
 		Carp::croak("no process to send SIG$signal to") if grep { !$_ || $_ !~ /^-?\d+$/ || $_ == -1 } @pids;
+		CORE::kill('STOP', @pids) if $signal eq 'KILL' && @pids > 1;    # at one moment: none sees another one end
 		return CORE::kill($signal, @pids);
 	};
 }
@@ -77,9 +78,12 @@ sub new
 	push @alive, $self;
 	Scalar::Util::weaken($alive[-1]);
 
+	$ENV{HAOPS_STAND_INS} = $self->{dir};
 	$self->create($args{sync} // 0);
 	$self->join_node("n$_") for 2 .. ($args{nodes} // 3);
 	$self->join_witness("w$_") for 1 .. ($args{witnesses} // 0);
+	$self->until_synchronous($self->others($self->until_true(sub { $self->leader }, 'somebody leads')))
+	  if $args{sync};
 	return $self;
 }
 
@@ -427,7 +431,46 @@ sub until_streaming
 	return;
 }
 
+# Until all these standbys are in the synchronous set, and know it: only then one of them can replace the leader.
+sub until_synchronous
+{
+	my ($self, @names) = @_;
+
+	for my $name (@names)
+	{
+		$self->until_true(
+			sub {
+				my %sync = map { $_->{name} => $_->{sync} // '' } @{ ($self->status($name) // {})->{members} // [] };
+				return !grep { ($sync{$_} // '') ne 'quorum' } @names;
+			}, "commits wait for $name");
+	}
+	return;
+}
+
 # ---- Faults ----
+
+# These lines of bash run before pg_basebackup, pg_receivewal or pg_rewind, which is "$real", or in its place when they
+# exit. Without lines it is as before.
+sub replace_program
+{
+	my ($self, $program, $lines) = @_;
+
+	open(my $script, '>', "$self->{dir}/$program.new") or croak $!;
+	print $script $lines // '', "\n";
+	close $script or croak $!;
+	rename "$self->{dir}/$program.new", "$self->{dir}/$program" or croak $!;
+	return;
+}
+
+# Kills all processes of a node.
+sub power_off
+{
+	my ($self, $name) = @_;
+
+	kill 'KILL', $self->pids($name);
+	$self->until_true(sub { !$self->postmaster($name) }, "$name has lost its power");
+	return;
+}
 
 # Starts a node and leaves it alone: what comes of it is the story's matter.
 sub begin_start

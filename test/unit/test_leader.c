@@ -204,7 +204,7 @@ told_of_other(void)
 	return 0;
 }
 
-/* R38: a member that leaves to be rewound says so, and the leader tells the others, who wait for it: for a minute. */
+/* R38: a member that leaves to be rewound says so, and the leader tells the others: for a minute. */
 static void
 a_member_that_leaves_to_be_rewound_is_expected(void **state)
 {
@@ -217,32 +217,6 @@ a_member_that_leaves_to_be_rewound_is_expected(void **state)
 	assert_true(told_of_other() & HA_BLOCK_BEING_COPIED);
 	leader.heard_us[other] -= 61 * 1000 * HA_US_PER_MS;
 	assert_false(told_of_other() & HA_BLOCK_BEING_COPIED);
-}
-
-/* R38: two of three that must be rewound are so one after the other; who waits, does so for a minute at most. */
-static void
-members_are_rewound_in_turn(void **state)
-{
-	HaId third = 6 - leader.hard.id - other;
-	HaNode first = town->house[other < third ? other : third].node;
-	HaNode second = town->house[other < third ? third : other].node;
-
-	(void) state;
-	for (uint32_t i = 0; i < second.summary_count; i++)
-	{
-		if (second.summary[i].id != leader.hard.id)
-			first.summary[i].joined_term = second.summary[i].joined_term = 0;
-	}
-	assert_false(ha_lineage_waits(&first));
-	assert_true(ha_lineage_waits(&second));
-	for (uint32_t i = 0; i < second.summary_count; i++)
-	{
-		if (second.summary[i].id == first.hard.id)
-			second.summary[i].blocks |= HA_BLOCK_BEING_COPIED;
-	}
-	assert_true(ha_lineage_waits(&second));
-	second.now.boot_us += 61 * 1000 * HA_US_PER_MS;
-	assert_false(ha_lineage_waits(&second));
 }
 
 /* The other standby, whose receiver stops: the pre-vote for its own campaign is won. */
@@ -324,7 +298,6 @@ main(void)
 		cmocka_unit_test_setup_teardown(a_promotion_that_does_not_begin_fails_soon, setup, teardown),
 		cmocka_unit_test_setup_teardown(a_new_member_supports_no_earlier_leader, setup, teardown),
 		cmocka_unit_test_setup_teardown(a_member_that_leaves_to_be_rewound_is_expected, setup, teardown),
-		cmocka_unit_test_setup_teardown(members_are_rewound_in_turn, setup, teardown),
 		cmocka_unit_test_setup_teardown(a_candidate_votes_for_who_was_faster, setup, teardown),
 		cmocka_unit_test_setup_teardown(a_candidate_gives_up_for_a_new_leader, setup, teardown),
 	};

@@ -240,25 +240,17 @@ test_untold(void **state)
 	assert_true(silent);
 }
 
-/* A member is away for a clone only while the others are a majority. */
+/* A member begins a clone when no other one is being copied; its deputy keeps the majority. */
 static void
 test_spared(void **state)
 {
 	(void) state;
 	status.id = 2;
-	assert_true(ha_members_spared(&status));
 	status.summary[2].seen_ms = 3001;
-	assert_false(ha_members_spared(&status));
-	status.summary[2].seen_ms = 0;
+	assert_true(ha_members_spared(&status));
 	status.summary[2].blocks = HA_BLOCK_BEING_COPIED;
 	assert_false(ha_members_spared(&status));
-
-	/* Two that need a clone: the leader could not spare both. */
-	status.summary[1].blocks = status.summary[2].blocks = HA_BLOCK_NEEDS_CLONE;
-	assert_true(ha_members_spared(&status));
-	status.id = 3;
-	assert_false(ha_members_spared(&status));
-	status.summary[1].blocks = 0;
+	status.summary[2].blocks |= HA_BLOCK_NEEDS_CLONE; /* its rewind has come to nothing */
 	assert_true(ha_members_spared(&status));
 	status.leader = 0;
 	assert_false(ha_members_spared(&status));

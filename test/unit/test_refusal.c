@@ -21,6 +21,7 @@ static HaPg pg;
 static HaNode voter;
 static HaMessage question;
 static HaNow now;
+static HaPosition told; /* by the last answer */
 static bool seen[HA_REFUSAL_COUNT][HA_MESSAGE_TYPE_MAX + 1];
 
 static HaEffects
@@ -84,6 +85,7 @@ answer(HaMessageType type)
 		assert_int_equal(fx.send[i].to, ha_set_of(question.from));
 		assert_int_equal(node.hard.voted_for == question.from && fx.persist,
 						 type == HA_MESSAGE_VOTE && fx.send[i].message.refusal == HA_REFUSAL_NONE);
+		told = fx.send[i].message.position;
 		seen[fx.send[i].message.refusal][type] = true;
 		return fx.send[i].message.refusal;
 	}
@@ -103,6 +105,29 @@ it_votes_for_an_equal_candidate(void **state)
 {
 	(void) state;
 	assert_both(HA_REFUSAL_NONE);
+}
+
+/* R14: its WAL ends before its data is consistent, so it may have acknowledged more than the candidate holds. */
+static void
+an_incomplete_member_votes_as_a_witness(void **state)
+{
+	(void) state;
+	voter.pg.state = HA_PG_STARTING;
+	voter.pg.blocks = HA_BLOCK_INCONSISTENT;
+	assert_both(HA_REFUSAL_NONE);
+	assert_int_equal(told.lsn, 0);
+
+	/* All that it has acknowledged lies before the beginning of a later leader. */
+	voter.pg = HA_PG_OF_DEPUTY;
+	ha_history_append(&voter.hard.config.history, (HaHistoryEntry){8, 4, END_LSN + 8});
+	voter.hard.config.tli_max = 4;
+	question.version.term = voter.hard.config.version.term = voter.hard.term = 8;
+	question.term = 9;
+	assert_both(HA_REFUSAL_NONE);
+	assert_int_equal(told.lsn, 0);
+	question.position.lsn += 8;
+	assert_both(HA_REFUSAL_NONE);
+	assert_int_equal(told.lsn, END_LSN + 8);
 }
 
 static void
@@ -294,6 +319,7 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(it_votes_for_an_equal_candidate, setup),
+		cmocka_unit_test_setup(an_incomplete_member_votes_as_a_witness, setup),
 		cmocka_unit_test_setup(held_when_it_has_resigned, setup),
 		cmocka_unit_test_setup(stranger_when_the_candidate_is_no_voter, setup),
 		cmocka_unit_test_setup(term_when_it_is_not_new, setup),

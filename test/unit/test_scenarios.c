@@ -1126,7 +1126,7 @@ copied_member_is_not_lost(void **state)
 	town_kill(town, other, false);
 	town->house[first].pg.copies = ha_set_of(other);
 	town_run(town, 60000);
-	assert_int_equal(seen_ms(first, other), 3001);
+	assert_in_range(seen_ms(first, other), 0, 3000);
 	town->house[first].pg.copies = 0;
 	town_run(town, 10000);
 	assert_in_range(seen_ms(first, other), 9000, 11000);

@@ -1,6 +1,5 @@
 # Two of three are up: a member that was rewound, and its source, which led and restarts before the last WAL was fetched
-# from it. It can't be elected without the other one's vote, which waits for a leader: so that one's server starts as it
-# is.
+# from it. It can't be elected without the other one's vote, which waits for a leader: its deputy votes (R38).
 # Rare: left to CI.
 use strict;
 use warnings;
@@ -10,21 +9,6 @@ use HaOps;
 my $cluster = HaOps->new(nodes => 3,
 	options => "pg_haops.election_timeout = 1s\npg_haops.heartbeat_interval = 100ms\nautovacuum = off");
 my $old = $cluster->until_writable;
-my ($bin) = grep { -x "$_/pg_receivewal" } split(/:/, $ENV{PATH});
-
-# It fails, for this cluster only. Other stories share it.
-sub break_receivewal
-{
-	rename "$bin/pg_receivewal", "$bin/pg_receivewal.kept" or die $!;
-	open(my $fake, '>', "$bin/pg_receivewal") or die $!;
-	print $fake "#!/bin/sh\ncase \"\$*\" in *" . $cluster->dir . "/*) ;; *) exec \$0.kept \"\$@\" ;; esac\n"
-	  . "echo 'pg_receivewal: error: no free connection'\nexit 1\n";
-	close $fake or die $!;
-	chmod 0755, "$bin/pg_receivewal";
-	return;
-}
-
-END { rename "$bin/pg_receivewal.kept", "$bin/pg_receivewal" if $bin && -e "$bin/pg_receivewal.kept" }
 
 $cluster->until_streaming($_, $old) for $cluster->others($old);
 $cluster->sql($old, 'CREATE TABLE t (i int)');
@@ -37,7 +21,7 @@ my $source = $cluster->until_writable(undef, $cluster->others($old));
 my ($third) = grep { $_ ne $source } $cluster->others($old);
 $cluster->until_streaming($third, $source);
 
-break_receivewal();
+$cluster->replace_program('pg_receivewal', 'echo "pg_receivewal: error: no free connection"; exit 1');
 my $from = length $cluster->log_of($old);
 $cluster->begin_start($old);
 $cluster->until_logged($old, qr/can't be fetched/, $from);
@@ -47,8 +31,7 @@ kill 'KILL', split ' ', $cluster->sql($source, "SELECT pid FROM pg_stat_activity
 $cluster->until_true(sub { ($cluster->sql_or_error($source, 'SELECT pg_is_in_recovery()') // '') eq 't' },
 	"$source has restarted as a standby");
 is($cluster->until_writable(90, $source), $source, 'it leads again, by the vote of the other one');
-like(substr($cluster->log_of($old), $from),
-	qr/nobody leads: the server starts without the last WAL of $source, to vote/, 'which says so');
+$cluster->replace_program('pg_receivewal');
 $cluster->start($third);
 $cluster->until_streaming($_, $source) for $old, $third;
 is($cluster->sql($old, 'SELECT count(*) FROM t'), '0', 'and all follow');

@@ -1,0 +1,20 @@
+/*
+ * receiver.h: what a WAL receiver does before it receives a new timeline, so that a standby holds all that it says.
+ *
+ * E23: a new timeline is received from the beginning of the segment in which it forks, into a file of its own. Of two
+ * files for a segment, recovery reads that of the newer timeline (XLogFileReadAnyTLI(), 15 to 19), whatever has arrived
+ * of it, and whichever of its pages have reached the disk. So the new file begins as a durable copy of the old one, and
+ * the receiver only overwrites its first part with the same bytes. 092_begun_timeline.pl watches it.
+ *
+ * E24: the old timeline can end in the midst of a record that crosses the end of a segment. Recovery then asks for the
+ * next segment of the new timeline, and a receiver would report WAL as flushed behind a gap. None starts there. The
+ * server restarts, reads the copy, which ends at the fork, and asks for what is really next. 099_torn_record.pl watches
+ * it.
+ */
+#ifndef HA_SERVER_RECEIVER_H
+#define HA_SERVER_RECEIVER_H
+
+/* Called once, in _PG_init, when this server is a member. Loads libpqwalreceiver. */
+extern void ha_receiver_install(void);
+
+#endif
