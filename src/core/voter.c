@@ -12,8 +12,8 @@
 static HaRefusal
 bound_by_time(const HaNode *node, const HaMessage *m)
 {
-	bool own_lease = ha_role_leads(node->role) && node->role != HA_ROLE_TRANSFERRING &&
-		node->now.boot_us < ha_round_lease(node);
+	bool handed_over = node->role == HA_ROLE_TRANSFERRING && node->transfer_sent; /* no answer leaves any more */
+	bool own_lease = ha_role_leads(node->role) && !handed_over && node->now.boot_us < ha_round_lease(node);
 
 	if (!ha_until_over(node->lockout_until, node->now))
 		return HA_REFUSAL_LOCKOUT;

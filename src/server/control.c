@@ -15,6 +15,7 @@
 #include "ops/members.h"
 #include "replication/walsender_private.h"
 #include "server/facts.h"
+#include "server/gate.h"
 #include "server/guc.h"
 #include "server/orders.h"
 #include "server/promotion.h"
@@ -170,6 +171,16 @@ ha_control_checkpoint(void)
 {
 	pg_atomic_fetch_add_u32(&ha_shmem->checkpoint_asked, 1);
 	ha_shmem_wake(&ha_shmem->maintenance_proc);
+}
+
+HaLsn
+ha_control_flush(void)
+{
+	HaLsn lsn = ha_gate_wal_end();
+
+	pg_atomic_write_u64(&ha_shmem->flush_wanted, lsn);
+	ha_shmem_wake(&ha_shmem->maintenance_proc);
+	return lsn;
 }
 
 static void

@@ -38,6 +38,12 @@ extern void ha_control_promote(HaTli last);
 extern void ha_control_checkpoint(void);
 
 /*
+ * Of a primary: asks the maintenance worker to flush all WAL so far, and returns its end; does not wait. The WAL writer
+ * would take up to wal_writer_delay, while a switchover waits.
+ */
+extern HaLsn ha_control_flush(void);
+
+/*
  * Stops the server so that it comes back as a standby. When its WAL is the leader's so far: at once, for a shutdown in
  * good order would write a checkpoint, and that would have to be rewound. Else in good order: walsenders first, so that
  * a silent standby does not hold it up; then the postmaster, fast. See ha_control_may_leave().

@@ -6,10 +6,8 @@
  *	COMMIT, autocommit, COMMIT in a procedure, a commit of logical replication's apply: XACT_EVENT_PRE_COMMIT, COMMIT
  *	PREPARE TRANSACTION: XACT_EVENT_PRE_PREPARE and PREPARE
  *	COMMIT PREPARED, ROLLBACK PREPARED: at PRE_COMMIT they are done already (E1), so ProcessUtility is asked before
- *	nextval, setval, messages for logical decoding outside of the transaction, restore points: without an xid and
- *		perhaps without WAL of their own; a call of these functions makes the transaction one that writes
+ *	nextval, setval, NOTIFY, messages for logical decoding, restore points, statements that change no row: see writes.h
  *	large objects, TRUNCATE, CREATE DATABASE, VACUUM FULL, ANALYZE and the like: by their xid, as any other
- *	NOTIFY alone: takes its xid after PRE_COMMIT, so it is judged after the commit only
  *	CREATE and DROP of databases, tablespaces and subscriptions: change files or another server before the commit, so
  *		they are asked before they begin as well
  *	plain VACUUM, CHECKPOINT, pruning and hint bits of a SELECT: nothing that a client could miss later; not checked
@@ -23,8 +21,7 @@
 #include <signal.h>
 
 #include "access/xact.h"
-#include "catalog/objectaccess.h"
-#include "catalog/pg_proc.h"
+#include "executor/spi.h"
 #include "io/clock.h"
 #include "io/login.h"
 #include "libpq/libpq-be.h"
@@ -35,9 +32,11 @@
 #include "server/holders.h"
 #include "server/guc.h"
 #include "server/publisher.h"
+#include "server/sessions.h"
+#include "server/writes.h"
+#include "storage/ipc.h"
 #include "tcop/dest.h"
 #include "tcop/utility.h"
-#include "utils/fmgroids.h"
 
 #define LEASE_POLL_MS 10
 #define COMMIT_BYTES 8192 /* what is still to be written: more than a usual commit record */
@@ -45,22 +44,29 @@
 /* What is known of this process' present transaction. */
 static struct
 {
-	bool effect;				/* it called a function with a durable effect that needs no xid */
 	bool admitted;				/* passed the check before its record was written */
 	bool irrevocable;			/* it changed files or another server already: its commit can't be refused any more */
 	bool wrote;					/* it has WAL that the quorum must hold */
 	bool remote;				/* a client waits for the answer */
 	HaPermit permit;			/* under which it was admitted */
 	XLogRecPtr last_commit_end; /* XactLastCommitEnd before it */
+	bool synchronous;			/* it was admitted in synchronous mode */
 	bool synchronous_raised;
 	int synchronous_saved;
 	bool cancel_ignored;
+	volatile sig_atomic_t cancel_came;
 	struct sigaction cancel_saved;
 } current;
 
 static bool keeps_records = false; /* see ha_fence_keeps_records() */
 static ProcessUtility_hook_type prev_process_utility_hook = NULL;
-static object_access_hook_type prev_object_access_hook = NULL;
+
+/* A background worker may send its output to a queue in shared memory instead, which can't be held back. */
+static bool
+has_client(void)
+{
+	return MyProcPort != NULL && whereToSendOutput == DestRemote;
+}
 
 /* ---- Before the commit record ---- */
 
@@ -105,6 +111,12 @@ set_synchronous_commit(int level)
 	synchronous_commit = level;
 }
 
+static void
+note_cancel(int number)
+{
+	current.cancel_came = true;
+}
+
 /*
  * Synchronous mode: the wait for standbys can't be cancelled (R34, E6, E14), nor avoided by synchronous_commit (R35).
  * A cancel that came before is honoured now, while the transaction can still be aborted.
@@ -112,9 +124,8 @@ set_synchronous_commit(int level)
 static void
 harden(const HaGate *gate)
 {
-	bool sync = gate->rule_count > 0 && (gate->rule[0].sync || gate->rule[gate->rule_count - 1].sync);
-
-	if (sync && synchronous_commit < SYNCHRONOUS_COMMIT_REMOTE_FLUSH)
+	current.synchronous = gate->rule_count > 0 && (gate->rule[0].sync || gate->rule[gate->rule_count - 1].sync);
+	if (current.synchronous && synchronous_commit < SYNCHRONOUS_COMMIT_REMOTE_FLUSH)
 	{
 		current.synchronous_saved = synchronous_commit;
 		current.synchronous_raised = true;
@@ -122,7 +133,7 @@ harden(const HaGate *gate)
 	}
 	if (ha_gate_waits(gate))
 	{
-		struct sigaction ignore = {.sa_handler = SIG_IGN};
+		struct sigaction ignore = {.sa_handler = note_cancel, .sa_flags = SA_RESTART};
 
 		sigemptyset(&ignore.sa_mask);
 		if (sigaction(SIGINT, &ignore, &current.cancel_saved) == 0)
@@ -138,8 +149,20 @@ soften(void)
 		set_synchronous_commit(current.synchronous_saved);
 	if (current.cancel_ignored)
 		sigaction(SIGINT, &current.cancel_saved, NULL);
-	current.synchronous_raised = false;
-	current.cancel_ignored = false;
+	if (current.cancel_came && SPI_inside_nonatomic_context())
+		raise(SIGINT); /* a procedure goes on after its COMMIT, and can be cancelled there */
+}
+
+/*
+ * A session that ends, and removes its temporary tables, must not hold up a switchover. An error could disable a
+ * subscription, so its worker waits until the lease is back or it is ended (sessions.h).
+ */
+static HaUs
+wait_until_us(HaUs now_us)
+{
+	if (proc_exit_inprogress)
+		return now_us;
+	return IsLogicalWorker() && !current.irrevocable ? HA_US_NEVER : now_us + ha_guc_fence_wait_ms * HA_US_PER_MS;
 }
 
 /*
@@ -162,7 +185,7 @@ enter(HaGateView *view)
 		ha_gate_leave();
 		now_us = ha_clock_boot_us();
 		if (deadline_us == 0)
-			deadline_us = now_us + ha_guc_fence_wait_ms * HA_US_PER_MS;
+			deadline_us = wait_until_us(now_us);
 		if (now_us >= deadline_us || !ha_acknowledge_wait(LEASE_POLL_MS))
 		{
 			if (current.irrevocable)
@@ -182,11 +205,12 @@ admit(void)
 	HaGateView view;
 
 	current.wrote = XactLastRecEnd != InvalidXLogRecPtr;
-	current.remote = whereToSendOutput == DestRemote;
+	current.remote = has_client();
 	if (current.remote)
 		ha_acknowledge_withhold();
 	if (!enter(&view))
 		return; /* it commits all the same, and is acknowledged only when the lease and the standbys are there then */
+	ha_sessions_write();
 	current.admitted = true;
 	current.permit = ha_gate_permit(&view);
 	if (!keeps_records)
@@ -215,9 +239,12 @@ before_commit_of_applier(void)
 
 	ha_publisher_confirm_under_lease();
 	if (!begun)
-		current.effect = true;
+		ha_writes_rely(HA_RELIES_ON_WAL);
 	else if (!XLogRecPtrIsInvalid(XactLastRecEnd) && !TransactionIdIsValid(GetTopTransactionIdIfAny()))
-		current.effect = current.irrevocable = true;
+	{
+		ha_writes_rely(HA_RELIES_ON_WAL);
+		current.irrevocable = true;
+	}
 	begun = true;
 }
 
@@ -242,7 +269,8 @@ before_commit(void)
 		refuse_member();
 	if (IsLogicalWorker())
 		before_commit_of_applier();
-	if (!current.admitted && (current.effect || TransactionIdIsValid(GetTopTransactionIdIfAny())))
+	if (!current.admitted &&
+		((ha_writes_reliance != HA_RELIES_NOT && !keeps_records) || TransactionIdIsValid(GetTopTransactionIdIfAny())))
 		admit();
 }
 
@@ -252,18 +280,28 @@ before_commit(void)
 static HaLsn
 end_of_wal(bool prepared, bool moved)
 {
+	HaLsn lsn;
+
 	if (keeps_records)
 		return 0;
-	if (moved && current.wrote)
-		return prepared ? GetFlushRecPtr(NULL) : XactLastCommitEnd;
-	/* Numbers of a sequence are logged 32 at a time, perhaps by another session whose record is not flushed yet. */
-	return current.effect ? ha_gate_wal_end() : 0;
+	if (prepared)
+		return GetFlushRecPtr(NULL);
+	/* A commit record comes after all that the transaction relies on. */
+	if (moved && current.wrote &&
+		(ha_writes_reliance == HA_RELIES_NOT || TransactionIdIsValid(GetTopTransactionIdIfAny())))
+		return XactLastCommitEnd;
+	if (ha_writes_reliance < HA_RELIES_ON_WAL)
+		return ha_writes_reliance == HA_RELIES_ON_COMMITS ? GetFlushRecPtr(NULL) : 0;
+	lsn = ha_gate_wal_end();
+	if (current.synchronous)
+		XLogFlush(lsn); /* the WAL writer would take up to wal_writer_delay */
+	return lsn;
 }
 
 static void
 after_commit(bool prepared)
 {
-	bool client = current.remote || whereToSendOutput == DestRemote;
+	bool client = current.remote || has_client();
 	bool moved = prepared || XactLastCommitEnd != current.last_commit_end;
 	bool acknowledge;
 
@@ -290,6 +328,7 @@ static void
 forget(void)
 {
 	soften();
+	ha_writes_reliance = HA_RELIES_NOT;
 	memset(&current, 0, sizeof(current));
 }
 
@@ -381,7 +420,7 @@ process_utility(PlannedStmt *pstmt, const char *query, bool read_only_tree, Proc
 		if (IsA(statement, TransactionStmt))
 			before_transaction_statement((TransactionStmt *) statement);
 		else if (IsA(statement, NotifyStmt))
-			current.effect = true; /* it takes its transaction number after the check */
+			ha_writes_rely(HA_RELIES_ON_LEASE); /* it takes its transaction number after the check */
 		else if (acts_at_once(statement))
 		{
 			ask_first();
@@ -394,38 +433,13 @@ process_utility(PlannedStmt *pstmt, const char *query, bool read_only_tree, Proc
 		standard_ProcessUtility(pstmt, query, read_only_tree, context, params, environment, dest, completion);
 }
 
-static void
-object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, void *arg)
-{
-	if (prev_object_access_hook)
-		prev_object_access_hook(access, class_id, object_id, sub_id, arg);
-	if (access != OAT_FUNCTION_EXECUTE || class_id != ProcedureRelationId)
-		return;
-	switch (object_id)
-	{
-		case F_NEXTVAL:
-		case F_SETVAL_REGCLASS_INT8:
-		case F_SETVAL_REGCLASS_INT8_BOOL:
-		case HA_OID_LOGICAL_EMIT_MESSAGE_TEXT:
-		case HA_OID_LOGICAL_EMIT_MESSAGE_BYTEA:
-		case F_PG_CREATE_RESTORE_POINT:
-		case F_PG_NOTIFY:
-		case F_PG_REPLICATION_ORIGIN_ADVANCE:
-			current.effect = true;
-			break;
-		default:
-			break;
-	}
-}
-
 void
 ha_fence_install(void)
 {
 	RegisterXactCallback(on_transaction, NULL);
 	prev_process_utility_hook = ProcessUtility_hook;
 	ProcessUtility_hook = process_utility;
-	prev_object_access_hook = object_access_hook;
-	object_access_hook = object_access;
+	ha_writes_install();
 }
 
 void

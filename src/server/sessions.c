@@ -44,6 +44,7 @@ entry(void)
 static void
 leave(int code, Datum arg)
 {
+	ha_gate_leave(); /* an answer may never have left */
 	pg_atomic_write_u32(entry(), 0);
 }
 
@@ -76,6 +77,13 @@ ha_sessions_begin(void)
 	greeting = *usual;
 	greeting.putmessage = greet;
 	PqCommMethods = &greeting;
+}
+
+void
+ha_sessions_write(void)
+{
+	if (pg_atomic_read_u32(entry()) & TOLD)
+		pg_atomic_write_u32(entry(), (uint32) MyProcPid);
 }
 
 /*

@@ -19,6 +19,9 @@
  */
 extern void ha_sessions_begin(void);
 
+/* Of a process that was admitted to commit: whatever it was told at its beginning, it is ended as one that writes. */
+extern void ha_sessions_write(void);
+
 /* Once, in the postmaster. */
 extern void ha_sessions_install(void);
 

@@ -151,6 +151,7 @@ init_atomics(void)
 		&s->channels_box.version,
 		&s->observed_box.version,
 		&s->permits_from,
+		&s->flush_wanted,
 		&s->alerts_round_us,
 		&s->alerts_waiting_us,
 	};

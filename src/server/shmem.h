@@ -178,6 +178,7 @@ typedef struct HaShmem
 	pg_atomic_uint64 changes;		   /* grows with each event and each change of role, leader or configuration */
 	pg_atomic_uint32 login_asked;	   /* grows with each new key; of the maintenance worker */
 	pg_atomic_uint32 login_done;	   /* 1: the role's password is the key's (worker_login.c) */
+	pg_atomic_uint64 flush_wanted;	   /* the ha worker waits for WAL up to here to reach a standby */
 	pg_atomic_uint32 checkpoint_asked; /* grows; the maintenance worker asks for a checkpoint */
 
 	/* Written by the WAL receiver when it dies. */

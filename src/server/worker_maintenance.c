@@ -368,6 +368,8 @@ ha_worker_maintenance_main(Datum arg)
 		hurry = look_at_login() || hurry;
 		hurry = ha_sessions_look() || hurry;
 		hurry = ha_replay_look() || hurry;
+		if (!RecoveryInProgress())
+			XLogFlush(pg_atomic_read_u64(&ha_shmem->flush_wanted));
 		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, hurry ? CHECKPOINT_POLL_MS : REST_MS,
 						 PG_WAIT_EXTENSION);
 		ResetLatch(MyLatch);

@@ -212,6 +212,15 @@ patience(const HaNode *node, HaUs waited_us)
 	return node->gate.open ? HA_PATIENCE_WRITING : HA_PATIENCE_ANSWERS;
 }
 
+/* A leader that resigns waits for no flush: its disk may be the reason. */
+static HaLsn
+end_of_wal(const HaNode *node)
+{
+	if (RecoveryInProgress())
+		return GetXLogReplayRecPtr(NULL);
+	return ha_role_leads(node->role) ? ha_control_flush() : ha_gate_wal_end();
+}
+
 static void
 look_at_commits_in_flight(HaEngine *engine)
 {
@@ -223,8 +232,7 @@ look_at_commits_in_flight(HaEngine *engine)
 		return;
 	world.draining = false;
 	pg_atomic_write_u32(&ha_shmem->drain_wanted, 0);
-	ha_engine_drained(engine, world.gate_generation,
-					  RecoveryInProgress() ? GetXLogReplayRecPtr(NULL) : ha_gate_wal_end());
+	ha_engine_drained(engine, world.gate_generation, end_of_wal(ha_engine_node(engine)));
 }
 
 void

@@ -221,6 +221,17 @@ sub set_priority
 	return;
 }
 
+# The supervisor tries to start the server meanwhile.
+sub clone
+{
+	my ($cluster, $victim, $leader, $seconds) = @_;
+
+	$cluster->stay_away($victim, 1);
+	$cluster->order($cluster->inside($victim, 'sh', '-c',
+			'pg_ctl -D "$0" stop && exec pg_haops rejoin --clone --patience 2 --data "$0"', $cluster->data($victim)));
+	return sub { return };		# it ends by itself
+}
+
 sub statement
 {
 	my ($text) = @_;
@@ -228,6 +239,7 @@ sub statement
 }
 
 $kind{switchover} = { begin => sub { program(@_[ 0, 1 ], 'switchover'); return }, harmless => 1 };
+$kind{clone} = { begin => \&clone, standby => 1 };
 $kind{pause} = { begin => \&pause, all => 1 };
 $kind{set_sync} = { begin => \&set_sync, harmless => 1 };
 $kind{set_priority} = { begin => \&set_priority, harmless => 1 };

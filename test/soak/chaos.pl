@@ -15,6 +15,7 @@ use Time::HiRes ();
 
 use constant TIMEOUT_S => 1;				# pg_haops.election_timeout
 use constant LEADER_S => 10 * TIMEOUT_S;	# a leader is there again after so long at most (R41)
+use constant SOON_S => 3 * TIMEOUT_S;		# how often it takes longer than this is counted
 use constant BACK_S => 120;					# all members stream again after so long at most
 
 # One process reads all answers, each with the time at which it reads it: two that came while it waited for a processor
@@ -32,7 +33,8 @@ die "--breach is one of: @{[ChaosFaults::breaches()]}\n"
   if defined $option{breach} && !grep { $_ eq $option{breach} } ChaosFaults::breaches();
 my $out = $option{json} ? \*STDERR : \*STDOUT;
 $out->autoflush(1);
-my (%drawn, %figure);
+my %drawn;
+my %figure = (slow => 0);
 my ($passed, $failed) = (0, 0);
 
 sub now { return Prober::now() }
@@ -66,6 +68,7 @@ sub build
 		pg_haops.election_timeout = @{[TIMEOUT_S]}s
 		pg_haops.heartbeat_interval = 100ms
 		pg_haops.fence_wait = 100ms
+		pg_haops.stall_limit = 2s
 		log_timezone = 'UTC'
 		END
 	my $leader = $cluster->until_writable;
@@ -207,15 +210,15 @@ sub hindered
 	return scalar grep { $_->{name} eq $name && $_->{from} <= $to && ($_->{to} // $to) >= $from } @{ $run->{hindered} };
 }
 
-# No acknowledgement between two moments, although two members were left alone for LEADER_S within. In synchronous mode
+# No acknowledgement between two moments, although two members were left alone for $limit_s within. In synchronous mode
 # the last leader may have gone on without a standby that was away: then nobody can replace it.
 sub without_leader
 {
-	my ($run, $from, $to, $last) = @_;
+	my ($run, $from, $to, $last, $limit_s) = @_;
 
 	for my $start ($from, grep { $_ > $from } map { $_->{to} // () } @{ $run->{hindered} })
 	{
-		my $end = $start + LEADER_S;
+		my $end = $start + $limit_s;
 		next if $end > $to;
 		my @well = grep { !hindered($run, $_, $start + 0.001, $end) } $run->{cluster}->names;
 		next if @well < 2;
@@ -237,7 +240,12 @@ sub judge_times
 	{
 		my ($at, $client, $node, $seq, $warned, $timeline) = @$ack;
 
-		push @gaps, without_leader($run, $last, $at, $leader) if $at - $last > LEADER_S;
+		push @gaps, without_leader($run, $last, $at, $leader, LEADER_S) if $at - $last > LEADER_S;
+		for my $slow ($at - $last > SOON_S ? without_leader($run, $last, $at, $leader, SOON_S) : ())
+		{
+			report('slow, %.1f s ago: %s', now() - $last, $slow);
+			$figure{slow}++;
+		}
 		$longest = $at - $last if $at - $last > $longest;
 		($last, $leader) = ($at, $node);
 		$first->{$timeline} //= { at => $at, node => $node };
@@ -250,7 +258,7 @@ sub judge_times
 		}
 	}
 	push @late, map { 'late acknowledgements by ' . $_ . ': ' . join(', ', @{ $late{$_} }) } sort keys %late;
-	push @gaps, without_leader($run, $last, now(), $leader);
+	push @gaps, without_leader($run, $last, now(), $leader, LEADER_S);
 	$run->{last} = $last;
 	return (\@late, \@gaps, $longest);
 }

@@ -4,7 +4,7 @@
 use strict;
 use warnings;
 use Test::More;
-use Digest::MD5 qw(md5_hex);
+use HaDisk;
 use HaOps;
 
 my $cluster = HaOps->new(nodes => 2, witnesses => 1, sync => 1, options => "pg_haops.election_timeout = 1s\n" .
@@ -16,15 +16,6 @@ sub timelines
 {
 	my ($name) = @_;
 	return map { m{/([0-9A-F]{8})[0-9A-F]{16}$} ? hex $1 : () } glob $cluster->data($name) . '/pg_wal/0*';
-}
-
-# Of the first 10 MB of the file.
-sub beginning
-{
-	my ($path) = @_;
-	open(my $in, '<:raw', $path) or die "$path: $!";
-	read($in, my $bytes, 10 << 20);
-	return md5_hex($bytes);
 }
 
 sub title
@@ -65,10 +56,7 @@ for my $restart (0, 1)
 		"INSERT INTO bulk SELECT repeat('x', 900) FROM generate_series(1, 12000)",
 		'INSERT INTO t SELECT generate_series(1, 10)';
 	$rows += 10;
-	my $segment = substr($cluster->sql($old, 'SELECT pg_walfile_name(pg_current_wal_lsn())'), 8);
 	my $receiver = catch_switchover($old, $new);
-	my ($newer, $older) = reverse glob $cluster->data($old) . "/pg_wal/*$segment";
-	is(beginning($newer), beginning($older), 'whichever of its pages reach the disk, the new file has the old WAL');
 	kill 'KILL', $cluster->pids($new);
 	$cluster->until_true(sub { !$cluster->postmaster($new) }, "$new has lost its power");
 	if ($restart)
@@ -86,6 +74,32 @@ for my $restart (0, 1)
 	$cluster->start($new);
 	$cluster->until_streaming($new, $old);
 	pass("and $new follows it");
+}
+
+# Of the pages that the receiver writes, later ones reach the disk, and the first one does not.
+SKIP:
+{
+	my $disk = HaDisk->new($cluster) or skip 'no C compiler', 1;
+	my $leader = $cluster->until_writable;
+	my ($standby) = $cluster->others($leader);
+
+	$cluster->stop($standby);
+	$disk->set($standby, '-');
+	$disk->start($standby);
+	$cluster->until_streaming($standby, $leader);
+	$cluster->until_synchronous($standby);
+	$cluster->sql($leader, $_) for 'SELECT pg_switch_wal()',
+		"INSERT INTO bulk SELECT repeat('x', 900) FROM generate_series(1, 100)", 'INSERT INTO t VALUES (0)';
+	$cluster->run_ok('pg_haops', 'pause', '--data', $cluster->data($leader));
+	$disk->set($standby, 'l');
+	$cluster->power_off($leader);
+	$cluster->start($leader);
+	$cluster->until_writable(undef, $leader);
+	$cluster->until_streaming($standby, $leader);
+	$cluster->power_off($_) for $standby, $leader;
+	$cluster->start($standby);
+	$cluster->until_true(sub { $cluster->sql($standby, 'SELECT count(*) FROM t') == $rows + 1 }, 'it has all rows');
+	pass('the order in which pages reach the disk does not matter');
 }
 
 undef $cluster;

@@ -4,7 +4,7 @@
  * HANGING_DISK names a file of one byte. 'f': no flush returns; 'w': no write to a place in a file returns either. 'n':
  * such a write finds no room; 'e': it ends with an error of the disk; 'r': the file system is read-only. Anything else:
  * the disk works. Who hangs goes on as soon as the byte says so. 'x': WAL can't be read from the byte HANGING_FROM of a
- * segment on.
+ * segment on. 'l': what is written to the first page of a segment does not reach the disk.
  */
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -20,6 +20,7 @@
 #include <unistd.h>
 
 #define LOOK_MS 10
+#define PAGE_BYTES 8192
 
 static const volatile char *mode;
 
@@ -69,25 +70,6 @@ fdatasync(int fd)
 	return real(fd);
 }
 
-ssize_t
-pwrite(int fd, const void *bytes, size_t count, off_t offset)
-{
-	ssize_t (*real) (int, const void *, size_t, off_t) =
-		(ssize_t (*) (int, const void *, size_t, off_t)) dlsym(RTLD_NEXT, "pwrite");
-
-	wait_for_write();
-	errno = *mode == 'n' ? ENOSPC : *mode == 'e' ? EIO : *mode == 'r' ? EROFS : 0;
-	if (errno != 0)
-		return -1;
-	return real(fd, bytes, count, offset);
-}
-
-ssize_t
-pwrite64(int fd, const void *bytes, size_t count, off_t offset)
-{
-	return pwrite(fd, bytes, count, offset);
-}
-
 static int
 is_wal(int fd)
 {
@@ -99,6 +81,27 @@ is_wal(int fd)
 	length = readlink(link, path, sizeof(path) - 1);
 	path[length > 0 ? length : 0] = '\0';
 	return strstr(path, "/pg_wal/0") != NULL;
+}
+
+ssize_t
+pwrite(int fd, const void *bytes, size_t count, off_t offset)
+{
+	ssize_t (*real) (int, const void *, size_t, off_t) =
+		(ssize_t (*) (int, const void *, size_t, off_t)) dlsym(RTLD_NEXT, "pwrite");
+
+	wait_for_write();
+	errno = *mode == 'n' ? ENOSPC : *mode == 'e' ? EIO : *mode == 'r' ? EROFS : 0;
+	if (errno != 0)
+		return -1;
+	if (*mode == 'l' && offset == 0 && count >= PAGE_BYTES && is_wal(fd))
+		return PAGE_BYTES;
+	return real(fd, bytes, count, offset);
+}
+
+ssize_t
+pwrite64(int fd, const void *bytes, size_t count, off_t offset)
+{
+	return pwrite(fd, bytes, count, offset);
 }
 
 ssize_t

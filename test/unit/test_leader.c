@@ -7,7 +7,7 @@
 #include <stddef.h>
 #include <cmocka.h>
 
-#include "core/lineage.h"
+#include "core/node_parts.h"
 #include "support/town.h"
 
 static Town *town;
@@ -85,6 +85,45 @@ a_member_counts_while_its_flushes_do(void **state)
 	m.blocks = HA_BLOCK_INCONSISTENT;
 	(void) step((HaEvent){.kind = HA_EVENT_MESSAGE, .message = &m});
 	assert_false(ha_set_has(leader.gate.joined, other));
+}
+
+/* R30: a new data node votes when it has the leader's WAL. */
+static void
+a_learner_votes_when_it_has_the_wal(void **state)
+{
+	HaMessage m = answer_of_other();
+
+	(void) state;
+	leader.hard.config.voters &= ~ha_set_of(other);
+	leader.hard.config.rule.sync_set &= ~ha_set_of(other);
+	m.joined_term = 0;
+	(void) step((HaEvent){.kind = HA_EVENT_MESSAGE, .message = &m});
+	assert_false(ha_set_has(leader.hard.config.voters, other));
+	m.joined_term = leader.hard.term;
+	(void) step((HaEvent){.kind = HA_EVENT_MESSAGE, .message = &m});
+	assert_true(ha_set_has(leader.hard.config.voters, other));
+}
+
+/* R38, E9b: a standby with WAL beyond the leader's beginning is rewound after the leader's first checkpoint. */
+static void
+a_rewind_waits_for_the_checkpoint(void **state)
+{
+	HaNode node = town->house[other].node;
+	HaLsn fork = node.hard.history.entry[--node.hard.history.count].start;
+	HaEvent tick = {.kind = HA_EVENT_TICK, .now = node.now};
+	HaEffects fx;
+
+	(void) state;
+	node.pg = (HaPg){.state = HA_PG_STANDBY,
+					 .settled = true,
+					 .replay_lsn = fork + 8,
+					 .tli = ha_history_last(&node.hard.history)->tli};
+	node.hard.joined_term = node.hard.config.checkpoint_term = 0;
+	ha_step(&node, &tick, &fx);
+	assert_false(fx.acts & HA_ACT_REJOIN);
+	node.hard.config.checkpoint_term = node.hard.term;
+	ha_step(&node, &tick, &fx);
+	assert_true((fx.acts & HA_ACT_REJOIN) && fx.rejoin.lineage == HA_LINEAGE_REWIND);
 }
 
 /*
@@ -293,6 +332,8 @@ main(void)
 		cmocka_unit_test_setup_teardown(a_leader_with_a_lease_votes_for_nobody, setup, teardown),
 		cmocka_unit_test_setup_teardown(a_member_counts_while_it_has_joined, setup, teardown),
 		cmocka_unit_test_setup_teardown(a_member_counts_while_its_flushes_do, setup, teardown),
+		cmocka_unit_test_setup_teardown(a_learner_votes_when_it_has_the_wal, setup, teardown),
+		cmocka_unit_test_setup_teardown(a_rewind_waits_for_the_checkpoint, setup, teardown),
 		cmocka_unit_test_setup_teardown(a_switchover_waits_for_its_own_drain, setup, teardown),
 		cmocka_unit_test_setup_teardown(a_promotion_with_a_gap_does_not_lead, setup, teardown),
 		cmocka_unit_test_setup_teardown(a_promotion_that_does_not_begin_fails_soon, setup, teardown),

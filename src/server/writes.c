@@ -1,0 +1,77 @@
+/*
+ * writes.c: see writes.h.
+ */
+#include "server/compat.h"
+
+#include "server/writes.h"
+
+#include "catalog/objectaccess.h"
+#include "catalog/pg_proc.h"
+#include "executor/executor.h"
+#include "utils/fmgroids.h"
+#include "utils/rel.h"
+
+HaReliance ha_writes_reliance = HA_RELIES_NOT;
+
+static object_access_hook_type prev_object_access_hook = NULL;
+static ExecutorFinish_hook_type prev_executor_finish_hook = NULL;
+
+void
+ha_writes_rely(HaReliance reliance)
+{
+	if (reliance > ha_writes_reliance && !RecoveryInProgress())
+		ha_writes_reliance = reliance;
+}
+
+/* Called when an expression is prepared, whether or not the function is called then. */
+static void
+object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, void *arg)
+{
+	if (prev_object_access_hook)
+		prev_object_access_hook(access, class_id, object_id, sub_id, arg);
+	if (access != OAT_FUNCTION_EXECUTE || class_id != ProcedureRelationId)
+		return;
+	switch (object_id)
+	{
+		case F_NEXTVAL:
+		case F_SETVAL_REGCLASS_INT8:
+		case F_SETVAL_REGCLASS_INT8_BOOL:
+		case HA_OID_LOGICAL_EMIT_MESSAGE_TEXT:
+		case HA_OID_LOGICAL_EMIT_MESSAGE_BYTEA:
+		case F_PG_CREATE_RESTORE_POINT:
+		case F_PG_REPLICATION_ORIGIN_ADVANCE:
+			ha_writes_rely(HA_RELIES_ON_WAL);
+			break;
+		case F_PG_NOTIFY:
+			ha_writes_rely(HA_RELIES_ON_LEASE);
+			break;
+		default:
+			break;
+	}
+}
+
+/* INSERT, UPDATE, DELETE and MERGE, also inside WITH. A plain EXPLAIN does not come here. */
+static void
+executor_finish(QueryDesc *query)
+{
+	ListCell *cell;
+
+	foreach (cell, query->estate->es_opened_result_relations)
+	{
+		if (RelationIsPermanent(((ResultRelInfo *) lfirst(cell))->ri_RelationDesc))
+			ha_writes_rely(HA_RELIES_ON_COMMITS);
+	}
+	if (prev_executor_finish_hook)
+		prev_executor_finish_hook(query);
+	else
+		standard_ExecutorFinish(query);
+}
+
+void
+ha_writes_install(void)
+{
+	prev_object_access_hook = object_access_hook;
+	object_access_hook = object_access;
+	prev_executor_finish_hook = ExecutorFinish_hook;
+	ExecutorFinish_hook = executor_finish;
+}

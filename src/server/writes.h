@@ -1,0 +1,26 @@
+/*
+ * writes.h: finds transactions that a client takes for writes, although they may have no xid and no WAL of their own.
+ * The fence checks them as any other (R22).
+ */
+#ifndef HA_SERVER_WRITES_H
+#define HA_SERVER_WRITES_H
+
+/* What the answer of such a transaction relies on; each includes those before it. */
+typedef enum HaReliance
+{
+	HA_RELIES_NOT,
+	HA_RELIES_ON_LEASE,	  /* NOTIFY */
+	HA_RELIES_ON_COMMITS, /* a statement that changes no row may have found its work done by an unacknowledged commit */
+	HA_RELIES_ON_WAL /* numbers of a sequence are logged 32 at a time, perhaps by a session that has flushed nothing */
+} HaReliance;
+
+/* Of the present transaction; the fence resets it at the end. */
+extern HaReliance ha_writes_reliance;
+
+/* Raises it, but not on a standby, where PostgreSQL refuses what writes. */
+extern void ha_writes_rely(HaReliance reliance);
+
+/* Registers the hooks; called once, by ha_fence_install(). */
+extern void ha_writes_install(void);
+
+#endif

@@ -1,0 +1,66 @@
+# R22: a transaction without a commit record can rely on WAL of others: on the numbers that another session has taken
+# of a sequence, or on the row of a commit that nobody has acknowledged. It waits for that WAL, and no longer. And the
+# fence leaves alone what it does not protect.
+use strict;
+use warnings;
+use Test::More;
+use HaOps;
+
+$SIG{PIPE} = 'IGNORE';
+my $cluster = HaOps->new(nodes => 2, witnesses => 1, sync => 1, options => "wal_writer_delay = 10s\nautovacuum = off");
+my $leader = $cluster->until_writable;
+my ($standby) = $cluster->others($leader);
+
+$cluster->sql($leader, 'CREATE TABLE t (i serial PRIMARY KEY); CREATE SEQUENCE s; CREATE UNLOGGED TABLE u (i serial)');
+
+# ---- The standby gets nothing ----
+
+my ($taker, $other, $first, $retry) = map { $cluster->session($leader) } 1 .. 4;
+my $sender = $cluster->sql($leader, 'SELECT pid FROM pg_stat_replication');
+$taker->do("BEGIN; SELECT pg_logical_emit_message(false, 'WAL of its own', '')");
+$cluster->sql($leader, 'INSERT INTO t VALUES (-1)');
+kill 'STOP', $sender;
+
+$other->do("BEGIN; SELECT nextval('s')");
+$taker->begin("SELECT nextval('s'); COMMIT");
+ok(eval { $taker->until_waiting('^Extension'); 1 }, 'a number of a sequence waits for the record that has it');
+
+$first->begin('INSERT INTO t VALUES (0)');
+$first->until_waiting('SyncRep');
+kill 'TERM', $first->pid;
+$retry->begin('INSERT INTO t VALUES (0) ON CONFLICT DO NOTHING');
+ok(eval { $retry->until_waiting('^Extension'); 1 }, 'a retry that finds its row waits for the commit that wrote it');
+
+my $procedure = $cluster->session($leader);
+$procedure->begin('DO $$ BEGIN INSERT INTO t VALUES (-2); COMMIT; PERFORM pg_sleep(20); END $$');
+$procedure->until_waiting('SyncRep');
+kill 'INT', $procedure->pid;
+
+kill 'CONT', $sender;
+is($taker->finish, '2', 'both are answered');
+is($retry->error, '', 'when the standby has it');
+like($procedure->error, qr/canceling statement/, 'a cancel during the COMMIT of a procedure ends what follows');
+
+# ---- All is well ----
+
+my $began = time;
+$retry->do($_) for ('NOTIFY x', 'INSERT INTO u DEFAULT VALUES') x 3;
+cmp_ok(time - $began, '<', 10, 'nothing waits for the WAL writer');
+ok(defined $cluster->sql_or_error($standby, 'EXPLAIN INSERT INTO t DEFAULT VALUES'), 'a standby explains an INSERT');
+
+# ---- A session that began on a standby ----
+
+my $early = $cluster->session($standby);
+$cluster->pass_time(3);    # its vote lockout
+$other->do("SELECT pg_logical_emit_message(false, 'not flushed', '')");
+$cluster->run_ok('pg_haops', 'switchover', '--data', $cluster->data($leader));
+$cluster->until_streaming($leader, $standby);
+$early->do('INSERT INTO t VALUES (-3)');
+my $worker = $cluster->ha_worker($standby);
+kill 'STOP', $worker;
+ok(eval { $cluster->until_true(sub { !$cluster->lives($early->pid) }, 'it is ended') },
+	'once it has written, it is ended with the others when the lease is lost');
+kill 'CONT', $worker;
+
+undef $cluster;
+done_testing();
