@@ -23,14 +23,14 @@ IO = address alertmanager binding certificate channel channel_send child clock c
 	peer_send pgconn pgdata private process secret session slack socket spool statedir store webhook \
 	webhook_mail webhook_request wecom
 DRIVE = alone answer aside ask clone contact deputy durable effects engine fetch frames gap gossip keyring lengths \
-	local lost marker places rejoin rejoin_rewind rewind seal settings setup view witness
+	local lost marker places rejoin rejoin_rewind rejoin_source rewind seal settings setup view witness
 # Floor 5: the server, and the program. Floor 6: what SQL sees, C and SQL; API_SQL is the order of
 # installation.
 SERVER = acknowledge admission alert_book alert_claim alert_eval alert_page alert_part alert_results \
 	alert_rights alert_rule alert_runs archive configuration control demands event_spool facts fence \
 	gate guard guc guc_monitor guc_sender holders hooks init lagring limit monitor_ask monitor_collect \
 	monitor_job monitor_query notifier orders preflight promotion publisher receiver replay requests samples \
-	sender sender_channels sender_send sessions shmem slots standby stops tablespace timelines turns \
+	sender sender_channels sender_send sessions shmem slots standby stops tablespace tail timelines turns \
 	watchdog words worker_alerts worker_ha worker_login worker_maintenance worker_monitor worker_rules \
 	worker_sender workers world writes
 CLI = cmd_address cmd_create cmd_doctor cmd_failover cmd_join cmd_leave cmd_rejoin cmd_rotate_key cmd_send \

@@ -190,6 +190,11 @@ check_lost(HaReach *reach, const HaStatus *self, HaFault *fault)
 	if (ha_role_leads(self->role) && self->lease_left_us > 0)
 		return ha_fault(fault, "pg_haops status shows what it waits for", "%s leads already: nothing has to be forced",
 						ha_members_name(self, self->id));
+	if (ha_contact_opens(self))
+		return ha_contact_tell_opening(self, fault);
+	if (self->pg.blocks & HA_BLOCK_BEING_COPIED)
+		return ha_fault(fault, "run this command on a member whose server runs",
+						"this member is being rewound or cloned, and can't lead");
 	printf("Looking for a leader ...\n");
 	if (!ha_role_leads(self->role) && ha_contact_leader(&reach->contact, &status, NULL, silence_us, fault))
 		return ha_fault(fault, "to change the leader, use pg_haops switchover",

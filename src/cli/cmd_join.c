@@ -180,6 +180,7 @@ clone_job(Join *join)
 		.receiver = {join->leader.term, join->member.incarnation, true},
 		.leader = ha_config_member(&join->leader.config, join->leader.id),
 		.key = &join->contact.key,
+		.contact = &join->contact,
 		.mapping_count = given.mappings.count,
 		.teller = ha_command_teller(),
 	};

@@ -213,9 +213,10 @@ carry_out(Change *change, HaFault *fault)
 		!step_all(change, HA_KEY_KEEP, fault))
 	{
 		if (strstr(fault->text, "another change") == NULL)
-			snprintf(fault->hint, sizeof(fault->hint),
-					 "%s still in use; start that member or remove it (pg_haops leave), and try again",
-					 change->begun ? "both keys are" : "the old key is");
+			snprintf(
+				fault->hint, sizeof(fault->hint),
+				"%s still in use; start that member, wait until it follows, or remove it (pg_haops leave), and try again",
+				change->begun ? "both keys are" : "the old key is");
 		return false;
 	}
 	if (!await_login(change, true, fault))
@@ -246,6 +247,8 @@ rotate_once(HaReach *reach, bool *earlier, HaFault *fault)
 		return ha_fault(fault, from_data, "the new key has to be kept on this machine");
 	if (!ha_contact_leader(&reach->contact, &change.leader, NULL, reach->limit_us, fault))
 		return false;
+	if (!ha_contact_leads(&change.leader))
+		return ha_contact_tell_opening(&change.leader, fault);
 	self = ha_config_member(&change.leader.config, reach->hard.id);
 	if (self == NULL || !(self->flags & HA_MEMBER_DATA))
 		return ha_fault(fault, from_data, "this machine has no member with data");

@@ -114,9 +114,9 @@ ask(HaReach *reach, HaStatusView *view, HaFault *fault)
 	else if (ha_contact_leader(&reach->contact, &leader, NULL, 2 * limit_us, &ignored))
 	{
 		view->told = leader;
-		view->has_leader = true;
+		view->has_leader = ha_contact_leads(&leader);
 	}
-	if (!view->has_leader)
+	if (!view->has_leader && !ha_contact_opens(&view->told))
 		ask_everybody(reach, view);
 	judge(view);
 	view->event_count = 0;
@@ -231,16 +231,13 @@ show_reason(const HaStatusView *view, const HaMember *member)
 		printf("  -> %s\n", remedy);
 }
 
-/* It was elected because nobody else could be, to hand over what it holds (leader.c). */
 static void
 show_stuck_leader(const HaStatusView *view)
 {
-	const HaMember *leader = ha_config_member(&view->told.config, view->told.leader);
+	HaFault why = {.text = ""};
 
-	if (!view->has_leader && leader != NULL && leader->priority == 0)
-		printf("%s takes no writes: its priority is 0, and nobody else can take over\n"
-			   "  -> mend the other members, or let it lead: SELECT haops.set_priority('%s', 100) there\n",
-			   leader->name, leader->name);
+	if (ha_contact_opens(&view->told) && !ha_contact_tell_opening(&view->told, &why))
+		printf("%s\n  -> %s\n", why.text, why.hint);
 }
 
 /* Who asked for the pause, and when. */

@@ -175,6 +175,7 @@ transfer(HaReach *reach, HaFault *fault)
 	HaTerm term;
 	HaUs began_us;
 
+	reach->contact.writable = true;
 	if (transfer_under_way(reach, fault) ||
 		!ha_contact_leader(&reach->contact, &before, NULL, reach->limit_us, fault) ||
 		!find_target(&before, &request.member.id, fault))

@@ -56,13 +56,11 @@ ask_member(HaReach *reach, Answers *answers, const HaMember *member, HaFindings 
 
 /* ---- Comparing ---- */
 
-/* A witness has no settings. It takes the leader's election timeout, and sends no heartbeats. */
+/* A witness and a deputy have none. They take the leader's election timeout, and send no heartbeats. */
 static bool
-has_times(const HaStatus *status)
+has_server(const HaStatus *status)
 {
-	const HaMember *self = ha_config_member(&status->config, status->id);
-
-	return self != NULL && (self->flags & HA_MEMBER_DATA) != 0;
+	return status->pg.state != HA_PG_NONE;
 }
 
 static void
@@ -74,7 +72,7 @@ check_times(const Answers *answers, HaFindings *findings)
 	{
 		const HaStatus *status = &answers->of[ha_set_first(s)];
 
-		if (!has_times(status))
+		if (!has_server(status))
 			continue;
 		if (first == NULL)
 			first = status;
@@ -218,8 +216,11 @@ check_readiness(const Answers *answers, const HaFault *no_leader, HaFindings *fi
 {
 	HaId candidate;
 	HaReadiness readiness = ha_readiness(&answers->cluster, &candidate);
+	HaFault why = {.text = ""};
 
-	if (!ha_contact_leads(&answers->cluster) && answers->cluster.config.paused)
+	if (ha_contact_opens(&answers->cluster) && !ha_contact_tell_opening(&answers->cluster, &why))
+		ha_findings_add_fault(findings, HA_FINDING_BAD, &why);
+	else if (!ha_contact_leads(&answers->cluster) && answers->cluster.config.paused)
 		ha_findings_add_fault(findings, HA_FINDING_BAD, no_leader);
 	else if (!ha_contact_leads(&answers->cluster))
 		ha_findings_add(findings, HA_FINDING_BAD,
@@ -260,7 +261,7 @@ ha_doctor_cluster(HaReach *reach, HaFindings *findings)
 	/* A witness's key opens no PostgreSQL. */
 	for (uint32_t i = 0; i < config->member_count && !with_own_key; i++)
 	{
-		if ((config->member[i].flags & HA_MEMBER_DATA) != 0 && ha_set_has(answers.answered, config->member[i].id))
+		if (ha_set_has(answers.answered, config->member[i].id) && has_server(&answers.of[config->member[i].id]))
 			check_sql(reach, &config->member[i], findings);
 	}
 	if (!with_own_key)

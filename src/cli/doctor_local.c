@@ -50,7 +50,7 @@ check_files(const HaReach *reach, HaFindings *findings)
 	if (!ha_marker_read(reach->local.state, &marker, &marked, &fault))
 		ha_findings_add_fault(findings, HA_FINDING_BAD, &fault);
 	text = read_line(reach, HA_LOCAL_NEEDS_CLONE);
-	if (marked && text == NULL && fault.text[0] == '\0')
+	if (marked && text == NULL && fault.text[0] == '\0' && !ha_store_busy(reach->local.state))
 		ha_findings_add(findings, HA_FINDING_BAD, "pg_haops rejoin finishes it; so does a start of the server",
 						"a rewind or clone of this data directory was cut off");
 	if (text != NULL)

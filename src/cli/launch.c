@@ -162,7 +162,7 @@ ha_launch_await(const HaLocal *local, HaContact *contact, HaId id, bool lead, Ha
 		if (left_us <= 0)
 			break;
 		if (ha_contact_leader(contact, &status, NULL, left_us < LOCK_US ? left_us : LOCK_US, fault) &&
-			in_place(&status, id, lead))
+			ha_contact_leads(&status) && in_place(&status, id, lead))
 			return true;
 		if (has_ended(local, began_us))
 			return fault_with_log(fault, true, "the member is set up, and can be started again",

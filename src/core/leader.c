@@ -115,7 +115,7 @@ promotion_ended(HaNode *node, HaEffects *fx)
 	ha_node_move(node, fx, HA_TRIGGER_PROMOTED);
 }
 
-/* Is the beginning of the timeline flushed on k members of every rule in the gate (R37)? */
+/* Is the beginning of the timeline flushed on k members of every rule in the gate, and is this one in it (R37)? */
 static bool
 secured(const HaNode *node)
 {
@@ -131,7 +131,7 @@ secured(const HaNode *node)
 		if (!ha_sync_satisfied(&node->gate.rule[i], node->hard.id, holders))
 			return false;
 	}
-	return true;
+	return ha_sync_includes(&node->hard.config.rule, node->hard.id);
 }
 
 /* From now on commits are acknowledged while the lease runs. */

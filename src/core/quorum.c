@@ -26,6 +26,12 @@ ha_sync_satisfied(const HaSyncRule *rule, HaId leader, HaSet holders)
 }
 
 bool
+ha_sync_includes(const HaSyncRule *rule, HaId leader)
+{
+	return !rule->sync || ha_set_has(rule->sync_set, leader);
+}
+
+bool
 ha_data_quorum(const HaSyncRule *rule, HaId last_leader, HaSet granted)
 {
 	HaSet others = rule->sync_set & ~ha_set_of(last_leader);

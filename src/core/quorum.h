@@ -74,4 +74,10 @@ extern bool ha_sync_satisfied(const HaSyncRule *rule, HaId leader, HaSet holders
  */
 extern bool ha_data_quorum(const HaSyncRule *rule, HaId last_leader, HaSet granted);
 
+/*
+ * May this leader acknowledge by the rule? R37: it "is in the synchronous set itself". Then k + 1 members of the set
+ * hold each commit, and k of them are left whoever leads next.
+ */
+extern bool ha_sync_includes(const HaSyncRule *rule, HaId leader);
+
 #endif

@@ -150,7 +150,8 @@ ha_shift_progress(HaNode *node, HaEffects *fx)
 		node->shift = HA_SHIFT_NONE;
 	}
 	wanted = wanted_rule(node);
-	if (node->shift == HA_SHIFT_NONE && node->role == HA_ROLE_OPENING && satisfiable(node))
+	if (node->shift == HA_SHIFT_NONE && node->role == HA_ROLE_OPENING && satisfiable(node) &&
+		ha_sync_includes(&node->hard.config.rule, node->hard.id))
 		return; /* open first, then suit the rule to the members */
 	if (node->shift == HA_SHIFT_NONE)
 	{

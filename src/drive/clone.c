@@ -186,7 +186,7 @@ ha_clone_percent(const char *line)
 
 typedef struct Progress
 {
-	HaTeller teller;
+	const HaClone *clone;
 	int told; /* percent, last */
 } Progress;
 
@@ -197,13 +197,25 @@ hear(void *self, const char *line)
 	int percent = ha_clone_percent(line);
 	char text[64];
 
-	if (percent < 0 || progress->teller.tell == NULL)
+	if (percent < 0 || progress->clone->teller.tell == NULL)
 		return;
 	if (percent < progress->told + TELL_PERCENT && (percent != 100 || progress->told == 100))
 		return;
 	progress->told = percent;
 	snprintf(text, sizeof(text), "copied %d %%", percent);
-	progress->teller.tell(progress->teller.self, text);
+	progress->clone->teller.tell(progress->clone->teller.self, text);
+}
+
+/* A source that hangs would keep the copy for days. That no leader answers for a moment is no reason to give up. */
+static bool
+go_on(void *self)
+{
+	const HaClone *clone = ((Progress *) self)->clone;
+	HaStatus now;
+	HaFault ignored;
+
+	return clone->contact == NULL || !ha_contact_leader(clone->contact, &now, NULL, HA_CONTACT_ONE_US, &ignored) ||
+		now.term <= clone->receiver.joined_term;
 }
 
 static bool
@@ -214,13 +226,14 @@ run_basebackup(const HaClone *clone, const char *conninfo, const char *const *en
 	char why[HA_PROCESS_TAIL_SIZE + 64];
 	const char *argv[ARGUMENTS_MAX + 1] = {program, "-D", clone->target, "-d",	 conninfo, "-X", "stream",
 										   "-S",	slot, "-c",			 "fast", "-P",	   "-w"};
-	Progress progress = {clone->teller, -TELL_PERCENT};
+	Progress progress = {clone, -TELL_PERCENT};
 	HaProcessJob job = {.argv = argv,
 						.environment = environment,
 						.limit_us = RUN_LIMIT_US,
 						.line = hear,
+						.go_on = go_on,
 						.self = &progress};
-	HaProcessEnd end;
+	HaProcessEnd end = {.exit_code = -1};
 	size_t count = 0;
 
 	ha_clone_slot_name(clone->member, slot);
@@ -238,6 +251,8 @@ run_basebackup(const HaClone *clone, const char *conninfo, const char *const *en
 	}
 	if (ha_files_path(program, clone->programs, "pg_basebackup") && ha_process_run(&job, &end))
 		return true;
+	if (end.given_up)
+		return ha_fault(fault, "try again", "the leader changed during the copy");
 	ha_process_end_text(&end, why, sizeof(why));
 	return ha_fault(fault, NULL, "the copy failed: pg_basebackup %s", why);
 }

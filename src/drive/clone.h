@@ -8,6 +8,7 @@
 #define HA_DRIVE_CLONE_H
 
 #include "core/config.h"
+#include "drive/contact.h"
 #include "io/key.h"
 #include "io/pgdata.h"
 #include "wire/receiver.h"
@@ -30,6 +31,7 @@ typedef struct HaClone
 	HaReceiver receiver; /* who that is, and the leader's term */
 	const HaMember *leader;
 	const HaKey *key;
+	HaContact *contact; /* by which the copy learns that its source was replaced; may be NULL */
 	int mapping_count;
 	const char *mapping[HA_CLONE_MAPPINGS_MAX]; /* OLD=NEW, of tablespaces */
 	const char *wal;							/* where WAL is to lie; NULL = in the target */

@@ -94,14 +94,14 @@ ask_one(HaContact *contact, const HaPlace *place, HaStatus *status, HaOperator *
 bool
 ha_contact_any(HaContact *contact, HaStatus *status, HaUs limit_us, HaFault *fault)
 {
-	HaUs until_us = ha_clock_now().mono_us + limit_us;
+	HaUs each_us = limit_us < HA_CONTACT_ONE_US ? limit_us : HA_CONTACT_ONE_US;
 	HaFault first = {.text = ""};
 
 	for (uint32_t i = 0; i < contact->count; i++)
 	{
 		HaOperator *op;
 
-		if (ask_one(contact, &contact->address[i], status, &op, left_of(until_us), fault))
+		if (ask_one(contact, &contact->address[i], status, &op, each_us, fault))
 		{
 			ha_operator_close(op);
 			if (status->has_config)
@@ -122,14 +122,47 @@ ha_contact_leads(const HaStatus *status)
 		(status->lease_left_us > 0 || status->config.paused);
 }
 
+bool
+ha_contact_opens(const HaStatus *status)
+{
+	HaSet heard = 0;
+
+	for (uint32_t i = 0; i < status->summary_count; i++)
+	{
+		if (status->summary[i].seen_ms <= status->election_timeout_ms)
+			heard |= ha_set_of(status->summary[i].id);
+	}
+	return status->role == HA_ROLE_OPENING && status->has_config && !status->write_pending &&
+		ha_majority(heard, status->config.voters);
+}
+
+bool
+ha_contact_tell_opening(const HaStatus *status, HaFault *fault)
+{
+	const HaMember *leader = ha_config_member(&status->config, status->id);
+	char hint[sizeof(fault->hint)];
+
+	if (leader == NULL || (leader->priority > 0 && status->config.k_min == 0))
+		return ha_fault(fault, "ask again in a moment", "the leader takes no writes yet");
+	/* It was elected because nobody else could be, to hand over what it holds (leader.c). */
+	if (leader->priority == 0)
+	{
+		snprintf(hint, sizeof(hint),
+				 "mend the other members, or let it lead: SELECT haops.set_priority('%s', 100) there", leader->name);
+		return ha_fault(fault, hint, "%s takes no writes: its priority is 0, and nobody else can take over",
+						leader->name);
+	}
+	snprintf(hint, sizeof(hint), "start or join a standby, or let it go on alone: SELECT haops.set_sync(%u, 0) there",
+			 status->config.k_wanted);
+	return ha_fault(fault, hint, "%s takes no writes: it waits for synchronous standbys", leader->name);
+}
+
 /* What was heard from members that don't lead. */
 typedef struct Answers
 {
 	HaSet answered;
 	uint32_t blocks[HA_ID_MAX + 1]; /* of each that answered */
 	HaConfig config;				/* the newest; member_count 0 = none */
-	HaTerm term;					/* the highest */
-	HaStatus lonely;				/* who leads in it without a lease, or can't take writes yet; id 0 = nobody */
 } Answers;
 
 static void
@@ -140,25 +173,6 @@ keep_answer(Answers *answers, const HaStatus *status)
 		answers->blocks[status->id] = status->pg.blocks;
 	if (status->has_config && ha_version_compare(status->config.version, answers->config.version) > 0)
 		answers->config = status->config;
-	if (status->term > answers->term)
-	{
-		answers->term = status->term;
-		answers->lonely.id = 0;
-	}
-	if ((status->role == HA_ROLE_LEADER || status->role == HA_ROLE_OPENING) && status->has_config &&
-		status->term == answers->term)
-		answers->lonely = *status;
-}
-
-/* Those who answered and the absent member are a majority: no other one can have elected anybody in a higher term. */
-static bool
-lacks_absent(const HaContact *contact, const Answers *answers)
-{
-	const HaStatus *leader = &answers->lonely;
-
-	return contact->absent != 0 && leader->id != 0 && leader->term >= contact->absent_term &&
-		ha_majority_joint(answers->answered | ha_set_of(contact->absent), leader->config.voters,
-						  leader->config.voters_previous);
 }
 
 /* Under a pause one member alone can lead (R29): who it is, why it does not lead, and the way out when it is lost. */
@@ -187,7 +201,7 @@ tell_nobody_leads(const Answers *answers, HaFault *fault)
 
 /*
  * Asks everybody once, who leads by the last answer first. What is found when the time is over does not replace what an
- * earlier round found: who was asked last had no time to answer.
+ * earlier round found: the members may have had no time to answer.
  */
 static bool
 look_once(HaContact *contact, HaStatus *status, HaOperator **op, HaUs until_us, HaFault *fault)
@@ -195,6 +209,7 @@ look_once(HaContact *contact, HaStatus *status, HaOperator **op, HaUs until_us, 
 	bool asked[HA_CONTACT_ADDRESSES_MAX] = {false};
 	HaContact all = *contact; /* by its own order, while `contact` is reordered */
 	Answers answers = {.answered = 0};
+	HaUs each_us = left_of(until_us);
 	uint32_t next = 0;
 	bool lasting = true; /* nobody who was asked could answer another time */
 	HaFault found = {.text = ""};
@@ -209,7 +224,7 @@ look_once(HaContact *contact, HaStatus *status, HaOperator **op, HaUs until_us, 
 		if (next >= all.count)
 			break;
 		asked[next] = true;
-		if (!ask_one(&all, &all.address[next], status, op, left_of(until_us), &why))
+		if (!ask_one(&all, &all.address[next], status, op, each_us, &why))
 		{
 			lasting = lasting && why.lasting;
 			if (answers.answered == 0 && why.text[0] != '\0')
@@ -218,7 +233,7 @@ look_once(HaContact *contact, HaStatus *status, HaOperator **op, HaUs until_us, 
 			continue;
 		}
 		lasting = false;
-		if (ha_contact_leads(status))
+		if (ha_contact_leads(status) || (ha_contact_opens(status) && !contact->writable))
 		{
 			ha_contact_add_place(contact, &all.address[next]);
 			ha_contact_add_config(contact, &status->config);
@@ -227,6 +242,7 @@ look_once(HaContact *contact, HaStatus *status, HaOperator **op, HaUs until_us, 
 		ha_operator_close(*op);
 		*op = NULL;
 		keep_answer(&answers, status);
+		ha_contact_add_place(contact, &all.address[next]); /* before the silent ones, the next time */
 		if (status->has_config)
 			ha_contact_add_config(&all, &status->config);
 		leader = status->has_config ? ha_config_member(&status->config, status->leader) : NULL;
@@ -234,12 +250,6 @@ look_once(HaContact *contact, HaStatus *status, HaOperator **op, HaUs until_us, 
 			next = 0;
 	}
 	ha_contact_end(&all);
-	if (lacks_absent(contact, &answers))
-	{
-		*status = answers.lonely;
-		ha_contact_add_config(contact, &status->config);
-		return true;
-	}
 	if (answers.answered != 0)
 		tell_nobody_leads(&answers, &found);
 	if (found.text[0] == '\0')

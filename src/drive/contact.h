@@ -17,10 +17,8 @@
 typedef struct HaContact
 {
 	HaKey key;
-	HaUuid witness;		/* whose own key that is; zero: the cluster's */
-	HaId absent;		/* the member that asks while its server is stopped, so that a leader may lack its answers;
-						 * for who wants no connection. 0 = none */
-	HaTerm absent_term; /* the highest that it knows */
+	HaUuid witness; /* whose own key that is; zero: the cluster's */
+	bool writable;	/* only a leader that takes writes is looked for */
 	uint32_t count;
 	HaPlace address[HA_CONTACT_ADDRESSES_MAX];
 } HaContact;
@@ -42,10 +40,18 @@ extern bool ha_contact_any(HaContact *contact, HaStatus *status, HaUs limit_us, 
 extern bool ha_contact_leads(const HaStatus *status);
 
 /*
- * Looks for the leader until it is found or the time is over; its status, and the connection when op is not NULL. One
- * that has no lease, or takes no writes yet, only because the absent member does not answer it counts as the leader:
- * without that member nobody else can have been elected. Under a pause that nobody leads, the fault names the member
- * that led, and the way out when it is lost.
+ * True when it is elected and a majority answers it, but it takes no writes yet. That can last until a standby has
+ * joined or was rewound (R37), so it takes requests and gives copies.
+ */
+extern bool ha_contact_opens(const HaStatus *status);
+
+/* Of such a leader: what it waits for, and what can be done. Returns false. */
+extern bool ha_contact_tell_opening(const HaStatus *status, HaFault *fault);
+
+/*
+ * Looks for the leader until it is found or the time is over; its status, and the connection when op is not NULL. All
+ * members are asked at least once, however long silent ones take. Under a pause that nobody leads, the fault names the
+ * member that led, and the way out when it is lost.
  */
 extern bool ha_contact_leader(HaContact *contact, HaStatus *status, HaOperator **op, HaUs limit_us, HaFault *fault);
 

@@ -13,7 +13,7 @@
 #define FILE_BYTES_MAX 512
 
 static const char *const methods[] = {"rewind", "clone", NULL};
-static const char *const phases[] = {"work", "in", "copied", "done", NULL};
+static const char *const phases[] = {"work", "in", "copied", "done", "altered", NULL};
 
 static int
 find_word(const char *const *words, const char *word)

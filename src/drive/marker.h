@@ -23,7 +23,8 @@ typedef enum HaMarkerPhase
 	HA_MARKER_WORK,	  /* rewind: moved aside, pg_rewind at work. Clone: the copy is whole, the old goes out */
 	HA_MARKER_IN,	  /* the new moves in */
 	HA_MARKER_COPIED, /* clone: the copy is whole, and the state file may say already that it is here */
-	HA_MARKER_DONE	  /* the directory is whole; what is left of the old is removed */
+	HA_MARKER_DONE,	  /* the directory is whole; what is left of the old is removed */
+	HA_MARKER_ALTERED /* rewind, before WORK: crash recovery writes a checkpoint on another leader's timeline */
 } HaMarkerPhase;
 
 typedef struct HaMarker

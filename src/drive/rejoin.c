@@ -1,7 +1,7 @@
 /*
  * rejoin.c: see rejoin.h.
  *
- *	nothing -> marker WORK -> marker IN -> marker DONE -> nothing
+ *	nothing -> (marker ALTERED ->) marker WORK -> marker IN -> marker DONE -> nothing
  *	nothing -> marker COPIED -> marker WORK -> marker IN -> marker DONE -> nothing
  *
  * Rewind: WORK = PostgreSQL's folders are in `work`, pg_rewind works on them; IN = it has ended, they come back.
@@ -10,7 +10,6 @@
  * before. A clone that was cut off at COPIED, while that was written, begins again.
  */
 #include <errno.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -21,36 +20,11 @@
 #include "drive/lengths.h"
 #include "drive/places.h"
 #include "drive/rejoin_parts.h"
-#include "io/clock.h"
 #include "io/files.h"
 #include "io/process.h"
 #include "ops/members.h"
 
-#define ASK_AGAIN_US (300 * HA_US_PER_MS)
-#define START_SOON_US (2 * 1000 * HA_US_PER_MS)
 #define DECISIONS_MAX 3
-#define PAUSE_MIN_US (2 * 1000 * HA_US_PER_MS)
-#define PAUSE_DOUBLINGS 5
-
-void
-ha_rejoin_tell(const HaRejoin *r, const char *format, ...)
-{
-	char text[1024];
-	va_list args;
-
-	if (r->teller.tell == NULL)
-		return;
-	va_start(args, format);
-	vsnprintf(text, sizeof(text), format, args);
-	va_end(args);
-	r->teller.tell(r->teller.self, text);
-}
-
-const HaMember *
-ha_rejoin_leader(const HaRejoin *r)
-{
-	return ha_config_member(&r->leader.config, r->leader.id);
-}
 
 /* ---- Beginning ---- */
 
@@ -59,6 +33,7 @@ static bool
 open_member(HaRejoin *r)
 {
 	HaStoreError error = ha_store_open(&r->store, r->local->state, NULL);
+	const HaMember *leader;
 	pid_t pid;
 
 	if (error != HA_STORE_OK)
@@ -69,47 +44,11 @@ open_member(HaRejoin *r)
 	if (!ha_local_read_key(r->local->key_file, &r->contact.key, r->fault))
 		return false;
 	ha_contact_add_config(&r->contact, &r->store.hard.config);
-	r->contact.absent = r->store.hard.id;
-	r->contact.absent_term = r->store.hard.term;
+	leader = ha_config_member(&r->store.hard.config, r->store.hard.config.leader);
+	if (leader != NULL)
+		ha_contact_add(&r->contact, leader->peer_host, leader->peer_port);
 	r->deputy = ha_deputy_begin(r->local, &r->store, r->teller);
 	return true;
-}
-
-bool
-ha_rejoin_await_leader(HaRejoin *r)
-{
-	HaUs until_us = ha_clock_now().mono_us + r->order->patience_us;
-
-	/* A server whose data is as it was can be elected: the others may need it. */
-	if (!r->marked && !r->order->anew && r->order->patience_us > START_SOON_US)
-		until_us += START_SOON_US - r->order->patience_us;
-	for (;;)
-	{
-		HaUs left_us = until_us - ha_clock_now().mono_us;
-
-		r->leaderless = !ha_contact_leader(&r->contact, &r->leader, NULL, left_us > 0 ? left_us : 1, r->fault);
-		if (r->leaderless)
-			return false;
-		if (r->leader.config.checkpoint_term == r->leader.term && r->leader.id != r->store.hard.id &&
-			ha_rejoin_leader(r) != NULL)
-		{
-			memset(r->fault, 0, sizeof(*r->fault));
-			return true;
-		}
-		if (left_us <= 0 || !ha_process_pause(ASK_AGAIN_US))
-			return ha_fault(r->fault, NULL, "member %u leads, but has not completed its first checkpoint",
-							(unsigned) r->leader.id);
-	}
-}
-
-bool
-ha_rejoin_leader_stays(HaRejoin *r)
-{
-	HaStatus now;
-	HaFault ignored;
-
-	return ha_contact_leader(&r->contact, &now, NULL, HA_CONTACT_ONE_US, &ignored) && now.id == r->leader.id &&
-		now.term == r->leader.term;
 }
 
 /* ---- State ---- */
@@ -233,6 +172,7 @@ clone_copy(HaRejoin *r)
 		.receiver = {r->leader.term, r->store.hard.incarnation, true},
 		.leader = ha_rejoin_leader(r),
 		.key = &r->contact.key,
+		.contact = &r->contact,
 		.teller = r->teller,
 	};
 	HaControl control;
@@ -262,6 +202,7 @@ clone(HaRejoin *r)
 		HaFault ignored;
 
 		clear_copy(r, &ignored);
+		r->again = !r->marked && !ha_process_interrupted() && !ha_rejoin_leader_stays(r);
 		return r->marked ? HA_REJOIN_FAILED : HA_REJOIN_START;
 	}
 	if (!ha_rejoin_mark(r, HA_MARKER_CLONE, HA_MARKER_COPIED) || !ha_rejoin_save(r) ||
@@ -279,7 +220,7 @@ ha_rejoin_clone_or_hold(HaRejoin *r)
 	memcpy(why, r->fault->text, sizeof(why));
 	if (ha_process_interrupted())
 		return HA_REJOIN_FAILED;
-	if (!r->fault->lasting && !r->marked)
+	if (!r->fault->lasting && (!r->marked || r->marker.phase == HA_MARKER_ALTERED))
 		return HA_REJOIN_START;
 	if (r->order->allow_clone || (r->order->auto_clone && r->marked))
 	{
@@ -312,6 +253,8 @@ go_on(HaRejoin *r)
 		return HA_REJOIN_FAILED;
 	if (copied || (r->order->lineage == HA_LINEAGE_CLONE && r->order->allow_clone))
 		return clone(r);
+	if (r->marker.phase == HA_MARKER_ALTERED)
+		return ha_rejoin_rewind(r);
 	ha_rejoin_tell(r, "a rewind was cut off: it begins again, against %s in term %llu", ha_rejoin_leader(r)->name,
 				   (unsigned long long) r->leader.term);
 	return ha_rejoin_rewind_on(r);
@@ -375,12 +318,6 @@ begin(HaRejoin *r)
 	return result;
 }
 
-HaUs
-ha_rejoin_pause_us(unsigned failures)
-{
-	return PAUSE_MIN_US << (failures <= 1 ? 0 : failures <= PAUSE_DOUBLINGS ? failures - 1 : PAUSE_DOUBLINGS);
-}
-
 /* No server can start in this directory. The member keeps its vote, and it is tried again until somebody stops it. */
 static HaRejoinResult
 stay(HaRejoin *r)
@@ -390,8 +327,8 @@ stay(HaRejoin *r)
 	for (unsigned failures = 1; result == HA_REJOIN_FAILED && r->deputy != 0 && !ha_process_interrupted(); failures++)
 	{
 		ha_rejoin_tell(r, "%s%s%s", r->fault->text, r->fault->hint[0] != '\0' ? "; " : "", r->fault->hint);
-		if (!ha_process_pause(ha_rejoin_pause_us(r->leaderless ? 1 : failures)) ||
-			!ha_marker_read(r->local->state, &r->marker, &r->marked, r->fault) || !r->marked)
+		if (!ha_rejoin_pause(r, failures) || !ha_marker_read(r->local->state, &r->marker, &r->marked, r->fault) ||
+			!r->marked)
 			break;
 		memset(r->fault, 0, sizeof(*r->fault));
 		result = go_on(r);

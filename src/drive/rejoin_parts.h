@@ -1,5 +1,5 @@
 /*
- * rejoin_parts.h: what the halves of a rejoin share (rejoin.c, rejoin_rewind.c); for nobody else.
+ * rejoin_parts.h: what the parts of a rejoin share (rejoin.c, rejoin_rewind.c, rejoin_source.c); for nobody else.
  *
  * All of them tell what did not go well in r->fault.
  */
@@ -21,9 +21,8 @@ typedef struct HaRejoin
 	HaContact contact;
 	HaStatus leader; /* as it was when it was found, term and history */
 	HaControl control;
-	bool again;		 /* nothing was touched, and the leader has changed: to be decided anew */
-	bool halted;	 /* it crashed as a standby, and was stopped before it had replayed all of its WAL */
-	bool leaderless; /* none was found when one was last looked for */
+	bool again;	 /* nothing was touched, and the leader has changed: to be decided anew */
+	bool halted; /* it crashed as a standby, and was stopped before it had replayed all of its WAL */
 	bool marked;
 	HaMarker marker;
 	char work[PATH_MAX];
@@ -39,8 +38,11 @@ extern bool ha_rejoin_await_leader(HaRejoin *r);
 
 extern const HaMember *ha_rejoin_leader(const HaRejoin *r);
 
-/* Does the leader that was found still lead, in the same term? Asked by the peers' protocol. */
+/* Does the leader that was found still lead, in the same term? It is asked, and r->leader.pg is renewed. */
 extern bool ha_rejoin_leader_stays(HaRejoin *r);
+
+/* Waits before the next try, but not for long when that leader is gone. False when it is interrupted. */
+extern bool ha_rejoin_pause(HaRejoin *r, unsigned failures);
 
 /* From now on the member holds the leader's WAL, and may receive more of it: it need not compare (R33). */
 extern bool ha_rejoin_save(HaRejoin *r);

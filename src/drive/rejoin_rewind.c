@@ -54,9 +54,7 @@ put_back(HaRejoin *r)
 static bool
 source_stays(void *self)
 {
-	HaRejoin *r = self;
-
-	return ha_rejoin_leader_stays(r) || ha_rejoin_leader_stays(r) || ha_rejoin_leader_stays(r);
+	return ha_rejoin_leader_stays(self);
 }
 
 static HaRewind
@@ -104,12 +102,9 @@ prepare_again(HaRejoin *r, const HaRewind *rewind)
 static bool
 ask_source(HaRejoin *r, HaLsn *flush_lsn)
 {
-	HaStatus now;
-
-	if (!ha_contact_leader(&r->contact, &now, NULL, HA_CONTACT_ONE_US, r->fault) || now.id != r->leader.id ||
-		now.term != r->leader.term)
+	if (!ha_rejoin_leader_stays(r))
 		return ha_fault(r->fault, NULL, "the leader changed before the rewind");
-	*flush_lsn = now.pg.flush_lsn;
+	*flush_lsn = r->leader.pg.flush_lsn;
 	return true;
 }
 
@@ -123,7 +118,7 @@ fetch_rest(HaRejoin *r, const HaRewind *rewind, HaLsn from)
 	for (unsigned failures = 1; !ha_fetch_wal(rewind, r->work, from, r->fault); failures++)
 	{
 		ha_rejoin_tell(r, "%s", r->fault->text);
-		if (!source_stays(r) || !ha_process_pause(ha_rejoin_pause_us(failures)))
+		if (!source_stays(r) || !ha_rejoin_pause(r, failures))
 			return false;
 	}
 	memset(r->fault, 0, sizeof(*r->fault));
@@ -138,7 +133,7 @@ rewind_once(HaRejoin *r)
 	HaDivergence divergence = {.copying = false};
 	unsigned tries = r->marker.tries;
 	bool prepared = tries == 0 && r->marker.leader == r->leader.id && r->marker.term == r->leader.term;
-	HaLsn from;
+	HaLsn from = 0;
 	bool ok;
 
 	memset(r->fault, 0, sizeof(*r->fault));
@@ -166,13 +161,24 @@ ha_rejoin_rewind_on(HaRejoin *r)
 			return HA_REJOIN_FAILED;
 		if (r->fault->lasting || (r->order->allow_clone && failures >= TRIES_MAX))
 			return ha_rejoin_clone_or_hold(r);
-		if ((ha_rejoin_leader_stays(r) && !ha_process_pause(ha_rejoin_pause_us(failures))) ||
-			!ha_rejoin_await_leader(r))
+		if ((ha_rejoin_leader_stays(r) && !ha_rejoin_pause(r, failures)) || !ha_rejoin_await_leader(r))
 			return HA_REJOIN_FAILED;
 	}
 	if (!ha_rejoin_save(r) || !ha_rejoin_mark(r, HA_MARKER_REWIND, HA_MARKER_IN))
 		return HA_REJOIN_FAILED;
 	return ha_rejoin_come_in(r);
+}
+
+/*
+ * Has this member written the timeline on which its WAL ends? On any other one, crash recovery puts a checkpoint where
+ * other members may hold that leader's next records: then no server may start here before the rewind is done.
+ */
+static bool
+is_own_timeline(const HaRejoin *r)
+{
+	const HaHistoryEntry *entry = ha_history_at(&r->store.hard.history, r->control.min_recovery);
+
+	return entry != NULL && entry->term == r->store.hard.led_term;
 }
 
 /* False when it can't be rewound, or not now; the fault says why, and whether it lasts. */
@@ -203,6 +209,9 @@ rewindable(HaRejoin *r)
 					   r->control.min_recovery_tli);
 	else
 		return true;
+	if (r->control.state != HA_CONTROL_OTHER && !is_own_timeline(r) &&
+		!ha_rejoin_mark(r, HA_MARKER_REWIND, HA_MARKER_ALTERED))
+		return false;
 	return ha_rewind_recover(r->local, r->fault) &&
 		ha_pgdata_control(r->local->programs, r->local->data, &r->control, r->fault);
 }
@@ -243,14 +252,14 @@ static HaRejoinResult
 decide_anew(HaRejoin *r)
 {
 	ha_files_remove(r->local->state, HA_LOCAL_REJOINED);
-	r->again = !ha_process_interrupted();
+	r->again = !r->marked && !ha_process_interrupted();
 	ha_fault(r->fault, NULL, "%s does not lead in term %llu any more", ha_rejoin_leader(r)->name,
 			 (unsigned long long) r->leader.term);
 	return HA_REJOIN_START;
 }
 
-HaRejoinResult
-ha_rejoin_rewind(HaRejoin *r)
+static HaRejoinResult
+begin_rewind(HaRejoin *r)
 {
 	const HaRewind rewind = rewind_of(r);
 	HaDivergence divergence;
@@ -266,7 +275,7 @@ ha_rejoin_rewind(HaRejoin *r)
 	}
 	if (!ha_rewind_check(&rewind, r->local->data, &divergence, r->fault))
 		return source_stays(r) ? ha_rejoin_clone_or_hold(r) : decide_anew(r);
-	if (r->halted && !divergence.needed)
+	if (r->halted && !r->marked && !divergence.needed)
 	{
 		ha_rejoin_tell(r, "its pages hold nothing yet that has to be rewound: it replays its WAL first");
 		return HA_REJOIN_START;
@@ -286,4 +295,12 @@ ha_rejoin_rewind(HaRejoin *r)
 	if (!ha_rejoin_mark(r, HA_MARKER_REWIND, HA_MARKER_WORK))
 		return HA_REJOIN_START;
 	return ha_rejoin_rewind_on(r);
+}
+
+HaRejoinResult
+ha_rejoin_rewind(HaRejoin *r)
+{
+	HaRejoinResult result = begin_rewind(r);
+
+	return r->marked ? HA_REJOIN_FAILED : result;
 }

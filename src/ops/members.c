@@ -155,6 +155,8 @@ ha_members_remedy(uint32_t blocks)
 {
 	if (blocks & HA_BLOCKS_CLONE)
 		return "stop its server, and run pg_haops rejoin --clone there";
+	if (blocks & HA_BLOCK_BEING_COPIED)
+		return "wait; its log tells how far it is";
 	if (blocks & HA_BLOCK_MISCONFIGURED)
 		return "mend that line; it needs no reload";
 	if (blocks & HA_BLOCK_PAUSED_REPLAY)

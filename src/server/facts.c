@@ -26,6 +26,8 @@
 #define MISLED_US (2 * 1000 * HA_US_PER_MS)
 #define RECEIVER_LIVES_US (1000 * HA_US_PER_MS)
 
+#define READ_AGAIN_US (500 * HA_US_PER_MS) /* WAL that could not be read */
+
 static bool at_end; /* of a standby: replay has read all WAL that there is, and no receiver runs */
 
 int
@@ -74,20 +76,20 @@ startup_waits(const PGPROC *startup)
 
 /*
  * Has replay read all WAL that there is (R14)? `dry`: nothing more can come. Then the startup process is told once to
- * read its configuration, which ends its wait; when it waits again, it has looked at everything since.
+ * read its configuration, which ends its wait; when it waits again, it has looked at everything since. And it must have
+ * found that nothing follows (tail.h).
  */
 static bool
 read_to_the_end(bool dry)
 {
 	static bool told = false;
 	static uint32 reads_before;
+	static HaUs again_us = 0;
 	uint32 proc = pg_atomic_read_u32(&ha_shmem->startup_proc);
 	const PGPROC *startup = proc != 0 ? &ProcGlobal->allProcs[proc - 1] : NULL;
 	uint32 reads = pg_atomic_read_u32(&ha_shmem->startup_reads);
 
 	pg_memory_barrier();
-	if (pg_atomic_read_u32(&ha_shmem->unreadable) != 0)
-		dry = false; /* it has to read again, later */
 	if (!dry || startup == NULL || !startup_waits(startup))
 	{
 		told = told && dry;
@@ -99,7 +101,16 @@ read_to_the_end(bool dry)
 		told = kill(startup->pid, SIGHUP) == 0;
 		return false;
 	}
-	return reads != reads_before;
+	if (reads == reads_before)
+		return false;
+	if (pg_atomic_read_u64(&ha_shmem->startup_tail) == GetXLogReplayRecPtr(NULL))
+		return true;
+	if (ha_clock_boot_us() >= again_us)
+	{
+		told = false;
+		again_us = ha_clock_boot_us() + READ_AGAIN_US;
+	}
+	return false;
 }
 
 /*

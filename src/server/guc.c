@@ -8,6 +8,7 @@
 #include "server/guc.h"
 #include "server/promotion.h"
 #include "server/shmem.h"
+#include "server/tail.h"
 #include "utils/guc.h"
 #include "wire/receiver.h"
 
@@ -122,12 +123,14 @@ check_replication_options(char **value, void **extra, GucSource source)
 static void
 assign_orders_number(int value, void *extra)
 {
+	bool restores = recoveryRestoreCommand != NULL && recoveryRestoreCommand[0] != '\0';
+
 	if (ha_shmem == NULL || MyProc == NULL || MyBackendType != B_STARTUP)
 		return;
 	ha_promotion_guard();
 	pg_atomic_write_u32(&ha_shmem->startup_proc, (uint32) ha_my_proc_number() + 1);
-	pg_atomic_write_u32(&ha_shmem->startup_restores,
-						recoveryRestoreCommand != NULL && recoveryRestoreCommand[0] != '\0');
+	pg_atomic_write_u32(&ha_shmem->startup_restores, restores);
+	pg_atomic_write_u64(&ha_shmem->startup_tail, restores ? GetXLogReplayRecPtr(NULL) : ha_tail_find());
 	pg_atomic_write_u32(&ha_shmem->startup_target, recoveryTargetTLI);
 	pg_memory_barrier();
 	pg_atomic_write_u32(&ha_shmem->startup_number, (uint32) value);

@@ -197,7 +197,7 @@ typedef struct HaShmem
 	pg_atomic_uint32 startup_restores; /* 1 = it has a restore_command */
 	pg_atomic_uint32 startup_target;   /* the timeline that recovery aims at */
 	pg_atomic_uint32 consistent;	   /* 1 = recovery has reached a consistent state (standby.c) */
-	pg_atomic_uint32 unreadable;	   /* 1 = recovery could not read WAL that is there (standby.c) */
+	pg_atomic_uint64 startup_tail;	   /* where it last found the WAL to end (tail.h), 0 = it did not */
 	pg_atomic_uint32 gap;			   /* 1 = recovery asks for WAL that is not the next (receiver.c) */
 
 	/* Written by the maintenance worker: what it read in the configuration and in the control file. */

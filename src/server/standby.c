@@ -5,10 +5,6 @@
 
 #include "server/standby.h"
 
-#include <fcntl.h>
-#include <unistd.h>
-
-#include "access/xlog_internal.h"
 #include "access/xlogrecovery.h"
 #include "mb/pg_wchar.h"
 #include "replication/walreceiver.h"
@@ -117,54 +113,20 @@ emit_log(ErrorData *error)
 		ask_for_workers();
 		ha_promotion_guard();
 	}
-	if (MyBackendType == B_STARTUP && ha_shmem != NULL && error->message_id != NULL &&
-		strncmp(error->message_id, "could not read from ", 20) == 0)
-		pg_atomic_write_u32(&ha_shmem->unreadable, 1);
 	if (prev_emit_log_hook)
 		prev_emit_log_hook(error);
 }
 
-/*
- * To recovery a page of WAL that can't be read is the end of the WAL: it waits for more (XLogPageRead(), 15 to 19).
- * Such a member would vote, and lead, without WAL that it holds. Can everything behind the replayed WAL be read now?
- */
-static bool
-is_readable(void)
-{
-	TimeLineID tli;
-	XLogRecPtr lsn = GetXLogReplayRecPtr(&tli);
-	char *page = palloc(XLOG_BLCKSZ);
-	char path[MAXPGPATH];
-	XLogSegNo segment;
-	ssize_t count = 0;
-	int fd;
-
-	XLByteToSeg(lsn, segment, wal_segment_size);
-	XLogFilePath(path, tli, segment, wal_segment_size);
-	fd = open(path, O_RDONLY | O_CLOEXEC);
-	if (fd < 0)
-		return errno == ENOENT;
-	for (off_t at = XLogSegmentOffset(lsn, wal_segment_size) / XLOG_BLCKSZ * XLOG_BLCKSZ;
-		 (count = pread(fd, page, XLOG_BLCKSZ, at)) > 0; at += count)
-		;
-	close(fd);
-	pfree(page);
-	return count == 0;
-}
-
-bool
+void
 ha_standby_look(const ControlFileData *control)
 {
 	if (!RecoveryInProgress())
-		return false;
+		return;
 	/* CheckRecoveryConsistency(), 15 to 19. Where log_min_messages is high the startup process logs nothing. */
 	if (!XLogRecPtrIsInvalid(control->minRecoveryPoint) && XLogRecPtrIsInvalid(control->backupStartPoint) &&
 		!control->backupEndRequired && control->state == DB_IN_ARCHIVE_RECOVERY &&
 		GetXLogReplayRecPtr(NULL) >= control->minRecoveryPoint)
 		pg_atomic_write_u32(&ha_shmem->consistent, 1);
-	if (pg_atomic_read_u32(&ha_shmem->unreadable) != 0 && is_readable())
-		pg_atomic_write_u32(&ha_shmem->unreadable, 0);
-	return pg_atomic_read_u32(&ha_shmem->unreadable) != 0;
 }
 
 void

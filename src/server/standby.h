@@ -38,11 +38,8 @@ extern void ha_standby_install(bool member);
 /* True if the last receiver was told that its source has removed the next WAL. Callable by any process. */
 extern bool ha_standby_wal_removed(void);
 
-/*
- * Of the maintenance worker, with the present control file: is recovery consistent, and can the WAL be read again? True
- * while it should be called soon again.
- */
-extern bool ha_standby_look(const ControlFileData *control);
+/* Of the maintenance worker, with the present control file: is recovery consistent? */
+extern void ha_standby_look(const ControlFileData *control);
 
 /*
  * End of the WAL that was received and flushed, 0 = none. PostgreSQL's own word is at first the position that it has

@@ -135,7 +135,6 @@ look_at_checkpoints(void)
 	static bool waiting = false;
 	uint32 asked = pg_atomic_read_u32(&ha_shmem->checkpoint_asked);
 	bool whole;
-	bool waits;
 	ControlFileData *control;
 
 	if (asked != served && !RecoveryInProgress())
@@ -150,6 +149,7 @@ look_at_checkpoints(void)
 	{
 		pg_atomic_write_u32(&ha_shmem->checkpoint_tli, control->checkPointCopy.ThisTimeLineID);
 		pg_atomic_write_u32(&ha_shmem->demands_unmet, ha_demands_unmet(control));
+		ha_standby_look(control);
 	}
 	if (waiting && whole && !RecoveryInProgress() &&
 		control->checkPointCopy.ThisTimeLineID == GetWALInsertionTimeLine())
@@ -157,9 +157,8 @@ look_at_checkpoints(void)
 		waiting = false;
 		ha_shmem_wake(&ha_shmem->ha_proc);
 	}
-	waits = (whole && ha_standby_look(control)) || waiting;
 	pfree(control);
-	return waits;
+	return waiting;
 }
 
 /* ---- The roles that belong to the keys ---- */

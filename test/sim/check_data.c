@@ -168,6 +168,9 @@ sim_check_judged(SimWorld *w, const SimHost *h, const SimCommit *c)
 		sim_fail(w, h, "acknowledged_is_held", "entry %d is not flushed here", c->record);
 	for (uint32_t i = 0; i < c->rule_count; i++)
 	{
+		if (c->rule[i].sync && !ha_set_has(c->rule[i].sync_set, h->id))
+			sim_fail(w, h, "acknowledged_is_held", "entry %d is acknowledged from outside of the synchronous set (R37)",
+					 c->record);
 		if (c->rule[i].sync && holders(w, h, &c->rule[i], c->record) < c->rule[i].k)
 			sim_fail(w, h, "acknowledged_is_held", "entry %d is on %u of %u members (R31)", c->record,
 					 holders(w, h, &c->rule[i], c->record), c->rule[i].k);

@@ -214,11 +214,11 @@ sub create
 
 sub join_node
 {
-	my ($self, $name) = @_;
+	my ($self, $name, $through) = @_;
 	my $node = $self->add_node($name);
 
 	$self->run_ok('pg_haops', 'join', '--data', $self->data($name), '--name', $name, '--key', $self->key,
-		'--through', $self->place('n1', 'peer'),
+		'--through', $self->place($through // 'n1', 'peer'),
 		'--address', $self->place($name, 'port'), '--peer', $self->place($name, 'peer'));
 	$self->settle_conf($node);
 	$self->start($name);

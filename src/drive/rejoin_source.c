@@ -1,0 +1,111 @@
+/*
+ * rejoin_source.c: finds the leader from which a member is rewound or cloned, and watches it; see rejoin_parts.h.
+ */
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/wait.h>
+
+#include "drive/deputy.h"
+#include "drive/rejoin_parts.h"
+#include "io/clock.h"
+#include "io/process.h"
+
+#define ASK_AGAIN_US (300 * HA_US_PER_MS)
+#define ASKS_MAX 3
+#define START_SOON_US (2 * 1000 * HA_US_PER_MS)
+#define PAUSE_MIN_US (2 * 1000 * HA_US_PER_MS)
+#define PAUSE_DOUBLINGS 5
+
+void
+ha_rejoin_tell(const HaRejoin *r, const char *format, ...)
+{
+	char text[1024];
+	va_list args;
+
+	if (r->teller.tell == NULL)
+		return;
+	va_start(args, format);
+	vsnprintf(text, sizeof(text), format, args);
+	va_end(args);
+	r->teller.tell(r->teller.self, text);
+}
+
+const HaMember *
+ha_rejoin_leader(const HaRejoin *r)
+{
+	return ha_config_member(&r->leader.config, r->leader.id);
+}
+
+/* The leader may need its answers: one that has ended is replaced. */
+static void
+keep_deputy(HaRejoin *r)
+{
+	if (r->deputy != 0 && waitpid(r->deputy, NULL, WNOHANG) != 0)
+		r->deputy = ha_store_reload(&r->store) == HA_STORE_OK ? ha_deputy_begin(r->local, &r->store, r->teller) : 0;
+}
+
+bool
+ha_rejoin_await_leader(HaRejoin *r)
+{
+	HaUs until_us = ha_clock_now().mono_us + r->order->patience_us;
+
+	/* A server whose data is as it was can be elected: the others may need it. */
+	if (!r->marked && !r->order->anew && r->order->patience_us > START_SOON_US)
+		until_us += START_SOON_US - r->order->patience_us;
+	for (;;)
+	{
+		HaUs left_us = until_us - ha_clock_now().mono_us;
+
+		keep_deputy(r);
+		if (!ha_contact_leader(&r->contact, &r->leader, NULL, left_us > 0 ? left_us : 1, r->fault))
+			return false;
+		if (r->leader.config.checkpoint_term == r->leader.term && r->leader.id != r->store.hard.id &&
+			ha_rejoin_leader(r) != NULL)
+		{
+			memset(r->fault, 0, sizeof(*r->fault));
+			return true;
+		}
+		if (left_us <= 0 || !ha_process_pause(ASK_AGAIN_US))
+			return ha_fault(r->fault, NULL, "member %u leads, but has not completed its first checkpoint",
+							(unsigned) r->leader.id);
+	}
+}
+
+bool
+ha_rejoin_leader_stays(HaRejoin *r)
+{
+	const HaMember *leader = ha_rejoin_leader(r);
+	HaStatus now;
+	HaFault ignored;
+
+	keep_deputy(r);
+	for (int asks = 0; asks < ASKS_MAX && leader != NULL; asks++)
+	{
+		if (ha_contact_member(&r->contact, leader, &now, HA_CONTACT_ONE_US, &ignored))
+		{
+			r->leader.pg = now.pg;
+			return ha_role_leads(now.role) && now.term == r->leader.term;
+		}
+		if (!ha_process_pause(ASK_AGAIN_US))
+			break;
+	}
+	return false;
+}
+
+HaUs
+ha_rejoin_pause_us(unsigned failures)
+{
+	return PAUSE_MIN_US << (failures <= 1 ? 0 : failures <= PAUSE_DOUBLINGS ? failures - 1 : PAUSE_DOUBLINGS);
+}
+
+bool
+ha_rejoin_pause(HaRejoin *r, unsigned failures)
+{
+	for (HaUs left_us = ha_rejoin_pause_us(failures); ha_process_pause(PAUSE_MIN_US); left_us -= PAUSE_MIN_US)
+	{
+		if (left_us <= PAUSE_MIN_US || !ha_rejoin_leader_stays(r))
+			return true;
+	}
+	return false;
+}

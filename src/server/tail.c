@@ -1,0 +1,85 @@
+/*
+ * tail.c: see tail.h.
+ */
+#include "server/compat.h"
+
+#include "server/tail.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include "access/timeline.h"
+#include "access/xlog_internal.h"
+#include "access/xlogreader.h"
+#include "access/xlogrecovery.h"
+
+typedef struct Tail
+{
+	List *history;	/* of the timeline that recovery aims at, the newest first */
+	TimeLineID tli; /* of the next record */
+	bool unreadable;
+} Tail;
+
+/* The file that recovery reads (XLogFileReadAnyTLI(), 15 to 19); -1 with errno. */
+static int
+open_segment(const Tail *tail, XLogSegNo segment)
+{
+	int fd = -1;
+
+	errno = ENOENT;
+	for (int i = 0; i < list_length(tail->history) && fd < 0 && errno == ENOENT; i++)
+	{
+		const TimeLineHistoryEntry *entry = list_nth(tail->history, i);
+		char path[MAXPGPATH];
+
+		if (entry->tli < tail->tli || entry->begin / wal_segment_size > segment)
+			continue;
+		XLogFilePath(path, entry->tli, segment, wal_segment_size);
+		fd = open(path, O_RDONLY | O_CLOEXEC);
+	}
+	return fd;
+}
+
+static int
+read_page(XLogReaderState *reader, XLogRecPtr page, int needed, XLogRecPtr record, char *bytes)
+{
+	Tail *tail = reader->private_data;
+	int fd = open_segment(tail, page / wal_segment_size);
+
+	if (fd < 0)
+	{
+		tail->unreadable = errno != ENOENT;
+		return -1;
+	}
+	tail->unreadable = pg_pread(fd, bytes, XLOG_BLCKSZ, XLogSegmentOffset(page, wal_segment_size)) != XLOG_BLCKSZ;
+	close(fd);
+	return tail->unreadable ? -1 : XLOG_BLCKSZ;
+}
+
+HaLsn
+ha_tail_find(void)
+{
+	TimeLineID replayed;
+	XLogRecPtr lsn = GetXLogReplayRecPtr(&replayed);
+	Tail tail = {.unreadable = false};
+	XLogReaderState *reader;
+	const XLogRecord *next;
+	char *error;
+	bool more;
+
+	if (replayed == 0)
+		return 0;
+	reader = XLogReaderAllocate(wal_segment_size, NULL, XL_ROUTINE(.page_read = read_page), &tail);
+	if (reader == NULL)
+		return 0;
+	tail.history = readTimeLineHistory(recoveryTargetTLI);
+	tail.tli = tliOfPointInHistory(lsn, tail.history);
+	XLogBeginRead(reader, lsn);
+	next = XLogReadRecord(reader, &error);
+
+	/* A torn page of a recycled file may show a record of its former life, which recovery knows by its link, too. */
+	more = next != NULL && next->xl_prev + wal_segment_size > lsn && tliInHistory(reader->latestPageTLI, tail.history);
+	XLogReaderFree(reader);
+	list_free_deep(tail.history);
+	return more || tail.unreadable ? 0 : lsn;
+}
