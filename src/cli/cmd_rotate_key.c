@@ -213,10 +213,9 @@ carry_out(Change *change, HaFault *fault)
 		!step_all(change, HA_KEY_KEEP, fault))
 	{
 		if (strstr(fault->text, "another change") == NULL)
-			snprintf(
-				fault->hint, sizeof(fault->hint),
-				"%s still in use; start that member, wait until it follows, or remove it (pg_haops leave), and try again",
-				change->begun ? "both keys are" : "the old key is");
+			snprintf(fault->hint, sizeof(fault->hint),
+					 "%s still in use; try again when that member follows, or remove it (pg_haops leave)",
+					 change->begun ? "both keys are" : "the old key is");
 		return false;
 	}
 	if (!await_login(change, true, fault))

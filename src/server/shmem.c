@@ -129,9 +129,8 @@ init_arrays(void)
 }
 
 static void
-init_atomics(void)
+init_wide(HaShmem *s)
 {
-	HaShmem *s = ha_shmem;
 	pg_atomic_uint64 *wide[] = {
 		&s->lease_until_us,
 		&s->lease_term,
@@ -156,6 +155,15 @@ init_atomics(void)
 		&s->alerts_round_us,
 		&s->alerts_waiting_us,
 	};
+
+	for (size_t i = 0; i < lengthof(wide); i++)
+		pg_atomic_init_u64(wide[i], 0);
+}
+
+static void
+init_atomics(void)
+{
+	HaShmem *s = ha_shmem;
 	pg_atomic_uint32 *narrow[] = {
 		&s->drain_wanted,
 		&s->login_asked,
@@ -197,8 +205,7 @@ init_atomics(void)
 		&s->consistent,
 	};
 
-	for (size_t i = 0; i < lengthof(wide); i++)
-		pg_atomic_init_u64(wide[i], 0);
+	init_wide(s);
 	for (size_t i = 0; i < lengthof(narrow); i++)
 		pg_atomic_init_u32(narrow[i], 0);
 	init_arrays();

@@ -129,20 +129,17 @@ $cluster->until_streaming($other, $leader);
 	like($cluster->sql($leader, 'SELECT ready, reason FROM haops.readiness'), qr/^f\|no standby that answers could/,
 		'S49: a standby whose WAL is gone is no candidate');
 
-	# With pg_haops.auto_clone it is cloned without a command, but not while the leader needs its vote.
+	# With pg_haops.auto_clone it is cloned without a command, also while the leader needs its vote (R38).
 	my $witness = $cluster->{witnesses}{w1}{pid};
 	kill 'STOP', $witness;
 	$cluster->until_true(sub { $cluster->member('w1')->{state} eq 'silent' }, 'the witness is away');
 	$from = length $cluster->log_of($other);
 	$cluster->sql($other, 'ALTER SYSTEM SET pg_haops.auto_clone = on');
 	$cluster->sql($other, 'SELECT pg_reload_conf()');
-	$cluster->pass_time(3);
-	unlike(substr($cluster->log_of($other), $from), qr/shutdown request/,
-		'S49: it stays while the leader needs its vote');
-	kill 'CONT', $witness;
 	$cluster->until_logged($other, qr/cloning from $leader/, $from);
 	$cluster->until_streaming($other, $leader);
-	pass('S49: then it is cloned by itself');
+	is($cluster->until_writable, $leader, 'S49: it is cloned by itself, and the leader stays');
+	kill 'CONT', $witness;
 	$cluster->until_true(sub { $cluster->sql($leader, 'SELECT ready FROM haops.readiness') eq 't' }, 'it may lead');
 	is($cluster->sql($leader, "SELECT active, wal_status FROM pg_replication_slots WHERE slot_name = '$slot'"),
 		't|reserved', 'S49: and it is back, on its slot');

@@ -98,7 +98,7 @@ is($status, 0, 'the old leader streams again') or diag $out . $cluster->logs;
 $cluster->freeze('n1');
 ($status, $out, $err) = rotate($leader, '--timeout', 5);
 isnt($status, 0, 'not while a member does not answer');
-like($err, qr/error: n1: .*\n.*hint: the old key is still in use; start that member or remove it/,
+like($err, qr/error: n1: .*\n.*hint: the old key is still in use; try again when that member follows, or remove/,
 	'and it is said which');
 my $half = slurp($cluster->state_file($leader, 'key.next'));
 ok(length $half, 'some have the new key by now');
