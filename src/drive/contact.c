@@ -119,7 +119,7 @@ bool
 ha_contact_leads(const HaStatus *status)
 {
 	return (status->role == HA_ROLE_LEADER || status->role == HA_ROLE_TRANSFERRING) && status->has_config &&
-		(status->lease_left_us > 0 || status->config.paused);
+		status->lease_left_us > 0;
 }
 
 bool

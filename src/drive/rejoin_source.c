@@ -60,6 +60,11 @@ ha_rejoin_await_leader(HaRejoin *r)
 		keep_deputy(r);
 		if (!ha_contact_leader(&r->contact, &r->leader, NULL, left_us > 0 ? left_us : 1, r->fault))
 			return false;
+		/* A copy of it would take the place of commits that a later leader has acknowledged. */
+		if (r->leader.term < r->store.hard.config.version.term)
+			return ha_fault(r->fault, NULL,
+							"member %u led in an earlier term, and does not know yet that it was replaced",
+							(unsigned) r->leader.id);
 		if (r->leader.config.checkpoint_term == r->leader.term && r->leader.id != r->store.hard.id &&
 			ha_rejoin_leader(r) != NULL)
 		{

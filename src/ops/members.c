@@ -23,9 +23,7 @@ static const char *
 state_of(const HaStatus *status, const HaMember *member, const HaSummary *summary)
 {
 	if (is_itself_leader(status, member))
-		return status->role == HA_ROLE_LEADER && status->lease_left_us == 0 && !status->config.paused ?
-			"fenced" :
-			ha_role_name(status->role);
+		return status->role == HA_ROLE_LEADER && status->lease_left_us == 0 ? "fenced" : ha_role_name(status->role);
 	/* Without a leader nobody tells of the others any more: what is known of them is old. */
 	if (status->leader == 0 && member->id == status->id)
 		return ha_role_name(status->role);

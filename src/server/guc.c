@@ -128,10 +128,13 @@ assign_orders_number(int value, void *extra)
 	if (ha_shmem == NULL || MyProc == NULL || MyBackendType != B_STARTUP)
 		return;
 	ha_promotion_guard();
+	ha_tail_aim_at_latest();
 	pg_atomic_write_u32(&ha_shmem->startup_proc, (uint32) ha_my_proc_number() + 1);
 	pg_atomic_write_u32(&ha_shmem->startup_restores, restores);
 	pg_atomic_write_u64(&ha_shmem->startup_tail, restores ? GetXLogReplayRecPtr(NULL) : ha_tail_find());
 	pg_atomic_write_u32(&ha_shmem->startup_target, recoveryTargetTLI);
+	if (!restores && value != 0 && PrimaryConnInfo[0] == '\0')
+		ha_tail_aim_at_own();
 	pg_memory_barrier();
 	pg_atomic_write_u32(&ha_shmem->startup_number, (uint32) value);
 	pg_atomic_fetch_add_u32(&ha_shmem->startup_reads, 1);

@@ -83,3 +83,40 @@ ha_tail_find(void)
 	list_free_deep(tail.history);
 	return more || tail.unreadable ? 0 : lsn;
 }
+
+static TimeLineID latest = 0; /* what recovery aimed at before; 0 = it does so now */
+
+void
+ha_tail_aim_at_own(void)
+{
+	TimeLineID replayed;
+	List *history;
+
+	(void) GetXLogReplayRecPtr(&replayed);
+	if (replayed == 0 || recoveryTargetTimeLineGoal != RECOVERY_TARGET_TIMELINE_LATEST)
+		return;
+	latest = recoveryTargetTLI;
+	history = readTimeLineHistory(latest);
+	for (int i = 0; i < list_length(history); i++)
+	{
+		const TimeLineHistoryEntry *entry = list_nth(history, i);
+		char path[MAXPGPATH];
+
+		recoveryTargetTLI = entry->tli;
+		XLogFilePath(path, entry->tli, entry->begin / wal_segment_size, wal_segment_size);
+		if (entry->tli <= replayed || access(path, F_OK) == 0)
+			break;
+	}
+	recoveryTargetTimeLineGoal = RECOVERY_TARGET_TIMELINE_NUMERIC;
+	list_free_deep(history);
+}
+
+void
+ha_tail_aim_at_latest(void)
+{
+	if (latest == 0)
+		return;
+	recoveryTargetTLI = latest;
+	recoveryTargetTimeLineGoal = RECOVERY_TARGET_TIMELINE_LATEST;
+	latest = 0;
+}

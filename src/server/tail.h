@@ -1,5 +1,5 @@
 /*
- * tail.h: does replay stand at the end of the WAL that this standby holds (R14)?
+ * tail.h: where the WAL of a standby ends (R14), and on which timeline (R17).
  *
  * To recovery a page that can't be read is the end of the WAL: it waits for more, and says so in the log at most
  * (XLogPageRead(), 15 to 19). Such a member would vote, and lead, without WAL that it has acknowledged. So the next
@@ -15,5 +15,16 @@
  * pg_wal; 0 if one does, or if that can't be found out.
  */
 extern HaLsn ha_tail_find(void);
+
+/*
+ * E26: a promotion takes the timeline that recovery aims at for its parent (StartupXLOG(), 15 to 19), also when it has
+ * only the history file of that one, and its own WAL ends before the fork. The new history would run backwards, and
+ * pg_rewind would leave pages of the WAL in between. So while a standby has no source of WAL, which is when it can be
+ * promoted, it aims at the newest timeline that it has begun, and at no later one. 095_false_parent.pl watches it.
+ *
+ * Of the startup process, whenever it reads its configuration; the second one takes the first one back.
+ */
+extern void ha_tail_aim_at_own(void);
+extern void ha_tail_aim_at_latest(void);
 
 #endif
