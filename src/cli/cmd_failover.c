@@ -60,9 +60,9 @@ show_loss(const HaStatus *self)
 		else if (summary == NULL || summary->position.lsn == 0)
 			printf("  %-16s what it holds is not known\n", member->name);
 		else if (ha_position_compare(summary->position, self->position) > 0)
-			printf("  %-16s held MORE when last heard of: up to %X/%X (%" PRIu64 " bytes more)\n", member->name,
+			printf("  %-16s held MORE when last heard of: up to %X/%X of term %" PRIu64 "\n", member->name,
 				   (unsigned) (summary->position.lsn >> 32), (unsigned) summary->position.lsn,
-				   summary->position.lsn - self->position.lsn);
+				   summary->position.wal_term);
 		else
 			printf("  %-16s held no more than this one when last heard of\n", member->name);
 	}
@@ -71,6 +71,9 @@ show_loss(const HaStatus *self)
 			   self->config.rule.k);
 	else
 		printf("Replication was asynchronous: what this one has not received may have been acknowledged.\n");
+	if (self->config.k_min > 0)
+		printf("It will take writes without a standby; afterwards, SELECT haops.set_sync(%u, %u) forbids that again.\n",
+			   self->config.k_wanted, self->config.k_min);
 	if (self->config.paused)
 		printf(
 			"Automatic failover is paused: if the server of %s still runs, cut off, it goes on acknowledging commits.\n"
@@ -195,6 +198,9 @@ check_lost(HaReach *reach, const HaStatus *self, HaFault *fault)
 	if (self->pg.blocks & HA_BLOCK_BEING_COPIED)
 		return ha_fault(fault, "run this command on a member whose server runs",
 						"this member is being rewound or cloned, and can't lead");
+	if (self->role == HA_ROLE_REJOINING && self->leader == 0)
+		return ha_fault(fault, "if it is to lead with its old data, restart its server first",
+						"this member waits to be rewound or cloned");
 	printf("Looking for a leader ...\n");
 	if (!ha_role_leads(self->role) && ha_contact_leader(&reach->contact, &status, NULL, silence_us, fault))
 		return ha_fault(fault, "to change the leader, use pg_haops switchover",

@@ -116,7 +116,9 @@ ask(HaReach *reach, HaStatusView *view, HaFault *fault)
 		view->told = leader;
 		view->has_leader = ha_contact_leads(&leader);
 	}
-	if (!view->has_leader && !ha_contact_opens(&view->told))
+	if (ha_contact_opens(&view->told))
+		view->heard = ha_config_members(&view->told.config); /* it tells of all */
+	else if (!view->has_leader)
 		ask_everybody(reach, view);
 	judge(view);
 	view->event_count = 0;
@@ -231,13 +233,40 @@ show_reason(const HaStatusView *view, const HaMember *member)
 		printf("  -> %s\n", remedy);
 }
 
+/* Do too few members of the synchronous set follow the leader, which may not go on without them? */
+static bool
+lacks_standbys(const HaStatus *leader)
+{
+	const HaConfig *config = &leader->config;
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < leader->summary_count; i++)
+	{
+		const HaSummary *member = &leader->summary[i];
+
+		count += member->id != leader->id && ha_set_has(config->rule.sync_set & leader->gate.joined, member->id) &&
+			member->seen_ms <= leader->election_timeout_ms && (member->blocks & HA_BLOCKS_SYNC) == 0;
+	}
+	return config->rule.sync && count < config->k_min;
+}
+
+/* Why nobody takes writes, where that may last, and the way out. */
 static void
 show_stuck_leader(const HaStatusView *view)
 {
+	const HaConfig *config = &view->told.config;
+	const char *last = ha_members_name(&view->told, config->leader);
 	HaFault why = {.text = ""};
 
-	if (ha_contact_opens(&view->told) && !ha_contact_tell_opening(&view->told, &why))
+	if (ha_contact_opens(&view->told) || (view->has_leader && lacks_standbys(&view->told)))
+	{
+		ha_contact_tell_opening(&view->told, &why);
 		printf("%s\n  -> %s\n", why.text, why.hint);
+	}
+	else if (!view->has_leader && last != NULL && !ha_set_has(view->heard, config->leader))
+		printf("%s led last, and does not answer%s\n"
+			   "  -> start it; if it is lost for good and nobody is elected: pg_haops failover --force\n",
+			   last, config->rule.sync && config->rule.k == 0 ? "; it alone holds its last commits" : "");
 }
 
 /* Who asked for the pause, and when. */

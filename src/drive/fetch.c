@@ -99,7 +99,7 @@ move_in(const char *wal, const char *arrivals, const char *first, HaFault *fault
 		char to[PATH_MAX];
 		char name[NAME_MAX + 1];
 
-		if (entry->d_name[0] == '.' || strcmp(entry->d_name, first) == 0)
+		if (entry->d_name[0] == '.' || strcmp(entry->d_name, first) == 0 || strstr(entry->d_name, ".history") != NULL)
 			continue;
 		snprintf(name, sizeof(name), "%.*s", (int) strcspn(entry->d_name, "."), entry->d_name); /* without .partial */
 		ok = ha_files_path(from, arrivals, entry->d_name) && ha_files_path(to, wal, name) && rename(from, to) == 0;

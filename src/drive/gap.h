@@ -10,8 +10,18 @@
 /*
  * False, with a lasting fault, when the leader has removed it and no archive is named that may have it. What can't be
  * found out is no fault: the server asks for itself.
+ *
+ * `fork`: from where a rewound member needs WAL; 0 = from the end of its own.
+ */
+extern bool ha_gap_check(const HaLocal *local, const HaControl *control, HaLsn fork, const HaMember *leader,
+						 const HaKey *key, HaFault *fault);
+
+/*
+ * E27: pg_rewind leaves the target's file of the last common timeline when the source has none, and recovery would
+ * replay the discarded records in it over the rewound pages. Ends that file where the leader has left timeline `tli`.
+ * Then the rest comes from the archive, or the member says that it needs a clone.
  */
 extern bool
-ha_gap_check(const HaLocal *local, const HaControl *control, const HaMember *leader, const HaKey *key, HaFault *fault);
+ha_gap_cut(const char *directory, uint32_t segment_bytes, HaTli tli, const HaHistory *leader, HaFault *fault);
 
 #endif

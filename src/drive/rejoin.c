@@ -301,7 +301,7 @@ begin(HaRejoin *r)
 			result = ha_rejoin_rewind(r);
 		else if (lineage == HA_LINEAGE_STREAM)
 			result = !r->order->anew ||
-					ha_gap_check(r->local, &r->control, ha_rejoin_leader(r), &r->contact.key, r->fault) ?
+					ha_gap_check(r->local, &r->control, 0, ha_rejoin_leader(r), &r->contact.key, r->fault) ?
 				HA_REJOIN_START :
 				ha_rejoin_clone_or_hold(r);
 		else if (r->order->allow_clone)

@@ -11,6 +11,7 @@
 
 #include "drive/aside.h"
 #include "drive/fetch.h"
+#include "drive/gap.h"
 #include "drive/lengths.h"
 #include "drive/rejoin_parts.h"
 #include "drive/rewind.h"
@@ -79,14 +80,13 @@ prepare_again(HaRejoin *r, const HaRewind *rewind)
 {
 	bool touched = r->marker.tries > 0;
 	HaDivergence divergence;
-	HaControl control;
 
 	if (touched && r->marker.lost[0] == '\0')
 		return ha_fault_lasting(r->fault, NULL,
 								"a rewind was cut off, and there was no room for the WAL that a second one needs");
-	if ((touched && !put_back(r)) || !ha_pgdata_control(r->local->programs, r->local->data, &control, r->fault))
+	if ((touched && !put_back(r)) || !ha_pgdata_control(r->local->programs, r->local->data, &r->control, r->fault))
 		return false;
-	if (ha_rejoin_compare(&r->store.hard.history, &control, &r->leader.config.history) == HA_LINEAGE_CLONE)
+	if (ha_rejoin_compare(&r->store.hard.history, &r->control, &r->leader.config.history) == HA_LINEAGE_CLONE)
 		return ha_fault_lasting(r->fault, NULL, HA_REJOIN_NOTHING_COMMON);
 	if (!ha_rewind_check(rewind, r->work, &divergence, r->fault))
 		return false;
@@ -146,7 +146,8 @@ rewind_once(HaRejoin *r)
 		r->marker.tries = tries; /* nothing was changed */
 		ha_rejoin_mark(r, HA_MARKER_REWIND, HA_MARKER_WORK);
 	}
-	return ok && fetch_rest(r, &rewind, from);
+	return ok && ha_gap_cut(r->work, r->control.segment_bytes, divergence.tli, &r->leader.config.history, r->fault) &&
+		fetch_rest(r, &rewind, from);
 }
 
 HaRejoinResult
@@ -288,6 +289,8 @@ begin_rewind(HaRejoin *r)
 						 ha_pgdata_control_tli(&r->control));
 		return ha_rejoin_clone_or_hold(r);
 	}
+	if (!ha_gap_check(r->local, &r->control, divergence.fork, rewind.leader, rewind.key, r->fault))
+		return ha_rejoin_clone_or_hold(r);
 	if (!keep_diverged(r, &divergence))
 		return HA_REJOIN_START;
 	if (!source_stays(r))

@@ -51,7 +51,7 @@ ha_view_status(const HaEngine *engine, HaStatus *status)
 
 	status->role = node->role;
 	status->term = hard->term;
-	status->leader = node->leader;
+	status->leader = node->role == HA_ROLE_REJOINING && ha_until_over(node->timeout_until, now) ? 0 : node->leader;
 	status->voted_for = hard->voted_for;
 	status->joined_term = hard->joined_term;
 	status->position = ha_node_position(node);

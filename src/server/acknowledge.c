@@ -127,7 +127,7 @@ tell(void)
 			 errmsg("the connection is closed without an acknowledgement of the commit"),
 			 errdetail("The transaction is committed on this server, but the lease or the quorum was lost"
 					   " before that could be acknowledged; it may not survive."),
-			 errhint("Ask the leader for the outcome, with pg_xact_status() or by what was written.")));
+			 errhint("Repeat it on the leader in a form that does no harm twice, such as ON CONFLICT DO NOTHING.")));
 }
 
 /*
@@ -193,11 +193,13 @@ static const PQcommMethods holding;
 static void
 begin_holding(void)
 {
-	if (held.methods != NULL)
-		return;
-	memset(&held, 0, sizeof(held));
-	held.methods = PqCommMethods;
-	PqCommMethods = &holding;
+	if (held.methods == NULL)
+	{
+		memset(&held, 0, sizeof(held));
+		held.methods = PqCommMethods;
+	}
+	if (PqCommMethods == held.methods)
+		PqCommMethods = &holding; /* also after an error in held_message() */
 }
 
 static void

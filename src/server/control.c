@@ -31,6 +31,7 @@
 #define PROMOTE_AGAIN_US (30 * HA_US_PER_MS)
 #define RECEIVER_AGAIN_US (10 * HA_US_PER_MS)
 #define CONF_AGAIN_US (200 * HA_US_PER_MS)
+#define LEADERLESS_TIMEOUTS 2
 #define STOP_FAST_US (5000 * HA_US_PER_MS)
 #define SOURCE_US (3000 * HA_US_PER_MS)				   /* one source of WAL is tried for at least so long */
 #define NO_ARCHIVE_AGAIN_US (60 * 1000 * HA_US_PER_MS) /* without a restore_command */
@@ -88,6 +89,8 @@ ha_control_order(const HaNode *node, HaId upstream)
 		char path[MAXPGPATH];
 
 		ha_guc_state_path(REJOIN_FAILED_FILE, path);
+		unlink(path);
+		ha_guc_state_path(NEEDS_CLONE_FILE, path);
 		unlink(path);
 	}
 	if (wanted.number == 0)
@@ -367,6 +370,25 @@ restart_for_demands(const HaNode *node)
 	}
 }
 
+/*
+ * A standby that waits for a rewind or clone does not campaign. When nobody else leads, it has to (R41). In
+ * asynchronous mode that is left to an operator: it may lack the commits of days, and no data quorum would keep it from
+ * winning.
+ */
+static void
+restart_to_campaign(const HaNode *node, HaUs now_us)
+{
+	static HaUs heard_us = 0;
+
+	if (rejoin_blocks == 0 || !node->hard.config.rule.sync || !ha_until_over(node->timeout_until, node->now))
+		heard_us = now_us;
+	if (now_us - heard_us < LEADERLESS_TIMEOUTS * (HaUs) node->times.election_timeout_ms * HA_US_PER_MS ||
+		node->role != HA_ROLE_REJOINING || pg_atomic_read_u32(&ha_shmem->rejoin_asked) != 0)
+		return;
+	ha_shmem_log(HA_SEVERITY_WARNING, "the server restarts, to campaign: there is no leader to be copied");
+	ha_control_rejoin((HaComparison){HA_LINEAGE_STREAM, 0}, 0);
+}
+
 HaUs
 ha_control_progress(const HaNode *node, HaUs now_us)
 {
@@ -381,6 +403,7 @@ ha_control_progress(const HaNode *node, HaUs now_us)
 	}
 	clone_when_allowed(node);
 	restart_for_demands(node);
+	restart_to_campaign(node, now_us);
 	if (rejoin_us != 0)
 	{
 		if (now_us >= rejoin_us)

@@ -204,6 +204,8 @@ admit(void)
 {
 	HaGateView view;
 
+	if (current.admitted)
+		return;
 	current.wrote = XactLastRecEnd != InvalidXLogRecPtr;
 	current.remote = has_client();
 	if (current.remote)
@@ -237,7 +239,7 @@ before_commit_of_applier(void)
 {
 	static bool begun = false;
 
-	ha_publisher_confirm_under_lease();
+	ha_publisher_confirm_under_lease(admit);
 	if (!begun)
 		ha_writes_rely(HA_RELIES_ON_WAL);
 	else if (!XLogRecPtrIsInvalid(XactLastRecEnd) && !TransactionIdIsValid(GetTopTransactionIdIfAny()))
@@ -269,8 +271,7 @@ before_commit(void)
 		refuse_member();
 	if (IsLogicalWorker())
 		before_commit_of_applier();
-	if (!current.admitted &&
-		((ha_writes_reliance != HA_RELIES_NOT && !keeps_records) || TransactionIdIsValid(GetTopTransactionIdIfAny())))
+	if ((ha_writes_reliance != HA_RELIES_NOT && !keeps_records) || TransactionIdIsValid(GetTopTransactionIdIfAny()))
 		admit();
 }
 
@@ -363,49 +364,29 @@ on_transaction(XactEvent event, void *arg)
 
 /* ---- What is done before any commit callback runs ---- */
 
-/*
- * Does the statement change files or another server at once, before its transaction commits? A refused DROP DATABASE
- * would leave a database without files.
- */
 static bool
-acts_at_once(const Node *statement)
+is_kind(const Node *statement, TransactionStmtKind kind)
 {
-	switch (nodeTag(statement))
-	{
-		case T_CreatedbStmt:
-		case T_DropdbStmt:
-		case T_AlterDatabaseStmt: /* SET TABLESPACE */
-		case T_CreateTableSpaceStmt:
-		case T_DropTableSpaceStmt:
-		case T_CreateSubscriptionStmt:
-		case T_AlterSubscriptionStmt:
-		case T_DropSubscriptionStmt:
-			return true;
-		default:
-			return false;
-	}
+	return IsA(statement, TransactionStmt) && ((const TransactionStmt *) statement)->kind == kind;
 }
 
 static void
-before_transaction_statement(const TransactionStmt *statement)
+before_statement(const Node *statement)
 {
-	switch (statement->kind)
+	if (IsA(statement, NotifyStmt))
+		ha_writes_rely(HA_RELIES_ON_LEASE); /* it takes its transaction number after the check */
+	/* There PostgreSQL refuses what can't be rolled back, and the transaction could go on after the error. */
+	if (IsTransactionBlock() || IsSubTransaction())
+		return;
+	if (is_kind(statement, TRANS_STMT_COMMIT_PREPARED) || is_kind(statement, TRANS_STMT_ROLLBACK_PREPARED))
 	{
-		case TRANS_STMT_COMMIT_PREPARED:
-		case TRANS_STMT_ROLLBACK_PREPARED:
-			/* PostgreSQL refuses it there, and the transaction could go on after the error. */
-			if (current.admitted || IsTransactionBlock() || IsSubTransaction())
-				return;
-			admit();
-			current.wrote = true;
-			break;
-		case TRANS_STMT_COMMIT:
-			/* Extensions such as postgres_fdw commit on other servers before our own callback is called. */
-			if (!IsAbortedTransactionBlockState() && TransactionIdIsValid(GetTopTransactionIdIfAny()))
-				ask_first();
-			break;
-		default:
-			break;
+		admit();
+		current.wrote = true;
+	}
+	else if (ha_writes_at_once(statement))
+	{
+		ask_first();
+		current.irrevocable = true;
 	}
 }
 
@@ -413,24 +394,22 @@ static void
 process_utility(PlannedStmt *pstmt, const char *query, bool read_only_tree, ProcessUtilityContext context,
 				ParamListInfo params, QueryEnvironment *environment, DestReceiver *dest, QueryCompletion *completion)
 {
-	Node *statement = pstmt->utilityStmt;
+	bool fenced = ha_shmem != NULL && !RecoveryInProgress();
+	bool commits = fenced && is_kind(pstmt->utilityStmt, TRANS_STMT_COMMIT) && !IsAbortedTransactionBlockState();
 
-	if (ha_shmem != NULL && !RecoveryInProgress())
-	{
-		if (IsA(statement, TransactionStmt))
-			before_transaction_statement((TransactionStmt *) statement);
-		else if (IsA(statement, NotifyStmt))
-			ha_writes_rely(HA_RELIES_ON_LEASE); /* it takes its transaction number after the check */
-		else if (acts_at_once(statement))
-		{
-			ask_first();
-			current.irrevocable = true;
-		}
-	}
+	if (fenced)
+		before_statement(pstmt->utilityStmt);
 	if (prev_process_utility_hook)
 		prev_process_utility_hook(pstmt, query, read_only_tree, context, params, environment, dest, completion);
 	else
 		standard_ProcessUtility(pstmt, query, read_only_tree, context, params, environment, dest, completion);
+
+	/*
+	 * Extensions such as postgres_fdw commit on other servers before our own callback is called. By now the block is
+	 * marked to end, so that an error ends it, as drivers expect of a COMMIT that fails.
+	 */
+	if (commits && TransactionIdIsValid(GetTopTransactionIdIfAny()))
+		ask_first();
 }
 
 void

@@ -4,11 +4,14 @@
  * "Flushed up to here" acknowledges transactions: the publisher forgets them. The worker says it some time after they
  * were committed, when another member may lead that does not have them, and would not get them any more. So it is said
  * only under the lease (R22). What is held back is no loss: the worker says it again and again.
+ *
+ * A worker that has copied a table drops its slot there before it commits that it is done
+ * (process_syncing_tables_for_sync(), 15), and could not begin again without it. So that commit is admitted first.
  */
 #ifndef HA_SERVER_PUBLISHER_H
 #define HA_SERVER_PUBLISHER_H
 
-/* In a logical replication worker, before it commits; more than once is all right. */
-extern void ha_publisher_confirm_under_lease(void);
+/* In a logical replication worker, before it commits; more than once is all right. `admit` is the first check. */
+extern void ha_publisher_confirm_under_lease(void (*admit)(void));
 
 #endif

@@ -112,6 +112,30 @@ ha_timelines_begin(HaTli tli)
 				(errcode_for_file_access(), errmsg("pg_haops: could not copy \"%s\" to \"%s\": %m", from, path)));
 }
 
+/* Each ancestor's file is a beginning of the own one; other numbers get a placeholder. */
+static void
+complete_histories(List *history)
+{
+	const TimeLineHistoryEntry *own = linitial(history);
+	int next = list_length(history) - 1;
+	StringInfoData text;
+
+	initStringInfo(&text);
+	for (TimeLineID tli = own->tli > RESERVED_MAX + 2 ? own->tli - RESERVED_MAX : 2; tli < own->tli; tli++)
+	{
+		const TimeLineHistoryEntry *entry;
+		char path[MAXPGPATH];
+
+		for (; (entry = list_nth(history, next))->tli < tli; next--)
+			appendStringInfo(&text, "%u\t%X/%X\tno recovery target specified\n", entry->tli,
+							 LSN_FORMAT_ARGS(entry->end));
+		TLHistoryFilePath(path, tli);
+		if (text.len > 0 && access(path, F_OK) != 0)
+			writeTimeLineHistoryFile(tli, text.data, entry->tli == tli ? text.len : 0);
+	}
+	pfree(text.data);
+}
+
 void
 ha_timelines_complete(void)
 {
@@ -120,6 +144,7 @@ ha_timelines_complete(void)
 	XLogSegNo segment;
 	char from[MAXPGPATH];
 
+	complete_histories(history);
 	XLByteToSeg(own->begin, segment, wal_segment_size);
 	XLogFilePath(from, own->tli, segment, wal_segment_size);
 	for (int i = 1; i < list_length(history); i++)

@@ -40,6 +40,7 @@ extern void ha_timelines_begin(HaTli tli);
  * sender reads the last segment of a timeline from the file of the next one (WalSndSegmentOpen(), 15 to 19). When that
  * one ends in the same segment, the promotion has renamed its file to ".partial", if there is an archive; or it was
  * never received. "requested WAL segment has already been removed" would cost the standby a clone.
+ * And it asks for the history files of all numbers between, of which a clone has brought only the last one.
  */
 extern void ha_timelines_complete(void);
 

@@ -201,7 +201,7 @@ ha_world_hurry(void)
 	world.hurry = true;
 }
 
-/* Behind a gate that stays open an answer can leave later, too. */
+/* Behind a gate that stays open an answer can leave later, too. For a deposed leader nobody waits. */
 static HaPatience
 patience(const HaNode *node, HaUs waited_us)
 {
@@ -209,7 +209,9 @@ patience(const HaNode *node, HaUs waited_us)
 
 	if (world.hurry || world.silent || waited_us >= (planned ? DRAIN_PLANNED_US : DRAIN_US))
 		return HA_PATIENCE_NONE;
-	return node->gate.open ? HA_PATIENCE_WRITING : HA_PATIENCE_ANSWERS;
+	if (planned || node->role == HA_ROLE_RESIGNING)
+		return HA_PATIENCE_ANSWERS;
+	return node->gate.open ? HA_PATIENCE_WRITING : HA_PATIENCE_NONE;
 }
 
 /* A leader that resigns waits for no flush: its disk may be the reason. */

@@ -23,6 +23,25 @@ ha_writes_rely(HaReliance reliance)
 		ha_writes_reliance = reliance;
 }
 
+bool
+ha_writes_at_once(const Node *statement)
+{
+	switch (nodeTag(statement))
+	{
+		case T_CreatedbStmt:
+		case T_DropdbStmt:
+		case T_AlterDatabaseStmt: /* SET TABLESPACE */
+		case T_CreateTableSpaceStmt:
+		case T_DropTableSpaceStmt:
+		case T_CreateSubscriptionStmt:
+		case T_AlterSubscriptionStmt:
+		case T_DropSubscriptionStmt:
+			return true;
+		default:
+			return false;
+	}
+}
+
 /* Called when an expression is prepared, whether or not the function is called then. */
 static void
 object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, void *arg)

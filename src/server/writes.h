@@ -5,6 +5,10 @@
 #ifndef HA_SERVER_WRITES_H
 #define HA_SERVER_WRITES_H
 
+#include "server/compat.h"
+
+#include "nodes/nodes.h"
+
 /* What the answer of such a transaction relies on; each includes those before it. */
 typedef enum HaReliance
 {
@@ -19,6 +23,12 @@ extern HaReliance ha_writes_reliance;
 
 /* Raises it, but not on a standby, where PostgreSQL refuses what writes. */
 extern void ha_writes_rely(HaReliance reliance);
+
+/*
+ * Does the statement change files or another server at once, before its transaction commits? A refused DROP DATABASE
+ * would leave a database without files.
+ */
+extern bool ha_writes_at_once(const Node *statement);
 
 /* Registers the hooks; called once, by ha_fence_install(). */
 extern void ha_writes_install(void);

@@ -102,6 +102,17 @@ like($session->error("PREPARE TRANSACTION 'late'"), qr/does not hold the lease|a
 unfence($stopped);
 is($cluster->sql('n1', 'SELECT count(*) FROM pg_prepared_xacts'), '0', 'which has left nothing');
 
+# A COMMIT that is refused ends its transaction, as drivers expect.
+$stopped = fence();
+for my $inside ('SELECT', 'SAVEPOINT s', 'ALTER DATABASE shop CONNECTION LIMIT 1')
+{
+	my $socket = connect_raw($cluster, 'n1');
+
+	syswrite $socket, message('Q', "BEGIN; $inside; INSERT INTO t VALUES (6); COMMIT AND CHAIN\0");
+	like(read_until($socket, qr/Z\x00\x00\x00\x05.$/), qr/does not hold the lease.*\x05I$/s, "after $inside");
+}
+unfence($stopped);
+
 # ---- What is done before the commit ----
 
 mkdir $cluster->dir . '/space';

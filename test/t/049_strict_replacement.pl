@@ -25,5 +25,22 @@ is($cluster->until_writable(undef, $left), $left, 'with a new node it takes writ
 like(program('leave', '--member', $lost), qr/no member of the cluster any more/, 'and the lost one is removed');
 is($cluster->sql('n3', 'SELECT count(*) FROM t'), '1', 'nothing is missing');
 
+$cluster->power_off('n3');
+ok($cluster->until_true(sub { program('status') =~ /waits for synchronous standbys/ }, 'status says it again'),
+	'the same words when an open leader loses its last standby');
+
+# ---- The member with all commits waits for a clone, and its leader is lost before it has taken writes ----
+
+$cluster->sql($left, 'CHECKPOINT');
+$cluster->power_off($left);
+$cluster->start('n3');
+$cluster->until_true(sub { $cluster->sql('n3', 'SELECT pg_is_in_recovery()') eq 'f' }, 'n3 is promoted');
+$cluster->replace_program('pg_rewind', 'echo "pg_rewind: error: could not read WAL record at 0/0"; exit 1');
+$cluster->begin_start($left);
+$cluster->until_logged($left, qr/needs a clone: stop it/);
+$cluster->power_off('n3');
+ok($cluster->until_true(sub { ($cluster->sql_or_error($left, 'SELECT pg_is_in_recovery()') // '') eq 'f' }, 'it leads'),
+	'it is elected all the same');
+
 undef $cluster;
 done_testing();
