@@ -10,7 +10,8 @@
  *	R12	A member votes only for a candidate whose position is at least its own.
  *	R13	Before a data node votes it stops its WAL receiver and replays what it has received; then it measures its
  *		position. So what it grants stays true.
- *	R14	If the position cannot be determined, the member does not answer.
+ *	R14	If the position cannot be determined, the member does not answer. A member whose data is incomplete votes as
+ *		a witness does.
  *	R29	Under a pause, members vote only for the member that the configuration names as leader.
  *
  * A pre-vote changes nothing at the voter. Only a granted vote raises its term; a refusal leaves the term as it is.

@@ -9,14 +9,13 @@
 #include <unistd.h>
 
 #include "drive/gap.h"
+#include "drive/waldump.h"
 #include "io/files.h"
 #include "io/login.h"
 #include "io/mac.h"
 #include "io/pgconn.h"
-#include "io/process.h"
 
 #define ASK_LIMIT_US (10 * 1000 * HA_US_PER_MS)
-#define READ_LIMIT_US (60 * 1000 * HA_US_PER_MS)
 
 /* pg_waldump ends with an error that names the last record that is whole. */
 static void
@@ -35,18 +34,10 @@ static HaLsn
 find_end(const HaLocal *local, const HaControl *control)
 {
 	HaLsn end = control->min_recovery > control->checkpoint ? control->min_recovery : control->checkpoint;
-	char program[PATH_MAX];
-	char wal[PATH_MAX];
-	char tli[16];
-	char start[32];
-	const char *const argv[] = {program, "-q", "-p", wal, "-t", tli, "-s", start, NULL};
-	const HaProcessJob job = {.argv = argv, .limit_us = READ_LIMIT_US, .line = keep_end, .self = &end};
-	HaProcessEnd ended;
+	const HaWaldump dump = {local->programs, local->data, control->segment_bytes, keep_end, &end};
+	HaFault ignored;
 
-	snprintf(tli, sizeof(tli), "%u", ha_pgdata_control_tli(control));
-	snprintf(start, sizeof(start), "%X/%X", (unsigned) (end >> 32), (unsigned) end);
-	if (ha_files_path(program, local->programs, "pg_waldump") && ha_files_path(wal, local->data, "pg_wal"))
-		ha_process_run(&job, &ended);
+	(void) ha_waldump_read(&dump, ha_pgdata_control_tli(control), end, "--quiet", &ignored);
 	return end;
 }
 
@@ -92,17 +83,15 @@ ha_gap_check(const HaLocal *local, const HaControl *control, HaLsn fork, const H
 bool
 ha_gap_cut(const char *directory, uint32_t segment_bytes, HaTli tli, const HaHistory *leader, HaFault *fault)
 {
-	uint64_t per_id = UINT64_C(0x100000000) / segment_bytes;
 	HaLsn end = 0;
-	char name[64];
+	char name[sizeof("pg_wal/") + HA_WALDUMP_NAME_SIZE] = "pg_wal/";
 	char path[PATH_MAX];
 	int fd;
 	bool ok;
 
 	for (uint32_t i = leader->count; i-- > 0 && leader->entry[i].tli > tli;)
 		end = leader->entry[i].start;
-	snprintf(name, sizeof(name), "pg_wal/%08X%08" PRIX64 "%08" PRIX64, tli, end / segment_bytes / per_id,
-			 end / segment_bytes % per_id);
+	ha_waldump_name(tli, end, segment_bytes, name + strlen(name));
 	fd = ha_files_path(path, directory, name) ? open(path, O_WRONLY | O_CLOEXEC) : -1;
 	ok = fd < 0 ?
 		errno == ENOENT :

@@ -9,15 +9,14 @@
 #include <unistd.h>
 
 #include "drive/lost.h"
+#include "drive/waldump.h"
 #include "io/files.h"
-#include "io/process.h"
 
 #define FOLDER "lost"
 #define KEPT_MAX 2
 #define FOLDERS_MAX 64
 #define KEEP_BYTES_MAX ((uint64_t) 2 * 1024 * 1024 * 1024)
 #define SPARE_BYTES ((uint64_t) 256 * 1024 * 1024) /* that stay free on the disk */
-#define COUNT_LIMIT_US (60 * 1000 * HA_US_PER_MS)
 
 static bool
 is_history(const char *name)
@@ -141,24 +140,12 @@ count_commit(void *self, const char *line)
 void
 ha_lost_count(HaLost *lost, const char *data)
 {
-	char program[PATH_MAX];
-	char wal[PATH_MAX];
-	char tli[16];
-	char start[32];
-	const char *const argv[] = {program, "-p", wal, "-t", tli, "-s", start, "-r", "Transaction", NULL};
-	long commits = 0;
-	HaProcessJob job = {.argv = argv, .limit_us = COUNT_LIMIT_US, .line = count_commit, .self = &commits};
-	HaProcessEnd end;
+	const HaWaldump dump = {lost->programs, data, lost->segment_bytes, count_commit, &lost->commits};
+	HaFault ignored;
 
-	lost->commits = -1;
-	snprintf(tli, sizeof(tli), "%u", lost->tli);
-	snprintf(start, sizeof(start), "%X/%X", (unsigned) (lost->fork >> 32), (unsigned) lost->fork);
-	if (!ha_files_path(program, lost->programs, "pg_waldump") || !ha_files_path(wal, data, "pg_wal"))
-		return;
-	/* It ends with an error at the end of the WAL, always: exit code 1. */
-	ha_process_run(&job, &end);
-	if (!end.timed_out && !end.interrupted && (end.exit_code == 0 || end.exit_code == 1))
-		lost->commits = commits;
+	lost->commits = 0;
+	if (!ha_waldump_read(&dump, lost->tli, lost->fork, "--rmgr=Transaction", &ignored))
+		lost->commits = -1;
 }
 
 /* ---- Bounding ---- */

@@ -12,6 +12,7 @@
 #include "drive/aside.h"
 #include "drive/fetch.h"
 #include "drive/gap.h"
+#include "drive/hints.h"
 #include "drive/lengths.h"
 #include "drive/rejoin_parts.h"
 #include "drive/rewind.h"
@@ -90,12 +91,13 @@ prepare_again(HaRejoin *r, const HaRewind *rewind)
 		return ha_fault_lasting(r->fault, NULL, HA_REJOIN_NOTHING_COMMON);
 	if (!ha_rewind_check(rewind, r->work, &divergence, r->fault))
 		return false;
-	if (!divergence.needed || (touched && divergence.checkpoint > r->marker.checkpoint))
+	if (!divergence.needed || divergence.checkpoint > r->control.checkpoint ||
+		(touched && divergence.checkpoint > r->marker.checkpoint))
 		return ha_fault_lasting(r->fault, NULL,
 								"a rewind was cut off, and %s has WAL of this member that its source did not have",
 								rewind->leader->name);
 	r->marker.checkpoint = divergence.checkpoint;
-	return true;
+	return ha_hints_check(r->local, r->work, r->control.segment_bytes, &r->store.hard, &divergence, r->fault);
 }
 
 /* Up to where the source has flushed its WAL. False when it does not answer, or does not lead in its term any more. */
@@ -182,6 +184,16 @@ is_own_timeline(const HaRejoin *r)
 	return entry != NULL && entry->term == r->store.hard.led_term;
 }
 
+static bool
+recover(HaRejoin *r)
+{
+	if (r->control.state != HA_CONTROL_OTHER && !is_own_timeline(r) &&
+		!ha_rejoin_mark(r, HA_MARKER_REWIND, HA_MARKER_ALTERED))
+		return false;
+	return ha_rewind_recover(r->local, r->fault) &&
+		ha_pgdata_control(r->local->programs, r->local->data, &r->control, r->fault);
+}
+
 /* False when it can't be rewound, or not now; the fault says why, and whether it lasts. */
 static bool
 rewindable(HaRejoin *r)
@@ -210,11 +222,20 @@ rewindable(HaRejoin *r)
 					   r->control.min_recovery_tli);
 	else
 		return true;
-	if (r->control.state != HA_CONTROL_OTHER && !is_own_timeline(r) &&
-		!ha_rejoin_mark(r, HA_MARKER_REWIND, HA_MARKER_ALTERED))
-		return false;
-	return ha_rewind_recover(r->local, r->fault) &&
-		ha_pgdata_control(r->local->programs, r->local->data, &r->control, r->fault);
+	return recover(r);
+}
+
+/*
+ * E28: after a rewind recovery begins at the last common checkpoint. A standby that was cut off has complete pages only
+ * up to its last restartpoint, which may be earlier.
+ */
+static bool
+complete_pages(HaRejoin *r, const HaDivergence *divergence)
+{
+	if (r->control.checkpoint >= divergence->checkpoint)
+		return true;
+	ha_rejoin_tell(r, "its last restartpoint is before the last common checkpoint: crash recovery first");
+	return recover(r);
 }
 
 /* Keeps what will be discarded and says what that is. */
@@ -289,7 +310,9 @@ begin_rewind(HaRejoin *r)
 						 ha_pgdata_control_tli(&r->control));
 		return ha_rejoin_clone_or_hold(r);
 	}
-	if (!ha_gap_check(r->local, &r->control, divergence.fork, rewind.leader, rewind.key, r->fault))
+	if (!ha_gap_check(r->local, &r->control, divergence.fork, rewind.leader, rewind.key, r->fault) ||
+		!ha_hints_check(r->local, r->local->data, r->control.segment_bytes, &r->store.hard, &divergence, r->fault) ||
+		!complete_pages(r, &divergence))
 		return ha_rejoin_clone_or_hold(r);
 	if (!keep_diverged(r, &divergence))
 		return HA_REJOIN_START;

@@ -30,9 +30,11 @@
 
 /*
  * The rewind may be given up, and the member lead with this data: it must be on the disk. The library, which sees to
- * that, and to what the WAL demands, does not act in these servers.
+ * that, and to what the WAL demands, does not act in these servers. Their checkpoints remove no WAL: pg_rewind reads
+ * it.
  */
-#define DURABLY "-c", "fsync=on", "-c", "full_page_writes=on", "-c", "max_prepared_transactions=5000"
+#define DURABLY \
+	"-c", "fsync=on", "-c", "full_page_writes=on", "-c", "max_prepared_transactions=5000", "-c", "wal_keep_size=1TB"
 
 /* What a restore may have left behind: all of the WAL is recovered. */
 #define ALL_WAL \

@@ -53,9 +53,8 @@ extern const char *ha_rewind_cause(const char *said);
  * right on a primary's own timeline only.
  *
  * stop_standby: a standby that crashed is started with nobody to follow, and stopped before it has replayed much. It
- * writes no WAL: the rewind may be given up, and the leader whose WAL this is come back. What it replayed last need not
- * be whole: pg_rewind wants to know up to where pages can have changed, and the control file says that
- * (test/t/083_crashed_standby.pl).
+ * writes no WAL: the rewind may be given up, and the leader whose WAL this is come back. Its pages are complete
+ * only up to its last restartpoint (E28; test/t/083_crashed_standby.pl, 083_standby_pages.pl).
  */
 extern bool ha_rewind_recover(const HaLocal *local, HaFault *fault);
 extern bool ha_rewind_stop_standby(const HaLocal *local, HaTli tli, HaFault *fault);

@@ -193,13 +193,11 @@ static const PQcommMethods holding;
 static void
 begin_holding(void)
 {
-	if (held.methods == NULL)
-	{
-		memset(&held, 0, sizeof(held));
-		held.methods = PqCommMethods;
-	}
-	if (PqCommMethods == held.methods)
-		PqCommMethods = &holding; /* also after an error in held_message() */
+	if (held.methods != NULL)
+		return;
+	memset(&held, 0, sizeof(held));
+	held.methods = PqCommMethods;
+	PqCommMethods = &holding;
 }
 
 static void
@@ -244,7 +242,10 @@ held_flush(void)
 		SetLatch(MyLatch); /* what set it meanwhile was for the caller */
 	held.bytes = 0;
 	if (held.methods->is_send_pending() && result == 0)
-		result = held.methods->flush(); /* this process is to end: PostgreSQL's own way */
+	{
+		close_connection(true); /* this process is to end; PostgreSQL's own flush could wait, and send much later */
+		return 0;
+	}
 	if (!held.complete)
 		return result;
 	ha_gate_leave();
@@ -275,8 +276,15 @@ static int
 held_message(char type, const char *text, size_t length)
 {
 	PqCommMethods = held.methods; /* it calls putmessage() of those in force */
-	held.methods->putmessage_noblock(type, text, length);
-	PqCommMethods = &holding;
+	PG_TRY();
+	{
+		held.methods->putmessage_noblock(type, text, length);
+	}
+	PG_FINALLY();
+	{
+		PqCommMethods = &holding;
+	}
+	PG_END_TRY();
 	held.bytes += length;
 	held.complete = type == 'Z';
 	if (type == 'E')

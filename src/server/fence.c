@@ -138,7 +138,8 @@ harden(const HaGate *gate)
 		sigemptyset(&ignore.sa_mask);
 		if (sigaction(SIGINT, &ignore, &current.cancel_saved) == 0)
 			current.cancel_ignored = true;
-		CHECK_FOR_INTERRUPTS();
+		if (!current.irrevocable)
+			CHECK_FOR_INTERRUPTS();
 	}
 }
 
@@ -263,15 +264,27 @@ refuse_member(void)
 				 errmsg("the role \"%s\" is for members of the cluster, and writes nothing", MyProcPort->user_name)));
 }
 
+static bool
+writes(void)
+{
+	return (ha_writes_reliance != HA_RELIES_NOT && !keeps_records) || TransactionIdIsValid(GetTopTransactionIdIfAny());
+}
+
 static void
 before_commit(void)
 {
+	/* It removes its temporary tables. Nobody learns of that, and nothing could end a wait for standbys any more. */
+	if (proc_exit_inprogress)
+	{
+		keeps_records = true;
+		set_synchronous_commit(SYNCHRONOUS_COMMIT_LOCAL_FLUSH);
+	}
 	current.last_commit_end = XactLastCommitEnd;
 	if (TransactionIdIsValid(GetTopTransactionIdIfAny()))
 		refuse_member();
 	if (IsLogicalWorker())
 		before_commit_of_applier();
-	if ((ha_writes_reliance != HA_RELIES_NOT && !keeps_records) || TransactionIdIsValid(GetTopTransactionIdIfAny()))
+	if (writes())
 		admit();
 }
 
@@ -408,7 +421,7 @@ process_utility(PlannedStmt *pstmt, const char *query, bool read_only_tree, Proc
 	 * Extensions such as postgres_fdw commit on other servers before our own callback is called. By now the block is
 	 * marked to end, so that an error ends it, as drivers expect of a COMMIT that fails.
 	 */
-	if (commits && TransactionIdIsValid(GetTopTransactionIdIfAny()))
+	if (commits && writes())
 		ask_first();
 }
 

@@ -23,8 +23,8 @@
 #include "core/types.h"
 
 /*
- * Puts placeholders for the numbers up to `last`. False when a number can't
- * be taken: then no promotion may be asked for. Of the ha worker, right before it asks; without an fsync: PostgreSQL
+ * Puts placeholders for the numbers up to `last`. False when a number can't be taken: then no promotion may be
+ * asked for. Of the ha worker, right before it asks; without an fsync: PostgreSQL
  * makes pg_wal durable when it writes the new timeline's own history file.
  */
 extern bool ha_timelines_prepare(HaTli last);
@@ -51,8 +51,7 @@ extern bool ha_timelines_placeholder(const char *path);
  * Removes history files and WAL files of timelines that neither the control file nor this member's history nor the
  * configuration's history knows, and placeholders, unless they lie below a timeline that is known: without them
  * recovery would not find it. The same for history files of timelines that left this server's before the end of its
- * WAL. Before recovery, in the postmaster. When the state can't be read nothing
- * is touched.
+ * WAL. Before recovery, in the postmaster. When the state can't be read nothing is touched.
  */
 extern void ha_timelines_tidy(void);
 

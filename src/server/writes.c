@@ -69,6 +69,16 @@ object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, 
 	}
 }
 
+/* The partitions of an unlogged table may be logged. */
+static bool
+may_be_replicated(Relation relation)
+{
+	char kind = relation->rd_rel->relkind;
+
+	return kind == RELKIND_PARTITIONED_TABLE ? !RelationUsesLocalBuffers(relation) :
+											   kind != RELKIND_FOREIGN_TABLE && RelationIsPermanent(relation);
+}
+
 /* INSERT, UPDATE, DELETE and MERGE, also inside WITH. A plain EXPLAIN does not come here. */
 static void
 executor_finish(QueryDesc *query)
@@ -77,7 +87,7 @@ executor_finish(QueryDesc *query)
 
 	foreach (cell, query->estate->es_opened_result_relations)
 	{
-		if (RelationIsPermanent(((ResultRelInfo *) lfirst(cell))->ri_RelationDesc))
+		if (may_be_replicated(((ResultRelInfo *) lfirst(cell))->ri_RelationDesc))
 			ha_writes_rely(HA_RELIES_ON_COMMITS);
 	}
 	if (prev_executor_finish_hook)

@@ -6,6 +6,7 @@ use warnings;
 use Test::More;
 use IO::Socket::UNIX;
 use HaOps;
+use HaWire;
 
 use constant FIONREAD => 0x541B;
 
@@ -16,8 +17,6 @@ my ($new) = $cluster->others($old);
 
 $cluster->sql($old, 'CREATE TABLE t (i int)');
 $cluster->until_streaming($new, $old);
-
-sub message { my ($type, $text) = @_; return $type . pack('N', length($text) + 4) . $text }
 
 # Sends 100 INSERTs with answers of 7 kB and reads none, until the server can't send.
 sub slow_client
@@ -54,6 +53,22 @@ $socket = slow_client($new);
 my ($status, undef, $error) = $cluster->run('pg_haops', 'switchover', '--data', $cluster->data($new));
 is($status, 0, 'a switchover while a client does not read') or diag $error;
 is($cluster->until_writable(20, $old), $old, "$old leads again");
+
+# A stop while an error is being sent, which no interrupt ends. One of the two sessions waits in such a one.
+$cluster->until_streaming($new, $old);
+my @sockets = map { connect_raw($cluster, $old) } 1, 2;
+syswrite $sockets[1], message('Q', "SELECT 1\0");
+syswrite $_, message('Q', "BEGIN; INSERT INTO t VALUES (2); COMMIT; SELECT 1/0\0") x 400 for @sockets;
+$cluster->until_true(
+	sub { $cluster->sql($old, "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'ClientWrite'") eq '2' },
+	'the server can not send');
+kill 'INT', $cluster->postmaster($old);
+$cluster->until_writable(undef, $new);
+for my $waiting (@sockets)
+{
+	recv($waiting, my $before, 1 << 20, MSG_PEEK);
+	is(length read_until($waiting, qr/(?!)/), length $before, 'nothing leaves a server that stops, either');
+}
 
 undef $cluster;
 done_testing();

@@ -15,7 +15,9 @@ $cluster->sql($leader, 'CREATE TABLE t (i serial PRIMARY KEY); CREATE SEQUENCE s
 
 # ---- The standby gets nothing ----
 
-my ($taker, $other, $first, $retry) = map { $cluster->session($leader) } 1 .. 4;
+my ($taker, $other, $first, $retry, $temporary) = map { $cluster->session($leader) } 1 .. 5;
+my $persistence = $cluster->sql($leader, 'SHOW server_version_num') < 180000 ? 'UNLOGGED' : '';
+$temporary->do("CREATE TEMPORARY TABLE own (); CREATE $persistence TABLE parent (i int) PARTITION BY LIST (i)");
 my $sender = $cluster->sql($leader, 'SELECT pid FROM pg_stat_replication');
 $taker->do("BEGIN; SELECT pg_logical_emit_message(false, 'WAL of its own', '')");
 $cluster->sql($leader, 'INSERT INTO t VALUES (-1)');
@@ -31,12 +33,21 @@ kill 'TERM', $first->pid;
 $retry->begin('INSERT INTO t VALUES (0) ON CONFLICT DO NOTHING');
 ok(eval { $retry->until_waiting('^Extension'); 1 }, 'a retry that finds its row waits for the commit that wrote it');
 
+my $unlogged = $cluster->session($leader);
+$unlogged->begin('UPDATE parent SET i = 1');
+ok(eval { $unlogged->until_waiting('^Extension'); 1 }, 'so does one through a partitioned table');
+
+$temporary->close;
+ok(eval { $cluster->until_true(sub { !$cluster->lives($temporary->pid) }, 'it has ended') },
+	'a session that ends with a temporary table waits for nobody');
+
 my $procedure = $cluster->session($leader);
 $procedure->begin('DO $$ BEGIN INSERT INTO t VALUES (-2); COMMIT; PERFORM pg_sleep(20); END $$');
 $procedure->until_waiting('SyncRep');
 kill 'INT', $procedure->pid;
 
 kill 'CONT', $sender;
+$unlogged->finish;
 is($taker->finish, '2', 'both are answered');
 is($retry->error, '', 'when the standby has it');
 like($procedure->error, qr/canceling statement/, 'a cancel during the COMMIT of a procedure ends what follows');
