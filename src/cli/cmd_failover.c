@@ -70,11 +70,11 @@ show_loss(const HaStatus *self)
 		printf("Commits waited for %u standbys: what this one has not received may have been acknowledged.\n",
 			   self->config.rule.k);
 	else
-		printf("Replication was asynchronous: what this one has not received may have been acknowledged.\n");
+		printf("Commits waited for no standby: what this one has not received may have been acknowledged.\n");
 	if (self->config.k_min > 0)
 		printf("It will take writes without a standby; afterwards, SELECT haops.set_sync(%u, %u) forbids that again.\n",
 			   self->config.k_wanted, self->config.k_min);
-	if (self->config.paused)
+	if (self->config.paused && self->config.leader != self->id)
 		printf(
 			"Automatic failover is paused: if the server of %s still runs, cut off, it goes on acknowledging commits.\n"
 			"Make sure that it is stopped.\n",

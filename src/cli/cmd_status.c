@@ -263,6 +263,10 @@ show_stuck_leader(const HaStatusView *view)
 		ha_contact_tell_opening(&view->told, &why);
 		printf("%s\n  -> %s\n", why.text, why.hint);
 	}
+	else if (!view->has_leader && view->told.role == HA_ROLE_LEADER)
+		printf("%s takes no writes: no majority answers it\n"
+			   "  -> start the others; if they are lost for good: pg_haops failover --force\n",
+			   last);
 	else if (!view->has_leader && last != NULL && !ha_set_has(view->heard, config->leader))
 		printf("%s led last, and does not answer%s\n"
 			   "  -> start it; if it is lost for good and nobody is elected: pg_haops failover --force\n",

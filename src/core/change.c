@@ -10,6 +10,9 @@
 /* A data node becomes a voter when it lacks at most this much WAL. */
 #define LEARNER_LAG_BYTES_MAX ((HaLsn) 16 * 1024 * 1024)
 
+/* In so many election timeouts the others must have taken the place of a member that is to be dropped. */
+#define DROP_TIMEOUTS 2
+
 /* ---- Changes that the leader makes by itself ---- */
 
 /* The first of two writes: the new list of voters beside the old one. */
@@ -65,6 +68,33 @@ replaceable(const HaNode *node, HaId id)
 	return ha_set_count(ha_node_living(node, others)) >= (int) node->hard.config.k_min;
 }
 
+/* Has a majority of these voters answered since the request? One may have been lost a moment before it. */
+static bool
+confirmed(const HaNode *node, HaSet voters)
+{
+	HaSet heard = ha_node_self(node);
+
+	for (HaSet s = voters; s != 0; s &= s - 1)
+	{
+		if (node->peer[ha_set_first(s)].acked_us >= node->drop_us)
+			heard |= ha_set_of(ha_set_first(s));
+	}
+	return ha_majority(heard, voters);
+}
+
+/* When the others don't take the member's place it is given up, so that another request is possible. Returns false. */
+static bool
+wait_to_drop(HaNode *node, HaEffects *fx)
+{
+	if (node->now.boot_us - node->drop_us < DROP_TIMEOUTS * ha_node_timeout_us(node))
+		return false;
+	node->drop_id = 0;
+	if (node->request_number != 0)
+		ha_node_answer(fx, node->request_number, HA_ANSWER_NEEDED);
+	node->request_number = 0;
+	return false;
+}
+
 /* The next step of dropping drop_id; shift.c takes it out of the synchronous set. True when it wrote. */
 static bool
 drop_step(HaNode *node, HaEffects *fx)
@@ -75,19 +105,11 @@ drop_step(HaNode *node, HaEffects *fx)
 	if (id == 0)
 		return false;
 	if (ha_set_has(config->rule.sync_set, id))
-	{
-		if (!replaceable(node, id))
-		{
-			/* No other member can take its place any more: give up, so that another request is possible. */
-			node->drop_id = 0;
-			if (node->request_number != 0)
-				ha_node_answer(fx, node->request_number, HA_ANSWER_NEEDED);
-			node->request_number = 0;
-		}
-		return false;
-	}
+		return wait_to_drop(node, fx);
 	if (ha_set_has(config->voters, id))
 	{
+		if (!confirmed(node, config->voters & ~ha_set_of(id)))
+			return wait_to_drop(node, fx);
 		change_voters(node, fx, config->voters & ~ha_set_of(id));
 		return true;
 	}
@@ -178,6 +200,7 @@ drop_member(HaNode *node, const HaRequest *request)
 	if (ha_set_has(node->hard.config.rule.sync_set, request->member.id) && !replaceable(node, request->member.id))
 		return HA_ANSWER_NEEDED;
 	node->drop_id = request->member.id;
+	node->drop_us = node->next_heartbeat_us = node->now.boot_us;
 	node->request_number = request->number;
 	node->request_id = request->member.id;
 	return 0;
@@ -230,6 +253,9 @@ change_value(HaNode *node, HaEffects *fx, const HaRequest *request)
  * forced one after the other, neither knowing of it, have two terms, and two histories that can be told apart.
  */
 #define FORCED_TERM_JUMP 1000
+
+/* In so many election timeouts the others must have taken the place of a member that is to be dropped. */
+#define DROP_TIMEOUTS 2
 
 /*
  * R42: a survivor takes over without a majority. From now on it is the only voter; the others become learners, and vote

@@ -179,6 +179,7 @@ typedef struct HaNode
 	bool transfer_sent;
 	bool opened;				/* it accepted writes before the switchover */
 	HaId drop_id;				/* member that is being dropped, 0 = none */
+	HaUs drop_us;				/* since when */
 	HaUs grace_us;				/* until then members that have not joined this term stay in the synchronous set */
 	uint32_t timeout_used_ms;	/* election timeout that the last round named */
 	HaUs timeout_used_us;		/* the first round that named it */

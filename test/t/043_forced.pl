@@ -63,7 +63,7 @@ is($status, 1, 'R42: the wrong name');
 like($err, qr/that is not the name of this cluster: nothing was changed/, 'R42: and it is said');
 like($out, qr/This member, n3, holds WAL up to \S+ of term \d+\.\n/, 'R42: what it holds');
 like($out,
-	qr/^  n1 .*\n  n2 .*\nReplication was asynchronous: what this one has not received may have been acknowledged/m,
+	qr/^  n1 .*\n  n2 .*\nCommits waited for no standby: what this one has not received may have been acknowledged/m,
 	'R42: what may be lost');
 ($status, $out, $err) = run(@force);
 is($status, 1, 'R42: nobody to be asked');

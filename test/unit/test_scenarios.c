@@ -1021,6 +1021,32 @@ members_come_and_go(void **state)
 	assert_true(town_commit(town, first, 500));
 }
 
+/* R27, R41: a removal after which the cluster could not go on is given up, and the next request is heard. */
+static void
+removal_needs_the_others(void **state)
+{
+	HaRequest drop = {.kind = HA_REQUEST_DROP_MEMBER};
+	HaRequest sync = {.kind = HA_REQUEST_SET_SYNC, .k_wanted = 1, .k_min = 1};
+	HaId third;
+
+	(void) state;
+	settle(3, 0, 1);
+	drop.member.id = other_data(first, 0);
+	third = 6 - first - drop.member.id;
+	assert_int_equal(town_request(town, first, sync), HA_ANSWER_DONE);
+	town->house[third].pg.blocks = HA_BLOCK_APPLY_DELAY;
+	town_run(town, 10000);
+	assert_int_equal(town_request(town, first, drop), HA_ANSWER_NEEDED);
+	sync.k_min = 0;
+	assert_int_equal(town_request(town, first, sync), HA_ANSWER_DONE);
+	town_run(town, 1000);
+
+	town_kill(town, third, false);
+	assert_int_equal(town_request(town, first, drop), HA_ANSWER_NEEDED);
+	town_run(town, 1000);
+	assert_true(town_commit(town, first, 500));
+}
+
 /* The operator's command is waited for before the first write, and nobody else is elected meanwhile. */
 static void
 held_shut_until_the_command_ended(void **state)
@@ -1181,6 +1207,7 @@ main(void)
 		TEST(s57_paused_leader_restarts),
 		TEST(s57_paused_leader_is_lost),
 		TEST(members_come_and_go),
+		TEST(removal_needs_the_others),
 		TEST(held_shut_until_the_command_ended),
 		TEST(dead_leader_is_silent),
 		TEST(frozen_leader_heard_nobody),

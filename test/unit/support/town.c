@@ -548,7 +548,7 @@ town_request(Town *town, HaId id, HaRequest request)
 
 	request.number = before + 1;
 	step(town, house, (HaEvent){.kind = HA_EVENT_REQUEST, .request = &request});
-	for (int ms = 0; ms < 5000 && house->replies == before; ms++)
+	for (int ms = 0; ms < 10000 && house->replies == before; ms++)
 		tick(town);
 	return house->replies == before ? 0 : house->answer;
 }
