@@ -70,12 +70,16 @@ run(const HaLocal *local, HaStore *store, HaTeller teller)
 	HaEngine *engine = read_options(local, &options, &fault) ? ha_alone_open(&options, &world, &fault) : NULL;
 	HaPg pg = HA_PG_OF_DEPUTY;
 	char verdict[PATH_MAX];
+	char failure[PATH_MAX];
 
-	if (engine == NULL || !ha_files_path(verdict, local->state, HA_LOCAL_NEEDS_CLONE))
+	if (engine == NULL || !ha_files_path(verdict, local->state, HA_LOCAL_NEEDS_CLONE) ||
+		!ha_files_path(failure, local->state, HA_LOCAL_REJOIN_FAILED))
 		on_fatal(&teller, fault.text);
 	do
 	{
-		pg.told_blocks = ha_files_exists(verdict) ? HA_BLOCK_NEEDS_CLONE : 0;
+		pg.told_blocks = ha_files_exists(verdict) ? HA_BLOCK_NEEDS_CLONE :
+			ha_files_exists(failure)			  ? HA_BLOCK_REJOIN_FAILED :
+													0;
 		ha_engine_facts(engine, &pg);
 	} while (ha_alone_turn(engine));
 }

@@ -11,7 +11,7 @@
 typedef struct Search
 {
 	unsigned next_xid; /* of the common checkpoint; 0 = not known, and every transaction may be older */
-	unsigned found;	   /* an older one whose commit is discarded; 0 = none */
+	unsigned found;	   /* an older one whose end is discarded; 0 = none */
 } Search;
 
 static void
@@ -19,14 +19,17 @@ hear(void *self, const char *line)
 {
 	Search *search = self;
 	const char *checkpoint = strstr(line, "desc: CHECKPOINT_") != NULL ? strstr(line, "; xid ") : NULL;
-	const char *commit = strstr(line, "desc: COMMIT");
+	const char *end = strstr(line, "desc: ");
 	const char *own = strstr(line, "tx: ");
 	unsigned xid;
 
 	if (checkpoint != NULL && sscanf(checkpoint, "; xid %*u:%u", &xid) == 1)
 		search->next_xid = xid;
-	if (commit == NULL || own == NULL ||
-		(sscanf(commit, "desc: COMMIT_PREPARED %u", &xid) != 1 && sscanf(own, "tx: %u", &xid) != 1))
+	if (end == NULL || own == NULL)
+		return;
+	/* The next leader still has a prepared transaction, and may decide it the other way. */
+	if (sscanf(end, "desc: COMMIT_PREPARED %u", &xid) != 1 && sscanf(end, "desc: ABORT_PREPARED %u", &xid) != 1 &&
+		(strstr(end, "desc: COMMIT ") == NULL || sscanf(own, "tx: %u", &xid) != 1))
 		return;
 	if (search->next_xid == 0 || (int32_t) (xid - search->next_xid) < 0)
 		search->found = xid;
@@ -67,6 +70,6 @@ ha_hints_check(const HaLocal *local, const char *directory, uint32_t segment_byt
 	return ok &&
 		(search.found == 0 ||
 		 ha_fault_lasting(fault, NULL,
-						  "the commit of transaction %u is discarded, and pages that no rewind repairs may tell of it",
+						  "the end of transaction %u is discarded, and pages that no rewind repairs may tell of it",
 						  search.found));
 }

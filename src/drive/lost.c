@@ -114,8 +114,18 @@ ha_lost_keep(HaLost *lost, const char *data, HaFault *fault)
 	return true;
 }
 
-bool
-ha_lost_restore(const char *state, const char *name, const char *directory, HaFault *fault)
+static bool
+copy_missing(void *self, const char *name)
+{
+	char to[PATH_MAX];
+
+	return (ha_files_path(to, ((Copying *) self)->to, name) && ha_files_exists(to)) || is_history(name) ||
+		copy_one(self, name);
+}
+
+/* All files, or those that are `missing` of these. */
+static bool
+put_back(const char *state, const char *name, const char *directory, const HaLost *missing, HaFault *fault)
 {
 	char folder[PATH_MAX];
 	char from[PATH_MAX];
@@ -123,9 +133,48 @@ ha_lost_restore(const char *state, const char *name, const char *directory, HaFa
 	Copying copying = {from, to, 0};
 
 	if (ha_files_path(folder, state, FOLDER) && ha_files_path(from, folder, name) &&
-		ha_files_path(to, directory, "pg_wal") && for_each(NULL, from, copy_one, &copying))
+		ha_files_path(to, directory, "pg_wal") &&
+		for_each(missing, from, missing != NULL ? copy_missing : copy_one, &copying) && ha_files_sync_directory(to))
 		return true;
 	return ha_fault(fault, NULL, "the WAL that was kept in \"%s\" can't be put back: %s", from, strerror(errno));
+}
+
+bool
+ha_lost_restore(const char *state, const char *name, const char *directory, HaFault *fault)
+{
+	return put_back(state, name, directory, NULL, fault);
+}
+
+bool
+ha_lost_complete(const HaLost *lost, const char *directory, HaFault *fault)
+{
+	HaLost common = *lost;
+
+	common.checkpoint = 0;
+	common.end = lost->fork;
+	return lost->name[0] == '\0' || put_back(lost->state, lost->name, directory, &common, fault);
+}
+
+static void
+keep_redo(void *self, const char *line)
+{
+	const char *at = strstr(line, "desc: CHECKPOINT_");
+	unsigned high;
+	unsigned low;
+
+	if (at != NULL && sscanf(at, "desc: %*s redo %8X/%8X", &high, &low) == 2)
+		*(HaLsn *) self = (HaLsn) high << 32 | low;
+}
+
+HaLsn
+ha_lost_redo(const HaLost *lost, const char *data, HaTli tli)
+{
+	HaLsn redo = lost->checkpoint;
+	const HaWaldump dump = {lost->programs, data, lost->segment_bytes, keep_redo, &redo};
+	HaFault ignored;
+
+	(void) ha_waldump_read(&dump, tli, lost->checkpoint, "--limit=1", &ignored);
+	return redo;
 }
 
 /* ---- Counting ---- */

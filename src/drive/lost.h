@@ -32,6 +32,14 @@ extern bool ha_lost_keep(HaLost *lost, const char *data, HaFault *fault);
 /* Puts the kept segments back into `directory`/pg_wal, over what is there. */
 extern bool ha_lost_restore(const char *state, const char *name, const char *directory, HaFault *fault);
 
+/*
+ * Recovery after a rewind begins at the redo point of the last common checkpoint. No slot keeps that WAL on the source,
+ * and pg_rewind removes what the source does not have. The first function finds that point (`tli`: of the checkpoint),
+ * from which on WAL should be kept; the second one puts back what is missing up to the fork, by `tli`, `fork`, `name`.
+ */
+extern HaLsn ha_lost_redo(const HaLost *lost, const char *data, HaTli tli);
+extern bool ha_lost_complete(const HaLost *lost, const char *directory, HaFault *fault);
+
 /* Counts the commits between fork and end. */
 extern void ha_lost_count(HaLost *lost, const char *data);
 

@@ -327,6 +327,7 @@ stay(HaRejoin *r)
 	for (unsigned failures = 1; result == HA_REJOIN_FAILED && r->deputy != 0 && !ha_process_interrupted(); failures++)
 	{
 		ha_rejoin_tell(r, "%s%s%s", r->fault->text, r->fault->hint[0] != '\0' ? "; " : "", r->fault->hint);
+		ha_files_write_line(r->local->state, HA_LOCAL_REJOIN_FAILED, r->fault->text);
 		if (!ha_rejoin_pause(r, failures) || !ha_marker_read(r->local->state, &r->marker, &r->marked, r->fault) ||
 			!r->marked)
 			break;

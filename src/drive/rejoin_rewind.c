@@ -48,8 +48,9 @@ put_back(HaRejoin *r)
 		!ha_files_remove(r->work, "global/pg_control") || !ha_files_copy(from, to) ||
 		!ha_files_remove(r->work, "backup_label"))
 		return ha_fault(r->fault, NULL, "\"%s\" can't be put back: %s", to, strerror(errno));
+	/* What that try has cut off a file is not this member's any more, whatever the next one puts there. */
 	return ha_lost_restore(r->local->state, r->marker.lost, r->work, r->fault) &&
-		ha_lengths_restore(r->local->state, r->work, r->fault);
+		ha_lengths_restore(r->local->state, r->work, r->fault) && ha_lengths_keep(r->local->state, r->work, r->fault);
 }
 
 /* Asked while pg_rewind runs: from a source that answers nobody, or has lost its term, no rewind can come. */
@@ -127,6 +128,17 @@ fetch_rest(HaRejoin *r, const HaRewind *rewind, HaLsn from)
 	return true;
 }
 
+/* All of the common WAL that recovery needs, and nothing of the discarded. */
+static bool
+mend_wal(HaRejoin *r, const HaDivergence *d)
+{
+	HaLost lost = {.state = r->local->state, .segment_bytes = r->control.segment_bytes, .tli = d->tli, .fork = d->fork};
+
+	memcpy(lost.name, r->marker.lost, sizeof(lost.name));
+	return ha_lost_complete(&lost, r->work, r->fault) &&
+		ha_gap_cut(r->work, lost.segment_bytes, d->tli, &r->leader.config.history, r->fault);
+}
+
 /* The first time, or once more after it was cut off. */
 static bool
 rewind_once(HaRejoin *r)
@@ -148,8 +160,7 @@ rewind_once(HaRejoin *r)
 		r->marker.tries = tries; /* nothing was changed */
 		ha_rejoin_mark(r, HA_MARKER_REWIND, HA_MARKER_WORK);
 	}
-	return ok && ha_gap_cut(r->work, r->control.segment_bytes, divergence.tli, &r->leader.config.history, r->fault) &&
-		fetch_rest(r, &rewind, from);
+	return ok && mend_wal(r, &divergence) && fetch_rest(r, &rewind, from);
 }
 
 HaRejoinResult
@@ -253,8 +264,13 @@ keep_diverged(HaRejoin *r, const HaDivergence *d)
 	};
 	char text[512];
 	char commits[64] = "an unknown number of commits";
+	const HaHistoryEntry *entry = ha_history_at(&r->store.hard.history, d->checkpoint + 1);
 
+	lost.checkpoint = ha_lost_redo(&lost, r->local->data, entry != NULL ? entry->tli : d->tli);
 	if (!ha_lost_keep(&lost, r->local->data, r->fault))
+		return false;
+	lost.checkpoint = d->checkpoint; /* less, when there is no room for all */
+	if (lost.name[0] == '\0' && !ha_lost_keep(&lost, r->local->data, r->fault))
 		return false;
 	ha_lost_count(&lost, r->local->data);
 	if (lost.commits >= 0)

@@ -154,7 +154,8 @@ ha_members_remedy(uint32_t blocks)
 	if (blocks & HA_BLOCKS_CLONE)
 		return "stop its server, and run pg_haops rejoin --clone there";
 	if (blocks & HA_BLOCK_BEING_COPIED)
-		return "wait; its log tells how far it is";
+		return blocks & HA_BLOCK_REJOIN_FAILED ? "it tries again; pg_haops doctor there names the cause" :
+												 "wait; its log tells how far it is";
 	if (blocks & HA_BLOCK_MISCONFIGURED)
 		return "mend that line; it needs no reload";
 	if (blocks & HA_BLOCK_PAUSED_REPLAY)
@@ -172,7 +173,8 @@ ha_members_spared(const HaStatus *status)
 		const HaSummary *other = &status->summary[i];
 
 		if (other->id != status->id &&
-			(other->blocks & (HA_BLOCK_BEING_COPIED | HA_BLOCK_NEEDS_CLONE)) == HA_BLOCK_BEING_COPIED)
+			(other->blocks & (HA_BLOCK_BEING_COPIED | HA_BLOCK_NEEDS_CLONE | HA_BLOCK_REJOIN_FAILED)) ==
+				HA_BLOCK_BEING_COPIED)
 			return false;
 	}
 	return status->leader != 0;

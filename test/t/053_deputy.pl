@@ -54,10 +54,13 @@ is($cluster->until_writable(undef, $member), $member, 'a member that waits for a
 $cluster->stop($leader);
 pass('pg_ctl stops it');
 
-$cluster->replace_program('pg_basebackup');
+$cluster->replace_program('pg_basebackup', 'echo "pg_basebackup: error: no space left"; exit 1');
 open(my $conf, '>>', $cluster->data($leader) . '/postgresql.conf') or die $!;
 print $conf "pg_haops.auto_clone = on\n";
 close $conf;
+$cluster->begin_start($leader);
+$cluster->until_true(sub { ($cluster->member($leader)->{state} // '') eq "can't rejoin" }, 'status says that it fails');
+$cluster->replace_program('pg_basebackup');
 $cluster->start($leader);
 $cluster->until_streaming($leader, $member);
 is($cluster->sql($leader, 'SELECT count(*) FROM t'), '2', 'with pg_haops.auto_clone it comes back by itself');

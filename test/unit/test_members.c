@@ -87,6 +87,8 @@ test_states(void **state)
 	status.lease_left_us = 0;
 	is(1, "leader", "fenced", false);
 	status.config.paused = true;
+	is(1, "leader", "fenced", false);
+	status.lease_left_us = 1; /* which a pause gives when it is committed */
 	is(1, "leader", "leader", true);
 
 	status.summary[1].blocks = 1;
