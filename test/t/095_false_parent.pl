@@ -24,8 +24,11 @@ $cluster->until_true(sub { rows($second, 'more') eq '0' }, "$second has more");
 my $hba = $cluster->data($second) . '/pg_hba.conf';
 $cluster->run_ok('sed', '-i', '1i host replication all all reject', $hba);
 $cluster->sql($second, 'SELECT pg_reload_conf()');
+my $worker = $cluster->ha_worker($behind);
+kill 'STOP', $worker;    # or the two witnesses may elect it now
 $cluster->power_off($first);
 $cluster->until_writable(undef, $second);
+kill 'CONT', $worker;
 my $from = length $cluster->log_of($behind);
 copy(history($second), $cluster->data($behind) . '/pg_wal/') or die $!;
 $cluster->until_logged($behind, qr/new target timeline/, $from);
