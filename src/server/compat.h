@@ -7,6 +7,8 @@
 
 #include "postgres.h"
 
+#include <signal.h>
+
 #include "access/xlog.h"
 #include "miscadmin.h"
 #include "pgstat.h"
@@ -307,5 +309,15 @@ ha_archive_by_shell(const char *file, const char *path)
 #else
 #define ha_archive_detail(text) ((void) 0)
 #endif
+
+/* Calls a signal handler of PostgreSQL from one of ours. From 19 on it reads who has sent the signal. */
+static inline void
+ha_call_handler(const struct sigaction *action, int number, siginfo_t *info, void *context)
+{
+	if (action->sa_flags & SA_SIGINFO)
+		action->sa_sigaction(number, info, context);
+	else
+		action->sa_handler(number);
+}
 
 #endif

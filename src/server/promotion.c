@@ -12,15 +12,15 @@
 
 #include "server/shmem.h"
 
-static void (*promote)(int signal_number) = NULL; /* PostgreSQL's handler */
+static struct sigaction promote; /* PostgreSQL's handler */
 
 static void
-on_signal(int signal_number)
+on_signal(int signal_number, siginfo_t *info, void *context)
 {
 	int saved = errno;
 
 	if (pg_atomic_read_u32(&ha_shmem->promotion_asked) != 0)
-		promote(signal_number);
+		ha_call_handler(&promote, signal_number, info, context);
 	else
 	{
 		unlink(PROMOTE_SIGNAL_FILE);
@@ -34,11 +34,12 @@ ha_promotion_guard(void)
 {
 	struct sigaction action;
 
-	if (promote != NULL || ha_shmem == NULL || sigaction(SIGUSR2, NULL, &action) != 0 || action.sa_handler == SIG_DFL ||
-		action.sa_handler == SIG_IGN)
+	if (promote.sa_handler != NULL || ha_shmem == NULL || sigaction(SIGUSR2, NULL, &action) != 0 ||
+		action.sa_handler == SIG_DFL || action.sa_handler == SIG_IGN)
 		return;
-	promote = action.sa_handler;
-	action.sa_handler = on_signal;
+	promote = action;
+	action.sa_sigaction = on_signal;
+	action.sa_flags |= SA_SIGINFO;
 	sigaction(SIGUSR2, &action, NULL);
 }
 

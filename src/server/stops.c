@@ -24,12 +24,12 @@ static bool has_patience = false;
 
 /* See stops.h for SIGTERM. */
 static void
-stop(int number)
+stop(int number, siginfo_t *info, void *context)
 {
 	int how = number == SIGTERM && of_member ? SIGINT : number;
 
 	asked = true;
-	usual[how].sa_handler(how);
+	ha_call_handler(&usual[how], how, info, context);
 }
 
 static void
@@ -41,7 +41,7 @@ stop_to_rejoin(int number, siginfo_t *info, void *context)
 		return;
 	if (how == SIGINT && has_patience)
 		timer_settime(patience, 0, &(struct itimerspec){.it_value.tv_sec = PATIENCE_S}, NULL);
-	usual[how].sa_handler(how);
+	ha_call_handler(&usual[how], how, info, context);
 }
 
 /* With flags and mask of PostgreSQL's own: before 16 its handlers rely on it that no other signal interrupts them. */
@@ -55,7 +55,8 @@ ha_stops_install(void)
 	{
 		sigaction(stops[i], NULL, &usual[stops[i]]);
 		action = usual[stops[i]];
-		action.sa_handler = stop;
+		action.sa_sigaction = stop;
+		action.sa_flags |= SA_SIGINFO;
 		sigaction(stops[i], &action, NULL);
 	}
 	has_patience = timer_create(CLOCK_MONOTONIC,
@@ -64,7 +65,6 @@ ha_stops_install(void)
 												   .sigev_value.sival_int = SIGQUIT},
 								&patience) == 0;
 	action.sa_sigaction = stop_to_rejoin;
-	action.sa_flags |= SA_SIGINFO;
 	sigaction(SIGUSR2, &action, NULL);
 }
 
