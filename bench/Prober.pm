@@ -22,6 +22,7 @@ sub new
 
 	$self->{pid} = open2($self->{out}, $self->{in}, @{ $args{command} });
 	fcntl($self->{out}, F_SETFL, O_NONBLOCK);
+	fcntl($self->{out}, Fcntl::F_SETPIPE_SZ(), 1 << 20);	# clients go on while nobody reads
 	if ($args{log})
 	{
 		open($self->{log}, '>', $args{log}) or die "$args{log}: $!\n";

@@ -10,66 +10,115 @@
 
 typedef struct Search
 {
-	unsigned next_xid; /* of the common checkpoint; 0 = not known, and every transaction may be older */
-	unsigned found;	   /* an older one whose end is discarded; 0 = none */
+	const HaHints *hints;
+	HaLsn fork;
+	HaLsn redo;			 /* of the common checkpoint */
+	unsigned next_xid;	 /* of the same; 0 = not known, and every transaction may be older */
+	unsigned oldest_xid; /* none before this one was open at the fork; 0 = none that is older than the checkpoint */
+	unsigned ended_xid;	 /* an older one whose end is discarded; 0 = none */
 } Search;
 
+/* What follows the words in a line of pg_waldump; empty when they are not there. */
+static const char *
+after(const char *line, const char *words)
+{
+	const char *at = strstr(line, words);
+
+	return at != NULL ? at + strlen(words) : "";
+}
+
+static HaLsn
+lsn_after(const char *line, const char *words)
+{
+	unsigned high;
+	unsigned low;
+
+	return sscanf(after(line, words), "%8X/%8X", &high, &low) == 2 ? (HaLsn) high << 32 | low : 0;
+}
+
+static bool
+is_older(const Search *search, unsigned xid)
+{
+	return xid != 0 && (search->next_xid == 0 || (int32_t) (xid - search->next_xid) < 0);
+}
+
 static void
-hear(void *self, const char *line)
+hear_checkpoint(void *self, const char *line)
 {
 	Search *search = self;
-	const char *checkpoint = strstr(line, "desc: CHECKPOINT_") != NULL ? strstr(line, "; xid ") : NULL;
-	const char *end = strstr(line, "desc: ");
-	const char *own = strstr(line, "tx: ");
+	const char *record = after(line, "desc: CHECKPOINT_");
+
+	if (sscanf(after(record, "; xid "), "%*u:%u", &search->next_xid) == 1 &&
+		sscanf(after(record, "oldest running xid "), "%u", &search->oldest_xid) == 1)
+		search->redo = lsn_after(record, "redo ");
+}
+
+static void
+hear_running(void *self, const char *line)
+{
+	Search *search = self;
 	unsigned xid;
 
-	if (checkpoint != NULL && sscanf(checkpoint, "; xid %*u:%u", &xid) == 1)
-		search->next_xid = xid;
-	if (end == NULL || own == NULL)
-		return;
-	/* The next leader still has a prepared transaction, and may decide it the other way. */
-	if (sscanf(end, "desc: COMMIT_PREPARED %u", &xid) != 1 && sscanf(end, "desc: ABORT_PREPARED %u", &xid) != 1 &&
-		(strstr(end, "desc: COMMIT ") == NULL || sscanf(own, "tx: %u", &xid) != 1))
-		return;
-	if (search->next_xid == 0 || (int32_t) (xid - search->next_xid) < 0)
-		search->found = xid;
+	if (sscanf(after(line, "oldestRunningXid "), "%u", &xid) == 1 && lsn_after(line, "lsn: ") < search->fork)
+		search->oldest_xid = xid;
+}
+
+/* The next leader still has a prepared transaction, and may decide it the other way. */
+static void
+hear_end(void *self, const char *line)
+{
+	Search *search = self;
+	const char *record = after(line, "desc: ");
+	unsigned xid;
+
+	if ((sscanf(record, "COMMIT_PREPARED %u", &xid) == 1 || sscanf(record, "ABORT_PREPARED %u", &xid) == 1 ||
+		 (strncmp(record, "COMMIT ", 7) == 0 && sscanf(after(line, "tx: "), "%u", &xid) == 1)) &&
+		is_older(search, xid))
+		search->ended_xid = xid;
 }
 
 /* The history may name timelines that were never received. */
 static bool
-read_wal(const HaWaldump *dump, HaTli tli, HaLsn from, const char *option, HaFault *fault)
+read_wal(Search *search, HaTli tli, HaLsn from, const char *option, void (*hear)(void *, const char *), HaFault *fault)
 {
+	const HaHints *hints = search->hints;
+	const HaWaldump dump = {hints->local->programs, hints->directory, hints->segment_bytes, hear, search};
 	HaFault why = {.text = ""};
 
-	return ha_waldump_read(dump, tli, from, option, &why) || why.lasting || ha_fault(fault, NULL, "%s", why.text);
+	return ha_waldump_read(&dump, tli, from, option, &why) || why.lasting || ha_fault(fault, NULL, "%s", why.text);
 }
 
 bool
-ha_hints_check(const HaLocal *local, const char *directory, uint32_t segment_bytes, const HaHard *hard,
-			   const HaDivergence *divergence, HaFault *fault)
+ha_hints_check(const HaHints *hints, const HaDivergence *divergence, HaFault *fault)
 {
-	const HaHistoryEntry *first = ha_history_at(&hard->history, divergence->checkpoint + 1);
-	const HaHistoryEntry *end = hard->history.entry + hard->history.count;
-	Search search = {.next_xid = 0};
-	const HaWaldump dump = {local->programs, directory, segment_bytes, hear, &search};
+	const HaHistory *own = &hints->hard->history;
+	const HaHistoryEntry *first = ha_history_at(own, divergence->checkpoint + 1);
+	const HaHistoryEntry *end = own->entry + own->count;
+	const HaHistoryEntry *leaders = ha_history_at(hints->leader, divergence->fork + 1);
+	Search search = {.hints = hints, .fork = divergence->fork};
 	bool ok = true;
 
 	/* The primary that wrote the checkpoint has had no dirty page from before it since. */
-	if (first != NULL && first->term != 0 && first->term == hard->led_term)
+	if (first != NULL && first->term != 0 && first->term == hints->hard->led_term)
 		return true;
 	if (first == NULL)
-		first = hard->history.entry;
+		first = own->entry;
 	for (const HaHistoryEntry *entry = first; ok && entry < end && search.next_xid == 0; entry++)
-		ok = read_wal(&dump, entry->tli, divergence->checkpoint, "--limit=1", fault);
+		ok = read_wal(&search, entry->tli, divergence->checkpoint, "--limit=1", hear_checkpoint, fault);
 	for (const HaHistoryEntry *entry = first; ok && entry < end; entry++)
 	{
-		if (entry + 1 == end || entry[1].start > divergence->fork)
-			ok = read_wal(&dump, entry->tli, entry->start > divergence->fork ? entry->start : divergence->fork,
-						  "--rmgr=Transaction", fault);
+		if (entry + 1 == end || entry[1].start > search.fork)
+			ok = read_wal(&search, entry->tli, entry->start > search.fork ? entry->start : search.fork,
+						  "--rmgr=Transaction", hear_end, fault);
+	}
+	if (ok && search.ended_xid == 0 && (leaders == NULL || leaders->tli == divergence->tli))
+	{
+		ok = read_wal(&search, divergence->tli, search.redo, "--rmgr=Standby", hear_running, fault);
+		search.ended_xid = is_older(&search, search.oldest_xid) ? search.oldest_xid : 0;
 	}
 	return ok &&
-		(search.found == 0 ||
+		(search.ended_xid == 0 ||
 		 ha_fault_lasting(fault, NULL,
 						  "the end of transaction %u is discarded, and pages that no rewind repairs may tell of it",
-						  search.found));
+						  search.ended_xid));
 }

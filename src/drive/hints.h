@@ -1,21 +1,30 @@
 /*
- * hints.h: can hint bits of a discarded commit outlast a rewind?
+ * hints.h: can hint bits that tell of discarded WAL outlast a rewind?
  *
  * E29: a standby writes no WAL for hint bits, whatever wal_log_hints says, and stores them with any page that is dirty.
- * pg_rewind and the recovery after it repair only pages that WAL names from the last common checkpoint on. So when a
- * transaction began before that checkpoint and its commit is discarded, pages of a standby may say for ever that it has
- * committed: rows that it deleted are gone. 083_standby_pages.pl watches it.
+ * pg_rewind and the recovery after it repair only pages that WAL names from the last common checkpoint on. So pages may
+ * tell the wrong outcome, for ever, of a transaction that began before that checkpoint and was open at the fork:
+ *
+ * - "committed", when its commit is discarded: rows that it deleted are gone;
+ * - "aborted", when a promotion is discarded, and the leader has the WAL in which it goes on: rows that it inserted.
+ *
+ * 083_standby_pages.pl and 083_interim_leader.pl watch it.
  */
 #ifndef HA_DRIVE_HINTS_H
 #define HA_DRIVE_HINTS_H
 
 #include "drive/rewind.h"
 
-/*
- * False with a lasting fault when the WAL in `directory` has such a commit, and with a passing one when pg_waldump
- * can't be run. `hard` tells whose WAL that is.
- */
-extern bool ha_hints_check(const HaLocal *local, const char *directory, uint32_t segment_bytes, const HaHard *hard,
-						   const HaDivergence *divergence, HaFault *fault);
+typedef struct HaHints
+{
+	const HaLocal *local;
+	const char *directory; /* that is to be rewound */
+	uint32_t segment_bytes;
+	const HaHard *hard; /* tells whose WAL that holds */
+	const HaHistory *leader;
+} HaHints;
+
+/* False with a lasting fault when there is such a transaction, and with a passing one when pg_waldump can't be run. */
+extern bool ha_hints_check(const HaHints *hints, const HaDivergence *divergence, HaFault *fault);
 
 #endif

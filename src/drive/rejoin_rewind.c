@@ -72,6 +72,16 @@ rewind_of(HaRejoin *r)
 					  .self = r};
 }
 
+/* What pg_rewind does not look at: has the leader the WAL from the fork on, and are the hint bits harmless? */
+static bool
+would_repair(HaRejoin *r, const char *directory, const HaDivergence *divergence)
+{
+	const HaHints hints = {r->local, directory, r->control.segment_bytes, &r->store.hard, &r->leader.config.history};
+
+	return ha_gap_check(r->local, &r->control, divergence->fork, ha_rejoin_leader(r), &r->contact.key, r->fault) &&
+		ha_hints_check(&hints, divergence, r->fault);
+}
+
 /*
  * May a rewind that was begun begin again, against the leader that was found, whoever was the source before? By what
  * was kept, unless blocks of that source would stay: pg_rewind overwrites what the target's WAL names from the last
@@ -98,7 +108,7 @@ prepare_again(HaRejoin *r, const HaRewind *rewind)
 								"a rewind was cut off, and %s has WAL of this member that its source did not have",
 								rewind->leader->name);
 	r->marker.checkpoint = divergence.checkpoint;
-	return ha_hints_check(r->local, r->work, r->control.segment_bytes, &r->store.hard, &divergence, r->fault);
+	return would_repair(r, r->work, &divergence);
 }
 
 /* Up to where the source has flushed its WAL. False when it does not answer, or does not lead in its term any more. */
@@ -326,8 +336,7 @@ begin_rewind(HaRejoin *r)
 						 ha_pgdata_control_tli(&r->control));
 		return ha_rejoin_clone_or_hold(r);
 	}
-	if (!ha_gap_check(r->local, &r->control, divergence.fork, rewind.leader, rewind.key, r->fault) ||
-		!ha_hints_check(r->local, r->local->data, r->control.segment_bytes, &r->store.hard, &divergence, r->fault) ||
+	if (!would_repair(r, r->local->data, &divergence) ||
 		!complete_pages(r, &divergence))
 		return ha_rejoin_clone_or_hold(r);
 	if (!keep_diverged(r, &divergence))

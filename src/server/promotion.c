@@ -49,6 +49,7 @@ ha_promotion_ask(void)
 	int fd;
 
 	pg_atomic_write_u32(&ha_shmem->promotion_asked, 1);
+	ha_shmem_wake(&ha_shmem->maintenance_proc); /* horizon.h */
 	fd = open(PROMOTE_SIGNAL_FILE, O_WRONLY | O_CREAT | O_CLOEXEC, S_IRUSR | S_IWUSR);
 	if (fd >= 0)
 		close(fd);

@@ -28,6 +28,7 @@
 #include "server/gate.h"
 #include "server/guc.h"
 #include "server/guc_sender.h"
+#include "server/horizon.h"
 #include "server/promotion.h"
 #include "server/replay.h"
 #include "server/requests.h"
@@ -149,6 +150,7 @@ look_at_checkpoints(void)
 	{
 		pg_atomic_write_u32(&ha_shmem->checkpoint_tli, control->checkPointCopy.ThisTimeLineID);
 		pg_atomic_write_u32(&ha_shmem->demands_unmet, ha_demands_unmet(control));
+		ha_horizon_look(control);
 		ha_standby_look(control);
 	}
 	if (waiting && whole && !RecoveryInProgress() &&
@@ -336,6 +338,7 @@ ha_worker_maintenance_main(Datum arg)
 	pqsignal(SIGTERM, SignalHandlerForShutdownRequest);
 	BackgroundWorkerUnblockSignals();
 	ha_shmem_attach(&ha_shmem->maintenance_proc);
+	ha_horizon_begin();
 
 	/* A SIGHUP that came while this process was being started is lost: the handler was not ours yet. */
 	ConfigReloadPending = true;

@@ -13,9 +13,7 @@ use POSIX ();
 use Prober;
 use Time::HiRes ();
 
-use constant TIMEOUT_S => 1;				# pg_haops.election_timeout
-use constant LEADER_S => 10 * TIMEOUT_S;	# a leader is there again after so long at most (R41)
-use constant SOON_S => 3 * TIMEOUT_S;		# how often it takes longer than this is counted
+use constant LEADER_S => 9;					# a leader is there again after three default election timeouts at most
 use constant BACK_S => 120;					# all members stream again after so long at most
 
 # One process reads all answers, each with the time at which it reads it: two that came while it waited for a processor
@@ -24,8 +22,8 @@ use constant LATE_S => 0.02;
 
 my $hindrance = ChaosCluster::make_network();	# begins this program anew
 my %rule = (async => [ 0, 0 ], sync => [ 1, 0 ], strict => [ 1, 1 ]);
-my %option = (seed => time % 1000000);
-GetOptions(\%option, 'seed=i', 'mode=s', 'breach=s', 'json') or exit 2;
+my %option = (seed => time % 1000000, 'election-timeout' => 3);
+GetOptions(\%option, 'seed=i', 'mode=s', 'election-timeout=i', 'breach=s', 'json') or exit 2;
 my $minutes = shift(@ARGV) // 60;
 my @modes = $option{mode} ? ($option{mode}) : qw(async sync strict);
 die "usage: see test/soak/chaos\n" if @ARGV || $minutes !~ /^\d+$/ || grep { !$rule{$_} } @modes;
@@ -33,6 +31,7 @@ die "--breach is one of: @{[ChaosFaults::breaches()]}\n"
   if defined $option{breach} && !grep { $_ eq $option{breach} } ChaosFaults::breaches();
 my $out = $option{json} ? \*STDERR : \*STDOUT;
 $out->autoflush(1);
+my $soon_s = 3 * $option{'election-timeout'};	# how often a leader takes longer than this is counted
 my %drawn;
 my %figure = (slow => 0);
 my ($passed, $failed) = (0, 0);
@@ -65,7 +64,7 @@ sub build
 {
 	my ($mode) = @_;
 	my $cluster = ChaosCluster->new(nodes => 3, sync => $rule{$mode}[0], options => <<~"END");
-		pg_haops.election_timeout = @{[TIMEOUT_S]}s
+		pg_haops.election_timeout = $option{'election-timeout'}s
 		pg_haops.heartbeat_interval = 100ms
 		pg_haops.fence_wait = 100ms
 		pg_haops.stall_limit = 2s
@@ -241,7 +240,7 @@ sub judge_times
 		my ($at, $client, $node, $seq, $warned, $timeline) = @$ack;
 
 		push @gaps, without_leader($run, $last, $at, $leader, LEADER_S) if $at - $last > LEADER_S;
-		for my $slow ($at - $last > SOON_S ? without_leader($run, $last, $at, $leader, SOON_S) : ())
+		for my $slow ($at - $last > $soon_s ? without_leader($run, $last, $at, $leader, $soon_s) : ())
 		{
 			report('slow, %.1f s ago: %s', now() - $last, $slow);
 			$figure{slow}++;
@@ -329,6 +328,9 @@ sub round
 	my $healed = now() - $ended;
 	my ($late, $gaps, $longest) = judge_times($run);
 	my ($lost, $which, @wrong) = @ill ? (0, '') : judge_rows($run);
+	my $acknowledged = @{ $prober->{acks} };
+
+	@$prober{qw(acks refused)} = ([], []);	# what comes from now on belongs to the next round
 	push @wrong, judge_standbys($run) if !@ill;
 
 	push @wrong, "$lost acknowledged rows are missing: $which" if $lost && $run->{mode} ne 'async';
@@ -337,10 +339,9 @@ sub round
 	judge(@$gaps, @ill);
 	report('round %d, %s: %s leads; %d acknowledged, %d lost; longest time without a commit %.1f s; '
 		  . 'healed after %.1f s',
-		$number, $run->{mode}, $run->{leader}, scalar @{ $prober->{acks} }, $lost, $longest, $healed);
-	$figure{"acknowledged_$run->{mode}"} += @{ $prober->{acks} };
+		$number, $run->{mode}, $run->{leader}, $acknowledged, $lost, $longest, $healed);
+	$figure{"acknowledged_$run->{mode}"} += $acknowledged;
 	$figure{"lost_$run->{mode}"} += $lost;
-	@$prober{qw(acks refused)} = ([], []);
 	@{ $run->{hindered} } = ();
 	return !@ill;
 }
