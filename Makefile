@@ -18,9 +18,9 @@ WIRE = checksum codec event frame receiver record status
 OPS = alert argv bloat card card_batch channel_type cluster_event hook lag members outbox queue readiness redundant \
 	suppress template text waits
 # Floor 3: the outside world without the server. Floor 4: joins decisions to the world.
-IO = address alertmanager binding certificate channel channel_send child clock conffile dingtalk exchange fault \
+IO = address alertmanager binding certificate channel channel_send child clock conffile dingtalk fault \
 	feishu files helper key link login mac mail message notifier operator peer peer_greet peer_link peer_listen \
-	peer_send pgconn pgdata private process secret session slack socket spool statedir store webhook \
+	peer_send pgconn pgdata private process secret session slack socket spool statedir store tls webhook \
 	webhook_mail webhook_request wecom
 DRIVE = alone answer aside ask clone contact deputy durable effects engine fetch frames gap gossip hints keyring \
 	lengths local lost marker places rejoin rejoin_rewind rejoin_source rewind seal settings setup view waldump witness
@@ -63,8 +63,8 @@ PG_SERVER_INCLUDE := $(shell $(PG_CONFIG) --includedir-server 2>/dev/null)
 
 WERROR ?= -Werror
 CLANG_FUZZ ?= clang
-SERVER_LIBS = -lpq -lcrypto
-HAOPS_LIBS = -lcurl -ljansson -lssl $(SERVER_LIBS)
+SERVER_LIBS = -lpq -lssl -lcrypto
+HAOPS_LIBS = -lcurl -ljansson $(SERVER_LIBS)
 
 # Floors 1 and 2 have nothing but C11. Floor 3 and above see Linux and libpq, but not the server.
 WARNINGS = -Wall -Wextra -Wmissing-prototypes -Wstrict-prototypes -Wpointer-arith -Wvla $(WERROR)

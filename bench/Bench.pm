@@ -66,7 +66,8 @@ sub run_ok
 # The cluster
 #
 
-# mode: async or sync; topology: 3 or 2w; port: the first of the ports; namespaces: true = one for each member.
+# mode: async or sync; topology: 3 or 2w; port: the first of the ports; namespaces: true = one for each member;
+# plain: true = WAL is streamed without TLS.
 sub new
 {
 	my ($class, %option) = @_;
@@ -76,7 +77,7 @@ sub new
 	for my $i (1 .. 3)
 	{
 		my $witness = $i > $data;
-		my $member = { name => ($witness ? 'w' : 'n') . $i, witness => $witness };
+		my $member = { name => ($option{plain} ? 'plain_' : '') . ($witness ? 'w' : 'n') . $i, witness => $witness };
 		$member->{dir} = "$self->{work}/$member->{name}";
 		$member->{log} = "$self->{work}/$member->{name}.log";
 		$member->{host} = $option{namespaces} ? HaNet::ip($i) : '127.0.0.1';
@@ -169,9 +170,10 @@ sub build
 	my $key = "$first->{dir}/pg_haops/pgsql_tmp/key";
 	my $through = "$first->{host}:$first->{peer_port}";
 	my @sync = $self->{mode} eq 'sync' ? ('--sync', 1) : ();
+	my @plain = $self->{plain} ? ('--set', 'pg_haops.replication_options=sslmode=disable channel_binding=disable') : ();
 
 	$self->make_namespaces if $self->{namespaces};
-	$self->program($first, 'create', '--cluster', $self->{cluster} // 'bench', '--initdb', @sync,
+	$self->program($first, 'create', '--cluster', $self->{cluster} // 'bench', '--initdb', @sync, @plain,
 		$self->place_of($first), '--start');
 	$self->let_clients_in($first);
 	for my $member (@others)
@@ -225,6 +227,7 @@ sub let_clients_in
 	my @lines = <$handle>;
 	close($handle);
 	open($handle, '>', $path) or die "bench: $path: $!\n";
+	print $handle "hostnossl replication all 127.0.0.1/32 scram-sha-256\n" if $self->{plain};
 	print $handle map({ "host all postgres $_/32 trust\n" } '127.0.0.1', HaNet::SWITCH_IP), @lines;
 	close($handle);
 	run_ok($node->{log}, $self->inside($node, "$bin/pg_ctl", '-D', $node->{dir}, 'reload'));

@@ -17,15 +17,20 @@ use constant ACKED_S => 3;		# the new primary acknowledges for so long before th
 use constant SETTLE_S => 3;		# healed for so long before the next run
 
 my %option = (runs => 1, mode => 'async', topology => '3', port => 26300, 'interval-ms' => 5);
-GetOptions(\%option, 'fault=s', 'runs=i', 'mode=s', 'topology=s', 'json', 'port=i', 'interval-ms=i') or exit 2;
+GetOptions(\%option, 'fault=s', 'runs=i', 'mode=s', 'topology=s', 'json', 'port=i', 'interval-ms=i', 'compare-plain')
+	or exit 2;
 my $fault = $option{fault} // '';
 my %ends_itself = map { $_ => 1 } qw(kill host switchover);		# nothing has to be undone later
 die "usage: see bench/failover\n"
 	if $fault !~ /^(?:kill|host|power|switchover|freeze|partition|stop)$/ || $option{mode} !~ /^a?sync$/ ||
-	$option{topology} !~ /^(?:3|2w)$/ || $option{runs} < 1 || @ARGV;
+	$option{topology} !~ /^(?:3|2w)$/ || $option{runs} < 1 || @ARGV ||
+	($option{'compare-plain'} && $fault eq 'partition');
 
-my $cluster = Bench->new(%option{qw(mode topology port)}, namespaces => $fault eq 'partition');
-END { my $status = $?; $cluster->remove if $cluster; $? = $status }
+my @clusters = Bench->new(%option{qw(mode topology port)}, namespaces => $fault eq 'partition');
+push @clusters, Bench->new(%option{qw(mode topology)}, port => $option{port} + 20, plain => 1)
+	if $option{'compare-plain'};
+my $cluster;	# whose turn it is
+END { my $status = $?; $_->remove for @clusters; $? = $status }
 $SIG{INT} = $SIG{TERM} = sub { exit 130 };
 
 #
@@ -34,8 +39,12 @@ $SIG{INT} = $SIG{TERM} = sub { exit 130 };
 
 my $prober;
 
-sub start_prober
+# The clients go to this cluster.
+sub turn_to
 {
+	return if $cluster && $cluster == $_[0];
+	($cluster) = @_;
+	$prober->end if $prober;
 	my @nodes = map { "$_->{name}=" . $cluster->conninfo($_) } $cluster->nodes;
 	$prober = Prober->new(
 		command => [ $cluster->outside("$ENV{PLACE}/prober", '--interval-ms', $option{'interval-ms'}, @nodes) ]);
@@ -133,6 +142,8 @@ sub run
 	my $old = $cluster->member(await_health());
 	my %result = (run => $number, old => $old->{name}, failed_over => 0, rejoined => 0);
 
+	die "bench: TLS is not as it was asked for\n" if $cluster->sql($old,
+		'SELECT DISTINCT ssl FROM pg_stat_replication JOIN pg_stat_ssl USING (pid)') ne ($cluster->{plain} ? 'f' : 't');
 	$prober->{acks} = [];
 	pump(0.5);
 	my $began = now();
@@ -185,21 +196,26 @@ sub total
 	return $sum;
 }
 
-$cluster->build;
-$cluster->take_over;
-my $leader = wait_for('a leader', 30, sub { $cluster->leader });
-$cluster->sql($leader, 'CREATE TABLE haops_bench (client text, seq bigint, PRIMARY KEY (client, seq))');
-start_prober();
-my @results;
-for my $number (1 .. $option{runs})
+for my $new (@clusters)
 {
+	$new->build;
+	$new->take_over;
+	my $leader = wait_for('a leader', 30, sub { $new->leader });
+	$new->sql($leader, 'CREATE TABLE haops_bench (client text, seq bigint, PRIMARY KEY (client, seq))');
+}
+my (@results, @plain_results);
+for my $turn (0 .. $option{runs} * @clusters - 1)
+{
+	my $number = 1 + int($turn / @clusters);
+
+	turn_to($clusters[ $turn % @clusters ]);
 	my $result = eval { run($number) };
 	if (!$result)
 	{
 		say_error("run $number: $@");
 		last;
 	}
-	push @results, $result;
+	push @{ $cluster->{plain} ? \@plain_results : \@results }, $result;
 	say_error(sprintf(
 		'run %d: %s: %s -> %s, outage %.3f s (roaming client %.3f s), back after %.3f s, %d acknowledged, %d dual, ' .
 		'%d lost', @$result{qw(run fault_at old new outage_s)}, $result->{roaming_s} // -1,
@@ -210,6 +226,11 @@ $prober->end;
 my %summary = (fault => $fault, mode => $option{mode}, topology => $option{topology}, runs => $option{runs},
 	(map { $_ => total($_, @results) } qw(failed_over rejoined dual_acks lost_acks acked)),
 	map { my $what = $_; $_ => spread(map { $_->{$what} } @results) } qw(outage_s rejoin_s roaming_s));
+if (@plain_results)
+{
+	$summary{plain_outage_s} = spread(map { $_->{outage_s} } @plain_results);
+	$summary{tls_ratio} = sprintf('%.3f', $summary{outage_s}{median} / $summary{plain_outage_s}{median}) + 0;
+}
 if ($option{json})
 {
 	print JSON::PP->new->canonical->encode(\%summary), "\n";
@@ -220,6 +241,8 @@ else
 		@summary{qw(fault mode topology failed_over runs rejoined)},
 		map { $_ // -1 } @{ $summary{outage_s} }{qw(min median p95 max)});
 	printf("%d rows acknowledged, %d dual, %d lost\n", @summary{qw(acked dual_acks lost_acks)});
+	printf("without TLS: median %.3f s; with / without %.3f\n", $summary{plain_outage_s}{median}, $summary{tls_ratio})
+		if @plain_results;
 }
 my $good = $summary{failed_over} == $option{runs} && $summary{rejoined} == $option{runs} && $summary{dual_acks} == 0 &&
 	($option{mode} eq 'async' || $summary{lost_acks} == 0);

@@ -5,17 +5,6 @@
 
 #include "drive/engine_parts.h"
 
-/* Has the sender no more than a witness's key? */
-static bool
-may_only_look(const HaEngine *engine, const HaIdentity *from)
-{
-	const HaMember *member = ha_config_member(&engine->node.hard.config, from->id);
-	const HaUuid none = {{0}};
-
-	return from->id == 0 ? !ha_uuid_equal(&from->incarnation, &none) :
-						   member != NULL && !(member->flags & HA_MEMBER_DATA);
-}
-
 /* By either key, while the cluster changes it. */
 static bool
 seal_holds(const HaEngine *engine, const HaConfig *config)
@@ -25,14 +14,14 @@ seal_holds(const HaEngine *engine, const HaConfig *config)
 }
 
 static bool
-take_message(HaEngine *engine, const HaFrameHead *head, HaReader *body)
+take_message(HaEngine *engine, HaLink link, const HaFrameHead *head, HaReader *body)
 {
 	HaEvent event = {.kind = HA_EVENT_MESSAGE, .message = &engine->box.message};
 
 	ha_get_message(body, head, &engine->box);
 	if (!ha_reader_done(body) || head->from.id == 0)
 		return false;
-	if (engine->box.message.config != NULL && may_only_look(engine, &head->from) &&
+	if (engine->box.message.config != NULL && ha_peers_is_witness(engine->peers, link) &&
 		!seal_holds(engine, engine->box.message.config))
 		engine->box.message.config = NULL; /* a witness can't have written it, and nobody else has */
 	ha_effects_step(engine, &event);
@@ -97,14 +86,14 @@ answer_status(HaEngine *engine, HaLink link, const HaReader *body)
 }
 
 static bool
-take_request(HaEngine *engine, HaLink link, const HaFrameHead *head, HaReader *body)
+take_request(HaEngine *engine, HaLink link, HaReader *body)
 {
 	HaRequest request;
 
 	ha_get_request(body, &request);
 	if (!ha_reader_done(body))
 		return false;
-	if (may_only_look(engine, &head->from))
+	if (ha_peers_is_witness(engine->peers, link))
 		(void) ha_answer_give(engine, ha_answer_expect(engine, link, &request), HA_ANSWER_DENIED, 0);
 	else
 		ha_ask_request(engine, link, &request);
@@ -140,7 +129,7 @@ take_key(HaEngine *engine, HaLink link, const HaFrameHead *head, HaReader *body)
 	ha_get_text(body, asker, sizeof(asker));
 	if (!ha_reader_done(body) || head->from.id != 0 || step < HA_KEY_KEEP || step > HA_KEY_CLAIM)
 		return false;
-	if (may_only_look(engine, &head->from))
+	if (ha_peers_is_witness(engine->peers, link))
 		(void) ha_fault(&fault, NULL, "%s", ha_answer_text(HA_ANSWER_DENIED));
 	else if (engine->world.take_key(engine->world.self, step, &key, &engine->keyring, &fault))
 	{
@@ -161,12 +150,12 @@ take_key(HaEngine *engine, HaLink link, const HaFrameHead *head, HaReader *body)
 }
 
 static bool
-take_reply(HaEngine *engine, const HaFrameHead *head, HaReader *body)
+take_reply(HaEngine *engine, HaLink link, const HaFrameHead *head, HaReader *body)
 {
 	HaReply reply;
 
 	ha_get_reply(body, &reply);
-	if (!ha_reader_done(body) || head->from.id == 0)
+	if (!ha_reader_done(body) || head->from.id == 0 || ha_peers_is_witness(engine->peers, link))
 		return false;
 	ha_effects_trail(engine, ha_answer_pass(engine, &reply));
 	return true;
@@ -178,7 +167,7 @@ ha_frames_take(void *self, HaLink link, const HaFrameHead *head, HaReader *body)
 	switch ((HaFrameType) head->type)
 	{
 		case HA_FRAME_MESSAGE:
-			return take_message(self, head, body);
+			return take_message(self, link, head, body);
 		case HA_FRAME_STATUS:
 			return answer_status(self, link, body);
 		case HA_FRAME_EVENTS_ASK:
@@ -186,14 +175,13 @@ ha_frames_take(void *self, HaLink link, const HaFrameHead *head, HaReader *body)
 		case HA_FRAME_EVENTS:
 			return take_events(self, head, body);
 		case HA_FRAME_REQUEST:
-			return take_request(self, link, head, body);
+			return take_request(self, link, body);
 		case HA_FRAME_REQUEST_R:
-			return take_reply(self, head, body);
+			return take_reply(self, link, head, body);
 		case HA_FRAME_KEY:
 			return take_key(self, link, head, body);
 		case HA_FRAME_HELLO:
 		case HA_FRAME_HELLO_R:
-		case HA_FRAME_READY:
 		case HA_FRAME_STATUS_R:
 		case HA_FRAME_KEY_R:
 			break;

@@ -336,8 +336,7 @@ begin_rewind(HaRejoin *r)
 						 ha_pgdata_control_tli(&r->control));
 		return ha_rejoin_clone_or_hold(r);
 	}
-	if (!would_repair(r, r->local->data, &divergence) ||
-		!complete_pages(r, &divergence))
+	if (!would_repair(r, r->local->data, &divergence) || !complete_pages(r, &divergence))
 		return ha_rejoin_clone_or_hold(r);
 	if (!keep_diverged(r, &divergence))
 		return HA_REJOIN_START;

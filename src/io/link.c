@@ -19,7 +19,7 @@ ha_link_new(uint64_t id, int fd, bool outgoing, HaUs now_us)
 	link->id = id;
 	link->fd = fd;
 	link->outgoing = outgoing;
-	link->state = outgoing ? HA_LINK_CONNECTING : HA_LINK_GREETING;
+	link->state = outgoing ? HA_LINK_CONNECTING : HA_LINK_SECURING;
 	link->opened_us = now_us;
 	link->in = link->small;
 	link->in_size = sizeof(link->small);
@@ -57,19 +57,30 @@ ha_link_grow(HaLinkData *link)
 
 /* ---- Receiving ---- */
 
+static HaLinkResult
+result_of(ssize_t count)
+{
+	if (count < 0)
+		return errno == EAGAIN ? HA_LINK_WAITS : HA_LINK_BROKEN;
+	return count > 0 ? HA_LINK_OK : HA_LINK_CLOSED;
+}
+
+HaLinkResult
+ha_link_secure(HaLinkData *link)
+{
+	return result_of(ha_tls_handshake(link->session.tls));
+}
+
 HaLinkResult
 ha_link_receive(HaLinkData *link)
 {
 	ssize_t got;
 
 	assert(link->in_used < link->in_size);
-	got = recv(link->fd, link->in + link->in_used, link->in_size - link->in_used, MSG_DONTWAIT);
-	if (got == 0)
-		return HA_LINK_CLOSED;
-	if (got < 0)
-		return errno == EAGAIN || errno == EINTR ? HA_LINK_OK : HA_LINK_BROKEN;
-	link->in_used += (size_t) got;
-	return HA_LINK_OK;
+	got = ha_tls_receive(link->session.tls, link->in + link->in_used, link->in_size - link->in_used);
+	if (got > 0)
+		link->in_used += (size_t) got;
+	return result_of(got);
 }
 
 HaFrameError
@@ -96,11 +107,11 @@ ha_link_consume(HaLinkData *link, size_t length)
 static ssize_t
 push(const HaLinkData *link, const uint8_t *bytes, size_t length)
 {
-	ssize_t sent = send(link->fd, bytes, length, MSG_DONTWAIT | MSG_NOSIGNAL);
+	ssize_t sent = ha_tls_send(link->session.tls, bytes, length);
 
-	if (sent < 0 && (errno == EAGAIN || errno == EINTR))
-		return 0;
-	return sent;
+	if (sent == 0)
+		errno = EPIPE;
+	return sent > 0 ? sent : errno == EAGAIN ? 0 : -1;
 }
 
 HaLinkResult
@@ -154,48 +165,34 @@ drop_waiting(HaLinkData *link)
 HaLinkResult
 ha_link_send(HaLinkData *link, const uint8_t *bytes, size_t length, uint32_t *dropped)
 {
-	size_t sent = 0;
-
 	assert(link->queue != NULL && length <= HA_FRAME_MAX);
 	*dropped = 0;
 	if (!ha_link_has_queued(link))
-	{
-		ssize_t pushed = push(link, bytes, length);
-
-		if (pushed < 0)
-			return HA_LINK_BROKEN;
-		if ((size_t) pushed == length)
-			return HA_LINK_OK;
-		sent = (size_t) pushed;
 		link->queue_from = link->queue_begun = link->queue_used = 0;
-	}
 	if (length > HA_LINK_QUEUE_BYTES - link->queue_used)
 		compact(link);
 	if (length > HA_LINK_QUEUE_BYTES - link->queue_used)
 		*dropped = drop_waiting(link);
 	assert(length <= HA_LINK_QUEUE_BYTES - link->queue_used);
 	memcpy(link->queue + link->queue_used, bytes, length);
-	if (sent > 0)
-	{
-		link->queue_from = link->queue_used + sent;
-		link->queue_begun = link->queue_used + length;
-	}
 	link->queue_used += length;
-	return HA_LINK_OK;
+	return ha_link_flush(link);
 }
 
+/* Frame by frame: what TLS was given can't be dropped any more, even if the socket has taken nothing of it. */
 HaLinkResult
 ha_link_flush(HaLinkData *link)
 {
-	ssize_t sent;
+	while (ha_link_has_queued(link))
+	{
+		ssize_t sent;
 
-	if (!ha_link_has_queued(link))
-		return HA_LINK_OK;
-	sent = push(link, link->queue + link->queue_from, link->queue_used - link->queue_from);
-	if (sent < 0)
-		return HA_LINK_BROKEN;
-	link->queue_from += (size_t) sent;
-	while (link->queue_begun < link->queue_from)
-		link->queue_begun += frame_at(link, link->queue_begun);
+		if (link->queue_begun == link->queue_from)
+			link->queue_begun += frame_at(link, link->queue_begun);
+		sent = push(link, link->queue + link->queue_from, link->queue_begun - link->queue_from);
+		if (sent <= 0)
+			return sent < 0 ? HA_LINK_BROKEN : HA_LINK_OK;
+		link->queue_from += (size_t) sent;
+	}
 	return HA_LINK_OK;
 }

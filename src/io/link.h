@@ -1,7 +1,7 @@
 /*
  * link.h: one connection: its socket, its session, the bytes that wait on both sides. Only io/peer uses it.
  *
- * Until the other end is proven (or, for the side that connects, keyed) there is room for a HELLO and no more; then
+ * Until the other end has said who it is there is room for a HELLO and no more; then
  * the link grows to whole frames, once. Nothing here decides; every function says what happened.
  */
 #ifndef HA_IO_LINK_H
@@ -15,8 +15,8 @@
 typedef enum HaLinkState
 {
 	HA_LINK_CONNECTING, /* outgoing: TCP's handshake */
+	HA_LINK_SECURING,	/* that of TLS */
 	HA_LINK_GREETING,	/* outgoing: HELLO sent; incoming: waits for HELLO */
-	HA_LINK_GREETED,	/* incoming: HELLO_R sent, waits for READY */
 	HA_LINK_READY,
 	HA_LINK_DOOMED /* to be closed and freed at the end of the turn */
 } HaLinkState;
@@ -45,13 +45,14 @@ typedef struct HaLinkData
 	/* Whole frames that wait to be sent, the first of them perhaps begun. */
 	uint8_t *queue;		/* of HA_LINK_QUEUE_BYTES, NULL before the link has grown */
 	size_t queue_from;	/* first byte not sent */
-	size_t queue_begun; /* end of the frame that queue_from lies in, or queue_from */
+	size_t queue_begun; /* end of the frame that TLS was given last */
 	size_t queue_used;
 } HaLinkData;
 
 typedef enum HaLinkResult
 {
 	HA_LINK_OK,
+	HA_LINK_WAITS,	/* for input */
 	HA_LINK_CLOSED, /* by the other end */
 	HA_LINK_BROKEN	/* errno */
 } HaLinkResult;
@@ -63,7 +64,10 @@ extern void ha_link_free(HaLinkData *link);
 /* Gives it buffers for whole frames; false when there is no memory. */
 extern bool ha_link_grow(HaLinkData *link);
 
-/* Reads what is there, once. */
+/* Goes on with the handshake of TLS: HA_LINK_OK when it has ended. */
+extern HaLinkResult ha_link_secure(HaLinkData *link);
+
+/* Reads one record of TLS, or as much of it as there is room for. */
 extern HaLinkResult ha_link_receive(HaLinkData *link);
 
 /* The first whole frame that was received: HA_FRAME_OK with *length = 0 when there is none yet. */

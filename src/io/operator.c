@@ -57,10 +57,19 @@ wait_for(HaOperator *op, short events, HaFault *fault)
 	}
 }
 
+/* After a call of TLS that has done nothing: true when it can be made again. */
 static bool
-broken(HaOperator *op, int error, HaFault *fault)
+again(HaOperator *op, ssize_t result, short events, HaFault *fault)
 {
-	return ha_fault(fault, NULL, "the connection to %s broke: %s", op->address, strerror(error));
+	if (result == 0)
+		return ha_fault(fault, "is the address a member's peer address?", "%s closed the connection", op->address);
+	if (errno == EAGAIN)
+		return wait_for(op, events, fault);
+	if (errno == EKEYREJECTED)
+		return ha_fault_lasting(fault, "use the key file of this cluster",
+								"%s refuses the key: it is no member of this cluster, or the key is another",
+								op->address);
+	return ha_fault(fault, NULL, "the connection to %s broke: %s", op->address, ha_tls_error_text(errno));
 }
 
 static bool
@@ -70,14 +79,12 @@ send_bytes(HaOperator *op, size_t length, HaFault *fault)
 
 	while (sent < length)
 	{
-		ssize_t count = send(op->fd, op->out + sent, length - sent, MSG_NOSIGNAL);
+		ssize_t count = ha_tls_send(op->session.tls, op->out + sent, length - sent);
 
-		if (count >= 0)
+		if (count > 0)
 			sent += (size_t) count;
-		else if (errno == EAGAIN && !wait_for(op, POLLOUT, fault))
+		else if (!again(op, count, POLLOUT, fault))
 			return false;
-		else if (errno != EAGAIN && errno != EINTR)
-			return broken(op, errno, fault);
 	}
 	return true;
 }
@@ -95,20 +102,11 @@ receive_frame(HaOperator *op, size_t *length, HaFault *fault)
 			return ha_fault(fault, NULL, "%s answers what is no frame: %s", op->address, ha_frame_error_text(error));
 		if (*length > 0 && op->used >= *length)
 			return true;
-		count = recv(op->fd, op->in + op->used, sizeof(op->in) - op->used, 0);
+		count = ha_tls_receive(op->session.tls, op->in + op->used, sizeof(op->in) - op->used);
 		if (count > 0)
 			op->used += (size_t) count;
-		else if (count == 0 && !op->session.keyed)
-			return ha_fault_lasting(
-				fault, "the key must be the one of this cluster; the member's log says why it hung up",
-				"%s closed the connection at once: it is no member of this cluster, or the key is another",
-				op->address);
-		else if (count == 0)
-			return ha_fault(fault, NULL, "%s closed the connection", op->address);
-		else if (errno == EAGAIN && !wait_for(op, POLLIN, fault))
+		else if (!again(op, count, POLLIN, fault))
 			return false;
-		else if (errno != EAGAIN && errno != EINTR)
-			return broken(op, errno, fault);
 	}
 }
 
@@ -124,24 +122,23 @@ consume(HaOperator *op, size_t length)
 static bool
 greet(HaOperator *op, HaFault *fault)
 {
-	size_t length = ha_session_hello(&op->session, &op->self, 0, op->out, sizeof(op->out));
-	HaWriter writer;
+	size_t length;
+	ssize_t result;
 	HaFrameError error;
 
-	if (length == 0)
-		return ha_fault(fault, NULL, "no random numbers or no HMAC are to be had");
-	if (!send_bytes(op, length, fault) || !receive_frame(op, &length, fault))
+	if (!ha_session_call(&op->session, &op->self, op->fd, 0))
+		return ha_fault(fault, NULL, "OpenSSL can't begin TLS 1.3 with this key");
+	while ((result = ha_tls_handshake(op->session.tls)) <= 0)
+	{
+		if (!again(op, result, POLLIN, fault))
+			return false;
+	}
+	if (!send_bytes(op, ha_session_hello(&op->session, op->out), fault) || !receive_frame(op, &length, fault))
 		return false;
 	error = ha_session_confirm(&op->session, &op->self, op->in, length);
-	if (error == HA_FRAME_BAD_MAC)
-		return ha_fault_lasting(fault, "use the key file of this cluster", "%s holds another key", op->address);
-	if (error != HA_FRAME_OK)
-		return ha_fault_lasting(fault, NULL, "%s turns the program away: %s", op->address, ha_frame_error_text(error));
 	consume(op, length);
-	writer = ha_writer(op->out, sizeof(op->out));
-	ha_session_begin(&op->session, HA_FRAME_READY, &writer);
-	length = ha_session_seal(&op->session, &writer);
-	return length > 0 && send_bytes(op, length, fault);
+	return error == HA_FRAME_OK ||
+		ha_fault_lasting(fault, NULL, "%s turns the program away: %s", op->address, ha_frame_error_text(error));
 }
 
 static bool
@@ -232,7 +229,7 @@ begin_question(HaOperator *op, HaFrameType type, HaUs limit_us)
 static bool
 ask(HaOperator *op, HaWriter *writer, HaFault *fault)
 {
-	size_t length = ha_session_seal(&op->session, writer);
+	size_t length = ha_frame_end(writer);
 
 	if (length == 0)
 		return ha_fault(fault, NULL, "the question does not fit into a frame");

@@ -39,6 +39,12 @@ ha_peers_open(const HaPeersOptions *options, const HaPeersHandlers *handlers, ch
 		ha_peers_close(peers);
 		return NULL;
 	}
+	if (!ha_tls_prepare())
+	{
+		snprintf(error, error_size, "OpenSSL has no TLS 1.3 with X25519 and AES-GCM");
+		ha_peers_close(peers);
+		return NULL;
+	}
 	peers->epoll = epoll_create1(EPOLL_CLOEXEC);
 	if (peers->epoll < 0)
 	{

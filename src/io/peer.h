@@ -35,7 +35,7 @@ typedef struct HaPeersHandlers
 	void *self;
 
 	/*
-	 * A frame that is authentic and in sequence. from.id = 0: an operator. `body` is valid during the call. False: it
+	 * A frame that is authentic. from.id = 0: an operator. `body` is valid during the call. False: it
 	 * made no sense, which is logged; the connection stays, for a newer release may say more than we know.
 	 */
 	bool (*frame)(void *self, HaLink link, const HaFrameHead *head, HaReader *body);
@@ -105,6 +105,9 @@ extern HaSet ha_peers_reached_by(const HaPeers *peers);
 
 /* True when the other end of the connection is on this machine: both ends have the same address. */
 extern bool ha_peers_is_local(const HaPeers *peers, HaLink link);
+
+/* True when the other end has proved no more than a witness's key. */
+extern bool ha_peers_is_witness(const HaPeers *peers, HaLink link);
 
 /* Where the other end of the connection is; empty when it is gone. */
 extern const char *ha_peers_address(const HaPeers *peers, HaLink link);

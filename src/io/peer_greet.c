@@ -26,18 +26,10 @@ void
 ha_peer_greet(HaPeers *peers, HaLinkData *link)
 {
 	uint8_t bytes[HA_FRAME_HELLO_MAX];
-	size_t length;
 
-	ha_socket_tune(link->fd,
-				   peers->heartbeat_interval_ms * 2 > HA_PEER_PATIENCE_MIN_MS ? peers->heartbeat_interval_ms * 2 :
-																				HA_PEER_PATIENCE_MIN_MS);
-	length = ha_session_hello(&link->session, &peers->self, link->member, bytes, sizeof(bytes));
 	link->state = HA_LINK_GREETING;
-	if (length == 0)
-		ha_peer_lost(peers, link, EIO);
-	else if (ha_link_send_small(link, bytes, length) != HA_LINK_OK)
+	if (link->outgoing && ha_link_send_small(link, bytes, ha_session_hello(&link->session, bytes)) != HA_LINK_OK)
 		ha_peer_lost(peers, link, errno);
-	ha_peer_watch(peers, link);
 }
 
 static void
@@ -45,19 +37,10 @@ take_hello_reply(HaPeers *peers, HaLinkData *link, size_t length)
 {
 	HaPeerTarget *target = &peers->target[link->member];
 	HaFrameError error = ha_session_confirm(&link->session, &peers->self, link->in, length);
-	uint8_t bytes[HA_FRAME_HELLO_MAX];
-	HaWriter writer = ha_writer(bytes, sizeof(bytes));
 
 	if (error != HA_FRAME_OK)
 	{
 		ha_peer_cut(peers, link, error);
-		return;
-	}
-	ha_session_begin(&link->session, HA_FRAME_READY, &writer);
-	length = ha_session_seal(&link->session, &writer);
-	if (length == 0 || ha_link_send_small(link, bytes, length) != HA_LINK_OK)
-	{
-		ha_peer_lost(peers, link, errno);
 		return;
 	}
 	if (!make_ready(peers, link))
@@ -73,34 +56,15 @@ take_hello_reply(HaPeers *peers, HaLinkData *link, size_t length)
 
 /* ---- The side that accepted ---- */
 
-static uint32_t
-count_operators(const HaPeers *peers)
+/* Members always have room. Operators with a witness's key get half of the places at most. */
+static bool
+has_room(const HaPeers *peers, const HaSession *session)
 {
 	uint32_t count = 0;
 
 	for (uint32_t i = 0; i < peers->link_count; i++)
 		count += peers->link[i]->state == HA_LINK_READY && peers->link[i]->member == 0;
-	return count;
-}
-
-static void
-take_hello(HaPeers *peers, HaLinkData *link, size_t length)
-{
-	uint8_t reply[HA_FRAME_HELLO_MAX];
-	size_t reply_length;
-	HaFrameError full = HA_FRAME_OK;
-	HaFrameError error;
-
-	if (count_operators(peers) >= HA_PEER_OPERATORS_MAX)
-		full = HA_FRAME_REFUSED_FULL;
-	error = ha_session_accept(&link->session, &peers->self, link->in, length, full, reply, sizeof(reply),
-							  &reply_length);
-	if (reply_length > 0 && ha_link_send_small(link, reply, reply_length) != HA_LINK_OK)
-		ha_peer_lost(peers, link, errno);
-	else if (error != HA_FRAME_OK)
-		ha_peer_cut(peers, link, error);
-	else
-		link->state = HA_LINK_GREETED;
+	return session->other.id != 0 || count < HA_PEER_OPERATORS_MAX / (session->witness ? 2u : 1u);
 }
 
 /*
@@ -133,24 +97,22 @@ replace_older(HaPeers *peers, const HaLinkData *link)
 }
 
 static void
-take_ready(HaPeers *peers, HaLinkData *link, size_t length)
+take_hello(HaPeers *peers, HaLinkData *link, size_t length)
 {
-	HaFrameHead head;
-	HaReader body;
-	HaFrameError error = ha_session_open(&link->session, link->in, length, &head, &body);
+	uint8_t reply[HA_FRAME_HELLO_MAX];
+	HaFrameError error = ha_session_accept(&link->session, &peers->self, link->in, length);
 	HaPeerTarget *target;
 
-	if (error == HA_FRAME_OK && head.from.id == 0 && count_operators(peers) >= HA_PEER_OPERATORS_MAX)
+	if (error == HA_FRAME_OK && !has_room(peers, &link->session))
 		error = HA_FRAME_REFUSED_FULL;
-	if (error != HA_FRAME_OK)
-	{
+	if (error <= HA_FRAME_REFUSED_MAX &&
+		ha_link_send_small(link, reply, ha_session_reply(&link->session, error, reply)) != HA_LINK_OK)
+		ha_peer_lost(peers, link, errno);
+	else if (error != HA_FRAME_OK)
 		ha_peer_cut(peers, link, error);
+	if (link->state == HA_LINK_DOOMED)
 		return;
-	}
-	ha_socket_tune(link->fd,
-				   peers->heartbeat_interval_ms * 2 > HA_PEER_PATIENCE_MIN_MS ? peers->heartbeat_interval_ms * 2 :
-																				HA_PEER_PATIENCE_MIN_MS);
-	link->member = head.from.id;
+	link->member = link->session.other.id;
 	if (!make_ready(peers, link) || link->member == 0)
 		return;
 	replace_older(peers, link);
@@ -164,13 +126,11 @@ take_ready(HaPeers *peers, HaLinkData *link, size_t length)
 void
 ha_peer_greeted(HaPeers *peers, HaLinkData *link, size_t length)
 {
-	assert(link->state == HA_LINK_GREETING || link->state == HA_LINK_GREETED);
+	assert(link->state == HA_LINK_GREETING);
 	if (link->outgoing)
 		take_hello_reply(peers, link, length);
-	else if (link->state == HA_LINK_GREETING)
-		take_hello(peers, link, length);
 	else
-		take_ready(peers, link, length);
+		take_hello(peers, link, length);
 }
 
 /* ---- Who is who ---- */

@@ -9,6 +9,7 @@
 #include <sys/epoll.h>
 
 #define TEXT_SIZE 256
+#define RECORDS_MAX 16 /* from one connection in one turn */
 #define BACK_OFF_FIRST_US (20 * HA_US_PER_MS)
 #define SAY_AGAIN_US (10 * 1000 * HA_US_PER_MS)
 #define SAY_DUPLICATE_AGAIN_US (600 * 1000 * HA_US_PER_MS)
@@ -173,9 +174,11 @@ ha_peer_cut(HaPeers *peers, HaLinkData *link, HaFrameError error)
 void
 ha_peer_lost(HaPeers *peers, HaLinkData *link, int error)
 {
-	const char *why = error == 0 ? "the other end closed it" : strerror(error);
+	const char *why = error == 0 ? "the other end closed it" : ha_tls_error_text(error);
 
-	if (link->outgoing)
+	if (error == EKEYREJECTED)
+		ha_peer_cut(peers, link, HA_FRAME_BAD_KEY);
+	else if (link->outgoing)
 		ha_peer_say_target(peers, link, why);
 	else if (link->state != HA_LINK_READY && (link->in_used > 0 || error != 0))
 		ha_peer_say(peers, HA_TOPIC_BROKEN, HA_SEVERITY_WARNING, "the connection from %s ended unproven: %s",
@@ -214,7 +217,7 @@ take_frame(HaPeers *peers, HaLinkData *link, size_t length)
 	link->heard_us = peers->now_us;
 	if (link->member != 0)
 		ha_peer_watch_duplicates(peers, link);
-	if (head.type != HA_FRAME_READY && !peers->handlers.frame(peers->handlers.self, link->id, &head, &body))
+	if (!peers->handlers.frame(peers->handlers.self, link->id, &head, &body))
 		ha_peer_say(peers, HA_TOPIC_SENSELESS, HA_SEVERITY_WARNING,
 					"a frame of type %u from %s was not understood: do the versions of pg_haops differ?",
 					(unsigned) head.type, link->address);
@@ -249,29 +252,50 @@ take_frames(HaPeers *peers, HaLinkData *link)
 		link->half_us = peers->now_us;
 }
 
+static void
+receive(HaPeers *peers, HaLinkData *link)
+{
+	for (int i = 0; link->state != HA_LINK_DOOMED && (i < RECORDS_MAX || ha_tls_pending(link->session.tls)); i++)
+	{
+		HaLinkResult result = link->state == HA_LINK_SECURING ? ha_link_secure(link) : ha_link_receive(link);
+
+		if (result == HA_LINK_WAITS)
+			return;
+		if (result != HA_LINK_OK)
+			ha_peer_lost(peers, link, result == HA_LINK_BROKEN ? errno : 0);
+		else if (link->state == HA_LINK_SECURING)
+			ha_peer_greet(peers, link);
+		else
+			take_frames(peers, link);
+	}
+}
+
+/* Not before there is something to say or to read: a connection that stays silent costs nothing but its place. */
+static void
+begin_session(HaPeers *peers, HaLinkData *link)
+{
+	int error = ha_socket_error(link->fd);
+	uint32_t patience_ms = peers->heartbeat_interval_ms * 2;
+
+	if (error == 0 &&
+		!(link->outgoing ? ha_session_call(&link->session, &peers->self, link->fd, link->member) :
+						   ha_session_answer(&link->session, &peers->self, link->fd)))
+		error = ENOMEM;
+	if (error != 0)
+	{
+		ha_peer_lost(peers, link, error);
+		return;
+	}
+	ha_socket_tune(link->fd, patience_ms > HA_PEER_PATIENCE_MIN_MS ? patience_ms : HA_PEER_PATIENCE_MIN_MS);
+	link->state = HA_LINK_SECURING;
+}
+
 void
 ha_peer_serve(HaPeers *peers, HaLinkData *link, uint32_t events)
 {
-	HaLinkResult result = HA_LINK_OK;
-
-	if (link->state == HA_LINK_CONNECTING)
-	{
-		int error = ha_socket_error(link->fd);
-
-		if (error != 0)
-			ha_peer_lost(peers, link, error);
-		else
-			ha_peer_greet(peers, link);
-		return;
-	}
-	if (events & (EPOLLIN | EPOLLHUP | EPOLLERR))
-	{
-		result = ha_link_receive(link);
-		if (result == HA_LINK_OK)
-			take_frames(peers, link);
-		else
-			ha_peer_lost(peers, link, result == HA_LINK_BROKEN ? errno : 0);
-	}
+	if (link->session.tls == NULL)
+		begin_session(peers, link);
+	receive(peers, link);
 	if ((events & EPOLLOUT) && link->state != HA_LINK_DOOMED)
 	{
 		if (ha_link_flush(link) != HA_LINK_OK)

@@ -127,7 +127,7 @@ extern void ha_peer_watch(HaPeers *peers, HaLinkData *link);
 
 /* ---- peer_greet.c ---- */
 
-/* The socket of an outgoing connection is connected: says HELLO. */
+/* The other end has proved its key: the one that connected says HELLO. */
 extern void ha_peer_greet(HaPeers *peers, HaLinkData *link);
 
 /* A whole frame has come on a connection that is not READY. */

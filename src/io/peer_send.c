@@ -65,7 +65,7 @@ ha_peers_end(HaPeers *peers)
 
 	assert(link != NULL);
 	peers->writing = NULL;
-	length = ha_session_seal(&link->session, &peers->writer);
+	length = ha_frame_end(&peers->writer);
 	if (length == 0)
 		return false;
 	if (ha_link_send(link, peers->scratch, length, &dropped) != HA_LINK_OK)
@@ -150,4 +150,12 @@ ha_peers_is_local(const HaPeers *peers, HaLink link)
 	const HaLinkData *found = ha_peer_find(peers, link);
 
 	return found != NULL && ha_socket_is_local(found->fd);
+}
+
+bool
+ha_peers_is_witness(const HaPeers *peers, HaLink link)
+{
+	const HaLinkData *found = ha_peer_find(peers, link);
+
+	return found == NULL || found->session.witness;
 }

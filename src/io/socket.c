@@ -11,7 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define BACKLOG 64
+#define BACKLOG 1024 /* a member whose SYN is dropped in a flood would wait for a second */
 #define DRAIN_READS_MAX 64
 
 bool

@@ -7,9 +7,8 @@
 
 #define PRIORITY_MAX 1000
 
-static_assert(HA_FRAME_HEAD_BYTES + HA_FRAME_MAC_BYTES + 1 + 2 + 2 * HA_FRAME_NONCE_BYTES <= HA_FRAME_HELLO_MAX,
-			  "a HELLO_R fits");
-static_assert(HA_FRAME_HEAD_BYTES + HA_FRAME_MAC_BYTES + 2 * HA_CONFIG_BYTES_MAX + HA_HISTORY_BYTES_MAX < HA_FRAME_MAX,
+static_assert(HA_FRAME_HEAD_BYTES + 1 + 2 <= HA_FRAME_HELLO_MAX, "a HELLO_R fits");
+static_assert(HA_FRAME_HEAD_BYTES + 2 * HA_CONFIG_BYTES_MAX + HA_HISTORY_BYTES_MAX < HA_FRAME_MAX,
 			  "a message and a status fit");
 
 /* ---- Words ---- */
@@ -24,14 +23,13 @@ ha_frame_error_text(HaFrameError error)
 		[HA_FRAME_REFUSED_SYSTEM] = "its PostgreSQL has another system identifier",
 		[HA_FRAME_REFUSED_MEMBER] = "another member listens at this address, or both ends have one number",
 		[HA_FRAME_REFUSED_FULL] = "too many operators are connected",
+		[HA_FRAME_REFUSED_KEY] = "the key is another than that of the member who calls",
 		[HA_FRAME_TOO_LONG] = "it announced a frame beyond the limit",
 		[HA_FRAME_TOO_SHORT] = "it announced a frame that is shorter than any",
 		[HA_FRAME_BAD_MAGIC] = "it does not speak this protocol",
 		[HA_FRAME_BAD_HEAD] = "the head of its frame is not what the connection agreed on",
 		[HA_FRAME_BAD_TYPE] = "its frame is of an unknown type",
-		[HA_FRAME_BAD_MAC] = "its frame is not signed with the cluster's key",
-		[HA_FRAME_BAD_SESSION] = "its frame is of another connection",
-		[HA_FRAME_REPLAYED] = "its frame was seen before",
+		[HA_FRAME_BAD_KEY] = "it holds another key",
 		[HA_FRAME_BAD_BODY] = "the body of its frame does not fit the type",
 		[HA_FRAME_BAD_ORDER] = "its frame is not due here",
 	};
@@ -129,7 +127,7 @@ ha_frame_length(const uint8_t *bytes, size_t have, size_t limit, size_t *length)
 	whole = (size_t) ha_get_u32(&reader) + HA_FRAME_LENGTH_BYTES;
 	if (whole > limit)
 		return HA_FRAME_TOO_LONG;
-	if (whole < HA_FRAME_HEAD_BYTES + HA_FRAME_MAC_BYTES)
+	if (whole < HA_FRAME_HEAD_BYTES)
 		return HA_FRAME_TOO_SHORT;
 	if (have >= 2 * HA_FRAME_LENGTH_BYTES && ha_get_u32(&reader) != HA_FRAME_MAGIC)
 		return HA_FRAME_BAD_MAGIC;
@@ -151,18 +149,14 @@ ha_frame_begin(HaWriter *writer, const HaFrameHead *head)
 	ha_put_uuid(writer, &head->from.incarnation);
 	ha_put_u64(writer, head->from.run);
 	ha_put_id(writer, head->to);
-	ha_put_u64(writer, head->session);
-	ha_put_u64(writer, head->sequence);
 	assert(writer->bad || writer->used == HA_FRAME_HEAD_BYTES);
 }
 
 size_t
 ha_frame_end(HaWriter *writer)
 {
-	static const uint8_t mac[HA_FRAME_MAC_BYTES];
 	HaWriter length = ha_writer(writer->data, HA_FRAME_LENGTH_BYTES);
 
-	ha_put_bytes(writer, mac, sizeof(mac));
 	if (writer->bad || writer->used > HA_FRAME_MAX)
 		return 0;
 	ha_put_u32(&length, (uint32_t) (writer->used - HA_FRAME_LENGTH_BYTES));
@@ -192,8 +186,6 @@ ha_frame_open(const uint8_t *bytes, size_t length, HaFrameHead *head, HaReader *
 	head->from.incarnation = ha_get_uuid(&reader);
 	head->from.run = ha_get_u64(&reader);
 	head->to = ha_get_id(&reader);
-	head->session = ha_get_u64(&reader);
-	head->sequence = ha_get_u64(&reader);
 	if (!ha_reader_done(&reader))
 	{
 		memset(head, 0, sizeof(*head));
@@ -201,7 +193,7 @@ ha_frame_open(const uint8_t *bytes, size_t length, HaFrameHead *head, HaReader *
 	}
 	if (head->type < HA_FRAME_HELLO || head->type > HA_FRAME_TYPE_MAX)
 		return HA_FRAME_BAD_TYPE;
-	*body = ha_reader(bytes + HA_FRAME_HEAD_BYTES, length - HA_FRAME_HEAD_BYTES - HA_FRAME_MAC_BYTES);
+	*body = ha_reader(bytes + HA_FRAME_HEAD_BYTES, length - HA_FRAME_HEAD_BYTES);
 	return HA_FRAME_OK;
 }
 
@@ -212,7 +204,6 @@ ha_put_hello(HaWriter *writer, const HaHello *hello)
 {
 	ha_put_u16(writer, hello->version_min);
 	ha_put_u16(writer, hello->version_max);
-	ha_put_bytes(writer, hello->nonce, sizeof(hello->nonce));
 }
 
 void
@@ -220,7 +211,6 @@ ha_get_hello(HaReader *reader, HaHello *hello)
 {
 	hello->version_min = ha_get_u16(reader);
 	hello->version_max = ha_get_u16(reader);
-	ha_get_bytes(reader, hello->nonce, sizeof(hello->nonce));
 	reader->bad |= hello->version_min > hello->version_max || hello->version_min == HA_FRAME_VERSION_HELLO;
 }
 
@@ -230,8 +220,6 @@ ha_put_hello_reply(HaWriter *writer, const HaHelloReply *reply)
 	writer->bad |= reply->refusal > HA_FRAME_REFUSED_MAX;
 	ha_put_u8(writer, (uint8_t) reply->refusal);
 	ha_put_u16(writer, reply->version);
-	ha_put_bytes(writer, reply->nonce_asked, sizeof(reply->nonce_asked));
-	ha_put_bytes(writer, reply->nonce, sizeof(reply->nonce));
 }
 
 void
@@ -239,8 +227,6 @@ ha_get_hello_reply(HaReader *reader, HaHelloReply *reply)
 {
 	reply->refusal = (HaFrameError) ha_get_u8(reader);
 	reply->version = ha_get_u16(reader);
-	ha_get_bytes(reader, reply->nonce_asked, sizeof(reply->nonce_asked));
-	ha_get_bytes(reader, reply->nonce, sizeof(reply->nonce));
 	reader->bad |= reply->refusal > HA_FRAME_REFUSED_MAX;
 }
 

@@ -8,11 +8,9 @@
  *	cluster 16, system identifier u64
  *	from: id u32, incarnation 16, run u64
  *	to: id u32
- *	session u64, sequence number u64
  *	body				its layout is the type's
- *	MAC 32				HMAC-SHA-256 over everything before it, the length included
  *
- * This file only lays out; keys, MACs and the order of a handshake are io/session's. All that is decoded has been
+ * This file only lays out; TLS and the order of a handshake are io/session's. All that is decoded has been
  * checked for bounds and ranges, and holds no pointer into the buffer. One value has one encoding.
  *
  * The handshake's frames (HELLO, HELLO_R) keep this layout in every version of the protocol, so that two versions
@@ -25,12 +23,10 @@
 #include "wire/codec.h"
 
 #define HA_FRAME_MAGIC UINT32_C(0x46414850) /* "PHAF" */
-#define HA_FRAME_MAX 65536					/* bytes of a whole frame, with the length and the MAC */
+#define HA_FRAME_MAX 65536					/* bytes of a whole frame, with the length */
 #define HA_FRAME_HELLO_MAX 256				/* no HELLO and no HELLO_R is longer: all that an unknown peer may send */
 #define HA_FRAME_LENGTH_BYTES 4
-#define HA_FRAME_HEAD_BYTES (4 + 4 + 2 + 2 + 16 + 8 + (4 + 16 + 8) + 4 + 8 + 8)
-#define HA_FRAME_MAC_BYTES 32
-#define HA_FRAME_NONCE_BYTES 32
+#define HA_FRAME_HEAD_BYTES (4 + 4 + 2 + 2 + 16 + 8 + (4 + 16 + 8) + 4)
 #define HA_KEY_REFUSAL_SIZE 256 /* of the sentence in KEY_R */
 
 /* Versions of the protocol that this code speaks. The handshake itself is always HA_FRAME_VERSION_HELLO. */
@@ -41,9 +37,8 @@
 /* Who may send it: i = the side that connected, a = the side that accepted, m = members only, o = the operator too. */
 typedef enum HaFrameType
 {
-	HA_FRAME_HELLO = 1,	 /* i o: versions, nonce */
-	HA_FRAME_HELLO_R,	 /* a: refusal or version, session, both nonces */
-	HA_FRAME_READY,		 /* i o: nothing; the first frame under the session's key, which proves it */
+	HA_FRAME_HELLO = 1,	 /* i o: versions */
+	HA_FRAME_HELLO_R,	 /* a: refusal or version */
 	HA_FRAME_MESSAGE,	 /* m: a message of the core */
 	HA_FRAME_STATUS,	 /* i o: nothing; asks for STATUS_R */
 	HA_FRAME_STATUS_R,	 /* a: HaStatus (wire/status.h) */
@@ -66,15 +61,14 @@ typedef enum HaFrameError
 	HA_FRAME_REFUSED_SYSTEM = 3,  /* another PostgreSQL system identifier */
 	HA_FRAME_REFUSED_MEMBER = 4,  /* meant for another member, or from one with the receiver's own number */
 	HA_FRAME_REFUSED_FULL = 5,	  /* too many operators at once */
+	HA_FRAME_REFUSED_KEY = 6,	  /* a witness's key, under another name */
 	HA_FRAME_REFUSED_MAX = 15,	  /* what a newer version may say */
 	HA_FRAME_TOO_LONG,
 	HA_FRAME_TOO_SHORT,
 	HA_FRAME_BAD_MAGIC,
 	HA_FRAME_BAD_HEAD, /* a field of the head is out of its range, or not what the session agreed on */
 	HA_FRAME_BAD_TYPE,
-	HA_FRAME_BAD_MAC,	  /* another key, or changed on the way */
-	HA_FRAME_BAD_SESSION, /* of another connection */
-	HA_FRAME_REPLAYED,	  /* sequence number not above the last */
+	HA_FRAME_BAD_KEY, /* TLS has failed for it */
 	HA_FRAME_BAD_BODY,
 	HA_FRAME_BAD_ORDER, /* a frame that is not due now */
 	HA_FRAME_ERROR_COUNT
@@ -104,9 +98,7 @@ typedef struct HaFrameHead
 	HaUuid cluster;		/* all zero only from an operator that does not know it yet */
 	uint64_t system_id; /* 0 = the sender does not know it yet (a witness, an operator) */
 	HaIdentity from;
-	HaId to;		   /* 0 = the operator; in an operator's HELLO: whoever listens */
-	uint64_t session;  /* 0 in HELLO */
-	uint64_t sequence; /* 0 in HELLO and HELLO_R; from 1 on and growing in each direction */
+	HaId to; /* 0 = the operator; in an operator's HELLO: whoever listens */
 } HaFrameHead;
 
 /* ---- Envelope ---- */
@@ -119,12 +111,12 @@ extern HaFrameError ha_frame_length(const uint8_t *bytes, size_t have, size_t li
 
 /*
  * Writes the head; the body is put after it with the functions below, and ha_frame_end() closes the frame: it sets the
- * length and leaves room for the MAC at the end. Returns the frame's length, 0 when anything did not fit.
+ * length. Returns the frame's length, 0 when anything did not fit.
  */
 extern void ha_frame_begin(HaWriter *writer, const HaFrameHead *head);
 extern size_t ha_frame_end(HaWriter *writer);
 
-/* Reads the head of a whole frame of `length` bytes and leaves `body` at its body. The MAC is not looked at. */
+/* Reads the head of a whole frame of `length` bytes and leaves `body` at its body. */
 extern HaFrameError ha_frame_open(const uint8_t *bytes, size_t length, HaFrameHead *head, HaReader *body);
 
 /* ---- Bodies ---- */
@@ -133,7 +125,6 @@ typedef struct HaHello
 {
 	uint16_t version_min;
 	uint16_t version_max;
-	uint8_t nonce[HA_FRAME_NONCE_BYTES];
 } HaHello;
 
 extern void ha_put_hello(HaWriter *writer, const HaHello *hello);
@@ -143,8 +134,6 @@ typedef struct HaHelloReply
 {
 	HaFrameError refusal; /* HA_FRAME_OK or a REFUSED_... */
 	uint16_t version;	  /* that the session will speak; when refused for it: the highest that is spoken */
-	uint8_t nonce_asked[HA_FRAME_NONCE_BYTES]; /* the HELLO's */
-	uint8_t nonce[HA_FRAME_NONCE_BYTES];
 } HaHelloReply;
 
 extern void ha_put_hello_reply(HaWriter *writer, const HaHelloReply *reply);

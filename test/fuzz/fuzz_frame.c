@@ -81,7 +81,6 @@ turn_round(const HaFrameHead *head, HaReader *body, HaWriter *again)
 			ha_get_text(body, value.change.refusal, sizeof(value.change.refusal));
 			ha_put_text(again, value.change.refusal, sizeof(value.change.refusal));
 			break;
-		case HA_FRAME_READY:
 		case HA_FRAME_STATUS:
 			break;
 	}
@@ -108,8 +107,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		return 0;
 	if (again.bad || ha_frame_end(&again) != size)
 		abort();
-	/* The MAC is left out: it is not the codec's. */
-	if (memcmp(bytes, data, size - HA_FRAME_MAC_BYTES) != 0)
+	if (memcmp(bytes, data, size) != 0)
 		abort();
 	return 0;
 }

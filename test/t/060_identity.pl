@@ -7,7 +7,7 @@ use warnings;
 use Test::More;
 use Digest::SHA ();
 use HaOps;
-use IO::Socket::INET;
+use IPC::Open2;
 
 my $cluster = HaOps->new(nodes => 2, witnesses => 1,
 	options => "pg_haops.election_timeout = 1s\npg_haops.heartbeat_interval = 100ms\npg_haops.fence_wait = 100ms");
@@ -115,18 +115,27 @@ sub restart
 
 # ---- S58 ----
 
-use constant { HEAD => 'VVvva16Q<Va16Q<VQ<Q<', MAGIC => 0x46414850, HELLO => 1, HELLO_R => 2, MAC_BYTES => 32 };
+use constant { HEAD => 'VVvva16Q<Va16Q<V', MAGIC => 0x46414850, HELLO => 1, HELLO_R => 2 };
 
 my $key = pack('H64', slurp($cluster->key));
 
-# A frame of the handshake, signed. It has this layout in every version of the protocol.
+# OpenSSL's own program as the other end (src/io/tls.h): its pid, what it receives, what it sends.
+sub tls
+{
+	my $pid = open2(my $in, my $out, 'sh', '-c', 'exec openssl "$@" 2>/dev/null', '-', @_, '-quiet', '-groups', 'X25519',
+		'-psk', Digest::SHA::hmac_sha256_hex('pg_haops tls key', $key),
+		'-psk_identity', substr(Digest::SHA::hmac_sha256_hex('pg_haops tls name', $key), 0, 32));
+	return ($pid, $in, $out);
+}
+
+# A frame of the handshake. It has this layout in every version of the protocol.
 sub frame
 {
-	my ($type, $cluster_id, $system, $from, $to, $session, $body) = @_;
-	my $frame = pack(HEAD, 0, MAGIC, 0, $type, $cluster_id, $system, @$from, $to, $session, 0) . $body;
+	my ($type, $cluster_id, $system, $from, $to, $body) = @_;
+	my $frame = pack(HEAD, 0, MAGIC, 0, $type, $cluster_id, $system, @$from, $to) . $body;
 
-	substr($frame, 0, 4) = pack('V', length($frame) - 4 + MAC_BYTES);
-	return $frame . Digest::SHA::hmac_sha256($frame, $key);
+	substr($frame, 0, 4) = pack('V', length($frame) - 4);
+	return $frame;
 }
 
 sub read_frame
@@ -151,11 +160,11 @@ my $nobody = [ 0, "\0" x 16, 0 ];
 # It comes to us: ten times.
 for my $time (1 .. 10)
 {
-	my $socket = IO::Socket::INET->new(PeerAddr => '127.0.0.1', PeerPort => $cluster->node($leader)->{peer}) or die $!;
+	my ($pid, $in, $out) = tls('s_client', '-connect', '127.0.0.1:' . $cluster->node($leader)->{peer});
 
-	syswrite $socket, frame(HELLO, "\0" x 16, 0, $nobody, 0, 0, pack('vva32', 3, 9, 'n' x 32));
-	my (undef, undef, undef, $type) = unpack(HEAD, my $reply = read_frame($socket));
-	my ($refusal, $version) = unpack('Cv', substr($reply, length pack(HEAD, (0) x 4, '', 0, 0, '', (0) x 5)));
+	syswrite $out, frame(HELLO, "\0" x 16, 0, $nobody, 0, pack('vv', 3, 9));
+	my ($type, $refusal, $version) = (unpack(HEAD . 'Cv', read_frame($in)))[ 3, -2, -1 ];
+	waitpid $pid, 0;
 	is("$type $refusal $version", HELLO_R . ' 1 2', 'S58: a newer member is refused, and told which version is spoken')
 	  if $time == 1;
 }
@@ -169,30 +178,24 @@ is(refusals($leader), 1, 'S58: in one line of the log, however often it comes');
 	my $term = term($leader);
 	my $from = length $cluster->log_of($leader);
 	my $pid = $cluster->{witnesses}{w1}{pid};
-	my $heard = 0;
 
 	$key = pack('H64', slurp($cluster->data('w1') . '/own_key'));
 	kill 'TERM', $pid;
 	$cluster->until_true(sub { !$cluster->lives($pid) }, 'the witness has ended');
-	my $listener = IO::Socket::INET->new(LocalAddr => '127.0.0.1', LocalPort => $port, Listen => 5, ReuseAddr => 1)
-	  or die $!;
-	while ($heard < 6)
+	my ($server, $in, $out) = tls('s_server', '-nocert', '-accept', "127.0.0.1:$port");
+	for (1 .. 6)
 	{
-		my $socket = $listener->accept or die $!;
-		my $hello = read_frame($socket);
-		my (undef, undef, undef, undef, $cluster_id, $system, $id, $incarnation, $run, $to) = unpack(HEAD, $hello);
-		my (undef, undef, $nonce) = unpack('vva32', substr($hello, length pack(HEAD, (0) x 4, '', 0, 0, '', (0) x 5)));
+		my ($cluster_id, $id, $to) = (unpack(HEAD, read_frame($in)))[ 4, 6, 9 ];
 
-		syswrite $socket, frame(HELLO_R, $cluster_id, 0, [ $to, 'w' x 16, 1 ], $id, 7,
-			pack('Cva32a32', 1, 3, $nonce, 'n' x 32));
-		$heard++;
+		syswrite $out, frame(HELLO_R, $cluster_id, 0, [ $to, 'w' x 16, 1 ], $id, pack('Cv', 1, 3));
 	}
 	$cluster->until_logged($leader,
 		qr/member w1 can not be reached at \S+: the two ends have no version of the protocol/, $from);
 	is(refusals($leader), 2, 'S58: the other way round, in one line too');
 	is($cluster->until_writable(20), $leader, 'S58: the cluster goes on without it');
 	is(term($leader), $term, 'S58: in the same term');
-	close $listener;
+	kill 'TERM', $server;
+	waitpid $server, 0;
 	$cluster->start_witness('w1');
 	$cluster->until_logged($leader, qr/member w1 can be reached/, $from);
 	pass('S58: and it is back as soon as it speaks the same version');

@@ -43,8 +43,6 @@ sub log_in
 			" user=$role dbname=postgres sslmode=require", '-c', $query // 'SELECT 1'))[0] == 0;
 }
 
-sub term { return $cluster->status('n1')->{term} }
-
 File::Copy::copy($cluster->key, "$dir/stolen") or die $!;
 chmod 0600, "$dir/stolen";
 my $login = login_of('n1');
@@ -56,17 +54,29 @@ ok(!log_in('n1', $login, "CREATE FUNCTION planted.f(p text) RETURNS bytea LANGUA
 
 # ---- Under load ----
 
-$cluster->sql('n1', 'CREATE TABLE t (i int)');
-my $term = term();
-my $client = $cluster->client('n1', 'DO $$ BEGIN FOR i IN 1 .. 300 LOOP INSERT INTO t VALUES (i); COMMIT;
-	PERFORM pg_sleep(0.01); END LOOP; END $$');
-my ($status, $out, $err) = rotate('n2');
-is($status, 0, 'a new key') or diag "$out$err" . $cluster->logs;
-$client->{run}->finish;
-is($client->{err}, '', 'no commit was refused meanwhile');
-is($cluster->sql('n1', 'SELECT count(*) FROM t'), '300', 'all rows are there');
-is(term(), $term, 'no leadership was lost');
-unlike($cluster->log_of('n1'), qr/lease has expired/, 'nor a lease');
+# Runs the program while a client commits all the time; returns what it printed.
+sub under_load
+{
+	my ($what, $leader, @command) = @_;
+	my $term = $cluster->status($leader)->{term};
+	my $from = length $cluster->log_of($leader);
+
+	$cluster->sql($leader, 'CREATE TABLE t (); CREATE TABLE enough ()');
+	my $client = $cluster->client($leader, 'DO $$ BEGIN WHILE NOT EXISTS (TABLE enough) LOOP
+		INSERT INTO t DEFAULT VALUES; COMMIT; PERFORM pg_sleep(0.002); END LOOP; END $$');
+	$cluster->until_true(sub { $cluster->sql($leader, 'SELECT count(*) FROM t') }, 'the client writes');
+	my ($status, $out, $err) = $cluster->run('pg_haops', @command);
+	is($status, 0, $what) or diag "$out$err" . $cluster->logs;
+	$cluster->sql($leader, 'INSERT INTO enough DEFAULT VALUES');
+	$client->{run}->finish;
+	is($client->{err}, '', 'no commit was refused meanwhile');
+	is($cluster->status($leader)->{term}, $term, 'no leadership was lost');
+	unlike(substr($cluster->log_of($leader), $from), qr/lease has expired/, 'nor a lease');
+	$cluster->sql($leader, 'DROP TABLE t, enough');
+	return $out;
+}
+
+under_load('a new key', 'n1', 'rotate-key', '--data', $cluster->data('n2'));
 
 my $new = key_of('n1');
 isnt($new, slurp("$dir/stolen"), 'the key is another');
@@ -80,7 +90,7 @@ like($cluster->sql('n1', 'CREATE EXTENSION pg_haops') .
 	qr/^a new key for the cluster, asked for by \S+ from 127\.0\.0\.1/, 'an event says who asked for it');
 
 my @old = ('--key', "$dir/stolen", '--through', $cluster->place('n1', 'peer'));
-($status, $out, $err) = $cluster->run('pg_haops', 'pause', @old);
+my ($status, $out, $err) = $cluster->run('pg_haops', 'pause', @old);
 isnt($status, 0, 'who has the old key: refused');
 like($err, qr/the key is another|holds another key/, 'and told why');
 
@@ -118,8 +128,7 @@ is($status, 0, 'all is well') or diag $out;
 my ($gone) = grep { $_ ne $leader } 'n3', 'n2';
 File::Copy::copy($cluster->state_file($gone, 'key'), "$dir/gone") or die $!;
 chmod 0600, "$dir/gone";
-($status, $out, $err) = $cluster->run('pg_haops', 'leave', '--member', $gone, '--data', $cluster->data($leader));
-is($status, 0, 'a member is removed') or diag "$out$err";
+$out = under_load('a member is removed', $leader, 'leave', '--member', $gone, '--data', $cluster->data($leader));
 like($out, qr/^the cluster has a new key: $gone has no access any more$/m, 'which ends its access');
 ($status, $out, $err) = $cluster->run('pg_haops', 'status', '--key', "$dir/gone", '--through',
 	$cluster->place($leader, 'peer'));

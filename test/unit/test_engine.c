@@ -47,7 +47,7 @@ static void
 put_all(Caller *caller, size_t length)
 {
 	assert_true(length > 0);
-	assert_int_equal(send(caller->fd, caller->bytes, length, MSG_NOSIGNAL), length);
+	assert_int_equal(ha_tls_send(caller->session.tls, caller->bytes, length), length);
 }
 
 /* The next whole frame; its bytes lie in caller->bytes. */
@@ -61,7 +61,7 @@ get_frame(Caller *caller)
 	while (length == 0 || used < length)
 	{
 		size_t wanted = length > 0 ? length - used : HA_FRAME_LENGTH_BYTES - used;
-		ssize_t got = recv(caller->fd, caller->bytes + used, wanted, MSG_DONTWAIT);
+		ssize_t got = ha_tls_receive(caller->session.tls, caller->bytes + used, wanted);
 
 		assert_true(got > 0 || (got < 0 && errno == EAGAIN));
 		assert_true(ha_clock_now().boot_us < until_us);
@@ -78,18 +78,16 @@ static Caller
 greet(HaId id, HaId to, const HaSelf *self)
 {
 	HaSocketAddress address;
-	HaWriter writer;
 	Caller caller;
 
 	assert_true(ha_socket_address("127.0.0.1", crew_port(id), &address));
 	caller.fd = ha_socket_connect(&address);
 	assert_true(caller.fd >= 0);
 	crew_turn(5);
-	put_all(&caller, ha_session_hello(&caller.session, self, to, caller.bytes, sizeof(caller.bytes)));
+	assert_true(ha_session_call(&caller.session, self, caller.fd, to));
+	CREW_UNTIL(ha_tls_handshake(caller.session.tls) > 0);
+	put_all(&caller, ha_session_hello(&caller.session, caller.bytes));
 	assert_int_equal(ha_session_confirm(&caller.session, self, caller.bytes, get_frame(&caller)), HA_FRAME_OK);
-	writer = ha_writer(caller.bytes, sizeof(caller.bytes));
-	ha_session_begin(&caller.session, HA_FRAME_READY, &writer);
-	put_all(&caller, ha_session_seal(&caller.session, &writer));
 	return caller;
 }
 
@@ -125,7 +123,7 @@ request(Caller *caller, HaRequest asked)
 
 	ha_session_begin(&caller->session, HA_FRAME_REQUEST, &writer);
 	ha_put_request(&writer, &asked);
-	put_all(caller, ha_session_seal(&caller->session, &writer));
+	put_all(caller, ha_frame_end(&writer));
 	body = answer(caller, HA_FRAME_REQUEST_R);
 	ha_get_reply(&body, &reply);
 	assert_true(ha_reader_done(&body));
@@ -231,7 +229,7 @@ test_an_operator_sees_the_cluster(void **state)
 
 	(void) state;
 	ha_session_begin(&caller.session, HA_FRAME_STATUS, &writer);
-	put_all(&caller, ha_session_seal(&caller.session, &writer));
+	put_all(&caller, ha_frame_end(&writer));
 	body = answer(&caller, HA_FRAME_STATUS_R);
 	ha_get_status(&body, &status);
 	assert_true(ha_reader_done(&body));
@@ -249,7 +247,7 @@ test_an_operator_sees_the_cluster(void **state)
 	writer = ha_writer(caller.bytes, sizeof(caller.bytes));
 	ha_session_begin(&caller.session, HA_FRAME_EVENTS_ASK, &writer);
 	ha_put_u32(&writer, 0);
-	put_all(&caller, ha_session_seal(&caller.session, &writer));
+	put_all(&caller, ha_frame_end(&writer));
 	body = answer(&caller, HA_FRAME_EVENTS);
 	ha_get_event_batch(&body, &batch);
 	assert_true(ha_reader_done(&body));
@@ -355,7 +353,7 @@ test_a_witness_writes_no_configuration(void **state)
 		writer = ha_writer(caller.bytes, sizeof(caller.bytes));
 		ha_session_begin(&caller.session, HA_FRAME_MESSAGE, &writer);
 		ha_put_message(&writer, &message);
-		put_all(&caller, ha_session_seal(&caller.session, &writer));
+		put_all(&caller, ha_frame_end(&writer));
 		for (int i = 0; i < 20; i++)
 			crew_turn(5);
 		hang_up(&caller);

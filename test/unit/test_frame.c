@@ -21,8 +21,6 @@ sample_head(HaFrameType type)
 		.type = (uint16_t) type,
 		.system_id = UINT64_C(7391823456789012345),
 		.to = 3,
-		.session = UINT64_C(0x1122334455667788),
-		.sequence = 9,
 	};
 
 	head.cluster = sample_uuid(0xC1);
@@ -88,7 +86,7 @@ test_head_returns(void **state)
 	(void) state;
 	ha_frame_begin(&writer, &head);
 	length = ha_frame_end(&writer);
-	assert_int_equal(length, HA_FRAME_HEAD_BYTES + HA_FRAME_MAC_BYTES);
+	assert_int_equal(length, HA_FRAME_HEAD_BYTES);
 	assert_int_equal(bytes[0] + bytes[1] * 256, length - HA_FRAME_LENGTH_BYTES);
 	assert_int_equal(ha_frame_open(bytes, length, &found, &body), HA_FRAME_OK);
 	assert_int_equal(found.version, head.version);
@@ -97,7 +95,6 @@ test_head_returns(void **state)
 	assert_true(found.system_id == head.system_id);
 	assert_true(ha_identity_equal(&found.from, &head.from));
 	assert_int_equal(found.to, head.to);
-	assert_true(found.session == head.session && found.sequence == head.sequence);
 	assert_true(ha_reader_done(&body));
 }
 
@@ -106,7 +103,7 @@ test_length_is_known_early(void **state)
 {
 	size_t length = 99;
 	const uint8_t giga[] = {0, 0, 0, 0x40};
-	const uint8_t small[] = {HA_FRAME_HEAD_BYTES + HA_FRAME_MAC_BYTES - HA_FRAME_LENGTH_BYTES - 1, 0, 0, 0};
+	const uint8_t small[] = {HA_FRAME_HEAD_BYTES - HA_FRAME_LENGTH_BYTES - 1, 0, 0, 0};
 	const uint8_t http[] = "GET / HTTP/1.1";
 	const uint8_t wrong_magic[] = {200, 0, 0, 0, 'P', 'H', 'A', 'f'};
 	const uint8_t right[] = {200, 0, 0, 0, 'P', 'H', 'A', 'F'};
@@ -141,7 +138,7 @@ test_head_ranges(void **state)
 		assert_int_not_equal(ha_frame_open(bytes, cut, &found, &body), HA_FRAME_OK);
 	bytes[36] = HA_ID_MAX + 1; /* from.id */
 	assert_int_equal(ha_frame_open(bytes, length, &found, &body), HA_FRAME_BAD_HEAD);
-	assert_int_equal(found.sequence, 0);
+	assert_int_equal(found.to, 0);
 	bytes[36] = 2;
 	bytes[10] = 0; /* type */
 	assert_int_equal(ha_frame_open(bytes, length, &found, &body), HA_FRAME_BAD_TYPE);
@@ -255,7 +252,7 @@ test_damaged_messages(void **state)
 	message.config = NULL;
 	length = encode_message(&message);
 	ha_prng_seed(&prng, 1);
-	for (size_t at = HA_FRAME_HEAD_BYTES; at < length - HA_FRAME_MAC_BYTES; at++)
+	for (size_t at = HA_FRAME_HEAD_BYTES; at < length; at++)
 	{
 		uint8_t was = bytes[at];
 		HaFrameHead head;
@@ -272,7 +269,7 @@ test_damaged_messages(void **state)
 			ha_frame_begin(&writer, &head);
 			ha_put_message(&writer, &box.message);
 			assert_int_equal(ha_frame_end(&writer), length);
-			assert_memory_equal(again, bytes, length - HA_FRAME_MAC_BYTES);
+			assert_memory_equal(again, bytes, length);
 		}
 		else
 			refused++;
@@ -306,9 +303,9 @@ test_truncated_bodies_are_bad(void **state)
 static void
 test_hellos_return(void **state)
 {
-	HaHello hello = {1, 7, {1, 2, 3}};
+	HaHello hello = {1, 7};
 	HaHello hello_found;
-	HaHelloReply reply = {HA_FRAME_REFUSED_CLUSTER, 7, {4}, {5}};
+	HaHelloReply reply = {HA_FRAME_REFUSED_CLUSTER, 7};
 	HaHelloReply reply_found;
 	HaWriter writer = ha_writer(bytes, sizeof(bytes));
 	HaReader reader;
@@ -323,13 +320,12 @@ test_hellos_return(void **state)
 	assert_memory_equal(&hello, &hello_found, sizeof(hello));
 	assert_int_equal(reply_found.refusal, HA_FRAME_REFUSED_CLUSTER);
 	assert_int_equal(reply_found.version, 7);
-	assert_memory_equal(reply.nonce_asked, reply_found.nonce_asked, HA_FRAME_NONCE_BYTES);
 
 	bytes[0] = 8; /* version_min above version_max */
 	reader = ha_reader(bytes, writer.used);
 	ha_get_hello(&reader, &hello_found);
 	assert_true(reader.bad);
-	reply.refusal = HA_FRAME_BAD_MAC;
+	reply.refusal = HA_FRAME_BAD_KEY;
 	writer = ha_writer(bytes, sizeof(bytes));
 	ha_put_hello_reply(&writer, &reply);
 	assert_true(writer.bad);

@@ -32,7 +32,7 @@ static HaWriter writer;
 static HaWriter *
 begin(HaFrameType type)
 {
-	HaFrameHead head = {.version = 1, .type = (uint16_t) type, .system_id = 5, .to = 3, .session = 7, .sequence = 9};
+	HaFrameHead head = {.version = 1, .type = (uint16_t) type, .system_id = 5, .to = 3};
 
 	head.cluster = sample_uuid(0xC1);
 	head.from = (HaIdentity){2, sample_uuid(2), 12};
@@ -65,16 +65,14 @@ finish(const char *name)
 static void
 test_handshake(void **state)
 {
-	HaHello hello = {1, 3, {1, 2, 3}};
-	HaHelloReply reply = {HA_FRAME_REFUSED_VERSION, 1, {1, 2, 3}, {4, 5, 6}};
+	HaHello hello = {1, 3};
+	HaHelloReply reply = {HA_FRAME_REFUSED_VERSION, 1};
 
 	(void) state;
 	ha_put_hello(begin(HA_FRAME_HELLO), &hello);
 	finish("hello");
 	ha_put_hello_reply(begin(HA_FRAME_HELLO_R), &reply);
 	finish("hello_r");
-	(void) begin(HA_FRAME_READY);
-	finish("ready");
 }
 
 static void

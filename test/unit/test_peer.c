@@ -43,7 +43,7 @@ test_senseless_frames_are_told(void **state)
 	assert_non_null(writer);
 	ha_put_u8(writer, 1);
 	assert_true(ha_peers_end(place[0].peers));
-	WAIT_UNTIL(place_logged(&place[1], "a frame of type 10"));
+	WAIT_UNTIL(place_logged(&place[1], "a frame of type 9"));
 	assert_true(place_all_connected(2));
 	place_assert_all_well();
 }
@@ -177,7 +177,6 @@ test_operators_are_answered(void **state)
 {
 	HaSelf operator_self = place_self(0, 0);
 	uint8_t bytes[1024];
-	HaWriter writer = ha_writer(bytes, sizeof(bytes));
 	HaSession session;
 	HaFrameHead head;
 	HaReader body;
@@ -190,8 +189,7 @@ test_operators_are_answered(void **state)
 	memset(&operator_self.cluster, 0, sizeof(operator_self.cluster));
 	operator_self.system_id = 0;
 	assert_true(stranger_greet(fd, &operator_self, 0, &session));
-	ha_session_begin(&session, HA_FRAME_STATUS, &writer);
-	stranger_push(fd, bytes, ha_session_seal(&session, &writer));
+	stranger_ask(&session);
 	WAIT_UNTIL(place[0].type == HA_FRAME_STATUS);
 	assert_int_equal(place[0].from.id, 0);
 	assert_true(ha_peers_is_local(place[0].peers, place[0].link));
@@ -200,9 +198,10 @@ test_operators_are_answered(void **state)
 	assert_non_null(answer);
 	ha_put_u64(answer, 7);
 	assert_true(ha_peers_end(place[0].peers));
-	length = stranger_pull(fd, bytes, sizeof(bytes));
+	length = stranger_pull(&session, bytes, sizeof(bytes));
 	assert_int_equal(ha_session_open(&session, bytes, length, &head, &body), HA_FRAME_OK);
 	assert_int_equal(ha_get_u64(&body), 7);
+	ha_session_end(&session);
 	close(fd);
 	WAIT_UNTIL(ha_peers_begin_link(place[0].peers, place[0].link, HA_FRAME_STATUS_R) == NULL ||
 			   !ha_peers_end(place[0].peers));
@@ -222,10 +221,16 @@ test_operators_are_bounded(void **state)
 	{
 		fd[i] = stranger_connect(&place[0]);
 		welcome += stranger_greet(fd[i], &operator_self, 0, &session);
+		ha_session_end(&session);
 		place_turn(5);
 	}
 	assert_int_equal(welcome, HA_PEER_OPERATORS_MAX);
 	assert_true(place_logged(&place[0], "too many operators"));
+
+	/* They keep no member out. */
+	place_open(2, place_self(3, 1));
+	place_introduce(3);
+	WAIT_UNTIL(place_all_connected(3));
 	place_assert_all_well();
 	for (int i = 0; i <= HA_PEER_OPERATORS_MAX; i++)
 		close(fd[i]);

@@ -1,6 +1,6 @@
 /*
  * test_peer_strangers.c: those who only look like members: wrong key, garbage, a frame of 1 GB, silence, one byte a
- * second, crowds, copies, replays (S51). Each time the members go on talking.
+ * second, crowds, copies (S51). Each time the members go on talking.
  */
 #include <stdarg.h>
 #include <stddef.h>
@@ -20,11 +20,15 @@ test_garbage_and_a_gigabyte(void **state)
 	const uint8_t giga[] = {0, 0, 0, 0x40, 'P', 'H', 'A', 'F'};
 	const char http[] = "GET / HTTP/1.0\r\n\r\n";
 	uint8_t noise[2000];
+	HaSelf self = place_self(3, 1);
+	HaSession session;
 	size_t received = 0;
 	int fd = stranger_connect(&place[0]);
 
 	(void) state;
-	stranger_push(fd, giga, sizeof(giga));
+	assert_true(stranger_greet(fd, &self, 1, &session));
+	ha_tls_send(session.tls, giga, sizeof(giga));
+	ha_session_end(&session);
 	WAIT_UNTIL(stranger_closed(fd, &received));
 	close(fd);
 	assert_true(place_logged(&place[0], "beyond the limit"));
@@ -37,14 +41,15 @@ test_garbage_and_a_gigabyte(void **state)
 	for (int i = 0; i < 50; i++)
 	{
 		assert_true(ha_mac_random(noise, sizeof(noise)));
+		noise[0] &= 0x7F; /* or it might announce more, as SSL 2 does */
 		if (i % 2 == 0)
-			memcpy(noise, "\x80\0\0\0PHAF", 8); /* so far, so good */
+			memcpy(noise, "\x16\3\1\1\4\1\0\1\0\3\3", 11); /* so far a ClientHello */
 		fd = stranger_connect(&place[0]);
 		stranger_push(fd, noise, sizeof(noise));
 		WAIT_UNTIL(stranger_closed(fd, &received));
 		close(fd);
 	}
-	assert_int_equal(received, 0);
+	assert_in_range(received, 0, 51 * 7);  /* an alert at most */
 	assert_in_range(place[0].logs, 2, 12); /* not a line for each of them */
 	place_assert_all_well();
 }
@@ -63,7 +68,7 @@ test_wrong_key_and_foreign_cluster(void **state)
 	WAIT_UNTIL(stranger_closed(fd, &received));
 	assert_int_equal(received, 0);
 	close(fd);
-	assert_true(place_logged(&place[0], "not signed with the cluster's key"));
+	assert_true(place_logged(&place[0], "holds another key"));
 
 	self = place_self(2, 9);
 	self.cluster = sample_uuid(0xC2);
@@ -81,61 +86,14 @@ test_wrong_key_and_foreign_cluster(void **state)
 	place_assert_all_well();
 }
 
-/* A recorded conversation, played again from another socket. */
-static void
-test_a_replayed_conversation(void **state)
-{
-	HaSelf self = place_self(7, 1);
-	uint8_t hello[HA_FRAME_HELLO_MAX];
-	uint8_t rest[2 * HA_FRAME_HELLO_MAX];
-	uint8_t reply[HA_FRAME_HELLO_MAX];
-	HaWriter writer = ha_writer(rest, sizeof(rest));
-	HaSession session;
-	size_t hello_length;
-	size_t rest_length;
-	size_t length;
-	uint32_t frames;
-	int fd = stranger_connect(&place[0]);
-
-	(void) state;
-	hello_length = ha_session_hello(&session, &self, 1, hello, sizeof(hello));
-	stranger_push(fd, hello, hello_length);
-	length = stranger_pull(fd, reply, sizeof(reply));
-	assert_int_equal(ha_session_confirm(&session, &self, reply, length), HA_FRAME_OK);
-	ha_session_begin(&session, HA_FRAME_READY, &writer);
-	rest_length = ha_session_seal(&session, &writer);
-	writer = ha_writer(rest + rest_length, sizeof(rest) - rest_length);
-	ha_session_begin(&session, HA_FRAME_STATUS, &writer);
-	rest_length += ha_session_seal(&session, &writer);
-	frames = place[0].frames;
-	stranger_push(fd, rest, rest_length);
-	WAIT_UNTIL(place[0].frames == frames + 1);
-	stranger_push(fd, rest, rest_length); /* on the same connection */
-	WAIT_UNTIL(stranger_closed(fd, NULL));
-	assert_true(place_logged(&place[0], "was seen before"));
-	close(fd);
-
-	fd = stranger_connect(&place[0]);
-	stranger_push(fd, hello, hello_length);
-	assert_true(stranger_pull(fd, reply, sizeof(reply)) > 0);
-	stranger_push(fd, rest, rest_length);
-	WAIT_UNTIL(stranger_closed(fd, NULL));
-	close(fd);
-	assert_int_equal(place[0].frames, frames + 1);
-	place_assert_all_well();
-}
-
 /* One who says nothing, and one who says a byte at a time: five seconds for both. */
 static void
 test_silent_and_slow(void **state)
 {
-	uint8_t hello[HA_FRAME_HELLO_MAX];
-	HaSelf self = place_self(2, 9);
-	HaSession session;
+	const uint8_t hello[64] = {0x16, 3, 1, 1, 4, 1, 0, 1, 0};
 	HaUs begun_us = ha_clock_now().boot_us;
 	HaUs next_us = begun_us;
 	size_t at = 0;
-	size_t length = ha_session_hello(&session, &self, 1, hello, sizeof(hello));
 	int silent = stranger_connect(&place[0]);
 	int slow = stranger_connect(&place[0]);
 
@@ -145,7 +103,7 @@ test_silent_and_slow(void **state)
 		HaUs now_us = ha_clock_now().boot_us;
 
 		assert_true(now_us - begun_us < PLACE_LIMIT_US);
-		if (now_us >= next_us && at < length)
+		if (now_us >= next_us && at < sizeof(hello))
 		{
 			stranger_push(slow, hello + at++, 1);
 			next_us += 1000 * HA_US_PER_MS;
@@ -256,7 +214,6 @@ static void
 test_a_copy_is_reported(void **state)
 {
 	HaSelf copy = place_self(2, 7);
-	uint8_t bytes[HA_FRAME_HELLO_MAX];
 	HaSession session;
 	int fd = stranger_connect(&place[0]);
 
@@ -264,16 +221,14 @@ test_a_copy_is_reported(void **state)
 	assert_true(stranger_greet(fd, &copy, 1, &session));
 	for (int i = 0; i < 3; i++)
 	{
-		HaWriter writer = ha_writer(bytes, sizeof(bytes));
-
-		ha_session_begin(&session, HA_FRAME_STATUS, &writer);
-		stranger_push(fd, bytes, ha_session_seal(&session, &writer));
+		stranger_ask(&session);
 		WAIT_UNTIL(place[0].from.run == 7);
 		assert_true(place_say(&place[1], 1, 5));
 		WAIT_UNTIL(place[0].from.run == 1);
 	}
 	assert_true(place_logged(&place[0], "two processes speak as member number 2"));
 	assert_true(place_logged(&place[0], "(run 7)"));
+	ha_session_end(&session);
 	close(fd);
 }
 
@@ -283,7 +238,6 @@ test_a_restart_is_not_reported(void **state)
 {
 	HaSelf before = place_self(3, 6);
 	HaSelf after = place_self(3, 7);
-	uint8_t bytes[HA_FRAME_HELLO_MAX];
 	HaSession old_session;
 	HaSession session;
 	uint32_t frames;
@@ -298,15 +252,14 @@ test_a_restart_is_not_reported(void **state)
 	frames = place[0].frames;
 	for (int i = 0; i < 3; i++)
 	{
-		HaWriter writer = ha_writer(bytes, sizeof(bytes));
-
-		ha_session_begin(&session, HA_FRAME_STATUS, &writer);
-		stranger_push(fd, bytes, ha_session_seal(&session, &writer));
+		stranger_ask(&session);
 	}
 	WAIT_UNTIL(place[0].frames == frames + 3);
 	assert_false(place_logged(&place[0], "two processes"));
 	close(fd);
 	close(old_fd);
+	ha_session_end(&session);
+	ha_session_end(&old_session);
 }
 
 int
@@ -315,7 +268,6 @@ main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(test_garbage_and_a_gigabyte, place_setup, place_teardown),
 		cmocka_unit_test_setup_teardown(test_wrong_key_and_foreign_cluster, place_setup, place_teardown),
-		cmocka_unit_test_setup_teardown(test_a_replayed_conversation, place_setup, place_teardown),
 		cmocka_unit_test_setup_teardown(test_silent_and_slow, place_setup, place_teardown),
 		cmocka_unit_test_setup_teardown(test_a_crowd, place_setup, place_teardown),
 		cmocka_unit_test_setup_teardown(test_a_crowd_from_one_machine, place_setup, place_teardown),

@@ -241,14 +241,14 @@ stranger_closed(int fd, size_t *received)
 
 /* A whole frame from a socket, into bytes. */
 size_t
-stranger_pull(int fd, uint8_t *bytes, size_t size)
+stranger_pull(HaSession *session, uint8_t *bytes, size_t size)
 {
 	size_t used = 0;
 	size_t length = 0;
 
 	for (int tries = 0; tries < 4000; tries++)
 	{
-		ssize_t got = recv(fd, bytes + used, size - used, MSG_DONTWAIT);
+		ssize_t got = ha_tls_receive(session->tls, bytes + used, size - used);
 
 		if (got == 0 || (got < 0 && errno != EAGAIN))
 			return 0;
@@ -266,17 +266,27 @@ bool
 stranger_greet(int fd, const HaSelf *self, HaId to, HaSession *session)
 {
 	uint8_t bytes[HA_FRAME_HELLO_MAX];
-	HaWriter writer;
-	size_t length = ha_session_hello(session, self, to, bytes, sizeof(bytes));
+	size_t length = 0;
+	ssize_t result;
 
-	stranger_push(fd, bytes, length);
-	length = stranger_pull(fd, bytes, sizeof(bytes));
-	if (length == 0 || ha_session_confirm(session, self, bytes, length) != HA_FRAME_OK)
-		return false;
-	writer = ha_writer(bytes, sizeof(bytes));
-	ha_session_begin(session, HA_FRAME_READY, &writer);
-	stranger_push(fd, bytes, ha_session_seal(session, &writer));
-	return true;
+	assert_true(ha_session_call(session, self, fd, to));
+	WAIT_UNTIL((result = ha_tls_handshake(session->tls)) >= 0 || errno != EAGAIN);
+	if (result > 0 && ha_tls_send(session->tls, bytes, ha_session_hello(session, bytes)) > 0)
+		length = stranger_pull(session, bytes, sizeof(bytes));
+	if (length > 0 && ha_session_confirm(session, self, bytes, length) == HA_FRAME_OK)
+		return true;
+	ha_session_end(session);
+	return false;
+}
+
+void
+stranger_ask(HaSession *session)
+{
+	uint8_t bytes[HA_FRAME_HEAD_BYTES];
+	HaWriter writer = ha_writer(bytes, sizeof(bytes));
+
+	ha_session_begin(session, HA_FRAME_STATUS, &writer);
+	assert_int_equal(ha_tls_send(session->tls, bytes, ha_frame_end(&writer)), sizeof(bytes));
 }
 
 /* Both members go on talking whatever has just happened. */

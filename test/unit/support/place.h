@@ -77,9 +77,12 @@ extern void stranger_push(int fd, const void *bytes, size_t count);
 extern bool stranger_closed(int fd, size_t *received);
 
 /* A whole frame from a socket, into bytes; 0 when none came. */
-extern size_t stranger_pull(int fd, uint8_t *bytes, size_t size);
+extern size_t stranger_pull(HaSession *session, uint8_t *bytes, size_t size);
 
-/* Goes through the handshake by hand; false when it was refused. */
+/* Goes through the handshake by hand; false when it was refused, else the session is to be ended. */
 extern bool stranger_greet(int fd, const HaSelf *self, HaId to, HaSession *session);
+
+/* Sends a STATUS. */
+extern void stranger_ask(HaSession *session);
 
 #endif
