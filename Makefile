@@ -78,7 +78,7 @@ FLAGS_drive = $(WORLD_FLAGS)
 FLAGS_cli = $(WORLD_FLAGS)
 
 # What tells the builds of the same sources apart: VARIANT_x, and the compiler CC_x where it is another one.
-VARIANT_lib = -O2 -fstack-protector-strong -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2
+VARIANT_lib = -O2 -fno-plt -fstack-protector-strong -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2
 VARIANT_asan = -O1 -fsanitize=address,undefined -fno-sanitize-recover=all
 VARIANT_mutant = -O2 -DHA_MUTANTS -Ibuild/mutant
 VARIANT_fuzz = -O1 -fsanitize=fuzzer-no-link,address,undefined -fno-sanitize-recover=all
@@ -110,18 +110,21 @@ all:
 
 EXTENSION = pg_haops
 MODULE_big = pg_haops
-OBJS = $(SERVER:%=build/server/%.o) $(API:%=build/api/%.o)
+# What each commit runs lies together, and calls itself directly: its time is that of the cache misses.
+COMMIT = sessions writes fence acknowledge gate holders shmem
+OBJS = $(patsubst %,build/server/%.o,$(COMMIT) $(filter-out $(COMMIT),$(SERVER))) $(API:%=build/api/%.o)
 DATA_built = pg_haops--1.0.sql
 DOCS = systemd/pg_haops.conf systemd/pg_haops-notify.service systemd/pg_haops-witness.service
 EXTRA_CLEAN = build pg_haops
 NO_INSTALLCHECK = 1
-SHLIB_LINK = $(LIBHAOPS) $(SERVER_LIBS)
+SHLIB_LINK = -Wl,-Bsymbolic $(LIBHAOPS) $(SERVER_LIBS)
 
 # The server's headers are system headers here, so that -Wextra speaks of our code only. Floors 5 and 6 are
 # not compiled with hidden visibility: in PostgreSQL 15 PGDLLEXPORT is empty, and even the magic block would
 # be gone. There is no bitcode: nothing in this library is worth inlining into a query.
 PG_CPPFLAGS = -Isrc -isystem $(PG_SERVER_INCLUDE) -isystem $(PG_CLIENT_INCLUDE)
-PG_CFLAGS = -Wextra -Wno-unused-parameter -Wno-missing-field-initializers $(WERROR)
+PG_CFLAGS = -Wextra -Wno-unused-parameter -Wno-missing-field-initializers $(WERROR) \
+	-fno-plt -fno-semantic-interposition
 override with_llvm := no
 
 ifneq ($(PGXS),)

@@ -258,7 +258,10 @@ before_commit_of_applier(void)
 static void
 refuse_member(void)
 {
-	if (MyProcPort != NULL && ha_login_is_role(MyProcPort->user_name))
+	static bool other = false; /* asked once */
+
+	other = other || MyProcPort == NULL || !ha_login_is_role(MyProcPort->user_name);
+	if (!other)
 		ereport(ERROR,
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				 errmsg("the role \"%s\" is for members of the cluster, and writes nothing", MyProcPort->user_name)));
@@ -282,7 +285,7 @@ before_commit(void)
 	current.last_commit_end = XactLastCommitEnd;
 	if (TransactionIdIsValid(GetTopTransactionIdIfAny()))
 		refuse_member();
-	if (IsLogicalWorker())
+	if (MyProcPort == NULL && IsLogicalWorker())
 		before_commit_of_applier();
 	if (writes())
 		admit();

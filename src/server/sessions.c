@@ -96,9 +96,11 @@ see_transaction(XactEvent event, void *arg)
 	static bool seen = false;
 	HaGateView view;
 
-	if (seen || (MyBackendType != B_AUTOVAC_WORKER && !IsLogicalWorker()) || ha_shmem == NULL)
+	if (seen)
 		return;
 	seen = true;
+	if ((MyBackendType != B_AUTOVAC_WORKER && !IsLogicalWorker()) || ha_shmem == NULL)
+		return;
 	enlist(false);
 	if (event == XACT_EVENT_PRE_COMMIT && ha_gate_read(&view) && view.gate.silent)
 		ereport(FATAL,

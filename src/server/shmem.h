@@ -150,16 +150,6 @@ typedef union HaInFlight
 
 typedef struct HaShmem
 {
-	/* What each commit reads. Written by the ha worker. */
-	pg_atomic_uint64 lease_until_us; /* BOOTTIME; 0 = closed; PG_INT64_MAX = paused, no lease needed (R29) */
-	pg_atomic_uint64 lease_term;
-	pg_atomic_uint64 generation;   /* the gate's, see HaGateView */
-	pg_atomic_uint32 drain_wanted; /* the ha worker waits for commits in flight to end: set its latch */
-	pg_atomic_uint64 permits_from; /* generation: permits of an older one are revoked (gate.h) */
-	HaBox gate_box;
-	HaGateView gate[2];
-	char pad[PG_CACHE_LINE_SIZE];
-
 	/* Written by the ha worker. */
 	HaBox owners_box;
 	HaOwners owners[2];
@@ -280,8 +270,18 @@ typedef struct HaShmem
 	pg_atomic_uint64 refused;		 /* commits refused before they were written */
 	pg_atomic_uint64 unacknowledged; /* connections closed after the commit, without an acknowledgement */
 
+	char pad[PG_CACHE_LINE_SIZE];
+
+	/* What each commit reads. Written by the ha worker. */
+	pg_atomic_uint64 lease_until_us; /* BOOTTIME; 0 = closed; PG_INT64_MAX = paused, no lease needed (R29) */
+	pg_atomic_uint64 lease_term;
+	pg_atomic_uint64 generation;   /* the gate's, see HaGateView */
+	pg_atomic_uint32 drain_wanted; /* the ha worker waits for commits in flight to end: set its latch */
+	pg_atomic_uint64 permits_from; /* generation: permits of an older one are revoked (gate.h) */
+	HaBox gate_box;
+	HaGateView gate[2];
 	uint32_t in_flight_count;
-	HaInFlight in_flight[FLEXIBLE_ARRAY_MEMBER];
+	HaInFlight in_flight[FLEXIBLE_ARRAY_MEMBER] pg_attribute_aligned(PG_CACHE_LINE_SIZE);
 } HaShmem;
 
 /* NULL unless the library was preloaded and shared memory is there. */
