@@ -22,7 +22,7 @@ IO = address alertmanager binding certificate channel channel_send child clock c
 	feishu files helper key link login mac mail message notifier operator peer peer_greet peer_link peer_listen \
 	peer_send pgconn pgdata private process secret session slack socket spool statedir store tls webhook \
 	webhook_mail webhook_request wecom
-DRIVE = alone answer aside ask clone contact deputy durable effects engine fetch frames gap gossip hints keyring \
+DRIVE = alone answer aside ask clone contact deputy distrust durable effects engine fetch frames gap gossip hints keyring \
 	lengths local lost marker places rejoin rejoin_rewind rejoin_source rewind seal settings setup view waldump witness
 # Floor 5: the server, and the program. Floor 6: what SQL sees, C and SQL; API_SQL is the order of
 # installation.
@@ -37,9 +37,9 @@ CLI = cmd_address cmd_create cmd_doctor cmd_failover cmd_join cmd_leave cmd_rejo
 	cmd_status cmd_switchover cmd_witness command doctor_cluster doctor_local findings launch main reach \
 	status_json status_view
 API = alerts bloat bloat_btree bloat_gin bloat_heap bloat_index bloat_sample bloat_widths cluster explain \
-	explain_findings explain_guard explain_hypo explain_index explain_plan explain_text health indexes \
+	explain_findings explain_guard explain_hypo explain_index explain_plan explain_text extension health indexes \
 	indexes_keys indexes_read indexes_scan indexes_text inspect locks locks_collect locks_words monitor operate \
-	replication replication_view replication_wal row sizes tables
+	replication replication_view replication_wal row sizes statements tables
 API_SQL = 00_header 10_schema cluster operate monitor settings remedy locks bloat indexes index_usage replication \
 	statements explain tables health samples vacuum inspect_checks inspect alerts alert_flow alert_channels \
 	alert_rules 99_grants

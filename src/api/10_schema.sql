@@ -21,8 +21,20 @@ BEGIN
 		CREATE ROLE haops_alerts NOLOGIN IN ROLE pg_monitor;
 		COMMENT ON ROLE haops_alerts IS 'evaluates the alert rules; only its members may write their queries';
 	END IF;
+	PERFORM FROM pg_catalog.pg_roles WHERE rolname = 'haops_worker';
+	IF NOT FOUND THEN
+		CREATE ROLE haops_worker NOLOGIN IN ROLE pg_monitor;
+		COMMENT ON ROLE haops_worker IS 'takes the samples of pg_haops and keeps its alerts; not to be granted';
+	END IF;
 END
 $$;
 
 -- The rules that come with pg_haops are checked when they are written, with the rights of haops_alerts.
 GRANT USAGE ON SCHEMA haops, haops_internal TO pg_monitor, haops_operator;
+
+-- PostgreSQL shows statements and identifiers of prepared transactions in the encoding of their own database.
+CREATE FUNCTION haops_internal.readable(text) RETURNS text
+LANGUAGE C IMMUTABLE STRICT PARALLEL SAFE
+AS 'MODULE_PATHNAME', 'ha_api_readable';
+COMMENT ON FUNCTION haops_internal.readable(text) IS 'the text, with a question mark for each invalid byte';
+GRANT EXECUTE ON FUNCTION haops_internal.readable(text) TO pg_monitor, haops_operator;

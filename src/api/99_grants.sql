@@ -2,3 +2,9 @@
 
 REVOKE ALL ON ALL FUNCTIONS IN SCHEMA haops, haops_internal FROM PUBLIC;
 REVOKE ALL ON ALL TABLES IN SCHEMA haops, haops_internal FROM PUBLIC;
+
+-- What the workers do beyond reading.
+GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA haops_internal TO haops_worker;
+GRANT INSERT, UPDATE, DELETE ON haops.alert_evaluation, haops.alert_notification, haops.alert_silence TO haops_worker;
+GRANT USAGE ON ALL SEQUENCES IN SCHEMA haops, haops_internal TO haops_worker;
+GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA haops_internal TO haops_worker;

@@ -33,7 +33,7 @@ CREATE VIEW haops.table_bloat AS
 			CASE WHEN t.reltuples > 0 OR t.relpages > 0 AND t.reltuples = 0 THEN
 				greatest(t.relpages - ceil(t.reltuples / 4), 0)::bigint * b.size END AS toast_reclaimable_bytes,
 			CASE WHEN c.reloptions IS NULL THEN 0 ELSE b.size * (100 -
-				coalesce(substring(c.reloptions::text FROM '[{,]fillfactor=([0-9]+)')::integer, 100)) / 100
+				coalesce(substring(c.reloptions::text FROM '[{,]fillfactor=([1-9][0-9]0?)[,}]')::integer, 100)) / 100
 			END AS reserve,
 			w.row_bytes + 4 AS row_bytes, w.padding_bytes, w.columns_unknown, w.varying, w.columns_dropped,
 			w.columns_added,
@@ -119,7 +119,8 @@ CREATE VIEW haops.index_bloat AS
 		SELECT c.oid, c.relnamespace, c.relname, r.relname AS table_name, c.relam,
 			c.relpages::bigint * b.size AS bytes, b.size, c.reltuples AS entries, w.row_bytes, w.columns_unknown,
 			b.size * CASE WHEN c.reloptions IS NULL THEN 90 ELSE
-				coalesce(substring(c.reloptions::text FROM '[{,]fillfactor=([0-9]+)')::integer, 90) END / 100 AS filled,
+				coalesce(substring(c.reloptions::text FROM '[{,]fillfactor=([1-9][0-9]0?)[,}]')::integer, 90) END / 100
+				AS filled,
 			w.deduplicates AND (c.reloptions IS NULL OR
 				c.reloptions::text !~ '[{,]deduplicate_items=(off|false|no|0)') AS deduplicates,
 			least(c.reltuples * (1 - w.null_share),

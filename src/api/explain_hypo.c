@@ -8,23 +8,16 @@
 
 #include "api/explain_parts.h"
 
+#include "api/extension.h"
 #include "catalog/pg_type.h"
 #include "commands/explain.h"
-#include "executor/spi.h"
 #include "nodes/makefuncs.h"
 #include "tcop/tcopprot.h"
 #include "utils/builtins.h"
 
-#define PLACE \
-	"SELECT n.nspname FROM pg_catalog.pg_extension AS e" \
-	" JOIN pg_catalog.pg_depend AS d ON d.refclassid = 'pg_catalog.pg_extension'::pg_catalog.regclass" \
-	" AND d.refobjid = e.oid AND d.deptype = 'e' AND d.classid = 'pg_catalog.pg_proc'::pg_catalog.regclass" \
-	" JOIN pg_catalog.pg_proc AS p ON p.oid = d.objid JOIN pg_catalog.pg_namespace AS n ON n.oid = p.pronamespace" \
-	" WHERE e.extname = 'hypopg' AND p.proname = 'hypopg_create_index' AND p.pronargs = 1"
-
 typedef struct Hypo
 {
-	const char *place;
+	Oid create; /* the function */
 	const char *index;
 	Oid oid;
 	double before;
@@ -34,48 +27,23 @@ typedef struct Hypo
 static ExplainOneQuery_hook_type saved_explain = NULL;
 static double explained_cost;
 
-/* The schema of the extension, or NULL. */
-static char *
-find_place(void)
+static void
+keep_oid(TupleTableSlot *row, void *arg)
 {
-	MemoryContext context = CurrentMemoryContext;
-	char *place = NULL;
+	bool isnull;
 
-	SPI_connect();
-	if (SPI_execute(PLACE, true, 1) == SPI_OK_SELECT && SPI_processed == 1)
-		place = MemoryContextStrdup(context,
-									quote_identifier(SPI_getvalue(SPI_tuptable->vals[0], SPI_tuptable->tupdesc, 1)));
-	SPI_finish();
-	return place;
+	((Hypo *) arg)->oid = DatumGetObjectId(slot_getattr(row, 1, &isnull));
 }
 
 static void
 create_index(void *arg)
 {
 	Hypo *hypo = arg;
-	Oid type = TEXTOID;
-	Datum value = CStringGetTextDatum(hypo->index);
-	bool isnull;
+	Const *index = makeConst(TEXTOID, -1, InvalidOid, -1, CStringGetTextDatum(hypo->index), false, false);
 
-	char *query = psprintf("SELECT h.indexrelid FROM %s.hypopg_create_index($1) AS h", hypo->place);
-
-	SPI_connect();
-	if (SPI_execute_with_args(query, 1, &type, &value, NULL, true, 1) != SPI_OK_SELECT || SPI_processed != 1)
+	ha_extension_call(hypo->create, index, keep_oid, hypo);
+	if (!OidIsValid(hypo->oid))
 		elog(ERROR, "HypoPG made no index");
-	hypo->oid = DatumGetObjectId(SPI_getbinval(SPI_tuptable->vals[0], SPI_tuptable->tupdesc, 1, &isnull));
-	SPI_finish();
-}
-
-static void
-drop_index(const Hypo *hypo)
-{
-	Oid type = OIDOID;
-	Datum value = ObjectIdGetDatum(hypo->oid);
-
-	SPI_connect();
-	(void) SPI_execute_with_args(psprintf("SELECT %s.hypopg_drop_index($1)", hypo->place), 1, &type, &value, NULL,
-								 false, 1);
-	SPI_finish();
 }
 
 static void
@@ -118,15 +86,16 @@ use_plans(HaPlans *plans, void *arg)
 void
 ha_explain_hypo(const HaStatement *statement, HaFinding *finding)
 {
-	Hypo hypo = {.place = find_place(), .index = finding->hypothetical};
+	Hypo hypo = {.create = ha_extension_function("hypopg", "hypopg_create_index", 1), .index = finding->hypothetical};
+	Oid drop = ha_extension_function("hypopg", "hypopg_drop_index", 1);
 	char *note;
 	char *reason;
 
-	if (hypo.place == NULL)
+	if (!OidIsValid(hypo.create) || !OidIsValid(drop))
 		return;
 	reason = ha_explain_plan_after(statement, create_index, use_plans, &hypo, &note);
 	if (OidIsValid(hypo.oid))
-		drop_index(&hypo);
+		(void) OidFunctionCall1(drop, ObjectIdGetDatum(hypo.oid));
 	if (reason != NULL)
 		finding->figure = psprintf("%s; HypoPG: %s", finding->figure, reason);
 	else if (hypo.after > 0)

@@ -112,7 +112,8 @@ CREATE VIEW haops.horizon AS
 		WHERE (a.backend_xmin IS NOT NULL OR a.backend_xid IS NOT NULL) AND a.pid <> pg_backend_pid()
 			AND a.pid NOT IN (SELECT v.pid FROM pg_catalog.pg_stat_progress_vacuum v)
 		UNION ALL
-		SELECT 'prepared transaction', NULL, p.gid, p.database, p.owner, NULL, NULL, 'prepared', p.transaction,
+		SELECT 'prepared transaction', NULL, haops_internal.readable(p.gid), p.database, p.owner,
+			NULL, NULL, 'prepared', p.transaction,
 			p.prepared, 'prepared transaction', NULL, NULL
 		FROM pg_catalog.pg_prepared_xacts p
 		UNION ALL
@@ -148,12 +149,13 @@ CREATE VIEW haops.long_transactions AS
 		clock_timestamp() - a.xact_start AS xact_age, clock_timestamp() - a.state_change AS state_age,
 		a.backend_xid IS NOT NULL AS has_written,
 		a.backend_xid IS NOT NULL OR a.backend_xmin IS NOT NULL AS holds_horizon,
-		a.query
+		haops_internal.readable(a.query) AS query
 	FROM pg_catalog.pg_stat_activity a
 	WHERE a.xact_start IS NOT NULL AND a.backend_type IN ('client backend', 'parallel worker', 'background worker')
 		AND a.pid <> pg_backend_pid()
 	UNION ALL
-	SELECT NULL, p.gid, p.database::text, p.owner::text, NULL, NULL, 'prepared', clock_timestamp() - p.prepared,
+	SELECT NULL, haops_internal.readable(p.gid), p.database::text, p.owner::text,
+		NULL, NULL, 'prepared', clock_timestamp() - p.prepared,
 		clock_timestamp() - p.prepared, true, true, NULL
 	FROM pg_catalog.pg_prepared_xacts p;
 COMMENT ON VIEW haops.long_transactions IS

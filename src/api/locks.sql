@@ -20,12 +20,12 @@ SET search_path = pg_catalog, pg_temp
 AS $$
 	SELECT a.pid, a.backend_type, a.datname, a.usename, a.application_name,
 		coalesce(host(a.client_addr), CASE WHEN a.client_port = -1 THEN 'local' END), a.state, a.wait_event,
-		a.xact_start, a.query, NULL,
+		a.xact_start, haops_internal.readable(a.query), NULL,
 		CASE WHEN a.state LIKE 'idle in%' AND a.backend_xid IS NOT NULL THEN clock_timestamp() - a.state_change END
 	FROM pg_stat_activity a
 	UNION ALL
 	SELECT -(p.transaction::text::bigint), 'prepared transaction', p.database, p.owner, NULL, NULL, 'prepared',
-		NULL, p.prepared, NULL, p.gid, NULL
+		NULL, p.prepared, NULL, haops_internal.readable(p.gid), NULL
 	FROM pg_prepared_xacts p
 $$;
 COMMENT ON FUNCTION haops_internal.lock_parties() IS

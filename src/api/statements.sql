@@ -2,26 +2,29 @@
 --
 -- haops_internal.statement_take() stores the difference to the last sample, for the statements of this database.
 
--- Calls only the function that belongs to the extension, because anybody can create another one with this name. A
--- parallel query cannot catch errors, so the function is PARALLEL UNSAFE.
+CREATE FUNCTION haops_internal.statement_rows(texts boolean) RETURNS SETOF jsonb
+LANGUAGE C VOLATILE STRICT PARALLEL SAFE ROWS 5000
+AS 'MODULE_PATHNAME', 'ha_api_statement_rows';
+COMMENT ON FUNCTION haops_internal.statement_rows(boolean) IS 'pg_stat_statements(), called by its OID';
+
+CREATE FUNCTION haops_internal.statement_info_rows() RETURNS SETOF jsonb
+LANGUAGE C VOLATILE STRICT PARALLEL SAFE ROWS 1
+AS 'MODULE_PATHNAME', 'ha_api_statement_rows';
+COMMENT ON FUNCTION haops_internal.statement_info_rows() IS 'pg_stat_statements_info(), called by its OID';
+
+-- A parallel query cannot catch errors, so the function is PARALLEL UNSAFE.
 CREATE FUNCTION haops_internal.statement_counters(texts boolean, OUT counters jsonb)
 RETURNS SETOF jsonb
 LANGUAGE plpgsql VOLATILE STRICT PARALLEL UNSAFE ROWS 5000
 SET search_path = pg_catalog, pg_temp
 AS $$
-DECLARE
-	place name := (SELECT n.nspname FROM pg_extension e
-		JOIN pg_depend d ON d.refclassid = 'pg_extension'::regclass AND d.refobjid = e.oid AND d.deptype = 'e'
-		JOIN pg_proc p ON d.classid = 'pg_proc'::regclass AND d.objid = p.oid
-		JOIN pg_namespace n ON n.oid = p.pronamespace
-		WHERE e.extname = 'pg_stat_statements' AND p.proname = 'pg_stat_statements' AND p.proargtypes =
-			'16'::oidvector);
 BEGIN
-	IF place IS NOT NULL THEN
-		RETURN QUERY EXECUTE format('SELECT to_jsonb(s) FROM %I.pg_stat_statements($1) AS s', place) USING texts;
-	END IF;
+	RETURN QUERY SELECT * FROM haops_internal.statement_rows(texts);
 EXCEPTION WHEN object_not_in_prerequisite_state THEN
 	RAISE WARNING 'pg_stat_statements is not in shared_preload_libraries: no statement is counted';
+WHEN character_not_in_repertoire OR untranslatable_character THEN
+	RAISE WARNING 'pg_stat_statements has a text of another database that it cannot convert: no text is shown';
+	RETURN QUERY SELECT * FROM haops_internal.statement_rows(false);
 END
 $$;
 COMMENT ON FUNCTION haops_internal.statement_counters(boolean) IS
@@ -31,17 +34,8 @@ CREATE FUNCTION haops_internal.statement_counters_info(OUT evictions bigint, OUT
 LANGUAGE plpgsql VOLATILE PARALLEL UNSAFE
 SET search_path = pg_catalog, pg_temp
 AS $$
-DECLARE
-	place name := (SELECT n.nspname FROM pg_extension e
-		JOIN pg_depend d ON d.refclassid = 'pg_extension'::regclass AND d.refobjid = e.oid AND d.deptype = 'e'
-		JOIN pg_proc p ON d.classid = 'pg_proc'::regclass AND d.objid = p.oid
-		JOIN pg_namespace n ON n.oid = p.pronamespace
-		WHERE e.extname = 'pg_stat_statements' AND p.proname = 'pg_stat_statements_info' AND p.pronargs = 0);
 BEGIN
-	IF place IS NOT NULL THEN
-		EXECUTE format('SELECT i.dealloc, i.stats_reset FROM %I.pg_stat_statements_info() AS i', place)
-		INTO evictions, reset_at;
-	END IF;
+	SELECT i ->> 'dealloc', i ->> 'stats_reset' INTO evictions, reset_at FROM haops_internal.statement_info_rows() i;
 EXCEPTION WHEN object_not_in_prerequisite_state THEN
 	RETURN;
 END
@@ -168,7 +162,7 @@ BEGIN
 	IF NOT FOUND THEN
 		RETURN;
 	END IF;
-	LOCK TABLE haops_internal.statement_run IN SHARE ROW EXCLUSIVE MODE;
+	LOCK TABLE haops_internal.statement_run IN SHARE UPDATE EXCLUSIVE MODE;
 	SELECT * INTO last FROM haops_internal.statement_run;
 	SELECT * INTO info FROM haops_internal.statement_counters_info();
 	same := last.evictions = info.evictions AND last.reset_at IS NOT DISTINCT FROM info.reset_at;
@@ -234,7 +228,7 @@ BEGIN
 		SELECT DISTINCT ON (r.queryid) r.queryid, now_at, haops_internal.statement_kept(r.query)
 		FROM haops_internal.statement_counters(true) AS s(counters)
 		CROSS JOIN LATERAL jsonb_to_record(s.counters) AS r(queryid bigint, query text)
-		WHERE r.queryid IN (SELECT l.queryid FROM haops_internal.statement_last l)
+		WHERE r.query IS NOT NULL AND r.queryid IN (SELECT l.queryid FROM haops_internal.statement_last l)
 		ON CONFLICT (queryid) DO NOTHING;
 	END IF;
 	DELETE FROM haops_internal.statement_sample s WHERE s.taken_at < oldest;
@@ -282,4 +276,5 @@ GRANT SELECT ON haops.slow_statements, haops_internal.statement_run, haops_inter
 	haops_internal.statement_sample, haops_internal.statement_texts
 	TO pg_monitor, haops_operator;
 GRANT EXECUTE ON FUNCTION haops_internal.statement_counters(boolean), haops_internal.statement_counters_info(),
+	haops_internal.statement_rows(boolean), haops_internal.statement_info_rows(),
 	haops.statement_activity(interval) TO pg_monitor, haops_operator;

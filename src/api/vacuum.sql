@@ -33,7 +33,7 @@ AS $$
 			+ coalesce((o.own ->> 'autovacuum_vacuum_insert_scale_factor')::float8, s.insert_scale) * o.rows,
 		CASE WHEN o.relkind <> 't' THEN coalesce((o.own ->> 'autovacuum_analyze_threshold')::float8, s.analyze_base)
 			+ coalesce((o.own ->> 'autovacuum_analyze_scale_factor')::float8, s.analyze_scale) * o.rows END,
-		least((o.own ->> 'autovacuum_freeze_max_age')::bigint, s.freeze_age)
+		least((o.own ->> 'autovacuum_freeze_max_age')::float8::bigint, s.freeze_age)
 	FROM option o, setting s
 $$;
 COMMENT ON FUNCTION haops_internal.autovacuum_limits() IS

@@ -123,9 +123,9 @@ not_let_in(const Change *change, const HaMember *member, HaFault *fault)
 			 ha_login_role(&change->next));
 	if (ask_as(&change->old, member, query, text, &ignored) && strcmp(text, "0") == 0)
 		return ha_fault(fault,
-						"the old key is still in use; end the pause of its replay, or wait for its "
-						"recovery_min_apply_delay, and run pg_haops rotate-key again",
-						"%s has not replayed the new password yet", member->name);
+						"the old key is still in use; a standby must replay (a pause, recovery_min_apply_delay), the "
+						"leader needs a free place in max_worker_processes; then run pg_haops rotate-key again",
+						"%s does not have the new password yet", member->name);
 	ha_login_hint(fault->text, member->sql_port, fault->hint, sizeof(fault->hint));
 	return ha_fault_prefix(fault, "%s does not take the new password: ", member->name);
 }

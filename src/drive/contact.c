@@ -44,8 +44,8 @@ ha_contact_add(HaContact *contact, const char *host, uint16_t port)
 	ha_contact_add_place(contact, &place);
 }
 
-void
-ha_contact_add_config(HaContact *contact, const HaConfig *config)
+static void
+add_members(HaContact *contact, const HaConfig *config, bool replace)
 {
 	for (uint32_t i = 0; i < config->member_count; i++)
 	{
@@ -58,8 +58,24 @@ ha_contact_add_config(HaContact *contact, const HaConfig *config)
 				continue;
 			index = contact->count++;
 		}
+		else if (!replace)
+			continue;
 		contact->address[index] = ha_operator_place(member);
 	}
+}
+
+void
+ha_contact_add_config(HaContact *contact, const HaConfig *config)
+{
+	add_members(contact, config, true);
+}
+
+/* What a witness says does not replace what is known of an address. */
+static void
+learn_members(HaContact *contact, uint32_t asked, const HaStatus *status)
+{
+	if (status->has_config)
+		add_members(contact, &status->config, ha_uuid_equal(&contact->address[asked].witness, &(HaUuid){{0}}));
 }
 
 static HaUs
@@ -104,8 +120,7 @@ ha_contact_any(HaContact *contact, HaStatus *status, HaUs limit_us, HaFault *fau
 		if (ask_one(contact, &contact->address[i], status, &op, each_us, fault))
 		{
 			ha_operator_close(op);
-			if (status->has_config)
-				ha_contact_add_config(contact, &status->config);
+			learn_members(contact, i, status);
 			return true;
 		}
 		if (i == 0)
@@ -243,8 +258,7 @@ look_once(HaContact *contact, HaStatus *status, HaOperator **op, HaUs until_us, 
 		*op = NULL;
 		keep_answer(&answers, status);
 		ha_contact_add_place(contact, &all.address[next]); /* before the silent ones, the next time */
-		if (status->has_config)
-			ha_contact_add_config(&all, &status->config);
+		learn_members(&all, next, status);
 		leader = status->has_config ? ha_config_member(&status->config, status->leader) : NULL;
 		if (leader == NULL || !find_address(&all, leader->peer_host, leader->peer_port, &next) || asked[next])
 			next = 0;

@@ -4,6 +4,7 @@
  *
  *	engine.c	 opening, turns, and the rest of engine.h
  *	frames.c	 what each frame from a peer or a program means
+ *	distrust.c	 what is believed of a witness
  *	ask.c		 requests on their way to a decision
  *	effects.c	 what a step of the core asks for, in the one order
  *	answer.c	 answers on their way back
@@ -43,7 +44,8 @@ struct HaEngine
 	HaVersion members; /* the same */
 	char software[HA_STATUS_SOFTWARE_SIZE];
 	HaKeyring keyring;
-	HaVersion sealed; /* the last configuration that this member has sealed */
+	HaVersion sealed;	  /* the last configuration that this member has sealed */
+	HaUs witness_term_us; /* until then no witness is believed that names a higher term */
 
 	HaGossip gossip;
 	HaUs reached_us; /* when another member last had a connection to this one, or none was there */
@@ -70,6 +72,12 @@ extern void ha_frames_take_event(HaEngine *engine, const HaEventRecord *record);
 
 /* Asks the member for the events that this one has missed. */
 extern void ha_frames_ask_events(HaEngine *engine, HaId id);
+
+/* ---- distrust.c ---- */
+
+/* Of what came with a witness's key: true when it is passed over. A message loses what a witness has not to say. */
+extern bool ha_distrust_frame(const HaEngine *engine, const HaFrameHead *head);
+extern bool ha_distrust_message(HaEngine *engine, HaMessage *message);
 
 /* ---- ask.c ---- */
 

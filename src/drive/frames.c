@@ -5,14 +5,6 @@
 
 #include "drive/engine_parts.h"
 
-/* By either key, while the cluster changes it. */
-static bool
-seal_holds(const HaEngine *engine, const HaConfig *config)
-{
-	return ha_seal_holds(&engine->keyring.key, config) ||
-		(engine->keyring.two && ha_seal_holds(&engine->keyring.also, config));
-}
-
 static bool
 take_message(HaEngine *engine, HaLink link, const HaFrameHead *head, HaReader *body)
 {
@@ -21,10 +13,8 @@ take_message(HaEngine *engine, HaLink link, const HaFrameHead *head, HaReader *b
 	ha_get_message(body, head, &engine->box);
 	if (!ha_reader_done(body) || head->from.id == 0)
 		return false;
-	if (engine->box.message.config != NULL && ha_peers_is_witness(engine->peers, link) &&
-		!seal_holds(engine, engine->box.message.config))
-		engine->box.message.config = NULL; /* a witness can't have written it, and nobody else has */
-	ha_effects_step(engine, &event);
+	if (!ha_peers_is_witness(engine->peers, link) || !ha_distrust_message(engine, &engine->box.message))
+		ha_effects_step(engine, &event);
 	return true;
 }
 
@@ -150,12 +140,12 @@ take_key(HaEngine *engine, HaLink link, const HaFrameHead *head, HaReader *body)
 }
 
 static bool
-take_reply(HaEngine *engine, HaLink link, const HaFrameHead *head, HaReader *body)
+take_reply(HaEngine *engine, const HaFrameHead *head, HaReader *body)
 {
 	HaReply reply;
 
 	ha_get_reply(body, &reply);
-	if (!ha_reader_done(body) || head->from.id == 0 || ha_peers_is_witness(engine->peers, link))
+	if (!ha_reader_done(body) || head->from.id == 0)
 		return false;
 	ha_effects_trail(engine, ha_answer_pass(engine, &reply));
 	return true;
@@ -164,6 +154,8 @@ take_reply(HaEngine *engine, HaLink link, const HaFrameHead *head, HaReader *bod
 bool
 ha_frames_take(void *self, HaLink link, const HaFrameHead *head, HaReader *body)
 {
+	if (ha_peers_is_witness(((HaEngine *) self)->peers, link) && ha_distrust_frame(self, head))
+		return true;
 	switch ((HaFrameType) head->type)
 	{
 		case HA_FRAME_MESSAGE:
@@ -177,7 +169,7 @@ ha_frames_take(void *self, HaLink link, const HaFrameHead *head, HaReader *body)
 		case HA_FRAME_REQUEST:
 			return take_request(self, link, body);
 		case HA_FRAME_REQUEST_R:
-			return take_reply(self, link, head, body);
+			return take_reply(self, head, body);
 		case HA_FRAME_KEY:
 			return take_key(self, link, head, body);
 		case HA_FRAME_HELLO:
@@ -192,7 +184,9 @@ ha_frames_take(void *self, HaLink link, const HaFrameHead *head, HaReader *body)
 void
 ha_frames_ask_events(HaEngine *engine, HaId id)
 {
-	HaWriter *writer = ha_peers_begin(engine->peers, id, HA_FRAME_EVENTS_ASK);
+	const HaMember *member = ha_config_member(&engine->node.hard.config, id);
+	bool witness = member != NULL && !(member->flags & HA_MEMBER_DATA);
+	HaWriter *writer = witness ? NULL : ha_peers_begin(engine->peers, id, HA_FRAME_EVENTS_ASK);
 
 	if (writer == NULL)
 		return;

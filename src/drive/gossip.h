@@ -6,6 +6,8 @@
  * events that it has, and the other side sends what is missing. So members that can reach each other hold the same
  * events, in whatever order these arrived.
  *
+ * What a witness tells is not taken (distrust.c): its own events stay with it.
+ *
  * Uses no clock and no socket.
  */
 #ifndef HA_DRIVE_GOSSIP_H

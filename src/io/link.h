@@ -33,6 +33,7 @@ typedef struct HaLinkData
 	HaUs opened_us;
 	HaUs ready_us;		/* when it became READY */
 	HaUs heard_us;		/* last authentic frame */
+	HaUs end_us;		/* of a witness that was removed, 0 = none */
 	HaUs half_us;		/* since when half a frame lies in `in`, 0 = none */
 	bool watches_write; /* epoll is asked for EPOLLOUT */
 

@@ -273,6 +273,8 @@ ha_operator_status(HaOperator *op, HaStatus *status, HaUs limit_us, HaFault *fau
 		return false;
 	ha_get_status(&body, status);
 	consume(op, length);
+	if (op->session.witness && ha_role_leads(status->role))
+		return ha_fault(fault, "replace that witness", "%s has a witness's key, and claims to lead", op->address);
 	return ha_reader_done(&body) || not_understood(op, fault);
 }
 

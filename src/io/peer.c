@@ -101,6 +101,22 @@ set_target(HaPeers *peers, HaId id, const HaMember *member)
 	memcpy(target->host, member->peer_host, sizeof(target->host));
 }
 
+/* The connections of a witness that was removed stay until it can have asked why it hears no leader. */
+static void
+set_witness(HaPeers *peers, HaId id, HaUuid incarnation)
+{
+	HaUuid *known = &peers->self.witness[id];
+
+	for (uint32_t i = 0; !ha_uuid_equal(known, &incarnation) && i < peers->link_count; i++)
+	{
+		HaLinkData *link = peers->link[i];
+
+		if (!link->outgoing && link->session.witness && ha_uuid_equal(&link->session.other.incarnation, known))
+			link->end_us = peers->now_us + 3 * (HaUs) peers->election_timeout_ms * HA_US_PER_MS;
+	}
+	*known = incarnation;
+}
+
 void
 ha_peers_set_members(HaPeers *peers, const HaConfig *config)
 {
@@ -115,7 +131,7 @@ ha_peers_set_members(HaPeers *peers, const HaConfig *config)
 		if (witness && peers->has_own_key)
 			member = NULL;
 		else
-			peers->self.witness[id] = witness ? member->incarnation : (HaUuid){{0}};
+			set_witness(peers, id, witness ? member->incarnation : (HaUuid){{0}});
 		set_target(peers, id, member);
 	}
 }
@@ -163,6 +179,8 @@ link_deadline_us(const HaPeers *peers, const HaLinkData *link)
 
 	if (link->state == HA_LINK_DOOMED)
 		return peers->now_us;
+	if (link->end_us != 0)
+		return link->end_us;
 	if (link->state != HA_LINK_READY && link->opened_us + proof_us < deadline_us)
 		deadline_us = link->opened_us + proof_us;
 	return deadline_us;
@@ -214,7 +232,7 @@ serve_timers(HaPeers *peers)
 			continue;
 		if (link->outgoing)
 			ha_peer_say_target(peers, link, "no answer in time");
-		else
+		else if (link->end_us == 0)
 			ha_peer_say(peers, HA_TOPIC_SLOW, HA_SEVERITY_WARNING, "the connection from %s was cut: it %s in time",
 						link->address,
 						link->state == HA_LINK_READY ? "did not finish a frame" : "did not prove the key");

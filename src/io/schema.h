@@ -15,7 +15,7 @@
 /* The search_path is pg_catalog, pg_temp. */
 #define HA_SCHEMA_ENTER \
 	"DO $$ BEGIN" \
-	" LOCK TABLE haops.alert_rule IN ACCESS SHARE MODE;" \
+	" LOCK TABLE haops_internal.statement_run IN ACCESS SHARE MODE;" \
 	" PERFORM FROM pg_extension e JOIN pg_roles o ON o.oid = e.extowner AND o.rolsuper" \
 	" JOIN pg_namespace n ON n.nspname IN ('haops', 'haops_internal') AND n.nspowner = e.extowner" \
 	" JOIN pg_depend d ON d.classid = 'pg_namespace'::regclass AND d.objid = n.oid AND d.deptype = 'e'" \

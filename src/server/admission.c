@@ -16,6 +16,7 @@
 #include "server/shmem.h"
 #include "utils/acl.h"
 #include "utils/guc.h"
+#include "utils/timestamp.h"
 #include "wire/receiver.h"
 
 #define MEMBERS_CONNECTIONS 3
@@ -116,12 +117,17 @@ keep_connections_for_members(const char *user)
 				 errmsg("remaining connection slots are reserved for superusers and members of the cluster")));
 }
 
+/* A login can be drawn out over two changes of the key, and would then be judged by the password from before them. */
 static bool
 is_in_use(const char *role)
 {
+	int which = strcmp(role, HA_LOGIN_ROLE) == 0 ? 0 : 1;
 	uint32 roles = pg_atomic_read_u32(&ha_shmem->login_roles);
+	TimestampTz since = (TimestampTz) pg_atomic_read_u64(&ha_shmem->login_since[which]);
 
-	return roles == 0 || (roles & (strcmp(role, HA_LOGIN_ROLE) == 0 ? 1 : 2)) != 0;
+	if (MyStartTimestamp < since && since <= GetCurrentTimestamp()) /* a clock that was set back locks nobody out */
+		return false;
+	return roles == 0 || (roles & (1u << which)) != 0;
 }
 
 static void

@@ -82,6 +82,23 @@ leave(BackgroundWorkerHandle *handle, const HaRun *run, HaUs since_us)
 	TerminateBackgroundWorker(handle);
 }
 
+/* Once may be chance, such as a conflict with recovery. A rule during which two workers in a row end is passed over. */
+static void
+bury(HaRun *run)
+{
+	static char last[NAMEDATALEN] = "";
+	const char *rule = pg_atomic_exchange_u64(&run->since_us, 0) != 0 ? run->rule : "";
+
+	if (rule[0] != '\0' && strcmp(rule, last) == 0)
+	{
+		(void) ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING,
+							psprintf("alert rule \"%s\" ends the process that evaluates it; the other rules go on",
+									 rule));
+		bar(rule);
+	}
+	strlcpy(last, rule, sizeof(last));
+}
+
 /* The next number whose place is free; the present one when there is none. */
 static uint32
 next_number(uint32 number)
@@ -114,6 +131,8 @@ ha_runs_watch(void)
 			return true;
 		if (stuck)
 			leave(handle, run_of(number), since_us);
+		else
+			bury(run_of(number));
 		pfree(handle);
 		handle = NULL;
 	}
@@ -123,6 +142,7 @@ ha_runs_watch(void)
 	next = next_number(number);
 	if (next != number)
 	{
+		pg_atomic_write_u64(&run_of(next)->since_us, 0);
 		pg_atomic_write_u32(&ha_shmem->run_number, next);
 		handle = start(next);
 	}
@@ -139,10 +159,7 @@ ha_runs_watch(void)
 static void
 go(int code, Datum arg)
 {
-	HaRun *run = run_of(own_number);
-
-	pg_atomic_write_u64(&run->since_us, 0);
-	pg_atomic_write_u32(&run->pid, 0);
+	pg_atomic_write_u32(&run_of(own_number)->pid, 0);
 }
 
 void
@@ -198,7 +215,7 @@ ha_runs_stuck(const char *rule)
 
 		pg_read_barrier();
 		if (left_us > 0 && strcmp(ha_shmem->barred[i].rule, name) == 0)
-			return psprintf("it could not be ended; it is tried again in " INT64_FORMAT " s",
+			return psprintf("it could not be ended, or has ended its process; it is tried again in " INT64_FORMAT " s",
 							left_us / (1000 * HA_US_PER_MS));
 	}
 	return NULL;

@@ -19,6 +19,7 @@
 #include "storage/proc.h"
 #include "utils/ps_status.h"
 #include "utils/wait_event.h"
+#include "utils/guc_tables.h"
 
 #if PG_VERSION_NUM < 150000 || PG_VERSION_NUM >= 200000
 #error "pg_haops supports PostgreSQL 15 to 19"
@@ -309,6 +310,23 @@ ha_archive_by_shell(const char *file, const char *path)
 #else
 #define ha_archive_detail(text) ((void) 0)
 #endif
+
+/* Where PostgreSQL keeps the check hook of one of its integer settings. */
+static inline GucIntCheckHook *
+ha_int_check_hook(const char *name)
+{
+#if PG_VERSION_NUM >= 190000
+	return &find_option(name, false, false, ERROR)->_int.check_hook;
+#elif PG_VERSION_NUM >= 160000
+	return &((struct config_int *) find_option(name, false, false, ERROR))->check_hook;
+#else
+	struct config_generic **setting = get_guc_variables();
+
+	while (strcmp((*setting)->name, name) != 0)
+		setting++;
+	return &((struct config_int *) *setting)->check_hook;
+#endif
+}
 
 /* Calls a signal handler of PostgreSQL from one of ours. From 19 on it reads who has sent the signal. */
 static inline void

@@ -101,7 +101,7 @@ alter_role(const RoleSpec *role)
 }
 
 static void
-drop_roles(const List *roles)
+keep_roles(const List *roles)
 {
 	ListCell *cell;
 
@@ -119,6 +119,14 @@ grant_roles(const GrantRoleStmt *statement)
 		if (statement->is_grant)
 			keep_role(((const AccessPriv *) lfirst(cell))->priv_name);
 	}
+}
+
+static void
+revoke_on_database(const GrantStmt *statement)
+{
+	if (!statement->is_grant && statement->objtype == OBJECT_DATABASE &&
+		list_member(statement->objects, makeString(HA_LOGIN_DATABASE)))
+		keep_roles(statement->grantees);
 }
 
 /* ---- The hook ---- */
@@ -148,7 +156,10 @@ look_at(const Node *statement)
 			alter_role(((const AlterRoleSetStmt *) statement)->role);
 			break;
 		case T_DropRoleStmt:
-			drop_roles(((const DropRoleStmt *) statement)->roles);
+			keep_roles(((const DropRoleStmt *) statement)->roles);
+			break;
+		case T_GrantStmt:
+			revoke_on_database((const GrantStmt *) statement);
 			break;
 		case T_GrantRoleStmt:
 			grant_roles((const GrantRoleStmt *) statement);

@@ -12,6 +12,7 @@
 #include "io/clock.h"
 #include "mb/pg_wchar.h"
 #include "postmaster/bgworker.h"
+#include "server/alert_rights.h"
 #include "server/monitor_collect.h"
 #include "server/monitor_query.h"
 #include "server/shmem.h"
@@ -113,6 +114,7 @@ ha_worker_job_main(Datum arg)
 	BackgroundWorkerUnblockSignals();
 	BackgroundWorkerInitializeConnectionByOid(job->database, InvalidOid, 0);
 	ha_workers_begin_session("pg_haops monitor");
+	ha_rights_begin(InvalidOid); /* no code but that of superusers, until the process ends */
 	for (HaDuty duty = 0; duty < HA_DUTY_COUNT; duty++)
 	{
 		CHECK_FOR_INTERRUPTS();

@@ -10,6 +10,7 @@
 #include "executor/spi.h"
 #include "io/schema.h"
 #include "pgstat.h"
+#include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
@@ -17,9 +18,24 @@
 
 #define VALUES_MAX 5
 
+/* An abort does this by itself. */
+static void
+leave_role(XactEvent event, void *arg)
+{
+	if (event == XACT_EVENT_COMMIT)
+		SetUserIdAndSecContext(GetOuterUserId(), 0);
+}
+
 void
 ha_monitor_enter_schema(void)
 {
+	static bool registered = false;
+
+	if (!registered)
+		RegisterXactCallback(leave_role, NULL);
+	registered = true;
+	SetUserIdAndSecContext(get_role_oid("haops_worker", false),
+						   SECURITY_LOCAL_USERID_CHANGE | SECURITY_RESTRICTED_OPERATION);
 	SPI_connect();
 	if (SPI_execute(HA_SCHEMA_ENTER, false, 0) != SPI_OK_UTILITY)
 		elog(ERROR, "the schema can't be looked at");

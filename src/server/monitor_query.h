@@ -9,6 +9,7 @@
 /*
  * Raises an error unless the schemas belong to the extension, and keeps them until the transaction ends (io/schema.h).
  * To be called first in every transaction of a worker that uses them, with an active snapshot.
+ * The rest of that transaction has the rights of the role haops_worker.
  */
 extern void ha_monitor_enter_schema(void);
 

@@ -15,6 +15,7 @@
 #include "server/guc.h"
 #include "storage/fd.h"
 #include "utils/guc.h"
+#include "utils/timestamp.h"
 #include "wire/receiver.h"
 
 #define CONF_FILE "server.conf"
@@ -43,12 +44,15 @@ static const char *login_role = HA_LOGIN_ROLE;
 void
 ha_orders_log_in(const HaKeyring *keys)
 {
+	uint32 before = pg_atomic_read_u32(&ha_shmem->login_roles);
 	uint32 roles = keys->key.byte[0] & 1 ? 2 : 1;
 
 	if (keys->two)
 		roles |= keys->also.byte[0] & 1 ? 2 : 1;
 	login_role = ha_login_role(&keys->key);
-	pg_atomic_write_u32(&ha_shmem->login_roles, roles);
+	if (before != 0 && (roles & ~before) != 0)
+		pg_atomic_write_u64(&ha_shmem->login_since[(roles & ~before) - 1], (uint64) GetCurrentTimestamp());
+	pg_atomic_exchange_u32(&ha_shmem->login_roles, roles);
 }
 
 static void

@@ -133,6 +133,8 @@ init_wide(HaShmem *s)
 {
 	pg_atomic_uint64 *wide[] = {
 		&s->lease_until_us,
+		&s->login_since[0],
+		&s->login_since[1],
 		&s->lease_term,
 		&s->generation,
 		&s->gate_box.version,

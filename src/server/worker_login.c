@@ -18,6 +18,7 @@
 #include "postmaster/bgworker.h"
 #include "server/guc.h"
 #include "server/shmem.h"
+#include "tcop/tcopprot.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
 #include "utils/snapmgr.h"
@@ -140,6 +141,7 @@ ha_worker_login_main(Datum arg)
 	char path[MAXPGPATH];
 	HaKeyring ring;
 
+	pqsignal(SIGTERM, die); /* the default ends the process inside the handler, whatever spinlock it holds */
 	BackgroundWorkerUnblockSignals();
 	BackgroundWorkerInitializeConnection(HA_LOGIN_DATABASE, NULL, 0);
 	ha_workers_begin_session("pg_haops login");

@@ -11,6 +11,21 @@
 #include "utils/guc.h"
 
 #define RESTART_S 1
+#define WORKERS_KEPT 9 /* five that always run; rules, login, a job of the monitor; logical replication's launcher */
+
+/*
+ * Any role may set max_parallel_workers, and take all places with one query. Beyond what the server was started with
+ * it gets only those that we do not need.
+ */
+static int parallel_max;
+
+static bool
+limit_parallel_workers(int *value, void **extra, GucSource source)
+{
+	if (source > PGC_S_ARGV)
+		*value = Min(*value, parallel_max);
+	return true;
+}
 
 static void
 register_one(const char *name, const char *function, BgWorkerStartTime start)
@@ -34,6 +49,8 @@ ha_workers_register(bool member)
 {
 	if (member)
 	{
+		parallel_max = Max(max_parallel_workers, max_worker_processes - WORKERS_KEPT);
+		*ha_int_check_hook("max_parallel_workers") = limit_parallel_workers;
 		register_one("ha", "ha_worker_ha_main", BgWorkerStart_PostmasterStart);
 		register_one("maintenance", "ha_worker_maintenance_main", BgWorkerStart_PostmasterStart);
 		register_one("sender", "ha_worker_sender_main", BgWorkerStart_PostmasterStart);
@@ -53,6 +70,7 @@ ha_workers_begin_session(const char *name)
 		{"default_transaction_deferrable", "off"},
 		{"statement_timeout", "0"},
 		{"transaction_timeout", "0"},
+		{"exit_on_error", "off"},
 		{"lock_timeout", "200ms"},
 		{"row_security", "on"},
 		{"DateStyle", "ISO"},

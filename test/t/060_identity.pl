@@ -122,8 +122,8 @@ my $key = pack('H64', slurp($cluster->key));
 # OpenSSL's own program as the other end (src/io/tls.h): its pid, what it receives, what it sends.
 sub tls
 {
-	my $pid = open2(my $in, my $out, 'sh', '-c', 'exec openssl "$@" 2>/dev/null', '-', @_, '-quiet', '-groups', 'X25519',
-		'-psk', Digest::SHA::hmac_sha256_hex('pg_haops tls key', $key),
+	my $pid = open2(my $in, my $out, 'sh', '-c', 'exec openssl "$@" 2>/dev/null', '-', @_, '-quiet',
+		'-groups', 'X25519', '-psk', Digest::SHA::hmac_sha256_hex('pg_haops tls key', $key),
 		'-psk_identity', substr(Digest::SHA::hmac_sha256_hex('pg_haops tls name', $key), 0, 32));
 	return ($pid, $in, $out);
 }

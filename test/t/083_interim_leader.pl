@@ -1,5 +1,5 @@
-# E29, E30: all that an interim leader wrote is discarded. What readers have marked on pages meanwhile, without WAL, does
-# not outlast the rejoin.
+# E29, E30: all that an interim leader wrote is discarded. What readers have marked on pages meanwhile, without WAL,
+# does not outlast the rejoin.
 # Rare: left to CI.
 use strict;
 use warnings;

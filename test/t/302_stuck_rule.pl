@@ -81,7 +81,7 @@ END
 \$\$;
 INSERT INTO haops.alert_rule (name, query, every) VALUES ('catches', 'SELECT a.stays()', '1 s')
 SQL
-$cluster->until_true(sub { state_of('catches') =~ /^f\|it could not be ended; it is tried again in \d+ s/ },
+$cluster->until_true(sub { state_of('catches') =~ /^f\|it could not be ended.*; it is tried again in \d+ s/ },
 	'it is passed over');
 until_others_fire('a function that catches its cancel');
 

@@ -366,6 +366,77 @@ test_a_witness_writes_no_configuration(void **state)
 	}
 }
 
+/* Returns when the member has dealt with it. */
+static void
+say(Caller *caller, HaMessage message)
+{
+	HaWriter writer = ha_writer(caller->bytes, sizeof(caller->bytes));
+
+	ha_session_begin(&caller->session, HA_FRAME_MESSAGE, &writer);
+	ha_put_message(&writer, &message);
+	put_all(caller, ha_frame_end(&writer));
+	crew_turn(0);
+}
+
+static Caller
+call_as_thief(HaId id)
+{
+	const HaHard *hard = &crew[3].store.hard;
+	HaSelf self = {.cluster = hard->cluster, .identity = {3, hard->incarnation, 99}};
+
+	assert_true(ha_key_derive(crew_key(), &hard->incarnation, &self.key));
+	return greet(id, id, &self);
+}
+
+static void
+test_a_witness_leaves_nothing_behind(void **state)
+{
+	static HaEventBatch batch = {.count = 1,
+								 .record = {{.key = {1, 1, 9999, INT64_C(4) << 50}, .kind = HA_NOTE_FENCED}}};
+	HaId leader = crew_leader();
+	const HaNode *node = ha_engine_node(crew[leader].engine);
+	Caller caller = call_as_thief(leader);
+	HaWriter writer = ha_writer(caller.bytes, sizeof(caller.bytes));
+
+	(void) state;
+	ha_session_begin(&caller.session, HA_FRAME_EVENTS, &writer);
+	ha_put_event_batch(&writer, &batch);
+	put_all(&caller, ha_frame_end(&writer));
+	for (int i = 0; i < 10; i++)
+	{
+		HaTerm far = node->hard.term + HA_TERM_JUMP_MAX;
+
+		say(&caller, (HaMessage){.type = HA_MESSAGE_HEARTBEAT_R, .term = far});
+		say(&caller, (HaMessage){.type = HA_MESSAGE_VOTE, .term = far, .version = {far, 1}, .token = {far, 1}});
+	}
+	hang_up(&caller);
+	assert_in_range(node->term_seen, 4096, 3 * 4096);
+	for (uint32_t i = 0; i < ha_engine_event_count(crew[leader].engine); i++)
+		assert_int_not_equal(ha_engine_event(crew[leader].engine, i)->key.number, 9999);
+	CREW_UNTIL(crew_leader() != 0);
+}
+
+static void
+test_a_removed_witness_is_nobody(void **state)
+{
+	HaId leader = crew_leader();
+	const HaNode *node = ha_engine_node(crew[leader].engine);
+	HaTerm term = node->hard.term;
+	Caller thief = call_as_thief(leader);
+	Caller caller = call(leader);
+
+	(void) state;
+	CREW_UNTIL(request(&caller, (HaRequest){.kind = HA_REQUEST_DROP_MEMBER, .number = 1, .member.id = 3}).answer ==
+			   HA_ANSWER_DONE);
+	CREW_UNTIL(ha_config_member(&node->hard.config, 3) == NULL);
+	say(&thief, (HaMessage){.type = HA_MESSAGE_HEARTBEAT, .term = term, .election_timeout_ms = 2000});
+	say(&thief, (HaMessage){.type = HA_MESSAGE_HEARTBEAT_R, .term = term + 1});
+	assert_int_equal(node->role, HA_ROLE_LEADER);
+	CREW_UNTIL(ha_tls_receive(thief.session.tls, thief.bytes, sizeof(thief.bytes)) == 0);
+	hang_up(&thief);
+	hang_up(&caller);
+}
+
 /* ---- Events ---- */
 
 static bool
@@ -375,14 +446,19 @@ same_events(void)
 
 	for (HaId id = 2; id <= 3; id++)
 	{
-		if (ha_engine_event_count(crew[id].engine) != count)
-			return false;
-		for (uint32_t i = 0; i < count; i++)
+		uint32_t same = 0;
+
+		for (uint32_t i = 0; i < ha_engine_event_count(crew[id].engine); i++)
 		{
-			if (ha_event_compare(&ha_engine_event(crew[1].engine, i)->key, &ha_engine_event(crew[id].engine, i)->key) !=
-				0)
+			const HaEventKey *key = &ha_engine_event(crew[id].engine, i)->key;
+
+			if (id == 3 && key->origin == 3)
+				continue; /* a witness's own stay with it */
+			if (same == count || ha_event_compare(&ha_engine_event(crew[1].engine, same++)->key, key) != 0)
 				return false;
 		}
+		if (same != count)
+			return false;
 	}
 	return true;
 }
@@ -516,6 +592,8 @@ main(void)
 		cmocka_unit_test_setup_teardown(test_requests_find_the_leader, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_own_requests_are_passed_on, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_a_witness_writes_no_configuration, setup, teardown),
+		cmocka_unit_test_setup_teardown(test_a_witness_leaves_nothing_behind, setup, teardown),
+		cmocka_unit_test_setup_teardown(test_a_removed_witness_is_nobody, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_events_are_the_same_everywhere, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_a_broken_disk_ends_it, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_what_can_not_be_opened, setup, teardown),
