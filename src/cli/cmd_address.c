@@ -69,9 +69,15 @@ static bool
 tell_leader(HaReach *reach, const HaStatus *leader, HaFault *fault)
 {
 	HaConfig next = leader->config;
+	const HaMember *moved = ha_config_member(&next, leader->id);
+	HaStatus there;
 
 	if (!change(&next, fault))
 		return false;
+	/* It would keep its lease by the connections that it opens, and nobody could reach it. */
+	if (moved != NULL && !ha_contact_member(&reach->contact, moved, &there, HA_CONTACT_ONE_US, fault))
+		return ha_fault(fault, "to move the leader, run pg_haops switchover first",
+						"%s leads, and does not answer at %s", moved->name, moved->peer_host);
 	for (uint32_t i = 0; i < next.member_count; i++)
 	{
 		const HaRequest request = {.kind = HA_REQUEST_SET_ADDRESS, .member = next.member[i]};

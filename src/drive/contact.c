@@ -167,6 +167,20 @@ ha_contact_tell_opening(const HaStatus *status, HaFault *fault)
 		return ha_fault(fault, hint, "%s takes no writes: its priority is 0, and nobody else can take over",
 						leader->name);
 	}
+	for (uint32_t i = 0; i < status->summary_count; i++)
+	{
+		const HaSummary *standby = &status->summary[i];
+
+		if (standby->blocks != HA_BLOCK_NO_WAL || standby->seen_ms > status->election_timeout_ms)
+			continue;
+		snprintf(
+			hint, sizeof(hint),
+			"pg_haops doctor tells why; if the cause lies with %s, stop its server, so that another member can lead",
+			leader->name);
+		return ha_fault(fault, hint,
+						"%s takes no writes: it waits for synchronous standbys, and %s gets no WAL from it",
+						leader->name, ha_members_name(status, standby->id));
+	}
 	snprintf(hint, sizeof(hint), "start or join a standby, or let it go on alone: SELECT haops.set_sync(%u, 0) there",
 			 status->config.k_wanted);
 	return ha_fault(fault, hint, "%s takes no writes: it waits for synchronous standbys", leader->name);

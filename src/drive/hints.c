@@ -16,6 +16,8 @@ typedef struct Search
 	unsigned next_xid;	 /* of the same; 0 = not known, and every transaction may be older */
 	unsigned oldest_xid; /* none before this one was open at the fork; 0 = none that is older than the checkpoint */
 	unsigned ended_xid;	 /* an older one whose end is discarded; 0 = none */
+	HaLsn promoted;		 /* where the last timeline begins */
+	bool pruned;		 /* between the fork and there */
 } Search;
 
 /* What follows the words in a line of pg_waldump; empty when they are not there. */
@@ -48,7 +50,7 @@ hear_checkpoint(void *self, const char *line)
 	Search *search = self;
 	const char *record = after(line, "desc: CHECKPOINT_");
 
-	if (sscanf(after(record, "; xid "), "%*u:%u", &search->next_xid) == 1 &&
+	if (search->next_xid == 0 && sscanf(after(record, "; xid "), "%*u:%u", &search->next_xid) == 1 &&
 		sscanf(after(record, "oldest running xid "), "%u", &search->oldest_xid) == 1)
 		search->redo = lsn_after(record, "redo ");
 }
@@ -77,48 +79,47 @@ hear_end(void *self, const char *line)
 		search->ended_xid = xid;
 }
 
-/* The history may name timelines that were never received. */
+static void
+hear_prune(void *self, const char *line)
+{
+	Search *search = self;
+
+	search->pruned |= strstr(line, "desc: PRUNE") != NULL && lsn_after(line, "lsn: ") < search->promoted;
+}
+
 static bool
-read_wal(Search *search, HaTli tli, HaLsn from, const char *option, void (*hear)(void *, const char *), HaFault *fault)
+read_wal(Search *search, HaLsn from, const char *option, void (*hear)(void *, const char *), HaFault *fault)
 {
 	const HaHints *hints = search->hints;
 	const HaWaldump dump = {hints->local->programs, hints->directory, hints->segment_bytes, hear, search};
-	HaFault why = {.text = ""};
 
-	return ha_waldump_read(&dump, tli, from, option, &why) || why.lasting || ha_fault(fault, NULL, "%s", why.text);
+	return ha_waldump_follow(&dump, &hints->hard->history, from, option, fault);
 }
 
 bool
 ha_hints_check(const HaHints *hints, const HaDivergence *divergence, HaFault *fault)
 {
-	const HaHistory *own = &hints->hard->history;
-	const HaHistoryEntry *first = ha_history_at(own, divergence->checkpoint + 1);
-	const HaHistoryEntry *end = own->entry + own->count;
+	const HaHistoryEntry *last = ha_history_at(&hints->hard->history, UINT64_MAX);
 	const HaHistoryEntry *leaders = ha_history_at(hints->leader, divergence->fork + 1);
-	Search search = {.hints = hints, .fork = divergence->fork};
-	bool ok = true;
+	bool goes_on = leaders == NULL || leaders->tli == divergence->tli;
+	Search search = {.hints = hints, .fork = divergence->fork, .promoted = last != NULL ? last->start : 0};
 
-	/* The primary that wrote the checkpoint has had no dirty page from before it since. */
-	if (first != NULL && first->term != 0 && first->term == hints->hard->led_term)
+	/* The primary that wrote the checkpoint has had no dirty page from before it since, and no page of another member.
+	 */
+	if (last != NULL && last->start <= divergence->checkpoint && last->term != 0 && last->term == hints->hard->led_term)
 		return true;
-	if (first == NULL)
-		first = own->entry;
-	for (const HaHistoryEntry *entry = first; ok && entry < end && search.next_xid == 0; entry++)
-		ok = read_wal(&search, entry->tli, divergence->checkpoint, "--limit=1", hear_checkpoint, fault);
-	for (const HaHistoryEntry *entry = first; ok && entry < end; entry++)
-	{
-		if (entry + 1 == end || entry[1].start > search.fork)
-			ok = read_wal(&search, entry->tli, entry->start > search.fork ? entry->start : search.fork,
-						  "--rmgr=Transaction", hear_end, fault);
-	}
-	if (ok && search.ended_xid == 0 && (leaders == NULL || leaders->tli == divergence->tli))
-	{
-		ok = read_wal(&search, divergence->tli, search.redo, "--rmgr=Standby", hear_running, fault);
-		search.ended_xid = is_older(&search, search.oldest_xid) ? search.oldest_xid : 0;
-	}
-	return ok &&
-		(search.ended_xid == 0 ||
-		 ha_fault_lasting(fault, NULL,
-						  "the end of transaction %u is discarded, and pages that no rewind repairs may tell of it",
-						  search.ended_xid));
+	if (!read_wal(&search, divergence->checkpoint, "--limit=1", hear_checkpoint, fault) ||
+		!read_wal(&search, search.fork, "--rmgr=Transaction", hear_end, fault) ||
+		(goes_on && !read_wal(&search, search.redo, "--rmgr=Standby", hear_running, fault)) ||
+		(search.promoted > search.fork && !read_wal(&search, search.fork, "--rmgr=Heap2", hear_prune, fault)))
+		return false;
+	if (goes_on && is_older(&search, search.oldest_xid))
+		search.ended_xid = search.oldest_xid;
+	if (search.pruned)
+		return ha_fault_lasting(fault, NULL,
+								"the removal of rows is discarded, and indexes that no rewind repairs may tell of it");
+	return search.ended_xid == 0 ||
+		ha_fault_lasting(fault, NULL,
+						 "the end of transaction %u is discarded, and pages that no rewind repairs may tell of it",
+						 search.ended_xid);
 }

@@ -8,6 +8,9 @@
  * - "committed", when its commit is discarded: rows that it deleted are gone;
  * - "aborted", when a promotion is discarded, and the leader has the WAL in which it goes on: rows that it inserted.
  *
+ * E30: a server that was just promoted marks index entries of rows as dead in the same way. server/horizon.h prevents
+ * that, except for rows that were pruned before the promotion. Both kinds of marks travel with a rewind from it.
+ *
  * 083_standby_pages.pl and 083_interim_leader.pl watch it.
  */
 #ifndef HA_DRIVE_HINTS_H
@@ -24,7 +27,7 @@ typedef struct HaHints
 	const HaHistory *leader;
 } HaHints;
 
-/* False with a lasting fault when there is such a transaction, and with a passing one when pg_waldump can't be run. */
+/* False with a lasting fault when there may be such marks, and with a passing one when pg_waldump can't be run. */
 extern bool ha_hints_check(const HaHints *hints, const HaDivergence *divergence, HaFault *fault);
 
 #endif

@@ -16,6 +16,7 @@
 #include "drive/lengths.h"
 #include "drive/rejoin_parts.h"
 #include "drive/rewind.h"
+#include "drive/waldump.h"
 #include "io/clock.h"
 #include "io/files.h"
 #include "io/process.h"
@@ -149,6 +150,29 @@ mend_wal(HaRejoin *r, const HaDivergence *d)
 		ha_gap_cut(r->work, lost.segment_bytes, d->tli, &r->leader.config.history, r->fault);
 }
 
+static void
+hear_copy(void *found, const char *line)
+{
+	*(bool *) found |= strstr(line, "desc: CREATE_FILE_COPY") != NULL;
+}
+
+/*
+ * E31: the replay of CREATE DATABASE ... STRATEGY file_copy and of ALTER DATABASE ... SET TABLESPACE copies a directory
+ * as it is now (dbase_redo(), 15 to 19): after a rewind that is a later one, or none. 083_copied_database.pl watches
+ * it.
+ */
+static bool
+can_replay(HaRejoin *r, const HaDivergence *d)
+{
+	bool found = false;
+	const HaWaldump dump = {r->local->programs, r->work, r->control.segment_bytes, hear_copy, &found};
+
+	return ha_waldump_follow(&dump, &r->leader.config.history, d->checkpoint, "--rmgr=Database", r->fault) &&
+		(!found ||
+		 ha_fault_lasting(r->fault, NULL,
+						  "a database was moved or copied file by file, which can't be replayed after a rewind"));
+}
+
 /* The first time, or once more after it was cut off. */
 static bool
 rewind_once(HaRejoin *r)
@@ -170,7 +194,7 @@ rewind_once(HaRejoin *r)
 		r->marker.tries = tries; /* nothing was changed */
 		ha_rejoin_mark(r, HA_MARKER_REWIND, HA_MARKER_WORK);
 	}
-	return ok && mend_wal(r, &divergence) && fetch_rest(r, &rewind, from);
+	return ok && mend_wal(r, &divergence) && fetch_rest(r, &rewind, from) && can_replay(r, &divergence);
 }
 
 HaRejoinResult

@@ -204,6 +204,7 @@ ha_rewind_hopeless(const char *said)
 		"could not find previous WAL record at ",
 		"could not read WAL record at ",
 		"WAL record modifies a relation, but record type is not recognized",
+		"is of different type in source and target",
 	};
 	const char *unopened = strstr(said, "could not open file \"");
 

@@ -53,3 +53,22 @@ ha_waldump_read(const HaWaldump *dump, HaTli tli, HaLsn from, const char *option
 	ha_process_end_text(&end, why, sizeof(why));
 	return ha_fault(fault, NULL, "WAL can't be read: pg_waldump %s", why);
 }
+
+bool
+ha_waldump_follow(const HaWaldump *dump, const HaHistory *history, HaLsn from, const char *option, HaFault *fault)
+{
+	for (uint32_t i = 0; i < history->count; i++)
+	{
+		HaLsn end = i + 1 < history->count ? history->entry[i + 1].start : UINT64_MAX;
+		HaFault why = {.text = ""};
+
+		if (end <= from)
+			continue;
+		if (!ha_waldump_read(dump, history->entry[i].tli, from, option, &why) && !why.lasting)
+			return ha_fault(fault, NULL, "%s", why.text);
+		/* The segment in which a timeline ends may be there under the next one's name only. */
+		if (!why.lasting || from / dump->segment_bytes != end / dump->segment_bytes)
+			from = end;
+	}
+	return true;
+}

@@ -165,9 +165,9 @@ ha_peers_port(const HaPeers *peers)
 static HaUs
 connect_limit_us(const HaPeers *peers)
 {
-	HaUs heartbeat_us = (HaUs) peers->heartbeat_interval_ms * HA_US_PER_MS;
+	HaUs limit_us = (HaUs) peers->election_timeout_ms * HA_US_PER_MS / 3;
 
-	return heartbeat_us > CONNECT_MIN_US ? heartbeat_us : CONNECT_MIN_US;
+	return limit_us > CONNECT_MIN_US ? limit_us : CONNECT_MIN_US;
 }
 
 /* When the connection is given up, unless something happens on it. */

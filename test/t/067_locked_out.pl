@@ -27,7 +27,7 @@ sub edit
 sub rule { return $cluster->status($leader)->{sync}{k} // '' }
 
 $cluster->until_streaming($_, $leader) for @standbys;
-$cluster->sql($leader, 'CREATE TABLE t (i int)');
+$cluster->sql($leader, $_) for 'CREATE TABLE t (i int); CREATE EXTENSION pg_haops', 'SELECT haops.set_sync(1, 1)';
 
 # ---- Locked out ----
 
@@ -35,6 +35,10 @@ my $before = edit($leader, 'pg_hba.conf', sub { "local all all trust\nhost repli
 $cluster->sql($leader, 'SELECT pg_reload_conf()');
 $cluster->sql($leader, 'SELECT pg_terminate_backend(pid) FROM pg_stat_replication');
 my $client = $cluster->client($leader, 'INSERT INTO t VALUES (1) RETURNING i');
+$cluster->until_true(
+	sub { ($cluster->run('pg_haops', 'status', '--data', $cluster->data($leader)))[1] =~ /stop\s+its\s+server/ },
+	'while it may not go on alone, status names the way out');
+$cluster->sql($leader, 'SELECT haops.set_sync(1, 0)');
 $client->{run}->finish;
 is($client->{out}, "1\n", 'the commit is acknowledged after a while');
 edit($leader, 'pg_hba.conf', sub { $before });

@@ -79,6 +79,12 @@ is($cluster->until_writable(20, $standby), $standby, 'it can lead');
 ($status, $out, $err) = $cluster->run('pg_haops', 'address', '--data', $cluster->data('n1'), '--member', 'n1=machine');
 is($status, 1, 'a name is no address');
 like($err, qr/error: "n1=machine" is no NAME=ADDRESS\n/, 'which is said');
+{
+	my $leads = $cluster->until_writable;
+
+	like(($cluster->run('pg_haops', 'address', '--data', $cluster->data($leads), '--member', "$leads=127.0.0.99"))[2],
+		qr/error: $leads leads, and does not answer at 127.0.0.99/, 'a leader is not moved to where nobody finds it');
+}
 
 undef $cluster;
 done_testing();

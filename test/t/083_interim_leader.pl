@@ -18,9 +18,15 @@ sub cluster
 
 sub checkpoint
 {
+	$_[0]->sql($_[1], 'CHECKPOINT');
+	return replayed(@_);
+}
+
+sub replayed
+{
 	my ($cluster, $leader, @standbys) = @_;
 
-	$cluster->sql($leader, $_) for 'CHECKPOINT', 'CREATE TABLE last ()', 'DROP TABLE last';
+	$cluster->sql($leader, $_) for 'CREATE TABLE last ()', 'DROP TABLE last';
 	my $lsn = $cluster->sql($leader, 'SELECT pg_current_wal_flush_lsn()');
 	$cluster->until_true(sub { $cluster->sql($_, "SELECT pg_last_wal_replay_lsn() >= '$lsn'") eq 't' }, 'replayed')
 	  for @standbys;
@@ -61,17 +67,53 @@ for my $long (1, 0)
 }
 
 {
+	my ($cluster, $old, $interim, $last) = cluster();
+	my $session = $cluster->session($old);
+	my ($checkpointer) = pids($cluster, $interim, 'checkpointer');
+
+	$session->do('BEGIN; INSERT INTO t SELECT generate_series(1, 1000)');
+	checkpoint($cluster, $old, $interim, $last);
+	kill 'STOP', $checkpointer,
+	  $cluster->sql($old, "SELECT pid FROM pg_stat_replication WHERE application_name = '$interim'");
+	$session->do('COMMIT');
+	$session->close;
+	replayed($cluster, $old, $last);
+	$cluster->sql($last, 'SELECT count(*) FROM t');
+	$cluster->stop($last);
+	$cluster->sql($old, 'SELECT count(*) FROM t');
+	replayed($cluster, $old);
+	$cluster->power_off($old);
+	$cluster->until_writable(undef, $interim);
+	$cluster->sql($interim, 'SELECT count(*) FROM t');
+	kill 'CONT', $checkpointer;
+	$cluster->begin_start($old);
+	$cluster->until_streaming($old, $interim);
+	replayed($cluster, $interim, $old);
+	$cluster->stop($old);
+	$cluster->power_off($interim);
+	$cluster->begin_start($last);
+	$cluster->until_writable(undef, $last);
+	$cluster->begin_start($old);
+	$cluster->until_streaming($old, $last);
+	replayed($cluster, $last, $old);
+	is($cluster->sql($old, 'SELECT count(*) FROM t'), 1000, 'nor do marks last that came with an earlier rewind');
+}
+
+for my $pruned (0, 1)
+{
 	my ($cluster, $old, @others) = cluster();
+	my ($interim, $last) = @others;
 	my $by_index = 'SET enable_seqscan = off; SET enable_bitmapscan = off; SELECT count(*) FROM t WHERE i > 0';
-	my @checkpointers = map { pids($cluster, $_, 'checkpointer') } @others;
+	my @checkpointers = pids($cluster, $interim, 'checkpointer');
 
 	$cluster->sql($old, 'INSERT INTO t SELECT generate_series(1, 1000)');
 	checkpoint($cluster, $old, @others);
+	$cluster->power_off($last);
+	$cluster->sql($old, $_) for $pruned ? ('DELETE FROM t', 'VACUUM (INDEX_CLEANUP off) t') : ();
+	replayed($cluster, $old, $interim);
 	kill 'STOP', @checkpointers;
 	$cluster->power_off($old);
-	my $interim = $cluster->until_writable(undef, @others);
-	my ($last) = grep { $_ ne $interim } @others;
-	$cluster->power_off($last);
+	$cluster->until_writable(undef, $interim);
 	$cluster->sql($interim, $_) for 'DELETE FROM t', $by_index;
 	kill 'CONT', @checkpointers;
 	$cluster->sql($interim, 'CHECKPOINT');

@@ -83,6 +83,7 @@ greet(HaId id, HaId to, const HaSelf *self)
 	assert_true(ha_socket_address("127.0.0.1", crew_port(id), &address));
 	caller.fd = ha_socket_connect(&address);
 	assert_true(caller.fd >= 0);
+	ha_socket_tune(caller.fd, 5000);
 	crew_turn(5);
 	assert_true(ha_session_call(&caller.session, self, caller.fd, to));
 	CREW_UNTIL(ha_tls_handshake(caller.session.tls) > 0);
