@@ -6,7 +6,6 @@
 #include "api/extension.h"
 
 #include "catalog/dependency.h"
-#include "catalog/pg_language.h"
 #include "catalog/pg_proc.h"
 #include "commands/extension.h"
 #include "executor/executor.h"
@@ -28,7 +27,7 @@ ha_extension_function(const char *extension, const char *name, int arguments)
 	{
 		Form_pg_proc function = (Form_pg_proc) GETSTRUCT(&all->members[i]->tuple);
 
-		if (function->prolang == ClanguageId && function->pronargs == arguments &&
+		if (superuser_arg(function->proowner) && function->pronargs == arguments &&
 			getExtensionOfObject(ProcedureRelationId, function->oid) == owner)
 			found = function->oid;
 	}

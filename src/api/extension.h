@@ -1,5 +1,5 @@
 /*
- * extension.h: calls a C function of another extension by its OID.
+ * extension.h: calls a function of another extension by its OID.
  *
  * A name does not keep its meaning from one statement to the next: the owner of the schema in which an extension lies
  * can give that schema's name to one with functions of his own. 318_attack_races.pl does.
@@ -12,7 +12,7 @@
 #include "executor/tuptable.h"
 #include "nodes/primnodes.h"
 
-/* The C function of this name and number of arguments that belongs to the extension; InvalidOid when there is none. */
+/* The function of this name and number of arguments that belongs to the extension and a superuser, or InvalidOid. */
 extern Oid ha_extension_function(const char *extension, const char *name, int arguments);
 
 /*
