@@ -112,8 +112,12 @@ check_heard(HaReach *reach, const HaStatus *self, HaSet *answered, HaStatus *fur
 		if (!answers)
 			continue;
 		if (has_removed(&status, self))
-			return ha_fault(fault, "join it anew with pg_haops join",
-							"%s says that this member was removed from the cluster", member->name);
+			return ha_fault(
+				fault,
+				member->flags & HA_MEMBER_DATA ?
+					"join it anew with pg_haops join" :
+					"if that is so, join it anew; if not, stop that witness or close its port, and ask again",
+				"%s says that this member was removed from the cluster", member->name);
 		*answered |= ha_set_of(status.id);
 		if (status.leader != 0 && status.leader != self->id && status.timeout_left_us > 0)
 			return ha_fault(fault, "mend the connection between the two, or stop the leader if it must not lead",

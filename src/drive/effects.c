@@ -10,6 +10,8 @@
 
 #include "io/clock.h"
 
+#define TELL_AGAIN_US (600 * 1000 * HA_US_PER_MS)
+
 /* Never returns, whatever the world does: what is not durable must not be spoken of (R4). */
 static _Noreturn void
 give_up(HaEngine *engine, HaStoreError error)
@@ -87,6 +89,20 @@ ha_effects_trail(HaEngine *engine, const HaRequest *done)
 	ha_effects_event(engine, &record);
 }
 
+/* Another member can cause this note as often as it likes, and would push all other events out by it. */
+static bool
+is_repeated(HaEngine *engine, const HaEventRecord *record)
+{
+	HaUs *until_us = &engine->went_back_us[record->member];
+
+	if (record->kind != HA_NOTE_WENT_BACK)
+		return false;
+	if (engine->node.now.boot_us < *until_us)
+		return true;
+	*until_us = engine->node.now.boot_us + TELL_AGAIN_US;
+	return false;
+}
+
 static void
 tell_notes(HaEngine *engine)
 {
@@ -104,6 +120,8 @@ tell_notes(HaEngine *engine)
 			.value = note->value,
 		};
 
+		if (is_repeated(engine, &record))
+			continue;
 		ha_note_text(note, member != NULL ? member->name : NULL, text, sizeof(text));
 		ha_event_set_text(&record, text);
 		ha_effects_event(engine, &record);

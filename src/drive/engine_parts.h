@@ -44,8 +44,9 @@ struct HaEngine
 	HaVersion members; /* the same */
 	char software[HA_STATUS_SOFTWARE_SIZE];
 	HaKeyring keyring;
-	HaVersion sealed;	  /* the last configuration that this member has sealed */
-	HaUs witness_term_us; /* until then no witness is believed that names a higher term */
+	HaVersion sealed;				  /* the last configuration that this member has sealed */
+	HaUs witness_term_us;			  /* until then no witness is believed that names a higher term */
+	HaUs went_back_us[HA_ID_MAX + 1]; /* until then it is not told again of that member */
 
 	HaGossip gossip;
 	HaUs reached_us; /* when another member last had a connection to this one, or none was there */

@@ -66,7 +66,7 @@ extern bool ha_login_environment(const HaKey *key, char variable[HA_LOGIN_ENVIRO
 
 /*
  * SQL that makes the role, or brings an existing one in line, with what replication and pg_rewind need; statements end
- * with an empty line (postgres --single -j). `password`: itself, or what PostgreSQL keeps of it. To be wiped.
+ * with an empty line (postgres --single -j). `password`: what PostgreSQL keeps of it, never itself. To be wiped.
  */
 extern bool ha_login_sql(const char *role, const char *password, char *sql, size_t size);
 

@@ -38,7 +38,17 @@ begin_call(HaOperator *op, HaUs limit_us)
 	op->deadline_us = ha_clock_now().mono_us + limit_us;
 }
 
-/* Waits for the socket; false with a fault when the deadline has come or somebody interrupts. */
+/* False with a fault when the deadline has come or somebody interrupts. */
+static bool
+in_time(const HaOperator *op, HaFault *fault)
+{
+	if (ha_process_interrupted())
+		return ha_fault(fault, NULL, "interrupted");
+	return ha_clock_now().mono_us < op->deadline_us ||
+		ha_fault(fault, "is the member running, and is the address its peer address?", "%s does not answer in time",
+				 op->address);
+}
+
 static bool
 wait_for(HaOperator *op, short events, HaFault *fault)
 {
@@ -47,11 +57,8 @@ wait_for(HaOperator *op, short events, HaFault *fault)
 		struct pollfd wait = {op->fd, events, 0};
 		HaUs left_us = op->deadline_us - ha_clock_now().mono_us;
 
-		if (ha_process_interrupted())
-			return ha_fault(fault, NULL, "interrupted");
-		if (left_us <= 0)
-			return ha_fault(fault, "is the member running, and is the address its peer address?",
-							"%s does not answer in time", op->address);
+		if (!in_time(op, fault))
+			return false;
 		if (poll(&wait, 1, left_us / 1000 < TURN_MS ? (int) (left_us / 1000) + 1 : TURN_MS) > 0)
 			return true;
 	}
@@ -93,6 +100,8 @@ send_bytes(HaOperator *op, size_t length, HaFault *fault)
 static bool
 receive_frame(HaOperator *op, size_t *length, HaFault *fault)
 {
+	if (!in_time(op, fault))
+		return false; /* the other end may never stop talking */
 	for (;;)
 	{
 		HaFrameError error = ha_frame_length(op->in, op->used, HA_FRAME_MAX, length);

@@ -14,6 +14,7 @@
 #include "server/holders.h"
 #include "server/sessions.h"
 #include "server/shmem.h"
+#include "server/workers.h"
 #include "utils/acl.h"
 #include "utils/guc.h"
 #include "utils/timestamp.h"
@@ -161,6 +162,7 @@ authenticated(Port *port, int status)
 				 errmsg("the key to which the role \"%s\" belongs does not count any more", port->user_name)));
 	/* The owner of the database may have set one that is not there. */
 	SetConfigOption("local_preload_libraries", "", PGC_BACKEND, PGC_S_OVERRIDE);
+	ha_workers_keep_encoding();
 	if (am_walsender)
 		refuse_unless_joined(port->cmdline_options);
 	if (ha_receiver_parse(port->cmdline_options, &receiver) && receiver.copies)

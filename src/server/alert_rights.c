@@ -15,9 +15,11 @@
 #include "catalog/pg_class.h"
 #include "catalog/pg_proc.h"
 #include "catalog/pg_statistic_ext.h"
+#include "executor/executor.h"
 #include "fmgr.h"
 #include "miscadmin.h"
 #include "nodes/nodeFuncs.h"
+#include "optimizer/optimizer.h"
 #include "optimizer/planner.h"
 #include "parser/parser.h"
 #include "utils/acl.h"
@@ -27,6 +29,7 @@
 #include "utils/regproc.h"
 #include "utils/rel.h"
 #include "utils/syscache.h"
+#include "utils/typcache.h"
 
 /* ---- Tables ---- */
 
@@ -91,8 +94,10 @@ static planner_hook_type saved_planner = NULL;
 static object_access_hook_type saved_object_access = NULL;
 static needs_fmgr_hook_type saved_needs_fmgr = NULL;
 static fmgr_hook_type saved_fmgr = NULL;
-static int depth = 0; /* a rule may call haops.preview_alert() */
-static Oid owner;	  /* of the outermost rule */
+static ExecutorStart_hook_type saved_start = NULL;
+static bool analyzing = false; /* the query is neither planned nor started yet */
+static int depth = 0;		   /* a rule may call haops.preview_alert() */
+static Oid owner;			   /* of the outermost rule */
 
 static bool
 is_of_stranger(Oid function)
@@ -204,6 +209,23 @@ refuse_strange_relation(Oid relation)
 	}
 }
 
+/* Built-in functions such as query_to_xml() read whatever the rule may. Those that are immutable read nothing. */
+static void
+refuse_mutable_checks(Oid domain)
+{
+	DomainConstraintRef *checks = palloc(sizeof(DomainConstraintRef));
+	ListCell *cell;
+
+	InitDomainConstraintRef(domain, checks, CurrentMemoryContext, false);
+	foreach (cell, checks->constraints)
+	{
+		if (contain_mutable_functions((Node *) ((DomainConstraintState *) lfirst(cell))->check_expr))
+			ereport(ERROR, errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+					errmsg("a rule can't make a value of the domain %s, whose check is not immutable",
+						   format_type_be(domain)));
+	}
+}
+
 static bool
 refuse_strange_code(Node *node, void *context)
 {
@@ -215,6 +237,8 @@ refuse_strange_code(Node *node, void *context)
 			refuse_strange_relation(((RangeTblEntry *) node)->relid);
 		return false;
 	}
+	if (IsA(node, CoerceToDomain))
+		refuse_mutable_checks(((CoerceToDomain *) node)->resulttype);
 	if (IsA(node, Query))
 		return query_tree_walker((Query *) node, refuse_strange_code, context, QTW_EXAMINE_RTES_BEFORE);
 	return expression_tree_walker(node, refuse_strange_code, context);
@@ -225,14 +249,26 @@ static PlannedStmt *
 plan_watched(HA_PLANNER_ARGS)
 {
 	(void) refuse_strange_code((Node *) query, NULL);
+	analyzing = false;
 	options &= ~CURSOR_OPT_PARALLEL_OK; /* nobody watches over a parallel worker */
 	return saved_planner != NULL ? ha_planner_pass(saved_planner) : ha_planner_pass(standard_planner);
 }
 
-/* Their numbers follow one another; the functions for locks of the transaction have others. */
 static void
-refuse_locks(ObjectAccessType access, Oid class_id, Oid object, int sub_id, void *arg)
+start_watched(QueryDesc *query, int flags)
 {
+	analyzing = false;
+	(saved_start != NULL ? saved_start : standard_ExecutorStart)(query, flags);
+}
+
+static void
+refuse_calls(ObjectAccessType access, Oid class_id, Oid object, int sub_id, void *arg)
+{
+	/* A literal takes its type from a column, and is checked as its owner likes. */
+	if (access == OAT_FUNCTION_EXECUTE && analyzing && func_volatile(object) != PROVOLATILE_IMMUTABLE)
+		ereport(ERROR, errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errmsg("a rule can't call %s in the check of a domain", format_procedure_qualified(object)));
+	/* Their numbers follow one another; the functions for locks of the transaction have others. */
 	if (access == OAT_FUNCTION_EXECUTE && object >= F_PG_ADVISORY_LOCK_INT8 && object <= F_PG_ADVISORY_UNLOCK_ALL)
 		ereport(ERROR, errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("a rule can't take or release advisory locks of the session"),
@@ -244,13 +280,16 @@ refuse_locks(ObjectAccessType access, Oid class_id, Oid object, int sub_id, void
 void
 ha_rights_begin(Oid rule_owner)
 {
+	analyzing = true;
 	if (depth++ > 0)
 		return;
 	owner = rule_owner;
+	saved_start = ExecutorStart_hook;
+	ExecutorStart_hook = start_watched;
 	saved_planner = planner_hook;
 	planner_hook = plan_watched;
 	saved_object_access = object_access_hook;
-	object_access_hook = refuse_locks;
+	object_access_hook = refuse_calls;
 	saved_needs_fmgr = needs_fmgr_hook;
 	needs_fmgr_hook = watch_strangers;
 	saved_fmgr = fmgr_hook;
@@ -260,8 +299,10 @@ ha_rights_begin(Oid rule_owner)
 void
 ha_rights_end(void)
 {
+	analyzing = false;
 	if (--depth > 0)
 		return;
+	ExecutorStart_hook = saved_start;
 	planner_hook = saved_planner;
 	object_access_hook = saved_object_access;
 	needs_fmgr_hook = saved_needs_fmgr;

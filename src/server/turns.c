@@ -21,8 +21,9 @@
 #include "utils/snapmgr.h"
 #include "utils/timeout.h"
 
-#define ABSENT_MS 2000 /* between two checks whether the database exists */
-#define FAILED_MS 5000 /* after an error */
+#define ABSENT_MS 2000	/* between two checks whether the database exists */
+#define FAILED_MS 5000	/* after an error */
+#define FAILURES_TOLD 6 /* so many in a row are an event */
 
 static MemoryContext of_turn;
 
@@ -33,7 +34,11 @@ static void
 complain(const HaTurns *turns, const char *text)
 {
 	static char told[256] = "";
+	static uint64 failures = 0;
 
+	failures = text != NULL ? failures + 1 : 0;
+	if (failures == FAILURES_TOLD)
+		(void) ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING, psprintf("%s: %s", turns->trouble, text));
 	if (text == NULL)
 		told[0] = '\0';
 	else if (strncmp(told, text, sizeof(told) - 1) != 0)
@@ -141,6 +146,7 @@ ha_turns_run(const HaTurns *turns)
 	pqsignal(SIGHUP, SignalHandlerForConfigReload);
 	pqsignal(SIGTERM, die);
 	BackgroundWorkerUnblockSignals();
+	ha_workers_keep_encoding();
 	database = pstrdup(ha_guc_database);
 	connect_to(database);
 	ha_workers_begin_session(turns->name);

@@ -59,6 +59,13 @@ ha_workers_register(bool member)
 	register_one("monitor", "ha_worker_monitor_main", BgWorkerStart_ConsistentState);
 }
 
+/* No conversion, as by default. What a client asks for counts more. */
+void
+ha_workers_keep_encoding(void)
+{
+	SetConfigOption("client_encoding", "SQL_ASCII", PGC_USERSET, PGC_S_DATABASE_USER);
+}
+
 void
 ha_workers_begin_session(const char *name)
 {

@@ -14,6 +14,9 @@
  */
 extern void ha_workers_register(bool member);
 
+/* Before a worker, or a member, connects to a database: its owner may have set an encoding that ends each session. */
+extern void ha_workers_keep_encoding(void);
+
 /*
  * The settings of a worker's session in a database, whatever the database has: its owner chooses that, and could have
  * the worker be another role, write nothing, or end all it does by a time limit.

@@ -39,6 +39,9 @@ sub pids
 	return split(/\n/, $cluster->sql($name, "SELECT pid FROM pg_stat_activity WHERE backend_type = '$type'"));
 }
 
+# To be stopped, so that the first checkpoint waits. From 19 on the promotion would wait, too.
+sub checkpointer { return $_[0]->sql($_[1], 'SHOW server_version_num') < 190000 ? pids(@_, 'checkpointer') : () }
+
 for my $long (1, 0)
 {
 	my ($cluster, $old, @others) = cluster();
@@ -69,11 +72,11 @@ for my $long (1, 0)
 {
 	my ($cluster, $old, $interim, $last) = cluster();
 	my $session = $cluster->session($old);
-	my ($checkpointer) = pids($cluster, $interim, 'checkpointer');
+	my @checkpointers = checkpointer($cluster, $interim);
 
 	$session->do('BEGIN; INSERT INTO t SELECT generate_series(1, 1000)');
 	checkpoint($cluster, $old, $interim, $last);
-	kill 'STOP', $checkpointer,
+	kill 'STOP', @checkpointers,
 	  $cluster->sql($old, "SELECT pid FROM pg_stat_replication WHERE application_name = '$interim'");
 	$session->do('COMMIT');
 	$session->close;
@@ -85,7 +88,7 @@ for my $long (1, 0)
 	$cluster->power_off($old);
 	$cluster->until_writable(undef, $interim);
 	$cluster->sql($interim, 'SELECT count(*) FROM t');
-	kill 'CONT', $checkpointer;
+	kill 'CONT', @checkpointers;
 	$cluster->begin_start($old);
 	$cluster->until_streaming($old, $interim);
 	replayed($cluster, $interim, $old);
@@ -104,7 +107,7 @@ for my $pruned (0, 1)
 	my ($cluster, $old, @others) = cluster();
 	my ($interim, $last) = @others;
 	my $by_index = 'SET enable_seqscan = off; SET enable_bitmapscan = off; SELECT count(*) FROM t WHERE i > 0';
-	my @checkpointers = pids($cluster, $interim, 'checkpointer');
+	my @checkpointers = checkpointer($cluster, $interim);
 
 	$cluster->sql($old, 'INSERT INTO t SELECT generate_series(1, 1000)');
 	checkpoint($cluster, $old, @others);

@@ -45,6 +45,14 @@ for my $what (sort keys %use)
 	is(is_super(), 'f', "$what of a rule makes nobody a superuser");
 }
 
+mallory(<<'SQL');
+CREATE DOMAIN m.reads AS text CHECK (query_to_xml('TABLE haops.cluster', true, true, '') IS NOT NULL);
+DROP TABLE m.o; CREATE TABLE m.o (tags m.reads[]); GRANT SELECT ON m.o TO PUBLIC;
+SQL
+like(preview('u'), qr/can't call \S*query_to_xml/, 'nor do built-in functions read for her');
+sql(q{UPDATE haops.alert_rule SET query = $$SELECT count(tags || 'x'::m.reads) AS value FROM m.o$$ WHERE name = 'u'});
+like(preview('u'), qr/can't make a value of the domain m.reads/, 'when the rule is executed');
+
 mallory('REVOKE USAGE ON SCHEMA m FROM PUBLIC');
 ok(defined $cluster->sql_or_error($leader,
 		"SET ROLE operator; UPDATE haops.alert_rule SET enabled = false WHERE name = 'u'"),

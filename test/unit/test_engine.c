@@ -380,10 +380,10 @@ say(Caller *caller, HaMessage message)
 }
 
 static Caller
-call_as_thief(HaId id)
+call_as_thief(HaId id, uint64_t run)
 {
 	const HaHard *hard = &crew[3].store.hard;
-	HaSelf self = {.cluster = hard->cluster, .identity = {3, hard->incarnation, 99}};
+	HaSelf self = {.cluster = hard->cluster, .identity = {3, hard->incarnation, run}};
 
 	assert_true(ha_key_derive(crew_key(), &hard->incarnation, &self.key));
 	return greet(id, id, &self);
@@ -396,7 +396,7 @@ test_a_witness_leaves_nothing_behind(void **state)
 								 .record = {{.key = {1, 1, 9999, INT64_C(4) << 50}, .kind = HA_NOTE_FENCED}}};
 	HaId leader = crew_leader();
 	const HaNode *node = ha_engine_node(crew[leader].engine);
-	Caller caller = call_as_thief(leader);
+	Caller caller = call_as_thief(leader, 99);
 	HaWriter writer = ha_writer(caller.bytes, sizeof(caller.bytes));
 
 	(void) state;
@@ -418,12 +418,29 @@ test_a_witness_leaves_nothing_behind(void **state)
 }
 
 static void
+test_a_witness_pushes_no_events_out(void **state)
+{
+	uint32_t before = ha_engine_event_count(crew[1].engine);
+	Caller run[2];
+
+	(void) state;
+	crew_kill(3);
+	run[0] = call_as_thief(1, 98);
+	run[1] = call_as_thief(1, 99);
+	for (int i = 0; i < 60 * 50; i++)
+		say(&run[i % 60 == 0], (HaMessage){.type = HA_MESSAGE_PREVOTE});
+	assert_in_range(ha_engine_event_count(crew[1].engine), before + 1, before + 25);
+	hang_up(&run[0]);
+	hang_up(&run[1]);
+}
+
+static void
 test_a_removed_witness_is_nobody(void **state)
 {
 	HaId leader = crew_leader();
 	const HaNode *node = ha_engine_node(crew[leader].engine);
 	HaTerm term = node->hard.term;
-	Caller thief = call_as_thief(leader);
+	Caller thief = call_as_thief(leader, 99);
 	Caller caller = call(leader);
 
 	(void) state;
@@ -594,6 +611,7 @@ main(void)
 		cmocka_unit_test_setup_teardown(test_own_requests_are_passed_on, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_a_witness_writes_no_configuration, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_a_witness_leaves_nothing_behind, setup, teardown),
+		cmocka_unit_test_setup_teardown(test_a_witness_pushes_no_events_out, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_a_removed_witness_is_nobody, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_events_are_the_same_everywhere, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_a_broken_disk_ends_it, setup, teardown),
