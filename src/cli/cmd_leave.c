@@ -103,7 +103,15 @@ leave(HaReach *reach, HaFault *fault)
 		ha_uuid_equal(&member->incarnation, &reach->hard.incarnation);
 	if (own)
 		put_state_away(reach);
-	if ((member->flags & HA_MEMBER_DATA) != 0)
+	if ((member->flags & HA_MEMBER_DATA) == 0)
+		return true;
+	/* R42: those who were left behind are a majority of their own, until they hear this member. They need the key for
+	 * it. */
+	if (leader.config.forced_term != 0 && !ha_set_has(leader.config.voters, member->id))
+		printf("the key stays: without it %s could not hear of the forced failover, and might lead again\n"
+			   "erase its data directory, then run pg_haops rotate-key\n",
+			   member->name);
+	else
 		end_access(reach, member->name, own);
 	return true;
 }

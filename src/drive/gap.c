@@ -64,7 +64,7 @@ ha_gap_check(const HaLocal *local, const HaControl *control, HaLsn fork, const H
 	char password[HA_LOGIN_PASSWORD_SIZE] = "";
 	char sql[512];
 	char text[64] = "";
-	HaFault ignored;
+	HaFault why = {.text = ""};
 	bool asked;
 
 	/* Whatever timeline they are on. The next one will do when the last record ends with its segment. */
@@ -74,9 +74,11 @@ ha_gap_check(const HaLocal *local, const HaControl *control, HaLsn fork, const H
 			 segment / per_id, segment % per_id, next / per_id, next % per_id);
 	asked = ha_login_conninfo(key, leader->sql_host, leader->sql_port, "pg_haops rejoin", conninfo) &&
 		ha_login_password(key, password) &&
-		ha_pgconn_ask(conninfo, password, sql, text, sizeof(text), ASK_LIMIT_US, &ignored);
+		ha_pgconn_ask(conninfo, password, sql, text, sizeof(text), ASK_LIMIT_US, &why);
 	ha_mac_wipe(password, sizeof(password));
-	return !asked || strcmp(text, "0") != 0 || may_restore(local) ||
+	if (!asked)
+		return fork == 0 || ha_fault(fault, why.hint, "%s", why.text);
+	return strcmp(text, "0") != 0 || (fork == 0 && may_restore(local)) ||
 		ha_fault_lasting(fault, NULL, "the leader %s no longer has the WAL that this member needs", leader->name);
 }
 

@@ -11,7 +11,8 @@
  * False, with a lasting fault, when the leader has removed it and no archive is named that may have it. What can't be
  * found out is no fault: the server asks for itself.
  *
- * `fork`: from where a rewound member needs WAL; 0 = from the end of its own.
+ * `fork`: from where a rewound member needs WAL; 0 = from the end of its own. A rewind has to read that WAL (E31), so
+ * an archive will not do, and what can't be found out is a passing fault.
  */
 extern bool ha_gap_check(const HaLocal *local, const HaControl *control, HaLsn fork, const HaMember *leader,
 						 const HaKey *key, HaFault *fault);

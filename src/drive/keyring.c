@@ -118,7 +118,8 @@ ha_keyring_step(const char *path, HaKeyStep step, const HaKey *key, HaKeyring *r
 	if (step == HA_KEY_USE)
 		return use(path, key, ring, fault);
 	if (step == HA_KEY_CLAIM && ring->two && !kept && is_young(path))
-		return ha_fault(fault, NULL, "another change of the key began a moment ago: wait for its end");
+		return ha_fault(fault, NULL,
+						"another change of the key began a moment ago: wait for its end, or a minute if it has failed");
 	if (!other_path(next, path, NEXT) || !ha_key_write(next, key))
 		return write_failed(next, fault);
 	ring->also = *key;

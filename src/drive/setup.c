@@ -2,7 +2,6 @@
  * setup.c: see setup.h.
  */
 #include <errno.h>
-#include <libpq-fe.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,6 +10,7 @@
 #include "io/files.h"
 #include "io/login.h"
 #include "io/mac.h"
+#include "io/pgconn.h"
 #include "io/process.h"
 
 #define CONF_BYTES_MAX ((size_t) 4 * 1024 * 1024)
@@ -92,28 +92,13 @@ ha_setup_keep(HaSetup *setup)
 
 /* ---- The role ---- */
 
-/* What PostgreSQL keeps of the password, to be freed; NULL on failure. libpq wants a connection, be it one never made.
- */
-static char *
-make_verifier(const HaKey *key)
-{
-	char password[HA_LOGIN_PASSWORD_SIZE];
-	PGconn *none = PQconnectStart("none");
-	char *verifier = NULL;
-
-	if (ha_login_password(key, password))
-		verifier = PQencryptPasswordConn(none, password, ha_login_role(key), "scram-sha-256");
-	ha_mac_wipe(password, sizeof(password));
-	PQfinish(none);
-	return verifier;
-}
-
 bool
 ha_setup_role(const HaLocal *local, const HaKey *key, HaFault *fault)
 {
 	char postgres[PATH_MAX];
-	char *verifier = make_verifier(key); /* other libraries of the server may keep the statements */
-	char sql[2][2048];					 /* for both roles, so that nobody else makes the second one */
+	char password[HA_LOGIN_PASSWORD_SIZE];
+	char verifier[256]; /* other libraries of the server may keep the statements */
+	char sql[2][2048];	/* for both roles, so that nobody else makes the second one */
 	char input[sizeof(sql)];
 	const char *role = ha_login_role(key);
 	const char *other = strcmp(role, HA_LOGIN_ROLE) == 0 ? HA_LOGIN_ROLE_2 : HA_LOGIN_ROLE;
@@ -154,11 +139,12 @@ ha_setup_role(const HaLocal *local, const HaKey *key, HaFault *fault)
 								NULL};
 	HaProcessJob job = {.argv = argv, .limit_us = SINGLE_LIMIT_US, .input = input};
 	HaProcessEnd end;
-	bool ok = ha_files_path(postgres, local->programs, "postgres") && verifier != NULL &&
+	bool ok = ha_files_path(postgres, local->programs, "postgres") && ha_login_password(key, password) &&
+		ha_pgconn_verifier(password, verifier, sizeof(verifier)) &&
 		ha_login_sql(role, verifier, sql[0], sizeof(sql[0])) && ha_login_sql(other, "", sql[1], sizeof(sql[1])) &&
 		snprintf(input, sizeof(input), "%s%s", sql[0], sql[1]) > 0 && ha_process_run(&job, &end);
 
-	PQfreemem(verifier);
+	ha_mac_wipe(password, sizeof(password));
 	ha_mac_wipe(sql, sizeof(sql));
 	ha_mac_wipe(input, sizeof(input));
 	if (ok)

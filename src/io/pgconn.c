@@ -158,3 +158,15 @@ ha_pgconn_ask(const char *conninfo, const char *password, const char *sql, char 
 	PQfinish(conn);
 	return ok;
 }
+
+bool
+ha_pgconn_verifier(const char *password, char *verifier, size_t size)
+{
+	PGconn *none = PQconnectStart("none"); /* libpq wants a connection, be it one that can't be made */
+	char *made = PQencryptPasswordConn(none, password, "", "scram-sha-256");
+	bool ok = made != NULL && (size_t) snprintf(verifier, size, "%s", made) < size;
+
+	PQfreemem(made);
+	PQfinish(none);
+	return ok;
+}

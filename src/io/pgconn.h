@@ -23,4 +23,7 @@ extern bool (*ha_pgconn_interrupted)(void);
 extern bool ha_pgconn_ask(const char *conninfo, const char *password, const char *sql, char *text, size_t size,
 						  HaUs limit_us, HaFault *fault);
 
+/* What PostgreSQL keeps of a password for SCRAM, made without a server. False without memory or room. */
+extern bool ha_pgconn_verifier(const char *password, char *verifier, size_t size);
+
 #endif

@@ -79,6 +79,9 @@ ha_tail_find(void)
 
 	/* A torn page of a recycled file may show a record of its former life, which recovery knows by its link, too. */
 	more = next != NULL && next->xl_prev + wal_segment_size > lsn && tliInHistory(reader->latestPageTLI, tail.history);
+
+	/* Replay has gone past the end of its timeline: no record of the next one links to that (058_archive_hiccup.pl). */
+	more = more && tliOfPointInHistory(lsn - 1, tail.history) <= replayed;
 	XLogReaderFree(reader);
 	list_free_deep(tail.history);
 	return more || tail.unreadable ? 0 : lsn;

@@ -1,5 +1,5 @@
 # E27, S49: members return to a leader that was cloned meanwhile, and has neither their next WAL nor the history files
-# between. With an archive the old leader is rewound, and replays nothing of what it has discarded. Without one a member
+# between. An archive does not help the old leader, and it replays nothing of what it has discarded: it is cloned, or
 # says that it needs a clone, stays whole, and can lead when nobody else does.
 # Rare: left to CI.
 use strict;
@@ -10,7 +10,8 @@ use HaOps;
 for my $archive (0, 1)
 {
 	my $cluster = HaOps->new(nodes => 3, witnesses => 2,
-		options => "pg_haops.election_timeout = 1s\npg_haops.heartbeat_interval = 100ms\nautovacuum = off");
+		options => "pg_haops.election_timeout = 1s\npg_haops.heartbeat_interval = 100ms\nautovacuum = off\n"
+		  . "pg_haops.auto_clone = $archive");
 	my $old = $cluster->until_writable;
 	my $kept = $cluster->dir . '/archive';
 
@@ -39,11 +40,12 @@ for my $archive (0, 1)
 	{
 		$cluster->until_streaming($old, $leader);
 		is($cluster->sql($old, 'SELECT count(*) FROM t'), '10', 'with an archive it follows, with the right rows');
+		like($cluster->log_of($old), qr/no longer has the WAL/, 'E31: by a clone, because a rewind could not read it');
 		next;
 	}
 	$cluster->until_true(sub { ($cluster->run('pg_haops', 'status', '--data', $cluster->data($leader)))[1] =~
 		/no longer has the WAL.*rejoin --clone/s && defined $cluster->sql_or_error($old, 'SELECT') }, 'it says so');
-	pass('without an archive status names the clone');
+	pass('without auto_clone status names the clone');
 	$cluster->power_off($leader);
 	$cluster->pass_time(6);
 	like(($cluster->run('pg_haops', 'failover', '--force', '--data', $cluster->data($old)))[2], qr/restart its server/,
