@@ -182,6 +182,7 @@ sub build
 			if $member->{witness};
 		next if $member->{witness};
 		$self->program($member, 'join', '--key', $key, '--through', $through, $self->place_of($member), '--start');
+		$self->let_clients_in($member) if $self->{plain};	# the lines of pg_haops are the first ones again
 	}
 	return;
 }
