@@ -214,6 +214,7 @@ COMMENT ON COLUMN haops.alert_evaluation.since IS 'when the column known changed
 
 GRANT SELECT ON haops_internal.alert_due, haops.alert_rule, haops_internal.alert, haops.alert_notification,
 	haops.alert_silence, haops.alerts, haops.alert_history, haops.alert_evaluation TO pg_monitor, haops_operator;
-GRANT INSERT, UPDATE, DELETE ON haops.alert_rule, haops.alert_silence TO haops_operator;
+GRANT INSERT, UPDATE, DELETE ON haops.alert_rule TO haops_operator;
+GRANT INSERT (matchers, starts_at, ends_at, comment), UPDATE (ends_at), DELETE ON haops.alert_silence TO haops_operator;
 GRANT EXECUTE ON FUNCTION haops.silence(interval, text, jsonb), haops.unsilence(bigint),
 	haops_internal.alert_rule_check(text, boolean), haops_internal.alert_template_check(text) TO haops_operator;

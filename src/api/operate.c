@@ -108,6 +108,11 @@ ask(const HaStatus *status, HaRequest *request)
 	char what[HA_EVENT_TEXT_SIZE];
 	HaReply reply;
 
+	if (InSecurityRestrictedOperation()) /* the trail would name whoever's session this is */
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+			 errmsg("the cluster can't be changed by an alert rule, or within another security-restricted operation")));
 	snprintf(request->asker, sizeof(request->asker), "role %.63s from %.50s",
 			 GetUserNameFromId(GetSessionUserId(), false), host != NULL ? host : "this server");
 	if (!ask_until_led(request, &reply))

@@ -53,9 +53,9 @@ term_passes(HaEngine *engine, HaMessage *m)
 	if (m->term <= node->hard.term ||
 		(m->type == HA_MESSAGE_PREVOTE_R && (m->refusal != HA_REFUSAL_TERM || m->term <= node->term_seen)))
 		return true;
-	if (now_us < engine->witness_term_us)
+	if (now_us - engine->witness_term_us < TERM_PAUSE_TIMEOUTS * (HaUs) node->times.election_timeout_ms * HA_US_PER_MS)
 		return false;
-	engine->witness_term_us = now_us + TERM_PAUSE_TIMEOUTS * (HaUs) node->times.election_timeout_ms * HA_US_PER_MS;
+	engine->witness_term_us = now_us;
 	if (m->term > node->hard.term + TERM_STEP_MAX && m->term > node->term_seen + TERM_STEP_MAX)
 		m->term = (node->hard.term > node->term_seen ? node->hard.term : node->term_seen) + TERM_STEP_MAX;
 	return true;

@@ -120,6 +120,8 @@ tell_notes(HaEngine *engine)
 			.value = note->value,
 		};
 
+		if (note->kind == HA_NOTE_ELECTED)
+			engine->witness_term_us = engine->node.now.boot_us;
 		if (is_repeated(engine, &record))
 			continue;
 		ha_note_text(note, member != NULL ? member->name : NULL, text, sizeof(text));

@@ -93,7 +93,8 @@ read_wal(Search *search, HaLsn from, const char *option, void (*hear)(void *, co
 	const HaHints *hints = search->hints;
 	const HaWaldump dump = {hints->local->programs, hints->directory, hints->segment_bytes, hear, search};
 
-	return ha_waldump_follow(&dump, &hints->hard->history, from, option, fault);
+	/* pg_rewind has read what was replayed; the history may name timelines that were never received. */
+	return ha_waldump_follow(&dump, &hints->hard->history, from, 0, option, fault);
 }
 
 bool

@@ -162,12 +162,12 @@ hear_copy(void *found, const char *line)
  * it.
  */
 static bool
-can_replay(HaRejoin *r, const HaDivergence *d)
+can_replay(HaRejoin *r, const HaDivergence *d, HaLsn until)
 {
 	bool found = false;
 	const HaWaldump dump = {r->local->programs, r->work, r->control.segment_bytes, hear_copy, &found};
 
-	return ha_waldump_follow(&dump, &r->leader.config.history, d->checkpoint, "--rmgr=Database", r->fault) &&
+	return ha_waldump_follow(&dump, &r->leader.config.history, d->checkpoint, until, "--rmgr=Database", r->fault) &&
 		(!found ||
 		 ha_fault_lasting(r->fault, NULL,
 						  "a database was moved or copied file by file, which can't be replayed after a rewind"));
@@ -194,7 +194,7 @@ rewind_once(HaRejoin *r)
 		r->marker.tries = tries; /* nothing was changed */
 		ha_rejoin_mark(r, HA_MARKER_REWIND, HA_MARKER_WORK);
 	}
-	return ok && mend_wal(r, &divergence) && fetch_rest(r, &rewind, from) && can_replay(r, &divergence);
+	return ok && mend_wal(r, &divergence) && fetch_rest(r, &rewind, from) && can_replay(r, &divergence, from);
 }
 
 HaRejoinResult

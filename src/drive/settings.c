@@ -279,7 +279,7 @@ add_tls(const HaLocal *local, char *block, HaFault *fault)
 		return ha_fault(fault, "use one that was built --with-ssl=openssl, as all packages are",
 						"this PostgreSQL can't encrypt connections");
 	return ha_certificate_make(local->data, fault) && ha_conffile_add(block, BLOCK_SIZE, "ssl", "on") &&
-		ha_conffile_add(block, BLOCK_SIZE, "ssl_cert_file", HA_CERTIFICATE) &&
+		ha_conffile_add(block, BLOCK_SIZE, "ssl_cert_file", HA_CERTIFICATE_KEY) &&
 		ha_conffile_add(block, BLOCK_SIZE, "ssl_key_file", HA_CERTIFICATE_KEY);
 }
 

@@ -27,8 +27,8 @@ extern void ha_waldump_name(HaTli tli, HaLsn lsn, uint32_t segment_bytes, char n
 /* Reads a timeline from `from` to its end, with one more option. False with a fault; a lasting one: it has no file. */
 extern bool ha_waldump_read(const HaWaldump *dump, HaTli tli, HaLsn from, const char *option, HaFault *fault);
 
-/* The same for all timelines of a history from `from` on. It may name some that have no file; the fault never lasts. */
-extern bool
-ha_waldump_follow(const HaWaldump *dump, const HaHistory *history, HaLsn from, const char *option, HaFault *fault);
+/* The same for all timelines of a history from `from` on. A lasting fault: a file before `needed` is missing. */
+extern bool ha_waldump_follow(const HaWaldump *dump, const HaHistory *history, HaLsn from, HaLsn needed,
+							  const char *option, HaFault *fault);
 
 #endif

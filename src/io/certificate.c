@@ -88,7 +88,8 @@ ha_certificate_make(const char *directory, HaFault *fault)
 	ok = (key = make_key()) != NULL && (certificate = make_certificate(key)) != NULL &&
 		(key_pem = BIO_new(BIO_s_mem())) != NULL && (pem = BIO_new(BIO_s_mem())) != NULL &&
 		PEM_write_bio_PrivateKey(key_pem, key, NULL, NULL, 0, NULL, NULL) == 1 &&
-		PEM_write_bio_X509(pem, certificate) == 1 && write_pem(key_path, key_pem) && write_pem(certificate_path, pem);
+		PEM_write_bio_X509(key_pem, certificate) == 1 && PEM_write_bio_X509(pem, certificate) == 1 &&
+		write_pem(key_path, key_pem) && write_pem(certificate_path, pem);
 	BIO_free(pem);
 	BIO_free(key_pem);
 	X509_free(certificate);

@@ -316,6 +316,8 @@ collect(const HaRule *rule, HaOutcome *outcome)
 		outcome->count += finding_of(rule, SPI_tuptable->vals[i], form, column, &outcome->finding[outcome->count]);
 	if (outcome->count == HA_RULE_ROWS_MAX)
 		outcome->why = psprintf("the query returned at least %d alerts; only these are used", HA_RULE_ROWS_MAX);
+	else if (SPI_processed == ROWS_READ_MAX)
+		outcome->why = psprintf("only the first %d rows of the query are looked at", ROWS_READ_MAX);
 }
 
 /*

@@ -83,6 +83,21 @@ closes(const AlterDatabaseStmt *statement)
 	return false;
 }
 
+/* Workers and members set what is known to disturb them. Nobody can know all that might. */
+static void
+set_for_database(const AlterDatabaseSetStmt *statement)
+{
+	VariableSetKind kind = statement->setstmt->kind;
+
+	if (strcmp(statement->dbname, HA_LOGIN_DATABASE) == 0 && (kind == VAR_SET_VALUE || kind == VAR_SET_CURRENT) &&
+		!superuser())
+		ereport(ERROR,
+				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				 errmsg("members of the cluster connect to the database \"%s\": only a superuser gives it settings",
+						statement->dbname),
+				 errhint("Use ALTER ROLE ... IN DATABASE ... SET.")));
+}
+
 static void
 rename_object(const RenameStmt *statement)
 {
@@ -142,6 +157,9 @@ look_at(const Node *statement)
 		case T_AlterDatabaseStmt:
 			if (closes((const AlterDatabaseStmt *) statement))
 				keep_database(((const AlterDatabaseStmt *) statement)->dbname);
+			break;
+		case T_AlterDatabaseSetStmt:
+			set_for_database((const AlterDatabaseSetStmt *) statement);
 			break;
 		case T_DropdbStmt:
 			keep_database(((const DropdbStmt *) statement)->dbname);

@@ -9,9 +9,13 @@
 
 #include "server/workers.h"
 
+#include <signal.h>
+#include <sys/stat.h>
+
 #include "access/xact.h"
 #include "drive/keyring.h"
 #include "executor/spi.h"
+#include "io/certificate.h"
 #include "io/login.h"
 #include "io/mac.h"
 #include "libpq/crypt.h"
@@ -122,6 +126,25 @@ change_roles(const HaKeyring *ring)
 	}
 }
 
+/* Whoever had the old key could read the old certificate's (io/certificate.h). */
+static void
+renew_certificate(const char *key_path)
+{
+	struct stat key;
+	struct stat certificate;
+	HaFault fault = {.text = ""};
+
+	if (strcmp(GetConfigOption("ssl_cert_file", false, false), HA_CERTIFICATE_KEY) != 0 || stat(key_path, &key) != 0 ||
+		stat(HA_CERTIFICATE_KEY, &certificate) != 0 ||
+		(certificate.st_mtime != key.st_mtime ? certificate.st_mtime > key.st_mtime :
+												certificate.st_mtim.tv_nsec >= key.st_mtim.tv_nsec))
+		return;
+	if (!ha_certificate_make(DataDir, &fault))
+		elog(ERROR, "pg_haops: %s", fault.text);
+	ereport(LOG, (errmsg("pg_haops: this server has a new TLS certificate, because the cluster has a new key")));
+	kill(PostmasterPid, SIGHUP);
+}
+
 static void
 in_transaction(void (*act)(const HaKeyring *ring), const HaKeyring *ring)
 {
@@ -155,6 +178,8 @@ ha_worker_login_main(Datum arg)
 	SetConfigOption("log_min_error_statement", "panic", PGC_SUSET, PGC_S_OVERRIDE);
 	in_transaction(end_sessions, &ring);
 	in_transaction(change_roles, &ring);
+	if (!ring.two)
+		renew_certificate(path);
 	ha_keyring_wipe(&ring);
 	pg_atomic_write_u32(&ha_shmem->login_done, 1);
 }

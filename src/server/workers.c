@@ -92,6 +92,7 @@ ha_workers_begin_session(const char *name)
 		{"application_name", name},
 	};
 
+	SetSessionAuthorization(GetAuthenticatedUserId(), true);
 	for (size_t i = 0; i < lengthof(setting); i++)
 	{
 		if (GetConfigOption(setting[i][0], true, false) != NULL)

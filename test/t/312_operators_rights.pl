@@ -37,6 +37,10 @@ my $refused = $cluster->sql_or_error($leader, "$alice; SELECT haops.set_sync(2, 
 ok(!defined $refused, 'a change that is refused');
 unlike(($cluster->run('pg_haops', 'status', '--events', '--data', $cluster->data($leader)))[1], qr/commits wait for 2/,
 	'is none in the trail');
+$cluster->sql($leader, q{CREATE FUNCTION pauses() RETURNS text SECURITY DEFINER RETURN haops.pause();
+	INSERT INTO haops.alert_rule (name, query, enabled) VALUES ('pauses', 'SELECT public.pauses()', false)});
+like($cluster->sql($leader, "SELECT note FROM haops.preview_alert('pauses')"), qr/can't be changed by an alert rule/,
+	"nobody changes the cluster under a worker's name");
 
 # ---- Settings ----
 

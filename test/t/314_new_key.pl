@@ -76,7 +76,20 @@ sub under_load
 	return $out;
 }
 
+sub shown_by
+{
+	my @ask = ('sh', '-c', 'openssl s_client -starttls postgres -connect $0 </dev/null',
+		$cluster->place($_[0], 'port'));
+	return (($cluster->run(@ask))[1] =~ /BEGIN CERTIFICATE(.*)END CERTIFICATE/s)[0] // die 'no certificate';
+}
+
+my %certificate = map { $_ => shown_by($_) } $cluster->names;
+unlike($cluster->logs, qr/new TLS certificate/, 'a certificate stays as long as the key');
 under_load('a new key', 'n1', 'rotate-key', '--data', $cluster->data('n2'));
+for my $name ($cluster->names)
+{
+	$cluster->until_true(sub { shown_by($name) ne $certificate{$name} }, "$name has a new certificate");
+}
 
 my $new = key_of('n1');
 isnt($new, slurp("$dir/stolen"), 'the key is another');

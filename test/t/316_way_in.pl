@@ -31,7 +31,9 @@ for my $statement ('ALTER DATABASE postgres CONNECTION LIMIT 0', 'ALTER DATABASE
 		'-c', 'SET SESSION AUTHORIZATION bob', '-c', $statement);
 	is(log_in(), "1\n", $statement);
 }
-$cluster->sql('n1', "SET SESSION AUTHORIZATION bob; ALTER DATABASE postgres SET local_preload_libraries = 'nothing'");
+$cluster->sql_or_error('n1', "SET SESSION AUTHORIZATION bob; ALTER DATABASE postgres SET work_mem = '64kB'");
+like($cluster->{error}, qr/only a superuser gives it settings/, 'its owner sets nothing for the members');
+$cluster->sql('n1', "ALTER DATABASE postgres SET local_preload_libraries = 'nothing'");
 is(log_in(), "1\n", 'nor by a library that is not there');
 $cluster->sql_or_error('n1', 'SELECT 1');
 like($cluster->{error}, qr/nothing/, 'which keeps others out');

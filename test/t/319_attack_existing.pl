@@ -36,6 +36,7 @@ SKIP:
 {
 	skip 'all encodings can be converted', 1 if $cluster->sql('n1', "SELECT pg_char_to_encoding('MULE_INTERNAL')") < 0;
 	$cluster->sql('n1', "CREATE DATABASE latin ENCODING LATIN1 LOCALE 'C' TEMPLATE template0");
+	$cluster->sql('n1', 'CREATE ROLE bob; ALTER DATABASE postgres SET session_authorization = bob');
 	$cluster->run_ok('psql', '-XAtq', '-h', $cluster->dir, '-p', $cluster->node('n1')->{port}, 'latin',
 		'-c', 'ALTER DATABASE postgres SET client_encoding = MULE_INTERNAL');
 	is(($cluster->run(@rotate))[0], 0, 'workers and members connect all the same');

@@ -396,6 +396,7 @@ test_a_witness_leaves_nothing_behind(void **state)
 								 .record = {{.key = {1, 1, 9999, INT64_C(4) << 50}, .kind = HA_NOTE_FENCED}}};
 	HaId leader = crew_leader();
 	const HaNode *node = ha_engine_node(crew[leader].engine);
+	HaUs until_us = ha_clock_now().boot_us + CREW_LIMIT_US;
 	Caller caller = call_as_thief(leader, 99);
 	HaWriter writer = ha_writer(caller.bytes, sizeof(caller.bytes));
 
@@ -403,10 +404,11 @@ test_a_witness_leaves_nothing_behind(void **state)
 	ha_session_begin(&caller.session, HA_FRAME_EVENTS, &writer);
 	ha_put_event_batch(&writer, &batch);
 	put_all(&caller, ha_frame_end(&writer));
-	for (int i = 0; i < 10; i++)
+	for (int i = 0; i<10; i += node->term_seen> 1000)
 	{
 		HaTerm far = node->hard.term + HA_TERM_JUMP_MAX;
 
+		assert_true(ha_clock_now().boot_us < until_us);
 		say(&caller, (HaMessage){.type = HA_MESSAGE_HEARTBEAT_R, .term = far});
 		say(&caller, (HaMessage){.type = HA_MESSAGE_VOTE, .term = far, .version = {far, 1}, .token = {far, 1}});
 	}
