@@ -27,7 +27,7 @@
 #define OPTIONS \
 	"PGOPTIONS=-c jit=off -c role=none -c search_path=pg_catalog,pg_temp -c default_transaction_read_only=off" \
 	" -c statement_timeout=0 -c lock_timeout=0 -c idle_session_timeout=0 -c default_transaction_deferrable=off" \
-	" -c default_transaction_isolation=read\\ committed"
+	" -c default_transaction_isolation=read\\ committed -c work_mem=64MB"
 
 /*
  * The rewind may be given up, and the member lead with this data: it must be on the disk. The library, which sees to

@@ -205,7 +205,7 @@ ha_replay_look(void)
 	if (count > 0)
 		ereport(LOG,
 				(errmsg("pg_haops: transactions that hold up the replay are cancelled: %d", count),
-				 errdetail("The cluster has no leader, and this member can't vote before it has replayed its WAL.")));
+				 errdetail("The cluster takes no writes before this member has replayed its WAL.")));
 	kill(startup->pid, SIGUSR1); /* it may sleep for a second before it looks again */
 	return true;
 }

@@ -20,6 +20,7 @@ typedef struct Found
 	XLogRecPtr restart_lsn;
 	pid_t user; /* the process that has it now, 0 = none */
 	bool lost;
+	bool holds_rows;
 } Found;
 
 /* The slots of ours that there are; also how many more could be made. */
@@ -45,6 +46,7 @@ find_slots(Found *found, int *room)
 		f->restart_lsn = slot->data.restart_lsn;
 		f->user = ha_slot_user(slot);
 		f->lost = ha_slot_is_lost(slot);
+		f->holds_rows = TransactionIdIsValid(slot->data.xmin) || TransactionIdIsValid(slot->data.catalog_xmin);
 		SpinLockRelease(&slot->mutex);
 		count++;
 	}
@@ -116,6 +118,23 @@ move_slot(const Found *found, XLogRecPtr to)
 	ReplicationSlotsComputeRequiredLSN();
 }
 
+/*
+ * E32: a slot keeps the xmin of its last hot_standby_feedback, and a standby sends those of its slots on. What was left
+ * when this member led would hold up VACUUM on every later leader. 069_feedback.pl watches it.
+ */
+static void
+forget_feedback(const Found *found)
+{
+	ha_slot_acquire(found->name);
+	SpinLockAcquire(&MyReplicationSlot->mutex);
+	MyReplicationSlot->data.xmin = MyReplicationSlot->effective_xmin = InvalidTransactionId;
+	MyReplicationSlot->data.catalog_xmin = MyReplicationSlot->effective_catalog_xmin = InvalidTransactionId;
+	SpinLockRelease(&MyReplicationSlot->mutex);
+	ReplicationSlotMarkDirty();
+	ReplicationSlotRelease();
+	ReplicationSlotsComputeRequiredXmin(false);
+}
+
 /* A member's slot is for the member, in its present life: who else has it is ended, and the slot is free again. */
 static void
 end_stranger(const HaMember *member, const Found *found)
@@ -183,8 +202,12 @@ ha_slots_keep(const HaStatus *status)
 			found[i].name[0] = '\0';
 			room++;
 		}
-		else if (member != NULL && RecoveryInProgress())
+		else if (RecoveryInProgress())
+		{
 			move_slot(&found[i], safe_position(status, member));
+			if (found[i].holds_rows)
+				forget_feedback(&found[i]);
+		}
 	}
 	make_missing(status, found, count, room);
 	pfree(found);

@@ -27,6 +27,7 @@ typedef struct SimTerm
 	int promoted;				 /* record with which the promotion began, -1 = none yet */
 	int acked;					 /* last record acknowledged under a synchronous rule, -1 = none */
 	uint8_t vote[SIM_HOSTS_MAX]; /* of each host's present life: host + 1 */
+	HaSet voters[SIM_HOSTS_MAX]; /* for each host, in whatever life of theirs */
 } SimTerm;
 
 /* A value of the configuration that a leader wrote. */

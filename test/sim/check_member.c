@@ -154,6 +154,8 @@ granted_to(SimWorld *w, const SimHost *h, HaSet among)
 	{
 		const SimHost *other = sim_host_of(w, &h->node.hard.config, ha_set_first(s));
 
+		if (other == NULL) /* it has joined anew since: what it voted before counts */
+			granted |= t->voters[h->index] & ha_set_of(ha_set_first(s));
 		/* The own vote is on its way to the disk in this very step, when nobody else votes. */
 		if (other != NULL && (t->vote[other->index] == h->index + 1 || (other == h && h->node.hard.voted_for == h->id)))
 			granted |= ha_set_of(ha_set_first(s));
@@ -286,6 +288,7 @@ voted(SimWorld *w, const SimHost *h, const SimHost *candidate, HaTerm term)
 		sim_fail(w, h, "one_vote_per_term", "voted for h%u in term %llu, now for h%u (R7)", t->vote[h->index] - 1,
 				 (unsigned long long) term, candidate->index);
 	t->vote[h->index] = (uint8_t) (candidate->index + 1);
+	t->voters[candidate->index] |= ha_set_of(h->id);
 	if (h->durable.term != term || h->durable.voted_for == 0)
 		sim_fail(w, h, "sent_is_durable", "a vote that is not on disk (R3)");
 	if (h->durable.config.paused && candidate->id != h->durable.config.leader)

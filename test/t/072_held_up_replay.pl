@@ -49,5 +49,19 @@ for my $case (
 }
 is($cluster->sql($cluster->until_writable, 'SELECT count(*) FROM t'), '500', 'nothing was lost');
 
+# ---- Commits can't do without it, and its connection breaks ----
+
+my $leader = $cluster->until_writable;
+my ($standby) = $cluster->others($leader);
+$cluster->sql($leader, $_) for 'CREATE EXTENSION pg_haops', 'SELECT haops.set_sync(1, 1)';
+$cluster->until_synchronous($standby);
+my $reader = $cluster->session($standby);
+$reader->do('BEGIN; SELECT count(*) FROM t');
+$cluster->sql($leader, 'ALTER TABLE t ADD COLUMN k int');
+until_held_up($standby, qr/^Lock/);
+$cluster->sql($leader, 'SELECT pg_terminate_backend(pid, 20000) FROM pg_stat_replication');
+$cluster->until_streaming($standby, $leader);
+is($cluster->until_writable, $leader, 'a report does not keep the receiver from starting again');
+
 undef $cluster;
 done_testing();
