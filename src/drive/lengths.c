@@ -81,7 +81,12 @@ walk_all(const Walk *w)
 static bool
 write_one(void *self, const char *path, const char *name, uint64_t length)
 {
-	(void) path;
+	const char *file = strrchr(path, '/');
+	char init[PATH_MAX];
+
+	snprintf(init, sizeof(init), "%.*s_init", (int) ((size_t) (file - path) + strcspn(file, ".")), path);
+	if (ha_files_exists(init))
+		return truncate(path, 0) == 0;
 	return fprintf(self, "%" PRIu64 " %s\n", length, name) > 0;
 }
 

@@ -14,7 +14,11 @@
 
 #define HA_LENGTHS_FILE "lengths"
 
-/* Writes down, in the state directory, the length of each relation's file below `data`. */
+/*
+ * Writes down, in the state directory, the length of each relation's file below `data`. Unlogged relations are emptied,
+ * as any recovery would: no WAL names their pages, and the leader may have given the file's number to another table
+ * (E33).
+ */
 extern bool ha_lengths_keep(const char *state, const char *data, HaFault *fault);
 
 /* Cuts the files below `directory` that are longer than they were. One that was not there becomes empty. */

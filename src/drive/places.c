@@ -79,6 +79,34 @@ is_wal(const char *link)
 	return name != NULL && strcmp(name + 1, WAL) == 0;
 }
 
+/* Keeps the place in `shared` when several versions have their folders there. */
+static bool
+count_versions(const char *link, const char *place, void *shared)
+{
+	DIR *dir = is_wal(link) ? NULL : opendir(place);
+	const struct dirent *entry;
+	int count = 0;
+
+	while (dir != NULL && (entry = readdir(dir)) != NULL)
+		count += strncmp(entry->d_name, "PG_", 3) == 0;
+	if (dir != NULL)
+		closedir(dir);
+	if (count > 1)
+		snprintf(shared, PATH_MAX, "%s", place);
+	return true;
+}
+
+bool
+ha_places_are_own(const char *directory, HaFault *fault)
+{
+	char shared[PATH_MAX] = "";
+
+	return for_each(directory, count_versions, shared, fault) &&
+		(shared[0] == '\0' ||
+		 ha_fault(fault, NULL, "another version of PostgreSQL has data in \"%s\", which would be lost: move it away",
+				  shared));
+}
+
 /* pg_basebackup wants an equals sign escaped. */
 static void
 append_escaped(char *text, size_t size, const char *path)
@@ -124,7 +152,7 @@ map(const char *link, const char *place, void *self)
 bool
 ha_places_map(const char *directory, HaClone *clone, HaFault *fault)
 {
-	return for_each(directory, map, clone, fault);
+	return ha_places_are_own(directory, fault) && for_each(directory, map, clone, fault);
 }
 
 void
@@ -138,7 +166,7 @@ ha_places_forget(HaClone *clone)
 
 /* ---- Changing places ---- */
 
-/* A tablespace's folder can hold those of other versions, and a mounted one what belongs to the file system. */
+/* A mounted folder also holds what belongs to the file system. */
 static bool
 belongs(const char *link, const char *name)
 {

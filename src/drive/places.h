@@ -15,6 +15,9 @@
 
 #include "drive/clone.h"
 
+/* E34: false, with a passing fault, when a rewind or a clone would remove what is not this server's. */
+extern bool ha_places_are_own(const char *directory, HaFault *fault);
+
 /* Tells the copy where to put them: clone->mapping and clone->wal, to be freed by ha_places_forget(). */
 extern bool ha_places_map(const char *directory, HaClone *clone, HaFault *fault);
 extern void ha_places_forget(HaClone *clone);

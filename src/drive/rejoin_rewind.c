@@ -14,6 +14,7 @@
 #include "drive/gap.h"
 #include "drive/hints.h"
 #include "drive/lengths.h"
+#include "drive/places.h"
 #include "drive/rejoin_parts.h"
 #include "drive/rewind.h"
 #include "drive/waldump.h"
@@ -250,7 +251,7 @@ rewindable(HaRejoin *r)
 	if (!r->control.checksums && !r->control.wal_log_hints)
 		return ha_fault_lasting(r->fault, NULL,
 								"pg_rewind needs data checksums or wal_log_hints, and this directory has neither");
-	if (!ha_aside_possible(r->local->data, r->fault))
+	if (!ha_aside_possible(r->local->data, r->fault) || !ha_places_are_own(r->local->data, r->fault))
 		return false;
 	if (ha_files_path(label, r->local->data, "backup_label") && ha_files_exists(label))
 		return ha_fault_lasting(r->fault, NULL, "the directory is an unfinished copy");

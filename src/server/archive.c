@@ -4,6 +4,7 @@
 #include "server/compat.h"
 
 #include "access/xlog.h"
+#include "common/controldata_utils.h"
 #include "server/archive.h"
 #include "server/gate.h"
 #include "server/guc.h"
@@ -18,12 +19,23 @@ holds_lease(void)
 	return !ha_preflight_member || ha_gate_look(&view) == HA_GATE_OPEN;
 }
 
+static bool
+is_shut_down(void)
+{
+	bool whole;
+	ControlFileData *control = get_controlfile(DataDir, &whole);
+	bool down = whole && control->state == DB_SHUTDOWNED;
+
+	pfree(control);
+	return down;
+}
+
 /* Asked before every file. */
 static bool
 configured(HA_ARCHIVE_NO_ARGS)
 {
 	static bool waits = false;
-	bool may = holds_lease();
+	bool may = holds_lease() || (pg_atomic_read_u32(&ha_shmem->stopped_with_lease) != 0 && is_shut_down());
 
 	if (ha_guc_archive_command == NULL || ha_guc_archive_command[0] == '\0')
 	{

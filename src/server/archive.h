@@ -7,6 +7,9 @@
  * wait, as after a failed command. A server that becomes a standby does not archive the files that were waiting. On a
  * server without a cluster the command runs as PostgreSQL would run it.
  *
+ * A leader that is stopped gives its lease up at once, and PostgreSQL then ends the segment. Nobody else would archive
+ * that one, so this server does, after its shutdown checkpoint.
+ *
  * There is nothing to call: PostgreSQL loads the module by its name in the archiver process.
  */
 #ifndef HA_SERVER_ARCHIVE_H

@@ -171,6 +171,7 @@ init_atomics(void)
 		&s->login_asked,
 		&s->login_done,
 		&s->checkpoint_asked,
+		&s->stopped_with_lease,
 		&s->log_head,
 		&s->log_tail,
 		&s->startup_proc,

@@ -203,8 +203,9 @@ typedef struct HaShmem
 	pg_atomic_uint32 misconfigured;	  /* configuration.h */
 	pg_atomic_uint32 promotion_asked; /* promotion.h */
 	pg_atomic_uint32 promotion_refused;
-	pg_atomic_uint32 checkpoint_tli; /* of the last complete checkpoint */
-	pg_atomic_uint64 history_start;	 /* where the timeline history_tli began; written before it */
+	pg_atomic_uint32 stopped_with_lease; /* archive.h */
+	pg_atomic_uint32 checkpoint_tli;	 /* of the last complete checkpoint */
+	pg_atomic_uint64 history_start;		 /* where the timeline history_tli began; written before it */
 	pg_atomic_uint32 history_tli;
 
 	/* Whose latch to set: index of the PGPROC + 1, 0 = not running. Written by each. */

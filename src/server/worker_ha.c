@@ -211,6 +211,9 @@ see_the_others_off(void)
 static void
 end(HaResignReason reason)
 {
+	HaGateView view;
+
+	pg_atomic_write_u32(&ha_shmem->stopped_with_lease, ha_gate_look(&view) == HA_GATE_OPEN);
 	if (engine != NULL)
 	{
 		make_resignation(reason);

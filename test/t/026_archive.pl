@@ -109,6 +109,15 @@ pass('R39: without its workers, too, a primary without the lease decodes no more
 kill 'CONT', @workers;
 $cluster->until_streaming($new, $third_leader);
 
+# ---- Stopped ----
+
+$cluster->sql($third_leader, 'INSERT INTO t VALUES (1)');
+my $last = $cluster->sql($third_leader, 'SELECT pg_walfile_name(pg_current_wal_lsn())');
+$cluster->stop($third_leader);
+ok(-s "$archive/$last", 'a leader that is stopped leaves no hole in the archive');
+$cluster->start($third_leader);
+$cluster->until_writable;
+
 # ---- Not asked ----
 
 my $sentence = qr/^warning\s+WAL is archived without a look at the lease\n\s+-> set archive_library = 'pg_haops'/m;

@@ -11,6 +11,7 @@ my ($new) = $cluster->others($old);
 my $fed = 'SELECT count(xmin) FROM pg_replication_slots';
 
 $cluster->until_true(sub { $cluster->sql($old, $fed) }, 'feedback has come');
+$cluster->sql($old, 'CHECKPOINT');    # saves the slot
 $cluster->run_ok('pg_haops', 'switchover', '--data', $cluster->data($old));
 $cluster->until_true(sub { $cluster->sql($new, $fed) }, 'and comes to the new leader');
 $cluster->sql($new, $_) for 'CREATE TABLE t AS SELECT generate_series(1, 1000)', 'DELETE FROM t';
