@@ -2,6 +2,7 @@
  * doctor_local.c: what doctor looks at on this machine; see findings.h.
  */
 #include <errno.h>
+#include <glob.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -271,6 +272,29 @@ check_supervisor(const HaReach *reach, HaFindings *findings)
 						unit.restart);
 }
 
+/* Such as root's copy of a configuration file, or lost+found. The folders of databases are PostgreSQL's alone. */
+static void
+check_readable(const HaReach *reach, HaFindings *findings)
+{
+	static const char *const below[] = {"*", "pg_wal/*", "pg_tblspc/*/*"};
+
+	for (size_t i = 0; i < sizeof(below) / sizeof(below[0]); i++)
+	{
+		char pattern[PATH_MAX];
+		glob_t found;
+
+		if (!ha_files_path(pattern, reach->local.data, below[i]) || glob(pattern, 0, NULL, &found) != 0)
+			continue;
+		for (size_t k = 0; k < found.gl_pathc; k++)
+		{
+			if (access(found.gl_pathv[k], R_OK) != 0 && errno == EACCES)
+				ha_findings_add(findings, HA_FINDING_BAD, "remove it, or give it to the server's user",
+								"\"%s\" can't be read: no member could be rewound from this one", found.gl_pathv[k]);
+		}
+		globfree(&found);
+	}
+}
+
 void
 ha_doctor_local(HaReach *reach, HaFindings *findings)
 {
@@ -285,6 +309,7 @@ ha_doctor_local(HaReach *reach, HaFindings *findings)
 		return;
 	}
 	check_settings(reach, findings);
+	check_readable(reach, findings);
 	check_space(reach, findings);
 	check_supervisor(reach, findings);
 }

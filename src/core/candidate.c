@@ -155,6 +155,7 @@ ha_candidate_campaign(HaNode *node, HaEffects *fx, HaToken token)
 	node->campaign_us = HA_US_NEVER;
 	node->campaign_at_end = false;
 	node->token = token;
+	node->answered = node->ahead = 0;
 	node->granted = node->vouched = ha_node_self(node);
 	node->proposed = (node->hard.term > node->term_seen ? node->hard.term : node->term_seen) + 1;
 
@@ -170,6 +171,31 @@ won(const HaNode *node)
 
 	return ha_majority_joint(node->granted, config->voters, config->voters_previous) &&
 		ha_data_quorum(&config->rule, config->leader, node->granted & data);
+}
+
+/* The other data voters, without a leader that this member has heard and lost: the failover does not wait for that one.
+ */
+static HaSet
+rivals(const HaNode *node)
+{
+	const HaConfig *config = &node->hard.config;
+	HaSet lost = node->summary_count > 0 ? ha_set_of(config->leader) : 0;
+
+	return ha_config_data_voters(config) & ~ha_node_self(node) & ~lost;
+}
+
+/*
+ * R15: in asynchronous mode any majority elects, also one of witnesses and members that are behind. So a pre-vote gives
+ * all data voters a moment to answer, and one with more WAL some time to be elected itself.
+ */
+static bool
+stands_back(const HaNode *node)
+{
+	if (node->hard.config.rule.sync || node->token.term != 0)
+		return false;
+	if (node->ahead != 0)
+		return node->now.boot_us - node->behind_us < YIELD_TIMEOUTS * ha_node_timeout_us(node);
+	return (rivals(node) & ~node->answered) != 0 && node->now.boot_us < node->phase_until_us - prevote_us(node) / 2;
 }
 
 /* Takes the new term, votes for itself, and asks the others. */
@@ -215,7 +241,7 @@ ha_candidate_progress(HaNode *node, HaEffects *fx)
 		ha_candidate_drop(node, fx); /* something prevents it from leading meanwhile (R18) */
 		return;
 	}
-	if (node->phase == HA_PHASE_PREVOTE && won(node))
+	if (node->phase == HA_PHASE_PREVOTE && won(node) && !stands_back(node))
 	{
 		node->phase = HA_PHASE_MEASURE;
 		node->phase_until_us = node->now.boot_us + vote_us(node);
@@ -265,6 +291,21 @@ count_grant(HaNode *node, const HaMessage *m)
 	node->granted |= ha_set_of(voter) & (node->hard.config.voters | node->hard.config.voters_previous);
 }
 
+/* The last leader is ahead whatever it shows: it may still be recovering. */
+static void
+count_answer(HaNode *node, const HaMessage *m)
+{
+	HaSet rival = ha_set_of(m->from) & rivals(node);
+
+	node->answered |= rival;
+	node->ahead &= ~rival;
+	if (m->refusal != HA_REFUSAL_NONE &&
+		(m->from == node->hard.config.leader || ha_position_compare(m->position, ha_node_position(node)) > 0))
+		node->ahead |= rival;
+	if (node->ahead != 0 && node->behind_us == 0)
+		node->behind_us = node->now.boot_us;
+}
+
 void
 ha_candidate_prevote_r(HaNode *node, HaEffects *fx, const HaMessage *m)
 {
@@ -279,6 +320,7 @@ ha_candidate_prevote_r(HaNode *node, HaEffects *fx, const HaMessage *m)
 	/* With a newer configuration in its hands it may not begin an older term, although votes for that still come. */
 	if (node->role != HA_ROLE_CANDIDATE || (node->phase != HA_PHASE_PREVOTE && !newer))
 		return;
+	count_answer(node, m);
 	if (m->refusal == HA_REFUSAL_NONE && m->term == node->proposed)
 		count_grant(node, m);
 	else if (learned)

@@ -142,7 +142,7 @@ ha_follower_heartbeat(HaNode *node, HaEffects *fx, const HaMessage *m)
 	node->attempts = 0;
 	node->campaign_us = HA_US_NEVER;
 	node->yield_us = node->pg.no_wal || node->pg.unreached ? node->now.boot_us : 0;
-	node->lost_us = node->refused_us = node->failed_us = 0;
+	node->lost_us = node->behind_us = node->refused_us = node->failed_us = 0;
 	node->vote_pending = false;
 	answer_round(node, fx, m->from, m->round_us);
 }

@@ -133,6 +133,7 @@ typedef struct HaNode
 	HaId leader_told;	  /* leader in the last note of one, 0 = the last note was of a loss */
 	HaTerm term_told;	  /* and its term */
 	bool attempt_told;	  /* a failed campaign was noted since */
+	HaUs behind_us;		  /* since when a member with more WAL refuses this one; 0 = none has */
 	HaUs refused_us;	  /* since when others ask for votes and can't be elected; 0 = they don't */
 	HaTerm proposed;	  /* as a candidate: the term that it campaigns for */
 	HaSummary summary[HA_MEMBERS_MAX]; /* the leader's last, or its own as a leader */
@@ -152,7 +153,9 @@ typedef struct HaNode
 	HaUs phase_until_us;
 	HaUs ask_us; /* when those who have not granted are asked again; a follower: when it asks around */
 	HaSet granted;
-	HaSet vouched; /* those of them that hold no acknowledged commit which this member lacks (R15) */
+	HaSet answered; /* the pre-vote, in whatever way */
+	HaSet ahead;	/* those of them that refuse, and may hold more WAL */
+	HaSet vouched;	/* those of them that hold no acknowledged commit which this member lacks (R15) */
 	HaToken token;
 	HaPosition claimed; /* position that the vote was asked with */
 	HaTerm term_seen;	/* highest term heard of: the next campaign uses a higher one */

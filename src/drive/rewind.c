@@ -290,6 +290,8 @@ fail(const HaRewind *rewind, const HaProcessEnd *end, HaFault *fault)
 				 name);
 		return ha_fault(fault, hint, "the sockets of %s are in its data directory: pg_rewind can't copy it", name);
 	}
+	if (strstr(end->tail, "ERROR:  could not open") != NULL && strstr(end->tail, "Permission denied") != NULL)
+		return ha_fault(fault, NULL, "%s: on %s, remove it or give it to the server's user", cause, name);
 	if (ha_rewind_hopeless(end->tail))
 		return ha_fault_lasting(fault, NULL, "%s (pg_rewind against %s)", cause, name);
 	if (strstr(end->tail, "connection to server") != NULL)

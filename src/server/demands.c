@@ -59,6 +59,7 @@ ha_demands_hold(void)
 
 	hold_no_target();
 	hold("recovery_end_command", "", "Each promotion would wait for it: pg_haops has hooks with a time limit.");
+	hold("recovery_target_timeline", "latest", "A member follows each leader.");
 	hold("fsync", "on", safe);
 	hold("full_page_writes", "on", safe);
 	hold("data_sync_retry", "off", safe);

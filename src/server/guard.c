@@ -27,13 +27,27 @@ static const struct
 			 {"synchronous_standby_names", set_sync},
 			 {"wal_retrieve_retry_interval", NULL}};
 
+/* Would the server be no member after its next start, which a switchover brings about? */
+static bool
+ends_membership(VariableSetStmt *set)
+{
+	if (pg_strcasecmp(set->name, "shared_preload_libraries") == 0)
+		return strstr(ExtractSetVariableArgs(set), "pg_haops") == NULL;
+	return pg_strcasecmp(set->name, "wal_level") == 0 && pg_strcasecmp(ExtractSetVariableArgs(set), "minimal") == 0;
+}
+
 static void
 alter_system(const AlterSystemStmt *statement)
 {
-	const VariableSetStmt *set = statement->setstmt;
+	VariableSetStmt *set = statement->setstmt;
 
 	if (set->kind != VAR_SET_VALUE)
 		return;
+	if (ends_membership(set))
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("with this value of \"%s\" the server could not start as a member of the cluster", set->name),
+				 errhint("A member needs pg_haops among its libraries, and a wal_level of replica or logical.")));
 	for (size_t i = 0; i < lengthof(ruled); i++)
 	{
 		if (pg_strcasecmp(set->name, ruled[i].name) == 0)

@@ -45,6 +45,17 @@ for my $setting ('synchronous_standby_names', 'primary_conninfo', 'restore_comma
 	ok(!defined $cluster->sql_or_error('n1', "ALTER SYSTEM SET $setting = ''"), "ALTER SYSTEM SET $setting");
 	like($cluster->{error}, qr/"$setting" is set by the cluster/, 'is refused, and said why');
 }
+for my $setting ('shared_preload_libraries = pg_stat_statements', 'wal_level = minimal')
+{
+	$cluster->sql_or_error('n1', "ALTER SYSTEM SET $setting");
+	like($cluster->{error}, qr/could not start as a member/, "$setting is refused");
+}
+
+my $closed = $cluster->data('n1') . '/pg_wal/lost+found';
+mkdir($closed, 0) or die $!;
+like(($cluster->run('pg_haops', 'doctor', '--data', $cluster->data('n1')))[1], qr/lost\+found"\s+can't\s+be\s+read/,
+	'doctor finds what would stop a rewind');
+rmdir $closed;
 
 # ---- All connections are taken ----
 
