@@ -108,6 +108,14 @@ ha_candidate_delay(HaNode *node)
 	return rank(node) * heartbeat_us / 10 + ha_prng_below(&node->prng, (uint32_t) (heartbeat_us / 25));
 }
 
+void
+ha_candidate_compare_with_leader(HaNode *node)
+{
+	for (uint32_t i = 0; i < node->summary_count && !node->caught_up; i++)
+		node->caught_up = node->summary[i].id == node->leader &&
+			ha_position_compare(ha_node_held(node), node->summary[i].position) >= 0;
+}
+
 /* ---- Phases ---- */
 
 void
@@ -173,13 +181,13 @@ won(const HaNode *node)
 		ha_data_quorum(&config->rule, config->leader, node->granted & data);
 }
 
-/* The other data voters, without a leader that this member has heard and lost: the failover does not wait for that one.
+/* The other data voters, without a leader that this member has caught up with: the failover does not wait for that one.
  */
 static HaSet
 rivals(const HaNode *node)
 {
 	const HaConfig *config = &node->hard.config;
-	HaSet lost = node->summary_count > 0 ? ha_set_of(config->leader) : 0;
+	HaSet lost = node->caught_up ? ha_set_of(config->leader) : 0;
 
 	return ha_config_data_voters(config) & ~ha_node_self(node) & ~lost;
 }
@@ -189,10 +197,12 @@ rivals(const HaNode *node)
  * all data voters a moment to answer, and one with more WAL some time to be elected itself.
  */
 static bool
-stands_back(const HaNode *node)
+stands_back(HaNode *node)
 {
 	if (node->hard.config.rule.sync || node->token.term != 0)
 		return false;
+	if (node->ahead != 0 && node->behind_us == 0)
+		node->behind_us = node->now.boot_us;
 	if (node->ahead != 0)
 		return node->now.boot_us - node->behind_us < YIELD_TIMEOUTS * ha_node_timeout_us(node);
 	return (rivals(node) & ~node->answered) != 0 && node->now.boot_us < node->phase_until_us - prevote_us(node) / 2;
@@ -291,19 +301,24 @@ count_grant(HaNode *node, const HaMessage *m)
 	node->granted |= ha_set_of(voter) & (node->hard.config.voters | node->hard.config.voters_previous);
 }
 
-/* The last leader is ahead whatever it shows: it may still be recovering. */
+/* The last leader is ahead whatever it shows: it may still be recovering, and is waited for while that goes on. */
 static void
 count_answer(HaNode *node, const HaMessage *m)
 {
 	HaSet rival = ha_set_of(m->from) & rivals(node);
+	bool led = rival != 0 && m->from == node->hard.config.leader;
+	bool recovers = led && (m->blocks & HA_BLOCK_RECOVERING) != 0;
 
 	node->answered |= rival;
 	node->ahead &= ~rival;
-	if (m->refusal != HA_REFUSAL_NONE &&
-		(m->from == node->hard.config.leader || ha_position_compare(m->position, ha_node_position(node)) > 0))
+	if (recovers ||
+		(m->refusal != HA_REFUSAL_NONE && (led || ha_position_compare(m->position, ha_node_position(node)) > 0)))
 		node->ahead |= rival;
-	if (node->ahead != 0 && node->behind_us == 0)
-		node->behind_us = node->now.boot_us;
+	if (recovers && m->position.lsn > node->recovered_lsn)
+	{
+		node->recovered_lsn = m->position.lsn;
+		node->behind_us = 0;
+	}
 }
 
 void

@@ -133,9 +133,11 @@ ha_follower_heartbeat(HaNode *node, HaEffects *fx, const HaMessage *m)
 		node->committed = m->committed;
 	if (m->summary != NULL && m->summary_count <= HA_MEMBERS_MAX)
 	{
+		ha_candidate_compare_with_leader(node);
 		node->summary_count = m->summary_count;
 		for (uint32_t i = 0; i < m->summary_count; i++)
 			node->summary[i] = m->summary[i];
+		ha_candidate_compare_with_leader(node);
 		ha_round_take_seen(node, m);
 	}
 	tell_leader(node, fx, m->election_timeout_ms);

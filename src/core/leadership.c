@@ -24,6 +24,7 @@ ha_leadership_begin(HaNode *node, HaEffects *fx)
 	node->lost_us = 0;
 	node->attempts = 0;
 	node->behind_us = 0;
+	node->caught_up = true;
 	node->campaign_us = HA_US_NEVER;
 	node->floor_us = node->now.boot_us;
 	node->next_heartbeat_us = node->now.boot_us;

@@ -70,6 +70,9 @@ typedef struct HaToken
 #define HA_BLOCK_BEING_COPIED 0x100	 /* it is being cloned or rewound, or has left for that */
 #define HA_BLOCK_MISCONFIGURED 0x200 /* its server reads no configuration any more, and would not start again */
 
+/* In the answer to a pre-vote only: it has not reached the end of its WAL since its start. */
+#define HA_BLOCK_RECOVERING 0x400
+
 /* The synchronous rule does without a member that gets no WAL, although it answers, and one that may never lead. */
 #define HA_BLOCKS_SYNC (HA_BLOCK_INCONSISTENT | HA_BLOCK_NO_WAL | HA_BLOCK_WAL_REMOVED | HA_BLOCK_APPLY_DELAY)
 

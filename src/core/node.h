@@ -133,7 +133,9 @@ typedef struct HaNode
 	HaId leader_told;	  /* leader in the last note of one, 0 = the last note was of a loss */
 	HaTerm term_told;	  /* and its term */
 	bool attempt_told;	  /* a failed campaign was noted since */
-	HaUs behind_us;		  /* since when a member with more WAL refuses this one; 0 = none has */
+	bool caught_up;		  /* it has held all that a leader had a heartbeat before, since its start */
+	HaLsn recovered_lsn;  /* how far the last leader's recovery was seen to have come */
+	HaUs behind_us;		  /* since when it stands back for a member with more WAL; 0 = it has not */
 	HaUs refused_us;	  /* since when others ask for votes and can't be elected; 0 = they don't */
 	HaTerm proposed;	  /* as a candidate: the term that it campaigns for */
 	HaSummary summary[HA_MEMBERS_MAX]; /* the leader's last, or its own as a leader */

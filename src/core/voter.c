@@ -124,6 +124,7 @@ answer(const HaNode *node, HaEffects *fx, const HaMessage *m, HaMessageType type
 	HaMessage *r = ha_node_send(node, fx, ha_set_of(m->from), type);
 
 	r->refusal = why;
+	r->blocks = type == HA_MESSAGE_PREVOTE_R && !node->tail_seen ? HA_BLOCK_RECOVERING : 0;
 	r->position = told_position(node, m);
 	if (ha_version_compare(node->hard.config.version, m->version) > 0)
 		r->config = &node->hard.config;

@@ -17,5 +17,19 @@ $cluster->pass_time(0.3);
 $cluster->begin_start($leader);
 is($cluster->sql_or_error($cluster->until_writable, 'SELECT count(*) FROM t'), 1000, 'who has all rows is elected');
 
+# ---- It has heard the leader, and has not caught up when that is restarted ----
+
+$cluster->until_streaming($standby, $leader);
+$cluster->stop($standby);
+$cluster->sql($leader, 'INSERT INTO t TABLE t');
+my $from = length $cluster->log_of($standby);
+kill 'STOP', $cluster->postmaster($leader);    # no WAL sender starts
+$cluster->start($standby);
+$cluster->until_logged($standby, qr/"$leader" leads/, $from);
+$cluster->power_off($leader);
+$cluster->pass_time(0.3);
+$cluster->begin_start($leader);
+is($cluster->sql($cluster->until_writable, 'SELECT count(*) FROM t'), 2000, 'also in a rolling restart');
+
 undef $cluster;
 done_testing();

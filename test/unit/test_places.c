@@ -104,6 +104,10 @@ copy(void)
 	HaClone clone = {.programs = ""};
 	char wanted[3 * PATH_MAX];
 
+	/* E34: not while the folder of another version would go with the old one. */
+	assert_false(ha_places_map(path[DATA], &clone, &fault));
+	assert_true(ha_files_path(wanted, path[SPACE], "PG_14_1") && ha_files_remove_tree(wanted));
+
 	assert_true(ha_places_map(path[DATA], &clone, &fault) && ha_places_map(path[CLONE], &clone, &fault));
 	assert_int_equal(clone.mapping_count, 1);
 	snprintf(wanted, sizeof(wanted), "%s=%s/haops_new", path[SPACE], path[SPACE]);
