@@ -45,6 +45,7 @@ sub turn_to
 	return if $cluster && $cluster == $_[0];
 	($cluster) = @_;
 	$prober->end if $prober;
+	$cluster->sql($cluster->leader, 'TRUNCATE haops_bench');	# new clients count from the beginning
 	my @nodes = map { "$_->{name}=" . $cluster->conninfo($_) } $cluster->nodes;
 	$prober = Prober->new(
 		command => [ $cluster->outside("$ENV{PLACE}/prober", '--interval-ms', $option{'interval-ms'}, @nodes) ]);
