@@ -254,9 +254,6 @@ change_value(HaNode *node, HaEffects *fx, const HaRequest *request)
  */
 #define FORCED_TERM_JUMP 1000
 
-/* In so many election timeouts the others must have taken the place of a member that is to be dropped. */
-#define DROP_TIMEOUTS 2
-
 /*
  * R42: a survivor takes over without a majority. From now on it is the only voter; the others become learners, and vote
  * again when they have joined. The term jumps ahead, so that whatever the others did meanwhile is older. Not possible

@@ -23,6 +23,7 @@ look_at_write(HaNode *node, HaEffects *fx)
 		return;
 	node->write_pending = false;
 	node->committed = config->version;
+	node->pause_committed = config->paused;
 	node->next_heartbeat_us = node->now.boot_us; /* the members learn at once that it is committed */
 	if (node->request_number != 0 && node->drop_id == 0)
 	{
@@ -232,7 +233,7 @@ pause_heartbeats(HaNode *node)
 {
 	const HaUs timeout_us = ha_node_timeout_us(node);
 	HaUs now_us = node->now.boot_us;
-	bool paused = node->hard.config.paused && !node->write_pending;
+	bool paused = node->hard.config.paused && node->pause_committed;
 	bool away = now_us - node->round_us > timeout_us / 2; /* this process was stopped: nobody was asked */
 
 	if (node->lull_us != 0)

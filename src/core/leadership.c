@@ -35,6 +35,7 @@ ha_leadership_begin(HaNode *node, HaEffects *fx)
 	node->lull_us = 0;
 	node->write_pending = true; /* what it holds must be committed in this term, too */
 	node->committed = (HaVersion){0, 0};
+	node->pause_committed = false;
 	node->shift = HA_SHIFT_NONE;
 	node->request_number = 0;
 	node->drop_id = 0;

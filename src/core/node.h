@@ -165,14 +165,15 @@ typedef struct HaNode
 	/* As a leader */
 	HaUs round_us; /* the last one sent */
 	HaUs next_heartbeat_us;
-	HaUs floor_us;		 /* earlier rounds don't count for the lease */
-	HaUs lease_until_us; /* 0 = closed */
-	HaUs majority_us;	 /* when a majority's answers were last good for a lease, or asking began anew */
-	HaUs lull_us;		 /* since when it sends no heartbeats, because no majority answered; 0 = it does */
-	HaUs role_until_us;	 /* deadline of the present role, HA_US_NEVER = none */
-	bool write_pending;	 /* hard.config.version is not committed yet */
-	HaVersion committed; /* newest version known to be committed; as a follower: as the leader said */
-	HaLsn open_lsn;		 /* to be flushed on k members before opening */
+	HaUs floor_us;		  /* earlier rounds don't count for the lease */
+	HaUs lease_until_us;  /* 0 = closed */
+	HaUs majority_us;	  /* when a majority's answers were last good for a lease, or asking began anew */
+	HaUs lull_us;		  /* since when it sends no heartbeats, because no majority answered; 0 = it does */
+	HaUs role_until_us;	  /* deadline of the present role, HA_US_NEVER = none */
+	bool write_pending;	  /* hard.config.version is not committed yet */
+	bool pause_committed; /* the last committed version of this term is one with a pause */
+	HaVersion committed;  /* newest version known to be committed; as a follower: as the leader said */
+	HaLsn open_lsn;		  /* to be flushed on k members before opening */
 	HaGate gate;
 	HaShift shift;
 	HaSyncRule shift_rule;

@@ -43,7 +43,7 @@ lease_now(const HaNode *node)
 {
 	if (node->role != HA_ROLE_LEADER)
 		return 0;
-	if (node->hard.config.paused && !node->write_pending)
+	if (node->hard.config.paused && node->pause_committed)
 		return HA_US_NEVER;
 	return ha_round_lease(node);
 }

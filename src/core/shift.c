@@ -14,6 +14,20 @@ rule_equal(const HaSyncRule *a, const HaSyncRule *b)
 	return a->sync == b->sync && a->k == b->k && a->sync_set == b->sync_set;
 }
 
+/*
+ * Does a new leader still wait for this member to join its term? Not for one that is being copied, and only for half an
+ * election timeout for one that must recover or be rewound first: with much data that takes minutes.
+ */
+static bool
+has_grace(const HaNode *node, const HaPeer *peer)
+{
+	bool ahead = peer->joined_term != node->hard.term && node->claimed.lsn != 0 &&
+		ha_position_compare(peer->position, node->claimed) > 0;
+	HaUs sooner_us = ahead || (peer->blocks & HA_BLOCK_INCONSISTENT) ? 3 * ha_node_timeout_us(node) / 2 : 0;
+
+	return node->now.boot_us < node->grace_us - sooner_us && !(peer->blocks & HA_BLOCK_BEING_COPIED);
+}
+
 /* May this member be in the synchronous set? It is alive, and holds this term's WAL or still has time to join it. */
 static bool
 belongs(const HaNode *node, HaId id)
@@ -25,7 +39,7 @@ belongs(const HaNode *node, HaId id)
 	if (id == node->drop_id || !ha_node_alive(node, id))
 		return false;
 	if (inside)
-		return fed || (node->now.boot_us < node->grace_us && !(peer->blocks & HA_BLOCK_BEING_COPIED));
+		return fed || has_grace(node, peer);
 	return fed && peer->position.lsn + ENTER_LAG_BYTES_MAX >= node->pg.flush_lsn;
 }
 

@@ -34,12 +34,12 @@ refusal(const HaNode *node, const HaMessage *m, bool term_free)
 
 	if (node->role == HA_ROLE_RESIGNED || node->role == HA_ROLE_RESIGNING)
 		return HA_REFUSAL_HELD;
-	/* A candidate with a newer configuration may be a voter by that one. */
+	/* A candidate with a newer configuration may be a voter by that one, and the pause may be over in it. */
 	if (older <= 0 && !ha_set_has(config->voters, m->from))
 		return HA_REFUSAL_STRANGER;
 	if (!term_free)
 		return HA_REFUSAL_TERM;
-	if (config->paused && !ha_config_electable(config, m->from))
+	if (older <= 0 && config->paused && !ha_config_electable(config, m->from))
 		return HA_REFUSAL_PAUSED;
 	by_time = bound_by_time(node, m);
 	if (by_time != HA_REFUSAL_NONE)

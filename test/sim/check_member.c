@@ -291,7 +291,8 @@ voted(SimWorld *w, const SimHost *h, const SimHost *candidate, HaTerm term)
 	t->voters[candidate->index] |= ha_set_of(h->id);
 	if (h->durable.term != term || h->durable.voted_for == 0)
 		sim_fail(w, h, "sent_is_durable", "a vote that is not on disk (R3)");
-	if (h->durable.config.paused && candidate->id != h->durable.config.leader)
+	if (h->durable.config.paused && candidate->id != h->durable.config.leader && !candidate->out &&
+		ha_version_compare(candidate->durable.config.version, h->durable.config.version) <= 0)
 		sim_fail(w, h, "no_vote_in_pause", "voted for h%u, who does not lead the pause (R29)", candidate->index);
 }
 

@@ -915,7 +915,36 @@ s57_paused(void **state)
 	assert_int_not_equal(town_until_leader(town, WILL_MS_MAX), 0);
 }
 
-/* Under a pause nobody else takes over; the leader itself leads again when it is back, whatever its priority. */
+static void
+s57_voter_missed_the_end(void **state)
+{
+	HaId away;
+
+	(void) state;
+	settle(3, 0, 0);
+	away = other_data(first, 0);
+	assert_int_equal(town_request(town, first, (HaRequest){.kind = HA_REQUEST_PAUSE}), HA_ANSWER_DONE);
+	town_run(town, 1000);
+	town_kill(town, away, false);
+	assert_int_equal(town_request(town, first, (HaRequest){.kind = HA_REQUEST_RESUME}), HA_ANSWER_DONE);
+	town_kill(town, first, false);
+	town_start(town, away);
+	assert_int_not_equal(town_until_leader(town, 30000), 0);
+}
+
+/* A change that finds no majority does not end the writes of a pause. */
+static void
+s57_change_under_a_pause(void **state)
+{
+	(void) state;
+	settle(3, 0, 0);
+	assert_int_equal(town_request(town, first, (HaRequest){.kind = HA_REQUEST_PAUSE}), HA_ANSWER_DONE);
+	town_cut(town, ha_set_of(first), all_but(first));
+	(void) town_request(town, first, (HaRequest){.kind = HA_REQUEST_SET_PRIORITY, .member.id = first});
+	town_run(town, 10000);
+	assert_true(town_commit(town, first, 2000));
+}
+
 /* Without a majority the end of a pause would end the writes, too: the leader does not begin it. */
 static void
 s57_paused_leader_is_alone(void **state)
@@ -951,6 +980,7 @@ s08_deaf_member_deposes_nobody(void **state)
 	assert_int_equal(town->house[first].node.hard.term, term);
 }
 
+/* Under a pause nobody else takes over; the leader itself leads again when it is back, whatever its priority. */
 static void
 s57_paused_leader_restarts(void **state)
 {
@@ -1202,6 +1232,8 @@ main(void)
 		TEST(s55_target_dies_during_the_switchover),
 		TEST(s56_two_switchovers),
 		TEST(s57_paused),
+		TEST(s57_voter_missed_the_end),
+		TEST(s57_change_under_a_pause),
 		TEST(s57_paused_leader_is_alone),
 		TEST(s08_deaf_member_deposes_nobody),
 		TEST(s57_paused_leader_restarts),
