@@ -29,7 +29,7 @@ DRIVE = alone answer aside ask clone contact deputy distrust durable effects eng
 # installation.
 SERVER = acknowledge admission alert_book alert_claim alert_eval alert_page alert_part alert_results \
 	alert_rights alert_rule alert_runs archive configuration control demands event_spool facts fence \
-	gate guard guc guc_monitor guc_sender holders hooks horizon init lagring limit monitor_ask monitor_collect \
+	gate guard guc guc_monitor guc_sender holders hooks horizon identity init lagring limit monitor_ask monitor_collect \
 	monitor_job monitor_query notifier orders preflight promotion publisher receiver replay requests samples \
 	sender sender_channels sender_send sessions shmem slots standby stops tablespace tail timelines turns \
 	watchdog words worker_alerts worker_ha worker_login worker_maintenance worker_monitor worker_rules \

@@ -104,8 +104,8 @@ ask_as(const HaKey *key, const HaMember *member, const char *query, char text[16
 {
 	char conninfo[HA_LOGIN_CONNINFO_SIZE];
 	char password[HA_LOGIN_PASSWORD_SIZE] = "";
-	bool ok = ha_login_conninfo(key, member->sql_host, member->sql_port, "pg_haops rotate-key", conninfo) &&
-		ha_login_password(key, password) && ha_pgconn_ask(conninfo, password, query, text, 16, ASK_US, fault);
+	bool ok = ha_login_conninfo(key, member, "pg_haops rotate-key", conninfo) && ha_login_password(key, password) &&
+		ha_pgconn_ask(conninfo, password, query, text, 16, ASK_US, fault);
 
 	ha_mac_wipe(password, sizeof(password));
 	return ok;

@@ -139,8 +139,7 @@ check_tls(HaReach *reach, const HaMember *target, HaFault *fault)
 	char text[16];
 	HaFault said = {.text = ""};
 
-	if (target != NULL &&
-		ha_login_conninfo(&reach->contact.key, target->sql_host, target->sql_port, "pg_haops switchover", conninfo) &&
+	if (target != NULL && ha_login_conninfo(&reach->contact.key, target, "pg_haops switchover", conninfo) &&
 		ha_login_password(&reach->contact.key, password))
 		(void) ha_pgconn_ask(conninfo, password, "SELECT 1", text, sizeof(text), SQL_LIMIT_US, &said);
 	ha_mac_wipe(password, sizeof(password));

@@ -173,7 +173,7 @@ check_sql(HaReach *reach, const HaMember *member, HaFindings *findings)
 	char password[HA_LOGIN_PASSWORD_SIZE] = "";
 	char text[64];
 	HaFault fault = {.text = ""};
-	bool ok = ha_login_conninfo(&reach->contact.key, member->sql_host, member->sql_port, "pg_haops doctor", conninfo) &&
+	bool ok = ha_login_conninfo(&reach->contact.key, member, "pg_haops doctor", conninfo) &&
 		ha_login_password(&reach->contact.key, password) &&
 		ha_pgconn_ask(conninfo, password, "SHOW server_version", text, sizeof(text), SQL_LIMIT_US, &fault);
 

@@ -36,7 +36,7 @@ ask(const HaClone *clone, const char *sql, char *text, size_t size, HaFault *fau
 {
 	char conninfo[HA_LOGIN_CONNINFO_SIZE];
 	char password[HA_LOGIN_PASSWORD_SIZE];
-	bool ok = ha_login_conninfo(clone->key, clone->leader->sql_host, clone->leader->sql_port, "pg_haops", conninfo) &&
+	bool ok = ha_login_conninfo(clone->key, clone->leader, "pg_haops", conninfo) &&
 		ha_login_password(clone->key, password) &&
 		ha_pgconn_ask(conninfo, password, sql, text, size, ASK_LIMIT_US, fault);
 
@@ -265,7 +265,7 @@ ha_clone_run(const HaClone *clone, HaFault *fault)
 	const char *const environment[] = {password, NULL};
 	bool existed = ha_files_exists(clone->target);
 	bool ok = ha_login_environment(clone->key, password) &&
-		ha_login_conninfo(clone->key, clone->leader->sql_host, clone->leader->sql_port, clone->member, conninfo) &&
+		ha_login_conninfo(clone->key, clone->leader, clone->member, conninfo) &&
 		ha_login_add_receiver(&clone->receiver, conninfo) && run_basebackup(clone, conninfo, environment, fault);
 
 	ha_mac_wipe(password, sizeof(password));

@@ -72,7 +72,7 @@ receive(const HaRewind *rewind, const char *arrivals, HaLsn until, HaFault *faul
 							  .self = rewind->self};
 	HaProcessEnd ended = {.exit_code = -1};
 	bool ok = ha_login_environment(rewind->key, password) &&
-		ha_login_conninfo(rewind->key, rewind->leader->sql_host, rewind->leader->sql_port, "pg_haops rejoin", conninfo);
+		ha_login_conninfo(rewind->key, rewind->leader, "pg_haops rejoin", conninfo);
 
 	if (ok)
 		make_flush(conninfo, strchr(password, '=') + 1);

@@ -72,8 +72,7 @@ ha_gap_check(const HaLocal *local, const HaControl *control, HaLsn fork, const H
 			 "SELECT pg_catalog.count(*) FROM pg_catalog.pg_ls_waldir() WHERE pg_catalog.substr(name, 9) IN "
 			 "('%08" PRIX64 "%08" PRIX64 "', '%08" PRIX64 "%08" PRIX64 "')",
 			 segment / per_id, segment % per_id, next / per_id, next % per_id);
-	asked = ha_login_conninfo(key, leader->sql_host, leader->sql_port, "pg_haops rejoin", conninfo) &&
-		ha_login_password(key, password) &&
+	asked = ha_login_conninfo(key, leader, "pg_haops rejoin", conninfo) && ha_login_password(key, password) &&
 		ha_pgconn_ask(conninfo, password, sql, text, sizeof(text), ASK_LIMIT_US, &why);
 	ha_mac_wipe(password, sizeof(password));
 	if (!asked)

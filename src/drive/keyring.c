@@ -12,6 +12,7 @@
 
 #include "io/clock.h"
 #include "io/files.h"
+#include "io/login.h"
 #include "io/mac.h"
 
 #define CLAIM_S 60
@@ -48,6 +49,14 @@ ha_keyring_read(const char *path, HaKeyring *ring)
 		ring->begun = ring->two && i == OLD;
 	}
 	return error;
+}
+
+const HaKey *
+ha_keyring_of_role(const HaKeyring *ring, const char *role)
+{
+	if (strcmp(ha_login_role(&ring->key), role) == 0)
+		return &ring->key;
+	return ring->two && strcmp(ha_login_role(&ring->also), role) == 0 ? &ring->also : NULL;
 }
 
 static bool

@@ -323,9 +323,7 @@ run_pg_rewind(const HaRewind *rewind, const char *directory, const char *option,
 	ha_receiver_print(&rewind->receiver, receiver);
 	snprintf(options, sizeof(options), OPTIONS " %s", receiver);
 	ok = ha_files_path(program, rewind->local->programs, "pg_rewind") && ha_login_environment(rewind->key, password) &&
-		ha_login_conninfo(rewind->key, rewind->leader->sql_host, rewind->leader->sql_port, "pg_haops rejoin",
-						  conninfo) &&
-		ha_process_run(&job, &end);
+		ha_login_conninfo(rewind->key, rewind->leader, "pg_haops rejoin", conninfo) && ha_process_run(&job, &end);
 	ha_mac_wipe(password, sizeof(password));
 	return ok || fail(rewind, &end, fault);
 }

@@ -187,6 +187,7 @@ ha_setup_secrets(const HaLocal *local, const HaKey *key, HaFault *fault)
 	char conf[PATH_MAX];
 
 	if (!ha_local_make_state(local, fault) || !copy_key(local, key, fault) ||
+		!ha_login_write_authority(local->state, key, NULL, fault) ||
 		!ha_login_write_passfile(local->state, key, NULL, fault))
 		return false;
 	if (ha_files_path(conf, local->state, HA_LOCAL_SERVER_CONF) && ha_files_write(conf, empty, strlen(empty), 0600))

@@ -7,12 +7,15 @@
 #include <openssl/bn.h>
 #include <openssl/ec.h>
 #include <openssl/pem.h>
-#include <openssl/x509.h>
+#include <openssl/ssl.h>
+#include <openssl/x509v3.h>
 
 #include "io/certificate.h"
 #include "io/files.h"
+#include "io/mac.h"
 
-#define VALID_DAYS (100 * 365)
+#define VALID_FROM "700101000000Z"
+#define VALID_UNTIL "99991231235959Z" /* RFC 5280, 4.1.2.5: "no well-defined expiration date" */
 #define SERIAL_BITS 127
 
 static EVP_PKEY *
@@ -40,22 +43,106 @@ set_serial(X509 *certificate)
 	return ok;
 }
 
-static X509 *
-make_certificate(EVP_PKEY *key)
+static bool
+set_name(X509_NAME *name, const char *text)
 {
-	X509 *certificate = X509_new();
-	X509_NAME *name = certificate != NULL ? X509_get_subject_name(certificate) : NULL;
+	return X509_NAME_add_entry_by_txt(name, "CN", MBSTRING_ASC, (const unsigned char *) text, -1, -1, 0) == 1;
+}
 
-	if (name != NULL && X509_set_version(certificate, 2) == 1 && set_serial(certificate) &&
-		X509_gmtime_adj(X509_getm_notBefore(certificate), 0) != NULL &&
-		X509_time_adj_ex(X509_getm_notAfter(certificate), VALID_DAYS, 0, NULL) != NULL &&
-		X509_set_pubkey(certificate, key) == 1 &&
-		X509_NAME_add_entry_by_txt(name, "CN", MBSTRING_ASC, (const unsigned char *) "pg_haops", -1, -1, 0) == 1 &&
-		X509_set_issuer_name(certificate, name) == 1 && X509_sign(certificate, key, EVP_sha256()) != 0)
+static bool
+let_issue(X509 *certificate)
+{
+	BASIC_CONSTRAINTS constraints = {.ca = 0xFF};
+
+	return X509_add1_ext_i2d(certificate, NID_basic_constraints, &constraints, 1, X509V3_ADD_DEFAULT) == 1;
+}
+
+typedef struct Party
+{
+	const char *name;
+	EVP_PKEY *key; /* NULL when OpenSSL has failed */
+	bool authority;
+} Party;
+
+static X509 *
+issue(const Party *subject, const Party *issuer)
+{
+	X509 *certificate = subject->key != NULL && issuer->key != NULL ? X509_new() : NULL;
+
+	if (certificate != NULL && X509_set_version(certificate, 2) == 1 && set_serial(certificate) &&
+		ASN1_TIME_set_string(X509_getm_notBefore(certificate), VALID_FROM) == 1 &&
+		ASN1_TIME_set_string(X509_getm_notAfter(certificate), VALID_UNTIL) == 1 &&
+		X509_set_pubkey(certificate, subject->key) == 1 &&
+		set_name(X509_get_subject_name(certificate), subject->name) &&
+		set_name(X509_get_issuer_name(certificate), issuer->name) && (!subject->authority || let_issue(certificate)) &&
+		X509_sign(certificate, issuer->key, EVP_sha256()) != 0)
 		return certificate;
 	X509_free(certificate);
 	return NULL;
 }
+
+/* ---- For members ---- */
+
+/*
+ * P-256, because channel binding needs a signature with a digest. OpenSSL reads the secret number as an ECPrivateKey
+ * (RFC 5915), and computes the public key. Two keys in a row (login.h) have two names: both may be trusted at a time.
+ */
+static Party
+authority_of(const HaKey *key)
+{
+	static const char purpose[] = "pg_haops certificate authority";
+	static const uint8_t head[] = {0x30, 0x31, 0x02, 0x01, 0x01, 0x04, HA_MAC_BYTES};
+	static const uint8_t curve[] = {0xA0, 0x0A, 0x06, 0x08, 0x2A, 0x86, 0x48, 0xCE, 0x3D, 0x03, 0x01, 0x07};
+	uint8_t der[sizeof(head) + HA_MAC_BYTES + sizeof(curve)];
+	uint8_t *secret = der + sizeof(head);
+	const uint8_t *next = der;
+	Party authority = {key->byte[0] & 1 ? "pg_haops authority 2" : "pg_haops authority", NULL, true};
+
+	memcpy(der, head, sizeof(head));
+	memcpy(secret + HA_MAC_BYTES, curve, sizeof(curve));
+	if (ha_mac(key->byte, purpose, strlen(purpose), secret))
+	{
+		secret[0] &= 0x7F; /* below the order of the curve */
+		authority.key = d2i_PrivateKey(EVP_PKEY_EC, NULL, &next, sizeof(der));
+	}
+	ha_mac_wipe(der, sizeof(der));
+	return authority;
+}
+
+bool
+ha_certificate_authority(const HaKey *key, char pem[HA_CERTIFICATE_PEM_SIZE])
+{
+	Party authority = authority_of(key);
+	X509 *certificate = issue(&authority, &authority);
+	BIO *text = BIO_new(BIO_s_mem());
+	bool ok;
+
+	memset(pem, 0, HA_CERTIFICATE_PEM_SIZE);
+	ok = certificate != NULL && text != NULL && PEM_write_bio_X509(text, certificate) == 1 &&
+		BIO_read(text, pem, HA_CERTIFICATE_PEM_SIZE - 1) > 0;
+	BIO_free(text);
+	X509_free(certificate);
+	EVP_PKEY_free(authority.key);
+	return ok;
+}
+
+bool
+ha_certificate_show(SSL *ssl, const HaKey *key, const char *name)
+{
+	Party authority = authority_of(key);
+	Party member = {name, make_key(), false};
+	X509 *certificate = issue(&member, &authority);
+	bool ok;
+
+	SSL_certs_clear(ssl);
+	ok = certificate != NULL && SSL_use_certificate(ssl, certificate) == 1 && SSL_use_PrivateKey(ssl, member.key) == 1;
+	X509_free(certificate);
+	EVP_PKEY_free(member.key);
+	EVP_PKEY_free(authority.key);
+	return ok;
+}
+
+/* ---- For clients ---- */
 
 /* Writes what was printed as PEM, and wipes it. */
 static bool
@@ -75,7 +162,7 @@ ha_certificate_make(const char *directory, HaFault *fault)
 {
 	char certificate_path[PATH_MAX];
 	char key_path[PATH_MAX];
-	EVP_PKEY *key = NULL;
+	Party server = {"pg_haops", NULL, false};
 	X509 *certificate = NULL;
 	BIO *key_pem = NULL;
 	BIO *pem = NULL;
@@ -85,15 +172,16 @@ ha_certificate_make(const char *directory, HaFault *fault)
 		!ha_files_path(key_path, directory, HA_CERTIFICATE_KEY))
 		return ha_fault(fault, NULL, "the path of \"%s\" is too long", directory);
 	errno = 0;
-	ok = (key = make_key()) != NULL && (certificate = make_certificate(key)) != NULL &&
-		(key_pem = BIO_new(BIO_s_mem())) != NULL && (pem = BIO_new(BIO_s_mem())) != NULL &&
-		PEM_write_bio_PrivateKey(key_pem, key, NULL, NULL, 0, NULL, NULL) == 1 &&
+	server.key = make_key();
+	ok = (certificate = issue(&server, &server)) != NULL && (key_pem = BIO_new(BIO_s_mem())) != NULL &&
+		(pem = BIO_new(BIO_s_mem())) != NULL &&
+		PEM_write_bio_PrivateKey(key_pem, server.key, NULL, NULL, 0, NULL, NULL) == 1 &&
 		PEM_write_bio_X509(key_pem, certificate) == 1 && PEM_write_bio_X509(pem, certificate) == 1 &&
 		write_pem(key_path, key_pem) && write_pem(certificate_path, pem);
 	BIO_free(pem);
 	BIO_free(key_pem);
 	X509_free(certificate);
-	EVP_PKEY_free(key);
+	EVP_PKEY_free(server.key);
 	return ok ||
 		ha_fault(fault, NULL, "a certificate can't be made in \"%s\": %s", directory,
 				 errno != 0 ? strerror(errno) : "OpenSSL refuses");

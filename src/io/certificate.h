@@ -1,19 +1,33 @@
 /*
- * certificate.h: makes a server's own TLS certificate, for data directories whose administrator has given none.
+ * certificate.h: makes the TLS certificates of a server: those for members, and one for clients if it has none.
  *
- * It is signed by itself, and nobody has to trust it: members prove to each other that they know the replication role's
- * password, and the proof holds for this certificate's connection only (SCRAM with channel binding, login.h). So there
- * is no authority, and nothing expires. Who has its key can pass a proof on, so it is made anew with the cluster's key.
+ * Members accept only certificates of the cluster's authority. Its key is derived from the cluster's key, so every
+ * member with data can issue its own certificate, and a new cluster key is a new authority. A member's certificate is
+ * made for one connection and never written to a file: no backup contains it, and there is nothing to renew. No
+ * certificate depends on a clock.
  */
 #ifndef HA_IO_CERTIFICATE_H
 #define HA_IO_CERTIFICATE_H
 
+#include <openssl/ossl_typ.h>
+
 #include "io/fault.h"
+#include "io/key.h"
 
 #define HA_CERTIFICATE "pg_haops.crt"	  /* for clients that want to check it */
 #define HA_CERTIFICATE_KEY "pg_haops.key" /* the key and the certificate: the server finds both new, or neither */
+#define HA_CERTIFICATE_PEM_SIZE 1024
 
-/* Writes both files into the directory (0600, durable); those of another member, which came with a copy, give way. */
+/*
+ * The one for clients, signed by itself. Writes both files into the directory (0600, durable); those of another member,
+ * which came with a copy, give way.
+ */
 extern bool ha_certificate_make(const char *directory, HaFault *fault);
+
+/* The certificate of this key's authority, as a string. It is no secret. False when OpenSSL fails. */
+extern bool ha_certificate_authority(const HaKey *key, char pem[HA_CERTIFICATE_PEM_SIZE]);
+
+/* Issues one for `name`, and lets the server's end of a handshake show it instead of all others. */
+extern bool ha_certificate_show(SSL *ssl, const HaKey *key, const char *name);
 
 #endif

@@ -4,7 +4,10 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
 
+#include "io/certificate.h"
 #include "io/files.h"
 #include "io/login.h"
 #include "io/mac.h"
@@ -58,6 +61,24 @@ ha_login_write_passfile(const char *state_directory, const HaKey *key, const HaK
 	return ok || ha_fault(fault, NULL, "\"%s\" can't be written: %s", path, strerror(errno));
 }
 
+bool
+ha_login_write_authority(const char *state_directory, const HaKey *key, const HaKey *also, HaFault *fault)
+{
+	char path[PATH_MAX];
+	char pem[2 * HA_CERTIFICATE_PEM_SIZE];
+
+	if (!ha_certificate_authority(key, pem) || (also != NULL && !ha_certificate_authority(also, pem + strlen(pem))))
+		return ha_fault(fault, NULL, "OpenSSL makes no certificate");
+	return (ha_files_path(path, state_directory, HA_LOGIN_AUTHORITY) && ha_files_write(path, pem, strlen(pem), 0600)) ||
+		ha_fault(fault, NULL, "\"%s\" can't be written: %s", path, strerror(errno));
+}
+
+void
+ha_login_server_name(const char *member, const char *role, char name[HA_LOGIN_SERVER_NAME_SIZE])
+{
+	snprintf(name, HA_LOGIN_SERVER_NAME_SIZE, "%s.%s", member, role);
+}
+
 /* Adds ` key='value'`, escaped; false when it does not fit. */
 static bool
 add_value(char *conninfo, const char *key, const char *value)
@@ -88,15 +109,39 @@ add_text(char *conninfo, const char *text)
 	return snprintf(conninfo + used, HA_LOGIN_CONNINFO_SIZE - used, "%s", text) < (int) (HA_LOGIN_CONNINFO_SIZE - used);
 }
 
-bool
-ha_login_conninfo(const HaKey *key, const char *host, uint16_t port, const char *who,
-				  char conninfo[HA_LOGIN_CONNINFO_SIZE])
+/*
+ * libpq reads an authority from a file only, and the caller may have no directory yet, or a full disk. So it is a file
+ * in memory, one for each role, by a path that the caller's children can open, too.
+ */
+static bool
+add_authority(char *conninfo, const HaKey *key)
 {
+	static int file[2] = {-1, -1};
+	int *fd = &file[key->byte[0] & 1];
+	char pem[HA_CERTIFICATE_PEM_SIZE];
+	char pid[16] = "";
+	char path[64];
+
+	if (*fd < 0)
+		*fd = memfd_create(HA_LOGIN_AUTHORITY, MFD_CLOEXEC);
+	if (*fd < 0 || !ha_certificate_authority(key, pem) || ftruncate(*fd, 0) != 0 ||
+		pwrite(*fd, pem, strlen(pem), 0) != (ssize_t) strlen(pem) || readlink("/proc/self", pid, sizeof(pid) - 1) < 0)
+		return false;
+	snprintf(path, sizeof(path), "/proc/%s/fd/%d", pid, *fd);
+	return add_value(conninfo, "sslrootcert", path);
+}
+
+bool
+ha_login_conninfo(const HaKey *key, const HaMember *member, const char *who, char conninfo[HA_LOGIN_CONNINFO_SIZE])
+{
+	char name[HA_LOGIN_SERVER_NAME_SIZE];
 	char number[8];
 
 	conninfo[0] = '\0';
-	snprintf(number, sizeof(number), "%u", (unsigned) port);
-	return add_value(conninfo, "host", host) && add_value(conninfo, "port", number) &&
+	snprintf(number, sizeof(number), "%u", (unsigned) member->sql_port);
+	ha_login_server_name(member->name, ha_login_role(key), name);
+	return add_value(conninfo, "hostaddr", member->sql_host) && add_value(conninfo, "host", name) &&
+		add_authority(conninfo, key) && add_value(conninfo, "port", number) &&
 		add_value(conninfo, "user", ha_login_role(key)) && add_value(conninfo, "dbname", HA_LOGIN_DATABASE) &&
 		add_value(conninfo, "application_name", who) && add_value(conninfo, "connect_timeout", "5") &&
 		add_value(conninfo, "tcp_user_timeout", "10000") && add_text(conninfo, " " HA_LOGIN_PROTECTION);
@@ -131,8 +176,8 @@ ha_login_hint(const char *said, uint16_t port, char *hint, size_t size)
 		 {"permission denied for function",
 		  "the database " HA_LOGIN_DATABASE " was made anew: the leader renews the rights within ten minutes"},
 		 {"does not support SSL", "set ssl = on in that server's postgresql.conf, and reload it"},
-		 {"find digest for NID", "that server's certificate needs a SHA-2 signature; Ed25519 has none"},
-		 {"channel binding", "what listens there is no member, or its certificate has no SHA-2 signature"},
+		 {"certificate verify failed",
+		  "what listens there is not that member, has another key, or runs without pg_haops"},
 		 {"pg_hba.conf", "pg_hba.conf of that server must let " HA_LOGIN_ROLE " and " HA_LOGIN_ROLE_2 " in from here"},
 		 {"is not permitted to log in",
 		  "that role was changed: the leader mends that within ten minutes, and when it restarts"},

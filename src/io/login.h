@@ -11,6 +11,7 @@
 #ifndef HA_IO_LOGIN_H
 #define HA_IO_LOGIN_H
 
+#include "core/config.h"
 #include "io/fault.h"
 #include "io/key.h"
 #include "wire/receiver.h"
@@ -19,17 +20,22 @@
 #define HA_LOGIN_ROLE_2 "haops_replicator_2"
 #define HA_LOGIN_DATABASE "postgres" /* where pg_rewind connects to, and where its functions are granted */
 #define HA_LOGIN_PASSFILE "passfile"
+#define HA_LOGIN_AUTHORITY "authority.crt"
+#define HA_LOGIN_SERVER_NAME_SIZE 64
 #define HA_LOGIN_PASSWORD_SIZE 65
 #define HA_LOGIN_CONNINFO_SIZE 1024
 
 /*
- * Every connection as this role is encrypted, and both ends prove that they know the password, for this connection: who
- * listens on the port of a stopped member, or stands between two, learns nothing and gets no answer. "require" makes
- * libpq refuse a server that asks for the password itself. It takes any certificate (certificate.h); without the last
- * two words it would read those in ~/.postgresql, which are meant for others.
+ * Every connection as this role is encrypted, and nothing is said before the server has shown that it is the member
+ * that was called (certificate.h). Then both ends prove that they know the password, for this connection only. Without
+ * the last words libpq would read files in ~/.postgresql, which are meant for others.
  */
 #define HA_LOGIN_PROTECTION \
-	"gssencmode=disable sslmode=require channel_binding=require sslrootcert=/dev/null/none sslcert=/dev/null/none"
+	"gssencmode=disable sslmode=verify-full sslsni=1 channel_binding=require sslcert=/dev/null/none " \
+	"sslcrl=/dev/null/none sslcrldir=''"
+
+/* libpq's `host`, which is never resolved: it tells the server which certificate to show (server/identity.h). */
+extern void ha_login_server_name(const char *member, const char *role, char name[HA_LOGIN_SERVER_NAME_SIZE]);
 
 /* The role of this key, and whether a role is one of the two. */
 extern const char *ha_login_role(const HaKey *key);
@@ -38,15 +44,17 @@ extern bool ha_login_is_role(const char *name);
 /* 64 hex digits: HMAC-SHA-256 of the key over the role's name. False when the machine is broken. */
 extern bool ha_login_password(const HaKey *key, char password[HA_LOGIN_PASSWORD_SIZE]);
 
-/* Writes the passfile into the state directory. `also`: another key that can be used; NULL = none. */
+/* Write the files of the WAL receiver into the state directory. `also`: another key that can be used; NULL = none. */
+extern bool ha_login_write_authority(const char *state_directory, const HaKey *key, const HaKey *also, HaFault *fault);
 extern bool ha_login_write_passfile(const char *state_directory, const HaKey *key, const HaKey *also, HaFault *fault);
 
 /*
  * What a program of PostgreSQL's needs to connect to a member: address, role, database, short time-outs. `who` becomes
  * the application_name. The password goes into its environment: ha_login_environment(). False when it does not fit.
+ * It works for as long as this process lives, which keeps the authority's certificate for it.
  */
-extern bool ha_login_conninfo(const HaKey *key, const char *host, uint16_t port, const char *who,
-							  char conninfo[HA_LOGIN_CONNINFO_SIZE]);
+extern bool
+ha_login_conninfo(const HaKey *key, const HaMember *member, const char *who, char conninfo[HA_LOGIN_CONNINFO_SIZE]);
 
 /* Another database than HA_LOGIN_DATABASE. False when it does not fit. */
 extern bool ha_login_set_database(const char *database, char conninfo[HA_LOGIN_CONNINFO_SIZE]);

@@ -13,6 +13,7 @@
 #include "server/fence.h"
 #include "server/guard.h"
 #include "server/guc.h"
+#include "server/identity.h"
 #include "server/guc_monitor.h"
 #include "server/guc_sender.h"
 #include "server/preflight.h"
@@ -50,6 +51,7 @@ _PG_init(void)
 	ha_guard_install();
 	ha_tablespace_install(); /* before the fence, which is asked first then */
 	ha_fence_install();
+	ha_identity_install();
 	ha_admission_install();
 	ha_receiver_install();
 	ha_sessions_install();

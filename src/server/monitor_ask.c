@@ -34,8 +34,7 @@ log_in(const HaMember *member, char conninfo[HA_LOGIN_CONNINFO_SIZE], char passw
 	error = ha_key_read(path, &key);
 	if (error != HA_KEY_OK)
 		return ha_fault(fault, ha_key_hint(error), "%s", ha_key_text(error));
-	ok = ha_login_password(&key, password) &&
-		ha_login_conninfo(&key, member->sql_host, member->sql_port, WHO, conninfo);
+	ok = ha_login_password(&key, password) && ha_login_conninfo(&key, member, WHO, conninfo);
 	ha_key_wipe(&key);
 	return ok;
 }

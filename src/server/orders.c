@@ -55,6 +55,13 @@ ha_orders_log_in(const HaKeyring *keys)
 	pg_atomic_exchange_u32(&ha_shmem->login_roles, roles);
 }
 
+/* PostgreSQL cuts primary_conninfo at 1023 bytes. The receiver runs in the data directory. */
+static const char *
+near(const char *path)
+{
+	return path_is_prefix_of_path(DataDir, path) ? path + strlen(DataDir) + 1 : path;
+}
+
 static void
 make_upstream(HaOrders *orders, const HaNode *node, const HaMember *upstream)
 {
@@ -62,16 +69,22 @@ make_upstream(HaOrders *orders, const HaNode *node, const HaMember *upstream)
 	HaReceiver receiver = {node->hard.joined_term, node->hard.incarnation, false};
 	StringInfoData text;
 	char passfile[MAXPGPATH];
+	char authority[MAXPGPATH];
+	char name[HA_LOGIN_SERVER_NAME_SIZE];
 	char option[HA_RECEIVER_SIZE];
 
 	if (upstream == NULL || self == NULL || upstream->sql_host[0] == '\0')
 		return;
 	ha_guc_state_path("passfile", passfile);
+	ha_guc_state_path(HA_LOGIN_AUTHORITY, authority);
+	ha_login_server_name(upstream->name, login_role, name);
 	initStringInfo(&text);
 	append_value(&text, "hostaddr", upstream->sql_host);
 	appendStringInfo(&text, " port=%u user=%s", upstream->sql_port, login_role);
 	append_value(&text, "application_name", self->name);
-	append_value(&text, "passfile", passfile);
+	append_value(&text, "host", name);
+	append_value(&text, "passfile", near(passfile));
+	append_value(&text, "sslrootcert", near(authority));
 	appendStringInfo(&text, " connect_timeout=2 tcp_user_timeout=%u", node->times.election_timeout_ms);
 	appendStringInfoString(&text, " keepalives_idle=1 keepalives_interval=1 keepalives_count=3 " HA_LOGIN_PROTECTION);
 	if (ha_guc_replication_options[0] != '\0')

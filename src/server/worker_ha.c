@@ -23,6 +23,7 @@
 #include "server/control.h"
 #include "server/gate.h"
 #include "server/guc.h"
+#include "server/identity.h"
 #include "server/orders.h"
 #include "server/shmem.h"
 #include "server/world.h"
@@ -119,6 +120,7 @@ open_engine(void)
 		ha_store_close(&store);
 		return false;
 	}
+	ha_identity_begin(&options.keys);
 	ha_orders_log_in(&options.keys);
 	ha_guc_times(&options.times);
 	ha_guc_listen(options.listen_host, &options.listen_port);

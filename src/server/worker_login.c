@@ -91,22 +91,13 @@ let_in(const char *role, const HaKey *key)
 	ha_mac_wipe(password, sizeof(password));
 }
 
-/* The key of this role, NULL when none counts that belongs to it. */
-static const HaKey *
-key_of(const HaKeyring *ring, const char *role)
-{
-	if (strcmp(ha_login_role(&ring->key), role) == 0)
-		return &ring->key;
-	return ring->two && strcmp(ha_login_role(&ring->also), role) == 0 ? &ring->also : NULL;
-}
-
 /* Nobody logs in by it any more (admission.c). First, and by itself: whoever is there could hold up the rest. */
 static void
 end_sessions(const HaKeyring *ring)
 {
 	for (size_t i = 0; i < lengthof(roles); i++)
 	{
-		if (key_of(ring, roles[i]) == NULL)
+		if (ha_keyring_of_role(ring, roles[i]) == NULL)
 			run(psprintf("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = %s",
 						 quote_literal_cstr(roles[i])));
 	}
@@ -117,7 +108,7 @@ change_roles(const HaKeyring *ring)
 {
 	for (size_t i = 0; i < lengthof(roles) && !RecoveryInProgress(); i++)
 	{
-		const HaKey *key = key_of(ring, roles[i]);
+		const HaKey *key = ha_keyring_of_role(ring, roles[i]);
 
 		if (key != NULL)
 			let_in(roles[i], key);
@@ -126,7 +117,7 @@ change_roles(const HaKeyring *ring)
 	}
 }
 
-/* Whoever had the old key could read the old certificate's (io/certificate.h). */
+/* Whoever had the old key could read that of the certificate for clients. */
 static void
 renew_certificate(const char *key_path)
 {

@@ -63,6 +63,7 @@ world_take_key(void *self, HaKeyStep step, const HaKey *key, HaKeyring *keys, Ha
 	if (pg_atomic_read_u32(&ha_shmem->receivers_locked) != 0)
 		return ha_fault(fault, NULL, "this member waits for an election");
 	if (!ha_keyring_step(path, step, key, keys, fault) ||
+		!ha_login_write_authority(state, &keys->key, keys->two ? &keys->also : NULL, fault) ||
 		!ha_login_write_passfile(state, &keys->key, keys->two ? &keys->also : NULL, fault))
 		return false;
 	ha_orders_log_in(keys);

@@ -98,7 +98,7 @@ for ([ 'a row', 'row-of-the-ledger' ], [ 'the password', $password ], [ 'the key
 
 # ---- In the place of a stopped member ----
 
-# Takes connections as PostgreSQL would, and asks for the password. Each line of `heard` is what a caller did then.
+# Takes connections as PostgreSQL would. Each line of `heard` is what a caller did then.
 sub pretend
 {
 	my ($port, $tls, $file) = @_;
@@ -119,20 +119,17 @@ sub pretend
 		if ($tls)
 		{
 			$client = IO::Socket::SSL->start_SSL($client, SSL_server => 1,
-				map { ("SSL_${_}_file" => "$cluster->{dir}/false.$_") } qw(cert key)) or next;
-			sysread($client, $request, 8192);
-			syswrite($client, pack('aNN', 'R', 8, 3));		# AuthenticationCleartextPassword
+				map { ("SSL_${_}_file" => "$cluster->{dir}/false.$_") } qw(cert key));
 		}
-		sysread($client, $answer, 8192);
+		sysread($client, $answer, 8192) if $client;
 		print $out $answer eq '' ? 'left' : 'said ' . unpack('H*', $answer), "\n";
-		close $client;
 	}
 	POSIX::_exit(0);
 }
 
-$cluster->run_ok(qw(openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=false -days 10),
-	'-keyout', "$cluster->{dir}/false.key", '-out', "$cluster->{dir}/false.cert");
-my ($stopped) = $cluster->others($new);
+# He has the key and the certificate that a base backup of that member contains.
+my ($stopped, $running) = $cluster->others($new);
+$cluster->run_ok('cp', $cluster->data($stopped) . '/pg_haops.key', "$cluster->{dir}/false.$_") for qw(cert key);
 $cluster->stop($stopped);
 for my $tls (0, 1)
 {
@@ -144,7 +141,17 @@ for my $tls (0, 1)
 	$cluster->until_true(sub { -s $file }, 'somebody calls');
 	kill 'TERM', pop @listeners;
 	waitpid $impostor, 0;
-	unlike(slurp($file), qr/said/, $tls ? 'who asks for the password does not get it' : 'without TLS nothing is said');
+	unlike(slurp($file), qr/said/, $tls ? 'a certificate from a backup is told nothing' : 'without TLS nothing is said');
+}
+
+# Nor does it help him to pass the call on to another member.
+my ($role) = slurp($cluster->state_file($new, 'passfile')) =~ /(haops_\w+)/;
+for my $called ($running, $stopped)
+{
+	my (undef, $out, $err) = $cluster->run('psql', '-XAt', '-c', "SELECT 'in'", '-d',
+		"hostaddr=127.0.0.1 port=@{[$cluster->node($running)->{port}]} host=$called.$role user=$role dbname=postgres " .
+			"password=$password sslmode=verify-full sslrootcert=" . $cluster->state_file($new, 'authority.crt'));
+	like("$out$err", $called eq $running ? qr/^in$/ : qr/certificate verify failed/, "$running is called as $called");
 }
 
 undef $cluster;

@@ -50,8 +50,7 @@ test_hint(void **state)
 		 {"FATAL:  role \"haops_replicator\" is not permitted to log in", "the leader mends that"},
 		 {"FATAL:  sorry, too many clients already", "max_connections"},
 		 {"server does not support SSL, but SSL was required", "ssl = on"},
-		 {"could not find digest for NID UNDEF", "SHA-2"},
-		 {"channel binding required, but server authenticated client without channel binding", "no member"},
+		 {"SSL error: certificate verify failed", "not that member"},
 		 {"FATAL:  too many connections for role \"haops_replicator\"", "max_connections"},
 		 {"connection to server at \"10.0.0.1\", port 5432 failed: Connection refused", "firewall let port 5432 in"}};
 
@@ -105,15 +104,17 @@ static void
 test_conninfo(void **state)
 {
 	char conninfo[HA_LOGIN_CONNINFO_SIZE];
+	const HaMember member = {.name = "n1", .sql_host = "fd00::1", .sql_port = 5433};
 	char *error = NULL;
 	PQconninfoOption *options;
 	char longer[2 * HA_LOGIN_CONNINFO_SIZE];
 
 	(void) state;
-	assert_true(ha_login_conninfo(&key, "fd00::1", 5433, "o'b\\x y", conninfo));
+	assert_true(ha_login_conninfo(&key, &member, "o'b\\x y", conninfo));
 	options = PQconninfoParse(conninfo, &error);
 	assert_non_null(options);
-	assert_string_equal(value_of(options, "host"), "fd00::1");
+	assert_string_equal(value_of(options, "hostaddr"), "fd00::1");
+	assert_string_equal(value_of(options, "host"), "n1.haops_replicator");
 	assert_string_equal(value_of(options, "port"), "5433");
 	assert_string_equal(value_of(options, "user"), "haops_replicator");
 	assert_string_equal(value_of(options, "dbname"), "postgres");
@@ -134,14 +135,14 @@ test_conninfo(void **state)
 		char who[sizeof(longer)];
 
 		snprintf(who, sizeof(who), "%.*s", (int) length, longer);
-		if (!ha_login_conninfo(&key, "127.0.0.1", 1, who, conninfo))
+		if (!ha_login_conninfo(&key, &member, who, conninfo))
 			continue;
 		options = PQconninfoParse(conninfo, &error);
 		assert_non_null(options);
 		assert_string_equal(value_of(options, "application_name"), who);
 		PQconninfoFree(options);
 	}
-	assert_false(ha_login_conninfo(&key, "127.0.0.1", 1, longer, conninfo));
+	assert_false(ha_login_conninfo(&key, &member, longer, conninfo));
 }
 
 static void

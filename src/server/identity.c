@@ -1,0 +1,75 @@
+/*
+ * identity.c: see identity.h.
+ */
+#include "server/compat.h"
+
+#include "server/identity.h"
+
+#include <openssl/ssl.h>
+
+#include "io/certificate.h"
+#include "io/files.h"
+#include "io/login.h"
+#include "server/guc.h"
+#include "server/shmem.h"
+
+static bool
+is_own_name(const char *asked, const char *role)
+{
+	static HaStatus status;
+	const HaMember *self = ha_shmem_status(&status) ? ha_config_member(&status.config, status.id) : NULL;
+	char name[HA_LOGIN_SERVER_NAME_SIZE];
+
+	if (self == NULL)
+		return false;
+	ha_login_server_name(self->name, role, name);
+	return strcmp(asked, name) == 0;
+}
+
+/* In a backend, for a caller who has proved nothing yet. Must not raise an error: OpenSSL is below it on the stack. */
+static int
+choose_certificate(SSL *ssl, int *alert, void *arg)
+{
+	const char *asked = SSL_get_servername(ssl, TLSEXT_NAMETYPE_host_name);
+	const char *dot = asked != NULL && SSL_is_server(ssl) ? strrchr(asked, '.') : NULL;
+	const HaKey *key;
+	char path[MAXPGPATH];
+	HaKeyring ring;
+	bool ok;
+
+	if (dot == NULL || !ha_login_is_role(dot + 1) || !is_own_name(asked, dot + 1))
+		return SSL_TLSEXT_ERR_NOACK;
+	ha_guc_key_path(path);
+	key = ha_keyring_read(path, &ring) == HA_KEY_OK ? ha_keyring_of_role(&ring, dot + 1) : NULL;
+	ok = key != NULL && ha_certificate_show(ssl, key, asked);
+	ha_keyring_wipe(&ring);
+	return ok ? SSL_TLSEXT_ERR_OK : SSL_TLSEXT_ERR_NOACK;
+}
+
+static void
+context_made(void *context, void *data, CRYPTO_EX_DATA *all, int index, long number, void *arg)
+{
+	if (!IsUnderPostmaster)
+		SSL_CTX_set_tlsext_servername_callback((SSL_CTX *) context, choose_certificate);
+}
+
+/* Not by openssl_tls_init_hook: that has one user only, who may need it for a passphrase. */
+void
+ha_identity_install(void)
+{
+	if (SSL_CTX_get_ex_new_index(0, NULL, context_made, NULL, NULL) < 0)
+		ereport(FATAL, (errmsg("pg_haops: OpenSSL can't be initialized")));
+}
+
+void
+ha_identity_begin(const HaKeyring *keys)
+{
+	char path[MAXPGPATH];
+	HaFault fault;
+
+	ha_guc_state_path(HA_LOGIN_AUTHORITY, path);
+	if (ha_files_exists(path))
+		return;
+	ha_guc_state_path(NULL, path);
+	(void) ha_login_write_authority(path, &keys->key, keys->two ? &keys->also : NULL, &fault); /* the receiver tells */
+}

@@ -1,0 +1,22 @@
+/*
+ * identity.h: how this server proves to the members that call it that it is the one they want.
+ *
+ * A member asks for "<member>.<role>" in its TLS greeting (SNI; io/login.h), and is shown a certificate of the
+ * cluster's authority (io/certificate.h). Everybody else sees the certificate that ssl_cert_file names, whoever has
+ * issued it.
+ *
+ * E35: the postmaster makes its TLS contexts after it has loaded the libraries, and sets no server name callback on
+ * them. Every story with a standby watches that.
+ */
+#ifndef HA_SERVER_IDENTITY_H
+#define HA_SERVER_IDENTITY_H
+
+#include "drive/keyring.h"
+
+/* Once, in the postmaster. */
+extern void ha_identity_install(void);
+
+/* Of the ha worker, before its loop: writes the file by which the WAL receiver checks others, if it is missing. */
+extern void ha_identity_begin(const HaKeyring *keys);
+
+#endif
