@@ -64,19 +64,18 @@ put_state_away(const HaReach *reach)
 }
 
 /* What it knows of the cluster is worth nothing any more. Its own machine can't see to that: it has no say now. */
-static void
-end_access(HaReach *reach, const char *name, bool own)
+static bool
+end_access(HaReach *reach, const char *name, bool own, HaFault *fault)
 {
-	HaFault fault = {.text = ""};
+	bool can = !own && reach->is_local;
 
-	if (!own && ha_rotate(reach, &fault))
+	if (can && ha_rotate(reach, fault))
 	{
 		printf("the cluster has a new key: %s has no access any more\n", name);
-		return;
+		return true;
 	}
-	if (!own)
-		ha_command_warn(&fault);
 	printf("%s still knows the cluster's key: run pg_haops rotate-key on a member with data\n", name);
+	return !can;
 }
 
 static bool
@@ -112,7 +111,7 @@ leave(HaReach *reach, HaFault *fault)
 			   "erase its data directory, then run pg_haops rotate-key\n",
 			   member->name);
 	else
-		end_access(reach, member->name, own);
+		return end_access(reach, member->name, own, fault);
 	return true;
 }
 

@@ -85,16 +85,15 @@ step_all(const Change *change, HaKeyStep step, HaFault *fault)
 	return step_member(change, self, step, fault);
 }
 
-/* What an earlier change has left with members that were away at its end: the present key alone counts. */
+/* What an earlier change has left with other members. None forgets the old key while another may still use it. */
 static void
 end_earlier(Change *change, const HaKey *present)
 {
-	const HaConfig *config = &change->leader.config;
 	HaFault ignored;
 
 	change->next = change->old = *present;
-	for (uint32_t i = 0; i < config->member_count; i++)
-		(void) step_member(change, &config->member[i], HA_KEY_FORGET, &ignored);
+	if (step_all(change, HA_KEY_USE, &ignored))
+		(void) step_all(change, HA_KEY_FORGET, &ignored);
 }
 
 /* ---- Logging in by a key ---- */

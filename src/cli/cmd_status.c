@@ -233,7 +233,7 @@ show_reason(const HaStatusView *view, const HaMember *member)
 		printf("  -> %s\n", remedy);
 }
 
-/* Do too few members of the synchronous set follow the leader, which may not go on without them? */
+/* Do too few members follow the leader, which may not go on without them? */
 static bool
 lacks_standbys(const HaStatus *leader)
 {
@@ -244,10 +244,10 @@ lacks_standbys(const HaStatus *leader)
 	{
 		const HaSummary *member = &leader->summary[i];
 
-		count += member->id != leader->id && ha_set_has(config->rule.sync_set & leader->gate.joined, member->id) &&
+		count += member->id != leader->id && ha_set_has(config->voters & leader->gate.joined, member->id) &&
 			member->seen_ms <= leader->election_timeout_ms && (member->blocks & HA_BLOCKS_SYNC) == 0;
 	}
-	return config->rule.sync && count < config->k_min;
+	return count < config->k_min;
 }
 
 /* Why nobody takes writes, where that may last, and the way out. */
@@ -263,6 +263,10 @@ show_stuck_leader(const HaStatusView *view)
 		ha_contact_tell_opening(&view->told, &why);
 		printf("%s\n  -> %s\n", why.text, why.hint);
 	}
+	else if (view->told.lag_limited)
+		printf("%s takes no writes: no standby is within pg_haops.async_lag_limit\n"
+			   "  -> start a standby and let it catch up, or raise that limit on %s and reload\n",
+			   last, last);
 	else if (!view->has_leader && view->told.role == HA_ROLE_LEADER)
 		printf("%s takes no writes: no majority answers it\n"
 			   "  -> start the others; if they are lost for good: pg_haops failover --force\n",
@@ -273,16 +277,23 @@ show_stuck_leader(const HaStatusView *view)
 			   last, config->rule.sync && config->rule.k == 0 ? "; it alone holds its last commits" : "");
 }
 
-/* Who asked for the pause, and when. */
+static const char *
+utc_text(int64_t wall_us, char text[32])
+{
+	time_t seconds = (time_t) (wall_us / 1000000);
+	struct tm parts;
+
+	return gmtime_r(&seconds, &parts) != NULL && strftime(text, 32, "%Y-%m-%d %H:%M:%S UTC", &parts) > 0 ? text : "?";
+}
+
+/* Who asked for the pause, when, and until when it lasts. */
 static void
 show_pause(const HaStatusView *view)
 {
 	const HaRequest pause = {.kind = HA_REQUEST_PAUSE};
 	const HaEventRecord *found = NULL;
 	char what[96];
-	char when[32] = "";
-	struct tm parts;
-	time_t seconds;
+	char when[32];
 
 	ha_request_text(&pause, "", what, sizeof(what));
 	for (uint32_t i = 0; i < view->event_count; i++)
@@ -290,12 +301,11 @@ show_pause(const HaStatusView *view)
 		if (view->event[i].kind == HA_EVENT_KIND_REQUEST && strncmp(view->event[i].text, what, strlen(what)) == 0)
 			found = &view->event[i];
 	}
-	if (!view->told.config.paused || found == NULL)
-		return;
-	seconds = (time_t) (found->key.wall_us / 1000000);
-	if (gmtime_r(&seconds, &parts) != NULL)
-		strftime(when, sizeof(when), "%Y-%m-%d %H:%M:%S UTC", &parts);
-	printf("%s: %s; pg_haops resume ends it, or else pg_haops.pause_limit\n", when, found->text);
+	if (view->told.config.paused && found != NULL)
+		printf("%s: %s; pg_haops resume ends it\n", utc_text(found->key.wall_us, when), found->text);
+	if (view->told.config.paused && view->told.pause_left_s != 0)
+		printf("the pause ends by itself at %s (pg_haops.pause_limit)\n",
+			   utc_text(view->told.wall_us + (int64_t) view->told.pause_left_s * 1000000, when));
 }
 
 static void
@@ -315,6 +325,8 @@ show_table(const HaStatusView *view)
 		printf("NOT ready: %s\n", ha_readiness_text(view->readiness, false));
 	show_stuck_leader(view);
 	show_pause(view);
+	if (view->told.two_keys)
+		printf("a change of the key has not ended: the old key still counts\n  -> pg_haops rotate-key\n");
 	if (!view->asked_answers)
 		printf("the member that was asked does not answer; this is the view of %s\n",
 			   ha_members_name(&view->told, view->told.id));

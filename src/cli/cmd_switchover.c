@@ -143,6 +143,11 @@ check_tls(HaReach *reach, const HaMember *target, HaFault *fault)
 		ha_login_password(&reach->contact.key, password))
 		(void) ha_pgconn_ask(conninfo, password, "SELECT 1", text, sizeof(text), SQL_LIMIT_US, &said);
 	ha_mac_wipe(password, sizeof(password));
+	if (strstr(said.text, "SSL error") != NULL)
+	{
+		ha_login_hint(said.text, target->sql_port, said.hint, sizeof(said.hint));
+		return ha_fault(fault, said.hint, "nobody could follow %s: %s", target->name, said.text);
+	}
 	return strstr(said.text, "does not support SSL") == NULL ||
 		ha_fault(fault, "set ssl = on in its postgresql.conf, and reload it",
 				 "ssl is off on %s: nobody could follow it", target->name);

@@ -42,10 +42,11 @@ typedef enum HaAnswer
 	HA_ANSWER_LEADER_STAYS, /* the leader can't be dropped: switch over first */
 	HA_ANSWER_NOT_READY,	/* the member may not lead now, or lacks WAL */
 	HA_ANSWER_INVALID,
-	HA_ANSWER_LOST,			/* the leadership ended before the change was committed: its outcome is unknown */
-	HA_ANSWER_NEEDED,		/* without the member to drop there is no majority, or too few synchronous standbys */
-	HA_ANSWER_DENIED,		/* whoever asks has only a witness's key */
-	HA_ANSWER_MISCONFIGURED /* a switchover restarts the leader's server, which would not start */
+	HA_ANSWER_LOST,			 /* the leadership ended before the change was committed: its outcome is unknown */
+	HA_ANSWER_NEEDED,		 /* without the member to drop there is no majority, or too few synchronous standbys */
+	HA_ANSWER_DENIED,		 /* whoever asks has only a witness's key */
+	HA_ANSWER_MISCONFIGURED, /* a switchover restarts the leader's server, which would not start */
+	HA_ANSWER_TWO_KEYS		 /* a new member would know one of them, and not understand all members */
 } HaAnswer;
 
 /* Why the server ends its part: the reason for a resignation. */

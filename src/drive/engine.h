@@ -66,6 +66,9 @@ typedef struct HaWorld
 	 */
 	bool (*take_key)(void *self, HaKeyStep step, const HaKey *key, HaKeyring *keys, HaFault *fault);
 
+	/* Add to a status what only the owner knows. */
+	void (*describe)(void *self, HaStatus *status);
+
 	/* The answer to a request that came through ha_engine_request(). */
 	void (*reply)(void *self, const HaReply *reply);
 

@@ -85,6 +85,8 @@ take_request(HaEngine *engine, HaLink link, HaReader *body)
 		return false;
 	if (ha_peers_is_witness(engine->peers, link))
 		(void) ha_answer_give(engine, ha_answer_expect(engine, link, &request), HA_ANSWER_DENIED, 0);
+	else if (request.kind == HA_REQUEST_ADD_MEMBER && engine->keyring.two)
+		(void) ha_answer_give(engine, ha_answer_expect(engine, link, &request), HA_ANSWER_TWO_KEYS, 0);
 	else
 		ha_ask_request(engine, link, &request);
 	return true;
@@ -125,7 +127,7 @@ take_key(HaEngine *engine, HaLink link, const HaFrameHead *head, HaReader *body)
 	{
 		engine->upstream_told = false; /* its orders name the role that belongs to the key */
 		ha_peers_set_keys(engine->peers, &engine->keyring.key, &engine->keyring.also, step == HA_KEY_FORGET, link);
-		if (step == HA_KEY_USE && ha_role_leads(engine->node.role))
+		if (step == HA_KEY_USE && engine->keyring.begun && ha_role_leads(engine->node.role))
 			tell_new_key(engine, link, asker);
 	}
 	ha_key_wipe(&key);

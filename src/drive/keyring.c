@@ -4,6 +4,7 @@
 #include "drive/keyring.h"
 
 #include <errno.h>
+#include <libgen.h>
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
@@ -75,6 +76,9 @@ forget_others(const char *path, HaKeyring *ring, HaFault *fault)
 		if (!other_path(other, path, i) || (unlink(other) != 0 && errno != ENOENT))
 			return write_failed(other, fault);
 	}
+	snprintf(other, sizeof(other), "%s", path);
+	if (!ha_files_sync_directory(dirname(other))) /* else the old key is back after a loss of power */
+		return write_failed(other, fault);
 	ha_key_wipe(&ring->also);
 	ring->two = ring->begun = false;
 	return true;

@@ -155,6 +155,9 @@ ha_rewind_stop_standby(const HaLocal *local, HaTli tli, HaFault *fault)
 	const HaProcessJob job = {.argv = argv, .limit_us = RECOVERY_LIMIT_US, .line = stop_begun, .self = data};
 	HaProcessEnd end;
 
+	/* From 16 on a logical slot needs hot_standby. The rewind would remove all slots, and they are made again. */
+	if (ha_files_path(data, local->data, "pg_replslot"))
+		(void) ha_files_empty(data);
 	snprintf(data, sizeof(data), "%s", local->data);
 	snprintf(timeline, sizeof(timeline), "recovery_target_timeline=%u", tli);
 	if (ha_files_path(program, local->programs, "postgres") && run_server(local, &job, &end))

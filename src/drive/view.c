@@ -76,4 +76,7 @@ ha_view_status(const HaEngine *engine, HaStatus *status)
 	if (status->has_config)
 		status->config = hard->config;
 	status->history = hard->history;
+	status->two_keys = engine->keyring.two;
+	if (engine->world.describe != NULL)
+		engine->world.describe(engine->world.self, status);
 }

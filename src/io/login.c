@@ -178,6 +178,7 @@ ha_login_hint(const char *said, uint16_t port, char *hint, size_t size)
 		 {"does not support SSL", "set ssl = on in that server's postgresql.conf, and reload it"},
 		 {"certificate verify failed",
 		  "what listens there is not that member, has another key, or runs without pg_haops"},
+		 {"handshake failure", "that server must allow TLS 1.3, or have ECDSA among its ssl_ciphers"},
 		 {"pg_hba.conf", "pg_hba.conf of that server must let " HA_LOGIN_ROLE " and " HA_LOGIN_ROLE_2 " in from here"},
 		 {"is not permitted to log in",
 		  "that role was changed: the leader mends that within ten minutes, and when it restarts"},

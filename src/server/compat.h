@@ -138,13 +138,14 @@ ha_proc_lock_before(PGPROC *proc, int partition, PROCLOCK *last)
 #define ha_wait_set_create(count) CreateWaitEventSet(TopMemoryContext, (count))
 #endif
 
-/* A persistent physical slot, acquired by the caller afterwards. */
+/* A physical slot, acquired by the caller afterwards. */
 #if PG_VERSION_NUM >= 190000
-#define ha_slot_create_physical(name) ReplicationSlotCreate((name), false, RS_PERSISTENT, false, false, false, false)
+#define ha_slot_create(name, persistency) \
+	ReplicationSlotCreate((name), false, (persistency), false, false, false, false)
 #elif PG_VERSION_NUM >= 170000
-#define ha_slot_create_physical(name) ReplicationSlotCreate((name), false, RS_PERSISTENT, false, false, false)
+#define ha_slot_create(name, persistency) ReplicationSlotCreate((name), false, (persistency), false, false, false)
 #else
-#define ha_slot_create_physical(name) ReplicationSlotCreate((name), false, RS_PERSISTENT, false)
+#define ha_slot_create(name, persistency) ReplicationSlotCreate((name), false, (persistency), false)
 #endif
 
 #if PG_VERSION_NUM >= 180000
@@ -175,8 +176,19 @@ ha_proc_lock_before(PGPROC *proc, int partition, PROCLOCK *last)
 /* True when the slot lost its WAL (S49). */
 #if PG_VERSION_NUM >= 160000
 #define ha_slot_is_lost(slot) ((slot)->data.invalidated != RS_INVAL_NONE)
+#define ha_slot_set_lost(slot) ((slot)->data.invalidated = RS_INVAL_WAL_REMOVED)
 #else
 #define ha_slot_is_lost(slot) (!XLogRecPtrIsInvalid((slot)->data.invalidated_at))
+#define ha_slot_set_lost(slot) ((slot)->data.invalidated_at = (slot)->data.restart_lsn)
+#endif
+
+/* A slot that PostgreSQL makes for itself; and whether this server would start again with a logical slot. */
+#if PG_VERSION_NUM >= 190000
+#define ha_slot_is_reserved(slot) (strcmp(NameStr((slot)->data.name), CONFLICT_DETECTION_SLOT) == 0)
+#define ha_slot_may_be_logical() EnableHotStandby
+#else
+#define ha_slot_is_reserved(slot) false
+#define ha_slot_may_be_logical() (EnableHotStandby && wal_level >= WAL_LEVEL_LOGICAL)
 #endif
 
 /*
@@ -311,22 +323,28 @@ ha_archive_by_shell(const char *file, const char *path)
 #define ha_archive_detail(text) ((void) 0)
 #endif
 
-/* Where PostgreSQL keeps the check hook of one of its integer settings. */
-static inline GucIntCheckHook *
-ha_int_check_hook(const char *name)
+/* One of PostgreSQL's settings, and where it keeps the hooks of such. */
+static inline struct config_generic *
+ha_setting(const char *name)
 {
-#if PG_VERSION_NUM >= 190000
-	return &find_option(name, false, false, ERROR)->_int.check_hook;
-#elif PG_VERSION_NUM >= 160000
-	return &((struct config_int *) find_option(name, false, false, ERROR))->check_hook;
+#if PG_VERSION_NUM >= 160000
+	return find_option(name, false, false, ERROR);
 #else
 	struct config_generic **setting = get_guc_variables();
 
 	while (strcmp((*setting)->name, name) != 0)
 		setting++;
-	return &((struct config_int *) *setting)->check_hook;
+	return *setting;
 #endif
 }
+
+#if PG_VERSION_NUM >= 190000
+#define ha_int_check_hook(name) (&ha_setting(name)->_int.check_hook)
+#define ha_bool_show_hook(name) (&ha_setting(name)->_bool.show_hook)
+#else
+#define ha_int_check_hook(name) (&((struct config_int *) ha_setting(name))->check_hook)
+#define ha_bool_show_hook(name) (&((struct config_bool *) ha_setting(name))->show_hook)
+#endif
 
 /* Calls a signal handler of PostgreSQL from one of ours. From 19 on it reads who has sent the signal. */
 static inline void

@@ -258,3 +258,10 @@ ha_facts_config_blocks(void)
 		blocks |= HA_BLOCK_APPLY_DELAY;
 	return blocks;
 }
+
+void
+ha_facts_describe(void *self, HaStatus *status)
+{
+	status->lag_limited = pg_atomic_read_u32(&ha_shmem->lag_limited) != 0;
+	status->pause_left_s = pg_atomic_read_u32(&ha_shmem->pause_left_s);
+}

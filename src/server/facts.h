@@ -28,4 +28,7 @@ extern bool ha_facts_orders_read(uint32_t orders_number);
  * settings anew. */
 extern uint32_t ha_facts_config_blocks(void);
 
+/* What the maintenance worker has found, for HaWorld.describe. */
+extern void ha_facts_describe(void *self, HaStatus *status);
+
 #endif

@@ -39,7 +39,6 @@
 #include "tcop/utility.h"
 
 #define LEASE_POLL_MS 10
-#define COMMIT_BYTES 8192 /* what is still to be written: more than a usual commit record */
 
 /* What is known of this process' present transaction. */
 static struct
@@ -181,7 +180,8 @@ enter(HaGateView *view)
 		HaUs now_us;
 
 		if (open &&
-			(ha_guc_async_lag_limit_kb == 0 || ha_holders_within_lag(view, GetXLogInsertRecPtr() + COMMIT_BYTES)))
+			(ha_guc_async_lag_limit_kb == 0 ||
+			 ha_holders_within_lag(view, GetXLogInsertRecPtr() + HA_HOLDERS_COMMIT_BYTES)))
 			return true;
 		ha_gate_leave();
 		now_us = ha_clock_boot_us();

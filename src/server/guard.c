@@ -99,16 +99,16 @@ closes(const AlterDatabaseStmt *statement)
 
 /* Workers and members set what is known to disturb them. Nobody can know all that might. */
 static void
-set_for_database(const AlterDatabaseSetStmt *statement)
+set_for_database(const char *name, const VariableSetStmt *set)
 {
-	VariableSetKind kind = statement->setstmt->kind;
+	VariableSetKind kind = set->kind;
 
-	if (strcmp(statement->dbname, HA_LOGIN_DATABASE) == 0 && (kind == VAR_SET_VALUE || kind == VAR_SET_CURRENT) &&
+	if (name != NULL && strcmp(name, HA_LOGIN_DATABASE) == 0 && (kind == VAR_SET_VALUE || kind == VAR_SET_CURRENT) &&
 		!superuser())
 		ereport(ERROR,
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				 errmsg("members of the cluster connect to the database \"%s\": only a superuser gives it settings",
-						statement->dbname),
+						name),
 				 errhint("Use ALTER ROLE ... IN DATABASE ... SET.")));
 }
 
@@ -127,6 +127,14 @@ alter_role(const RoleSpec *role)
 {
 	if (role != NULL && MyBackendType != B_BG_WORKER)
 		keep_role(role->rolename);
+}
+
+static void
+set_for_role(const AlterRoleSetStmt *statement)
+{
+	alter_role(statement->role);
+	if (statement->role == NULL)
+		set_for_database(statement->database, statement->setstmt);
 }
 
 static void
@@ -173,7 +181,8 @@ look_at(const Node *statement)
 				keep_database(((const AlterDatabaseStmt *) statement)->dbname);
 			break;
 		case T_AlterDatabaseSetStmt:
-			set_for_database((const AlterDatabaseSetStmt *) statement);
+			set_for_database(((const AlterDatabaseSetStmt *) statement)->dbname,
+							 ((const AlterDatabaseSetStmt *) statement)->setstmt);
 			break;
 		case T_DropdbStmt:
 			keep_database(((const DropdbStmt *) statement)->dbname);
@@ -185,7 +194,7 @@ look_at(const Node *statement)
 			alter_role(((const AlterRoleStmt *) statement)->role);
 			break;
 		case T_AlterRoleSetStmt:
-			alter_role(((const AlterRoleSetStmt *) statement)->role);
+			set_for_role((const AlterRoleSetStmt *) statement);
 			break;
 		case T_DropRoleStmt:
 			keep_roles(((const DropRoleStmt *) statement)->roles);

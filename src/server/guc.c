@@ -193,10 +193,9 @@ define_places(void)
 	DefineCustomStringVariable("pg_haops.listen_address", "Numeric address and port on which other members are heard.",
 							   "Empty: this member's own peer address in the configuration.", &ha_guc_listen_address,
 							   "", PGC_POSTMASTER, flags, check_listen, NULL, NULL);
-	DefineCustomStringVariable("pg_haops.replication_options",
-							   "Options of libpq that are added to primary_conninfo, such as sslmode.", NULL,
-							   &ha_guc_replication_options, "", PGC_POSTMASTER, flags, check_replication_options, NULL,
-							   NULL);
+	DefineCustomStringVariable("pg_haops.replication_options", "Options of libpq that are added to primary_conninfo.",
+							   NULL, &ha_guc_replication_options, "", PGC_POSTMASTER, flags, check_replication_options,
+							   NULL, NULL);
 	DefineCustomStringVariable("pg_haops.archive_command",
 							   "Command that archives a WAL file, while this server holds the lease.",
 							   "Used with archive_library = 'pg_haops'; %p and %f as in archive_command.",

@@ -203,28 +203,57 @@ void
 ha_holders_publish_blocked(const HaNode *node)
 {
 	HaSet blocked = 0;
+	HaSet silent = 0;
 
 	for (uint32_t i = 0; i < node->summary_count; i++)
-		blocked |= node->summary[i].blocks != 0 ? ha_set_of(node->summary[i].id) : 0;
+	{
+		const HaSummary *summary = &node->summary[i];
+
+		blocked |= summary->blocks != 0 ? ha_set_of(summary->id) : 0;
+		silent |= summary->seen_ms > node->times.election_timeout_ms ? ha_set_of(summary->id) : 0;
+	}
 	pg_atomic_write_u32(&ha_shmem->blocked, blocked);
+	pg_atomic_write_u32(&ha_shmem->silent, silent);
+}
+
+/* The other members that the configuration lets lead. */
+static HaSet
+heirs_of(const HaGateView *view)
+{
+	HaOwners owners;
+	HaSet heirs = 0;
+
+	if (!ha_box_read(&ha_shmem->owners_box, ha_shmem->owners, &owners, sizeof(owners)))
+		return 0;
+	for (HaId id = 1; id <= HA_ID_MAX; id++)
+	{
+		if (owners.owner[id].may_lead && id != view->self)
+			heirs |= ha_set_of(id);
+	}
+	return heirs;
+}
+
+bool
+ha_holders_keep(const HaGateView *view, HaLsn lsn)
+{
+	HaSet able;
+
+	if (ha_gate_waits(&view->gate))
+		return ha_holders_satisfy(view, lsn);
+	able = heirs_of(view) & ~pg_atomic_read_u32(&ha_shmem->blocked) & ~pg_atomic_read_u32(&ha_shmem->silent);
+	return able == 0 || holders(able & view->gate.joined, lsn) != 0;
 }
 
 bool
 ha_holders_within_lag(const HaGateView *view, HaLsn lsn)
 {
 	uint64 limit = (uint64) ha_guc_async_lag_limit_kb * 1024;
-	HaOwners owners;
-	HaSet heirs = 0;
+	HaSet heirs;
 	HaSet able;
 
-	if (limit == 0 || lsn <= limit || ha_gate_waits(&view->gate) ||
-		!ha_box_read(&ha_shmem->owners_box, ha_shmem->owners, &owners, sizeof(owners)))
+	if (limit == 0 || lsn <= limit || ha_gate_waits(&view->gate))
 		return true;
-	for (HaId id = 1; id <= HA_ID_MAX; id++)
-	{
-		if (owners.owner[id].may_lead && id != view->self)
-			heirs |= ha_set_of(id);
-	}
+	heirs = heirs_of(view);
 	able = heirs & view->gate.joined & ~pg_atomic_read_u32(&ha_shmem->blocked);
 	return heirs == 0 || holders(able, lsn - limit) != 0;
 }

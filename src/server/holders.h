@@ -11,6 +11,8 @@
 
 #include "server/shmem.h"
 
+#define HA_HOLDERS_COMMIT_BYTES 8192 /* what a commit has still to write: more than a usual record */
+
 /* ---- Of a process that judges a commit ---- */
 
 /*
@@ -25,6 +27,12 @@ extern bool ha_holders_satisfy(const HaGateView *view, HaLsn lsn);
  * also asked before the commit is written, so that hardly any has to wait for it afterwards.
  */
 extern bool ha_holders_within_lag(const HaGateView *view, HaLsn lsn);
+
+/*
+ * Will the next leader have the WAL up to lsn? By the synchronous rule; without one, when a standby has it that answers
+ * and could lead. True, too, when there is no such standby.
+ */
+extern bool ha_holders_keep(const HaGateView *view, HaLsn lsn);
 
 /* ---- Of a connection from another member ---- */
 

@@ -9,6 +9,7 @@
 
 #include "fmgr.h"
 #include "server/admission.h"
+#include "server/decoding.h"
 #include "server/demands.h"
 #include "server/fence.h"
 #include "server/guard.h"
@@ -20,6 +21,7 @@
 #include "server/receiver.h"
 #include "server/sessions.h"
 #include "server/shmem.h"
+#include "server/slot_record.h"
 #include "server/standby.h"
 #include "server/tablespace.h"
 #include "server/workers.h"
@@ -55,4 +57,6 @@ _PG_init(void)
 	ha_admission_install();
 	ha_receiver_install();
 	ha_sessions_install();
+	ha_slot_replay_install();
+	ha_decoding_install();
 }

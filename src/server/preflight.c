@@ -296,6 +296,20 @@ refuse_second(void)
 				 errhint("If \"pg_haops rejoin\" runs, start the server when it has ended.")));
 }
 
+/* A base backup takes all of the data directory along, but what lies below a pgsql_tmp. */
+static void
+refuse_in_backups(const char *path)
+{
+	char data[PATH_MAX];
+	char real[PATH_MAX];
+
+	if (realpath(DataDir, data) != NULL && realpath(path, real) != NULL && path_is_prefix_of_path(data, real) &&
+		strstr(real + strlen(data), "/pgsql_tmp") == NULL)
+		ereport(FATAL,
+				(errmsg("pg_haops: \"%s\" holds a secret, and would be in every base backup", path),
+				 errhint("Let pg_haops.key_file and pg_haops.state_directory lie outside of the data directory.")));
+}
+
 void
 ha_preflight_install(void)
 {
@@ -311,6 +325,8 @@ ha_preflight_install(void)
 	if (ha_preflight_member)
 	{
 		ha_stops_of_member();
+		refuse_in_backups(ha_guc_key_file);
+		refuse_in_backups(ha_guc_state_directory);
 		refuse_second();
 		finish_what_was_begun();
 	}

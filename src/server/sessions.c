@@ -17,6 +17,9 @@
 /* In an entry beside the pid: the client knows that the session can't write. */
 #define TOLD 0x80000000u
 
+/* The others elect a fifth of an election timeout after the end of the lease, and need a moment for it. */
+#define PATIENCE_US_MIN (1200 * HA_US_PER_MS)
+
 /* ---- Of a backend ---- */
 
 static const PQcommMethods *usual;
@@ -108,9 +111,19 @@ see_transaction(XactEvent event, void *arg)
 				 errmsg("this server hands the leadership over to another member")));
 }
 
+/* What drivers ask that don't read the greeting, or get it from a pooler. */
+static const char *
+show_read_only(void)
+{
+	HaGateView view;
+
+	return XactReadOnly || (MyProcPort != NULL && ha_gate_look(&view) == HA_GATE_NO_LEASE) ? "on" : "off";
+}
+
 void
 ha_sessions_install(void)
 {
+	*ha_bool_show_hook("transaction_read_only") = show_read_only;
 	RegisterXactCallback(see_transaction, NULL);
 }
 
@@ -147,6 +160,8 @@ ha_sessions_look(void)
 	static bool ended = false;
 	HaGateView view;
 	HaUs now_us = ha_clock_boot_us();
+	HaUs lease_us = (HaUs) pg_atomic_read_u64(&ha_shmem->lease_until_us);
+	HaUs timeout_us = pg_atomic_read_u32(&ha_shmem->election_timeout_ms) * HA_US_PER_MS;
 	int count;
 
 	if (RecoveryInProgress() || ha_gate_look(&view) != HA_GATE_NO_LEASE)
@@ -156,14 +171,14 @@ ha_sessions_look(void)
 		return false;
 	}
 	if (since_us == 0)
-		since_us = now_us;
-	if (!ended && now_us - since_us >= pg_atomic_read_u32(&ha_shmem->election_timeout_ms) * HA_US_PER_MS)
+		since_us = lease_us != 0 ? Min(lease_us, now_us) : now_us;
+	if (!ended && now_us - since_us >= Max(timeout_us / 3, PATIENCE_US_MIN))
 	{
 		ended = true;
 		count = end_sessions(false);
 		if (count > 0)
 			ereport(LOG, errmsg("pg_haops: %d sessions are ended: there may be another leader", count),
-					errdetail("This server has had no lease for an election timeout."));
+					errdetail("No majority has answered this server for more than an election timeout."));
 	}
 	return !ended;
 }

@@ -4,9 +4,9 @@
  * Drivers that know several servers ask whether a session can write (libpq: target_session_attrs=read-write), and stay
  * with a server that says so. A leader that the others can't reach, but clients can, refuses every commit and would
  * keep them for as long as the partition lasts. So a session that begins without the lease is greeted with
- * default_transaction_read_only = on. Only the greeting says so: no setting is changed, and when the lease is back the
- * session writes like any other. When the lease has been out for an election timeout, so that there may be another
- * leader, the sessions from before are ended.
+ * default_transaction_read_only = on, and SHOW transaction_read_only says on while the lease is out. No setting is
+ * changed: when the lease is back the session writes like any other. As soon as there may be another leader, the
+ * sessions from before are ended.
  */
 #ifndef HA_SERVER_SESSIONS_H
 #define HA_SERVER_SESSIONS_H

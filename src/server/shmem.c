@@ -104,6 +104,9 @@ init_arrays(void)
 
 	pg_atomic_init_u32(&ha_shmem->login_roles, 0);
 	pg_atomic_init_u32(&ha_shmem->blocked, 0);
+	pg_atomic_init_u32(&ha_shmem->lag_limited, 0);
+	pg_atomic_init_u32(&ha_shmem->pause_left_s, 0);
+	pg_atomic_init_u32(&ha_shmem->silent, 0);
 	for (int i = 0; i <= HA_ID_MAX; i++)
 	{
 		pg_atomic_init_u64(&s->sender[i], 0);

@@ -200,6 +200,7 @@ typedef struct HaShmem
 	pg_atomic_uint64 login_since[2];  /* TimestampTz from which each of these is let in again */
 	pg_atomic_uint32 login_roles;	  /* which of the two (io/login.h) are let in: 1, 2; 0 = not known yet */
 	pg_atomic_uint32 blocked;		  /* HaSet of members that may not lead now; of the leader */
+	pg_atomic_uint32 silent;		  /* HaSet: members that were not heard for an election timeout */
 	pg_atomic_uint32 misconfigured;	  /* configuration.h */
 	pg_atomic_uint32 promotion_asked; /* promotion.h */
 	pg_atomic_uint32 promotion_refused;
@@ -267,6 +268,10 @@ typedef struct HaShmem
 
 	/* BOOTTIME since which a session makes each member a copy of this server; 0 = none does (gate.c). */
 	pg_atomic_uint64 copy_since_us[HA_ID_MAX + 1];
+
+	/* For HaStatus, by the maintenance worker. */
+	pg_atomic_uint32 lag_limited;
+	pg_atomic_uint32 pause_left_s;
 
 	/* Counters for the views. */
 	pg_atomic_uint64 refused;		 /* commits refused before they were written */

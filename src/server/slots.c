@@ -20,8 +20,15 @@ typedef struct Found
 	XLogRecPtr restart_lsn;
 	pid_t user; /* the process that has it now, 0 = none */
 	bool lost;
+	bool logical; /* somebody else has made it */
 	bool holds_rows;
 } Found;
+
+bool
+ha_slots_is_for_member(const ReplicationSlot *slot)
+{
+	return strncmp(NameStr(slot->data.name), PREFIX, strlen(PREFIX)) == 0;
+}
 
 /* The slots of ours that there are; also how many more could be made. */
 static int
@@ -39,12 +46,13 @@ find_slots(Found *found, int *room)
 		if (!slot->in_use)
 			continue;
 		(*room)--;
-		if (strncmp(NameStr(slot->data.name), PREFIX, strlen(PREFIX)) != 0 || SlotIsLogical(slot))
+		if (!ha_slots_is_for_member(slot))
 			continue;
 		SpinLockAcquire(&slot->mutex);
 		strlcpy(f->name, NameStr(slot->data.name), NAMEDATALEN);
 		f->restart_lsn = slot->data.restart_lsn;
 		f->user = ha_slot_user(slot);
+		f->logical = SlotIsLogical(slot);
 		f->lost = ha_slot_is_lost(slot);
 		f->holds_rows = TransactionIdIsValid(slot->data.xmin) || TransactionIdIsValid(slot->data.catalog_xmin);
 		SpinLockRelease(&slot->mutex);
@@ -72,7 +80,7 @@ owner_of(const HaStatus *status, const char *slot)
 static void
 make_slot(const char *name)
 {
-	ha_slot_create_physical(name);
+	ha_slot_create(name, RS_PERSISTENT);
 	ReplicationSlotReserveWal();
 	ReplicationSlotMarkDirty();
 	ReplicationSlotSave();
@@ -191,12 +199,14 @@ ha_slots_keep(const HaStatus *status)
 	{
 		const HaMember *member = owner_of(status, found[i].name);
 
+		if (member == NULL && found[i].logical)
+			continue;
 		if (found[i].user != 0)
 		{
 			end_stranger(member, &found[i]);
 			continue;
 		}
-		if (member == NULL || found[i].lost)
+		if (member == NULL || found[i].lost || found[i].logical)
 		{
 			drop_slot(found[i].name);
 			found[i].name[0] = '\0';

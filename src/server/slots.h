@@ -9,7 +9,12 @@
 #ifndef HA_SERVER_SLOTS_H
 #define HA_SERVER_SLOTS_H
 
+#include "server/compat.h"
+
 #include "wire/status.h"
+
+/* Is it one of these, by its name? ReplicationSlotControlLock is held. */
+extern bool ha_slots_is_for_member(const ReplicationSlot *slot);
 
 /*
  * Brings the slots in line with the configuration. Touches the disk and takes locks: of the maintenance worker. Errors

@@ -28,12 +28,14 @@
 #include "server/gate.h"
 #include "server/guc.h"
 #include "server/guc_sender.h"
+#include "server/holders.h"
 #include "server/horizon.h"
 #include "server/promotion.h"
 #include "server/replay.h"
 #include "server/requests.h"
 #include "server/sessions.h"
 #include "server/shmem.h"
+#include "server/slot_record.h"
 #include "server/slots.h"
 #include "server/standby.h"
 #include "server/timelines.h"
@@ -293,6 +295,8 @@ look_at_pause(void)
 		since_us = now_us;
 	else if (ha_guc_pause_limit_s != 0 && now_us - since_us >= (HaUs) ha_guc_pause_limit_s * 1000 * HA_US_PER_MS)
 		(void) ha_request_ask(&request, RESUME_LIMIT_MS, &reply); /* when it fails: again in a second */
+	pg_atomic_write_u32(&ha_shmem->pause_left_s,
+						since_us == 0 ? 0 : Max(0, ha_guc_pause_limit_s - (now_us - since_us) / (1000 * HA_US_PER_MS)));
 }
 
 /* ---- The process ---- */
@@ -304,8 +308,21 @@ look_at_slots(void)
 	static HaStatus status;
 
 	if ((HotStandbyActive() || !RecoveryInProgress()) && ha_shmem_status(&status))
+	{
 		ha_slots_keep(&status);
+		ha_slot_record_look();
+	}
 	ha_slots_end_decoding();
+}
+
+static void
+look_at_lag(void)
+{
+	HaGateView view;
+
+	pg_atomic_write_u32(&ha_shmem->lag_limited,
+						!RecoveryInProgress() && ha_gate_look(&view) == HA_GATE_OPEN &&
+							!ha_holders_within_lag(&view, GetXLogInsertRecPtr() + HA_HOLDERS_COMMIT_BYTES));
 }
 
 /* What a rewind before this start has discarded becomes an event: the program left it in a file (S47). */
@@ -363,7 +380,7 @@ ha_worker_maintenance_main(Datum arg)
 		publish_settings();
 		hurry = look_at_checkpoints();
 		look_at_history();
-		look_at_slots();
+		look_at_lag();
 		keep_standby_signal();
 		look_at_pause();
 		ha_promotion_look();
@@ -372,6 +389,7 @@ ha_worker_maintenance_main(Datum arg)
 		hurry = ha_replay_look() || hurry;
 		if (!RecoveryInProgress())
 			XLogFlush(pg_atomic_read_u64(&ha_shmem->flush_wanted));
+		look_at_slots(); /* last: users have a hand in slots, and an error here must not starve the rest */
 		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, hurry ? CHECKPOINT_POLL_MS : REST_MS,
 						 PG_WAIT_EXTENSION);
 		ResetLatch(MyLatch);

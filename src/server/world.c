@@ -180,6 +180,7 @@ const HaWorld ha_world = {
 	.event = world_event,
 	.log = world_log,
 	.reply = world_reply,
+	.describe = ha_facts_describe,
 	.take_key = world_take_key,
 	.fatal = world_fatal,
 };

@@ -70,6 +70,8 @@ ha_answer_text(HaAnswer answer)
 			return "a witness's key can not change the cluster: ask from a member with data, or give --key";
 		case HA_ANSWER_MISCONFIGURED:
 			return "the leader's configuration files have errors: its server would not start again";
+		case HA_ANSWER_TWO_KEYS:
+			return "a change of the key has not ended: run pg_haops rotate-key, then copy the new key";
 	}
 	return "an answer that this release does not know";
 }
@@ -392,7 +394,7 @@ ha_get_request(HaReader *reader, HaRequest *request)
 void
 ha_put_reply(HaWriter *writer, const HaReply *reply)
 {
-	writer->bad |= reply->answer < HA_ANSWER_DONE || reply->answer > HA_ANSWER_MISCONFIGURED;
+	writer->bad |= reply->answer < HA_ANSWER_DONE || reply->answer > HA_ANSWER_TWO_KEYS;
 	ha_put_u64(writer, reply->number);
 	ha_put_u8(writer, (uint8_t) reply->answer);
 	ha_put_id(writer, reply->id);
@@ -411,5 +413,5 @@ ha_get_reply(HaReader *reader, HaReply *reply)
 	reply->leader = ha_get_id(reader);
 	ha_get_text(reader, reply->leader_host, sizeof(reply->leader_host));
 	reply->leader_port = ha_get_u16(reader);
-	reader->bad |= reply->answer < HA_ANSWER_DONE || reply->answer > HA_ANSWER_MISCONFIGURED;
+	reader->bad |= reply->answer < HA_ANSWER_DONE || reply->answer > HA_ANSWER_TWO_KEYS;
 }

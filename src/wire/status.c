@@ -119,6 +119,9 @@ ha_put_status(HaWriter *writer, const HaStatus *status)
 	ha_put_u8(writer, (uint8_t) status->shift);
 	put_gate(writer, &status->gate);
 	ha_put_id(writer, status->target);
+	ha_put_bool(writer, status->two_keys);
+	ha_put_bool(writer, status->lag_limited);
+	ha_put_u32(writer, status->pause_left_s);
 	put_pg(writer, &status->pg);
 	ha_put_id(writer, status->upstream);
 	ha_put_u32(writer, status->reaches);
@@ -159,6 +162,9 @@ ha_get_status(HaReader *reader, HaStatus *status)
 	status->shift = (HaShift) ha_get_u8(reader);
 	get_gate(reader, &status->gate);
 	status->target = ha_get_id(reader);
+	status->two_keys = ha_get_bool(reader);
+	status->lag_limited = ha_get_bool(reader);
+	status->pause_left_s = ha_get_u32(reader);
 	get_pg(reader, &status->pg);
 	status->upstream = ha_get_id(reader);
 	status->reaches = ha_get_u32(reader);

@@ -45,6 +45,9 @@ like($cluster->{error}, qr/hint:.*Nothing was committed/i, 'R40: nothing was com
 cmp_ok($acknowledged, '>', 10, "R40: within it they are not ($acknowledged rows)");
 cmp_ok($acknowledged, '<', 2 * LIMIT_KB, 'R40: the bound is about what was set');
 is($cluster->sql($leader, 'SELECT count(*) FROM t'), $acknowledged, 'R40: reading goes on');
+$cluster->until_true(
+	sub { ($cluster->run('pg_haops', 'status', '--data', $cluster->data($leader)))[1] =~ /takes no writes.*lag_limit/ },
+	'status says so');
 
 # ---- One transaction that is larger than the bound ----
 

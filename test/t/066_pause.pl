@@ -26,6 +26,7 @@ like($err, qr/error: automatic failover is paused: only n1 may lead\n.*hint: pg_
 ($status, $out) = run('status', here('n2'));
 like($out, qr/ UTC: pause of automatic failover, asked for by \w+ from .*; pg_haops resume ends it/,
 	'status says since when, and by whom');
+$cluster->until_true(sub { (run('status', here('n2')))[1] =~ /the pause ends by itself at 2\d+-/ }, 'and until when');
 
 $cluster->run_ok('pg_ctl', '-D', $cluster->data('n1'), '-l', $cluster->dir . '/n1.log', '-w', 'restart');
 is($cluster->until_writable(20), 'n1', 'restarted with pg_ctl, the same server takes writes again');

@@ -37,6 +37,7 @@ $cluster->freeze($_) for @others;
 $cluster->until_true(sub { says_read_only($old) }, 'the lease is out');
 my $came = $cluster->session($old);
 is($came->do('SHOW default_transaction_read_only'), 'off', 'no setting is changed by that');
+is($came->do('SHOW transaction_read_only'), 'on', 'a driver that asks is told, too');
 like($came->error("INSERT INTO t VALUES ('came')"), qr/refused: this server does not hold the lease of the leader/,
 	'a write is refused with the reason');
 $cluster->thaw($_) for @others;

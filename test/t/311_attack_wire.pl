@@ -141,7 +141,7 @@ for my $tls (0, 1)
 	$cluster->until_true(sub { -s $file }, 'somebody calls');
 	kill 'TERM', pop @listeners;
 	waitpid $impostor, 0;
-	unlike(slurp($file), qr/said/, $tls ? 'a certificate from a backup is told nothing' : 'without TLS nothing is said');
+	unlike(slurp($file), qr/said/, $tls ? 'a backup\'s certificate is told nothing' : 'without TLS nothing is said');
 }
 
 # Nor does it help him to pass the call on to another member.
@@ -149,8 +149,9 @@ my ($role) = slurp($cluster->state_file($new, 'passfile')) =~ /(haops_\w+)/;
 for my $called ($running, $stopped)
 {
 	my (undef, $out, $err) = $cluster->run('psql', '-XAt', '-c', "SELECT 'in'", '-d',
-		"hostaddr=127.0.0.1 port=@{[$cluster->node($running)->{port}]} host=$called.$role user=$role dbname=postgres " .
-			"password=$password sslmode=verify-full sslrootcert=" . $cluster->state_file($new, 'authority.crt'));
+		"hostaddr=127.0.0.1 port=@{[$cluster->node($running)->{port}]} host=$called.$role user=$role " .
+			"dbname=postgres password=$password sslmode=verify-full sslrootcert=" .
+			$cluster->state_file($new, 'authority.crt'));
 	like("$out$err", $called eq $running ? qr/^in$/ : qr/certificate verify failed/, "$running is called as $called");
 }
 

@@ -128,6 +128,11 @@ ok(length $half, 'some have the new key by now');
 $cluster->thaw('n1');
 ($status, $out) = $cluster->run('pg_haops', 'status', '--wait', 60, '--data', $cluster->data($leader));
 is($status, 0, 'it is back') or diag $out;
+like($out, qr/the old key still counts\n  -> pg_haops rotate-key/, 'status tells what is left to do');
+($status, $out, $err) = $cluster->run('pg_haops', 'witness', '--state', "$dir/w9", '--name', 'w9', '--key',
+	$cluster->state_file($leader, 'key'), '--listen', '127.0.0.1:' . HaOps::free_port(), '--join',
+	$cluster->place($leader, 'peer'));
+like($err, qr/a change of the key has not ended/, 'nobody joins, who would know one key of the two');
 ($status, $out, $err) = rotate($leader);
 is($status, 0, 'the change goes on') or diag "$out$err";
 isnt(key_of('n1'), $new, 'another key again');

@@ -33,6 +33,8 @@ for my $statement ('ALTER DATABASE postgres CONNECTION LIMIT 0', 'ALTER DATABASE
 }
 $cluster->sql_or_error('n1', "SET SESSION AUTHORIZATION bob; ALTER DATABASE postgres SET work_mem = '64kB'");
 like($cluster->{error}, qr/only a superuser gives it settings/, 'its owner sets nothing for the members');
+is($cluster->sql_or_error('n1', 'SET SESSION AUTHORIZATION bob; ALTER ROLE ALL IN DATABASE postgres SET work_mem = 64'),
+	undef, 'nor in other words');
 $cluster->sql('n1', "ALTER DATABASE postgres SET local_preload_libraries = 'nothing'");
 is(log_in(), "1\n", 'nor by a library that is not there');
 $cluster->sql_or_error('n1', 'SELECT 1');

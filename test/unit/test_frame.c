@@ -376,7 +376,7 @@ test_every_word_has_a_text(void **state)
 	(void) state;
 	for (int error = -1; error <= HA_FRAME_ERROR_COUNT; error++)
 		assert_true(strlen(ha_frame_error_text((HaFrameError) error)) > 5);
-	for (int answer = 0; answer <= HA_ANSWER_DENIED + 1; answer++)
+	for (int answer = 0; answer <= HA_ANSWER_TWO_KEYS + 1; answer++)
 		assert_true(strlen(ha_answer_text((HaAnswer) answer)) >= 4);
 }
 

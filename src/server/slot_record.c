@@ -1,0 +1,242 @@
+/*
+ * slot_record.c: the leader's part of slot_record.h.
+ */
+#include "server/compat.h"
+
+#include "server/slot_record.h"
+
+#include "access/xloginsert.h"
+#include "catalog/pg_control.h"
+#include "io/files.h"
+#include "server/gate.h"
+#include "server/slots.h"
+#include "utils/memutils.h"
+
+#define HORIZON_SLOT "pg_haops"
+#define LOCAL_PREFIX "local_" /* for a consumer that stays with one server, whoever leads */
+#define MARK_PATH "pg_replslot/%s/pg_haops_copied"
+#define SNAPSHOT_BYTES_MAX ((size_t) 64 * 1024 * 1024)
+
+int
+ha_slot_record_list(HaSlotEntry **entries)
+{
+	int count = 0;
+
+	*entries = palloc0(sizeof(HaSlotEntry) * max_replication_slots);
+	LWLockAcquire(ReplicationSlotControlLock, LW_SHARED);
+	for (int i = 0; i < max_replication_slots; i++)
+	{
+		ReplicationSlot *slot = &ReplicationSlotCtl->replication_slots[i];
+		ReplicationSlotPersistentData *data = &(*entries)[count].data;
+
+		if (!slot->in_use || ha_slots_is_for_member(slot) || ha_slot_is_reserved(slot) ||
+			strncmp(NameStr(slot->data.name), LOCAL_PREFIX, strlen(LOCAL_PREFIX)) == 0)
+			continue;
+		SpinLockAcquire(&slot->mutex);
+		memcpy(data, &slot->data, sizeof(*data));
+		SpinLockRelease(&slot->mutex);
+		/* Feedback is for one server: in a copy it would only hold up VACUUM (E32). */
+		data->xmin = InvalidTransactionId;
+		if (SlotIsPhysical(slot) || ha_slot_is_lost(&(*entries)[count]))
+			data->catalog_xmin = InvalidTransactionId;
+		count += data->persistency == RS_PERSISTENT ? 1 : 0;
+	}
+	LWLockRelease(ReplicationSlotControlLock);
+	return count;
+}
+
+void
+ha_slot_record_snapshot_path(const HaSlotEntry *entry, char path[MAXPGPATH])
+{
+	snprintf(path, MAXPGPATH, "pg_logical/snapshots/%X-%X.snap", LSN_FORMAT_ARGS(entry->data.restart_lsn));
+}
+
+bool
+ha_slot_record_marked(const HaSlotEntry *entry)
+{
+	return ha_files_exists(psprintf(MARK_PATH, NameStr(entry->data.name)));
+}
+
+void
+ha_slot_record_mark(const HaSlotEntry *entry)
+{
+	char *path = psprintf(MARK_PATH, NameStr(entry->data.name));
+
+	if (!ha_files_exists(path) && !ha_files_write(path, "", 0, 0600) && errno != ENOENT) /* dropped meanwhile */
+		ereport(ERROR, (errcode_for_file_access(), errmsg("pg_haops: could not create \"%s\": %m", path)));
+}
+
+/* ---- The catalog rows that the copies need ---- */
+
+static TransactionId horizon = InvalidTransactionId;
+
+/* Does `a` need older rows than `b`? An invalid one needs none. */
+static bool
+needs_more(TransactionId a, TransactionId b)
+{
+	return TransactionIdIsValid(a) && (!TransactionIdIsValid(b) || TransactionIdPrecedes(a, b));
+}
+
+static TransactionId
+horizon_of(const HaSlotEntry *entry, int count)
+{
+	TransactionId oldest = InvalidTransactionId;
+
+	for (int i = 0; i < count; i++)
+		oldest = needs_more(entry[i].data.catalog_xmin, oldest) ? entry[i].data.catalog_xmin : oldest;
+	return oldest;
+}
+
+static bool
+has_room(void)
+{
+	static bool complained = false;
+	bool room = false;
+
+	for (int i = 0; i < max_replication_slots; i++)
+		room = room || !ReplicationSlotCtl->replication_slots[i].in_use;
+	room = room && SearchNamedReplicationSlot(HORIZON_SLOT, true) == NULL;
+	if (!room && !complained)
+		ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING,
+					 "slots do not follow the leader: the slot " HORIZON_SLOT
+					 " can't be made; raise max_replication_slots");
+	complained = !room;
+	return room;
+}
+
+/* By a temporary slot, so that nothing is left behind on a server that runs without pg_haops one day. */
+static void
+set_horizon(TransactionId xmin)
+{
+	if (xmin == horizon || (!TransactionIdIsValid(horizon) && !has_room()))
+		return;
+	if (!TransactionIdIsValid(xmin))
+		ReplicationSlotDrop(HORIZON_SLOT, true);
+	else
+	{
+		if (TransactionIdIsValid(horizon))
+			ha_slot_acquire(HORIZON_SLOT);
+		else
+			ha_slot_create(HORIZON_SLOT, RS_TEMPORARY);
+		SpinLockAcquire(&MyReplicationSlot->mutex);
+		MyReplicationSlot->data.catalog_xmin = MyReplicationSlot->effective_catalog_xmin = xmin;
+		SpinLockRelease(&MyReplicationSlot->mutex);
+		ReplicationSlotRelease();
+		ReplicationSlotsComputeRequiredXmin(false);
+	}
+	horizon = xmin;
+}
+
+/* ---- The record ---- */
+
+static struct
+{
+	HaSlotEntry *entry; /* NULL = this process has written none */
+	int count;
+	XLogRecPtr redo; /* of the last checkpoint before it */
+} last;
+
+/* Consumers confirm our own records, too. That is no news, or an idle server would write WAL for ever. */
+static bool
+differs(const HaSlotEntry *before, const HaSlotEntry *now)
+{
+	XLogRecPtr important = GetLastImportantRecPtr();
+	ReplicationSlotPersistentData data;
+
+	memcpy(&data, &now->data, sizeof(data));
+	if (Min(before->data.restart_lsn, data.restart_lsn) > important && SlotIsPhysical(now))
+		data.restart_lsn = before->data.restart_lsn;
+	if (Min(before->data.confirmed_flush, data.confirmed_flush) > important)
+		data.confirmed_flush = before->data.confirmed_flush;
+	return memcmp(&data, &before->data, sizeof(data)) != 0;
+}
+
+/* After each checkpoint, too: there a member begins that was cloned or rewound, and it has no slots. */
+static bool
+is_due(const HaSlotEntry *entry, int count, XLogRecPtr redo)
+{
+	bool due = last.entry == NULL || count != last.count || (count > 0 && redo != last.redo);
+
+	for (int i = 0; i < count && !due; i++)
+		due = differs(&last.entry[i], &entry[i]);
+	return due;
+}
+
+/* A new slot has no snapshot, and needs none. False when it can't be read, or may have been removed a moment ago. */
+static bool
+append_entry(StringInfo record, HaSlotEntry *entry)
+{
+	char path[MAXPGPATH];
+	size_t bytes = 0;
+	char *snapshot = NULL;
+
+	ha_slot_record_snapshot_path(entry, path);
+	if (SlotIsLogical(entry) && (snapshot = ha_files_read(path, SNAPSHOT_BYTES_MAX, &bytes)) == NULL)
+	{
+		ReplicationSlot *slot = errno == ENOENT ? SearchNamedReplicationSlot(NameStr(entry->data.name), true) : NULL;
+
+		if (slot == NULL || slot->data.restart_lsn != entry->data.restart_lsn)
+			return false;
+	}
+	entry->snapshot_bytes = (uint32) bytes;
+	appendBinaryStringInfo(record, (char *) entry, sizeof(*entry));
+	if (snapshot != NULL)
+		appendBinaryStringInfo(record, snapshot, (int) bytes);
+	free(snapshot);
+	return true;
+}
+
+/* Through the gate, as a commit: after a switchover has closed it, any more WAL would cost a rewind. */
+static bool
+write_record(HaSlotEntry *entry, int count)
+{
+	StringInfoData record;
+	HaGateView view;
+	bool open;
+
+	initStringInfo(&record);
+	appendBinaryStringInfo(&record, HA_SLOT_RECORD_HEAD, sizeof(HA_SLOT_RECORD_HEAD));
+	for (int i = 0; i < count; i++)
+	{
+		if (!append_entry(&record, &entry[i]))
+			return false;
+	}
+	open = ha_gate_enter(HA_IN_FLIGHT_WRITING) && ha_gate_look(&view) == HA_GATE_OPEN;
+	if (open)
+	{
+		XLogBeginInsert();
+		XLogRegisterData(record.data, record.len);
+		XLogSetRecordFlags(XLOG_MARK_UNIMPORTANT);
+		XLogFlush(XLogInsert(RM_XLOG_ID, XLOG_NOOP));
+	}
+	ha_gate_leave();
+	return open;
+}
+
+void
+ha_slot_record_look(void)
+{
+	XLogRecPtr redo = GetRedoRecPtr();
+	HaSlotEntry *entry;
+	int count = ha_slot_record_list(&entry);
+
+	/* A standby holds the rows, too, for the moment of its promotion. A slot may move on until they are held. */
+	if (RecoveryInProgress() || needs_more(horizon_of(entry, count), horizon))
+	{
+		set_horizon(horizon_of(entry, count));
+		count = ha_slot_record_list(&entry);
+	}
+	if (RecoveryInProgress() || needs_more(horizon_of(entry, count), horizon) || !is_due(entry, count, redo) ||
+		!write_record(entry, count))
+		return;
+	set_horizon(horizon_of(entry, count));
+	if (last.entry == NULL)
+		last.entry = MemoryContextAlloc(TopMemoryContext, sizeof(HaSlotEntry) * max_replication_slots);
+	for (int i = 0; i < count; i++)
+	{
+		ha_slot_record_mark(&entry[i]);
+		memcpy(&last.entry[i], &entry[i], sizeof(HaSlotEntry));
+	}
+	last.count = count;
+	last.redo = redo;
+}

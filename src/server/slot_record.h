@@ -1,0 +1,44 @@
+/*
+ * slot_record.h: users' replication slots follow the leader, by a record in the WAL (S50).
+ *
+ * Whenever its slots have changed, the leader writes all of them into one record (slot_record.c), and a standby that
+ * replays it makes its copies the same (slot_replay.c). The leader keeps the catalog rows that the last record needs
+ * until it has written the next. So wherever a standby's WAL ends, its copies suit its data: without
+ * hot_standby_feedback, and without a lost standby holding anything up.
+ *
+ * E36: PostgreSQL and its tools pass over a record of kind XLOG_NOOP, whatever it contains, so the WAL can be restored
+ * without pg_haops. A slot decodes every transaction after its confirmed position only if it finds the snapshot that
+ * was saved at its restart position, so the record contains that file. 034_slots_follow.pl watches both.
+ */
+#ifndef HA_SERVER_SLOT_RECORD_H
+#define HA_SERVER_SLOT_RECORD_H
+
+#include "server/compat.h"
+
+/* The record: this text with its closing zero, then entries, each followed by its snapshot. Nothing is aligned. */
+#define HA_SLOT_RECORD_HEAD "pg_haops slots 1"
+
+typedef struct HaSlotEntry
+{
+	ReplicationSlotPersistentData data;
+	uint32 snapshot_bytes;
+} HaSlotEntry;
+
+/* Of the maintenance worker, every turn once the slots are loaded, on standbys too. Raises errors. */
+extern void ha_slot_record_look(void);
+
+/* Once, in the postmaster. */
+extern void ha_slot_replay_install(void);
+
+/* ---- Shared by the two ---- */
+
+/* This server's slots of the kinds that are copied, in the current memory context. Returns their number. */
+extern int ha_slot_record_list(HaSlotEntry **entries);
+
+extern void ha_slot_record_snapshot_path(const HaSlotEntry *entry, char path[MAXPGPATH]);
+
+/* A slot that was in a record has a mark in its directory. Any other is a standby's own, and replay leaves it alone. */
+extern bool ha_slot_record_marked(const HaSlotEntry *entry);
+extern void ha_slot_record_mark(const HaSlotEntry *entry);
+
+#endif
