@@ -44,14 +44,23 @@ sub pump
 		my $ready = '';
 		vec($ready, fileno($self->{out}), 1) = 1;
 		select($ready, undef, undef, 0.02);
-		while (sysread($self->{out}, my $part, 65536))
-		{
-			$self->{buffer} .= $part;
-			print { $self->{log} } $part if $self->{log};
-		}
-		$self->take_line($1) while $self->{buffer} =~ s/^(.*)\n//;
+		$self->take;
 		$idle->() if $idle;
 	} while (now() < $until);
+	return;
+}
+
+# Takes in what has come.
+sub take
+{
+	my ($self) = @_;
+
+	while (sysread($self->{out}, my $part, 65536))
+	{
+		$self->{buffer} .= $part;
+		print { $self->{log} } $part if $self->{log};
+	}
+	$self->take_line($1) while $self->{buffer} =~ s/^(.*)\n//;
 	return;
 }
 

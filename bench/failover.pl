@@ -4,6 +4,7 @@
 use strict;
 use warnings;
 use Bench qw(now say_error wait_for);
+use Clients;
 use Getopt::Long;
 use IO::Handle;
 use JSON::PP;
@@ -17,14 +18,16 @@ use constant ACKED_S => 3;		# the new primary acknowledges for so long before th
 use constant SETTLE_S => 3;		# healed for so long before the next run
 
 my %option = (runs => 1, mode => 'async', topology => '3', port => 26300, 'interval-ms' => 5);
-GetOptions(\%option, 'fault=s', 'runs=i', 'mode=s', 'topology=s', 'json', 'port=i', 'interval-ms=i', 'compare-plain')
-	or exit 2;
+GetOptions(\%option, 'fault=s', 'runs=i', 'mode=s', 'topology=s', 'json', 'port=i', 'interval-ms=i', 'compare-plain',
+	'client=s', 'load-mb=i', 'away-s=i') or exit 2;
+my @kinds = ($option{client} // '') eq 'all' ? @Clients::KINDS : split(/,/, $option{client} // '');
 my $fault = $option{fault} // '';
 my %ends_itself = map { $_ => 1 } qw(kill host switchover);		# nothing has to be undone later
 die "usage: see bench/failover\n"
 	if $fault !~ /^(?:kill|host|power|switchover|freeze|partition|stop)$/ || $option{mode} !~ /^a?sync$/ ||
 	$option{topology} !~ /^(?:3|2w)$/ || $option{runs} < 1 || @ARGV ||
-	($option{'compare-plain'} && $fault eq 'partition');
+	($option{'compare-plain'} && ($fault eq 'partition' || @kinds || $option{'load-mb'})) ||
+	grep { my $kind = $_; !grep { $_ eq $kind } @Clients::KINDS } @kinds;
 
 my @clusters = Bench->new(%option{qw(mode topology port)}, namespaces => $fault eq 'partition');
 push @clusters, Bench->new(%option{qw(mode topology)}, port => $option{port} + 20, plain => 1)
@@ -38,6 +41,7 @@ $SIG{INT} = $SIG{TERM} = sub { exit 130 };
 #
 
 my $prober;
+my %client;		# by kind
 
 # The clients go to this cluster.
 sub turn_to
@@ -49,11 +53,13 @@ sub turn_to
 	my @nodes = map { "$_->{name}=" . $cluster->conninfo($_) } $cluster->nodes;
 	$prober = Prober->new(
 		command => [ $cluster->outside("$ENV{PLACE}/prober", '--interval-ms', $option{'interval-ms'}, @nodes) ]);
+	%client = map { $_ => Clients::start($cluster, $_) } @kinds;
+	Clients::start_load($cluster) if $option{'load-mb'};
 	return;
 }
 
 # Takes in what has come within $seconds, and looks after the servers meanwhile.
-sub pump { return $prober->pump($_[0], sub { $cluster->supervise }) }
+sub pump { return $prober->pump($_[0], sub { $cluster->supervise; $_->take for values %client }) }
 sub idle { return pump(0.01) }
 
 sub await_health
@@ -112,29 +118,57 @@ sub undo
 # The first acknowledgement after $since by another node than $old.
 sub first_by_another
 {
-	my ($old, $since) = @_;
+	my ($old, $since, $whose) = @_;
 
-	for my $ack (@{ $prober->{acks} })
+	for my $ack (@{ $whose->{acks} })
 	{
 		return $ack if $ack->[0] > $since && $ack->[2] ne $old;
 	}
 	return;
 }
 
+sub await_another
+{
+	my ($old, $since, $whose) = @_;
+	return wait_for('another primary', FAILOVER_S, sub { first_by_another($old->{name}, $since, $whose) }, \&idle);
+}
+
+# Until all applications write, and the load has written so much since the last checkpoint.
+sub await_work
+{
+	my ($leader) = @_;
+
+	wait_for('the load', 600, sub { $cluster->sql($leader,
+		'SELECT (pg_current_wal_lsn() - redo_lsn) / 1024 ^ 2 FROM pg_control_checkpoint()') >= $option{'load-mb'} },
+		sub { pump(0.5) }) if $option{'load-mb'};
+	$_->{acks} = [] for $prober, values %client;
+	wait_for('the applications', 60, sub { !grep { !@{ $_->{acks} } } values %client }, \&idle);
+	return pump(0.5);
+}
+
+# How often the nodes' logs say that.
+sub count_logged
+{
+	my ($pattern) = @_;
+	local @ARGV = map { $_->{log} } $clusters[0]->nodes;
+	return scalar grep { /$pattern/ } <>;
+}
+
 # Of the acknowledged rows: how many are not on the node.
 sub count_lost
 {
 	my ($node) = @_;
+	my @acks = map { @{ $_->{acks} } } $prober, values %client;
 	my %least;
 
-	for my $ack (@{ $prober->{acks} })
+	for my $ack (@acks)
 	{
 		$least{ $ack->[1] } = $ack->[3] if !defined $least{ $ack->[1] } || $ack->[3] < $least{ $ack->[1] };
 	}
 	my $where = join(' OR ', map { "client = '$_' AND seq >= $least{$_}" } sort keys %least);
 	my $rows = $cluster->sql($node, "SELECT client || ' ' || seq FROM haops_bench WHERE $where");
 	my %there = map { $_ => 1 } split(/\n/, $rows);
-	return scalar grep { !$there{"$_->[1] $_->[3]"} } @{ $prober->{acks} };
+	return scalar grep { !$there{"$_->[1] $_->[3]"} } @acks;
 }
 
 sub run
@@ -145,16 +179,16 @@ sub run
 
 	die "bench: TLS is not as it was asked for\n" if $cluster->sql($old,
 		'SELECT DISTINCT ssl FROM pg_stat_replication JOIN pg_stat_ssl USING (pid)') ne ($cluster->{plain} ? 'f' : 't');
-	$prober->{acks} = [];
-	pump(0.5);
+	await_work($old);
 	my $began = now();
 	$result{fault_at} = wall_clock();
 	inject($old);
-	my $first = wait_for('another primary', FAILOVER_S, sub { first_by_another($old->{name}, $began) }, \&idle);
+	my $first = await_another($old, $began, $prober);
 	$result{failed_over} = 1;
 	$result{new} = $first->[2];
 	$result{outage_s} = $first->[0] - $began;
-	pump(ACKED_S) if !$ends_itself{$fault};
+	$result{"${_}_s"} = await_another($old, $began, $client{$_})->[0] - $began for @kinds;
+	pump($option{'away-s'} // ACKED_S) if !$ends_itself{$fault};
 	my $undone = $ends_itself{$fault} ? $began : undo($old);
 
 	my $streaming = wait_for("$old->{name} to stream again", REJOIN_S, sub {
@@ -226,7 +260,10 @@ $prober->end;
 
 my %summary = (fault => $fault, mode => $option{mode}, topology => $option{topology}, runs => $option{runs},
 	(map { $_ => total($_, @results) } qw(failed_over rejoined dual_acks lost_acks acked)),
-	map { my $what = $_; $_ => spread(map { $_->{$what} } @results) } qw(outage_s rejoin_s roaming_s));
+	map { my $what = $_; $_ => spread(map { $_->{$what} } @results) } qw(outage_s rejoin_s roaming_s),
+	map { "${_}_s" } @kinds);
+$summary{rewinds} = count_logged(qr/pg_haops rejoin: rewinding to/);
+$summary{clones} = count_logged(qr/pg_haops rejoin: copied 100 %/);
 if (@plain_results)
 {
 	$summary{plain_outage_s} = spread(map { $_->{outage_s} } @plain_results);
@@ -241,7 +278,9 @@ else
 	printf("%s, %s, %s: %d of %d failed over, %d rejoined, outage min %.3f median %.3f p95 %.3f max %.3f s\n",
 		@summary{qw(fault mode topology failed_over runs rejoined)},
 		map { $_ // -1 } @{ $summary{outage_s} }{qw(min median p95 max)});
-	printf("%d rows acknowledged, %d dual, %d lost\n", @summary{qw(acked dual_acks lost_acks)});
+	printf("%d rows acknowledged, %d dual, %d lost; %d rewinds, %d clones\n",
+		@summary{qw(acked dual_acks lost_acks rewinds clones)});
+	printf("%s: median %.3f max %.3f s\n", $_, map { $_ // -1 } @{ $summary{"${_}_s"} }{qw(median max)}) for @kinds;
 	printf("without TLS: median %.3f s; with / without %.3f\n", $summary{plain_outage_s}{median}, $summary{tls_ratio})
 		if @plain_results;
 }
