@@ -30,17 +30,17 @@ DRIVE = alone answer aside ask clone contact deputy distrust durable effects eng
 SERVER = acknowledge admission alert_book alert_claim alert_eval alert_page alert_part alert_results \
 	alert_rights alert_rule alert_runs archive configuration control decoding demands event_spool facts fence gate \
 	guard guc guc_monitor guc_sender holders hooks horizon identity init lagring limit monitor_ask monitor_collect \
-	monitor_job monitor_query notifier orders preflight promotion publisher receiver replay requests samples \
-	sender sender_channels sender_send sessions shmem slot_record slot_replay slots standby stops tablespace tail \
-	timelines turns watchdog words worker_alerts worker_ha worker_login worker_maintenance worker_monitor \
-	worker_rules worker_sender workers world writes
+	monitor_job monitor_query notifier orders preflight promotion publisher ranges receiver replay requests \
+	samples sender sender_channels sender_send sessions shmem slot_record slot_replay slots standby stops \
+	tablespace tail timelines turns watchdog words worker_alerts worker_ha worker_login worker_maintenance \
+	worker_monitor worker_rules worker_sender workers world writes
 CLI = cmd_address cmd_create cmd_doctor cmd_failover cmd_join cmd_leave cmd_rejoin cmd_rotate_key cmd_send \
 	cmd_status cmd_switchover cmd_witness command doctor_cluster doctor_local findings launch main reach \
 	status_json status_view
 API = alerts bloat bloat_btree bloat_gin bloat_heap bloat_index bloat_sample bloat_widths cluster explain \
-	explain_findings explain_guard explain_hypo explain_index explain_plan explain_text extension health indexes \
-	indexes_keys indexes_read indexes_scan indexes_text inspect locks locks_collect locks_words monitor operate \
-	replication replication_view replication_wal row sizes statements tables
+	explain_findings explain_guard explain_hypo explain_index explain_plan explain_statistics explain_text \
+	extension health indexes indexes_keys indexes_read indexes_scan indexes_text inspect locks locks_collect \
+	locks_words monitor operate replication replication_view replication_wal row sizes statements tables
 API_SQL = 00_header 10_schema cluster operate monitor settings remedy locks bloat indexes index_usage replication \
 	statements explain tables health samples vacuum inspect_checks inspect alerts alert_flow alert_channels \
 	alert_rules 99_grants

@@ -26,6 +26,7 @@
 #include "executor/executor.h"
 #include "fmgr.h"
 #include HA_TABLE_HOOK_HEADER
+#include "server/ranges.h"
 #include "tcop/dest.h"
 #include "tcop/utility.h"
 #include "utils/lsyscache.h"
@@ -105,6 +106,8 @@ guard_table(HA_TABLE_HOOK_ARGS)
 		ereport(ERROR, errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("planning it could connect to another server, for the foreign table %s",
 					   ha_explain_name(root->simple_rte_array[rel->relid]->relid)));
+	if (rel->statlist != NIL && !ha_explain_statistics_open(root->simple_rte_array[rel->relid]->relid))
+		rel->statlist = NIL;
 	if (saved_table != NULL)
 		ha_table_hook_pass(saved_table);
 }
@@ -150,7 +153,7 @@ ha_explain_guard_pass_command(PlannedStmt *command, const char *text)
 }
 
 void
-ha_explain_guard_begin(void)
+ha_explain_guard_begin(Oid who_asks)
 {
 	Assert(!guarding);
 	saved_needs_fmgr = needs_fmgr_hook;
@@ -170,6 +173,7 @@ ha_explain_guard_begin(void)
 	start_allowed = false;
 	command_allowed = false;
 	analyzing = true;
+	ha_explain_statistics_begin(who_asks);
 	guarding = true;
 }
 
@@ -177,6 +181,7 @@ void
 ha_explain_guard_analyzed(void)
 {
 	analyzing = false;
+	ha_ranges_look_up_again();
 }
 
 void
@@ -197,5 +202,6 @@ ha_explain_guard_end(void)
 	ExecutorStart_hook = saved_start;
 	ExecutorEnd_hook = saved_end;
 	ProcessUtility_hook = saved_utility;
+	ha_explain_statistics_end();
 	guarding = false;
 }

@@ -77,7 +77,7 @@ extern RawStmt *ha_explain_parse(const char *text);
 /* ---- explain_guard.c ---- */
 
 /* Opens and shuts; between them, code that is not built-in raises an error instead of running. */
-extern void ha_explain_guard_begin(void);
+extern void ha_explain_guard_begin(Oid who_asks);
 extern void ha_explain_guard_end(void);
 
 /* From here on the planner may call functions: until then those that are built-in raise an error, too. */
@@ -123,5 +123,13 @@ extern void ha_explain_guard_pass_command(PlannedStmt *command, const char *text
 
 /* schema.name, quoted where it has to be. */
 extern char *ha_explain_name(Oid relation);
+
+/* ---- explain_statistics.c, for the guard ---- */
+
+extern void ha_explain_statistics_begin(Oid who_asks);
+extern void ha_explain_statistics_end(void);
+
+/* Between the two: may he read all of this table? */
+extern bool ha_explain_statistics_open(Oid table);
 
 #endif

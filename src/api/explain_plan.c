@@ -213,7 +213,7 @@ attempt_once(HaPlans *plans, Attempt *attempt, void (*before)(void *arg), void (
 		ha_limit_begin(HA_EXPLAIN_LIMIT_MS);
 		if (before != NULL)
 			before(arg);
-		ha_explain_guard_begin();
+		ha_explain_guard_begin(user);
 		plans->text = ha_explain_text(plans->statement->text);
 		queries = analyze(plans, attempt);
 		SetUserIdAndSecContext(NOBODY, security | RESTRICTED);

@@ -70,19 +70,20 @@ step_member(const Change *change, const HaMember *member, HaKeyStep step, HaFaul
 	return ok || ha_fault_prefix(fault, "%s: ", member->name);
 }
 
-/* On this machine last: as long as it has not taken the step, its files say that there is something left to do. */
+/* On this machine last: as long as it has not taken the step, its files say that there is something left to do. The
+ * last step ends with the leader, whose status says so. */
 static bool
 step_all(const Change *change, HaKeyStep step, HaFault *fault)
 {
 	const HaConfig *config = &change->leader.config;
-	const HaMember *self = ha_config_member(config, change->reach->hard.id);
+	const HaMember *last = ha_config_member(config, step == HA_KEY_FORGET ? change->leader.id : change->reach->hard.id);
 
 	for (uint32_t i = 0; i < config->member_count; i++)
 	{
-		if (&config->member[i] != self && !step_member(change, &config->member[i], step, fault))
+		if (&config->member[i] != last && !step_member(change, &config->member[i], step, fault))
 			return false;
 	}
-	return step_member(change, self, step, fault);
+	return step_member(change, last, step, fault);
 }
 
 /* What an earlier change has left with other members. None forgets the old key while another may still use it. */

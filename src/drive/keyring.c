@@ -66,19 +66,27 @@ write_failed(const char *path, HaFault *fault)
 	return ha_fault(fault, NULL, "\"%s\" can't be written: %s", path, strerror(errno));
 }
 
-static bool
-forget_others(const char *path, HaKeyring *ring, HaFault *fault)
+bool
+ha_keyring_remove_second(const char *path, HaFault *fault)
 {
 	char other[PATH_MAX];
 
 	for (int i = 0; i < 2; i++)
 	{
-		if (!other_path(other, path, i) || (unlink(other) != 0 && errno != ENOENT))
+		if (!other_path(other, path, i) || (ha_files_exists(other) && unlink(other) != 0 && errno != ENOENT))
 			return write_failed(other, fault);
 	}
 	snprintf(other, sizeof(other), "%s", path);
 	if (!ha_files_sync_directory(dirname(other))) /* else the old key is back after a loss of power */
 		return write_failed(other, fault);
+	return true;
+}
+
+static bool
+forget_others(const char *path, HaKeyring *ring, HaFault *fault)
+{
+	if (!ha_keyring_remove_second(path, fault))
+		return false;
 	ha_key_wipe(&ring->also);
 	ring->two = ring->begun = false;
 	return true;

@@ -43,6 +43,9 @@ extern HaKeyError ha_keyring_read(const char *path, HaKeyring *ring);
 /* The key of this role (io/login.h), NULL when none counts that belongs to it. */
 extern const HaKey *ha_keyring_of_role(const HaKeyring *ring, const char *role);
 
+/* Removes the second key. Also before a join: one that is left from an earlier life would count again. */
+extern bool ha_keyring_remove_second(const char *path, HaFault *fault);
+
 /* Takes a step, in the files first. False with a fault: nothing has changed, or less than was asked for. */
 extern bool ha_keyring_step(const char *path, HaKeyStep step, const HaKey *key, HaKeyring *ring, HaFault *fault);
 

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "drive/keyring.h"
 #include "drive/setup.h"
 #include "io/files.h"
 #include "io/login.h"
@@ -187,6 +188,7 @@ ha_setup_secrets(const HaLocal *local, const HaKey *key, HaFault *fault)
 	char conf[PATH_MAX];
 
 	if (!ha_local_make_state(local, fault) || !copy_key(local, key, fault) ||
+		!ha_keyring_remove_second(local->key_file, fault) ||
 		!ha_login_write_authority(local->state, key, NULL, fault) ||
 		!ha_login_write_passfile(local->state, key, NULL, fault))
 		return false;

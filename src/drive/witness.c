@@ -68,7 +68,7 @@ keep_own_key(const char *state, const HaKey *cluster_key, const HaUuid *incarnat
 {
 	char path[PATH_MAX];
 
-	if (!file_path(path, state, HA_WITNESS_KEY, fault))
+	if (!file_path(path, state, HA_WITNESS_KEY, fault) || !ha_keyring_remove_second(path, fault))
 		return false;
 	if (!ha_key_derive(cluster_key, incarnation, key))
 		return ha_fault(fault, NULL, "no HMAC is to be had");

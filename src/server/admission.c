@@ -3,6 +3,7 @@
  */
 #include "server/compat.h"
 
+#include "access/xact.h"
 #include "io/login.h"
 #include "libpq/auth.h"
 #include "libpq/libpq-be.h"
@@ -118,17 +119,34 @@ keep_connections_for_members(const char *user)
 				 errmsg("remaining connection slots are reserved for superusers and members of the cluster")));
 }
 
-/* A login can be drawn out over two changes of the key, and would then be judged by the password from before them. */
-static bool
-is_in_use(const char *role)
+/* A login can be drawn out into a change of the key, past the pg_hba.conf that was to keep it out, or over two changes.
+ */
+static void
+refuse_old_login(const char *role)
 {
-	int which = strcmp(role, HA_LOGIN_ROLE) == 0 ? 0 : 1;
 	uint32 roles = pg_atomic_read_u32(&ha_shmem->login_roles);
-	TimestampTz since = (TimestampTz) pg_atomic_read_u64(&ha_shmem->login_since[which]);
+	TimestampTz since = (TimestampTz) pg_atomic_read_u64(&ha_shmem->login_since);
 
 	if (MyStartTimestamp < since && since <= GetCurrentTimestamp()) /* a clock that was set back locks nobody out */
-		return false;
-	return roles == 0 || (roles & (1u << which)) != 0;
+		ereport(FATAL,
+				(errcode(ERRCODE_CANNOT_CONNECT_NOW),
+				 errmsg("a change of the cluster's key has begun during this login"), errhint("Connect again.")));
+	if (roles != 0 && (roles & (strcmp(role, HA_LOGIN_ROLE) == 0 ? 1 : 2)) == 0)
+		ereport(FATAL,
+				(errcode(ERRCODE_INVALID_AUTHORIZATION_SPECIFICATION),
+				 errmsg("the key to which the role \"%s\" belongs does not count any more", role)));
+}
+
+/*
+ * A session can hide between its authentication and pg_stat_activity, where old ones are looked for: by
+ * post_auth_delay, or behind a lock. It is shown there before its first transaction ends (InitPostgres(), 15 to 19;
+ * 314_new_key.pl).
+ */
+static void
+look_at_login_again(XactEvent event, void *arg)
+{
+	if (event == XACT_EVENT_PRE_COMMIT && IsInitProcessingMode())
+		refuse_old_login(MyProcPort->user_name);
 }
 
 static void
@@ -156,10 +174,8 @@ authenticated(Port *port, int status)
 		}
 		return;
 	}
-	if (!is_in_use(port->user_name))
-		ereport(FATAL,
-				(errcode(ERRCODE_INVALID_AUTHORIZATION_SPECIFICATION),
-				 errmsg("the key to which the role \"%s\" belongs does not count any more", port->user_name)));
+	refuse_old_login(port->user_name);
+	RegisterXactCallback(look_at_login_again, NULL);
 	/* The owner of the database may have set one that is not there. */
 	SetConfigOption("local_preload_libraries", "", PGC_BACKEND, PGC_S_OVERRIDE);
 	ha_workers_keep_encoding();

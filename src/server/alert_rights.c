@@ -22,6 +22,7 @@
 #include "optimizer/optimizer.h"
 #include "optimizer/planner.h"
 #include "parser/parser.h"
+#include "server/ranges.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
@@ -182,8 +183,7 @@ strange_code_of(Oid relation)
 	else if (stranger && ((Form_pg_class) GETSTRUCT(tuple))->relrowsecurity)
 		code = "row-level security policy of";
 	ReleaseSysCache(tuple);
-	if (code == NULL && stranger && (kind == RELKIND_RELATION || kind == RELKIND_PARTITIONED_TABLE) &&
-		has_statistics_of_expressions(relation))
+	if (code == NULL && stranger && has_statistics_of_expressions(relation))
 		code = "extended statistics of";
 	return code;
 }
@@ -209,6 +209,8 @@ refuse_strange_relation(Oid relation)
 	}
 }
 
+static bool refuse_strange_code(Node *node, void *context);
+
 /* Built-in functions such as query_to_xml() read whatever the rule may. Those that are immutable read nothing. */
 static void
 refuse_mutable_checks(Oid domain)
@@ -219,10 +221,36 @@ refuse_mutable_checks(Oid domain)
 	InitDomainConstraintRef(domain, checks, CurrentMemoryContext, false);
 	foreach (cell, checks->constraints)
 	{
-		if (contain_mutable_functions((Node *) ((DomainConstraintState *) lfirst(cell))->check_expr))
+		Node *check = (Node *) ((DomainConstraintState *) lfirst(cell))->check_expr;
+
+		(void) refuse_strange_code(check, NULL); /* it may make values of other domains */
+		if (contain_mutable_functions(check))
 			ereport(ERROR, errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 					errmsg("a rule can't make a value of the domain %s, whose check is not immutable",
 						   format_type_be(domain)));
+	}
+}
+
+/* Reading a value runs the checks of all domains within it. */
+static void
+refuse_checks_within(Oid type)
+{
+	check_stack_depth();
+	CHECK_FOR_INTERRUPTS();
+	if (type < FirstNormalObjectId)
+		return;
+	if (get_typtype(type) == TYPTYPE_DOMAIN)
+		refuse_mutable_checks(type);
+	type = getBaseType(type);
+	refuse_checks_within(get_element_type(type));
+	refuse_checks_within(get_range_subtype(type));
+	refuse_checks_within(get_multirange_range(type));
+	if (get_typtype(type) == TYPTYPE_COMPOSITE)
+	{
+		TupleDesc row = lookup_rowtype_tupdesc_copy(type, -1);
+
+		for (int i = 0; i < row->natts; i++)
+			refuse_checks_within(TupleDescAttr(row, i)->atttypid);
 	}
 }
 
@@ -237,8 +265,8 @@ refuse_strange_code(Node *node, void *context)
 			refuse_strange_relation(((RangeTblEntry *) node)->relid);
 		return false;
 	}
-	if (IsA(node, CoerceToDomain))
-		refuse_mutable_checks(((CoerceToDomain *) node)->resulttype);
+	if (IsA(node, CoerceToDomain) || IsA(node, CoerceViaIO) || IsA(node, FuncExpr))
+		refuse_checks_within(exprType(node));
 	if (IsA(node, Query))
 		return query_tree_walker((Query *) node, refuse_strange_code, context, QTW_EXAMINE_RTES_BEFORE);
 	return expression_tree_walker(node, refuse_strange_code, context);
@@ -249,6 +277,7 @@ static PlannedStmt *
 plan_watched(HA_PLANNER_ARGS)
 {
 	(void) refuse_strange_code((Node *) query, NULL);
+	ha_ranges_look_up_again();
 	analyzing = false;
 	options &= ~CURSOR_OPT_PARALLEL_OK; /* nobody watches over a parallel worker */
 	return saved_planner != NULL ? ha_planner_pass(saved_planner) : ha_planner_pass(standard_planner);

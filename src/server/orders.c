@@ -51,7 +51,7 @@ ha_orders_log_in(const HaKeyring *keys)
 		roles |= keys->also.byte[0] & 1 ? 2 : 1;
 	login_role = ha_login_role(&keys->key);
 	if (before != 0 && (roles & ~before) != 0)
-		pg_atomic_write_u64(&ha_shmem->login_since[(roles & ~before) - 1], (uint64) GetCurrentTimestamp());
+		pg_atomic_write_u64(&ha_shmem->login_since, (uint64) GetCurrentTimestamp());
 	pg_atomic_exchange_u32(&ha_shmem->login_roles, roles);
 }
 

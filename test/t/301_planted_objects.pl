@@ -53,6 +53,19 @@ like(preview('u'), qr/can't call \S*query_to_xml/, 'nor do built-in functions re
 sql(q{UPDATE haops.alert_rule SET query = $$SELECT count(tags || 'x'::m.reads) AS value FROM m.o$$ WHERE name = 'u'});
 like(preview('u'), qr/can't make a value of the domain m.reads/, 'when the rule is executed');
 
+mallory(<<'SQL');
+CREATE TYPE m.c1 AS (x m.reads); CREATE TYPE m.c2 AS (x text); CREATE CAST (m.c2 AS m.c1) WITH INOUT AS IMPLICIT;
+CREATE FUNCTION m.diff(int, int) RETURNS float8 IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN $1 - $2; END';
+CREATE TYPE m.r AS RANGE (subtype = int, subtype_diff = m.diff);
+CREATE TABLE m.p AS SELECT NULL::m.c1 a, ROW('x')::m.c2 b, m.r(i, i + 3) r FROM generate_series(1, 99, 3) i;
+ANALYZE m.p; GRANT SELECT ON m.p TO PUBLIC;
+SQL
+sql("UPDATE haops.alert_rule SET query = 'SELECT count(coalesce(a, b)) AS value FROM m.p' WHERE name = 'u'");
+like(preview('u'), qr/can't make a value of the domain m.reads/, 'or by a cast of hers');
+sql("UPDATE haops.alert_rule SET query = 'SELECT count(*) AS value FROM m.p WHERE r @> 50' WHERE name = 'u'");
+like(sql("SELECT 'empty'::m.r; SELECT note FROM haops.preview_alert('u')"), qr/can't call m.diff/,
+	'nor does a function run that the session has looked up before');
+
 mallory('REVOKE USAGE ON SCHEMA m FROM PUBLIC');
 ok(defined $cluster->sql_or_error($leader,
 		"SET ROLE operator; UPDATE haops.alert_rule SET enabled = false WHERE name = 'u'"),
@@ -115,6 +128,17 @@ SQL
 sql("SELECT FROM haops.explain($id)");
 is(sql("SELECT count(*) FROM pg_stat_activity WHERE pid = $pid"), '1',
 	'nor has one any rights that an estimate calls');
+
+# Who may ask for plans gives a name in her statement a meaning of his own.
+mallory("CREATE TABLE m.secret AS SELECT 'token-' || i AS t FROM generate_series(1, 50) i; ANALYZE m.secret;
+	CREATE TEMP TABLE stage (i int); SELECT count(*) AS staged FROM stage");
+like(sql(<<'SQL'), qr/\A(?!.*token-).*on secret/s, 'a plan tells pg_monitor no value of a table');
+SET ROLE pg_monitor;
+CREATE OPERATOR pg_temp.<<< (FUNCTION = has_schema_privilege, LEFTARG = text, RIGHTARG = text, RESTRICT = matchingsel);
+CREATE TEMP VIEW stage WITH (security_invoker) AS SELECT 1 i FROM m.secret WHERE t OPERATOR(pg_temp.<<<) 'usage';
+GRANT SELECT ON stage TO PUBLIC;
+SELECT note, plan FROM pg_stat_statements s, haops.explain(s.queryid) WHERE s.query LIKE 'SELECT count(*) AS staged%';
+SQL
 
 # ---- The owner of a database ----
 

@@ -152,5 +152,26 @@ like($out, qr/^the cluster has a new key: $gone has no access any more$/m, 'whic
 	$cluster->place($leader, 'peer'));
 like($err, qr/the key is another|holds another key/, 'its key opens nothing');
 
+# ---- A thief who hides in his login; a key that is left from an earlier life ----
+
+my ($role, $password) = slurp($cluster->state_file($leader, 'passfile')) =~ /(haops\w+):(\w+)/;
+my $thief = $cluster->spawn('thief', 'psql', '-Xc', "SELECT 'he is in'", "host=127.0.0.1 user=$role dbname=postgres " .
+		"port=@{[$cluster->node($leader)->{port}]} password=$password options='-c post_auth_delay=100'");
+my $hidden = $cluster->until_true(
+	sub { (grep { (eval { slurp("/proc/$_/cmdline") } // '') =~ /$role .* startup/ } $cluster->pids($leader))[0] },
+	'he has logged in');
+kill 'STOP', $hidden;
+rotate($leader);
+kill 'CONT', $hidden;
+$cluster->until_true(sub { kill 'HUP', $hidden; !$cluster->lives($thief) }, 'he goes on');
+unlike($cluster->log_of('thief'), qr/he is in/, 'a login that is held up until the key has changed is refused');
+
+$cluster->stop($gone);
+File::Copy::cp("$dir/stolen", $cluster->state_file($gone, 'key.old')) or die $!;
+$cluster->run_ok('pg_haops', 'join', '--adopt', '--data', $cluster->data($gone), '--name', $gone,
+	'--address', $cluster->place($gone, 'port'), '--peer', $cluster->place($gone, 'peer'),
+	'--through', $cluster->place($leader, 'peer'), '--key', $cluster->state_file($leader, 'key'));
+ok(!-e $cluster->state_file($gone, 'key.old'), 'a member that joins again brings no old key along');
+
 undef $cluster;
 done_testing();
