@@ -7,7 +7,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <openssl/evp.h>
+
 #include "drive/clone.h"
+#include "drive/waldump.h"
 #include "io/clock.h"
 #include "io/files.h"
 #include "io/login.h"
@@ -170,6 +173,71 @@ ha_clone_await_slot(const HaClone *clone, HaUs limit_us, HaFault *fault)
 					"the leader %s has not made the slot %s", clone->leader->name, slot);
 }
 
+/* ---- The WAL from before the copy that slots still need ---- */
+
+#define PIECE_BYTES (3 * 1024 * 1024) /* a multiple of 3 needs no padding in base 64 */
+#define TEXT_BYTES ((size_t) PIECE_BYTES / 3 * 4 + 16)
+#define TLI_DIGITS 8
+
+/* A file that is gone meanwhile is needed no more. */
+static bool
+fetch_file(const HaClone *clone, const char *name, uint32_t size, HaFault *fault)
+{
+	unsigned char *bytes = malloc((size_t) size + TEXT_BYTES);
+	char *text = malloc(TEXT_BYTES);
+	char path[PATH_MAX];
+	char done[PATH_MAX];
+	bool ok = (bytes != NULL && text != NULL) || ha_fault(fault, NULL, "out of memory");
+	bool wanted;
+
+	snprintf(path, sizeof(path), "%s/pg_wal/%.24s", clone->target, name);
+	snprintf(done, sizeof(done), "%s/pg_wal/archive_status/%.24s.done", clone->target, name);
+	wanted = !ha_files_exists(path);
+	for (uint32_t at = 0; ok && wanted && at < size; at += PIECE_BYTES)
+	{
+		char sql[192];
+
+		snprintf(sql, sizeof(sql),
+				 "SELECT replace(encode(pg_read_binary_file('pg_wal/%.24s', %u, %d, true), 'base64'), chr(10), '')",
+				 name, at, PIECE_BYTES);
+		ok = ask(clone, sql, text, TEXT_BYTES, fault);
+		wanted = ok && EVP_DecodeBlock(bytes + at, (unsigned char *) text, (int) strlen(text)) > 0;
+	}
+	if (ok && wanted && (!ha_files_write(done, "", 0, 0600) || !ha_files_write(path, bytes, size, 0600)))
+		ok = ha_fault(fault, NULL, "\"%s\" can't be written: %s", path, strerror(errno));
+	free(text);
+	free(bytes);
+	return ok;
+}
+
+/*
+ * Without it the copies of the leader's slots (server/slot_record.h) would serve no consumer that lags. The files are
+ * read by SQL, as pg_rewind does, so that timelines do not matter.
+ */
+static bool
+fetch_backlog(const HaClone *clone, HaFault *fault)
+{
+	static char names[TEXT_BYTES];
+	char last[HA_WALDUMP_NAME_SIZE];
+	char sql[512];
+	char *rest = names;
+	HaControl control;
+	bool ok;
+
+	if (!ha_pgdata_control(clone->programs, clone->target, &control, fault))
+		return false;
+	ha_waldump_name(0, control.checkpoint, control.segment_bytes, last);
+	snprintf(sql, sizeof(sql),
+			 "SELECT name FROM pg_ls_waldir() WHERE name ~ '^[0-9A-F]{24}$' AND right(name, 16) COLLATE \"C\" BETWEEN"
+			 " (SELECT right(pg_walfile_name(min(restart_lsn)), 16) FROM pg_replication_slots"
+			 " WHERE NOT temporary AND slot_name !~ '^(pg_haops|local)_') AND '%s'",
+			 last + TLI_DIGITS);
+	ok = ask(clone, sql, names, sizeof(names), fault);
+	while (ok && rest != NULL && rest[0] != '\0')
+		ok = fetch_file(clone, strsep(&rest, "\n"), control.segment_bytes, fault);
+	return ok;
+}
+
 /* ---- The copy ---- */
 
 int
@@ -266,7 +334,8 @@ ha_clone_run(const HaClone *clone, HaFault *fault)
 	bool existed = ha_files_exists(clone->target);
 	bool ok = ha_login_environment(clone->key, password) &&
 		ha_login_conninfo(clone->key, clone->leader, clone->member, conninfo) &&
-		ha_login_add_receiver(&clone->receiver, conninfo) && run_basebackup(clone, conninfo, environment, fault);
+		ha_login_add_receiver(&clone->receiver, conninfo) && run_basebackup(clone, conninfo, environment, fault) &&
+		fetch_backlog(clone, fault);
 
 	ha_mac_wipe(password, sizeof(password));
 	if (!ok && existed)

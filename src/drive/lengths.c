@@ -5,6 +5,7 @@
  */
 #include <dirent.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -81,12 +82,7 @@ walk_all(const Walk *w)
 static bool
 write_one(void *self, const char *path, const char *name, uint64_t length)
 {
-	const char *file = strrchr(path, '/');
-	char init[PATH_MAX];
-
-	snprintf(init, sizeof(init), "%.*s_init", (int) ((size_t) (file - path) + strcspn(file, ".")), path);
-	if (ha_files_exists(init))
-		return truncate(path, 0) == 0;
+	(void) path;
 	return fprintf(self, "%" PRIu64 " %s\n", length, name) > 0;
 }
 
@@ -175,5 +171,26 @@ ha_lengths_restore(const char *state, const char *directory, HaFault *fault)
 		ha_fault(fault, NULL, "the files in \"%s\" can't get their lengths back: %s", directory, strerror(errno));
 	free(entries.entry);
 	free(text);
+	return ok;
+}
+
+bool
+ha_lengths_empty(const char *directory, const char *name)
+{
+	const char *file = strrchr(name, '/');
+	bool ok = true;
+
+	for (unsigned segment = 0; ok && file != NULL && is_relation(file + 1); segment++)
+	{
+		char path[PATH_MAX];
+		int fd;
+
+		snprintf(path, sizeof(path), segment == 0 ? "%s/%s" : "%s/%s.%u", directory, name, segment);
+		fd = open(path, O_WRONLY | O_TRUNC | O_CLOEXEC);
+		if (fd < 0)
+			return errno == ENOENT;
+		ok = fsync(fd) == 0;
+		close(fd);
+	}
 	return ok;
 }

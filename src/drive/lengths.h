@@ -14,14 +14,13 @@
 
 #define HA_LENGTHS_FILE "lengths"
 
-/*
- * Writes down, in the state directory, the length of each relation's file below `data`. Unlogged relations are emptied,
- * as any recovery would: no WAL names their pages, and the leader may have given the file's number to another table
- * (E33).
- */
+/* Writes down, in the state directory, the length of each relation's file below `data`. */
 extern bool ha_lengths_keep(const char *state, const char *data, HaFault *fault);
 
 /* Cuts the files below `directory` that are longer than they were. One that was not there becomes empty. */
 extern bool ha_lengths_restore(const char *state, const char *directory, HaFault *fault);
+
+/* Empties all segments of a main fork such as base/5/16384, durably; passes over other names. False with errno. */
+extern bool ha_lengths_empty(const char *directory, const char *name);
 
 #endif

@@ -74,6 +74,29 @@ rewind_of(HaRejoin *r)
 					  .self = r};
 }
 
+static void
+hear_copy(void *found, const char *line)
+{
+	*(bool *) found |= strstr(line, "desc: CREATE_FILE_COPY") != NULL;
+}
+
+/*
+ * E31: the replay of CREATE DATABASE ... STRATEGY file_copy and of ALTER DATABASE ... SET TABLESPACE copies a directory
+ * as it is now (dbase_redo(), 15 to 19): after a rewind that is a later one, or none. Nor does pg_rewind undo them.
+ * 083_copied_database.pl watches it.
+ */
+static bool
+copies_no_database(HaRejoin *r, const char *directory, const HaHistory *history, HaLsn from, HaLsn until)
+{
+	bool found = false;
+	const HaWaldump dump = {r->local->programs, directory, r->control.segment_bytes, hear_copy, &found};
+
+	return ha_waldump_follow(&dump, history, from, until, "--rmgr=Database", r->fault) &&
+		(!found ||
+		 ha_fault_lasting(r->fault, NULL,
+						  "a database was moved or copied file by file, which can't be replayed after a rewind"));
+}
+
 /* What pg_rewind does not look at: has the leader the WAL from the fork on, and are the hint bits harmless? */
 static bool
 would_repair(HaRejoin *r, const char *directory, const HaDivergence *divergence)
@@ -81,7 +104,8 @@ would_repair(HaRejoin *r, const char *directory, const HaDivergence *divergence)
 	const HaHints hints = {r->local, directory, r->control.segment_bytes, &r->store.hard, &r->leader.config.history};
 
 	return ha_gap_check(r->local, &r->control, divergence->fork, ha_rejoin_leader(r), &r->contact.key, r->fault) &&
-		ha_hints_check(&hints, divergence, r->fault);
+		ha_hints_check(&hints, divergence, r->fault) &&
+		copies_no_database(r, directory, &r->store.hard.history, divergence->fork, 0);
 }
 
 /*
@@ -151,27 +175,36 @@ mend_wal(HaRejoin *r, const HaDivergence *d)
 		ha_gap_cut(r->work, lost.segment_bytes, d->tli, &r->leader.config.history, r->fault);
 }
 
-static void
-hear_copy(void *found, const char *line)
+typedef struct Made
 {
-	*(bool *) found |= strstr(line, "desc: CREATE_FILE_COPY") != NULL;
+	const char *directory;
+	int error;
+} Made;
+
+static void
+hear_made(void *self, const char *line)
+{
+	Made *made = self;
+	const char *desc = strstr(line, "desc: CREATE ");
+	char name[128];
+
+	if (desc != NULL && sscanf(desc, "desc: CREATE %127s", name) == 1 && !ha_lengths_empty(made->directory, name))
+		made->error = errno;
 }
 
 /*
- * E31: the replay of CREATE DATABASE ... STRATEGY file_copy and of ALTER DATABASE ... SET TABLESPACE copies a directory
- * as it is now (dbase_redo(), 15 to 19): after a rewind that is a later one, or none. 083_copied_database.pl watches
- * it.
+ * E33: both sides may have made a file of the same number after the fork. Pages that no WAL names, of an unlogged table
+ * or an unfinished index, would stay in it. So what the leader has made begins empty, as on any standby, and replay
+ * fills it. 083_foreign_files.pl watches it.
  */
 static bool
-can_replay(HaRejoin *r, const HaDivergence *d, HaLsn until)
+empty_new_files(HaRejoin *r, const HaDivergence *d, HaLsn until)
 {
-	bool found = false;
-	const HaWaldump dump = {r->local->programs, r->work, r->control.segment_bytes, hear_copy, &found};
+	Made made = {r->work, 0};
+	const HaWaldump dump = {r->local->programs, r->work, r->control.segment_bytes, hear_made, &made};
 
-	return ha_waldump_follow(&dump, &r->leader.config.history, d->checkpoint, until, "--rmgr=Database", r->fault) &&
-		(!found ||
-		 ha_fault_lasting(r->fault, NULL,
-						  "a database was moved or copied file by file, which can't be replayed after a rewind"));
+	return ha_waldump_follow(&dump, &r->leader.config.history, d->fork, until, "--rmgr=Storage", r->fault) &&
+		(made.error == 0 || ha_fault(r->fault, NULL, "a file can't be emptied: %s", strerror(made.error)));
 }
 
 /* The first time, or once more after it was cut off. */
@@ -195,7 +228,9 @@ rewind_once(HaRejoin *r)
 		r->marker.tries = tries; /* nothing was changed */
 		ha_rejoin_mark(r, HA_MARKER_REWIND, HA_MARKER_WORK);
 	}
-	return ok && mend_wal(r, &divergence) && fetch_rest(r, &rewind, from) && can_replay(r, &divergence, from);
+	return ok && mend_wal(r, &divergence) && fetch_rest(r, &rewind, from) &&
+		copies_no_database(r, r->work, &r->leader.config.history, divergence.checkpoint, from) &&
+		empty_new_files(r, &divergence, from);
 }
 
 HaRejoinResult

@@ -11,6 +11,7 @@
 #include "replication/walsender_private.h"
 #include "server/acknowledge.h"
 #include "server/admission.h"
+#include "server/consumers.h"
 #include "server/gate.h"
 #include "server/holders.h"
 #include "server/sessions.h"
@@ -165,6 +166,8 @@ authenticated(Port *port, int status)
 	}
 	if (!ha_login_is_role(port->user_name))
 	{
+		if (am_walsender && !am_db_walsender)
+			ha_consumers_begin_physical();
 		if (am_walsender)
 			keep_senders_for_members();
 		else

@@ -176,11 +176,12 @@ ha_proc_lock_before(PGPROC *proc, int partition, PROCLOCK *last)
 /* True when the slot lost its WAL (S49). */
 #if PG_VERSION_NUM >= 160000
 #define ha_slot_is_lost(slot) ((slot)->data.invalidated != RS_INVAL_NONE)
-#define ha_slot_set_lost(slot) ((slot)->data.invalidated = RS_INVAL_WAL_REMOVED)
 #else
 #define ha_slot_is_lost(slot) (!XLogRecPtrIsInvalid((slot)->data.invalidated_at))
-#define ha_slot_set_lost(slot) ((slot)->data.invalidated_at = (slot)->data.restart_lsn)
 #endif
+
+/* Then replay also invalidates a logical slot whose rows it removes. */
+#define HA_STANDBYS_DECODE (PG_VERSION_NUM >= 160000)
 
 /* A slot that PostgreSQL makes for itself; and whether this server would start again with a logical slot. */
 #if PG_VERSION_NUM >= 190000

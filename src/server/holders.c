@@ -96,6 +96,7 @@ ha_holders_begin_copy(const HaUuid *incarnation)
 	own_copy_us = (uint64) ha_clock_now().boot_us;
 	before_shmem_exit(copy_ended, UInt32GetDatum(id));
 	pg_atomic_write_u64(&ha_shmem->copy_since_us[id], own_copy_us);
+	ha_shmem_wake(&ha_shmem->maintenance_proc); /* slot_record.h */
 }
 
 HaSet

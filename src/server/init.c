@@ -9,7 +9,7 @@
 
 #include "fmgr.h"
 #include "server/admission.h"
-#include "server/decoding.h"
+#include "server/consumers.h"
 #include "server/demands.h"
 #include "server/fence.h"
 #include "server/guard.h"
@@ -58,5 +58,5 @@ _PG_init(void)
 	ha_receiver_install();
 	ha_sessions_install();
 	ha_slot_replay_install();
-	ha_decoding_install();
+	ha_consumers_install();
 }

@@ -9,6 +9,7 @@
 #include "catalog/pg_control.h"
 #include "io/files.h"
 #include "server/gate.h"
+#include "server/holders.h"
 #include "server/slots.h"
 #include "utils/memutils.h"
 
@@ -16,6 +17,13 @@
 #define LOCAL_PREFIX "local_" /* for a consumer that stays with one server, whoever leads */
 #define MARK_PATH "pg_replslot/%s/pg_haops_copied"
 #define SNAPSHOT_BYTES_MAX ((size_t) 64 * 1024 * 1024)
+
+bool
+ha_slot_record_copies(const ReplicationSlot *slot)
+{
+	return slot->data.persistency == RS_PERSISTENT && !ha_slots_is_for_member(slot) && !ha_slot_is_reserved(slot) &&
+		strncmp(NameStr(slot->data.name), LOCAL_PREFIX, strlen(LOCAL_PREFIX)) != 0;
+}
 
 int
 ha_slot_record_list(HaSlotEntry **entries)
@@ -29,8 +37,7 @@ ha_slot_record_list(HaSlotEntry **entries)
 		ReplicationSlot *slot = &ReplicationSlotCtl->replication_slots[i];
 		ReplicationSlotPersistentData *data = &(*entries)[count].data;
 
-		if (!slot->in_use || ha_slots_is_for_member(slot) || ha_slot_is_reserved(slot) ||
-			strncmp(NameStr(slot->data.name), LOCAL_PREFIX, strlen(LOCAL_PREFIX)) == 0)
+		if (!slot->in_use || !ha_slot_record_copies(slot))
 			continue;
 		SpinLockAcquire(&slot->mutex);
 		memcpy(data, &slot->data, sizeof(*data));
@@ -39,7 +46,7 @@ ha_slot_record_list(HaSlotEntry **entries)
 		data->xmin = InvalidTransactionId;
 		if (SlotIsPhysical(slot) || ha_slot_is_lost(&(*entries)[count]))
 			data->catalog_xmin = InvalidTransactionId;
-		count += data->persistency == RS_PERSISTENT ? 1 : 0;
+		count++;
 	}
 	LWLockRelease(ReplicationSlotControlLock);
 	return count;
@@ -134,6 +141,7 @@ static struct
 	HaSlotEntry *entry; /* NULL = this process has written none */
 	int count;
 	XLogRecPtr redo; /* of the last checkpoint before it */
+	bool ever;		 /* there were slots: a standby may have failed to drop one */
 } last;
 
 /* Consumers confirm our own records, too. That is no news, or an idle server would write WAL for ever. */
@@ -155,7 +163,7 @@ differs(const HaSlotEntry *before, const HaSlotEntry *now)
 static bool
 is_due(const HaSlotEntry *entry, int count, XLogRecPtr redo)
 {
-	bool due = last.entry == NULL || count != last.count || (count > 0 && redo != last.redo);
+	bool due = last.entry == NULL || count != last.count || (last.ever && redo != last.redo);
 
 	for (int i = 0; i < count && !due; i++)
 		due = differs(&last.entry[i], &entry[i]);
@@ -239,4 +247,19 @@ ha_slot_record_look(void)
 	}
 	last.count = count;
 	last.redo = redo;
+	last.ever = last.ever || count > 0;
+}
+
+bool
+ha_slot_record_expected(void)
+{
+	bool expected = last.count > 0 && ha_holders_copies() != 0;
+
+	for (int i = 0; i < max_replication_slots && !expected; i++)
+	{
+		const ReplicationSlot *slot = &ReplicationSlotCtl->replication_slots[i];
+
+		expected = slot->in_use && slot->data.persistency == RS_EPHEMERAL;
+	}
+	return expected;
 }

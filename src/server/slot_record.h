@@ -27,6 +27,15 @@ typedef struct HaSlotEntry
 /* Of the maintenance worker, every turn once the slots are loaded, on standbys too. Raises errors. */
 extern void ha_slot_record_look(void);
 
+/*
+ * Should it look again soon? A logical slot is being made; or a member is being copied, which must find a record before
+ * its first session decides which catalog rows are dead.
+ */
+extern bool ha_slot_record_expected(void);
+
+/* Is it of a kind that is copied? */
+extern bool ha_slot_record_copies(const ReplicationSlot *slot);
+
 /* Once, in the postmaster. */
 extern void ha_slot_replay_install(void);
 
@@ -37,7 +46,7 @@ extern int ha_slot_record_list(HaSlotEntry **entries);
 
 extern void ha_slot_record_snapshot_path(const HaSlotEntry *entry, char path[MAXPGPATH]);
 
-/* A slot that was in a record has a mark in its directory. Any other is a standby's own, and replay leaves it alone. */
+/* A slot that was in a record has a mark in its directory. Any other is a standby's own. */
 extern bool ha_slot_record_marked(const HaSlotEntry *entry);
 extern void ha_slot_record_mark(const HaSlotEntry *entry);
 

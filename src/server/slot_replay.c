@@ -9,11 +9,10 @@
 #include "catalog/pg_control.h"
 #include "io/clock.h"
 #include "io/files.h"
+#include "replication/walreceiver.h"
 #include "server/shmem.h"
-#include "storage/fd.h"
 #include "utils/memutils.h"
 
-#define TLI_DIGITS 8 /* at the beginning of a WAL file's name */
 #define COMPLAIN_EVERY_US ((HaUs) 3600 * 1000 * HA_US_PER_MS)
 
 static void (*redo_usually)(XLogReaderState *record);
@@ -24,21 +23,6 @@ typedef struct Change
 	HaSlotEntry *wanted;	/* NULL = the leader has none */
 	const char *snapshot;
 } Change;
-
-static bool
-has_wal(XLogRecPtr lsn)
-{
-	DIR *directory = AllocateDir(XLOGDIR);
-	const struct dirent *file;
-	char name[MAXFNAMELEN];
-	bool found = false;
-
-	XLogFileName(name, 0, lsn / wal_segment_size, wal_segment_size);
-	while (!found && (file = ReadDir(directory, XLOGDIR)) != NULL)
-		found = IsXLogFileName(file->d_name) && strcmp(file->d_name + TLI_DIGITS, name + TLI_DIGITS) == 0;
-	FreeDir(directory);
-	return found;
-}
 
 static void
 write_snapshot(const Change *change)
@@ -82,35 +66,28 @@ set_slot(const Change *change)
 }
 
 /*
- * A copy whose WAL is not here, as after a clone, is a lost slot until the consumer has moved on. Without any, the
- * consumer might make a new one after a failover, and not notice the gap.
+ * A copy stays as it is when the record is an old one, replayed after a crash. And one that was lost here has not kept
+ * the files that decoding needs: it is good again only from the last restartpoint on.
  */
-static void
-follow(Change *change)
+static bool
+can_move(const HaSlotEntry *own, const HaSlotEntry *wanted)
 {
-	const HaSlotEntry *own = change->own;
-	HaSlotEntry *wanted = change->wanted;
-	bool keeps_wal = own != NULL && !ha_slot_is_lost(own) && own->data.restart_lsn != InvalidXLogRecPtr;
+	return own == NULL || ha_slot_is_lost(wanted) || wanted->data.restart_lsn == InvalidXLogRecPtr ||
+		wanted->data.restart_lsn >= (ha_slot_is_lost(own) ? GetRedoRecPtr() : own->data.restart_lsn);
+}
 
-	if (wanted == NULL)
-	{
-		ReplicationSlotDrop(NameStr(own->data.name), true);
-		return;
-	}
-	if (SlotIsLogical(wanted) && !ha_slot_may_be_logical())
+static void
+follow(const Change *change)
+{
+	if (change->wanted == NULL)
+		ReplicationSlotDrop(NameStr(change->own->data.name), true);
+	else if (SlotIsLogical(change->wanted) && !ha_slot_may_be_logical())
 		ereport(ERROR, (errmsg("wal_level is not logical here")));
-	if (wanted->data.restart_lsn != InvalidXLogRecPtr &&
-		!(keeps_wal && own->data.restart_lsn <= wanted->data.restart_lsn) && !has_wal(wanted->data.restart_lsn))
+	else if (can_move(change->own, change->wanted))
 	{
-		if (keeps_wal)
-			return; /* it has been further than this record already */
-		ha_slot_set_lost(wanted);
-		wanted->data.restart_lsn = InvalidXLogRecPtr;
-		wanted->data.catalog_xmin = InvalidTransactionId;
-	}
-	else
 		write_snapshot(change);
-	set_slot(change);
+		set_slot(change);
+	}
 }
 
 static void
@@ -131,12 +108,6 @@ try_to_follow(Change *change, const char *name)
 {
 	MemoryContext context = CurrentMemoryContext;
 
-	if (change->own != NULL && !ha_slot_record_marked(change->own))
-	{
-		if (change->wanted != NULL)
-			complain(name, "this standby has its own of that name; drop it");
-		return;
-	}
 	PG_TRY();
 	{
 		follow(change);
@@ -173,6 +144,23 @@ same_name(const HaSlotEntry *a, const HaSlotEntry *b)
 	return strncmp(NameStr(a->data.name), NameStr(b->data.name), NAMEDATALEN) == 0;
 }
 
+/* Is it a copy of a slot that the leader has no more, or in the way of one? */
+static bool
+must_go(const HaSlotEntry *own, const char *next, const char *end)
+{
+	HaSlotEntry wanted;
+	Change change = {.wanted = &wanted};
+	bool copy = ha_slot_record_marked(own);
+
+	while (read_entry(&next, end, &change))
+	{
+		if (same_name(own, &wanted))
+			return !copy || own->data.database != wanted.data.database;
+	}
+	/* One that this server made as the leader, at the last moment: the next leader keeps no rows for it. */
+	return copy || (SlotIsLogical(own) && !HA_STANDBYS_DECODE && WalRcvStreaming());
+}
+
 /* First those go that the leader has dropped: that makes room. */
 static void
 replay(const char *begin, const char *end)
@@ -184,11 +172,7 @@ replay(const char *begin, const char *end)
 
 	for (int i = 0; i < count; i++)
 	{
-		bool stays = false;
-
-		for (const char *next = begin; !stays && read_entry(&next, end, &change);)
-			stays = same_name(&own[i], &wanted) && own[i].data.database == wanted.data.database;
-		if (!stays)
+		if (must_go(&own[i], begin, end))
 			try_to_follow(&(Change){.own = &own[i]}, NameStr(own[i].data.name));
 	}
 	count = ha_slot_record_list(&own);

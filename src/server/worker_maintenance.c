@@ -386,7 +386,7 @@ ha_worker_maintenance_main(Datum arg)
 		ha_promotion_look();
 		hurry = look_at_login() || hurry;
 		hurry = ha_sessions_look() || hurry;
-		hurry = ha_replay_look() || hurry;
+		hurry = ha_replay_look() || ha_slot_record_expected() || hurry;
 		if (!RecoveryInProgress())
 			XLogFlush(pg_atomic_read_u64(&ha_shmem->flush_wanted));
 		look_at_slots(); /* last: users have a hand in slots, and an error here must not starve the rest */

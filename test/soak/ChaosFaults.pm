@@ -238,6 +238,28 @@ sub statement
 	return sub { $_[0]->order_sql($_[1], $text); return };
 }
 
+sub change_limit
+{
+	my ($cluster, $victim, $leader, $seconds) = @_;
+	$cluster->order_sql($victim, 'ALTER SYSTEM SET max_connections = ' . ($seconds < 1 ? 80 : 100));
+	return;
+}
+
+# As when configuration management has put its own file back: the next start is without the library.
+sub start_bare
+{
+	my ($cluster, $victim, $leader, $seconds) = @_;
+
+	$cluster->stay_away($victim, $seconds + 1);
+	$cluster->order($cluster->inside($victim, 'sh', '-c',
+			'pg_ctl -D "$0" -t 1 stop && exec timeout -s INT $1 postgres -D "$0" -c shared_preload_libraries= ' .
+				'-c primary_conninfo=', $cluster->data($victim), $seconds));
+	return sub { return };
+}
+
+$kind{'other max_connections'} = { begin => \&change_limit, harmless => 1 };
+$kind{'start without library'} = { begin => \&start_bare };
+$kind{'rotate-key'} = { begin => sub { program(@_[ 0, 1 ], 'rotate-key'); return }, harmless => 1 };
 $kind{switchover} = { begin => sub { program(@_[ 0, 1 ], 'switchover'); return }, harmless => 1 };
 $kind{clone} = { begin => \&clone, standby => 1 };
 $kind{pause} = { begin => \&pause, all => 1 };

@@ -69,12 +69,14 @@ sub build
 		pg_haops.fence_wait = 100ms
 		pg_haops.stall_limit = 2s
 		log_timezone = 'UTC'
+		wal_level = logical
 		END
 	my $leader = $cluster->until_writable;
 
 	$cluster->{sync} = $rule{$mode};
 	$cluster->sql($leader, $_) for 'CREATE EXTENSION pg_haops', 'CREATE TABLE report (i int)',
 	  'CREATE TABLE haops_bench (client text, seq bigint, PRIMARY KEY (client, seq))',
+	  "SELECT pg_create_logical_replication_slot('cdc', 'test_decoding')",
 	  "SELECT haops.set_sync($rule{$mode}[0], $rule{$mode}[1])";
 	$cluster->until_streaming($_, $leader) for $cluster->others($leader);
 
@@ -310,6 +312,21 @@ sub judge_standbys
 	return @different;
 }
 
+# A consumer that has slept through the faults gets every row that the leader has.
+sub judge_consumer
+{
+	my ($run) = @_;
+	my ($cluster, $leader) = @$run{qw(cluster leader)};
+	my @rows = split(/\n/, $cluster->sql($leader, "SELECT client || ' ' || seq FROM haops_bench"));
+	my $changes = $cluster->sql_or_error($leader,
+		"SELECT data FROM pg_logical_slot_get_changes('cdc', NULL, NULL) WHERE data LIKE 'table public.haops_bench%'")
+	  // return "the slot gives nothing: $cluster->{error}";
+
+	$run->{decoded}{"$1 $2"} = 1 while $changes =~ /client\[text\]:'(\w+)' seq\[bigint\]:(\d+)/g;
+	my @missed = grep { !$run->{decoded}{$_}++ } @rows;
+	return @missed ? @missed . " rows were never decoded, the first is $missed[0]" : ();
+}
+
 # Faults, then none; true when the cluster has healed.
 sub round
 {
@@ -331,7 +348,7 @@ sub round
 	my $acknowledged = @{ $prober->{acks} };
 
 	@$prober{qw(acks refused)} = ([], []);	# what comes from now on belongs to the next round
-	push @wrong, judge_standbys($run) if !@ill;
+	push @wrong, judge_standbys($run), judge_consumer($run) if !@ill;
 
 	push @wrong, "$lost acknowledged rows are missing: $which" if $lost && $run->{mode} ne 'async';
 	judge(@wrong);

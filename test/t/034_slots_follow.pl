@@ -81,9 +81,14 @@ until_copied();
 
 # ---- A failover that loses a commit ----
 
-my @senders = split ' ', on_leader("SELECT pid FROM pg_stat_replication WHERE application_name <> 's'");
+mkdir(my $archive = $cluster->dir . '/archive');
+my $tool = $cluster->spawn('tool', qw(pg_receivewal -s 1 -S backup -D), $archive, '-d',
+	"$servers target_session_attrs=read-write");
+$cluster->until_true(sub { on_leader("SELECT active FROM pg_replication_slots WHERE slot_name = 'backup'") eq 't' },
+	'a backup tool streams');
+my @senders = split ' ', on_leader("SELECT pid FROM pg_stat_replication WHERE application_name LIKE 'n_'");
 kill 'STOP', @senders;
-on_leader('INSERT INTO t SELECT -1 FROM generate_series(1, 1000)');
+on_leader('INSERT INTO t SELECT -1 FROM generate_series(1, 1000); SELECT pg_switch_wal()');
 is($cluster->sql_or_error($leader,
 		"SET statement_timeout = '1s'; SELECT count(*) FROM pg_logical_slot_peek_changes('cdc', NULL, NULL)"),
 	undef, 'what no standby has is not decoded');
@@ -99,14 +104,21 @@ $cluster->start($old);
 until_copied();
 pass('a member that was rewound has the slots again');
 
-# ---- A member that lacks the WAL; the end of a slot ----
+# ---- A new member, and a consumer that lags; the end of a slot ----
 
+on_leader($_) for 'CREATE TABLE z (i int); INSERT INTO z VALUES (0); ALTER TABLE z ADD j int; INSERT INTO t VALUES (5)',
+  'VACUUM FULL', 'SELECT pg_switch_wal()';
 $cluster->join_node('n4');
-$cluster->until_true(sub { slots_of('n4') =~ /^cdc.*lost$/m }, 'a new member shows that it could not go on');
-on_leader("SELECT pg_drop_replication_slot('backup')");
-$cluster->until_true(sub { on_leader('CHECKPOINT'); consume(); slots_of('n4') =~ /\Acdc.*reserved\z/ },
-	'until the consumer has moved on');
+$cluster->until_true(sub { on_leader("SELECT count(*) FROM pg_stat_replication
+	WHERE application_name = 'pg_receivewal' AND write_lsn = pg_current_wal_lsn()") },
+	'the backup tool has gone on');
+kill 'KILL', $tool;
 $subscriber->sql('n1', 'DROP SUBSCRIPTION s');
+until_copied();
+$cluster->sql($_, 'CHECKPOINT') for $leader, 'n4';
+$cluster->run_ok('pg_haops', 'switchover', '--data', $cluster->data($leader), '--to', 'n4');
+$leader = 'n4';
+is(consume(), '5', 'a new member gives what was written before it came');
 on_leader("SELECT pg_drop_replication_slot('cdc')");
 for my $name ($cluster->names)
 {

@@ -20,6 +20,8 @@ $cluster->until_streaming($new, $old);
 $cluster->run_ok('pg_haops', 'status', '--wait', 60, '--data', $cluster->data($old));
 kill 'STOP', $cluster->sql($old, 'SELECT pid FROM pg_stat_replication');
 my $path = $cluster->sql($old, "CREATE UNLOGGED TABLE t AS SELECT generate_series(1, 10000) AS i; $file");
+$cluster->sql($old, 'CHECKPOINT');
+unlink $cluster->data($old) . "/${path}_init";    # so it is with an index whose build was cut off
 $cluster->freeze($old);
 $cluster->until_writable(undef, $new);
 is($cluster->sql($new, "CREATE TABLE t (i int); $file"), $path, 'two tables have one file');
@@ -34,8 +36,7 @@ unlink $cluster->data($old) . '/pg_tblspc/99999';
 
 $cluster->until_streaming($old, $new);
 $cluster->until_true(sub { defined $cluster->sql_or_error($old, 'TABLE t') }, 'it can be read');
-is(-s $cluster->data($old) . "/$path", 8 * 8192, 'the file is as long as that of the leader');
-is(system('cmp', map { $cluster->data($_) . "/$path" } $old, $new), 0, 'and has no page of the discarded table');
+ok(-z $cluster->data($old) . "/$path", 'the file has no page of the discarded table');
 
 undef $cluster;
 done_testing();

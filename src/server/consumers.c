@@ -1,16 +1,18 @@
 /*
- * decoding.c: see decoding.h.
+ * consumers.c: see consumers.h.
  */
 #include "server/compat.h"
 
-#include "server/decoding.h"
+#include "server/consumers.h"
 
 #include "access/xlog_internal.h"
 #include "libpq/libpq.h"
+#include "port/pg_bswap.h"
 #include "replication/decode.h"
 #include "replication/walsender.h"
 #include "server/gate.h"
 #include "server/holders.h"
+#include "server/slot_record.h"
 
 #define POLL_MS_MAX 16
 
@@ -29,7 +31,7 @@ await_standbys(XLogRecPtr lsn)
 		if (ha_gate_look(&view) != HA_GATE_OPEN)
 			ereport(ERROR,
 					(errcode(ERRCODE_CANNOT_CONNECT_NOW),
-					 errmsg("this server does not hold the lease of the leader: it decodes no WAL"),
+					 errmsg("this server does not hold the lease of the leader: its slots give no WAL"),
 					 errhint("haops.cluster says who leads.")));
 		if (ha_holders_keep(&view, lsn))
 		{
@@ -50,10 +52,16 @@ static void
 decode(LogicalDecodingContext *context, XLogRecordBuffer *buffer)
 {
 	static XLogRecPtr safe = InvalidXLogRecPtr;
+	static bool told = false;
 	RmgrId kind = XLogRecGetRmid(buffer->record);
 
 	if (buffer->endptr > safe && !RecoveryInProgress())
+	{
 		safe = await_standbys(buffer->endptr);
+		if (context->slot->data.persistency == RS_EPHEMERAL && !told)
+			ha_shmem_wake(&ha_shmem->maintenance_proc); /* it is being made: slot_record.h */
+		told = context->slot->data.persistency == RS_EPHEMERAL;
+	}
 	if (decode_usually[kind] != NULL)
 		decode_usually[kind](context, buffer);
 	else
@@ -61,11 +69,41 @@ decode(LogicalDecodingContext *context, XLogRecordBuffer *buffer)
 }
 
 void
-ha_decoding_install(void)
+ha_consumers_install(void)
 {
 	for (int kind = 0; kind < RM_N_BUILTIN_IDS; kind++)
 	{
 		decode_usually[kind] = RmgrTable[kind].rm_decode;
 		RmgrTable[kind].rm_decode = decode;
 	}
+}
+
+/* ---- Physical slots ---- */
+
+#define XLOG_DATA_HEAD_BYTES 25 /* 'w', where it begins, the end of the server's WAL, the time */
+
+static const PQcommMethods *usual;
+static PQcommMethods waiting;
+
+static void
+put_when_safe(char type, const char *text, size_t length)
+{
+	uint64 start;
+
+	if (type == 'd' && length > XLOG_DATA_HEAD_BYTES && text[0] == 'w' && MyReplicationSlot != NULL &&
+		ha_slot_record_copies(MyReplicationSlot) && !RecoveryInProgress())
+	{
+		memcpy(&start, text + 1, sizeof(start));
+		(void) await_standbys(pg_ntoh64(start) + length - XLOG_DATA_HEAD_BYTES);
+	}
+	usual->putmessage_noblock(type, text, length);
+}
+
+void
+ha_consumers_begin_physical(void)
+{
+	usual = PqCommMethods;
+	waiting = *usual;
+	waiting.putmessage_noblock = put_when_safe;
+	PqCommMethods = &waiting;
 }
