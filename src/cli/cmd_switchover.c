@@ -143,7 +143,7 @@ check_tls(HaReach *reach, const HaMember *target, HaFault *fault)
 		ha_login_password(&reach->contact.key, password))
 		(void) ha_pgconn_ask(conninfo, password, "SELECT 1", text, sizeof(text), SQL_LIMIT_US, &said);
 	ha_mac_wipe(password, sizeof(password));
-	if (strstr(said.text, "SSL error") != NULL)
+	if (strstr(said.text, "handshake failure") != NULL)
 	{
 		ha_login_hint(said.text, target->sql_port, said.hint, sizeof(said.hint));
 		return ha_fault(fault, said.hint, "nobody could follow %s: %s", target->name, said.text);

@@ -166,8 +166,9 @@ check_reach(const Answers *answers, HaFindings *findings)
 		ha_findings_add(findings, HA_FINDING_GOOD, NULL, "all that answer reach each other, both ways");
 }
 
+/* `answered`: on its peer port. If not, all that matters is whether a PostgreSQL runs there nevertheless. */
 static void
-check_sql(HaReach *reach, const HaMember *member, HaFindings *findings)
+check_sql(HaReach *reach, const HaMember *member, bool answered, HaFindings *findings)
 {
 	char conninfo[HA_LOGIN_CONNINFO_SIZE];
 	char password[HA_LOGIN_PASSWORD_SIZE] = "";
@@ -178,6 +179,16 @@ check_sql(HaReach *reach, const HaMember *member, HaFindings *findings)
 		ha_pgconn_ask(conninfo, password, "SHOW server_version", text, sizeof(text), SQL_LIMIT_US, &fault);
 
 	ha_mac_wipe(password, sizeof(password));
+	if (!answered)
+	{
+		if (strstr(fault.text, "certificate verify failed") != NULL ||
+			strstr(fault.text, "does not support SSL") != NULL)
+			ha_findings_add(findings, HA_FINDING_BAD,
+							"look for the lines of pg_haops in its postgresql.conf, and restart it; do not promote it",
+							"at the address of %s a PostgreSQL runs without pg_haops, or without the cluster's key",
+							member->name);
+		return;
+	}
 	if (ok)
 	{
 		ha_findings_add(findings, HA_FINDING_GOOD, NULL, "%s lets the replication role in from here; PostgreSQL %.40s",
@@ -261,8 +272,11 @@ ha_doctor_cluster(HaReach *reach, HaFindings *findings)
 	/* A witness's key opens no PostgreSQL. */
 	for (uint32_t i = 0; i < config->member_count && !with_own_key; i++)
 	{
-		if (ha_set_has(answers.answered, config->member[i].id) && has_server(&answers.of[config->member[i].id]))
-			check_sql(reach, &config->member[i], findings);
+		const HaMember *member = &config->member[i];
+		bool answered = ha_set_has(answers.answered, member->id);
+
+		if (answered ? has_server(&answers.of[member->id]) : (member->flags & HA_MEMBER_DATA) != 0)
+			check_sql(reach, member, answered, findings);
 	}
 	if (!with_own_key)
 		check_members(&answers, findings);

@@ -122,7 +122,7 @@ for my $level (qw(off local remote_write))
 }
 
 # E7, E15: somebody else takes the name of a standby, in another case.
-my $slot = 'stranger';
+my $slot = 'local_stranger';		# any other gets only what a member has
 $cluster->sql($leader, "SELECT pg_create_physical_replication_slot('$slot')");
 mkdir $cluster->dir . '/wal';
 my $stranger = IPC::Run::start(['pg_receivewal', '-D', $cluster->dir . '/wal', '--synchronous', '-S', $slot, '-d',

@@ -95,7 +95,6 @@ ok(!-e "$archive/$second", 'R39: what it had written alone never came into the a
 
 # ---- Nobody is there to end it ----
 
-$cluster->sql($new, "SELECT pg_create_logical_replication_slot('changes', 'test_decoding')");
 $consumer = follow_changes($new);
 $cluster->until_true(sub { $cluster->sql($new, $active) eq 't' }, 'the changes are followed again');
 my $postmaster = $cluster->postmaster($new);

@@ -289,6 +289,8 @@ $cluster->stop($old);
 $cluster->spawn($old, 'postgres', '-D', $cluster->data($old), '-c', 'shared_preload_libraries=',
 	'-c', 'primary_conninfo=');
 $cluster->until_true(sub { defined $cluster->sql_or_error($old, 'SELECT 1') }, "$old runs without the library");
+like(($cluster->run('pg_haops', 'doctor', '--data', $cluster->data($new)))[1],
+	qr/address of $old a PostgreSQL runs without pg_haops/, 'which doctor tells on another member');
 $cluster->sql($old, 'SELECT pg_promote()');
 $cluster->sql($old, 'INSERT INTO kept VALUES (1)');
 $cluster->kill_postmaster($old);

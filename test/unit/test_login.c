@@ -61,7 +61,7 @@ test_hint(void **state)
 
 		ha_login_hint(said[i][0], 5432, hint, sizeof(hint));
 		assert_non_null(strstr(hint, said[i][1]));
-		assert_true(i == 8 || strstr(hint, "firewall") == NULL);
+		assert_true(i == 7 || strstr(hint, "firewall") == NULL);
 	}
 }
 
