@@ -203,6 +203,7 @@ sub run
 	my @acks = @{ $prober->{acks} };
 	my ($roamed) = grep { $_->[1] eq 'any' && $_->[0] >= $first->[0] && $_->[2] ne $old->{name} } @acks;
 	$result{roaming_s} = $roamed->[0] - $began if $roamed;
+	$result{gap_s} = $first->[0] - (grep { $_->[0] < $first->[0] } @acks)[-1][0];
 	$result{acked} = @acks;
 	$result{dual_acks} = grep { $_->[2] eq $old->{name} && $_->[0] > $first->[0] } @acks;
 	$result{lost_acks} = count_lost($cluster->member($acks[-1][2]));
@@ -260,7 +261,7 @@ $prober->end;
 
 my %summary = (fault => $fault, mode => $option{mode}, topology => $option{topology}, runs => $option{runs},
 	(map { $_ => total($_, @results) } qw(failed_over rejoined dual_acks lost_acks acked)),
-	map { my $what = $_; $_ => spread(map { $_->{$what} } @results) } qw(outage_s rejoin_s roaming_s),
+	map { my $what = $_; $_ => spread(map { $_->{$what} } @results) } qw(outage_s gap_s rejoin_s roaming_s),
 	map { "${_}_s" } @kinds);
 $summary{rewinds} = count_logged(qr/pg_haops rejoin: rewinding to/);
 $summary{clones} = count_logged(qr/pg_haops rejoin: copied 100 %/);
@@ -280,7 +281,8 @@ else
 		map { $_ // -1 } @{ $summary{outage_s} }{qw(min median p95 max)});
 	printf("%d rows acknowledged, %d dual, %d lost; %d rewinds, %d clones\n",
 		@summary{qw(acked dual_acks lost_acks rewinds clones)});
-	printf("%s: median %.3f max %.3f s\n", $_, map { $_ // -1 } @{ $summary{"${_}_s"} }{qw(median max)}) for @kinds;
+	printf("%s: median %.3f max %.3f s\n", $_, map { $_ // -1 } @{ $summary{"${_}_s"} }{qw(median max)})
+		for 'gap', @kinds;
 	printf("without TLS: median %.3f s; with / without %.3f\n", $summary{plain_outage_s}{median}, $summary{tls_ratio})
 		if @plain_results;
 }
