@@ -271,7 +271,12 @@ ha_rotate(HaReach *reach, HaFault *fault)
 {
 	bool earlier;
 
-	return rotate_once(reach, &earlier, fault) && (!earlier || rotate_once(reach, &earlier, fault));
+	if (!rotate_once(reach, &earlier, fault) || (earlier && !rotate_once(reach, &earlier, fault)))
+		return false;
+	/* Only a key that this process has drawn is a new one. */
+	return !earlier ||
+		ha_fault(fault, "close the peers' ports to all but the members, and run pg_haops rotate-key again",
+				 "somebody else has chosen the new key, and knows it");
 }
 
 int

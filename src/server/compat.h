@@ -124,6 +124,13 @@ ha_proc_lock_before(PGPROC *proc, int partition, PROCLOCK *last)
 }
 #endif
 
+/* The counter of OIDs. */
+#if PG_VERSION_NUM >= 170000
+#define ha_next_oid (TransamVariables->nextOid)
+#else
+#define ha_next_oid (ShmemVariableCache->nextOid)
+#endif
+
 /* The index of a process in ProcGlobal->allProcs. */
 #if PG_VERSION_NUM >= 170000
 #define ha_my_proc_number() ((int) MyProcNumber)

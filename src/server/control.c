@@ -158,7 +158,7 @@ ask_for_promotion(void)
 		failed = promote_above;
 		return;
 	}
-	if (!ha_promotion_ask())
+	if (!ha_promotion_ask(promote_above))
 		ha_shmem_log(HA_SEVERITY_CRITICAL, "the file that asks PostgreSQL for its promotion can't be made");
 }
 

@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "access/transam.h"
 #include "server/shmem.h"
 
 static struct sigaction promote; /* PostgreSQL's handler */
@@ -43,11 +44,28 @@ ha_promotion_guard(void)
 	sigaction(SIGUSR2, &action, NULL);
 }
 
+#define OID_STEP (2 * 8192) /* twice what PostgreSQL takes with one record */
+#define OID_STEPS_MAX 32
+
+/*
+ * E37: files are made before the record that takes their numbers is flushed (XLogPutNextOid(), 15 to 19). A leader that
+ * crashed may keep them without any WAL to rewind, and would replay this one's tables into them. So numbers are left
+ * out, and not as many as the leaders before have left out from the same place. No lock is needed: nobody takes an OID
+ * before the promotion. 083_foreign_files.pl watches it.
+ */
+static void
+skip_oids(HaTli tli)
+{
+	ha_next_oid = Max(ha_next_oid, FirstNormalObjectId) + OID_STEP * (1 + tli % OID_STEPS_MAX);
+}
+
 bool
-ha_promotion_ask(void)
+ha_promotion_ask(HaTli tli)
 {
 	int fd;
 
+	if (pg_atomic_read_u32(&ha_shmem->promotion_asked) == 0 && RecoveryInProgress())
+		skip_oids(tli);
 	pg_atomic_write_u32(&ha_shmem->promotion_asked, 1);
 	ha_shmem_wake(&ha_shmem->maintenance_proc); /* horizon.h */
 	fd = open(PROMOTE_SIGNAL_FILE, O_WRONLY | O_CREAT | O_CLOEXEC, S_IRUSR | S_IWUSR);

@@ -11,13 +11,14 @@
 #ifndef HA_SERVER_PROMOTION_H
 #define HA_SERVER_PROMOTION_H
 
-#include <stdbool.h>
+#include "core/types.h"
 
 /* Of the startup process of a member; more than once is all right. */
 extern void ha_promotion_guard(void);
 
-/* Of the ha worker: asks PostgreSQL for the promotion; false when that can't be done. And when it is over. */
-extern bool ha_promotion_ask(void);
+/* Of the ha worker: asks PostgreSQL for the promotion to a timeline above `tli`; false when that can't be done. And
+ * when it is over. */
+extern bool ha_promotion_ask(HaTli tli);
 extern void ha_promotion_end(void);
 
 /* Of the maintenance worker, every turn: tells of what was passed over. */

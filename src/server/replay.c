@@ -174,6 +174,23 @@ find_blockers(const PGPROC *startup, bool patient)
 	return GetConflictingVirtualXIDs(patient ? oldest_xmin() : InvalidTransactionId, InvalidOid);
 }
 
+/* A backend that waits for its client to read heeds no cancel (ProcessClientWriteInterrupt(), 15 to 19). */
+static bool
+cancel(VirtualTransactionId blocker)
+{
+	for (uint32 i = 0; i < ProcGlobal->allProcCount; i++)
+	{
+		const PGPROC *proc = &ProcGlobal->allProcs[i];
+		pid_t pid = proc->pid;
+		VirtualTransactionId own;
+
+		GET_VXID_FROM_PGPROC(own, *proc);
+		if (pid != 0 && VirtualTransactionIdEquals(own, blocker) && proc->wait_event_info == WAIT_EVENT_CLIENT_WRITE)
+			return kill(pid, SIGTERM) == 0;
+	}
+	return ha_cancel_for_recovery(blocker);
+}
+
 bool
 ha_replay_look(void)
 {
@@ -201,7 +218,7 @@ ha_replay_look(void)
 	if (now_us - since_us < PATIENCE_US)
 		return true;
 	for (blocker = find_blockers(startup, now_us - since_us < ALL_US); VirtualTransactionIdIsValid(*blocker); blocker++)
-		count += ha_cancel_for_recovery(*blocker) ? 1 : 0;
+		count += cancel(*blocker) ? 1 : 0;
 	if (count > 0)
 		ereport(LOG,
 				(errmsg("pg_haops: transactions that hold up the replay are cancelled: %d", count),

@@ -63,5 +63,19 @@ $cluster->sql($leader, 'SELECT pg_terminate_backend(pid, 20000) FROM pg_stat_rep
 $cluster->until_streaming($standby, $leader);
 is($cluster->until_writable, $leader, 'a report does not keep the receiver from starting again');
 
+# ---- A client that does not read its rows ----
+
+$cluster->sql($leader, 'SELECT haops.set_sync(0, 0)');
+my $stalled = open(my $rows, '-|', 'psql', '-X', '-h', $cluster->dir, '-p', $cluster->node($standby)->{port},
+	'postgres', '-c', "COPY (SELECT repeat('x', 100000) FROM t) TO STDOUT") or die $!;
+$cluster->until_true(
+	sub { $cluster->sql($standby, "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'ClientWrite'") },
+	'its backend waits');
+$cluster->sql($leader, 'ALTER TABLE t ADD COLUMN l int');
+until_held_up($standby, qr/^Lock/);
+$cluster->kill_postmaster($leader);
+is($cluster->until_writable(20, $standby), $standby, 'a client that does not read holds up no failover');
+kill 'KILL', $stalled;
+
 undef $cluster;
 done_testing();

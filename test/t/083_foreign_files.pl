@@ -24,7 +24,10 @@ $cluster->sql($old, 'CHECKPOINT');
 unlink $cluster->data($old) . "/${path}_init";    # so it is with an index whose build was cut off
 $cluster->freeze($old);
 $cluster->until_writable(undef, $new);
-is($cluster->sql($new, "CREATE TABLE t (i int); $file"), $path, 'two tables have one file');
+my $discarded = $path;
+$path = $cluster->sql($new, "CREATE TABLE t (i int); $file");
+isnt($path, $discarded, 'E37: the next leader begins with other numbers');
+rename($cluster->data($old) . "/$discarded", $cluster->data($old) . "/$path") or die $!;    # as after many more objects
 truncate($cluster->data($new) . "/$path", 8 * 8192) or die $!;    # empty pages, as an extension in bulk leaves them
 
 make_path("$space/PG_1_1", "$space/PG_2_2");
