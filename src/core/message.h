@@ -69,6 +69,7 @@ typedef struct HaToken
 #define HA_BLOCK_REJOIN_FAILED 0x80	 /* its last rejoin failed, and is tried again */
 #define HA_BLOCK_BEING_COPIED 0x100	 /* it is being cloned or rewound, or has left for that */
 #define HA_BLOCK_MISCONFIGURED 0x200 /* its server reads no configuration any more, and would not start again */
+#define HA_BLOCK_LACKS_SLOT 0x800	 /* a user's replication slot would be lost if it led */
 
 /* In the answer to a pre-vote only: it has not reached the end of its WAL since its start. */
 #define HA_BLOCK_RECOVERING 0x400

@@ -383,13 +383,31 @@ ha_settings_write(const HaLocal *local, const HaControl *control, const HaSettin
 	return ha_fault(fault, NULL, "the settings are too long together, or one of them holds a line end");
 }
 
+/* That of the block that is there, as in a copy of the leader. */
+static const char *
+present_network(const HaLocal *local, char network[128])
+{
+	char *text = read_conf(local->config, "pg_hba.conf");
+	char *block = text != NULL ? ha_conffile_block(text) : NULL;
+	bool found = block != NULL && sscanf(block, " hostssl replication %*s %127[^\n]", network) == 1;
+	char *method = found ? strstr(network, " scram-sha-256") : NULL;
+
+	free(block);
+	free(text);
+	if (method == NULL)
+		return "all";
+	*method = '\0';
+	return network;
+}
+
 bool
 ha_settings_hba(const HaLocal *local, const HaSettingsWishes *wishes, HaFault *fault)
 {
 	char path[PATH_MAX];
 	static const char roles[] = HA_LOGIN_ROLE "," HA_LOGIN_ROLE_2;
 	char lines[1024];
-	const char *network = wishes->network != NULL ? wishes->network : "all";
+	char present[128];
+	const char *network = wishes->network != NULL ? wishes->network : present_network(local, present);
 
 	snprintf(lines, sizeof(lines),
 			 "hostssl replication %s %s scram-sha-256\n"

@@ -165,6 +165,8 @@ ha_members_remedy(uint32_t blocks)
 		return "SELECT pg_wal_replay_resume() there ends the pause";
 	if (blocks & HA_BLOCK_APPLY_DELAY)
 		return "recovery_min_apply_delay = 0 there lets it lead, and follow a new leader at once";
+	if (blocks & HA_BLOCK_LACKS_SLOT)
+		return "give it the leader's wal_level and room in max_replication_slots, then CHECKPOINT on the leader";
 	return NULL;
 }
 
@@ -195,7 +197,9 @@ ha_members_next_block(uint32_t blocks, int *bit)
 									   "its WAL can't be rewound",
 									   "its last rejoin failed",
 									   "being copied from the leader",
-									   "errors in its configuration files"};
+									   "errors in its configuration files",
+									   "still recovering",
+									   "it lacks a replication slot of the leader"};
 
 	for (; *bit < (int) (sizeof(name) / sizeof(name[0])); (*bit)++)
 	{

@@ -343,13 +343,16 @@ ha_acknowledge_hold(const HaPermit *permit)
 static const PQcommMethods *plain; /* the connection's own */
 static PQcommMethods decoding;
 
-/* A standby may decode, too (from 16 on); what it has is the leader's. */
+/*
+ * A standby may decode, too (from 16 on); what it has is the leader's. Without a slot nothing is decoded, and a
+ * subscriber must learn that its slot was dropped.
+ */
 static bool
 may_decode(void)
 {
 	HaGateView view;
 
-	if (RecoveryInProgress() || ha_gate_look(&view) == HA_GATE_OPEN)
+	if (RecoveryInProgress() || MyReplicationSlot == NULL || ha_gate_look(&view) == HA_GATE_OPEN)
 		return true;
 	close_connection(false);
 	return false;

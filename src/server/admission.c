@@ -171,10 +171,9 @@ authenticated(Port *port, int status)
 		if (am_walsender)
 			keep_senders_for_members();
 		else
-		{
 			keep_connections_for_members(port->user_name);
+		if (!am_walsender || am_db_walsender)
 			ha_sessions_begin();
-		}
 		return;
 	}
 	refuse_old_login(port->user_name);

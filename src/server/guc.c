@@ -54,6 +54,18 @@ ha_guc_key_path(char *path)
 		ha_guc_state_path("key", path);
 }
 
+bool
+ha_guc_is_in_backups(const char *path)
+{
+	char data[PATH_MAX];
+	char real[PATH_MAX];
+
+	if (realpath(path, real) != NULL)
+		path = real;
+	return realpath(DataDir, data) != NULL && path_is_prefix_of_path(data, path) &&
+		strstr(path + strlen(data), "/pgsql_tmp") == NULL;
+}
+
 void
 ha_guc_listen(char host[HA_HOST_SIZE], uint16_t *port)
 {

@@ -38,6 +38,9 @@ extern void ha_guc_state_path(const char *name, char *path);
 /* The same of the key file. */
 extern void ha_guc_key_path(char *path);
 
+/* A base backup takes all of the data directory along, but what lies below a pgsql_tmp. The path need not exist. */
+extern bool ha_guc_is_in_backups(const char *path);
+
 /* Splits pg_haops.listen_address; host empty and port 0 when it is not set. The check hook has looked at it. */
 extern void ha_guc_listen(char host[HA_HOST_SIZE], uint16_t *port);
 

@@ -6,6 +6,7 @@
 #include "ops/argv.h"
 #include "ops/card.h"
 #include "server/guc_sender.h"
+#include "server/guc.h"
 #include "utils/guc.h"
 
 int ha_guc_language = HA_LANGUAGE_EN;
@@ -32,11 +33,11 @@ static const struct
 };
 
 static bool
-check_file(char **value, void **extra, GucSource source)
+check_directory(char **value, void **extra, GucSource source)
 {
-	if (**value == '\0' || is_absolute_path(*value))
+	if (**value == '\0' || (is_absolute_path(*value) && !ha_guc_is_in_backups(*value)))
 		return true;
-	GUC_check_errdetail("It must be an absolute path, or empty.");
+	GUC_check_errdetail("It must be empty, or an absolute path that base backups do not copy.");
 	return false;
 }
 
@@ -61,7 +62,7 @@ define_channels(int flags)
 	DefineCustomStringVariable("pg_haops.channel_directory",
 							   "Directory with a file <name>.conf for each notification channel.",
 							   "Files of mode 0600. By default, the folder channels in the state directory.",
-							   &ha_guc_channel_directory, "", PGC_SIGHUP, flags, check_file, NULL, NULL);
+							   &ha_guc_channel_directory, "", PGC_SIGHUP, flags, check_directory, NULL, NULL);
 }
 
 void

@@ -296,18 +296,29 @@ refuse_second(void)
 				 errhint("If \"pg_haops rejoin\" runs, start the server when it has ended.")));
 }
 
-/* A base backup takes all of the data directory along, but what lies below a pgsql_tmp. */
 static void
 refuse_in_backups(const char *path)
 {
-	char data[PATH_MAX];
-	char real[PATH_MAX];
-
-	if (realpath(DataDir, data) != NULL && realpath(path, real) != NULL && path_is_prefix_of_path(data, real) &&
-		strstr(real + strlen(data), "/pgsql_tmp") == NULL)
+	if (ha_guc_is_in_backups(path))
 		ereport(FATAL,
 				(errmsg("pg_haops: \"%s\" holds a secret, and would be in every base backup", path),
 				 errhint("Let pg_haops.key_file and pg_haops.state_directory lie outside of the data directory.")));
+}
+
+/* The program takes the one in the state directory without asking for the setting, and a new key would not reach it. */
+static void
+refuse_two_keys(void)
+{
+	char path[MAXPGPATH];
+	struct stat named;
+	struct stat usual;
+
+	ha_guc_state_path("key", path);
+	if (stat(ha_guc_key_file, &named) == 0 && stat(path, &usual) == 0 &&
+		(named.st_dev != usual.st_dev || named.st_ino != usual.st_ino))
+		ereport(FATAL,
+				(errmsg("pg_haops: there are two key files, \"%s\" and \"%s\"", ha_guc_key_file, path),
+				 errhint("Remove the second one, or the setting pg_haops.key_file.")));
 }
 
 void
@@ -327,6 +338,7 @@ ha_preflight_install(void)
 		ha_stops_of_member();
 		refuse_in_backups(ha_guc_key_file);
 		refuse_in_backups(ha_guc_state_directory);
+		refuse_two_keys();
 		refuse_second();
 		finish_what_was_begun();
 	}

@@ -12,6 +12,7 @@
 #include "libpq/libpq.h"
 #include "replication/logicalworker.h"
 #include "server/gate.h"
+#include "server/slot_record.h"
 #include "storage/ipc.h"
 
 /* In an entry beside the pid: the client knows that the session can't write. */
@@ -19,6 +20,8 @@
 
 /* The others elect a fifth of an election timeout after the end of the lease, and need a moment for it. */
 #define PATIENCE_US_MIN (1200 * HA_US_PER_MS)
+
+#define SILENCE_US (700 * HA_US_PER_MS) /* then a switchover goes on, at the price of a rewind */
 
 /* ---- Of a backend ---- */
 
@@ -146,9 +149,12 @@ end_sessions(bool all)
 }
 
 bool
-ha_sessions_end_all(void)
+ha_sessions_end_all(HaUs waited_us)
 {
-	return end_sessions(true) == 0;
+	if (waited_us < SILENCE_US && !ha_slot_record_last(end_sessions(true) == 0))
+		return false;
+	(void) ha_slot_record_last(false);
+	return true;
 }
 
 /* ---- Of the maintenance worker ---- */

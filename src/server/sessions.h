@@ -11,7 +11,7 @@
 #ifndef HA_SERVER_SESSIONS_H
 #define HA_SERVER_SESSIONS_H
 
-#include <stdbool.h>
+#include "core/types.h"
 
 /*
  * Of a backend whose client was let in, before it is greeted. Not for members: what pg_rewind reads, it reads from a
@@ -27,9 +27,10 @@ extern void ha_sessions_install(void);
 
 /*
  * Of the ha worker: ends clients' sessions and autovacuum's workers, as any of them may write WAL: a query sets hint
- * bits. True when none is left. No client is let in as long as the gate is silent.
+ * bits. True when none is left and the slots are recorded as they have left them, or it has taken too long. No client
+ * is let in as long as the gate is silent.
  */
-extern bool ha_sessions_end_all(void);
+extern bool ha_sessions_end_all(HaUs waited_us);
 
 /* Of the maintenance worker, about once a second. True while it should be called soon again. */
 extern bool ha_sessions_look(void);

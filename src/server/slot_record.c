@@ -8,6 +8,7 @@
 #include "access/xloginsert.h"
 #include "catalog/pg_control.h"
 #include "io/files.h"
+#include "postmaster/interrupt.h"
 #include "server/gate.h"
 #include "server/holders.h"
 #include "server/slots.h"
@@ -194,12 +195,30 @@ append_entry(StringInfo record, HaSlotEntry *entry)
 	return true;
 }
 
-/* Through the gate, as a commit: after a switchover has closed it, any more WAL would cost a rewind. */
+/* HaShmem.last_slot_record */
+enum
+{
+	LAST_NOT_ASKED,
+	LAST_ASKED,
+	LAST_WRITTEN
+};
+
+/* Through the gate, as a commit: WAL that a switchover does not wait for would cost a rewind. A stop writes more
+ * anyway. */
+static bool
+may_write(void)
+{
+	HaGateView view = {.gate.silent = false};
+
+	return (ha_gate_enter(HA_IN_FLIGHT_WRITING) && ha_gate_look(&view) == HA_GATE_OPEN) ||
+		(view.gate.silent ? pg_atomic_read_u32(&ha_shmem->last_slot_record) == LAST_ASKED :
+							ShutdownRequestPending && last.entry != NULL);
+}
+
 static bool
 write_record(HaSlotEntry *entry, int count)
 {
 	StringInfoData record;
-	HaGateView view;
 	bool open;
 
 	initStringInfo(&record);
@@ -209,7 +228,7 @@ write_record(HaSlotEntry *entry, int count)
 		if (!append_entry(&record, &entry[i]))
 			return false;
 	}
-	open = ha_gate_enter(HA_IN_FLIGHT_WRITING) && ha_gate_look(&view) == HA_GATE_OPEN;
+	open = may_write();
 	if (open)
 	{
 		XLogBeginInsert();
@@ -221,8 +240,8 @@ write_record(HaSlotEntry *entry, int count)
 	return open;
 }
 
-void
-ha_slot_record_look(void)
+static void
+look(void)
 {
 	XLogRecPtr redo = GetRedoRecPtr();
 	HaSlotEntry *entry;
@@ -248,6 +267,28 @@ ha_slot_record_look(void)
 	last.count = count;
 	last.redo = redo;
 	last.ever = last.ever || count > 0;
+}
+
+void
+ha_slot_record_look(void)
+{
+	uint32 state = pg_atomic_read_u32(&ha_shmem->last_slot_record);
+
+	look();
+	if (state == LAST_ASKED && pg_atomic_compare_exchange_u32(&ha_shmem->last_slot_record, &state, LAST_WRITTEN))
+		ha_shmem_wake(&ha_shmem->ha_proc);
+}
+
+bool
+ha_slot_record_last(bool wanted)
+{
+	uint32 state = LAST_NOT_ASKED;
+
+	if (!wanted)
+		pg_atomic_write_u32(&ha_shmem->last_slot_record, LAST_NOT_ASKED);
+	else if (pg_atomic_compare_exchange_u32(&ha_shmem->last_slot_record, &state, LAST_ASKED))
+		ha_shmem_wake(&ha_shmem->maintenance_proc);
+	return state == LAST_WRITTEN;
 }
 
 bool

@@ -28,6 +28,12 @@ typedef struct HaSlotEntry
 extern void ha_slot_record_look(void);
 
 /*
+ * Of the ha worker, in a switchover, when no session is left that could change a slot: asks for a last record, or
+ * withdraws that. True when it is written. Does not wait.
+ */
+extern bool ha_slot_record_last(bool wanted);
+
+/*
  * Should it look again soon? A logical slot is being made; or a member is being copied, which must find a record before
  * its first session decides which catalog rows are dead.
  */

@@ -103,14 +103,16 @@ complain(const char *name, const char *why)
 }
 
 /* No lock or buffer is held while a record of this kind is replayed, so an error leaves only ours behind. */
-static void
+static bool
 try_to_follow(Change *change, const char *name)
 {
 	MemoryContext context = CurrentMemoryContext;
+	volatile bool done = false;
 
 	PG_TRY();
 	{
 		follow(change);
+		done = true;
 	}
 	PG_CATCH();
 	{
@@ -122,6 +124,7 @@ try_to_follow(Change *change, const char *name)
 			ReplicationSlotRelease();
 	}
 	PG_END_TRY();
+	return done;
 }
 
 /* Takes the next entry; false at the end. */
@@ -168,12 +171,13 @@ replay(const char *begin, const char *end)
 	HaSlotEntry wanted;
 	Change change = {.wanted = &wanted};
 	HaSlotEntry *own;
+	bool lacks = false;
 	int count = ha_slot_record_list(&own);
 
 	for (int i = 0; i < count; i++)
 	{
 		if (must_go(&own[i], begin, end))
-			try_to_follow(&(Change){.own = &own[i]}, NameStr(own[i].data.name));
+			(void) try_to_follow(&(Change){.own = &own[i]}, NameStr(own[i].data.name));
 	}
 	count = ha_slot_record_list(&own);
 	for (const char *next = begin; read_entry(&next, end, &change);)
@@ -181,8 +185,10 @@ replay(const char *begin, const char *end)
 		change.own = NULL;
 		for (int i = 0; i < count; i++)
 			change.own = same_name(&own[i], &wanted) ? &own[i] : change.own;
-		try_to_follow(&change, NameStr(wanted.data.name));
+		if (!try_to_follow(&change, NameStr(wanted.data.name)) && change.own == NULL)
+			lacks = true;
 	}
+	pg_atomic_write_u32(&ha_shmem->lacks_slot, lacks);
 }
 
 static void

@@ -395,5 +395,7 @@ ha_worker_maintenance_main(Datum arg)
 		ResetLatch(MyLatch);
 	}
 	ha_shmem_log_drain();
+	if (!RecoveryInProgress())
+		ha_slot_record_look();
 	proc_exit(1); /* 0 would mean: never start again */
 }

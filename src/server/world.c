@@ -31,9 +31,6 @@
 #define DRAIN_US (200 * HA_US_PER_MS)
 #define DRAIN_PLANNED_US (500 * HA_US_PER_MS)
 
-/* So long sessions have to end before a switchover; one that stays may cost a rewind. */
-#define SILENCE_US (700 * HA_US_PER_MS)
-
 static struct
 {
 	bool gate_published;
@@ -232,7 +229,7 @@ look_at_commits_in_flight(HaEngine *engine)
 
 	if (!world.draining || !ha_gate_drained(patience(ha_engine_node(engine), waited_us)))
 		return;
-	if (world.silent && waited_us < SILENCE_US && !ha_sessions_end_all())
+	if (world.silent && !ha_sessions_end_all(waited_us))
 		return;
 	world.draining = false;
 	pg_atomic_write_u32(&ha_shmem->drain_wanted, 0);

@@ -122,7 +122,8 @@ is(consume(), '5', 'a new member gives what was written before it came');
 on_leader("SELECT pg_drop_replication_slot('cdc')");
 for my $name ($cluster->names)
 {
-	$cluster->until_true(sub { !$cluster->sql($name, 'SELECT count(catalog_xmin) FROM pg_replication_slots') },
+	$cluster->until_true(
+		sub { $cluster->sql_or_error($name, 'SELECT 1 FROM pg_replication_slots HAVING count(catalog_xmin) = 0') },
 		"nothing holds up VACUUM on $name");
 }
 unlike($cluster->logs, qr/does not follow the leader/, 'nothing went wrong on the way');
