@@ -18,6 +18,8 @@ typedef struct Search
 	unsigned ended_xid;	 /* an older one whose end is discarded; 0 = none */
 	HaLsn promoted;		 /* where the last timeline begins */
 	bool pruned;		 /* between the fork and there */
+	bool committed;		 /* the same */
+	bool deleted;		 /* or updated, between the checkpoint and there */
 } Search;
 
 /* What follows the words in a line of pg_waldump; empty when they are not there. */
@@ -77,6 +79,16 @@ hear_end(void *self, const char *line)
 		 (strncmp(record, "COMMIT ", 7) == 0 && sscanf(after(line, "tx: "), "%u", &xid) == 1)) &&
 		is_older(search, xid))
 		search->ended_xid = xid;
+	search->committed |= strncmp(record, "COMMIT", 6) == 0 && lsn_after(line, "lsn: ") < search->promoted;
+}
+
+static void
+hear_delete(void *self, const char *line)
+{
+	Search *search = self;
+
+	search->deleted |= (strstr(line, "desc: DELETE") != NULL || strstr(line, "desc: UPDATE") != NULL) &&
+		lsn_after(line, "lsn: ") < search->promoted;
 }
 
 static void
@@ -111,12 +123,13 @@ ha_hints_check(const HaHints *hints, const HaDivergence *divergence, HaFault *fa
 		return true;
 	if (!read_wal(&search, divergence->checkpoint, "--limit=1", hear_checkpoint, fault) ||
 		!read_wal(&search, search.fork, "--rmgr=Transaction", hear_end, fault) ||
+		(search.committed && !read_wal(&search, search.redo, "--rmgr=Heap", hear_delete, fault)) ||
 		(goes_on && !read_wal(&search, search.redo, "--rmgr=Standby", hear_running, fault)) ||
 		(search.promoted > search.fork && !read_wal(&search, search.fork, "--rmgr=Heap2", hear_prune, fault)))
 		return false;
 	if (goes_on && is_older(&search, search.oldest_xid))
 		search.ended_xid = search.oldest_xid;
-	if (search.pruned)
+	if (search.pruned || search.deleted)
 		return ha_fault_lasting(fault, NULL,
 								"the removal of rows is discarded, and indexes that no rewind repairs may tell of it");
 	return search.ended_xid == 0 ||

@@ -9,7 +9,8 @@
  * - "aborted", when a promotion is discarded, and the leader has the WAL in which it goes on: rows that it inserted.
  *
  * E30: a server that was just promoted marks index entries of rows as dead in the same way. server/horizon.h prevents
- * that, except for rows that were pruned before the promotion. Both kinds of marks travel with a rewind from it.
+ * that, except for rows that were pruned or deleted before the promotion: a session from that time goes on
+ * taking them for dead. Both kinds of marks travel with a rewind from it.
  *
  * 083_standby_pages.pl and 083_interim_leader.pl watch it.
  */

@@ -196,7 +196,7 @@ ha_proc_lock_before(PGPROC *proc, int partition, PROCLOCK *last)
 #define ha_slot_may_be_logical() EnableHotStandby
 #else
 #define ha_slot_is_reserved(slot) false
-#define ha_slot_may_be_logical() (EnableHotStandby && wal_level >= WAL_LEVEL_LOGICAL)
+#define ha_slot_may_be_logical() ((EnableHotStandby || !HA_STANDBYS_DECODE) && wal_level >= WAL_LEVEL_LOGICAL)
 #endif
 
 /*

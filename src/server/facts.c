@@ -216,7 +216,7 @@ read_standby(HaPg *pg, const HaOrders *orders, const HaNode *node)
 	pg->target_tli = without_us >= MISLED_US ? recovery_target() : 0;
 	if (removed)
 		pg->told_blocks |= HA_BLOCK_WAL_REMOVED;
-	if (pg_atomic_read_u32(&ha_shmem->lacks_slot) != 0)
+	if (pg_atomic_read_u32(&ha_shmem->slot_copy_failed) != 0 || pg_atomic_read_u32(&ha_shmem->slot_copy_useless) != 0)
 		pg->told_blocks |= HA_BLOCK_LACKS_SLOT;
 	if (GetRecoveryPauseState() != RECOVERY_NOT_PAUSED)
 		pg->blocks |= HA_BLOCK_PAUSED_REPLAY;

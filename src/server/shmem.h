@@ -188,7 +188,6 @@ typedef struct HaShmem
 	pg_atomic_uint32 startup_target;   /* the timeline that recovery aims at */
 	pg_atomic_uint32 consistent;	   /* 1 = recovery has reached a consistent state (standby.c) */
 	pg_atomic_uint64 startup_tail;	   /* where it last found the WAL to end (tail.h), 0 = it did not */
-	pg_atomic_uint32 lacks_slot;	   /* 1 = a slot of the leader could not be copied (slot_replay.c) */
 	pg_atomic_uint32 gap;			   /* 1 = recovery asks for WAL that is not the next (receiver.c) */
 
 	/* Written by the maintenance worker: what it read in the configuration and in the control file. */
@@ -210,13 +209,18 @@ typedef struct HaShmem
 	pg_atomic_uint64 history_start;		 /* where the timeline history_tli began; written before it */
 	pg_atomic_uint32 history_tli;
 
+	/* Slots that follow the leader (slot_record.h). */
+	pg_atomic_uint32 last_slot_record;
+	pg_atomic_uint32 leaders_lost_slots; /* how many; by the startup process */
+	pg_atomic_uint32 slot_copy_failed;	 /* 1 = in the last record; by the same */
+	pg_atomic_uint32 slot_copy_useless;	 /* 1 = one lacks its WAL; by the maintenance worker */
+
 	/* Whose latch to set: index of the PGPROC + 1, 0 = not running. Written by each. */
 	pg_atomic_uint32 ha_proc;
 	pg_atomic_uint32 maintenance_proc;
 	pg_atomic_uint32 sender_proc;
 	pg_atomic_uint32 alerts_proc;
 
-	pg_atomic_uint32 last_slot_record; /* slot_record.c */
 	pg_atomic_uint32 orders_in_force;  /* 1 = recovery has read the present orders */
 	pg_atomic_uint32 receivers_locked; /* 1 = no new WAL receiver can log in anywhere (replay.h) */
 	pg_atomic_uint32 replay_wanted;	   /* 1 = this member waits for the end of its replay (replay.h) */

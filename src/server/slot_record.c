@@ -106,7 +106,7 @@ has_room(void)
 	room = room && SearchNamedReplicationSlot(HORIZON_SLOT, true) == NULL;
 	if (!room && !complained)
 		ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING,
-					 "slots do not follow the leader: the slot " HORIZON_SLOT
+					 "a failover can break logical slots: the slot " HORIZON_SLOT
 					 " can't be made; raise max_replication_slots");
 	complained = !room;
 	return room;
@@ -253,8 +253,9 @@ look(void)
 		set_horizon(horizon_of(entry, count));
 		count = ha_slot_record_list(&entry);
 	}
-	if (RecoveryInProgress() || needs_more(horizon_of(entry, count), horizon) || !is_due(entry, count, redo) ||
-		!write_record(entry, count))
+	/* When there is no room to hold them, copies are better than none. */
+	if (RecoveryInProgress() || (TransactionIdIsValid(horizon) && needs_more(horizon_of(entry, count), horizon)) ||
+		!is_due(entry, count, redo) || !write_record(entry, count))
 		return;
 	set_horizon(horizon_of(entry, count));
 	if (last.entry == NULL)
@@ -275,6 +276,8 @@ ha_slot_record_look(void)
 	uint32 state = pg_atomic_read_u32(&ha_shmem->last_slot_record);
 
 	look();
+	if (RecoveryInProgress())
+		ha_slot_replay_look();
 	if (state == LAST_ASKED && pg_atomic_compare_exchange_u32(&ha_shmem->last_slot_record, &state, LAST_WRITTEN))
 		ha_shmem_wake(&ha_shmem->ha_proc);
 }

@@ -42,6 +42,9 @@ extern bool ha_slot_record_expected(void);
 /* Is it of a kind that is copied? */
 extern bool ha_slot_record_copies(const ReplicationSlot *slot);
 
+/* Of the maintenance worker of a standby: publishes whether a copy lacks WAL that the original has. */
+extern void ha_slot_replay_look(void);
+
 /* Once, in the postmaster. */
 extern void ha_slot_replay_install(void);
 

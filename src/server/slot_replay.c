@@ -1,5 +1,5 @@
 /*
- * slot_replay.c: the standby's part of slot_record.h, in the startup process. No failure here stops replay.
+ * slot_replay.c: the standby's part of slot_record.h. No failure here stops replay.
  */
 #include "server/compat.h"
 
@@ -11,6 +11,7 @@
 #include "io/files.h"
 #include "replication/walreceiver.h"
 #include "server/shmem.h"
+#include "storage/fd.h"
 #include "utils/memutils.h"
 
 #define COMPLAIN_EVERY_US ((HaUs) 3600 * 1000 * HA_US_PER_MS)
@@ -66,13 +67,14 @@ set_slot(const Change *change)
 }
 
 /*
- * A copy stays as it is when the record is an old one, replayed after a crash. And one that was lost here has not kept
- * the files that decoding needs: it is good again only from the last restartpoint on.
+ * A copy stays as it is when the record may be an old one, replayed after a crash. And one that was lost here has not
+ * kept the files that decoding needs: it is good again only from the last restartpoint on.
  */
 static bool
 can_move(const HaSlotEntry *own, const HaSlotEntry *wanted)
 {
 	return own == NULL || ha_slot_is_lost(wanted) || wanted->data.restart_lsn == InvalidXLogRecPtr ||
+		(!ha_slot_is_lost(own) && WalRcvStreaming()) ||
 		wanted->data.restart_lsn >= (ha_slot_is_lost(own) ? GetRedoRecPtr() : own->data.restart_lsn);
 }
 
@@ -82,7 +84,9 @@ follow(const Change *change)
 	if (change->wanted == NULL)
 		ReplicationSlotDrop(NameStr(change->own->data.name), true);
 	else if (SlotIsLogical(change->wanted) && !ha_slot_may_be_logical())
-		ereport(ERROR, (errmsg("wal_level is not logical here")));
+		ereport(ERROR,
+				(errmsg(EnableHotStandby ? "wal_level is not logical here" :
+										   "it needs hot_standby = on and wal_level = logical")));
 	else if (can_move(change->own, change->wanted))
 	{
 		write_snapshot(change);
@@ -171,7 +175,8 @@ replay(const char *begin, const char *end)
 	HaSlotEntry wanted;
 	Change change = {.wanted = &wanted};
 	HaSlotEntry *own;
-	bool lacks = false;
+	bool failed = false;
+	uint32 lost = 0;
 	int count = ha_slot_record_list(&own);
 
 	for (int i = 0; i < count; i++)
@@ -185,10 +190,12 @@ replay(const char *begin, const char *end)
 		change.own = NULL;
 		for (int i = 0; i < count; i++)
 			change.own = same_name(&own[i], &wanted) ? &own[i] : change.own;
-		if (!try_to_follow(&change, NameStr(wanted.data.name)) && change.own == NULL)
-			lacks = true;
+		if (!try_to_follow(&change, NameStr(wanted.data.name)))
+			failed = true;
+		lost += ha_slot_is_lost(&wanted) ? 1 : 0;
 	}
-	pg_atomic_write_u32(&ha_shmem->lacks_slot, lacks);
+	pg_atomic_write_u32(&ha_shmem->leaders_lost_slots, lost);
+	pg_atomic_write_u32(&ha_shmem->slot_copy_failed, failed);
 }
 
 static void
@@ -212,4 +219,48 @@ ha_slot_replay_install(void)
 {
 	redo_usually = RmgrTable[RM_XLOG_ID].rm_redo;
 	RmgrTable[RM_XLOG_ID].rm_redo = redo;
+}
+
+/* ---- Could their consumers go on here? ---- */
+
+/* On any timeline. PostgreSQL knows only what it has removed since its start. */
+static bool
+has_wal(XLogRecPtr lsn)
+{
+	char name[MAXFNAMELEN];
+	struct dirent *file;
+	bool found = false;
+	DIR *directory;
+
+	if (XLogRecPtrIsInvalid(lsn) || lsn >= GetRedoRecPtr())
+		return true;
+	XLogFileName(name, 0, lsn / wal_segment_size, wal_segment_size);
+	directory = AllocateDir(XLOGDIR);
+	while (!found && (file = ReadDir(directory, XLOGDIR)) != NULL)
+		found = IsXLogFileName(file->d_name) && strcmp(file->d_name + 8, name + 8) == 0;
+	FreeDir(directory);
+	return found;
+}
+
+void
+ha_slot_replay_look(void)
+{
+	XLogRecPtr oldest = InvalidXLogRecPtr;
+	HaSlotEntry *own;
+	int count = ha_slot_record_list(&own);
+	uint32 lost = 0;
+
+	for (int i = 0; i < count; i++)
+	{
+		XLogRecPtr lsn = own[i].data.restart_lsn;
+
+		if (!ha_slot_record_marked(&own[i]))
+			continue;
+		if (ha_slot_is_lost(&own[i]))
+			lost++;
+		else if (!XLogRecPtrIsInvalid(lsn) && (XLogRecPtrIsInvalid(oldest) || lsn < oldest))
+			oldest = lsn;
+	}
+	pg_atomic_write_u32(&ha_shmem->slot_copy_useless,
+						lost > pg_atomic_read_u32(&ha_shmem->leaders_lost_slots) || !has_wal(oldest));
 }

@@ -9,21 +9,25 @@ my $cluster = HaOps->new(nodes => 2, witnesses => 1, options => 'wal_level = log
 my $leader = $cluster->until_writable;
 
 sub program { return $cluster->run('pg_haops', @_, '--data', $cluster->data($leader)) }
-sub slots { return $cluster->sql($_[0], "SELECT slot_name FROM pg_replication_slots WHERE slot_name LIKE 's%'") }
+sub slots { return $cluster->sql($_[0], "SELECT max(slot_name) FROM pg_replication_slots WHERE slot_name ~ '^$_[1]'") }
 
-$cluster->sql($leader, "SELECT pg_create_physical_replication_slot('s0')");
-for my $turn (1 .. 3)
+for my $how ('switchover', 'stop')
 {
 	my ($old, $next) = ($leader, $cluster->others($leader));
-	my $how = $turn == 3 ? 'stop' : 'switchover';
 
 	program('status', '--wait', 60);
-	$cluster->until_true(sub { slots($next) eq slots($old) }, 'the slot is copied');
-	$cluster->sql($old, "SELECT pg_drop_replication_slot('s' || $turn - 1),
-		pg_create_physical_replication_slot('s$turn')");
+	my $client = $cluster->client($old, "DO \$\$ BEGIN PERFORM pg_create_physical_replication_slot('${how}100000');
+		FOR i IN 100001 .. 999999 LOOP
+			PERFORM pg_create_physical_replication_slot('$how' || i), pg_drop_replication_slot('$how' || i - 1),
+				pg_sleep(0.01);
+			RAISE WARNING 'made $how%', i;
+		END LOOP; END \$\$");
+	$cluster->until_true(sub { slots($next, $how) }, 'a slot is copied');
+	$cluster->pass_time(0.2);
 	$how eq 'stop' ? $cluster->stop($old) : program('switchover');
 	$leader = $cluster->until_writable(30, $next);
-	is(slots($leader), "s$turn", "a slot was dropped and another one made just before a $how");
+	$client->{run}->finish;
+	cmp_ok(slots($leader, $how), 'ge', ($client->{err} =~ /made ([a-z]+\d+)/g)[-1], "the last slot before a $how");
 }
 unlike($cluster->logs, qr/pg_rewind/, 'which has cost no rewind');
 
@@ -39,6 +43,15 @@ isnt((program('switchover', '--timeout', 2))[0], 0, 'no switchover goes to it');
 $cluster->sql($standby, "SELECT pg_drop_replication_slot('local_1')");
 $cluster->sql($leader, 'CHECKPOINT');
 is((program('status', '--wait', 60))[0], 0, 'until it has room');
+
+$cluster->sql($standby, $_) for "ALTER SYSTEM SET max_slot_wal_keep_size = '16MB'", 'ALTER SYSTEM SET wal_keep_size = 0',
+  'SELECT pg_reload_conf()', "SELECT pg_drop_replication_slot('local_2')";
+$cluster->sql($leader, "SELECT pg_create_physical_replication_slot('slow', true)");
+ok($cluster->until_true(sub {
+			$cluster->sql($leader, 'SELECT pg_switch_wal(); CHECKPOINT');
+			$cluster->sql($standby, 'CHECKPOINT');
+			return (program('status'))[1] =~ /lacks a replication slot/;
+		}, 'status'), 'it is named, too, when only its copy has lost the WAL');
 
 undef $cluster;
 done_testing();

@@ -102,7 +102,7 @@ for my $long (1, 0)
 	is($cluster->sql($old, 'SELECT count(*) FROM t'), 1000, 'nor do marks last that came with an earlier rewind');
 }
 
-for my $pruned (0, 1)
+for my $before ([], ['DELETE FROM t'], [ 'DELETE FROM t', 'VACUUM (INDEX_CLEANUP off) t' ])
 {
 	my ($cluster, $old, @others) = cluster();
 	my ($interim, $last) = @others;
@@ -112,12 +112,16 @@ for my $pruned (0, 1)
 	$cluster->sql($old, 'INSERT INTO t SELECT generate_series(1, 1000)');
 	checkpoint($cluster, $old, @others);
 	$cluster->power_off($last);
-	$cluster->sql($old, $_) for $pruned ? ('DELETE FROM t', 'VACUUM (INDEX_CLEANUP off) t') : ();
+	$cluster->sql($old, $_) for @$before;
 	replayed($cluster, $old, $interim);
+	my $reader = $cluster->session($interim);
+	$reader->do($by_index);
 	kill 'STOP', @checkpointers;
 	$cluster->power_off($old);
 	$cluster->until_writable(undef, $interim);
-	$cluster->sql($interim, $_) for 'DELETE FROM t', $by_index;
+	$cluster->sql($interim, 'DELETE FROM t');
+	$reader->do($by_index);
+	$reader->close;
 	kill 'CONT', @checkpointers;
 	$cluster->sql($interim, 'CHECKPOINT');
 	$cluster->power_off($interim);
