@@ -81,10 +81,19 @@ incomplete(const HaNode *node)
 	return (node->pg.blocks & HA_BLOCK_INCONSISTENT) != 0 && node->pg.settled;
 }
 
+/* R14: after its start a delayed standby finds the end of its WAL only when the delay is over, which may take hours. */
+static bool
+end_unknown_for_long(const HaNode *node)
+{
+	return (node->pg.blocks & HA_BLOCK_APPLY_DELAY) != 0 && !node->pg.settled && node->pg.flush_lsn == 0;
+}
+
 /* What an answer tells of this member's WAL. Without a position a vote counts as that of a witness (R15). */
 static HaPosition
-told_position(const HaNode *node, const HaMessage *m)
+told_position(const HaNode *node, const HaMessage *m, HaRefusal why)
 {
+	if (why == HA_REFUSAL_NONE && end_unknown_for_long(node))
+		return (HaPosition){0, 0};
 	if (!incomplete(node))
 		return ha_node_position(node);
 	return ha_position_compare(m->position, ha_lineage_bound(node)) >= 0 ? m->position : (HaPosition){0, 0};
@@ -125,7 +134,7 @@ answer(const HaNode *node, HaEffects *fx, const HaMessage *m, HaMessageType type
 
 	r->refusal = why;
 	r->blocks = type == HA_MESSAGE_PREVOTE_R && !node->tail_seen ? HA_BLOCK_RECOVERING : 0;
-	r->position = told_position(node, m);
+	r->position = told_position(node, m, why);
 	if (ha_version_compare(node->hard.config.version, m->version) > 0)
 		r->config = &node->hard.config;
 	return r;
@@ -220,6 +229,8 @@ must_stop_first(const HaNode *node)
 {
 	if (!ha_node_is_data(node) || node->pg.state == HA_PG_PRIMARY)
 		return false;
+	if (end_unknown_for_long(node))
+		return node->pg.receiving;
 	return node->pg.receiving || !node->pg.settled;
 }
 

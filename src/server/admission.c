@@ -159,6 +159,7 @@ authenticated(Port *port, int status)
 		prev_authentication(port, status);
 	if (status != STATUS_OK)
 		return;
+	ha_sessions_make_endable();
 	if (am_db_walsender)
 	{
 		refuse_without_lease();

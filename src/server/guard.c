@@ -166,6 +166,16 @@ revoke_on_database(const GrantStmt *statement)
 		keep_roles(statement->grantees);
 }
 
+/* pg_waldump prints it as it is, and a rejoin reads that (drive/hints.c). */
+static void
+prepare_transaction(const TransactionStmt *statement)
+{
+	if (statement->kind == TRANS_STMT_PREPARE && strstr(statement->gid, "desc: ") != NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("a transaction identifier must not contain \"desc: \" in a cluster of pg_haops")));
+}
+
 /* ---- The hook ---- */
 
 static void
@@ -201,6 +211,9 @@ look_at(const Node *statement)
 			break;
 		case T_GrantStmt:
 			revoke_on_database((const GrantStmt *) statement);
+			break;
+		case T_TransactionStmt:
+			prepare_transaction((const TransactionStmt *) statement);
 			break;
 		case T_GrantRoleStmt:
 			grant_roles((const GrantRoleStmt *) statement);

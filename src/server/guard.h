@@ -4,7 +4,8 @@
  * - ALTER SYSTEM of what the ha worker sets in server.conf: it would count more than that file.
  * - The database and the roles by which members log in to each other: renamed, dropped, closed or with another
  *   password, nobody could be rewound any more. The owner of the database could do that, on PostgreSQL 15 every role
- * with CREATEROLE, too.
+ *   with CREATEROLE, too.
+ * - A name of a prepared transaction that a rejoin would take for a record of the WAL.
  */
 #ifndef HA_SERVER_GUARD_H
 #define HA_SERVER_GUARD_H

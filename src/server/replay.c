@@ -16,10 +16,12 @@
 #include "server/shmem.h"
 #include "storage/procarray.h"
 #include "storage/spin.h"
+#include "utils/memutils.h"
 
 /* What is over so soon is left alone; and how long the oldest snapshots alone are the culprits. */
 #define PATIENCE_US (100 * HA_US_PER_MS)
 #define ALL_US (400 * HA_US_PER_MS)
+#define KILL_US (10 * 1000 * HA_US_PER_MS) /* what heeds no cancel; the server restarts then */
 
 /* An election, and the comparison with a new leader, take less. */
 #define PAUSE_PATIENCE_US (2000 * HA_US_PER_MS)
@@ -174,6 +176,26 @@ find_blockers(const PGPROC *startup, bool patient)
 	return GetConflictingVirtualXIDs(patient ? oldest_xmin() : InvalidTransactionId, InvalidOid);
 }
 
+/* Was this very transaction cancelled long ago? */
+static bool
+outlives_cancel(uint32 proc, VirtualTransactionId blocker)
+{
+	static struct
+	{
+		VirtualTransactionId transaction;
+		HaUs at_us;
+	} *first = NULL;
+
+	if (first == NULL)
+		first = MemoryContextAllocZero(TopMemoryContext, sizeof(*first) * ProcGlobal->allProcCount);
+	if (!VirtualTransactionIdEquals(first[proc].transaction, blocker))
+	{
+		first[proc].transaction = blocker;
+		first[proc].at_us = ha_clock_boot_us();
+	}
+	return ha_clock_boot_us() - first[proc].at_us >= KILL_US;
+}
+
 /* A backend that waits for its client to read heeds no cancel (ProcessClientWriteInterrupt(), 15 to 19). */
 static bool
 cancel(VirtualTransactionId blocker)
@@ -185,7 +207,15 @@ cancel(VirtualTransactionId blocker)
 		VirtualTransactionId own;
 
 		GET_VXID_FROM_PGPROC(own, *proc);
-		if (pid != 0 && VirtualTransactionIdEquals(own, blocker) && proc->wait_event_info == WAIT_EVENT_CLIENT_WRITE)
+		if (pid == 0 || !VirtualTransactionIdEquals(own, blocker))
+			continue;
+		if (outlives_cancel(i, blocker))
+		{
+			ereport(WARNING,
+					errmsg("pg_haops: process %d holds up the replay, heeds no cancel, and is killed", (int) pid));
+			return kill(pid, SIGKILL) == 0;
+		}
+		if (proc->wait_event_info == WAIT_EVENT_CLIENT_WRITE)
 			return kill(pid, SIGTERM) == 0;
 	}
 	return ha_cancel_for_recovery(blocker);

@@ -6,6 +6,7 @@
 #include "server/sessions.h"
 
 #include <signal.h>
+#include <sys/socket.h>
 
 #include "access/xact.h"
 #include "io/clock.h"
@@ -83,6 +84,31 @@ ha_sessions_begin(void)
 	greeting = *usual;
 	greeting.putmessage = greet;
 	PqCommMethods = &greeting;
+}
+
+static struct sigaction terminate; /* PostgreSQL's handler */
+
+static void
+on_terminate(int number, siginfo_t *info, void *context)
+{
+	int saved = errno;
+
+	if (MyProc != NULL && MyProc->wait_event_info == WAIT_EVENT_CLIENT_WRITE)
+		shutdown(MyProcPort->sock, SHUT_RDWR);
+	errno = saved;
+	ha_call_handler(&terminate, number, info, context);
+}
+
+void
+ha_sessions_make_endable(void)
+{
+	struct sigaction action;
+
+	sigaction(SIGTERM, NULL, &terminate);
+	action = terminate;
+	action.sa_sigaction = on_terminate;
+	action.sa_flags |= SA_SIGINFO;
+	sigaction(SIGTERM, &action, NULL);
 }
 
 void

@@ -19,6 +19,13 @@
  */
 extern void ha_sessions_begin(void);
 
+/*
+ * Of any process with a client, once. PostgreSQL sends an error with interrupts held, before it gives up locks and
+ * slots (PostgresMain(), 15 to 19): a client that does not read it could keep them for ever. 321_attack_deaf_client.pl
+ * watches it.
+ */
+extern void ha_sessions_make_endable(void);
+
 /* Of a process that was admitted to commit: whatever it was told at its beginning, it is ended as one that writes. */
 extern void ha_sessions_write(void);
 

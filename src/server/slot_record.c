@@ -276,8 +276,6 @@ ha_slot_record_look(void)
 	uint32 state = pg_atomic_read_u32(&ha_shmem->last_slot_record);
 
 	look();
-	if (RecoveryInProgress())
-		ha_slot_replay_look();
 	if (state == LAST_ASKED && pg_atomic_compare_exchange_u32(&ha_shmem->last_slot_record, &state, LAST_WRITTEN))
 		ha_shmem_wake(&ha_shmem->ha_proc);
 }

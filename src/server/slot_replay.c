@@ -5,8 +5,12 @@
 
 #include "server/slot_record.h"
 
+#include <signal.h>
+
 #include "access/xlog_internal.h"
+#include "access/xlogutils.h"
 #include "catalog/pg_control.h"
+#include "commands/dbcommands_xlog.h"
 #include "io/clock.h"
 #include "io/files.h"
 #include "replication/walreceiver.h"
@@ -15,8 +19,11 @@
 #include "utils/memutils.h"
 
 #define COMPLAIN_EVERY_US ((HaUs) 3600 * 1000 * HA_US_PER_MS)
+#define DROP_TRIES 2000
+#define DROP_AGAIN_MS 5
 
 static void (*redo_usually)(XLogReaderState *record);
+static void (*redo_database_usually)(XLogReaderState *record);
 
 typedef struct Change
 {
@@ -214,11 +221,45 @@ redo(XLogReaderState *record)
 	MemoryContextDelete(MemoryContextSwitchTo(before));
 }
 
+/*
+ * Replay ends the server when a slot of a dropped database is in use (ReplicationSlotsDropDBSlots(), 15 to 19), and
+ * whoever may use slots can hold a copy from outside of that database.
+ */
+static void
+drop_slots_of(Oid database)
+{
+	for (int i = 0; i < max_replication_slots; i++)
+	{
+		ReplicationSlot *slot = &ReplicationSlotCtl->replication_slots[i];
+
+		for (int tries = 0; tries < DROP_TRIES && slot->in_use && slot->data.database == database; tries++)
+		{
+			HaSlotEntry own = {.data = slot->data};
+			pid_t user = ha_slot_user(slot);
+
+			if (user != 0)
+				kill(user, SIGTERM);
+			if (user != 0 || !try_to_follow(&(Change){.own = &own}, NameStr(own.data.name)))
+				(void) WaitLatch(NULL, WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, DROP_AGAIN_MS, PG_WAIT_EXTENSION);
+		}
+	}
+}
+
+static void
+redo_database(XLogReaderState *record)
+{
+	if ((XLogRecGetInfo(record) & ~XLR_INFO_MASK) == XLOG_DBASE_DROP && InHotStandby)
+		drop_slots_of(((const xl_dbase_drop_rec *) XLogRecGetData(record))->db_id);
+	redo_database_usually(record);
+}
+
 void
 ha_slot_replay_install(void)
 {
 	redo_usually = RmgrTable[RM_XLOG_ID].rm_redo;
 	RmgrTable[RM_XLOG_ID].rm_redo = redo;
+	redo_database_usually = RmgrTable[RM_DBASE_ID].rm_redo;
+	RmgrTable[RM_DBASE_ID].rm_redo = redo_database;
 }
 
 /* ---- Could their consumers go on here? ---- */

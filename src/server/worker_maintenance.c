@@ -311,6 +311,8 @@ look_at_slots(void)
 	{
 		ha_slots_keep(&status);
 		ha_slot_record_look();
+		if (RecoveryInProgress())
+			ha_slot_replay_look();
 	}
 	ha_slots_end_decoding();
 }

@@ -44,8 +44,8 @@ $cluster->sql($standby, "SELECT pg_drop_replication_slot('local_1')");
 $cluster->sql($leader, 'CHECKPOINT');
 is((program('status', '--wait', 60))[0], 0, 'until it has room');
 
-$cluster->sql($standby, $_) for "ALTER SYSTEM SET max_slot_wal_keep_size = '16MB'", 'ALTER SYSTEM SET wal_keep_size = 0',
-  'SELECT pg_reload_conf()', "SELECT pg_drop_replication_slot('local_2')";
+$cluster->sql($standby, $_) for "ALTER SYSTEM SET max_slot_wal_keep_size = '16MB'",
+  'ALTER SYSTEM SET wal_keep_size = 0', 'SELECT pg_reload_conf()', "SELECT pg_drop_replication_slot('local_2')";
 $cluster->sql($leader, "SELECT pg_create_physical_replication_slot('slow', true)");
 ok($cluster->until_true(sub {
 			$cluster->sql($leader, 'SELECT pg_switch_wal(); CHECKPOINT');
