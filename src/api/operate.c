@@ -7,6 +7,7 @@
 #include "server/compat.h"
 
 #include "fmgr.h"
+#include "common/string.h"
 #include "io/clock.h"
 #include "libpq/libpq-be.h"
 #include "server/preflight.h"
@@ -100,6 +101,15 @@ ask_until_led(const HaRequest *request, HaReply *reply)
 	return false;
 }
 
+/* Events are in ASCII, because databases have different encodings. */
+static const char *
+role_in_ascii(void)
+{
+	const char *name = GetUserNameFromId(GetSessionUserId(), false);
+
+	return pg_is_ascii(name) ? name : psprintf("with OID %u", GetSessionUserId());
+}
+
 static text *
 ask(const HaStatus *status, HaRequest *request)
 {
@@ -113,8 +123,8 @@ ask(const HaStatus *status, HaRequest *request)
 			ERROR,
 			(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 			 errmsg("the cluster can't be changed by an alert rule, or within another security-restricted operation")));
-	snprintf(request->asker, sizeof(request->asker), "role %.63s from %.50s",
-			 GetUserNameFromId(GetSessionUserId(), false), host != NULL ? host : "this server");
+	snprintf(request->asker, sizeof(request->asker), "role %.63s from %.50s", role_in_ascii(),
+			 host != NULL ? host : "this server");
 	if (!ask_until_led(request, &reply))
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
@@ -123,6 +133,9 @@ ask(const HaStatus *status, HaRequest *request)
 				 errhint("Look at haops.cluster and haops.events.")));
 	if (reply.answer != HA_ANSWER_DONE)
 		refuse(status, &reply);
+	ereport(LOG,
+			errmsg("pg_haops: the request of role \"%s\" is carried out",
+				   GetUserNameFromId(GetSessionUserId(), false)));
 	ha_request_text(request, member != NULL ? member->name : "", what, sizeof(what));
 	return cstring_to_text(what);
 }

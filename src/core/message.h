@@ -61,6 +61,7 @@ typedef struct HaToken
 #define HA_BLOCK_APPLY_DELAY 0x02
 #define HA_BLOCK_INCONSISTENT 0x04	/* a backup or rewind is not finished: the data directory is incomplete */
 #define HA_BLOCK_NOT_IN_CHARGE 0x08 /* settings that the server needs are overridden elsewhere */
+#define HA_BLOCK_LACKS_SLOT 0x800	/* a user's replication slot would be lost if it led; only for a while */
 
 /* For the leader only, never in HaPg.blocks. */
 #define HA_BLOCK_NO_WAL 0x10		 /* no WAL arrives from it */
@@ -69,7 +70,6 @@ typedef struct HaToken
 #define HA_BLOCK_REJOIN_FAILED 0x80	 /* its last rejoin failed, and is tried again */
 #define HA_BLOCK_BEING_COPIED 0x100	 /* it is being cloned or rewound, or has left for that */
 #define HA_BLOCK_MISCONFIGURED 0x200 /* its server reads no configuration any more, and would not start again */
-#define HA_BLOCK_LACKS_SLOT 0x800	 /* a user's replication slot would be lost if it led */
 
 /* In the answer to a pre-vote only: it has not reached the end of its WAL since its start. */
 #define HA_BLOCK_RECOVERING 0x400

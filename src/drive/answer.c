@@ -77,22 +77,20 @@ ha_answer_expect(HaEngine *engine, HaLink link, const HaRequest *request)
 	return place->number;
 }
 
-const HaRequest *
+void
 ha_answer_give(HaEngine *engine, uint64_t number, HaAnswer answer, HaId id)
 {
 	HaReply reply = make_reply(engine, answer, id);
 
 	reply.number = number;
-	return ha_answer_pass(engine, &reply);
+	ha_answer_pass(engine, &reply);
 }
 
-const HaRequest *
+void
 ha_answer_pass(HaEngine *engine, const HaReply *reply)
 {
 	HaPending *place = find_place(engine, reply->number);
 
-	if (place == NULL)
-		return NULL;
-	deliver(engine, place, reply);
-	return reply->answer == HA_ANSWER_DONE && place->request.asker[0] != '\0' ? &place->request : NULL;
+	if (place != NULL)
+		deliver(engine, place, reply);
 }

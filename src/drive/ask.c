@@ -9,7 +9,6 @@
 static bool
 pass_on(HaEngine *engine, const HaRequest *request)
 {
-	HaRequest own = *request;
 	HaWriter *writer = NULL;
 
 	if (ha_role_leads(engine->node.role) || request->kind == HA_REQUEST_FORCE ||
@@ -18,9 +17,14 @@ pass_on(HaEngine *engine, const HaRequest *request)
 	writer = ha_peers_begin(engine->peers, engine->node.leader, HA_FRAME_REQUEST);
 	if (writer == NULL)
 		return false;
-	own.asker[0] = '\0'; /* this member tells who asked */
-	ha_put_request(writer, &own);
+	ha_put_request(writer, request);
 	return ha_peers_end(engine->peers);
+}
+
+static bool
+is_refused(const HaEffects *effects, uint64_t number)
+{
+	return (effects->acts & HA_ACT_REPLY) && effects->request_number == number && effects->answer != HA_ANSWER_DONE;
 }
 
 void
@@ -35,8 +39,8 @@ ha_ask_request(HaEngine *engine, HaLink link, const HaRequest *request)
 	{
 		size_t used = strlen(numbered.asker);
 
-		snprintf(numbered.asker + used, sizeof(numbered.asker) - used, " from %s",
-				 ha_peers_address(engine->peers, link));
+		snprintf(numbered.asker + used, sizeof(numbered.asker) - used, " %s %s",
+				 strstr(request->asker, " from ") != NULL ? "through" : "from", ha_peers_address(engine->peers, link));
 	}
 	asked = numbered;
 	if (member != NULL)
@@ -52,4 +56,8 @@ ha_ask_request(HaEngine *engine, HaLink link, const HaRequest *request)
 	if (link == 0 && pass_on(engine, &numbered))
 		return;
 	ha_effects_step(engine, &event);
+
+	/* Not with the answer: a change can outlive that, the leader, and the member that was asked. */
+	if (asked.asker[0] != '\0' && !is_refused(&engine->effects, numbered.number))
+		ha_effects_trail(engine, &asked);
 }

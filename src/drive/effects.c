@@ -73,17 +73,15 @@ ha_effects_event(HaEngine *engine, HaEventRecord *record)
 }
 
 void
-ha_effects_trail(HaEngine *engine, const HaRequest *done)
+ha_effects_trail(HaEngine *engine, const HaRequest *request)
 {
 	HaEventRecord record = {.term = engine->node.hard.term, .kind = HA_EVENT_KIND_REQUEST};
 	char what[96];
 	char text[HA_EVENT_TEXT_SIZE];
 
-	if (done == NULL)
-		return;
-	ha_request_text(done, done->member.name, what, sizeof(what));
-	snprintf(text, sizeof(text), "%s, asked for by %s", what, done->asker);
-	record.member = done->member.id;
+	ha_request_text(request, request->member.name, what, sizeof(what));
+	snprintf(text, sizeof(text), "%s, asked for by %s", what, request->asker);
+	record.member = request->member.id;
 	record.severity = HA_SEVERITY_INFO;
 	ha_event_set_text(&record, text);
 	ha_effects_event(engine, &record);
@@ -158,7 +156,6 @@ act(HaEngine *engine)
 {
 	const HaWorld *world = &engine->world;
 	uint32_t acts = engine->effects.acts;
-	const HaRequest *done = NULL;
 
 	if ((acts & HA_ACT_GATE) && world->publish_gate != NULL)
 		world->publish_gate(world->self, &engine->node);
@@ -170,10 +167,8 @@ act(HaEngine *engine)
 	if ((acts & HA_ACT_REJOIN) && world->rejoin != NULL)
 		world->rejoin(world->self, &engine->node, engine->effects.rejoin, engine->effects.rejoin_leader);
 	if (acts & HA_ACT_REPLY)
-		done = ha_answer_give(engine, engine->effects.request_number, engine->effects.answer,
-							  engine->effects.answer_id);
+		ha_answer_give(engine, engine->effects.request_number, engine->effects.answer, engine->effects.answer_id);
 	tell_notes(engine);
-	ha_effects_trail(engine, done);
 }
 
 /* What the leader has written anew gets its seal before it is stored or sent. */

@@ -93,8 +93,8 @@ extern void ha_effects_step(HaEngine *engine, HaEvent *event);
 /* Carries out engine->effects: close, persist, send, act. */
 extern void ha_effects_run(HaEngine *engine);
 
-/* The trail of what people did: an event that says who asked for this change. NULL: there was none. */
-extern void ha_effects_trail(HaEngine *engine, const HaRequest *done);
+/* The trail of what people did: an event that says who asked for this change. */
+extern void ha_effects_trail(HaEngine *engine, const HaRequest *request);
 
 /* An own event: kept, told to the world and to all members. The record's key is filled in here. */
 extern void ha_effects_event(HaEngine *engine, HaEventRecord *record);
@@ -104,14 +104,11 @@ extern void ha_effects_event(HaEngine *engine, HaEventRecord *record);
 /* Remembers who asks (link 0: the owner) and for what. Returns a number of our own for the request. */
 extern uint64_t ha_answer_expect(HaEngine *engine, HaLink link, const HaRequest *request);
 
-/*
- * Answers the request with this number of our own. Returns it, until the next one is asked, if it was carried out for
- * somebody who asked this member; else NULL.
- */
-extern const HaRequest *ha_answer_give(HaEngine *engine, uint64_t number, HaAnswer answer, HaId id);
+/* Answers the request with this number of our own. */
+extern void ha_answer_give(HaEngine *engine, uint64_t number, HaAnswer answer, HaId id);
 
 /* The same with the leader's answer. */
-extern const HaRequest *ha_answer_pass(HaEngine *engine, const HaReply *reply);
+extern void ha_answer_pass(HaEngine *engine, const HaReply *reply);
 
 /* ---- view.c ---- */
 extern void ha_view_status(const HaEngine *engine, HaStatus *status);

@@ -84,9 +84,9 @@ take_request(HaEngine *engine, HaLink link, HaReader *body)
 	if (!ha_reader_done(body))
 		return false;
 	if (ha_peers_is_witness(engine->peers, link))
-		(void) ha_answer_give(engine, ha_answer_expect(engine, link, &request), HA_ANSWER_DENIED, 0);
+		ha_answer_give(engine, ha_answer_expect(engine, link, &request), HA_ANSWER_DENIED, 0);
 	else if (request.kind == HA_REQUEST_ADD_MEMBER && engine->keyring.two)
-		(void) ha_answer_give(engine, ha_answer_expect(engine, link, &request), HA_ANSWER_TWO_KEYS, 0);
+		ha_answer_give(engine, ha_answer_expect(engine, link, &request), HA_ANSWER_TWO_KEYS, 0);
 	else
 		ha_ask_request(engine, link, &request);
 	return true;
@@ -149,7 +149,7 @@ take_reply(HaEngine *engine, const HaFrameHead *head, HaReader *body)
 	ha_get_reply(body, &reply);
 	if (!ha_reader_done(body) || head->from.id == 0)
 		return false;
-	ha_effects_trail(engine, ha_answer_pass(engine, &reply));
+	ha_answer_pass(engine, &reply);
 	return true;
 }
 

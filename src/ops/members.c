@@ -166,7 +166,7 @@ ha_members_remedy(uint32_t blocks)
 	if (blocks & HA_BLOCK_APPLY_DELAY)
 		return "recovery_min_apply_delay = 0 there lets it lead, and follow a new leader at once";
 	if (blocks & HA_BLOCK_LACKS_SLOT)
-		return "give it the leader's wal_level and max_slot_wal_keep_size and room in max_replication_slots, let the "
+		return "give it the leader's max_slot_wal_keep_size and room in max_replication_slots, let the "
 			   "consumers catch up or drop their slots, then CHECKPOINT on the leader";
 	return NULL;
 }

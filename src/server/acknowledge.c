@@ -151,6 +151,7 @@ close_connection(bool client)
 void
 ha_acknowledge_refuse(bool told, bool client)
 {
+	ha_gate_leave(); /* the warning may wait for a client that does not read, and every later gate would wait with it */
 	if (MyProcPort != NULL && pq_is_send_pending())
 		close_connection(client); /* first: what is waiting in the buffer would leave with the warning */
 	if (told)

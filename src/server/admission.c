@@ -88,14 +88,9 @@ refuse_without_lease(void)
 static void
 keep_senders_for_members(void)
 {
-	HaOwners owners;
-	int members = 0;
+	int members = ha_holders_count();
 	int left = 0;
 
-	if (!ha_box_read(&ha_shmem->owners_box, ha_shmem->owners, &owners, sizeof(owners)))
-		return;
-	for (HaId id = 1; id <= HA_ID_MAX; id++)
-		members += owners.owner[id].slot[0] != '\0' ? 1 : 0;
 	for (int i = 0; i < max_wal_senders; i++)
 		left += WalSndCtl->walsnds[i].pid == 0 ? 1 : 0;
 	if (left < members)

@@ -190,13 +190,13 @@ ha_proc_lock_before(PGPROC *proc, int partition, PROCLOCK *last)
 /* Then replay also invalidates a logical slot whose rows it removes. */
 #define HA_STANDBYS_DECODE (PG_VERSION_NUM >= 160000)
 
-/* A slot that PostgreSQL makes for itself; and whether this server would start again with a logical slot. */
+/* A slot that PostgreSQL makes for itself; and whether this server runs with the wal_level that logical slots need. */
 #if PG_VERSION_NUM >= 190000
 #define ha_slot_is_reserved(slot) (strcmp(NameStr((slot)->data.name), CONFLICT_DETECTION_SLOT) == 0)
-#define ha_slot_may_be_logical() EnableHotStandby
+#define ha_wal_level_decodes() true
 #else
 #define ha_slot_is_reserved(slot) false
-#define ha_slot_may_be_logical() ((EnableHotStandby || !HA_STANDBYS_DECODE) && wal_level >= WAL_LEVEL_LOGICAL)
+#define ha_wal_level_decodes() (wal_level >= WAL_LEVEL_LOGICAL)
 #endif
 
 /*

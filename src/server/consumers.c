@@ -47,6 +47,24 @@ await_standbys(XLogRecPtr lsn)
 	}
 }
 
+/* Of a standby. The leader's slot would stand still and keep all WAL, and the copy could not follow it. */
+static void
+refuse_copy(void)
+{
+	static HaSlotEntry own; /* was looked at */
+
+	if (MyReplicationSlot == NULL || strcmp(NameStr(own.data.name), NameStr(MyReplicationSlot->data.name)) == 0)
+		return;
+	if (ha_slot_record_marked(&(HaSlotEntry){.data = MyReplicationSlot->data}))
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			 errmsg("replication slot \"%s\" is a copy of the leader's", NameStr(MyReplicationSlot->data.name)),
+			 errhint(
+				 "Name all nodes and target_session_attrs=read-write, or use a slot whose name begins with local_.")));
+	own.data = MyReplicationSlot->data;
+}
+
 /* Records that yield no change wait, too: a consumer learns their position. As LogicalDecodingProcessRecord(). */
 static void
 decode(LogicalDecodingContext *context, XLogRecordBuffer *buffer)
@@ -55,7 +73,9 @@ decode(LogicalDecodingContext *context, XLogRecordBuffer *buffer)
 	static bool told = false;
 	RmgrId kind = XLogRecGetRmid(buffer->record);
 
-	if (buffer->endptr > safe && !RecoveryInProgress())
+	if (RecoveryInProgress())
+		refuse_copy();
+	else if (buffer->endptr > safe)
 	{
 		safe = await_standbys(buffer->endptr);
 		if (context->slot->data.persistency == RS_EPHEMERAL && !told)
@@ -90,8 +110,10 @@ put_when_safe(char type, const char *text, size_t length)
 {
 	uint64 start;
 
-	if (type == 'd' && length > XLOG_DATA_HEAD_BYTES && text[0] == 'w' && MyReplicationSlot != NULL &&
-		ha_slot_record_copies(MyReplicationSlot) && !RecoveryInProgress())
+	if (RecoveryInProgress())
+		refuse_copy();
+	else if (type == 'd' && length > XLOG_DATA_HEAD_BYTES && text[0] == 'w' && MyReplicationSlot != NULL &&
+			 ha_slot_record_copies(MyReplicationSlot))
 	{
 		memcpy(&start, text + 1, sizeof(start));
 		(void) await_standbys(pg_ntoh64(start) + length - XLOG_DATA_HEAD_BYTES);

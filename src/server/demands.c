@@ -8,8 +8,10 @@
 #include "access/twophase.h"
 #include "access/xlog.h"
 #include "common/controldata_utils.h"
+#include "io/files.h"
 #include "postmaster/bgworker_internals.h"
 #include "replication/walsender.h"
+#include "storage/fd.h"
 #include "utils/guc.h"
 
 static void
@@ -67,12 +69,57 @@ ha_demands_hold(void)
 	hold("wal_sync_method", pstrdup(GetConfigOption("wal_sync_method", false, false)), safe);
 }
 
+/* The beginning of ReplicationSlotOnDisk, which is private to slot.c (15 to 19; 035_slots_last_moment.pl). */
+typedef struct SlotFile
+{
+	uint32 head[4];
+	ReplicationSlotPersistentData data;
+} SlotFile;
+
+/* What RestoreSlotFromDisk() demands. Returns the number of slots. */
+static int
+read_slots(bool *logical)
+{
+	DIR *directory = AllocateDir("pg_replslot");
+	struct dirent *entry;
+	int count = 0;
+
+	*logical = false;
+	while ((entry = ReadDir(directory, "pg_replslot")) != NULL)
+	{
+		size_t bytes = 0;
+		SlotFile *slot = (SlotFile *) ha_files_read(psprintf("pg_replslot/%s/state", entry->d_name), BLCKSZ, &bytes);
+
+		if (slot != NULL && bytes >= sizeof(*slot) && slot->data.persistency == RS_PERSISTENT)
+		{
+			*logical = *logical || SlotIsLogical(slot);
+			count++;
+		}
+		free(slot);
+	}
+	FreeDir(directory);
+	return count;
+}
+
+static void
+meet_slots(void)
+{
+	bool logical;
+	int count = read_slots(&logical);
+
+	if (count > max_replication_slots)
+		hold("max_replication_slots", psprintf("%d", count + 1), "This server has more slots than that.");
+	if (logical && !ha_wal_level_decodes())
+		hold("wal_level", "logical", "This server has a logical slot.");
+}
+
 void
 ha_demands_meet(void)
 {
 	bool whole;
 	ControlFileData *control;
 
+	meet_slots();
 	if (!EnableHotStandby)
 		return;
 	control = get_controlfile(DataDir, &whole);
@@ -91,6 +138,12 @@ ha_demands_meet(void)
 bool
 ha_demands_unmet(const ControlFileData *control)
 {
+	bool logical = false;
+
+	if (!ha_wal_level_decodes() && control->wal_level >= WAL_LEVEL_LOGICAL)
+		(void) read_slots(&logical);
+	if (logical)
+		return true;
 	return EnableHotStandby &&
 		(MaxConnections < control->MaxConnections || max_worker_processes < control->max_worker_processes ||
 		 max_wal_senders < control->max_wal_senders || max_prepared_xacts < control->max_prepared_xacts ||

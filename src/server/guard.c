@@ -153,8 +153,12 @@ grant_roles(const GrantRoleStmt *statement)
 
 	foreach (cell, statement->granted_roles)
 	{
+		const char *name = ((const AccessPriv *) lfirst(cell))->priv_name;
+
 		if (statement->is_grant)
-			keep_role(((const AccessPriv *) lfirst(cell))->priv_name);
+			keep_role(name);
+		else if (strcmp(name, "pg_monitor") == 0)
+			keep_roles(statement->grantee_roles);
 	}
 }
 

@@ -51,6 +51,18 @@ find_owner(HaOwners *owners, const HaUuid *incarnation)
 	return 0;
 }
 
+int
+ha_holders_count(void)
+{
+	HaOwners owners;
+	int count = 0;
+
+	ha_box_read(&ha_shmem->owners_box, ha_shmem->owners, &owners, sizeof(owners));
+	for (HaId id = 1; id <= HA_ID_MAX; id++)
+		count += owners.owner[id].slot[0] != '\0' ? 1 : 0;
+	return count;
+}
+
 bool
 ha_holders_admit(const HaUuid *incarnation, bool copies)
 {

@@ -34,6 +34,9 @@ extern bool ha_holders_within_lag(const HaGateView *view, HaLsn lsn);
  */
 extern bool ha_holders_keep(const HaGateView *view, HaLsn lsn);
 
+/* The members with data, this one too; 0 = not known yet. */
+extern int ha_holders_count(void);
+
 /* ---- Of a connection from another member ---- */
 
 /*

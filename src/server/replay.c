@@ -221,6 +221,31 @@ cancel(VirtualTransactionId blocker)
 	return ha_cancel_for_recovery(blocker);
 }
 
+/*
+ * To drop a database or a tablespace, replay waits for a sign of every process, or without any wait event for the end
+ * of some. One that waits for its client to read gives neither.
+ */
+static void
+end_unread(const PGPROC *startup, HaUs now_us)
+{
+	static XLogRecPtr stands_at = InvalidXLogRecPtr;
+	static HaUs since_us = 0;
+	XLogRecPtr lsn = GetXLogReplayRecPtr(NULL);
+	uint32 event = startup->wait_event_info;
+
+	if (lsn != stands_at || (event != 0 && event != WAIT_EVENT_PROC_SIGNAL_BARRIER))
+		since_us = now_us;
+	stands_at = lsn;
+	for (uint32 i = 0; i < ProcGlobal->allProcCount && now_us - since_us >= ALL_US; i++)
+	{
+		pid_t pid = ProcGlobal->allProcs[i].pid;
+
+		if (pid != 0 && ProcGlobal->allProcs[i].wait_event_info == WAIT_EVENT_CLIENT_WRITE && kill(pid, SIGTERM) == 0)
+			ereport(LOG,
+					errmsg("pg_haops: process %d is ended: its client does not read, and replay waits", (int) pid));
+	}
+}
+
 bool
 ha_replay_look(void)
 {
@@ -238,6 +263,7 @@ ha_replay_look(void)
 		since_us = 0;
 		return false;
 	}
+	end_unread(startup, now_us);
 	if (!is_held_up(startup))
 	{
 		since_us = 0;

@@ -2,7 +2,7 @@
  * requests.c: see requests.h.
  *
  * A slot goes FREE, CLAIMED, POSTED (by the asker), TAKEN, ANSWERED (by the ha worker), FREE (by the asker). An asker
- * that gives up leaves ABANDONED behind, which the answer frees. Each step is a compare-and-exchange: nobody waits.
+ * that gives up leaves ABANDONED behind, which the ha worker frees. Each step is a compare-and-exchange: nobody waits.
  */
 #include "server/compat.h"
 
@@ -101,6 +101,7 @@ ha_request_take(HaRequest *request)
 	{
 		HaRequestSlot *slot = &ha_shmem->request[i];
 
+		change(slot, ABANDONED, FREE); /* a lost leader never answers */
 		if (!change(slot, POSTED, TAKEN))
 			continue;
 		pg_read_barrier();

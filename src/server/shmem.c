@@ -197,6 +197,15 @@ init_atomics(void)
 		&s->test_asker,
 		&s->restored_state,
 		&s->consistent,
+		&s->blocked,
+		&s->silent,
+		&s->login_roles,
+		&s->lag_limited,
+		&s->pause_left_s,
+		&s->last_slot_record,
+		&s->leaders_slots,
+		&s->slot_copy_failed,
+		&s->slot_copy_useless,
 	};
 
 	init_wide(s);

@@ -137,6 +137,14 @@ set_horizon(TransactionId xmin)
 
 /* ---- The record ---- */
 
+/* HaShmem.last_slot_record */
+enum
+{
+	LAST_NOT_ASKED,
+	LAST_ASKED,
+	LAST_WRITTEN
+};
+
 static struct
 {
 	HaSlotEntry *entry; /* NULL = this process has written none */
@@ -164,7 +172,8 @@ differs(const HaSlotEntry *before, const HaSlotEntry *now)
 static bool
 is_due(const HaSlotEntry *entry, int count, XLogRecPtr redo)
 {
-	bool due = last.entry == NULL || count != last.count || (last.ever && redo != last.redo);
+	bool ends = ShutdownRequestPending || pg_atomic_read_u32(&ha_shmem->last_slot_record) == LAST_ASKED;
+	bool due = last.entry == NULL || count != last.count || (last.ever && (redo != last.redo || ends));
 
 	for (int i = 0; i < count && !due; i++)
 		due = differs(&last.entry[i], &entry[i]);
@@ -194,14 +203,6 @@ append_entry(StringInfo record, HaSlotEntry *entry)
 	free(snapshot);
 	return true;
 }
-
-/* HaShmem.last_slot_record */
-enum
-{
-	LAST_NOT_ASKED,
-	LAST_ASKED,
-	LAST_WRITTEN
-};
 
 /* Through the gate, as a commit: WAL that a switchover does not wait for would cost a rewind. A stop writes more
  * anyway. */

@@ -42,7 +42,7 @@ extern bool ha_slot_record_expected(void);
 /* Is it of a kind that is copied? */
 extern bool ha_slot_record_copies(const ReplicationSlot *slot);
 
-/* Of the maintenance worker of a standby: publishes whether a copy lacks WAL that the original has. */
+/* Of the maintenance worker of a standby: publishes whether a copy is missing, or lacks WAL that the original has. */
 extern void ha_slot_replay_look(void);
 
 /* Once, in the postmaster. */

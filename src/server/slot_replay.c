@@ -6,15 +6,20 @@
 #include "server/slot_record.h"
 
 #include <signal.h>
+#include <unistd.h>
 
 #include "access/xlog_internal.h"
+#include "access/xlogrecovery.h"
 #include "access/xlogutils.h"
 #include "catalog/pg_control.h"
 #include "commands/dbcommands_xlog.h"
 #include "io/clock.h"
 #include "io/files.h"
 #include "replication/walreceiver.h"
+#include "server/guc.h"
+#include "server/holders.h"
 #include "server/shmem.h"
+#include "server/slots.h"
 #include "storage/fd.h"
 #include "utils/memutils.h"
 
@@ -85,19 +90,58 @@ can_move(const HaSlotEntry *own, const HaSlotEntry *wanted)
 		wanted->data.restart_lsn >= (ha_slot_is_lost(own) ? GetRedoRecPtr() : own->data.restart_lsn);
 }
 
+/* The same for one that could not be made. A file remembers that over the restart that makes room for it. */
+static char *
+late_path(const HaSlotEntry *wanted)
+{
+	char *path = palloc(MAXPGPATH);
+
+	ha_guc_state_path(psprintf("late_%s", NameStr(wanted->data.name)), path);
+	return path;
+}
+
+static bool
+is_late(const HaSlotEntry *wanted)
+{
+	if (ha_slot_is_lost(wanted) || wanted->data.restart_lsn >= GetRedoRecPtr())
+		unlink(late_path(wanted));
+	return ha_files_exists(late_path(wanted));
+}
+
+/* Without a slot for each other member this one could not lead. Replay may begin before the members are known. */
+static bool
+leaves_room(void)
+{
+	int needed = Max(ha_holders_count(), 2);
+
+	for (int i = 0; i < max_replication_slots; i++)
+	{
+		const ReplicationSlot *slot = &ReplicationSlotCtl->replication_slots[i];
+
+		needed -= !slot->in_use || ha_slots_is_for_member(slot) ? 1 : 0;
+	}
+	return needed <= 0;
+}
+
 static void
 follow(const Change *change)
 {
 	if (change->wanted == NULL)
 		ReplicationSlotDrop(NameStr(change->own->data.name), true);
-	else if (SlotIsLogical(change->wanted) && !ha_slot_may_be_logical())
-		ereport(ERROR,
-				(errmsg(EnableHotStandby ? "wal_level is not logical here" :
-										   "it needs hot_standby = on and wal_level = logical")));
+	else if (SlotIsLogical(change->wanted) && !EnableHotStandby && (HA_STANDBYS_DECODE || !ha_wal_level_decodes()))
+		ereport(ERROR, (errmsg("hot_standby is off here")));
+	else if (SlotIsLogical(change->wanted) && change->own == NULL && is_late(change->wanted))
+		ereport(ERROR, (errmsg("it could not be copied in time, and its consumer has not caught up since")));
+	else if (change->own == NULL && !leaves_room())
+		ereport(ERROR, (errmsg("max_replication_slots is too low here")));
 	else if (can_move(change->own, change->wanted))
 	{
 		write_snapshot(change);
 		set_slot(change);
+		/* As PostgreSQL does when another setting is too low. The server restarts, and can't lead before (demands.h).
+		 */
+		if (SlotIsLogical(change->wanted) && !ha_wal_level_decodes())
+			SetRecoveryPause(true);
 	}
 }
 
@@ -183,9 +227,10 @@ replay(const char *begin, const char *end)
 	Change change = {.wanted = &wanted};
 	HaSlotEntry *own;
 	bool failed = false;
-	uint32 lost = 0;
+	uint32 usable = 0;
 	int count = ha_slot_record_list(&own);
 
+	pg_atomic_exchange_u32(&ha_shmem->leaders_slots, 0);
 	for (int i = 0; i < count; i++)
 	{
 		if (must_go(&own[i], begin, end))
@@ -197,11 +242,14 @@ replay(const char *begin, const char *end)
 		change.own = NULL;
 		for (int i = 0; i < count; i++)
 			change.own = same_name(&own[i], &wanted) ? &own[i] : change.own;
-		if (!try_to_follow(&change, NameStr(wanted.data.name)))
-			failed = true;
-		lost += ha_slot_is_lost(&wanted) ? 1 : 0;
+		usable += ha_slot_is_lost(&wanted) ? 0 : 1;
+		if (try_to_follow(&change, NameStr(wanted.data.name)))
+			continue;
+		failed = true;
+		if (SlotIsLogical(&wanted) && change.own == NULL && !ha_files_exists(late_path(&wanted)))
+			(void) ha_files_write(late_path(&wanted), "", 0, 0600);
 	}
-	pg_atomic_write_u32(&ha_shmem->leaders_lost_slots, lost);
+	pg_atomic_write_u32(&ha_shmem->leaders_slots, usable);
 	pg_atomic_write_u32(&ha_shmem->slot_copy_failed, failed);
 }
 
@@ -288,20 +336,21 @@ ha_slot_replay_look(void)
 {
 	XLogRecPtr oldest = InvalidXLogRecPtr;
 	HaSlotEntry *own;
+	uint32 wanted = pg_atomic_read_u32(&ha_shmem->leaders_slots); /* again below: replay goes on meanwhile */
 	int count = ha_slot_record_list(&own);
-	uint32 lost = 0;
+	uint32 usable = 0;
 
 	for (int i = 0; i < count; i++)
 	{
 		XLogRecPtr lsn = own[i].data.restart_lsn;
 
-		if (!ha_slot_record_marked(&own[i]))
+		if (!ha_slot_record_marked(&own[i]) || ha_slot_is_lost(&own[i]))
 			continue;
-		if (ha_slot_is_lost(&own[i]))
-			lost++;
-		else if (!XLogRecPtrIsInvalid(lsn) && (XLogRecPtrIsInvalid(oldest) || lsn < oldest))
+		usable++;
+		if (!XLogRecPtrIsInvalid(lsn) && (XLogRecPtrIsInvalid(oldest) || lsn < oldest))
 			oldest = lsn;
 	}
 	pg_atomic_write_u32(&ha_shmem->slot_copy_useless,
-						lost > pg_atomic_read_u32(&ha_shmem->leaders_lost_slots) || !has_wal(oldest));
+						(usable < wanted && wanted == pg_atomic_read_u32(&ha_shmem->leaders_slots)) ||
+							!has_wal(oldest));
 }

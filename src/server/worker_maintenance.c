@@ -378,6 +378,8 @@ ha_worker_maintenance_main(Datum arg)
 			ConfigReloadPending = false;
 			ProcessConfigFile(PGC_SIGHUP);
 		}
+		/* E38: PostgreSQL leaves this to its checkpointer, which may be busy for minutes (072_busy_checkpointer.pl). */
+		SyncRepUpdateSyncStandbysDefined();
 		ha_configuration_look(reload);
 		publish_settings();
 		hurry = look_at_checkpoints();

@@ -32,8 +32,22 @@ for my $how ('switchover', 'stop')
 unlike($cluster->logs, qr/pg_rewind/, 'which has cost no rewind');
 
 my ($standby) = $cluster->others($leader);
+$cluster->run_ok('sh', '-c', 'echo wal_level = replica >>$0/postgresql.auto.conf', $cluster->data($standby));
 $cluster->start($standby);
 program('status', '--wait', 60);
+$cluster->sql($leader, "SELECT pg_create_logical_replication_slot('cdc', 'pgoutput')");
+ok($cluster->until_true(sub { $cluster->sql_or_error($standby, "SELECT 1 FROM pg_settings
+	WHERE name IN ('wal_level', 'effective_wal_level') AND setting = 'logical'") }, 'a restart'),
+	'a standby takes the wal_level that a slot needs');
+program('status', '--wait', 60);
+mkdir(my $archive = $cluster->dir . '/archive');
+like(($cluster->run(qw(timeout 20 pg_receivewal -n -D), $archive, '-h', $cluster->dir, '-S', slots($standby, 'stop'),
+			'-p', $cluster->node($standby)->{port}))[2], qr/is a copy of the leader's/, 'nobody reads from a copy');
+$cluster->sql($standby, "SELECT pg_drop_replication_slot('cdc')");
+ok($cluster->until_true(sub { slots($standby, 'cdc') || (program('status'))[1] =~ /lacks a/ }, 'status'),
+	'one that is dropped is missed');
+$cluster->sql($leader, 'CHECKPOINT');
+$cluster->until_true(sub { slots($standby, 'cdc') }, 'it is back');
 $cluster->sql_or_error($standby,
 	"SELECT pg_create_physical_replication_slot('local_' || i) FROM generate_series(1, 99) i");
 $cluster->sql($leader, "SELECT pg_create_physical_replication_slot('s9')");
