@@ -54,12 +54,12 @@ $cluster->sql($leader, "SELECT pg_create_physical_replication_slot('s9')");
 ok($cluster->until_true(sub { (program('status'))[1] =~ /lacks a replication slot.*max_replication_slots/s }, 'status'),
 	'status names a standby that has no room for a slot');
 isnt((program('switchover', '--timeout', 2))[0], 0, 'no switchover goes to it');
-$cluster->sql($standby, "SELECT pg_drop_replication_slot('local_1')");
+$cluster->sql($standby, "SELECT pg_drop_replication_slot('local_' || i) FROM generate_series(1, 5) i");
 $cluster->sql($leader, 'CHECKPOINT');
 is((program('status', '--wait', 60))[0], 0, 'until it has room');
 
 $cluster->sql($standby, $_) for "ALTER SYSTEM SET max_slot_wal_keep_size = '16MB'",
-  'ALTER SYSTEM SET wal_keep_size = 0', 'SELECT pg_reload_conf()', "SELECT pg_drop_replication_slot('local_2')";
+  'ALTER SYSTEM SET wal_keep_size = 0', 'SELECT pg_reload_conf()';
 $cluster->sql($leader, "SELECT pg_create_physical_replication_slot('slow', true)");
 ok($cluster->until_true(sub {
 			$cluster->sql($leader, 'SELECT pg_switch_wal(); CHECKPOINT');

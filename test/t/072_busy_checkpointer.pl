@@ -8,11 +8,7 @@ use Test::More;
 
 my $cluster = HaOps->new(nodes => 2, witnesses => 1, sync => 1);
 
-sub waiting
-{
-	my $query = "SELECT pid FROM pg_stat_activity WHERE wait_event = '$_[0]'";
-	return $cluster->until_true(sub { $cluster->sql('n2', $query) }, $_[0]);
-}
+sub waits { return $cluster->sql('n2', "SELECT pid FROM pg_stat_activity WHERE wait_event = '$_[0]'") }
 
 $cluster->until_synchronous('n2');
 my $checkpointer = $cluster->sql('n1', "SELECT pid FROM pg_stat_activity WHERE backend_type = 'checkpointer'");
@@ -26,9 +22,11 @@ $cluster->until_synchronous('n2');
 
 my $stalled = open(my $rows, '-|', 'psql', '-X', '-h', $cluster->dir, '-p', $cluster->node('n2')->{port}, 'postgres',
 	'-c', 'COPY (SELECT generate_series(1, 100000000)) TO STDOUT') or die $!;
-waiting('ClientWrite');
-$cluster->sql('n1', $_) for 'CREATE DATABASE d', 'DROP DATABASE d';
-waiting('ProcSignalBarrier');
+$cluster->until_true(sub {
+		$cluster->sql('n1', $_) for 'CREATE DATABASE d', 'DROP DATABASE d';
+		$cluster->pass_time(0.3);	# a signal may find some room left in the socket
+		return waits('ClientWrite') && waits('ProcSignalBarrier');
+	}, 'replay waits');
 $cluster->kill_postmaster('n1');
 ok(eval { $cluster->until_writable(20, 'n2') }, 'a failover in spite of a client that does not read');
 kill 'KILL', $stalled;
