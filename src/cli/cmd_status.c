@@ -267,6 +267,9 @@ show_stuck_leader(const HaStatusView *view)
 		printf("%s takes no writes: no standby is within pg_haops.async_lag_limit\n"
 			   "  -> start a standby and let it catch up, or raise that limit on %s and reload\n",
 			   last, last);
+	else if (view->has_leader && config->paused && view->told.write_pending && view->told.shift != HA_SHIFT_NONE &&
+			 !ha_majority_joint(view->heard, config->voters, config->voters_previous))
+		printf("commits on %s still wait for standbys: only a majority can change that\n  -> start the others\n", last);
 	else if (!view->has_leader && view->told.role == HA_ROLE_LEADER)
 		printf("%s takes no writes: no majority answers it\n"
 			   "  -> start the others; if they are lost for good: pg_haops failover --force\n",

@@ -87,6 +87,7 @@ make_upstream(HaOrders *orders, const HaNode *node, const HaMember *upstream)
 	append_value(&text, "sslrootcert", near(authority));
 	appendStringInfo(&text, " connect_timeout=2 tcp_user_timeout=%u", node->times.election_timeout_ms);
 	appendStringInfoString(&text, " keepalives_idle=1 keepalives_interval=1 keepalives_count=3 " HA_LOGIN_PROTECTION);
+	appendStringInfoString(&text, " password='' target_session_attrs=any"); /* whatever the environment says */
 	if (ha_guc_replication_options[0] != '\0')
 		appendStringInfo(&text, " %s", ha_guc_replication_options);
 	ha_receiver_print(&receiver, option);

@@ -21,6 +21,7 @@
 /* What is over so soon is left alone; and how long the oldest snapshots alone are the culprits. */
 #define PATIENCE_US (100 * HA_US_PER_MS)
 #define ALL_US (400 * HA_US_PER_MS)
+#define SESSIONS_US (1500 * HA_US_PER_MS)
 #define KILL_US (10 * 1000 * HA_US_PER_MS) /* what heeds no cancel; the server restarts then */
 
 /* An election, and the comparison with a new leader, take less. */
@@ -176,24 +177,28 @@ find_blockers(const PGPROC *startup, bool patient)
 	return GetConflictingVirtualXIDs(patient ? oldest_xmin() : InvalidTransactionId, InvalidOid);
 }
 
-/* Was this very transaction cancelled long ago? */
+/* Notes that this process is told to end, or to end this transaction. True when it is killed instead. */
 static bool
-outlives_cancel(uint32 proc, VirtualTransactionId blocker)
+kill_if_told_long_ago(uint32 number, pid_t pid, LocalTransactionId transaction)
 {
-	static struct
+	static struct Told
 	{
-		VirtualTransactionId transaction;
+		pid_t pid;
+		LocalTransactionId transaction;
 		HaUs at_us;
-	} *first = NULL;
+	} *told = NULL;
 
-	if (first == NULL)
-		first = MemoryContextAllocZero(TopMemoryContext, sizeof(*first) * ProcGlobal->allProcCount);
-	if (!VirtualTransactionIdEquals(first[proc].transaction, blocker))
+	if (told == NULL)
+		told = MemoryContextAllocZero(TopMemoryContext, sizeof(*told) * ProcGlobal->allProcCount);
+	if (told[number].pid != pid || told[number].transaction != transaction)
 	{
-		first[proc].transaction = blocker;
-		first[proc].at_us = ha_clock_boot_us();
+		told[number] = (struct Told){pid, transaction, ha_clock_boot_us()};
+		ereport(LOG, errmsg("pg_haops: process %d may hold up the replay, and is interrupted", (int) pid));
 	}
-	return ha_clock_boot_us() - first[proc].at_us >= KILL_US;
+	if (ha_clock_boot_us() - told[number].at_us < KILL_US)
+		return false;
+	ereport(WARNING, errmsg("pg_haops: process %d holds up the replay, heeds no cancel, and is killed", (int) pid));
+	return kill(pid, SIGKILL) == 0;
 }
 
 /* A backend that waits for its client to read heeds no cancel (ProcessClientWriteInterrupt(), 15 to 19). */
@@ -209,24 +214,30 @@ cancel(VirtualTransactionId blocker)
 		GET_VXID_FROM_PGPROC(own, *proc);
 		if (pid == 0 || !VirtualTransactionIdEquals(own, blocker))
 			continue;
-		if (outlives_cancel(i, blocker))
-		{
-			ereport(WARNING,
-					errmsg("pg_haops: process %d holds up the replay, heeds no cancel, and is killed", (int) pid));
-			return kill(pid, SIGKILL) == 0;
-		}
+		if (kill_if_told_long_ago(i, pid, blocker.localTransactionId))
+			return true;
 		if (proc->wait_event_info == WAIT_EVENT_CLIENT_WRITE)
 			return kill(pid, SIGTERM) == 0;
 	}
 	return ha_cancel_for_recovery(blocker);
 }
 
+/* Has it a client, perhaps one that has not logged in, or does it run queries? By InitProcGlobal(), 15 to 19. */
+static bool
+is_session(int number, pid_t pid)
+{
+	const PGPROC *proc = &ProcGlobal->allProcs[number];
+
+	return (number < MaxConnections || number >= MaxBackends - max_wal_senders || OidIsValid(proc->databaseId)) &&
+		BackendPidGetProc(pid) == proc;
+}
+
 /*
  * To drop a database or a tablespace, replay waits for a sign of every process, or without any wait event for the end
- * of some. One that waits for its client to read gives neither.
+ * of some. It does not say of which: first those are ended whose client does not read, then all.
  */
 static void
-end_unread(const PGPROC *startup, HaUs now_us)
+end_unknown_blockers(const PGPROC *startup, HaUs now_us)
 {
 	static XLogRecPtr stands_at = InvalidXLogRecPtr;
 	static HaUs since_us = 0;
@@ -236,13 +247,14 @@ end_unread(const PGPROC *startup, HaUs now_us)
 	if (lsn != stands_at || (event != 0 && event != WAIT_EVENT_PROC_SIGNAL_BARRIER))
 		since_us = now_us;
 	stands_at = lsn;
-	for (uint32 i = 0; i < ProcGlobal->allProcCount && now_us - since_us >= ALL_US; i++)
+	for (int i = 0; i < MaxBackends && now_us - since_us >= ALL_US; i++)
 	{
 		pid_t pid = ProcGlobal->allProcs[i].pid;
+		bool unread = ProcGlobal->allProcs[i].wait_event_info == WAIT_EVENT_CLIENT_WRITE;
 
-		if (pid != 0 && ProcGlobal->allProcs[i].wait_event_info == WAIT_EVENT_CLIENT_WRITE && kill(pid, SIGTERM) == 0)
-			ereport(LOG,
-					errmsg("pg_haops: process %d is ended: its client does not read, and replay waits", (int) pid));
+		if ((unread || now_us - since_us >= SESSIONS_US) && is_session(i, pid) &&
+			!kill_if_told_long_ago(i, pid, InvalidLocalTransactionId))
+			kill(pid, SIGTERM);
 	}
 }
 
@@ -263,7 +275,7 @@ ha_replay_look(void)
 		since_us = 0;
 		return false;
 	}
-	end_unread(startup, now_us);
+	end_unknown_blockers(startup, now_us);
 	if (!is_held_up(startup))
 	{
 		since_us = 0;

@@ -5,6 +5,8 @@
 
 #include "server/slot_record.h"
 
+#include <sys/stat.h>
+
 #include "access/xloginsert.h"
 #include "catalog/pg_control.h"
 #include "io/files.h"
@@ -12,10 +14,12 @@
 #include "server/gate.h"
 #include "server/holders.h"
 #include "server/slots.h"
+#include "storage/fd.h"
 #include "utils/memutils.h"
 
 #define HORIZON_SLOT "pg_haops"
 #define LOCAL_PREFIX "local_" /* for a consumer that stays with one server, whoever leads */
+#define MAPPINGS "pg_logical/mappings"
 #define MARK_PATH "pg_replslot/%s/pg_haops_copied"
 #define SNAPSHOT_BYTES_MAX ((size_t) 64 * 1024 * 1024)
 
@@ -57,6 +61,32 @@ void
 ha_slot_record_snapshot_path(const HaSlotEntry *entry, char path[MAXPGPATH])
 {
 	snprintf(path, MAXPGPATH, "pg_logical/snapshots/%X-%X.snap", LSN_FORMAT_ARGS(entry->data.restart_lsn));
+}
+
+uint32
+ha_slot_record_count_mappings(const HaSlotEntry *entry)
+{
+	struct dirent *file;
+	uint32 count = 0;
+	DIR *directory;
+
+	if (SlotIsPhysical(entry) || ha_slot_is_lost(entry))
+		return 0;
+	directory = AllocateDir(MAPPINGS);
+	while ((file = ReadDirExtended(directory, MAPPINGS, LOG)) != NULL)
+	{
+		struct stat about;
+		uint32 high;
+		uint32 low;
+
+		/* LOGICAL_REWRITE_FORMAT. An empty one is not in the WAL. */
+		if (sscanf(file->d_name, "map-%*x-%*x-%X_%X", &high, &low) == 2 &&
+			((uint64) high << 32 | low) >= entry->data.restart_lsn &&
+			fstatat(dirfd(directory), file->d_name, &about, 0) == 0 && about.st_size > 0)
+			count++;
+	}
+	FreeDir(directory);
+	return count;
 }
 
 bool
@@ -197,6 +227,7 @@ append_entry(StringInfo record, HaSlotEntry *entry)
 			return false;
 	}
 	entry->snapshot_bytes = (uint32) bytes;
+	entry->mapping_count = ha_slot_record_count_mappings(entry);
 	appendBinaryStringInfo(record, (char *) entry, sizeof(*entry));
 	if (snapshot != NULL)
 		appendBinaryStringInfo(record, snapshot, (int) bytes);

@@ -16,12 +16,13 @@
 #include "server/compat.h"
 
 /* The record: this text with its closing zero, then entries, each followed by its snapshot. Nothing is aligned. */
-#define HA_SLOT_RECORD_HEAD "pg_haops slots 1"
+#define HA_SLOT_RECORD_HEAD "pg_haops slots 2"
 
 typedef struct HaSlotEntry
 {
 	ReplicationSlotPersistentData data;
 	uint32 snapshot_bytes;
+	uint32 mapping_count;
 } HaSlotEntry;
 
 /* Of the maintenance worker, every turn once the slots are loaded, on standbys too. Raises errors. */
@@ -54,6 +55,9 @@ extern void ha_slot_replay_install(void);
 extern int ha_slot_record_list(HaSlotEntry **entries);
 
 extern void ha_slot_record_snapshot_path(const HaSlotEntry *entry, char path[MAXPGPATH]);
+
+/* The files of this server that tell the slot where rewrites of catalogs have moved rows. */
+extern uint32 ha_slot_record_count_mappings(const HaSlotEntry *entry);
 
 /* A slot that was in a record has a mark in its directory. Any other is a standby's own. */
 extern bool ha_slot_record_marked(const HaSlotEntry *entry);

@@ -6,7 +6,6 @@
 #include "server/slot_record.h"
 
 #include <signal.h>
-#include <unistd.h>
 
 #include "access/xlog_internal.h"
 #include "access/xlogrecovery.h"
@@ -16,7 +15,6 @@
 #include "io/clock.h"
 #include "io/files.h"
 #include "replication/walreceiver.h"
-#include "server/guc.h"
 #include "server/holders.h"
 #include "server/shmem.h"
 #include "server/slots.h"
@@ -90,22 +88,12 @@ can_move(const HaSlotEntry *own, const HaSlotEntry *wanted)
 		wanted->data.restart_lsn >= (ha_slot_is_lost(own) ? GetRedoRecPtr() : own->data.restart_lsn);
 }
 
-/* The same for one that could not be made. A file remembers that over the restart that makes room for it. */
-static char *
-late_path(const HaSlotEntry *wanted)
-{
-	char *path = palloc(MAXPGPATH);
-
-	ha_guc_state_path(psprintf("late_%s", NameStr(wanted->data.name)), path);
-	return path;
-}
-
+/* Restartpoints have removed what no slot needed here. Decoding without it fails, or crashes. */
 static bool
-is_late(const HaSlotEntry *wanted)
+lacks_mappings(const HaSlotEntry *own, const HaSlotEntry *wanted)
 {
-	if (ha_slot_is_lost(wanted) || wanted->data.restart_lsn >= GetRedoRecPtr())
-		unlink(late_path(wanted));
-	return ha_files_exists(late_path(wanted));
+	return (own == NULL || wanted->data.restart_lsn < own->data.restart_lsn) &&
+		ha_slot_record_count_mappings(wanted) < wanted->mapping_count;
 }
 
 /* Without a slot for each other member this one could not lead. Replay may begin before the members are known. */
@@ -130,8 +118,8 @@ follow(const Change *change)
 		ReplicationSlotDrop(NameStr(change->own->data.name), true);
 	else if (SlotIsLogical(change->wanted) && !EnableHotStandby && (HA_STANDBYS_DECODE || !ha_wal_level_decodes()))
 		ereport(ERROR, (errmsg("hot_standby is off here")));
-	else if (SlotIsLogical(change->wanted) && change->own == NULL && is_late(change->wanted))
-		ereport(ERROR, (errmsg("it could not be copied in time, and its consumer has not caught up since")));
+	else if (lacks_mappings(change->own, change->wanted))
+		ereport(ERROR, (errmsg("its consumer still needs files that are gone here")));
 	else if (change->own == NULL && !leaves_room())
 		ereport(ERROR, (errmsg("max_replication_slots is too low here")));
 	else if (can_move(change->own, change->wanted))
@@ -243,11 +231,8 @@ replay(const char *begin, const char *end)
 		for (int i = 0; i < count; i++)
 			change.own = same_name(&own[i], &wanted) ? &own[i] : change.own;
 		usable += ha_slot_is_lost(&wanted) ? 0 : 1;
-		if (try_to_follow(&change, NameStr(wanted.data.name)))
-			continue;
-		failed = true;
-		if (SlotIsLogical(&wanted) && change.own == NULL && !ha_files_exists(late_path(&wanted)))
-			(void) ha_files_write(late_path(&wanted), "", 0, 0600);
+		if (!try_to_follow(&change, NameStr(wanted.data.name)))
+			failed = true;
 	}
 	pg_atomic_write_u32(&ha_shmem->leaders_slots, usable);
 	pg_atomic_write_u32(&ha_shmem->slot_copy_failed, failed);

@@ -43,11 +43,17 @@ program('status', '--wait', 60);
 mkdir(my $archive = $cluster->dir . '/archive');
 like(($cluster->run(qw(timeout 20 pg_receivewal -n -D), $archive, '-h', $cluster->dir, '-S', slots($standby, 'stop'),
 			'-p', $cluster->node($standby)->{port}))[2], qr/is a copy of the leader's/, 'nobody reads from a copy');
-$cluster->sql($standby, "SELECT pg_drop_replication_slot('cdc')");
-ok($cluster->until_true(sub { slots($standby, 'cdc') || (program('status'))[1] =~ /lacks a/ }, 'status'),
+$cluster->sql($leader, $_) for 'CREATE TABLE t ()', 'VACUUM FULL pg_class', 'CHECKPOINT';
+$cluster->pass_time(2);		# for the record that follows a checkpoint
+$cluster->sql($standby, $_) for "SELECT pg_drop_replication_slot('cdc')", 'CHECKPOINT';
+ok($cluster->until_true(sub { (program('status'))[1] =~ /lacks a/ }, 'status'),
 	'one that is dropped is missed');
 $cluster->sql($leader, 'CHECKPOINT');
-$cluster->until_true(sub { slots($standby, 'cdc') }, 'it is back');
+ok($cluster->until_logged($standby, qr/needs files that are gone here/), 'and stays away while it could not decode');
+$cluster->until_true(sub {
+		$cluster->sql($leader, "CHECKPOINT; SELECT pg_replication_slot_advance('cdc', pg_current_wal_lsn())");
+		return slots($standby, 'cdc');
+	}, 'it is back');
 $cluster->sql_or_error($standby,
 	"SELECT pg_create_physical_replication_slot('local_' || i) FROM generate_series(1, 99) i");
 $cluster->sql($leader, "SELECT pg_create_physical_replication_slot('s9')");
