@@ -11,6 +11,7 @@
 #include "io/clock.h"
 #include "io/fault.h"
 #include "ops/members.h"
+#include "server/guc.h"
 #include "server/shmem.h"
 #include "utils/guc.h"
 #include "utils/timestamp.h"
@@ -76,6 +77,15 @@ tell(char *output)
 	ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING, text);
 }
 
+bool
+ha_configuration_lacks_orders(void)
+{
+	static HaOrders orders;
+
+	return ha_box_read(&ha_shmem->orders_box, ha_shmem->orders, &orders, sizeof(orders)) &&
+		ha_guc_orders_number != (int) orders.number;
+}
+
 /* Anything else that went wrong says nothing about the files. */
 static void
 judge(HaChild *child)
@@ -86,6 +96,8 @@ judge(HaChild *child)
 	bad = child->exit_code != 0 && strstr(child->output, CONTAINS_ERRORS) != NULL;
 	if (!bad && child->exit_code != 0)
 		return;
+	if (!bad && ha_configuration_lacks_orders())
+		kill(PostmasterPid, SIGHUP); /* the one that came with them was refused */
 	if (pg_atomic_exchange_u32(&ha_shmem->misconfigured, bad) == bad)
 		return;
 	if (bad)

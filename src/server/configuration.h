@@ -15,4 +15,7 @@
  */
 extern void ha_configuration_look(bool reloaded);
 
+/* Has this process not read the last settings that the ha worker has written? */
+extern bool ha_configuration_lacks_orders(void);
+
 #endif

@@ -22,6 +22,8 @@
 #define PATIENCE_US (100 * HA_US_PER_MS)
 #define ALL_US (400 * HA_US_PER_MS)
 #define SESSIONS_US (1500 * HA_US_PER_MS)
+#define PLACES_MAX 4
+#define KEEP_OUT_US (2000 * HA_US_PER_MS)
 #define KILL_US (10 * 1000 * HA_US_PER_MS) /* what heeds no cancel; the server restarts then */
 
 /* An election, and the comparison with a new leader, take less. */
@@ -203,7 +205,7 @@ kill_if_told_long_ago(uint32 number, pid_t pid, LocalTransactionId transaction)
 
 /* A backend that waits for its client to read heeds no cancel (ProcessClientWriteInterrupt(), 15 to 19). */
 static bool
-cancel(VirtualTransactionId blocker)
+cancel(VirtualTransactionId blocker, bool for_good)
 {
 	for (uint32 i = 0; i < ProcGlobal->allProcCount; i++)
 	{
@@ -216,7 +218,7 @@ cancel(VirtualTransactionId blocker)
 			continue;
 		if (kill_if_told_long_ago(i, pid, blocker.localTransactionId))
 			return true;
-		if (proc->wait_event_info == WAIT_EVENT_CLIENT_WRITE)
+		if (for_good || proc->wait_event_info == WAIT_EVENT_CLIENT_WRITE)
 			return kill(pid, SIGTERM) == 0;
 	}
 	return ha_cancel_for_recovery(blocker);
@@ -258,6 +260,26 @@ end_unknown_blockers(const PGPROC *startup, HaUs now_us)
 	}
 }
 
+/* Is replay held up at one place after another? Then clients repeat what is cancelled, and are kept out for a while. */
+static bool
+keep_readers_out(HaUs now_us)
+{
+	static XLogRecPtr last_lsn = InvalidXLogRecPtr;
+	static HaUs last_us = 0;
+	static int places = 0;
+	XLogRecPtr lsn = GetXLogReplayRecPtr(NULL);
+
+	if (lsn != last_lsn)
+	{
+		places = now_us - last_us < 2 * KEEP_OUT_US ? places + 1 : 1;
+		last_lsn = lsn;
+		last_us = now_us;
+		if (places > PLACES_MAX)
+			pg_atomic_write_u64(&ha_shmem->no_readers_until_us, now_us + KEEP_OUT_US);
+	}
+	return places > PLACES_MAX;
+}
+
 bool
 ha_replay_look(void)
 {
@@ -267,6 +289,7 @@ ha_replay_look(void)
 	HaUs now_us = ha_clock_boot_us();
 	VirtualTransactionId *blocker;
 	int count = 0;
+	bool out;
 
 	if (RecoveryInProgress())
 		end_pause(pg_atomic_read_u32(&ha_shmem->replay_wanted) != 0, now_us);
@@ -283,10 +306,12 @@ ha_replay_look(void)
 	}
 	if (since_us == 0)
 		since_us = now_us;
-	if (now_us - since_us < PATIENCE_US)
+	out = keep_readers_out(now_us);
+	if (!out && now_us - since_us < PATIENCE_US)
 		return true;
-	for (blocker = find_blockers(startup, now_us - since_us < ALL_US); VirtualTransactionIdIsValid(*blocker); blocker++)
-		count += cancel(*blocker) ? 1 : 0;
+	for (blocker = find_blockers(startup, !out && now_us - since_us < ALL_US); VirtualTransactionIdIsValid(*blocker);
+		 blocker++)
+		count += cancel(*blocker, out) ? 1 : 0;
 	if (count > 0)
 		ereport(LOG,
 				(errmsg("pg_haops: transactions that hold up the replay are cancelled: %d", count),

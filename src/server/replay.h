@@ -6,7 +6,8 @@
  * cluster has a leader that is the operator's choice; without one, nobody could write meanwhile. So what holds up the
  * replay is cancelled, as PostgreSQL itself does it when that time is over, and nothing else. So is a pause of the
  * replay, also when it keeps the member from following a new leader. The same holds when commits can't do without
- * this member, and it has lost its receiver. A query that heeds no cancel for ten seconds is killed.
+ * this member, and it has lost its receiver. A query that heeds no cancel for ten seconds is killed. Readers that come
+ * again and again are ended, and no new ones are let in.
  *
  * The startup process may be busy with something that nobody can cancel: a restore_command that hangs, a long record.
  * Or it can't read its configuration any more, because of a misspelled line. Then it does not know that it must start

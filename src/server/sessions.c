@@ -77,6 +77,10 @@ ha_sessions_begin(void)
 		ereport(FATAL,
 				(errcode(ERRCODE_CANNOT_CONNECT_NOW), errmsg("this server hands the leadership over to another member"),
 				 errhint("Connect again.")));
+	if (recovers && (uint64) ha_clock_boot_us() < pg_atomic_read_u64(&ha_shmem->no_readers_until_us))
+		ereport(FATAL,
+				(errcode(ERRCODE_CANNOT_CONNECT_NOW), errmsg("the cluster waits for this server to replay its WAL"),
+				 errhint("Connect again.")));
 	enlist(told);
 	if (!told || recovers)
 		return;

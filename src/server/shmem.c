@@ -146,7 +146,7 @@ init_wide(HaShmem *s)
 		&s->channels_box.version, &s->observed_box.version,
 		&s->permits_from,		  &s->startup_tail,
 		&s->flush_wanted,		  &s->alerts_round_us,
-		&s->alerts_waiting_us,
+		&s->alerts_waiting_us,	  &s->no_readers_until_us,
 	};
 
 	for (size_t i = 0; i < lengthof(wide); i++)
@@ -174,6 +174,7 @@ init_atomics(void)
 		&s->heartbeat_interval_ms,
 		&s->stall_limit_ms,
 		&s->auto_clone,
+		&s->has_lag_limit,
 		&s->gap,
 		&s->demands_unmet,
 		&s->replay_wanted,

@@ -120,12 +120,28 @@ publish_settings(void)
 				 errdetail("Heartbeats are sent every %u ms instead.", times.heartbeat_interval_ms)));
 	said = !fits;
 	pg_atomic_write_u32(&ha_shmem->stall_limit_ms, (uint32) ha_guc_stall_limit_ms);
+	pg_atomic_write_u32(&ha_shmem->has_lag_limit, ha_guc_async_lag_limit_kb != 0);
 	pg_atomic_write_u32(&ha_shmem->auto_clone, ha_guc_auto_clone ? 1 : 0);
 	pg_atomic_write_u32(&ha_shmem->opening_limit_ms,
 						ha_guc_hook[HA_HOOK_OPENING][0] == '\0' ? 0 :
 																  (uint32) ha_guc_hook_timeout_ms + OPENING_SPARE_MS);
 	complain_about_charge(charge);
 	pg_atomic_write_u32(&ha_shmem->config_blocks, ha_facts_config_blocks() | (charge ? 0 : HA_BLOCK_NOT_IN_CHARGE));
+}
+
+/*
+ * E38: PostgreSQL leaves this to its checkpointer, which may be busy for minutes (072_busy_checkpointer.pl). While it
+ * can't read for which standbys to wait, it waits for none: the fence does all the same (acknowledge.h).
+ */
+static void
+wake_commits(void)
+{
+	char *names = SyncRepStandbyNames;
+
+	if (ha_configuration_lacks_orders() && pg_atomic_read_u32(&ha_shmem->misconfigured) != 0)
+		SyncRepStandbyNames = NULL;
+	SyncRepUpdateSyncStandbysDefined();
+	SyncRepStandbyNames = names;
 }
 
 /* ---- Checkpoints ---- */
@@ -378,10 +394,9 @@ ha_worker_maintenance_main(Datum arg)
 			ConfigReloadPending = false;
 			ProcessConfigFile(PGC_SIGHUP);
 		}
-		/* E38: PostgreSQL leaves this to its checkpointer, which may be busy for minutes (072_busy_checkpointer.pl). */
-		SyncRepUpdateSyncStandbysDefined();
 		ha_configuration_look(reload);
 		publish_settings();
+		wake_commits();
 		hurry = look_at_checkpoints();
 		look_at_history();
 		look_at_lag();

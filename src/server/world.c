@@ -400,8 +400,9 @@ waits_for_replay(const HaNode *node)
 static bool
 is_missed(const HaNode *node)
 {
-	return node->pg.no_wal && !node->pg.receiver_running && node->hard.config.k_min > 0 &&
-		ha_set_has(node->hard.config.rule.sync_set, node->hard.id);
+	return node->pg.no_wal && !node->pg.receiver_running &&
+		(pg_atomic_read_u32(&ha_shmem->has_lag_limit) != 0 ||
+		 (node->hard.config.k_min > 0 && ha_set_has(node->hard.config.rule.sync_set, node->hard.id)));
 }
 
 void
