@@ -316,6 +316,16 @@ has_wal(XLogRecPtr lsn)
 	return found;
 }
 
+/* Would the next checkpoint give it up? A promotion brings one. As KeepLogSeg(), 15 to 19. */
+static bool
+exceeds_limit(XLogRecPtr lsn)
+{
+	uint64 kept = XLogMBVarToSegs(Max(max_slot_wal_keep_size_mb, wal_keep_size_mb), wal_segment_size);
+
+	return max_slot_wal_keep_size_mb >= 0 && !XLogRecPtrIsInvalid(lsn) &&
+		lsn / wal_segment_size + kept < GetXLogReplayRecPtr(NULL) / wal_segment_size;
+}
+
 void
 ha_slot_replay_look(void)
 {
@@ -337,5 +347,5 @@ ha_slot_replay_look(void)
 	}
 	pg_atomic_write_u32(&ha_shmem->slot_copy_useless,
 						(usable < wanted && wanted == pg_atomic_read_u32(&ha_shmem->leaders_slots)) ||
-							!has_wal(oldest));
+							!has_wal(oldest) || exceeds_limit(oldest));
 }

@@ -323,7 +323,8 @@ look_at_slots(void)
 {
 	static HaStatus status;
 
-	if ((HotStandbyActive() || !RecoveryInProgress()) && ha_shmem_status(&status))
+	if ((pg_atomic_read_u32(&ha_shmem->consistent) != 0 || HotStandbyActive() || !RecoveryInProgress()) &&
+		ha_shmem_status(&status))
 	{
 		ha_slots_keep(&status);
 		ha_slot_record_look();

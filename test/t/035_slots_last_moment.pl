@@ -69,9 +69,16 @@ $cluster->sql($standby, $_) for "ALTER SYSTEM SET max_slot_wal_keep_size = '16MB
 $cluster->sql($leader, "SELECT pg_create_physical_replication_slot('slow', true)");
 ok($cluster->until_true(sub {
 			$cluster->sql($leader, 'SELECT pg_switch_wal(); CHECKPOINT');
-			$cluster->sql($standby, 'CHECKPOINT');
 			return (program('status'))[1] =~ /lacks a replication slot/;
-		}, 'status'), 'it is named, too, when only its copy has lost the WAL');
+		}, 'status'), 'it is named, too, when only its copy is about to lose the WAL');
+$cluster->sql($leader, "SELECT pg_drop_replication_slot('cdc')");
+$cluster->until_true(sub { !slots($standby, 'cdc') }, 'no logical slot is left');
+$cluster->sql($standby, 'ALTER SYSTEM SET hot_standby = off');
+$cluster->stop($standby);
+$cluster->begin_start($standby);
+$cluster->until_true(sub { $cluster->sql($leader, 'SELECT count(*) FROM pg_stat_replication') }, 'it streams');
+$cluster->pass_time(2);		# what it has told before its restart is replaced
+like((program('status'))[1], qr/lacks a replication slot/, 'also without hot standby');
 
 undef $cluster;
 done_testing();
