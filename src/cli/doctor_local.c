@@ -60,8 +60,10 @@ check_files(const HaReach *reach, HaFindings *findings)
 	free(text);
 	text = read_line(reach, HA_LOCAL_REJOIN_FAILED);
 	if (text != NULL)
-		ha_findings_add(findings, HA_FINDING_BAD, "remove the cause, or restart the server to try at once", "%.400s",
-						text + strspn(text, "0123456789 "));
+		ha_findings_add(
+			findings, HA_FINDING_BAD,
+			"remove the cause (a restart tries at once), or stop the server and run pg_haops rejoin --clone", "%.400s",
+			text + strspn(text, "0123456789 "));
 	free(text);
 }
 

@@ -126,6 +126,16 @@ global_out(const char *data, const char *work, HaFault *fault)
 }
 
 bool
+ha_aside_moves(const char *name)
+{
+	bool moves = strcmp(name, WAL) == 0 || strcmp(name, "global") == 0;
+
+	for (int i = 0; own[i] != NULL; i++)
+		moves = moves || strcmp(name, own[i]) == 0;
+	return moves;
+}
+
+bool
 ha_aside_possible(const char *data, HaFault *fault)
 {
 	char path[PATH_MAX];

@@ -245,6 +245,9 @@ ha_rejoin_rewind_on(HaRejoin *r)
 			return HA_REJOIN_FAILED;
 		if (r->fault->lasting || (r->order->allow_clone && failures >= TRIES_MAX))
 			return ha_rejoin_clone_or_hold(r);
+		if (failures > 1)
+			ha_files_write_line(r->local->state, HA_LOCAL_REJOIN_FAILED,
+								r->fault->text); /* for the deputy and doctor */
 		if ((ha_rejoin_leader_stays(r) && !ha_rejoin_pause(r, failures)) || !ha_rejoin_await_leader(r))
 			return HA_REJOIN_FAILED;
 	}

@@ -8,6 +8,7 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
+#include "drive/aside.h"
 #include "drive/durable.h"
 #include "drive/rewind.h"
 #include "io/files.h"
@@ -31,11 +32,12 @@
 
 /*
  * The rewind may be given up, and the member lead with this data: it must be on the disk. The library, which sees to
- * that, and to what the WAL demands, does not act in these servers. Their checkpoints remove no WAL: pg_rewind reads
- * it.
+ * that, and to what the WAL and the slots demand, does not act in these servers. Their checkpoints remove no WAL:
+ * pg_rewind reads it.
  */
 #define DURABLY \
-	"-c", "fsync=on", "-c", "full_page_writes=on", "-c", "max_prepared_transactions=5000", "-c", "wal_keep_size=1TB"
+	"-c", "fsync=on", "-c", "full_page_writes=on", "-c", "max_prepared_transactions=5000", "-c", "wal_keep_size=1TB", \
+		"-c", "wal_level=logical", "-c", "max_replication_slots=5000"
 
 /* What a restore may have left behind: all of the WAL is recovered. */
 #define ALL_WAL \
@@ -295,11 +297,25 @@ fail(const HaRewind *rewind, const HaProcessEnd *end, HaFault *fault)
 	}
 	if (strstr(end->tail, "ERROR:  could not open") != NULL && strstr(end->tail, "Permission denied") != NULL)
 		return ha_fault(fault, NULL, "%s: on %s, remove it or give it to the server's user", cause, name);
+	if (strstr(cause, "could not") != NULL && strstr(cause, "/pg_tblspc/") != NULL &&
+		strstr(cause, "directory \"") != NULL)
+		return ha_fault(fault, NULL, "each tablespace of %s (\\db in psql) needs its directory here: %s", name, cause);
 	if (ha_rewind_hopeless(end->tail))
 		return ha_fault_lasting(fault, NULL, "%s (pg_rewind against %s)", cause, name);
 	if (strstr(end->tail, "connection to server") != NULL)
 		ha_login_hint(end->tail, rewind->leader->sql_port, hint, sizeof(hint));
 	return ha_fault(fault, hint, "%s (pg_rewind against %s)", cause, name);
+}
+
+/* pg_rewind takes the source's links for what they lead to. It objects last of all, and the real one does not see them.
+ */
+static bool
+objects_to_link(const char *said)
+{
+	char name[NAME_MAX + 1];
+
+	return strstr(said, "is of different type in source and target") != NULL &&
+		sscanf(ha_rewind_cause(said), "file \"%255[^/\"]", name) == 1 && !ha_aside_moves(name);
 }
 
 static bool
@@ -328,7 +344,8 @@ run_pg_rewind(const HaRewind *rewind, const char *directory, const char *option,
 	ok = ha_files_path(program, rewind->local->programs, "pg_rewind") && ha_login_environment(rewind->key, password) &&
 		ha_login_conninfo(rewind->key, rewind->leader, "pg_haops rejoin", conninfo) && ha_process_run(&job, &end);
 	ha_mac_wipe(password, sizeof(password));
-	return ok || fail(rewind, &end, fault);
+	return ok || (strcmp(directory, rewind->local->data) == 0 && objects_to_link(end.tail)) ||
+		fail(rewind, &end, fault);
 }
 
 bool

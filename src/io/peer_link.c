@@ -9,7 +9,9 @@
 #include <sys/epoll.h>
 
 #define TEXT_SIZE 256
-#define RECORDS_MAX 16 /* from one connection in one turn */
+#define RECORDS_MAX 16		  /* from one connection in one turn */
+#define WITNESS_FRAMES_MAX 64 /* the same */
+#define ASKER_FRAMES_MAX 4	  /* with a witness's key; the program waits for each answer */
 #define BACK_OFF_FIRST_US (20 * HA_US_PER_MS)
 #define SAY_AGAIN_US (10 * 1000 * HA_US_PER_MS)
 #define SAY_DUPLICATE_AGAIN_US (600 * 1000 * HA_US_PER_MS)
@@ -223,9 +225,21 @@ take_frame(HaPeers *peers, HaLinkData *link, size_t length)
 					(unsigned) head.type, link->address);
 }
 
+/* A record holds hundreds of questions, and whoever has a witness's key could fill every turn with their answers. */
+static bool
+floods(HaPeers *peers, HaLinkData *link, int frames)
+{
+	if (frames <= (link->member != 0 ? WITNESS_FRAMES_MAX : ASKER_FRAMES_MAX) || !link->session.witness)
+		return false;
+	ha_peer_say(peers, HA_TOPIC_CROWD, HA_SEVERITY_WARNING, "the connection with %s was cut: it sends too much",
+				link->address);
+	ha_peer_doom(peers, link);
+	return true;
+}
+
 /* All whole frames that the connection holds. */
 static void
-take_frames(HaPeers *peers, HaLinkData *link)
+take_frames(HaPeers *peers, HaLinkData *link, int *frames)
 {
 	while (link->state != HA_LINK_DOOMED)
 	{
@@ -237,7 +251,7 @@ take_frames(HaPeers *peers, HaLinkData *link)
 			ha_peer_cut(peers, link, error);
 			return;
 		}
-		if (length == 0)
+		if (length == 0 || floods(peers, link, ++*frames))
 			break;
 		link->half_us = 0;
 		if (link->state == HA_LINK_READY)
@@ -255,6 +269,8 @@ take_frames(HaPeers *peers, HaLinkData *link)
 static void
 receive(HaPeers *peers, HaLinkData *link)
 {
+	int frames = 0;
+
 	for (int i = 0; link->state != HA_LINK_DOOMED && (i < RECORDS_MAX || ha_tls_pending(link->session.tls)); i++)
 	{
 		HaLinkResult result = link->state == HA_LINK_SECURING ? ha_link_secure(link) : ha_link_receive(link);
@@ -266,7 +282,7 @@ receive(HaPeers *peers, HaLinkData *link)
 		else if (link->state == HA_LINK_SECURING)
 			ha_peer_greet(peers, link);
 		else
-			take_frames(peers, link);
+			take_frames(peers, link, &frames);
 	}
 }
 

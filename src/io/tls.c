@@ -14,12 +14,16 @@
 #include "io/mac.h"
 
 #define NAME_SIZE (HA_MAC_BYTES + 1)
+#define READS_MAX 16			 /* in one call; a record takes two */
+#define HANDSHAKE_BYTES_MAX 4096 /* ours has less than 500 */
 
 struct HaTls
 {
 	SSL *ssl;
 	int fd;
-	int error;	 /* of the socket, in the call under way */
+	int error; /* of the socket, in the call under way */
+	int reads; /* the same */
+	size_t received_bytes;
 	bool closed; /* by the other end */
 	HaKey key;
 	HaTlsKeys keys; /* of the end that accepted */
@@ -48,12 +52,22 @@ transferred(BIO *bio, ssize_t count, int direction)
 	return (int) count;
 }
 
+/* OpenSSL goes on for as long as it gets records that it can pass over. The other end must not decide how long that is.
+ */
 static int
 socket_read(BIO *bio, char *bytes, int size)
 {
-	const HaTls *tls = BIO_get_data(bio);
+	HaTls *tls = BIO_get_data(bio);
+	ssize_t count = -1;
 
-	return transferred(bio, recv(tls->fd, bytes, (size_t) size, MSG_DONTWAIT), BIO_FLAGS_READ);
+	if (!tls->proven && tls->received_bytes > HANDSHAKE_BYTES_MAX)
+		errno = EPROTO;
+	else if (++tls->reads > READS_MAX)
+		errno = EAGAIN;
+	else
+		count = recv(tls->fd, bytes, (size_t) size, MSG_DONTWAIT);
+	tls->received_bytes += count > 0 ? (size_t) count : 0;
+	return transferred(bio, count, BIO_FLAGS_READ);
 }
 
 static int
@@ -218,7 +232,7 @@ static SSL *
 begin_call(HaTls *tls)
 {
 	ERR_clear_error();
-	tls->error = 0;
+	tls->error = tls->reads = 0;
 	return tls->ssl;
 }
 
