@@ -140,6 +140,16 @@ ha_explain_name(Oid relation)
 
 /* ---- The plan as text ---- */
 
+/* The aggregate of a user may be declared with a polymorphic type, which stands for any. */
+static bool
+has_foreign_value(HeapTuple aggregate, Oid type, int column)
+{
+	bool of_user = ((Form_pg_aggregate) GETSTRUCT(aggregate))->aggfnoid >= FirstUnpinnedObjectId;
+
+	return (type >= FirstUnpinnedObjectId || (IsPolymorphicType(type) && of_user)) &&
+		!heap_attisnull(aggregate, column, NULL);
+}
+
 /* The first value of an aggregate is read when the plan starts, and the type may be one whose CHECK runs then. */
 static bool
 refuse_first_value(Node *node, void *context)
@@ -155,11 +165,10 @@ refuse_first_value(Node *node, void *context)
 	tuple = SearchSysCache1(AGGFNOID, ObjectIdGetDatum(aggregate));
 	if (HeapTupleIsValid(tuple))
 	{
-		Oid type = ((Form_pg_aggregate) GETSTRUCT(tuple))->aggtranstype;
-		/* The aggregate of a user may be declared with a polymorphic type, which stands for any. */
-		bool foreign = type >= FirstUnpinnedObjectId || (IsPolymorphicType(type) && aggregate >= FirstUnpinnedObjectId);
+		Form_pg_aggregate form = (Form_pg_aggregate) GETSTRUCT(tuple);
 
-		if (foreign && !heap_attisnull(tuple, Anum_pg_aggregate_agginitval, NULL))
+		if (has_foreign_value(tuple, form->aggtranstype, Anum_pg_aggregate_agginitval) ||
+			has_foreign_value(tuple, form->aggmtranstype, Anum_pg_aggregate_aggminitval))
 			ereport(ERROR, errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 					errmsg("showing its plan could run a function, for the first value of the aggregate %s",
 						   format_procedure_qualified(aggregate)));

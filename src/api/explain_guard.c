@@ -29,6 +29,7 @@
 #include "server/ranges.h"
 #include "tcop/dest.h"
 #include "tcop/utility.h"
+#include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 #include "utils/regproc.h"
 #include "utils/syscache.h"
@@ -92,8 +93,8 @@ guard_fmgr(FmgrHookEventType event, FmgrInfo *info, Datum *arg)
 static void
 guard_object_access(ObjectAccessType access, Oid class_id, Oid object, int sub_id, void *arg)
 {
-	if (access == OAT_FUNCTION_EXECUTE && !start_allowed &&
-		(analyzing || func_volatile(object) == PROVOLATILE_VOLATILE))
+	if (access == OAT_FUNCTION_EXECUTE &&
+		(object == F_CURSOR_TO_XML || (!start_allowed && (analyzing || func_volatile(object) == PROVOLATILE_VOLATILE))))
 		refuse_function(object);
 	if (saved_object_access != NULL)
 		saved_object_access(access, class_id, object, sub_id, arg);

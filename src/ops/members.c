@@ -166,8 +166,8 @@ ha_members_remedy(uint32_t blocks)
 	if (blocks & HA_BLOCK_APPLY_DELAY)
 		return "recovery_min_apply_delay = 0 there lets it lead, and follow a new leader at once";
 	if (blocks & HA_BLOCK_LACKS_SLOT)
-		return "give it the leader's max_slot_wal_keep_size and room in max_replication_slots, let the "
-			   "consumers catch up or drop their slots, then CHECKPOINT on the leader";
+		return "let the consumers catch up, or drop their slots; it needs room in max_replication_slots, and the "
+			   "leader's max_slot_wal_keep_size";
 	return NULL;
 }
 

@@ -297,6 +297,8 @@ refuse_calls(ObjectAccessType access, Oid class_id, Oid object, int sub_id, void
 	if (access == OAT_FUNCTION_EXECUTE && analyzing && func_volatile(object) != PROVOLATILE_IMMUTABLE)
 		ereport(ERROR, errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				errmsg("a rule can't call %s in the check of a domain", format_procedure_qualified(object)));
+	if (access == OAT_FUNCTION_EXECUTE && object == F_CURSOR_TO_XML) /* a preview runs in somebody's session */
+		ereport(ERROR, errcode(ERRCODE_INSUFFICIENT_PRIVILEGE), errmsg("a rule can't read cursors"));
 	/* Their numbers follow one another; the functions for locks of the transaction have others. */
 	if (access == OAT_FUNCTION_EXECUTE && object >= F_PG_ADVISORY_LOCK_INT8 && object <= F_PG_ADVISORY_UNLOCK_ALL)
 		ereport(ERROR, errcode(ERRCODE_FEATURE_NOT_SUPPORTED),

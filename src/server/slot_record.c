@@ -9,6 +9,7 @@
 
 #include "access/xloginsert.h"
 #include "catalog/pg_control.h"
+#include "io/clock.h"
 #include "io/files.h"
 #include "postmaster/interrupt.h"
 #include "server/gate.h"
@@ -19,6 +20,7 @@
 
 #define HORIZON_SLOT "pg_haops"
 #define LOCAL_PREFIX "local_" /* for a consumer that stays with one server, whoever leads */
+#define AGAIN_US (5000 * HA_US_PER_MS)
 #define MAPPINGS "pg_logical/mappings"
 #define MARK_PATH "pg_replslot/%s/pg_haops_copied"
 #define SNAPSHOT_BYTES_MAX ((size_t) 64 * 1024 * 1024)
@@ -198,6 +200,23 @@ differs(const HaSlotEntry *before, const HaSlotEntry *now)
 	return memcmp(&data, &before->data, sizeof(data)) != 0;
 }
 
+/* A copy may have been dropped: by hand, or by the replay of ALTER DATABASE ... SET TABLESPACE. */
+static bool
+is_missed(void)
+{
+	static HaStatus status;
+	static HaUs next_us = 0;
+	uint32 blocks = 0;
+
+	if (ha_clock_boot_us() < next_us || !ha_shmem_status(&status))
+		return false;
+	for (uint32 i = 0; i < status.summary_count; i++)
+		blocks |= status.summary[i].seen_ms <= status.election_timeout_ms ? status.summary[i].blocks : 0;
+	if (blocks & HA_BLOCK_LACKS_SLOT)
+		next_us = ha_clock_boot_us() + AGAIN_US;
+	return (blocks & HA_BLOCK_LACKS_SLOT) != 0;
+}
+
 /* After each checkpoint, too: there a member begins that was cloned or rewound, and it has no slots. */
 static bool
 is_due(const HaSlotEntry *entry, int count, XLogRecPtr redo)
@@ -207,7 +226,7 @@ is_due(const HaSlotEntry *entry, int count, XLogRecPtr redo)
 
 	for (int i = 0; i < count && !due; i++)
 		due = differs(&last.entry[i], &entry[i]);
-	return due;
+	return due || is_missed();
 }
 
 /* A new slot has no snapshot, and needs none. False when it can't be read, or may have been removed a moment ago. */

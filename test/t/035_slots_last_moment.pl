@@ -48,7 +48,6 @@ $cluster->pass_time(2);		# for the record that follows a checkpoint
 $cluster->sql($standby, $_) for "SELECT pg_drop_replication_slot('cdc')", 'CHECKPOINT';
 ok($cluster->until_true(sub { (program('status'))[1] =~ /lacks a/ }, 'status'),
 	'one that is dropped is missed');
-$cluster->sql($leader, 'CHECKPOINT');
 ok($cluster->until_logged($standby, qr/needs files that are gone here/), 'and stays away while it could not decode');
 $cluster->until_true(sub {
 		$cluster->sql($leader, "CHECKPOINT; SELECT pg_replication_slot_advance('cdc', pg_current_wal_lsn())");
@@ -61,7 +60,6 @@ ok($cluster->until_true(sub { (program('status'))[1] =~ /lacks a replication slo
 	'status names a standby that has no room for a slot');
 isnt((program('switchover', '--timeout', 2))[0], 0, 'no switchover goes to it');
 $cluster->sql($standby, "SELECT pg_drop_replication_slot('local_' || i) FROM generate_series(1, 5) i");
-$cluster->sql($leader, 'CHECKPOINT');
 is((program('status', '--wait', 60))[0], 0, 'until it has room');
 
 $cluster->sql($standby, $_) for "ALTER SYSTEM SET max_slot_wal_keep_size = '16MB'",

@@ -18,7 +18,7 @@ sub rows { return $cluster->sql_or_error($_[0], "SELECT count(*) FROM $_[1]") //
 $cluster->sql($first, 'CREATE TABLE t AS SELECT generate_series(1, 10)');
 $cluster->until_true(sub { rows($behind, 't') eq '10' }, "$behind has the rows");
 kill 'STOP', $cluster->sql($first, "SELECT pid FROM pg_stat_replication WHERE application_name = '$behind'");
-$cluster->sql($first, $_) for 'DELETE FROM t', 'CHECKPOINT', 'CREATE TABLE more ()';
+$cluster->sql($first, $_) for 'INSERT INTO t TABLE t', 'CHECKPOINT', 'CREATE TABLE more ()';
 $cluster->until_true(sub { rows($second, 'more') eq '0' }, "$second has more");
 
 my $hba = $cluster->data($second) . '/pg_hba.conf';

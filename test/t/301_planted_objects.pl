@@ -115,6 +115,14 @@ CREATE VIEW m.t3 AS SELECT 1 AS i FROM (SELECT m.g(1) OVER () x) s WHERE x IS NO
 SQL
 like(sql("SELECT state, note FROM haops.explain($id)"), qr/^refused\|./, 'a plan that would run a function is refused');
 ok(!-e $written, 'and its function did not run');
+mallory(<<"SQL");
+ALTER DOMAIN m.d DROP CONSTRAINT d_check;
+CREATE FUNCTION m.ff(m.d) RETURNS int LANGUAGE sql IMMUTABLE AS 'SELECT 1';
+CREATE AGGREGATE m.moving(int) (sfunc = int4pl, stype = int, msfunc = m.sf, minvfunc = m.sf, mstype = m.d,
+	minitcond = 'x', mfinalfunc = m.ff);
+CREATE OR REPLACE VIEW m.t3 AS SELECT 1 AS i FROM (SELECT m.moving(1) OVER (ROWS CURRENT ROW) x) s WHERE x > 0;
+SQL
+like(sql("SELECT state, note FROM haops.explain($id)"), qr/^refused\|.*first value/, 'so is that of a moving one');
 
 # An operator's function is called with the values of the statistics when its selectivity is estimated.
 my $victim = $cluster->session($leader, application_name => 'victim');
