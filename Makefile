@@ -22,9 +22,9 @@ IO = address alertmanager binding certificate channel channel_send child clock c
 	feishu files helper key link login mac mail message notifier operator peer peer_greet peer_link peer_listen \
 	peer_send pgconn pgdata private process secret session slack socket spool statedir store tls webhook \
 	webhook_mail webhook_request wecom
-DRIVE = alone answer aside ask clone contact deputy distrust durable effects engine fetch frames gap \
-	gossip hints keyring lengths local lost marker places rejoin rejoin_rewind rejoin_source rewind seal settings \
-	setup view waldump witness
+DRIVE = alone answer aside ask clone contact deputy distrust durable effects engine fetch frames gap gossip \
+	hints keyring lengths local lost marker mismatch places rejoin rejoin_rewind rejoin_source rewind seal \
+	settings setup view waldump witness
 # Floor 5: the server, and the program. Floor 6: what SQL sees, C and SQL; API_SQL is the order of
 # installation.
 SERVER = acknowledge admission alert_book alert_claim alert_eval alert_page alert_part alert_results \

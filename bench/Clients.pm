@@ -108,7 +108,7 @@ sub start_load
 
 	run_ok("$cluster->{work}/load.log", $cluster->outside($pgbench, qw(-i -q -s 2), $leader));
 	$cluster->sql($cluster->leader, 'CREATE TABLE wide (i int PRIMARY KEY, filler text);
-		ALTER TABLE wide ALTER filler SET STORAGE PLAIN; INSERT INTO wide SELECT generate_series(1, 2015)');
+		ALTER TABLE wide ALTER filler SET STORAGE PLAIN');
 	for my $node ($cluster->nodes)
 	{
 		$cluster->sql($node, $_) for 'ALTER SYSTEM SET autovacuum_naptime = 2', "ALTER SYSTEM SET max_wal_size = '2GB'",
@@ -118,6 +118,13 @@ sub start_load
 	spawn($cluster, 'load', @again, qw(-c 2 -R 100), $leader);
 	spawn($cluster, 'load', @again, qw(-R 400 -f), $wide, $leader);
 	return;
+}
+
+# Before each run: autovacuum does not keep up, and the table would fill any disk.
+sub renew_load
+{
+	my ($cluster, $leader) = @_;
+	return $cluster->sql($leader, 'TRUNCATE wide; INSERT INTO wide SELECT generate_series(1, 2015)');
 }
 
 1;

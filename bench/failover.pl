@@ -138,6 +138,7 @@ sub await_work
 {
 	my ($leader) = @_;
 
+	Clients::renew_load($cluster, $leader) if $option{'load-mb'};
 	wait_for('the load', 600, sub { $cluster->sql($leader,
 		'SELECT (pg_current_wal_lsn() - redo_lsn) / 1024 ^ 2 FROM pg_control_checkpoint()') >= $option{'load-mb'} },
 		sub { pump(0.5) }) if $option{'load-mb'};

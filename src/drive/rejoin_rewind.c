@@ -14,6 +14,7 @@
 #include "drive/gap.h"
 #include "drive/hints.h"
 #include "drive/lengths.h"
+#include "drive/mismatch.h"
 #include "drive/places.h"
 #include "drive/rejoin_parts.h"
 #include "drive/rewind.h"
@@ -102,9 +103,11 @@ static bool
 would_repair(HaRejoin *r, const char *directory, const HaDivergence *divergence)
 {
 	const HaHints hints = {r->local, directory, r->control.segment_bytes, &r->store.hard, &r->leader.config.history};
+	const HaRewind rewind = rewind_of(r);
 
 	return ha_gap_check(r->local, &r->control, divergence->fork, ha_rejoin_leader(r), &r->contact.key, r->fault) &&
 		ha_hints_check(&hints, divergence, r->fault) &&
+		ha_mismatch_check(&hints, &rewind, divergence->checkpoint, r->fault) &&
 		copies_no_database(r, directory, &r->store.hard.history, divergence->fork, 0);
 }
 

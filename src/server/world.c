@@ -396,13 +396,12 @@ waits_for_replay(const HaNode *node)
 		(node->role == HA_ROLE_CANDIDATE && node->phase == HA_PHASE_MEASURE);
 }
 
-/* Commits can't do without it, and PostgreSQL starts its next receiver only at the end of the replay. */
+/* Commits may depend on it, and PostgreSQL starts its next receiver only at the end of the replay. */
 static bool
 is_missed(const HaNode *node)
 {
 	return node->pg.no_wal && !node->pg.receiver_running &&
-		(pg_atomic_read_u32(&ha_shmem->has_lag_limit) != 0 ||
-		 (node->hard.config.k_min > 0 && ha_set_has(node->hard.config.rule.sync_set, node->hard.id)));
+		(node->hard.config.k_min > 0 || pg_atomic_read_u32(&ha_shmem->has_lag_limit) != 0);
 }
 
 void
