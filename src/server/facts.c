@@ -41,6 +41,12 @@ ha_facts_receiver_pid(void)
 	return pid;
 }
 
+bool
+ha_facts_receiver_waits(void)
+{
+	return WalRcv->walRcvState == WALRCV_WAITING;
+}
+
 /*
  * Launched counts as alive: the postmaster may start it at any moment. But not when it could log in nowhere. Then one
  * that was killed does not either, although nobody may be there to clear up after it.

@@ -8,9 +8,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "access/xlog_internal.h"
+#include "commands/tablespace.h"
 #include "io/login.h"
 #include "server/monitor_ask.h"
 #include "server/shmem.h"
+#include "storage/fd.h"
 #include "tcop/utility.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
@@ -118,9 +121,30 @@ process_utility(PlannedStmt *pstmt, const char *query, bool read_only_tree, Proc
 		standard_ProcessUtility(pstmt, query, read_only_tree, context, params, environment, dest, completion);
 }
 
+static void (*redo_usually)(XLogReaderState *record);
+
+/*
+ * E39: after a rewind the location may hold a later tablespace already, and replay leaves the link (tblspc_redo(), 15
+ * to 19). No member that is copied from this one would start.
+ */
+static void
+redo(XLogReaderState *record)
+{
+	char link[MAXPGPATH];
+
+	redo_usually(record);
+	if ((XLogRecGetInfo(record) & ~XLR_INFO_MASK) != XLOG_TBLSPC_DROP)
+		return;
+	snprintf(link, sizeof(link), "pg_tblspc/%u", ((const xl_tblspc_drop_rec *) XLogRecGetData(record))->ts_id);
+	if (unlink(link) == 0)
+		fsync_fname("pg_tblspc", true);
+}
+
 void
 ha_tablespace_install(void)
 {
+	redo_usually = RmgrTable[RM_TBLSPC_ID].rm_redo;
+	RmgrTable[RM_TBLSPC_ID].rm_redo = redo;
 	prev_process_utility_hook = ProcessUtility_hook;
 	ProcessUtility_hook = process_utility;
 }

@@ -400,7 +400,7 @@ waits_for_replay(const HaNode *node)
 static bool
 is_missed(const HaNode *node)
 {
-	return node->pg.no_wal && !node->pg.receiver_running &&
+	return (node->pg.no_wal || ha_facts_receiver_waits()) &&
 		(node->hard.config.k_min > 0 || pg_atomic_read_u32(&ha_shmem->has_lag_limit) != 0);
 }
 

@@ -23,13 +23,15 @@ $cluster->until_writable(undef, 'n2');
 
 # One path, and another directory for each member.
 symlink "$dir/space2", "$dir/n2/pgsql_tmp_space";
-$cluster->sql('n2', "CREATE TABLESPACE a LOCATION '/proc/self/cwd/pgsql_tmp_space'");
+my $create = "CREATE TABLESPACE a LOCATION '/proc/self/cwd/pgsql_tmp_space'";
+$cluster->sql('n2', $_) for $create, 'DROP TABLESPACE a', $create, 'CREATE TABLE t TABLESPACE a AS SELECT 1';
 $cluster->begin_start('n1');
 ok($cluster->until_true(sub { said('status', 'n2') =~ /doctor there names the cause/ }, 'status'), 'status tells');
 like(said('doctor', 'n1'), qr/each\s+tablespace\s+of\s+n2/, 'and doctor names it');
 symlink "$dir/space1", "$dir/n1/pgsql_tmp_space";
 $cluster->until_streaming('n1', 'n2');
 unlike($cluster->log_of('n1'), qr/clon/, 'the rewind goes on');
+is(scalar(() = glob "$dir/n1/pg_tblspc/*"), 1, 'E39: and leaves no link of a dropped tablespace');
 
 undef $cluster;
 done_testing();
