@@ -42,9 +42,21 @@ ha_facts_receiver_pid(void)
 }
 
 bool
-ha_facts_receiver_waits(void)
+ha_facts_missed(const HaNode *node)
 {
-	return WalRcv->walRcvState == WALRCV_WAITING;
+	const HaConfig *config = &node->hard.config;
+	HaSet others = ha_config_data_voters(config) & ~ha_set_of(node->hard.id) & ~ha_set_of(config->leader);
+	int needed = (int) Max(config->k_min, pg_atomic_read_u32(&ha_shmem->has_lag_limit));
+
+	for (uint32_t i = 0; i < node->summary_count; i++)
+	{
+		const HaSummary *other = &node->summary[i];
+
+		if (ha_set_has(others, other->id) && other->joined_term == node->hard.term && other->blocks == 0 &&
+			other->seen_ms <= node->times.election_timeout_ms)
+			needed--;
+	}
+	return needed > 0 && (node->pg.no_wal || WalRcv->walRcvState == WALRCV_WAITING);
 }
 
 /*

@@ -21,8 +21,11 @@ extern bool ha_facts_at_end(void);
 /* The WAL receiver's process, 0 = none. */
 extern int ha_facts_receiver_pid(void);
 
-/* Has it all of a timeline? It gets the next one only when replay is there, too. */
-extern bool ha_facts_receiver_waits(void);
+/*
+ * Can't the leader's commits do without this member, which gets no WAL? PostgreSQL starts the next receiver, and goes
+ * on to the next timeline, only at the end of the replay.
+ */
+extern bool ha_facts_missed(const HaNode *node);
 
 /* True once the startup process has read the orders of this number. */
 extern bool ha_facts_orders_read(uint32_t orders_number);

@@ -396,14 +396,6 @@ waits_for_replay(const HaNode *node)
 		(node->role == HA_ROLE_CANDIDATE && node->phase == HA_PHASE_MEASURE);
 }
 
-/* Commits may depend on it, and PostgreSQL starts its next receiver only at the end of the replay. */
-static bool
-is_missed(const HaNode *node)
-{
-	return (node->pg.no_wal || ha_facts_receiver_waits()) &&
-		(node->hard.config.k_min > 0 || pg_atomic_read_u32(&ha_shmem->has_lag_limit) != 0);
-}
-
 void
 ha_world_turn(HaEngine *engine)
 {
@@ -420,7 +412,7 @@ ha_world_turn(HaEngine *engine)
 	check_watchdog(engine);
 	look_at_commits_in_flight(engine);
 	world.control_us = ha_control_progress(ha_engine_node(engine), ha_clock_now().boot_us);
-	ha_replay_want(waits_for_replay(ha_engine_node(engine)) || is_missed(ha_engine_node(engine)));
+	ha_replay_want(waits_for_replay(ha_engine_node(engine)) || ha_facts_missed(ha_engine_node(engine)));
 	ha_holders_publish_blocked(ha_engine_node(engine));
 	publish_views(engine);
 	ha_lagring_follow(ha_engine_node(engine));

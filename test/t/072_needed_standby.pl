@@ -17,5 +17,15 @@ $cluster->sql('n1', 'TRUNCATE t');
 $cluster->power_off('n1');
 ok(eval { $cluster->until_writable(30, 'n2') }, 'it is cancelled');
 
+# ---- Its vote is needed, it can't read its configuration, and its receiver stays connected ----
+
+$cluster->start('n1');
+$cluster->run_ok('pg_haops', 'status', '--wait', 60, '--data', $cluster->data('n2'));
+$cluster->sql('n2', 'SELECT haops.set_sync(0, 0)');
+$cluster->run_ok('sed', '-i', '1i wrk_mem = 1', $cluster->data('n3') . '/postgresql.auto.conf');
+$cluster->freeze('n2');
+ok(eval { $cluster->until_writable(40, 'n1') }, 'it votes');
+$cluster->thaw('n2');
+
 undef $cluster;
 done_testing();
