@@ -97,7 +97,7 @@ refuse_for_lag(void)
 	ereport(ERROR,
 			(errcode(ERRCODE_READ_ONLY_SQL_TRANSACTION),
 			 errmsg("the transaction is refused: no standby that could take over is near enough"),
-			 errdetail("Each is blocked, or lacks more WAL than pg_haops.async_lag_limit (%d kB).",
+			 errdetail("Each is blocked, or lags by more than pg_haops.async_lag_limit (%d kB).",
 					   ha_guc_async_lag_limit_kb),
 			 errhint("Nothing was committed. pg_stat_replication tells how far the standbys are.")));
 }
