@@ -154,6 +154,22 @@ ask(HaNode *node, HaEffects *fx)
 	node->ask_us = node->now.boot_us + ha_node_heartbeat_us(node) / 10;
 }
 
+/*
+ * The lowest term above `above` that this member may propose. R7: where a witness votes, the data voters have the terms
+ * in turns, so that a term has one leader even if the witness votes twice.
+ */
+static HaTerm
+next_term(const HaNode *node, HaTerm above)
+{
+	HaSet data = ha_config_data_voters(&node->hard.config);
+	uint32_t count = ha_set_count(data);
+	uint32_t place = ha_set_count(data & (ha_node_self(node) - 1));
+
+	if (count < 2 || data == node->hard.config.voters)
+		return above + 1;
+	return above + 1 + (place + count - above % count) % count;
+}
+
 void
 ha_candidate_campaign(HaNode *node, HaEffects *fx, HaToken token)
 {
@@ -165,7 +181,7 @@ ha_candidate_campaign(HaNode *node, HaEffects *fx, HaToken token)
 	node->token = token;
 	node->answered = node->ahead = 0;
 	node->granted = node->vouched = ha_node_self(node);
-	node->proposed = (node->hard.term > node->term_seen ? node->hard.term : node->term_seen) + 1;
+	node->proposed = next_term(node, node->hard.term > node->term_seen ? node->hard.term : node->term_seen);
 
 	ask(node, fx);
 }
@@ -214,7 +230,7 @@ ask_for_votes(HaNode *node, HaEffects *fx)
 {
 	node->claimed = ha_node_position(node);
 	if (node->term_seen > node->proposed - 1)
-		node->proposed = node->term_seen + 1;
+		node->proposed = next_term(node, node->term_seen);
 	ha_node_adopt_term(node, fx, node->proposed);
 	node->hard.voted_for = node->hard.id;
 	node->term_seen = node->proposed;

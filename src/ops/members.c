@@ -151,7 +151,7 @@ ha_members_reason(const HaSummary *summary, HaEventLog log)
 const char *
 ha_members_remedy(uint32_t blocks)
 {
-	if ((blocks & HA_BLOCK_NOT_IN_CHARGE) && !(blocks & HA_BLOCK_MISCONFIGURED))
+	if (blocks & HA_BLOCK_NOT_IN_CHARGE)
 		return "let its postgresql.conf end with the lines of pg_haops, take restore_command, primary_conninfo and "
 			   "synchronous_standby_names out of postgresql.auto.conf, and reload";
 	if (blocks & HA_BLOCKS_CLONE)

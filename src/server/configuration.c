@@ -7,6 +7,7 @@
 
 #include <sys/stat.h>
 
+#include "access/xlogrecovery.h"
 #include "io/child.h"
 #include "io/clock.h"
 #include "io/fault.h"
@@ -100,6 +101,7 @@ judge(HaChild *child)
 		kill(PostmasterPid, SIGHUP); /* the one that came with them was refused */
 	if (pg_atomic_exchange_u32(&ha_shmem->misconfigured, bad) == bad)
 		return;
+	WakeupRecovery();
 	if (bad)
 		tell(child->output);
 	else

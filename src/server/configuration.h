@@ -2,9 +2,9 @@
  * configuration.h: are the configuration files of this server free of errors?
  *
  * After a misspelled setting PostgreSQL runs on, and nobody notices. But from then on it reads nothing of its
- * configuration, not what the ha worker writes either, so that it can't lead; and it does not start again. A leader
- * must not hand over, because that restarts its server. So the files are tried whenever they have changed, by the
- * server program itself: it names the line.
+ * configuration, not what the ha worker writes either (E40); and it does not start again. Recovery must then get its
+ * orders in another way (orders.h), and a leader must not hand over, because that restarts its server. So the files are
+ * tried whenever they have changed, by the server program itself: it names the line.
  */
 #ifndef HA_SERVER_CONFIGURATION_H
 #define HA_SERVER_CONFIGURATION_H

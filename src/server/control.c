@@ -325,9 +325,13 @@ stop_receiver(HaUs now_us)
 {
 	int pid = ha_facts_receiver_pid();
 
-	/* Only when the startup process can't start another one by older settings, or none that can log in. */
+	/*
+	 * Only when the startup process can't start another one by older settings, or none that can log in; or when it
+	 * learns the new ones only after that (orders.h).
+	 */
 	if (wanted.upstream != 0 || pid == 0 ||
-		!(ha_facts_orders_read(wanted.number) || pg_atomic_read_u32(&ha_shmem->receivers_locked) != 0))
+		!(ha_facts_orders_read(wanted.number) || pg_atomic_read_u32(&ha_shmem->receivers_locked) != 0 ||
+		  pg_atomic_read_u32(&ha_shmem->misconfigured) != 0))
 		return HA_US_NEVER;
 	if (now_us >= receiver_again_us)
 	{

@@ -205,20 +205,23 @@ stands_still(const HaNode *node, const HaPg *pg)
 	return now_us - since_us >= NO_WAL_US;
 }
 
-/* A member that lacks a slot leaves the first moment of an election to the others. */
+/* A member that would be a worse leader leaves the first moment of an election to the others. */
 static void
-read_slots(HaPg *pg, const HaNode *node)
+read_drawbacks(HaPg *pg, const HaNode *node)
 {
 	static HaUs heard_us = 0;
 	HaUs now_us = ha_clock_boot_us();
+	uint32_t drawbacks = 0;
 
-	if (!ha_until_over(node->timeout_until, node->now))
+	if (!ha_until_over(ha_until_later(node->timeout_until, node->lockout_until), node->now))
 		heard_us = now_us;
-	if (pg_atomic_read_u32(&ha_shmem->slot_copy_failed) == 0 && pg_atomic_read_u32(&ha_shmem->slot_copy_useless) == 0)
-		return;
-	pg->told_blocks |= HA_BLOCK_LACKS_SLOT;
+	if (pg_atomic_read_u32(&ha_shmem->slot_copy_failed) != 0 || pg_atomic_read_u32(&ha_shmem->slot_copy_useless) != 0)
+		drawbacks |= HA_BLOCK_LACKS_SLOT;
+	if (pg_atomic_read_u32(&ha_shmem->misconfigured) != 0)
+		drawbacks |= HA_BLOCK_MISCONFIGURED;
+	pg->told_blocks |= drawbacks;
 	if (now_us - heard_us < node->times.election_timeout_ms * HA_US_PER_MS / 2 && node->role == HA_ROLE_FOLLOWER)
-		pg->blocks |= HA_BLOCK_LACKS_SLOT;
+		pg->blocks |= drawbacks;
 }
 
 static void
@@ -250,7 +253,7 @@ read_standby(HaPg *pg, const HaOrders *orders, const HaNode *node)
 	pg->target_tli = without_us >= MISLED_US ? recovery_target() : 0;
 	if (removed)
 		pg->told_blocks |= HA_BLOCK_WAL_REMOVED;
-	read_slots(pg, node);
+	read_drawbacks(pg, node);
 	if (GetRecoveryPauseState() != RECOVERY_NOT_PAUSED)
 		pg->blocks |= HA_BLOCK_PAUSED_REPLAY;
 	if (pg->state == HA_PG_STARTING)

@@ -155,14 +155,18 @@ soften(void)
 
 /*
  * A session that ends, and removes its temporary tables, must not hold up a switchover. An error could disable a
- * subscription, so its worker waits until the lease is back or it is ended (sessions.h).
+ * subscription, so its worker waits until the lease is back or it is ended (sessions.h). The time counts from the end
+ * of the lease: a client that comes later is sent on to the next leader at once.
  */
 static HaUs
 wait_until_us(HaUs now_us)
 {
+	HaGateView view;
+	HaUs from_us = ha_gate_look(&view) == HA_GATE_NO_LEASE && view.lease_until_us != 0 ? view.lease_until_us : now_us;
+
 	if (proc_exit_inprogress)
 		return now_us;
-	return IsLogicalWorker() && !current.irrevocable ? HA_US_NEVER : now_us + ha_guc_fence_wait_ms * HA_US_PER_MS;
+	return IsLogicalWorker() && !current.irrevocable ? HA_US_NEVER : from_us + ha_guc_fence_wait_ms * HA_US_PER_MS;
 }
 
 /*

@@ -8,6 +8,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include "access/xlogrecovery.h"
 #include "lib/stringinfo.h"
 #include "io/login.h"
 #include "port.h"
@@ -22,8 +23,8 @@
 #define CONF_BYTES 4096 /* more than its lines can be */
 
 /* How soon a standby asks again for WAL; without an upstream each turn would only be a line in the log. */
-#define RETRY_MS_FOLLOWING 250
-#define RETRY_MS_ALONE 5000
+#define RETRY_FOLLOWING "250ms"
+#define RETRY_ALONE "5s"
 
 /* A value in a conninfo string: in quotes, with quotes and backslashes escaped. */
 static void
@@ -143,8 +144,10 @@ ha_orders_equal(const HaOrders *a, const HaOrders *b)
 		strcmp(a->conninfo, b->conninfo) == 0 && strcmp(a->sync_names, b->sync_names) == 0;
 }
 
+typedef void (*Setter)(void *to, const char *name, const char *value);
+
 static void
-append_setting(StringInfo text, const char *name, const char *value)
+set_in_file(void *text, const char *name, const char *value)
 {
 	char *escaped = escape_single_quotes_ascii(value);
 
@@ -153,19 +156,33 @@ append_setting(StringInfo text, const char *name, const char *value)
 }
 
 static void
+set_in_process(void *unused, const char *name, const char *value)
+{
+	SetConfigOption(name, value, PGC_SIGHUP, PGC_S_FILE);
+}
+
+/* What recovery needs. The number comes last: see orders.h. */
+static void
+set_all(const HaOrders *orders, Setter set, void *to)
+{
+	char number[16];
+
+	set(to, "primary_conninfo", orders->archive ? "" : orders->conninfo);
+	set(to, "primary_slot_name", orders->slot);
+	set(to, "wal_retrieve_retry_interval", orders->upstream != 0 ? RETRY_FOLLOWING : RETRY_ALONE);
+	if (!orders->archive)
+		set(to, "restore_command", "");
+	snprintf(number, sizeof(number), "%u", orders->number);
+	set(to, "pg_haops.orders_number", number);
+}
+
+static void
 make_conf(StringInfo text, const HaOrders *orders)
 {
 	appendStringInfoString(text, "# Written by pg_haops whenever the leader changes. Do not edit: changes are lost.\n");
-	append_setting(text, "primary_conninfo", orders->archive ? "" : orders->conninfo);
-	append_setting(text, "primary_slot_name", orders->slot);
-	append_setting(text, "recovery_target_timeline", "latest");
-	appendStringInfo(text, "wal_retrieve_retry_interval = %d\n",
-					 orders->upstream != 0 ? RETRY_MS_FOLLOWING : RETRY_MS_ALONE);
-	if (!orders->archive)
-		append_setting(text, "restore_command", "");
-	append_setting(text, "synchronous_standby_names", orders->sync_names);
-	/* The last line: see control.h. */
-	appendStringInfo(text, "pg_haops.orders_number = %u\n", orders->number);
+	set_in_file(text, "recovery_target_timeline", "latest");
+	set_in_file(text, "synchronous_standby_names", orders->sync_names);
+	set_all(orders, set_in_file, text);
 }
 
 /*
@@ -199,8 +216,21 @@ ha_orders_write(const HaOrders *orders)
 void
 ha_orders_inherit_none(void)
 {
-	SetConfigOption("primary_conninfo", "", PGC_SIGHUP, PGC_S_FILE);
-	SetConfigOption("primary_slot_name", "", PGC_SIGHUP, PGC_S_FILE);
-	SetConfigOption("restore_command", "", PGC_SIGHUP, PGC_S_FILE);
-	SetConfigOption("wal_retrieve_retry_interval", psprintf("%d", RETRY_MS_ALONE), PGC_SIGHUP, PGC_S_FILE);
+	HaOrders none = {0};
+
+	set_all(&none, set_in_process, NULL);
+}
+
+void
+ha_orders_take_from_memory(void)
+{
+	static HaOrders orders;
+	uint32 taken = pg_atomic_read_u32(&ha_shmem->startup_number);
+
+	/* The file is written first, and may have been mended a moment ago. */
+	if (!ha_box_read(&ha_shmem->orders_box, ha_shmem->orders, &orders, sizeof(orders)) || orders.number < taken)
+		return;
+	set_all(&orders, set_in_process, NULL);
+	if (orders.number != taken)
+		WakeupRecovery();
 }

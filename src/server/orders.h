@@ -33,4 +33,10 @@ extern bool ha_orders_write(const HaOrders *orders);
 /* Of the postmaster before recovery: sets what processes inherit as if server.conf named no source of WAL. */
 extern void ha_orders_inherit_none(void);
 
+/*
+ * Of the startup process, when an error in the configuration files keeps it from reading any of them (E40), and no
+ * receiver runs: does what reading server.conf would do.
+ */
+extern void ha_orders_take_from_memory(void);
+
 #endif

@@ -10,10 +10,9 @@
  * again and again are ended, and no new ones are let in.
  *
  * The startup process may be busy with something that nobody can cancel: a restore_command that hangs, a long record.
- * Or it can't read its configuration any more, because of a misspelled line. Then it does not know that it must start
- * no WAL receiver (R13), and the member could not vote. So the receivers' password is put away until it knows: a
- * receiver that is started all the same can log in nowhere. And a receiver that was told to end, and has not after ten
- * seconds, is killed: it could write more WAL after the vote.
+ * Then it does not know that it must start no WAL receiver (R13), and the member could not vote. So the receivers'
+ * password is put away until it knows: a receiver that is started all the same can log in nowhere. And a receiver that
+ * was told to end, and has not after ten seconds, is killed: it could write more WAL after the vote.
  */
 #ifndef HA_SERVER_REPLAY_H
 #define HA_SERVER_REPLAY_H

@@ -8,6 +8,7 @@
 #include "access/xlogrecovery.h"
 #include "mb/pg_wchar.h"
 #include "replication/walreceiver.h"
+#include "server/orders.h"
 #include "server/promotion.h"
 #include "storage/pmsignal.h"
 #include "storage/spin.h"
@@ -97,6 +98,16 @@ ask_for_workers(void)
 }
 
 /*
+ * Recovery logs this when it has tried all sources and has ended its receiver, just before it waits and would read its
+ * configuration (WaitForWALToBecomeAvailable(), 15 to 19). It is not translated. 077_misspelled.pl watches it.
+ */
+static bool
+begins_to_wait(const ErrorData *error)
+{
+	return error->message_id != NULL && strstr(error->message_id, "waiting for WAL to become available") != NULL;
+}
+
+/*
  * One receiver lives at a time, so the box has one writer. That recovery is consistent is known to the startup process
  * alone, which logs it as soon as it is.
  */
@@ -112,6 +123,8 @@ emit_log(ErrorData *error)
 	{
 		ask_for_workers();
 		ha_promotion_guard();
+		if (begins_to_wait(error) && pg_atomic_read_u32(&ha_shmem->misconfigured) != 0)
+			ha_orders_take_from_memory();
 	}
 	if (prev_emit_log_hook)
 		prev_emit_log_hook(error);

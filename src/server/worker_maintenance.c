@@ -57,7 +57,7 @@
 
 /*
  * The settings that the ha worker ordered are not in force: server.conf is not included, or something that counts more
- * stands elsewhere. Followed for a while: a reload takes its time.
+ * stands elsewhere. Followed for a while: a reload takes its time. Files that can't be read override nothing.
  */
 static bool
 in_charge(void)
@@ -66,7 +66,8 @@ in_charge(void)
 	static HaOrders orders;
 	HaUs now_us = ha_clock_now().boot_us;
 
-	if (!ha_box_read(&ha_shmem->orders_box, ha_shmem->orders, &orders, sizeof(orders)) ||
+	if (pg_atomic_read_u32(&ha_shmem->misconfigured) != 0 ||
+		!ha_box_read(&ha_shmem->orders_box, ha_shmem->orders, &orders, sizeof(orders)) ||
 		(ha_guc_orders_number == (int) orders.number &&
 		 strcmp(PrimaryConnInfo, orders.archive ? "" : orders.conninfo) == 0 &&
 		 (orders.archive || recoveryRestoreCommand == NULL || recoveryRestoreCommand[0] == '\0') &&

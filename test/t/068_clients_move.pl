@@ -70,6 +70,12 @@ is($cluster->sql($new, "SELECT count(*) FROM t WHERE who = 'second'"), '1', 'whe
 $stays->{run}->finish;
 like($stays->{err}, qr/terminating connection/, 'the session on the old one was ended');
 cmp_ok(Time::HiRes::time() - $began, '<', 10, 'soon');
+$cluster->sql($old, $_) for "ALTER SYSTEM SET pg_haops.fence_wait = '1s'", 'SELECT pg_reload_conf()';
+$cluster->until_true(sub { $cluster->sql($old, 'SHOW pg_haops.fence_wait') eq '1s' }, 'commits wait longer');
+my $late = $cluster->session($old);
+$began = Time::HiRes::time();
+like($late->error("INSERT INTO t VALUES ('late')"), qr/does not hold the lease/, 'a client of a pooler comes late');
+cmp_ok(Time::HiRes::time() - $began, '<', 1, 'and does not wait for a lease that has long been out');
 kill 'CONT', $worker;
 $cluster->until_streaming($old, $new);
 

@@ -1,30 +1,44 @@
-# Somebody has misspelled a setting in the postgresql.conf of one standby, whose recovery reads nothing of it any more.
-# When the leader is lost that standby votes all the same, and the third member takes over.
+# Somebody has rolled a misspelled setting out, and recovery reads nothing of its configuration any more (E40). Such a
+# standby votes and follows all the same, also after a crash; and it leads when no other one can.
 # Rare: left to CI.
 use strict;
 use warnings;
 use Test::More;
 use HaOps;
 
-my $cluster = HaOps->new(nodes => 3,
+my $cluster = HaOps->new(nodes => 3, sync => 1,
 	options => "pg_haops.election_timeout = 1s\npg_haops.heartbeat_interval = 100ms\npg_haops.fence_wait = 100ms\n");
-my $leader = $cluster->until_writable;
-my ($misspelled, $healthy) = $cluster->others($leader);
-my $path = $cluster->data($misspelled) . '/postgresql.conf';
 
-$cluster->until_streaming($_, $leader) for $misspelled, $healthy;
-open(my $conf, '>>', $path) or die $!;
-print $conf "wrk_mem = 64MB\n";
-close $conf;
-$cluster->run_ok('pg_ctl', '-D', $cluster->data($misspelled), 'reload');
-$cluster->until_logged($misspelled, qr/unrecognized configuration parameter "wrk_mem"/);
-kill 'KILL', $cluster->pids($leader);
-is($cluster->until_writable(15, $healthy), $healthy, 'the third member takes over');
+sub edit { return $cluster->run_ok('sed', '-i', $_[1], $cluster->data($_[0]) . '/postgresql.conf') }
 
-$cluster->run_ok('sed', '-i', 's/^wrk_mem.*//', $path);
-$cluster->run_ok('pg_ctl', '-D', $cluster->data($misspelled), 'reload');
-$cluster->until_streaming($misspelled, $healthy);
-pass('and the other one follows when its configuration can be read');
+sub misspell
+{
+	edit($_[0], '$a wrk_mem = 64MB');
+	return $cluster->until_logged($_[0], qr/its configuration files have errors/);
+}
+
+$cluster->until_streaming($_, 'n1') for qw(n2 n3);
+$cluster->sql('n1', $_) for 'CREATE EXTENSION IF NOT EXISTS pg_haops', 'SELECT haops.set_sync(1, 1)',
+  'CREATE TABLE kept AS SELECT 1 AS i';
+misspell('n2');
+kill 'KILL', $cluster->ha_worker('n2');
+$cluster->until_logged('n2', qr/reinitializing.*started streaming/s);
+pass('it follows after a crash');
+
+$cluster->stop('n1');
+is($cluster->until_writable(15, qw(n2 n3)), 'n3', 'it votes for the other standby, whose commits it confirms');
+$cluster->start('n1');
+$cluster->until_streaming('n1', 'n3');
+misspell('n1');
+$cluster->sql('n3', 'INSERT INTO kept VALUES (2)');
+$cluster->freeze('n3');
+my $leader = $cluster->until_writable(15, qw(n1 n2));
+is($cluster->sql($leader, 'SELECT sum(i) FROM kept'), 3, 'one of two such standbys leads');
+
+$cluster->thaw('n3');
+edit($_, '/^wrk_mem/d') for qw(n1 n2);
+my ($code, $out) = $cluster->run('pg_haops', 'status', '--wait', 60, '--data', $cluster->data($leader));
+is($code, 0, 'all is well when the line is gone') or diag $out;
 
 undef $cluster;
 done_testing();
