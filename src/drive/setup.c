@@ -8,6 +8,7 @@
 
 #include "drive/keyring.h"
 #include "drive/setup.h"
+#include "drive/watermark.h"
 #include "io/files.h"
 #include "io/login.h"
 #include "io/mac.h"
@@ -206,5 +207,6 @@ ha_setup_state(const HaLocal *local, const HaHard *hard, HaFault *fault)
 	if (error != HA_STORE_OK)
 		return ha_local_store_fault(local, error, fault);
 	ha_store_close(&store);
-	return true;
+	return ha_watermark_remove(local->state) ||
+		ha_fault(fault, NULL, "the watermark in \"%s\" can't be removed: %s", local->state, strerror(errno));
 }

@@ -142,7 +142,7 @@ ha_members_reason(const HaSummary *summary, HaEventLog log)
 			 strncmp(event->text, HA_MEMBERS_MISCONFIGURED, strlen(HA_MEMBERS_MISCONFIGURED)) == 0))
 			return event->text;
 	}
-	return ha_members_next_block(summary->blocks & HA_BLOCK_BEING_COPIED ?
+	return ha_members_next_block(summary->blocks & (HA_BLOCK_BEING_COPIED | HA_BLOCK_DATA_OLDER) ?
 									 summary->blocks & ~(uint32_t) HA_BLOCK_INCONSISTENT :
 									 summary->blocks,
 								 &bit);
@@ -152,13 +152,16 @@ const char *
 ha_members_remedy(uint32_t blocks)
 {
 	if (blocks & HA_BLOCK_NOT_IN_CHARGE)
-		return "let its postgresql.conf end with the lines of pg_haops, take restore_command, primary_conninfo and "
-			   "synchronous_standby_names out of postgresql.auto.conf, and reload";
+		return "let its postgresql.conf end with the lines of pg_haops, take synchronous_standby_names out of "
+			   "postgresql.auto.conf, and reload";
 	if (blocks & HA_BLOCKS_CLONE)
 		return "stop its server, and run pg_haops rejoin --clone there";
 	if (blocks & HA_BLOCK_BEING_COPIED)
 		return blocks & HA_BLOCK_REJOIN_FAILED ? "it tries again; pg_haops doctor there names the cause" :
 												 "wait; its log tells how far it is";
+	if (blocks & HA_BLOCK_DATA_OLDER)
+		return "it catches up when another member leads; to go on with the older data, run pg_haops failover --force "
+			   "there";
 	if (blocks & HA_BLOCK_MISCONFIGURED)
 		return "mend that line; it needs no reload";
 	if (blocks & HA_BLOCK_PAUSED_REPLAY)
@@ -200,7 +203,8 @@ ha_members_next_block(uint32_t blocks, int *bit)
 									   "being copied from the leader",
 									   "errors in its configuration files",
 									   "still recovering",
-									   "it lacks a replication slot of the leader"};
+									   "it lacks a replication slot of the leader",
+									   "its data is older than it was"};
 
 	for (; *bit < (int) (sizeof(name) / sizeof(name[0])); (*bit)++)
 	{

@@ -12,7 +12,7 @@
 #include "io/clock.h"
 #include "io/fault.h"
 #include "ops/members.h"
-#include "server/guc.h"
+#include "server/orders.h"
 #include "server/shmem.h"
 #include "utils/guc.h"
 #include "utils/timestamp.h"
@@ -84,7 +84,7 @@ ha_configuration_lacks_orders(void)
 	static HaOrders orders;
 
 	return ha_box_read(&ha_shmem->orders_box, ha_shmem->orders, &orders, sizeof(orders)) &&
-		ha_guc_orders_number != (int) orders.number;
+		ha_orders_number != (int) orders.number;
 }
 
 /* Anything else that went wrong says nothing about the files. */

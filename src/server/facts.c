@@ -6,11 +6,13 @@
 #include <signal.h>
 
 #include "access/xlogrecovery.h"
+#include "drive/watermark.h"
 #include "io/clock.h"
 #include "io/process.h"
 #include "replication/walreceiver.h"
 #include "server/facts.h"
 #include "server/gate.h"
+#include "server/guc.h"
 #include "server/holders.h"
 #include "server/shmem.h"
 #include "server/standby.h"
@@ -156,7 +158,7 @@ without_wal_us(HaId upstream)
 
 /*
  * The timeline that recovery aims at (E21). The startup process may take another one whenever a receiver has ended, and
- * tells it when it reads its configuration (guc.c); so it is told to, now and then.
+ * tells it when it reads its configuration (orders.c); so it is told to, now and then.
  */
 static HaTli
 recovery_target(void)
@@ -224,6 +226,34 @@ read_drawbacks(HaPg *pg, const HaNode *node)
 		pg->blocks |= drawbacks;
 }
 
+/*
+ * R14: WAL that ends below the watermark is incomplete, until it reaches that or holds all that a leader had. That
+ * leader has every acknowledged commit, and the WAL up to the watermark may be lost with an earlier one.
+ */
+static void
+compare_with_watermark(HaPg *pg, const HaNode *node)
+{
+	static bool said = false;
+	HaLsn watermark = pg_atomic_read_u64(&ha_shmem->watermark);
+	char text[HA_EVENT_TEXT_SIZE];
+
+	if (watermark == 0)
+		return;
+	if (pg->state == HA_PG_PRIMARY || pg->replay_lsn >= watermark || node->caught_up)
+	{
+		pg_atomic_write_u64(&ha_shmem->watermark, 0);
+		return;
+	}
+	if (!pg->settled && !pg->receiver_running && !node->tail_seen)
+		return;
+	pg->blocks |= HA_BLOCK_INCONSISTENT | HA_BLOCK_DATA_OLDER;
+	if (said)
+		return;
+	snprintf(text, sizeof(text), "its data is older than it was: the WAL ends at %X/%X, and went to %X/%X before",
+			 LSN_FORMAT_ARGS(pg->replay_lsn), LSN_FORMAT_ARGS(watermark));
+	said = ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_CRITICAL, text);
+}
+
 static void
 read_standby(HaPg *pg, const HaOrders *orders, const HaNode *node)
 {
@@ -271,6 +301,33 @@ read_primary(HaPg *pg)
 	pg->copies = ha_holders_copies();
 }
 
+/* A primary's flush may end in the midst of a record; so the end of one is noted when the flush has passed it. */
+void
+ha_facts_raise_watermark(void)
+{
+	static HaLsn written = 0;
+	static HaLsn next = 0;
+	char directory[MAXPGPATH];
+	HaLsn lsn = written;
+
+	if (pg_atomic_read_u64(&ha_shmem->watermark) != 0)
+		return;
+	if (RecoveryInProgress())
+		lsn = GetXLogReplayRecPtr(NULL);
+	else if (GetFlushRecPtr(NULL) >= next)
+	{
+		lsn = next;
+		next = ha_gate_wal_end();
+		if (GetFlushRecPtr(NULL) >= next)
+			lsn = next;
+	}
+	if (lsn <= written)
+		return;
+	written = lsn;
+	ha_guc_state_path(NULL, directory);
+	ha_watermark_write(directory, lsn);
+}
+
 bool
 ha_facts_at_end(void)
 {
@@ -285,6 +342,7 @@ ha_facts_read(HaPg *pg, const HaOrders *orders, const HaNode *node)
 		read_standby(pg, orders, node);
 	else
 		read_primary(pg);
+	compare_with_watermark(pg, node);
 }
 
 uint32_t

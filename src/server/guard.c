@@ -13,7 +13,7 @@
 static ProcessUtility_hook_type prev_process_utility_hook = NULL;
 
 static const char set_sync[] = "haops.set_sync() says how many standbys a commit waits for.";
-static const char above[] = "Write it into postgresql.conf, above the lines of pg_haops.";
+static const char in_file[] = "Write it into postgresql.conf.";
 
 /* What server.conf sets (orders.c), and what to do instead. */
 static const struct
@@ -23,7 +23,7 @@ static const struct
 } ruled[] = {{"primary_conninfo", NULL},
 			 {"primary_slot_name", NULL},
 			 {"recovery_target_timeline", NULL},
-			 {"restore_command", above},
+			 {"restore_command", in_file},
 			 {"synchronous_standby_names", set_sync},
 			 {"wal_retrieve_retry_interval", NULL}};
 

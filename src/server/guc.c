@@ -3,12 +3,8 @@
  */
 #include "server/compat.h"
 
-#include "access/xlogrecovery.h"
 #include "io/address.h"
 #include "server/guc.h"
-#include "server/promotion.h"
-#include "server/shmem.h"
-#include "server/tail.h"
 #include "utils/guc.h"
 #include "wire/receiver.h"
 
@@ -26,7 +22,6 @@ char *ha_guc_key_file = NULL;
 char *ha_guc_listen_address = NULL;
 char *ha_guc_replication_options = NULL;
 char *ha_guc_archive_command = NULL;
-int ha_guc_orders_number = 0;
 
 /* ---- Paths and addresses ---- */
 
@@ -128,31 +123,6 @@ check_replication_options(char **value, void **extra, GucSource source)
 	return true;
 }
 
-/*
- * The startup process tells by this that it has read the ha worker's orders: from then on it starts no WAL receiver by
- * older ones (R13), because PrimaryConnInfo, which stands before this setting in the file, is already the new one.
- */
-static void
-assign_orders_number(int value, void *extra)
-{
-	bool restores = recoveryRestoreCommand != NULL && recoveryRestoreCommand[0] != '\0';
-
-	if (ha_shmem == NULL || MyProc == NULL || MyBackendType != B_STARTUP)
-		return;
-	ha_promotion_guard();
-	ha_tail_aim_at_latest();
-	pg_atomic_write_u32(&ha_shmem->startup_proc, (uint32) ha_my_proc_number() + 1);
-	pg_atomic_write_u32(&ha_shmem->startup_restores, restores);
-	pg_atomic_write_u64(&ha_shmem->startup_tail, restores ? GetXLogReplayRecPtr(NULL) : ha_tail_find());
-	pg_atomic_write_u32(&ha_shmem->startup_target, recoveryTargetTLI);
-	if (!restores && value != 0 && PrimaryConnInfo[0] == '\0')
-		ha_tail_aim_at_own();
-	pg_memory_barrier();
-	pg_atomic_write_u32(&ha_shmem->startup_number, (uint32) value);
-	pg_atomic_fetch_add_u32(&ha_shmem->startup_reads, 1);
-	ha_shmem_wake(&ha_shmem->ha_proc);
-}
-
 /* ---- Definitions ---- */
 
 static void
@@ -222,11 +192,6 @@ ha_guc_define(void)
 	define_times();
 	define_limits();
 	define_places();
-	DefineCustomIntVariable("pg_haops.orders_number",
-							"Number of the settings that the ha worker wrote last; not to be set by people.", NULL,
-							&ha_guc_orders_number, 0, 0, INT_MAX, PGC_SIGHUP,
-							GUC_NO_SHOW_ALL | GUC_NOT_IN_SAMPLE | GUC_DISALLOW_IN_AUTO_FILE, NULL, assign_orders_number,
-							NULL);
 	DefineCustomStringVariable(HA_RECEIVER_SETTING, "Which member asks for WAL; not to be set by people.", NULL,
 							   &receiver, "", PGC_BACKEND, GUC_NO_SHOW_ALL | GUC_NOT_IN_SAMPLE | GUC_DISALLOW_IN_FILE,
 							   NULL, NULL, NULL);

@@ -17,6 +17,7 @@
 #include "server/identity.h"
 #include "server/guc_monitor.h"
 #include "server/guc_sender.h"
+#include "server/orders.h"
 #include "server/preflight.h"
 #include "server/receiver.h"
 #include "server/sessions.h"
@@ -41,6 +42,7 @@ _PG_init(void)
 	ha_guc_define();
 	ha_guc_sender_define();
 	ha_guc_monitor_define();
+	ha_orders_define();
 	MarkGUCPrefixReserved("pg_haops");
 	ha_preflight_install();
 	ha_shmem_install(ha_preflight_before_recovery);

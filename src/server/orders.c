@@ -14,6 +14,8 @@
 #include "port.h"
 #include "server/gate.h"
 #include "server/guc.h"
+#include "server/promotion.h"
+#include "server/tail.h"
 #include "storage/fd.h"
 #include "utils/guc.h"
 #include "utils/timestamp.h"
@@ -25,6 +27,8 @@
 /* How soon a standby asks again for WAL; without an upstream each turn would only be a line in the log. */
 #define RETRY_FOLLOWING "250ms"
 #define RETRY_ALONE "5s"
+
+int ha_orders_number = 0;
 
 /* A value in a conninfo string: in quotes, with quotes and backslashes escaped. */
 static void
@@ -144,36 +148,33 @@ ha_orders_equal(const HaOrders *a, const HaOrders *b)
 		strcmp(a->conninfo, b->conninfo) == 0 && strcmp(a->sync_names, b->sync_names) == 0;
 }
 
+/* A NULL value stands for the one that the administrator has set. */
 typedef void (*Setter)(void *to, const char *name, const char *value);
 
 static void
 set_in_file(void *text, const char *name, const char *value)
 {
-	char *escaped = escape_single_quotes_ascii(value);
+	char *escaped = value != NULL ? escape_single_quotes_ascii(value) : NULL;
 
-	appendStringInfo(text, "%s = '%s'\n", name, escaped != NULL ? escaped : "");
+	if (value != NULL)
+		appendStringInfo(text, "%s = '%s'\n", name, escaped != NULL ? escaped : "");
 	free(escaped);
 }
 
 static void
-set_in_process(void *unused, const char *name, const char *value)
+set_in_process(void *source, const char *name, const char *value)
 {
-	SetConfigOption(name, value, PGC_SIGHUP, PGC_S_FILE);
+	SetConfigOption(name, value, PGC_SIGHUP, *(GucSource *) source);
 }
 
-/* What recovery needs. The number comes last: see orders.h. */
+/* Where recovery gets WAL from. */
 static void
-set_all(const HaOrders *orders, Setter set, void *to)
+set_source(const HaOrders *orders, Setter set, void *to)
 {
-	char number[16];
-
 	set(to, "primary_conninfo", orders->archive ? "" : orders->conninfo);
 	set(to, "primary_slot_name", orders->slot);
 	set(to, "wal_retrieve_retry_interval", orders->upstream != 0 ? RETRY_FOLLOWING : RETRY_ALONE);
-	if (!orders->archive)
-		set(to, "restore_command", "");
-	snprintf(number, sizeof(number), "%u", orders->number);
-	set(to, "pg_haops.orders_number", number);
+	set(to, "restore_command", orders->archive ? NULL : "");
 }
 
 static void
@@ -182,7 +183,8 @@ make_conf(StringInfo text, const HaOrders *orders)
 	appendStringInfoString(text, "# Written by pg_haops whenever the leader changes. Do not edit: changes are lost.\n");
 	set_in_file(text, "recovery_target_timeline", "latest");
 	set_in_file(text, "synchronous_standby_names", orders->sync_names);
-	set_all(orders, set_in_file, text);
+	set_source(orders, set_in_file, text);
+	appendStringInfo(text, "pg_haops.orders_number = %u\n", orders->number);
 }
 
 /*
@@ -217,20 +219,53 @@ void
 ha_orders_inherit_none(void)
 {
 	HaOrders none = {0};
+	GucSource source = PGC_S_FILE;
 
-	set_all(&none, set_in_process, NULL);
+	set_source(&none, set_in_process, &source);
+	SetConfigOption("pg_haops.orders_number", "0", PGC_SIGHUP, source);
+}
+
+/*
+ * A session's value counts more than any file and the command line, and those still say what a reset gives
+ * (set_config_option(), 15 to 19). 058_overridden_source.pl watches it.
+ */
+void
+ha_orders_obey(void)
+{
+	static HaOrders orders;
+	GucSource source = PGC_S_SESSION;
+	bool restores;
+
+	(void) ha_box_read(&ha_shmem->orders_box, ha_shmem->orders, &orders, sizeof(orders)); /* else: none */
+	set_source(&orders, set_in_process, &source);
+	restores = recoveryRestoreCommand != NULL && recoveryRestoreCommand[0] != '\0';
+	ha_promotion_guard();
+	ha_tail_aim_at_latest();
+	pg_atomic_write_u32(&ha_shmem->startup_proc, (uint32) ha_my_proc_number() + 1);
+	pg_atomic_write_u32(&ha_shmem->startup_restores, restores);
+	pg_atomic_write_u64(&ha_shmem->startup_tail, restores ? GetXLogReplayRecPtr(NULL) : ha_tail_find());
+	pg_atomic_write_u32(&ha_shmem->startup_target, recoveryTargetTLI);
+	if (!restores && orders.number != 0 && PrimaryConnInfo[0] == '\0')
+		ha_tail_aim_at_own();
+	pg_memory_barrier();
+	if (pg_atomic_exchange_u32(&ha_shmem->startup_number, orders.number) != orders.number)
+		WakeupRecovery();
+	pg_atomic_fetch_add_u32(&ha_shmem->startup_reads, 1);
+	ha_shmem_wake(&ha_shmem->ha_proc);
+}
+
+static void
+assign_number(int value, void *extra)
+{
+	if (ha_shmem != NULL && MyProc != NULL && MyBackendType == B_STARTUP)
+		ha_orders_obey();
 }
 
 void
-ha_orders_take_from_memory(void)
+ha_orders_define(void)
 {
-	static HaOrders orders;
-	uint32 taken = pg_atomic_read_u32(&ha_shmem->startup_number);
-
-	/* The file is written first, and may have been mended a moment ago. */
-	if (!ha_box_read(&ha_shmem->orders_box, ha_shmem->orders, &orders, sizeof(orders)) || orders.number < taken)
-		return;
-	set_all(&orders, set_in_process, NULL);
-	if (orders.number != taken)
-		WakeupRecovery();
+	DefineCustomIntVariable("pg_haops.orders_number",
+							"Number of the settings that the ha worker wrote last; not to be set by people.", NULL,
+							&ha_orders_number, 0, 0, INT_MAX, PGC_SIGHUP,
+							GUC_NO_SHOW_ALL | GUC_NOT_IN_SAMPLE | GUC_DISALLOW_IN_AUTO_FILE, NULL, assign_number, NULL);
 }

@@ -2,15 +2,22 @@
  * orders.h: the settings that the ha worker wants in force, in server.conf.
  *
  * postgresql.conf includes server.conf, which lies in the state directory, at its end. The file is written whole, and
- * takes its place by its name. Its last line is the number of the orders. The startup process copies it into shared
- * memory when it has read the file (guc.c), so the ha worker knows from when on no WAL receiver is started with older
- * settings (R13).
+ * takes its place by its name. Its last line is the number of the orders.
+ *
+ * Recovery does not depend on what the files say (R13): other tools append lines that count more, and after an error
+ * PostgreSQL reads none (E40). Whenever the startup process comes to that number, it takes its source of WAL from
+ * shared memory, and answers there which orders it obeys. From then on it starts no WAL receiver by older ones.
  */
 #ifndef HA_SERVER_ORDERS_H
 #define HA_SERVER_ORDERS_H
 
 #include "drive/keyring.h"
 #include "server/shmem.h"
+
+extern int ha_orders_number; /* pg_haops.orders_number: of the server.conf that this process has read */
+
+/* Defines that setting; called once, in _PG_init. */
+extern void ha_orders_define(void);
 
 /*
  * The orders that suit the node: where it gets WAL from (0 = nowhere), and synchronous_standby_names by the strictest
@@ -34,9 +41,9 @@ extern bool ha_orders_write(const HaOrders *orders);
 extern void ha_orders_inherit_none(void);
 
 /*
- * Of the startup process, when an error in the configuration files keeps it from reading any of them (E40), and no
- * receiver runs: does what reading server.conf would do.
+ * Of the startup process: sets its source of WAL as ordered. It does so whenever it reads its configuration; while it
+ * can't (E40) this must be called when no receiver runs.
  */
-extern void ha_orders_take_from_memory(void);
+extern void ha_orders_obey(void);
 
 #endif

@@ -14,6 +14,7 @@
 #include "common/file_perm.h"
 #include "drive/durable.h"
 #include "drive/local.h"
+#include "drive/watermark.h"
 #include "io/process.h"
 #include "postmaster/syslogger.h"
 #include "server/control.h"
@@ -392,11 +393,8 @@ sync_at_once(void)
 
 /* A base backup holds the member's folder, and not what lies in it. */
 static void
-refuse_copy(void)
+refuse_copy(const char *directory)
 {
-	char directory[MAXPGPATH];
-
-	ha_guc_state_path(NULL, directory);
 	if (access(directory, F_OK) != 0 && errno == ENOENT)
 		ereport(FATAL,
 				(errmsg("pg_haops: there is no state directory \"%s\"", directory),
@@ -409,6 +407,7 @@ refuse_copy(void)
 void
 ha_preflight_before_recovery(void)
 {
+	char directory[MAXPGPATH];
 	int fd;
 
 	/* Callbacks before the end of shared memory are forgotten when the backends are restarted. */
@@ -416,7 +415,9 @@ ha_preflight_before_recovery(void)
 	if (!ha_preflight_member || IsUnderPostmaster)
 		return;
 	before_shmem_exit(copy_wish, (Datum) 0);
-	refuse_copy();
+	ha_guc_state_path(NULL, directory);
+	refuse_copy(directory);
+	pg_atomic_write_u64(&ha_shmem->watermark, ha_watermark_read(directory));
 
 	fd = open(STANDBY_SIGNAL_FILE, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, pg_file_create_mode);
 	if (fd < 0)

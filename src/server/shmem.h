@@ -171,6 +171,9 @@ typedef struct HaShmem
 	pg_atomic_uint64 flush_wanted;	   /* the ha worker waits for WAL up to here to reach a standby */
 	pg_atomic_uint32 checkpoint_asked; /* grows; the maintenance worker asks for a checkpoint */
 
+	/* The watermark of before this start (drive/watermark.h); 0 when the ha worker has seen the WAL reach it. */
+	pg_atomic_uint64 watermark;
+
 	/* Written by the WAL receiver when it dies. */
 	HaBox receiver_error_box;
 	HaReceiverError receiver_error[2];
@@ -180,7 +183,7 @@ typedef struct HaShmem
 	pg_atomic_uint32 log_tail;
 	HaLogLine log_line[HA_LOG_LINES_MAX];
 
-	/* Written by the startup process, when it reads the configuration (guc.c). */
+	/* Written by the startup process, when it reads the configuration (orders.c). */
 	pg_atomic_uint32 startup_proc;	   /* index of its PGPROC + 1, 0 = unknown */
 	pg_atomic_uint32 startup_number;   /* of the orders that it has read */
 	pg_atomic_uint32 startup_reads;	   /* how often it has read the configuration */

@@ -124,7 +124,7 @@ emit_log(ErrorData *error)
 		ask_for_workers();
 		ha_promotion_guard();
 		if (begins_to_wait(error) && pg_atomic_read_u32(&ha_shmem->misconfigured) != 0)
-			ha_orders_take_from_memory();
+			ha_orders_obey();
 	}
 	if (prev_emit_log_hook)
 		prev_emit_log_hook(error);

@@ -30,6 +30,7 @@
 #include "server/guc_sender.h"
 #include "server/holders.h"
 #include "server/horizon.h"
+#include "server/orders.h"
 #include "server/promotion.h"
 #include "server/replay.h"
 #include "server/requests.h"
@@ -56,8 +57,9 @@
 /* ---- Settings ---- */
 
 /*
- * The settings that the ha worker ordered are not in force: server.conf is not included, or something that counts more
- * stands elsewhere. Followed for a while: a reload takes its time. Files that can't be read override nothing.
+ * The settings that the ha worker ordered are not in force: server.conf is not included, or
+ * synchronous_standby_names stands where it counts more. Followed for a while: a reload takes its time. Files that
+ * can't be read override nothing.
  */
 static bool
 in_charge(void)
@@ -68,10 +70,7 @@ in_charge(void)
 
 	if (pg_atomic_read_u32(&ha_shmem->misconfigured) != 0 ||
 		!ha_box_read(&ha_shmem->orders_box, ha_shmem->orders, &orders, sizeof(orders)) ||
-		(ha_guc_orders_number == (int) orders.number &&
-		 strcmp(PrimaryConnInfo, orders.archive ? "" : orders.conninfo) == 0 &&
-		 (orders.archive || recoveryRestoreCommand == NULL || recoveryRestoreCommand[0] == '\0') &&
-		 strcmp(SyncRepStandbyNames, orders.sync_names) == 0))
+		(ha_orders_number == (int) orders.number && strcmp(SyncRepStandbyNames, orders.sync_names) == 0))
 	{
 		wrong_since_us = 0;
 		return true;
@@ -97,11 +96,10 @@ complain_about_charge(bool charge)
 	ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING,
 				 "settings that pg_haops keeps are overridden: this member can't become the leader");
 	ereport(WARNING,
-			(errmsg(
-				 "pg_haops: primary_conninfo, restore_command or synchronous_standby_names are not as it wrote them"),
+			(errmsg("pg_haops: server.conf is not included, or synchronous_standby_names is not as it stands there"),
 			 errdetail("This member can't become the leader."),
 			 errhint("postgresql.conf must end with the include of server.conf, and postgresql.auto.conf must"
-					 " hold none of the three.")));
+					 " not set synchronous_standby_names.")));
 }
 
 static void
@@ -402,6 +400,7 @@ ha_worker_maintenance_main(Datum arg)
 		hurry = look_at_checkpoints();
 		look_at_history();
 		look_at_lag();
+		ha_facts_raise_watermark();
 		keep_standby_signal();
 		look_at_pause();
 		ha_promotion_look();
@@ -416,6 +415,7 @@ ha_worker_maintenance_main(Datum arg)
 		ResetLatch(MyLatch);
 	}
 	ha_shmem_log_drain();
+	ha_facts_raise_watermark();
 	if (!RecoveryInProgress())
 		ha_slot_record_look();
 	proc_exit(1); /* 0 would mean: never start again */

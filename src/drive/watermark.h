@@ -1,0 +1,25 @@
+/*
+ * watermark.h: how far a member's WAL went, noted beside its state (R14, S78).
+ *
+ * The state says that a member has led, or has confirmed commits. Its data directory can be replaced by an older one
+ * while the state stays: a backup that is restored, a snapshot of one volume. Then the WAL ends below the watermark,
+ * and the member must not vouch for what it no longer has.
+ *
+ * The watermark is a lower bound, so it is not flushed, and one that is missing or can't be read is 0.
+ */
+#ifndef HA_DRIVE_WATERMARK_H
+#define HA_DRIVE_WATERMARK_H
+
+#include "core/types.h"
+
+/* `state` is the state directory. */
+extern HaLsn ha_watermark_read(const char *state);
+
+/* `lsn` is the end of a record that is flushed. A failure leaves the one before. May wait for the disk. */
+extern void ha_watermark_write(const char *state, HaLsn lsn);
+
+/* Before the WAL is shortened or replaced on purpose. Durable with the next flush of the directory; false with errno.
+ */
+extern bool ha_watermark_remove(const char *state);
+
+#endif

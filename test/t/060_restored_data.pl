@@ -1,0 +1,57 @@
+# S78: somebody restores a backup over the data directory of the last leader, and its state survives. It is still the
+# member that has acknowledged commits, and no longer has them: no election may rest on its word.
+# Rare: left to CI.
+use strict;
+use warnings;
+use Test::More;
+use HaOps;
+
+my $cluster = HaOps->new(nodes => 2, witnesses => 1, sync => 1,
+	options => "pg_haops.election_timeout = 1s\npg_haops.heartbeat_interval = 100ms\npg_haops.fence_wait = 100ms\n");
+my $backup = $cluster->dir . '/backup';
+
+sub restore
+{
+	my ($name) = @_;
+
+	return $cluster->run_ok('sh', '-c',
+		'cd "$0" && ls | grep -vE "^pg_haops$|\.conf$" | xargs rm -r && cp -an "$1"/. .',
+		$cluster->data($name), $backup);
+}
+
+$cluster->sql('n1', 'CREATE TABLE kept (i int)');
+$cluster->run_ok('pg_basebackup', '-D', $backup, '-h', $cluster->dir, '-p', $cluster->node('n1')->{port}, '-c', 'fast');
+$cluster->sql('n1', 'INSERT INTO kept VALUES (1)');
+$cluster->pass_time(3);    # a member notes once a second how far its WAL goes
+$cluster->power_off($_) for qw(n2 n1);
+restore('n1');
+$cluster->start('n1');
+$cluster->pass_time(5);
+is($cluster->leader, '', 'the witness does not elect it');
+like($cluster->log_of('n1'), qr/its data is older than it was/, 'the log says why');
+my (undef, $out) = $cluster->run('pg_haops', 'status', '--data', $cluster->data('n1'));
+like($out, qr/older than it was/, 'and so does status');
+
+$cluster->start('n2');
+is($cluster->until_writable(20), 'n2', 'the other node leads');
+is($cluster->sql('n2', 'SELECT count(*) FROM kept'), 1, 'with the acknowledged row');
+$cluster->until_streaming('n1', 'n2');
+$cluster->run_ok('pg_haops', 'status', '--wait', 30, '--data', $cluster->data('n2'));
+$cluster->power_off('n2');
+is($cluster->until_writable(20), 'n1', 'when it has caught up it can lead again');
+is($cluster->sql('n1', 'SELECT count(*) FROM kept'), 1, 'with that row, too');
+
+# Who wants the old data back says so.
+$cluster->stop('n1');
+restore('n1');
+$cluster->start('n1');
+$cluster->until_true(
+	sub {
+		my ($code) = $cluster->run('pg_haops', 'failover', '--force', '--yes-i-accept-loss', 'story', '--data',
+			$cluster->data('n1'));
+		return $code == 0;
+	}, 'it is forced');
+is($cluster->sql($cluster->until_writable(20), 'SELECT count(*) FROM kept'), 0, 'an operator can make it lead');
+
+undef $cluster;
+done_testing();
