@@ -34,8 +34,8 @@ SERVER = acknowledge admission alert_book alert_claim alert_eval alert_page aler
 	requests samples sender sender_channels sender_send sessions shmem slot_record slot_replay slots standby stops \
 	tablespace tail timelines turns watchdog words worker_alerts worker_ha worker_login worker_maintenance \
 	worker_monitor worker_rules worker_sender workers world writes
-CLI = cmd_address cmd_create cmd_doctor cmd_failover cmd_join cmd_leave cmd_rejoin cmd_rotate_key cmd_send \
-	cmd_status cmd_switchover cmd_witness command doctor_cluster doctor_local findings launch main reach \
+CLI = cmd_address cmd_create cmd_doctor cmd_failover cmd_join cmd_leave cmd_rejoin cmd_relocate cmd_rotate_key \
+	cmd_send cmd_status cmd_switchover cmd_witness command doctor_cluster doctor_local findings launch main reach \
 	status_json status_view
 API = alerts bloat bloat_btree bloat_gin bloat_heap bloat_index bloat_sample bloat_widths cluster explain \
 	explain_findings explain_guard explain_hypo explain_index explain_plan explain_statistics explain_text \
@@ -285,7 +285,7 @@ build/mutant/sim/sim: $(SIM_SOURCES:test/sim/%.c=build/mutant/sim/%.o) build/mut
 
 sim-programs: build/lib/sim/sim build/mutant/sim/sim
 # Unit tests of the core over the objects with the seeded bugs.
-MUTANT_UNIT = $(addprefix build/mutant/unit/test_,leader refusal lease scenarios failed_promotion golden)
+MUTANT_UNIT = $(addprefix build/mutant/unit/test_,leader refusal lease scenarios failed_promotion set_back golden)
 $(MUTANT_UNIT): build/mutant/unit/%: test/unit/%.c test/sim/unit/alive.c $(UNIT_SUPPORT) build/mutant/libhaops.a
 	@mkdir -p $(@D)
 	$(CC) $(TEST_FLAGS) $(VARIANT_mutant) -o $@ $^ -Wl,--as-needed -lcmocka $(HAOPS_LIBS)

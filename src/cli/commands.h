@@ -10,6 +10,7 @@ extern int ha_cmd_create(int argc, char **argv);
 extern int ha_cmd_join(int argc, char **argv);
 extern int ha_cmd_status(int argc, char **argv);
 extern int ha_cmd_address(int argc, char **argv);
+extern int ha_cmd_relocate(int argc, char **argv);
 extern int ha_cmd_leave(int argc, char **argv);
 extern int ha_cmd_switchover(int argc, char **argv);
 extern int ha_cmd_pause(int argc, char **argv);

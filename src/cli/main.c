@@ -24,6 +24,7 @@ static const struct
 	{"pause", ha_cmd_pause, "turn automatic failover off"},
 	{"resume", ha_cmd_resume, "turn automatic failover on again"},
 	{"address", ha_cmd_address, "tell the cluster new addresses of its members"},
+	{"relocate", ha_cmd_relocate, "tell a stopped member that its directory was moved"},
 	{"leave", ha_cmd_leave, "remove a member from the cluster"},
 	{"rotate-key", ha_cmd_rotate_key, "give the cluster a new key, and its replication role a new password"},
 	{"failover", ha_cmd_failover, "with --force: make this member the leader without a majority"},

@@ -37,6 +37,13 @@ is_witness(const char *directory)
 }
 
 static bool
+read_state(HaReach *reach, HaFault *fault)
+{
+	return (reach->moved && ha_store_peek(reach->local.state, &reach->hard) == HA_STORE_FOREIGN) ||
+		ha_local_peek(&reach->local, &reach->hard, fault);
+}
+
+static bool
 open_witness(HaReach *reach, HaFault *fault)
 {
 	HaLocal *local = &reach->local;
@@ -48,7 +55,7 @@ open_witness(HaReach *reach, HaFault *fault)
 	else if (!ha_files_path(local->key_file, local->state, HA_WITNESS_KEY))
 		return ha_fault(fault, NULL, "the path is too long");
 	local->state_inside = false;
-	if (!ha_local_peek(local, &reach->hard, fault))
+	if (!read_state(reach, fault))
 		return false;
 	if (reach->places.key == NULL)
 		reach->contact.witness = reach->hard.incarnation;
@@ -65,7 +72,7 @@ open_local(HaReach *reach, HaFault *fault)
 		if (!open_witness(reach, fault))
 			return false;
 	}
-	else if (!ha_local_look(&reach->local, &reach->places, fault) || !ha_local_peek(&reach->local, &reach->hard, fault))
+	else if (!ha_local_look(&reach->local, &reach->places, fault) || !read_state(reach, fault))
 		return false;
 	if (!ha_local_read_key(reach->local.key_file, &reach->contact.key, fault))
 		return false;

@@ -14,6 +14,7 @@ typedef struct HaReach
 	HaLocalPlaces places; /* data NULL = not given */
 	const char *through;
 	long timeout_s;
+	bool moved; /* a state file that was made at another place is no fault (R2) */
 
 	/* What came of it. */
 	bool is_local;

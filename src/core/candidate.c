@@ -55,13 +55,14 @@ bool
 ha_candidate_eligible(const HaNode *node)
 {
 	const HaPg *pg = &node->pg;
+	uint32_t accepted = node->token.term != 0 ? HA_BLOCKS_DRAWBACK : 0; /* the leader chose it all the same */
 
 	if (node->yield_us != 0 && node->now.boot_us - node->yield_us < YIELD_TIMEOUTS * ha_node_timeout_us(node))
 		return false;
 	if (node->failed_us != 0 && node->now.boot_us - node->failed_us < FAILED_TIMEOUTS * ha_node_timeout_us(node))
 		return false;
 	return (node->role == HA_ROLE_FOLLOWER || node->role == HA_ROLE_CANDIDATE) && pg->state == HA_PG_STANDBY &&
-		pg->blocks == 0 && !pg->promoting &&
+		(pg->blocks & ~accepted) == 0 && !pg->promoting &&
 		(ha_config_electable(&node->hard.config, node->hard.id) || may_lead_for_a_moment(node)) &&
 		!ha_node_foreign(node) && node->hard.history.count > 0;
 }
@@ -186,19 +187,39 @@ ha_candidate_campaign(HaNode *node, HaEffects *fx, HaToken token)
 	ask(node, fx);
 }
 
-/* A majority of the configured voters, and a data quorum among the data nodes that granted (R15). */
+/* Has a voter replayed WAL of the last leader's term that this member lacks? */
+static bool
+lacks_shown(const HaNode *node)
+{
+	return node->shown.wal_term == node->hard.config.version.term &&
+		ha_position_compare(node->shown, ha_node_position(node)) > 0;
+}
+
+/* Is there a data quorum among the data nodes that granted (R15), with or without the word of the last leader? */
+static bool
+has_data_quorum(const HaNode *node, bool with_leader)
+{
+	const HaConfig *config = &node->hard.config;
+	HaSet data = ha_config_data_voters(config) & node->vouched & node->granted;
+	HaSet doubted = with_leader || !config->rule.sync ? 0 : ha_set_of(config->leader);
+
+	return ha_data_quorum(&config->rule, config->leader, data & ~doubted);
+}
+
+/*
+ * A majority of the configured voters, and a data quorum (R15). A last leader that is content with less of its own WAL
+ * than another member has replayed was set back, as by a snapshot of its machine, and vouches for nothing.
+ */
 static bool
 won(const HaNode *node)
 {
 	const HaConfig *config = &node->hard.config;
-	HaSet data = ha_config_data_voters(config) & node->vouched;
 
 	return ha_majority_joint(node->granted, config->voters, config->voters_previous) &&
-		ha_data_quorum(&config->rule, config->leader, node->granted & data);
+		has_data_quorum(node, !lacks_shown(node));
 }
 
-/* The other data voters, without a leader that this member has caught up with: the failover does not wait for that one.
- */
+/* The other data voters, without a leader that this member has caught up with: no failover waits for that one. */
 static HaSet
 rivals(const HaNode *node)
 {
@@ -210,18 +231,24 @@ rivals(const HaNode *node)
 
 /*
  * R15: in asynchronous mode any majority elects, also one of witnesses and members that are behind. So a pre-vote gives
- * all data voters a moment to answer, and one with more WAL some time to be elected itself.
+ * all data voters a moment to answer, and one with more WAL some time to be elected itself. In synchronous mode they
+ * get that moment when all rests on the word of the last leader.
  */
 static bool
 stands_back(HaNode *node)
 {
-	if (node->hard.config.rule.sync || node->token.term != 0)
+	bool early = (rivals(node) & ~node->answered) != 0 &&
+		node->now.boot_us < node->phase_until_us - prevote_us(node) / 2;
+
+	if (node->token.term != 0)
 		return false;
+	if (node->hard.config.rule.sync)
+		return early && !has_data_quorum(node, false);
 	if (node->ahead != 0 && node->behind_us == 0)
 		node->behind_us = node->now.boot_us;
 	if (node->ahead != 0)
 		return node->now.boot_us - node->behind_us < YIELD_TIMEOUTS * ha_node_timeout_us(node);
-	return (rivals(node) & ~node->answered) != 0 && node->now.boot_us < node->phase_until_us - prevote_us(node) / 2;
+	return early;
 }
 
 /* Takes the new term, votes for itself, and asks the others. */
@@ -248,6 +275,7 @@ become_elected(HaNode *node, HaEffects *fx)
 	ha_node_move(node, fx, HA_TRIGGER_WON);
 	node->phase = HA_PHASE_NONE;
 	node->token = (HaToken){0, 0};
+	node->hard.election_timeout_ms = node->times.election_timeout_ms; /* no longer one binds it any more (R10) */
 	ha_leadership_begin(node, fx);
 	/* R25: a leader begins its term by writing the value that it holds again, as version (term, 1). */
 	node->hard.config.version = (HaVersion){node->hard.term, 0};
@@ -337,6 +365,25 @@ count_answer(HaNode *node, const HaMessage *m)
 	}
 }
 
+/*
+ * Remembers how much of the last leader's WAL another voter has replayed, and tells when this member was that leader.
+ * What the last leader shows itself may be of a term that it never opened (R12).
+ */
+static void
+note_shown(HaNode *node, HaEffects *fx, const HaMessage *m)
+{
+	const HaConfig *config = &node->hard.config;
+	HaPosition shown = {m->position.wal_term, m->replay_lsn < m->position.lsn ? m->replay_lsn : m->position.lsn};
+	bool lacked = lacks_shown(node);
+
+	if (!ha_set_has(ha_config_data_voters(config) & ~ha_set_of(config->leader), m->from) ||
+		shown.wal_term != config->version.term || ha_position_compare(shown, node->shown) <= 0)
+		return;
+	node->shown = shown;
+	if (!lacked && lacks_shown(node) && config->leader == node->hard.id && node->pg.settled)
+		ha_node_note(node, fx, HA_NOTE_SET_BACK, m->from)->lsn = shown.lsn;
+}
+
 void
 ha_candidate_prevote_r(HaNode *node, HaEffects *fx, const HaMessage *m)
 {
@@ -348,6 +395,8 @@ ha_candidate_prevote_r(HaNode *node, HaEffects *fx, const HaMessage *m)
 		node->term_seen = m->term; /* the voter's own: the next campaign goes above it */
 		learned = true;
 	}
+	if (node->role == HA_ROLE_CANDIDATE)
+		note_shown(node, fx, m);
 	/* With a newer configuration in its hands it may not begin an older term, although votes for that still come. */
 	if (node->role != HA_ROLE_CANDIDATE || (node->phase != HA_PHASE_PREVOTE && !newer))
 		return;
@@ -391,8 +440,11 @@ ha_candidate_timeout_now(HaNode *node, HaEffects *fx, const HaMessage *m)
 
 	if (m->term != node->hard.term || node->leader != m->from || node->role != HA_ROLE_FOLLOWER)
 		return;
-	if (!ha_candidate_eligible(node) || !ha_node_token_frees(node, token) ||
-		!ha_until_over(node->lockout_until, node->now))
+	if (!ha_node_token_frees(node, token) || !ha_until_over(node->lockout_until, node->now))
 		return;
-	ha_candidate_campaign(node, fx, token);
+	node->token = token;
+	if (ha_candidate_eligible(node))
+		ha_candidate_campaign(node, fx, token);
+	else
+		node->token = (HaToken){0, 0};
 }

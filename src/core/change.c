@@ -324,7 +324,7 @@ carry_out(HaNode *node, HaEffects *fx, const HaRequest *request)
 		case HA_REQUEST_DROP_MEMBER:
 			return drop_member(node, request);
 		case HA_REQUEST_TRANSFER:
-			return ha_transfer_begin(node, fx, request->member.id);
+			return ha_transfer_begin(node, fx, request->member.id, 0);
 		case HA_REQUEST_RESUME:
 			/* After the pause the lease counts again: it must run before (R29). */
 			if (node->now.boot_us >= ha_round_lease(node))

@@ -87,6 +87,20 @@ tell_leader(HaNode *node, HaEffects *fx, uint32_t election_timeout_ms)
 	ha_node_note(node, fx, HA_NOTE_LEADER_FOUND, node->leader);
 }
 
+/* R10: the lockout after a start must outlast all that this member has confirmed, and need not last longer. */
+static void
+confirm_timeout(HaNode *node, HaEffects *fx, uint32_t timeout_ms)
+{
+	HaUntil until = ha_until(node->now, (HaUs) timeout_ms * HA_US_PER_MS);
+	bool outlasts = ha_until_over(ha_until_later(node->timeout_until, node->lockout_until),
+								  (HaNow){.boot_us = until.boot_us, .mono_us = until.mono_us});
+
+	if (timeout_ms == node->hard.election_timeout_ms || (timeout_ms < node->hard.election_timeout_ms && !outlasts))
+		return;
+	node->hard.election_timeout_ms = timeout_ms;
+	fx->persist = true;
+}
+
 void
 ha_follower_heartbeat(HaNode *node, HaEffects *fx, const HaMessage *m)
 {
@@ -115,11 +129,7 @@ ha_follower_heartbeat(HaNode *node, HaEffects *fx, const HaMessage *m)
 	if (node->role == HA_ROLE_HELD)
 		return;
 
-	if (m->election_timeout_ms > node->hard.election_timeout_ms)
-	{
-		node->hard.election_timeout_ms = m->election_timeout_ms;
-		fx->persist = true;
-	}
+	confirm_timeout(node, fx, m->election_timeout_ms);
 	if (m->config != NULL)
 		ha_node_adopt_config(node, fx, m->config);
 	if (node->role == HA_ROLE_HELD)

@@ -158,6 +158,14 @@ takes_writes(const HaNode *node)
 	return config->paused || config->forced_term == node->hard.term || self == NULL || self->priority > 0;
 }
 
+/* Nobody takes writes meanwhile, so a member with a drawback is better than none. */
+static void
+find_heir(HaNode *node, HaEffects *fx)
+{
+	if (ha_transfer_begin(node, fx, 0, 0) != HA_ANSWER_DONE)
+		(void) ha_transfer_begin(node, fx, 0, HA_BLOCKS_DRAWBACK);
+}
+
 /* One step on the way from elected to open; called again until the role stays the same. */
 static void
 advance(HaNode *node, HaEffects *fx)
@@ -192,7 +200,7 @@ advance(HaNode *node, HaEffects *fx)
 			if (node->write_pending || node->shift != HA_SHIFT_NONE)
 				break;
 			if (!takes_writes(node))
-				(void) ha_transfer_begin(node, fx, 0);
+				find_heir(node, fx);
 			else if (secured(node) && !node->pg.held_shut)
 				open_for_writes(node, fx);
 			break;

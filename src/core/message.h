@@ -14,7 +14,7 @@
 typedef enum HaMessageType
 {
 	HA_MESSAGE_PREVOTE = 1, /* would you vote for me?  term (proposed), position, priority, token */
-	HA_MESSAGE_PREVOTE_R,	/* term (proposed; refused for it: the voter's), refusal, position, config if newer */
+	HA_MESSAGE_PREVOTE_R,	/* term (proposed, or the voter's), refusal, position, replay_lsn, config if newer */
 	HA_MESSAGE_VOTE,		/* term (own, persisted), position, token */
 	HA_MESSAGE_VOTE_R,		/* term (the voter's), refusal, config if newer */
 	HA_MESSAGE_HEARTBEAT,	/* term, round_us, election_timeout_ms, committed, summary, config if not stored yet */
@@ -77,6 +77,9 @@ typedef struct HaToken
 
 /* The synchronous rule does without a member that gets no WAL, although it answers, and one that may never lead. */
 #define HA_BLOCKS_SYNC (HA_BLOCK_INCONSISTENT | HA_BLOCK_NO_WAL | HA_BLOCK_WAL_REMOVED | HA_BLOCK_APPLY_DELAY)
+
+/* These make a member the last choice only: it leads when no other one can. */
+#define HA_BLOCKS_DRAWBACK (HA_BLOCK_LACKS_SLOT | HA_BLOCK_MISCONFIGURED)
 
 /* These end with a clone only. */
 #define HA_BLOCKS_CLONE (HA_BLOCK_WAL_REMOVED | HA_BLOCK_NEEDS_CLONE)

@@ -24,7 +24,7 @@ typedef struct HaHard
 	HaId voted_for;		/* in `term`; 0 = nobody */
 	HaTerm joined_term; /* the WAL of this term may be received: its timeline history was compared */
 	HaTerm led_term;	/* last term whose timeline this member began: its own entry in the history, 0 = none */
-	uint32_t election_timeout_ms; /* longest one that it confirmed to a leader: the vote lockout after a start */
+	uint32_t election_timeout_ms; /* longest confirmed one that may still run: the vote lockout after a start */
 	HaConfig config;
 	HaHistory history; /* of the WAL that this member holds */
 } HaHard;
@@ -37,7 +37,10 @@ typedef enum HaPgState
 	HA_PG_PRIMARY	/* out of recovery */
 } HaPgState;
 
-/* What the local PostgreSQL is and holds; read from shared memory in every turn of the ha worker. */
+/*
+ * What the local PostgreSQL is and holds; read from shared memory in every turn of the ha worker. It was read after the
+ * effects of the step before, and may be of any age: the worker can be held up at any moment.
+ */
 typedef struct HaPg
 {
 	HaPgState state;
@@ -122,6 +125,7 @@ typedef struct HaNode
 	HaUntil timeout_until; /* the election timeout after the last heartbeat: the same */
 	HaUs last_round_us;	   /* newest round of hard.term's leader that was answered */
 	HaPg pg;
+	bool outrun;		  /* the lease has run since `pg` may have been read: commits beyond it may be acknowledged */
 	bool tail_seen;		  /* replay stood at the end of the local WAL since the start: what is held is known */
 	HaId upstream;		  /* wanted source of WAL, 0 = none: no receiver; to be read after each step */
 	bool vote_pending;	  /* a vote is asked for, and the receiver has to stop first */
@@ -155,9 +159,10 @@ typedef struct HaNode
 	HaUs phase_until_us;
 	HaUs ask_us; /* when those who have not granted are asked again; a follower: when it asks around */
 	HaSet granted;
-	HaSet answered; /* the pre-vote, in whatever way */
-	HaSet ahead;	/* those of them that refuse, and may hold more WAL */
-	HaSet vouched;	/* those of them that hold no acknowledged commit which this member lacks (R15) */
+	HaSet answered;	  /* the pre-vote, in whatever way */
+	HaSet ahead;	  /* those of them that refuse, and may hold more WAL */
+	HaSet vouched;	  /* those of them that hold no acknowledged commit which this member lacks (R15) */
+	HaPosition shown; /* the most that a voter was seen to have replayed of the last leader's term */
 	HaToken token;
 	HaPosition claimed; /* position that the vote was asked with */
 	HaTerm term_seen;	/* highest term heard of: the next campaign uses a higher one */

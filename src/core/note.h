@@ -59,7 +59,9 @@ typedef enum HaSeverity
 	X(ASSERTION, "assertion", CRITICAL, \
 	  "internal error, violated rule: %r; this member takes no part until it is restarted") \
 	X(STRAYED, "strayed", WARNING, \
-	  "this standby has replayed WAL up to %l that is not part of the cluster's history: it is compared again")
+	  "this standby has replayed WAL up to %l that is not part of the cluster's history: it is compared again") \
+	X(SET_BACK, "set-back", CRITICAL, \
+	  "%m holds WAL up to %l that this member wrote and no longer has: its machine was set back, and it must not lead")
 
 typedef enum HaNoteKind
 {

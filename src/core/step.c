@@ -165,9 +165,22 @@ pass_over_gap(HaNode *node, HaUs gap_us)
 	}
 }
 
+/*
+ * R13: what was read of the server stays true only while nothing can add to its WAL. A source that was ordered since
+ * can, and so can commits while the lease runs.
+ */
+static void
+outdate_facts(HaNode *node)
+{
+	node->pg.receiving |= node->upstream != 0;
+	node->outrun |= ha_node_lease_valid(node, node->now);
+}
+
 void
 ha_step(HaNode *node, const HaEvent *event, HaEffects *fx)
 {
+	HaNow before = node->now;
+
 	ha_node_reset_effects(fx);
 	pass_over_gap(node, event->now.boot_us - node->now.boot_us);
 	node->now = event->now;
@@ -179,6 +192,7 @@ ha_step(HaNode *node, const HaEvent *event, HaEffects *fx)
 			break;
 		case HA_EVENT_PG:
 			node->pg = *event->pg;
+			node->outrun = ha_node_lease_valid(node, before);
 			/* A receiver starts only where replay stands at the end of the local WAL. */
 			node->tail_seen |= node->pg.settled || node->pg.receiver_running;
 			ha_lineage_check(node, fx);
@@ -205,5 +219,6 @@ ha_step(HaNode *node, const HaEvent *event, HaEffects *fx)
 		ha_transfer_progress(node, fx);
 		ha_follower_progress(node, fx);
 	}
+	outdate_facts(node);
 	check_invariants(node, fx);
 }

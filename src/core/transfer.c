@@ -10,17 +10,17 @@
 
 /* Can the member take over now? It is alive, receives this term's WAL, and nothing prevents it from leading. */
 static bool
-fit(const HaNode *node, HaId id)
+fit(const HaNode *node, HaId id, uint32_t accepted)
 {
 	const HaPeer *peer = &node->peer[id];
 
 	return id != node->hard.id && ha_config_may_lead(&node->hard.config, id) && ha_node_alive(node, id) &&
-		peer->joined_term == node->hard.term && peer->blocks == 0 && !peer->primary;
+		peer->joined_term == node->hard.term && (peer->blocks & ~accepted) == 0 && !peer->primary;
 }
 
 /* The member with the most WAL, then with the highest priority; 0 = none can take over. */
 static HaId
-best_target(const HaNode *node)
+best_target(const HaNode *node, uint32_t accepted)
 {
 	const HaConfig *config = &node->hard.config;
 	HaId best = 0;
@@ -30,7 +30,7 @@ best_target(const HaNode *node)
 		HaId id = ha_set_first(s);
 		int ahead;
 
-		if (!fit(node, id))
+		if (!fit(node, id, accepted))
 			continue;
 		if (best == 0)
 		{
@@ -46,18 +46,19 @@ best_target(const HaNode *node)
 }
 
 HaAnswer
-ha_transfer_begin(HaNode *node, HaEffects *fx, HaId target)
+ha_transfer_begin(HaNode *node, HaEffects *fx, HaId target, uint32_t accepted)
 {
 	bool leads = node->role == HA_ROLE_LEADER || node->role == HA_ROLE_OPENING;
 
 	if (target == 0)
-		target = best_target(node);
+		target = best_target(node, accepted);
 	else if (ha_config_member(&node->hard.config, target) == NULL)
 		return HA_ANSWER_NO_SUCH_MEMBER;
-	if (!leads || target == 0 || !fit(node, target) || node->hard.config.paused || node->shift != HA_SHIFT_NONE)
+	if (!leads || target == 0 || !fit(node, target, accepted) || node->hard.config.paused ||
+		node->shift != HA_SHIFT_NONE)
 		return HA_ANSWER_NOT_READY;
 
-	if (node->pg.told_blocks & HA_BLOCK_MISCONFIGURED)
+	if (node->pg.told_blocks & HA_BLOCK_MISCONFIGURED & ~accepted)
 		return HA_ANSWER_MISCONFIGURED;
 
 	node->target = target;

@@ -17,8 +17,11 @@
 
 #include "core/node_parts.h"
 
-/* Begins a switchover to the member, 0 = the best. HA_ANSWER_DONE when it has begun. */
-extern HaAnswer ha_transfer_begin(HaNode *node, HaEffects *fx, HaId target);
+/*
+ * Begins a switchover to the member, 0 = the best. HA_ANSWER_DONE when it has begun. `accepted`: drawbacks of either of
+ * the two (HA_BLOCKS_DRAWBACK) that are no obstacle.
+ */
+extern HaAnswer ha_transfer_begin(HaNode *node, HaEffects *fx, HaId target, uint32_t accepted);
 
 extern void ha_transfer_resign(HaNode *node, HaEffects *fx, HaResignReason reason);
 

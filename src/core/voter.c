@@ -135,6 +135,7 @@ answer(const HaNode *node, HaEffects *fx, const HaMessage *m, HaMessageType type
 	r->refusal = why;
 	r->blocks = type == HA_MESSAGE_PREVOTE_R && !node->tail_seen ? HA_BLOCK_RECOVERING : 0;
 	r->position = told_position(node, m, why);
+	r->replay_lsn = incomplete(node) ? 0 : node->pg.replay_lsn;
 	if (ha_version_compare(node->hard.config.version, m->version) > 0)
 		r->config = &node->hard.config;
 	return r;
@@ -223,12 +224,12 @@ decide(HaNode *node, HaEffects *fx, const HaMessage *m)
 		answer(node, fx, m, HA_MESSAGE_VOTE_R, why);
 }
 
-/* Is there a receiver to stop, or replay to wait for, before the position can be measured? */
+/* Is there a receiver to stop, or replay or newer facts to wait for, before the position can be measured? */
 static bool
 must_stop_first(const HaNode *node)
 {
 	if (!ha_node_is_data(node) || node->pg.state == HA_PG_PRIMARY)
-		return false;
+		return node->outrun;
 	if (end_unknown_for_long(node))
 		return node->pg.receiving;
 	return node->pg.receiving || !node->pg.settled;
@@ -265,7 +266,7 @@ ha_voter_progress(HaNode *node, HaEffects *fx)
 	if (must_stop_first(node))
 	{
 		bool late = node->now.boot_us >= node->vote_until_us;
-		bool unknown = node->pg.receiving || node->pg.flush_lsn == 0;
+		bool unknown = node->outrun || node->pg.receiving || node->pg.flush_lsn == 0;
 
 		ha_node_wake(node, node->vote_until_us);
 		if (late && unknown)

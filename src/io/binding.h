@@ -4,7 +4,7 @@
  * The binding is a SHA-256 over the machine id, the real path of the state directory, and the inode number and
  * creation time of the state file. A copy by cp, tar, rsync or pg_basebackup, and a restored backup, have another
  * inode, machine or path. A restart, a reboot and an upgrade in place change none of these. Moving the directory does;
- * the member must then be adopted (pg_haops join --adopt).
+ * the operator must then say so (pg_haops relocate).
  *
  * A restored disk image or snapshot keeps all of them, and so does an old state written over the file itself. Only the
  * other members can notice that (R6).

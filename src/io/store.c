@@ -32,8 +32,8 @@ static const struct
 						 "make the server's user its owner and set its mode to 0600"},
 	[HA_STORE_BUSY] = {"another process has the state file open", "stop the member that runs on this directory first"},
 	[HA_STORE_FOREIGN] = {"the state file is a copy of another member's, or was moved here",
-						  "it does not vote and accepts no writes; remove the member with pg_haops leave, "
-						  "then run: pg_haops join --adopt"},
+						  "it takes no part; if it was moved, run pg_haops relocate; if it is a backup, remove the "
+						  "member with pg_haops leave, then run: pg_haops join --adopt"},
 	[HA_STORE_BROKEN] = {"the state file is damaged",
 						 "a member that lost its state joins anew with: pg_haops join --adopt"},
 	[HA_STORE_NEWER] = {"the state file was written by a newer release of pg_haops", "install that release"},
@@ -231,7 +231,7 @@ ha_store_create(HaStore *store, const char *directory, const HaHard *hard, const
 	return finish(store, &dir, error);
 }
 
-/* ---- Open, save, adopt ---- */
+/* ---- Open, save, relocate ---- */
 
 /* Makes both slots the same again, when a crash came between the two writes or one of them was lost. */
 static HaStoreError
@@ -325,7 +325,7 @@ goes_back(const HaHard *was, const HaHard *now)
 		!ha_uuid_equal(&was->incarnation, &now->incarnation) ||
 		(was->system_id != 0 && was->system_id != now->system_id))
 		return true;
-	if (now->term < was->term || now->run < was->run || now->election_timeout_ms < was->election_timeout_ms)
+	if (now->term < was->term || now->run < was->run)
 		return true;
 	if (now->term == was->term && was->voted_for != 0 && now->voted_for != was->voted_for)
 		return true;
@@ -346,19 +346,17 @@ ha_store_save(HaStore *store, const HaHard *hard)
 }
 
 HaStoreError
-ha_store_adopt(HaStore *store, const char *directory, HaId id, const HaUuid *incarnation, const HaStoreCalls *calls)
+ha_store_relocate(HaStore *store, const char *directory, const HaStoreCalls *calls)
 {
 	HaStateDir dir;
 	Slots slots;
-	HaHard heir;
+	HaHard hard;
 	HaPlace place;
 	bool own = false;
 	HaStoreError error;
 
 	begin(store, calls);
 	error = take(store, &dir, directory, &slots, &own);
-	if (error == HA_STORE_OK && ha_uuid_equal(&store->hard.incarnation, incarnation))
-		error = HA_STORE_IMPOSSIBLE;
 	if (error == HA_STORE_OK)
 		error = mend(store, &slots);
 	place = place_of(store, &dir);
@@ -367,14 +365,8 @@ ha_store_adopt(HaStore *store, const char *directory, HaId id, const HaUuid *inc
 	if (error != HA_STORE_OK)
 		return finish(store, &dir, error);
 
-	heir = store->hard;
-	heir.id = id;
-	heir.incarnation = *incarnation;
-	heir.voted_for = 0;
-	heir.run = 0;
-	heir.joined_term = 0;
-	heir.led_term = 0;
-	error = write_state(store, &heir);
+	hard = store->hard;
+	error = write_state(store, &hard);
 	if (error == HA_STORE_OK && store->calls->fdatasync(store->fd) != 0)
 		error = HA_STORE_FAILED;
 	return finish(store, &dir, error);

@@ -9,7 +9,7 @@
  *
  * Any error while saving is final (R4): the store is dead, every later save fails, and the process must stop
  * taking part and end; an fsync is never retried. A file that is missing, damaged in both slots, or a copy
- * (R2) is never replaced silently: the program's `join` gives the member a new life, by ha_store_adopt() or
+ * (R2) is never replaced silently: that takes a command of the program, and ha_store_relocate() or
  * ha_store_set_aside().
  *
  * The open file is locked: no two processes run one member. One thread; nothing here waits except for the
@@ -62,7 +62,7 @@ typedef struct HaStoreCalls
 
 typedef struct HaStore
 {
-	HaHard hard;   /* what the disk holds; changed by open, adopt and save only */
+	HaHard hard;   /* what the disk holds; changed by open, relocate and save only */
 	bool repaired; /* one slot could not be read when it was opened; worth a warning */
 	bool dead;
 
@@ -98,13 +98,8 @@ extern bool ha_store_busy(const char *directory);
  */
 extern HaStoreError ha_store_save(HaStore *store, const HaHard *hard);
 
-/*
- * Gives a state file, own or copied, a new life at this place and opens it: the member number `id` under the
- * new `incarnation`, with no vote, no run and no upstream. Term, election timeout, configuration and history are kept:
- * they may only be older than the truth, and the history is that of the WAL that was copied with it.
- */
-extern HaStoreError
-ha_store_adopt(HaStore *store, const char *directory, HaId id, const HaUuid *incarnation, const HaStoreCalls *calls);
+/* Binds a state file, own or copied, to this place, and opens it. What it says stays as it is. */
+extern HaStoreError ha_store_relocate(HaStore *store, const char *directory, const HaStoreCalls *calls);
 
 /* Moves a state file that nobody has open out of the way, to `state.old`, so that a new one can be made. */
 extern HaStoreError ha_store_set_aside(const char *directory);

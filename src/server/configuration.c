@@ -18,8 +18,8 @@
 #include "utils/timestamp.h"
 
 #define LIMIT_MS 10000
-#define AGAIN_US (60 * 1000 * HA_US_PER_MS) /* for errors in included files that nobody has reloaded */
-#define CONTAINS_ERRORS "contains errors"
+#define AGAIN_US (60 * 1000 * HA_US_PER_MS)	   /* for errors in included files that nobody has reloaded */
+#define AGAIN_BAD_US (3 * 1000 * HA_US_PER_MS) /* and for their mend */
 
 /* When the files changed last that are no includes. */
 static int64
@@ -43,7 +43,7 @@ static void
 begin(HaChild *child)
 {
 	char *config = psprintf("config_file=%s", ConfigFileName);
-	char *const argv[] = {my_exec_path, "-D", DataDir, "-c", config, "-C", "port", NULL};
+	char *const argv[] = {my_exec_path, "-D", DataDir, "-c", config, "-c", "lc_messages=C", "-C", "port", NULL};
 	char **environment;
 	int count = 0;
 
@@ -87,14 +87,13 @@ ha_configuration_lacks_orders(void)
 		ha_orders_number != (int) orders.number;
 }
 
-/* Anything else that went wrong says nothing about the files. */
+/* It ends with 1 for an error in the files, with 2 when one is missing. Anything else says nothing about them. */
 static void
 judge(HaChild *child)
 {
-	bool bad;
+	bool bad = child->exit_code == 1 || child->exit_code == 2;
 
 	child->output[Min(child->output_bytes, sizeof(child->output) - 1)] = '\0';
-	bad = child->exit_code != 0 && strstr(child->output, CONTAINS_ERRORS) != NULL;
 	if (!bad && child->exit_code != 0)
 		return;
 	if (!bad && ha_configuration_lacks_orders())
@@ -117,6 +116,7 @@ ha_configuration_look(bool reloaded)
 	static bool refused = false;
 	static HaUs tried_us = 0;
 	HaUs now_us = ha_clock_now().boot_us;
+	HaUs again_us = pg_atomic_read_u32(&ha_shmem->misconfigured) != 0 ? AGAIN_BAD_US : AGAIN_US;
 	int64 changed = changed_at();
 
 	/* ProcessConfigFile() sets PgReloadTime when it takes something over (15 to 19). */
@@ -128,7 +128,7 @@ ha_configuration_look(bool reloaded)
 			judge(&child);
 		return;
 	}
-	if (changed == tried && !refused && now_us - tried_us < AGAIN_US)
+	if (changed == tried && !refused && now_us - tried_us < again_us)
 		return;
 	tried_us = now_us;
 	tried = changed;

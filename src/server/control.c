@@ -13,6 +13,7 @@
 #include "drive/rejoin.h"
 #include "io/clock.h"
 #include "ops/members.h"
+#include "replication/walreceiver.h"
 #include "replication/walsender_private.h"
 #include "server/facts.h"
 #include "server/gate.h"
@@ -42,7 +43,7 @@ static HaUs conf_again_us;
 static HaUs receiver_again_us;
 static HaUs promote_again_us; /* 0 = no promotion under way */
 static HaTli promote_above;	  /* the timeline numbers up to this one are taken */
-static HaUs rejoin_us;		  /* when a standby whose last try failed stops to rejoin; 0 = none waits */
+static HaUs rejoin_us;		  /* when a server that had to put it off stops to rejoin; 0 = none waits */
 static HaUs stop_until_us;	  /* of a rejoin; 0 = none */
 static uint32_t rejoin_blocks;
 
@@ -241,10 +242,13 @@ pause_before_rejoin(HaComparison comparison)
 	return ha_rejoin_pause_us((unsigned) strtoul(text, NULL, 10));
 }
 
+/* Not with an error in the configuration files: the server would not start again, and the others may need its vote. */
 static void
 stop_to_rejoin(void)
 {
-	rejoin_us = 0;
+	rejoin_us = pg_atomic_read_u32(&ha_shmem->misconfigured) != 0 ? ha_clock_boot_us() + CONF_AGAIN_US : 0;
+	if (rejoin_us != 0)
+		return;
 	pg_memory_barrier();
 	pg_atomic_write_u32(&ha_shmem->rejoin_asked, 1);
 	if (ha_shmem->rejoin.lineage == HA_LINEAGE_STREAM)
@@ -320,18 +324,27 @@ ha_control_may_leave(HaUs now_us)
 	return true;
 }
 
+/*
+ * Without an upstream: only when the startup process can't start another one by older settings, or none that can log
+ * in. A startup process that reads no files learns its orders when a receiver has ended quickly (orders.h).
+ */
+static bool
+receiver_unwanted(void)
+{
+	bool read = ha_facts_orders_read(wanted.number);
+	bool misconfigured = pg_atomic_read_u32(&ha_shmem->misconfigured) != 0;
+
+	if (wanted.upstream != 0)
+		return misconfigured && !read && !WalRcv->ready_to_display; /* it is not connected */
+	return read || misconfigured || pg_atomic_read_u32(&ha_shmem->receivers_locked) != 0;
+}
+
 static HaUs
 stop_receiver(HaUs now_us)
 {
 	int pid = ha_facts_receiver_pid();
 
-	/*
-	 * Only when the startup process can't start another one by older settings, or none that can log in; or when it
-	 * learns the new ones only after that (orders.h).
-	 */
-	if (wanted.upstream != 0 || pid == 0 ||
-		!(ha_facts_orders_read(wanted.number) || pg_atomic_read_u32(&ha_shmem->receivers_locked) != 0 ||
-		  pg_atomic_read_u32(&ha_shmem->misconfigured) != 0))
+	if (pid == 0 || !receiver_unwanted())
 		return HA_US_NEVER;
 	if (now_us >= receiver_again_us)
 	{

@@ -43,22 +43,39 @@ ha_facts_receiver_pid(void)
 	return pid;
 }
 
-bool
-ha_facts_missed(const HaNode *node)
+/* How many of these members, but for this one and the leader, get the leader's WAL. */
+static uint32_t
+count_fed(const HaNode *node, HaSet members)
 {
-	const HaConfig *config = &node->hard.config;
-	HaSet others = ha_config_data_voters(config) & ~ha_set_of(node->hard.id) & ~ha_set_of(config->leader);
-	int needed = (int) Max(config->k_min, pg_atomic_read_u32(&ha_shmem->has_lag_limit));
+	HaSet others = members & ~ha_set_of(node->hard.id) & ~ha_set_of(node->hard.config.leader);
+	uint32_t count = 0;
 
 	for (uint32_t i = 0; i < node->summary_count; i++)
 	{
 		const HaSummary *other = &node->summary[i];
 
-		if (ha_set_has(others, other->id) && other->joined_term == node->hard.term && other->blocks == 0 &&
-			other->seen_ms <= node->times.election_timeout_ms)
-			needed--;
+		count += ha_set_has(others, other->id) && other->joined_term == node->hard.term &&
+			(other->blocks & ~HA_BLOCKS_DRAWBACK) == 0 && other->seen_ms <= node->times.election_timeout_ms;
 	}
-	return needed > 0 && (node->pg.no_wal || WalRcv->walRcvState == WALRCV_WAITING);
+	return count;
+}
+
+/* Commits need k_min members with data. A lag limit needs one that may lead, and so does a leader that may not. */
+bool
+ha_facts_missed(const HaNode *node)
+{
+	const HaConfig *config = &node->hard.config;
+	HaSet data = ha_config_data_voters(config);
+	HaSet heirs = 0;
+	bool heir_needed;
+
+	if (!node->pg.no_wal && WalRcv->walRcvState != WALRCV_WAITING)
+		return false;
+	for (HaSet s = data; s != 0; s &= s - 1)
+		heirs |= ha_config_may_lead(config, ha_set_first(s)) ? ha_set_of(ha_set_first(s)) : 0;
+	heir_needed = pg_atomic_read_u32(&ha_shmem->has_lag_limit) != 0 || !ha_set_has(heirs, config->leader);
+	return count_fed(node, data) < config->k_min ||
+		(heir_needed && ha_set_has(heirs, node->hard.id) && count_fed(node, heirs) == 0);
 }
 
 /*
@@ -100,9 +117,10 @@ startup_waits(const PGPROC *startup)
  * found that nothing follows (tail.h).
  */
 static bool
-read_to_the_end(bool dry)
+read_to_the_end(bool dry, uint32 orders_number)
 {
 	static bool told = false;
+	static uint32 told_number; /* by other orders in between a receiver may have come and gone unseen */
 	static uint32 reads_before;
 	static HaUs again_us = 0;
 	uint32 proc = pg_atomic_read_u32(&ha_shmem->startup_proc);
@@ -115,8 +133,9 @@ read_to_the_end(bool dry)
 		told = told && dry;
 		return false;
 	}
-	if (!told)
+	if (!told || told_number != orders_number)
 	{
+		told_number = orders_number;
 		reads_before = reads;
 		told = kill(startup->pid, SIGHUP) == 0;
 		return false;
@@ -268,7 +287,7 @@ read_standby(HaPg *pg, const HaOrders *orders, const HaNode *node)
 	pg->receiver_running = alive;
 	pg->receiving = alive || orders->upstream != 0 || !(in_force || locked);
 	pg_atomic_write_u32(&ha_shmem->orders_in_force, in_force);
-	at_end = read_to_the_end(!alive && in_force && (orders->upstream == 0 || orders->archive));
+	at_end = read_to_the_end(!alive && in_force && (orders->upstream == 0 || orders->archive), orders->number);
 	pg->settled = !pg->receiving && at_end;
 	pg_memory_barrier();
 	pg->flush_lsn = ha_standby_flushed(&node->hard.history);

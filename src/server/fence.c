@@ -391,10 +391,9 @@ is_kind(const Node *statement, TransactionStmtKind kind)
 }
 
 static void
-before_statement(const Node *statement)
+before_statement(Node *statement)
 {
-	if (IsA(statement, NotifyStmt))
-		ha_writes_rely(HA_RELIES_ON_LEASE); /* it takes its transaction number after the check */
+	ha_writes_look_at(statement);
 	/* There PostgreSQL refuses what can't be rolled back, and the transaction could go on after the error. */
 	if (IsTransactionBlock() || IsSubTransaction())
 		return;

@@ -213,6 +213,9 @@ look_at(const Node *statement)
 		case T_DropRoleStmt:
 			keep_roles(((const DropRoleStmt *) statement)->roles);
 			break;
+		case T_DropOwnedStmt:
+			keep_roles(((const DropOwnedStmt *) statement)->roles);
+			break;
 		case T_GrantStmt:
 			revoke_on_database((const GrantStmt *) statement);
 			break;

@@ -222,7 +222,7 @@ ha_holders_publish_blocked(const HaNode *node)
 	{
 		const HaSummary *summary = &node->summary[i];
 
-		blocked |= (summary->blocks & ~HA_BLOCK_LACKS_SLOT) != 0 ? ha_set_of(summary->id) : 0;
+		blocked |= (summary->blocks & ~HA_BLOCKS_DRAWBACK) != 0 ? ha_set_of(summary->id) : 0;
 		silent |= summary->seen_ms > node->times.election_timeout_ms ? ha_set_of(summary->id) : 0;
 	}
 	pg_atomic_write_u32(&ha_shmem->blocked, blocked);

@@ -258,6 +258,8 @@ replaceable(const HaEngine *engine)
 	static HaStatus status;
 
 	ha_engine_status(engine, &status);
+	for (uint32_t i = 0; i < status.summary_count; i++)
+		status.summary[i].blocks &= ~HA_BLOCKS_DRAWBACK;
 	return ha_readiness(&status, NULL) == HA_READINESS_READY;
 }
 

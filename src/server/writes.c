@@ -8,6 +8,7 @@
 #include "catalog/objectaccess.h"
 #include "catalog/pg_proc.h"
 #include "executor/executor.h"
+#include "tcop/utility.h"
 #include "utils/fmgroids.h"
 #include "utils/rel.h"
 
@@ -42,6 +43,18 @@ ha_writes_at_once(const Node *statement)
 	}
 }
 
+/* ALTER SYSTEM changes this server only, and has to work on one without the lease. */
+void
+ha_writes_look_at(Node *statement)
+{
+	if (IsA(statement, NotifyStmt))
+		ha_writes_rely(HA_RELIES_ON_LEASE); /* it takes its transaction number after the check */
+	else if (IsA(statement, CopyStmt) ?
+				 ((CopyStmt *) statement)->is_from :
+				 GetCommandLogLevel(statement) == LOGSTMT_DDL && !IsA(statement, AlterSystemStmt))
+		ha_writes_rely(HA_RELIES_ON_COMMITS);
+}
+
 /* Called when an expression is prepared, whether or not the function is called then. */
 static void
 object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, void *arg)
@@ -59,6 +72,7 @@ object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, 
 		case HA_OID_LOGICAL_EMIT_MESSAGE_BYTEA:
 		case F_PG_CREATE_RESTORE_POINT:
 		case F_PG_REPLICATION_ORIGIN_ADVANCE:
+		case F_PG_REPLICATION_ORIGIN_XACT_SETUP:
 			ha_writes_rely(HA_RELIES_ON_WAL);
 			break;
 		case F_PG_NOTIFY:

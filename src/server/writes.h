@@ -24,6 +24,9 @@ extern HaReliance ha_writes_reliance;
 /* Raises it, but not on a standby, where PostgreSQL refuses what writes. */
 extern void ha_writes_rely(HaReliance reliance);
 
+/* The same for a utility statement that is about to run: DROP ... IF EXISTS or GRANT may find its work done, too. */
+extern void ha_writes_look_at(Node *statement);
+
 /*
  * Does the statement change files or another server at once, before its transaction commits? A refused DROP DATABASE
  * would leave a database without files.

@@ -325,6 +325,16 @@ lose_state(SimWorld *w, SimHost *h)
 	h->out = true;
 }
 
+/* At once, or at the worst moment for a standby: when it has just left the end of its WAL. */
+static void
+keep_facts_old(SimWorld *w, SimHost *h)
+{
+	if (sim_chance(w, 500))
+		h->facts_at = w->now + timeouts(w, 1, 30);
+	else
+		h->facts_trap = timeouts(w, 1, 30);
+}
+
 static void
 strike_rest(SimWorld *w, SimFault fault)
 {
@@ -360,6 +370,7 @@ strike_rest(SimWorld *w, SimFault fault)
 			sim_worker_wake(w, h);
 			break;
 		case SIM_FAULT_PROMOTED_BY_HAND:
+			h->facts_at = h->facts_trap = 0; /* see "What is not claimed" in README.md */
 			sim_pg_promote(w, h, true);
 			break;
 		case SIM_FAULT_WISH:
@@ -373,6 +384,9 @@ strike_rest(SimWorld *w, SimFault fault)
 				sim_below(w, 3 * w->plan.election_timeout_ms);
 			h->times.heartbeat_interval_ms = h->times.election_timeout_ms / (3 + sim_below(w, 4));
 			h->node.times = h->times;
+			break;
+		case SIM_FAULT_FACTS_OLD:
+			keep_facts_old(w, h);
 			break;
 		case SIM_FAULT_BUSY_WAL:
 			if (!h->witness && h->pg.state == SIM_PG_PRIMARY)
@@ -426,7 +440,7 @@ release(SimWorld *w, SimHost *h)
 {
 	SimUs left = h->halted_until - w->now;
 
-	h->worker_until = h->slow_disk_until = 0;
+	h->worker_until = h->slow_disk_until = h->facts_at = h->facts_trap = 0;
 	h->disk_trap = SIM_DISK_WELL;
 	h->fence.stall_until = 0;
 	sim_fence_progress(w, h);

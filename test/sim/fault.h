@@ -40,6 +40,7 @@
 	X(WISH, "the operator wants something") \
 	X(STATE_LOST, "a member loses its state file") \
 	X(TIMEOUT_CHANGED, "a member's election timeout and heartbeat interval are changed") \
+	X(FACTS_OLD, "an ha worker is held up within one turn: it goes on by what it read of its server before") \
 	X(BUSY_WAL, "WAL is written that no client waits for") \
 	X(SNAPSHOT, "a machine is restored from an older snapshot")
 

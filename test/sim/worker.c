@@ -75,7 +75,14 @@ act(SimWorld *w, SimHost *h, const HaEffects *fx)
 		sim_worker_wake(w, h);
 	}
 	if (h->pg.stream.wanted != h->node.upstream && !h->witness)
+	{
 		sim_stream_want(w, h, h->node.upstream);
+		if (h->node.upstream != 0 && h->facts_trap != 0)
+		{
+			h->facts_at = w->now + h->facts_trap;
+			h->facts_trap = 0;
+		}
+	}
 	if (fx->acts & HA_ACT_REPLY)
 		sim_operator_reply(w, h, fx);
 	if (h->witness)
@@ -172,11 +179,11 @@ sim_worker_turn(SimWorld *w, SimHost *h, HaEvent *event)
 	bool told = false;
 
 	h->latch_at = SIM_NEVER;
-	if (!h->witness)
+	if (!h->witness && w->now >= h->facts_at)
 	{
 		HaPg facts = sim_pg_facts(w, h);
 
-		if (!facts_equal(&facts, &h->told))
+		if (!facts_equal(&facts, &h->node.pg) || (h->node.outrun && !ha_node_lease_valid(&h->node, own.now)))
 		{
 			h->told = facts;
 			own.kind = HA_EVENT_PG;
@@ -226,6 +233,7 @@ sim_worker_start(SimWorld *w, SimHost *h)
 	h->latch_at = SIM_NEVER;
 	h->runs++;
 	h->told = (HaPg){0};
+	h->facts_at = 0;
 	ha_node_start(&h->node, &h->durable, h->times, sim_clock_now(h, w->now), ha_prng_next(&w->prng), &h->fx);
 	sim_say(w, h, "the ha worker starts, run %llu", (unsigned long long) h->node.hard.run);
 	sim_check_started(w, h);

@@ -78,6 +78,8 @@ typedef struct SimHost
 	HaTimes times;
 	SimUs latch_at;	  /* something asked for a turn then, SIM_NEVER = nothing did */
 	HaPg told;		  /* facts as last given to the node */
+	SimUs facts_at;	  /* no newer ones are given before */
+	SimUs facts_trap; /* for so long none are given after it has ordered a receiver; 0 = no trap is set */
 	bool drain_asked; /* a gate was published and its DRAINED event is owed */
 	uint64_t drain_seq;
 

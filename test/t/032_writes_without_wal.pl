@@ -12,6 +12,7 @@ my $leader = $cluster->until_writable;
 my ($standby) = $cluster->others($leader);
 
 $cluster->sql($leader, 'CREATE TABLE t (i serial PRIMARY KEY); CREATE SEQUENCE s; CREATE UNLOGGED TABLE u (i serial)');
+$cluster->sql($leader, "SELECT pg_replication_origin_create('o')");
 
 # ---- The standby gets nothing ----
 
@@ -37,6 +38,18 @@ my $unlogged = $cluster->session($leader);
 $unlogged->begin('UPDATE parent SET i = 1');
 ok(eval { $unlogged->until_waiting('^Extension'); 1 }, 'so does one through a partitioned table');
 
+my @others = (
+	[ 'DDL that finds its work done', 'DROP TABLE IF EXISTS gone' ],
+	[ 'COPY that adds no row', "COPY t FROM PROGRAM 'true'" ],
+	[ 'the progress of a replication origin', "SELECT pg_replication_origin_session_setup('o'), "
+		  . "pg_replication_origin_xact_setup('1/1', now()), pg_current_xact_id()" ]);
+for my $case (@others)
+{
+	push @$case, $cluster->session($leader);
+	$case->[2]->begin($case->[1]);
+	ok(eval { $case->[2]->until_waiting('^Extension'); 1 }, "and $case->[0]");
+}
+
 $temporary->close;
 ok(eval { $cluster->until_true(sub { !$cluster->lives($temporary->pid) }, 'it has ended') },
 	'a session that ends with a temporary table waits for nobody');
@@ -47,7 +60,7 @@ $procedure->until_waiting('SyncRep');
 kill 'INT', $procedure->pid;
 
 kill 'CONT', $sender;
-$unlogged->finish;
+$_->finish for $unlogged, map { $_->[2] } @others;
 is($taker->finish, '2', 'both are answered');
 is($retry->error, '', 'when the standby has it');
 like($procedure->error, qr/canceling statement/, 'a cancel during the COMMIT of a procedure ends what follows');

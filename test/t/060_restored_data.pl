@@ -19,6 +19,13 @@ sub restore
 		$cluster->data($name), $backup);
 }
 
+sub force
+{
+	my @command = ('pg_haops', 'failover', '--force', '--yes-i-accept-loss', 'story', '--data', $cluster->data($_[0]));
+
+	return $cluster->until_true(sub { ($cluster->run(@command))[0] == 0 }, "$_[0] is forced");
+}
+
 $cluster->sql('n1', 'CREATE TABLE kept (i int)');
 $cluster->run_ok('pg_basebackup', '-D', $backup, '-h', $cluster->dir, '-p', $cluster->node('n1')->{port}, '-c', 'fast');
 $cluster->sql('n1', 'INSERT INTO kept VALUES (1)');
@@ -41,16 +48,31 @@ $cluster->power_off('n2');
 is($cluster->until_writable(20), 'n1', 'when it has caught up it can lead again');
 is($cluster->sql('n1', 'SELECT count(*) FROM kept'), 1, 'with that row, too');
 
-# Who wants the old data back says so.
+# S80: a snapshot of the whole machine sets the state back, too, and the file is the same as before.
+$cluster->start('n2');
+$cluster->until_synchronous('n2');
+$cluster->run_ok('pg_haops', 'pause', '--data', $cluster->data('n1'));
+$cluster->freeze('n1');
+$cluster->run_ok('cp', '-a', $cluster->data('n1'), "$backup.all");
+$cluster->thaw('n1');
+$cluster->sql('n1', 'INSERT INTO kept VALUES (2)');
+$cluster->power_off('n1');
+$cluster->run_ok('sh', '-c', 'rm -r "$0/pg_wal" && cp -a "$1"/. "$0"', $cluster->data('n1'), "$backup.all");
+$cluster->start('n1');
+$cluster->until_logged('n1', qr/"n2" holds WAL up to \S+ that this member wrote and no longer has/);
+$cluster->pass_time(3);
+is($cluster->leader, '', 'a leader that was set back is not elected while a member contradicts it');
 $cluster->stop('n1');
+force('n2');
+is($cluster->sql($cluster->until_writable(20, 'n2'), 'SELECT count(*) FROM kept'), 2, 'no row is lost');
+$cluster->start('n1');
+$cluster->run_ok('pg_haops', 'status', '--wait', 30, '--data', $cluster->data('n2'));
+
+# Who wants the old data back says so.
+$cluster->stop($_) for qw(n1 n2);
 restore('n1');
 $cluster->start('n1');
-$cluster->until_true(
-	sub {
-		my ($code) = $cluster->run('pg_haops', 'failover', '--force', '--yes-i-accept-loss', 'story', '--data',
-			$cluster->data('n1'));
-		return $code == 0;
-	}, 'it is forced');
+force('n1');
 is($cluster->sql($cluster->until_writable(20), 'SELECT count(*) FROM kept'), 0, 'an operator can make it lead');
 
 undef $cluster;

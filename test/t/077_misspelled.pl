@@ -13,7 +13,7 @@ sub edit { return $cluster->run_ok('sed', '-i', $_[1], $cluster->data($_[0]) . '
 
 sub misspell
 {
-	edit($_[0], '$a wrk_mem = 64MB');
+	edit($_[0], '$a ' . join('\n', map { "wrk_mem$_ = 64MB" } 1 .. 20));    # as from another release
 	return $cluster->until_logged($_[0], qr/its configuration files have errors/);
 }
 
@@ -24,6 +24,15 @@ misspell('n2');
 kill 'KILL', $cluster->ha_worker('n2');
 $cluster->until_logged('n2', qr/reinitializing.*started streaming/s);
 pass('it follows after a crash');
+
+$cluster->sql('n1', $_) for 'ALTER SYSTEM SET pre_auth_delay = 1', 'SELECT pg_reload_conf()';    # far away
+$cluster->run_ok('pg_haops', 'rotate-key', '--timeout', 60, '--data', $cluster->data('n1'));
+my $from = length $cluster->log_of('n2');
+$cluster->sql('n1', "SELECT pg_terminate_backend(pid) FROM pg_stat_replication WHERE application_name = 'n2'");
+$cluster->until_logged('n2', qr/started streaming/, $from);
+unlike(substr($cluster->log_of('n2'), $from), qr/reinitializing/, 'and with a new key, although logins are slow');
+$cluster->sql('n1', $_) for 'ALTER SYSTEM RESET pre_auth_delay', 'SELECT pg_reload_conf()';
+$cluster->until_synchronous(qw(n2 n3));
 
 $cluster->stop('n1');
 is($cluster->until_writable(15, qw(n2 n3)), 'n3', 'it votes for the other standby, whose commits it confirms');

@@ -24,7 +24,8 @@ is(log_in(), "1\n", 'a member logs in');
 
 for my $statement ('ALTER DATABASE postgres CONNECTION LIMIT 0', 'ALTER DATABASE postgres ALLOW_CONNECTIONS false',
 	'ALTER DATABASE postgres RENAME TO mine', 'DROP DATABASE postgres', 'ALTER ROLE haops_replicator RENAME TO mine',
-	'DROP ROLE haops_replicator', 'REVOKE CONNECT ON DATABASE postgres FROM PUBLIC, haops_replicator',
+	'DROP ROLE haops_replicator', 'DROP OWNED BY haops_replicator',
+	'REVOKE CONNECT ON DATABASE postgres FROM PUBLIC, haops_replicator',
 	'RESET SESSION AUTHORIZATION; ALTER ROLE haops_replicator NOLOGIN', 'GRANT haops_replicator TO bob')
 {
 	$cluster->run('psql', '-XAtq', '-h', $cluster->dir, '-p', $port, '-d', 'template1',

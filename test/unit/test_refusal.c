@@ -78,6 +78,8 @@ answer(HaMessageType type)
 
 	message.type = type;
 	fx = step(&node, (HaEvent){.kind = HA_EVENT_MESSAGE, .message = &message});
+	if (node.vote_pending) /* it had ordered a receiver, and looks again (R13) */
+		fx = step(&node, (HaEvent){.kind = HA_EVENT_PG, .pg = &pg});
 	for (uint32_t i = 0; i < fx.send_count; i++)
 	{
 		if (fx.send[i].message.type != type + 1)

@@ -140,7 +140,7 @@ test_missing(void **state)
 	assert_int_equal(open_it(), HA_STORE_MISSING);
 	assert_int_equal(store.fd, -1);
 	assert_int_equal(ha_store_peek(folder.path, &peeked), HA_STORE_MISSING);
-	assert_int_equal(ha_store_adopt(&store, folder.path, 2, &(HaUuid){{1}}, NULL), HA_STORE_MISSING);
+	assert_int_equal(ha_store_relocate(&store, folder.path, NULL), HA_STORE_MISSING);
 	assert_int_equal(ha_store_set_aside(folder.path), HA_STORE_MISSING);
 	assert_false(folder_has(state_file()));
 	assert_int_equal(ha_store_save(&store, &hard), HA_STORE_DEAD);
@@ -256,7 +256,7 @@ test_broken(void **state)
 	assert_int_equal(open_it(), HA_STORE_BROKEN);
 	assert_int_equal(ha_store_peek(folder.path, &peeked), HA_STORE_BROKEN);
 	assert_int_equal(peeked.id, 0);
-	assert_int_equal(ha_store_adopt(&store, folder.path, 5, &(HaUuid){{1}}, NULL), HA_STORE_BROKEN);
+	assert_int_equal(ha_store_relocate(&store, folder.path, NULL), HA_STORE_BROKEN);
 	assert_int_equal(ha_store_create(&store, folder.path, &hard, NULL), HA_STORE_EXISTS);
 	assert_int_equal(ha_store_set_aside(folder.path), HA_STORE_OK);
 	have_state();
@@ -291,7 +291,7 @@ test_newer_format(void **state)
 	folder_write(state_file(), bytes, sizeof(bytes), 0600);
 	assert_int_equal(open_it(), HA_STORE_NEWER);
 	assert_int_equal(ha_store_peek(folder.path, &hard), HA_STORE_NEWER);
-	assert_int_equal(ha_store_adopt(&store, folder.path, 5, &(HaUuid){{1}}, NULL), HA_STORE_NEWER);
+	assert_int_equal(ha_store_relocate(&store, folder.path, NULL), HA_STORE_NEWER);
 }
 
 /* ---- Saving ---- */
@@ -322,8 +322,6 @@ test_save_never_goes_back(void **state)
 	changed.voted_for = 0;
 	assert_goes_back(&changed);
 	changed.run--;
-	assert_goes_back(&changed);
-	changed.election_timeout_ms--;
 	assert_goes_back(&changed);
 	changed.config.version.number--;
 	assert_goes_back(&changed);

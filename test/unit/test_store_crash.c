@@ -237,12 +237,11 @@ test_created_is_durable(void **state)
 	}
 }
 
-/* An adoption that is cut short leaves the old life or the new one, and never the old vote under the new name. */
+/* A relocation that is cut short leaves the state whole, with its vote. */
 static void
-test_crash_at_every_edge_of_an_adoption(void **state)
+test_crash_at_every_edge_of_a_relocation(void **state)
 {
-	const HaUuid life = sample_uuid(0x77);
-	int adopted = 0;
+	int relocated = 0;
 
 	(void) state;
 	for (unsigned edge = 1; edge <= 6; edge++)
@@ -255,29 +254,20 @@ test_crash_at_every_edge_of_an_adoption(void **state)
 			assert_int_equal(create(), HA_STORE_OK);
 			ha_store_close(&store);
 			disk_accident(edge, (DiskAccident) (seed % DISK_ACCIDENTS));
-			done = ha_store_adopt(&store, folder.path, 9, &life, &disk_calls) == HA_STORE_OK;
+			done = ha_store_relocate(&store, folder.path, &disk_calls) == HA_STORE_OK;
 			if (done)
 				assert_true(disk_is_clean());
 			disk_power_cut();
 			disk_accident(0, DISK_ERROR);
 			assert_int_equal(open_it(), HA_STORE_OK);
-			if (ha_uuid_equal(&store.hard.incarnation, &life))
-			{
-				adopted++;
-				assert_int_equal(store.hard.id, 9);
-				assert_int_equal(store.hard.voted_for, 0);
-			}
-			else
-			{
-				assert_false(done);
-				assert_int_equal(store.hard.id, 2);
-				assert_int_equal(store.hard.voted_for, 1);
-			}
+			relocated += done;
+			assert_int_equal(store.hard.id, 2);
+			assert_int_equal(store.hard.voted_for, 1);
 			ha_store_close(&store);
 			assert_int_equal(ha_store_set_aside(folder.path), HA_STORE_OK);
 		}
 	}
-	assert_in_range(adopted, 100, 599);
+	assert_in_range(relocated, 100, 599);
 }
 
 /* Once both slots are on the disk, any one damaged byte costs nothing. */
@@ -372,7 +362,7 @@ main(void)
 		TEST(test_crash_at_every_edge_of_an_opening),
 		TEST(test_accident_at_every_edge_of_a_creation),
 		TEST(test_created_is_durable),
-		TEST(test_crash_at_every_edge_of_an_adoption),
+		TEST(test_crash_at_every_edge_of_a_relocation),
 		TEST(test_damage_at_rest),
 		TEST(test_damage_and_then_a_crash),
 		TEST(test_many_lives),

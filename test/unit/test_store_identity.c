@@ -68,7 +68,7 @@ test_locked(void **state)
 	(void) state;
 	assert_int_equal(ha_store_create(&store, folder.path, &hard, NULL), HA_STORE_OK);
 	assert_int_equal(ha_store_open(&second, folder.path, NULL), HA_STORE_BUSY);
-	assert_int_equal(ha_store_adopt(&second, folder.path, 2, &(HaUuid){{1}}, NULL), HA_STORE_BUSY);
+	assert_int_equal(ha_store_relocate(&second, folder.path, NULL), HA_STORE_BUSY);
 	assert_int_equal(ha_store_set_aside(folder.path), HA_STORE_BUSY);
 	assert_int_equal(ha_store_peek(folder.path, &peeked), HA_STORE_OK);
 	assert_int_equal(peeked.run, 12);
@@ -173,31 +173,26 @@ test_other_names_of_the_place(void **state)
 }
 
 static void
-test_adopt_a_copy(void **state)
+test_relocate(void **state)
 {
-	const HaUuid life = sample_uuid(0x77);
 	Folder other;
 
 	(void) state;
 	have_state();
 	folder_make(&other);
 	folder_copy(state_file(), folder_file(&other, HA_STORE_FILE));
-	assert_int_equal(ha_store_adopt(&store, other.path, 5, &hard.incarnation, NULL), HA_STORE_IMPOSSIBLE);
-	assert_int_equal(ha_store_adopt(&store, other.path, 0, &life, NULL), HA_STORE_IMPOSSIBLE);
 	assert_int_equal(ha_store_open(&store, other.path, NULL), HA_STORE_FOREIGN);
 
 	for (int round = 0; round < 2; round++)
 	{
 		if (round == 0)
-			assert_int_equal(ha_store_adopt(&store, other.path, 5, &life, NULL), HA_STORE_OK);
+			assert_int_equal(ha_store_relocate(&store, other.path, NULL), HA_STORE_OK);
 		else
 			assert_int_equal(ha_store_open(&store, other.path, NULL), HA_STORE_OK);
-		assert_int_equal(store.hard.id, 5);
-		assert_true(ha_uuid_equal(&store.hard.incarnation, &life));
-		assert_int_equal(store.hard.voted_for, 0);
-		assert_int_equal(store.hard.run, 0);
-		assert_int_equal(store.hard.joined_term, 0);
-		assert_int_equal(store.hard.led_term, 0);
+		assert_int_equal(store.hard.id, 2);
+		assert_true(ha_uuid_equal(&store.hard.incarnation, &hard.incarnation));
+		assert_int_equal(store.hard.voted_for, 1);
+		assert_int_equal(store.hard.run, hard.run);
 		assert_int_equal(store.hard.term, 7);
 		assert_int_equal(store.hard.election_timeout_ms, 3000);
 		assert_int_equal(store.hard.config.version.term, 7);
@@ -240,7 +235,7 @@ main(void)
 		TEST(test_copy_in_its_place_is_inert),
 		TEST(test_moved_directory_is_inert_until_it_is_back),
 		TEST(test_other_names_of_the_place),
-		TEST(test_adopt_a_copy),
+		TEST(test_relocate),
 		TEST(test_set_aside),
 	};
 
