@@ -187,7 +187,7 @@ ha_candidate_campaign(HaNode *node, HaEffects *fx, HaToken token)
 	ask(node, fx);
 }
 
-/* Has a voter replayed WAL of the last leader's term that this member lacks? */
+/* Does a voter hold whole records of the last leader's term that this member lacks? */
 static bool
 lacks_shown(const HaNode *node)
 {
@@ -208,7 +208,7 @@ has_data_quorum(const HaNode *node, bool with_leader)
 
 /*
  * A majority of the configured voters, and a data quorum (R15). A last leader that is content with less of its own WAL
- * than another member has replayed was set back, as by a snapshot of its machine, and vouches for nothing.
+ * than another member holds was set back, as by a snapshot of its machine, and vouches for nothing.
  */
 static bool
 won(const HaNode *node)
@@ -366,7 +366,7 @@ count_answer(HaNode *node, const HaMessage *m)
 }
 
 /*
- * Remembers how much of the last leader's WAL another voter has replayed, and tells when this member was that leader.
+ * Remembers how much of the last leader's WAL another voter holds, and tells when this member was that leader.
  * What the last leader shows itself may be of a term that it never opened (R12).
  */
 static void

@@ -113,7 +113,7 @@ typedef struct HaMessage
 	uint32_t election_timeout_ms;
 	HaVersion committed;
 	HaTerm joined_term; /* term whose WAL the sender may receive, after it compared histories (R33) */
-	HaLsn replay_lsn;
+	HaLsn replay_lsn;	/* of a voter: HaPg.whole_lsn */
 	uint32_t blocks;
 	bool primary;
 	bool stopping;			  /* the server is being stopped cleanly: its last WAL is still to come */

@@ -50,6 +50,7 @@ typedef struct HaPg
 	HaLsn flush_lsn;	   /* standby: end of the WAL received and flushed, 0 when no receiver has run since
 							* the start; primary: flushed */
 	HaLsn replay_lsn;	   /* standby: end of the last record replayed; primary: end of its recovery */
+	HaLsn whole_lsn;	   /* standby: end of a record that is flushed, replayed or not; 0 = none is known */
 	HaTli tli;			   /* standby: of the last record replayed; primary: of the WAL it writes */
 	HaLsn tli_start;	   /* where that timeline began, 0 = not known */
 	HaTli target_tli;	   /* a standby that wants WAL and gets none: the timeline that its recovery aims at, else 0 */
@@ -162,7 +163,7 @@ typedef struct HaNode
 	HaSet answered;	  /* the pre-vote, in whatever way */
 	HaSet ahead;	  /* those of them that refuse, and may hold more WAL */
 	HaSet vouched;	  /* those of them that hold no acknowledged commit which this member lacks (R15) */
-	HaPosition shown; /* the most that a voter was seen to have replayed of the last leader's term */
+	HaPosition shown; /* the most that a voter was seen to hold of the last leader's term */
 	HaToken token;
 	HaPosition claimed; /* position that the vote was asked with */
 	HaTerm term_seen;	/* highest term heard of: the next campaign uses a higher one */

@@ -72,13 +72,14 @@ gives_way(const HaNode *node, const HaMessage *m)
 }
 
 /*
- * R14: this member is being rewound or cloned, or its WAL ends before its data is consistent. It may have acknowledged
- * more than it can show, and can't lead with any of it.
+ * R14: this member is being rewound or cloned, or its WAL ends before its data is consistent, or earlier than it
+ * did. It may have acknowledged more than it can show, and can't lead with any of it.
  */
 static bool
 incomplete(const HaNode *node)
 {
-	return (node->pg.blocks & HA_BLOCK_INCONSISTENT) != 0 && node->pg.settled;
+	return (node->pg.blocks & HA_BLOCK_DATA_OLDER) != 0 ||
+		((node->pg.blocks & HA_BLOCK_INCONSISTENT) != 0 && node->pg.settled);
 }
 
 /* R14: after its start a delayed standby finds the end of its WAL only when the delay is over, which may take hours. */
@@ -92,7 +93,7 @@ end_unknown_for_long(const HaNode *node)
 static HaPosition
 told_position(const HaNode *node, const HaMessage *m, HaRefusal why)
 {
-	if (why == HA_REFUSAL_NONE && end_unknown_for_long(node))
+	if ((why == HA_REFUSAL_NONE && end_unknown_for_long(node)) || (node->pg.blocks & HA_BLOCK_DATA_OLDER))
 		return (HaPosition){0, 0};
 	if (!incomplete(node))
 		return ha_node_position(node);
@@ -135,7 +136,7 @@ answer(const HaNode *node, HaEffects *fx, const HaMessage *m, HaMessageType type
 	r->refusal = why;
 	r->blocks = type == HA_MESSAGE_PREVOTE_R && !node->tail_seen ? HA_BLOCK_RECOVERING : 0;
 	r->position = told_position(node, m, why);
-	r->replay_lsn = incomplete(node) ? 0 : node->pg.replay_lsn;
+	r->replay_lsn = incomplete(node) ? 0 : node->pg.whole_lsn;
 	if (ha_version_compare(node->hard.config.version, m->version) > 0)
 		r->config = &node->hard.config;
 	return r;

@@ -92,7 +92,8 @@ ha_marker_write(const char *state, const HaMarker *marker, HaFault *fault)
 	char text[FILE_BYTES_MAX];
 
 	ha_marker_text(marker, text, sizeof(text));
-	if (ha_files_path(path, state, HA_MARKER_FILE) && ha_watermark_remove(state) &&
+	if (ha_files_path(path, state, HA_MARKER_FILE) &&
+		(marker->phase == HA_MARKER_ALTERED || ha_watermark_remove(state)) &&
 		ha_files_write(path, text, strlen(text), 0600))
 		return true;
 	return ha_fault(fault, NULL, "the marker \"%s\" can't be written: %s", path, strerror(errno));

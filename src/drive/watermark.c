@@ -12,24 +12,25 @@
 #include "io/files.h"
 
 #define WATERMARK_FILE "watermark"
-#define DIGITS 16 /* always as many: it is written over in place, also on a full disk */
+#define FILE_BYTES 26 /* always as many: it is written over in place, also on a full disk */
 
-HaLsn
+HaWatermark
 ha_watermark_read(const char *state)
 {
 	char path[PATH_MAX];
-	char *text = ha_files_path(path, state, WATERMARK_FILE) ? ha_files_read(path, DIGITS + 1, NULL) : NULL;
-	char *end = NULL;
-	HaLsn lsn = text != NULL ? strtoull(text, &end, 16) : 0;
+	char *text = ha_files_path(path, state, WATERMARK_FILE) ? ha_files_read(path, FILE_BYTES, NULL) : NULL;
+	HaWatermark watermark;
+	int used = 0;
 
-	if (text != NULL && end != text + DIGITS)
-		lsn = 0;
+	if (text == NULL || sscanf(text, "%8" SCNx32 " %16" SCNx64 "\n%n", &watermark.tli, &watermark.lsn, &used) != 2 ||
+		used != FILE_BYTES)
+		watermark = (HaWatermark){0, 0};
 	free(text);
-	return lsn;
+	return watermark;
 }
 
 void
-ha_watermark_write(const char *state, HaLsn lsn)
+ha_watermark_write(const char *state, HaWatermark watermark)
 {
 	char path[PATH_MAX];
 	int fd = ha_files_path(path, state, WATERMARK_FILE) ?
@@ -38,7 +39,7 @@ ha_watermark_write(const char *state, HaLsn lsn)
 
 	if (fd < 0)
 		return;
-	dprintf(fd, "%0*" PRIX64 "\n", DIGITS, lsn);
+	dprintf(fd, "%08" PRIX32 " %016" PRIX64 "\n", watermark.tli, watermark.lsn);
 	close(fd);
 }
 

@@ -12,11 +12,24 @@
 
 #include "core/types.h"
 
-/* `state` is the state directory. */
-extern HaLsn ha_watermark_read(const char *state);
+/* The end of a record that is flushed. Timelines count first: their numbers only grow (R17). */
+typedef struct HaWatermark
+{
+	HaTli tli;
+	HaLsn lsn;
+} HaWatermark;
 
-/* `lsn` is the end of a record that is flushed. A failure leaves the one before. May wait for the disk. */
-extern void ha_watermark_write(const char *state, HaLsn lsn);
+static inline bool
+ha_watermark_below(HaWatermark a, HaWatermark b)
+{
+	return a.tli != b.tli ? a.tli < b.tli : a.lsn < b.lsn;
+}
+
+/* `state` is the state directory. */
+extern HaWatermark ha_watermark_read(const char *state);
+
+/* A failure leaves the one before. May wait for the disk. */
+extern void ha_watermark_write(const char *state, HaWatermark watermark);
 
 /* Before the WAL is shortened or replaced on purpose. Durable with the next flush of the directory; false with errno.
  */

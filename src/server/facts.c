@@ -246,6 +246,24 @@ read_drawbacks(HaPg *pg, const HaNode *node)
 }
 
 /*
+ * The end of a whole record that is flushed, as far on as is known. WAL is flushed and sent up to the end of a record
+ * or of a page (XLogFlush(), XLogSendPhysical(), 15 to 19). 099_torn_record.pl and 060_restored_data.pl watch it.
+ */
+static HaWatermark
+whole_end(void)
+{
+	HaWatermark replayed;
+	HaWatermark flushed;
+
+	replayed.lsn = GetXLogReplayRecPtr(&replayed.tli);
+	if (RecoveryInProgress())
+		flushed.lsn = GetWalRcvFlushRecPtr(NULL, &flushed.tli);
+	else
+		flushed.lsn = GetFlushRecPtr(&flushed.tli);
+	return flushed.lsn % XLOG_BLCKSZ != 0 && ha_watermark_below(replayed, flushed) ? flushed : replayed;
+}
+
+/*
  * R14: WAL that ends below the watermark is incomplete, until it reaches that or holds all that a leader had. That
  * leader has every acknowledged commit, and the WAL up to the watermark may be lost with an earlier one.
  */
@@ -253,23 +271,22 @@ static void
 compare_with_watermark(HaPg *pg, const HaNode *node)
 {
 	static bool said = false;
-	HaLsn watermark = pg_atomic_read_u64(&ha_shmem->watermark);
+	HaWatermark watermark = ha_shmem->watermark;
 	char text[HA_EVENT_TEXT_SIZE];
 
-	if (watermark == 0)
+	if (pg->state == HA_PG_PRIMARY || node->caught_up ||
+		!ha_watermark_below((HaWatermark){pg->tli, pg->replay_lsn}, watermark))
+		pg_atomic_write_u32(&ha_shmem->watermark_reached, 1);
+	if (pg_atomic_read_u32(&ha_shmem->watermark_reached) != 0)
 		return;
-	if (pg->state == HA_PG_PRIMARY || pg->replay_lsn >= watermark || node->caught_up)
-	{
-		pg_atomic_write_u64(&ha_shmem->watermark, 0);
-		return;
-	}
 	if (!pg->settled && !pg->receiver_running && !node->tail_seen)
 		return;
 	pg->blocks |= HA_BLOCK_INCONSISTENT | HA_BLOCK_DATA_OLDER;
 	if (said)
 		return;
-	snprintf(text, sizeof(text), "its data is older than it was: the WAL ends at %X/%X, and went to %X/%X before",
-			 LSN_FORMAT_ARGS(pg->replay_lsn), LSN_FORMAT_ARGS(watermark));
+	snprintf(text, sizeof(text),
+			 "its data is older than it was: the WAL ends at %X/%X on timeline %u, and went to %X/%X on timeline %u",
+			 LSN_FORMAT_ARGS(pg->replay_lsn), pg->tli, LSN_FORMAT_ARGS(watermark.lsn), watermark.tli);
 	said = ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_CRITICAL, text);
 }
 
@@ -291,6 +308,7 @@ read_standby(HaPg *pg, const HaOrders *orders, const HaNode *node)
 	pg->settled = !pg->receiving && at_end;
 	pg_memory_barrier();
 	pg->flush_lsn = ha_standby_flushed(&node->hard.history);
+	pg->whole_lsn = whole_end().lsn;
 	pg->gap = pg_atomic_read_u32(&ha_shmem->gap) != 0;
 	pg->replay_lsn = GetXLogReplayRecPtr(&pg->tli);
 	pg->state = is_consistent() ? HA_PG_STANDBY : HA_PG_STARTING;
@@ -320,31 +338,18 @@ read_primary(HaPg *pg)
 	pg->copies = ha_holders_copies();
 }
 
-/* A primary's flush may end in the midst of a record; so the end of one is noted when the flush has passed it. */
 void
 ha_facts_raise_watermark(void)
 {
-	static HaLsn written = 0;
-	static HaLsn next = 0;
+	static HaWatermark written = {0, 0};
+	HaWatermark now = whole_end();
 	char directory[MAXPGPATH];
-	HaLsn lsn = written;
 
-	if (pg_atomic_read_u64(&ha_shmem->watermark) != 0)
+	if (pg_atomic_read_u32(&ha_shmem->watermark_reached) == 0 || !ha_watermark_below(written, now))
 		return;
-	if (RecoveryInProgress())
-		lsn = GetXLogReplayRecPtr(NULL);
-	else if (GetFlushRecPtr(NULL) >= next)
-	{
-		lsn = next;
-		next = ha_gate_wal_end();
-		if (GetFlushRecPtr(NULL) >= next)
-			lsn = next;
-	}
-	if (lsn <= written)
-		return;
-	written = lsn;
+	written = now;
 	ha_guc_state_path(NULL, directory);
-	ha_watermark_write(directory, lsn);
+	ha_watermark_write(directory, now);
 }
 
 bool

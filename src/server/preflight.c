@@ -417,7 +417,7 @@ ha_preflight_before_recovery(void)
 	before_shmem_exit(copy_wish, (Datum) 0);
 	ha_guc_state_path(NULL, directory);
 	refuse_copy(directory);
-	pg_atomic_write_u64(&ha_shmem->watermark, ha_watermark_read(directory));
+	ha_shmem->watermark = ha_watermark_read(directory);
 
 	fd = open(STANDBY_SIGNAL_FILE, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, pg_file_create_mode);
 	if (fd < 0)

@@ -15,6 +15,7 @@
 #include "server/compat.h"
 
 #include "core/node.h"
+#include "drive/watermark.h"
 #include "ops/hook.h"
 #include "ops/lag.h"
 #include "port/atomics.h"
@@ -171,8 +172,9 @@ typedef struct HaShmem
 	pg_atomic_uint64 flush_wanted;	   /* the ha worker waits for WAL up to here to reach a standby */
 	pg_atomic_uint32 checkpoint_asked; /* grows; the maintenance worker asks for a checkpoint */
 
-	/* The watermark of before this start (drive/watermark.h); 0 when the ha worker has seen the WAL reach it. */
-	pg_atomic_uint64 watermark;
+	/* Of before this start, by the postmaster; and 1 when the ha worker has seen the WAL reach it. */
+	HaWatermark watermark;
+	pg_atomic_uint32 watermark_reached;
 
 	/* Written by the WAL receiver when it dies. */
 	HaBox receiver_error_box;

@@ -370,7 +370,6 @@ strike_rest(SimWorld *w, SimFault fault)
 			sim_worker_wake(w, h);
 			break;
 		case SIM_FAULT_PROMOTED_BY_HAND:
-			h->facts_at = h->facts_trap = 0; /* see "What is not claimed" in README.md */
 			sim_pg_promote(w, h, true);
 			break;
 		case SIM_FAULT_WISH:

@@ -69,6 +69,7 @@ sim_pg_facts(const SimWorld *w, SimHost *h)
 	facts.settled = (pg->state != SIM_PG_STARTING || pg->waiting) && caught_up;
 	facts.flush_lsn = pg->flush_known ? end->end + pg->partial : 0;
 	facts.replay_lsn = replayed->end;
+	facts.whole_lsn = pg->flush_known ? end->end : replayed->end;
 	facts.tli = replayed->tli;
 	facts.tli_start = replayed->tli_start;
 	return facts;

@@ -171,6 +171,18 @@ facts_equal(const HaPg *a, const HaPg *b)
 		a->tli == b->tli && a->tli_start == b->tli_start && a->target_tli == b->target_tli && a->blocks == b->blocks;
 }
 
+/* A real worker reads the facts in every turn; here only when that can matter. On promotions by hand see README.md. */
+static bool
+is_told(const SimWorld *w, const SimHost *h, const HaPg *facts, HaNow now)
+{
+	bool by_hand = (facts->promoting || facts->state == HA_PG_PRIMARY) && h->node.pg.state != HA_PG_PRIMARY &&
+		!ha_role_leads(h->node.role);
+
+	if (w->now < h->facts_at && !by_hand)
+		return false;
+	return !facts_equal(facts, &h->node.pg) || (h->node.outrun && !ha_node_lease_valid(&h->node, now));
+}
+
 void
 sim_worker_turn(SimWorld *w, SimHost *h, HaEvent *event)
 {
@@ -179,11 +191,11 @@ sim_worker_turn(SimWorld *w, SimHost *h, HaEvent *event)
 	bool told = false;
 
 	h->latch_at = SIM_NEVER;
-	if (!h->witness && w->now >= h->facts_at)
+	if (!h->witness)
 	{
 		HaPg facts = sim_pg_facts(w, h);
 
-		if (!facts_equal(&facts, &h->node.pg) || (h->node.outrun && !ha_node_lease_valid(&h->node, own.now)))
+		if (is_told(w, h, &facts, own.now))
 		{
 			h->told = facts;
 			own.kind = HA_EVENT_PG;

@@ -204,6 +204,29 @@ a_leader_with_a_lease_votes_for_nobody(void **state)
 	assert_int_equal(fx.send[0].message.refusal, HA_REFUSAL_LEADER_HEARD);
 }
 
+/* R13: it was held up after it had read its position, and commits were acknowledged until its lease ended. */
+static void
+a_leader_looks_again_before_it_votes(void **state)
+{
+	HaMessage m = answer_of_other();
+	HaPg pg = leader.pg;
+	HaEvent late = {.kind = HA_EVENT_MESSAGE, .now = leader.now, .message = &m};
+	HaEffects fx;
+
+	(void) state;
+	m.type = HA_MESSAGE_VOTE;
+	m.term++;
+	m.position = (HaPosition){leader.hard.term, pg.flush_lsn};
+	late.now.boot_us += leader.times.election_timeout_ms * HA_US_PER_MS;
+	late.now.mono_us += leader.times.election_timeout_ms * HA_US_PER_MS;
+	ha_step(&leader, &late, &fx);
+	assert_int_not_equal(leader.hard.voted_for, other);
+	pg.flush_lsn += 100;
+	fx = step((HaEvent){.kind = HA_EVENT_PG, .pg = &pg});
+	assert_int_equal(fx.send[0].message.type, HA_MESSAGE_VOTE_R);
+	assert_int_equal(fx.send[0].message.refusal, HA_REFUSAL_BEHIND);
+}
+
 /* R9: a member that has just joined has heard of no term; its configuration has. */
 static void
 a_new_member_supports_no_earlier_leader(void **state)
@@ -330,6 +353,7 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(a_leader_with_a_lease_votes_for_nobody, setup, teardown),
+		cmocka_unit_test_setup_teardown(a_leader_looks_again_before_it_votes, setup, teardown),
 		cmocka_unit_test_setup_teardown(a_member_counts_while_it_has_joined, setup, teardown),
 		cmocka_unit_test_setup_teardown(a_member_counts_while_its_flushes_do, setup, teardown),
 		cmocka_unit_test_setup_teardown(a_learner_votes_when_it_has_the_wal, setup, teardown),

@@ -1,6 +1,7 @@
 /*
  * test_set_back.c: a member whose past is not what it was, or no longer matters: a last leader whose machine was set
- * back to a snapshot (R15, S80), and an election timeout that was long once (R10).
+ * back to a snapshot (R15, S80), a restored standby (R14),
+ * and an election timeout that was long once (R10).
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -58,6 +59,24 @@ nor_does_a_standby_that_lags(void **state)
 	it_vouches_for_nothing(3, 0);
 }
 
+/* R14: it may have confirmed commits that the other standby lacks. */
+static void
+a_restored_standby_vouches_for_nothing(void **state)
+{
+	Town *town = town_new(3, 0, 1, NULL);
+	HaId leader = town_until_leader(town, 20000);
+	TownHouse *restored = &town->house[leader == 1 ? 2 : 1];
+
+	(void) state;
+	town_run(town, 5000);
+	town_kill(town, leader, false);
+	restored->pg.blocks = HA_BLOCK_INCONSISTENT | HA_BLOCK_DATA_OLDER;
+	assert_int_equal(town_until_leader(town, 60000), 0);
+	town_start(town, leader);
+	assert_int_not_equal(town_until_leader(town, 60000), 0);
+	town_free(town);
+}
+
 static void
 a_long_timeout_binds_only_until_it_is_over(void **state)
 {
@@ -83,6 +102,7 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {cmocka_unit_test(a_witness_does_not_elect_it),
 									   cmocka_unit_test(nor_does_a_standby_that_lags),
+									   cmocka_unit_test(a_restored_standby_vouches_for_nothing),
 									   cmocka_unit_test(a_long_timeout_binds_only_until_it_is_over)};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -32,6 +32,7 @@ show_lsn(TownHouse *house)
 	HaLsn lsn = town_lsn(house->wal_count);
 
 	house->pg.replay_lsn = house->pg.state == HA_PG_PRIMARY ? house->pg.replay_lsn : lsn;
+	house->pg.whole_lsn = house->pg.state == HA_PG_PRIMARY ? 0 : lsn;
 	if (house->pg.state == HA_PG_PRIMARY || house->pg.flush_lsn != 0)
 		house->pg.flush_lsn = lsn;
 }
