@@ -160,6 +160,19 @@ check_futile(HaReach *reach, const HaStatus *self, HaFault *fault)
 	return true;
 }
 
+/* Does the member that led answer, and may it lead again? Not with older data than it had. */
+static bool
+may_lead_again(HaReach *reach, const HaStatus *self, HaSet answered)
+{
+	const HaMember *leader = ha_config_member(&self->config, self->config.leader);
+	HaStatus status;
+	HaFault silent;
+
+	return leader != NULL && leader->id != self->id && ha_set_has(answered, leader->id) &&
+		!(ha_contact_member(&reach->contact, leader, &status, HA_CONTACT_ONE_US, &silent) &&
+		  (status.pg.blocks & HA_BLOCK_DATA_OLDER));
+}
+
 /*
  * A majority answers. Without a pause it elects by itself. Under a pause only the member that led can be elected (R29):
  * while that one answers, it is to lead again or to be stopped. No other one may hold more WAL than this member: with a
@@ -172,7 +185,7 @@ check_pause(HaReach *reach, const HaStatus *self, HaSet answered, const HaStatus
 
 	if (!self->config.paused)
 		return check_futile(reach, self, fault);
-	if (leader != self->id && ha_set_has(answered, leader))
+	if (may_lead_again(reach, self, answered))
 		return ha_fault(fault, "its log says what it waits for; if it can not lead any more, stop it",
 						"%s led when automatic failover was paused, and answers: it is to lead again",
 						ha_members_name(self, leader));
@@ -213,6 +226,10 @@ check_lost(HaReach *reach, const HaStatus *self, HaFault *fault)
 		return false;
 	if (!check_heard(reach, self, &answered, &furthest, fault))
 		return false;
+	if ((self->pg.blocks & HA_BLOCK_DATA_OLDER) && furthest.id != self->id)
+		return ha_fault(fault, "run this command there; or stop that member, if its commits are to be given up",
+						"the data of this member is older than it was, and %s holds more WAL",
+						ha_members_name(self, furthest.id));
 	return !ha_majority(answered & self->config.voters, self->config.voters) ||
 		check_pause(reach, self, answered, &furthest, fault);
 }

@@ -109,14 +109,6 @@ ha_candidate_delay(HaNode *node)
 	return rank(node) * heartbeat_us / 10 + ha_prng_below(&node->prng, (uint32_t) (heartbeat_us / 25));
 }
 
-void
-ha_candidate_compare_with_leader(HaNode *node)
-{
-	for (uint32_t i = 0; i < node->summary_count && !node->caught_up; i++)
-		node->caught_up = node->summary[i].id == node->leader &&
-			ha_position_compare(ha_node_held(node), node->summary[i].position) >= 0;
-}
-
 /* ---- Phases ---- */
 
 void
@@ -374,14 +366,15 @@ note_shown(HaNode *node, HaEffects *fx, const HaMessage *m)
 {
 	const HaConfig *config = &node->hard.config;
 	HaPosition shown = {m->position.wal_term, m->replay_lsn < m->position.lsn ? m->replay_lsn : m->position.lsn};
-	bool lacked = lacks_shown(node);
 
 	if (!ha_set_has(ha_config_data_voters(config) & ~ha_set_of(config->leader), m->from) ||
-		shown.wal_term != config->version.term || ha_position_compare(shown, node->shown) <= 0)
+		shown.wal_term != config->version.term || ha_position_compare(shown, node->shown) < 0)
 		return;
 	node->shown = shown;
-	if (!lacked && lacks_shown(node) && config->leader == node->hard.id && node->pg.settled)
-		ha_node_note(node, fx, HA_NOTE_SET_BACK, m->from)->lsn = shown.lsn;
+	if (node->set_back || !lacks_shown(node) || config->leader != node->hard.id || !node->pg.settled)
+		return;
+	node->set_back = true;
+	ha_node_note(node, fx, HA_NOTE_SET_BACK, m->from)->lsn = shown.lsn;
 }
 
 void

@@ -37,7 +37,4 @@ extern void ha_candidate_timeout_now(HaNode *node, HaEffects *fx, const HaMessag
 
 extern void ha_candidate_progress(HaNode *node, HaEffects *fx);
 
-/* Notes when this member holds all that the leader had by its last summary (R15). */
-extern void ha_candidate_compare_with_leader(HaNode *node);
-
 #endif

@@ -134,7 +134,7 @@ ha_follower_heartbeat(HaNode *node, HaEffects *fx, const HaMessage *m)
 		ha_node_adopt_config(node, fx, m->config);
 	if (node->role == HA_ROLE_HELD)
 		return;
-	ha_candidate_compare_with_leader(node); /* by the last summary, while the leader is the one that sent it */
+	ha_lineage_compare_with_leader(node); /* by the last summary, while the leader is the one that sent it */
 	node->leader = m->from;
 	node->timeout_until = ha_until_later(node->timeout_until,
 										 ha_until(node->now, (HaUs) m->election_timeout_ms * HA_US_PER_MS));
@@ -147,7 +147,7 @@ ha_follower_heartbeat(HaNode *node, HaEffects *fx, const HaMessage *m)
 		node->summary_count = m->summary_count;
 		for (uint32_t i = 0; i < m->summary_count; i++)
 			node->summary[i] = m->summary[i];
-		ha_candidate_compare_with_leader(node);
+		ha_lineage_compare_with_leader(node);
 		ha_round_take_seen(node, m);
 	}
 	tell_leader(node, fx, m->election_timeout_ms);

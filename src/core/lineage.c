@@ -74,3 +74,11 @@ ha_lineage_bound(const HaNode *node)
 	}
 	return (HaPosition){term + 1, 1};
 }
+
+void
+ha_lineage_compare_with_leader(HaNode *node)
+{
+	for (uint32_t i = 0; i < node->summary_count && !node->caught_up; i++)
+		node->caught_up = node->summary[i].id == node->leader &&
+			ha_position_compare(ha_node_held(node), node->summary[i].position) >= 0;
+}

@@ -39,4 +39,7 @@ extern bool ha_lineage_misled(const HaNode *node);
  */
 extern HaPosition ha_lineage_bound(const HaNode *node);
 
+/* Notes when this member holds all that the leader had by its last summary (R15). */
+extern void ha_lineage_compare_with_leader(HaNode *node);
+
 #endif

@@ -71,6 +71,7 @@ typedef struct HaToken
 #define HA_BLOCK_REJOIN_FAILED 0x80	 /* its last rejoin failed, and is tried again */
 #define HA_BLOCK_BEING_COPIED 0x100	 /* it is being cloned or rewound, or has left for that */
 #define HA_BLOCK_MISCONFIGURED 0x200 /* its server reads no configuration any more, and would not start again */
+#define HA_BLOCK_WENT_BACK 0x2000	 /* by the leader itself: it ignores the member (R6) */
 
 /* In the answer to a pre-vote only: it has not reached the end of its WAL since its start. */
 #define HA_BLOCK_RECOVERING 0x400

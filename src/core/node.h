@@ -75,6 +75,9 @@ typedef struct HaTimes
 	uint32_t heartbeat_interval_ms;
 } HaTimes;
 
+/* After so many messages in a row from an older run, the sender's state went back; its messages are not just late. */
+#define HA_STALE_MESSAGES_MAX 50
+
 /* What is known of one other member since this start. */
 typedef struct HaPeer
 {
@@ -164,6 +167,7 @@ typedef struct HaNode
 	HaSet ahead;	  /* those of them that refuse, and may hold more WAL */
 	HaSet vouched;	  /* those of them that hold no acknowledged commit which this member lacks (R15) */
 	HaPosition shown; /* the most that a voter was seen to hold of the last leader's term */
+	bool set_back;	  /* that was more than this member holds, which was that leader */
 	HaToken token;
 	HaPosition claimed; /* position that the vote was asked with */
 	HaTerm term_seen;	/* highest term heard of: the next campaign uses a higher one */

@@ -108,7 +108,8 @@ ha_round_take_seen(HaNode *node, const HaMessage *m)
 static uint32_t
 blocks_of(const HaNode *node, HaId id)
 {
-	uint32_t blocks = node->peer[id].blocks;
+	uint32_t blocks = node->peer[id].blocks |
+		(node->peer[id].stale_count >= HA_STALE_MESSAGES_MAX ? HA_BLOCK_WENT_BACK : 0);
 
 	if (ha_set_has(node->pg.copies, id))
 		return blocks | HA_BLOCK_BEING_COPIED;

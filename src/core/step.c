@@ -15,9 +15,6 @@
 #include "core/transfer.h"
 #include "core/voter.h"
 
-/* After so many messages in a row from an older run, the sender's state went back; its messages are not just late. */
-#define STALE_MESSAGES_MAX 50
-
 /* What only a member with data has to say: a witness never leads, whoever holds its key. */
 static bool
 needs_data(HaMessageType type)
@@ -60,8 +57,10 @@ message_counts(HaNode *node, HaEffects *fx, const HaMessage *m)
 	}
 	if (m->run < peer->run)
 	{
-		if (++peer->stale_count == STALE_MESSAGES_MAX)
+		if (++peer->stale_count == HA_STALE_MESSAGES_MAX)
 			ha_node_note(node, fx, HA_NOTE_WENT_BACK, m->from);
+		if (m->type == HA_MESSAGE_PREVOTE && node->role != HA_ROLE_HELD)
+			ha_voter_contradict(node, fx, m);
 		return false;
 	}
 	/* A pre-vote names the term that its candidate proposes, which no member has yet. */

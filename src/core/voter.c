@@ -168,7 +168,15 @@ ha_voter_prevote(HaNode *node, HaEffects *fx, const HaMessage *m)
 	answer(node, fx, m, HA_MESSAGE_PREVOTE_R, why)->term = why == HA_REFUSAL_TERM ? node->hard.term : m->term;
 }
 
-/* The same for a vote, which is given once in a term (R7). */
+void
+ha_voter_contradict(HaNode *node, HaEffects *fx, const HaMessage *m)
+{
+	if (node->refused_us == 0)
+		node->refused_us = node->now.boot_us;
+	answer(node, fx, m, HA_MESSAGE_PREVOTE_R, HA_REFUSAL_STRANGER)->term = m->term;
+}
+
+/* Why a vote is refused, which is given once in a term (R7). */
 static HaRefusal
 vote_refusal(const HaNode *node, const HaMessage *m)
 {

@@ -22,6 +22,10 @@
 #include "core/node_parts.h"
 
 extern void ha_voter_prevote(HaNode *node, HaEffects *fx, const HaMessage *m);
+
+/* Refuses the pre-vote of a member whose state went back (R6), so that it learns what this one holds (R15). */
+extern void ha_voter_contradict(HaNode *node, HaEffects *fx, const HaMessage *m);
+
 extern void ha_voter_vote(HaNode *node, HaEffects *fx, const HaMessage *m);
 extern void ha_voter_progress(HaNode *node, HaEffects *fx);
 

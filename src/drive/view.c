@@ -29,7 +29,8 @@ tell_own_blocks(const HaNode *node, HaStatus *status)
 	if (own == HA_MEMBERS_MAX)
 		return;
 	if (own == status->summary_count)
-		status->summary[status->summary_count++] = (HaSummary){.id = node->hard.id, .position = status->position};
+		status->summary[status->summary_count++] = (HaSummary){.id = node->hard.id};
+	status->summary[own].position = status->position;
 	status->summary[own].blocks |= node->pg.blocks;
 }
 

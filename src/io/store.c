@@ -14,6 +14,7 @@
 #include "io/store_parts.h"
 
 #define NEW_FILE HA_STORE_FILE ".new"
+#define RELOCATED_RUNS 1000 /* the others ignore the original, if it is started again (R6) */
 #define OLD_FILE HA_STORE_FILE ".old"
 
 static const struct
@@ -366,6 +367,7 @@ ha_store_relocate(HaStore *store, const char *directory, const HaStoreCalls *cal
 		return finish(store, &dir, error);
 
 	hard = store->hard;
+	hard.run += RELOCATED_RUNS;
 	error = write_state(store, &hard);
 	if (error == HA_STORE_OK && store->calls->fdatasync(store->fd) != 0)
 		error = HA_STORE_FAILED;

@@ -98,7 +98,7 @@ extern bool ha_store_busy(const char *directory);
  */
 extern HaStoreError ha_store_save(HaStore *store, const HaHard *hard);
 
-/* Binds a state file, own or copied, to this place, and opens it. What it says stays as it is. */
+/* Binds a state file, own or copied, to this place, and opens it. Only its number of starts jumps ahead. */
 extern HaStoreError ha_store_relocate(HaStore *store, const char *directory, const HaStoreCalls *calls);
 
 /* Moves a state file that nobody has open out of the way, to `state.old`, so that a new one can be made. */

@@ -51,7 +51,8 @@ state_of(const HaStatus *status, const HaMember *member, const HaSummary *summar
 static bool
 is_well(const HaMemberRow *row)
 {
-	return row->votes && (row->summary == NULL || !(row->summary->blocks & HA_BLOCK_MISCONFIGURED)) &&
+	return row->votes &&
+		(row->summary == NULL || !(row->summary->blocks & (HA_BLOCK_MISCONFIGURED | HA_BLOCK_NOT_IN_CHARGE))) &&
 		(strcmp(row->state, "leader") == 0 || strcmp(row->state, "voting") == 0 ||
 		 strcmp(row->state, "following") == 0);
 }
@@ -151,6 +152,8 @@ ha_members_reason(const HaSummary *summary, HaEventLog log)
 const char *
 ha_members_remedy(uint32_t blocks)
 {
+	if (blocks & HA_BLOCK_WENT_BACK)
+		return "remove it with pg_haops leave, and join it anew";
 	if (blocks & HA_BLOCK_NOT_IN_CHARGE)
 		return "let its postgresql.conf end with the lines of pg_haops, take synchronous_standby_names out of "
 			   "postgresql.auto.conf, and reload";
@@ -160,8 +163,8 @@ ha_members_remedy(uint32_t blocks)
 		return blocks & HA_BLOCK_REJOIN_FAILED ? "it tries again; pg_haops doctor there names the cause" :
 												 "wait; its log tells how far it is";
 	if (blocks & HA_BLOCK_DATA_OLDER)
-		return "it catches up when another member leads; to go on with the older data, run pg_haops failover --force "
-			   "there";
+		return "it catches up when another member leads; if none is elected, run pg_haops failover --force on the "
+			   "member with the most WAL";
 	if (blocks & HA_BLOCK_MISCONFIGURED)
 		return "mend that line; it needs no reload";
 	if (blocks & HA_BLOCK_PAUSED_REPLAY)
@@ -204,7 +207,8 @@ ha_members_next_block(uint32_t blocks, int *bit)
 									   "errors in its configuration files",
 									   "still recovering",
 									   "it lacks a replication slot of the leader",
-									   "its data is older than it was"};
+									   "its data is older than it was",
+									   "its state is older than it was, and it is ignored"};
 
 	for (; *bit < (int) (sizeof(name) / sizeof(name[0])); (*bit)++)
 	{

@@ -49,6 +49,12 @@ static uint32_t rejoin_blocks;
 
 /* ---- Settings ---- */
 
+static bool
+misconfigured(void)
+{
+	return pg_atomic_read_u32(&ha_shmem->misconfigured) != 0;
+}
+
 void
 ha_control_write_first(void)
 {
@@ -219,8 +225,8 @@ may_clone(void)
 {
 	static HaStatus status;
 
-	return pg_atomic_read_u32(&ha_shmem->auto_clone) != 0 && RecoveryInProgress() && ha_shmem_status(&status) &&
-		ha_members_spared(&status);
+	return pg_atomic_read_u32(&ha_shmem->auto_clone) != 0 && !misconfigured() && RecoveryInProgress() &&
+		ha_shmem_status(&status) && ha_members_spared(&status);
 }
 
 /* A standby serves reads while it waits for its next try; a primary must stop at once. */
@@ -246,7 +252,7 @@ pause_before_rejoin(HaComparison comparison)
 static void
 stop_to_rejoin(void)
 {
-	rejoin_us = pg_atomic_read_u32(&ha_shmem->misconfigured) != 0 ? ha_clock_boot_us() + CONF_AGAIN_US : 0;
+	rejoin_us = misconfigured() ? ha_clock_boot_us() + CONF_AGAIN_US : 0;
 	if (rejoin_us != 0)
 		return;
 	pg_memory_barrier();
@@ -332,11 +338,10 @@ static bool
 receiver_unwanted(void)
 {
 	bool read = ha_facts_orders_read(wanted.number);
-	bool misconfigured = pg_atomic_read_u32(&ha_shmem->misconfigured) != 0;
 
 	if (wanted.upstream != 0)
-		return misconfigured && !read && !WalRcv->ready_to_display; /* it is not connected */
-	return read || misconfigured || pg_atomic_read_u32(&ha_shmem->receivers_locked) != 0;
+		return misconfigured() && !read && !WalRcv->ready_to_display; /* it is not connected */
+	return read || misconfigured() || pg_atomic_read_u32(&ha_shmem->receivers_locked) != 0;
 }
 
 static HaUs
@@ -401,7 +406,7 @@ restart_to_campaign(const HaNode *node, HaUs now_us)
 	if (rejoin_blocks == 0 || !node->hard.config.rule.sync || !ha_until_over(node->timeout_until, node->now))
 		heard_us = now_us;
 	if (now_us - heard_us < LEADERLESS_TIMEOUTS * (HaUs) node->times.election_timeout_ms * HA_US_PER_MS ||
-		node->role != HA_ROLE_REJOINING || pg_atomic_read_u32(&ha_shmem->rejoin_asked) != 0)
+		node->role != HA_ROLE_REJOINING || misconfigured() || pg_atomic_read_u32(&ha_shmem->rejoin_asked) != 0)
 		return;
 	ha_shmem_log(HA_SEVERITY_WARNING, "the server restarts, to campaign: there is no leader to be copied");
 	ha_control_rejoin((HaComparison){HA_LINEAGE_STREAM, 0}, 0);

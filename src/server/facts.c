@@ -274,6 +274,8 @@ compare_with_watermark(HaPg *pg, const HaNode *node)
 	HaWatermark watermark = ha_shmem->watermark;
 	char text[HA_EVENT_TEXT_SIZE];
 
+	if (node->set_back && !node->caught_up) /* the watermark was set back, too; another member has told */
+		pg->blocks |= HA_BLOCK_INCONSISTENT | HA_BLOCK_DATA_OLDER;
 	if (pg->state == HA_PG_PRIMARY || node->caught_up ||
 		!ha_watermark_below((HaWatermark){pg->tli, pg->replay_lsn}, watermark))
 		pg_atomic_write_u32(&ha_shmem->watermark_reached, 1);
@@ -336,6 +338,7 @@ read_primary(HaPg *pg)
 	pg->state = HA_PG_PRIMARY;
 	pg->checkpointed = pg_atomic_read_u32(&ha_shmem->checkpoint_tli) == pg->tli;
 	pg->copies = ha_holders_copies();
+	pg->told_blocks = pg_atomic_read_u32(&ha_shmem->config_blocks) & HA_BLOCK_NOT_IN_CHARGE;
 }
 
 void

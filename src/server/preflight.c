@@ -56,6 +56,7 @@ bool ha_preflight_member = false;
 static char *arguments[ARGUMENTS_MAX + 1]; /* the postmaster's own */
 static int argument_count = 0;
 static Wish wish;
+static uint32 misconfigured = 0; /* kept over a restart of the backends, for which the files are not read */
 
 /* ---- The command line ---- */
 
@@ -200,9 +201,10 @@ take_wish(char lineage[16], HaId *leader)
 
 /* Shared memory is gone when the postmaster's last callbacks run. */
 static void
-copy_wish(int code, Datum arg)
+keep_from_shmem(int code, Datum arg)
 {
-	if (ha_shmem == NULL || pg_atomic_read_u32(&ha_shmem->rejoin_asked) == 0)
+	misconfigured = pg_atomic_read_u32(&ha_shmem->misconfigured);
+	if (pg_atomic_read_u32(&ha_shmem->rejoin_asked) == 0)
 		return;
 	wish.comparison = ha_shmem->rejoin;
 	wish.leader = ha_shmem->rejoin_leader;
@@ -414,9 +416,10 @@ ha_preflight_before_recovery(void)
 	wish.there = false;
 	if (!ha_preflight_member || IsUnderPostmaster)
 		return;
-	before_shmem_exit(copy_wish, (Datum) 0);
+	before_shmem_exit(keep_from_shmem, (Datum) 0);
 	ha_guc_state_path(NULL, directory);
 	refuse_copy(directory);
+	pg_atomic_write_u32(&ha_shmem->misconfigured, misconfigured);
 	ha_shmem->watermark = ha_watermark_read(directory);
 
 	fd = open(STANDBY_SIGNAL_FILE, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, pg_file_create_mode);

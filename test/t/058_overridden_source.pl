@@ -38,5 +38,10 @@ is($cluster->sql($leader, 'SELECT i FROM kept'), 1, 'one of them takes over');
 $cluster->until_streaming($leader eq 'n2' ? 'n3' : 'n2', $leader, 15);
 ok(!-e $asked, 'the other one follows it, and nobody has asked the archive');
 
+append($leader, 'postgresql.conf', "synchronous_standby_names = 'other'");
+my @status = ('pg_haops', 'status', '--data', $cluster->data($leader));
+ok($cluster->until_true(sub { ($cluster->run(@status))[1] =~ /^$leader: settings overridden/m }, 'status tells'),
+	'status names a leader whose commits wait for a stranger');
+
 undef $cluster;
 done_testing();

@@ -19,9 +19,12 @@ sub restore
 		$cluster->data($name), $backup);
 }
 
+sub status { return ($cluster->run('pg_haops', 'status', '--data', $cluster->data($_[0])))[1] }
+sub force_command { return (qw(pg_haops failover --force --yes-i-accept-loss story --data), $cluster->data($_[0])) }
+
 sub force
 {
-	my @command = ('pg_haops', 'failover', '--force', '--yes-i-accept-loss', 'story', '--data', $cluster->data($_[0]));
+	my @command = force_command(@_);
 
 	return $cluster->until_true(sub { ($cluster->run(@command))[0] == 0 }, "$_[0] is forced");
 }
@@ -36,8 +39,7 @@ $cluster->start('n1');
 $cluster->pass_time(5);
 is($cluster->leader, '', 'the witness does not elect it');
 like($cluster->log_of('n1'), qr/its data is older than it was/, 'the log says why');
-my (undef, $out) = $cluster->run('pg_haops', 'status', '--data', $cluster->data('n1'));
-like($out, qr/older than it was/, 'and so does status');
+like(status('n1'), qr/older than it was/, 'and so does status');
 
 $cluster->start('n2');
 is($cluster->until_writable(20), 'n2', 'the other node leads');
@@ -55,6 +57,13 @@ $cluster->run_ok('pg_haops', 'pause', '--data', $cluster->data('n1'));
 $cluster->freeze('n1');
 $cluster->run_ok('cp', '-a', $cluster->data('n1'), "$backup.all");
 $cluster->thaw('n1');
+for (1 .. 2)    # its number of starts will go back, too
+{
+	$cluster->stop('n1');
+	$cluster->start('n1');
+	$cluster->until_writable;
+}
+$cluster->until_synchronous('n2');
 $cluster->sql('n1', 'INSERT INTO kept VALUES (2)');
 $cluster->power_off('n1');
 $cluster->run_ok('sh', '-c', 'rm -r "$0/pg_wal" && cp -a "$1"/. "$0"', $cluster->data('n1'), "$backup.all");
@@ -62,11 +71,12 @@ $cluster->start('n1');
 $cluster->until_logged('n1', qr/"n2" holds WAL up to \S+ that this member wrote and no longer has/);
 $cluster->pass_time(3);
 is($cluster->leader, '', 'a leader that was set back is not elected while a member contradicts it');
-$cluster->stop('n1');
+like(status('n2'), qr/^n1: its data is older than it was\n.*--force on the member with the most WAL/m,
+	'status names the way out');
+like(($cluster->run(force_command('n1')))[2], qr/n2 holds more WAL/, 'which is not on that member');
 force('n2');
 is($cluster->sql($cluster->until_writable(20, 'n2'), 'SELECT count(*) FROM kept'), 2, 'no row is lost');
-$cluster->start('n1');
-$cluster->run_ok('pg_haops', 'status', '--wait', 30, '--data', $cluster->data('n2'));
+$cluster->until_true(sub { status('n2') =~ /^n1: .*ignored\n.*join it anew/m }, 'status says why it is not heard');
 
 # Who wants the old data back says so.
 $cluster->stop($_) for qw(n1 n2);

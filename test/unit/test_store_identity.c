@@ -192,7 +192,7 @@ test_relocate(void **state)
 		assert_int_equal(store.hard.id, 2);
 		assert_true(ha_uuid_equal(&store.hard.incarnation, &hard.incarnation));
 		assert_int_equal(store.hard.voted_for, 1);
-		assert_int_equal(store.hard.run, hard.run);
+		assert_true(store.hard.run > hard.run + 100);
 		assert_int_equal(store.hard.term, 7);
 		assert_int_equal(store.hard.election_timeout_ms, 3000);
 		assert_int_equal(store.hard.config.version.term, 7);
