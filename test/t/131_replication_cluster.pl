@@ -87,11 +87,14 @@ becomes($leader, row_of($other), $level, 'RP5 it has caught up');
 
 # ---- The middle loses its source ----
 
-my $conf = $cluster->data($middle) . '/postgresql.conf';
-open(my $out, '>>', $conf) or die $!;
-print $out "primary_conninfo = 'host=127.0.0.1 port=1 user=haops_replicator'\n";
-close $out;
-ask($middle, 'SELECT pg_reload_conf()');
+my $hba = $cluster->data($leader) . '/pg_hba.conf';
+$cluster->run_ok('sed', '-i', '1i host replication all all reject', $hba);
+ask($leader, 'SELECT pg_reload_conf()');
+$cluster->until_true(
+	sub {
+		ask($leader, "SELECT pg_terminate_backend(pid) FROM pg_stat_replication WHERE application_name = '$middle'");
+		return $cluster->log_of($middle) =~ /rejects replication connection/;
+	}, 'it is locked out');
 becomes($middle, row_of($middle, 'state, note'), qr/^no_receiver\|the WAL receiver ended with: .*connect/,
 	'RP2 cut off, and why');
 write_mb(3);
@@ -99,10 +102,8 @@ becomes($_, row_of($middle, "state, lag_bytes > 3000000, lag > '1 s'"), qr/^no_r
 	'RP2 cut off: what the leader writes counts all the same') for $leader, $middle;
 becomes($middle, row_of('outside', "state, lag_bytes > 3000000, lag > '1 s', upstream_lag_bytes"),
 	qr/^(?:streaming|catchup)\|t\|t\|0$/, 'RP7 so it does for the cascade, which is level with its source');
-open($out, '>>', $conf) or die $!;
-print $out "include '", $cluster->state_file($middle, 'server.conf'), "'\n";
-close $out;
-ask($middle, 'SELECT pg_reload_conf()');
+$cluster->run_ok('sed', '-i', '1d', $hba);
+ask($leader, 'SELECT pg_reload_conf()');
 becomes($leader, row_of($middle), $level, 'it follows again');
 
 # ---- Gone ----
