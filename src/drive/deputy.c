@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "drive/alone.h"
+#include "drive/watermark.h"
 #include "io/address.h"
 #include "io/files.h"
 
@@ -75,6 +76,8 @@ run(const HaLocal *local, HaStore *store, HaTeller teller)
 	if (engine == NULL || !ha_files_path(verdict, local->state, HA_LOCAL_NEEDS_CLONE) ||
 		!ha_files_path(failure, local->state, HA_LOCAL_REJOIN_FAILED))
 		on_fatal(&teller, fault.text);
+	if (ha_watermark_beyond(local->state, &store->hard.history))
+		pg.blocks |= HA_BLOCK_DATA_OLDER;
 	do
 	{
 		pg.told_blocks = ha_files_exists(verdict) ? HA_BLOCK_NEEDS_CLONE :

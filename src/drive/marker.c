@@ -8,7 +8,6 @@
 #include <unistd.h>
 
 #include "drive/marker.h"
-#include "drive/watermark.h"
 #include "io/files.h"
 
 #define FILE_BYTES_MAX 512
@@ -92,9 +91,7 @@ ha_marker_write(const char *state, const HaMarker *marker, HaFault *fault)
 	char text[FILE_BYTES_MAX];
 
 	ha_marker_text(marker, text, sizeof(text));
-	if (ha_files_path(path, state, HA_MARKER_FILE) &&
-		(marker->phase == HA_MARKER_ALTERED || ha_watermark_remove(state)) &&
-		ha_files_write(path, text, strlen(text), 0600))
+	if (ha_files_path(path, state, HA_MARKER_FILE) && ha_files_write(path, text, strlen(text), 0600))
 		return true;
 	return ha_fault(fault, NULL, "the marker \"%s\" can't be written: %s", path, strerror(errno));
 }

@@ -45,7 +45,6 @@ extern void ha_marker_text(const HaMarker *marker, char *text, size_t size);
 /* *there says whether there is one; a marker that can't be understood is a fault. */
 extern bool ha_marker_read(const char *state, HaMarker *marker, bool *there, HaFault *fault);
 
-/* After ALTERED the WAL may end earlier than it did: the watermark is removed. */
 extern bool ha_marker_write(const char *state, const HaMarker *marker, HaFault *fault);
 extern bool ha_marker_remove(const char *state, HaFault *fault);
 

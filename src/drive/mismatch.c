@@ -15,9 +15,10 @@
 
 #define ASK_LIMIT_US (10 * 1000 * HA_US_PER_MS)
 
-/* "on" or "off", then a line "OID LOCATION" for each tablespace. */
+/* "on" or "off" for two settings, then a line "OID LOCATION" for each tablespace. */
 #define QUESTION \
 	"SELECT current_setting('track_commit_timestamp') || chr(10) ||" \
+	" 'checksums ' || current_setting('data_checksums') || chr(10) ||" \
 	" string_agg(oid || ' ' || pg_tablespace_location(oid) || chr(10), '') FROM pg_tablespace"
 
 static bool
@@ -45,6 +46,17 @@ check_tablespaces(const char *directory, const char *leaders, HaFault *fault)
 	return ok;
 }
 
+static bool
+check_checksums(const HaHints *own, const char *leaders, HaFault *fault)
+{
+	HaControl control;
+
+	if (strstr(leaders, "\nchecksums on\n") == NULL)
+		return true;
+	return ha_pgdata_control(own->local->programs, own->directory, &control, fault) &&
+		(control.checksums || ha_fault_lasting(fault, NULL, "the leader has data checksums, and this member has none"));
+}
+
 static void
 hear_checkpoint(void *untracked, const char *line)
 {
@@ -64,7 +76,7 @@ ha_mismatch_check(const HaHints *own, const HaRewind *rewind, HaLsn checkpoint, 
 		ha_pgconn_ask(conninfo, password, QUESTION, answer, sizeof(answer), ASK_LIMIT_US, fault);
 
 	ha_mac_wipe(password, sizeof(password));
-	if (!ok || !check_tablespaces(own->directory, answer, fault) ||
+	if (!ok || !check_tablespaces(own->directory, answer, fault) || !check_checksums(own, answer, fault) ||
 		(strncmp(answer, "on", 2) == 0 &&
 		 !ha_waldump_follow(&dump, &own->hard->history, checkpoint, 0, "--limit=1", fault)))
 		return false;

@@ -20,6 +20,7 @@
 #include "drive/lengths.h"
 #include "drive/places.h"
 #include "drive/rejoin_parts.h"
+#include "drive/watermark.h"
 #include "io/files.h"
 #include "io/process.h"
 #include "ops/members.h"
@@ -88,6 +89,10 @@ ha_rejoin_mark(HaRejoin *r, HaMarkerMethod method, HaMarkerPhase phase)
 		r->marker.leader = r->leader.id;
 		r->marker.term = r->leader.term;
 	}
+	/* The WAL may end earlier from now on. A deputy needs the watermark until the history is the leader's. */
+	if (phase != HA_MARKER_ALTERED && !ha_watermark_beyond(r->local->state, &r->store.hard.history) &&
+		!ha_watermark_remove(r->local->state))
+		return ha_fault(r->fault, NULL, "the watermark can't be removed: %s", strerror(errno));
 	if (!ha_marker_write(r->local->state, &r->marker, r->fault))
 		return false;
 	r->marked = true;

@@ -29,6 +29,12 @@ ha_watermark_read(const char *state)
 	return watermark;
 }
 
+bool
+ha_watermark_beyond(const char *state, const HaHistory *history)
+{
+	return ha_watermark_read(state).tli > ha_history_tli_max(history);
+}
+
 void
 ha_watermark_write(const char *state, HaWatermark watermark)
 {

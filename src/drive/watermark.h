@@ -10,7 +10,7 @@
 #ifndef HA_DRIVE_WATERMARK_H
 #define HA_DRIVE_WATERMARK_H
 
-#include "core/types.h"
+#include "core/history.h"
 
 /* The end of a record that is flushed. Timelines count first: their numbers only grow (R17). */
 typedef struct HaWatermark
@@ -27,6 +27,12 @@ ha_watermark_below(HaWatermark a, HaWatermark b)
 
 /* `state` is the state directory. */
 extern HaWatermark ha_watermark_read(const char *state);
+
+/*
+ * Does it lie on a later timeline than the member's history has? That history was cut to fit older data then, and no
+ * longer tells in which term the member has confirmed commits.
+ */
+extern bool ha_watermark_beyond(const char *state, const HaHistory *history);
 
 /* A failure leaves the one before. May wait for the disk. */
 extern void ha_watermark_write(const char *state, HaWatermark watermark);

@@ -245,6 +245,12 @@ read_drawbacks(HaPg *pg, const HaNode *node)
 		pg->blocks |= drawbacks;
 }
 
+static HaWatermark
+higher(HaWatermark a, HaWatermark b)
+{
+	return ha_watermark_below(a, b) ? b : a;
+}
+
 /*
  * The end of a whole record that is flushed, as far on as is known. WAL is flushed and sent up to the end of a record
  * or of a page (XLogFlush(), XLogSendPhysical(), 15 to 19). 099_torn_record.pl and 060_restored_data.pl watch it.
@@ -252,15 +258,37 @@ read_drawbacks(HaPg *pg, const HaNode *node)
 static HaWatermark
 whole_end(void)
 {
+	static HaWatermark known = {0, 0};
+	static HaLsn next = 0; /* of a primary: the end of a record that the flush had not reached */
 	HaWatermark replayed;
 	HaWatermark flushed;
 
 	replayed.lsn = GetXLogReplayRecPtr(&replayed.tli);
+	known = higher(known, replayed);
 	if (RecoveryInProgress())
 		flushed.lsn = GetWalRcvFlushRecPtr(NULL, &flushed.tli);
 	else
+	{
 		flushed.lsn = GetFlushRecPtr(&flushed.tli);
-	return flushed.lsn % XLOG_BLCKSZ != 0 && ha_watermark_below(replayed, flushed) ? flushed : replayed;
+		if (flushed.lsn >= next)
+		{
+			known = next != 0 ? higher(known, (HaWatermark){flushed.tli, next}) : known;
+			next = ha_gate_wal_end();
+		}
+	}
+	if (flushed.lsn % XLOG_BLCKSZ != 0)
+		known = higher(known, flushed);
+	return known;
+}
+
+/* A later timeline is further only if it is the cluster's, or begins behind the watermark; not that of a copy. */
+static bool
+reaches(const HaPg *pg, const HaNode *node, HaWatermark watermark)
+{
+	if (pg->tli <= watermark.tli)
+		return !ha_watermark_below((HaWatermark){pg->tli, pg->replay_lsn}, watermark);
+	return pg->tli_start >= watermark.lsn ||
+		(pg->tli_start != 0 && ha_history_names(&node->hard.history, pg->tli, pg->tli_start));
 }
 
 /*
@@ -276,13 +304,12 @@ compare_with_watermark(HaPg *pg, const HaNode *node)
 
 	if (node->set_back && !node->caught_up) /* the watermark was set back, too; another member has told */
 		pg->blocks |= HA_BLOCK_INCONSISTENT | HA_BLOCK_DATA_OLDER;
-	if (pg->state == HA_PG_PRIMARY || node->caught_up ||
-		!ha_watermark_below((HaWatermark){pg->tli, pg->replay_lsn}, watermark))
+	if (pg->state == HA_PG_PRIMARY || node->caught_up || reaches(pg, node, watermark))
 		pg_atomic_write_u32(&ha_shmem->watermark_reached, 1);
 	if (pg_atomic_read_u32(&ha_shmem->watermark_reached) != 0)
 		return;
-	if (!pg->settled && !pg->receiver_running && !node->tail_seen)
-		return;
+	if ((!pg->settled && !pg->receiver_running && !node->tail_seen) || (pg->tli > watermark.tli && pg->tli_start == 0))
+		return; /* it is not known yet where the WAL ends, or where its timeline began */
 	pg->blocks |= HA_BLOCK_INCONSISTENT | HA_BLOCK_DATA_OLDER;
 	if (said)
 		return;

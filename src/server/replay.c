@@ -6,6 +6,7 @@
 #include "server/replay.h"
 
 #include <signal.h>
+#include <sys/stat.h>
 
 #include "access/transam.h"
 #include "access/xlogrecovery.h"
@@ -55,7 +56,11 @@ move_passfile(bool away)
 void
 ha_replay_begin(void)
 {
+	char path[MAXPGPATH];
+
 	(void) move_passfile(false); /* usually there is nothing to move */
+	ha_guc_state_path(HA_LOGIN_PASSFILE, path);
+	(void) chmod(path, S_IRUSR | S_IWUSR); /* libpq passes over one that a chmod -R has opened to the group */
 }
 
 /*

@@ -10,6 +10,7 @@
 
 #include "access/xlog_internal.h"
 #include "commands/tablespace.h"
+#include "common/relpath.h"
 #include "io/login.h"
 #include "server/monitor_ask.h"
 #include "server/shmem.h"
@@ -140,9 +141,30 @@ redo(XLogReaderState *record)
 		fsync_fname("pg_tblspc", true);
 }
 
+static void
+refuse_blank(void)
+{
+	DIR *links = AllocateDir("pg_tblspc");
+	const struct dirent *link;
+
+	while ((link = ReadDir(links, "pg_tblspc")) != NULL)
+	{
+		char *path = psprintf("pg_tblspc/%s/%s", link->d_name, TABLESPACE_VERSION_DIRECTORY);
+
+		if (strspn(link->d_name, "0123456789") == strlen(link->d_name) && access(path, F_OK) != 0)
+			ereport(FATAL,
+					(errcode_for_file_access(), errmsg("pg_haops: the tablespace in \"%s\" is not there: %m", path),
+					 errhint("Mount its volume, or run \"pg_haops rejoin --clone\". If the tablespace was dropped, "
+							 "remove the link.")));
+		pfree(path);
+	}
+	FreeDir(links);
+}
+
 void
 ha_tablespace_install(void)
 {
+	refuse_blank();
 	redo_usually = RmgrTable[RM_TBLSPC_ID].rm_redo;
 	RmgrTable[RM_TBLSPC_ID].rm_redo = redo;
 	prev_process_utility_hook = ProcessUtility_hook;

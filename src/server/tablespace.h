@@ -9,7 +9,10 @@
 #ifndef HA_SERVER_TABLESPACE_H
 #define HA_SERVER_TABLESPACE_H
 
-/* Once, in the postmaster. */
+/*
+ * Once, in the postmaster of a member, before it starts. Raises FATAL when a tablespace's directory is blank, as a
+ * volume that is not mounted: PostgreSQL only logs that, the member could be elected, and rewinds would copy the loss.
+ */
 extern void ha_tablespace_install(void);
 
 #endif

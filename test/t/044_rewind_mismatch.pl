@@ -46,6 +46,23 @@ clone();
 diverge('CREATE DATABASE d STRATEGY file_copy', 'SELECT 1', 'a database was moved or copied');
 clone();
 
+# Checksums are turned on one member at a time.
+sub restart_with
+{
+	my ($name, $checksums) = @_;
+
+	$cluster->stop($name);
+	$cluster->run('pg_checksums', '--no-sync', $checksums, '-D', $cluster->data($name));    # fails if they are so
+	return $cluster->start($name);
+}
+$cluster->run_ok('pg_haops', 'pause', '--data', $cluster->data($old));
+restart_with($new, '--enable');
+$cluster->sql($old, 'ALTER SYSTEM SET wal_log_hints = on');
+restart_with($old, '--disable');
+$cluster->run_ok('pg_haops', 'resume', '--data', $cluster->data($cluster->until_writable));
+diverge('CREATE TABLE u ()', 'SELECT 1', 'the leader has data checksums');
+clone();
+
 # One path, and another directory for each member.
 mkdir $cluster->data($_) . '/pgsql_tmp_space' for $old, $new;
 diverge(("CREATE TABLESPACE a LOCATION '/proc/self/cwd/pgsql_tmp_space'") x 2, 'the leader has another tablespace');

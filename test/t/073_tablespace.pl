@@ -47,6 +47,18 @@ for my $name ($first, $last)
 }
 pass('the standbys have the tablespace and go on');
 
+# S84
+$cluster->stop($last);
+rename "${disk}_$last/fast", "${disk}_$last/unmounted" or die $!;
+mkdir "${disk}_$last/fast";
+my $server = $cluster->begin_start($last);
+$cluster->until_true(sub { !$cluster->lives($server) }, 'it has ended');
+like($cluster->log_of($last), qr/FATAL:  pg_haops: the tablespace in \S+ is not there.*\n.*Mount its volume/,
+	'a member whose tablespace is blank does not start');
+$cluster->run_ok($cluster->inside($last, 'pg_haops', 'rejoin', '--clone', '--data', $cluster->data($last)));
+$cluster->start($last);
+is($cluster->sql($last, 'SELECT i FROM t'), 1, 'a clone fills it');
+
 $cluster->kill_postmaster($last);
 $cluster->sql($leader, 'DROP TABLE t');
 $cluster->sql($leader, 'DROP TABLESPACE fast');
