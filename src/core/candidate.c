@@ -4,6 +4,7 @@
 #include "core/candidate.h"
 
 #include "core/leadership.h"
+#include "core/lineage.h"
 #include "core/round.h"
 
 /* For so long a member with priority 0 leaves the campaigns to others, although none of them can win. */
@@ -179,14 +180,6 @@ ha_candidate_campaign(HaNode *node, HaEffects *fx, HaToken token)
 	ask(node, fx);
 }
 
-/* Does a voter hold whole records of the last leader's term that this member lacks? */
-static bool
-lacks_shown(const HaNode *node)
-{
-	return node->shown.wal_term == node->hard.config.version.term &&
-		ha_position_compare(node->shown, ha_node_position(node)) > 0;
-}
-
 /* Is there a data quorum among the data nodes that granted (R15), with or without the word of the last leader? */
 static bool
 has_data_quorum(const HaNode *node, bool with_leader)
@@ -208,7 +201,7 @@ won(const HaNode *node)
 	const HaConfig *config = &node->hard.config;
 
 	return ha_majority_joint(node->granted, config->voters, config->voters_previous) &&
-		has_data_quorum(node, !lacks_shown(node));
+		has_data_quorum(node, !ha_lineage_lacks_shown(node));
 }
 
 /* The other data voters, without a leader that this member has caught up with: no failover waits for that one. */
@@ -320,7 +313,7 @@ learn_config(HaNode *node, HaEffects *fx, const HaMessage *m)
 {
 	HaVersion before = node->hard.config.version;
 
-	if (m->config == NULL || ha_role_leads(node->role))
+	if (m->config == NULL || ha_role_leads(node->role) || ha_lineage_undecided(node))
 		return false;
 	ha_node_adopt_config(node, fx, m->config);
 	return ha_version_compare(node->hard.config.version, before) > 0;
@@ -368,10 +361,10 @@ note_shown(HaNode *node, HaEffects *fx, const HaMessage *m)
 	HaPosition shown = {m->position.wal_term, m->replay_lsn < m->position.lsn ? m->replay_lsn : m->position.lsn};
 
 	if (!ha_set_has(ha_config_data_voters(config) & ~ha_set_of(config->leader), m->from) ||
-		shown.wal_term != config->version.term || ha_position_compare(shown, node->shown) < 0)
+		!ha_history_has_term(&config->history, shown.wal_term) || ha_position_compare(shown, node->shown) < 0)
 		return;
 	node->shown = shown;
-	if (node->set_back || !lacks_shown(node) || config->leader != node->hard.id || !node->pg.settled)
+	if (node->set_back || !ha_lineage_lacks_shown(node) || config->leader != node->hard.id || !node->pg.settled)
 		return;
 	node->set_back = true;
 	ha_node_note(node, fx, HA_NOTE_SET_BACK, m->from)->lsn = shown.lsn;

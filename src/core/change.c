@@ -4,6 +4,7 @@
 #include "core/change.h"
 
 #include "core/leadership.h"
+#include "core/lineage.h"
 #include "core/round.h"
 #include "core/transfer.h"
 
@@ -265,7 +266,7 @@ force(HaNode *node, HaEffects *fx)
 	HaConfig *config = &node->hard.config;
 	HaTerm term = (node->hard.term > node->term_seen ? node->hard.term : node->term_seen) + FORCED_TERM_JUMP +
 		node->hard.id;
-	bool standby = node->pg.state == HA_PG_STANDBY && ha_node_is_data(node) && !ha_node_foreign(node);
+	bool standby = node->pg.state == HA_PG_STANDBY && ha_node_is_data(node);
 	bool free = ha_until_over(node->lockout_until, node->now) && ha_until_over(node->timeout_until, node->now);
 
 	/* The survivor led, and no majority answers it: it is asked again when it has restarted as a standby. */
@@ -273,6 +274,7 @@ force(HaNode *node, HaEffects *fx)
 		ha_leadership_end(node, fx, HA_TRIGGER_FORCED);
 	if ((node->role != HA_ROLE_FOLLOWER && node->role != HA_ROLE_CANDIDATE) || !standby || node->leader != 0 || !free)
 		return HA_ANSWER_NOT_READY;
+	ha_lineage_own_up(node, term - FORCED_TERM_JUMP / 2);
 	ha_node_adopt_term(node, fx, term);
 	node->hard.voted_for = node->hard.id;
 	node->term_seen = term;

@@ -82,3 +82,36 @@ ha_lineage_compare_with_leader(HaNode *node)
 		node->caught_up = node->summary[i].id == node->leader &&
 			ha_position_compare(ha_node_held(node), node->summary[i].position) >= 0;
 }
+
+bool
+ha_lineage_lacks_shown(const HaNode *node)
+{
+	const HaHistory *known = &node->hard.config.history;
+	HaPosition shown = node->shown;
+
+	/* A leader whose timeline is not in it may never have held all of the one before. */
+	if (!ha_history_has_term(known, node->hard.config.version.term) || !ha_history_has_term(known, shown.wal_term))
+		return false;
+	for (uint32_t i = 0; i < known->count; i++)
+	{
+		if (known->entry[i].term > shown.wal_term && known->entry[i].start < shown.lsn)
+			shown.lsn = known->entry[i].start;
+	}
+	return ha_position_compare(shown, ha_node_position(node)) > 0;
+}
+
+bool
+ha_lineage_undecided(const HaNode *node)
+{
+	const HaConfig *config = &node->hard.config;
+
+	return config->leader == node->hard.id && !ha_history_has_term(&node->hard.history, config->version.term) &&
+		(!node->tail_seen || (ha_node_foreign(node) && node->pg.tli_start == 0));
+}
+
+void
+ha_lineage_own_up(HaNode *node, HaTerm term)
+{
+	if (ha_node_foreign(node))
+		node->hard.history = (HaHistory){.count = 1, .entry = {{term, node->pg.tli, 0}}};
+}

@@ -42,4 +42,19 @@ extern HaPosition ha_lineage_bound(const HaNode *node);
 /* Notes when this member holds all that the leader had by its last summary (R15). */
 extern void ha_lineage_compare_with_leader(HaNode *node);
 
+/* R15: was a voter seen to hold whole records that the last leader had, and that this member lacks? */
+extern bool ha_lineage_lacks_shown(const HaNode *node);
+
+/*
+ * May ha_lineage_recover() still need the configuration that this member holds? Only that tells that a timeline was
+ * begun by its own election, so it must not be exchanged for a voter's newer one yet.
+ */
+extern bool ha_lineage_undecided(const HaNode *node);
+
+/*
+ * R42: a member that is forced takes its WAL as it is. Where its history does not name that WAL, nothing is known of
+ * its past: the history begins anew in `term`, which nobody else has, and all others need a clone.
+ */
+extern void ha_lineage_own_up(HaNode *node, HaTerm term);
+
 #endif

@@ -166,7 +166,7 @@ typedef struct HaNode
 	HaSet answered;	  /* the pre-vote, in whatever way */
 	HaSet ahead;	  /* those of them that refuse, and may hold more WAL */
 	HaSet vouched;	  /* those of them that hold no acknowledged commit which this member lacks (R15) */
-	HaPosition shown; /* the most that a voter was seen to hold of the last leader's term */
+	HaPosition shown; /* the most that a voter was seen to hold of the last leader's history */
 	bool set_back;	  /* that was more than this member holds, which was that leader */
 	HaToken token;
 	HaPosition claimed; /* position that the vote was asked with */

@@ -55,6 +55,10 @@ message_counts(HaNode *node, HaEffects *fx, const HaMessage *m)
 		memset(peer, 0, sizeof(*peer));
 		peer->incarnation = m->incarnation;
 	}
+	/* A majority has elected it all the same: to ignore it now would only cost the cluster this member. */
+	if (m->run < peer->run && m->type == HA_MESSAGE_HEARTBEAT && m->term > node->hard.term &&
+		peer->stale_count >= HA_STALE_MESSAGES_MAX)
+		peer->run = m->run;
 	if (m->run < peer->run)
 	{
 		if (++peer->stale_count == HA_STALE_MESSAGES_MAX)

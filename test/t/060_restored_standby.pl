@@ -57,5 +57,14 @@ $cluster->begin_start('n1');
 $cluster->until_streaming('n1', 'n2');
 commit_and_restore('n2', 'n1', 'a copy of the old leader from before its rewind');
 
+my $load = $cluster->session('n2');
+my $lsn = $cluster->sql('n2', "SELECT pg_current_wal_insert_lsn() - '0/0' + 500000");
+$load->begin(
+	'DO $$ BEGIN LOOP INSERT INTO other SELECT generate_series(1, 100); PERFORM pg_sleep(0.02); END LOOP; END $$');
+my $watermark = $cluster->state_file('n2', 'watermark');
+ok($cluster->until_true(sub { hex((split ' ', $cluster->run_ok('cat', $watermark))[1]) > $lsn }, 'it has risen', 15),
+	'the watermark rises while a long transaction is flushed page by page');
+kill 'TERM', $load->pid;
+
 undef $cluster;
 done_testing();

@@ -59,6 +59,35 @@ nor_does_a_standby_that_lags(void **state)
 	it_vouches_for_nothing(3, 0);
 }
 
+/* The standby has missed the last term, and shows WAL of the one before. */
+static void
+nor_when_it_has_led_again_since(void **state)
+{
+	Town *town = town_new(2, 1, 1, NULL);
+	HaId leader = town_until_leader(town, 20000);
+	HaId holder = 3 - leader;
+	uint32_t wal_count;
+	HaPg pg;
+
+	(void) state;
+	town_run(town, 5000);
+	wal_count = town->house[leader].wal_count;
+	pg = town->house[leader].pg;
+	assert_true(town_commit(town, leader, 500));
+	town_kill(town, holder, false);
+	town_kill(town, leader, false);
+	town_start(town, leader);
+	assert_int_equal(town_until_leader(town, 60000), leader);
+	town_kill(town, leader, false);
+	town->house[leader].wal_count = wal_count;
+	town->house[leader].pg = pg;
+	town_start(town, holder);
+	town->house[holder].pg.blocks = HA_BLOCK_NOT_IN_CHARGE;
+	town_start(town, leader);
+	assert_int_equal(town_until_leader(town, 60000), 0);
+	town_free(town);
+}
+
 /* R14: it may have confirmed commits that the other standby lacks. */
 static void
 a_restored_standby_vouches_for_nothing(void **state)
@@ -102,6 +131,7 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {cmocka_unit_test(a_witness_does_not_elect_it),
 									   cmocka_unit_test(nor_does_a_standby_that_lags),
+									   cmocka_unit_test(nor_when_it_has_led_again_since),
 									   cmocka_unit_test(a_restored_standby_vouches_for_nothing),
 									   cmocka_unit_test(a_long_timeout_binds_only_until_it_is_over)};
 
