@@ -28,16 +28,19 @@ sub go_back_to
 	return $cluster->sql($cluster->until_writable(20, 'n2'), 'SELECT count(*) FROM kept');
 }
 
-# So much that its recovery takes longer than the witness needs to answer.
-$cluster->sql('n1', 'CREATE TABLE kept (); CREATE TABLE filler AS SELECT generate_series(1, 300000)');
+$cluster->sql('n1', 'CREATE TABLE kept ()');
 back_up('n1', 'early');
-$cluster->until_true(sub { defined $cluster->sql_or_error('n2', 'TABLE kept') }, 'n2 has it');
+
+# So much WAL, and no checkpoint after it, that its recovery takes longer than the witness needs to answer.
+$cluster->sql('n1', 'CREATE TABLE filler AS SELECT generate_series(1, 300000)');
+$cluster->until_true(sub { defined $cluster->sql_or_error('n2', 'TABLE filler LIMIT 0') }, 'n2 has it');
+my $checkpointer = $cluster->sql('n2', "SELECT pid FROM pg_stat_activity WHERE backend_type = 'checkpointer'");
 my $worker = $cluster->ha_worker('n2');
 my ($history, $end) = ($cluster->data('n2') . '/pg_wal/00000003.history', time + 30);
 kill 'KILL', $cluster->pids('n1');
 1 until -e $history || time > $end;    # a moment before the promotion ends
-kill 'STOP', $worker;
-$cluster->until_logged('n2', qr/ready to accept connections/);
+kill 'STOP', $worker, $checkpointer;
+$cluster->until_logged('n2', qr/archive recovery complete.*ready to accept connections/s);
 $cluster->power_off('n2');
 $cluster->start('n1');
 $cluster->until_writable(20, 'n1');

@@ -24,14 +24,15 @@ is(log_in(), "1\n", 'a member logs in');
 
 for my $statement ('ALTER DATABASE postgres CONNECTION LIMIT 0', 'ALTER DATABASE postgres ALLOW_CONNECTIONS false',
 	'ALTER DATABASE postgres RENAME TO mine', 'DROP DATABASE postgres', 'ALTER ROLE haops_replicator RENAME TO mine',
-	'DROP ROLE haops_replicator', 'DROP OWNED BY haops_replicator',
-	'REVOKE CONNECT ON DATABASE postgres FROM PUBLIC, haops_replicator',
+	'DROP ROLE haops_replicator', 'REVOKE CONNECT ON DATABASE postgres FROM PUBLIC, haops_replicator',
 	'RESET SESSION AUTHORIZATION; ALTER ROLE haops_replicator NOLOGIN', 'GRANT haops_replicator TO bob')
 {
 	$cluster->run('psql', '-XAtq', '-h', $cluster->dir, '-p', $port, '-d', 'template1',
 		'-c', 'SET SESSION AUTHORIZATION bob', '-c', $statement);
 	is(log_in(), "1\n", $statement);
 }
+$cluster->sql_or_error('n1', 'DROP OWNED BY haops_replicator');
+like($cluster->{error}, qr/it stays as it is/, 'nobody takes the rights that a rewind needs by DROP OWNED');
 $cluster->sql_or_error('n1', "SET SESSION AUTHORIZATION bob; ALTER DATABASE postgres SET work_mem = '64kB'");
 like($cluster->{error}, qr/only a superuser gives it settings/, 'its owner sets nothing for the members');
 is($cluster->sql_or_error('n1', 'SET SESSION AUTHORIZATION bob; ALTER ROLE ALL IN DATABASE postgres SET work_mem = 64'),

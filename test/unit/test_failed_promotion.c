@@ -51,10 +51,45 @@ in_synchronous_mode(void **state)
 	another_one_leads(1);
 }
 
+/* S85: the witness tells it of a later leader before its recovery has come to the timeline that it began. */
+static void
+one_that_nobody_noted_is_its_own(void **state)
+{
+	Town *town = town_new(2, 1, 0, NULL);
+	HaId first = town_until_leader(town, 20000);
+	HaId second = 3 - first;
+	TownHouse *house = &town->house[second];
+	HaPg before;
+	HaPg after;
+
+	(void) state;
+	town_run(town, 5000);
+	before = house->pg;
+	house->never_primary = true;
+	town_kill(town, first, false);
+	for (int i = 0; i < 600 && house->node.role != HA_ROLE_PROMOTING; i++)
+		town_run(town, 100);
+	town_kill(town, second, false);
+	town_start(town, first);
+	assert_int_equal(town_until_leader(town, 60000), first);
+	town_kill(town, first, false);
+	town_run(town, 1000);
+
+	house->never_primary = false;
+	town_start(town, second);
+	after = house->pg;
+	house->pg = (HaPg){.state = HA_PG_STARTING, .tli = before.tli, .blocks = HA_BLOCK_INCONSISTENT};
+	town_run(town, 2000);
+	house->pg = after;
+	assert_int_equal(town_until_leader(town, 60000), second);
+	town_free(town);
+}
+
 int
 main(void)
 {
-	const struct CMUnitTest tests[] = {cmocka_unit_test(in_asynchronous_mode), cmocka_unit_test(in_synchronous_mode)};
+	const struct CMUnitTest tests[] = {cmocka_unit_test(in_asynchronous_mode), cmocka_unit_test(in_synchronous_mode),
+									   cmocka_unit_test(one_that_nobody_noted_is_its_own)};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
