@@ -254,8 +254,19 @@ append_entry(StringInfo record, HaSlotEntry *entry)
 	return true;
 }
 
-/* Through the gate, as a commit: WAL that a switchover does not wait for would cost a rewind. A stop writes more
- * anyway. */
+/* It may wait long for a standby that is being cloned from it, and that one may be the next leader. */
+static bool
+is_opening(void)
+{
+	static HaStatus status;
+
+	return ha_shmem_status(&status) && status.role == HA_ROLE_OPENING;
+}
+
+/*
+ * Through the gate, as a commit: WAL that a switchover does not wait for would cost a rewind. A stop writes more
+ * anyway.
+ */
 static bool
 may_write(void)
 {
@@ -263,7 +274,7 @@ may_write(void)
 
 	return (ha_gate_enter(HA_IN_FLIGHT_WRITING) && ha_gate_look(&view) == HA_GATE_OPEN) ||
 		(view.gate.silent ? pg_atomic_read_u32(&ha_shmem->last_slot_record) == LAST_ASKED :
-							ShutdownRequestPending && last.entry != NULL);
+							(ShutdownRequestPending && last.entry != NULL) || is_opening());
 }
 
 static bool

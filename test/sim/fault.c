@@ -460,6 +460,7 @@ release(SimWorld *w, SimHost *h)
 		if (h->timer[i] != SIM_NEVER && h->timer[i] > soon && i != SIM_TIMER_TURN)
 			sim_timer_set(h, (SimTimer) i, soon);
 	}
+	h->pg.down_for = 200 * SIM_MS; /* of a server that is ending just now */
 	h->pg.blocks = 0;
 	h->pg.paused_until = 0;
 	if (h->pg.settle_at > w->now && h->pg.settle_at != SIM_NEVER)

@@ -53,6 +53,7 @@ $cluster->until_true(sub {
 		$cluster->sql($leader, "CHECKPOINT; SELECT pg_replication_slot_advance('cdc', pg_current_wal_lsn())");
 		return slots($standby, 'cdc');
 	}, 'it is back');
+$cluster->until_true(sub { (program('status'))[0] == 0 }, 'status knows that');
 $cluster->sql_or_error($standby,
 	"SELECT pg_create_physical_replication_slot('local_' || i) FROM generate_series(1, 99) i");
 $cluster->sql($leader, "SELECT pg_create_physical_replication_slot('s9')");

@@ -14,11 +14,21 @@ my ($left) = $cluster->others($lost);
 sub program { return join('', ($cluster->run('pg_haops', @_, '--data', $cluster->data($left)))[ 1, 2 ]) }
 
 $cluster->sql($lost, $_) for 'CREATE EXTENSION pg_haops', 'SELECT haops.set_sync(1, 1)', 'CREATE TABLE t AS SELECT 1';
+$cluster->sql($lost, "SELECT pg_create_physical_replication_slot('kept', true)");
+$cluster->until_true(sub { $cluster->sql($left, "SELECT count(*) FROM pg_replication_slots WHERE slot_name = 'kept'") },
+	'the slot is copied');
 $cluster->power_off($lost);
 $cluster->until_true(sub { program('status') =~ /waits for synchronous standbys/ }, 'status says what it waits for');
 like(program(@$_), qr/join a standby.*set_sync\(1, 0\)/, "$_->[0] names the ways out")
   for ['status'], ['doctor'], [qw(failover --force --yes-i-accept-loss story)];
 like(program('leave', '--member', $lost, '--timeout', 5), qr/the leader refuses/, 'the only standby can not leave');
+
+# S50: a clone finds the users' slots only in WAL behind the checkpoint that it begins with.
+$cluster->sql($left, 'CHECKPOINT');
+my ($redo, $timeline) = split /\|/, $cluster->sql($left, 'SELECT redo_lsn, timeline_id FROM pg_control_checkpoint()');
+my @dump = ('pg_waldump', '-p', $cluster->data($left) . '/pg_wal', '-t', $timeline, '-s', $redo);
+ok($cluster->until_true(sub { ($cluster->run(@dump))[1] =~ /NOOP/ }, 'the slots are recorded', 15),
+	'a leader that waits writes its slots for a clone');
 
 $cluster->join_node('n3', $left);
 is($cluster->until_writable(undef, $left), $left, 'with a new node it takes writes');

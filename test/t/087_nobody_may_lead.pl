@@ -53,7 +53,7 @@ lose_leader($ahead, $behind);
 is($cluster->until_writable(20, $behind), $behind, 'a member that replays late lets the other one lead');
 
 $cluster->sql($ahead, 'ALTER SYSTEM RESET recovery_min_apply_delay');
-$cluster->sql($ahead, 'SELECT pg_reload_conf()');
+$cluster->sql_or_error($ahead, 'SELECT pg_reload_conf()');    # it may leave for its rewind at once
 my @standbys = all_back($behind);
 $cluster->sql($leader, "SELECT haops.set_priority('$_', 0)") for @standbys;
 $cluster->kill_postmaster($leader);
