@@ -117,6 +117,8 @@ clear(HaRejoin *r)
 {
 	if (!clear_copy(r, r->fault))
 		return false;
+	if (!ha_files_remove_tree(r->common_wal))
+		return ha_fault(r->fault, "remove it", "\"%s\" can't be removed: %s", r->common_wal, strerror(errno));
 	if (!ha_files_remove_tree(r->work))
 		return ha_fault(r->fault, "remove it", "\"%s\" can't be removed: %s", r->work, strerror(errno));
 	r->marked = r->marked && !ha_marker_remove(r->local->state, r->fault);
@@ -370,7 +372,8 @@ ha_rejoin_run(const HaLocal *local, const HaRejoinOrder *order, HaTeller teller,
 		return HA_REJOIN_FAILED;
 	/* On the data directory's own file system, wherever the state directory is. */
 	if (!ha_files_path(r.work, local->data, HA_LOCAL_STATE "/work") ||
-		!ha_files_path(r.clone, local->data, HA_LOCAL_STATE "/clone") || !open_member(&r))
+		!ha_files_path(r.clone, local->data, HA_LOCAL_STATE "/clone") ||
+		!ha_files_path(r.common_wal, local->data, HA_LOCAL_STATE "/common_wal") || !open_member(&r))
 		result = r.marked ? HA_REJOIN_FAILED : HA_REJOIN_START;
 	else
 	{

@@ -27,6 +27,7 @@ typedef struct HaRejoin
 	HaMarker marker;
 	char work[PATH_MAX];
 	char clone[PATH_MAX];
+	char common_wal[PATH_MAX];
 } HaRejoin;
 
 extern void ha_rejoin_tell(const HaRejoin *r, const char *format, ...) __attribute__((format(printf, 2, 3)));

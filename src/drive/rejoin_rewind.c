@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "drive/aside.h"
+#include "drive/common_wal.h"
 #include "drive/fetch.h"
 #include "drive/gap.h"
 #include "drive/hints.h"
@@ -214,16 +215,22 @@ empty_new_files(HaRejoin *r, const HaDivergence *d, HaLsn until)
 static bool
 rewind_once(HaRejoin *r)
 {
-	const HaRewind rewind = rewind_of(r);
+	HaRewind rewind = rewind_of(r);
+	HaCommonWal common = {.directory = r->work, .aside = r->common_wal};
 	HaDivergence divergence = {.copying = false};
 	unsigned tries = r->marker.tries;
-	bool prepared = tries == 0 && r->marker.leader == r->leader.id && r->marker.term == r->leader.term;
+	bool prepared = tries == 0 && r->control.segment_bytes != 0 && /* by this process */
+		r->marker.leader == r->leader.id && r->marker.term == r->leader.term;
 	HaLsn from = 0;
 	bool ok;
 
 	memset(r->fault, 0, sizeof(*r->fault));
-	if ((!prepared && !prepare_again(r, &rewind)) || !ask_source(r, &from))
+	if (!ha_common_wal_restore(&common, r->fault) || (!prepared && !prepare_again(r, &rewind)) || !ask_source(r, &from))
 		return false;
+	common.segment_bytes = r->control.segment_bytes;
+	ha_common_wal_keep(&common, &r->leader.config.history, r->marker.checkpoint);
+	rewind.has_wal_from = common.from;
+	rewind.has_wal_until = common.until;
 	r->marker.tries++;
 	ok = ha_rejoin_mark(r, HA_MARKER_REWIND, HA_MARKER_WORK) && ha_rewind_run(&rewind, r->work, &divergence, r->fault);
 	if (!ok && !divergence.copying)
@@ -231,7 +238,7 @@ rewind_once(HaRejoin *r)
 		r->marker.tries = tries; /* nothing was changed */
 		ha_rejoin_mark(r, HA_MARKER_REWIND, HA_MARKER_WORK);
 	}
-	return ok && mend_wal(r, &divergence) && fetch_rest(r, &rewind, from) &&
+	return ok && ha_common_wal_restore(&common, r->fault) && mend_wal(r, &divergence) && fetch_rest(r, &rewind, from) &&
 		copies_no_database(r, r->work, &r->leader.config.history, divergence.checkpoint, from) &&
 		empty_new_files(r, &divergence, from);
 }

@@ -325,7 +325,7 @@ run_pg_rewind(const HaRewind *rewind, const char *directory, const char *option,
 	char conninfo[HA_LOGIN_CONNINFO_SIZE];
 	char password[HA_LOGIN_ENVIRONMENT_SIZE] = "";
 	char receiver[HA_RECEIVER_SIZE];
-	char options[sizeof(OPTIONS) + 1 + HA_RECEIVER_SIZE];
+	char options[sizeof(OPTIONS) + HA_RECEIVER_SIZE + 96];
 	const char *const environment[] = {password, options, NULL};
 	/* Its own sync goes file by file, through the whole directory. */
 	const char *const argv[] = {program,  "--target-pgdata", directory, "--source-server",
@@ -340,7 +340,8 @@ run_pg_rewind(const HaRewind *rewind, const char *directory, const char *option,
 	bool ok;
 
 	ha_receiver_print(&rewind->receiver, receiver);
-	snprintf(options, sizeof(options), OPTIONS " %s", receiver);
+	snprintf(options, sizeof(options), OPTIONS " %s -c " HA_RECEIVER_WAL_SETTING "=%llu-%llu", receiver,
+			 (unsigned long long) rewind->has_wal_from, (unsigned long long) rewind->has_wal_until);
 	ok = ha_files_path(program, rewind->local->programs, "pg_rewind") && ha_login_environment(rewind->key, password) &&
 		ha_login_conninfo(rewind->key, rewind->leader, "pg_haops rejoin", conninfo) && ha_process_run(&job, &end);
 	ha_mac_wipe(password, sizeof(password));

@@ -14,6 +14,8 @@ typedef struct HaRewind
 	HaReceiver receiver;	/* which member that is */
 	const HaMember *leader; /* the source */
 	const HaKey *key;
+	HaLsn has_wal_from; /* the WAL between these two is not copied (drive/common_wal.h) */
+	HaLsn has_wal_until;
 	HaTeller teller;
 	bool (*go_on)(void *self); /* asked while pg_rewind runs (io/process.h) */
 	void *self;

@@ -14,6 +14,7 @@
 #include "server/consumers.h"
 #include "server/gate.h"
 #include "server/holders.h"
+#include "server/listing.h"
 #include "server/sessions.h"
 #include "server/shmem.h"
 #include "server/workers.h"
@@ -179,8 +180,10 @@ authenticated(Port *port, int status)
 	ha_workers_keep_encoding();
 	if (am_walsender)
 		refuse_unless_joined(port->cmdline_options);
-	if (ha_receiver_parse(port->cmdline_options, &receiver) && receiver.copies)
-		ha_holders_begin_copy(&receiver.incarnation);
+	if (!ha_receiver_parse(port->cmdline_options, &receiver) || !receiver.copies)
+		return;
+	ha_holders_begin_copy(&receiver.incarnation);
+	ha_listing_begin();
 }
 
 void

@@ -188,11 +188,14 @@ void
 ha_guc_define(void)
 {
 	static char *receiver; /* admission.c reads it, before it is a setting */
+	static char *common_wal;
+	const int hidden = GUC_NO_SHOW_ALL | GUC_NOT_IN_SAMPLE | GUC_DISALLOW_IN_FILE;
 
 	define_times();
 	define_limits();
 	define_places();
 	DefineCustomStringVariable(HA_RECEIVER_SETTING, "Which member asks for WAL; not to be set by people.", NULL,
-							   &receiver, "", PGC_BACKEND, GUC_NO_SHOW_ALL | GUC_NOT_IN_SAMPLE | GUC_DISALLOW_IN_FILE,
-							   NULL, NULL, NULL);
+							   &receiver, "", PGC_BACKEND, hidden, NULL, NULL, NULL);
+	DefineCustomStringVariable(HA_RECEIVER_WAL_SETTING, "The WAL that a rewind has; not to be set by people.", NULL,
+							   &common_wal, "", PGC_BACKEND, hidden, NULL, NULL, NULL);
 }

@@ -17,6 +17,9 @@
 #define HA_RECEIVER_SETTING "pg_haops.receiver"
 #define HA_RECEIVER_SIZE 96
 
+/* Of a rewind: <from>-<until>, the positions, in decimal, between which it has the WAL already (server/listing.h). */
+#define HA_RECEIVER_WAL_SETTING "pg_haops.common_wal"
+
 typedef struct HaReceiver
 {
 	HaTerm joined_term; /* whose leader's WAL it wants */
