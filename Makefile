@@ -28,8 +28,8 @@ DRIVE = alone answer aside ask clone common_wal contact deputy distrust durable 
 # Floor 5: the server, and the program. Floor 6: what SQL sees, C and SQL; API_SQL is the order of
 # installation.
 SERVER = acknowledge admission alert_book alert_claim alert_eval alert_page alert_part alert_results \
-	alert_rights alert_rule alert_runs archive configuration consumers control demands event_spool facts fence \
-	gate guard guc guc_monitor guc_sender holders hooks horizon identity init lagring limit listing monitor_ask \
+	alert_rights alert_rule alert_runs archive configuration consumers control demands event_spool extent facts \
+	fence gate guard guc guc_monitor guc_sender holders hooks horizon identity init lagring limit listing monitor_ask \
 	monitor_collect monitor_job monitor_query notifier orders preflight promotion publisher ranges receiver replay \
 	requests samples sender sender_channels sender_send sessions shmem slot_record slot_replay slots standby stops \
 	tablespace tail timelines turns watchdog words worker_alerts worker_ha worker_login worker_maintenance \

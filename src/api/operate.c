@@ -201,11 +201,11 @@ await_rule(const HaRequest *request)
 			break;
 		if (ha_clock_now().mono_us >= until_us)
 		{
-			ereport(
-				WARNING,
-				(errmsg("the new rule is not in force yet"),
-				 errdetail(
-					 "Too few members hold the present WAL. Commits wait for them, and the leader goes on trying.")));
+			ereport(WARNING,
+					(errmsg("the new rule is not in force yet"),
+					 errdetail(
+						 "Too few members hold the present WAL. Commits wait for them, and the leader goes on trying."
+						 " Until then a failover goes by the old rule.")));
 			break;
 		}
 		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, RULE_POLL_MS, PG_WAIT_EXTENSION);

@@ -12,6 +12,7 @@
 #include "cli/commands.h"
 #include "cli/launch.h"
 #include "cli/reach.h"
+#include "drive/gap.h"
 #include "drive/settings.h"
 #include "drive/setup.h"
 #include "io/files.h"
@@ -186,7 +187,7 @@ clone_job(Join *join)
 		.teller = ha_command_teller(),
 	};
 
-	memcpy(clone.mapping, given.mappings.item, sizeof(clone.mapping));
+	memcpy(clone.mapping, given.mappings.item, sizeof(given.mappings.item));
 	return clone;
 }
 
@@ -211,7 +212,8 @@ check_adopted(Join *join, HaFault *fault)
 		return ha_fault(fault, "let it follow the leader first, or join with an empty directory",
 						"\"%s\" is on timeline %u, the leader on %u", local->data,
 						ha_pgdata_control_tli(&join->control), ha_history_last(&join->leader.config.history)->tli);
-	return ha_settings_check(local, fault);
+	return ha_gap_check_foreign(local, &join->control, &join->leader, &join->contact.key, fault) &&
+		ha_settings_check(local, fault);
 }
 
 static bool
@@ -232,7 +234,8 @@ look(Join *join, HaFault *fault)
 		return false;
 	if (join->cluster[0] != '\0')
 		join->wishes.cluster = join->cluster;
-	return given.adopt ? check_adopted(join, fault) : ha_clone_check(&clone, fault);
+	return given.adopt ? check_adopted(join, fault) :
+						 ha_clone_list_tablespaces(&clone, fault) && ha_clone_check(&clone, fault);
 }
 
 /* ---- The cluster ---- */

@@ -129,12 +129,24 @@ ha_config_data_voters(const HaConfig *config)
 	return ha_config_data(config) & config->voters;
 }
 
+static bool
+has_priority(const HaConfig *config, HaSet members)
+{
+	for (uint32_t i = 0; i < config->member_count; i++)
+	{
+		if (ha_set_has(members, config->member[i].id) && config->member[i].priority > 0)
+			return true;
+	}
+	return false;
+}
+
 bool
 ha_config_may_lead(const HaConfig *config, HaId id)
 {
 	const HaMember *member = ha_config_member(config, id);
 
-	return member != NULL && member->priority > 0 && (member->flags & HA_MEMBER_DATA) && ha_set_has(config->voters, id);
+	return member != NULL && (member->flags & HA_MEMBER_DATA) && ha_set_has(config->voters, id) &&
+		(member->priority > 0 || (id == config->leader && !has_priority(config, ha_config_data_voters(config))));
 }
 
 bool

@@ -97,7 +97,10 @@ extern HaSet ha_config_members(const HaConfig *config);
 extern HaSet ha_config_data(const HaConfig *config);
 extern HaSet ha_config_data_voters(const HaConfig *config);
 
-/* True when the member may become leader by what the configuration says: a data voter with a priority (R18). */
+/*
+ * True when the member may become leader by what the configuration says: a data voter with a priority; or, when none
+ * has one, as after a forced failover, the one that led last (R18).
+ */
 extern bool ha_config_may_lead(const HaConfig *config, HaId id);
 
 /*

@@ -153,9 +153,8 @@ static bool
 takes_writes(const HaNode *node)
 {
 	const HaConfig *config = &node->hard.config;
-	const HaMember *self = ha_config_member(config, node->hard.id);
 
-	return config->paused || config->forced_term == node->hard.term || self == NULL || self->priority > 0;
+	return config->paused || config->forced_term == node->hard.term || ha_config_may_lead(config, node->hard.id);
 }
 
 /* Nobody takes writes meanwhile, so a member with a drawback is better than none. */

@@ -59,10 +59,11 @@ typedef struct HaToken
  */
 #define HA_BLOCK_PAUSED_REPLAY 0x01
 #define HA_BLOCK_APPLY_DELAY 0x02
-#define HA_BLOCK_INCONSISTENT 0x04	/* a backup or rewind is not finished: the data directory is incomplete */
-#define HA_BLOCK_NOT_IN_CHARGE 0x08 /* settings that the server needs are overridden elsewhere */
-#define HA_BLOCK_LACKS_SLOT 0x800	/* a user's replication slot would be lost if it led; only for a while */
-#define HA_BLOCK_DATA_OLDER 0x1000	/* why it is INCONSISTENT: its WAL ends earlier than before its start */
+#define HA_BLOCK_INCONSISTENT 0x04		 /* a backup or rewind is not finished: the data directory is incomplete */
+#define HA_BLOCK_NOT_IN_CHARGE 0x08		 /* settings that the server needs are overridden elsewhere */
+#define HA_BLOCK_LACKS_SLOT 0x800		 /* a user's replication slot would be lost if it led; only for a while */
+#define HA_BLOCK_DATA_OLDER 0x1000		 /* why it is INCONSISTENT: its WAL ends earlier than it did */
+#define HA_BLOCK_BLANK_TABLESPACE 0x4000 /* the volume of a tablespace has gone */
 
 /* For the leader only, never in HaPg.blocks. */
 #define HA_BLOCK_NO_WAL 0x10		 /* no WAL arrives from it */

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include <openssl/evp.h>
 
@@ -19,10 +20,11 @@
 #include "io/process.h"
 
 #define ASK_LIMIT_US (10 * 1000 * HA_US_PER_MS)
+#define SLOW_LIMIT_US (300 * 1000 * HA_US_PER_MS) /* for what takes longer with many files or a slow link */
 #define RUN_LIMIT_US ((HaUs) 72 * 3600 * 1000 * HA_US_PER_MS)
 #define SPARE_BYTES ((uint64_t) 256 * 1024 * 1024) /* for WAL that comes meanwhile */
 #define TELL_PERCENT 10
-#define ARGUMENTS_MAX (20 + 2 * HA_CLONE_MAPPINGS_MAX)
+#define ARGUMENTS_MAX (20 + 2 * HA_CLONE_TABLESPACES_MAX)
 
 void
 ha_clone_slot_name(const char *member, char slot[HA_NAME_SIZE + 16])
@@ -35,19 +37,24 @@ ha_clone_slot_name(const char *member, char slot[HA_NAME_SIZE + 16])
 /* ---- Questions to the leader ---- */
 
 static bool
-ask(const HaClone *clone, const char *sql, char *text, size_t size, HaFault *fault)
+ask_within(const HaClone *clone, const char *sql, char *text, size_t size, HaUs limit_us, HaFault *fault)
 {
 	char conninfo[HA_LOGIN_CONNINFO_SIZE];
 	char password[HA_LOGIN_PASSWORD_SIZE];
 	bool ok = ha_login_conninfo(clone->key, clone->leader, "pg_haops", conninfo) &&
-		ha_login_password(clone->key, password) &&
-		ha_pgconn_ask(conninfo, password, sql, text, size, ASK_LIMIT_US, fault);
+		ha_login_password(clone->key, password) && ha_pgconn_ask(conninfo, password, sql, text, size, limit_us, fault);
 
 	ha_mac_wipe(password, sizeof(password));
 	if (ok)
 		return true;
 	ha_login_hint(fault->text, clone->leader->sql_port, fault->hint, sizeof(fault->hint));
 	return ha_fault_prefix(fault, "the PostgreSQL of %s at %s: ", clone->leader->name, clone->leader->sql_host);
+}
+
+static bool
+ask(const HaClone *clone, const char *sql, char *text, size_t size, HaFault *fault)
+{
+	return ask_within(clone, sql, text, size, ASK_LIMIT_US, fault);
 }
 
 static bool
@@ -79,66 +86,89 @@ place_of(const HaClone *clone, const char *location)
 	return location;
 }
 
-static bool
-check_tablespaces(const HaClone *clone, HaFault *fault)
+bool
+ha_clone_list_tablespaces(HaClone *clone, HaFault *fault)
 {
-	char text[8192];
+	static char text[HA_CLONE_TABLESPACES_MAX * 256];
 	char *rest = text;
-	char *location;
+	bool ok = ask_within(clone,
+						 "SELECT pg_catalog.concat_ws(' ', oid, COALESCE(pg_catalog.pg_tablespace_size(oid), 0),"
+						 " pg_catalog.pg_tablespace_location(oid)) FROM pg_catalog.pg_tablespace",
+						 text, sizeof(text), SLOW_LIMIT_US, fault);
 
-	if (!ask(clone,
-			 "SELECT pg_catalog.pg_tablespace_location(oid) FROM pg_catalog.pg_tablespace "
-			 "WHERE pg_catalog.pg_tablespace_location(oid) <> ''",
-			 text, sizeof(text), fault))
-		return false;
-	while ((location = strsep(&rest, "\n")) != NULL)
+	for (clone->tablespace_count = 0; ok && rest != NULL; clone->tablespace_count++)
 	{
-		const char *place = place_of(clone, location);
+		HaCloneTablespace *tablespace = &clone->tablespace[clone->tablespace_count];
+		char *line = strsep(&rest, "\n");
 
-		if (place[0] == '/' && !ha_files_is_empty(place))
-			return ha_fault(fault, "put it elsewhere with --tablespace-mapping OLD=NEW",
-							"a tablespace of the leader would come to \"%s\", which is not empty", place);
+		if (clone->tablespace_count == HA_CLONE_TABLESPACES_MAX)
+			return ha_fault(fault, NULL, "more than %d tablespaces can't be copied", HA_CLONE_TABLESPACES_MAX);
+		tablespace->oid = (uint32_t) strtoul(line, &line, 10);
+		tablespace->bytes = strtoull(line, &line, 10);
+		tablespace->location = strncmp(line, " /", 2) == 0 ? line + 1 : NULL;
 	}
-	return true;
+	return ok;
 }
 
-static uint64_t
-space_for(const char *target)
+/* What the copy takes of each file system. */
+typedef struct Room
+{
+	int count;
+	dev_t device[HA_CLONE_TABLESPACES_MAX + 1];
+	uint64_t bytes[HA_CLONE_TABLESPACES_MAX + 1];
+} Room;
+
+static bool
+take_room(Room *room, const char *place, uint64_t bytes, HaFault *fault)
 {
 	char path[PATH_MAX];
+	struct stat about;
+	uint64_t have;
+	int i = 0;
 
-	snprintf(path, sizeof(path), "%s", target);
-	while (!ha_files_is_directory(path))
+	snprintf(path, sizeof(path), "%s", place);
+	while (stat(path, &about) != 0)
 	{
 		char *slash = strrchr(path, '/');
 
-		if (slash == NULL || slash == path)
-			return ha_files_space("/");
-		*slash = '\0';
+		if (slash == NULL || strcmp(path, "/") == 0)
+			return true;
+		slash[slash == path] = '\0';
 	}
-	return ha_files_space(path);
+	while (i < room->count && room->device[i] != about.st_dev)
+		i++;
+	room->count += i == room->count;
+	room->device[i] = about.st_dev;
+	room->bytes[i] += bytes;
+	have = ha_files_space(path);
+	return have == 0 || have >= room->bytes[i] ||
+		ha_fault(fault,
+				 "make room; a member without room for a second copy must leave, and join with empty directories",
+				 "the copy needs %llu MB, and there are only %llu MB for \"%s\"",
+				 (unsigned long long) (room->bytes[i] >> 20), (unsigned long long) (have >> 20), place);
 }
 
 static bool
-check_space(const HaClone *clone, HaFault *fault)
+check_tablespace(const HaClone *clone, const HaCloneTablespace *tablespace, Room *room, HaFault *fault)
 {
-	char text[64];
-	uint64_t need;
-	uint64_t have = space_for(clone->target);
+	const char *place = tablespace->location != NULL ? place_of(clone, tablespace->location) : NULL;
 
-	if (!ask(clone, "SELECT pg_catalog.sum(pg_catalog.pg_database_size(oid))::bigint FROM pg_catalog.pg_database", text,
-			 sizeof(text), fault))
-		return false;
-	need = strtoull(text, NULL, 10) + SPARE_BYTES;
-	return have == 0 || have >= need ||
-		ha_fault(fault, NULL, "the copy needs %llu MB, and there are only %llu MB for \"%s\"",
-				 (unsigned long long) (need >> 20), (unsigned long long) (have >> 20), clone->target);
+	if (place != NULL && !ha_files_is_empty(place))
+		return ha_fault(fault, "put it elsewhere with --tablespace-mapping OLD=NEW",
+						"a tablespace of the leader would come to \"%s\", which is not empty", place);
+	return take_room(room, place != NULL ? place : clone->target, tablespace->bytes, fault);
 }
 
 bool
 ha_clone_check(const HaClone *clone, HaFault *fault)
 {
-	return check_version(clone, fault) && check_tablespaces(clone, fault) && check_space(clone, fault);
+	Room room = {.count = 0};
+	bool ok = check_version(clone, fault) &&
+		take_room(&room, clone->wal != NULL ? clone->wal : clone->target, SPARE_BYTES, fault);
+
+	for (int i = 0; ok && i < clone->tablespace_count; i++)
+		ok = check_tablespace(clone, &clone->tablespace[i], &room, fault);
+	return ok;
 }
 
 bool
@@ -200,7 +230,7 @@ fetch_file(const HaClone *clone, const char *name, uint32_t size, HaFault *fault
 		snprintf(sql, sizeof(sql),
 				 "SELECT replace(encode(pg_read_binary_file('pg_wal/%.24s', %u, %d, true), 'base64'), chr(10), '')",
 				 name, at, PIECE_BYTES);
-		ok = ask(clone, sql, text, TEXT_BYTES, fault);
+		ok = ask_within(clone, sql, text, TEXT_BYTES, SLOW_LIMIT_US, fault);
 		wanted = ok && EVP_DecodeBlock(bytes + at, (unsigned char *) text, (int) strlen(text)) > 0;
 	}
 	if (ok && wanted && (!ha_files_write(done, "", 0, 0600) || !ha_files_write(path, bytes, size, 0600)))

@@ -13,7 +13,7 @@
 #include "io/pgdata.h"
 #include "wire/receiver.h"
 
-#define HA_CLONE_MAPPINGS_MAX 16
+#define HA_CLONE_TABLESPACES_MAX 256
 
 /* One sentence about what goes on; may be called often. */
 typedef struct HaTeller
@@ -21,6 +21,13 @@ typedef struct HaTeller
 	void (*tell)(void *self, const char *text);
 	void *self;
 } HaTeller;
+
+typedef struct HaCloneTablespace
+{
+	uint32_t oid;
+	uint64_t bytes;
+	const char *location; /* on the leader; NULL = in its data directory */
+} HaCloneTablespace;
 
 typedef struct HaClone
 {
@@ -32,13 +39,18 @@ typedef struct HaClone
 	const HaMember *leader;
 	const HaKey *key;
 	HaContact *contact; /* by which the copy learns that its source was replaced; may be NULL */
+	int tablespace_count;
+	HaCloneTablespace tablespace[HA_CLONE_TABLESPACES_MAX];
 	int mapping_count;
-	const char *mapping[HA_CLONE_MAPPINGS_MAX]; /* OLD=NEW, of tablespaces */
-	const char *wal;							/* where WAL is to lie; NULL = in the target */
+	const char *mapping[HA_CLONE_TABLESPACES_MAX]; /* OLD=NEW, of tablespaces */
+	const char *wal;							   /* where WAL is to lie; NULL = in the target */
 	HaTeller teller;
 } HaClone;
 
-/* Could it succeed? Changes nothing. */
+/* Asks the leader for clone->tablespace. The locations are valid until the next call. */
+extern bool ha_clone_list_tablespaces(HaClone *clone, HaFault *fault);
+
+/* Could it succeed, with the tablespaces that were listed? Changes nothing. */
 extern bool ha_clone_check(const HaClone *clone, HaFault *fault);
 
 /* What the leader's cluster_name is, empty or a valid name (core/config.h). */

@@ -155,12 +155,13 @@ bool
 ha_contact_tell_opening(const HaStatus *status, HaFault *fault)
 {
 	const HaMember *leader = ha_config_member(&status->config, status->id);
+	bool may_lead = ha_config_may_lead(&status->config, status->id);
 	char hint[sizeof(fault->hint)];
 
-	if (leader == NULL || (leader->priority > 0 && status->config.k_min == 0))
+	if (leader == NULL || (may_lead && status->config.k_min == 0))
 		return ha_fault(fault, "ask again in a moment", "the leader takes no writes yet");
 	/* It was elected because nobody else could be, to hand over what it holds (leader.c). */
-	if (leader->priority == 0)
+	if (!may_lead)
 	{
 		snprintf(hint, sizeof(hint),
 				 "mend the other members, or let it lead: SELECT haops.set_priority('%s', 100) there", leader->name);

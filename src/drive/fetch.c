@@ -3,13 +3,13 @@
  */
 #include <dirent.h>
 #include <errno.h>
-#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "drive/fetch.h"
+#include "drive/gap.h"
 #include "drive/waldump.h"
 #include "io/files.h"
 #include "io/login.h"
@@ -21,20 +21,18 @@
 #define ARRIVALS "pg_wal/arrivals"
 
 #define ASK_LIMIT_US (10 * 1000 * HA_US_PER_MS)
-#define RUN_LIMIT_US ((HaUs) 300 * 1000 * HA_US_PER_MS) /* what stands still is begun again */
+#define RUN_LIMIT_US ((HaUs) 300 * 1000 * HA_US_PER_MS) /* then it goes on by a new connection */
 
 /*
  * pg_receivewal goes on after the last whole segment that it finds, and knows one by its size. So it finds an empty one
  * before the segment of `from`.
  */
 static bool
-lay_out(const char *arrivals, const HaControl *control, HaLsn from, char first[32], HaFault *fault)
+lay_out(const char *arrivals, const HaControl *control, HaLsn from, char first[HA_WALDUMP_NAME_SIZE], HaFault *fault)
 {
-	uint64_t per_id = UINT64_C(0x100000000) / control->segment_bytes;
-	uint64_t segment = from / control->segment_bytes - 1;
 	char path[PATH_MAX];
 
-	snprintf(first, 32, "%08X%08" PRIX64 "%08" PRIX64, control->min_recovery_tli, segment / per_id, segment % per_id);
+	ha_waldump_name(control->min_recovery_tli, from - control->segment_bytes, control->segment_bytes, first);
 	return (ha_files_remove_tree(arrivals) && ha_files_make_directory(arrivals, 0700) &&
 			ha_files_path(path, arrivals, first) && ha_files_write(path, "", 0, 0600) &&
 			truncate(path, control->segment_bytes) == 0) ||
@@ -142,17 +140,46 @@ mark_archived(const char *wal, const HaControl *control, HaFault *fault)
 	return ok || ha_fault(fault, NULL, "\"%s/archive_status\" can't be written: %s", wal, strerror(errno));
 }
 
+/* Takes the whole segments of a try that has failed. Whether the source still has the next one decides the fault. */
+static void
+keep_whole(const HaRewind *rewind, const HaControl *control, const char *wal, const char *arrivals, HaLsn *from,
+		   HaFault *fault)
+{
+	HaFault gone = {.text = ""};
+
+	for (;;)
+	{
+		HaLsn next = *from - *from % control->segment_bytes + control->segment_bytes;
+		char name[HA_WALDUMP_NAME_SIZE];
+		char whole[PATH_MAX];
+		char to[PATH_MAX];
+
+		ha_waldump_name(control->min_recovery_tli, *from, control->segment_bytes, name);
+		if (next >= control->min_recovery || !ha_files_path(whole, arrivals, name) || !ha_files_path(to, wal, name) ||
+			rename(whole, to) != 0)
+			break;
+		*from = next;
+	}
+	if (*from < control->min_recovery &&
+		!ha_gap_check(rewind->local, control, *from, rewind->leader, rewind->key, &gone) && gone.lasting)
+		*fault = gone;
+}
+
 bool
-ha_fetch_wal(const HaRewind *rewind, const char *directory, HaLsn from, HaFault *fault)
+ha_fetch_wal(const HaRewind *rewind, const char *directory, HaLsn *from, HaFault *fault)
 {
 	char wal[PATH_MAX];
 	char arrivals[PATH_MAX];
-	char first[32];
+	char first[HA_WALDUMP_NAME_SIZE];
 	HaControl control;
 
-	return ha_pgdata_control(rewind->local->programs, directory, &control, fault) &&
-		((ha_files_path(wal, directory, "pg_wal") && ha_files_path(arrivals, directory, ARRIVALS)) ||
-		 ha_fault(fault, NULL, "the path \"%s\" is too long", directory)) &&
-		lay_out(arrivals, &control, from, first, fault) && receive(rewind, arrivals, control.min_recovery, fault) &&
-		move_in(wal, arrivals, first, fault) && mark_archived(wal, &control, fault);
+	if (!ha_files_path(wal, directory, "pg_wal") || !ha_files_path(arrivals, directory, ARRIVALS))
+		return ha_fault(fault, NULL, "the path \"%s\" is too long", directory);
+	if (!ha_pgdata_control(rewind->local->programs, directory, &control, fault) ||
+		!lay_out(arrivals, &control, *from, first, fault))
+		return false;
+	if (receive(rewind, arrivals, control.min_recovery, fault))
+		return move_in(wal, arrivals, first, fault) && mark_archived(wal, &control, fault);
+	keep_whole(rewind, &control, wal, arrivals, from, fault);
+	return false;
 }

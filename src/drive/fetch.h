@@ -13,8 +13,9 @@
 
 /*
  * Into the pg_wal of `directory`, durable, once its source has flushed it. `from` is a position up to which the source
- * had flushed its WAL before pg_rewind began.
+ * had flushed its WAL before pg_rewind began. A try that fails moves it past what has come, for the next one. The fault
+ * lasts when the source has removed WAL that is missing.
  */
-extern bool ha_fetch_wal(const HaRewind *rewind, const char *directory, HaLsn from, HaFault *fault);
+extern bool ha_fetch_wal(const HaRewind *rewind, const char *directory, HaLsn *from, HaFault *fault);
 
 #endif

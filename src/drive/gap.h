@@ -1,11 +1,12 @@
 /*
- * gap.h: does the leader still have the WAL that comes next for a stopped member (S49)?
+ * gap.h: does the WAL of a stopped member go on in the leader's (S49, S87)?
  */
 #ifndef HA_DRIVE_GAP_H
 #define HA_DRIVE_GAP_H
 
 #include "core/config.h"
 #include "drive/local.h"
+#include "wire/status.h"
 
 /*
  * False, with a lasting fault, when the leader has removed it and no archive is named that may have it. What can't be
@@ -16,6 +17,14 @@
  */
 extern bool ha_gap_check(const HaLocal *local, const HaControl *control, HaLsn fork, const HaMember *leader,
 						 const HaKey *key, HaFault *fault);
+
+/*
+ * S87: false, with a fault, when the last record of a stopped standby on the leader's timeline is not the leader's: a
+ * copy that is started as a primary keeps its timeline. WAL so old that the leader has removed it passes: it is behind,
+ * and if it is foreign no record will ever link to it.
+ */
+extern bool ha_gap_check_foreign(const HaLocal *local, const HaControl *control, const HaStatus *leader,
+								 const HaKey *key, HaFault *fault);
 
 /*
  * E27: pg_rewind leaves the target's file of the last common timeline when the source has none, and recovery would

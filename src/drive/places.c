@@ -79,11 +79,11 @@ is_wal(const char *link)
 	return name != NULL && strcmp(name + 1, WAL) == 0;
 }
 
-/* Keeps the place in `shared` when several versions have their folders there. */
-static bool
-count_versions(const char *link, const char *place, void *shared)
+/* How many versions of PostgreSQL have their folders there. */
+static int
+count_versions(const char *place)
 {
-	DIR *dir = is_wal(link) ? NULL : opendir(place);
+	DIR *dir = opendir(place);
 	const struct dirent *entry;
 	int count = 0;
 
@@ -91,7 +91,13 @@ count_versions(const char *link, const char *place, void *shared)
 		count += strncmp(entry->d_name, "PG_", 3) == 0;
 	if (dir != NULL)
 		closedir(dir);
-	if (count > 1)
+	return count;
+}
+
+static bool
+find_shared(const char *link, const char *place, void *shared)
+{
+	if (!is_wal(link) && count_versions(place) > 1)
 		snprintf(shared, PATH_MAX, "%s", place);
 	return true;
 }
@@ -101,7 +107,7 @@ ha_places_are_own(const char *directory, HaFault *fault)
 {
 	char shared[PATH_MAX] = "";
 
-	return for_each(directory, count_versions, shared, fault) &&
+	return for_each(directory, find_shared, shared, fault) &&
 		(shared[0] == '\0' ||
 		 ha_fault(fault, NULL, "another version of PostgreSQL has data in \"%s\", which would be lost: move it away",
 				  shared));
@@ -123,36 +129,96 @@ append_escaped(char *text, size_t size, const char *path)
 }
 
 static bool
-map(const char *link, const char *place, void *self)
+map_wal(const char *link, const char *place, void *self)
 {
 	HaClone *clone = self;
-	char text[2 * PATH_MAX + 32] = "";
+	char path[PATH_MAX];
 
-	if (is_wal(link) && clone->wal != NULL)
+	if (!is_wal(link) || clone->wal != NULL)
 		return true;
-	if (is_wal(link))
-	{
-		snprintf(text, sizeof(text), "%s/" NEW, place);
-		clone->wal = strdup(text);
-		return clone->wal != NULL;
-	}
-	if (clone->mapping_count == HA_CLONE_MAPPINGS_MAX)
-	{
-		errno = ENOSPC;
+	return ha_files_path(path, place, NEW) && (clone->wal = strdup(path)) != NULL;
+}
+
+typedef struct Mapping
+{
+	const char *data; /* one of the two has the links */
+	const char *work;
+	uint32_t oid;		  /* of the leader's tablespace at hand */
+	char place[PATH_MAX]; /* where it is to lie */
+	bool own;			  /* this member has a tablespace there, which will make room */
+} Mapping;
+
+static bool
+find_by_oid(const char *link, const char *place, void *self)
+{
+	Mapping *mapping = self;
+
+	if (strtoul(strrchr(link, '/') + 1, NULL, 10) == mapping->oid)
+		snprintf(mapping->place, PATH_MAX, "%s", place);
+	return true;
+}
+
+static bool
+find_by_place(const char *link, const char *place, void *self)
+{
+	Mapping *mapping = self;
+
+	mapping->own = mapping->own || (!is_wal(link) && strcmp(place, mapping->place) == 0);
+	return true;
+}
+
+static bool
+for_each_own(Act act, Mapping *mapping, HaFault *fault)
+{
+	return for_each(mapping->data, act, mapping, fault) && for_each(mapping->work, act, mapping, fault);
+}
+
+/* To where this member has it, under whatever path; a new one to where the leader has it. */
+static bool
+map_tablespace(const char *data, const char *work, HaClone *clone, const HaCloneTablespace *tablespace, HaFault *fault)
+{
+	Mapping mapping = {.data = data, .work = work, .oid = tablespace->oid};
+	char text[4 * PATH_MAX] = "";
+	char new[PATH_MAX];
+	char hint[sizeof(fault->hint)];
+	size_t equals;
+
+	if (tablespace->location == NULL)
+		return true;
+	if (realpath(tablespace->location, mapping.place) == NULL)
+		snprintf(mapping.place, PATH_MAX, "%s", tablespace->location);
+	if (!for_each_own(find_by_oid, &mapping, fault) || !for_each_own(find_by_place, &mapping, fault))
 		return false;
-	}
-	append_escaped(text, sizeof(text), place);
+	append_escaped(text, sizeof(text), tablespace->location);
+	equals = strlen(text);
 	strncat(text, "=", 2);
-	append_escaped(text, sizeof(text), place);
-	strncat(text, "/" NEW, sizeof(text) - strlen(text) - 1);
-	clone->mapping[clone->mapping_count] = strdup(text);
-	return clone->mapping[clone->mapping_count] != NULL && ++clone->mapping_count > 0;
+	if (!ha_files_path(new, mapping.place, NEW))
+		return failed(mapping.place, fault);
+	append_escaped(text, sizeof(text), new);
+	for (int i = 0; i < clone->mapping_count; i++)
+		mapping.own = mapping.own && strcmp(strrchr(clone->mapping[i], '='), text + equals) != 0;
+	snprintf(hint, sizeof(hint), "empty it, or say where it is to lie by a link pg_tblspc/%u in the data directory",
+			 tablespace->oid);
+	if (!mapping.own && count_versions(mapping.place) > 0)
+		return ha_fault(fault, hint, "a tablespace of the leader would come to \"%s\", which holds another one",
+						mapping.place);
+
+	/* A copy that was cut off has left no link to it: pg_basebackup makes those last. */
+	if (!ha_files_remove_tree(new) || (clone->mapping[clone->mapping_count] = strdup(text)) == NULL)
+		return failed(new, fault);
+	clone->mapping_count++;
+	return true;
 }
 
 bool
-ha_places_map(const char *directory, HaClone *clone, HaFault *fault)
+ha_places_map(const char *data, const char *work, HaClone *clone, HaFault *fault)
 {
-	return ha_places_are_own(directory, fault) && for_each(directory, map, clone, fault);
+	bool ok = ha_places_are_own(data, fault) && ha_places_are_own(work, fault) &&
+		for_each(data, map_wal, clone, fault) && for_each(work, map_wal, clone, fault);
+
+	for (int i = 0; ok && i < clone->tablespace_count; i++)
+		ok = map_tablespace(data, work, clone, &clone->tablespace[i], fault);
+	return ok;
 }
 
 void

@@ -1,6 +1,6 @@
 /*
  * places.h: what belongs to a data directory and lies elsewhere: its tablespaces, and its WAL when that is behind a
- *link or on a file system of its own.
+ * link or on a file system of its own.
  *
  * A clone in place copies each of them beside what is there, on the same file system. Then the two change places:
  *
@@ -18,8 +18,11 @@
 /* E34: false, with a passing fault, when a rewind or a clone would remove what is not this server's. */
 extern bool ha_places_are_own(const char *directory, HaFault *fault);
 
-/* Tells the copy where to put them: clone->mapping and clone->wal, to be freed by ha_places_forget(). */
-extern bool ha_places_map(const char *directory, HaClone *clone, HaFault *fault);
+/*
+ * Tells the copy where to put the leader's: clone->mapping and clone->wal, to be freed by ha_places_forget(). The links
+ * are in `data` or in `work`.
+ */
+extern bool ha_places_map(const char *data, const char *work, HaClone *clone, HaFault *fault);
 extern void ha_places_forget(HaClone *clone);
 
 /* What is there makes room. */

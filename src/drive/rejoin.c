@@ -189,7 +189,7 @@ clone_copy(HaRejoin *r)
 		return ha_fault(r->fault, "join it anew with pg_haops join", "this member is not in the cluster any more");
 	if (!ha_aside_possible(r->local->data, r->fault) || !clear_copy(r, r->fault))
 		return false;
-	ok = ha_places_map(r->local->data, &clone, r->fault) && ha_places_map(r->work, &clone, r->fault) &&
+	ok = ha_clone_list_tablespaces(&clone, r->fault) && ha_places_map(r->local->data, r->work, &clone, r->fault) &&
 		ha_clone_check(&clone, r->fault) && ha_clone_run(&clone, r->fault) &&
 		ha_pgdata_control(r->local->programs, r->clone, &control, r->fault);
 	ha_places_forget(&clone);

@@ -158,9 +158,13 @@ ask_source(HaRejoin *r, HaLsn *flush_lsn)
 static bool
 fetch_rest(HaRejoin *r, const HaRewind *rewind, HaLsn from)
 {
-	for (unsigned failures = 1; !ha_fetch_wal(rewind, r->work, from, r->fault); failures++)
+	for (unsigned failures = 1; !ha_fetch_wal(rewind, r->work, &from, r->fault); failures++)
 	{
+		if (r->fault->lasting)
+			return false;
 		ha_rejoin_tell(r, "%s", r->fault->text);
+		if (failures > 1)
+			ha_files_write_line(r->local->state, HA_LOCAL_REJOIN_FAILED, r->fault->text);
 		if (!source_stays(r) || !ha_rejoin_pause(r, failures))
 			return false;
 	}

@@ -52,7 +52,8 @@ static bool
 is_well(const HaMemberRow *row)
 {
 	return row->votes &&
-		(row->summary == NULL || !(row->summary->blocks & (HA_BLOCK_MISCONFIGURED | HA_BLOCK_NOT_IN_CHARGE))) &&
+		(row->summary == NULL ||
+		 !(row->summary->blocks & (HA_BLOCK_MISCONFIGURED | HA_BLOCK_NOT_IN_CHARGE | HA_BLOCK_BLANK_TABLESPACE))) &&
 		(strcmp(row->state, "leader") == 0 || strcmp(row->state, "voting") == 0 ||
 		 strcmp(row->state, "following") == 0);
 }
@@ -157,6 +158,8 @@ ha_members_remedy(uint32_t blocks)
 	if (blocks & HA_BLOCK_NOT_IN_CHARGE)
 		return "let its postgresql.conf end with the lines of pg_haops, take synchronous_standby_names out of "
 			   "postgresql.auto.conf, and reload";
+	if (blocks & HA_BLOCK_BLANK_TABLESPACE)
+		return "mount its volume; if that is lost, stop its server, and run pg_haops rejoin --clone there";
 	if (blocks & HA_BLOCKS_CLONE)
 		return "stop its server, and run pg_haops rejoin --clone there";
 	if (blocks & HA_BLOCK_BEING_COPIED)
@@ -208,7 +211,8 @@ ha_members_next_block(uint32_t blocks, int *bit)
 									   "still recovering",
 									   "it lacks a replication slot of the leader",
 									   "its data is older than it was",
-									   "its state is older than it was, and it is ignored"};
+									   "its state is older than it was, and it is ignored",
+									   "the directory of a tablespace is blank"};
 
 	for (; *bit < (int) (sizeof(name) / sizeof(name[0])); (*bit)++)
 	{

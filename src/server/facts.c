@@ -6,13 +6,11 @@
 #include <signal.h>
 
 #include "access/xlogrecovery.h"
-#include "drive/watermark.h"
 #include "io/clock.h"
 #include "io/process.h"
 #include "replication/walreceiver.h"
+#include "server/extent.h"
 #include "server/facts.h"
-#include "server/gate.h"
-#include "server/guc.h"
 #include "server/holders.h"
 #include "server/shmem.h"
 #include "server/standby.h"
@@ -245,78 +243,18 @@ read_drawbacks(HaPg *pg, const HaNode *node)
 		pg->blocks |= drawbacks;
 }
 
-static HaWatermark
-higher(HaWatermark a, HaWatermark b)
-{
-	return ha_watermark_below(a, b) ? b : a;
-}
-
 /*
- * The end of a whole record that is flushed, as far on as is known. WAL is flushed and sent up to the end of a record
- * or of a page (XLogFlush(), XLogSendPhysical(), 15 to 19). 099_torn_record.pl and 060_restored_data.pl watch it.
+ * S86: recovery reads a damaged record again before its receiver has replaced it, and ends that receiver. Only a
+ * restart makes it forget how far it had received (RequestXLogStreaming(), 15 to 19). 080_damaged_wal.pl watches it.
  */
-static HaWatermark
-whole_end(void)
-{
-	static HaWatermark known = {0, 0};
-	static HaLsn next = 0; /* of a primary: the end of a record that the flush had not reached */
-	HaWatermark replayed;
-	HaWatermark flushed;
-
-	replayed.lsn = GetXLogReplayRecPtr(&replayed.tli);
-	known = higher(known, replayed);
-	if (RecoveryInProgress())
-		flushed.lsn = GetWalRcvFlushRecPtr(NULL, &flushed.tli);
-	else
-	{
-		flushed.lsn = GetFlushRecPtr(&flushed.tli);
-		if (flushed.lsn >= next)
-		{
-			known = next != 0 ? higher(known, (HaWatermark){flushed.tli, next}) : known;
-			next = ha_gate_wal_end();
-		}
-	}
-	if (flushed.lsn % XLOG_BLCKSZ != 0)
-		known = higher(known, flushed);
-	return known;
-}
-
-/* A later timeline is further only if it is the cluster's, or begins behind the watermark; not that of a copy. */
 static bool
-reaches(const HaPg *pg, const HaNode *node, HaWatermark watermark)
+is_stuck_at_damage(const HaPg *pg)
 {
-	if (pg->tli <= watermark.tli)
-		return !ha_watermark_below((HaWatermark){pg->tli, pg->replay_lsn}, watermark);
-	return pg->tli_start >= watermark.lsn ||
-		(pg->tli_start != 0 && ha_history_names(&node->hard.history, pg->tli, pg->tli_start));
-}
+	uint32 proc = pg_atomic_read_u32(&ha_shmem->startup_proc);
 
-/*
- * R14: WAL that ends below the watermark is incomplete, until it reaches that or holds all that a leader had. That
- * leader has every acknowledged commit, and the WAL up to the watermark may be lost with an earlier one.
- */
-static void
-compare_with_watermark(HaPg *pg, const HaNode *node)
-{
-	static bool said = false;
-	HaWatermark watermark = ha_shmem->watermark;
-	char text[HA_EVENT_TEXT_SIZE];
-
-	if (node->set_back && !node->caught_up) /* the watermark was set back, too; another member has told */
-		pg->blocks |= HA_BLOCK_INCONSISTENT | HA_BLOCK_DATA_OLDER;
-	if (pg->state == HA_PG_PRIMARY || node->caught_up || reaches(pg, node, watermark))
-		pg_atomic_write_u32(&ha_shmem->watermark_reached, 1);
-	if (pg_atomic_read_u32(&ha_shmem->watermark_reached) != 0)
-		return;
-	if ((!pg->settled && !pg->receiver_running && !node->tail_seen) || (pg->tli > watermark.tli && pg->tli_start == 0))
-		return; /* it is not known yet where the WAL ends, or where its timeline began */
-	pg->blocks |= HA_BLOCK_INCONSISTENT | HA_BLOCK_DATA_OLDER;
-	if (said)
-		return;
-	snprintf(text, sizeof(text),
-			 "its data is older than it was: the WAL ends at %X/%X on timeline %u, and went to %X/%X on timeline %u",
-			 LSN_FORMAT_ARGS(pg->replay_lsn), pg->tli, LSN_FORMAT_ARGS(watermark.lsn), watermark.tli);
-	said = ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_CRITICAL, text);
+	return proc != 0 && pg_atomic_read_u32(&ha_shmem->startup_restores) == 0 &&
+		pg_atomic_read_u64(&ha_shmem->startup_tail) == pg->replay_lsn && ha_extent_unreplayed(pg) &&
+		startup_waits(&ProcGlobal->allProcs[proc - 1]);
 }
 
 static void
@@ -337,14 +275,15 @@ read_standby(HaPg *pg, const HaOrders *orders, const HaNode *node)
 	pg->settled = !pg->receiving && at_end;
 	pg_memory_barrier();
 	pg->flush_lsn = ha_standby_flushed(&node->hard.history);
-	pg->whole_lsn = whole_end().lsn;
-	pg->gap = pg_atomic_read_u32(&ha_shmem->gap) != 0;
+	pg->whole_lsn = ha_extent_end().lsn;
 	pg->replay_lsn = GetXLogReplayRecPtr(&pg->tli);
+	pg->gap = pg_atomic_read_u32(&ha_shmem->gap) != 0 ||
+		((pg->settled || without_us >= REMOVED_US) && is_stuck_at_damage(pg));
 	pg->state = is_consistent() ? HA_PG_STANDBY : HA_PG_STARTING;
 	if (pg_atomic_read_u32(&ha_shmem->history_tli) == pg->tli)
 		pg->tli_start = pg_atomic_read_u64(&ha_shmem->history_start);
 	pg->promoting = PromoteIsTriggered();
-	pg->blocks = pg_atomic_read_u32(&ha_shmem->config_blocks);
+	pg->blocks = pg_atomic_read_u32(&ha_shmem->config_blocks) | pg_atomic_read_u32(&ha_shmem->tablespace_blocks);
 	pg->no_wal = removed || without_us >= NO_WAL_US || stands_still(node, pg);
 	pg->target_tli = without_us >= MISLED_US ? recovery_target() : 0;
 	if (removed)
@@ -366,20 +305,7 @@ read_primary(HaPg *pg)
 	pg->checkpointed = pg_atomic_read_u32(&ha_shmem->checkpoint_tli) == pg->tli;
 	pg->copies = ha_holders_copies();
 	pg->told_blocks = pg_atomic_read_u32(&ha_shmem->config_blocks) & HA_BLOCK_NOT_IN_CHARGE;
-}
-
-void
-ha_facts_raise_watermark(void)
-{
-	static HaWatermark written = {0, 0};
-	HaWatermark now = whole_end();
-	char directory[MAXPGPATH];
-
-	if (pg_atomic_read_u32(&ha_shmem->watermark_reached) == 0 || !ha_watermark_below(written, now))
-		return;
-	written = now;
-	ha_guc_state_path(NULL, directory);
-	ha_watermark_write(directory, now);
+	pg->told_blocks |= pg_atomic_read_u32(&ha_shmem->tablespace_blocks);
 }
 
 bool
@@ -396,7 +322,7 @@ ha_facts_read(HaPg *pg, const HaOrders *orders, const HaNode *node)
 		read_standby(pg, orders, node);
 	else
 		read_primary(pg);
-	compare_with_watermark(pg, node);
+	ha_extent_compare(pg, node);
 }
 
 uint32_t

@@ -37,7 +37,4 @@ extern uint32_t ha_facts_config_blocks(void);
 /* What the maintenance worker has found, for HaWorld.describe. */
 extern void ha_facts_describe(void *self, HaStatus *status);
 
-/* Of the maintenance worker, every turn: notes how far the WAL goes (drive/watermark.h). May wait for the disk. */
-extern void ha_facts_raise_watermark(void);
-
 #endif

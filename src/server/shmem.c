@@ -182,6 +182,7 @@ init_atomics(void)
 		&s->orders_in_force,
 		&s->receivers_locked,
 		&s->config_blocks,
+		&s->tablespace_blocks,
 		&s->misconfigured,
 		&s->promotion_asked,
 		&s->promotion_refused,

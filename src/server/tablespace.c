@@ -141,30 +141,60 @@ redo(XLogReaderState *record)
 		fsync_fname("pg_tblspc", true);
 }
 
-static void
-refuse_blank(void)
+/* ---- Volumes that have gone ---- */
+
+/* False when all are there; else `path` is one that is not, with errno. */
+static bool
+find_blank(char path[MAXPGPATH])
 {
 	DIR *links = AllocateDir("pg_tblspc");
 	const struct dirent *link;
+	int error = 0;
 
-	while ((link = ReadDir(links, "pg_tblspc")) != NULL)
+	while (error == 0 && (link = ReadDir(links, "pg_tblspc")) != NULL)
 	{
-		char *path = psprintf("pg_tblspc/%s/%s", link->d_name, TABLESPACE_VERSION_DIRECTORY);
-
+		snprintf(path, MAXPGPATH, "pg_tblspc/%s/%s", link->d_name, TABLESPACE_VERSION_DIRECTORY);
 		if (strspn(link->d_name, "0123456789") == strlen(link->d_name) && access(path, F_OK) != 0)
-			ereport(FATAL,
-					(errcode_for_file_access(), errmsg("pg_haops: the tablespace in \"%s\" is not there: %m", path),
-					 errhint("Mount its volume, or run \"pg_haops rejoin --clone\". If the tablespace was dropped, "
-							 "remove the link.")));
-		pfree(path);
+			error = errno;
 	}
 	FreeDir(links);
+	errno = error;
+	return error != 0;
+}
+
+void
+ha_tablespace_refuse_copy(void)
+{
+	char path[MAXPGPATH];
+
+	if (find_blank(path))
+		ereport(FATAL,
+				(errcode(ERRCODE_CANNOT_CONNECT_NOW),
+				 errmsg("the leader is not copied while its tablespace in \"%s\" is not there: %m", path),
+				 errhint("Mount its volume on the leader. If the tablespace was dropped, remove the link.")));
+}
+
+void
+ha_tablespace_look(void)
+{
+	static bool before = false; /* DROP TABLESPACE removes the directory a moment before the link */
+	char path[MAXPGPATH];
+	bool blank = find_blank(path);
+
+	pg_atomic_write_u32(&ha_shmem->tablespace_blocks, blank && before ? HA_BLOCK_BLANK_TABLESPACE : 0);
+	before = blank;
 }
 
 void
 ha_tablespace_install(void)
 {
-	refuse_blank();
+	char path[MAXPGPATH];
+
+	if (find_blank(path))
+		ereport(FATAL,
+				(errcode_for_file_access(), errmsg("pg_haops: the tablespace in \"%s\" is not there: %m", path),
+				 errhint("Mount its volume, or run \"pg_haops rejoin --clone\". If the tablespace was dropped, "
+						 "remove the link.")));
 	redo_usually = RmgrTable[RM_TBLSPC_ID].rm_redo;
 	RmgrTable[RM_TBLSPC_ID].rm_redo = redo;
 	prev_process_utility_hook = ProcessUtility_hook;

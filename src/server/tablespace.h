@@ -15,4 +15,10 @@
  */
 extern void ha_tablespace_install(void);
 
+/* A volume can go while the server runs, too (S84). Of the monitor's worker, every turn: then it may not lead. */
+extern void ha_tablespace_look(void);
+
+/* In the session of a member's rewind or clone: raises FATAL then, because that member may have the last copy. */
+extern void ha_tablespace_refuse_copy(void);
+
 #endif

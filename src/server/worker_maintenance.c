@@ -24,6 +24,7 @@
 #include "replication/syncrep.h"
 #include "server/configuration.h"
 #include "server/demands.h"
+#include "server/extent.h"
 #include "server/facts.h"
 #include "server/gate.h"
 #include "server/guc.h"
@@ -400,7 +401,7 @@ ha_worker_maintenance_main(Datum arg)
 		hurry = look_at_checkpoints();
 		look_at_history();
 		look_at_lag();
-		ha_facts_raise_watermark();
+		ha_extent_raise_watermark();
 		keep_standby_signal();
 		look_at_pause();
 		ha_promotion_look();
@@ -415,7 +416,7 @@ ha_worker_maintenance_main(Datum arg)
 		ResetLatch(MyLatch);
 	}
 	ha_shmem_log_drain();
-	ha_facts_raise_watermark();
+	ha_extent_raise_watermark();
 	if (!RecoveryInProgress())
 		ha_slot_record_look();
 	proc_exit(1); /* 0 would mean: never start again */

@@ -59,6 +59,24 @@ $cluster->run_ok($cluster->inside($last, 'pg_haops', 'rejoin', '--clone', '--dat
 $cluster->start($last);
 is($cluster->sql($last, 'SELECT i FROM t'), 1, 'a clone fills it');
 
+sub says { return ($cluster->run('pg_haops', 'status', '--data', $cluster->data($leader)))[1] }
+
+$cluster->run_ok('pg_haops', 'status', '--wait', 60, '--data', $cluster->data($leader));
+rename "${disk}_$_/fast", "${disk}_$_/gone" or die $! for $leader, $first;
+for my $name ($leader, $first)
+{
+	$cluster->until_true(sub { says() =~ /^$name: the directory of a tablespace is blank/m }, "status names $name");
+}
+isnt(($cluster->run('pg_haops', 'switchover', '--to', $first, '--data', $cluster->data($leader)))[0], 0,
+	'a member whose volume goes while it runs can not lead');
+$cluster->stop($last);
+my (undef, @said) = $cluster->run($cluster->inside($last, 'pg_haops', 'rejoin', '--clone', '--patience', 2, '--data',
+		$cluster->data($last)));
+like("@said", qr/the leader is not copied while its tablespace/, 'and a leader without it is not copied');
+rename "${disk}_$_/gone", "${disk}_$_/fast" or die $! for $leader, $first;
+$cluster->start($last);
+$cluster->run_ok('pg_haops', 'status', '--wait', 60, '--data', $cluster->data($leader));
+
 $cluster->kill_postmaster($last);
 $cluster->sql($leader, 'DROP TABLE t');
 $cluster->sql($leader, 'DROP TABLESPACE fast');

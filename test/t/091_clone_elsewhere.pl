@@ -57,5 +57,29 @@ is(readlink((glob $cluster->data($member) . '/pg_tblspc/*')[0]), "$dir/disk/ts",
 is(scalar(() = glob "$dir/disk_$member/ts/* $dir/wal/haops*"), 1, 'nothing else is left there');
 like(readlink($cluster->data($member) . '/pg_wal'), qr{/wal$}, 'WAL is where it was');
 
+# The member has one tablespace under another path. Another one is new, lies behind a link, and holds what a clone that
+# was cut off has left.
+$cluster->stop($member);
+my ($link) = glob $cluster->data($member) . '/pg_tblspc/*';
+rename "$dir/disk_$member/ts", "$dir/moved" and unlink $link and symlink "$dir/moved", $link or die $!;
+symlink "$dir/disk", "$dir/alias" or die $!;
+mkdir "$dir/disk_$_/new" or die $! for $cluster->names;
+$cluster->run_ok('mkdir', '-p', "$dir/disk_$member/ts/PG_1_1", "$dir/disk_$member/new/haops_new/PG_1_1");
+$cluster->sql($leader, $_) for "CREATE TABLESPACE new LOCATION '$dir/alias/new'",
+  'CREATE TABLE u (i int) TABLESPACE new';
+($status, $out, $err) = clone();
+is($status, 0, 'tablespaces are known by their numbers, not by their paths') or diag "$out$err";
+$cluster->start($member);
+$cluster->until_streaming($member, $leader);
+is($cluster->sql($member, 'SELECT count(*) FROM (TABLE t UNION ALL TABLE u) AS rows'), '1000', 'both are there');
+is(readlink($link), "$dir/moved", 'the moved one stays where it is');
+
+# Room is counted for each file system: a sparse file in the leader's tablespace is more than the member's volume has.
+$cluster->stop($member);
+$cluster->run_ok(qw(mount -t tmpfs -o), 'size=50m,mode=700', 'none', "$dir/moved");
+$cluster->run_ok('truncate', '-s', '60M', (glob "$dir/disk_$leader/ts/PG_*/*")[0] . '/99999');
+like((clone())[2], qr{the copy needs 60 MB, and there are only 50 MB for "$dir/moved/}, 'each volume has its share');
+$cluster->run_ok('umount', "$dir/moved");
+
 undef $cluster;
 done_testing();

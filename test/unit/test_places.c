@@ -101,16 +101,16 @@ tear_down(void **state)
 static void
 copy(void)
 {
-	HaClone clone = {.programs = ""};
+	HaClone clone = {.tablespace_count = 1, .tablespace = {{16387, 0, "/on/the/leader"}}};
 	char wanted[3 * PATH_MAX];
 
 	/* E34: not while the folder of another version would go with the old one. */
-	assert_false(ha_places_map(path[DATA], &clone, &fault));
+	assert_false(ha_places_map(path[DATA], path[CLONE], &clone, &fault));
 	assert_true(ha_files_path(wanted, path[SPACE], "PG_14_1") && ha_files_remove_tree(wanted));
 
-	assert_true(ha_places_map(path[DATA], &clone, &fault) && ha_places_map(path[CLONE], &clone, &fault));
+	assert_true(ha_places_map(path[DATA], path[CLONE], &clone, &fault));
 	assert_int_equal(clone.mapping_count, 1);
-	snprintf(wanted, sizeof(wanted), "%s=%s/haops_new", path[SPACE], path[SPACE]);
+	snprintf(wanted, sizeof(wanted), "/on/the/leader=%s/haops_new", path[SPACE]);
 	assert_string_equal(clone.mapping[0], wanted);
 	assert_int_equal(symlink(strchr(clone.mapping[0], '=') + 1, path[NEW_LINK]), 0);
 	assert_int_equal(symlink(clone.wal, path[NEW_WAL]), 0);

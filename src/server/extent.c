@@ -1,0 +1,121 @@
+/*
+ * extent.c: see extent.h.
+ */
+#include "server/compat.h"
+
+#include "server/extent.h"
+
+#include "access/xlogrecovery.h"
+#include "replication/walreceiver.h"
+#include "server/gate.h"
+#include "server/guc.h"
+#include "server/shmem.h"
+
+static HaWatermark
+higher(HaWatermark a, HaWatermark b)
+{
+	return ha_watermark_below(a, b) ? b : a;
+}
+
+HaWatermark
+ha_extent_end(void)
+{
+	static HaWatermark known = {0, 0};
+	static HaLsn next = 0; /* of a primary: the end of a record that the flush had not reached */
+	HaWatermark replayed;
+	HaWatermark flushed;
+
+	replayed.lsn = GetXLogReplayRecPtr(&replayed.tli);
+	known = higher(known, replayed);
+	if (RecoveryInProgress())
+		flushed.lsn = GetWalRcvFlushRecPtr(NULL, &flushed.tli);
+	else
+	{
+		flushed.lsn = GetFlushRecPtr(&flushed.tli);
+		if (flushed.lsn >= next)
+		{
+			known = next != 0 ? higher(known, (HaWatermark){flushed.tli, next}) : known;
+			next = ha_gate_wal_end();
+		}
+	}
+	if (flushed.lsn % XLOG_BLCKSZ != 0)
+		known = higher(known, flushed);
+	return known;
+}
+
+static bool
+replays_less(const HaPg *pg, HaWatermark than)
+{
+	return ha_watermark_below((HaWatermark){pg->tli, pg->replay_lsn}, than);
+}
+
+/* A later timeline is further only if it is the cluster's, or begins behind the watermark; not that of a copy. */
+static bool
+reaches(const HaPg *pg, const HaNode *node, HaWatermark watermark)
+{
+	if (pg->tli <= watermark.tli)
+		return !replays_less(pg, watermark);
+	return pg->tli_start >= watermark.lsn ||
+		(pg->tli_start != 0 && ha_history_names(&node->hard.history, pg->tli, pg->tli_start));
+}
+
+/*
+ * R14: WAL that ends below the watermark is incomplete, until it reaches that or holds all that a leader had. That
+ * leader has every acknowledged commit, and the WAL up to the watermark may be lost with an earlier one.
+ */
+static bool
+is_below_watermark(const HaPg *pg, const HaNode *node, HaWatermark watermark)
+{
+	if (pg->state == HA_PG_PRIMARY || node->caught_up || reaches(pg, node, watermark))
+		pg_atomic_write_u32(&ha_shmem->watermark_reached, 1);
+	if (pg_atomic_read_u32(&ha_shmem->watermark_reached) != 0)
+		return false;
+
+	/* It must be known where the WAL ends, and where its timeline began. */
+	return (pg->settled || pg->receiver_running || node->tail_seen) && (pg->tli <= watermark.tli || pg->tli_start != 0);
+}
+
+bool
+ha_extent_unreplayed(const HaPg *pg)
+{
+	return replays_less(pg, ha_extent_end());
+}
+
+void
+ha_extent_compare(HaPg *pg, const HaNode *node)
+{
+	static bool said = false;
+	HaWatermark before = ha_shmem->watermark;
+	bool shorter = is_below_watermark(pg, node, before);
+	char text[HA_EVENT_TEXT_SIZE];
+
+	if (!shorter && pg->settled)
+	{
+		before = ha_extent_end();
+		shorter = replays_less(pg, before);
+	}
+	if (shorter || (node->set_back && !node->caught_up)) /* the watermark was set back, too; another member has told */
+		pg->blocks |= HA_BLOCK_INCONSISTENT | HA_BLOCK_DATA_OLDER;
+	if (!shorter && pg->receiver_running)
+		said = false;
+	if (!shorter || said)
+		return;
+	snprintf(text, sizeof(text),
+			 "its data is older than it was: the WAL ends at %X/%X on timeline %u, and went to %X/%X on timeline %u",
+			 LSN_FORMAT_ARGS(pg->replay_lsn), pg->tli, LSN_FORMAT_ARGS(before.lsn), before.tli);
+	said = ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_CRITICAL, text);
+}
+
+void
+ha_extent_raise_watermark(void)
+{
+	static HaWatermark written = {0, 0};
+	HaWatermark now = ha_extent_end();
+	char directory[MAXPGPATH];
+
+	if (pg_atomic_read_u32(&ha_shmem->watermark_reached) == 0 || !ha_watermark_below(written, now))
+		return;
+	written = now;
+	ha_guc_state_path(NULL, directory);
+	ha_watermark_write(directory, now);
+}

@@ -1,0 +1,29 @@
+/*
+ * extent.h: how far this server's WAL has gone, and whether it still goes so far (R14).
+ *
+ * A member must not vouch for WAL that it has lost: by a restore while it was stopped (S78), or by a damaged record or
+ * a deleted file while it runs, which to recovery are the end of the WAL (S86).
+ */
+#ifndef HA_SERVER_EXTENT_H
+#define HA_SERVER_EXTENT_H
+
+#include "core/node.h"
+#include "drive/watermark.h"
+
+/*
+ * The end of a whole record that is flushed, as far on as this process knows. WAL is flushed and sent up to the end of
+ * a record or of a page (XLogFlush(), XLogSendPhysical(), 15 to 19). 099_torn_record.pl and 060_restored_data.pl watch
+ * it.
+ */
+extern HaWatermark ha_extent_end(void);
+
+/* Does replay stand before that end? */
+extern bool ha_extent_unreplayed(const HaPg *pg);
+
+/* Of the ha worker: adds the blocks of a member whose WAL ends earlier than it did, and tells it as an event. */
+extern void ha_extent_compare(HaPg *pg, const HaNode *node);
+
+/* Of the maintenance worker, every turn: notes the end beside the state. May wait for the disk. */
+extern void ha_extent_raise_watermark(void);
+
+#endif
