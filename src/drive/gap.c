@@ -90,6 +90,46 @@ ha_gap_check(const HaLocal *local, const HaControl *control, HaLsn fork, const H
 		ha_fault_lasting(fault, NULL, "the leader %s no longer has the WAL that this member needs", leader->name);
 }
 
+/* Where the record at `start` ends, at the most: with the headers of its pages, and its padding. */
+typedef struct Reach
+{
+	HaLsn start;
+	HaLsn end;
+	uint32_t segment_bytes;
+} Reach;
+
+static void
+keep_reach(void *self, const char *line)
+{
+	Reach *reach = self;
+	const char *at = strstr(line, "len (rec/tot):");
+	unsigned bytes;
+
+	if (at == NULL || sscanf(at, "len (rec/tot): %*u/%u", &bytes) != 1)
+		return;
+	reach->end = reach->start + bytes + bytes / 128 + 3 * HEADER_BYTES;
+	if (strstr(line, "desc: SWITCH") != NULL)
+		reach->end += reach->segment_bytes - reach->end % reach->segment_bytes;
+}
+
+bool
+ha_gap_check_watermark(const HaLocal *local, const HaControl *control, HaWatermark watermark, HaFault *fault)
+{
+	Reach reach = {.segment_bytes = control->segment_bytes};
+	const HaWaldump all = {local->programs, local->data, control->segment_bytes, keep_end, &reach.start};
+	const HaWaldump last = {local->programs, local->data, control->segment_bytes, keep_reach, &reach};
+
+	if (control->tli != watermark.tli || control->checkpoint >= watermark.lsn)
+		return true;
+	if (!ha_waldump_read(&all, control->tli, control->checkpoint, "--quiet", fault) ||
+		(reach.start != 0 && !ha_waldump_read(&last, control->tli, reach.start, "--limit=1", fault)))
+		return false;
+	if (reach.start == 0) /* no error: it has read all files */
+		reach.end = ha_waldump_files_end(&all, control->tli, control->checkpoint);
+	return reach.end >= watermark.lsn ||
+		ha_fault_lasting(fault, NULL, "its WAL ends earlier than it did, so nobody can tell which pages to rewind");
+}
+
 /* The header of the record at `lsn` in hexadecimal, with the header of a page if one is in between. */
 static bool
 read_header(const char *data, const char *name, uint32_t segment_bytes, HaLsn lsn, char hex[HEADER_HEX_SIZE])

@@ -6,6 +6,7 @@
 
 #include "core/config.h"
 #include "drive/local.h"
+#include "drive/watermark.h"
 #include "wire/status.h"
 
 /*
@@ -17,6 +18,13 @@
  */
 extern bool ha_gap_check(const HaLocal *local, const HaControl *control, HaLsn fork, const HaMember *leader,
 						 const HaKey *key, HaFault *fault);
+
+/*
+ * S90: false, with a lasting fault, when the WAL of a member that has led does not reach its watermark. pg_rewind would
+ * leave the pages that the missing WAL has changed.
+ */
+extern bool
+ha_gap_check_watermark(const HaLocal *local, const HaControl *control, HaWatermark watermark, HaFault *fault);
 
 /*
  * S87: false, with a fault, when the last record of a stopped standby on the leader's timeline is not the leader's: a

@@ -113,6 +113,25 @@ ha_places_are_own(const char *directory, HaFault *fault)
 				  shared));
 }
 
+static bool
+find_blank(const char *link, const char *place, void *blank)
+{
+	if (!is_wal(link) && count_versions(place) == 0)
+		snprintf(blank, PATH_MAX, "%s", place);
+	return true;
+}
+
+bool
+ha_places_are_there(const char *directory, HaFault *fault)
+{
+	char blank[PATH_MAX] = "";
+
+	return for_each(directory, find_blank, blank, fault) &&
+		(blank[0] == '\0' ||
+		 ha_fault(fault, "mount its volume, or run pg_haops rejoin --clone", "the tablespace in \"%s\" is not there",
+				  blank));
+}
+
 /* pg_basebackup wants an equals sign escaped. */
 static void
 append_escaped(char *text, size_t size, const char *path)

@@ -18,6 +18,9 @@
 /* E34: false, with a passing fault, when a rewind or a clone would remove what is not this server's. */
 extern bool ha_places_are_own(const char *directory, HaFault *fault);
 
+/* S84: false, with a passing fault, when a tablespace's volume is blank: recovery would write a few pages into it. */
+extern bool ha_places_are_there(const char *directory, HaFault *fault);
+
 /*
  * Tells the copy where to put the leader's: clone->mapping and clone->wal, to be freed by ha_places_forget(). The links
  * are in `data` or in `work`.

@@ -292,6 +292,17 @@ recover(HaRejoin *r)
 		ha_pgdata_control(r->local->programs, r->local->data, &r->control, r->fault);
 }
 
+/* Of a standby's pages its control file tells; a primary that has crashed believes its WAL. */
+static bool
+has_its_wal(HaRejoin *r)
+{
+	HaWatermark watermark = ha_watermark_read(r->local->state);
+	const HaHistoryEntry *entry = ha_history_at(&r->store.hard.history, watermark.lsn);
+
+	return entry == NULL || entry->term != r->store.hard.led_term ||
+		ha_gap_check_watermark(r->local, &r->control, watermark, r->fault);
+}
+
 /* False when it can't be rewound, or not now; the fault says why, and whether it lasts. */
 static bool
 rewindable(HaRejoin *r)
@@ -303,10 +314,13 @@ rewindable(HaRejoin *r)
 	if (!r->control.checksums && !r->control.wal_log_hints)
 		return ha_fault_lasting(r->fault, NULL,
 								"pg_rewind needs data checksums or wal_log_hints, and this directory has neither");
-	if (!ha_aside_possible(r->local->data, r->fault) || !ha_places_are_own(r->local->data, r->fault))
+	if (!ha_aside_possible(r->local->data, r->fault) || !ha_places_are_own(r->local->data, r->fault) ||
+		!ha_places_are_there(r->local->data, r->fault))
 		return false;
 	if (ha_files_path(label, r->local->data, "backup_label") && ha_files_exists(label))
 		return ha_fault_lasting(r->fault, NULL, "the directory is an unfinished copy");
+	if (!has_its_wal(r))
+		return false;
 	r->halted = r->control.state == HA_CONTROL_FOLLOWING;
 	if (r->halted &&
 		(!ha_rewind_stop_standby(r->local, ha_pgdata_control_tli(&r->control), r->fault) ||

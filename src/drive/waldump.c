@@ -20,6 +20,20 @@ ha_waldump_name(HaTli tli, HaLsn lsn, uint32_t segment_bytes, char name[HA_WALDU
 	snprintf(name, HA_WALDUMP_NAME_SIZE, "%08X%08X%08X", tli, (unsigned) (lsn >> 32), (unsigned) lsn / segment_bytes);
 }
 
+HaLsn
+ha_waldump_files_end(const HaWaldump *dump, HaTli tli, HaLsn from)
+{
+	char name[sizeof("pg_wal/") + HA_WALDUMP_NAME_SIZE] = "pg_wal/";
+	char path[PATH_MAX];
+
+	for (HaLsn lsn = from - from % dump->segment_bytes;; lsn += dump->segment_bytes)
+	{
+		ha_waldump_name(tli, lsn, dump->segment_bytes, name + strlen("pg_wal/"));
+		if (!ha_files_path(path, dump->directory, name) || !ha_files_exists(path))
+			return lsn;
+	}
+}
+
 bool
 ha_waldump_read(const HaWaldump *dump, HaTli tli, HaLsn from, const char *option, HaFault *fault)
 {
@@ -27,7 +41,8 @@ ha_waldump_read(const HaWaldump *dump, HaTli tli, HaLsn from, const char *option
 	char wal[PATH_MAX];
 	char start[32];
 	char first[HA_WALDUMP_NAME_SIZE];
-	char last[HA_WALDUMP_NAME_SIZE] = "";
+	char last[HA_WALDUMP_NAME_SIZE];
+	HaLsn until = ha_waldump_files_end(dump, tli, from);
 	char why[HA_PROCESS_TAIL_SIZE + 64];
 	const char *const argv[] = {program, "-p", wal, "-s", start, option, first, last, NULL};
 	const HaProcessJob job = {.argv = argv, .limit_us = READ_LIMIT_US, .line = dump->line, .self = dump->self};
@@ -37,18 +52,9 @@ ha_waldump_read(const HaWaldump *dump, HaTli tli, HaLsn from, const char *option
 		return ha_fault(fault, NULL, "the path \"%s\" is too long", dump->directory);
 	snprintf(start, sizeof(start), "%X/%X", (unsigned) (from >> 32), (unsigned) from);
 	ha_waldump_name(tli, from, dump->segment_bytes, first);
-	for (HaLsn lsn = from;; lsn += dump->segment_bytes)
-	{
-		char name[HA_WALDUMP_NAME_SIZE];
-		char path[PATH_MAX];
-
-		ha_waldump_name(tli, lsn, dump->segment_bytes, name);
-		if (!ha_files_path(path, wal, name) || !ha_files_exists(path))
-			break;
-		memcpy(last, name, sizeof(last));
-	}
-	if (last[0] == '\0')
+	if (until <= from)
 		return ha_fault_lasting(fault, NULL, "there is no WAL file \"%s\"", first);
+	ha_waldump_name(tli, until - 1, dump->segment_bytes, last);
 
 	/* It ends with an error at the end of the WAL. */
 	if (ha_process_run(&job, &end) || (!end.timed_out && !end.interrupted && end.exit_code == 1))

@@ -24,6 +24,9 @@ typedef struct HaWaldump
 /* The name of the file of this timeline in which the byte `lsn` lies. */
 extern void ha_waldump_name(HaTli tli, HaLsn lsn, uint32_t segment_bytes, char name[HA_WALDUMP_NAME_SIZE]);
 
+/* Where the first file of the timeline begins that is missing, from that of `from` on. */
+extern HaLsn ha_waldump_files_end(const HaWaldump *dump, HaTli tli, HaLsn from);
+
 /* Reads a timeline from `from` to its end, with one more option. False with a fault; a lasting one: it has no file. */
 extern bool ha_waldump_read(const HaWaldump *dump, HaTli tli, HaLsn from, const char *option, HaFault *fault);
 

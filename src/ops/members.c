@@ -165,6 +165,9 @@ ha_members_remedy(uint32_t blocks)
 	if (blocks & HA_BLOCK_BEING_COPIED)
 		return blocks & HA_BLOCK_REJOIN_FAILED ? "it tries again; pg_haops doctor there names the cause" :
 												 "wait; its log tells how far it is";
+	if ((blocks & HA_BLOCK_DATA_OLDER) && (blocks & HA_BLOCK_NO_WAL))
+		return "with a leader, stop its server, and run pg_haops rejoin --clone there; without one, run pg_haops "
+			   "failover --force on the member with the most WAL";
 	if (blocks & HA_BLOCK_DATA_OLDER)
 		return "it catches up when another member leads; if none is elected, run pg_haops failover --force on the "
 			   "member with the most WAL";
@@ -177,6 +180,9 @@ ha_members_remedy(uint32_t blocks)
 	if (blocks & HA_BLOCK_LACKS_SLOT)
 		return "let the consumers catch up, or drop their slots; it needs room in max_replication_slots, and the "
 			   "leader's max_slot_wal_keep_size";
+	if (blocks & HA_BLOCK_NO_WAL)
+		return "its log says why; if a record of the leader's WAL is invalid, stop its server, and run pg_haops rejoin "
+			   "--clone there";
 	return NULL;
 }
 

@@ -354,6 +354,13 @@ ha_setting(const char *name)
 #define ha_bool_show_hook(name) (&((struct config_bool *) ha_setting(name))->show_hook)
 #endif
 
+/* The tablespace of a block, or of a record of the storage manager. */
+#if PG_VERSION_NUM >= 160000
+#define ha_tablespace_of(holder) ((holder)->rlocator.spcOid)
+#else
+#define ha_tablespace_of(holder) ((holder)->rnode.spcNode)
+#endif
+
 /* Calls a signal handler of PostgreSQL from one of ours. From 19 on it reads who has sent the signal. */
 static inline void
 ha_call_handler(const struct sigaction *action, int number, siginfo_t *info, void *context)

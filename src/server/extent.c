@@ -27,6 +27,11 @@ ha_extent_end(void)
 
 	replayed.lsn = GetXLogReplayRecPtr(&replayed.tli);
 	known = higher(known, replayed);
+	if (pg_atomic_read_u64(&ha_shmem->startup_tail) == replayed.lsn)
+	{
+		pg_read_barrier();
+		known = higher(known, (HaWatermark){replayed.tli, pg_atomic_read_u64(&ha_shmem->startup_damaged)});
+	}
 	if (RecoveryInProgress())
 		flushed.lsn = GetWalRcvFlushRecPtr(NULL, &flushed.tli);
 	else
@@ -60,13 +65,33 @@ reaches(const HaPg *pg, const HaNode *node, HaWatermark watermark)
 }
 
 /*
+ * S90: did this member write WAL, as the leader, up to a watermark that the cluster has discarded? Without that WAL
+ * nothing tells which of its pages hold discarded changes.
+ */
+static bool
+wrote_discarded(const HaNode *node, HaWatermark watermark)
+{
+	const HaHistory *history = &node->hard.config.history;
+
+	for (uint32_t i = 0; i + 1 < history->count; i++)
+	{
+		if (history->entry[i].tli == watermark.tli && history->entry[i].term == node->hard.led_term)
+			return history->entry[i + 1].start < watermark.lsn;
+	}
+	return false;
+}
+
+/*
  * R14: WAL that ends below the watermark is incomplete, until it reaches that or holds all that a leader had. That
  * leader has every acknowledged commit, and the WAL up to the watermark may be lost with an earlier one.
  */
 static bool
 is_below_watermark(const HaPg *pg, const HaNode *node, HaWatermark watermark)
 {
-	if (pg->state == HA_PG_PRIMARY || node->caught_up || reaches(pg, node, watermark))
+	bool reached = wrote_discarded(node, watermark) ? pg->tli == watermark.tli && !replays_less(pg, watermark) :
+													  node->caught_up || reaches(pg, node, watermark);
+
+	if (pg->state == HA_PG_PRIMARY || reached)
 		pg_atomic_write_u32(&ha_shmem->watermark_reached, 1);
 	if (pg_atomic_read_u32(&ha_shmem->watermark_reached) != 0)
 		return false;
@@ -89,6 +114,8 @@ ha_extent_compare(HaPg *pg, const HaNode *node)
 	bool shorter = is_below_watermark(pg, node, before);
 	char text[HA_EVENT_TEXT_SIZE];
 
+	if (shorter && wrote_discarded(node, before))
+		pg->told_blocks |= HA_BLOCK_NEEDS_CLONE;
 	if (!shorter && pg->settled)
 	{
 		before = ha_extent_end();

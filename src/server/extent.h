@@ -13,7 +13,7 @@
 /*
  * The end of a whole record that is flushed, as far on as this process knows. WAL is flushed and sent up to the end of
  * a record or of a page (XLogFlush(), XLogSendPhysical(), 15 to 19). 099_torn_record.pl and 060_restored_data.pl watch
- * it.
+ * it. Behind a damaged record it is all that was received.
  */
 extern HaWatermark ha_extent_end(void);
 

@@ -25,6 +25,7 @@
 #include "server/slot_record.h"
 #include "server/standby.h"
 #include "server/tablespace.h"
+#include "server/volumes.h"
 #include "server/workers.h"
 #include "utils/guc.h"
 
@@ -53,7 +54,8 @@ _PG_init(void)
 	ha_demands_hold();
 	ha_demands_meet();
 	ha_guard_install();
-	ha_tablespace_install(); /* before the fence, which is asked first then */
+	ha_tablespace_install();
+	ha_volumes_install(); /* before the fence, which is asked first then */
 	ha_fence_install();
 	ha_identity_install();
 	ha_admission_install();

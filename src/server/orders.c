@@ -95,6 +95,7 @@ make_upstream(HaOrders *orders, const HaNode *node, const HaMember *upstream)
 	appendStringInfoString(&text, " password='' target_session_attrs=any"); /* whatever the environment says */
 	if (ha_guc_replication_options[0] != '\0')
 		appendStringInfo(&text, " %s", ha_guc_replication_options);
+	orders->claim_at = Min(text.len, sizeof(orders->conninfo) - 1);
 	ha_receiver_print(&receiver, option);
 	append_value(&text, "options", option);
 	orders->upstream = upstream->id;
@@ -177,13 +178,20 @@ set_source(const HaOrders *orders, Setter set, void *to)
 	set(to, "restore_command", orders->archive ? NULL : "");
 }
 
+/*
+ * S89: the file does not say which member asks for WAL; recovery reads that in shared memory. A copy of the data
+ * directory that runs without the library would confirm commits in this member's name.
+ */
 static void
 make_conf(StringInfo text, const HaOrders *orders)
 {
+	HaOrders nameless = *orders;
+
+	nameless.conninfo[orders->claim_at] = '\0';
 	appendStringInfoString(text, "# Written by pg_haops whenever the leader changes. Do not edit: changes are lost.\n");
 	set_in_file(text, "recovery_target_timeline", "latest");
 	set_in_file(text, "synchronous_standby_names", orders->sync_names);
-	set_source(orders, set_in_file, text);
+	set_source(&nameless, set_in_file, text);
 	appendStringInfo(text, "pg_haops.orders_number = %u\n", orders->number);
 }
 
@@ -234,6 +242,8 @@ ha_orders_obey(void)
 {
 	static HaOrders orders;
 	GucSource source = PGC_S_SESSION;
+	HaLsn received = 0;
+	HaLsn tail;
 	bool restores;
 
 	(void) ha_box_read(&ha_shmem->orders_box, ha_shmem->orders, &orders, sizeof(orders)); /* else: none */
@@ -243,7 +253,9 @@ ha_orders_obey(void)
 	ha_tail_aim_at_latest();
 	pg_atomic_write_u32(&ha_shmem->startup_proc, (uint32) ha_my_proc_number() + 1);
 	pg_atomic_write_u32(&ha_shmem->startup_restores, restores);
-	pg_atomic_write_u64(&ha_shmem->startup_tail, restores ? GetXLogReplayRecPtr(NULL) : ha_tail_find());
+	tail = restores ? GetXLogReplayRecPtr(NULL) : ha_tail_find(&received);
+	pg_atomic_exchange_u64(&ha_shmem->startup_damaged, received);
+	pg_atomic_write_u64(&ha_shmem->startup_tail, tail);
 	pg_atomic_write_u32(&ha_shmem->startup_target, recoveryTargetTLI);
 	if (!restores && orders.number != 0 && PrimaryConnInfo[0] == '\0')
 		ha_tail_aim_at_own();

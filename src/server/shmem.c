@@ -145,8 +145,9 @@ init_wide(HaShmem *s)
 		&s->lag_box.version,	  &s->receiver_error_box.version,
 		&s->channels_box.version, &s->observed_box.version,
 		&s->permits_from,		  &s->startup_tail,
-		&s->flush_wanted,		  &s->alerts_round_us,
-		&s->alerts_waiting_us,	  &s->no_readers_until_us,
+		&s->startup_damaged,	  &s->flush_wanted,
+		&s->alerts_round_us,	  &s->alerts_waiting_us,
+		&s->no_readers_until_us,
 	};
 
 	for (size_t i = 0; i < lengthof(wide); i++)

@@ -91,6 +91,7 @@ typedef struct HaOrders
 	bool archive;			/* the upstream does not have the WAL any more: restore_command gets it (source.h) */
 	char slot[NAMEDATALEN]; /* this member's, on the upstream */
 	char conninfo[HA_CONNINFO_SIZE];
+	size_t claim_at; /* where in conninfo this member says who it is (wire/receiver.h) */
 	char sync_names[HA_SYNC_NAMES_SIZE];
 } HaOrders;
 
@@ -193,6 +194,7 @@ typedef struct HaShmem
 	pg_atomic_uint32 startup_target;   /* the timeline that recovery aims at */
 	pg_atomic_uint32 consistent;	   /* 1 = recovery has reached a consistent state (standby.c) */
 	pg_atomic_uint64 startup_tail;	   /* where it last found the WAL to end (tail.h), 0 = it did not */
+	pg_atomic_uint64 startup_damaged;  /* ... and how far it went, if it ends there by a damage; else 0 */
 	pg_atomic_uint32 gap;			   /* 1 = recovery asks for WAL that is not the next (receiver.c) */
 
 	/* Written by the maintenance worker: what it read in the configuration and in the control file. */

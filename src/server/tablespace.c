@@ -8,13 +8,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "access/xlog_internal.h"
 #include "commands/tablespace.h"
-#include "common/relpath.h"
 #include "io/login.h"
 #include "server/monitor_ask.h"
 #include "server/shmem.h"
-#include "storage/fd.h"
 #include "tcop/utility.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
@@ -122,81 +119,9 @@ process_utility(PlannedStmt *pstmt, const char *query, bool read_only_tree, Proc
 		standard_ProcessUtility(pstmt, query, read_only_tree, context, params, environment, dest, completion);
 }
 
-static void (*redo_usually)(XLogReaderState *record);
-
-/*
- * E39: after a rewind the location may hold a later tablespace already, and replay leaves the link (tblspc_redo(), 15
- * to 19). No member that is copied from this one would start.
- */
-static void
-redo(XLogReaderState *record)
-{
-	char link[MAXPGPATH];
-
-	redo_usually(record);
-	if ((XLogRecGetInfo(record) & ~XLR_INFO_MASK) != XLOG_TBLSPC_DROP)
-		return;
-	snprintf(link, sizeof(link), "pg_tblspc/%u", ((const xl_tblspc_drop_rec *) XLogRecGetData(record))->ts_id);
-	if (unlink(link) == 0)
-		fsync_fname("pg_tblspc", true);
-}
-
-/* ---- Volumes that have gone ---- */
-
-/* False when all are there; else `path` is one that is not, with errno. */
-static bool
-find_blank(char path[MAXPGPATH])
-{
-	DIR *links = AllocateDir("pg_tblspc");
-	const struct dirent *link;
-	int error = 0;
-
-	while (error == 0 && (link = ReadDir(links, "pg_tblspc")) != NULL)
-	{
-		snprintf(path, MAXPGPATH, "pg_tblspc/%s/%s", link->d_name, TABLESPACE_VERSION_DIRECTORY);
-		if (strspn(link->d_name, "0123456789") == strlen(link->d_name) && access(path, F_OK) != 0)
-			error = errno;
-	}
-	FreeDir(links);
-	errno = error;
-	return error != 0;
-}
-
-void
-ha_tablespace_refuse_copy(void)
-{
-	char path[MAXPGPATH];
-
-	if (find_blank(path))
-		ereport(FATAL,
-				(errcode(ERRCODE_CANNOT_CONNECT_NOW),
-				 errmsg("the leader is not copied while its tablespace in \"%s\" is not there: %m", path),
-				 errhint("Mount its volume on the leader. If the tablespace was dropped, remove the link.")));
-}
-
-void
-ha_tablespace_look(void)
-{
-	static bool before = false; /* DROP TABLESPACE removes the directory a moment before the link */
-	char path[MAXPGPATH];
-	bool blank = find_blank(path);
-
-	pg_atomic_write_u32(&ha_shmem->tablespace_blocks, blank && before ? HA_BLOCK_BLANK_TABLESPACE : 0);
-	before = blank;
-}
-
 void
 ha_tablespace_install(void)
 {
-	char path[MAXPGPATH];
-
-	if (find_blank(path))
-		ereport(FATAL,
-				(errcode_for_file_access(), errmsg("pg_haops: the tablespace in \"%s\" is not there: %m", path),
-				 errhint("Mount its volume, or run \"pg_haops rejoin --clone\". If the tablespace was dropped, "
-						 "remove the link.")));
-	redo_usually = RmgrTable[RM_TBLSPC_ID].rm_redo;
-	RmgrTable[RM_TBLSPC_ID].rm_redo = redo;
 	prev_process_utility_hook = ProcessUtility_hook;
 	ProcessUtility_hook = process_utility;
 }

@@ -9,16 +9,7 @@
 #ifndef HA_SERVER_TABLESPACE_H
 #define HA_SERVER_TABLESPACE_H
 
-/*
- * Once, in the postmaster of a member, before it starts. Raises FATAL when a tablespace's directory is blank, as a
- * volume that is not mounted: PostgreSQL only logs that, the member could be elected, and rewinds would copy the loss.
- */
+/* Once, in the postmaster of a member. */
 extern void ha_tablespace_install(void);
-
-/* A volume can go while the server runs, too (S84). Of the monitor's worker, every turn: then it may not lead. */
-extern void ha_tablespace_look(void);
-
-/* In the session of a member's rewind or clone: raises FATAL then, because that member may have the last copy. */
-extern void ha_tablespace_refuse_copy(void);
 
 #endif

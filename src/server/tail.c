@@ -12,6 +12,7 @@
 #include "access/xlog_internal.h"
 #include "access/xlogreader.h"
 #include "access/xlogrecovery.h"
+#include "replication/walreceiver.h"
 
 typedef struct Tail
 {
@@ -56,8 +57,37 @@ read_page(XLogReaderState *reader, XLogRecPtr page, int needed, XLogRecPtr recor
 	return tail->unreadable ? -1 : XLOG_BLCKSZ;
 }
 
+/*
+ * Was the record at `lsn`, which can't be read, received whole? Its length stands first, on its first page. One that is
+ * torn goes on behind what was received.
+ */
+static bool
+was_whole(const Tail *tail, XLogRecPtr lsn, XLogRecPtr received)
+{
+	uint32 left = 0;
+	int fd = open_segment(tail, lsn / wal_segment_size);
+
+	for (bool first = true; lsn < received; first = false)
+	{
+		uint32 room;
+
+		if (lsn % XLOG_BLCKSZ == 0)
+			lsn += XLogSegmentOffset(lsn, wal_segment_size) == 0 ? SizeOfXLogLongPHD : SizeOfXLogShortPHD;
+		if (first && fd >= 0 && pg_pread(fd, &left, sizeof(left), XLogSegmentOffset(lsn, wal_segment_size)) < 0)
+			left = 0;
+		room = XLOG_BLCKSZ - lsn % XLOG_BLCKSZ;
+		if (left <= room)
+			break;
+		left -= room;
+		lsn += room;
+	}
+	if (fd >= 0)
+		close(fd);
+	return lsn < received && lsn + left <= received;
+}
+
 HaLsn
-ha_tail_find(void)
+ha_tail_find(HaLsn *received)
 {
 	TimeLineID replayed;
 	XLogRecPtr lsn = GetXLogReplayRecPtr(&replayed);
@@ -66,7 +96,10 @@ ha_tail_find(void)
 	const XLogRecord *next;
 	char *error;
 	bool more;
+	TimeLineID received_tli;
+	XLogRecPtr flushed = GetWalRcvFlushRecPtr(NULL, &received_tli);
 
+	*received = 0;
 	if (replayed == 0)
 		return 0;
 	reader = XLogReaderAllocate(wal_segment_size, NULL, XL_ROUTINE(.page_read = read_page), &tail);
@@ -82,6 +115,8 @@ ha_tail_find(void)
 
 	/* Replay has gone past the end of its timeline: no record of the next one links to that (058_archive_hiccup.pl). */
 	more = more && tliOfPointInHistory(lsn - 1, tail.history) <= replayed;
+	if (next == NULL && received_tli == replayed && tail.tli == replayed && was_whole(&tail, lsn, flushed))
+		*received = flushed;
 	XLogReaderFree(reader);
 	list_free_deep(tail.history);
 	return more || tail.unreadable ? 0 : lsn;

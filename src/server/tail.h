@@ -12,9 +12,10 @@
 
 /*
  * Of the startup process, while it has no restore_command: the end of the replayed WAL if no whole record follows it in
- * pg_wal; 0 if one does, or if that can't be found out.
+ * pg_wal; 0 if one does, or if that can't be found out. `received`: how far WAL was received if the next record was a
+ * part of that and is damaged or gone (S86), else 0.
  */
-extern HaLsn ha_tail_find(void);
+extern HaLsn ha_tail_find(HaLsn *received);
 
 /*
  * E26: a promotion takes the timeline that recovery aims at for its parent (StartupXLOG(), 15 to 19), also when it has

@@ -29,7 +29,8 @@ sub knock
 sub receiver_of
 {
 	my ($name) = @_;
-	my ($told) = $cluster->sql($name, 'SHOW primary_conninfo') =~ /pg_haops\.receiver=(\d+\/[0-9a-f]{32})/;
+	my ($told) = $cluster->sql($name, 'SELECT conninfo FROM pg_stat_wal_receiver')
+	  =~ /pg_haops\.receiver=(\d+\/[0-9a-f]{32})/;
 
 	return $told // '';
 }

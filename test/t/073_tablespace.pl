@@ -77,8 +77,16 @@ rename "${disk}_$_/gone", "${disk}_$_/fast" or die $! for $leader, $first;
 $cluster->start($last);
 $cluster->run_ok('pg_haops', 'status', '--wait', 60, '--data', $cluster->data($leader));
 
+rename "${disk}_$first/fast", "${disk}_$first/gone" and mkdir "${disk}_$first/fast" or die $!;
+$cluster->sql($leader, 'CREATE TABLE u TABLESPACE fast AS TABLE t');
+$cluster->until_true(sub { !$cluster->postmaster($first) }, 'a standby that would replay into a blank volume ends');
+ok(rmdir "${disk}_$first/fast", 'and has written nothing there');
+rename "${disk}_$first/gone", "${disk}_$first/fast" or die $!;
+$cluster->start($first);
+$cluster->until_true(sub { $cluster->sql_or_error($first, 'TABLE u') }, 'with its volume it goes on');
+
 $cluster->kill_postmaster($last);
-$cluster->sql($leader, 'DROP TABLE t');
+$cluster->sql($leader, 'DROP TABLE t, u');
 $cluster->sql($leader, 'DROP TABLESPACE fast');
 $cluster->sql($leader, $create =~ s/fast/again/r);
 pass('a member that is away holds up nothing');

@@ -9,7 +9,8 @@ use HaOps;
 my $cluster = HaOps->new(nodes => 2, witnesses => 1, sync => 1,
 	options => "pg_haops.election_timeout = 1s\npg_haops.heartbeat_interval = 100ms");
 
-# Acknowledges two rows while a report holds up the standby's replay. Returns the file of the first one, and the report.
+# Acknowledges two rows while a report holds up the standby's replay; the WAL ends with their segment, not with a
+# record. Returns that file, and the report.
 sub hold_up
 {
 	my ($leader, $standby, $table) = @_;
@@ -20,9 +21,11 @@ sub hold_up
 	$cluster->until_true(sub { defined $cluster->sql_or_error($standby, "TABLE $table") }, 'the table is there');
 	my $report = $cluster->session($standby);
 	$report->do("BEGIN; TABLE $table");
-	$cluster->sql($leader, $_) for "TRUNCATE $table", 'SELECT pg_switch_wal()', "INSERT INTO $table VALUES (1)";
-	my $file = $cluster->sql($leader, 'SELECT pg_walfile_name(pg_switch_wal())');
-	$cluster->sql($leader, "INSERT INTO $table VALUES (2)");
+	$cluster->sql($leader, $_) for "TRUNCATE $table", 'SELECT pg_switch_wal()';
+	my ($file, $end) = split /\|/, $cluster->sql($leader, "BEGIN; INSERT INTO $table VALUES (1), (2); COMMIT;
+		SELECT pg_walfile_name(lsn), lsn FROM pg_switch_wal() AS lsn");
+	$cluster->until_true(sub { $cluster->sql($standby, "SELECT pg_last_wal_receive_lsn() > '$end'") eq 't' },
+		'received');
 	return ($cluster->data($standby) . "/pg_wal/$file", $report);
 }
 

@@ -587,7 +587,7 @@ sub end
 	for my $witness (values %{ $self->{witnesses} })
 	{
 		next unless $self->lives($witness->{pid});
-		kill 'TERM', $witness->{pid};
+		kill $_, $witness->{pid} for qw(TERM CONT);
 		waitpid $witness->{pid}, 0;
 	}
 	return;

@@ -1,0 +1,152 @@
+/*
+ * volumes.c: see volumes.h.
+ */
+#include "server/compat.h"
+
+#include "server/volumes.h"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "access/xlog_internal.h"
+#include "catalog/pg_tablespace.h"
+#include "catalog/storage_xlog.h"
+#include "commands/dbcommands_xlog.h"
+#include "commands/tablespace.h"
+#include "common/relpath.h"
+#include "server/shmem.h"
+#include "storage/fd.h"
+
+#define PATH_FORMAT "pg_tblspc/%u/" TABLESPACE_VERSION_DIRECTORY
+
+/* True with errno. Without a link it is not: recovery replays records of tablespaces that were dropped later. */
+static bool
+is_blank(Oid tablespace)
+{
+	char path[MAXPGPATH];
+	struct stat about;
+	int error;
+
+	if (tablespace == DEFAULTTABLESPACE_OID || tablespace == GLOBALTABLESPACE_OID)
+		return false;
+	snprintf(path, sizeof(path), PATH_FORMAT, tablespace);
+	if (access(path, F_OK) == 0)
+		return false;
+	error = errno;
+	*strrchr(path, '/') = '\0';
+	if (lstat(path, &about) != 0 || !S_ISLNK(about.st_mode))
+		return false;
+	errno = error;
+	return true;
+}
+
+static Oid
+find_blank(void)
+{
+	DIR *links = AllocateDir("pg_tblspc");
+	const struct dirent *link;
+	Oid blank = InvalidOid;
+
+	while (blank == InvalidOid && (link = ReadDir(links, "pg_tblspc")) != NULL)
+	{
+		if (strspn(link->d_name, "0123456789") == strlen(link->d_name) && is_blank(atooid(link->d_name)))
+			blank = atooid(link->d_name);
+	}
+	FreeDir(links);
+	return blank;
+}
+
+static void
+refuse_blank(Oid tablespace)
+{
+	if (tablespace != InvalidOid && is_blank(tablespace))
+		ereport(FATAL,
+				(errcode_for_file_access(),
+				 errmsg("pg_haops: the tablespace in \"" PATH_FORMAT "\" is not there: %m", tablespace),
+				 errhint("Mount its volume, or run \"pg_haops rejoin --clone\". If the tablespace was dropped, "
+						 "remove the link.")));
+}
+
+void
+ha_volumes_refuse_copy(void)
+{
+	Oid blank = find_blank();
+
+	if (blank != InvalidOid)
+		ereport(FATAL,
+				(errcode(ERRCODE_CANNOT_CONNECT_NOW),
+				 errmsg("the leader is not copied while its tablespace in \"" PATH_FORMAT "\" is not there", blank),
+				 errhint("Mount its volume on the leader. If the tablespace was dropped, remove the link.")));
+}
+
+void
+ha_volumes_look(void)
+{
+	static bool before = false; /* DROP TABLESPACE removes the directory a moment before the link */
+	bool blank = find_blank() != InvalidOid;
+
+	pg_atomic_write_u32(&ha_shmem->tablespace_blocks, blank && before ? HA_BLOCK_BLANK_TABLESPACE : 0);
+	before = blank;
+}
+
+/* ---- Recovery ---- */
+
+static void (*redo_usually[RM_N_BUILTIN_IDS])(XLogReaderState *record);
+
+/* Where a record without blocks makes a file or a directory; InvalidOid = nowhere. */
+static Oid
+creates_in(XLogReaderState *record, uint8 kind)
+{
+	const void *data = XLogRecGetData(record);
+
+	if (XLogRecGetRmid(record) == RM_SMGR_ID && kind == XLOG_SMGR_CREATE)
+		return ha_tablespace_of((const xl_smgr_create *) data);
+	if (XLogRecGetRmid(record) == RM_SMGR_ID && kind == XLOG_SMGR_TRUNCATE)
+		return ha_tablespace_of((const xl_smgr_truncate *) data);
+	if (XLogRecGetRmid(record) == RM_DBASE_ID && kind == XLOG_DBASE_CREATE_FILE_COPY)
+		return ((const xl_dbase_create_file_copy_rec *) data)->tablespace_id;
+	if (XLogRecGetRmid(record) == RM_DBASE_ID && kind == XLOG_DBASE_CREATE_WAL_LOG)
+		return ((const xl_dbase_create_wal_log_rec *) data)->tablespace_id;
+	return InvalidOid;
+}
+
+/*
+ * E39: after a rewind the location may hold a later tablespace already, and replay leaves the link (tblspc_redo(), 15
+ * to 19). No member that is copied from this one would start.
+ */
+static void
+remove_link(const xl_tblspc_drop_rec *dropped)
+{
+	char link[MAXPGPATH];
+
+	snprintf(link, sizeof(link), "pg_tblspc/%u", dropped->ts_id);
+	if (unlink(link) == 0)
+		fsync_fname("pg_tblspc", true);
+}
+
+static void
+redo(XLogReaderState *record)
+{
+	uint8 kind = XLogRecGetInfo(record) & ~XLR_INFO_MASK;
+
+	refuse_blank(creates_in(record, kind));
+	for (int i = 0; i <= XLogRecMaxBlockId(record); i++)
+	{
+		if (XLogRecHasBlockRef(record, i))
+			refuse_blank(ha_tablespace_of(XLogRecGetBlock(record, i)));
+	}
+	redo_usually[XLogRecGetRmid(record)](record);
+	if (XLogRecGetRmid(record) == RM_TBLSPC_ID && kind == XLOG_TBLSPC_DROP)
+		remove_link((const xl_tblspc_drop_rec *) XLogRecGetData(record));
+}
+
+void
+ha_volumes_install(void)
+{
+	refuse_blank(find_blank());
+	for (int id = 0; id < RM_N_BUILTIN_IDS; id++)
+	{
+		redo_usually[id] = RmgrTable[id].rm_redo;
+		RmgrTable[id].rm_redo = redo;
+	}
+}

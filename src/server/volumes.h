@@ -1,0 +1,20 @@
+/*
+ * volumes.h: a member without the volume of a tablespace neither leads nor is copied (S84).
+ *
+ * PostgreSQL only logs that the directory is missing, and recovery makes it again with the few pages that it replays
+ * (TablespaceCreateDbspace(), 15 to 19; 073_tablespace.pl). Such a member would look whole, could be elected, and
+ * rewinds would copy the loss. So nothing is replayed into a blank volume: it stays blank until it is mounted again.
+ */
+#ifndef HA_SERVER_VOLUMES_H
+#define HA_SERVER_VOLUMES_H
+
+/* Once, in the postmaster of a member. Raises FATAL when a volume is blank; so does recovery when it needs one. */
+extern void ha_volumes_install(void);
+
+/* Of the monitor's worker, every turn: blocks the member while a volume is blank. */
+extern void ha_volumes_look(void);
+
+/* In the session of a member's rewind or clone: raises FATAL then, because that member may have the last copy. */
+extern void ha_volumes_refuse_copy(void);
+
+#endif
