@@ -10,6 +10,7 @@
 
 #include "drive/gap.h"
 #include "drive/waldump.h"
+#include "drive/watermark.h"
 #include "io/files.h"
 #include "io/login.h"
 #include "io/mac.h"
@@ -113,13 +114,16 @@ keep_reach(void *self, const char *line)
 }
 
 bool
-ha_gap_check_watermark(const HaLocal *local, const HaControl *control, HaWatermark watermark, HaFault *fault)
+ha_gap_check_watermark(const HaLocal *local, const HaControl *control, const HaHard *hard, HaFault *fault)
 {
+	HaWatermark watermark = ha_watermark_read(local->state);
+	const HaHistoryEntry *entry = ha_history_at(&hard->history, watermark.lsn);
 	Reach reach = {.segment_bytes = control->segment_bytes};
 	const HaWaldump all = {local->programs, local->data, control->segment_bytes, keep_end, &reach.start};
 	const HaWaldump last = {local->programs, local->data, control->segment_bytes, keep_reach, &reach};
 
-	if (control->tli != watermark.tli || control->checkpoint >= watermark.lsn)
+	if (entry == NULL || entry->term != hard->led_term || control->tli != watermark.tli ||
+		control->checkpoint >= watermark.lsn)
 		return true;
 	if (!ha_waldump_read(&all, control->tli, control->checkpoint, "--quiet", fault) ||
 		(reach.start != 0 && !ha_waldump_read(&last, control->tli, reach.start, "--limit=1", fault)))

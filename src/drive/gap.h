@@ -6,7 +6,6 @@
 
 #include "core/config.h"
 #include "drive/local.h"
-#include "drive/watermark.h"
 #include "wire/status.h"
 
 /*
@@ -21,10 +20,9 @@ extern bool ha_gap_check(const HaLocal *local, const HaControl *control, HaLsn f
 
 /*
  * S90: false, with a lasting fault, when the WAL of a member that has led does not reach its watermark. pg_rewind would
- * leave the pages that the missing WAL has changed.
+ * leave the pages that the missing WAL has changed. Of a standby's pages its control file tells.
  */
-extern bool
-ha_gap_check_watermark(const HaLocal *local, const HaControl *control, HaWatermark watermark, HaFault *fault);
+extern bool ha_gap_check_watermark(const HaLocal *local, const HaControl *control, const HaHard *hard, HaFault *fault);
 
 /*
  * S87: false, with a fault, when the last record of a stopped standby on the leader's timeline is not the leader's: a

@@ -116,7 +116,9 @@ ha_places_are_own(const char *directory, HaFault *fault)
 static bool
 find_blank(const char *link, const char *place, void *blank)
 {
-	if (!is_wal(link) && count_versions(place) == 0)
+	char new[PATH_MAX];
+
+	if (!is_wal(link) && count_versions(place) == 0 && !(ha_files_path(new, place, NEW) && count_versions(new) > 0))
 		snprintf(blank, PATH_MAX, "%s", place);
 	return true;
 }

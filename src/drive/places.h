@@ -18,7 +18,7 @@
 /* E34: false, with a passing fault, when a rewind or a clone would remove what is not this server's. */
 extern bool ha_places_are_own(const char *directory, HaFault *fault);
 
-/* S84: false, with a passing fault, when a tablespace's volume is blank: recovery would write a few pages into it. */
+/* S84: false, with a passing fault, when a tablespace's volume is blank: nothing may be written into it. */
 extern bool ha_places_are_there(const char *directory, HaFault *fault);
 
 /*

@@ -156,6 +156,8 @@ ha_rejoin_come_in(HaRejoin *r)
 static HaRejoinResult
 clone_swap(HaRejoin *r)
 {
+	if (!ha_places_are_there(r->clone, r->fault))
+		return HA_REJOIN_FAILED;
 	if (r->marker.phase == HA_MARKER_WORK &&
 		(!ha_places_out(r->local->data, r->fault) || !ha_places_out(r->work, r->fault) ||
 		 !ha_aside_out(r->local->data, r->work, r->fault) || !ha_rejoin_mark(r, HA_MARKER_CLONE, HA_MARKER_IN)))

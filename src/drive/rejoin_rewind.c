@@ -229,7 +229,8 @@ rewind_once(HaRejoin *r)
 	bool ok;
 
 	memset(r->fault, 0, sizeof(*r->fault));
-	if (!ha_common_wal_restore(&common, r->fault) || (!prepared && !prepare_again(r, &rewind)) || !ask_source(r, &from))
+	if (!ha_places_are_there(r->work, r->fault) || !ha_common_wal_restore(&common, r->fault) ||
+		(!prepared && !prepare_again(r, &rewind)) || !ask_source(r, &from))
 		return false;
 	common.segment_bytes = r->control.segment_bytes;
 	ha_common_wal_keep(&common, &r->leader.config.history, r->marker.checkpoint);
@@ -292,17 +293,6 @@ recover(HaRejoin *r)
 		ha_pgdata_control(r->local->programs, r->local->data, &r->control, r->fault);
 }
 
-/* Of a standby's pages its control file tells; a primary that has crashed believes its WAL. */
-static bool
-has_its_wal(HaRejoin *r)
-{
-	HaWatermark watermark = ha_watermark_read(r->local->state);
-	const HaHistoryEntry *entry = ha_history_at(&r->store.hard.history, watermark.lsn);
-
-	return entry == NULL || entry->term != r->store.hard.led_term ||
-		ha_gap_check_watermark(r->local, &r->control, watermark, r->fault);
-}
-
 /* False when it can't be rewound, or not now; the fault says why, and whether it lasts. */
 static bool
 rewindable(HaRejoin *r)
@@ -319,7 +309,7 @@ rewindable(HaRejoin *r)
 		return false;
 	if (ha_files_path(label, r->local->data, "backup_label") && ha_files_exists(label))
 		return ha_fault_lasting(r->fault, NULL, "the directory is an unfinished copy");
-	if (!has_its_wal(r))
+	if (!ha_gap_check_watermark(r->local, &r->control, &r->store.hard, r->fault))
 		return false;
 	r->halted = r->control.state == HA_CONTROL_FOLLOWING;
 	if (r->halted &&

@@ -221,10 +221,11 @@ ha_login_sql(const char *role, const char *password, char *sql, size_t size)
 						  "ALTER ROLE %s RESET ALL;\n\n"
 						  "GRANT pg_monitor TO %s;\n\n"
 						  "GRANT CONNECT ON DATABASE " HA_LOGIN_DATABASE " TO %s;\n\n"
+						  "GRANT SELECT ON pg_catalog.pg_tablespace TO %s;\n\n"
 						  "GRANT EXECUTE ON FUNCTION pg_catalog.pg_ls_dir(text, boolean, boolean),"
 						  " pg_catalog.pg_stat_file(text, boolean), pg_catalog.pg_read_binary_file(text),"
 						  " pg_catalog.pg_read_binary_file(text, bigint, bigint, boolean) TO %s;\n\n",
-						  role, role, role, password, role, role, role, role);
+						  role, role, role, password, role, role, role, role, role);
 
 	return length > 0 && (size_t) length < size;
 }

@@ -156,8 +156,8 @@ ha_members_remedy(uint32_t blocks)
 	if (blocks & HA_BLOCK_WENT_BACK)
 		return "remove it with pg_haops leave, and join it anew";
 	if (blocks & HA_BLOCK_NOT_IN_CHARGE)
-		return "let its postgresql.conf end with the lines of pg_haops, take synchronous_standby_names out of "
-			   "postgresql.auto.conf, and reload";
+		return "let its postgresql.conf end with the lines of pg_haops (the last one includes server.conf of its "
+			   "state directory), take synchronous_standby_names out of postgresql.auto.conf, and reload";
 	if (blocks & HA_BLOCK_BLANK_TABLESPACE)
 		return "mount its volume; if that is lost, stop its server, and run pg_haops rejoin --clone there";
 	if (blocks & HA_BLOCKS_CLONE)

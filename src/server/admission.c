@@ -183,7 +183,7 @@ authenticated(Port *port, int status)
 		refuse_unless_joined(port->cmdline_options);
 	if (!ha_receiver_parse(port->cmdline_options, &receiver) || !receiver.copies)
 		return;
-	ha_volumes_refuse_copy();
+	ha_volumes_watch_copy();
 	ha_holders_begin_copy(&receiver.incarnation);
 	ha_listing_begin();
 }

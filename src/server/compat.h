@@ -354,6 +354,15 @@ ha_setting(const char *name)
 #define ha_bool_show_hook(name) (&((struct config_bool *) ha_setting(name))->show_hook)
 #endif
 
+/* What walrcv_identify_system() takes after its connection. */
+#if PG_VERSION_NUM >= 190000
+#define HA_IDENTIFY_PARAMETERS TimeLineID *tli, XLogRecPtr *lsn
+#define HA_IDENTIFY_ARGUMENTS tli, lsn
+#else
+#define HA_IDENTIFY_PARAMETERS TimeLineID *tli
+#define HA_IDENTIFY_ARGUMENTS tli
+#endif
+
 /* The tablespace of a block, or of a record of the storage manager. */
 #if PG_VERSION_NUM >= 160000
 #define ha_tablespace_of(holder) ((holder)->rlocator.spcOid)

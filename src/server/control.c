@@ -374,7 +374,7 @@ stop_unless_needed(void)
 static void
 clone_when_allowed(const HaNode *node)
 {
-	bool needed = rejoin_blocks == HA_BLOCK_NEEDS_CLONE || (node->pg.told_blocks & HA_BLOCK_WAL_REMOVED) != 0;
+	bool needed = rejoin_blocks == HA_BLOCK_NEEDS_CLONE || (node->pg.told_blocks & HA_BLOCKS_CLONE) != 0;
 
 	if (needed && rejoin_us == 0 && pg_atomic_read_u32(&ha_shmem->rejoin_asked) == 0 && node->leader != 0 &&
 		may_clone())

@@ -10,9 +10,11 @@
 #include "replication/walreceiver.h"
 #include "server/shmem.h"
 #include "server/timelines.h"
+#include "storage/spin.h"
 
 static WalReceiverFunctionsType functions; /* libpqwalreceiver's, with our own way to start */
 static walrcv_startstreaming_fn start_at_once;
+static walrcv_identify_system_fn identify_at_once;
 
 static void
 prepare(TimeLineID tli, XLogRecPtr start)
@@ -33,6 +35,25 @@ prepare(TimeLineID tli, XLogRecPtr start)
 			 errdetail("Its last record is incomplete. The server restarts, and goes on from there.")));
 }
 
+/* Newer minor releases wait between this call and the next, until the leader has written as far as they ask. */
+static char *
+identify_system(WalReceiverConn *connection, HA_IDENTIFY_PARAMETERS)
+{
+	char *system = identify_at_once(connection, HA_IDENTIFY_ARGUMENTS);
+	TimeLineID asked;
+	XLogRecPtr start;
+
+	if (MyBackendType != B_WAL_RECEIVER)
+		return system;
+	SpinLockAcquire(&WalRcv->mutex);
+	asked = WalRcv->receiveStartTLI;
+	start = WalRcv->receiveStart;
+	SpinLockRelease(&WalRcv->mutex);
+	if (start > GetXLogReplayRecPtr(NULL))
+		prepare(asked, start);
+	return system;
+}
+
 static bool
 start_streaming(WalReceiverConn *connection, const WalRcvStreamOptions *options)
 {
@@ -48,5 +69,7 @@ ha_receiver_install(void)
 	functions = *WalReceiverFunctions;
 	start_at_once = functions.walrcv_startstreaming;
 	functions.walrcv_startstreaming = start_streaming;
+	identify_at_once = functions.walrcv_identify_system;
+	functions.walrcv_identify_system = identify_system;
 	WalReceiverFunctions = &functions;
 }

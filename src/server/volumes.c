@@ -14,6 +14,7 @@
 #include "commands/dbcommands_xlog.h"
 #include "commands/tablespace.h"
 #include "common/relpath.h"
+#include "libpq/libpq.h"
 #include "server/shmem.h"
 #include "storage/fd.h"
 
@@ -68,18 +69,6 @@ refuse_blank(Oid tablespace)
 }
 
 void
-ha_volumes_refuse_copy(void)
-{
-	Oid blank = find_blank();
-
-	if (blank != InvalidOid)
-		ereport(FATAL,
-				(errcode(ERRCODE_CANNOT_CONNECT_NOW),
-				 errmsg("the leader is not copied while its tablespace in \"" PATH_FORMAT "\" is not there", blank),
-				 errhint("Mount its volume on the leader. If the tablespace was dropped, remove the link.")));
-}
-
-void
 ha_volumes_look(void)
 {
 	static bool before = false; /* DROP TABLESPACE removes the directory a moment before the link */
@@ -87,6 +76,45 @@ ha_volumes_look(void)
 
 	pg_atomic_write_u32(&ha_shmem->tablespace_blocks, blank && before ? HA_BLOCK_BLANK_TABLESPACE : 0);
 	before = blank;
+}
+
+/* ---- Copies ---- */
+
+static const PQcommMethods *plain; /* the connection's own */
+static PQcommMethods watching;
+
+static void
+refuse_copy(void)
+{
+	Oid blank = find_blank();
+
+	if (blank == InvalidOid)
+		return;
+	PqCommMethods = plain;
+	ereport(FATAL,
+			(errcode(ERRCODE_CANNOT_CONNECT_NOW),
+			 errmsg("the leader is not copied while its tablespace in \"" PATH_FORMAT "\" is not there", blank),
+			 errhint("Mount its volume on the leader. If the tablespace was dropped, remove the link.")));
+}
+
+static int
+put_if_whole(char type, const char *text, size_t length)
+{
+	if (type == 'd' || type == 'D' || type == 'C') /* data, a row, the end */
+		refuse_copy();
+	return plain->putmessage(type, text, length);
+}
+
+void
+ha_volumes_watch_copy(void)
+{
+	plain = PqCommMethods;
+	refuse_copy();
+	if (directory_is_empty("pg_tblspc"))
+		return;
+	watching = *plain;
+	watching.putmessage = put_if_whole;
+	PqCommMethods = &watching;
 }
 
 /* ---- Recovery ---- */
@@ -130,6 +158,9 @@ redo(XLogReaderState *record)
 	uint8 kind = XLogRecGetInfo(record) & ~XLR_INFO_MASK;
 
 	refuse_blank(creates_in(record, kind));
+	if (XLogRecGetRmid(record) == RM_DBASE_ID &&
+		kind == XLOG_DBASE_CREATE_FILE_COPY) /* it makes a missing source, too */
+		refuse_blank(((const xl_dbase_create_file_copy_rec *) XLogRecGetData(record))->src_tablespace_id);
 	for (int i = 0; i <= XLogRecMaxBlockId(record); i++)
 	{
 		if (XLogRecHasBlockRef(record, i))

@@ -14,7 +14,10 @@ extern void ha_volumes_install(void);
 /* Of the monitor's worker, every turn: blocks the member while a volume is blank. */
 extern void ha_volumes_look(void);
 
-/* In the session of a member's rewind or clone: raises FATAL then, because that member may have the last copy. */
-extern void ha_volumes_refuse_copy(void);
+/*
+ * In the session of a member's rewind or clone: raises FATAL when a volume is blank, now or before any piece is sent.
+ * PostgreSQL's programs take a file that is not there for one that was dropped, and that member may have the last copy.
+ */
+extern void ha_volumes_watch_copy(void);
 
 #endif

@@ -77,6 +77,21 @@ rename "${disk}_$_/gone", "${disk}_$_/fast" or die $! for $leader, $first;
 $cluster->start($last);
 $cluster->run_ok('pg_haops', 'status', '--wait', 60, '--data', $cluster->data($leader));
 
+# The volume goes when the copy has logged in.
+$cluster->stop($last);
+$cluster->replace_program('pg_basebackup', 'exec "$real" --max-rate=64k "$@"');
+my $clone = $cluster->spawn('clone', $cluster->inside($last, 'pg_haops', 'rejoin', '--clone', '--data',
+		$cluster->data($last)));
+$cluster->until_true(sub { $cluster->sql($leader, 'SELECT backup_streamed FROM pg_stat_progress_basebackup') },
+	'it is being copied');
+rename "${disk}_$leader/fast", "${disk}_$leader/gone" or die $!;
+$cluster->until_logged('clone', qr/the leader is not copied while/);
+pass('a copy ends when a volume goes meanwhile');
+rename "${disk}_$leader/gone", "${disk}_$leader/fast" or die $!;
+$cluster->until_true(sub { !$cluster->lives($clone) }, 'the clone has ended');
+$cluster->replace_program('pg_basebackup');
+$cluster->start($last);
+
 rename "${disk}_$first/fast", "${disk}_$first/gone" and mkdir "${disk}_$first/fast" or die $!;
 $cluster->sql($leader, 'CREATE TABLE u TABLESPACE fast AS TABLE t');
 $cluster->until_true(sub { !$cluster->postmaster($first) }, 'a standby that would replay into a blank volume ends');

@@ -35,7 +35,7 @@ $pid = $cluster->sql($third, 'SELECT pid FROM pg_stat_wal_receiver');
 kill 'STOP', $pid;
 kill 'KILL', $cluster->pids($next);
 ok($cluster->until_writable(40, $old, $third), 'a member with a hanging WAL receiver does not prevent a failover');
-like($cluster->log_of($third), qr/the WAL receiver, process $pid, does not end, and is killed/, 'it was killed');
+like($cluster->log_of($third), qr/WAL receiver process \(PID $pid\) was terminated by signal 9/, 'it was killed');
 
 undef $cluster;
 done_testing();

@@ -11,6 +11,7 @@ my $cluster = HaOps->new(nodes => 2, witnesses => 1, sync => 1,
 my $old = $cluster->until_writable;
 my ($new) = $cluster->others($old);
 my $segment = 16 << 20;
+my $quiet = $ENV{HAOPS_QUIET_LEADER};    # 099_torn_record_quiet.pl
 
 sub left { return $segment - $cluster->sql($old, "SELECT (pg_current_wal_insert_lsn() - '0/0')::bigint % $segment") }
 sub emit { return $cluster->sql($old, "SELECT pg_logical_emit_message(true, 'filler', repeat('x', $_[0]))") }
@@ -40,7 +41,7 @@ truncate $file, $segment or die $!;
 
 is($cluster->until_writable(undef, $new), $new, "$new leads");
 $cluster->sql($new, "INSERT INTO t VALUES ($_)") for 2 .. 5;
-$cluster->sql($new, "SELECT pg_logical_emit_message(true, 'beyond the segment', repeat('b', 200000))");
+$cluster->sql($new, "SELECT pg_logical_emit_message(true, 'beyond the segment', repeat('b', 200000))") if !$quiet;
 my $from = length $cluster->log_of($old);
 $cluster->start($old);
 $cluster->until_true(sub { ($cluster->sql_or_error($old, 'SELECT count(*) FROM t') // '') eq '5' },
