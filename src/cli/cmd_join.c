@@ -13,6 +13,7 @@
 #include "cli/launch.h"
 #include "cli/reach.h"
 #include "drive/gap.h"
+#include "drive/places.h"
 #include "drive/settings.h"
 #include "drive/setup.h"
 #include "io/files.h"
@@ -287,10 +288,11 @@ copy_leader(Join *join, HaFault *fault)
 
 	ha_command_say("copying %s, which leads", clone.leader->name);
 	join->existed = ha_files_exists(join->local.data);
-	if (!ha_clone_await_slot(&clone, SLOT_US, fault) || !ha_clone_run(&clone, fault))
+	if (!ha_clone_await_slot(&clone, SLOT_US, fault) || !ha_clone_list_tablespaces(&clone, fault) ||
+		!ha_clone_run(&clone, fault))
 		return false;
 	join->copied = true;
-	if (!ha_contact_leader(&join->contact, &after, NULL, CLUSTER_US, fault))
+	if (!ha_places_settle_copy(&clone, fault) || !ha_contact_leader(&join->contact, &after, NULL, CLUSTER_US, fault))
 		return false;
 	if (after.id != join->leader.id || after.term != join->leader.term)
 		return ha_fault(fault, "try again", "the leader changed during the copy");

@@ -134,6 +134,45 @@ ha_places_are_there(const char *directory, HaFault *fault)
 				  blank));
 }
 
+static bool
+drop_if_new(const char *link, const char *place, void *since)
+{
+	char blank[PATH_MAX] = "";
+	struct stat about;
+
+	find_blank(link, place, blank);
+	return blank[0] == '\0' || lstat(link, &about) != 0 || about.st_mtime < *(const time_t *) since ||
+		unlink(link) == 0;
+}
+
+void
+ha_places_drop_new(const char *directory, time_t since)
+{
+	HaFault ignored;
+
+	(void) for_each(directory, drop_if_new, &since, &ignored);
+}
+
+static bool
+drop_if_unlisted(const char *link, const char *place, void *self)
+{
+	const HaClone *clone = self;
+	time_t ever = 0;
+
+	for (int i = 0; i < clone->tablespace_count; i++)
+	{
+		if (strtoul(strrchr(link, '/') + 1, NULL, 10) == clone->tablespace[i].oid)
+			return true;
+	}
+	return drop_if_new(link, place, &ever);
+}
+
+bool
+ha_places_settle_copy(HaClone *clone, HaFault *fault)
+{
+	return for_each(clone->target, drop_if_unlisted, clone, fault) && ha_places_are_there(clone->target, fault);
+}
+
 /* pg_basebackup wants an equals sign escaped. */
 static void
 append_escaped(char *text, size_t size, const char *path)

@@ -13,6 +13,8 @@
 #ifndef HA_DRIVE_PLACES_H
 #define HA_DRIVE_PLACES_H
 
+#include <time.h>
+
 #include "drive/clone.h"
 
 /* E34: false, with a passing fault, when a rewind or a clone would remove what is not this server's. */
@@ -20,6 +22,15 @@ extern bool ha_places_are_own(const char *directory, HaFault *fault);
 
 /* S84: false, with a passing fault, when a tablespace's volume is blank: nothing may be written into it. */
 extern bool ha_places_are_there(const char *directory, HaFault *fault);
+
+/* Removes the links that a failed pg_rewind has made since then, and not filled: they are no lost volumes. */
+extern void ha_places_drop_new(const char *directory, time_t since);
+
+/*
+ * After a copy. It has the link of a tablespace that was created meanwhile, and nothing behind it: that link is
+ * removed, and made by replay. False when a tablespace that was listed before the copy is not there.
+ */
+extern bool ha_places_settle_copy(HaClone *clone, HaFault *fault);
 
 /*
  * Tells the copy where to put the leader's: clone->mapping and clone->wal, to be freed by ha_places_forget(). The links

@@ -156,8 +156,6 @@ ha_rejoin_come_in(HaRejoin *r)
 static HaRejoinResult
 clone_swap(HaRejoin *r)
 {
-	if (!ha_places_are_there(r->clone, r->fault))
-		return HA_REJOIN_FAILED;
 	if (r->marker.phase == HA_MARKER_WORK &&
 		(!ha_places_out(r->local->data, r->fault) || !ha_places_out(r->work, r->fault) ||
 		 !ha_aside_out(r->local->data, r->work, r->fault) || !ha_rejoin_mark(r, HA_MARKER_CLONE, HA_MARKER_IN)))
@@ -192,7 +190,7 @@ clone_copy(HaRejoin *r)
 	if (!ha_aside_possible(r->local->data, r->fault) || !clear_copy(r, r->fault))
 		return false;
 	ok = ha_clone_list_tablespaces(&clone, r->fault) && ha_places_map(r->local->data, r->work, &clone, r->fault) &&
-		ha_clone_check(&clone, r->fault) && ha_clone_run(&clone, r->fault) &&
+		ha_clone_check(&clone, r->fault) && ha_clone_run(&clone, r->fault) && ha_places_settle_copy(&clone, r->fault) &&
 		ha_pgdata_control(r->local->programs, r->clone, &control, r->fault);
 	ha_places_forget(&clone);
 	if (!ok)
@@ -247,20 +245,35 @@ ha_rejoin_clone_or_hold(HaRejoin *r)
 
 /* ---- All of it ---- */
 
+/* A volume may be missing after a reboot. It is waited for; or, if a clone is asked for, copied once more. */
+static HaRejoinResult
+swap_on(HaRejoin *r, bool asked)
+{
+	bool whole = ha_places_are_there(r->clone, r->fault);
+
+	if (!whole && !asked)
+		return HA_REJOIN_FAILED;
+	memset(r->fault, 0, sizeof(*r->fault));
+	if (clone_swap(r) != HA_REJOIN_START)
+		return HA_REJOIN_FAILED;
+	return whole || !ha_rejoin_await_leader(r) ? HA_REJOIN_START : clone(r);
+}
+
 static HaRejoinResult
 go_on(HaRejoin *r)
 {
+	bool asked = r->order->lineage == HA_LINEAGE_CLONE && r->order->allow_clone;
 	bool copied = r->marker.phase == HA_MARKER_COPIED;
 
 	if (r->marker.phase == HA_MARKER_DONE)
 		return clear(r) ? HA_REJOIN_START : HA_REJOIN_FAILED;
 	if (r->marker.method == HA_MARKER_CLONE && !copied)
-		return clone_swap(r);
+		return swap_on(r, asked);
 	if (r->marker.phase == HA_MARKER_IN)
 		return ha_rejoin_come_in(r);
 	if (!ha_rejoin_await_leader(r))
 		return HA_REJOIN_FAILED;
-	if (copied || (r->order->lineage == HA_LINEAGE_CLONE && r->order->allow_clone))
+	if (copied || asked)
 		return clone(r);
 	if (r->marker.phase == HA_MARKER_ALTERED)
 		return ha_rejoin_rewind(r);

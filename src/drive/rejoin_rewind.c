@@ -225,6 +225,7 @@ rewind_once(HaRejoin *r)
 	unsigned tries = r->marker.tries;
 	bool prepared = tries == 0 && r->control.segment_bytes != 0 && /* by this process */
 		r->marker.leader == r->leader.id && r->marker.term == r->leader.term;
+	time_t began = ha_clock_wall_us() / (1000 * HA_US_PER_MS) - 1;
 	HaLsn from = 0;
 	bool ok;
 
@@ -238,6 +239,8 @@ rewind_once(HaRejoin *r)
 	rewind.has_wal_until = common.until;
 	r->marker.tries++;
 	ok = ha_rejoin_mark(r, HA_MARKER_REWIND, HA_MARKER_WORK) && ha_rewind_run(&rewind, r->work, &divergence, r->fault);
+	if (!ok)
+		ha_places_drop_new(r->work, began);
 	if (!ok && !divergence.copying)
 	{
 		r->marker.tries = tries; /* nothing was changed */

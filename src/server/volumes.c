@@ -155,8 +155,13 @@ remove_link(const xl_tblspc_drop_rec *dropped)
 static void
 redo(XLogReaderState *record)
 {
+	static bool begun = false;
 	uint8 kind = XLogRecGetInfo(record) & ~XLR_INFO_MASK;
 
+	/* After a crash of one process, too: a CREATE TABLESPACE that is replayed again would make the directory. */
+	if (!begun)
+		refuse_blank(find_blank());
+	begun = true;
 	refuse_blank(creates_in(record, kind));
 	if (XLogRecGetRmid(record) == RM_DBASE_ID &&
 		kind == XLOG_DBASE_CREATE_FILE_COPY) /* it makes a missing source, too */

@@ -47,7 +47,14 @@ for my $name ($first, $last)
 }
 pass('the standbys have the tablespace and go on');
 
-# S84
+# S84. Recovery after a crash of one process would replay the creation again.
+rename "${disk}_$last/fast", "${disk}_$last/gone" and mkdir "${disk}_$last/fast" or die $!;
+kill 'KILL', $cluster->sql($last, "SELECT pid FROM pg_stat_activity WHERE backend_type = 'checkpointer'");
+$cluster->until_true(sub { !$cluster->postmaster($last) }, 'it has ended');
+ok(rmdir "${disk}_$last/fast", 'a restart after a crash writes nothing into a blank volume');
+rename "${disk}_$last/gone", "${disk}_$last/fast" or die $!;
+$cluster->start($last);
+
 $cluster->stop($last);
 rename "${disk}_$last/fast", "${disk}_$last/unmounted" or die $!;
 mkdir "${disk}_$last/fast";

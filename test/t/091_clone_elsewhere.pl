@@ -74,6 +74,21 @@ $cluster->until_streaming($member, $leader);
 is($cluster->sql($member, 'SELECT count(*) FROM (TABLE t UNION ALL TABLE u) AS rows'), '1000', 'both are there');
 is(readlink($link), "$dir/moved", 'the moved one stays where it is');
 
+# A tablespace that is created during the copy: the copy has its link, and nothing behind it.
+$cluster->stop($member);
+mkdir "$dir/disk_$_/late" or die $! for $cluster->names;
+my $psql = `sh -c 'command -v psql'` =~ s/\n//r . " -XAtq -h $dir -p " . $cluster->node($leader)->{port} . ' postgres';
+$cluster->replace_program('pg_basebackup', <<"END");
+"\$real" "\$@" || exit
+$psql -c "CREATE TABLESPACE late LOCATION '$dir/disk/late'"
+exec ln -s $dir/disk/late "\$2/pg_tblspc/\$($psql -c "SELECT oid FROM pg_tablespace WHERE spcname = 'late'")"
+END
+($status, $out, $err) = clone();
+is($status, 0, 'a tablespace that is created meanwhile is left to replay') or diag "$out$err";
+$cluster->replace_program('pg_basebackup');
+$cluster->start($member);
+$cluster->until_true(sub { my @made = glob "$dir/disk_$member/late/PG_*"; @made }, 'which makes it');
+
 # Room is counted for each file system: a sparse file in the leader's tablespace is more than the member's volume has.
 $cluster->stop($member);
 $cluster->run_ok(qw(mount -t tmpfs -o), 'size=50m,mode=700', 'none', "$dir/moved");
