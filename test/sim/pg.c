@@ -295,6 +295,7 @@ sim_pg_write(SimWorld *w, SimHost *h)
 	pg->insert = sim_wal_append(&w->wal, pg->insert, rogue ? 0 : pg->entry, pg->tli, 10 + sim_below(w, 90), rogue);
 	if (h->timer[SIM_TIMER_FLUSH] == SIM_NEVER)
 		sim_timer_set(h, SIM_TIMER_FLUSH, w->now + sim_between(w, 100, sim_chance(w, 50) ? 200 * SIM_MS : 3 * SIM_MS));
+	w->wal.record[pg->insert].unflushed = true;
 	return pg->insert;
 }
 
@@ -303,6 +304,8 @@ sim_pg_flushed(SimWorld *w, SimHost *h)
 {
 	if (!sim_pg_alive(h) || h->pg.entry == 0)
 		return;
+	for (int i = h->pg.insert; w->wal.record[i].unflushed; i = w->wal.record[i].parent)
+		w->wal.record[i].unflushed = false;
 	h->pg.tip = h->pg.insert;
 	sim_stream_push(w, h);
 	sim_fence_progress(w, h);

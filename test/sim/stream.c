@@ -57,7 +57,7 @@ sim_stream_conf(SimWorld *w, SimHost *h)
 	sim_worker_wake(w, h);
 }
 
-/* A record that some leader wrote on this timeline right after this one, -1 = there is none. */
+/* A record that some leader has flushed on this timeline right after this one, -1 = there is none. */
 static int
 archived_after(SimWorld *w, int tip)
 {
@@ -69,7 +69,7 @@ archived_after(SimWorld *w, int tip)
 		int next = (first + i) % w->wal.count;
 		const SimRecord *r = &w->wal.record[next];
 
-		if (r->parent == tip && r->tli == end->tli && r->term == end->term && !r->rogue)
+		if (r->parent == tip && r->tli == end->tli && r->term == end->term && !r->rogue && !r->unflushed)
 			return next;
 	}
 	return -1;

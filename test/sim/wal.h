@@ -23,6 +23,7 @@ typedef struct SimRecord
 	HaLsn start;
 	HaLsn end;
 	bool rogue;
+	bool unflushed; /* by its writer: it is in no archive */
 } SimRecord;
 
 typedef struct SimWal
