@@ -39,7 +39,7 @@ static const HaCommand command =
 	 "Makes the member on this machine the leader without a majority, because the others are lost for good; or\n"
 	 "during a pause, because the leader is. Commits that they acknowledged and this member did not receive are\n"
 	 "lost. If one of them still runs and is only cut off, both accept writes until it hears of this. Until the\n"
-	 "others have rejoined, do not start them while this member is down: what they commit then is lost later.",
+	 "others have rejoined, do not start them while this member is down or cut off: what they commit then is lost.",
 	 options, false};
 
 /* Who else is there, and what each was last known to hold. */
@@ -175,11 +175,10 @@ may_lead_again(HaReach *reach, const HaStatus *self, HaSet answered)
 
 /*
  * A majority answers. Without a pause it elects by itself. Under a pause only the member that led can be elected (R29):
- * while that one answers, it is to lead again or to be stopped. No other one may hold more WAL than this member: with a
- * data quorum nothing that was acknowledged is lost then.
+ * while that one answers, it is to lead again or to be stopped.
  */
 static bool
-check_pause(HaReach *reach, const HaStatus *self, HaSet answered, const HaStatus *furthest, HaFault *fault)
+check_majority(HaReach *reach, const HaStatus *self, HaSet answered, HaFault *fault)
 {
 	HaId leader = self->config.leader;
 
@@ -189,15 +188,12 @@ check_pause(HaReach *reach, const HaStatus *self, HaSet answered, const HaStatus
 		return ha_fault(fault, "its log says what it waits for; if it can not lead any more, stop it",
 						"%s led when automatic failover was paused, and answers: it is to lead again",
 						ha_members_name(self, leader));
-	if (furthest->id != self->id)
-		return ha_fault(fault, "run this command there", "%s holds more WAL than this member",
-						ha_members_name(self, furthest->id));
 	return true;
 }
 
 /*
  * Nobody may lead, and no majority may be there that could elect: not by this member's word alone, which may have been
- * started a moment ago, but by everybody's who answers.
+ * started a moment ago, but by everybody's who answers. And none of those may hold more WAL.
  */
 static bool
 check_lost(HaReach *reach, const HaStatus *self, HaFault *fault)
@@ -226,12 +222,15 @@ check_lost(HaReach *reach, const HaStatus *self, HaFault *fault)
 		return false;
 	if (!check_heard(reach, self, &answered, &furthest, fault))
 		return false;
-	if ((self->pg.blocks & HA_BLOCK_DATA_OLDER) && furthest.id != self->id)
-		return ha_fault(fault, "run this command there; or stop that member, if its commits are to be given up",
-						"the data of this member is older than it was, and %s holds more WAL",
-						ha_members_name(self, furthest.id));
-	return !ha_majority(answered & self->config.voters, self->config.voters) ||
-		check_pause(reach, self, answered, &furthest, fault);
+	if (ha_majority(answered & self->config.voters, self->config.voters) &&
+		!((self->pg.blocks & HA_BLOCK_DATA_OLDER) && furthest.id != self->id) &&
+		!check_majority(reach, self, answered, fault))
+		return false;
+	return furthest.id == self->id ||
+		ha_fault(fault, "run this command there; or stop that member, if its commits are to be given up",
+				 "%s%s holds more WAL than this member",
+				 self->pg.blocks & HA_BLOCK_DATA_OLDER ? "the data of this member is older than it was, and " : "",
+				 ha_members_name(self, furthest.id));
 }
 
 static bool
@@ -269,9 +268,8 @@ await_lead(HaReach *reach, const HaMember *self, HaFault *fault)
 			status.role == HA_ROLE_LEADER)
 		{
 			printf("%s leads, in term %" PRIu64 "\n", self->name, status.term);
-			printf(
-				"Until the other members have rejoined, do not start them while this one is down: they could elect a\n"
-				"leader among themselves, and what it commits is lost when this member comes back.\n");
+			printf("Until the other members have rejoined, do not start them while this one is down or cut off: they\n"
+				   "could elect a leader among themselves, and what it commits is lost when this member comes back.\n");
 			return true;
 		}
 		if (!ha_process_pause(AGAIN_US))

@@ -177,5 +177,10 @@ ha_config_free_id(const HaConfig *config)
 {
 	HaSet free = ~ha_config_members(config) & ~(HaSet) 1;
 
+	for (HaId id = HA_ID_MAX; config->forced_term != 0 && id > 0; id--)
+	{
+		if (ha_set_has(free, id))
+			return id;
+	}
 	return ha_set_first(free);
 }

@@ -116,7 +116,10 @@ extern bool ha_config_electable(const HaConfig *config, HaId id);
 /* Takes the member out of the list of members and of the sync set. The voters are the caller's business. */
 extern void ha_config_drop(HaConfig *config, HaId id);
 
-/* The lowest id that no member has, 0 when all are taken. */
+/*
+ * The id for a new member, 0 = none is free: the lowest; after a forced term the highest (R42). Members that were
+ * removed then may be a majority of what they know, and are told of the new term only while their ids are nobody's.
+ */
 extern HaId ha_config_free_id(const HaConfig *config);
 
 /* True for 1..31 bytes of a-z A-Z 0-9 _ -, not beginning with '-': usable in file, slot and service names. */

@@ -130,8 +130,8 @@ ha_places_are_there(const char *directory, HaFault *fault)
 
 	return for_each(directory, find_blank, blank, fault) &&
 		(blank[0] == '\0' ||
-		 ha_fault(fault, "mount its volume, or run pg_haops rejoin --clone", "the tablespace in \"%s\" is not there",
-				  blank));
+		 ha_fault(fault, "mount its volume; if that is lost for good, run pg_haops rejoin --clone",
+				  "the tablespace in \"%s\" is not there", blank));
 }
 
 static bool

@@ -251,12 +251,12 @@ swap_on(HaRejoin *r, bool asked)
 {
 	bool whole = ha_places_are_there(r->clone, r->fault);
 
-	if (!whole && !asked)
+	if (!whole && (!asked || !ha_rejoin_await_leader(r)))
 		return HA_REJOIN_FAILED;
-	memset(r->fault, 0, sizeof(*r->fault));
-	if (clone_swap(r) != HA_REJOIN_START)
-		return HA_REJOIN_FAILED;
-	return whole || !ha_rejoin_await_leader(r) ? HA_REJOIN_START : clone(r);
+	if (whole)
+		return clone_swap(r);
+	return clone_swap(r) == HA_REJOIN_START && ha_rejoin_mark(r, HA_MARKER_CLONE, HA_MARKER_COPIED) ? clone(r) :
+																									  HA_REJOIN_FAILED;
 }
 
 static HaRejoinResult

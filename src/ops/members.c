@@ -159,7 +159,7 @@ ha_members_remedy(uint32_t blocks)
 		return "let its postgresql.conf end with the lines of pg_haops (the last one includes server.conf of its "
 			   "state directory), take synchronous_standby_names out of postgresql.auto.conf, and reload";
 	if (blocks & HA_BLOCK_BLANK_TABLESPACE)
-		return "mount its volume; if that is lost, stop its server, and run pg_haops rejoin --clone there";
+		return "mount its volume; if that is lost for good, stop its server, and run pg_haops rejoin --clone there";
 	if (blocks & HA_BLOCKS_CLONE)
 		return "stop its server, and run pg_haops rejoin --clone there";
 	if (blocks & HA_BLOCK_BEING_COPIED)

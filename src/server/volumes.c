@@ -64,8 +64,9 @@ refuse_blank(Oid tablespace)
 		ereport(FATAL,
 				(errcode_for_file_access(),
 				 errmsg("pg_haops: the tablespace in \"" PATH_FORMAT "\" is not there: %m", tablespace),
-				 errhint("Mount its volume, or run \"pg_haops rejoin --clone\". If the tablespace was dropped, "
-						 "remove the link.")));
+				 errhint(
+					 "Mount its volume. If that is lost for good, run \"pg_haops rejoin --clone\". If the tablespace "
+					 "held temporary files only, make that directory; if it was dropped, remove the link.")));
 }
 
 void
@@ -139,17 +140,25 @@ creates_in(XLogReaderState *record, uint8 kind)
 }
 
 /*
- * E39: after a rewind the location may hold a later tablespace already, and replay leaves the link (tblspc_redo(), 15
- * to 19). No member that is copied from this one would start.
+ * E39: when a DROP TABLESPACE is replayed again, or after a rewind, the location may be that of a later tablespace
+ * already (tblspc_redo(), 15 to 19). Replay then leaves the link, and no member that is copied from this one would
+ * start. Or it removes the later one's directory, if that is empty.
  */
 static void
-remove_link(const xl_tblspc_drop_rec *dropped)
+redo_drop(XLogReaderState *record)
 {
-	char link[MAXPGPATH];
+	bool whole = find_blank() == InvalidOid;
+	char path[MAXPGPATH];
+	Oid later;
 
-	snprintf(link, sizeof(link), "pg_tblspc/%u", dropped->ts_id);
-	if (unlink(link) == 0)
+	redo_usually[RM_TBLSPC_ID](record);
+	snprintf(path, sizeof(path), "pg_tblspc/%u", ((const xl_tblspc_drop_rec *) XLogRecGetData(record))->ts_id);
+	if (unlink(path) == 0)
 		fsync_fname("pg_tblspc", true);
+	later = whole ? find_blank() : InvalidOid;
+	snprintf(path, sizeof(path), PATH_FORMAT, later);
+	if (later != InvalidOid && MakePGDirectory(path) == 0)
+		fsync_fname(path, true);
 }
 
 static void
@@ -171,9 +180,10 @@ redo(XLogReaderState *record)
 		if (XLogRecHasBlockRef(record, i))
 			refuse_blank(ha_tablespace_of(XLogRecGetBlock(record, i)));
 	}
-	redo_usually[XLogRecGetRmid(record)](record);
 	if (XLogRecGetRmid(record) == RM_TBLSPC_ID && kind == XLOG_TBLSPC_DROP)
-		remove_link((const xl_tblspc_drop_rec *) XLogRecGetData(record));
+		redo_drop(record);
+	else
+		redo_usually[XLogRecGetRmid(record)](record);
 }
 
 void

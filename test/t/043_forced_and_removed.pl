@@ -19,6 +19,7 @@ $cluster->until_true(
 $cluster->until_writable(undef, $survivor);
 like($cluster->run_ok('pg_haops', 'leave', '--member', $_, @there), qr/the key stays/, "$_ is removed")
   for $old, $other;
+$cluster->join_node($_, $survivor) for qw(n4 n5);    # they must not get the ids of the removed ones
 $cluster->begin_start($_) for $old, $other;
 $cluster->until_true(sub { $cluster->sql_or_error($_, 'SELECT 1') }, "$_ runs") for $old, $other;
 $cluster->pass_time(5);

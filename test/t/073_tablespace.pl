@@ -91,8 +91,9 @@ my $clone = $cluster->spawn('clone', $cluster->inside($last, 'pg_haops', 'rejoin
 		$cluster->data($last)));
 $cluster->until_true(sub { $cluster->sql($leader, 'SELECT backup_streamed FROM pg_stat_progress_basebackup') },
 	'it is being copied');
+my $from = length $cluster->log_of($leader);
 rename "${disk}_$leader/fast", "${disk}_$leader/gone" or die $!;
-$cluster->until_logged('clone', qr/the leader is not copied while/);
+$cluster->until_logged($leader, qr/the leader is not copied while.*\n.*\n.*STATEMENT:  BASE_BACKUP/, $from);
 pass('a copy ends when a volume goes meanwhile');
 rename "${disk}_$leader/gone", "${disk}_$leader/fast" or die $!;
 $cluster->until_true(sub { !$cluster->lives($clone) }, 'the clone has ended');
