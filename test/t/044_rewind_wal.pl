@@ -19,8 +19,8 @@ sub cut_off
 	$cluster->replace_program('pg_rewind', <<~"END");
 		[[ "\$*" = *--dry-run* ]] && exec "\$real" "\$@"
 		if [ $when = before ]; then sed -i s/tries=1/tries=0/ $marker; else "\$real" "\$@"; fi
-		kill -KILL \$PPID
 		touch $done
+		kill -KILL \$PPID
 		END
 	$cluster->begin_start($name);
 	$cluster->until_true(sub { -e $done && !$cluster->postmaster($name) }, 'the rejoin is killed');
