@@ -26,7 +26,7 @@ AS $checks$ VALUES
 			'blocked: ' || array_to_string(blocks, ', ')) AS finding,
 		NULL AS fix, NULL AS undo, extract(epoch FROM last_seen) AS weight
 	FROM haops.cluster
-	WHERE state IN ('fenced', 'deposed primary', 'silent', 'unknown', 'joining', 'blocked') $q$),
+	WHERE state IN ('fenced', 'deposed primary', 'silent', 'unknown', 'running', 'joining', 'blocked') $q$),
 (110, 'failover_readiness', 'primary', 'If the primary failed now, no standby would take over.', $q$
 	SELECT 'critical' AS severity, 'cluster' AS object, 'no failover is possible: ' || reason AS finding,
 		NULL AS fix, NULL AS undo, 1 AS weight

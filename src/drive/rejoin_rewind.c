@@ -18,6 +18,7 @@
 #include "drive/mismatch.h"
 #include "drive/places.h"
 #include "drive/rejoin_parts.h"
+#include "drive/stamps.h"
 #include "drive/rewind.h"
 #include "drive/waldump.h"
 #include "io/clock.h"
@@ -215,6 +216,14 @@ empty_new_files(HaRejoin *r, const HaDivergence *d, HaLsn until)
 		(made.error == 0 || ha_fault(r->fault, NULL, "a file can't be emptied: %s", strerror(made.error)));
 }
 
+/* S84, S91. pg_rewind removes the stamps last of all, and that of `base` after the others. */
+static bool
+has_volumes(HaRejoin *r, const char *directory)
+{
+	return ha_places_are_there(directory, r->fault) &&
+		ha_stamps_check(directory, r->local->major, r->fault) != HA_STAMPS_ODD;
+}
+
 /* The first time, or once more after it was cut off. */
 static bool
 rewind_once(HaRejoin *r)
@@ -230,7 +239,7 @@ rewind_once(HaRejoin *r)
 	bool ok;
 
 	memset(r->fault, 0, sizeof(*r->fault));
-	if (!ha_places_are_there(r->work, r->fault) || !ha_common_wal_restore(&common, r->fault) ||
+	if (!has_volumes(r, r->work) || !ha_common_wal_restore(&common, r->fault) ||
 		(!prepared && !prepare_again(r, &rewind)) || !ask_source(r, &from))
 		return false;
 	common.segment_bytes = r->control.segment_bytes;
@@ -308,7 +317,7 @@ rewindable(HaRejoin *r)
 		return ha_fault_lasting(r->fault, NULL,
 								"pg_rewind needs data checksums or wal_log_hints, and this directory has neither");
 	if (!ha_aside_possible(r->local->data, r->fault) || !ha_places_are_own(r->local->data, r->fault) ||
-		!ha_places_are_there(r->local->data, r->fault))
+		!has_volumes(r, r->local->data))
 		return false;
 	if (ha_files_path(label, r->local->data, "backup_label") && ha_files_exists(label))
 		return ha_fault_lasting(r->fault, NULL, "the directory is an unfinished copy");

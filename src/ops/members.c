@@ -27,7 +27,9 @@ state_of(const HaStatus *status, const HaMember *member, const HaSummary *summar
 	/* Without a leader nobody tells of the others any more: what is known of them is old. */
 	if (status->leader == 0 && member->id == status->id)
 		return ha_role_name(status->role);
-	if (summary == NULL || status->leader == 0)
+	if (status->leader == 0)
+		return ha_set_has(status->reaches & status->reached_by, member->id) ? "running" : "unknown";
+	if (summary == NULL)
 		return "unknown";
 	if (summary->seen_ms > status->election_timeout_ms)
 		return summary->blocks & HA_BLOCK_BEING_COPIED ? "joining" : "silent";
@@ -159,7 +161,8 @@ ha_members_remedy(uint32_t blocks)
 		return "let its postgresql.conf end with the lines of pg_haops (the last one includes server.conf of its "
 			   "state directory), take synchronous_standby_names out of postgresql.auto.conf, and reload";
 	if (blocks & HA_BLOCK_BLANK_TABLESPACE)
-		return "mount its volume; if that is lost for good, stop its server, and run pg_haops rejoin --clone there";
+		return "mount its volume; if that is lost for good, or its log says that another one has come, stop its "
+			   "server, and run pg_haops rejoin --clone there";
 	if (blocks & HA_BLOCKS_CLONE)
 		return "stop its server, and run pg_haops rejoin --clone there";
 	if (blocks & HA_BLOCK_BEING_COPIED)
@@ -218,7 +221,7 @@ ha_members_next_block(uint32_t blocks, int *bit)
 									   "it lacks a replication slot of the leader",
 									   "its data is older than it was",
 									   "its state is older than it was, and it is ignored",
-									   "the directory of a tablespace is blank"};
+									   "the volume of a tablespace is blank or old"};
 
 	for (; *bit < (int) (sizeof(name) / sizeof(name[0])); (*bit)++)
 	{

@@ -23,6 +23,7 @@
 #include "server/replay.h"
 #include "server/stops.h"
 #include "server/timelines.h"
+#include "server/volumes.h"
 #include "server/workers.h"
 #include "storage/fd.h"
 #include "storage/ipc.h"
@@ -419,6 +420,7 @@ ha_preflight_before_recovery(void)
 	before_shmem_exit(keep_from_shmem, (Datum) 0);
 	ha_guc_state_path(NULL, directory);
 	refuse_copy(directory);
+	ha_volumes_before_recovery();
 	pg_atomic_write_u32(&ha_shmem->misconfigured, misconfigured);
 	ha_shmem->watermark = ha_watermark_read(directory);
 

@@ -8,15 +8,20 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "access/xlog.h"
 #include "access/xlog_internal.h"
 #include "catalog/pg_tablespace.h"
 #include "catalog/storage_xlog.h"
 #include "commands/dbcommands_xlog.h"
 #include "commands/tablespace.h"
 #include "common/relpath.h"
+#include "drive/stamps.h"
 #include "libpq/libpq.h"
+#include "miscadmin.h"
 #include "server/shmem.h"
 #include "storage/fd.h"
+#include "storage/ipc.h"
+#include "storage/lwlock.h"
 
 #define PATH_FORMAT "pg_tblspc/%u/" TABLESPACE_VERSION_DIRECTORY
 
@@ -69,14 +74,68 @@ refuse_blank(Oid tablespace)
 					 "held temporary files only, make that directory; if it was dropped, remove the link.")));
 }
 
+/* ---- Stamps ---- */
+
+/* While a server runs, or has just ended. False when a volume is odd. */
+static bool
+keep_stamps(bool renew, HaFault *fault)
+{
+	HaStamps stamps = ha_stamps_check(DataDir, PG_MAJORVERSION_NUM, fault);
+
+	if (stamps == HA_STAMPS_ODD)
+		ha_stamps_void(DataDir);
+	else if (renew || stamps == HA_STAMPS_MISSING)
+		ha_stamps_renew(DataDir, PG_MAJORVERSION_NUM);
+	return stamps != HA_STAMPS_ODD;
+}
+
+/* No worker sees the checkpoint of a shutdown. */
+static void
+stamp_at_end(int code, Datum arg)
+{
+	HaFault ignored;
+
+	(void) keep_stamps(true, &ignored);
+}
+
+void
+ha_volumes_before_recovery(void)
+{
+	HaFault fault;
+
+	refuse_blank(find_blank());
+	if (ha_stamps_check(DataDir, PG_MAJORVERSION_NUM, &fault) == HA_STAMPS_ODD)
+		ereport(FATAL,
+				(errcode(ERRCODE_DATA_CORRUPTED), errmsg("pg_haops: %s", fault.text),
+				 errhint("Mount the volume that belongs to it, or run \"pg_haops rejoin --clone\". To start with this "
+						 "one, and with the rows that it lacks, remove \"pgsql_tmp.haops.*\" there.")));
+	ha_stamps_renew(DataDir, PG_MAJORVERSION_NUM);
+	before_shmem_exit(stamp_at_end, (Datum) 0);
+}
+
 void
 ha_volumes_look(void)
 {
-	static bool before = false; /* DROP TABLESPACE removes the directory a moment before the link */
+	static bool was_blank = false; /* DROP TABLESPACE removes the directory a moment before the link */
+	static bool odd = false;	   /* for good: the server has run on it */
+	static XLogRecPtr stamped = InvalidXLogRecPtr;
 	bool blank = find_blank() != InvalidOid;
+	XLogRecPtr checkpoint;
+	TimeLineID tli;
+	HaFault fault;
 
-	pg_atomic_write_u32(&ha_shmem->tablespace_blocks, blank && before ? HA_BLOCK_BLANK_TABLESPACE : 0);
-	before = blank;
+	/* A stamp that is made during DROP TABLESPACE would let that fail. */
+	GetOldestRestartPoint(&checkpoint, &tli);
+	if (!odd && LWLockConditionalAcquire(TablespaceCreateLock, LW_SHARED))
+	{
+		odd = !keep_stamps(checkpoint != stamped, &fault);
+		LWLockRelease(TablespaceCreateLock);
+		stamped = blank ? stamped : checkpoint;
+		if (odd)
+			ereport(WARNING, (errmsg("pg_haops: %s", fault.text)));
+	}
+	pg_atomic_write_u32(&ha_shmem->tablespace_blocks, odd || (blank && was_blank) ? HA_BLOCK_BLANK_TABLESPACE : 0);
+	was_blank = blank;
 }
 
 /* ---- Copies ---- */
@@ -89,9 +148,14 @@ refuse_copy(void)
 {
 	Oid blank = find_blank();
 
-	if (blank == InvalidOid)
+	if (blank == InvalidOid && pg_atomic_read_u32(&ha_shmem->tablespace_blocks) == 0)
 		return;
 	PqCommMethods = plain;
+	if (blank == InvalidOid)
+		ereport(FATAL,
+				(errcode(ERRCODE_CANNOT_CONNECT_NOW),
+				 errmsg("the leader is not copied while a tablespace's volume is not the right one"),
+				 errhint("Its log names the volume. Switch over to another member.")));
 	ereport(FATAL,
 			(errcode(ERRCODE_CANNOT_CONNECT_NOW),
 			 errmsg("the leader is not copied while its tablespace in \"" PATH_FORMAT "\" is not there", blank),
@@ -164,13 +228,8 @@ redo_drop(XLogReaderState *record)
 static void
 redo(XLogReaderState *record)
 {
-	static bool begun = false;
 	uint8 kind = XLogRecGetInfo(record) & ~XLR_INFO_MASK;
 
-	/* After a crash of one process, too: a CREATE TABLESPACE that is replayed again would make the directory. */
-	if (!begun)
-		refuse_blank(find_blank());
-	begun = true;
 	refuse_blank(creates_in(record, kind));
 	if (XLogRecGetRmid(record) == RM_DBASE_ID &&
 		kind == XLOG_DBASE_CREATE_FILE_COPY) /* it makes a missing source, too */
@@ -189,7 +248,6 @@ redo(XLogReaderState *record)
 void
 ha_volumes_install(void)
 {
-	refuse_blank(find_blank());
 	for (int id = 0; id < RM_N_BUILTIN_IDS; id++)
 	{
 		redo_usually[id] = RmgrTable[id].rm_redo;

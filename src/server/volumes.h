@@ -1,5 +1,5 @@
 /*
- * volumes.h: a member without the volume of a tablespace neither leads nor is copied (S84).
+ * volumes.h: a member without the volume of a tablespace (S84), or with an old one (S91), neither leads nor is copied.
  *
  * PostgreSQL only logs that the directory is missing, and recovery makes it again with the few pages that it replays
  * (TablespaceCreateDbspace(), 15 to 19; 073_tablespace.pl). Such a member would look whole, could be elected, and
@@ -8,10 +8,16 @@
 #ifndef HA_SERVER_VOLUMES_H
 #define HA_SERVER_VOLUMES_H
 
-/* Once, in the postmaster of a member. Raises FATAL when a volume is blank; so does recovery when it needs one. */
+/* Once, in the postmaster of a member. Recovery then raises FATAL when it needs a volume that is blank. */
 extern void ha_volumes_install(void);
 
-/* Of the monitor's worker, every turn: blocks the member while a volume is blank. */
+/*
+ * In the postmaster of a member, at its start and after a crash of one process. Raises FATAL when a volume is blank, or
+ * its stamp does not fit (drive/stamps.h): a CREATE TABLESPACE that is replayed again would make the directory.
+ */
+extern void ha_volumes_before_recovery(void);
+
+/* Of the monitor's worker, every turn: renews the stamps, and blocks the member while a volume is blank or odd. */
 extern void ha_volumes_look(void);
 
 /*

@@ -5,27 +5,11 @@ use strict;
 use warnings;
 use Test::More;
 use HaNet;
-use HaOps;
-
-# Each server sees a disk of its own under one path.
-package HaDisks;
-our @ISA = ('HaOps');
-
-sub inside
-{
-	my ($self, $name, @command) = @_;
-	my $disk = "$self->{dir}/disk";
-
-	mkdir $_ for $disk, "${disk}_$name";
-	return ('unshare', '--user', '--map-current-user', '--mount', '--keep-caps', 'sh', '-c',
-		"mount --bind ${disk}_$name $disk && exec \"\$@\"", 'sh', @command);
-}
-
-package main;
+use HaVolumes;
 
 my $hindrance = HaNet::own();
 plan skip_all => "no namespaces: $hindrance" if $hindrance;
-my $cluster = HaDisks->new(nodes => 3);
+my $cluster = HaVolumes->new(nodes => 3);
 my $disk = $cluster->dir . '/disk';
 my $create = "CREATE TABLESPACE fast LOCATION '$disk/fast'";
 my $leader = $cluster->until_writable;
@@ -72,7 +56,7 @@ $cluster->run_ok('pg_haops', 'status', '--wait', 60, '--data', $cluster->data($l
 rename "${disk}_$_/fast", "${disk}_$_/gone" or die $! for $leader, $first;
 for my $name ($leader, $first)
 {
-	$cluster->until_true(sub { says() =~ /^$name: the directory of a tablespace is blank/m }, "status names $name");
+	$cluster->until_true(sub { says() =~ /^$name: the volume of a tablespace is blank/m }, "status names $name");
 }
 isnt(($cluster->run('pg_haops', 'switchover', '--to', $first, '--data', $cluster->data($leader)))[0], 0,
 	'a member whose volume goes while it runs can not lead');

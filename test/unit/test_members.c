@@ -160,6 +160,8 @@ test_no_leader(void **state)
 	is(2, "standby", "candidate", false);
 	is(3, "witness", "unknown", false);
 	assert_true(row(1).seen_ms == -1 && row(1).lag_bytes == -1 && row(1).lsn == 3000);
+	status.reaches = status.reached_by = ha_set_of(3);
+	is(3, "witness", "running", false);
 }
 
 /* Told by a standby: the leader's lease is the leader's to know. */

@@ -1,0 +1,142 @@
+# S91, E42: a tablespace's volume with old content looks whole to PostgreSQL. Such a member would be elected without
+# acknowledged rows, and rewinds would copy the loss. What is right must not be taken for it.
+# Rare: left to CI.
+use strict;
+use warnings;
+use Test::More;
+use HaNet;
+use HaVolumes;
+
+my $hindrance = HaNet::own();
+plan skip_all => "no namespaces: $hindrance" if $hindrance;
+my $cluster = HaVolumes->new(nodes => 3);
+my $disk = $cluster->dir . '/disk';
+my $leader = $cluster->until_writable;
+my ($first, $last) = sort $cluster->others($leader);
+my $rows = 0;
+
+sub stamps { return join ' ', glob "${disk}_$_[0]/fast/PG_*/pgsql_tmp.haops.*" }
+sub stamp_of_base { return join ' ', glob $cluster->data($_[0]) . '/base/pgsql_tmp.haops.*' }
+sub snapshot { return $cluster->run_ok('cp', '-a', "${disk}_$_[0]/fast", "${disk}_$_[0]/$_[1]") }
+sub all_well { return $cluster->run_ok('pg_haops', 'status', '--wait', 60, '--data', $cluster->data($leader)) }
+
+sub clone
+{
+	my ($name) = @_;
+
+	return $cluster->run_ok($cluster->inside($name, 'pg_haops', 'rejoin', '--clone', '--data', $cluster->data($name)));
+}
+
+sub exchange
+{
+	my ($name, $other) = @_;
+	my $home = "${disk}_$name";
+
+	rename "$home/$_->[0]", "$home/$_->[1]" or die $! for [ 'fast', 'x' ], [ $other, 'fast' ], [ 'x', $other ];
+	return;
+}
+
+# One more row, which recovery would not replay on that member.
+sub write_row
+{
+	my ($name) = @_;
+
+	$cluster->sql($leader, 'INSERT INTO t VALUES (' . ++$rows . '); CHECKPOINT');
+	my $lsn = $cluster->sql($leader, 'SELECT pg_current_wal_flush_lsn()');
+	$cluster->until_true(sub { $cluster->sql($name, "SELECT pg_last_wal_replay_lsn() >= '$lsn'") eq 't' }, 'replayed');
+	return $cluster->sql($name, 'CHECKPOINT');
+}
+
+sub refuses
+{
+	my ($name, $why, $what) = @_;
+	my $from = length $cluster->log_of($name);
+	my $server = $cluster->begin_start($name);
+
+	$cluster->until_true(sub { !$cluster->lives($server) || $cluster->sql_or_error($name, 'SELECT 1') }, 'decided');
+	return like(substr($cluster->log_of($name), $from), qr/FATAL:  pg_haops: the tablespace in \S+ is $why/, $what);
+}
+
+sub is_whole
+{
+	my ($name, $what) = @_;
+
+	$cluster->start($name);
+	all_well();
+	write_row($name);
+	return is($cluster->sql($name, 'SELECT count(*) FROM t'), $rows, $what);
+}
+
+mkdir "${disk}_$_/fast" for $leader, $first, $last;
+$cluster->sql($leader, "CREATE TABLESPACE fast LOCATION '$disk/fast'");
+$cluster->sql($leader, 'CREATE TABLE t (i int) TABLESPACE fast');
+write_row($last);
+
+$cluster->stop($last);
+snapshot($last, 'stopped');
+is_whole($last, 'a member starts with its own volume');
+snapshot($last, 'running');
+write_row($last);
+$cluster->stop($last);
+for my $kind ('stopped', 'running')
+{
+	exchange($last, $kind);
+	refuses($last, 'older than', "and not with a snapshot of the volume of a $kind server");
+	exchange($last, $kind);
+}
+is_whole($last, 'with the right one it starts again');
+
+# The power fails, so nothing happens at the end.
+snapshot($last, 'early');
+my $before = stamp_of_base($last);
+write_row($last);
+$cluster->until_true(sub { stamp_of_base($last) ne $before }, 'a checkpoint renews the stamps');
+$cluster->kill_postmaster($last);
+exchange($last, 'early');
+refuses($last, 'older than', 'a snapshot is noticed after a crash');
+
+# That volume is away, a clone fills the mount point, and the volume comes back.
+mkdir "${disk}_$last/bare";
+exchange($last, 'bare');
+clone($last);
+is(stamps($last), '', 'a clone has no stamp');
+exchange($last, 'bare');
+refuses($last, 'of another copy than', 'and does not start with the old volume over it');
+exchange($last, 'bare');
+is_whole($last, 'but with its own');
+
+exchange($last, 'bare');
+$cluster->until_true(
+	sub { ($cluster->run('pg_haops', 'status', '--data', $cluster->data($leader)))[1] =~ /^$last: the volume .* old/m },
+	'status names it');
+isnt(($cluster->run('pg_haops', 'switchover', '--to', $last, '--data', $cluster->data($leader)))[0], 0,
+	'a member can not lead when the old volume comes while it runs');
+exchange($last, 'bare');
+$cluster->stop($last);
+refuses($last, 'of another copy than', 'and its own one, which has missed that time, is of no use any more');
+clone($last);
+is_whole($last, 'the way out is a clone');
+
+# A lost leader is rewound.
+my $lost = $leader;
+snapshot($lost, 'led');
+$cluster->sql($lost, 'CHECKPOINT');
+$cluster->stop($_) for $first, $last;
+$cluster->sql($lost, 'SELECT pg_switch_wal()');
+$cluster->kill_postmaster($lost);
+$cluster->start($_) for $first, $last;
+$leader = $cluster->until_writable;
+is_whole($lost, 'the old leader is back');
+like($cluster->log_of($lost), qr/rewinding to/, 'by a rewind');
+$cluster->stop($lost);
+exchange($lost, 'led');
+refuses($lost, 'of another copy than', 'after which its earlier volume does not fit');
+exchange($lost, 'led');
+$cluster->start($lost);
+
+$cluster->sql($leader, $_) for 'DROP TABLE t', 'DROP TABLESPACE fast';
+$cluster->until_true(sub { rmdir "${disk}_$_/fast" }, "$_ has dropped it") for $leader, $cluster->others($leader);
+pass('DROP TABLESPACE leaves nothing behind');
+
+undef $cluster;
+done_testing();
