@@ -23,7 +23,6 @@
 #include "access/xact.h"
 #include "executor/spi.h"
 #include "io/clock.h"
-#include "io/login.h"
 #include "libpq/libpq-be.h"
 #include "nodes/parsenodes.h"
 #include "replication/logicalworker.h"
@@ -32,6 +31,7 @@
 #include "server/holders.h"
 #include "server/guc.h"
 #include "server/publisher.h"
+#include "server/refusal.h"
 #include "server/sessions.h"
 #include "server/writes.h"
 #include "storage/ipc.h"
@@ -46,6 +46,7 @@ static struct
 	bool admitted;				/* passed the check before its record was written */
 	bool irrevocable;			/* it changed files or another server already: its commit can't be refused any more */
 	bool wrote;					/* it has WAL that the quorum must hold */
+	bool finishes;				/* a prepared transaction: it has a commit or abort record, and no xid */
 	bool remote;				/* a client waits for the answer */
 	HaPermit permit;			/* under which it was admitted */
 	XLogRecPtr last_commit_end; /* XactLastCommitEnd before it */
@@ -68,39 +69,6 @@ has_client(void)
 }
 
 /* ---- Before the commit record ---- */
-
-static void
-refuse(const HaGateView *view)
-{
-	HaStatus *status = palloc(sizeof(HaStatus));
-	const HaMember *leader = NULL;
-
-	pg_atomic_fetch_add_u64(&ha_shmem->refused, 1);
-	if (ha_shmem_status(status) && status->leader != status->id)
-		leader = ha_config_member(&status->config, status->leader);
-	ereport(ERROR,
-			(errcode(ERRCODE_READ_ONLY_SQL_TRANSACTION),
-			 errmsg("the transaction is refused: this server does not hold the lease of the leader"),
-			 leader != NULL ?
-				 errdetail("The leader of term %llu is member \"%s\" at %s, port %u.",
-						   (unsigned long long) status->term, leader->name, leader->sql_host, leader->sql_port) :
-				 view->gate.open ? errdetail("This server leads term %llu, but no majority of the members answers it.",
-											 (unsigned long long) view->gate.term) :
-								   errdetail("No leader is known in term %llu.", (unsigned long long) status->term),
-			 errhint("Nothing was committed. Send the transaction again to the leader.")));
-}
-
-static void
-refuse_for_lag(void)
-{
-	pg_atomic_fetch_add_u64(&ha_shmem->refused, 1);
-	ereport(ERROR,
-			(errcode(ERRCODE_READ_ONLY_SQL_TRANSACTION),
-			 errmsg("the transaction is refused: no standby that could take over is near enough"),
-			 errdetail("Each is blocked, or lags by more than pg_haops.async_lag_limit (%d kB).",
-					   ha_guc_async_lag_limit_kb),
-			 errhint("Nothing was committed. pg_stat_replication tells how far the standbys are.")));
-}
 
 /* The setting and what PostgreSQL derives from it, as SET would. */
 static void
@@ -196,8 +164,8 @@ enter(HaGateView *view)
 			if (current.irrevocable)
 				return false;
 			if (open)
-				refuse_for_lag();
-			refuse(view);
+				ha_refusal_for_lag();
+			ha_refusal_for_lease(view);
 		}
 		if (!current.irrevocable)
 			CHECK_FOR_INTERRUPTS();
@@ -255,26 +223,12 @@ before_commit_of_applier(void)
 	begun = true;
 }
 
-/*
- * A member reads. A function that somebody leaves behind as its role, with a stolen key, would read the next key for
- * whoever may call it.
- */
-static void
-refuse_member(void)
-{
-	static bool other = false; /* asked once */
-
-	other = other || MyProcPort == NULL || !ha_login_is_role(MyProcPort->user_name);
-	if (!other)
-		ereport(ERROR,
-				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				 errmsg("the role \"%s\" is for members of the cluster, and writes nothing", MyProcPort->user_name)));
-}
-
+/* Recovery can end during a transaction, and never begins again: only at the end is it known that all was refused. */
 static bool
 writes(void)
 {
-	return (ha_writes_reliance != HA_RELIES_NOT && !keeps_records) || TransactionIdIsValid(GetTopTransactionIdIfAny());
+	return (ha_writes_reliance != HA_RELIES_NOT && !keeps_records && !RecoveryInProgress()) ||
+		TransactionIdIsValid(GetTopTransactionIdIfAny());
 }
 
 static void
@@ -288,7 +242,7 @@ before_commit(void)
 	}
 	current.last_commit_end = XactLastCommitEnd;
 	if (TransactionIdIsValid(GetTopTransactionIdIfAny()))
-		refuse_member();
+		ha_refusal_if_member();
 	if (MyProcPort == NULL && IsLogicalWorker())
 		before_commit_of_applier();
 	if (writes())
@@ -308,8 +262,7 @@ end_of_wal(bool prepared, bool moved)
 	if (prepared)
 		return GetFlushRecPtr(NULL);
 	/* A commit record comes after all that the transaction relies on. */
-	if (moved && current.wrote &&
-		(ha_writes_reliance == HA_RELIES_NOT || TransactionIdIsValid(GetTopTransactionIdIfAny())))
+	if (moved && (current.finishes || (current.wrote && TransactionIdIsValid(GetTopTransactionIdIfAny()))))
 		return XactLastCommitEnd;
 	if (ha_writes_reliance < HA_RELIES_ON_WAL)
 		return ha_writes_reliance == HA_RELIES_ON_COMMITS ? GetFlushRecPtr(NULL) : 0;
@@ -329,7 +282,10 @@ after_commit(bool prepared)
 	if (!current.admitted && !current.irrevocable && !(moved && TransactionIdIsValid(GetTopTransactionIdIfAny())))
 		return;
 	if (!current.admitted)
+	{
 		current.permit.term = pg_atomic_read_u64(&ha_shmem->lease_term);
+		current.wrote = true; /* perhaps in another extension's callback, after ours */
+	}
 	acknowledge = ha_acknowledge_judge(&current.permit, end_of_wal(prepared, moved));
 
 	/* PostgreSQL's own wait was cut by a SIGTERM: it has told the client, but would still let the answer out. */
@@ -399,10 +355,12 @@ before_statement(Node *statement)
 		return;
 	if (is_kind(statement, TRANS_STMT_COMMIT_PREPARED) || is_kind(statement, TRANS_STMT_ROLLBACK_PREPARED))
 	{
+		/* PostgreSQL asks later, and recovery may have ended by then. */
+		PreventCommandDuringRecovery(CreateCommandName(statement));
 		admit();
-		current.wrote = true;
+		current.finishes = true;
 	}
-	else if (ha_writes_at_once(statement))
+	else if (ha_writes_at_once(statement) && !XactReadOnly)
 	{
 		ask_first();
 		current.irrevocable = true;
@@ -413,7 +371,7 @@ static void
 process_utility(PlannedStmt *pstmt, const char *query, bool read_only_tree, ProcessUtilityContext context,
 				ParamListInfo params, QueryEnvironment *environment, DestReceiver *dest, QueryCompletion *completion)
 {
-	bool fenced = ha_shmem != NULL && !RecoveryInProgress();
+	bool fenced = ha_shmem != NULL;
 	bool commits = fenced && is_kind(pstmt->utilityStmt, TRANS_STMT_COMMIT) && !IsAbortedTransactionBlockState();
 
 	if (fenced)

@@ -20,7 +20,7 @@ static ExecutorFinish_hook_type prev_executor_finish_hook = NULL;
 void
 ha_writes_rely(HaReliance reliance)
 {
-	if (reliance > ha_writes_reliance && !RecoveryInProgress())
+	if (reliance > ha_writes_reliance)
 		ha_writes_reliance = reliance;
 }
 

@@ -21,7 +21,7 @@ typedef enum HaReliance
 /* Of the present transaction; the fence resets it at the end. */
 extern HaReliance ha_writes_reliance;
 
-/* Raises it, but not on a standby, where PostgreSQL refuses what writes. */
+/* Raises it. On a standby, too: what is prepared there may be executed after a promotion. */
 extern void ha_writes_rely(HaReliance reliance);
 
 /* The same for a utility statement that is about to run: DROP ... IF EXISTS or GRANT may find its work done, too. */

@@ -74,16 +74,20 @@ ok(defined $cluster->sql_or_error($standby, 'EXPLAIN INSERT INTO t DEFAULT VALUE
 
 # ---- A session that began on a standby ----
 
-my $early = $cluster->session($standby);
+my ($early, $cursor) = map { $cluster->session($standby) } 1, 2;
+$cursor->do("BEGIN; DECLARE c CURSOR FOR SELECT pg_logical_emit_message(false, 'after the promotion', '')");
 $cluster->pass_time(3);    # its vote lockout
 $other->do("SELECT pg_logical_emit_message(false, 'not flushed', '')");
 $cluster->run_ok('pg_haops', 'switchover', '--data', $cluster->data($leader));
 $cluster->until_streaming($leader, $standby);
 $early->do('INSERT INTO t VALUES (-3)');
+$cursor->do('FETCH c');
 my $worker = $cluster->ha_worker($standby);
 kill 'STOP', $worker;
 ok(eval { $cluster->until_true(sub { !$cluster->lives($early->pid) }, 'it is ended') },
 	'once it has written, it is ended with the others when the lease is lost');
+$cursor->begin('COMMIT');
+like($cursor->error, qr/does not hold the lease/, 'what is prepared on a standby and executed later is fenced');
 kill 'CONT', $worker;
 
 undef $cluster;

@@ -1,0 +1,55 @@
+/*
+ * refusal.c: see refusal.h.
+ */
+#include "server/compat.h"
+
+#include "server/refusal.h"
+
+#include "io/login.h"
+#include "libpq/libpq-be.h"
+#include "server/guc.h"
+
+void
+ha_refusal_for_lease(const HaGateView *view)
+{
+	HaStatus *status = palloc(sizeof(HaStatus));
+	const HaMember *leader = NULL;
+
+	pg_atomic_fetch_add_u64(&ha_shmem->refused, 1);
+	if (ha_shmem_status(status) && status->leader != status->id)
+		leader = ha_config_member(&status->config, status->leader);
+	ereport(ERROR,
+			(errcode(ERRCODE_READ_ONLY_SQL_TRANSACTION),
+			 errmsg("the transaction is refused: this server does not hold the lease of the leader"),
+			 leader != NULL ?
+				 errdetail("The leader of term %llu is member \"%s\" at %s, port %u.",
+						   (unsigned long long) status->term, leader->name, leader->sql_host, leader->sql_port) :
+				 view->gate.open ? errdetail("This server leads term %llu, but no majority of the members answers it.",
+											 (unsigned long long) view->gate.term) :
+								   errdetail("No leader is known in term %llu.", (unsigned long long) status->term),
+			 errhint("Nothing was committed. Send the transaction again to the leader.")));
+}
+
+void
+ha_refusal_for_lag(void)
+{
+	pg_atomic_fetch_add_u64(&ha_shmem->refused, 1);
+	ereport(ERROR,
+			(errcode(ERRCODE_READ_ONLY_SQL_TRANSACTION),
+			 errmsg("the transaction is refused: no standby that could take over is near enough"),
+			 errdetail("Each is blocked, or lags by more than pg_haops.async_lag_limit (%d kB).",
+					   ha_guc_async_lag_limit_kb),
+			 errhint("Nothing was committed. pg_stat_replication tells how far the standbys are.")));
+}
+
+void
+ha_refusal_if_member(void)
+{
+	static bool other = false; /* asked once */
+
+	other = other || MyProcPort == NULL || !ha_login_is_role(MyProcPort->user_name);
+	if (!other)
+		ereport(ERROR,
+				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				 errmsg("the role \"%s\" is for members of the cluster, and writes nothing", MyProcPort->user_name)));
+}

@@ -1,0 +1,21 @@
+/*
+ * refusal.h: the errors of a transaction that the fence does not let commit. Nothing has been committed then.
+ */
+#ifndef HA_SERVER_REFUSAL_H
+#define HA_SERVER_REFUSAL_H
+
+#include "server/gate.h"
+
+/* Raises the error of a server without the lease; it names the leader, if one is known. */
+extern void ha_refusal_for_lease(const HaGateView *view);
+
+/* Raises the error of pg_haops.async_lag_limit. */
+extern void ha_refusal_for_lag(void);
+
+/*
+ * Raises an error in the session of a member, which only reads. A function that somebody leaves behind as its role,
+ * with a stolen key, would read the next key for whoever may call it.
+ */
+extern void ha_refusal_if_member(void);
+
+#endif
