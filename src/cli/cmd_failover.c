@@ -123,7 +123,8 @@ check_heard(HaReach *reach, const HaStatus *self, HaSet *answered, HaStatus *fur
 			return ha_fault(fault, "mend the connection between the two, or stop the leader if it must not lead",
 							"%s hears %s, who leads, and this machine does not reach him",
 							ha_members_name(&status, status.id), ha_members_name(&status, status.leader));
-		if (status.pg.state == HA_PG_STANDBY && ha_position_compare(status.position, furthest->position) > 0)
+		if (status.pg.state == HA_PG_STANDBY && !(status.pg.blocks & HA_BLOCK_BLANK_TABLESPACE) &&
+			ha_position_compare(status.position, furthest->position) > 0)
 			*furthest = status;
 	}
 	memset(fault, 0, sizeof(*fault));
@@ -211,6 +212,9 @@ check_lost(HaReach *reach, const HaStatus *self, HaFault *fault)
 	if (self->pg.blocks & HA_BLOCK_BEING_COPIED)
 		return ha_fault(fault, "run this command on a member whose server runs",
 						"this member is being rewound or cloned, and can't lead");
+	if (self->pg.blocks & HA_BLOCK_BLANK_TABLESPACE)
+		return ha_fault(fault, "mount the right one, or run this command on another member",
+						"the volume of a tablespace of this member is blank or old");
 	if (self->role == HA_ROLE_REJOINING && self->leader == 0)
 		return ha_fault(fault, "if it is to lead with its old data, restart its server first",
 						"this member waits to be rewound or cloned");

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "drive/places.h"
+#include "drive/stamps.h"
 #include "io/files.h"
 
 #define WAL "pg_wal"
@@ -170,7 +171,8 @@ drop_if_unlisted(const char *link, const char *place, void *self)
 bool
 ha_places_settle_copy(HaClone *clone, HaFault *fault)
 {
-	return for_each(clone->target, drop_if_unlisted, clone, fault) && ha_places_are_there(clone->target, fault);
+	return for_each(clone->target, drop_if_unlisted, clone, fault) && ha_places_are_there(clone->target, fault) &&
+		ha_stamps_keep(clone->target, clone->major, HA_STAMPS_FILL, fault);
 }
 
 /* pg_basebackup wants an equals sign escaped. */

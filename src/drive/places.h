@@ -28,7 +28,8 @@ extern void ha_places_drop_new(const char *directory, time_t since);
 
 /*
  * After a copy. It has the link of a tablespace that was created meanwhile, and nothing behind it: that link is
- * removed, and made by replay. False when a tablespace that was listed before the copy is not there.
+ * removed, and made by replay. False when a tablespace that was listed before the copy is not there. The
+ * others get their stamps (stamps.h).
  */
 extern bool ha_places_settle_copy(HaClone *clone, HaFault *fault);
 

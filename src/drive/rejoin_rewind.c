@@ -216,12 +216,12 @@ empty_new_files(HaRejoin *r, const HaDivergence *d, HaLsn until)
 		(made.error == 0 || ha_fault(r->fault, NULL, "a file can't be emptied: %s", strerror(made.error)));
 }
 
-/* S84, S91. pg_rewind removes the stamps last of all, and that of `base` after the others. */
+/* S84, S91. Crash recovery and pg_rewind may remove the stamps. */
 static bool
 has_volumes(HaRejoin *r, const char *directory)
 {
 	return ha_places_are_there(directory, r->fault) &&
-		ha_stamps_check(directory, r->local->major, r->fault) != HA_STAMPS_ODD;
+		ha_stamps_keep(directory, r->local->major, HA_STAMPS_OPEN, r->fault);
 }
 
 /* The first time, or once more after it was cut off. */
@@ -257,7 +257,7 @@ rewind_once(HaRejoin *r)
 	}
 	return ok && ha_common_wal_restore(&common, r->fault) && mend_wal(r, &divergence) && fetch_rest(r, &rewind, from) &&
 		copies_no_database(r, r->work, &r->leader.config.history, divergence.checkpoint, from) &&
-		empty_new_files(r, &divergence, from);
+		empty_new_files(r, &divergence, from) && ha_stamps_keep(r->work, r->local->major, HA_STAMPS_FILL, r->fault);
 }
 
 HaRejoinResult

@@ -15,188 +15,254 @@
 #include "io/mac.h"
 
 #define PREFIX "pgsql_tmp.haops."
+#define OPEN ".open"
+#define NAME_SIZE (NAME_MAX + 1)
 
 typedef struct Stamp
 {
-	char home[PATH_MAX]; /* the directory that it lies in */
-	char path[PATH_MAX]; /* empty = there is none */
 	uint64_t copy;
 	uint64_t number;
+	bool open;
 } Stamp;
 
-typedef struct Survey
+typedef struct Space
 {
-	Stamp base;
-	bool backup; /* its parts were copied at different times, and recovery begins before all of them */
-	int volumes;
-	HaStamps worst;
-	Stamp odd;
-} Survey;
+	char base[PATH_MAX];
+	char volume[PATH_MAX];
+	char prefix[32]; /* of its stamps */
+	bool backup;	 /* there is a backup_label */
+	bool recorded;	 /* `base` has a stamp for it, namely: */
+	Stamp stamp;
+} Space;
 
-/* The last entry of that kind by its name, or an empty path. False when the directory can't be read. */
+typedef enum Verdict
+{
+	UNREADABLE,
+	WRONG,
+	UNSTAMPED, /* nothing speaks against it */
+	RIGHT
+} Verdict;
+
+/* ---- Names ---- */
+
+/* Moves `name` on to the next entry that begins so, from "" and to "". False when the directory can't be read. */
 static bool
-find(const char *directory, const char *prefix, char path[PATH_MAX])
+next_entry(const char *directory, const char *prefix, char name[NAME_SIZE])
 {
 	DIR *dir = opendir(directory);
 	const struct dirent *entry;
-	char name[NAME_MAX + 1] = "";
+	char next[NAME_SIZE] = "";
 	bool ok;
 
-	if (dir == NULL)
-		return false;
-	for (errno = 0; (entry = readdir(dir)) != NULL; errno = 0)
+	for (errno = 0; dir != NULL && (entry = readdir(dir)) != NULL; errno = 0)
 	{
-		if (strncmp(entry->d_name, prefix, strlen(prefix)) == 0 && strcmp(entry->d_name, name) > 0)
-			snprintf(name, sizeof(name), "%s", entry->d_name);
+		if (strncmp(entry->d_name, prefix, strlen(prefix)) == 0 && strcmp(entry->d_name, name) > 0 &&
+			(next[0] == '\0' || strcmp(entry->d_name, next) < 0))
+			snprintf(next, sizeof(next), "%s", entry->d_name);
 	}
-	ok = errno == 0;
-	closedir(dir);
-	path[0] = '\0';
-	return ok && (name[0] == '\0' || ha_files_path(path, directory, name));
+	ok = dir != NULL && errno == 0;
+	if (dir != NULL)
+		closedir(dir);
+	memcpy(name, next, NAME_SIZE);
+	return ok;
 }
 
-/* Of stamp->home. A volume that was moved in two passes has several. */
 static bool
-read_stamp(Stamp *stamp)
+path_of(char path[PATH_MAX], const char *directory, const Space *space, Stamp stamp)
 {
-	if (!find(stamp->home, PREFIX, stamp->path))
+	char name[NAME_SIZE];
+
+	snprintf(name, sizeof(name), "%s%016" PRIX64 ".%" PRIu64 "%s", space->prefix, stamp.copy, stamp.number,
+			 stamp.open ? OPEN : "");
+	return ha_files_path(path, directory, name);
+}
+
+static bool
+parse(const Space *space, const char *name, Stamp *stamp)
+{
+	stamp->open = strstr(name, OPEN) != NULL;
+	return sscanf(name + strlen(space->prefix), "%16" SCNx64 ".%" SCNu64, &stamp->copy, &stamp->number) == 2;
+}
+
+/* ---- Judging ---- */
+
+static Verdict
+compare(const Space *space)
+{
+	const Stamp *wanted = &space->stamp;
+	char name[NAME_SIZE] = "";
+	char accept[PATH_MAX];
+	bool any = false;
+	bool ok;
+	Stamp found;
+
+	if (ha_files_path(accept, space->volume, HA_STAMPS_ACCEPT) && ha_files_exists(accept))
+		return UNSTAMPED;
+	while ((ok = next_entry(space->volume, space->prefix, name)) && name[0] != '\0')
+	{
+		if (space->recorded && parse(space, name, &found) && found.copy == wanted->copy &&
+			found.number - wanted->number <= 1)
+			return wanted->open ? UNSTAMPED : RIGHT;
+		any = true;
+	}
+	if (!ok)
+		return UNREADABLE;
+
+	/* The parts of a backup were copied at different times. Our own copies have a label, too, and the first number. */
+	if (space->backup && !(space->recorded && wanted->number == 1))
+		return UNSTAMPED;
+	return any || (space->recorded && !wanted->open) ? WRONG : UNSTAMPED;
+}
+
+/* A directory that was moved in two passes has several stamps. Leaves the best one of `base` in the space. */
+static Verdict
+judge(Space *space)
+{
+	Space candidate = *space;
+	char name[NAME_SIZE] = "";
+	Verdict best = WRONG;
+	bool ok;
+
+	candidate.recorded = true;
+	while ((ok = next_entry(space->base, space->prefix, name)) && name[0] != '\0')
+	{
+		Verdict verdict;
+
+		if (!parse(space, name, &candidate.stamp))
+			continue;
+		verdict = compare(&candidate);
+		if (verdict == UNREADABLE)
+			return verdict;
+		if (verdict >= best)
+		{
+			best = verdict;
+			*space = candidate;
+		}
+	}
+	return !ok ? UNREADABLE : space->recorded ? best : compare(space);
+}
+
+/* ---- Writing ---- */
+
+static bool
+record(Space *space, Stamp stamp)
+{
+	char old[PATH_MAX];
+	char new[PATH_MAX];
+
+	if (!path_of(old, space->base, space, space->stamp) || !path_of(new, space->base, space, stamp) ||
+		(space->recorded ? rename(old, new) : mkdir(new, 0700)) != 0)
 		return false;
-	if (stamp->path[0] != '\0' &&
-		sscanf(strrchr(stamp->path, '/') + 1, PREFIX "%16" SCNx64 ".%16" SCNx64, &stamp->copy, &stamp->number) != 2)
-		stamp->copy = stamp->number = 0;
+	space->recorded = true;
+	space->stamp = stamp;
+	return ha_files_sync_directory(space->base);
+}
+
+static bool
+record_new(Space *space, bool open)
+{
+	Stamp stamp = {.open = open};
+
+	return ha_mac_random(&stamp.copy, sizeof(stamp.copy)) && record(space, stamp);
+}
+
+static void
+remove_others(const char *directory, const Space *space)
+{
+	char name[NAME_SIZE] = "";
+	char own[PATH_MAX];
+	char path[PATH_MAX];
+
+	while (next_entry(directory, space->prefix, name) && name[0] != '\0')
+	{
+		if (path_of(own, directory, space, space->stamp) && ha_files_path(path, directory, name) &&
+			strcmp(path, own) != 0)
+			(void) rmdir(path);
+	}
+}
+
+static void
+advance(Space *space)
+{
+	char path[PATH_MAX];
+	Stamp next;
+
+	/* The volume may not get ahead of what is durable in `base`: the process before may have ended before its flush. */
+	if (space->recorded ? !ha_files_sync_directory(space->base) : !record_new(space, true))
+		return;
+	next = (Stamp){.copy = space->stamp.copy, .number = space->stamp.number + 1};
+	if (!path_of(path, space->volume, space, next) || (mkdir(path, 0700) != 0 && errno != EEXIST) ||
+		!ha_files_sync_directory(space->volume) || !record(space, next))
+		return;
+	remove_others(space->base, space);
+	remove_others(space->volume, space);
+	if (ha_files_path(path, space->volume, HA_STAMPS_ACCEPT) && remove(path) == 0)
+		(void) ha_files_sync_directory(space->volume);
+}
+
+/* The stamps in `base` of tablespaces that were dropped. */
+static void
+forget_dropped(const char *base, const char *links)
+{
+	char name[NAME_SIZE] = "";
+	char path[PATH_MAX];
+	char oid[16];
+
+	while (next_entry(base, PREFIX, name) && name[0] != '\0')
+	{
+		if (strstr(name, OPEN) != NULL && sscanf(name, PREFIX "%10[0-9]", oid) == 1 &&
+			ha_files_path(path, links, oid) && !ha_files_exists(path) && ha_files_path(path, base, name))
+			(void) rmdir(path);
+	}
+}
+
+/* ---- All tablespaces ---- */
+
+static bool
+keep_one(Space *space, HaStampsWork work, HaFault *fault)
+{
+	Verdict verdict = judge(space);
+
+	if (verdict == WRONG)
+	{
+		if (work >= HA_STAMPS_FILL)
+			(void) record_new(space, false);
+		return ha_fault(fault, "mount the right one, or run pg_haops rejoin --clone",
+						"the volume of \"%s\" is not the one that the data directory was last used with, or not as new",
+						space->volume);
+	}
+	if (work == HA_STAMPS_OPEN && space->recorded && !space->stamp.open)
+		(void) record(space, (Stamp){space->stamp.copy, space->stamp.number, true});
+	else if (verdict == UNSTAMPED ? work >= HA_STAMPS_FILL : verdict == RIGHT && work == HA_STAMPS_RENEW)
+		advance(space);
 	return true;
 }
 
-static bool
-write_stamp(Stamp *stamp, uint64_t copy, uint64_t number)
+bool
+ha_stamps_keep(const char *directory, int major, HaStampsWork work, HaFault *fault)
 {
-	char name[NAME_MAX + 1];
-	char path[PATH_MAX];
-
-	snprintf(name, sizeof(name), PREFIX "%016" PRIX64 ".%016" PRIX64, copy, number);
-	if (!ha_files_path(path, stamp->home, name) ||
-		(stamp->path[0] == '\0' ? mkdir(path, 0700) : rename(stamp->path, path)) != 0)
-		return false;
-	return read_stamp(stamp) && ha_files_sync_directory(stamp->home);
-}
-
-/* `volume` is NULL for one that can't be read. */
-typedef void (*Visit)(Stamp *volume, Survey *survey);
-
-static void
-for_each_volume(const char *directory, int major, Visit visit, Survey *survey)
-{
+	Space common = {.recorded = false};
 	char links[PATH_MAX];
-	char link[PATH_MAX];
+	char path[PATH_MAX];
 	char version[16];
-	DIR *dir = ha_files_path(links, directory, "pg_tblspc") ? opendir(links) : NULL;
-	const struct dirent *entry;
-	Stamp volume;
+	char oid[NAME_SIZE] = "";
+	bool right = true;
 
-	if (dir == NULL)
-	{
-		visit(NULL, survey);
-		return;
-	}
+	if (!ha_files_path(common.base, directory, "base") || !ha_files_path(links, directory, "pg_tblspc"))
+		return true;
+	common.backup = ha_files_path(path, directory, "backup_label") && ha_files_exists(path);
 	snprintf(version, sizeof(version), "PG_%d_", major);
-	while ((entry = readdir(dir)) != NULL)
+	while (next_entry(links, "", oid) && oid[0] != '\0')
 	{
-		if (strspn(entry->d_name, "0123456789") != strlen(entry->d_name))
-			continue;
-		if (ha_files_path(link, links, entry->d_name) && find(link, version, volume.home) && read_stamp(&volume))
-			visit(&volume, survey);
-		else
-			visit(NULL, survey);
+		Space space = common;
+		char name[NAME_SIZE] = "";
+
+		snprintf(space.prefix, sizeof(space.prefix), PREFIX "%.10s.", oid);
+		if (strspn(oid, "0123456789") == strlen(oid) && ha_files_path(path, links, oid) &&
+			next_entry(path, version, name) && name[0] != '\0' && ha_files_path(space.volume, path, name))
+			right = keep_one(&space, work, fault) && right;
 	}
-	closedir(dir);
-}
-
-static HaStamps
-judge(const Stamp *volume, const Survey *survey)
-{
-	const Stamp *base = &survey->base;
-
-	if (volume == NULL)
-		return HA_STAMPS_UNREADABLE;
-	if (volume->path[0] == '\0')
-		return HA_STAMPS_MISSING;
-	if (base->path[0] == '\0' || volume->copy != base->copy)
-		return HA_STAMPS_ODD;
-	return survey->backup || volume->number == base->number || volume->number == base->number + 1 ? HA_STAMPS_FIT :
-																									HA_STAMPS_ODD;
-}
-
-static void
-note(Stamp *volume, Survey *survey)
-{
-	HaStamps verdict = judge(volume, survey);
-
-	survey->volumes++;
-	if (verdict == HA_STAMPS_ODD)
-		survey->odd = *volume;
-	if (verdict > survey->worst)
-		survey->worst = verdict;
-}
-
-static void
-take_survey(const char *directory, int major, Survey *survey)
-{
-	char label[PATH_MAX];
-
-	*survey = (Survey){.backup = ha_files_path(label, directory, "backup_label") && ha_files_exists(label)};
-	if (ha_files_path(survey->base.home, directory, "base") && read_stamp(&survey->base))
-		for_each_volume(directory, major, note, survey);
-	else
-		survey->worst = HA_STAMPS_UNREADABLE;
-}
-
-HaStamps
-ha_stamps_check(const char *directory, int major, HaFault *fault)
-{
-	Survey survey;
-	const char *what = "of another copy than";
-
-	take_survey(directory, major, &survey);
-	if (survey.worst != HA_STAMPS_ODD)
-		return survey.worst;
-	if (survey.base.path[0] != '\0' && survey.odd.copy == survey.base.copy)
-		what = survey.odd.number < survey.base.number ? "older than" : "newer than";
-	ha_fault(fault, "mount the volume that belongs to it, or run pg_haops rejoin --clone",
-			 "the tablespace in \"%s\" is %s the data directory", survey.odd.home, what);
-	return HA_STAMPS_ODD;
-}
-
-static void
-advance(Stamp *volume, Survey *survey)
-{
-	if (judge(volume, survey) > HA_STAMPS_MISSING || !write_stamp(volume, survey->base.copy, survey->base.number + 1))
-		survey->worst = HA_STAMPS_UNREADABLE;
-}
-
-void
-ha_stamps_renew(const char *directory, int major)
-{
-	Survey survey;
-	uint64_t copy;
-
-	take_survey(directory, major, &survey);
-	if (survey.volumes == 0 || survey.worst > HA_STAMPS_MISSING)
-		return;
-
-	/* No volume may get ahead of what is durable here: the process before may have ended before its flush. */
-	if (survey.base.path[0] != '\0' ? !ha_files_sync_directory(survey.base.home) :
-									  !ha_mac_random(&copy, sizeof(copy)) || !write_stamp(&survey.base, copy, 0))
-		return;
-	for_each_volume(directory, major, advance, &survey);
-	if (survey.worst <= HA_STAMPS_MISSING)
-		(void) write_stamp(&survey.base, survey.base.copy, survey.base.number + 1);
-}
-
-void
-ha_stamps_void(const char *directory)
-{
-	Stamp base;
-
-	while (ha_files_path(base.home, directory, "base") && read_stamp(&base) && rmdir(base.path) == 0)
-		(void) ha_files_sync_directory(base.home);
+	if (work == HA_STAMPS_RENEW)
+		forget_dropped(common.base, links);
+	return right;
 }

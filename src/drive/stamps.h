@@ -1,40 +1,41 @@
 /*
- * stamps.h: a tablespace's volume holds the same copy of the data as the data directory, and is as new (S91).
+ * stamps.h: each tablespace's volume is the one that the data directory was last used with, and is as new (S91).
  *
- * Recovery replays only what came after the last checkpoint. An older volume, be it a snapshot or the one that was away
- * during a clone, lacks acknowledged rows and looks whole. So `base` and the directory of each tablespace hold a stamp,
- * an empty directory:
+ * Recovery replays only what came after the last checkpoint. A snapshot, another tablespace's volume, or the one that
+ * was away during a clone lacks acknowledged rows and looks whole. So a tablespace has a stamp, an empty directory, in
+ * its own directory and under the same name in `base`:
  *
- *	pgsql_tmp.haops.COPY.NUMBER
+ *	pgsql_tmp.haops.OID.COPY.NUMBER
  *
- * COPY is random. NUMBER goes up after a checkpoint: in the tablespaces first, and in `base` when those are durable.
+ * COPY is random. NUMBER goes up after a checkpoint: on the volume first, and in `base` when that is durable. The stamp
+ * in `base` ends with ".open" while the volume may have none. A volume that holds HA_STAMPS_ACCEPT is taken as it is.
  *
- * E42: pg_basebackup leaves such a name out, pg_rewind removes it, and DROP TABLESPACE removes an empty directory (15
- * to 19; 073_old_volume.pl). A clone or a rewound member thus has no stamps, and any stamp beside it is a stranger's.
- * For the same reason a tablespace without a stamp proves nothing, and gets one.
+ * E42: pg_basebackup leaves such a name out, pg_rewind removes it, and DROP TABLESPACE removes an empty directory, also
+ * when it fails (15 to 19; 073_old_volume.pl).
  *
- * `directory` holds `base` and `pg_tblspc`. One process at a time may call these; they wait for the disk.
+ * `directory` holds `base` and `pg_tblspc`. One process at a time may call these; they wait for the disk. What fails or
+ * is cut off leaves stamps that fit as they did.
  */
 #ifndef HA_DRIVE_STAMPS_H
 #define HA_DRIVE_STAMPS_H
 
 #include "io/fault.h"
 
-typedef enum HaStamps
+#define HA_STAMPS_ACCEPT "pgsql_tmp.haops.accept"
+
+typedef enum HaStampsWork
 {
-	HA_STAMPS_FIT,		  /* also without tablespaces */
-	HA_STAMPS_MISSING,	  /* those that are there fit */
-	HA_STAMPS_UNREADABLE, /* a volume is blank or can't be read; the others fit */
-	HA_STAMPS_ODD		  /* a volume is of another copy or another time */
-} HaStamps;
+	HA_STAMPS_CHECK, /* changes nothing */
+	HA_STAMPS_OPEN,	 /* before PostgreSQL may remove stamps */
+	HA_STAMPS_FILL,	 /* stamps the volumes that have none, or an open one */
+	HA_STAMPS_RENEW	 /* gives all the next number */
+} HaStampsWork;
 
-/* With HA_STAMPS_ODD the fault, a passing one, names the volume and the ways out. */
-extern HaStamps ha_stamps_check(const char *directory, int major, HaFault *fault);
-
-/* Gives all the next number. Does nothing while one is odd or unreadable; what is cut off or fails still fits. */
-extern void ha_stamps_renew(const char *directory, int major);
-
-/* No stamp fits from now on: a server has run on an odd volume, and the right one lacks what it wrote. */
-extern void ha_stamps_void(const char *directory);
+/*
+ * False, with a passing fault that names it and the ways out, when a volume is not the right one. One that is blank or
+ * can't be read is passed over. FILL and RENEW are for data that is in use: after they have met a wrong volume the
+ * right one does not fit any more, because it lacks what was written meanwhile.
+ */
+extern bool ha_stamps_keep(const char *directory, int major, HaStampsWork work, HaFault *fault);
 
 #endif

@@ -184,6 +184,7 @@ init_atomics(void)
 		&s->receivers_locked,
 		&s->config_blocks,
 		&s->tablespace_blocks,
+		&s->tablespace_drops,
 		&s->misconfigured,
 		&s->promotion_asked,
 		&s->promotion_refused,

@@ -8,10 +8,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "access/xact.h"
 #include "commands/tablespace.h"
 #include "io/login.h"
 #include "server/monitor_ask.h"
 #include "server/shmem.h"
+#include "server/volumes.h"
+#include "storage/ipc.h"
 #include "tcop/utility.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
@@ -97,6 +100,16 @@ ask_members(const char *location)
 /* ---- The hook ---- */
 
 static void
+pass_on(PlannedStmt *pstmt, const char *query, bool read_only_tree, ProcessUtilityContext context, ParamListInfo params,
+		QueryEnvironment *environment, DestReceiver *dest, QueryCompletion *completion)
+{
+	if (prev_process_utility_hook)
+		prev_process_utility_hook(pstmt, query, read_only_tree, context, params, environment, dest, completion);
+	else
+		standard_ProcessUtility(pstmt, query, read_only_tree, context, params, environment, dest, completion);
+}
+
+static void
 process_utility(PlannedStmt *pstmt, const char *query, bool read_only_tree, ProcessUtilityContext context,
 				ParamListInfo params, QueryEnvironment *environment, DestReceiver *dest, QueryCompletion *completion)
 {
@@ -113,10 +126,18 @@ process_utility(PlannedStmt *pstmt, const char *query, bool read_only_tree, Proc
 		else if (answer(statement->location))
 			return;
 	}
-	if (prev_process_utility_hook)
-		prev_process_utility_hook(pstmt, query, read_only_tree, context, params, environment, dest, completion);
-	else
-		standard_ProcessUtility(pstmt, query, read_only_tree, context, params, environment, dest, completion);
+	if (!IsA(statement, DropTableSpaceStmt) || ha_shmem == NULL || XactReadOnly)
+	{
+		pass_on(pstmt, query, read_only_tree, context, params, environment, dest, completion);
+		return;
+	}
+	ha_volumes_begin_drop();
+	PG_ENSURE_ERROR_CLEANUP(ha_volumes_end_drop, (Datum) 0);
+	{
+		pass_on(pstmt, query, read_only_tree, context, params, environment, dest, completion);
+	}
+	PG_END_ENSURE_ERROR_CLEANUP(ha_volumes_end_drop, (Datum) 0);
+	ha_volumes_end_drop(0, (Datum) 0);
 }
 
 void

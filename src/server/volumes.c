@@ -71,22 +71,16 @@ refuse_blank(Oid tablespace)
 				 errmsg("pg_haops: the tablespace in \"" PATH_FORMAT "\" is not there: %m", tablespace),
 				 errhint(
 					 "Mount its volume. If that is lost for good, run \"pg_haops rejoin --clone\". If the tablespace "
-					 "held temporary files only, make that directory; if it was dropped, remove the link.")));
+					 "held temporary files only, make that directory and \"" HA_STAMPS_ACCEPT "\" in it; if it was "
+					 "dropped, remove the link.")));
 }
 
 /* ---- Stamps ---- */
 
-/* While a server runs, or has just ended. False when a volume is odd. */
 static bool
-keep_stamps(bool renew, HaFault *fault)
+keep_stamps(HaStampsWork work, HaFault *fault)
 {
-	HaStamps stamps = ha_stamps_check(DataDir, PG_MAJORVERSION_NUM, fault);
-
-	if (stamps == HA_STAMPS_ODD)
-		ha_stamps_void(DataDir);
-	else if (renew || stamps == HA_STAMPS_MISSING)
-		ha_stamps_renew(DataDir, PG_MAJORVERSION_NUM);
-	return stamps != HA_STAMPS_ODD;
+	return ha_stamps_keep(DataDir, PG_MAJORVERSION_NUM, work, fault);
 }
 
 /* No worker sees the checkpoint of a shutdown. */
@@ -95,7 +89,7 @@ stamp_at_end(int code, Datum arg)
 {
 	HaFault ignored;
 
-	(void) keep_stamps(true, &ignored);
+	(void) keep_stamps(HA_STAMPS_RENEW, &ignored);
 }
 
 void
@@ -104,37 +98,55 @@ ha_volumes_before_recovery(void)
 	HaFault fault;
 
 	refuse_blank(find_blank());
-	if (ha_stamps_check(DataDir, PG_MAJORVERSION_NUM, &fault) == HA_STAMPS_ODD)
+	if (!keep_stamps(HA_STAMPS_CHECK, &fault) || !keep_stamps(HA_STAMPS_RENEW, &fault))
 		ereport(FATAL,
 				(errcode(ERRCODE_DATA_CORRUPTED), errmsg("pg_haops: %s", fault.text),
-				 errhint("Mount the volume that belongs to it, or run \"pg_haops rejoin --clone\". To start with this "
-						 "one, and with the rows that it lacks, remove \"pgsql_tmp.haops.*\" there.")));
-	ha_stamps_renew(DataDir, PG_MAJORVERSION_NUM);
+				 errhint("Mount the right one, or run \"pg_haops rejoin --clone\". To start with this one, whatever "
+						 "rows it lacks, make the directory \"" HA_STAMPS_ACCEPT "\" there.")));
 	before_shmem_exit(stamp_at_end, (Datum) 0);
+}
+
+void
+ha_volumes_begin_drop(void)
+{
+	HaFault ignored;
+
+	LWLockAcquire(TablespaceCreateLock, LW_EXCLUSIVE);
+	pg_atomic_fetch_add_u32(&ha_shmem->tablespace_drops, 1);
+	(void) keep_stamps(HA_STAMPS_OPEN, &ignored);
+	LWLockRelease(TablespaceCreateLock);
+}
+
+void
+ha_volumes_end_drop(int code, Datum arg)
+{
+	pg_atomic_fetch_sub_u32(&ha_shmem->tablespace_drops, 1);
 }
 
 void
 ha_volumes_look(void)
 {
 	static bool was_blank = false; /* DROP TABLESPACE removes the directory a moment before the link */
-	static bool odd = false;	   /* for good: the server has run on it */
+	static bool wrong = false;	   /* for good: the server has run on it */
 	static XLogRecPtr stamped = InvalidXLogRecPtr;
 	bool blank = find_blank() != InvalidOid;
 	XLogRecPtr checkpoint;
 	TimeLineID tli;
 	HaFault fault;
 
-	/* A stamp that is made during DROP TABLESPACE would let that fail. */
 	GetOldestRestartPoint(&checkpoint, &tli);
-	if (!odd && LWLockConditionalAcquire(TablespaceCreateLock, LW_SHARED))
+	if (!wrong && LWLockConditionalAcquire(TablespaceCreateLock, LW_SHARED))
 	{
-		odd = !keep_stamps(checkpoint != stamped, &fault);
+		if (pg_atomic_read_u32(&ha_shmem->tablespace_drops) == 0)
+		{
+			wrong = !keep_stamps(checkpoint != stamped || was_blank ? HA_STAMPS_RENEW : HA_STAMPS_FILL, &fault);
+			stamped = checkpoint;
+		}
 		LWLockRelease(TablespaceCreateLock);
-		stamped = blank ? stamped : checkpoint;
-		if (odd)
+		if (wrong)
 			ereport(WARNING, (errmsg("pg_haops: %s", fault.text)));
 	}
-	pg_atomic_write_u32(&ha_shmem->tablespace_blocks, odd || (blank && was_blank) ? HA_BLOCK_BLANK_TABLESPACE : 0);
+	pg_atomic_write_u32(&ha_shmem->tablespace_blocks, wrong || (blank && was_blank) ? HA_BLOCK_BLANK_TABLESPACE : 0);
 	was_blank = blank;
 }
 
@@ -215,6 +227,7 @@ redo_drop(XLogReaderState *record)
 	char path[MAXPGPATH];
 	Oid later;
 
+	ha_volumes_begin_drop();
 	redo_usually[RM_TBLSPC_ID](record);
 	snprintf(path, sizeof(path), "pg_tblspc/%u", ((const xl_tblspc_drop_rec *) XLogRecGetData(record))->ts_id);
 	if (unlink(path) == 0)
@@ -223,6 +236,7 @@ redo_drop(XLogReaderState *record)
 	snprintf(path, sizeof(path), PATH_FORMAT, later);
 	if (later != InvalidOid && MakePGDirectory(path) == 0)
 		fsync_fname(path, true);
+	ha_volumes_end_drop(0, (Datum) 0);
 }
 
 static void

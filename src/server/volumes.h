@@ -8,6 +8,8 @@
 #ifndef HA_SERVER_VOLUMES_H
 #define HA_SERVER_VOLUMES_H
 
+#include "server/compat.h"
+
 /* Once, in the postmaster of a member. Recovery then raises FATAL when it needs a volume that is blank. */
 extern void ha_volumes_install(void);
 
@@ -17,8 +19,15 @@ extern void ha_volumes_install(void);
  */
 extern void ha_volumes_before_recovery(void);
 
-/* Of the monitor's worker, every turn: renews the stamps, and blocks the member while a volume is blank or odd. */
+/* Of the monitor's worker, every turn: renews the stamps, and blocks the member while a volume is blank or wrong. */
 extern void ha_volumes_look(void);
+
+/*
+ * Around DROP TABLESPACE and its replay, which remove stamps, and fail when one is made meanwhile. The end must come
+ * after an error, too; it fits PG_ENSURE_ERROR_CLEANUP.
+ */
+extern void ha_volumes_begin_drop(void);
+extern void ha_volumes_end_drop(int code, Datum arg);
 
 /*
  * In the session of a member's rewind or clone: raises FATAL when a volume is blank, now or before any piece is sent.

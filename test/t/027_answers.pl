@@ -118,7 +118,7 @@ unfence($stopped);
 mkdir $cluster->dir . '/space';
 mkdir $cluster->dir . '/other';
 $cluster->sql('n1', "CREATE TABLESPACE space LOCATION '" . $cluster->dir . "/space'");
-my $folders = sub { join ' ', sort map { glob $cluster->data('n1') . "/$_/*" } qw(base pg_tblspc) };
+my $folders = sub { join ' ', sort map { glob $cluster->data('n1') . "/$_/[0-9]*" } qw(base pg_tblspc) };
 my $before = $folders->();
 my $worker = fence();
 

@@ -15,7 +15,7 @@ my $leader = $cluster->until_writable;
 my ($first, $last) = sort $cluster->others($leader);
 my $rows = 0;
 
-sub stamps { return join ' ', glob "${disk}_$_[0]/fast/PG_*/pgsql_tmp.haops.*" }
+sub home { return (glob "${disk}_$_[0]/fast/PG_*")[0] }
 sub stamp_of_base { return join ' ', glob $cluster->data($_[0]) . '/base/pgsql_tmp.haops.*' }
 sub snapshot { return $cluster->run_ok('cp', '-a', "${disk}_$_[0]/fast", "${disk}_$_[0]/$_[1]") }
 sub all_well { return $cluster->run_ok('pg_haops', 'status', '--wait', 60, '--data', $cluster->data($leader)) }
@@ -49,12 +49,12 @@ sub write_row
 
 sub refuses
 {
-	my ($name, $why, $what) = @_;
+	my ($name, $what) = @_;
 	my $from = length $cluster->log_of($name);
 	my $server = $cluster->begin_start($name);
 
 	$cluster->until_true(sub { !$cluster->lives($server) || $cluster->sql_or_error($name, 'SELECT 1') }, 'decided');
-	return like(substr($cluster->log_of($name), $from), qr/FATAL:  pg_haops: the tablespace in \S+ is $why/, $what);
+	return like(substr($cluster->log_of($name), $from), qr/FATAL:  pg_haops: the volume of \S+ is not the one/, $what);
 }
 
 sub is_whole
@@ -81,7 +81,7 @@ $cluster->stop($last);
 for my $kind ('stopped', 'running')
 {
 	exchange($last, $kind);
-	refuses($last, 'older than', "and not with a snapshot of the volume of a $kind server");
+	refuses($last, "and not with a snapshot of the volume of a $kind server");
 	exchange($last, $kind);
 }
 is_whole($last, 'with the right one it starts again');
@@ -93,17 +93,27 @@ write_row($last);
 $cluster->until_true(sub { stamp_of_base($last) ne $before }, 'a checkpoint renews the stamps');
 $cluster->kill_postmaster($last);
 exchange($last, 'early');
-refuses($last, 'older than', 'a snapshot is noticed after a crash');
+refuses($last, 'a snapshot is noticed after a crash');
 
 # That volume is away, a clone fills the mount point, and the volume comes back.
 mkdir "${disk}_$last/bare";
 exchange($last, 'bare');
 clone($last);
-is(stamps($last), '', 'a clone has no stamp');
+snapshot($last, 'newborn');
 exchange($last, 'bare');
-refuses($last, 'of another copy than', 'and does not start with the old volume over it');
+refuses($last, 'a clone does not start with the old volume over it');
 exchange($last, 'bare');
 is_whole($last, 'but with its own');
+$cluster->stop($last);
+exchange($last, 'newborn');
+refuses($last, 'nor later with its volume as it was before the first start');
+rmdir for glob home($last) . '/pgsql_tmp.haops.*';
+refuses($last, 'nor with one that has no stamp');
+exchange($last, 'newborn');
+rmdir for glob home($last) . '/pgsql_tmp.haops.*';
+mkdir home($last) . '/pgsql_tmp.haops.accept';
+is_whole($last, 'the operator can accept a volume');
+ok(!-e home($last) . '/pgsql_tmp.haops.accept', 'for one start');
 
 exchange($last, 'bare');
 $cluster->until_true(
@@ -113,7 +123,7 @@ isnt(($cluster->run('pg_haops', 'switchover', '--to', $last, '--data', $cluster-
 	'a member can not lead when the old volume comes while it runs');
 exchange($last, 'bare');
 $cluster->stop($last);
-refuses($last, 'of another copy than', 'and its own one, which has missed that time, is of no use any more');
+refuses($last, 'and its own one, which has missed that time, is of no use any more');
 clone($last);
 is_whole($last, 'the way out is a clone');
 
@@ -130,9 +140,31 @@ is_whole($lost, 'the old leader is back');
 like($cluster->log_of($lost), qr/rewinding to/, 'by a rewind');
 $cluster->stop($lost);
 exchange($lost, 'led');
-refuses($lost, 'of another copy than', 'after which its earlier volume does not fit');
+refuses($lost, 'after which its earlier volume does not fit');
 exchange($lost, 'led');
 $cluster->start($lost);
+
+mkdir "${disk}_$_/slow" for $leader, $cluster->others($leader);
+$cluster->sql($leader, $_) for "CREATE TABLESPACE slow LOCATION '$disk/slow'", 'CREATE TABLE u () TABLESPACE slow';
+write_row($lost);
+$cluster->stop($lost);
+exchange($lost, 'slow');
+refuses($lost, 'two volumes have changed places');
+exchange($lost, 'slow');
+is_whole($lost, 'and back again');
+
+# Whether a DROP that fails comes to the stamp depends on the order of the directory.
+all_well();
+$lost = $leader;
+my $monitor = $cluster->sql($lost, "SELECT pid FROM pg_stat_activity WHERE backend_type = 'pg_haops monitor'");
+kill 'STOP', $monitor;
+my $dropping = $cluster->session($lost);
+$dropping->begin('DROP TABLESPACE fast');
+$cluster->until_true(sub { stamp_of_base($lost) =~ /open/ }, 'it has begun');
+rmdir for glob home($lost) . '/pgsql_tmp.haops.*';
+$cluster->power_off($lost);
+$leader = $cluster->until_writable(undef, $cluster->others($lost));
+is_whole($lost, 'a DROP TABLESPACE that is cut off leaves the volume right');
 
 $cluster->sql($leader, $_) for 'DROP TABLE t', 'DROP TABLESPACE fast';
 $cluster->until_true(sub { rmdir "${disk}_$_/fast" }, "$_ has dropped it") for $leader, $cluster->others($leader);
