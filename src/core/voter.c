@@ -157,6 +157,10 @@ ha_voter_prevote(HaNode *node, HaEffects *fx, const HaMessage *m)
 
 	if (why == HA_REFUSAL_NONE && behind(node, m))
 		why = HA_REFUSAL_BEHIND;
+
+	/* R13: its lead may be only the beginning of a record. It measures, because it may never campaign itself. */
+	if (why == HA_REFUSAL_BEHIND && !node->campaign_at_end)
+		node->upstream = 0;
 	if (node->refused_us == 0 && (why == HA_REFUSAL_BEHIND || only_asks(node, m)))
 		node->refused_us = node->now.boot_us;
 	if ((why == HA_REFUSAL_NONE || why == HA_REFUSAL_BEHIND) && comes_before(node, m))

@@ -66,7 +66,7 @@ sim_pg_facts(const SimWorld *w, SimHost *h)
 	facts.receiving = pg->stream.conf != 0 || pg->stream.wanted != 0 || pg->stream.state != SIM_STREAM_OFF;
 	facts.receiver_running = pg->stream.state >= SIM_STREAM_IDLE;
 	facts.promoting = pg->state == SIM_PG_PROMOTING;
-	facts.settled = (pg->state != SIM_PG_STARTING || pg->waiting) && caught_up;
+	facts.settled = !facts.receiving && (pg->state != SIM_PG_STARTING || pg->waiting) && caught_up;
 	facts.flush_lsn = pg->flush_known ? end->end + pg->partial : 0;
 	facts.replay_lsn = replayed->end;
 	facts.whole_lsn = pg->flush_known ? end->end : replayed->end;
@@ -87,12 +87,27 @@ cut_off(SimWorld *w, SimHost *h)
 	sim_pg_set_tip(w, h, sim_wal_back(&w->wal, pg->insert, (int) sim_below(w, (uint32_t) beyond + 1)));
 }
 
+/* A primary has sent the beginning of a record whose rest it will never write. */
+static void
+tear_last_record(SimWorld *w, const SimHost *h)
+{
+	for (uint32_t i = 0; i < w->host_count; i++)
+	{
+		SimPg *standby = &w->host[i].pg;
+
+		if (standby->stream.state >= SIM_STREAM_IDLE && standby->stream.up == h->index && standby->tip == h->pg.tip)
+			standby->partial = 16;
+	}
+}
+
 /* Nothing of the server runs any more. */
 static void
 silence(SimWorld *w, SimHost *h)
 {
 	SimPg *pg = &h->pg;
 
+	if (pg->entry != 0 && !pg->stopping && sim_chance(w, 200))
+		tear_last_record(w, h);
 	sim_fence_reset(w, h);
 	sim_stream_off(w, h);
 	sim_stream_break(w, h);
