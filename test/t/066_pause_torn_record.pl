@@ -6,7 +6,7 @@ use warnings;
 use Test::More;
 use HaOps;
 
-my $cluster = HaOps->new(nodes => 2, witnesses => 1, sync => 1, options => 'autovacuum = off');
+my $cluster = HaOps->new(nodes => 3, sync => 1, options => 'autovacuum = off');
 my $leader = $cluster->until_writable;
 my ($standby) = $cluster->others($leader);
 my $ahead = 'pg_last_wal_receive_lsn() - pg_last_wal_replay_lsn() > 1e6';
