@@ -159,7 +159,7 @@ ha_voter_prevote(HaNode *node, HaEffects *fx, const HaMessage *m)
 		why = HA_REFUSAL_BEHIND;
 
 	/* R13: its lead may be only the beginning of a record. It measures, because it may never campaign itself. */
-	if (why == HA_REFUSAL_BEHIND && !node->campaign_at_end)
+	if (why == HA_REFUSAL_BEHIND)
 		node->upstream = 0;
 	if (node->refused_us == 0 && (why == HA_REFUSAL_BEHIND || only_asks(node, m)))
 		node->refused_us = node->now.boot_us;

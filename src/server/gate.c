@@ -26,8 +26,10 @@ ha_gate_close_lease(void)
 }
 
 void
-ha_gate_publish_lease(HaTerm term, HaUs until_us)
+ha_gate_publish_lease(HaTerm term, HaUs until_us, bool leads)
 {
+	if (leads)
+		pg_atomic_exchange_u64(&ha_shmem->permits_until_us, (uint64) until_us);
 	if (pg_atomic_read_u64(&ha_shmem->lease_term) != term)
 	{
 		ha_gate_close_lease();
@@ -241,10 +243,13 @@ ha_gate_answer(const HaPermit *permit)
 bool
 ha_gate_may_answer(const HaPermit *permit)
 {
+	HaUs until_us;
+
 	/* Judging again first, then looking: the ha worker waits for it, or it sees what the ha worker wrote. */
 	resume(permit, HA_IN_FLIGHT_JUDGING);
-	return permit->generation >= pg_atomic_read_u64(&ha_shmem->permits_from) &&
-		ha_clock_boot_us() < permit->lease_until_us;
+	until_us = (HaUs) pg_atomic_read_u64(&ha_shmem->permits_until_us);
+	until_us = Min(until_us, permit->lease_until_us);
+	return permit->generation >= pg_atomic_read_u64(&ha_shmem->permits_from) && ha_clock_boot_us() < until_us;
 }
 
 bool

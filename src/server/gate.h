@@ -20,7 +20,7 @@
 
 /* The lease, now zero: no commit is acknowledged that is judged from this moment on (R7). */
 extern void ha_gate_close_lease(void);
-extern void ha_gate_publish_lease(HaTerm term, HaUs until_us);
+extern void ha_gate_publish_lease(HaTerm term, HaUs until_us, bool leads);
 
 /* Whose slot is whose; before a gate that names new members. */
 extern void ha_gate_publish_owners(const HaConfig *config);
@@ -76,7 +76,8 @@ extern void ha_gate_leave(void);
 
 /*
  * What a commit keeps of an open gate. It lets the commit's answer out as long as that lease would have lasted, even
- * when it was closed in good order meanwhile; but not after the ha worker has stopped waiting (ha_gate_drained()).
+ * when it was closed in good order meanwhile; but not after the ha worker has stopped waiting (ha_gate_drained()),
+ * nor beyond the last lease of the leader, which new voters or a shorter election timeout may have brought forward.
  */
 typedef struct HaPermit
 {

@@ -297,7 +297,8 @@ typedef struct HaShmem
 	char pad[PG_CACHE_LINE_SIZE];
 
 	/* What each commit reads. Written by the ha worker. */
-	pg_atomic_uint64 lease_until_us; /* BOOTTIME; 0 = closed; PG_INT64_MAX = paused, no lease needed (R29) */
+	pg_atomic_uint64 lease_until_us;   /* BOOTTIME; 0 = closed; PG_INT64_MAX = paused, no lease needed (R29) */
+	pg_atomic_uint64 permits_until_us; /* the same, but it stays when the lease is closed (gate.h) */
 	pg_atomic_uint64 lease_term;
 	pg_atomic_uint64 generation;   /* the gate's, see HaGateView */
 	pg_atomic_uint32 drain_wanted; /* the ha worker waits for commits in flight to end: set its latch */

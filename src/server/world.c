@@ -78,7 +78,7 @@ world_close_lease(void *self)
 static void
 world_publish_lease(void *self, const HaNode *node)
 {
-	ha_gate_publish_lease(node->hard.term, node->lease_until_us);
+	ha_gate_publish_lease(node->hard.term, node->lease_until_us, node->role == HA_ROLE_LEADER);
 }
 
 static void

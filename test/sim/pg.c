@@ -36,6 +36,16 @@ without_wal(const SimWorld *w, SimPg *pg)
 	return w->now - pg->fed_at;
 }
 
+/* As ha_standby_flushed(): bytes of an earlier timeline do not count where the history has a later one. */
+static HaLsn
+flushed(const SimWorld *w, const SimHost *h)
+{
+	HaLsn lsn = w->wal.record[h->pg.tip].end + h->pg.partial;
+	const HaHistoryEntry *entry = h->pg.partial != 0 ? ha_history_at(&h->node.hard.history, lsn) : NULL;
+
+	return h->pg.flush_known && (entry == NULL || entry->tli <= h->pg.partial_tli) ? lsn : 0;
+}
+
 HaPg
 sim_pg_facts(const SimWorld *w, SimHost *h)
 {
@@ -67,7 +77,7 @@ sim_pg_facts(const SimWorld *w, SimHost *h)
 	facts.receiver_running = pg->stream.state >= SIM_STREAM_IDLE;
 	facts.promoting = pg->state == SIM_PG_PROMOTING;
 	facts.settled = !facts.receiving && (pg->state != SIM_PG_STARTING || pg->waiting) && caught_up;
-	facts.flush_lsn = pg->flush_known ? end->end + pg->partial : 0;
+	facts.flush_lsn = flushed(w, h);
 	facts.replay_lsn = replayed->end;
 	facts.whole_lsn = pg->flush_known ? end->end : replayed->end;
 	facts.tli = replayed->tli;
@@ -96,7 +106,10 @@ tear_last_record(SimWorld *w, const SimHost *h)
 		SimPg *standby = &w->host[i].pg;
 
 		if (standby->stream.state >= SIM_STREAM_IDLE && standby->stream.up == h->index && standby->tip == h->pg.tip)
+		{
 			standby->partial = 16;
+			standby->partial_tli = h->pg.tli;
+		}
 	}
 }
 

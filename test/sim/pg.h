@@ -59,6 +59,7 @@ typedef struct SimPg
 	int tip;			 /* last whole record that is flushed */
 	int insert;			 /* primary: last record written; tip or later */
 	HaLsn partial;		 /* standby: bytes beyond tip that arrived */
+	HaTli partial_tli;	 /* of those bytes */
 	bool flush_known;	 /* standby: a receiver has run since the start (E12) */
 	int replayed;		 /* standby: last record replayed before settle_at */
 	SimUs settle_at;	 /* when replay will stand at the end of the WAL */

@@ -228,6 +228,7 @@ take_in(SimWorld *w, SimHost *h)
 
 		target = sim_wal_back(&w->wal, target, back);
 		pg->partial = sim_below(w, (uint32_t) (w->wal.record[next].end - w->wal.record[next].start));
+		pg->partial_tli = w->wal.record[next].tli;
 	}
 	pg->tip = pg->insert = target;
 	pg->settle_at = (pg->settle_at > w->now ? pg->settle_at : w->now) + lag;
