@@ -13,6 +13,7 @@
 #include "cli/reach.h"
 #include "drive/settings.h"
 #include "drive/setup.h"
+#include "drive/stamps.h"
 #include "io/files.h"
 #include "io/mac.h"
 #include "io/process.h"
@@ -248,6 +249,7 @@ write_all(Plan *plan, HaFault *fault)
 		ha_pgdata_control(plan->local.programs, plan->local.data, &plan->control, fault) &&
 		ha_setup_secrets(&plan->local, &plan->key, fault) && ha_settings_hba(&plan->local, &plan->wishes, fault) &&
 		ha_settings_write(&plan->local, &plan->control, &plan->wishes, fault) &&
+		ha_stamps_keep(plan->local.data, plan->local.major, HA_STAMPS_TAKE, fault) &&
 		ha_setup_state(&plan->local, &hard, fault);
 	if (ok)
 		ha_setup_keep(&setup);

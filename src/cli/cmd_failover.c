@@ -123,8 +123,7 @@ check_heard(HaReach *reach, const HaStatus *self, HaSet *answered, HaStatus *fur
 			return ha_fault(fault, "mend the connection between the two, or stop the leader if it must not lead",
 							"%s hears %s, who leads, and this machine does not reach him",
 							ha_members_name(&status, status.id), ha_members_name(&status, status.leader));
-		if (status.pg.state == HA_PG_STANDBY && !(status.pg.blocks & HA_BLOCK_BLANK_TABLESPACE) &&
-			ha_position_compare(status.position, furthest->position) > 0)
+		if (status.pg.state == HA_PG_STANDBY && ha_position_compare(status.position, furthest->position) > 0)
 			*furthest = status;
 	}
 	memset(fault, 0, sizeof(*fault));

@@ -58,7 +58,8 @@ ha_rejoin_await_leader(HaRejoin *r)
 		HaUs left_us = until_us - ha_clock_now().mono_us;
 
 		keep_deputy(r);
-		if (!ha_contact_leader(&r->contact, &r->leader, NULL, left_us > 0 ? left_us : 1, r->fault))
+		if (!ha_contact_leader(&r->contact, &r->leader, NULL, left_us > HA_CONTACT_ONE_US ? left_us : HA_CONTACT_ONE_US,
+							   r->fault))
 			return false;
 		/* A copy of it would take the place of commits that a later leader has acknowledged. */
 		if (r->leader.term < r->store.hard.config.version.term)

@@ -35,9 +35,12 @@
  * that, and to what the WAL and the slots demand, does not act in these servers. Their checkpoints remove no WAL:
  * pg_rewind reads it.
  */
-#define DURABLY \
-	"-c", "fsync=on", "-c", "full_page_writes=on", "-c", "max_prepared_transactions=5000", "-c", "wal_keep_size=1TB", \
-		"-c", "wal_level=logical", "-c", "max_replication_slots=5000"
+#define DURABLY(prepared) \
+	"-c", "fsync=on", "-c", "full_page_writes=on", "-c", (prepared), "-c", "wal_keep_size=1TB", "-c", \
+		"wal_level=logical", "-c", "max_replication_slots=5000", "-c", "huge_pages=off", "-c", \
+		"log_error_verbosity=terse"
+#define PREPARED_SIZE 48
+#define PREPARED_MAX 100000
 
 /* What a restore may have left behind: all of the WAL is recovered. */
 #define ALL_WAL \
@@ -69,16 +72,38 @@ run_server(const HaLocal *local, const HaProcessJob *job, HaProcessEnd *end)
 	return ok;
 }
 
+/*
+ * With room for as many prepared transactions as the control file names, and more only if later WAL needs it: each
+ * takes memory for its locks. `prepared` is one of the job's arguments.
+ */
+static bool
+run_with_room(const HaLocal *local, const HaProcessJob *job, char prepared[PREPARED_SIZE], HaProcessEnd *end)
+{
+	HaControl control;
+	HaFault ignored;
+	uint32_t count = ha_pgdata_control(local->programs, local->data, &control, &ignored) ? control.max_prepared : 0;
+
+	for (;; count = 4 * count + 16)
+	{
+		snprintf(prepared, PREPARED_SIZE, "max_prepared_transactions=%u", count);
+		if (run_server(local, job, end))
+			return true;
+		if (strstr(end->tail, "maximum number of prepared transactions") == NULL || count > PREPARED_MAX)
+			return false;
+	}
+}
+
 bool
 ha_rewind_recover(const HaLocal *local, HaFault *fault)
 {
 	char program[PATH_MAX];
+	char prepared[PREPARED_SIZE];
 	char why[HA_PROCESS_TAIL_SIZE + 64];
 	const char *const argv[] = {program,
 								"--single",
 								"-D",
 								local->config,
-								DURABLY,
+								DURABLY(prepared),
 								"-c",
 								sync_method(local),
 								"-c",
@@ -97,7 +122,7 @@ ha_rewind_recover(const HaLocal *local, HaFault *fault)
 	/* A server alone is no standby; the library writes the file again at the next start. */
 	ha_files_remove(local->data, HA_PGDATA_SIGNAL_STANDBY);
 	ha_files_remove(local->data, HA_PGDATA_SIGNAL_RECOVERY);
-	if (ha_files_path(program, local->programs, "postgres") && run_server(local, &job, &end))
+	if (ha_files_path(program, local->programs, "postgres") && run_with_room(local, &job, prepared, &end))
 		return true;
 	ha_process_end_text(&end, why, sizeof(why));
 	return ha_fault(fault, NULL, "crash recovery of \"%s\" failed: postgres --single %s", local->data, why);
@@ -123,11 +148,12 @@ ha_rewind_stop_standby(const HaLocal *local, HaTli tli, HaFault *fault)
 	char program[PATH_MAX];
 	char data[PATH_MAX];
 	char timeline[48];
+	char prepared[PREPARED_SIZE];
 	char why[HA_PROCESS_TAIL_SIZE + 64];
 	const char *const argv[] = {program,
 								"-D",
 								local->config,
-								DURABLY,
+								DURABLY(prepared),
 								ALL_WAL,
 								"-c",
 								sync_method(local),
@@ -162,7 +188,7 @@ ha_rewind_stop_standby(const HaLocal *local, HaTli tli, HaFault *fault)
 		(void) ha_files_empty(data);
 	snprintf(data, sizeof(data), "%s", local->data);
 	snprintf(timeline, sizeof(timeline), "recovery_target_timeline=%u", tli);
-	if (ha_files_path(program, local->programs, "postgres") && run_server(local, &job, &end))
+	if (ha_files_path(program, local->programs, "postgres") && run_with_room(local, &job, prepared, &end))
 		return true;
 	ha_process_end_text(&end, why, sizeof(why));
 	return ha_fault(fault, NULL, "the standby in \"%s\" can't be stopped: postgres %s", local->data, why);

@@ -33,6 +33,7 @@ typedef struct Space
 	bool backup;	 /* there is a backup_label */
 	bool recorded;	 /* `base` has a stamp for it, namely: */
 	Stamp stamp;
+	char own[PATH_MAX]; /* the stamp on the volume that fits it; empty = none */
 } Space;
 
 typedef enum Verdict
@@ -87,7 +88,7 @@ parse(const Space *space, const char *name, Stamp *stamp)
 /* ---- Judging ---- */
 
 static Verdict
-compare(const Space *space)
+compare(Space *space)
 {
 	const Stamp *wanted = &space->stamp;
 	char name[NAME_SIZE] = "";
@@ -96,12 +97,13 @@ compare(const Space *space)
 	bool ok;
 	Stamp found;
 
+	space->own[0] = '\0';
 	if (ha_files_path(accept, space->volume, HA_STAMPS_ACCEPT) && ha_files_exists(accept))
 		return UNSTAMPED;
 	while ((ok = next_entry(space->volume, space->prefix, name)) && name[0] != '\0')
 	{
 		if (space->recorded && parse(space, name, &found) && found.copy == wanted->copy &&
-			found.number - wanted->number <= 1)
+			found.number - wanted->number <= 1 && ha_files_path(space->own, space->volume, name))
 			return wanted->open ? UNSTAMPED : RIGHT;
 		any = true;
 	}
@@ -191,7 +193,10 @@ advance(Space *space)
 	if (space->recorded ? !ha_files_sync_directory(space->base) : !record_new(space, true))
 		return;
 	next = (Stamp){.copy = space->stamp.copy, .number = space->stamp.number + 1};
-	if (!path_of(path, space->volume, space, next) || (mkdir(path, 0700) != 0 && errno != EEXIST) ||
+
+	/* A new name needs no room on a volume that is full. */
+	if (!path_of(path, space->volume, space, next) ||
+		(space->own[0] != '\0' ? rename(space->own, path) != 0 : mkdir(path, 0700) != 0 && errno != EEXIST) ||
 		!ha_files_sync_directory(space->volume) || !record(space, next))
 		return;
 	remove_others(space->base, space);
@@ -223,6 +228,8 @@ keep_one(Space *space, HaStampsWork work, HaFault *fault)
 {
 	Verdict verdict = judge(space);
 
+	if (verdict == WRONG && work == HA_STAMPS_TAKE)
+		verdict = UNSTAMPED;
 	if (verdict == WRONG)
 	{
 		if (work >= HA_STAMPS_FILL)

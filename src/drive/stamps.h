@@ -7,7 +7,7 @@
  *
  *	pgsql_tmp.haops.OID.COPY.NUMBER
  *
- * COPY is random. NUMBER goes up after a checkpoint: on the volume first, and in `base` when that is durable. The stamp
+ * COPY is random. NUMBER goes up with checkpoints: on the volume first, and in `base` when that is durable. The stamp
  * in `base` ends with ".open" while the volume may have none. A volume that holds HA_STAMPS_ACCEPT is taken as it is.
  *
  * E42: pg_basebackup leaves such a name out, pg_rewind removes it, and DROP TABLESPACE removes an empty directory, also
@@ -28,6 +28,7 @@ typedef enum HaStampsWork
 	HA_STAMPS_CHECK, /* changes nothing */
 	HA_STAMPS_OPEN,	 /* before PostgreSQL may remove stamps */
 	HA_STAMPS_FILL,	 /* stamps the volumes that have none, or an open one */
+	HA_STAMPS_TAKE,	 /* the same, and no volume is wrong: the server has not been a member */
 	HA_STAMPS_RENEW	 /* gives all the next number */
 } HaStampsWork;
 

@@ -49,6 +49,7 @@ typedef struct HaControl
 	bool checksums;
 	bool wal_log_hints;
 	uint32_t segment_bytes; /* of WAL */
+	uint32_t max_prepared;	/* transactions, as the WAL says at that checkpoint */
 	uint32_t seen;			/* which of the lines were there; for the parser */
 } HaControl;
 

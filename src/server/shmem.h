@@ -206,7 +206,7 @@ typedef struct HaShmem
 	pg_atomic_uint32 auto_clone;		  /* 1 = pg_haops.auto_clone is on, and all data is in the data directory */
 	pg_atomic_uint32 demands_unmet;		  /* 1 = replay needs a restart of this server (demands.h) */
 	pg_atomic_uint32 config_blocks;		  /* HA_BLOCK_... that come from settings */
-	pg_atomic_uint32 tablespace_blocks;	  /* ... and from the monitor's look at the tablespaces */
+	pg_atomic_uint32 tablespace_blocks;	  /* ... and from the look at the tablespaces */
 	pg_atomic_uint32 tablespace_drops;	  /* processes in DROP TABLESPACE (volumes.h) */
 	pg_atomic_uint64 login_since;		  /* TimestampTz at which the last change of the key began */
 	pg_atomic_uint32 login_roles;		  /* which of the two (io/login.h) are let in: 1, 2; 0 = not known yet */

@@ -124,23 +124,24 @@ ha_volumes_end_drop(int code, Datum arg)
 }
 
 void
-ha_volumes_look(void)
+ha_volumes_look(bool renew)
 {
 	static bool was_blank = false; /* DROP TABLESPACE removes the directory a moment before the link */
 	static bool wrong = false;	   /* for good: the server has run on it */
-	static XLogRecPtr stamped = InvalidXLogRecPtr;
+	static XLogRecPtr stamped[2];  /* the checkpoints that had begun, and ended, at the last renewal */
 	bool blank = find_blank() != InvalidOid;
-	XLogRecPtr checkpoint;
+	XLogRecPtr now[2] = {GetRedoRecPtr()};
 	TimeLineID tli;
 	HaFault fault;
 
-	GetOldestRestartPoint(&checkpoint, &tli);
+	GetOldestRestartPoint(&now[1], &tli);
+	renew = renew || was_blank || memcmp(now, stamped, sizeof(now)) != 0;
 	if (!wrong && LWLockConditionalAcquire(TablespaceCreateLock, LW_SHARED))
 	{
 		if (pg_atomic_read_u32(&ha_shmem->tablespace_drops) == 0)
 		{
-			wrong = !keep_stamps(checkpoint != stamped || was_blank ? HA_STAMPS_RENEW : HA_STAMPS_FILL, &fault);
-			stamped = checkpoint;
+			wrong = !keep_stamps(renew ? HA_STAMPS_RENEW : HA_STAMPS_FILL, &fault);
+			memcpy(stamped, now, sizeof(now));
 		}
 		LWLockRelease(TablespaceCreateLock);
 		if (wrong)

@@ -19,8 +19,11 @@ extern void ha_volumes_install(void);
  */
 extern void ha_volumes_before_recovery(void);
 
-/* Of the monitor's worker, every turn: renews the stamps, and blocks the member while a volume is blank or wrong. */
-extern void ha_volumes_look(void);
+/*
+ * Of its worker, every turn: blocks the member while a volume is blank or wrong. Renews the stamps when a checkpoint
+ * has begun or ended, or with `renew`.
+ */
+extern void ha_volumes_look(bool renew);
 
 /*
  * Around DROP TABLESPACE and its replay, which remove stamps, and fail when one is made meanwhile. The end must come

@@ -50,6 +50,7 @@
 #define REST_MS 1000
 #define RESUME_LIMIT_MS 5000
 #define OPENING_SPARE_MS 2000 /* for a hook that still runs when on_opening is to begin */
+#define CHECKPOINT_AGAIN_US (2000 * HA_US_PER_MS)
 #define CHECKPOINT_POLL_MS 50
 #define LOGIN_AGAIN_US (15 * 1000 * HA_US_PER_MS) /* after a failure */
 #define LOGIN_EVERY_US (600 * 1000 * HA_US_PER_MS)
@@ -146,18 +147,33 @@ wake_commits(void)
 
 /* ---- Checkpoints ---- */
 
+/* A checkpoint that ends in an error is not repeated before the next timed one (072_failed_checkpoint.pl). */
+static bool
+checkpointer_rests(void)
+{
+	for (uint32 i = 0; i < ProcGlobal->allProcCount; i++)
+	{
+		if (ProcGlobal->allProcs[i].wait_event_info == WAIT_EVENT_CHECKPOINTER_MAIN)
+			return true;
+	}
+	return false;
+}
+
 /* True while a checkpoint that was asked for has not ended. */
 static bool
 look_at_checkpoints(void)
 {
 	static uint32 served = 0;
 	static bool waiting = false;
+	static HaUs again_us = 0;
 	uint32 asked = pg_atomic_read_u32(&ha_shmem->checkpoint_asked);
 	bool whole;
 	ControlFileData *control;
 
-	if (asked != served && !RecoveryInProgress())
+	if ((asked != served || (waiting && ha_clock_boot_us() >= again_us && checkpointer_rests())) &&
+		!RecoveryInProgress())
 	{
+		again_us = ha_clock_boot_us() + CHECKPOINT_AGAIN_US;
 		served = asked;
 		waiting = true;
 		ha_timelines_complete();

@@ -24,7 +24,6 @@
 #include "server/preflight.h"
 #include "server/samples.h"
 #include "server/shmem.h"
-#include "server/volumes.h"
 #include "server/workers.h"
 #include "storage/ipc.h"
 #include "utils/guc.h"
@@ -305,7 +304,6 @@ ha_worker_monitor_main(Datum arg)
 		MemoryContextSwitchTo(turn);
 		MemoryContextReset(turn);
 		ha_lagring_take();
-		ha_volumes_look();
 		if (RecoveryInProgress())
 			sample_standby();
 		else if (may_write())

@@ -11,7 +11,7 @@
 #include "utils/guc.h"
 
 #define RESTART_S 1
-#define WORKERS_KEPT 9 /* five that always run; rules, login, a job of the monitor; logical replication's launcher */
+#define WORKERS_KEPT 10 /* six that always run; rules, login, a job of the monitor; logical replication's launcher */
 
 /*
  * Any role may set max_parallel_workers, and take all places with one query. Beyond what the server was started with
@@ -53,6 +53,7 @@ ha_workers_register(bool member)
 		*ha_int_check_hook("max_parallel_workers") = limit_parallel_workers;
 		register_one("ha", "ha_worker_ha_main", BgWorkerStart_PostmasterStart);
 		register_one("maintenance", "ha_worker_maintenance_main", BgWorkerStart_PostmasterStart);
+		register_one("volumes", "ha_worker_volumes_main", BgWorkerStart_PostmasterStart);
 		register_one("sender", "ha_worker_sender_main", BgWorkerStart_PostmasterStart);
 		register_one("alerts", "ha_worker_alerts_main", BgWorkerStart_ConsistentState);
 	}

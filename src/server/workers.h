@@ -29,6 +29,7 @@ extern void ha_workers_program(char path[MAXPGPATH]);
 /* Their entry points, found by name. */
 extern PGDLLEXPORT void ha_worker_ha_main(Datum arg);
 extern PGDLLEXPORT void ha_worker_maintenance_main(Datum arg);
+extern PGDLLEXPORT void ha_worker_volumes_main(Datum arg);
 extern PGDLLEXPORT void ha_worker_sender_main(Datum arg);
 extern PGDLLEXPORT void ha_worker_monitor_main(Datum arg);
 extern PGDLLEXPORT void ha_worker_job_main(Datum arg);

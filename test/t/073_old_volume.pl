@@ -17,6 +17,7 @@ my $rows = 0;
 
 sub home { return (glob "${disk}_$_[0]/fast/PG_*")[0] }
 sub stamp_of_base { return join ' ', glob $cluster->data($_[0]) . '/base/pgsql_tmp.haops.*' }
+sub process { return `pgrep -P @{[ $cluster->postmaster($_[0]) ]} -f '$_[1]'` + 0 || die "no $_[1]" }
 sub snapshot { return $cluster->run_ok('cp', '-a', "${disk}_$_[0]/fast", "${disk}_$_[0]/$_[1]") }
 sub all_well { return $cluster->run_ok('pg_haops', 'status', '--wait', 60, '--data', $cluster->data($leader)) }
 
@@ -95,6 +96,19 @@ $cluster->kill_postmaster($last);
 exchange($last, 'early');
 refuses($last, 'a snapshot is noticed after a crash');
 
+exchange($last, 'early');
+is_whole($last, 'the right one is not');
+
+# Its stop hangs, and is killed.
+snapshot($last, 'late');
+my $worker = process($last, 'pg_haops volumes');
+kill 'STOP', process($last, 'checkpointer');
+kill 'INT', $cluster->postmaster($last);
+$cluster->until_true(sub { !$cluster->lives($worker) }, 'the workers have ended');
+$cluster->power_off($last);
+exchange($last, 'late');
+refuses($last, 'and after a stop that was killed');
+
 # That volume is away, a clone fills the mount point, and the volume comes back.
 mkdir "${disk}_$last/bare";
 exchange($last, 'bare');
@@ -156,8 +170,7 @@ is_whole($lost, 'and back again');
 # Whether a DROP that fails comes to the stamp depends on the order of the directory.
 all_well();
 $lost = $leader;
-my $monitor = $cluster->sql($lost, "SELECT pid FROM pg_stat_activity WHERE backend_type = 'pg_haops monitor'");
-kill 'STOP', $monitor;
+kill 'STOP', process($lost, 'pg_haops volumes');
 my $dropping = $cluster->session($lost);
 $dropping->begin('DROP TABLESPACE fast');
 $cluster->until_true(sub { stamp_of_base($lost) =~ /open/ }, 'it has begun');
