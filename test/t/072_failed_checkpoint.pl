@@ -20,6 +20,7 @@ $writer->until_waiting('SyncRep');
 chmod 0, $folder;
 $cluster->power_off($old);
 $cluster->until_logged($new, qr/ERROR:  could not open directory "pg_logical/);
+$cluster->pass_time(3);    # the promotion asks for one, too
 chmod 0700, $folder;
 $cluster->begin_start($old);
 is($cluster->until_writable(60, $new), $new, 'after a checkpoint has failed the cluster takes writes again');
