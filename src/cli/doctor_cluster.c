@@ -217,8 +217,8 @@ check_members(const Answers *answers, HaFindings *findings)
 			ha_findings_add(findings, HA_FINDING_BAD, remedy != NULL ? remedy : hint, "%s may not lead: %s",
 							member->name, block);
 		if (!row.well && ha_set_has(answers->answered, member->id))
-			ha_findings_add(findings, HA_FINDING_WARN, NULL, "%s is %s%s", member->name, row.state,
-							row.votes ? "" : " and does not vote");
+			ha_findings_add(findings, HA_FINDING_WARN, NULL, "the state of %s is \"%s\"%s", member->name, row.state,
+							row.votes ? "" : ", and it does not vote");
 	}
 }
 

@@ -63,7 +63,8 @@ typedef struct HaToken
 #define HA_BLOCK_NOT_IN_CHARGE 0x08		 /* settings that the server needs are overridden elsewhere */
 #define HA_BLOCK_LACKS_SLOT 0x800		 /* a user's replication slot would be lost if it led; only for a while */
 #define HA_BLOCK_DATA_OLDER 0x1000		 /* why it is INCONSISTENT: its WAL ends earlier than it did */
-#define HA_BLOCK_BLANK_TABLESPACE 0x4000 /* the volume of a tablespace has gone */
+#define HA_BLOCK_BLANK_TABLESPACE 0x4000 /* the volume of a tablespace has gone, or is not the right one */
+#define HA_BLOCK_SLOTS_FULL 0x8000		 /* it has no room for the slot of another member; only for a while */
 
 /* For the leader only, never in HaPg.blocks. */
 #define HA_BLOCK_NO_WAL 0x10		 /* no WAL arrives from it */
@@ -81,7 +82,7 @@ typedef struct HaToken
 #define HA_BLOCKS_SYNC (HA_BLOCK_INCONSISTENT | HA_BLOCK_NO_WAL | HA_BLOCK_WAL_REMOVED | HA_BLOCK_APPLY_DELAY)
 
 /* These make a member the last choice only: it leads when no other one can. */
-#define HA_BLOCKS_DRAWBACK (HA_BLOCK_LACKS_SLOT | HA_BLOCK_MISCONFIGURED)
+#define HA_BLOCKS_DRAWBACK (HA_BLOCK_LACKS_SLOT | HA_BLOCK_SLOTS_FULL | HA_BLOCK_MISCONFIGURED)
 
 /* These end with a clone only. */
 #define HA_BLOCKS_CLONE (HA_BLOCK_WAL_REMOVED | HA_BLOCK_NEEDS_CLONE)

@@ -73,8 +73,8 @@ run_server(const HaLocal *local, const HaProcessJob *job, HaProcessEnd *end)
 }
 
 /*
- * With room for as many prepared transactions as the control file names, and more only if later WAL needs it: each
- * takes memory for its locks. `prepared` is one of the job's arguments.
+ * With places for as many prepared transactions as the control file names. Each brings memory for locks, so there are
+ * more only if the WAL needs the places, or the locks. `prepared` is one of the job's arguments.
  */
 static bool
 run_with_room(const HaLocal *local, const HaProcessJob *job, char prepared[PREPARED_SIZE], HaProcessEnd *end)
@@ -88,7 +88,9 @@ run_with_room(const HaLocal *local, const HaProcessJob *job, char prepared[PREPA
 		snprintf(prepared, PREPARED_SIZE, "max_prepared_transactions=%u", count);
 		if (run_server(local, job, end))
 			return true;
-		if (strstr(end->tail, "maximum number of prepared transactions") == NULL || count > PREPARED_MAX)
+		if (count > PREPARED_MAX ||
+			(strstr(end->tail, "maximum number of prepared transactions") == NULL &&
+			 strstr(end->tail, "out of shared memory") == NULL))
 			return false;
 	}
 }
@@ -125,7 +127,7 @@ ha_rewind_recover(const HaLocal *local, HaFault *fault)
 	if (ha_files_path(program, local->programs, "postgres") && run_with_room(local, &job, prepared, &end))
 		return true;
 	ha_process_end_text(&end, why, sizeof(why));
-	return ha_fault(fault, NULL, "crash recovery of \"%s\" failed: postgres --single %s", local->data, why);
+	return ha_fault(fault, NULL, "crash recovery of \"%s\" failed: %s", local->data, ha_rewind_cause(why));
 }
 
 /* It says that it begins, and is told to end: a fast shutdown. */
@@ -191,7 +193,7 @@ ha_rewind_stop_standby(const HaLocal *local, HaTli tli, HaFault *fault)
 	if (ha_files_path(program, local->programs, "postgres") && run_with_room(local, &job, prepared, &end))
 		return true;
 	ha_process_end_text(&end, why, sizeof(why));
-	return ha_fault(fault, NULL, "the standby in \"%s\" can't be stopped: postgres %s", local->data, why);
+	return ha_fault(fault, NULL, "the standby in \"%s\" can't be stopped: %s", local->data, ha_rewind_cause(why));
 }
 
 /* "...at WAL location 0/3018048 on timeline 1": what stands after the words. */

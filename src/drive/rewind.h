@@ -42,7 +42,7 @@ extern void ha_rewind_line(HaDivergence *divergence, const char *line);
 extern bool ha_rewind_hopeless(const char *said);
 
 /*
- * The cause in what a failed pg_rewind said: its first error, without the way by which it came there; when a server has
+ * The cause in what a failed program said: its first error, without the way by which it came there; when a server has
  * refused something, that server's words. Points into `said`.
  */
 extern const char *ha_rewind_cause(const char *said);

@@ -30,7 +30,6 @@ typedef struct Space
 	char base[PATH_MAX];
 	char volume[PATH_MAX];
 	char prefix[32]; /* of its stamps */
-	bool backup;	 /* there is a backup_label */
 	bool recorded;	 /* `base` has a stamp for it, namely: */
 	Stamp stamp;
 	char own[PATH_MAX]; /* the stamp on the volume that fits it; empty = none */
@@ -109,11 +108,11 @@ compare(Space *space)
 	}
 	if (!ok)
 		return UNREADABLE;
-
-	/* The parts of a backup were copied at different times. Our own copies have a label, too, and the first number. */
-	if (space->backup && !(space->recorded && wanted->number == 1))
-		return UNSTAMPED;
-	return any || (space->recorded && !wanted->open) ? WRONG : UNSTAMPED;
+	if (any || (space->recorded && !wanted->open))
+		return WRONG;
+	if (!space->recorded)
+		return UNSTAMPED; /* replay may create a tablespace where a later one lies (E39) */
+	return !next_entry(space->volume, PREFIX, name) ? UNREADABLE : name[0] != '\0' ? WRONG : UNSTAMPED;
 }
 
 /* A directory that was moved in two passes has several stamps. Leaves the best one of `base` in the space. */
@@ -257,7 +256,6 @@ ha_stamps_keep(const char *directory, int major, HaStampsWork work, HaFault *fau
 
 	if (!ha_files_path(common.base, directory, "base") || !ha_files_path(links, directory, "pg_tblspc"))
 		return true;
-	common.backup = ha_files_path(path, directory, "backup_label") && ha_files_exists(path);
 	snprintf(version, sizeof(version), "PG_%d_", major);
 	while (next_entry(links, "", oid) && oid[0] != '\0')
 	{

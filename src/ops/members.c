@@ -55,7 +55,8 @@ is_well(const HaMemberRow *row)
 {
 	return row->votes &&
 		(row->summary == NULL ||
-		 !(row->summary->blocks & (HA_BLOCK_MISCONFIGURED | HA_BLOCK_NOT_IN_CHARGE | HA_BLOCK_BLANK_TABLESPACE))) &&
+		 !(row->summary->blocks &
+		   (HA_BLOCK_MISCONFIGURED | HA_BLOCK_NOT_IN_CHARGE | HA_BLOCK_BLANK_TABLESPACE | HA_BLOCK_SLOTS_FULL))) &&
 		(strcmp(row->state, "leader") == 0 || strcmp(row->state, "voting") == 0 ||
 		 strcmp(row->state, "following") == 0);
 }
@@ -166,8 +167,10 @@ ha_members_remedy(uint32_t blocks)
 	if (blocks & HA_BLOCKS_CLONE)
 		return "stop its server, and run pg_haops rejoin --clone there";
 	if (blocks & HA_BLOCK_BEING_COPIED)
-		return blocks & HA_BLOCK_REJOIN_FAILED ? "it tries again; pg_haops doctor there names the cause" :
-												 "wait; its log tells how far it is";
+		return blocks & HA_BLOCK_REJOIN_FAILED ?
+			"it tries again, and pg_haops doctor there names the cause; if that lasts, stop its server, and run "
+			"pg_haops rejoin --clone there" :
+			"wait; its log tells how far it is";
 	if ((blocks & HA_BLOCK_DATA_OLDER) && (blocks & HA_BLOCK_NO_WAL))
 		return "with a leader, stop its server, and run pg_haops rejoin --clone there; without one, run pg_haops "
 			   "failover --force on the member with the most WAL";
@@ -180,6 +183,8 @@ ha_members_remedy(uint32_t blocks)
 		return "SELECT pg_wal_replay_resume() there ends the pause";
 	if (blocks & HA_BLOCK_APPLY_DELAY)
 		return "recovery_min_apply_delay = 0 there lets it lead, and follow a new leader at once";
+	if (blocks & HA_BLOCK_SLOTS_FULL)
+		return "drop one of its slots with pg_drop_replication_slot(), or raise max_replication_slots";
 	if (blocks & HA_BLOCK_LACKS_SLOT)
 		return "let the consumers catch up, or drop their slots; it needs room in max_replication_slots, and the "
 			   "leader's max_slot_wal_keep_size";
@@ -221,7 +226,8 @@ ha_members_next_block(uint32_t blocks, int *bit)
 									   "it lacks a replication slot of the leader",
 									   "its data is older than it was",
 									   "its state is older than it was, and it is ignored",
-									   "the volume of a tablespace is blank or old"};
+									   "the volume of a tablespace is blank or old",
+									   "it has no room for the replication slot of a member"};
 
 	for (; *bit < (int) (sizeof(name) / sizeof(name[0])); (*bit)++)
 	{

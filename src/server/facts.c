@@ -236,6 +236,8 @@ read_drawbacks(HaPg *pg, const HaNode *node)
 		heard_us = now_us;
 	if (pg_atomic_read_u32(&ha_shmem->slot_copy_failed) != 0 || pg_atomic_read_u32(&ha_shmem->slot_copy_useless) != 0)
 		drawbacks |= HA_BLOCK_LACKS_SLOT;
+	if (pg_atomic_read_u32(&ha_shmem->slots_full) != 0)
+		drawbacks |= HA_BLOCK_SLOTS_FULL;
 	if (pg_atomic_read_u32(&ha_shmem->misconfigured) != 0)
 		drawbacks |= HA_BLOCK_MISCONFIGURED;
 	pg->told_blocks |= drawbacks;
@@ -306,6 +308,7 @@ read_primary(HaPg *pg)
 	pg->copies = ha_holders_copies();
 	pg->told_blocks = pg_atomic_read_u32(&ha_shmem->config_blocks) & HA_BLOCK_NOT_IN_CHARGE;
 	pg->told_blocks |= pg_atomic_read_u32(&ha_shmem->tablespace_blocks);
+	pg->told_blocks |= pg_atomic_read_u32(&ha_shmem->slots_full) != 0 ? HA_BLOCK_SLOTS_FULL : 0;
 }
 
 bool

@@ -61,15 +61,26 @@ ha_identity_install(void)
 		ereport(FATAL, (errmsg("pg_haops: OpenSSL can't be initialized")));
 }
 
+static bool
+is_missing(const char *name)
+{
+	char path[MAXPGPATH];
+
+	ha_guc_state_path(name, path);
+	return !ha_files_exists(path);
+}
+
+/* What fails here, the receiver tells. */
 void
 ha_identity_begin(const HaKeyring *keys)
 {
-	char path[MAXPGPATH];
+	const HaKey *also = keys->two ? &keys->also : NULL;
+	char state[MAXPGPATH];
 	HaFault fault;
 
-	ha_guc_state_path(HA_LOGIN_AUTHORITY, path);
-	if (ha_files_exists(path))
-		return;
-	ha_guc_state_path(NULL, path);
-	(void) ha_login_write_authority(path, &keys->key, keys->two ? &keys->also : NULL, &fault); /* the receiver tells */
+	ha_guc_state_path(NULL, state);
+	if (is_missing(HA_LOGIN_AUTHORITY))
+		(void) ha_login_write_authority(state, &keys->key, also, &fault);
+	if (is_missing(HA_LOGIN_PASSFILE))
+		(void) ha_login_write_passfile(state, &keys->key, also, &fault);
 }

@@ -16,7 +16,7 @@
 /* Once, in the postmaster. */
 extern void ha_identity_install(void);
 
-/* Of the ha worker, before its loop: writes the file by which the WAL receiver checks others, if it is missing. */
+/* Of the ha worker, before its loop: writes what is missing of the WAL receiver's passfile and authority. */
 extern void ha_identity_begin(const HaKeyring *keys);
 
 #endif

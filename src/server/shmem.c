@@ -223,6 +223,7 @@ init_atomics(void)
 		&s->last_slot_record,
 		&s->leaders_slots,
 		&s->slot_copy_failed,
+		&s->slots_full,
 		&s->slot_copy_useless,
 	};
 

@@ -159,7 +159,7 @@ end_stranger(const HaMember *member, const Found *found)
 static void
 make_missing(const HaStatus *status, const Found *found, int count, int room)
 {
-	static bool complained = false;
+	bool complained = pg_atomic_read_u32(&ha_shmem->slots_full) != 0;
 
 	for (uint32 i = 0; i < status->config.member_count; i++)
 	{
@@ -179,9 +179,9 @@ make_missing(const HaStatus *status, const Found *found, int count, int room)
 		else if (!complained)
 			ereport(WARNING,
 					(errmsg("pg_haops: there is no room for the replication slot \"%s\"", name),
-					 errhint("Raise max_replication_slots to at least the number of members.")));
-		complained = room < 0;
+					 errhint("Drop another slot, or raise max_replication_slots.")));
 	}
+	pg_atomic_write_u32(&ha_shmem->slots_full, room < 0);
 }
 
 void

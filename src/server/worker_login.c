@@ -62,10 +62,13 @@ is_password(const char *role, const char *password)
 static void
 let_in(const char *role, const HaKey *key)
 {
-	static const char rights[] = "pg_catalog.has_function_privilege(oid, "
-								 "'pg_catalog.pg_read_binary_file(text,bigint,bigint,boolean)', 'EXECUTE')"
-								 " AND pg_catalog.has_database_privilege(oid, pg_catalog.current_database(), 'CONNECT')"
-								 " AND pg_catalog.pg_has_role(oid, 'pg_monitor', 'USAGE')";
+	static const char rights[] =
+		"pg_catalog.has_function_privilege(oid, 'pg_catalog.pg_read_binary_file(text,bigint,bigint,boolean)',"
+		" 'EXECUTE') AND pg_catalog.has_function_privilege(oid, 'pg_catalog.pg_read_binary_file(text)', 'EXECUTE')"
+		" AND pg_catalog.has_function_privilege(oid, 'pg_catalog.pg_ls_dir(text,boolean,boolean)', 'EXECUTE')"
+		" AND pg_catalog.has_function_privilege(oid, 'pg_catalog.pg_stat_file(text,boolean)', 'EXECUTE')"
+		" AND pg_catalog.has_database_privilege(oid, pg_catalog.current_database(), 'CONNECT')"
+		" AND pg_catalog.pg_has_role(oid, 'pg_monitor', 'USAGE')";
 	char password[HA_LOGIN_PASSWORD_SIZE];
 	char sql[SQL_MAX];
 	bool granted = holds(rights, role);
