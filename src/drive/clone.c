@@ -199,7 +199,7 @@ ha_clone_await_slot(const HaClone *clone, HaUs limit_us, HaFault *fault)
 		if (strcmp(text, "1") == 0)
 			return true;
 	} while (ha_clock_now().mono_us < until_us && ha_process_pause(100 * HA_US_PER_MS));
-	return ha_fault(fault, "its log may say why; max_replication_slots must be larger than the number of members",
+	return ha_fault(fault, "pg_haops status may say why; it needs a free place in max_replication_slots",
 					"the leader %s has not made the slot %s", clone->leader->name, slot);
 }
 

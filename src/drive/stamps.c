@@ -28,6 +28,7 @@ typedef struct Stamp
 typedef struct Space
 {
 	char base[PATH_MAX];
+	char links[PATH_MAX];
 	char volume[PATH_MAX];
 	char prefix[32]; /* of its stamps */
 	bool recorded;	 /* `base` has a stamp for it, namely: */
@@ -86,6 +87,36 @@ parse(const Space *space, const char *name, Stamp *stamp)
 
 /* ---- Judging ---- */
 
+/* The link of the tablespace that a stamp is of. */
+static bool
+link_of(char path[PATH_MAX], const Space *space, const char *stamp)
+{
+	char oid[16];
+
+	return sscanf(stamp, PREFIX "%10[0-9]", oid) == 1 && ha_files_path(path, space->links, oid);
+}
+
+/* Has the volume the stamp of a tablespace that should lie elsewhere? During replay several can have one place (E39).
+ */
+static bool
+is_anothers(const Space *space)
+{
+	char name[NAME_SIZE] = "";
+	char link[PATH_MAX];
+	struct stat here;
+	struct stat there;
+
+	if (!link_of(link, space, space->prefix) || stat(link, &here) != 0)
+		return false;
+	while (next_entry(space->volume, PREFIX, name) && name[0] != '\0')
+	{
+		if (link_of(link, space, name) && stat(link, &there) == 0 &&
+			(here.st_dev != there.st_dev || here.st_ino != there.st_ino))
+			return true;
+	}
+	return false;
+}
+
 static Verdict
 compare(Space *space)
 {
@@ -108,11 +139,7 @@ compare(Space *space)
 	}
 	if (!ok)
 		return UNREADABLE;
-	if (any || (space->recorded && !wanted->open))
-		return WRONG;
-	if (!space->recorded)
-		return UNSTAMPED; /* replay may create a tablespace where a later one lies (E39) */
-	return !next_entry(space->volume, PREFIX, name) ? UNREADABLE : name[0] != '\0' ? WRONG : UNSTAMPED;
+	return any || (space->recorded && !wanted->open) || is_anothers(space) ? WRONG : UNSTAMPED;
 }
 
 /* A directory that was moved in two passes has several stamps. Leaves the best one of `base` in the space. */
@@ -206,16 +233,15 @@ advance(Space *space)
 
 /* The stamps in `base` of tablespaces that were dropped. */
 static void
-forget_dropped(const char *base, const char *links)
+forget_dropped(const Space *any)
 {
 	char name[NAME_SIZE] = "";
 	char path[PATH_MAX];
-	char oid[16];
 
-	while (next_entry(base, PREFIX, name) && name[0] != '\0')
+	while (next_entry(any->base, PREFIX, name) && name[0] != '\0')
 	{
-		if (strstr(name, OPEN) != NULL && sscanf(name, PREFIX "%10[0-9]", oid) == 1 &&
-			ha_files_path(path, links, oid) && !ha_files_exists(path) && ha_files_path(path, base, name))
+		if (strstr(name, OPEN) != NULL && link_of(path, any, name) && !ha_files_exists(path) &&
+			ha_files_path(path, any->base, name))
 			(void) rmdir(path);
 	}
 }
@@ -248,26 +274,25 @@ bool
 ha_stamps_keep(const char *directory, int major, HaStampsWork work, HaFault *fault)
 {
 	Space common = {.recorded = false};
-	char links[PATH_MAX];
 	char path[PATH_MAX];
 	char version[16];
 	char oid[NAME_SIZE] = "";
 	bool right = true;
 
-	if (!ha_files_path(common.base, directory, "base") || !ha_files_path(links, directory, "pg_tblspc"))
+	if (!ha_files_path(common.base, directory, "base") || !ha_files_path(common.links, directory, "pg_tblspc"))
 		return true;
 	snprintf(version, sizeof(version), "PG_%d_", major);
-	while (next_entry(links, "", oid) && oid[0] != '\0')
+	while (next_entry(common.links, "", oid) && oid[0] != '\0')
 	{
 		Space space = common;
 		char name[NAME_SIZE] = "";
 
 		snprintf(space.prefix, sizeof(space.prefix), PREFIX "%.10s.", oid);
-		if (strspn(oid, "0123456789") == strlen(oid) && ha_files_path(path, links, oid) &&
+		if (strspn(oid, "0123456789") == strlen(oid) && ha_files_path(path, common.links, oid) &&
 			next_entry(path, version, name) && name[0] != '\0' && ha_files_path(space.volume, path, name))
 			right = keep_one(&space, work, fault) && right;
 	}
 	if (work == HA_STAMPS_RENEW)
-		forget_dropped(common.base, links);
+		forget_dropped(&common);
 	return right;
 }

@@ -163,7 +163,7 @@ ha_members_remedy(uint32_t blocks)
 			   "state directory), take synchronous_standby_names out of postgresql.auto.conf, and reload";
 	if (blocks & HA_BLOCK_BLANK_TABLESPACE)
 		return "mount its volume; if that is lost for good, or its log says that another one has come, stop its "
-			   "server, and run pg_haops rejoin --clone there";
+			   "server, and run pg_haops rejoin --clone there; the log also says how to accept a volume as it is";
 	if (blocks & HA_BLOCKS_CLONE)
 		return "stop its server, and run pg_haops rejoin --clone there";
 	if (blocks & HA_BLOCK_BEING_COPIED)

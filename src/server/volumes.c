@@ -24,6 +24,7 @@
 #include "storage/lwlock.h"
 
 #define PATH_FORMAT "pg_tblspc/%u/" TABLESPACE_VERSION_DIRECTORY
+#define OR_ACCEPT "To go on with this one, whatever rows it lacks, make the directory \"" HA_STAMPS_ACCEPT "\" there."
 
 /* True with errno. Without a link it is not: recovery replays records of tablespaces that were dropped later. */
 static bool
@@ -101,8 +102,7 @@ ha_volumes_before_recovery(void)
 	if (!keep_stamps(HA_STAMPS_CHECK, &fault) || !keep_stamps(HA_STAMPS_RENEW, &fault))
 		ereport(FATAL,
 				(errcode(ERRCODE_DATA_CORRUPTED), errmsg("pg_haops: %s", fault.text),
-				 errhint("Mount the right one, or run \"pg_haops rejoin --clone\". To start with this one, whatever "
-						 "rows it lacks, make the directory \"" HA_STAMPS_ACCEPT "\" there.")));
+				 errhint("Mount the right one, or run \"pg_haops rejoin --clone\". " OR_ACCEPT)));
 	before_shmem_exit(stamp_at_end, (Datum) 0);
 }
 
@@ -127,26 +127,28 @@ void
 ha_volumes_look(bool renew)
 {
 	static bool was_blank = false; /* DROP TABLESPACE removes the directory a moment before the link */
-	static bool wrong = false;	   /* for good: the server has run on it */
+	static bool wrong = false;	   /* until the operator accepts it: the server has run on it */
 	static XLogRecPtr stamped[2];  /* the checkpoints that had begun, and ended, at the last renewal */
 	bool blank = find_blank() != InvalidOid;
 	XLogRecPtr now[2] = {GetRedoRecPtr()};
+	bool tell = false;
 	TimeLineID tli;
 	HaFault fault;
 
 	GetOldestRestartPoint(&now[1], &tli);
 	renew = renew || was_blank || memcmp(now, stamped, sizeof(now)) != 0;
-	if (!wrong && LWLockConditionalAcquire(TablespaceCreateLock, LW_SHARED))
+	if (LWLockConditionalAcquire(TablespaceCreateLock, LW_SHARED))
 	{
-		if (pg_atomic_read_u32(&ha_shmem->tablespace_drops) == 0)
+		if (pg_atomic_read_u32(&ha_shmem->tablespace_drops) == 0 && (!wrong || keep_stamps(HA_STAMPS_CHECK, &fault)))
 		{
 			wrong = !keep_stamps(renew ? HA_STAMPS_RENEW : HA_STAMPS_FILL, &fault);
 			memcpy(stamped, now, sizeof(now));
+			tell = wrong;
 		}
 		LWLockRelease(TablespaceCreateLock);
-		if (wrong)
-			ereport(WARNING, (errmsg("pg_haops: %s", fault.text)));
 	}
+	if (tell)
+		ereport(WARNING, (errmsg("pg_haops: %s", fault.text), errhint("Run \"pg_haops rejoin --clone\". " OR_ACCEPT)));
 	pg_atomic_write_u32(&ha_shmem->tablespace_blocks, wrong || (blank && was_blank) ? HA_BLOCK_BLANK_TABLESPACE : 0);
 	was_blank = blank;
 }

@@ -187,6 +187,29 @@ refuses($lost, 'also then another tablespace is noticed');
 exchange($lost, 'slow');
 is_whole($lost, 'a DROP TABLESPACE that is cut off leaves the volume right');
 
+# E39: replay gives one place to several tablespaces for a while. This is what it leaves after the second one.
+my ($standby) = $cluster->others($leader);
+my $create = "CREATE TABLESPACE again LOCATION '$disk/again'";
+mkdir "${disk}_$_/again" for $leader, $cluster->others($leader);
+$cluster->sql($leader, $_) for $create, 'DROP TABLESPACE again', $create;
+my $second = $cluster->sql($leader, "SELECT oid FROM pg_tablespace WHERE spcname = 'again'");
+$cluster->sql($leader, $_) for 'DROP TABLESPACE again', $create;
+$cluster->sql($leader, 'CREATE TABLE v () TABLESPACE again');
+my $third = $cluster->sql($leader, "SELECT oid FROM pg_tablespace WHERE spcname = 'again'");
+$cluster->until_true(sub { stamp_of_base($standby) =~ /\.$third\./ }, 'the third one is stamped');
+$cluster->power_off($standby);
+rmdir for glob "${disk}_$standby/again/PG_*/pgsql_tmp.haops.*";
+rename $_, "$_.open" for grep { !/open$/ } glob $cluster->data($standby) . "/base/pgsql_tmp.haops.$third.*";
+symlink "$disk/again", $cluster->data($standby) . "/pg_tblspc/$second";
+is_whole($standby, 'tablespaces that share a place during replay are right');
+
+my $from = length $cluster->log_of($standby);
+rmdir for glob home($standby) . '/pgsql_tmp.haops.*';
+$cluster->until_logged($standby, qr/WARNING:  pg_haops: the volume of .*\n.*pgsql_tmp.haops.accept/, $from);
+mkdir home($standby) . '/pgsql_tmp.haops.accept';
+all_well();
+pass('a volume can be accepted while its server runs');
+
 $cluster->sql($leader, $_) for 'DROP TABLE t', 'DROP TABLESPACE fast';
 $cluster->until_true(sub { rmdir "${disk}_$_/fast" }, "$_ has dropped it") for $leader, $cluster->others($leader);
 pass('DROP TABLESPACE leaves nothing behind');
