@@ -5,14 +5,21 @@
 
 #include "server/demands.h"
 
+#include <unistd.h>
+
 #include "access/twophase.h"
 #include "access/xlog.h"
 #include "common/controldata_utils.h"
 #include "io/files.h"
 #include "postmaster/bgworker_internals.h"
 #include "replication/walsender.h"
+#include "server/guc.h"
 #include "storage/fd.h"
 #include "utils/guc.h"
+
+#define LOCKS_FILE "more_locks"
+#define LOCKS_FACTOR 4
+#define LOCKS_MAX 1000000
 
 static void
 meet(const char *name, int configured, int demanded)
@@ -114,12 +121,44 @@ meet_slots(void)
 }
 
 void
+ha_demands_note(const ErrorData *error)
+{
+	char state[MAXPGPATH];
+	char text[16];
+
+	if (error->elevel < FATAL || error->message_id == NULL || strcmp(error->message_id, "out of shared memory") != 0 ||
+		max_locks_per_xact > LOCKS_MAX)
+		return;
+	ha_guc_state_path(NULL, state);
+	snprintf(text, sizeof(text), "%d", max_locks_per_xact * LOCKS_FACTOR);
+	(void) ha_files_write_line(state, LOCKS_FILE, text);
+}
+
+/* For one start only: the machine may not have the memory. */
+static void
+meet_locks(void)
+{
+	char path[MAXPGPATH];
+	char *text;
+	long count;
+
+	ha_guc_state_path(LOCKS_FILE, path);
+	text = ha_files_read(path, 16, NULL);
+	count = text != NULL ? strtol(text, NULL, 10) : 0;
+	free(text);
+	(void) unlink(path);
+	if (count > max_locks_per_xact && count <= LOCKS_MAX * LOCKS_FACTOR)
+		hold("max_locks_per_transaction", psprintf("%ld", count), "Recovery had no room for its locks.");
+}
+
+void
 ha_demands_meet(void)
 {
 	bool whole;
 	ControlFileData *control;
 
 	meet_slots();
+	meet_locks();
 	if (!EnableHotStandby)
 		return;
 	control = get_controlfile(DataDir, &whole);

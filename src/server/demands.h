@@ -28,6 +28,14 @@ extern void ha_demands_hold(void);
 extern void ha_demands_meet(void);
 
 /*
+ * Of the startup process, for what it logs. E43: recovery can need more locks than the primary had room for. It keeps
+ * those of a lost leader's transactions while an older prepared one is open, and a promotion holds those of a prepared
+ * transaction twice (RecoverPreparedTransactions(), 15 to 19). The server then ends, and its next start has more room.
+ * 064_many_locks.pl watches it.
+ */
+extern void ha_demands_note(const ErrorData *error);
+
+/*
  * Is a setting of this server lower than its WAL demands by now? Then replay is paused, because the primary was
  * started with a higher value, and goes on after a restart. `control` is the present control file.
  */

@@ -8,6 +8,7 @@
 #include "access/xlogrecovery.h"
 #include "mb/pg_wchar.h"
 #include "replication/walreceiver.h"
+#include "server/demands.h"
 #include "server/orders.h"
 #include "server/promotion.h"
 #include "storage/pmsignal.h"
@@ -123,6 +124,7 @@ emit_log(ErrorData *error)
 	{
 		ask_for_workers();
 		ha_promotion_guard();
+		ha_demands_note(error);
 		if (begins_to_wait(error) && pg_atomic_read_u32(&ha_shmem->misconfigured) != 0)
 			ha_orders_obey();
 	}
