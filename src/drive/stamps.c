@@ -215,6 +215,10 @@ advance(Space *space)
 	char path[PATH_MAX];
 	Stamp next;
 
+	/* PostgreSQL leaves the link of a new tablespace to the replay. */
+	if (space->own[0] == '\0' || space->stamp.open)
+		(void) ha_files_sync_directory(space->links);
+
 	/* The volume may not get ahead of what is durable in `base`: the process before may have ended before its flush. */
 	if (space->recorded ? !ha_files_sync_directory(space->base) : !record_new(space, true))
 		return;
@@ -231,22 +235,48 @@ advance(Space *space)
 		(void) ha_files_sync_directory(space->volume);
 }
 
-/* The stamps in `base` of tablespaces that were dropped. */
-static void
-forget_dropped(const Space *any)
+/*
+ * The stamps in `base` that have no link. An open one is of a tablespace that was dropped. False for any other: the
+ * server would look whole without that tablespace.
+ */
+static bool
+keep_lonely(const Space *any, HaStampsWork work, HaFault *fault)
 {
 	char name[NAME_SIZE] = "";
+	char link[PATH_MAX];
 	char path[PATH_MAX];
+	char hint[sizeof(fault->hint)];
+	struct stat about;
 
 	while (next_entry(any->base, PREFIX, name) && name[0] != '\0')
 	{
-		if (strstr(name, OPEN) != NULL && link_of(path, any, name) && !ha_files_exists(path) &&
-			ha_files_path(path, any->base, name))
+		if (!link_of(link, any, name) || lstat(link, &about) == 0 || errno != ENOENT ||
+			!ha_files_path(path, any->base, name))
+			continue;
+		if (strstr(name, OPEN) == NULL && work != HA_STAMPS_TAKE)
+		{
+			snprintf(hint, sizeof(hint), "make it again; if the tablespace was dropped, remove base/%s", name);
+			return ha_fault(fault, hint, "the link \"%s\" to a tablespace is missing", link);
+		}
+		if (work >= HA_STAMPS_TAKE)
 			(void) rmdir(path);
 	}
+	return true;
 }
 
 /* ---- All tablespaces ---- */
+
+/* A tablespace can be dropped without its volume. */
+static void
+open_blank(Space *space)
+{
+	char name[NAME_SIZE] = "";
+
+	space->recorded = next_entry(space->base, space->prefix, name) && name[0] != '\0' &&
+		parse(space, name, &space->stamp);
+	if (space->recorded)
+		(void) record(space, (Stamp){space->stamp.copy, space->stamp.number, true});
+}
 
 static bool
 keep_one(Space *space, HaStampsWork work, HaFault *fault)
@@ -259,7 +289,9 @@ keep_one(Space *space, HaStampsWork work, HaFault *fault)
 	{
 		if (work >= HA_STAMPS_FILL)
 			(void) record_new(space, false);
-		return ha_fault(fault, "mount the right one, or run pg_haops rejoin --clone",
+		return ha_fault(fault,
+						"mount the right one, or run pg_haops rejoin --clone; to go on with this one, whatever rows it "
+						"lacks, make the directory \"" HA_STAMPS_ACCEPT "\" there",
 						"the volume of \"%s\" is not the one that the data directory was last used with, or not as new",
 						space->volume);
 	}
@@ -288,11 +320,12 @@ ha_stamps_keep(const char *directory, int major, HaStampsWork work, HaFault *fau
 		char name[NAME_SIZE] = "";
 
 		snprintf(space.prefix, sizeof(space.prefix), PREFIX "%.10s.", oid);
-		if (strspn(oid, "0123456789") == strlen(oid) && ha_files_path(path, common.links, oid) &&
-			next_entry(path, version, name) && name[0] != '\0' && ha_files_path(space.volume, path, name))
+		if (strspn(oid, "0123456789") != strlen(oid) || !ha_files_path(path, common.links, oid))
+			continue;
+		if (next_entry(path, version, name) && name[0] != '\0' && ha_files_path(space.volume, path, name))
 			right = keep_one(&space, work, fault) && right;
+		else if (work == HA_STAMPS_OPEN)
+			open_blank(&space);
 	}
-	if (work == HA_STAMPS_RENEW)
-		forget_dropped(&common);
-	return right;
+	return right && keep_lonely(&common, work, fault);
 }

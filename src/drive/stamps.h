@@ -33,9 +33,9 @@ typedef enum HaStampsWork
 } HaStampsWork;
 
 /*
- * False, with a passing fault that names it and the ways out, when a volume is not the right one. One that is blank or
- * can't be read is passed over. FILL and RENEW are for data that is in use: after they have met a wrong volume the
- * right one does not fit any more, because it lacks what was written meanwhile.
+ * False, with a passing fault that names it and the ways out, when a volume is not the right one, or its link is
+ * missing. One that is blank or can't be read is passed over. FILL and RENEW are for data that is in use: after they
+ * have met a wrong volume the right one does not fit any more, because it lacks what was written meanwhile.
  */
 extern bool ha_stamps_keep(const char *directory, int major, HaStampsWork work, HaFault *fault);
 

@@ -24,7 +24,6 @@
 #include "storage/lwlock.h"
 
 #define PATH_FORMAT "pg_tblspc/%u/" TABLESPACE_VERSION_DIRECTORY
-#define OR_ACCEPT "To go on with this one, whatever rows it lacks, make the directory \"" HA_STAMPS_ACCEPT "\" there."
 
 /* True with errno. Without a link it is not: recovery replays records of tablespaces that were dropped later. */
 static bool
@@ -102,7 +101,7 @@ ha_volumes_before_recovery(void)
 	if (!keep_stamps(HA_STAMPS_CHECK, &fault) || !keep_stamps(HA_STAMPS_RENEW, &fault))
 		ereport(FATAL,
 				(errcode(ERRCODE_DATA_CORRUPTED), errmsg("pg_haops: %s", fault.text),
-				 errhint("Mount the right one, or run \"pg_haops rejoin --clone\". " OR_ACCEPT)));
+				 errhint("What to do: %s.", fault.hint)));
 	before_shmem_exit(stamp_at_end, (Datum) 0);
 }
 
@@ -148,7 +147,7 @@ ha_volumes_look(bool renew)
 		LWLockRelease(TablespaceCreateLock);
 	}
 	if (tell)
-		ereport(WARNING, (errmsg("pg_haops: %s", fault.text), errhint("Run \"pg_haops rejoin --clone\". " OR_ACCEPT)));
+		ereport(WARNING, (errmsg("pg_haops: %s", fault.text), errhint("What to do: %s.", fault.hint)));
 	pg_atomic_write_u32(&ha_shmem->tablespace_blocks, wrong || (blank && was_blank) ? HA_BLOCK_BLANK_TABLESPACE : 0);
 	was_blank = blank;
 }

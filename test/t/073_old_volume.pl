@@ -55,7 +55,7 @@ sub refuses
 	my $server = $cluster->begin_start($name);
 
 	$cluster->until_true(sub { !$cluster->lives($server) || $cluster->sql_or_error($name, 'SELECT 1') }, 'decided');
-	return like(substr($cluster->log_of($name), $from), qr/FATAL:  pg_haops: the volume of \S+ is not the one/, $what);
+	return like(substr($cluster->log_of($name), $from), qr/FATAL:  pg_haops: the (volume of|link) \S+/, $what);
 }
 
 sub is_whole
@@ -85,6 +85,11 @@ for my $kind ('stopped', 'running')
 	refuses($last, "and not with a snapshot of the volume of a $kind server");
 	exchange($last, $kind);
 }
+my ($link) = glob $cluster->data($last) . '/pg_tblspc/*';
+my $location = readlink $link;
+unlink $link or die $!;
+refuses($last, 'nor without the link to it');
+symlink $location, $link or die $!;
 is_whole($last, 'with the right one it starts again');
 
 # The power fails, so nothing happens at the end.
