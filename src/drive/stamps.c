@@ -289,11 +289,12 @@ keep_one(Space *space, HaStampsWork work, HaFault *fault)
 	{
 		if (work >= HA_STAMPS_FILL)
 			(void) record_new(space, false);
-		return ha_fault(fault,
-						"mount the right one, or run pg_haops rejoin --clone; to go on with this one, whatever rows it "
-						"lacks, make the directory \"" HA_STAMPS_ACCEPT "\" there",
-						"the volume of \"%s\" is not the one that the data directory was last used with, or not as new",
-						space->volume);
+		return ha_fault(
+			fault,
+			"run pg_haops rejoin --clone; or mount the right one, unless the server has run on another; to go on "
+			"with this one, whatever rows it lacks, make the directory \"" HA_STAMPS_ACCEPT "\" there",
+			"the volume of \"%s\" is not the one that the data directory was last used with, or not as new",
+			space->volume);
 	}
 	if (work == HA_STAMPS_OPEN && space->recorded && !space->stamp.open)
 		(void) record(space, (Stamp){space->stamp.copy, space->stamp.number, true});

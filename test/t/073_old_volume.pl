@@ -209,8 +209,10 @@ symlink "$disk/again", $cluster->data($standby) . "/pg_tblspc/$second";
 is_whole($standby, 'tablespaces that share a place during replay are right');
 
 my $from = length $cluster->log_of($standby);
-rmdir for glob home($standby) . '/pgsql_tmp.haops.*';
-$cluster->until_logged($standby, qr/WARNING:  pg_haops: the volume of .*\n.*pgsql_tmp.haops.accept/, $from);
+$cluster->until_true(sub {
+		rmdir for glob home($standby) . '/pgsql_tmp.haops.*';    # one that replay has left open is made again
+		substr($cluster->log_of($standby), $from) =~ /WARNING:  pg_haops: the volume of .*\n.*pgsql_tmp.haops.accept/;
+	}, 'it has noticed');
 mkdir home($standby) . '/pgsql_tmp.haops.accept';
 all_well();
 pass('a volume can be accepted while its server runs');
