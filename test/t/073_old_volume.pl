@@ -28,6 +28,16 @@ sub clone
 	return $cluster->run_ok($cluster->inside($name, 'pg_haops', 'rejoin', '--clone', '--data', $cluster->data($name)));
 }
 
+# No server starts while a process of the last one is left.
+sub crash
+{
+	my ($name) = @_;
+	my @processes = $cluster->pids($name);
+
+	$cluster->power_off($name);
+	return $cluster->until_true(sub { !grep { $cluster->lives($_) } @processes }, 'all have ended');
+}
+
 sub exchange
 {
 	my ($name, $other) = @_;
@@ -97,7 +107,7 @@ snapshot($last, 'early');
 my $before = stamp_of_base($last);
 write_row($last);
 $cluster->until_true(sub { stamp_of_base($last) ne $before }, 'a checkpoint renews the stamps');
-$cluster->kill_postmaster($last);
+crash($last);
 exchange($last, 'early');
 refuses($last, 'a snapshot is noticed after a crash');
 
@@ -110,7 +120,7 @@ my $worker = process($last, 'pg_haops volumes');
 kill 'STOP', process($last, 'checkpointer');
 kill 'INT', $cluster->postmaster($last);
 $cluster->until_true(sub { !$cluster->lives($worker) }, 'the workers have ended');
-$cluster->power_off($last);
+crash($last);
 exchange($last, 'late');
 refuses($last, 'and after a stop that was killed');
 
@@ -157,7 +167,7 @@ snapshot($lost, 'led');
 $cluster->sql($lost, 'CHECKPOINT');
 $cluster->stop($_) for $first, $last;
 $cluster->sql($lost, 'SELECT pg_switch_wal()');
-$cluster->kill_postmaster($lost);
+crash($lost);
 $cluster->start($_) for $first, $last;
 $leader = $cluster->until_writable;
 is_whole($lost, 'the old leader is back');
@@ -185,7 +195,7 @@ my $dropping = $cluster->session($lost);
 $dropping->begin('DROP TABLESPACE fast');
 $cluster->until_true(sub { stamp_of_base($lost) =~ /open/ }, 'it has begun');
 rmdir for glob home($lost) . '/pgsql_tmp.haops.*';
-$cluster->power_off($lost);
+crash($lost);
 $leader = $cluster->until_writable(undef, $cluster->others($lost));
 exchange($lost, 'slow');
 refuses($lost, 'also then another tablespace is noticed');
@@ -202,7 +212,7 @@ $cluster->sql($leader, $_) for 'DROP TABLESPACE again', $create;
 $cluster->sql($leader, 'CREATE TABLE v () TABLESPACE again');
 my $third = $cluster->sql($leader, "SELECT oid FROM pg_tablespace WHERE spcname = 'again'");
 $cluster->until_true(sub { stamp_of_base($standby) =~ /\.$third\./ }, 'the third one is stamped');
-$cluster->power_off($standby);
+crash($standby);
 rmdir for glob "${disk}_$standby/again/PG_*/pgsql_tmp.haops.*";
 rename $_, "$_.open" for grep { !/open$/ } glob $cluster->data($standby) . "/base/pgsql_tmp.haops.$third.*";
 symlink "$disk/again", $cluster->data($standby) . "/pg_tblspc/$second";
