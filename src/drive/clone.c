@@ -110,6 +110,15 @@ ha_clone_list_tablespaces(HaClone *clone, HaFault *fault)
 	return ok;
 }
 
+/* Also when that can't be found out. */
+static bool
+has_room(const char *path, uint64_t bytes)
+{
+	uint64_t have = ha_files_space(path);
+
+	return have == 0 || have >= bytes;
+}
+
 /* What the copy takes of each file system. */
 typedef struct Room
 {
@@ -123,7 +132,6 @@ take_room(Room *room, const char *place, uint64_t bytes, HaFault *fault)
 {
 	char path[PATH_MAX];
 	struct stat about;
-	uint64_t have;
 	int i = 0;
 
 	snprintf(path, sizeof(path), "%s", place);
@@ -140,12 +148,11 @@ take_room(Room *room, const char *place, uint64_t bytes, HaFault *fault)
 	room->count += i == room->count;
 	room->device[i] = about.st_dev;
 	room->bytes[i] += bytes;
-	have = ha_files_space(path);
-	return have == 0 || have >= room->bytes[i] ||
+	return has_room(path, room->bytes[i]) ||
 		ha_fault(fault,
 				 "make room; a member without room for a second copy must leave, and join with empty directories",
 				 "the copy needs %llu MB, and there are only %llu MB for \"%s\"",
-				 (unsigned long long) (room->bytes[i] >> 20), (unsigned long long) (have >> 20), place);
+				 (unsigned long long) (room->bytes[i] >> 20), (unsigned long long) (ha_files_space(path) >> 20), place);
 }
 
 static bool
@@ -241,15 +248,18 @@ fetch_file(const HaClone *clone, const char *name, uint32_t size, HaFault *fault
 }
 
 /*
- * Without it the copies of the leader's slots (server/slot_record.h) would serve no consumer that lags. The files are
- * read by SQL, as pg_rewind does, so that timelines do not matter.
+ * Without it this member, as the leader, would serve no member that is away (server/slots.h) and no consumer that lags
+ * (server/slot_record.h). The files are read by SQL, as pg_rewind does, so that timelines do not matter; the newest
+ * first, as long as there is room.
  */
 static bool
 fetch_backlog(const HaClone *clone, HaFault *fault)
 {
 	static char names[TEXT_BYTES];
 	char last[HA_WALDUMP_NAME_SIZE];
-	char sql[512];
+	char slot[HA_NAME_SIZE + 16];
+	char wal[PATH_MAX];
+	char sql[640];
 	char *rest = names;
 	HaControl control;
 	bool ok;
@@ -257,13 +267,16 @@ fetch_backlog(const HaClone *clone, HaFault *fault)
 	if (!ha_pgdata_control(clone->programs, clone->target, &control, fault))
 		return false;
 	ha_waldump_name(0, control.checkpoint, control.segment_bytes, last);
+	ha_clone_slot_name(clone->member, slot);
+	snprintf(wal, sizeof(wal), "%s/pg_wal", clone->target);
 	snprintf(sql, sizeof(sql),
 			 "SELECT name FROM pg_ls_waldir() WHERE name ~ '^[0-9A-F]{24}$' AND right(name, 16) COLLATE \"C\" BETWEEN"
 			 " (SELECT right(pg_walfile_name(min(restart_lsn)), 16) FROM pg_replication_slots"
-			 " WHERE NOT temporary AND slot_name !~ '^(pg_haops|local)_') AND '%s'",
-			 last + TLI_DIGITS);
+			 " WHERE NOT temporary AND slot_name !~ '^local_' AND slot_name <> '%s') AND '%s'"
+			 " ORDER BY right(name, 16) COLLATE \"C\" DESC",
+			 slot, last + TLI_DIGITS);
 	ok = ask(clone, sql, names, sizeof(names), fault);
-	while (ok && rest != NULL && rest[0] != '\0')
+	while (ok && rest != NULL && rest[0] != '\0' && has_room(wal, SPARE_BYTES + control.segment_bytes))
 		ok = fetch_file(clone, strsep(&rest, "\n"), control.segment_bytes, fault);
 	return ok;
 }

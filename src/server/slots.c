@@ -5,10 +5,12 @@
 
 #include <signal.h>
 
+#include "access/xlog_internal.h"
 #include "access/xlogrecovery.h"
 #include "server/gate.h"
 #include "server/holders.h"
 #include "server/slots.h"
+#include "storage/fd.h"
 #include "storage/lwlock.h"
 #include "storage/spin.h"
 
@@ -77,11 +79,42 @@ owner_of(const HaStatus *status, const char *slot)
 	return NULL;
 }
 
+/* Where the oldest file in pg_wal begins, if that is before `lsn`. */
+static XLogRecPtr
+oldest_wal(XLogRecPtr lsn)
+{
+	DIR *dir = AllocateDir(XLOGDIR);
+	const struct dirent *file;
+
+	while ((file = ReadDir(dir, XLOGDIR)) != NULL)
+	{
+		TimeLineID tli;
+		XLogSegNo segment;
+
+		if (!IsXLogFileName(file->d_name))
+			continue;
+		XLogFromFileName(file->d_name, &tli, &segment, wal_segment_size);
+		if (segment > XLogGetLastRemovedSegno())
+			lsn = Min(lsn, segment * wal_segment_size);
+	}
+	FreeDir(dir);
+	return lsn;
+}
+
 static void
-make_slot(const char *name)
+make_slot(const char *name, bool keeps_all)
 {
 	ha_slot_create(name, RS_PERSISTENT);
 	ReplicationSlotReserveWal();
+	if (keeps_all)
+	{
+		XLogRecPtr oldest = oldest_wal(MyReplicationSlot->data.restart_lsn);
+
+		SpinLockAcquire(&MyReplicationSlot->mutex);
+		MyReplicationSlot->data.restart_lsn = oldest;
+		SpinLockRelease(&MyReplicationSlot->mutex);
+		ReplicationSlotsComputeRequiredLSN();
+	}
 	ReplicationSlotMarkDirty();
 	ReplicationSlotSave();
 	ReplicationSlotRelease();
@@ -159,6 +192,7 @@ end_stranger(const HaMember *member, const Found *found)
 static void
 make_missing(const HaStatus *status, const Found *found, int count, int room)
 {
+	static bool first = true; /* a rewind or a clone leaves no slots */
 	bool complained = pg_atomic_read_u32(&ha_shmem->slots_full) != 0;
 
 	for (uint32 i = 0; i < status->config.member_count; i++)
@@ -175,13 +209,14 @@ make_missing(const HaStatus *status, const Found *found, int count, int room)
 		if (there)
 			continue;
 		if (room-- > 0)
-			make_slot(name);
+			make_slot(name, first);
 		else if (!complained)
 			ereport(WARNING,
 					(errmsg("pg_haops: there is no room for the replication slot \"%s\"", name),
 					 errhint("Drop another slot, or raise max_replication_slots.")));
 	}
 	pg_atomic_write_u32(&ha_shmem->slots_full, room < 0);
+	first = false;
 }
 
 void

@@ -1,6 +1,6 @@
-# E27, S49: members return to a leader that was cloned meanwhile, and has neither their next WAL nor the history files
-# between. An archive does not help the old leader, and it replays nothing of what it has discarded: it is cloned, or
-# says that it needs a clone, stays whole, and can lead when nobody else does.
+# E27, S49: members return to a leader that was cloned meanwhile, had no room for their next WAL, and lacks the history
+# files between. An archive does not help the old leader, and it replays nothing of what it has discarded: it is cloned,
+# or says that it needs a clone, stays whole, and can lead when nobody else does.
 # Rare: left to CI.
 use strict;
 use warnings;
@@ -27,6 +27,8 @@ for my $archive (0, 1)
 	$cluster->stop($leader);
 	$cluster->run_ok('pg_haops', 'rejoin', '--clone', '--data', $cluster->data($leader));
 	$cluster->run_ok('cp', '-r', $cluster->data($between) . '/pg_wal', $kept);
+	my ($begin) = `cat @{[ $cluster->data($leader) ]}/backup_label` =~ /\(file (\w{24})\)/;
+	unlink grep { /(\w{24})$/ && substr($1, 8) lt substr($begin, 8) } glob $cluster->data($leader) . '/pg_wal/*';
 	$cluster->start($leader);
 	$cluster->until_streaming($leader, $between);
 	$cluster->stop($between);
