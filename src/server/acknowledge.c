@@ -140,9 +140,9 @@ close_connection(bool client)
 {
 	ProcDiePending = true;
 	InterruptPending = true;
+	PqCommMethods = &muted; /* also of a worker that answers through a queue */
 	if (MyProcPort == NULL)
 		return;
-	PqCommMethods = &muted;
 	shutdown(MyProcPort->sock, SHUT_WR);
 	if (client)
 		whereToSendOutput = DestRemote; /* else the process would ask its standard input for commands */

@@ -5,6 +5,10 @@
  * were committed, when another member may lead that does not have them, and would not get them any more. So it is said
  * only under the lease (R22). What is held back is no loss: the worker says it again and again.
  *
+ * E44: a parallel apply worker whose commit is refused tells its leader that it is done before it ends
+ * (apply_handle_stream_commit(), 16 to 19). So after any refusal nothing is said until the standbys have that WAL.
+ * 082_parallel_apply.pl watches it.
+ *
  * A worker that has copied a table drops its slot there before it commits that it is done
  * (process_syncing_tables_for_sync(), 15), and could not begin again without it. So that commit is admitted first.
  */
