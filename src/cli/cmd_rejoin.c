@@ -14,6 +14,7 @@
 #include "cli/commands.h"
 #include "cli/reach.h"
 #include "drive/rejoin.h"
+#include "drive/stamps.h"
 #include "io/files.h"
 #include "io/process.h"
 
@@ -188,7 +189,8 @@ by_hand(const HaLocal *local, HaRejoinOrder *order)
 		order->anew = true;
 	}
 	result = ha_rejoin_run(local, order, ha_command_teller(), &fault);
-	if (result != HA_REJOIN_START || fault.text[0] != '\0')
+	if (result != HA_REJOIN_START || fault.text[0] != '\0' ||
+		!ha_stamps_keep(local->data, local->major, HA_STAMPS_CHECK, &fault))
 		return ha_command_fail(&command, &fault);
 	ha_command_say("the server can be started");
 	return HA_EXIT_OK;

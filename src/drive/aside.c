@@ -125,6 +125,33 @@ global_out(const char *data, const char *work, HaFault *fault)
 	return rename(moving, moved) == 0 || failed(moving, moved, fault);
 }
 
+static bool
+supply(const char *whole, const char *data, const char *name, HaFault *fault)
+{
+	char from[PATH_MAX];
+	char to[PATH_MAX];
+
+	return (ha_files_path(from, whole, name) && ha_files_path(to, data, name) &&
+			(ha_files_exists(to) || ha_files_copy(from, to))) ||
+		ha_fault(fault, NULL, "\"%s\" can't be copied to \"%s\": %s", name, data, strerror(errno));
+}
+
+bool
+ha_aside_supply(const char *whole, const char *data, const char *work, HaFault *fault)
+{
+	char global[PATH_MAX];
+	char moving[PATH_MAX];
+	char moved[PATH_MAX];
+
+	if (!ha_files_path(global, data, "global") || !ha_files_path(moving, work, "global.moving") ||
+		!ha_files_path(moved, work, "global"))
+		return failed(data, work, fault);
+	if (is_real(moved) || is_real(moving))
+		return true;
+	(void) mkdir(global, 0700);
+	return supply(whole, data, "global/pg_control", fault) && supply(whole, data, "global/pg_filenode.map", fault);
+}
+
 bool
 ha_aside_moves(const char *name)
 {

@@ -18,6 +18,9 @@ extern bool ha_aside_moves(const char *name);
 /* Can they be moved? Only WAL may lie elsewhere. The fault is a lasting one. */
 extern bool ha_aside_possible(const char *data, HaFault *fault);
 
+/* Before a directory that may be damaged makes way for the `whole` one: copies from there what the move goes by. */
+extern bool ha_aside_supply(const char *whole, const char *data, const char *work, HaFault *fault);
+
 /* data -> work; `work` is made, and must be on the same file system. */
 extern bool ha_aside_out(const char *data, const char *work, HaFault *fault);
 

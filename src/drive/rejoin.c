@@ -158,6 +158,7 @@ clone_swap(HaRejoin *r)
 {
 	if (r->marker.phase == HA_MARKER_WORK &&
 		(!ha_places_out(r->local->data, r->fault) || !ha_places_out(r->work, r->fault) ||
+		 !ha_aside_supply(r->clone, r->local->data, r->work, r->fault) ||
 		 !ha_aside_out(r->local->data, r->work, r->fault) || !ha_rejoin_mark(r, HA_MARKER_CLONE, HA_MARKER_IN)))
 		return HA_REJOIN_FAILED;
 	return ha_rejoin_come_in(r);
@@ -384,7 +385,12 @@ ha_rejoin_run(const HaLocal *local, const HaRejoinOrder *order, HaTeller teller,
 	memset(fault, 0, sizeof(*fault));
 	r.store.fd = -1;
 	if (!ha_marker_read(local->state, &r.marker, &r.marked, fault))
-		return HA_REJOIN_FAILED;
+	{
+		if (order->lineage != HA_LINEAGE_CLONE || !order->allow_clone)
+			return HA_REJOIN_FAILED;
+		r.marker = (HaMarker){.method = HA_MARKER_CLONE, .phase = HA_MARKER_COPIED}; /* nothing there is trusted */
+		memset(fault, 0, sizeof(*fault));
+	}
 	/* On the data directory's own file system, wherever the state directory is. */
 	if (!ha_files_path(r.work, local->data, HA_LOCAL_STATE "/work") ||
 		!ha_files_path(r.clone, local->data, HA_LOCAL_STATE "/clone") ||

@@ -93,6 +93,8 @@ for my $kind ('stopped', 'running')
 {
 	exchange($last, $kind);
 	refuses($last, "and not with a snapshot of the volume of a $kind server");
+	like(($cluster->run($cluster->inside($last, 'pg_haops', 'rejoin', '--data', $cluster->data($last))))[2],
+		qr/the volume of /, 'rejoin says the same');
 	exchange($last, $kind);
 }
 my ($link) = glob $cluster->data($last) . '/pg_tblspc/*';
@@ -190,10 +192,15 @@ is_whole($lost, 'and back again');
 # Whether a DROP that fails comes to the stamp depends on the order of the directory.
 all_well();
 $lost = $leader;
-kill 'STOP', process($lost, 'pg_haops volumes');
+kill 'STOP', $worker = process($lost, 'pg_haops volumes');
 my $dropping = $cluster->session($lost);
 $dropping->begin('DROP TABLESPACE fast');
-$cluster->until_true(sub { stamp_of_base($lost) =~ /open/ }, 'it has begun');
+$cluster->until_true(sub {
+		my $held = $cluster->sql($lost, "SELECT 1 FROM pg_stat_activity WHERE wait_event = 'TablespaceCreate'");
+
+		kill $_, $worker for $held ? ('CONT', 'STOP') : ();    # it was stopped with that lock
+		stamp_of_base($lost) =~ /open/;
+	}, 'it has begun');
 rmdir for glob home($lost) . '/pgsql_tmp.haops.*';
 crash($lost);
 $leader = $cluster->until_writable(undef, $cluster->others($lost));

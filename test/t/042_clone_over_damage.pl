@@ -1,0 +1,24 @@
+# The clone is the way out of every damage to a data directory, so it must not depend on what is left there.
+# Rare: left to CI.
+use strict;
+use warnings;
+use Test::More;
+use HaOps;
+
+my $cluster = HaOps->new(nodes => 2, witnesses => 1);
+my $leader = $cluster->until_writable;
+my ($standby) = $cluster->others($leader);
+my $data = $cluster->data($standby);
+
+for my $damage ('rm global/pg_control', 'rm -r global base pg_wal', ': > pg_haops/pgsql_tmp/rewinding')
+{
+	$cluster->stop($standby);
+	$cluster->run_ok('sh', '-c', "cd '$data' && $damage");
+	my ($status, undef, $why) = $cluster->run('pg_haops', 'rejoin', '--clone', '--data', $data);
+	is($status, 0, "a clone after: $damage") or die $why;
+	$cluster->start($standby);
+	$cluster->until_streaming($standby, $leader);
+}
+
+undef $cluster;
+done_testing();
