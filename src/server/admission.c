@@ -178,6 +178,9 @@ authenticated(Port *port, int status)
 	RegisterXactCallback(look_at_login_again, NULL);
 	/* The owner of the database may have set one that is not there. */
 	SetConfigOption("local_preload_libraries", "", PGC_BACKEND, PGC_S_OVERRIDE);
+	/* From 17 on. A login trigger that writes would wait for the very standby that logs in to be rewound. */
+	if (GetConfigOption("event_triggers", true, false) != NULL)
+		SetConfigOption("event_triggers", "off", PGC_SUSET, PGC_S_OVERRIDE);
 	ha_workers_keep_encoding();
 	if (am_walsender)
 		refuse_unless_joined(port->cmdline_options);

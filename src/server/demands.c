@@ -14,6 +14,7 @@
 #include "postmaster/bgworker_internals.h"
 #include "replication/walsender.h"
 #include "server/guc.h"
+#include "server/workers.h"
 #include "storage/fd.h"
 #include "utils/guc.h"
 
@@ -159,6 +160,8 @@ ha_demands_meet(void)
 
 	meet_slots();
 	meet_locks();
+	if (max_worker_processes < HA_WORKERS_KEPT)
+		hold("max_worker_processes", psprintf("%d", HA_WORKERS_KEPT), "The workers of pg_haops need that.");
 	if (!EnableHotStandby)
 		return;
 	control = get_controlfile(DataDir, &whole);

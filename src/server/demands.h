@@ -23,7 +23,8 @@
 extern void ha_demands_hold(void);
 
 /*
- * In _PG_init of a member, before shared memory is sized. Not with hot_standby = off: PostgreSQL demands nothing then.
+ * In _PG_init of a member, before shared memory is sized and workers are registered. With hot_standby = off the WAL
+ * demands nothing.
  */
 extern void ha_demands_meet(void);
 

@@ -48,11 +48,14 @@ _PG_init(void)
 	ha_preflight_install();
 	ha_shmem_install(ha_preflight_before_recovery);
 	ha_standby_install(ha_preflight_member);
-	ha_workers_register(ha_preflight_member);
 	if (!ha_preflight_member)
+	{
+		ha_workers_register(false);
 		return;
+	}
 	ha_demands_hold();
 	ha_demands_meet();
+	ha_workers_register(true); /* now there is room for them */
 	ha_guard_install();
 	ha_tablespace_install();
 	ha_volumes_install(); /* before the fence, which is asked first then */

@@ -23,8 +23,8 @@
 #include "server/timelines.h"
 #include "storage/fd.h"
 
-/* More are no gap between two timelines of a cluster. */
-#define RESERVED_MAX 1024
+/* So many history files before its own are made for a leader that was cloned. */
+#define HISTORIES_MAX 1024
 
 /* So many bytes at the beginning of a timeline hold no commit: the record that ends the recovery comes first. */
 #define FIRST_BYTES 64
@@ -33,10 +33,9 @@ bool
 ha_timelines_prepare(HaTli last)
 {
 	TimeLineID tli;
-	bool ok;
+	bool ok = true;
 
 	(void) GetXLogReplayRecPtr(&tli);
-	ok = last <= tli || last - tli <= RESERVED_MAX;
 	while (ok && tli < last)
 	{
 		char path[MAXPGPATH];
@@ -121,7 +120,7 @@ complete_histories(List *history)
 	StringInfoData text;
 
 	initStringInfo(&text);
-	for (TimeLineID tli = own->tli > RESERVED_MAX + 2 ? own->tli - RESERVED_MAX : 2; tli < own->tli; tli++)
+	for (TimeLineID tli = own->tli > HISTORIES_MAX + 2 ? own->tli - HISTORIES_MAX : 2; tli < own->tli; tli++)
 	{
 		const TimeLineHistoryEntry *entry;
 		char path[MAXPGPATH];
@@ -264,15 +263,17 @@ ha_timelines_tidy(void)
 	{
 		char path[MAXPGPATH];
 		const char *why;
+		bool quiet; /* there can be thousands */
 
 		snprintf(path, sizeof(path), XLOGDIR "/%s", entry->d_name);
 		if (timeline_of(entry->d_name) <= newest || (why = why_not(hard, control, entry->d_name, path)) == NULL)
 			continue;
+		quiet = ha_timelines_placeholder(path);
 		if (unlink(path) != 0)
 			ereport(FATAL,
 					(errcode_for_file_access(), errmsg("pg_haops: could not remove \"%s\": %m", path),
 					 errdetail("It must go, because %s.", why)));
-		ereport(LOG, (errmsg("pg_haops: removed \"%s\": %s", path, why)));
+		ereport(quiet ? DEBUG1 : LOG, (errmsg("pg_haops: removed \"%s\": %s", path, why)));
 	}
 	FreeDir(dir);
 	pfree(control);

@@ -11,7 +11,6 @@
 #include "utils/guc.h"
 
 #define RESTART_S 1
-#define WORKERS_KEPT 10 /* six that always run; rules, login, a job of the monitor; logical replication's launcher */
 
 /*
  * Any role may set max_parallel_workers, and take all places with one query. Beyond what the server was started with
@@ -49,7 +48,7 @@ ha_workers_register(bool member)
 {
 	if (member)
 	{
-		parallel_max = Max(max_parallel_workers, max_worker_processes - WORKERS_KEPT);
+		parallel_max = Max(max_parallel_workers, max_worker_processes - HA_WORKERS_KEPT);
 		*ha_int_check_hook("max_parallel_workers") = limit_parallel_workers;
 		register_one("ha", "ha_worker_ha_main", BgWorkerStart_PostmasterStart);
 		register_one("maintenance", "ha_worker_maintenance_main", BgWorkerStart_PostmasterStart);
@@ -87,6 +86,7 @@ ha_workers_begin_session(const char *name)
 		{"array_nulls", "on"},
 		{"transform_null_equals", "off"},
 		{"plpgsql.extra_errors", "none"},
+		{"event_triggers", "off"},
 		{"jit", "off"},
 		{"max_parallel_workers_per_gather", "0"},
 		{"pg_stat_statements.track", "none"},

@@ -8,6 +8,9 @@
 
 #define HA_VERSION "1.0"
 
+/* Six that always run; rules, login, a job of the monitor; logical replication's launcher. */
+#define HA_WORKERS_KEPT 10
+
 /*
  * Registers them with the postmaster; called once, in _PG_init. On a server that is no member only the monitor, which
  * has its uses there too.

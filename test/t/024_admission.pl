@@ -74,8 +74,9 @@ is($unknown, '', 'a session that brought nothing along has nothing');
 
 # The one gets no WAL, and its slot is free; the other one gets it, and says nothing.
 my @frozen = (process($one, 'startup'), process($other, 'walreceiver'));
+my $receiver = process($one, 'walreceiver');
 kill 'STOP', @frozen;
-kill 'TERM', process($one, 'walreceiver');
+kill 'TERM', $receiver;
 my $slot = "pg_haops_$one";
 $cluster->until_true(
 	sub { $cluster->sql($leader, "SELECT active FROM pg_replication_slots WHERE slot_name = '$slot'") eq 'f' },
