@@ -10,6 +10,20 @@
 #include "core/transfer.h"
 
 #define PROMOTION_TIMEOUT_US (60 * 1000 * HA_US_PER_MS)
+#define PROMOTION_DOUBLINGS_MAX 4
+
+/*
+ * S93: what makes a promotion slow, such as many unlogged tables, is the same on every member. So the time doubles with
+ * each timeline number that was used up without a timeline since the last one (R17).
+ */
+static HaUs
+promotion_timeout_us(const HaNode *node)
+{
+	HaTli newest = ha_history_tli_max(&node->hard.config.history);
+	HaTli failed = node->hard.config.tli_max > newest ? node->hard.config.tli_max - newest - 1 : 0;
+
+	return PROMOTION_TIMEOUT_US << (failed < PROMOTION_DOUBLINGS_MAX ? failed : PROMOTION_DOUBLINGS_MAX);
+}
 
 /* Is the configuration that was written committed by now? */
 static void
@@ -170,7 +184,7 @@ static void
 advance(HaNode *node, HaEffects *fx)
 {
 	bool late = node->now.boot_us >= node->role_until_us;
-	HaUs begun_until_us = node->role_until_us - PROMOTION_TIMEOUT_US + ha_node_timeout_us(node);
+	HaUs begun_until_us = node->role_until_us - promotion_timeout_us(node) + ha_node_timeout_us(node);
 
 	switch (node->role)
 	{
@@ -178,7 +192,7 @@ advance(HaNode *node, HaEffects *fx)
 			if (!node->write_pending)
 			{
 				ha_node_move(node, fx, HA_TRIGGER_SECURED);
-				node->role_until_us = node->now.boot_us + PROMOTION_TIMEOUT_US;
+				node->role_until_us = node->now.boot_us + promotion_timeout_us(node);
 				fx->acts |= HA_ACT_PROMOTE;
 			}
 			else if (late)

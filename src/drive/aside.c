@@ -136,8 +136,21 @@ supply(const char *whole, const char *data, const char *name, HaFault *fault)
 		ha_fault(fault, NULL, "\"%s\" can't be copied to \"%s\": %s", name, data, strerror(errno));
 }
 
+/* What an earlier exchange has left in `work` would be in the way of its namesake. */
+static bool
+make_way(const char *data, const char *work, const char *name, HaFault *fault)
+{
+	char source[PATH_MAX];
+	char target[PATH_MAX];
+
+	if (!ha_files_path(source, data, name) || !ha_files_path(target, work, name))
+		return failed(data, work, fault);
+	return !ha_files_exists(source) || ha_files_is_apart(source) || ha_files_remove_tree(target) ||
+		failed(source, target, fault);
+}
+
 bool
-ha_aside_supply(const char *whole, const char *data, const char *work, HaFault *fault)
+ha_aside_give_up(const char *whole, const char *data, const char *work, HaFault *fault)
 {
 	char global[PATH_MAX];
 	char moving[PATH_MAX];
@@ -146,10 +159,16 @@ ha_aside_supply(const char *whole, const char *data, const char *work, HaFault *
 	if (!ha_files_path(global, data, "global") || !ha_files_path(moving, work, "global.moving") ||
 		!ha_files_path(moved, work, "global"))
 		return failed(data, work, fault);
+	for (int i = -1; i < 0 || own[i] != NULL; i++)
+	{
+		if (!make_way(data, work, i < 0 ? WAL : own[i], fault))
+			return false;
+	}
 	if (is_real(moved) || is_real(moving))
 		return true;
 	(void) mkdir(global, 0700);
-	return supply(whole, data, "global/pg_control", fault) && supply(whole, data, "global/pg_filenode.map", fault);
+	return make_way(data, work, "global", fault) && supply(whole, data, "global/pg_control", fault) &&
+		supply(whole, data, "global/pg_filenode.map", fault);
 }
 
 bool

@@ -18,8 +18,11 @@ extern bool ha_aside_moves(const char *name);
 /* Can they be moved? Only WAL may lie elsewhere. The fault is a lasting one. */
 extern bool ha_aside_possible(const char *data, HaFault *fault);
 
-/* Before a directory that may be damaged makes way for the `whole` one: copies from there what the move goes by. */
-extern bool ha_aside_supply(const char *whole, const char *data, const char *work, HaFault *fault);
+/*
+ * Before `data` and `work` are thrown away for the `whole` directory: sees to it that the move succeeds, however they
+ * are damaged. Copies what the move goes by, and removes what is in its way.
+ */
+extern bool ha_aside_give_up(const char *whole, const char *data, const char *work, HaFault *fault);
 
 /* data -> work; `work` is made, and must be on the same file system. */
 extern bool ha_aside_out(const char *data, const char *work, HaFault *fault);

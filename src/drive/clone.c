@@ -21,7 +21,7 @@
 
 #define ASK_LIMIT_US (10 * 1000 * HA_US_PER_MS)
 #define SLOW_LIMIT_US (300 * 1000 * HA_US_PER_MS) /* for what takes longer with many files or a slow link */
-#define RUN_LIMIT_US ((HaUs) 72 * 3600 * 1000 * HA_US_PER_MS)
+#define RUN_LIMIT_US ((HaUs) 30 * 24 * 3600 * 1000 * HA_US_PER_MS)
 #define SPARE_BYTES ((uint64_t) 256 * 1024 * 1024) /* for WAL that comes meanwhile */
 #define TELL_PERCENT 10
 #define ARGUMENTS_MAX (20 + 2 * HA_CLONE_TABLESPACES_MAX)
@@ -215,8 +215,13 @@ ha_clone_await_slot(const HaClone *clone, HaUs limit_us, HaFault *fault)
 #define PIECE_BYTES (3 * 1024 * 1024) /* a multiple of 3 needs no padding in base 64 */
 #define TEXT_BYTES ((size_t) PIECE_BYTES / 3 * 4 + 16)
 #define TLI_DIGITS 8
+#define LINE_BYTES 25 /* with a WAL file's name */
+#define BACKLOG_SPARE_BYTES ((uint64_t) 1024 * 1024 * 1024)
 
-/* A file that is gone meanwhile is needed no more. */
+/*
+ * A file that is gone meanwhile is needed no more. A ".partial" one gets its plain name, as on a standby: the WAL
+ * summarizer (from 17 on) reads each timeline to its end.
+ */
 static bool
 fetch_file(const HaClone *clone, const char *name, uint32_t size, HaFault *fault)
 {
@@ -235,7 +240,7 @@ fetch_file(const HaClone *clone, const char *name, uint32_t size, HaFault *fault
 		char sql[192];
 
 		snprintf(sql, sizeof(sql),
-				 "SELECT replace(encode(pg_read_binary_file('pg_wal/%.24s', %u, %d, true), 'base64'), chr(10), '')",
+				 "SELECT replace(encode(pg_read_binary_file('pg_wal/%.32s', %u, %d, true), 'base64'), chr(10), '')",
 				 name, at, PIECE_BYTES);
 		ok = ask_within(clone, sql, text, TEXT_BYTES, SLOW_LIMIT_US, fault);
 		wanted = ok && EVP_DecodeBlock(bytes + at, (unsigned char *) text, (int) strlen(text)) > 0;
@@ -247,38 +252,58 @@ fetch_file(const HaClone *clone, const char *name, uint32_t size, HaFault *fault
 	return ok;
 }
 
+/* The leader's files, a line each, from the oldest one that some `slots` need, a condition, up to the copy's own. */
+static bool
+list_backlog(const HaClone *clone, const HaControl *control, const char *slots, char names[TEXT_BYTES], HaFault *fault)
+{
+	char last[HA_WALDUMP_NAME_SIZE];
+	char sql[640];
+
+	ha_waldump_name(0, control->checkpoint, control->segment_bytes, last);
+	snprintf(sql, sizeof(sql),
+			 "SELECT name FROM pg_ls_waldir() WHERE name ~ '^[0-9A-F]{24}([.]partial)?$'"
+			 " AND substr(name, 9, 16) COLLATE \"C\" BETWEEN (SELECT right(pg_walfile_name(min(restart_lsn)), 16)"
+			 " FROM pg_replication_slots WHERE NOT temporary AND %s) AND '%s'"
+			 " ORDER BY substr(name, 9, 16) COLLATE \"C\" DESC, length(name)",
+			 slots, last + TLI_DIGITS);
+	return ask(clone, sql, names, TEXT_BYTES, fault);
+}
+
+static bool
+fetch_files(const HaClone *clone, char *names, uint32_t size, HaFault *fault)
+{
+	bool ok = true;
+
+	while (ok && names != NULL && names[0] != '\0')
+		ok = fetch_file(clone, strsep(&names, "\n"), size, fault);
+	return ok;
+}
+
 /*
- * Without it this member, as the leader, would serve no member that is away (server/slots.h) and no consumer that lags
- * (server/slot_record.h). The files are read by SQL, as pg_rewind does, so that timelines do not matter; the newest
- * first, as long as there is room.
+ * Without it this member, as the leader, would serve no consumer that lags (server/slot_record.h) and no member that is
+ * away (server/slots.h). The files are read by SQL, as pg_rewind does, so that timelines do not matter. An absent
+ * member's WAL is not worth a failed copy or a full disk: it may never come back.
  */
 static bool
 fetch_backlog(const HaClone *clone, HaFault *fault)
 {
 	static char names[TEXT_BYTES];
-	char last[HA_WALDUMP_NAME_SIZE];
 	char slot[HA_NAME_SIZE + 16];
+	char others[2 * sizeof(slot)];
 	char wal[PATH_MAX];
-	char sql[640];
-	char *rest = names;
 	HaControl control;
-	bool ok;
+	HaFault ignored;
 
-	if (!ha_pgdata_control(clone->programs, clone->target, &control, fault))
+	if (!ha_pgdata_control(clone->programs, clone->target, &control, fault) ||
+		!list_backlog(clone, &control, "slot_name !~ '^(pg_haops|local)_'", names, fault) ||
+		!fetch_files(clone, names, control.segment_bytes, fault))
 		return false;
-	ha_waldump_name(0, control.checkpoint, control.segment_bytes, last);
 	ha_clone_slot_name(clone->member, slot);
-	snprintf(wal, sizeof(wal), "%s/pg_wal", clone->target);
-	snprintf(sql, sizeof(sql),
-			 "SELECT name FROM pg_ls_waldir() WHERE name ~ '^[0-9A-F]{24}$' AND right(name, 16) COLLATE \"C\" BETWEEN"
-			 " (SELECT right(pg_walfile_name(min(restart_lsn)), 16) FROM pg_replication_slots"
-			 " WHERE NOT temporary AND slot_name !~ '^local_' AND slot_name <> '%s') AND '%s'"
-			 " ORDER BY right(name, 16) COLLATE \"C\" DESC",
-			 slot, last + TLI_DIGITS);
-	ok = ask(clone, sql, names, sizeof(names), fault);
-	while (ok && rest != NULL && rest[0] != '\0' && has_room(wal, SPARE_BYTES + control.segment_bytes))
-		ok = fetch_file(clone, strsep(&rest, "\n"), control.segment_bytes, fault);
-	return ok;
+	snprintf(others, sizeof(others), "slot_name ~ '^pg_haops_' AND slot_name <> '%s'", slot);
+	if (ha_files_path(wal, clone->target, "pg_wal") && list_backlog(clone, &control, others, names, &ignored) &&
+		has_room(wal, 2 * (strlen(names) / LINE_BYTES + 1) * control.segment_bytes + BACKLOG_SPARE_BYTES))
+		(void) fetch_files(clone, names, control.segment_bytes, &ignored);
+	return true;
 }
 
 /* ---- The copy ---- */

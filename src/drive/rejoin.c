@@ -158,7 +158,7 @@ clone_swap(HaRejoin *r)
 {
 	if (r->marker.phase == HA_MARKER_WORK &&
 		(!ha_places_out(r->local->data, r->fault) || !ha_places_out(r->work, r->fault) ||
-		 !ha_aside_supply(r->clone, r->local->data, r->work, r->fault) ||
+		 !ha_aside_give_up(r->clone, r->local->data, r->work, r->fault) ||
 		 !ha_aside_out(r->local->data, r->work, r->fault) || !ha_rejoin_mark(r, HA_MARKER_CLONE, HA_MARKER_IN)))
 		return HA_REJOIN_FAILED;
 	return ha_rejoin_come_in(r);

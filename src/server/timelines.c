@@ -23,11 +23,20 @@
 #include "server/timelines.h"
 #include "storage/fd.h"
 
-/* So many history files before its own are made for a leader that was cloned. */
-#define HISTORIES_MAX 1024
-
 /* So many bytes at the beginning of a timeline hold no commit: the record that ends the recovery comes first. */
 #define FIRST_BYTES 64
+
+/* A file that is there stays as it is. */
+static bool
+put_placeholder(TimeLineID tli)
+{
+	char path[MAXPGPATH];
+	int fd;
+
+	TLHistoryFilePath(path, tli);
+	fd = open(path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, pg_file_create_mode);
+	return fd >= 0 && close(fd) == 0;
+}
 
 bool
 ha_timelines_prepare(HaTli last)
@@ -37,14 +46,7 @@ ha_timelines_prepare(HaTli last)
 
 	(void) GetXLogReplayRecPtr(&tli);
 	while (ok && tli < last)
-	{
-		char path[MAXPGPATH];
-		int fd;
-
-		TLHistoryFilePath(path, ++tli);
-		fd = open(path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, pg_file_create_mode);
-		ok = fd >= 0 && close(fd) == 0;
-	}
+		ok = put_placeholder(++tli);
 	return ok;
 }
 
@@ -120,7 +122,7 @@ complete_histories(List *history)
 	StringInfoData text;
 
 	initStringInfo(&text);
-	for (TimeLineID tli = own->tli > HISTORIES_MAX + 2 ? own->tli - HISTORIES_MAX : 2; tli < own->tli; tli++)
+	for (TimeLineID tli = 2; tli < own->tli; tli++)
 	{
 		const TimeLineHistoryEntry *entry;
 		char path[MAXPGPATH];
@@ -129,8 +131,12 @@ complete_histories(List *history)
 			appendStringInfo(&text, "%u\t%X/%X\tno recovery target specified\n", entry->tli,
 							 LSN_FORMAT_ARGS(entry->end));
 		TLHistoryFilePath(path, tli);
-		if (text.len > 0 && access(path, F_OK) != 0)
-			writeTimeLineHistoryFile(tli, text.data, entry->tli == tli ? text.len : 0);
+		if (text.len == 0 || access(path, F_OK) == 0)
+			continue;
+		if (entry->tli == tli)
+			writeTimeLineHistoryFile(tli, text.data, text.len);
+		else if (!put_placeholder(tli))
+			ereport(ERROR, (errcode_for_file_access(), errmsg("pg_haops: could not create \"%s\": %m", path)));
 	}
 	pfree(text.data);
 }

@@ -10,7 +10,8 @@ my $leader = $cluster->until_writable;
 my ($standby) = $cluster->others($leader);
 my $data = $cluster->data($standby);
 
-for my $damage ('rm global/pg_control', 'rm -r global base pg_wal', ': > pg_haops/pgsql_tmp/rewinding')
+for my $damage ('rm global/pg_control', 'rm -r global base pg_wal',
+	'cd pg_haops/pgsql_tmp && : > rewinding && mkdir -p work/base/1 work/global/x work/pg_wal/x')
 {
 	$cluster->stop($standby);
 	$cluster->run_ok('sh', '-c', "cd '$data' && $damage");

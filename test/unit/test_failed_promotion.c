@@ -85,11 +85,35 @@ one_that_nobody_noted_is_its_own(void **state)
 	town_free(town);
 }
 
+/* S93: its promotions take 100 s, and there is no other candidate. */
+static void
+a_slow_one_gets_more_time(void **state)
+{
+	Town *town = town_new(2, 1, 0, NULL);
+	HaId first = town_until_leader(town, 20000);
+	TownHouse *house = &town->house[3 - first];
+	int promoting_s = 0;
+
+	(void) state;
+	town_run(town, 5000);
+	house->never_primary = true;
+	town_kill(town, first, false);
+	for (int i = 0; i < 600 && promoting_s < 100; i++)
+	{
+		town_run(town, 1000);
+		promoting_s = house->node.role == HA_ROLE_PROMOTING ? promoting_s + 1 : 0;
+	}
+	assert_int_equal(promoting_s, 100);
+	assert_int_equal(town->notes[HA_NOTE_PROMOTION_LATE], 1);
+	town_free(town);
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {cmocka_unit_test(in_asynchronous_mode), cmocka_unit_test(in_synchronous_mode),
-									   cmocka_unit_test(one_that_nobody_noted_is_its_own)};
+									   cmocka_unit_test(one_that_nobody_noted_is_its_own),
+									   cmocka_unit_test(a_slow_one_gets_more_time)};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
