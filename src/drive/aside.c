@@ -164,11 +164,12 @@ ha_aside_give_up(const char *whole, const char *data, const char *work, HaFault 
 		if (!make_way(data, work, i < 0 ? WAL : own[i], fault))
 			return false;
 	}
-	if (is_real(moved) || is_real(moving))
+	if (!is_real(global) && (is_real(moved) || is_real(moving)))
 		return true;
 	(void) mkdir(global, 0700);
-	return make_way(data, work, "global", fault) && supply(whole, data, "global/pg_control", fault) &&
-		supply(whole, data, "global/pg_filenode.map", fault);
+	if (!ha_files_remove_tree(moved) || !ha_files_remove_tree(moving))
+		return failed(global, moved, fault);
+	return supply(whole, data, "global/pg_control", fault) && supply(whole, data, "global/pg_filenode.map", fault);
 }
 
 bool

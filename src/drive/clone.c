@@ -86,16 +86,33 @@ place_of(const HaClone *clone, const char *location)
 	return location;
 }
 
+static bool
+ask_for_tablespaces(const HaClone *clone, bool sizes, char *text, size_t size, HaFault *fault)
+{
+	char sql[256];
+
+	snprintf(sql, sizeof(sql),
+			 "SELECT pg_catalog.concat_ws(' ', oid, %s, pg_catalog.pg_tablespace_location(oid))"
+			 " FROM pg_catalog.pg_tablespace",
+			 sizes ? "COALESCE(pg_catalog.pg_tablespace_size(oid), 0)" : "0");
+	return ask_within(clone, sql, text, size, SLOW_LIMIT_US, fault);
+}
+
+/* The sizes are for an estimate only: with a million files on a slow disk the copy goes without. */
 bool
 ha_clone_list_tablespaces(HaClone *clone, HaFault *fault)
 {
 	static char text[HA_CLONE_TABLESPACES_MAX * 256];
 	char *rest = text;
-	bool ok = ask_within(clone,
-						 "SELECT pg_catalog.concat_ws(' ', oid, COALESCE(pg_catalog.pg_tablespace_size(oid), 0),"
-						 " pg_catalog.pg_tablespace_location(oid)) FROM pg_catalog.pg_tablespace",
-						 text, sizeof(text), SLOW_LIMIT_US, fault);
+	HaUs late_us = ha_clock_now().mono_us + SLOW_LIMIT_US;
+	HaFault ignored;
+	bool ok = ask_for_tablespaces(clone, true, text, sizeof(text), fault);
 
+	if (!ok && ha_clock_now().mono_us >= late_us && ask_for_tablespaces(clone, false, text, sizeof(text), &ignored))
+	{
+		memset(fault, 0, sizeof(*fault));
+		ok = true;
+	}
 	for (clone->tablespace_count = 0; ok && rest != NULL; clone->tablespace_count++)
 	{
 		HaCloneTablespace *tablespace = &clone->tablespace[clone->tablespace_count];

@@ -164,6 +164,9 @@ ha_members_remedy(uint32_t blocks)
 	if (blocks & HA_BLOCK_BLANK_TABLESPACE)
 		return "mount its volume; if that is lost for good, or its log says that another one has come, stop its "
 			   "server, and run pg_haops rejoin --clone there; the log also says how to accept a volume as it is";
+	if (blocks & HA_BLOCK_WAL_REMOVED)
+		return "stop its server, and run pg_haops rejoin --clone there; if it was just copied, first raise the "
+			   "leader's max_slot_wal_keep_size";
 	if (blocks & HA_BLOCKS_CLONE)
 		return "stop its server, and run pg_haops rejoin --clone there";
 	if (blocks & HA_BLOCK_BEING_COPIED)

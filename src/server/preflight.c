@@ -430,6 +430,7 @@ ha_preflight_before_recovery(void)
 				(errcode_for_file_access(), errmsg("pg_haops: could not create \"%s\": %m", STANDBY_SIGNAL_FILE)));
 	close(fd);
 	ha_control_write_first();
+	reachedConsistency = false; /* from 18 on the postmaster has its own, which a new startup process would inherit */
 	ha_replay_begin();
 	sync_at_once();
 	ha_timelines_tidy();

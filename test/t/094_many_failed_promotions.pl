@@ -1,5 +1,5 @@
-# R17: each promotion that fails uses up a timeline number, some hundred in an hour with a full disk. However many they
-# were, the next one succeeds. Here a history file stands for the failures.
+# R17: each promotion that fails uses up a timeline number, some hundred in an hour with a full disk. After a thousand
+# the next one still succeeds. Here a history file stands for the failures.
 # Rare: left to CI.
 use strict;
 use warnings;
