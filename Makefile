@@ -23,12 +23,13 @@ IO = address alertmanager binding certificate channel channel_send child clock c
 	peer_send pgconn pgdata private process secret session slack socket spool statedir store tls webhook \
 	webhook_mail webhook_request wecom
 DRIVE = alone answer aside ask clone common_wal contact deputy distrust durable effects engine fetch frames gap \
-	gossip hints keyring lengths local lost marker mismatch places rejoin rejoin_rewind rejoin_source rewind seal \
-	settings setup stamps view waldump watermark witness
+	gossip hints keyring lengths local lost marker mismatch moved places rejoin rejoin_rewind rejoin_source rewind \
+	seal settings setup stamps view waldump watermark witness
 # Floor 5: the server, and the program. Floor 6: what SQL sees, C and SQL; API_SQL is the order of
 # installation.
 SERVER = acknowledge admission alert_book alert_claim alert_eval alert_page alert_part alert_results \
-	alert_rights alert_rule alert_runs archive configuration consumers control demands event_spool extent facts \
+	alert_rights alert_rule alert_runs archive catalog_locks configuration consumers control demands \
+	event_spool extent facts \
 	fence gate guard guc guc_monitor guc_sender holders hooks horizon identity init lagring limit listing monitor_ask \
 	monitor_collect monitor_job monitor_query notifier orders preflight promotion publisher ranges receiver refusal \
 	replay requests samples sender sender_channels sender_send sessions shmem slot_record slot_replay slots standby \

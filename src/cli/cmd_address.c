@@ -5,11 +5,13 @@
  * leader when all addresses have changed. So a stopped member takes them into its state by itself. That decides
  * nothing: voters, terms and history stay as they are, and the next leader writes its configuration anew (R25).
  */
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "cli/commands.h"
 #include "cli/reach.h"
+#include "drive/moved.h"
 #include "drive/seal.h"
 #include "drive/settings.h"
 #include "drive/setup.h"
@@ -35,9 +37,9 @@ static const HaCommand command =
 	 "then start them. Witnesses hear it from the others.",
 	 options, false};
 
-/* Takes the given addresses into the configuration. */
+/* Takes the given addresses into the configuration, and adds their members to the set. */
 static bool
-change(HaConfig *config, HaFault *fault)
+change(HaConfig *config, HaSet *moved, HaFault *fault)
 {
 	for (int i = 0; i < given.members.count; i++)
 	{
@@ -56,6 +58,7 @@ change(HaConfig *config, HaFault *fault)
 		named = ha_reach_named(config, name, fault);
 		if (named == NULL)
 			return false;
+		*moved |= ha_set_of(named->id);
 		member = ha_config_member_mut(config, named->id);
 		memcpy(member->peer_host, host, sizeof(host));
 		if (member->flags & HA_MEMBER_DATA)
@@ -72,7 +75,7 @@ tell_leader(HaReach *reach, const HaStatus *leader, HaFault *fault)
 	const HaMember *moved = ha_config_member(&next, leader->id);
 	HaStatus there;
 
-	if (!change(&next, fault))
+	if (!change(&next, &(HaSet){0}, fault))
 		return false;
 	/* It would keep its lease by the connections that it opens, and nobody could reach it. */
 	if (moved != NULL && !ha_contact_member(&reach->contact, moved, &there, HA_CONTACT_ONE_US, fault))
@@ -110,15 +113,16 @@ write_settings(const HaLocal *local, const HaMember *self, HaFault *fault)
 	return ok;
 }
 
-/* Of a stopped member. */
+/* Of a stopped member. `led`: a leader has them already. */
 static bool
-change_state(HaReach *reach, HaFault *fault)
+change_state(HaReach *reach, bool led, HaFault *fault)
 {
 	const HaMember *self = ha_config_member(&reach->hard.config, reach->hard.id);
 	HaLocal local;
 	HaStore store;
 	HaStoreError error;
 	HaHard hard;
+	HaSet moved = 0;
 	bool ok;
 
 	if (self == NULL || (self->flags & HA_MEMBER_DATA) == 0)
@@ -129,7 +133,9 @@ change_state(HaReach *reach, HaFault *fault)
 	if (error != HA_STORE_OK)
 		return ha_local_store_fault(&local, error, fault);
 	hard = store.hard;
-	ok = change(&hard.config, fault) &&
+	ok = change(&hard.config, &moved, fault) &&
+		(led || ha_moved_add(local.state, &hard, moved) ||
+		 ha_fault(fault, NULL, "\"%s\" can't be written to: %s", local.state, strerror(errno))) &&
 		(ha_seal_make(&reach->contact.key, &hard.config) || ha_fault(fault, NULL, "OpenSSL fails")) &&
 		write_settings(&local, ha_config_member(&hard.config, hard.id), fault);
 	if (ok)
@@ -161,7 +167,7 @@ ha_cmd_address(int argc, char **argv)
 		printf("the cluster knows the new addresses\n");
 	stopped = ok && given.reach.is_local && !ha_pgdata_in_use(given.reach.local.data, &(pid_t){0});
 	if (stopped)
-		ok = change_state(&given.reach, &fault);
+		ok = change_state(&given.reach, led, &fault);
 	if (ok && stopped)
 		printf("this member knows them, and can be started\n");
 	else if (ok && !led)

@@ -94,6 +94,7 @@ ha_engine_open(const HaEngineOptions *options, const HaWorld *world, char *error
 	engine->world = *world;
 	memcpy(engine->software, options->software, sizeof(engine->software));
 	engine->keyring = options->keys;
+	engine->moved = options->moved;
 	ha_node_start(&engine->node, &options->store->hard, options->times, ha_clock_now(), seed, &engine->effects);
 	ha_gossip_start(&engine->gossip, engine->node.hard.id, engine->node.hard.run);
 	engine->ask_us = ha_clock_now().boot_us + ASK_EVENTS_US;

@@ -21,6 +21,7 @@
 
 #include "core/node.h"
 #include "drive/keyring.h"
+#include "drive/moved.h"
 #include "io/store.h"
 #include "wire/event.h"
 #include "wire/frame.h"
@@ -84,6 +85,7 @@ typedef struct HaEngineOptions
 	HaStore *store; /* open; the caller's, who closes it after ha_engine_close() */
 	HaKeyring keys; /* the cluster's, or a witness's own */
 	bool has_own_key;
+	HaMoved moved; /* of a member with data */
 	HaTimes times;
 	char listen_host[HA_HOST_SIZE];			/* empty: the own peer address in the configuration */
 	uint16_t listen_port;					/* 0: with an empty host the configuration's; else any free one (tests) */

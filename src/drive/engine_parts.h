@@ -44,6 +44,7 @@ struct HaEngine
 	HaVersion members; /* the same */
 	char software[HA_STATUS_SOFTWARE_SIZE];
 	HaKeyring keyring;
+	HaMoved moved;
 	HaVersion sealed;				  /* the last configuration that this member has sealed */
 	HaUs witness_term_us;			  /* when a witness's higher term was last believed, or an election won */
 	HaUs went_back_us[HA_ID_MAX + 1]; /* until then it is not told again of that member */

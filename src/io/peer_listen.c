@@ -25,6 +25,7 @@ static void
 try_listen(HaPeers *peers)
 {
 	char text[HA_SOCKET_TEXT_SIZE];
+	int error;
 
 	peers->listen_retry_us = peers->now_us + LISTEN_RETRY_US;
 	peers->listener = ha_socket_listen(&peers->listen_address);
@@ -33,9 +34,11 @@ try_listen(HaPeers *peers)
 		watch_listener(peers, EPOLL_CTL_ADD, false);
 		return;
 	}
+	error = errno;
 	ha_socket_text(&peers->listen_address, text);
 	ha_peer_say(peers, HA_TOPIC_LISTEN, HA_SEVERITY_WARNING,
-				"can not listen for the other members at %s: %s; trying again", text, strerror(errno));
+				"can not listen for the other members at %s: %s; trying again%s", text, strerror(error),
+				error == EADDRNOTAVAIL ? "; if the machine has another address now, see pg_haops address" : "");
 }
 
 static bool

@@ -22,6 +22,7 @@
 #include "postmaster/bgwriter.h"
 #include "postmaster/interrupt.h"
 #include "replication/syncrep.h"
+#include "server/catalog_locks.h"
 #include "server/configuration.h"
 #include "server/demands.h"
 #include "server/extent.h"
@@ -417,6 +418,7 @@ ha_worker_maintenance_main(Datum arg)
 		hurry = look_at_checkpoints();
 		look_at_history();
 		look_at_lag();
+		ha_catalog_locks_look();
 		ha_extent_raise_watermark();
 		keep_standby_signal();
 		look_at_pause();

@@ -1,4 +1,4 @@
-# The clone is the way out of every damage to a data directory, so it must not depend on what is left there.
+# The clone is the way out of damage to a data directory, so it must not depend on the files that it replaces.
 # Rare: left to CI.
 use strict;
 use warnings;

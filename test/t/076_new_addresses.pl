@@ -76,6 +76,21 @@ $cluster->until_streaming($standby, $leader);
 $cluster->run_ok('pg_haops', 'switchover', '--data', $cluster->data($standby));
 is($cluster->until_writable(20, $standby), $standby, 'it can lead');
 
+# S95: the leader is stopped first, so the witness learns a newer configuration, with the addresses of before.
+my ($first, $last) = ($standby, $leader);
+$cluster->until_streaming($last, $first);
+$cluster->stop($first);
+$cluster->until_writable(undef, $last);
+$cluster->stop($last);
+move($_, '10.9.3.') for 'n1', 'n2';
+correct($_) for 'n1', 'n2';
+address($_, 'n1', 'n2') for 'n1', 'n2';
+$cluster->begin_start($first);
+$cluster->until_writable(60, $first);
+$cluster->begin_start($last);
+$cluster->until_streaming($last, $first);
+pass('what a witness remembers does not undo the move');
+
 ($status, $out, $err) = $cluster->run('pg_haops', 'address', '--data', $cluster->data('n1'), '--member', 'n1=machine');
 is($status, 1, 'a name is no address');
 like($err, qr/error: "n1=machine" is no NAME=ADDRESS\n/, 'which is said');

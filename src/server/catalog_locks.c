@@ -1,0 +1,85 @@
+/*
+ * catalog_locks.c: see catalog_locks.h.
+ */
+#include "server/compat.h"
+
+#include "server/catalog_locks.h"
+
+#include <signal.h>
+
+#include "access/transam.h"
+#include "catalog/pg_database.h"
+#include "io/clock.h"
+#include "replication/syncrep.h"
+#include "server/gate.h"
+#include "server/holders.h"
+#include "storage/lock.h"
+#include "storage/procarray.h"
+
+#define PATIENCE_US (10 * 1000 * HA_US_PER_MS)
+
+static bool
+keeps_logins_out(const LockInstanceData *lock)
+{
+	const LOCKTAG *tag = &lock->locktag;
+
+	return (lock->holdMask & LOCKBIT_ON(AccessExclusiveLock)) != 0 &&
+		((tag->locktag_type == LOCKTAG_RELATION && tag->locktag_field2 < FirstNormalObjectId) ||
+		 (tag->locktag_type == LOCKTAG_OBJECT && tag->locktag_field2 == DatabaseRelationId));
+}
+
+/* In PostgreSQL's own wait, or in ours after it (acknowledge.h). */
+static bool
+waits_after_commit(int pid)
+{
+	const PGPROC *proc = BackendPidGetProc(pid);
+
+	return proc != NULL &&
+		(proc->syncRepState == SYNC_REP_WAITING ||
+		 (!TransactionIdIsValid(proc->xid) && proc->wait_event_info == PG_WAIT_EXTENSION));
+}
+
+static bool
+is_awaited(const LockData *all, const LOCKTAG *tag)
+{
+	for (int i = 0; i < all->nelements; i++)
+	{
+		if (all->locks[i].waitLockMode != NoLock && memcmp(&all->locks[i].locktag, tag, sizeof(*tag)) == 0)
+			return true;
+	}
+	return false;
+}
+
+static bool
+standbys_are_missing(void)
+{
+	static HaUs since_us = 0;
+	HaUs now_us = ha_clock_boot_us();
+	HaGateView view;
+
+	/* Each one that streams has the first byte. */
+	if (RecoveryInProgress() || !ha_gate_read(&view) || !ha_gate_waits(&view.gate) || ha_holders_satisfy(&view, 1))
+		since_us = 0;
+	else if (since_us == 0)
+		since_us = now_us;
+	return since_us != 0 && now_us - since_us >= PATIENCE_US;
+}
+
+void
+ha_catalog_locks_look(void)
+{
+	const LockData *all = standbys_are_missing() ? GetLockStatusData() : NULL;
+
+	for (int i = 0; all != NULL && i < all->nelements; i++)
+	{
+		const LockInstanceData *lock = &all->locks[i];
+
+		if (!keeps_logins_out(lock) || !waits_after_commit(lock->pid) || !is_awaited(all, &lock->locktag))
+			continue;
+		ereport(LOG,
+				(errmsg("pg_haops: process %d waits for a standby with a catalog locked, and is ended", lock->pid),
+				 errdetail("The lock could keep that standby from logging in.")));
+		kill(lock->pid, SIGTERM);
+		return;
+	}
+}
