@@ -27,10 +27,12 @@ sub flushed_by_all
 }
 
 $cluster->until_streaming($_, $leader) for $voter, $candidate;
-$cluster->sql($leader, 'CREATE TABLE t (i int)');
+$cluster->sql($leader, $_) for 'CREATE EXTENSION pg_haops', "SELECT haops.set_priority('$candidate', 200)",
+  'CREATE TABLE t (i int)';
 $cluster->until_true(sub { ($cluster->sql_or_error($leader, 'SHOW synchronous_standby_names') // '') =~ /^ANY 1/ },
 	'commits wait for one standby');
 flushed_by_all();
+$cluster->pass_time(6);    # so that the receiver is started again at once: wal_retrieve_retry_interval
 
 # Its connection breaks and is there again at once; its startup process slept meanwhile, and is stopped in this sleep.
 my $old = sender_to($voter);
@@ -45,7 +47,12 @@ $cluster->sql($leader, 'INSERT INTO t VALUES (1)');
 flushed_by_all();
 kill 'STOP', sender_to($candidate);
 $cluster->sql($leader, 'INSERT INTO t VALUES (2)');		# acknowledged, because the voter has flushed it
-kill 'KILL', $cluster->pids($leader);
+
+# It resigns, so the election comes before that sleep is over.
+my @processes = $cluster->pids($leader);
+kill 'KILL', $cluster->postmaster($leader);
+$cluster->until_true(sub { $cluster->log_of($voter) =~ /resigned in term/ }, 'it has resigned');
+kill 'KILL', @processes;
 kill 'CONT', $startup;
 
 my $new = $cluster->until_writable(40, $voter, $candidate);
