@@ -184,7 +184,11 @@ admit(void)
 	if (current.remote)
 		ha_acknowledge_withhold();
 	if (!enter(&view))
-		return; /* it commits all the same, and is acknowledged only when the lease and the standbys are there then */
+	{
+		/* It commits all the same, and is acknowledged only when the lease and the standbys are there then. */
+		ForceSyncCommit(); /* R35, whatever the mode will be */
+		return;
+	}
 	ha_sessions_write();
 	current.admitted = true;
 	current.permit = ha_gate_permit(&view);
@@ -284,7 +288,9 @@ after_commit(bool prepared)
 	if (!current.admitted)
 	{
 		current.permit.term = pg_atomic_read_u64(&ha_shmem->lease_term);
-		current.wrote = true; /* perhaps in another extension's callback, after ours */
+		current.wrote = true;		/* perhaps in another extension's callback, after ours */
+		current.synchronous = true; /* it was not hardened */
+		XLogFlush(XactLastCommitEnd);
 	}
 	acknowledge = ha_acknowledge_judge(&current.permit, end_of_wal(prepared, moved));
 
