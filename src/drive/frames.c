@@ -5,14 +5,14 @@
 
 #include "drive/engine_parts.h"
 
-/* What a leader says is the present. */
+/* Of a witness's message. Members with data were told themselves, and may know of a later move. */
 static void
 keep_addresses(HaEngine *engine)
 {
 	HaMessageBox *box = &engine->box;
 	HaConfig kept;
 
-	if (engine->moved.members == 0 || box->message.config == NULL || box->message.type == HA_MESSAGE_HEARTBEAT)
+	if (engine->moved.members == 0 || box->message.config == NULL)
 		return;
 	kept = box->config;
 	if (ha_moved_keep(engine->moved, &engine->node.hard, &kept) && ha_config_valid(&kept) &&
@@ -28,9 +28,12 @@ take_message(HaEngine *engine, HaLink link, const HaFrameHead *head, HaReader *b
 	ha_get_message(body, head, &engine->box);
 	if (!ha_reader_done(body) || head->from.id == 0)
 		return false;
-	if (ha_peers_is_witness(engine->peers, link) && ha_distrust_message(engine, &engine->box.message))
-		return true;
-	keep_addresses(engine);
+	if (ha_peers_is_witness(engine->peers, link))
+	{
+		if (ha_distrust_message(engine, &engine->box.message))
+			return true;
+		keep_addresses(engine);
+	}
 	ha_effects_step(engine, &event);
 	return true;
 }

@@ -1,9 +1,9 @@
 /*
- * moved.h: addresses that the operator has told a stopped member outlast the older news of others (S95).
+ * moved.h: addresses that the operator has told a stopped member outlast the older news of witnesses (S95).
  *
  * They go into the member's configuration under the version that it had. A witness may hold a newer version with the
  * old addresses, and can't be told, because it can't seal (seal.h). So the member remembers whose addresses it was
- * told, and keeps them in each configuration that it learns, until it has joined a later leader, or has led.
+ * told, and keeps them in what it learns from a witness, until it has joined a later leader, or has led.
  */
 #ifndef HA_DRIVE_MOVED_H
 #define HA_DRIVE_MOVED_H

@@ -19,13 +19,18 @@
 #define PATIENCE_US (10 * 1000 * HA_US_PER_MS)
 
 static bool
-keeps_logins_out(const LockInstanceData *lock)
+logins_may_wait(const LockData *all)
 {
-	const LOCKTAG *tag = &lock->locktag;
+	for (int i = 0; i < all->nelements; i++)
+	{
+		const LOCKTAG *tag = &all->locks[i].locktag;
 
-	return (lock->holdMask & LOCKBIT_ON(AccessExclusiveLock)) != 0 &&
-		((tag->locktag_type == LOCKTAG_RELATION && tag->locktag_field2 < FirstNormalObjectId) ||
-		 (tag->locktag_type == LOCKTAG_OBJECT && tag->locktag_field2 == DatabaseRelationId));
+		if (all->locks[i].waitLockMode != NoLock &&
+			((tag->locktag_type == LOCKTAG_RELATION && tag->locktag_field2 < FirstNormalObjectId) ||
+			 (tag->locktag_type == LOCKTAG_OBJECT && tag->locktag_field2 == DatabaseRelationId)))
+			return true;
+	}
+	return false;
 }
 
 /* In PostgreSQL's own wait, or in ours after it (acknowledge.h). */
@@ -70,16 +75,17 @@ ha_catalog_locks_look(void)
 {
 	const LockData *all = standbys_are_missing() ? GetLockStatusData() : NULL;
 
-	for (int i = 0; all != NULL && i < all->nelements; i++)
+	if (all == NULL || !logins_may_wait(all))
+		return;
+	for (int i = 0; i < all->nelements; i++)
 	{
 		const LockInstanceData *lock = &all->locks[i];
 
-		if (!keeps_logins_out(lock) || !waits_after_commit(lock->pid) || !is_awaited(all, &lock->locktag))
+		if (lock->fastpath || !waits_after_commit(lock->pid) || !is_awaited(all, &lock->locktag))
 			continue;
 		ereport(LOG,
-				(errmsg("pg_haops: process %d waits for a standby with a catalog locked, and is ended", lock->pid),
-				 errdetail("The lock could keep that standby from logging in.")));
+				(errmsg("pg_haops: process %d holds up others while it waits for a standby, and is ended", lock->pid),
+				 errdetail("A catalog is locked, which could keep that standby from logging in.")));
 		kill(lock->pid, SIGTERM);
-		return;
 	}
 }

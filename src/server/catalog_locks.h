@@ -9,8 +9,9 @@
 #define HA_SERVER_CATALOG_LOCKS_H
 
 /*
- * Of the maintenance worker, every turn. Ends them only when too few standbys have streamed for ten seconds, and
- * somebody waits for the lock. Allocates in the current memory context.
+ * Of the maintenance worker, every turn. When too few standbys have streamed for ten seconds, and somebody waits for a
+ * catalog, it ends each waiting commit that anybody waits for: the catalog may hang on it through others. Allocates in
+ * the current memory context.
  */
 extern void ha_catalog_locks_look(void);
 

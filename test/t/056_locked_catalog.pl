@@ -23,12 +23,24 @@ for my $catalog ('pg_class', 'pg_authid')
 	$cluster->until_true(sub { `ps -o args= --ppid $postmaster` =~ /VACUUM waiting for/ }, 'its commit waits');
 	$cluster->run_ok('pg_haops', 'rejoin', '--clone', '--data', $cluster->data($standby)) if $catalog eq 'pg_class';
 	$cluster->begin_start($standby);
-	$cluster->until_true(sub { substr($cluster->log_of($leader), $from) =~ /with a catalog locked/ }, 'it is ended');
+	$cluster->until_true(sub { substr($cluster->log_of($leader), $from) =~ /holds up others/ }, 'it is ended');
 	$client->finish;
 	is($out, '', "VACUUM FULL $catalog is not acknowledged");
 	$cluster->until_streaming($standby, $leader);
 	is($cluster->until_writable, $leader, 'the standby is back, and the leader takes writes');
 }
+
+# The commit has a weak lock only, and the strong one waits behind it.
+my ($writer, $locker) = map { $cluster->session($leader) } 1, 2;
+my $processes = 'ps -o args= --ppid ' . $cluster->postmaster($leader);
+$cluster->stop($standby);
+$writer->begin('CREATE ROLE app');
+$cluster->until_true(sub { `$processes` =~ /CREATE ROLE waiting for/ }, 'its commit waits');
+$locker->begin('VACUUM FULL pg_authid');
+$cluster->until_true(sub { `$processes` =~ /VACUUM waiting/ }, 'the lock waits');
+$cluster->begin_start($standby);
+$cluster->until_streaming($standby, $leader);
+pass('the standby comes back past a queue of locks, too');
 
 undef $cluster;
 done_testing();
