@@ -17,6 +17,7 @@
 #include "tcop/tcopprot.h"
 
 #define QUORUM_POLL_MS_MAX 10
+#define LAG_WAIT_MS_MIN 10000
 
 /* ---- The decision ---- */
 
@@ -69,10 +70,11 @@ ha_acknowledge_judge(HaPermit *permit, HaLsn lsn)
 		ha_gate_leave();
 
 		now_us = ha_clock_boot_us();
-		if (verdict == HA_GATE_OPEN)
+		if (verdict == HA_GATE_OPEN && ha_gate_waits(&view.gate))
 			deadline_us = 0;
 		else if (deadline_us == 0)
-			deadline_us = now_us + ha_guc_fence_wait_ms * HA_US_PER_MS;
+			deadline_us = now_us +
+				Max(ha_guc_fence_wait_ms, verdict == HA_GATE_OPEN ? LAG_WAIT_MS_MIN : 0) * HA_US_PER_MS;
 		if (ProcDiePending || (deadline_us != 0 && now_us >= deadline_us) || !ha_acknowledge_wait(poll_ms))
 			return false;
 		poll_ms = Min(poll_ms * 2, QUORUM_POLL_MS_MAX);

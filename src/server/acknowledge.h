@@ -15,8 +15,9 @@
 
 /*
  * Decides whether a commit may be acknowledged. Waits as long as a synchronous rule is not met, and for
- * the lease as long as pg_haops.fence_wait. lsn: the end of the WAL that the rule must hold for; 0 = the lease alone
- * decides. On return the process judges a commit in flight (gate.h): the caller calls ha_gate_leave(), or
+ * the lease as long as pg_haops.fence_wait; for pg_haops.async_lag_limit that long, and ten seconds at least, because
+ * the commit keeps its locks and sees no reload. lsn: the end of the WAL that the rule must hold for; 0 = the lease
+ * alone decides. On return the process judges a commit in flight (gate.h): the caller calls ha_gate_leave(), or
  * ha_acknowledge_hold().
  *
  * *permit: that under which the commit was admitted; then that by which it was decided.

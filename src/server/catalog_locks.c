@@ -55,6 +55,22 @@ is_awaited(const LockData *all, const LOCKTAG *tag)
 	return false;
 }
 
+/* The locks of a prepared transaction belong to no process. Whoever ends one waits without a transaction number. */
+static bool
+may_end_awaited_prepared(const LockData *all, const LockInstanceData *own)
+{
+	const PGPROC *proc = own->locktag.locktag_type == LOCKTAG_VIRTUALTRANSACTION ? BackendPidGetProc(own->pid) : NULL;
+
+	if (proc == NULL || proc->syncRepState != SYNC_REP_WAITING || TransactionIdIsValid(proc->xid))
+		return false;
+	for (int i = 0; i < all->nelements; i++)
+	{
+		if (all->locks[i].pid == 0 && is_awaited(all, &all->locks[i].locktag))
+			return true;
+	}
+	return false;
+}
+
 static bool
 standbys_are_missing(void)
 {
@@ -80,8 +96,9 @@ ha_catalog_locks_look(void)
 	for (int i = 0; i < all->nelements; i++)
 	{
 		const LockInstanceData *lock = &all->locks[i];
+		bool holds_up = !lock->fastpath && waits_after_commit(lock->pid) && is_awaited(all, &lock->locktag);
 
-		if (lock->fastpath || !waits_after_commit(lock->pid) || !is_awaited(all, &lock->locktag))
+		if (!holds_up && !may_end_awaited_prepared(all, lock))
 			continue;
 		ereport(LOG,
 				(errmsg("pg_haops: process %d holds up others while it waits for a standby, and is ended", lock->pid),

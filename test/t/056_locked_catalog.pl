@@ -31,16 +31,21 @@ for my $catalog ('pg_class', 'pg_authid')
 }
 
 # The commit has a weak lock only, and the strong one waits behind it.
-my ($writer, $locker) = map { $cluster->session($leader) } 1, 2;
 my $processes = 'ps -o args= --ppid ' . $cluster->postmaster($leader);
-$cluster->stop($standby);
-$writer->begin('CREATE ROLE app');
-$cluster->until_true(sub { `$processes` =~ /CREATE ROLE waiting for/ }, 'its commit waits');
-$locker->begin('VACUUM FULL pg_authid');
-$cluster->until_true(sub { `$processes` =~ /VACUUM waiting/ }, 'the lock waits');
-$cluster->begin_start($standby);
-$cluster->until_streaming($standby, $leader);
-pass('the standby comes back past a queue of locks, too');
+$cluster->sql($leader, "BEGIN; CREATE ROLE prepared; PREPARE TRANSACTION 'p'");
+for my $statement ("COMMIT PREPARED 'p'", 'CREATE ROLE app')
+{
+	my ($writer, $locker) = map { $cluster->session($leader) } 1, 2;
+
+	$cluster->stop($standby);
+	$writer->begin($statement);
+	$cluster->until_true(sub { `$processes` =~ /(PREPARED|ROLE) waiting for/ }, 'its commit waits');
+	$locker->begin('VACUUM FULL pg_authid');
+	$cluster->until_true(sub { `$processes` =~ /VACUUM waiting/ }, 'the lock waits');
+	$cluster->begin_start($standby);
+	$cluster->until_streaming($standby, $leader);
+	pass("the standby comes back past a queue of locks behind $statement");
+}
 
 undef $cluster;
 done_testing();
