@@ -186,7 +186,7 @@ test_apart(void **state)
 
 	(void) state;
 	snprintf(group, sizeof(group), "%d", (int) getpgrp());
-	assert_true(run_shell("echo $$; ps -o pgid= -p $$ | tr -d ' '; kill -HUP $$; echo alive; ls /proc/$$/fd | wc -l",
+	assert_true(run_shell("echo $$; ps -o pgid= -p $$ | tr -d ' '; kill -HUP $$; echo alive; ls /proc/self/fd | wc -l",
 						  (HaProcessJob){0}, &heard, &end));
 	assert_string_equal(heard.line[0], heard.line[1]);
 	assert_string_not_equal(heard.line[1], group);
