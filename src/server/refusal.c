@@ -27,7 +27,7 @@ ha_refusal_for_lease(const HaGateView *view)
 				 view->gate.open ? errdetail("This server leads term %llu, but no majority of the members answers it.",
 											 (unsigned long long) view->gate.term) :
 								   errdetail("No leader is known in term %llu.", (unsigned long long) status->term),
-			 errhint("Nothing was committed. Send the transaction again to the leader.")));
+			 errhint("Nothing was committed on this server. Send the transaction again to the leader.")));
 }
 
 void
@@ -39,7 +39,7 @@ ha_refusal_for_lag(void)
 			 errmsg("the transaction is refused: no standby that could take over is near enough"),
 			 errdetail("Each is blocked, or lags by more than pg_haops.async_lag_limit (%d kB).",
 					   ha_guc_async_lag_limit_kb),
-			 errhint("Nothing was committed. pg_stat_replication tells how far the standbys are.")));
+			 errhint("Nothing was committed on this server. pg_stat_replication tells how far the standbys are.")));
 }
 
 void

@@ -1,5 +1,6 @@
 /*
- * refusal.h: the errors of a transaction that the fence does not let commit. Nothing has been committed then.
+ * refusal.h: the errors of a transaction that the fence does not let commit. Nothing has been committed on this
+ * server then. Of others they say nothing: postgres_fdw commits there before the fence is asked for the last time.
  */
 #ifndef HA_SERVER_REFUSAL_H
 #define HA_SERVER_REFUSAL_H

@@ -118,7 +118,7 @@ $cluster->until_true(sub { $cluster->sql($first, 'SELECT open FROM haops.fence')
 is($cluster->sql_or_error($first, 'INSERT INTO t VALUES (666)'), undef, 'S24: a new session is refused');
 like($cluster->{error}, qr/^ERROR:  the transaction is refused: this server does not hold the lease of the leader
 DETAIL:  This server leads term \d+, but no majority of the members answers it.
-HINT:  Nothing was committed. Send the transaction again to the leader.$/m, 'S24: with one clear error');
+HINT:  Nothing was committed on this server. Send the transaction again to the leader.$/m, 'S24: with one clear error');
 say_in($session, "COMMIT;\n");
 like($session->{err}, qr/does not hold the lease of the leader/, 'S24: a transaction that was open is refused');
 kill 'CONT', $cluster->{witnesses}{w1}{pid};
@@ -140,7 +140,7 @@ $cluster->until_true(
 		return $session->{err} =~ /^DETAIL:  The leader of term \d+ is member "$other" at 127.0.0.1, port (\d+)\.$/m
 		  && $1 == $cluster->node($other)->{port};
 	}, 'the fenced primary names the leader');
-like($session->{err}, qr/^HINT:  Nothing was committed\. Send the transaction again to the leader\.$/m,
+like($session->{err}, qr/^HINT:  Nothing was committed on this server\. Send the transaction again to the leader\.$/m,
 	'S24: the fenced primary names the leader, and says what to do');
 kill 'CONT', $stopped;
 $session->{run}->kill_kill;
