@@ -97,6 +97,27 @@ end_earlier(Change *change, const HaKey *present)
 		(void) step_all(change, HA_KEY_FORGET, &ignored);
 }
 
+/* A change that has begun keeps new members out until it ends: none begins that is known to fail. */
+static bool
+all_answer(const Change *change, const HaKey *present, HaFault *fault)
+{
+	const HaConfig *config = &change->leader.config;
+
+	for (uint32_t i = 0; i < config->member_count; i++)
+	{
+		HaOperator *op = call(change, &config->member[i], present, fault);
+
+		if (op == NULL)
+		{
+			snprintf(fault->hint, sizeof(fault->hint),
+					 "nothing was changed; try again when that member follows, or remove it (pg_haops leave)");
+			return ha_fault_prefix(fault, "%s: ", config->member[i].name);
+		}
+		ha_operator_close(op);
+	}
+	return true;
+}
+
 /* ---- Logging in by a key ---- */
 
 static bool
@@ -232,7 +253,7 @@ carry_out(Change *change, HaFault *fault)
 
 /* `earlier`: it was one that had been cut off. */
 static bool
-rotate_once(HaReach *reach, bool *earlier, HaFault *fault)
+rotate_once(HaReach *reach, bool due, bool *earlier, HaFault *fault)
 {
 	static const char from_data[] = "run it on a member with data, and name its data directory with --data";
 	static Change change;
@@ -254,12 +275,13 @@ rotate_once(HaReach *reach, bool *earlier, HaFault *fault)
 	if (ha_keyring_read(reach->local.key_file, &ring) != HA_KEY_OK)
 		return ha_fault(fault, NULL, "the key file \"%s\" can't be used", reach->local.key_file);
 	*earlier = ring.two;
-	if (!ring.two)
+	ok = due || ring.two || all_answer(&change, &ring.key, fault);
+	if (ok && !ring.two)
 		end_earlier(&change, &ring.key);
 	change.begun = ring.begun;
 	change.old = ring.begun ? ring.also : ring.key;
-	ok = ha_keyring_next(&ring, &change.next) ? carry_out(&change, fault) :
-												ha_fault(fault, NULL, "there are no random numbers");
+	ok = ok && (ha_keyring_next(&ring, &change.next) || ha_fault(fault, NULL, "there are no random numbers")) &&
+		carry_out(&change, fault);
 	ha_keyring_wipe(&ring);
 	ha_mac_wipe(&change, sizeof(change));
 	return ok;
@@ -267,11 +289,11 @@ rotate_once(HaReach *reach, bool *earlier, HaFault *fault)
 
 /* The key of a change that was cut off is known to whoever had it then, perhaps a member that was removed since. */
 bool
-ha_rotate(HaReach *reach, HaFault *fault)
+ha_rotate(HaReach *reach, bool due, HaFault *fault)
 {
 	bool earlier;
 
-	if (!rotate_once(reach, &earlier, fault) || (earlier && !rotate_once(reach, &earlier, fault)))
+	if (!rotate_once(reach, due, &earlier, fault) || (earlier && !rotate_once(reach, true, &earlier, fault)))
 		return false;
 	/* Only a key that this process has drawn is a new one. */
 	return !earlier ||
@@ -288,7 +310,7 @@ ha_cmd_rotate_key(int argc, char **argv)
 
 	if (!ha_command_read(&command, argc, argv, &operand, &code) || !ha_reach_open(&given.reach, &command, &code))
 		return code;
-	code = ha_rotate(&given.reach, &fault) ? HA_EXIT_OK : ha_command_fail(&command, &fault);
+	code = ha_rotate(&given.reach, false, &fault) ? HA_EXIT_OK : ha_command_fail(&command, &fault);
 	if (code == HA_EXIT_OK)
 		printf("the cluster has a new key; for members that join from now on, copy it from \"%s\"\n",
 			   given.reach.local.key_file);

@@ -116,18 +116,27 @@ $cluster->start('n1');
 ($status, $out) = $cluster->run('pg_haops', 'status', '--wait', 60, '--data', $cluster->data($leader));
 is($status, 0, 'the old leader streams again') or diag $out . $cluster->logs;
 
-# ---- Cut off: one member does not answer ----
+# ---- One member does not answer ----
 
 $cluster->freeze('n1');
 ($status, $out, $err) = rotate($leader, '--timeout', 5);
 isnt($status, 0, 'not while a member does not answer');
-like($err, qr/error: n1: .*\n.*hint: the old key is still in use; try again when that member follows, or remove/,
+like($err, qr/error: n1: .*\n.*hint: nothing was changed; try again when that member follows, or remove/,
 	'and it is said which');
+is(join(' ', glob "$dir/n?/pg_haops/pgsql_tmp/key.*"), '', 'nothing has begun, which would keep new members out');
+$cluster->thaw('n1');
+
+# ---- Cut off: one member can't keep the new key ----
+
+$cluster->run_ok('pg_haops', 'status', '--wait', 60, '--data', $cluster->data($leader));
+mkdir $cluster->state_file('n1', 'key.next') or die $!;
+($status, $out, $err) = rotate($leader, '--timeout', 5);
+like($err, qr/error: n1: .*\n.*hint: the old key is still in use/, 'a change fails in its midst');
 my $half = slurp($cluster->state_file($leader, 'key.next'));
 ok(length $half, 'some have the new key by now');
-$cluster->thaw('n1');
+rmdir $cluster->state_file('n1', 'key.next') or die $!;
 ($status, $out) = $cluster->run('pg_haops', 'status', '--wait', 60, '--data', $cluster->data($leader));
-is($status, 0, 'it is back') or diag $out;
+is($status, 0, 'all follow') or diag $out;
 like($out, qr/the old key still counts\n  -> pg_haops rotate-key/, 'status tells what is left to do');
 ($status, $out, $err) = $cluster->run('pg_haops', 'witness', '--state', "$dir/w9", '--name', 'w9', '--key',
 	$cluster->state_file($leader, 'key'), '--listen', '127.0.0.1:' . HaOps::free_port(), '--join',
