@@ -18,6 +18,7 @@
 #include "io/process.h"
 #include "postmaster/syslogger.h"
 #include "server/control.h"
+#include "server/extent.h"
 #include "server/guc.h"
 #include "server/preflight.h"
 #include "server/replay.h"
@@ -345,6 +346,7 @@ ha_preflight_install(void)
 		refuse_two_keys();
 		refuse_second();
 		finish_what_was_begun();
+		ha_extent_refuse_own_wal();
 	}
 	else
 		ereport(LOG,

@@ -1,0 +1,65 @@
+# S96: a standby is run as a primary without the library, in single-user mode or as a server. It has WAL of its own on
+# the leader's timeline then, with which it would confirm commits that it lacks. It does not start before a clone.
+# Rare: left to CI.
+use strict;
+use warnings;
+use Test::More;
+use HaOps;
+
+my $cluster = HaOps->new(nodes => 2, witnesses => 1, sync => 1);
+my $log = $cluster->dir . '/alone.log';
+my $rows = 0;
+
+sub single
+{
+	my ($name) = @_;
+
+	unlink $cluster->data($name) . '/standby.signal';
+	$cluster->run_ok('sh', '-c', 'echo "VACUUM FREEZE" | postgres --single -D "$0" postgres', $cluster->data($name));
+	return;
+}
+
+sub killed_server
+{
+	my $data = $cluster->data($_[0]);
+
+	unlink "$data/standby.signal";
+	$cluster->run_ok('pg_ctl', '-D', $data, '-l', $log, '-o', '-c shared_preload_libraries=', 'start');
+	$cluster->run_ok('pg_ctl', '-D', $data, '-m', 'immediate', 'stop');
+	return;
+}
+
+sub refused_until_cloned
+{
+	my ($name, $leader, $how, $what) = @_;
+	my $data = $cluster->data($name);
+
+	$cluster->until_streaming($name, $leader);
+	$cluster->stop($name);
+	$how->($name);
+	unlink $log;
+	isnt(($cluster->run('pg_ctl', '-D', $data, '-l', $log, 'start'))[0], 0, "$what: the member does not start")
+	  or BAIL_OUT('it runs');
+	like($cluster->log_of('alone'), qr/has run as a primary outside of the cluster.*pg_haops rejoin --clone/s,
+		'and says what to do');
+	$cluster->sql($leader, 'INSERT INTO t VALUES (' . ++$rows . ')');
+	$cluster->run_ok('pg_haops', 'rejoin', '--clone', '--data', $data);
+	$cluster->start($name);
+	$cluster->run_ok('pg_haops', 'status', '--wait', 60, '--data', $data);
+	return;
+}
+
+$cluster->sql('n1', 'CREATE TABLE t (i int)');
+refused_until_cloned('n2', 'n1', \&single, 'single-user mode');
+$cluster->run_ok('pg_haops', 'switchover', '--data', $cluster->data('n1'));
+refused_until_cloned('n1', 'n2', \&killed_server, 'a former leader, as a server that is killed');
+
+# On its own timeline a member may write.
+$cluster->run_ok('pg_haops', 'pause', '--data', $cluster->data('n2'));
+$cluster->stop('n2');
+single('n2');
+$cluster->start('n2');
+is($cluster->sql($cluster->until_writable, 'SELECT count(*) FROM t'), $rows, 'the leader starts, and has all rows');
+
+undef $cluster;
+done_testing();
