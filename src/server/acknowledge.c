@@ -22,16 +22,6 @@
 /* ---- The decision ---- */
 
 bool
-ha_acknowledge_wait(long timeout_ms)
-{
-	int events = WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_POSTMASTER_DEATH, timeout_ms, PG_WAIT_EXTENSION);
-
-	if (events & WL_LATCH_SET)
-		ResetLatch(MyLatch);
-	return (events & WL_POSTMASTER_DEATH) == 0;
-}
-
-bool
 ha_acknowledge_judge(HaPermit *permit, HaLsn lsn)
 {
 	HaUs deadline_us = 0;
@@ -75,7 +65,7 @@ ha_acknowledge_judge(HaPermit *permit, HaLsn lsn)
 		else if (deadline_us == 0)
 			deadline_us = now_us +
 				Max(ha_guc_fence_wait_ms, verdict == HA_GATE_OPEN ? LAG_WAIT_MS_MIN : 0) * HA_US_PER_MS;
-		if (ProcDiePending || (deadline_us != 0 && now_us >= deadline_us) || !ha_acknowledge_wait(poll_ms))
+		if (ProcDiePending || (deadline_us != 0 && now_us >= deadline_us) || !ha_gate_sleep(poll_ms))
 			return false;
 		poll_ms = Min(poll_ms * 2, QUORUM_POLL_MS_MAX);
 	}

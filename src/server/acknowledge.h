@@ -42,11 +42,6 @@ extern void ha_acknowledge_hold(const HaPermit *permit);
 extern void ha_acknowledge_refuse(bool told, bool client);
 
 /*
- * Sleeps until the latch is set or the time is up. False when the postmaster is gone.
- */
-extern bool ha_acknowledge_wait(long timeout_ms);
-
-/*
  * R39: of a process that sends decoded changes, once: they leave under the lease only; else the connection ends. They
  * are collected in the buffer until they are flushed (WalSndWriteData(), 15 to 19).
  */

@@ -33,15 +33,12 @@ logins_may_wait(const LockData *all)
 	return false;
 }
 
-/* In PostgreSQL's own wait, or in ours after it (acknowledge.h). */
 static bool
-waits_after_commit(int pid)
+waits_in_commit(int pid)
 {
 	const PGPROC *proc = BackendPidGetProc(pid);
 
-	return proc != NULL &&
-		(proc->syncRepState == SYNC_REP_WAITING ||
-		 (!TransactionIdIsValid(proc->xid) && proc->wait_event_info == PG_WAIT_EXTENSION));
+	return proc != NULL && ha_gate_holds_up(proc);
 }
 
 static bool
@@ -61,7 +58,7 @@ may_end_awaited_prepared(const LockData *all, const LockInstanceData *own)
 {
 	const PGPROC *proc = own->locktag.locktag_type == LOCKTAG_VIRTUALTRANSACTION ? BackendPidGetProc(own->pid) : NULL;
 
-	if (proc == NULL || proc->syncRepState != SYNC_REP_WAITING || TransactionIdIsValid(proc->xid))
+	if (proc == NULL || !ha_gate_holds_up(proc) || TransactionIdIsValid(proc->xid))
 		return false;
 	for (int i = 0; i < all->nelements; i++)
 	{
@@ -71,6 +68,14 @@ may_end_awaited_prepared(const LockData *all, const LockInstanceData *own)
 	return false;
 }
 
+/* Each standby that streams has the first byte. Without a synchronous rule commits wait for the lag limit (R40). */
+static bool
+commits_go_on(const HaGateView *view)
+{
+	return ha_gate_waits(&view->gate) ? ha_holders_satisfy(view, 1) :
+										ha_holders_within_lag(view, GetXLogInsertRecPtr() + HA_HOLDERS_COMMIT_BYTES);
+}
+
 static bool
 standbys_are_missing(void)
 {
@@ -78,8 +83,7 @@ standbys_are_missing(void)
 	HaUs now_us = ha_clock_boot_us();
 	HaGateView view;
 
-	/* Each one that streams has the first byte. */
-	if (RecoveryInProgress() || !ha_gate_read(&view) || !ha_gate_waits(&view.gate) || ha_holders_satisfy(&view, 1))
+	if (RecoveryInProgress() || !ha_gate_read(&view) || commits_go_on(&view))
 		since_us = 0;
 	else if (since_us == 0)
 		since_us = now_us;
@@ -96,7 +100,7 @@ ha_catalog_locks_look(void)
 	for (int i = 0; i < all->nelements; i++)
 	{
 		const LockInstanceData *lock = &all->locks[i];
-		bool holds_up = !lock->fastpath && waits_after_commit(lock->pid) && is_awaited(all, &lock->locktag);
+		bool holds_up = !lock->fastpath && waits_in_commit(lock->pid) && is_awaited(all, &lock->locktag);
 
 		if (!holds_up && !may_end_awaited_prepared(all, lock))
 			continue;

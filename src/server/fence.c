@@ -25,6 +25,7 @@
 #include "io/clock.h"
 #include "libpq/libpq-be.h"
 #include "nodes/parsenodes.h"
+#include "postmaster/interrupt.h"
 #include "replication/logicalworker.h"
 #include "server/acknowledge.h"
 #include "server/gate.h"
@@ -159,7 +160,7 @@ enter(HaGateView *view)
 		now_us = ha_clock_boot_us();
 		if (deadline_us == 0)
 			deadline_us = wait_until_us(now_us);
-		if (now_us >= deadline_us || !ha_acknowledge_wait(LEASE_POLL_MS))
+		if (now_us >= deadline_us || !ha_gate_sleep(LEASE_POLL_MS))
 		{
 			if (current.irrevocable)
 				return false;
@@ -169,6 +170,11 @@ enter(HaGateView *view)
 		}
 		if (!current.irrevocable)
 			CHECK_FOR_INTERRUPTS();
+		if (deadline_us == HA_US_NEVER && ConfigReloadPending) /* a higher limit is the operator's way out */
+		{
+			ConfigReloadPending = false;
+			ProcessConfigFile(PGC_SIGHUP);
+		}
 	}
 }
 

@@ -218,6 +218,31 @@ ha_gate_leave(void)
 		ha_shmem_wake(&ha_shmem->ha_proc);
 }
 
+bool
+ha_gate_sleep(long timeout_ms)
+{
+	HaInFlight *in_flight = my_in_flight();
+	int events;
+
+	if (in_flight != NULL)
+		pg_atomic_write_u32(&in_flight->asleep, 1);
+	events = WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_POSTMASTER_DEATH, timeout_ms, PG_WAIT_EXTENSION);
+	if (in_flight != NULL)
+		pg_atomic_write_u32(&in_flight->asleep, 0);
+	if (events & WL_LATCH_SET)
+		ResetLatch(MyLatch);
+	return (events & WL_POSTMASTER_DEATH) == 0;
+}
+
+bool
+ha_gate_holds_up(const PGPROC *proc)
+{
+	size_t number = proc - ProcGlobal->allProcs;
+
+	return proc->syncRepState == SYNC_REP_WAITING ||
+		(number < ha_shmem->in_flight_count && pg_atomic_read_u32(&ha_shmem->in_flight[number].asleep) != 0);
+}
+
 HaPermit
 ha_gate_permit(const HaGateView *view)
 {

@@ -74,6 +74,12 @@ typedef enum HaInFlightKind
 extern bool ha_gate_enter(HaInFlightKind kind);
 extern void ha_gate_leave(void);
 
+/* Of a commit that has to wait: sleeps until the latch is set or the time is up. False when the postmaster is gone. */
+extern bool ha_gate_sleep(long timeout_ms);
+
+/* Does the commit of this process sleep there, or in PostgreSQL's own wait for standbys? */
+extern bool ha_gate_holds_up(const PGPROC *proc);
+
 /*
  * What a commit keeps of an open gate. It lets the commit's answer out as long as that lease would have lasted, even
  * when it was closed in good order meanwhile; but not after the ha worker has stopped waiting (ha_gate_drained()),

@@ -128,6 +128,7 @@ init_arrays(void)
 	{
 		pg_atomic_init_u64(&s->in_flight[i].word, 0);
 		pg_atomic_init_u32(&s->in_flight[i].session, 0);
+		pg_atomic_init_u32(&s->in_flight[i].asleep, 0);
 	}
 }
 

@@ -144,6 +144,7 @@ typedef union HaInFlight
 	{
 		pg_atomic_uint64 word;
 		pg_atomic_uint32 session; /* of the process, while it can be ended from outside (sessions.c) */
+		pg_atomic_uint32 asleep;  /* 1 = its commit waits for the lease or for a standby */
 	};
 	char pad[PG_CACHE_LINE_SIZE];
 } HaInFlight;
