@@ -23,8 +23,8 @@ IO = address alertmanager binding certificate channel channel_send child clock c
 	peer_send pgconn pgdata private process secret session slack socket spool statedir store tls webhook \
 	webhook_mail webhook_request wecom
 DRIVE = alone answer aside ask clone common_wal contact deputy distrust durable effects engine fetch frames gap \
-	gossip hints keyring lengths local lost marker mismatch moved places rejoin rejoin_rewind rejoin_source rewind \
-	seal settings setup stamps view waldump watermark witness
+	gossip hints keyring lengths local lost marker mismatch moved outside places rejoin rejoin_rewind rejoin_source \
+	rewind seal settings setup stamps view waldump watermark witness
 # Floor 5: the server, and the program. Floor 6: what SQL sees, C and SQL; API_SQL is the order of
 # installation.
 SERVER = acknowledge admission alert_book alert_claim alert_eval alert_page alert_part alert_results \

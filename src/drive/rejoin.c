@@ -18,6 +18,7 @@
 #include "drive/deputy.h"
 #include "drive/gap.h"
 #include "drive/lengths.h"
+#include "drive/outside.h"
 #include "drive/places.h"
 #include "drive/rejoin_parts.h"
 #include "drive/watermark.h"
@@ -312,6 +313,10 @@ begin(HaRejoin *r)
 {
 	HaRejoinResult result = HA_REJOIN_START;
 
+	/* A server that starts asks this by itself. */
+	if (r->order->anew && ha_pgdata_control(r->local->programs, r->local->data, &r->control, r->fault) &&
+		!ha_outside_check(r->local->data, &r->control, &r->store.hard, r->fault))
+		return ha_rejoin_clone_or_hold(r);
 	for (int decisions = 0; decisions < DECISIONS_MAX; decisions++)
 	{
 		HaLineage lineage;

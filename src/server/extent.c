@@ -5,10 +5,9 @@
 
 #include "server/extent.h"
 
-#include <unistd.h>
-
 #include "access/xlogrecovery.h"
 #include "common/controldata_utils.h"
+#include "drive/outside.h"
 #include "io/store.h"
 #include "replication/walreceiver.h"
 #include "server/gate.h"
@@ -151,55 +150,28 @@ ha_extent_raise_watermark(void)
 	ha_watermark_write(directory, now);
 }
 
-/* Recovery sets another state before it replays anything; a base backup has that of its source (StartupXLOG()). */
-static bool
-ran_as_primary(const ControlFileData *control)
-{
-	return (control->state == DB_SHUTDOWNED || control->state == DB_SHUTDOWNING ||
-			control->state == DB_IN_PRODUCTION) &&
-		access(BACKUP_LABEL_FILE, F_OK) != 0;
-}
-
-/* A timeline that the history does not name is found when it is compared with the leader's (S34). */
-static bool
-is_of_another(const HaHard *hard, HaTli tli)
-{
-	bool named = false;
-
-	for (uint32_t i = 0; i < hard->history.count; i++)
-	{
-		if (hard->history.entry[i].tli == tli && hard->history.entry[i].term == hard->led_term)
-			return false;
-		named = named || hard->history.entry[i].tli == tli;
-	}
-	return named;
-}
-
 void
 ha_extent_refuse_own_wal(void)
 {
 	HaHard *hard = palloc(sizeof(HaHard));
 	char directory[MAXPGPATH];
 	bool whole;
-	ControlFileData *control = get_controlfile(DataDir, &whole);
-	HaWatermark checkpoint = {control->checkPointCopy.ThisTimeLineID, control->checkPoint};
+	ControlFileData *file = get_controlfile(DataDir, &whole);
+	bool standby = file->state == DB_IN_ARCHIVE_RECOVERY || file->state == DB_SHUTDOWNED_IN_RECOVERY;
+	HaControl control = {.state = standby ? HA_CONTROL_FOLLOWING : HA_CONTROL_OTHER,
+						 .tli = file->checkPointCopy.ThisTimeLineID,
+						 .min_recovery = file->minRecoveryPoint,
+						 .min_recovery_tli = file->minRecoveryPointTLI};
+	HaFault fault;
 
-	/*
-	 * Until the first checkpoint after a promotion only minRecoveryPointTLI names the new timeline. A checkpoint below
-	 * the watermark is that of a snapshot from the time when this member led (S78).
-	 */
 	ha_guc_state_path(NULL, directory);
-	if (whole && ran_as_primary(control) && control->minRecoveryPointTLI <= checkpoint.tli &&
-		!ha_watermark_below(checkpoint, ha_watermark_read(directory)) &&
-		ha_store_peek(directory, hard) == HA_STORE_OK && is_of_another(hard, checkpoint.tli))
-		ereport(
-			FATAL,
-			(errmsg("pg_haops: this data directory has run as a primary outside of the cluster"),
-			 errdetail("It was a standby, and has written a checkpoint at %X/%X on timeline %u, which is another "
-					   "member's. Single-user mode does that, or a start without \"standby.signal\" and the library.",
-					   LSN_FORMAT_ARGS(checkpoint.lsn), checkpoint.tli),
-			 errhint("Copy the leader with \"pg_haops rejoin --clone\". To keep this data as a server of its own, "
-					 "remove the folder \"pg_haops\".")));
-	pfree(control);
+	if (whole && ha_store_peek(directory, hard) == HA_STORE_OK && !ha_outside_check(DataDir, &control, hard, &fault))
+		ereport(FATAL,
+				(errmsg("pg_haops: this member needs a clone: %s", fault.text),
+				 errdetail("Single-user mode does that, a start without \"standby.signal\" and the library, or a "
+						   "primary's snapshot that is put back."),
+				 errhint("Copy the leader with \"pg_haops rejoin --clone\". To keep this data as a server of its own, "
+						 "remove the folder \"pg_haops\".")));
+	pfree(file);
 	pfree(hard);
 }

@@ -26,11 +26,7 @@ extern void ha_extent_compare(HaPg *pg, const HaNode *node);
 /* Of the maintenance worker, every turn: notes the end beside the state. May wait for the disk. */
 extern void ha_extent_raise_watermark(void);
 
-/*
- * Of the postmaster, before the first recovery: raises FATAL when a standby was run as a primary, without a promotion
- * (S96). It has WAL of its own on the leader's timeline then, which no position and no history tells from the leader's,
- * and which pg_rewind does not undo. 060_run_alone.pl watches what the control file says of it.
- */
+/* Of the postmaster, before the first recovery: raises FATAL when the WAL was continued outside (drive/outside.h). */
 extern void ha_extent_refuse_own_wal(void);
 
 #endif

@@ -29,6 +29,17 @@ sub killed_server
 	return;
 }
 
+# Its last checkpoint is older than what the member has confirmed.
+sub restored_and_killed
+{
+	my ($name) = @_;
+	my $data = $cluster->data($name);
+
+	$cluster->run_ok('sh', '-c',
+		'rm -r "$0.old/pg_haops" && mv "$0/pg_haops" "$0.old" && rm -r "$0" && mv "$0.old" "$0"', $data);
+	return killed_server($name);
+}
+
 sub refused_until_cloned
 {
 	my ($name, $leader, $how, $what) = @_;
@@ -40,8 +51,9 @@ sub refused_until_cloned
 	unlink $log;
 	isnt(($cluster->run('pg_ctl', '-D', $data, '-l', $log, 'start'))[0], 0, "$what: the member does not start")
 	  or BAIL_OUT('it runs');
-	like($cluster->log_of('alone'), qr/has run as a primary outside of the cluster.*pg_haops rejoin --clone/s,
+	like($cluster->log_of('alone'), qr/needs a clone: its data has run as a primary.*pg_haops rejoin --clone/s,
 		'and says what to do');
+	like(($cluster->run('pg_haops', 'rejoin', '--data', $data))[2], qr/needs a clone/, 'so does pg_haops rejoin');
 	$cluster->sql($leader, 'INSERT INTO t VALUES (' . ++$rows . ')');
 	$cluster->run_ok('pg_haops', 'rejoin', '--clone', '--data', $data);
 	$cluster->start($name);
@@ -51,6 +63,12 @@ sub refused_until_cloned
 
 $cluster->sql('n1', 'CREATE TABLE t (i int)');
 refused_until_cloned('n2', 'n1', \&single, 'single-user mode');
+$cluster->stop('n2');
+$cluster->run_ok('cp', '-a', $cluster->data('n2'), $cluster->data('n2') . '.old');
+$cluster->start('n2');
+$cluster->sql('n1', 'CREATE TABLE more AS SELECT generate_series(1, 1000)');
+$cluster->pass_time(2);    # for the watermark
+refused_until_cloned('n2', 'n1', \&restored_and_killed, 'an older copy, as a server that is killed');
 $cluster->run_ok('pg_haops', 'switchover', '--data', $cluster->data('n1'));
 refused_until_cloned('n1', 'n2', \&killed_server, 'a former leader, as a server that is killed');
 
