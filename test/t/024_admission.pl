@@ -66,6 +66,10 @@ like(knock($leader, "$term/" . 'f' x 32), qr/this is no member of the cluster/, 
 like(knock($one, $life), qr/this server does not lead the cluster/, 'R33: a standby gives no WAL');
 is(knock($leader, '', 'false'), "1\n", 'questions by SQL are answered: pg_rewind');
 like(knock($leader, $life), qr/^\d+\|/, 'R33: the member itself is let in');
+
+# A second connection of a member can cost it the first, a moment later. What follows needs one that stays.
+$cluster->sql($leader, "SELECT pg_terminate_backend(pid, 60000) FROM pg_stat_replication
+	WHERE application_name = '$one'");
 $cluster->until_streaming($one, $leader);
 my $unknown = $cluster->sql_or_error($leader, "SHOW pg_haops.receiver");
 is($unknown, '', 'a session that brought nothing along has nothing');
