@@ -67,26 +67,52 @@ change(HaConfig *config, HaSet *moved, HaFault *fault)
 	return ha_config_valid(config) || ha_fault(fault, NULL, "two members would have one address and port");
 }
 
+/*
+ * A member that is moved to where it is not goes on by the connections that it has opened. So all would look well,
+ * until the others need to find it. One that is stopped can't be asked; the leader must be found in any case.
+ */
+static bool
+is_found(HaReach *reach, const HaStatus *leader, const HaMember *next, HaFault *fault)
+{
+	const HaMember *present = ha_config_member(&leader->config, next->id);
+	HaStatus there;
+	HaFault ignored;
+
+	if (ha_contact_member(&reach->contact, next, &there, HA_CONTACT_ONE_US, &ignored))
+		return true;
+	if (next->id == leader->id)
+		return ha_fault(fault, "to move the leader, run pg_haops switchover first",
+						"%s leads, and does not answer at %s", next->name, next->peer_host);
+	return !ha_contact_member(&reach->contact, present, &there, HA_CONTACT_ONE_US, &ignored) ||
+		ha_fault(fault, "check the address; to move a member that listens on the old one only, stop it first",
+				 "%s answers at %s, and not at %s", next->name, present->peer_host, next->peer_host);
+}
+
+static bool
+moves(const HaStatus *leader, const HaConfig *next, uint32_t i)
+{
+	return memcmp(&next->member[i], &leader->config.member[i], sizeof(HaMember)) != 0;
+}
+
 /* One request for each member. */
 static bool
 tell_leader(HaReach *reach, const HaStatus *leader, HaFault *fault)
 {
 	HaConfig next = leader->config;
-	const HaMember *moved = ha_config_member(&next, leader->id);
-	HaStatus there;
 
 	if (!change(&next, &(HaSet){0}, fault))
 		return false;
-	/* It would keep its lease by the connections that it opens, and nobody could reach it. */
-	if (moved != NULL && !ha_contact_member(&reach->contact, moved, &there, HA_CONTACT_ONE_US, fault))
-		return ha_fault(fault, "to move the leader, run pg_haops switchover first",
-						"%s leads, and does not answer at %s", moved->name, moved->peer_host);
+	for (uint32_t i = 0; i < next.member_count; i++)
+	{
+		if (moves(leader, &next, i) && !is_found(reach, leader, &next.member[i], fault))
+			return false;
+	}
 	for (uint32_t i = 0; i < next.member_count; i++)
 	{
 		const HaRequest request = {.kind = HA_REQUEST_SET_ADDRESS, .member = next.member[i]};
 		HaReply reply;
 
-		if (memcmp(&next.member[i], &leader->config.member[i], sizeof(HaMember)) != 0 &&
+		if (moves(leader, &next, i) &&
 			!ha_contact_request(&reach->contact, 0, &request, &reply, reach->limit_us, fault))
 			return false;
 	}

@@ -50,8 +50,8 @@ ha_rejoin_await_leader(HaRejoin *r)
 {
 	HaUs until_us = ha_clock_now().mono_us + r->order->patience_us;
 
-	/* A server whose data is as it was can be elected: the others may need it. */
-	if (!r->marked && !r->order->anew && r->order->patience_us > START_SOON_US)
+	/* A server whose data is as it was can be elected: the others may need it. By hand none starts after us. */
+	if (!r->marked && r->order->stays && r->order->patience_us > START_SOON_US)
 		until_us += START_SOON_US - r->order->patience_us;
 	for (;;)
 	{

@@ -8,6 +8,7 @@
 #include "utils/guc.h"
 #include "wire/receiver.h"
 
+#define LAG_LIMIT_KB_MIN 16
 #define STATE_SUBDIRECTORY "pg_haops/pgsql_tmp"
 
 int ha_guc_election_timeout_ms = 3000;
@@ -145,13 +146,22 @@ define_times(void)
 							NULL, NULL, NULL);
 }
 
+/* A commit's own record counts, with a page (holders.h): under a lower limit none would ever pass. */
+static bool
+check_lag_limit(int *value, void **extra, GucSource source)
+{
+	GUC_check_errdetail("It must be 0, or at least %d kB.", LAG_LIMIT_KB_MIN);
+	return *value == 0 || *value >= LAG_LIMIT_KB_MIN;
+}
+
 static void
 define_limits(void)
 {
 	DefineCustomIntVariable("pg_haops.async_lag_limit",
 							"Asynchronous mode: how much WAL the best standby may lack when a commit is acknowledged.",
 							"What a failover can lose at the most. Commits wait, then are refused. Zero: no limit.",
-							&ha_guc_async_lag_limit_kb, 0, 0, INT_MAX, PGC_SIGHUP, GUC_UNIT_KB, NULL, NULL, NULL);
+							&ha_guc_async_lag_limit_kb, 0, 0, INT_MAX, PGC_SIGHUP, GUC_UNIT_KB, check_lag_limit, NULL,
+							NULL);
 	DefineCustomIntVariable("pg_haops.pause_limit", "The leader ends a pause of automatic failover after this time.",
 							"Zero: a pause lasts until somebody ends it.", &ha_guc_pause_limit_s, 8 * 3600, 0, INT_MAX,
 							PGC_SIGHUP, GUC_UNIT_S, NULL, NULL, NULL);

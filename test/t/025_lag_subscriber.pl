@@ -49,6 +49,8 @@ ok(applied(2), 'the worker is ended, the standby comes in, and the next worker a
 
 # ---- The limit is lifted ----
 
+$cluster->sql_or_error('n1', "ALTER SYSTEM SET pg_haops.async_lag_limit = '4kB'");
+like($cluster->{error}, qr/at least 16 kB/, 'a limit that no commit could keep is refused');
 $cluster->until_streaming('n2', 'n1');
 let_it_wait(3);
 $cluster->sql('n1', $_) for 'ALTER SYSTEM SET pg_haops.async_lag_limit = 0', 'SELECT pg_reload_conf()';

@@ -72,6 +72,15 @@ refused_until_cloned('n2', 'n1', \&restored_and_killed, 'an older copy, as a ser
 $cluster->run_ok('pg_haops', 'switchover', '--data', $cluster->data('n1'));
 refused_until_cloned('n1', 'n2', \&killed_server, 'a former leader, as a server that is killed');
 
+# The member that can't start is needed to elect the leader that it is to copy.
+$cluster->run_ok('pg_haops', 'leave', '--member', 'w1', '--data', $cluster->data('n2'));
+$cluster->stop($_) for 'n1', 'n2';
+single('n1');
+$cluster->begin_start('n2');
+is(($cluster->run('pg_haops', 'rejoin', '--clone', '--data', $cluster->data('n1')))[0], 0, 'the clone votes meanwhile');
+$cluster->start('n1');
+$cluster->until_streaming('n1', 'n2');
+
 # On its own timeline a member may write.
 $cluster->run_ok('pg_haops', 'pause', '--data', $cluster->data('n2'));
 $cluster->stop('n2');

@@ -99,6 +99,9 @@ like($err, qr/error: "n1=machine" is no NAME=ADDRESS\n/, 'which is said');
 
 	like(($cluster->run('pg_haops', 'address', '--data', $cluster->data($leads), '--member', "$leads=127.0.0.99"))[2],
 		qr/error: $leads leads, and does not answer at 127.0.0.99/, 'a leader is not moved to where nobody finds it');
+	my ($follows) = $cluster->others($leads);
+	like(($cluster->run('pg_haops', 'address', '--data', $cluster->data($leads), '--member', "$follows=127.0.0.99"))[2],
+		qr/error: $follows answers at \S+, and not at 127.0.0.99/, 'nor is a standby that runs');
 }
 
 undef $cluster;
