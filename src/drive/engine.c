@@ -55,6 +55,7 @@ open_peers(HaEngine *engine, const HaEngineOptions *options, char *error, size_t
 		.election_timeout_ms = options->times.election_timeout_ms,
 		.heartbeat_interval_ms = options->times.heartbeat_interval_ms,
 		.listen_port = options->listen_port,
+		.listens_as_member = options->listen_host[0] == '\0',
 	};
 
 	memcpy(peers.listen_host, options->listen_host, sizeof(peers.listen_host));

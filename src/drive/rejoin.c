@@ -313,16 +313,16 @@ begin(HaRejoin *r)
 {
 	HaRejoinResult result = HA_REJOIN_START;
 
-	/* A server that starts asks this by itself. */
-	if (r->order->anew && ha_pgdata_control(r->local->programs, r->local->data, &r->control, r->fault) &&
-		!ha_outside_check(r->local->data, &r->control, &r->store.hard, r->fault))
-		return ha_rejoin_clone_or_hold(r);
 	for (int decisions = 0; decisions < DECISIONS_MAX; decisions++)
 	{
 		HaLineage lineage;
 
 		if (!ha_rejoin_await_leader(r))
 			break;
+		/* A server that starts asks this by itself. */
+		if (r->order->anew && ha_pgdata_control(r->local->programs, r->local->data, &r->control, r->fault) &&
+			!ha_outside_check(r->local->data, &r->control, &r->store.hard, r->fault))
+			return ha_rejoin_clone_or_hold(r);
 		lineage = decide(r);
 		r->again = false;
 		if (lineage == HA_LINEAGE_REWIND)

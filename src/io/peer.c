@@ -32,6 +32,8 @@ ha_peers_open(const HaPeersOptions *options, const HaPeersHandlers *handlers, ch
 	peers->listener = -1;
 	peers->epoll = -1;
 	ha_peers_set_times(peers, options->election_timeout_ms, options->heartbeat_interval_ms);
+	peers->listens_as_member = options->listens_as_member;
+	peers->listen_port = options->listen_port;
 	peers->listens = options->listen_host[0] != '\0';
 	if (peers->listens && !ha_socket_address(options->listen_host, options->listen_port, &peers->listen_address))
 	{
@@ -120,9 +122,13 @@ set_witness(HaPeers *peers, HaId id, HaUuid incarnation)
 void
 ha_peers_set_members(HaPeers *peers, const HaConfig *config)
 {
+	const HaMember *self = ha_config_member(config, peers->self.identity.id);
+
 	if (ha_version_compare(peers->members_version, config->version) == 0)
 		return;
 	peers->members_version = config->version;
+	if (peers->listens_as_member && self != NULL)
+		ha_peer_move_listener(peers, self->peer_host);
 	for (HaId id = 1; id <= HA_ID_MAX; id++)
 	{
 		const HaMember *member = id == peers->self.identity.id ? NULL : ha_config_member(config, id);

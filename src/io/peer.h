@@ -53,6 +53,7 @@ typedef struct HaPeersOptions
 	bool has_own_key;				/* a witness's: other witnesses don't know it, and are not called */
 	char listen_host[HA_HOST_SIZE]; /* numeric; empty: no listener */
 	uint16_t listen_port;			/* 0: any free one (tests) */
+	bool listens_as_member;			/* the host is the member's own in the configuration, and changes with that */
 	uint32_t election_timeout_ms;
 	uint32_t heartbeat_interval_ms;
 } HaPeersOptions;

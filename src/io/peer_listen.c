@@ -125,6 +125,24 @@ ha_peer_accept(HaPeers *peers)
 }
 
 void
+ha_peer_move_listener(HaPeers *peers, const char *host)
+{
+	HaSocketAddress address;
+
+	if (!ha_socket_address(host, peers->listen_port, &address) ||
+		memcmp(&address, &peers->listen_address, sizeof(address)) == 0)
+		return;
+	if (peers->listener >= 0)
+	{
+		watch_listener(peers, EPOLL_CTL_DEL, false);
+		ha_socket_close(peers->listener);
+	}
+	peers->listener = -1;
+	peers->listen_address = address;
+	peers->listen_retry_us = 0;
+}
+
+void
 ha_peer_serve_listener(HaPeers *peers)
 {
 	if (!peers->listens || peers->now_us < peers->listen_retry_us)

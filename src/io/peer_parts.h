@@ -66,9 +66,11 @@ struct HaPeers
 	int epoll;
 	HaUs now_us;
 
-	int listener;		  /* -1 = not yet */
-	bool listens;		  /* wanted */
+	int listener; /* -1 = not yet */
+	bool listens; /* wanted */
+	bool listens_as_member;
 	bool listener_paused; /* no descriptors left */
+	uint16_t listen_port;
 	HaSocketAddress listen_address;
 	HaUs listen_retry_us;
 
@@ -88,6 +90,9 @@ struct HaPeers
 
 /* Takes connections that wait. */
 extern void ha_peer_accept(HaPeers *peers);
+
+/* Listens there from the next turn on, unless it does already. */
+extern void ha_peer_move_listener(HaPeers *peers, const char *host);
 
 /* Opens the listener, or wakes it up, when that is due. */
 extern void ha_peer_serve_listener(HaPeers *peers);

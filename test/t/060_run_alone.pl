@@ -55,7 +55,7 @@ sub refused_until_cloned
 		'and says what to do');
 	like(($cluster->run('pg_haops', 'rejoin', '--data', $data))[2], qr/needs a clone/, 'so does pg_haops rejoin');
 	$cluster->sql($leader, 'INSERT INTO t VALUES (' . ++$rows . ')');
-	$cluster->run_ok('pg_haops', 'rejoin', '--clone', '--data', $data);
+	$cluster->run_ok('pg_haops', 'rejoin', $how == \&single ? '--allow-clone' : '--clone', '--data', $data);
 	$cluster->start($name);
 	$cluster->run_ok('pg_haops', 'status', '--wait', 60, '--data', $data);
 	return;

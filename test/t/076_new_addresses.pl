@@ -3,6 +3,7 @@
 # Rare: left to CI.
 use strict;
 use warnings;
+use IO::Socket::INET;
 use Test::More;
 use HaNet;
 use HaOps;
@@ -75,6 +76,16 @@ $cluster->start($standby);
 $cluster->until_streaming($standby, $leader);
 $cluster->run_ok('pg_haops', 'switchover', '--data', $cluster->data($standby));
 is($cluster->until_writable(20, $standby), $standby, 'it can lead');
+
+# It hears of its new address from the leader, when it runs.
+$cluster->until_streaming($leader, $standby);
+$cluster->stop($leader);
+move($leader, '10.9.4.');
+correct($leader);
+is((address($standby, $leader))[0], 0, 'the other one moves, and only the leader is told');
+$cluster->start($leader);
+$cluster->until_streaming($leader, $standby);
+ok(IO::Socket::INET->new($cluster->place($leader, 'peer')), 'it listens at its new address');
 
 # S95: the leader is stopped first, so the witness learns a newer configuration, with the addresses of before.
 my ($first, $last) = ($standby, $leader);
