@@ -274,8 +274,11 @@ end_of_wal(bool prepared, bool moved)
 	/* A commit record comes after all that the transaction relies on. */
 	if (moved && (current.finishes || (current.wrote && TransactionIdIsValid(GetTopTransactionIdIfAny()))))
 		return XactLastCommitEnd;
-	if (ha_writes_reliance < HA_RELIES_ON_WAL)
-		return ha_writes_reliance == HA_RELIES_ON_COMMITS ? GetFlushRecPtr(NULL) : 0;
+	if (ha_writes_reliance < HA_RELIES_ON_COMMITS)
+		return 0;
+	/* For a synchronous rule the flushed WAL is too little: a commit that was admitted before it is not hardened. */
+	if (ha_writes_reliance == HA_RELIES_ON_COMMITS && !current.synchronous)
+		return GetFlushRecPtr(NULL);
 	lsn = ha_gate_wal_end();
 	if (current.synchronous)
 		XLogFlush(lsn); /* the WAL writer would take up to wal_writer_delay */

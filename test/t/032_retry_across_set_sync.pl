@@ -1,0 +1,40 @@
+# R22: a commit with synchronous_commit = off passes its first check in asynchronous mode, and writes its record in
+# synchronous mode. Its row is visible and not flushed. A retry that finds it waits until a standby has it.
+# Rare: left to CI.
+use strict;
+use warnings;
+use Test::More;
+use HaOps;
+
+my $cluster = HaOps->new(nodes => 2, witnesses => 1, options => 'autovacuum = off');
+my ($first, $locker, $retry) = map { $cluster->session('n1') } 1 .. 3;
+
+# The extension is where our workers do not look for it: a commit of theirs would flush everything.
+my $operator = $cluster->session('n1', dbname => 'template1');
+$operator->do('CREATE EXTENSION pg_haops');
+$cluster->sql('n1', 'CREATE TABLE t (i int PRIMARY KEY)');
+$first->do('SET synchronous_commit = off; CREATE TEMPORARY TABLE own () ON COMMIT DELETE ROWS');
+
+# Emptying that table comes between the first check and the record.
+$locker->do('BEGIN; LOCK ' . $first->do('SELECT pg_my_temp_schema()::regnamespace') . '.own IN ACCESS SHARE MODE');
+$first->begin('BEGIN; INSERT INTO t VALUES (1); TABLE own; COMMIT');
+$first->until_waiting;
+$operator->do('SELECT haops.set_sync(1, 1)');
+$cluster->until_synchronous('n2');
+$cluster->pass_time(1);    # until nothing else flushes WAL
+$cluster->until_true(
+	sub { $cluster->sql('n1', 'SELECT flush_lsn = pg_current_wal_flush_lsn() FROM pg_stat_replication') eq 't' },
+	'the standby has all that is flushed');
+
+my @stopped = split /\n/,
+  $cluster->sql('n1', "SELECT pid FROM pg_stat_activity WHERE backend_type ~ '^wal(writer|sender)'");
+kill 'STOP', @stopped;
+$locker->do('ROLLBACK');
+$cluster->until_true(sub { $cluster->sql('n1', 'SELECT count(*) FROM t') }, 'the row is visible');
+$retry->begin('INSERT INTO t VALUES (1) ON CONFLICT DO NOTHING');
+ok(eval { $retry->until_waiting('^Extension'); 1 }, 'the retry waits for the standby');
+kill 'CONT', @stopped;
+is($_->error, '', 'and is acknowledged with it') for $retry, $first;
+
+undef $cluster;
+done_testing();
