@@ -5,6 +5,7 @@
 
 #include <limits.h>
 
+#include "drive/watermark.h"
 #include "io/files.h"
 
 /* A standby sets its state before it replays anything; a base backup has that of its source (StartupXLOG()). */
@@ -17,28 +18,33 @@ was_primary(const char *data, const HaControl *control)
 		ha_files_path(label, data, "backup_label") && !ha_files_exists(label);
 }
 
-/* A timeline that the history does not name is found when it is compared with the leader's (S34). */
+/*
+ * A timeline that the history does not name is found when it is compared with the leader's (S34). A later entry behind
+ * its own one is made by a standby only. The member may have confirmed commits there while its control file still named
+ * its own timeline; unless the watermark remembers that (S78), nothing else does.
+ */
 static bool
-is_of_another(const HaHard *hard, HaTli tli)
+stood_by(const HaHard *hard, HaTli tli, HaWatermark watermark)
 {
+	const HaHistory *history = &hard->history;
 	bool named = false;
 
-	for (uint32_t i = 0; i < hard->history.count; i++)
+	for (uint32_t i = 0; i < history->count; i++)
 	{
-		if (hard->history.entry[i].tli == tli && hard->history.entry[i].term == hard->led_term)
-			return false;
-		named = named || hard->history.entry[i].tli == tli;
+		if (history->entry[i].tli == tli && history->entry[i].term == hard->led_term)
+			return i + 1 < history->count && watermark.tli <= tli;
+		named = named || history->entry[i].tli == tli;
 	}
 	return named;
 }
 
 bool
-ha_outside_check(const char *data, const HaControl *control, const HaHard *hard, HaFault *fault)
+ha_outside_check(const char *data, const char *state, const HaControl *control, const HaHard *hard, HaFault *fault)
 {
 	HaTli tli = ha_pgdata_control_tli(control);
 
-	return !was_primary(data, control) || !is_of_another(hard, tli) ||
+	return !was_primary(data, control) || !stood_by(hard, tli, ha_watermark_read(state)) ||
 		ha_fault_lasting(fault, NULL,
-						 "its data has run as a primary on timeline %u, where the cluster knows it as a standby",
+						 "its data has run as a primary, on timeline %u, and the cluster knows it as a standby",
 						 (unsigned) tli);
 }

@@ -12,10 +12,11 @@
 #include "io/pgdata.h"
 
 /*
- * False, with a lasting fault, when the stopped server in `data` was last a primary, on another timeline of the
- * member's history than the one that it has begun last. Uses the state and the timelines of `control`. Not to be asked
- * while a rewind or clone is under way (marker.h).
+ * False, with a lasting fault, when the stopped server in `data` was last a primary, and the member a standby. `state`
+ * is its state directory. Uses the state and the timelines of `control`. Not to be asked while a rewind or clone is
+ * under way (marker.h).
  */
-extern bool ha_outside_check(const char *data, const HaControl *control, const HaHard *hard, HaFault *fault);
+extern bool
+ha_outside_check(const char *data, const char *state, const HaControl *control, const HaHard *hard, HaFault *fault);
 
 #endif

@@ -321,7 +321,7 @@ begin(HaRejoin *r)
 			break;
 		/* A server that starts asks this by itself. */
 		if (r->order->anew && ha_pgdata_control(r->local->programs, r->local->data, &r->control, r->fault) &&
-			!ha_outside_check(r->local->data, &r->control, &r->store.hard, r->fault))
+			!ha_outside_check(r->local->data, r->local->state, &r->control, &r->store.hard, r->fault))
 			return ha_rejoin_clone_or_hold(r);
 		lineage = decide(r);
 		r->again = false;

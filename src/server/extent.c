@@ -165,7 +165,8 @@ ha_extent_refuse_own_wal(void)
 	HaFault fault;
 
 	ha_guc_state_path(NULL, directory);
-	if (whole && ha_store_peek(directory, hard) == HA_STORE_OK && !ha_outside_check(DataDir, &control, hard, &fault))
+	if (whole && ha_store_peek(directory, hard) == HA_STORE_OK &&
+		!ha_outside_check(DataDir, directory, &control, hard, &fault))
 		ereport(FATAL,
 				(errmsg("pg_haops: this member needs a clone: %s", fault.text),
 				 errdetail("Single-user mode does that, a start without \"standby.signal\" and the library, or a "

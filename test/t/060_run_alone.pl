@@ -72,6 +72,19 @@ refused_until_cloned('n2', 'n1', \&restored_and_killed, 'an older copy, as a ser
 $cluster->run_ok('pg_haops', 'switchover', '--data', $cluster->data('n1'));
 refused_until_cloned('n1', 'n2', \&killed_server, 'a former leader, as a server that is killed');
 
+# A former leader confirms a commit of the next one before its control file or its watermark name the new timeline.
+$cluster->run_ok('pg_haops', 'switchover', '--data', $cluster->data('n2'));
+$cluster->until_streaming('n2', 'n1');
+$cluster->power_off('n2');
+$cluster->run_ok('rm', '-f', $cluster->state_file('n2', 'watermark'));
+single('n2');
+isnt(($cluster->run('pg_ctl', '-D', $cluster->data('n2'), '-l', $log, 'start'))[0], 0, 'nor on its own old timeline');
+$cluster->run_ok('pg_haops', 'rejoin', '--clone', '--data', $cluster->data('n2'));
+$cluster->start('n2');
+$cluster->run_ok('pg_haops', 'status', '--wait', 60, '--data', $cluster->data('n2'));
+$cluster->run_ok('pg_haops', 'switchover', '--data', $cluster->data('n1'));
+$cluster->until_streaming('n1', 'n2');
+
 # The member that can't start is needed to elect the leader that it is to copy.
 $cluster->run_ok('pg_haops', 'leave', '--member', 'w1', '--data', $cluster->data('n2'));
 $cluster->stop($_) for 'n1', 'n2';
