@@ -250,6 +250,17 @@ lacks_standbys(const HaStatus *leader)
 	return count < config->k_min;
 }
 
+/* Does this member hear the last leader, while a standby has got no WAL from it for a long time? */
+static bool
+is_heard_only(const HaStatus *told)
+{
+	bool starves = false;
+
+	for (uint32_t i = 0; i < told->summary_count; i++)
+		starves = starves || (told->summary[i].blocks & HA_BLOCK_NO_WAL) != 0;
+	return starves && told->leader != told->id && told->leader == told->config.leader;
+}
+
 /* Why nobody takes writes, where that may last, and the way out. */
 static void
 show_stuck_leader(const HaStatusView *view)
@@ -274,6 +285,11 @@ show_stuck_leader(const HaStatusView *view)
 		printf("%s takes no writes: no majority answers it\n"
 			   "  -> start the others; if they are lost for good: pg_haops failover --force\n",
 			   last);
+	else if (!view->has_leader && last != NULL && !ha_set_has(view->heard, config->leader) &&
+			 is_heard_only(&view->told))
+		printf("%s leads, and can't be reached at %s: only its own connections work\n"
+			   "  -> open the way to it; or stop its server, so that another one can be elected\n",
+			   last, ha_config_member(config, config->leader)->peer_host);
 	else if (!view->has_leader && last != NULL && !ha_set_has(view->heard, config->leader))
 		printf("%s led last, and does not answer%s\n"
 			   "  -> start it; if it is lost for good and nobody is elected: pg_haops failover --force\n",

@@ -320,7 +320,8 @@ begin(HaRejoin *r)
 		if (!ha_rejoin_await_leader(r))
 			break;
 		/* A server that starts asks this by itself. */
-		if (r->order->anew && ha_pgdata_control(r->local->programs, r->local->data, &r->control, r->fault) &&
+		if (r->order->anew && !r->marked &&
+			ha_pgdata_control(r->local->programs, r->local->data, &r->control, r->fault) &&
 			!ha_outside_check(r->local->data, r->local->state, &r->control, &r->store.hard, r->fault))
 			return ha_rejoin_clone_or_hold(r);
 		lineage = decide(r);
