@@ -250,15 +250,38 @@ lacks_standbys(const HaStatus *leader)
 	return count < config->k_min;
 }
 
-/* Does this member hear the last leader, while a standby has got no WAL from it for a long time? */
+/* Does this member hear the last leader, while no standby that answers has got WAL from it for a long time? */
 static bool
 is_heard_only(const HaStatus *told)
 {
 	bool starves = false;
 
 	for (uint32_t i = 0; i < told->summary_count; i++)
-		starves = starves || (told->summary[i].blocks & HA_BLOCK_NO_WAL) != 0;
+	{
+		const HaSummary *other = &told->summary[i];
+		const HaMember *member = ha_config_member(&told->config, other->id);
+
+		if (other->id == told->leader || member == NULL || !(member->flags & HA_MEMBER_DATA) ||
+			other->seen_ms > told->election_timeout_ms)
+			continue;
+		if (!(other->blocks & HA_BLOCK_NO_WAL))
+			return false;
+		starves = true;
+	}
 	return starves && told->leader != told->id && told->leader == told->config.leader;
+}
+
+/* S97. Only where commits wait for standbys is it sure that the others have all of them. */
+static void
+show_unreached_leader(const HaConfig *config, const HaMember *leader)
+{
+	printf("%s leads, and can't be reached at %s: only its own connections work\n"
+		   "  -> open the way to it; if it has moved: stop its server, and run pg_haops address there\n",
+		   leader->name, leader->peer_host);
+	if (config->rule.sync && config->rule.k > 0)
+		printf("  -> or stop its server, so that another one can be elected\n");
+	else
+		printf("  it may take writes meanwhile, which no other member has\n");
 }
 
 /* Why nobody takes writes, where that may last, and the way out. */
@@ -287,9 +310,7 @@ show_stuck_leader(const HaStatusView *view)
 			   last);
 	else if (!view->has_leader && last != NULL && !ha_set_has(view->heard, config->leader) &&
 			 is_heard_only(&view->told))
-		printf("%s leads, and can't be reached at %s: only its own connections work\n"
-			   "  -> open the way to it; or stop its server, so that another one can be elected\n",
-			   last, ha_config_member(config, config->leader)->peer_host);
+		show_unreached_leader(config, ha_config_member(config, config->leader));
 	else if (!view->has_leader && last != NULL && !ha_set_has(view->heard, config->leader))
 		printf("%s led last, and does not answer%s\n"
 			   "  -> start it; if it is lost for good and nobody is elected: pg_haops failover --force\n",

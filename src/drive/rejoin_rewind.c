@@ -284,15 +284,15 @@ ha_rejoin_rewind_on(HaRejoin *r)
 }
 
 /*
- * Has this member written the timeline on which its WAL ends? On any other one, crash recovery puts a checkpoint where
- * other members may hold that leader's next records: then no server may start here before the rewind is done.
+ * Has this member written the timeline on which its WAL ends, and followed nobody since? Otherwise crash recovery puts
+ * a checkpoint where others may hold a leader's next records: no server may start here before the rewind (outside.h).
  */
 static bool
 is_own_timeline(const HaRejoin *r)
 {
 	const HaHistoryEntry *entry = ha_history_at(&r->store.hard.history, r->control.min_recovery);
 
-	return entry != NULL && entry->term == r->store.hard.led_term;
+	return entry != NULL && entry == ha_history_last(&r->store.hard.history) && entry->term == r->store.hard.led_term;
 }
 
 static bool
