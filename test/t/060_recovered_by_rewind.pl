@@ -11,12 +11,11 @@ my $cluster = HaOps->new(nodes => 3, witnesses => 2,
 my $hba = $cluster->data('n1') . '/pg_hba.conf';
 
 $cluster->sql('n1', 'CREATE TABLE t (i int)');
+$cluster->pass_time(3);    # the witnesses' vote lockout
 
 # n2 leads without a first checkpoint, and writes what n3 does not get.
 kill 'STOP', $cluster->sql('n2', "SELECT pid FROM pg_stat_activity WHERE backend_type = 'checkpointer'");
-$cluster->stop('n1');
-$cluster->until_writable(20, 'n2');
-$cluster->start('n1');
+$cluster->run_ok('pg_haops', 'switchover', '--to', 'n2', '--data', $cluster->data('n1'));
 $cluster->until_streaming($_, 'n2') for 'n1', 'n3';
 $cluster->stop('n3');
 $cluster->sql('n2', 'INSERT INTO t VALUES (1)');
