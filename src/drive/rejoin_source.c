@@ -45,14 +45,9 @@ keep_deputy(HaRejoin *r)
 		r->deputy = ha_store_reload(&r->store) == HA_STORE_OK ? ha_deputy_begin(r->local, &r->store, r->teller) : 0;
 }
 
-bool
-ha_rejoin_await_leader(HaRejoin *r)
+static bool
+await_until(HaRejoin *r, HaUs until_us)
 {
-	HaUs until_us = ha_clock_now().mono_us + r->order->patience_us;
-
-	/* A server whose data is as it was can be elected: the others may need it. By hand none starts after us. */
-	if (!r->marked && r->order->stays && r->order->patience_us > START_SOON_US)
-		until_us += START_SOON_US - r->order->patience_us;
 	for (;;)
 	{
 		HaUs left_us = until_us - ha_clock_now().mono_us;
@@ -76,6 +71,40 @@ ha_rejoin_await_leader(HaRejoin *r)
 			return ha_fault(r->fault, NULL, "member %u leads, but has not completed its first checkpoint",
 							(unsigned) r->leader.id);
 	}
+}
+
+/*
+ * Within what time the last leader campaigns again, when its server has restarted and is fit to lead: one
+ * election timeout (R10), and a little for the election. Else 0.
+ */
+static HaUs
+last_leader_returns_us(HaRejoin *r)
+{
+	const HaMember *last = ha_config_member(&r->store.hard.config, r->store.hard.config.leader);
+	HaStatus now;
+	HaFault ignored;
+
+	if (last == NULL || last->id == r->store.hard.id || ha_process_interrupted() ||
+		!ha_contact_member(&r->contact, last, &now, ASK_AGAIN_US, &ignored) || now.pg.state != HA_PG_STANDBY ||
+		now.pg.blocks != 0)
+		return 0;
+	return now.election_timeout_ms * HA_US_PER_MS * 5 / 4;
+}
+
+bool
+ha_rejoin_await_leader(HaRejoin *r)
+{
+	HaUs more_us;
+
+	/* A server whose data is as it was can be elected: the others may need it. By hand none starts after us. */
+	if (r->marked || !r->order->stays || r->order->patience_us <= START_SOON_US)
+		return await_until(r, ha_clock_now().mono_us + r->order->patience_us);
+	if (await_until(r, ha_clock_now().mono_us + START_SOON_US))
+		return true;
+
+	/* The deputy can vote now; a server that starts can't for one election timeout. */
+	more_us = last_leader_returns_us(r);
+	return more_us != 0 && await_until(r, ha_clock_now().mono_us + more_us);
 }
 
 bool

@@ -229,7 +229,7 @@ may_clone(void)
 		ha_shmem_status(&status) && ha_members_spared(&status);
 }
 
-/* A standby serves reads while it waits for its next try; a primary must stop at once. */
+/* A standby serves reads until its next try, counted from the failure that started it; a primary must stop at once. */
 static HaUs
 pause_before_rejoin(HaComparison comparison)
 {
@@ -245,7 +245,7 @@ pause_before_rejoin(HaComparison comparison)
 		return 0;
 	(void) !read(fd, text, sizeof(text) - 1);
 	close(fd);
-	return ha_rejoin_pause_us((unsigned) strtoul(text, NULL, 10));
+	return Max(ha_rejoin_pause_us((unsigned) strtoul(text, NULL, 10)) - Max(GetCurrentTimestamp() - PgStartTime, 0), 0);
 }
 
 /* Not with an error in the configuration files: the server would not start again, and the others may need its vote. */
