@@ -370,15 +370,17 @@ stay(HaRejoin *r)
 static void
 remember_failure(const HaLocal *local, const char *why)
 {
-	char path[PATH_MAX];
-	char *before = ha_files_path(path, local->state, HA_LOCAL_REJOIN_FAILED) ? ha_files_read(path, 4096, NULL) : NULL;
-	unsigned failures = before != NULL ? (unsigned) strtoul(before, NULL, 10) + 1 : 1;
+	unsigned failures = ha_rejoin_failures(local->state) + 1;
 	char text[HA_EVENT_TEXT_SIZE];
+	char number[16];
 
-	free(before);
+	snprintf(number, sizeof(number), "%u", failures);
 	snprintf(text, sizeof(text), "%u " HA_MEMBERS_CANT_REJOIN "%.180s; tried again in %d s", failures, why,
 			 (int) (ha_rejoin_pause_us(failures) / (1000 * HA_US_PER_MS)));
-	ha_files_write_line(local->state, HA_LOCAL_REJOIN_FAILED, text);
+	if (ha_files_write_line(local->state, HA_LOCAL_REJOIN_FAILED, text))
+		unsetenv(HA_REJOIN_FAILURES_VARIABLE);
+	else
+		setenv(HA_REJOIN_FAILURES_VARIABLE, number, 1);
 	ha_files_write_line(local->state, HA_LOCAL_REJOINED, strchr(text, ' ') + 1);
 }
 
@@ -415,5 +417,10 @@ ha_rejoin_run(const HaLocal *local, const HaRejoinOrder *order, HaTeller teller,
 	ha_contact_end(&r.contact);
 	if (result == HA_REJOIN_START && fault->text[0] != '\0')
 		remember_failure(local, fault->text);
+	else if (result == HA_REJOIN_START)
+	{
+		ha_files_remove(local->state, HA_LOCAL_REJOIN_FAILED);
+		unsetenv(HA_REJOIN_FAILURES_VARIABLE);
+	}
 	return result;
 }

@@ -43,6 +43,13 @@ extern HaLineage ha_rejoin_compare(const HaHistory *own, const HaControl *contro
 /* How long the next try waits after so many failures in a row. */
 extern HaUs ha_rejoin_pause_us(unsigned failures);
 
+/*
+ * How often in a row it has failed, by HA_LOCAL_REJOIN_FAILED. When a full disk has not taken that file, the number
+ * goes from the program to the server, and back, in the environment.
+ */
+#define HA_REJOIN_FAILURES_VARIABLE "PG_HAOPS_REJOIN_FAILURES"
+extern unsigned ha_rejoin_failures(const char *state);
+
 /* Tells what it does. Whatever the result, a fault says what did not go well, if anything. */
 extern HaRejoinResult ha_rejoin_run(const HaLocal *local, const HaRejoinOrder *order, HaTeller teller, HaFault *fault);
 

@@ -3,12 +3,14 @@
  */
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
 
 #include "drive/deputy.h"
 #include "drive/rejoin_parts.h"
 #include "io/clock.h"
+#include "io/files.h"
 #include "io/process.h"
 
 #define ASK_AGAIN_US (300 * HA_US_PER_MS)
@@ -132,6 +134,20 @@ HaUs
 ha_rejoin_pause_us(unsigned failures)
 {
 	return PAUSE_MIN_US << (failures <= 1 ? 0 : failures <= PAUSE_DOUBLINGS ? failures - 1 : PAUSE_DOUBLINGS);
+}
+
+unsigned
+ha_rejoin_failures(const char *state)
+{
+	char path[PATH_MAX];
+	const char *unwritten = getenv(HA_REJOIN_FAILURES_VARIABLE);
+	char *line = ha_files_path(path, state, HA_LOCAL_REJOIN_FAILED) ? ha_files_read(path, 4096, NULL) : NULL;
+	unsigned failures = line != NULL ? (unsigned) strtoul(line, NULL, 10) : 0;
+
+	if (failures == 0 && line != NULL)
+		failures = 1; /* of a rewind that had begun, and has paused by itself */
+	free(line);
+	return unwritten != NULL ? (unsigned) strtoul(unwritten, NULL, 10) : failures;
 }
 
 bool

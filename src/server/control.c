@@ -10,7 +10,6 @@
 #include <unistd.h>
 
 #include "access/xlogrecovery.h"
-#include "drive/rejoin.h"
 #include "io/clock.h"
 #include "ops/members.h"
 #include "replication/walreceiver.h"
@@ -20,14 +19,14 @@
 #include "server/guc.h"
 #include "server/orders.h"
 #include "server/promotion.h"
+#include "server/retry.h"
 #include "server/standby.h"
 #include "server/stops.h"
 #include "server/timelines.h"
 #include "storage/fd.h"
 #include "storage/spin.h"
 
-#define NEEDS_CLONE_FILE "needs_clone"	   /* written by the program, removed by it and by the next start */
-#define REJOIN_FAILED_FILE "rejoin_failed" /* written by the program: how often in a row, and why */
+#define NEEDS_CLONE_FILE "needs_clone" /* written by the program, removed by it and by the next start */
 
 #define PROMOTE_AGAIN_US (30 * HA_US_PER_MS)
 #define RECEIVER_AGAIN_US (10 * HA_US_PER_MS)
@@ -95,8 +94,6 @@ ha_control_order(const HaNode *node, HaId upstream)
 	{
 		char path[MAXPGPATH];
 
-		ha_guc_state_path(REJOIN_FAILED_FILE, path);
-		unlink(path);
 		ha_guc_state_path(NEEDS_CLONE_FILE, path);
 		unlink(path);
 	}
@@ -229,25 +226,6 @@ may_clone(void)
 		ha_shmem_status(&status) && ha_members_spared(&status);
 }
 
-/* A standby serves reads until its next try, counted from the failure that started it; a primary must stop at once. */
-static HaUs
-pause_before_rejoin(HaComparison comparison)
-{
-	char path[MAXPGPATH];
-	char text[16] = "";
-	int fd;
-
-	if (comparison.lineage == HA_LINEAGE_STREAM || !RecoveryInProgress())
-		return 0;
-	ha_guc_state_path(REJOIN_FAILED_FILE, path);
-	fd = open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
-	if (fd < 0)
-		return 0;
-	(void) !read(fd, text, sizeof(text) - 1);
-	close(fd);
-	return Max(ha_rejoin_pause_us((unsigned) strtoul(text, NULL, 10)) - Max(GetCurrentTimestamp() - PgStartTime, 0), 0);
-}
-
 /* Not with an error in the configuration files: the server would not start again, and the others may need its vote. */
 static void
 stop_to_rejoin(void)
@@ -286,7 +264,8 @@ ha_control_rejoin(HaComparison comparison, HaId leader)
 	ha_shmem->rejoin = comparison;
 	ha_shmem->rejoin_leader = leader;
 	ha_shmem->rejoin_clones = comparison.lineage == HA_LINEAGE_CLONE && may_clone();
-	pause_us = pause_before_rejoin(comparison);
+	/* A standby serves reads while it waits for its next try; a primary must stop at once. */
+	pause_us = comparison.lineage != HA_LINEAGE_STREAM && RecoveryInProgress() ? ha_retry_left_us() : 0;
 	if (pause_us == 0)
 		stop_to_rejoin();
 	else
@@ -359,12 +338,17 @@ stop_receiver(HaUs now_us)
 	return receiver_again_us;
 }
 
-/* The pause after a failure is over; for a clone another member may have come first. */
+/*
+ * The pause after a failure is over; for a clone another member may have come first. Without a leader the try would be
+ * a restart, after which the member campaigns: see restart_to_campaign().
+ */
 static void
-stop_unless_needed(void)
+stop_unless_needed(const HaNode *node)
 {
 	rejoin_us = 0;
-	if (!ha_shmem->rejoin_clones || may_clone())
+	if (rejoin_blocks == HA_BLOCK_REJOIN_FAILED && ha_until_over(node->timeout_until, node->now) && ha_retry_lasts())
+		rejoin_us = node->now.boot_us + SOURCE_US;
+	else if (!ha_shmem->rejoin_clones || may_clone())
 		stop_to_rejoin();
 	else
 		rejoin_blocks = HA_BLOCK_NEEDS_CLONE;
@@ -417,7 +401,11 @@ ha_control_progress(const HaNode *node, HaUs now_us)
 {
 	HaUs next_us = Min(stop_receiver(now_us), choose_source(now_us));
 	bool promoting = node->role == HA_ROLE_PROMOTING;
+	static bool caught_up = false;
 
+	if (node->caught_up && !caught_up)
+		ha_retry_forget(); /* only WAL that has come shows that no rewind or clone is needed */
+	caught_up = node->caught_up;
 	if (wanted.number != 0 && !written)
 	{
 		if (now_us >= conf_again_us)
@@ -430,7 +418,7 @@ ha_control_progress(const HaNode *node, HaUs now_us)
 	if (rejoin_us != 0)
 	{
 		if (now_us >= rejoin_us)
-			stop_unless_needed();
+			stop_unless_needed(node);
 		else
 			next_us = Min(next_us, rejoin_us);
 	}

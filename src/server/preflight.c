@@ -20,6 +20,7 @@
 #include "server/control.h"
 #include "server/extent.h"
 #include "server/guc.h"
+#include "server/retry.h"
 #include "server/preflight.h"
 #include "server/replay.h"
 #include "server/stops.h"
@@ -34,7 +35,6 @@
 #define MARKER_FILE "rewinding"
 #define WISH_FILE "rejoin"
 #define NEEDS_CLONE_FILE "needs_clone"
-#define REJOIN_FAILED_FILE "rejoin_failed"
 #define LOCK_FILE "postmaster.pid"
 #define ARGUMENTS_MAX 256
 #define COMMAND_LINE_MAX (64 * 1024)
@@ -283,8 +283,7 @@ finish_what_was_begun(void)
 		/* Somebody starts it: what earlier runs found is looked at again, and at once. */
 		ha_guc_state_path(NEEDS_CLONE_FILE, path);
 		unlink(path);
-		ha_guc_state_path(REJOIN_FAILED_FILE, path);
-		unlink(path);
+		ha_retry_forget();
 	}
 }
 

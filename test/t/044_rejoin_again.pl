@@ -77,7 +77,8 @@ pass('and in the status of the other member');
 end_clients($new, @clients);
 $cluster->until_streaming($old, $new);
 pass('it comes back by itself when there are connections again');
-ok(!-e $cluster->state_file($old, 'rejoin_failed'), 'and the failures are forgotten');
+ok($cluster->until_true(sub { !-e $cluster->state_file($old, 'rejoin_failed') }, 'the file is gone'),
+	'and the failures are forgotten');
 
 # ---- A verdict of an earlier run ----
 

@@ -1,0 +1,47 @@
+/*
+ * retry.c: see retry.h.
+ */
+#include "server/compat.h"
+
+#include "server/retry.h"
+
+#include <unistd.h>
+
+#include "drive/rejoin.h"
+#include "server/guc.h"
+#include "utils/timestamp.h"
+
+#define LASTING_FAILURES 6
+
+static unsigned
+failures(void)
+{
+	char state[MAXPGPATH];
+
+	ha_guc_state_path(NULL, state);
+	return ha_rejoin_failures(state);
+}
+
+HaUs
+ha_retry_left_us(void)
+{
+	unsigned count = failures();
+	HaUs passed_us = Max(GetCurrentTimestamp() - PgStartTime, 0);
+
+	return count != 0 ? Max(ha_rejoin_pause_us(count) - passed_us, 0) : 0;
+}
+
+bool
+ha_retry_lasts(void)
+{
+	return failures() >= LASTING_FAILURES;
+}
+
+void
+ha_retry_forget(void)
+{
+	char path[MAXPGPATH];
+
+	ha_guc_state_path(HA_LOCAL_REJOIN_FAILED, path);
+	unlink(path);
+}
