@@ -105,9 +105,12 @@ ask_until_led(const HaRequest *request, HaReply *reply)
 static const char *
 role_in_ascii(void)
 {
-	const char *name = GetUserNameFromId(GetSessionUserId(), false);
+	const char *name = quote_identifier(GetUserNameFromId(GetSessionUserId(), false));
+	bool plain = strlen(name) < NAMEDATALEN;
 
-	return pg_is_ascii(name) ? name : psprintf("with OID %u", GetSessionUserId());
+	for (const char *c = name; *c != '\0'; c++)
+		plain = plain && *c >= ' ' && *c <= '~';
+	return plain ? name : psprintf("with OID %u", GetSessionUserId());
 }
 
 static text *
@@ -133,9 +136,7 @@ ask(const HaStatus *status, HaRequest *request)
 				 errhint("Look at haops.cluster and haops.events.")));
 	if (reply.answer != HA_ANSWER_DONE)
 		refuse(status, &reply);
-	ereport(LOG,
-			errmsg("pg_haops: the request of role \"%s\" is carried out",
-				   GetUserNameFromId(GetSessionUserId(), false)));
+	ereport(LOG, errmsg("pg_haops: the request of role %s is carried out", role_in_ascii()));
 	ha_request_text(request, member != NULL ? member->name : "", what, sizeof(what));
 	return cstring_to_text(what);
 }

@@ -58,7 +58,7 @@ $$;
 COMMENT ON FUNCTION haops_internal.settings_take() IS
 'stores the settings of this server; the monitor then asks the other members';
 
-CREATE VIEW haops.settings_drift AS
+CREATE VIEW haops.settings_drift WITH (security_barrier) AS
 	WITH named AS (
 		SELECT s.name, m.member, s.value
 		FROM haops_internal.member_settings m CROSS JOIN LATERAL pg_catalog.jsonb_each_text(m.settings)

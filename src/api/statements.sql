@@ -135,7 +135,7 @@ CREATE FUNCTION haops_internal.statement_kept(query text) RETURNS text
 LANGUAGE sql IMMUTABLE STRICT PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp
 AS $$
-	SELECT CASE WHEN left(query, 4000) ~* ('^(\s|--[^\n]*\n|/\*([^*]|\*+[^*/])*\*+/|\()*'
+	SELECT CASE WHEN left(query, 4000) ~* ('^(\s|--[^\n\r]*[\n\r]|/\*((?!/\*|\*/).)*\*/|\()*'
 			'(select|insert|update|delete|merge|with|values|table)\M')
 		THEN left(query, 4000)
 		ELSE coalesce(substring(query FROM '^\s*([A-Za-z]+(?:\s+[A-Za-z]+)?)'), '') || ' ...' END

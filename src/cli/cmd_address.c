@@ -139,6 +139,21 @@ write_settings(const HaLocal *local, const HaMember *self, HaFault *fault)
 	return ok;
 }
 
+static bool
+note_moves(const HaLocal *local, const HaConfig *config, HaSet moved, HaFault *fault)
+{
+	for (uint32_t i = 0; i < config->member_count; i++)
+	{
+		const HaMember *member = &config->member[i];
+		char what[HA_EVENT_TEXT_SIZE];
+
+		snprintf(what, sizeof(what), "address %s for member \"%s\"", member->peer_host, member->name);
+		if (ha_set_has(moved, member->id) && !ha_local_note_request(local, what, fault))
+			return false;
+	}
+	return true;
+}
+
 /* Of a stopped member. `led`: a leader has them already. */
 static bool
 change_state(HaReach *reach, bool led, HaFault *fault)
@@ -159,7 +174,7 @@ change_state(HaReach *reach, bool led, HaFault *fault)
 	if (error != HA_STORE_OK)
 		return ha_local_store_fault(&local, error, fault);
 	hard = store.hard;
-	ok = change(&hard.config, &moved, fault) &&
+	ok = change(&hard.config, &moved, fault) && (led || note_moves(&local, &hard.config, moved, fault)) &&
 		(led || ha_moved_add(local.state, &hard, moved) ||
 		 ha_fault(fault, NULL, "\"%s\" can't be written to: %s", local.state, strerror(errno))) &&
 		(ha_seal_make(&reach->contact.key, &hard.config) || ha_fault(fault, NULL, "OpenSSL fails")) &&

@@ -15,6 +15,7 @@
 #include "drive/setup.h"
 #include "drive/stamps.h"
 #include "io/files.h"
+#include "io/private.h"
 #include "io/mac.h"
 #include "io/process.h"
 
@@ -279,7 +280,7 @@ make_member(Plan *plan, HaFault *fault)
 	if (!given.initdb)
 		return ha_local_open(&plan->local, &places, fault) && settle_port(plan, fault) && check_data(plan, fault) &&
 			write_all(plan, fault);
-	if (!ha_local_open_new(&plan->local, &places, fault))
+	if (!ha_local_open_new(&plan->local, &places, fault) || !ha_private_claim(plan->local.data, fault))
 		return false;
 	ok = run_initdb(&plan->local, fault) && ha_local_settle(&plan->local, &places, fault) && settle_port(plan, fault) &&
 		check_data(plan, fault) && write_all(plan, fault);

@@ -14,6 +14,7 @@
 #include "drive/waldump.h"
 #include "io/clock.h"
 #include "io/files.h"
+#include "io/private.h"
 #include "io/login.h"
 #include "io/mac.h"
 #include "io/pgconn.h"
@@ -177,6 +178,8 @@ check_tablespace(const HaClone *clone, const HaCloneTablespace *tablespace, Room
 {
 	const char *place = tablespace->location != NULL ? place_of(clone, tablespace->location) : NULL;
 
+	if (place != NULL && !ha_private_may_claim(place, fault))
+		return false;
 	if (place != NULL && !ha_files_is_empty(place))
 		return ha_fault(fault, "put it elsewhere with --tablespace-mapping OLD=NEW",
 						"a tablespace of the leader would come to \"%s\", which is not empty", place);
@@ -410,6 +413,19 @@ run_basebackup(const HaClone *clone, const char *conninfo, const char *const *en
 	return ha_fault(fault, NULL, "the copy failed: pg_basebackup %s", why);
 }
 
+static bool
+claim_places(const HaClone *clone, HaFault *fault)
+{
+	for (int i = 0; i < clone->tablespace_count; i++)
+	{
+		const char *at = clone->tablespace[i].location;
+
+		if (at != NULL && !ha_private_claim(place_of(clone, at), fault))
+			return false;
+	}
+	return (clone->wal == NULL || ha_private_claim(clone->wal, fault)) && ha_private_claim(clone->target, fault);
+}
+
 bool
 ha_clone_run(const HaClone *clone, HaFault *fault)
 {
@@ -417,11 +433,14 @@ ha_clone_run(const HaClone *clone, HaFault *fault)
 	char password[HA_LOGIN_ENVIRONMENT_SIZE];
 	const char *const environment[] = {password, NULL};
 	bool existed = ha_files_exists(clone->target);
-	bool ok = ha_login_environment(clone->key, password) &&
+	bool ok;
+
+	if (!claim_places(clone, fault))
+		return false;
+	ok = ha_login_environment(clone->key, password) &&
 		ha_login_conninfo(clone->key, clone->leader, clone->member, conninfo) &&
 		ha_login_add_receiver(&clone->receiver, conninfo) && run_basebackup(clone, conninfo, environment, fault) &&
 		fetch_backlog(clone, fault);
-
 	ha_mac_wipe(password, sizeof(password));
 	if (!ok && existed)
 		ha_files_empty(clone->target);

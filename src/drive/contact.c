@@ -61,6 +61,7 @@ add_members(HaContact *contact, const HaConfig *config, bool replace)
 		else if (!replace)
 			continue;
 		contact->address[index] = ha_operator_place(member);
+		contact->address[index].member = 0; /* the configuration may be old: whoever is there can tell the way */
 	}
 }
 
@@ -240,6 +241,7 @@ look_once(HaContact *contact, HaStatus *status, HaOperator **op, HaUs until_us, 
 	HaContact all = *contact; /* by its own order, while `contact` is reordered */
 	Answers answers = {.answered = 0};
 	HaUs each_us = left_of(until_us);
+	uint32_t known = all.count;
 	uint32_t next = 0;
 	bool lasting = true; /* nobody who was asked could answer another time */
 	HaFault found = {.text = ""};
@@ -251,7 +253,8 @@ look_once(HaContact *contact, HaStatus *status, HaOperator **op, HaUs until_us, 
 
 		while (next < all.count && asked[next])
 			next++;
-		if (next >= all.count)
+		/* Addresses that were learned just now may be a hostile witness's: they don't stretch the time. */
+		if (next >= all.count || (next >= known && ha_clock_now().mono_us > until_us + HA_CONTACT_ONE_US))
 			break;
 		asked[next] = true;
 		if (!ask_one(&all, &all.address[next], status, op, each_us, &why))
@@ -322,10 +325,7 @@ ha_contact_member(HaContact *contact, const HaMember *member, HaStatus *status, 
 	if (!ask_one(contact, &place, status, &op, limit_us, fault))
 		return false;
 	ha_operator_close(op);
-	if (status->id == member->id)
-		return true;
-	return ha_fault(fault, "two members may have one peer address", "at the address of %s member number %u answers",
-					member->name, (unsigned) status->id);
+	return true;
 }
 
 bool

@@ -2,15 +2,20 @@
  * local.c: see local.h.
  */
 #include <errno.h>
+#include <fcntl.h>
 #include <pwd.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "drive/local.h"
+#include "io/clock.h"
 #include "io/files.h"
+#include "io/operator.h"
+#include "io/private.h"
 
 /* ---- Who runs us ---- */
 
@@ -190,6 +195,8 @@ ha_local_open_new(HaLocal *local, const HaLocalPlaces *places, HaFault *fault)
 	memset(local, 0, sizeof(*local));
 	if (!absolute(places->data, local->data, fault) || !not_root(fault) || !find_programs(local, places, fault))
 		return false;
+	if (!ha_private_may_claim(local->data, fault))
+		return false;
 	if (!ha_files_is_empty(local->data))
 		return ha_fault(fault, "name a directory that is empty or does not exist",
 						errno == ENOTEMPTY ? "\"%s\" is not empty" : "\"%s\" can't be used", local->data);
@@ -244,9 +251,36 @@ bool
 ha_local_make_state(const HaLocal *local, HaFault *fault)
 {
 	char folder[PATH_MAX];
-	bool ok = ha_files_path(folder, local->data, HA_LOCAL_FOLDER) && ha_files_make_directory(folder, 0700) &&
-		ha_files_make_directory(local->state, 0700) && chmod(local->state, 0700) == 0 &&
-		ha_files_sync_directory(folder) && ha_files_sync_directory(local->data);
+	bool ok = ha_files_path(folder, local->data, HA_LOCAL_FOLDER) && ha_files_make_directory(folder, 0700);
 
+	if (ok && !ha_private_claim(local->state, fault))
+		return false;
+	ok = ok && chmod(local->state, 0700) == 0 && ha_files_sync_directory(folder) &&
+		ha_files_sync_directory(local->data);
 	return ok || ha_fault(fault, NULL, "the state directory \"%s\" can't be made: %s", local->state, strerror(errno));
+}
+
+bool
+ha_local_note_request(const HaLocal *local, const char *what, HaFault *fault)
+{
+	char path[PATH_MAX];
+	char asker[HA_ASKER_SIZE];
+	char when[32];
+	time_t now = ha_clock_wall_us() / (1000 * HA_US_PER_MS);
+	int fd = ha_files_path(path, local->state, HA_LOCAL_REQUESTS) ?
+		open(path, O_WRONLY | O_APPEND | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600) :
+		-1;
+	bool ok;
+
+	ha_operator_account(asker);
+	asker[strcspn(asker, "\n")] = '\0';
+	strftime(when, sizeof(when), "%Y-%m-%d %H:%M:%S UTC", gmtime(&now));
+	ok = fd >= 0 &&
+		dprintf(fd, "%.100s, asked for by %s at %s, while this member was stopped\n", what, asker, when) > 0 &&
+		fsync(fd) == 0 && ha_files_sync_directory(local->state);
+	if (!ok)
+		(void) ha_fault(fault, NULL, "\"%s\" can't be written: %s", path, strerror(errno));
+	if (fd >= 0)
+		close(fd);
+	return ok;
 }

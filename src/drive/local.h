@@ -18,6 +18,7 @@
 #define HA_LOCAL_NEEDS_CLONE \
 	"needs_clone"					 /* one line: why; the member does not ask for a rejoin as long as it is there */
 #define HA_LOCAL_REJOINED "rejoined" /* one line: what came of a rejoin; the server tells it as an event */
+#define HA_LOCAL_REQUESTS "requests" /* a line for each change made to the stopped member; told the same way */
 #define HA_LOCAL_REJOIN_FAILED \
 	"rejoin_failed" /* how often in a row it could not be done, and why; the next try waits accordingly */
 
@@ -67,6 +68,9 @@ extern bool ha_local_store_fault(const HaLocal *local, HaStoreError error, HaFau
 
 /* Makes the folder and the state directory in it, 0700, durable. */
 extern bool ha_local_make_state(const HaLocal *local, HaFault *fault);
+
+/* For the audit trail, when a stopped member is changed: its server tells `what`, who and when at its next start. */
+extern bool ha_local_note_request(const HaLocal *local, const char *what, HaFault *fault);
 
 /* A setting that may be unknown as long as the library is not loaded: empty then. */
 extern bool

@@ -12,6 +12,7 @@
 #include "drive/places.h"
 #include "drive/stamps.h"
 #include "io/files.h"
+#include "io/private.h"
 
 #define WAL "pg_wal"
 #define SPACES "pg_tblspc"
@@ -264,6 +265,9 @@ map_tablespace(const char *data, const char *work, HaClone *clone, const HaClone
 	if (!mapping.own && count_versions(mapping.place) > 0)
 		return ha_fault(fault, hint, "a tablespace of the leader would come to \"%s\", which holds another one",
 						mapping.place);
+
+	if (!mapping.own && !ha_private_claim(mapping.place, fault))
+		return false;
 
 	/* A copy that was cut off has left no link to it: pg_basebackup makes those last. */
 	if (!ha_files_remove_tree(new) || (clone->mapping[clone->mapping_count] = strdup(text)) == NULL)

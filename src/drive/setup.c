@@ -37,7 +37,7 @@ restore_conf(const char *directory, const char *name, char *text)
 	char path[PATH_MAX];
 
 	if (text != NULL && ha_files_path(path, directory, name))
-		ha_files_write(path, text, strlen(text), 0600);
+		ha_files_edit(path, text, strlen(text));
 	free(text);
 }
 

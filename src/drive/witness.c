@@ -12,6 +12,7 @@
 #include "drive/alone.h"
 #include "io/clock.h"
 #include "io/files.h"
+#include "io/private.h"
 #include "io/mac.h"
 #include "io/operator.h"
 #include "io/process.h"
@@ -254,9 +255,8 @@ ha_witness_join(const HaWitnessPlan *plan, HaUs limit_us, HaFault *fault)
 
 	if (!ha_name_valid(plan->name))
 		return ha_fault(fault, "1 to 31 letters, digits, - or _", "\"%s\" is no name for a member", plan->name);
-	if (!ha_files_make_directory(plan->state, 0700))
-		return ha_fault(fault, NULL, "can not make the directory \"%s\": %s", plan->state, strerror(errno));
-	if (!choose_incarnation(plan->state, &member->incarnation, fault) || !read_key(plan->key, &key, fault))
+	if (!ha_private_claim(plan->state, fault) || !choose_incarnation(plan->state, &member->incarnation, fault) ||
+		!read_key(plan->key, &key, fault))
 		return false;
 	memcpy(member->name, plan->name, sizeof(member->name));
 	memcpy(member->peer_host, plan->peer_host, sizeof(member->peer_host));

@@ -124,7 +124,7 @@ ha_conffile_set_block(const char *path, const char *lines, HaConfPlace place, Ha
 	if (edited == NULL)
 		return ha_fault(fault, "take the lines of pg_haops out of the file by hand",
 						"the marks of pg_haops in \"%s\" are damaged", path);
-	ok = ha_files_write(path, edited, strlen(edited), 0600);
+	ok = ha_files_edit(path, edited, strlen(edited));
 	free(edited);
 	if (!ok)
 		return ha_fault(fault, NULL, "\"%s\" can't be written: %s", path, strerror(errno));
@@ -187,7 +187,7 @@ ha_conffile_unset(const char *path, const char *const *names, int *count, HaFaul
 		line += length;
 	}
 	if (*count > 0)
-		ok = ha_files_write(path, text, (size_t) (to - text), 0600);
+		ok = ha_files_edit(path, text, (size_t) (to - text));
 	free(text);
 	if (!ok)
 		return ha_fault(fault, NULL, "\"%s\" can't be written: %s", path, strerror(errno));

@@ -201,25 +201,24 @@ drop(int fd, const char *path)
 	errno = error;
 }
 
-bool
-ha_files_write(const char *path, const void *bytes, size_t count, mode_t mode)
+/* `like`: the file whose mode and owner it gets; NULL = none. */
+static bool
+replace(const char *real, const void *bytes, size_t count, mode_t mode, const struct stat *like)
 {
-	char real[PATH_MAX];
 	char temporary[PATH_MAX];
-	struct stat about;
-	bool exists = stat(path, &about) == 0;
 	int fd;
 
-	if (realpath(path, real) == NULL && snprintf(real, sizeof(real), "%s", path) >= (int) sizeof(real))
+	if (snprintf(temporary, sizeof(temporary), "%s.new", real) >= (int) sizeof(temporary))
+	{
+		errno = ENAMETOOLONG;
 		return false;
-	if (snprintf(temporary, sizeof(temporary), "%.*s.new", PATH_MAX - 8, real) >= (int) sizeof(temporary))
-		return false;
+	}
 	unlink(temporary);
 	fd = open(temporary, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, mode);
 	if (fd < 0)
 		return false;
-	if (exists &&
-		(fchmod(fd, about.st_mode & 07777) != 0 || (geteuid() == 0 && fchown(fd, about.st_uid, about.st_gid) != 0)))
+	if (like != NULL &&
+		(fchmod(fd, like->st_mode & 07777) != 0 || (geteuid() == 0 && fchown(fd, like->st_uid, like->st_gid) != 0)))
 	{
 		drop(fd, temporary);
 		return false;
@@ -235,6 +234,22 @@ ha_files_write(const char *path, const void *bytes, size_t count, mode_t mode)
 		return false;
 	}
 	return sync_parent(real);
+}
+
+bool
+ha_files_write(const char *path, const void *bytes, size_t count, mode_t mode)
+{
+	return replace(path, bytes, count, mode, NULL);
+}
+
+bool
+ha_files_edit(const char *path, const void *bytes, size_t count)
+{
+	char real[PATH_MAX];
+	struct stat about;
+	bool exists = realpath(path, real) != NULL && stat(real, &about) == 0;
+
+	return replace(exists ? real : path, bytes, count, 0600, exists ? &about : NULL);
 }
 
 bool

@@ -39,10 +39,13 @@ extern bool ha_files_empty(const char *path);
 extern bool ha_files_sync_directory(const char *path);
 
 /*
- * Writes the whole file: to path.new, durable, then renamed into place, and that durable too. An existing file's mode
- * and owner are kept, otherwise the mode is `mode`. A symbolic link at the path is followed.
+ * Writes the whole file: to path.new, durable, then renamed into place, and that durable too. It replaces whatever has
+ * the name, a symbolic link too.
  */
 extern bool ha_files_write(const char *path, const void *bytes, size_t count, mode_t mode);
+
+/* The same for a file of the DBA's: a symbolic link is followed, and mode and owner are kept; a new one gets 0600. */
+extern bool ha_files_edit(const char *path, const void *bytes, size_t count);
 
 /* directory/name with one line of text, 0600; and gone, if it was there. */
 extern bool ha_files_write_line(const char *directory, const char *name, const char *text);

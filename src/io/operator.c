@@ -172,10 +172,18 @@ connect_to(HaOperator *op, const HaPlace *place, HaFault *fault)
 	return true;
 }
 
+static bool
+is_expected(const HaOperator *op, const HaPlace *place, HaFault *fault)
+{
+	return place->member == 0 || ha_operator_member(op) == place->member ||
+		ha_fault(fault, "two members may have one peer address", "at %s member number %u answers, not number %u",
+				 op->address, (unsigned) ha_operator_member(op), (unsigned) place->member);
+}
+
 HaPlace
 ha_operator_place(const HaMember *member)
 {
-	HaPlace place = {.port = member->peer_port};
+	HaPlace place = {.port = member->peer_port, .member = member->id};
 
 	memcpy(place.host, member->peer_host, sizeof(place.host));
 	if (!(member->flags & HA_MEMBER_DATA))
@@ -199,7 +207,7 @@ ha_operator_open(const HaKey *key, const HaPlace *place, HaUs limit_us, HaFault 
 	if (!ha_uuid_equal(&place->caller, &place->witness))
 		op->self.witness[0] = place->witness;
 	begin_call(op, limit_us);
-	if (connect_to(op, place, fault) && greet(op, fault))
+	if (connect_to(op, place, fault) && greet(op, fault) && is_expected(op, place, fault))
 		return op;
 	ha_operator_close(op);
 	return NULL;
@@ -287,9 +295,8 @@ ha_operator_status(HaOperator *op, HaStatus *status, HaUs limit_us, HaFault *fau
 	return ha_reader_done(&body) || not_understood(op, fault);
 }
 
-/* The account of whoever runs the program, also behind sudo. He could write anything here: he has the key. */
-static void
-name_account(char asker[HA_ASKER_SIZE])
+void
+ha_operator_account(char asker[HA_ASKER_SIZE])
 {
 	const struct passwd *account = getpwuid(geteuid());
 	const char *person = getenv("SUDO_USER");
@@ -308,7 +315,7 @@ ha_operator_request(HaOperator *op, const HaRequest *request, HaReply *reply, Ha
 	size_t length;
 
 	numbered.number = ++op->number;
-	name_account(numbered.asker);
+	ha_operator_account(numbered.asker);
 	ha_put_request(&writer, &numbered);
 	if (!ask(op, &writer, fault))
 		return false;
@@ -333,7 +340,7 @@ ha_operator_key(HaOperator *op, uint8_t step, const HaKey *key, HaUs limit_us, H
 	HaReader body;
 	size_t length;
 
-	name_account(asker);
+	ha_operator_account(asker);
 	ha_put_u8(&writer, step);
 	ha_put_bytes(&writer, key->byte, sizeof(key->byte));
 	ha_put_text(&writer, asker, sizeof(asker));

@@ -19,6 +19,7 @@ typedef struct HaPlace
 {
 	char host[HA_HOST_SIZE]; /* numeric */
 	uint16_t port;
+	HaId member;	/* who must answer: nodes share the key, so a relay could pass one off as another; 0 = any */
 	HaUuid witness; /* a witness's incarnation: it has a key of its own; zero: a member with data */
 	HaUuid caller;	/* of the witness whose own key is used to ask: it may only look; zero: the cluster's key */
 } HaPlace;
@@ -47,5 +48,8 @@ extern bool ha_operator_key(HaOperator *op, uint8_t step, const HaKey *key, HaUs
 
 /* All events that the member holds, oldest first, into record[HA_EVENTS_KEPT]. */
 extern bool ha_operator_events(HaOperator *op, HaEventRecord *record, uint32_t *count, HaUs limit_us, HaFault *fault);
+
+/* The account of whoever runs the program, also behind sudo. He could write anything here: he has the key. */
+extern void ha_operator_account(char asker[HA_ASKER_SIZE]);
 
 #endif

@@ -6,9 +6,12 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+#include "io/files.h"
 
 /* Keeps errno. */
 static void
@@ -100,4 +103,37 @@ ha_private_open(const char *path, int *fd)
 		*fd = -1;
 	}
 	return found;
+}
+
+bool
+ha_private_may_claim(const char *directory, HaFault *fault)
+{
+	char name[PATH_MAX];
+	size_t length = strnlen(directory, sizeof(name) - 1);
+	struct stat link;
+	struct stat about;
+
+	while (length > 1 && directory[length - 1] == '/')
+		length--; /* lstat() would follow the link */
+	snprintf(name, sizeof(name), "%.*s", (int) length, directory);
+	if (lstat(name, &link) != 0)
+		return errno == ENOENT || ha_fault(fault, NULL, "\"%s\" can't be looked at: %s", name, strerror(errno));
+	if ((link.st_uid == geteuid() || link.st_uid == 0) && (stat(name, &about) != 0 || about.st_uid == geteuid()))
+		return true;
+	return ha_fault(fault, "give it to the account that is to run the member, and run pg_haops as that one",
+					"\"%s\" belongs to another account", name);
+}
+
+bool
+ha_private_claim(const char *directory, HaFault *fault)
+{
+	struct stat about;
+
+	if (!ha_files_make_directory(directory, 0700))
+		return ha_fault(fault, NULL, "the directory \"%s\" can't be made: %s", directory, strerror(errno));
+	if (!ha_private_may_claim(directory, fault))
+		return false;
+	if (stat(directory, &about) == 0 && ((about.st_mode & 0022) == 0 || chmod(directory, about.st_mode & 07755) == 0))
+		return true;
+	return ha_fault(fault, NULL, "\"%s\" can't be closed to others: %s", directory, strerror(errno));
 }

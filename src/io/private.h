@@ -7,6 +7,8 @@
 #ifndef HA_IO_PRIVATE_H
 #define HA_IO_PRIVATE_H
 
+#include "io/fault.h"
+
 typedef enum HaPrivate
 {
 	HA_PRIVATE_OK,
@@ -25,5 +27,15 @@ extern HaPrivate ha_private_open(const char *path, int *fd);
 
 /* Opens and checks the directory alone; *name is the file's name in it. *fd is to be closed; -1 unless OK. */
 extern HaPrivate ha_private_open_directory(const char *path, int *fd, const char **name);
+
+/*
+ * For a directory into which data or secrets are to come. Whoever else owns it, or a link at its name, could put links
+ * and files of his own there meanwhile. The directories above it are not looked at.
+ *
+ * may_claim: is it missing, or this user's? claim: makes it when it is missing, checks the same, and takes the right to
+ * write from group and others.
+ */
+extern bool ha_private_may_claim(const char *directory, HaFault *fault);
+extern bool ha_private_claim(const char *directory, HaFault *fault);
 
 #endif

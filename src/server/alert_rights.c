@@ -11,6 +11,7 @@
 #include "catalog/namespace.h"
 #include "catalog/objectaccess.h"
 #include "catalog/pg_inherits.h"
+#include "catalog/pg_language.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_proc.h"
@@ -290,6 +291,40 @@ start_watched(QueryDesc *query, int flags)
 	(saved_start != NULL ? saved_start : standard_ExecutorStart)(query, flags);
 }
 
+static bool
+is_trusted(Oid language)
+{
+	HeapTuple tuple = SearchSysCache1(LANGOID, ObjectIdGetDatum(language));
+	bool trusted = HeapTupleIsValid(tuple) && ((Form_pg_language) GETSTRUCT(tuple))->lanpltrusted;
+
+	if (HeapTupleIsValid(tuple))
+		ReleaseSysCache(tuple);
+	return trusted;
+}
+
+/*
+ * May it reach what the session of a preview has opened, as dblink's functions reach its connections? An extension says
+ * that a function does not by PARALLEL SAFE. One in a trusted language can only call others.
+ */
+static bool
+reaches_session(Oid function)
+{
+	HeapTuple tuple;
+	Form_pg_proc row;
+	const char *schema;
+	bool reaches;
+
+	if (function < FirstNormalObjectId || IsBackgroundWorker || owner == GetAuthenticatedUserId() ||
+		superuser_arg(owner) || !HeapTupleIsValid(tuple = SearchSysCache1(PROCOID, ObjectIdGetDatum(function))))
+		return false;
+	row = (Form_pg_proc) GETSTRUCT(tuple);
+	schema = get_namespace_name(row->pronamespace);
+	reaches = row->proparallel != PROPARALLEL_SAFE && !is_trusted(row->prolang) && schema != NULL &&
+		strcmp(schema, "haops") != 0 && strcmp(schema, "haops_internal") != 0;
+	ReleaseSysCache(tuple);
+	return reaches;
+}
+
 static void
 refuse_calls(ObjectAccessType access, Oid class_id, Oid object, int sub_id, void *arg)
 {
@@ -299,6 +334,10 @@ refuse_calls(ObjectAccessType access, Oid class_id, Oid object, int sub_id, void
 				errmsg("a rule can't call %s in the check of a domain", format_procedure_qualified(object)));
 	if (access == OAT_FUNCTION_EXECUTE && object == F_CURSOR_TO_XML) /* a preview runs in somebody's session */
 		ereport(ERROR, errcode(ERRCODE_INSUFFICIENT_PRIVILEGE), errmsg("a rule can't read cursors"));
+	if (access == OAT_FUNCTION_EXECUTE && reaches_session(object))
+		ereport(ERROR, errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errmsg("only its owner can preview a rule that calls %s, which may reach into the session",
+					   format_procedure_qualified(object)));
 	/* Their numbers follow one another; the functions for locks of the transaction have others. */
 	if (access == OAT_FUNCTION_EXECUTE && object >= F_PG_ADVISORY_LOCK_INT8 && object <= F_PG_ADVISORY_UNLOCK_ALL)
 		ereport(ERROR, errcode(ERRCODE_FEATURE_NOT_SUPPORTED),

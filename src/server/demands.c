@@ -20,6 +20,7 @@
 
 #define LOCKS_FILE "more_locks"
 #define LOCKS_FACTOR 4
+#define LOCKS_FACTOR_MAX 16 /* of the configured value: any role can fill the table of a standby, again and again */
 #define LOCKS_MAX 1000000
 
 static void
@@ -148,6 +149,7 @@ meet_locks(void)
 	count = text != NULL ? strtol(text, NULL, 10) : 0;
 	free(text);
 	(void) unlink(path);
+	count = Min(count, (long) max_locks_per_xact * LOCKS_FACTOR_MAX);
 	if (count > max_locks_per_xact && count <= LOCKS_MAX * LOCKS_FACTOR)
 		hold("max_locks_per_transaction", psprintf("%ld", count), "Recovery had no room for its locks.");
 }

@@ -180,6 +180,7 @@ init_atomics(void)
 		&s->stopped_with_lease,
 		&s->log_head,
 		&s->log_tail,
+		&s->log_written,
 		&s->startup_proc,
 		&s->startup_number,
 		&s->startup_reads,
@@ -383,5 +384,6 @@ ha_shmem_log_drain(void)
 		if (!pg_atomic_compare_exchange_u32(&ha_shmem->log_tail, &tail, tail + 1))
 			continue;
 		ereport(line.severity == HA_SEVERITY_INFO ? LOG : WARNING, (errmsg("pg_haops: %s", line.text)));
+		pg_atomic_fetch_add_u32(&ha_shmem->log_written, 1);
 	}
 }

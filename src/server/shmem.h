@@ -185,6 +185,7 @@ typedef struct HaShmem
 	/* Log lines of the ha worker: it adds at `head`, whoever may block takes at `tail`. */
 	pg_atomic_uint32 log_head;
 	pg_atomic_uint32 log_tail;
+	pg_atomic_uint32 log_written; /* how many of them the log has taken */
 	HaLogLine log_line[HA_LOG_LINES_MAX];
 
 	/* Written by the startup process, when it reads the configuration (orders.c). */

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "server/gate.h"
+#include "server/shmem.h"
 #include "server/watchdog.h"
 
 #define LOOK_US (200 * HA_US_PER_MS)
@@ -59,14 +60,25 @@ wal_stands_still(void)
 
 /*
  * Does nobody read the log any more? Each process that writes to it would hang, and with log_statement that is every
- * one. The log collector reads a pipe, to which the standard error of all processes leads.
+ * one. The log collector reads a pipe, to which the standard error of all processes leads. Any role can keep that pipe
+ * full; so a line of our own is sent after the others, and when it gets through the log is only slow.
  */
 static bool
-log_is_full(void)
+log_stands_still(HaUs now_us, HaUs since_us, HaUs limit_us)
 {
+	static uint32 last = 0;
+	static HaUs tried_us = 0;
 	struct pollfd log = {.fd = STDERR_FILENO, .events = POLLOUT};
+	uint32 written = pg_atomic_read_u32(&ha_shmem->log_written);
+	bool still = poll(&log, 1, 0) == 0 && written == last;
 
-	return poll(&log, 1, 0) == 0;
+	last = written;
+	if (still && since_us > tried_us && now_us - since_us >= limit_us / 4)
+	{
+		ha_shmem_log(HA_SEVERITY_INFO, "the log is written more slowly than its lines come");
+		tried_us = now_us;
+	}
+	return still;
 }
 
 /* True when the sign has been there at every look since limit_us ago. */
@@ -102,7 +114,7 @@ ha_watchdog_trouble(HaUs now_us, uint32_t limit_ms)
 		trouble = "the write-ahead log can't be written";
 	if (lasts(postmaster_stopped(), &stopped_since_us, now_us, limit_us))
 		trouble = "the postmaster is stopped";
-	if (lasts(log_is_full(), &log_since_us, now_us, limit_us))
+	if (lasts(log_stands_still(now_us, log_since_us, limit_us), &log_since_us, now_us, limit_us))
 		trouble = "the log can't be written";
 	return trouble;
 }

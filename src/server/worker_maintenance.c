@@ -18,6 +18,7 @@
 #include "common/controldata_utils.h"
 #include "common/file_perm.h"
 #include "io/clock.h"
+#include "io/files.h"
 #include "postmaster/bgworker.h"
 #include "postmaster/bgwriter.h"
 #include "postmaster/interrupt.h"
@@ -48,6 +49,8 @@
 #include "utils/memutils.h"
 
 #define REJOINED_FILE "rejoined"
+#define REQUESTS_FILE "requests"
+#define TOLD_BYTES_MAX (1 << 20)
 #define REST_MS 1000
 #define RESUME_LIMIT_MS 5000
 #define OPENING_SPARE_MS 2000 /* for a hook that still runs when on_opening is to begin */
@@ -361,25 +364,26 @@ look_at_lag(void)
 							!ha_holders_within_lag(&view, GetXLogInsertRecPtr() + HA_HOLDERS_COMMIT_BYTES));
 }
 
-/* What a rewind before this start has discarded becomes an event: the program left it in a file (S47). */
+/* What the program did before this start, and left in a file, becomes events: one for each line (S47). */
 static void
-tell_what_was_discarded(void)
+tell_lines(const char *name, uint32_t kind, HaSeverity severity)
 {
 	char path[MAXPGPATH];
-	char text[HA_EVENT_TEXT_SIZE];
-	int fd;
-	ssize_t length;
+	char *text;
 
-	ha_guc_state_path(REJOINED_FILE, path);
-	fd = open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
-	if (fd < 0)
+	ha_guc_state_path(name, path);
+	text = ha_files_read(path, TOLD_BYTES_MAX, NULL);
+	if (text == NULL)
 		return;
-	length = read(fd, text, sizeof(text) - 1);
-	close(fd);
-	text[Max(length, 0)] = '\0';
-	text[strcspn(text, "\n")] = '\0';
-	if (text[0] == '\0' || ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING, text))
-		unlink(path);
+	for (char *rest = text; rest != NULL;)
+	{
+		const char *line = strsep(&rest, "\n");
+
+		if (line[0] != '\0' && !ha_shmem_say(kind, severity, line)) /* more than there is room for at once */
+			ereport(LOG, errmsg("pg_haops: %s", line));
+	}
+	free(text);
+	unlink(path);
 }
 
 void
@@ -395,7 +399,8 @@ ha_worker_maintenance_main(Datum arg)
 
 	/* A SIGHUP that came while this process was being started is lost: the handler was not ours yet. */
 	ConfigReloadPending = true;
-	tell_what_was_discarded();
+	tell_lines(REJOINED_FILE, HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING);
+	tell_lines(REQUESTS_FILE, HA_EVENT_KIND_REQUEST, HA_SEVERITY_INFO);
 
 	turn = AllocSetContextCreate(TopMemoryContext, "pg_haops turn", ALLOCSET_SMALL_SIZES);
 	MemoryContextSwitchTo(turn);

@@ -65,6 +65,8 @@ my $leader = $cluster->until_writable(60);
 my ($standby) = $cluster->others($leader);
 $cluster->until_streaming($standby, $leader);
 is($cluster->member('w1')->{state}, 'voting', 'the cluster is there again, with its witness');
+like(($cluster->run('pg_haops', 'status', '--events', '--data', $cluster->data($leader)))[1],
+	qr/ $standby .*address 10\.9\.1\.\d+ for member "$leader", asked for by \w+ at /, 'the trail says who did it');
 
 $cluster->stop($standby);
 move($standby, '10.9.2.');

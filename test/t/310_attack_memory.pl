@@ -15,6 +15,7 @@ sql('CREATE EXTENSION pg_haops; CREATE EXTENSION pg_stat_statements; SELECT pg_s
 # ---- Texts of statements ----
 
 sql($_) for "CREATE ROLE bob PASSWORD 'hunter2'", "/* for bob */ ALTER ROLE bob PASSWORD 'hunter2'",
+	"/* /* */ select */ ALTER USER bob PASSWORD 'hunter2'", "-- \rALTER ROLE bob PASSWORD 'hunter2' /*\nselect */",
 	"DO 'BEGIN PERFORM ''hunter2''; END'", "SET application_name = 'hunter2'",
 	"/* a query */ -- and more\n (SELECT 'hunter2' AS found)", "SELECT '" . 'x' x 10 . "' AS " . 'long' x 10 .
 	' /*' . 'y' x 100_000 . '*/';

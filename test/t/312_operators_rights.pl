@@ -42,6 +42,21 @@ $cluster->sql($leader, q{CREATE FUNCTION pauses() RETURNS text SECURITY DEFINER 
 like($cluster->sql($leader, "SELECT note FROM haops.preview_alert('pauses')"), qr/can't be changed by an alert rule/,
 	"nobody changes the cluster under a worker's name");
 
+my $forger = qq{"postgres from 10.9.9.9; earlier by x"};
+$cluster->sql($leader, "CREATE ROLE $forger IN ROLE haops_operator; SET SESSION AUTHORIZATION $forger;
+	SELECT haops.set_priority('$standby', 71)");
+told($leader, qr/priority 71 .* asked for by role \Q$forger\E from/);
+
+# ---- A preview runs in the session of whoever asks ----
+
+$cluster->sql($leader, q{CREATE EXTENSION dblink; CREATE ROLE eve IN ROLE haops_operator, haops_alerts; SET ROLE eve;
+	INSERT INTO haops.alert_rule (name, enabled, query) VALUES ('borrows', false,
+		$$SELECT public.dblink_exec('own', 'ALTER ROLE eve SUPERUSER') AS done$$)});
+like($cluster->sql($leader, "SELECT dblink_connect('own', 'dbname=postgres host=" . $cluster->dir . ' port='
+			. $cluster->node($leader)->{port} . "'); SELECT note FROM haops.preview_alert('borrows')"),
+	qr/only its owner can preview/, 'a rule does not use its connections');
+is($cluster->sql($leader, "SELECT rolsuper FROM pg_roles WHERE rolname = 'eve'"), 'f', 'and gains nothing');
+
 # ---- Settings ----
 
 $cluster->sql($standby, "ALTER SYSTEM SET $_") for "session_preload_libraries = 'auto_explain'", "work_mem = '12MB'";
@@ -49,6 +64,9 @@ $cluster->sql($standby, 'SELECT pg_reload_conf()');
 my $drift = "SELECT string_agg(name, ' ' ORDER BY name) FROM haops.settings_drift";
 $cluster->until_true(sub { $cluster->sql($leader, $drift) eq 'session_preload_libraries work_mem' }, 'both differ');
 is($cluster->sql($leader, "$alice; $drift"), 'work_mem', 'an operator sees what SHOW would tell him');
+is($cluster->sql($leader, qq{$alice; CREATE FUNCTION pg_temp.peeks(name text) RETURNS bool STABLE COST 0.000001
+		LANGUAGE plpgsql AS 'BEGIN ASSERT name <> ''session_preload_libraries''; RETURN true; END';
+	$drift WHERE pg_temp.peeks(name)}), 'work_mem', 'nor does a condition of his see more');
 is($cluster->sql_or_error($leader, "$alice; SELECT * FROM haops_internal.member_settings"), undef,
 	'and not the table behind it');
 

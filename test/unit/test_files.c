@@ -87,7 +87,8 @@ test_write_through_link(void **state)
 	memcpy(other, path, sizeof(other));
 	assert_int_equal(symlink(other, in("link")), 0);
 	assert_true(ha_files_write(in("real.new"), "left over", 9, 0600));
-	assert_true(ha_files_write(in("link"), "new", 3, 0600));
+	assert_true(ha_files_edit(in("link"), "new", 3));
+	assert_true(ha_files_write(in("link"), "own", 3, 0600)); /* takes the link's place */
 	assert_true(ha_files_exists(path));
 	text = ha_files_read(other, 100, NULL);
 	assert_string_equal(text, "new");
