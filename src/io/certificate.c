@@ -150,7 +150,7 @@ write_pem(const char *path, BIO *pem)
 {
 	char *text = NULL;
 	long length = BIO_get_mem_data(pem, &text);
-	bool ok = length > 0 && ha_files_write(path, text, (size_t) length, 0600);
+	bool ok = length > 0 && ha_files_edit(path, text, (size_t) length);
 
 	if (length > 0)
 		OPENSSL_cleanse(text, (size_t) length);

@@ -62,7 +62,7 @@ test_write(void **state)
 	assert_true(ha_files_write(in("a"), "one", 3, 0600));
 	assert_int_equal(mode_of(path), 0600);
 	assert_int_equal(chmod(path, 0640), 0);
-	assert_true(ha_files_write(path, "second", 6, 0600));
+	assert_true(ha_files_edit(path, "second", 6));
 	assert_int_equal(mode_of(path), 0640);
 	text = ha_files_read(path, 100, &count);
 	assert_int_equal(count, 6);
