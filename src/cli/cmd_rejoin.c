@@ -189,6 +189,9 @@ by_hand(const HaLocal *local, HaRejoinOrder *order)
 		order->anew = true;
 	}
 	result = ha_rejoin_run(local, order, ha_command_teller(), &fault);
+	if (result == HA_REJOIN_START && fault.text[0] == '\0' &&
+		!ha_local_note_request(local, given.clone ? "a clone" : "a rejoin", &fault))
+		ha_fault_prefix(&fault, "it is done, but missing in the audit trail: ");
 	if (result != HA_REJOIN_START || fault.text[0] != '\0' ||
 		!ha_stamps_keep(local->data, local->major, HA_STAMPS_CHECK, &fault))
 		return ha_command_fail(&command, &fault);

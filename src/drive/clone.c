@@ -416,14 +416,12 @@ run_basebackup(const HaClone *clone, const char *conninfo, const char *const *en
 static bool
 claim_places(const HaClone *clone, HaFault *fault)
 {
-	for (int i = 0; i < clone->tablespace_count; i++)
-	{
-		const char *at = clone->tablespace[i].location;
+	bool ok = clone->wal == NULL || ha_private_claim_if_there(clone->wal, fault);
 
-		if (at != NULL && !ha_private_claim(place_of(clone, at), fault))
-			return false;
-	}
-	return (clone->wal == NULL || ha_private_claim(clone->wal, fault)) && ha_private_claim(clone->target, fault);
+	for (int i = 0; ok && i < clone->tablespace_count; i++)
+		ok = clone->tablespace[i].location == NULL ||
+			ha_private_claim_if_there(place_of(clone, clone->tablespace[i].location), fault);
+	return ok && ha_private_claim_if_there(clone->target, fault);
 }
 
 bool

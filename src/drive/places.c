@@ -266,7 +266,7 @@ map_tablespace(const char *data, const char *work, HaClone *clone, const HaClone
 		return ha_fault(fault, hint, "a tablespace of the leader would come to \"%s\", which holds another one",
 						mapping.place);
 
-	if (!mapping.own && !ha_private_claim(mapping.place, fault))
+	if (!mapping.own && !ha_private_claim_if_there(mapping.place, fault))
 		return false;
 
 	/* A copy that was cut off has left no link to it: pg_basebackup makes those last. */

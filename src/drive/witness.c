@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "drive/alone.h"
+#include "drive/local.h"
 #include "io/clock.h"
 #include "io/files.h"
 #include "io/private.h"
@@ -17,6 +18,7 @@
 #include "io/operator.h"
 #include "io/process.h"
 
+#define REQUESTS_BYTES_MAX (1 << 20)
 #define JOINING_FILE "joining"
 #define CLUSTER_KEY_FILE "key" /* of a witness that joined before it had a key of its own */
 #define CALL_US (3 * 1000 * HA_US_PER_MS)
@@ -307,6 +309,19 @@ on_fatal(void *self, const char *text)
 	_exit(1);
 }
 
+/* What was done to it while it was stopped. The others take no events from a witness. */
+static void
+log_requests(const char *state, const Witness *self)
+{
+	char path[PATH_MAX];
+	char *text = ha_files_path(path, state, HA_LOCAL_REQUESTS) ? ha_files_read(path, REQUESTS_BYTES_MAX, NULL) : NULL;
+
+	for (char *rest = text; rest != NULL && rest[0] != '\0';)
+		self->log(HA_SEVERITY_INFO, strsep(&rest, "\n"));
+	free(text);
+	(void) ha_files_remove(state, HA_LOCAL_REQUESTS);
+}
+
 bool
 ha_witness_run(const char *state, const char *listen_host, uint16_t listen_port,
 			   void (*log)(HaSeverity severity, const char *text), HaFault *fault)
@@ -326,6 +341,7 @@ ha_witness_run(const char *state, const char *listen_host, uint16_t listen_port,
 		ha_store_close(&store);
 		return false;
 	}
+	log_requests(state, &self);
 	if (store.repaired)
 		log(HA_SEVERITY_WARNING, "one of the two slots of the state file could not be read; it was written anew");
 	snprintf(options.listen_host, sizeof(options.listen_host), "%s", listen_host);

@@ -3,6 +3,7 @@
  */
 #include "io/private.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -124,6 +125,27 @@ ha_private_may_claim(const char *directory, HaFault *fault)
 					"\"%s\" belongs to another account", name);
 }
 
+/* What another account has put there while it was open to him. */
+static bool
+holds_ours_only(const char *directory, HaFault *fault)
+{
+	DIR *dir = opendir(directory);
+	const struct dirent *entry;
+	struct stat about;
+	bool ok = dir != NULL || ha_fault(fault, NULL, "\"%s\" can't be read: %s", directory, strerror(errno));
+
+	while (ok && (entry = readdir(dir)) != NULL)
+	{
+		if (strcmp(entry->d_name, "..") != 0 && fstatat(dirfd(dir), entry->d_name, &about, AT_SYMLINK_NOFOLLOW) == 0 &&
+			about.st_uid != geteuid() && about.st_uid != 0)
+			ok = ha_fault(fault, "look at them with ls -la, and remove them", "\"%s\" holds files of another account",
+						  directory);
+	}
+	if (dir != NULL)
+		closedir(dir);
+	return ok;
+}
+
 bool
 ha_private_claim(const char *directory, HaFault *fault)
 {
@@ -134,6 +156,12 @@ ha_private_claim(const char *directory, HaFault *fault)
 	if (!ha_private_may_claim(directory, fault))
 		return false;
 	if (stat(directory, &about) == 0 && ((about.st_mode & 0022) == 0 || chmod(directory, about.st_mode & 07755) == 0))
-		return true;
+		return holds_ours_only(directory, fault);
 	return ha_fault(fault, NULL, "\"%s\" can't be closed to others: %s", directory, strerror(errno));
+}
+
+bool
+ha_private_claim_if_there(const char *directory, HaFault *fault)
+{
+	return !ha_files_exists(directory) || ha_private_claim(directory, fault);
 }

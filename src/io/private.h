@@ -32,10 +32,12 @@ extern HaPrivate ha_private_open_directory(const char *path, int *fd, const char
  * For a directory into which data or secrets are to come. Whoever else owns it, or a link at its name, could put links
  * and files of his own there meanwhile. The directories above it are not looked at.
  *
- * may_claim: is it missing, or this user's? claim: makes it when it is missing, checks the same, and takes the right to
- * write from group and others.
+ * may_claim: is it missing, or this user's? claim: makes it when it is missing, checks the same, takes the right to
+ * write from group and others, and refuses what they have left in it. claim_if_there: leaves a missing one to
+ * pg_basebackup, which knows whether the group may read it.
  */
 extern bool ha_private_may_claim(const char *directory, HaFault *fault);
 extern bool ha_private_claim(const char *directory, HaFault *fault);
+extern bool ha_private_claim_if_there(const char *directory, HaFault *fault);
 
 #endif

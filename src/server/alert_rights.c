@@ -22,6 +22,7 @@
 #include "nodes/nodeFuncs.h"
 #include "optimizer/optimizer.h"
 #include "optimizer/planner.h"
+#include HA_TABLE_HOOK_HEADER
 #include "parser/parser.h"
 #include "server/ranges.h"
 #include "utils/acl.h"
@@ -97,6 +98,7 @@ static object_access_hook_type saved_object_access = NULL;
 static needs_fmgr_hook_type saved_needs_fmgr = NULL;
 static fmgr_hook_type saved_fmgr = NULL;
 static ExecutorStart_hook_type saved_start = NULL;
+static ha_table_hook_type saved_table = NULL;
 static bool analyzing = false; /* the query is neither planned nor started yet */
 static int depth = 0;		   /* a rule may call haops.preview_alert() */
 static Oid owner;			   /* of the outermost rule */
@@ -284,6 +286,26 @@ plan_watched(HA_PLANNER_ARGS)
 	return saved_planner != NULL ? ha_planner_pass(saved_planner) : ha_planner_pass(standard_planner);
 }
 
+/*
+ * The expressions of an index were immutable when it was made. But the table's owner can change a function's default
+ * argument later, and the planner evaluates what is stable for its estimates. It does not get to see such an index.
+ */
+static void
+hide_mutable_indexes(HA_TABLE_HOOK_ARGS)
+{
+	ListCell *cell;
+
+	foreach (cell, rel->indexlist)
+	{
+		IndexOptInfo *index = lfirst(cell);
+
+		if (contain_mutable_functions((Node *) index->indpred) || contain_mutable_functions((Node *) index->indexprs))
+			rel->indexlist = foreach_delete_current(rel->indexlist, cell);
+	}
+	if (saved_table != NULL)
+		ha_table_hook_pass(saved_table);
+}
+
 static void
 start_watched(QueryDesc *query, int flags)
 {
@@ -358,6 +380,8 @@ ha_rights_begin(Oid rule_owner)
 	ExecutorStart_hook = start_watched;
 	saved_planner = planner_hook;
 	planner_hook = plan_watched;
+	saved_table = ha_table_hook;
+	ha_table_hook = hide_mutable_indexes;
 	saved_object_access = object_access_hook;
 	object_access_hook = refuse_calls;
 	saved_needs_fmgr = needs_fmgr_hook;
@@ -374,6 +398,7 @@ ha_rights_end(void)
 		return;
 	ExecutorStart_hook = saved_start;
 	planner_hook = saved_planner;
+	ha_table_hook = saved_table;
 	object_access_hook = saved_object_access;
 	needs_fmgr_hook = saved_needs_fmgr;
 	fmgr_hook = saved_fmgr;

@@ -372,7 +372,7 @@ tell_lines(const char *name, uint32_t kind, HaSeverity severity)
 	char *text;
 
 	ha_guc_state_path(name, path);
-	text = ha_files_read(path, TOLD_BYTES_MAX, NULL);
+	text = ha_files_is_apart(path) ? NULL : ha_files_read(path, TOLD_BYTES_MAX, NULL); /* no link to a secret */
 	if (text == NULL)
 		return;
 	for (char *rest = text; rest != NULL;)

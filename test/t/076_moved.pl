@@ -36,7 +36,8 @@ $cluster->start_witness('w1');
 my $leader = $cluster->until_writable;
 is($cluster->sql($leader, 'SELECT i FROM kept'), 1, 'the cluster takes writes');
 is(($cluster->run('pg_haops', 'status', '--wait', 30, '--data', $cluster->data($leader)))[0], 0, 'and all are back');
-like($cluster->log_of('n2'), qr/a new place for its directory, asked for by \w+ at /, 'the trail says who did it');
+like($cluster->log_of($_), qr/a new place for its directory, asked for by \w+ at /, "$_ says who did it")
+  for 'n2', 'w1';
 
 undef $cluster;
 done_testing();

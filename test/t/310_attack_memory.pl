@@ -16,6 +16,7 @@ sql('CREATE EXTENSION pg_haops; CREATE EXTENSION pg_stat_statements; SELECT pg_s
 
 sql($_) for "CREATE ROLE bob PASSWORD 'hunter2'", "/* for bob */ ALTER ROLE bob PASSWORD 'hunter2'",
 	"/* /* */ select */ ALTER USER bob PASSWORD 'hunter2'", "-- \rALTER ROLE bob PASSWORD 'hunter2' /*\nselect */",
+	"SELECT 'hunter2' AS c INTO TEMP z", 'CREATE TABLE kept (i int)', 'INSERT INTO kept VALUES (1)',
 	"DO 'BEGIN PERFORM ''hunter2''; END'", "SET application_name = 'hunter2'",
 	"/* a query */ -- and more\n (SELECT 'hunter2' AS found)", "SELECT '" . 'x' x 10 . "' AS " . 'long' x 10 .
 	' /*' . 'y' x 100_000 . '*/';
@@ -25,7 +26,7 @@ is(sql("SELECT count(*) FROM pg_stat_statements WHERE query LIKE '%hunter2%'") >
 is(sql("SELECT count(*) FROM haops_internal.statement_text WHERE query LIKE '%hunter2%'"), '0', 'none is kept');
 is(sql("SELECT count(*) FROM haops_internal.statement_text WHERE query = 'CREATE ROLE ...'"), '1',
 	'what it was can be read');
-is(sql("SELECT count(*) FROM haops_internal.statement_text WHERE query LIKE '%AS found)'"), '1',
+is(sql("SELECT count(*) FROM haops_internal.statement_text WHERE query ~ 'AS found|INTO kept VAL'"), '2',
 	'queries are kept, without their constants');
 is(sql('SELECT max(length(query)) <= 4000 FROM haops_internal.statement_text'), 't', 'none is longer than 4000');
 

@@ -14,6 +14,7 @@
 #include <cmocka.h>
 
 #include "io/files.h"
+#include "io/private.h"
 #include "test/unit/support/folder.h"
 
 static Folder folder;
@@ -153,6 +154,23 @@ test_copy(void **state)
 	assert_false(ha_files_copy(in("missing"), other));
 }
 
+/* Only root can make a file of another account, so others see half of it. */
+static void
+test_claim(void **state)
+{
+	HaFault fault;
+
+	(void) state;
+	assert_int_equal(chmod(folder.path, 0777), 0);
+	assert_int_equal(symlink("key", in("planted")), 0);
+	assert_true(ha_private_claim(folder.path, &fault));
+	assert_int_equal(mode_of(folder.path), 0755);
+	if (lchown(path, 65534, (gid_t) -1) != 0 || geteuid() != 0)
+		return;
+	assert_false(ha_private_claim(folder.path, &fault));
+	assert_non_null(strstr(fault.text, "holds files of another account"));
+}
+
 int
 main(void)
 {
@@ -161,6 +179,7 @@ main(void)
 		cmocka_unit_test_setup_teardown(test_write_through_link, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_directories, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_remove_links, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(test_claim, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_copy, set_up, tear_down),
 	};
 
