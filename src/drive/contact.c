@@ -61,7 +61,7 @@ add_members(HaContact *contact, const HaConfig *config, bool replace)
 		else if (!replace)
 			continue;
 		contact->address[index] = ha_operator_place(member);
-		contact->address[index].member = 0; /* the configuration may be old: whoever is there can tell the way */
+		contact->address[index].member = (HaUuid){{0}}; /* this may be old: whoever is there can tell the way */
 	}
 }
 

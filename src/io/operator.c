@@ -175,15 +175,16 @@ connect_to(HaOperator *op, const HaPlace *place, HaFault *fault)
 static bool
 is_expected(const HaOperator *op, const HaPlace *place, HaFault *fault)
 {
-	return place->member == 0 || ha_operator_member(op) == place->member ||
-		ha_fault(fault, "two members may have one peer address", "at %s member number %u answers, not number %u",
-				 op->address, (unsigned) ha_operator_member(op), (unsigned) place->member);
+	return ha_uuid_equal(&place->member, &(HaUuid){{0}}) ||
+		ha_uuid_equal(&place->member, &op->session.other.incarnation) ||
+		ha_fault(fault, "two members may have one peer address, or one that was removed still runs",
+				 "at %s another member answers, with number %u", op->address, (unsigned) ha_operator_member(op));
 }
 
 HaPlace
 ha_operator_place(const HaMember *member)
 {
-	HaPlace place = {.port = member->peer_port, .member = member->id};
+	HaPlace place = {.port = member->peer_port, .member = member->incarnation};
 
 	memcpy(place.host, member->peer_host, sizeof(place.host));
 	if (!(member->flags & HA_MEMBER_DATA))

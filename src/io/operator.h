@@ -19,7 +19,7 @@ typedef struct HaPlace
 {
 	char host[HA_HOST_SIZE]; /* numeric */
 	uint16_t port;
-	HaId member;	/* who must answer: nodes share the key, so a relay could pass one off as another; 0 = any */
+	HaUuid member;	/* the incarnation that must answer, for a relay could pass one node off as another; zero: any */
 	HaUuid witness; /* a witness's incarnation: it has a key of its own; zero: a member with data */
 	HaUuid caller;	/* of the witness whose own key is used to ask: it may only look; zero: the cluster's key */
 } HaPlace;
