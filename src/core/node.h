@@ -62,7 +62,7 @@ typedef struct HaPg
 	bool checkpointed;	   /* primary: a checkpoint on the present timeline is complete */
 	HaSet copies;		   /* primary: members that a clone or a rewind makes a copy of it */
 	bool held_shut;		   /* the operator's command is to end before this member accepts writes */
-	bool unreached;		   /* no other member can open a connection to this one */
+	bool unreached;		   /* no other member can open a connection to this one, or its log hangs */
 } HaPg;
 
 /* What a deputy knows, which answers for a member while that is rewound or cloned (R38). */

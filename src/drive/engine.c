@@ -127,7 +127,7 @@ ha_engine_facts(HaEngine *engine, const HaPg *pg)
 
 	if (ha_peers_reached_by(engine->peers) != 0 || ha_peers_reaches(engine->peers) == 0)
 		engine->reached_us = now_us;
-	facts.unreached = now_us - engine->reached_us >= UNREACHED_US;
+	facts.unreached |= now_us - engine->reached_us >= UNREACHED_US;
 	ha_effects_step(engine, &event);
 }
 

@@ -348,10 +348,26 @@ stop_unless_needed(const HaNode *node)
 	rejoin_us = 0;
 	if (rejoin_blocks == HA_BLOCK_REJOIN_FAILED && ha_until_over(node->timeout_until, node->now) && ha_retry_lasts())
 		rejoin_us = node->now.boot_us + SOURCE_US;
+	else if (rejoin_blocks != 0 && node->role != HA_ROLE_REJOINING)
+		rejoin_blocks = 0; /* clone_when_allowed() has asked, and looks again: the WAL may have come meanwhile */
 	else if (!ha_shmem->rejoin_clones || may_clone())
 		stop_to_rejoin();
 	else
 		rejoin_blocks = HA_BLOCK_NEEDS_CLONE;
+}
+
+/* Only WAL that has come shows that no rewind or clone is needed. */
+static void
+end_retries(const HaNode *node)
+{
+	static bool ended = false;
+
+	if (ended || !node->caught_up || node->role == HA_ROLE_REJOINING || (node->pg.blocks & HA_BLOCK_DATA_OLDER) != 0)
+		return;
+	ended = true;
+	ha_retry_forget();
+	if (rejoin_blocks == HA_BLOCK_REJOIN_FAILED)
+		rejoin_us = node->now.boot_us;
 }
 
 /* What ends with a clone only: WAL that can't be rewound, or that the leader no longer has (S44, S49). */
@@ -401,11 +417,8 @@ ha_control_progress(const HaNode *node, HaUs now_us)
 {
 	HaUs next_us = Min(stop_receiver(now_us), choose_source(now_us));
 	bool promoting = node->role == HA_ROLE_PROMOTING;
-	static bool caught_up = false;
 
-	if (node->caught_up && !caught_up)
-		ha_retry_forget(); /* only WAL that has come shows that no rewind or clone is needed */
-	caught_up = node->caught_up;
+	end_retries(node);
 	if (wanted.number != 0 && !written)
 	{
 		if (now_us >= conf_again_us)

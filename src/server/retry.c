@@ -44,4 +44,5 @@ ha_retry_forget(void)
 
 	ha_guc_state_path(HA_LOCAL_REJOIN_FAILED, path);
 	unlink(path);
+	unsetenv(HA_REJOIN_FAILURES_VARIABLE);
 }

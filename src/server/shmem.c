@@ -384,6 +384,7 @@ ha_shmem_log_drain(void)
 		if (!pg_atomic_compare_exchange_u32(&ha_shmem->log_tail, &tail, tail + 1))
 			continue;
 		ereport(line.severity == HA_SEVERITY_INFO ? LOG : WARNING, (errmsg("pg_haops: %s", line.text)));
-		pg_atomic_fetch_add_u32(&ha_shmem->log_written, 1);
+		if (message_level_is_interesting(line.severity == HA_SEVERITY_INFO ? LOG : WARNING))
+			pg_atomic_fetch_add_u32(&ha_shmem->log_written, 1);
 	}
 }

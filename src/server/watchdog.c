@@ -5,6 +5,7 @@
 
 #include <fcntl.h>
 #include <poll.h>
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include "server/gate.h"
@@ -12,6 +13,7 @@
 #include "server/watchdog.h"
 
 #define LOOK_US (200 * HA_US_PER_MS)
+#define STANDBY_LOG_US (2000 * HA_US_PER_MS)
 #define PAUSE_US (2000 * HA_US_PER_MS)
 
 /* The kernel's letter for what a process does; 0 when it can't be told. /proc is no disk. */
@@ -58,21 +60,37 @@ wal_stands_still(void)
 	return still;
 }
 
+/* How much waits in the pipe or socket to which standard error leads. */
+static int
+log_waiting_bytes(void)
+{
+	int bytes = 0;
+
+	if (ioctl(STDERR_FILENO, TIOCOUTQ, &bytes) != 0)
+		(void) ioctl(STDERR_FILENO, FIONREAD, &bytes);
+	return bytes;
+}
+
 /*
  * Does nobody read the log any more? Each process that writes to it would hang, and with log_statement that is every
  * one. The log collector reads a pipe, to which the standard error of all processes leads. Any role can keep that pipe
- * full; so a line of our own is sent after the others, and when it gets through the log is only slow.
+ * full; so a line of our own is sent after the others. The log is only slow when that gets in, and no more is waiting
+ * than before: a pipe that is called full may have room for a short line.
  */
 static bool
 log_stands_still(HaUs now_us, HaUs since_us, HaUs limit_us)
 {
-	static uint32 last = 0;
+	static uint32 last_written = 0;
+	static int last_bytes = 0;
 	static HaUs tried_us = 0;
 	struct pollfd log = {.fd = STDERR_FILENO, .events = POLLOUT};
 	uint32 written = pg_atomic_read_u32(&ha_shmem->log_written);
-	bool still = poll(&log, 1, 0) == 0 && written == last;
+	bool full = poll(&log, 1, 0) == 0;
+	int bytes = full ? log_waiting_bytes() : 0;
+	bool still = full && bytes >= last_bytes && (written == last_written || bytes > last_bytes);
 
-	last = written;
+	last_written = written;
+	last_bytes = bytes;
 	if (still && since_us > tried_us && now_us - since_us >= limit_us / 4)
 	{
 		ha_shmem_log(HA_SEVERITY_INFO, "the log is written more slowly than its lines come");
@@ -117,4 +135,18 @@ ha_watchdog_trouble(HaUs now_us, uint32_t limit_ms)
 	if (lasts(log_stands_still(now_us, log_since_us, limit_us), &log_since_us, now_us, limit_us))
 		trouble = "the log can't be written";
 	return trouble;
+}
+
+bool
+ha_watchdog_log_hangs(HaUs now_us)
+{
+	static HaUs looked_us = 0;
+	static HaUs since_us = 0;
+	static bool hangs = false;
+
+	if (now_us - looked_us < LOOK_US)
+		return hangs;
+	looked_us = now_us;
+	hangs = lasts(log_stands_still(now_us, since_us, STANDBY_LOG_US), &since_us, now_us, STANDBY_LOG_US);
+	return hangs;
 }

@@ -23,8 +23,9 @@ sub hang_log
 	my ($name) = @_;
 	my ($pid) = logger($name);
 
+	# Each line leaves most of a page of the pipe empty, so that short ones still get in.
 	kill 'STOP', $pid;
-	return ($pid, map { $cluster->client($name, 'SELECT 1 /* ' . ('x' x 60000) . ' */') } 1 .. 4);
+	return ($pid, map { $cluster->client($name, 'SELECT 1 /* ' . ('x' x 4060) . ' */') } 1 .. 12);
 }
 
 my $old = $cluster->until_writable;
@@ -38,7 +39,7 @@ pass('and follows when its log can be written');
 
 my ($healthy) = grep { $_ ne $old } $cluster->others($new);
 ($pid) = hang_log($old);
-$cluster->pass_time(1);
+$cluster->pass_time(3);
 kill 'KILL', $cluster->pids($new);
 is($cluster->until_writable(40, $healthy), $healthy, 'a standby whose log hangs does not prevent a failover');
 kill 'CONT', $pid;
