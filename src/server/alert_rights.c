@@ -99,9 +99,10 @@ static needs_fmgr_hook_type saved_needs_fmgr = NULL;
 static fmgr_hook_type saved_fmgr = NULL;
 static ExecutorStart_hook_type saved_start = NULL;
 static ha_table_hook_type saved_table = NULL;
-static bool analyzing = false; /* the query is neither planned nor started yet */
-static int depth = 0;		   /* a rule may call haops.preview_alert() */
-static Oid owner;			   /* of the outermost rule */
+static bool analyzing = false;	 /* the query is neither planned nor started yet */
+static bool of_stranger = false; /* a query is being planned that reads a table of a third role */
+static int depth = 0;			 /* a rule may call haops.preview_alert() */
+static Oid owner;				 /* of the outermost rule */
 
 static bool
 is_of_stranger(Oid function)
@@ -179,6 +180,7 @@ strange_code_of(Oid relation)
 	kind = ((Form_pg_class) GETSTRUCT(tuple))->relkind;
 	stranger = ((Form_pg_class) GETSTRUCT(tuple))->relowner != owner &&
 		!superuser_arg(((Form_pg_class) GETSTRUCT(tuple))->relowner);
+	of_stranger = of_stranger || stranger;
 	if (stranger && kind == RELKIND_VIEW)
 		code = "view";
 	else if (stranger && kind == RELKIND_FOREIGN_TABLE)
@@ -275,15 +277,24 @@ refuse_strange_code(Node *node, void *context)
 	return expression_tree_walker(node, refuse_strange_code, context);
 }
 
-/* The query comes with all views in it, and before anything of it is evaluated. */
+/*
+ * The query comes with all views in it, and before anything of it is evaluated. The planner folds the expressions of a
+ * table's indexes, constraints and partition key, and has more than one way to reach the check of a domain by them. So
+ * nothing volatile is run until it has ended.
+ */
 static PlannedStmt *
 plan_watched(HA_PLANNER_ARGS)
 {
+	bool outer = of_stranger;
+	PlannedStmt *plan;
+
 	(void) refuse_strange_code((Node *) query, NULL);
 	ha_ranges_look_up_again();
 	analyzing = false;
 	options &= ~CURSOR_OPT_PARALLEL_OK; /* nobody watches over a parallel worker */
-	return saved_planner != NULL ? ha_planner_pass(saved_planner) : ha_planner_pass(standard_planner);
+	plan = saved_planner != NULL ? ha_planner_pass(saved_planner) : ha_planner_pass(standard_planner);
+	of_stranger = outer;
+	return plan;
 }
 
 /*
@@ -354,6 +365,11 @@ refuse_calls(ObjectAccessType access, Oid class_id, Oid object, int sub_id, void
 	if (access == OAT_FUNCTION_EXECUTE && analyzing && func_volatile(object) != PROVOLATILE_IMMUTABLE)
 		ereport(ERROR, errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				errmsg("a rule can't call %s in the check of a domain", format_procedure_qualified(object)));
+	if (access == OAT_FUNCTION_EXECUTE && of_stranger && func_volatile(object) == PROVOLATILE_VOLATILE)
+		ereport(ERROR, errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errmsg("a rule can't call %s while a table of another role is planned",
+					   format_procedure_qualified(object)),
+				errhint("If the rule itself needs it, put the call into a subquery: (SELECT ...)."));
 	if (access == OAT_FUNCTION_EXECUTE && object == F_CURSOR_TO_XML) /* a preview runs in somebody's session */
 		ereport(ERROR, errcode(ERRCODE_INSUFFICIENT_PRIVILEGE), errmsg("a rule can't read cursors"));
 	if (access == OAT_FUNCTION_EXECUTE && reaches_session(object))
@@ -396,6 +412,7 @@ ha_rights_end(void)
 	analyzing = false;
 	if (--depth > 0)
 		return;
+	of_stranger = false;
 	ExecutorStart_hook = saved_start;
 	planner_hook = saved_planner;
 	ha_table_hook = saved_table;

@@ -26,5 +26,17 @@ ok(!defined $cluster->sql_or_error($leader, "SELECT id FROM eve.jobs WHERE state
 	"PostgreSQL runs his query for whoever reads the table");
 is($cluster->sql($leader, "SELECT note FROM haops.preview_alert('jobs')"), 'it finds nothing', 'a rule does not');
 
+# Folding a constant reaches the check, too, before the planner shows the index to anybody.
+my $folded = q{cardinality('{"{x}"}'::eve.texts[]::eve.ds[])};
+$cluster->sql($leader, "SET ROLE eve; CREATE DOMAIN eve.ds AS eve.d[]; CREATE DOMAIN eve.texts AS text[]");
+for my $table ("(id int, state text); CREATE INDEX ON eve.jobs (id) WHERE id <> $folded",
+	"(id int, state text) PARTITION BY LIST ((id + $folded)); CREATE TABLE eve.rest PARTITION OF eve.jobs DEFAULT")
+{
+	$cluster->sql($leader,
+		"SET ROLE eve; DROP TABLE eve.jobs; CREATE TABLE eve.jobs $table; GRANT SELECT ON eve.jobs TO haops_alerts");
+	like($cluster->sql($leader, "SELECT note FROM haops.preview_alert('jobs')"), qr/can't call \S*query_to_xml/,
+		'his query is not run');
+}
+
 undef $cluster;
 done_testing();
