@@ -177,37 +177,6 @@ await_login(const Change *change, bool in, HaFault *fault)
 	return true;
 }
 
-/*
- * Until no server's catalog lets the role of `closed` in; it is asked by `key`. The next change takes that role again,
- * and a standby that is behind in replay would then take the password that it had two keys ago. `all`: a server that
- * can't be asked is waited for, too.
- */
-static bool
-await_closed(const Change *change, const HaKey *key, const HaKey *closed, bool all, HaFault *fault)
-{
-	const HaConfig *config = &change->leader.config;
-	HaUs until_us = ha_clock_now().mono_us + LOGIN_US;
-	HaFault ignored;
-	char query[128];
-	char text[16];
-
-	snprintf(query, sizeof(query), "SELECT count(*) FROM pg_roles WHERE rolname = '%s' AND rolcanlogin",
-			 ha_login_role(closed));
-	for (uint32_t i = 0; i < config->member_count; i++)
-	{
-		const HaMember *member = &config->member[i];
-
-		while ((member->flags & HA_MEMBER_DATA) && (ask_as(key, member, query, text, &ignored) ? text[0] != '0' : all))
-		{
-			if (ha_clock_now().mono_us >= until_us || !ha_process_pause(AGAIN_US))
-				return ha_fault(fault,
-								"a standby must replay, and pg_authid be unlocked; run pg_haops rotate-key again",
-								"%s has not closed the role %s yet", member->name, ha_login_role(closed));
-		}
-	}
-	return true;
-}
-
 /* Until nobody is logged in by the old role on this server, `limit_us` at the most. */
 static bool
 await_end(const Change *change, const HaMember *member, HaUs limit_us, HaFault *fault)
@@ -243,8 +212,7 @@ forget(const Change *change, HaFault *fault)
 	const HaConfig *config = &change->leader.config;
 
 	(void) await_end(change, ha_config_member(config, change->leader.id), LOGIN_US / 3, fault);
-	if (!step_all(change, HA_KEY_FORGET, fault) || !await_login(change, false, fault) ||
-		!await_closed(change, &change->next, &change->old, true, fault))
+	if (!step_all(change, HA_KEY_FORGET, fault) || !await_login(change, false, fault))
 		return false;
 	for (uint32_t i = 0; i < config->member_count; i++)
 	{
@@ -313,7 +281,7 @@ rotate_once(HaReach *reach, bool due, bool *earlier, HaFault *fault)
 	change.begun = ring.begun;
 	change.old = ring.begun ? ring.also : ring.key;
 	ok = ok && (ha_keyring_next(&ring, &change.next) || ha_fault(fault, NULL, "there are no random numbers")) &&
-		(ring.two || await_closed(&change, &change.old, &change.next, false, fault)) && carry_out(&change, fault);
+		carry_out(&change, fault);
 	ha_keyring_wipe(&ring);
 	ha_mac_wipe(&change, sizeof(change));
 	return ok;

@@ -438,7 +438,7 @@ ha_clone_run(const HaClone *clone, HaFault *fault)
 	ok = ha_login_environment(clone->key, password) &&
 		ha_login_conninfo(clone->key, clone->leader, clone->member, conninfo) &&
 		ha_login_add_receiver(&clone->receiver, conninfo) && run_basebackup(clone, conninfo, environment, fault) &&
-		fetch_backlog(clone, fault);
+		claim_places(clone, fault) /* those that were missing */ && fetch_backlog(clone, fault);
 	ha_mac_wipe(password, sizeof(password));
 	if (!ok && existed)
 		ha_files_empty(clone->target);

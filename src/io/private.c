@@ -114,7 +114,7 @@ ha_private_may_claim(const char *directory, HaFault *fault)
 	struct stat link;
 	struct stat about;
 
-	while (length > 1 && directory[length - 1] == '/')
+	while (length > 1 && (directory[length - 1] == '/' || memcmp(directory + length - 2, "/.", 2) == 0))
 		length--; /* lstat() would follow the link */
 	snprintf(name, sizeof(name), "%.*s", (int) length, directory);
 	if (lstat(name, &link) != 0)

@@ -4,8 +4,11 @@
 #include "server/compat.h"
 
 #include "access/xact.h"
+#include "drive/keyring.h"
 #include "io/login.h"
+#include "io/mac.h"
 #include "libpq/auth.h"
+#include "libpq/crypt.h"
 #include "libpq/libpq-be.h"
 #include "replication/walsender.h"
 #include "replication/walsender_private.h"
@@ -13,6 +16,7 @@
 #include "server/admission.h"
 #include "server/consumers.h"
 #include "server/gate.h"
+#include "server/guc.h"
 #include "server/holders.h"
 #include "server/listing.h"
 #include "server/sessions.h"
@@ -136,6 +140,39 @@ refuse_old_login(const char *role)
 }
 
 /*
+ * The roles take turns, so the catalog of a standby that is behind, or recovers from a crash, can have the password of
+ * two keys ago for a role that counts again. So has the leader's for a moment, if its login worker is held up.
+ *
+ * The cache still has the entry by which the client was authenticated, however long it took over that: no invalidation
+ * is accepted before the next lock (ClientAuthentication(), 15 to 19; 328_attack_retired_password.pl).
+ */
+static void
+refuse_retired_password(const char *role)
+{
+	const char *why = NULL;
+	char *secret;
+	char path[MAXPGPATH];
+	char password[HA_LOGIN_PASSWORD_SIZE];
+	HaKeyring ring;
+	const HaKey *key;
+	bool present;
+
+	if (!RecoveryInProgress() && pg_atomic_read_u32(&ha_shmem->login_roles) != 3)
+		return; /* it takes milliseconds, and commits may wait for this login */
+	secret = get_role_password(role, &why);
+	ha_guc_key_path(path);
+	key = ha_keyring_read(path, &ring) == HA_KEY_OK ? ha_keyring_of_role(&ring, role) : NULL;
+	present = secret != NULL && key != NULL && ha_login_password(key, password) &&
+		plain_crypt_verify(role, secret, password, &why) == STATUS_OK;
+	ha_mac_wipe(password, sizeof(password));
+	ha_keyring_wipe(&ring);
+	if (!present)
+		ereport(FATAL,
+				(errcode(ERRCODE_INVALID_AUTHORIZATION_SPECIFICATION),
+				 errmsg("the password of the role \"%s\" does not belong to this member's key", role)));
+}
+
+/*
  * A session can hide between its authentication and pg_stat_activity, where old ones are looked for: by
  * post_auth_delay, or behind a lock. It is shown there before its first transaction ends (InitPostgres(), 15 to 19;
  * 314_new_key.pl).
@@ -152,6 +189,11 @@ authenticated(Port *port, int status)
 {
 	HaReceiver receiver;
 
+	if (status == STATUS_OK && ha_login_is_role(port->user_name))
+	{
+		refuse_old_login(port->user_name);
+		refuse_retired_password(port->user_name);
+	}
 	if (prev_authentication != NULL)
 		prev_authentication(port, status);
 	if (status != STATUS_OK)
@@ -174,7 +216,6 @@ authenticated(Port *port, int status)
 			ha_sessions_begin();
 		return;
 	}
-	refuse_old_login(port->user_name);
 	RegisterXactCallback(look_at_login_again, NULL);
 	/* The owner of the database may have set one that is not there. */
 	SetConfigOption("local_preload_libraries", "", PGC_BACKEND, PGC_S_OVERRIDE);

@@ -4,6 +4,8 @@
 use strict;
 use warnings;
 use HaOps;
+use IO::Select;
+use IO::Socket::INET;
 use Test::More;
 
 my $cluster = HaOps->new(nodes => 2, witnesses => 1);
@@ -29,6 +31,44 @@ my $logins = 0;
 $cluster->until_true(sub { $logins += gets_in(); !$cluster->lives($second) }, 'the second change has ended');
 is($logins, 0, 'not during the second change after it');
 like($cluster->log_of('second'), qr/the cluster has a new key/, 'which succeeds');
+
+# ---- A login that begins while the catalog is old, and ends when it is new ----
+
+open($file, '<', $cluster->state_file('n1', 'passfile')) or die $!;
+($role, $password) = <$file> =~ /(haops\w+):(\w+)/;
+$cluster->run_ok(@rotate);
+$cluster->sql('n2', 'SELECT pg_wal_replay_pause()');
+$second = $cluster->spawn('third', @rotate);
+$cluster->until_true(sub { $cluster->sql('n1', "SELECT rolcanlogin FROM pg_roles WHERE rolname = '$role'") eq 't' },
+	'its role is in turn again');
+$cluster->until_true(sub { -e $cluster->state_file('n2', 'key.next') }, 'on the standby, too');
+$cluster->pass_time(0.2);
+
+my $door = IO::Socket::INET->new(LocalAddr => '127.0.0.1', Listen => 1) or die $!;
+my $late = $cluster->spawn('late', 'psql', '-Xw', '-c', 'SELECT', 'host=127.0.0.1 port=' . $door->sockport
+	  . " user=$role password=$password dbname=postgres sslmode=require gssencmode=disable");
+my @ends = (scalar $door->accept, IO::Socket::INET->new($cluster->place('n2', 'port')));
+
+# Passes on what has come, until $enough says so; false when an end is closed.
+sub relay
+{
+	my ($enough) = @_;
+
+	while (my ($ready) = IO::Select->new(@ends)->can_read(5))
+	{
+		sysread($ready, my $bytes, 65536) or return;
+		syswrite($ends[ $ready == $ends[0] ], $bytes);
+		return 1 if $ready == $ends[0] && $enough->();
+	}
+	return;
+}
+ok(relay(sub { $cluster->pass_time(0.2); `ps -eo args` =~ /$role postgres \S+\(@{[ $ends[1]->sockport ]}\) auth/ }),
+	'the server has read the old password, and waits for the proof');
+$cluster->sql('n2', 'SELECT pg_wal_replay_resume()');
+$cluster->until_true(sub { !$cluster->lives($second) }, 'the change has ended');
+relay(sub { 0 });
+$cluster->until_true(sub { !$cluster->lives($late) }, 'the login has ended');
+like($cluster->log_of('late'), qr/does not belong to this member's key/, 'it is refused');
 
 undef $cluster;
 done_testing();
