@@ -21,6 +21,21 @@
 
 /* ---- The decision ---- */
 
+/*
+ * R35 where no standby is waited for: a commit that was admitted in asynchronous mode may be on no disk. True when it
+ * had to be flushed; the lease is to be looked at again then.
+ */
+static bool
+flushes_first(const HaGate *gate, HaLsn lsn)
+{
+	bool synchronous = gate->rule_count > 0 && (gate->rule[0].sync || gate->rule[gate->rule_count - 1].sync);
+
+	if (!synchronous || ha_gate_waits(gate) || lsn == 0 || !XLogNeedsFlush(lsn))
+		return false;
+	XLogFlush(lsn);
+	return true;
+}
+
 bool
 ha_acknowledge_judge(HaPermit *permit, HaLsn lsn)
 {
@@ -39,6 +54,8 @@ ha_acknowledge_judge(HaPermit *permit, HaLsn lsn)
 			bool known = ha_gate_read(&view) && view.gate.term == permit->term;
 			bool counts = ha_gate_waits(&view.gate) || ha_guc_async_lag_limit_kb != 0;
 
+			if (known && flushes_first(&view.gate, lsn))
+				continue;
 			/* Counting takes time: the lease must still be there after it. */
 			if (known && (lsn == 0 || ha_holders_satisfy(&view, lsn)) && (!counts || ha_gate_may_answer(permit)))
 				return true;
@@ -48,6 +65,8 @@ ha_acknowledge_judge(HaPermit *permit, HaLsn lsn)
 		if (verdict == HA_GATE_CLOSED || view.gate.term != permit->term)
 			return false;
 		*permit = ha_gate_permit(&view);
+		if (flushes_first(&view.gate, lsn))
+			continue;
 		if (verdict == HA_GATE_OPEN && (lsn == 0 || ha_holders_satisfy(&view, lsn)))
 		{
 			/* Counting took time: the lease must still be there after it. */

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "drive/rejoin.h"
+#include "io/clock.h"
 #include "server/guc.h"
 #include "utils/timestamp.h"
 
@@ -25,10 +26,12 @@ failures(void)
 HaUs
 ha_retry_left_us(void)
 {
+	static HaUs started_us = 0; /* the wall clock is asked once: it may be set back */
 	unsigned count = failures();
-	HaUs passed_us = Max(GetCurrentTimestamp() - PgStartTime, 0);
 
-	return count != 0 ? Max(ha_rejoin_pause_us(count) - passed_us, 0) : 0;
+	if (started_us == 0)
+		started_us = ha_clock_boot_us() - Max(GetCurrentTimestamp() - PgStartTime, 0);
+	return count != 0 ? Max(started_us + ha_rejoin_pause_us(count) - ha_clock_boot_us(), 0) : 0;
 }
 
 bool

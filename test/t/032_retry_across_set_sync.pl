@@ -36,5 +36,24 @@ ok(eval { $retry->until_waiting('^Extension'); 1 }, 'the retry waits for the sta
 kill 'CONT', @stopped;
 is($_->error, '', 'and is acknowledged with it') for $retry, $first;
 
+# ---- The same commit where no standby is there to be waited for ----
+
+$operator->do('SELECT haops.set_sync(0)');
+$cluster->stop('n2');
+$locker->do('BEGIN; LOCK ' . $first->do('SELECT pg_my_temp_schema()::regnamespace') . '.own IN ACCESS SHARE MODE');
+$first->begin('BEGIN; INSERT INTO t VALUES (2); TABLE own; COMMIT');
+$first->until_waiting;
+$operator->do('SELECT haops.set_sync(1, 0)');
+$cluster->until_true(
+	sub { ($cluster->run('pg_haops', 'status', '--data', $cluster->data('n1')))[1] =~ /commits wait for 0 of 0/ },
+	'the leader goes on alone');
+$cluster->pass_time(1);
+kill 'STOP', $cluster->sql('n1', "SELECT pid FROM pg_stat_activity WHERE backend_type = 'walwriter'");
+$locker->do('ROLLBACK');
+is($first->error, '', 'it is acknowledged');
+$cluster->power_off('n1');
+$cluster->start('n1');
+is($cluster->sql($cluster->until_writable, 'SELECT count(*) FROM t WHERE i = 2'), 1, "and on the leader's disk");
+
 undef $cluster;
 done_testing();
