@@ -27,7 +27,7 @@ DRIVE = alone answer aside ask clone common_wal contact deputy distrust durable 
 	rewind seal settings setup stamps view waldump watermark witness
 # Floor 5: the server, and the program. Floor 6: what SQL sees, C and SQL; API_SQL is the order of
 # installation.
-SERVER = acknowledge admission alert_book alert_claim alert_eval alert_page alert_part alert_results \
+SERVER = acknowledge admission alert_book alert_claim alert_eval alert_grants alert_page alert_part alert_results \
 	alert_rights alert_rule alert_runs archive catalog_locks configuration consumers control demands \
 	event_spool extent facts \
 	fence gate guard guc guc_monitor guc_sender holders hooks horizon identity init lagring limit listing monitor_ask \

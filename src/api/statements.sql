@@ -137,7 +137,7 @@ SET search_path = pg_catalog, pg_temp
 AS $$
 	SELECT CASE WHEN left(query, 4000) ~* ('^(\s|--[^\n\r]*[\n\r]|/\*((?!/\*|\*/).)*\*/|\()*'
 			'(select|insert|update|delete|merge|with|values|table)\M')
-		AND query !~* '(?<!(^|[()/\n])\s*(insert|merge)[ \t]+)\minto\M' -- SELECT INTO is no query to it
+		AND query !~* '(?<!(^|[()]|\*/)\s*(insert|merge)[ \t]+)\minto\M' -- SELECT INTO is no query to it
 		THEN left(query, 4000)
 		ELSE coalesce(substring(query FROM '^\s*([A-Za-z]+(?:\s+[A-Za-z]+)?)'), '') || ' ...' END
 $$;

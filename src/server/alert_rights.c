@@ -8,7 +8,6 @@
 #include "access/htup_details.h"
 #include "access/table.h"
 #include "access/transam.h"
-#include "catalog/namespace.h"
 #include "catalog/objectaccess.h"
 #include "catalog/pg_inherits.h"
 #include "catalog/pg_language.h"
@@ -23,9 +22,7 @@
 #include "optimizer/optimizer.h"
 #include "optimizer/planner.h"
 #include HA_TABLE_HOOK_HEADER
-#include "parser/parser.h"
 #include "server/ranges.h"
-#include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
@@ -34,64 +31,7 @@
 #include "utils/syscache.h"
 #include "utils/typcache.h"
 
-/* ---- Tables ---- */
-
-typedef struct Missing
-{
-	Oid role;
-	StringInfoData grants;
-} Missing;
-
-static void
-add_grant(Missing *missing, const char *privilege, const char *object)
-{
-	char *grant = psprintf("GRANT %s %s TO %s", privilege, object,
-						   quote_identifier(GetUserNameFromId(missing->role, false)));
-
-	if (strstr(missing->grants.data, grant) == NULL)
-		appendStringInfo(&missing->grants, "%s%s", missing->grants.len > 0 ? "; " : "", grant);
-}
-
-static bool
-look_at(Node *node, Missing *missing)
-{
-	if (node == NULL)
-		return false;
-	if (IsA(node, RangeVar) && ((RangeVar *) node)->schemaname != NULL)
-	{
-		const RangeVar *name = (RangeVar *) node;
-		Oid schema = get_namespace_oid(name->schemaname, true);
-		Oid table = OidIsValid(schema) ? get_relname_relid(name->relname, schema) : InvalidOid;
-
-		if (table < FirstNormalObjectId)
-			return false;
-		if (!ha_may_use_schema(schema, missing->role))
-			add_grant(missing, "USAGE ON SCHEMA", quote_identifier(name->schemaname));
-		if (pg_class_aclcheck(table, missing->role, ACL_SELECT) != ACLCHECK_OK &&
-			pg_attribute_aclcheck_all(table, missing->role, ACL_SELECT, ACLMASK_ANY) != ACLCHECK_OK)
-			add_grant(missing, "SELECT ON", quote_qualified_identifier(name->schemaname, name->relname));
-	}
-	return raw_expression_tree_walker(node, look_at, missing);
-}
-
-char *
-ha_rights_missing(const char *query, Oid role)
-{
-	Missing missing = {role};
-	ListCell *cell;
-
-	initStringInfo(&missing.grants);
-	foreach (cell, raw_parser(query, RAW_PARSE_DEFAULT))
-	{
-		Node *statement = lfirst_node(RawStmt, cell)->stmt;
-
-		if (IsA(statement, SelectStmt))
-			(void) look_at(statement, &missing);
-	}
-	return missing.grants.len > 0 ? missing.grants.data : NULL;
-}
-
-/* ---- Functions ---- */
+#define NAMED_MAX 256
 
 static planner_hook_type saved_planner = NULL;
 static object_access_hook_type saved_object_access = NULL;
@@ -103,6 +43,27 @@ static bool analyzing = false;	 /* the query is neither planned nor started yet 
 static bool of_stranger = false; /* a query is being planned that reads a table of a third role */
 static int depth = 0;			 /* a rule may call haops.preview_alert() */
 static Oid owner;				 /* of the outermost rule */
+static Oid named[NAMED_MAX];	 /* the stable functions in the queries of the rule */
+static int named_count;
+
+static bool
+is_named(Oid function)
+{
+	for (int i = 0; i < named_count; i++)
+	{
+		if (named[i] == function)
+			return true;
+	}
+	return false;
+}
+
+static bool
+note_named(Oid function, void *context)
+{
+	if (named_count < NAMED_MAX && !is_named(function) && func_volatile(function) == PROVOLATILE_STABLE)
+		named[named_count++] = function;
+	return false;
+}
 
 static bool
 is_of_stranger(Oid function)
@@ -123,10 +84,13 @@ is_of_stranger(Oid function)
 	return stranger;
 }
 
+/* A function that is watched is not inlined, either: its tables and calls would get into the plan unseen. */
 static bool
 watch_strangers(Oid function)
 {
-	return (saved_needs_fmgr != NULL && saved_needs_fmgr(function)) || is_of_stranger(function);
+	bool hides = of_stranger || (function >= FirstNormalObjectId && get_func_retset(function));
+
+	return (saved_needs_fmgr != NULL && saved_needs_fmgr(function)) || is_of_stranger(function) || hides;
 }
 
 /* Also for the planner's estimates, the input of types and the CHECKs of domains. */
@@ -270,6 +234,7 @@ refuse_strange_code(Node *node, void *context)
 			refuse_strange_relation(((RangeTblEntry *) node)->relid);
 		return false;
 	}
+	(void) check_functions_in_node(node, note_named, NULL);
 	if (IsA(node, CoerceToDomain) || IsA(node, CoerceViaIO) || IsA(node, FuncExpr))
 		refuse_checks_within(exprType(node));
 	if (IsA(node, Query))
@@ -280,7 +245,7 @@ refuse_strange_code(Node *node, void *context)
 /*
  * The query comes with all views in it, and before anything of it is evaluated. The planner folds the expressions of a
  * table's indexes, constraints and partition key, and has more than one way to reach the check of a domain by them. So
- * nothing volatile is run until it has ended.
+ * until it has ended only immutable functions are run, and the stable ones that the rule names, for its estimates.
  */
 static PlannedStmt *
 plan_watched(HA_PLANNER_ARGS)
@@ -297,9 +262,16 @@ plan_watched(HA_PLANNER_ARGS)
 	return plan;
 }
 
+static bool
+makes_domain(Node *node, void *context)
+{
+	return node != NULL && (IsA(node, CoerceToDomain) || expression_tree_walker(node, makes_domain, context));
+}
+
 /*
- * The expressions of an index were immutable when it was made. But the table's owner can change a function's default
- * argument later, and the planner evaluates what is stable for its estimates. It does not get to see such an index.
+ * The expressions of an index were immutable when it was made. But a default argument can be changed later, and the
+ * check of a domain can be anything. The planner would evaluate them, or put them into the plan: it does not see such
+ * an index.
  */
 static void
 hide_mutable_indexes(HA_TABLE_HOOK_ARGS)
@@ -309,8 +281,9 @@ hide_mutable_indexes(HA_TABLE_HOOK_ARGS)
 	foreach (cell, rel->indexlist)
 	{
 		IndexOptInfo *index = lfirst(cell);
+		Node *expressions = (Node *) list_concat_copy(index->indpred, index->indexprs);
 
-		if (contain_mutable_functions((Node *) index->indpred) || contain_mutable_functions((Node *) index->indexprs))
+		if (contain_mutable_functions(expressions) || makes_domain(expressions, NULL))
 			rel->indexlist = foreach_delete_current(rel->indexlist, cell);
 	}
 	if (saved_table != NULL)
@@ -365,7 +338,8 @@ refuse_calls(ObjectAccessType access, Oid class_id, Oid object, int sub_id, void
 	if (access == OAT_FUNCTION_EXECUTE && analyzing && func_volatile(object) != PROVOLATILE_IMMUTABLE)
 		ereport(ERROR, errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				errmsg("a rule can't call %s in the check of a domain", format_procedure_qualified(object)));
-	if (access == OAT_FUNCTION_EXECUTE && of_stranger && func_volatile(object) == PROVOLATILE_VOLATILE)
+	if (access == OAT_FUNCTION_EXECUTE && of_stranger && func_volatile(object) != PROVOLATILE_IMMUTABLE &&
+		!is_named(object))
 		ereport(ERROR, errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				errmsg("a rule can't call %s while a table of another role is planned",
 					   format_procedure_qualified(object)),
@@ -392,6 +366,7 @@ ha_rights_begin(Oid rule_owner)
 	if (depth++ > 0)
 		return;
 	owner = rule_owner;
+	named_count = 0;
 	saved_start = ExecutorStart_hook;
 	ExecutorStart_hook = start_watched;
 	saved_planner = planner_hook;

@@ -38,5 +38,41 @@ for my $table ("(id int, state text); CREATE INDEX ON eve.jobs (id) WHERE id <> 
 		'his query is not run');
 }
 
+sub preview { return $cluster->sql($leader, "SELECT note FROM haops.preview_alert('jobs')") }
+
+sub make_jobs
+{
+	my ($statements) = @_;
+
+	return $cluster->sql($leader,
+		"SET ROLE eve; DROP TABLE eve.jobs; $statements; GRANT SELECT ON eve.jobs TO haops_alerts");
+}
+
+sub ask { return $cluster->sql($leader, "UPDATE haops.alert_rule SET query = \$\$$_[0]\$\$ WHERE name = 'jobs'") }
+
+# What is stable reads secrets, and an error would tell them.
+make_jobs(qq{CREATE DOMAIN eve.s AS text CHECK (current_user = 'eve' OR current_setting('data_directory')::int > 0);
+	CREATE DOMAIN eve.ss AS eve.s[]; CREATE TABLE eve.jobs (id int, state text);
+	CREATE INDEX ON eve.jobs (id) WHERE id <> cardinality('{"{x}"}'::eve.texts[]::eve.ss[])});
+like(preview(), qr/can't call \S*current_setting/, 'nor a stable function');
+
+# A bitmap scan checks the predicate again.
+make_jobs(q{CREATE TABLE eve.jobs AS SELECT i AS id, 's' || i % 200 AS state, now() AS at
+	FROM generate_series(1, 10000) i;
+	CREATE INDEX ON eve.jobs USING hash (state) WHERE state::eve.d < '' OR id IS NOT NULL; ANALYZE eve.jobs});
+my $count = "SELECT count(*) FROM eve.jobs WHERE state = 's1' AND id > 0";
+ok(!defined $cluster->sql_or_error($leader, $count), 'PostgreSQL runs his check in the plan');
+ask($count);
+is(preview(), '', 'his predicate does not get into the plan');
+ask("SELECT count(*) FROM eve.jobs WHERE at > interval '-1 day' + now()
+	AND age(at) < '1 day' AND state = 'a' || 1");
+is(preview(), '', 'what the rule itself calls is estimated');
+
+# The planner would inline the function, with his view.
+$cluster->sql($leader, "CREATE FUNCTION late() RETURNS SETOF int STABLE LANGUAGE sql AS 'SELECT id FROM eve.jobs'");
+ask('SELECT id FROM public.late() AS id');
+make_jobs("CREATE VIEW eve.jobs AS SELECT 1 AS id WHERE query_to_xml('SELECT 1 / 0', true, false, '') IS NULL");
+like(preview(), qr/can't use the view eve.jobs/, "his view is seen behind a superuser's function");
+
 undef $cluster;
 done_testing();
