@@ -141,7 +141,7 @@ refuse_old_login(const char *role)
 
 /*
  * The roles take turns, so the catalog of a standby that is behind, or recovers from a crash, can have the password of
- * two keys ago for a role that counts again. So has the leader's for a moment, if its login worker is held up.
+ * two keys ago for a role that counts again. So can the leader's, if its login worker is held up.
  *
  * The cache still has the entry by which the client was authenticated, however long it took over that: no invalidation
  * is accepted before the next lock (ClientAuthentication(), 15 to 19; 328_attack_retired_password.pl).
@@ -157,8 +157,6 @@ refuse_retired_password(const char *role)
 	const HaKey *key;
 	bool present;
 
-	if (!RecoveryInProgress() && pg_atomic_read_u32(&ha_shmem->login_roles) != 3)
-		return; /* it takes milliseconds, and commits may wait for this login */
 	secret = get_role_password(role, &why);
 	ha_guc_key_path(path);
 	key = ha_keyring_read(path, &ring) == HA_KEY_OK ? ha_keyring_of_role(&ring, role) : NULL;

@@ -32,7 +32,7 @@ $cluster->until_true(sub { $logins += gets_in(); !$cluster->lives($second) }, 't
 is($logins, 0, 'not during the second change after it');
 like($cluster->log_of('second'), qr/the cluster has a new key/, 'which succeeds');
 
-# ---- A login that begins while the catalog is old, and ends when it is new ----
+# ---- A login that begins while the catalog is old, and ends when it is new, on a leader ----
 
 open($file, '<', $cluster->state_file('n1', 'passfile')) or die $!;
 ($role, $password) = <$file> =~ /(haops\w+):(\w+)/;
@@ -66,6 +66,9 @@ ok(relay(sub { $cluster->pass_time(0.2); `ps -eo args` =~ /$role postgres \S+\(@
 	'the server has read the old password, and waits for the proof');
 $cluster->sql('n2', 'SELECT pg_wal_replay_resume()');
 $cluster->until_true(sub { !$cluster->lives($second) }, 'the change has ended');
+$cluster->sql('n2', $_) for 'ALTER SYSTEM RESET recovery_min_apply_delay', 'SELECT pg_reload_conf()';
+$cluster->run_ok('pg_haops', 'status', '--wait', 30, '--data', $cluster->data('n1'));
+$cluster->run_ok('pg_haops', 'switchover', '--to', 'n2', '--data', $cluster->data('n1'));
 relay(sub { 0 });
 $cluster->until_true(sub { !$cluster->lives($late) }, 'the login has ended');
 like($cluster->log_of('late'), qr/does not belong to this member's key/, 'it is refused');
