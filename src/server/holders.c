@@ -212,6 +212,15 @@ ha_holders_satisfy(const HaGateView *view, HaLsn lsn)
 	return ha_holders_within_lag(view, lsn);
 }
 
+bool
+ha_holders_await_own_flush(const HaNode *node, HaLsn lsn)
+{
+	const HaGate *gate = &node->gate;
+
+	return node->role == HA_ROLE_LEADER && gate->rule_count == 2 && !gate->rule[0].sync && gate->rule[1].sync &&
+		GetFlushRecPtr(NULL) < lsn;
+}
+
 void
 ha_holders_publish_blocked(const HaNode *node)
 {

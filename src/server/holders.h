@@ -60,4 +60,10 @@ extern HaSet ha_holders_copies(void);
 /* Of the ha worker, every turn: whom something prevents from leading; what he holds limits no loss (R40). */
 extern void ha_holders_publish_blocked(const HaNode *node);
 
+/*
+ * Of the ha worker: is the mode becoming synchronous, and the WAL up to lsn not on the leader's own disk yet? The core
+ * counts the other members, and a rule may ask for none of them.
+ */
+extern bool ha_holders_await_own_flush(const HaNode *node, HaLsn lsn);
+
 #endif

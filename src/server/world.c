@@ -38,6 +38,7 @@ static struct
 	bool draining;
 	bool silent; /* no session may go on */
 	HaUs drain_since_us;
+	HaLsn drained_lsn; /* the end of the WAL when no commit was in flight any more; 0 = not yet */
 	bool hurry;
 	bool events_new;
 	HaUs control_us; /* when control wants to be called */
@@ -94,6 +95,7 @@ world_publish_gate(void *self, const HaNode *node)
 	if (fresh)
 	{
 		world.draining = true;
+		world.drained_lsn = 0;
 		world.drain_since_us = ha_clock_now().boot_us;
 		pg_atomic_write_u32(&ha_shmem->drain_wanted, 1);
 		pg_memory_barrier();
@@ -231,9 +233,13 @@ look_at_commits_in_flight(HaEngine *engine)
 		return;
 	if (world.silent && !ha_sessions_end_all(waited_us))
 		return;
+	if (world.drained_lsn == 0)
+		world.drained_lsn = end_of_wal(ha_engine_node(engine));
+	if (ha_holders_await_own_flush(ha_engine_node(engine), world.drained_lsn))
+		return;
 	world.draining = false;
 	pg_atomic_write_u32(&ha_shmem->drain_wanted, 0);
-	ha_engine_drained(engine, world.gate_generation, end_of_wal(ha_engine_node(engine)));
+	ha_engine_drained(engine, world.gate_generation, world.drained_lsn);
 }
 
 void

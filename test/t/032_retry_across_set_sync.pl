@@ -55,5 +55,22 @@ $cluster->power_off('n1');
 $cluster->start('n1');
 is($cluster->sql($cluster->until_writable, 'SELECT count(*) FROM t WHERE i = 2'), 1, "and on the leader's disk");
 
+# ---- The mode is not synchronous before the leader has flushed what it took without waiting ----
+
+$operator = $cluster->session('n1', dbname => 'template1');
+$operator->do('SELECT haops.set_sync(0)');
+@stopped = split /\n/,
+  $cluster->sql('n1', "SELECT pid FROM pg_stat_activity WHERE backend_type IN ('walwriter', 'pg_haops maintenance')");
+kill 'STOP', @stopped;
+$cluster->sql('n1', 'SET synchronous_commit = off; INSERT INTO t VALUES (3)');
+my $end = $cluster->sql('n1', 'SELECT pg_current_wal_insert_lsn()');
+$operator->begin('SELECT haops.set_sync(1, 0)');
+$operator->{run}->pump_nb;
+$cluster->pass_time(1);
+my $in_force = sub { ($cluster->run('pg_haops', 'status', '--data', $cluster->data('n1')))[1] =~ /commits wait for 0/ };
+ok(!$in_force->() || $cluster->sql('n1', "SELECT pg_current_wal_flush_lsn() >= '$end'") eq 't', 'not before the flush');
+kill 'CONT', @stopped;
+ok($cluster->until_true($in_force, 'the rule is in force'), 'but after it');
+
 undef $cluster;
 done_testing();
