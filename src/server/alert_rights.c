@@ -45,6 +45,15 @@ static int depth = 0;			 /* a rule may call haops.preview_alert() */
 static Oid owner;				 /* of the outermost rule */
 static Oid named[NAMED_MAX];	 /* the stable functions in the queries of the rule */
 static int named_count;
+static const char *own_text; /* of the innermost rule's query; NULL = any */
+
+/* An immutable function in the check of a domain may run a query, while the rule's own is still being analyzed. */
+static void
+end_analysis(const char *text)
+{
+	if (own_text == NULL || (text != NULL && strcmp(text, own_text) == 0))
+		analyzing = false;
+}
 
 static bool
 is_named(Oid function)
@@ -55,6 +64,14 @@ is_named(Oid function)
 			return true;
 	}
 	return false;
+}
+
+/* Also what tells a time: a rule's own functions, and their default arguments, mostly do that. */
+static bool
+may_estimate_by(Oid function)
+{
+	return func_volatile(function) == PROVOLATILE_IMMUTABLE || is_named(function) || function == F_NOW ||
+		function == F_TIMESTAMPTZ_MI_INTERVAL || function == F_TIMESTAMPTZ_PL_INTERVAL;
 }
 
 static bool
@@ -255,7 +272,7 @@ plan_watched(HA_PLANNER_ARGS)
 
 	(void) refuse_strange_code((Node *) query, NULL);
 	ha_ranges_look_up_again();
-	analyzing = false;
+	end_analysis(text);
 	options &= ~CURSOR_OPT_PARALLEL_OK; /* nobody watches over a parallel worker */
 	plan = saved_planner != NULL ? ha_planner_pass(saved_planner) : ha_planner_pass(standard_planner);
 	of_stranger = outer;
@@ -263,15 +280,25 @@ plan_watched(HA_PLANNER_ARGS)
 }
 
 static bool
-makes_domain(Node *node, void *context)
+is_users_operator(Node *node)
 {
-	return node != NULL && (IsA(node, CoerceToDomain) || expression_tree_walker(node, makes_domain, context));
+	if (IsA(node, OpExpr) || IsA(node, DistinctExpr) || IsA(node, NullIfExpr))
+		return ((OpExpr *) node)->opno >= FirstNormalObjectId;
+	return IsA(node, ScalarArrayOpExpr) && ((ScalarArrayOpExpr *) node)->opno >= FirstNormalObjectId;
+}
+
+/* The check of a domain can be anything. So can an operator's negator, which estimates call past all hooks. */
+static bool
+leads_elsewhere(Node *node, void *context)
+{
+	return node != NULL &&
+		(IsA(node, CoerceToDomain) || is_users_operator(node) ||
+		 expression_tree_walker(node, leads_elsewhere, context));
 }
 
 /*
- * The expressions of an index were immutable when it was made. But a default argument can be changed later, and the
- * check of a domain can be anything. The planner would evaluate them, or put them into the plan: it does not see such
- * an index.
+ * The expressions of an index were immutable when it was made. But a default argument can be changed later. The planner
+ * would evaluate them, or put them into the plan: it does not see such an index.
  */
 static void
 hide_mutable_indexes(HA_TABLE_HOOK_ARGS)
@@ -283,7 +310,7 @@ hide_mutable_indexes(HA_TABLE_HOOK_ARGS)
 		IndexOptInfo *index = lfirst(cell);
 		Node *expressions = (Node *) list_concat_copy(index->indpred, index->indexprs);
 
-		if (contain_mutable_functions(expressions) || makes_domain(expressions, NULL))
+		if (contain_mutable_functions(expressions) || leads_elsewhere(expressions, NULL))
 			rel->indexlist = foreach_delete_current(rel->indexlist, cell);
 	}
 	if (saved_table != NULL)
@@ -293,7 +320,7 @@ hide_mutable_indexes(HA_TABLE_HOOK_ARGS)
 static void
 start_watched(QueryDesc *query, int flags)
 {
-	analyzing = false;
+	end_analysis(query->sourceText);
 	(saved_start != NULL ? saved_start : standard_ExecutorStart)(query, flags);
 }
 
@@ -338,8 +365,7 @@ refuse_calls(ObjectAccessType access, Oid class_id, Oid object, int sub_id, void
 	if (access == OAT_FUNCTION_EXECUTE && analyzing && func_volatile(object) != PROVOLATILE_IMMUTABLE)
 		ereport(ERROR, errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				errmsg("a rule can't call %s in the check of a domain", format_procedure_qualified(object)));
-	if (access == OAT_FUNCTION_EXECUTE && of_stranger && func_volatile(object) != PROVOLATILE_IMMUTABLE &&
-		!is_named(object))
+	if (access == OAT_FUNCTION_EXECUTE && of_stranger && !may_estimate_by(object))
 		ereport(ERROR, errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				errmsg("a rule can't call %s while a table of another role is planned",
 					   format_procedure_qualified(object)),
@@ -360,9 +386,10 @@ refuse_calls(ObjectAccessType access, Oid class_id, Oid object, int sub_id, void
 }
 
 void
-ha_rights_begin(Oid rule_owner)
+ha_rights_begin(Oid rule_owner, const char *query)
 {
 	analyzing = true;
+	own_text = query;
 	if (depth++ > 0)
 		return;
 	owner = rule_owner;
@@ -385,6 +412,7 @@ void
 ha_rights_end(void)
 {
 	analyzing = false;
+	own_text = NULL;
 	if (--depth > 0)
 		return;
 	of_stranger = false;

@@ -19,7 +19,7 @@ extern char *ha_rights_missing(const char *query, Oid role);
  * rule in time. Nor is a domain's check run that is not immutable. Each first call needs its second one, after an
  * error, too.
  */
-extern void ha_rights_begin(Oid rule_owner);
+extern void ha_rights_begin(Oid rule_owner, const char *query); /* NULL: any number of queries */
 extern void ha_rights_end(void);
 
 #endif

@@ -386,7 +386,7 @@ run_apart(const HaRule *rule, SPIPlanPtr *plan, HaOutcome *outcome)
 	int limits = ha_limit_depth();
 
 	BeginInternalSubTransaction(NULL);
-	ha_rights_begin(rule->owner != NULL ? get_role_oid(rule->owner, true) : InvalidOid);
+	ha_rights_begin(rule->owner != NULL ? get_role_oid(rule->owner, true) : InvalidOid, rule->query);
 	PG_TRY();
 	{
 		run(rule, plan, outcome, caller);

@@ -68,6 +68,30 @@ ask("SELECT count(*) FROM eve.jobs WHERE at > interval '-1 day' + now()
 	AND age(at) < '1 day' AND state = 'a' || 1");
 is(preview(), '', 'what the rule itself calls is estimated');
 
+$cluster->sql($leader, q{CREATE FUNCTION cut(t timestamptz DEFAULT now()) RETURNS timestamptz STABLE LANGUAGE plpgsql
+	AS $$BEGIN RETURN t - interval '1 day'; END$$});
+ask('SELECT count(*) FROM eve.jobs WHERE at < public.cut()');
+is(preview(), '', 'and a time that a function tells');
+
+# An estimate calls the negator of his operator.
+make_jobs(q{CREATE TABLE eve.jobs AS SELECT i AS id, 1 AS n, 'a' AS state FROM generate_series(1, 1000) i;
+	CREATE OPERATOR eve.!== (leftarg = int, rightarg = int, function = int4ne, negator = operator(eve.===),
+		restrict = neqsel);
+	CREATE OPERATOR eve.=== (leftarg = int, rightarg = int, function = pg_try_advisory_lock);
+	CREATE INDEX ON eve.jobs (id) WHERE state IS NOT NULL OR n OPERATOR(eve.!==) 42; ANALYZE eve.jobs});
+ask("SELECT id FROM eve.jobs WHERE state = 'failed'");
+is($cluster->sql($leader, "SELECT FROM haops.preview_alert('jobs') WHERE fires;
+	SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND objid = 42"), 0, 'he takes no lock in a preview');
+
+# A literal is checked by his domain, whose check runs a query of an immutable function first.
+$cluster->sql($leader,
+	'SET ROLE eve; CREATE TABLE eve.t (id int, tags text[]); GRANT SELECT ON eve.t TO haops_alerts');
+ask("SELECT id FROM eve.t WHERE tags && '{urgent}'");
+$cluster->sql($leader, "SET ROLE eve; CREATE DOMAIN eve.e AS text CHECK (information_schema._pg_char_max_length(25,
+		length(@{[ join ' || ', ('VALUE') x 12 ]})) IS NULL AND ('{' || VALUE || '}')::eve.d[] IS NOT NULL);
+	ALTER TABLE eve.t ALTER tags TYPE eve.e[]");
+like(preview(), qr/can't call \S*query_to_xml/, 'that does not end the watch');
+
 # The planner would inline the function, with his view.
 $cluster->sql($leader, "CREATE FUNCTION late() RETURNS SETOF int STABLE LANGUAGE sql AS 'SELECT id FROM eve.jobs'");
 ask('SELECT id FROM public.late() AS id');
