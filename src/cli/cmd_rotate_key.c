@@ -195,6 +195,34 @@ await_end(const Change *change, const HaMember *member, HaUs limit_us, HaFault *
 	return true;
 }
 
+/*
+ * The new key takes the role of the one before the present. A session of that one, which the last change could not end,
+ * would count as a member's again. A member that is away fails the next step.
+ */
+static bool
+none_left_over(const Change *change, HaFault *fault)
+{
+	const HaConfig *config = &change->leader.config;
+	Change back = {.reach = change->reach, .next = change->old, .old = change->next};
+	bool ok = true;
+
+	for (uint32_t i = 0; ok && i < config->member_count; i++)
+	{
+		const HaMember *member = &config->member[i];
+		HaFault ignored;
+		HaOperator *op = (member->flags & HA_MEMBER_DATA) ? call(change, member, &change->old, &ignored) : NULL;
+		bool there = op != NULL;
+
+		ha_operator_close(op);
+		ok = !there || await_end(&back, member, LOGIN_US / 3, &ignored) ||
+			ha_fault(fault, "nothing was changed; end such sessions, or run pg_haops doctor",
+					 "%s does not confirm that no session of the retired role %s is left", member->name,
+					 ha_login_role(&change->next));
+	}
+	ha_mac_wipe(&back, sizeof(back));
+	return ok;
+}
+
 /* ---- All of it ---- */
 
 static bool
@@ -281,7 +309,7 @@ rotate_once(HaReach *reach, bool due, bool *earlier, HaFault *fault)
 	change.begun = ring.begun;
 	change.old = ring.begun ? ring.also : ring.key;
 	ok = ok && (ha_keyring_next(&ring, &change.next) || ha_fault(fault, NULL, "there are no random numbers")) &&
-		carry_out(&change, fault);
+		(ring.two || none_left_over(&change, fault)) && carry_out(&change, fault);
 	ha_keyring_wipe(&ring);
 	ha_mac_wipe(&change, sizeof(change));
 	return ok;

@@ -129,12 +129,12 @@ $cluster->thaw('n1');
 # ---- Cut off: one member can't keep the new key ----
 
 $cluster->run_ok('pg_haops', 'status', '--wait', 60, '--data', $cluster->data($leader));
-mkdir $cluster->state_file('n1', 'key.next') or die $!;
+mkdir $cluster->state_file('n1', 'key.next.new') or die $!;
 ($status, $out, $err) = rotate($leader, '--timeout', 5);
 like($err, qr/error: n1: .*\n.*hint: the old key is still in use/, 'a change fails in its midst');
 my $half = slurp($cluster->state_file($leader, 'key.next'));
 ok(length $half, 'some have the new key by now');
-rmdir $cluster->state_file('n1', 'key.next') or die $!;
+rmdir $cluster->state_file('n1', 'key.next.new') or die $!;
 ($status, $out) = $cluster->run('pg_haops', 'status', '--wait', 60, '--data', $cluster->data($leader));
 is($status, 0, 'all follow') or diag $out;
 like($out, qr/the old key still counts\n  -> pg_haops rotate-key/, 'status tells what is left to do');
