@@ -217,8 +217,8 @@ ha_holders_await_own_flush(const HaNode *node, HaLsn lsn)
 {
 	const HaGate *gate = &node->gate;
 
-	return node->role == HA_ROLE_LEADER && gate->rule_count == 2 && !gate->rule[0].sync && gate->rule[1].sync &&
-		GetFlushRecPtr(NULL) < lsn;
+	return (node->role == HA_ROLE_LEADER || node->role == HA_ROLE_TRANSFERRING) && gate->rule_count == 2 &&
+		!gate->rule[0].sync && gate->rule[1].sync && GetFlushRecPtr(NULL) < lsn;
 }
 
 void

@@ -59,13 +59,12 @@ is($cluster->sql($cluster->until_writable, 'SELECT count(*) FROM t WHERE i = 2')
 
 $operator = $cluster->session('n1', dbname => 'template1');
 $operator->do('SELECT haops.set_sync(0)');
-@stopped = split /\n/,
-  $cluster->sql('n1', "SELECT pid FROM pg_stat_activity WHERE backend_type IN ('walwriter', 'pg_haops maintenance')");
+@stopped = ($cluster->maintenance_worker('n1'),
+	$cluster->sql('n1', "SELECT pid FROM pg_stat_activity WHERE backend_type = 'walwriter'"));
 kill 'STOP', @stopped;
 $cluster->sql('n1', 'SET synchronous_commit = off; INSERT INTO t VALUES (3)');
 my $end = $cluster->sql('n1', 'SELECT pg_current_wal_insert_lsn()');
 $operator->begin('SELECT haops.set_sync(1, 0)');
-$operator->{run}->pump_nb;
 $cluster->pass_time(1);
 my $in_force = sub { ($cluster->run('pg_haops', 'status', '--data', $cluster->data('n1')))[1] =~ /commits wait for 0/ };
 ok(!$in_force->() || $cluster->sql('n1', "SELECT pg_current_wal_flush_lsn() >= '$end'") eq 't', 'not before the flush');

@@ -28,8 +28,7 @@ $cluster->until_true(sub {
 my $next = $cluster->sql($old, "SELECT pg_walfile_name(pg_current_wal_insert_lsn() + $segment)");
 my $before = $cluster->sql($old, 'SELECT pg_current_wal_lsn()');
 # The second part is flushed here, and taken back below. A watermark behind it would rightly ask for a clone (S90).
-kill 'STOP', split ' ', $cluster->sql($old, "SELECT string_agg(pid::text, ' ') FROM pg_stat_activity
-	WHERE backend_type IN ('walsender', 'pg_haops maintenance')");
+kill 'STOP', $cluster->maintenance_worker($old), split /\n/, $cluster->sql($old, 'SELECT pid FROM pg_stat_replication');
 my $client = $cluster->client($old, "SELECT pg_logical_emit_message(true, 'long', repeat('a', 80000))");
 $cluster->until_true(sub { $cluster->sql($old, "SELECT pg_current_wal_flush_lsn() - '$before' > 80000") eq 't' },
 	'it is written');

@@ -539,6 +539,15 @@ sub ha_worker
 	return ($line // '') =~ /(\d+)/ ? $1 : 0;
 }
 
+# It has no connection, so pg_stat_activity does not show it.
+sub maintenance_worker
+{
+	my ($self, $name) = @_;
+	my $postmaster = $self->postmaster($name);
+
+	return (`ps -o pid=,args= --ppid $postmaster` =~ /(\d+) .*pg_haops maintenance/)[0] // croak 'it does not run';
+}
+
 sub freeze
 {
 	my ($self, $name) = @_;
