@@ -45,7 +45,8 @@ static int depth = 0;			 /* a rule may call haops.preview_alert() */
 static Oid owner;				 /* of the outermost rule */
 static Oid named[NAMED_MAX];	 /* the stable functions in the queries of the rule */
 static int named_count;
-static const char *own_text; /* of the innermost rule's query; NULL = any */
+static const FmgrInfo *inside; /* the call of such a function, in a trusted language, that the planner is making */
+static const char *own_text;   /* of the innermost rule's query; NULL = any */
 
 /* An immutable function in the check of a domain may run a query, while the rule's own is still being analyzed. */
 static void
@@ -66,12 +67,12 @@ is_named(Oid function)
 	return false;
 }
 
-/* Also what tells a time: a rule's own functions, and their default arguments, mostly do that. */
+/* Also what a rule's own functions call; and what tells a time, as their default arguments mostly do. */
 static bool
 may_estimate_by(Oid function)
 {
-	return func_volatile(function) == PROVOLATILE_IMMUTABLE || is_named(function) || function == F_NOW ||
-		function == F_TIMESTAMPTZ_MI_INTERVAL || function == F_TIMESTAMPTZ_PL_INTERVAL;
+	return func_volatile(function) == PROVOLATILE_IMMUTABLE || is_named(function) || inside != NULL ||
+		function == F_NOW || function == F_TIMESTAMPTZ_MI_INTERVAL || function == F_DATE_TRUNC_TEXT_TIMESTAMPTZ;
 }
 
 static bool
@@ -80,6 +81,26 @@ note_named(Oid function, void *context)
 	if (named_count < NAMED_MAX && !is_named(function) && func_volatile(function) == PROVOLATILE_STABLE)
 		named[named_count++] = function;
 	return false;
+}
+
+/* Is it written in a trusted language? Then it can only call others. */
+static bool
+is_trusted(Oid function)
+{
+	Oid language;
+	HeapTuple tuple = SearchSysCache1(PROCOID, ObjectIdGetDatum(function));
+	bool trusted;
+
+	if (!HeapTupleIsValid(tuple))
+		return false;
+	language = ((Form_pg_proc) GETSTRUCT(tuple))->prolang;
+	ReleaseSysCache(tuple);
+	tuple = SearchSysCache1(LANGOID, ObjectIdGetDatum(language));
+	if (!HeapTupleIsValid(tuple))
+		return false;
+	trusted = ((Form_pg_language) GETSTRUCT(tuple))->lanpltrusted;
+	ReleaseSysCache(tuple);
+	return trusted;
 }
 
 static bool
@@ -118,6 +139,10 @@ refuse_strangers(FmgrHookEventType event, FmgrInfo *info, Datum *arg)
 		ereport(ERROR, errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				errmsg("a rule can't call %s, which belongs to neither its owner nor a superuser",
 					   format_procedure_qualified(info->fn_oid)));
+	if (event == FHET_START && of_stranger && inside == NULL && is_named(info->fn_oid) && is_trusted(info->fn_oid))
+		inside = info;
+	else if (event != FHET_START && inside == info)
+		inside = NULL;
 	if (saved_fmgr != NULL)
 		saved_fmgr(event, info, arg);
 }
@@ -268,40 +293,47 @@ static PlannedStmt *
 plan_watched(HA_PLANNER_ARGS)
 {
 	bool outer = of_stranger;
+	const FmgrInfo *caller = inside;
 	PlannedStmt *plan;
 
 	(void) refuse_strange_code((Node *) query, NULL);
 	ha_ranges_look_up_again();
 	end_analysis(text);
+	inside = NULL;
 	options &= ~CURSOR_OPT_PARALLEL_OK; /* nobody watches over a parallel worker */
 	plan = saved_planner != NULL ? ha_planner_pass(saved_planner) : ha_planner_pass(standard_planner);
 	of_stranger = outer;
+	inside = caller;
 	return plan;
 }
 
-static bool
-is_users_operator(Node *node)
-{
-	if (IsA(node, OpExpr) || IsA(node, DistinctExpr) || IsA(node, NullIfExpr))
-		return ((OpExpr *) node)->opno >= FirstNormalObjectId;
-	return IsA(node, ScalarArrayOpExpr) && ((ScalarArrayOpExpr *) node)->opno >= FirstNormalObjectId;
-}
-
-/* The check of a domain can be anything. So can an operator's negator, which estimates call past all hooks. */
+/* Is it more than columns, constants and PostgreSQL's own operators? */
 static bool
 leads_elsewhere(Node *node, void *context)
 {
-	return node != NULL &&
-		(IsA(node, CoerceToDomain) || is_users_operator(node) ||
-		 expression_tree_walker(node, leads_elsewhere, context));
+	bool plain;
+
+	if (node == NULL)
+		return false;
+	if (IsA(node, OpExpr) || IsA(node, DistinctExpr))
+		plain = ((OpExpr *) node)->opno < FirstNormalObjectId;
+	else if (IsA(node, ScalarArrayOpExpr))
+		plain = ((ScalarArrayOpExpr *) node)->opno < FirstNormalObjectId;
+	else if (IsA(node, FuncExpr))
+		plain = ((FuncExpr *) node)->funcid == F_LOWER_TEXT;
+	else
+		plain = IsA(node, List) || IsA(node, Var) || IsA(node, Const) || IsA(node, RelabelType) ||
+			IsA(node, BoolExpr) || IsA(node, NullTest) || IsA(node, BooleanTest);
+	return !plain || expression_tree_walker(node, leads_elsewhere, context);
 }
 
 /*
- * The expressions of an index were immutable when it was made. But a default argument can be changed later. The planner
- * would evaluate them, or put them into the plan: it does not see such an index.
+ * The planner evaluates the expressions of an index for its estimates, and puts them into the plan. That they are
+ * immutable says little: default arguments can be changed, and domains, negators and some built-in functions lead to
+ * any code. So of another role's indexes it sees only the plain ones.
  */
 static void
-hide_mutable_indexes(HA_TABLE_HOOK_ARGS)
+hide_indexes(HA_TABLE_HOOK_ARGS)
 {
 	ListCell *cell;
 
@@ -310,7 +342,7 @@ hide_mutable_indexes(HA_TABLE_HOOK_ARGS)
 		IndexOptInfo *index = lfirst(cell);
 		Node *expressions = (Node *) list_concat_copy(index->indpred, index->indexprs);
 
-		if (contain_mutable_functions(expressions) || leads_elsewhere(expressions, NULL))
+		if (of_stranger && (contain_mutable_functions(expressions) || leads_elsewhere(expressions, NULL)))
 			rel->indexlist = foreach_delete_current(rel->indexlist, cell);
 	}
 	if (saved_table != NULL)
@@ -324,38 +356,20 @@ start_watched(QueryDesc *query, int flags)
 	(saved_start != NULL ? saved_start : standard_ExecutorStart)(query, flags);
 }
 
-static bool
-is_trusted(Oid language)
-{
-	HeapTuple tuple = SearchSysCache1(LANGOID, ObjectIdGetDatum(language));
-	bool trusted = HeapTupleIsValid(tuple) && ((Form_pg_language) GETSTRUCT(tuple))->lanpltrusted;
-
-	if (HeapTupleIsValid(tuple))
-		ReleaseSysCache(tuple);
-	return trusted;
-}
-
 /*
  * May it reach what the session of a preview has opened, as dblink's functions reach its connections? An extension says
- * that a function does not by PARALLEL SAFE. One in a trusted language can only call others.
+ * that a function does not by PARALLEL SAFE.
  */
 static bool
 reaches_session(Oid function)
 {
-	HeapTuple tuple;
-	Form_pg_proc row;
 	const char *schema;
-	bool reaches;
 
-	if (function < FirstNormalObjectId || IsBackgroundWorker || owner == GetAuthenticatedUserId() ||
-		superuser_arg(owner) || !HeapTupleIsValid(tuple = SearchSysCache1(PROCOID, ObjectIdGetDatum(function))))
+	if (function < FirstNormalObjectId || MyBackendType == B_BG_WORKER || owner == GetAuthenticatedUserId() ||
+		superuser_arg(owner) || func_parallel(function) == PROPARALLEL_SAFE || is_trusted(function))
 		return false;
-	row = (Form_pg_proc) GETSTRUCT(tuple);
-	schema = get_namespace_name(row->pronamespace);
-	reaches = row->proparallel != PROPARALLEL_SAFE && !is_trusted(row->prolang) && schema != NULL &&
-		strcmp(schema, "haops") != 0 && strcmp(schema, "haops_internal") != 0;
-	ReleaseSysCache(tuple);
-	return reaches;
+	schema = get_namespace_name(get_func_namespace(function));
+	return schema == NULL || (strcmp(schema, "haops") != 0 && strcmp(schema, "haops_internal") != 0);
 }
 
 static void
@@ -394,12 +408,13 @@ ha_rights_begin(Oid rule_owner, const char *query)
 		return;
 	owner = rule_owner;
 	named_count = 0;
+	inside = NULL;
 	saved_start = ExecutorStart_hook;
 	ExecutorStart_hook = start_watched;
 	saved_planner = planner_hook;
 	planner_hook = plan_watched;
 	saved_table = ha_table_hook;
-	ha_table_hook = hide_mutable_indexes;
+	ha_table_hook = hide_indexes;
 	saved_object_access = object_access_hook;
 	object_access_hook = refuse_calls;
 	saved_needs_fmgr = needs_fmgr_hook;

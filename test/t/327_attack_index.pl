@@ -69,9 +69,18 @@ ask("SELECT count(*) FROM eve.jobs WHERE at > interval '-1 day' + now()
 is(preview(), '', 'what the rule itself calls is estimated');
 
 $cluster->sql($leader, q{CREATE FUNCTION cut(t timestamptz DEFAULT now()) RETURNS timestamptz STABLE LANGUAGE plpgsql
-	AS $$BEGIN RETURN t - interval '1 day'; END$$});
+	AS $$BEGIN RETURN (t - interval '1 day')::date + localtime; END$$});
 ask('SELECT count(*) FROM eve.jobs WHERE at < public.cut()');
-is(preview(), '', 'and a time that a function tells');
+unlike($cluster->sql($leader, "SELECT note FROM haops.preview_alert('jobs');" x 4), qr/\S/,
+	'and its own function, each time');
+
+# An immutable built-in function loads a partition key while the plan runs.
+make_jobs(qq{CREATE TABLE eve.p (id int) PARTITION BY HASH ((id + $folded));
+	CREATE TABLE eve.jobs AS SELECT i AS id, 's' || i % 200 AS state FROM generate_series(1, 10000) i;
+	CREATE INDEX ON eve.jobs USING hash (state) WHERE satisfies_hash_partition('eve.p'::regclass, 1, 0, id)
+		OR id IS NOT NULL; ANALYZE eve.jobs});
+ask($count);
+is(preview(), '', 'no function of his index gets into the plan');
 
 # An estimate calls the negator of his operator.
 make_jobs(q{CREATE TABLE eve.jobs AS SELECT i AS id, 1 AS n, 'a' AS state FROM generate_series(1, 1000) i;
