@@ -69,7 +69,7 @@ end_access(HaReach *reach, const char *name, bool own, HaFault *fault)
 {
 	bool can = !own && reach->is_local;
 
-	if (can && ha_rotate(reach, true, fault))
+	if (can && ha_rotate(reach, fault))
 	{
 		printf("the cluster has a new key: %s has no access any more\n", name);
 		return true;

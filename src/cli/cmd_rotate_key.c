@@ -197,7 +197,7 @@ await_end(const Change *change, const HaMember *member, HaUs limit_us, HaFault *
 
 /*
  * The new key takes the role of the one before the present. A session of that one, which the last change could not end,
- * would count as a member's again. A member that is away fails the next step.
+ * would count as a member's again.
  */
 static bool
 none_left_over(const Change *change, HaFault *fault)
@@ -210,11 +210,8 @@ none_left_over(const Change *change, HaFault *fault)
 	{
 		const HaMember *member = &config->member[i];
 		HaFault ignored;
-		HaOperator *op = (member->flags & HA_MEMBER_DATA) ? call(change, member, &change->old, &ignored) : NULL;
-		bool there = op != NULL;
 
-		ha_operator_close(op);
-		ok = !there || await_end(&back, member, LOGIN_US / 3, &ignored) ||
+		ok = !(member->flags & HA_MEMBER_DATA) || await_end(&back, member, LOGIN_US / 3, &ignored) ||
 			ha_fault(fault, "nothing was changed; end such sessions, or run pg_haops doctor",
 					 "%s does not confirm that no session of the retired role %s is left", member->name,
 					 ha_login_role(&change->next));
@@ -281,7 +278,7 @@ carry_out(Change *change, HaFault *fault)
 
 /* `earlier`: it was one that had been cut off. */
 static bool
-rotate_once(HaReach *reach, bool due, bool *earlier, HaFault *fault)
+rotate_once(HaReach *reach, bool *earlier, HaFault *fault)
 {
 	static const char from_data[] = "run it on a member with data, and name its data directory with --data";
 	static Change change;
@@ -303,7 +300,7 @@ rotate_once(HaReach *reach, bool due, bool *earlier, HaFault *fault)
 	if (ha_keyring_read(reach->local.key_file, &ring) != HA_KEY_OK)
 		return ha_fault(fault, NULL, "the key file \"%s\" can't be used", reach->local.key_file);
 	*earlier = ring.two;
-	ok = due || ring.two || all_answer(&change, &ring.key, fault);
+	ok = ring.two || all_answer(&change, &ring.key, fault);
 	if (ok && !ring.two)
 		end_earlier(&change, &ring.key);
 	change.begun = ring.begun;
@@ -317,11 +314,11 @@ rotate_once(HaReach *reach, bool due, bool *earlier, HaFault *fault)
 
 /* The key of a change that was cut off is known to whoever had it then, perhaps a member that was removed since. */
 bool
-ha_rotate(HaReach *reach, bool due, HaFault *fault)
+ha_rotate(HaReach *reach, HaFault *fault)
 {
 	bool earlier;
 
-	if (!rotate_once(reach, due, &earlier, fault) || (earlier && !rotate_once(reach, true, &earlier, fault)))
+	if (!rotate_once(reach, &earlier, fault) || (earlier && !rotate_once(reach, &earlier, fault)))
 		return false;
 	/* Only a key that this process has drawn is a new one. */
 	return !earlier ||
@@ -338,7 +335,7 @@ ha_cmd_rotate_key(int argc, char **argv)
 
 	if (!ha_command_read(&command, argc, argv, &operand, &code) || !ha_reach_open(&given.reach, &command, &code))
 		return code;
-	code = ha_rotate(&given.reach, false, &fault) ? HA_EXIT_OK : ha_command_fail(&command, &fault);
+	code = ha_rotate(&given.reach, &fault) ? HA_EXIT_OK : ha_command_fail(&command, &fault);
 	if (code == HA_EXIT_OK)
 		printf("the cluster has a new key; for members that join from now on, copy it from \"%s\"\n",
 			   given.reach.local.key_file);

@@ -8,9 +8,8 @@
 
 /*
  * From a member with data, whose server runs; all members must answer. No lease is lost, and no connection of a client.
- * False with a fault, which says whether it has to be done again. `due`: a removed member knows the key, so the change
- * begins although a member is away, and `status` asks for its end.
+ * False with a fault, which says whether it has to be done again.
  */
-extern bool ha_rotate(HaReach *reach, bool due, HaFault *fault);
+extern bool ha_rotate(HaReach *reach, HaFault *fault);
 
 #endif
