@@ -31,9 +31,9 @@ SERVER = acknowledge admission alert_book alert_claim alert_eval alert_grants al
 	alert_rights alert_rule alert_runs archive catalog_locks configuration consumers control demands \
 	event_spool extent facts \
 	fence gate guard guc guc_monitor guc_sender holders hooks horizon identity init lagring limit listing monitor_ask \
-	monitor_collect monitor_job monitor_query notifier orders preflight promotion publisher ranges receiver refusal \
-	replay requests retry samples sender sender_channels sender_send sessions shmem slot_record slot_replay slots \
-	standby stops tablespace tail timelines turns volumes watchdog words worker_alerts worker_ha worker_login \
+	monitor_collect monitor_job monitor_query notifier orders preflight promotion publisher ranges reach receiver \
+	refusal replay requests retry samples sender sender_channels sender_send sessions shmem slot_record slot_replay \
+	slots standby stops tablespace tail timelines turns volumes watchdog words worker_alerts worker_ha worker_login \
 	worker_maintenance worker_monitor worker_rules worker_sender worker_volumes workers world writes
 CLI = cmd_address cmd_create cmd_doctor cmd_failover cmd_join cmd_leave cmd_rejoin cmd_relocate cmd_rotate_key \
 	cmd_send cmd_status cmd_switchover cmd_witness command doctor_cluster doctor_local findings launch main reach \

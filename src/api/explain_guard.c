@@ -27,6 +27,7 @@
 #include "fmgr.h"
 #include HA_TABLE_HOOK_HEADER
 #include "server/ranges.h"
+#include "server/reach.h"
 #include "tcop/dest.h"
 #include "tcop/utility.h"
 #include "utils/fmgroids.h"
@@ -89,12 +90,25 @@ guard_fmgr(FmgrHookEventType event, FmgrInfo *info, Datum *arg)
 		saved_fmgr(event, info, arg);
 }
 
-/* An expression that is made ready outside of a plan is about to be evaluated; those of our plan never are. */
+/*
+ * While our plan starts, its expressions are made ready and never evaluated. But partition keys are folded then, and
+ * partitions pruned, and both can run the check of a domain. So what acts on the session is refused then, too. A
+ * sequence does not move in a read-only transaction.
+ */
+static bool
+is_harmful_at_start(Oid function)
+{
+	return func_volatile(function) == PROVOLATILE_VOLATILE && function != F_NEXTVAL &&
+		strcmp(get_func_name(function), "random") != 0 && ha_reach_is_wide(function);
+}
+
+/* An expression that is made ready outside of a plan is about to be evaluated. */
 static void
 guard_object_access(ObjectAccessType access, Oid class_id, Oid object, int sub_id, void *arg)
 {
 	if (access == OAT_FUNCTION_EXECUTE &&
-		(object == F_CURSOR_TO_XML || (!start_allowed && (analyzing || func_volatile(object) == PROVOLATILE_VOLATILE))))
+		(object == F_CURSOR_TO_XML ||
+		 (start_allowed ? is_harmful_at_start(object) : analyzing || func_volatile(object) == PROVOLATILE_VOLATILE)))
 		refuse_function(object);
 	if (saved_object_access != NULL)
 		saved_object_access(access, class_id, object, sub_id, arg);

@@ -10,7 +10,6 @@
 #include "access/transam.h"
 #include "catalog/objectaccess.h"
 #include "catalog/pg_inherits.h"
-#include "catalog/pg_language.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_proc.h"
@@ -23,6 +22,7 @@
 #include "optimizer/planner.h"
 #include HA_TABLE_HOOK_HEADER
 #include "server/ranges.h"
+#include "server/reach.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
@@ -39,11 +39,12 @@ static needs_fmgr_hook_type saved_needs_fmgr = NULL;
 static fmgr_hook_type saved_fmgr = NULL;
 static ExecutorStart_hook_type saved_start = NULL;
 static ha_table_hook_type saved_table = NULL;
-static bool analyzing = false;	 /* the query is neither planned nor started yet */
-static bool of_stranger = false; /* a query is being planned that reads a table of a third role */
-static int depth = 0;			 /* a rule may call haops.preview_alert() */
-static Oid owner;				 /* of the outermost rule */
-static Oid named[NAMED_MAX];	 /* the stable functions in the queries of the rule */
+static bool analyzing = false;	  /* the query is neither planned nor started yet */
+static bool of_stranger = false;  /* a query is being planned that reads a table of a third role */
+static bool met_stranger = false; /* one has been started */
+static int depth = 0;			  /* a rule may call haops.preview_alert() */
+static Oid owner;				  /* of the outermost rule */
+static Oid named[NAMED_MAX];	  /* the stable functions in the queries of the rule */
 static int named_count;
 static const FmgrInfo *inside; /* the call of such a function, in a trusted language, that the planner is making */
 static const char *own_text;   /* of the innermost rule's query; NULL = any */
@@ -83,26 +84,6 @@ note_named(Oid function, void *context)
 	return false;
 }
 
-/* Is it written in a trusted language? Then it can only call others. */
-static bool
-is_trusted(Oid function)
-{
-	Oid language;
-	HeapTuple tuple = SearchSysCache1(PROCOID, ObjectIdGetDatum(function));
-	bool trusted;
-
-	if (!HeapTupleIsValid(tuple))
-		return false;
-	language = ((Form_pg_proc) GETSTRUCT(tuple))->prolang;
-	ReleaseSysCache(tuple);
-	tuple = SearchSysCache1(LANGOID, ObjectIdGetDatum(language));
-	if (!HeapTupleIsValid(tuple))
-		return false;
-	trusted = ((Form_pg_language) GETSTRUCT(tuple))->lanpltrusted;
-	ReleaseSysCache(tuple);
-	return trusted;
-}
-
 static bool
 is_of_stranger(Oid function)
 {
@@ -139,7 +120,8 @@ refuse_strangers(FmgrHookEventType event, FmgrInfo *info, Datum *arg)
 		ereport(ERROR, errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				errmsg("a rule can't call %s, which belongs to neither its owner nor a superuser",
 					   format_procedure_qualified(info->fn_oid)));
-	if (event == FHET_START && of_stranger && inside == NULL && is_named(info->fn_oid) && is_trusted(info->fn_oid))
+	if (event == FHET_START && of_stranger && inside == NULL && is_named(info->fn_oid) &&
+		ha_reach_is_trusted(info->fn_oid))
 		inside = info;
 	else if (event != FHET_START && inside == info)
 		inside = NULL;
@@ -330,7 +312,7 @@ leads_elsewhere(Node *node, void *context)
 /*
  * The planner evaluates the expressions of an index for its estimates, and puts them into the plan. That they are
  * immutable says little: default arguments can be changed, and domains, negators and some built-in functions lead to
- * any code. So of another role's indexes it sees only the plain ones.
+ * any code. So it sees only the plain ones.
  */
 static void
 hide_indexes(HA_TABLE_HOOK_ARGS)
@@ -342,34 +324,54 @@ hide_indexes(HA_TABLE_HOOK_ARGS)
 		IndexOptInfo *index = lfirst(cell);
 		Node *expressions = (Node *) list_concat_copy(index->indpred, index->indexprs);
 
-		if (of_stranger && (contain_mutable_functions(expressions) || leads_elsewhere(expressions, NULL)))
+		if (contain_mutable_functions(expressions) || leads_elsewhere(expressions, NULL))
 			rel->indexlist = foreach_delete_current(rel->indexlist, cell);
 	}
 	if (saved_table != NULL)
 		ha_table_hook_pass(saved_table);
 }
 
+static bool
+is_strangers_relation(Oid relation)
+{
+	HeapTuple tuple = SearchSysCache1(RELOID, ObjectIdGetDatum(relation));
+	Oid author;
+
+	if (!HeapTupleIsValid(tuple))
+		return false;
+	author = ((Form_pg_class) GETSTRUCT(tuple))->relowner;
+	ReleaseSysCache(tuple);
+	return author != owner && !superuser_arg(author);
+}
+
 static void
 start_watched(QueryDesc *query, int flags)
 {
+	ListCell *cell;
+
+	foreach (cell, query->plannedstmt->relationOids)
+		met_stranger = met_stranger || is_strangers_relation(lfirst_oid(cell));
 	end_analysis(query->sourceText);
 	(saved_start != NULL ? saved_start : standard_ExecutorStart)(query, flags);
 }
 
-/*
- * May it reach what the session of a preview has opened, as dblink's functions reach its connections? An extension says
- * that a function does not by PARALLEL SAFE.
- */
+/* A preview runs in somebody's session. */
 static bool
 reaches_session(Oid function)
 {
-	const char *schema;
+	return function >= FirstNormalObjectId && MyBackendType != B_BG_WORKER && owner != GetAuthenticatedUserId() &&
+		!superuser_arg(owner) && ha_reach_is_wide(function);
+}
 
-	if (function < FirstNormalObjectId || MyBackendType == B_BG_WORKER || owner == GetAuthenticatedUserId() ||
-		superuser_arg(owner) || func_parallel(function) == PROPARALLEL_SAFE || is_trusted(function))
-		return false;
-	schema = get_namespace_name(get_func_namespace(function));
-	return schema == NULL || (strcmp(schema, "haops") != 0 && strcmp(schema, "haops_internal") != 0);
+/*
+ * The last line of defence, whatever way a table's owner finds to the check of a domain: partition keys and his
+ * columns' types lead there while the plan runs.
+ */
+static bool
+is_planted(Oid function)
+{
+	return met_stranger && func_volatile(function) == PROVOLATILE_VOLATILE && ha_reach_is_wide(function) &&
+		(own_text == NULL || strcasestr(own_text, get_func_name(function)) == NULL);
 }
 
 static void
@@ -384,6 +386,10 @@ refuse_calls(ObjectAccessType access, Oid class_id, Oid object, int sub_id, void
 				errmsg("a rule can't call %s while a table of another role is planned",
 					   format_procedure_qualified(object)),
 				errhint("If the rule itself needs it, put the call into a subquery: (SELECT ...)."));
+	if (access == OAT_FUNCTION_EXECUTE && is_planted(object))
+		ereport(ERROR, errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errmsg("a rule that reads a table of another role can't call %s, unless its query names it",
+					   format_procedure_qualified(object)));
 	if (access == OAT_FUNCTION_EXECUTE && object == F_CURSOR_TO_XML) /* a preview runs in somebody's session */
 		ereport(ERROR, errcode(ERRCODE_INSUFFICIENT_PRIVILEGE), errmsg("a rule can't read cursors"));
 	if (access == OAT_FUNCTION_EXECUTE && reaches_session(object))
@@ -430,7 +436,7 @@ ha_rights_end(void)
 	own_text = NULL;
 	if (--depth > 0)
 		return;
-	of_stranger = false;
+	of_stranger = met_stranger = false;
 	ExecutorStart_hook = saved_start;
 	planner_hook = saved_planner;
 	ha_table_hook = saved_table;

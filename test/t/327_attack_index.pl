@@ -5,7 +5,7 @@ use warnings;
 use HaOps;
 use Test::More;
 
-my $cluster = HaOps->new(nodes => 1);
+my $cluster = HaOps->new(nodes => 1, options => "shared_preload_libraries = 'pg_haops, pg_stat_statements'");
 my $leader = $cluster->until_writable;
 my $function = "RETURNS int IMMUTABLE STRICT LANGUAGE plpgsql AS 'BEGIN RETURN 1; END'";
 
@@ -81,6 +81,24 @@ make_jobs(qq{CREATE TABLE eve.p (id int) PARTITION BY HASH ((id + $folded));
 		OR id IS NOT NULL; ANALYZE eve.jobs});
 ask($count);
 is(preview(), '', 'no function of his index gets into the plan');
+
+# A partition key that has become a constant makes its parent's a step of pruning, when the plan starts.
+make_jobs(q{CREATE DOMAIN eve.k AS int CHECK (VALUE > 0); CREATE DOMAIN eve.one AS int CONSTRAINT c CHECK (VALUE > 0);
+	CREATE TABLE eve.jobs (id int, state text) PARTITION BY LIST ((1::eve.k::int));
+	CREATE TABLE eve.sub PARTITION OF eve.jobs FOR VALUES IN (1) PARTITION BY LIST ((1::eve.one::int));
+	CREATE TABLE eve.a PARTITION OF eve.sub FOR VALUES IN (1); CREATE TABLE eve.b PARTITION OF eve.sub DEFAULT;
+	ALTER DOMAIN eve.one DROP CONSTRAINT c;
+	ALTER DOMAIN eve.k ADD CHECK (query_to_xml('SELECT 1 / 0', true, false, '') IS NULL) NOT VALID});
+like(preview(), qr/can't call \S*query_to_xml/, 'nor by a partition key');
+
+# haops.explain() starts the plan of an INSERT, which loads the partition key.
+$cluster->sql($leader, q{CREATE EXTENSION pg_stat_statements; SET ROLE eve;
+	CREATE DOMAIN eve.x AS text CHECK (pg_try_advisory_lock(7, 43)); CREATE DOMAIN eve.xs AS eve.x[];
+	CREATE TABLE eve.q (id int) PARTITION BY LIST ((id + cardinality('{"{x}"}'::eve.texts[]::eve.xs[])));
+	CREATE TABLE eve.q0 PARTITION OF eve.q DEFAULT; INSERT INTO eve.q VALUES (1); SELECT pg_advisory_unlock_all()});
+is($cluster->sql($leader, q{SELECT count(*) FROM pg_stat_statements s, haops.explain(s.queryid)
+		WHERE s.query LIKE 'INSERT INTO eve.q %'; SELECT count(*) FROM pg_locks WHERE objid = 43}), "1\n0",
+	'he takes no lock in the session that explains his statement');
 
 # An estimate calls the negator of his operator.
 make_jobs(q{CREATE TABLE eve.jobs AS SELECT i AS id, 1 AS n, 'a' AS state FROM generate_series(1, 1000) i;
