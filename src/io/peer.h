@@ -23,6 +23,8 @@
 
 #define HA_PEER_STRANGERS_MAX 32 /* connections that have not proved the key */
 #define HA_PEER_OPERATORS_MAX 16
+/* The program asks at once. A later frame was held back by somebody in between, and a silent link may give way. */
+#define HA_PEER_OPERATOR_IDLE_US (10 * 1000 * HA_US_PER_MS)
 #define HA_PEER_PROOF_US (5 * 1000 * HA_US_PER_MS)
 
 typedef struct HaPeers HaPeers;

@@ -58,13 +58,27 @@ take_hello_reply(HaPeers *peers, HaLinkData *link, size_t length)
 
 /* Members always have room. Operators with a witness's key get half of the places at most. */
 static bool
-has_room(const HaPeers *peers, const HaSession *session)
+has_room(HaPeers *peers, const HaSession *session)
 {
+	HaLinkData *idlest = NULL;
 	uint32_t count = 0;
 
 	for (uint32_t i = 0; i < peers->link_count; i++)
-		count += peers->link[i]->state == HA_LINK_READY && peers->link[i]->member == 0;
-	return session->other.id != 0 || count < HA_PEER_OPERATORS_MAX / (session->witness ? 2u : 1u);
+	{
+		HaLinkData *link = peers->link[i];
+
+		if (link->state != HA_LINK_READY || link->member != 0)
+			continue;
+		count++;
+		if (idlest == NULL || link->heard_us < idlest->heard_us)
+			idlest = link;
+	}
+	if (session->other.id != 0 || count < HA_PEER_OPERATORS_MAX / (session->witness ? 2u : 1u))
+		return true;
+	if (session->witness || peers->now_us - idlest->heard_us <= HA_PEER_OPERATOR_IDLE_US)
+		return false;
+	ha_peer_doom(peers, idlest);
+	return true;
 }
 
 /*

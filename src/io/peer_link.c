@@ -216,6 +216,11 @@ take_frame(HaPeers *peers, HaLinkData *link, size_t length)
 		ha_peer_cut(peers, link, error);
 		return;
 	}
+	if (link->member == 0 && peers->now_us - link->heard_us > HA_PEER_OPERATOR_IDLE_US)
+	{
+		ha_peer_doom(peers, link);
+		return;
+	}
 	link->heard_us = peers->now_us;
 	if (link->member != 0)
 		ha_peer_watch_duplicates(peers, link);

@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "io/clock.h"
 #include "test/unit/support/place.h"
 #include "test/unit/support/sample.h"
 
@@ -236,6 +237,36 @@ test_operators_are_bounded(void **state)
 		close(fd[i]);
 }
 
+/* Somebody in between holds back what operators send, and never lets their connections end. */
+static void
+test_idle_operators_give_way(void **state)
+{
+	HaSelf operator_self = place_self(0, 0);
+	int fd[HA_PEER_OPERATORS_MAX + 1];
+	HaSession session[HA_PEER_OPERATORS_MAX + 1];
+	HaUs until_us;
+
+	(void) state;
+	memset(&operator_self.identity, 0, sizeof(operator_self.identity));
+	for (int i = 0; i < HA_PEER_OPERATORS_MAX; i++)
+	{
+		fd[i] = stranger_connect(&place[0]);
+		assert_true(stranger_greet(fd[i], &operator_self, 0, &session[i]));
+	}
+	for (until_us = ha_clock_now().boot_us + HA_PEER_OPERATOR_IDLE_US; ha_clock_now().boot_us <= until_us;)
+		place_turn(100);
+	fd[HA_PEER_OPERATORS_MAX] = stranger_connect(&place[0]);
+	assert_true(stranger_greet(fd[HA_PEER_OPERATORS_MAX], &operator_self, 0, &session[HA_PEER_OPERATORS_MAX]));
+	stranger_ask(&session[HA_PEER_OPERATORS_MAX - 1]);
+	WAIT_UNTIL(stranger_closed(fd[HA_PEER_OPERATORS_MAX - 1], NULL));
+	assert_int_not_equal(place[0].type, HA_FRAME_STATUS);
+	for (int i = 0; i <= HA_PEER_OPERATORS_MAX; i++)
+	{
+		ha_session_end(&session[i]);
+		close(fd[i]);
+	}
+}
+
 /* A witness of addresses: only numeric ones are tried, and nothing is asked of a resolver. */
 static void
 test_addresses_are_numeric(void **state)
@@ -295,6 +326,7 @@ main(void)
 		cmocka_unit_test_setup_teardown(test_last_words, place_setup, place_teardown),
 		cmocka_unit_test_setup_teardown(test_operators_are_answered, place_setup, place_teardown),
 		cmocka_unit_test_setup_teardown(test_operators_are_bounded, place_setup, place_teardown),
+		cmocka_unit_test_setup_teardown(test_idle_operators_give_way, place_setup, place_teardown),
 		cmocka_unit_test_setup_teardown(test_addresses_are_numeric, place_setup, place_teardown),
 		cmocka_unit_test_setup_teardown(test_the_listener_waits_for_its_address, place_setup, place_teardown),
 	};
