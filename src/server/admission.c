@@ -18,7 +18,6 @@
 #include "server/gate.h"
 #include "server/guc.h"
 #include "server/holders.h"
-#include "server/identity.h"
 #include "server/listing.h"
 #include "server/sessions.h"
 #include "server/shmem.h"
@@ -158,9 +157,6 @@ refuse_retired_password(const char *role)
 	const HaKey *key;
 	bool present;
 
-	/* The check takes tens of milliseconds, and after a failover commits wait for this login. */
-	if (ha_identity_was_settled())
-		return;
 	secret = get_role_password(role, &why);
 	ha_guc_key_path(path);
 	key = ha_keyring_read(path, &ring) == HA_KEY_OK ? ha_keyring_of_role(&ring, role) : NULL;

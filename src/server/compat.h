@@ -354,6 +354,13 @@ ha_setting(const char *name)
 #define ha_bool_show_hook(name) (&((struct config_bool *) ha_setting(name))->show_hook)
 #endif
 
+/* Since 16 the hash is named. */
+#if PG_VERSION_NUM >= 160000
+#define ha_scram_build_secret(...) scram_build_secret(PG_SHA256, SCRAM_SHA_256_KEY_LEN, __VA_ARGS__)
+#else
+#define ha_scram_build_secret(...) scram_build_secret(__VA_ARGS__)
+#endif
+
 /* What walrcv_identify_system() takes after its connection. */
 #if PG_VERSION_NUM >= 190000
 #define HA_IDENTIFY_PARAMETERS TimeLineID *tli, XLogRecPtr *lsn

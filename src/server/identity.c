@@ -26,14 +26,6 @@ is_own_name(const char *asked, const char *role)
 	return strcmp(asked, name) == 0;
 }
 
-static bool settled = false;
-
-bool
-ha_identity_was_settled(void)
-{
-	return settled;
-}
-
 /* In a backend, for a caller who has proved nothing yet. Must not raise an error: OpenSSL is below it on the stack. */
 static int
 choose_certificate(SSL *ssl, int *alert, void *arg)
@@ -50,7 +42,6 @@ choose_certificate(SSL *ssl, int *alert, void *arg)
 	ha_guc_key_path(path);
 	key = ha_keyring_read(path, &ring) == HA_KEY_OK ? ha_keyring_of_role(&ring, dot + 1) : NULL;
 	ok = key != NULL && ha_certificate_show(ssl, key, asked);
-	settled = ok && !ring.two && !RecoveryInProgress();
 	ha_keyring_wipe(&ring);
 	return ok ? SSL_TLSEXT_ERR_OK : SSL_TLSEXT_ERR_NOACK;
 }

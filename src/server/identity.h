@@ -19,7 +19,4 @@ extern void ha_identity_install(void);
 /* Of the ha worker, before its loop: writes what is missing of the WAL receiver's passfile and authority. */
 extern void ha_identity_begin(const HaKeyring *keys);
 
-/* Of a backend: did a member greet it, and was this server a primary with one key then, before the authentication? */
-extern bool ha_identity_was_settled(void);
-
 #endif

@@ -5,6 +5,7 @@
 
 #include "server/receiver.h"
 
+#include "access/timeline.h"
 #include "access/xlogrecovery.h"
 #include "fmgr.h"
 #include "replication/walreceiver.h"
@@ -15,24 +16,44 @@
 static WalReceiverFunctionsType functions; /* libpqwalreceiver's, with our own way to start */
 static walrcv_startstreaming_fn start_at_once;
 static walrcv_identify_system_fn identify_at_once;
+static TimeLineID leader_tli; /* as the other end has said last */
 
-static void
+/* Returns where the WAL that is not here yet begins: `start`, or later. */
+static XLogRecPtr
 prepare(TimeLineID tli, XLogRecPtr start)
 {
 	TimeLineID replayed;
 	XLogRecPtr replay_lsn = GetXLogReplayRecPtr(&replayed);
 
 	if (replayed == 0 || replayed == tli)
-		return;
-	ha_timelines_begin(tli);
+		return start;
+	if (ha_timelines_begin(tli) == replay_lsn && start <= replay_lsn)
+		return replay_lsn - replay_lsn % XLOG_BLCKSZ;
 	if (start <= replay_lsn)
-		return;
+		return start;
 	pg_atomic_write_u32(&ha_shmem->gap, 1);
 	ha_shmem_wake(&ha_shmem->ha_proc);
 	ereport(ERROR,
 			(errmsg("pg_haops: timeline %u is not received from %X/%X: this server's WAL ends at %X/%X", tli,
 					LSN_FORMAT_ARGS(start), LSN_FORMAT_ARGS(replay_lsn)),
 			 errdetail("Its last record is incomplete. The server restarts, and goes on from there.")));
+}
+
+/* Has all of this timeline been replayed? The receiver has fetched the leader's history file by now. */
+static bool
+is_replayed(TimeLineID tli, XLogRecPtr start)
+{
+	TimeLineID replayed;
+	XLogRecPtr replay_lsn = GetXLogReplayRecPtr(&replayed);
+	List *history;
+	bool whole;
+
+	if (replayed != tli || tli >= leader_tli || start > replay_lsn)
+		return false;
+	history = readTimeLineHistory(leader_tli);
+	whole = tliInHistory(tli, history) && tliSwitchPoint(tli, history, NULL) == replay_lsn;
+	list_free_deep(history);
+	return whole;
 }
 
 /* Newer minor releases wait between this call and the next, until the leader has written as far as they ask. */
@@ -45,21 +66,27 @@ identify_system(WalReceiverConn *connection, HA_IDENTIFY_PARAMETERS)
 
 	if (MyBackendType != B_WAL_RECEIVER)
 		return system;
+	leader_tli = *tli;
 	SpinLockAcquire(&WalRcv->mutex);
 	asked = WalRcv->receiveStartTLI;
 	start = WalRcv->receiveStart;
 	SpinLockRelease(&WalRcv->mutex);
 	if (start > GetXLogReplayRecPtr(NULL))
-		prepare(asked, start);
+		(void) prepare(asked, start);
 	return system;
 }
 
 static bool
 start_streaming(WalReceiverConn *connection, const WalRcvStreamOptions *options)
 {
-	if (!options->logical)
-		prepare(options->proto.physical.startpointTLI, options->startpoint);
-	return start_at_once(connection, options);
+	WalRcvStreamOptions rest = *options;
+
+	if (options->logical)
+		return start_at_once(connection, options);
+	if (is_replayed(options->proto.physical.startpointTLI, options->startpoint))
+		return false;
+	rest.startpoint = prepare(options->proto.physical.startpointTLI, options->startpoint);
+	return start_at_once(connection, &rest);
 }
 
 void

@@ -52,12 +52,12 @@ ha_timelines_prepare(HaTli last)
 
 /*
  * Makes the file `path`, whole and durable or not at all: `end` bytes of `from`, and zeros. False with errno when it
- * can't be made.
+ * can't be made. The zeros get their room and are not written: the first commits of a new leader wait for this.
  */
 static bool
 copy_segment(const char *from, const char *path, off_t end)
 {
-	PGAlignedXLogBlock block;
+	static char block[16 * XLOG_BLCKSZ];
 	char temporary[MAXPGPATH];
 	int in = end > 0 ? OpenTransientFile(from, O_RDONLY | PG_BINARY) : -1;
 	int out;
@@ -67,17 +67,17 @@ copy_segment(const char *from, const char *path, off_t end)
 	if (end > 0 && in < 0)
 		return false;
 	snprintf(temporary, sizeof(temporary), XLOGDIR "/xlogtemp.%d", (int) getpid());
-	out = OpenTransientFile(temporary, O_WRONLY | O_CREAT | O_TRUNC | PG_BINARY);
+	out = OpenTransientFile(temporary, O_RDWR | O_CREAT | O_TRUNC | PG_BINARY);
 	ok = out >= 0;
-	for (off_t at = 0; ok && at < wal_segment_size; at += XLOG_BLCKSZ)
+	for (off_t at = 0; ok && at < end; at += sizeof(block))
 	{
-		off_t valid = at < end ? Min(end - at, XLOG_BLCKSZ) : 0;
+		ssize_t valid = Min(end - at, (off_t) sizeof(block));
 
 		errno = ENOSPC; /* a short write sets none */
-		ok = valid == 0 || pg_pread(in, block.data, valid, at) == valid;
-		memset(block.data + valid, 0, XLOG_BLCKSZ - valid);
-		ok = ok && write(out, block.data, XLOG_BLCKSZ) == XLOG_BLCKSZ;
+		ok = pg_pread(in, block, valid, at) == valid && write(out, block, valid) == valid;
 	}
+	/* Where a file system has no such call, the C library writes. */
+	ok = ok && (errno = posix_fallocate(out, 0, wal_segment_size)) == 0;
 	ok = ok && pg_fsync(out) == 0 && durable_rename(temporary, path, LOG) == 0;
 	error = errno;
 	if (in >= 0)
@@ -90,7 +90,7 @@ copy_segment(const char *from, const char *path, off_t end)
 	return ok;
 }
 
-void
+HaLsn
 ha_timelines_begin(HaTli tli)
 {
 	List *history = readTimeLineHistory(tli);
@@ -108,9 +108,12 @@ ha_timelines_begin(HaTli tli)
 
 	/* A first record that crosses the end of the segment is received again as a whole, see receiver.h. */
 	XLogFilePath(path, tli, segment, wal_segment_size);
-	if ((access(path, F_OK) != 0 || end >= wal_segment_size - FIRST_BYTES) && !copy_segment(from, path, end))
+	if (access(path, F_OK) == 0 && end < wal_segment_size - FIRST_BYTES)
+		return 0;
+	if (!copy_segment(from, path, end))
 		ereport(ERROR,
 				(errcode_for_file_access(), errmsg("pg_haops: could not copy \"%s\" to \"%s\": %m", from, path)));
+	return fork;
 }
 
 /* Each ancestor's file is a beginning of the own one; other numbers get a placeholder. */

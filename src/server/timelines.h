@@ -31,9 +31,10 @@ extern bool ha_timelines_prepare(HaTli last);
 
 /*
  * Of a WAL receiver, before it receives a timeline at whose fork replay stands: makes the timeline's first file, a
- * durable copy of the WAL up to the fork (E23, see receiver.h). Raises an error when it can't.
+ * durable copy of the WAL up to the fork (E23, see receiver.h). Returns the fork, or 0 when the file was there
+ * already. Raises an error when it can't.
  */
-extern void ha_timelines_begin(HaTli tli);
+extern HaLsn ha_timelines_begin(HaTli tli);
 
 /*
  * Of the maintenance worker, after a promotion: makes the files that a standby on an older timeline needs. Its WAL

@@ -13,6 +13,7 @@
 #include <sys/stat.h>
 
 #include "access/xact.h"
+#include "common/scram-common.h"
 #include "drive/keyring.h"
 #include "executor/spi.h"
 #include "io/certificate.h"
@@ -45,14 +46,33 @@ holds(const char *condition, const char *role)
 	return SPI_processed > 0;
 }
 
-/* Is this the role's password, and has it not expired? */
+/*
+ * SCRAM's iterations slow down who guesses passwords. Ours are 256 random bits, and the default of 4096 would only cost
+ * each login some milliseconds on both sides, while commits wait for a standby after a failover.
+ */
+#define ITERATIONS 1
+
+static char *
+make_secret(const char *password)
+{
+	uint8 salt[SCRAM_DEFAULT_SALT_LEN];
+	const char *why = NULL;
+
+	if (!pg_strong_random(salt, sizeof(salt)))
+		elog(ERROR, "pg_haops: no random bytes are to be had");
+	return ha_scram_build_secret((void *) salt, sizeof(salt), ITERATIONS, password, &why);
+}
+
+/* Is this the role's password, as we keep it, and has it not expired? */
 static bool
 is_password(const char *role, const char *password)
 {
+	static const char head[] = "SCRAM-SHA-256$" CppAsString2(ITERATIONS) ":";
 	const char *why = NULL;
 	char *secret = get_role_password(role, &why);
 
-	return secret != NULL && plain_crypt_verify(role, secret, password, &why) == STATUS_OK;
+	return secret != NULL && strncmp(secret, head, strlen(head)) == 0 &&
+		plain_crypt_verify(role, secret, password, &why) == STATUS_OK;
 }
 
 /*
@@ -79,7 +99,7 @@ let_in(const char *role, const HaKey *key)
 	right = is_password(role, password) && holds("rolcanlogin AND rolreplication", role);
 	if (!granted || !right)
 	{
-		char *secret = encrypt_password(PASSWORD_TYPE_SCRAM_SHA_256, role, password);
+		char *secret = make_secret(password);
 
 		if (granted)
 			snprintf(sql, sizeof(sql), "ALTER ROLE %s LOGIN REPLICATION PASSWORD '%s' VALID UNTIL 'infinity'", role,
