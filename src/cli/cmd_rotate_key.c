@@ -225,8 +225,9 @@ none_left_over(const Change *change, HaFault *fault)
 static bool
 again(HaFault *fault)
 {
-	snprintf(fault->hint, sizeof(fault->hint),
-			 "both keys are in use until it is complete: mend that, and run pg_haops rotate-key again");
+	snprintf(
+		fault->hint, sizeof(fault->hint),
+		"the change is not complete, and the old key may still count: mend that, and run pg_haops rotate-key again");
 	return false;
 }
 

@@ -32,8 +32,11 @@ other_path(char path[PATH_MAX], const char *key_path, int which)
 	return snprintf(path, PATH_MAX, "%s%s", key_path, other_file[which]) < PATH_MAX;
 }
 
-HaKeyError
-ha_keyring_read(const char *path, HaKeyring *ring)
+/* More steps than this do not come within microseconds. */
+#define READS_MAX 4
+
+static HaKeyError
+read_files(const char *path, HaKeyring *ring)
 {
 	HaKeyError error;
 	char other[PATH_MAX];
@@ -49,6 +52,26 @@ ha_keyring_read(const char *path, HaKeyring *ring)
 		ring->two = error == HA_KEY_OK && memcmp(ring->also.byte, ring->key.byte, HA_KEY_SIZE) != 0;
 		ring->begun = ring->two && i == OLD;
 	}
+	return error;
+}
+
+/* A step can come between the reads of two files: what two readings in a row say has been so. */
+HaKeyError
+ha_keyring_read(const char *path, HaKeyring *ring)
+{
+	HaKeyError error = read_files(path, ring);
+	HaKeyring before;
+
+	for (int i = 0; i < READS_MAX; i++)
+	{
+		HaKeyError error_before = error;
+
+		before = *ring;
+		error = read_files(path, ring);
+		if (error == error_before && memcmp(&before, ring, sizeof(before)) == 0)
+			break;
+	}
+	ha_keyring_wipe(&before);
 	return error;
 }
 

@@ -9,6 +9,7 @@
 #include "io/login.h"
 #include "nodes/parsenodes.h"
 #include "tcop/utility.h"
+#include "utils/acl.h"
 
 static ProcessUtility_hook_type prev_process_utility_hook = NULL;
 
@@ -80,6 +81,14 @@ keep_role(const char *name)
 						name)));
 }
 
+/* CURRENT_USER and its like have no name in the statement. */
+static void
+keep_role_spec(const RoleSpec *role)
+{
+	if (role->roletype != ROLESPEC_PUBLIC)
+		keep_role(role->roletype == ROLESPEC_CSTRING ? role->rolename : get_rolespec_name(role));
+}
+
 /* Would it keep anybody out? */
 static bool
 closes(const AlterDatabaseStmt *statement)
@@ -126,7 +135,7 @@ static void
 alter_role(const RoleSpec *role)
 {
 	if (role != NULL && MyBackendType != B_BG_WORKER)
-		keep_role(role->rolename);
+		keep_role_spec(role);
 }
 
 static void
@@ -143,7 +152,7 @@ keep_roles(const List *roles)
 	ListCell *cell;
 
 	foreach (cell, roles)
-		keep_role(((const RoleSpec *) lfirst(cell))->rolename);
+		keep_role_spec(lfirst(cell));
 }
 
 static void
