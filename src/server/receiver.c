@@ -10,6 +10,7 @@
 #include "fmgr.h"
 #include "replication/walreceiver.h"
 #include "server/shmem.h"
+#include "server/tail.h"
 #include "server/timelines.h"
 #include "storage/spin.h"
 
@@ -17,6 +18,7 @@ static WalReceiverFunctionsType functions; /* libpqwalreceiver's, with our own w
 static walrcv_startstreaming_fn start_at_once;
 static walrcv_identify_system_fn identify_at_once;
 static TimeLineID leader_tli; /* as the other end has said last */
+static XLogRecPtr sound_lsn;  /* the fork, when its segment was read up to it and is as it was written */
 
 /* Returns where the WAL that is not here yet begins: `start`, or later. */
 static XLogRecPtr
@@ -27,7 +29,7 @@ prepare(TimeLineID tli, XLogRecPtr start)
 
 	if (replayed == 0 || replayed == tli)
 		return start;
-	if (ha_timelines_begin(tli) == replay_lsn && start <= replay_lsn)
+	if (ha_timelines_begin(tli) == replay_lsn && sound_lsn == replay_lsn && start <= replay_lsn)
 		return replay_lsn - replay_lsn % XLOG_BLCKSZ;
 	if (start <= replay_lsn)
 		return start;
@@ -39,7 +41,7 @@ prepare(TimeLineID tli, XLogRecPtr start)
 			 errdetail("Its last record is incomplete. The server restarts, and goes on from there.")));
 }
 
-/* Has all of this timeline been replayed? The receiver has fetched the leader's history file by now. */
+/* Is all of this timeline replayed, and still here? The receiver has fetched the leader's history file by now. */
 static bool
 is_replayed(TimeLineID tli, XLogRecPtr start)
 {
@@ -53,7 +55,8 @@ is_replayed(TimeLineID tli, XLogRecPtr start)
 	history = readTimeLineHistory(leader_tli);
 	whole = tliInHistory(tli, history) && tliSwitchPoint(tli, history, NULL) == replay_lsn;
 	list_free_deep(history);
-	return whole;
+	sound_lsn = whole && ha_tail_is_sound(tli, replay_lsn) ? replay_lsn : 0;
+	return sound_lsn != 0;
 }
 
 /* Newer minor releases wait between this call and the next, until the leader has written as far as they ask. */

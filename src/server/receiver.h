@@ -14,7 +14,9 @@
  * A synchronous commit after a failover waits for all this. Left to itself a receiver would get the fork's segment
  * twice more, once for each timeline. So a timeline that is replayed to its end is not asked for, which the receiver
  * takes as "no more WAL on requested timeline"; and behind a copy that was just made, the stream begins at the fork's
- * page: a receiver writes WAL where its message says (XLogWalRcvWrite(), 15 to 19). 097_received_once.pl watches it.
+ * page: a receiver writes WAL where its message says (XLogWalRcvWrite(), 15 to 19). Both only when
+ * the old file has been read and found sound: receiving it again mends one that is not. 097_received_once.pl watches
+ * it.
  */
 #ifndef HA_SERVER_RECEIVER_H
 #define HA_SERVER_RECEIVER_H

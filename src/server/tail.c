@@ -122,6 +122,46 @@ ha_tail_find(HaLsn *received)
 	return more || tail.unreadable ? 0 : lsn;
 }
 
+/* Where the first record begins in the segment of `end`; 0 = that can't be told. */
+static XLogRecPtr
+first_record(XLogReaderState *reader, XLogRecPtr end)
+{
+	PGAlignedXLogBlock block;
+	const XLogPageHeaderData *header = (const XLogPageHeaderData *) block.data;
+
+	for (XLogRecPtr page = end - XLogSegmentOffset(end, wal_segment_size); page < end; page += XLOG_BLCKSZ)
+	{
+		uint64 taken;
+
+		if (read_page(reader, page, XLOG_BLCKSZ, page, block.data) < 0 || header->xlp_pageaddr != page)
+			return 0;
+		taken = XLogPageHeaderSize(header) +
+			(header->xlp_info & XLP_FIRST_IS_CONTRECORD ? MAXALIGN64(header->xlp_rem_len) : 0);
+		if (taken < XLOG_BLCKSZ)
+			return page + taken;
+	}
+	return 0;
+}
+
+bool
+ha_tail_is_sound(HaTli tli, HaLsn end)
+{
+	TimeLineHistoryEntry only = {.tli = tli};
+	Tail tail = {.history = list_make1(&only), .tli = tli};
+	XLogReaderState *reader = XLogReaderAllocate(wal_segment_size, NULL, XL_ROUTINE(.page_read = read_page), &tail);
+	XLogRecPtr reached = reader != NULL ? first_record(reader, end) : 0;
+	char *error;
+
+	if (reached != 0)
+		XLogBeginRead(reader, reached);
+	while (reached != 0 && reached < end)
+		reached = XLogReadRecord(reader, &error) != NULL ? reader->EndRecPtr : 0;
+	if (reader != NULL)
+		XLogReaderFree(reader);
+	list_free(tail.history);
+	return reached == end;
+}
+
 static TimeLineID latest = 0; /* what recovery aimed at before; 0 = it does so now */
 
 void

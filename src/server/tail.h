@@ -17,6 +17,9 @@
  */
 extern HaLsn ha_tail_find(HaLsn *received);
 
+/* Is this timeline's file of the segment in which `end` lies there, with every record up to `end` as it was written? */
+extern bool ha_tail_is_sound(HaTli tli, HaLsn end);
+
 /*
  * E26: a promotion takes the timeline that recovery aims at for its parent (StartupXLOG(), 15 to 19), also when it has
  * only the history file of that one, and its own WAL ends before the fork. The new history would run backwards, and
