@@ -26,6 +26,7 @@
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
+#include "utils/plancache.h"
 #include "utils/regproc.h"
 #include "utils/rel.h"
 #include "utils/syscache.h"
@@ -39,13 +40,13 @@ static needs_fmgr_hook_type saved_needs_fmgr = NULL;
 static fmgr_hook_type saved_fmgr = NULL;
 static ExecutorStart_hook_type saved_start = NULL;
 static ha_table_hook_type saved_table = NULL;
-static bool analyzing = false;	  /* the query is neither planned nor started yet */
-static bool of_stranger = false;  /* a query is being planned that reads a table of a third role */
-static bool met_stranger = false; /* one has been started */
-static int depth = 0;			  /* a rule may call haops.preview_alert() */
-static Oid owner;				  /* of the outermost rule */
-static Oid named[NAMED_MAX];	  /* the stable functions in the queries of the rule */
+static bool analyzing = false;	 /* the query is neither planned nor started yet */
+static bool of_stranger = false; /* a query is being planned that reads a table of a third role */
+static int depth = 0;			 /* a rule may call haops.preview_alert() */
+static Oid owner;				 /* of the outermost rule */
+static Oid named[NAMED_MAX];	 /* the stable and the acting functions in the queries of the rule */
 static int named_count;
+static bool names_acting;	   /* is one of the latter among them? */
 static const FmgrInfo *inside; /* the call of such a function, in a trusted language, that the planner is making */
 static const char *own_text;   /* of the innermost rule's query; NULL = any */
 
@@ -72,15 +73,25 @@ is_named(Oid function)
 static bool
 may_estimate_by(Oid function)
 {
-	return func_volatile(function) == PROVOLATILE_IMMUTABLE || is_named(function) || inside != NULL ||
-		function == F_NOW || function == F_TIMESTAMPTZ_MI_INTERVAL || function == F_DATE_TRUNC_TEXT_TIMESTAMPTZ;
+	return func_volatile(function) == PROVOLATILE_IMMUTABLE || inside != NULL ||
+		(func_volatile(function) == PROVOLATILE_STABLE && is_named(function)) || function == F_NOW ||
+		function == F_TIMESTAMPTZ_MI_INTERVAL || function == F_DATE_TRUNC_TEXT_TIMESTAMPTZ;
+}
+
+/* Can it write, run a query that is given as text, or touch the session? */
+static bool
+acts(Oid function)
+{
+	return func_volatile(function) == PROVOLATILE_VOLATILE && ha_reach_is_wide(function);
 }
 
 static bool
 note_named(Oid function, void *context)
 {
-	if (named_count < NAMED_MAX && !is_named(function) && func_volatile(function) == PROVOLATILE_STABLE)
+	if (named_count < NAMED_MAX && !is_named(function) &&
+		(func_volatile(function) == PROVOLATILE_STABLE || acts(function)))
 		named[named_count++] = function;
+	names_acting = names_acting || acts(function);
 	return false;
 }
 
@@ -107,7 +118,9 @@ is_of_stranger(Oid function)
 static bool
 watch_strangers(Oid function)
 {
-	bool hides = of_stranger || (function >= FirstNormalObjectId && get_func_retset(function));
+	bool hides = of_stranger ||
+		(function >= FirstNormalObjectId &&
+		 (get_func_retset(function) || func_volatile(function) == PROVOLATILE_VOLATILE));
 
 	return (saved_needs_fmgr != NULL && saved_needs_fmgr(function)) || is_of_stranger(function) || hides;
 }
@@ -331,26 +344,9 @@ hide_indexes(HA_TABLE_HOOK_ARGS)
 		ha_table_hook_pass(saved_table);
 }
 
-static bool
-is_strangers_relation(Oid relation)
-{
-	HeapTuple tuple = SearchSysCache1(RELOID, ObjectIdGetDatum(relation));
-	Oid author;
-
-	if (!HeapTupleIsValid(tuple))
-		return false;
-	author = ((Form_pg_class) GETSTRUCT(tuple))->relowner;
-	ReleaseSysCache(tuple);
-	return author != owner && !superuser_arg(author);
-}
-
 static void
 start_watched(QueryDesc *query, int flags)
 {
-	ListCell *cell;
-
-	foreach (cell, query->plannedstmt->relationOids)
-		met_stranger = met_stranger || is_strangers_relation(lfirst_oid(cell));
 	end_analysis(query->sourceText);
 	(saved_start != NULL ? saved_start : standard_ExecutorStart)(query, flags);
 }
@@ -364,14 +360,14 @@ reaches_session(Oid function)
 }
 
 /*
- * The last line of defence, whatever way a table's owner finds to the check of a domain: partition keys and his
- * columns' types lead there while the plan runs.
+ * The last line of defence. There are many ways to the check of a stranger's domain, while any query is analyzed,
+ * planned or run; but on none of them its functions stand in a query that the planner is given. So it is not asked
+ * whether a stranger is about. No plan with such a function is kept, or the planner would not see it the next time.
  */
 static bool
 is_planted(Oid function)
 {
-	return met_stranger && func_volatile(function) == PROVOLATILE_VOLATILE && ha_reach_is_wide(function) &&
-		(own_text == NULL || strcasestr(own_text, get_func_name(function)) == NULL);
+	return acts(function) && !is_named(function);
 }
 
 static void
@@ -388,7 +384,7 @@ refuse_calls(ObjectAccessType access, Oid class_id, Oid object, int sub_id, void
 				errhint("If the rule itself needs it, put the call into a subquery: (SELECT ...)."));
 	if (access == OAT_FUNCTION_EXECUTE && is_planted(object))
 		ereport(ERROR, errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				errmsg("a rule that reads a table of another role can't call %s, unless its query names it",
+				errmsg("a rule can't call %s, unless it stands in its query, or in a view or function that it uses",
 					   format_procedure_qualified(object)));
 	if (access == OAT_FUNCTION_EXECUTE && object == F_CURSOR_TO_XML) /* a preview runs in somebody's session */
 		ereport(ERROR, errcode(ERRCODE_INSUFFICIENT_PRIVILEGE), errmsg("a rule can't read cursors"));
@@ -412,6 +408,8 @@ ha_rights_begin(Oid rule_owner, const char *query)
 	own_text = query;
 	if (depth++ > 0)
 		return;
+	if (MyBackendType != B_BG_WORKER)
+		ResetPlanCache();
 	owner = rule_owner;
 	named_count = 0;
 	inside = NULL;
@@ -436,7 +434,9 @@ ha_rights_end(void)
 	own_text = NULL;
 	if (--depth > 0)
 		return;
-	of_stranger = met_stranger = false;
+	if (names_acting)
+		ResetPlanCache();
+	of_stranger = names_acting = false;
 	ExecutorStart_hook = saved_start;
 	planner_hook = saved_planner;
 	ha_table_hook = saved_table;

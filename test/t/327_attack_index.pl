@@ -125,5 +125,26 @@ ask('SELECT id FROM public.late() AS id');
 make_jobs("CREATE VIEW eve.jobs AS SELECT 1 AS id WHERE query_to_xml('SELECT 1 / 0', true, false, '') IS NULL");
 like(preview(), qr/can't use the view eve.jobs/, "his view is seen behind a superuser's function");
 
+# His literal is read within a superuser's function, when neither the rule's analysis nor any plan has met him.
+$cluster->sql($leader, q{CREATE FUNCTION urgent() RETURNS bigint STABLE LANGUAGE plpgsql
+	AS $$BEGIN RETURN (SELECT count(*) FROM eve.t WHERE tags && '{urgent}'); END$$});
+ask('SELECT public.urgent() AS value');
+like(preview(), qr/can't call \S*query_to_xml/, 'nor within a function');
+ask('SELECT public.urgent() AS query_to_xml_2');
+like(preview(), qr/can't call \S*query_to_xml/, 'nor by a name that sounds like it');
+
+# What the rule's author has written is run, each time.
+$cluster->sql($leader, q{CREATE FUNCTION ask() RETURNS int LANGUAGE plpgsql
+		AS $$BEGIN RETURN length(query_to_xml('SELECT 1', true, false, '')::text); END$$;
+	CREATE FUNCTION roll() RETURNS float LANGUAGE sql AS 'SELECT random()'});
+ask(q{SELECT public.ask() + public.roll() + (SELECT count(last_value) FROM pg_sequences WHERE false)
+	+ extract(epoch FROM clock_timestamp()) AS value});
+unlike($cluster->sql($leader, "SELECT note FROM haops.preview_alert('jobs');" x 3), qr/\S/, 'in a preview');
+$cluster->sql($leader, "UPDATE haops.alert_rule SET enabled = true, every = '1 s' WHERE name = 'jobs'");
+my $alert = "SELECT state FROM haops.alerts WHERE rule = 'jobs'";
+$cluster->until_true(sub { $cluster->sql($leader, $alert) eq 'firing' }, 'it fires');
+$cluster->pass_time(3);
+is($cluster->sql($leader, $alert), 'firing', 'and by the worker');
+
 undef $cluster;
 done_testing();
