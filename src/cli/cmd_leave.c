@@ -98,6 +98,7 @@ leave(HaReach *reach, HaFault *fault)
 	if (!ha_contact_request(&reach->contact, 0, &request, &reply, reach->limit_us, fault))
 		return false;
 	printf("%s is no member of the cluster any more\n", member->name);
+	reach->contact.barred = ha_operator_place(member); /* it could pass for the leader, and get the new key */
 	own = reach->is_local && member->id == reach->hard.id &&
 		ha_uuid_equal(&member->incarnation, &reach->hard.incarnation);
 	if (own)

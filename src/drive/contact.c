@@ -92,6 +92,11 @@ ha_contact_open(const HaContact *contact, const HaPlace *place, HaUs limit_us, H
 {
 	HaPlace to = *place;
 
+	if (to.port == contact->barred.port && strcmp(to.host, contact->barred.host) == 0)
+	{
+		ha_fault(fault, NULL, "the member at %s, port %u was removed", to.host, to.port);
+		return NULL;
+	}
 	to.caller = contact->witness;
 	return ha_operator_open(&contact->key, &to, limit_us, fault);
 }

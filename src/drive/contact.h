@@ -19,6 +19,7 @@ typedef struct HaContact
 	HaKey key;
 	HaUuid witness; /* whose own key that is; zero: the cluster's */
 	bool writable;	/* only a leader that takes writes is looked for */
+	HaPlace barred; /* is not talked to, whoever names it: a member that was removed; port 0: none */
 	uint32_t count;
 	HaPlace address[HA_CONTACT_ADDRESSES_MAX];
 } HaContact;

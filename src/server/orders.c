@@ -49,14 +49,20 @@ static const char *login_role = HA_LOGIN_ROLE;
 void
 ha_orders_log_in(const HaKeyring *keys)
 {
+	static HaKey next; /* as it was the last time: a new key can take the place of another one */
 	uint32 before = pg_atomic_read_u32(&ha_shmem->login_roles);
 	uint32 roles = keys->key.byte[0] & 1 ? 2 : 1;
 
 	if (keys->two)
 		roles |= keys->also.byte[0] & 1 ? 2 : 1;
 	login_role = ha_login_role(&keys->key);
-	if (before != 0 && (roles & ~before) != 0)
+	if (before != 0 &&
+		((roles & ~before) != 0 || (keys->two && !keys->begun && memcmp(&next, &keys->also, sizeof(next)) != 0)))
 		pg_atomic_write_u64(&ha_shmem->login_since, (uint64) GetCurrentTimestamp());
+	if (keys->two && !keys->begun)
+		next = keys->also;
+	else
+		ha_key_wipe(&next);
 	pg_atomic_exchange_u32(&ha_shmem->login_roles, roles);
 }
 

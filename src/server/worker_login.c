@@ -27,6 +27,7 @@
 #include "utils/builtins.h"
 #include "utils/guc.h"
 #include "utils/snapmgr.h"
+#include "utils/timestamp.h"
 
 #define SQL_MAX 4096
 
@@ -114,15 +115,24 @@ let_in(const char *role, const HaKey *key)
 	ha_mac_wipe(password, sizeof(password));
 }
 
-/* Nobody logs in by it any more (admission.c). First, and by itself: whoever is there could hold up the rest. */
+/*
+ * Those of a role by which nobody logs in any more (admission.c), and those that a new key finds in its role. First,
+ * and by itself: whoever is there could hold up the rest.
+ */
 static void
 end_sessions(const HaKeyring *ring)
 {
+	TimestampTz since = (TimestampTz) pg_atomic_read_u64(&ha_shmem->login_since);
+
 	for (size_t i = 0; i < lengthof(roles); i++)
 	{
-		if (ha_keyring_of_role(ring, roles[i]) == NULL)
-			run(psprintf("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = %s",
-						 quote_literal_cstr(roles[i])));
+		const HaKey *key = ha_keyring_of_role(ring, roles[i]);
+
+		if (key == NULL || (key == &ring->also && !ring->begun))
+			run(psprintf("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = %s"
+						 " AND backend_start < %s::timestamptz",
+						 quote_literal_cstr(roles[i]),
+						 quote_literal_cstr(key == NULL ? "infinity" : timestamptz_to_str(since))));
 	}
 }
 
