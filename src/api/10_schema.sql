@@ -29,6 +29,26 @@ BEGIN
 END
 $$;
 
+-- Whoever has made one of them beforehand has a hold on it. It may have been granted on purpose, but not haops_worker.
+DO $$
+DECLARE
+	held record;
+BEGIN
+	FOR held IN
+		SELECT r.rolname, h.rolname AS holder FROM pg_catalog.pg_roles r, pg_catalog.pg_roles h
+		WHERE r.rolname IN ('haops_operator', 'haops_alerts', 'haops_worker') AND NOT h.rolsuper
+			AND (h.oid = r.oid AND r.rolcanlogin OR EXISTS (SELECT FROM pg_catalog.pg_auth_members m
+				WHERE m.roleid = r.oid AND m.member = h.oid AND (m.admin_option OR r.rolname = 'haops_worker')))
+	LOOP
+		IF held.rolname = 'haops_worker' THEN
+			RAISE EXCEPTION 'whoever logs in as "%" can use the role haops_worker', held.holder
+				USING ERRCODE = 'object_not_in_prerequisite_state', HINT = 'Drop that role, or take it from him.';
+		END IF;
+		RAISE WARNING 'whoever logs in as "%" controls the role %, which gets rights now', held.holder, held.rolname;
+	END LOOP;
+END
+$$;
+
 -- The rules that come with pg_haops are checked when they are written, with the rights of haops_alerts.
 GRANT USAGE ON SCHEMA haops, haops_internal TO pg_monitor, haops_operator;
 

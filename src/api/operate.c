@@ -128,6 +128,9 @@ ask(const HaStatus *status, HaRequest *request)
 			 errmsg("the cluster can't be changed by an alert rule, or within another security-restricted operation")));
 	snprintf(request->asker, sizeof(request->asker), "role %.63s from %.50s", role_in_ascii(),
 			 host != NULL ? host : "this server");
+	/* Here, too: the ha worker's lines are dropped when they come faster than they are written. */
+	ha_request_text(request, member != NULL ? member->name : "", what, sizeof(what));
+	ereport(LOG, errmsg("pg_haops: %s is about to ask for: %s", request->asker, what));
 	if (!ask_until_led(request, &reply))
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
@@ -137,7 +140,6 @@ ask(const HaStatus *status, HaRequest *request)
 	if (reply.answer != HA_ANSWER_DONE)
 		refuse(status, &reply);
 	ereport(LOG, errmsg("pg_haops: the request of role %s is carried out", role_in_ascii()));
-	ha_request_text(request, member != NULL ? member->name : "", what, sizeof(what));
 	return cstring_to_text(what);
 }
 

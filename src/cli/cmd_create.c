@@ -278,8 +278,8 @@ make_member(Plan *plan, HaFault *fault)
 
 	places.key = NULL; /* where the server will look for it, not where it comes from */
 	if (!given.initdb)
-		return ha_local_open(&plan->local, &places, fault) && settle_port(plan, fault) && check_data(plan, fault) &&
-			write_all(plan, fault);
+		return ha_local_open_plain(&plan->local, &places, fault) && settle_port(plan, fault) &&
+			check_data(plan, fault) && write_all(plan, fault);
 	if (!ha_local_open_new(&plan->local, &places, fault) || !ha_private_claim(plan->local.data, fault))
 		return false;
 	ok = run_initdb(&plan->local, fault) && ha_local_settle(&plan->local, &places, fault) && settle_port(plan, fault) &&

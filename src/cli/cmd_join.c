@@ -224,7 +224,7 @@ look(Join *join, HaFault *fault)
 	bool ok;
 
 	if (given.adopt)
-		ok = ha_local_open(&join->local, &join->places, fault);
+		ok = ha_local_open_plain(&join->local, &join->places, fault);
 	else
 		ok = ha_local_open_new(&join->local, &join->places, fault);
 	if (!ok || !ha_local_read_key(given.places.key, &join->contact.key, fault) ||

@@ -201,7 +201,15 @@ ha_local_open_new(HaLocal *local, const HaLocalPlaces *places, HaFault *fault)
 		return ha_fault(fault, "name a directory that is empty or does not exist",
 						errno == ENOTEMPTY ? "\"%s\" is not empty" : "\"%s\" can't be used", local->data);
 	return places->config == NULL ||
-		(absolute(places->config, local->config, fault) && has_configuration(local, fault));
+		(absolute(places->config, local->config, fault) && has_configuration(local, fault) &&
+		 ha_private_is_ours(local->config, fault));
+}
+
+bool
+ha_local_open_plain(HaLocal *local, const HaLocalPlaces *places, HaFault *fault)
+{
+	return ha_local_open(local, places, fault) && ha_private_is_ours(local->data, fault) &&
+		ha_private_is_ours(local->config, fault);
 }
 
 bool

@@ -49,6 +49,9 @@ extern bool ha_local_open(HaLocal *local, const HaLocalPlaces *places, HaFault *
 /* The same for those who only talk: finds state and key, and PostgreSQL's programs only when it must ask them where. */
 extern bool ha_local_look(HaLocal *local, const HaLocalPlaces *places, HaFault *fault);
 
+/* One that is to become a member, and to get the key: no other account may have a hand in it. */
+extern bool ha_local_open_plain(HaLocal *local, const HaLocalPlaces *places, HaFault *fault);
+
 /* One that is to be made: missing or empty. */
 extern bool ha_local_open_new(HaLocal *local, const HaLocalPlaces *places, HaFault *fault);
 

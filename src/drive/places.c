@@ -266,7 +266,7 @@ map_tablespace(const char *data, const char *work, HaClone *clone, const HaClone
 		return ha_fault(fault, hint, "a tablespace of the leader would come to \"%s\", which holds another one",
 						mapping.place);
 
-	if (!mapping.own && !ha_private_claim_if_there(mapping.place, fault))
+	if (!ha_private_claim_if_there(mapping.place, fault))
 		return false;
 
 	/* A copy that was cut off has left no link to it: pg_basebackup makes those last. */
@@ -282,6 +282,13 @@ ha_places_map(const char *data, const char *work, HaClone *clone, HaFault *fault
 	bool ok = ha_places_are_own(data, fault) && ha_places_are_own(work, fault) &&
 		for_each(data, map_wal, clone, fault) && for_each(work, map_wal, clone, fault);
 
+	if (ok && clone->wal != NULL)
+	{
+		char place[PATH_MAX];
+
+		snprintf(place, sizeof(place), "%.*s", (int) (strrchr(clone->wal, '/') - clone->wal), clone->wal);
+		ok = ha_private_claim_if_there(place, fault);
+	}
 	for (int i = 0; ok && i < clone->tablespace_count; i++)
 		ok = map_tablespace(data, work, clone, &clone->tablespace[i], fault);
 	return ok;

@@ -165,3 +165,14 @@ ha_private_claim_if_there(const char *directory, HaFault *fault)
 {
 	return !ha_files_exists(directory) || ha_private_claim(directory, fault);
 }
+
+bool
+ha_private_is_ours(const char *directory, HaFault *fault)
+{
+	struct stat about;
+
+	if (stat(directory, &about) == 0 && (about.st_mode & S_IWOTH) != 0)
+		return ha_fault(fault, "look at what is in it, and close it with chmod o-w", "everybody may write to \"%s\"",
+						directory);
+	return holds_ours_only(directory, fault);
+}

@@ -40,4 +40,7 @@ extern bool ha_private_may_claim(const char *directory, HaFault *fault);
 extern bool ha_private_claim(const char *directory, HaFault *fault);
 extern bool ha_private_claim_if_there(const char *directory, HaFault *fault);
 
+/* For one that is there and stays as it is: can no other account have put something into it, or do so later? */
+extern bool ha_private_is_ours(const char *directory, HaFault *fault);
+
 #endif

@@ -172,6 +172,20 @@ grant_roles(const GrantRoleStmt *statement)
 }
 
 static void
+create_role(const CreateRoleStmt *statement)
+{
+	ListCell *cell;
+
+	foreach (cell, statement->options)
+	{
+		const DefElem *option = lfirst(cell);
+
+		if (strcmp(option->defname, "addroleto") == 0)
+			keep_roles((const List *) option->arg);
+	}
+}
+
+static void
 revoke_on_database(const GrantStmt *statement)
 {
 	if (!statement->is_grant && statement->objtype == OBJECT_DATABASE &&
@@ -212,6 +226,9 @@ look_at(const Node *statement)
 			break;
 		case T_RenameStmt:
 			rename_object((const RenameStmt *) statement);
+			break;
+		case T_CreateRoleStmt:
+			create_role((const CreateRoleStmt *) statement);
 			break;
 		case T_AlterRoleStmt:
 			alter_role(((const AlterRoleStmt *) statement)->role);

@@ -54,12 +54,20 @@ bool
 ha_guc_is_in_backups(const char *path)
 {
 	char data[PATH_MAX];
+	char there[PATH_MAX];
 	char real[PATH_MAX];
 
-	if (realpath(path, real) != NULL)
-		path = real;
-	return realpath(DataDir, data) != NULL && path_is_prefix_of_path(data, path) &&
-		strstr(path + strlen(data), "/pgsql_tmp") == NULL;
+	/* What is not there yet will lie in what is. */
+	strlcpy(there, path, sizeof(there));
+	while (realpath(there, real) == NULL)
+	{
+		if (strlen(there) <= 1)
+			return false;
+		get_parent_directory(there);
+	}
+	strlcat(real, path + strlen(there), sizeof(real));
+	return realpath(DataDir, data) != NULL && path_is_prefix_of_path(data, real) &&
+		strstr(real + strlen(data), "/pgsql_tmp") == NULL;
 }
 
 void

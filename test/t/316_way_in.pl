@@ -33,6 +33,8 @@ for my $statement ('ALTER DATABASE postgres CONNECTION LIMIT 0', 'ALTER DATABASE
 }
 $cluster->sql_or_error('n1', 'DROP OWNED BY haops_replicator');
 like($cluster->{error}, qr/it stays as it is/, 'nobody takes the rights that a rewind needs by DROP OWNED');
+$cluster->sql_or_error('n1', 'CREATE ROLE heir IN ROLE haops_replicator');
+like($cluster->{error}, qr/for them alone/, 'no role is born into it');
 $cluster->sql_or_error('n1', "SET SESSION AUTHORIZATION haops_replicator; ALTER ROLE CURRENT_USER PASSWORD 'mine'");
 like($cluster->{error}, qr/it stays as it is/, 'nor does the role change itself without its name');
 $cluster->sql_or_error('n1', "SET SESSION AUTHORIZATION bob; ALTER DATABASE postgres SET work_mem = '64kB'");

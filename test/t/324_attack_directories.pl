@@ -51,11 +51,21 @@ for my $try ([ 'a state directory', sub { $cluster->run(witness_at('/tmp', 'w2')
 {
 	like(($try->[1]->())[2], qr{"/tmp" belongs to another account}, "$try->[0] is refused");
 }
+put(open_directory("$dir/config") . "/$_", '') for 'postgresql.conf';
+like((join_at("$dir/n2", '--config', "$dir/config"))[2], qr/everybody may write to/, 'nor is his configuration taken');
 is(scalar @{ $cluster->status('n1')->{members} }, 2, 'before any member was added');
 
 open_directory("$dir/open");
 is((join_at("$dir/n2", '--tablespace-mapping', "$dir/space=$dir/open"))[0], 0, 'one of ours will do');
 is(mode("$dir/open"), 755, 'and is closed');
+
+# ---- What else lies in wait ----
+
+symlink($cluster->data('n1'), "$dir/link") or die $!;
+is($cluster->sql_or_error('n1', "ALTER SYSTEM SET pg_haops.channel_directory = '$dir/link/not/yet'"), undef,
+	'secrets do not get into backups by a link and a directory that is made later');
+$cluster->sql_or_error('n1', 'CREATE ROLE haops_worker LOGIN; CREATE EXTENSION pg_haops');
+like($cluster->{error}, qr/can use the role haops_worker/, 'a role that somebody has made beforehand gets no rights');
 
 undef $cluster;
 done_testing();
