@@ -122,25 +122,19 @@ ha_tail_find(HaLsn *received)
 	return more || tail.unreadable ? 0 : lsn;
 }
 
-/* Where the first record begins in the segment of `end`; 0 = that can't be told. */
+/* Where the first record of the segment of `end` begins; 0 = not on its first page. */
 static XLogRecPtr
 first_record(XLogReaderState *reader, XLogRecPtr end)
 {
 	PGAlignedXLogBlock block;
 	const XLogPageHeaderData *header = (const XLogPageHeaderData *) block.data;
+	XLogRecPtr page = end - XLogSegmentOffset(end, wal_segment_size);
+	uint64 taken;
 
-	for (XLogRecPtr page = end - XLogSegmentOffset(end, wal_segment_size); page < end; page += XLOG_BLCKSZ)
-	{
-		uint64 taken;
-
-		if (read_page(reader, page, XLOG_BLCKSZ, page, block.data) < 0 || header->xlp_pageaddr != page)
-			return 0;
-		taken = XLogPageHeaderSize(header) +
-			(header->xlp_info & XLP_FIRST_IS_CONTRECORD ? MAXALIGN64(header->xlp_rem_len) : 0);
-		if (taken < XLOG_BLCKSZ)
-			return page + taken;
-	}
-	return 0;
+	if (read_page(reader, page, XLOG_BLCKSZ, page, block.data) < 0 || header->xlp_pageaddr != page)
+		return 0;
+	taken = SizeOfXLogLongPHD + (header->xlp_info & XLP_FIRST_IS_CONTRECORD ? MAXALIGN64(header->xlp_rem_len) : 0);
+	return taken < XLOG_BLCKSZ ? page + taken : 0;
 }
 
 bool

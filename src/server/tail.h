@@ -17,7 +17,10 @@
  */
 extern HaLsn ha_tail_find(HaLsn *received);
 
-/* Is this timeline's file of the segment in which `end` lies there, with every record up to `end` as it was written? */
+/*
+ * Is this timeline's file of the segment in which `end` lies there, with every record that begins in it before `end` as
+ * it was written? What belongs to an earlier record is not checked; false when that is a page or more.
+ */
 extern bool ha_tail_is_sound(HaTli tli, HaLsn end);
 
 /*
