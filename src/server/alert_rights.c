@@ -78,21 +78,25 @@ may_estimate_by(Oid function)
 		function == F_TIMESTAMPTZ_MI_INTERVAL || function == F_DATE_TRUNC_TEXT_TIMESTAMPTZ;
 }
 
-/* Can it write, run a query that is given as text, or touch the session? */
-static bool
-acts(Oid function)
-{
-	return func_volatile(function) == PROVOLATILE_VOLATILE && ha_reach_is_wide(function);
-}
-
 static bool
 note_named(Oid function, void *context)
 {
 	if (named_count < NAMED_MAX && !is_named(function) &&
-		(func_volatile(function) == PROVOLATILE_STABLE || acts(function)))
+		(func_volatile(function) == PROVOLATILE_STABLE || ha_reach_acts(function)))
 		named[named_count++] = function;
-	names_acting = names_acting || acts(function);
+	names_acting = names_acting || ha_reach_acts(function);
 	return false;
+}
+
+/* Of a query as it stands. It looks into no type: their checks are not the rule's. */
+static bool
+note_all_named(Node *node, void *context)
+{
+	if (node == NULL)
+		return false;
+	if (IsA(node, Query))
+		return query_tree_walker((Query *) node, note_all_named, context, 0);
+	return check_functions_in_node(node, note_named, NULL) || expression_tree_walker(node, note_all_named, context);
 }
 
 static bool
@@ -271,7 +275,6 @@ refuse_strange_code(Node *node, void *context)
 			refuse_strange_relation(((RangeTblEntry *) node)->relid);
 		return false;
 	}
-	(void) check_functions_in_node(node, note_named, NULL);
 	if (IsA(node, CoerceToDomain) || IsA(node, CoerceViaIO) || IsA(node, FuncExpr))
 		refuse_checks_within(exprType(node));
 	if (IsA(node, Query))
@@ -288,10 +291,14 @@ static PlannedStmt *
 plan_watched(HA_PLANNER_ARGS)
 {
 	bool outer = of_stranger;
+	bool was_analyzing = analyzing;
 	const FmgrInfo *caller = inside;
 	PlannedStmt *plan;
 
+	analyzing = true; /* to look at a domain's check is to fold it */
 	(void) refuse_strange_code((Node *) query, NULL);
+	analyzing = was_analyzing;
+	(void) note_all_named((Node *) query, NULL);
 	ha_ranges_look_up_again();
 	end_analysis(text);
 	inside = NULL;
@@ -359,17 +366,6 @@ reaches_session(Oid function)
 		!superuser_arg(owner) && ha_reach_is_wide(function);
 }
 
-/*
- * The last line of defence. There are many ways to the check of a stranger's domain, while any query is analyzed,
- * planned or run; but on none of them its functions stand in a query that the planner is given. So it is not asked
- * whether a stranger is about. No plan with such a function is kept, or the planner would not see it the next time.
- */
-static bool
-is_planted(Oid function)
-{
-	return acts(function) && !is_named(function);
-}
-
 static void
 refuse_calls(ObjectAccessType access, Oid class_id, Oid object, int sub_id, void *arg)
 {
@@ -382,7 +378,12 @@ refuse_calls(ObjectAccessType access, Oid class_id, Oid object, int sub_id, void
 				errmsg("a rule can't call %s while a table of another role is planned",
 					   format_procedure_qualified(object)),
 				errhint("If the rule itself needs it, put the call into a subquery: (SELECT ...)."));
-	if (access == OAT_FUNCTION_EXECUTE && is_planted(object))
+	/*
+	 * The last line of defence. There are many ways to the check of a stranger's domain, but on none of them its
+	 * functions stand in a query that the planner is given. No plan with such a function is kept, or the planner would
+	 * not see it the next time.
+	 */
+	if (access == OAT_FUNCTION_EXECUTE && ha_reach_acts(object) && !is_named(object))
 		ereport(ERROR, errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				errmsg("a rule can't call %s, unless it stands in its query, or in a view or function that it uses",
 					   format_procedure_qualified(object)));

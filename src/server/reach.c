@@ -6,6 +6,7 @@
 #include "server/reach.h"
 
 #include "access/htup_details.h"
+#include "access/transam.h"
 #include "catalog/pg_language.h"
 #include "catalog/pg_proc.h"
 #include "utils/lsyscache.h"
@@ -39,4 +40,12 @@ ha_reach_is_wide(Oid function)
 		return false;
 	schema = get_namespace_name(get_func_namespace(function));
 	return schema == NULL || (strcmp(schema, "haops") != 0 && strcmp(schema, "haops_internal") != 0);
+}
+
+bool
+ha_reach_acts(Oid function)
+{
+	return ha_reach_is_wide(function) &&
+		(func_volatile(function) == PROVOLATILE_VOLATILE ||
+		 (function < FirstNormalObjectId && strstr(get_func_name(function), "_to_xml") != NULL));
 }

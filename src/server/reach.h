@@ -15,4 +15,8 @@ extern bool ha_reach_is_trusted(Oid function);
  */
 extern bool ha_reach_is_wide(Oid function);
 
+/* Can it write, run a query, or touch the session? Those that are wide and volatile can, and table_to_xml()'s family.
+ */
+extern bool ha_reach_acts(Oid function);
+
 #endif

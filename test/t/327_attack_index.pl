@@ -133,6 +133,15 @@ like(preview(), qr/can't call \S*query_to_xml/, 'nor within a function');
 ask('SELECT public.urgent() AS query_to_xml_2');
 like(preview(), qr/can't call \S*query_to_xml/, 'nor by a name that sounds like it');
 
+# Our own look at his check neither names its functions nor runs them.
+$cluster->sql($leader, qq{SET ROLE eve; CREATE DOMAIN eve.n AS text CHECK ($folded > 0);
+	CREATE FUNCTION eve.g() RETURNS eve.n LANGUAGE sql AS 'SELECT NULL::eve.n';
+	CREATE DOMAIN eve.m AS text CHECK (query_to_xml('', true, false, '') IS NULL AND eve.g() IS NULL);
+	CREATE TABLE eve.u (tags eve.m[]); GRANT SELECT ON eve.u TO haops_alerts; RESET ROLE;
+	CREATE FUNCTION tags() RETURNS SETOF text STABLE LANGUAGE sql AS 'SELECT unnest(tags)::text FROM eve.u'});
+ask('SELECT count(*) AS value FROM public.tags()');
+like(preview(), qr/can't call \S*query_to_xml/, 'nor by being looked at');
+
 # What the rule's author has written is run, each time.
 $cluster->sql($leader, q{CREATE FUNCTION ask() RETURNS int LANGUAGE plpgsql
 		AS $$BEGIN RETURN length(query_to_xml('SELECT 1', true, false, '')::text); END$$;
