@@ -38,6 +38,7 @@ typedef struct Change
 	HaKey next;
 	HaKey old;
 	bool begun; /* some members use the next one already */
+	bool drawn; /* the new key is of this run */
 } Change;
 
 /* ---- The steps of drive/keyring.h ---- */
@@ -212,7 +213,7 @@ none_left_over(const Change *change, HaFault *fault)
 		HaFault ignored;
 
 		ok = !(member->flags & HA_MEMBER_DATA) || await_end(&back, member, LOGIN_US / 3, &ignored) ||
-			ha_fault(fault, "nothing was changed; end such sessions, or run pg_haops doctor",
+			ha_fault(fault, "the old key is still in use; end such sessions, or run pg_haops doctor",
 					 "%s does not confirm that no session of the retired role %s is left", member->name,
 					 ha_login_role(&change->next));
 	}
@@ -265,7 +266,8 @@ carry_out(Change *change, HaFault *fault)
 					 change->begun ? "both keys are" : "the old key is");
 		return false;
 	}
-	if (!await_login(change, true, fault))
+	/* Once more, now that none can begin: one may have come in by a planted key, and not heed its end. */
+	if ((change->drawn && !none_left_over(change, fault)) || !await_login(change, true, fault))
 		return false;
 	if (!step_all(change, HA_KEY_USE, fault))
 		return again(fault);
@@ -305,6 +307,7 @@ rotate_once(HaReach *reach, bool *earlier, HaFault *fault)
 	if (ok && !ring.two)
 		end_earlier(&change, &ring.key);
 	change.begun = ring.begun;
+	change.drawn = !ring.two;
 	change.old = ring.begun ? ring.also : ring.key;
 	ok = ok && (ha_keyring_next(&ring, &change.next) || ha_fault(fault, NULL, "there are no random numbers")) &&
 		(ring.two || none_left_over(&change, fault)) && carry_out(&change, fault);

@@ -149,8 +149,11 @@ ha_keyring_step(const char *path, HaKeyStep step, const HaKey *key, HaKeyring *r
 	static const char other[] = "another change of the key has not ended: run pg_haops rotate-key on this member";
 	bool used = memcmp(ring->key.byte, key->byte, HA_KEY_SIZE) == 0;
 	bool kept = ring->two && memcmp(ring->also.byte, key->byte, HA_KEY_SIZE) == 0;
+	static const HaKey none;
 	char next[PATH_MAX];
 
+	if (memcmp(none.byte, key->byte, HA_KEY_SIZE) == 0)
+		return ha_fault(fault, NULL, "a key of zeros is no key");
 	if (step == HA_KEY_FORGET && used && !ring->begun)
 		return true; /* there is no old one; a new one may belong to a change that has just begun */
 	if (step == HA_KEY_FORGET)
@@ -169,6 +172,13 @@ ha_keyring_step(const char *path, HaKeyStep step, const HaKey *key, HaKeyring *r
 	ring->also = *key;
 	ring->two = true;
 	return true;
+}
+
+bool
+ha_keyring_may_follow(const HaKeyring *ring, const HaKey *key)
+{
+	return memcmp(ring->key.byte, key->byte, HA_KEY_SIZE) == 0 ||
+		strcmp(ha_login_role(&ring->key), ha_login_role(key)) != 0;
 }
 
 bool

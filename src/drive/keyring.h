@@ -49,6 +49,9 @@ extern bool ha_keyring_remove_second(const char *path, HaFault *fault);
 /* Takes a step, in the files first. False with a fault: nothing has changed, or less than was asked for. */
 extern bool ha_keyring_step(const char *path, HaKeyStep step, const HaKey *key, HaKeyring *ring, HaFault *fault);
 
+/* Of a member with data: is it the key in use, or one of the other role? With any other no change could end. */
+extern bool ha_keyring_may_follow(const HaKeyring *ring, const HaKey *key);
+
 /*
  * The key to which the cluster is to change: that of a change that was cut off, or a new one. Read from the files of a
  * member with data. False when the machine is broken.

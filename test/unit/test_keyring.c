@@ -96,6 +96,9 @@ test_cut_off(void **state)
 	assert_true(ha_key_write(old, &first));
 	assert_holds(&ring, &first, &second, &second);
 	assert_false(ha_keyring_step(path, HA_KEY_USE, &third, &ring, &fault));
+	assert_false(ha_keyring_step(path, HA_KEY_KEEP, &none, &ring, &fault));
+	assert_true(ha_keyring_may_follow(&ring, &first) && ha_keyring_may_follow(&ring, &second));
+	assert_false(ha_keyring_may_follow(&ring, &(HaKey){{3}}));
 	assert_true(ha_key_write(path, &second));
 	assert_int_equal(ha_keyring_read(path, &ring), HA_KEY_OK);
 	assert_true(ring.begun);
