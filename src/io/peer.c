@@ -147,6 +147,9 @@ ha_peers_set_keys(HaPeers *peers, const HaKey *key, const HaKey *also, bool anew
 {
 	peers->self.key = *key;
 	peers->self.also = *also;
+	/* The connections that a change ends have not failed, however young they are. */
+	for (HaId id = 1; id <= HA_ID_MAX; id++)
+		peers->target[id].back_off_us = BACK_OFF_FIRST_US;
 	for (uint32_t i = 0; anew && i < peers->link_count; i++)
 	{
 		if (peers->link[i]->id != link)
