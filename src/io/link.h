@@ -30,6 +30,7 @@ typedef struct HaLinkData
 	HaId member; /* 0 = an operator, or not known yet */
 	HaSession session;
 	char address[HA_SOCKET_TEXT_SIZE];
+	bool familiar; /* it has come from this machine, or from the address of a member */
 	HaUs opened_us;
 	HaUs ready_us;		/* when it became READY */
 	HaUs heard_us;		/* last authentic frame */

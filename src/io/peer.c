@@ -145,6 +145,7 @@ ha_peers_set_members(HaPeers *peers, const HaConfig *config)
 void
 ha_peers_set_keys(HaPeers *peers, const HaKey *key, const HaKey *also, bool anew, HaLink link)
 {
+	anew = anew && memcmp(&peers->self.also, also, sizeof(*also)) != 0;
 	peers->self.key = *key;
 	peers->self.also = *also;
 	/* The connections that a change ends have not failed, however young they are. */

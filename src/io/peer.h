@@ -71,8 +71,8 @@ extern void ha_peers_close(HaPeers *peers);
 extern void ha_peers_set_members(HaPeers *peers, const HaConfig *config);
 
 /*
- * The keys that count from now on; `also` may be all zero. With `anew` every connection but `link` is made again, so
- * that nobody goes on who has an older key.
+ * The keys that count from now on; `also` may be all zero. With `anew`, if that is another one than before, every
+ * connection but `link` is made again, so that nobody goes on who has an older key.
  */
 extern void ha_peers_set_keys(HaPeers *peers, const HaKey *key, const HaKey *also, bool anew, HaLink link);
 

@@ -9,6 +9,7 @@
 #include <sys/epoll.h>
 
 #define ACCEPTS_MAX 16
+#define FAMILIAR_MAX 8 /* strangers from one familiar address that are no crowd: members may share a machine */
 #define LISTEN_RETRY_US (1000 * HA_US_PER_MS)
 #define PAUSE_US (100 * HA_US_PER_MS)
 
@@ -47,28 +48,44 @@ is_stranger(const HaLinkData *link)
 	return !link->outgoing && link->state != HA_LINK_READY && link->state != HA_LINK_DOOMED;
 }
 
-/* Do they come from the same machine? The text ends with the port. */
+/* Are they of the same machine? The texts end with the port. */
 static bool
-same_host(const HaLinkData *a, const HaLinkData *b)
+same_host(const char *a, const char *b)
 {
-	size_t length = (size_t) (strrchr(a->address, ':') - a->address);
-
-	return strncmp(a->address, b->address, length + 1) == 0;
+	return strncmp(a, b, (size_t) (strrchr(a, ':') - a) + 1) == 0;
 }
 
+static bool
+is_of_a_member(const HaPeers *peers, const char *from)
+{
+	for (HaId id = 1; id <= HA_ID_MAX; id++)
+	{
+		HaSocketAddress address;
+		char text[HA_SOCKET_TEXT_SIZE];
+
+		if (!peers->target[id].wanted || !ha_socket_address(peers->target[id].host, peers->target[id].port, &address))
+			continue;
+		ha_socket_text(&address, text);
+		if (same_host(from, text))
+			return true;
+	}
+	return false;
+}
+
+/* The more, the sooner it goes; at least 1. */
 static uint32_t
-strangers_from(const HaPeers *peers, const HaLinkData *like)
+crowd_around(const HaPeers *peers, const HaLinkData *link)
 {
 	uint32_t count = 0;
 
 	for (uint32_t i = 0; i < peers->link_count; i++)
-		count += is_stranger(peers->link[i]) && same_host(like, peers->link[i]);
-	return count;
+		count += is_stranger(peers->link[i]) && same_host(link->address, peers->link[i]->address);
+	return link->familiar && count <= FAMILIAR_MAX ? 1 : 1 + count;
 }
 
 /*
- * Makes room for a stranger. The one that has been silent for longest goes, of the machine that has most of them: a
- * crowd from one address does not keep a member out that is about to prove itself.
+ * Makes room for a stranger. The one that has been silent for longest goes, of the machine that has most of them, and a
+ * member's machine comes last: no crowd, from however many addresses, keeps out a member that is about to prove itself.
  */
 static void
 make_room(HaPeers *peers)
@@ -84,7 +101,7 @@ make_room(HaPeers *peers)
 	for (uint32_t i = 0; i < peers->link_count; i++)
 	{
 		HaLinkData *link = peers->link[i];
-		uint32_t crowd = is_stranger(link) ? strangers_from(peers, link) : 0;
+		uint32_t crowd = is_stranger(link) ? crowd_around(peers, link) : 0;
 
 		if (crowd > most || (crowd == most && crowd > 0 && link->opened_us < oldest->opened_us))
 		{
@@ -119,8 +136,10 @@ ha_peer_accept(HaPeers *peers)
 		make_room(peers);
 		ha_peer_sweep(peers);
 		link = ha_peer_add(peers, fd, false);
-		if (link != NULL)
-			ha_socket_text(&from, link->address);
+		if (link == NULL)
+			continue;
+		ha_socket_text(&from, link->address);
+		link->familiar = ha_socket_is_local(fd) || is_of_a_member(peers, link->address);
 	}
 }
 

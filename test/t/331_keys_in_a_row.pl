@@ -1,4 +1,4 @@
-# Each change of the key ends all connections between the members. Many in a row do not make them wait longer and longer.
+# Each change of the key ends all connections between members. Many in a row do not make them wait longer and longer.
 # Rare: left to CI.
 use strict;
 use warnings;

@@ -176,6 +176,27 @@ test_a_crowd_from_one_machine(void **state)
 		close(fd[i]);
 }
 
+/* Nor do many machines keep out that of a member. */
+static void
+test_a_crowd_from_many_machines(void **state)
+{
+	int slow = stranger_connect(&place[0]);
+	int fd[2 * HA_PEER_STRANGERS_MAX];
+	char host[32];
+
+	(void) state;
+	for (int i = 0; i < 2 * HA_PEER_STRANGERS_MAX; i++)
+	{
+		snprintf(host, sizeof(host), "127.0.1.%d", i + 1);
+		fd[i] = connect_from(host, &place[0]);
+	}
+	WAIT_UNTIL(place_logged(&place[0], "have not proved the key: that from 127.0.1."));
+	assert_false(stranger_closed(slow, NULL));
+	close(slow);
+	for (int i = 0; i < 2 * HA_PEER_STRANGERS_MAX; i++)
+		close(fd[i]);
+}
+
 /* No descriptors left: the listener waits, and goes on when there are some. */
 static void
 test_no_descriptors_left(void **state)
@@ -271,6 +292,7 @@ main(void)
 		cmocka_unit_test_setup_teardown(test_silent_and_slow, place_setup, place_teardown),
 		cmocka_unit_test_setup_teardown(test_a_crowd, place_setup, place_teardown),
 		cmocka_unit_test_setup_teardown(test_a_crowd_from_one_machine, place_setup, place_teardown),
+		cmocka_unit_test_setup_teardown(test_a_crowd_from_many_machines, place_setup, place_teardown),
 		cmocka_unit_test_setup_teardown(test_no_descriptors_left, place_setup, place_teardown),
 		cmocka_unit_test_setup_teardown(test_a_copy_is_reported, place_setup, place_teardown),
 		cmocka_unit_test_setup_teardown(test_a_restart_is_not_reported, place_setup, place_teardown),
