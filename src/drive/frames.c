@@ -146,7 +146,7 @@ take_key(HaEngine *engine, HaLink link, const HaFrameHead *head, HaReader *body)
 	else if (engine->world.take_key(engine->world.self, step, &key, &engine->keyring, &fault))
 	{
 		engine->upstream_told = false; /* its orders name the role that belongs to the key */
-		ha_peers_set_keys(engine->peers, &engine->keyring.key, &engine->keyring.also, step == HA_KEY_FORGET, link);
+		ha_peers_set_keys(engine->peers, &engine->keyring.key, &engine->keyring.also, link);
 		if (step == HA_KEY_USE && engine->keyring.begun && ha_role_leads(engine->node.role))
 			tell_new_key(engine, link, asker);
 	}

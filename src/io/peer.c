@@ -143,18 +143,20 @@ ha_peers_set_members(HaPeers *peers, const HaConfig *config)
 }
 
 void
-ha_peers_set_keys(HaPeers *peers, const HaKey *key, const HaKey *also, bool anew, HaLink link)
+ha_peers_set_keys(HaPeers *peers, const HaKey *key, const HaKey *also, HaLink link)
 {
-	anew = anew && memcmp(&peers->self.also, also, sizeof(*also)) != 0;
 	peers->self.key = *key;
 	peers->self.also = *also;
 	/* The connections that a change ends have not failed, however young they are. */
 	for (HaId id = 1; id <= HA_ID_MAX; id++)
 		peers->target[id].back_off_us = BACK_OFF_FIRST_US;
-	for (uint32_t i = 0; anew && i < peers->link_count; i++)
+	for (uint32_t i = 0; i < peers->link_count; i++)
 	{
-		if (peers->link[i]->id != link)
-			ha_peer_doom(peers, peers->link[i]);
+		HaLinkData *other = peers->link[i];
+		bool has_key = other->outgoing ? other->session.tls != NULL : other->state == HA_LINK_READY;
+
+		if (other->id != link && has_key && !ha_session_key_counts(&other->session, &peers->self))
+			ha_peer_doom(peers, other);
 	}
 }
 

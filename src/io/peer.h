@@ -71,10 +71,10 @@ extern void ha_peers_close(HaPeers *peers);
 extern void ha_peers_set_members(HaPeers *peers, const HaConfig *config);
 
 /*
- * The keys that count from now on; `also` may be all zero. With `anew`, if that is another one than before, every
- * connection but `link` is made again, so that nobody goes on who has an older key.
+ * The keys that count from now on; `also` may be all zero. Every connection but `link` that was made with another one
+ * is ended. The others stay: to make one again takes three round trips, of which a lease has few.
  */
-extern void ha_peers_set_keys(HaPeers *peers, const HaKey *key, const HaKey *also, bool anew, HaLink link);
+extern void ha_peers_set_keys(HaPeers *peers, const HaKey *key, const HaKey *also, HaLink link);
 
 extern void ha_peers_set_times(HaPeers *peers, uint32_t election_timeout_ms, uint32_t heartbeat_interval_ms);
 

@@ -42,9 +42,10 @@ key_number(const void *data, uint32_t number, HaKey *key)
 	return false;
 }
 
-/* Has the caller proved the key of the one that he says he is? An operator with a witness's key names that witness. */
+/* Is it a key of the one that he says he is? An operator with a witness's key names that witness. */
 static bool
-has_his_key(const HaSession *session, const HaSelf *self, const HaIdentity *from)
+has_his_key(const HaSession *session, const HaSelf *self, const HaIdentity *from,
+			bool (*is_by)(const HaTls *tls, const HaKey *key))
 {
 	HaId owner = from->id;
 	HaKey key;
@@ -56,9 +57,15 @@ has_his_key(const HaSession *session, const HaSelf *self, const HaIdentity *from
 			owner = id;
 	}
 	for (int also = 0; also < 2 && !has; also++)
-		has = pair_key(self, owner, also, &key) && ha_tls_proves(session->tls, &key);
+		has = pair_key(self, owner, also, &key) && is_by(session->tls, &key);
 	ha_key_wipe(&key);
 	return has;
+}
+
+bool
+ha_session_key_counts(const HaSession *session, const HaSelf *self)
+{
+	return has_his_key(session, self, &session->other, ha_tls_uses);
 }
 
 /* A witness's key proves one incarnation of it, and no other. */
@@ -201,7 +208,8 @@ ha_session_accept(HaSession *session, const HaSelf *self, const uint8_t *bytes, 
 	session->other = head.from;
 	session->system_id = head.system_id;
 	session->witness = !uuid_zero(head.from.id == 0 ? &head.from.incarnation : &self->witness[head.from.id]);
-	error = has_his_key(session, self, &head.from) ? check_hello(self, &head, &hello, &version) : HA_FRAME_REFUSED_KEY;
+	error = has_his_key(session, self, &head.from, ha_tls_proves) ? check_hello(self, &head, &hello, &version) :
+																	HA_FRAME_REFUSED_KEY;
 	if (error == HA_FRAME_OK)
 		session->version = version;
 	return error;

@@ -82,8 +82,20 @@ ha_socket_listen(const HaSocketAddress *address)
 int
 ha_socket_accept(int listener, HaSocketAddress *from)
 {
+	const struct sockaddr_in6 *six = (const struct sockaddr_in6 *) &from->storage;
+	int fd;
+
 	from->length = sizeof(from->storage);
-	return accept4(listener, (struct sockaddr *) &from->storage, &from->length, SOCK_NONBLOCK | SOCK_CLOEXEC);
+	fd = accept4(listener, (struct sockaddr *) &from->storage, &from->length, SOCK_NONBLOCK | SOCK_CLOEXEC);
+	if (fd >= 0 && from->storage.ss_family == AF_INET6 && IN6_IS_ADDR_V4MAPPED(&six->sin6_addr))
+	{
+		struct sockaddr_in four = {.sin_family = AF_INET, .sin_port = six->sin6_port};
+
+		memcpy(&four.sin_addr, &six->sin6_addr.s6_addr[12], sizeof(four.sin_addr));
+		memcpy(&from->storage, &four, sizeof(four));
+		from->length = sizeof(four);
+	}
+	return fd;
 }
 
 int

@@ -28,7 +28,7 @@ extern void ha_socket_text(const HaSocketAddress *address, char text[HA_SOCKET_T
 /* A listening socket; -1 with errno. */
 extern int ha_socket_listen(const HaSocketAddress *address);
 
-/* The next connection that waits, -1 with errno when none (EAGAIN) or on an error. */
+/* The next connection, -1 with errno when none waits (EAGAIN) or on an error. IPv4 is told as such on any listener. */
 extern int ha_socket_accept(int listener, HaSocketAddress *from);
 
 /* Begins to connect: writable when it has ended, then ask ha_socket_error(). -1 with errno. */

@@ -292,7 +292,13 @@ ha_tls_pending(const HaTls *tls)
 bool
 ha_tls_proves(const HaTls *tls, const HaKey *key)
 {
-	return tls->proven && ha_mac_equal(tls->key.byte, key->byte);
+	return tls->proven && ha_tls_uses(tls, key);
+}
+
+bool
+ha_tls_uses(const HaTls *tls, const HaKey *key)
+{
+	return ha_mac_equal(tls->key.byte, key->byte);
 }
 
 const char *

@@ -45,6 +45,9 @@ extern bool ha_tls_pending(const HaTls *tls);
 /* Has the other end proved that it has this key? */
 extern bool ha_tls_proves(const HaTls *tls, const HaKey *key);
 
+/* Is it made with this key? A caller knows that from the start. */
+extern bool ha_tls_uses(const HaTls *tls, const HaKey *key);
+
 /* strerror() for the errors above. */
 extern const char *ha_tls_error_text(int error);
 

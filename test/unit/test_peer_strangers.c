@@ -197,6 +197,26 @@ test_a_crowd_from_many_machines(void **state)
 		close(fd[i]);
 }
 
+/* A key that is forgotten ends its connections, and only those. */
+static void
+test_a_forgotten_key(void **state)
+{
+	static const HaKey next = {{7}}, none;
+	const HaKey old = place_self(1, 1).key;
+	uint32_t ups = place[0].ups;
+
+	(void) state;
+	ha_peers_set_keys(place[0].peers, &next, &old, 0);
+	ha_peers_set_keys(place[1].peers, &next, &old, 0);
+	assert_true(place_all_connected(2));
+	ha_peers_set_keys(place[1].peers, &next, &none, 0);
+	assert_false(place_all_connected(2));
+	WAIT_UNTIL(place[0].ups >= ups + 2 && place_all_connected(2));
+	ha_peers_set_keys(place[0].peers, &next, &none, 0);
+	assert_true(place_all_connected(2));
+	place_assert_all_well();
+}
+
 /* No descriptors left: the listener waits, and goes on when there are some. */
 static void
 test_no_descriptors_left(void **state)
@@ -293,6 +313,7 @@ main(void)
 		cmocka_unit_test_setup_teardown(test_a_crowd, place_setup, place_teardown),
 		cmocka_unit_test_setup_teardown(test_a_crowd_from_one_machine, place_setup, place_teardown),
 		cmocka_unit_test_setup_teardown(test_a_crowd_from_many_machines, place_setup, place_teardown),
+		cmocka_unit_test_setup_teardown(test_a_forgotten_key, place_setup, place_teardown),
 		cmocka_unit_test_setup_teardown(test_no_descriptors_left, place_setup, place_teardown),
 		cmocka_unit_test_setup_teardown(test_a_copy_is_reported, place_setup, place_teardown),
 		cmocka_unit_test_setup_teardown(test_a_restart_is_not_reported, place_setup, place_teardown),
