@@ -52,12 +52,12 @@ ha_acknowledge_judge(HaPermit *permit, HaLsn lsn)
 		if (ha_gate_may_answer(permit))
 		{
 			bool known = ha_gate_read(&view) && view.gate.term == permit->term;
-			bool counts = ha_gate_waits(&view.gate) || ha_guc_async_lag_limit_kb != 0;
+			bool counts = view.gate.rule_count == 0 || ha_gate_waits(&view.gate) || ha_guc_async_lag_limit_kb != 0;
 
 			if (known && flushes_first(&view.gate, lsn))
 				continue;
 			/* Counting takes time: the lease must still be there after it. */
-			if (known && (lsn == 0 || ha_holders_satisfy(&view, lsn)) && (!counts || ha_gate_may_answer(permit)))
+			if (known && (!counts || ((lsn == 0 || ha_holders_satisfy(&view, lsn)) && ha_gate_may_answer(permit))))
 				return true;
 		}
 		ha_gate_enter(HA_IN_FLIGHT_JUDGING);

@@ -174,12 +174,21 @@ refuse_retired_password(const char *role)
  * A session can hide between its authentication and pg_stat_activity, where old ones are looked for: by
  * post_auth_delay, or behind a lock. It is shown there before its first transaction ends (InitPostgres(), 15 to 19;
  * 314_new_key.pl).
+ *
+ * A member only reads. A function that somebody leaves behind as its role, with a stolen key, would read the next key
+ * for whoever may call it. This is called before the fence: the callback that was registered last comes first.
  */
 static void
-look_at_login_again(XactEvent event, void *arg)
+watch_member(XactEvent event, void *arg)
 {
-	if (event == XACT_EVENT_PRE_COMMIT && IsInitProcessingMode())
+	if (event != XACT_EVENT_PRE_COMMIT && event != XACT_EVENT_PRE_PREPARE)
+		return;
+	if (IsInitProcessingMode())
 		refuse_old_login(MyProcPort->user_name);
+	if (TransactionIdIsValid(GetTopTransactionIdIfAny()))
+		ereport(ERROR,
+				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				 errmsg("the role \"%s\" is for members of the cluster, and writes nothing", MyProcPort->user_name)));
 }
 
 static void
@@ -214,7 +223,7 @@ authenticated(Port *port, int status)
 			ha_sessions_begin();
 		return;
 	}
-	RegisterXactCallback(look_at_login_again, NULL);
+	RegisterXactCallback(watch_member, NULL);
 	/* The owner of the database may have set one that is not there. */
 	SetConfigOption("local_preload_libraries", "", PGC_BACKEND, PGC_S_OVERRIDE);
 	/* From 17 on. A login trigger that writes would wait for the very standby that logs in to be rewound. */

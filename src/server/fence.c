@@ -251,8 +251,6 @@ before_commit(void)
 		set_synchronous_commit(SYNCHRONOUS_COMMIT_LOCAL_FLUSH);
 	}
 	current.last_commit_end = XactLastCommitEnd;
-	if (TransactionIdIsValid(GetTopTransactionIdIfAny()))
-		ha_refusal_if_member();
 	if (MyProcPort == NULL && IsLogicalWorker())
 		before_commit_of_applier();
 	if (writes())

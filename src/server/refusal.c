@@ -5,8 +5,6 @@
 
 #include "server/refusal.h"
 
-#include "io/login.h"
-#include "libpq/libpq-be.h"
 #include "server/guc.h"
 
 void
@@ -40,16 +38,4 @@ ha_refusal_for_lag(void)
 			 errdetail("Each is blocked, or lags by more than pg_haops.async_lag_limit (%d kB).",
 					   ha_guc_async_lag_limit_kb),
 			 errhint("Nothing was committed on this server. pg_stat_replication tells how far the standbys are.")));
-}
-
-void
-ha_refusal_if_member(void)
-{
-	static bool other = false; /* asked once */
-
-	other = other || MyProcPort == NULL || !ha_login_is_role(MyProcPort->user_name);
-	if (!other)
-		ereport(ERROR,
-				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				 errmsg("the role \"%s\" is for members of the cluster, and writes nothing", MyProcPort->user_name)));
 }

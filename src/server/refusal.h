@@ -13,10 +13,4 @@ extern void ha_refusal_for_lease(const HaGateView *view);
 /* Raises the error of pg_haops.async_lag_limit. */
 extern void ha_refusal_for_lag(void);
 
-/*
- * Raises an error in the session of a member, which only reads. A function that somebody leaves behind as its role,
- * with a stolen key, would read the next key for whoever may call it.
- */
-extern void ha_refusal_if_member(void);
-
 #endif

@@ -66,6 +66,8 @@ enlist(bool told)
 	pg_atomic_write_u32(entry(), (uint32) MyProcPid | (told ? TOLD : 0));
 }
 
+static void see_transaction(XactEvent event, void *arg);
+
 void
 ha_sessions_begin(void)
 {
@@ -82,6 +84,7 @@ ha_sessions_begin(void)
 				(errcode(ERRCODE_CANNOT_CONNECT_NOW), errmsg("the cluster waits for this server to replay its WAL"),
 				 errhint("Connect again.")));
 	enlist(told);
+	UnregisterXactCallback(see_transaction, NULL); /* it has nothing to do here, and would cost each commit */
 	if (!told || recovers)
 		return;
 	usual = PqCommMethods;
