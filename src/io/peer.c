@@ -84,15 +84,17 @@ static void
 set_target(HaPeers *peers, HaId id, const HaMember *member)
 {
 	HaPeerTarget *target = &peers->target[id];
-	HaLinkData *link = target->link != 0 ? ha_peer_find(peers, target->link) : NULL;
 
 	if (member == NULL ?
 			!target->wanted :
 			target->wanted && target->port == member->peer_port && strcmp(target->host, member->peer_host) == 0)
 		return;
 	memset(target, 0, sizeof(*target));
-	if (link != NULL)
-		ha_peer_doom(peers, link);
+	for (uint32_t i = 0; i < peers->link_count; i++)
+	{
+		if (peers->link[i]->outgoing && peers->link[i]->member == id)
+			ha_peer_doom(peers, peers->link[i]);
+	}
 	if (member == NULL)
 		return;
 	target->wanted = true;
@@ -142,6 +144,25 @@ ha_peers_set_members(HaPeers *peers, const HaConfig *config)
 	}
 }
 
+/* Our connection by the second key goes on serving, beside a new one by the first. So there are two at the most. */
+static void
+apply_keys(HaPeers *peers, HaLinkData *link)
+{
+	HaPeerTarget *target = &peers->target[link->member];
+	HaSessionKey key = ha_session_key(&link->session, &peers->self);
+	bool own = target->link == link->id;
+
+	if (key == HA_SESSION_KEY_NONE || (link->outgoing && !own && key == HA_SESSION_KEY_FIRST))
+		ha_peer_doom(peers, link);
+	else if (own && key == HA_SESSION_KEY_SECOND)
+	{
+		target->link = 0;
+		target->retry_us = peers->now_us;
+		if (link->state != HA_LINK_READY)
+			ha_peer_doom(peers, link);
+	}
+}
+
 void
 ha_peers_set_keys(HaPeers *peers, const HaKey *key, const HaKey *also, HaLink link)
 {
@@ -153,10 +174,9 @@ ha_peers_set_keys(HaPeers *peers, const HaKey *key, const HaKey *also, HaLink li
 	for (uint32_t i = 0; i < peers->link_count; i++)
 	{
 		HaLinkData *other = peers->link[i];
-		bool has_key = other->outgoing ? other->session.tls != NULL : other->state == HA_LINK_READY;
 
-		if (other->id != link && has_key && !ha_session_key_counts(&other->session, &peers->self))
-			ha_peer_doom(peers, other);
+		if (other->id != link && (other->outgoing ? other->session.tls != NULL : other->state == HA_LINK_READY))
+			apply_keys(peers, other);
 	}
 }
 

@@ -72,7 +72,8 @@ extern void ha_peers_set_members(HaPeers *peers, const HaConfig *config);
 
 /*
  * The keys that count from now on; `also` may be all zero. Every connection but `link` that was made with another one
- * is ended. The others stay: to make one again takes three round trips, of which a lease has few.
+ * is ended. To make one takes three round trips, of which a lease has few: so as soon as `key` is a new one, members
+ * are called by it, and the connections by `also` serve meanwhile.
  */
 extern void ha_peers_set_keys(HaPeers *peers, const HaKey *key, const HaKey *also, HaLink link);
 

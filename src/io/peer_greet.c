@@ -83,7 +83,7 @@ has_room(HaPeers *peers, const HaSession *session)
 
 /*
  * A member that comes back has a new connection before the old one is known to be dead: the old one goes when it is of
- * the same run, and otherwise when there are more than a restart explains.
+ * the same run and key, and otherwise when there are more than a restart or a change of the key explains.
  */
 static void
 replace_older(HaPeers *peers, const HaLinkData *link)
@@ -97,7 +97,8 @@ replace_older(HaPeers *peers, const HaLinkData *link)
 
 		if (other == link || other->outgoing || other->state != HA_LINK_READY || other->member != link->member)
 			continue;
-		if (ha_identity_equal(&other->session.other, &link->session.other))
+		if (ha_identity_equal(&other->session.other, &link->session.other) &&
+			ha_session_key(&other->session, &peers->self) == ha_session_key(&link->session, &peers->self))
 		{
 			ha_peer_doom(peers, other);
 			continue;

@@ -133,6 +133,8 @@ ha_peer_say_target(HaPeers *peers, const HaLinkData *link, const char *why)
 {
 	HaPeerTarget *target = &peers->target[link->member];
 
+	if (target->link != link->id)
+		return; /* by the old key, and replaced */
 	if (link->state == HA_LINK_READY)
 		ha_peer_say(peers, HA_TOPIC_LOST + link->member, HA_SEVERITY_INFO,
 					"the connection to member %s at %s ended: %s", target->name, link->address, why);

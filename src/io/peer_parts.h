@@ -13,8 +13,8 @@
 #include "io/link.h"
 #include "io/peer.h"
 
-/* Strangers, operators, one to each member, two from each (a restarted member may be seen twice for a moment). */
-#define LINKS_MAX (HA_PEER_STRANGERS_MAX + 1 + HA_PEER_OPERATORS_MAX + 3 * (HA_ID_MAX + 1))
+/* Strangers, operators, and two to and from each member: by two keys, or of two runs after its restart. */
+#define LINKS_MAX (HA_PEER_STRANGERS_MAX + 1 + HA_PEER_OPERATORS_MAX + 4 * (HA_ID_MAX + 1))
 #define INCOMING_MAX 2
 #define HA_PEER_PATIENCE_MIN_MS 300
 

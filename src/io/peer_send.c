@@ -12,7 +12,7 @@
 
 #define FLUSH_LOOK_MS 1
 
-/* The own connection to a member, or the newest that it opened; NULL when there is none. */
+/* The own connection to a member, or else the newest with it; NULL when there is none. */
 static HaLinkData *
 route(const HaPeers *peers, HaId to)
 {
@@ -24,7 +24,7 @@ route(const HaPeers *peers, HaId to)
 
 		if (link->state != HA_LINK_READY || link->member != to || to == 0)
 			continue;
-		if (link->outgoing)
+		if (link->id == peers->target[to].link)
 			return link;
 		if (best == NULL || link->ready_us > best->ready_us)
 			best = link;

@@ -42,30 +42,37 @@ key_number(const void *data, uint32_t number, HaKey *key)
 	return false;
 }
 
-/* Is it a key of the one that he says he is? An operator with a witness's key names that witness. */
-static bool
-has_his_key(const HaSession *session, const HaSelf *self, const HaIdentity *from,
-			bool (*is_by)(const HaTls *tls, const HaKey *key))
+/* Whose key he must have, by what he says he is. An operator with a witness's key names that witness. */
+static HaId
+owner_of_key(const HaSelf *self, const HaIdentity *from)
 {
-	HaId owner = from->id;
-	HaKey key;
-	bool has = false;
-
-	for (HaId id = 1; owner == 0 && !uuid_zero(&from->incarnation) && id <= HA_ID_MAX; id++)
+	for (HaId id = 1; from->id == 0 && !uuid_zero(&from->incarnation) && id <= HA_ID_MAX; id++)
 	{
 		if (ha_uuid_equal(&self->witness[id], &from->incarnation))
-			owner = id;
+			return id;
 	}
-	for (int also = 0; also < 2 && !has; also++)
-		has = pair_key(self, owner, also, &key) && is_by(session->tls, &key);
-	ha_key_wipe(&key);
-	return has;
+	return from->id;
 }
 
-bool
-ha_session_key_counts(const HaSession *session, const HaSelf *self)
+static HaSessionKey
+his_key(const HaSession *session, const HaSelf *self, bool (*is_by)(const HaTls *tls, const HaKey *key))
 {
-	return has_his_key(session, self, &session->other, ha_tls_uses);
+	HaId owner = owner_of_key(self, &session->other);
+	HaSessionKey which = HA_SESSION_KEY_NONE;
+	HaKey key;
+
+	if (pair_key(self, owner, false, &key) && is_by(session->tls, &key))
+		which = HA_SESSION_KEY_FIRST;
+	else if (pair_key(self, owner, true, &key) && is_by(session->tls, &key))
+		which = HA_SESSION_KEY_SECOND;
+	ha_key_wipe(&key);
+	return which;
+}
+
+HaSessionKey
+ha_session_key(const HaSession *session, const HaSelf *self)
+{
+	return his_key(session, self, ha_tls_uses);
 }
 
 /* A witness's key proves one incarnation of it, and no other. */
@@ -208,8 +215,9 @@ ha_session_accept(HaSession *session, const HaSelf *self, const uint8_t *bytes, 
 	session->other = head.from;
 	session->system_id = head.system_id;
 	session->witness = !uuid_zero(head.from.id == 0 ? &head.from.incarnation : &self->witness[head.from.id]);
-	error = has_his_key(session, self, &head.from, ha_tls_proves) ? check_hello(self, &head, &hello, &version) :
-																	HA_FRAME_REFUSED_KEY;
+	if (his_key(session, self, ha_tls_proves) == HA_SESSION_KEY_NONE)
+		return HA_FRAME_REFUSED_KEY;
+	error = check_hello(self, &head, &hello, &version);
 	if (error == HA_FRAME_OK)
 		session->version = version;
 	return error;

@@ -53,8 +53,15 @@ extern bool ha_session_answer(HaSession *session, const HaSelf *self, int fd);
 /* Initiator: writes the HELLO, and returns its length. */
 extern size_t ha_session_hello(const HaSession *session, uint8_t bytes[HA_FRAME_HELLO_MAX]);
 
-/* Of a call, or of a HELLO that was accepted: is its key still one of `self`? */
-extern bool ha_session_key_counts(const HaSession *session, const HaSelf *self);
+typedef enum HaSessionKey
+{
+	HA_SESSION_KEY_NONE,
+	HA_SESSION_KEY_FIRST, /* HaSelf.key */
+	HA_SESSION_KEY_SECOND /* HaSelf.also */
+} HaSessionKey;
+
+/* Of a call, or of a HELLO that was accepted: which of the present keys of `self` it was made with. */
+extern HaSessionKey ha_session_key(const HaSession *session, const HaSelf *self);
 
 /* Acceptor: takes a whole HELLO; then writes the HELLO_R, for HA_FRAME_OK or a refusal, and returns its length. */
 extern HaFrameError ha_session_accept(HaSession *session, const HaSelf *self, const uint8_t *bytes, size_t length);

@@ -1,4 +1,4 @@
-# Each change of the key ends all connections between members. Many in a row do not make them wait longer and longer.
+# Each change of the key replaces all connections between members. Many in a row lose no lease.
 # Rare: left to CI.
 use strict;
 use warnings;

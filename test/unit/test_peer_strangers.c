@@ -197,24 +197,24 @@ test_a_crowd_from_many_machines(void **state)
 		close(fd[i]);
 }
 
-/* A key that is forgotten ends its connections, and only those. */
+/* Members connect by a new key as soon as they use it, and so lose nothing when the old one is forgotten. */
 static void
 test_a_forgotten_key(void **state)
 {
-	static const HaKey next = {{7}}, none;
+	static const HaKey next = {{7}}, last = {{8}}, none;
 	const HaKey old = place_self(1, 1).key;
 	uint32_t ups = place[0].ups;
 
 	(void) state;
 	ha_peers_set_keys(place[0].peers, &next, &old, 0);
 	ha_peers_set_keys(place[1].peers, &next, &old, 0);
-	assert_true(place_all_connected(2));
+	WAIT_UNTIL((assert_true(place_all_connected(2)), place[0].ups >= ups + 2 && place[1].ups >= ups + 2));
 	ha_peers_set_keys(place[1].peers, &next, &none, 0);
-	assert_false(place_all_connected(2));
-	WAIT_UNTIL(place[0].ups >= ups + 2 && place_all_connected(2));
 	ha_peers_set_keys(place[0].peers, &next, &none, 0);
 	assert_true(place_all_connected(2));
 	place_assert_all_well();
+	ha_peers_set_keys(place[1].peers, &last, &none, 0);
+	assert_int_equal(ha_peers_reaches(place[1].peers) | ha_peers_reached_by(place[1].peers), 0);
 }
 
 /* No descriptors left: the listener waits, and goes on when there are some. */
