@@ -14,6 +14,7 @@
 #include "io/process.h"
 
 #define LOGIN_US (30 * 1000 * HA_US_PER_MS)
+#define CONNECT_US (15 * 1000 * HA_US_PER_MS)
 #define ASK_US (2 * 1000 * HA_US_PER_MS)
 #define AGAIN_US (100 * HA_US_PER_MS)
 
@@ -55,7 +56,7 @@ call(const Change *change, const HaMember *member, const HaKey *key, HaFault *fa
 
 /* One step on one member. A witness gets a key of its own. */
 static bool
-step_member(const Change *change, const HaMember *member, HaKeyStep step, HaFault *fault)
+step_once(const Change *change, const HaMember *member, HaKeyStep step, HaFault *fault)
 {
 	HaKey key = change->next;
 	HaFault ignored;
@@ -69,6 +70,20 @@ step_member(const Change *change, const HaMember *member, HaKeyStep step, HaFaul
 	ha_operator_close(op);
 	ha_key_wipe(&key);
 	return ok || ha_fault_prefix(fault, "%s: ", member->name);
+}
+
+static bool
+step_member(const Change *change, const HaMember *member, HaKeyStep step, HaFault *fault)
+{
+	HaUs until_us = ha_clock_now().mono_us + CONNECT_US;
+
+	while (!step_once(change, member, step, fault))
+	{
+		if (strstr(fault->text, HA_KEY_NOT_CONNECTED) == NULL || ha_clock_now().mono_us >= until_us ||
+			!ha_process_pause(AGAIN_US))
+			return false;
+	}
+	return true;
 }
 
 /* On this machine last: as long as it has not taken the step, its files say that there is something left to do. The

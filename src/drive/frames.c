@@ -132,6 +132,8 @@ static bool
 take_key(HaEngine *engine, HaLink link, const HaFrameHead *head, HaReader *body)
 {
 	HaKeyStep step = (HaKeyStep) ha_get_u8(body);
+	const HaMember *behind = ha_config_member(&engine->node.hard.config,
+											  ha_set_first(ha_peers_only_by_second_key(engine->peers)));
 	char asker[HA_ASKER_SIZE];
 	HaFault fault = {.text = ""};
 	HaKey key;
@@ -143,6 +145,8 @@ take_key(HaEngine *engine, HaLink link, const HaFrameHead *head, HaReader *body)
 		return false;
 	if (ha_peers_is_witness(engine->peers, link))
 		(void) ha_fault(&fault, NULL, "%s", ha_answer_text(HA_ANSWER_DENIED));
+	else if (step == HA_KEY_FORGET && engine->keyring.begun && behind != NULL)
+		(void) ha_fault(&fault, NULL, HA_KEY_NOT_CONNECTED " %s", behind->name);
 	else if (engine->world.take_key(engine->world.self, step, &key, &engine->keyring, &fault))
 	{
 		engine->upstream_told = false; /* its orders name the role that belongs to the key */

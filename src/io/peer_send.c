@@ -136,6 +136,21 @@ ha_peers_reached_by(const HaPeers *peers)
 	return connected(peers, false);
 }
 
+HaSet
+ha_peers_only_by_second_key(const HaPeers *peers)
+{
+	HaSet by[HA_SESSION_KEY_SECOND + 1] = {0};
+
+	for (uint32_t i = 0; i < peers->link_count; i++)
+	{
+		const HaLinkData *link = peers->link[i];
+
+		if (link->state == HA_LINK_READY && peers->target[link->member].wanted)
+			by[ha_session_key(&link->session, &peers->self)] |= ha_set_of(link->member);
+	}
+	return by[HA_SESSION_KEY_SECOND] & ~by[HA_SESSION_KEY_FIRST];
+}
+
 const char *
 ha_peers_address(const HaPeers *peers, HaLink link)
 {

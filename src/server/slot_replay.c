@@ -133,12 +133,13 @@ follow(const Change *change)
 	}
 }
 
+/* Before consistency the files are ahead of the record: after a rewind those that an old one needs are rightly gone. */
 static void
 complain(const char *name, const char *why)
 {
 	static HaUs next_us = 0;
 
-	if (ha_clock_boot_us() < next_us)
+	if (!reachedConsistency || ha_clock_boot_us() < next_us)
 		return;
 	next_us = ha_clock_boot_us() + COMPLAIN_EVERY_US;
 	ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING,

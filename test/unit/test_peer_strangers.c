@@ -208,7 +208,9 @@ test_a_forgotten_key(void **state)
 	(void) state;
 	ha_peers_set_keys(place[0].peers, &next, &old, 0);
 	ha_peers_set_keys(place[1].peers, &next, &old, 0);
+	assert_int_equal(ha_peers_only_by_second_key(place[0].peers), ha_set_of(2));
 	WAIT_UNTIL((assert_true(place_all_connected(2)), place[0].ups >= ups + 2 && place[1].ups >= ups + 2));
+	assert_int_equal(ha_peers_only_by_second_key(place[0].peers), 0);
 	ha_peers_set_keys(place[1].peers, &next, &none, 0);
 	ha_peers_set_keys(place[0].peers, &next, &none, 0);
 	assert_true(place_all_connected(2));
