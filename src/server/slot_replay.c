@@ -126,10 +126,6 @@ follow(const Change *change)
 	{
 		write_snapshot(change);
 		set_slot(change);
-		/* As PostgreSQL does when another setting is too low. The server restarts, and can't lead before (demands.h).
-		 */
-		if (SlotIsLogical(change->wanted) && !ha_wal_level_decodes())
-			SetRecoveryPause(true);
 	}
 }
 
@@ -239,6 +235,27 @@ replay(const char *begin, const char *end)
 	pg_atomic_write_u32(&ha_shmem->slot_copy_failed, failed);
 }
 
+/*
+ * As PostgreSQL does when another setting is too low: the server restarts, and can't lead before (demands.h). A pause
+ * takes effect only from consistency on, and the slot may be dropped by then.
+ */
+static void
+pause_for_wal_level(void)
+{
+	static bool paused = false;
+	bool needed = false;
+
+	for (int i = 0; i < max_replication_slots && !ha_wal_level_decodes(); i++)
+	{
+		const ReplicationSlot *slot = &ReplicationSlotCtl->replication_slots[i];
+
+		needed = needed || (slot->in_use && SlotIsLogical(slot));
+	}
+	if (needed || (paused && !reachedConsistency))
+		SetRecoveryPause(needed);
+	paused = needed;
+}
+
 static void
 redo(XLogReaderState *record)
 {
@@ -252,6 +269,7 @@ redo(XLogReaderState *record)
 		return;
 	before = MemoryContextSwitchTo(AllocSetContextCreate(TopMemoryContext, "pg_haops slots", ALLOCSET_SMALL_SIZES));
 	replay(data + sizeof(HA_SLOT_RECORD_HEAD), data + bytes);
+	pause_for_wal_level();
 	MemoryContextDelete(MemoryContextSwitchTo(before));
 }
 
@@ -285,6 +303,7 @@ redo_database(XLogReaderState *record)
 	if ((XLogRecGetInfo(record) & ~XLR_INFO_MASK) == XLOG_DBASE_DROP && InHotStandby)
 		drop_slots_of(((const xl_dbase_drop_rec *) XLogRecGetData(record))->db_id);
 	redo_database_usually(record);
+	pause_for_wal_level();
 }
 
 void
