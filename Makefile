@@ -29,8 +29,8 @@ DRIVE = alone answer aside ask clone common_wal contact deputy distrust durable 
 # installation.
 SERVER = acknowledge admission alert_book alert_claim alert_eval alert_grants alert_page alert_part alert_results \
 	alert_rights alert_rule alert_runs archive catalog_locks configuration consumers control demands \
-	event_spool extent facts \
-	fence gate guard guc guc_monitor guc_sender holders hooks horizon identity init lagring limit listing monitor_ask \
+	event_spool extent facts fence fitness \
+	gate guard guc guc_monitor guc_sender holders hooks horizon identity init lagring limit listing monitor_ask \
 	monitor_collect monitor_job monitor_query notifier orders preflight promotion publisher ranges reach receiver \
 	refusal replay requests retry samples sender sender_channels sender_send sessions shmem slot_record slot_replay \
 	slots standby stops tablespace tail timelines turns volumes watchdog words worker_alerts worker_ha worker_login \

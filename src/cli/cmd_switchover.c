@@ -130,9 +130,12 @@ transfer_under_way(HaReach *reach, HaFault *fault)
 	return true;
 }
 
-/* Members follow each other by TLS only. What else hinders a connection from here may concern this machine alone. */
+/*
+ * Members follow each other by TLS, and pg_hba.conf must let them. What else hinders a connection from here may concern
+ * this machine alone.
+ */
 static bool
-check_tls(HaReach *reach, const HaMember *target, HaFault *fault)
+check_followers(HaReach *reach, const HaMember *target, HaFault *fault)
 {
 	char conninfo[HA_LOGIN_CONNINFO_SIZE];
 	char password[HA_LOGIN_PASSWORD_SIZE] = "";
@@ -143,6 +146,8 @@ check_tls(HaReach *reach, const HaMember *target, HaFault *fault)
 		ha_login_password(&reach->contact.key, password))
 		(void) ha_pgconn_ask(conninfo, password, "SELECT 1", text, sizeof(text), SQL_LIMIT_US, &said);
 	ha_mac_wipe(password, sizeof(password));
+	if (target != NULL && reach->is_local && ha_reach_wal_refused(reach, target, fault))
+		return false;
 	if (strstr(said.text, "handshake failure") != NULL)
 	{
 		ha_login_hint(said.text, target->sql_port, said.hint, sizeof(said.hint));
@@ -191,7 +196,7 @@ transfer(HaReach *reach, HaFault *fault)
 	await_voices(reach, &before.config, ha_clock_now().mono_us + reach->limit_us);
 	if (!ha_contact_leader(&reach->contact, &before, NULL, reach->limit_us, fault) ||
 		!find_target(&before, &request.member.id, fault) ||
-		!check_tls(reach, ha_config_member(&before.config, request.member.id), fault))
+		!check_followers(reach, ha_config_member(&before.config, request.member.id), fault))
 		return false;
 	began_us = ha_clock_now().mono_us;
 	if (!ha_contact_request(&reach->contact, term, &request, &reply, reach->limit_us, fault) ||

@@ -189,6 +189,11 @@ check_sql(HaReach *reach, const HaMember *member, bool answered, HaFindings *fin
 							member->name);
 		return;
 	}
+	if (ok && ha_reach_wal_refused(reach, member, &fault))
+	{
+		ha_findings_add_fault(findings, HA_FINDING_BAD, &fault);
+		return;
+	}
 	if (ok)
 	{
 		ha_findings_add(findings, HA_FINDING_GOOD, NULL, "%s lets the replication role in from here; PostgreSQL %.40s",

@@ -9,6 +9,9 @@
 #include "drive/witness.h"
 #include "io/address.h"
 #include "io/files.h"
+#include "io/login.h"
+#include "io/mac.h"
+#include "io/pgconn.h"
 #include "io/process.h"
 
 bool
@@ -151,4 +154,27 @@ ha_reach_named(const HaConfig *config, const char *name, HaFault *fault)
 	}
 	ha_fault(fault, NULL, "no member is called \"%.40s\"; there are %s", name, names);
 	return NULL;
+}
+
+bool
+ha_reach_wal_refused(const HaReach *reach, const HaMember *member, HaFault *fault)
+{
+	char login[HA_LOGIN_CONNINFO_SIZE];
+	char conninfo[HA_LOGIN_CONNINFO_SIZE + 32];
+	char password[HA_LOGIN_PASSWORD_SIZE] = "";
+	char text[16];
+	HaFault said = {.text = ""};
+
+	if (ha_login_conninfo(&reach->contact.key, member, "pg_haops", login) &&
+		ha_login_password(&reach->contact.key, password))
+	{
+		snprintf(conninfo, sizeof(conninfo), "%s replication=true", login);
+		(void) ha_pgconn_ask(conninfo, password, "", text, sizeof(text), HA_CONTACT_ONE_US, &said);
+	}
+	ha_mac_wipe(password, sizeof(password));
+	if (strstr(said.text, "pg_hba.conf") == NULL)
+		return false;
+	ha_fault(fault, "put the lines of pg_haops at the top of its pg_hba.conf, as on the other members, and reload",
+			 "nobody here could follow %s: %s", member->name, said.text);
+	return true;
 }

@@ -62,4 +62,10 @@ extern const HaMember *ha_reach_named(const HaConfig *config, const char *name, 
 extern bool ha_reach_address(const HaCommand *command, const char *option, const char *text, uint16_t default_port,
 							 char host[HA_HOST_SIZE], uint16_t *port);
 
+/*
+ * Does the member's pg_hba.conf refuse a connection for WAL from this machine? True with a fault. A server that lets it
+ * pass refuses it for another reason, which is a line in its log.
+ */
+extern bool ha_reach_wal_refused(const HaReach *reach, const HaMember *member, HaFault *fault);
+
 #endif

@@ -181,7 +181,7 @@ ha_members_remedy(uint32_t blocks)
 		return "it catches up when another member leads; if none is elected, run pg_haops failover --force on the "
 			   "member with the most WAL";
 	if (blocks & HA_BLOCK_MISCONFIGURED)
-		return "mend that line; it needs no reload";
+		return "mend that file; it is looked at again without a reload";
 	if (blocks & HA_BLOCK_PAUSED_REPLAY)
 		return "SELECT pg_wal_replay_resume() there ends the pause";
 	if (blocks & HA_BLOCK_APPLY_DELAY)

@@ -12,6 +12,7 @@
 #include "io/clock.h"
 #include "io/fault.h"
 #include "ops/members.h"
+#include "server/fitness.h"
 #include "server/orders.h"
 #include "server/shmem.h"
 #include "utils/guc.h"
@@ -25,7 +26,7 @@
 static int64
 changed_at(void)
 {
-	const char *const file[] = {ConfigFileName, PG_AUTOCONF_FILENAME};
+	const char *const file[] = {ConfigFileName, PG_AUTOCONF_FILENAME, HbaFileName};
 	int64 sum = 0;
 
 	for (size_t i = 0; i < lengthof(file); i++)
@@ -79,6 +80,13 @@ tell(char *output)
 }
 
 bool
+ha_configuration_prevents_start(void)
+{
+	return pg_atomic_read_u32(&ha_shmem->misconfigured) != 0 ||
+		(pg_atomic_read_u32(&ha_shmem->unfit) & HA_UNFIT_TO_START) != 0;
+}
+
+bool
 ha_configuration_lacks_orders(void)
 {
 	static HaOrders orders;
@@ -96,6 +104,8 @@ judge(HaChild *child)
 	child->output[Min(child->output_bytes, sizeof(child->output) - 1)] = '\0';
 	if (!bad && child->exit_code != 0)
 		return;
+	if (!bad)
+		ha_fitness_look();
 	if (!bad && ha_configuration_lacks_orders())
 		kill(PostmasterPid, SIGHUP); /* the one that came with them was refused */
 	if (pg_atomic_exchange_u32(&ha_shmem->misconfigured, bad) == bad)
@@ -116,7 +126,8 @@ ha_configuration_look(bool reloaded)
 	static bool refused = false;
 	static HaUs tried_us = 0;
 	HaUs now_us = ha_clock_now().boot_us;
-	HaUs again_us = pg_atomic_read_u32(&ha_shmem->misconfigured) != 0 ? AGAIN_BAD_US : AGAIN_US;
+	bool bad = pg_atomic_read_u32(&ha_shmem->misconfigured) != 0 || pg_atomic_read_u32(&ha_shmem->unfit) != 0;
+	HaUs again_us = bad ? AGAIN_BAD_US : AGAIN_US;
 	int64 changed = changed_at();
 
 	/* ProcessConfigFile() sets PgReloadTime when it takes something over (15 to 19). */

@@ -15,6 +15,9 @@
  */
 extern void ha_configuration_look(bool reloaded);
 
+/* Of any process: would the server not start again as a member? See fitness.h, too. */
+extern bool ha_configuration_prevents_start(void);
+
 /* Has this process not read the last settings that the ha worker has written? */
 extern bool ha_configuration_lacks_orders(void);
 

@@ -14,6 +14,7 @@
 #include "ops/members.h"
 #include "replication/walreceiver.h"
 #include "replication/walsender_private.h"
+#include "server/configuration.h"
 #include "server/facts.h"
 #include "server/gate.h"
 #include "server/guc.h"
@@ -222,15 +223,15 @@ may_clone(void)
 {
 	static HaStatus status;
 
-	return pg_atomic_read_u32(&ha_shmem->auto_clone) != 0 && !misconfigured() && RecoveryInProgress() &&
-		ha_shmem_status(&status) && ha_members_spared(&status);
+	return pg_atomic_read_u32(&ha_shmem->auto_clone) != 0 && !ha_configuration_prevents_start() &&
+		RecoveryInProgress() && ha_shmem_status(&status) && ha_members_spared(&status);
 }
 
 /* Not with an error in the configuration files: the server would not start again, and the others may need its vote. */
 static void
 stop_to_rejoin(void)
 {
-	rejoin_us = misconfigured() ? ha_clock_boot_us() + CONF_AGAIN_US : 0;
+	rejoin_us = ha_configuration_prevents_start() ? ha_clock_boot_us() + CONF_AGAIN_US : 0;
 	if (rejoin_us != 0)
 		return;
 	pg_memory_barrier();
@@ -406,7 +407,8 @@ restart_to_campaign(const HaNode *node, HaUs now_us)
 	if (rejoin_blocks == 0 || !node->hard.config.rule.sync || !ha_until_over(node->timeout_until, node->now))
 		heard_us = now_us;
 	if (now_us - heard_us < LEADERLESS_TIMEOUTS * (HaUs) node->times.election_timeout_ms * HA_US_PER_MS ||
-		node->role != HA_ROLE_REJOINING || misconfigured() || pg_atomic_read_u32(&ha_shmem->rejoin_asked) != 0)
+		node->role != HA_ROLE_REJOINING || ha_configuration_prevents_start() ||
+		pg_atomic_read_u32(&ha_shmem->rejoin_asked) != 0)
 		return;
 	ha_shmem_log(HA_SEVERITY_WARNING, "the server restarts, to campaign: there is no leader to be copied");
 	ha_control_rejoin((HaComparison){HA_LINEAGE_STREAM, 0}, 0);

@@ -238,7 +238,7 @@ read_drawbacks(HaPg *pg, const HaNode *node)
 		drawbacks |= HA_BLOCK_LACKS_SLOT;
 	if (pg_atomic_read_u32(&ha_shmem->slots_full) != 0)
 		drawbacks |= HA_BLOCK_SLOTS_FULL;
-	if (pg_atomic_read_u32(&ha_shmem->misconfigured) != 0)
+	if (pg_atomic_read_u32(&ha_shmem->misconfigured) != 0 || pg_atomic_read_u32(&ha_shmem->unfit) != 0)
 		drawbacks |= HA_BLOCK_MISCONFIGURED;
 	pg->told_blocks |= drawbacks;
 	if (now_us - heard_us < node->times.election_timeout_ms * HA_US_PER_MS / 2 && node->role == HA_ROLE_FOLLOWER)

@@ -201,6 +201,7 @@ init_atomics(void)
 		&s->tablespace_blocks,
 		&s->tablespace_drops,
 		&s->misconfigured,
+		&s->unfit,
 		&s->promotion_asked,
 		&s->promotion_refused,
 		&s->checkpoint_tli,

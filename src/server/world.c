@@ -9,6 +9,7 @@
 #include "io/clock.h"
 #include "io/login.h"
 #include "ops/readiness.h"
+#include "server/configuration.h"
 #include "server/control.h"
 #include "server/facts.h"
 #include "server/gate.h"
@@ -413,8 +414,7 @@ ha_world_turn(HaEngine *engine)
 
 	take_times(engine);
 	ha_facts_read(&pg, ha_control_orders(), ha_engine_node(engine));
-	pg.told_blocks |= ha_control_rejoin_blocks() |
-		(pg_atomic_read_u32(&ha_shmem->misconfigured) != 0 ? HA_BLOCK_MISCONFIGURED : 0);
+	pg.told_blocks |= ha_control_rejoin_blocks() | (ha_configuration_prevents_start() ? HA_BLOCK_MISCONFIGURED : 0);
 	pg.unreached = pg.state == HA_PG_STANDBY && ha_watchdog_log_hangs(ha_clock_now().boot_us);
 	pg.held_shut = held_shut(ha_engine_node(engine), &pg);
 	ha_engine_facts(engine, &pg);

@@ -1,0 +1,118 @@
+/*
+ * fitness.c: see fitness.h.
+ */
+#include "server/compat.h"
+
+#include "server/fitness.h"
+
+#include "io/files.h"
+#include "io/login.h"
+#include "ops/members.h"
+#include "server/shmem.h"
+#include "utils/guc.h"
+
+#define HBA_BYTES_MAX (1 << 20)
+#define HBA_FIELDS 4 /* type, database, user, address */
+
+/* ---- postgresql.conf ---- */
+
+/* What the files would make of a setting, NULL = they don't decide it. The last line counts. */
+static const char *
+next_value(const ConfigVariable *line, const char *name, const char *usual)
+{
+	const char *value = usual;
+
+	if (ha_setting(name)->source > PGC_S_FILE)
+		return NULL;
+	for (; line != NULL; line = line->next)
+	{
+		if (line->name != NULL && pg_strcasecmp(line->name, name) == 0)
+			value = line->value;
+	}
+	return value;
+}
+
+static const char *
+why_no_start(void)
+{
+	ConfigVariable *head = NULL;
+	ConfigVariable *tail = NULL;
+	const char *libraries;
+	const char *level;
+
+	if (!ParseConfigFile(ConfigFileName, true, NULL, 0, 0, DEBUG1, &head, &tail) ||
+		!ParseConfigFile(PG_AUTOCONF_FILENAME, false, NULL, 0, 0, DEBUG1, &head, &tail))
+		return NULL;
+	libraries = next_value(head, "shared_preload_libraries", "");
+	level = next_value(head, "wal_level", "replica");
+	if (libraries != NULL && strstr(libraries, "pg_haops") == NULL)
+		return "shared_preload_libraries would not hold pg_haops at its next start";
+	if (level != NULL && pg_strcasecmp(level, "minimal") == 0)
+		return "it would not start again with wal_level = minimal";
+	return NULL;
+}
+
+/* ---- pg_hba.conf ---- */
+
+static bool
+is_loopback(const char *address)
+{
+	return strncmp(address, "127.", 4) == 0 || strcmp(address, "::1") == 0 || strcmp(address, "::1/128") == 0 ||
+		strcmp(address, "localhost") == 0;
+}
+
+/* False only for a line that surely lets no member stream. The database "all" does not mean replication. */
+static bool
+may_admit(char *line, bool on_loopback)
+{
+	const char *field[HBA_FIELDS];
+	char *rest = NULL;
+
+	line[strcspn(line, "#")] = '\0';
+	if (strpbrk(line, "@\\\"") != NULL || strstr(line, ", ") != NULL || strstr(line, "include") != NULL)
+		return true;
+	for (int i = 0; i < HBA_FIELDS; i++)
+	{
+		field[i] = strtok_r(i == 0 ? line : NULL, " \t\r", &rest);
+		if (field[i] == NULL)
+			return false;
+	}
+	return (strcmp(field[0], "host") == 0 || strcmp(field[0], "hostssl") == 0 ||
+			strcmp(field[0], "hostnogssenc") == 0) &&
+		strstr(field[1], "replication") != NULL &&
+		(strstr(field[2], "all") != NULL || strstr(field[2], HA_LOGIN_ROLE) != NULL ||
+		 strpbrk(field[2], "+/") != NULL) &&
+		(on_loopback || !is_loopback(field[3])) && strstr(rest, "reject") == NULL;
+}
+
+static const char *
+why_no_followers(void)
+{
+	static HaStatus status;
+	const HaMember *self = ha_shmem_status(&status) ? ha_config_member(&status.config, status.id) : NULL;
+	char *text = self != NULL ? ha_files_read(HbaFileName, HBA_BYTES_MAX, NULL) : NULL;
+	bool admits = text == NULL;
+
+	for (char *rest = text; rest != NULL && !admits;)
+		admits = may_admit(strsep(&rest, "\n"), is_loopback(self->sql_host));
+	free(text);
+	return admits ?
+		NULL :
+		"pg_hba.conf lets no member stream WAL from it; copy the lines of pg_haops from another, and reload";
+}
+
+void
+ha_fitness_look(void)
+{
+	const char *no_start = why_no_start();
+	const char *no_followers = why_no_followers();
+	uint32 unfit = (no_start != NULL ? HA_UNFIT_TO_START : 0) | (no_followers != NULL ? HA_UNFIT_TO_LEAD : 0);
+
+	if (pg_atomic_exchange_u32(&ha_shmem->unfit, unfit) == unfit)
+		return;
+	if (unfit != 0)
+		ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING,
+					 psprintf(HA_MEMBERS_MISCONFIGURED "%s", no_start != NULL ? no_start : no_followers));
+	else
+		ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_INFO, "its configuration files are those of a member again");
+}

@@ -1,0 +1,20 @@
+/*
+ * fitness.h: configuration files that have no error, and yet are not those of a member.
+ *
+ * Configuration management replaces a file by its template, and the server runs on as it was. It shows only at the next
+ * start, which an old leader has after a switchover; or when the member leads, and nobody can follow it. Only what is
+ * certain is reported.
+ */
+#ifndef HA_SERVER_FITNESS_H
+#define HA_SERVER_FITNESS_H
+
+#define HA_UNFIT_TO_START 0x1 /* the server would not start again, or not as a member */
+#define HA_UNFIT_TO_LEAD 0x2  /* no other member could stream from it */
+
+/*
+ * Of the maintenance worker, when the files were found free of errors. Tells ha_shmem->unfit, and an event when that
+ * changes.
+ */
+extern void ha_fitness_look(void);
+
+#endif
