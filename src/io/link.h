@@ -34,6 +34,7 @@ typedef struct HaLinkData
 	HaUs opened_us;
 	HaUs ready_us;		/* when it became READY */
 	HaUs heard_us;		/* last authentic frame */
+	bool two_way;		/* the other end has it READY, too: it has answered, or sent a frame */
 	HaUs end_us;		/* of a witness that was removed, 0 = none */
 	HaUs half_us;		/* since when half a frame lies in `in`, 0 = none */
 	bool watches_write; /* epoll is asked for EPOLLOUT */

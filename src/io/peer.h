@@ -107,7 +107,8 @@ extern void ha_peers_flush(HaPeers *peers, HaUs limit_us);
 extern HaSet ha_peers_reaches(const HaPeers *peers);
 extern HaSet ha_peers_reached_by(const HaPeers *peers);
 
-/* Members of the configuration with which every connection is by the second key: to forget it would cut them off. */
+/* Members of the configuration with which every working connection is by the second key: to forget it would cut them
+ * off. */
 extern HaSet ha_peers_only_by_second_key(const HaPeers *peers);
 
 /* True when the other end of the connection is on this machine: both ends have the same address. */

@@ -17,6 +17,7 @@ make_ready(HaPeers *peers, HaLinkData *link)
 	link->state = HA_LINK_READY;
 	link->ready_us = peers->now_us;
 	link->heard_us = peers->now_us;
+	link->two_way = link->outgoing;
 	return true;
 }
 

@@ -224,6 +224,7 @@ take_frame(HaPeers *peers, HaLinkData *link, size_t length)
 		return;
 	}
 	link->heard_us = peers->now_us;
+	link->two_way = true;
 	if (link->member != 0)
 		ha_peer_watch_duplicates(peers, link);
 	if (!peers->handlers.frame(peers->handlers.self, link->id, &head, &body))

@@ -12,7 +12,16 @@
 
 #define FLUSH_LOOK_MS 1
 
-/* The own connection to a member, or else the newest with it; NULL when there is none. */
+/* Of two runs of a member the later one counts. Of one run, a connection that is known to work. */
+static bool
+is_better(const HaLinkData *link, const HaLinkData *other)
+{
+	if (link->two_way != other->two_way && ha_identity_equal(&link->session.other, &other->session.other))
+		return link->two_way;
+	return link->ready_us > other->ready_us;
+}
+
+/* The own connection to a member, or else the best with it; NULL when there is none. */
 static HaLinkData *
 route(const HaPeers *peers, HaId to)
 {
@@ -26,7 +35,7 @@ route(const HaPeers *peers, HaId to)
 			continue;
 		if (link->id == peers->target[to].link)
 			return link;
-		if (best == NULL || link->ready_us > best->ready_us)
+		if (best == NULL || is_better(link, best))
 			best = link;
 	}
 	return best;
@@ -139,14 +148,19 @@ ha_peers_reached_by(const HaPeers *peers)
 HaSet
 ha_peers_only_by_second_key(const HaPeers *peers)
 {
+	HaUs idle_us = 2 * (HaUs) peers->election_timeout_ms * HA_US_PER_MS; /* no lease rests on such a one */
 	HaSet by[HA_SESSION_KEY_SECOND + 1] = {0};
 
 	for (uint32_t i = 0; i < peers->link_count; i++)
 	{
 		const HaLinkData *link = peers->link[i];
+		HaSessionKey key;
 
-		if (link->state == HA_LINK_READY && peers->target[link->member].wanted)
-			by[ha_session_key(&link->session, &peers->self)] |= ha_set_of(link->member);
+		if (link->state != HA_LINK_READY || !link->two_way || !peers->target[link->member].wanted)
+			continue;
+		key = ha_session_key(&link->session, &peers->self);
+		if (key == HA_SESSION_KEY_FIRST || peers->now_us - link->heard_us < idle_us)
+			by[key] |= ha_set_of(link->member);
 	}
 	return by[HA_SESSION_KEY_SECOND] & ~by[HA_SESSION_KEY_FIRST];
 }
