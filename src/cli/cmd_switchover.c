@@ -146,7 +146,7 @@ check_followers(HaReach *reach, const HaMember *target, HaFault *fault)
 		ha_login_password(&reach->contact.key, password))
 		(void) ha_pgconn_ask(conninfo, password, "SELECT 1", text, sizeof(text), SQL_LIMIT_US, &said);
 	ha_mac_wipe(password, sizeof(password));
-	if (target != NULL && reach->is_local && ha_reach_wal_refused(reach, target, fault))
+	if (target != NULL && reach->is_local && ha_reach_wal_refused(reach, target, said.text[0] == '\0', fault))
 		return false;
 	if (strstr(said.text, "handshake failure") != NULL)
 	{

@@ -189,7 +189,7 @@ check_sql(HaReach *reach, const HaMember *member, bool answered, HaFindings *fin
 							member->name);
 		return;
 	}
-	if (ok && ha_reach_wal_refused(reach, member, &fault))
+	if (ok && ha_reach_wal_refused(reach, member, true, &fault))
 	{
 		ha_findings_add_fault(findings, HA_FINDING_BAD, &fault);
 		return;

@@ -157,8 +157,10 @@ ha_reach_named(const HaConfig *config, const char *name, HaFault *fault)
 }
 
 bool
-ha_reach_wal_refused(const HaReach *reach, const HaMember *member, HaFault *fault)
+ha_reach_wal_refused(const HaReach *reach, const HaMember *member, bool logs_in, HaFault *fault)
 {
+	static const char *const harmless[] = {"does not lead the cluster", "does not say which one", "in time",
+										   "max_wal_senders"};
 	char login[HA_LOGIN_CONNINFO_SIZE];
 	char conninfo[HA_LOGIN_CONNINFO_SIZE + 32];
 	char password[HA_LOGIN_PASSWORD_SIZE] = "";
@@ -172,7 +174,9 @@ ha_reach_wal_refused(const HaReach *reach, const HaMember *member, HaFault *faul
 		(void) ha_pgconn_ask(conninfo, password, "", text, sizeof(text), HA_CONTACT_ONE_US, &said);
 	}
 	ha_mac_wipe(password, sizeof(password));
-	if (strstr(said.text, "pg_hba.conf") == NULL)
+	for (size_t i = 0; i < sizeof(harmless) / sizeof(harmless[0]); i++)
+		logs_in = logs_in && strstr(said.text, harmless[i]) == NULL;
+	if (!logs_in && strstr(said.text, "pg_hba.conf") == NULL)
 		return false;
 	ha_fault(fault, "put the lines of pg_haops at the top of its pg_hba.conf, as on the other members, and reload",
 			 "nobody here could follow %s: %s", member->name, said.text);

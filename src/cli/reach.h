@@ -63,9 +63,9 @@ extern bool ha_reach_address(const HaCommand *command, const char *option, const
 							 char host[HA_HOST_SIZE], uint16_t *port);
 
 /*
- * Does the member's pg_hba.conf refuse a connection for WAL from this machine? True with a fault. A server that lets it
- * pass refuses it for another reason, which is a line in its log.
+ * Does the member's pg_hba.conf keep this machine from its WAL? True with a fault. `logs_in`: an ordinary login works.
+ * A connection that has passed is refused by pg_haops (server/admission.c), which is a line in that server's log.
  */
-extern bool ha_reach_wal_refused(const HaReach *reach, const HaMember *member, HaFault *fault);
+extern bool ha_reach_wal_refused(const HaReach *reach, const HaMember *member, bool logs_in, HaFault *fault);
 
 #endif

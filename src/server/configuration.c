@@ -26,7 +26,7 @@
 static int64
 changed_at(void)
 {
-	const char *const file[] = {ConfigFileName, PG_AUTOCONF_FILENAME, HbaFileName};
+	const char *const file[] = {ConfigFileName, PG_AUTOCONF_FILENAME};
 	int64 sum = 0;
 
 	for (size_t i = 0; i < lengthof(file); i++)
@@ -104,8 +104,6 @@ judge(HaChild *child)
 	child->output[Min(child->output_bytes, sizeof(child->output) - 1)] = '\0';
 	if (!bad && child->exit_code != 0)
 		return;
-	if (!bad)
-		ha_fitness_look();
 	if (!bad && ha_configuration_lacks_orders())
 		kill(PostmasterPid, SIGHUP); /* the one that came with them was refused */
 	if (pg_atomic_exchange_u32(&ha_shmem->misconfigured, bad) == bad)
@@ -126,9 +124,10 @@ ha_configuration_look(bool reloaded)
 	static bool refused = false;
 	static HaUs tried_us = 0;
 	HaUs now_us = ha_clock_now().boot_us;
-	bool bad = pg_atomic_read_u32(&ha_shmem->misconfigured) != 0 || pg_atomic_read_u32(&ha_shmem->unfit) != 0;
-	HaUs again_us = bad ? AGAIN_BAD_US : AGAIN_US;
+	HaUs again_us = pg_atomic_read_u32(&ha_shmem->misconfigured) != 0 ? AGAIN_BAD_US : AGAIN_US;
 	int64 changed = changed_at();
+
+	ha_fitness_look();
 
 	/* ProcessConfigFile() sets PgReloadTime when it takes something over (15 to 19). */
 	refused = refused || (reloaded && PgReloadTime == taken_at);

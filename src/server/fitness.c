@@ -5,12 +5,14 @@
 
 #include "server/fitness.h"
 
+#include "io/clock.h"
 #include "io/files.h"
 #include "io/login.h"
 #include "ops/members.h"
 #include "server/shmem.h"
 #include "utils/guc.h"
 
+#define AGAIN_US (900 * HA_US_PER_MS)
 #define HBA_BYTES_MAX (1 << 20)
 #define HBA_FIELDS 4 /* type, database, user, address */
 
@@ -32,19 +34,44 @@ next_value(const ConfigVariable *line, const char *name, const char *usual)
 	return value;
 }
 
+static void
+say_nothing(ErrorData *error)
+{
+	error->output_to_server = error->elevel >= ERROR;
+}
+
+/* NULL when they have errors. PostgreSQL would log each optional file that is missing, each time. */
+static const ConfigVariable *
+read_lines(void)
+{
+	emit_log_hook_type usual = emit_log_hook;
+	ConfigVariable *head = NULL;
+	ConfigVariable *tail = NULL;
+
+	emit_log_hook = say_nothing;
+	PG_TRY();
+	{
+		if (!ParseConfigFile(ConfigFileName, true, NULL, 0, 0, DEBUG1, &head, &tail) ||
+			!ParseConfigFile(PG_AUTOCONF_FILENAME, false, NULL, 0, 0, DEBUG1, &head, &tail))
+			head = NULL;
+	}
+	PG_FINALLY();
+	{
+		emit_log_hook = usual;
+	}
+	PG_END_TRY();
+	return head;
+}
+
 static const char *
 why_no_start(void)
 {
-	ConfigVariable *head = NULL;
-	ConfigVariable *tail = NULL;
-	const char *libraries;
-	const char *level;
+	const ConfigVariable *lines = read_lines();
+	const char *libraries = next_value(lines, "shared_preload_libraries", "");
+	const char *level = next_value(lines, "wal_level", "replica");
 
-	if (!ParseConfigFile(ConfigFileName, true, NULL, 0, 0, DEBUG1, &head, &tail) ||
-		!ParseConfigFile(PG_AUTOCONF_FILENAME, false, NULL, 0, 0, DEBUG1, &head, &tail))
+	if (lines == NULL)
 		return NULL;
-	libraries = next_value(head, "shared_preload_libraries", "");
-	level = next_value(head, "wal_level", "replica");
 	if (libraries != NULL && strstr(libraries, "pg_haops") == NULL)
 		return "shared_preload_libraries would not hold pg_haops at its next start";
 	if (level != NULL && pg_strcasecmp(level, "minimal") == 0)
@@ -96,13 +123,11 @@ why_no_followers(void)
 	for (char *rest = text; rest != NULL && !admits;)
 		admits = may_admit(strsep(&rest, "\n"), is_loopback(self->sql_host));
 	free(text);
-	return admits ?
-		NULL :
-		"pg_hba.conf lets no member stream WAL from it; copy the lines of pg_haops from another, and reload";
+	return admits ? NULL : "pg_hba.conf lets no member stream WAL from it; copy the lines of pg_haops from another";
 }
 
-void
-ha_fitness_look(void)
+static void
+look(void)
 {
 	const char *no_start = why_no_start();
 	const char *no_followers = why_no_followers();
@@ -115,4 +140,15 @@ ha_fitness_look(void)
 					 psprintf(HA_MEMBERS_MISCONFIGURED "%s", no_start != NULL ? no_start : no_followers));
 	else
 		ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_INFO, "its configuration files are those of a member again");
+}
+
+void
+ha_fitness_look(void)
+{
+	static HaUs next_us = 0;
+
+	if (ha_clock_boot_us() < next_us)
+		return;
+	next_us = ha_clock_boot_us() + AGAIN_US;
+	look();
 }

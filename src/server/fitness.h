@@ -12,8 +12,8 @@
 #define HA_UNFIT_TO_LEAD 0x2  /* no other member could stream from it */
 
 /*
- * Of the maintenance worker, when the files were found free of errors. Tells ha_shmem->unfit, and an event when that
- * changes.
+ * Of the maintenance worker, every turn; reads the files with all that they include, about once a second. Tells
+ * ha_shmem->unfit, and an event when that changes.
  */
 extern void ha_fitness_look(void);
 

@@ -1,4 +1,4 @@
-# The last logical slot is dropped, and wal_level lowered. A standby replays the slot's life once more after its restart,
+# The last logical slot is dropped, and wal_level lowered. A standby replays the slot's life again after its restart,
 # and must not stay paused for it.
 use strict;
 use warnings;

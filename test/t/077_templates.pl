@@ -19,18 +19,20 @@ sub until_status
 }
 
 $cluster->until_synchronous(qw(n2 n3));
+my $included = $cluster->dir . '/included.conf';
+edit('n1', 'postgresql', "\$a include_if_exists '$included'");
 for my $case ([ "shared_preload_libraries = ''", qr/would not hold pg_haops/ ], [ 'wal_level = minimal', qr/minimal/ ])
 {
-	edit('n1', 'postgresql', "\$a $case->[0]");
+	$cluster->run_ok('sh', '-c', 'echo "$0" >$1', $case->[0], $included);
 	until_status($case->[1]);
 	like(program('switchover'), qr/^1 .*would not start again/s, "a leader with $case->[0] does not hand over");
-	edit('n1', 'postgresql', '$d');
+	unlink $included;
 	until_status(qr/^0 (?!.*files have errors)/);
 }
 
-edit('n3', 'pg_hba', '1i hostssl replication all all reject');
+edit('n3', 'pg_hba', '1i hostssl replication all all ident');
 $cluster->sql('n3', 'SELECT pg_reload_conf()');
-$cluster->until_true(sub { program('doctor') =~ /nobody here could follow n3/ }, 'doctor finds a line that rejects');
+$cluster->until_true(sub { program('doctor') =~ /nobody here could follow n3/ }, 'doctor finds a wrong method');
 like(program('switchover', '--to', 'n3'), qr/^1 .*could follow n3/s, 'no switchover goes there');
 edit('n3', 'pg_hba', '1d');
 $cluster->sql('n3', 'SELECT pg_reload_conf()');
@@ -39,7 +41,7 @@ edit('n2', 'pg_hba', '/replication/d');
 $cluster->sql('n2', 'SELECT pg_reload_conf()');
 until_status(qr/n2.*pg_hba.conf lets no member stream/);
 $cluster->stop('n1');
-is($cluster->until_writable(15, qw(n2 n3)), 'n3', 'a standby that nobody could follow leaves the election to the other');
+is($cluster->until_writable(15, qw(n2 n3)), 'n3', 'a standby that nobody could follow is not elected');
 
 undef $cluster;
 done_testing();
