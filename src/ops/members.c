@@ -181,7 +181,7 @@ ha_members_remedy(uint32_t blocks)
 		return "it catches up when another member leads; if none is elected, run pg_haops failover --force on the "
 			   "member with the most WAL";
 	if (blocks & HA_BLOCK_MISCONFIGURED)
-		return "mend that file; it is looked at again without a reload";
+		return "mend that file, and reload";
 	if (blocks & HA_BLOCK_PAUSED_REPLAY)
 		return "SELECT pg_wal_replay_resume() there ends the pause";
 	if (blocks & HA_BLOCK_APPLY_DELAY)
@@ -198,18 +198,32 @@ ha_members_remedy(uint32_t blocks)
 }
 
 bool
-ha_members_spared(const HaStatus *status)
+ha_members_may_clone(const HaStatus *status, HaUs now_us, HaUs *since_us)
 {
+	HaSet in_need = 0;
+	HaSet copied = 0;
+	HaSet self = ha_set_of(status->id);
+	int turns;
+
 	for (uint32_t i = 0; i < status->summary_count; i++)
 	{
-		const HaSummary *other = &status->summary[i];
+		const HaSummary *member = &status->summary[i];
 
-		if (other->id != status->id &&
-			(other->blocks & (HA_BLOCK_BEING_COPIED | HA_BLOCK_NEEDS_CLONE | HA_BLOCK_REJOIN_FAILED)) ==
-				HA_BLOCK_BEING_COPIED)
-			return false;
+		if (member->blocks & (HA_BLOCKS_CLONE | HA_BLOCK_REJOIN_FAILED))
+			in_need |= ha_set_of(member->id);
+		if ((member->blocks & (HA_BLOCK_BEING_COPIED | HA_BLOCK_NEEDS_CLONE | HA_BLOCK_REJOIN_FAILED)) ==
+			HA_BLOCK_BEING_COPIED)
+			copied |= ha_set_of(member->id);
 	}
-	return status->leader != 0;
+	if (status->leader == 0 || (copied & ~self) != 0 || (in_need & self) == 0)
+	{
+		*since_us = 0;
+		return false;
+	}
+	if (*since_us == 0)
+		*since_us = now_us;
+	turns = in_need == self ? 0 : 1 + ha_set_count(in_need & (self - 1));
+	return now_us - *since_us >= turns * (HaUs) status->election_timeout_ms * HA_US_PER_MS;
 }
 
 const char *

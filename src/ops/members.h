@@ -52,8 +52,13 @@ extern const char *ha_members_reason(const HaSummary *summary, HaEventLog log);
 /* What to do about the blocks, NULL = it depends. */
 extern const char *ha_members_remedy(uint32_t blocks);
 
-/* May the member whose status this is begin a clone? Not while the leader is being copied for another one. */
-extern bool ha_members_spared(const HaStatus *status);
+/*
+ * May the member whose status this is begin a clone? Not while the leader is being copied for another one. Two that
+ * need one must not both find it so: each waits until the leader's summary shows its own need, so that at least one
+ * sees the other; and who sees others gives them time to begin, the longer the more of them have a lower number.
+ * *since_us is kept from call to call, 0 at first.
+ */
+extern bool ha_members_may_clone(const HaStatus *status, HaUs now_us, HaUs *since_us);
 
 /* Names of the blocks that are set (R18), one by one: bit by bit, NULL when there are no more. *bit is 0 at first. */
 extern const char *ha_members_next_block(uint32_t blocks, int *bit);

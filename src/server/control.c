@@ -49,12 +49,6 @@ static uint32_t rejoin_blocks;
 
 /* ---- Settings ---- */
 
-static bool
-misconfigured(void)
-{
-	return pg_atomic_read_u32(&ha_shmem->misconfigured) != 0;
-}
-
 void
 ha_control_write_first(void)
 {
@@ -222,9 +216,11 @@ static bool
 may_clone(void)
 {
 	static HaStatus status;
+	static HaUs since_us = 0;
 
 	return pg_atomic_read_u32(&ha_shmem->auto_clone) != 0 && !ha_configuration_prevents_start() &&
-		RecoveryInProgress() && ha_shmem_status(&status) && ha_members_spared(&status);
+		RecoveryInProgress() && ha_shmem_status(&status) &&
+		ha_members_may_clone(&status, ha_clock_boot_us(), &since_us);
 }
 
 /* Not with an error in the configuration files: the server would not start again, and the others may need its vote. */
@@ -256,7 +252,8 @@ ha_control_rejoin(HaComparison comparison, HaId leader)
 		/* It stays as it is, and takes no part; ha_control_progress() looks again. */
 		if (!may_clone())
 		{
-			ha_shmem_log(HA_SEVERITY_WARNING, "this member needs a clone: stop it and run \"pg_haops rejoin --clone\"");
+			ha_shmem_log(HA_SEVERITY_WARNING,
+						 "this member needs a clone: without auto_clone, stop it and run \"pg_haops rejoin --clone\"");
 			rejoin_blocks = HA_BLOCK_NEEDS_CLONE;
 			return;
 		}
@@ -318,10 +315,11 @@ static bool
 receiver_unwanted(void)
 {
 	bool read = ha_facts_orders_read(wanted.number);
+	bool misconfigured = pg_atomic_read_u32(&ha_shmem->misconfigured) != 0;
 
 	if (wanted.upstream != 0)
-		return misconfigured() && !read && !WalRcv->ready_to_display; /* it is not connected */
-	return read || misconfigured() || pg_atomic_read_u32(&ha_shmem->receivers_locked) != 0;
+		return misconfigured && !read && !WalRcv->ready_to_display; /* it is not connected */
+	return read || misconfigured || pg_atomic_read_u32(&ha_shmem->receivers_locked) != 0;
 }
 
 static HaUs

@@ -246,18 +246,27 @@ test_untold(void **state)
 
 /* A member begins a clone when no other one is being copied; its deputy keeps the majority. */
 static void
-test_spared(void **state)
+test_may_clone(void **state)
 {
+	const HaUs turn_us = 3000 * HA_US_PER_MS;
+	HaUs since_us = 0;
+
 	(void) state;
+	status.election_timeout_ms = 3000;
 	status.id = 2;
-	status.summary[2].seen_ms = 3001;
-	assert_true(ha_members_spared(&status));
+	assert_false(ha_members_may_clone(&status, 1, &since_us)); /* the others can't know of its need yet */
+	status.summary[1].blocks = HA_BLOCK_WAL_REMOVED;
+	assert_true(ha_members_may_clone(&status, 1, &since_us));
 	status.summary[2].blocks = HA_BLOCK_BEING_COPIED;
-	assert_false(ha_members_spared(&status));
+	assert_false(ha_members_may_clone(&status, 1, &since_us));
 	status.summary[2].blocks |= HA_BLOCK_NEEDS_CLONE; /* its rewind has come to nothing */
-	assert_true(ha_members_spared(&status));
+	assert_false(ha_members_may_clone(&status, 1, &since_us));
+	assert_true(ha_members_may_clone(&status, 1 + turn_us, &since_us));
+	status.id = 3;
+	assert_false(ha_members_may_clone(&status, 1 + turn_us, &since_us));
+	assert_true(ha_members_may_clone(&status, 1 + 2 * turn_us, &since_us));
 	status.leader = 0;
-	assert_false(ha_members_spared(&status));
+	assert_false(ha_members_may_clone(&status, 1 + 2 * turn_us, &since_us));
 }
 
 int
@@ -274,7 +283,7 @@ main(void)
 		cmocka_unit_test_setup(test_foreign_term, set_up),
 		cmocka_unit_test_setup(test_blocks, set_up),
 		cmocka_unit_test_setup(test_untold, set_up),
-		cmocka_unit_test_setup(test_spared, set_up),
+		cmocka_unit_test_setup(test_may_clone, set_up),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
