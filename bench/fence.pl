@@ -7,17 +7,19 @@ use Bench qw(now say_error wait_for run_ok);
 use Getopt::Long;
 use JSON::PP;
 use POSIX ();
+use Time::HiRes ();
 
 use constant RATIO_LEAST => 0.99;
+use constant { TURN_S_LEAST => 0.01, TURN_S_MOST => 0.04, PAIRS_PER_START => 10 };
 use constant CHECK_ROUNDS => 1_000_000;
 
-my %option = (pairs => 10, seconds => 10, clients => '1,8,32', scripts => 'tpcb,insert', scale => 10, port => 26340);
+my %option = (pairs => 10, seconds => 4, clients => '1,8,32', scripts => 'tpcb,insert', scale => 10, port => 26340);
 GetOptions(\%option, 'pairs=i', 'seconds=i', 'clients=s', 'scripts=s', 'scale=i', 'port=i', 'json') or exit 2;
 my @clients = split(/,/, $option{clients});
 my @scripts = split(/,/, $option{scripts});
 die "usage: see bench/fence\n"
 	if @ARGV || grep({ !/^[1-9]\d*$/ } @clients, @option{qw(pairs seconds scale)}) ||
-	grep { !/^(?:tpcb|insert|select)$/ } @scripts;
+	grep { !/^(?:tpcb|insert)$/ } @scripts;
 
 my $work = "$ENV{PLACE}/work";
 my $cluster = Bench->new(mode => 'async', topology => '3', port => $option{port});
@@ -27,6 +29,7 @@ my $without = { name => 'plain', dir => "$work/plain", log => "$work/plain.log",
 END
 {
 	my $status = $?;
+	kill('KILL', map { $_->{pgbench} // () } $with, $without);
 	if ($cluster)
 	{
 		kill('KILL', $cluster->processes($without));
@@ -94,7 +97,8 @@ sub pgbench
 # Measuring
 #
 
-my %script_of = (tpcb => [qw(-b tpcb-like)], select => [qw(-b select-only)], insert => [ '-f', "$work/insert.sql" ]);
+my %script_of = (tpcb => [qw(-b tpcb-like)], insert => [ '-f', "$work/insert.sql" ]);
+my %table_of = (tpcb => 'pgbench_history', insert => 'haops_bench');	# a row for each transaction
 
 # Seconds of processor time that the server's ended processes have taken: all sessions of a pgbench that is over.
 sub cpu_s
@@ -120,20 +124,74 @@ sub settle
 	return;
 }
 
-# Transactions per second, and microseconds of processor time for each.
-sub measure
+sub sessions { return $cluster->sql($_[0], "SELECT count(*) FROM pg_stat_activity WHERE application_name = 'pgbench'") }
+
+sub transactions { return $cluster->sql($_[0], "SELECT count(*) FROM $table_of{ $_[1] }") }
+
+# Starts its pgbench, and stops that when all clients have connected.
+sub begin
 {
 	my ($server, $script, $clients) = @_;
-	my $threads = $clients > 2 ? 2 : $clients;
-	my @command = pgbench($server, @{ $script_of{$script} }, '-c', $clients, '-j', $threads, '-T', $option{seconds});
-	my $before_s = cpu_s($server);
-	open(my $handle, '-|', @command) or die "fence: pgbench: $!\n";
-	my $said = join('', <$handle>);
-	close($handle) or die "fence: pgbench failed\n";
-	my ($tps) = $said =~ /^tps = ([\d.]+)/m or die "fence: pgbench said no tps\n";
-	my ($count) = $said =~ /actually processed: (\d+)/ or die "fence: pgbench counted no transactions\n";
+	my @command = pgbench($server, @{ $script_of{$script} }, '-c', $clients, '-j', $clients > 2 ? 2 : $clients, '-T', 3600);
+
+	@$server{qw(cpu_before_s ran_s)} = (cpu_s($server), 0);
+	$server->{pgbench} = fork() // die "fence: fork: $!\n";
+	if ($server->{pgbench} == 0)
+	{
+		open(STDOUT, '>', '/dev/null');
+		exec(@command) or POSIX::_exit(127);
+	}
+	wait_for('the clients', 60, sub { sessions($server) == $clients && transactions($server, $script) > 0 });
+	kill('STOP', $server->{pgbench});
+	return;
+}
+
+# Transactions per second of its turns, and microseconds of processor time for each.
+sub end
+{
+	my ($server, $script) = @_;
+	my $count = transactions($server, $script);
+
+	die "fence: pgbench failed\n" if waitpid($server->{pgbench}, POSIX::WNOHANG()) != 0;
+	kill('KILL', $server->{pgbench});
+	waitpid(delete $server->{pgbench}, 0);
+	wait_for('the end of the sessions', 60, sub { sessions($server) == 0 });
 	$cluster->sql($server, 'SELECT 1');	# by now the sessions before it are reaped
-	return ($tps, (cpu_s($server) - $before_s) * 1e6 / $count);
+	return (($count - $server->{before}) / $server->{ran_s}, (cpu_s($server) - $server->{cpu_before_s}) * 1e6 / $count);
+}
+
+# The speed of a shared machine changes by a tenth within seconds. So the two take short turns; of random length,
+# because the host's scheduler has a period. Returns what end() says, by the servers' names.
+sub measure
+{
+	my ($script, $clients, @order) = @_;
+
+	settle();
+	begin($_, $script, $clients) for @order;
+	$_->{before} = transactions($_, $script) for @order;
+	while ($with->{ran_s} < $option{seconds})
+	{
+		for my $server (@order)
+		{
+			my $began = now();
+			kill('CONT', $server->{pgbench});
+			Time::HiRes::sleep(TURN_S_LEAST + rand(TURN_S_MOST - TURN_S_LEAST));
+			kill('STOP', $server->{pgbench});
+			$server->{ran_s} += now() - $began;
+		}
+	}
+	return map { $_->{name} => [ end($_, $script) ] } @order;
+}
+
+# Where the kernel has put a server's memory is luck, and worth a percent. The first run after a start does not count.
+sub start_anew
+{
+	my ($script, $clients, @order) = @_;
+
+	pg_ctl($_, 'restart') for @order;
+	until_writable($_) for @order;
+	measure($script, $clients, @order);
+	return;
 }
 
 sub median
@@ -149,18 +207,17 @@ sub pairs_of
 	my ($script, $clients) = @_;
 	my (@ratios, @cpu_ratios);
 
-	settle();
-	measure($_, $script, $clients) for $with, $without;		# what is done once only: hint bits, the files of the WAL
 	for my $pair (1 .. $option{pairs})
 	{
-		my (%tps, %cpu_us);
 		my @order = $pair % 2 ? ($with, $without) : ($without, $with);
-		settle();
-		($tps{ $_->{name} }, $cpu_us{ $_->{name} }) = measure($_, $script, $clients) for @order;
-		push @ratios, $tps{n1} / $tps{plain};
-		push @cpu_ratios, $cpu_us{n1} / $cpu_us{plain} if $cpu_us{plain} > 0;	# a session not reaped yet
+
+		start_anew($script, $clients, rand() < 0.5 ? @order : reverse @order) if $pair % PAIRS_PER_START == 1;
+		my %got = measure($script, $clients, @order);
+		my ($tps, $cpu_us, $plain_tps, $plain_cpu_us) = map { @$_ } @got{qw(n1 plain)};
+		push @ratios, $tps / $plain_tps;
+		push @cpu_ratios, $cpu_us / $plain_cpu_us if $plain_cpu_us > 0;
 		say_error(sprintf('%s, %d clients, pair %d: %.0f tps with, %.0f without: %.4f; cpu %.1f us with, %.1f without',
-			$script, $clients, $pair, @tps{qw(n1 plain)}, $ratios[-1], @cpu_us{qw(n1 plain)}));
+			$script, $clients, $pair, $tps, $plain_tps, $ratios[-1], $cpu_us, $plain_cpu_us));
 	}
 	return (\@ratios, \@cpu_ratios);
 }
