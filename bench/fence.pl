@@ -132,7 +132,8 @@ sub transactions { return $cluster->sql($_[0], "SELECT count(*) FROM $table_of{ 
 sub begin
 {
 	my ($server, $script, $clients) = @_;
-	my @command = pgbench($server, @{ $script_of{$script} }, '-c', $clients, '-j', $clients > 2 ? 2 : $clients, '-T', 3600);
+	my $threads = $clients > 2 ? 2 : $clients;
+	my @command = pgbench($server, @{ $script_of{$script} }, '-c', $clients, '-j', $threads, '-T', 3600);
 
 	@$server{qw(cpu_before_s ran_s)} = (cpu_s($server), 0);
 	$server->{pgbench} = fork() // die "fence: fork: $!\n";

@@ -7,6 +7,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <sys/prctl.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -62,6 +63,16 @@ read_options(const HaLocal *local, HaEngineOptions *options, HaFault *fault)
 		ha_fault(fault, NULL, "pg_haops.listen_address is not an address");
 }
 
+/* 0 = there is no such file. */
+static int64_t
+written_ns(const char *path)
+{
+	struct stat about;
+
+	return stat(path, &about) == 0 ? (int64_t) about.st_mtim.tv_sec * 1000000000 + about.st_mtim.tv_nsec : 0;
+}
+
+/* The failure of an earlier run is not told: this one may be copying well, and others must wait for that. */
 static void
 run(const HaLocal *local, HaStore *store, HaTeller teller)
 {
@@ -72,16 +83,18 @@ run(const HaLocal *local, HaStore *store, HaTeller teller)
 	HaPg pg = HA_PG_OF_DEPUTY;
 	char verdict[PATH_MAX];
 	char failure[PATH_MAX];
+	int64_t earlier_ns;
 
 	if (engine == NULL || !ha_files_path(verdict, local->state, HA_LOCAL_NEEDS_CLONE) ||
 		!ha_files_path(failure, local->state, HA_LOCAL_REJOIN_FAILED))
 		on_fatal(&teller, fault.text);
 	if (ha_watermark_beyond(local->state, &store->hard.history))
 		pg.blocks |= HA_BLOCK_DATA_OLDER;
+	earlier_ns = written_ns(failure);
 	do
 	{
 		pg.told_blocks = ha_files_exists(verdict) ? HA_BLOCK_NEEDS_CLONE :
-			ha_files_exists(failure)			  ? HA_BLOCK_REJOIN_FAILED :
+			written_ns(failure) != earlier_ns	  ? HA_BLOCK_REJOIN_FAILED :
 													0;
 		ha_engine_facts(engine, &pg);
 	} while (ha_alone_turn(engine));

@@ -96,7 +96,8 @@ may_admit(char *line, bool on_loopback)
 	char *rest = NULL;
 
 	line[strcspn(line, "#")] = '\0';
-	if (strpbrk(line, "@\\\"") != NULL || strstr(line, ", ") != NULL || strstr(line, "include") != NULL)
+	if (strpbrk(line, "@\\\"") != NULL || strstr(line, ", ") != NULL || strstr(line, ",\t") != NULL ||
+		strstr(line, "include") != NULL)
 		return true;
 	for (int i = 0; i < HBA_FIELDS; i++)
 	{

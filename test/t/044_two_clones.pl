@@ -1,4 +1,5 @@
-# Two standbys come back together, and both need a clone. They copy the leader one after the other.
+# Two standbys come back together, and both need a clone. They copy the leader one after the other, also when
+# the first try has failed.
 # Rare: left to CI.
 use strict;
 use warnings;
@@ -14,6 +15,7 @@ $cluster->until_streaming($_, 'n1') for qw(n2 n3);
 $cluster->stop($_) for qw(n2 n3);
 $cluster->sql('n1', $_) for ("SELECT pg_logical_emit_message(true, '', ''), pg_switch_wal()", 'CHECKPOINT') x 6;
 $cluster->replace_program('pg_basebackup',
+	"mkdir $dir/failed 2>/dev/null && exit 1\n" .
 	"echo begin >>$dir/copies.log; \"\$real\" \"\$@\" -r 8M || exit; echo end >>$dir/copies.log; exit");
 $cluster->begin_start($_) for qw(n2 n3);
 $cluster->until_streaming($_, 'n1') for qw(n2 n3);
