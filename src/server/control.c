@@ -253,7 +253,7 @@ ha_control_rejoin(HaComparison comparison, HaId leader)
 		if (!may_clone())
 		{
 			ha_shmem_log(HA_SEVERITY_WARNING,
-						 "this member needs a clone: without auto_clone, stop it and run \"pg_haops rejoin --clone\"");
+						 "this member needs a clone: stop it and run \"pg_haops rejoin --clone\", or use auto_clone");
 			rejoin_blocks = HA_BLOCK_NEEDS_CLONE;
 			return;
 		}
