@@ -68,6 +68,7 @@ $cluster->run_ok('pg_ctl', '-D', $copy, '-l', "$copy.log", '-o', '-p ' . HaOps::
   for qw(start promote stop);
 commit_without($leader, $third);
 kill 'KILL', map { $cluster->pids($_) } $leader, $holder;
+$cluster->until_true(sub { !grep { $cluster->postmaster($_) } $leader, $holder }, 'both are gone');
 $cluster->until_true(sub { !$cluster->postmaster($leader) }, 'it has ended');
 my $from = length $cluster->log_of($leader);
 restore($leader);

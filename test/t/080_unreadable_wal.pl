@@ -27,6 +27,7 @@ $cluster->sql($standby, 'CHECKPOINT');
 my $end = $cluster->sql($leader, "SELECT ((pg_current_wal_insert_lsn() - '0/0') % (16 * 1024 * 1024))::bigint");
 $cluster->sql($leader, $_) for $fill, 'INSERT INTO t VALUES (2)';
 kill 'KILL', map { $cluster->pids($_) } $leader, $standby;
+$cluster->until_true(sub { !grep { $cluster->postmaster($_) } $leader, $standby }, 'both are gone');
 $cluster->until_true(sub { !$cluster->postmaster($leader) && !$cluster->postmaster($standby) }, 'both are gone');
 
 $disk->set($standby, 'x');

@@ -27,6 +27,7 @@ $cluster->until_true(
 $cluster->sql($standby, 'CHECKPOINT');
 
 kill 'KILL', map { $cluster->pids($_) } $leader, $standby;
+$cluster->until_true(sub { !grep { $cluster->postmaster($_) } $leader, $standby }, 'both are gone');
 $cluster->until_true(sub { !$cluster->postmaster($leader) && !$cluster->postmaster($standby) }, 'both are gone');
 eval { $client->{run}->finish };
 $cluster->begin_start($_) for $leader, $standby;

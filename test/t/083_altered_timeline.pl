@@ -20,6 +20,7 @@ $cluster->power_off($first);
 $cluster->sql($second, 'CREATE TABLE t AS SELECT generate_series(1, 1000)');
 $cluster->until_true(sub { $cluster->sql_or_error($ahead, 'SELECT count(*) FROM t') }, "$ahead has it");
 kill 'KILL', map { $cluster->pids($_) } $second, $ahead;
+$cluster->until_true(sub { !grep { $cluster->postmaster($_) } $second, $ahead }, 'both are gone');
 $cluster->start($first);
 $cluster->until_writable(undef, $first);
 
