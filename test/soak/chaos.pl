@@ -33,7 +33,7 @@ my $out = $option{json} ? \*STDERR : \*STDOUT;
 $out->autoflush(1);
 my $soon_s = 3 * $option{'election-timeout'};	# how often a leader takes longer than this is counted
 my %drawn;
-my %figure = (slow => 0);
+my %figure = (slow => 0, clones => 0);
 my ($passed, $failed) = (0, 0);
 
 sub now { return Prober::now() }
@@ -162,6 +162,26 @@ sub disturb
 # What must hold
 #
 
+# E29, E30: pages that no rewind repairs are the one reason for a clone that these faults can give. Only then is a
+# member allowed to make it; with any other reason it stays away, and that is judged.
+sub allow_needed_clones
+{
+	my ($run) = @_;
+	my $cluster = $run->{cluster};
+
+	for my $name ($cluster->names)
+	{
+		open(my $file, '<', $cluster->state_file($name, 'needs_clone')) or next;
+		my ($why) = (<$file> // '') =~ /(.* that no rewind repairs .*)/ or next;
+
+		$cluster->order_sql($name, 'ALTER SYSTEM SET pg_haops.auto_clone = on', 'SELECT pg_reload_conf()');
+		next if $run->{cloned}{"$name $why"}++;
+		report('%s may clone itself: %s', $name, $why);
+		$figure{clones}++;
+	}
+	return;
+}
+
 # Ends the operators' doings; the cluster heals by itself.
 sub settle
 {
@@ -189,6 +209,7 @@ sub await_health
 		if (now() > $asked + 5)
 		{
 			settle($run);
+			allow_needed_clones($run);
 			$asked = now();
 		}
 		pump($run, 0.1);
