@@ -24,7 +24,7 @@ IO = address alertmanager binding certificate channel channel_send child clock c
 	webhook_mail webhook_request wecom
 DRIVE = alone answer aside ask clone common_wal contact deputy distrust durable effects engine fetch frames gap \
 	gossip hints keyring lengths local lost marker mismatch moved outside places rejoin rejoin_rewind rejoin_source \
-	rewind seal settings setup stamps view waldump watermark witness
+	rewind room seal settings setup stamps view waldump watermark witness
 # Floor 5: the server, and the program. Floor 6: what SQL sees, C and SQL; API_SQL is the order of
 # installation.
 SERVER = acknowledge admission alert_book alert_claim alert_eval alert_grants alert_page alert_part alert_results \
@@ -33,7 +33,7 @@ SERVER = acknowledge admission alert_book alert_claim alert_eval alert_grants al
 	gate guard guc guc_monitor guc_sender holders hooks horizon identity init lagring limit listing monitor_ask \
 	monitor_collect monitor_job monitor_query notifier orders preflight promotion publisher ranges reach receiver \
 	refusal replay requests retry samples sender sender_channels sender_send sessions shmem slot_record slot_replay \
-	slots standby stops tablespace tail timelines turns volumes watchdog words worker_alerts worker_ha worker_login \
+	slots source standby stops tablespace tail timelines turns volumes watchdog words worker_alerts worker_ha worker_login \
 	worker_maintenance worker_monitor worker_rules worker_sender worker_volumes workers world writes
 CLI = cmd_address cmd_create cmd_doctor cmd_failover cmd_join cmd_leave cmd_rejoin cmd_relocate cmd_rotate_key \
 	cmd_send cmd_status cmd_switchover cmd_witness command doctor_cluster doctor_local findings launch main reach \

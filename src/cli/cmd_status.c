@@ -354,6 +354,15 @@ show_pause(const HaStatusView *view)
 }
 
 static void
+show_raised(const HaStatus *status)
+{
+	if (status->raised[0] != '\0' && ha_members_name(status, status->id) != NULL)
+		printf("%s runs with a higher %s than is configured, because its WAL demands that\n"
+			   "  -> docs/settings.md says how to lower it\n",
+			   ha_members_name(status, status->id), status->raised);
+}
+
+static void
 show_table(const HaStatusView *view)
 {
 	show_head(view);
@@ -370,6 +379,9 @@ show_table(const HaStatusView *view)
 		printf("NOT ready: %s\n", ha_readiness_text(view->readiness, false));
 	show_stuck_leader(view);
 	show_pause(view);
+	show_raised(&view->told);
+	if (view->asked_answers && view->asked.id != view->told.id)
+		show_raised(&view->asked);
 	if (view->told.two_keys)
 		printf("a change of the key has not ended: the old key still counts\n  -> pg_haops rotate-key\n");
 	if (!view->asked_answers)

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "cli/findings.h"
+#include "drive/aside.h"
 #include "drive/marker.h"
 #include "drive/settings.h"
 #include "io/conffile.h"
@@ -312,6 +313,11 @@ ha_doctor_local(HaReach *reach, HaFindings *findings)
 	}
 	check_settings(reach, findings);
 	check_readable(reach, findings);
+	if (!ha_aside_possible(reach->local.data, &fault))
+	{
+		ha_fault_prefix(&fault, "this member could not be rewound or cloned: ");
+		ha_findings_add_fault(findings, HA_FINDING_BAD, &fault);
+	}
 	check_space(reach, findings);
 	check_supervisor(reach, findings);
 }

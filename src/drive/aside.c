@@ -13,12 +13,14 @@
 #include "io/files.h"
 
 #define WAL "pg_wal"
+#define SCRATCH "pg_stat_tmp" /* nothing in it outlasts a start, and it is often a link or a tmpfs: it stays */
 
-/* All but WAL, and `global`, which is exchanged, because it holds the control file. */
-static const char *const own[] = {
-	"base",		 "pg_commit_ts", "pg_dynshmem",	   "pg_logical",	 "pg_multixact",	"pg_notify",	  "pg_replslot",
-	"pg_serial", "pg_snapshots", "pg_stat",		   "pg_stat_tmp",	 "pg_subtrans",		"pg_tblspc",	  "pg_twophase",
-	"pg_xact",	 "backup_label", "tablespace_map", "standby.signal", "recovery.signal", "promote.signal", NULL};
+/* All but WAL; `global`, which is exchanged, because it holds the control file; and SCRATCH. */
+static const char *const own[] = {"base",			"pg_commit_ts",	   "pg_dynshmem",	 "pg_logical",
+								  "pg_multixact",	"pg_notify",	   "pg_replslot",	 "pg_serial",
+								  "pg_snapshots",	"pg_stat",		   "pg_subtrans",	 "pg_tblspc",
+								  "pg_twophase",	"pg_xact",		   "backup_label",	 "tablespace_map",
+								  "standby.signal", "recovery.signal", "promote.signal", NULL};
 
 static bool
 failed(const char *from, const char *to, HaFault *fault)
@@ -190,8 +192,8 @@ ha_aside_possible(const char *data, HaFault *fault)
 	for (int i = -1; i < 0 || own[i] != NULL; i++)
 	{
 		if (ha_files_path(path, data, i < 0 ? "global" : own[i]) && ha_files_is_apart(path))
-			return ha_fault_lasting(fault, "take the member out with pg_haops leave, and join it anew elsewhere",
-									"\"%s\" is a link or a file system of its own, and can't be moved", path);
+			return ha_fault(fault, "stop the server, and put an ordinary directory with the same files in its place",
+							"\"%s\" is a link or a file system of its own, and can't be moved", path);
 	}
 	return true;
 }
@@ -226,6 +228,8 @@ ha_aside_in(const char *work, const char *data, HaFault *fault)
 	char real[PATH_MAX];
 	char stand_in[PATH_MAX];
 
+	if (ha_files_path(real, data, SCRATCH))
+		(void) mkdir(real, 0700); /* of a damaged directory that is cloned */
 	if (!wal_in(work, data, fault))
 		return false;
 	for (int i = 0; own[i] != NULL; i++)

@@ -15,7 +15,7 @@
 /* Is this entry of a data directory one of them? */
 extern bool ha_aside_moves(const char *name);
 
-/* Can they be moved? Only WAL may lie elsewhere. The fault is a lasting one. */
+/* Can they be moved? Only WAL may lie elsewhere. */
 extern bool ha_aside_possible(const char *data, HaFault *fault);
 
 /*

@@ -6,11 +6,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #include <openssl/evp.h>
 
 #include "drive/clone.h"
+#include "drive/room.h"
 #include "drive/waldump.h"
 #include "io/clock.h"
 #include "io/files.h"
@@ -24,6 +24,7 @@
 #define SLOW_LIMIT_US (300 * 1000 * HA_US_PER_MS) /* for what takes longer with many files or a slow link */
 #define RUN_LIMIT_US ((HaUs) 30 * 24 * 3600 * 1000 * HA_US_PER_MS)
 #define SPARE_BYTES ((uint64_t) 256 * 1024 * 1024) /* for WAL that comes meanwhile */
+#define USERS_SLOTS "slot_name !~ '^(pg_haops|local)_'"
 #define TELL_PERCENT 10
 #define ARGUMENTS_MAX (20 + 2 * HA_CLONE_TABLESPACES_MAX)
 
@@ -128,53 +129,8 @@ ha_clone_list_tablespaces(HaClone *clone, HaFault *fault)
 	return ok;
 }
 
-/* Also when that can't be found out. */
 static bool
-has_room(const char *path, uint64_t bytes)
-{
-	uint64_t have = ha_files_space(path);
-
-	return have == 0 || have >= bytes;
-}
-
-/* What the copy takes of each file system. */
-typedef struct Room
-{
-	int count;
-	dev_t device[HA_CLONE_TABLESPACES_MAX + 1];
-	uint64_t bytes[HA_CLONE_TABLESPACES_MAX + 1];
-} Room;
-
-static bool
-take_room(Room *room, const char *place, uint64_t bytes, HaFault *fault)
-{
-	char path[PATH_MAX];
-	struct stat about;
-	int i = 0;
-
-	snprintf(path, sizeof(path), "%s", place);
-	while (stat(path, &about) != 0)
-	{
-		char *slash = strrchr(path, '/');
-
-		if (slash == NULL || strcmp(path, "/") == 0)
-			return true;
-		slash[slash == path] = '\0';
-	}
-	while (i < room->count && room->device[i] != about.st_dev)
-		i++;
-	room->count += i == room->count;
-	room->device[i] = about.st_dev;
-	room->bytes[i] += bytes;
-	return has_room(path, room->bytes[i]) ||
-		ha_fault(fault,
-				 "make room; a member without room for a second copy must leave, and join with empty directories",
-				 "the copy needs %llu MB, and there are only %llu MB for \"%s\"",
-				 (unsigned long long) (room->bytes[i] >> 20), (unsigned long long) (ha_files_space(path) >> 20), place);
-}
-
-static bool
-check_tablespace(const HaClone *clone, const HaCloneTablespace *tablespace, Room *room, HaFault *fault)
+check_tablespace(const HaClone *clone, const HaCloneTablespace *tablespace, HaRoom *room, HaFault *fault)
 {
 	const char *place = tablespace->location != NULL ? place_of(clone, tablespace->location) : NULL;
 
@@ -183,15 +139,31 @@ check_tablespace(const HaClone *clone, const HaCloneTablespace *tablespace, Room
 	if (place != NULL && !ha_files_is_empty(place))
 		return ha_fault(fault, "put it elsewhere with --tablespace-mapping OLD=NEW",
 						"a tablespace of the leader would come to \"%s\", which is not empty", place);
-	return take_room(room, place != NULL ? place : clone->target, tablespace->bytes, fault);
+	return ha_room_take(room, place != NULL ? place : clone->target, tablespace->bytes, fault);
+}
+
+/* For an estimate: 0 when the leader does not say. */
+static uint64_t
+ask_bytes(const HaClone *clone, const char *sql)
+{
+	char text[32];
+	HaFault ignored;
+
+	return ask(clone, sql, text, sizeof(text), &ignored) ? strtoull(text, NULL, 10) : 0;
 }
 
 bool
 ha_clone_check(const HaClone *clone, HaFault *fault)
 {
-	Room room = {.count = 0};
-	bool ok = check_version(clone, fault) &&
-		take_room(&room, clone->wal != NULL ? clone->wal : clone->target, SPARE_BYTES, fault);
+	static const char backlog[] = "SELECT greatest(pg_current_wal_lsn() - min(restart_lsn), 0)"
+								  " FROM pg_replication_slots WHERE NOT temporary AND " USERS_SLOTS;
+	static const char logs[] = "SELECT sum(size) FROM pg_ls_logdir()";
+	static const char logs_inside[] = "SELECT (current_setting('logging_collector')::bool"
+									  " AND current_setting('log_directory') !~ '^[/.]')::int";
+	const char *wal = clone->wal != NULL ? clone->wal : clone->target;
+	HaRoom room = {.count = 0};
+	bool ok = check_version(clone, fault) && ha_room_take(&room, wal, SPARE_BYTES + ask_bytes(clone, backlog), fault) &&
+		(ask_bytes(clone, logs_inside) == 0 || ha_room_take(&room, clone->target, ask_bytes(clone, logs), fault));
 
 	for (int i = 0; ok && i < clone->tablespace_count; i++)
 		ok = check_tablespace(clone, &clone->tablespace[i], &room, fault);
@@ -315,13 +287,13 @@ fetch_backlog(const HaClone *clone, HaFault *fault)
 	HaFault ignored;
 
 	if (!ha_pgdata_control(clone->programs, clone->target, &control, fault) ||
-		!list_backlog(clone, &control, "slot_name !~ '^(pg_haops|local)_'", names, fault) ||
+		!list_backlog(clone, &control, USERS_SLOTS, names, fault) ||
 		!fetch_files(clone, names, control.segment_bytes, fault))
 		return false;
 	ha_clone_slot_name(clone->member, slot);
 	snprintf(others, sizeof(others), "slot_name ~ '^pg_haops_' AND slot_name <> '%s'", slot);
 	if (ha_files_path(wal, clone->target, "pg_wal") && list_backlog(clone, &control, others, names, &ignored) &&
-		has_room(wal, 2 * (strlen(names) / LINE_BYTES + 1) * control.segment_bytes + BACKLOG_SPARE_BYTES))
+		ha_room_has(wal, 2 * (strlen(names) / LINE_BYTES + 1) * control.segment_bytes + BACKLOG_SPARE_BYTES))
 		(void) fetch_files(clone, names, control.segment_bytes, &ignored);
 	return true;
 }

@@ -346,5 +346,7 @@ ha_files_space(const char *path)
 
 	if (statvfs(path, &about) != 0)
 		return 0;
+	if (about.f_blocks == 0)
+		errno = ENOTSUP;
 	return (uint64_t) about.f_bavail * about.f_frsize;
 }

@@ -177,12 +177,17 @@ ha_acknowledge_refuse(bool told, bool client)
 #define HELD_BYTES_MAX 8192 /* what is put out is collected up to here */
 #define HELD_POLL_MS 100
 
+/* The buffer holds 8192 bytes or more, and sends by itself only when it is full (internal_putbytes(), 15 to 19). */
+#define SEND_BUFFER_BYTES 4096
+#define MESSAGE_HEAD_BYTES 5
+
 static struct
 {
 	const PQcommMethods *methods; /* the connection's own; NULL = no answer is held */
 	bool undecided;				  /* a commit is under way that what waits in the buffer would acknowledge */
 	HaPermit permit;			  /* of the last commit that the client does not know of yet; term 0 = there is none */
 	size_t bytes;				  /* waiting to be sent, at the least */
+	size_t room;				  /* in PostgreSQL's buffer, at the least */
 	bool complete;				  /* the answer to the client's message ends here (ReadyForQuery) */
 } held;
 
@@ -209,6 +214,7 @@ begin_holding(void)
 		return;
 	memset(&held, 0, sizeof(held));
 	held.methods = PqCommMethods;
+	held.room = pq_is_send_pending() ? 0 : SEND_BUFFER_BYTES;
 	PqCommMethods = &holding;
 }
 
@@ -283,9 +289,8 @@ held_is_send_pending(void)
 	return held.methods->is_send_pending();
 }
 
-/* Is collected, so that nothing leaves unasked when the buffer is full. */
-static int
-held_message(char type, const char *text, size_t length)
+static pg_noinline void
+enlarge_and_put(char type, const char *text, size_t length)
 {
 	PqCommMethods = held.methods; /* it calls putmessage() of those in force */
 	PG_TRY();
@@ -297,6 +302,19 @@ held_message(char type, const char *text, size_t length)
 		PqCommMethods = &holding;
 	}
 	PG_END_TRY();
+}
+
+/* Is collected, so that nothing leaves unasked when the buffer is full. */
+static int
+held_message(char type, const char *text, size_t length)
+{
+	bool fits = length + MESSAGE_HEAD_BYTES <= held.room;
+
+	held.room = fits ? held.room - length - MESSAGE_HEAD_BYTES : 0;
+	if (fits)
+		(void) held.methods->putmessage(type, text, length);
+	else
+		enlarge_and_put(type, text, length);
 	held.bytes += length;
 	held.complete = type == 'Z';
 	if (type == 'E')

@@ -21,7 +21,7 @@
 #include "server/orders.h"
 #include "server/promotion.h"
 #include "server/retry.h"
-#include "server/standby.h"
+#include "server/source.h"
 #include "server/stops.h"
 #include "server/timelines.h"
 #include "storage/fd.h"
@@ -34,8 +34,7 @@
 #define CONF_AGAIN_US (200 * HA_US_PER_MS)
 #define LEADERLESS_TIMEOUTS 2
 #define STOP_FAST_US (5000 * HA_US_PER_MS)
-#define SOURCE_US (3000 * HA_US_PER_MS)				   /* one source of WAL is tried for at least so long */
-#define NO_ARCHIVE_AGAIN_US (60 * 1000 * HA_US_PER_MS) /* without a restore_command */
+#define LEADER_AGAIN_US (3000 * HA_US_PER_MS)
 
 static HaOrders wanted; /* number 0: nothing was ordered yet */
 static bool written;	/* `wanted` is in the file */
@@ -111,34 +110,18 @@ ha_control_orders(void)
 	return &wanted;
 }
 
-/*
- * The archive may hold files of the last leader that go on past the point where this term's timeline begins, and
- * PostgreSQL restores them (E18). So a standby restores only WAL that its upstream has removed, and meanwhile it
- * receives nothing: it holds WAL for nobody until its history was looked at.
- */
 static HaUs
 choose_source(HaUs now_us)
 {
-	static HaUs chosen_us = 0;
-	static bool none = false; /* there is no restore_command */
-	HaUs next_us;
-	bool change;
-
 	if (wanted.upstream == 0 || !written || !ha_facts_orders_read(wanted.number))
 		return HA_US_NEVER;
-	if (wanted.archive)
-		none = pg_atomic_read_u32(&ha_shmem->startup_restores) == 0;
-	next_us = chosen_us + (none ? NO_ARCHIVE_AGAIN_US : SOURCE_US);
-	change = wanted.archive ? none || (now_us >= next_us && ha_facts_at_end()) :
-							  now_us >= next_us && ha_standby_wal_removed();
-	if (change)
+	if (ha_source_changes(&wanted, now_us))
 	{
 		wanted.archive = !wanted.archive;
 		wanted.number++;
-		chosen_us = now_us;
 		issue_orders();
 	}
-	return wanted.archive ? now_us + SOURCE_US / 10 : HA_US_NEVER;
+	return wanted.archive ? now_us + HA_SOURCE_TURN_US / 10 : HA_US_NEVER;
 }
 
 /* ---- Acts ---- */
@@ -346,7 +329,7 @@ stop_unless_needed(const HaNode *node)
 {
 	rejoin_us = 0;
 	if (rejoin_blocks == HA_BLOCK_REJOIN_FAILED && ha_until_over(node->timeout_until, node->now) && ha_retry_lasts())
-		rejoin_us = node->now.boot_us + SOURCE_US;
+		rejoin_us = node->now.boot_us + LEADER_AGAIN_US;
 	else if (rejoin_blocks != 0 && node->role != HA_ROLE_REJOINING)
 		rejoin_blocks = 0; /* clone_when_allowed() has asked, and looks again: the WAL may have come meanwhile */
 	else if (!ha_shmem->rejoin_clones || may_clone())
@@ -373,7 +356,8 @@ end_retries(const HaNode *node)
 static void
 clone_when_allowed(const HaNode *node)
 {
-	bool needed = rejoin_blocks == HA_BLOCK_NEEDS_CLONE || (node->pg.told_blocks & HA_BLOCKS_CLONE) != 0;
+	bool needed = rejoin_blocks == HA_BLOCK_NEEDS_CLONE || (node->pg.told_blocks & HA_BLOCK_NEEDS_CLONE) != 0 ||
+		((node->pg.told_blocks & HA_BLOCK_WAL_REMOVED) != 0 && ha_source_stays_dry(node));
 
 	if (needed && rejoin_us == 0 && pg_atomic_read_u32(&ha_shmem->rejoin_asked) == 0 && node->leader != 0 &&
 		may_clone())

@@ -23,11 +23,21 @@
 #define LOCKS_FACTOR_MAX 16 /* of the configured value: any role can fill the table of a standby, again and again */
 #define LOCKS_MAX 1000000
 
+static const char *raised = "";
+
+const char *
+ha_demands_raised(void)
+{
+	return raised;
+}
+
 static void
 meet(const char *name, int configured, int demanded)
 {
 	if (configured >= demanded)
 		return;
+	if (raised[0] == '\0')
+		raised = name;
 	SetConfigOption(name, psprintf("%d", demanded), PGC_POSTMASTER, PGC_S_OVERRIDE);
 	ereport(LOG,
 			(errmsg("pg_haops: %s is %d instead of %d", name, demanded, configured),

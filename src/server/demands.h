@@ -28,6 +28,9 @@ extern void ha_demands_hold(void);
  */
 extern void ha_demands_meet(void);
 
+/* The name of the first setting that the WAL has raised at this start; "" = none. */
+extern const char *ha_demands_raised(void);
+
 /*
  * Of the startup process, for what it logs. E43: recovery can need more locks than the primary had room for. It keeps
  * those of a lost leader's transactions while an older prepared one is open, and a promotion holds those of a prepared

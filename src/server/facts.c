@@ -9,10 +9,12 @@
 #include "io/clock.h"
 #include "io/process.h"
 #include "replication/walreceiver.h"
+#include "server/demands.h"
 #include "server/extent.h"
 #include "server/facts.h"
 #include "server/holders.h"
 #include "server/shmem.h"
+#include "server/source.h"
 #include "server/standby.h"
 #include "storage/spin.h"
 #include "utils/wait_event.h"
@@ -288,7 +290,7 @@ read_standby(HaPg *pg, const HaOrders *orders, const HaNode *node)
 	pg->blocks = pg_atomic_read_u32(&ha_shmem->config_blocks) | pg_atomic_read_u32(&ha_shmem->tablespace_blocks);
 	pg->no_wal = removed || without_us >= NO_WAL_US || stands_still(node, pg);
 	pg->target_tli = without_us >= MISLED_US ? recovery_target() : 0;
-	if (removed)
+	if (removed && ha_source_is_dry())
 		pg->told_blocks |= HA_BLOCK_WAL_REMOVED;
 	read_drawbacks(pg, node);
 	if (GetRecoveryPauseState() != RECOVERY_NOT_PAUSED)
@@ -343,4 +345,5 @@ ha_facts_describe(void *self, HaStatus *status)
 {
 	status->lag_limited = pg_atomic_read_u32(&ha_shmem->lag_limited) != 0;
 	status->pause_left_s = pg_atomic_read_u32(&ha_shmem->pause_left_s);
+	strlcpy(status->raised, ha_demands_raised(), sizeof(status->raised));
 }

@@ -33,7 +33,6 @@
 #include "server/guc.h"
 #include "server/publisher.h"
 #include "server/refusal.h"
-#include "server/sessions.h"
 #include "server/writes.h"
 #include "storage/ipc.h"
 #include "tcop/dest.h"
@@ -56,11 +55,13 @@ static struct
 	int synchronous_saved;
 	bool cancel_ignored;
 	volatile sig_atomic_t cancel_came;
-	struct sigaction cancel_saved;
 } current;
+
+static struct sigaction cancel_saved; /* while current.cancel_ignored */
 
 static bool keeps_records = false; /* see ha_fence_keeps_records() */
 static ProcessUtility_hook_type prev_process_utility_hook = NULL;
+static ProcessUtility_hook_type others_process_utility_hook = NULL;
 
 /* A background worker may send its output to a queue in shared memory instead, which can't be held back. */
 static bool
@@ -104,7 +105,7 @@ harden(const HaGate *gate)
 		struct sigaction ignore = {.sa_handler = note_cancel, .sa_flags = SA_RESTART};
 
 		sigemptyset(&ignore.sa_mask);
-		if (sigaction(SIGINT, &ignore, &current.cancel_saved) == 0)
+		if (sigaction(SIGINT, &ignore, &cancel_saved) == 0)
 			current.cancel_ignored = true;
 		if (!current.irrevocable)
 			CHECK_FOR_INTERRUPTS();
@@ -117,7 +118,7 @@ soften(void)
 	if (current.synchronous_raised)
 		set_synchronous_commit(current.synchronous_saved);
 	if (current.cancel_ignored)
-		sigaction(SIGINT, &current.cancel_saved, NULL);
+		sigaction(SIGINT, &cancel_saved, NULL);
 	if (current.cancel_came && SPI_inside_nonatomic_context())
 		raise(SIGINT); /* a procedure goes on after its COMMIT, and can be cancelled there */
 }
@@ -195,7 +196,6 @@ admit(void)
 		ForceSyncCommit(); /* R35, whatever the mode will be */
 		return;
 	}
-	ha_sessions_write();
 	current.admitted = true;
 	current.permit = ha_gate_permit(&view);
 	if (!keeps_records)
@@ -384,13 +384,15 @@ static void
 process_utility(PlannedStmt *pstmt, const char *query, bool read_only_tree, ProcessUtilityContext context,
 				ParamListInfo params, QueryEnvironment *environment, DestReceiver *dest, QueryCompletion *completion)
 {
-	bool fenced = ha_shmem != NULL;
-	bool commits = fenced && is_kind(pstmt->utilityStmt, TRANS_STMT_COMMIT) && !IsAbortedTransactionBlockState();
+	bool ends = is_kind(pstmt->utilityStmt, TRANS_STMT_COMMIT);
+	bool frequent = ends || is_kind(pstmt->utilityStmt, TRANS_STMT_BEGIN);
+	bool commits = ends && ha_shmem != NULL && !IsAbortedTransactionBlockState();
+	ProcessUtility_hook_type next = frequent ? others_process_utility_hook : prev_process_utility_hook;
 
-	if (fenced)
+	if (!frequent && ha_shmem != NULL)
 		before_statement(pstmt->utilityStmt);
-	if (prev_process_utility_hook)
-		prev_process_utility_hook(pstmt, query, read_only_tree, context, params, environment, dest, completion);
+	if (next)
+		next(pstmt, query, read_only_tree, context, params, environment, dest, completion);
 	else
 		standard_ProcessUtility(pstmt, query, read_only_tree, context, params, environment, dest, completion);
 
@@ -403,9 +405,10 @@ process_utility(PlannedStmt *pstmt, const char *query, bool read_only_tree, Proc
 }
 
 void
-ha_fence_install(void)
+ha_fence_install(ProcessUtility_hook_type others)
 {
 	RegisterXactCallback(on_transaction, NULL);
+	others_process_utility_hook = others;
 	prev_process_utility_hook = ProcessUtility_hook;
 	ProcessUtility_hook = process_utility;
 	ha_writes_install();

@@ -14,8 +14,13 @@
 #ifndef HA_SERVER_FENCE_H
 #define HA_SERVER_FENCE_H
 
-/* Registers callbacks and hooks; called once, in _PG_init, and only when this server is a member. */
-extern void ha_fence_install(void);
+#include "tcop/utility.h"
+
+/*
+ * Registers callbacks and hooks; called once, in _PG_init, and only when this server is a member. `others` is the hook
+ * from before all of ours: BEGIN and COMMIT go straight there, as each hook on the way costs cache misses.
+ */
+extern void ha_fence_install(ProcessUtility_hook_type others);
 
 /*
  * Of this process nobody learns that it committed: a worker that keeps pg_haops' own records (samples, alerts). Its

@@ -36,6 +36,8 @@ extern PGDLLEXPORT void _PG_init(void);
 void
 _PG_init(void)
 {
+	ProcessUtility_hook_type others = ProcessUtility_hook;
+
 	if (!process_shared_preload_libraries_in_progress || !IsPostmasterEnvironment || IsUnderPostmaster ||
 		IsBinaryUpgrade)
 		return;
@@ -59,7 +61,7 @@ _PG_init(void)
 	ha_guard_install();
 	ha_tablespace_install();
 	ha_volumes_install(); /* before the fence, which is asked first then */
-	ha_fence_install();
+	ha_fence_install(others);
 	ha_identity_install();
 	ha_admission_install();
 	ha_receiver_install();

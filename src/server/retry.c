@@ -35,6 +35,12 @@ ha_retry_left_us(void)
 }
 
 bool
+ha_retry_has_failed(void)
+{
+	return failures() > 0;
+}
+
+bool
 ha_retry_lasts(void)
 {
 	return failures() >= LASTING_FAILURES;

@@ -11,6 +11,8 @@
 /* What is left of the pause, which counts from this server's start; 0 = nothing has failed, or it is over. */
 extern HaUs ha_retry_left_us(void);
 
+extern bool ha_retry_has_failed(void);
+
 /* Has it failed for a minute or more? Then the member may lack the commits of days. */
 extern bool ha_retry_lasts(void);
 

@@ -9,8 +9,9 @@
 #include <sys/socket.h>
 
 #include "access/xact.h"
+#include "core/round.h"
 #include "io/clock.h"
-#include "libpq/libpq.h"
+#include "libpq/libpq-be.h"
 #include "replication/logicalworker.h"
 #include "server/gate.h"
 #include "server/slot_record.h"
@@ -24,23 +25,21 @@
 
 #define SILENCE_US (700 * HA_US_PER_MS) /* then a switchover goes on, at the price of a rewind */
 
-/* ---- Of a backend ---- */
-
-static const PQcommMethods *usual;
-static PQcommMethods greeting;
-
-/* ParameterStatus is a name and a value; ReadyForQuery ends the greeting. */
-static int
-greet(char type, const char *text, size_t length)
+/* A primary that takes no writes, and is not about to: its lease is out, or it leads no more. */
+static bool
+is_fenced(void)
 {
-	static const char told[] = "default_transaction_read_only\0on";
+	HaGateView view;
+	HaVerdictOfGate verdict;
 
-	if (type == 'S' && strcmp(text, told) == 0)
-		return usual->putmessage(type, told, sizeof(told));
-	if (type == 'Z')
-		PqCommMethods = usual;
-	return usual->putmessage(type, text, length);
+	if (ha_shmem == NULL || RecoveryInProgress())
+		return false;
+	verdict = ha_gate_look(&view);
+	return verdict == HA_GATE_NO_LEASE ||
+		(verdict == HA_GATE_CLOSED && (uint64) ha_clock_boot_us() >= pg_atomic_read_u64(&ha_shmem->majority_until_us));
 }
+
+/* ---- Of a backend ---- */
 
 static pg_atomic_uint32 *
 entry(void)
@@ -73,7 +72,6 @@ ha_sessions_begin(void)
 {
 	HaGateView view;
 	bool recovers = RecoveryInProgress();
-	bool told = recovers || ha_gate_look(&view) == HA_GATE_NO_LEASE;
 
 	if (!recovers && ha_gate_read(&view) && view.gate.silent)
 		ereport(FATAL,
@@ -83,14 +81,8 @@ ha_sessions_begin(void)
 		ereport(FATAL,
 				(errcode(ERRCODE_CANNOT_CONNECT_NOW), errmsg("the cluster waits for this server to replay its WAL"),
 				 errhint("Connect again.")));
-	enlist(told);
+	enlist(recovers || is_fenced());
 	UnregisterXactCallback(see_transaction, NULL); /* it has nothing to do here, and would cost each commit */
-	if (!told || recovers)
-		return;
-	usual = PqCommMethods;
-	greeting = *usual;
-	greeting.putmessage = greet;
-	PqCommMethods = &greeting;
 }
 
 static struct sigaction terminate; /* PostgreSQL's handler */
@@ -118,13 +110,6 @@ ha_sessions_make_endable(void)
 	sigaction(SIGTERM, &action, NULL);
 }
 
-void
-ha_sessions_write(void)
-{
-	if (pg_atomic_read_u32(entry()) & TOLD)
-		pg_atomic_write_u32(entry(), (uint32) MyProcPid);
-}
-
 /*
  * No hook is called when an autovacuum worker begins. Its first transaction ends before it looks for tables. The same
  * for a subscription's worker, which would confirm changes to its publisher: before it connects.
@@ -147,23 +132,34 @@ see_transaction(XactEvent event, void *arg)
 				 errmsg("this server hands the leadership over to another member")));
 }
 
-/* What drivers ask that don't read the greeting, or get it from a pooler. */
 static const char *
 show_read_only(void)
 {
-	HaGateView view;
+	return XactReadOnly || (MyProcPort != NULL && is_fenced()) ? "on" : "off";
+}
 
-	return XactReadOnly || (MyProcPort != NULL && ha_gate_look(&view) == HA_GATE_NO_LEASE) ? "on" : "off";
+/* The greeting takes its value from here, too (ReportGUCOption(), 15 to 19; 068_clients_move.pl). */
+static const char *
+show_default_read_only(void)
+{
+	return DefaultXactReadOnly || (MyProcPort != NULL && is_fenced()) ? "on" : "off";
 }
 
 void
 ha_sessions_install(void)
 {
 	*ha_bool_show_hook("transaction_read_only") = show_read_only;
+	*ha_bool_show_hook("default_transaction_read_only") = show_default_read_only;
 	RegisterXactCallback(see_transaction, NULL);
 }
 
 /* ---- Of the ha worker ---- */
+
+void
+ha_sessions_follow(const HaNode *node)
+{
+	pg_atomic_write_u64(&ha_shmem->majority_until_us, ha_role_leads(node->role) ? (uint64) ha_round_lease(node) : 0);
+}
 
 /* Ends the processes that have enlisted, `all` or those that were not told; how many. */
 static int
@@ -181,16 +177,50 @@ end_sessions(bool all)
 	return count;
 }
 
+/*
+ * Workers of extensions are not ended, because some would never start again. But their commits would be refused, so
+ * what they are writing is cancelled. Returns how many still write.
+ */
+static int
+cancel_writers(void)
+{
+	int count = 0;
+
+	for (int i = 0; i < MaxBackends; i++)
+	{
+		volatile PGPROC *proc = &ProcGlobal->allProcs[i];
+		pid_t pid = proc->pid;
+
+		if (pid != 0 && TransactionIdIsValid(proc->xid) && pg_atomic_read_u32(&ha_shmem->in_flight[i].session) == 0 &&
+			kill(pid, SIGINT) == 0)
+			count++;
+	}
+	return count;
+}
+
 bool
 ha_sessions_end_all(HaUs waited_us)
 {
-	if (waited_us < SILENCE_US && !ha_slot_record_last(end_sessions(true) == 0))
+	if (waited_us < SILENCE_US && !ha_slot_record_last(end_sessions(true) + cancel_writers() == 0))
 		return false;
 	(void) ha_slot_record_last(false);
 	return true;
 }
 
 /* ---- Of the maintenance worker ---- */
+
+/* What clients were told on a standby, or without the lease, is over once this server takes writes. */
+static void
+forget_told(void)
+{
+	for (uint32 i = 0; i < ha_shmem->in_flight_count; i++)
+	{
+		uint32 session = pg_atomic_read_u32(&ha_shmem->in_flight[i].session);
+
+		if (session & TOLD)
+			(void) pg_atomic_compare_exchange_u32(&ha_shmem->in_flight[i].session, &session, session & ~TOLD);
+	}
+}
 
 bool
 ha_sessions_look(void)
@@ -203,12 +233,17 @@ ha_sessions_look(void)
 	HaUs timeout_us = pg_atomic_read_u32(&ha_shmem->election_timeout_ms) * HA_US_PER_MS;
 	int count;
 
-	if (RecoveryInProgress() || ha_gate_look(&view) != HA_GATE_NO_LEASE)
+	if (!is_fenced())
 	{
+		if (ha_gate_look(&view) == HA_GATE_OPEN)
+			forget_told();
 		since_us = 0;
 		ended = false;
 		return false;
 	}
+	/* An ha worker that was restarted has closed the gate, and may open it again. */
+	if (since_us == 0 && ha_gate_look(&view) == HA_GATE_CLOSED)
+		since_us = now_us + timeout_us;
 	if (since_us == 0)
 		since_us = lease_us != 0 ? Min(lease_us, now_us) : now_us;
 	if (!ended && now_us - since_us >= Max(timeout_us / 3, PATIENCE_US_MIN))

@@ -3,15 +3,15 @@
  *
  * Drivers that know several servers ask whether a session can write (libpq: target_session_attrs=read-write), and stay
  * with a server that says so. A leader that the others can't reach, but clients can, refuses every commit and would
- * keep them for as long as the partition lasts. So a session that begins without the lease is greeted with
- * default_transaction_read_only = on, and SHOW transaction_read_only says on while the lease is out. No setting is
- * changed: when the lease is back the session writes like any other. As soon as there may be another leader, the
- * sessions from before are ended.
+ * keep them for as long as the partition lasts; so would a deposed one that can't restart. So while a primary takes no
+ * writes, and is not about to, default_transaction_read_only and transaction_read_only are shown as on, in the greeting
+ * and by SHOW. No setting is changed: when the lease is back the session writes like any other. As soon as there may be
+ * another leader, the sessions from before are ended.
  */
 #ifndef HA_SERVER_SESSIONS_H
 #define HA_SERVER_SESSIONS_H
 
-#include "core/types.h"
+#include "core/node.h"
 
 /*
  * Of a backend whose client was let in, before it is greeted. Not for members: what pg_rewind reads, it reads from a
@@ -26,18 +26,18 @@ extern void ha_sessions_begin(void);
  */
 extern void ha_sessions_make_endable(void);
 
-/* Of a process that was admitted to commit: whatever it was told at its beginning, it is ended as one that writes. */
-extern void ha_sessions_write(void);
-
 /* Once, in the postmaster. */
 extern void ha_sessions_install(void);
 
 /*
  * Of the ha worker: ends clients' sessions and autovacuum's workers, as any of them may write WAL: a query sets hint
- * bits. True when none is left and the slots are recorded as they have left them, or it has taken too long. No client
- * is let in as long as the gate is silent.
+ * bits. Other workers' writes are cancelled. True when none is left and the slots are recorded as they have left them,
+ * or it has taken too long. No client is let in as long as the gate is silent.
  */
 extern bool ha_sessions_end_all(HaUs waited_us);
+
+/* Of the ha worker, every turn. */
+extern void ha_sessions_follow(const HaNode *node);
 
 /* Of the maintenance worker, about once a second. True while it should be called soon again. */
 extern bool ha_sessions_look(void);

@@ -168,11 +168,12 @@ typedef struct HaShmem
 	HaEventList restored;
 	HaBox lag_box; /* on a primary without a cluster: written by the monitor */
 	HaLagRing lag[2];
-	pg_atomic_uint64 changes;		   /* grows with each event and each change of role, leader or configuration */
-	pg_atomic_uint32 login_asked;	   /* grows with each new key; of the maintenance worker */
-	pg_atomic_uint32 login_done;	   /* 1: the role's password is the key's (worker_login.c) */
-	pg_atomic_uint64 flush_wanted;	   /* the ha worker waits for WAL up to here to reach a standby */
-	pg_atomic_uint32 checkpoint_asked; /* grows; the maintenance worker asks for a checkpoint */
+	pg_atomic_uint64 changes;			/* grows with each event and each change of role, leader or configuration */
+	pg_atomic_uint32 login_asked;		/* grows with each new key; of the maintenance worker */
+	pg_atomic_uint32 login_done;		/* 1: the role's password is the key's (worker_login.c) */
+	pg_atomic_uint64 flush_wanted;		/* the ha worker waits for WAL up to here to reach a standby */
+	pg_atomic_uint64 majority_until_us; /* BOOTTIME: as the lease, but from the election on (sessions.c) */
+	pg_atomic_uint32 checkpoint_asked;	/* grows; the maintenance worker asks for a checkpoint */
 
 	/* Of before this start, by the postmaster; and 1 when the ha worker has seen the WAL reach it. */
 	HaWatermark watermark;

@@ -9,6 +9,7 @@
 #include "access/xlogrecovery.h"
 #include "server/gate.h"
 #include "server/holders.h"
+#include "server/slot_record.h"
 #include "server/slots.h"
 #include "storage/fd.h"
 #include "storage/lwlock.h"
@@ -259,7 +260,7 @@ ha_slots_keep(const HaStatus *status)
 }
 
 void
-ha_slots_end_decoding(void)
+ha_slots_end_consumers(void)
 {
 	HaGateView view;
 
@@ -271,7 +272,7 @@ ha_slots_end_decoding(void)
 		ReplicationSlot *slot = &ReplicationSlotCtl->replication_slots[i];
 		pid_t user = 0;
 
-		if (!slot->in_use || !SlotIsLogical(slot))
+		if (!slot->in_use || !(SlotIsLogical(slot) || ha_slot_record_copies(slot)))
 			continue;
 		SpinLockAcquire(&slot->mutex);
 		user = ha_slot_user(slot);
@@ -279,7 +280,7 @@ ha_slots_end_decoding(void)
 		if (user == 0)
 			continue;
 		ereport(LOG,
-				(errmsg("pg_haops: process %d decodes the slot \"%s\" without a lease and is ended", (int) user,
+				(errmsg("pg_haops: process %d reads the slot \"%s\" without a lease and is ended", (int) user,
 						NameStr(slot->data.name))));
 		kill(user, SIGTERM);
 	}

@@ -21,15 +21,17 @@ static bool is_member = false;
 
 /* ---- Why the receiver ended ---- */
 
-/* The name of a segment of WAL somewhere in the text, which is the same in every language. */
+/*
+ * Is the name of a segment all that the text tells in any language? Errors in opening or reading one name its path or
+ * an offset, too (WalSndSegmentOpen(), WALReadRaiseError(), 15 to 19; 044_wal_comes_back.pl).
+ */
 static bool
 names_segment(const char *text)
 {
-	size_t run = 0;
+	size_t before = strcspn(text, "0123456789/");
+	size_t length = strspn(text + before, "0123456789ABCDEF");
 
-	for (; *text != '\0' && run < WAL_NAME_LENGTH; text++)
-		run = (*text >= '0' && *text <= '9') || (*text >= 'A' && *text <= 'F') ? run + 1 : 0;
-	return run == WAL_NAME_LENGTH;
+	return length == WAL_NAME_LENGTH && strpbrk(text + before + length, "0123456789/") == NULL;
 }
 
 /*

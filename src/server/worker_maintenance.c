@@ -351,7 +351,7 @@ look_at_slots(void)
 		if (RecoveryInProgress())
 			ha_slot_replay_look();
 	}
-	ha_slots_end_decoding();
+	ha_slots_end_consumers();
 }
 
 static void

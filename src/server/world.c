@@ -22,7 +22,6 @@
 #include "server/requests.h"
 #include "server/sessions.h"
 #include "server/timelines.h"
-#include "storage/ipc.h"
 
 /* How often PostgreSQL is looked at while a decision waits for it. */
 #define POLL_FAST_US (2 * HA_US_PER_MS)
@@ -427,6 +426,7 @@ ha_world_turn(HaEngine *engine)
 	ha_holders_publish_blocked(ha_engine_node(engine));
 	publish_views(engine);
 	ha_lagring_follow(ha_engine_node(engine));
+	ha_sessions_follow(ha_engine_node(engine));
 }
 
 /* After how long PostgreSQL has to be looked at again, HA_US_NEVER: with the next turn, whenever that is. */

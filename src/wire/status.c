@@ -122,6 +122,7 @@ ha_put_status(HaWriter *writer, const HaStatus *status)
 	ha_put_bool(writer, status->two_keys);
 	ha_put_bool(writer, status->lag_limited);
 	ha_put_u32(writer, status->pause_left_s);
+	ha_put_text(writer, status->raised, sizeof(status->raised));
 	put_pg(writer, &status->pg);
 	ha_put_id(writer, status->upstream);
 	ha_put_u32(writer, status->reaches);
@@ -165,6 +166,7 @@ ha_get_status(HaReader *reader, HaStatus *status)
 	status->two_keys = ha_get_bool(reader);
 	status->lag_limited = ha_get_bool(reader);
 	status->pause_left_s = ha_get_u32(reader);
+	ha_get_text(reader, status->raised, sizeof(status->raised));
 	get_pg(reader, &status->pg);
 	status->upstream = ha_get_id(reader);
 	status->reaches = ha_get_u32(reader);

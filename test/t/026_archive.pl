@@ -71,7 +71,7 @@ kill 'STOP', $worker;
 my $new = $cluster->until_writable(30, $cluster->others($old));
 $cluster->until_true(sub { !$cluster->lives($consumer) }, 'the consumer is sent away');
 pass('R39: a primary without the lease decodes no more');
-$cluster->until_logged($old, qr/decodes the slot "changes" without a lease and is ended/);
+$cluster->until_logged($old, qr/reads the slot "changes" without a lease and is ended/);
 $consumer = follow_changes($old);
 $cluster->until_true(sub { !$cluster->lives($consumer) }, 'it is sent away again');
 $cluster->until_logged('consumer', qr/does not hold the lease of the leader: it decodes no WAL/);

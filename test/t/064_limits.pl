@@ -62,6 +62,8 @@ $cluster->until_streaming($other, $leader);
 	($other) = $cluster->others($leader);
 	$has->($_, $high) for $leader, $other;
 	like($cluster->log_of($leader), qr/pg_haops: max_connections is $high instead of $low/, 'S60: and says so');
+	like(($cluster->run('pg_haops', 'status', '--data', $cluster->data($other)))[1],
+		qr/^$leader runs with a higher max_connections than is configured/m, 'S60: as does status');
 
 	# The way by which the lower value comes into force.
 	open(my $conf, '>>', $cluster->data($other) . '/postgresql.conf') or die $!;

@@ -36,8 +36,8 @@ ok(!says_read_only($old), 'which says that one can');
 $cluster->freeze($_) for @others;
 $cluster->until_true(sub { says_read_only($old) }, 'the lease is out');
 my $came = $cluster->session($old);
-is($came->do('SHOW default_transaction_read_only'), 'off', 'no setting is changed by that');
-is($came->do('SHOW transaction_read_only'), 'on', 'a driver that asks is told, too');
+is($came->do("SHOW $_"), 'on', "a driver that asks for $_ is told, too")
+  for 'transaction_read_only', 'default_transaction_read_only';
 like($came->error("INSERT INTO t VALUES ('came')"), qr/refused: this server does not hold the lease of the leader/,
 	'a write is refused with the reason');
 $cluster->thaw($_) for @others;
@@ -45,6 +45,7 @@ my $leader = $cluster->until_writable;
 if ($leader eq $old)
 {
 	is($came->do("INSERT INTO t VALUES ('came') RETURNING who"), 'came', 'the session writes when the lease is back');
+	is($came->do('SHOW default_transaction_read_only'), 'off', 'no setting was changed');
 }
 else
 {

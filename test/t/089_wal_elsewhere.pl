@@ -50,9 +50,11 @@ $leader = move_wal($leader, sub {
 		my ($wal, $name) = @_;
 		rename $wal, $cluster->dir . "/wal_$name" or die $!;
 		symlink "../wal_$name", $wal or die $!;
+		rename $wal =~ s/wal$/stat_tmp/r, $cluster->dir . "/stat_$name" or die $!;
+		symlink "../stat_$name", $wal =~ s/wal$/stat_tmp/r or die $!;
 	});
 my $new = replace($leader);
-is($cluster->sql($leader, 'SELECT count(*) FROM t'), '0', 'rewound, with WAL behind a relative link');
+is($cluster->sql($leader, 'SELECT count(*) FROM t'), '0', 'rewound, with WAL and pg_stat_tmp behind relative links');
 $leader = move_wal($new, sub {
 		my ($wal, $name) = @_;
 		unlink $wal or die $!;
