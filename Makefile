@@ -15,29 +15,29 @@
 CORE = candidate change config follower history invariant leader leadership lease lineage node note quorum roles round \
 	shift step transfer voter
 WIRE = checksum codec event frame receiver record status
-OPS = alert argv bloat card card_batch channel_type cluster_event hook lag members outbox queue readiness redundant \
-	suppress template text waits
+OPS = alert argv bloat card card_batch channel_type cluster_event health hook lag members metric outbox queue \
+	readiness redundant suppress template text waits
 # Floor 3: the outside world without the server. Floor 4: joins decisions to the world.
-IO = address alertmanager binding certificate channel channel_send child clock conffile dingtalk fault \
-	feishu files helper key link login mac mail message notifier operator peer peer_greet peer_link peer_listen \
-	peer_send pgconn pgdata private process secret session slack socket spool statedir store tls webhook \
+IO = address alertmanager binding board certificate channel channel_send child clock conffile dingtalk fault \
+	feishu files helper httpd key link login mac mail message notifier operator passwords peer peer_greet peer_link \
+	peer_listen peer_send pgconn pgdata private process secret session slack socket spool statedir store tls webhook \
 	webhook_mail webhook_request wecom
 DRIVE = alone answer aside ask clone common_wal contact deputy distrust durable effects engine fetch frames gap \
 	gossip hints keyring lengths local lost marker mismatch moved outside places rejoin rejoin_rewind rejoin_source \
-	rewind room seal settings setup stamps view waldump watermark witness
+	rewind room seal settings setup stamps view waldump watermark web web_json witness
 # Floor 5: the server, and the program. Floor 6: what SQL sees, C and SQL; API_SQL is the order of
 # installation.
-SERVER = acknowledge admission alert_book alert_claim alert_eval alert_grants alert_page alert_part alert_results \
-	alert_rights alert_rule alert_runs archive catalog_locks configuration consumers control demands \
-	event_spool extent facts fence fitness \
-	gate guard guc guc_monitor guc_sender holders hooks horizon identity init lagring limit listing monitor_ask \
-	monitor_collect monitor_job monitor_query notifier orders preflight promotion publisher ranges reach receiver \
-	refusal replay requests retry samples sender sender_channels sender_send sessions shmem slot_record slot_replay \
-	slots source standby stops tablespace tail timelines turns volumes watchdog words worker_alerts worker_ha worker_login \
-	worker_maintenance worker_monitor worker_rules worker_sender worker_volumes workers world writes
+SERVER = acknowledge admission alert_book alert_claim alert_eval alert_grants alert_page alert_part \
+	alert_results alert_rights alert_rule alert_runs archive catalog_locks configuration consumers control demands \
+	event_spool extent facts fence fitness gate guard guc guc_monitor guc_sender holders hooks horizon identity init \
+	lagring limit listing monitor_ask monitor_collect monitor_job monitor_query notifier orders preflight promotion \
+	publisher ranges reach receiver refusal replay requests retry samples sender sender_channels sender_send \
+	sessions shmem slot_record slot_replay slots source standby stops tablespace tail timelines turns views volumes \
+	watchdog web web_board words worker_alerts worker_ha worker_login worker_maintenance worker_monitor worker_rules \
+	worker_sender worker_volumes workers world writes
 CLI = cmd_address cmd_create cmd_doctor cmd_failover cmd_join cmd_leave cmd_rejoin cmd_relocate cmd_rotate_key \
-	cmd_send cmd_status cmd_switchover cmd_witness command doctor_cluster doctor_local findings launch main reach \
-	status_json status_view
+	cmd_send cmd_serve cmd_status cmd_switchover cmd_witness command doctor_cluster doctor_local findings launch \
+	main reach status_json status_view
 API = alerts bloat bloat_btree bloat_gin bloat_heap bloat_index bloat_sample bloat_widths cluster explain \
 	explain_findings explain_guard explain_hypo explain_index explain_plan explain_statistics explain_text \
 	extension health indexes indexes_keys indexes_read indexes_scan indexes_text inspect locks locks_collect \
@@ -66,7 +66,7 @@ PG_SERVER_INCLUDE := $(shell $(PG_CONFIG) --includedir-server 2>/dev/null)
 WERROR ?= -Werror
 CLANG_FUZZ ?= clang
 SERVER_LIBS = -lpq -lssl -lcrypto
-HAOPS_LIBS = -lcurl -ljansson $(SERVER_LIBS)
+HAOPS_LIBS = -lmicrohttpd -lz -lcrypt -lcurl -ljansson $(SERVER_LIBS)
 
 # Floors 1 and 2 have nothing but C11. Floor 3 and above see Linux and libpq, but not the server.
 WARNINGS = -Wall -Wextra -Wmissing-prototypes -Wstrict-prototypes -Wpointer-arith -Wvla $(WERROR)

@@ -31,6 +31,7 @@ static struct
 	const char *cluster;
 	const char *address;
 	const char *peer;
+	const char *web;
 	const char *network;
 	const char *log;
 	long sync;
@@ -47,6 +48,7 @@ static const HaOption options[] =
 	 {"address", HA_OPTION_TEXT, &given.address, "HOST[:PORT]",
 	  "numeric address of its PostgreSQL for clients and members;\ndefault port: the one in its configuration", 0, 0},
 	 {"peer", HA_OPTION_TEXT, &given.peer, "HOST:PORT", "numeric address for messages between members", 0, 0},
+	 {"web", HA_OPTION_TEXT, &given.web, "HOST:PORT", "numeric address for health checks and metrics", 0, 0},
 	 {"initdb", HA_OPTION_FLAG, &given.initdb, NULL, "create the data directory, with checksums", 0, 0},
 	 {"initdb-option", HA_OPTION_LIST, &given.initdb_options, "OPTION", "an option for initdb; can be repeated", 0, 0},
 	 {"sync", HA_OPTION_NUMBER, &given.sync, "K",
@@ -100,6 +102,8 @@ read_given(Plan *plan, HaExit *code)
 {
 	HaFault fault = {.text = ""};
 	HaMember *member = &plan->member;
+	char host[HA_HOST_SIZE];
+	uint16_t port;
 
 	memset(plan, 0, sizeof(*plan));
 	if (!check_names(code))
@@ -109,6 +113,9 @@ read_given(Plan *plan, HaExit *code)
 		!ha_reach_address(&command, "address", given.address, PORT_OF_THE_CONFIGURATION, member->sql_host,
 						  &member->sql_port))
 		return false;
+	if (given.web != NULL && !ha_reach_address(&command, "web", given.web, 0, host, &port))
+		return false;
+	plan->wishes.web = given.web != NULL ? given.web : "";
 	for (int i = 0; i < given.settings.count; i++)
 	{
 		if (!ha_settings_valid(given.settings.item[i], &fault))

@@ -33,6 +33,7 @@ static struct
 	const char *through;
 	const char *address;
 	const char *peer;
+	const char *web;
 	const char *network;
 	const char *log;
 	long priority;
@@ -51,6 +52,7 @@ static const HaOption options[] = {
 	{"address", HA_OPTION_TEXT, &given.address, "HOST[:PORT]",
 	 "numeric address of its PostgreSQL for clients and members;\ndefault port: the leader's", 0, 0},
 	{"peer", HA_OPTION_TEXT, &given.peer, "HOST:PORT", "numeric address for messages between members", 0, 0},
+	{"web", HA_OPTION_TEXT, &given.web, "HOST:PORT", "numeric address for health checks and metrics", 0, 0},
 	{"adopt", HA_OPTION_FLAG, &given.adopt, NULL, "the directory is a stopped standby of this cluster's system", 0, 0},
 	{"priority", HA_OPTION_NUMBER, &given.priority, "N", "preference as a leader, higher first; 0 = never (100)", 0,
 	 1000},
@@ -116,6 +118,9 @@ read_given(Join *join, HaExit *code)
 		!ha_reach_address(&command, "address", given.address, PORT_OF_THE_LEADER, member->sql_host, &member->sql_port))
 		return false;
 	ha_contact_add(&join->contact, host, port);
+	if (given.web != NULL && !ha_reach_address(&command, "web", given.web, 0, host, &port))
+		return false;
+	join->wishes.web = given.web != NULL ? given.web : "";
 	for (int i = 0; i < given.settings.count; i++)
 	{
 		if (!ha_settings_valid(given.settings.item[i], &fault))

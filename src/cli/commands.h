@@ -20,5 +20,6 @@ extern int ha_cmd_rejoin(int argc, char **argv);
 extern int ha_cmd_doctor(int argc, char **argv);
 extern int ha_cmd_rotate_key(int argc, char **argv);
 extern int ha_cmd_send(int argc, char **argv);
+extern int ha_cmd_serve(int argc, char **argv);
 
 #endif

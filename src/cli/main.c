@@ -30,6 +30,7 @@ static const struct
 	{"failover", ha_cmd_failover, "with --force: make this member the leader without a majority"},
 	{"rejoin", ha_cmd_rejoin, "rewind or clone a stopped member, so that it can follow the leader"},
 	{"send", ha_cmd_send, NULL},
+	{"serve", ha_cmd_serve, NULL},
 };
 
 static void

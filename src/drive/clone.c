@@ -28,6 +28,8 @@
 #define TELL_PERCENT 10
 #define ARGUMENTS_MAX (20 + 2 * HA_CLONE_TABLESPACES_MAX)
 
+_Static_assert(HA_CLONE_TABLESPACES_MAX + 2 <= HA_ROOM_PLACES_MAX, "with the WAL and the logs");
+
 void
 ha_clone_slot_name(const char *member, char slot[HA_NAME_SIZE + 16])
 {

@@ -4,16 +4,19 @@
 #ifndef HA_DRIVE_ROOM_H
 #define HA_DRIVE_ROOM_H
 
+#include <stdint.h>
 #include <sys/types.h>
 
-#include "drive/clone.h"
+#include "io/fault.h"
+
+#define HA_ROOM_PLACES_MAX 258
 
 /* What the copy takes of each file system; all zero at first. */
 typedef struct HaRoom
 {
 	int count;
-	dev_t device[HA_CLONE_TABLESPACES_MAX + 2];
-	uint64_t bytes[HA_CLONE_TABLESPACES_MAX + 2];
+	dev_t device[HA_ROOM_PLACES_MAX];
+	uint64_t bytes[HA_ROOM_PLACES_MAX];
 } HaRoom;
 
 extern bool ha_room_has(const char *path, uint64_t bytes);

@@ -13,6 +13,7 @@
 #include "io/login.h"
 
 #define CONF_BYTES_MAX ((size_t) 4 * 1024 * 1024)
+#define WEB_ADDRESS "pg_haops.web_address"
 #define BLOCK_SIZE 8192
 
 /* What a member needs at least, and what its copies of WAL are bounded by. */
@@ -296,6 +297,8 @@ decided_anew(const HaSettingsWishes *wishes, const char *line)
 	}
 	if (wishes->cluster != NULL && strncmp(line, "cluster_name ", 13) == 0)
 		return true;
+	if (wishes->web != NULL && strncmp(line, WEB_ADDRESS " ", sizeof(WEB_ADDRESS)) == 0)
+		return true;
 	for (int i = 0; i < wishes->setting_count; i++)
 	{
 		if (strncmp(line, wishes->setting[i], length) == 0 && wishes->setting[i][length] == '=')
@@ -333,7 +336,9 @@ add_wishes(const HaSettingsWishes *wishes, char *block)
 
 	snprintf(number, sizeof(number), "%u", wishes->sql_port);
 	if (!ha_conffile_add(block, BLOCK_SIZE, "port", number) ||
-		(wishes->cluster != NULL && !ha_conffile_add(block, BLOCK_SIZE, "cluster_name", wishes->cluster)))
+		(wishes->cluster != NULL && !ha_conffile_add(block, BLOCK_SIZE, "cluster_name", wishes->cluster)) ||
+		(wishes->web != NULL && wishes->web[0] != '\0' &&
+		 !ha_conffile_add(block, BLOCK_SIZE, WEB_ADDRESS, wishes->web)))
 		return false;
 	for (int i = 0; i < wishes->setting_count; i++)
 	{

@@ -17,6 +17,7 @@ typedef struct HaSettingsWishes
 	char sql_host[HA_HOST_SIZE];
 	uint16_t sql_port;
 	const char *network; /* from where members connect: pg_hba's address field */
+	const char *web;	 /* pg_haops.web_address; "" = none, whatever a copied block says; NULL = leave it */
 	int setting_count;
 	const char *setting[HA_SETTINGS_GIVEN_MAX]; /* "name=value", checked */
 } HaSettingsWishes;

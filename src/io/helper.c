@@ -19,14 +19,21 @@
 
 extern char **environ;
 
+void
+ha_helper_init_reader(HaHelper *helper, const char *program, const char *command, int input)
+{
+	*helper = (HaHelper){.program = program,
+						 .command = command,
+						 .input = input,
+						 .socket = -1,
+						 .ready = -1,
+						 .pause_us = PAUSE_FIRST_US};
+}
+
 bool
 ha_helper_init(HaHelper *helper, const char *program, const char *command)
 {
-	memset(helper, 0, sizeof(*helper));
-	helper->program = program;
-	helper->command = command;
-	helper->socket = -1;
-	helper->pause_us = PAUSE_FIRST_US;
+	ha_helper_init_reader(helper, program, command, -1);
 	helper->ready = epoll_create1(EPOLL_CLOEXEC);
 	return helper->ready >= 0;
 }
@@ -47,6 +54,8 @@ start(HaHelper *helper, HaNow now)
 	int ends[2];
 	bool started;
 
+	if (helper->input >= 0)
+		return ha_child_keep(&helper->child, argv, environ, helper->input, now);
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0)
 		return false;
 	started = epoll_ctl(helper->ready, EPOLL_CTL_ADD, ends[0], &event) == 0 &&
@@ -137,7 +146,8 @@ ha_helper_stop(HaHelper *helper)
 	ha_child_stop(&helper->child, 0);
 	if (helper->socket >= 0)
 		close(helper->socket);
-	close(helper->ready);
+	if (helper->ready >= 0)
+		close(helper->ready);
 	helper->socket = helper->ready = -1;
 }
 

@@ -20,6 +20,7 @@ typedef struct HaHelper
 	const char *program; /* absolute path; the caller's */
 	const char *command;
 	HaChild child;
+	int input;						  /* of a reader; else -1 */
 	int socket;						  /* -1 = it does not run */
 	int ready;						  /* see ha_helper_fd() */
 	HaUs pause_us;					  /* before the next start */
@@ -29,6 +30,9 @@ typedef struct HaHelper
 
 /* Starts nothing yet. False when there is no descriptor: errno says more. */
 extern bool ha_helper_init(HaHelper *helper, const char *program, const char *command);
+
+/* The same for one that gets `input`, which stays the caller's, instead of the socket. There are no messages. */
+extern void ha_helper_init_reader(HaHelper *helper, const char *program, const char *command, int input);
 
 /* One descriptor for the whole life: readable when the helper has sent a message, or closed its socket. */
 extern int ha_helper_fd(const HaHelper *helper);

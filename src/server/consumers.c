@@ -5,6 +5,8 @@
 
 #include "server/consumers.h"
 
+#include <signal.h>
+
 #include "access/xlog_internal.h"
 #include "libpq/libpq.h"
 #include "port/pg_bswap.h"
@@ -128,4 +130,34 @@ ha_consumers_begin_physical(void)
 	waiting = *usual;
 	waiting.putmessage_noblock = put_when_safe;
 	PqCommMethods = &waiting;
+}
+
+/* ---- Without the lease ---- */
+
+void
+ha_consumers_end_without_lease(void)
+{
+	HaGateView view;
+
+	if (RecoveryInProgress() || ha_gate_look(&view) == HA_GATE_OPEN)
+		return;
+	LWLockAcquire(ReplicationSlotControlLock, LW_SHARED);
+	for (int i = 0; i < max_replication_slots; i++)
+	{
+		ReplicationSlot *slot = &ReplicationSlotCtl->replication_slots[i];
+		pid_t user = 0;
+
+		if (!slot->in_use || !(SlotIsLogical(slot) || ha_slot_record_copies(slot)))
+			continue;
+		SpinLockAcquire(&slot->mutex);
+		user = ha_slot_user(slot);
+		SpinLockRelease(&slot->mutex);
+		if (user == 0)
+			continue;
+		ereport(LOG,
+				(errmsg("pg_haops: process %d reads the slot \"%s\" without a lease and is ended", (int) user,
+						NameStr(slot->data.name))));
+		kill(user, SIGTERM);
+	}
+	LWLockRelease(ReplicationSlotControlLock);
 }

@@ -16,4 +16,11 @@ extern void ha_consumers_install(void);
 /* Of a WAL sender that serves no member, once. */
 extern void ha_consumers_begin_physical(void);
 
+/*
+ * Ends whoever reads a logical slot, or a physical one that follows the leader, while this primary does not hold the
+ * lease: no slot moves over WAL that may be taken back (R39), and the consumer looks for the next leader. Called by the
+ * maintenance worker.
+ */
+extern void ha_consumers_end_without_lease(void);
+
 #endif

@@ -115,7 +115,7 @@ choose_source(HaUs now_us)
 {
 	if (wanted.upstream == 0 || !written || !ha_facts_orders_read(wanted.number))
 		return HA_US_NEVER;
-	if (ha_source_changes(&wanted, now_us))
+	if (ha_source_changes(&wanted, ha_facts_at_end(), now_us))
 	{
 		wanted.archive = !wanted.archive;
 		wanted.number++;

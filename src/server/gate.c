@@ -11,6 +11,7 @@
 #include "io/clock.h"
 #include "replication/syncrep.h"
 #include "server/guc.h"
+#include "server/web_board.h"
 #include "storage/pmsignal.h"
 
 /* A commit in flight is one word: generation * IN_FLIGHT_UNIT + HaInFlightKind, 0 = none. */
@@ -23,6 +24,7 @@ ha_gate_close_lease(void)
 {
 	pg_atomic_write_u64(&ha_shmem->lease_until_us, 0);
 	pg_memory_barrier();
+	ha_web_board_lease(0);
 }
 
 void
@@ -37,6 +39,7 @@ ha_gate_publish_lease(HaTerm term, HaUs until_us, bool leads)
 		pg_memory_barrier();
 	}
 	pg_atomic_write_u64(&ha_shmem->lease_until_us, (uint64) until_us);
+	ha_web_board_lease(until_us);
 }
 
 void

@@ -26,6 +26,7 @@
 #include "server/standby.h"
 #include "server/tablespace.h"
 #include "server/volumes.h"
+#include "server/web.h"
 #include "server/workers.h"
 #include "utils/guc.h"
 
@@ -46,6 +47,7 @@ _PG_init(void)
 	ha_guc_sender_define();
 	ha_guc_monitor_define();
 	ha_orders_define();
+	ha_web_define();
 	MarkGUCPrefixReserved("pg_haops");
 	ha_preflight_install();
 	ha_shmem_install(ha_preflight_before_recovery);

@@ -26,6 +26,7 @@
 #include "server/stops.h"
 #include "server/timelines.h"
 #include "server/volumes.h"
+#include "server/web_board.h"
 #include "server/workers.h"
 #include "storage/fd.h"
 #include "storage/ipc.h"
@@ -433,6 +434,7 @@ ha_preflight_before_recovery(void)
 	ha_control_write_first();
 	reachedConsistency = false; /* from 18 on the postmaster has its own, which a new startup process would inherit */
 	ha_replay_begin();
+	ha_web_board_begin();
 	sync_at_once();
 	ha_timelines_tidy();
 	let_old_collector_go();

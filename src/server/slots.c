@@ -9,7 +9,6 @@
 #include "access/xlogrecovery.h"
 #include "server/gate.h"
 #include "server/holders.h"
-#include "server/slot_record.h"
 #include "server/slots.h"
 #include "storage/fd.h"
 #include "storage/lwlock.h"
@@ -257,32 +256,4 @@ ha_slots_keep(const HaStatus *status)
 	}
 	make_missing(status, found, count, room);
 	pfree(found);
-}
-
-void
-ha_slots_end_consumers(void)
-{
-	HaGateView view;
-
-	if (RecoveryInProgress() || ha_gate_look(&view) == HA_GATE_OPEN)
-		return;
-	LWLockAcquire(ReplicationSlotControlLock, LW_SHARED);
-	for (int i = 0; i < max_replication_slots; i++)
-	{
-		ReplicationSlot *slot = &ReplicationSlotCtl->replication_slots[i];
-		pid_t user = 0;
-
-		if (!slot->in_use || !(SlotIsLogical(slot) || ha_slot_record_copies(slot)))
-			continue;
-		SpinLockAcquire(&slot->mutex);
-		user = ha_slot_user(slot);
-		SpinLockRelease(&slot->mutex);
-		if (user == 0)
-			continue;
-		ereport(LOG,
-				(errmsg("pg_haops: process %d reads the slot \"%s\" without a lease and is ended", (int) user,
-						NameStr(slot->data.name))));
-		kill(user, SIGTERM);
-	}
-	LWLockRelease(ReplicationSlotControlLock);
 }

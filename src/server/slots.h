@@ -23,11 +23,4 @@ extern bool ha_slots_is_for_member(const ReplicationSlot *slot);
  */
 extern void ha_slots_keep(const HaStatus *status);
 
-/*
- * Ends whoever reads a logical slot, or a physical one that follows the leader, while this primary does not hold the
- * lease: no slot moves over WAL that may be taken back (R39), and the consumer looks for the next leader. Called by the
- * maintenance worker.
- */
-extern void ha_slots_end_consumers(void);
-
 #endif

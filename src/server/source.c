@@ -5,7 +5,6 @@
 
 #include "server/source.h"
 
-#include "server/facts.h"
 #include "server/retry.h"
 #include "server/standby.h"
 
@@ -16,7 +15,7 @@ static bool no_archive;	  /* there is no restore_command */
 static HaUs dry_since_us; /* when the archive first failed to bring the next WAL; 0 = it has not */
 
 bool
-ha_source_changes(const HaOrders *orders, HaUs now_us)
+ha_source_changes(const HaOrders *orders, bool at_end, HaUs now_us)
 {
 	static HaUs chosen_us = 0;
 	bool removed = ha_standby_wal_removed(); /* and nothing has come since */
@@ -27,7 +26,7 @@ ha_source_changes(const HaOrders *orders, HaUs now_us)
 	if (orders->archive)
 	{
 		no_archive = pg_atomic_read_u32(&ha_shmem->startup_restores) == 0;
-		changes = no_archive || (now_us >= chosen_us + HA_SOURCE_TURN_US && ha_facts_at_end());
+		changes = no_archive || (now_us >= chosen_us + HA_SOURCE_TURN_US && at_end);
 		if (changes && removed && dry_since_us == 0)
 			dry_since_us = now_us;
 	}

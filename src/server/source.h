@@ -14,8 +14,11 @@
 
 #define HA_SOURCE_TURN_US (3000 * HA_US_PER_MS) /* one source of WAL is tried for at least so long */
 
-/* Is it the other source's turn? Every turn while recovery has read `orders`, and they name an upstream. */
-extern bool ha_source_changes(const HaOrders *orders, HaUs now_us);
+/*
+ * Is it the other source's turn? Every turn while recovery has read `orders`, and they name an upstream. `at_end`:
+ * replay has found no more WAL.
+ */
+extern bool ha_source_changes(const HaOrders *orders, bool at_end, HaUs now_us);
 
 /* Has the leader removed the next WAL, and the archive was asked for it in vain, or there is none? */
 extern bool ha_source_is_dry(void);

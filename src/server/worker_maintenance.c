@@ -25,6 +25,7 @@
 #include "replication/syncrep.h"
 #include "server/catalog_locks.h"
 #include "server/configuration.h"
+#include "server/consumers.h"
 #include "server/demands.h"
 #include "server/extent.h"
 #include "server/facts.h"
@@ -351,7 +352,7 @@ look_at_slots(void)
 		if (RecoveryInProgress())
 			ha_slot_replay_look();
 	}
-	ha_slots_end_consumers();
+	ha_consumers_end_without_lease();
 }
 
 static void

@@ -1,6 +1,6 @@
 /*
- * worker_sender.c: the sender worker. It has notifications sent by its helper (notifier.h), and runs the operator's
- * hooks.
+ * worker_sender.c: the sender worker. It has notifications sent by its helper (notifier.h), runs the operator's
+ * hooks, and keeps the web process running (web.h).
  *
  * It holds no lock and no snapshot, has no database connection, and runs on standbys and during recovery, too. No lease
  * and no failover depends on it. It ends within five seconds.
@@ -21,6 +21,7 @@
 #include "server/hooks.h"
 #include "server/sender.h"
 #include "server/shmem.h"
+#include "server/web.h"
 #include "storage/ipc.h"
 #include "storage/pmsignal.h"
 #include "utils/guc.h"
@@ -133,8 +134,11 @@ turn(void)
 	int wait_ms = REST_MS;
 	int next_ms;
 
+	next_ms = ha_web_serve(now);
+	if (next_ms >= 0)
+		wait_ms = Min(wait_ms, next_ms);
 	if (!ha_shmem_status(&status))
-		return REST_MS;
+		return wait_ms;
 	if (changes != changes_seen && ha_shmem_events(&events))
 		changes_seen = changes;
 	log.count = events.count;

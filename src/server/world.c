@@ -22,6 +22,7 @@
 #include "server/requests.h"
 #include "server/sessions.h"
 #include "server/timelines.h"
+#include "server/views.h"
 
 /* How often PostgreSQL is looked at while a decision waits for it. */
 #define POLL_FAST_US (2 * HA_US_PER_MS)
@@ -361,40 +362,6 @@ take_from_others(HaEngine *engine)
 	take_restored(engine);
 }
 
-static void
-publish_events(const HaEngine *engine)
-{
-	static HaEventList list;
-
-	world.events_new = false;
-	list.count = Min(ha_engine_event_count(engine), HA_EVENTS_KEPT);
-	for (uint32 i = 0; i < list.count; i++)
-		list.record[i] = *ha_engine_event(engine, i);
-	ha_box_write(&ha_shmem->events_box, ha_shmem->events, &list, sizeof(list));
-	ha_shmem_wake(&ha_shmem->alerts_proc);
-}
-
-static void
-publish_views(const HaEngine *engine)
-{
-	static HaStatus status;
-	static HaStatus last;
-	bool news = world.events_new;
-
-	ha_engine_status(engine, &status);
-	ha_box_write(&ha_shmem->status_box, ha_shmem->status, &status, sizeof(status));
-	if (world.events_new)
-		publish_events(engine);
-	if (status.role != last.role || status.leader != last.leader || status.term != last.term ||
-		ha_version_compare(status.config.version, last.config.version) != 0)
-		news = true;
-	if (!news)
-		return;
-	last = status;
-	pg_atomic_fetch_add_u64(&ha_shmem->changes, 1);
-	ha_shmem_wake(&ha_shmem->sender_proc);
-}
-
 /* It has a vote to give, or campaigns (R14), or would if its replay were not paused. */
 static bool
 waits_for_replay(const HaNode *node)
@@ -424,7 +391,8 @@ ha_world_turn(HaEngine *engine)
 	world.control_us = ha_control_progress(ha_engine_node(engine), ha_clock_now().boot_us);
 	ha_replay_want(waits_for_replay(ha_engine_node(engine)) || ha_facts_missed(ha_engine_node(engine)));
 	ha_holders_publish_blocked(ha_engine_node(engine));
-	publish_views(engine);
+	ha_views_publish(engine, world.events_new);
+	world.events_new = false;
 	ha_lagring_follow(ha_engine_node(engine));
 	ha_sessions_follow(ha_engine_node(engine));
 }

@@ -33,7 +33,8 @@ sub miss
 		$cluster->sql($leader, "SELECT pg_logical_emit_message(true, 'a', 'b')");
 		my $done = $cluster->sql($leader, 'SELECT pg_walfile_name(pg_switch_wal())');
 		$cluster->until_true(
-			sub { $cluster->sql($leader, 'SELECT last_archived_wal FROM pg_stat_archiver') ge $done }, 'it is archived');
+			sub { $cluster->sql($leader, 'SELECT last_archived_wal FROM pg_stat_archiver') ge $done },
+				'it is archived');
 		$cluster->sql($leader, 'CHECKPOINT');
 		$done;
 	} 1 .. $count;
@@ -51,7 +52,8 @@ $cluster->until_streaming($standby, $leader);
 is(clones(), 0, 'no clone for a file that the leader could not read');
 
 my @missed = miss(6);
-$cluster->run_ok('sed', '-i', "1i restore_command = 'sh $dir/restore %f %p'", $cluster->data($standby) . '/postgresql.conf');
+$cluster->run_ok('sed', '-i', "1i restore_command = 'sh $dir/restore %f %p'",
+	$cluster->data($standby) . '/postgresql.conf');
 open(my $script, '>', "$dir/restore") or die $!;
 print $script "test \$1 != $missed[1] || timeout 6 tail -f /dev/null\n",
   "test \$1 != $missed[2] || test -e $dir/failed || { touch $dir/failed; exit 1; }\n",

@@ -38,7 +38,8 @@ ok($cluster->until_true(sub { !kill 0, $pid }, 'it ends', 10), 'the session from
 
 kill 'CONT', $worker;
 $cluster->until_logged($old, qr/no longer leads term/);
-my ($status, $out, $err) = $cluster->run('psql', '-XAtq', '-d', "$servers dbname=postgres", '-c', 'INSERT INTO t VALUES (1)');
+my ($status, $out, $err) = $cluster->run('psql', '-XAtq', '-d', "$servers dbname=postgres", '-c',
+	'INSERT INTO t VALUES (1)');
 is($status, 0, 'a client passes the deposed primary by') or diag $err;
 is($cluster->sql($old, 'SELECT pg_is_in_recovery()'), 'f', 'which is still one');
 

@@ -1,0 +1,17 @@
+/*
+ * web.h: the web process: health checks, metrics and the cluster as JSON, from the board (io/board.h).
+ *
+ * It runs no SQL and takes no lock. Health checks never ask for a password: a load balancer must not lose the leader
+ * over one. The files of passwords and of TLS are read again each second; a certificate that is not usable is not
+ * taken.
+ */
+#ifndef HA_DRIVE_WEB_H
+#define HA_DRIVE_WEB_H
+
+#include "io/board.h"
+#include "io/fault.h"
+
+/* Serves until the process is ended; returns only with a fault. */
+extern void ha_web_run(const HaBoard *board, HaFault *fault);
+
+#endif
