@@ -304,8 +304,9 @@ build/fuzz/%.o: test/fuzz/%.c
 	@mkdir -p $(@D)
 	$(CLANG_FUZZ) $(TEST_FLAGS) -Wno-missing-prototypes $(VARIANT_fuzz) -MMD -MP -c $< -o $@
 
+# ASan has a crypt_r() of its own, which calls the real one: the linker does not see that libcrypt is needed.
 $(FUZZ_PROGRAMS): %: %.o build/fuzz/libhaops.a
-	$(CLANG_FUZZ) $(VARIANT_fuzz) -fsanitize=fuzzer -o $@ $^ -Wl,--as-needed $(HAOPS_LIBS)
+	$(CLANG_FUZZ) $(VARIANT_fuzz) -fsanitize=fuzzer -o $@ $^ -Wl,--no-as-needed -lcrypt -Wl,--as-needed $(HAOPS_LIBS)
 
 fuzz-programs: $(FUZZ_PROGRAMS)
 check-fuzz: fuzz-programs

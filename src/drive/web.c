@@ -69,7 +69,7 @@ lets_in(Web *web, const HaHttpRequest *request, HaHttpAnswer *answer)
 	if (web->settings->password_file[0] == '\0')
 		return true;
 	if (request->name != NULL && request->password != NULL)
-		found = ha_passwords_check(&web->passwords, request->name, request->password);
+		found = ha_passwords_check(&web->passwords, request->from, request->name, request->password);
 	if (found == HA_PASSWORDS_BUSY)
 		say(answer, 429, "too many wrong passwords: try again");
 	else if (found == HA_PASSWORDS_WRONG)

@@ -16,6 +16,7 @@
 
 #define PAUSE_FIRST_US (100 * HA_US_PER_MS)
 #define PAUSE_MAX_US (60 * 1000 * HA_US_PER_MS)
+#define READER_PAUSE_MAX_US (1000 * HA_US_PER_MS) /* a load balancer waits for it */
 
 extern char **environ;
 
@@ -77,13 +78,15 @@ start(HaHelper *helper, HaNow now)
 static void
 rest(HaHelper *helper, HaNow now)
 {
+	HaUs most_us = helper->input >= 0 ? READER_PAUSE_MAX_US : PAUSE_MAX_US;
+
 	if (helper->socket >= 0)
 		close(helper->socket);
 	helper->socket = -1;
 	if (helper->child.took_us >= PAUSE_MAX_US)
 		helper->pause_us = PAUSE_FIRST_US;
 	helper->start_us = now.mono_us + helper->pause_us;
-	helper->pause_us = helper->pause_us * 2 < PAUSE_MAX_US ? helper->pause_us * 2 : PAUSE_MAX_US;
+	helper->pause_us = helper->pause_us * 2 < most_us ? helper->pause_us * 2 : most_us;
 }
 
 static void

@@ -2,6 +2,8 @@
  * httpd.c: see httpd.h.
  */
 #include <fcntl.h>
+#include <net/if.h>
+#include <netdb.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -136,9 +138,16 @@ ask_owner(HaHttpd *httpd, struct MHD_Connection *connection, const char *path)
 {
 	char *password = NULL;
 	char *name = MHD_basic_auth_get_username_password(connection, &password);
-	const HaHttpRequest request = {path, MHD_lookup_connection_value(connection, MHD_GET_ARGUMENT_KIND, "lag"), name,
-								   password};
+	char from[INET6_ADDRSTRLEN + IF_NAMESIZE];
+	const HaHttpRequest request = {from, path, MHD_lookup_connection_value(connection, MHD_GET_ARGUMENT_KIND, "lag"),
+								   name, password};
+	const struct sockaddr *client =
+		MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS)->client_addr;
 
+	if (client == NULL || (client->sa_family != AF_INET && client->sa_family != AF_INET6) ||
+		getnameinfo(client, client->sa_family == AF_INET ? sizeof(struct sockaddr_in) : sizeof(struct sockaddr_in6),
+					from, sizeof(from), NULL, 0, NI_NUMERICHOST) != 0)
+		memcpy(from, "?", 2);
 	httpd->options.answer(httpd->options.self, &request, &httpd->answer);
 	if (password != NULL)
 		ha_mac_wipe(password, strlen(password));
@@ -199,13 +208,13 @@ ha_httpd_start(const HaHttpdOptions *options, HaFault *fault)
 	httpd->options = *options;
 	if (options->cert == NULL)
 		tls[0].option = MHD_OPTION_END;
-	httpd->daemon = MHD_start_daemon(MHD_USE_EPOLL | (options->cert != NULL ? MHD_USE_TLS : 0), 0, NULL, NULL,
-									 on_request, httpd, MHD_OPTION_LISTEN_SOCKET,
-									 fcntl(options->listener, F_DUPFD_CLOEXEC, 0), MHD_OPTION_CONNECTION_LIMIT,
-									 (unsigned) (CONNECTIONS_MAX + LEAVING_MAX), MHD_OPTION_CONNECTION_MEMORY_LIMIT,
-									 (size_t) CONNECTION_BYTES, MHD_OPTION_CONNECTION_TIMEOUT, (unsigned) IDLE_S,
-									 MHD_OPTION_NOTIFY_CONNECTION, on_connection, httpd, MHD_OPTION_ARRAY, tls,
-									 MHD_OPTION_END);
+	/* By select(): with epoll, 0.9.75 spins on a handshake that is not finished (401_web_strangers.pl). */
+	httpd->daemon = MHD_start_daemon(options->cert != NULL ? MHD_USE_TLS : 0, 0, NULL, NULL, on_request, httpd,
+									 MHD_OPTION_LISTEN_SOCKET, fcntl(options->listener, F_DUPFD_CLOEXEC, 0),
+									 MHD_OPTION_CONNECTION_LIMIT, (unsigned) (CONNECTIONS_MAX + LEAVING_MAX),
+									 MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t) CONNECTION_BYTES,
+									 MHD_OPTION_CONNECTION_TIMEOUT, (unsigned) IDLE_S, MHD_OPTION_NOTIFY_CONNECTION,
+									 on_connection, httpd, MHD_OPTION_ARRAY, tls, MHD_OPTION_END);
 	if (httpd->daemon != NULL)
 		return httpd;
 	ha_httpd_stop(httpd);

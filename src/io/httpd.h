@@ -16,6 +16,7 @@
 
 typedef struct HaHttpRequest
 {
+	const char *from; /* the client's numeric address, or "?" */
 	const char *path;
 	const char *lag;	  /* the argument of that name; NULL = none */
 	const char *name;	  /* of basic authentication; NULL = none */

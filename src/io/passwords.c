@@ -65,8 +65,25 @@ verify(const char *text, const char *name, const char *password)
 	return right;
 }
 
+/* Forgets what is known of the address, unless it is this. */
+static bool
+is_known(HaPasswords *passwords, const char *from, const uint8_t mac[HA_MAC_BYTES])
+{
+	for (int i = 0; i < HA_PASSWORDS_KNOWN; i++)
+	{
+		HaPasswordsKnown *known = &passwords->known[i];
+
+		if (strcmp(known->from, from) != 0)
+			continue;
+		if (ha_mac_equal(mac, known->mac))
+			return true;
+		memset(known, 0, sizeof(*known));
+	}
+	return false;
+}
+
 HaPasswordsAnswer
-ha_passwords_check(HaPasswords *passwords, const char *name, const char *password)
+ha_passwords_check(HaPasswords *passwords, const char *from, const char *name, const char *password)
 {
 	uint8_t of_name[HA_MAC_BYTES];
 	uint8_t mac[HA_MAC_BYTES];
@@ -75,16 +92,16 @@ ha_passwords_check(HaPasswords *passwords, const char *name, const char *passwor
 
 	if (!ha_mac(passwords->key, name, strlen(name), of_name) || !ha_mac(of_name, password, strlen(password), mac))
 		return HA_PASSWORDS_WRONG;
-	for (unsigned i = 0; i < passwords->known_count && i < HA_PASSWORDS_KNOWN; i++)
-	{
-		if (ha_mac_equal(mac, passwords->known[i]))
-			return HA_PASSWORDS_RIGHT;
-	}
+	if (is_known(passwords, from, mac))
+		return HA_PASSWORDS_RIGHT;
 	if (began_us < passwords->busy_until_us)
 		return HA_PASSWORDS_BUSY;
 	if (verify(passwords->text, name, password))
 	{
-		memcpy(passwords->known[passwords->known_count++ % HA_PASSWORDS_KNOWN], mac, sizeof(mac));
+		HaPasswordsKnown *known = &passwords->known[passwords->known_count++ % HA_PASSWORDS_KNOWN];
+
+		snprintf(known->from, sizeof(known->from), "%s", from);
+		memcpy(known->mac, mac, sizeof(mac));
 		return HA_PASSWORDS_RIGHT;
 	}
 	ended_us = ha_clock_boot_us();

@@ -90,8 +90,8 @@ ha_guc_times(HaTimes *times)
 
 /* ---- Checks ---- */
 
-bool
-ha_guc_check_absolute(char **value, void **extra, GucSource source)
+static bool
+check_absolute(char **value, void **extra, GucSource source)
 {
 	if (**value == '\0' || is_absolute_path(*value))
 		return true;
@@ -186,10 +186,10 @@ define_places(void)
 
 	DefineCustomStringVariable("pg_haops.state_directory", "Directory of this member's state.",
 							   "Empty: pg_haops/pgsql_tmp in the data directory, which no copy of it contains.",
-							   &ha_guc_state_directory, "", PGC_POSTMASTER, flags, ha_guc_check_absolute, NULL, NULL);
+							   &ha_guc_state_directory, "", PGC_POSTMASTER, flags, check_absolute, NULL, NULL);
 	DefineCustomStringVariable("pg_haops.key_file", "File with the cluster's secret.",
 							   "Empty: \"key\" in the state directory.", &ha_guc_key_file, "", PGC_POSTMASTER, flags,
-							   ha_guc_check_absolute, NULL, NULL);
+							   check_absolute, NULL, NULL);
 	DefineCustomStringVariable("pg_haops.listen_address", "Numeric address and port on which other members are heard.",
 							   "Empty: this member's own peer address in the configuration.", &ha_guc_listen_address,
 							   "", PGC_POSTMASTER, flags, ha_guc_check_address, NULL, NULL);

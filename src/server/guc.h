@@ -44,8 +44,7 @@ extern bool ha_guc_is_in_backups(const char *path);
 /* Splits pg_haops.listen_address; host empty and port 0 when it is not set. The check hook has looked at it. */
 extern void ha_guc_listen(char host[HA_HOST_SIZE], uint16_t *port);
 
-/* Checks of settings that may be empty: an absolute path; a numeric address with a port. */
-extern bool ha_guc_check_absolute(char **value, void **extra, GucSource source);
+/* Checks a setting that is empty, or a numeric address with a port. */
 extern bool ha_guc_check_address(char **value, void **extra, GucSource source);
 
 #endif

@@ -15,6 +15,8 @@
 #include "utils/guc.h"
 #include "utils/varlena.h"
 
+#define SAY_AGAIN_US (60 * 1000 * HA_US_PER_MS)
+
 static char *address;
 static char *parts;
 static char *cert_file;
@@ -40,22 +42,14 @@ read_parts(const char *text, unsigned *found)
 		while (i < lengthof(names) && strcmp(names[i], lfirst(cell)) != 0)
 			i++;
 		ok = ok && i < lengthof(names);
-		*found |= 1u << i;
+		*found |= i < lengthof(names) ? 1u << i : 0;
 	}
 	list_free(list);
 	pfree(copy);
 	return ok;
 }
 
-static bool
-check_parts(char **value, void **extra, GucSource source)
-{
-	unsigned found;
-
-	GUC_check_errdetail("It must be a list of \"health\", \"metrics\" and \"cluster\".");
-	return read_parts(*value, &found);
-}
-
+/* Only the address is checked here. A value that is refused leaves the default, and these defaults protect nothing. */
 void
 ha_web_define(void)
 {
@@ -65,15 +59,25 @@ ha_web_define(void)
 							   "Empty: none are served.", &address, "", PGC_SIGHUP, flags, ha_guc_check_address, NULL,
 							   NULL);
 	DefineCustomStringVariable("pg_haops.web_parts", "What is served at pg_haops.web_address.", NULL, &parts,
-							   "health, metrics, cluster", PGC_SIGHUP, flags, check_parts, NULL, NULL);
+							   "health, metrics, cluster", PGC_SIGHUP, flags, NULL, NULL, NULL);
 	DefineCustomStringVariable("pg_haops.web_cert_file", "Certificate for TLS at pg_haops.web_address.",
-							   "Empty: no TLS.", &cert_file, "", PGC_SIGHUP, flags, ha_guc_check_absolute, NULL, NULL);
+							   "Empty: no TLS.", &cert_file, "", PGC_SIGHUP, flags, NULL, NULL, NULL);
 	DefineCustomStringVariable("pg_haops.web_key_file", "Private key of that certificate.",
-							   "Empty: it is in the certificate's file.", &key_file, "", PGC_SIGHUP, flags,
-							   ha_guc_check_absolute, NULL, NULL);
+							   "Empty: it is in the certificate's file.", &key_file, "", PGC_SIGHUP, flags, NULL, NULL,
+							   NULL);
 	DefineCustomStringVariable("pg_haops.web_password_file", "Names and hashed passwords for all but health checks.",
-							   "Empty: nobody is asked for a password.", &password_file, "", PGC_SIGHUP, flags,
-							   ha_guc_check_absolute, NULL, NULL);
+							   "Empty: nobody is asked for a password.", &password_file, "", PGC_SIGHUP, flags, NULL,
+							   NULL, NULL);
+}
+
+/* A relative one begins in the data directory, as ssl_cert_file does. */
+static void
+read_path(const char *setting, char path[MAXPGPATH])
+{
+	if (setting[0] == '\0' || is_absolute_path(setting))
+		strlcpy(path, setting, MAXPGPATH);
+	else
+		join_path_components(path, DataDir, setting);
 }
 
 /* All zero without an address. */
@@ -85,9 +89,9 @@ read_settings(HaWebSettings *settings)
 		return;
 	(void) read_parts(parts, &settings->parts);
 	strlcpy(settings->cluster, cluster_name, sizeof(settings->cluster));
-	strlcpy(settings->cert_file, cert_file, sizeof(settings->cert_file));
-	strlcpy(settings->key_file, key_file[0] != '\0' ? key_file : cert_file, sizeof(settings->key_file));
-	strlcpy(settings->password_file, password_file, sizeof(settings->password_file));
+	read_path(cert_file, settings->cert_file);
+	read_path(key_file[0] != '\0' ? key_file : cert_file, settings->key_file);
+	read_path(password_file, settings->password_file);
 }
 
 /* ---- The process ---- */
@@ -98,6 +102,7 @@ warn_of(const HaWebSettings *settings)
 	static char text[HA_PASSWORDS_FILE_SIZE];
 	bool loopback = strncmp(settings->host, "127.", 4) == 0 || strcmp(settings->host, "::1") == 0;
 	bool asks = settings->password_file[0] != '\0';
+	unsigned found;
 	size_t length;
 	const char *wrong = asks ? ha_secret_read_bytes(settings->password_file, text, sizeof(text), &length) : NULL;
 
@@ -105,6 +110,9 @@ warn_of(const HaWebSettings *settings)
 		wrong = strerror(errno);
 	if (wrong != NULL)
 		ereport(WARNING, (errmsg("pg_haops: nobody is let in by \"%s\": %s", settings->password_file, wrong)));
+	if (!read_parts(parts, &found))
+		ereport(WARNING,
+				(errmsg("pg_haops: pg_haops.web_parts is not a list of \"health\", \"metrics\" and \"cluster\"")));
 	if (!loopback && settings->parts != HA_WEB_HEALTH && (!asks || settings->cert_file[0] == '\0'))
 		ereport(WARNING,
 				(errmsg("pg_haops: metrics and members are told to the network at %s without %s", address,
@@ -120,6 +128,8 @@ ha_web_serve(HaNow now)
 	static HaWebSettings in_force;
 	static HaWebSettings wanted;
 	static HaHelper helper;
+	static char said[HA_HELPER_ERROR_SIZE];
+	static HaUs again_us;
 
 	read_settings(&wanted);
 	if (memcmp(&wanted, &in_force, sizeof(wanted)) != 0)
@@ -134,7 +144,11 @@ ha_web_serve(HaNow now)
 	}
 	if (in_force.port == 0 || helper.input < 0)
 		return -1;
-	if (ha_helper_serve(&helper, now))
+	if (ha_helper_serve(&helper, now) && (strcmp(said, helper.error) != 0 || now.mono_us >= again_us))
+	{
+		strlcpy(said, helper.error, sizeof(said));
+		again_us = now.mono_us + SAY_AGAIN_US;
 		ereport(WARNING, (errmsg("pg_haops: %s", helper.error), errdetail("It is started again.")));
+	}
 	return ha_helper_wait_ms(&helper, now);
 }

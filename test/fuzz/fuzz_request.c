@@ -28,7 +28,7 @@ answer(void *self, const HaHttpRequest *request, HaHttpAnswer *out)
 	(void) self;
 	CHECK(ha_health_check(&snapshot, request->path, request->lag) != HA_HEALTH_YES);
 	if (request->name != NULL && request->password != NULL)
-		CHECK(ha_passwords_check(&passwords, request->name, request->password) != HA_PASSWORDS_RIGHT);
+		CHECK(ha_passwords_check(&passwords, request->from, request->name, request->password) != HA_PASSWORDS_RIGHT);
 	out->code = 200;
 	if (strcmp(request->path, "/metrics") == 0)
 		ha_metric_write(&snapshot, &text);

@@ -84,10 +84,12 @@ $early->do('INSERT INTO t VALUES (-3)');
 $cursor->do('FETCH c');
 my $worker = $cluster->ha_worker($standby);
 kill 'STOP', $worker;
+$cluster->until_true(sub { $cluster->sql($standby, 'SHOW transaction_read_only') eq 'on' }, 'the lease is out');
+$cursor->begin('COMMIT');    # it is ended a second later, which a slow machine may see first
+like($cursor->error, qr/does not hold the lease|terminating connection/,
+	'what is prepared on a standby and executed later is fenced');
 ok(eval { $cluster->until_true(sub { !$cluster->lives($early->pid) }, 'it is ended') },
-	'once it has written, it is ended with the others when the lease is lost');
-$cursor->begin('COMMIT');
-like($cursor->error, qr/does not hold the lease/, 'what is prepared on a standby and executed later is fenced');
+	'it is ended with the others when the lease is lost');
 kill 'CONT', $worker;
 
 undef $cluster;

@@ -64,8 +64,9 @@ unlike($cluster->log_of($name), qr/lease has expired/, 'and the lease holds');
 
 # ---- Passwords ----
 
-put("$dir/passwords", "# for metrics\nold:" . crypt('weak', 'ab') . "\nanna:" . crypt('secret', '$6$salt$') . "\n");
-$cluster->set($name, "pg_haops.web_password_file = '$dir/passwords'");
+put("$dir/passwords", "# for metrics\nold:" . crypt('weak', 'ab') . "\nanna:"
+	  . crypt('secret', '$6$rounds=99999$salt$') . "\n");
+$cluster->set($name, "pg_haops.web_password_file = '../passwords'");
 $cluster->until_code($name, '/metrics', 401);
 is($cluster->code($name, '/cluster'), 401, 'the members need a password, too');
 is($cluster->code($name, '/primary'), 200, 'health checks do not');
@@ -73,15 +74,17 @@ is(as('anna:secret'), 200, 'the right one');
 is($cluster->until_true(sub { my $code = as($_); $code != 429 && $code }, 'it looks'), 401, "not $_")
   for 'anna:wrong', 'anna:', 'bert:secret', ':secret', 'old:weak';
 ok($cluster->until_true(sub { as('anna:guess'); as('anna:guess') == 429 }, 'it is busy'), 'guessing is slowed down');
-is(as('anna:secret'), 200, 'but not who was let in before');
+$cluster->until_true(sub { as('anna:secret') == 200 }, 'the pause is over');
+is($cluster->until_true(sub { as('anna:secret') == 200 && as('anna:guess') == 401 && as('anna:secret') }, 'a guess'),
+	429, 'a password that is remembered does not help with that');
 put("$dir/passwords", 'anna:' . crypt('new', '$6$salt$') . "\n");
 ok($cluster->until_true(sub { as('anna:secret') == 401 }, 'it is read'), 'a changed password counts without a reload');
 $cluster->until_true(sub { as('anna:new') == 200 }, 'and the new one');
 chmod 0644, "$dir/passwords";
 ok($cluster->until_true(sub { as('anna:new') == 401 }, 'it is read'), 'a file that others can read lets nobody in');
 
-$cluster->set($name, "pg_haops.web_parts = 'health'");
-ok($cluster->until_code($name, '/metrics', 404), 'a part is turned off');
+$cluster->set($name, "pg_haops.web_parts = 'health, matrix'");
+ok($cluster->until_code($name, '/metrics', 404), 'a part is turned off, also by a misspelling');
 
 # ---- TLS ----
 
@@ -104,6 +107,12 @@ $cluster->set($name, "pg_haops.web_cert_file = '$dir/web.crt'\npg_haops.web_key_
 ok($cluster->until_logged($name, qr/the certificate and its key are not PEM/), 'a bad certificate is named');
 certify('first');
 ok($cluster->until_true(sub { served_by() eq 'first' }, 'TLS'), 'TLS');
+my $silent = IO::Socket::INET->new($cluster->web($name));
+my $ticks = sub { my @stat = split ' ', `cat /proc/${\ $cluster->web_process($name)}/stat`; $stat[13] + $stat[14] };
+print $silent "\x16";
+my $before = $ticks->();
+$cluster->pass_time(2);
+cmp_ok($ticks->() - $before, '<', 10, 'a handshake that is not finished takes no time');
 isnt($cluster->code($name, '/primary'), 200, 'and nothing without');
 certify('second');
 ok($cluster->until_true(sub { served_by() eq 'second' }, 'it is read'), 'a new certificate is taken');
