@@ -367,7 +367,11 @@ ha_contact_request(HaContact *contact, HaTerm term, const HaRequest *request, Ha
 			return true;
 		again = reply->answer == HA_ANSWER_BUSY || reply->answer == HA_ANSWER_NOT_LEADER;
 		if (!again || ha_clock_now().mono_us + AGAIN_US >= until_us || !ha_process_pause(AGAIN_US))
-			return ha_fault(fault, reply->answer == HA_ANSWER_BUSY ? "ask again when it is over" : NULL,
+			return ha_fault(fault,
+							reply->answer == HA_ANSWER_BUSY ? "ask again when it is over" :
+								reply->answer == HA_ANSWER_NOT_READY ?
+															  "pg_haops status shows the state of each member" :
+															  NULL,
 							"the leader refuses: %s", ha_answer_text(reply->answer));
 	}
 }

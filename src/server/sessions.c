@@ -85,6 +85,17 @@ ha_sessions_begin(void)
 	UnregisterXactCallback(see_transaction, NULL); /* it has nothing to do here, and would cost each commit */
 }
 
+void
+ha_sessions_see_drop(void)
+{
+	HaGateView view;
+
+	if (proc_exit_inprogress && ha_shmem != NULL && ha_gate_read(&view) && view.gate.silent)
+		ereport(FATAL,
+				(errcode(ERRCODE_ADMIN_SHUTDOWN), errmsg("this server hands the leadership over to another member"),
+				 errdetail("The session's temporary objects are left to the next leader's autovacuum.")));
+}
+
 static struct sigaction terminate; /* PostgreSQL's handler */
 
 static void

@@ -26,6 +26,14 @@ extern void ha_sessions_begin(void);
  */
 extern void ha_sessions_make_endable(void);
 
+/*
+ * Of a backend, before it drops an object. A session that ends removes its temporary tables in a transaction that can't
+ * be interrupted (RemoveTempRelationsCallback(), 15 to 19). In a switchover its commit would be refused, and its WAL
+ * could come after the end that the next leader waits for. So that transaction fails at once, and the session goes on
+ * ending. 069_temporary_tables.pl watches it.
+ */
+extern void ha_sessions_see_drop(void);
+
 /* Once, in the postmaster. */
 extern void ha_sessions_install(void);
 

@@ -8,6 +8,7 @@
 #include "catalog/objectaccess.h"
 #include "catalog/pg_proc.h"
 #include "executor/executor.h"
+#include "server/sessions.h"
 #include "tcop/utility.h"
 #include "utils/fmgroids.h"
 #include "utils/rel.h"
@@ -61,6 +62,8 @@ object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, 
 {
 	if (prev_object_access_hook)
 		prev_object_access_hook(access, class_id, object_id, sub_id, arg);
+	if (access == OAT_DROP)
+		ha_sessions_see_drop();
 	if (access != OAT_FUNCTION_EXECUTE || class_id != ProcedureRelationId)
 		return;
 	switch (object_id)
