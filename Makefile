@@ -15,16 +15,17 @@
 CORE = candidate change config follower history invariant leader leadership lease lineage node note quorum roles round \
 	shift step transfer voter
 WIRE = checksum codec event frame receiver record status
-OPS = alert argv bloat card card_batch channel_type cluster_event health hook lag members metric outbox queue \
-	readiness redundant suppress template text waits
+OPS = alert argv bloat card card_batch channel_type cluster_event health hook lag members metric outbox past \
+	queue readiness redundant sampling sampling_table sheet sheet_metric suppress template text trend verdict waits
 # Floor 3: the outside world without the server. Floor 4: joins decisions to the world.
 IO = address alertmanager binding board certificate channel channel_send child clock conffile dingtalk fault \
 	feishu files helper httpd key link login mac mail message notifier operator passwords peer peer_greet peer_link \
-	peer_listen peer_send pgconn pgdata private process secret session slack socket spool statedir store tls webhook \
-	webhook_mail webhook_request wecom
+	peer_listen peer_send pgconn pgdata private process secret session slack socket spool statedir store tls usage \
+	web_settings webhook webhook_mail webhook_request wecom
 DRIVE = alone answer aside ask clone common_wal contact deputy distrust durable effects engine fetch frames gap \
-	gossip hints keyring lengths local lost marker mismatch moved outside places rejoin rejoin_rewind rejoin_source \
-	rewind room seal settings setup stamps view waldump watermark web web_json witness
+	gossip hints interim keyring lengths local lost marker mismatch moved outside page page_past page_samples places \
+	rejoin rejoin_rewind rejoin_source rewind room seal settings setup stamps view waldump watermark web web_json \
+	witness
 # Floor 5: the server, and the program. Floor 6: what SQL sees, C and SQL; API_SQL is the order of
 # installation.
 SERVER = acknowledge admission alert_book alert_claim alert_eval alert_grants alert_page alert_part \
@@ -34,7 +35,7 @@ SERVER = acknowledge admission alert_book alert_claim alert_eval alert_grants al
 	publisher ranges reach receiver refusal replay requests retry samples sender sender_channels sender_send \
 	sessions shmem slot_record slot_replay slots source standby stops tablespace tail timelines turns views volumes \
 	watchdog web web_board words worker_alerts worker_ha worker_login worker_maintenance worker_monitor worker_rules \
-	worker_sender worker_volumes workers world writes
+	worker_sampler worker_sender worker_volumes workers world writes
 CLI = cmd_address cmd_create cmd_doctor cmd_failover cmd_join cmd_leave cmd_rejoin cmd_relocate cmd_rotate_key \
 	cmd_send cmd_serve cmd_status cmd_switchover cmd_witness command doctor_cluster doctor_local findings launch \
 	main reach status_json status_view
@@ -172,6 +173,9 @@ build/$(1)/$(2)/%.o: src/$(2)/%.c
 	$$(CC_$(1)) $$(COMMON_FLAGS) $$(FLAGS_$(2)) $$(VARIANT_$(1)) -MMD -MP -c $$< -o $$@
 endef
 $(foreach v,$(VARIANTS),$(foreach f,$(FLOORS) cli,$(eval $(call floor_rule,$(v),$(f)))))
+
+# The files of the page are built into the program.
+$(VARIANTS:%=build/%/drive/page.o): $(wildcard web/*)
 
 # Seeded bugs: the mutant build compiles changed copies of the sources that these lists name, and has the list of bugs
 # from them, too.

@@ -67,7 +67,7 @@ sub run_ok
 #
 
 # mode: async or sync; topology: 3 or 2w; port: the first of the ports; namespaces: true = one for each member;
-# plain: true = WAL is streamed without TLS.
+# plain: true = WAL is streamed without TLS; web: true = nodes answer HTTP requests.
 sub new
 {
 	my ($class, %option) = @_;
@@ -204,11 +204,14 @@ sub take_over
 	return;
 }
 
+sub web_port { return $_[1]{sql_port} + 30 }
+
 sub place_of
 {
 	my ($self, $member) = @_;
 	return ('--data', $member->{dir}, '--name', $member->{name}, '--address', "$member->{host}:$member->{sql_port}",
-		'--peer', "$member->{host}:$member->{peer_port}", '--log', "$self->{work}/$member->{name}-server.log");
+		'--peer', "$member->{host}:$member->{peer_port}", '--log', "$self->{work}/$member->{name}-server.log",
+		$self->{web} ? ('--web', "$member->{host}:" . $self->web_port($member)) : ());
 }
 
 sub program

@@ -10,6 +10,7 @@ use Bench qw(run_ok);
 use Prober;
 
 our @KINDS = qw(libpq pgjdbc node pgbouncer);
+our @PROXIES = qw(haproxy pooled);	# these need the health checks
 
 my $place = $ENV{PLACE};
 my @pids;	# a negative one is a group
@@ -69,6 +70,22 @@ sub start_pgbouncer
 	return "host=127.0.0.1 port=$port user=postgres dbname=postgres";
 }
 
+# With the configuration of docs/monitoring.md. Returns what looks like a node.
+sub start_haproxy
+{
+	my ($cluster) = @_;
+	my $port = $cluster->{port} + 20;
+
+	return $cluster->{haproxy} if $cluster->{haproxy};
+	open(my $page, '<', 'docs/monitoring.md') or die "bench: docs/monitoring.md: $!\n";
+	my ($text) = join('', <$page>) =~ /```haproxy\n(.*?)^    server /ms;
+	$text =~ s/10\.0\.0\.9:5000/127.0.0.1:$port/;
+	$text .= "    server $_->{name} $_->{host}:$_->{sql_port} port ${\ $cluster->web_port($_)}\n" for $cluster->nodes;
+	spawn($cluster, 'haproxy', '/usr/sbin/haproxy', '-db', '-f',
+		write_file("$cluster->{work}/haproxy.cfg", "global\n    maxconn 50\n$text"));
+	return $cluster->{haproxy} = { name => 'haproxy', host => '127.0.0.1', sql_port => $port };
+}
+
 sub command
 {
 	my ($cluster, $kind) = @_;
@@ -78,6 +95,8 @@ sub command
 		"INSERT INTO haops_bench VALUES ('$kind', \$1) RETURNING 'n' || inet_server_port() - $cluster->{port} AS node");
 
 	return ("$place/libpq", @task, conninfo(@nodes)) if $kind eq 'libpq';
+	return ("$place/libpq", @task, conninfo(start_haproxy($cluster))) if $kind eq 'haproxy';
+	return ("$place/libpq", @task, start_pgbouncer($cluster, start_haproxy($cluster))) if $kind eq 'pooled';
 	return ("$place/libpq", @task, map { start_pgbouncer($cluster, $_) } @nodes) if $kind eq 'pgbouncer';
 	return (qw(java -XX:TieredStopAtLevel=1 -cp /usr/share/java/postgresql.jar bench/clients/Jdbc.java), @task,
 		'jdbc:postgresql://' . join(',', @servers) . '/postgres?user=postgres&targetServerType=primary' .
@@ -86,7 +105,7 @@ sub command
 	return ('env', "NODE_PATH=$place/node_modules", qw(node bench/clients/pool.js), @task, @servers);
 }
 
-# Starts one of @KINDS. Returns a Prober that reads it.
+# Starts one of @KINDS or @PROXIES. Returns a Prober that reads it.
 sub start
 {
 	my ($cluster, $kind) = @_;

@@ -27,9 +27,10 @@ die "usage: see bench/failover\n"
 	if $fault !~ /^(?:kill|host|power|switchover|freeze|partition|stop)$/ || $option{mode} !~ /^a?sync$/ ||
 	$option{topology} !~ /^(?:3|2w)$/ || $option{runs} < 1 || @ARGV ||
 	($option{'compare-plain'} && ($fault eq 'partition' || @kinds || $option{'load-mb'})) ||
-	grep { my $kind = $_; !grep { $_ eq $kind } @Clients::KINDS } @kinds;
+	grep { my $kind = $_; !grep { $_ eq $kind } @Clients::KINDS, @Clients::PROXIES } @kinds;
 
-my @clusters = Bench->new(%option{qw(mode topology port)}, namespaces => $fault eq 'partition');
+my @clusters = Bench->new(%option{qw(mode topology port)}, namespaces => $fault eq 'partition',
+	web => scalar grep { /haproxy|pooled/ } @kinds);
 push @clusters, Bench->new(%option{qw(mode topology)}, port => $option{port} + 20, plain => 1)
 	if $option{'compare-plain'};
 my $cluster;	# whose turn it is

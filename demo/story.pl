@@ -11,7 +11,7 @@ use POSIX ();
 
 STDOUT->autoflush(1);
 my ($place, $bin, $port) = @ENV{qw(PLACE BIN PORT)};
-my $cluster = Bench->new(cluster => 'demo', mode => 'sync', topology => '2w', port => $port);
+my $cluster = Bench->new(cluster => 'demo', mode => 'sync', topology => '2w', port => $port, web => 1);
 my $done = 0;
 my $step = 0;
 my $script_began = now();
@@ -269,6 +269,7 @@ if ($supervisor == 0)
 }
 close $in;
 printf("\nThat took %.0f s. The cluster goes on running:\n", now() - $script_began);
+printf("   http://127.0.0.1:%d/      its page; /metrics for Prometheus\n", $cluster->web_port($leader));
 print "   $bin/psql -d '" . $cluster->conninfo($leader) . "'\n";
 my $as = $ENV{STARTED_BY} ? '' : "runuser -u $ENV{SERVER_USER} -- ";	# the program refuses root
 print "   $as$bin/pg_haops status --data $leader->{dir}\n";

@@ -12,7 +12,7 @@
 #include "funcapi.h"
 #include "io/clock.h"
 #include "ops/members.h"
-#include "ops/readiness.h"
+#include "ops/verdict.h"
 #include "server/gate.h"
 #include "server/preflight.h"
 #include "server/shmem.h"
@@ -167,6 +167,7 @@ ha_api_readiness(PG_FUNCTION_ARGS)
 	else
 		ha_row_add_int8(&row, Max((int64) (status->pg.flush_lsn - candidate->position.lsn), 0));
 	ha_row_add_text(&row, ha_readiness_text(readiness, false));
+	ha_row_add_text(&row, ha_verdict_word(ha_verdict(status, (HaVerdictFacts){0}).code));
 	ha_row_put(fcinfo, &row);
 	return (Datum) 0;
 }

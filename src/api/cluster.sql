@@ -59,7 +59,7 @@ COMMENT ON COLUMN haops.events.value IS 'number that belongs to the event, in th
 COMMENT ON COLUMN haops.events.message IS 'description of the event';
 
 CREATE FUNCTION haops_internal.readiness_now(
-	OUT ready boolean, OUT candidate text, OUT loss_bytes bigint, OUT reason text)
+	OUT ready boolean, OUT candidate text, OUT loss_bytes bigint, OUT reason text, OUT verdict text)
 RETURNS SETOF record
 LANGUAGE C STABLE STRICT PARALLEL RESTRICTED
 AS 'MODULE_PATHNAME', 'ha_api_readiness';
@@ -73,6 +73,9 @@ COMMENT ON COLUMN haops.readiness.candidate IS 'member that would take over';
 COMMENT ON COLUMN haops.readiness.loss_bytes IS
 'WAL that this member has not received yet, in bytes; 0 in synchronous mode';
 COMMENT ON COLUMN haops.readiness.reason IS 'what prevents a failover';
+COMMENT ON COLUMN haops.readiness.verdict IS
+'state of the cluster, on any member: well, single, not_ready, unwell, gone, paused, stalled, no_leader, no_majority,
+fenced';
 
 CREATE FUNCTION haops_internal.fence_now(
 	OUT member boolean, OUT role text, OUT term bigint, OUT leader text, OUT open boolean, OUT lease interval,

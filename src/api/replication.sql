@@ -85,6 +85,7 @@ CREATE VIEW haops.replication_slots AS
 		CASE
 			WHEN verdict = 'lost' THEN interval '0'
 			WHEN safe_bytes <= 0 THEN interval '0'
+			WHEN verdict = 'active' AND retained_bytes < greatest(rate * 60, 67108864) THEN NULL -- it keeps up
 			WHEN rate > 0 AND safe_bytes > 0 THEN
 				pg_catalog.make_interval(secs => least(safe_bytes::double precision / rate, 315360000))
 		END AS time_to_loss,
@@ -121,7 +122,7 @@ COMMENT ON COLUMN haops.replication_slots.retained_bytes IS 'WAL that the slot k
 COMMENT ON COLUMN haops.replication_slots.safe_bytes IS
 'WAL that can be written before the slot loses some, in bytes; NULL: no limit, lost, or on a standby';
 COMMENT ON COLUMN haops.replication_slots.time_to_loss IS
-'time until then, at the rate of the last 5 minutes; NULL: never, or not known';
+'time until then, at the rate of the last 5 minutes; NULL: it keeps up, there is no limit, or it is not known';
 COMMENT ON COLUMN haops.replication_slots.confirmed_lsn IS 'position that the consumer of a logical slot has confirmed';
 COMMENT ON COLUMN haops.replication_slots.confirmed_lag_bytes IS 'WAL written since this position, in bytes';
 COMMENT ON COLUMN haops.replication_slots.restart_lsn IS 'start of the WAL that the slot keeps';

@@ -10,7 +10,9 @@
 #include "cli/command.h"
 #include "cli/commands.h"
 #include "drive/web.h"
+#include "io/usage.h"
 #include "ops/metric.h"
+#include "ops/sheet_metric.h"
 
 static bool describe;
 
@@ -36,6 +38,8 @@ ha_cmd_serve(int argc, char **argv)
 	if (describe)
 	{
 		ha_metric_describe(&text);
+		ha_sheet_metric_describe(&text);
+		ha_usage_describe(&text);
 		fputs(bytes, stdout);
 		return HA_EXIT_OK;
 	}

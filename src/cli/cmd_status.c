@@ -42,13 +42,9 @@ static const HaCommand command =
 static void
 judge(HaStatusView *view)
 {
-	const HaConfig *config = &view->told.config;
-	bool alone = ha_set_count(ha_config_members(config)) <= 1;
-
 	view->readiness = ha_readiness(&view->told, &view->candidate);
-	view->well = view->has_leader && !config->paused && (alone || view->readiness == HA_READINESS_READY);
-	for (uint32_t i = 0; view->has_leader && i < config->member_count; i++)
-		view->well = view->well && ha_members_row(&view->told, &config->member[i]).well;
+	view->verdict = ha_verdict(&view->told, (HaVerdictFacts){0}).code;
+	view->well = view->has_leader && ha_verdict_is_well(view->verdict);
 }
 
 static void
@@ -233,23 +229,6 @@ show_reason(const HaStatusView *view, const HaMember *member)
 		printf("  -> %s\n", remedy);
 }
 
-/* Do too few members follow the leader, which may not go on without them? */
-static bool
-lacks_standbys(const HaStatus *leader)
-{
-	const HaConfig *config = &leader->config;
-	uint32_t count = 0;
-
-	for (uint32_t i = 0; i < leader->summary_count; i++)
-	{
-		const HaSummary *member = &leader->summary[i];
-
-		count += member->id != leader->id && ha_set_has(config->voters & leader->gate.joined, member->id) &&
-			member->seen_ms <= leader->election_timeout_ms && (member->blocks & HA_BLOCKS_SYNC) == 0;
-	}
-	return count < config->k_min;
-}
-
 /* Does this member hear the last leader, while no standby that answers has got WAL from it for a long time? */
 static bool
 is_heard_only(const HaStatus *told)
@@ -292,7 +271,7 @@ show_stuck_leader(const HaStatusView *view)
 	const char *last = ha_members_name(&view->told, config->leader);
 	HaFault why = {.text = ""};
 
-	if (ha_contact_opens(&view->told) || (view->has_leader && lacks_standbys(&view->told)))
+	if (ha_contact_opens(&view->told) || (view->has_leader && ha_verdict_lacks_standbys(&view->told)))
 	{
 		ha_contact_tell_opening(&view->told, &why);
 		printf("%s\n  -> %s\n", why.text, why.hint);

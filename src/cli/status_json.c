@@ -128,6 +128,7 @@ ha_status_show_json(const HaStatusView *view, const HaReach *reach, bool events)
 	json_object_set_new(object, "leader",
 						text_or_null(view->has_leader ? ha_members_name(&view->told, view->told.leader) : NULL));
 	json_object_set_new(object, "cluster_term", json_integer((json_int_t) view->told.term));
+	json_object_set_new(object, "verdict", json_string(ha_verdict_word(view->verdict)));
 	json_object_set_new(object, "well", json_boolean(view->well));
 	json_object_set_new(object, "ready", json_boolean(view->readiness == HA_READINESS_READY));
 	json_object_set_new(object, "candidate", text_or_null(ha_members_name(&view->told, view->candidate)));

@@ -7,7 +7,7 @@
 
 #include "cli/reach.h"
 #include "ops/members.h"
-#include "ops/readiness.h"
+#include "ops/verdict.h"
 
 typedef struct HaStatusView
 {
@@ -18,6 +18,7 @@ typedef struct HaStatusView
 	HaSet heard; /* without a leader: who has told about himself */
 	HaReadiness readiness;
 	HaId candidate;
+	HaVerdictCode verdict;
 	bool well;
 	uint32_t event_count;
 	HaEventRecord event[HA_EVENTS_KEPT];

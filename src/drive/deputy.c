@@ -74,8 +74,9 @@ written_ns(const char *path)
 
 /* The failure of an earlier run is not told: this one may be copying well, and others must wait for that. */
 static void
-run(const HaLocal *local, HaStore *store, HaTeller teller)
+run(const HaLocal *local, HaStore *store, const HaInterim *interim)
 {
+	HaTeller teller = interim->teller;
 	const HaWorld world = {.self = &teller, .event = on_event, .fatal = on_fatal, .take_key = on_key};
 	HaEngineOptions options = {.store = store, .moved = ha_moved_read(local->state), .software = HA_VERSION};
 	HaFault fault = {.text = ""};
@@ -97,11 +98,12 @@ run(const HaLocal *local, HaStore *store, HaTeller teller)
 			written_ns(failure) != earlier_ns	  ? HA_BLOCK_REJOIN_FAILED :
 													0;
 		ha_engine_facts(engine, &pg);
+		ha_interim_show(interim, engine);
 	} while (ha_alone_turn(engine));
 }
 
 pid_t
-ha_deputy_begin(const HaLocal *local, HaStore *store, HaTeller teller)
+ha_deputy_begin(const HaLocal *local, HaStore *store, const HaInterim *interim)
 {
 	pid_t parent = getpid();
 	pid_t pid;
@@ -109,11 +111,11 @@ ha_deputy_begin(const HaLocal *local, HaStore *store, HaTeller teller)
 	fflush(NULL);
 	pid = fork();
 	if (pid < 0)
-		tell(&teller, strerror(errno));
+		tell(&interim->teller, strerror(errno));
 	if (pid != 0)
 		return pid > 0 ? pid : 0;
 	if (prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && getppid() == parent)
-		run(local, store, teller);
+		run(local, store, interim);
 	_exit(0);
 }
 

@@ -10,14 +10,13 @@
 #ifndef HA_DRIVE_DEPUTY_H
 #define HA_DRIVE_DEPUTY_H
 
-#include "drive/clone.h"
-#include "drive/local.h"
+#include "drive/interim.h"
 
 /*
- * Starts one, and returns its process; 0 when there is none, and `teller` is told why. Until ha_deputy_end() the open
- * `store` is the deputy's: the caller may read what it held before, and must not save.
+ * Starts one, and returns its process; 0 when there is none, and the teller of `interim` is told why. Until
+ * ha_deputy_end() the open `store` is the deputy's: the caller may read what it held before, and must not save.
  */
-extern pid_t ha_deputy_begin(const HaLocal *local, HaStore *store, HaTeller teller);
+extern pid_t ha_deputy_begin(const HaLocal *local, HaStore *store, const HaInterim *interim);
 
 /* Ends it, if there is one, and waits for that; *deputy becomes 0. Then ha_store_reload() tells what it has saved. */
 extern void ha_deputy_end(pid_t *deputy);

@@ -256,3 +256,10 @@ ha_engine_restore(HaEngine *engine, const HaEventRecord *record)
 {
 	ha_frames_take_event(engine, record);
 }
+
+void
+ha_engine_events(const HaEngine *engine, HaEventList *list)
+{
+	for (list->count = 0; list->count < ha_engine_event_count(engine) && list->count < HA_EVENTS_KEPT; list->count++)
+		list->record[list->count] = *ha_engine_event(engine, list->count);
+}

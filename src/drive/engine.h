@@ -145,6 +145,7 @@ extern void ha_engine_status(const HaEngine *engine, HaStatus *status);
 /* The events held, oldest first: how many, and one of them (valid until the next turn). */
 extern uint32_t ha_engine_event_count(const HaEngine *engine);
 extern const HaEventRecord *ha_engine_event(const HaEngine *engine, uint32_t index);
+extern void ha_engine_events(const HaEngine *engine, HaEventList *list);
 
 /*
  * Adds an event of this member that the core does not know of: kind HA_EVENT_KIND_... Passed on to the others, and

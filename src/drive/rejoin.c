@@ -49,7 +49,8 @@ open_member(HaRejoin *r)
 	leader = ha_config_member(&r->store.hard.config, r->store.hard.config.leader);
 	if (leader != NULL)
 		ha_contact_add(&r->contact, leader->peer_host, leader->peer_port);
-	r->deputy = ha_deputy_begin(r->local, &r->store, r->teller);
+	r->deputy = ha_deputy_begin(r->local, &r->store, &r->interim);
+	ha_interim_serve(&r->interim, r->local);
 	return true;
 }
 
@@ -76,7 +77,7 @@ ha_rejoin_save(HaRejoin *r)
 	error = ha_store_save(&r->store, &hard);
 	if (error != HA_STORE_OK)
 		return ha_local_store_fault(r->local, error, r->fault);
-	r->deputy = ha_deputy_begin(r->local, &r->store, r->teller); /* it takes time to remove the old files */
+	r->deputy = ha_deputy_begin(r->local, &r->store, &r->interim); /* it takes time to remove the old files */
 	return true;
 }
 
@@ -387,7 +388,7 @@ remember_failure(const HaLocal *local, const char *why)
 HaRejoinResult
 ha_rejoin_run(const HaLocal *local, const HaRejoinOrder *order, HaTeller teller, HaFault *fault)
 {
-	HaRejoin r = {.local = local, .order = order, .teller = teller, .fault = fault};
+	HaRejoin r = {.local = local, .order = order, .fault = fault};
 	HaRejoinResult result;
 
 	memset(fault, 0, sizeof(*fault));
@@ -399,6 +400,7 @@ ha_rejoin_run(const HaLocal *local, const HaRejoinOrder *order, HaTeller teller,
 		r.marker = (HaMarker){.method = HA_MARKER_CLONE, .phase = HA_MARKER_COPIED}; /* nothing there is trusted */
 		memset(fault, 0, sizeof(*fault));
 	}
+	r.teller = ha_interim_open(&r.interim, teller, order->stays);
 	/* On the data directory's own file system, wherever the state directory is. */
 	if (!ha_files_path(r.work, local->data, HA_LOCAL_STATE "/work") ||
 		!ha_files_path(r.clone, local->data, HA_LOCAL_STATE "/clone") ||
@@ -413,6 +415,7 @@ ha_rejoin_run(const HaLocal *local, const HaRejoinOrder *order, HaTeller teller,
 			result = stay(&r);
 	}
 	ha_deputy_end(&r.deputy);
+	ha_interim_close(&r.interim);
 	ha_store_close(&r.store);
 	ha_contact_end(&r.contact);
 	if (result == HA_REJOIN_START && fault->text[0] != '\0')

@@ -7,6 +7,7 @@
 #define HA_DRIVE_REJOIN_PARTS_H
 
 #include "drive/contact.h"
+#include "drive/interim.h"
 #include "drive/marker.h"
 #include "drive/rejoin.h"
 
@@ -18,6 +19,7 @@ typedef struct HaRejoin
 	HaFault *fault;
 	HaStore store;
 	pid_t deputy; /* has the store meanwhile; 0 = none */
+	HaInterim interim;
 	HaContact contact;
 	HaStatus leader; /* as it was when it was found, term and history */
 	HaControl control;

@@ -44,7 +44,7 @@ static void
 keep_deputy(HaRejoin *r)
 {
 	if (r->deputy != 0 && waitpid(r->deputy, NULL, WNOHANG) != 0)
-		r->deputy = ha_store_reload(&r->store) == HA_STORE_OK ? ha_deputy_begin(r->local, &r->store, r->teller) : 0;
+		r->deputy = ha_store_reload(&r->store) == HA_STORE_OK ? ha_deputy_begin(r->local, &r->store, &r->interim) : 0;
 }
 
 static bool

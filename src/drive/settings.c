@@ -18,7 +18,7 @@
 
 /* What a member needs at least, and what its copies of WAL are bounded by. */
 #define SENDERS_MIN 20
-#define WORKERS_MIN 20 /* ours, the default of max_parallel_workers, and some for subscriptions */
+#define WORKERS_MIN 21 /* ours, the default of max_parallel_workers, and some for subscriptions */
 #define KEEP_MB_MIN 256
 #define SLOT_KEEP "16GB"
 

@@ -2,9 +2,11 @@
  * web.c: see web.h.
  */
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "drive/page.h"
 #include "drive/web.h"
 #include "drive/web_json.h"
 #include "io/clock.h"
@@ -13,10 +15,12 @@
 #include "io/passwords.h"
 #include "io/secret.h"
 #include "io/socket.h"
+#include "io/usage.h"
 #include "ops/health.h"
 #include "ops/metric.h"
+#include "ops/sheet_metric.h"
 
-#define FILES_AGAIN_MS 1000
+#define TURN_US (1000 * HA_US_PER_MS)
 #define PEM_SIZE (32 * 1024)
 
 _Static_assert(HA_METRIC_TEXT_SIZE <= HA_HTTPD_BODY_SIZE, "the metrics fit into an answer");
@@ -31,7 +35,7 @@ typedef struct Web
 {
 	const HaBoard *board;
 	const HaWebSettings *settings;
-	HaSnapshot snapshot;
+	HaPage page; /* and what was read from the board last */
 	HaPasswords passwords;
 	int listener;
 	HaHttpd *httpd;
@@ -53,7 +57,7 @@ say(HaHttpAnswer *answer, unsigned code, const char *sentence)
 static void
 say_json(HaHttpAnswer *answer, unsigned code, json_t *json)
 {
-	size_t bytes = json_dumpb(json, answer->body, sizeof(answer->body) - 1, 0);
+	size_t bytes = json_dumpb(json, answer->body, sizeof(answer->body) - 1, JSON_REAL_PRECISION(4));
 
 	json_decref(json);
 	answer->code = code;
@@ -78,46 +82,98 @@ lets_in(Web *web, const HaHttpRequest *request, HaHttpAnswer *answer)
 }
 
 static void
-tell(const Web *web, const char *path, HaHttpAnswer *answer)
+read_samples(Web *web)
+{
+	for (HaSampleId id = 0; id < HA_SAMPLE_COUNT; id++)
+		ha_board_read_sheet(web->board, id, &web->page.sheet[id]);
+	ha_board_read(web->board, &web->page.snapshot); /* its clock is not older than they are */
+}
+
+static void
+tell_metrics(Web *web, HaHttpAnswer *answer)
 {
 	HaText text = ha_text(answer->body, sizeof(answer->body));
 
-	if (strcmp(path, "/metrics") == 0)
+	read_samples(web);
+	answer->code = 200;
+	answer->type = "text/plain; version=0.0.4; charset=utf-8";
+	ha_metric_write(&web->page.snapshot, &text);
+	ha_usage_write(&text);
+	ha_sheet_metric_write(web->page.sheet, web->page.snapshot.now_us, &text);
+}
+
+static json_t *
+document(Web *web, const char *path)
+{
+	HaPage *page = &web->page;
+
+	if (strcmp(path, "/cluster") == 0)
+		return ha_web_json_cluster(&page->snapshot, web->settings->cluster);
+	if (strcmp(path, "/history") == 0)
+		return ha_web_json_history(&page->snapshot);
+	ha_board_read_events(web->board, &page->events);
+	ha_board_read_progress(web->board, page->progress);
+	if (strcmp(path, "/history.json") == 0)
+		return ha_page_history(page, ha_clock_wall_us());
+	return ha_page_now(page, web->settings->cluster, ha_clock_wall_us(), web->settings->password_file[0] != '\0');
+}
+
+static void
+tell(Web *web, const char *path, HaHttpAnswer *answer)
+{
+	const char *file = ha_page_file(path, &answer->type);
+
+	if (file != NULL)
 	{
 		answer->code = 200;
-		answer->type = "text/plain; version=0.0.4; charset=utf-8";
-		ha_metric_write(&web->snapshot, &text);
+		snprintf(answer->body, sizeof(answer->body), "%s", file);
 	}
-	else if (!ha_snapshot_is_fresh(&web->snapshot))
+	else if (strcmp(path, "/metrics") == 0)
+		tell_metrics(web, answer);
+	else if (!ha_snapshot_is_fresh(&web->page.snapshot) || !web->page.snapshot.status.has_config)
 		say(answer, 503, "the ha worker of this member does not run");
-	else if (strcmp(path, "/cluster") == 0)
-		say_json(answer, 200, ha_web_json_cluster(&web->snapshot, web->settings->cluster));
 	else
-		say_json(answer, 200, ha_web_json_history(&web->snapshot));
+		say_json(answer, 200, document(web, path));
+}
+
+/* 0 = there is no such path. "/" is the page for a browser, and Patroni's health check for others. */
+static unsigned
+part_of(const Web *web, const HaHttpRequest *request, HaHealth health)
+{
+	const char *path = request->path;
+	const char *type;
+
+	if (health != HA_HEALTH_UNKNOWN_PATH)
+		return request->browser && strcmp(path, "/") == 0 && (web->settings->parts & HA_WEB_PAGE) ? HA_WEB_PAGE :
+																									HA_WEB_HEALTH;
+	if (strcmp(path, "/metrics") == 0)
+		return HA_WEB_METRICS;
+	if (strcmp(path, "/cluster") == 0 || strcmp(path, "/history") == 0)
+		return HA_WEB_CLUSTER;
+	if (strcmp(path, "/now.json") == 0 || strcmp(path, "/history.json") == 0 || ha_page_file(path, &type) != NULL)
+		return HA_WEB_PAGE;
+	return 0;
 }
 
 static void
 answer_request(void *self, const HaHttpRequest *request, HaHttpAnswer *answer)
 {
 	Web *web = self;
-	const char *path = request->path;
+	HaSnapshot *snapshot = &web->page.snapshot;
 	HaHealth health;
 	unsigned part;
 
-	ha_board_read(web->board, &web->snapshot);
-	health = ha_health_check(&web->snapshot, path, request->lag);
-	part = health != HA_HEALTH_UNKNOWN_PATH							   ? HA_WEB_HEALTH :
-		strcmp(path, "/metrics") == 0								   ? HA_WEB_METRICS :
-		strcmp(path, "/cluster") == 0 || strcmp(path, "/history") == 0 ? HA_WEB_CLUSTER :
-																		 0;
+	ha_board_read(web->board, snapshot);
+	health = ha_health_check(snapshot, request->path, request->lag);
+	part = part_of(web, request, health);
 	if ((web->settings->parts & part) == 0)
 		say(answer, 404, part != 0 ? "this is turned off by pg_haops.web_parts" : "there is no such path");
 	else if (health == HA_HEALTH_BAD_LAG)
 		say(answer, 400, "lag must be a number of bytes, or of kB, MB, GB or TB");
 	else if (part == HA_WEB_HEALTH)
-		say_json(answer, health == HA_HEALTH_YES ? 200 : 503, ha_web_json_health(&web->snapshot));
+		say_json(answer, health == HA_HEALTH_YES ? 200 : 503, ha_web_json_health(snapshot));
 	else if (lets_in(web, request, answer))
-		tell(web, path, answer);
+		tell(web, request->path, answer);
 }
 
 /* ---- Files ---- */
@@ -168,6 +224,14 @@ take_files(Web *web, HaFault *fault)
 	web->httpd = next != NULL ? next : web->httpd;
 }
 
+static int
+wait_ms(HaUs until_us)
+{
+	HaUs left_us = until_us - ha_clock_boot_us();
+
+	return left_us > 0 ? (int) (left_us / HA_US_PER_MS) + 1 : 0;
+}
+
 void
 ha_web_run(const HaBoard *board, HaFault *fault)
 {
@@ -190,10 +254,13 @@ ha_web_run(const HaBoard *board, HaFault *fault)
 		if (ha_clock_boot_us() >= again_us)
 		{
 			take_files(&web, fault);
-			again_us = ha_clock_boot_us() + FILES_AGAIN_MS * HA_US_PER_MS;
+			read_samples(&web);
+			ha_page_remember(&web.page, ha_clock_wall_us());
+			again_us = ha_clock_boot_us() + TURN_US -
+				ha_clock_wall_us() % TURN_US; /* each second of a chart gets one */
 		}
 		if (web.httpd == NULL)
 			return;
-	} while (ha_httpd_serve(web.httpd, FILES_AGAIN_MS));
+	} while (ha_httpd_serve(web.httpd, wait_ms(again_us)));
 	ha_fault(fault, NULL, "the HTTP server has failed");
 }

@@ -1,5 +1,5 @@
 /*
- * web.h: the web process: health checks, metrics and the cluster as JSON, from the board (io/board.h).
+ * web.h: the web process: health checks, metrics, the cluster as JSON and the page, from the board (io/board.h).
  *
  * It runs no SQL and takes no lock. Health checks never ask for a password: a load balancer must not lose the leader
  * over one. The files of passwords and of TLS are read again each second; a certificate that is not usable is not

@@ -20,6 +20,9 @@
 #define IDLE_S 90 /* longer than the usual intervals of Prometheus */
 #define GZIP_BYTES_MIN 1024
 #define GZIP_WINDOW (15 + 16)
+#define POLICY \
+	"default-src 'none'; style-src 'self'; script-src 'self'; img-src data:; connect-src 'self'; base-uri 'none'; " \
+	"form-action 'none'; frame-ancestors 'none'"
 #define METHODS "GET, HEAD, OPTIONS"
 
 typedef struct Place
@@ -122,6 +125,8 @@ send_answer(HaHttpd *httpd, struct MHD_Connection *connection)
 	MHD_add_response_header(response, "Content-Type", answer->type);
 	MHD_add_response_header(response, "Cache-Control", "no-store");
 	MHD_add_response_header(response, "X-Content-Type-Options", "nosniff");
+	if (strncmp(answer->type, "text/html", strlen("text/html")) == 0)
+		MHD_add_response_header(response, "Content-Security-Policy", POLICY);
 	if (zipped != 0)
 		MHD_add_response_header(response, "Content-Encoding", "gzip");
 	if (answer->code == MHD_HTTP_UNAUTHORIZED)
@@ -139,8 +144,12 @@ ask_owner(HaHttpd *httpd, struct MHD_Connection *connection, const char *path)
 	char *password = NULL;
 	char *name = MHD_basic_auth_get_username_password(connection, &password);
 	char from[INET6_ADDRSTRLEN + IF_NAMESIZE];
-	const HaHttpRequest request = {from, path, MHD_lookup_connection_value(connection, MHD_GET_ARGUMENT_KIND, "lag"),
-								   name, password};
+	const HaHttpRequest request = {from,
+								   path,
+								   MHD_lookup_connection_value(connection, MHD_GET_ARGUMENT_KIND, "lag"),
+								   name,
+								   password,
+								   strstr(header(connection, "Accept"), "text/html") != NULL};
 	const struct sockaddr *client =
 		MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS)->client_addr;
 

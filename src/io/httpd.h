@@ -12,7 +12,7 @@
 
 #include "io/fault.h"
 
-#define HA_HTTPD_BODY_SIZE (32 * 1024)
+#define HA_HTTPD_BODY_SIZE (512 * 1024)
 
 typedef struct HaHttpRequest
 {
@@ -21,6 +21,7 @@ typedef struct HaHttpRequest
 	const char *lag;	  /* the argument of that name; NULL = none */
 	const char *name;	  /* of basic authentication; NULL = none */
 	const char *password; /* likewise */
+	bool browser;		  /* it asks for HTML */
 } HaHttpRequest;
 
 typedef struct HaHttpAnswer

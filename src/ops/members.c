@@ -132,6 +132,19 @@ ha_members_untold(const HaStatus *status, HaEventLog log, bool *silent)
 }
 
 const char *
+ha_members_page(HaEventLog log, HaId id)
+{
+	size_t length = strlen(HA_MEMBERS_PAGE);
+
+	for (uint32_t i = log.count; i-- > 0;)
+	{
+		if (log.record[i].kind == HA_EVENT_KIND_PAGE && log.record[i].key.origin == id)
+			return strncmp(log.record[i].text, HA_MEMBERS_PAGE, length) == 0 ? log.record[i].text + length : "";
+	}
+	return NULL;
+}
+
+const char *
 ha_members_reason(const HaSummary *summary, HaEventLog log)
 {
 	bool told = (summary->blocks & (HA_BLOCK_NEEDS_CLONE | HA_BLOCK_REJOIN_FAILED | HA_BLOCK_MISCONFIGURED)) != 0;

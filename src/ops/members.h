@@ -46,6 +46,13 @@ extern const HaMember *ha_members_untold(const HaStatus *status, HaEventLog log,
 #define HA_MEMBERS_NEEDS_CLONE "needs a clone: "
 #define HA_MEMBERS_MISCONFIGURED "its configuration files have errors: "
 
+/* How the event begins by which a member tells where its page is; "http://" or "https://" and HOST:PORT follow. */
+#define HA_MEMBERS_PAGE "its page is at "
+
+/* What the member told so last, unchecked; empty = it has none any more, NULL = it has told nothing. */
+#define HA_MEMBERS_NO_PAGE "it serves no page any more"
+extern const char *ha_members_page(HaEventLog log, HaId id);
+
 /* Why a member does not come back, by its own last word, or else what blocks it; NULL = nothing is known. */
 extern const char *ha_members_reason(const HaSummary *summary, HaEventLog log);
 

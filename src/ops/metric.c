@@ -4,7 +4,7 @@
 #include "ops/health.h"
 #include "ops/members.h"
 #include "ops/metric.h"
-#include "ops/readiness.h"
+#include "ops/verdict.h"
 
 #define US_PER_S 1e6
 
@@ -38,6 +38,8 @@ typedef enum Source
 	X(failover_ready, gauge, WORKER, \
 	  ha_snapshot_leads(snapshot) ? ha_readiness(status, NULL) == HA_READINESS_READY : UNKNOWN, \
 	  "1 if a failure of the leader would fail over. On the leader only.") \
+	X(well, gauge, WORKER, ha_verdict_is_well(ha_verdict(status, (HaVerdictFacts){0}).code), \
+	  "1 while the verdict on the cluster is well or single.") \
 	X(sync_standbys, gauge, WORKER, status->config.rule.sync ? status->config.rule.k : 0, \
 	  "For how many standbys a commit waits.") \
 	X(sync_standbys_wanted, gauge, WORKER, status->config.k_wanted, \
@@ -141,7 +143,7 @@ ha_metric_describe(HaText *text)
 
 	ha_text_add(text,
 				"# Metrics\n\nWhat `/metrics` gives ([monitoring](monitoring.md)). What is not known has no sample.\n"
-				"This file is written by `pg_haops serve --describe`.\n\n"
+				"This file is written by `pg_haops serve --describe`.\n\n## Of the cluster\n\n"
 				"| name | type | samples | meaning |\n| --- | --- | --- | --- |\n");
 	for (const Metric *metric = metrics; metric < metrics + sizeof(metrics) / sizeof(metrics[0]); metric++)
 		ha_text_format(text, "| `%s` | %s | %s | %s |\n", metric->name, metric->type, when[metric->source],

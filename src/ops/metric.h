@@ -1,5 +1,5 @@
 /*
- * metric.h: the metrics, as one table, and their text for Prometheus (exposition format 0.0.4). Pure.
+ * metric.h: the metrics of the cluster, as one table, and their text for Prometheus (exposition format 0.0.4). Pure.
  *
  * What is not known has no sample. Labels hold members' names and words of our own, so nothing needs an escape.
  */

@@ -62,6 +62,16 @@ could_lead(const HaStatus *status, const HaSummary *member)
 		member->blocks == 0 && !member->primary;
 }
 
+HaSet
+ha_readiness_heirs(const HaStatus *status)
+{
+	HaSet heirs = 0;
+
+	for (uint32_t i = 0; i < status->summary_count; i++)
+		heirs |= could_lead(status, &status->summary[i]) ? ha_set_of(status->summary[i].id) : 0;
+	return heirs & alive(status);
+}
+
 /* Of two that could lead, which one would win? */
 static bool
 comes_first(const HaStatus *status, const HaSummary *a, const HaSummary *b)

@@ -33,6 +33,9 @@ typedef enum HaReadiness
 /* `best`: who would win (0 = nobody): the furthest, then the one of highest priority. May be NULL. */
 extern HaReadiness ha_readiness(const HaStatus *status, HaId *best);
 
+/* Of a leader's status: all that answer, and could be promoted now. */
+extern HaSet ha_readiness_heirs(const HaStatus *status);
+
 /* One sentence, without a stop at the end. */
 extern const char *ha_readiness_text(HaReadiness readiness, bool chinese);
 

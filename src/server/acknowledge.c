@@ -70,7 +70,7 @@ ha_acknowledge_judge(HaPermit *permit, HaLsn lsn)
 		if (verdict == HA_GATE_OPEN && (lsn == 0 || ha_holders_satisfy(&view, lsn)))
 		{
 			/* Counting took time: the lease must still be there after it. */
-			if (!ha_gate_waits(&view.gate))
+			if (!ha_gate_waits(&view.gate) && ha_guc_async_lag_limit_kb == 0)
 				return true;
 			if (ha_gate_look(&again) == HA_GATE_OPEN && again.generation == view.generation)
 				return true;

@@ -99,7 +99,7 @@ closes(const AlterDatabaseStmt *statement)
 	{
 		DefElem *option = lfirst(cell);
 
-		if ((strcmp(option->defname, "connection_limit") == 0 && defGetInt32(option) >= 0) ||
+		if ((strcmp(option->defname, "connection_limit") == 0 && option->arg != NULL && defGetInt32(option) >= 0) ||
 			(strcmp(option->defname, "allow_connections") == 0 && !defGetBoolean(option)))
 			return true;
 	}

@@ -86,6 +86,12 @@ ha_sessions_begin(void)
 }
 
 void
+ha_sessions_enlist_worker(void)
+{
+	enlist(false);
+}
+
+void
 ha_sessions_see_drop(void)
 {
 	HaGateView view;

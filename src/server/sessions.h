@@ -34,6 +34,9 @@ extern void ha_sessions_make_endable(void);
  */
 extern void ha_sessions_see_drop(void);
 
+/* Of a worker of ours that reads catalogs, and can be ended at any time: a switchover ends it like a session. */
+extern void ha_sessions_enlist_worker(void);
+
 /* Once, in the postmaster. */
 extern void ha_sessions_install(void);
 

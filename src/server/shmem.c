@@ -201,6 +201,7 @@ init_atomics(void)
 		&s->opening_limit_ms,
 		&s->alerts_proc,
 		&s->alerts_database_bad,
+		&s->sampler_database_bad,
 		&s->run_number,
 		&s->test.state,
 		&s->test_asker,

@@ -66,13 +66,6 @@ typedef struct HaOwners
 	HaOwner owner[HA_ID_MAX + 1]; /* by id */
 } HaOwners;
 
-/* The events that this member has heard of, oldest first: the same on all members. */
-typedef struct HaEventList
-{
-	uint32_t count;
-	HaEventRecord record[HA_EVENTS_KEPT];
-} HaEventList;
-
 enum
 {
 	HA_RESTORED_NOT_YET,
@@ -281,7 +274,8 @@ typedef struct HaShmem
 	pg_atomic_uint32 run_number;
 	HaRun run[HA_RUNS_MAX];
 	HaBarred barred[HA_RUNS_MAX];
-	pg_atomic_uint32 alerts_database_bad; /* it can't be connected to (turns.c) */
+	pg_atomic_uint32 alerts_database_bad;  /* it can't be connected to (turns.c) */
+	pg_atomic_uint32 sampler_database_bad; /* the same, as the sampler found */
 	pg_atomic_uint64 alerts_round_us;
 	pg_atomic_uint64 alerts_waiting_us;
 

@@ -112,12 +112,12 @@ database_is_there(const char *name)
  * the next process waits without a database until this one exists.
  */
 static void
-connect_to(const char *database)
+connect_to(const char *database, pg_atomic_uint32 *bad)
 {
-	if (pg_atomic_exchange_u32(&ha_shmem->alerts_database_bad, 1) == 0)
+	if (pg_atomic_exchange_u32(bad, 1) == 0)
 	{
 		BackgroundWorkerInitializeConnection(database, NULL, 0);
-		pg_atomic_write_u32(&ha_shmem->alerts_database_bad, 0);
+		pg_atomic_write_u32(bad, 0);
 		return;
 	}
 	BackgroundWorkerInitializeConnection(NULL, NULL, 0);
@@ -132,7 +132,7 @@ connect_to(const char *database)
 			ProcessConfigFile(PGC_SIGHUP);
 		}
 	}
-	pg_atomic_write_u32(&ha_shmem->alerts_database_bad, 0);
+	pg_atomic_write_u32(bad, 0);
 	proc_exit(1);
 }
 
@@ -148,7 +148,7 @@ ha_turns_run(const HaTurns *turns)
 	BackgroundWorkerUnblockSignals();
 	ha_workers_keep_encoding();
 	database = pstrdup(ha_guc_database);
-	connect_to(database);
+	connect_to(database, turns->database_bad);
 	ha_workers_begin_session(turns->name);
 	of_turn = AllocSetContextCreate(TopMemoryContext, "pg_haops turn", ALLOCSET_DEFAULT_SIZES);
 	for (;;)

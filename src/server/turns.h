@@ -10,13 +10,16 @@
 
 #include "server/compat.h"
 
+#include "port/atomics.h"
+
 typedef struct HaTurns
 {
-	const char *name;	  /* application_name */
-	const char *trouble;  /* what an error means, for the log */
-	int (*turn)(void);	  /* one turn; returns the milliseconds until the next one at the latest */
-	void (*failed)(void); /* after an error: what is in memory may be wrong */
-	int (*always)(void);  /* after each turn, whatever came of it; returns milliseconds, too. May be NULL */
+	const char *name;				/* application_name */
+	const char *trouble;			/* what an error means, for the log */
+	int (*turn)(void);				/* one turn; returns the milliseconds until the next one at the latest */
+	void (*failed)(void);			/* after an error: what is in memory may be wrong */
+	int (*always)(void);			/* after each turn, whatever came of it; returns milliseconds, too. May be NULL */
+	pg_atomic_uint32 *database_bad; /* in shared memory: 1 = the last process could not connect */
 } HaTurns;
 
 /* Of a background worker, as soon as it has begun; does not return. The memory context of a turn lives as long as it.

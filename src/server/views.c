@@ -13,10 +13,9 @@ publish_events(const HaEngine *engine)
 {
 	static HaEventList list;
 
-	list.count = Min(ha_engine_event_count(engine), HA_EVENTS_KEPT);
-	for (uint32 i = 0; i < list.count; i++)
-		list.record[i] = *ha_engine_event(engine, i);
+	ha_engine_events(engine, &list);
 	ha_box_write(&ha_shmem->events_box, ha_shmem->events, &list, sizeof(list));
+	ha_web_board_events(&list);
 	ha_shmem_wake(&ha_shmem->alerts_proc);
 }
 

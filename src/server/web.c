@@ -9,12 +9,14 @@
 #include "io/helper.h"
 #include "io/passwords.h"
 #include "io/secret.h"
+#include "ops/members.h"
 #include "server/guc.h"
+#include "server/shmem.h"
 #include "server/web_board.h"
 #include "server/workers.h"
 #include "utils/guc.h"
-#include "utils/varlena.h"
 
+#define ANNOUNCE_AGAIN_US (10 * 1000 * HA_US_PER_MS)
 #define SAY_AGAIN_US (60 * 1000 * HA_US_PER_MS)
 
 static char *address;
@@ -25,41 +27,18 @@ static char *password_file;
 
 /* ---- Settings ---- */
 
-static bool
-read_parts(const char *text, unsigned *found)
-{
-	static const char *const names[] = {"health", "metrics", "cluster"}; /* as the bits HA_WEB_... */
-	char *copy = pstrdup(text);
-	List *list = NIL;
-	ListCell *cell;
-	bool ok = SplitIdentifierString(copy, ',', &list);
-
-	*found = 0;
-	foreach (cell, list)
-	{
-		size_t i = 0;
-
-		while (i < lengthof(names) && strcmp(names[i], lfirst(cell)) != 0)
-			i++;
-		ok = ok && i < lengthof(names);
-		*found |= i < lengthof(names) ? 1u << i : 0;
-	}
-	list_free(list);
-	pfree(copy);
-	return ok;
-}
-
 /* Only the address is checked here. A value that is refused leaves the default, and these defaults protect nothing. */
 void
 ha_web_define(void)
 {
 	int flags = GUC_DISALLOW_IN_AUTO_FILE | GUC_SUPERUSER_ONLY;
 
-	DefineCustomStringVariable("pg_haops.web_address", "Numeric address and port for health checks and metrics.",
+	DefineCustomStringVariable("pg_haops.web_address",
+							   "Numeric address and port for health checks, metrics and the page.",
 							   "Empty: none are served.", &address, "", PGC_SIGHUP, flags, ha_guc_check_address, NULL,
 							   NULL);
 	DefineCustomStringVariable("pg_haops.web_parts", "What is served at pg_haops.web_address.", NULL, &parts,
-							   "health, metrics, cluster", PGC_SIGHUP, flags, NULL, NULL, NULL);
+							   HA_WEB_PARTS_DEFAULT, PGC_SIGHUP, flags, NULL, NULL, NULL);
 	DefineCustomStringVariable("pg_haops.web_cert_file", "Certificate for TLS at pg_haops.web_address.",
 							   "Empty: no TLS.", &cert_file, "", PGC_SIGHUP, flags, NULL, NULL, NULL);
 	DefineCustomStringVariable("pg_haops.web_key_file", "Private key of that certificate.",
@@ -70,28 +49,47 @@ ha_web_define(void)
 							   NULL, NULL);
 }
 
-/* A relative one begins in the data directory, as ssl_cert_file does. */
-static void
-read_path(const char *setting, char path[MAXPGPATH])
-{
-	if (setting[0] == '\0' || is_absolute_path(setting))
-		strlcpy(path, setting, MAXPGPATH);
-	else
-		join_path_components(path, DataDir, setting);
-}
-
-/* All zero without an address. */
 static void
 read_settings(HaWebSettings *settings)
 {
-	memset(settings, 0, sizeof(*settings));
-	if (address[0] == '\0' || !ha_address_split(address, settings->host, &settings->port))
+	const HaWebTexts texts = {address, parts, cert_file, key_file, password_file, cluster_name};
+
+	ha_web_settings_read(&texts, DataDir, settings);
+}
+
+bool
+ha_web_wants_samples(void)
+{
+	static HaWebSettings settings;
+
+	read_settings(&settings);
+	return (settings.parts & (HA_WEB_METRICS | HA_WEB_PAGE)) != 0;
+}
+
+void
+ha_web_announce(const HaStatus *status, HaEventLog log, HaNow now)
+{
+	static HaWebSettings settings;
+	static HaUs again_us;
+	const HaMember *self = status->has_config ? ha_config_member(&status->config, status->id) : NULL;
+	const char *told = ha_members_page(log, status->id);
+	const char *page = "";
+
+	if (self == NULL || now.mono_us < again_us)
 		return;
-	(void) read_parts(parts, &settings->parts);
-	strlcpy(settings->cluster, cluster_name, sizeof(settings->cluster));
-	read_path(cert_file, settings->cert_file);
-	read_path(key_file[0] != '\0' ? key_file : cert_file, settings->key_file);
-	read_path(password_file, settings->password_file);
+	read_settings(&settings);
+	if (settings.parts & HA_WEB_PAGE)
+	{
+		const char *host = ha_address_is_any(settings.host) ? self->sql_host : settings.host;
+
+		page = psprintf(strchr(host, ':') != NULL ? "http%s://[%s]:%u" : "http%s://%s:%u",
+						settings.cert_file[0] != '\0' ? "s" : "", host, settings.port);
+	}
+	if (strcmp(told != NULL ? told : "", page) == 0)
+		return;
+	again_us = now.mono_us + ANNOUNCE_AGAIN_US;
+	ha_shmem_say(HA_EVENT_KIND_PAGE, HA_SEVERITY_INFO,
+				 page[0] != '\0' ? psprintf(HA_MEMBERS_PAGE "%s", page) : HA_MEMBERS_NO_PAGE);
 }
 
 /* ---- The process ---- */
@@ -102,7 +100,6 @@ warn_of(const HaWebSettings *settings)
 	static char text[HA_PASSWORDS_FILE_SIZE];
 	bool loopback = strncmp(settings->host, "127.", 4) == 0 || strcmp(settings->host, "::1") == 0;
 	bool asks = settings->password_file[0] != '\0';
-	unsigned found;
 	size_t length;
 	const char *wrong = asks ? ha_secret_read_bytes(settings->password_file, text, sizeof(text), &length) : NULL;
 
@@ -110,9 +107,11 @@ warn_of(const HaWebSettings *settings)
 		wrong = strerror(errno);
 	if (wrong != NULL)
 		ereport(WARNING, (errmsg("pg_haops: nobody is let in by \"%s\": %s", settings->password_file, wrong)));
-	if (!read_parts(parts, &found))
-		ereport(WARNING,
-				(errmsg("pg_haops: pg_haops.web_parts is not a list of \"health\", \"metrics\" and \"cluster\"")));
+	if (settings->unknown_part)
+		ereport(
+			WARNING,
+			(errmsg(
+				"pg_haops: pg_haops.web_parts is not a list of \"health\", \"metrics\", \"cluster\" and \"page\"")));
 	if (!loopback && settings->parts != HA_WEB_HEALTH && (!asks || settings->cert_file[0] == '\0'))
 		ereport(WARNING,
 				(errmsg("pg_haops: metrics and members are told to the network at %s without %s", address,

@@ -7,12 +7,19 @@
 #ifndef HA_SERVER_WEB_H
 #define HA_SERVER_WEB_H
 
-#include "core/types.h"
+#include "ops/cluster_event.h"
+#include "wire/status.h"
 
 /* In _PG_init. */
 extern void ha_web_define(void);
 
 /* Of the sender worker, every turn. Returns the milliseconds until it should be called again; -1 = no need by time. */
 extern int ha_web_serve(HaNow now);
+
+/* Of the same: tells the members by an event where this one's page is, whenever their log does not say so. */
+extern void ha_web_announce(const HaStatus *status, HaEventLog log, HaNow now);
+
+/* Is anything served that needs the sampler? */
+extern bool ha_web_wants_samples(void);
 
 #endif

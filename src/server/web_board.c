@@ -43,6 +43,20 @@ ha_web_board_status(const HaStatus *status)
 	ha_board_put_snapshot(board, &snapshot);
 }
 
+void
+ha_web_board_events(const HaEventList *events)
+{
+	if (board != NULL)
+		ha_board_put_events(board, events);
+}
+
+void
+ha_web_board_sheet(HaSampleId id, const HaSheet *sheet)
+{
+	if (board != NULL)
+		ha_board_put_sheet(board, id, sheet);
+}
+
 int
 ha_web_board_lend(const HaWebSettings *settings)
 {

@@ -12,6 +12,10 @@ extern void ha_web_board_begin(void);
 /* Of the ha worker. */
 extern void ha_web_board_lease(HaUs until_us);
 extern void ha_web_board_status(const HaStatus *status);
+extern void ha_web_board_events(const HaEventList *events);
+
+/* Of the sampler. */
+extern void ha_web_board_sheet(HaSampleId id, const HaSheet *sheet);
 
 /* Of the sender worker, while no web process runs. Returns the descriptor for the next one, -1 = there is no board. */
 extern int ha_web_board_lend(const HaWebSettings *settings);

@@ -34,6 +34,7 @@ static HaUs asked_us = 0;
 static HaUs expired_us = 0;
 static HaAlertPart part = HA_ALERT_REST;
 static bool installed = false;
+static int rule_count = -1; /* in the last round; -1 = there was none since this server leads */
 static HaStatus status;
 
 /*
@@ -108,7 +109,6 @@ publish_waiting(void)
 static int
 lead(bool evaluated)
 {
-	static int rule_count = 0;
 	List *rules = ha_alert_rules();
 	List *results = new_results(rules);
 	int next_ms;
@@ -137,6 +137,7 @@ forget(void)
 	ha_results_forget();
 	ha_alert_forget_rules();
 	installed = false;
+	rule_count = -1;
 	part = HA_ALERT_REST; /* the next turn on the leader queues again what was claimed */
 }
 
@@ -185,11 +186,12 @@ keep_events(void)
 void
 ha_worker_alerts_main(Datum arg)
 {
-	static const HaTurns turns = {.name = "pg_haops alerts",
-								  .trouble = "alerts can't be kept",
-								  .turn = turn,
-								  .failed = forget,
-								  .always = keep_events};
+	const HaTurns turns = {.name = "pg_haops alerts",
+						   .trouble = "alerts can't be kept",
+						   .turn = turn,
+						   .failed = forget,
+						   .always = keep_events,
+						   .database_bad = &ha_shmem->alerts_database_bad};
 
 	ha_shmem_attach(&ha_shmem->alerts_proc);
 	ha_turns_run(&turns);

@@ -60,10 +60,11 @@ turn(void)
 void
 ha_worker_rules_main(Datum arg)
 {
-	static const HaTurns turns = {.name = "pg_haops rules",
-								  .trouble = "alert rules can't be evaluated",
-								  .turn = turn,
-								  .failed = forget};
+	const HaTurns turns = {.name = "pg_haops rules",
+						   .trouble = "alert rules can't be evaluated",
+						   .turn = turn,
+						   .failed = forget,
+						   .database_bad = &ha_shmem->alerts_database_bad};
 
 	ha_runs_enter(DatumGetUInt32(arg));
 	ha_turns_run(&turns);

@@ -149,6 +149,7 @@ turn(void)
 	ha_hooks_serve(now);
 	watch_readiness(log, now);
 	watch_members(log, now);
+	ha_web_announce(&status, log, now);
 	wait_ms = Min(wait_ms, ha_sender_serve(&status, log, cluster_text(), now));
 	next_ms = ha_hooks_wait_ms();
 	if (next_ms >= 0)

@@ -55,6 +55,7 @@ ha_workers_register(bool member)
 		register_one("volumes", "ha_worker_volumes_main", BgWorkerStart_PostmasterStart);
 		register_one("sender", "ha_worker_sender_main", BgWorkerStart_PostmasterStart);
 		register_one("alerts", "ha_worker_alerts_main", BgWorkerStart_ConsistentState);
+		register_one("sampler", "ha_worker_sampler_main", BgWorkerStart_ConsistentState);
 	}
 	register_one("monitor", "ha_worker_monitor_main", BgWorkerStart_ConsistentState);
 }

@@ -8,8 +8,8 @@
 
 #define HA_VERSION "1.0"
 
-/* Six that always run; rules, login, a job of the monitor; logical replication's launcher. */
-#define HA_WORKERS_KEPT 10
+/* Seven that always run; rules, login, a job of the monitor; logical replication's launcher. */
+#define HA_WORKERS_KEPT 11
 
 /*
  * Registers them with the postmaster; called once, in _PG_init. On a server that is no member only the monitor, which
@@ -39,5 +39,6 @@ extern PGDLLEXPORT void ha_worker_job_main(Datum arg);
 extern PGDLLEXPORT void ha_worker_login_main(Datum arg);
 extern PGDLLEXPORT void ha_worker_alerts_main(Datum arg);
 extern PGDLLEXPORT void ha_worker_rules_main(Datum arg);
+extern PGDLLEXPORT void ha_worker_sampler_main(Datum arg);
 
 #endif

@@ -23,6 +23,7 @@
 #define HA_EVENT_KIND_READINESS 1004 /* the next failure would not fail over (warning), or would again (info) */
 #define HA_EVENT_KIND_MEMBER 1005	 /* a member does not answer the leader (warning), or does again (info) */
 #define HA_EVENT_KIND_REQUEST 1006	 /* a change that somebody asked for, and who */
+#define HA_EVENT_KIND_PAGE 1007		 /* where a member serves its page (ops/members.h) */
 #define HA_EVENT_KIND_MAX 65535
 
 typedef struct HaEventKey
@@ -53,6 +54,13 @@ extern const char *ha_event_name(uint32_t kind);
 
 /* Copies text into record->text: cut if need be; bytes that are not printable ASCII become '?'. */
 extern void ha_event_set_text(HaEventRecord *record, const char *text);
+
+/* The events that a member has heard of, oldest first: the same on all members. */
+typedef struct HaEventList
+{
+	uint32_t count;
+	HaEventRecord record[HA_EVENTS_KEPT];
+} HaEventList;
 
 extern void ha_put_event(HaWriter *writer, const HaEventRecord *record);
 extern void ha_get_event(HaReader *reader, HaEventRecord *record);

@@ -102,6 +102,8 @@ like($session->error("PREPARE TRANSACTION 'late'"), qr/does not hold the lease|a
 unfence($stopped);
 is($cluster->sql('n1', 'SELECT count(*) FROM pg_prepared_xacts'), '0', 'which has left nothing');
 
+is($cluster->sql_or_error('n1', 'ALTER DATABASE shop CONNECTION LIMIT DEFAULT'), '', 'a limit without a number');
+
 # A COMMIT that is refused ends its transaction, as drivers expect.
 $stopped = fence();
 for my $inside ('SELECT', 'SAVEPOINT s', 'ALTER DATABASE shop CONNECTION LIMIT 1')

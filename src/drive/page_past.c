@@ -1,0 +1,177 @@
+/*
+ * page_past.c: what the page shows of the last six hours; see page.h.
+ */
+#include <string.h>
+
+#include "drive/page_parts.h"
+#include "ops/past.h"
+
+#define CHANGES_SHOWN 8
+#define STEPS_SHOWN 12
+
+static bool
+change_at(const HaPage *page, uint32_t index, HaPastChange *change)
+{
+	return ha_past_change(ha_page_log(page), index, page->snapshot.status.election_timeout_ms, change) &&
+		ha_members_name(&page->snapshot.status, change->member) != NULL;
+}
+
+static bool
+is(const HaPastChange *change, const char *code)
+{
+	return strcmp(change->code, code) == 0;
+}
+
+/* ---- Changes ---- */
+
+/* What the two leaders noted while nobody took writes. */
+static json_t *
+steps(const HaPage *page, uint32_t index, const HaPastChange *change)
+{
+	json_t *list = json_array();
+
+	for (uint32_t i = index + 1; i-- > 0 && json_array_size(list) < STEPS_SHOWN;)
+	{
+		const HaEventRecord *record = &page->events.record[i];
+
+		if (record->key.wall_us < change->stopped_us)
+			break;
+		if (record->kind < HA_EVENT_KIND_OTHER &&
+			(record->key.origin == change->member || record->key.origin == change->previous))
+			json_array_insert_new(list, 0,
+								  json_pack("[Ioo]", (json_int_t) ((record->key.wall_us - change->stopped_us) / 1000),
+											ha_page_name(page, record->key.origin), ha_page_text(record->text)));
+	}
+	return list;
+}
+
+static json_t *
+of_change(const HaPage *page, uint32_t index, const HaPastChange *change)
+{
+	static const char *const level[] = {"info", "warning", "critical"};
+	const HaEventKey *key = &page->events.record[index].key;
+	json_t *object = json_pack("{so sI ss ss so}", "id",
+							   json_sprintf("%u/%llu/%llu", key->origin, (unsigned long long) key->run,
+											(unsigned long long) key->number),
+							   "at", (json_int_t) (change->at_us / 1000), "code", change->code, "level",
+							   is(change, "back") ? "ok" : level[change->severity], "member",
+							   ha_page_name(page, change->member));
+
+	if (change->cause == NULL)
+		return object;
+	json_object_set_new(object, "about", ha_page_name(page, change->previous));
+	json_object_set_new(object, "cause", json_string(change->cause));
+	if (change->stopped_us == 0)
+		return object;
+	json_object_set_new(object, "stopped_at", json_integer(change->stopped_us / 1000));
+	json_object_set_new(object, "took_ms", json_integer((change->at_us - change->stopped_us) / 1000));
+	json_object_set_new(object, "steps", steps(page, index, change));
+	return object;
+}
+
+json_t *
+ha_page_changes(const HaPage *page)
+{
+	json_t *list = json_array();
+	HaSet back = 0; /* its return is noted twice: by the leader, and by itself */
+	HaPastChange change;
+
+	for (uint32_t i = page->events.count; i-- > 0 && json_array_size(list) < CHANGES_SHOWN;)
+	{
+		if (!change_at(page, i, &change) || (is(&change, "back") && ha_set_has(back, change.member)))
+			continue;
+		back = is(&change, "back") ? back | ha_set_of(change.member) : 0;
+		json_array_append_new(list, of_change(page, i, &change));
+	}
+	return list;
+}
+
+/* ---- Lines and charts ---- */
+
+/* From then on it was so, unless it was so already. Takes the reference. */
+static void
+add_run(json_t *runs, int64_t from_us, json_t *value)
+{
+	json_t *last = json_array_get(runs, json_array_size(runs) - 1);
+	json_int_t from_s = from_us / 1000000;
+
+	if (json_equal(json_array_get(last, 1), value))
+	{
+		json_decref(value);
+		return;
+	}
+	if (from_s < json_integer_value(json_array_get(last, 0)))
+		from_s = json_integer_value(json_array_get(last, 0));
+	json_array_append_new(runs, json_pack("[Io]", from_s, value));
+}
+
+static void
+add_state(const HaPage *page, json_t *states, HaId id, int64_t from_us, bool gone)
+{
+	const char *name = ha_members_name(&page->snapshot.status, id);
+
+	if (name == NULL)
+		return;
+	if (json_object_get(states, name) == NULL)
+		json_object_set_new(states, name, json_array());
+	add_run(json_object_get(states, name), from_us, json_string(gone ? "gone" : "there"));
+}
+
+/* A member is there from its first event on. The lines end with what is seen now, of which no event may tell yet. */
+static void
+add_runs(const HaPage *page, int64_t wall_us, json_t *leaders, json_t *states)
+{
+	const HaConfig *config = &page->snapshot.status.config;
+	HaClusterVerdict verdict = ha_page_verdict(page);
+	HaUs since_us = page->led_us != 0 && verdict.leader == 0 ? page->snapshot.now_us - page->led_us : 0;
+	HaSet seen = 0;
+	HaPastChange change;
+
+	for (uint32_t i = 0; i < page->events.count; i++)
+	{
+		const HaEventKey *key = &page->events.record[i].key;
+
+		if (!ha_set_has(seen, key->origin))
+			add_state(page, states, key->origin, key->wall_us, false);
+		seen |= ha_set_of(key->origin);
+		if (!change_at(page, i, &change))
+			continue;
+		if (change.stopped_us != 0)
+			add_run(leaders, change.stopped_us, json_null());
+		if (is(&change, "failover"))
+			add_state(page, states, change.previous, change.stopped_us != 0 ? change.stopped_us : change.at_us, true);
+		if (change.cause != NULL || is(&change, "first") || is(&change, "unfenced"))
+			add_run(leaders, change.at_us, ha_page_name(page, change.member));
+		if (is(&change, "gone") || is(&change, "back") || change.cause != NULL)
+			add_state(page, states, change.member, change.at_us, is(&change, "gone"));
+	}
+	add_run(leaders, wall_us - since_us, ha_page_name(page, verdict.leader));
+	for (uint32_t i = 0; i < config->member_count; i++)
+		add_state(page, states, config->member[i].id, wall_us, !ha_set_has(verdict.heard, config->member[i].id));
+}
+
+static json_t *
+column(const HaPage *page, HaTrendSeries series)
+{
+	json_t *list = json_array();
+
+	for (uint32_t i = 0; i < page->trend.count; i++)
+		json_array_append_new(list, ha_page_number(ha_trend_value(&page->trend, i, series)));
+	return list;
+}
+
+json_t *
+ha_page_history(const HaPage *page, int64_t wall_us)
+{
+	json_t *leaders = json_array();
+	json_t *states = json_pack("{}");
+
+	add_runs(page, wall_us, leaders, states);
+	return json_pack("{si sI sI so so so so so s{so so so so so}}", "schema", 1, "from",
+					 (json_int_t) page->trend.from_s, "step", (json_int_t) page->trend.step_s, "leaders", leaders,
+					 "states", states, "tps", column(page, HA_TREND_TPS), "connections",
+					 column(page, HA_TREND_CONNECTIONS), "lag_ms", column(page, HA_TREND_LAG_MS), "sessions", "running",
+					 column(page, HA_TREND_RUNNING), "standby", column(page, HA_TREND_STANDBY), "io",
+					 column(page, HA_TREND_IO), "lock", column(page, HA_TREND_LOCK), "other",
+					 column(page, HA_TREND_OTHER));
+}

@@ -1,0 +1,82 @@
+/*
+ * past.c: see past.h.
+ */
+#include "ops/members.h"
+#include "ops/past.h"
+
+/* Why the leader before this opening ended, and when: by the last word that says so, best by the new leader's clock. */
+static void
+find_end(HaEventLog log, uint32_t index, uint32_t election_timeout_ms, HaPastChange *change)
+{
+	const HaEventRecord *opened = &log.record[index];
+	bool planned = change->severity == HA_SEVERITY_INFO;
+	bool own = false;
+
+	change->cause = planned ? "switchover" : "unknown";
+	for (const HaEventRecord *record = opened; record-- > log.record;)
+	{
+		bool silent = record->kind == HA_NOTE_LEADER_LOST;
+
+		if (record->key.origin == change->previous && record->kind == HA_NOTE_OPENED)
+			break;
+		if (planned && record->kind == HA_NOTE_HANDING_OVER)
+		{
+			change->stopped_us = record->key.wall_us;
+			break;
+		}
+		if (planned || own || record->member != change->previous || (!silent && record->kind != HA_NOTE_RESIGNED) ||
+			(change->stopped_us != 0 && record->key.origin != opened->key.origin))
+			continue;
+		own = record->key.origin == opened->key.origin;
+		change->cause = silent ? "silent" : "resigned";
+		change->stopped_us = record->key.wall_us - (silent ? election_timeout_ms * HA_US_PER_MS : 0);
+	}
+}
+
+static bool
+is(HaPastChange *change, const char *code, HaId member)
+{
+	change->code = code;
+	change->member = member;
+	return true;
+}
+
+bool
+ha_past_change(HaEventLog log, uint32_t index, uint32_t election_timeout_ms, HaPastChange *change)
+{
+	const HaEventRecord *record = &log.record[index];
+	HaId origin = record->key.origin;
+	HaClusterEvent event;
+
+	*change = (HaPastChange){.severity = record->severity, .at_us = record->key.wall_us};
+	switch (record->kind)
+	{
+		case HA_NOTE_OPENED:
+			if (!ha_cluster_event_of(log, index, &event) || event.kind == HA_CLUSTER_EVENT_FIRST_LEADER)
+				return is(change, "first", origin);
+			change->severity = event.severity;
+			change->previous = event.previous;
+			find_end(log, index, election_timeout_ms, change);
+			return is(change, ha_cluster_event_name(event.kind), origin);
+		case HA_NOTE_FENCED:
+			return is(change, "fenced", origin);
+		case HA_NOTE_UNFENCED:
+			return is(change, "unfenced", origin);
+		case HA_NOTE_JOINED:
+			return ha_cluster_event_came_back(log, index) && is(change, "back", origin);
+		case HA_EVENT_KIND_MEMBER:
+			if (record->severity == HA_SEVERITY_INFO)
+				return is(change, "back", record->member);
+			change->at_us -= HA_MEMBERS_SILENT_MS * HA_US_PER_MS;
+			return is(change, "gone", record->member);
+		case HA_NOTE_MEMBER_ADDED:
+			return is(change, "joined", record->member);
+		case HA_NOTE_MEMBER_DROPPED:
+			return is(change, "left", record->member);
+		case HA_NOTE_PAUSED:
+			return is(change, "paused", origin);
+		case HA_NOTE_RESUMED:
+			return is(change, "resumed", origin);
+	}
+	return false;
+}

@@ -1,0 +1,28 @@
+/*
+ * past.h: what has changed in the cluster, as data: what a person calls one thing, out of what several members noted.
+ *
+ * Pure; by the log of events, which is the same on all members and outlives their restarts. Times are those of the
+ * members' wall clocks, in microseconds since 1970.
+ */
+#ifndef HA_OPS_PAST_H
+#define HA_OPS_PAST_H
+
+#include "ops/cluster_event.h"
+
+typedef struct HaPastChange
+{
+	const char *code; /* first, failover, switchover, fenced, unfenced, gone, back, joined, left, paused, resumed */
+	HaSeverity severity;
+	HaId member;
+	int64_t at_us; /* of a new leader: from when it acknowledges commits */
+
+	/* Of a failover and a switchover; else zero. */
+	HaId previous;
+	const char *cause;	/* switchover; resigned: its server stopped or crashed; silent; unknown */
+	int64_t stopped_us; /* the last sign that the previous leader took writes; 0 = not known */
+} HaPastChange;
+
+/* True when record `index` of the log is a change. */
+extern bool ha_past_change(HaEventLog log, uint32_t index, uint32_t election_timeout_ms, HaPastChange *change);
+
+#endif

@@ -1,0 +1,54 @@
+/*
+ * Opens the page in Chromium, waits until its text matches, and prints what it saw as one line of JSON.
+ *
+ *     node look.js URL PATTERN [PICTURE [WIDTH]]
+ */
+'use strict';
+const { chromium } = require('playwright-core');
+
+async function look(url, pattern, picture, width) {
+	const browser = await chromium.launch({ executablePath: '/usr/bin/chromium' });
+	const context = await browser.newContext({
+		viewport: { width: Number(width || 1180), height: 400 },
+		httpCredentials: { username: 'anna', password: 'secret' },
+		locale: 'en-GB',
+		timezoneId: 'UTC',
+	});
+	const page = await context.newPage();
+	const errors = [];
+	const bytes = new Map();
+
+	page.on('console', line => errors.push(line.text()));
+	page.on('pageerror', error => errors.push(error.message));
+	page.on('dialog', dialog => errors.push('a script of a stranger ran') && dialog.dismiss());
+	page.on('response', answer =>
+		answer.body().then(
+			body => bytes.set(answer.url(), body.length),
+			() => {},
+		),
+	);
+	await page.goto(url);
+	await page
+		.getByRole('main')
+		.filter({ hasText: new RegExp(pattern, 's') })
+		.waitFor({ timeout: 25000 })
+		.catch(() => {});
+	if (picture) await page.screenshot({ path: picture, fullPage: true });
+	const seen = await page.evaluate(async () => {
+		const painted = new Promise(done =>
+			new PerformanceObserver(list => list.getEntriesByName('first-contentful-paint').forEach(done)).observe({
+				type: 'paint',
+				buffered: true,
+			}),
+		);
+		return {
+			text: document.querySelector('main').innerText,
+			too_wide: document.documentElement.scrollWidth > innerWidth,
+			first_paint_ms: Math.round((await painted).startTime),
+		};
+	});
+	console.log(JSON.stringify({ ...seen, errors, bytes: [...bytes.values()].reduce((a, b) => a + b, 0) }));
+	await browser.close();
+}
+
+look(...process.argv.slice(2));
