@@ -147,8 +147,10 @@ sub disturb
 	while (now() < $end)
 	{
 		pump($run, 0.02);
-		end_fault($_) for grep { $_->{until} <= now() } @active;
-		@active = grep { $_->{until} > now() } @active;
+
+		my $now = now();		# read once: to end one fault takes time, in which another falls due
+		end_fault($_) for grep { $_->{until} <= $now } @active;
+		@active = grep { $_->{until} > $now } @active;
 		next if now() < $due || @active > 1;
 		push @active, grep { $_ } begin_fault($run, $fault);
 		$fault = ChaosFaults::draw($run->{cluster}->net);
