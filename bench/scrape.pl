@@ -5,12 +5,14 @@ use strict;
 use warnings;
 use Getopt::Long;
 use HaWeb;
+use HTTP::Tiny;
 use IO::Socket::INET;
 use JSON::PP;
 use List::Util qw(max sum0);
 use Time::HiRes qw(time);
 
 use constant { INTERVAL_S => 15, SCRAPES => 1000, HEARTBEAT_MS => 100 };
+use constant EXAMPLE => '/usr/share/doc/prometheus-postgres-exporter/examples/queries.yaml';
 
 my %option = (tables => 100_000, seconds => 60);
 GetOptions(\%option, 'tables=i', 'seconds=i', 'json') && !@ARGV or die "usage: see bench/scrape\n";
@@ -49,7 +51,7 @@ sub scrape
 		my $head = index($answer, "\r\n\r\n") + 4;
 		next if $head < 4;
 		($length) = substr($answer, 0, $head) =~ /^Content-Length: (\d+)/mi;
-		next if defined $length ? length($answer) - $head < $length : $answer !~ /\r\n0\r\n\r\n\z/;
+		next if defined $length ? length($answer) - $head < $length : substr($answer, -7) ne "\r\n0\r\n\r\n";
 		die "bench: a scrape failed\n" if $answer !~ m{^HTTP/1.1 200};
 		return (1000 * (time - $began), length($answer) - $head);
 	}
@@ -59,7 +61,7 @@ sub scrape
 sub build
 {
 	value('CREATE EXTENSION pg_haops; CREATE EXTENSION pg_stat_statements;
-		CREATE USER exporter IN ROLE pg_monitor; UPDATE haops.alert_rule SET enabled = false');
+		CREATE USER exporter PASSWORD $$bench$$ IN ROLE pg_monitor; UPDATE haops.alert_rule SET enabled = false');
 	for (my $first = 1; $first <= $option{tables}; $first += 5000)
 	{
 		value("DO \$\$ BEGIN FOR i IN $first .. least($first + 4999, $option{tables}) LOOP
@@ -106,40 +108,75 @@ sub measure_scrapes
 	return;
 }
 
-# Both are scraped every 15 s. Backends that have ended are in the postmaster's time for its children.
-sub measure_cpu
+# The exporter's options, with and without series of tables. Since 0.13 it has them by default; before, from its example.
+sub exporter_options
 {
-	my ($sampler, $first_s) = @_;
+	my ($with_tables) = @_;
+	my $path = $cluster->dir . '/queries.yaml';
+
+	return $with_tables ? () : map { "--no-collector.${_}_user_tables" } qw(stat statio)
+	  if `prometheus-postgres-exporter --help 2>&1` =~ /stat_user_tables/;
+	return if !$with_tables;
+	open(my $file, '>', $path) or die $!;
+	print $file grep { /^pg_stat(io)?_user_tables:/ } split /^(?=\w)/m, text_of(EXAMPLE);
+	close $file;
+	return "--extend.query-path=$path";
+}
+
+# One scrape of it: seconds of the processor, milliseconds, bytes. Backends that have ended are in the postmaster's time
+# for its children.
+sub measure_exporter
+{
+	my ($with_tables, $count) = @_;
 	my $port = HaOps::free_port();
-	local $ENV{DATA_SOURCE_NAME} = "host=${\ $cluster->dir} port=${\ $cluster->node('n1')->{port}} user=exporter "
+	local $ENV{DATA_SOURCE_NAME} = "host=127.0.0.1 port=${\ $cluster->node('n1')->{port}} user=exporter password=bench "
 	  . 'dbname=postgres sslmode=disable';
-	my $exporter = $cluster->spawn('exporter', 'prometheus-postgres-exporter', "--web.listen-address=127.0.0.1:$port");
-	my $theirs = $cluster->until_true(sub { IO::Socket::INET->new("127.0.0.1:$port") }, 'the exporter listens');
-	my $ours = IO::Socket::INET->new($cluster->web('n1')) or die $!;
-	my @our_pids = ($sampler, $cluster->web_process('n1'));
-	my $their_cpu = sub {
+	my $exporter = $cluster->spawn('exporter', 'prometheus-postgres-exporter', "--web.listen-address=127.0.0.1:$port",
+		exporter_options($with_tables));
+	my $socket = $cluster->until_true(sub { IO::Socket::INET->new("127.0.0.1:$port") }, 'the exporter listens');
+	my $cpu = sub {
 		my @backends = split ' ', $session->do("SELECT pid FROM pg_stat_activity WHERE usename = 'exporter'");
 		my @stat = split ' ', text_of('/proc/' . $cluster->postmaster('n1') . '/stat');
 		return cpu($exporter, @backends) + ($stat[15] + $stat[16]) / 100;
 	};
-	my $count = max(1, int($option{seconds} / INTERVAL_S));
-	my (@ms, $bytes);
+	my $text = HTTP::Tiny->new(timeout => 600, map { $_ => undef } qw(proxy http_proxy https_proxy))
+	  ->get("http://127.0.0.1:$port/metrics")->{content};
 
-	scrape($theirs);
-	my ($our_s, $their_s, $began) = (cpu(@our_pids), $their_cpu->(), time);
-	for my $i (1 .. $count)
+	die "bench: the exporter does not see the server\n" if $text !~ /^pg_up 1/m;
+	die "bench: the exporter has no series of tables\n" if $with_tables && $text !~ /^pg_stat_user_tables/m;
+	my $before_s = $cpu->();
+	my @scrapes = map { [ scrape($socket) ] } 1 .. $count;
+	my $cpu_s = ($cpu->() - $before_s) / $count;
+
+	kill 'KILL', $exporter;
+	return ($cpu_s, rank(0.5, map { $_->[0] } @scrapes), $scrapes[-1][1]);
+}
+
+# Ours is all that sampler and web process do between two scrapes that are 15 s apart.
+sub measure_cpu
+{
+	my ($sampler, $first_s) = @_;
+	my $socket = IO::Socket::INET->new($cluster->web('n1')) or die $!;
+	my @pids = ($sampler, $cluster->web_process('n1'));
+	my $count = max(1, int($option{seconds} / INTERVAL_S));
+	my $our_s = -cpu(@pids);
+
+	for (1 .. $count)
 	{
-		scrape($ours);
-		($ms[@ms], $bytes) = scrape($theirs);
-		$cluster->pass_time(max(0, $began + $i * INTERVAL_S - time));
+		scrape($socket);
+		$cluster->pass_time(INTERVAL_S);
 	}
-	$their_s = ($their_cpu->() - $their_s) / $count;
 
 	# The three samples that come too rarely for this run, at the most that they may take (ops/sampling.h).
-	$our_s = (cpu(@our_pids) - $our_s) / $count + INTERVAL_S * ($first_s / 3600 + 3 / 10_000);
-	@figure{qw(cpu_ms exporter_cpu_ms cpu_ratio)} = (1000 * $our_s, 1000 * $their_s, $their_s / $our_s);
-	@figure{qw(exporter_median_ms exporter_bytes)} = (rank(0.5, @ms), $bytes);
-	kill 'KILL', $exporter;
+	$our_s = ($our_s + cpu(@pids)) / $count + INTERVAL_S * ($first_s / 3600 + 3 / 10_000);
+	$figure{cpu_ms} = 1000 * $our_s;
+	for my $prefix ('bare_', '')
+	{
+		my ($cpu_s, @rest) = measure_exporter($prefix eq '', $prefix eq '' ? 1 : $count);
+
+		@figure{ map { "$prefix$_" } qw(cpu_ratio exporter_cpu_ms exporter_median_ms exporter_bytes) } =
+		  ($cpu_s / $our_s, 1000 * $cpu_s, @rest);
+	}
 	return;
 }
 
