@@ -60,7 +60,7 @@ CREATE VIEW haops.replication_slots AS
 		FROM (SELECT pg_catalog.pg_is_in_recovery() AS standby) AS r),
 	slot AS (
 		SELECT s.*, h.*, pg_catalog.to_jsonb(s) AS j,
-			CASE WHEN h.standby THEN NULL ELSE s.safe_wal_size END AS safe_bytes
+			CASE WHEN h.standby OR s.restart_lsn IS NULL THEN NULL ELSE s.safe_wal_size END AS safe_bytes
 		FROM pg_catalog.pg_replication_slots s CROSS JOIN here h),
 	told AS (
 		SELECT s.*, CASE WHEN s.restart_lsn <= s.lsn THEN pg_catalog.pg_wal_lsn_diff(s.lsn, s.restart_lsn)::bigint

@@ -46,8 +46,9 @@ static const HaCommand switchover_command =
 
 static const HaCommand pause_command =
 	{"pause", "[--data DIR | --through HOST:PORT --key FILE] [OPTION]...",
-	 "Turns automatic failover off: no other member becomes the leader until resume. The leader continues whatever\n"
-	 "happens to the others, and leads again after a restart.",
+	 "Turns automatic failover off: no other member becomes the leader until resume, or until\n"
+	 "pg_haops.pause_limit is over (8 hours). The leader continues whatever happens to the others,\n"
+	 "and leads again after a restart.",
 	 pause_options, false};
 
 static const HaCommand resume_command =

@@ -112,8 +112,7 @@ ha_worker_job_main(Datum arg)
 
 	pqsignal(SIGTERM, die);
 	BackgroundWorkerUnblockSignals();
-	ha_workers_keep_encoding();
-	BackgroundWorkerInitializeConnectionByOid(job->database, InvalidOid, 0);
+	ha_workers_connect(NULL, job->database);
 	ha_workers_begin_session("pg_haops monitor");
 	ha_rights_begin(InvalidOid, NULL); /* no code but that of superusers, until the process ends */
 	for (HaDuty duty = 0; duty < HA_DUTY_COUNT; duty++)

@@ -19,6 +19,8 @@
 
 /* In an entry beside the pid: the client knows that the session can't write. */
 #define TOLD 0x80000000u
+/* The same: it is a worker of ours, which only a switchover ends. */
+#define OURS 0x40000000u
 
 /* The others elect a fifth of an election timeout after the end of the lease, and need a moment for it. */
 #define PATIENCE_US_MIN (1200 * HA_US_PER_MS)
@@ -54,15 +56,33 @@ leave(int code, Datum arg)
 	pg_atomic_write_u32(entry(), 0);
 }
 
+static bool
+is_silent(void)
+{
+	HaGateView view;
+
+	return ha_shmem != NULL && ha_gate_read(&view) && view.gate.silent;
+}
+
 /*
  * From now on this process can be ended from outside, until it has taken its number away: after its transaction was
- * rolled back, which writes WAL, too.
+ * rolled back, which writes WAL, too. False when a switchover may have counted the processes before this one came.
  */
-static void
-enlist(bool told)
+static bool
+enlist(uint32 marks)
 {
 	on_shmem_exit(leave, (Datum) 0);
-	pg_atomic_write_u32(entry(), (uint32) MyProcPid | (told ? TOLD : 0));
+	pg_atomic_write_u32(entry(), (uint32) MyProcPid | marks);
+	pg_memory_barrier();
+	return !is_silent();
+}
+
+static void
+turn_away(void)
+{
+	ereport(FATAL,
+			(errcode(ERRCODE_CANNOT_CONNECT_NOW), errmsg("this server hands the leadership over to another member"),
+			 errhint("Connect again.")));
 }
 
 static void see_transaction(XactEvent event, void *arg);
@@ -70,33 +90,28 @@ static void see_transaction(XactEvent event, void *arg);
 void
 ha_sessions_begin(void)
 {
-	HaGateView view;
 	bool recovers = RecoveryInProgress();
 
-	if (!recovers && ha_gate_read(&view) && view.gate.silent)
-		ereport(FATAL,
-				(errcode(ERRCODE_CANNOT_CONNECT_NOW), errmsg("this server hands the leadership over to another member"),
-				 errhint("Connect again.")));
+	if (!enlist(recovers || is_fenced() ? TOLD : 0) && !recovers)
+		turn_away();
 	if (recovers && (uint64) ha_clock_boot_us() < pg_atomic_read_u64(&ha_shmem->no_readers_until_us))
 		ereport(FATAL,
 				(errcode(ERRCODE_CANNOT_CONNECT_NOW), errmsg("the cluster waits for this server to replay its WAL"),
 				 errhint("Connect again.")));
-	enlist(recovers || is_fenced());
 	UnregisterXactCallback(see_transaction, NULL); /* it has nothing to do here, and would cost each commit */
 }
 
 void
 ha_sessions_enlist_worker(void)
 {
-	enlist(false);
+	if (!enlist(OURS))
+		proc_exit(1);
 }
 
 void
 ha_sessions_see_drop(void)
 {
-	HaGateView view;
-
-	if (proc_exit_inprogress && ha_shmem != NULL && ha_gate_read(&view) && view.gate.silent)
+	if (proc_exit_inprogress && is_silent())
 		ereport(FATAL,
 				(errcode(ERRCODE_ADMIN_SHUTDOWN), errmsg("this server hands the leadership over to another member"),
 				 errdetail("The session's temporary objects are left to the next leader's autovacuum.")));
@@ -135,18 +150,36 @@ static void
 see_transaction(XactEvent event, void *arg)
 {
 	static bool seen = false;
-	HaGateView view;
 
 	if (seen)
 		return;
 	seen = true;
 	if ((MyBackendType != B_AUTOVAC_WORKER && !IsLogicalWorker()) || ha_shmem == NULL)
 		return;
-	enlist(false);
-	if (event == XACT_EVENT_PRE_COMMIT && ha_gate_read(&view) && view.gate.silent)
-		ereport(FATAL,
-				(errcode(ERRCODE_CANNOT_CONNECT_NOW),
-				 errmsg("this server hands the leadership over to another member")));
+	if (!enlist(0) && event == XACT_EVENT_PRE_COMMIT)
+		turn_away();
+}
+
+static emit_log_hook_type prev_emit_log_hook = NULL;
+
+/*
+ * A session that a switchover ends is told where to go. The client is sent the error as this hook leaves it
+ * (EmitErrorReport(), 15 to 19); 069_own_workers.pl watches it.
+ */
+static void
+name_the_next_leader(ErrorData *error)
+{
+	static HaStatus status;
+	const HaMember *next = NULL;
+
+	if (error->elevel == FATAL && error->sqlerrcode == ERRCODE_ADMIN_SHUTDOWN && error->detail == NULL &&
+		MyProcPort != NULL && is_silent() && ha_shmem_status(&status))
+		next = ha_config_member(&status.config, status.target);
+	if (next != NULL)
+		error->detail = psprintf("This server hands the leadership over to member \"%s\" at %s, port %u.", next->name,
+								 next->sql_host, next->sql_port);
+	if (prev_emit_log_hook != NULL)
+		prev_emit_log_hook(error);
 }
 
 static const char *
@@ -168,6 +201,8 @@ ha_sessions_install(void)
 	*ha_bool_show_hook("transaction_read_only") = show_read_only;
 	*ha_bool_show_hook("default_transaction_read_only") = show_default_read_only;
 	RegisterXactCallback(see_transaction, NULL);
+	prev_emit_log_hook = emit_log_hook;
+	emit_log_hook = name_the_next_leader;
 }
 
 /* ---- Of the ha worker ---- */
@@ -178,7 +213,7 @@ ha_sessions_follow(const HaNode *node)
 	pg_atomic_write_u64(&ha_shmem->majority_until_us, ha_role_leads(node->role) ? (uint64) ha_round_lease(node) : 0);
 }
 
-/* Ends the processes that have enlisted, `all` or those that were not told; how many. */
+/* Ends the processes that have enlisted, `all` or the clients' that were not told; how many. */
 static int
 end_sessions(bool all)
 {
@@ -188,7 +223,8 @@ end_sessions(bool all)
 	{
 		uint32 session = pg_atomic_read_u32(&ha_shmem->in_flight[i].session);
 
-		if (session != 0 && (all || (session & TOLD) == 0) && kill((pid_t) (session & ~TOLD), SIGTERM) == 0)
+		if (session != 0 && (all || (session & (TOLD | OURS)) == 0) &&
+			kill((pid_t) (session & ~(TOLD | OURS)), SIGTERM) == 0)
 			count++;
 	}
 	return count;

@@ -34,7 +34,10 @@ extern void ha_sessions_make_endable(void);
  */
 extern void ha_sessions_see_drop(void);
 
-/* Of a worker of ours that reads catalogs, and can be ended at any time: a switchover ends it like a session. */
+/*
+ * Of each worker of ours, before it connects to a database: whoever reads may write WAL. A switchover ends it like a
+ * session; during one this does not return.
+ */
 extern void ha_sessions_enlist_worker(void);
 
 /* Once, in the postmaster. */

@@ -116,11 +116,11 @@ connect_to(const char *database, pg_atomic_uint32 *bad)
 {
 	if (pg_atomic_exchange_u32(bad, 1) == 0)
 	{
-		BackgroundWorkerInitializeConnection(database, NULL, 0);
+		ha_workers_connect(database, InvalidOid);
 		pg_atomic_write_u32(bad, 0);
 		return;
 	}
-	BackgroundWorkerInitializeConnection(NULL, NULL, 0);
+	ha_workers_connect(NULL, InvalidOid);
 	while (strcmp(database, ha_guc_database) == 0 && !database_is_there(database))
 	{
 		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, ABSENT_MS, PG_WAIT_EXTENSION);
@@ -146,7 +146,6 @@ ha_turns_run(const HaTurns *turns)
 	pqsignal(SIGHUP, SignalHandlerForConfigReload);
 	pqsignal(SIGTERM, die);
 	BackgroundWorkerUnblockSignals();
-	ha_workers_keep_encoding();
 	database = pstrdup(ha_guc_database);
 	connect_to(database, turns->database_bad);
 	ha_workers_begin_session(turns->name);

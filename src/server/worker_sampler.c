@@ -21,7 +21,6 @@
 #include "postmaster/interrupt.h"
 #include "server/alert_rights.h"
 #include "server/monitor_query.h"
-#include "server/sessions.h"
 #include "server/shmem.h"
 #include "server/turns.h"
 #include "server/web.h"
@@ -34,7 +33,7 @@
 #define TURN_MS 1000
 #define LIMIT_MS 30000 /* of a query */
 #define ROWS_MAX 10000
-#define FAILURES_MAX 6				  /* so often the wait after a failure is doubled */
+#define FAILURES_MAX 3				  /* so often the wait after a failure is doubled */
 #define EARLY_US (200 * HA_US_PER_MS) /* what is due so soon is taken now */
 
 typedef struct Sample
@@ -165,6 +164,8 @@ static int
 turn(void)
 {
 	static bool begun = false;
+	static bool recovered = false;
+	bool promoted = recovered && !RecoveryInProgress(); /* what was sampled is a standby's */
 
 	if (!ha_web_wants_samples())
 		proc_exit(1); /* the next one waits without a database */
@@ -172,9 +173,11 @@ turn(void)
 	{
 		begun = true;
 		SetConfigOption("stats_fetch_consistency", "none", PGC_SUSET, PGC_S_SESSION);
-		ha_sessions_enlist_worker();
 		ha_rights_begin(InvalidOid, NULL); /* no code but that of superusers, until the process ends */
 	}
+	recovered = RecoveryInProgress();
+	for (HaSampleId id = 0; promoted && id < HA_SAMPLE_COUNT; id++)
+		samples[id].due_us = ha_sampling[id].period_s < 60 ? 0 : samples[id].due_us;
 	for (HaSampleId id = 0; id < HA_SAMPLE_COUNT; id++)
 	{
 		CHECK_FOR_INTERRUPTS();

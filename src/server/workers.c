@@ -7,6 +7,7 @@
 
 #include "miscadmin.h"
 #include "postmaster/bgworker.h"
+#include "server/sessions.h"
 #include "server/fence.h"
 #include "utils/guc.h"
 
@@ -68,6 +69,17 @@ ha_workers_keep_encoding(void)
 }
 
 void
+ha_workers_connect(const char *database, Oid oid)
+{
+	ha_sessions_enlist_worker();
+	ha_workers_keep_encoding();
+	if (OidIsValid(oid))
+		BackgroundWorkerInitializeConnectionByOid(oid, InvalidOid, 0);
+	else
+		BackgroundWorkerInitializeConnection(database, NULL, 0);
+}
+
+void
 ha_workers_begin_session(const char *name)
 {
 	const char *const setting[][2] = {
@@ -92,6 +104,9 @@ ha_workers_begin_session(const char *name)
 		{"geqo_pool_size", "0"},
 		{"geqo_generations", "0"},
 		{"jit", "off"},
+		{"debug_print_parse", "off"},
+		{"debug_print_rewritten", "off"},
+		{"debug_print_plan", "off"},
 		{"max_parallel_workers_per_gather", "0"},
 		{"pg_stat_statements.track", "none"},
 		{"application_name", name},

@@ -17,6 +17,9 @@
  */
 extern void ha_workers_register(bool member);
 
+/* The one way for a worker to connect: to a database by name or by OID, or with neither to the shared catalogs. */
+extern void ha_workers_connect(const char *database, Oid oid);
+
 /* Before a worker, or a member, connects to a database: its owner may have set an encoding that ends each session. */
 extern void ha_workers_keep_encoding(void);
 

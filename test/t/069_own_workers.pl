@@ -1,0 +1,67 @@
+# In a switchover our own workers write no WAL behind its end, nor does a checkpointer that waits for a command; and
+# sessions are told who leads next.
+# Rare: left to CI.
+use strict;
+use warnings;
+use HaOps;
+use Test::More;
+
+my $cluster = HaOps->new(nodes => 2, witnesses => 1,
+	options => join "\n", map { "pg_haops.${_}_interval = 1s" } qw(health settings indexes));
+my ($old, $new) = qw(n1 n2);
+
+sub until_seen
+{
+	my ($name, $what) = @_;
+	return $cluster->until_true(sub { $cluster->sql($name, "SELECT count(*) FROM pg_stat_activity WHERE $what") }, $what);
+}
+
+# Returns the old leader's log, up to where it follows.
+sub hand_over
+{
+	my ($how) = @_;
+	my $from = length $cluster->log_of($old);
+
+	$how->();
+	$cluster->until_writable(20, $new);
+	$cluster->until_streaming($old, $new);
+	($old, $new) = ($new, $old);
+	return substr($cluster->log_of($new), $from);
+}
+sub by_program { return $cluster->run_ok('pg_haops', 'switchover', '--data', $cluster->data($old)) }
+
+$cluster->sql($old, q{CREATE EXTENSION pg_haops;
+	DO $$ BEGIN FOR i IN 1 .. 300 LOOP EXECUTE format('CREATE TABLE t%s (i int PRIMARY KEY)', i); END LOOP; END $$});
+$cluster->sql($new, $_) for "ALTER SYSTEM SET archive_cleanup_command = 'sleep 300'", 'SELECT pg_reload_conf()';
+$cluster->sql($old, 'CHECKPOINT');
+$cluster->until_true(sub {
+	$cluster->sql($new, "SELECT pg_last_wal_replay_lsn() > '"
+		  . $cluster->sql($old, 'SELECT checkpoint_lsn FROM pg_control_checkpoint()') . "'") eq 't' }, 'replayed');
+my $restartpoint = $cluster->session($new);
+$restartpoint->begin('CHECKPOINT');
+until_seen($new, "wait_event = 'ArchiveCleanupCommand'");
+
+my $client = $cluster->client($old, 'SELECT pg_sleep(60)');
+until_seen($old, "wait_event = 'PgSleep'");
+until_seen($old, "backend_type = 'pg_haops alerts'");
+my $log = hand_over(\&by_program);
+$client->{run}->finish;
+like($client->{err}, qr/FATAL.*\nDETAIL: +This server hands the leadership over to member "n2" at 127/,
+	'a session is told who leads next');
+like($log, qr/terminating background worker "pg_haops alerts"/, 'our workers are ended with the sessions');
+
+unlike(hand_over(\&by_program), qr/rewinding|recalcitrant/, 'a checkpointer that waits for its command costs no rewind');
+
+for my $round (1 .. 3)
+{
+	my $session = $cluster->session($old);
+
+	$cluster->pass_time(3);	# R10: it was just started
+	$session->do(q{DO $$ BEGIN WHILE NOT EXISTS (SELECT FROM pg_stat_activity WHERE backend_type = 'pg_haops monitor job')
+		LOOP PERFORM pg_stat_clear_snapshot(), pg_sleep(0.005); END LOOP; END $$});
+	unlike(hand_over(sub { $session->error("SELECT haops.switchover('$new')") }), qr/rewinding/,
+		"nor does a job of the monitor ($round)");
+}
+
+undef $cluster;
+done_testing();
