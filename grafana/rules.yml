@@ -34,3 +34,8 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations: {summary: 'The metrics of PostgreSQL on {{ $labels.instance }} are not sampled; see its log'}
+      - alert: HaopsSamplesMissing
+        expr: (pg_exporter_last_scrape_error > 0 or haops_series_dropped > 0) and on (job, instance) haops_up == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: 'Series of {{ $labels.instance }} are missing: a sample fails, or there are too many'}

@@ -101,7 +101,7 @@ function lanes(f) {
 		names = now.members.map(m => m.name),
 		y = name => names.indexOf(name) * row + row / 2;
 	const out = [],
-		led = ((past && past.leaders) || []).filter(([, name]) => name === null || names.includes(name));
+		led = ((past && past.leaders) || []).map(([t, name]) => [t, names.includes(name) ? name : null]);
 	for (const m of now.members) {
 		const states = (past && past.states[m.name]) || [[f.from / 1000, m.state]];
 		states.forEach(([t, state], i) => {

@@ -15,6 +15,7 @@ const WORDS = {
 			v.critical
 				? `${plural(v.critical, 'critical alert')}, still taking writes`
 				: `Running, with ${plural(v.count, 'warning')}`,
+		alerts_unknown: () => "Running, but the alerts can't be read",
 		failover: () => 'Failover under way',
 		no_leader: () => 'No leader: the cluster takes no writes',
 		no_majority: () => 'No majority: the cluster takes no writes',
@@ -142,6 +143,11 @@ const WORDS = {
 				bold(c.member),
 				c.took_ms ? [' · ', bold(span(c.took_ms)), ' without writes'] : '',
 			],
+			again: c => [
+				bold(c.member),
+				' leads again',
+				c.took_ms ? [' · ', bold(span(c.took_ms)), ' without writes'] : '',
+			],
 			first: c => [bold(c.member), ' leads'],
 			gone: c => [bold(c.member), ' stopped answering'],
 			back: c => [bold(c.member), ' came back as a standby'],
@@ -194,6 +200,7 @@ const WORDS = {
 		ago: t => `${t}前的数据`,
 		well: () => '一切正常',
 		alerts: v => (v.critical ? `${v.critical} 条严重告警，仍可写入` : `运行中，有 ${v.count} 条警告`),
+		alerts_unknown: () => '运行中，但无法读取告警',
 		failover: () => '正在故障切换',
 		no_leader: () => '没有主库：集群暂不可写',
 		no_majority: () => '失去多数派：集群暂不可写',
@@ -313,6 +320,7 @@ const WORDS = {
 				bold(c.member),
 				c.took_ms ? [' · 中断写入 ', bold(span(c.took_ms))] : '',
 			],
+			again: c => [bold(c.member), ' 再次成为主库', c.took_ms ? [' · 中断写入 ', bold(span(c.took_ms))] : ''],
 			first: c => [bold(c.member), ' 成为主库'],
 			gone: c => [bold(c.member), ' 停止应答'],
 			back: c => [bold(c.member), ' 已恢复为备库'],

@@ -13,7 +13,16 @@ static bool
 change_at(const HaPage *page, uint32_t index, HaPastChange *change)
 {
 	return ha_past_change(ha_page_log(page), index, page->snapshot.status.election_timeout_ms, change) &&
-		ha_members_name(&page->snapshot.status, change->member) != NULL;
+		change->member != 0;
+}
+
+/* The log outlives a member's name. */
+static json_t *
+name_then(const HaPage *page, HaId id)
+{
+	const char *name = ha_members_name(&page->snapshot.status, id);
+
+	return name != NULL ? json_string(name) : json_sprintf("former member %u", id);
 }
 
 static bool
@@ -40,7 +49,7 @@ steps(const HaPage *page, uint32_t index, const HaPastChange *change)
 			(record->key.origin == change->member || record->key.origin == change->previous))
 			json_array_insert_new(list, 0,
 								  json_pack("[Ioo]", (json_int_t) ((record->key.wall_us - change->stopped_us) / 1000),
-											ha_page_name(page, record->key.origin), ha_page_text(record->text)));
+											name_then(page, record->key.origin), ha_page_text(record->text)));
 	}
 	return list;
 }
@@ -55,11 +64,11 @@ of_change(const HaPage *page, uint32_t index, const HaPastChange *change)
 											(unsigned long long) key->number),
 							   "at", (json_int_t) (change->at_us / 1000), "code", change->code, "level",
 							   is(change, "back") ? "ok" : level[change->severity], "member",
-							   ha_page_name(page, change->member));
+							   name_then(page, change->member));
 
 	if (change->cause == NULL)
 		return object;
-	json_object_set_new(object, "about", ha_page_name(page, change->previous));
+	json_object_set_new(object, "about", name_then(page, change->previous));
 	json_object_set_new(object, "cause", json_string(change->cause));
 	if (change->stopped_us == 0)
 		return object;
@@ -125,23 +134,29 @@ add_runs(const HaPage *page, int64_t wall_us, json_t *leaders, json_t *states)
 	HaClusterVerdict verdict = ha_page_verdict(page);
 	HaUs since_us = page->led_us != 0 && verdict.leader == 0 ? page->snapshot.now_us - page->led_us : 0;
 	HaSet seen = 0;
+	HaId leader = 0;
 	HaPastChange change;
 
 	for (uint32_t i = 0; i < page->events.count; i++)
 	{
 		const HaEventKey *key = &page->events.record[i].key;
+		int64_t stopped_us;
 
 		if (!ha_set_has(seen, key->origin))
 			add_state(page, states, key->origin, key->wall_us, false);
 		seen |= ha_set_of(key->origin);
 		if (!change_at(page, i, &change))
 			continue;
-		if (change.stopped_us != 0)
-			add_run(leaders, change.stopped_us, json_null());
-		if (is(&change, "failover"))
-			add_state(page, states, change.previous, change.stopped_us != 0 ? change.stopped_us : change.at_us, true);
+		stopped_us = change.stopped_us != 0 ? change.stopped_us : change.at_us;
+		if (change.cause != NULL || (is(&change, "fenced") && change.member == leader))
+			add_run(leaders, stopped_us, json_null());
+		if (change.previous_away)
+			add_state(page, states, change.previous, stopped_us, true);
 		if (change.cause != NULL || is(&change, "first") || is(&change, "unfenced"))
-			add_run(leaders, change.at_us, ha_page_name(page, change.member));
+		{
+			leader = change.member;
+			add_run(leaders, change.at_us, name_then(page, leader));
+		}
 		if (is(&change, "gone") || is(&change, "back") || change.cause != NULL)
 			add_state(page, states, change.member, change.at_us, is(&change, "gone"));
 	}

@@ -8,6 +8,7 @@
 
 #define FAILOVER_US (10 * 1000 * HA_US_PER_MS) /* after that, nobody leads */
 #define XIDS 2144483648.0					   /* until the server refuses new ones */
+#define FIRST_SAMPLE_US (10 * 1000 * HA_US_PER_MS)
 #define SLOTS_SHOWN 3
 
 /* A reader of the rows of one sample; there are none when it is too old. */
@@ -70,12 +71,22 @@ ha_page_alerts(const HaPage *page, const char *severity)
 	return 0;
 }
 
+/* The first sample after a start may take a moment. */
+static bool
+alerts_unknown(const HaPage *page)
+{
+	const HaSheet *sheet = &page->sheet[HA_SAMPLE_ALERTS];
+	HaUs now_us = page->snapshot.now_us;
+
+	return !ha_sheet_is_current(sheet, now_us) && page->began_us != 0 && now_us - page->began_us > FIRST_SAMPLE_US;
+}
+
 HaClusterVerdict
 ha_page_verdict(const HaPage *page)
 {
 	HaStatus status = page->snapshot.status;
 	HaVerdictFacts facts = {page->led_us != 0 && page->snapshot.now_us - page->led_us < FAILOVER_US,
-							ha_page_alerts(page, "critical") + ha_page_alerts(page, "warning")};
+							ha_page_alerts(page, "critical") + ha_page_alerts(page, "warning"), alerts_unknown(page)};
 
 	if (!ha_snapshot_leads(&page->snapshot))
 		status.lease_left_us = 0;
@@ -196,8 +207,9 @@ locks(const HaPage *page, bool trusted)
 							  json_pack("{so so so so so so so}", "pid", ha_page_number(number(&rows, "pid")), "depth",
 										ha_page_number(number(&rows, "depth")), "held_up",
 										ha_page_number(number(&rows, "blocked")), "app", text_if(trusted, &rows, "app"),
-										"user", text_if(trusted, &rows, "user"), "on", text_if(true, &rows, "on"),
-										"for_ms", ha_page_number(1000 * number(&rows, "for"))));
+										"user", text_if(trusted, &rows, "user"), "on",
+										text_if(true, &rows, trusted ? "on" : "on_public"), "for_ms",
+										ha_page_number(1000 * number(&rows, "for"))));
 	return list;
 }
 

@@ -6,10 +6,9 @@
 
 /* Why the leader before this opening ended, and when: by the last word that says so, best by the new leader's clock. */
 static void
-find_end(HaEventLog log, uint32_t index, uint32_t election_timeout_ms, HaPastChange *change)
+find_end(HaEventLog log, uint32_t index, uint32_t election_timeout_ms, bool planned, HaPastChange *change)
 {
 	const HaEventRecord *opened = &log.record[index];
-	bool planned = change->severity == HA_SEVERITY_INFO;
 	bool own = false;
 
 	change->cause = planned ? "switchover" : "unknown";
@@ -18,7 +17,11 @@ find_end(HaEventLog log, uint32_t index, uint32_t election_timeout_ms, HaPastCha
 		bool silent = record->kind == HA_NOTE_LEADER_LOST;
 
 		if (record->key.origin == change->previous && record->kind == HA_NOTE_OPENED)
+		{
+			change->previous_away = !planned &&
+				(record->key.origin != opened->key.origin || record->key.run != opened->key.run);
 			break;
+		}
 		if (planned && record->kind == HA_NOTE_HANDING_OVER)
 		{
 			change->stopped_us = record->key.wall_us;
@@ -52,12 +55,12 @@ ha_past_change(HaEventLog log, uint32_t index, uint32_t election_timeout_ms, HaP
 	switch (record->kind)
 	{
 		case HA_NOTE_OPENED:
-			if (!ha_cluster_event_of(log, index, &event) || event.kind == HA_CLUSTER_EVENT_FIRST_LEADER)
+			if (!ha_cluster_event_of(log, index, &event) || event.previous == 0)
 				return is(change, "first", origin);
 			change->severity = event.severity;
 			change->previous = event.previous;
-			find_end(log, index, election_timeout_ms, change);
-			return is(change, ha_cluster_event_name(event.kind), origin);
+			find_end(log, index, election_timeout_ms, event.kind == HA_CLUSTER_EVENT_SWITCHOVER, change);
+			return is(change, event.previous == origin ? "again" : ha_cluster_event_name(event.kind), origin);
 		case HA_NOTE_FENCED:
 			return is(change, "fenced", origin);
 		case HA_NOTE_UNFENCED:

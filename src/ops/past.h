@@ -11,13 +11,15 @@
 
 typedef struct HaPastChange
 {
-	const char *code; /* first, failover, switchover, fenced, unfenced, gone, back, joined, left, paused, resumed */
+	/* first, failover, switchover, again, fenced, unfenced, gone, back, joined, left, paused, resumed */
+	const char *code;
 	HaSeverity severity;
 	HaId member;
 	int64_t at_us; /* of a new leader: from when it acknowledges commits */
 
-	/* Of a failover and a switchover; else zero. */
+	/* Of a failover, a switchover, and a leader that leads again; else zero. */
 	HaId previous;
+	bool previous_away; /* it was lost, or started anew */
 	const char *cause;	/* switchover; resigned: its server stopped or crashed; silent; unknown */
 	int64_t stopped_us; /* the last sign that the previous leader took writes; 0 = not known */
 } HaPastChange;

@@ -190,6 +190,7 @@ const HaSampling ha_sampling[HA_SAMPLE_COUNT] = {
 [HA_SAMPLE_LOCK_TREE] = {"lock_tree", 5, COLUMNS(
 	PAGE("pid", "g.party"), PAGE("depth", "depth"), PAGE("blocked", "blocked"), PAGE("app", "a.application_name"),
 	PAGE("user", "pg_get_userbyid(a.usesysid)"), PAGE("on", "target || ', ' || mode"),
+	PAGE("on_public", "CASE WHEN lock_type IN ('object', 'advisory') THEN lock_type ELSE target END || ', ' || mode"),
 	PAGE("for", "extract(epoch FROM clock_timestamp() - coalesce(wait_start, a.xact_start))")),
 	"(SELECT *, min(wait_start) OVER (PARTITION BY root) AS oldest FROM haops_internal.lock_graph()) g"
 	" LEFT JOIN LATERAL (SELECT * FROM pg_stat_get_activity(greatest(g.party, 0)::int)) a ON true"

@@ -88,15 +88,32 @@ write_family(const HaColumn *columns, const HaColumn *metric, const HaSheet *she
 	return dropped;
 }
 
+/* The small ones first: where room runs out, with very many databases, it must not be that of slots, lag and alerts. */
+static void
+order_by_size(const HaSheet sheet[HA_SAMPLE_COUNT], int order[HA_SAMPLE_COUNT])
+{
+	for (int id = 0; id < HA_SAMPLE_COUNT; id++)
+	{
+		int place = id;
+
+		for (; place > 0 && sheet[order[place - 1]].bytes > sheet[id].bytes; place--)
+			order[place] = order[place - 1];
+		order[place] = id;
+	}
+}
+
 void
 ha_sheet_metric_write(const HaSheet sheet[HA_SAMPLE_COUNT], HaUs now_us, HaText *text)
 {
 	uint32_t dropped = 0;
 	HaUs took_us = 0;
 	bool failed = false;
+	int order[HA_SAMPLE_COUNT];
 
-	for (int id = 0; id < HA_SAMPLE_COUNT; id++)
+	order_by_size(sheet, order);
+	for (int i = 0; i < HA_SAMPLE_COUNT; i++)
 	{
+		int id = order[i];
 		const HaColumn *columns = ha_sampling[id].column;
 
 		failed = failed || sheet[id].failed;

@@ -98,7 +98,7 @@ treacherous(const char *bytes, size_t length)
 	const uint8_t *b = (const uint8_t *) bytes;
 
 	if (length == 2)
-		return b[0] == 0xC2 && b[1] < 0xA0;
+		return (b[0] == 0xC2 && b[1] < 0xA0) || (b[0] == 0xD8 && b[1] == 0x9C); /* U+061C */
 	if (length != 3)
 		return false;
 	if (b[0] == 0xE2 && b[1] == 0x80)

@@ -95,6 +95,8 @@ with_leader(const HaStatus *leader, HaVerdictFacts facts, const HaClusterVerdict
 		return HA_VERDICT_UNWELL;
 	if (!alone && verdict->readiness != HA_READINESS_READY)
 		return HA_VERDICT_NOT_READY;
+	if (facts.alerts_unknown)
+		return HA_VERDICT_ALERTS_UNKNOWN;
 	return facts.alerts > 0 ? HA_VERDICT_ALERTS : alone ? HA_VERDICT_SINGLE : HA_VERDICT_WELL;
 }
 
@@ -111,7 +113,7 @@ ha_verdict(const HaStatus *status, HaVerdictFacts facts)
 	{
 		verdict.code = known && leader.role == HA_ROLE_LEADER ? HA_VERDICT_FENCED :
 			!is_majority(status, verdict.heard)				  ? HA_VERDICT_NO_MAJORITY :
-			facts.led_lately								  ? HA_VERDICT_FAILOVER :
+			facts.led_lately && !config->paused				  ? HA_VERDICT_FAILOVER :
 			known && ha_verdict_lacks_standbys(&leader)		  ? HA_VERDICT_STALLED :
 																HA_VERDICT_NO_LEADER;
 		return verdict;

@@ -21,6 +21,7 @@
 	X(UNWELL, "unwell", "warning") /* one answers, and is not where it should be */ \
 	X(NOT_READY, "not_ready", "warning") \
 	X(ALERTS, "alerts", "warning") \
+	X(ALERTS_UNKNOWN, "alerts_unknown", "warning") \
 	X(SINGLE, "single", "ok") \
 	X(WELL, "well", "ok")
 
@@ -35,8 +36,9 @@ typedef enum HaVerdictCode
 /* What a status does not tell. All zero where it is not known. */
 typedef struct HaVerdictFacts
 {
-	bool led_lately; /* a leader took writes some seconds ago */
-	uint32_t alerts; /* that fire */
+	bool led_lately;	 /* a leader took writes some seconds ago */
+	uint32_t alerts;	 /* that fire */
+	bool alerts_unknown; /* they were to be read, and could not be */
 } HaVerdictFacts;
 
 typedef struct HaClusterVerdict

@@ -73,6 +73,21 @@ what_has_no_room_is_counted(void **state)
 }
 
 static void
+small_samples_get_room_first(void **state)
+{
+	HaSheet *databases = &sheet[HA_SAMPLE_DATABASE_AGE];
+
+	(void) state;
+	*databases = *sizes;
+	ha_sheet_begin(databases, 4);
+	for (int i = 0; i < 1000; i++)
+		ha_sheet_add(databases, (const char *const[]){"a", "1", "1", "1"});
+	add("a", "1");
+	write_at(2 * S, 20 * 1024);
+	assert_non_null(strstr(bytes, "pg_database_size_bytes{"));
+}
+
+static void
 an_overdue_sample_gives_its_age_only(void **state)
 {
 	(void) state;
@@ -138,6 +153,7 @@ main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(labels_are_valid_and_differ, start),
 		cmocka_unit_test_setup(what_has_no_room_is_counted, start),
+		cmocka_unit_test_setup(small_samples_get_room_first, start),
 		cmocka_unit_test_setup(an_overdue_sample_gives_its_age_only, start),
 		cmocka_unit_test(every_query_fits_and_no_name_comes_twice),
 		cmocka_unit_test(a_trend_covers_six_hours_and_keeps_peaks),
