@@ -184,23 +184,6 @@ end_walsenders(void)
 	}
 }
 
-/*
- * A checkpointer that still waits for the archive_cleanup_command of its time as a standby ignores SIGQUIT (system(),
- * 15 to 19), and would write a checkpoint behind the hand-over. 069_own_workers.pl watches it.
- */
-static void
-end_deaf_checkpointer(void)
-{
-	for (uint32 i = 0; i < ProcGlobal->allProcCount; i++)
-	{
-		volatile PGPROC *proc = &ProcGlobal->allProcs[i];
-		pid_t pid = proc->pid;
-
-		if (pid != 0 && proc->wait_event_info == WAIT_EVENT_ARCHIVE_CLEANUP_COMMAND)
-			kill(-pid, SIGKILL);
-	}
-}
-
 /* The program has found out that this standby must be cloned (S44): stopping again to rewind would find the same. */
 static bool
 needs_clone(HaComparison comparison)
@@ -234,7 +217,6 @@ stop_to_rejoin(void)
 	pg_atomic_write_u32(&ha_shmem->rejoin_asked, 1);
 	if (ha_shmem->rejoin.lineage == HA_LINEAGE_STREAM)
 	{
-		end_deaf_checkpointer();
 		ha_stops_to_rejoin(SIGQUIT);
 		return;
 	}

@@ -9,6 +9,8 @@
 #include <time.h>
 
 #include "miscadmin.h"
+#include "storage/proc.h"
+#include "utils/wait_event.h"
 
 /*
  * At its end the server waits for its archiver, when the ha worker has left. An archive_command that hangs would keep
@@ -80,8 +82,27 @@ ha_stops_asked(void)
 	return asked;
 }
 
+/*
+ * A checkpointer that still waits for the archive_cleanup_command of its time as a standby ignores SIGQUIT (system(),
+ * 15 to 19), and would write a checkpoint behind the switchover. 069_own_workers.pl watches it.
+ */
+static void
+end_deaf_checkpointer(void)
+{
+	for (uint32 i = 0; i < ProcGlobal->allProcCount; i++)
+	{
+		volatile PGPROC *proc = &ProcGlobal->allProcs[i];
+		pid_t pid = proc->pid;
+
+		if (pid != 0 && proc->wait_event_info == WAIT_EVENT_ARCHIVE_CLEANUP_COMMAND)
+			kill(-pid, SIGKILL);
+	}
+}
+
 void
 ha_stops_to_rejoin(int how)
 {
+	if (how == SIGQUIT)
+		end_deaf_checkpointer();
 	sigqueue(PostmasterPid, SIGUSR2, (union sigval){.sival_int = how});
 }

@@ -13,7 +13,8 @@ my ($old, $new) = qw(n1 n2);
 sub until_seen
 {
 	my ($name, $what) = @_;
-	return $cluster->until_true(sub { $cluster->sql($name, "SELECT count(*) FROM pg_stat_activity WHERE $what") }, $what);
+	my $query = "SELECT count(*) FROM pg_stat_activity WHERE $what";
+	return $cluster->until_true(sub { $cluster->sql($name, $query) }, $what);
 }
 
 # Returns the old leader's log, up to where it follows.
@@ -32,7 +33,7 @@ sub by_program { return $cluster->run_ok('pg_haops', 'switchover', '--data', $cl
 
 $cluster->sql($old, q{CREATE EXTENSION pg_haops;
 	DO $$ BEGIN FOR i IN 1 .. 300 LOOP EXECUTE format('CREATE TABLE t%s (i int PRIMARY KEY)', i); END LOOP; END $$});
-$cluster->sql($new, $_) for "ALTER SYSTEM SET archive_cleanup_command = 'sleep 300'", 'SELECT pg_reload_conf()';
+$cluster->sql($new, $_) for "ALTER SYSTEM SET archive_cleanup_command = 'tail -f /dev/null'", 'SELECT pg_reload_conf()';
 $cluster->sql($old, 'CHECKPOINT');
 $cluster->until_true(sub {
 	$cluster->sql($new, "SELECT pg_last_wal_replay_lsn() > '"
@@ -50,14 +51,15 @@ like($client->{err}, qr/FATAL.*\nDETAIL: +This server hands the leadership over 
 	'a session is told who leads next');
 like($log, qr/terminating background worker "pg_haops alerts"/, 'our workers are ended with the sessions');
 
-unlike(hand_over(\&by_program), qr/rewinding|recalcitrant/, 'a checkpointer that waits for its command costs no rewind');
+unlike(hand_over(\&by_program), qr/rewinding|recalcitrant/, 'a checkpointer that waits costs no rewind');
 
 for my $round (1 .. 3)
 {
 	my $session = $cluster->session($old);
 
 	$cluster->pass_time(3);	# R10: it was just started
-	$session->do(q{DO $$ BEGIN WHILE NOT EXISTS (SELECT FROM pg_stat_activity WHERE backend_type = 'pg_haops monitor job')
+	$session->do(q{DO $$ BEGIN
+		WHILE NOT EXISTS (SELECT FROM pg_stat_activity WHERE backend_type = 'pg_haops monitor job')
 		LOOP PERFORM pg_stat_clear_snapshot(), pg_sleep(0.005); END LOOP; END $$});
 	unlike(hand_over(sub { $session->error("SELECT haops.switchover('$new')") }), qr/rewinding/,
 		"nor does a job of the monitor ($round)");

@@ -29,7 +29,7 @@ $server->start('n1');
 sql($_) for "ALTER SYSTEM SET max_slot_wal_keep_size = '1GB'", 'SELECT pg_reload_conf()',
   "SELECT pg_create_physical_replication_slot('never')";
 $server->until_true(sub { sql('SHOW max_slot_wal_keep_size') eq '1GB' }, 'the limit');
-is(sql('SELECT state FROM haops.replication_slots'), 'unused', 'a slot that keeps no WAL loses none, however much there was');
+is(sql('SELECT state FROM haops.replication_slots'), 'unused', 'a slot that keeps no WAL loses none');
 sql("SELECT pg_drop_replication_slot('never')");
 
 is(sql("SELECT concat_ws('|', xid_age > 1000000000, mxid_age > 1000000000, xid_percent, mxid_percent,

@@ -25,7 +25,7 @@ $cluster->until_true(sub { verdict('n2') ne 'paused' }, 'it is missed');
 isnt(verdict('n2'), 'failover', 'while failover is paused, none is announced');
 $cluster->start('n1');
 $cluster->until_writable(20, 'n1');
-my $again = $cluster->until_true(sub { (grep { $_->{code} eq 'again' } @{ document('n2')->{changes} })[0] }, 'a change');
+my $again = $cluster->until_true(sub { (grep { $_->{code} eq 'again' } @{ document('n2')->{changes} })[0] }, 'again');
 is("$again->{member} $again->{cause}", 'n1 silent', 'a leader that leads again, and why');
 cmp_ok($again->{took_ms}, '>=', 1000, 'with the time without writes');
 like(leaders('n2'), qr/n1, -, n1$/, 'which stays in the line of leaders');
