@@ -108,7 +108,7 @@ sub measure_scrapes
 	return;
 }
 
-# The exporter's options, with and without series of tables. Since 0.13 it has them by default; before, from its example.
+# The exporter's options, with and without series of tables. From 0.13 on they are the default.
 sub exporter_options
 {
 	my ($with_tables) = @_;
