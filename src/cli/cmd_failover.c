@@ -256,7 +256,8 @@ confirm(const char *cluster, HaFault *fault)
 	}
 	if (strcmp(typed, cluster) == 0)
 		return true;
-	return ha_fault(fault, NULL, "that is not the name of this cluster: nothing was changed");
+	return ha_fault(fault, "it is the setting cluster_name; where that is empty, this member's name",
+					"that is not the name of this cluster: nothing was changed");
 }
 
 static bool
@@ -352,6 +353,8 @@ force(HaReach *reach, HaFault *fault)
 		return false;
 	if (self == NULL)
 		return ha_fault(fault, "join it anew", "this member is not in its own configuration");
+	if (cluster[0] == '\0')
+		snprintf(cluster, sizeof(cluster), "%s", self->name);
 	if (!ha_contact_member(&reach->contact, self, &status, HA_CONTACT_ONE_US, fault))
 		return ha_fault_prefix(fault, "the server on this machine must run: ");
 	if (!check_lost(reach, &status, fault))

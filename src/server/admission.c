@@ -221,6 +221,8 @@ authenticated(Port *port, int status)
 			keep_connections_for_members(port->user_name);
 		if (!am_walsender || am_db_walsender)
 			ha_sessions_begin();
+		else
+			ha_sessions_begin_sender();
 		return;
 	}
 	RegisterXactCallback(watch_member, NULL);
@@ -234,6 +236,8 @@ authenticated(Port *port, int status)
 		refuse_unless_joined(port->cmdline_options);
 	if (!ha_receiver_parse(port->cmdline_options, &receiver) || !receiver.copies)
 		return;
+	if (am_walsender)
+		ha_sessions_begin_sender();
 	ha_volumes_watch_copy();
 	ha_holders_begin_copy(&receiver.incarnation);
 	ha_listing_begin();

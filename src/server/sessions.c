@@ -19,8 +19,8 @@
 
 /* In an entry beside the pid: the client knows that the session can't write. */
 #define TOLD 0x80000000u
-/* The same: it is a worker of ours, which only a switchover ends. */
-#define OURS 0x40000000u
+/* The same: only a switchover ends it. */
+#define SPARED 0x40000000u
 
 /* The others elect a fifth of an election timeout after the end of the lease, and need a moment for it. */
 #define PATIENCE_US_MIN (1200 * HA_US_PER_MS)
@@ -102,9 +102,16 @@ ha_sessions_begin(void)
 }
 
 void
+ha_sessions_begin_sender(void)
+{
+	if (!enlist(SPARED))
+		turn_away();
+}
+
+void
 ha_sessions_enlist_worker(void)
 {
-	if (!enlist(OURS))
+	if (!enlist(SPARED))
 		proc_exit(1);
 }
 
@@ -223,8 +230,8 @@ end_sessions(bool all)
 	{
 		uint32 session = pg_atomic_read_u32(&ha_shmem->in_flight[i].session);
 
-		if (session != 0 && (all || (session & (TOLD | OURS)) == 0) &&
-			kill((pid_t) (session & ~(TOLD | OURS)), SIGTERM) == 0)
+		if (session != 0 && (all || (session & (TOLD | SPARED)) == 0) &&
+			kill((pid_t) (session & ~(TOLD | SPARED)), SIGTERM) == 0)
 			count++;
 	}
 	return count;

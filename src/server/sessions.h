@@ -19,6 +19,9 @@
  */
 extern void ha_sessions_begin(void);
 
+/* The same of a physical WAL sender that may take a backup, whose end writes WAL. Only a switchover ends it. */
+extern void ha_sessions_begin_sender(void);
+
 /*
  * Of any process with a client, once. PostgreSQL sends an error with interrupts held, before it gives up locks and
  * slots (PostgresMain(), 15 to 19): a client that does not read it could keep them for ever. 321_attack_deaf_client.pl

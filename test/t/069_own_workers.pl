@@ -45,11 +45,15 @@ until_seen($new, "wait_event = 'ArchiveCleanupCommand'");
 my $client = $cluster->client($old, 'SELECT pg_sleep(60)');
 until_seen($old, "wait_event = 'PgSleep'");
 until_seen($old, "backend_type = 'pg_haops alerts'");
+$cluster->spawn('backup', qw(pg_basebackup -t blackhole -X none -c fast -r 1M -h), $cluster->dir, '-p',
+	$cluster->node($old)->{port});
+until_seen($old, "query ~ '^BASE_BACKUP'");
 my $log = hand_over(\&by_program);
 $client->{run}->finish;
 like($client->{err}, qr/FATAL.*\nDETAIL: +This server hands the leadership over to member "n2" at 127/,
 	'a session is told who leads next');
 like($log, qr/terminating background worker "pg_haops alerts"/, 'our workers are ended with the sessions');
+ok($cluster->until_logged('backup', qr/hands the leadership over/), 'so is a backup, whose end would write WAL');
 
 unlike(hand_over(\&by_program), qr/rewinding|recalcitrant/, 'a checkpointer that waits costs no rewind');
 
