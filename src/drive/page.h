@@ -26,7 +26,9 @@ typedef struct HaPage
 	HaUs led_us; /* when a leader was last seen to take writes */
 	HaId led;	 /* and which */
 	HaUs began_us;
-	HaUs load_us; /* of the sample whose count of transactions follows */
+	HaSet heard;
+	HaUs heard_since_us[HA_ID_MAX + 1]; /* or not heard */
+	HaUs load_us;						/* of the sample whose count of transactions follows */
 	double transactions;
 	double load[HA_TREND_SERIES];
 	double calm[HA_TREND_SERIES];		/* the same, over some seconds: a figure that jumps can't be read */

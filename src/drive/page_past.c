@@ -114,55 +114,72 @@ add_run(json_t *runs, int64_t from_us, json_t *value)
 	json_array_append_new(runs, json_pack("[Io]", from_s, value));
 }
 
-static void
-add_state(const HaPage *page, json_t *states, HaId id, int64_t from_us, bool gone)
+/* The line ends with what is seen now, of which no event may tell yet. */
+static json_t *
+leaders(const HaPage *page, const HaClusterVerdict *verdict, int64_t wall_us)
 {
-	const char *name = ha_members_name(&page->snapshot.status, id);
-
-	if (name == NULL)
-		return;
-	if (json_object_get(states, name) == NULL)
-		json_object_set_new(states, name, json_array());
-	add_run(json_object_get(states, name), from_us, json_string(gone ? "gone" : "there"));
-}
-
-/* A member is there from its first event on. The lines end with what is seen now, of which no event may tell yet. */
-static void
-add_runs(const HaPage *page, int64_t wall_us, json_t *leaders, json_t *states)
-{
-	const HaConfig *config = &page->snapshot.status.config;
-	HaClusterVerdict verdict = ha_page_verdict(page);
-	HaUs since_us = page->led_us != 0 && verdict.leader == 0 ? page->snapshot.now_us - page->led_us : 0;
-	HaSet seen = 0;
+	json_t *runs = json_array();
+	HaUs since_us = page->led_us != 0 && verdict->leader == 0 ? page->snapshot.now_us - page->led_us : 0;
 	HaId leader = 0;
 	HaPastChange change;
 
 	for (uint32_t i = 0; i < page->events.count; i++)
 	{
-		const HaEventKey *key = &page->events.record[i].key;
-		int64_t stopped_us;
-
-		if (!ha_set_has(seen, key->origin))
-			add_state(page, states, key->origin, key->wall_us, false);
-		seen |= ha_set_of(key->origin);
 		if (!change_at(page, i, &change))
 			continue;
-		stopped_us = change.stopped_us != 0 ? change.stopped_us : change.at_us;
-		if (change.cause != NULL || (is(&change, "fenced") && change.member == leader))
-			add_run(leaders, stopped_us, json_null());
-		if (change.previous_away)
-			add_state(page, states, change.previous, stopped_us, true);
+		if (json_array_size(runs) == 0 && change.previous != 0)
+			add_run(runs, page->events.record[0].key.wall_us, name_then(page, change.previous));
+		if (change.cause != NULL || (is(&change, "fenced") && (change.member == leader || leader == 0)))
+			add_run(runs, change.stopped_us != 0 ? change.stopped_us : change.at_us, json_null());
 		if (change.cause != NULL || is(&change, "first") || is(&change, "unfenced"))
 		{
 			leader = change.member;
-			add_run(leaders, change.at_us, name_then(page, leader));
+			add_run(runs, change.at_us, name_then(page, leader));
 		}
-		if (is(&change, "gone") || is(&change, "back") || change.cause != NULL)
-			add_state(page, states, change.member, change.at_us, is(&change, "gone"));
 	}
-	add_run(leaders, wall_us - since_us, ha_page_name(page, verdict.leader));
-	for (uint32_t i = 0; i < config->member_count; i++)
-		add_state(page, states, config->member[i].id, wall_us, !ha_set_has(verdict.heard, config->member[i].id));
+	if (json_array_size(runs) == 0 && page->events.count > 0 && verdict->leader != 0)
+		add_run(runs, page->events.record[0].key.wall_us, ha_page_name(page, verdict->leader));
+	add_run(runs, wall_us - since_us, ha_page_name(page, verdict->leader));
+	return runs;
+}
+
+/*
+ * A member is there from its first event on; a witness, whose events are not told, from the log's. It is back when it
+ * finds a leader, which can be before that one takes writes. Where no event tells, it is as this process has seen it.
+ */
+static json_t *
+presence(const HaPage *page, const HaClusterVerdict *verdict, const HaMember *member, int64_t wall_us)
+{
+	json_t *runs = json_array();
+	const HaEventRecord *found = NULL;
+	HaId id = member->id;
+	bool heard = ha_set_has(verdict->heard, id);
+	HaPastChange change;
+
+	for (uint32_t i = 0; i < page->events.count; i++)
+	{
+		const HaEventRecord *record = &page->events.record[i];
+
+		if (record->key.origin == id && record->kind == HA_NOTE_LEADER_FOUND)
+			found = record;
+		if (found == record ||
+			(json_array_size(runs) == 0 && (record->key.origin == id || !(member->flags & HA_MEMBER_DATA))))
+			add_run(runs, record->key.wall_us, json_string("there"));
+		if (!change_at(page, i, &change))
+			continue;
+		if (change.previous_away && change.previous == id)
+		{
+			add_run(runs, change.stopped_us != 0 ? change.stopped_us : change.at_us, json_string("gone"));
+			if (found != NULL && found->term >= record->term)
+				add_run(runs, found->key.wall_us, json_string("there"));
+		}
+		if (change.member == id && (is(&change, "gone") || is(&change, "back") || change.cause != NULL))
+			add_run(runs, change.at_us, json_string(is(&change, "gone") ? "gone" : "there"));
+	}
+	if (ha_set_has(page->heard, id) == heard && page->heard_since_us[id] != 0)
+		wall_us -= page->snapshot.now_us - page->heard_since_us[id];
+	add_run(runs, wall_us, json_string(heard ? "there" : "gone"));
+	return runs;
 }
 
 static json_t *
@@ -178,15 +195,17 @@ column(const HaPage *page, HaTrendSeries series)
 json_t *
 ha_page_history(const HaPage *page, int64_t wall_us)
 {
-	json_t *leaders = json_array();
+	const HaConfig *config = &page->snapshot.status.config;
+	HaClusterVerdict verdict = ha_page_verdict(page);
 	json_t *states = json_pack("{}");
 
-	add_runs(page, wall_us, leaders, states);
+	for (uint32_t i = 0; i < config->member_count; i++)
+		json_object_set_new(states, config->member[i].name, presence(page, &verdict, &config->member[i], wall_us));
 	return json_pack("{si sI sI so so so so so s{so so so so so}}", "schema", 1, "from",
-					 (json_int_t) page->trend.from_s, "step", (json_int_t) page->trend.step_s, "leaders", leaders,
-					 "states", states, "tps", column(page, HA_TREND_TPS), "connections",
-					 column(page, HA_TREND_CONNECTIONS), "lag_ms", column(page, HA_TREND_LAG_MS), "sessions", "running",
-					 column(page, HA_TREND_RUNNING), "standby", column(page, HA_TREND_STANDBY), "io",
-					 column(page, HA_TREND_IO), "lock", column(page, HA_TREND_LOCK), "other",
+					 (json_int_t) page->trend.from_s, "step", (json_int_t) page->trend.step_s, "leaders",
+					 leaders(page, &verdict, wall_us), "states", states, "tps", column(page, HA_TREND_TPS),
+					 "connections", column(page, HA_TREND_CONNECTIONS), "lag_ms", column(page, HA_TREND_LAG_MS),
+					 "sessions", "running", column(page, HA_TREND_RUNNING), "standby", column(page, HA_TREND_STANDBY),
+					 "io", column(page, HA_TREND_IO), "lock", column(page, HA_TREND_LOCK), "other",
 					 column(page, HA_TREND_OTHER));
 }

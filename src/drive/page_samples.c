@@ -9,6 +9,7 @@
 #define FAILOVER_US (10 * 1000 * HA_US_PER_MS) /* after that, nobody leads */
 #define XIDS 2144483648.0					   /* until the server refuses new ones */
 #define FIRST_SAMPLE_US (10 * 1000 * HA_US_PER_MS)
+#define ALERTS_LAG_MS 30000
 #define SLOTS_SHOWN 3
 
 /* A reader of the rows of one sample; there are none when it is too old. */
@@ -71,13 +72,16 @@ ha_page_alerts(const HaPage *page, const char *severity)
 	return 0;
 }
 
-/* The first sample after a start may take a moment. */
+/* The first sample after a start may take a moment. A standby reads the alerts as far as it has replayed. */
 static bool
 alerts_unknown(const HaPage *page)
 {
 	const HaSheet *sheet = &page->sheet[HA_SAMPLE_ALERTS];
+	const char *own = ha_members_name(&page->snapshot.status, page->snapshot.status.id);
 	HaUs now_us = page->snapshot.now_us;
 
+	if (own != NULL && ha_page_lag_ms(page, own) > ALERTS_LAG_MS)
+		return true;
 	return !ha_sheet_is_current(sheet, now_us) && page->began_us != 0 && now_us - page->began_us > FIRST_SAMPLE_US;
 }
 
@@ -166,6 +170,9 @@ ha_page_remember(HaPage *page, int64_t wall_us)
 	if (!ha_snapshot_is_fresh(&page->snapshot) || !status->has_config)
 		return;
 	verdict = ha_page_verdict(page);
+	for (HaSet s = verdict.heard ^ page->heard; s != 0; s &= s - 1)
+		page->heard_since_us[ha_set_first(s)] = page->snapshot.now_us;
+	page->heard = verdict.heard;
 	if (verdict.leader != 0)
 	{
 		page->led = verdict.leader;

@@ -208,6 +208,24 @@ opened_before(HaEventLog log, const HaEventRecord *record)
 	return last;
 }
 
+/* The log forgets the opening of who has led for long. Then: the last word of the end of a leader in a lower term. */
+static const HaEventRecord *
+ended_before(HaEventLog log, const HaEventRecord *record)
+{
+	const HaEventRecord *last = NULL;
+
+	for (uint32_t i = 0; i < log.count; i++)
+	{
+		const HaEventRecord *other = &log.record[i];
+		bool ends = other->kind == HA_NOTE_LEADER_LOST || other->kind == HA_NOTE_RESIGNED ||
+			other->kind == HA_NOTE_HANDING_OVER;
+
+		if (ends && other->term < record->term && (last == NULL || other->term >= last->term))
+			last = other;
+	}
+	return last;
+}
+
 /* True when the leader of `term` handed over to the member, as it was asked to. */
 static bool
 handed_over(HaEventLog log, HaTerm term, HaId member)
@@ -224,8 +242,14 @@ kind_of_opened(HaEventLog log, HaClusterEvent *event)
 {
 	const HaEventRecord *before = opened_before(log, event->record);
 
-	event->previous = before != NULL ? before->key.origin : 0;
-	if (before == NULL || before->key.origin == event->record->key.origin)
+	if (before == NULL)
+		before = ended_before(log, event->record);
+	if (before == NULL)
+		return HA_CLUSTER_EVENT_FIRST_LEADER;
+	event->previous = before->kind == HA_NOTE_LEADER_LOST || before->kind == HA_NOTE_RESIGNED ? before->member :
+																								before->key.origin;
+	event->previous_term = before->term;
+	if (event->previous == 0 || event->previous == event->record->key.origin)
 		return HA_CLUSTER_EVENT_FIRST_LEADER;
 	event->severity = HA_SEVERITY_WARNING;
 	if (!handed_over(log, before->term, event->record->key.origin))

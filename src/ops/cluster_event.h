@@ -56,7 +56,8 @@ typedef struct HaClusterEvent
 	HaSeverity severity;
 	bool mended; /* good news: a problem has ended */
 	const HaEventRecord *record;
-	HaId previous; /* FAILOVER, SWITCHOVER: the previous leader, else 0 */
+	HaId previous; /* of an opening: the leader before, which may be the same; 0 = not known */
+	HaTerm previous_term;
 } HaClusterEvent;
 
 extern const char *ha_cluster_event_name(HaClusterEventKind kind);

@@ -26,9 +26,9 @@ typedef enum Source
 	X(snapshot_age_seconds, gauge, FENCE, \
 	  snapshot->taken_us != 0 ? (snapshot->now_us - snapshot->taken_us) / US_PER_S : UNKNOWN, \
 	  "Time since the ha worker last told its state.") \
-	X(leader, gauge, FENCE, ha_snapshot_leads(snapshot), "1 while this server acknowledges commits.") \
+	X(leader, gauge, FENCE, ha_snapshot_leads(snapshot), "1 while this server leads, and has the lease.") \
 	X(fenced, gauge, FENCE, status->pg.state == HA_PG_PRIMARY && !ha_snapshot_leads(snapshot), \
-	  "1 while this server is a primary that refuses commits.") \
+	  "1 while this server is a primary without the lease.") \
 	X(lease_seconds, gauge, FENCE, lease_s(snapshot), "What is left of this server's lease; +Inf under a pause.") \
 	X(term, gauge, WORKER, status->term, "The newest term that this member knows.") \
 	X(has_leader, gauge, WORKER, has_leader(snapshot), "1 while this member holds the lease, or hears a leader.") \

@@ -4,35 +4,48 @@
 #include "ops/members.h"
 #include "ops/past.h"
 
+/* Does the record show that the previous leader was at work then? What was said of its end before that was premature.
+ */
+static bool
+shows_life(const HaEventRecord *record, const HaClusterEvent *opening)
+{
+	if (record->term > opening->previous_term)
+		return false;
+	if (record->kind == HA_NOTE_LEADER_FOUND)
+		return record->member == opening->previous;
+	return record->key.origin == opening->previous &&
+		(record->kind == HA_NOTE_OPENED || record->kind == HA_NOTE_UNFENCED);
+}
+
 /* Why the leader before this opening ended, and when: by the last word that says so, best by the new leader's clock. */
 static void
-find_end(HaEventLog log, uint32_t index, uint32_t election_timeout_ms, bool planned, HaPastChange *change)
+find_end(HaEventLog log, const HaClusterEvent *opening, uint32_t election_timeout_ms, HaPastChange *change)
 {
-	const HaEventRecord *opened = &log.record[index];
-	bool own = false;
+	HaId opener = opening->record->key.origin;
+	bool planned = opening->kind == HA_CLUSTER_EVENT_SWITCHOVER;
+	bool missed = false; /* the leader has missed a member: who lost it before that may have been cut off itself */
 
 	change->cause = planned ? "switchover" : "unknown";
-	for (const HaEventRecord *record = opened; record-- > log.record;)
+	for (const HaEventRecord *record = opening->record; record-- > log.record;)
 	{
 		bool silent = record->kind == HA_NOTE_LEADER_LOST;
+		bool own = record->key.origin == opener;
 
-		if (record->key.origin == change->previous && record->kind == HA_NOTE_OPENED)
-		{
-			change->previous_away = !planned &&
-				(record->key.origin != opened->key.origin || record->key.run != opened->key.run);
-			break;
-		}
 		if (planned && record->kind == HA_NOTE_HANDING_OVER)
 		{
 			change->stopped_us = record->key.wall_us;
-			break;
+			return;
 		}
-		if (planned || own || record->member != change->previous || (!silent && record->kind != HA_NOTE_RESIGNED) ||
-			(change->stopped_us != 0 && record->key.origin != opened->key.origin))
+		if (shows_life(record, opening))
+			return;
+		missed = missed || (record->kind == HA_EVENT_KIND_MEMBER && record->key.origin == opening->previous);
+		if (planned || record->member != opening->previous || (!silent && record->kind != HA_NOTE_RESIGNED) ||
+			(!own && (missed || change->stopped_us != 0)))
 			continue;
-		own = record->key.origin == opened->key.origin;
 		change->cause = silent ? "silent" : "resigned";
 		change->stopped_us = record->key.wall_us - (silent ? election_timeout_ms * HA_US_PER_MS : 0);
+		if (own)
+			return;
 	}
 }
 
@@ -59,7 +72,9 @@ ha_past_change(HaEventLog log, uint32_t index, uint32_t election_timeout_ms, HaP
 				return is(change, "first", origin);
 			change->severity = event.severity;
 			change->previous = event.previous;
-			find_end(log, index, election_timeout_ms, event.kind == HA_CLUSTER_EVENT_SWITCHOVER, change);
+			find_end(log, &event, election_timeout_ms, change);
+			change->previous_away = event.kind == HA_CLUSTER_EVENT_FAILOVER ||
+				(event.previous == origin && change->stopped_us != 0);
 			return is(change, event.previous == origin ? "again" : ha_cluster_event_name(event.kind), origin);
 		case HA_NOTE_FENCED:
 			return is(change, "fenced", origin);

@@ -19,7 +19,7 @@ typedef struct HaPastChange
 
 	/* Of a failover, a switchover, and a leader that leads again; else zero. */
 	HaId previous;
-	bool previous_away; /* it was lost, or started anew */
+	bool previous_away; /* it was lost */
 	const char *cause;	/* switchover; resigned: its server stopped or crashed; silent; unknown */
 	int64_t stopped_us; /* the last sign that the previous leader took writes; 0 = not known */
 } HaPastChange;

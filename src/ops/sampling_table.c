@@ -176,7 +176,7 @@ const HaSampling ha_sampling[HA_SAMPLE_COUNT] = {
 
 [HA_SAMPLE_ALERTS] = {"alerts", 5, COLUMNS(
 	LABEL("severity", "s"),
-	GAUGE("haops_alerts_firing", "count(a.rule)", "Alerts that fire, and are not suppressed.")),
+	GAUGE("haops_alerts_firing", "count(a.rule)", "Alerts that fire, and are not suppressed; as far as replayed.")),
 	"unnest('{critical,warning,info}'::text[]) s LEFT JOIN haops.alerts a"
 	" ON a.severity = s AND a.fired_at IS NOT NULL AND a.suppressed_by IS NULL GROUP BY s", NULL},
 

@@ -32,6 +32,31 @@ like(leaders('n2'), qr/n1, -, n1$/, 'which stays in the line of leaders');
 is(document('n2', '/history.json')->{states}{n1}[-2][1], 'gone', 'and in its own');
 order('resume');
 
+# ---- A leader that is back at once, or by a rewind ----
+
+for my $round (1 .. 2)
+{
+	my $old = $cluster->until_writable;
+
+	if ($round == 1) { kill 'KILL', $cluster->session($old)->pid, $cluster->ha_worker($old) }
+	else
+	{
+		$cluster->freeze($_) for $cluster->others($old);
+		$cluster->sql($old, "SELECT pg_logical_emit_message(false, '', repeat('x', 20000000)), pg_switch_wal()");
+		$cluster->power_off($old);
+		$cluster->thaw($_) for $cluster->others($old);
+		$cluster->until_writable(20, $cluster->others($old));
+		$cluster->start($old);
+	}
+	$cluster->until_true(sub { document($old)->{cluster}{leader} }, 'a leader');
+	until_verdict($_, 'well') for $cluster->names;
+	$cluster->pass_time(2);
+	my $last = document($old, '/history.json')->{states}{$old}[-1];
+	ok($last->[1] eq 'there' && $last->[0] < time - 1, "its absence has ended ($round)");
+}
+order('switchover', '--to', 'n1') if $cluster->until_writable ne 'n1';
+until_verdict('n1', 'well');
+
 # ---- A leader that is removed ----
 
 order('switchover', '--to', 'n3');

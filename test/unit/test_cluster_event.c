@@ -1,5 +1,5 @@
 /*
- * test_cluster_event.c: which events become alerts, by what else happened (ops/cluster_event).
+ * test_cluster_event.c: which events become alerts, by what else happened (ops/cluster_event, ops/past).
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 #include "ops/cluster_event.h"
+#include "ops/past.h"
 
 #define SECOND_US (INT64_C(1000) * 1000)
 
@@ -101,6 +102,52 @@ test_switchover(void **state)
 	say(1, 1, HA_NOTE_HANDING_OVER, 4)->member = 2;
 	say(2, 1, HA_NOTE_OPENED, 5);
 	expect("switchover");
+}
+
+static void
+test_opening_before_is_forgotten(void **state)
+{
+	(void) state;
+	say(2, 1, HA_NOTE_LEADER_LOST, 7)->member = 1;
+	say(2, 1, HA_NOTE_OPENED, 8);
+	expect("failover");
+	start(NULL);
+	say(1, 1, HA_NOTE_HANDING_OVER, 7)->member = 2;
+	say(2, 1, HA_NOTE_OPENED, 8);
+	expect("switchover");
+}
+
+static HaPastChange
+last_change(void)
+{
+	HaPastChange change;
+
+	assert_true(ha_past_change(log, log.count - 1, 1000, &change));
+	return change;
+}
+
+/* A member that lost a leader which went on does not date its end. */
+static void
+test_outage_begins_with_the_last_loss(void **state)
+{
+	(void) state;
+	say(1, 1, HA_NOTE_OPENED, 1);
+	say(2, 1, HA_NOTE_LEADER_LOST, 1)->member = 1;
+	say(2, 1, HA_NOTE_LEADER_FOUND, 1)->member = 1;
+	say(1, 2, HA_NOTE_OPENED, 2);
+	assert_string_equal(last_change().code, "again");
+	assert_int_equal(last_change().stopped_us, 0);
+
+	say(3, 1, HA_NOTE_LEADER_LOST, 2)->member = 1;
+	say(1, 2, HA_EVENT_KIND_MEMBER, 2)->member = 3;
+	say(1, 3, HA_NOTE_OPENED, 3);
+	assert_string_equal(last_change().cause, "unknown");
+
+	say(2, 1, HA_NOTE_LEADER_LOST, 3)->member = 1;
+	say(2, 1, HA_NOTE_LEADER_FOUND, 4)->member = 1;
+	say(1, 4, HA_NOTE_OPENED, 4);
+	assert_string_equal(last_change().cause, "silent");
+	assert_int_equal(last_change().stopped_us, 7 * SECOND_US);
 }
 
 /* A switchover that was taken back explains no later failover. */
@@ -296,6 +343,8 @@ main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(test_failover, start),
 		cmocka_unit_test_setup(test_switchover, start),
+		cmocka_unit_test_setup(test_opening_before_is_forgotten, start),
+		cmocka_unit_test_setup(test_outage_begins_with_the_last_loss, start),
 		cmocka_unit_test_setup(test_switchover_aborted, start),
 		cmocka_unit_test_setup(test_leads_again, start),
 		cmocka_unit_test_setup(test_opens_twice_in_a_term, start),
