@@ -93,7 +93,7 @@ what_it_is(const HaSnapshot *snapshot, int64_t limit_bytes)
 
 	/* One that must be rewound shows rows that are lost. */
 	if (status->pg.state != HA_PG_STANDBY || status->role == HA_ROLE_REJOINING || status->role == HA_ROLE_HELD ||
-		(limit_bytes >= 0 && (lag_bytes < 0 || lag_bytes > limit_bytes)))
+		snapshot->no_readers || (limit_bytes >= 0 && (lag_bytes < 0 || lag_bytes > limit_bytes)))
 		return is;
 	return is | (streams ? STREAMS : 0) |
 		(streams && rule->sync && rule->k > 0 && ha_set_has(rule->sync_set, status->id) ? QUORUM : ASYNC);

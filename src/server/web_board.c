@@ -5,6 +5,7 @@
 
 #include "server/web_board.h"
 
+#include "access/xlogrecovery.h"
 #include "io/clock.h"
 #include "server/shmem.h"
 
@@ -39,6 +40,7 @@ ha_web_board_status(const HaStatus *status)
 	snapshot.status = *status;
 	snapshot.refused = pg_atomic_read_u64(&ha_shmem->refused);
 	snapshot.unacknowledged = pg_atomic_read_u64(&ha_shmem->unacknowledged);
+	snapshot.no_readers = status->pg.state == HA_PG_STANDBY && !HotStandbyActive();
 	snapshot.taken_us = ha_clock_boot_us();
 	ha_board_put_snapshot(board, &snapshot);
 }

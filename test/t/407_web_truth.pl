@@ -16,6 +16,19 @@ sub order { return $cluster->run_ok('pg_haops', @_, '--data', $cluster->data('n1
 
 $cluster->sql('n1', 'CREATE EXTENSION pg_haops; UPDATE haops.alert_rule SET enabled = false');
 until_verdict($_, 'well') for $cluster->names;
+
+# ---- A standby that lets nobody in ----
+
+my $conf = $cluster->data('n3') . '/postgresql.conf';
+$cluster->stop('n3');
+$cluster->run_ok('sed', '-i', '$a hot_standby = off', $conf);
+$cluster->begin_start('n3');
+$cluster->until_code('n3', '/health', 200);
+is(join(' ', map { $cluster->code('n3', $_) } qw(/replica /read-only /readiness)), '503 503 503', 'calls no client');
+$cluster->run_ok('sed', '-i', '$d', $conf);
+$cluster->stop('n3');
+$cluster->start('n3');
+until_verdict($_, 'well') for $cluster->names;
 order('pause');
 
 # ---- The same leader, after a crash ----
