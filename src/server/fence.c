@@ -161,7 +161,8 @@ enter(HaGateView *view)
 		now_us = ha_clock_boot_us();
 		if (deadline_us == 0)
 			deadline_us = wait_until_us(now_us);
-		if (now_us >= deadline_us || !ha_gate_sleep(LEASE_POLL_MS))
+		/* A switchover waits for the sessions that it ends: this commit must come before the end of its WAL. */
+		if (now_us >= deadline_us || (current.irrevocable && ProcDiePending) || !ha_gate_sleep(LEASE_POLL_MS))
 		{
 			if (current.irrevocable)
 				return false;

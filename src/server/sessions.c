@@ -220,7 +220,7 @@ ha_sessions_follow(const HaNode *node)
 	pg_atomic_write_u64(&ha_shmem->majority_until_us, ha_role_leads(node->role) ? (uint64) ha_round_lease(node) : 0);
 }
 
-/* Ends the processes that have enlisted, `all` or the clients' that were not told; how many. */
+/* Ends the processes that have enlisted, `all` or the clients' that were not told, with their children; how many. */
 static int
 end_sessions(bool all)
 {
@@ -231,7 +231,7 @@ end_sessions(bool all)
 		uint32 session = pg_atomic_read_u32(&ha_shmem->in_flight[i].session);
 
 		if (session != 0 && (all || (session & (TOLD | SPARED)) == 0) &&
-			kill((pid_t) (session & ~(TOLD | SPARED)), SIGTERM) == 0)
+			kill(-(pid_t) (session & ~(TOLD | SPARED)), SIGTERM) == 0)
 			count++;
 	}
 	return count;

@@ -27,7 +27,9 @@ sub freeze_receivers
 }
 
 $cluster->until_streaming($_, $leader) for @standbys;
-$cluster->sql($leader, 'CREATE EXTENSION pg_haops');
+# That is more WAL than the limit: a busy machine refuses it.
+$cluster->until_true(sub { defined $cluster->sql_or_error($leader, 'CREATE EXTENSION IF NOT EXISTS pg_haops') },
+	'it is made');
 $cluster->sql($leader, 'CREATE TABLE t (i int, filler text)');
 
 # ---- Refused beyond the bound, and only there ----

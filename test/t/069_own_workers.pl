@@ -69,5 +69,18 @@ for my $round (1 .. 3)
 		"nor does a job of the monitor ($round)");
 }
 
+# A commit that can't be refused any more waits at the closed gate only until its session is ended.
+$cluster->sql($old, $_) for 'CREATE DATABASE d', "ALTER SYSTEM SET pg_haops.fence_wait = '60s'",
+  'SELECT pg_reload_conf()';
+my $late = $cluster->session($old);
+my $from = length $cluster->log_of($old);
+$late->begin(q{DO $$ BEGIN ALTER DATABASE d CONNECTION LIMIT 5;
+	WHILE current_setting('transaction_read_only') = 'off' LOOP PERFORM pg_sleep(0.01); END LOOP; END $$});
+until_seen($old, "wait_event = 'PgSleep'");
+kill 'STOP', $cluster->ha_worker($old);
+ok(eval { $cluster->until_true(sub { !kill 0, $late->pid }, 'it ends', 20) }, 'such a commit ends with its session');
+like(substr($cluster->log_of($old), $from), qr/committed on this server, but/, 'and is made');
+kill 'CONT', $cluster->ha_worker($old);
+
 undef $cluster;
 done_testing();
