@@ -134,6 +134,19 @@ sub await_another
 	return wait_for('another primary', FAILOVER_S, sub { first_by_another($old->{name}, $since, $whose) }, \&idle);
 }
 
+# In the middle of a long absence the probes rest, so that several clusters can be measured side by side.
+sub stay_away
+{
+	my ($seconds) = @_;
+
+	return pump($seconds) if $seconds <= 2 * ACKED_S;
+	pump(ACKED_S);
+	kill 'STOP', $prober->{pid};
+	pump($seconds - 2 * ACKED_S);
+	kill 'CONT', $prober->{pid};
+	return pump(ACKED_S);
+}
+
 # Until all applications write, and the load has written so much since the last checkpoint.
 sub await_work
 {
@@ -190,7 +203,7 @@ sub run
 	$result{new} = $first->[2];
 	$result{outage_s} = $first->[0] - $began;
 	$result{"${_}_s"} = await_another($old, $began, $client{$_})->[0] - $began for @kinds;
-	pump($option{'away-s'} // ACKED_S) if !$ends_itself{$fault};
+	stay_away($option{'away-s'} // ACKED_S) if !$ends_itself{$fault};
 	my $undone = $ends_itself{$fault} ? $began : undo($old);
 
 	my $streaming = wait_for("$old->{name} to stream again", REJOIN_S, sub {
