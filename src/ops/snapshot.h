@@ -12,7 +12,7 @@ typedef struct HaSnapshot
 	HaStatus status;
 	uint64_t refused;		 /* commits that the fence has refused */
 	uint64_t unacknowledged; /* commits that were written, and not acknowledged */
-	bool no_readers;		 /* in recovery, and hot standby has not begun: nobody is let in */
+	bool no_readers;		 /* a standby that lets nobody in, as before hot standby has begun */
 	HaUs taken_us;			 /* BOOTTIME */
 
 	/* Of this moment. */

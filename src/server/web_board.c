@@ -40,8 +40,9 @@ ha_web_board_status(const HaStatus *status)
 	snapshot.status = *status;
 	snapshot.refused = pg_atomic_read_u64(&ha_shmem->refused);
 	snapshot.unacknowledged = pg_atomic_read_u64(&ha_shmem->unacknowledged);
-	snapshot.no_readers = status->pg.state == HA_PG_STANDBY && !HotStandbyActive();
 	snapshot.taken_us = ha_clock_boot_us();
+	snapshot.no_readers = status->pg.state == HA_PG_STANDBY &&
+		(!HotStandbyActive() || (uint64) snapshot.taken_us < pg_atomic_read_u64(&ha_shmem->no_readers_until_us));
 	ha_board_put_snapshot(board, &snapshot);
 }
 
