@@ -28,8 +28,8 @@ sub all_say
 		my @said;
 
 		eval { $cluster->until_true(sub {
-			@said = map { $_ // '?' } document($name)->{verdict}{code}, $cluster->status($name)->{verdict},
-			  $cluster->sql($name, 'SELECT verdict FROM haops.readiness');
+			@said = map { $_ // '?' } document($name)->{verdict}{code}, ($cluster->status($name) // {})->{verdict},
+			  scalar $cluster->sql_or_error($name, 'SELECT verdict FROM haops.readiness');
 			"@said" eq "$code $code $code";
 		}, 'they agree') } or die "$name says @said, and not $code";
 	}

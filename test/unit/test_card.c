@@ -29,7 +29,7 @@ start(void **state)
 	record.key = (HaEventKey){2, 5, 17, INT64_C(1795343467123000)}; /* 2026-11-22 10:31:07.123 UTC */
 	record.term = 8;
 	record.kind = HA_NOTE_OPENED;
-	event = (HaClusterEvent){HA_CLUSTER_EVENT_FAILOVER, HA_SEVERITY_WARNING, false, &record, 1};
+	event = (HaClusterEvent){HA_CLUSTER_EVENT_FAILOVER, HA_SEVERITY_WARNING, false, &record, 1, 0};
 	context = (HaCardContext){HA_LANGUAGE_EN, "prod", &config, 2, record.key.wall_us + 1000000, 8 * 3600};
 	return 0;
 }
