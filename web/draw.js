@@ -9,9 +9,13 @@
 /* ---- Figures ---- */
 
 const plural = (n, word) => `${n} ${word}${n === 1 ? '' : 's'}`;
-const number = (n, digits = 0) => n.toLocaleString(lang, { maximumFractionDigits: digits });
+/* To make a format takes a hundred times as long as to use it. */
+const formats = {};
+const format = (kind, locale, options) =>
+	(formats[kind + locale + JSON.stringify(options)] ??= new Intl[kind](locale, options));
+const number = (n, digits = 0) => format('NumberFormat', lang, { maximumFractionDigits: digits }).format(n);
 /* No more figures than an eye takes in. */
-const few = n => (n < 10 ? n.toLocaleString(lang, { maximumSignificantDigits: 2 }) : number(n));
+const few = n => (n < 10 ? format('NumberFormat', lang, { maximumSignificantDigits: 2 }).format(n) : number(n));
 const short = n => (n >= 1e6 ? few(n / 1e6) + ' M' : n >= 1e4 ? few(n / 1e3) + ' k' : few(n));
 function size(bytes) {
 	let unit = 0;
@@ -34,12 +38,7 @@ function span(ms) {
 		n = ms / steps[i][1];
 	return `${few(n)} ${UNITS[lang][i]}`;
 }
-const clock = (ms, seconds) =>
-	new Date(ms).toLocaleTimeString('en-GB', {
-		hour: '2-digit',
-		minute: '2-digit',
-		second: seconds ? '2-digit' : undefined,
-	});
+const clock = (ms, seconds) => new Date(ms).toTimeString().slice(0, seconds ? 8 : 5);
 /* A name may hold anything: what is not seen, or turns the direction of writing, is shown as a mark. */
 const clean = text =>
 	String(text).replace(/[\u0000-\u001f\u007f-\u009f\u200b-\u200f\u2028-\u202e\u2060-\u206f\ufeff]/g, '␣');

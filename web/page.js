@@ -92,6 +92,7 @@ function show() {
 		c = now.cluster,
 		top = verdict(stale),
 		title = flat(top.kids[1]);
+	draw(document.querySelector('.skip'), [W.skip]);
 	draw(document.getElementById('top'), h('', null, header(stale)).kids);
 	draw(
 		document.getElementById('page'),

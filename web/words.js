@@ -6,6 +6,7 @@
 const WORDS = {
 	en: {
 		other: '中文',
+		skip: 'Skip to content',
 		otherLabel: '切换到中文',
 		theme: 'Light or dark',
 		live: 'Live',
@@ -194,6 +195,7 @@ const WORDS = {
 	},
 	zh: {
 		other: 'English',
+		skip: '跳到正文',
 		otherLabel: 'Switch to English',
 		theme: '浅色或深色',
 		live: '实时',

@@ -27,6 +27,14 @@ async function look(url, pattern, picture, width) {
 			() => {},
 		),
 	);
+	/* When the frame after the first drawing of the figures is over. */
+	await page.addInitScript(() =>
+		new MutationObserver((_, observer) => {
+			if (!document.querySelector('h1')) return;
+			observer.disconnect();
+			requestAnimationFrame(() => setTimeout(() => (window.drawn_ms = Math.round(performance.now()))));
+		}).observe(document, { childList: true, subtree: true }),
+	);
 	await page.goto(url);
 	await page
 		.getByRole('main')
@@ -45,6 +53,7 @@ async function look(url, pattern, picture, width) {
 			text: document.querySelector('main').innerText,
 			too_wide: document.documentElement.scrollWidth > innerWidth,
 			first_paint_ms: Math.round((await painted).startTime),
+			drawn_ms: await new Promise(done => requestAnimationFrame(() => setTimeout(() => done(window.drawn_ms)))),
 		};
 	});
 	console.log(JSON.stringify({ ...seen, errors, bytes: [...bytes.values()].reduce((a, b) => a + b, 0) }));

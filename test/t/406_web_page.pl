@@ -25,7 +25,8 @@ sub look
 	like($seen->{text}, qr/$pattern/s, "$what: it says so");
 	is("@{ $seen->{errors} }", '', "$what: nothing in the console");
 	ok(!$seen->{too_wide} && $seen->{bytes} <= 100_000,
-		"$what: it fits, has $seen->{bytes} bytes, and is painted after $seen->{first_paint_ms} ms");
+		"$what: it fits, has $seen->{bytes} bytes, is first painted after $seen->{first_paint_ms} ms, "
+		  . "with its figures after $seen->{drawn_ms} ms");
 	return $seen;
 }
 
