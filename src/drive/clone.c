@@ -206,7 +206,7 @@ ha_clone_await_slot(const HaClone *clone, HaUs limit_us, HaFault *fault)
 
 /* ---- The WAL from before the copy that slots still need ---- */
 
-#define PIECE_BYTES (3 * 1024 * 1024) /* a multiple of 3 needs no padding in base 64 */
+#define PIECE_BYTES (18 * 1024 * 1024) /* a login for each: a usual file is one. A multiple of 3, for base 64 */
 #define TEXT_BYTES ((size_t) PIECE_BYTES / 3 * 4 + 16)
 #define TLI_DIGITS 8
 #define LINE_BYTES 25 /* with a WAL file's name */

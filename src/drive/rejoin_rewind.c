@@ -394,8 +394,9 @@ decide_anew(HaRejoin *r)
 {
 	ha_files_remove(r->local->state, HA_LOCAL_REJOINED);
 	r->again = !r->marked && !ha_process_interrupted();
-	ha_fault(r->fault, NULL, "%s does not lead in term %llu any more", ha_rejoin_leader(r)->name,
-			 (unsigned long long) r->leader.term);
+	ha_fault(r->fault, NULL,
+			 ha_process_interrupted() ? "it was told to stop" : "%s does not lead in term %llu any more",
+			 ha_rejoin_leader(r)->name, (unsigned long long) r->leader.term);
 	return HA_REJOIN_START;
 }
 

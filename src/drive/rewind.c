@@ -380,9 +380,14 @@ run_pg_rewind(const HaRewind *rewind, const char *directory, const char *option,
 bool
 ha_rewind_check(const HaRewind *rewind, const char *directory, HaDivergence *divergence, HaFault *fault)
 {
+	HaRewind without_wal = *rewind;
 	Hearing hearing = {.rewind = rewind};
-	bool ok = run_pg_rewind(rewind, directory, "--dry-run", &hearing, fault);
+	bool ok;
 
+	/* E41: a dry run fetches what a real one would, and throws it away. It reads no WAL but the target's. */
+	without_wal.has_wal_from = 0;
+	without_wal.has_wal_until = UINT64_MAX;
+	ok = run_pg_rewind(&without_wal, directory, "--dry-run", &hearing, fault);
 	*divergence = hearing.divergence;
 	return ok;
 }

@@ -17,7 +17,7 @@ sub cut_off
 	my $done = $cluster->dir . "/$when";
 
 	$cluster->replace_program('pg_rewind', <<~"END");
-		[[ "\$*" = *--dry-run* ]] && exec "\$real" "\$@"
+		[[ "\$*" = *--dry-run* ]] && { "\$real" "\$@" --debug &>$done.dry; exec "\$real" "\$@"; }
 		if [ $when = before ]; then sed -i s/tries=1/tries=0/ $marker; else "\$real" "\$@"; fi
 		touch $done
 		kill -KILL \$PPID
@@ -27,6 +27,8 @@ sub cut_off
 	$cluster->replace_program('pg_rewind');
 	return;
 }
+
+sub fetched_dry { return `sed -n 's/.*\\(pg_wal.[0-9A-F]\\{24\\}\\) (COPY).*/\\1/p' @{[ $cluster->dir ]}/$_[0].dry` }
 
 $cluster->sql($cluster->until_writable, 'CREATE TABLE t (i int)');
 for my $when (@{ HaOps::amount(['after'], [qw(before after)]) })
@@ -51,6 +53,7 @@ for my $when (@{ HaOps::amount(['after'], [qw(before after)]) })
 	my $recycled = $cluster->sql($new, 'SELECT pg_walfile_name(pg_current_wal_lsn() + 20 * 16 * 1024 * 1024)');
 	system('cp', wal($new, $common[0]), wal($new, $recycled)) == 0 or die;
 	cut_off($old, $when);
+	is(fetched_dry($when), '', 'the dry run fetches no WAL');
 	$cluster->begin_start($old);
 	$cluster->until_streaming($old, $new);
 
