@@ -227,9 +227,9 @@ sub clone
 	my ($cluster, $victim, $leader, $seconds) = @_;
 
 	$cluster->stay_away($victim, 1);
-	$cluster->order($cluster->inside($victim, 'sh', '-c',
+	push @{ $cluster->{copying}{$victim} }, $cluster->order($cluster->inside($victim, 'sh', '-c',
 			'pg_ctl -D "$0" stop && exec pg_haops rejoin --clone --patience 2 --data "$0"', $cluster->data($victim)));
-	return sub { return };		# it ends by itself
+	return;						# it ends by itself
 }
 
 sub statement

@@ -88,10 +88,28 @@ sub build
 		first => {}, hindered => [], last => now() };
 }
 
+# A member that an operator has stopped to copy it anew is not up until his command has ended.
+sub hinder_copied
+{
+	my ($run) = @_;
+	my $cluster = $run->{cluster};
+
+	for my $name ($cluster->names)
+	{
+		my $pids = $cluster->{copying}{$name} // next;
+		my ($last) = grep { $_->{name} eq $name } reverse @{ $run->{hindered} };
+
+		@$pids = grep { $cluster->lives($_) } @$pids;
+		$last->{to} = now() if @$pids && $last && defined $last->{to};
+	}
+	return;
+}
+
 sub pump
 {
 	my ($run, $seconds) = @_;
 	$run->{prober}->pump($seconds, sub { $run->{cluster}->supervise });
+	hinder_copied($run);
 	my $last = $run->{prober}{acks}[-1];
 	$run->{leader} = $last->[2] if $last;
 	return;
