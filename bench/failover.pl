@@ -252,8 +252,11 @@ for my $new (@clusters)
 	$new->build;
 	$new->take_over;
 	my $leader = wait_for('a leader', 30, sub { $new->leader });
+	$new->program($leader, 'status', '--wait', 60, '--data', $leader->{dir});
 	$new->sql($leader, 'CREATE TABLE haops_bench (client text, seq bigint, PRIMARY KEY (client, seq))');
 }
+my %repair = (rewinds => qr/pg_haops rejoin: rewinding to/, clones => qr/pg_haops rejoin: copied 100 %/);
+my %in_setup = map { $_ => count_logged($repair{$_}) } keys %repair;		# which restarts all members at once
 my (@results, @plain_results);
 for my $turn (0 .. $option{runs} * @clusters - 1)
 {
@@ -278,8 +281,7 @@ my %summary = (fault => $fault, mode => $option{mode}, topology => $option{topol
 	(map { $_ => total($_, @results) } qw(failed_over rejoined dual_acks lost_acks acked)),
 	map { my $what = $_; $_ => spread(map { $_->{$what} } @results) } qw(outage_s gap_s rejoin_s roaming_s),
 	map { "${_}_s" } @kinds);
-$summary{rewinds} = count_logged(qr/pg_haops rejoin: rewinding to/);
-$summary{clones} = count_logged(qr/pg_haops rejoin: copied 100 %/);
+$summary{$_} = count_logged($repair{$_}) - $in_setup{$_} for keys %repair;
 if (@plain_results)
 {
 	$summary{plain_outage_s} = spread(map { $_->{outage_s} } @plain_results);
