@@ -26,6 +26,7 @@
 static const char *const ruled[] = {"primary_conninfo",
 									"primary_slot_name",
 									"synchronous_standby_names",
+									"recovery_target_action",
 									"recovery_target_timeline",
 									"restore_command",
 									"wal_retrieve_retry_interval",

@@ -21,11 +21,9 @@ static const struct
 {
 	const char *name;
 	const char *hint;
-} ruled[] = {{"primary_conninfo", NULL},
-			 {"primary_slot_name", NULL},
-			 {"recovery_target_timeline", NULL},
-			 {"restore_command", in_file},
-			 {"synchronous_standby_names", set_sync},
+} ruled[] = {{"primary_conninfo", NULL},		   {"primary_slot_name", NULL},
+			 {"recovery_target_action", NULL},	   {"recovery_target_timeline", NULL},
+			 {"restore_command", in_file},		   {"synchronous_standby_names", set_sync},
 			 {"wal_retrieve_retry_interval", NULL}};
 
 /* Would the server be no member after its next start, which a switchover brings about? */

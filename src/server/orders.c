@@ -195,6 +195,7 @@ make_conf(StringInfo text, const HaOrders *orders)
 
 	nameless.conninfo[orders->claim_at] = '\0';
 	appendStringInfoString(text, "# Written by pg_haops whenever the leader changes. Do not edit: changes are lost.\n");
+	set_in_file(text, "recovery_target_action", "pause"); /* without the library a restore's old target counts */
 	set_in_file(text, "recovery_target_timeline", "latest");
 	set_in_file(text, "synchronous_standby_names", orders->sync_names);
 	set_source(&nameless, set_in_file, text);

@@ -25,6 +25,25 @@ $cluster->until_streaming($_, $new) for $cluster->others($new);
 pass('a failover, and the old leader follows');
 like($cluster->log_of($leader), qr/recovery_target_time is "" instead of "2020/, 'its log says what has no effect');
 
+# Without the library the target counts: it is the first commit after the point where recovery is consistent.
+for my $statement ('CHECKPOINT', "SELECT pg_logical_emit_message(true, '', '')")
+{
+	$cluster->sql($leader, 'CHECKPOINT');
+	$cluster->sql($new, $statement);
+	my $end = $cluster->sql($new, 'SELECT pg_current_wal_flush_lsn()');
+	$cluster->until_true(sub { $cluster->sql($leader, "SELECT pg_last_wal_replay_lsn() >= '$end'") eq 't' }, 'replay');
+}
+$cluster->power_off($leader);
+$cluster->run_ok('sed', '-i', '1i recovery_target_action = promote', $cluster->data($leader) . '/postgresql.conf');
+my $from = length $cluster->log_of($leader);
+my $bare = $cluster->spawn($leader, 'postgres', '-D', $cluster->data($leader), '-c', 'shared_preload_libraries=');
+$cluster->until_logged($leader, qr/pausing at the end of recovery|archive recovery complete/, $from);
+is($cluster->sql($leader, 'SELECT pg_is_in_recovery()'), 't', 'it does not promote a server without the library');
+kill 'INT', $bare;
+$cluster->until_true(sub { !$cluster->lives($bare) }, 'it has stopped');
+$cluster->start($leader);
+$cluster->until_streaming($leader, $new);
+
 # ---- Promotions that fail ----
 
 ($first, $second) = $cluster->others($new);
