@@ -324,7 +324,7 @@ fail(const HaRewind *rewind, const HaProcessEnd *end, HaFault *fault)
 		return ha_fault(fault, hint, "the sockets of %s are in its data directory: pg_rewind can't copy it", name);
 	}
 	if (strstr(end->tail, "ERROR:  could not open") != NULL && strstr(end->tail, "Permission denied") != NULL)
-		return ha_fault(fault, NULL, "%s: on %s, remove it or give it to the server's user", cause, name);
+		return ha_fault(fault, NULL, "%s: on %s, give it to the server's user", cause, name);
 	if (strstr(cause, "could not") != NULL && strstr(cause, "/pg_tblspc/") != NULL &&
 		strstr(cause, "directory \"") != NULL)
 		return ha_fault(fault, NULL, "each tablespace of %s (\\db in psql) needs its directory here: %s", name, cause);
