@@ -38,7 +38,7 @@ $cluster->run_ok('sed', '-i', '1i recovery_target_action = promote', $cluster->d
 my $from = length $cluster->log_of($leader);
 my $bare = $cluster->spawn($leader, 'postgres', '-D', $cluster->data($leader), '-c', 'shared_preload_libraries=');
 $cluster->until_logged($leader, qr/pausing at the end of recovery|archive recovery complete/, $from);
-is($cluster->sql($leader, 'SELECT pg_is_in_recovery()'), 't', 'it does not promote a server without the library');
+unlike(substr($cluster->log_of($leader), $from), qr/selected new timeline/, 'it promotes no server that lacks us');
 kill 'INT', $bare;
 $cluster->until_true(sub { !$cluster->lives($bare) }, 'it has stopped');
 $cluster->start($leader);
