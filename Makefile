@@ -16,15 +16,18 @@ CORE = candidate change config follower history invariant leader leadership leas
 	shift step transfer voter
 WIRE = checksum codec event frame receiver record status
 OPS = alert argv bloat card card_batch channel_type cluster_event health hook lag members metric outbox past \
-	queue readiness redundant sampling sampling_table sheet sheet_metric suppress template text trend verdict waits
+	queue readiness redundant retention sampling sampling_table sheet sheet_metric suppress template text trend \
+	verdict waits wal_reader windows
 # Floor 3: the outside world without the server. Floor 4: joins decisions to the world.
-IO = address alertmanager binding board certificate channel channel_send child clock conffile dingtalk fault \
-	feishu files helper httpd key link login mac mail message notifier operator passwords peer peer_greet peer_link \
-	peer_listen peer_send pgconn pgdata private process secret session slack socket spool statedir store tls usage \
-	web_settings webhook webhook_mail webhook_request wecom
-DRIVE = alone answer aside ask clone common_wal contact deputy distrust durable effects engine fetch frames gap \
-	gossip hints interim keyring lengths local lost marker mismatch moved outside page page_past page_samples places \
-	rejoin rejoin_rewind rejoin_source rewind room seal settings setup stamps view waldump watermark web web_json \
+IO = address alertmanager binding board cell certificate channel channel_send child clock conffile dingtalk fault \
+	feishu files helper httpd key link login mac mail message moment notifier operator passwords peer peer_greet \
+	peer_link peer_listen peer_send pgconn pgdata private process process_alive secret session slack socket spool \
+	statedir store task tls usage web_settings webhook webhook_mail webhook_request wecom
+DRIVE = alone answer aside ask backup backup_cluster backup_expire backup_give backup_receive backup_report \
+	backup_schedule backup_take backup_wal catalog catalog_windows clone common_wal contact deputy distrust drill \
+	durable effects engine fetch frames gap gossip hints interim keyring lengths local lost marker mismatch moved \
+	outside page page_past page_samples places plan rejoin rejoin_rewind rejoin_source repository restore \
+	restore_server rewind room seal settings setup stamps verify view wal_folder waldump watermark web web_json \
 	witness
 # Floor 5: the server, and the program. Floor 6: what SQL sees, C and SQL; API_SQL is the order of
 # installation.
@@ -36,16 +39,16 @@ SERVER = acknowledge admission alert_book alert_claim alert_eval alert_grants al
 	sessions shmem slot_record slot_replay slots source standby stops tablespace tail timelines turns views volumes \
 	watchdog web web_board words worker_alerts worker_ha worker_login worker_maintenance worker_monitor worker_rules \
 	worker_sampler worker_sender worker_volumes workers world writes
-CLI = cmd_address cmd_create cmd_doctor cmd_failover cmd_join cmd_leave cmd_rejoin cmd_relocate cmd_rotate_key \
-	cmd_send cmd_serve cmd_status cmd_switchover cmd_witness command doctor_cluster doctor_local findings launch \
-	main reach status_json status_view
-API = alerts bloat bloat_btree bloat_gin bloat_heap bloat_index bloat_sample bloat_widths cluster explain \
-	explain_findings explain_guard explain_hypo explain_index explain_plan explain_statistics explain_text \
-	extension health indexes indexes_keys indexes_read indexes_scan indexes_text inspect locks locks_collect \
-	locks_words monitor operate replication replication_view replication_wal row sizes statements tables
+CLI = cmd_address cmd_backup_server cmd_backups cmd_create cmd_doctor cmd_failover cmd_join cmd_leave cmd_rejoin \
+	cmd_relocate cmd_restore cmd_rotate_key cmd_send cmd_serve cmd_status cmd_switchover cmd_witness command \
+	doctor_cluster doctor_local findings launch main reach status_json status_view
+API = alerts backup bloat bloat_btree bloat_gin bloat_heap bloat_index bloat_sample bloat_widths cluster explain \
+	explain_findings explain_guard explain_hypo explain_index explain_plan explain_statistics explain_text extension \
+	health indexes indexes_keys indexes_read indexes_scan indexes_text inspect locks locks_collect locks_words \
+	monitor operate replication replication_view replication_wal row sizes statements tables
 API_SQL = 00_header 10_schema cluster operate monitor settings remedy locks bloat indexes index_usage replication \
-	statements explain tables health samples vacuum inspect_checks inspect alerts alert_flow alert_channels \
-	alert_rules 99_grants
+	statements explain tables health samples vacuum inspect_checks inspect backup alerts alert_flow alert_channels \
+	alert_rules alert_rules_backup 99_grants
 # Regression tests (sql/, expected/), in the order in which they run, one after the other.
 REGRESS = roles settings cluster locks bloat indexes replication statements tables health inspect \
 	alerts privileges objects
@@ -117,7 +120,8 @@ MODULE_big = pg_haops
 COMMIT = sessions writes fence acknowledge gate holders shmem
 OBJS = $(patsubst %,build/server/%.o,$(COMMIT) $(filter-out $(COMMIT),$(SERVER))) $(API:%=build/api/%.o)
 DATA_built = pg_haops--1.0.sql
-DOCS = systemd/pg_haops.conf systemd/pg_haops-notify.service systemd/pg_haops-witness.service
+DOCS = systemd/pg_haops.conf systemd/pg_haops-notify.service systemd/pg_haops-witness.service \
+	systemd/pg_haops-backup.service
 EXTRA_CLEAN = build pg_haops
 NO_INSTALLCHECK = 1
 SHLIB_LINK = -Wl,-Bsymbolic $(LIBHAOPS) $(SERVER_LIBS)

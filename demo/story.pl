@@ -230,6 +230,34 @@ my $dual = grep { $_->[2] eq $old && $_->[0] > $first->[0] } @acks;
 say_line("$old was thawed, and is a standby of " . primary());
 say_line("rows acknowledged by $old after $first->[2]'s first one: $dual");
 
+headline('A row is deleted, and comes back from the backup');
+my $repository = "$place/work/backup";
+my $writer = $cluster->member(primary());
+$cluster->sql($writer, "CREATE TABLE orders AS SELECT i AS id, 'order ' || i AS what FROM generate_series(1, 3) i");
+system("$bin/pg_haops backup-key --data $writer->{dir} >$repository.key") == 0 or die "there is no backup key\n";
+if ((fork() // die "fork: $!\n") == 0)
+{
+	open(STDOUT, '>', "$repository.log");
+	open(STDERR, '>&', \*STDOUT);
+	POSIX::setsid();
+	chdir "$place/work";
+	exec("$bin/pg_haops", 'backup-server', '--dir', $repository, '--key', "$repository.key", '--join',
+		"$writer->{host}:$writer->{sql_port}") or POSIX::_exit(1);
+}
+wait_for('the first drill', 120, sub { pump(0.2); $cluster->sql($writer, 'SELECT verdict FROM haops.drills') });
+say_line('pg_haops backup-server has taken a backup, restored it and checked it:');
+show($writer, 'SELECT backup, verdict, copy, recover, ask FROM haops.drills');
+my $moment = $cluster->sql($writer, 'SELECT clock_timestamp()');
+$cluster->sql($writer, 'DELETE FROM orders WHERE id = 2');
+say_line('DELETE FROM orders WHERE id = 2');
+say_line("pg_haops restore --to '$moment' --table public.orders");
+$began = now();
+system("$bin/pg_haops restore --dir $repository --to '$moment' --data $place/work/scratch --table public.orders"
+	. " 2>>$repository.log | $bin/psql -Xq -d '" . $cluster->conninfo($writer) . "'");
+my $row = $cluster->sql($writer, 'INSERT INTO orders TABLE orders_restored EXCEPT TABLE orders RETURNING what');
+die "the row has not come back\n" if $row ne 'order 2';
+say_line(sprintf('"%s" is back after %.1f s', $row, now() - $began));
+
 headline('What a DBA sees, on any node');
 my $leader = $cluster->member(primary());
 print "   SELECT * FROM haops.readiness;\n";

@@ -6,6 +6,7 @@ use strict;
 use warnings;
 use utf8;
 use HaAlerts;
+use HaBackup;
 
 my ($folder, $language, @vendors) = @ARGV;
 my %lines = (feishu => ['at = ou_7d8a6e6df7621556ce0d21922b676706'], mail => ['to = dba@example.com']);
@@ -22,6 +23,18 @@ for my $rule ([ disk_used_critical => $disk ], [ lag_bytes_critical => $lag ])
 {
 	$story->sql("UPDATE haops.alert_rule SET enabled = true, every = '1 s', pending_for = '0', evaluate_on = 'leader',
 		query = \$q\$$rule->[1]\$q\$ WHERE name = '$rule->[0]'");
+}
+
+# In the place of all that follows: the result of a drill.
+if ($ENV{DRILL})
+{
+	my $backup = HaBackup->new($cluster);
+
+	$backup->start;
+	$story->until_taken($vendors[0], qr/was restored/);
+	HaBackup::write_file("$folder/drill.html",
+		HTTP::Tiny->new->get("http://127.0.0.1:$receiver->{ready}{http}/?channel=$vendors[0]&last=1")->{content});
+	exit;
 }
 
 # One alert, its end, three together, a failover.

@@ -71,7 +71,9 @@ end_access(HaReach *reach, const char *name, bool own, HaFault *fault)
 
 	if (can && ha_rotate(reach, fault))
 	{
-		printf("the cluster has a new key: %s has no access any more\n", name);
+		printf("the cluster has a new key: %s has no access any more\n"
+			   "a backup server needs a new one, too: see pg_haops backup-key\n",
+			   name);
 		return true;
 	}
 	printf("%s still knows the cluster's key: run pg_haops rotate-key on a member with data\n", name);

@@ -356,7 +356,8 @@ ha_cmd_rotate_key(int argc, char **argv)
 		return code;
 	code = ha_rotate(&given.reach, &fault) ? HA_EXIT_OK : ha_command_fail(&command, &fault);
 	if (code == HA_EXIT_OK)
-		printf("the cluster has a new key; for members that join from now on, copy it from \"%s\"\n",
+		printf("the cluster has a new key; for members that join from now on, copy it from \"%s\"\n"
+			   "a backup server needs a new one, too: see pg_haops backup-key\n",
 			   given.reach.local.key_file);
 	ha_reach_close(&given.reach);
 	return code;

@@ -175,32 +175,65 @@ find_target(const HaStatus *before, HaId *id, HaFault *fault)
 	return named->id != before->id || ha_fault(fault, NULL, "%s leads already", named->name);
 }
 
+/* Members have not joined the term yet, or the synchronous rule is being changed: what the leader refuses now, passes.
+ */
+static bool
+refusal_passes(const HaStatus *leader, HaId target)
+{
+	for (uint32_t i = 0; i < leader->config.member_count && leader->shift == HA_SHIFT_NONE; i++)
+	{
+		const HaMember *member = &leader->config.member[i];
+		const char *state = ha_members_row(leader, member).state;
+
+		if ((given.to == NULL || member->id == target) && ha_config_may_lead(&leader->config, member->id) &&
+			(strcmp(state, "joining") == 0 || strcmp(state, "following") == 0))
+			return true;
+	}
+	return leader->shift != HA_SHIFT_NONE;
+}
+
+/* Asks until the leader has begun. `before` is what it said last. */
+static bool
+request_transfer(HaReach *reach, HaTerm term, HaStatus *before, HaUs *began_us, HaFault *fault)
+{
+	HaUs until_us = ha_clock_now().mono_us + reach->limit_us;
+	HaRequest request = {.kind = HA_REQUEST_TRANSFER};
+	HaReply reply;
+
+	do
+	{
+		if (!ha_contact_leader(&reach->contact, before, NULL, reach->limit_us, fault) ||
+			!find_target(before, &request.member.id, fault) ||
+			!check_followers(reach, ha_config_member(&before->config, request.member.id), fault))
+			return false;
+		*began_us = ha_clock_now().mono_us;
+		if (ha_contact_request(&reach->contact, term, &request, &reply, reach->limit_us, fault))
+			return true;
+	} while (reply.answer == HA_ANSWER_NOT_READY && refusal_passes(before, request.member.id) && *began_us < until_us &&
+			 ha_process_pause(4 * AGAIN_US));
+	return false;
+}
+
 static bool
 transfer(HaReach *reach, HaFault *fault)
 {
-	HaRequest request = {.kind = HA_REQUEST_TRANSFER};
+	HaId target;
 	HaStatus before;
 	HaStatus after;
-	HaReply reply;
 	HaTerm term;
 	HaUs began_us;
 
 	reach->contact.writable = true;
 	if (transfer_under_way(reach, fault) ||
 		!ha_contact_leader(&reach->contact, &before, NULL, reach->limit_us, fault) ||
-		!find_target(&before, &request.member.id, fault))
+		!find_target(&before, &target, fault))
 		return false;
 	if (before.config.paused)
 		return ha_fault(fault, "pg_haops resume ends the pause", "automatic failover is paused: only %s may lead",
 						ha_members_name(&before, before.id));
 	term = before.term;
 	await_voices(reach, &before.config, ha_clock_now().mono_us + reach->limit_us);
-	if (!ha_contact_leader(&reach->contact, &before, NULL, reach->limit_us, fault) ||
-		!find_target(&before, &request.member.id, fault) ||
-		!check_followers(reach, ha_config_member(&before.config, request.member.id), fault))
-		return false;
-	began_us = ha_clock_now().mono_us;
-	if (!ha_contact_request(&reach->contact, term, &request, &reply, reach->limit_us, fault) ||
+	if (!request_transfer(reach, term, &before, &began_us, fault) ||
 		!await_other(reach, before.id, before.term, &after, fault))
 		return false;
 	printf("%s leads now, in term %" PRIu64 ", after %" PRId64 " ms\n", ha_members_name(&after, after.id), after.term,

@@ -19,6 +19,11 @@ extern int ha_cmd_failover(int argc, char **argv);
 extern int ha_cmd_rejoin(int argc, char **argv);
 extern int ha_cmd_doctor(int argc, char **argv);
 extern int ha_cmd_rotate_key(int argc, char **argv);
+extern int ha_cmd_backup_server(int argc, char **argv);
+extern int ha_cmd_backup_key(int argc, char **argv);
+extern int ha_cmd_backups(int argc, char **argv);
+extern int ha_cmd_drill(int argc, char **argv);
+extern int ha_cmd_restore(int argc, char **argv);
 extern int ha_cmd_send(int argc, char **argv);
 extern int ha_cmd_serve(int argc, char **argv);
 

@@ -29,6 +29,11 @@ static const struct
 	{"rotate-key", ha_cmd_rotate_key, "give the cluster a new key, and its replication role a new password"},
 	{"failover", ha_cmd_failover, "with --force: make this member the leader without a majority"},
 	{"rejoin", ha_cmd_rejoin, "rewind or clone a stopped member, so that it can follow the leader"},
+	{"backup-server", ha_cmd_backup_server, "keep backups and WAL, and prove them by drills"},
+	{"backup-key", ha_cmd_backup_key, "print the key for a backup server"},
+	{"backups", ha_cmd_backups, "show the backups, and what can be restored"},
+	{"restore", ha_cmd_restore, "bring a server, a cluster or a table back as it was"},
+	{"drill", ha_cmd_drill, "try now whether a backup can be restored"},
 	{"send", ha_cmd_send, NULL},
 	{"serve", ha_cmd_serve, NULL},
 };
@@ -41,7 +46,7 @@ show_help(void)
 	for (size_t i = 0; i < sizeof(commands) / sizeof(commands[0]); i++)
 	{
 		if (commands[i].help != NULL)
-			printf("  %-12s%s\n", commands[i].name, commands[i].help);
+			printf("  %-15s%s\n", commands[i].name, commands[i].help);
 	}
 	printf("\npg_haops COMMAND --help shows what a command takes. pg_haops --version shows the version.\n");
 }

@@ -410,7 +410,7 @@ bool
 ha_settings_hba(const HaLocal *local, const HaSettingsWishes *wishes, HaFault *fault)
 {
 	char path[PATH_MAX];
-	static const char roles[] = HA_LOGIN_ROLE "," HA_LOGIN_ROLE_2;
+	static const char roles[] = HA_LOGIN_ROLE "," HA_LOGIN_ROLE_2 "," HA_LOGIN_BACKUP;
 	char lines[1024];
 	char present[128];
 	const char *network = wishes->network != NULL ? wishes->network : present_network(local, present);

@@ -94,6 +94,9 @@ ha_setup_keep(HaSetup *setup)
 
 /* ---- The role ---- */
 
+/* Likewise. The leader gives it its rights and its password. */
+static const char backup_sql[] = HA_LOGIN_CREATE_SQL(HA_LOGIN_BACKUP) ";\n\n";
+
 bool
 ha_setup_role(const HaLocal *local, const HaKey *key, HaFault *fault)
 {
@@ -101,7 +104,7 @@ ha_setup_role(const HaLocal *local, const HaKey *key, HaFault *fault)
 	char password[HA_LOGIN_PASSWORD_SIZE];
 	char verifier[256]; /* other libraries of the server may keep the statements */
 	char sql[2][2048];	/* for both roles, so that nobody else makes the second one */
-	char input[sizeof(sql)];
+	char input[sizeof(sql) + sizeof(backup_sql)];
 	const char *role = ha_login_role(key);
 	const char *other = strcmp(role, HA_LOGIN_ROLE) == 0 ? HA_LOGIN_ROLE_2 : HA_LOGIN_ROLE;
 	char why[HA_PROCESS_TAIL_SIZE + 64];
@@ -144,7 +147,7 @@ ha_setup_role(const HaLocal *local, const HaKey *key, HaFault *fault)
 	bool ok = ha_files_path(postgres, local->programs, "postgres") && ha_login_password(key, password) &&
 		ha_pgconn_verifier(password, verifier, sizeof(verifier)) &&
 		ha_login_sql(role, verifier, sql[0], sizeof(sql[0])) && ha_login_sql(other, "", sql[1], sizeof(sql[1])) &&
-		snprintf(input, sizeof(input), "%s%s", sql[0], sql[1]) > 0 && ha_process_run(&job, &end);
+		snprintf(input, sizeof(input), "%s%s%s", sql[0], sql[1], backup_sql) > 0 && ha_process_run(&job, &end);
 
 	ha_mac_wipe(password, sizeof(password));
 	ha_mac_wipe(sql, sizeof(sql));

@@ -24,15 +24,39 @@ ha_login_is_role(const char *name)
 	return strcmp(name, HA_LOGIN_ROLE) == 0 || strcmp(name, HA_LOGIN_ROLE_2) == 0;
 }
 
-bool
-ha_login_password(const HaKey *key, char password[HA_LOGIN_PASSWORD_SIZE])
+static bool
+derive(const HaKey *key, const char *purpose, char password[HA_LOGIN_PASSWORD_SIZE])
 {
 	uint8_t mac[HA_MAC_BYTES];
-	bool ok = ha_mac(key->byte, HA_LOGIN_ROLE, strlen(HA_LOGIN_ROLE), mac);
+	bool ok = ha_mac(key->byte, purpose, strlen(purpose), mac);
 
 	for (size_t i = 0; i < sizeof(mac); i++)
 		snprintf(password + 2 * i, 3, "%02x", mac[i]);
 	ha_mac_wipe(mac, sizeof(mac));
+	return ok;
+}
+
+bool
+ha_login_password(const HaKey *key, char password[HA_LOGIN_PASSWORD_SIZE])
+{
+	return derive(key, HA_LOGIN_ROLE, password);
+}
+
+bool
+ha_login_backup_password(const HaKey *key, char password[HA_LOGIN_PASSWORD_SIZE])
+{
+	return derive(key, HA_LOGIN_BACKUP, password);
+}
+
+bool
+ha_login_backup_key(const HaKey *key, char text[HA_LOGIN_BACKUP_KEY_SIZE])
+{
+	char password[HA_LOGIN_PASSWORD_SIZE] = "";
+	char pem[HA_CERTIFICATE_PEM_SIZE] = "";
+	bool ok = ha_login_backup_password(key, password) && ha_certificate_authority(key, pem);
+
+	snprintf(text, HA_LOGIN_BACKUP_KEY_SIZE, "*:*:*:" HA_LOGIN_BACKUP ":%s\n%s", password, pem);
+	ha_mac_wipe(password, sizeof(password));
 	return ok;
 }
 
@@ -145,6 +169,18 @@ ha_login_conninfo(const HaKey *key, const HaMember *member, const char *who, cha
 		add_value(conninfo, "user", ha_login_role(key)) && add_value(conninfo, "dbname", HA_LOGIN_DATABASE) &&
 		add_value(conninfo, "application_name", who) && add_value(conninfo, "connect_timeout", "5") &&
 		add_value(conninfo, "tcp_user_timeout", "10000") && add_text(conninfo, " " HA_LOGIN_PROTECTION);
+}
+
+bool
+ha_login_backup_conninfo(const char *key_file, const char *host, uint16_t port, const char *database,
+						 char conninfo[HA_LOGIN_CONNINFO_SIZE])
+{
+	snprintf(conninfo, HA_LOGIN_CONNINFO_SIZE,
+			 "port=%u host=" HA_LOGIN_BACKUP " user=" HA_LOGIN_BACKUP " application_name=" HA_LOGIN_BACKUP
+			 " connect_timeout=5 tcp_user_timeout=10000 keepalives_idle=10 client_encoding=UTF8 " HA_LOGIN_PROTECTION,
+			 (unsigned) port);
+	return add_value(conninfo, "hostaddr", host) && add_value(conninfo, "dbname", database) &&
+		add_value(conninfo, "passfile", key_file) && add_value(conninfo, "sslrootcert", key_file);
 }
 
 /* Of two values libpq takes the last one. */

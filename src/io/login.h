@@ -18,7 +18,8 @@
 
 #define HA_LOGIN_ROLE "haops_replicator"
 #define HA_LOGIN_ROLE_2 "haops_replicator_2"
-#define HA_LOGIN_DATABASE "postgres" /* where pg_rewind connects to, and where its functions are granted */
+#define HA_LOGIN_BACKUP "haops_backup" /* the backup server's role, slot and application_name */
+#define HA_LOGIN_DATABASE "postgres"   /* where pg_rewind connects to, and where its functions are granted */
 #define HA_LOGIN_PASSFILE "passfile"
 #define HA_LOGIN_AUTHORITY "authority.crt"
 #define HA_LOGIN_SERVER_NAME_SIZE 64
@@ -34,6 +35,10 @@
 	"gssencmode=disable sslmode=verify-full sslsni=1 channel_binding=require sslcert=/dev/null/none " \
 	"sslcrl=/dev/null/none sslcrldir=''"
 
+/* Makes a role that may be there already. */
+#define HA_LOGIN_CREATE_SQL(role) \
+	"DO $$ BEGIN IF pg_catalog.to_regrole('" role "') IS NULL THEN CREATE ROLE " role "; END IF; END $$"
+
 /* libpq's `host`, which is never resolved: it tells the server which certificate to show (server/identity.h). */
 extern void ha_login_server_name(const char *member, const char *role, char name[HA_LOGIN_SERVER_NAME_SIZE]);
 
@@ -43,6 +48,24 @@ extern bool ha_login_is_role(const char *name);
 
 /* 64 hex digits: HMAC-SHA-256 of the key over the role's name. False when the machine is broken. */
 extern bool ha_login_password(const HaKey *key, char password[HA_LOGIN_PASSWORD_SIZE]);
+
+/* ---- The backup server, which must not have the cluster's key ---- */
+
+/* As ha_login_password(), over the name of its role. Nothing else can be derived from it. */
+extern bool ha_login_backup_password(const HaKey *key, char password[HA_LOGIN_PASSWORD_SIZE]);
+
+/*
+ * Its key file: a line of a passfile, then the authority's certificate. libpq reads it as both, and passes over what
+ * belongs to the other. To be wiped.
+ */
+#define HA_LOGIN_BACKUP_KEY_SIZE 1200
+extern bool ha_login_backup_key(const HaKey *key, char text[HA_LOGIN_BACKUP_KEY_SIZE]);
+
+/* How it connects to a member. It does not know members' names: all show a certificate for the role's name. */
+extern bool ha_login_backup_conninfo(const char *key_file, const char *host, uint16_t port, const char *database,
+									 char conninfo[HA_LOGIN_CONNINFO_SIZE]);
+
+/* ---- Members ---- */
 
 /* Write the files of the WAL receiver into the state directory. `also`: another key that can be used; NULL = none. */
 extern bool ha_login_write_authority(const char *state_directory, const HaKey *key, const HaKey *also, HaFault *fault);

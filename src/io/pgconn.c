@@ -83,15 +83,17 @@ connect_until(PGconn *conn, HaUs until_us, HaFault *fault)
 	return true;
 }
 
-/* Adds the first column of all rows. */
 static bool
 take_rows(const PGresult *result, char *text, size_t size, HaFault *fault)
 {
 	size_t used = strlen(text);
 
-	for (int row = 0; row < PQntuples(result); row++)
+	for (int field = 0; field < PQntuples(result) * PQnfields(result); field++)
 	{
-		int added = snprintf(text + used, size - used, "%s%s", used > 0 ? "\n" : "", PQgetvalue(result, row, 0));
+		int column = field % PQnfields(result);
+		const char *before = column > 0 ? "\t" : used > 0 ? "\n" : "";
+		int added = snprintf(text + used, size - used, "%s%s", before,
+							 PQgetvalue(result, field / PQnfields(result), column));
 
 		if (added < 0 || (size_t) added >= size - used)
 			return ha_fault(fault, NULL, "the server's answer is too long");
@@ -101,13 +103,11 @@ take_rows(const PGresult *result, char *text, size_t size, HaFault *fault)
 }
 
 static bool
-ask_until(PGconn *conn, const char *sql, char *text, size_t size, HaUs until_us, HaFault *fault)
+await_rows(PGconn *conn, char *text, size_t size, HaUs until_us, HaFault *fault)
 {
 	bool ok = true;
 	PGresult *result;
 
-	if (PQsendQuery(conn, sql) != 1)
-		return libpq_fault(conn, "a query failed", fault);
 	do
 	{
 		while (PQisBusy(conn))
@@ -127,6 +127,13 @@ ask_until(PGconn *conn, const char *sql, char *text, size_t size, HaUs until_us,
 	return ok;
 }
 
+static bool
+ask_until(PGconn *conn, const char *sql, char *text, size_t size, HaUs until_us, HaFault *fault)
+{
+	return PQsendQuery(conn, sql) == 1 ? await_rows(conn, text, size, until_us, fault) :
+										 libpq_fault(conn, "a query failed", fault);
+}
+
 /* The shortest statement_timeout may end the first statement, but not each time. */
 static bool
 settle(PGconn *conn, char *text, size_t size, HaUs until_us, HaFault *fault)
@@ -142,14 +149,31 @@ settle(PGconn *conn, char *text, size_t size, HaUs until_us, HaFault *fault)
 		ask_until(conn, "SET transaction_timeout = 0", text, size, until_us, fault);
 }
 
+static void
+ignore_notice(void *self, const char *message)
+{
+	(void) self;
+	(void) message;
+}
+
+/* `name` may be NULL. */
+static PGconn *
+begin_connection(const char *conninfo, const char *name, const char *value)
+{
+	const char *const names[] = {"dbname", "options", name, NULL};
+	const char *const values[] = {conninfo, OPTIONS, value, NULL};
+	PGconn *conn = PQconnectStartParams(names, values, 1);
+
+	PQsetNoticeProcessor(conn, ignore_notice, NULL);
+	return conn;
+}
+
 bool
 ha_pgconn_ask(const char *conninfo, const char *password, const char *sql, char *text, size_t size, HaUs limit_us,
 			  HaFault *fault)
 {
 	HaUs until_us = ha_clock_now().mono_us + limit_us;
-	const char *const names[] = {"dbname", "options", password != NULL ? "password" : NULL, NULL};
-	const char *const values[] = {conninfo, OPTIONS, password, NULL};
-	PGconn *conn = PQconnectStartParams(names, values, 1);
+	PGconn *conn = begin_connection(conninfo, password != NULL ? "password" : NULL, password);
 	bool ok;
 
 	text[0] = '\0';
@@ -157,6 +181,147 @@ ha_pgconn_ask(const char *conninfo, const char *password, const char *sql, char 
 		ask_until(conn, sql, text, size, until_us, fault);
 	PQfinish(conn);
 	return ok;
+}
+
+static bool
+send_until(PGconn *conn, const char *sql, const HaPgParameters *parameters, HaUs until_us, HaFault *fault)
+{
+	static const int binary[] = {1, 1, 1};
+	int left = -1;
+
+	if (PQsetnonblocking(conn, 1) == 0 &&
+		PQsendQueryParams(conn, sql, parameters->count, NULL, parameters->value, parameters->bytes, binary, 0) == 1)
+	{
+		while ((left = PQflush(conn)) == 1)
+		{
+			if (!wait_for(conn, POLLOUT, until_us, fault))
+				return false;
+		}
+	}
+	return left == 0 || libpq_fault(conn, "a query failed", fault);
+}
+
+bool
+ha_pgconn_ask_with(const char *conninfo, const char *sql, const HaPgParameters *parameters, char *text, size_t size,
+				   HaUs limit_us, HaFault *fault)
+{
+	HaUs until_us = ha_clock_now().mono_us + limit_us;
+	PGconn *conn = begin_connection(conninfo, NULL, NULL);
+	bool ok;
+
+	text[0] = '\0';
+	ok = connect_until(conn, until_us, fault) && settle(conn, text, size, until_us, fault) &&
+		send_until(conn, sql, parameters, until_us, fault) && await_rows(conn, text, size, until_us, fault);
+	PQfinish(conn);
+	return ok;
+}
+
+bool
+ha_pgconn_command(const char *conninfo, const char *command, char *text, size_t size, HaUs limit_us, HaFault *fault)
+{
+	HaUs until_us = ha_clock_now().mono_us + limit_us;
+	PGconn *conn = begin_connection(conninfo, "replication", "true");
+	bool ok;
+
+	text[0] = '\0';
+	ok = connect_until(conn, until_us, fault) && ask_until(conn, command, text, size, until_us, fault);
+	PQfinish(conn);
+	return ok;
+}
+
+/* ---- Watching ---- */
+
+enum
+{
+	WATCH_RESTS,
+	WATCH_CONNECTS,
+	WATCH_SETTLES,
+	WATCH_ASKS
+};
+
+static bool
+watch_send(HaPgWatch *watch, int step, const char *sql, HaUs now_us)
+{
+	watch->step = step;
+	watch->asked_us = now_us;
+	return PQsendQuery(watch->conn, sql) == 1 || libpq_fault(watch->conn, "a query failed", &watch->fault);
+}
+
+static bool
+watch_connect(HaPgWatch *watch, HaUs now_us)
+{
+	while (watch->polling != PGRES_POLLING_OK)
+	{
+		struct pollfd wait = {PQsocket(watch->conn), watch->polling == PGRES_POLLING_READING ? POLLIN : POLLOUT, 0};
+
+		if (PQstatus(watch->conn) == CONNECTION_BAD || watch->polling == PGRES_POLLING_FAILED)
+			return libpq_fault(watch->conn, "no connection", &watch->fault);
+		if (poll(&wait, 1, 0) <= 0)
+			return true;
+		watch->polling = PQconnectPoll(watch->conn);
+	}
+	return watch_send(watch, WATCH_SETTLES, SETTINGS, now_us);
+}
+
+static bool
+watch_read(HaPgWatch *watch, const char *sql, HaUs now_us)
+{
+	bool ok = PQconsumeInput(watch->conn) == 1 || libpq_fault(watch->conn, "a query failed", &watch->fault);
+
+	while (ok && watch->step != WATCH_RESTS && !PQisBusy(watch->conn))
+	{
+		PGresult *result = PQgetResult(watch->conn);
+
+		if (result == NULL && watch->step == WATCH_SETTLES)
+			return watch_send(watch, WATCH_ASKS, sql, now_us);
+		if (result == NULL)
+			watch->step = WATCH_RESTS;
+		else if (PQresultStatus(result) == PGRES_TUPLES_OK)
+		{
+			watch->answer[0] = '\0';
+			watch->answer_us = now_us;
+			ok = take_rows(result, watch->answer, sizeof(watch->answer), &watch->fault);
+		}
+		else if (PQresultStatus(result) != PGRES_COMMAND_OK)
+			ok = libpq_fault(watch->conn, "a query failed", &watch->fault);
+		PQclear(result);
+	}
+	return ok;
+}
+
+void
+ha_pgconn_watch(HaPgWatch *watch, const char *conninfo, const char *sql, HaUs every_us, HaUs limit_us)
+{
+	HaUs now_us = ha_clock_now().mono_us;
+	bool due = watch->step == WATCH_RESTS && now_us - watch->asked_us >= every_us;
+	bool ok = true;
+
+	if (watch->conn == NULL && due)
+	{
+		watch->conn = begin_connection(conninfo, NULL, NULL);
+		watch->polling = PGRES_POLLING_WRITING;
+		watch->step = WATCH_CONNECTS;
+		watch->asked_us = now_us;
+	}
+	else if (due)
+		ok = watch_send(watch, WATCH_ASKS, sql, now_us);
+	if (ok && watch->step == WATCH_CONNECTS)
+		ok = watch_connect(watch, now_us);
+	else if (ok && watch->conn != NULL)
+		ok = watch_read(watch, sql, now_us);
+	if (ok && watch->step != WATCH_RESTS && now_us - watch->asked_us > limit_us)
+		ok = ha_fault(&watch->fault, NULL, "the server does not answer in time");
+	if (!ok)
+		ha_pgconn_unwatch(watch);
+}
+
+void
+ha_pgconn_unwatch(HaPgWatch *watch)
+{
+	PQfinish(watch->conn);
+	watch->conn = NULL;
+	watch->step = WATCH_RESTS;
+	watch->answer_us = 0;
 }
 
 bool

@@ -18,10 +18,44 @@
 extern bool (*ha_pgconn_interrupted)(void);
 
 /*
- * The first column of all rows, one line each, into text[size]; false when it does not fit. `password` may be NULL.
+ * All rows, one line each and a tab between two columns, into text[size]; false when they do not fit. `password` may be
+ * NULL.
  */
 extern bool ha_pgconn_ask(const char *conninfo, const char *password, const char *sql, char *text, size_t size,
 						  HaUs limit_us, HaFault *fault);
+
+/*
+ * The same with `count` parameters in their binary form, which for a text is the text.
+ */
+typedef struct HaPgParameters
+{
+	int count;
+	const char *value[3];
+	int bytes[3];
+} HaPgParameters;
+
+extern bool ha_pgconn_ask_with(const char *conninfo, const char *sql, const HaPgParameters *parameters, char *text,
+							   size_t size, HaUs limit_us, HaFault *fault);
+
+/* The same for a command of the replication protocol. */
+extern bool
+ha_pgconn_command(const char *conninfo, const char *command, char *text, size_t size, HaUs limit_us, HaFault *fault);
+
+/* One question that is asked again and again over one connection, without waiting. All zero at first. */
+typedef struct HaPgWatch
+{
+	struct pg_conn *conn;
+	int step;
+	int polling;	/* what libpq waits for while it connects */
+	HaUs asked_us;	/* monotonic: when the present step began */
+	HaUs answer_us; /* when the last answer came; 0 = there is none, and `fault` says why */
+	char answer[128];
+	HaFault fault;
+} HaPgWatch;
+
+/* Does what can be done now. Asks every_us after the last time; connects anew when a step takes over limit_us. */
+extern void ha_pgconn_watch(HaPgWatch *watch, const char *conninfo, const char *sql, HaUs every_us, HaUs limit_us);
+extern void ha_pgconn_unwatch(HaPgWatch *watch);
 
 /* What PostgreSQL keeps of a password for SCRAM, made without a server. False without memory or room. */
 extern bool ha_pgconn_verifier(const char *password, char *verifier, size_t size);

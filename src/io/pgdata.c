@@ -205,6 +205,8 @@ ha_pgdata_control_line(HaControl *control, const char *line)
 	}
 	else if (IS("Bytes per WAL segment") && read_u32(value, &control->segment_bytes))
 		control->seen |= SEEN_SEGMENT;
+	else if (IS("track_commit_timestamp setting"))
+		control->commit_timestamps = strcmp(value, "on") == 0;
 	else if (IS("max_prepared_xacts setting"))
 		(void) read_u32(value, &control->max_prepared);
 	else if (IS("Data page checksum version") && read_u32(value, &version))

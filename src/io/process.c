@@ -142,10 +142,8 @@ become(const HaProcessJob *job, char *const *environment, int input, int output,
 		_exit(127);
 	ha_process_before_exec(false);
 	signal(SIGHUP, SIG_IGN);
-	prctl(PR_SET_PDEATHSIG, SIGTERM);
-	if (getppid() != parent)
-		_exit(127);
-	execve(job->argv[0], (char *const *) job->argv, environment);
+	if ((job->cell == NULL || ha_cell_enter(job->cell)) && prctl(PR_SET_PDEATHSIG, SIGTERM) == 0 && getppid() == parent)
+		execve(job->argv[0], (char *const *) job->argv, environment);
 	why = strerror(errno);
 	(void) !write(STDERR_FILENO, why, strlen(why));
 	_exit(127);
@@ -290,24 +288,33 @@ open_pipe(int ends[2])
 	return true;
 }
 
+pid_t
+ha_process_spawn(const HaProcessJob *job, int input, int output, int errors)
+{
+	char *environment[ENVIRONMENT_MAX];
+	pid_t parent = getpid();
+	pid_t pid;
+
+	make_environment(job, environment);
+	fflush(NULL);
+	pid = fork();
+	if (pid == 0)
+		become(job, environment, input, output, errors, parent);
+	if (pid > 0)
+		setpgid(pid, pid); /* as the child does: whoever comes first */
+	return pid;
+}
+
 static pid_t
 start(const HaProcessJob *job, Lines *output, Lines *errors)
 {
-	char *environment[ENVIRONMENT_MAX];
 	int out[2] = {-1, -1};
 	int err[2] = {-1, -1};
 	int input = open_input(job->input);
-	pid_t parent = getpid();
 	pid_t pid = -1;
 
 	if (input >= 0 && open_pipe(out) && (!job->errors_apart || open_pipe(err)))
-	{
-		make_environment(job, environment);
-		fflush(NULL);
-		pid = fork();
-		if (pid == 0)
-			become(job, environment, input, out[1], job->errors_apart ? err[1] : out[1], parent);
-	}
+		pid = ha_process_spawn(job, input, out[1], job->errors_apart ? err[1] : out[1]);
 	if (input >= 0)
 		close(input);
 	if (out[1] >= 0)
@@ -316,8 +323,6 @@ start(const HaProcessJob *job, Lines *output, Lines *errors)
 		close(err[1]);
 	output->fd = out[0];
 	errors->fd = err[0];
-	if (pid > 0)
-		setpgid(pid, pid); /* as the child does: whoever comes first */
 	return pid;
 }
 
@@ -420,28 +425,4 @@ ha_process_end_text(const HaProcessEnd *end, char *text, size_t size)
 		snprintf(text, size, "was ended by signal %d%s%s", end->signal, colon, end->tail);
 	else
 		snprintf(text, size, "ended with exit code %d%s%s", end->exit_code, colon, end->tail);
-}
-
-bool
-ha_process_alive(pid_t pid)
-{
-	char path[64];
-	char bytes[512];
-	const char *after;
-	ssize_t count;
-	int fd;
-
-	if (pid <= 0 || (kill(pid, 0) != 0 && errno != EPERM))
-		return false;
-	snprintf(path, sizeof(path), "/proc/%d/stat", (int) pid);
-	fd = open(path, O_RDONLY | O_CLOEXEC);
-	if (fd < 0)
-		return errno != ENOENT;
-	count = read(fd, bytes, sizeof(bytes) - 1);
-	close(fd);
-	if (count <= 0)
-		return false;
-	bytes[count] = '\0';
-	after = strrchr(bytes, ')'); /* the state comes after the name, which may hold anything */
-	return after == NULL || after[1] == '\0' || (after[2] != 'Z' && after[2] != 'X');
 }

@@ -14,6 +14,7 @@
 #include <sys/types.h>
 
 #include "core/types.h"
+#include "io/cell.h"
 
 #define HA_PROCESS_LINE_MAX 1024 /* what is longer is cut */
 #define HA_PROCESS_TAIL_SIZE 512
@@ -25,6 +26,7 @@ typedef struct HaProcessJob
 	bool keep_environment;			/* it gets ours but for these: for what makes or starts a server */
 	bool errors_apart;				/* `line` gets its output only; its error output goes to the end's tail alone */
 	const char *input;				/* its standard input; NULL = nothing */
+	const HaCell *cell;				/* NULL = it is not confined */
 	HaUs limit_us;					/* > 0 */
 
 	/* Each line of its output and error output, without the line's end; \r ends a line too. May be NULL. */
@@ -47,6 +49,9 @@ typedef struct HaProcessEnd
 
 /* True when it ended with exit code 0. */
 extern bool ha_process_run(const HaProcessJob *job, HaProcessEnd *end);
+
+/* Only starts it, with these three descriptors; for io/task. Returns its pid, or -1 with errno. */
+extern pid_t ha_process_spawn(const HaProcessJob *job, int input, int output, int errors);
 
 /* One sentence without a stop about an end that was not good: "ended with exit code 1: ...". */
 extern void ha_process_end_text(const HaProcessEnd *end, char *text, size_t size);

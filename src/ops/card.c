@@ -67,6 +67,8 @@ static const Words words[HA_CLUSTER_EVENT_COUNT][2] = {
 	[HA_CLUSTER_EVENT_HOOK_FAILED] = {{"a hook of %o failed",
 									   "A command that %o runs at a change of its role did not end well."},
 									  {"%o 的钩子命令失败", "%o 在角色变化时执行的命令没有正常结束。"}},
+	[HA_CLUSTER_EVENT_DRILL] = {{"the restore drill has passed", "A backup was restored, started and checked."},
+								{"恢复演练通过", "备份已成功恢复、启动并通过检查。"}},
 };
 
 static const struct
@@ -195,7 +197,8 @@ add_fields(HaCard *card, const HaClusterEvent *event, const HaCardContext *conte
 	if (context->cluster[0] != '\0')
 		add_field(card, labels[context->language].cluster, context->cluster);
 	ha_card_member(context->config, record->key.origin, value, sizeof(value));
-	add_field(card, labels[context->language].member, value);
+	if (event->kind != HA_CLUSTER_EVENT_DRILL)
+		add_field(card, labels[context->language].member, value);
 	if (event->kind == HA_CLUSTER_EVENT_REJOINED || event->kind == HA_CLUSTER_EVENT_NO_LEADER)
 	{
 		ha_card_member(context->config, record->member, value, sizeof(value));
@@ -207,7 +210,8 @@ add_fields(HaCard *card, const HaClusterEvent *event, const HaCardContext *conte
 		add_field(card, labels[context->language].before, value);
 	}
 	snprintf(value, sizeof(value), "%" PRIu64, record->term);
-	add_field(card, labels[context->language].term, value);
+	if (event->kind != HA_CLUSTER_EVENT_DRILL)
+		add_field(card, labels[context->language].term, value);
 	if (record->lsn != 0)
 	{
 		snprintf(value, sizeof(value), "%" PRIX32 "/%" PRIX32, (uint32_t) (record->lsn >> 32), (uint32_t) record->lsn);
@@ -234,7 +238,8 @@ add_detail(HaCard *card, const HaClusterEvent *event, const HaCardContext *conte
 	if (event->kind == HA_CLUSTER_EVENT_UNREADY && context->language == HA_LANGUAGE_ZH && reason != HA_READINESS_COUNT)
 		ha_text_add(&text, ha_readiness_text(reason, true));
 	else if (event->kind == HA_CLUSTER_EVENT_UNREADY || event->kind == HA_CLUSTER_EVENT_TROUBLE ||
-			 event->kind == HA_CLUSTER_EVENT_HOOK_FAILED || event->kind == HA_CLUSTER_EVENT_MUST_CLONE)
+			 event->kind == HA_CLUSTER_EVENT_HOOK_FAILED || event->kind == HA_CLUSTER_EVENT_MUST_CLONE ||
+			 event->kind == HA_CLUSTER_EVENT_DRILL)
 		ha_text_add_foreign(&text, event->record->text, strlen(event->record->text));
 }
 

@@ -30,7 +30,8 @@
 	X(ROGUE, "rogue", 0, false) \
 	X(FORCED, "forced", 0, false) \
 	X(TROUBLE, "trouble", 0, false) \
-	X(HOOK_FAILED, "hook-failed", 0, false)
+	X(HOOK_FAILED, "hook-failed", 0, false) \
+	X(DRILL, "drill", 0, true)
 
 typedef enum HaClusterEventKind
 {

@@ -154,13 +154,15 @@ refuse_retired_password(const char *role)
 	char path[MAXPGPATH];
 	char password[HA_LOGIN_PASSWORD_SIZE];
 	HaKeyring ring;
-	const HaKey *key;
+	const HaKey *key = NULL;
+	bool backup = strcmp(role, HA_LOGIN_BACKUP) == 0;
 	bool present;
 
 	secret = get_role_password(role, &why);
 	ha_guc_key_path(path);
-	key = ha_keyring_read(path, &ring) == HA_KEY_OK ? ha_keyring_of_role(&ring, role) : NULL;
-	present = secret != NULL && key != NULL && ha_login_password(key, password) &&
+	if (ha_keyring_read(path, &ring) == HA_KEY_OK)
+		key = backup ? &ring.key : ha_keyring_of_role(&ring, role);
+	present = secret != NULL && key != NULL && (backup ? ha_login_backup_password : ha_login_password)(key, password) &&
 		plain_crypt_verify(role, secret, password, &why) == STATUS_OK;
 	ha_mac_wipe(password, sizeof(password));
 	ha_keyring_wipe(&ring);
@@ -191,6 +193,17 @@ watch_member(XactEvent event, void *arg)
 				 errmsg("the role \"%s\" is for members of the cluster, and writes nothing", MyProcPort->user_name)));
 }
 
+/* It sends whole segments as parameters. */
+static void
+admit_backup_server(void)
+{
+	refuse_retired_password(HA_LOGIN_BACKUP);
+	SetConfigOption("local_preload_libraries", "", PGC_BACKEND, PGC_S_OVERRIDE);
+	SetConfigOption("log_parameter_max_length", "0", PGC_SUSET, PGC_S_OVERRIDE);
+	if (GetConfigOption("event_triggers", true, false) != NULL)
+		SetConfigOption("event_triggers", "off", PGC_SUSET, PGC_S_OVERRIDE);
+}
+
 static void
 authenticated(Port *port, int status)
 {
@@ -201,6 +214,8 @@ authenticated(Port *port, int status)
 		refuse_old_login(port->user_name);
 		refuse_retired_password(port->user_name);
 	}
+	if (status == STATUS_OK && strcmp(port->user_name, HA_LOGIN_BACKUP) == 0)
+		admit_backup_server();
 	if (prev_authentication != NULL)
 		prev_authentication(port, status);
 	if (status != STATUS_OK)
@@ -217,7 +232,7 @@ authenticated(Port *port, int status)
 			ha_consumers_begin_physical();
 		if (am_walsender)
 			keep_senders_for_members();
-		else
+		else if (strcmp(port->user_name, HA_LOGIN_BACKUP) != 0)
 			keep_connections_for_members(port->user_name);
 		if (!am_walsender || am_db_walsender)
 			ha_sessions_begin();

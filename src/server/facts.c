@@ -28,7 +28,8 @@
 #define MISLED_US (2 * 1000 * HA_US_PER_MS)
 #define RECEIVER_LIVES_US (1000 * HA_US_PER_MS)
 
-#define READ_AGAIN_US (500 * HA_US_PER_MS) /* WAL that could not be read */
+#define BACKUP_US (30 * 1000 * HA_US_PER_MS) /* three reports of a backup server */
+#define READ_AGAIN_US (500 * HA_US_PER_MS)	 /* WAL that could not be read */
 
 static bool at_end; /* of a standby: replay has read all WAL that there is, and no receiver runs */
 
@@ -261,6 +262,19 @@ is_stuck_at_damage(const HaPg *pg)
 		startup_waits(&ProcGlobal->allProcs[proc - 1]);
 }
 
+/* A backup server gives the WAL that the leader has removed, when it next looks (api/backup.c). */
+static bool
+backup_may_come(const HaPg *pg, bool removed)
+{
+	static HaLsn replay_lsn = 0;
+	static HaUs since_us = 0;
+
+	if (!removed || pg->replay_lsn != replay_lsn)
+		since_us = ha_clock_boot_us();
+	replay_lsn = pg->replay_lsn;
+	return pg_atomic_read_u32(&ha_shmem->backup_slot) != 0 && ha_clock_boot_us() - since_us < BACKUP_US;
+}
+
 static void
 read_standby(HaPg *pg, const HaOrders *orders, const HaNode *node)
 {
@@ -290,7 +304,7 @@ read_standby(HaPg *pg, const HaOrders *orders, const HaNode *node)
 	pg->blocks = pg_atomic_read_u32(&ha_shmem->config_blocks) | pg_atomic_read_u32(&ha_shmem->tablespace_blocks);
 	pg->no_wal = removed || without_us >= NO_WAL_US || stands_still(node, pg);
 	pg->target_tli = without_us >= MISLED_US ? recovery_target() : 0;
-	if (removed && ha_source_is_dry())
+	if (!backup_may_come(pg, removed) && removed && ha_source_is_dry())
 		pg->told_blocks |= HA_BLOCK_WAL_REMOVED;
 	read_drawbacks(pg, node);
 	if (GetRecoveryPauseState() != RECOVERY_NOT_PAUSED)

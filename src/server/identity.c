@@ -32,15 +32,17 @@ choose_certificate(SSL *ssl, int *alert, void *arg)
 {
 	const char *asked = SSL_get_servername(ssl, TLSEXT_NAMETYPE_host_name);
 	const char *dot = asked != NULL && SSL_is_server(ssl) ? strrchr(asked, '.') : NULL;
-	const HaKey *key;
+	bool backup = asked != NULL && SSL_is_server(ssl) && strcmp(asked, HA_LOGIN_BACKUP) == 0;
+	const HaKey *key = NULL;
 	char path[MAXPGPATH];
 	HaKeyring ring;
 	bool ok;
 
-	if (dot == NULL || !ha_login_is_role(dot + 1) || !is_own_name(asked, dot + 1))
+	if (!backup && (dot == NULL || !ha_login_is_role(dot + 1) || !is_own_name(asked, dot + 1)))
 		return SSL_TLSEXT_ERR_NOACK;
 	ha_guc_key_path(path);
-	key = ha_keyring_read(path, &ring) == HA_KEY_OK ? ha_keyring_of_role(&ring, dot + 1) : NULL;
+	if (ha_keyring_read(path, &ring) == HA_KEY_OK)
+		key = backup ? &ring.key : ha_keyring_of_role(&ring, dot + 1);
 	ok = key != NULL && ha_certificate_show(ssl, key, asked);
 	ha_keyring_wipe(&ring);
 	return ok ? SSL_TLSEXT_ERR_OK : SSL_TLSEXT_ERR_NOACK;

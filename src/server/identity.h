@@ -2,8 +2,8 @@
  * identity.h: how this server proves to the members that call it that it is the one they want.
  *
  * A member asks for "<member>.<role>" in its TLS greeting (SNI; io/login.h), and is shown a certificate of the
- * cluster's authority (io/certificate.h). Everybody else sees the certificate that ssl_cert_file names, whoever has
- * issued it.
+ * cluster's authority (io/certificate.h). So is the backup server, which asks for its role. Everybody else sees the
+ * certificate that ssl_cert_file names, whoever has issued it.
  *
  * E35: the postmaster makes its TLS contexts after it has loaded the libraries, and sets no server name callback on
  * them. Every story with a standby watches that.

@@ -216,6 +216,7 @@ init_atomics(void)
 		&s->leaders_slots,
 		&s->slot_copy_failed,
 		&s->slots_full,
+		&s->backup_slot,
 		&s->slot_copy_useless,
 	};
 

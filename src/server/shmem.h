@@ -222,6 +222,7 @@ typedef struct HaShmem
 	pg_atomic_uint32 leaders_slots;		/* how many that are not lost; by the startup process */
 	pg_atomic_uint32 slot_copy_failed;	/* 1 = in the last record; by the same */
 	pg_atomic_uint32 slots_full;		/* 1 = no room for a member's slot; by the maintenance worker */
+	pg_atomic_uint32 backup_slot;		/* 1 = a backup server has one; by the same */
 	pg_atomic_uint32 slot_copy_useless; /* 1 = one is missing or lacks its WAL; by the maintenance worker */
 
 	/* Whose latch to set: index of the PGPROC + 1, 0 = not running. Written by each. */

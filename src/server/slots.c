@@ -7,6 +7,7 @@
 
 #include "access/xlog_internal.h"
 #include "access/xlogrecovery.h"
+#include "io/login.h"
 #include "server/gate.h"
 #include "server/holders.h"
 #include "server/slots.h"
@@ -230,6 +231,7 @@ ha_slots_keep(const HaStatus *status)
 		return;
 	found = palloc0(sizeof(Found) * max_replication_slots);
 	count = find_slots(found, &room);
+	pg_atomic_write_u32(&ha_shmem->backup_slot, SearchNamedReplicationSlot(HA_LOGIN_BACKUP, true) != NULL);
 	for (int i = 0; i < count; i++)
 	{
 		const HaMember *member = owner_of(status, found[i].name);

@@ -115,6 +115,46 @@ let_in(const char *role, const HaKey *key)
 	ha_mac_wipe(password, sizeof(password));
 }
 
+/* The backup server's role has the password of the key in use: a new key locks a stolen backup server out. */
+static void
+let_backup_server_in(const HaKeyring *ring)
+{
+	static const char rights[] =
+		"rolcanlogin AND rolreplication AND pg_catalog.pg_has_role(oid, 'pg_monitor', 'USAGE')"
+		" AND pg_catalog.pg_has_role(oid, 'pg_checkpoint', 'USAGE')"
+		" AND pg_catalog.has_database_privilege(oid, pg_catalog.current_database(), 'CONNECT')";
+	char password[HA_LOGIN_PASSWORD_SIZE];
+
+	if (!ha_login_backup_password(&ring->key, password))
+		elog(ERROR, "pg_haops: no HMAC is to be had");
+	if (!holds("true", HA_LOGIN_BACKUP))
+		run("CREATE ROLE " HA_LOGIN_BACKUP);
+	if (!holds(rights, HA_LOGIN_BACKUP))
+		run("GRANT pg_monitor, pg_checkpoint TO " HA_LOGIN_BACKUP "; GRANT CONNECT ON DATABASE " HA_LOGIN_DATABASE
+			" TO " HA_LOGIN_BACKUP);
+	if (!holds(rights, HA_LOGIN_BACKUP) || !is_password(HA_LOGIN_BACKUP, password))
+		run(psprintf("ALTER ROLE " HA_LOGIN_BACKUP " LOGIN REPLICATION INHERIT NOSUPERUSER NOCREATEDB NOCREATEROLE"
+					 " NOBYPASSRLS CONNECTION LIMIT -1 PASSWORD '%s' VALID UNTIL 'infinity';"
+					 " ALTER ROLE " HA_LOGIN_BACKUP " RESET ALL",
+					 make_secret(password)));
+	ha_mac_wipe(password, sizeof(password));
+}
+
+/* Those that began before this member had the key that it uses. */
+static void
+end_backup_sessions(void)
+{
+	char path[MAXPGPATH];
+	struct stat key;
+
+	ha_guc_key_path(path);
+	if (stat(path, &key) == 0)
+		run(psprintf("SELECT pg_terminate_backend(pid) FROM pg_stat_activity, to_timestamp(%lld.%09ld) AS changed"
+					 " WHERE usename = '" HA_LOGIN_BACKUP
+					 "' AND backend_start < changed AND changed <= clock_timestamp()",
+					 (long long) key.st_mtime, key.st_mtim.tv_nsec));
+}
+
 /*
  * Those of a role by which nobody logs in any more (admission.c), and those that a new key finds in its role. First,
  * and by itself: whoever is there could hold up the rest.
@@ -134,6 +174,7 @@ end_sessions(const HaKeyring *ring)
 						 quote_literal_cstr(roles[i]),
 						 quote_literal_cstr(key == NULL ? "infinity" : timestamptz_to_str(since))));
 	}
+	end_backup_sessions();
 }
 
 static void
@@ -203,6 +244,8 @@ ha_worker_login_main(Datum arg)
 	in_transaction(change_roles, &ring);
 	if (!ring.two)
 		renew_certificate(path);
+	if (!RecoveryInProgress())
+		in_transaction(let_backup_server_in, &ring); /* last: the members must not wait for it */
 	ha_keyring_wipe(&ring);
 	pg_atomic_write_u32(&ha_shmem->login_done, 1);
 }

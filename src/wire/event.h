@@ -24,6 +24,7 @@
 #define HA_EVENT_KIND_MEMBER 1005	 /* a member does not answer the leader (warning), or does again (info) */
 #define HA_EVENT_KIND_REQUEST 1006	 /* a change that somebody asked for, and who */
 #define HA_EVENT_KIND_PAGE 1007		 /* where a member serves its page (ops/members.h) */
+#define HA_EVENT_KIND_DRILL 1008	 /* a restore drill has passed */
 #define HA_EVENT_KIND_MAX 65535
 
 typedef struct HaEventKey

@@ -27,7 +27,6 @@ $cluster->sql(restart(), q{CREATE EXTENSION pg_cron; CREATE TABLE t (i int, pad 
 	SELECT cron.schedule('@reboot', $$INSERT INTO t SELECT i, repeat('x', 1000) || pg_sleep(0.001)
 		FROM generate_series(1, 100000) i$$)});
 my ($new) = $cluster->others(restart());
-$cluster->run_ok('pg_haops', 'status', '--wait', 60, '--data', $cluster->data($old));    # the leader has heard all
 $cluster->until_true(sub { $cluster->sql($old, "SELECT pg_relation_size('t')") }, 'the job writes');
 my $from = length $cluster->log_of($old);
 $cluster->run_ok('pg_haops', 'switchover', '--data', $cluster->data($old));

@@ -1,0 +1,141 @@
+#
+# backup.pl: what bench/backup measures. The three take turns, each from the same idle leader.
+#
+use strict;
+use warnings;
+use Getopt::Long;
+use HaBackup;
+use Time::HiRes qw(time);
+
+my ($gb, $rounds, $seconds, $json) = (10, 3, 10);
+GetOptions('gb=f' => \$gb, 'rounds=i' => \$rounds, 'seconds=i' => \$seconds, json => \$json) or exit 2;
+my ($major) = `postgres --version` =~ /(\d+)/;
+my $cluster = HaOps->new(nodes => 1, options => "max_wal_size = 1GB\nwal_keep_size = 256MB\narchive_mode = on\n"
+	  . "archive_command = 'test ! -e \$HAOPS_STAND_INS/archiving || pgbackrest --config=\$HAOPS_STAND_INS/rest.conf"
+	  . " --stanza=s archive-push %p'\n" . ($major >= 17 ? 'summarize_wal = on' : ''));
+my $backup = HaBackup->new($cluster);
+my ($dir, $port) = ($cluster->dir, $cluster->node('n1')->{port});
+my @to_leader = ('-h', $dir, '-p', $port);
+my @rest = ('pgbackrest', "--config=$dir/rest.conf", '--stanza=s');
+my (%took, %result);
+
+sub median { my @sorted = sort { $a <=> $b } @_; return ($sorted[ $#sorted / 2 ] + $sorted[ @sorted / 2 ]) / 2 }
+sub round { return 0 + sprintf('%.3f', $_[0]) }
+sub remove { $cluster->run_ok('rm', '-rf', @_); return $cluster->run_ok('sync') }
+
+sub measure
+{
+	my ($name, $work) = @_;
+	my $began = time;
+
+	$work->();
+	push @{ $took{$name} }, time - $began;
+	printf STDERR "%s: %.1f s\n", $name, $took{$name}[-1];
+	return;
+}
+
+# Until it is open and has stopped again, as after pg_haops restore.
+sub recover
+{
+	my $pid = $cluster->spawn('copy', 'postgres', '-D', "$dir/copy", '-p', HaOps::free_port(),
+		map { ('-c', $_) } 'shared_preload_libraries=', 'archive_mode=off', 'hot_standby=off');
+
+	$cluster->until_true(sub { -e "$dir/copy/postmaster.pid" && HaBackup::read_file("$dir/copy/postmaster.pid")
+		=~ /^ready/m },
+		'it is open');
+	kill 'INT', $pid;
+	waitpid $pid, 0;
+	return;
+}
+
+# The time that the backup server notes is from its choice of a source to "good": the check is in it.
+my %turn = (
+	ours => sub {
+		remove($backup->dir);
+		$backup->start(qw(--drill-every never --max-rate 1024 --report-every 10s));
+		$cluster->until_logged('backup', qr/is good/, length $backup->log);
+		push @{ $took{backup_ours} }, ($backup->good)[-1]{duration_s};
+		printf STDERR "backup_ours: %.1f s\n", $took{backup_ours}[-1];
+		$backup->stop;
+		measure(restore_ours => sub { $cluster->run_ok(qw(pg_haops restore --to latest --dir), $backup->dir, '--data',
+			"$dir/copy") });
+		$backup->sql('SELECT haops.forget_backup_server()');
+		remove($backup->dir, "$dir/copy");
+	},
+	plain => sub {
+		measure(backup_plain => sub { $cluster->run_ok('pg_basebackup', @to_leader, '-c', 'fast', '-D',
+			"$dir/plain") });
+		measure(restore_plain => sub {
+			$cluster->run_ok('sh', '-ec',
+				"cp -a $dir/plain $dir/copy; rm -r $dir/copy/standby.signal $dir/copy/pg_haops");
+			recover();
+		});
+		remove("$dir/plain", "$dir/copy");
+	},
+	pgbackrest => sub {
+		HaBackup::write_file("$dir/archiving", '');
+		$cluster->run_ok(@rest, 'stanza-create');
+		measure(backup_pgbackrest => sub { $cluster->run_ok(@rest, '--type=full', 'backup') });
+		measure(restore_pgbackrest => sub {
+			$cluster->run_ok(@rest, "--pg1-path=$dir/copy", 'restore');
+			File::Path::remove_tree("$dir/copy/pg_haops");
+			recover();
+		});
+		remove("$dir/archiving", "$dir/rest", "$dir/copy");
+	});
+
+sub p95_ms
+{
+	$cluster->run_ok('pgbench', @to_leader, qw(-n -N -c 2 -R 300 -l), "--log-prefix=$dir/latency", '-T', $seconds,
+		'postgres');
+	my @us = sort { $a <=> $b } map { HaBackup::read_file($_) =~ /^\S+ \S+ (\d+)/mg } glob "$dir/latency*";
+	unlink glob "$dir/latency*";
+	return $us[ 0.95 * @us ] / 1000;
+}
+
+HaBackup::write_file("$dir/rest.conf", "[global]\nrepo1-path=$dir/rest\nlock-path=$dir/lock\nlog-level-file=off\n"
+	  . "compress-type=none\nprocess-max=2\nstart-fast=y\n"
+	  . "[s]\npg1-path=$dir/n1\npg1-port=$port\npg1-socket-path=$dir\n");
+$cluster->run_ok('pgbench', @to_leader, '-i', '-q', '-I', 'dtGvp', '-s', int($gb * 68.5) || 1, 'postgres');
+$backup->sql('CHECKPOINT');
+$result{size_bytes} = 0 + $backup->sql('SELECT sum(pg_database_size(oid)) FROM pg_database');
+my @order = sort keys %turn;
+for (1 .. $rounds)
+{
+	$turn{$_}->() for @order;
+	push @order, shift @order;
+}
+$result{"${_}_s"} = round(median(@{ $took{$_} })) for keys %took;
+$result{"${_}_ratio"} = round($result{"${_}_ours_s"}
+	/ (sort { $a <=> $b } @result{ "${_}_plain_s", "${_}_pgbackrest_s" })[0])
+  for qw(backup restore);
+
+# ---- The leader's p95, with a standby ----
+
+$cluster->join_node('n2');
+$cluster->until_streaming('n2', 'n1');
+$backup->start(qw(--drill-every never));
+$cluster->until_true(sub { $backup->good }, 'there is a backup');
+if ($major >= 17)
+{
+	$backup->sql('UPDATE pgbench_accounts SET abalance = 1 WHERE aid <= (SELECT max(aid) / 100 FROM pgbench_accounts)');
+	my $increment = $backup->take('incremental');
+	@result{qw(increment_kind increment_bytes increment_s)} = @$increment{qw(kind size_bytes duration_s)};
+}
+my %p95;
+for (1 .. $rounds)
+{
+	$backup->stop;
+	$cluster->run_ok('sync');
+	push @{ $p95{without} }, p95_ms();
+	$backup->start(qw(--drill-every never --max-rate 32));
+	$backup->until_received;
+	push @{ $p95{stream} }, p95_ms();
+	$backup->sql('SELECT haops.backup_now()');
+	$cluster->until_true(sub { $cluster->sql('n2', 'SELECT max(backup_streamed) FROM pg_stat_progress_basebackup') },
+		'it copies');
+	push @{ $p95{backup} }, p95_ms();
+}
+$result{"p95_${_}_ms"} = round(median(@{ $p95{$_} })) for keys %p95;
+$result{"p95_${_}_ratio"} = round($result{"p95_${_}_ms"} / $result{p95_without_ms}) for qw(stream backup);
+print $json ? JSON::PP->new->canonical->encode(\%result) . "\n" : map { "$_ $result{$_}\n" } sort keys %result;

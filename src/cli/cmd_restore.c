@@ -1,0 +1,340 @@
+/*
+ * cmd_restore.c: `pg_haops restore`: a data directory, a new cluster, or one table, as they were at some moment.
+ *
+ * It says what it will do before it writes anything. It never writes to a directory that is not empty.
+ */
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "cli/commands.h"
+#include "cli/reach.h"
+#include "drive/restore.h"
+#include "io/clock.h"
+#include "io/files.h"
+#include "io/login.h"
+#include "io/moment.h"
+#include "io/private.h"
+#include "ops/retention.h"
+
+/* Bytes a second, until a drill has measured them. */
+#define COPY_RATE 150e6
+#define REPLAY_RATE 40e6
+#define CREATE_ARGUMENTS_MAX 96
+
+static struct
+{
+	const char *directory;
+	const char *to;
+	const char *data;
+	const char *tablespaces;
+	const char *table;
+	const char *database;
+	const char *name;
+	const char *cluster;
+	const char *address;
+	const char *peer;
+	const char *programs;
+	bool as_cluster;
+	bool dry_run;
+} given;
+
+static HaRepository repository;
+static HaRestore restore;
+
+static const HaOption options[] =
+	{{"dir", HA_OPTION_TEXT, &given.directory, "DIR", "the repository", 0, 0},
+	 {"to", HA_OPTION_TEXT, &given.to, "TARGET",
+	  "latest; a time, as '2026-12-24 18:30:00+08'; a position;\nthe name of a restore point or of a backup", 0, 0},
+	 {"data", HA_OPTION_TEXT, &given.data, "DIR", "the new data directory; missing or empty", 0, 0},
+	 {"tablespaces", HA_OPTION_TEXT, &given.tablespaces, "DIR", "where tablespaces go (beside it: DIR.tablespaces)", 0,
+	  0},
+	 {"dry-run", HA_OPTION_FLAG, &given.dry_run, NULL, "check the WAL and show the plan only", 0, 0},
+	 {"table", HA_OPTION_TEXT, &given.table, "SCHEMA.TABLE",
+	  "print SQL that makes TABLE_restored with its rows;\nthe data directory is removed again", 0, 0},
+	 {"database", HA_OPTION_TEXT, &given.database, "NAME", "of that table, if several have one", 0, 0},
+	 {"as-cluster", HA_OPTION_FLAG, &given.as_cluster, NULL,
+	  "make it the first member of a new cluster, and start it;\nmore options of create may follow --", 0, 0},
+	 {"name", HA_OPTION_TEXT, &given.name, "NAME", "that member's name", 0, 0},
+	 {"address", HA_OPTION_TEXT, &given.address, "HOST[:PORT]", "numeric address of its PostgreSQL", 0, 0},
+	 {"peer", HA_OPTION_TEXT, &given.peer, "HOST:PORT", "numeric address for messages between members", 0, 0},
+	 {"cluster", HA_OPTION_TEXT, &given.cluster, "NAME", "the new cluster's name (that of the old one)", 0, 0},
+	 {"preload", HA_OPTION_TEXT, &restore.preload, "LIBRARIES", "libraries that the recovery needs (none)", 0, 0},
+	 {"programs", HA_OPTION_TEXT, &given.programs, "DIR", "directory of PostgreSQL's programs", 0, 0},
+	 {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
+
+static const HaCommand command = {"restore", "--dir DIR --to TARGET --data DIR [OPTION]...",
+								  "Restores a backup, replays WAL up to the target, and checks that it got there.\n"
+								  "The cluster is not touched, and need not exist any more.",
+								  options, true};
+
+/* What create would refuse must not be found out after hours. */
+static bool
+check_given(bool operands)
+{
+	bool member = given.name != NULL || given.address != NULL || given.peer != NULL || given.cluster != NULL ||
+		operands;
+	char host[HA_HOST_SIZE];
+	uint16_t port;
+
+	if (given.directory == NULL || given.to == NULL || (given.data == NULL && !given.dry_run))
+		ha_command_misuse(&command, "--dir, --to and --data are needed");
+	else if (given.as_cluster && (given.name == NULL || given.address == NULL || given.peer == NULL))
+		ha_command_misuse(&command, "--as-cluster needs --name, --address and --peer");
+	else if (!given.as_cluster && member)
+		ha_command_misuse(&command, "--name, --address, --peer, --cluster and what follows -- are for --as-cluster");
+	else if ((given.as_cluster && given.table != NULL) || (given.database != NULL && given.table == NULL))
+		ha_command_misuse(&command, "--database needs --table, and that excludes --as-cluster");
+	else if (given.as_cluster &&
+			 (!ha_name_valid(given.name) || (given.cluster != NULL && !ha_name_valid(given.cluster))))
+		ha_command_misuse(&command, "a name has 1 to 31 letters, digits, - or _, and does not begin with -");
+	else
+		return !given.as_cluster ||
+			(ha_reach_address(&command, "peer", given.peer, 0, host, &port) &&
+			 ha_reach_address(&command, "address", given.address, 1, host, &port));
+	return false;
+}
+
+/* ---- The plan ---- */
+
+static double
+rate_of(const HaCatalog *catalog, const char *bytes, const char *seconds, double otherwise)
+{
+	for (size_t i = json_array_size(catalog->drills); i-- > 0;)
+	{
+		const json_t *drill = json_array_get(catalog->drills, i);
+		double took_s = json_number_value(json_object_get(drill, seconds));
+		double amount = json_number_value(json_object_get(drill, bytes));
+
+		if (strcmp(ha_json_text(drill, "verdict"), "passed") == 0 && took_s > 0 && amount > 256e6)
+			return amount / took_s;
+	}
+	return otherwise;
+}
+
+static void
+tell_plan(const HaPlan *plan)
+{
+	uint64_t wal_bytes = plan->expected_lsn - plan->backup->start_lsn;
+	double seconds = 1 + (double) ha_plan_bytes(plan) / rate_of(plan->catalog, "size_bytes", "copy_s", COPY_RATE) +
+		(double) wal_bytes / rate_of(plan->catalog, "wal_bytes", "recover_s", REPLAY_RATE);
+
+	if (plan->past_end)
+		ha_command_say("the repository has no commit after %s: this is --to latest", given.to);
+	ha_command_say("plan: backup %s (%s), then %s of WAL; about %s", plan->backup->id,
+				   ha_moment_size(ha_plan_bytes(plan)).text, ha_moment_size(wal_bytes).text,
+				   ha_moment_length((HaUs) (seconds * HA_SECOND_US)).text);
+	if (plan->commit_us != 0)
+		ha_command_say("up to " HA_LSN_FORMAT "; last commit: %s", HA_LSN_ARGS(plan->expected_lsn),
+					   ha_moment_exact(plan->commit_us).text);
+	else
+		ha_command_say("up to " HA_LSN_FORMAT "; no commit since the backup", HA_LSN_ARGS(plan->expected_lsn));
+	for (int i = 0; i < plan->tablespace_count && i < HA_PLAN_TABLESPACES_MAX; i++)
+		ha_command_say("a tablespace is created on the way, in \"%s\"", plan->tablespace[i]);
+}
+
+static bool
+is_free(const char *path, HaFault *fault)
+{
+	return ha_files_is_empty(path) ||
+		ha_fault(fault, "name a new directory: a restore overwrites nothing", "\"%s\" can't be used: %s", path,
+				 strerror(errno));
+}
+
+static bool
+claim_places(HaFault *fault)
+{
+	char here[PATH_MAX] = "";
+
+	if (!ha_private_claim(given.data, fault))
+		return false;
+	if (realpath(given.data, restore.data.text) == NULL || getcwd(here, sizeof(here)) == NULL)
+		return ha_fault(fault, NULL, "\"%s\" can't be opened: %s", given.data, strerror(errno));
+	restore.tablespaces = given.tablespaces == NULL ? ha_path("%s.tablespaces", restore.data.text) :
+		given.tablespaces[0] == '/'					? ha_path("%s", given.tablespaces) :
+													  ha_path("%s/%s", here, given.tablespaces);
+	return is_free(restore.tablespaces.text, fault) && ha_private_may_claim(restore.tablespaces.text, fault);
+}
+
+/* ---- One table ---- */
+
+static char *
+ask_about_table(const char *database, const char *sql, HaFault *fault)
+{
+	HaPath variable = ha_path("table=%s", given.table);
+	HaPath work = ha_path("%s/" HA_RESTORE_WORK, restore.data.text);
+	HaPath file = ha_path("%s/question.sql", work.text);
+
+	ha_files_write_line(work.text, "question.sql", sql);
+	return ha_restore_psql(&restore, database, (const char *const[]){"-v", variable.text, "-f", file.text, NULL},
+						   fault);
+}
+
+/* The one database that has the table; to be freed. */
+static char *
+find_database(HaFault *fault)
+{
+	char *all = given.database != NULL ?
+		strdup(given.database) :
+		ask_about_table(HA_LOGIN_DATABASE, "SELECT datname FROM pg_catalog.pg_database WHERE datallowconn", fault);
+	char *rest = all;
+	char *found = NULL;
+	const char *database;
+	bool ok = all != NULL;
+
+	while (ok && (database = strsep(&rest, "\n")) != NULL)
+	{
+		char *name = ask_about_table(database, "SELECT pg_catalog.to_regclass(:'table')", fault);
+
+		ok = name != NULL &&
+			(name[0] == '\0' || found == NULL ||
+			 ha_fault(fault, "choose with --database", "the databases \"%s\" and \"%s\" have such a table", found,
+					  database));
+		if (ok && name[0] != '\0')
+			found = strdup(database);
+		free(name);
+	}
+	free(all);
+	if (ok &&
+		(found != NULL ||
+		 ha_fault(fault, "name it as SCHEMA.TABLE", "there was no table %s at that moment", given.table)))
+		return found;
+	free(found);
+	return NULL;
+}
+
+/* Under another name, so that loading it can't do harm; and with the rows of its partitions, which pg_dump omits. */
+static bool
+print_table(HaFault *fault)
+{
+	static const char script[] =
+		"SELECT :'table'::pg_catalog.regclass::pg_catalog.oid AS id \\gset\n"
+		"SET search_path = pg_catalog, pg_temp;\n"
+		"SELECT format(E'SET client_encoding = UTF8;\\nBEGIN;\\nCREATE TABLE %1$s (\\n%2$s);\\nCOPY %1$s FROM stdin;',"
+		" format('%s.%I', relnamespace::regnamespace, left(relname, 54) || '_restored'),"
+		" (SELECT string_agg(format(E'\\t%I %s', attname, format_type(atttypid, atttypmod)), E',\\n' ORDER BY attnum)"
+		" FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped))"
+		" FROM pg_class c WHERE oid = :id;\n"
+		"SELECT format('COPY (SELECT * FROM %s) TO STDOUT', :id::regclass) \\gexec\n"
+		"SELECT E'\\\\.\\nCOMMIT;';";
+	char *database = ha_restore_open(&restore, fault) ? find_database(fault) : NULL;
+	HaPath variable = ha_path("table=%s", given.table);
+	HaPath work = ha_path("%s/" HA_RESTORE_WORK, restore.data.text);
+	HaPath file = ha_path("%s/question.sql", work.text);
+	const char *const argv[] = {"psql", "-XAtq", "-v", "ON_ERROR_STOP=1", "-v", variable.text, "-f", file.text, NULL};
+	bool ok = database != NULL && ha_files_write_line(work.text, "question.sql", script) &&
+		ha_restore_client(&restore, database, argv, STDOUT_FILENO, fault);
+
+	ha_restore_close(&restore);
+	if (ok)
+		ha_command_say("load the SQL into the database \"%s\": it makes %s_restored", database, given.table);
+	free(database);
+	fault->lasting = false;
+	return ok;
+}
+
+/* ---- A new cluster ---- */
+
+static int
+create_cluster(int count, char **more)
+{
+	const char *argv[CREATE_ARGUMENTS_MAX] = {"create",
+											  "--data",
+											  restore.data.text,
+											  "--name",
+											  given.name,
+											  "--address",
+											  given.address,
+											  "--peer",
+											  given.peer,
+											  "--programs",
+											  repository.programs,
+											  "--cluster",
+											  given.cluster != NULL ? given.cluster : repository.name,
+											  "--start"};
+	int used = 14;
+	int code;
+
+	for (int i = 0; i < count && used < CREATE_ARGUMENTS_MAX - 1; i++)
+		argv[used++] = more[i];
+	code = ha_cmd_create(used, (char **) argv);
+	if (code != HA_EXIT_OK)
+		ha_command_say("the restore itself is complete: go on with pg_haops create --data, or start its server");
+	else
+		ha_command_say("the new cluster has a new key, and needs a backup server with a new directory");
+	return code;
+}
+
+/* ---- All of it ---- */
+
+static bool
+carry_out(const HaPlan *plan, HaFault *fault)
+{
+	bool existed = ha_files_exists(given.data);
+	HaUs began_us = ha_clock_now().mono_us;
+	bool ok;
+
+	restore.plan = plan;
+	if (!claim_places(fault))
+		return false;
+	ok = ha_restore_run(&restore, fault);
+	if (ok)
+		ha_command_say("recovery ended at " HA_LSN_FORMAT ", as expected, after %s", HA_LSN_ARGS(restore.reached_lsn),
+					   ha_moment_length(ha_clock_now().mono_us - began_us).text);
+	ok = ok && (given.table != NULL ? print_table(fault) : ha_restore_finish(&restore, fault));
+	if (!ok && fault->lasting && restore.recover_us != 0)
+		ha_command_say("\"%s\" is kept to be looked at: it is not the data that was asked for", restore.data.text);
+	else if (!ok || given.table != NULL)
+	{
+		ha_files_empty(restore.tablespaces.text);
+		ha_files_empty(restore.data.text);
+		if (given.tablespaces == NULL)
+			rmdir(restore.tablespaces.text);
+		if (!existed)
+			rmdir(restore.data.text);
+	}
+	if (!ok && fault->lasting && restore.recover_us == 0)
+		snprintf(fault->hint, sizeof(fault->hint), "run it again: an older backup is used then, if there is one");
+	return ok;
+}
+
+int
+ha_cmd_restore(int argc, char **argv)
+{
+	static HaPlan plan;
+	HaFault fault = {.text = ""};
+	HaCatalog catalog = {0};
+	HaTarget target;
+	HaExit code;
+	int operand;
+	int lock = -1;
+	bool ok;
+
+	if (!ha_command_read(&command, argc, argv, &operand, &code))
+		return code;
+	if (!check_given(operand < argc))
+		return HA_EXIT_USAGE;
+	if (!ha_target_parse(given.to, &target, &fault))
+		return ha_command_misuse(&command, "--to: %s; %s", fault.text, fault.hint);
+	ha_process_catch_signals();
+	ok = (given.data == NULL || is_free(given.data, &fault)) &&
+		ha_repository_open(&repository, given.directory, false, ha_command_teller(), &fault) &&
+		ha_repository_find_programs(&repository, given.programs, &fault);
+	if (ok)
+		lock = ha_repository_lock(&repository, HA_LOCK_READ, HA_DAY_US);
+	ok = ok && ha_catalog_open(&catalog, &repository, &fault) && ha_plan_make(&plan, &catalog, &target, &fault);
+	if (ok)
+		tell_plan(&plan);
+	ok = ok && (given.dry_run || carry_out(&plan, &fault));
+	ha_plan_close(&plan);
+	ha_catalog_close(&catalog);
+	close(lock);
+	if (!ok)
+		return ha_command_fail(&command, &fault);
+	if (given.dry_run || given.table != NULL)
+		return HA_EXIT_OK;
+	ha_command_say("\"%s\" is a stopped server of its own, with the member's settings and archive_mode off",
+				   given.data);
+	return given.as_cluster ? create_cluster(argc - operand, argv + operand) : HA_EXIT_OK;
+}

@@ -1,0 +1,134 @@
+/*
+ * backup_parts.h: what the processes of the backup server share; for nobody else.
+ */
+#ifndef HA_DRIVE_BACKUP_PARTS_H
+#define HA_DRIVE_BACKUP_PARTS_H
+
+#include <stdatomic.h>
+
+#include "drive/backup.h"
+#include "drive/catalog.h"
+#include "io/login.h"
+#include "ops/retention.h"
+
+#define HA_BACKUP_ASK_US (10 * HA_SECOND_US)
+#define HA_BACKUP_DIGEST_SQL \
+	"(SELECT md5(string_agg(oid || pg_tablespace_location(oid), '' ORDER BY oid)) FROM pg_tablespace)"
+
+typedef struct HaBackupMember
+{
+	char host[HA_HOST_SIZE];
+	uint16_t port; /* 0 = nobody */
+} HaBackupMember;
+
+typedef enum HaReceiverState
+{
+	HA_RECEIVER_ASKING,
+	HA_RECEIVER_RECEIVING,
+	HA_RECEIVER_FULL,
+	HA_RECEIVER_FOREIGN
+} HaReceiverState;
+
+/* What haops.backup_now() can ask for. */
+#define HA_REQUEST_FULL 1u
+#define HA_REQUEST_INCREMENTAL 2u
+#define HA_REQUEST_DRILL 4u
+
+/* In shared memory. Each part has one writer, and no lock: what is read half written fails once, or is shown once. */
+typedef struct HaBackupBoard
+{
+	/* By the receiver */
+	HaReceiverState state;
+	int64_t since_us;
+	char reason[1024];
+	HaBackupMember leader;
+	HaTli leader_tli;
+	HaLsn leader_lsn;
+	HaLsn received_lsn;
+
+	/* By the reporter */
+	HaBackupMember member[HA_MEMBERS_MAX];
+	char database[64]; /* that has the extension */
+	char tablespaces[40];
+	bool summarizes;
+	atomic_uint requests; /* the scheduler takes them */
+
+	/* By the scheduler */
+	int64_t next_backup_us;
+	int64_t next_drill_us;
+
+	atomic_uint changes; /* goes up when something is worth a report */
+} HaBackupBoard;
+
+typedef struct HaBackupServer
+{
+	const HaBackupOrder *order;
+	HaRepository repository;
+	HaPath key_file;
+	HaBackupBoard *board;
+} HaBackupServer;
+
+typedef struct HaConninfo
+{
+	char text[HA_LOGIN_CONNINFO_SIZE];
+} HaConninfo;
+
+/* ---- backup_cluster.c ---- */
+
+/* `database` NULL: the one that has the extension. */
+extern HaConninfo ha_backup_conninfo(const HaBackupServer *server, HaBackupMember member, const char *database);
+
+/* One question to a member. The answer is valid until the next call, and may be cut up; NULL with a fault. */
+extern char *ha_backup_ask(const HaBackupServer *server, HaBackupMember member, const char *database, HaFault *fault,
+						   const char *format, ...) __attribute__((format(printf, 5, 6)));
+
+/* Cuts the next column or row off an answer; "" at its end. */
+extern const char *ha_backup_next(char **rest);
+extern HaLsn ha_backup_next_lsn(char **rest);
+extern HaBackupMember ha_backup_next_member(char **rest);
+
+/* Asks a member for the members and what else the board knows of the cluster, and notes them in the repository. */
+extern bool ha_backup_learn(const HaBackupServer *server, HaBackupMember member, HaFault *fault);
+
+/* Puts what was noted on the board. */
+extern void ha_backup_recall(const HaBackupServer *server);
+
+/* Logs a fault, unless it is the one in `last`; NULL forgets that. */
+extern void ha_backup_complain(const HaBackupServer *server, HaFault *last, const HaFault *fault);
+
+/* ---- backup_wal.c ---- */
+
+/* Makes wal/ fit the history of the leader's timeline, and stores that. No receiver may run. */
+extern bool ha_backup_follow_line(const HaBackupServer *server, HaBackupMember leader, HaTli tli, HaFault *fault);
+
+/* Removes what can keep a receiver from beginning: a slot that is missing, lost or held; WAL that is gone. */
+extern bool ha_backup_mend(const HaBackupServer *server, HaBackupMember leader, HaFault *fault);
+
+/* ---- backup_expire.c ---- */
+
+/* At most one chain, and the WAL that no backup needs. The caller holds HA_LOCK_REMOVE. */
+extern void ha_backup_expire(HaCatalog *catalog, HaUs keep_us);
+
+/* Old notes of drills, and of backups that failed. */
+extern void ha_backup_expire_notes(const HaCatalog *catalog);
+
+/* Folders of backups that were being made or removed. Of the scheduler. */
+extern void ha_backup_remove_leftovers(const HaRepository *repository);
+
+/* ---- The processes, and their parts ---- */
+
+/* Calls `turn` now and then. */
+extern void ha_backup_receive(const HaBackupServer *server, void (*turn)(const HaBackupServer *server));
+extern void ha_backup_schedule(const HaBackupServer *server);
+extern void ha_backup_report(const HaBackupServer *server);
+
+/* A full backup, or one that builds on `parent` if that can be done. Notes and logs how it went. */
+extern bool ha_backup_take(const HaBackupServer *server, const HaBackup *parent);
+
+/* Has WAL sealed that a standby may come to lack, and gives it to those that do. True when there is more to do. */
+extern bool ha_backup_give(const HaBackupServer *server, const HaWalFolder *wal);
+
+/* Reads a file of the cluster's own archive, and adds what came of it to the report. */
+extern void ha_backup_watch_archive(const HaBackupServer *server, const HaWalFolder *wal, json_t *row);
+
+#endif

@@ -1,0 +1,337 @@
+/*
+ * drill.c: see drill.h.
+ */
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "drive/drill.h"
+#include "drive/restore.h"
+#include "io/clock.h"
+#include "io/files.h"
+#include "io/login.h"
+#include "io/mac.h"
+#include "io/moment.h"
+#include "ops/retention.h"
+
+#define MINUTE_US (60 * HA_SECOND_US)
+#define LIMIT_MIN_US (60 * MINUTE_US)
+#define LIMIT_FIRST_US HA_DAY_US
+#define CANARY_AGE_MAX_US (2 * MINUTE_US) /* more than an asynchronous failover loses */
+#define CANARY_LINE_BYTES 17
+#define CANARY_LINES 65536 /* one a minute, in a ring */
+
+/* ---- The canary ---- */
+
+void
+ha_drill_note_canary(const HaRepository *repository, int64_t wall_us)
+{
+	int fd = open(ha_repository_path(repository, "notes/canary").text, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+	char line[32];
+
+	snprintf(line, sizeof(line), "%016" PRId64 "\n", wall_us);
+	(void) !pwrite(fd, line, CANARY_LINE_BYTES, wall_us / MINUTE_US % CANARY_LINES * CANARY_LINE_BYTES);
+	close(fd);
+}
+
+/* The newest one up to this time; 0 = none. */
+static int64_t
+noted_canary(const HaRepository *repository, int64_t until_us)
+{
+	size_t count = 0;
+	char *text = ha_files_read(ha_repository_path(repository, "notes/canary").text,
+							   2 * CANARY_LINES * CANARY_LINE_BYTES, &count);
+	int64_t newest_us = 0;
+
+	for (size_t at = 0; text != NULL && at + CANARY_LINE_BYTES <= count; at += CANARY_LINE_BYTES)
+	{
+		int64_t wall_us = strtoll(text + at, NULL, 10);
+
+		newest_us = wall_us > newest_us && wall_us <= until_us ? wall_us : newest_us;
+	}
+	free(text);
+	return newest_us;
+}
+
+/* ---- Questions ---- */
+
+static bool
+ask_canary(const HaRestore *restore, const HaTarget *target, int64_t noted_us, HaFault *fault)
+{
+	const char *const question[] = {"-c", "SELECT pg_catalog.max(last_seen) FROM haops_internal.backup_server", NULL};
+	json_t *cluster = ha_repository_note(restore->plan->catalog->repository, "cluster");
+	char *answer = noted_us == 0 ? NULL : ha_restore_psql(restore, ha_json_text(cluster, "database"), question, fault);
+	int64_t found_us = 0;
+	HaFault ignored;
+
+	json_decref(cluster);
+	if (answer == NULL)
+		return noted_us == 0 || ha_fault_prefix(fault, "the canary can't be read: ");
+	ha_moment_parse(answer, &found_us, &ignored);
+	free(answer);
+	if (target->kind == HA_TARGET_TIME && found_us > target->wall_us)
+		return ha_fault_lasting(fault, NULL, "the canary of %s is there, which is after the target",
+								ha_moment_exact(found_us).text);
+	return found_us >= noted_us - CANARY_AGE_MAX_US ||
+		ha_fault_lasting(fault, NULL, "the canary of %s is missing: the newest WAL is not in the repository",
+						 ha_moment_text(noted_us).text);
+}
+
+static bool
+ask_amcheck(const HaRestore *restore, HaFault *fault)
+{
+	const char *const question[] = {"-c", "SELECT 1 FROM pg_catalog.pg_available_extensions WHERE name = 'amcheck'",
+									NULL};
+	const char *const argv[] = {"pg_amcheck", "--all", "--install-missing", "--on-error-stop", "--jobs=2", NULL};
+	char *answer = ha_restore_psql(restore, HA_LOGIN_DATABASE, question, fault);
+	bool ok = answer != NULL &&
+		(answer[0] != '\0' || ha_fault(fault, NULL, "PostgreSQL's extension amcheck is not installed on this machine"));
+
+	free(answer);
+	return ok && ha_restore_client(restore, HA_LOGIN_DATABASE, argv, -1, fault);
+}
+
+static bool
+ask_file(const HaRestore *restore, const char *name, HaFault *fault)
+{
+	HaPath path = ha_repository_path(restore->plan->catalog->repository, "questions/%s", name);
+	char *answer = ha_restore_psql(restore, HA_LOGIN_DATABASE, (const char *const[]){"-f", path.text, NULL}, fault);
+	char *rest = answer;
+	const char *line;
+	bool ok = answer != NULL;
+
+	while (ok && (line = strsep(&rest, "\n")) != NULL)
+	{
+		if (strcmp(line, "t") != 0)
+			ok = ha_fault_lasting(fault, NULL, "the answer to questions/%s is \"%.60s\", not true", name, line);
+	}
+	free(answer);
+	return ok;
+}
+
+static bool
+ask_files(const HaRestore *restore, HaFault *fault)
+{
+	HaPath folder = ha_repository_path(restore->plan->catalog->repository, "questions");
+	struct dirent **names;
+	int count = scandir(folder.text, &names, NULL, alphasort);
+	bool ok = count >= 0 || errno == ENOENT ||
+		ha_fault(fault, NULL, "\"%s\" can't be read: %s", folder.text, strerror(errno));
+
+	for (int i = 0; i < count; i++)
+	{
+		const char *ending = strrchr(names[i]->d_name, '.');
+
+		if (ok && ending != NULL && strcmp(ending, ".sql") == 0)
+			ok = ask_file(restore, names[i]->d_name, fault);
+		free(names[i]);
+	}
+	if (count >= 0)
+		free(names);
+	return ok;
+}
+
+/* ---- One drill ---- */
+
+static HaPath
+folder_of(const HaDrill *drill)
+{
+	return ha_path("%s/drill", drill->directory != NULL ? drill->directory : drill->repository->directory);
+}
+
+/* The last one with this verdict, or with any but that; NULL = none. */
+static const json_t *
+last_drill(const HaCatalog *catalog, const char *verdict, bool is)
+{
+	for (size_t i = json_array_size(catalog->drills); i-- > 0;)
+	{
+		if ((strcmp(ha_json_text(json_array_get(catalog->drills, i), "verdict"), verdict) == 0) == is)
+			return json_array_get(catalog->drills, i);
+	}
+	return NULL;
+}
+
+/* Three times all of the last drill that passed; and of one that ran out of time, or none would ever pass again. */
+static HaUs
+phase_limit_us(const HaCatalog *catalog)
+{
+	const json_t *passed = last_drill(catalog, "passed", true);
+	double passed_s = json_number_value(json_object_get(passed, "duration_s"));
+	double cut_s = json_number_value(json_object_get(last_drill(catalog, "failed", false), "duration_s"));
+	HaUs limit_us = (HaUs) (3 * (passed_s > cut_s ? passed_s : cut_s) * HA_SECOND_US);
+
+	return passed == NULL && limit_us < LIMIT_FIRST_US ? LIMIT_FIRST_US :
+		limit_us < LIMIT_MIN_US						   ? LIMIT_MIN_US :
+														 limit_us;
+}
+
+/* After a failure the newest backup is tried: the old one may stay damaged for as long as it is kept. */
+static HaWords
+choose_target(const HaDrill *drill, const HaCatalog *catalog)
+{
+	const json_t *last = last_drill(catalog, "not_tried", false);
+	json_t *windows = ha_catalog_windows(catalog);
+	const json_t *newest = json_array_get(windows, json_array_size(windows) - 1);
+	int64_t from_us = ha_json_time(newest, "from_time");
+	int64_t to_us = ha_json_time(newest, "to_time");
+	uint64_t random = 0;
+	bool turn = strcmp(ha_json_text(last, "target"), "latest") == 0 &&
+		strcmp(ha_json_text(last, "verdict"), "passed") == 0;
+
+	json_decref(windows);
+	if ((drill->target != NULL || turn) && to_us > from_us && ha_mac_random(&random, sizeof(random)))
+		return ha_moment_exact(from_us + (int64_t) (random % (uint64_t) (to_us - from_us)));
+	return (HaWords){"latest"};
+}
+
+static bool
+restore_and_ask(const HaDrill *drill, const HaPlan *plan, const HaTarget *target, int64_t canary_us, json_t *note,
+				HaFault *fault)
+{
+	HaPath folder = folder_of(drill);
+	HaRestore restore = {.plan = plan,
+						 .data = ha_path("%s/data", folder.text),
+						 .tablespaces = ha_path("%s/tablespaces", folder.text),
+						 .preload = drill->preload,
+						 .quiet = true,
+						 .limit_us = phase_limit_us(plan->catalog)};
+	HaUs began_us;
+	bool ok = (ha_files_remove_tree(folder.text) && ha_files_make_directory(restore.data.text, 0700)) ||
+		ha_fault(fault, NULL, "\"%s\" can't be written: %s", folder.text, strerror(errno));
+
+	/* It would be left behind outside of the drill's folder. */
+	if (ok && plan->tablespace_count > 0)
+		ok = ha_fault(fault, NULL, "a tablespace is created between the backup and the target");
+	ok = ok && ha_restore_run(&restore, fault);
+	began_us = ha_clock_now().mono_us;
+	if (ok)
+	{
+		ok = ha_restore_open(&restore, fault) && ask_canary(&restore, target, canary_us, fault) &&
+			ask_amcheck(&restore, fault) && ask_files(&restore, fault);
+		ha_json_set_seconds(note, "ask_s", ha_clock_now().mono_us - began_us);
+	}
+	ha_restore_close(&restore);
+	ha_files_remove_tree(folder.text);
+	ha_json_set_seconds(note, "copy_s", restore.copy_us);
+	ha_json_set_seconds(note, "verify_s", restore.verify_us);
+	ha_json_set_seconds(note, "recover_s", restore.recover_us);
+	ha_json_set_lsn(note, "expected_lsn", plan->expected_lsn);
+	ha_json_set_lsn(note, "reached_lsn", restore.reached_lsn);
+	ha_json_set_time(note, "newest_commit", plan->commit_us);
+	ha_json_set_text(note, "isolation", restore.recover_us == 0 ? "" : restore.confined ? "namespaces" : "settings");
+	json_object_set_new(note, "size_bytes", json_integer((json_int_t) ha_plan_bytes(plan)));
+	json_object_set_new(note, "wal_bytes", json_integer((json_int_t) (plan->expected_lsn - plan->backup->start_lsn)));
+	return ok;
+}
+
+/* A failover that has discarded the WAL of the plan meanwhile is no fault of the backup's. */
+static bool
+line_stands(const HaPlan *plan)
+{
+	HaWalFolder now;
+	HaFault ignored;
+	bool stands = !ha_wal_folder_open(&now, plan->catalog->repository, "wal", &ignored) ||
+		plan->expected_lsn <= ha_windows_end_of(now.line, ha_windows_tli_at(plan->catalog->wal.line, plan->last_lsn));
+
+	ha_wal_folder_close(&now);
+	return stands;
+}
+
+static bool
+try_target(const HaDrill *drill, const HaCatalog *catalog, json_t *note, HaFault *fault)
+{
+	bool given = drill->target != NULL && strcmp(drill->target, "random") != 0;
+	HaWords chosen = given ? (HaWords){""} : choose_target(drill, catalog);
+	static HaPlan plan;
+	HaTarget target;
+	int64_t canary_us;
+	bool ok;
+
+	if (!ha_target_parse(given ? drill->target : chosen.text, &target, fault))
+		return false;
+	ha_json_set_text(note, "target", target.text);
+	canary_us = noted_canary(drill->repository, target.kind == HA_TARGET_LATEST ? INT64_MAX : target.wall_us);
+	ok = ha_plan_make(&plan, catalog, &target, fault);
+	ha_json_set_text(note, "backup", plan.backup != NULL ? plan.backup->id : "");
+	ok = ok && restore_and_ask(drill, &plan, &target, canary_us, note, fault);
+	if (!ok && fault->lasting && !line_stands(&plan))
+		ha_fault(fault, NULL, "a failover has discarded WAL that the drill was using");
+	ha_plan_close(&plan);
+	return ok;
+}
+
+void
+ha_drill_describe(const json_t *note, char *text, size_t size)
+{
+	static const char *const phases[] = {"duration_s", "copy_s", "verify_s", "recover_s", "ask_s"};
+	HaWords took[5];
+	int64_t commit_us = ha_json_time(note, "newest_commit");
+
+	for (int i = 0; i < 5; i++)
+		took[i] = ha_moment_length((HaUs) (json_number_value(json_object_get(note, phases[i])) * HA_SECOND_US));
+	if (strcmp(ha_json_text(note, "verdict"), "passed") != 0)
+		snprintf(text, size, "%s", ha_json_text(note, "reason"));
+	else
+		snprintf(text, size, "backup %s (%s) was restored up to %s in %s: copy %s, verify %s, recover %s, ask %s",
+				 ha_json_text(note, "backup"),
+				 ha_moment_size((uint64_t) json_integer_value(json_object_get(note, "size_bytes"))).text,
+				 commit_us != 0 ? ha_moment_text(commit_us).text : ha_json_text(note, "reached_lsn"), took[0].text,
+				 took[1].text, took[2].text, took[3].text, took[4].text);
+}
+
+static void
+write_verdict(const HaDrill *drill, json_t *note, int64_t started_us, HaUs began_us)
+{
+	HaFault fault;
+	char text[1100];
+
+	while (ha_files_exists(
+		ha_repository_path(drill->repository, "notes/drill-%s.json", ha_moment_id(started_us).text).text))
+		started_us += HA_SECOND_US;
+	ha_json_set_text(note, "drill", ha_moment_id(started_us).text);
+	ha_json_set_seconds(note, "duration_s", ha_clock_now().mono_us - began_us);
+	ha_drill_describe(note, text, sizeof(text));
+	ha_repository_say(drill->repository, "drill %s: %s", ha_json_text(note, "verdict"), text);
+	if (!ha_process_interrupted() &&
+		!ha_repository_write_note(drill->repository, ha_path("drill-%s", ha_json_text(note, "drill")).text, note,
+								  &fault))
+		ha_repository_say(drill->repository, "%s", fault.text);
+}
+
+json_t *
+ha_drill_run(const HaDrill *drill)
+{
+	json_t *note = json_pack("{}");
+	int64_t started_us = ha_clock_wall_us();
+	HaUs began_us = ha_clock_now().mono_us;
+	int alone = ha_repository_lock(drill->repository, HA_LOCK_DRILL, HA_SECOND_US);
+	int reading = ha_repository_lock(drill->repository, HA_LOCK_READ, LIMIT_MIN_US);
+	HaCatalog catalog = {0};
+	HaFault fault = {.text = ""};
+	bool passed;
+
+	ha_json_set_time(note, "started", started_us);
+	passed = (alone >= 0 || ha_fault(&fault, NULL, "another drill runs")) &&
+		ha_catalog_open(&catalog, drill->repository, &fault) && try_target(drill, &catalog, note, &fault);
+	ha_json_set_text(note, "verdict", passed ? "passed" : fault.lasting ? "failed" : "not_tried");
+	ha_json_set_text(note, "reason", passed ? "" : fault.text);
+	write_verdict(drill, note, started_us, began_us);
+	ha_catalog_close(&catalog);
+	close(reading);
+	close(alone);
+	return note;
+}
+
+void
+ha_drill_clear(const HaDrill *drill)
+{
+	int alone = ha_repository_lock(drill->repository, HA_LOCK_DRILL, 0);
+
+	if (alone >= 0)
+		ha_files_remove_tree(folder_of(drill).text);
+	close(alone);
+}

@@ -1,0 +1,63 @@
+/*
+ * restore.h: makes a data directory by a plan: copies, verifies, recovers, and compares where the recovery has ended.
+ *
+ * What is restored is whatever the cluster's superusers have made of it. So its server runs in a cell (io/cell.h),
+ * under a configuration of its own: it loads no library, reaches nobody, and can't write to the repository.
+ */
+#ifndef HA_DRIVE_RESTORE_H
+#define HA_DRIVE_RESTORE_H
+
+#include "drive/plan.h"
+#include "io/task.h"
+
+#define HA_RESTORE_WORK "pgsql_tmp.restore" /* in the data directory, until it is ready */
+#define HA_RESTORE_ROLE "haops_restore"
+
+typedef struct HaRestore
+{
+	const HaPlan *plan;
+	HaPath data;		 /* absolute; empty, and ours */
+	HaPath tablespaces;	 /* absolute; missing or empty. Each one gets a folder in it */
+	const char *preload; /* libraries that have WAL of their own; may be NULL */
+	bool quiet;			 /* no progress is told */
+	HaUs limit_us;		 /* for each phase; 0 = none */
+
+	bool confined;
+	HaUs copy_us; /* verifying goes on beside it */
+	HaUs verify_us;
+	HaUs recover_us;
+	HaLsn reached_lsn;
+
+	HaTask server;
+	int socket_directory;
+} HaRestore;
+
+/* A lasting fault: the backup or its WAL does not give what the plan says. The caller removes what is left. */
+extern bool ha_restore_run(HaRestore *restore, HaFault *fault);
+
+/* After that: makes it a directory in which a server of its own can be started. */
+extern bool ha_restore_finish(HaRestore *restore, HaFault *fault);
+
+/* ---- Or, of a copy that will be thrown away: asking it ---- */
+
+/* Starts its server, with a superuser of ours. To be closed in either case. */
+extern bool ha_restore_open(HaRestore *restore, HaFault *fault);
+extern void ha_restore_close(HaRestore *restore);
+
+/* Runs a client program of PostgreSQL's against it. `output` as for ha_task_begin(). A lasting fault: it has failed. */
+extern bool
+ha_restore_client(const HaRestore *restore, const char *database, const char *const *argv, int output, HaFault *fault);
+
+/* Runs psql with these further arguments. Its output, without the last line's end, is to be freed; NULL with a fault.
+ */
+extern char *ha_restore_psql(const HaRestore *restore, const char *database, const char *const *more, HaFault *fault);
+
+/* ---- Shared by restore.c and restore_server.c ---- */
+
+/* Waits for a task, within the limit of a phase that began at began_us. False with a passing fault: it was stopped. */
+extern bool ha_restore_await(const HaRestore *restore, HaTask *task, HaUs began_us, HaFault *fault);
+
+/* Starts the server, waits until it has ended its recovery, and stops it. */
+extern bool ha_restore_recover(HaRestore *restore, HaFault *fault);
+
+#endif

@@ -1,0 +1,276 @@
+/*
+ * restore_server.c: of restore.h, the server of a restored directory, and its clients.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include "drive/restore.h"
+#include "io/clock.h"
+#include "io/conffile.h"
+#include "io/files.h"
+#include "io/login.h"
+#include "io/moment.h"
+
+#define TURN_US (20 * HA_US_PER_MS)
+#define TELL_EVERY_US (5000 * HA_US_PER_MS)
+#define GRACE_US (5000 * HA_US_PER_MS)
+#define OUTPUT_BYTES_MAX ((size_t) 1 << 20)
+#define PREPARED_MIN 500
+#define CONF_SIZE 4096
+#define PSQL_ARGUMENTS_MAX 16
+
+/* Its socket lies in a relative directory, whose real path may be too long for one. */
+static const char settings[] = "listen_addresses = ''\n"
+							   "unix_socket_directories = '" HA_RESTORE_WORK "'\n"
+							   "hot_standby = off\n"
+							   "autovacuum = off\n"
+							   "max_logical_replication_workers = 0\n"
+							   "max_replication_slots = 500\n"
+							   "dynamic_shared_memory_type = sysv\n"
+							   "allow_in_place_tablespaces = on\n"
+							   "lc_messages = C\n"
+							   "log_line_prefix = ''\n"
+							   "log_checkpoints = off\n"
+							   "log_min_messages = log\n"
+							   "recovery_target_action = promote\n"
+							   "restore_command = 'cp " HA_RESTORE_WORK "/%f %p 2>/dev/null && "
+							   "echo %f >" HA_RESTORE_WORK "/last'\n";
+
+/* What the databases or their owners have set must neither stop a question nor run code before it. */
+static const char client_options[] =
+	"PGOPTIONS=-c statement_timeout=0 -c lock_timeout=0 -c idle_session_timeout=0 -c default_transaction_read_only=off"
+	" -c session_preload_libraries= -c local_preload_libraries= -c role=none -c row_security=off"
+	" -c client_min_messages=error -c DateStyle=ISO -c IntervalStyle=postgres -c extra_float_digits=3";
+
+static bool
+is_over(const HaRestore *restore, HaUs began_us, HaFault *fault)
+{
+	if (ha_process_interrupted())
+		return !ha_fault(fault, NULL, "interrupted");
+	if (restore->limit_us != 0 && ha_clock_now().mono_us - began_us > restore->limit_us)
+		return !ha_fault(fault, NULL, "a phase took more than %s", ha_moment_length(restore->limit_us).text);
+	return false;
+}
+
+bool
+ha_restore_await(const HaRestore *restore, HaTask *task, HaUs began_us, HaFault *fault)
+{
+	while (ha_task_runs(task, TURN_US))
+	{
+		if (is_over(restore, began_us, fault))
+		{
+			ha_task_stop(task, SIGQUIT, GRACE_US);
+			return false;
+		}
+	}
+	return true;
+}
+
+/* ---- The server ---- */
+
+static bool
+write_settings(const HaRestore *restore, HaFault *fault)
+{
+	const HaPlan *plan = restore->plan;
+	const HaRepository *repository = plan->catalog->repository;
+	HaPath work = ha_path("%s/" HA_RESTORE_WORK, restore->data.text);
+	char text[CONF_SIZE + PATH_MAX];
+	HaControl control;
+
+	if (!ha_pgdata_control(repository->programs, restore->data.text, &control, fault))
+		return false;
+	snprintf(text, sizeof(text),
+			 "%s%s%srecovery_target_lsn = '" HA_LSN_FORMAT "'\nrecovery_target_timeline = %u\n"
+			 "max_prepared_transactions = %u\ntrack_commit_timestamp = %s\n",
+			 settings, repository->major >= 17 ? "event_triggers = off\n" : "",
+			 repository->major >= 18 ? "max_active_replication_origins = 500\n" : "", HA_LSN_ARGS(plan->last_lsn),
+			 (unsigned) ha_windows_tli_at(plan->catalog->wal.line, plan->last_lsn),
+			 control.max_prepared > PREPARED_MIN ? (unsigned) control.max_prepared : PREPARED_MIN,
+			 control.commit_timestamps ? "on" : "off");
+	if (!ha_conffile_add(text, sizeof(text), "shared_preload_libraries", restore->preload ? restore->preload : "") ||
+		!ha_conffile_add(text, sizeof(text), "data_directory", restore->data.text))
+		return ha_fault(fault, NULL, "the path or the list of libraries is too long, or has a line end");
+	return (ha_files_write_line(work.text, "postgresql.conf", text) &&
+			ha_files_write_line(work.text, "pg_ident.conf", "") &&
+			ha_files_write_line(work.text, "pg_hba.conf", "local all " HA_RESTORE_ROLE " trust")) ||
+		ha_fault(fault, NULL, "\"%s\" can't be written: %s", work.text, strerror(errno));
+}
+
+static HaCell
+cell_of(const HaRestore *restore)
+{
+	HaCell cell = {.writable = {restore->data.text}};
+	int count = 1;
+
+	if (ha_files_exists(restore->tablespaces.text))
+		cell.writable[count++] = restore->tablespaces.text;
+	for (int i = 0; i < restore->plan->tablespace_count; i++)
+		cell.writable[count++] = restore->plan->tablespace[i];
+	return cell;
+}
+
+static void
+tell_recovery(const HaRestore *restore)
+{
+	const HaPlan *plan = restore->plan;
+	char *name = ha_files_read(ha_path("%s/" HA_RESTORE_WORK "/last", restore->data.text).text, 64, NULL);
+	HaWalFile file;
+
+	if (name != NULL)
+		name[strcspn(name, "\n")] = '\0';
+	if (name == NULL || !ha_windows_parse_file(name, plan->catalog->repository->segment_bytes, &file) ||
+		file.start < plan->backup->start_lsn)
+		file.start = plan->backup->start_lsn;
+	ha_repository_say(plan->catalog->repository, "recovering: %s of %s of WAL",
+					  ha_moment_size(file.start - plan->backup->start_lsn).text,
+					  ha_moment_size(plan->expected_lsn - plan->backup->start_lsn).text);
+	free(name);
+}
+
+/* A server that had no room, or was killed, says nothing about the backup. */
+static bool
+blame_end(const HaRestore *restore, const HaTask *task, HaFault *fault)
+{
+	const char *fatal = strstr(task->end.tail, "FATAL:  ");
+
+	if (task->end.exit_code != 1 || ha_files_space(restore->data.text) < (uint64_t) 64 << 20)
+		return ha_task_succeeded(task, fault) ? ha_fault(fault, NULL, "the restored server was stopped") : false;
+	return ha_fault_lasting(fault, "a library that has WAL of its own is named with --preload",
+							"the restored server has ended: %s", fatal != NULL ? fatal : task->end.tail);
+}
+
+/* pg_ctl would report success as soon as the recovery has begun. The status "ready" comes after its end. */
+static bool
+start(HaRestore *restore, HaUs began_us, HaFault *fault)
+{
+	HaPath work = ha_path("%s/" HA_RESTORE_WORK, restore->data.text);
+	const char *const argv[] = {"postgres", "-D", work.text, NULL};
+	HaCell cell = cell_of(restore);
+	HaUs told_us = began_us;
+	HaPostmaster postmaster;
+
+	ha_task_begin(&restore->server, restore->plan->catalog->repository->programs,
+				  &(HaProcessJob){.argv = argv, .cell = restore->confined ? &cell : NULL}, -1);
+	while (ha_task_runs(&restore->server, TURN_US))
+	{
+		ha_pgdata_postmaster(restore->data.text, &postmaster);
+		if (postmaster.pid == restore->server.pid && strcmp(postmaster.status, "ready") == 0)
+			return true;
+		if (is_over(restore, began_us, fault))
+		{
+			ha_task_stop(&restore->server, SIGQUIT, GRACE_US);
+			return false;
+		}
+		if (!restore->quiet && ha_clock_now().mono_us - told_us >= TELL_EVERY_US)
+		{
+			told_us = ha_clock_now().mono_us;
+			tell_recovery(restore);
+		}
+	}
+	return blame_end(restore, &restore->server, fault);
+}
+
+bool
+ha_restore_recover(HaRestore *restore, HaFault *fault)
+{
+	HaUs began_us = ha_clock_now().mono_us;
+	bool ok = write_settings(restore, fault) && start(restore, began_us, fault) &&
+		kill(restore->server.pid, SIGINT) == 0 && ha_restore_await(restore, &restore->server, began_us, fault) &&
+		ha_task_succeeded(&restore->server, fault);
+
+	restore->recover_us = ha_clock_now().mono_us - began_us;
+	return ok;
+}
+
+/*
+ * Nobody knows the name of a superuser who may log in, and single-user mode needs none. Prepared transactions would
+ * keep their locks for ever; without their files they count as aborted.
+ */
+bool
+ha_restore_open(HaRestore *restore, HaFault *fault)
+{
+	HaPath work = ha_path("%s/" HA_RESTORE_WORK, restore->data.text);
+	HaPath program = ha_path("%s/postgres", restore->plan->catalog->repository->programs);
+	const char *const argv[] =
+		{program.text,		 "--single", "-D",		  work.text, "-c",
+		 "exit_on_error=on", "-c",		 "fsync=off", "-c",		 "default_transaction_read_only=off",
+		 HA_LOGIN_DATABASE,	 NULL};
+	HaCell cell = cell_of(restore);
+	HaProcessJob job = {.argv = argv,
+						.input = HA_LOGIN_CREATE_SQL(HA_RESTORE_ROLE) "\n"
+																	  "ALTER ROLE " HA_RESTORE_ROLE
+																	  " SUPERUSER LOGIN\n",
+						.cell = restore->confined ? &cell : NULL,
+						.limit_us = 600 * 1000 * HA_US_PER_MS};
+	HaTask single = {.name = "postgres"};
+
+	restore->socket_directory = open(work.text, O_PATH | O_CLOEXEC);
+	ha_files_empty(ha_path("%s/pg_twophase", restore->data.text).text);
+	if (!ha_process_run(&job, &single.end))
+		return blame_end(restore, &single, fault);
+	return start(restore, ha_clock_now().mono_us, fault);
+}
+
+void
+ha_restore_close(HaRestore *restore)
+{
+	ha_task_stop(&restore->server, SIGQUIT, GRACE_US);
+	if (restore->socket_directory > 0)
+		close(restore->socket_directory);
+	restore->socket_directory = 0;
+}
+
+/* ---- Clients ---- */
+
+/* A path by which our children reach what we have open. */
+static HaPath
+path_of_descriptor(int fd)
+{
+	char pid[16] = "";
+
+	(void) !readlink("/proc/self", pid, sizeof(pid) - 1);
+	return ha_path("/proc/%s/fd/%d", pid, fd);
+}
+
+bool
+ha_restore_client(const HaRestore *restore, const char *database, const char *const *argv, int output, HaFault *fault)
+{
+	HaPath host = ha_path("PGHOST=%s", path_of_descriptor(restore->socket_directory).text);
+	HaPath name = ha_path("PGDATABASE=%s", database);
+	const char *const environment[] = {host.text,	   name.text, "PGUSER=" HA_RESTORE_ROLE, "PGCLIENTENCODING=UTF8",
+									   client_options, NULL};
+	HaTask task;
+
+	ha_task_begin(&task, restore->plan->catalog->repository->programs,
+				  &(HaProcessJob){.argv = argv, .environment = environment}, output);
+	if (!ha_restore_await(restore, &task, task.began_us, fault))
+		return false;
+	if (ha_task_succeeded(&task, fault))
+		return true;
+	fault->lasting = task.end.exit_code > 0 && task.end.exit_code != 127;
+	return false;
+}
+
+char *
+ha_restore_psql(const HaRestore *restore, const char *database, const char *const *more, HaFault *fault)
+{
+	const char *argv[PSQL_ARGUMENTS_MAX + 1] = {"psql", "-XAtq", "-v", "ON_ERROR_STOP=1"};
+	int output = memfd_create("rows", MFD_CLOEXEC);
+	char *text = NULL;
+	size_t length = 0;
+
+	for (int i = 0; more[i] != NULL && i + 4 < PSQL_ARGUMENTS_MAX; i++)
+		argv[i + 4] = more[i];
+	if (ha_restore_client(restore, database, argv, output, fault) &&
+		(text = ha_files_read(path_of_descriptor(output).text, OUTPUT_BYTES_MAX, &length)) == NULL)
+		ha_fault(fault, NULL, "the answer can't be read: %s", strerror(errno));
+	if (length > 0 && text != NULL && text[length - 1] == '\n')
+		text[length - 1] = '\0';
+	close(output);
+	return text;
+}

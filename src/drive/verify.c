@@ -1,0 +1,83 @@
+/*
+ * verify.c: see verify.h.
+ */
+#include <stdio.h>
+
+#include "drive/verify.h"
+#include "io/clock.h"
+
+void
+ha_verify_begin(const HaRepository *repository, const char *folder, HaTask *task)
+{
+	HaPath path = ha_repository_path(repository, "base/%s", folder);
+	const char *const argv[] = {"pg_verifybackup", "--exit-on-error", "--no-parse-wal", path.text, NULL};
+
+	ha_task_begin(task, repository->programs, &(HaProcessJob){.argv = argv}, -1);
+}
+
+static bool
+before_end(void *self, const HaWalRecord *record)
+{
+	return record->end < *(const HaLsn *) self;
+}
+
+/* pg_waldump, which pg_verifybackup would ask, does not name the file, and can't follow a change of timeline. */
+static bool
+check_own_wal(const HaRepository *repository, const char *folder, HaFault *fault)
+{
+	HaBackup backup = {0};
+	HaWalFolder own = {0};
+	HaScan scan = {.wal = &own, .visit = before_end, .self = &backup.end_lsn};
+	HaWalEnd end = HA_WAL_DAMAGED;
+
+	if (ha_backup_read(repository, folder, &backup, fault) &&
+		ha_wal_folder_open(&own, repository, ha_path("base/%s/pg_wal", folder).text, fault))
+		end = ha_scan_run(&scan, backup.start_lsn, fault);
+	if (end == HA_WAL_END)
+		ha_fault_lasting(fault, NULL, "\"%s\" is missing or damaged",
+						 ha_wal_folder_path(&own, (HaWalFile){scan.segment, backup.tli, false}).text);
+	ha_wal_folder_close(&own);
+	return end == HA_WAL_STOPPED;
+}
+
+bool
+ha_verify_end(const HaRepository *repository, const char *folder, HaTask *task, HaFault *fault)
+{
+	HaControl control;
+
+	if (!ha_task_await(task, fault))
+		return task->end.exit_code == 1 && !task->end.interrupted ?
+			ha_fault_lasting(fault, NULL, "%s", task->end.tail) :
+			false;
+	if (!ha_pgdata_control(repository->programs, ha_repository_path(repository, "base/%s", folder).text, &control,
+						   fault))
+		return false;
+	if (control.system_id != repository->system_id)
+		return ha_fault_lasting(fault, NULL, "it is of another cluster: its system identifier differs");
+	return check_own_wal(repository, folder, fault);
+}
+
+bool
+ha_verify_end_noted(const HaRepository *repository, const HaBackup *backup, HaTask *task, HaFault *fault)
+{
+	bool ok = ha_verify_end(repository, backup->id, task, fault);
+	HaBackup noted = *backup;
+	HaFault ignored;
+
+	if (!ok && !fault->lasting)
+		return false;
+	noted.state = ok ? HA_BACKUP_GOOD : HA_BACKUP_DAMAGED;
+	noted.checked_us = ha_clock_wall_us();
+	snprintf(noted.reason, sizeof(noted.reason), "%s", ok ? "" : fault->text);
+	ha_backup_write_note(repository, &noted, &ignored);
+	return ok || ha_fault_lasting(fault, NULL, "backup %s is damaged: %s", backup->id, noted.reason);
+}
+
+bool
+ha_verify(const HaRepository *repository, const HaBackup *backup, HaFault *fault)
+{
+	HaTask task;
+
+	ha_verify_begin(repository, backup->id, &task);
+	return ha_verify_end_noted(repository, backup, &task, fault);
+}

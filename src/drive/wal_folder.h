@@ -1,0 +1,59 @@
+/*
+ * wal_folder.h: a folder of WAL, the repository's or a backup's own: what is in it, and reading it through.
+ *
+ * pg_receivewal may write to the folder meanwhile.
+ */
+#ifndef HA_DRIVE_WAL_FOLDER_H
+#define HA_DRIVE_WAL_FOLDER_H
+
+#include "drive/repository.h"
+#include "ops/wal_reader.h"
+#include "ops/windows.h"
+
+typedef struct HaWalFolder
+{
+	const HaRepository *repository;
+	HaPath path;
+	HaWalFiles files;
+	HaLine *line; /* of its newest history file */
+} HaWalFolder;
+
+/*
+ * Lists repository/below. Opening also reads the line; a history file that is missing or damaged is a fault. To be
+ * closed in either case.
+ */
+extern bool ha_wal_folder_list(HaWalFolder *folder, const HaRepository *repository, const char *below, HaFault *fault);
+extern bool ha_wal_folder_open(HaWalFolder *folder, const HaRepository *repository, const char *below, HaFault *fault);
+extern void ha_wal_folder_close(HaWalFolder *folder);
+
+extern HaPath ha_wal_folder_path(const HaWalFolder *folder, HaWalFile file);
+
+/* False when the file is missing, or is no history. */
+extern bool ha_wal_folder_read_line(const char *folder, HaTli tli, HaLine *line);
+
+/* Reads one file, a partial one also under the name that it may have got since. False with errno. */
+extern bool ha_wal_folder_read(const HaWalFolder *folder, HaWalFile *file, uint8_t *bytes);
+
+/* ---- Reading through ---- */
+
+typedef struct HaScan
+{
+	const HaWalFolder *wal;
+	const HaWalFolder *own; /* a backup's, which is read up to own_end; may be NULL */
+	HaLsn own_end;
+	HaWalVisit visit;
+	void *self;
+
+	HaLsn segment; /* afterwards: where the one begins that was read last */
+} HaScan;
+
+/* The most that there is of one segment on the line of scan->wal; zeros for the rest. False with a fault. */
+extern bool ha_scan_load(const HaScan *scan, HaLsn start, uint8_t *bytes, HaWalFile *file, HaFault *fault);
+
+/*
+ * Visits the records from `from` on, as ha_wal_reader_begin() takes it. HA_WAL_END: there are no more, up to the
+ * present. HA_WAL_DAMAGED: the fault names the file or the hole, and lasts; or it does not last, and nothing is known.
+ */
+extern HaWalEnd ha_scan_run(HaScan *scan, HaLsn from, HaFault *fault);
+
+#endif

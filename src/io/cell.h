@@ -1,0 +1,27 @@
+/*
+ * cell.h: confines a program that works on data from elsewhere, by namespaces of Linux that any user may make.
+ *
+ * The program can write below the named directories only, and has System V IPC of its own. Unless it is given the
+ * network it has no interface that is up. It can still read what its user can, signal his processes, and connect to
+ * sockets in the file system.
+ */
+#ifndef HA_IO_CELL_H
+#define HA_IO_CELL_H
+
+#include <stdbool.h>
+
+#define HA_CELL_WRITABLE_MAX 16
+
+typedef struct HaCell
+{
+	bool network;
+	const char *writable[HA_CELL_WRITABLE_MAX + 1]; /* absolute, and there; ends with NULL */
+} HaCell;
+
+/* Of a new process, before it becomes the program. False with errno. */
+extern bool ha_cell_enter(const HaCell *cell);
+
+/* Does the kernel allow it here? Not before Linux 5.12, nor where user namespaces are turned off. */
+extern bool ha_cell_possible(void);
+
+#endif

@@ -1,0 +1,57 @@
+/*
+ * fuzz_wal.c: what a backup server gets from the cluster and reads itself: a history file, names, and WAL.
+ */
+#include <stdlib.h>
+
+#include "ops/wal_reader.h"
+#include "ops/windows.h"
+
+#define CHECK(claim) ((claim) ? (void) 0 : abort())
+#define SEGMENT 4096 /* small, for speed: the reader needs no more than pages that fit */
+
+static bool
+visit(void *self, const HaWalRecord *record)
+{
+	(void) self;
+	CHECK(record->start < record->end && strlen(record->name) < HA_WAL_NAME_SIZE + 64);
+	return true;
+}
+
+static void
+read_as_text(const char *text)
+{
+	static HaLine line;
+	char name[HA_WAL_FILE_NAME_SIZE];
+	HaWalFile file;
+
+	if (ha_windows_parse_file(text, 1 << 24, &file))
+	{
+		ha_windows_file_name(file, 1 << 24, name);
+		CHECK(strcmp(name, text) == 0);
+	}
+	if (!ha_windows_parse_line(text, 1000, &line))
+		return;
+	for (uint32_t i = 0; i < line.count; i++)
+		CHECK(line.begin[i] == UINT64_MAX ||
+			  line.begin[i] < ha_windows_end_of(&line, ha_windows_tli_at(&line, line.begin[i])));
+}
+
+int
+LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+	static const uint64_t head[] = {0x20001, SEGMENT, 0, 7, SEGMENT | UINT64_C(1024) << 32};
+	static HaWalReader fresh, reader;
+	uint8_t *bytes = calloc(1, SEGMENT);
+
+	size = size < SEGMENT - sizeof(head) - 1 ? size : SEGMENT - sizeof(head) - 1;
+	memcpy(bytes, head, sizeof(head));
+	if (size > 0)
+		memcpy(bytes + sizeof(head), data, size);
+	read_as_text((const char *) bytes + sizeof(head));
+	if (fresh.segment_bytes == 0)
+		ha_wal_reader_begin(&fresh, SEGMENT, 7, SEGMENT);
+	reader = fresh;
+	CHECK(ha_wal_reader_read(&reader, bytes, size % 2, visit, NULL) != HA_WAL_STOPPED);
+	free(bytes);
+	return 0;
+}

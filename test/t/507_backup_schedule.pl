@@ -1,0 +1,78 @@
+# Weeks of a few seconds each: backups, drills and removals by the schedule. A clock that is a year ahead removes
+# nothing at once. What the channels are told: a drill that passed, one that failed, an archive that stores nothing,
+# silence.
+# Rare: left to CI.
+use strict;
+use warnings;
+use Test::More;
+use HaAlerts;
+use HaBackup;
+
+my $story = HaAlerts->new(nodes => 1, channels => { ops => 'feishu' }, options => <<'CONF');
+pg_haops.election_timeout = 3s
+archive_mode = on
+archive_command = 'test -e $HAOPS_STAND_INS/lie || cp %p $HAOPS_STAND_INS/archived_%f'
+CONF
+my $cluster = $story->cluster;
+my $backup = HaBackup->new($cluster);
+my ($dir, $repository) = ($cluster->dir, $backup->dir);
+
+$story->sql("UPDATE haops.alert_rule SET enabled = true, every = '1 s', pending_for = '0'
+	WHERE name ~ '^(backup|drill|archive_unreadable)'");
+$backup->start_writer;
+$backup->start(qw(--full-every 7s --drill-every 7s --keep 7s --max-rate 200));
+$backup->until_sql("SELECT count(*) >= 4 FROM haops.drills WHERE verdict = 'passed'", 'four weeks have passed', 180);
+$cluster->until_logged('backup', qr/has expired/);
+note($cluster->run_ok('psql', '-X', '-h', $dir, '-p', $cluster->node('n1')->{port}, '-d', 'postgres', '-c',
+	'SELECT drill, backup, target, verdict, copy, verify, recover, ask FROM haops.drills'));
+is($story->sql("SELECT count(*) FILTER (WHERE verdict <> 'passed'), count(DISTINCT target = 'latest')
+	FROM haops.drills"),
+	'0|2', 'all drills pass, to the latest and to a random moment in turns');
+like(($story->until_taken('ops', qr/drill has passed/))[0]{text}, qr/was restored up to .* copy .*, recover/,
+	'one is told');
+is($story->sql('SELECT count(*) FROM haops.alert_evaluation WHERE NOT known'), 0, 'all rules can be evaluated');
+is($story->sql("SELECT string_agg(rule, ',') FROM haops.alerts"), '', 'and none fires');
+$backup->stop_writer;
+$backup->stop;
+is(($backup->run('backups', '--verify'))[0], 0, 'what is kept is whole');
+my $oldest = ($backup->good)[0];
+like($backup->ask_at($oldest->{ended}, 'SELECT count(*) FROM t'), qr/^\d+$/, 'the oldest moment can be restored');
+cmp_ok(substr((sort map { substr(File::Basename::basename($_), 8) } glob "$repository/wal/" . '?' x 24)[0], 0, 16),
+	'gt',
+	'0000000000000002', 'the WAL before it is gone');
+
+# ---- A year ahead, and back ----
+
+$cluster->run_ok($ENV{CC} // 'cc', '-shared', '-fPIC', '-o', "$dir/wall_clock.so",
+	File::Basename::dirname(__FILE__) . '/wall_clock.c');
+HaBackup::write_file("$dir/clock", pack('q', 366 * 86400));
+my @before = map { $_->{backup} } $backup->good;
+{
+	local @ENV{qw(LD_PRELOAD WALL_CLOCK)} = ("$dir/wall_clock.so", "$dir/clock");
+	$backup->start('--drill-every', 'never');
+}
+$backup->until_good(@before + 1);
+$backup->take;
+$backup->stop;
+is_deeply([ grep { !-e "$repository/base/$_" } @before ], [], 'a clock that is a year ahead removes nothing');
+$backup->start('--drill-every', 'never', '--restore-command', "cp $dir/archived_%f %p");
+$backup->until_good(@before + 3);
+pass('and when it is right again, backups go on');
+
+# ---- Alerts ----
+
+$backup->fill_segment;
+$backup->until_sql("SELECT archive_state = 'readable' FROM haops.backup_server", 'the archive is read');
+HaBackup::write_file("$dir/lie", '');
+my $lie = $backup->fill_segment;
+ok($story->until_taken('ops', qr/is not in the archive: unreadable/), 'an archive_command that stores nothing is told');
+HaBackup::write_file("$dir/archived_$lie", 'x' x (16 << 20));
+$backup->until_sql("SELECT archive_state = 'differs' FROM haops.backup_server", 'and one that stores something else');
+
+HaBackup::write_file("$repository/questions/no.sql", 'SELECT false');
+$story->sql("SELECT haops.backup_now('drill')");
+ok($story->until_taken('ops', qr/restore drill of backup \w+ has failed/), 'a drill that failed is told');
+$backup->stop;
+$story->sql("UPDATE haops.alert_rule SET threshold = 2 WHERE name = 'backup_server_silent'");
+ok($story->until_taken('ops', qr/backup server has not reported/), 'and a backup server that is silent');
+done_testing();
