@@ -28,7 +28,7 @@ note($cluster->run_ok('psql', '-X', '-h', $dir, '-p', $cluster->node('n1')->{por
 is($story->sql("SELECT count(*) FILTER (WHERE verdict <> 'passed'), count(DISTINCT target = 'latest')
 	FROM haops.drills"),
 	'0|2', 'all drills pass, to the latest and to a random moment in turns');
-like(($story->until_taken('ops', qr/drill has passed/))[0]{text}, qr/was restored up to .* copy .*, recover/,
+like(($story->until_taken('ops', qr/was restored/))[0]{text}, qr/was restored up to .* copy .*, recover/,
 	'one is told');
 is($story->sql('SELECT count(*) FROM haops.alert_evaluation WHERE NOT known'), 0, 'all rules can be evaluated');
 is($story->sql("SELECT string_agg(rule, ',') FROM haops.alerts"), '', 'and none fires');
