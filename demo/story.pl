@@ -257,6 +257,7 @@ system("$bin/pg_haops restore --dir $repository --to '$moment' --data $place/wor
 my $row = $cluster->sql($writer, 'INSERT INTO orders TABLE orders_restored EXCEPT TABLE orders RETURNING what');
 die "the row has not come back\n" if $row ne 'order 2';
 say_line(sprintf('"%s" is back after %.1f s', $row, now() - $began));
+until_whole(60);
 
 headline('What a DBA sees, on any node');
 my $leader = $cluster->member(primary());

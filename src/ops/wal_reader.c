@@ -228,6 +228,20 @@ ha_wal_reader_written(const uint8_t *bytes, uint32_t segment_bytes)
 	return written;
 }
 
+/* Does a record link to the one that seems not to have come whole? Then that one's length is damaged. */
+static bool
+has_successor(const HaWalReader *reader, const uint8_t *bytes, HaLsn base, uint32_t written)
+{
+	if (reader->done == 0 || reader->skipped || reader->start < base)
+		return false;
+	for (HaLsn at = reader->start - base + sizeof(Header); at < written; at += sizeof(HaLsn))
+	{
+		if (memcmp(bytes + at, &reader->start, sizeof(HaLsn)) == 0)
+			return true;
+	}
+	return false;
+}
+
 /* A sender stops at the end of a record or of a page only (XLogSendPhysical(), 15 to 19). */
 HaWalEnd
 ha_wal_reader_read(HaWalReader *reader, const uint8_t *bytes, bool partial, HaWalVisit visit, void *self)
@@ -245,7 +259,7 @@ ha_wal_reader_read(HaWalReader *reader, const uint8_t *bytes, bool partial, HaWa
 		uint32_t room = page_bytes - offset % page_bytes;
 
 		if (offset >= written && (room == page_bytes || reader->done == 0))
-			return HA_WAL_END;
+			return has_successor(reader, bytes, base, written) ? HA_WAL_DAMAGED : HA_WAL_END;
 		if (room == page_bytes)
 		{
 			end = enter_page(reader, bytes + offset) ? HA_WAL_MORE : HA_WAL_DAMAGED;

@@ -8,7 +8,7 @@ use Test::More;
 use HaAlerts;
 use HaBackup;
 
-my $story = HaAlerts->new(nodes => 1, channels => { ops => 'feishu' }, options => <<'CONF');
+my $story = HaAlerts->new(nodes => 1, channels => { feishu => 'feishu' }, options => <<'CONF');
 pg_haops.election_timeout = 3s
 archive_mode = on
 archive_command = 'test -e $HAOPS_STAND_INS/lie || cp %p $HAOPS_STAND_INS/archived_%f'
@@ -28,7 +28,7 @@ note($cluster->run_ok('psql', '-X', '-h', $dir, '-p', $cluster->node('n1')->{por
 is($story->sql("SELECT count(*) FILTER (WHERE verdict <> 'passed'), count(DISTINCT target = 'latest')
 	FROM haops.drills"),
 	'0|2', 'all drills pass, to the latest and to a random moment in turns');
-like(($story->until_taken('ops', qr/was restored/))[0]{text}, qr/was restored up to .* copy .*, recover/,
+like(($story->until_taken('feishu', qr/was restored/))[0]{text}, qr/was restored up to .* copy .*, recover/,
 	'one is told');
 is($story->sql('SELECT count(*) FROM haops.alert_evaluation WHERE NOT known'), 0, 'all rules can be evaluated');
 is($story->sql("SELECT string_agg(rule, ',') FROM haops.alerts"), '', 'and none fires');
@@ -65,14 +65,15 @@ $backup->fill_segment;
 $backup->until_sql("SELECT archive_state = 'readable' FROM haops.backup_server", 'the archive is read');
 HaBackup::write_file("$dir/lie", '');
 my $lie = $backup->fill_segment;
-ok($story->until_taken('ops', qr/is not in the archive: unreadable/), 'an archive_command that stores nothing is told');
+ok($story->until_taken('feishu', qr/is not in the archive: unreadable/),
+	'an archive_command that stores nothing is told');
 HaBackup::write_file("$dir/archived_$lie", 'x' x (16 << 20));
 $backup->until_sql("SELECT archive_state = 'differs' FROM haops.backup_server", 'and one that stores something else');
 
 HaBackup::write_file("$repository/questions/no.sql", 'SELECT false');
 $story->sql("SELECT haops.backup_now('drill')");
-ok($story->until_taken('ops', qr/restore drill of backup \w+ has failed/), 'a drill that failed is told');
+ok($story->until_taken('feishu', qr/restore drill of backup \w+ has failed/), 'a drill that failed is told');
 $backup->stop;
 $story->sql("UPDATE haops.alert_rule SET threshold = 2 WHERE name = 'backup_server_silent'");
-ok($story->until_taken('ops', qr/backup server has not reported/), 'and a backup server that is silent');
+ok($story->until_taken('feishu', qr/backup server has not reported/), 'and a backup server that is silent');
 done_testing();
