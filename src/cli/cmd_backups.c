@@ -21,6 +21,7 @@ static struct
 	const char *programs;
 	const char *commits;
 	const char *until;
+	const char *aside;
 	bool json;
 	bool verify;
 } given;
@@ -32,6 +33,7 @@ static const HaOption options[] =
 	 {"json", HA_OPTION_FLAG, &given.json, NULL, "print JSON", 0, 0},
 	 {"verify", HA_OPTION_FLAG, &given.verify, NULL, "first read and check all backups and all WAL", 0, 0},
 	 {"commits", HA_OPTION_TEXT, &given.commits, "TIME", "instead, list the commits from this time on", 0, 0},
+	 {"aside", HA_OPTION_TEXT, &given.aside, "NAME", "as it was before the WAL in aside/NAME was put there", 0, 0},
 	 {"until", HA_OPTION_TEXT, &given.until, "TIME", "and up to this one", 0, 0},
 	 {"programs", HA_OPTION_TEXT, &given.programs, "DIR", "directory of PostgreSQL's programs", 0, 0},
 	 {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
@@ -156,10 +158,13 @@ typedef struct Listing
 {
 	int64_t from_us;
 	int64_t until_us;
+	HaLsn marked;
 	struct
 	{
 		uint32_t xid;
 		uint64_t bytes;
+		HaLsn marked; /* the last mark before its first record */
+		bool drops;
 	} writer[WRITERS];
 } Listing;
 
@@ -169,18 +174,27 @@ list_commit(void *self, const HaWalRecord *record)
 {
 	Listing *listing = self;
 	size_t slot = record->xid % WRITERS;
+	bool drops;
 
 	if (record->xid != 0 && listing->writer[slot].xid != record->xid)
 	{
 		listing->writer[slot].xid = record->xid;
 		listing->writer[slot].bytes = 0;
+		listing->writer[slot].drops = false;
+		listing->writer[slot].marked = listing->marked;
 	}
+	if (record->kind == HA_WAL_DATABASE_MARK && !listing->writer[slot].drops)
+		listing->marked = listing->writer[slot].marked = record->start;
+	if (record->kind == HA_WAL_DATABASE_DROP && listing->writer[slot].marked != 0)
+		listing->writer[slot].drops = true;
 	listing->writer[slot].bytes += record->xid != 0 ? record->end - record->start : 0;
 	if (record->kind != HA_WAL_COMMIT || record->wall_us < listing->from_us)
 		return true;
+	drops = record->xid != 0 && listing->writer[slot].drops;
 	return record->wall_us <= listing->until_us &&
-		printf("%-31s %10u %10s  " HA_LSN_FORMAT "\n", ha_moment_exact(record->wall_us).text, (unsigned) record->xid,
-			   ha_moment_size(record->xid != 0 ? listing->writer[slot].bytes : 0).text, HA_LSN_ARGS(record->start)) > 0;
+		printf("%-31s %10u %13s  " HA_LSN_FORMAT "\n", ha_moment_exact(record->wall_us).text, (unsigned) record->xid,
+			   drops ? "DROP DATABASE" : ha_moment_size(record->xid != 0 ? listing->writer[slot].bytes : 0).text,
+			   HA_LSN_ARGS(drops ? listing->writer[slot].marked : record->start)) > 0;
 }
 
 static bool
@@ -201,7 +215,7 @@ list_commits(const HaCatalog *catalog, HaFault *fault)
 	}
 	if (from == NULL)
 		return ha_fault(fault, NULL, "there is no usable backup");
-	printf("%-31s %10s %10s  %s\n", "committed", "xid", "WAL", "undone by --to");
+	printf("%-31s %10s %13s  %s\n", "committed", "xid", "WAL", "undone by --to");
 	return ha_scan_run(&scan, from->end_lsn - from->end_lsn % repository.segment_bytes, fault) != HA_WAL_DAMAGED;
 }
 
@@ -219,7 +233,8 @@ ha_cmd_backups(int argc, char **argv)
 		return code;
 	if (given.directory == NULL || (given.until != NULL && given.commits == NULL))
 		return ha_command_misuse(&command, given.directory == NULL ? "--dir is needed" : "--until needs --commits");
-	ok = ha_repository_open(&repository, given.directory, false, ha_command_teller(), &fault);
+	ok = ha_repository_open(&repository, given.directory, false, ha_command_teller(), &fault) &&
+		ha_repository_look_aside(&repository, given.aside, &fault);
 	if (ok && (given.verify || given.commits != NULL))
 		ha_repository_lock(&repository, HA_LOCK_READ, HA_DAY_US);
 	if (ok && given.verify)

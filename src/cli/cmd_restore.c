@@ -13,7 +13,6 @@
 #include "drive/restore.h"
 #include "io/clock.h"
 #include "io/files.h"
-#include "io/login.h"
 #include "io/moment.h"
 #include "io/private.h"
 #include "ops/retention.h"
@@ -36,6 +35,8 @@ static struct
 	const char *address;
 	const char *peer;
 	const char *programs;
+	const char *aside;
+	HaOptionList locations;
 	bool as_cluster;
 	bool dry_run;
 } given;
@@ -50,6 +51,8 @@ static const HaOption options[] =
 	 {"data", HA_OPTION_TEXT, &given.data, "DIR", "the new data directory; missing or empty", 0, 0},
 	 {"tablespaces", HA_OPTION_TEXT, &given.tablespaces, "DIR", "where tablespaces go (beside it: DIR.tablespaces)", 0,
 	  0},
+	 {"location", HA_OPTION_LIST, &given.locations, "DIR", "allow a tablespace to be created there on the way", 0, 0},
+	 {"aside", HA_OPTION_TEXT, &given.aside, "NAME", "as it was before the WAL in aside/NAME was put there", 0, 0},
 	 {"dry-run", HA_OPTION_FLAG, &given.dry_run, NULL, "check the WAL and show the plan only", 0, 0},
 	 {"table", HA_OPTION_TEXT, &given.table, "SCHEMA.TABLE",
 	  "print SQL that makes TABLE_restored with its rows;\nthe data directory is removed again", 0, 0},
@@ -157,83 +160,6 @@ claim_places(HaFault *fault)
 	return is_free(restore.tablespaces.text, fault) && ha_private_may_claim(restore.tablespaces.text, fault);
 }
 
-/* ---- One table ---- */
-
-static char *
-ask_about_table(const char *database, const char *sql, HaFault *fault)
-{
-	HaPath variable = ha_path("table=%s", given.table);
-	HaPath work = ha_path("%s/" HA_RESTORE_WORK, restore.data.text);
-	HaPath file = ha_path("%s/question.sql", work.text);
-
-	ha_files_write_line(work.text, "question.sql", sql);
-	return ha_restore_psql(&restore, database, (const char *const[]){"-v", variable.text, "-f", file.text, NULL},
-						   fault);
-}
-
-/* The one database that has the table; to be freed. */
-static char *
-find_database(HaFault *fault)
-{
-	char *all = given.database != NULL ?
-		strdup(given.database) :
-		ask_about_table(HA_LOGIN_DATABASE, "SELECT datname FROM pg_catalog.pg_database WHERE datallowconn", fault);
-	char *rest = all;
-	char *found = NULL;
-	const char *database;
-	bool ok = all != NULL;
-
-	while (ok && (database = strsep(&rest, "\n")) != NULL)
-	{
-		char *name = ask_about_table(database, "SELECT pg_catalog.to_regclass(:'table')", fault);
-
-		ok = name != NULL &&
-			(name[0] == '\0' || found == NULL ||
-			 ha_fault(fault, "choose with --database", "the databases \"%s\" and \"%s\" have such a table", found,
-					  database));
-		if (ok && name[0] != '\0')
-			found = strdup(database);
-		free(name);
-	}
-	free(all);
-	if (ok &&
-		(found != NULL ||
-		 ha_fault(fault, "name it as SCHEMA.TABLE", "there was no table %s at that moment", given.table)))
-		return found;
-	free(found);
-	return NULL;
-}
-
-/* Under another name, so that loading it can't do harm; and with the rows of its partitions, which pg_dump omits. */
-static bool
-print_table(HaFault *fault)
-{
-	static const char script[] =
-		"SELECT :'table'::pg_catalog.regclass::pg_catalog.oid AS id \\gset\n"
-		"SET search_path = pg_catalog, pg_temp;\n"
-		"SELECT format(E'SET client_encoding = UTF8;\\nBEGIN;\\nCREATE TABLE %1$s (\\n%2$s);\\nCOPY %1$s FROM stdin;',"
-		" format('%s.%I', relnamespace::regnamespace, left(relname, 54) || '_restored'),"
-		" (SELECT string_agg(format(E'\\t%I %s', attname, format_type(atttypid, atttypmod)), E',\\n' ORDER BY attnum)"
-		" FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped))"
-		" FROM pg_class c WHERE oid = :id;\n"
-		"SELECT format('COPY (SELECT * FROM %s) TO STDOUT', :id::regclass) \\gexec\n"
-		"SELECT E'\\\\.\\nCOMMIT;';";
-	char *database = ha_restore_open(&restore, fault) ? find_database(fault) : NULL;
-	HaPath variable = ha_path("table=%s", given.table);
-	HaPath work = ha_path("%s/" HA_RESTORE_WORK, restore.data.text);
-	HaPath file = ha_path("%s/question.sql", work.text);
-	const char *const argv[] = {"psql", "-XAtq", "-v", "ON_ERROR_STOP=1", "-v", variable.text, "-f", file.text, NULL};
-	bool ok = database != NULL && ha_files_write_line(work.text, "question.sql", script) &&
-		ha_restore_client(&restore, database, argv, STDOUT_FILENO, fault);
-
-	ha_restore_close(&restore);
-	if (ok)
-		ha_command_say("load the SQL into the database \"%s\": it makes %s_restored", database, given.table);
-	free(database);
-	fault->lasting = false;
-	return ok;
-}
-
 /* ---- A new cluster ---- */
 
 static int
@@ -269,20 +195,23 @@ create_cluster(int count, char **more)
 /* ---- All of it ---- */
 
 static bool
-carry_out(const HaPlan *plan, HaFault *fault)
+carry_out(HaPlan *plan, HaFault *fault)
 {
 	bool existed = ha_files_exists(given.data);
 	HaUs began_us = ha_clock_now().mono_us;
 	bool ok;
 
 	restore.plan = plan;
+	restore.locations = given.locations.count < HA_OPTION_LIST_MAX ? given.locations.item : NULL;
 	if (!claim_places(fault))
 		return false;
 	ok = ha_restore_run(&restore, fault);
 	if (ok)
 		ha_command_say("recovery ended at " HA_LSN_FORMAT ", as expected, after %s", HA_LSN_ARGS(restore.reached_lsn),
 					   ha_moment_length(ha_clock_now().mono_us - began_us).text);
-	ok = ok && (given.table != NULL ? print_table(fault) : ha_restore_finish(&restore, fault));
+	ok = ok &&
+		(given.table != NULL ? ha_restore_print_table(&restore, given.table, given.database, fault) :
+							   ha_restore_finish(&restore, fault));
 	if (!ok && fault->lasting && restore.recover_us != 0)
 		ha_command_say("\"%s\" is kept to be looked at: it is not the data that was asked for", restore.data.text);
 	else if (!ok || given.table != NULL)
@@ -294,15 +223,33 @@ carry_out(const HaPlan *plan, HaFault *fault)
 		if (!existed)
 			rmdir(restore.data.text);
 	}
-	if (!ok && fault->lasting && restore.recover_us == 0)
-		snprintf(fault->hint, sizeof(fault->hint), "run it again: an older backup is used then, if there is one");
 	return ok;
+}
+
+/* A backup that turns out to be damaged gives way to an older one. */
+static bool
+plan_and_restore(HaCatalog *catalog, const HaTarget *target, HaFault *fault)
+{
+	static HaPlan plan;
+
+	for (;;)
+	{
+		bool ok = ha_plan_make(&plan, catalog, target, fault);
+
+		if (ok)
+			tell_plan(&plan);
+		ok = ok && (given.dry_run || carry_out(&plan, fault));
+		ha_plan_close(&plan);
+		if (ok || plan.damaged == NULL)
+			return ok || (ha_process_interrupted() && ha_fault(fault, NULL, "interrupted"));
+		ha_command_warn(fault);
+		ha_catalog_distrust(catalog, plan.damaged);
+	}
 }
 
 int
 ha_cmd_restore(int argc, char **argv)
 {
-	static HaPlan plan;
 	HaFault fault = {.text = ""};
 	HaCatalog catalog = {0};
 	HaTarget target;
@@ -320,21 +267,17 @@ ha_cmd_restore(int argc, char **argv)
 	ha_process_catch_signals();
 	ok = (given.data == NULL || is_free(given.data, &fault)) &&
 		ha_repository_open(&repository, given.directory, false, ha_command_teller(), &fault) &&
+		ha_repository_look_aside(&repository, given.aside, &fault) &&
 		ha_repository_find_programs(&repository, given.programs, &fault);
 	if (ok)
 		lock = ha_repository_lock(&repository, HA_LOCK_READ, HA_DAY_US);
-	ok = ok && ha_catalog_open(&catalog, &repository, &fault) && ha_plan_make(&plan, &catalog, &target, &fault);
-	if (ok)
-		tell_plan(&plan);
-	ok = ok && (given.dry_run || carry_out(&plan, &fault));
-	ha_plan_close(&plan);
+	ok = ok && ha_catalog_open(&catalog, &repository, &fault) && plan_and_restore(&catalog, &target, &fault);
 	ha_catalog_close(&catalog);
 	close(lock);
 	if (!ok)
 		return ha_command_fail(&command, &fault);
 	if (given.dry_run || given.table != NULL)
 		return HA_EXIT_OK;
-	ha_command_say("\"%s\" is a stopped server of its own, with the member's settings and archive_mode off",
-				   given.data);
+	ha_command_say("\"%s\" is a stopped server of its own, with archive_mode off", given.data);
 	return given.as_cluster ? create_cluster(argc - operand, argv + operand) : HA_EXIT_OK;
 }

@@ -107,7 +107,7 @@ identify(HaBackupServer *server, HaBackupMember join, HaFault *fault)
 	if (join.port == 0)
 		return ha_fault(fault, "name a member with --join", "\"%s\" is new", repository->directory);
 	rest = ha_backup_ask(server, join, HA_LOGIN_DATABASE, fault,
-						 "SELECT system_identifier, current_setting('server_version_num')::int / 10000,"
+						 "SELECT " HA_BACKUP_IDENTITY_SQL ", current_setting('server_version_num')::int / 10000,"
 						 " pg_size_bytes(current_setting('wal_segment_size')),"
 						 " regexp_replace(current_setting('cluster_name'), '[^a-zA-Z0-9_-]', '_', 'g')"
 						 " FROM pg_control_system()");
@@ -119,6 +119,8 @@ identify(HaBackupServer *server, HaBackupMember join, HaFault *fault)
 		return false;
 	}
 	repository->system_id = (uint64_t) strtoll(ha_backup_next(&rest), NULL, 10);
+	snprintf(repository->cluster_id, sizeof(repository->cluster_id), "%s", ha_backup_next(&rest));
+	repository->cluster_id[strspn(repository->cluster_id, "0123456789abcdef")] = '\0';
 	repository->major = atoi(ha_backup_next(&rest));
 	repository->segment_bytes = (uint32_t) atoi(ha_backup_next(&rest));
 	snprintf(repository->name, sizeof(repository->name), "%s", ha_backup_next(&rest));
@@ -196,6 +198,7 @@ ha_backup_run(const HaBackupOrder *order, HaTeller teller, HaFault *fault)
 	if (!open_server(&server, order, true, teller, fault) || !is_the_only_one(&server, fault) ||
 		!ha_repository_begin(&server.repository, fault))
 		return false;
+	ha_backup_note_cluster(&server);
 	server.board->since_us = ha_clock_wall_us();
 	ha_repository_say(&server.repository, "keeping the backups of the cluster %s in \"%s\"", server.repository.name,
 					  server.repository.directory);

@@ -66,22 +66,33 @@ ha_backup_next_member(char **rest)
 	return ha_address_split(ha_backup_next(rest), member.host, &member.port) ? member : (HaBackupMember){0};
 }
 
-static void
-put_members(HaBackupBoard *board, const char *addresses)
+bool
+ha_backup_next_is_ours(const HaBackupServer *server, char **rest)
 {
-	char copy[HA_MEMBERS_MAX * (HA_HOST_SIZE + 10)];
+	return (uint64_t) strtoll(ha_backup_next(rest), NULL, 10) == server->repository.system_id &&
+		strcmp(ha_backup_next(rest), server->repository.cluster_id) == 0;
+}
+
+static char addresses[HA_MEMBERS_MAX * (HA_HOST_SIZE + 10)]; /* as this process knows them */
+
+static void
+put_members(HaBackupBoard *board, const char *known)
+{
+	char copy[sizeof(addresses)];
 	char *rest = copy;
 
-	snprintf(copy, sizeof(copy), "%s", addresses);
+	snprintf(addresses, sizeof(addresses), "%s", known);
+	memcpy(copy, addresses, sizeof(copy));
 	for (int i = 0; i < HA_MEMBERS_MAX; i++)
 		board->member[i] = ha_backup_next_member(&rest);
 }
 
-static void
-note_cluster(const HaBackupServer *server, const char *addresses)
+void
+ha_backup_note_cluster(const HaBackupServer *server)
 {
 	json_t *old = ha_repository_note(&server->repository, "cluster");
-	json_t *note = json_pack("{ss ss}", "members", addresses, "database", server->board->database);
+	json_t *note = json_pack("{ss ss so*}", "members", addresses, "database", server->board->database, "key",
+							 json_string(server->key_file.text));
 	HaFault ignored;
 
 	if (note != NULL && !json_equal(old, note))
@@ -95,12 +106,13 @@ ha_backup_learn(const HaBackupServer *server, HaBackupMember member, HaFault *fa
 {
 	HaBackupBoard *board = server->board;
 	char *rest = ha_backup_ask(server, member, HA_LOGIN_DATABASE, fault,
-							   "SELECT system_identifier, current_setting('pg_haops.database'), " HA_BACKUP_DIGEST_SQL
+							   "SELECT " HA_BACKUP_IDENTITY_SQL
+							   ", current_setting('pg_haops.database'), " HA_BACKUP_DIGEST_SQL
 							   ", current_setting('summarize_wal', true) FROM pg_control_system()");
 
 	if (rest == NULL)
 		return false;
-	if ((uint64_t) strtoll(ha_backup_next(&rest), NULL, 10) != server->repository.system_id)
+	if (!ha_backup_next_is_ours(server, &rest))
 		return ha_fault_lasting(fault, "give that cluster a directory of its own",
 								"the server at %s port %u is of another cluster than the backups", member.host,
 								member.port);
@@ -117,7 +129,7 @@ ha_backup_learn(const HaBackupServer *server, HaBackupMember member, HaFault *fa
 	if (rest == NULL || rest[0] == '\0')
 		return rest == NULL ? false : ha_fault(fault, NULL, "the server at %s knows no members", member.host);
 	put_members(board, rest);
-	note_cluster(server, rest);
+	ha_backup_note_cluster(server);
 	return true;
 }
 

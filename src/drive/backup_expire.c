@@ -117,7 +117,8 @@ remove_one_chain(HaCatalog *catalog, HaUs keep_us)
 		if (backup->state <= HA_BACKUP_FAILED || backup->state == HA_BACKUP_UNCHECKED || backup->parent >= 0)
 			continue;
 		root[count] = i;
-		chain[count++] = (HaBackupChain){backup->ended_us, backup->state == HA_BACKUP_GOOD,
+		chain[count++] = (HaBackupChain){backup->started_us != 0 ? backup->started_us : backup->checked_us,
+										 backup->ended_us, backup->state == HA_BACKUP_GOOD,
 										 backup->state == HA_BACKUP_BEHIND_FORK, backup->proven_us != 0};
 	}
 	chosen = ha_retention_choose(chain, count, keep_us, ha_clock_wall_us());

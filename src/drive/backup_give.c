@@ -26,7 +26,7 @@
 static HaWalFile
 file_at(const HaWalFolder *wal, HaLsn start, char name[HA_WAL_FILE_NAME_SIZE])
 {
-	HaWalFile file = {start, ha_windows_tli_at(wal->line, start + wal->files.segment_bytes - 1), false};
+	HaWalFile file = {start, ha_windows_tli_at(wal->line, start + wal->files.segment_bytes - 1), false, 0};
 
 	ha_windows_file_name(file, wal->files.segment_bytes, name);
 	return file;

@@ -15,6 +15,8 @@
 #define HA_BACKUP_DIGEST_SQL \
 	"(SELECT md5(string_agg(oid || pg_tablespace_location(oid), '' ORDER BY oid)) FROM pg_tablespace)"
 
+#define HA_BACKUP_IDENTITY_SQL "system_identifier, current_setting('pg_haops.cluster_id', true)"
+
 typedef struct HaBackupMember
 {
 	char host[HA_HOST_SIZE];
@@ -87,10 +89,14 @@ extern const char *ha_backup_next(char **rest);
 extern HaLsn ha_backup_next_lsn(char **rest);
 extern HaBackupMember ha_backup_next_member(char **rest);
 
+/* Takes HA_BACKUP_IDENTITY_SQL off. A cluster that was restored from these backups is another one. */
+extern bool ha_backup_next_is_ours(const HaBackupServer *server, char **rest);
+
 /* Asks a member for the members and what else the board knows of the cluster, and notes them in the repository. */
 extern bool ha_backup_learn(const HaBackupServer *server, HaBackupMember member, HaFault *fault);
 
-/* Puts what was noted on the board. */
+/* Notes that, and where the key is, which no drill may read; puts what was noted on the board. */
+extern void ha_backup_note_cluster(const HaBackupServer *server);
 extern void ha_backup_recall(const HaBackupServer *server);
 
 /* Logs a fault, unless it is the one in `last`; NULL forgets that. */

@@ -29,7 +29,8 @@
 
 /* A primary without the lease shows its transactions as read-only (server/sessions.h). */
 static const char question[] =
-	"SELECT c.system_identifier, l.lsn, pg_walfile_name(l.lsn), (SELECT max(r.write_lsn) FROM pg_stat_replication r"
+	"SELECT " HA_BACKUP_IDENTITY_SQL
+	", l.lsn, pg_walfile_name(l.lsn), (SELECT max(r.write_lsn) FROM pg_stat_replication r"
 	" JOIN pg_replication_slots s ON s.active_pid = r.pid WHERE s.slot_name = '" HA_LOGIN_BACKUP "')"
 	" FROM pg_control_system() c, LATERAL (SELECT CASE WHEN NOT pg_is_in_recovery()"
 	" AND current_setting('transaction_read_only') = 'off' THEN pg_current_wal_flush_lsn() END) l (lsn)";
@@ -94,7 +95,7 @@ read_answer(const Receiver *r, int index, Seen *seen)
 
 	memcpy(answer, r->watch[index].answer, sizeof(answer));
 	*seen = (Seen){.member = r->member[index], .at_us = r->watch[index].answer_us};
-	if ((uint64_t) strtoll(ha_backup_next(&rest), NULL, 10) != r->server->repository.system_id)
+	if (!ha_backup_next_is_ours(r->server, &rest))
 		return false;
 	seen->lsn = ha_backup_next_lsn(&rest);
 	seen->tli = ha_windows_parse_file(ha_backup_next(&rest), r->server->repository.segment_bytes, &file) ? file.tli : 0;
@@ -213,8 +214,11 @@ look_after(Receiver *r, HaUs now_us)
 	if (leader->received_lsn != 0 &&
 		(leader->received_lsn >= leader->lsn || leader->received_lsn != r->server->board->received_lsn))
 		r->progress_us = now_us;
-	if (leader->received_lsn != 0)
+	if (leader->received_lsn != 0 && leader->received_lsn != r->server->board->received_lsn)
+	{
 		r->server->board->received_lsn = leader->received_lsn;
+		ha_wal_folder_note_received(&r->server->repository, leader->tli, leader->received_lsn);
+	}
 	if (now_us - r->progress_us < STALL_US)
 		return;
 	ha_task_stop(&r->task, SIGKILL, 0);

@@ -101,16 +101,19 @@ send_report(const HaBackupServer *server, const char *text, HaFault *fault)
 	char answer[256];
 	char *rest = answer;
 	const char *requests;
+	HaTli tli = server->board->leader_tli;
+	int64_t canary_us;
 
 	if (text == NULL)
 		return ha_fault(fault, NULL, "there is no memory");
-	if (!ha_pgconn_ask_with(
-			ha_backup_conninfo(server, server->board->leader, NULL).text,
-			"SELECT (extract(epoch FROM last_seen) * 1e6)::bigint, array_to_string(requests, ', ', '') || ','"
-			" FROM haops_internal.backup_report($1::json)",
-			&parameters, answer, sizeof(answer), HA_BACKUP_ASK_US, fault))
+	if (!ha_pgconn_ask_with(ha_backup_conninfo(server, server->board->leader, NULL).text,
+							"SELECT (extract(epoch FROM last_seen) * 1e6)::bigint, pg_current_wal_insert_lsn(),"
+							" array_to_string(requests, ', ', '') || ','"
+							" FROM haops_internal.backup_report($1::json)",
+							&parameters, answer, sizeof(answer), HA_BACKUP_ASK_US, fault))
 		return false;
-	ha_drill_note_canary(&server->repository, strtoll(ha_backup_next(&rest), NULL, 10));
+	canary_us = strtoll(ha_backup_next(&rest), NULL, 10);
+	ha_drill_note_canary(&server->repository, canary_us, tli, ha_backup_next_lsn(&rest));
 	requests = ha_backup_next(&rest);
 	server->board->requests |= (strstr(requests, "full,") != NULL ? HA_REQUEST_FULL : 0) |
 		(strstr(requests, "incremental,") != NULL ? HA_REQUEST_INCREMENTAL : 0) |

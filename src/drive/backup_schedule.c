@@ -91,6 +91,7 @@ urgency(const Scheduler *s)
 {
 	const HaBackup *newest = ha_catalog_newest(&s->catalog, false);
 	const char *tablespaces = s->server->board->tablespaces;
+	const json_t *drill = json_array_get(s->catalog.drills, json_array_size(s->catalog.drills) - 1);
 	json_t *windows;
 	bool broken;
 
@@ -103,6 +104,8 @@ urgency(const Scheduler *s)
 	}
 	if (tablespaces[0] != '\0' && newest->tablespaces[0] != '\0' && strcmp(tablespaces, newest->tablespaces) != 0)
 		return "the tablespaces have changed";
+	if (json_is_true(json_object_get(drill, "needs_backup")) && strcmp(ha_json_text(drill, "backup"), newest->id) == 0)
+		return "a tablespace was created, which keeps drills from replaying the WAL";
 	windows = ha_catalog_windows(&s->catalog);
 	broken = ha_json_text(json_array_get(windows, json_array_size(windows) - 1), "end_reason")[0] != '\0';
 	json_decref(windows);
@@ -152,7 +155,7 @@ back_up(Scheduler *s, int64_t now_us)
 	board->next_backup_us = full_us < incremental_us ? full_us : incremental_us;
 	if (requests == 0 && board->next_backup_us > now_us)
 		s->backups = (Pause){0};
-	if (board->state != HA_RECEIVER_RECEIVING ||
+	if (board->state != HA_RECEIVER_RECEIVING || ha_process_interrupted() ||
 		(requests == 0 && (board->next_backup_us > now_us || !is_over(&s->backups))))
 		return false;
 	board->requests &= ~requests;

@@ -270,7 +270,11 @@ look_for_wal(Take *take, bool *there, HaFault *fault)
 	HaWalFolder wal;
 	HaWalFolder own = {0};
 	uint32_t size = take->repository->segment_bytes;
-	HaScan scan = {&wal, &own, backup->end_lsn - 1 - (backup->end_lsn - 1) % size, before_end, &backup->end_lsn, 0};
+	HaScan scan = {.wal = &wal,
+				   .own = &own,
+				   .own_end = backup->end_lsn - 1 - (backup->end_lsn - 1) % size,
+				   .visit = before_end,
+				   .self = &backup->end_lsn};
 	HaWalEnd end = HA_WAL_END;
 	bool ok = ha_wal_folder_open(&wal, take->repository, "wal", fault) &&
 		ha_wal_folder_list(&own, take->repository, ha_path("base/%s/pg_wal", take->folder).text, fault);

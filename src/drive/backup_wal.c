@@ -31,9 +31,32 @@ typedef struct Fork
 } Fork;
 
 static bool
+copy_history(const char *from, const char *to, HaTli tli)
+{
+	size_t count = 0;
+	char *text = ha_files_read(ha_path("%s/%08X.history", from, (unsigned) tli).text, HISTORY_BYTES_MAX, &count);
+	bool ok = text != NULL && ha_files_write(ha_path("%s/%08X.history", to, (unsigned) tli).text, text, count, 0600);
+
+	free(text);
+	return ok;
+}
+
+/* With the history on which its files lie, for ha_repository_look_aside(). */
+static bool
+make_aside(const Fork *fork)
+{
+	const HaLine *old = fork->wal.line;
+
+	return ha_files_exists(fork->aside.text) ||
+		(ha_files_make_directory(fork->aside.text, 0700) &&
+		 (old == NULL || old->count == 1 ||
+		  copy_history(fork->wal.path.text, fork->aside.text, old->tli[old->count - 1])));
+}
+
+static bool
 move_aside(const Fork *fork, HaPath path)
 {
-	return ha_files_make_directory(fork->aside.text, 0700) &&
+	return make_aside(fork) &&
 		(rename(path.text, ha_path("%s%s", fork->aside.text, strrchr(path.text, '/')).text) == 0 || errno == ENOENT);
 }
 
@@ -57,11 +80,11 @@ cut(Fork *fork, HaWalFile file, HaLsn end)
 	fork->from = file.start + kept;
 	if (kept == 0)
 		return move_aside(fork, path);
-	if (!ha_files_make_directory(fork->aside.text, 0700) ||
+	if (!make_aside(fork) ||
 		!ha_files_write(ha_path("%s%s", fork->aside.text, strrchr(path.text, '/')).text, fork->bytes, size, 0600))
 		return false;
 	memset(fork->bytes + kept, 0, size - kept);
-	return ha_files_write(ha_wal_folder_path(&fork->wal, (HaWalFile){file.start, file.tli, true}).text, fork->bytes,
+	return ha_files_write(ha_wal_folder_path(&fork->wal, (HaWalFile){file.start, file.tli, true, 0}).text, fork->bytes,
 						  size, 0600) &&
 		(file.partial || unlink(path.text) == 0);
 }
@@ -85,6 +108,7 @@ put_aside(Fork *fork)
 	bool descends = old != NULL && ha_windows_descends(fork->line, old);
 	bool ok = true;
 
+	ha_wal_folder_note_received(fork->repository, 0, 0);
 	for (size_t i = fork->wal.files.count; ok && i-- > 0;)
 	{
 		HaWalFile file = fork->wal.files.file[i];
@@ -102,6 +126,32 @@ put_aside(Fork *fork)
 	return ok && ha_files_sync_directory(fork->wal.path.text);
 }
 
+/* Each history is kept twice, so that a damaged one is not taken for that of another line. */
+static bool
+open_mended(Fork *fork, HaFault *fault)
+{
+	static HaLine second;
+	HaPath notes = ha_repository_path(fork->repository, "notes");
+	HaTli tli;
+
+	if (!ha_wal_folder_open(&fork->wal, fork->repository, "wal", fault))
+		return false;
+	tli = fork->wal.line->tli[fork->wal.line->count - 1];
+	if (!ha_windows_descends(fork->line, fork->wal.line) && ha_wal_folder_read_line(notes.text, tli, &second) &&
+		ha_windows_descends(fork->line, &second) && copy_history(notes.text, fork->wal.path.text, tli))
+		*fork->wal.line = second;
+	return true;
+}
+
+static bool
+write_history(const Fork *fork, HaTli tli, const char *history)
+{
+	return tli == 1 ||
+		(ha_files_write(ha_repository_path(fork->repository, "notes/%08X.history", (unsigned) tli).text, history,
+						strlen(history), 0600) &&
+		 copy_history(ha_repository_path(fork->repository, "notes").text, fork->wal.path.text, tli));
+}
+
 static bool
 follow(const HaRepository *repository, const HaLine *line, const char *history, HaFault *fault)
 {
@@ -110,7 +160,7 @@ follow(const HaRepository *repository, const HaLine *line, const char *history, 
 				 .aside = ha_repository_path(repository, "aside/%s", ha_moment_id(ha_clock_wall_us()).text),
 				 .bytes = malloc(repository->segment_bytes)};
 	HaTli tli = line->tli[line->count - 1];
-	bool ok = ha_wal_folder_open(&fork.wal, repository, "wal", fault);
+	bool ok = open_mended(&fork, fault);
 
 	if (!ok && fault->lasting)
 	{
@@ -119,10 +169,7 @@ follow(const HaRepository *repository, const HaLine *line, const char *history, 
 	}
 	if (ok &&
 		(fork.wal.line == NULL || fork.wal.line->count != line->count || !ha_windows_descends(line, fork.wal.line)))
-		ok = (fork.bytes != NULL && put_aside(&fork) &&
-			  (tli == 1 ||
-			   ha_files_write(ha_path("%s/%08X.history", fork.wal.path.text, (unsigned) tli).text, history,
-							  strlen(history), 0600))) ||
+		ok = (fork.bytes != NULL && put_aside(&fork) && write_history(&fork, tli, history)) ||
 			ha_fault(fault, NULL, "\"%s\" can't be written: %s", fork.wal.path.text, strerror(errno));
 	if (fork.from != 0)
 		ha_repository_say(repository,
@@ -182,7 +229,7 @@ skip_hole(const HaWalFolder *wal, HaLsn from, HaLsn to, HaFault *fault)
 {
 	HaPath path = ha_wal_folder_path(wal,
 									 (HaWalFile){to, ha_windows_tli_at(wal->line, to + wal->files.segment_bytes - 1),
-												 true});
+												 true, 0});
 
 	if (!ha_files_write(ha_repository_path(wal->repository, "notes/lost-%016" PRIX64, to).text, "", 0, 0600) ||
 		!ha_files_write(path.text, "", 0, 0600))
@@ -200,7 +247,7 @@ mend_files(const HaBackupServer *server, HaBackupMember leader, const HaWalFolde
 {
 	uint32_t size = wal->files.segment_bytes;
 	HaWalFile last = wal->files.file[wal->files.count - 1];
-	HaWalFile next = {last.start + (last.partial ? 0 : size), last.tli, false};
+	HaWalFile next = {last.start + (last.partial ? 0 : size), last.tli, false, 0};
 	char name[HA_WAL_FILE_NAME_SIZE];
 	const char *there;
 

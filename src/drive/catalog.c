@@ -287,6 +287,16 @@ ha_catalog_close(HaCatalog *catalog)
 	*catalog = (HaCatalog){0};
 }
 
+void
+ha_catalog_distrust(HaCatalog *catalog, const HaBackup *backup)
+{
+	for (HaBackup *other = catalog->backup; other < catalog->backup + catalog->count; other++)
+	{
+		if (other == backup || (other->parent >= 0 && catalog->backup[other->parent].state == HA_BACKUP_DAMAGED))
+			other->state = HA_BACKUP_DAMAGED;
+	}
+}
+
 const HaBackup *
 ha_catalog_newest(const HaCatalog *catalog, bool full)
 {

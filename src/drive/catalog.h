@@ -71,6 +71,9 @@ ha_backup_is_usable(const HaBackup *backup)
 /* The newest usable backup, or full one; NULL = none. */
 extern const HaBackup *ha_catalog_newest(const HaCatalog *catalog, bool full);
 
+/* Takes it, and those that build on it, for damaged as long as the catalog is open. */
+extern void ha_catalog_distrust(HaCatalog *catalog, const HaBackup *backup);
+
 /* Sets positions, kind and parent_lsn from the files in base/FOLDER. */
 extern bool ha_backup_read(const HaRepository *repository, const char *folder, HaBackup *backup, HaFault *fault);
 

@@ -22,36 +22,39 @@
 #define LIMIT_MIN_US (60 * MINUTE_US)
 #define LIMIT_FIRST_US HA_DAY_US
 #define CANARY_AGE_MAX_US (2 * MINUTE_US) /* more than an asynchronous failover loses */
-#define CANARY_LINE_BYTES 17
+#define CANARY_LINE_BYTES 43
 #define CANARY_LINES 65536 /* one a minute, in a ring */
 
 /* ---- The canary ---- */
 
 void
-ha_drill_note_canary(const HaRepository *repository, int64_t wall_us)
+ha_drill_note_canary(const HaRepository *repository, int64_t wall_us, HaTli tli, HaLsn lsn)
 {
 	int fd = open(ha_repository_path(repository, "notes/canary").text, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
-	char line[32];
+	char line[64];
 
-	snprintf(line, sizeof(line), "%016" PRId64 "\n", wall_us);
+	snprintf(line, sizeof(line), "%016" PRId64 " %08X %016" PRIX64 "\n", wall_us, (unsigned) tli, lsn);
 	(void) !pwrite(fd, line, CANARY_LINE_BYTES, wall_us / MINUTE_US % CANARY_LINES * CANARY_LINE_BYTES);
 	close(fd);
 }
 
-/* The newest one up to this time; 0 = none. */
+/* The newest one up to this time that no failover has discarded; 0 = none. */
 static int64_t
-noted_canary(const HaRepository *repository, int64_t until_us)
+noted_canary(const HaCatalog *catalog, int64_t until_us)
 {
 	size_t count = 0;
-	char *text = ha_files_read(ha_repository_path(repository, "notes/canary").text,
-							   2 * CANARY_LINES * CANARY_LINE_BYTES, &count);
+	char *text = ha_files_read(ha_repository_path(catalog->repository, "notes/canary").text,
+							   CANARY_LINES * CANARY_LINE_BYTES, &count);
 	int64_t newest_us = 0;
 
 	for (size_t at = 0; text != NULL && at + CANARY_LINE_BYTES <= count; at += CANARY_LINE_BYTES)
 	{
 		int64_t wall_us = strtoll(text + at, NULL, 10);
 
-		newest_us = wall_us > newest_us && wall_us <= until_us ? wall_us : newest_us;
+		if (wall_us > newest_us && wall_us <= until_us &&
+			strtoull(text + at + 26, NULL, 16) <
+				ha_windows_end_of(catalog->wal.line, (HaTli) strtoul(text + at + 17, NULL, 16)))
+			newest_us = wall_us;
 	}
 	free(text);
 	return newest_us;
@@ -62,9 +65,11 @@ noted_canary(const HaRepository *repository, int64_t until_us)
 static bool
 ask_canary(const HaRestore *restore, const HaTarget *target, int64_t noted_us, HaFault *fault)
 {
-	const char *const question[] = {"-c", "SELECT pg_catalog.max(last_seen) FROM haops_internal.backup_server", NULL};
 	json_t *cluster = ha_repository_note(restore->plan->catalog->repository, "cluster");
-	char *answer = noted_us == 0 ? NULL : ha_restore_psql(restore, ha_json_text(cluster, "database"), question, fault);
+	HaQuestion question = {.database = ha_json_text(cluster, "database"),
+						   .by_reader = true,
+						   .script = "SELECT pg_catalog.max(last_seen) FROM haops_internal.backup_server"};
+	char *answer = noted_us == 0 ? NULL : ha_restore_ask(restore, &question, fault);
 	int64_t found_us = 0;
 	HaFault ignored;
 
@@ -84,33 +89,41 @@ ask_canary(const HaRestore *restore, const HaTarget *target, int64_t noted_us, H
 static bool
 ask_amcheck(const HaRestore *restore, HaFault *fault)
 {
-	const char *const question[] = {"-c", "SELECT 1 FROM pg_catalog.pg_available_extensions WHERE name = 'amcheck'",
-									NULL};
-	const char *const argv[] = {"pg_amcheck", "--all", "--install-missing", "--on-error-stop", "--jobs=2", NULL};
-	char *answer = ha_restore_psql(restore, HA_LOGIN_DATABASE, question, fault);
+	const char *const argv[] = {"pg_amcheck", "--all", "--install-missing", "--heapallindexed", "--on-error-stop",
+								"--jobs=2",	  NULL};
+	HaQuestion question = {.database = HA_LOGIN_DATABASE,
+						   .by_reader = true,
+						   .script = "SELECT 1 FROM pg_catalog.pg_available_extensions WHERE name = 'amcheck'"};
+	char *answer = ha_restore_ask(restore, &question, fault);
 	bool ok = answer != NULL &&
 		(answer[0] != '\0' || ha_fault(fault, NULL, "PostgreSQL's extension amcheck is not installed on this machine"));
 
 	free(answer);
-	return ok && ha_restore_client(restore, HA_LOGIN_DATABASE, argv, -1, fault);
+	return ok && ha_restore_client(restore, &(HaQuestion){.database = HA_LOGIN_DATABASE, .argv = argv}, -1, fault);
 }
 
+/* Whoever owns what it reads can choose the answer, or the error. So those go to our log, and not to the cluster. */
 static bool
 ask_file(const HaRestore *restore, const char *name, HaFault *fault)
 {
-	HaPath path = ha_repository_path(restore->plan->catalog->repository, "questions/%s", name);
-	char *answer = ha_restore_psql(restore, HA_LOGIN_DATABASE, (const char *const[]){"-f", path.text, NULL}, fault);
+	const HaRepository *repository = restore->plan->catalog->repository;
+	char *script = ha_files_read(ha_repository_path(repository, "questions/%s", name).text, 1 << 20, NULL);
+	HaQuestion question = {.database = HA_LOGIN_DATABASE, .by_reader = true, .script = script};
+	char *answer = script != NULL ? ha_restore_ask(restore, &question, fault) : NULL;
 	char *rest = answer;
 	const char *line;
 	bool ok = answer != NULL;
 
+	if (script == NULL)
+		ha_fault(fault, NULL, "questions/%s can't be read: %s", name, strerror(errno));
 	while (ok && (line = strsep(&rest, "\n")) != NULL)
-	{
-		if (strcmp(line, "t") != 0)
-			ok = ha_fault_lasting(fault, NULL, "the answer to questions/%s is \"%.60s\", not true", name, line);
-	}
+		ok = strcmp(line, "t") == 0 || ha_fault_lasting(fault, NULL, "the answer is \"%.60s\"", line);
+	free(script);
 	free(answer);
-	return ok;
+	if (ok || !fault->lasting)
+		return ok;
+	ha_repository_say(repository, "questions/%s: %s", name, fault->text);
+	return ha_fault_lasting(fault, NULL, "the answer to questions/%s is not true: see the backup server's log", name);
 }
 
 static bool
@@ -189,7 +202,7 @@ choose_target(const HaDrill *drill, const HaCatalog *catalog)
 }
 
 static bool
-restore_and_ask(const HaDrill *drill, const HaPlan *plan, const HaTarget *target, int64_t canary_us, json_t *note,
+restore_and_ask(const HaDrill *drill, HaPlan *plan, const HaTarget *target, int64_t canary_us, json_t *note,
 				HaFault *fault)
 {
 	HaPath folder = folder_of(drill);
@@ -203,9 +216,8 @@ restore_and_ask(const HaDrill *drill, const HaPlan *plan, const HaTarget *target
 	bool ok = (ha_files_remove_tree(folder.text) && ha_files_make_directory(restore.data.text, 0700)) ||
 		ha_fault(fault, NULL, "\"%s\" can't be written: %s", folder.text, strerror(errno));
 
-	/* It would be left behind outside of the drill's folder. */
-	if (ok && plan->tablespace_count > 0)
-		ok = ha_fault(fault, NULL, "a tablespace is created between the backup and the target");
+	if (plan->tablespace_count > 0 && plan->backup == ha_catalog_newest(plan->catalog, false))
+		json_object_set_new(note, "needs_backup", json_true());
 	ok = ok && ha_restore_run(&restore, fault);
 	began_us = ha_clock_now().mono_us;
 	if (ok)
@@ -254,7 +266,7 @@ try_target(const HaDrill *drill, const HaCatalog *catalog, json_t *note, HaFault
 	if (!ha_target_parse(given ? drill->target : chosen.text, &target, fault))
 		return false;
 	ha_json_set_text(note, "target", target.text);
-	canary_us = noted_canary(drill->repository, target.kind == HA_TARGET_LATEST ? INT64_MAX : target.wall_us);
+	canary_us = noted_canary(catalog, target.kind == HA_TARGET_LATEST ? INT64_MAX : target.wall_us);
 	ok = ha_plan_make(&plan, catalog, &target, fault);
 	ha_json_set_text(note, "backup", plan.backup != NULL ? plan.backup->id : "");
 	ok = ok && restore_and_ask(drill, &plan, &target, canary_us, note, fault);

@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "drive/plan.h"
+#include "drive/verify.h"
 #include "io/moment.h"
 
 #define SEE_WINDOWS "pg_haops backups shows what can be restored"
@@ -15,6 +16,7 @@ typedef struct Walk
 	HaTarget target;
 	HaLsn until; /* a name has been looked for from here on */
 	bool reached;
+	int tablespaces;
 } Walk;
 
 bool
@@ -43,13 +45,17 @@ take_record(void *self, const HaWalRecord *record)
 		(target->kind == HA_TARGET_TIME && record->kind == HA_WAL_COMMIT && record->wall_us > target->wall_us);
 	if (walk->reached || (target->kind == HA_TARGET_NAME && record->start >= walk->until))
 		return false;
+	if (record->kind == HA_WAL_TABLESPACE && record->name[0] != '\0' && walk->tablespaces++ < HA_PLAN_TABLESPACES_MAX)
+		snprintf(plan->tablespace[walk->tablespaces - 1], HA_WAL_NAME_SIZE, "%s", record->name);
+
+	/* What follows the last commit before a time has no time, and DROP DATABASE does its harm before its commit. */
+	if (target->kind == HA_TARGET_TIME && record->kind != HA_WAL_COMMIT && plan->expected_lsn >= plan->backup->end_lsn)
+		return true;
 	plan->last_lsn = record->start;
 	plan->expected_lsn = record->end;
+	plan->tablespace_count = walk->tablespaces;
 	if (record->kind == HA_WAL_COMMIT)
 		plan->commit_us = record->wall_us;
-	if (record->kind == HA_WAL_TABLESPACE && record->name[0] != '\0' &&
-		plan->tablespace_count++ < HA_PLAN_TABLESPACES_MAX)
-		snprintf(plan->tablespace[plan->tablespace_count - 1], HA_WAL_NAME_SIZE, "%s", record->name);
 	walk->reached = (target->kind == HA_TARGET_LSN && record->end == target->lsn) ||
 		(target->kind == HA_TARGET_NAME && record->kind == HA_WAL_RESTORE_POINT &&
 		 record->end >= plan->backup->end_lsn && strcmp(record->name, target->text) == 0);
@@ -59,7 +65,10 @@ take_record(void *self, const HaWalRecord *record)
 HaScan
 ha_plan_scan(const HaPlan *plan)
 {
-	return (HaScan){.wal = &plan->catalog->wal, .own = &plan->own, .own_end = plan->backup->end_lsn};
+	return (HaScan){.wal = &plan->catalog->wal,
+					.own = &plan->own,
+					.own_end = plan->backup->end_lsn,
+					.own_only = plan->own_only};
 }
 
 static HaWalEnd
@@ -68,19 +77,29 @@ walk_from(Walk *walk, const HaBackup *backup, HaFault *fault)
 	HaPlan *plan = walk->plan;
 	const HaCatalog *catalog = plan->catalog;
 	HaWalEnd end = HA_WAL_DAMAGED;
+	HaFault own;
 	HaScan scan;
 
 	ha_plan_close(plan);
 	*plan = (HaPlan){.catalog = catalog, .backup = backup};
 	walk->reached = false;
+	walk->tablespaces = 0;
+	plan->own_only = walk->target.kind == HA_TARGET_LSN && walk->target.lsn == backup->end_lsn;
 	scan = ha_plan_scan(plan);
 	scan.visit = take_record;
 	scan.self = walk;
 	if (ha_wal_folder_list(&plan->own, catalog->repository, ha_path("base/%s/pg_wal", backup->id).text, fault))
 		end = ha_scan_run(&scan, backup->start_lsn, fault);
-	if (end != HA_WAL_DAMAGED || !fault->lasting || plan->expected_lsn < backup->end_lsn)
+	if (end != HA_WAL_DAMAGED || !fault->lasting)
 		return end;
+	if (plan->expected_lsn < backup->end_lsn && !ha_verify(catalog->repository, backup, &own))
+	{
+		plan->damaged = own.lasting ? backup : NULL;
+		*fault = own;
+		return end;
+	}
 	ha_catalog_note_damage(catalog->repository, scan.segment);
+	plan->expected_lsn = plan->expected_lsn > backup->end_lsn ? plan->expected_lsn : backup->end_lsn;
 	snprintf(fault->hint, sizeof(fault->hint),
 			 "--to " HA_LSN_FORMAT " restores what comes before, with the commits up to %s; " SEE_WINDOWS,
 			 HA_LSN_ARGS(plan->expected_lsn),
@@ -130,7 +149,7 @@ resolve_backup_name(const HaCatalog *catalog, HaTarget *target)
 bool
 ha_plan_make(HaPlan *plan, const HaCatalog *catalog, const HaTarget *target, HaFault *fault)
 {
-	Walk walk = {plan, *target, UINT64_MAX, false};
+	Walk walk = {plan, *target, UINT64_MAX, false, 0};
 
 	*plan = (HaPlan){.catalog = catalog};
 	for (int i = resolve_backup_name(catalog, &walk.target); i >= 0; i--)
@@ -142,7 +161,7 @@ ha_plan_make(HaPlan *plan, const HaCatalog *catalog, const HaTarget *target, HaF
 			continue;
 		end = walk_from(&walk, backup, fault);
 		walk.until = backup->end_lsn;
-		if (end == HA_WAL_DAMAGED && (walk.target.kind != HA_TARGET_NAME || !fault->lasting))
+		if (end == HA_WAL_DAMAGED && (walk.target.kind != HA_TARGET_NAME || !fault->lasting || plan->damaged != NULL))
 			return false;
 		if (end == HA_WAL_DAMAGED)
 			ha_repository_say(catalog->repository, "%s", fault->text);

@@ -14,7 +14,7 @@
 typedef enum HaTargetKind
 {
 	HA_TARGET_LATEST,
-	HA_TARGET_TIME, /* up to the first commit after it */
+	HA_TARGET_TIME, /* up to the last commit before the first one that is later */
 	HA_TARGET_LSN,	/* all records that end at it or before */
 	HA_TARGET_NAME	/* a restore point, or the end of the backup with this name */
 } HaTargetKind;
@@ -30,13 +30,15 @@ typedef struct HaTarget
 typedef struct HaPlan
 {
 	const HaCatalog *catalog;
-	const HaBackup *backup; /* also after a failure, unless none was chosen */
-	HaWalFolder own;		/* its pg_wal */
-	HaLsn last_lsn;			/* start of the last record that is replayed */
-	HaLsn expected_lsn;		/* its end */
-	int64_t commit_us;		/* of the last commit up to there; 0 = none since the backup began */
-	bool past_end;			/* no commit follows the target time */
-	int tablespace_count;	/* that are created on the way */
+	const HaBackup *backup;	 /* also after a failure, unless none was chosen */
+	const HaBackup *damaged; /* after a failure, also of the restore: the backup to blame; NULL = none */
+	bool own_only;			 /* the target is the end of the backup */
+	HaWalFolder own;		 /* its pg_wal */
+	HaLsn last_lsn;			 /* start of the last record that is replayed */
+	HaLsn expected_lsn;		 /* its end */
+	int64_t commit_us;		 /* of the last commit up to there; 0 = none since the backup began */
+	bool past_end;			 /* no commit follows the target time */
+	int tablespace_count;	 /* that are created on the way */
 	char tablespace[HA_PLAN_TABLESPACES_MAX][HA_WAL_NAME_SIZE];
 } HaPlan;
 

@@ -77,6 +77,7 @@ read_cluster(HaRepository *repository, HaFault *fault)
 	repository->major = (int) json_integer_value(json_object_get(file, "major_version"));
 	repository->segment_bytes = (uint32_t) bytes;
 	snprintf(repository->name, sizeof(repository->name), "%s", ha_json_text(file, "name"));
+	snprintf(repository->cluster_id, sizeof(repository->cluster_id), "%s", ha_json_text(file, "cluster_id"));
 	json_decref(file);
 	if (access(path.text, R_OK) != 0)
 		return ha_fault(fault, "name the directory of a backup server, as its user; a new one must be empty",
@@ -117,6 +118,15 @@ ha_repository_open(HaRepository *repository, const char *directory, bool may_be_
 }
 
 bool
+ha_repository_look_aside(HaRepository *repository, const char *name, HaFault *fault)
+{
+	repository->aside = name;
+	return name == NULL ||
+		(strlen(name) == 16 && ha_files_is_directory(ha_repository_path(repository, "aside/%s", name).text)) ||
+		ha_fault(fault, NULL, "there is no \"%.40s\" in \"%s/aside\"", name, repository->directory);
+}
+
+bool
 ha_repository_begin(const HaRepository *repository, HaFault *fault)
 {
 	static const char *const folders[] = {"wal", "base", "notes", "notes/seals", "aside", "questions"};
@@ -126,8 +136,9 @@ ha_repository_begin(const HaRepository *repository, HaFault *fault)
 
 	snprintf(text, sizeof(text),
 			 "{\n  \"name\": \"%s\",\n  \"system_identifier\": \"%" PRIu64 "\",\n  \"major_version\": %d,\n"
-			 "  \"segment_bytes\": %u\n}\n",
-			 repository->name, repository->system_id, repository->major, (unsigned) repository->segment_bytes);
+			 "  \"segment_bytes\": %u,\n  \"cluster_id\": \"%s\"\n}\n",
+			 repository->name, repository->system_id, repository->major, (unsigned) repository->segment_bytes,
+			 repository->cluster_id);
 	ok = ha_files_exists(path.text) || ha_files_write(path.text, text, strlen(text), 0600);
 	for (size_t i = 0; ok && i < sizeof(folders) / sizeof(folders[0]); i++)
 	{

@@ -25,9 +25,11 @@ typedef struct HaRepository
 	char directory[PATH_MAX / 2]; /* real path */
 	char programs[PATH_MAX];	  /* empty until ha_repository_find_programs() */
 	HaTeller teller;
+	const char *aside; /* NULL, or see ha_repository_look_aside() */
 
 	/* From the file `cluster` */
 	uint64_t system_id;
+	char cluster_id[40]; /* a cluster that was restored has another one */
 	char name[64];
 	int major;
 	uint32_t segment_bytes;
@@ -57,6 +59,12 @@ ha_repository_say(const HaRepository *repository, const char *format, ...) __att
  */
 extern bool
 ha_repository_open(HaRepository *repository, const char *directory, bool may_be_new, HaTeller teller, HaFault *fault);
+
+/*
+ * From now on the WAL is read as it was before aside/NAME and the later ones were made, with the history of that time:
+ * nothing that a leader says about its history puts a moment out of reach. Nothing happens for NULL.
+ */
+extern bool ha_repository_look_aside(HaRepository *repository, const char *name, HaFault *fault);
 
 /* Writes the file `cluster` from the struct if it is new, and makes what is missing of the rest. */
 extern bool ha_repository_begin(const HaRepository *repository, HaFault *fault);

@@ -1,8 +1,9 @@
 /*
- * restore.c: see restore.h. What happens to the files; restore_server.c runs the server.
+ * restore.c: see restore.h. What happens to the files until they are recovered; restore_server.c runs the server.
  */
 #include <dirent.h>
 #include <errno.h>
+#include <ftw.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,14 +14,12 @@
 #include "drive/restore.h"
 #include "drive/verify.h"
 #include "io/clock.h"
-#include "io/conffile.h"
 #include "io/files.h"
 #include "io/moment.h"
 
 #define CHAIN_MAX 1000
 #define TURN_US (200 * HA_US_PER_MS)
 #define TELL_EVERY_US (5000 * HA_US_PER_MS)
-#define AUTO_CONF "postgresql.auto.conf"
 
 static bool
 cant_write(const char *path, HaFault *fault)
@@ -97,6 +96,7 @@ copy_and_verify(HaRestore *restore, HaFault *fault)
 		ok = ha_restore_await(restore, &verify, began_us, fault) &&
 			ha_verify_end_noted(catalog->repository, &catalog->backup[i], &verify, fault);
 		restore->verify_us += verify.took_us;
+		restore->plan->damaged = !ok && fault->lasting ? &catalog->backup[i] : NULL;
 	}
 	if (ok)
 		copied = ha_restore_await(restore, &copy, began_us, &why) && ha_task_succeeded(&copy, &why);
@@ -153,14 +153,14 @@ lay_out_wal(const HaRestore *restore, const char *work, HaFault *fault)
 	for (HaLsn start = scan.own_end - scan.own_end % size; ok && start < plan->expected_lsn; start += size)
 	{
 		HaLsn last = start + size - 1;
-		HaWalFile file = {start, ha_windows_tli_at(wal->line, last < plan->last_lsn ? last : plan->last_lsn), false};
+		HaWalFile file = {start, ha_windows_tli_at(wal->line, last < plan->last_lsn ? last : plan->last_lsn), false, 0};
 		char name[HA_WAL_FILE_NAME_SIZE];
 		HaPath to;
 
 		ha_windows_file_name(file, size, name);
 		to = ha_path("%s/%s", work, name);
 		file.tli = ha_windows_tli_at(wal->line, last);
-		if (ha_windows_is_whole(&wal->files, wal->line, start))
+		if (!plan->own_only && ha_windows_is_whole(&wal->files, wal->line, start))
 			ok = symlink(ha_wal_folder_path(wal, file).text, to.text) == 0 || cant_write(to.text, fault);
 		else
 			ok = ha_scan_load(&scan, start, bytes, &file, fault) &&
@@ -203,8 +203,10 @@ prepare(const HaRestore *restore, HaFault *fault)
 
 	if (chmod(data, 0700) != 0 || !ha_files_remove_tree(ha_path("%s/" HA_LOCAL_FOLDER, data).text) ||
 		!ha_files_remove(data, HA_PGDATA_SIGNAL_STANDBY) || !ha_files_remove(data, "backup_manifest") ||
+		!ha_files_remove(data, "tablespace_map") || !ha_files_remove(data, "postmaster.pid") ||
 		!ha_files_remove_tree(work.text) || mkdir(work.text, 0700) != 0 ||
-		(rename(ha_path("%s/" AUTO_CONF, data).text, ha_path("%s/" AUTO_CONF, work.text).text) != 0 &&
+		(rename(ha_path("%s/" HA_RESTORE_AUTO_CONF, data).text, ha_path("%s/" HA_RESTORE_AUTO_CONF, work.text).text) !=
+			 0 &&
 		 errno != ENOENT) ||
 		!ha_files_write_line(data, HA_PGDATA_SIGNAL_RECOVERY, ""))
 		return cant_write(data, fault);
@@ -212,10 +214,12 @@ prepare(const HaRestore *restore, HaFault *fault)
 		lay_out_histories(restore, work.text, fault);
 }
 
-/* Replay links a new tablespace to the place that it had in the cluster, and writes there. */
+/* Replay links a new tablespace to the place that the WAL names, and writes there. The operator must have named it. */
 static bool
-check_new_tablespaces(const HaPlan *plan, HaFault *fault)
+check_new_tablespaces(const HaRestore *restore, HaFault *fault)
 {
+	const HaPlan *plan = restore->plan;
+
 	if (plan->tablespace_count > HA_PLAN_TABLESPACES_MAX)
 		return ha_fault(fault, "choose a target before that, or after the next backup",
 						"more than %d tablespaces are created between the backup and the target",
@@ -223,13 +227,41 @@ check_new_tablespaces(const HaPlan *plan, HaFault *fault)
 	for (int i = 0; i < plan->tablespace_count; i++)
 	{
 		const char *location = plan->tablespace[i];
+		bool named = false;
 
-		if (location[0] != '/' || !ha_files_is_directory(location) || !ha_files_is_empty(location) ||
-			access(location, W_OK) != 0)
-			return ha_fault(fault, "make that directory, empty and yours; or choose a target after the next backup",
+		for (const char *const *given = restore->locations; given != NULL && *given != NULL; given++)
+			named = named || strcmp(*given, location) == 0;
+		if (!named || !ha_files_is_directory(location) || !ha_files_is_empty(location) || access(location, W_OK) != 0)
+			return ha_fault(fault,
+							"make that directory, empty and yours, and name it with --location; or choose a "
+							"target after the next backup",
 							"a tablespace in \"%.300s\" is created between the backup and the target", location);
 	}
 	return true;
+}
+
+static size_t data_length;
+
+static int
+is_planted_link(const char *path, const struct stat *about, int kind, struct FTW *where)
+{
+	const char *below = path + data_length;
+
+	(void) about;
+	return kind == FTW_DNR ||
+		(kind == FTW_SL &&
+		 (where->level != 2 ||
+		  (strncmp(below, "/pg_tblspc/", 11) != 0 &&
+		   (strncmp(below, "/" HA_RESTORE_WORK "/", sizeof(HA_RESTORE_WORK) + 1) != 0 || path[where->base] != '0'))));
+}
+
+/* No process of the cell lives any more. From here on we work in the directory, and must not be led out of it. */
+static bool
+check_links(const HaRestore *restore, HaFault *fault)
+{
+	data_length = strlen(restore->data.text);
+	return nftw(restore->data.text, is_planted_link, 16, FTW_PHYS) == 0 ||
+		ha_fault_lasting(fault, NULL, "the recovery has left a symbolic link where PostgreSQL has none");
 }
 
 /* ---- Comparing ---- */
@@ -252,7 +284,7 @@ compare(HaRestore *restore, HaFault *fault)
 	restore->reached_lsn = line.begin[line.count - 1];
 	if (restore->reached_lsn == plan->expected_lsn)
 		return true;
-	file = (HaWalFile){restore->reached_lsn, ha_windows_tli_at(wal->line, restore->reached_lsn), false};
+	file = (HaWalFile){restore->reached_lsn, ha_windows_tli_at(wal->line, restore->reached_lsn), false, 0};
 	return ha_fault_lasting(fault, NULL,
 							"recovery ended at " HA_LSN_FORMAT ", expected " HA_LSN_FORMAT
 							": \"%s\" is damaged or missing",
@@ -271,43 +303,6 @@ ha_restore_run(HaRestore *restore, HaFault *fault)
 	if (space < needed && errno != ENOTSUP)
 		return ha_fault(fault, NULL, "%s are needed in \"%s\", and %s are free", ha_moment_size(needed).text,
 						restore->data.text, ha_moment_size(space).text);
-	return check_new_tablespaces(plan, fault) && copy_and_verify(restore, fault) && prepare(restore, fault) &&
-		ha_restore_recover(restore, fault) && compare(restore, fault);
-}
-
-/* ---- Afterwards ---- */
-
-/* A member whose configuration lies elsewhere, as on Debian, has none in its backups. */
-static bool
-write_if_missing(const HaRestore *restore, const char *name, const char *text, HaFault *fault)
-{
-	HaPath path = ha_path("%s/%s", restore->data.text, name);
-
-	if (ha_files_exists(path.text))
-		return true;
-	ha_repository_say(restore->plan->catalog->repository, "the backup has no %s: a minimal one was written", name);
-	return ha_files_write(path.text, text, strlen(text), 0600) || cant_write(path.text, fault);
-}
-
-/* The cluster may still live, and this server's timeline could have the number of its next one. */
-bool
-ha_restore_finish(HaRestore *restore, HaFault *fault)
-{
-	static const char *const archiving[] = {"archive_mode", NULL};
-	HaPath work = ha_path("%s/" HA_RESTORE_WORK, restore->data.text);
-	HaPath conf = ha_path("%s/" AUTO_CONF, restore->data.text);
-	FILE *file;
-	int count;
-
-	if (rename(ha_path("%s/" AUTO_CONF, work.text).text, conf.text) != 0 && errno != ENOENT)
-		return cant_write(conf.text, fault);
-	if (!ha_conffile_unset(conf.text, archiving, &count, fault))
-		return false;
-	file = fopen(conf.text, "ae");
-	if (file == NULL || (fputs("\narchive_mode = 'off'\n", file) < 0) + (fclose(file) != 0) > 0)
-		return cant_write(conf.text, fault);
-	return write_if_missing(restore, "postgresql.conf", "", fault) &&
-		write_if_missing(restore, "pg_hba.conf", "local all all peer\n", fault) &&
-		write_if_missing(restore, "pg_ident.conf", "", fault) &&
-		(ha_files_remove_tree(work.text) || cant_write(work.text, fault));
+	return check_new_tablespaces(restore, fault) && copy_and_verify(restore, fault) && prepare(restore, fault) &&
+		ha_restore_recover(restore, fault) && check_links(restore, fault) && compare(restore, fault);
 }

@@ -11,19 +11,23 @@
 #include "io/task.h"
 
 #define HA_RESTORE_WORK "pgsql_tmp.restore" /* in the data directory, until it is ready */
+#define HA_RESTORE_AUTO_CONF "postgresql.auto.conf"
 #define HA_RESTORE_ROLE "haops_restore"
+#define HA_RESTORE_READER "haops_restore_reader"
 
 typedef struct HaRestore
 {
-	const HaPlan *plan;
-	HaPath data;		 /* absolute; empty, and ours */
-	HaPath tablespaces;	 /* absolute; missing or empty. Each one gets a folder in it */
-	const char *preload; /* libraries that have WAL of their own; may be NULL */
-	bool quiet;			 /* no progress is told */
-	HaUs limit_us;		 /* for each phase; 0 = none */
+	HaPlan *plan;
+	HaPath data;				  /* absolute; empty, and ours */
+	HaPath tablespaces;			  /* absolute; missing or empty. Each one gets a folder in it */
+	const char *preload;		  /* libraries that have WAL of their own; may be NULL */
+	const char *const *locations; /* where replay may create tablespaces; ends with NULL */
+	bool quiet;					  /* no progress is told */
+	HaUs limit_us;				  /* for each phase; 0 = none */
 
 	bool confined;
-	HaUs copy_us; /* verifying goes on beside it */
+	HaPath key_file; /* the backup server's, if it is known */
+	HaUs copy_us;	 /* verifying goes on beside it */
 	HaUs verify_us;
 	HaUs recover_us;
 	HaLsn reached_lsn;
@@ -44,13 +48,23 @@ extern bool ha_restore_finish(HaRestore *restore, HaFault *fault);
 extern bool ha_restore_open(HaRestore *restore, HaFault *fault);
 extern void ha_restore_close(HaRestore *restore);
 
-/* Runs a client program of PostgreSQL's against it. `output` as for ha_task_begin(). A lasting fault: it has failed. */
-extern bool
-ha_restore_client(const HaRestore *restore, const char *database, const char *const *argv, int output, HaFault *fault);
+typedef struct HaQuestion
+{
+	const char *database;
+	bool by_reader;			 /* who can read all tables, and nothing else: it may run code of anybody who owns one */
+	const char *const *argv; /* a client program of PostgreSQL's; NULL = psql */
+	const char *script;		 /* for psql */
+	const char *variable;	 /* NAME=VALUE, for psql; may be NULL */
+} HaQuestion;
 
-/* Runs psql with these further arguments. Its output, without the last line's end, is to be freed; NULL with a fault.
- */
-extern char *ha_restore_psql(const HaRestore *restore, const char *database, const char *const *more, HaFault *fault);
+/* `output` as for ha_task_begin(). A lasting fault: the program has run, and failed. */
+extern bool ha_restore_client(const HaRestore *restore, const HaQuestion *question, int output, HaFault *fault);
+
+/* Its output, without the last line's end; to be freed. NULL with a fault. */
+extern char *ha_restore_ask(const HaRestore *restore, const HaQuestion *question, HaFault *fault);
+
+/* restore_table.c: opens it, and prints SQL that makes TABLE_restored. `database` NULL: the one that has the table. */
+extern bool ha_restore_print_table(HaRestore *restore, const char *table, const char *database, HaFault *fault);
 
 /* ---- Shared by restore.c and restore_server.c ---- */
 

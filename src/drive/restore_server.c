@@ -22,13 +22,14 @@
 #define OUTPUT_BYTES_MAX ((size_t) 1 << 20)
 #define PREPARED_MIN 500
 #define CONF_SIZE 4096
-#define PSQL_ARGUMENTS_MAX 16
 
 /* Its socket lies in a relative directory, whose real path may be too long for one. */
 static const char settings[] = "listen_addresses = ''\n"
 							   "unix_socket_directories = '" HA_RESTORE_WORK "'\n"
 							   "hot_standby = off\n"
 							   "autovacuum = off\n"
+							   "session_replication_role = replica\n"
+							   "client_min_messages = error\n"
 							   "max_logical_replication_workers = 0\n"
 							   "max_replication_slots = 500\n"
 							   "dynamic_shared_memory_type = sysv\n"
@@ -41,11 +42,23 @@ static const char settings[] = "listen_addresses = ''\n"
 							   "restore_command = 'cp " HA_RESTORE_WORK "/%f %p 2>/dev/null && "
 							   "echo %f >" HA_RESTORE_WORK "/last'\n";
 
-/* What the databases or their owners have set must neither stop a question nor run code before it. */
-static const char client_options[] =
-	"PGOPTIONS=-c statement_timeout=0 -c lock_timeout=0 -c idle_session_timeout=0 -c default_transaction_read_only=off"
-	" -c session_preload_libraries= -c local_preload_libraries= -c role=none -c row_security=off"
-	" -c client_min_messages=error -c DateStyle=ISO -c IntervalStyle=postgres -c extra_float_digits=3";
+/*
+ * Nobody knows the name of a superuser who may log in, and single-user mode needs none. What was set for databases and
+ * roles must neither stop a question nor run code before it.
+ */
+static const char opening[] =
+	"SET search_path = pg_catalog, pg_temp\n"
+	"UPDATE pg_db_role_setting SET setconfig = ARRAY(SELECT s FROM unnest(setconfig) s"
+	" WHERE s LIKE 'search\\_path=%')\n"
+	"DELETE FROM pg_db_role_setting WHERE setconfig = '{}' OR setrole <> 0\n"
+	"UPDATE pg_database SET datallowconn = true, datconnlimit = -1, datacl = NULL"
+	" WHERE datname <> 'template0' AND datconnlimit <> -2\n" HA_LOGIN_CREATE_SQL(
+		HA_RESTORE_ROLE) "\n" HA_LOGIN_CREATE_SQL(HA_RESTORE_READER) "\n"
+																	 "ALTER ROLE " HA_RESTORE_ROLE " SUPERUSER LOGIN\n"
+																	 "ALTER ROLE " HA_RESTORE_READER
+																	 " NOSUPERUSER BYPASSRLS INHERIT LOGIN\n"
+																	 "GRANT pg_read_all_data TO " HA_RESTORE_READER
+																	 "\n";
 
 static bool
 is_over(const HaRestore *restore, HaUs began_us, HaFault *fault)
@@ -97,14 +110,16 @@ write_settings(const HaRestore *restore, HaFault *fault)
 		return ha_fault(fault, NULL, "the path or the list of libraries is too long, or has a line end");
 	return (ha_files_write_line(work.text, "postgresql.conf", text) &&
 			ha_files_write_line(work.text, "pg_ident.conf", "") &&
-			ha_files_write_line(work.text, "pg_hba.conf", "local all " HA_RESTORE_ROLE " trust")) ||
+			ha_files_write_line(work.text, "pg_hba.conf",
+								"local all " HA_RESTORE_ROLE "," HA_RESTORE_READER " trust")) ||
 		ha_fault(fault, NULL, "\"%s\" can't be written: %s", work.text, strerror(errno));
 }
 
 static HaCell
 cell_of(const HaRestore *restore)
 {
-	HaCell cell = {.writable = {restore->data.text}};
+	HaCell cell = {.hidden = restore->key_file.text[0] != '\0' ? restore->key_file.text : NULL,
+				   .writable = {restore->data.text}};
 	int count = 1;
 
 	if (ha_files_exists(restore->tablespaces.text))
@@ -159,7 +174,7 @@ start(HaRestore *restore, HaUs began_us, HaFault *fault)
 	while (ha_task_runs(&restore->server, TURN_US))
 	{
 		ha_pgdata_postmaster(restore->data.text, &postmaster);
-		if (postmaster.pid == restore->server.pid && strcmp(postmaster.status, "ready") == 0)
+		if (strcmp(postmaster.status, "ready") == 0)
 			return true;
 		if (is_over(restore, began_us, fault))
 		{
@@ -179,18 +194,19 @@ bool
 ha_restore_recover(HaRestore *restore, HaFault *fault)
 {
 	HaUs began_us = ha_clock_now().mono_us;
-	bool ok = write_settings(restore, fault) && start(restore, began_us, fault) &&
-		kill(restore->server.pid, SIGINT) == 0 && ha_restore_await(restore, &restore->server, began_us, fault) &&
-		ha_task_succeeded(&restore->server, fault);
+	json_t *cluster = ha_repository_note(restore->plan->catalog->repository, "cluster");
+	bool ok;
+
+	restore->key_file = ha_path("%s", ha_json_text(cluster, "key"));
+	json_decref(cluster);
+	ok = write_settings(restore, fault) && start(restore, began_us, fault) && kill(restore->server.pid, SIGINT) == 0 &&
+		ha_restore_await(restore, &restore->server, began_us, fault) && ha_task_succeeded(&restore->server, fault);
 
 	restore->recover_us = ha_clock_now().mono_us - began_us;
 	return ok;
 }
 
-/*
- * Nobody knows the name of a superuser who may log in, and single-user mode needs none. Prepared transactions would
- * keep their locks for ever; without their files they count as aborted.
- */
+/* Prepared transactions would keep their locks for ever; without their files they count as aborted. */
 bool
 ha_restore_open(HaRestore *restore, HaFault *fault)
 {
@@ -202,9 +218,7 @@ ha_restore_open(HaRestore *restore, HaFault *fault)
 		 HA_LOGIN_DATABASE,	 NULL};
 	HaCell cell = cell_of(restore);
 	HaProcessJob job = {.argv = argv,
-						.input = HA_LOGIN_CREATE_SQL(HA_RESTORE_ROLE) "\n"
-																	  "ALTER ROLE " HA_RESTORE_ROLE
-																	  " SUPERUSER LOGIN\n",
+						.input = opening,
 						.cell = restore->confined ? &cell : NULL,
 						.limit_us = 600 * 1000 * HA_US_PER_MS};
 	HaTask single = {.name = "postgres"};
@@ -237,36 +251,50 @@ path_of_descriptor(int fd)
 	return ha_path("/proc/%s/fd/%d", pid, fd);
 }
 
+/* A script is never a file in the copy, where the server could change it before psql reads it. */
 bool
-ha_restore_client(const HaRestore *restore, const char *database, const char *const *argv, int output, HaFault *fault)
+ha_restore_client(const HaRestore *restore, const HaQuestion *question, int output, HaFault *fault)
 {
+	int script = memfd_create("script", MFD_CLOEXEC);
+	HaPath file = path_of_descriptor(script);
 	HaPath host = ha_path("PGHOST=%s", path_of_descriptor(restore->socket_directory).text);
-	HaPath name = ha_path("PGDATABASE=%s", database);
-	const char *const environment[] = {host.text,	   name.text, "PGUSER=" HA_RESTORE_ROLE, "PGCLIENTENCODING=UTF8",
-									   client_options, NULL};
+	HaPath name = ha_path("PGDATABASE=%s", question->database);
+	const char *const environment[] = {host.text, name.text, "PGCLIENTENCODING=UTF8",
+									   question->by_reader ? "PGUSER=" HA_RESTORE_READER : "PGUSER=" HA_RESTORE_ROLE,
+									   NULL};
+	const char *const psql[] = {"psql",
+								"-XAtq",
+								"-v",
+								"ON_ERROR_STOP=1",
+								"-f",
+								file.text,
+								question->variable != NULL ? "-v" : NULL,
+								question->variable,
+								NULL};
 	HaTask task;
+	bool ended;
 
+	if (question->argv == NULL && write(script, question->script, strlen(question->script)) < 0)
+		return ha_fault(fault, NULL, "there is no memory");
 	ha_task_begin(&task, restore->plan->catalog->repository->programs,
-				  &(HaProcessJob){.argv = argv, .environment = environment}, output);
-	if (!ha_restore_await(restore, &task, task.began_us, fault))
-		return false;
-	if (ha_task_succeeded(&task, fault))
-		return true;
+				  &(HaProcessJob){.argv = question->argv != NULL ? question->argv : psql, .environment = environment},
+				  output);
+	ended = ha_restore_await(restore, &task, task.began_us, fault);
+	close(script);
+	if (!ended || ha_task_succeeded(&task, fault))
+		return ended;
 	fault->lasting = task.end.exit_code > 0 && task.end.exit_code != 127;
 	return false;
 }
 
 char *
-ha_restore_psql(const HaRestore *restore, const char *database, const char *const *more, HaFault *fault)
+ha_restore_ask(const HaRestore *restore, const HaQuestion *question, HaFault *fault)
 {
-	const char *argv[PSQL_ARGUMENTS_MAX + 1] = {"psql", "-XAtq", "-v", "ON_ERROR_STOP=1"};
 	int output = memfd_create("rows", MFD_CLOEXEC);
 	char *text = NULL;
 	size_t length = 0;
 
-	for (int i = 0; more[i] != NULL && i + 4 < PSQL_ARGUMENTS_MAX; i++)
-		argv[i + 4] = more[i];
-	if (ha_restore_client(restore, database, argv, output, fault) &&
+	if (ha_restore_client(restore, question, output, fault) &&
 		(text = ha_files_read(path_of_descriptor(output).text, OUTPUT_BYTES_MAX, &length)) == NULL)
 		ha_fault(fault, NULL, "the answer can't be read: %s", strerror(errno));
 	if (length > 0 && text != NULL && text[length - 1] == '\n')

@@ -35,7 +35,7 @@ check_own_wal(const HaRepository *repository, const char *folder, HaFault *fault
 		end = ha_scan_run(&scan, backup.start_lsn, fault);
 	if (end == HA_WAL_END)
 		ha_fault_lasting(fault, NULL, "\"%s\" is missing or damaged",
-						 ha_wal_folder_path(&own, (HaWalFile){scan.segment, backup.tli, false}).text);
+						 ha_wal_folder_path(&own, (HaWalFile){scan.segment, backup.tli, false, 0}).text);
 	ha_wal_folder_close(&own);
 	return end == HA_WAL_STOPPED;
 }

@@ -33,16 +33,23 @@ add_file(HaWalFiles *files, HaWalFile file)
 	return true;
 }
 
-static bool
-add_names(HaWalFolder *folder, HaTli *newest_history)
+static HaPath
+path_of(const HaWalFolder *folder, uint16_t number)
 {
-	DIR *dir = opendir(folder->path.text);
+	return number == 0 ? folder->path :
+						 ha_repository_path(folder->repository, "aside/%s", folder->aside[number - 1]->d_name);
+}
+
+static bool
+add_names(HaWalFolder *folder, uint16_t number, HaTli *newest_history)
+{
+	DIR *dir = opendir(path_of(folder, number).text);
 	const struct dirent *entry;
 	bool ok = dir != NULL;
 
 	for (errno = ok ? 0 : errno; ok && (entry = readdir(dir)) != NULL; errno = ok ? 0 : errno)
 	{
-		HaWalFile file;
+		HaWalFile file = {.folder = number};
 		char *rest;
 		HaTli tli = (HaTli) strtoul(entry->d_name, &rest, 16);
 
@@ -57,18 +64,38 @@ add_names(HaWalFolder *folder, HaTli *newest_history)
 	return ok;
 }
 
-/* Twice: a file that is renamed meanwhile may be seen under neither name. */
+/* The history that counts is the one that was put there first. */
 static bool
-list(HaWalFolder *folder, const HaRepository *repository, const char *below, HaTli *newest_history, HaFault *fault)
+add_aside(HaWalFolder *folder, HaTli *tli, uint16_t *first)
+{
+	const HaRepository *repository = folder->repository;
+	bool ok;
+
+	folder->aside_count = scandir(ha_repository_path(repository, "aside").text, &folder->aside, NULL, alphasort);
+	ok = folder->aside_count >= 0;
+	for (int i = 0; ok && i < folder->aside_count && i < UINT16_MAX; i++)
+	{
+		int order = strcmp(folder->aside[i]->d_name, repository->aside);
+		HaTli newest = 1;
+
+		ok = order < 0 || add_names(folder, (uint16_t) (i + 1), &newest);
+		*tli = order == 0 ? newest : *tli;
+		*first = order == 0 ? (uint16_t) (i + 1) : *first;
+	}
+	return ok;
+}
+
+/* Twice: a file that is renamed meanwhile may be seen under neither name. Of two with one name the older one counts. */
+static bool
+list(HaWalFolder *folder, const HaRepository *repository, const char *below, HaTli *tli, uint16_t *of, HaFault *fault)
 {
 	HaWalFiles *files = &folder->files;
 	size_t kept = 0;
 
-	*folder = (HaWalFolder){repository,
-							ha_repository_path(repository, "%s", below),
-							{repository->segment_bytes, 0, NULL},
-							NULL};
-	if (!add_names(folder, newest_history) || !add_names(folder, newest_history))
+	*folder = (HaWalFolder){.repository = repository, .path = ha_repository_path(repository, "%s", below)};
+	files->segment_bytes = repository->segment_bytes;
+	if (!add_names(folder, 0, tli) || !add_names(folder, 0, tli) ||
+		(repository->aside != NULL && strcmp(below, "wal") == 0 && !add_aside(folder, tli, of)))
 		return ha_fault(fault, NULL, "\"%s\" can't be read: %s", folder->path.text, strerror(errno));
 	if (files->count > 0)
 		qsort(files->file, files->count, sizeof(HaWalFile), ha_windows_compare);
@@ -76,6 +103,8 @@ list(HaWalFolder *folder, const HaRepository *repository, const char *below, HaT
 	{
 		if (kept == 0 || ha_windows_compare(&files->file[kept - 1], &files->file[i]) != 0)
 			files->file[kept++] = files->file[i];
+		else if ((uint16_t) (files->file[i].folder - 1) < (uint16_t) (files->file[kept - 1].folder - 1))
+			files->file[kept - 1] = files->file[i];
 	}
 	files->count = kept;
 	return true;
@@ -84,9 +113,7 @@ list(HaWalFolder *folder, const HaRepository *repository, const char *below, HaT
 bool
 ha_wal_folder_list(HaWalFolder *folder, const HaRepository *repository, const char *below, HaFault *fault)
 {
-	HaTli ignored = 0;
-
-	return list(folder, repository, below, &ignored, fault);
+	return list(folder, repository, below, &(HaTli){0}, &(uint16_t){0}, fault);
 }
 
 bool
@@ -100,37 +127,70 @@ ha_wal_folder_read_line(const char *folder, HaTli tli, HaLine *line)
 	return ok;
 }
 
+/* It is not made durable, as the WAL of which it speaks is not; and renamed, so that it is never read in part. */
+void
+ha_wal_folder_note_received(const HaRepository *repository, HaTli tli, HaLsn lsn)
+{
+	HaPath path = ha_repository_path(repository, "notes/received");
+	HaPath next = ha_path("%s.new", path.text);
+	FILE *file = lsn != 0 ? fopen(next.text, "we") : NULL;
+
+	if (file == NULL ||
+		(fprintf(file, "%u " HA_LSN_FORMAT "\n", (unsigned) tli, HA_LSN_ARGS(lsn)) < 0) + (fclose(file) != 0) > 0 ||
+		rename(next.text, path.text) != 0)
+		unlink(path.text);
+}
+
 bool
 ha_wal_folder_open(HaWalFolder *folder, const HaRepository *repository, const char *below, HaFault *fault)
 {
+	char *received = ha_files_read(ha_repository_path(repository, "notes/received").text, 64, NULL);
+	unsigned noted[3] = {0};
+	uint16_t of = 0;
 	HaTli tli = 1;
 
-	if (!list(folder, repository, below, &tli, fault))
+	if (received != NULL && strcmp(below, "wal") == 0 && repository->aside == NULL &&
+		sscanf(received, "%9u %8X/%8X", &noted[0], &noted[1], &noted[2]) != 3)
+		noted[0] = 0;
+	free(received);
+	if (!list(folder, repository, below, &tli, &of, fault))
 		return false;
-	for (size_t i = 0; i < folder->files.count; i++)
+	for (size_t i = 0; of == 0 && i < folder->files.count; i++)
 		tli = folder->files.file[i].tli > tli ? folder->files.file[i].tli : tli;
 	folder->line = malloc(sizeof(HaLine));
-	return (folder->line != NULL && ha_wal_folder_read_line(folder->path.text, tli, folder->line)) ||
-		ha_fault_lasting(fault, "restart the backup server, or copy that file from pg_wal of a member",
-						 "\"%s/%08X.history\" is missing or damaged", folder->path.text, (unsigned) tli);
+	if (folder->line == NULL || !ha_wal_folder_read_line(path_of(folder, of).text, tli, folder->line))
+		return ha_fault_lasting(fault, "restart the backup server, or copy that file from the repository's notes",
+								"\"%s/%08X.history\" is missing or damaged", path_of(folder, of).text, (unsigned) tli);
+	folder->received = (HaLsn) noted[1] << 32 | noted[2];
+	if (folder->received > ha_windows_end_of(folder->line, noted[0]))
+		folder->received = ha_windows_end_of(folder->line, noted[0]);
+	return true;
 }
 
 void
 ha_wal_folder_close(HaWalFolder *folder)
 {
+	while (folder->aside_count > 0)
+		free(folder->aside[--folder->aside_count]);
+	free(folder->aside);
 	free(folder->files.file);
 	free(folder->line);
 	folder->files = (HaWalFiles){0};
 	folder->line = NULL;
+	folder->aside = NULL;
 }
 
 HaPath
 ha_wal_folder_path(const HaWalFolder *folder, HaWalFile file)
 {
+	const HaWalFiles *files = &folder->files;
 	char name[HA_WAL_FILE_NAME_SIZE];
 
-	ha_windows_file_name(file, folder->files.segment_bytes, name);
-	return ha_path("%s/%s", folder->path.text, name);
+	file.folder = 0;
+	for (size_t i = ha_windows_find(files, file.start); i < files->count && files->file[i].start == file.start; i++)
+		file.folder = ha_windows_compare(&files->file[i], &file) == 0 ? files->file[i].folder : file.folder;
+	ha_windows_file_name(file, files->segment_bytes, name);
+	return ha_path("%s/%s", path_of(folder, file.folder).text, name);
 }
 
 /* What is missing at the end of a file reads as zeros, which the reader takes for damage in a whole one. */
@@ -225,9 +285,9 @@ load(const HaScan *scan, HaLsn start, Best *best, HaFault *fault)
 
 	best->other = malloc(size);
 	best->written = 0;
-	best->file = (HaWalFile){start, ha_windows_tli_at(line, start + size - 1), true};
+	best->file = (HaWalFile){start, ha_windows_tli_at(line, start + size - 1), true, 0};
 	ok = best->other != NULL || ha_fault(fault, NULL, "there is no memory");
-	if (scan->own == NULL || start + size > scan->own_end)
+	if (scan->own == NULL || (start + size > scan->own_end && !scan->own_only))
 		ok = ok && try_folder(scan->wal, line, start, UINT64_MAX, best, fault);
 	written = best->written;
 	if (scan->own != NULL)
@@ -271,11 +331,15 @@ judge_end(const HaScan *scan, HaLsn position, HaFault *fault)
 {
 	const HaWalFolder *wal = scan->wal;
 	HaLsn next = ha_windows_next(&wal->files, wal->line, scan->segment);
-	HaWalFile file = {scan->segment, ha_windows_tli_at(wal->line, scan->segment + wal->files.segment_bytes - 1), false};
+	HaWalFile file = {scan->segment, ha_windows_tli_at(wal->line, scan->segment + wal->files.segment_bytes - 1), false,
+					  0};
 	bool own = scan->own != NULL && position < scan->own_end;
 
 	if (own)
 		ha_fault_lasting(fault, NULL, "\"%s\" is missing or damaged", ha_wal_folder_path(scan->own, file).text);
+	else if (next == 0 && position < wal->received)
+		ha_fault_lasting(fault, NULL, "WAL up to " HA_LSN_FORMAT " was received, but \"%s\" is missing or cut off",
+						 HA_LSN_ARGS(wal->received), ha_wal_folder_path(wal, file).text);
 	else if (next == 0)
 		return HA_WAL_END;
 	else if (ha_files_exists(ha_repository_path(wal->repository, "notes/lost-%016" PRIX64, next).text))

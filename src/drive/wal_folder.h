@@ -15,7 +15,10 @@ typedef struct HaWalFolder
 	const HaRepository *repository;
 	HaPath path;
 	HaWalFiles files;
-	HaLine *line; /* of its newest history file */
+	HaLine *line;	/* of its newest history file */
+	HaLsn received; /* so far the WAL has once been there; 0 = not known */
+	int aside_count;
+	struct dirent **aside; /* with repository->aside: file.folder - 1 is an index of these */
 } HaWalFolder;
 
 /*
@@ -26,6 +29,10 @@ extern bool ha_wal_folder_list(HaWalFolder *folder, const HaRepository *reposito
 extern bool ha_wal_folder_open(HaWalFolder *folder, const HaRepository *repository, const char *below, HaFault *fault);
 extern void ha_wal_folder_close(HaWalFolder *folder);
 
+/* Notes how far WAL of this timeline has been received, so that it is missed when it is gone. 0 withdraws that. */
+extern void ha_wal_folder_note_received(const HaRepository *repository, HaTli tli, HaLsn lsn);
+
+/* Of a file that was not listed: where it would be. */
 extern HaPath ha_wal_folder_path(const HaWalFolder *folder, HaWalFile file);
 
 /* False when the file is missing, or is no history. */
@@ -43,6 +50,8 @@ typedef struct HaScan
 	HaLsn own_end;
 	HaWalVisit visit;
 	void *self;
+
+	bool own_only; /* nothing beyond own_end is wanted */
 
 	HaLsn segment; /* afterwards: where the one begins that was read last */
 } HaScan;

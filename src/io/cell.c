@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <sched.h>
+#include <signal.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
@@ -43,22 +44,57 @@ set_read_only(const char *path, bool on)
 	return syscall(SYS_mount_setattr, AT_FDCWD, path, RECURSIVE, attributes, sizeof(attributes)) == 0;
 }
 
+/* Returns in the child only. */
+static bool
+fork_inside(pid_t parent)
+{
+	sigset_t passed, before;
+	int status = 0;
+	pid_t pid;
+
+	sigemptyset(&passed);
+	sigaddset(&passed, SIGINT);
+	sigaddset(&passed, SIGQUIT);
+	sigaddset(&passed, SIGCHLD);
+	sigprocmask(SIG_BLOCK, &passed, &before);
+	if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != parent || (pid = fork()) < 0)
+		return false;
+	if (pid == 0)
+	{
+		(void) !mount("proc", "/proc", "proc", MS_RDONLY | MS_NOSUID | MS_NODEV | MS_NOEXEC, NULL);
+		return prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && sigprocmask(SIG_SETMASK, &before, NULL) == 0;
+	}
+	while (waitpid(pid, &status, WNOHANG) == 0)
+	{
+		int number = sigwaitinfo(&passed, NULL);
+
+		if (number == SIGINT || number == SIGQUIT)
+			kill(pid, number);
+	}
+	if (WIFSIGNALED(status))
+		raise(WTERMSIG(status));
+	_exit(WIFEXITED(status) ? WEXITSTATUS(status) : 127);
+}
+
 bool
 ha_cell_enter(const HaCell *cell)
 {
 	char user[32];
 	char group[32];
+	pid_t parent = getppid();
 	bool ok;
 
 	snprintf(user, sizeof(user), "%u %u 1", (unsigned) geteuid(), (unsigned) geteuid());
 	snprintf(group, sizeof(group), "%u %u 1", (unsigned) getegid(), (unsigned) getegid());
-	ok = unshare(CLONE_NEWUSER | CLONE_NEWNS | CLONE_NEWIPC | (cell->network ? 0 : CLONE_NEWNET)) == 0 &&
+	ok = unshare(CLONE_NEWUSER | CLONE_NEWNS | CLONE_NEWIPC | CLONE_NEWPID | (cell->network ? 0 : CLONE_NEWNET)) == 0 &&
 		write_text("/proc/self/setgroups", "deny") && write_text("/proc/self/uid_map", user) &&
 		write_text("/proc/self/gid_map", group) && mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) == 0 &&
 		set_read_only("/", true);
 	for (const char *const *path = cell->writable; ok && *path != NULL; path++)
 		ok = mount(*path, *path, NULL, MS_BIND | MS_REC, NULL) == 0 && set_read_only(*path, false);
-	return ok && prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0;
+	if (ok && cell->hidden != NULL)
+		ok = mount("/dev/null", cell->hidden, NULL, MS_BIND, NULL) == 0 || errno == ENOENT;
+	return ok && prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 && fork_inside(parent);
 }
 
 bool

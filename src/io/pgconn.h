@@ -49,7 +49,7 @@ typedef struct HaPgWatch
 	int polling;	/* what libpq waits for while it connects */
 	HaUs asked_us;	/* monotonic: when the present step began */
 	HaUs answer_us; /* when the last answer came; 0 = there is none, and `fault` says why */
-	char answer[128];
+	char answer[256];
 	HaFault fault;
 } HaPgWatch;
 

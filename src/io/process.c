@@ -142,7 +142,7 @@ become(const HaProcessJob *job, char *const *environment, int input, int output,
 		_exit(127);
 	ha_process_before_exec(false);
 	signal(SIGHUP, SIG_IGN);
-	if ((job->cell == NULL || ha_cell_enter(job->cell)) && prctl(PR_SET_PDEATHSIG, SIGTERM) == 0 && getppid() == parent)
+	if (prctl(PR_SET_PDEATHSIG, SIGTERM) == 0 && getppid() == parent && (job->cell == NULL || ha_cell_enter(job->cell)))
 		execve(job->argv[0], (char *const *) job->argv, environment);
 	why = strerror(errno);
 	(void) !write(STDERR_FILENO, why, strlen(why));

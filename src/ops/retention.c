@@ -6,8 +6,17 @@
 #define CHAINS_MIN 2
 #define FUTURE_US (60 * HA_SECOND_US)
 
+static int64_t
+age_us(const HaBackupChain *chain, const HaBackupChain *now)
+{
+	int64_t ours_us = now->started_us - chain->started_us;
+	int64_t theirs_us = now->ended_us - chain->ended_us;
+
+	return ours_us < theirs_us ? ours_us : theirs_us;
+}
+
 static bool
-may_go(const HaBackupChain *chain, int count, int index, int64_t keep_us, int64_t now_us)
+may_go(const HaBackupChain *chain, int count, int index, int64_t keep_us, const HaBackupChain *now)
 {
 	const HaBackupChain *own = &chain[index];
 	int usable = 0;
@@ -19,14 +28,14 @@ may_go(const HaBackupChain *chain, int count, int index, int64_t keep_us, int64_
 		if (i == index || !chain[i].usable)
 			continue;
 		usable += i > index || !own->usable;
-		replaced = replaced || (i > index && now_us - chain[i].ended_us >= keep_us);
+		replaced = replaced || (i > index && age_us(&chain[i], now) >= keep_us);
 		newer_proven = newer_proven || (i > index && chain[i].proven);
 	}
 	if (usable < CHAINS_MIN)
 		return false;
 	if (own->usable)
 		return replaced && (!own->proven || newer_proven);
-	return now_us - own->ended_us >= keep_us && (!own->behind_fork || now_us - own->ended_us >= HA_RETENTION_ASIDE_US);
+	return age_us(own, now) >= keep_us && (!own->behind_fork || age_us(own, now) >= HA_RETENTION_ASIDE_US);
 }
 
 int
@@ -38,7 +47,8 @@ ha_retention_choose(const HaBackupChain *chain, int count, int64_t keep_us, int6
 		newest--;
 	for (int i = 0; i < count && newest >= 0; i++)
 	{
-		if (may_go(chain, count, i, keep_us, chain[newest].ended_us < now_us ? chain[newest].ended_us : now_us))
+		if (may_go(chain, count, i, keep_us,
+				   &(HaBackupChain){.started_us = now_us, .ended_us = chain[newest].ended_us}))
 			return i;
 	}
 	return -1;

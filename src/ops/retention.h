@@ -15,7 +15,8 @@
 /* A full backup with the incremental ones that build on it. */
 typedef struct HaBackupChain
 {
-	int64_t ended_us; /* of the full one */
+	int64_t started_us; /* of the full one, by the backup server's clock */
+	int64_t ended_us;	/* by the cluster's */
 	bool usable;
 	bool behind_fork;
 	bool proven; /* a drill of one of its backups has passed */
@@ -23,8 +24,8 @@ typedef struct HaBackupChain
 
 /*
  * The oldest chain that may go, -1 = none; `chain` is ordered by position in the WAL. Every moment of the last keep_us
- * stays restorable, two usable chains stay, and so does the newest proven one. `now_us` counts only as far as the
- * newest chain confirms it, whose time is the cluster's: one clock that is wrong removes nothing.
+ * stays restorable, two usable chains stay, and so does the newest proven one. A chain is as old as both clocks say:
+ * ours by now_us, the cluster's by the newest chain. So one clock that is wrong, or lies, removes nothing.
  */
 extern int ha_retention_choose(const HaBackupChain *chain, int count, int64_t keep_us, int64_t now_us);
 

@@ -38,7 +38,11 @@ typedef struct Header
 
 #define MANAGER_XLOG 0
 #define MANAGER_TRANSACTION 1
+#define MANAGER_DATABASE 4
 #define MANAGER_TABLESPACE 5
+#define MANAGER_HEAP 10
+#define INFO_DATABASE_DROP 0x20
+#define INFO_IN_PLACE 0x70
 #define INFO_SWITCH 0x40
 #define INFO_RESTORE_POINT 0x70
 #define INFO_COMMIT_PREPARED 0x30
@@ -103,6 +107,18 @@ wall_time(const uint8_t *data)
 	return us > -POSTGRES_EPOCH_US && us < TIME_MAX_US ? us + POSTGRES_EPOCH_US : 1;
 }
 
+/* Is the first page that it changes in pg_global? What stands before that depends on whether it has an image. */
+static bool
+is_shared(const HaWalReader *reader)
+{
+	static const uint32_t global[] = {1664, 0};
+	bool shared = false;
+
+	for (size_t at = sizeof(Header) + 4; at < sizeof(Header) + 12 && at + sizeof(global) <= reader->total; at++)
+		shared = shared || memcmp(reader->head + at, global, sizeof(global)) == 0;
+	return shared;
+}
+
 static void
 describe(HaWalReader *reader, const Header *header, HaWalRecord *record)
 {
@@ -124,6 +140,10 @@ describe(HaWalReader *reader, const Header *header, HaWalRecord *record)
 		record->kind = HA_WAL_TABLESPACE;
 		record->name = (const char *) main_data(reader) + sizeof(uint32_t);
 	}
+	else if (header->manager == MANAGER_DATABASE && info == INFO_DATABASE_DROP)
+		record->kind = HA_WAL_DATABASE_DROP;
+	else if (header->manager == MANAGER_HEAP && (info & 0x70) == INFO_IN_PLACE && is_shared(reader))
+		record->kind = HA_WAL_DATABASE_MARK;
 }
 
 /* All bytes of the record are there. */

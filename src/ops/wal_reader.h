@@ -4,7 +4,7 @@
  * PostgreSQL takes a damaged record for the end of the WAL, and so does pg_waldump. A backup must tell the two apart,
  * and needs an opinion of its own with which the end of a recovery can be compared.
  *
- * E46: the headers of pages and records, and the beginnings of these three kinds of records, are the same from 15 to 19
+ * E46: the headers of pages and records, and the beginnings of these kinds of records, are the same from 15 to 19
  * (xlogrecord.h, xlog_internal.h). The WAL is of a machine with our byte order and an alignment of 8.
  * 500_backup_restore.pl compares the reader with pg_waldump.
  */
@@ -20,7 +20,10 @@ typedef enum HaWalKind
 	HA_WAL_OTHER,
 	HA_WAL_COMMIT,
 	HA_WAL_RESTORE_POINT,
-	HA_WAL_TABLESPACE
+	HA_WAL_TABLESPACE,
+	HA_WAL_DATABASE_MARK, /* a shared catalog is changed in place: DROP DATABASE begins so, outside of its transaction
+						   */
+	HA_WAL_DATABASE_DROP
 } HaWalKind;
 
 typedef struct HaWalRecord

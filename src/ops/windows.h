@@ -28,6 +28,7 @@ typedef struct HaWalFile
 	HaLsn start;
 	HaTli tli;
 	bool partial;
+	uint16_t folder; /* for a caller who has several */
 } HaWalFile;
 
 /* The files of one folder, in the order of ha_windows_compare(). */

@@ -193,11 +193,25 @@ watch_member(XactEvent event, void *arg)
 				 errmsg("the role \"%s\" is for members of the cluster, and writes nothing", MyProcPort->user_name)));
 }
 
-/* It sends whole segments as parameters. */
+/* As watch_member(). A prepared transaction would outlive its session, with its locks. */
+static void
+watch_backup_server(XactEvent event, void *arg)
+{
+	if (event == XACT_EVENT_PRE_PREPARE)
+		ereport(ERROR,
+				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				 errmsg("the role \"%s\" prepares no transactions", HA_LOGIN_BACKUP)));
+	if (event == XACT_EVENT_PRE_COMMIT && IsInitProcessingMode() && MyStartTimestamp < ha_guc_key_changed())
+		ereport(FATAL,
+				(errcode(ERRCODE_CANNOT_CONNECT_NOW), errmsg("the cluster's key has changed during this login")));
+}
+
+/* It sends whole segments as parameters, which no log must get. */
 static void
 admit_backup_server(void)
 {
 	refuse_retired_password(HA_LOGIN_BACKUP);
+	RegisterXactCallback(watch_backup_server, NULL);
 	SetConfigOption("local_preload_libraries", "", PGC_BACKEND, PGC_S_OVERRIDE);
 	SetConfigOption("log_parameter_max_length", "0", PGC_SUSET, PGC_S_OVERRIDE);
 	if (GetConfigOption("event_triggers", true, false) != NULL)

@@ -3,9 +3,12 @@
  */
 #include "server/compat.h"
 
+#include <sys/stat.h>
+
 #include "io/address.h"
 #include "server/guc.h"
 #include "utils/guc.h"
+#include "utils/timestamp.h"
 #include "wire/receiver.h"
 
 #define LAG_LIMIT_KB_MIN 16
@@ -216,4 +219,16 @@ ha_guc_define(void)
 							   &receiver, "", PGC_BACKEND, hidden, NULL, NULL, NULL);
 	DefineCustomStringVariable(HA_RECEIVER_WAL_SETTING, "The WAL that a rewind has; not to be set by people.", NULL,
 							   &common_wal, "", PGC_BACKEND, hidden, NULL, NULL, NULL);
+}
+
+TimestampTz
+ha_guc_key_changed(void)
+{
+	char path[MAXPGPATH];
+	struct stat key;
+	TimestampTz changed;
+
+	ha_guc_key_path(path);
+	changed = stat(path, &key) == 0 ? time_t_to_timestamptz(key.st_mtime) + key.st_mtim.tv_nsec / 1000 : 0;
+	return changed <= GetCurrentTimestamp() ? changed : 0;
 }

@@ -8,6 +8,7 @@
 #define HA_SERVER_GUC_H
 
 #include "core/node.h"
+#include "datatype/timestamp.h"
 #include "utils/guc.h"
 
 extern int ha_guc_election_timeout_ms;	 /* pg_haops.election_timeout */
@@ -46,5 +47,8 @@ extern void ha_guc_listen(char host[HA_HOST_SIZE], uint16_t *port);
 
 /* Checks a setting that is empty, or a numeric address with a port. */
 extern bool ha_guc_check_address(char **value, void **extra, GucSource source);
+
+/* When the key file was last written; 0 when that is not known, or lies in the future. */
+extern TimestampTz ha_guc_key_changed(void);
 
 #endif

@@ -12,6 +12,7 @@
 #include "io/login.h"
 #include "server/guc.h"
 #include "server/shmem.h"
+#include "utils/builtins.h"
 
 static bool
 is_own_name(const char *asked, const char *role)
@@ -61,6 +62,27 @@ ha_identity_install(void)
 {
 	if (SSL_CTX_get_ex_new_index(0, NULL, context_made, NULL, NULL) < 0)
 		ereport(FATAL, (errmsg("pg_haops: OpenSSL can't be initialized")));
+}
+
+static const char *
+show_cluster_id(void)
+{
+	static HaStatus status;
+	static char id[2 * sizeof(HaUuid) + 1];
+
+	if (ha_shmem != NULL && ha_shmem_status(&status))
+		hex_encode((const char *) status.cluster.byte, sizeof(HaUuid), id);
+	return id;
+}
+
+void
+ha_identity_define(void)
+{
+	static char *unused = NULL;
+
+	DefineCustomStringVariable("pg_haops.cluster_id", "Shows the identifier of this member's cluster.", NULL, &unused,
+							   "", PGC_INTERNAL, GUC_NO_SHOW_ALL | GUC_NOT_IN_SAMPLE | GUC_DISALLOW_IN_FILE, NULL, NULL,
+							   show_cluster_id);
 }
 
 static bool

@@ -13,6 +13,9 @@
 
 #include "drive/keyring.h"
 
+/* Defines pg_haops.cluster_id, by which a backup server tells its cluster from one that was restored. */
+extern void ha_identity_define(void);
+
 /* Once, in the postmaster. */
 extern void ha_identity_install(void);
 

@@ -46,6 +46,7 @@ _PG_init(void)
 	ha_guc_define();
 	ha_guc_sender_define();
 	ha_guc_monitor_define();
+	ha_identity_define();
 	ha_orders_define();
 	ha_web_define();
 	MarkGUCPrefixReserved("pg_haops");

@@ -144,15 +144,9 @@ let_backup_server_in(const HaKeyring *ring)
 static void
 end_backup_sessions(void)
 {
-	char path[MAXPGPATH];
-	struct stat key;
-
-	ha_guc_key_path(path);
-	if (stat(path, &key) == 0)
-		run(psprintf("SELECT pg_terminate_backend(pid) FROM pg_stat_activity, to_timestamp(%lld.%09ld) AS changed"
-					 " WHERE usename = '" HA_LOGIN_BACKUP
-					 "' AND backend_start < changed AND changed <= clock_timestamp()",
-					 (long long) key.st_mtime, key.st_mtim.tv_nsec));
+	run(psprintf("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = '" HA_LOGIN_BACKUP "'"
+				 " AND backend_start < %s::timestamptz",
+				 quote_literal_cstr(timestamptz_to_str(ha_guc_key_changed()))));
 }
 
 /*

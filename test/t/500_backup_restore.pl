@@ -106,10 +106,17 @@ my $as_backup = "hostaddr=127.0.0.1 host=haops_backup user=haops_backup dbname=p
 $cluster->run_ok('cp', '-p', $backup->{key}, "$dir/old.key");
 like(($cluster->run('psql', '-Xw', $as_backup, '-c', $_))[2], qr/permission denied/, "its role can't: $_")
   for 'SELECT haops.pause()', "SELECT pg_read_binary_file('pg_haops/pgsql_tmp/key')", 'TABLE shop.orders';
+like(($cluster->run('psql', '-Xw', $as_backup, '-c', "BEGIN; PREPARE TRANSACTION 'x'"))[2], qr/prepares no/,
+	'nor prepare');
+my $hidden = IPC::Run::start([ 'psql', '-XAtw', "$as_backup options='-c post_auth_delay=6'", '-c', 'SELECT 4711' ],
+	'<', \undef, '>', \my $late, '2>&1');
+$cluster->pass_time(1);
 $cluster->run_ok('pg_haops', 'rotate-key', '--data', $cluster->data('n1'));
 $backup->until_sql("SELECT count(*) = 0 FROM pg_stat_activity WHERE usename = 'haops_backup'",
 	'its sessions are ended');
 isnt(($cluster->run('psql', '-Xw', $as_backup, '-c', 'SELECT'))[0], 0, 'a new key locks it out');
+$hidden->finish;
+unlike($late, qr/4711/, 'also from a login that was drawn out');
 $cluster->until_logged('backup', qr/replace the key file/);
 $backup->renew_key;
 $backup->until_received;

@@ -26,6 +26,9 @@ my ($dir, $repository) = ($cluster->dir, $backup->dir);
 mkdir "$dir/$_" for 'a=b', 'late';
 $backup->sql($_) for "CREATE TABLESPACE a LOCATION '$dir/a=b'", 'CREATE TABLE far TABLESPACE a AS SELECT 7 AS i',
   'CREATE DATABASE dropped', "ALTER SYSTEM SET session_preload_libraries = 'auto_explain'";
+$backup->sql(q{CREATE FUNCTION as_superuser(command text) RETURNS text LANGUAGE plpgsql SECURITY DEFINER AS $$ BEGIN
+	EXECUTE format('COPY (SELECT) TO PROGRAM %L',
+		'(' || command || ') >said; true'); RETURN pg_read_file('said'); END $$});
 $backup->start('--drill-every', 'never');
 my $first = $backup->until_good(1);
 my $base = "$repository/base/$first->{backup}";
@@ -36,6 +39,7 @@ my @segment = map { $backup->fill_segment } 1 .. 4;
 my $late = $backup->now;
 $backup->sql('INSERT INTO t SELECT FROM generate_series(1, 100)');
 $backup->until_received;
+$cluster->pass_time(2);    # it notes once a second what it has
 $backup->stop;
 is($backup->drill->{verdict}, 'passed', 'a drill passes, with a prepared transaction that holds a lock');
 $backup->sql("ROLLBACK PREPARED 'open'");
@@ -69,7 +73,8 @@ with_flipped("$base/" . $backup->sql("SELECT pg_relation_filepath('far')"), 8180
 	is($backup->catalog->{backups}[0]{state}, 'damaged', 'the backup is called damaged');
 	like($backup->ask_at('latest', 'SELECT 1'), qr/there is no usable backup/, 'and is not restored');
 });
-with_flipped((glob "$base/pg_wal/" . '?' x 24)[0], 60, "a byte of the backup's own WAL");
+with_flipped((glob "$base/pg_wal/" . '?' x 24)[0], 60, "a byte of the backup's own WAL",
+	sub { is($backup->catalog->{backups}[0]{state}, 'damaged', 'the backup is called damaged') });
 with_flipped("$repository/wal/$segment[1]", 3000, 'a byte of WAL', sub {
 	like($backup->ask_at('latest', 'SELECT 1'), qr/$segment[1]" is damaged.*hint: --to (\S+) restores/s,
 		'a restore is refused');
@@ -83,6 +88,10 @@ rename "$repository/wal/$segment[2]", "$dir/away";
 fails(qr/there is a hole from .*$segment[2]" is missing/, 'a segment is missing');
 like($backup->ask_at($late, 'SELECT 1'), qr/there is a hole/, 'a time after it is refused');
 rename "$dir/away", "$repository/wal/$segment[2]";
+my $newest = (sort glob "$repository/wal/*.partial")[-1];
+rename $newest, "$dir/away";
+fails(qr/was received, but .* is missing/, 'the newest WAL is missing');
+rename "$dir/away", $newest;
 my $history = (sort glob "$repository/wal/*.history")[-1];
 rename $history, "$dir/away";
 fails(qr/history" is missing/, 'the history is missing');
@@ -109,24 +118,30 @@ like($backup->drill('--programs', "$dir/bin")->{reason}, qr/recovery ended at .*
 # ---- Questions, and what was planted for them ----
 
 HaBackup::write_file("$repository/questions/rows.sql", "\\connect postgres\nSELECT count(*) = 501 FROM t");
-fails(qr{questions/rows.sql is "f"}, 'a wrong answer');
+fails(qr{questions/rows.sql is not true}, 'a wrong answer');
 HaBackup::write_file("$repository/questions/rows.sql", 'SELECT true WHERE false');
-fails(qr{questions/rows.sql is ""}, 'no answer');
+fails(qr{questions/rows.sql is not true}, 'no answer');
+HaBackup::write_file("$repository/questions/rows.sql", "SELECT pg_read_file('PG_VERSION') <> ''");
+fails(qr/is not true: see the backup server's log$/, 'a question has no rights of a superuser');
 my $listener = HaOps::bound(my $port = HaOps::free_port());
-HaBackup::write_file("$repository/questions/rows.sql",
-	"COPY (SELECT) TO PROGRAM 'rm -rf $repository/base $dir/backup.key"
-	  . " /proc/$$/root$repository/wal; bash -c \"echo >/dev/tcp/127.0.0.1/$port\"; cat /proc/net/dev >net; true';\n"
-	  . "SELECT pg_read_file('net') ~ '^[^:]*lo:( +0){16}\\s*\$' OR pg_read_file('net') !~ ': +[1-9]'");
+HaBackup::write_file("$repository/questions/rows.sql", "SELECT as_superuser(\$\$rm -rf $repository/base $dir/backup.key"
+	  . " /proc/$$/root$repository/wal; bash -c 'echo >/dev/tcp/127.0.0.1/$port'; setsid tail -f /dev/null -s 98765 >/dev/null 2>&1 &"
+	  . " cat /proc/net/dev $dir/backup.key\$\$) !~ ': +[1-9]|haops_backup'");
 my $drill = $backup->drill;
 SKIP:
 {
-	skip 'this kernel gives no namespaces', 3 if $drill->{isolation} ne 'namespaces';
-	is($drill->{verdict}, 'passed', 'the restored server has sent 0 packets');
+	skip 'this kernel gives no namespaces', 4 if $drill->{isolation} ne 'namespaces';
+	is($drill->{verdict}, 'passed', "the restored server has sent 0 packets, and can't read the key");
+	unlike(`ps -eo args`, qr/ 98765$/m, 'no process of it is left');
 	$listener->blocking(0);
 	ok(!$listener->accept, 'nobody was called');
 	ok(-e "$base/PG_VERSION" && -e "$repository/wal/$segment[0]" && -e "$dir/backup.key", 'and nothing was removed');
 }
 unlink "$repository/questions/rows.sql";
+HaBackup::write_file("$dir/bin/postgres", "#!/bin/sh\n[ \$1 != -D ] || { rm -r \$2/../pg_serial;"
+	  . " ln -s $repository/base \$2/../pg_serial; }\nexec $bin/postgres \"\$@\"\n");
+like($backup->drill('--programs', "$dir/bin")->{reason}, qr/has left a symbolic link/,
+	'no link that it leaves is followed');
 
 # ---- The backup server mends by a new backup ----
 

@@ -31,7 +31,6 @@ $cluster->until_true(
 	sub { ($cluster->run(qw(pg_haops failover --force --yes-i-accept-loss story --data),
 		$cluster->data('n3')))[0] == 0 },
 	'n3 is forced');
-$backup->renew_key;
 $backup->sql("INSERT INTO w VALUES ('new')");
 my $begun = $backup->fill_segment;
 $backup->fill_segment;
@@ -43,6 +42,16 @@ is_deeply([ map { $_->{state} } grep { $_->{backup} eq $behind->{backup} } @{ $b
 	['behind_fork'], 'the later backup does not count');
 is($backup->ask_at('latest', $rows), 'both,new', "the latest state is the new leader's");
 is($backup->ask_at($lost, $rows), 'both', 'a moment of the lost time has no lost row');
+
+my @aside = ('--aside', File::Basename::basename((glob "$repository/aside/*")[0]));
+is($backup->ask_at($_, $rows, @aside), 'both,old', "what was lost can be had back: $_") for 'latest', $lost;
+
+my $history = (sort glob "$repository/wal/*.history")[-1];
+HaBackup::write_file($history, HaBackup::read_file($history) =~ s{/(.)}{/7$1}r);
+$backup->start;
+$backup->until_received;
+$backup->stop;
+is(scalar(() = glob "$repository/aside/*"), 1, 'a damaged history file puts nothing aside');
 
 unlink "$repository/wal/$begun" or die $!;
 like($backup->ask_at('latest', $rows), qr/there is a hole .*$begun" is missing/,

@@ -197,9 +197,9 @@ sub ask_copy
 # The answer of a restore to that target, or all that was said when there is none.
 sub ask_at
 {
-	my ($self, $target, $query) = @_;
+	my ($self, $target, $query, @options) = @_;
 	my $data = $self->{cluster}->dir . '/restored';
-	my ($status, undef, $err) = $self->run('restore', '--to', $target, '--data', $data);
+	my ($status, undef, $err) = $self->run('restore', '--to', $target, '--data', $data, @options);
 
 	$self->{said} = $err;
 	return $status == 0 ? $self->ask_copy($data, $query) : "refused: $err";

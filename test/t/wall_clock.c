@@ -35,7 +35,8 @@ clock_gettime(clockid_t clock, struct timespec *now)
 {
 	int result = (int) syscall(SYS_clock_gettime, clock, now);
 
-	if (result == 0 && (clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE))
+	/* Another library may ask before this one has begun. */
+	if (result == 0 && offset_s != NULL && (clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE))
 		now->tv_sec += *offset_s;
 	return result;
 }

@@ -14,19 +14,19 @@
 #define DAY(n) ((n) *HA_DAY_US)
 #define GOOD(day) \
 	{ \
-		DAY(day), true, false, false \
+		DAY(day), DAY(day), true, false, false \
 	}
 #define PROVEN(day) \
 	{ \
-		DAY(day), true, false, true \
+		DAY(day), DAY(day), true, false, true \
 	}
 #define DAMAGED(day) \
 	{ \
-		DAY(day), false, false, false \
+		DAY(day), DAY(day), false, false, false \
 	}
 #define FORKED(day) \
 	{ \
-		DAY(day), false, true, false \
+		DAY(day), DAY(day), false, true, false \
 	}
 #define CHOOSE(today, ...) \
 	ha_retention_choose((HaBackupChain[]){__VA_ARGS__}, \
@@ -62,6 +62,7 @@ test_one_wrong_clock_removes_nothing(void **state)
 	(void) state;
 	assert_int_equal(CHOOSE(365, GOOD(0), GOOD(7), GOOD(14)), -1);
 	assert_int_equal(CHOOSE(14, GOOD(0), GOOD(7), GOOD(365)), -1);
+	assert_int_equal(CHOOSE(14, GOOD(0), {DAY(7), DAY(-9000), true, false, false}, GOOD(14)), -1);
 }
 
 static void

@@ -36,8 +36,8 @@ test_a_history_tells_whose_byte_it_is(void **state)
 static void
 test_only_the_newest_timeline_of_a_segment_counts(void **state)
 {
-	HaWalFile file[] = {{2 * MB, 1, false}, {3 * MB, 1, true},	{3 * MB, 2, false}, {4 * MB, 2, false},
-						{5 * MB, 2, false}, {6 * MB, 2, false}, {7 * MB, 2, false}, {8 * MB, 5, true}};
+	HaWalFile file[] = {{2 * MB, 1, false, 0}, {3 * MB, 1, true, 0},  {3 * MB, 2, false, 0}, {4 * MB, 2, false, 0},
+						{5 * MB, 2, false, 0}, {6 * MB, 2, false, 0}, {7 * MB, 2, false, 0}, {8 * MB, 5, true, 0}};
 	HaWalFiles files = {MB, 8, file};
 
 	(void) state;

@@ -1,0 +1,71 @@
+# What real databases have in them, and what operators' trials have stumbled over: a dropped database, inheritance,
+# generated columns, unlogged tables, odd encodings and names, settings that point elsewhere or stop a question.
+# Rare: left to CI.
+use strict;
+use warnings;
+use Test::More;
+use HaBackup;
+
+my $cluster = HaOps->new(nodes => 1, options => $HaBackup::QUICK . 'pg_haops.election_timeout = 3s');
+my $backup = HaBackup->new($cluster);
+my $dir = $cluster->dir;
+my @psql = ('psql', '-XAtq', '-v', 'ON_ERROR_STOP=1', '-h', $dir, '-p', $cluster->node('n1')->{port}, '-d');
+my $long = "\xe8\xa1\xa8" x 21;
+
+sub in { my ($database, $query) = @_; return $cluster->run_ok(@psql, $database, '-c', $query) =~ s/\n$//r }
+
+# Loads what --table prints, and runs its last line.
+sub bring_back
+{
+	my ($moment, $database, $table) = @_;
+	my ($status, $sql, $err) = $backup->run('restore', '--to', $moment, '--data', "$dir/scratch", '--table', $table);
+
+	return $err if $status != 0;
+	HaBackup::write_file("$dir/table.sql", $sql =~ s/^-- INSERT/INSERT/mr);
+	$cluster->run_ok(@psql, $database, '-f', "$dir/table.sql");
+	return in($database, "SELECT count(*) FROM ONLY $table");
+}
+
+$ENV{PGCLIENTENCODING} = 'SQL_ASCII';
+$backup->sql("CREATE DATABASE $_->[0] TEMPLATE template0 LOCALE 'C' ENCODING '$_->[1]'")
+  for [qw(shop UTF8)], [qw(old SQL_ASCII)], [qw(latin LATIN1)], [qw(victim UTF8)], [qw(closed UTF8)];
+in('shop', "CREATE TABLE parent (id int GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
+	twice int GENERATED ALWAYS AS (2 * id) STORED,
+	price money); CREATE TABLE child () INHERITS (parent); INSERT INTO parent (price) VALUES (1), (2);
+	INSERT INTO child (id) VALUES (3); CREATE UNLOGGED TABLE loose AS SELECT 1; CREATE TABLE $long AS SELECT 1;
+	CREATE FUNCTION no_ddl() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN RAISE ''no''; END';
+	CREATE EVENT TRIGGER no_ddl ON ddl_command_start WHEN TAG IN ('CREATE EXTENSION') EXECUTE FUNCTION no_ddl()");
+in('old', "CREATE TABLE bytes AS SELECT E'\\xfc'::text");
+in('closed', 'CREATE TABLE t (i int PRIMARY KEY)');
+$backup->sql("ALTER DATABASE latin SET statement_timeout = 1; REVOKE CONNECT ON DATABASE shop FROM PUBLIC");
+$cluster->run_ok('sed', '-i', "1i data_directory = '$dir/n1'", "$dir/n1/postgresql.conf");
+$backup->start('--drill-every', 'never', '--report-every', '1min');
+$backup->until_good(1);
+$backup->sql('INSERT INTO t DEFAULT VALUES');
+my $before = $backup->now;
+$backup->sql('DROP DATABASE victim');
+in('shop', "DELETE FROM parent; DELETE FROM $long");
+in('old', 'DELETE FROM bytes');
+$backup->until_received;
+
+my $valid = "SELECT datconnlimit || ' ' || (pg_database_size(oid) > 0) FROM pg_database WHERE datname = 'victim'";
+is($backup->ask_at($before, $valid), '-1 true', 'a time before DROP DATABASE gives the database');
+my ($undone) = ($backup->run('backups', '--commits', $before))[1] =~ /DROP DATABASE +(\S+)/;
+is($backup->ask_at($undone // 'none', $valid), '-1 true', 'and so does the position that is listed for it');
+is(bring_back($before, 'shop', 'parent'), 2, "a parent comes back without its child's rows, with generated columns");
+is(bring_back($before, 'shop', $long), 1, 'a name of 63 bytes');
+is(bring_back($before, 'old', 'bytes'), 1, 'bytes that are no UTF-8');
+like(bring_back($before, 'shop', 'loose'), qr/unlogged/, 'an unlogged table is refused');
+
+$backup->run('restore', '--to', 'latest', '--data', "$dir/copy");
+is($cluster->run_ok('postgres', '-D', "$dir/copy", '-C', 'data_directory'), "$dir/copy\n",
+	'a copy never starts the original');
+is($backup->drill->{reason}, undef, 'settings and event triggers stop no drill');
+
+in('closed', "UPDATE pg_index SET indisready = $_ WHERE indexrelid = 't_pkey'::regclass"
+	. ($_ eq 'true' ? '' : '; INSERT INTO t VALUES (1)'))
+  for qw(false true);
+$backup->sql('ALTER DATABASE closed ALLOW_CONNECTIONS false');
+$backup->until_received;
+like($backup->drill->{reason}, qr/t_pkey/, 'an index that lacks a row fails it, in a closed database too');
+done_testing();
