@@ -286,6 +286,13 @@ look_for_wal(Take *take, bool *there, HaFault *fault)
 		end = ok ? ha_scan_run(&scan, backup->start_lsn, fault) : HA_WAL_DAMAGED;
 	}
 	*there = end == HA_WAL_STOPPED;
+	if (*there)
+	{
+		/* Its source's clock may be behind the leader's. */
+		int64_t commit_us = ha_catalog_commit_before(&wal, backup->end_lsn);
+
+		backup->ended_us = commit_us > backup->ended_us ? commit_us : backup->ended_us;
+	}
 	ha_wal_folder_close(&wal);
 	ha_wal_folder_close(&own);
 	return ok && (end != HA_WAL_DAMAGED || ha_fault_prefix(fault, "the received WAL does not go on from its end: "));

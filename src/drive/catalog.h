@@ -86,6 +86,9 @@ extern bool ha_backup_write_note(const HaRepository *repository, const HaBackup 
 /* From now on windows end where this segment can't be read. */
 extern void ha_catalog_note_damage(const HaRepository *repository, HaLsn segment);
 
+/* The time of the last commit before a position, if there is one in the last few segments; else 0. */
+extern int64_t ha_catalog_commit_before(const HaWalFolder *wal, HaLsn lsn);
+
 /* ---- As data, with the columns of the views haops.backups and haops.restore_windows. The caller's ---- */
 
 extern json_t *ha_catalog_backups(const HaCatalog *catalog);

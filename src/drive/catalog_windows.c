@@ -53,9 +53,23 @@ see_record(void *self, const HaWalRecord *record)
 	Tail *tail = self;
 
 	tail->end = record->end;
-	if (record->kind == HA_WAL_COMMIT)
+	if (record->kind == HA_WAL_COMMIT && record->start < tail->until)
 		tail->commit_us = record->wall_us;
 	return record->start < tail->until;
+}
+
+int64_t
+ha_catalog_commit_before(const HaWalFolder *wal, HaLsn lsn)
+{
+	uint32_t size = wal->files.segment_bytes;
+	Tail tail = {.until = lsn};
+	HaScan scan = {.wal = wal, .visit = see_record, .self = &tail};
+	HaFault ignored;
+
+	for (HaLsn back = 0; tail.commit_us == 0 && back <= (HaLsn) LOOK_BACK_SEGMENTS * size && back < lsn;
+		 back = 2 * back + size)
+		ha_scan_run(&scan, lsn - lsn % size - back, &ignored);
+	return tail.commit_us;
 }
 
 /* Where the WAL ends that follows the backup. False when that is not the present: the fault says why. */

@@ -63,7 +63,7 @@ noted_canary(const HaCatalog *catalog, int64_t until_us)
 /* ---- Questions ---- */
 
 static bool
-ask_canary(const HaRestore *restore, const HaTarget *target, int64_t noted_us, HaFault *fault)
+ask_canary(HaRestore *restore, const HaTarget *target, int64_t noted_us, HaFault *fault)
 {
 	json_t *cluster = ha_repository_note(restore->plan->catalog->repository, "cluster");
 	HaQuestion question = {.database = ha_json_text(cluster, "database"),
@@ -87,7 +87,7 @@ ask_canary(const HaRestore *restore, const HaTarget *target, int64_t noted_us, H
 }
 
 static bool
-ask_amcheck(const HaRestore *restore, HaFault *fault)
+ask_amcheck(HaRestore *restore, HaFault *fault)
 {
 	const char *const argv[] = {"pg_amcheck", "--all", "--install-missing", "--heapallindexed", "--on-error-stop",
 								"--jobs=2",	  NULL};
@@ -104,7 +104,7 @@ ask_amcheck(const HaRestore *restore, HaFault *fault)
 
 /* Whoever owns what it reads can choose the answer, or the error. So those go to our log, and not to the cluster. */
 static bool
-ask_file(const HaRestore *restore, const char *name, HaFault *fault)
+ask_file(HaRestore *restore, const char *name, HaFault *fault)
 {
 	const HaRepository *repository = restore->plan->catalog->repository;
 	char *script = ha_files_read(ha_repository_path(repository, "questions/%s", name).text, 1 << 20, NULL);
@@ -127,7 +127,7 @@ ask_file(const HaRestore *restore, const char *name, HaFault *fault)
 }
 
 static bool
-ask_files(const HaRestore *restore, HaFault *fault)
+ask_files(HaRestore *restore, HaFault *fault)
 {
 	HaPath folder = ha_repository_path(restore->plan->catalog->repository, "questions");
 	struct dirent **names;
@@ -154,6 +154,22 @@ static HaPath
 folder_of(const HaDrill *drill)
 {
 	return ha_path("%s/drill", drill->directory != NULL ? drill->directory : drill->repository->directory);
+}
+
+/* What ran in it may have taken our rights away. */
+static bool
+remove_folder(const HaDrill *drill)
+{
+	HaPath folder = folder_of(drill);
+	HaFault ignored;
+	HaTask task;
+
+	if (ha_files_remove_tree(folder.text))
+		return true;
+	ha_task_begin(&task, NULL,
+				  &(HaProcessJob){.argv = (const char *const[]){"/bin/chmod", "-R", "u+rwx", folder.text, NULL}}, -1);
+	ha_task_await(&task, &ignored);
+	return ha_files_remove_tree(folder.text);
 }
 
 /* The last one with this verdict, or with any but that; NULL = none. */
@@ -213,7 +229,7 @@ restore_and_ask(const HaDrill *drill, HaPlan *plan, const HaTarget *target, int6
 						 .quiet = true,
 						 .limit_us = phase_limit_us(plan->catalog)};
 	HaUs began_us;
-	bool ok = (ha_files_remove_tree(folder.text) && ha_files_make_directory(restore.data.text, 0700)) ||
+	bool ok = (remove_folder(drill) && ha_files_make_directory(restore.data.text, 0700)) ||
 		ha_fault(fault, NULL, "\"%s\" can't be written: %s", folder.text, strerror(errno));
 
 	if (plan->tablespace_count > 0 && plan->backup == ha_catalog_newest(plan->catalog, false))
@@ -227,7 +243,7 @@ restore_and_ask(const HaDrill *drill, HaPlan *plan, const HaTarget *target, int6
 		ha_json_set_seconds(note, "ask_s", ha_clock_now().mono_us - began_us);
 	}
 	ha_restore_close(&restore);
-	ha_files_remove_tree(folder.text);
+	remove_folder(drill);
 	ha_json_set_seconds(note, "copy_s", restore.copy_us);
 	ha_json_set_seconds(note, "verify_s", restore.verify_us);
 	ha_json_set_seconds(note, "recover_s", restore.recover_us);
@@ -344,6 +360,6 @@ ha_drill_clear(const HaDrill *drill)
 	int alone = ha_repository_lock(drill->repository, HA_LOCK_DRILL, 0);
 
 	if (alone >= 0)
-		ha_files_remove_tree(folder_of(drill).text);
+		remove_folder(drill);
 	close(alone);
 }

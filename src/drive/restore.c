@@ -37,6 +37,8 @@ begin_copy(const HaRestore *restore, HaTask *task)
 	const char *argv[CHAIN_MAX + 8] = {"pg_combinebackup", "--no-sync", "--no-manifest", "-o", restore->data.text};
 	int count = 0;
 	int used = 5;
+	HaCell cell = {.writable = {restore->data.text}};
+	bool confined = restore->confined && restore->plan->backup->incremental;
 
 	for (int i = (int) (restore->plan->backup - catalog->backup); i >= 0 && count < CHAIN_MAX; count++)
 	{
@@ -55,7 +57,8 @@ begin_copy(const HaRestore *restore, HaTask *task)
 		while (count > 0)
 			argv[used++] = folder[--count];
 	}
-	ha_task_begin(task, catalog->repository->programs, &(HaProcessJob){.argv = argv}, -1);
+	ha_task_begin(task, catalog->repository->programs, &(HaProcessJob){.argv = argv, .cell = confined ? &cell : NULL},
+				  -1);
 }
 
 /* How far the copy is, by the space that it takes. */

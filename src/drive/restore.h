@@ -33,7 +33,6 @@ typedef struct HaRestore
 	HaLsn reached_lsn;
 
 	HaTask server;
-	int socket_directory;
 } HaRestore;
 
 /* A lasting fault: the backup or its WAL does not give what the plan says. The caller removes what is left. */
@@ -58,10 +57,10 @@ typedef struct HaQuestion
 } HaQuestion;
 
 /* `output` as for ha_task_begin(). A lasting fault: the program has run, and failed. */
-extern bool ha_restore_client(const HaRestore *restore, const HaQuestion *question, int output, HaFault *fault);
+extern bool ha_restore_client(HaRestore *restore, const HaQuestion *question, int output, HaFault *fault);
 
 /* Its output, without the last line's end; to be freed. NULL with a fault. */
-extern char *ha_restore_ask(const HaRestore *restore, const HaQuestion *question, HaFault *fault);
+extern char *ha_restore_ask(HaRestore *restore, const HaQuestion *question, HaFault *fault);
 
 /* restore_table.c: opens it, and prints SQL that makes TABLE_restored. `database` NULL: the one that has the table. */
 extern bool ha_restore_print_table(HaRestore *restore, const char *table, const char *database, HaFault *fault);

@@ -2,7 +2,6 @@
  * restore_server.c: of restore.h, the server of a restored directory, and its clients.
  */
 #include <errno.h>
-#include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,6 +17,7 @@
 
 #define TURN_US (20 * HA_US_PER_MS)
 #define TELL_EVERY_US (5000 * HA_US_PER_MS)
+#define DYING_US (500 * HA_US_PER_MS) /* from the end of one of its processes to its own */
 #define GRACE_US (5000 * HA_US_PER_MS)
 #define OUTPUT_BYTES_MAX ((size_t) 1 << 20)
 #define PREPARED_MIN 500
@@ -28,6 +28,9 @@ static const char settings[] = "listen_addresses = ''\n"
 							   "unix_socket_directories = '" HA_RESTORE_WORK "'\n"
 							   "hot_standby = off\n"
 							   "autovacuum = off\n"
+							   "restart_after_crash = off\n"
+							   "log_error_verbosity = terse\n"
+							   "log_min_error_statement = panic\n"
 							   "session_replication_role = replica\n"
 							   "client_min_messages = error\n"
 							   "max_logical_replication_workers = 0\n"
@@ -147,13 +150,26 @@ tell_recovery(const HaRestore *restore)
 	free(name);
 }
 
+static bool
+has_room(const HaRestore *restore)
+{
+	return ha_files_space(restore->data.text) >= (uint64_t) 64 << 20;
+}
+
+/* By an operator, or for lack of memory. Its messages are not translated. */
+static bool
+was_killed(const HaTask *task)
+{
+	return task->end.exit_code != 1 || strstr(task->end.tail, "terminated by signal 9") != NULL;
+}
+
 /* A server that had no room, or was killed, says nothing about the backup. */
 static bool
 blame_end(const HaRestore *restore, const HaTask *task, HaFault *fault)
 {
 	const char *fatal = strstr(task->end.tail, "FATAL:  ");
 
-	if (task->end.exit_code != 1 || ha_files_space(restore->data.text) < (uint64_t) 64 << 20)
+	if (was_killed(task) || !has_room(restore))
 		return ha_task_succeeded(task, fault) ? ha_fault(fault, NULL, "the restored server was stopped") : false;
 	return ha_fault_lasting(fault, "a library that has WAL of its own is named with --preload",
 							"the restored server has ended: %s", fatal != NULL ? fatal : task->end.tail);
@@ -223,7 +239,6 @@ ha_restore_open(HaRestore *restore, HaFault *fault)
 						.limit_us = 600 * 1000 * HA_US_PER_MS};
 	HaTask single = {.name = "postgres"};
 
-	restore->socket_directory = open(work.text, O_PATH | O_CLOEXEC);
 	ha_files_empty(ha_path("%s/pg_twophase", restore->data.text).text);
 	if (!ha_process_run(&job, &single.end))
 		return blame_end(restore, &single, fault);
@@ -234,32 +249,18 @@ void
 ha_restore_close(HaRestore *restore)
 {
 	ha_task_stop(&restore->server, SIGQUIT, GRACE_US);
-	if (restore->socket_directory > 0)
-		close(restore->socket_directory);
-	restore->socket_directory = 0;
 }
 
 /* ---- Clients ---- */
 
-/* A path by which our children reach what we have open. */
-static HaPath
-path_of_descriptor(int fd)
-{
-	char pid[16] = "";
-
-	(void) !readlink("/proc/self", pid, sizeof(pid) - 1);
-	return ha_path("/proc/%s/fd/%d", pid, fd);
-}
-
-/* A script is never a file in the copy, where the server could change it before psql reads it. */
+/* The server is not trusted, so its clients are confined as well. They find its socket in the directory they begin in.
+ */
 bool
-ha_restore_client(const HaRestore *restore, const HaQuestion *question, int output, HaFault *fault)
+ha_restore_client(HaRestore *restore, const HaQuestion *question, int output, HaFault *fault)
 {
-	int script = memfd_create("script", MFD_CLOEXEC);
-	HaPath file = path_of_descriptor(script);
-	HaPath host = ha_path("PGHOST=%s", path_of_descriptor(restore->socket_directory).text);
+	HaPath work = ha_path("%s/" HA_RESTORE_WORK, restore->data.text);
 	HaPath name = ha_path("PGDATABASE=%s", question->database);
-	const char *const environment[] = {host.text, name.text, "PGCLIENTENCODING=UTF8",
+	const char *const environment[] = {"PGHOST=/proc/self/cwd", name.text, "PGCLIENTENCODING=UTF8",
 									   question->by_reader ? "PGUSER=" HA_RESTORE_READER : "PGUSER=" HA_RESTORE_ROLE,
 									   NULL};
 	const char *const psql[] = {"psql",
@@ -267,35 +268,38 @@ ha_restore_client(const HaRestore *restore, const HaQuestion *question, int outp
 								"-v",
 								"ON_ERROR_STOP=1",
 								"-f",
-								file.text,
+								"-",
 								question->variable != NULL ? "-v" : NULL,
 								question->variable,
 								NULL};
+	HaCell cell = {.hidden = cell_of(restore).hidden};
+	HaProcessJob job = {.argv = question->argv != NULL ? question->argv : psql,
+						.environment = environment,
+						.input = question->script,
+						.directory = work.text,
+						.cell = restore->confined ? &cell : NULL};
 	HaTask task;
 	bool ended;
 
-	if (question->argv == NULL && write(script, question->script, strlen(question->script)) < 0)
-		return ha_fault(fault, NULL, "there is no memory");
-	ha_task_begin(&task, restore->plan->catalog->repository->programs,
-				  &(HaProcessJob){.argv = question->argv != NULL ? question->argv : psql, .environment = environment},
-				  output);
+	ha_task_begin(&task, restore->plan->catalog->repository->programs, &job, output);
 	ended = ha_restore_await(restore, &task, task.began_us, fault);
-	close(script);
 	if (!ended || ha_task_succeeded(&task, fault))
 		return ended;
-	fault->lasting = task.end.exit_code > 0 && task.end.exit_code != 127;
+	if (!ha_task_runs(&restore->server, DYING_US))
+		return blame_end(restore, &restore->server, fault);
+	fault->lasting = task.end.exit_code > 0 && task.end.exit_code != 127 && has_room(restore);
 	return false;
 }
 
 char *
-ha_restore_ask(const HaRestore *restore, const HaQuestion *question, HaFault *fault)
+ha_restore_ask(HaRestore *restore, const HaQuestion *question, HaFault *fault)
 {
 	int output = memfd_create("rows", MFD_CLOEXEC);
 	char *text = NULL;
 	size_t length = 0;
 
 	if (ha_restore_client(restore, question, output, fault) &&
-		(text = ha_files_read(path_of_descriptor(output).text, OUTPUT_BYTES_MAX, &length)) == NULL)
+		(text = ha_files_read(ha_path("/proc/self/fd/%d", output).text, OUTPUT_BYTES_MAX, &length)) == NULL)
 		ha_fault(fault, NULL, "the answer can't be read: %s", strerror(errno));
 	if (length > 0 && text != NULL && text[length - 1] == '\n')
 		text[length - 1] = '\0';

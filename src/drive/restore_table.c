@@ -21,21 +21,22 @@ static const char print[] =
 	"\\encoding :server\n"
 	"SELECT format('%s.%I', relnamespace::regnamespace, (SELECT left(relname, n) FROM generate_series(54, 1, -1) n"
 	" WHERE octet_length(left(relname, n)) <= 54 LIMIT 1) || '_restored') AS copy,"
-	" CASE relkind WHEN 'p' THEN '' ELSE 'ONLY ' END || oid::regclass AS source FROM pg_class WHERE oid = :id \\gset\n"
+	" CASE relkind WHEN 'p' THEN '' ELSE 'ONLY ' END || oid::regclass AS source"
+	" FROM pg_class WHERE oid = :'id'::oid \\gset\n"
 	"SELECT coalesce(string_agg(format(E'\\t%I %s', attname, format_type(atttypid, atttypmod)),"
 	" E',\\n' ORDER BY attnum), '')"
 	" AS columns, coalesce(string_agg(quote_ident(attname), ', ' ORDER BY attnum) FILTER (WHERE attgenerated = ''), '')"
-	" AS names FROM pg_attribute WHERE attrelid = :id AND attnum > 0 AND NOT attisdropped \\gset\n"
+	" AS names FROM pg_attribute WHERE attrelid = :'id'::oid AND attnum > 0 AND NOT attisdropped \\gset\n"
 	"SELECT format(E'SET client_encoding = %1$L;\\nBEGIN;\\nSET LOCAL lc_monetary = ''C'';\\n"
 	"CREATE TABLE %2$s (\\n%3$s);\\nCOPY %2$s FROM stdin;', :'server', :'copy', :'columns');\n"
-	"COPY (SELECT * FROM :source) TO STDOUT;\n"
+	"SELECT format('COPY (SELECT * FROM %s) TO STDOUT', :'source') \\gexec\n"
 	"SELECT E'\\\\.\\nCOMMIT;\\n-- To put the missing rows back:\\n-- ' || translate(format('INSERT INTO %s (%s)"
 	" OVERRIDING SYSTEM VALUE SELECT %2$s FROM %s ON CONFLICT DO NOTHING;',"
-	" :id::regclass, :'names', :'copy'), E'\\n\\r', '');\n";
+	" :'id'::oid::regclass, :'names', :'copy'), E'\\n\\r', '');\n";
 
 /* A database in which the name can't even be asked for, because of its encoding, has no such table. */
 static bool
-find_database(const HaRestore *restore, HaQuestion *question, char *all, char kind[3], HaFault *fault)
+find_database(HaRestore *restore, HaQuestion *question, char *all, char kind[3], HaFault *fault)
 {
 	const char *found = NULL;
 
@@ -87,9 +88,10 @@ ha_restore_print_table(HaRestore *restore, const char *table, const char *databa
 	ok = ok && ha_restore_client(restore, &question, STDOUT_FILENO, fault);
 	ha_restore_close(restore);
 	if (ok)
-		ha_repository_say(restore->plan->catalog->repository,
-						  "load the SQL into the database \"%s\"; its last line says how to put the rows back",
-						  question.database);
+		ha_repository_say(
+			restore->plan->catalog->repository,
+			"load the SQL into the database \"%s\", logged in as the table's owner; its last line puts the rows back",
+			question.database);
 	free(all);
 	fault->lasting = false;
 	return ok;

@@ -12,7 +12,8 @@ ha_verify_begin(const HaRepository *repository, const char *folder, HaTask *task
 	HaPath path = ha_repository_path(repository, "base/%s", folder);
 	const char *const argv[] = {"pg_verifybackup", "--exit-on-error", "--no-parse-wal", path.text, NULL};
 
-	ha_task_begin(task, repository->programs, &(HaProcessJob){.argv = argv}, -1);
+	ha_task_begin(task, repository->programs,
+				  &(HaProcessJob){.argv = argv, .cell = ha_cell_possible() ? &(HaCell){0} : NULL}, -1);
 }
 
 static bool

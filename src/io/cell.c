@@ -62,7 +62,8 @@ fork_inside(pid_t parent)
 	if (pid == 0)
 	{
 		(void) !mount("proc", "/proc", "proc", MS_RDONLY | MS_NOSUID | MS_NODEV | MS_NOEXEC, NULL);
-		return prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && sigprocmask(SIG_SETMASK, &before, NULL) == 0;
+		(void) !mount("none", "/dev/pts", "tmpfs", MS_RDONLY, NULL);
+		return setsid() > 0 && prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && sigprocmask(SIG_SETMASK, &before, NULL) == 0;
 	}
 	while (waitpid(pid, &status, WNOHANG) == 0)
 	{
@@ -100,8 +101,8 @@ ha_cell_enter(const HaCell *cell)
 bool
 ha_cell_possible(void)
 {
-	pid_t pid = fork();
-	int status = 1;
+	static int status = 1;
+	pid_t pid = status != 0 ? fork() : -1;
 
 	if (pid == 0)
 		_exit(ha_cell_enter(&(HaCell){0}) ? 0 : 1);

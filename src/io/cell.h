@@ -2,8 +2,8 @@
  * cell.h: confines a program that works on data from elsewhere, by namespaces of Linux that any user may make.
  *
  * The program can write below the named directories only, and has System V IPC and processes of its own, none of which
- * outlives it. Unless it is given the network it has no interface that is up. It can still read what its user can, and
- * connect to sockets in the file system. And it can leave links, which nobody outside must follow.
+ * outlives it. It has no terminal, and unless it is given the network no interface that is up. It can still read what
+ * its user can, and connect to sockets in the file system. And it can leave links, which nobody outside must follow.
  */
 #ifndef HA_IO_CELL_H
 #define HA_IO_CELL_H

@@ -142,7 +142,8 @@ become(const HaProcessJob *job, char *const *environment, int input, int output,
 		_exit(127);
 	ha_process_before_exec(false);
 	signal(SIGHUP, SIG_IGN);
-	if (prctl(PR_SET_PDEATHSIG, SIGTERM) == 0 && getppid() == parent && (job->cell == NULL || ha_cell_enter(job->cell)))
+	if (prctl(PR_SET_PDEATHSIG, SIGTERM) == 0 && getppid() == parent &&
+		(job->directory == NULL || chdir(job->directory) == 0) && (job->cell == NULL || ha_cell_enter(job->cell)))
 		execve(job->argv[0], (char *const *) job->argv, environment);
 	why = strerror(errno);
 	(void) !write(STDERR_FILENO, why, strlen(why));
@@ -259,9 +260,9 @@ make_environment(const HaProcessJob *job, char *environment[ENVIRONMENT_MAX])
 	environment[count] = NULL;
 }
 
-/* A descriptor that gives the text; /dev/null for none. A memory file takes any text without a second process. */
-static int
-open_input(const char *text)
+/* A memory file takes any text without a second process. */
+int
+ha_process_input(const char *text)
 {
 	size_t length;
 	int fd;
@@ -310,7 +311,7 @@ start(const HaProcessJob *job, Lines *output, Lines *errors)
 {
 	int out[2] = {-1, -1};
 	int err[2] = {-1, -1};
-	int input = open_input(job->input);
+	int input = ha_process_input(job->input);
 	pid_t pid = -1;
 
 	if (input >= 0 && open_pipe(out) && (!job->errors_apart || open_pipe(err)))

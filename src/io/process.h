@@ -26,6 +26,7 @@ typedef struct HaProcessJob
 	bool keep_environment;			/* it gets ours but for these: for what makes or starts a server */
 	bool errors_apart;				/* `line` gets its output only; its error output goes to the end's tail alone */
 	const char *input;				/* its standard input; NULL = nothing */
+	const char *directory;			/* in which it begins; NULL = ours */
 	const HaCell *cell;				/* NULL = it is not confined */
 	HaUs limit_us;					/* > 0 */
 
@@ -49,6 +50,9 @@ typedef struct HaProcessEnd
 
 /* True when it ended with exit code 0. */
 extern bool ha_process_run(const HaProcessJob *job, HaProcessEnd *end);
+
+/* A descriptor that gives the text; /dev/null for NULL. */
+extern int ha_process_input(const char *text);
 
 /* Only starts it, with these three descriptors; for io/task. Returns its pid, or -1 with errno. */
 extern pid_t ha_process_spawn(const HaProcessJob *job, int input, int output, int errors);

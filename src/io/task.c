@@ -24,7 +24,7 @@ ha_task_begin(HaTask *task, const char *programs, const HaProcessJob *job, int o
 	const char *argv[ARGUMENTS_MAX + 1] = {NULL};
 	char program[PATH_MAX];
 	HaProcessJob resolved = *job;
-	int input = open("/dev/null", O_RDONLY | O_CLOEXEC);
+	int input = ha_process_input(job->input);
 
 	*task = (HaTask){.name = job->argv[0], .began_us = ha_clock_now().mono_us, .end.exit_code = -1};
 	for (int i = 0; i < ARGUMENTS_MAX && job->argv[i] != NULL; i++)

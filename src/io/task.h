@@ -1,8 +1,7 @@
 /*
  * task.h: a program that runs beside this one for as long as it takes, as io/process starts it.
  *
- * Its output goes to a file in memory, so it never waits for us. Of a HaProcessJob only the arguments, the environment
- * and the cell count.
+ * Its output goes to a file in memory, so it never waits for us. The limit and the callbacks of its job do not count.
  */
 #ifndef HA_IO_TASK_H
 #define HA_IO_TASK_H

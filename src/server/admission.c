@@ -4,6 +4,7 @@
 #include "server/compat.h"
 
 #include "access/xact.h"
+#include "catalog/objectaccess.h"
 #include "drive/keyring.h"
 #include "io/login.h"
 #include "io/mac.h"
@@ -206,12 +207,28 @@ watch_backup_server(XactEvent event, void *arg)
 				(errcode(ERRCODE_CANNOT_CONNECT_NOW), errmsg("the cluster's key has changed during this login")));
 }
 
+static object_access_hook_type prev_object_access = NULL;
+
+/* It leaves nothing behind, such as a function with its rights or a setting of its role, that would outlive its key. */
+static void
+watch_objects(ObjectAccessType access, Oid class, Oid object, int column, void *arg)
+{
+	if (access == OAT_POST_CREATE || access == OAT_POST_ALTER)
+		ereport(ERROR,
+				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				 errmsg("the role \"%s\" creates and alters nothing", HA_LOGIN_BACKUP)));
+	if (prev_object_access != NULL)
+		prev_object_access(access, class, object, column, arg);
+}
+
 /* It sends whole segments as parameters, which no log must get. */
 static void
 admit_backup_server(void)
 {
 	refuse_retired_password(HA_LOGIN_BACKUP);
 	RegisterXactCallback(watch_backup_server, NULL);
+	prev_object_access = object_access_hook;
+	object_access_hook = watch_objects;
 	SetConfigOption("local_preload_libraries", "", PGC_BACKEND, PGC_S_OVERRIDE);
 	SetConfigOption("log_parameter_max_length", "0", PGC_SUSET, PGC_S_OVERRIDE);
 	if (GetConfigOption("event_triggers", true, false) != NULL)

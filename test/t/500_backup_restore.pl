@@ -108,6 +108,8 @@ like(($cluster->run('psql', '-Xw', $as_backup, '-c', $_))[2], qr/permission deni
   for 'SELECT haops.pause()', "SELECT pg_read_binary_file('pg_haops/pgsql_tmp/key')", 'TABLE shop.orders';
 like(($cluster->run('psql', '-Xw', $as_backup, '-c', "BEGIN; PREPARE TRANSACTION 'x'"))[2], qr/prepares no/,
 	'nor prepare');
+like(($cluster->run('psql', '-Xw', $as_backup, '-c', $_))[2], qr/creates and alters nothing/, "nor $_")
+  for 'SELECT lo_create(0)', "ALTER ROLE haops_backup IN DATABASE postgres SET work_mem = '64kB'";
 my $hidden = IPC::Run::start([ 'psql', '-XAtw', "$as_backup options='-c post_auth_delay=6'", '-c', 'SELECT 4711' ],
 	'<', \undef, '>', \my $late, '2>&1');
 $cluster->pass_time(1);

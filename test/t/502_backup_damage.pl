@@ -123,14 +123,18 @@ HaBackup::write_file("$repository/questions/rows.sql", 'SELECT true WHERE false'
 fails(qr{questions/rows.sql is not true}, 'no answer');
 HaBackup::write_file("$repository/questions/rows.sql", "SELECT pg_read_file('PG_VERSION') <> ''");
 fails(qr/is not true: see the backup server's log$/, 'a question has no rights of a superuser');
-my $listener = HaOps::bound(my $port = HaOps::free_port());
-HaBackup::write_file("$repository/questions/rows.sql", "SELECT as_superuser(\$\$rm -rf $repository/base $dir/backup.key"
-	  . " /proc/$$/root$repository/wal; bash -c 'echo >/dev/tcp/127.0.0.1/$port'; setsid tail -f /dev/null -s 98765 >/dev/null 2>&1 &"
-	  . " cat /proc/net/dev $dir/backup.key\$\$) !~ ': +[1-9]|haops_backup'");
-my $drill = $backup->drill;
+my $confined = $backup->drill->{isolation} eq 'namespaces';
 SKIP:
 {
-	skip 'this kernel gives no namespaces', 4 if $drill->{isolation} ne 'namespaces';
+	skip 'this kernel gives no namespaces', 4 if !$confined;
+	my $listener = HaOps::bound(my $port = HaOps::free_port());
+	HaBackup::write_file("$repository/questions/rows.sql",
+		"SELECT as_superuser(\$\$rm -rf $repository/base $dir/backup.key"
+		  . " /proc/$$/root$repository/wal; bash -c 'echo >/dev/tcp/127.0.0.1/$port';"
+		  . " setsid tail -f /dev/null -s 98765 >/dev/null 2>&1 &"
+		  . " mkdir -p x/y; chmod 0 x; cat /proc/net/dev $dir/backup.key\$\$) !~ ': +[1-9]|haops_backup';\n"
+		  . "\\! rm -rf $repository/base 2>/dev/null");
+	my $drill = $backup->drill;
 	is($drill->{verdict}, 'passed', "the restored server has sent 0 packets, and can't read the key");
 	unlike(`ps -eo args`, qr/ 98765$/m, 'no process of it is left');
 	$listener->blocking(0);
@@ -138,6 +142,7 @@ SKIP:
 	ok(-e "$base/PG_VERSION" && -e "$repository/wal/$segment[0]" && -e "$dir/backup.key", 'and nothing was removed');
 }
 unlink "$repository/questions/rows.sql";
+ok(!-e "$repository/drill", 'a folder without rights does not stay');
 HaBackup::write_file("$dir/bin/postgres", "#!/bin/sh\n[ \$1 != -D ] || { rm -r \$2/../pg_serial;"
 	  . " ln -s $repository/base \$2/../pg_serial; }\nexec $bin/postgres \"\$@\"\n");
 like($backup->drill('--programs', "$dir/bin")->{reason}, qr/has left a symbolic link/,
