@@ -202,6 +202,7 @@ request_transfer(HaReach *reach, HaTerm term, HaStatus *before, HaUs *began_us, 
 
 	do
 	{
+		await_voices(reach, &before->config, ha_clock_now().mono_us + reach->limit_us);
 		if (!ha_contact_leader(&reach->contact, before, NULL, reach->limit_us, fault) ||
 			!find_target(before, &request.member.id, fault) ||
 			!check_followers(reach, ha_config_member(&before->config, request.member.id), fault))
@@ -232,7 +233,6 @@ transfer(HaReach *reach, HaFault *fault)
 		return ha_fault(fault, "pg_haops resume ends the pause", "automatic failover is paused: only %s may lead",
 						ha_members_name(&before, before.id));
 	term = before.term;
-	await_voices(reach, &before.config, ha_clock_now().mono_us + reach->limit_us);
 	if (!request_transfer(reach, term, &before, &began_us, fault) ||
 		!await_other(reach, before.id, before.term, &after, fault))
 		return false;

@@ -71,7 +71,7 @@ give_segment(const HaBackupServer *server, const HaWalFolder *wal, HaBackupMembe
 
 	if (bytes == NULL || !ha_wal_folder_read(wal, &file, bytes))
 		ok = ha_fault(fault, NULL, "%s can't be read here: %s", name, strerror(errno));
-	else if (seal == NULL)
+	else if (seal == NULL || seal[0] == '\n')
 		ok = ha_fault(fault, NULL, "the leader had removed %s before it could seal it", name);
 	else
 		ok = ha_pgconn_ask_with(ha_backup_conninfo(server, member, NULL).text,
@@ -127,8 +127,8 @@ give_member(const HaBackupServer *server, const HaWalFolder *wal, HaLsn until, c
 	return true;
 }
 
-bool
-ha_backup_give(const HaBackupServer *server, const HaWalFolder *wal)
+static HaUs
+seal_and_give(const HaBackupServer *server, const HaWalFolder *wal)
 {
 	HaFault ignored;
 	const char *answer =
@@ -142,18 +142,32 @@ ha_backup_give(const HaBackupServer *server, const HaWalFolder *wal)
 	char *copy = answer != NULL ? strdup(answer) : NULL;
 	char *rest = copy;
 	HaWalFile oldest;
+	HaLsn behind = 0;
 	bool more = false;
 
 	if (rest != NULL && ha_windows_parse_file(ha_backup_next(&rest), wal->files.segment_bytes, &oldest))
 	{
-		HaLsn behind = ha_backup_next_lsn(&rest);
-
+		behind = ha_backup_next_lsn(&rest);
 		more = behind != 0 && have_sealed(server, wal, behind > oldest.start ? behind : oldest.start);
 		while (rest != NULL)
 			more = give_member(server, wal, oldest.start, &rest) || more;
 	}
 	free(copy);
-	return more;
+	return more														 ? 0 :
+		behind != 0 && server->order->report_every_us > HA_SECOND_US ? HA_SECOND_US :
+																	   server->order->report_every_us;
+}
+
+HaUs
+ha_backup_give(const HaBackupServer *server)
+{
+	HaWalFolder wal;
+	HaFault ignored;
+	HaUs again_us = ha_wal_folder_open(&wal, &server->repository, "wal", &ignored) ? seal_and_give(server, &wal) :
+																					 server->order->report_every_us;
+
+	ha_wal_folder_close(&wal);
+	return again_us;
 }
 
 /* ---- The cluster's own archive ---- */

@@ -110,6 +110,22 @@ extern bool ha_backup_follow_line(const HaBackupServer *server, HaBackupMember l
 /* Removes what can keep a receiver from beginning: a slot that is missing, lost or held; WAL that is gone. */
 extern bool ha_backup_mend(const HaBackupServer *server, HaBackupMember leader, HaFault *fault);
 
+/* ---- backup_source.c ---- */
+
+typedef struct HaBackupSource
+{
+	char name[HA_NAME_SIZE];
+	HaBackupMember member;
+	bool leads;
+	char tried[HA_MEMBERS_MAX * (HA_NAME_SIZE + 1) + 2]; /* by the caller: ",n1,n2," */
+} HaBackupSource;
+
+extern bool ha_backup_choose_source(const HaBackupServer *server, HaBackupSource *source, HaFault *fault);
+
+/* Until it has replayed what the leader has now; if `fresh`, with a new checkpoint. */
+extern bool
+ha_backup_await_source(const HaBackupServer *server, const HaBackupSource *source, bool fresh, HaFault *fault);
+
 /* ---- backup_expire.c ---- */
 
 /* At most one chain, and the WAL that no backup needs. The caller holds HA_LOCK_REMOVE. */
@@ -128,11 +144,14 @@ extern void ha_backup_receive(const HaBackupServer *server, void (*turn)(const H
 extern void ha_backup_schedule(const HaBackupServer *server);
 extern void ha_backup_report(const HaBackupServer *server);
 
-/* A full backup, or one that builds on `parent` if that can be done. Notes and logs how it went. */
-extern bool ha_backup_take(const HaBackupServer *server, const HaBackup *parent);
+/*
+ * A full backup, or one that builds on `parent` if that can be done. `fresh`: it needs no WAL from before now, at the
+ * price of a checkpoint on the leader. Notes and logs how it went.
+ */
+extern bool ha_backup_take(const HaBackupServer *server, const HaBackup *parent, bool fresh);
 
-/* Has WAL sealed that a standby may come to lack, and gives it to those that do. True when there is more to do. */
-extern bool ha_backup_give(const HaBackupServer *server, const HaWalFolder *wal);
+/* Has WAL sealed that a standby may come to lack, and gives it to those that do. Returns how soon to do so again. */
+extern HaUs ha_backup_give(const HaBackupServer *server);
 
 /* Reads a file of the cluster's own archive, and adds what came of it to the report. */
 extern void ha_backup_watch_archive(const HaBackupServer *server, const HaWalFolder *wal, json_t *row);

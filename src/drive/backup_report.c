@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "drive/backup_parts.h"
+#include "drive/drill_ask.h"
 #include "io/clock.h"
 #include "io/files.h"
 #include "io/moment.h"
@@ -134,8 +135,7 @@ learn_from_any(const HaBackupServer *server)
 	}
 }
 
-/* True when it should come again at once. */
-static bool
+static void
 turn(const HaBackupServer *server)
 {
 	static HaFault said;
@@ -145,17 +145,14 @@ turn(const HaBackupServer *server)
 	bool readable = ha_catalog_open(&catalog, &server->repository, &trouble);
 	bool ok = ha_backup_learn(server, server->board->leader, &fault);
 	char *text = ok ? compose(server, &catalog, readable ? NULL : &trouble) : NULL;
-	bool more;
 
 	ok = ok && !ha_process_interrupted() && send_report(server, text, &fault);
 	if (!ok)
 		ha_fault_prefix(&fault, "no report reaches the leader: ");
 	if (!ha_process_interrupted())
 		ha_backup_complain(server, &said, ok ? NULL : &fault);
-	more = readable && ha_backup_give(server, &catalog.wal);
 	free(text);
 	ha_catalog_close(&catalog);
-	return more;
 }
 
 void
@@ -163,6 +160,7 @@ ha_backup_report(const HaBackupServer *server)
 {
 	const HaBackupBoard *board = server->board;
 	HaUs again_us = 0;
+	HaUs give_us = 0;
 	HaUs learned_us = ha_clock_now().mono_us;
 	unsigned changes = 0;
 
@@ -175,10 +173,13 @@ ha_backup_report(const HaBackupServer *server)
 			learn_from_any(server);
 			learned_us = ha_clock_now().mono_us;
 		}
+		if (board->leader.port != 0 && again_us != 0 && now_us >= give_us)
+			give_us = now_us + ha_backup_give(server);
 		if (board->leader.port == 0 || (now_us < again_us && changes == board->changes))
 			continue;
 		changes = board->changes;
-		again_us = turn(server) ? 0 : ha_clock_now().mono_us + server->order->report_every_us;
+		turn(server);
+		again_us = ha_clock_now().mono_us + server->order->report_every_us;
 		learned_us = ha_clock_now().mono_us;
 	}
 }

@@ -16,7 +16,7 @@
 #define PAUSE_MIN_US (2 * HA_SECOND_US)
 #define PAUSE_MAX_US (600 * HA_SECOND_US)
 
-/* After a try that did not help, each pause is twice as long. */
+/* As long as the work stays due after a try, each pause is twice as long. */
 typedef struct Pause
 {
 	HaUs length_us;
@@ -57,7 +57,7 @@ static void
 expire(Scheduler *s)
 {
 	HaUs since_us = ha_clock_now().mono_us - s->expired_us;
-	bool short_of_room = s->server->board->state == HA_RECEIVER_FULL || s->backups.length_us > 0;
+	bool short_of_room = s->server->board->state == HA_RECEIVER_FULL || s->backups.length_us > PAUSE_MIN_US;
 	int lock;
 
 	ha_backup_expire_notes(&s->catalog);
@@ -121,7 +121,7 @@ choose_parent(const Scheduler *s)
 
 	if (!s->server->board->summarizes)
 		ha_fault(&fault, NULL, "an incremental one needs PostgreSQL 17, and summarize_wal");
-	else if (parent->tli != s->server->board->leader_tli)
+	else if (parent->start_tli != s->server->board->leader_tli)
 		ha_fault(&fault, NULL, "the timeline has changed");
 	else
 	{
@@ -163,12 +163,8 @@ back_up(Scheduler *s, int64_t now_us)
 		ha_repository_say(s->repository, "a full backup is taken: %s", urgent);
 	if (full_us > now_us && (requests & HA_REQUEST_FULL) == 0)
 		parent = choose_parent(s);
-	if (ha_backup_take(s->server, parent))
-	{
-		s->may_expire = s->may_expire || parent == NULL;
-		if (urgent == NULL)
-			return true;
-	}
+	if (ha_backup_take(s->server, parent, urgent != NULL) && parent == NULL)
+		s->may_expire = true;
 	lengthen(&s->backups);
 	return true;
 }

@@ -35,13 +35,12 @@ typedef struct Take
 	const HaBackupServer *server;
 	const HaRepository *repository;
 	const HaBackup *parent;
+	bool fresh; /* it is to begin after a new checkpoint */
 	HaBackup backup;
 	char folder[HA_BACKUP_ID_SIZE + 8];
 	HaPath path;
 
-	HaBackupMember source;
-	bool from_leader;
-	char tried[TRIES * (HA_NAME_SIZE + 1) + 2]; /* ",n1,n2," */
+	HaBackupSource source;
 	int tablespace_count;
 	char oid[HA_CLONE_TABLESPACES_MAX][12];
 	HaPath mapping[HA_CLONE_TABLESPACES_MAX];
@@ -66,51 +65,22 @@ enter(Take *take, HaBackupState state, HaFault *fault)
 
 /* ---- Before ---- */
 
-/* The standby that has the most to spare: it keeps up, and is the last to be elected. One that failed comes later. */
 static bool
-ask_for_source(Take *take, bool *expected, HaFault *fault)
+name_source(Take *take, HaFault *fault)
 {
-	char *rest = ha_backup_ask(
-		take->server, take->server->board->leader, NULL, fault,
-		"SELECT member, address, this_server, EXISTS (SELECT FROM haops.cluster WHERE kind = 'data'"
-		" AND state IN ('joining', 'unknown', 'deposed primary')) FROM haops.cluster WHERE kind = 'data' AND"
-		" (this_server OR state IN ('following', 'blocked') AND lsn - replay_lsn + lag_bytes < 5e8)"
-		" ORDER BY strpos('%s', ',' || member || ',') > 0, this_server, state <> 'following',"
-		" lsn - replay_lsn + lag_bytes > 16e6, priority, lag_bytes, id DESC LIMIT 1",
-		take->tried);
+	bool ok = ha_backup_choose_source(take->server, &take->source, fault);
 
-	if (rest == NULL)
-		return false;
-	snprintf(take->backup.source, sizeof(take->backup.source), "%s", ha_backup_next(&rest));
-	take->source = ha_backup_next_member(&rest);
-	take->from_leader = strcmp(ha_backup_next(&rest), "t") == 0;
-	*expected = strcmp(ha_backup_next(&rest), "t") == 0;
-	return (take->source.port != 0 && ha_name_valid(take->backup.source)) ||
-		ha_fault(fault, NULL, "no member can be copied");
-}
-
-/* Just after a failover there is no leader, or no standby follows it yet. */
-static bool
-choose_source(Take *take, HaFault *fault)
-{
-	HaUs until_us = ha_clock_now().mono_us + HA_BACKUP_ASK_US;
-	bool expected = false;
-	bool ok;
-
-	do
-		ok = ask_for_source(take, &expected, fault);
-	while ((!ok || (take->from_leader && expected)) && ha_clock_now().mono_us < until_us &&
-		   ha_process_pause(WATCH_EVERY_US));
+	snprintf(take->backup.source, sizeof(take->backup.source), "%s", ok ? take->source.name : "");
 	return ok;
 }
 
-/* They are put into the backup's folder, and never where the server says. */
+/* Tablespaces are put into the backup's folder, and never where the server says. */
 static bool
 look_at_source(Take *take, HaFault *fault)
 {
 	uint64_t space = ha_files_space(take->repository->directory);
 	uint64_t needed;
-	char *rest = ha_backup_ask(take->server, take->source, HA_LOGIN_DATABASE, fault,
+	char *rest = ha_backup_ask(take->server, take->source.member, HA_LOGIN_DATABASE, fault,
 							   "SELECT sum(pg_tablespace_size(oid)), " HA_BACKUP_DIGEST_SQL " FROM pg_tablespace;"
 							   " SELECT oid, replace(pg_tablespace_location(oid), '=', '\\=') FROM pg_tablespace"
 							   " WHERE pg_tablespace_location(oid) LIKE '/%%' LIMIT %d",
@@ -148,7 +118,7 @@ source_is_well(const Take *take, const HaPgWatch *watch, HaUs quiet_us, HaFault 
 		return ha_fault_lasting(fault, NULL, "the repository has become full");
 	if (quiet_us > (watch->answer_us == 0 ? SILENT_US : STUCK_US))
 		return ha_fault(fault, NULL, "nothing has come from %s for %s", name, ha_moment_length(quiet_us).text);
-	if (watch->answer_us == 0 || take->from_leader)
+	if (watch->answer_us == 0 || take->source.leads)
 		return true;
 	if (!ha_pgdata_lsn(watch->answer, &replayed))
 		return ha_fault(fault, NULL, "%s leads now", name);
@@ -186,7 +156,7 @@ watch_copy(const Take *take, HaTask *task, const HaConninfo *conninfo, HaFault *
 static bool
 copy(Take *take, HaFault *fault)
 {
-	HaConninfo conninfo = ha_backup_conninfo(take->server, take->source, HA_LOGIN_DATABASE);
+	HaConninfo conninfo = ha_backup_conninfo(take->server, take->source.member, HA_LOGIN_DATABASE);
 	long rate_mb = take->server->order->max_rate_mb;
 	HaPath rate = ha_path("--max-rate=%ldM", rate_mb != 0 ? rate_mb : LEADER_RATE_MB);
 	HaPath manifest = ha_path("--incremental=%s/base/%s/backup_manifest", take->repository->directory,
@@ -198,7 +168,7 @@ copy(Take *take, HaFault *fault)
 	int used = 9;
 	HaTask task;
 
-	if (rate_mb != 0 || take->from_leader)
+	if (rate_mb != 0 || take->source.leads)
 		argv[used++] = rate.text;
 	if (take->parent != NULL)
 		argv[used++] = manifest.text;
@@ -248,7 +218,7 @@ static void
 note_end(Take *take)
 {
 	HaFault ignored;
-	const char *now = ha_backup_ask(take->server, take->source, HA_LOGIN_DATABASE, &ignored,
+	const char *now = ha_backup_ask(take->server, take->source.member, HA_LOGIN_DATABASE, &ignored,
 									"SELECT (extract(epoch FROM clock_timestamp()) * 1e6)::bigint");
 
 	take->backup.ended_us = now != NULL ? strtoll(now, NULL, 10) : ha_clock_wall_us();
@@ -343,8 +313,8 @@ try_source(Take *take, HaFault *fault)
 	bool ok;
 
 	take->backup.incremental = take->parent != NULL;
-	take->backup.source[0] = '\0';
-	if (!choose_source(take, fault) || !enter(take, HA_BACKUP_COPYING, fault) || !look_at_source(take, fault))
+	if (!name_source(take, fault) || !enter(take, HA_BACKUP_COPYING, fault) ||
+		!ha_backup_await_source(take->server, &take->source, take->fresh, fault) || !look_at_source(take, fault))
 		return false;
 	ha_repository_say(take->repository, "backup %s: copying %s from %s", take->backup.id,
 					  take->parent != NULL ? "what has changed" : "all", take->backup.source);
@@ -360,51 +330,35 @@ try_source(Take *take, HaFault *fault)
 	return ok;
 }
 
-/* A standby refuses an incremental backup when it has had no restartpoint since the parent. */
-static void
-make_checkpoint(const Take *take)
-{
-	HaFault ignored;
-	char *rest = ha_backup_ask(take->server, take->server->board->leader, HA_LOGIN_DATABASE, &ignored,
-							   "CHECKPOINT; SELECT pg_current_wal_flush_lsn()");
-	HaLsn lsn = rest != NULL ? ha_backup_next_lsn(&rest) : 0;
-
-	for (int tries = 0; tries < 100 && ha_process_pause(2 * TURN_US); tries++)
-	{
-		rest = ha_backup_ask(take->server, take->source, HA_LOGIN_DATABASE, &ignored,
-							 "SELECT pg_last_wal_replay_lsn()");
-		if (rest == NULL || take->from_leader || ha_backup_next_lsn(&rest) >= lsn)
-			break;
-	}
-}
-
 static bool
 try_sources(Take *take, HaFault *fault)
 {
+	bool leader_tried = false;
+
 	for (int tries = 1; take->parent != NULL; tries++)
 	{
 		if (try_source(take, fault) || fault->lasting)
 			return !fault->lasting;
 		ha_repository_say(take->repository, "backup %s: %s: %s", take->backup.id,
 						  tries == 1 ? "tried again after a checkpoint" : "it will be a full one", fault->text);
-		if (tries == 1)
-			make_checkpoint(take);
-		else
-			take->parent = NULL;
+		take->fresh = true; /* a standby refuses when it has had no restartpoint since the parent */
+		take->parent = tries == 1 ? take->parent : NULL;
 	}
 	for (int tries = 1; !try_source(take, fault); tries++)
 	{
-		if (fault->lasting || tries == TRIES || take->backup.source[0] == '\0')
+		leader_tried = leader_tried || take->source.leads;
+		if (fault->lasting || tries == HA_MEMBERS_MAX || (tries >= TRIES && leader_tried) ||
+			take->backup.source[0] == '\0')
 			return false;
 		ha_repository_say(take->repository, "the backup from %s was given up: %s", take->backup.source, fault->text);
-		snprintf(take->tried + strlen(take->tried), sizeof(take->tried) - strlen(take->tried), "%s,",
-				 take->backup.source);
+		snprintf(take->source.tried + strlen(take->source.tried),
+				 sizeof(take->source.tried) - strlen(take->source.tried), "%s,", take->backup.source);
 	}
 	return true;
 }
 
 bool
-ha_backup_take(const HaBackupServer *server, const HaBackup *parent)
+ha_backup_take(const HaBackupServer *server, const HaBackup *parent, bool fresh)
 {
 	static Take take;
 	const HaRepository *repository = &server->repository;
@@ -414,7 +368,7 @@ ha_backup_take(const HaBackupServer *server, const HaBackup *parent)
 	int64_t named_us;
 	bool ok;
 
-	take = (Take){.server = server, .repository = repository, .parent = parent, .tried = ","};
+	take = (Take){.server = server, .repository = repository, .parent = parent, .fresh = fresh, .source.tried = ","};
 	named_us = backup->started_us = ha_clock_wall_us();
 	while (ha_files_exists(ha_repository_path(repository, "notes/%s.json", ha_moment_id(named_us).text).text) ||
 		   ha_files_exists(ha_repository_path(repository, "base/%s", ha_moment_id(named_us).text).text))

@@ -43,6 +43,7 @@ read_ranges(const char *path, HaBackup *backup)
 				   &part[1], &part[2], &part[3]) != 5)
 			continue;
 		backup->start_lsn = (HaLsn) part[0] << 32 | part[1];
+		backup->start_tli = tli;
 		if (backup->end_lsn == 0)
 		{
 			backup->end_lsn = (HaLsn) part[2] << 32 | part[3];

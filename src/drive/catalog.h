@@ -45,6 +45,7 @@ typedef struct HaBackup
 	HaLsn parent_lsn;
 	HaLsn start_lsn;
 	HaLsn end_lsn;
+	HaTli start_tli;
 	HaTli tli;		   /* of its end */
 	int64_t proven_us; /* the last drill that passed; 0 = none */
 } HaBackup;

@@ -26,10 +26,4 @@ extern void ha_drill_clear(const HaDrill *drill);
 /* "restored to ... in 12 s (copy ...)", or the reason. */
 extern void ha_drill_describe(const json_t *note, char *text, size_t size);
 
-/*
- * Each report of the backup server is a commit whose time stays in haops.backup_server: the canary. This remembers, in
- * the repository, one that was acknowledged, for a drill to look for.
- */
-extern void ha_drill_note_canary(const HaRepository *repository, int64_t wall_us, HaTli tli, HaLsn lsn);
-
 #endif

@@ -33,6 +33,7 @@ typedef struct HaRestore
 	HaLsn reached_lsn;
 
 	HaTask server;
+	int client_exit_code; /* of the last one */
 } HaRestore;
 
 /* A lasting fault: the backup or its WAL does not give what the plan says. The caller removes what is left. */

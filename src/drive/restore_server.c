@@ -283,6 +283,7 @@ ha_restore_client(HaRestore *restore, const HaQuestion *question, int output, Ha
 
 	ha_task_begin(&task, restore->plan->catalog->repository->programs, &job, output);
 	ended = ha_restore_await(restore, &task, task.began_us, fault);
+	restore->client_exit_code = task.end.exit_code;
 	if (!ended || ha_task_succeeded(&task, fault))
 		return ended;
 	if (!ha_task_runs(&restore->server, DYING_US))

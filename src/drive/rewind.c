@@ -86,6 +86,8 @@ run_with_room(const HaLocal *local, const HaProcessJob *job, char prepared[PREPA
 	for (;; count = 4 * count + 16)
 	{
 		snprintf(prepared, PREPARED_SIZE, "max_prepared_transactions=%u", count);
+		if (strcmp(job->argv[1], "--single") == 0) /* which refuses to be a standby (E20) */
+			ha_files_remove(local->data, HA_PGDATA_SIGNAL_STANDBY);
 		if (run_server(local, job, end))
 			return true;
 		if (count > PREPARED_MAX ||
@@ -93,6 +95,23 @@ run_with_room(const HaLocal *local, const HaProcessJob *job, char prepared[PREPA
 			 strstr(end->tail, "out of shared memory") == NULL))
 			return false;
 	}
+}
+
+static void
+put_signal(const char *data)
+{
+	char path[PATH_MAX];
+
+	if (ha_files_path(path, data, HA_PGDATA_SIGNAL_STANDBY) && !ha_files_exists(path))
+		(void) ha_files_write(path, "", 0, 0600);
+}
+
+/* It has looked for standby.signal before it says so, and does not look again (InitWalRecovery(), 15 to 19). */
+static void
+recovery_begun(void *self, const char *line)
+{
+	if (strstr(line, "automatic recovery in progress") != NULL)
+		put_signal(self);
 }
 
 bool
@@ -116,15 +135,21 @@ ha_rewind_recover(const HaLocal *local, HaFault *fault)
 								"lc_messages=C",
 								"-c",
 								"synchronous_standby_names=",
+								"-c",
+								"log_min_messages=log",
 								"template1",
 								NULL};
-	const HaProcessJob job = {.argv = argv, .limit_us = RECOVERY_LIMIT_US};
+	const HaProcessJob job = {.argv = argv,
+							  .limit_us = RECOVERY_LIMIT_US,
+							  .line = recovery_begun,
+							  .self = (char *) local->data};
 	HaProcessEnd end;
+	bool ok;
 
-	/* A server alone is no standby; the library writes the file again at the next start. */
-	ha_files_remove(local->data, HA_PGDATA_SIGNAL_STANDBY);
 	ha_files_remove(local->data, HA_PGDATA_SIGNAL_RECOVERY);
-	if (ha_files_path(program, local->programs, "postgres") && run_with_room(local, &job, prepared, &end))
+	ok = ha_files_path(program, local->programs, "postgres") && run_with_room(local, &job, prepared, &end);
+	put_signal(local->data);
+	if (ok)
 		return true;
 	ha_process_end_text(&end, why, sizeof(why));
 	return ha_fault(fault, NULL, "crash recovery of \"%s\" failed: %s", local->data, ha_rewind_cause(why));

@@ -82,7 +82,7 @@ check_auto_conf(const HaLocal *local, HaFault *fault)
 		size_t length;
 
 		line += strspn(line, " \t");
-		length = strcspn(line, " =");
+		length = strcmp(line, HA_CONFFILE_NO_TARGET) != 0 ? strcspn(line, " =") : 0;
 		for (int i = 0; ok && ruled[i] != NULL; i++)
 		{
 			char hint[128];
@@ -160,8 +160,13 @@ bool
 ha_settings_drop_copied(const HaLocal *local, int *count, HaFault *fault)
 {
 	char path[PATH_MAX];
+	char *text = read_conf(local->data, "postgresql.auto.conf");
+	bool ok = ha_files_path(path, local->data, "postgresql.auto.conf") && ha_conffile_unset(path, ruled, count, fault);
 
-	return ha_files_path(path, local->data, "postgresql.auto.conf") && ha_conffile_unset(path, ruled, count, fault);
+	if (ok && text != NULL && strstr(text, HA_CONFFILE_NO_TARGET) != NULL)
+		(*count)--; /* nobody has set it */
+	free(text);
+	return ok;
 }
 
 /* ---- postgresql.conf ---- */

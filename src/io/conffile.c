@@ -218,3 +218,23 @@ ha_conffile_add(char *lines, size_t size, const char *name, const char *value)
 	snprintf(lines + used, size - used, "'\n");
 	return true;
 }
+
+bool
+ha_conffile_keep_line(const char *path, const char *line, HaFault *fault)
+{
+	size_t count = 0;
+	char *text = ha_files_read(path, FILE_BYTES_MAX, &count);
+	char *all = NULL;
+	bool ok = (text != NULL || errno == ENOENT) &&
+		asprintf(&all, "%s%s%s\n", count > 0 ? text : "", count > 0 && text[count - 1] != '\n' ? "\n" : "", line) > 0;
+	const char *first = ok ? strstr(all, line) : NULL;
+
+	while (first != NULL && first != all && first[-1] != '\n')
+		first = strstr(first + 1, line);
+	ok = ok && ((first != NULL && first < all + count) || ha_files_edit(path, all, strlen(all)));
+	if (!ok)
+		ha_fault(fault, NULL, "\"%s\" can't be written: %s", path, strerror(errno));
+	free(text);
+	free(all);
+	return ok;
+}

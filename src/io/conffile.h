@@ -36,6 +36,16 @@ extern bool ha_conffile_set_block(const char *path, const char *lines, HaConfPla
  */
 extern bool ha_conffile_unset(const char *path, const char *const *names, int *count, HaFault *fault);
 
+/*
+ * E20: what keeps a member from being promoted when it is started without the library. These lines stand in
+ * postgresql.auto.conf, which is read last, and stays when postgresql.conf is replaced.
+ */
+#define HA_CONFFILE_NO_TARGET "recovery_target_action = 'pause'"
+#define HA_CONFFILE_NO_TRIGGER "promote_trigger_file = ''" /* PostgreSQL 15 only */
+
+/* Adds such a line to the end of that file, unless it has it. A missing file is made. */
+extern bool ha_conffile_keep_line(const char *path, const char *line, HaFault *fault);
+
 /* Adds `name = 'value'` to lines[size], with quotes doubled; false when it does not fit or holds a line end. */
 extern bool ha_conffile_add(char *lines, size_t size, const char *name, const char *value);
 

@@ -10,6 +10,7 @@
 #include "access/twophase.h"
 #include "access/xlog.h"
 #include "common/controldata_utils.h"
+#include "io/conffile.h"
 #include "io/files.h"
 #include "postmaster/bgworker_internals.h"
 #include "replication/walsender.h"
@@ -86,6 +87,19 @@ ha_demands_hold(void)
 	hold("data_sync_retry", "off", safe);
 	hold("promote_trigger_file", "", "Only the cluster promotes."); /* of 15: see promotion.h */
 	hold("wal_sync_method", pstrdup(GetConfigOption("wal_sync_method", false, false)), safe);
+}
+
+void
+ha_demands_outlast(void)
+{
+	char path[MAXPGPATH];
+	HaFault fault;
+
+	snprintf(path, sizeof(path), "%s/" PG_AUTOCONF_FILENAME, DataDir);
+	if (!ha_conffile_keep_line(path, HA_CONFFILE_NO_TARGET, &fault) ||
+		(GetConfigOption("promote_trigger_file", true, false) != NULL &&
+		 !ha_conffile_keep_line(path, HA_CONFFILE_NO_TRIGGER, &fault)))
+		ereport(LOG, (errmsg("pg_haops: %s", fault.text)));
 }
 
 /* The beginning of ReplicationSlotOnDisk, which is private to slot.c (15 to 19; 035_slots_last_moment.pl). */

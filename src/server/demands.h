@@ -45,4 +45,7 @@ extern void ha_demands_note(const ErrorData *error);
  */
 extern bool ha_demands_unmet(const ControlFileData *control);
 
+/* Of the postmaster, before recovery: no old setting promotes a later start that lacks the library (io/conffile.h). */
+extern void ha_demands_outlast(void);
+
 #endif

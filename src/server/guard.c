@@ -21,10 +21,14 @@ static const struct
 {
 	const char *name;
 	const char *hint;
-} ruled[] = {{"primary_conninfo", NULL},		   {"primary_slot_name", NULL},
-			 {"recovery_target_action", NULL},	   {"recovery_target_timeline", NULL},
-			 {"restore_command", in_file},		   {"synchronous_standby_names", set_sync},
-			 {"wal_retrieve_retry_interval", NULL}};
+} ruled[] = {{"primary_conninfo", NULL},
+			 {"primary_slot_name", NULL},
+			 {"recovery_target_action", NULL},
+			 {"recovery_target_timeline", NULL},
+			 {"restore_command", in_file},
+			 {"synchronous_standby_names", set_sync},
+			 {"wal_retrieve_retry_interval", NULL},
+			 {"promote_trigger_file", NULL}};
 
 /* Would the server be no member after its next start, which a switchover brings about? */
 static bool

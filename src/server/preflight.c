@@ -18,6 +18,7 @@
 #include "io/process.h"
 #include "postmaster/syslogger.h"
 #include "server/control.h"
+#include "server/demands.h"
 #include "server/extent.h"
 #include "server/guc.h"
 #include "server/retry.h"
@@ -431,6 +432,7 @@ ha_preflight_before_recovery(void)
 		ereport(FATAL,
 				(errcode_for_file_access(), errmsg("pg_haops: could not create \"%s\": %m", STANDBY_SIGNAL_FILE)));
 	close(fd);
+	ha_demands_outlast();
 	ha_control_write_first();
 	reachedConsistency = false; /* from 18 on the postmaster has its own, which a new startup process would inherit */
 	ha_replay_begin();

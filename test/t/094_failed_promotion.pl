@@ -34,10 +34,13 @@ for my $statement ('CHECKPOINT', "SELECT pg_logical_emit_message(true, '', '')")
 	$cluster->until_true(sub { $cluster->sql($leader, "SELECT pg_last_wal_replay_lsn() >= '$end'") eq 't' }, 'replay');
 }
 $cluster->power_off($leader);
-$cluster->run_ok('sed', '-i', '1i recovery_target_action = promote', $cluster->data($leader) . '/postgresql.conf');
+my $trigger = $cluster->sql($new, "SELECT name FROM pg_settings WHERE name = 'promote_trigger_file'");
+$cluster->run_ok('sed', '-i', "\$a $_", $cluster->data($leader) . '/postgresql.conf')
+  for 'recovery_target_action = promote', $trigger ? "$trigger = 'PG_VERSION'" : ();
 my $from = length $cluster->log_of($leader);
 my $bare = $cluster->spawn($leader, 'postgres', '-D', $cluster->data($leader), '-c', 'shared_preload_libraries=');
 $cluster->until_logged($leader, qr/pausing at the end of recovery|archive recovery complete/, $from);
+$cluster->pass_time(2);
 unlike(substr($cluster->log_of($leader), $from), qr/selected new timeline/, 'it promotes no server that lacks us');
 kill 'INT', $bare;
 $cluster->until_true(sub { !$cluster->lives($bare) }, 'it has stopped');

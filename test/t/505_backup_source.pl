@@ -26,6 +26,12 @@ note("it was given up $late_s s after its source took writes");
 cmp_ok($late_s, '<=', 2, 'within two seconds');
 is($backup->drill->{verdict}, 'passed', 'and that backup can be restored');
 
+$cluster->until_streaming($_, 'n2') for qw(n1 n3);
+$cluster->sql($_, 'SELECT pg_wal_replay_pause()') for qw(n1 n3);
+$backup->fill_segment;
+is($backup->take->{source}, 'n2', 'no standby is copied whose replay stands still');
+$cluster->sql($_, 'SELECT pg_wal_replay_resume()') for qw(n1 n3);
+
 $cluster->run_ok('pg_haops', 'status', '--data', $cluster->data('n2'), '--wait', 60);
 my @frozen = values %{ $backup->processes };
 kill 'STOP', @frozen;

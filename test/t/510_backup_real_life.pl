@@ -36,6 +36,9 @@ in('shop', "CREATE TABLE parent (id int GENERATED ALWAYS AS IDENTITY PRIMARY KEY
 	CREATE FUNCTION no_ddl() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN RAISE ''no''; END';
 	CREATE EVENT TRIGGER no_ddl ON ddl_command_start WHEN TAG IN ('CREATE EXTENSION') EXECUTE FUNCTION no_ddl()");
 in('old', "CREATE TABLE bytes AS SELECT E'\\xfc'::text");
+in('old', q{CREATE FUNCTION inner_one(int) RETURNS int IMMUTABLE RETURN $1; CREATE TABLE e AS SELECT 1 AS i;
+	CREATE FUNCTION outer_one(int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN inner_one($1); END'});
+$cluster->run(@psql, 'old', '-c', 'CREATE INDEX ON e (outer_one(i))');    # refused from 17 on
 in('closed', 'CREATE TABLE t (i int PRIMARY KEY)');
 $backup->sql("ALTER DATABASE latin SET statement_timeout = 1; REVOKE CONNECT ON DATABASE shop FROM PUBLIC");
 $cluster->run_ok('sed', '-i', "1i data_directory = '$dir/n1'", "$dir/n1/postgresql.conf");
@@ -60,7 +63,7 @@ like(bring_back($before, 'shop', 'loose'), qr/unlogged/, 'an unlogged table is r
 $backup->run('restore', '--to', 'latest', '--data', "$dir/copy");
 is($cluster->run_ok('postgres', '-D', "$dir/copy", '-C', 'data_directory'), "$dir/copy\n",
 	'a copy never starts the original');
-is($backup->drill->{reason}, undef, 'settings and event triggers stop no drill');
+is($backup->drill->{reason}, undef, 'settings, event triggers and an index that needs a search_path stop no drill');
 
 in('closed', "UPDATE pg_index SET indisready = $_ WHERE indexrelid = 't_pkey'::regclass"
 	. ($_ eq 'true' ? '' : '; INSERT INTO t VALUES (1)'))
