@@ -238,7 +238,8 @@ transfer(HaReach *reach, HaFault *fault)
 		return false;
 	printf("%s leads now, in term %" PRIu64 ", after %" PRId64 " ms\n", ha_members_name(&after, after.id), after.term,
 		   (ha_clock_now().mono_us - began_us) / HA_US_PER_MS);
-	return true;
+	return given.to == NULL || after.id == target ||
+		ha_fault(fault, "its log says why", "%s has not taken over: another member was elected", given.to);
 }
 
 int

@@ -164,7 +164,10 @@ ha_settings_drop_copied(const HaLocal *local, int *count, HaFault *fault)
 	bool ok = ha_files_path(path, local->data, "postgresql.auto.conf") && ha_conffile_unset(path, ruled, count, fault);
 
 	if (ok && text != NULL && strstr(text, HA_CONFFILE_NO_TARGET) != NULL)
-		(*count)--; /* nobody has set it */
+	{
+		(*count)--; /* that one stays */
+		ok = ha_conffile_keep_line(path, HA_CONFFILE_NO_TARGET, fault);
+	}
 	free(text);
 	return ok;
 }

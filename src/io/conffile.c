@@ -227,11 +227,16 @@ ha_conffile_keep_line(const char *path, const char *line, HaFault *fault)
 	char *all = NULL;
 	bool ok = (text != NULL || errno == ENOENT) &&
 		asprintf(&all, "%s%s%s\n", count > 0 ? text : "", count > 0 && text[count - 1] != '\n' ? "\n" : "", line) > 0;
-	const char *first = ok ? strstr(all, line) : NULL;
+	size_t name_length = strcspn(line, " ");
+	bool counts = false;
 
-	while (first != NULL && first != all && first[-1] != '\n')
-		first = strstr(first + 1, line);
-	ok = ok && ((first != NULL && first < all + count) || ha_files_edit(path, all, strlen(all)));
+	for (char *rest = text, *other; ok && (other = strsep(&rest, "\n")) != NULL;)
+	{
+		other += strspn(other, " \t");
+		if (strncasecmp(other, line, name_length) == 0)
+			counts = strcmp(other, line) == 0;
+	}
+	ok = ok && (counts || ha_files_edit(path, all, strlen(all)));
 	if (!ok)
 		ha_fault(fault, NULL, "\"%s\" can't be written: %s", path, strerror(errno));
 	free(text);

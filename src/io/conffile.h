@@ -43,7 +43,7 @@ extern bool ha_conffile_unset(const char *path, const char *const *names, int *c
 #define HA_CONFFILE_NO_TARGET "recovery_target_action = 'pause'"
 #define HA_CONFFILE_NO_TRIGGER "promote_trigger_file = ''" /* PostgreSQL 15 only */
 
-/* Adds such a line to the end of that file, unless it has it. A missing file is made. */
+/* Adds such a line to the end of that file, unless it is the last one there for its setting. A missing file is made. */
 extern bool ha_conffile_keep_line(const char *path, const char *line, HaFault *fault);
 
 /* Adds `name = 'value'` to lines[size], with quotes doubled; false when it does not fit or holds a line end. */

@@ -92,14 +92,22 @@ ha_demands_hold(void)
 void
 ha_demands_outlast(void)
 {
+	static bool complained = false;
 	char path[MAXPGPATH];
 	HaFault fault;
+	bool ok;
 
+	if (IsUnderPostmaster && !LWLockConditionalAcquire(AutoFileLock, LW_EXCLUSIVE))
+		return;
 	snprintf(path, sizeof(path), "%s/" PG_AUTOCONF_FILENAME, DataDir);
-	if (!ha_conffile_keep_line(path, HA_CONFFILE_NO_TARGET, &fault) ||
-		(GetConfigOption("promote_trigger_file", true, false) != NULL &&
-		 !ha_conffile_keep_line(path, HA_CONFFILE_NO_TRIGGER, &fault)))
+	ok = ha_conffile_keep_line(path, HA_CONFFILE_NO_TARGET, &fault) &&
+		(GetConfigOption("promote_trigger_file", true, false) == NULL ||
+		 ha_conffile_keep_line(path, HA_CONFFILE_NO_TRIGGER, &fault));
+	if (IsUnderPostmaster)
+		LWLockRelease(AutoFileLock);
+	if (!ok && !complained)
 		ereport(LOG, (errmsg("pg_haops: %s", fault.text)));
+	complained = !ok;
 }
 
 /* The beginning of ReplicationSlotOnDisk, which is private to slot.c (15 to 19; 035_slots_last_moment.pl). */

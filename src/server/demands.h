@@ -45,7 +45,10 @@ extern void ha_demands_note(const ErrorData *error);
  */
 extern bool ha_demands_unmet(const ControlFileData *control);
 
-/* Of the postmaster, before recovery: no old setting promotes a later start that lacks the library (io/conffile.h). */
+/*
+ * No old setting promotes a later start that lacks the library (io/conffile.h). Of the postmaster before recovery, and
+ * of the maintenance worker: ALTER SYSTEM RESET takes the lines out.
+ */
 extern void ha_demands_outlast(void);
 
 #endif

@@ -55,6 +55,7 @@ typedef struct Wish
 	bool clones;
 } Wish;
 
+static bool recovers = false; /* this server has come as far as that */
 bool ha_preflight_member = false;
 
 static char *arguments[ARGUMENTS_MAX + 1]; /* the postmaster's own */
@@ -224,6 +225,8 @@ at_the_end(int code, Datum arg)
 	/* A stop that comes from now on is for the program. */
 	sigfillset(&all);
 	sigprocmask(SIG_BLOCK, &all, NULL);
+	if (recovers) /* E20: a promotion may have ended after the workers */
+		(void) mknod(STANDBY_SIGNAL_FILE, S_IFREG | pg_file_create_mode, 0);
 	if (!wish.there || ha_stops_asked())
 		return;
 	if (getenv("NOTIFY_SOCKET") != NULL)
@@ -432,6 +435,7 @@ ha_preflight_before_recovery(void)
 		ereport(FATAL,
 				(errcode_for_file_access(), errmsg("pg_haops: could not create \"%s\": %m", STANDBY_SIGNAL_FILE)));
 	close(fd);
+	recovers = true;
 	ha_demands_outlast();
 	ha_control_write_first();
 	reachedConsistency = false; /* from 18 on the postmaster has its own, which a new startup process would inherit */

@@ -290,7 +290,7 @@ look_at_history(void)
 /*
  * E20: PostgreSQL removes standby.signal when it is promoted, and reads it only at a start. A server that is started
  * without this library, because its configuration was replaced, would open as a primary that nobody elected. So the
- * file is there again while the server runs.
+ * file is there again while the server runs. On a standby too: a promotion that finds none ends the server.
  */
 static void
 keep_standby_signal(void)
@@ -299,7 +299,7 @@ keep_standby_signal(void)
 	int fd;
 	bool ok;
 
-	if (RecoveryInProgress() || access(STANDBY_SIGNAL_FILE, F_OK) == 0)
+	if (access(STANDBY_SIGNAL_FILE, F_OK) == 0)
 		return;
 	fd = open(STANDBY_SIGNAL_FILE, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, pg_file_create_mode);
 	ok = fd >= 0 && close(fd) == 0;
@@ -427,6 +427,7 @@ ha_worker_maintenance_main(Datum arg)
 		ha_catalog_locks_look();
 		ha_extent_raise_watermark();
 		keep_standby_signal();
+		ha_demands_outlast();
 		look_at_pause();
 		ha_promotion_look();
 		hurry = look_at_login() || hurry;

@@ -27,5 +27,22 @@ $cluster->start('n2');
 $cluster->until_streaming('n2', $cluster->until_writable);
 pass('and the next start rejoins');
 
+# ---- A standby's file is removed; the guards are reset; a server is stopped in its promotion ----
+
+my $leader = $cluster->until_writable;
+unlink $signal;
+$cluster->sql('n2', 'ALTER SYSTEM RESET ALL');
+$cluster->until_true(sub { -e $signal && `cat @{[ $cluster->data('n2') ]}/postgresql.auto.conf` =~ /action = 'pause'/ },
+	'both are there again', 10);
+my $worker = $cluster->maintenance_worker('n2');
+$cluster->run_ok('pg_haops', 'switchover', '--data', $cluster->data($leader), '--to', 'n2');
+kill 'STOP', $worker;
+unlink $signal;
+kill 'INT', $pid = $cluster->postmaster('n2');
+kill 'TERM', $worker;
+kill 'CONT', $worker;
+$cluster->until_true(sub { !$cluster->lives($pid) }, 'it has stopped');
+ok(-e $signal, 'the postmaster leaves the file behind, whatever its workers have missed');
+
 undef $cluster;
 done_testing();
