@@ -23,12 +23,12 @@ IO = address alertmanager binding board cell certificate channel channel_send ch
 	feishu files helper httpd key link login mac mail message moment notifier operator passwords peer peer_greet \
 	peer_link peer_listen peer_send pgconn pgdata private process process_alive secret session slack socket spool \
 	statedir store task tls usage web_settings webhook webhook_mail webhook_request wecom
-DRIVE = alone answer aside ask backup backup_cluster backup_expire backup_give backup_receive backup_report \
-	backup_schedule backup_source backup_take backup_wal catalog catalog_windows clone common_wal contact deputy \
-	distrust drill drill_ask durable effects engine fetch frames gap gossip hints interim keyring lengths local lost \
-	marker mismatch moved outside page page_past page_samples places plan rejoin rejoin_rewind rejoin_source \
-	repository restore restore_finish restore_server restore_table rewind room seal settings setup stamps verify view \
-	wal_folder waldump watermark web web_json witness
+DRIVE = alone answer aside ask backup backup_cluster backup_expire backup_give backup_partial backup_receive \
+	backup_report backup_schedule backup_source backup_take backup_wal catalog catalog_windows clone common_wal \
+	contact deputy distrust drill drill_ask durable effects engine fetch frames gap gossip hints interim keyring \
+	lengths local lost marker mismatch moved outside page page_past page_samples places plan rejoin rejoin_rewind \
+	rejoin_source repository restore restore_finish restore_server restore_table rewind room seal settings setup \
+	stamps verify view wal_folder waldump watermark web web_json witness
 # Floor 5: the server, and the program. Floor 6: what SQL sees, C and SQL; API_SQL is the order of
 # installation.
 SERVER = acknowledge admission alert_book alert_claim alert_eval alert_grants alert_page alert_part \

@@ -96,6 +96,7 @@ remove_chain(HaCatalog *catalog, int root)
 		if (rename(ha_repository_path(catalog->repository, "base/%s", backup->id).text, old.text) != 0)
 			return;
 		remove_note(catalog, "", backup->id);
+		unlink(ha_repository_path(catalog->repository, "notes/%s.discarded", backup->id).text);
 		ha_repository_say(catalog->repository, "backup %s has expired, and is removed", backup->id);
 		ha_files_remove_tree(old.text);
 		backup->state = HA_BACKUP_FAILED;

@@ -110,6 +110,14 @@ extern bool ha_backup_follow_line(const HaBackupServer *server, HaBackupMember l
 /* Removes what can keep a receiver from beginning: a slot that is missing, lost or held; WAL that is gone. */
 extern bool ha_backup_mend(const HaBackupServer *server, HaBackupMember leader, HaFault *fault);
 
+/* ---- backup_partial.c ---- */
+
+/* Before a receiver begins. Returns where the WAL ends that was saved; 0 = none was. */
+extern HaLsn ha_backup_save_partial(const HaRepository *repository);
+
+/* When the receiver has passed that position, or has ended. */
+extern void ha_backup_check_partial(const HaRepository *repository);
+
 /* ---- backup_source.c ---- */
 
 typedef struct HaBackupSource

@@ -54,6 +54,7 @@ typedef struct Receiver
 	HaTask task;
 	Seen source;
 	bool has_received; /* the task that runs, or ran last */
+	HaLsn saved_lsn;
 	HaUs progress_us;
 	HaUs calm_us; /* when all was well last */
 	HaUs again_us;
@@ -167,6 +168,7 @@ begin(Receiver *r, HaUs now_us)
 								HA_LOGIN_BACKUP, "-s", "1",		 "-w", "--no-loop",	  NULL};
 	HaFault fault = {.text = ""};
 
+	ha_backup_check_partial(&server->repository);
 	if (!ha_backup_follow_line(server, r->leader.member, r->leader.tli, &fault) ||
 		((r->failures > 0 || r->source.tli == 0) && !ha_backup_mend(server, r->leader.member, &fault) &&
 		 r->failures % 2))
@@ -175,6 +177,7 @@ begin(Receiver *r, HaUs now_us)
 		return;
 	}
 	r->source = r->leader;
+	r->saved_lsn = ha_backup_save_partial(&server->repository);
 	r->has_received = false;
 	r->progress_us = now_us;
 	ha_task_begin(&r->task, server->repository.programs, &(HaProcessJob){.argv = argv}, -1);
@@ -218,6 +221,11 @@ look_after(Receiver *r, HaUs now_us)
 	{
 		r->server->board->received_lsn = leader->received_lsn;
 		ha_wal_folder_note_received(&r->server->repository, leader->tli, leader->received_lsn);
+	}
+	if (r->saved_lsn != 0 && leader->received_lsn >= r->saved_lsn)
+	{
+		ha_backup_check_partial(&r->server->repository);
+		r->saved_lsn = 0;
 	}
 	if (now_us - r->progress_us < STALL_US)
 		return;

@@ -9,6 +9,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "drive/backup_parts.h"
@@ -18,6 +19,7 @@
 #include "io/pgconn.h"
 
 #define HISTORY_BYTES_MAX (1 << 21)
+#define FIRST_RECORD_BYTES 96 /* with the header of a page */
 #define COMMAND_US (2 * HA_SECOND_US)
 
 typedef struct Fork
@@ -25,6 +27,7 @@ typedef struct Fork
 	const HaRepository *repository;
 	HaWalFolder wal; /* its line is NULL when it is not known */
 	const HaLine *line;
+	HaTli other_from; /* our timelines from this one on are not the leader's of the same numbers; 0 = none */
 	HaPath aside;
 	uint8_t *bytes;
 	HaLsn from; /* the first byte that was put aside; 0 = none */
@@ -39,6 +42,19 @@ copy_history(const char *from, const char *to, HaTli tli)
 
 	free(text);
 	return ok;
+}
+
+/* Never one that is there: no file in it may be replaced. */
+static HaPath
+new_aside(const HaRepository *repository)
+{
+	for (int64_t wall_us = ha_clock_wall_us();; wall_us += HA_SECOND_US)
+	{
+		HaPath path = ha_repository_path(repository, "aside/%s", ha_moment_id(wall_us).text);
+
+		if (!ha_files_exists(path.text))
+			return path;
+	}
 }
 
 /* With the history on which its files lie, for ha_repository_look_aside(). */
@@ -95,6 +111,8 @@ end_of(const Fork *fork, HaTli tli)
 {
 	static HaLine stored;
 
+	if (fork->other_from != 0 && tli >= fork->other_from)
+		return 0;
 	if ((fork->wal.line == NULL || !ha_windows_descends(fork->line, fork->wal.line)) &&
 		ha_wal_folder_read_line(fork->wal.path.text, tli, &stored) && !ha_windows_descends(fork->line, &stored))
 		return 0;
@@ -105,7 +123,7 @@ static bool
 put_aside(Fork *fork)
 {
 	const HaLine *old = fork->wal.line;
-	bool descends = old != NULL && ha_windows_descends(fork->line, old);
+	bool descends = old != NULL && fork->other_from == 0 && ha_windows_descends(fork->line, old);
 	bool ok = true;
 
 	ha_wal_folder_note_received(fork->repository, 0, 0);
@@ -153,11 +171,81 @@ write_history(const Fork *fork, HaTli tli, const char *history)
 }
 
 static bool
-follow(const HaRepository *repository, const HaLine *line, const char *history, HaFault *fault)
+stop_at_once(void *self, const HaWalRecord *record)
 {
+	(void) self;
+	(void) record;
+	return false;
+}
+
+/* A record that is damaged here is no other leader's. */
+static bool
+is_sound(const Fork *fork, HaLsn lsn)
+{
+	HaFault ignored;
+
+	return ha_scan_run(&(HaScan){.wal = &fork->wal, .visit = stop_at_once}, lsn, &ignored) == HA_WAL_STOPPED;
+}
+
+/*
+ * E9: a member that is forced to lead can begin a timeline of the same number, at the same position, as others did
+ * without it. Only the first record tells the two apart: it has the time of the promotion.
+ */
+static bool
+find_other(const HaBackupServer *server, HaBackupMember leader, Fork *fork, HaFault *fault)
+{
+	const HaLine *old = fork->wal.line;
+	uint32_t size = fork->repository->segment_bytes;
+
+	for (uint32_t i = old != NULL && fork->bytes != NULL ? old->count - 1 : 0; i > 0; i--)
+	{
+		uint32_t offset = (uint32_t) (old->begin[i] % size);
+		HaWalFile file = {old->begin[i] - offset, old->tli[i], true, 0};
+		uint8_t theirs[FIRST_RECORD_BYTES];
+		size_t count = size - offset < sizeof(theirs) ? size - offset : sizeof(theirs);
+		uint32_t written;
+
+		if (i >= fork->line->count || fork->line->tli[i] != old->tli[i] || fork->line->begin[i] != old->begin[i] ||
+			!ha_wal_folder_read(&fork->wal, &file, fork->bytes) ||
+			(written = ha_wal_reader_written(fork->bytes, size)) <= offset)
+		{
+			if (ha_windows_find(&fork->wal.files, file.start + 1) == 0)
+				break; /* it has expired, and so have the older ones */
+			continue;
+		}
+		count = written - offset < count ? written - offset : count;
+		if (!ha_pgconn_read_wal(ha_backup_conninfo(server, leader, HA_LOGIN_DATABASE).text, old->tli[i], old->begin[i],
+								theirs, &count, COMMAND_US, fault))
+			return false;
+		if (memcmp(theirs, fork->bytes + offset, count) == 0 || !is_sound(fork, old->begin[i]))
+			break;
+		fork->other_from = old->tli[i];
+	}
+	return true;
+}
+
+/* Nothing in their files says that they are not on the line any more. */
+static bool
+discard_backups(const Fork *fork, HaFault *fault)
+{
+	HaCatalog catalog;
+	bool ok = ha_catalog_open(&catalog, fork->repository, fault);
+
+	for (int i = 0; ok && i < catalog.count; i++)
+		ok = catalog.backup[i].tli < fork->other_from ||
+			ha_backup_note_discarded(fork->repository, &catalog.backup[i], fault);
+	ha_catalog_close(&catalog);
+	unlink(ha_repository_path(fork->repository, "notes/canary").text);
+	return ok;
+}
+
+static bool
+follow(const HaBackupServer *server, HaBackupMember leader, const HaLine *line, const char *history, HaFault *fault)
+{
+	const HaRepository *repository = &server->repository;
 	Fork fork = {.repository = repository,
 				 .line = line,
-				 .aside = ha_repository_path(repository, "aside/%s", ha_moment_id(ha_clock_wall_us()).text),
+				 .aside = new_aside(repository),
 				 .bytes = malloc(repository->segment_bytes)};
 	HaTli tli = line->tli[line->count - 1];
 	bool ok = open_mended(&fork, fault);
@@ -167,8 +255,10 @@ follow(const HaRepository *repository, const HaLine *line, const char *history, 
 		ha_wal_folder_close(&fork.wal);
 		ok = ha_wal_folder_list(&fork.wal, repository, "wal", fault);
 	}
+	ok = ok && find_other(server, leader, &fork, fault) && (fork.other_from == 0 || discard_backups(&fork, fault));
 	if (ok &&
-		(fork.wal.line == NULL || fork.wal.line->count != line->count || !ha_windows_descends(line, fork.wal.line)))
+		(fork.wal.line == NULL || fork.other_from != 0 || fork.wal.line->count != line->count ||
+		 !ha_windows_descends(line, fork.wal.line)))
 		ok = (fork.bytes != NULL && put_aside(&fork) && write_history(&fork, tli, history)) ||
 			ha_fault(fault, NULL, "\"%s\" can't be written: %s", fork.wal.path.text, strerror(errno));
 	if (fork.from != 0)
@@ -198,7 +288,7 @@ ha_backup_follow_line(const HaBackupServer *server, HaBackupMember leader, HaTli
 	}
 	if (!ha_windows_parse_line(history, tli, &line))
 		return ha_fault(fault, NULL, "the history of timeline %u is not understood", (unsigned) tli);
-	return follow(&server->repository, &line, history, fault);
+	return follow(server, leader, &line, history, fault);
 }
 
 /* ---- What keeps a receiver from beginning ---- */
@@ -241,18 +331,23 @@ skip_hole(const HaWalFolder *wal, HaLsn from, HaLsn to, HaFault *fault)
 	return true;
 }
 
-/* pg_receivewal refuses a partial file that a full disk has left short. */
+/* pg_receivewal refuses a file that a full disk or a copy has left short. */
 static bool
 mend_files(const HaBackupServer *server, HaBackupMember leader, const HaWalFolder *wal, HaLsn kept, HaFault *fault)
 {
 	uint32_t size = wal->files.segment_bytes;
 	HaWalFile last = wal->files.file[wal->files.count - 1];
-	HaWalFile next = {last.start + (last.partial ? 0 : size), last.tli, false, 0};
+	HaWalFile next = {last.start, last.tli, true, 0};
+	HaPath partial = ha_wal_folder_path(wal, next);
+	struct stat about;
 	char name[HA_WAL_FILE_NAME_SIZE];
 	const char *there;
 
+	if (!last.partial && stat(ha_wal_folder_path(wal, last).text, &about) == 0 && about.st_size != size)
+		last.partial = rename(ha_wal_folder_path(wal, last).text, partial.text) == 0;
 	if (last.partial)
-		(void) !truncate(ha_wal_folder_path(wal, last).text, size);
+		(void) !truncate(partial.text, size);
+	next = (HaWalFile){last.start + (last.partial ? 0 : size), last.tli, false, 0};
 	if (next.start + size > kept)
 		return true;
 	ha_windows_file_name(next, size, name);

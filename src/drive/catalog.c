@@ -80,8 +80,19 @@ ha_backup_is_on(const HaRepository *repository, const char *folder, const HaBack
 	static HaLine own;
 
 	return backup->end_lsn <= ha_windows_end_of(line, backup->tli) &&
+		(repository->aside != NULL ||
+		 !ha_files_exists(ha_repository_path(repository, "notes/%s.discarded", backup->id).text)) &&
 		(!ha_wal_folder_read_line(ha_repository_path(repository, "base/%s/pg_wal", folder).text, backup->tli, &own) ||
 		 ha_windows_descends(line, &own));
+}
+
+bool
+ha_backup_note_discarded(const HaRepository *repository, const HaBackup *backup, HaFault *fault)
+{
+	HaPath path = ha_repository_path(repository, "notes/%s.discarded", backup->id);
+
+	return ha_files_write(path.text, "", 0, 0600) ||
+		ha_fault(fault, NULL, "\"%s\" can't be written: %s", path.text, strerror(errno));
 }
 
 static json_t *
@@ -261,6 +272,24 @@ find_proof(HaCatalog *catalog, int index)
 	}
 }
 
+/* A backup on a timeline that goes on from the newest one in wal/: that folder is behind, as in a copy that was cut
+ * off. */
+static bool
+check_line(const HaCatalog *catalog, const HaBackup *backup, HaFault *fault)
+{
+	const HaRepository *repository = catalog->repository;
+	HaPath folder = ha_repository_path(repository, "base/%s/pg_wal", backup->id);
+	static HaLine own;
+
+	return backup->state != HA_BACKUP_BEHIND_FORK || repository->aside != NULL ||
+		ha_files_exists(ha_repository_path(repository, "notes/%s.discarded", backup->id).text) ||
+		!ha_wal_folder_read_line(folder.text, backup->tli, &own) || own.count <= catalog->wal.line->count ||
+		!ha_windows_descends(&own, catalog->wal.line) ||
+		ha_fault_lasting(fault, "if its WAL is lost, copy that history file there from the backup's pg_wal",
+						 "\"%s\" lacks timeline %u and %08X.history, on which backup %s lies", catalog->wal.path.text,
+						 (unsigned) backup->tli, (unsigned) backup->tli, backup->id);
+}
+
 bool
 ha_catalog_open(HaCatalog *catalog, const HaRepository *repository, HaFault *fault)
 {
@@ -275,6 +304,8 @@ ha_catalog_open(HaCatalog *catalog, const HaRepository *repository, HaFault *fau
 		if (catalog->backup[i].parent_lsn != 0)
 			find_parent(catalog, i);
 		find_proof(catalog, i);
+		if (!check_line(catalog, &catalog->backup[i], fault))
+			return false;
 	}
 	return true;
 }

@@ -82,6 +82,9 @@ extern bool ha_backup_read(const HaRepository *repository, const char *folder, H
 extern bool
 ha_backup_is_on(const HaRepository *repository, const char *folder, const HaBackup *backup, const HaLine *line);
 
+/* From now on it is on none. */
+extern bool ha_backup_note_discarded(const HaRepository *repository, const HaBackup *backup, HaFault *fault);
+
 extern bool ha_backup_write_note(const HaRepository *repository, const HaBackup *backup, HaFault *fault);
 
 /* From now on windows end where this segment can't be read. */

@@ -54,18 +54,18 @@ last_drill(const HaCatalog *catalog, const char *verdict, bool is)
 	return NULL;
 }
 
-/* Three times all of the last drill that passed; and of one that ran out of time, or none would ever pass again. */
+/* Three times all of the last drill that passed; and, up to a day, of one that ran out of time since. */
 static HaUs
 phase_limit_us(const HaCatalog *catalog)
 {
 	const json_t *passed = last_drill(catalog, "passed", true);
 	double passed_s = json_number_value(json_object_get(passed, "duration_s"));
 	double cut_s = json_number_value(json_object_get(last_drill(catalog, "failed", false), "duration_s"));
-	HaUs limit_us = (HaUs) (3 * (passed_s > cut_s ? passed_s : cut_s) * HA_SECOND_US);
+	HaUs limit_us = (HaUs) (3 * passed_s * HA_SECOND_US);
+	HaUs more_us = passed == NULL ? LIMIT_FIRST_US : (HaUs) (3 * cut_s * HA_SECOND_US);
 
-	return passed == NULL && limit_us < LIMIT_FIRST_US ? LIMIT_FIRST_US :
-		limit_us < LIMIT_MIN_US						   ? LIMIT_MIN_US :
-														 limit_us;
+	more_us = more_us < LIMIT_MIN_US ? LIMIT_MIN_US : more_us < LIMIT_FIRST_US ? more_us : LIMIT_FIRST_US;
+	return limit_us > more_us ? limit_us : more_us;
 }
 
 /* After a failure the newest backup is tried: the old one may stay damaged for as long as it is kept. */

@@ -12,8 +12,6 @@
 
 #define HA_RESTORE_WORK "pgsql_tmp.restore" /* in the data directory, until it is ready */
 #define HA_RESTORE_AUTO_CONF "postgresql.auto.conf"
-#define HA_RESTORE_ROLE "haops_restore"
-#define HA_RESTORE_READER "haops_restore_reader"
 
 typedef struct HaRestore
 {
@@ -33,6 +31,7 @@ typedef struct HaRestore
 	HaLsn reached_lsn;
 
 	HaTask server;
+	uint64_t role;		  /* ends the names of our roles in it */
 	int client_exit_code; /* of the last one */
 } HaRestore;
 

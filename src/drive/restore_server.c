@@ -2,6 +2,7 @@
  * restore_server.c: of restore.h, the server of a restored directory, and its clients.
  */
 #include <errno.h>
+#include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,6 +14,7 @@
 #include "io/conffile.h"
 #include "io/files.h"
 #include "io/login.h"
+#include "io/mac.h"
 #include "io/moment.h"
 
 #define TURN_US (20 * HA_US_PER_MS)
@@ -49,19 +51,12 @@ static const char settings[] = "listen_addresses = ''\n"
  * Nobody knows the name of a superuser who may log in, and single-user mode needs none. What was set for databases and
  * roles must neither stop a question nor run code before it.
  */
-static const char opening[] =
-	"SET search_path = pg_catalog, pg_temp\n"
-	"UPDATE pg_db_role_setting SET setconfig = ARRAY(SELECT s FROM unnest(setconfig) s"
-	" WHERE s LIKE 'search\\_path=%')\n"
-	"DELETE FROM pg_db_role_setting WHERE setconfig = '{}' OR setrole <> 0\n"
-	"UPDATE pg_database SET datallowconn = true, datconnlimit = -1, datacl = NULL"
-	" WHERE datname <> 'template0' AND datconnlimit <> -2\n" HA_LOGIN_CREATE_SQL(
-		HA_RESTORE_ROLE) "\n" HA_LOGIN_CREATE_SQL(HA_RESTORE_READER) "\n"
-																	 "ALTER ROLE " HA_RESTORE_ROLE " SUPERUSER LOGIN\n"
-																	 "ALTER ROLE " HA_RESTORE_READER
-																	 " NOSUPERUSER BYPASSRLS INHERIT LOGIN\n"
-																	 "GRANT pg_read_all_data TO " HA_RESTORE_READER
-																	 "\n";
+static const char opening[] = "SET search_path = pg_catalog, pg_temp\n"
+							  "UPDATE pg_db_role_setting SET setconfig = ARRAY(SELECT s FROM unnest(setconfig) s"
+							  " WHERE s LIKE 'search\\_path=%')\n"
+							  "DELETE FROM pg_db_role_setting WHERE setconfig = '{}' OR setrole <> 0\n"
+							  "UPDATE pg_database SET datallowconn = true, datconnlimit = -1, datacl = NULL"
+							  " WHERE datname <> 'template0' AND datconnlimit <> -2\n";
 
 static bool
 is_over(const HaRestore *restore, HaUs began_us, HaFault *fault)
@@ -113,8 +108,7 @@ write_settings(const HaRestore *restore, HaFault *fault)
 		return ha_fault(fault, NULL, "the path or the list of libraries is too long, or has a line end");
 	return (ha_files_write_line(work.text, "postgresql.conf", text) &&
 			ha_files_write_line(work.text, "pg_ident.conf", "") &&
-			ha_files_write_line(work.text, "pg_hba.conf",
-								"local all " HA_RESTORE_ROLE "," HA_RESTORE_READER " trust")) ||
+			ha_files_write_line(work.text, "pg_hba.conf", "local all all trust")) ||
 		ha_fault(fault, NULL, "\"%s\" can't be written: %s", work.text, strerror(errno));
 }
 
@@ -222,6 +216,12 @@ ha_restore_recover(HaRestore *restore, HaFault *fault)
 	return ok;
 }
 
+static HaPath
+role_of(const HaRestore *restore, bool reader)
+{
+	return ha_path("haops_%s_%016" PRIx64, reader ? "reader" : "restore", restore->role);
+}
+
 /* Prepared transactions would keep their locks for ever; without their files they count as aborted. */
 bool
 ha_restore_open(HaRestore *restore, HaFault *fault)
@@ -233,12 +233,19 @@ ha_restore_open(HaRestore *restore, HaFault *fault)
 		 "exit_on_error=on", "-c",		 "fsync=off", "-c",		 "default_transaction_read_only=off",
 		 HA_LOGIN_DATABASE,	 NULL};
 	HaCell cell = cell_of(restore);
+	char input[sizeof(opening) + 256];
 	HaProcessJob job = {.argv = argv,
-						.input = opening,
+						.input = input,
 						.cell = restore->confined ? &cell : NULL,
 						.limit_us = 600 * 1000 * HA_US_PER_MS};
 	HaTask single = {.name = "postgres"};
 
+	/* Nobody in the cluster can have made roles of these names, and given them code to run. */
+	if (!ha_mac_random(&restore->role, sizeof(restore->role)))
+		return ha_fault(fault, NULL, "the operating system gave no random numbers");
+	snprintf(input, sizeof(input),
+			 "%sCREATE ROLE %.63s SUPERUSER LOGIN\nCREATE ROLE %.63s BYPASSRLS LOGIN IN ROLE pg_read_all_data\n",
+			 opening, role_of(restore, false).text, role_of(restore, true).text);
 	ha_files_empty(ha_path("%s/pg_twophase", restore->data.text).text);
 	if (!ha_process_run(&job, &single.end))
 		return blame_end(restore, &single, fault);
@@ -259,10 +266,9 @@ bool
 ha_restore_client(HaRestore *restore, const HaQuestion *question, int output, HaFault *fault)
 {
 	HaPath work = ha_path("%s/" HA_RESTORE_WORK, restore->data.text);
+	HaPath user = ha_path("PGUSER=%s", role_of(restore, question->by_reader).text);
 	HaPath name = ha_path("PGDATABASE=%s", question->database);
-	const char *const environment[] = {"PGHOST=/proc/self/cwd", name.text, "PGCLIENTENCODING=UTF8",
-									   question->by_reader ? "PGUSER=" HA_RESTORE_READER : "PGUSER=" HA_RESTORE_ROLE,
-									   NULL};
+	const char *const environment[] = {"PGHOST=/proc/self/cwd", name.text, "PGCLIENTENCODING=UTF8", user.text, NULL};
 	const char *const psql[] = {"psql",
 								"-XAtq",
 								"-v",

@@ -95,7 +95,8 @@ ha_setup_keep(HaSetup *setup)
 /* ---- The role ---- */
 
 /* Likewise. The leader gives it its rights and its password. */
-static const char backup_sql[] = HA_LOGIN_CREATE_SQL(HA_LOGIN_BACKUP) ";\n\n";
+static const char backup_sql[] = "DO $$ BEGIN IF pg_catalog.to_regrole('" HA_LOGIN_BACKUP
+								 "') IS NULL THEN CREATE ROLE " HA_LOGIN_BACKUP "; END IF; END $$;\n\n";
 
 bool
 ha_setup_role(const HaLocal *local, const HaKey *key, HaFault *fault)

@@ -157,6 +157,7 @@ ha_wal_folder_open(HaWalFolder *folder, const HaRepository *repository, const ch
 		return false;
 	for (size_t i = 0; of == 0 && i < folder->files.count; i++)
 		tli = folder->files.file[i].tli > tli ? folder->files.file[i].tli : tli;
+	tli = noted[0] > tli ? noted[0] : tli;
 	folder->line = malloc(sizeof(HaLine));
 	if (folder->line == NULL || !ha_wal_folder_read_line(path_of(folder, of).text, tli, folder->line))
 		return ha_fault_lasting(fault, "restart the backup server, or copy that file from the repository's notes",

@@ -35,10 +35,6 @@
 	"gssencmode=disable sslmode=verify-full sslsni=1 channel_binding=require sslcert=/dev/null/none " \
 	"sslcrl=/dev/null/none sslcrldir=''"
 
-/* Makes a role that may be there already. */
-#define HA_LOGIN_CREATE_SQL(role) \
-	"DO $$ BEGIN IF pg_catalog.to_regrole('" role "') IS NULL THEN CREATE ROLE " role "; END IF; END $$"
-
 /* libpq's `host`, which is never resolved: it tells the server which certificate to show (server/identity.h). */
 extern void ha_login_server_name(const char *member, const char *role, char name[HA_LOGIN_SERVER_NAME_SIZE]);
 

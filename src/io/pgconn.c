@@ -24,6 +24,7 @@
 #define HAS_TRANSACTION_TIMEOUT 170000
 
 #define TURN_MS 200
+#define XLOG_DATA_HEAD_BYTES 25 /* 'w', two positions, a time */
 
 bool (*ha_pgconn_interrupted)(void) = ha_process_interrupted;
 
@@ -225,6 +226,51 @@ ha_pgconn_command(const char *conninfo, const char *command, char *text, size_t 
 
 	text[0] = '\0';
 	ok = connect_until(conn, until_us, fault) && ask_until(conn, command, text, size, until_us, fault);
+	PQfinish(conn);
+	return ok;
+}
+
+static bool
+await_input(PGconn *conn, HaUs until_us, HaFault *fault)
+{
+	return wait_for(conn, POLLIN, until_us, fault) &&
+		(PQconsumeInput(conn) == 1 || libpq_fault(conn, "a query failed", fault));
+}
+
+bool
+ha_pgconn_read_wal(const char *conninfo, HaTli tli, HaLsn lsn, uint8_t *bytes, size_t *count, HaUs limit_us,
+				   HaFault *fault)
+{
+	HaUs until_us = ha_clock_now().mono_us + limit_us;
+	PGconn *conn = begin_connection(conninfo, "replication", "true");
+	PGresult *result = NULL;
+	size_t room = *count;
+	char command[96];
+	bool ok;
+
+	*count = 0;
+	snprintf(command, sizeof(command), "START_REPLICATION %X/%X TIMELINE %u", (unsigned) (lsn >> 32), (unsigned) lsn,
+			 (unsigned) tli);
+	ok = connect_until(conn, until_us, fault) &&
+		(PQsendQuery(conn, command) == 1 || libpq_fault(conn, "a query failed", fault));
+	while (ok && PQisBusy(conn))
+		ok = await_input(conn, until_us, fault);
+	result = ok ? PQgetResult(conn) : NULL;
+	for (int length = 0; ok && PQresultStatus(result) == PGRES_COPY_BOTH && length >= 0 && *count == 0;)
+	{
+		char *message = NULL;
+
+		length = PQgetCopyData(conn, &message, 1);
+		if (length == 0)
+			ok = await_input(conn, until_us, fault);
+		if (length > XLOG_DATA_HEAD_BYTES && message[0] == 'w')
+		{
+			*count = (size_t) length - XLOG_DATA_HEAD_BYTES < room ? (size_t) length - XLOG_DATA_HEAD_BYTES : room;
+			memcpy(bytes, message + XLOG_DATA_HEAD_BYTES, *count);
+		}
+		PQfreemem(message);
+	}
+	PQclear(result);
 	PQfinish(conn);
 	return ok;
 }

@@ -41,6 +41,10 @@ extern bool ha_pgconn_ask_with(const char *conninfo, const char *sql, const HaPg
 extern bool
 ha_pgconn_command(const char *conninfo, const char *command, char *text, size_t size, HaUs limit_us, HaFault *fault);
 
+/* Up to *count bytes of WAL from `lsn` on; *count says how many came, 0 when the server does not have them. */
+extern bool ha_pgconn_read_wal(const char *conninfo, HaTli tli, HaLsn lsn, uint8_t *bytes, size_t *count, HaUs limit_us,
+							   HaFault *fault);
+
 /* One question that is asked again and again over one connection, without waiting. All zero at first. */
 typedef struct HaPgWatch
 {

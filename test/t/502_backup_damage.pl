@@ -96,6 +96,11 @@ my $history = (sort glob "$repository/wal/*.history")[-1];
 rename $history, "$dir/away";
 fails(qr/history" is missing/, 'the history is missing');
 rename "$dir/away", $history;
+$cluster->run_ok('sh', '-ec', "cd $repository; mv wal whole; mkdir wal");
+fails(qr/history" is missing/, 'a copy has no WAL');
+unlink "$repository/notes/received";
+fails(qr/lacks timeline 2/, 'and no notes');
+$cluster->run_ok('sh', '-ec', "cd $repository; rmdir wal; mv whole wal");
 rename "$base/backup_manifest", "$dir/away";
 like($backup->catalog->{backups}[0]{reason}, qr/backup_manifest" is missing/,
 	'a backup without its manifest is damaged');

@@ -11,7 +11,6 @@ pg_haops.auto_clone = on
 max_slot_wal_keep_size = 48MB
 wal_keep_size = 0
 min_wal_size = 32MB
-max_wal_size = 32MB
 CONF
 my $backup = HaBackup->new($cluster);
 my $repository = $backup->dir;
@@ -55,7 +54,10 @@ like($cluster->log_of('n2'), qr/$missed[1] has come from the backup server/, 'th
 $cluster->until_true(sub { $cluster->sql('n2', 'SELECT count(*) FROM t') == 1200 }, 'n2 has all rows');
 is(clones(), 0, 'without a clone');
 
+$backup->until_received;
 $backup->stop;
+unlink((sort glob "$repository/wal/*.partial")[-1]);
+truncate((sort glob "$repository/wal/" . '?' x 24)[-1], 1 << 20);    # as a copy that was cut off leaves it
 my $in_hole = (miss(3), $backup->now)[-1];
 $backup->fill_segment, $backup->sql('CHECKPOINT') for 1 .. 4;
 is($backup->sql("SELECT wal_status FROM pg_replication_slots WHERE slot_name = 'haops_backup'"), 'lost',

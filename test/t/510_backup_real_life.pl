@@ -51,6 +51,12 @@ in('shop', "DELETE FROM parent; DELETE FROM $long");
 in('old', 'DELETE FROM bytes');
 $backup->until_received;
 
+# The leader's copy of WAL that has been received is damaged, and the receiver begins again.
+my $open = $backup->sql('SELECT pg_walfile_name(pg_current_wal_lsn())');
+HaBackup::flip_byte("$dir/n1/pg_wal/$open", 100);
+kill 'KILL', $backup->processes->{pg_receivewal};
+$cluster->until_logged('backup', qr/has changed since it was first received/);
+
 my $valid = "SELECT datconnlimit || ' ' || (pg_database_size(oid) > 0) FROM pg_database WHERE datname = 'victim'";
 is($backup->ask_at($before, $valid), '-1 true', 'a time before DROP DATABASE gives the database');
 my ($undone) = ($backup->run('backups', '--commits', $before))[1] =~ /DROP DATABASE +(\S+)/;
