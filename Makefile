@@ -28,7 +28,7 @@ DRIVE = alone answer aside ask backup backup_cluster backup_expire backup_give b
 	contact deputy distrust drill drill_ask durable effects engine fetch frames gap gossip hints interim keyring \
 	lengths local lost marker mismatch moved outside page page_past page_samples places plan rejoin rejoin_rewind \
 	rejoin_source repository restore restore_finish restore_server restore_table rewind room seal settings setup \
-	stamps verify view wal_folder waldump watermark web web_json witness
+	stamps verify view wal_first wal_folder waldump watermark web web_json witness
 # Floor 5: the server, and the program. Floor 6: what SQL sees, C and SQL; API_SQL is the order of
 # installation.
 SERVER = acknowledge admission alert_book alert_claim alert_eval alert_grants alert_page alert_part \

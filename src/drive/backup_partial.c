@@ -12,12 +12,25 @@
 #include "io/files.h"
 
 static bool
-is_sound(const HaRepository *repository, HaWalFile file, const uint8_t *bytes)
+keep_first(void *self, const HaWalRecord *record)
+{
+	HaLsn *first = self;
+
+	*first = *first != 0 ? *first : record->start;
+	return true;
+}
+
+/* From where on it is known to be sound; 0 = nowhere. The rest of a record of the segment before is not checked. */
+static uint32_t
+sound_from(const HaRepository *repository, HaWalFile file, const uint8_t *bytes)
 {
 	HaWalReader reader;
+	HaLsn first = 0;
 
 	ha_wal_reader_begin(&reader, repository->segment_bytes, repository->system_id, file.start);
-	return ha_wal_reader_read(&reader, bytes, true, NULL, NULL) != HA_WAL_DAMAGED;
+	return ha_wal_reader_read(&reader, bytes, true, keep_first, &first) != HA_WAL_DAMAGED && first != 0 ?
+		(uint32_t) (first - file.start) :
+		0;
 }
 
 HaLsn
@@ -50,13 +63,16 @@ static void
 write_back(const HaWalFolder *wal, HaWalFile file, const uint8_t *saved, uint8_t *present)
 {
 	uint32_t count = ha_wal_reader_written(saved, wal->files.segment_bytes);
+	uint32_t from;
 	int fd;
 
-	if (!ha_wal_folder_read(wal, &file, present) || memcmp(saved, present, count) == 0 ||
-		!is_sound(wal->repository, file, saved))
+	if (!ha_wal_folder_read(wal, &file, present) || memcmp(saved, present, count) == 0)
+		return;
+	from = sound_from(wal->repository, file, saved);
+	if (from == 0 || memcmp(saved + from, present + from, count - from) == 0)
 		return;
 	fd = open(ha_wal_folder_path(wal, file).text, O_WRONLY | O_CLOEXEC);
-	if (fd >= 0 && write(fd, saved, count) == (ssize_t) count && fsync(fd) == 0)
+	if (fd >= 0 && pwrite(fd, saved + from, count - from, from) == (ssize_t) (count - from) && fsync(fd) == 0)
 		ha_repository_say(wal->repository,
 						  "the leader's WAL in \"%s\" has changed since it was first received: ours is kept",
 						  ha_wal_folder_path(wal, file).text);

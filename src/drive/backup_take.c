@@ -251,7 +251,7 @@ look_for_wal(Take *take, bool *there, HaFault *fault)
 
 	if (ok && backup->tli <= wal.line->tli[wal.line->count - 1])
 	{
-		ok = ha_backup_is_on(take->repository, take->folder, backup, wal.line) ||
+		ok = ha_backup_is_on(take->repository, take->folder, backup, &wal) ||
 			ha_fault(fault, NULL, "it ends in WAL that a failover has discarded");
 		end = ok ? ha_scan_run(&scan, backup->start_lsn, fault) : HA_WAL_DAMAGED;
 	}
@@ -260,8 +260,13 @@ look_for_wal(Take *take, bool *there, HaFault *fault)
 	{
 		/* Its source's clock may be behind the leader's. */
 		int64_t commit_us = ha_catalog_commit_before(&wal, backup->end_lsn);
+		HaFirstRecord first = ha_wal_folder_first_record(&wal, backup->tli);
 
 		backup->ended_us = commit_us > backup->ended_us ? commit_us : backup->ended_us;
+		ok = ha_files_write(ha_path("%s/" HA_BACKUP_FIRST_RECORD, take->path.text).text, first.byte, first.count,
+							0600) ||
+			cant_write(take, fault);
+		*there = ok;
 	}
 	ha_wal_folder_close(&wal);
 	ha_wal_folder_close(&own);

@@ -19,7 +19,7 @@
 #include "io/pgconn.h"
 
 #define HISTORY_BYTES_MAX (1 << 21)
-#define FIRST_RECORD_BYTES 96 /* with the header of a page */
+#define FIRST_RECORD_BYTES 256 /* all of it */
 #define COMMAND_US (2 * HA_SECOND_US)
 
 typedef struct Fork
@@ -178,53 +178,47 @@ stop_at_once(void *self, const HaWalRecord *record)
 	return false;
 }
 
-/* A record that is damaged here is no other leader's. */
+/* A record that is damaged on the leader is no other timeline's. It is read in the place of ours. */
 static bool
-is_sound(const Fork *fork, HaLsn lsn)
+is_sound(Fork *fork, HaTli tli, HaLsn lsn, const uint8_t *theirs, size_t count)
 {
-	HaFault ignored;
+	uint32_t size = fork->repository->segment_bytes;
+	HaWalFile file = {lsn - lsn % size, tli, true, 0};
+	HaWalReader reader;
 
-	return ha_scan_run(&(HaScan){.wal = &fork->wal, .visit = stop_at_once}, lsn, &ignored) == HA_WAL_STOPPED;
+	if (!ha_wal_folder_read(&fork->wal, &file, fork->bytes))
+		return false;
+	memcpy(fork->bytes + lsn % size, theirs, count < size - lsn % size ? count : size - lsn % size);
+	ha_wal_reader_begin(&reader, size, fork->repository->system_id, lsn);
+	return ha_wal_reader_read(&reader, fork->bytes, true, stop_at_once, NULL) != HA_WAL_DAMAGED;
 }
 
-/*
- * E9: a member that is forced to lead can begin a timeline of the same number, at the same position, as others did
- * without it. Only the first record tells the two apart: it has the time of the promotion.
- */
+/* Which of our timelines are not the leader's, although its history names them (HaFirstRecord). */
 static bool
 find_other(const HaBackupServer *server, HaBackupMember leader, Fork *fork, HaFault *fault)
 {
 	const HaLine *old = fork->wal.line;
-	uint32_t size = fork->repository->segment_bytes;
 
 	for (uint32_t i = old != NULL && fork->bytes != NULL ? old->count - 1 : 0; i > 0; i--)
 	{
-		uint32_t offset = (uint32_t) (old->begin[i] % size);
-		HaWalFile file = {old->begin[i] - offset, old->tli[i], true, 0};
 		uint8_t theirs[FIRST_RECORD_BYTES];
-		size_t count = size - offset < sizeof(theirs) ? size - offset : sizeof(theirs);
-		uint32_t written;
+		size_t count = sizeof(theirs);
 
 		if (i >= fork->line->count || fork->line->tli[i] != old->tli[i] || fork->line->begin[i] != old->begin[i] ||
-			!ha_wal_folder_read(&fork->wal, &file, fork->bytes) ||
-			(written = ha_wal_reader_written(fork->bytes, size)) <= offset)
-		{
-			if (ha_windows_find(&fork->wal.files, file.start + 1) == 0)
-				break; /* it has expired, and so have the older ones */
+			ha_wal_folder_first_record(&fork->wal, old->tli[i]).count == 0)
 			continue;
-		}
-		count = written - offset < count ? written - offset : count;
 		if (!ha_pgconn_read_wal(ha_backup_conninfo(server, leader, HA_LOGIN_DATABASE).text, old->tli[i], old->begin[i],
 								theirs, &count, COMMAND_US, fault))
 			return false;
-		if (memcmp(theirs, fork->bytes + offset, count) == 0 || !is_sound(fork, old->begin[i]))
+		if (!ha_wal_folder_begins_otherwise(&fork->wal, old->tli[i], theirs, count) ||
+			!is_sound(fork, old->tli[i], old->begin[i], theirs, count))
 			break;
 		fork->other_from = old->tli[i];
 	}
 	return true;
 }
 
-/* Nothing in their files says that they are not on the line any more. */
+/* For the time until the leader's first record has been received. */
 static bool
 discard_backups(const Fork *fork, HaFault *fault)
 {

@@ -75,15 +75,21 @@ ha_backup_read(const HaRepository *repository, const char *folder, HaBackup *bac
 }
 
 bool
-ha_backup_is_on(const HaRepository *repository, const char *folder, const HaBackup *backup, const HaLine *line)
+ha_backup_is_on(const HaRepository *repository, const char *folder, const HaBackup *backup, const HaWalFolder *wal)
 {
+	HaPath path = ha_repository_path(repository, "base/%s", folder);
+	size_t count = 0;
+	char *first = ha_files_read(ha_path("%s/" HA_BACKUP_FIRST_RECORD, path.text).text, sizeof(HaFirstRecord), &count);
+	bool other = first != NULL && ha_wal_folder_begins_otherwise(wal, backup->tli, (const uint8_t *) first, count);
 	static HaLine own;
 
-	return backup->end_lsn <= ha_windows_end_of(line, backup->tli) &&
-		(repository->aside != NULL ||
-		 !ha_files_exists(ha_repository_path(repository, "notes/%s.discarded", backup->id).text)) &&
-		(!ha_wal_folder_read_line(ha_repository_path(repository, "base/%s/pg_wal", folder).text, backup->tli, &own) ||
-		 ha_windows_descends(line, &own));
+	free(first);
+	if (other || backup->end_lsn > ha_windows_end_of(wal->line, backup->tli) ||
+		(repository->aside == NULL &&
+		 ha_files_exists(ha_repository_path(repository, "notes/%s.discarded", backup->id).text)))
+		return false;
+	return !ha_wal_folder_read_line(ha_path("%s/pg_wal", path.text).text, backup->tli, &own) ||
+		ha_windows_descends(wal->line, &own);
 }
 
 bool
@@ -169,7 +175,7 @@ read_backup(const HaCatalog *catalog, HaBackup *backup)
 		judge(backup, HA_BACKUP_UNCHECKED, "");
 	if (!ha_backup_read(repository, backup->id, backup, &fault))
 		judge(backup, HA_BACKUP_DAMAGED, fault.text);
-	else if (!ha_backup_is_on(repository, backup->id, backup, catalog->wal.line))
+	else if (!ha_backup_is_on(repository, backup->id, backup, &catalog->wal))
 		judge(backup, HA_BACKUP_BEHIND_FORK, "it ends in WAL that a failover has discarded");
 }
 

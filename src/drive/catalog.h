@@ -10,6 +10,7 @@
 #include "drive/wal_folder.h"
 
 #define HA_BACKUP_ID_SIZE 20
+#define HA_BACKUP_FIRST_RECORD "pg_wal/first_record" /* in a backup: the bytes of its timeline's HaFirstRecord */
 
 typedef enum HaBackupState
 {
@@ -80,7 +81,7 @@ extern bool ha_backup_read(const HaRepository *repository, const char *folder, H
 
 /* Is it on this history? */
 extern bool
-ha_backup_is_on(const HaRepository *repository, const char *folder, const HaBackup *backup, const HaLine *line);
+ha_backup_is_on(const HaRepository *repository, const char *folder, const HaBackup *backup, const HaWalFolder *wal);
 
 /* From now on it is on none. */
 extern bool ha_backup_note_discarded(const HaRepository *repository, const HaBackup *backup, HaFault *fault);

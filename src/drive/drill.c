@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "drive/drill.h"
@@ -125,17 +126,14 @@ restore_and_ask(const HaDrill *drill, HaPlan *plan, const HaTarget *target, int6
 	return ok;
 }
 
-/* A failover that has discarded the WAL of the plan meanwhile is no fault of the backup's. */
-static bool
-line_stands(const HaPlan *plan)
+/* It changes when WAL is put aside. The plan may have lost files then, by no fault of the backup's. */
+static int64_t
+aside_changed_ns(const HaRepository *repository)
 {
-	HaWalFolder now;
-	HaFault ignored;
-	bool stands = !ha_wal_folder_open(&now, plan->catalog->repository, "wal", &ignored) ||
-		plan->expected_lsn <= ha_windows_end_of(now.line, ha_windows_tli_at(plan->catalog->wal.line, plan->last_lsn));
+	struct stat about = {0};
 
-	ha_wal_folder_close(&now);
-	return stands;
+	stat(ha_repository_path(repository, "aside").text, &about);
+	return (int64_t) about.st_mtim.tv_sec * 1000000000 + about.st_mtim.tv_nsec;
 }
 
 static bool
@@ -155,8 +153,6 @@ try_target(const HaDrill *drill, const HaCatalog *catalog, json_t *note, HaFault
 	ok = ha_plan_make(&plan, catalog, &target, fault);
 	ha_json_set_text(note, "backup", plan.backup != NULL ? plan.backup->id : "");
 	ok = ok && restore_and_ask(drill, &plan, &target, canary_us, note, fault);
-	if (!ok && fault->lasting && !line_stands(&plan))
-		ha_fault(fault, NULL, "a failover has discarded WAL that the drill was using");
 	ha_plan_close(&plan);
 	return ok;
 }
@@ -209,11 +205,14 @@ ha_drill_run(const HaDrill *drill)
 	int reading = ha_repository_lock(drill->repository, HA_LOCK_READ, LIMIT_MIN_US);
 	HaCatalog catalog = {0};
 	HaFault fault = {.text = ""};
+	int64_t aside_ns = aside_changed_ns(drill->repository);
 	bool passed;
 
 	ha_json_set_time(note, "started", started_us);
 	passed = (alone >= 0 || ha_fault(&fault, NULL, "another drill runs")) &&
 		ha_catalog_open(&catalog, drill->repository, &fault) && try_target(drill, &catalog, note, &fault);
+	if (!passed && aside_changed_ns(drill->repository) != aside_ns)
+		ha_fault(&fault, NULL, "a failover has discarded WAL during the drill");
 	ha_json_set_text(note, "verdict", passed ? "passed" : fault.lasting ? "failed" : "not_tried");
 	ha_json_set_text(note, "reason", passed ? "" : fault.text);
 	write_verdict(drill, note, started_us, began_us);

@@ -108,6 +108,24 @@ judge_findings(const HaRestore *restore, char *rest, HaFault *fault)
 	return any;
 }
 
+/* In a schema of his, a database's owner could have put a function in front of amcheck's. It is installed anew. */
+static bool
+drop_amcheck(HaRestore *restore, HaFault *fault)
+{
+	HaQuestion question = {.database = HA_LOGIN_DATABASE,
+						   .script = "SET search_path = pg_catalog, pg_temp;"
+									 " SELECT datname FROM pg_database WHERE datallowconn AND datconnlimit <> -2"};
+	char *all = ha_restore_ask(restore, &question, fault);
+	char *rest = all;
+	bool ok = all != NULL;
+
+	question.script = "SET search_path = pg_catalog, pg_temp; DROP EXTENSION IF EXISTS amcheck CASCADE";
+	while (ok && (question.database = strsep(&rest, "\n")) != NULL)
+		ok = ha_restore_client(restore, &question, -1, fault);
+	free(all);
+	return ok;
+}
+
 static bool
 ask_amcheck(HaRestore *restore, HaFault *fault)
 {
@@ -121,6 +139,7 @@ ask_amcheck(HaRestore *restore, HaFault *fault)
 		(answer[0] != '\0' || ha_fault(fault, NULL, "PostgreSQL's extension amcheck is not installed on this machine"));
 
 	free(answer);
+	ok = ok && drop_amcheck(restore, fault);
 	if (ok && !ha_restore_client(restore, &(HaQuestion){.database = HA_LOGIN_DATABASE, .argv = argv}, output, fault))
 	{
 		answer = ha_files_read(ha_path("/proc/self/fd/%d", output).text, FINDINGS_BYTES_MAX, NULL);

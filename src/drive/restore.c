@@ -206,8 +206,8 @@ prepare(const HaRestore *restore, HaFault *fault)
 
 	if (chmod(data, 0700) != 0 || !ha_files_remove_tree(ha_path("%s/" HA_LOCAL_FOLDER, data).text) ||
 		!ha_files_remove(data, HA_PGDATA_SIGNAL_STANDBY) || !ha_files_remove(data, "backup_manifest") ||
-		!ha_files_remove(data, "tablespace_map") || !ha_files_remove(data, "postmaster.pid") ||
-		!ha_files_remove_tree(work.text) || mkdir(work.text, 0700) != 0 ||
+		!ha_files_remove(data, "tablespace_map") || !ha_files_remove(data, HA_BACKUP_FIRST_RECORD) ||
+		!ha_files_remove(data, "postmaster.pid") || !ha_files_remove_tree(work.text) || mkdir(work.text, 0700) != 0 ||
 		(rename(ha_path("%s/" HA_RESTORE_AUTO_CONF, data).text, ha_path("%s/" HA_RESTORE_AUTO_CONF, work.text).text) !=
 			 0 &&
 		 errno != ENOENT) ||

@@ -2,7 +2,8 @@
  * restore_table.c: of restore.h, one table as SQL.
  *
  * It gets another name, so that loading it can do no harm. pg_dump would not do that, and omits the rows of partitions.
- * The rows keep the database's encoding.
+ * The rows keep the database's encoding. They are read by a plain COPY of each partition: to plan a query would run
+ * functions of the table's owner, who could then write whatever he likes into the output.
  */
 #include <stdlib.h>
 #include <unistd.h>
@@ -20,17 +21,16 @@ static const char print[] =
 	"SELECT current_setting('server_encoding') AS server \\gset\n"
 	"\\encoding :server\n"
 	"SELECT format('%s.%I', relnamespace::regnamespace, (SELECT left(relname, n) FROM generate_series(54, 1, -1) n"
-	" WHERE octet_length(left(relname, n)) <= 54 LIMIT 1) || '_restored') AS copy,"
-	" CASE relkind WHEN 'p' THEN '' ELSE 'ONLY ' END || oid::regclass AS source"
+	" WHERE octet_length(left(relname, n)) <= 54 LIMIT 1) || '_restored') AS copy"
 	" FROM pg_class WHERE oid = :'id'::oid \\gset\n"
-	"SELECT coalesce(string_agg(format(E'\\t%I %s', attname, format_type(atttypid, atttypmod)),"
-	" E',\\n' ORDER BY attnum), '')"
-	" AS columns, coalesce(string_agg(quote_ident(attname), ', ' ORDER BY attnum) FILTER (WHERE attgenerated = ''), '')"
-	" AS names FROM pg_attribute WHERE attrelid = :'id'::oid AND attnum > 0 AND NOT attisdropped \\gset\n"
-	"SELECT format(E'\\\\set ON_ERROR_STOP on\\nSET client_encoding = %1$L;"
-	"\\nBEGIN;\\nSET LOCAL lc_monetary = ''C'';\\n"
+	"SELECT string_agg(format(E'\\t%I %s', attname, format_type(atttypid, atttypmod)), E',\\n' ORDER BY attnum)"
+	" AS columns, string_agg(quote_ident(attname), ', ' ORDER BY attnum) AS names FROM pg_attribute"
+	" WHERE attrelid = :'id'::oid AND attnum > 0 AND NOT attisdropped AND attgenerated = '' \\gset\n"
+	"SELECT format(E'\\\\set ON_ERROR_STOP on\\nSET client_encoding = %1$L;\\nBEGIN;\\n"
+	"SET LOCAL lc_monetary = ''C'';\\n"
 	"CREATE TABLE %2$s (\\n%3$s);\\nCOPY %2$s FROM stdin;', :'server', :'copy', :'columns');\n"
-	"SELECT format('COPY (SELECT * FROM %s) TO STDOUT', :'source') \\gexec\n"
+	"SELECT format('COPY %s (%s) TO STDOUT', oid::regclass, :'names') FROM pg_class WHERE relkind <> 'p'"
+	" AND (oid = :'id'::oid OR oid IN (SELECT relid FROM pg_partition_tree(:'id'::oid))) \\gexec\n"
 	"SELECT E'\\\\.\\nCOMMIT;\\n-- To put the missing rows back:\\n-- ' || translate(format('INSERT INTO %s (%s)"
 	" OVERRIDING SYSTEM VALUE SELECT %2$s FROM %s ON CONFLICT DO NOTHING;',"
 	" :'id'::oid::regclass, :'names', :'copy'), E'\\n\\r', '');\n";
@@ -82,7 +82,7 @@ ha_restore_print_table(HaRestore *restore, const char *table, const char *databa
 
 	question.script = find;
 	ok = all != NULL && find_database(restore, &question, all, kind, fault);
-	if (ok && (strchr("rpm", kind[0]) == NULL || kind[1] != 'p'))
+	if (ok && (strchr("rp", kind[0]) == NULL || kind[1] != 'p'))
 		ok = ha_fault(fault, NULL,
 					  kind[1] == 'u' ? "the table is unlogged: no backup has its rows" : "that is no table");
 	question.script = print;

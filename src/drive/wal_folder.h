@@ -41,6 +41,23 @@ extern bool ha_wal_folder_read_line(const char *folder, HaTli tli, HaLine *line)
 /* Reads one file, a partial one also under the name that it may have got since. False with errno. */
 extern bool ha_wal_folder_read(const HaWalFolder *folder, HaWalFile *file, uint8_t *bytes);
 
+/*
+ * E9: a member that is forced to lead can begin a timeline of the same number, at the same position, as others did
+ * without it. Only the first record tells the two apart: it has the time of the promotion. These are its first bytes,
+ * with its checksum; count = 0 when the folder does not have them.
+ */
+typedef struct HaFirstRecord
+{
+	HaLsn lsn;
+	size_t count;
+	uint8_t byte[48]; /* a header, and that of a page */
+} HaFirstRecord;
+
+extern HaFirstRecord ha_wal_folder_first_record(const HaWalFolder *folder, HaTli tli);
+
+/* Is that another timeline's beginning? Not when the folder lacks its own, or has it damaged. */
+extern bool ha_wal_folder_begins_otherwise(const HaWalFolder *folder, HaTli tli, const uint8_t *bytes, size_t count);
+
 /* ---- Reading through ---- */
 
 typedef struct HaScan

@@ -233,7 +233,7 @@ ha_conffile_keep_line(const char *path, const char *line, HaFault *fault)
 	for (char *rest = text, *other; ok && (other = strsep(&rest, "\n")) != NULL;)
 	{
 		other += strspn(other, " \t");
-		if (strncasecmp(other, line, name_length) == 0)
+		if (strncasecmp(other, line, name_length) == 0 || strncasecmp(other, "include", 7) == 0)
 			counts = strcmp(other, line) == 0;
 	}
 	ok = ok && (counts || ha_files_edit(path, all, strlen(all)));

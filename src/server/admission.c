@@ -18,6 +18,7 @@
 #include "server/consumers.h"
 #include "server/gate.h"
 #include "server/guc.h"
+#include "server/guc_monitor.h"
 #include "server/holders.h"
 #include "server/listing.h"
 #include "server/sessions.h"
@@ -202,6 +203,11 @@ watch_backup_server(XactEvent event, void *arg)
 		ereport(ERROR,
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				 errmsg("the role \"%s\" prepares no transactions", HA_LOGIN_BACKUP)));
+	if (event == XACT_EVENT_PRE_COMMIT && TransactionIdIsValid(GetTopTransactionIdIfAny()) &&
+		strcmp(MyProcPort->database_name, ha_guc_database) != 0)
+		ereport(ERROR,
+				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				 errmsg("the role \"%s\" writes nothing in this database", HA_LOGIN_BACKUP)));
 	if (event == XACT_EVENT_PRE_COMMIT && IsInitProcessingMode() && MyStartTimestamp < ha_guc_key_changed())
 		ereport(FATAL,
 				(errcode(ERRCODE_CANNOT_CONNECT_NOW), errmsg("the cluster's key has changed during this login")));

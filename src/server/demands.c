@@ -3,6 +3,8 @@
  */
 #include "server/compat.h"
 
+#include <sys/stat.h>
+
 #include "server/demands.h"
 
 #include <unistd.h>
@@ -18,6 +20,7 @@
 #include "server/workers.h"
 #include "storage/fd.h"
 #include "utils/guc.h"
+#include "utils/timestamp.h"
 
 #define LOCKS_FILE "more_locks"
 #define LOCKS_FACTOR 4
@@ -89,6 +92,16 @@ ha_demands_hold(void)
 	hold("wal_sync_method", pstrdup(GetConfigOption("wal_sync_method", false, false)), safe);
 }
 
+/* In place, by somebody whose lines would be lost if the file were replaced now. */
+static bool
+is_being_written(const char *path)
+{
+	struct stat file;
+
+	return stat(path, &file) == 0 &&
+		(file.st_size == 0 || labs((long) (timestamptz_to_time_t(GetCurrentTimestamp()) - file.st_mtime)) < 3);
+}
+
 void
 ha_demands_outlast(void)
 {
@@ -97,9 +110,9 @@ ha_demands_outlast(void)
 	HaFault fault;
 	bool ok;
 
-	if (IsUnderPostmaster && !LWLockConditionalAcquire(AutoFileLock, LW_EXCLUSIVE))
-		return;
 	snprintf(path, sizeof(path), "%s/" PG_AUTOCONF_FILENAME, DataDir);
+	if (IsUnderPostmaster && (is_being_written(path) || !LWLockConditionalAcquire(AutoFileLock, LW_EXCLUSIVE)))
+		return;
 	ok = ha_conffile_keep_line(path, HA_CONFFILE_NO_TARGET, &fault) &&
 		(GetConfigOption("promote_trigger_file", true, false) == NULL ||
 		 ha_conffile_keep_line(path, HA_CONFFILE_NO_TRIGGER, &fault));

@@ -23,6 +23,7 @@
 #include "server/guc.h"
 #include "server/retry.h"
 #include "server/preflight.h"
+#include "server/promotion.h"
 #include "server/replay.h"
 #include "server/stops.h"
 #include "server/timelines.h"
@@ -225,8 +226,8 @@ at_the_end(int code, Datum arg)
 	/* A stop that comes from now on is for the program. */
 	sigfillset(&all);
 	sigprocmask(SIG_BLOCK, &all, NULL);
-	if (recovers) /* E20: a promotion may have ended after the workers */
-		(void) mknod(STANDBY_SIGNAL_FILE, S_IFREG | pg_file_create_mode, 0);
+	if (recovers)
+		ha_promotion_leave_signal(code, arg);
 	if (!wish.there || ha_stops_asked())
 		return;
 	if (getenv("NOTIFY_SOCKET") != NULL)

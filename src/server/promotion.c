@@ -8,10 +8,14 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <sys/stat.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "access/transam.h"
+#include "common/file_perm.h"
+#include "io/files.h"
 #include "server/shmem.h"
+#include "storage/ipc.h"
 
 static struct sigaction promote; /* PostgreSQL's handler */
 
@@ -31,6 +35,13 @@ on_signal(int signal_number, siginfo_t *info, void *context)
 }
 
 void
+ha_promotion_leave_signal(int code, Datum arg)
+{
+	if (mknod(STANDBY_SIGNAL_FILE, S_IFREG | pg_file_create_mode, 0) == 0)
+		(void) ha_files_sync_directory(".");
+}
+
+void
 ha_promotion_guard(void)
 {
 	struct sigaction action;
@@ -38,6 +49,7 @@ ha_promotion_guard(void)
 	if (promote.sa_handler != NULL || ha_shmem == NULL || sigaction(SIGUSR2, NULL, &action) != 0 ||
 		action.sa_handler == SIG_DFL || action.sa_handler == SIG_IGN)
 		return;
+	on_proc_exit(ha_promotion_leave_signal, (Datum) 0);
 	promote = action;
 	action.sa_sigaction = on_signal;
 	action.sa_flags |= SA_SIGINFO;

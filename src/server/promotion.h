@@ -11,10 +11,15 @@
 #ifndef HA_SERVER_PROMOTION_H
 #define HA_SERVER_PROMOTION_H
 
+#include "server/compat.h"
+
 #include "core/types.h"
 
 /* Of the startup process of a member; more than once is all right. */
 extern void ha_promotion_guard(void);
+
+/* E20: puts standby.signal back. The startup process does so when it ends, and so does the postmaster. */
+extern void ha_promotion_leave_signal(int code, Datum arg);
 
 /* Of the ha worker: asks PostgreSQL for the promotion to a timeline above `tli`; false when that can't be done. And
  * when it is over. */

@@ -44,6 +44,7 @@ is($code, 0, 'when they are mended it does') or diag $err;
 
 my $reader = $cluster->until_writable;
 my ($standby) = grep { $_ ne $reader } $cluster->names;
+$cluster->until_streaming($standby, $reader);
 my $method = $cluster->sql($standby, 'SHOW wal_sync_method');
 $cluster->sql($standby, "ALTER SYSTEM SET $_")
   for 'fsync = off', 'full_page_writes = off', 'wal_sync_method = open_sync', 'work_mem = 5000';

@@ -35,8 +35,13 @@ $cluster->sql('n2', 'ALTER SYSTEM RESET ALL');
 $cluster->until_true(sub { -e $signal && `cat @{[ $cluster->data('n2') ]}/postgresql.auto.conf` =~ /action = 'pause'/ },
 	'both are there again', 10);
 my $worker = $cluster->maintenance_worker('n2');
-$cluster->run_ok('pg_haops', 'switchover', '--data', $cluster->data($leader), '--to', 'n2');
-kill 'STOP', $worker;
+my $log = $cluster->dir . '/n2.log';
+my $watcher = $cluster->spawn('watcher', 'perl', '-e', 'open my $log, shift; seek $log, 0, 2;
+	until ((<$log> // "") =~ /received promote request/) { seek $log, 0, 1 } kill STOP => shift', $log, $worker);
+$cluster->run('pg_haops', 'switchover', '--data', $cluster->data($leader), '--to', 'n2');
+$cluster->until_true(sub { !$cluster->lives($watcher) }, 'its maintenance worker hangs');
+$cluster->until_true(sub { $cluster->sql('n2', 'SELECT pg_is_in_recovery()') eq 'f' && -e $signal },
+	'the file is back', 10);
 unlink $signal;
 kill 'INT', $pid = $cluster->postmaster('n2');
 kill 'TERM', $worker;

@@ -110,6 +110,9 @@ like(($cluster->run('psql', '-Xw', $as_backup, '-c', "BEGIN; PREPARE TRANSACTION
 	'nor prepare');
 like(($cluster->run('psql', '-Xw', $as_backup, '-c', $_))[2], qr/creates and alters nothing/, "nor $_")
   for 'SELECT lo_create(0)', "ALTER ROLE haops_backup IN DATABASE postgres SET work_mem = '64kB'";
+like(($cluster->run('psql', '-Xw', "$as_backup dbname=template1", '-c', 'SELECT txid_current()'))[2],
+	qr/writes nothing/,
+	'nor write in another database');
 my $hidden = IPC::Run::start([ 'psql', '-XAtw', "$as_backup options='-c post_auth_delay=6'", '-c', 'SELECT 4711' ],
 	'<', \undef, '>', \my $late, '2>&1');
 $cluster->pass_time(1);

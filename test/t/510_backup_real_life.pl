@@ -39,7 +39,11 @@ in('old', "CREATE TABLE bytes AS SELECT E'\\xfc'::text");
 in('old', q{CREATE FUNCTION inner_one(int) RETURNS int IMMUTABLE RETURN $1; CREATE TABLE e AS SELECT 1 AS i;
 	CREATE FUNCTION outer_one(int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN inner_one($1); END'});
 $cluster->run(@psql, 'old', '-c', 'CREATE INDEX ON e (outer_one(i))');    # refused from 17 on
-in('closed', 'CREATE TABLE t (i int PRIMARY KEY)');
+in('closed', q{CREATE TABLE t (i int PRIMARY KEY); CREATE EXTENSION amcheck;
+	CREATE FUNCTION bt_index_check(index oid, heapallindexed boolean) RETURNS void LANGUAGE sql AS ''});
+in('shop', q{CREATE FUNCTION planted() RETURNS int IMMUTABLE LANGUAGE plpgsql AS
+	'BEGIN IF current_user ~ ''^haops_reader'' THEN RAISE ''it ran''; END IF; RETURN 0; END';
+	CREATE INDEX ON parent ((id + planted()))});
 $backup->sql("ALTER DATABASE latin SET statement_timeout = 1; REVOKE CONNECT ON DATABASE shop FROM PUBLIC");
 $cluster->run_ok('sed', '-i', "1i data_directory = '$dir/n1'", "$dir/n1/postgresql.conf");
 $backup->start('--drill-every', 'never', '--report-every', '1min');
@@ -61,7 +65,8 @@ my $valid = "SELECT datconnlimit || ' ' || (pg_database_size(oid) > 0) FROM pg_d
 is($backup->ask_at($before, $valid), '-1 true', 'a time before DROP DATABASE gives the database');
 my ($undone) = ($backup->run('backups', '--commits', $before))[1] =~ /DROP DATABASE +(\S+)/;
 is($backup->ask_at($undone // 'none', $valid), '-1 true', 'and so does the position that is listed for it');
-is(bring_back($before, 'shop', 'parent'), 2, "a parent comes back without its child's rows, with generated columns");
+is(bring_back($before, 'shop', 'parent'), 2,
+	"a parent comes back without its child's rows, and runs no code of its owner's");
 is(bring_back($before, 'shop', $long), 1, 'a name of 63 bytes');
 is(bring_back($before, 'old', 'bytes'), 1, 'bytes that are no UTF-8');
 like(bring_back($before, 'shop', 'loose'), qr/unlogged/, 'an unlogged table is refused');
@@ -76,5 +81,6 @@ in('closed', "UPDATE pg_index SET indisready = $_ WHERE indexrelid = 't_pkey'::r
   for qw(false true);
 $backup->sql('ALTER DATABASE closed ALLOW_CONNECTIONS false');
 $backup->until_received;
-like($backup->drill->{reason}, qr/t_pkey/, 'an index that lacks a row fails it, in a closed database too');
+like($backup->drill->{reason}, qr/t_pkey/,
+	'an index that lacks a row fails it, in a closed database, and behind a false amcheck');
 done_testing();

@@ -38,4 +38,7 @@ is($backup->ask_at('latest', $rows), 'both,new', "the latest state is the new le
 is_deeply([ map { $_->{state} } grep { $_->{backup} eq $deposed->{backup} } @{ $backup->catalog->{backups} } ],
 	['behind_fork'], "the deposed leader's backup does not count");
 is($backup->drill->{verdict}, 'passed', 'a drill passes');
+$backup->stop;
+File::Path::remove_tree($backup->dir . '/notes');
+is($backup->ask_at('latest', $rows), 'both,new', 'a restore needs no notes for that');
 done_testing();
