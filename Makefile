@@ -15,7 +15,7 @@
 CORE = candidate change config follower history invariant leader leadership lease lineage node note quorum roles round \
 	shift step transfer voter
 WIRE = checksum codec event frame receiver record status
-OPS = alert argv bloat card card_batch channel_type cluster_event health hook lag members metric outbox past \
+OPS = alert argv bloat card card_batch channel_type cluster_event conf health hook lag members metric outbox past \
 	queue readiness redundant retention sampling sampling_table sheet sheet_metric suppress template text trend \
 	verdict waits wal_reader windows
 # Floor 3: the outside world without the server. Floor 4: joins decisions to the world.
@@ -24,10 +24,11 @@ IO = address alertmanager binding board cell certificate channel channel_send ch
 	peer_link peer_listen peer_send pgconn pgdata private process process_alive secret session slack socket spool \
 	statedir store task tls usage web_settings webhook webhook_mail webhook_request wecom
 DRIVE = alone answer aside ask backup backup_cluster backup_expire backup_give backup_partial backup_receive \
-	backup_report backup_schedule backup_source backup_take backup_wal catalog catalog_windows clone common_wal \
-	contact deputy distrust drill drill_ask durable effects engine fetch frames gap gossip hints interim keyring \
-	lengths local lost marker mismatch moved outside page page_past page_samples places plan rejoin rejoin_rewind \
-	rejoin_source repository restore restore_finish restore_server restore_table rewind room seal settings setup \
+	backup_report backup_schedule backup_source backup_take backup_wal bring catalog catalog_windows clone \
+	common_wal contact deputy distrust drill drill_ask durable effects engine fetch frames gap gossip hints \
+	interim keyring lengths local lost marker mismatch moved outside page page_past page_samples places plan \
+	rejoin rejoin_rewind rejoin_source repository restore restore_finish restore_server restore_table rewind room \
+	seal settings settings_remove setup \
 	stamps verify view wal_first wal_folder waldump watermark web web_json witness
 # Floor 5: the server, and the program. Floor 6: what SQL sees, C and SQL; API_SQL is the order of
 # installation.
@@ -36,12 +37,13 @@ SERVER = acknowledge admission alert_book alert_claim alert_eval alert_grants al
 	event_spool extent facts fence fitness gate guard guc guc_monitor guc_sender holders hooks horizon identity init \
 	lagring limit listing monitor_ask monitor_collect monitor_job monitor_query notifier orders preflight promotion \
 	publisher ranges reach receiver refusal replay requests retry samples sender sender_channels sender_send \
-	sessions shmem slot_record slot_replay slots source standby stops tablespace tail timelines turns views volumes \
-	watchdog web web_board words worker_alerts worker_ha worker_login worker_maintenance worker_monitor worker_rules \
-	worker_sampler worker_sender worker_volumes workers world writes
-CLI = cmd_address cmd_backup_server cmd_backups cmd_create cmd_doctor cmd_failover cmd_join cmd_leave cmd_rejoin \
-	cmd_relocate cmd_restore cmd_rotate_key cmd_send cmd_serve cmd_status cmd_switchover cmd_witness command \
-	doctor_cluster doctor_local findings launch main reach status_json status_view
+	sessions shmem shown slot_record slot_replay slots source standby stops tablespace tail timelines turns views \
+	volumes watchdog web web_board words worker_alerts worker_ha worker_login worker_maintenance worker_monitor \
+	worker_rules worker_sampler worker_sender worker_volumes workers world writes
+CLI = cmd_address cmd_backup_server cmd_backups cmd_config cmd_create cmd_doctor cmd_events cmd_failover cmd_join \
+	cmd_leave cmd_rejoin cmd_relocate cmd_restore cmd_rotate_key cmd_rules cmd_send cmd_serve cmd_status \
+	cmd_switchover cmd_uninstall cmd_witness command compare doctor_cluster doctor_local findings launch machine main \
+	reach status_json status_view vacate
 API = alerts backup bloat bloat_btree bloat_gin bloat_heap bloat_index bloat_sample bloat_widths cluster explain \
 	explain_findings explain_guard explain_hypo explain_index explain_plan explain_statistics explain_text extension \
 	health indexes indexes_keys indexes_read indexes_scan indexes_text inspect locks locks_collect locks_words \
@@ -81,7 +83,7 @@ FLAGS_wire =
 FLAGS_ops =
 FLAGS_io = $(WORLD_FLAGS)
 FLAGS_drive = $(WORLD_FLAGS)
-FLAGS_cli = $(WORLD_FLAGS)
+FLAGS_cli = $(WORLD_FLAGS) -Wno-missing-field-initializers
 
 # What tells the builds of the same sources apart: VARIANT_x, and the compiler CC_x where it is another one.
 VARIANT_lib = -O2 -fno-plt -fstack-protector-strong -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2
@@ -337,7 +339,7 @@ tidy:
 # Tests on real servers, and the rest
 # --------------------------------------------------------------------------------------------------
 
-.PHONY: installcheck check-tap test test-long demo demo-stop format help list-sources list-tests FORCE
+.PHONY: installcheck check-tap test test-long deb demo demo-stop format help list-sources list-tests FORCE
 FORCE:
 
 # Both install into a private copy of PostgreSQL and touch nothing of the system's.
@@ -359,6 +361,10 @@ demo:
 	@$(MAKE) --no-print-directory -s all
 	@PG_CONFIG='$(PG_CONFIG)' demo/run
 
+deb:
+	@test/setup packages
+	@packaging/build
+
 demo-stop:
 	@demo/run stop
 
@@ -378,6 +384,7 @@ help:
 	@echo 'make                       the library, the extension, the program'
 	@echo 'make install               into the PostgreSQL that PG_CONFIG names (DESTDIR= works)'
 	@echo 'make demo, make demo-stop  a cluster on this machine that fails over before your eyes; remove it'
+	@echo 'make deb                   Debian packages, in a folder that apt can use'
 	@echo 'make test                  all tests, with their own set-up'
 	@echo 'make test-long             large amounts, long runs, other releases; 50 minutes'
 	@echo 'make check-unit            unit tests, under ASan and UBSan'

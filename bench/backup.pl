@@ -7,8 +7,9 @@ use Getopt::Long;
 use HaBackup;
 use Time::HiRes qw(time);
 
-my ($gb, $rounds, $seconds, $json) = (10, 3, 10);
-GetOptions('gb=f' => \$gb, 'rounds=i' => \$rounds, 'seconds=i' => \$seconds, json => \$json) or exit 2;
+my ($gb, $rounds, $seconds, $only, $json) = (10, 3, 5, '');
+GetOptions('gb=f' => \$gb, 'rounds=i' => \$rounds, 'seconds=i' => \$seconds, 'only=s' => \$only, json => \$json)
+  or exit 2;
 my ($major) = `postgres --version` =~ /(\d+)/;
 my $cluster = HaOps->new(nodes => 1, options => "max_wal_size = 1GB\nwal_keep_size = 256MB\narchive_mode = on\n"
 	  . "archive_command = 'test ! -e \$HAOPS_STAND_INS/archiving || pgbackrest --config=\$HAOPS_STAND_INS/rest.conf"
@@ -62,6 +63,11 @@ my %turn = (
 		$backup->sql('SELECT haops.forget_backup_server()');
 		remove($backup->dir, "$dir/copy");
 	},
+	# What no backup by pg_basebackup over TLS can undercut: nothing is written, and nothing checked.
+	floor => sub {
+		measure(backup_floor => sub { $cluster->run_ok('sh', '-c',
+			"pg_basebackup -d 'host=127.0.0.1 port=$port sslmode=require' -c fast -Ft -X none -D - >/dev/null") });
+	},
 	plain => sub {
 		measure(backup_plain => sub { $cluster->run_ok('pg_basebackup', @to_leader, '-c', 'fast', '-D',
 			"$dir/plain") });
@@ -84,58 +90,98 @@ my %turn = (
 		remove("$dir/archiving", "$dir/rest", "$dir/copy");
 	});
 
+sub speed
+{
+	my @order = sort keys %turn;
+
+	HaBackup::write_file("$dir/rest.conf", "[global]\nrepo1-path=$dir/rest\nlock-path=$dir/lock\nlog-level-file=off\n"
+		  . "compress-type=none\nprocess-max=2\nstart-fast=y\n"
+		  . "[s]\npg1-path=$dir/n1\npg1-port=$port\npg1-socket-path=$dir\n");
+	HaBackup::write_file("$dir/n1/pg_hba.conf",
+		"hostssl replication postgres 127.0.0.1/32 trust\n" . HaBackup::read_file("$dir/n1/pg_hba.conf"));
+	$backup->sql('SELECT pg_reload_conf()');
+	for (1 .. $rounds)
+	{
+		$turn{$_}->() for @order;
+		push @order, shift @order;
+	}
+	$result{"${_}_s"} = round(median(@{ $took{$_} })) for keys %took;
+	$result{"${_}_ratio"} = round($result{"${_}_ours_s"}
+		/ (sort { $a <=> $b } @result{ "${_}_plain_s", "${_}_pgbackrest_s" })[0])
+	  for qw(backup restore);
+	$result{backup_floor_ratio} = round($result{backup_floor_s} / $result{backup_pgbackrest_s});
+	return;
+}
+
+sub increment
+{
+	return if $major < 17;
+	$backup->start(qw(--drill-every never --max-rate 1024));
+	$cluster->until_logged('backup', qr/is good/, length $backup->log);
+	@result{qw(full_bytes full_s)} = @{ ($backup->good)[-1] }{qw(size_bytes duration_s)};
+	$backup->sql('UPDATE pgbench_accounts SET abalance = 1 WHERE aid <= (SELECT max(aid) / 100 FROM pgbench_accounts)');
+	@result{qw(increment_kind increment_bytes increment_s)} =
+	  @{ $backup->take('incremental') }{qw(kind size_bytes duration_s)};
+	$backup->stop;
+	$backup->sql('SELECT haops.forget_backup_server()');
+	return;
+}
+
+# ---- The leader's p95 ----
+
 sub p95_ms
 {
-	$cluster->run_ok('pgbench', @to_leader, qw(-n -N -c 2 -R 300 -l), "--log-prefix=$dir/latency", '-T', $seconds,
-		'postgres');
+	$cluster->run_ok(qw(taskset -c 0 pgbench), @to_leader, qw(-n -N -c 2 -R 300 -l), "--log-prefix=$dir/latency", '-T',
+		$seconds, 'postgres');
 	my @us = sort { $a <=> $b } map { HaBackup::read_file($_) =~ /^\S+ \S+ (\d+)/mg } glob "$dir/latency*";
 	unlink glob "$dir/latency*";
 	return $us[ 0.95 * @us ] / 1000;
 }
 
-HaBackup::write_file("$dir/rest.conf", "[global]\nrepo1-path=$dir/rest\nlock-path=$dir/lock\nlog-level-file=off\n"
-	  . "compress-type=none\nprocess-max=2\nstart-fast=y\n"
-	  . "[s]\npg1-path=$dir/n1\npg1-port=$port\npg1-socket-path=$dir\n");
-$cluster->run_ok('pgbench', @to_leader, '-i', '-q', '-I', 'dtGvp', '-s', int($gb * 68.5) || 1, 'postgres');
-$backup->sql('CHECKPOINT');
-$result{size_bytes} = 0 + $backup->sql('SELECT sum(pg_database_size(oid)) FROM pg_database');
-my @order = sort keys %turn;
-for (1 .. $rounds)
+# As far elsewhere as one machine allows: the leader and its clients have the disk and the first core; the standby and
+# the repository lie in memory, and run on the second. "again" is "without" once more, and shows the noise.
+sub cost
 {
-	$turn{$_}->() for @order;
-	push @order, shift @order;
-}
-$result{"${_}_s"} = round(median(@{ $took{$_} })) for keys %took;
-$result{"${_}_ratio"} = round($result{"${_}_ours_s"}
-	/ (sort { $a <=> $b } @result{ "${_}_plain_s", "${_}_pgbackrest_s" })[0])
-  for qw(backup restore);
+	my $elsewhere = File::Temp::tempdir(DIR => '/dev/shm', CLEANUP => 1);
+	my %p95;
 
-# ---- The leader's p95, with a standby ----
-
-$cluster->join_node('n2');
-$cluster->until_streaming('n2', 'n1');
-$backup->start(qw(--drill-every never));
-$cluster->until_true(sub { $backup->good }, 'there is a backup');
-if ($major >= 17)
-{
-	$backup->sql('UPDATE pgbench_accounts SET abalance = 1 WHERE aid <= (SELECT max(aid) / 100 FROM pgbench_accounts)');
-	my $increment = $backup->take('incremental');
-	@result{qw(increment_kind increment_bytes increment_s)} = @$increment{qw(kind size_bytes duration_s)};
-}
-my %p95;
-for (1 .. $rounds)
-{
+	$cluster->run_ok('pgbench', @to_leader, qw(-i -q -I dtGvp -s 40 postgres));
+	$cluster->run_ok('taskset', '-pc', 1, $$);
+	$cluster->run('taskset', '-pc', 0, $_) for $cluster->pids('n1');
+	$cluster->{data}{n2} = "$elsewhere/n2";
+	$backup->{dir} = "$elsewhere/repository";
+	$cluster->join_node('n2');
+	$cluster->until_streaming('n2', 'n1');
+	$backup->start(qw(--drill-every never));
+	$cluster->until_true(sub { $backup->good }, 'there is a backup');
+	for (1 .. 5 * $rounds)
+	{
+		$backup->stop;
+		$cluster->run_ok('sync');
+		push @{ $p95{$_} }, p95_ms() for qw(again without);
+		$backup->start(qw(--drill-every never --max-rate 32));
+		$backup->until_received;
+		push @{ $p95{stream} }, p95_ms();
+		$backup->sql('SELECT haops.backup_now()');
+		$cluster->until_true(
+			sub { $cluster->sql('n2', 'SELECT max(backup_streamed) FROM pg_stat_progress_basebackup') }, 'it copies');
+		push @{ $p95{backup} }, p95_ms();
+		printf STDERR "p95: %s\n", join ', ', map { "$_ $p95{$_}[-1]" } sort keys %p95;
+	}
 	$backup->stop;
-	$cluster->run_ok('sync');
-	push @{ $p95{without} }, p95_ms();
-	$backup->start(qw(--drill-every never --max-rate 32));
-	$backup->until_received;
-	push @{ $p95{stream} }, p95_ms();
-	$backup->sql('SELECT haops.backup_now()');
-	$cluster->until_true(sub { $cluster->sql('n2', 'SELECT max(backup_streamed) FROM pg_stat_progress_basebackup') },
-		'it copies');
-	push @{ $p95{backup} }, p95_ms();
+	$cluster->stop('n2');
+	$result{"p95_${_}_ms"} = round(median(@{ $p95{$_} })) for keys %p95;
+	$result{"p95_${_}_ratio"} = round($result{"p95_${_}_ms"} / $result{p95_without_ms}) for qw(again stream backup);
+	return;
 }
-$result{"p95_${_}_ms"} = round(median(@{ $p95{$_} })) for keys %p95;
-$result{"p95_${_}_ratio"} = round($result{"p95_${_}_ms"} / $result{p95_without_ms}) for qw(stream backup);
+
+if ($only ne 'cost')
+{
+	$cluster->run_ok('pgbench', @to_leader, '-i', '-q', '-I', 'dtGvp', '-s', int($gb * 68.5) || 1, 'postgres');
+	$backup->sql('CHECKPOINT');
+	$result{size_bytes} = 0 + $backup->sql('SELECT sum(pg_database_size(oid)) FROM pg_database');
+}
+speed() if $only =~ /^(speed)?$/;
+increment() if $only =~ /^(increment)?$/;
+cost() if $only =~ /^(cost)?$/;
 print $json ? JSON::PP->new->canonical->encode(\%result) . "\n" : map { "$_ $result{$_}\n" } sort keys %result;

@@ -196,11 +196,7 @@ await_rule(const HaRequest *request)
 
 	while (ha_shmem_status(status))
 	{
-		const HaConfig *config = &status->config;
-
-		if (config->k_wanted == request->k_wanted && config->k_min == request->k_min &&
-			config->rule.sync == (request->k_wanted > 0) && config->rule.k >= request->k_min &&
-			ha_version_compare(status->committed, config->version) >= 0)
+		if (ha_status_has_rule(status, request->k_wanted, request->k_min))
 			break;
 		if (ha_clock_now().mono_us >= until_us)
 		{

@@ -6,6 +6,8 @@
 #include <unistd.h>
 
 #include "cli/commands.h"
+#include "cli/machine.h"
+#include "cli/reach.h"
 #include "cli/reach.h"
 #include "drive/backup.h"
 #include "io/clock.h"
@@ -155,11 +157,12 @@ ha_cmd_backup_key(int argc, char **argv)
 
 	if (!ha_command_read(&key_command, argc, argv, &operand, &code))
 		return code;
-	if (given.places.data == NULL && given.places.key == NULL)
-		return ha_command_misuse(&key_command, "--data is needed");
+	if ((given.places.data != NULL || given.places.key == NULL) && !ha_reach_locate(&given.places, &key_command, &code))
+		return code;
 	if (fstat(STDOUT_FILENO, &output) == 0 && S_ISREG(output.st_mode))
 		(void) !fchmod(STDOUT_FILENO, 0600);
-	ok = (given.places.data == NULL || ha_local_look(&local, &given.places, &fault)) &&
+	ok = (given.places.data == NULL ||
+		  (ha_machine_become_owner(&given.places, false, &fault) && ha_local_look(&local, &given.places, &fault))) &&
 		ha_local_read_key(given.places.data == NULL ? given.places.key : local.key_file, &key, &fault) &&
 		((ha_login_backup_key(&key, text) && fputs(text, stdout) >= 0 && fflush(stdout) == 0) ||
 		 ha_fault(&fault, NULL, "the key can't be written"));

@@ -10,6 +10,7 @@
 #include "drive/drill.h"
 #include "drive/verify.h"
 #include "io/files.h"
+#include "io/clock.h"
 #include "io/moment.h"
 #include "ops/retention.h"
 
@@ -215,6 +216,12 @@ list_commits(const HaCatalog *catalog, HaFault *fault)
 	}
 	if (from == NULL)
 		return ha_fault(fault, NULL, "there is no usable backup");
+	if (listing.until_us < listing.from_us)
+		return ha_fault(fault, NULL, "--until is before --commits");
+	if (listing.from_us < from->ended_us)
+		ha_command_say("nothing before %s can be restored, or is listed for sure", ha_moment_text(from->ended_us).text);
+	if (listing.from_us > ha_clock_wall_us())
+		ha_command_say("%s is in the future", ha_moment_text(listing.from_us).text);
 	printf("%-31s %10s %13s  %s\n", "committed", "xid", "WAL", "undone by --to");
 	return ha_scan_run(&scan, from->end_lsn - from->end_lsn % repository.segment_bytes, fault) != HA_WAL_DAMAGED;
 }

@@ -10,6 +10,7 @@
 
 #include "cli/commands.h"
 #include "cli/launch.h"
+#include "cli/machine.h"
 #include "cli/reach.h"
 #include "drive/settings.h"
 #include "drive/setup.h"
@@ -42,7 +43,7 @@ static struct
 } given;
 
 static const HaOption options[] =
-	{{"data", HA_OPTION_TEXT, &given.places.data, "DIR", "data directory", 0, 0},
+	{{"data", HA_OPTION_TEXT, &given.places.data, "DIR", "data directory; default: this machine's server", 0, 0},
 	 {"name", HA_OPTION_TEXT, &given.name, "NAME", "the member's name: up to 31 letters, digits, - or _", 0, 0},
 	 {"cluster", HA_OPTION_TEXT, &given.cluster, "NAME", "the cluster's name", 0, 0},
 	 {"address", HA_OPTION_TEXT, &given.address, "HOST[:PORT]",
@@ -65,7 +66,7 @@ static const HaOption options[] =
 	 {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
 static const HaCommand command =
-	{"create", "--data DIR --name NAME --cluster NAME --address HOST[:PORT] --peer HOST:PORT [OPTION]...",
+	{"create", "--name NAME --cluster NAME --address HOST[:PORT] --peer HOST:PORT [OPTION]...",
 	 "Creates a cluster. Its first member is a new data directory (--initdb) or that of a stopped\n"
 	 "server. If anything is wrong, nothing is changed.",
 	 options, false};
@@ -85,15 +86,14 @@ static bool
 check_names(HaExit *code)
 {
 	*code = HA_EXIT_USAGE;
-	if (given.places.data == NULL || given.name == NULL || given.cluster == NULL || given.address == NULL ||
-		given.peer == NULL)
-		ha_command_misuse(&command, "--data, --name, --cluster, --address and --peer are needed");
+	if (given.name == NULL || given.cluster == NULL || given.address == NULL || given.peer == NULL)
+		ha_command_misuse(&command, "--name, --cluster, --address and --peer are needed");
 	else if (!ha_name_valid(given.name) || !ha_name_valid(given.cluster))
 		ha_command_misuse(&command,
 						  "\"%.40s\" is not a valid name: use 1 to 31 letters, digits, - or _, and do not begin with -",
 						  ha_name_valid(given.name) ? given.cluster : given.name);
 	else
-		return true;
+		return ha_reach_locate(&given.places, &command, code);
 	return false;
 }
 
@@ -171,8 +171,9 @@ check_data(Plan *plan, HaFault *fault)
 						"take it out with pg_haops leave first, or remove its folder pg_haops when its cluster is gone",
 						"\"%s\" is already a member of a cluster", local->data);
 	if (ha_pgdata_in_use(local->data, &pid))
-		return ha_fault(fault, "stop it with pg_ctl stop -m fast", "a server (process %d) runs in \"%s\"", (int) pid,
-						local->data);
+		return ha_fault(fault,
+						ha_machine_log() != NULL ? "stop it with pg_ctlcluster" : "stop it with pg_ctl stop -m fast",
+						"a server (process %d) runs in \"%s\"", (int) pid, local->data);
 	if (!ha_pgdata_control(local->programs, local->data, &plan->control, fault))
 		return false;
 	if (plan->control.state == HA_CONTROL_SHUT_DOWN_STANDBY)
@@ -209,7 +210,7 @@ static bool
 make_key(Plan *plan, HaFault *fault)
 {
 	if (given.places.key != NULL)
-		return ha_local_read_key(given.places.key, &plan->key, fault);
+		return true;
 	if (!ha_mac_random(plan->key.byte, sizeof(plan->key.byte)))
 		return ha_fault(fault, NULL, "the operating system gave no random numbers");
 	plan->key.byte[0] &= 0xFE; /* the first key belongs to the first role (io/login.h) */
@@ -323,7 +324,7 @@ ha_cmd_create(int argc, char **argv)
 	if (!ha_command_read(&command, argc, argv, &operand, &code) || !read_given(&plan, &code))
 		return code;
 	ha_process_catch_signals();
-	if (!make_member(&plan, &fault))
+	if (!ha_reach_become_with_key(&given.places, &plan.key, &fault) || !make_member(&plan, &fault))
 	{
 		ha_key_wipe(&plan.key);
 		return ha_command_fail(&command, &fault);

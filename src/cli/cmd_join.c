@@ -11,9 +11,13 @@
 
 #include "cli/commands.h"
 #include "cli/launch.h"
+#include "cli/machine.h"
 #include "cli/reach.h"
+#include "cli/vacate.h"
+#include "drive/bring.h"
 #include "drive/gap.h"
 #include "drive/places.h"
+#include "drive/repository.h"
 #include "drive/settings.h"
 #include "drive/setup.h"
 #include "io/files.h"
@@ -38,14 +42,15 @@ static struct
 	const char *log;
 	long priority;
 	bool adopt;
+	bool replace;
 	bool start;
 	HaOptionList settings;
 	HaOptionList mappings;
 } given = {.priority = PRIORITY};
 
 static const HaOption options[] = {
-	{"data", HA_OPTION_TEXT, &given.places.data, "DIR", "data directory: missing or empty, or with --adopt a standby's",
-	 0, 0},
+	{"data", HA_OPTION_TEXT, &given.places.data, "DIR",
+	 "data directory: missing or empty, or with --adopt a\nstandby's; default: this machine's server", 0, 0},
 	{"name", HA_OPTION_TEXT, &given.name, "NAME", "the member's name: up to 31 letters, digits, - or _", 0, 0},
 	{"key", HA_OPTION_TEXT, &given.places.key, "FILE", "the cluster's key file; copied into the state directory", 0, 0},
 	{"through", HA_OPTION_TEXT, &given.through, "HOST:PORT", "peer address of any member", 0, 0},
@@ -54,6 +59,8 @@ static const HaOption options[] = {
 	{"peer", HA_OPTION_TEXT, &given.peer, "HOST:PORT", "numeric address for messages between members", 0, 0},
 	{"web", HA_OPTION_TEXT, &given.web, "HOST:PORT", "numeric address for health checks and metrics", 0, 0},
 	{"adopt", HA_OPTION_FLAG, &given.adopt, NULL, "the directory is a stopped standby of this cluster's system", 0, 0},
+	{"replace", HA_OPTION_FLAG, &given.replace, NULL,
+	 "another server is there: stop it, and keep its\ndirectory as DIR.before-join", 0, 0},
 	{"priority", HA_OPTION_NUMBER, &given.priority, "N", "preference as a leader, higher first; 0 = never (100)", 0,
 	 1000},
 	{"set", HA_OPTION_LIST, &given.settings, "NAME=VALUE", "a setting for postgresql.conf; can be repeated", 0, 0},
@@ -69,7 +76,7 @@ static const HaOption options[] = {
 	{NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
 static const HaCommand command =
-	{"join", "--data DIR --name NAME --key FILE --through HOST:PORT --address HOST[:PORT] --peer HOST:PORT [OPTION]...",
+	{"join", "--name NAME --key FILE --through HOST:PORT --address HOST[:PORT] --peer HOST:PORT [OPTION]...",
 	 "Adds a data node to a cluster: copies the leader with pg_basebackup, or adopts a stopped standby.\n"
 	 "If this fails, the member is removed from the cluster and the copy is deleted.",
 	 options, false};
@@ -83,6 +90,8 @@ typedef struct Join
 	HaContact contact;
 	HaStatus leader; /* before; then after the member was added */
 	HaControl control;
+	HaShown shown; /* the leader's configuration */
+	HaVacated vacated;
 	bool added;
 	char cluster[HA_NAME_SIZE]; /* its name */
 	bool existed;				/* the directory, empty, before the copy */
@@ -100,10 +109,15 @@ read_given(Join *join, HaExit *code)
 	uint16_t port;
 
 	*code = HA_EXIT_USAGE;
-	if (given.places.data == NULL || given.name == NULL || given.places.key == NULL || given.through == NULL ||
-		given.address == NULL || given.peer == NULL)
+	if (given.name == NULL || given.places.key == NULL || given.through == NULL || given.address == NULL ||
+		given.peer == NULL)
 	{
-		ha_command_misuse(&command, "--data, --name, --key, --through, --address and --peer are needed");
+		ha_command_misuse(&command, "--name, --key, --through, --address and --peer are needed");
+		return false;
+	}
+	if (given.adopt && given.replace)
+	{
+		ha_command_misuse(&command, "--adopt keeps the data, and --replace does not: give one");
 		return false;
 	}
 	if (!ha_name_valid(given.name))
@@ -134,9 +148,7 @@ read_given(Join *join, HaExit *code)
 	member->priority = (uint32_t) given.priority;
 	snprintf(member->name, sizeof(member->name), "%s", given.name);
 	join->wishes.network = given.network;
-	join->places = given.places;
-	join->places.key = NULL; /* where the server will look for it */
-	return true;
+	return ha_reach_locate(&given.places, &command, code);
 }
 
 /* ---- Before anything is changed ---- */
@@ -222,26 +234,34 @@ check_adopted(Join *join, HaFault *fault)
 		ha_settings_check(local, fault);
 }
 
+/* Nothing is stopped or moved for a cluster that can't be reached, or that refuses the name. */
 static bool
 look(Join *join, HaFault *fault)
 {
 	HaClone clone;
-	bool ok;
 
-	if (given.adopt)
-		ok = ha_local_open_plain(&join->local, &join->places, fault);
-	else
-		ok = ha_local_open_new(&join->local, &join->places, fault);
-	if (!ok || !ha_local_read_key(given.places.key, &join->contact.key, fault) ||
-		!ha_contact_leader(&join->contact, &join->leader, NULL, CLUSTER_US, fault) || !check_config(join, fault))
+	if (!ha_reach_become_with_key(&given.places, &join->contact.key, fault))
+		return false;
+	join->places = given.places;
+	join->places.key = NULL; /* where the server will look for it */
+	if (given.adopt ? !ha_local_open_plain(&join->local, &join->places, fault) :
+					  !given.replace && !ha_vacate_open(&join->local, &join->places, fault))
+		return false;
+	if (!ha_contact_leader(&join->contact, &join->leader, NULL, CLUSTER_US, fault) || !check_config(join, fault))
 		return false;
 	clone = clone_job(join);
 	if (!ha_clone_cluster_name(&clone, join->cluster, fault))
 		return false;
 	if (join->cluster[0] != '\0')
 		join->wishes.cluster = join->cluster;
-	return given.adopt ? check_adopted(join, fault) :
-						 ha_clone_list_tablespaces(&clone, fault) && ha_clone_check(&clone, fault);
+	if (given.adopt)
+		return check_adopted(join, fault);
+	if (!ha_bring_read(clone.key, clone.leader, false, &join->shown, fault) ||
+		(given.replace &&
+		 !(ha_vacate(&join->vacated, &join->places, fault) && ha_local_open_new(&join->local, &join->places, fault))))
+		return false;
+	clone = clone_job(join);
+	return ha_clone_list_tablespaces(&clone, fault) && ha_clone_check(&clone, fault);
 }
 
 /* ---- The cluster ---- */
@@ -285,6 +305,21 @@ ask_to_drop(Join *join)
 
 /* ---- The data directory ---- */
 
+/* The copy has the leader's files where both keep them in the data directory. */
+static bool
+bring_configuration(Join *join, HaFault *fault)
+{
+	const char *directory = join->places.config != NULL ? join->places.config : join->local.data;
+
+	if (join->places.config == NULL && ha_files_exists(ha_path("%s/postgresql.conf", directory).text))
+		return true;
+	if (given.network == NULL && join->shown.network[0] != '\0')
+		join->wishes.network = join->shown.network;
+	for (int file = 0; file < HA_SHOWN_COUNT; file++)
+		ha_files_remove(join->local.data, ha_shown_names[file]); /* they would be taken for the ones that count */
+	return ha_bring_write(&join->shown, directory, ha_command_teller(), fault);
+}
+
 static bool
 copy_leader(Join *join, HaFault *fault)
 {
@@ -302,7 +337,7 @@ copy_leader(Join *join, HaFault *fault)
 	if (after.id != join->leader.id || after.term != join->leader.term)
 		return ha_fault(fault, "try again", "the leader changed during the copy");
 	join->leader = after;
-	return ha_local_settle(&join->local, &join->places, fault) &&
+	return bring_configuration(join, fault) && ha_local_settle(&join->local, &join->places, fault) &&
 		ha_pgdata_control(join->local.programs, join->local.data, &join->control, fault);
 }
 
@@ -356,15 +391,17 @@ write_all(Join *join, HaFault *fault)
 static bool
 make_member(Join *join, HaFault *fault)
 {
-	if (!look(join, fault))
-		return false;
-	if (ask_to_add(join, fault) && (given.adopt || copy_leader(join, fault)) && write_all(join, fault))
+	if (look(join, fault) && ask_to_add(join, fault) && (given.adopt || copy_leader(join, fault)) &&
+		write_all(join, fault))
 		return true;
 	if (join->copied && join->existed)
 		ha_files_empty(join->local.data);
 	else if (join->copied)
 		ha_files_remove_tree(join->local.data);
+	if (join->places.config != NULL)
+		ha_bring_undo(join->places.config);
 	ask_to_drop(join);
+	ha_vacate_undo(&join->vacated);
 	return false;
 }
 

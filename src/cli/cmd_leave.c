@@ -50,8 +50,7 @@ put_state_away(const HaReach *reach)
 {
 	HaStoreError error = ha_store_set_aside(reach->local.state);
 
-	printf("to use its directory without a cluster, remove the folder pg_haops and the file standby.signal\n"
-		   "in it, and the block of pg_haops in postgresql.conf\n");
+	printf("to use its directory without a cluster, stop its server and run pg_haops uninstall\n");
 	if (error == HA_STORE_BUSY)
 		printf("its server still runs, takes no writes, and can be stopped\n");
 	else if (error != HA_STORE_OK)

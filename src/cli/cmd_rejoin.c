@@ -12,6 +12,8 @@
 #include <unistd.h>
 
 #include "cli/commands.h"
+#include "cli/machine.h"
+#include "cli/reach.h"
 #include "cli/reach.h"
 #include "drive/rejoin.h"
 #include "drive/stamps.h"
@@ -210,8 +212,8 @@ ha_cmd_rejoin(int argc, char **argv)
 
 	if (!ha_command_read(&command, argc, argv, &operand, &code))
 		return code;
-	if (given.places.data == NULL)
-		given.places.data = getenv("PGDATA");
+	if (!given.in_place && !ha_reach_locate(&given.places, &command, &code))
+		return code;
 	if (given.places.data == NULL || !read_lineage(&order.lineage))
 		return ha_command_misuse(&command,
 								 given.places.data == NULL ? "--data is missing" :
@@ -228,7 +230,7 @@ ha_cmd_rejoin(int argc, char **argv)
 	order.allow_clone = given.allow_clone;
 	order.auto_clone = given.auto_clone;
 	order.stays = given.in_place;
-	if (!ha_local_open(&local, &given.places, &fault))
+	if (!ha_machine_become_owner(&given.places, false, &fault) || !ha_local_open(&local, &given.places, &fault))
 	{
 		if (!given.in_place)
 			return ha_command_fail(&command, &fault);

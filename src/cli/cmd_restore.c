@@ -11,10 +11,12 @@
 #include "cli/commands.h"
 #include "cli/reach.h"
 #include "drive/restore.h"
+#include "io/address.h"
 #include "io/clock.h"
 #include "io/files.h"
 #include "io/moment.h"
 #include "io/private.h"
+#include "io/socket.h"
 #include "ops/retention.h"
 
 /* Bytes a second, until a drill has measured them. */
@@ -162,6 +164,22 @@ claim_places(HaFault *fault)
 
 /* ---- A new cluster ---- */
 
+static bool
+is_here(const char *address, HaFault *fault)
+{
+	char host[HA_HOST_SIZE];
+	uint16_t port = 1;
+	HaSocketAddress place;
+	int fd = ha_address_split(address, host, &port) && ha_socket_address(host, 0, &place) ? ha_socket_listen(&place) :
+																							-1;
+
+	if (fd >= 0)
+		close(fd);
+	return fd >= 0 || errno != EADDRNOTAVAIL ||
+		ha_fault(fault, "the new member runs here: give this machine's addresses", "%s is no address of this machine",
+				 host);
+}
+
 static int
 create_cluster(int count, char **more)
 {
@@ -186,7 +204,9 @@ create_cluster(int count, char **more)
 		argv[used++] = more[i];
 	code = ha_cmd_create(used, (char **) argv);
 	if (code != HA_EXIT_OK)
-		ha_command_say("the restore itself is complete: go on with pg_haops create --data, or start its server");
+		ha_command_say(ha_files_exists(ha_path("%s/" HA_LOCAL_FOLDER, restore.data.text).text) ?
+						   "the restore is complete, and the cluster is made: go on with pg_haops status --data" :
+						   "the restore itself is complete: go on with pg_haops create --data");
 	else
 		ha_command_say("the new cluster has a new key, and needs a backup server with a new directory");
 	return code;
@@ -266,6 +286,8 @@ ha_cmd_restore(int argc, char **argv)
 		return ha_command_misuse(&command, "--to: %s; %s", fault.text, fault.hint);
 	ha_process_catch_signals();
 	ok = (given.data == NULL || is_free(given.data, &fault)) &&
+		(!given.as_cluster || operand < argc /* they may set others to listen on */ ||
+		 (is_here(given.address, &fault) && is_here(given.peer, &fault))) &&
 		ha_repository_open(&repository, given.directory, false, ha_command_teller(), &fault) &&
 		ha_repository_look_aside(&repository, given.aside, &fault) &&
 		ha_repository_find_programs(&repository, given.programs, &fault);

@@ -10,6 +10,7 @@
 #include "io/clock.h"
 #include "io/login.h"
 #include "io/mac.h"
+#include "io/moment.h"
 #include "io/pgconn.h"
 #include "io/process.h"
 #include "ops/members.h"
@@ -17,6 +18,7 @@
 
 #define SQL_LIMIT_US (2 * 1000 * HA_US_PER_MS)
 
+#define LATE_US (60 * 1000 * HA_US_PER_MS)
 #define AGAIN_US (20 * HA_US_PER_MS)
 #define BEGUN_US (500 * HA_US_PER_MS) /* a switchover shows by then, if it is under way */
 
@@ -24,6 +26,8 @@ static struct
 {
 	HaReach reach;
 	const char *to;
+	const char *at;
+	bool dry_run;
 } given = {.reach = {.timeout_s = HA_REACH_TIMEOUT_S}};
 
 #define NO_MORE \
@@ -31,10 +35,12 @@ static struct
 		NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0 \
 	}
 
-static const HaOption switchover_options[] = {HA_REACH_OPTIONS(given.reach),
-											  {"to", HA_OPTION_TEXT, &given.to, "NAME",
-											   "to this member; without it: to the best", 0, 0},
-											  NO_MORE};
+static const HaOption switchover_options[] =
+	{HA_REACH_OPTIONS(given.reach),
+	 {"to", HA_OPTION_TEXT, &given.to, "NAME", "to this member; without it: to the best", 0, 0},
+	 {"at", HA_OPTION_TEXT, &given.at, "TIME", "wait until then: '2026-12-24 02:00'", 0, 0},
+	 {"dry-run", HA_OPTION_FLAG, &given.dry_run, NULL, "only say whether it would work now, and to whom", 0, 0},
+	 NO_MORE};
 
 static const HaOption pause_options[] = {HA_REACH_OPTIONS(given.reach), NO_MORE};
 
@@ -216,6 +222,30 @@ request_transfer(HaReach *reach, HaTerm term, HaStatus *before, HaUs *began_us, 
 }
 
 static bool
+foretell(HaReach *reach, const HaStatus *leader, HaId target, HaFault *fault)
+{
+	const HaMember *member = ha_config_member(&leader->config, target);
+	HaMemberRow row = member != NULL ? ha_members_row(leader, member) : (HaMemberRow){0};
+	int bit = 0;
+	const char *block = row.summary != NULL ? ha_members_next_block(row.summary->blocks, &bit) : NULL;
+
+	if (member == NULL)
+		return ha_fault(fault, "pg_haops status says more", "%s",
+						ha_readiness_text(ha_readiness(leader, &target), false));
+	if (!ha_config_may_lead(&leader->config, target))
+		return ha_fault(fault, NULL, "%s may not lead: it is a witness, has no vote yet, or has priority 0",
+						member->name);
+	if (block != NULL || !row.well)
+		return ha_fault(fault, "pg_haops status says more", "%s could not take over: %s%s", member->name,
+						block != NULL ? "" : "it is ", block != NULL ? block : row.state);
+	if (!check_followers(reach, member, fault))
+		return false;
+	printf("%s would take over from %s; it is %s behind\n", member->name, ha_members_name(leader, leader->id),
+		   ha_moment_size(row.lag_bytes > 0 ? (uint64_t) row.lag_bytes : 0).text);
+	return true;
+}
+
+static bool
 transfer(HaReach *reach, HaFault *fault)
 {
 	HaId target;
@@ -232,6 +262,8 @@ transfer(HaReach *reach, HaFault *fault)
 	if (before.config.paused)
 		return ha_fault(fault, "pg_haops resume ends the pause", "automatic failover is paused: only %s may lead",
 						ha_members_name(&before, before.id));
+	if (given.dry_run)
+		return foretell(reach, &before, target, fault);
 	term = before.term;
 	if (!request_transfer(reach, term, &before, &began_us, fault) ||
 		!await_other(reach, before.id, before.term, &after, fault))
@@ -240,6 +272,33 @@ transfer(HaReach *reach, HaFault *fault)
 		   (ha_clock_now().mono_us - began_us) / HA_US_PER_MS);
 	return given.to == NULL || after.id == target ||
 		ha_fault(fault, "its log says why", "%s has not taken over: another member was elected", given.to);
+}
+
+/* What would refuse it now is told now, to somebody who is still there. A machine that slept past the time does
+ * nothing. */
+static bool
+await_time(HaReach *reach, HaFault *fault)
+{
+	int64_t at_us;
+
+	if (!ha_moment_parse(given.at, &at_us, fault))
+		return false;
+	if (at_us < ha_clock_wall_us())
+		return ha_fault(fault, NULL, "%s is over", ha_moment_text(at_us).text);
+	if (given.dry_run)
+		return true;
+	given.dry_run = true;
+	if (!transfer(reach, fault))
+		return false;
+	given.dry_run = false;
+	ha_command_say("waiting until %s; ending this command cancels it", ha_moment_text(at_us).text);
+	while (ha_clock_wall_us() < at_us)
+	{
+		if (!ha_process_pause(5 * AGAIN_US))
+			return ha_fault(fault, NULL, "interrupted; nothing was changed");
+	}
+	return ha_clock_wall_us() - at_us < LATE_US ||
+		ha_fault(fault, NULL, "%s is long over; nothing was changed", ha_moment_text(at_us).text);
 }
 
 int
@@ -251,7 +310,9 @@ ha_cmd_switchover(int argc, char **argv)
 
 	if (!go)
 		return code;
-	code = transfer(&given.reach, &fault) ? HA_EXIT_OK : ha_command_fail(&switchover_command, &fault);
+	code = (given.at == NULL || await_time(&given.reach, &fault)) && transfer(&given.reach, &fault) ?
+		HA_EXIT_OK :
+		ha_command_fail(&switchover_command, &fault);
 	ha_reach_close(&given.reach);
 	return code;
 }

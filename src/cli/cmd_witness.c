@@ -3,15 +3,20 @@
  */
 #include "cli/cmd_witness.h"
 
+#include <errno.h>
 #include <getopt.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
+#include "cli/reach.h"
 #include "drive/witness.h"
 #include "io/address.h"
 #include "io/clock.h"
+#include "io/files.h"
 #include "io/operator.h"
 
 #define JOIN_US (60 * 1000 * HA_US_PER_MS)
@@ -27,11 +32,13 @@ static const char usage[] =
 	"pg_haops witness: a member that votes and keeps the configuration, and has no data\n"
 	"\n"
 	"First start, which joins the cluster:\n"
-	"  pg_haops witness --state DIR --name NAME --key FILE --listen HOST:PORT --join HOST:PORT\n"
+	"  pg_haops witness --name NAME --key FILE --listen HOST:PORT --join HOST:PORT\n"
 	"Later starts:\n"
-	"  pg_haops witness --state DIR\n"
+	"  pg_haops witness\n"
 	"\n"
-	"  --state DIR         its state directory; made when it is missing\n"
+	"  --state DIR         its state directory, made when it is missing; default:\n"
+	"                      " HA_WITNESS_STATE "\n"
+	"  --service           as root: join, then let systemd run pg_haops-witness\n"
 	"  --name NAME         its name in the cluster\n"
 	"  --key FILE          the cluster's key file; the witness gets a key of its own and does not keep this one\n"
 	"  --listen HOST:PORT  where it listens; numeric\n"
@@ -49,6 +56,8 @@ typedef struct Options
 	const char *listen;
 	const char *address;
 	const char *join;
+	bool service;
+	HaKey *read; /* by root, for the user whom it becomes */
 } Options;
 
 /* One line: time, severity, text. */
@@ -88,16 +97,21 @@ static int
 read_options(int argc, char **argv, Options *options)
 {
 	static const struct option known[] = {
-		{"state", required_argument, NULL, 's'},   {"name", required_argument, NULL, 'n'},
-		{"key", required_argument, NULL, 'k'},	   {"listen", required_argument, NULL, 'l'},
-		{"address", required_argument, NULL, 'a'}, {"join", required_argument, NULL, 'j'},
-		{"help", no_argument, NULL, 'h'},		   {NULL, 0, NULL, 0},
+		{"state", required_argument, NULL, 's'},
+		{"name", required_argument, NULL, 'n'},
+		{"key", required_argument, NULL, 'k'},
+		{"listen", required_argument, NULL, 'l'},
+		{"address", required_argument, NULL, 'a'},
+		{"join", required_argument, NULL, 'j'},
+		{"help", no_argument, NULL, 'h'},
+		{"service", no_argument, NULL, 'v'},
+		{NULL, 0, NULL, 0},
 	};
 	int letter;
 
 	memset(options, 0, sizeof(*options));
 	optind = 1;
-	while ((letter = getopt_long(argc, argv, "", known, NULL)) != -1)
+	while ((letter = getopt_long(argc, argv, "h", known, NULL)) != -1)
 	{
 		switch (letter)
 		{
@@ -119,6 +133,9 @@ read_options(int argc, char **argv, Options *options)
 			case 'j':
 				options->join = optarg;
 				break;
+			case 'v':
+				options->service = true;
+				break;
 			case 'h':
 				fputs(usage, stdout);
 				return EXIT_OK;
@@ -128,7 +145,12 @@ read_options(int argc, char **argv, Options *options)
 	}
 	if (optind < argc)
 		return misused("it takes options only");
-	return options->state == NULL ? misused("--state is missing") : -1;
+	if (options->service && (options->state != NULL || options->address != NULL || geteuid() != 0))
+		return misused("--service is for root, and takes neither --state nor --address");
+	if (options->state == NULL && !ha_files_is_directory(HA_WITNESS_HOME))
+		return misused("--state is missing");
+	options->state = options->state != NULL ? options->state : HA_WITNESS_STATE;
+	return -1;
 }
 
 /* An address of the command line; `what` names the option in the fault. */
@@ -146,7 +168,10 @@ read_address(const char *text, const char *what, char host[HA_HOST_SIZE], uint16
 static bool
 join(const Options *options, const char *listen_host, uint16_t listen_port, HaFault *fault)
 {
-	HaWitnessPlan plan = {.state = options->state, .key = options->key, .peer_port = listen_port};
+	HaWitnessPlan plan = {.state = options->state,
+						  .key = options->key,
+						  .read = options->read,
+						  .peer_port = listen_port};
 
 	if (options->name == NULL || options->key == NULL || options->listen == NULL || options->join == NULL)
 		return ha_fault(fault, "the first start needs --name, --key, --listen and --join",
@@ -169,6 +194,37 @@ join(const Options *options, const char *listen_host, uint16_t listen_port, HaFa
 	return true;
 }
 
+/* In the place that the package has made, root works as its owner: the unit does. */
+static bool
+become_owner(Options *options, HaFault *fault)
+{
+	static HaKey key;
+	HaLocalPlaces places = {.data = options->state, .key = ha_witness_has_joined(options->state) ? NULL : options->key};
+
+	if (strcmp(options->state, HA_WITNESS_STATE) != 0)
+		return true;
+	options->read = places.key != NULL ? &key : NULL;
+	return ha_reach_become_with_key(&places, &key, fault);
+}
+
+/* Returns in a child, which is to join. The parent stays root, and hands over to systemd when that is done. */
+static void
+become_service(void)
+{
+	HaFault fault = {.text = ""};
+	pid_t child = fork();
+	int status = 0;
+
+	if (child == 0)
+		return;
+	if (child < 0 || waitpid(child, &status, 0) != child || status != 0)
+		exit(EXIT_FAILED);
+	execlp("systemctl", "systemctl", "enable", "--now", "pg_haops-witness", (char *) NULL);
+	ha_fault(&fault, "the witness has joined; pg_haops witness runs it", "systemctl can't be started: %s",
+			 strerror(errno));
+	exit(fail(&fault));
+}
+
 int
 ha_cmd_witness(int argc, char **argv)
 {
@@ -182,8 +238,15 @@ ha_cmd_witness(int argc, char **argv)
 		return code;
 	if (options.listen != NULL && !read_address(options.listen, "--listen", listen_host, &listen_port, &fault))
 		return fail(&fault);
-	if (!ha_witness_has_joined(options.state) && !join(&options, listen_host, listen_port, &fault))
+	if (options.service)
+		become_service();
+	if (!become_owner(&options, &fault) ||
+		(!ha_witness_has_joined(options.state) && !join(&options, listen_host, listen_port, &fault)))
 		return fail(&fault);
+	if (options.read != NULL)
+		ha_key_wipe(options.read);
+	if (options.service)
+		return EXIT_OK;
 	if (!ha_witness_run(options.state, listen_host, listen_port, log_line, &fault))
 		return fail(&fault);
 	return EXIT_OK;

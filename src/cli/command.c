@@ -17,6 +17,7 @@
 #define HELP_CODE 1000
 #define HELP_COLUMN 28
 #define TEXT_SIZE 2048
+#define WORD_MAX 32
 
 /* ---- Help ---- */
 
@@ -48,34 +49,74 @@ show_help(const HaCommand *command)
 	printf("Usage: pg_haops %s %s\n\n%s\n\nOptions:\n", command->name, command->synopsis, command->help);
 	for (const HaOption *option = command->options; option->name != NULL; option++)
 		show_option(option->name, option->argument, option->help);
-	show_option("help", NULL, "show this");
-	printf("\nExit codes: 0 done, 1 failed, 2 wrong command line, 3 the cluster is not as it should be.\n");
+	show_option("help", NULL, "show this; so does -h");
+	printf("\nExit codes: 0 done, 1 failed, 2 wrong command line, 3 the cluster is not well.\n");
 }
 
 /* ---- Reading ---- */
 
-static bool
-read_number(const HaCommand *command, const HaOption *option, const char *text)
+bool
+ha_command_number(const HaCommand *command, const char *name, const char *text, long min, long max, long *number)
 {
 	char *end;
-	long number;
 
 	errno = 0;
-	number = strtol(text, &end, 10);
-	if (end == text || *end != '\0' || errno != 0 || number < option->min || number > option->max)
+	*number = strtol(text, &end, 10);
+	if (end != text && *end == '\0' && errno == 0 && *number >= min && *number <= max)
+		return true;
+	ha_command_misuse(command, "%s: \"%.40s\" is not a number from %ld to %ld", name, text, min, max);
+	return false;
+}
+
+int
+ha_command_distance(const char *a, const char *b)
+{
+	int d[WORD_MAX + 1][WORD_MAX + 1];
+	int m = (int) strnlen(a, WORD_MAX);
+	int n = (int) strnlen(b, WORD_MAX);
+
+	for (int i = 0; i <= m; i++)
 	{
-		ha_command_misuse(command, "--%s: \"%.40s\" is not a number from %ld to %ld", option->name, text, option->min,
-						  option->max);
-		return false;
+		for (int j = 0; j <= n; j++)
+		{
+			int best = i == 0 || j == 0 ? i + j : d[i - 1][j - 1] + (a[i - 1] != b[j - 1]);
+
+			best = i > 0 && d[i - 1][j] + 1 < best ? d[i - 1][j] + 1 : best;
+			best = j > 0 && d[i][j - 1] + 1 < best ? d[i][j - 1] + 1 : best;
+			if (i > 1 && j > 1 && a[i - 1] == b[j - 2] && a[i - 2] == b[j - 1] && d[i - 2][j - 2] + 1 < best)
+				best = d[i - 2][j - 2] + 1;
+			d[i][j] = best;
+		}
 	}
-	*(long *) option->value = number;
-	return true;
+	return d[m][n];
+}
+
+static void
+not_understood(const HaCommand *command, const char *word)
+{
+	char name[WORD_MAX + 1];
+
+	snprintf(name, sizeof(name), "%.*s", (int) strcspn(word + strspn(word, "-"), "="), word + strspn(word, "-"));
+	for (const HaOption *option = command->options; option->name != NULL && strlen(name) > 2; option++)
+	{
+		int distance = ha_command_distance(name, option->name);
+
+		if (word[0] != '-' || distance > 1)
+			continue;
+		if (distance == 0 && word[1] == '-' && option->argument != NULL)
+			ha_command_misuse(command, "\"%.60s\" is not understood without its %s", word, option->argument);
+		else
+			ha_command_misuse(command, "\"%.60s\" is not understood; did you mean --%s?", word, option->name);
+		return;
+	}
+	ha_command_misuse(command, "\"%.60s\" is not understood", word);
 }
 
 static bool
 take_option(const HaCommand *command, const HaOption *option, const char *text)
 {
 	HaOptionList *list = option->value;
+	char name[64];
 
 	switch (option->kind)
 	{
@@ -83,7 +124,8 @@ take_option(const HaCommand *command, const HaOption *option, const char *text)
 			*(bool *) option->value = true;
 			return true;
 		case HA_OPTION_NUMBER:
-			return read_number(command, option, text);
+			snprintf(name, sizeof(name), "--%s", option->name);
+			return ha_command_number(command, name, text, option->min, option->max, option->value);
 		case HA_OPTION_LIST:
 			if (list->count == HA_OPTION_LIST_MAX)
 			{
@@ -114,12 +156,12 @@ ha_command_read(const HaCommand *command, int argc, char **argv, int *operand, H
 		known[i + 1] = (struct option){command->options[i].name,
 									   command->options[i].argument != NULL ? required_argument : no_argument, NULL, i};
 	}
-	optind = 1;
+	optind = 0;
 	opterr = 0;
 	*code = HA_EXIT_USAGE;
-	while ((found = getopt_long(argc, argv, "+", known, NULL)) != -1)
+	while ((found = getopt_long(argc, argv, command->words > 0 ? "h" : "+h", known, NULL)) != -1)
 	{
-		if (found == HELP_CODE)
+		if (found == HELP_CODE || found == 'h')
 		{
 			show_help(command);
 			*code = HA_EXIT_OK;
@@ -127,16 +169,21 @@ ha_command_read(const HaCommand *command, int argc, char **argv, int *operand, H
 		}
 		if (found == '?' || found == ':')
 		{
-			ha_command_misuse(command, "\"%.60s\" is not understood", argv[optind > 1 ? optind - 1 : 1]);
+			not_understood(command, argv[optind > 1 ? optind - 1 : 1]);
 			return false;
 		}
 		if (!take_option(command, &command->options[found], optarg))
 			return false;
 	}
 	*operand = optind;
-	if (optind < argc && !(command->operands && strcmp(argv[optind - 1], "--") == 0))
+	if (optind + command->words > argc)
 	{
-		ha_command_misuse(command, "\"%.60s\" is not understood", argv[optind]);
+		ha_command_misuse(command, "something is missing: it takes %s", command->synopsis);
+		return false;
+	}
+	if (optind + command->words < argc && !(command->operands && strcmp(argv[optind - 1], "--") == 0))
+	{
+		not_understood(command, argv[optind + command->words]);
 		return false;
 	}
 	return true;

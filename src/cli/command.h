@@ -57,6 +57,7 @@ typedef struct HaCommand
 	const char *help;	  /* one or more sentences */
 	const HaOption *options;
 	bool operands; /* words that are no options may follow "--" */
+	int words;	   /* or: so many must be there, before, between or after the options */
 } HaCommand;
 
 /*
@@ -64,6 +65,13 @@ typedef struct HaCommand
  * that was told). *operand: index of the first word after the options.
  */
 extern bool ha_command_read(const HaCommand *command, int argc, char **argv, int *operand, HaExit *code);
+
+/* One of a command's words as a number; false after telling why not. */
+extern bool
+ha_command_number(const HaCommand *command, const char *name, const char *text, long min, long max, long *number);
+
+/* How many letters must be added, dropped, changed or swapped to make one word the other. */
+extern int ha_command_distance(const char *a, const char *b);
 
 /* ---- Speaking ---- */
 

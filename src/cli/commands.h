@@ -24,6 +24,11 @@ extern int ha_cmd_backup_key(int argc, char **argv);
 extern int ha_cmd_backups(int argc, char **argv);
 extern int ha_cmd_drill(int argc, char **argv);
 extern int ha_cmd_restore(int argc, char **argv);
+extern int ha_cmd_config(int argc, char **argv);
+extern int ha_cmd_events(int argc, char **argv);
+extern int ha_cmd_sync(int argc, char **argv);
+extern int ha_cmd_priority(int argc, char **argv);
+extern int ha_cmd_uninstall(int argc, char **argv);
 extern int ha_cmd_send(int argc, char **argv);
 extern int ha_cmd_serve(int argc, char **argv);
 

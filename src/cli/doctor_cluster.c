@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cli/compare.h"
 #include "cli/findings.h"
 #include "io/clock.h"
 #include "io/login.h"
@@ -205,6 +206,53 @@ check_sql(HaReach *reach, const HaMember *member, bool answered, HaFindings *fin
 	ha_findings_add_fault(findings, HA_FINDING_BAD, &fault);
 }
 
+typedef struct Differences
+{
+	int count[HA_SHOWN_COUNT];
+	char first[HA_SHOWN_COUNT][400];
+} Differences;
+
+static void
+count_difference(void *self, HaShownFile file, const char *sentence)
+{
+	Differences *found = self;
+
+	if (found->count[file]++ == 0)
+		snprintf(found->first[file], sizeof(found->first[file]), "%s", sentence);
+}
+
+/* That a server does not answer is said elsewhere. */
+static void
+check_files(HaReach *reach, const Answers *answers, const HaMember *member, HaFindings *findings)
+{
+	const HaMember *leader = ha_config_member(&answers->cluster.config, answers->cluster.id);
+	Differences found = {0};
+	HaFault fault;
+	int count;
+
+	if (!ha_contact_leads(&answers->cluster) || leader == NULL || leader == member)
+		return;
+	if (!ha_compare(&reach->contact.key, leader, member, count_difference, &found, &count, &fault))
+	{
+		if (strstr(fault.text, "has an error") != NULL)
+			ha_findings_add_fault(findings, HA_FINDING_WARN, &fault);
+		return;
+	}
+	for (int file = 0; file < HA_SHOWN_COUNT; file++)
+	{
+		if (found.count[file] > 0)
+			ha_findings_add(
+				findings, HA_FINDING_WARN,
+				file == HA_SHOWN_SETTINGS ?
+					"pg_haops config diff shows all differences" :
+					"after a failover clients may be locked out; pg_haops config diff shows all differences",
+				"%s: %s%s", ha_shown_names[file], found.first[file], found.count[file] > 1 ? "; and more" : "");
+	}
+	if (count == 0)
+		ha_findings_add(findings, HA_FINDING_GOOD, NULL, "%s has the settings and the login rules of %s", member->name,
+						leader->name);
+}
+
 static void
 check_members(const Answers *answers, HaFindings *findings)
 {
@@ -282,6 +330,8 @@ ha_doctor_cluster(HaReach *reach, HaFindings *findings)
 
 		if (answered ? has_server(&answers.of[member->id]) : (member->flags & HA_MEMBER_DATA) != 0)
 			check_sql(reach, member, answered, findings);
+		if (answered && has_server(&answers.of[member->id]))
+			check_files(reach, &answers, member, findings);
 	}
 	if (!with_own_key)
 		check_members(&answers, findings);

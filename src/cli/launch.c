@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "cli/launch.h"
+#include "cli/machine.h"
 #include "io/clock.h"
 #include "io/files.h"
 #include "io/process.h"
@@ -114,11 +115,15 @@ ha_launch_server(const HaLocal *local, const char *log, HaFault *fault)
 	const HaProcessJob job = {.argv = argv, .keep_environment = true, .limit_us = START_LIMIT_US};
 	HaProcessEnd end;
 
-	if (log != NULL)
-		snprintf(path, PATH_MAX, "%s", log);
+	if (log != NULL || ha_machine_log() != NULL)
+		snprintf(path, PATH_MAX, "%s", log != NULL ? log : ha_machine_log());
 	else if (!ha_files_path(path, local->state, "server.log"))
 		return ha_fault(fault, NULL, "the path of the server's log is too long");
 	server_log.begin = size_of(path);
+	if (log == NULL && ha_machine_log() != NULL)
+		return ha_machine_control(true, fault) ||
+			fault_with_log(fault, true, "the member is set up, and can be started again",
+						   "pg_ctlcluster could not start the server");
 	if (ha_files_path(program, local->programs, "pg_ctl") && ha_process_run(&job, &end))
 		return true;
 	ha_process_end_text(&end, why, sizeof(why));

@@ -7,7 +7,8 @@
 #include "drive/contact.h"
 #include "drive/local.h"
 
-/* By pg_ctl, in the background, its output in `log` (NULL: server.log in the state directory). Does not wait. */
+/* By pg_ctl, in the background, its output in `log` (NULL: server.log in the state directory). Does not wait. One that
+ * pg_lsclusters shows is started by pg_ctlcluster, unless `log` is given. */
 extern bool ha_launch_server(const HaLocal *local, const char *log, HaFault *fault);
 
 /*

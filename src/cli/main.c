@@ -20,15 +20,20 @@ static const struct
 	{"witness", ha_cmd_witness, "run a member that votes and has no data"},
 	{"status", ha_cmd_status, "show the cluster as its members see it"},
 	{"doctor", ha_cmd_doctor, "find what would prevent a failover, and say what to do"},
+	{"events", ha_cmd_events, "show what has happened"},
+	{"config", ha_cmd_config, "show the members' configuration, and where it differs"},
+	{"sync", ha_cmd_sync, "set for how many standbys commits wait"},
+	{"priority", ha_cmd_priority, "set who is preferred as the leader"},
 	{"switchover", ha_cmd_switchover, "make another member the leader"},
 	{"pause", ha_cmd_pause, "turn automatic failover off"},
 	{"resume", ha_cmd_resume, "turn automatic failover on again"},
 	{"address", ha_cmd_address, "tell the cluster new addresses of its members"},
 	{"relocate", ha_cmd_relocate, "tell a stopped member that its directory was moved"},
 	{"leave", ha_cmd_leave, "remove a member from the cluster"},
-	{"rotate-key", ha_cmd_rotate_key, "give the cluster a new key, and its replication role a new password"},
+	{"uninstall", ha_cmd_uninstall, "make a stopped member plain PostgreSQL again"},
+	{"rotate-key", ha_cmd_rotate_key, "give the cluster a new key, and its role a new password"},
 	{"failover", ha_cmd_failover, "with --force: make this member the leader without a majority"},
-	{"rejoin", ha_cmd_rejoin, "rewind or clone a stopped member, so that it can follow the leader"},
+	{"rejoin", ha_cmd_rejoin, "rewind or clone a stopped member, so that it can follow"},
 	{"backup-server", ha_cmd_backup_server, "keep backups and WAL, and prove them by drills"},
 	{"backup-key", ha_cmd_backup_key, "print the key for a backup server"},
 	{"backups", ha_cmd_backups, "show the backups, and what can be restored"},
@@ -38,22 +43,107 @@ static const struct
 	{"serve", ha_cmd_serve, NULL},
 };
 
+/* What users of repmgr and patronictl will type: one word, or two. */
+static const struct
+{
+	const char *theirs;
+	const char *ours;
+} foreign[] = {
+	{"cluster show", "status"},
+	{"cluster event", "events"},
+	{"cluster crosscheck", "doctor"},
+	{"cluster matrix", "doctor"},
+	{"primary register", "create"},
+	{"primary unregister", "leave --member NAME"},
+	{"standby clone", "join"},
+	{"standby register", "join --adopt"},
+	{"standby unregister", "leave"},
+	{"standby switchover", "switchover"},
+	{"standby promote", "failover --force"},
+	{"standby follow", "rejoin"},
+	{"node rejoin", "rejoin"},
+	{"node check", "doctor"},
+	{"node status", "status"},
+	{"service status", "status"},
+	{"service pause", "pause"},
+	{"service unpause", "resume"},
+	{"list", "status"},
+	{"topology", "status"},
+	{"history", "events"},
+	{"reinit", "rejoin --clone"},
+	{"show-config", "config show"},
+	{"remove", "uninstall"},
+	{"version", "--version"},
+};
+
+#define COUNT(table) (sizeof(table) / sizeof((table)[0]))
+
 static void
 show_help(void)
 {
-	printf("pg_haops makes PostgreSQL's streaming replication highly available from inside the server.\n\n"
+	printf("pg_haops makes PostgreSQL's streaming replication highly available from inside\nthe server.\n\n"
 		   "Usage: pg_haops COMMAND [OPTION]...\n\nCommands:\n");
-	for (size_t i = 0; i < sizeof(commands) / sizeof(commands[0]); i++)
+	for (size_t i = 0; i < COUNT(commands); i++)
 	{
 		if (commands[i].help != NULL)
 			printf("  %-15s%s\n", commands[i].name, commands[i].help);
 	}
-	printf("\npg_haops COMMAND --help shows what a command takes. pg_haops --version shows the version.\n");
+	printf("\npg_haops help COMMAND shows what a command takes, pg_haops --version the version.\n");
+}
+
+/* NULL when nothing is near. */
+static const char *
+suggest(const char *word, const char *next)
+{
+	const char *best = NULL;
+	int nearest = strlen(word) > 4 ? 3 : 2;
+	char both[64];
+
+	snprintf(both, sizeof(both), "%.30s %.30s", word, next != NULL ? next : "");
+	for (size_t i = 0; i < COUNT(foreign); i++)
+	{
+		if (strcmp(foreign[i].theirs, word) == 0 || strcmp(foreign[i].theirs, both) == 0)
+			return foreign[i].ours;
+	}
+	for (size_t i = 0; i < COUNT(commands); i++)
+	{
+		int distance = ha_command_distance(word, commands[i].name);
+
+		if (commands[i].help == NULL || distance >= nearest)
+			continue;
+		nearest = distance;
+		best = commands[i].name;
+	}
+	return best;
+}
+
+static int
+run(int argc, char **argv)
+{
+	const char *meant;
+	char word[41];
+
+	for (size_t i = 0; i < COUNT(commands); i++)
+	{
+		if (strcmp(argv[0], commands[i].name) == 0)
+			return commands[i].run(argc, argv);
+	}
+	meant = suggest(argv[0], argv[1]);
+	snprintf(word, sizeof(word), "%s", argv[0]);
+	ha_fault_clean(word);
+	fprintf(stderr, "pg_haops: error: there is no command \"%s\"\n", word);
+	if (meant != NULL)
+		fprintf(stderr, "pg_haops: hint: did you mean pg_haops %s?\n", meant);
+	else
+		fprintf(stderr, "pg_haops: hint: pg_haops --help shows them\n");
+	return HA_EXIT_USAGE;
 }
 
 int
 main(int argc, char **argv)
 {
+	static char help[] = "--help";
+
 	if (argc < 2)
 	{
 		fprintf(stderr, "pg_haops: error: no command was given\npg_haops: hint: pg_haops --help shows them\n");
@@ -64,17 +154,13 @@ main(int argc, char **argv)
 		printf("pg_haops %s\n", HA_VERSION);
 		return HA_EXIT_OK;
 	}
-	if (strcmp(argv[1], "--help") == 0 || strcmp(argv[1], "-?") == 0 || strcmp(argv[1], "help") == 0)
+	if (strcmp(argv[1], "help") == 0 && argc > 2)
+		return run(2, (char *[]){argv[2], help, NULL});
+	if (strcmp(argv[1], help) == 0 || strcmp(argv[1], "-?") == 0 || strcmp(argv[1], "-h") == 0 ||
+		strcmp(argv[1], "help") == 0)
 	{
 		show_help();
 		return HA_EXIT_OK;
 	}
-	for (size_t i = 0; i < sizeof(commands) / sizeof(commands[0]); i++)
-	{
-		if (strcmp(argv[1], commands[i].name) == 0)
-			return commands[i].run(argc - 1, argv + 1);
-	}
-	fprintf(stderr, "pg_haops: error: there is no command \"%.40s\"\npg_haops: hint: pg_haops --help shows them\n",
-			argv[1]);
-	return HA_EXIT_USAGE;
+	return run(argc - 1, argv + 1);
 }

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cli/machine.h"
 #include "cli/reach.h"
 #include "drive/witness.h"
 #include "io/address.h"
@@ -70,6 +71,8 @@ open_local(HaReach *reach, HaFault *fault)
 {
 	const HaMember *self;
 
+	if (!ha_machine_become_owner(&reach->places, false, fault))
+		return false;
 	if (is_witness(reach->places.data))
 	{
 		if (!open_witness(reach, fault))
@@ -88,6 +91,27 @@ open_local(HaReach *reach, HaFault *fault)
 }
 
 bool
+ha_reach_locate(HaLocalPlaces *places, const HaCommand *command, HaExit *code)
+{
+	HaFault fault = {.text = ""};
+
+	*code = HA_EXIT_USAGE;
+	if (!ha_machine_locate(places, &fault))
+		ha_command_fail(command, &fault);
+	else if (places->data == NULL)
+		ha_command_misuse(command, "no member is named, and pg_lsclusters shows no server: give --data");
+	return fault.text[0] == '\0' && places->data != NULL;
+}
+
+bool
+ha_reach_become_with_key(HaLocalPlaces *places, HaKey *key, HaFault *fault)
+{
+	bool read = places->key == NULL || ha_key_read(places->key, key) == HA_KEY_OK;
+
+	return ha_machine_become_owner(places, true, fault) && (read || ha_local_read_key(places->key, key, fault));
+}
+
+bool
 ha_reach_open(HaReach *reach, const HaCommand *command, HaExit *code)
 {
 	HaFault fault = {.text = ""};
@@ -101,13 +125,11 @@ ha_reach_open(HaReach *reach, const HaCommand *command, HaExit *code)
 		ha_command_misuse(command, "--data and --through are two ways to the cluster: give one");
 		return false;
 	}
-	if (reach->through == NULL && reach->places.data == NULL)
-		reach->places.data = getenv("PGDATA");
-	if (reach->through == NULL && reach->places.data == NULL)
-	{
-		ha_command_misuse(command, "no member is named: give --data, or --through and --key");
+	if (reach->through == NULL && reach->places.data == NULL && getenv("PGDATA") == NULL &&
+		is_witness(HA_WITNESS_STATE))
+		reach->places.data = HA_WITNESS_STATE;
+	if (reach->through == NULL && !ha_reach_locate(&reach->places, command, code))
 		return false;
-	}
 	if (reach->through != NULL)
 	{
 		if (reach->places.key == NULL)

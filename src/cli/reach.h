@@ -32,7 +32,7 @@ typedef struct HaReach
 	 HA_OPTION_TEXT, \
 	 &(reach).places.data, \
 	 "DIR", \
-	 "data directory (or a witness's state directory) of a member\non this machine; default: PGDATA", \
+	 "directory of a member on this machine; default:\nPGDATA, or the one that pg_lsclusters shows", \
 	 0, \
 	 0}, \
 		{"through", HA_OPTION_TEXT, &(reach).through, "HOST:PORT", "or the peer address of any member, with --key", 0, \
@@ -49,6 +49,12 @@ typedef struct HaReach
 	{ \
 		"timeout", HA_OPTION_NUMBER, &(reach).timeout_s, "SECONDS", "how long to wait at the most (10)", 1, 3600 \
 	}
+
+/* Completes `places` by what this machine has (cli/machine.h). False with an exit code, after telling why. */
+extern bool ha_reach_locate(HaLocalPlaces *places, const HaCommand *command, HaExit *code);
+
+/* Reads a key file that root or the server's user owns, and becomes that user between the two tries. */
+extern bool ha_reach_become_with_key(HaLocalPlaces *places, HaKey *key, HaFault *fault);
 
 /* Finds the local member or the address, and reads the key. False with an exit code, after telling why. */
 extern bool ha_reach_open(HaReach *reach, const HaCommand *command, HaExit *code);

@@ -62,7 +62,9 @@ phase_limit_us(const HaCatalog *catalog)
 	const json_t *passed = last_drill(catalog, "passed", true);
 	double passed_s = json_number_value(json_object_get(passed, "duration_s"));
 	double cut_s = json_number_value(json_object_get(last_drill(catalog, "failed", false), "duration_s"));
-	HaUs limit_us = (HaUs) (3 * passed_s * HA_SECOND_US);
+	double asked_s = json_number_value(json_object_get(passed, "ask_s")); /* which owners of indexes can stretch */
+	double asking_s = 3 * asked_s * HA_SECOND_US < LIMIT_FIRST_US ? 3 * asked_s : LIMIT_FIRST_US / HA_SECOND_US;
+	HaUs limit_us = (HaUs) ((3 * (passed_s - asked_s) + asking_s) * HA_SECOND_US);
 	HaUs more_us = passed == NULL ? LIMIT_FIRST_US : (HaUs) (3 * cut_s * HA_SECOND_US);
 
 	more_us = more_us < LIMIT_MIN_US ? LIMIT_MIN_US : more_us < LIMIT_FIRST_US ? more_us : LIMIT_FIRST_US;

@@ -7,7 +7,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/mman.h>
 #include <unistd.h>
 
 #include "drive/drill_ask.h"
@@ -17,7 +16,6 @@
 #include "ops/retention.h"
 
 #define MINUTE_US (60 * HA_SECOND_US)
-#define FINDINGS_BYTES_MAX ((size_t) 64 << 20)
 #define CANARY_AGE_MAX_US (2 * MINUTE_US) /* more than an asynchronous failover loses */
 #define CANARY_LINE_BYTES 43
 #define CANARY_LINES 65536 /* one a minute, in a ring */
@@ -82,72 +80,69 @@ ask_canary(HaRestore *restore, const HaTarget *target, int64_t noted_us, HaFault
 						 ha_moment_text(noted_us).text);
 }
 
+/* In a schema of his, a database's owner could have put a function in front of amcheck's. It is installed anew. */
+static const char install[] = "DROP EXTENSION IF EXISTS amcheck CASCADE; CREATE EXTENSION amcheck SCHEMA pg_catalog";
+
 /*
- * pg_amcheck prints a line that names the relation, and indented ones that say what is wrong. It computes index
- * expressions without a search_path; a function that needs one is no damage.
+ * Index expressions are computed without a search_path; a function that needs one is no damage. That is told by the
+ * error's code: the words of pg_amcheck hold names, which their owners choose. Prints the indexes that it concerns.
  */
+static const char indexes[] =
+	"DO $$ DECLARE i record; skipped text := ''; more text := CASE WHEN"
+	" current_setting('server_version_num')::int >= 170000 THEN ', true' ELSE '' END;"
+	" BEGIN FOR i IN SELECT c.oid::regclass AS id, x.indexprs IS NOT NULL OR x.indpred IS NOT NULL AS computes"
+	" FROM pg_class c JOIN pg_index x ON x.indexrelid = c.oid JOIN pg_am a ON a.oid = c.relam"
+	" WHERE a.amname = 'btree' AND c.relkind = 'i' AND c.relpersistence <> 't'"
+	" AND x.indisready AND x.indisvalid AND x.indislive LOOP"
+	" BEGIN EXECUTE 'SELECT bt_index_check($1, true' || more || ')' USING i.id;"
+	" EXCEPTION WHEN OTHERS THEN"
+	" IF NOT i.computes OR SQLSTATE NOT IN ('42883', '42P01', '42704', '3F000') THEN"
+	" RAISE 'index % of database %: %', i.id, current_database(), SQLERRM; END IF;"
+	" PERFORM bt_index_check(i.id, false); skipped := left(skipped || ' ' || i.id::text, 500); END; END LOOP;"
+	" PERFORM set_config('drill.skipped', skipped, false); END $$;\n"
+	"SELECT current_setting('drill.skipped')";
+
+/* Read-only: an owner's index function must not change what the questions will find. */
 static bool
-judge_findings(const HaRestore *restore, char *rest, HaFault *fault)
+ask_indexes(HaRestore *restore, const char *database, HaFault *fault)
 {
-	const char *line;
-	bool any = false;
+	HaQuestion question = {.database = database, .script = indexes, .read_only = true};
+	char *skipped = ha_restore_client(restore, &(HaQuestion){.database = database, .script = install}, -1, fault) ?
+		ha_restore_ask(restore, &question, fault) :
+		NULL;
+	bool ok = skipped != NULL || ha_fault_prefix(fault, "amcheck: ");
 
-	while ((line = strsep(&rest, "\n")) != NULL)
-	{
-		const char *why = line[0] != ' ' && line[0] != '\0' && rest != NULL ? strsep(&rest, "\n") : NULL;
-
-		if (why == NULL)
-			continue;
-		why += strspn(why, " ");
-		if (strncmp(line, "btree index", 11) != 0 || strncmp(why, "ERROR:", 6) != 0 ||
-			strstr(why, " does not exist") == NULL)
-			return ha_fault_lasting(fault, NULL, "pg_amcheck: %.300s %.300s", line, why);
-		ha_repository_say(restore->plan->catalog->repository, "not compared with its table: %s %s", line, why);
-		any = true;
-	}
-	return any;
+	if (ok && skipped[0] != '\0')
+		ha_repository_say(restore->plan->catalog->repository, "not compared with its table, in %s:%s", database,
+						  skipped);
+	free(skipped);
+	return ok;
 }
 
-/* In a schema of his, a database's owner could have put a function in front of amcheck's. It is installed anew. */
 static bool
-drop_amcheck(HaRestore *restore, HaFault *fault)
+ask_tables(HaRestore *restore, HaFault *fault)
 {
-	HaQuestion question = {.database = HA_LOGIN_DATABASE,
-						   .script = "SET search_path = pg_catalog, pg_temp;"
-									 " SELECT datname FROM pg_database WHERE datallowconn AND datconnlimit <> -2"};
-	char *all = ha_restore_ask(restore, &question, fault);
-	char *rest = all;
-	bool ok = all != NULL;
+	const char *const argv[] = {"pg_amcheck", "--all", "--exclude-index=*", "--jobs=2", NULL};
+	HaQuestion question = {.database = HA_LOGIN_DATABASE, .argv = argv, .read_only = true};
 
-	question.script = "SET search_path = pg_catalog, pg_temp; DROP EXTENSION IF EXISTS amcheck CASCADE";
-	while (ok && (question.database = strsep(&rest, "\n")) != NULL)
-		ok = ha_restore_client(restore, &question, -1, fault);
-	free(all);
-	return ok;
+	return ha_restore_client(restore, &question, -1, fault);
 }
 
 static bool
 ask_amcheck(HaRestore *restore, HaFault *fault)
 {
-	const char *const argv[] = {"pg_amcheck", "--all", "--install-missing", "--heapallindexed", "--jobs=2", NULL};
 	HaQuestion question = {.database = HA_LOGIN_DATABASE,
-						   .by_reader = true,
-						   .script = "SELECT 1 FROM pg_catalog.pg_available_extensions WHERE name = 'amcheck'"};
-	char *answer = ha_restore_ask(restore, &question, fault);
-	int output = memfd_create("findings", MFD_CLOEXEC);
-	bool ok = answer != NULL &&
-		(answer[0] != '\0' || ha_fault(fault, NULL, "PostgreSQL's extension amcheck is not installed on this machine"));
+						   .script = "SELECT datname FROM pg_database WHERE datallowconn AND datconnlimit <> -2"
+									 " AND EXISTS (SELECT FROM pg_available_extensions WHERE name = 'amcheck')"};
+	char *all = ha_restore_ask(restore, &question, fault);
+	char *rest = all;
+	bool ok = all != NULL &&
+		(all[0] != '\0' || ha_fault(fault, NULL, "PostgreSQL's extension amcheck is not installed on this machine"));
 
-	free(answer);
-	ok = ok && drop_amcheck(restore, fault);
-	if (ok && !ha_restore_client(restore, &(HaQuestion){.database = HA_LOGIN_DATABASE, .argv = argv}, output, fault))
-	{
-		answer = ha_files_read(ha_path("/proc/self/fd/%d", output).text, FINDINGS_BYTES_MAX, NULL);
-		ok = fault->lasting && restore->client_exit_code == 2 && judge_findings(restore, answer, fault);
-		free(answer);
-	}
-	close(output);
-	return ok;
+	for (const char *database; ok && (database = strsep(&rest, "\n")) != NULL;)
+		ok = ask_indexes(restore, database, fault);
+	free(all);
+	return ok && ask_tables(restore, fault);
 }
 
 /* Whoever owns what it reads can choose the answer, or the error. So those go to our log, and not to the cluster. */

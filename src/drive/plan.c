@@ -17,6 +17,8 @@ typedef struct Walk
 	HaLsn until; /* a name has been looked for from here on */
 	bool reached;
 	int tablespaces;
+	HaLsn named; /* end of the last restore point of that name; 0 = none */
+	int times;
 } Walk;
 
 bool
@@ -56,9 +58,13 @@ take_record(void *self, const HaWalRecord *record)
 	plan->tablespace_count = walk->tablespaces;
 	if (record->kind == HA_WAL_COMMIT)
 		plan->commit_us = record->wall_us;
-	walk->reached = (target->kind == HA_TARGET_LSN && record->end == target->lsn) ||
-		(target->kind == HA_TARGET_NAME && record->kind == HA_WAL_RESTORE_POINT &&
-		 record->end >= plan->backup->end_lsn && strcmp(record->name, target->text) == 0);
+	if (target->kind == HA_TARGET_NAME && record->kind == HA_WAL_RESTORE_POINT &&
+		record->end >= plan->backup->end_lsn && strcmp(record->name, target->text) == 0)
+	{
+		walk->named = record->end;
+		walk->times++;
+	}
+	walk->reached = target->kind == HA_TARGET_LSN && record->end == target->lsn;
 	return !walk->reached;
 }
 
@@ -123,7 +129,7 @@ refuse(const HaCatalog *catalog, const HaTarget *target, HaFault *fault)
 
 		if (ha_backup_is_usable(oldest) && target->kind == HA_TARGET_NAME)
 			return ha_fault(fault, "--to takes latest, a time as 2026-12-24 18:30:00+08, a position, or a name",
-							"there is no usable backup and no restore point \"%.64s\"", target->text);
+							"there is no restore point \"%.64s\", and no backup of that name", target->text);
 		if (ha_backup_is_usable(oldest))
 			return ha_fault(fault, SEE_WINDOWS, "%.64s is before the end of the oldest backup: %s, " HA_LSN_FORMAT,
 							target->text, ha_moment_exact(oldest->ended_us).text, HA_LSN_ARGS(oldest->end_lsn));
@@ -149,7 +155,7 @@ resolve_backup_name(const HaCatalog *catalog, HaTarget *target)
 bool
 ha_plan_make(HaPlan *plan, const HaCatalog *catalog, const HaTarget *target, HaFault *fault)
 {
-	Walk walk = {plan, *target, UINT64_MAX, false, 0};
+	Walk walk = {plan, *target, UINT64_MAX, false, 0, 0, 0};
 
 	*plan = (HaPlan){.catalog = catalog};
 	for (int i = resolve_backup_name(catalog, &walk.target); i >= 0; i--)
@@ -165,6 +171,14 @@ ha_plan_make(HaPlan *plan, const HaCatalog *catalog, const HaTarget *target, HaF
 			return false;
 		if (end == HA_WAL_DAMAGED)
 			ha_repository_say(catalog->repository, "%s", fault->text);
+		if (walk.target.kind == HA_TARGET_NAME && walk.named != 0)
+		{
+			if (walk.times > 1)
+				ha_repository_say(catalog->repository, "several restore points have that name: this is the newest one");
+			walk.target = (HaTarget){HA_TARGET_LSN, target->text, 0, walk.named};
+			if (walk_from(&walk, backup, fault) == HA_WAL_DAMAGED)
+				return false;
+		}
 		if (walk.target.kind == HA_TARGET_LSN && !walk.reached)
 			return ha_fault(fault, "--to latest restores all of it", "the WAL in the repository ends at " HA_LSN_FORMAT,
 							HA_LSN_ARGS(plan->expected_lsn));

@@ -16,7 +16,7 @@ typedef enum HaTargetKind
 	HA_TARGET_LATEST,
 	HA_TARGET_TIME, /* up to the last commit before the first one that is later */
 	HA_TARGET_LSN,	/* all records that end at it or before */
-	HA_TARGET_NAME	/* a restore point, or the end of the backup with this name */
+	HA_TARGET_NAME	/* the newest restore point, or the end of the backup with this name */
 } HaTargetKind;
 
 typedef struct HaTarget

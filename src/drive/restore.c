@@ -197,6 +197,24 @@ lay_out_histories(const HaRestore *restore, const char *work, HaFault *fault)
 	return ok || cant_write(path.text, fault);
 }
 
+/* No manifest lists them, and many ways to copy a repository lose the empty ones. */
+static bool
+make_folders(const char *data)
+{
+	static const char *const names[] =
+		{"pg_commit_ts", "pg_dynshmem",			 "pg_logical/mappings", "pg_logical/snapshots",
+		 "pg_notify",	 "pg_replslot",			 "pg_serial",			"pg_snapshots",
+		 "pg_stat",		 "pg_stat_tmp",			 "pg_subtrans",			"pg_tblspc",
+		 "pg_twophase",	 "pg_wal/archive_status"};
+
+	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+	{
+		if (!ha_files_make_directory(ha_path("%s/%s", data, names[i]).text, 0700))
+			return false;
+	}
+	return true;
+}
+
 /* The member's own settings are put away for the time of the recovery: PostgreSQL reads that file in any case. */
 static bool
 prepare(const HaRestore *restore, HaFault *fault)
@@ -204,7 +222,8 @@ prepare(const HaRestore *restore, HaFault *fault)
 	const char *data = restore->data.text;
 	HaPath work = ha_path("%s/" HA_RESTORE_WORK, data);
 
-	if (chmod(data, 0700) != 0 || !ha_files_remove_tree(ha_path("%s/" HA_LOCAL_FOLDER, data).text) ||
+	if (chmod(data, 0700) != 0 || !make_folders(data) ||
+		!ha_files_remove_tree(ha_path("%s/" HA_LOCAL_FOLDER, data).text) ||
 		!ha_files_remove(data, HA_PGDATA_SIGNAL_STANDBY) || !ha_files_remove(data, "backup_manifest") ||
 		!ha_files_remove(data, "tablespace_map") || !ha_files_remove(data, HA_BACKUP_FIRST_RECORD) ||
 		!ha_files_remove(data, "postmaster.pid") || !ha_files_remove_tree(work.text) || mkdir(work.text, 0700) != 0 ||

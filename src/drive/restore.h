@@ -50,7 +50,9 @@ extern void ha_restore_close(HaRestore *restore);
 typedef struct HaQuestion
 {
 	const char *database;
-	bool by_reader;			 /* who can read all tables, and nothing else: it may run code of anybody who owns one */
+	bool by_reader; /* who can read all tables, and nothing else: it may run code of anybody who owns one */
+	bool read_only;
+	bool users_path;		 /* the search_path is the database's, and not pg_catalog alone */
 	const char *const *argv; /* a client program of PostgreSQL's; NULL = psql */
 	const char *script;		 /* for psql */
 	const char *variable;	 /* NAME=VALUE, for psql; may be NULL */

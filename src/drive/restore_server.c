@@ -23,6 +23,7 @@
 #define GRACE_US (5000 * HA_US_PER_MS)
 #define OUTPUT_BYTES_MAX ((size_t) 1 << 20)
 #define PREPARED_MIN 500
+#define LOCKS_MIN 64
 #define CONF_SIZE 4096
 
 /* Its socket lies in a relative directory, whose real path may be too long for one. */
@@ -49,21 +50,27 @@ static const char settings[] = "listen_addresses = ''\n"
 
 /*
  * Nobody knows the name of a superuser who may log in, and single-user mode needs none. What was set for databases and
- * roles must neither stop a question nor run code before it.
+ * roles must neither stop a question nor run code before it. A name that is not printable UTF-8 could not be listed,
+ * and is replaced.
  */
-static const char opening[] = "SET search_path = pg_catalog, pg_temp\n"
-							  "UPDATE pg_db_role_setting SET setconfig = ARRAY(SELECT s FROM unnest(setconfig) s"
-							  " WHERE s LIKE 'search\\_path=%')\n"
-							  "DELETE FROM pg_db_role_setting WHERE setconfig = '{}' OR setrole <> 0\n"
-							  "UPDATE pg_database SET datallowconn = true, datconnlimit = -1, datacl = NULL,"
-							  " datname = translate(datname, E'\\n\\r', '__')"
-							  " WHERE datname <> 'template0' AND datconnlimit <> -2\n";
+static const char opening[] =
+	"SET search_path = pg_catalog, pg_temp\n"
+	"UPDATE pg_db_role_setting SET setconfig = ARRAY(SELECT s FROM unnest(setconfig) s"
+	" WHERE s LIKE 'search\\_path=%')\n"
+	"DELETE FROM pg_db_role_setting WHERE setconfig = '{}' OR setrole <> 0\n"
+	"UPDATE pg_database SET datallowconn = true, datconnlimit = -1, datacl = NULL"
+	" WHERE datname <> 'template0' AND datconnlimit <> -2\n"
+	"UPDATE pg_database SET datname = 'database_' || oid || '_' || left(gen_random_uuid()::text, 8)"
+	" WHERE encode(namesend(datname), 'hex') !~ '^([2-7].|(c[2-9a-f]|d.|e0[ab].|ed[89].|(e[1-9abcef]|"
+	"f0[9ab].|f48.|f[1-3][89ab].)[89ab].)[89ab].)*$'\n";
 
 static bool
 is_over(const HaRestore *restore, HaUs began_us, HaFault *fault)
 {
 	if (ha_process_interrupted())
 		return !ha_fault(fault, NULL, "interrupted");
+	if (restore->limit_us != 0 && ha_files_space(restore->data.text) < ha_repository_reserve(restore->data.text))
+		return !ha_fault(fault, NULL, "its disk has become full"); /* WAL may be received to the same one */
 	if (restore->limit_us != 0 && ha_clock_now().mono_us - began_us > restore->limit_us)
 		return !ha_fault(fault, NULL, "a phase took more than %s", ha_moment_length(restore->limit_us).text);
 	return false;
@@ -98,10 +105,11 @@ write_settings(const HaRestore *restore, HaFault *fault)
 		return false;
 	snprintf(text, sizeof(text),
 			 "%s%s%srecovery_target_lsn = '" HA_LSN_FORMAT "'\nrecovery_target_timeline = %u\n"
-			 "max_prepared_transactions = %u\ntrack_commit_timestamp = %s\n",
+			 "max_locks_per_transaction = %u\nmax_prepared_transactions = %u\ntrack_commit_timestamp = %s\n",
 			 settings, repository->major >= 17 ? "event_triggers = off\n" : "",
 			 repository->major >= 18 ? "max_active_replication_origins = 500\n" : "", HA_LSN_ARGS(plan->last_lsn),
 			 (unsigned) ha_windows_tli_at(plan->catalog->wal.line, plan->last_lsn),
+			 control.max_locks > LOCKS_MIN ? (unsigned) control.max_locks : LOCKS_MIN,
 			 control.max_prepared > PREPARED_MIN ? (unsigned) control.max_prepared : PREPARED_MIN,
 			 control.commit_timestamps ? "on" : "off");
 	if (!ha_conffile_add(text, sizeof(text), "shared_preload_libraries", restore->preload ? restore->preload : "") ||
@@ -166,7 +174,10 @@ blame_end(const HaRestore *restore, const HaTask *task, HaFault *fault)
 
 	if (was_killed(task) || !has_room(restore))
 		return ha_task_succeeded(task, fault) ? ha_fault(fault, NULL, "the restored server was stopped") : false;
-	return ha_fault_lasting(fault, "a library that has WAL of its own is named with --preload",
+	return ha_fault_lasting(fault,
+							strstr(task->end.tail, "resource manager") != NULL ?
+								"a library that has WAL of its own is named with --preload" :
+								NULL,
 							"the restored server has ended: %s", fatal != NULL ? fatal : task->end.tail);
 }
 
@@ -269,7 +280,10 @@ ha_restore_client(HaRestore *restore, const HaQuestion *question, int output, Ha
 	HaPath work = ha_path("%s/" HA_RESTORE_WORK, restore->data.text);
 	HaPath user = ha_path("PGUSER=%s", role_of(restore, question->by_reader).text);
 	HaPath name = ha_path("PGDATABASE=%s", question->database);
-	const char *const environment[] = {"PGHOST=/proc/self/cwd", name.text, "PGCLIENTENCODING=UTF8", user.text, NULL};
+	HaPath options = ha_path("PGOPTIONS=%s%s", question->users_path ? "" : "-csearch_path=pg_catalog,pg_temp",
+							 question->read_only ? " -cdefault_transaction_read_only=on" : "");
+	const char *const environment[] =
+		{"PGHOST=/proc/self/cwd", name.text, "PGCLIENTENCODING=UTF8", user.text, options.text, NULL};
 	const char *const psql[] = {"psql",
 								"-XAtq",
 								"-v",

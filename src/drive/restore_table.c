@@ -1,20 +1,27 @@
 /*
  * restore_table.c: of restore.h, one table as SQL.
  *
- * It gets another name, so that loading it can do no harm. pg_dump would not do that, and omits the rows of partitions.
- * The rows keep the database's encoding. They are read by a plain COPY of each partition: to plan a query would run
- * functions of the table's owner, who could then write whatever he likes into the output.
+ * It gets another name and is unlogged, so that loading it can do no harm, to subscribers neither. pg_dump would not do
+ * that, and omits the rows of partitions. The rows keep the database's encoding. They are read by a plain COPY of each
+ * partition: to plan a query would run functions of the table's owner, who could then write whatever he likes into the
+ * output.
  */
+#include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
 #include "drive/restore.h"
 #include "io/login.h"
 
+/* Three letters: its kind; u if it or a partition is unlogged; c if other tables inherit from it. */
 static const char find[] =
-	"SELECT c.relkind::pg_catalog.text OPERATOR(pg_catalog.||) c.relpersistence::pg_catalog.text"
-	" FROM pg_catalog.pg_class c WHERE c.oid OPERATOR(pg_catalog.=) pg_catalog.to_regclass(:'table')";
+	"SELECT COALESCE(pg_catalog.to_regclass(:'table')::pg_catalog.oid, '0') AS id \\gset\n"
+	"SET search_path = pg_catalog, pg_temp;\n"
+	"SELECT relkind::text || (SELECT max(p.relpersistence::text) FROM pg_class p WHERE p.oid = c.oid"
+	" OR p.oid IN (SELECT relid FROM pg_partition_tree(c.oid))) || CASE WHEN relkind = 'r'"
+	" AND c.oid IN (SELECT inhparent FROM pg_inherits) THEN 'c' ELSE '-' END FROM pg_class c WHERE oid = :'id'::oid";
 
+/* Without a primary key no conflict tells which rows are there. They are compared as text, which every type has. */
 static const char print[] =
 	"SELECT :'table'::pg_catalog.regclass::pg_catalog.oid AS id \\gset\n"
 	"SET search_path = pg_catalog, pg_temp;\n"
@@ -28,16 +35,19 @@ static const char print[] =
 	" WHERE attrelid = :'id'::oid AND attnum > 0 AND NOT attisdropped AND attgenerated = '' \\gset\n"
 	"SELECT format(E'\\\\set ON_ERROR_STOP on\\nSET client_encoding = %1$L;\\nBEGIN;\\n"
 	"SET LOCAL lc_monetary = ''C'';\\n"
-	"CREATE TABLE %2$s (\\n%3$s);\\nCOPY %2$s FROM stdin;', :'server', :'copy', :'columns');\n"
+	"CREATE UNLOGGED TABLE %2$s (\\n%3$s);\\nCOPY %2$s FROM stdin;', :'server', :'copy', :'columns');\n"
 	"SELECT format('COPY %s (%s) TO STDOUT', oid::regclass, :'names') FROM pg_class WHERE relkind <> 'p'"
 	" AND (oid = :'id'::oid OR oid IN (SELECT relid FROM pg_partition_tree(:'id'::oid))) \\gexec\n"
 	"SELECT E'\\\\.\\nCOMMIT;\\n-- To put the missing rows back:\\n-- ' || translate(format('INSERT INTO %s (%s)"
-	" OVERRIDING SYSTEM VALUE SELECT %2$s FROM %s ON CONFLICT DO NOTHING;',"
-	" :'id'::oid::regclass, :'names', :'copy'), E'\\n\\r', '');\n";
+	" OVERRIDING SYSTEM VALUE SELECT ' || CASE WHEN oid IN (SELECT indrelid FROM pg_index WHERE indisprimary)"
+	" THEN '%2$s FROM %3$s' ELSE '(line::%3$s).* FROM (SELECT ROW(%2$s)::text AS line FROM %3$s"
+	" EXCEPT ALL SELECT ROW(%2$s)::text FROM %4$s%1$s) missing' END || ' ON CONFLICT DO NOTHING;',"
+	" oid::regclass, :'names', :'copy', CASE relkind WHEN 'r' THEN 'ONLY ' END), E'\\n\\r', '')"
+	" FROM pg_class WHERE oid = :'id'::oid;\n";
 
 /* A database in which the name can't even be asked for, because of its encoding, has no such table. */
 static bool
-find_database(HaRestore *restore, HaQuestion *question, char *all, char kind[3], HaFault *fault)
+find_database(HaRestore *restore, HaQuestion *question, char *all, char kind[4], HaFault *fault)
 {
 	const char *found = NULL;
 
@@ -52,7 +62,7 @@ find_database(HaRestore *restore, HaQuestion *question, char *all, char kind[3],
 			ha_repository_say(restore->plan->catalog->repository, "the database \"%s\" is passed over: %s",
 							  question->database, fault->text);
 		if (has)
-			memcpy(kind, answer, 2);
+			snprintf(kind, 4, "%s", answer);
 		free(answer);
 		if (has && found != NULL)
 			return ha_fault(fault, "choose with --database", "the databases \"%s\" and \"%s\" have such a table", found,
@@ -74,17 +84,19 @@ ha_restore_print_table(HaRestore *restore, const char *table, const char *databa
 						   .script =
 							   "SELECT datname FROM pg_catalog.pg_database WHERE datallowconn AND datconnlimit <> -2",
 						   .variable = variable.text};
-	char kind[3] = "";
+	char kind[4] = "";
 	char *all = !ha_restore_open(restore, fault) ? NULL :
 		database != NULL						 ? strdup(database) :
 												   ha_restore_ask(restore, &question, fault);
 	bool ok;
 
 	question.script = find;
+	question.users_path = true;
 	ok = all != NULL && find_database(restore, &question, all, kind, fault);
 	if (ok && (strchr("rp", kind[0]) == NULL || kind[1] != 'p'))
-		ok = ha_fault(fault, NULL,
-					  kind[1] == 'u' ? "the table is unlogged: no backup has its rows" : "that is no table");
+		ok = ha_fault(fault, "--table takes a table whose rows are all in the WAL, or one partition",
+					  kind[1] == 'u' ? "the table, or a partition of it, is unlogged: no backup has those rows" :
+									   "that is no table");
 	question.script = print;
 	ok = ok && ha_restore_client(restore, &question, STDOUT_FILENO, fault);
 	ha_restore_close(restore);
@@ -93,6 +105,9 @@ ha_restore_print_table(HaRestore *restore, const char *table, const char *databa
 			restore->plan->catalog->repository,
 			"load the SQL into the database \"%s\", logged in as the table's owner; its last line puts the rows back",
 			question.database);
+	if (ok && kind[2] == 'c')
+		ha_repository_say(restore->plan->catalog->repository,
+						  "other tables inherit from it, and their rows are NOT in the SQL: restore each of them, too");
 	free(all);
 	fault->lasting = false;
 	return ok;

@@ -5,12 +5,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "drive/settings.h"
 #include "io/certificate.h"
 #include "io/conffile.h"
 #include "io/files.h"
 #include "io/login.h"
+#include "ops/conf.h"
 
 #define CONF_BYTES_MAX ((size_t) 4 * 1024 * 1024)
 #define WEB_ADDRESS "pg_haops.web_address"
@@ -40,24 +42,6 @@ static const char *const ruled[] = {"primary_conninfo",
 									"max_replication_slots",
 									"wal_log_hints",
 									NULL};
-
-/* Lines of the block that differ between members. */
-static const char *const own[] = {"shared_preload_libraries",
-								  "wal_level",
-								  "hot_standby",
-								  "max_wal_senders",
-								  "max_replication_slots",
-								  "max_worker_processes",
-								  "wal_keep_size",
-								  "max_slot_wal_keep_size",
-								  "wal_log_hints",
-								  "listen_addresses",
-								  "port",
-								  "include_if_exists",
-								  "ssl",
-								  "ssl_cert_file",
-								  "ssl_key_file",
-								  NULL};
 
 static char *
 read_conf(const char *directory, const char *name)
@@ -114,6 +98,22 @@ check_setting(const HaLocal *local, const char *name, const char *wanted, const 
 	return ha_fault(fault, hint, "%s is \"%.64s\": %s", name, value, why);
 }
 
+static bool
+check_hba_place(const HaLocal *local, HaFault *fault)
+{
+	char value[HA_PGDATA_VALUE_SIZE];
+	char usual[PATH_MAX];
+	struct stat named;
+	struct stat beside;
+
+	if (!ha_pgdata_setting(local->programs, local->config, "hba_file", value, fault))
+		return false;
+	return (ha_files_path(usual, local->config, "pg_hba.conf") && stat(usual, &beside) == 0 &&
+			stat(value, &named) == 0 && named.st_dev == beside.st_dev && named.st_ino == beside.st_ino) ||
+		ha_fault(fault, "make pg_hba.conf beside postgresql.conf a link to it", "hba_file is \"%s\", and not \"%s\"",
+				 value, usual);
+}
+
 /* pg_rewind reads every file of its source but those below a pgsql_tmp, and fails at a socket. */
 static bool
 check_sockets(const HaLocal *local, HaFault *fault)
@@ -148,7 +148,7 @@ ha_settings_check(const HaLocal *local, HaFault *fault)
 	static const char lost[] = "a member that may lose what it acknowledged never leads";
 	static const char late[] = "a member that replays late never leads";
 
-	return check_auto_conf(local, fault) && check_sockets(local, fault) &&
+	return check_auto_conf(local, fault) && check_sockets(local, fault) && check_hba_place(local, fault) &&
 		check_setting(local, "fsync", "on", lost, fault) &&
 		check_setting(local, "full_page_writes", "on", lost, fault) &&
 		check_setting(local, "recovery_min_apply_delay", "0", late, fault) &&
@@ -185,6 +185,17 @@ ha_settings_valid(const char *setting, HaFault *fault)
 	return ha_fault(fault, "write it as name=value", "\"%.64s\" is no setting", setting);
 }
 
+/* In place of a line that the block has for it. */
+static bool
+put(char *block, const char *name, const char *value)
+{
+	HaSpan old = ha_conf_find(block, (HaSpan){name, (int) strlen(name)});
+
+	if (old.length > 0)
+		memmove(block + (old.at - block), old.at + old.length + 1, strlen(old.at + old.length + 1) + 1);
+	return ha_conffile_add(block, BLOCK_SIZE, name, value);
+}
+
 /* Is `host` among the addresses that the server listens on? */
 static bool
 listens_on(const char *list, const char *host)
@@ -217,7 +228,7 @@ add_listen(const HaLocal *local, const char *host, char *block, HaFault *fault)
 	if (listens_on(value, host))
 		return true;
 	snprintf(wanted, sizeof(wanted), "%s%s%s", value, value[0] != '\0' ? ", " : "", host);
-	return ha_conffile_add(block, BLOCK_SIZE, "listen_addresses", wanted);
+	return put(block, "listen_addresses", wanted);
 }
 
 static bool
@@ -231,7 +242,7 @@ add_at_least(const HaLocal *local, const char *name, long least, const char *uni
 	if (value >= least)
 		return true;
 	snprintf(wanted, sizeof(wanted), "%ld%s", least, unit);
-	return ha_conffile_add(block, BLOCK_SIZE, name, wanted);
+	return put(block, name, wanted);
 }
 
 /* Of a path below the directory, from which PostgreSQL reads it: relative, so that a copy names its own file. */
@@ -257,7 +268,7 @@ add_library(const HaLocal *local, char *block, HaFault *fault)
 		snprintf(wanted, sizeof(wanted), "%s", value);
 	else
 		snprintf(wanted, sizeof(wanted), "%s%spg_haops", value, value[0] != '\0' ? ", " : "");
-	return ha_conffile_add(block, BLOCK_SIZE, "shared_preload_libraries", wanted);
+	return put(block, "shared_preload_libraries", wanted);
 }
 
 static bool
@@ -267,7 +278,7 @@ add_if(const HaLocal *local, const char *name, const char *bad, const char *want
 
 	if (!ha_pgdata_setting(local->programs, local->config, name, value, fault))
 		return false;
-	return strcmp(value, bad) != 0 || ha_conffile_add(block, BLOCK_SIZE, name, wanted);
+	return strcmp(value, bad) != 0 || put(block, name, wanted);
 }
 
 /*
@@ -288,50 +299,33 @@ add_tls(const HaLocal *local, char *block, HaFault *fault)
 	if (value[0] == '\0')
 		return ha_fault(fault, "use one that was built --with-ssl=openssl, as all packages are",
 						"this PostgreSQL can't encrypt connections");
-	return ha_certificate_make(local->data, fault) && ha_conffile_add(block, BLOCK_SIZE, "ssl", "on") &&
-		ha_conffile_add(block, BLOCK_SIZE, "ssl_cert_file", HA_CERTIFICATE_KEY) &&
-		ha_conffile_add(block, BLOCK_SIZE, "ssl_key_file", HA_CERTIFICATE_KEY);
+	return ha_certificate_make(local->data, fault) && put(block, "ssl", "on") &&
+		put(block, "ssl_cert_file", HA_CERTIFICATE_KEY) && put(block, "ssl_key_file", HA_CERTIFICATE_KEY);
 }
 
-/* Does the line set something that is decided anew for each member? */
+/*
+ * What the block says and stays, that of a copied member too: all that was given to create, but for what belongs to a
+ * machine. Not what a later line overrides, for the block moves to the end.
+ */
 static bool
-decided_anew(const HaSettingsWishes *wishes, const char *line)
-{
-	size_t length = strcspn(line, " =");
-
-	for (int i = 0; own[i] != NULL; i++)
-	{
-		if (strlen(own[i]) == length && strncmp(line, own[i], length) == 0)
-			return true;
-	}
-	if (wishes->cluster != NULL && strncmp(line, "cluster_name ", 13) == 0)
-		return true;
-	if (wishes->web != NULL && strncmp(line, WEB_ADDRESS " ", sizeof(WEB_ADDRESS)) == 0)
-		return true;
-	for (int i = 0; i < wishes->setting_count; i++)
-	{
-		if (strncmp(line, wishes->setting[i], length) == 0 && wishes->setting[i][length] == '=')
-			return true;
-	}
-	return false;
-}
-
-/* What else the block says, that of a copied member too: the cluster's name, settings that were given to create. */
-static bool
-keep_others(const HaLocal *local, const HaSettingsWishes *wishes, char *block)
+keep_others(const HaLocal *local, char *block)
 {
 	char *text = read_conf(local->config, "postgresql.conf");
 	char *lines = text != NULL ? ha_conffile_block(text) : NULL;
-	char *rest = lines;
-	char *line;
+	const char *rest = lines;
 	bool ok = lines != NULL;
 
-	while (ok && (line = strsep(&rest, "\n")) != NULL)
+	for (HaSpan line; ok && ha_conf_next(&rest, &line);)
 	{
 		size_t used = strlen(block);
+		HaSpan name = ha_conf_name(line);
+		HaSpan counts = ha_conf_find(text, name);
 
-		if (line[0] != '\0' && !decided_anew(wishes, line))
-			ok = snprintf(block + used, BLOCK_SIZE - used, "%s\n", line) < (int) (BLOCK_SIZE - used);
+		if (name.length > 0 && counts.length == line.length && memcmp(counts.at, line.at, (size_t) line.length) == 0 &&
+			(!ha_conf_is_own(line) || strncmp(name.at, "pg_haops.", 9) == 0 || ha_conf_is(name, "cluster_name") ||
+			 ha_conf_is(name, "unix_socket_directories") || strncmp(name.at, "ssl_pass", 8) == 0) &&
+			!ha_conf_is(name, WEB_ADDRESS))
+			ok = snprintf(block + used, BLOCK_SIZE - used, "%.*s\n", line.length, line.at) < (int) (BLOCK_SIZE - used);
 	}
 	free(lines);
 	free(text);
@@ -344,10 +338,8 @@ add_wishes(const HaSettingsWishes *wishes, char *block)
 	char number[8];
 
 	snprintf(number, sizeof(number), "%u", wishes->sql_port);
-	if (!ha_conffile_add(block, BLOCK_SIZE, "port", number) ||
-		(wishes->cluster != NULL && !ha_conffile_add(block, BLOCK_SIZE, "cluster_name", wishes->cluster)) ||
-		(wishes->web != NULL && wishes->web[0] != '\0' &&
-		 !ha_conffile_add(block, BLOCK_SIZE, WEB_ADDRESS, wishes->web)))
+	if (!put(block, "port", number) || (wishes->cluster != NULL && !put(block, "cluster_name", wishes->cluster)) ||
+		(wishes->web != NULL && wishes->web[0] != '\0' && !put(block, WEB_ADDRESS, wishes->web)))
 		return false;
 	for (int i = 0; i < wishes->setting_count; i++)
 	{
@@ -355,7 +347,7 @@ add_wishes(const HaSettingsWishes *wishes, char *block)
 		char name[64];
 
 		snprintf(name, sizeof(name), "%.*s", (int) (equals - wishes->setting[i]), wishes->setting[i]);
-		if (!ha_conffile_add(block, BLOCK_SIZE, name, equals + 1))
+		if (!put(block, name, equals + 1))
 			return false;
 	}
 	return true;
@@ -367,7 +359,7 @@ add_include(const HaLocal *local, char *block)
 	char path[PATH_MAX];
 
 	return ha_files_path(path, local->state, HA_LOCAL_SERVER_CONF) &&
-		ha_conffile_add(block, BLOCK_SIZE, "include_if_exists", below(local->config, path));
+		put(block, "include_if_exists", below(local->config, path));
 }
 
 bool
@@ -378,9 +370,9 @@ ha_settings_write(const HaLocal *local, const HaControl *control, const HaSettin
 
 	memset(fault, 0, sizeof(*fault));
 
-	/* A copy brings the other member's block along: what is asked for below is what the file says without it. */
-	if (ha_files_path(path, local->config, "postgresql.conf") && keep_others(local, wishes, block) &&
-		ha_conffile_set_block(path, "", HA_CONF_END, fault) && add_library(local, block, fault) &&
+	/* A copy brings the other member's block along: what is asked for below is said with what stays of it. */
+	if (ha_files_path(path, local->config, "postgresql.conf") && keep_others(local, block) &&
+		ha_conffile_set_block(path, block, HA_CONF_END, fault) && add_library(local, block, fault) &&
 		add_if(local, "wal_level", "minimal", "replica", block, fault) &&
 		add_if(local, "hot_standby", "off", "on", block, fault) &&
 		add_at_least(local, "max_wal_senders", SENDERS_MIN, "", block, fault) &&

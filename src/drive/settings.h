@@ -37,6 +37,12 @@ ha_settings_write(const HaLocal *local, const HaControl *control, const HaSettin
 
 extern bool ha_settings_hba(const HaLocal *local, const HaSettingsWishes *wishes, HaFault *fault);
 
+/*
+ * settings_remove.c: takes both blocks out, and the library. What else the block sets stays as plain lines: clients may
+ * need ssl, and the WAL the higher limits.
+ */
+extern bool ha_settings_remove(const HaLocal *local, HaFault *fault);
+
 /* True when "name=value" names a setting that may be given; else one sentence in the fault. */
 extern bool ha_settings_valid(const char *setting, HaFault *fault);
 

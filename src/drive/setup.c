@@ -98,16 +98,10 @@ ha_setup_keep(HaSetup *setup)
 static const char backup_sql[] = "DO $$ BEGIN IF pg_catalog.to_regrole('" HA_LOGIN_BACKUP
 								 "') IS NULL THEN CREATE ROLE " HA_LOGIN_BACKUP "; END IF; END $$;\n\n";
 
-bool
-ha_setup_role(const HaLocal *local, const HaKey *key, HaFault *fault)
+static bool
+run_alone(const HaLocal *local, const char *input, const char *what, HaFault *fault)
 {
 	char postgres[PATH_MAX];
-	char password[HA_LOGIN_PASSWORD_SIZE];
-	char verifier[256]; /* other libraries of the server may keep the statements */
-	char sql[2][2048];	/* for both roles, so that nobody else makes the second one */
-	char input[sizeof(sql) + sizeof(backup_sql)];
-	const char *role = ha_login_role(key);
-	const char *other = strcmp(role, HA_LOGIN_ROLE) == 0 ? HA_LOGIN_ROLE_2 : HA_LOGIN_ROLE;
 	char why[HA_PROCESS_TAIL_SIZE + 64];
 	/* Quiet about the password, and waiting for no standby. */
 	const char *const argv[] = {postgres,
@@ -145,19 +139,47 @@ ha_setup_role(const HaLocal *local, const HaKey *key, HaFault *fault)
 								NULL};
 	HaProcessJob job = {.argv = argv, .limit_us = SINGLE_LIMIT_US, .input = input};
 	HaProcessEnd end;
-	bool ok = ha_files_path(postgres, local->programs, "postgres") && ha_login_password(key, password) &&
-		ha_pgconn_verifier(password, verifier, sizeof(verifier)) &&
-		ha_login_sql(role, verifier, sql[0], sizeof(sql[0])) && ha_login_sql(other, "", sql[1], sizeof(sql[1])) &&
-		snprintf(input, sizeof(input), "%s%s%s", sql[0], sql[1], backup_sql) > 0 && ha_process_run(&job, &end);
 
-	ha_mac_wipe(password, sizeof(password));
-	ha_mac_wipe(sql, sizeof(sql));
-	ha_mac_wipe(input, sizeof(input));
-	if (ok)
+	if (ha_files_path(postgres, local->programs, "postgres") && ha_process_run(&job, &end))
 		return true;
 	ha_process_end_text(&end, why, sizeof(why));
 	return ha_fault(fault, "the database \"" HA_LOGIN_DATABASE "\" must exist; the server must be stopped",
-					"the role %s can't be made: postgres --single %s", ha_login_role(key), why);
+					"%s: postgres --single %s", what, why);
+}
+
+bool
+ha_setup_role(const HaLocal *local, const HaKey *key, HaFault *fault)
+{
+	char password[HA_LOGIN_PASSWORD_SIZE];
+	char verifier[256]; /* other libraries of the server may keep the statements */
+	char sql[2][2048];	/* for both roles, so that nobody else makes the second one */
+	char input[sizeof(sql) + sizeof(backup_sql)];
+	const char *role = ha_login_role(key);
+	const char *other = strcmp(role, HA_LOGIN_ROLE) == 0 ? HA_LOGIN_ROLE_2 : HA_LOGIN_ROLE;
+	char what[96];
+	bool ok = ha_login_password(key, password) && ha_pgconn_verifier(password, verifier, sizeof(verifier)) &&
+		ha_login_sql(role, verifier, sql[0], sizeof(sql[0])) && ha_login_sql(other, "", sql[1], sizeof(sql[1])) &&
+		snprintf(input, sizeof(input), "%s%s%s", sql[0], sql[1], backup_sql) > 0;
+
+	snprintf(what, sizeof(what), "the role %s can't be made", role);
+	ok = ok ? run_alone(local, input, what, fault) : ha_fault(fault, NULL, "%s: there is no password for it", what);
+	ha_mac_wipe(password, sizeof(password));
+	ha_mac_wipe(sql, sizeof(sql));
+	ha_mac_wipe(input, sizeof(input));
+	return ok;
+}
+
+bool
+ha_setup_drop_roles(const HaLocal *local, HaFault *fault)
+{
+	return run_alone(
+		local,
+		"DO $$ DECLARE r name; BEGIN FOR r IN SELECT rolname FROM pg_roles WHERE rolname IN ('" HA_LOGIN_ROLE
+		"', '" HA_LOGIN_ROLE_2 "', '" HA_LOGIN_BACKUP "') LOOP"
+		" EXECUTE format('ALTER ROLE %I NOLOGIN NOREPLICATION PASSWORD NULL', r);"
+		" BEGIN EXECUTE format('DROP OWNED BY %I; DROP ROLE %1$I', r);"
+		" EXCEPTION WHEN dependent_objects_still_exist THEN NULL; END; END LOOP; END $$;\n\n",
+		"the roles of pg_haops can't be dropped", fault);
 }
 
 /* ---- Files of the state ---- */

@@ -25,6 +25,9 @@ extern void ha_setup_keep(HaSetup *setup);
 /* Makes the role in single-user mode; needs the database `postgres`. */
 extern bool ha_setup_role(const HaLocal *local, const HaKey *key, HaFault *fault);
 
+/* Likewise drops our roles. One that has rights in another database stays, and can't log in. */
+extern bool ha_setup_drop_roles(const HaLocal *local, HaFault *fault);
+
 /* State directory with the key (a copy, unless the key file already lies there), passfile and an empty server.conf. */
 extern bool ha_setup_secrets(const HaLocal *local, const HaKey *key, HaFault *fault);
 

@@ -1,10 +1,17 @@
 /*
  * verify.c: see verify.h.
  */
+#include <arpa/inet.h>
+#include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "drive/verify.h"
 #include "io/clock.h"
+#include "io/files.h"
+#include "wire/checksum.h"
+
+#define AUTO_CONF_LINE "{ \"Path\": \"postgresql.auto.conf\","
 
 void
 ha_verify_begin(const HaRepository *repository, const char *folder, HaTask *task)
@@ -41,6 +48,32 @@ check_own_wal(const HaRepository *repository, const char *folder, HaFault *fault
 	return end == HA_WAL_STOPPED;
 }
 
+/* pg_verifybackup passes this file over, because pg_basebackup -R would change it. The sum is in the source's byte
+ * order. */
+static bool
+check_auto_conf(const HaRepository *repository, const char *folder, HaFault *fault)
+{
+	HaPath path = ha_repository_path(repository, "base/%s/postgresql.auto.conf", folder);
+	FILE *manifest = fopen(ha_repository_path(repository, "base/%s/backup_manifest", folder).text, "re");
+	char line[512];
+	bool listed = false;
+	size_t count = 0;
+	char *text = ha_files_read(path.text, (size_t) 64 << 20, &count);
+	int error = errno;
+	uint32_t sum = text != NULL ? ha_checksum_crc32c(text, count) : 0;
+	bool readable = text != NULL;
+
+	free(text);
+	while (manifest != NULL && !listed && fgets(line, sizeof(line), manifest) != NULL)
+		listed = strncmp(line, AUTO_CONF_LINE, strlen(AUTO_CONF_LINE)) == 0;
+	if (manifest != NULL)
+		fclose(manifest);
+	if (listed && !readable && error != ENOENT)
+		return ha_fault(fault, NULL, "\"%s\" can't be read: %s", path.text, strerror(error));
+	return !listed || (readable && strstr(line, ha_path("\"Checksum\": \"%08x\"", ntohl(sum)).text) != NULL) ||
+		ha_fault_lasting(fault, NULL, "\"%s\" is missing or damaged", path.text);
+}
+
 bool
 ha_verify_end(const HaRepository *repository, const char *folder, HaTask *task, HaFault *fault)
 {
@@ -55,7 +88,7 @@ ha_verify_end(const HaRepository *repository, const char *folder, HaTask *task, 
 		return false;
 	if (control.system_id != repository->system_id)
 		return ha_fault_lasting(fault, NULL, "it is of another cluster: its system identifier differs");
-	return check_own_wal(repository, folder, fault);
+	return check_auto_conf(repository, folder, fault) && check_own_wal(repository, folder, fault);
 }
 
 bool

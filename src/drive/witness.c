@@ -258,8 +258,10 @@ ha_witness_join(const HaWitnessPlan *plan, HaUs limit_us, HaFault *fault)
 	if (!ha_name_valid(plan->name))
 		return ha_fault(fault, "1 to 31 letters, digits, - or _", "\"%s\" is no name for a member", plan->name);
 	if (!ha_private_claim(plan->state, fault) || !choose_incarnation(plan->state, &member->incarnation, fault) ||
-		!read_key(plan->key, &key, fault))
+		(plan->read == NULL && !read_key(plan->key, &key, fault)))
 		return false;
+	if (plan->read != NULL)
+		key = *plan->read;
 	memcpy(member->name, plan->name, sizeof(member->name));
 	memcpy(member->peer_host, plan->peer_host, sizeof(member->peer_host));
 	member->peer_port = plan->peer_port;

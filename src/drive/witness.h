@@ -11,12 +11,15 @@
 #include "core/config.h"
 #include "io/operator.h"
 
-#define HA_WITNESS_KEY "own_key" /* in its state directory */
+#define HA_WITNESS_HOME "/var/lib/pg_haops"			/* the package makes it */
+#define HA_WITNESS_STATE HA_WITNESS_HOME "/witness" /* the one that its unit runs */
+#define HA_WITNESS_KEY "own_key"					/* in its state directory */
 
 typedef struct HaWitnessPlan
 {
 	const char *state; /* its directory; made when it is missing */
 	const char *key;   /* the cluster's key file; not needed after the join */
+	const HaKey *read; /* what it holds, if it was read already; else NULL */
 	char name[HA_NAME_SIZE];
 	char peer_host[HA_HOST_SIZE]; /* numeric: where the others reach it */
 	uint16_t peer_port;

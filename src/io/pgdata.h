@@ -51,6 +51,7 @@ typedef struct HaControl
 	bool commit_timestamps;
 	uint32_t segment_bytes; /* of WAL */
 	uint32_t max_prepared;	/* transactions, as the WAL says at that checkpoint */
+	uint32_t max_locks;		/* for each transaction, likewise */
 	uint32_t seen;			/* which of the lines were there; for the parser */
 } HaControl;
 

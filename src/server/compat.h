@@ -10,13 +10,16 @@
 #include <signal.h>
 
 #include "access/xlog.h"
+#include "libpq/hba.h"
 #include "miscadmin.h"
 #include "pgstat.h"
 #include "postmaster/postmaster.h"
 #include "replication/slot.h"
+#include "storage/fd.h"
 #include "storage/latch.h"
 #include "storage/lock.h"
 #include "storage/proc.h"
+#include "utils/memutils.h"
 #include "utils/ps_status.h"
 #include "utils/wait_event.h"
 #include "utils/guc_tables.h"
@@ -376,6 +379,38 @@ ha_setting(const char *name)
 #else
 #define ha_tablespace_of(holder) ((holder)->rnode.spcNode)
 #endif
+
+/* pg_hba.conf or pg_ident.conf as lines of words, with all that it includes. False with errno. */
+typedef struct HaAuthFile
+{
+	List *lines; /* of TokenizedAuthLine */
+	FILE *file;
+	MemoryContext context;
+} HaAuthFile;
+
+static inline bool
+ha_auth_file_read(const char *path, HaAuthFile *read)
+{
+#if PG_VERSION_NUM >= 160000
+	if ((read->file = open_auth_file(path, DEBUG3, 0, NULL)) != NULL)
+		tokenize_auth_file(path, read->file, &read->lines, DEBUG3, 0);
+#else
+	if ((read->file = AllocateFile(path, "r")) != NULL)
+		read->context = tokenize_auth_file(path, read->file, &read->lines, DEBUG3);
+#endif
+	return read->file != NULL;
+}
+
+static inline void
+ha_auth_file_free(HaAuthFile *read)
+{
+#if PG_VERSION_NUM >= 160000
+	free_auth_file(read->file, 0);
+#else
+	FreeFile(read->file);
+	MemoryContextDelete(read->context);
+#endif
+}
 
 /* Calls a signal handler of PostgreSQL from one of ours. From 19 on it reads who has sent the signal. */
 static inline void

@@ -22,6 +22,7 @@
 #include "server/receiver.h"
 #include "server/sessions.h"
 #include "server/shmem.h"
+#include "server/shown.h"
 #include "server/slot_record.h"
 #include "server/standby.h"
 #include "server/tablespace.h"
@@ -47,6 +48,7 @@ _PG_init(void)
 	ha_guc_sender_define();
 	ha_guc_monitor_define();
 	ha_identity_define();
+	ha_shown_define();
 	ha_orders_define();
 	ha_web_define();
 	MarkGUCPrefixReserved("pg_haops");

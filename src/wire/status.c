@@ -193,3 +193,12 @@ ha_status_summary(const HaStatus *status, HaId id)
 	}
 	return NULL;
 }
+
+bool
+ha_status_has_rule(const HaStatus *status, uint32_t k_wanted, uint32_t k_min)
+{
+	const HaConfig *config = &status->config;
+
+	return config->k_wanted == k_wanted && config->k_min == k_min && config->rule.sync == (k_wanted > 0) &&
+		config->rule.k >= k_min && ha_version_compare(status->committed, config->version) >= 0;
+}

@@ -70,4 +70,7 @@ extern void ha_get_status(HaReader *reader, HaStatus *status);
 /* The leader's summary of a member, NULL when it says nothing of it. */
 extern const HaSummary *ha_status_summary(const HaStatus *status, HaId id);
 
+/* Is the rule that follows from these numbers of synchronous standbys in force, and stored on a majority? */
+extern bool ha_status_has_rule(const HaStatus *status, uint32_t k_wanted, uint32_t k_min);
+
 #endif

@@ -122,7 +122,7 @@ like($backup->drill('--programs', "$dir/bin")->{reason}, qr/recovery ended at .*
 
 # ---- Questions, and what was planted for them ----
 
-HaBackup::write_file("$repository/questions/rows.sql", "\\connect postgres\nSELECT count(*) = 501 FROM t");
+HaBackup::write_file("$repository/questions/rows.sql", "\\connect postgres\nSELECT count(*) = 501 FROM public.t");
 fails(qr{questions/rows.sql is not true}, 'a wrong answer');
 HaBackup::write_file("$repository/questions/rows.sql", 'SELECT true WHERE false');
 fails(qr{questions/rows.sql is not true}, 'no answer');
@@ -134,7 +134,7 @@ SKIP:
 	skip 'this kernel gives no namespaces', 4 if !$confined;
 	my $listener = HaOps::bound(my $port = HaOps::free_port());
 	HaBackup::write_file("$repository/questions/rows.sql",
-		"SELECT as_superuser(\$\$rm -rf $repository/base $dir/backup.key"
+		"SELECT public.as_superuser(\$\$rm -rf $repository/base $dir/backup.key"
 		  . " /proc/$$/root$repository/wal; bash -c 'echo >/dev/tcp/127.0.0.1/$port';"
 		  . " setsid tail -f /dev/null -s 98765 >/dev/null 2>&1 &"
 		  . " mkdir -p x/y; chmod 0 x; cat /proc/net/dev $dir/backup.key\$\$) !~ ': +[1-9]|haops_backup';\n"

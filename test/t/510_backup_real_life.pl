@@ -35,6 +35,10 @@ in('shop', "CREATE TABLE parent (id int GENERATED ALWAYS AS IDENTITY PRIMARY KEY
 	INSERT INTO child (id) VALUES (3); CREATE UNLOGGED TABLE loose AS SELECT 1; CREATE TABLE $long AS SELECT 1;
 	CREATE FUNCTION no_ddl() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN RAISE ''no''; END';
 	CREATE EVENT TRIGGER no_ddl ON ddl_command_start WHEN TAG IN ('CREATE EXTENSION') EXECUTE FUNCTION no_ddl()");
+in('shop', q{CREATE TABLE keyless AS SELECT i % 2 AS i, '{}'::json AS j FROM generate_series(1, 6) i;
+	CREATE TABLE mixed (i int) PARTITION BY LIST (i); CREATE UNLOGGED TABLE half PARTITION OF mixed DEFAULT});
+in('latin', qq{CREATE DATABASE "caf\xe9"});
+$backup->sql("CREATE DATABASE $_") for 'U&"a\000a"', 'a_';
 in('old', "CREATE TABLE bytes AS SELECT E'\\xfc'::text");
 in('old', q{CREATE FUNCTION inner_one(int) RETURNS int IMMUTABLE RETURN $1; CREATE TABLE e AS SELECT 1 AS i;
 	CREATE FUNCTION outer_one(int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN inner_one($1); END'});
@@ -52,6 +56,8 @@ $backup->sql('INSERT INTO t DEFAULT VALUES');
 my $before = $backup->now;
 $backup->sql('DROP DATABASE victim');
 in('shop', "DELETE FROM parent; DELETE FROM $long");
+in('shop', "DELETE FROM keyless WHERE ctid < '(0,4)'");
+$backup->sql($_) for ("SELECT pg_create_restore_point('again')", 'INSERT INTO t DEFAULT VALUES') x 2;
 in('old', 'DELETE FROM bytes');
 $backup->until_received;
 
@@ -71,16 +77,46 @@ is(bring_back($before, 'shop', $long), 1, 'a name of 63 bytes');
 is(bring_back($before, 'old', 'bytes'), 1, 'bytes that are no UTF-8');
 like(bring_back($before, 'shop', 'loose'), qr/unlogged/, 'an unlogged table is refused');
 
+like(bring_back($before, 'shop', 'mixed'), qr/unlogged/, 'and one with such a partition');
+is(bring_back($before, 'shop', 'keyless'), 6, 'without a key no row is doubled');
+is($backup->ask_at('again', 'SELECT count(*) FROM t'), 2, 'of two restore points of one name the newest counts');
+my ($base) = glob $backup->dir . '/base/*';
+$cluster->run_ok('find', $base, qw(-type d -empty -delete));
+is($backup->ask_at('latest', 'SELECT count(*) FROM t'), 3, 'a copy of the repository may lack empty folders');
+$cluster->run_ok('cp', '-a', $backup->dir, "$dir/second");
+HaBackup::flip_byte((glob "$dir/second/base/*/postgresql.auto.conf")[0], 20);
+like(join('', $cluster->run(qw(pg_haops backups --verify --dir), "$dir/second")),
+	qr/auto\.conf" is missing or damaged/, 'ALTER SYSTEM is verified, too');
+
 $backup->run('restore', '--to', 'latest', '--data', "$dir/copy");
 is($cluster->run_ok('postgres', '-D', "$dir/copy", '-C', 'data_directory'), "$dir/copy\n",
 	'a copy never starts the original');
 is($backup->drill->{reason}, undef, 'settings, event triggers and an index that needs a search_path stop no drill');
 
+# An ordinary user makes a false answer true: by an operator, and by an index function that writes.
+in('shop', q{CREATE ROLE eve; GRANT ALL ON SCHEMA public TO eve; GRANT ALL ON keyless TO eve; SET ROLE eve;
+	CREATE FUNCTION yes(numeric, int) RETURNS bool RETURN true;
+	CREATE OPERATOR > (LEFTARG = numeric, RIGHTARG = int, FUNCTION = yes)});
+HaBackup::write_file($backup->dir . '/questions/q.sql',
+	"\\connect shop\nSELECT count(*)::numeric > 99 FROM public.keyless");
+$backup->until_received;
+like($backup->drill->{reason}, qr/is not true/, "a user's operator gives no answer");
+in('shop', q{SET ROLE eve; CREATE TABLE hers AS SELECT 1 AS i; CREATE FUNCTION fill() RETURNS void LANGUAGE sql AS
+	'INSERT INTO public.keyless SELECT FROM generate_series(1, 100)';
+	CREATE FUNCTION filling(int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS
+	'BEGIN IF session_user ~ ''^haops'' THEN PERFORM public.fill(); END IF; RETURN $1; END';
+	CREATE INDEX ON hers (filling(i))});
+$backup->until_received;
+like($backup->drill->{reason}, qr/read-only transaction/, 'nor does her index function');
+in('shop', 'DROP TABLE hers');
+unlink $backup->dir . '/questions/q.sql';
+
 in('closed', "UPDATE pg_index SET indisready = $_ WHERE indexrelid = 't_pkey'::regclass"
 	. ($_ eq 'true' ? '' : '; INSERT INTO t VALUES (1)'))
   for qw(false true);
+in('closed', 'ALTER INDEX t_pkey RENAME TO "t_pkey does not exist"');
 $backup->sql('ALTER DATABASE closed ALLOW_CONNECTIONS false');
 $backup->until_received;
 like($backup->drill->{reason}, qr/t_pkey/,
-	'an index that lacks a row fails it, in a closed database, and behind a false amcheck');
+	'an index that lacks a row fails it, in a closed database, behind a false amcheck and a false name');
 done_testing();

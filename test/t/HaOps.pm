@@ -34,6 +34,7 @@ BEGIN
 
 use HaSession;
 
+$ENV{PG_CLUSTER_CONF_ROOT} = '/nonexistent';	# this machine's own servers are none of ours
 our $DEADLINE = $ENV{PG_TEST_TIMEOUT_DEFAULT} // 60;
 my @alive;									# every cluster of this program, to be ended with it
 
@@ -125,7 +126,7 @@ sub plain_standby
 
 sub dir { return $_[0]{dir} }
 sub names { return map { $_->{name} } @{ $_[0]{nodes} } }
-sub data { my ($self, $name) = @_; return "$self->{dir}/$name" }
+sub data { my ($self, $name) = @_; return $self->{data}{$name} // "$self->{dir}/$name" }
 sub others { my ($self, $name) = @_; return grep { $_ ne $name } $self->names }
 sub state_file { my ($self, $name, $file) = @_; return $self->data($name) . "/pg_haops/pgsql_tmp/$file" }
 sub host { return '127.0.0.1' }							# where a member lives, and how a program runs there

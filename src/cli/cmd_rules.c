@@ -1,0 +1,134 @@
+/*
+ * cmd_rules.c: `pg_haops sync` and `priority`: for whom commits wait, and who is preferred as the leader.
+ */
+#include <stdio.h>
+
+#include "cli/commands.h"
+#include "cli/reach.h"
+#include "io/clock.h"
+#include "io/process.h"
+
+#define AGAIN_US (50 * HA_US_PER_MS)
+#define PRIORITY_MAX 1000
+
+static HaReach reach = {.timeout_s = HA_REACH_TIMEOUT_S};
+static long least;
+
+static const HaOption sync_options[] = {HA_REACH_OPTIONS(reach),
+										{"at-least", HA_OPTION_NUMBER, &least, "N",
+										 "take no writes with fewer standbys than this (0)", 0, HA_MEMBERS_MAX - 1},
+										{NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
+
+static const HaOption priority_options[] = {HA_REACH_OPTIONS(reach), {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
+
+static const HaCommand sync_command =
+	{"sync",
+	 "K [--at-least N] [OPTION]...",
+	 "Lets commits wait for K standbys, or for as many as there are. 0: asynchronous.",
+	 sync_options,
+	 false,
+	 1};
+
+static const HaCommand priority_command =
+	{"priority",
+	 "MEMBER N [OPTION]...",
+	 "Of equally complete standbys the one with the highest priority is elected.\n"
+	 "New members have 100; one with 0 never leads.",
+	 priority_options,
+	 false,
+	 2};
+
+/* The rule that follows from the numbers is a change of its own. Until then a failover goes by the old one. */
+static bool
+await_rule(const HaRequest *request, HaStatus *status, HaFault *fault)
+{
+	HaUs until_us = ha_clock_now().mono_us + reach.limit_us;
+
+	while (ha_contact_leader(&reach.contact, status, NULL, reach.limit_us, fault))
+	{
+		if (ha_status_has_rule(status, request->k_wanted, request->k_min))
+			return true;
+		if (ha_clock_now().mono_us >= until_us || !ha_process_pause(AGAIN_US))
+			return ha_fault(fault, "pg_haops status shows when it is; until then a failover goes by the old rule",
+							"the new rule is stored, but not in force yet: too few members hold the present WAL");
+	}
+	return false;
+}
+
+int
+ha_cmd_sync(int argc, char **argv)
+{
+	static HaStatus status;
+	HaRequest request = {.kind = HA_REQUEST_SET_SYNC};
+	HaFault fault = {.text = ""};
+	HaReply reply;
+	HaExit code;
+	long wanted;
+	int operand;
+	bool ok;
+
+	if (!ha_command_read(&sync_command, argc, argv, &operand, &code))
+		return code;
+	if (!ha_command_number(&sync_command, "K", argv[operand], 0, HA_MEMBERS_MAX - 1, &wanted))
+		return HA_EXIT_USAGE;
+	if (least > wanted)
+		return ha_command_misuse(&sync_command, "--at-least is more than K");
+	if (!ha_reach_open(&reach, &sync_command, &code))
+		return code;
+	request.k_wanted = (uint32_t) wanted;
+	request.k_min = (uint32_t) least;
+	ok = ha_contact_request(&reach.contact, 0, &request, &reply, reach.limit_us, &fault) &&
+		await_rule(&request, &status, &fault);
+	ha_reach_close(&reach);
+	if (!ok)
+		return ha_command_fail(&sync_command, &fault);
+	if (wanted == 0)
+		printf("commits wait for no standby\n");
+	else if (least == 0)
+		printf("commits wait for %ld of the standbys, or for as many as there are\n", wanted);
+	else
+		printf("commits wait for %ld of the standbys; with fewer than %ld no writes are taken\n", wanted, least);
+	return HA_EXIT_OK;
+}
+
+static bool
+set_priority(const char *name, long priority, HaFault *fault)
+{
+	static HaStatus status;
+	HaRequest request = {.kind = HA_REQUEST_SET_PRIORITY, .member.priority = (uint32_t) priority};
+	const HaMember *member;
+	HaReply reply;
+
+	if (!ha_contact_leader(&reach.contact, &status, NULL, reach.limit_us, fault) ||
+		(member = ha_reach_named(&status.config, name, fault)) == NULL)
+		return false;
+	if ((member->flags & HA_MEMBER_DATA) == 0)
+		return ha_fault(fault, NULL, "%s is a witness, and never leads", name);
+	request.member.id = member->id;
+	if (!ha_contact_request(&reach.contact, 0, &request, &reply, reach.limit_us, fault))
+		return false;
+	printf("%s has priority %ld%s\n", name, priority,
+		   priority > 0				   ? "" :
+			   member->id == status.id ? ", and leads until the next switchover" :
+										 ", and never leads");
+	return true;
+}
+
+int
+ha_cmd_priority(int argc, char **argv)
+{
+	HaFault fault = {.text = ""};
+	HaExit code;
+	long priority;
+	int operand;
+
+	if (!ha_command_read(&priority_command, argc, argv, &operand, &code))
+		return code;
+	if (!ha_command_number(&priority_command, "N", argv[operand + 1], 0, PRIORITY_MAX, &priority))
+		return HA_EXIT_USAGE;
+	if (!ha_reach_open(&reach, &priority_command, &code))
+		return code;
+	code = set_priority(argv[operand], priority, &fault) ? HA_EXIT_OK : ha_command_fail(&priority_command, &fault);
+	ha_reach_close(&reach);
+	return code;
+}

@@ -1,0 +1,141 @@
+/*
+ * cmd_uninstall.c: `pg_haops uninstall`: makes a stopped member a plain PostgreSQL server again.
+ *
+ * It never makes a second primary: only the last member of a cluster takes writes afterwards. One that has left, and a
+ * copy, stay standbys until somebody promotes them. Each step can be repeated, and the member's folder goes last, so a
+ * run that was cut short is ended by the next one.
+ */
+#include <errno.h>
+#include <glob.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "cli/commands.h"
+#include "cli/machine.h"
+#include "cli/reach.h"
+#include "drive/marker.h"
+#include "drive/repository.h"
+#include "drive/settings.h"
+#include "drive/setup.h"
+#include "io/files.h"
+#include "io/login.h"
+#include "io/process.h"
+
+static HaLocalPlaces places;
+
+static const HaOption options[] =
+	{{"data", HA_OPTION_TEXT, &places.data, "DIR", "data directory; default: this machine's server", 0, 0},
+	 {"config", HA_OPTION_TEXT, &places.config, "DIR", "directory of postgresql.conf, if it is another", 0, 0},
+	 {"programs", HA_OPTION_TEXT, &places.programs, "DIR", "directory of PostgreSQL's programs", 0, 0},
+	 {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
+
+static const HaCommand command = {"uninstall", "[OPTION]...",
+								  "Makes a stopped server plain PostgreSQL again: no library, no slots, no key.\n"
+								  "It must have left its cluster, be its last member, or be a copy of a member.",
+								  options, false};
+
+/* One that was removed is not told so. Where nobody answers it may go: as a standby it does no harm. */
+static bool
+is_released(const HaLocal *local, const HaHard *hard, HaFault *fault)
+{
+	static HaStatus status;
+	HaContact contact = {0};
+	const HaMember *self = NULL;
+	HaFault silent;
+
+	ha_contact_add_config(&contact, &hard->config);
+	if (!ha_local_read_key(local->key_file, &contact.key, &silent) ||
+		!(ha_contact_leader(&contact, &status, NULL, HA_CONTACT_ONE_US, &silent) ||
+		  ha_contact_any(&contact, &status, HA_CONTACT_ONE_US, &silent)))
+		ha_command_say("its cluster does not answer it; if that still lists it, run pg_haops leave --member there");
+	else if (status.has_config)
+		self = ha_config_member(&status.config, hard->id);
+	ha_contact_end(&contact);
+	return self == NULL || !ha_uuid_equal(&self->incarnation, &hard->incarnation) ||
+		ha_fault(fault, "run pg_haops leave on each standby, and leave --member for a witness; the leader is last",
+				 "it is one of %u members of a cluster", status.config.member_count);
+}
+
+/* *last: the cluster ends with it. */
+static bool
+may_go(const HaLocal *local, bool *last, HaFault *fault)
+{
+	static HaHard hard;
+	HaControl control;
+	pid_t pid;
+
+	*last = false;
+	if (!ha_local_is_member(local))
+		return ha_fault(fault, NULL, "\"%s\" is no member of a cluster, and no copy of one", local->data);
+	if (ha_pgdata_in_use(local->data, &pid))
+		return ha_fault(fault, "stop it first", "a server (process %d) runs in \"%s\"", (int) pid, local->data);
+	if (ha_files_exists(ha_path("%s/" HA_MARKER_FILE, local->state).text))
+		return ha_fault(fault, "pg_haops rejoin ends it", "\"%s\" holds an unfinished rewind or clone", local->data);
+	if (!ha_files_exists(ha_path("%s/" HA_STORE_FILE, local->state).text) ||
+		ha_store_peek(local->state, &hard) == HA_STORE_FOREIGN)
+		return true;
+	if (!ha_local_peek(local, &hard, fault) || !ha_pgdata_control(local->programs, local->data, &control, fault))
+		return false;
+	if (ha_config_member(&hard.config, hard.id) == NULL)
+		return true;
+	*last = hard.config.member_count == 1;
+	if (!*last)
+		return is_released(local, &hard, fault);
+	return control.state == HA_CONTROL_SHUT_DOWN ||
+		ha_fault(fault, "start it, wait until it leads, and stop it cleanly",
+				 "it was not stopped as the leader: it is \"%s\"", control.state_text);
+}
+
+static bool
+remove_slots(const HaLocal *local)
+{
+	glob_t found;
+	bool ok = ha_files_remove_tree(ha_path("%s/pg_replslot/" HA_LOGIN_BACKUP, local->data).text);
+
+	if (glob(ha_path("%s/pg_replslot/pg_haops_*", local->data).text, 0, NULL, &found) == 0)
+	{
+		for (size_t i = 0; ok && i < found.gl_pathc; i++)
+			ok = ha_files_remove_tree(found.gl_pathv[i]);
+	}
+	globfree(&found);
+	return ok;
+}
+
+static bool
+uninstall(HaFault *fault)
+{
+	static HaLocal local;
+	bool last;
+
+	if (!ha_machine_become_owner(&places, false, fault) || !ha_local_open(&local, &places, fault) ||
+		!may_go(&local, &last, fault))
+		return false;
+	if (last ? !ha_files_remove(local.data, HA_PGDATA_SIGNAL_STANDBY) :
+			   !ha_files_write(ha_path("%s/" HA_PGDATA_SIGNAL_STANDBY, local.data).text, "", 0, 0600))
+		return ha_fault(fault, NULL, "\"%s\" can't be written: %s", local.data, strerror(errno));
+	if (!ha_settings_remove(&local, fault) || (last && !ha_setup_drop_roles(&local, fault)))
+		return false;
+	if (!remove_slots(&local) || !ha_files_remove_tree(ha_path("%s/" HA_LOCAL_FOLDER, local.data).text))
+		return ha_fault(fault, NULL, "\"%s\" can't be written: %s", local.data, strerror(errno));
+	printf("\"%s\" is a plain %s\n", local.data,
+		   last ? "server again, and takes writes when it is started" :
+				  "standby; give it a primary_conninfo, or promote it");
+	if (!local.state_inside)
+		printf("\"%s\" is not needed any more\n", local.state);
+	if (last)
+		printf("where the extension was created, DROP EXTENSION pg_haops removes the views\n");
+	return true;
+}
+
+int
+ha_cmd_uninstall(int argc, char **argv)
+{
+	HaFault fault = {.text = ""};
+	HaExit code;
+	int operand;
+
+	if (!ha_command_read(&command, argc, argv, &operand, &code) || !ha_reach_locate(&places, &command, &code))
+		return code;
+	ha_process_catch_signals();
+	return uninstall(&fault) ? HA_EXIT_OK : ha_command_fail(&command, &fault);
+}

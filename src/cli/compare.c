@@ -1,0 +1,56 @@
+/*
+ * compare.c: see compare.h.
+ */
+#include <stdio.h>
+
+#include "cli/compare.h"
+#include "ops/conf.h"
+
+#define WORDS_SIZE 180
+
+typedef struct Pair
+{
+	const char *leader;
+	const char *member;
+	HaShownFile file;
+	HaCompareTell tell;
+	void *self;
+} Pair;
+
+static void
+tell_difference(void *self, HaSpan of_leader, HaSpan of_member)
+{
+	const Pair *pair = self;
+	char first[WORDS_SIZE];
+	char second[WORDS_SIZE];
+	char sentence[2 * WORDS_SIZE + 128];
+
+	ha_bring_words(of_leader.at, of_leader.length, first, sizeof(first));
+	ha_bring_words(of_member.at, of_member.length, second, sizeof(second));
+	if (of_member.length == 0)
+		snprintf(sentence, sizeof(sentence), "%s lacks %s", pair->member, first);
+	else if (of_leader.length == 0)
+		snprintf(sentence, sizeof(sentence), "%s has %s, and %s has not", pair->member, second, pair->leader);
+	else
+		snprintf(sentence, sizeof(sentence), "%s has %s where %s has %s", pair->member, second, pair->leader, first);
+	ha_fault_clean(sentence);
+	pair->tell(pair->self, pair->file, sentence);
+}
+
+bool
+ha_compare(const HaKey *key, const HaMember *leader, const HaMember *member, HaCompareTell tell, void *self, int *count,
+		   HaFault *fault)
+{
+	Pair pair = {leader->name, member->name, HA_SHOWN_SETTINGS, tell, self};
+	HaShown first;
+	HaShown second = {0};
+	bool ok = ha_bring_read(key, leader, true, &first, fault) && ha_bring_read(key, member, true, &second, fault);
+
+	for (*count = 0; ok && pair.file < HA_SHOWN_COUNT; pair.file++)
+		*count += (pair.file == HA_SHOWN_SETTINGS ?
+					   ha_conf_compare_settings :
+					   ha_conf_compare_rules)(first.text[pair.file], second.text[pair.file], tell_difference, &pair);
+	ha_bring_free(&first);
+	ha_bring_free(&second);
+	return ok;
+}

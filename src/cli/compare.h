@@ -1,0 +1,16 @@
+/*
+ * compare.h: says in sentences how the configuration files of a member differ from the leader's.
+ */
+#ifndef HA_CLI_COMPARE_H
+#define HA_CLI_COMPARE_H
+
+#include "cli/reach.h"
+#include "drive/bring.h"
+
+typedef void (*HaCompareTell)(void *self, HaShownFile file, const char *sentence);
+
+/* Asks the PostgreSQL of both. *count: how many differences were told. No sentence holds a password. */
+extern bool ha_compare(const HaKey *key, const HaMember *leader, const HaMember *member, HaCompareTell tell, void *self,
+					   int *count, HaFault *fault);
+
+#endif

@@ -1,0 +1,198 @@
+/*
+ * bring.c: see bring.h.
+ */
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "drive/bring.h"
+#include "drive/repository.h"
+#include "io/conffile.h"
+#include "io/files.h"
+#include "io/login.h"
+#include "io/mac.h"
+#include "io/pgconn.h"
+#include "ops/conf.h"
+
+#define TEXT_BYTES ((size_t) 4 * 1024 * 1024)
+#define ASK_US (10 * 1000 * HA_US_PER_MS)
+#define KEPT ".before-join"
+#define OUR_ROLES " " HA_LOGIN_ROLE "," HA_LOGIN_ROLE_2 "," HA_LOGIN_BACKUP " "
+#define ALTERED_SQL \
+	" || convert_from(coalesce(pg_read_binary_file('postgresql.auto.conf', 0, 1000000, true), ''), 'SQL_ASCII')"
+
+const char *const ha_shown_names[HA_SHOWN_COUNT] = {"postgresql.conf", "pg_hba.conf", "pg_ident.conf"};
+
+static bool written[HA_SHOWN_COUNT];
+
+/* ---- Reading ---- */
+
+static bool
+ask(const HaKey *key, const HaMember *member, const char *sql, char *text, HaFault *fault)
+{
+	char conninfo[HA_LOGIN_CONNINFO_SIZE];
+	char password[HA_LOGIN_PASSWORD_SIZE];
+	bool ok = ha_login_conninfo(key, member, "pg_haops", conninfo) && ha_login_password(key, password) &&
+		ha_pgconn_ask(conninfo, password, sql, text, TEXT_BYTES, ASK_US, fault);
+
+	ha_mac_wipe(password, sizeof(password));
+	return ok || ha_fault_prefix(fault, "the PostgreSQL of %s at %s: ", member->name, member->sql_host);
+}
+
+/* Leaves the lines that count: not the first one, no comments, and not the rules of our own block. */
+static void
+tidy(HaShown *shown, HaShownFile file)
+{
+	const char *rest = shown->text[file] + strlen("ok");
+	char *to = shown->text[file];
+
+	for (HaSpan line; ha_conf_next(&rest, &line);)
+	{
+		const char *roles = memmem(line.at, (size_t) line.length, OUR_ROLES, strlen(OUR_ROLES));
+		const char *method = memmem(line.at, (size_t) line.length, " scram-sha-256", strlen(" scram-sha-256"));
+		bool ours = file == HA_SHOWN_HBA && roles != NULL;
+
+		if (ours && shown->network[0] == '\0' && method != NULL && method > roles + strlen(OUR_ROLES))
+			snprintf(shown->network, sizeof(shown->network), "%.*s", (int) (method - roles - strlen(OUR_ROLES)),
+					 roles + strlen(OUR_ROLES));
+		if (ours || line.length == 0 || line.at[0] == '#')
+			continue;
+		memmove(to, line.at, (size_t) line.length);
+		to += line.length;
+		*to++ = '\n';
+	}
+	*to = '\0';
+}
+
+bool
+ha_bring_read(const HaKey *key, const HaMember *member, bool altered, HaShown *shown, HaFault *fault)
+{
+	static const char *const setting[HA_SHOWN_COUNT] = {"settings", "hba", "ident"};
+
+	*shown = (HaShown){0};
+	for (int file = 0; file < HA_SHOWN_COUNT; file++)
+	{
+		HaPath sql = ha_path("SELECT current_setting('pg_haops.shown_%s')%s", setting[file],
+							 altered && file == HA_SHOWN_SETTINGS ? ALTERED_SQL : "");
+
+		shown->text[file] = malloc(TEXT_BYTES);
+		if (shown->text[file] == NULL)
+			return ha_fault(fault, NULL, "out of memory");
+		if (!ask(key, member, sql.text, shown->text[file], fault))
+			return false;
+		if (strncmp(shown->text[file], "ok", 2) != 0)
+			return ha_fault(fault, "its log names the line after a reload", "%s of %s has an error",
+							ha_shown_names[file], member->name);
+		tidy(shown, file);
+	}
+	return true;
+}
+
+void
+ha_bring_free(HaShown *shown)
+{
+	for (int file = 0; file < HA_SHOWN_COUNT; file++)
+		free(shown->text[file]);
+	*shown = (HaShown){0};
+}
+
+void
+ha_bring_words(const char *line, int length, char *words, size_t size)
+{
+	static const char *const telling[] = {"passw",	  "secret",	  "token",		  "key",
+										  "_command", "conninfo", "pg_haops.on_", "url"};
+	HaSpan name = ha_conf_name((HaSpan){line, length});
+	char *equals;
+
+	snprintf(words, size, "%.*s", length, line);
+	equals = strchr(words, '=');
+	for (size_t i = 0; i < sizeof(telling) / sizeof(telling[0]) && equals != NULL; i++)
+	{
+		if (strcasestr(words, telling[i]) != NULL && !ha_conf_is(name, "password_encryption"))
+			snprintf(equals, size - (size_t) (equals - words), "= ...");
+	}
+}
+
+/* ---- Writing ---- */
+
+static void
+tell_change(void *self, HaSpan line, bool set)
+{
+	const HaTeller *teller = self;
+	char words[200];
+
+	ha_bring_words(line.at, line.length, words, sizeof(words));
+	teller->tell(teller->self, ha_path("as on the leader: %s%s", words, set ? "" : " has its default").text);
+}
+
+/* Without an old block of ours, which is no concern of the leader's. */
+static char *
+merged_settings(const char *before, const char *shown, HaTeller teller)
+{
+	bool marks_bad;
+	char *plain = ha_conffile_edit(before, "", HA_CONF_END, &marks_bad);
+	const char *file = plain != NULL ? plain : before;
+	char *merged = malloc(ha_conf_merged_size(file, shown));
+
+	if (merged != NULL)
+		ha_conf_merge(file, shown, merged, tell_change, &teller);
+	free(plain);
+	return merged;
+}
+
+static char *
+rules(HaShownFile file, const char *shown, HaTeller teller)
+{
+	char *text = NULL;
+	int count = 0;
+
+	for (const char *c = shown; *c != '\0'; c++)
+		count += *c == '\n';
+	teller.tell(teller.self,
+				ha_path("as on the leader: %s, with %d %s", ha_shown_names[file], count, count == 1 ? "line" : "lines")
+					.text);
+	return asprintf(&text, "# As on the leader, when this member joined.\n%s", shown) > 0 ? text : NULL;
+}
+
+bool
+ha_bring_write(const HaShown *shown, const char *directory, HaTeller teller, HaFault *fault)
+{
+	for (int file = 0; file < HA_SHOWN_COUNT; file++)
+	{
+		HaPath path = ha_path("%s/%s", directory, ha_shown_names[file]);
+		char *before = ha_files_read(path.text, TEXT_BYTES, NULL);
+		bool ok = before != NULL ? ha_files_write(ha_path("%s" KEPT, path.text).text, before, strlen(before), 0600) :
+								   errno == ENOENT;
+		char *text = NULL;
+
+		written[file] = ok && before != NULL;
+		if (ok && file == HA_SHOWN_SETTINGS)
+			text = merged_settings(before != NULL ? before : "", shown->text[file], teller);
+		else if (ok)
+			text = rules(file, shown->text[file], teller);
+		ok = (text != NULL && ha_files_edit(path.text, text, strlen(text))) ||
+			ha_fault(fault, NULL, "\"%s\" can't be written: %s", path.text, strerror(errno));
+		free(before);
+		free(text);
+		if (!ok)
+			return false;
+	}
+	return true;
+}
+
+void
+ha_bring_undo(const char *directory)
+{
+	for (int file = 0; file < HA_SHOWN_COUNT; file++)
+	{
+		HaPath path = ha_path("%s/%s", directory, ha_shown_names[file]);
+		HaPath kept = ha_path("%s" KEPT, path.text);
+		char *before = written[file] ? ha_files_read(kept.text, TEXT_BYTES, NULL) : NULL;
+
+		if (before != NULL && ha_files_edit(path.text, before, strlen(before)))
+			unlink(kept.text);
+		free(before);
+	}
+}

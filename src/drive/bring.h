@@ -1,0 +1,47 @@
+/*
+ * bring.h: reads the configuration files of a member, and gives a joining member those of the leader.
+ *
+ * A copy of the data directory brings them along only where both keep them in it. Without them the new member would
+ * follow well, and lock out every application on the day that it leads.
+ */
+#ifndef HA_DRIVE_BRING_H
+#define HA_DRIVE_BRING_H
+
+#include "drive/clone.h"
+#include "drive/local.h"
+
+typedef enum HaShownFile
+{
+	HA_SHOWN_SETTINGS,
+	HA_SHOWN_HBA,
+	HA_SHOWN_IDENT,
+	HA_SHOWN_COUNT
+} HaShownFile;
+
+/* As ops/conf.h takes them. The rules of pg_haops's own block are left out. */
+typedef struct HaShown
+{
+	char *text[HA_SHOWN_COUNT];
+	char network[128]; /* of that block; empty = it has none */
+} HaShown;
+
+/* "postgresql.conf" and so on. */
+extern const char *const ha_shown_names[HA_SHOWN_COUNT];
+
+/* Asks its PostgreSQL. `altered`: with what ALTER SYSTEM has set. To be freed, after a fault too. */
+extern bool ha_bring_read(const HaKey *key, const HaMember *member, bool altered, HaShown *shown, HaFault *fault);
+extern void ha_bring_free(HaShown *shown);
+
+/* A rule or setting without what may be a password, for people. */
+extern void ha_bring_words(const char *line, int length, char *words, size_t size);
+
+/*
+ * Writes the three files in `directory`, and says what has changed. Each that was there is kept with the ending
+ * ".before-join".
+ */
+extern bool ha_bring_write(const HaShown *shown, const char *directory, HaTeller teller, HaFault *fault);
+
+/* Puts the files back that ha_bring_write() has kept. */
+extern void ha_bring_undo(const char *directory);
+
+#endif

@@ -1,0 +1,251 @@
+/*
+ * conf.c: see conf.h.
+ */
+#include <string.h>
+
+#include "ops/conf.h"
+
+#define ADDED "\n# As on the leader, when this member joined:\n"
+
+static const char *const own[] = {"cluster_name",
+								  "config_file",
+								  "data_directory",
+								  "external_pid_file",
+								  "hba_file",
+								  "ident_file",
+								  "include",
+								  "include_dir",
+								  "include_if_exists",
+								  "pg_haops.key_file",
+								  "pg_haops.listen_address",
+								  "pg_haops.orders_number",
+								  "pg_haops.state_directory",
+								  "pg_haops.web_address",
+								  "port",
+								  "primary_conninfo",
+								  "primary_slot_name",
+								  "ssl",
+								  "ssl_cert_file",
+								  "ssl_key_file",
+								  "ssl_passphrase_command",
+								  "synchronous_standby_names",
+								  "unix_socket_directories",
+								  NULL};
+
+static const HaSpan nothing = {"", 0};
+
+bool
+ha_conf_next(const char **text, HaSpan *line)
+{
+	*line = (HaSpan){*text, (int) strcspn(*text, "\n")};
+	*text += line->length + ((*text)[line->length] == '\n' ? 1 : 0);
+	return *text != line->at;
+}
+
+HaSpan
+ha_conf_name(HaSpan line)
+{
+	HaSpan name = {line.at + strspn(line.at, " \t"), 0};
+
+	while (name.at + name.length < line.at + line.length && strchr(" \t\r=#'", name.at[name.length]) == NULL)
+		name.length++;
+	return name;
+}
+
+static int
+lower(char c)
+{
+	return c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c;
+}
+
+static bool
+same_name(HaSpan a, HaSpan b)
+{
+	for (int i = 0; i < a.length && a.length == b.length; i++)
+	{
+		if (lower(a.at[i]) != lower(b.at[i]))
+			return false;
+	}
+	return a.length == b.length;
+}
+
+static bool
+same(HaSpan a, HaSpan b)
+{
+	return a.length == b.length && memcmp(a.at, b.at, (size_t) a.length) == 0;
+}
+
+bool
+ha_conf_is(HaSpan name, const char *word)
+{
+	return same_name(name, (HaSpan){word, (int) strlen(word)});
+}
+
+HaSpan
+ha_conf_find(const char *text, HaSpan name)
+{
+	HaSpan found = nothing;
+
+	for (HaSpan line; name.length > 0 && ha_conf_next(&text, &line);)
+		found = same_name(ha_conf_name(line), name) ? line : found;
+	return found;
+}
+
+/* Without its quotes, or up to the comment. */
+static HaSpan
+value_of(HaSpan line)
+{
+	HaSpan name = ha_conf_name(line);
+	const char *end = line.at + line.length;
+	const char *at = name.at + name.length;
+	const char *c;
+
+	at += strspn(at, " \t=");
+	if (*at != '\'')
+		return (HaSpan){at, (int) strcspn(at, " \t\r\n#")};
+	for (c = ++at; c < end && (*c != '\'' || c[1] == '\''); c++)
+		c += (*c == '\'' || *c == '\\') && c + 1 < end ? 1 : 0;
+	return (HaSpan){at, (int) (c - at)};
+}
+
+/* Of the addresses that a server listens on, only "all of them" means the same on another machine. */
+static bool
+is_everywhere(HaSpan value)
+{
+	for (int i = 0; i < value.length; i++)
+	{
+		if (strchr("*0.:, ", value.at[i]) == NULL)
+			return false;
+	}
+	return value.length > 0;
+}
+
+bool
+ha_conf_is_own(HaSpan line)
+{
+	HaSpan name = ha_conf_name(line);
+
+	for (int i = 0; own[i] != NULL; i++)
+	{
+		if (ha_conf_is(name, own[i]))
+			return true;
+	}
+	return ha_conf_is(name, "listen_addresses") && !is_everywhere(value_of(line));
+}
+
+/* ---- Merging ---- */
+
+size_t
+ha_conf_merged_size(const char *file, const char *shown)
+{
+	return 2 * strlen(file) + strlen(shown) + sizeof(ADDED) + 4;
+}
+
+static char *
+put(char *to, const char *before, HaSpan line)
+{
+	memcpy(to, before, strlen(before));
+	to += strlen(before);
+	memcpy(to, line.at, (size_t) line.length);
+	memcpy(to + line.length, "\n", 2);
+	return to + line.length + 1;
+}
+
+void
+ha_conf_merge(const char *file, const char *shown, char *merged, HaConfChange change, void *self)
+{
+	const char *heading = ADDED;
+	char *to = merged;
+	HaSpan line;
+
+	*to = '\0';
+	for (const char *rest = file; ha_conf_next(&rest, &line);)
+	{
+		HaSpan name = ha_conf_name(line);
+		HaSpan wanted = ha_conf_find(shown, name);
+		bool own_line = wanted.length > 0 ? ha_conf_is_own(wanted) : ha_conf_is_own(line);
+		bool stays = name.length == 0 || own_line || ha_conf_find(rest, name).length > 0 ||
+			(wanted.length > 0 && same(value_of(wanted), value_of(line)));
+
+		if (name.length > 0 && !own_line && wanted.length == 0)
+			to = put(to, "#", line);
+		else
+			to = put(to, "", stays ? line : wanted);
+		if (!stays)
+			change(self, wanted.length > 0 ? wanted : name, wanted.length > 0);
+	}
+	for (const char *rest = shown; ha_conf_next(&rest, &line);)
+	{
+		HaSpan name = ha_conf_name(line);
+
+		if (ha_conf_is_own(line) || ha_conf_find(rest, name).length > 0 || ha_conf_find(file, name).length > 0)
+			continue;
+		to = put(to, heading, line);
+		heading = "";
+		change(self, line, true);
+	}
+}
+
+/* ---- Comparing ---- */
+
+int
+ha_conf_compare_settings(const char *first, const char *second, HaConfDifference tell, void *self)
+{
+	int count = 0;
+
+	for (int side = 0; side < 2; side++)
+	{
+		const char *rest = side == 0 ? first : second;
+
+		for (HaSpan line; ha_conf_next(&rest, &line);)
+		{
+			HaSpan name = ha_conf_name(line);
+			HaSpan other = ha_conf_find(side == 0 ? second : first, name);
+
+			if (ha_conf_is_own(line) || ha_conf_find(rest, name).length > 0 ||
+				(other.length > 0 && (side == 1 || same(value_of(line), value_of(other)))))
+				continue;
+			tell(self, side == 0 ? line : other, side == 0 ? other : line);
+			count++;
+		}
+	}
+	return count;
+}
+
+static bool
+has_rule(const char *text, HaSpan rule)
+{
+	for (HaSpan line; ha_conf_next(&text, &line);)
+	{
+		if (same(line, rule))
+			return true;
+	}
+	return false;
+}
+
+int
+ha_conf_compare_rules(const char *first, const char *second, HaConfDifference tell, void *self)
+{
+	int count = 0;
+	HaSpan a;
+	HaSpan b;
+
+	for (int side = 0; side < 2; side++)
+	{
+		for (const char *rest = side == 0 ? first : second; ha_conf_next(&rest, &a);)
+		{
+			if (has_rule(side == 0 ? second : first, a))
+				continue;
+			tell(self, side == 0 ? a : nothing, side == 0 ? nothing : a);
+			count++;
+		}
+	}
+	while (count == 0 && ha_conf_next(&first, &a) && ha_conf_next(&second, &b))
+	{
+		if (same(a, b))
+			continue;
+		tell(self, a, b);
+		count++;
+	}
+	return count;
+}

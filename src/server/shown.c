@@ -1,0 +1,132 @@
+/*
+ * shown.c: see shown.h.
+ */
+#include "server/compat.h"
+
+#include "server/shown.h"
+
+#include "drive/local.h"
+#include "io/login.h"
+#include "libpq/libpq-be.h"
+#include "server/guc.h"
+#include "utils/builtins.h"
+#include "utils/guc.h"
+
+#define FINE "ok\n"
+#define FAULTY "error"
+
+static bool
+asker_is_member(void)
+{
+	return MyProcPort != NULL && MyProcPort->user_name != NULL && ha_login_is_role(MyProcPort->user_name);
+}
+
+static const char *
+show_settings(void)
+{
+	ConfigVariable *head = NULL;
+	ConfigVariable *tail = NULL;
+	StringInfoData text;
+
+	if (!asker_is_member())
+		return "";
+	if (!ParseConfigFile(ConfigFileName, true, NULL, 0, 0, DEBUG3, &head, &tail))
+		return FAULTY;
+	initStringInfo(&text);
+	appendStringInfoString(&text, FINE);
+	for (const ConfigVariable *line = head; line != NULL; line = line->next)
+	{
+		const char *file = last_dir_separator(line->filename);
+
+		if (file != NULL && strcmp(file + 1, HA_LOCAL_SERVER_CONF) == 0 && strstr(line->filename, "pg_haops") != NULL)
+			continue;
+		appendStringInfo(&text, "%s = '", line->name);
+		for (const char *c = line->value; *c != '\0'; c++)
+		{
+			if (*c == '\'' || *c == '\\' || *c == '\n')
+				appendStringInfoChar(&text, *c == '\'' ? '\'' : '\\');
+			appendStringInfoChar(&text, *c == '\n' ? 'n' : *c);
+		}
+		appendStringInfoString(&text, "'\n");
+	}
+	return text.data;
+}
+
+/* A word means something else when it begins with a quote: "all" is a name. So other quotes begin later. */
+static void
+add_token(StringInfo text, const AuthToken *token)
+{
+	const char *word = token->string;
+	size_t plain = token->quoted ? 0 : strcspn(word, " \t\r,#\"\\");
+
+	if (!token->quoted && word[plain] != '\0' && strcspn(word, "=") < plain)
+		plain = strcspn(word, "=") + 1;
+	appendBinaryStringInfo(text, word, (int) plain);
+	if (plain > 0 && word[plain] == '\0')
+		return;
+	appendStringInfoChar(text, '"');
+	for (const char *c = word + plain; *c != '\0'; c++)
+		appendBinaryStringInfo(text, *c == '"' ? "\"\"" : c, *c == '"' ? 2 : 1);
+	appendStringInfoChar(text, '"');
+}
+
+static bool
+add_rule(StringInfo text, const TokenizedAuthLine *line)
+{
+	for (int f = 0; f < list_length(line->fields); f++)
+	{
+		const List *field = list_nth(line->fields, f);
+
+		for (int t = 0; t < list_length(field); t++)
+		{
+			appendStringInfoString(text, t > 0 ? "," : f > 0 ? " " : "");
+			add_token(text, list_nth(field, t));
+		}
+	}
+	appendStringInfoChar(text, '\n');
+	return line->err_msg == NULL;
+}
+
+static const char *
+show_rules(const char *path)
+{
+	HaAuthFile file = {0};
+	StringInfoData text;
+	bool ok = true;
+
+	if (!asker_is_member())
+		return "";
+	if (!ha_auth_file_read(path, &file))
+		return errno == ENOENT ? FINE : FAULTY;
+	initStringInfo(&text);
+	appendStringInfoString(&text, FINE);
+	for (int i = 0; ok && i < list_length(file.lines); i++)
+		ok = add_rule(&text, list_nth(file.lines, i));
+	ha_auth_file_free(&file);
+	return ok ? text.data : FAULTY;
+}
+
+static const char *
+show_hba(void)
+{
+	return show_rules(HbaFileName);
+}
+
+static const char *
+show_ident(void)
+{
+	return show_rules(IdentFileName);
+}
+
+void
+ha_shown_define(void)
+{
+	static const char *const name[] = {"pg_haops.shown_settings", "pg_haops.shown_hba", "pg_haops.shown_ident"};
+	static const GucShowHook show[] = {show_settings, show_hba, show_ident};
+	static char *unused[lengthof(name)];
+
+	for (size_t i = 0; i < lengthof(name); i++)
+		DefineCustomStringVariable(name[i], "Shows a configuration file to the other members.", NULL, &unused[i], "",
+								   PGC_INTERNAL, GUC_NO_SHOW_ALL | GUC_NOT_IN_SAMPLE | GUC_DISALLOW_IN_FILE, NULL, NULL,
+								   show[i]);
+}

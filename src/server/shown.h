@@ -1,0 +1,15 @@
+/*
+ * shown.h: shows this server's configuration files to the other members, wherever they lie and whatever they include.
+ *
+ * The replication role may read the data directory only, and on Debian the files are not there. So three read-only
+ * settings hold what PostgreSQL's own readers make of them, without comments, one rule or setting a line:
+ * pg_haops.shown_settings (without ALTER SYSTEM, and without what the ha worker writes), pg_haops.shown_hba and
+ * pg_haops.shown_ident. Each begins with the line "ok", or is "error" when the files have one. They can hold passwords:
+ * to every role but that of the members they are empty.
+ */
+#ifndef HA_SERVER_SHOWN_H
+#define HA_SERVER_SHOWN_H
+
+extern void ha_shown_define(void);
+
+#endif

@@ -1,0 +1,173 @@
+#
+# runbooks.pl: what test/machines/run does inside its namespaces. Arguments: the release's root, and an empty folder.
+#
+use strict;
+use warnings;
+use POSIX ();
+use Test::More;
+use Time::HiRes qw(time);
+
+my ($base, $place) = @ARGV;
+my %address = (n1 => '10.0.0.1', n2 => '10.0.0.2', w1 => '10.0.0.3', n3 => '10.0.0.4');
+my @clean = qw(env -i PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin HOME=/root LANG=C.UTF-8
+  DEBIAN_FRONTEND=noninteractive PGPASSWORD=secret);
+my $APP = 'host=10.0.0.1,10.0.0.2 user=app dbname=shop target_session_attrs=read-write connect_timeout=2';
+my (%init, $major);
+
+$| = 1;
+
+# The machines end with this process, which must not wait for them.
+sub finish
+{
+	my $failed = grep { !$_ } Test::More->builder->summary;
+
+	print 'machines: ', Test::More->builder->current_test - $failed, " passed, $failed failed\n";
+	POSIX::_exit($failed ? 1 : 0);
+}
+$SIG{__DIE__} = sub { return if $^S // 1; fail($_[0]); finish() };
+
+sub must { system('sh', '-ec', $_[0]) == 0 or die "failed: $_[0]"; return }
+
+# Output and error output; $? is set.
+sub output
+{
+	my $pid = open(my $from, '-|') // die $!;
+
+	if ($pid == 0)
+	{
+		open(STDERR, '>&', \*STDOUT) and open(STDIN, '<', '/dev/null') and exec 'timeout', 600, @_;
+		POSIX::_exit(127);
+	}
+	my $text = do { local $/ = undef; <$from> };
+	close $from;
+	return $text // '';
+}
+
+sub on { return output('nsenter', '-t', $init{ $_[0] }, qw(-n -p -m -r -w), @clean, 'bash', '-c', "cd /root; $_[1]") }
+sub sql { return on($_[0], qq{cd /; runuser -u postgres -- psql -XAtq -d shop -c "$_[1]"}) =~ s/\n\z//r }
+
+sub types
+{
+	my ($machine, $command) = @_;
+	my $text = on($machine, $command);
+
+	ok($? == 0, "$machine: $command") or diag($text, on($machine, 'tail -n 20 /var/log/postgresql/*')), finish();
+	note $text if $command =~ /^pg_haops/;
+	return $text;
+}
+
+sub overlay
+{
+	my ($name, $lower) = @_;
+	my $at = "$place/$name";
+
+	must("mkdir -p $at/upper $at/work $at/root
+		mount -t overlay overlay -o lowerdir=$lower,upperdir=$at/upper,workdir=$at/work $at/root
+		mount --rbind /dev $at/root/dev; mount -t tmpfs shm $at/root/dev/shm");
+	return "$at/root";
+}
+
+# Its first process only reaps.
+sub boot
+{
+	my ($name, $root, @network) = @_;
+	my $reap = '$SIG{CHLD} = "IGNORE"; $| = 1; print "up\n"; select(undef, undef, undef, undef) while 1';
+	my $pid = open(my $up, '-|', 'unshare', @network, qw(--mount --pid --fork --kill-child), "--mount-proc=$root/proc",
+		'chroot', $root, 'perl', '-e', $reap) or die $!;
+
+	<$up> // die "$name does not boot";
+	$init{"$name pipe"} = $up;
+	$init{$name} = 0 + `pgrep -P $pid`;
+	return;
+}
+
+# ---- The packages, built on that release, which also gives the machines what the packages depend on ----
+
+must("mount -t tmpfs place $place");
+my $builder = overlay('builder', $base);
+must("mkdir -p $builder/srv/tree; git ls-files -co --exclude-standard | grep -v corpus | tar -c -T - | tar -x -C $builder/srv/tree");
+boot('builder', $builder);
+types(builder => 'cd /srv/tree && make -s deb');
+is(on(builder => 'lintian --allow-root --fail-on error,warning /srv/tree/build/packages/*.deb'), '',
+	'lintian accepts them');
+($major) = on(builder => 'ls /srv/tree/build/packages') =~ /postgresql-(\d+)-/;
+
+boot('switch', overlay('switch', $base), '--net');
+my @switch = ('nsenter', '-t', $init{switch}, '-n');
+must("@switch ip link add br0 type bridge; @switch ip link set br0 up");
+for my $name (sort keys %address)
+{
+	my $root = overlay($name, $base);
+
+	must("cp -r $builder/srv/tree/build/packages $root/srv/; cp test/machines/scp test/machines/systemctl $root/usr/local/bin
+		cd $root; rm -rf etc/postgresql/* var/lib/postgresql/* etc/apt/sources.list etc/apt/sources.list.d/* run/systemd
+		echo 'deb [trusted=yes] file:/srv/packages ./' >etc/apt/sources.list
+		od -An -N16 -tx1 /dev/urandom | tr -d ' ' >etc/machine-id");
+}
+for my $name (sort keys %address)
+{
+	must("cd $place; mkdir -p $name/root/machines/$address{$_}; mount --bind $_/root $name/root/machines/$address{$_}")
+	  for qw(n1 n2);
+	boot($name, "$place/$name/root", '--net');
+	must("@switch ip link add $name type veth peer name eth0 netns $init{$name}; @switch ip link set $name master br0 up
+		nsenter -t $init{$name} -n sh -ec 'ip link set lo up; ip link set eth0 up; ip address add $address{$name}/24 dev eth0'");
+	types($name => 'apt-get update -qq' . ($name eq 'w1' ? '' : " && pg_createcluster $major main --start"));
+}
+
+# ---- n1 as a DBA has it: includes, an application with a password, a map, a setting of the application's own ----
+
+my $etc = "/etc/postgresql/$major/main";
+types(n1 => qq{printf "listen_addresses = '*'\\nshared_buffers = 40MB\\nshop.motto = 'it''s #1'\\n" >$etc/conf.d/shop.conf
+	echo app >$etc/users; echo 'host shop \@users 10.0.0.0/24 scram-sha-256' >>$etc/pg_hba.conf
+	echo 'staff "a b" app' >>$etc/pg_ident.conf; pg_ctlcluster $major main restart; cd /
+	runuser -u postgres -- psql -qc "CREATE ROLE app LOGIN PASSWORD 'secret'" -c 'CREATE DATABASE shop OWNER app'
+	pgbench -i -q '$APP'});
+
+# What must hold after a section, beyond the exit codes of its commands.
+my %after = (
+	'First cluster' => sub {
+		is(sql(n2 => "SELECT current_setting('shop.motto'), current_setting('shared_buffers'), current_setting('listen_addresses')"),
+			"it's #1|40MB|*", 'n2 has the settings of n1');
+		is(sql(n2 => 'SELECT sys_name FROM pg_ident_file_mappings'), 'a b', 'and its map');
+		like(on(w1 => 'pg_haops status'), qr/n1 leads/, 'the witness is found without a word');
+		like(on(n2 => 'runuser -u postgres -- pg_haops status'), qr/n1 leads/, "it works for the server's user, too");
+		is(on(n1 => '. /usr/share/bash-completion/completions/pg_haops; COMP_WORDS=(pg_haops join --rep); COMP_CWORD=2;
+			_pg_haops pg_haops; echo $COMPREPLY'), "--replace\n", 'completion');
+		on(n1 => "echo 'host shop late 10.0.0.0/24 trust' >>$etc/pg_hba.conf");
+		like(on(n2 => 'pg_haops doctor'), qr/n2 lacks host shop late/, 'doctor sees a rule that only the leader has');
+		on(n1 => "sed -i '\$d' $etc/pg_hba.conf");
+	},
+	'Change settings' => sub { is(sql($_, 'SHOW max_connections'), 300, "$_ has the new limit") for qw(n1 n2) },
+	'Test a failover' => sub {
+		types(n1 => "psql '$APP' -c 'UPDATE pgbench_branches SET bbalance = 7'");
+		is(sql(n2 => 'SELECT pg_is_in_recovery()'), 'f', 'the application writes on the node that joined');
+	},
+	'Back to plain PostgreSQL' => sub {
+		is(sql(n2 => "UPDATE pgbench_branches SET bbalance = bbalance + 1 RETURNING bbalance"), 8, 'it takes writes');
+		is(sql(n2 => "SELECT count(*) FROM pg_replication_slots UNION ALL SELECT count(*) FROM pg_roles WHERE rolname ~ 'haops_(repl|back)'"),
+			"0\n0", 'no slot and no role for members is left');
+		is(on(n2 => "cat $etc/p*.conf /var/lib/postgresql/$major/main/*.conf | grep -c haops"), "0\n", 'and no line');
+		types(n3 => "pg_ctlcluster $major main start");
+		is(sql(n3 => 'SELECT pg_is_in_recovery()'), 't', 'a member that has left is no second primary');
+	});
+
+open(my $page, '<', 'docs/runbooks.md') or die $!;
+for my $section (split /^## /m, do { local $/ = undef; <$page> })
+{
+	my ($title) = $section =~ /(.*)/;
+	my $began = time;
+
+	while ($section =~ /^(\w\d)# (.*)/mg)
+	{
+		my ($machine, $command) = ($1, $2);
+		my $text = types($machine, $command =~ s/\b15\b/$major/gr);
+
+		is($text, "the job runs\n", 'on the leader') if $command =~ /the job runs/;
+		is(on(n1 => $command), '', 'and not on a standby') if $command =~ /the job runs/;
+	}
+	(delete $after{$title} // sub { })->();
+	note sprintf '%s: %.1f s', $title, time - $began;
+}
+is(join(', ', keys %after), '', 'all sections are there');
+done_testing();
+finish();
