@@ -63,11 +63,6 @@ my %turn = (
 		$backup->sql('SELECT haops.forget_backup_server()');
 		remove($backup->dir, "$dir/copy");
 	},
-	# What no backup by pg_basebackup over TLS can undercut: nothing is written, and nothing checked.
-	floor => sub {
-		measure(backup_floor => sub { $cluster->run_ok('sh', '-c',
-			"pg_basebackup -d 'host=127.0.0.1 port=$port sslmode=require' -c fast -Ft -X none -D - >/dev/null") });
-	},
 	plain => sub {
 		measure(backup_plain => sub { $cluster->run_ok('pg_basebackup', @to_leader, '-c', 'fast', '-D',
 			"$dir/plain") });
@@ -97,9 +92,6 @@ sub speed
 	HaBackup::write_file("$dir/rest.conf", "[global]\nrepo1-path=$dir/rest\nlock-path=$dir/lock\nlog-level-file=off\n"
 		  . "compress-type=none\nprocess-max=2\nstart-fast=y\n"
 		  . "[s]\npg1-path=$dir/n1\npg1-port=$port\npg1-socket-path=$dir\n");
-	HaBackup::write_file("$dir/n1/pg_hba.conf",
-		"hostssl replication postgres 127.0.0.1/32 trust\n" . HaBackup::read_file("$dir/n1/pg_hba.conf"));
-	$backup->sql('SELECT pg_reload_conf()');
 	for (1 .. $rounds)
 	{
 		$turn{$_}->() for @order;
@@ -109,7 +101,6 @@ sub speed
 	$result{"${_}_ratio"} = round($result{"${_}_ours_s"}
 		/ (sort { $a <=> $b } @result{ "${_}_plain_s", "${_}_pgbackrest_s" })[0])
 	  for qw(backup restore);
-	$result{backup_floor_ratio} = round($result{backup_floor_s} / $result{backup_pgbackrest_s});
 	return;
 }
 

@@ -256,7 +256,7 @@ look(Join *join, HaFault *fault)
 		join->wishes.cluster = join->cluster;
 	if (given.adopt)
 		return check_adopted(join, fault);
-	if (!ha_bring_read(clone.key, clone.leader, false, &join->shown, fault) ||
+	if (!ha_bring_check(&join->places, fault) || !ha_bring_read(clone.key, clone.leader, false, &join->shown, fault) ||
 		(given.replace &&
 		 !(ha_vacate(&join->vacated, &join->places, fault) && ha_local_open_new(&join->local, &join->places, fault))))
 		return false;

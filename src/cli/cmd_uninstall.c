@@ -71,10 +71,12 @@ may_go(const HaLocal *local, bool *last, HaFault *fault)
 		return ha_fault(fault, "stop it first", "a server (process %d) runs in \"%s\"", (int) pid, local->data);
 	if (ha_files_exists(ha_path("%s/" HA_MARKER_FILE, local->state).text))
 		return ha_fault(fault, "pg_haops rejoin ends it", "\"%s\" holds an unfinished rewind or clone", local->data);
+	if (!ha_pgdata_control(local->programs, local->data, &control, fault))
+		return false;
 	if (!ha_files_exists(ha_path("%s/" HA_STORE_FILE, local->state).text) ||
 		ha_store_peek(local->state, &hard) == HA_STORE_FOREIGN)
 		return true;
-	if (!ha_local_peek(local, &hard, fault) || !ha_pgdata_control(local->programs, local->data, &control, fault))
+	if (!ha_local_peek(local, &hard, fault))
 		return false;
 	if (ha_config_member(&hard.config, hard.id) == NULL)
 		return true;

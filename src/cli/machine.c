@@ -259,11 +259,16 @@ bool
 ha_machine_become_owner(HaLocalPlaces *places, bool controls, HaFault *fault)
 {
 	static HaPath kept[4];
+	struct stat about;
 	const char **path[4] = {&places->data, &places->config, &places->key, &places->programs};
 	const struct passwd *owner = geteuid() == 0 ? owner_of(whole(places->data)) : NULL;
 
 	if (owner == NULL || owner->pw_uid == 0)
 		return true;
+	/* Or the owner of the configuration could choose, by data_directory, as whom his settings run. */
+	if (places->config != NULL && stat(places->config, &about) == 0 && about.st_uid != 0 &&
+		about.st_uid != owner->pw_uid)
+		return ha_fault(fault, NULL, "\"%s\" and \"%s\" have different owners", places->config, places->data);
 	if (controls && located != NULL && !start_controller(fault))
 		return false;
 	for (int i = 0; i < 4; i++)

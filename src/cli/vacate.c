@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "cli/command.h"
 #include "cli/machine.h"
@@ -39,12 +40,15 @@ ha_vacate(HaVacated *vacated, const HaLocalPlaces *places, HaFault *fault)
 	if (!holds_server(places->data) || realpath(places->data, vacated->data.text) == NULL)
 		return true;
 	kept = ha_path("%s.before-join", data);
+	if (geteuid() == 0)
+		return ha_fault(fault, NULL, "\"%s\" belongs to no user who could run PostgreSQL", data);
+	if (ha_files_exists(kept.text))
+		return ha_fault(fault, "if that join was cut short, empty the data directory, and join without --replace",
+						"\"%s\" holds the server that an earlier join has replaced", kept.text);
 	if (ha_files_exists(ha_path("%s/" HA_LOCAL_FOLDER, data).text))
 		return ha_fault(fault,
 						"pg_haops rejoin --clone copies a member anew; or run pg_haops leave and uninstall first",
 						"\"%s\" is a member of a cluster, or was one", data);
-	if (ha_files_exists(kept.text))
-		return ha_fault(fault, "remove it, or move it elsewhere", "\"%s\" is there already", kept.text);
 	if (ha_pgdata_in_use(data, &pid) && ha_machine_log() == NULL)
 		return ha_fault(fault, "stop it with pg_ctl stop -m fast", "a server (process %d) runs in \"%s\"", (int) pid,
 						data);

@@ -28,6 +28,7 @@
 #define WAL_US (600 * HA_SECOND_US)
 #define LAG_BYTES_MAX (UINT64_C(1) << 30)
 #define LEADER_RATE_MB 32
+#define RATE_MB_MAX 1024 /* pg_basebackup's */
 #define ARRIVALS "pgsql_tmp.tablespaces"
 
 typedef struct Take
@@ -36,6 +37,7 @@ typedef struct Take
 	const HaRepository *repository;
 	const HaBackup *parent;
 	bool fresh; /* it is to begin after a new checkpoint */
+	bool plain; /* not compressed on its way: the source can't, or a try has failed */
 	HaBackup backup;
 	char folder[HA_BACKUP_ID_SIZE + 8];
 	HaPath path;
@@ -82,6 +84,7 @@ look_at_source(Take *take, HaFault *fault)
 	uint64_t needed;
 	char *rest = ha_backup_ask(take->server, take->source.member, HA_LOGIN_DATABASE, fault,
 							   "SELECT sum(pg_tablespace_size(oid)), " HA_BACKUP_DIGEST_SQL " FROM pg_tablespace;"
+							   " SELECT 'zstd' = ANY (enumvals) FROM pg_settings WHERE name = 'wal_compression';"
 							   " SELECT oid, replace(pg_tablespace_location(oid), '=', '\\=') FROM pg_tablespace"
 							   " WHERE pg_tablespace_location(oid) LIKE '/%%' LIMIT %d",
 							   HA_CLONE_TABLESPACES_MAX);
@@ -91,6 +94,7 @@ look_at_source(Take *take, HaFault *fault)
 	needed = strtoull(ha_backup_next(&rest), NULL, 10) / (take->parent != NULL ? 100 : 10) * 11 +
 		ha_repository_reserve(take->repository->directory);
 	snprintf(take->backup.tablespaces, sizeof(take->backup.tablespaces), "%s", ha_backup_next(&rest));
+	take->plain = strcmp(ha_backup_next(&rest), "t") != 0 || take->plain;
 	for (take->tablespace_count = 0; rest != NULL && take->tablespace_count < HA_CLONE_TABLESPACES_MAX;)
 	{
 		char *oid = take->oid[take->tablespace_count];
@@ -168,8 +172,11 @@ copy(Take *take, HaFault *fault)
 	int used = 9;
 	HaTask task;
 
-	if (rate_mb != 0 || take->source.leads)
+	/* A rate is to spare the source's disk, and would count the compressed bytes. */
+	if (rate_mb != 0 ? rate_mb < RATE_MB_MAX : take->source.leads)
 		argv[used++] = rate.text;
+	else if (!take->plain)
+		argv[used++] = "--compress=server-zstd:1";
 	if (take->parent != NULL)
 		argv[used++] = manifest.text;
 	for (int i = 0; i < take->tablespace_count; i++)
@@ -324,7 +331,10 @@ try_source(Take *take, HaFault *fault)
 	ha_repository_say(take->repository, "backup %s: copying %s from %s", take->backup.id,
 					  take->parent != NULL ? "what has changed" : "all", take->backup.source);
 	if (!copy(take, fault))
+	{
+		take->plain = true;
 		return false;
+	}
 	note_end(take);
 	ok = gather(take, fault) && ha_backup_read(take->repository, take->folder, &take->backup, fault) &&
 		enter(take, HA_BACKUP_WAITING, fault) && await_wal(take, fault) && enter(take, HA_BACKUP_CHECKING, fault) &&

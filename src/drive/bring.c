@@ -2,6 +2,7 @@
  * bring.c: see bring.h.
  */
 #include <errno.h>
+#include <glob.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -25,7 +26,13 @@
 
 const char *const ha_shown_names[HA_SHOWN_COUNT] = {"postgresql.conf", "pg_hba.conf", "pg_ident.conf"};
 
-static bool written[HA_SHOWN_COUNT];
+/* For ha_bring_undo(). */
+static struct
+{
+	bool written;
+	bool kept;	  /* by us: an older one is never replaced */
+	char *before; /* NULL = it was not there */
+} done[HA_SHOWN_COUNT];
 
 /* ---- Reading ---- */
 
@@ -104,15 +111,15 @@ ha_bring_words(const char *line, int length, char *words, size_t size)
 	static const char *const telling[] = {"passw",	  "secret",	  "token",		  "key",
 										  "_command", "conninfo", "pg_haops.on_", "url"};
 	HaSpan name = ha_conf_name((HaSpan){line, length});
+	bool hidden = memchr(name.at, '.', (size_t) name.length) != NULL && strncmp(name.at, "pg_haops.", 9) != 0;
 	char *equals;
 
 	snprintf(words, size, "%.*s", length, line);
 	equals = strchr(words, '=');
-	for (size_t i = 0; i < sizeof(telling) / sizeof(telling[0]) && equals != NULL; i++)
-	{
-		if (strcasestr(words, telling[i]) != NULL && !ha_conf_is(name, "password_encryption"))
-			snprintf(equals, size - (size_t) (equals - words), "= ...");
-	}
+	for (size_t i = 0; i < sizeof(telling) / sizeof(telling[0]); i++)
+		hidden = hidden || (strcasestr(words, telling[i]) != NULL && !ha_conf_is(name, "password_encryption"));
+	if (hidden && equals != NULL)
+		snprintf(equals, size - (size_t) (equals - words), "= ...");
 }
 
 /* ---- Writing ---- */
@@ -125,6 +132,30 @@ tell_change(void *self, HaSpan line, bool set)
 
 	ha_bring_words(line.at, line.length, words, sizeof(words));
 	teller->tell(teller->self, ha_path("as on the leader: %s%s", words, set ? "" : " has its default").text);
+}
+
+/* They are the DBA's, and may be those of other servers, too. */
+static void
+tell_includes(const char *text, const char *directory, HaTeller teller)
+{
+	for (HaSpan line; ha_conf_next(&text, &line);)
+	{
+		const char *quote = memchr(line.at, '\'', (size_t) line.length);
+		HaSpan name = ha_conf_name(line);
+		glob_t found;
+
+		if (quote == NULL || strncasecmp(name.at, "include", strlen("include")) != 0)
+			continue;
+		if (glob(ha_path("%s/%.*s%s", quote[1] == '/' ? "" : directory, (int) strcspn(quote + 1, "'\n"), quote + 1,
+						 ha_conf_is(name, "include_dir") ? "/*.conf" : "")
+					 .text,
+				 0, NULL, &found) == 0)
+			teller.tell(teller.self,
+						ha_path("NOT changed: \"%s\"%s, which may override that: see pg_haops config diff",
+								found.gl_pathv[0], found.gl_pathc > 1 ? " and others" : "")
+							.text);
+		globfree(&found);
+	}
 }
 
 /* Without an old block of ours, which is no concern of the leader's. */
@@ -156,25 +187,62 @@ rules(HaShownFile file, const char *shown, HaTeller teller)
 	return asprintf(&text, "# As on the leader, when this member joined.\n%s", shown) > 0 ? text : NULL;
 }
 
+static bool
+is_at(const char *programs, const char *config, const char *setting, const char *wanted, const char *also,
+	  HaFault *fault)
+{
+	char value[HA_PGDATA_VALUE_SIZE];
+	HaPath real[2];
+
+	if (!ha_pgdata_setting(programs, config, setting, value, fault))
+		return false;
+	for (const char *place = wanted; place != NULL; place = place == wanted ? also : NULL)
+	{
+		if (strcmp(value, place) == 0 ||
+			(realpath(value, real[0].text) != NULL && realpath(place, real[1].text) != NULL &&
+			 strcmp(real[0].text, real[1].text) == 0))
+			return true;
+	}
+	return ha_fault(fault, "is that this server's configuration? Then change the setting, or link the one to the other",
+					"\"%s/postgresql.conf\" has %s = \"%s\", not \"%s\"", config, setting, value, wanted);
+}
+
+bool
+ha_bring_check(const HaLocalPlaces *places, HaFault *fault)
+{
+	const char *config = places->config;
+	char programs[PATH_MAX];
+
+	if (config == NULL || !ha_files_exists(ha_path("%s/postgresql.conf", config).text))
+		return true;
+	return ha_pgdata_find_programs(places->programs, programs, fault) &&
+		is_at(programs, config, "data_directory", places->data, config != places->data ? config : NULL, fault) &&
+		is_at(programs, config, "hba_file", ha_path("%s/pg_hba.conf", config).text, NULL, fault) &&
+		is_at(programs, config, "ident_file", ha_path("%s/pg_ident.conf", config).text, NULL, fault);
+}
+
 bool
 ha_bring_write(const HaShown *shown, const char *directory, HaTeller teller, HaFault *fault)
 {
 	for (int file = 0; file < HA_SHOWN_COUNT; file++)
 	{
 		HaPath path = ha_path("%s/%s", directory, ha_shown_names[file]);
-		char *before = ha_files_read(path.text, TEXT_BYTES, NULL);
-		bool ok = before != NULL ? ha_files_write(ha_path("%s" KEPT, path.text).text, before, strlen(before), 0600) :
-								   errno == ENOENT;
+		HaPath kept = ha_path("%s" KEPT, path.text);
+		char *before = done[file].before = ha_files_read(path.text, TEXT_BYTES, NULL);
+		bool ok = before != NULL || errno == ENOENT;
 		char *text = NULL;
 
-		written[file] = ok && before != NULL;
+		if (before != NULL && !ha_files_exists(kept.text))
+			ok = done[file].kept = ha_files_write(kept.text, before, strlen(before), 0600);
+		done[file].written = ok;
 		if (ok && file == HA_SHOWN_SETTINGS)
 			text = merged_settings(before != NULL ? before : "", shown->text[file], teller);
 		else if (ok)
 			text = rules(file, shown->text[file], teller);
 		ok = (text != NULL && ha_files_edit(path.text, text, strlen(text))) ||
 			ha_fault(fault, NULL, "\"%s\" can't be written: %s", path.text, strerror(errno));
-		free(before);
+		if (ok && file == HA_SHOWN_SETTINGS)
+			tell_includes(text, directory, teller);
 		free(text);
 		if (!ok)
 			return false;
@@ -185,14 +253,14 @@ ha_bring_write(const HaShown *shown, const char *directory, HaTeller teller, HaF
 void
 ha_bring_undo(const char *directory)
 {
-	for (int file = 0; file < HA_SHOWN_COUNT; file++)
+	for (int file = 0; file < HA_SHOWN_COUNT && done[file].written; file++)
 	{
 		HaPath path = ha_path("%s/%s", directory, ha_shown_names[file]);
-		HaPath kept = ha_path("%s" KEPT, path.text);
-		char *before = written[file] ? ha_files_read(kept.text, TEXT_BYTES, NULL) : NULL;
+		const char *before = done[file].before;
 
-		if (before != NULL && ha_files_edit(path.text, before, strlen(before)))
-			unlink(kept.text);
-		free(before);
+		if (before == NULL)
+			unlink(path.text);
+		else if (ha_files_edit(path.text, before, strlen(before)) && done[file].kept)
+			unlink(ha_path("%s" KEPT, path.text).text);
 	}
 }

@@ -32,8 +32,11 @@ extern const char *const ha_shown_names[HA_SHOWN_COUNT];
 extern bool ha_bring_read(const HaKey *key, const HaMember *member, bool altered, HaShown *shown, HaFault *fault);
 extern void ha_bring_free(HaShown *shown);
 
-/* A rule or setting without what may be a password, for people. */
+/* A rule or setting without what may be a password, for people. Of others' extensions no value is shown. */
 extern void ha_bring_words(const char *line, int length, char *words, size_t size);
+
+/* Is places->config, if there is one, that of this data directory, and does it use the files that would be written? */
+extern bool ha_bring_check(const HaLocalPlaces *places, HaFault *fault);
 
 /*
  * Writes the three files in `directory`, and says what has changed. Each that was there is kept with the ending

@@ -81,13 +81,17 @@ ask_canary(HaRestore *restore, const HaTarget *target, int64_t noted_us, HaFault
 }
 
 /* In a schema of his, a database's owner could have put a function in front of amcheck's. It is installed anew. */
-static const char install[] = "DROP EXTENSION IF EXISTS amcheck CASCADE; CREATE EXTENSION amcheck SCHEMA pg_catalog";
+static const char install[] = "DROP EXTENSION IF EXISTS amcheck CASCADE; CREATE EXTENSION amcheck SCHEMA pg_catalog;"
+							  " CREATE EXTENSION IF NOT EXISTS plpgsql";
 
 /*
  * Index expressions are computed without a search_path; a function that needs one is no damage. That is told by the
  * error's code: the words of pg_amcheck hold names, which their owners choose. Prints the indexes that it concerns.
+ * Many a function that is called immutable depends on the time zone: it is the database's, or else the cluster's.
  */
 static const char indexes[] =
+	"SELECT count(set_config('TimeZone', :'zone', false)) FROM pg_settings, pg_timezone_names z"
+	" WHERE pg_settings.name = 'TimeZone' AND source <> 'database' AND z.name = :'zone' \\gset\n"
 	"DO $$ DECLARE i record; skipped text := ''; more text := CASE WHEN"
 	" current_setting('server_version_num')::int >= 170000 THEN ', true' ELSE '' END;"
 	" BEGIN FOR i IN SELECT c.oid::regclass AS id, x.indexprs IS NOT NULL OR x.indpred IS NOT NULL AS computes"
@@ -104,9 +108,9 @@ static const char indexes[] =
 
 /* Read-only: an owner's index function must not change what the questions will find. */
 static bool
-ask_indexes(HaRestore *restore, const char *database, HaFault *fault)
+ask_indexes(HaRestore *restore, const char *database, const char *zone, HaFault *fault)
 {
-	HaQuestion question = {.database = database, .script = indexes, .read_only = true};
+	HaQuestion question = {.database = database, .script = indexes, .variable = zone, .read_only = true};
 	char *skipped = ha_restore_client(restore, &(HaQuestion){.database = database, .script = install}, -1, fault) ?
 		ha_restore_ask(restore, &question, fault) :
 		NULL;
@@ -134,13 +138,16 @@ ask_amcheck(HaRestore *restore, HaFault *fault)
 	HaQuestion question = {.database = HA_LOGIN_DATABASE,
 						   .script = "SELECT datname FROM pg_database WHERE datallowconn AND datconnlimit <> -2"
 									 " AND EXISTS (SELECT FROM pg_available_extensions WHERE name = 'amcheck')"};
+	json_t *cluster = ha_repository_note(restore->plan->catalog->repository, "cluster");
+	HaPath zone = ha_path("zone=%s", ha_json_text(cluster, "time_zone"));
 	char *all = ha_restore_ask(restore, &question, fault);
 	char *rest = all;
 	bool ok = all != NULL &&
 		(all[0] != '\0' || ha_fault(fault, NULL, "PostgreSQL's extension amcheck is not installed on this machine"));
 
 	for (const char *database; ok && (database = strsep(&rest, "\n")) != NULL;)
-		ok = ask_indexes(restore, database, fault);
+		ok = ask_indexes(restore, database, zone.text, fault);
+	json_decref(cluster);
 	free(all);
 	return ok && ask_tables(restore, fault);
 }

@@ -56,7 +56,7 @@ static const char settings[] = "listen_addresses = ''\n"
 static const char opening[] =
 	"SET search_path = pg_catalog, pg_temp\n"
 	"UPDATE pg_db_role_setting SET setconfig = ARRAY(SELECT s FROM unnest(setconfig) s"
-	" WHERE s LIKE 'search\\_path=%')\n"
+	" WHERE s LIKE 'search\\_path=%' OR s LIKE 'TimeZone=%')\n"
 	"DELETE FROM pg_db_role_setting WHERE setconfig = '{}' OR setrole <> 0\n"
 	"UPDATE pg_database SET datallowconn = true, datconnlimit = -1, datacl = NULL"
 	" WHERE datname <> 'template0' AND datconnlimit <> -2\n"

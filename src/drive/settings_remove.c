@@ -49,7 +49,7 @@ is_ours(HaSpan line)
 bool
 ha_settings_remove(const HaLocal *local, HaFault *fault)
 {
-	static const char *const guards[] = {"recovery_target_action", "promote_trigger_file", NULL};
+	static const char *const guards[] = {"recovery_target_action", "promote_trigger_file", LIBRARIES, NULL};
 	HaPath path = ha_path("%s/postgresql.conf", local->config);
 	char others[HA_PGDATA_VALUE_SIZE];
 	char *text = NULL;

@@ -85,7 +85,8 @@ sub boot
 
 must("mount -t tmpfs place $place");
 my $builder = overlay('builder', $base);
-must("mkdir -p $builder/srv/tree; git ls-files -co --exclude-standard | grep -v corpus | tar -c -T - | tar -x -C $builder/srv/tree");
+must("mkdir -p $builder/srv/tree
+	git ls-files -co --exclude-standard | grep -v corpus | tar -c -T - | tar -x -C $builder/srv/tree");
 boot('builder', $builder);
 types(builder => 'cd /srv/tree && make -s deb');
 is(on(builder => 'lintian --allow-root --fail-on error,warning /srv/tree/build/packages/*.deb'), '',
@@ -99,7 +100,8 @@ for my $name (sort keys %address)
 {
 	my $root = overlay($name, $base);
 
-	must("cp -r $builder/srv/tree/build/packages $root/srv/; cp test/machines/scp test/machines/systemctl $root/usr/local/bin
+	must("cp -r $builder/srv/tree/build/packages $root/srv/
+		cp test/machines/scp test/machines/systemctl $root/usr/local/bin
 		cd $root; rm -rf etc/postgresql/* var/lib/postgresql/* etc/apt/sources.list etc/apt/sources.list.d/* run/systemd
 		echo 'deb [trusted=yes] file:/srv/packages ./' >etc/apt/sources.list
 		od -An -N16 -tx1 /dev/urandom | tr -d ' ' >etc/machine-id");
@@ -110,14 +112,16 @@ for my $name (sort keys %address)
 	  for qw(n1 n2);
 	boot($name, "$place/$name/root", '--net');
 	must("@switch ip link add $name type veth peer name eth0 netns $init{$name}; @switch ip link set $name master br0 up
-		nsenter -t $init{$name} -n sh -ec 'ip link set lo up; ip link set eth0 up; ip address add $address{$name}/24 dev eth0'");
+		nsenter -t $init{$name} -n sh -ec 'ip link set lo up; ip link set eth0 up
+			ip address add $address{$name}/24 dev eth0'");
 	types($name => 'apt-get update -qq' . ($name eq 'w1' ? '' : " && pg_createcluster $major main --start"));
 }
 
 # ---- n1 as a DBA has it: includes, an application with a password, a map, a setting of the application's own ----
 
 my $etc = "/etc/postgresql/$major/main";
-types(n1 => qq{printf "listen_addresses = '*'\\nshared_buffers = 40MB\\nshop.motto = 'it''s #1'\\n" >$etc/conf.d/shop.conf
+types(n1 => qq{[ -d $etc/conf.d ] || { mkdir $etc/conf.d; echo "include_dir 'conf.d'" >>$etc/postgresql.conf; }
+	printf "listen_addresses = '*'\\nshared_buffers = 40MB\\nshop.motto = 'it''s #1'\\n" >$etc/conf.d/a.conf
 	echo app >$etc/users; echo 'host shop \@users 10.0.0.0/24 scram-sha-256' >>$etc/pg_hba.conf
 	echo 'staff "a b" app' >>$etc/pg_ident.conf; pg_ctlcluster $major main restart; cd /
 	runuser -u postgres -- psql -qc "CREATE ROLE app LOGIN PASSWORD 'secret'" -c 'CREATE DATABASE shop OWNER app'
@@ -126,7 +130,8 @@ types(n1 => qq{printf "listen_addresses = '*'\\nshared_buffers = 40MB\\nshop.mot
 # What must hold after a section, beyond the exit codes of its commands.
 my %after = (
 	'First cluster' => sub {
-		is(sql(n2 => "SELECT current_setting('shop.motto'), current_setting('shared_buffers'), current_setting('listen_addresses')"),
+		is(sql(n2 => "SELECT current_setting('shop.motto'), current_setting('shared_buffers'),
+			current_setting('listen_addresses')"),
 			"it's #1|40MB|*", 'n2 has the settings of n1');
 		is(sql(n2 => 'SELECT sys_name FROM pg_ident_file_mappings'), 'a b', 'and its map');
 		like(on(w1 => 'pg_haops status'), qr/n1 leads/, 'the witness is found without a word');
@@ -144,9 +149,11 @@ my %after = (
 	},
 	'Back to plain PostgreSQL' => sub {
 		is(sql(n2 => "UPDATE pgbench_branches SET bbalance = bbalance + 1 RETURNING bbalance"), 8, 'it takes writes');
-		is(sql(n2 => "SELECT count(*) FROM pg_replication_slots UNION ALL SELECT count(*) FROM pg_roles WHERE rolname ~ 'haops_(repl|back)'"),
+		is(sql(n2 => "SELECT count(*) FROM pg_replication_slots
+			UNION ALL SELECT count(*) FROM pg_roles WHERE rolname ~ 'haops_(repl|back)'"),
 			"0\n0", 'no slot and no role for members is left');
-		is(on(n2 => "cat $etc/p*.conf /var/lib/postgresql/$major/main/*.conf | grep -c haops"), "0\n", 'and no line');
+		is(on(n2 => "cat $etc/p*.conf /var/lib/postgresql/$major/main/*.conf | grep haops | grep -v ^ssl_"), '',
+			'and no line but those of the certificate');
 		types(n3 => "pg_ctlcluster $major main start");
 		is(sql(n3 => 'SELECT pg_is_in_recovery()'), 't', 'a member that has left is no second primary');
 	});

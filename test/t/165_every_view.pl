@@ -105,7 +105,8 @@ every_view('n2', 'watcher', 'standby, pg_monitor');
 	open(my $page, '<', 'docs/settings.md') or die $!;
 	my %told = map { $_ => 1 } join('', <$page>) =~ /`(pg_haops\.[a-z_]+)`/g;
 	is(join(' ', grep { !$told{$_} } sort keys %is), '', 'docs/settings.md describes every setting');
-	delete @told{qw(pg_haops.orders_number pg_haops.cluster_id)};	# not to be set by people, and not shown
+	# These are not to be set by people, and not shown
+	delete @told{ map { "pg_haops.$_" } qw(orders_number cluster_id shown_settings shown_hba shown_ident) };
 	is(join(' ', grep { !$is{$_} } sort keys %told), '', 'and none that does not exist');
 }
 

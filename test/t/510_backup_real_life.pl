@@ -6,7 +6,8 @@ use warnings;
 use Test::More;
 use HaBackup;
 
-my $cluster = HaOps->new(nodes => 1, options => $HaBackup::QUICK . 'pg_haops.election_timeout = 3s');
+my $cluster = HaOps->new(nodes => 1, options => $HaBackup::QUICK . 'pg_haops.election_timeout = 3s'
+	  . "\ntimezone = 'Asia/Shanghai'");
 my $backup = HaBackup->new($cluster);
 my $dir = $cluster->dir;
 my @psql = ('psql', '-XAtq', '-v', 'ON_ERROR_STOP=1', '-h', $dir, '-p', $cluster->node('n1')->{port}, '-d');
@@ -21,7 +22,7 @@ sub bring_back
 	my ($status, $sql, $err) = $backup->run('restore', '--to', $moment, '--data', "$dir/scratch", '--table', $table);
 
 	return $err if $status != 0;
-	HaBackup::write_file("$dir/table.sql", $sql =~ s/^-- INSERT/INSERT/mr);
+	HaBackup::write_file("$dir/table.sql", $sql =~ s/^-- (?=INSERT|SET)//mr);
 	$cluster->run_ok(@psql, $database, '-f', "$dir/table.sql");
 	return in($database, "SELECT count(*) FROM ONLY $table");
 }
@@ -37,6 +38,10 @@ in('shop', "CREATE TABLE parent (id int GENERATED ALWAYS AS IDENTITY PRIMARY KEY
 	CREATE EVENT TRIGGER no_ddl ON ddl_command_start WHEN TAG IN ('CREATE EXTENSION') EXECUTE FUNCTION no_ddl()");
 in('shop', q{CREATE TABLE keyless AS SELECT i % 2 AS i, '{}'::json AS j FROM generate_series(1, 6) i;
 	CREATE TABLE mixed (i int) PARTITION BY LIST (i); CREATE UNLOGGED TABLE half PARTITION OF mixed DEFAULT});
+in('shop', q{CREATE TABLE late (i int PRIMARY KEY DEFERRABLE, t text); INSERT INTO late VALUES (1), (2);
+	CREATE TABLE floats AS SELECT 1 / 7.0::float8 AS f, timestamptz '2026-01-01 03:00+08' AS at;
+	CREATE FUNCTION day(timestamptz) RETURNS date IMMUTABLE RETURN $1::date; CREATE INDEX ON floats (day(at))});
+in('latin', 'DROP EXTENSION plpgsql');
 in('latin', qq{CREATE DATABASE "caf\xe9"});
 $backup->sql("CREATE DATABASE $_") for 'U&"a\000a"', 'a_';
 in('old', "CREATE TABLE bytes AS SELECT E'\\xfc'::text");
@@ -56,6 +61,7 @@ $backup->sql('INSERT INTO t DEFAULT VALUES');
 my $before = $backup->now;
 $backup->sql('DROP DATABASE victim');
 in('shop', "DELETE FROM parent; DELETE FROM $long");
+in('shop', "DELETE FROM late WHERE i = 1; UPDATE late SET t = 'new'; DELETE FROM floats");
 in('shop', "DELETE FROM keyless WHERE ctid < '(0,4)'");
 $backup->sql($_) for ("SELECT pg_create_restore_point('again')", 'INSERT INTO t DEFAULT VALUES') x 2;
 in('old', 'DELETE FROM bytes');
@@ -79,6 +85,13 @@ like(bring_back($before, 'shop', 'loose'), qr/unlogged/, 'an unlogged table is r
 
 like(bring_back($before, 'shop', 'mixed'), qr/unlogged/, 'and one with such a partition');
 is(bring_back($before, 'shop', 'keyless'), 6, 'without a key no row is doubled');
+is(bring_back($before, 'shop', 'late'), 2, 'nor with a deferrable one');
+{
+	local $ENV{PGOPTIONS} = '-cextra_float_digits=0 -cDateStyle=SQL,DMY';
+	bring_back($before, 'shop', 'floats');
+}
+is(in('shop', "SELECT f = 1 / 7.0::float8 AND at = '2026-01-01 03:00+08' FROM floats"), 't',
+	"the session's formats change no value");
 is($backup->ask_at('again', 'SELECT count(*) FROM t'), 2, 'of two restore points of one name the newest counts');
 my ($base) = glob $backup->dir . '/base/*';
 $cluster->run_ok('find', $base, qw(-type d -empty -delete));

@@ -60,6 +60,13 @@ HaBackup::write_file("$etc/postgresql.conf", $own);
 HaBackup::write_file("$etc/pg_hba.conf", "local all all reject\n");
 $cluster->run_ok('initdb', '-N', $cluster->data('n3'));
 like(join_as('n3', '--config', $etc), qr/--replace/, 'another server is not overwritten');
+like(join_as('n3', '--config', $cluster->data('n2') . '/..', '--replace'), qr/no postgresql.conf/, 'no configuration');
+for my $line ("data_directory = '$dir/n2'", "hba_file = '$dir/n2/pg_hba.conf'")
+{
+	HaBackup::write_file("$etc/postgresql.conf", "$own$line\n");
+	like(join_as('n3', '--config', $etc, '--replace'), qr/is that this server's configuration/, "nor another's");
+}
+HaBackup::write_file("$etc/postgresql.conf", $own);
 append($conf, "lc_time = 'xx_NOWHERE'\n");
 like(join_as('n3', '--config', $etc, '--replace'), qr/back in its place.*xx_NOWHERE/s, 'a join that fails says why');
 is(HaBackup::read_file("$etc/postgresql.conf") . join('', glob "$etc/*-join $dir/*-join"), $own, 'and leaves nothing');

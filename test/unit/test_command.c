@@ -31,8 +31,8 @@ static const HaOption options_of_test[] = {{"text", HA_OPTION_TEXT, &given.text,
 										   {"list", HA_OPTION_LIST, &given.list, "ITEM", "a list", 0, 0},
 										   {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
-static const HaCommand closed = {"test", "[OPTION]...", "For the test.", options_of_test, false};
-static const HaCommand open_ended = {"test", "[OPTION]... -- WORD...", "For the test.", options_of_test, true};
+static const HaCommand closed = {"test", "[OPTION]...", "For the test.", options_of_test, false, 0};
+static const HaCommand open_ended = {"test", "[OPTION]... -- WORD...", "For the test.", options_of_test, true, 0};
 
 static Folder folder;
 static int kept_error;
