@@ -120,10 +120,13 @@ sub increment
 
 # ---- The leader's p95 ----
 
+# After a warm-up, in which a backup server that has just started gets to know the cluster.
 sub p95_ms
 {
-	$cluster->run_ok(qw(taskset -c 0 pgbench), @to_leader, qw(-n -N -c 2 -R 300 -l), "--log-prefix=$dir/latency", '-T',
-		$seconds, 'postgres');
+	my @load = (qw(taskset -c 0 pgbench), @to_leader, qw(-n -N -c 2 -R 300));
+
+	$cluster->run_ok(@load, qw(-T 3 postgres));
+	$cluster->run_ok(@load, '-l', "--log-prefix=$dir/latency", '-T', $seconds, 'postgres');
 	my @us = sort { $a <=> $b } map { HaBackup::read_file($_) =~ /^\S+ \S+ (\d+)/mg } glob "$dir/latency*";
 	unlink glob "$dir/latency*";
 	return $us[ 0.95 * @us ] / 1000;
