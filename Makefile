@@ -15,9 +15,9 @@
 CORE = candidate change config follower history invariant leader leadership lease lineage node note quorum roles round \
 	shift step transfer voter
 WIRE = checksum codec event frame receiver record status
-OPS = alert argv bloat card card_batch channel_type cluster_event conf health hook lag members metric outbox past \
-	queue readiness redundant retention sampling sampling_table sheet sheet_metric suppress template text trend \
-	verdict waits wal_reader windows
+OPS = alert argv bloat card card_batch channel_type cluster_event conf health hook lag ledger members metric outbox \
+	past queue readiness redundant retention sampling sampling_table sheet sheet_metric suppress template text \
+	trend verdict waits wal_reader windows
 # Floor 3: the outside world without the server. Floor 4: joins decisions to the world.
 IO = address alertmanager binding board cell certificate channel channel_send child clock conffile dingtalk fault \
 	feishu files helper httpd key link login mac mail message moment notifier operator passwords peer peer_greet \
@@ -35,6 +35,7 @@ DRIVE = alone answer aside ask backup backup_cluster backup_expire backup_give b
 SERVER = acknowledge admission alert_book alert_claim alert_eval alert_grants alert_page alert_part \
 	alert_results alert_rights alert_rule alert_runs archive catalog_locks configuration consumers control demands \
 	event_spool extent facts fence fitness gate guard guc guc_monitor guc_sender holders hooks horizon identity init \
+	copy ledger_record restart \
 	lagring limit listing monitor_ask monitor_collect monitor_job monitor_query notifier orders preflight promotion \
 	publisher ranges reach receiver refusal replay requests retry samples sender sender_channels sender_send \
 	sessions shmem shown slot_record slot_replay slots source standby stops tablespace tail timelines turns views \
@@ -43,7 +44,7 @@ SERVER = acknowledge admission alert_book alert_claim alert_eval alert_grants al
 CLI = cmd_address cmd_backup_server cmd_backups cmd_config cmd_create cmd_doctor cmd_events cmd_failover cmd_join \
 	cmd_leave cmd_rejoin cmd_relocate cmd_restore cmd_rotate_key cmd_rules cmd_send cmd_serve cmd_status \
 	cmd_switchover cmd_uninstall cmd_witness command compare doctor_cluster doctor_local findings launch machine main \
-	reach status_json status_view vacate
+	change cmd_restart reach status_json status_view vacate
 API = alerts backup bloat bloat_btree bloat_gin bloat_heap bloat_index bloat_sample bloat_widths cluster explain \
 	explain_findings explain_guard explain_hypo explain_index explain_plan explain_statistics explain_text extension \
 	health indexes indexes_keys indexes_read indexes_scan indexes_text inspect locks locks_collect locks_words \

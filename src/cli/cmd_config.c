@@ -1,27 +1,37 @@
 /*
- * cmd_config.c: `pg_haops config show` and `config diff`: what the members' files say, and where they differ.
+ * cmd_config.c: `pg_haops config`: what the members' files say, where they differ, and the cluster's own settings.
  */
 #include <stdio.h>
 #include <string.h>
 
+#include "cli/change.h"
 #include "cli/commands.h"
 #include "cli/compare.h"
-#include "ops/conf.h"
+#include "io/conffile.h"
 
 static HaReach reach = {.timeout_s = HA_REACH_TIMEOUT_S};
 static const char *of_member;
+static HaChange change = {.reach = &reach};
+static char changes[HA_LEDGER_SIZE];
+static long undone;
 
 static const HaOption options[] = {HA_REACH_OPTIONS(reach),
-								   {"member", HA_OPTION_TEXT, &of_member, "NAME", "only this member", 0, 0},
+								   {"member", HA_OPTION_TEXT, &of_member, "NAME", "show, diff: only this member", 0, 0},
+								   {"force", HA_OPTION_FLAG, &change.force, NULL,
+									"change although a member does not answer", 0, 0},
 								   {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
 static const HaCommand command = {"config",
-								  "show|diff [OPTION]...",
-								  "show: the leader's postgresql.conf, pg_hba.conf and pg_ident.conf, with what\n"
-								  "they include and with ALTER SYSTEM. diff: where other members differ from it,\n"
-								  "but for what belongs to a machine; exit code 3 if one does.",
+								  "WHAT [OPTION]...",
+								  "  set NAME=VALUE...  gives every member these settings, if each accepts them\n"
+								  "  reset NAME...      takes them out: each member's own files count again\n"
+								  "  edit               both, in your editor\n"
+								  "  history            the changes, and who made them\n"
+								  "  undo [VERSION]     takes a change back; by default the last one\n"
+								  "  show               all that the leader's configuration files say\n"
+								  "  diff               where others differ from it; exit code 3 if one does",
 								  options,
-								  false,
+								  true,
 								  1};
 
 static bool
@@ -78,8 +88,21 @@ diff(const HaConfig *config, const HaMember *leader, const HaMember *only)
 	return code == HA_EXIT_OK && differences > 0 ? HA_EXIT_UNHEALTHY : code;
 }
 
+static bool
+work_on_ledger(const char *verb, HaFault *fault)
+{
+	if (!ha_change_read(&change, fault))
+		return false;
+	if (strcmp(verb, "history") != 0)
+		return (strcmp(verb, "edit") != 0 || ha_change_edit(&change, changes, fault)) &&
+			(strcmp(verb, "undo") != 0 || ha_change_undo(&change, (int) undone, changes, fault)) &&
+			ha_change_apply(&change, changes, fault);
+	ha_change_show_history(&change);
+	return true;
+}
+
 static HaExit
-run(bool shows)
+run(const char *verb)
 {
 	static HaStatus status;
 	const HaMember *named = NULL;
@@ -95,9 +118,49 @@ run(bool shows)
 		ha_fault(&fault, NULL, leader == NULL ? "the leader is just leaving" : "a witness has no such files");
 		return ha_command_fail(&command, &fault);
 	}
-	if (!shows)
+	change.leader = &status;
+	if (strcmp(verb, "diff") == 0)
 		return diff(&status.config, leader, named);
+	if (strcmp(verb, "show") != 0)
+		return work_on_ledger(verb, &fault) ? HA_EXIT_OK : ha_command_fail(&command, &fault);
 	return show(named != NULL ? named : leader, &fault) ? HA_EXIT_OK : ha_command_fail(&command, &fault);
+}
+
+static bool
+read_change(const char *word, bool sets)
+{
+	size_t length = strcspn(word, "=");
+	size_t used = strlen(changes);
+	char name[64];
+
+	snprintf(name, sizeof(name), "%.*s", (int) length, word);
+	if (length >= sizeof(name) || !ha_conffile_name_valid(name, length) || (word[length] == '=') != sets ||
+		strpbrk(word, "\t\r") != NULL)
+		return false;
+	return sets ? ha_conffile_add(changes, sizeof(changes), name, word + length + 1) :
+				  snprintf(changes + used, sizeof(changes) - used, "%s\n", name) < (int) (sizeof(changes) - used);
+}
+
+static HaExit
+read_words(const char *verb, int count, char **word)
+{
+	bool sets = strcmp(verb, "set") == 0;
+	bool looks = strcmp(verb, "show") == 0 || strcmp(verb, "diff") == 0;
+	bool ok = count > 0;
+
+	if (of_member != NULL && !looks)
+		return ha_command_misuse(&command, "--member goes with show and diff: a change is one for all members");
+	if (sets || strcmp(verb, "reset") == 0)
+	{
+		for (int i = 0; ok && i < count; i++)
+			ok = read_change(word[i], sets);
+		return ok ? HA_EXIT_OK : ha_command_misuse(&command, sets ? "set takes NAME=VALUE" : "reset takes names");
+	}
+	if (strcmp(verb, "undo") == 0 && count == 1)
+		return ha_command_number(&command, "VERSION", word[0], 1, 999999999, &undone) ? HA_EXIT_OK : HA_EXIT_USAGE;
+	if (count == 0 && (looks || strcmp(verb, "edit") == 0 || strcmp(verb, "history") == 0 || strcmp(verb, "undo") == 0))
+		return HA_EXIT_OK;
+	return ha_command_misuse(&command, "say set, reset, edit, history, undo, show or diff");
 }
 
 int
@@ -108,12 +171,10 @@ ha_cmd_config(int argc, char **argv)
 
 	if (!ha_command_read(&command, argc, argv, &operand, &code))
 		return code;
-	if (strcmp(argv[operand], "show") != 0 && strcmp(argv[operand], "diff") != 0)
-		return ha_command_misuse(&command,
-								 "say show or diff; settings are changed on each member, see docs/runbooks.md");
-	if (!ha_reach_open(&reach, &command, &code))
+	code = read_words(argv[operand], argc - operand - 1, argv + operand + 1);
+	if (code != HA_EXIT_OK || !ha_reach_open(&reach, &command, &code))
 		return code;
-	code = run(strcmp(argv[operand], "show") == 0);
+	code = run(argv[operand]);
 	ha_reach_close(&reach);
 	return code;
 }

@@ -337,7 +337,7 @@ show_raised(const HaStatus *status)
 {
 	if (status->raised[0] != '\0' && ha_members_name(status, status->id) != NULL)
 		printf("%s runs with a higher %s than is configured, because its WAL demands that\n"
-			   "  -> docs/settings.md says how to lower it\n",
+			   "  -> pg_haops restart --rolling --pending\n",
 			   ha_members_name(status, status->id), status->raised);
 }
 

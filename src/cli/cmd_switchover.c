@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "cli/commands.h"
-#include "cli/reach.h"
+#include "cli/switchover.h"
 #include "io/clock.h"
 #include "io/login.h"
 #include "io/mac.h"
@@ -272,6 +272,13 @@ transfer(HaReach *reach, HaFault *fault)
 		   (ha_clock_now().mono_us - began_us) / HA_US_PER_MS);
 	return given.to == NULL || after.id == target ||
 		ha_fault(fault, "its log says why", "%s has not taken over: another member was elected", given.to);
+}
+
+bool
+ha_switchover_to(HaReach *reach, const char *name, HaFault *fault)
+{
+	given.to = name;
+	return transfer(reach, fault);
 }
 
 /* What would refuse it now is told now, to somebody who is still there. A machine that slept past the time does

@@ -181,7 +181,8 @@ ha_command_read(const HaCommand *command, int argc, char **argv, int *operand, H
 		ha_command_misuse(command, "something is missing: it takes %s", command->synopsis);
 		return false;
 	}
-	if (optind + command->words < argc && !(command->operands && strcmp(argv[optind - 1], "--") == 0))
+	if (optind + command->words < argc &&
+		!(command->operands && (command->words > 0 || strcmp(argv[optind - 1], "--") == 0)))
 	{
 		not_understood(command, argv[optind + command->words]);
 		return false;

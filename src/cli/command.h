@@ -57,7 +57,7 @@ typedef struct HaCommand
 	const char *help;	  /* one or more sentences */
 	const HaOption *options;
 	bool operands; /* words that are no options may follow "--" */
-	int words;	   /* or: so many must be there, before, between or after the options */
+	int words;	   /* or: so many must be there, before, between or after the options; with both, at least */
 } HaCommand;
 
 /*

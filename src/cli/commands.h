@@ -25,6 +25,8 @@ extern int ha_cmd_backups(int argc, char **argv);
 extern int ha_cmd_drill(int argc, char **argv);
 extern int ha_cmd_restore(int argc, char **argv);
 extern int ha_cmd_config(int argc, char **argv);
+extern int ha_cmd_restart(int argc, char **argv);
+extern int ha_cmd_reinit(int argc, char **argv);
 extern int ha_cmd_events(int argc, char **argv);
 extern int ha_cmd_sync(int argc, char **argv);
 extern int ha_cmd_priority(int argc, char **argv);

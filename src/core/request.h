@@ -16,7 +16,12 @@ typedef enum HaRequestKind
 	HA_REQUEST_PAUSE,
 	HA_REQUEST_RESUME,
 	HA_REQUEST_TRANSFER, /* member.id, 0 = the best */
-	HA_REQUEST_FORCE	 /* make this member the leader without a majority; the caller has checked who asks */
+	HA_REQUEST_FORCE,	 /* make this member the leader without a majority; the caller has checked who asks */
+
+	/* For the server of the member that is asked; the core never sees them. */
+	HA_REQUEST_RESTART,
+	HA_REQUEST_RESTART_CLOSED, /* with hot_standby = off, for one start */
+	HA_REQUEST_CLONE
 } HaRequestKind;
 
 #define HA_ASKER_SIZE 128

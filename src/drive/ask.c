@@ -27,6 +27,18 @@ is_refused(const HaEffects *effects, uint64_t number)
 	return (effects->acts & HA_ACT_REPLY) && effects->request_number == number && effects->answer != HA_ANSWER_DONE;
 }
 
+static void
+ask_server(HaEngine *engine, const HaRequest *request, uint64_t number)
+{
+	HaAnswer answer = engine->world.restart != NULL && request->member.id == engine->node.hard.id ?
+		engine->world.restart(engine->world.self, &engine->node, request->kind) :
+		HA_ANSWER_INVALID;
+
+	if (answer == HA_ANSWER_DONE)
+		ha_effects_trail(engine, request);
+	ha_answer_give(engine, number, answer, 0);
+}
+
 void
 ha_ask_request(HaEngine *engine, HaLink link, const HaRequest *request)
 {
@@ -51,6 +63,11 @@ ha_ask_request(HaEngine *engine, HaLink link, const HaRequest *request)
 	if (request->kind == HA_REQUEST_FORCE && link != 0 && !ha_peers_is_local(engine->peers, link))
 	{
 		ha_answer_give(engine, numbered.number, HA_ANSWER_INVALID, 0);
+		return;
+	}
+	if (request->kind >= HA_REQUEST_RESTART)
+	{
+		ask_server(engine, &asked, numbered.number);
 		return;
 	}
 	if (link == 0 && pass_on(engine, &numbered))

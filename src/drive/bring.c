@@ -15,14 +15,13 @@
 #include "io/login.h"
 #include "io/mac.h"
 #include "io/pgconn.h"
-#include "ops/conf.h"
+#include "ops/ledger.h"
 
 #define TEXT_BYTES ((size_t) 4 * 1024 * 1024)
 #define ASK_US (10 * 1000 * HA_US_PER_MS)
 #define KEPT ".before-join"
 #define OUR_ROLES " " HA_LOGIN_ROLE "," HA_LOGIN_ROLE_2 "," HA_LOGIN_BACKUP " "
-#define ALTERED_SQL \
-	" || convert_from(coalesce(pg_read_binary_file('postgresql.auto.conf', 0, 1000000, true), ''), 'SQL_ASCII')"
+#define ALTERED_SQL " || " HA_BRING_FILE_SQL(HA_LEDGER_FILE) " || " HA_BRING_FILE_SQL("postgresql.auto.conf")
 
 const char *const ha_shown_names[HA_SHOWN_COUNT] = {"postgresql.conf", "pg_hba.conf", "pg_ident.conf"};
 
@@ -36,13 +35,13 @@ static struct
 
 /* ---- Reading ---- */
 
-static bool
-ask(const HaKey *key, const HaMember *member, const char *sql, char *text, HaFault *fault)
+bool
+ha_bring_ask(const HaKey *key, const HaMember *member, const char *sql, char *text, size_t size, HaFault *fault)
 {
 	char conninfo[HA_LOGIN_CONNINFO_SIZE];
 	char password[HA_LOGIN_PASSWORD_SIZE];
 	bool ok = ha_login_conninfo(key, member, "pg_haops", conninfo) && ha_login_password(key, password) &&
-		ha_pgconn_ask(conninfo, password, sql, text, TEXT_BYTES, ASK_US, fault);
+		ha_pgconn_ask(conninfo, password, sql, text, size, ASK_US, fault);
 
 	ha_mac_wipe(password, sizeof(password));
 	return ok || ha_fault_prefix(fault, "the PostgreSQL of %s at %s: ", member->name, member->sql_host);
@@ -87,7 +86,7 @@ ha_bring_read(const HaKey *key, const HaMember *member, bool altered, HaShown *s
 		shown->text[file] = malloc(TEXT_BYTES);
 		if (shown->text[file] == NULL)
 			return ha_fault(fault, NULL, "out of memory");
-		if (!ask(key, member, sql.text, shown->text[file], fault))
+		if (!ha_bring_ask(key, member, sql.text, shown->text[file], TEXT_BYTES, fault))
 			return false;
 		if (strncmp(shown->text[file], "ok", 2) != 0)
 			return ha_fault(fault, "its log names the line after a reload", "%s of %s has an error",

@@ -28,7 +28,17 @@ typedef struct HaShown
 /* "postgresql.conf" and so on. */
 extern const char *const ha_shown_names[HA_SHOWN_COUNT];
 
-/* Asks its PostgreSQL. `altered`: with what ALTER SYSTEM has set. To be freed, after a fault too. */
+/* The text of a file in the data directory, empty if it is missing; and the settings that wait for a restart. */
+#define HA_BRING_FILE_SQL(name) \
+	"convert_from(coalesce(pg_read_binary_file('" name "', 0, 1000000, true), ''), 'SQL_ASCII')"
+#define HA_BRING_PENDING_SQL \
+	"SELECT string_agg(name, ', ') FROM pg_settings WHERE pending_restart AND source <> 'override'"
+
+/* Asks its PostgreSQL, by the members' role. */
+extern bool
+ha_bring_ask(const HaKey *key, const HaMember *member, const char *sql, char *text, size_t size, HaFault *fault);
+
+/* `altered`: with the cluster's settings, and what ALTER SYSTEM has set. To be freed, after a fault too. */
 extern bool ha_bring_read(const HaKey *key, const HaMember *member, bool altered, HaShown *shown, HaFault *fault);
 extern void ha_bring_free(HaShown *shown);
 

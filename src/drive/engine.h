@@ -58,6 +58,9 @@ typedef struct HaWorld
 	/* Come back as a standby of `leader` (0 = not known yet): HA_ACT_REJOIN. */
 	void (*rejoin)(void *self, const HaNode *node, HaComparison comparison, HaId leader);
 
+	/* An operator asks for HA_REQUEST_RESTART, or one of those behind it. */
+	HaAnswer (*restart)(void *self, const HaNode *node, HaRequestKind kind);
+
 	/* An event happened here (own), or was heard of from another member. Keep it for the views; log it when own. */
 	void (*event)(void *self, const HaEventRecord *record, bool own);
 

@@ -12,7 +12,7 @@
 #include "io/conffile.h"
 #include "io/files.h"
 #include "io/login.h"
-#include "ops/conf.h"
+#include "ops/ledger.h"
 
 #define CONF_BYTES_MAX ((size_t) 4 * 1024 * 1024)
 #define WEB_ADDRESS "pg_haops.web_address"
@@ -358,8 +358,10 @@ add_include(const HaLocal *local, char *block)
 {
 	char path[PATH_MAX];
 
-	return ha_files_path(path, local->state, HA_LOCAL_SERVER_CONF) &&
-		put(block, "include_if_exists", below(local->config, path));
+	return ha_files_path(path, local->data, HA_LEDGER_FILE) &&
+		put(block, "include_if_exists", below(local->config, path)) &&
+		ha_files_path(path, local->state, HA_LOCAL_SERVER_CONF) &&
+		ha_conffile_add(block, BLOCK_SIZE, "include_if_exists", below(local->config, path));
 }
 
 bool

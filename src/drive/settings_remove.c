@@ -10,7 +10,7 @@
 #include "drive/settings.h"
 #include "io/conffile.h"
 #include "io/files.h"
-#include "ops/conf.h"
+#include "ops/ledger.h"
 
 #define CONF_BYTES_MAX ((size_t) 4 * 1024 * 1024)
 #define LIBRARIES "shared_preload_libraries"
@@ -35,15 +35,42 @@ other_libraries(const HaLocal *local, char others[HA_PGDATA_VALUE_SIZE], HaFault
 }
 
 static bool
+includes(HaSpan line, const char *ending)
+{
+	return ha_conf_is(ha_conf_name(line), "include_if_exists") &&
+		memmem(line.at, (size_t) line.length, ending, strlen(ending)) != NULL;
+}
+
+static bool
 is_ours(HaSpan line)
 {
 	HaSpan name = ha_conf_name(line);
 	bool names_us = memmem(line.at, (size_t) line.length, "pg_haops", strlen("pg_haops")) != NULL;
 
 	return strncmp(line.at, "# ---- pg_haops: ", 17) == 0 || strncmp(name.at, "pg_haops.", 9) == 0 ||
-		(names_us && ha_conf_is(name, LIBRARIES)) ||
-		(ha_conf_is(name, "include_if_exists") &&
-		 memmem(line.at, (size_t) line.length, "/" HA_LOCAL_SERVER_CONF "'", strlen(HA_LOCAL_SERVER_CONF) + 2) != NULL);
+		(names_us && ha_conf_is(name, LIBRARIES)) || includes(line, "/" HA_LOCAL_SERVER_CONF "'") ||
+		includes(line, HA_LEDGER_FILE "'");
+}
+
+static void
+add_plain(char *plain, size_t size, HaSpan line)
+{
+	size_t used = strlen(plain);
+
+	if (!is_ours(line))
+		snprintf(plain + used, size - used, "%.*s\n", line.length, line.at);
+}
+
+/* The cluster's settings stay, in the place where they were included. */
+static void
+make_plain(const char *text, const char *ledger, char *plain, size_t size)
+{
+	for (HaSpan line; ha_conf_next(&text, &line);)
+	{
+		add_plain(plain, size, line);
+		for (HaSpan setting; includes(line, HA_LEDGER_FILE "'") && ha_ledger_next_setting(&ledger, &setting);)
+			add_plain(plain, size, setting);
+	}
 }
 
 bool
@@ -55,26 +82,25 @@ ha_settings_remove(const HaLocal *local, HaFault *fault)
 	char *text = NULL;
 	char *plain = NULL;
 	size_t size = 0;
-	size_t used = 0;
+	char *ledger;
 	int count;
 	bool ok;
 
 	if (!other_libraries(local, others, fault))
 		return false;
 	text = ha_files_read(path.text, CONF_BYTES_MAX, &size);
-	size += 3 * sizeof(others);
+	ledger = ha_files_read(ha_path("%s/" HA_LEDGER_FILE, local->data).text, HA_LEDGER_SIZE, NULL);
+	size += 3 * sizeof(others) + HA_LEDGER_SIZE;
 	ok = text != NULL && (plain = calloc(size, 1)) != NULL;
-	for (const char *rest = text; ok && *rest != '\0';)
-	{
-		HaSpan line;
-
-		if (ha_conf_next(&rest, &line) && !is_ours(line))
-			used += (size_t) snprintf(plain + used, size - used, "%.*s\n", line.length, line.at);
-	}
+	if (ok)
+		make_plain(text, ledger != NULL ? ledger : "", plain, size);
+	free(ledger);
 	ok = (ok && ha_conffile_add(plain, size, LIBRARIES, others) && ha_files_edit(path.text, plain, strlen(plain))) ||
 		ha_fault(fault, NULL, "\"%s\" can't be written: %s", path.text, strerror(errno));
 	free(text);
 	free(plain);
+	if (ok)
+		(void) ha_files_remove(local->data, HA_LEDGER_FILE);
 	return ok && ha_conffile_set_block(ha_path("%s/pg_hba.conf", local->config).text, "", HA_CONF_TOP, fault) &&
 		ha_conffile_unset(ha_path("%s/postgresql.auto.conf", local->data).text, guards, &count, fault);
 }

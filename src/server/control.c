@@ -206,23 +206,26 @@ may_clone(void)
 		ha_members_may_clone(&status, ha_clock_boot_us(), &since_us);
 }
 
+void
+ha_control_stop(bool in_good_order)
+{
+	pg_memory_barrier();
+	pg_atomic_write_u32(&ha_shmem->rejoin_asked, 1);
+	if (in_good_order)
+	{
+		stop_until_us = ha_clock_now().boot_us + STOP_FAST_US;
+		end_walsenders();
+	}
+	ha_stops_to_rejoin(in_good_order ? SIGINT : SIGQUIT);
+}
+
 /* Not with an error in the configuration files: the server would not start again, and the others may need its vote. */
 static void
 stop_to_rejoin(void)
 {
 	rejoin_us = ha_configuration_prevents_start() ? ha_clock_boot_us() + CONF_AGAIN_US : 0;
-	if (rejoin_us != 0)
-		return;
-	pg_memory_barrier();
-	pg_atomic_write_u32(&ha_shmem->rejoin_asked, 1);
-	if (ha_shmem->rejoin.lineage == HA_LINEAGE_STREAM)
-	{
-		ha_stops_to_rejoin(SIGQUIT);
-		return;
-	}
-	stop_until_us = ha_clock_now().boot_us + STOP_FAST_US;
-	end_walsenders();
-	ha_stops_to_rejoin(SIGINT);
+	if (rejoin_us == 0)
+		ha_control_stop(ha_shmem->rejoin.lineage != HA_LINEAGE_STREAM);
 }
 
 void

@@ -50,6 +50,9 @@ extern HaLsn ha_control_flush(void);
  */
 extern void ha_control_rejoin(HaComparison comparison, HaId leader);
 
+/* The stop itself, for what stands in ha_shmem->rejoin. */
+extern void ha_control_stop(bool in_good_order);
+
 /* Why the last one came to nothing: HA_BLOCK_NEEDS_CLONE, HA_BLOCK_REJOIN_FAILED, 0. */
 extern uint32_t ha_control_rejoin_blocks(void);
 

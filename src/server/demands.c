@@ -23,6 +23,7 @@
 #include "utils/timestamp.h"
 
 #define LOCKS_FILE "more_locks"
+#define CLOSED_FILE "start_closed"
 #define LOCKS_FACTOR 4
 #define LOCKS_FACTOR_MAX 16 /* of the configured value: any role can fill the table of a standby, again and again */
 #define LOCKS_MAX 1000000
@@ -200,6 +201,28 @@ meet_locks(void)
 }
 
 void
+ha_demands_close_next(void)
+{
+	char state[MAXPGPATH];
+
+	ha_guc_state_path(NULL, state);
+	(void) ha_files_write_line(state, CLOSED_FILE, "");
+}
+
+/* From 16 on no standby with a logical slot starts so (RestoreSlotFromDisk()). */
+static void
+close_if_asked(void)
+{
+	char path[MAXPGPATH];
+	bool logical;
+
+	ha_guc_state_path(CLOSED_FILE, path);
+	(void) read_slots(&logical);
+	if (unlink(path) == 0 && (!logical || PG_MAJORVERSION_NUM < 16))
+		hold("hot_standby", "off", "It is to lead with lower limits than its WAL was written with.");
+}
+
+void
 ha_demands_meet(void)
 {
 	bool whole;
@@ -207,6 +230,7 @@ ha_demands_meet(void)
 
 	meet_slots();
 	meet_locks();
+	close_if_asked();
 	if (max_worker_processes < HA_WORKERS_KEPT)
 		hold("max_worker_processes", psprintf("%d", HA_WORKERS_KEPT), "The workers of pg_haops need that.");
 	if (!EnableHotStandby)

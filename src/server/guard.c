@@ -32,33 +32,36 @@ static const struct
 
 /* Would the server be no member after its next start, which a switchover brings about? */
 static bool
-ends_membership(VariableSetStmt *set)
+ends_membership(const char *name, const char *value)
 {
-	if (pg_strcasecmp(set->name, "shared_preload_libraries") == 0)
-		return strstr(ExtractSetVariableArgs(set), "pg_haops") == NULL;
-	return pg_strcasecmp(set->name, "wal_level") == 0 && pg_strcasecmp(ExtractSetVariableArgs(set), "minimal") == 0;
+	if (pg_strcasecmp(name, "shared_preload_libraries") == 0)
+		return strstr(value, "pg_haops") == NULL;
+	return pg_strcasecmp(name, "wal_level") == 0 && pg_strcasecmp(value, "minimal") == 0;
 }
 
-static void
-alter_system(const AlterSystemStmt *statement)
+void
+ha_guard_setting(const char *name, const char *value)
 {
-	VariableSetStmt *set = statement->setstmt;
-
-	if (set->kind != VAR_SET_VALUE)
-		return;
-	if (ends_membership(set))
+	if (ends_membership(name, value))
 		ereport(ERROR,
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("with this value of \"%s\" the server could not start as a member of the cluster", set->name),
+				 errmsg("with this value of \"%s\" the server could not start as a member of the cluster", name),
 				 errhint("A member needs pg_haops among its libraries, and a wal_level of replica or logical.")));
 	for (size_t i = 0; i < lengthof(ruled); i++)
 	{
-		if (pg_strcasecmp(set->name, ruled[i].name) == 0)
+		if (pg_strcasecmp(name, ruled[i].name) == 0)
 			ereport(ERROR,
 					(errcode(ERRCODE_CANT_CHANGE_RUNTIME_PARAM),
 					 errmsg("\"%s\" is set by the cluster, on each member as its role needs it", ruled[i].name),
 					 ruled[i].hint != NULL ? errhint("%s", ruled[i].hint) : 0));
 	}
+}
+
+static void
+alter_system(const AlterSystemStmt *statement)
+{
+	if (statement->setstmt->kind == VAR_SET_VALUE)
+		ha_guard_setting(statement->setstmt->name, ExtractSetVariableArgs(statement->setstmt));
 }
 
 /* ---- The database and the roles ---- */

@@ -10,6 +10,9 @@
 #ifndef HA_SERVER_GUARD_H
 #define HA_SERVER_GUARD_H
 
+/* Raises an error for a setting that a member must not be given. */
+extern void ha_guard_setting(const char *name, const char *value);
+
 /* Once, in the postmaster of a member. */
 extern void ha_guard_install(void);
 

@@ -17,6 +17,7 @@
 #include "server/identity.h"
 #include "server/guc_monitor.h"
 #include "server/guc_sender.h"
+#include "server/ledger_record.h"
 #include "server/orders.h"
 #include "server/preflight.h"
 #include "server/receiver.h"
@@ -49,6 +50,7 @@ _PG_init(void)
 	ha_guc_monitor_define();
 	ha_identity_define();
 	ha_shown_define();
+	ha_ledger_define();
 	ha_orders_define();
 	ha_web_define();
 	MarkGUCPrefixReserved("pg_haops");
@@ -64,6 +66,7 @@ _PG_init(void)
 	ha_demands_meet();
 	ha_workers_register(true); /* now there is room for them */
 	ha_guard_install();
+	ha_ledger_install();
 	ha_tablespace_install();
 	ha_volumes_install(); /* before the fence, which is asked first then */
 	ha_fence_install(others);

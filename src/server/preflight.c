@@ -18,6 +18,7 @@
 #include "io/process.h"
 #include "postmaster/syslogger.h"
 #include "server/control.h"
+#include "server/copy.h"
 #include "server/demands.h"
 #include "server/extent.h"
 #include "server/guc.h"
@@ -216,6 +217,8 @@ keep_from_shmem(int code, Datum arg)
 	wish.leader = ha_shmem->rejoin_leader;
 	wish.clones = ha_shmem->rejoin_clones;
 	wish.there = true;
+	if (ha_shmem->rejoin_closed && !ha_stops_asked())
+		ha_demands_close_next();
 }
 
 static void
@@ -342,6 +345,7 @@ ha_preflight_install(void)
 	load_arguments();
 	if (only_shows_a_setting())
 		return;
+	ha_copy_release();
 	ha_preflight_member = stat(MEMBER_DIRECTORY, &st) == 0 && S_ISDIR(st.st_mode);
 	if (ha_preflight_member)
 	{
@@ -401,19 +405,6 @@ sync_at_once(void)
 #endif
 }
 
-/* A base backup holds the member's folder, and not what lies in it. */
-static void
-refuse_copy(const char *directory)
-{
-	if (access(directory, F_OK) != 0 && errno == ENOENT)
-		ereport(FATAL,
-				(errmsg("pg_haops: there is no state directory \"%s\"", directory),
-				 errdetail("A copy of a member's data directory, such as a base backup, does not contain it."),
-				 errhint(
-					 "To start a copy as a server of its own, remove the folder \"pg_haops\" and \"standby.signal\". "
-					 "To make it a member, run \"pg_haops join\" instead.")));
-}
-
 void
 ha_preflight_before_recovery(void)
 {
@@ -426,7 +417,7 @@ ha_preflight_before_recovery(void)
 		return;
 	before_shmem_exit(keep_from_shmem, (Datum) 0);
 	ha_guc_state_path(NULL, directory);
-	refuse_copy(directory);
+	ha_copy_require_state();
 	ha_volumes_before_recovery();
 	pg_atomic_write_u32(&ha_shmem->misconfigured, misconfigured);
 	ha_shmem->watermark = ha_watermark_read(directory);

@@ -240,6 +240,7 @@ typedef struct HaShmem
 	HaComparison rejoin;
 	HaId rejoin_leader;
 	bool rejoin_clones; /* the program may clone */
+	bool rejoin_closed; /* the next start is one without hot_standby */
 
 	/* From any process to the ha worker. */
 	HaRequestSlot request[HA_REQUESTS_MAX];

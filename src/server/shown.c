@@ -8,6 +8,7 @@
 #include "drive/local.h"
 #include "io/login.h"
 #include "libpq/libpq-be.h"
+#include "ops/ledger.h"
 #include "server/guc.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
@@ -38,7 +39,8 @@ show_settings(void)
 	{
 		const char *file = last_dir_separator(line->filename);
 
-		if (file != NULL && strcmp(file + 1, HA_LOCAL_SERVER_CONF) == 0 && strstr(line->filename, "pg_haops") != NULL)
+		if (file != NULL && strstr(line->filename, "pg_haops") != NULL &&
+			(strcmp(file + 1, HA_LOCAL_SERVER_CONF) == 0 || strcmp(file + 1, HA_LEDGER_FILE) == 0))
 			continue;
 		appendStringInfo(&text, "%s = '", line->name);
 		for (const char *c = line->value; *c != '\0'; c++)

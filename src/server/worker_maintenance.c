@@ -34,6 +34,7 @@
 #include "server/guc_sender.h"
 #include "server/holders.h"
 #include "server/horizon.h"
+#include "server/ledger_record.h"
 #include "server/orders.h"
 #include "server/promotion.h"
 #include "server/replay.h"
@@ -428,6 +429,7 @@ ha_worker_maintenance_main(Datum arg)
 		ha_extent_raise_watermark();
 		keep_standby_signal();
 		ha_demands_outlast();
+		ha_ledger_repeat();
 		look_at_pause();
 		ha_promotion_look();
 		hurry = look_at_login() || hurry;

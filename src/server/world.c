@@ -20,6 +20,7 @@
 #include "server/watchdog.h"
 #include "server/replay.h"
 #include "server/requests.h"
+#include "server/restart.h"
 #include "server/sessions.h"
 #include "server/timelines.h"
 #include "server/views.h"
@@ -46,6 +47,12 @@ static struct
 } world;
 
 /* ---- What the engine asks for ---- */
+
+static HaAnswer
+world_restart(void *self, const HaNode *node, HaRequestKind kind)
+{
+	return ha_restart_ask(node, kind);
+}
 
 /*
  * The files lie beside the state, which this worker writes, too. The roles are changed by another one (worker_login.c).
@@ -184,6 +191,7 @@ const HaWorld ha_world = {
 	.reply = world_reply,
 	.describe = ha_facts_describe,
 	.take_key = world_take_key,
+	.restart = world_restart,
 	.fatal = world_fatal,
 };
 
@@ -388,6 +396,7 @@ ha_world_turn(HaEngine *engine)
 	take_from_others(engine);
 	check_watchdog(engine);
 	look_at_commits_in_flight(engine);
+	ha_restart_progress(ha_engine_node(engine));
 	world.control_us = ha_control_progress(ha_engine_node(engine), ha_clock_now().boot_us);
 	ha_replay_want(waits_for_replay(ha_engine_node(engine)) || ha_facts_missed(ha_engine_node(engine)));
 	ha_holders_publish_blocked(ha_engine_node(engine));

@@ -111,6 +111,12 @@ ha_request_text(const HaRequest *request, const char *member, char *text, size_t
 		case HA_REQUEST_FORCE:
 			snprintf(text, size, "failover without a majority");
 			return;
+		case HA_REQUEST_RESTART:
+		case HA_REQUEST_RESTART_CLOSED:
+		case HA_REQUEST_CLONE:
+			snprintf(text, size, "%s of member \"%s\"", request->kind == HA_REQUEST_CLONE ? "clone" : "restart",
+					 member);
+			return;
 	}
 	snprintf(text, size, "a change that this release does not know");
 }
@@ -362,7 +368,7 @@ ha_get_message(HaReader *reader, const HaFrameHead *head, HaMessageBox *box)
 static bool
 request_kind_valid(HaRequestKind kind)
 {
-	return (uint32_t) kind >= HA_REQUEST_ADD_MEMBER && (uint32_t) kind <= HA_REQUEST_FORCE;
+	return (uint32_t) kind >= HA_REQUEST_ADD_MEMBER && (uint32_t) kind <= HA_REQUEST_CLONE;
 }
 
 void

@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 #include "cli/launch.c"
+#include "cli/machine.c"
 
 static void
 expect(const char *log, const char *complaint)

@@ -1,0 +1,261 @@
+/*
+ * change.c: see change.h.
+ */
+#include <errno.h>
+#include <spawn.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "cli/change.h"
+#include "drive/bring.h"
+#include "drive/repository.h"
+#include "io/clock.h"
+#include "io/files.h"
+#include "io/moment.h"
+#include "io/process.h"
+
+#define AGAIN_US (50 * HA_US_PER_MS)
+#define WORDS_SIZE 200
+
+static bool
+ask(const HaChange *change, const HaMember *member, const char *sql, char *text, size_t size, HaFault *fault)
+{
+	return ha_bring_ask(&change->reach->contact.key, member, sql, text, size, fault);
+}
+
+static const HaMember *
+leader_of(const HaChange *change)
+{
+	return ha_config_member(&change->leader->config, change->leader->id);
+}
+
+bool
+ha_change_read(HaChange *change, HaFault *fault)
+{
+	return ask(change, leader_of(change), "SELECT " HA_BRING_FILE_SQL(HA_LEDGER_FILE), change->ledger, HA_LEDGER_SIZE,
+			   fault);
+}
+
+/* ---- Storing ---- */
+
+static bool
+order(const HaChange *change, const HaMember *member, const char *what, const char *text, HaFault *fault)
+{
+	static char sql[2 * HA_LEDGER_SIZE + 64];
+	char *to = sql + snprintf(sql, sizeof(sql), "DO LANGUAGE pg_haops_%s E'", what);
+	char answer[16];
+
+	for (; *text != '\0'; text++)
+	{
+		if (*text == '\'' || *text == '\\')
+			*to++ = *text;
+		*to++ = *text;
+	}
+	memcpy(to, "'; SELECT 1", sizeof("'; SELECT 1"));
+	return ask(change, member, sql, answer, sizeof(answer), fault);
+}
+
+/* *asked: those that have answered. */
+static bool
+try_everywhere(const HaChange *change, const char *text, HaSet *asked, HaFault *fault)
+{
+	const HaConfig *config = &change->leader->config;
+
+	for (uint32_t i = 0; i < config->member_count; i++)
+	{
+		const HaMember *member = &config->member[i];
+		char answer[16];
+
+		if ((member->flags & HA_MEMBER_DATA) == 0)
+			continue;
+		if (ask(change, member, "SELECT 1", answer, sizeof(answer), fault))
+			*asked |= ha_set_of(member->id);
+		else if (!change->force)
+			return ha_fault(fault, "with --force it gets the change untried, when it is back",
+							"%s can't try the change: its PostgreSQL does not answer", member->name);
+		if (ha_set_has(*asked, member->id) && !order(change, member, "try", text, fault))
+			return false;
+	}
+	return true;
+}
+
+static bool
+await_version(const HaChange *change, const HaMember *member, int version, HaFault *fault)
+{
+	HaUs until_us = ha_clock_now().mono_us + change->reach->limit_us;
+	char answer[16];
+
+	while (!ask(change, member, "SHOW " HA_LEDGER_VERSION, answer, sizeof(answer), fault) || atoi(answer) < version)
+	{
+		if (ha_clock_now().mono_us >= until_us || !ha_process_pause(AGAIN_US))
+			return ha_fault(fault,
+							"it may be behind, or its postgresql.conf does not include " HA_LEDGER_FILE
+							"; see pg_haops status",
+							"the leader has stored version %d, but it is not in force on %s yet", version,
+							member->name);
+	}
+	return true;
+}
+
+/* What keeps the change from having its effect there. Returns whether a restart is due. */
+static bool
+tell_hindrances(const HaChange *change, const HaMember *member, const char *changes)
+{
+	static char text[HA_LEDGER_SIZE];
+	HaFault ignored;
+	bool read = ask(change, member, "SELECT " HA_BRING_FILE_SQL("postgresql.auto.conf"), text, sizeof(text), &ignored);
+
+	for (HaSpan line; read && ha_ledger_next_setting(&changes, &line);)
+	{
+		if (ha_conf_find(text, ha_conf_name(line)).length > 0)
+			printf("%s keeps its own %.*s: run ALTER SYSTEM RESET there\n", member->name, ha_conf_name(line).length,
+				   line.at);
+	}
+	return ask(change, member, HA_BRING_PENDING_SQL, text, sizeof(text), &ignored) && text[0] != '\0' &&
+		printf("%s needs a restart for %s\n", member->name, text) > 0;
+}
+
+static bool
+store(HaChange *change, const char *next, HaSet asked, HaFault *fault)
+{
+	const HaConfig *config = &change->leader->config;
+
+	if (!order(change, leader_of(change), "store", next, fault))
+		return ha_fault_prefix(fault, "look at pg_haops config history: ");
+	memcpy(change->ledger, next, HA_LEDGER_SIZE);
+	for (uint32_t i = 0; i < config->member_count; i++)
+	{
+		if (ha_set_has(asked, config->member[i].id) &&
+			!await_version(change, &config->member[i], ha_ledger_version(next), fault))
+			return false;
+	}
+	return true;
+}
+
+/* Version 0 is empty. When all have it, whoever leads has a file, and so ends a change that a failover has lost. */
+bool
+ha_change_apply(HaChange *change, const char *changes, HaFault *fault)
+{
+	static char next[HA_LEDGER_SIZE];
+	static char first[HA_LEDGER_SIZE];
+	const HaConfig *config = &change->leader->config;
+	bool is_first = ha_ledger_version(change->ledger) < 0;
+	char account[HA_ASKER_SIZE];
+	HaSet asked = 0;
+	bool restart = false;
+	HaPath stamp;
+	int count;
+
+	ha_operator_account(account);
+	stamp = ha_path("%s, %s", ha_moment_text(ha_clock_wall_us()).text, account);
+	ha_fault_clean(stamp.text);
+	(void) ha_ledger_change("", "", "", first);
+	count = ha_ledger_change(is_first ? first : change->ledger, changes, stamp.text, next);
+	if (count <= 0)
+		return count == 0 ? puts("that changes nothing") >= 0 : ha_fault(fault, NULL, "the settings are too long");
+	if (!try_everywhere(change, next, &asked, fault))
+		return ha_fault_prefix(fault, "nothing was changed: ");
+	if ((is_first && !store(change, first, asked, fault)) || !store(change, next, asked, fault))
+		return false;
+	printf("version %d of the cluster's settings is on %s\n", ha_ledger_version(next),
+		   asked == ha_config_data(config) ? "every member" : "the members that answer");
+	for (uint32_t i = 0; i < config->member_count; i++)
+		restart |= ha_set_has(asked, config->member[i].id) && tell_hindrances(change, &config->member[i], changes);
+	if (restart)
+		printf("  -> pg_haops restart --rolling --pending\n");
+	return true;
+}
+
+/* ---- Where changes come from ---- */
+
+static bool
+add_line(char *changes, HaSpan line)
+{
+	size_t used = strlen(changes);
+	bool fits = snprintf(changes + used, HA_LEDGER_SIZE - used, "%.*s\n", line.length, line.at) <
+		(int) (HA_LEDGER_SIZE - used);
+
+	for (char *c = changes + used; *c != '\0'; c++)
+		*c = *c == '\t' || *c == '\r' ? ' ' : *c;
+	return fits;
+}
+
+/* Not by io/process: it needs the terminal, and takes as long as its user does. */
+static bool
+run_editor(const char *path)
+{
+	const char *const argv[] = {"sh", "-c", "${VISUAL:-${EDITOR:-vi}} \"$0\"", path, NULL};
+	int status;
+	pid_t pid;
+
+	return posix_spawn(&pid, "/bin/sh", NULL, NULL, (char *const *) argv, environ) == 0 &&
+		waitpid(pid, &status, 0) == pid && status == 0;
+}
+
+/* Every old setting goes, unless a later line names it. */
+bool
+ha_change_edit(const HaChange *change, char changes[HA_LEDGER_SIZE], HaFault *fault)
+{
+	char path[] = "/tmp/pg_haops.XXXXXX.conf";
+	int fd = mkstemps(path, strlen(".conf"));
+	const char *rest = change->ledger;
+	char *text = NULL;
+	bool ok = fd >= 0 && dprintf(fd, "# The settings of the cluster, written as in postgresql.conf.\n") > 0;
+
+	for (HaSpan line; ok && ha_ledger_next_setting(&rest, &line);)
+		ok = dprintf(fd, "%.*s\n", line.length, line.at) > 0 && add_line(changes, ha_conf_name(line));
+	if (!ok)
+		return ha_fault(fault, NULL, "\"%s\" can't be written: %s", path, strerror(errno));
+	close(fd);
+	if (run_editor(path))
+		text = ha_files_read(path, HA_LEDGER_SIZE, NULL);
+	unlink(path);
+	rest = text;
+	ok = text != NULL || ha_fault(fault, "set EDITOR", "the editor has failed; nothing was changed");
+	for (HaSpan line; ok && ha_ledger_next_setting(&rest, &line);)
+		ok = add_line(changes, line) || ha_fault(fault, NULL, "the settings are too long");
+	free(text);
+	return ok;
+}
+
+bool
+ha_change_undo(const HaChange *change, int version, char changes[HA_LEDGER_SIZE], HaFault *fault)
+{
+	const char *rest = change->ledger;
+
+	version = version != 0 ? version : ha_ledger_version(rest);
+	for (HaLedgerEntry entry; ha_ledger_next_entry(&rest, &entry);)
+	{
+		if (entry.version == version)
+			(void) add_line(changes, entry.before); /* it has come out of a text of that size */
+	}
+	return changes[0] != '\0' || ha_fault(fault, "pg_haops config history shows them", "there is no such change");
+}
+
+void
+ha_change_show_history(const HaChange *change)
+{
+	const char *rest = change->ledger;
+	int version = 0;
+
+	for (HaLedgerEntry entry; ha_ledger_next_entry(&rest, &entry); version = entry.version)
+	{
+		const HaSpan side[] = {entry.before, entry.after};
+
+		if (entry.version != version)
+			printf("version %d: %.*s\n", entry.version, entry.stamp.length, entry.stamp.at);
+		for (int i = 0; i < 2; i++)
+		{
+			char words[WORDS_SIZE];
+
+			ha_bring_words(side[i].at, side[i].length, words, sizeof(words));
+			if (ha_conf_name(side[i]).length != side[i].length)
+				printf("  %c %s\n", "-+"[i], words);
+		}
+	}
+	if (version == 0)
+		puts("the cluster has no settings of its own yet");
+}

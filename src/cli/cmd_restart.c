@@ -1,0 +1,347 @@
+/*
+ * cmd_restart.c: `pg_haops restart` and `reinit`: members restart, or are cloned, one at a time, from any machine.
+ *
+ * Standbys go first, which is the order for a higher max_connections and its relatives. For a lower one the successor
+ * starts once without clients, for PostgreSQL then lets it have less than its WAL (server/demands.h); the others can
+ * have the lower value when they have replayed that server's first checkpoint. It keeps no notes: run it again, and it
+ * does what is left.
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "cli/commands.h"
+#include "cli/switchover.h"
+#include "drive/bring.h"
+#include "io/clock.h"
+#include "io/moment.h"
+#include "io/process.h"
+#include "ops/members.h"
+#include "ops/retention.h"
+#include "ops/verdict.h"
+
+#define AGAIN_US (100 * HA_US_PER_MS)
+
+static HaReach reach = {.timeout_s = HA_REACH_TIMEOUT_S};
+static const char *only;
+static bool rolling;
+static bool pending;
+static long wait_s = 600;
+static HaStatus leader; /* its last word */
+
+#define WAIT_OPTION(usual) \
+	{ \
+		"wait", HA_OPTION_NUMBER, &wait_s, "SECONDS", "how long a member may take to come back (" usual ")", 1, 864000 \
+	}
+
+static const HaOption restart_options[] = {HA_REACH_OPTIONS(reach),
+										   {"rolling", HA_OPTION_FLAG, &rolling, NULL, "all members, in turns", 0, 0},
+										   {"member", HA_OPTION_TEXT, &only, "NAME", "or this standby", 0, 0},
+										   {"pending", HA_OPTION_FLAG, &pending, NULL,
+											"only where a setting waits for a restart", 0, 0},
+										   WAIT_OPTION("600"),
+										   {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
+
+static const HaOption reinit_options[] = {HA_REACH_OPTIONS(reach),
+										  WAIT_OPTION("86400"),
+										  {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
+
+static const HaCommand restart_command = {"restart",
+										  "--rolling | --member NAME [OPTION]...",
+										  "Restarts the standbys one by one, and then hands over, by which the leader\n"
+										  "restarts. It refuses when the cluster can't spare a member.",
+										  restart_options,
+										  false,
+										  0};
+
+static const HaCommand reinit_command = {"reinit",
+										 "MEMBER [OPTION]...",
+										 "Replaces the data of a running standby by a new copy of the leader's.",
+										 reinit_options,
+										 false,
+										 1};
+
+/* ---- Waiting ---- */
+
+/* The leader counts a member for an election timeout after its end. So each is asked, too. */
+static bool
+ask_leader(HaFault *fault)
+{
+	static HaStatus own;
+	HaFault ignored;
+
+	if (!ha_contact_leader(&reach.contact, &leader, NULL, reach.limit_us, fault))
+		return false;
+	for (uint32_t i = 0; i < leader.summary_count; i++)
+	{
+		const HaMember *member = ha_config_member(&leader.config, leader.summary[i].id);
+
+		if (member != NULL && member->id != leader.id && leader.summary[i].seen_ms <= leader.election_timeout_ms &&
+			!ha_contact_member(&reach.contact, member, &own, HA_CONTACT_ONE_US, &ignored))
+			leader.summary[i].seen_ms = UINT32_MAX;
+	}
+	return true;
+}
+
+/* Also for the first checkpoint of the term, and until `member` has replayed it. */
+static bool
+is_settled(const HaMember *member, HaLsn *checkpointed)
+{
+	static HaStatus own;
+	HaFault ignored;
+
+	if (!ha_verdict_is_well(ha_verdict(&leader, (HaVerdictFacts){0}).code) ||
+		leader.config.checkpoint_term != leader.term)
+		return false;
+	*checkpointed = *checkpointed != 0 ? *checkpointed : leader.pg.flush_lsn;
+	return member == NULL ||
+		(ha_contact_member(&reach.contact, member, &own, HA_CONTACT_ONE_US, &ignored) && own.lockout_left_us <= 0 &&
+		 own.joined_term == leader.term && own.pg.replay_lsn >= *checkpointed);
+}
+
+static bool
+await_well(const HaMember *member, HaUs limit_us, HaFault *fault)
+{
+	HaUs until_us = ha_clock_now().mono_us + limit_us;
+	HaLsn checkpointed = 0;
+
+	while (ask_leader(fault))
+	{
+		if (is_settled(member, &checkpointed))
+			return true;
+		if (!ha_process_pause(AGAIN_US))
+			return ha_fault(fault, "pg_haops status shows how far it has come", "interrupted");
+		if (ha_clock_now().mono_us >= until_us)
+			return ha_fault(fault, "pg_haops status says why; then run this again",
+							"the cluster is not ready (%s), so no %smember is stopped",
+							ha_verdict_word(ha_verdict(&leader, (HaVerdictFacts){0}).code),
+							member != NULL ? "further " : "");
+	}
+	return false;
+}
+
+/* Others may be away. While it is cloned it answers, and is not well. */
+static bool
+await_back(const HaMember *member, uint64_t run, HaFault *fault)
+{
+	static HaStatus own;
+	HaUs until_us = ha_clock_now().mono_us + wait_s * HA_SECOND_US;
+
+	while (!ha_contact_member(&reach.contact, member, &own, HA_CONTACT_ONE_US, fault) || own.run == run ||
+		   own.pg.state != HA_PG_STANDBY || own.role != HA_ROLE_FOLLOWER ||
+		   !ha_contact_leader(&reach.contact, &leader, NULL, reach.limit_us, fault) || own.joined_term != leader.term ||
+		   !ha_members_row(&leader, member).well)
+	{
+		if (ha_clock_now().mono_us >= until_us || !ha_process_pause(AGAIN_US))
+			return ha_fault(fault, "its log says why; if a setting of the cluster is the cause, see docs/settings.md",
+							"%s is not back yet; no further member is stopped", member->name);
+	}
+	return true;
+}
+
+/* ---- One member ---- */
+
+static bool
+can_spare(const HaMember *member, HaFault *fault)
+{
+	static HaStatus without;
+	const HaConfig *config = &leader.config;
+
+	without = leader;
+	for (uint32_t i = 0; i < without.summary_count; i++)
+		without.summary[i].seen_ms = without.summary[i].id == member->id ? UINT32_MAX : without.summary[i].seen_ms;
+	if (member->id == leader.id)
+		return ha_fault(fault, "pg_haops switchover restarts it, as a standby", "%s leads", member->name);
+	if ((member->flags & HA_MEMBER_DATA) == 0)
+		return ha_fault(fault, NULL, "%s is a witness", member->name);
+	if (!ha_majority_joint(ha_verdict(&without, (HaVerdictFacts){0}).heard, config->voters, config->voters_previous))
+		return ha_fault(fault, "start the other members, or add a witness",
+						"without %s there is no majority, and no writes", member->name);
+	return !ha_verdict_lacks_standbys(&without) ||
+		ha_fault(fault, "lower --at-least of pg_haops sync for the time",
+				 "without %s there are too few synchronous standbys, and no writes", member->name);
+}
+
+static bool
+cycle(const HaMember *member, HaRequestKind kind, HaFault *fault)
+{
+	static HaStatus own;
+	HaRequest request = {.kind = kind, .member.id = member->id};
+	HaPlace place = ha_operator_place(member);
+	HaUs began_us = ha_clock_now().mono_us;
+	HaOperator *op;
+	HaReply reply;
+	bool ok;
+
+	if (!ask_leader(fault) || !can_spare(member, fault))
+		return false;
+	op = ha_contact_open(&reach.contact, &place, reach.limit_us, fault);
+	ok = op != NULL && ha_operator_status(op, &own, reach.limit_us, fault) &&
+		ha_operator_request(op, &request, &reply, reach.limit_us, fault);
+	ha_operator_close(op);
+	if (!ok)
+		return ha_fault_prefix(fault, "%s must run for this: ", member->name);
+	if (reply.answer != HA_ANSWER_DONE)
+		return ha_fault(fault, "pg_haops status says more", "%s refuses: %s", member->name,
+						reply.answer == HA_ANSWER_MISCONFIGURED ? "with its configuration it would not start again" :
+							reply.answer == HA_ANSWER_BUSY		? "it is restarting" :
+																  "it is not a standby that knows its leader");
+	ha_command_say(kind == HA_REQUEST_CLONE		  ? "%s copies the leader" :
+					   kind == HA_REQUEST_RESTART ? "%s restarts" :
+													"%s restarts without clients, to have a lower limit",
+				   member->name);
+	if (!await_back(member, own.run, fault))
+		return false;
+	printf("%s is back after %s\n", member->name, ha_moment_length(ha_clock_now().mono_us - began_us).text);
+	return true;
+}
+
+/* The setting that it runs with a higher value of, or "". */
+static const char *
+raised(const HaMember *member)
+{
+	static HaStatus own;
+	HaFault ignored;
+
+	return ha_contact_member(&reach.contact, member, &own, HA_CONTACT_ONE_US, &ignored) ? own.raised : "";
+}
+
+/* One that lets nobody in is left from a run that was cut short. */
+static bool
+is_due(const HaMember *member)
+{
+	char names[256];
+	HaFault ignored;
+
+	return !pending || raised(member)[0] != '\0' ||
+		!ha_bring_ask(&reach.contact.key, member, HA_BRING_PENDING_SQL, names, sizeof(names), &ignored) ||
+		names[0] != '\0';
+}
+
+/* ---- All of them ---- */
+
+static bool
+hand_over(const HaConfig *config, HaFault *fault)
+{
+	const HaMember *old = ha_config_member(config, leader.id);
+	const HaMember *heir;
+	HaFault ignored;
+	HaId id;
+	bool closed;
+
+	(void) ha_readiness(&leader, &id);
+	heir = ha_config_member(config, id);
+	if (heir == NULL)
+		return ha_fault(fault, "restart its server yourself", "nobody can take over from %s", old->name);
+	closed = raised(heir)[0] != '\0';
+	if (closed && (!cycle(heir, HA_REQUEST_RESTART_CLOSED, fault) || !await_well(heir, reach.limit_us, fault)))
+		return false;
+	if (raised(heir)[0] != '\0')
+		return ha_fault(fault, "docs/settings.md says why", "%s can't have a lower %s while it has a logical slot",
+						heir->name, raised(heir));
+	if (ha_switchover_to(&reach, heir->name, fault))
+		return await_well(old, wait_s * HA_SECOND_US, fault);
+	if (closed)
+		(void) cycle(heir, HA_REQUEST_RESTART, &ignored);
+	return false;
+}
+
+static bool
+restart_standbys(const HaConfig *config, bool raised_only, int *count, HaFault *fault)
+{
+	for (uint32_t i = 0; i < config->member_count; i++)
+	{
+		const HaMember *member = &config->member[i];
+
+		if (member->id == leader.id || (member->flags & HA_MEMBER_DATA) == 0 ||
+			!(raised_only ? raised(member)[0] != '\0' : is_due(member)))
+			continue;
+		if (!await_well(member, wait_s * HA_SECOND_US, fault) || !cycle(member, HA_REQUEST_RESTART, fault) ||
+			!await_well(member, wait_s * HA_SECOND_US, fault))
+			return false;
+		(*count)++;
+	}
+	return true;
+}
+
+static bool
+roll(HaFault *fault)
+{
+	static HaConfig config;
+	HaId first;
+	int count = 0;
+	bool due;
+
+	if (!await_well(NULL, reach.limit_us, fault))
+		return false;
+	config = leader.config;
+	first = leader.id;
+	due = is_due(ha_config_member(&config, first));
+	if (!restart_standbys(&config, false, &count, fault))
+		return false;
+	if (leader.id != first)
+		return ha_fault(fault, "run this again", "the leadership has changed meanwhile");
+	if (due && (!hand_over(&config, fault) || !restart_standbys(&config, true, &count, fault)))
+		return false;
+	for (uint32_t i = 0; i < config.member_count; i++)
+	{
+		if (raised(&config.member[i])[0] != '\0')
+			return ha_fault(fault, "pg_haops config diff shows whether the leader has the lower value, too",
+							"%s still runs with a higher %s than is configured", config.member[i].name,
+							raised(&config.member[i]));
+	}
+	printf(due || count > 0 ? "done; %s leads\n" : "no setting waits for a restart\n",
+		   ha_members_name(&leader, leader.id));
+	return true;
+}
+
+static bool
+one(const char *name, HaRequestKind kind, HaFault *fault)
+{
+	const HaMember *named;
+	HaMember member;
+
+	if (!ha_contact_leader(&reach.contact, &leader, NULL, reach.limit_us, fault) ||
+		(named = ha_reach_named(&leader.config, name, fault)) == NULL)
+		return false;
+	member = *named;
+	return is_due(&member) ? cycle(&member, kind, fault) : puts("no setting waits for a restart") >= 0;
+}
+
+static int
+run(const HaCommand *command, const char *name, HaRequestKind kind)
+{
+	HaFault fault = {.text = ""};
+	HaExit code;
+
+	if (!ha_reach_open(&reach, command, &code))
+		return code;
+	setvbuf(stdout, NULL, _IOLBF, 0);
+	code = (name != NULL ? one(name, kind, &fault) : roll(&fault)) ? HA_EXIT_OK : ha_command_fail(command, &fault);
+	ha_reach_close(&reach);
+	return code;
+}
+
+int
+ha_cmd_restart(int argc, char **argv)
+{
+	HaExit code;
+	int operand;
+
+	if (!ha_command_read(&restart_command, argc, argv, &operand, &code))
+		return code;
+	if (rolling == (only != NULL))
+		return ha_command_misuse(&restart_command, "say --rolling, or --member NAME");
+	return run(&restart_command, only, HA_REQUEST_RESTART);
+}
+
+int
+ha_cmd_reinit(int argc, char **argv)
+{
+	HaExit code;
+	int operand;
+
+	wait_s = 86400;
+	return ha_command_read(&reinit_command, argc, argv, &operand, &code) ?
+		run(&reinit_command, argv[operand], HA_REQUEST_CLONE) :
+		(int) code;
+}

@@ -1,0 +1,56 @@
+/*
+ * copy.c: see copy.h.
+ */
+#include "server/compat.h"
+
+#include "server/copy.h"
+
+#include <unistd.h>
+
+#include "access/xlogrecovery.h"
+#include "drive/local.h"
+#include "io/conffile.h"
+#include "io/files.h"
+#include "server/guc.h"
+#include "utils/guc.h"
+
+static bool
+lacks_state(char directory[MAXPGPATH])
+{
+	ha_guc_state_path(NULL, directory);
+	return access(directory, F_OK) != 0 && errno == ENOENT;
+}
+
+/* pg_basebackup -R has made a standby on purpose, and it stays one. */
+void
+ha_copy_release(void)
+{
+	bool standby = PrimaryConnInfo != NULL && PrimaryConnInfo[0] != '\0';
+	char directory[MAXPGPATH];
+	HaFault fault;
+
+	if (!ha_files_exists(HA_LOCAL_FOLDER) || !ha_files_exists(BACKUP_LABEL_FILE) || !lacks_state(directory) ||
+		!ha_files_is_empty(HA_LOCAL_FOLDER))
+		return;
+	if (!ha_conffile_keep_line(PG_AUTOCONF_FILENAME, "archive_mode = 'off'", &fault))
+		ereport(FATAL, (errmsg("pg_haops: %s", fault.text)));
+	SetConfigOption("archive_mode", "off", PGC_POSTMASTER, PGC_S_OVERRIDE);
+	if ((!standby && !ha_files_remove(DataDir, STANDBY_SIGNAL_FILE)) || rmdir(HA_LOCAL_FOLDER) != 0 ||
+		!ha_files_sync_directory(DataDir))
+		ereport(FATAL, (errcode_for_file_access(), errmsg("pg_haops: could not change \"%s\": %m", DataDir)));
+	ereport(WARNING,
+			(errmsg("pg_haops: this is a base backup of a member: it starts as a %s, and archive_mode is off",
+					standby ? "plain standby" : "server of its own, which takes writes"),
+			 errhint("Keep the cluster's clients away from it.")));
+}
+
+void
+ha_copy_require_state(void)
+{
+	char directory[MAXPGPATH];
+
+	if (lacks_state(directory))
+		ereport(FATAL,
+				(errmsg("pg_haops: there is no state directory \"%s\"", directory),
+				 errhint("If it is a volume, mount it. \"pg_haops uninstall\" makes this a plain standby.")));
+}
