@@ -59,11 +59,15 @@ bool
 ha_command_number(const HaCommand *command, const char *name, const char *text, long min, long max, long *number)
 {
 	char *end;
+	long read;
 
 	errno = 0;
-	*number = strtol(text, &end, 10);
-	if (end != text && *end == '\0' && errno == 0 && *number >= min && *number <= max)
+	read = strtol(text, &end, 10);
+	if (end != text && *end == '\0' && errno == 0 && read >= min && read <= max)
+	{
+		*number = read;
 		return true;
+	}
 	ha_command_misuse(command, "%s: \"%.40s\" is not a number from %ld to %ld", name, text, min, max);
 	return false;
 }

@@ -92,21 +92,24 @@ static const char install[] = "DROP EXTENSION IF EXISTS amcheck CASCADE; CREATE 
 static const char indexes[] =
 	"SELECT count(set_config('TimeZone', :'zone', false)) FROM pg_settings, pg_timezone_names z"
 	" WHERE pg_settings.name = 'TimeZone' AND source <> 'database' AND z.name = :'zone' \\gset\n"
-	"DO $$ DECLARE i record; skipped text := ''; more text := CASE WHEN"
+	"DO $$ DECLARE i record; sound bool; skipped text := ''; more text := CASE WHEN"
 	" current_setting('server_version_num')::int >= 170000 THEN ', true' ELSE '' END;"
 	" BEGIN FOR i IN SELECT c.oid::regclass AS id, x.indexprs IS NOT NULL OR x.indpred IS NOT NULL AS computes"
 	" FROM pg_class c JOIN pg_index x ON x.indexrelid = c.oid JOIN pg_am a ON a.oid = c.relam"
 	" WHERE a.amname = 'btree' AND c.relkind = 'i' AND c.relpersistence <> 't'"
 	" AND x.indisready AND x.indisvalid AND x.indislive LOOP"
-	" BEGIN EXECUTE 'SELECT bt_index_check($1, true' || more || ')' USING i.id;"
-	" EXCEPTION WHEN OTHERS THEN"
+	" sound := false; BEGIN EXECUTE 'SELECT bt_index_check($1, true' || more || ')' USING i.id;"
+	" sound := true; RAISE 'back'; EXCEPTION WHEN OTHERS THEN CONTINUE WHEN sound;"
 	" IF NOT i.computes OR SQLSTATE NOT IN ('42883', '42P01', '42704', '3F000') THEN"
 	" RAISE 'index % of database %: %', i.id, current_database(), SQLERRM; END IF;"
 	" PERFORM bt_index_check(i.id, false); skipped := left(skipped || ' ' || i.id::text, 500); END; END LOOP;"
 	" PERFORM set_config('drill.skipped', skipped, false); END $$;\n"
 	"SELECT current_setting('drill.skipped')";
 
-/* Read-only: an owner's index function must not change what the questions will find. */
+/*
+ * An owner's index function must not change what is looked at later. On 15 it can leave a read-only transaction, by
+ * RESET: so each check is rolled back, too.
+ */
 static bool
 ask_indexes(HaRestore *restore, const char *database, const char *zone, HaFault *fault)
 {

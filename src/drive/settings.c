@@ -353,12 +353,14 @@ add_wishes(const HaSettingsWishes *wishes, char *block)
 	return true;
 }
 
+/* Every process would log a missing file at every reload. */
 static bool
 add_include(const HaLocal *local, char *block)
 {
 	char path[PATH_MAX];
 
 	return ha_files_path(path, local->data, HA_LEDGER_FILE) &&
+		(ha_files_exists(path) || ha_files_write(path, "", 0, 0600)) &&
 		put(block, "include_if_exists", below(local->config, path)) &&
 		ha_files_path(path, local->state, HA_LOCAL_SERVER_CONF) &&
 		ha_conffile_add(block, BLOCK_SIZE, "include_if_exists", below(local->config, path));

@@ -72,6 +72,8 @@ tell(char *output)
 	char *cause = strstr(output, "LOG:  ");
 	char text[HA_EVENT_TEXT_SIZE];
 
+	while (cause != NULL && strstr(cause, "LOG:  skipping missing") == cause)
+		cause = strstr(cause + 1, "LOG:  ");
 	cause = cause != NULL ? cause + strlen("LOG:  ") : output;
 	cause[strcspn(cause, "\n")] = '\0';
 	ha_fault_clean(cause);

@@ -106,6 +106,7 @@ every_view('n2', 'watcher', 'standby, pg_monitor');
 	my %told = map { $_ => 1 } join('', <$page>) =~ /`(pg_haops\.[a-z_]+)`/g;
 	is(join(' ', grep { !$told{$_} } sort keys %is), '', 'docs/settings.md describes every setting');
 	# These are not to be set by people, and not shown
+	delete $told{'pg_haops.conf'};    # a file
 	delete @told{ map { "pg_haops.$_" } qw(orders_number cluster_id shown_settings shown_hba shown_ident) };
 	is(join(' ', grep { !$is{$_} } sort keys %told), '', 'and none that does not exist');
 }

@@ -121,6 +121,10 @@ in('shop', q{SET ROLE eve; CREATE TABLE hers AS SELECT 1 AS i; CREATE FUNCTION f
 	CREATE INDEX ON hers (filling(i))});
 $backup->until_received;
 like($backup->drill->{reason}, qr/read-only transaction/, 'nor does her index function');
+in('shop', q{SET ROLE eve; CREATE OR REPLACE FUNCTION fill() RETURNS void LANGUAGE plpgsql AS
+	'BEGIN RESET transaction_read_only; INSERT INTO public.keyless SELECT FROM generate_series(1, 100); END'});
+$backup->until_received;
+like($backup->drill->{reason}, qr/is not true|cannot be reset/, 'not by leaving the read-only transaction either');
 in('shop', 'DROP TABLE hers');
 unlink $backup->dir . '/questions/q.sql';
 

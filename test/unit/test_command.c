@@ -218,7 +218,7 @@ test_help(void **state)
 	assert_true(said("output", "Usage: pg_haops test [OPTION]..."));
 	assert_true(said("output", "  --text WORD               a word\n"));
 	assert_true(said("output", "another\n                            on two lines\n"));
-	assert_true(said("output", "  --help                    show this\n"));
+	assert_true(said("output", "  --help                    show this; so does -h\n"));
 }
 
 static void
