@@ -35,7 +35,7 @@ DRIVE = alone answer aside ask backup backup_cluster backup_expire backup_give b
 SERVER = acknowledge admission alert_book alert_claim alert_eval alert_grants alert_page alert_part \
 	alert_results alert_rights alert_rule alert_runs archive catalog_locks configuration consumers control demands \
 	event_spool extent facts fence fitness gate guard guc guc_monitor guc_sender holders hooks horizon identity init \
-	copy ledger_record restart \
+	copy faults ledger_record logins restart trial_start \
 	lagring limit listing monitor_ask monitor_collect monitor_job monitor_query notifier orders preflight promotion \
 	publisher ranges reach receiver refusal replay requests retry samples sender sender_channels sender_send \
 	sessions shmem shown slot_record slot_replay slots source standby stops tablespace tail timelines turns views \
@@ -44,14 +44,14 @@ SERVER = acknowledge admission alert_book alert_claim alert_eval alert_grants al
 CLI = cmd_address cmd_backup_server cmd_backups cmd_config cmd_create cmd_doctor cmd_events cmd_failover cmd_join \
 	cmd_leave cmd_rejoin cmd_relocate cmd_restore cmd_rotate_key cmd_rules cmd_send cmd_serve cmd_status \
 	cmd_switchover cmd_uninstall cmd_witness command compare doctor_cluster doctor_local findings launch machine main \
-	change cmd_restart reach status_json status_view vacate
+	change cmd_failover_drill cmd_restart reach status_json status_table status_view vacate
 API = alerts backup bloat bloat_btree bloat_gin bloat_heap bloat_index bloat_sample bloat_widths cluster explain \
 	explain_findings explain_guard explain_hypo explain_index explain_plan explain_statistics explain_text extension \
 	health indexes indexes_keys indexes_read indexes_scan indexes_text inspect locks locks_collect locks_words \
 	monitor operate replication replication_view replication_wal row sizes statements tables
 API_SQL = 00_header 10_schema cluster operate monitor settings remedy locks bloat indexes index_usage replication \
-	statements explain tables health samples vacuum inspect_checks inspect backup alerts alert_flow alert_channels \
-	alert_rules alert_rules_backup 99_grants
+	statements explain tables health samples vacuum inspect_checks inspect backup drills alerts alert_flow \
+	alert_channels alert_rules alert_rules_backup 99_grants
 # Regression tests (sql/, expected/), in the order in which they run, one after the other.
 REGRESS = roles settings cluster locks bloat indexes replication statements tables health inspect \
 	alerts privileges objects

@@ -53,7 +53,8 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'请查看 haops.backups 和备份服务器的日志。'),
 (true, 'drill_failed', 'critical', NULL, NULL, '0', '1 min', 'leader',
 	false, true, '{}', '{}',
-	'SELECT d.backup, d.reason FROM (SELECT * FROM haops.drills WHERE verdict <> ''not_tried'' LIMIT 1) d WHERE '
+	'SELECT d.backup, d.reason FROM (SELECT * FROM haops.drills WHERE kind = ''restore'' AND verdict <> ''not_tried'' '
+	'LIMIT 1) d WHERE '
 	'd.verdict = ''failed''',
 	'a restore drill of backup {backup} has failed',
 	'{reason}. What is damaged is replaced by a new backup; SELECT haops.backup_now(''drill'') tries again. See '
@@ -62,7 +63,8 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'{reason}。损坏的备份会自动重做；可执行 SELECT haops.backup_now(''drill'') 重试。请查看 haops.drills。'),
 (true, 'drill_not_tried', 'warning', NULL, NULL, '1 h', '1 min', 'leader',
 	false, true, '{backup_server_silent}', '{}',
-	'SELECT d.verdict FROM (SELECT * FROM haops.drills LIMIT 1) d WHERE d.verdict = ''not_tried''',
+	'SELECT d.verdict FROM (SELECT * FROM haops.drills WHERE kind = ''restore'' LIMIT 1) d '
+	'WHERE d.verdict = ''not_tried''',
 	'restore drills can not be run',
 	'Nobody knows whether the backups can be restored. haops.drills has the reason.',
 	'无法进行恢复演练',

@@ -161,6 +161,10 @@ ha_api_alert_channels(PG_FUNCTION_ARGS)
 	HaChannelViews *views = palloc0(sizeof(HaChannelViews));
 
 	InitMaterializedSRF(fcinfo, 0);
+	if (ha_shmem == NULL)
+		ereport(WARNING,
+				(errmsg("pg_haops is not loaded: no alerts are sent"),
+				 errhint("Add \"pg_haops\" to shared_preload_libraries and restart the server.")));
 	if (ha_shmem == NULL || !ha_box_read(&ha_shmem->channels_box, ha_shmem->channels, views, sizeof(*views)))
 		return (Datum) 0;
 	for (uint32 i = 0; i < views->count; i++)

@@ -24,6 +24,7 @@
 PG_FUNCTION_INFO_V1(ha_api_seal_wal);
 PG_FUNCTION_INFO_V1(ha_api_take_wal);
 PG_FUNCTION_INFO_V1(ha_api_tell_drill);
+PG_FUNCTION_INFO_V1(ha_api_tell_failover_drill);
 
 #define TAKE_AHEAD_SEGMENTS 16
 
@@ -130,5 +131,20 @@ ha_api_tell_drill(PG_FUNCTION_ARGS)
 {
 	if (ha_shmem != NULL)
 		ha_shmem_say(HA_EVENT_KIND_DRILL, HA_SEVERITY_INFO, text_to_cstring(PG_GETARG_TEXT_PP(0)));
+	PG_RETURN_VOID();
+}
+
+/* One that has failed needs attention, as other trouble of a server does. */
+Datum
+ha_api_tell_failover_drill(PG_FUNCTION_ARGS)
+{
+	const char *sentence = text_to_cstring(PG_GETARG_TEXT_PP(0));
+
+	ha_shmem_require();
+	if (PG_GETARG_BOOL(1))
+		ha_shmem_say(HA_EVENT_KIND_FAILOVER_DRILL, HA_SEVERITY_INFO, sentence);
+	else
+		ha_shmem_say(HA_EVENT_KIND_FAILOVER_DRILL, HA_SEVERITY_CRITICAL,
+					 psprintf("a failover drill has failed: %s", sentence));
 	PG_RETURN_VOID();
 }

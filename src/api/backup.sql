@@ -97,30 +97,6 @@ COMMENT ON COLUMN haops.restore_windows.to_lsn IS 'last position';
 COMMENT ON COLUMN haops.restore_windows.backup IS 'the backup with which it begins';
 COMMENT ON COLUMN haops.restore_windows.end_reason IS 'why it ends; NULL: it reaches all that was received';
 
-CREATE VIEW haops.drills AS
-	SELECT drill, backup, target, verdict, reason, started, duration_s * interval '1 s' AS duration,
-		copy_s * interval '1 s' AS copy, verify_s * interval '1 s' AS verify, recover_s * interval '1 s' AS recover,
-		ask_s * interval '1 s' AS ask, expected_lsn, reached_lsn, newest_commit, isolation
-	FROM haops_internal.drill ORDER BY started DESC;
-COMMENT ON VIEW haops.drills IS 'the last 100 restore drills, newest first';
-COMMENT ON COLUMN haops.drills.drill IS 'its name';
-COMMENT ON COLUMN haops.drills.backup IS 'the backup that was restored';
-COMMENT ON COLUMN haops.drills.target IS 'latest, or a moment';
-COMMENT ON COLUMN haops.drills.verdict IS
-'passed; failed: the data does not come back as it should; not_tried: it could not be found out';
-COMMENT ON COLUMN haops.drills.reason IS 'why it did not pass';
-COMMENT ON COLUMN haops.drills.started IS 'when it was begun';
-COMMENT ON COLUMN haops.drills.duration IS 'how long all of it took';
-COMMENT ON COLUMN haops.drills.copy IS 'time for copying, beside which the backup is verified';
-COMMENT ON COLUMN haops.drills.verify IS 'time for verifying the backup';
-COMMENT ON COLUMN haops.drills.recover IS 'time for replaying WAL; with the copy, what a real restore takes';
-COMMENT ON COLUMN haops.drills.ask IS 'time for the canary, pg_amcheck and your questions';
-COMMENT ON COLUMN haops.drills.expected_lsn IS 'where the recovery had to end';
-COMMENT ON COLUMN haops.drills.reached_lsn IS 'where it ended';
-COMMENT ON COLUMN haops.drills.newest_commit IS 'time of the last commit that was restored';
-COMMENT ON COLUMN haops.drills.isolation IS
-'namespaces: no network, and nothing to write to but the copy; settings: the kernel refused these';
-
 -- ---- For operators ----
 
 CREATE FUNCTION haops.backup_now(kind text DEFAULT 'full') RETURNS text
@@ -209,7 +185,7 @@ END
 $$;
 COMMENT ON FUNCTION haops_internal.backup_report(json) IS 'replaces the catalog, and takes the requests away';
 
-GRANT SELECT ON haops.backup_server, haops.backups, haops.restore_windows, haops.drills TO pg_monitor, haops_operator;
+GRANT SELECT ON haops.backup_server, haops.backups, haops.restore_windows TO pg_monitor, haops_operator;
 GRANT EXECUTE ON FUNCTION haops.backup_now(text), haops.forget_backup_server() TO haops_operator;
 GRANT EXECUTE ON FUNCTION
 	haops.forget_backup_server(), haops_internal.backup_report(json), haops_internal.seal_wal(text),

@@ -15,6 +15,7 @@
 #include "io/clock.h"
 #include "io/files.h"
 #include "io/moment.h"
+#include "io/pgconn.h"
 #include "io/process.h"
 
 #define AGAIN_US (50 * HA_US_PER_MS)
@@ -41,12 +42,11 @@ ha_change_read(HaChange *change, HaFault *fault)
 
 /* ---- Storing ---- */
 
-static bool
-order(const HaChange *change, const HaMember *member, const char *what, const char *text, HaFault *fault)
+static const char *
+statement(const char *what, const char *text)
 {
 	static char sql[2 * HA_LEDGER_SIZE + 64];
 	char *to = sql + snprintf(sql, sizeof(sql), "DO LANGUAGE pg_haops_%s E'", what);
-	char answer[16];
 
 	for (; *text != '\0'; text++)
 	{
@@ -55,7 +55,7 @@ order(const HaChange *change, const HaMember *member, const char *what, const ch
 		*to++ = *text;
 	}
 	memcpy(to, "'; SELECT 1", sizeof("'; SELECT 1"));
-	return ask(change, member, sql, answer, sizeof(answer), fault);
+	return sql;
 }
 
 /* *asked: those that have answered. */
@@ -76,7 +76,8 @@ try_everywhere(const HaChange *change, const char *text, HaSet *asked, HaFault *
 		else if (!change->force)
 			return ha_fault(fault, "with --force it gets the change untried, when it is back",
 							"%s can't try the change: its PostgreSQL does not answer", member->name);
-		if (ha_set_has(*asked, member->id) && !order(change, member, "try", text, fault))
+		if (ha_set_has(*asked, member->id) &&
+			!ask(change, member, statement("try", text), answer, sizeof(answer), fault))
 			return false;
 	}
 	return true;
@@ -119,12 +120,62 @@ tell_hindrances(const HaChange *change, const HaMember *member, const char *chan
 }
 
 static bool
+add_line(char *changes, HaSpan line)
+{
+	size_t used = strlen(changes);
+	bool fits = snprintf(changes + used, HA_LEDGER_SIZE - used, "%.*s\n", line.length, line.at) <
+		(int) (HA_LEDGER_SIZE - used);
+
+	for (char *c = changes + used; *c != '\0'; c++)
+		*c = *c == '\t' || *c == '\r' ? ' ' : *c;
+	return fits;
+}
+
+static void
+find_undoing(const char *ledger, int version, char changes[HA_LEDGER_SIZE])
+{
+	for (HaLedgerEntry entry; ha_ledger_next_entry(&ledger, &entry);)
+	{
+		if (entry.version == version)
+			(void) add_line(changes, entry.before); /* it has come out of a text of that size */
+	}
+}
+
+/* A change that lets no member in any more could never be undone. So the session that has stored it stays for that. */
+static bool
+store_or_take_back(const HaChange *change, struct pg_conn *session, const char *next, HaFault *fault)
+{
+	static char changes[HA_LEDGER_SIZE];
+	static char back[HA_LEDGER_SIZE];
+	HaUs limit_us = change->reach->limit_us;
+	char answer[16];
+	HaFault why;
+
+	if (!ha_pgconn_ask_on(session, statement("store", next), answer, sizeof(answer), limit_us, fault))
+		return ha_fault_prefix(fault, "look at pg_haops config history: ");
+	if (await_version(change, leader_of(change), ha_ledger_version(next), fault))
+		return true;
+	ha_process_clear_interrupt();
+	if (ask(change, leader_of(change), "SELECT 1", answer, sizeof(answer), &why))
+		return false;
+	find_undoing(next, ha_ledger_version(next), changes);
+	if (ha_ledger_change(next, changes, "taken back by pg_haops", back) <= 0 ||
+		!ha_pgconn_ask_on(session, statement("store", back), answer, sizeof(answer), limit_us, fault))
+		return false;
+	(void) await_version(change, leader_of(change), ha_ledger_version(back), fault);
+	return ha_fault(fault, NULL, "the change was taken back, for members could not log in with it: %s", why.text);
+}
+
+static bool
 store(HaChange *change, const char *next, HaSet asked, HaFault *fault)
 {
 	const HaConfig *config = &change->leader->config;
+	struct pg_conn *session = ha_bring_open(&change->reach->contact.key, leader_of(change), fault);
+	bool ok = session != NULL && store_or_take_back(change, session, next, fault);
 
-	if (!order(change, leader_of(change), "store", next, fault))
-		return ha_fault_prefix(fault, "look at pg_haops config history: ");
+	ha_pgconn_close(session);
+	if (!ok)
+		return false;
 	memcpy(change->ledger, next, HA_LEDGER_SIZE);
 	for (uint32_t i = 0; i < config->member_count; i++)
 	{
@@ -171,18 +222,6 @@ ha_change_apply(HaChange *change, const char *changes, HaFault *fault)
 
 /* ---- Where changes come from ---- */
 
-static bool
-add_line(char *changes, HaSpan line)
-{
-	size_t used = strlen(changes);
-	bool fits = snprintf(changes + used, HA_LEDGER_SIZE - used, "%.*s\n", line.length, line.at) <
-		(int) (HA_LEDGER_SIZE - used);
-
-	for (char *c = changes + used; *c != '\0'; c++)
-		*c = *c == '\t' || *c == '\r' ? ' ' : *c;
-	return fits;
-}
-
 /* Not by io/process: it needs the terminal, and takes as long as its user does. */
 static bool
 run_editor(const char *path)
@@ -224,14 +263,7 @@ ha_change_edit(const HaChange *change, char changes[HA_LEDGER_SIZE], HaFault *fa
 bool
 ha_change_undo(const HaChange *change, int version, char changes[HA_LEDGER_SIZE], HaFault *fault)
 {
-	const char *rest = change->ledger;
-
-	version = version != 0 ? version : ha_ledger_version(rest);
-	for (HaLedgerEntry entry; ha_ledger_next_entry(&rest, &entry);)
-	{
-		if (entry.version == version)
-			(void) add_line(changes, entry.before); /* it has come out of a text of that size */
-	}
+	find_undoing(change->ledger, version != 0 ? version : ha_ledger_version(change->ledger), changes);
 	return changes[0] != '\0' || ha_fault(fault, "pg_haops config history shows them", "there is no such change");
 }
 

@@ -271,7 +271,8 @@ static const HaOption drill_options[] =
 	 {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
 static const HaCommand drill_command = {"drill", "--dir DIR [OPTION]...",
-										"Runs a restore drill now. Exit code 0: passed, 1: not tried, 3: failed.",
+										"Runs a restore drill now. Exit code 0: passed, 1: not tried, 3: failed.\n"
+										"For a failover drill see pg_haops drill --fault kill --help.",
 										drill_options, false};
 
 int
@@ -283,10 +284,15 @@ ha_cmd_drill(int argc, char **argv)
 	HaExit code;
 	int operand;
 
+	for (int i = 1; i < argc; i++)
+	{
+		if (strncmp(argv[i], "--fault", strlen("--fault")) == 0)
+			return ha_cmd_failover_drill(argc, argv);
+	}
 	if (!ha_command_read(&drill_command, argc, argv, &operand, &code))
 		return code;
 	if (given.directory == NULL)
-		return ha_command_misuse(&drill_command, "--dir is needed");
+		return ha_command_misuse(&drill_command, "--dir is needed, or --fault for a failover drill");
 	if (drill.directory != NULL && (drill.directory[0] != '/' || !ha_files_is_directory(drill.directory)))
 		return ha_command_misuse(&drill_command, "--drill-dir is not the absolute path of a directory");
 	drill.target = drill.target != NULL ? drill.target : "latest";

@@ -258,6 +258,7 @@ write_all(Plan *plan, HaFault *fault)
 		ha_pgdata_control(plan->local.programs, plan->local.data, &plan->control, fault) &&
 		ha_setup_secrets(&plan->local, &plan->key, fault) && ha_settings_hba(&plan->local, &plan->wishes, fault) &&
 		ha_settings_write(&plan->local, &plan->control, &plan->wishes, fault) &&
+		ha_settings_end_silence(&plan->local, false, fault) &&
 		ha_stamps_keep(plan->local.data, plan->local.major, HA_STAMPS_TAKE, fault) &&
 		ha_setup_state(&plan->local, &hard, fault);
 	if (ok)

@@ -61,6 +61,8 @@ show_json(const HaFindings *findings)
 		json_object_set_new(one, "remedy", finding->remedy[0] != '\0' ? json_string(finding->remedy) : json_null());
 		json_array_append_new(list, one);
 	}
+	json_object_set_new(object, "verdict",
+						findings->has_verdict ? json_string(ha_verdict_word(findings->verdict)) : json_null());
 	json_object_set_new(object, "findings", list);
 	json_dumpf(object, stdout, JSON_INDENT(2));
 	putchar('\n');

@@ -378,7 +378,8 @@ write_all(Join *join, HaFault *fault)
 	ok = (given.adopt || ha_settings_drop_copied(&join->local, &copied, fault)) &&
 		ha_setup_secrets(&join->local, &join->contact.key, fault) && write_state(join, fault) &&
 		ha_settings_hba(&join->local, &join->wishes, fault) &&
-		ha_settings_write(&join->local, &join->control, &join->wishes, fault);
+		ha_settings_write(&join->local, &join->control, &join->wishes, fault) &&
+		(!given.adopt || ha_settings_end_silence(&join->local, true, fault));
 	if (copied > 0)
 		ha_command_say("%d settings of ALTER SYSTEM that the leader has for itself were left out", copied);
 	if (ok)

@@ -1,7 +1,8 @@
 /*
- * cmd_rules.c: `pg_haops sync` and `priority`: for whom commits wait, and who is preferred as the leader.
+ * cmd_rules.c: `pg_haops sync`, `tag` and `priority`: for whom commits wait, and who is preferred as the leader.
  */
 #include <stdio.h>
+#include <string.h>
 
 #include "cli/commands.h"
 #include "cli/reach.h"
@@ -37,6 +38,13 @@ static const HaCommand priority_command =
 	 priority_options,
 	 false,
 	 2};
+
+static const HaCommand tag_command = {"tag",
+									  "MEMBER never-synchronous|none [OPTION]...",
+									  "Commits do not wait for a member with this tag: one that is far away, say.",
+									  priority_options,
+									  false,
+									  2};
 
 /* The rule that follows from the numbers is a change of its own. Until then a failover goes by the old one. */
 static bool
@@ -129,6 +137,53 @@ ha_cmd_priority(int argc, char **argv)
 	if (!ha_reach_open(&reach, &priority_command, &code))
 		return code;
 	code = set_priority(argv[operand], priority, &fault) ? HA_EXIT_OK : ha_command_fail(&priority_command, &fault);
+	ha_reach_close(&reach);
+	return code;
+}
+
+static bool
+set_tag(const char *name, uint32_t tags, HaFault *fault)
+{
+	static HaStatus status;
+	HaRequest request = {.kind = HA_REQUEST_SET_TAGS, .member.flags = tags};
+	const HaConfig *config = &status.config;
+	const HaMember *member;
+	HaReply reply;
+
+	if (!ha_contact_leader(&reach.contact, &status, NULL, reach.limit_us, fault) ||
+		(member = ha_reach_named(config, name, fault)) == NULL)
+		return false;
+	if ((member->flags & HA_MEMBER_DATA) == 0)
+		return ha_fault(fault, NULL, "%s is a witness: no commit waits for it", name);
+	if (tags != 0 && config->k_wanted > 0 &&
+		ha_set_count(ha_config_data_voters(config) & ~ha_config_never_sync(config) & ~ha_set_of(member->id)) <=
+			(int) config->k_wanted)
+		return ha_fault(fault, "lower the number with pg_haops sync first",
+						"commits are to wait for %u of the standbys, and too few would be left", config->k_wanted);
+	request.member.id = member->id;
+	if (!ha_contact_request(&reach.contact, 0, &request, &reply, reach.limit_us, fault))
+		return false;
+	printf(tags != 0 ? "commits do not wait for %s\n" : "%s has no tag\n", name);
+	return true;
+}
+
+int
+ha_cmd_tag(int argc, char **argv)
+{
+	HaFault fault = {.text = ""};
+	HaExit code;
+	int operand;
+	bool never;
+
+	if (!ha_command_read(&tag_command, argc, argv, &operand, &code))
+		return code;
+	never = strcmp(argv[operand + 1], "never-synchronous") == 0;
+	if (!never && strcmp(argv[operand + 1], "none") != 0)
+		return ha_command_misuse(&tag_command, "say never-synchronous or none; one with priority 0 never leads");
+	if (!ha_reach_open(&reach, &tag_command, &code))
+		return code;
+	code = set_tag(argv[operand], never ? HA_MEMBER_NEVER_SYNC : 0, &fault) ? HA_EXIT_OK :
+																			  ha_command_fail(&tag_command, &fault);
 	ha_reach_close(&reach);
 	return code;
 }

@@ -6,13 +6,16 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "cli/commands.h"
 #include "cli/status_view.h"
 #include "io/clock.h"
+#include "io/moment.h"
 #include "io/process.h"
 
 #define AGAIN_US (200 * HA_US_PER_MS)
+#define WATCH_US (1000 * HA_US_PER_MS)
 #define ONE_OF_ALL_US (500 * HA_US_PER_MS)
 
 static struct
@@ -20,16 +23,19 @@ static struct
 	HaReach reach;
 	bool json;
 	bool events;
+	bool wide;
+	bool watch;
 	long wait_s;
 } given = {.reach = {.timeout_s = HA_REACH_TIMEOUT_S}};
 
-static const HaOption options[] = {HA_REACH_OPTIONS(given.reach),
-								   {"json", HA_OPTION_FLAG, &given.json, NULL, "one JSON object", 0, 0},
-								   {"events", HA_OPTION_FLAG, &given.events, NULL,
-									"what happened, too: the newest events, oldest first", 0, 0},
-								   {"wait", HA_OPTION_NUMBER, &given.wait_s, "SECONDS",
-									"wait until all is well, so long at the most", 0, 86400},
-								   {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
+static const HaOption options[] =
+	{HA_REACH_OPTIONS(given.reach),
+	 {"json", HA_OPTION_FLAG, &given.json, NULL, "one JSON object", 0, 0},
+	 {"wide", HA_OPTION_FLAG, &given.wide, NULL, "timelines, positions and peer addresses, too", 0, 0},
+	 {"watch", HA_OPTION_FLAG, &given.watch, NULL, "anew every second, until Ctrl-C", 0, 0},
+	 {"events", HA_OPTION_FLAG, &given.events, NULL, "what happened, too: the newest events, oldest first", 0, 0},
+	 {"wait", HA_OPTION_NUMBER, &given.wait_s, "SECONDS", "wait until all is well, so long at the most", 0, 86400},
+	 {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
 static const HaCommand command =
 	{"status", "[--data DIR | --through HOST:PORT --key FILE] [OPTION]...",
@@ -124,79 +130,6 @@ ask(HaReach *reach, HaStatusView *view, HaFault *fault)
 }
 
 /* ---- As a table ---- */
-
-static void
-bytes_text(int64_t bytes, char text[32])
-{
-	if (bytes < 0)
-		snprintf(text, 32, "-");
-	else if (bytes < 10 * 1024)
-		snprintf(text, 32, "%" PRId64 " B", bytes);
-	else if (bytes < INT64_C(10) * 1024 * 1024)
-		snprintf(text, 32, "%" PRId64 " kB", bytes / 1024);
-	else
-		snprintf(text, 32, "%" PRId64 " MB", bytes / (1024 * 1024));
-}
-
-static void
-ms_text(int64_t ms, char text[32])
-{
-	if (ms < 0)
-		snprintf(text, 32, "-");
-	else if (ms < 10000)
-		snprintf(text, 32, "%" PRId64 " ms", ms);
-	else
-		snprintf(text, 32, "%" PRId64 " s", ms / 1000);
-}
-
-static void
-show_row(const HaStatusView *view, const HaMember *member)
-{
-	HaMemberRow row = ha_members_row(&view->told, member);
-	char timeline[16] = "-";
-	char lsn[32];
-	char lag[32];
-	char seen[32];
-	char address[96];
-	char peer[96];
-
-	if (row.tli != 0)
-		snprintf(timeline, sizeof(timeline), "%u", row.tli);
-	ha_status_lsn_text(row.lsn, lsn);
-	bytes_text(member->id == view->told.leader ? -1 : row.lag_bytes, lag);
-	ms_text(member->id == view->told.id ? -1 : row.seen_ms, seen);
-	ha_status_address_text(member->sql_host, member->sql_port, address);
-	ha_status_address_text(member->peer_host, member->peer_port, peer);
-	printf("  %-16s %-8s %-16s %8s  %-14s %9s  %-7s %8s  %-22s %s\n", member->name, row.role, row.state, timeline, lsn,
-		   lag, row.sync != NULL ? row.sync : "-", seen, address, peer);
-}
-
-static void
-show_head(const HaStatusView *view)
-{
-	const HaConfig *config = &view->told.config;
-	const char *leader = ha_members_name(&view->told, view->told.leader);
-	char lease[32];
-
-	printf("cluster ");
-	for (int i = 0; i < 4; i++)
-		printf("%02x", view->told.cluster.byte[i]);
-	ms_text(view->told.lease_left_us / HA_US_PER_MS, lease);
-	if (!view->has_leader && config->paused)
-		printf(", term %" PRIu64 ": NO LEADER takes writes; automatic failover is PAUSED, only %s may lead",
-			   view->told.term, ha_members_name(&view->told, config->leader));
-	else if (!view->has_leader)
-		printf(", term %" PRIu64 ": NO LEADER takes writes at the moment", view->told.term);
-	else if (config->paused)
-		printf(", term %" PRIu64 ": %s leads; automatic failover is PAUSED", view->told.term, leader);
-	else
-		printf(", term %" PRIu64 ": %s leads, lease %s", view->told.term, leader, lease);
-	if (config->rule.sync)
-		printf("; commits wait for %u of %d\n", config->rule.k,
-			   ha_set_count(config->rule.sync_set & ~ha_set_of(view->told.leader)));
-	else
-		printf("; asynchronous\n");
-}
 
 static void
 show_events(const HaStatusView *view)
@@ -344,18 +277,16 @@ show_raised(const HaStatus *status)
 static void
 show_table(const HaStatusView *view)
 {
-	show_head(view);
-	printf("  %-16s %-8s %-16s %8s  %-14s %9s  %-7s %8s  %-22s %s\n", "member", "role", "state", "timeline", "lsn",
-		   "lag", "sync", "seen", "address", "peer");
-	for (uint32_t i = 0; i < view->told.config.member_count; i++)
-		show_row(view, &view->told.config.member[i]);
+	ha_status_show_members(view, given.wide);
 	for (uint32_t i = 0; i < view->told.config.member_count; i++)
 		show_reason(view, &view->told.config.member[i]);
 	if (view->readiness == HA_READINESS_READY)
-		printf("ready: %s, to %s%s\n", ha_readiness_text(view->readiness, false),
-			   ha_members_name(&view->told, view->candidate), view->well ? "" : "; not all members are well");
+		printf("%sready%s: %s, to %s%s\n", ha_status_colour(HA_STATUS_GOOD), ha_status_colour(HA_STATUS_PLAIN),
+			   ha_readiness_text(view->readiness, false), ha_members_name(&view->told, view->candidate),
+			   view->well ? "" : "; not all members are well");
 	else
-		printf("NOT ready: %s\n", ha_readiness_text(view->readiness, false));
+		printf("%sNOT ready%s: %s\n", ha_status_colour(HA_STATUS_BAD), ha_status_colour(HA_STATUS_PLAIN),
+			   ha_readiness_text(view->readiness, false));
 	show_stuck_leader(view);
 	show_pause(view);
 	show_raised(&view->told);
@@ -372,35 +303,43 @@ show_table(const HaStatusView *view)
 
 /* ---- All of it ---- */
 
+static HaExit
+show(const HaStatusView *view, bool answered, const HaFault *fault)
+{
+	if (given.watch && !given.json)
+		printf("%s%s\n", isatty(STDOUT_FILENO) ? "\033[H\033[J" : "\n", ha_moment_text(ha_clock_wall_us()).text);
+	fflush(stdout);
+	if (!answered)
+		return ha_command_fail(&command, fault);
+	if (given.json)
+		ha_status_show_json(view, &given.reach, given.events);
+	else
+		show_table(view);
+	fflush(stdout);
+	return view->well ? HA_EXIT_OK : HA_EXIT_UNHEALTHY;
+}
+
 int
 ha_cmd_status(int argc, char **argv)
 {
 	static HaStatusView view;
-	HaFault fault = {.text = ""};
 	HaExit code;
 	HaUs until_us;
 	int operand;
-	bool answered;
 
 	if (!ha_command_read(&command, argc, argv, &operand, &code) || !ha_reach_open(&given.reach, &command, &code))
 		return code;
 	until_us = ha_clock_now().mono_us + (HaUs) given.wait_s * 1000 * HA_US_PER_MS;
-	for (;;)
+	do
 	{
-		answered = ask(&given.reach, &view, &fault);
-		if ((answered && view.well) || ha_clock_now().mono_us >= until_us || !ha_process_pause(AGAIN_US))
-			break;
-	}
-	if (!answered)
-		code = ha_command_fail(&command, &fault);
-	else
-	{
-		if (given.json)
-			ha_status_show_json(&view, &given.reach, given.events);
-		else
-			show_table(&view);
-		code = view.well ? HA_EXIT_OK : HA_EXIT_UNHEALTHY;
-	}
+		HaFault fault = {.text = ""};
+		bool answered;
+
+		do
+			answered = ask(&given.reach, &view, &fault);
+		while (!(answered && view.well) && ha_clock_now().mono_us < until_us && ha_process_pause(AGAIN_US));
+		code = show(&view, answered, &fault);
+	} while (given.watch && !ferror(stdout) && ha_process_pause(WATCH_US));
 	ha_reach_close(&given.reach);
 	return code;
 }

@@ -98,10 +98,11 @@ await_other(HaReach *reach, HaId old, HaTerm term, HaStatus *now, HaFault *fault
 	}
 }
 
-/* A member that was just started neither votes nor campaigns yet (R10), so a switchover to it would fail. */
-static void
-await_voices(HaReach *reach, const HaConfig *config, HaUs until_us)
+void
+ha_switchover_await_voices(HaReach *reach, const HaConfig *config)
 {
+	HaUs until_us = ha_clock_now().mono_us + reach->limit_us;
+
 	for (uint32_t i = 0; i < config->member_count; i++)
 	{
 		HaStatus status;
@@ -208,7 +209,7 @@ request_transfer(HaReach *reach, HaTerm term, HaStatus *before, HaUs *began_us, 
 
 	do
 	{
-		await_voices(reach, &before->config, ha_clock_now().mono_us + reach->limit_us);
+		ha_switchover_await_voices(reach, &before->config);
 		if (!ha_contact_leader(&reach->contact, before, NULL, reach->limit_us, fault) ||
 			!find_target(before, &request.member.id, fault) ||
 			!check_followers(reach, ha_config_member(&before->config, request.member.id), fault))
@@ -281,23 +282,16 @@ ha_switchover_to(HaReach *reach, const char *name, HaFault *fault)
 	return transfer(reach, fault);
 }
 
-/* What would refuse it now is told now, to somebody who is still there. A machine that slept past the time does
- * nothing. */
-static bool
-await_time(HaReach *reach, HaFault *fault)
+bool
+ha_switchover_read_time(const char *text, int64_t *at_us, HaFault *fault)
 {
-	int64_t at_us;
+	return ha_moment_parse(text, at_us, fault) &&
+		(*at_us >= ha_clock_wall_us() || ha_fault(fault, NULL, "%s is over", ha_moment_text(*at_us).text));
+}
 
-	if (!ha_moment_parse(given.at, &at_us, fault))
-		return false;
-	if (at_us < ha_clock_wall_us())
-		return ha_fault(fault, NULL, "%s is over", ha_moment_text(at_us).text);
-	if (given.dry_run)
-		return true;
-	given.dry_run = true;
-	if (!transfer(reach, fault))
-		return false;
-	given.dry_run = false;
+bool
+ha_switchover_await_time(int64_t at_us, HaFault *fault)
+{
 	ha_command_say("waiting until %s; ending this command cancels it", ha_moment_text(at_us).text);
 	while (ha_clock_wall_us() < at_us)
 	{
@@ -306,6 +300,23 @@ await_time(HaReach *reach, HaFault *fault)
 	}
 	return ha_clock_wall_us() - at_us < LATE_US ||
 		ha_fault(fault, NULL, "%s is long over; nothing was changed", ha_moment_text(at_us).text);
+}
+
+/* What would refuse it now is told now, to somebody who is still there. */
+static bool
+await_time(HaReach *reach, HaFault *fault)
+{
+	int64_t at_us;
+
+	if (!ha_switchover_read_time(given.at, &at_us, fault))
+		return false;
+	if (given.dry_run)
+		return true;
+	given.dry_run = true;
+	if (!transfer(reach, fault))
+		return false;
+	given.dry_run = false;
+	return ha_switchover_await_time(at_us, fault);
 }
 
 int

@@ -12,7 +12,7 @@
 #include "io/mac.h"
 #include "io/pgconn.h"
 #include "ops/members.h"
-#include "ops/readiness.h"
+#include "ops/verdict.h"
 
 #define CLOCK_WARN_US (1000 * HA_US_PER_MS)
 #define SQL_LIMIT_US (5 * 1000 * HA_US_PER_MS)
@@ -291,6 +291,9 @@ check_readiness(const Answers *answers, const HaFault *no_leader, HaFindings *fi
 						"a majority of the voters must run and reach each other; if they are lost for good, run "
 						"pg_haops failover --force on a survivor",
 						"no member leads at the moment");
+	else if (readiness == HA_READINESS_READY && !ha_verdict_is_well(findings->verdict))
+		ha_findings_add(findings, HA_FINDING_BAD, "pg_haops status says more", "%s, to %s; not all members are well",
+						ha_readiness_text(readiness, false), name_of(answers, candidate));
 	else if (readiness == HA_READINESS_READY)
 		ha_findings_add(findings, HA_FINDING_GOOD, NULL, "%s, to %s", ha_readiness_text(readiness, false),
 						name_of(answers, candidate));
@@ -316,6 +319,8 @@ ha_doctor_cluster(HaReach *reach, HaFindings *findings)
 	}
 	if (!answers.cluster.has_config)
 		return;
+	findings->verdict = ha_verdict(&answers.cluster, (HaVerdictFacts){0}).code;
+	findings->has_verdict = true;
 	for (uint32_t i = 0; i < config->member_count; i++)
 		ask_member(reach, &answers, &config->member[i], findings);
 	check_versions(&answers, findings);

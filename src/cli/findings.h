@@ -5,6 +5,7 @@
 #define HA_CLI_FINDINGS_H
 
 #include "cli/reach.h"
+#include "ops/verdict.h"
 
 typedef enum HaFindingLevel
 {
@@ -24,6 +25,8 @@ typedef struct HaFinding
 
 typedef struct HaFindings
 {
+	bool has_verdict; /* a member has answered */
+	HaVerdictCode verdict;
 	int count;
 	HaFinding finding[HA_FINDINGS_MAX];
 } HaFindings;

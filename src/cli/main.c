@@ -13,7 +13,7 @@ static const struct
 {
 	const char *name;
 	int (*run)(int argc, char **argv);
-	const char *help; /* NULL: internal, not listed */
+	const char *help; /* NULL: not listed */
 } commands[] = {
 	{"create", ha_cmd_create, "create a cluster with its first member"},
 	{"join", ha_cmd_join, "add a node: copy the leader, or adopt a standby"},
@@ -26,10 +26,12 @@ static const struct
 	{"reinit", ha_cmd_reinit, "replace a standby's data by a new copy"},
 	{"sync", ha_cmd_sync, "set for how many standbys commits wait"},
 	{"priority", ha_cmd_priority, "set who is preferred as the leader"},
+	{"tag", ha_cmd_tag, "let commits never wait for a member"},
 	{"switchover", ha_cmd_switchover, "make another member the leader"},
 	{"pause", ha_cmd_pause, "turn automatic failover off"},
 	{"resume", ha_cmd_resume, "turn automatic failover on again"},
 	{"address", ha_cmd_address, "tell the cluster new addresses of its members"},
+	{"move", ha_cmd_address, NULL},
 	{"relocate", ha_cmd_relocate, "tell a stopped member that its directory was moved"},
 	{"leave", ha_cmd_leave, "remove a member from the cluster"},
 	{"uninstall", ha_cmd_uninstall, "make a stopped member plain PostgreSQL again"},
@@ -40,7 +42,7 @@ static const struct
 	{"backup-key", ha_cmd_backup_key, "print the key for a backup server"},
 	{"backups", ha_cmd_backups, "show the backups, and what can be restored"},
 	{"restore", ha_cmd_restore, "bring a server, a cluster or a table back as it was"},
-	{"drill", ha_cmd_drill, "try now whether a backup can be restored"},
+	{"drill", ha_cmd_drill, "try now whether a restore, or a failover, works"},
 	{"send", ha_cmd_send, NULL},
 	{"serve", ha_cmd_serve, NULL},
 };
@@ -75,6 +77,7 @@ static const struct
 	{"edit-config", "config edit"},
 	{"show-config", "config show"},
 	{"remove", "uninstall"},
+	{"replace", "leave --member NAME, and then pg_haops join"},
 	{"version", "--version"},
 };
 

@@ -34,4 +34,17 @@ extern void ha_status_address_text(const char *host, uint16_t port, char text[96
 /* Prints one object; with `events`, what happened, too. */
 extern void ha_status_show_json(const HaStatusView *view, const HaReach *reach, bool events);
 
+typedef enum HaStatusColour
+{
+	HA_STATUS_PLAIN,
+	HA_STATUS_GOOD,
+	HA_STATUS_BAD
+} HaStatusColour;
+
+/* What makes a terminal write so; empty for a file, and with NO_COLOR. */
+extern const char *ha_status_colour(HaStatusColour colour);
+
+/* Who leads, and a line for each member. Unless `wide`, that fits 80 columns with names of usual length. */
+extern void ha_status_show_members(const HaStatusView *view, bool wide);
+
 #endif

@@ -9,4 +9,11 @@
 /* Returns when that member leads, and prints so. */
 extern bool ha_switchover_to(HaReach *reach, const char *name, HaFault *fault);
 
+/* A member that was just started neither votes nor campaigns yet (R10). */
+extern void ha_switchover_await_voices(HaReach *reach, const HaConfig *config);
+
+/* Of --at: a time to come, and the wait for it. A machine that has slept past it gets a fault. */
+extern bool ha_switchover_read_time(const char *text, int64_t *at_us, HaFault *fault);
+extern bool ha_switchover_await_time(int64_t at_us, HaFault *fault);
+
 #endif

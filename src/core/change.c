@@ -229,6 +229,8 @@ change_value(HaNode *node, HaEffects *fx, const HaRequest *request)
 				return HA_ANSWER_NO_SUCH_MEMBER;
 			if (request->kind == HA_REQUEST_SET_PRIORITY)
 				member->priority = request->member.priority;
+			else if (request->kind == HA_REQUEST_SET_TAGS)
+				member->flags = (member->flags & ~(uint32_t) HA_MEMBER_TAGS) | (request->member.flags & HA_MEMBER_TAGS);
 			else
 			{
 				memcpy(member->peer_host, request->member.peer_host, sizeof(member->peer_host));
@@ -333,6 +335,7 @@ carry_out(HaNode *node, HaEffects *fx, const HaRequest *request)
 				return HA_ANSWER_BUSY;
 			return change_value(node, fx, request);
 		case HA_REQUEST_SET_PRIORITY:
+		case HA_REQUEST_SET_TAGS:
 		case HA_REQUEST_SET_ADDRESS:
 		case HA_REQUEST_SET_SYNC:
 		case HA_REQUEST_PAUSE:

@@ -39,8 +39,9 @@ static bool
 member_valid(const HaMember *member)
 {
 	return member->id >= 1 && member->id <= HA_ID_MAX && member->priority <= 1000 &&
-		(member->flags & ~(uint32_t) HA_MEMBER_DATA) == 0 && text_valid(member->name, sizeof(member->name)) &&
-		ha_name_valid(member->name) && text_valid(member->peer_host, sizeof(member->peer_host)) &&
+		(member->flags & ~(uint32_t) (HA_MEMBER_DATA | HA_MEMBER_TAGS)) == 0 &&
+		text_valid(member->name, sizeof(member->name)) && ha_name_valid(member->name) &&
+		text_valid(member->peer_host, sizeof(member->peer_host)) &&
 		text_valid(member->sql_host, sizeof(member->sql_host));
 }
 
@@ -183,4 +184,14 @@ ha_config_free_id(const HaConfig *config)
 			return id;
 	}
 	return ha_set_first(free);
+}
+
+HaSet
+ha_config_never_sync(const HaConfig *config)
+{
+	HaSet set = 0;
+
+	for (uint32_t i = 0; i < config->member_count; i++)
+		set |= (config->member[i].flags & HA_MEMBER_NEVER_SYNC) != 0 ? ha_set_of(config->member[i].id) : 0;
+	return set;
 }

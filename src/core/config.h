@@ -18,7 +18,9 @@
 #define HA_HOST_SIZE 64 /* a numeric address, with the closing zero: the ha worker resolves no names */
 
 /* What a member is. */
-#define HA_MEMBER_DATA 0x1 /* has a PostgreSQL data directory; without it: a witness */
+#define HA_MEMBER_DATA 0x1					/* has a PostgreSQL data directory; without it: a witness */
+#define HA_MEMBER_NEVER_SYNC 0x2			/* it is not taken into the synchronous set */
+#define HA_MEMBER_TAGS HA_MEMBER_NEVER_SYNC /* what an operator changes */
 
 typedef struct HaMember
 {
@@ -124,5 +126,8 @@ extern HaId ha_config_free_id(const HaConfig *config);
 
 /* True for 1..31 bytes of a-z A-Z 0-9 _ -, not beginning with '-': usable in file, slot and service names. */
 extern bool ha_name_valid(const char *name);
+
+/* The members with HA_MEMBER_NEVER_SYNC. One stays in the synchronous set while k_min needs it there. */
+extern HaSet ha_config_never_sync(const HaConfig *config);
 
 #endif

@@ -17,11 +17,15 @@ typedef enum HaRequestKind
 	HA_REQUEST_RESUME,
 	HA_REQUEST_TRANSFER, /* member.id, 0 = the best */
 	HA_REQUEST_FORCE,	 /* make this member the leader without a majority; the caller has checked who asks */
+	HA_REQUEST_SET_TAGS, /* member.id; of member.flags HA_MEMBER_TAGS */
 
 	/* For the server of the member that is asked; the core never sees them. */
 	HA_REQUEST_RESTART,
 	HA_REQUEST_RESTART_CLOSED, /* with hot_standby = off, for one start */
-	HA_REQUEST_CLONE
+	HA_REQUEST_CLONE,
+	HA_REQUEST_KILL, /* the faults of a drill */
+	HA_REQUEST_FREEZE,
+	HA_REQUEST_PARTITION
 } HaRequestKind;
 
 #define HA_ASKER_SIZE 128

@@ -36,7 +36,7 @@ belongs(const HaNode *node, HaId id)
 	bool inside = ha_set_has(node->hard.config.rule.sync_set, id);
 	bool fed = peer->joined_term == node->hard.term && (peer->blocks & HA_BLOCKS_SYNC) == 0;
 
-	if (id == node->drop_id || !ha_node_alive(node, id))
+	if (id == node->drop_id || !ha_node_alive(node, id) || ha_set_has(ha_config_never_sync(&node->hard.config), id))
 		return false;
 	if (inside)
 		return fed || has_grace(node, peer);

@@ -35,15 +35,26 @@ static struct
 
 /* ---- Reading ---- */
 
-bool
-ha_bring_ask(const HaKey *key, const HaMember *member, const char *sql, char *text, size_t size, HaFault *fault)
+struct pg_conn *
+ha_bring_open(const HaKey *key, const HaMember *member, HaFault *fault)
 {
 	char conninfo[HA_LOGIN_CONNINFO_SIZE];
 	char password[HA_LOGIN_PASSWORD_SIZE];
-	bool ok = ha_login_conninfo(key, member, "pg_haops", conninfo) && ha_login_password(key, password) &&
-		ha_pgconn_ask(conninfo, password, sql, text, size, ASK_US, fault);
+	struct pg_conn *conn = ha_login_conninfo(key, member, "pg_haops", conninfo) && ha_login_password(key, password) ?
+		ha_pgconn_open(conninfo, password, ASK_US, fault) :
+		NULL;
 
 	ha_mac_wipe(password, sizeof(password));
+	return conn;
+}
+
+bool
+ha_bring_ask(const HaKey *key, const HaMember *member, const char *sql, char *text, size_t size, HaFault *fault)
+{
+	struct pg_conn *conn = ha_bring_open(key, member, fault);
+	bool ok = ha_pgconn_ask_on(conn, sql, text, size, ASK_US, fault);
+
+	ha_pgconn_close(conn);
 	return ok || ha_fault_prefix(fault, "the PostgreSQL of %s at %s: ", member->name, member->sql_host);
 }
 

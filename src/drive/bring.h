@@ -34,7 +34,8 @@ extern const char *const ha_shown_names[HA_SHOWN_COUNT];
 #define HA_BRING_PENDING_SQL \
 	"SELECT string_agg(name, ', ') FROM pg_settings WHERE pending_restart AND source <> 'override'"
 
-/* Asks its PostgreSQL, by the members' role. */
+/* Asks its PostgreSQL, by the members' role; or opens such a session (io/pgconn.h). */
+extern struct pg_conn *ha_bring_open(const HaKey *key, const HaMember *member, HaFault *fault);
 extern bool
 ha_bring_ask(const HaKey *key, const HaMember *member, const char *sql, char *text, size_t size, HaFault *fault);
 

@@ -17,6 +17,7 @@
 #include "io/private.h"
 #include "io/login.h"
 #include "io/mac.h"
+#include "io/moment.h"
 #include "io/pgconn.h"
 #include "io/process.h"
 
@@ -26,6 +27,7 @@
 #define SPARE_BYTES ((uint64_t) 256 * 1024 * 1024) /* for WAL that comes meanwhile */
 #define USERS_SLOTS "slot_name !~ '^(pg_haops|local)_'"
 #define TELL_PERCENT 10
+#define TELL_US (60 * 1000 * HA_US_PER_MS)
 #define ARGUMENTS_MAX (20 + 2 * HA_CLONE_TABLESPACES_MAX)
 
 _Static_assert(HA_CLONE_TABLESPACES_MAX + 2 <= HA_ROOM_PLACES_MAX, "with the WAL and the logs");
@@ -318,6 +320,8 @@ typedef struct Progress
 {
 	const HaClone *clone;
 	int told; /* percent, last */
+	HaUs began_us;
+	HaUs told_us;
 } Progress;
 
 static void
@@ -325,14 +329,23 @@ hear(void *self, const char *line)
 {
 	Progress *progress = self;
 	int percent = ha_clone_percent(line);
-	char text[64];
+	HaUs now_us = ha_clock_now().mono_us;
+	double took_us = (double) (now_us - progress->began_us + 1);
+	char *rest;
+	uint64_t done = strtoull(line, &rest, 10) * 1024; /* "123/4567 kB (2%)" */
+	uint64_t all = *rest == '/' ? strtoull(rest + 1, NULL, 10) * 1024 : 0;
+	char text[128];
 
-	if (percent < 0 || progress->clone->teller.tell == NULL)
-		return;
-	if (percent < progress->told + TELL_PERCENT && (percent != 100 || progress->told == 100))
+	if (percent < 0 || progress->clone->teller.tell == NULL || progress->told == 100 ||
+		(percent < progress->told + TELL_PERCENT && percent != 100 && now_us - progress->told_us < TELL_US))
 		return;
 	progress->told = percent;
-	snprintf(text, sizeof(text), "copied %d %%", percent);
+	progress->told_us = now_us;
+	snprintf(text, sizeof(text), "copied %d %% of %s, %s/s", percent, ha_moment_size(all).text,
+			 ha_moment_size((uint64_t) ((double) done * 1e6 / took_us)).text);
+	if (percent > 0 && done > 0 && done < all)
+		snprintf(text + strlen(text), sizeof(text) - strlen(text), ", %s left",
+				 ha_moment_length((HaUs) (took_us * (double) (all - done) / (double) done)).text);
 	progress->clone->teller.tell(progress->clone->teller.self, text);
 }
 
@@ -356,7 +369,7 @@ run_basebackup(const HaClone *clone, const char *conninfo, const char *const *en
 	char why[HA_PROCESS_TAIL_SIZE + 64];
 	const char *argv[ARGUMENTS_MAX + 1] = {program, "-D", clone->target, "-d",	 conninfo, "-X", "stream",
 										   "-S",	slot, "-c",			 "fast", "-P",	   "-w"};
-	Progress progress = {clone, -TELL_PERCENT};
+	Progress progress = {clone, -TELL_PERCENT, ha_clock_now().mono_us, ha_clock_now().mono_us};
 	HaProcessJob job = {.argv = argv,
 						.environment = environment,
 						.limit_us = RUN_LIMIT_US,

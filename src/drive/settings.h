@@ -46,4 +46,11 @@ extern bool ha_settings_remove(const HaLocal *local, HaFault *fault);
 /* True when "name=value" names a setting that may be given; else one sentence in the fault. */
 extern bool ha_settings_valid(const char *setting, HaFault *fault);
 
+/* What silences a base backup of a member, in its postgresql.auto.conf (server/copy.h). */
+#define HA_SETTINGS_NO_ARCHIVE "archive_mode = 'off'"
+#define HA_SETTINGS_NO_MONITOR "pg_haops.monitor = 'off'"
+
+/* Takes that out, for a member. One of another cluster must still not write to the old one's archive. */
+extern bool ha_settings_end_silence(const HaLocal *local, bool same_cluster, HaFault *fault);
+
 #endif

@@ -104,3 +104,15 @@ ha_settings_remove(const HaLocal *local, HaFault *fault)
 	return ok && ha_conffile_set_block(ha_path("%s/pg_hba.conf", local->config).text, "", HA_CONF_TOP, fault) &&
 		ha_conffile_unset(ha_path("%s/postgresql.auto.conf", local->data).text, guards, &count, fault);
 }
+
+bool
+ha_settings_end_silence(const HaLocal *local, bool same_cluster, HaFault *fault)
+{
+	static const char *const names[] = {"archive_mode", "pg_haops.monitor", NULL};
+	HaPath path = ha_path("%s/postgresql.auto.conf", local->data);
+	char *text = ha_files_read(path.text, HA_LEDGER_SIZE, NULL);
+	bool silent = text != NULL && strstr(text, HA_SETTINGS_NO_ARCHIVE) && strstr(text, HA_SETTINGS_NO_MONITOR);
+
+	free(text);
+	return !silent || ha_conffile_unset(path.text, names + (same_cluster ? 0 : 1), &(int){0}, fault);
+}

@@ -169,17 +169,40 @@ begin_connection(const char *conninfo, const char *name, const char *value)
 	return conn;
 }
 
+PGconn *
+ha_pgconn_open(const char *conninfo, const char *password, HaUs limit_us, HaFault *fault)
+{
+	HaUs until_us = ha_clock_now().mono_us + limit_us;
+	PGconn *conn = begin_connection(conninfo, password != NULL ? "password" : NULL, password);
+	char text[1] = "";
+
+	if (connect_until(conn, until_us, fault) && settle(conn, text, sizeof(text), until_us, fault))
+		return conn;
+	PQfinish(conn);
+	return NULL;
+}
+
+bool
+ha_pgconn_ask_on(PGconn *conn, const char *sql, char *text, size_t size, HaUs limit_us, HaFault *fault)
+{
+	text[0] = '\0';
+	return conn != NULL && ask_until(conn, sql, text, size, ha_clock_now().mono_us + limit_us, fault);
+}
+
+void
+ha_pgconn_close(PGconn *conn)
+{
+	PQfinish(conn);
+}
+
 bool
 ha_pgconn_ask(const char *conninfo, const char *password, const char *sql, char *text, size_t size, HaUs limit_us,
 			  HaFault *fault)
 {
 	HaUs until_us = ha_clock_now().mono_us + limit_us;
-	PGconn *conn = begin_connection(conninfo, password != NULL ? "password" : NULL, password);
-	bool ok;
+	PGconn *conn = ha_pgconn_open(conninfo, password, limit_us, fault);
+	bool ok = ha_pgconn_ask_on(conn, sql, text, size, until_us - ha_clock_now().mono_us, fault);
 
-	text[0] = '\0';
-	ok = connect_until(conn, until_us, fault) && settle(conn, text, size, until_us, fault) &&
-		ask_until(conn, sql, text, size, until_us, fault);
 	PQfinish(conn);
 	return ok;
 }

@@ -24,6 +24,12 @@ extern bool (*ha_pgconn_interrupted)(void);
 extern bool ha_pgconn_ask(const char *conninfo, const char *password, const char *sql, char *text, size_t size,
 						  HaUs limit_us, HaFault *fault);
 
+/* The same in steps, for who must keep his session. After NULL from the first the others do nothing. */
+extern struct pg_conn *ha_pgconn_open(const char *conninfo, const char *password, HaUs limit_us, HaFault *fault);
+extern bool
+ha_pgconn_ask_on(struct pg_conn *conn, const char *sql, char *text, size_t size, HaUs limit_us, HaFault *fault);
+extern void ha_pgconn_close(struct pg_conn *conn);
+
 /*
  * The same with `count` parameters in their binary form, which for a text is the text.
  */

@@ -69,6 +69,9 @@ static const Words words[HA_CLUSTER_EVENT_COUNT][2] = {
 									  {"%o 的钩子命令失败", "%o 在角色变化时执行的命令没有正常结束。"}},
 	[HA_CLUSTER_EVENT_DRILL] = {{"the restore drill has passed", "A backup was restored, started and checked."},
 								{"恢复演练通过", "备份已成功恢复、启动并通过检查。"}},
+	[HA_CLUSTER_EVENT_FAILOVER_DRILL] = {{"the failover drill has passed",
+										  "The leader was broken on purpose, and all members are back."},
+										 {"容灾演练通过", "已人为制造主库故障，切换成功，所有成员均已恢复。"}},
 };
 
 static const struct
@@ -188,6 +191,12 @@ add_field(HaCard *card, const char *name, const char *value)
 	ha_text_add_foreign(&text, value, strlen(value));
 }
 
+static bool
+is_drill(const HaClusterEvent *event)
+{
+	return event->kind == HA_CLUSTER_EVENT_DRILL || event->kind == HA_CLUSTER_EVENT_FAILOVER_DRILL;
+}
+
 static void
 add_fields(HaCard *card, const HaClusterEvent *event, const HaCardContext *context)
 {
@@ -197,7 +206,7 @@ add_fields(HaCard *card, const HaClusterEvent *event, const HaCardContext *conte
 	if (context->cluster[0] != '\0')
 		add_field(card, labels[context->language].cluster, context->cluster);
 	ha_card_member(context->config, record->key.origin, value, sizeof(value));
-	if (event->kind != HA_CLUSTER_EVENT_DRILL)
+	if (!is_drill(event))
 		add_field(card, labels[context->language].member, value);
 	if (event->kind == HA_CLUSTER_EVENT_REJOINED || event->kind == HA_CLUSTER_EVENT_NO_LEADER)
 	{
@@ -210,7 +219,7 @@ add_fields(HaCard *card, const HaClusterEvent *event, const HaCardContext *conte
 		add_field(card, labels[context->language].before, value);
 	}
 	snprintf(value, sizeof(value), "%" PRIu64, record->term);
-	if (event->kind != HA_CLUSTER_EVENT_DRILL)
+	if (!is_drill(event))
 		add_field(card, labels[context->language].term, value);
 	if (record->lsn != 0)
 	{
@@ -239,7 +248,7 @@ add_detail(HaCard *card, const HaClusterEvent *event, const HaCardContext *conte
 		ha_text_add(&text, ha_readiness_text(reason, true));
 	else if (event->kind == HA_CLUSTER_EVENT_UNREADY || event->kind == HA_CLUSTER_EVENT_TROUBLE ||
 			 event->kind == HA_CLUSTER_EVENT_HOOK_FAILED || event->kind == HA_CLUSTER_EVENT_MUST_CLONE ||
-			 event->kind == HA_CLUSTER_EVENT_DRILL)
+			 is_drill(event))
 		ha_text_add_foreign(&text, event->record->text, strlen(event->record->text));
 }
 

@@ -25,9 +25,13 @@ static const struct
 	uint32_t record;
 	HaClusterEventKind event;
 } plain[] = {
-	{HA_NOTE_PAUSED, HA_CLUSTER_EVENT_PAUSED},		   {HA_NOTE_RESUMED, HA_CLUSTER_EVENT_RESUMED},
-	{HA_NOTE_MUST_CLONE, HA_CLUSTER_EVENT_MUST_CLONE}, {HA_NOTE_ROGUE, HA_CLUSTER_EVENT_ROGUE},
-	{HA_NOTE_FORCED, HA_CLUSTER_EVENT_FORCED},		   {HA_EVENT_KIND_DRILL, HA_CLUSTER_EVENT_DRILL},
+	{HA_NOTE_PAUSED, HA_CLUSTER_EVENT_PAUSED},
+	{HA_NOTE_RESUMED, HA_CLUSTER_EVENT_RESUMED},
+	{HA_NOTE_MUST_CLONE, HA_CLUSTER_EVENT_MUST_CLONE},
+	{HA_NOTE_ROGUE, HA_CLUSTER_EVENT_ROGUE},
+	{HA_NOTE_FORCED, HA_CLUSTER_EVENT_FORCED},
+	{HA_EVENT_KIND_DRILL, HA_CLUSTER_EVENT_DRILL},
+	{HA_EVENT_KIND_FAILOVER_DRILL, HA_CLUSTER_EVENT_FAILOVER_DRILL},
 };
 
 const char *
@@ -290,6 +294,8 @@ kind_of(HaEventLog log, uint32_t index, HaClusterEvent *event)
 		case HA_EVENT_KIND_HOOK:
 			return record->severity == HA_SEVERITY_INFO ? HA_CLUSTER_EVENT_COUNT : HA_CLUSTER_EVENT_HOOK_FAILED;
 	}
+	if (record->kind == HA_EVENT_KIND_FAILOVER_DRILL && record->severity != HA_SEVERITY_INFO)
+		return HA_CLUSTER_EVENT_TROUBLE;
 	for (size_t i = 0; i < sizeof(plain) / sizeof(plain[0]); i++)
 		if (plain[i].record == record->kind)
 			return plain[i].event;

@@ -31,7 +31,8 @@
 	X(FORCED, "forced", 0, false) \
 	X(TROUBLE, "trouble", 0, false) \
 	X(HOOK_FAILED, "hook-failed", 0, false) \
-	X(DRILL, "drill", 0, true)
+	X(DRILL, "drill", 0, true) \
+	X(FAILOVER_DRILL, "failover-drill", 0, true)
 
 typedef enum HaClusterEventKind
 {

@@ -21,6 +21,7 @@
 #include "server/guc_monitor.h"
 #include "server/holders.h"
 #include "server/listing.h"
+#include "server/logins.h"
 #include "server/sessions.h"
 #include "server/shmem.h"
 #include "server/volumes.h"
@@ -258,6 +259,7 @@ authenticated(Port *port, int status)
 	if (status != STATUS_OK)
 		return;
 	ha_sessions_make_endable();
+	ha_logins_note(port);
 	if (am_db_walsender)
 	{
 		refuse_without_lease();

@@ -11,8 +11,10 @@
 #include "server/gate.h"
 #include "server/guc_monitor.h"
 #include "server/monitor_query.h"
+#include "server/preflight.h"
 #include "server/shmem.h"
 #include "server/workers.h"
+#include "utils/guc.h"
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
 
@@ -27,6 +29,8 @@ ha_alert_part(HaStatus *status)
 {
 	HaGateView view;
 
+	if (ha_guc_monitor && !ha_preflight_member)
+		return RecoveryInProgress() ? HA_ALERT_REST : HA_ALERT_LEAD;
 	if (!ha_guc_monitor || !ha_shmem_status(status) || !status->has_config || status->role == HA_ROLE_HELD)
 		return HA_ALERT_REST;
 	if (RecoveryInProgress())
@@ -42,7 +46,7 @@ ha_alert_node(const HaStatus *status)
 		if (status->config.member[i].id == status->id)
 			return status->config.member[i].name;
 	}
-	return "this node";
+	return cluster_name[0] != '\0' ? cluster_name : "this server";
 }
 
 bool

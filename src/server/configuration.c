@@ -39,13 +39,11 @@ changed_at(void)
 	return sum;
 }
 
-/* It prints a setting, if it can read the files, and ends before it looks at the data directory. */
-static void
-begin(HaChild *child)
+bool
+ha_configuration_begin_child(HaChild *child, char *const argv[])
 {
-	char *config = psprintf("config_file=%s", ConfigFileName);
-	char *const argv[] = {my_exec_path, "-D", DataDir, "-c", config, "-c", "lc_messages=C", "-C", "port", NULL};
 	char **environment;
+	bool ok;
 	int count = 0;
 
 	/* The server's own, by which it finds its locales and libraries; but what it complains of is to be understood. */
@@ -55,13 +53,24 @@ begin(HaChild *child)
 	count = 0;
 	for (int i = 0; environ[i] != NULL; i++)
 	{
-		if (strncmp(environ[i], "LC_ALL=", 7) != 0)
+		if (strncmp(environ[i], "LC_ALL=", 7) != 0 && strncmp(environ[i], "NOTIFY_SOCKET=", 14) != 0)
 			environment[count++] = environ[i];
 	}
 	environment[count++] = "LC_ALL=C";
 	environment[count] = NULL;
-	(void) ha_child_start(child, argv, environment, LIMIT_MS, ha_clock_now());
+	ok = ha_child_start(child, argv, environment, LIMIT_MS, ha_clock_now());
 	pfree(environment);
+	return ok;
+}
+
+/* It prints a setting, if it can read the files, and ends before it looks at the data directory. */
+static void
+begin(HaChild *child)
+{
+	char *config = psprintf("config_file=%s", ConfigFileName);
+	char *const argv[] = {my_exec_path, "-D", DataDir, "-c", config, "-c", "lc_messages=C", "-C", "port", NULL};
+
+	(void) ha_configuration_begin_child(child, argv);
 	pfree(config);
 }
 

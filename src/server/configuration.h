@@ -9,6 +9,8 @@
 #ifndef HA_SERVER_CONFIGURATION_H
 #define HA_SERVER_CONFIGURATION_H
 
+#include "io/child.h"
+
 /*
  * Of the maintenance worker, every turn; `reloaded`: it has just read the files, or has tried to. Tells
  * ha_shmem->misconfigured, and an event when that changes.
@@ -20,5 +22,8 @@ extern bool ha_configuration_prevents_start(void);
 
 /* Has this process not read the last settings that the ha worker has written? */
 extern bool ha_configuration_lacks_orders(void);
+
+/* Starts postgres to ask it something, with messages in English and ten seconds of time. */
+extern bool ha_configuration_begin_child(HaChild *child, char *const argv[]);
 
 #endif

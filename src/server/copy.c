@@ -9,6 +9,7 @@
 
 #include "access/xlogrecovery.h"
 #include "drive/local.h"
+#include "drive/settings.h"
 #include "io/conffile.h"
 #include "io/files.h"
 #include "server/guc.h"
@@ -32,14 +33,16 @@ ha_copy_release(void)
 	if (!ha_files_exists(HA_LOCAL_FOLDER) || !ha_files_exists(BACKUP_LABEL_FILE) || !lacks_state(directory) ||
 		!ha_files_is_empty(HA_LOCAL_FOLDER))
 		return;
-	if (!ha_conffile_keep_line(PG_AUTOCONF_FILENAME, "archive_mode = 'off'", &fault))
+	if (!ha_conffile_keep_line(PG_AUTOCONF_FILENAME, HA_SETTINGS_NO_ARCHIVE, &fault) ||
+		!ha_conffile_keep_line(PG_AUTOCONF_FILENAME, HA_SETTINGS_NO_MONITOR, &fault))
 		ereport(FATAL, (errmsg("pg_haops: %s", fault.text)));
 	SetConfigOption("archive_mode", "off", PGC_POSTMASTER, PGC_S_OVERRIDE);
+	SetConfigOption("pg_haops.monitor", "off", PGC_POSTMASTER, PGC_S_FILE);
 	if ((!standby && !ha_files_remove(DataDir, STANDBY_SIGNAL_FILE)) || rmdir(HA_LOCAL_FOLDER) != 0 ||
 		!ha_files_sync_directory(DataDir))
 		ereport(FATAL, (errcode_for_file_access(), errmsg("pg_haops: could not change \"%s\": %m", DataDir)));
 	ereport(WARNING,
-			(errmsg("pg_haops: this is a base backup of a member: it starts as a %s, and archive_mode is off",
+			(errmsg("pg_haops: this is a base backup of a member: it starts as a %s; archive_mode and alerts are off",
 					standby ? "plain standby" : "server of its own, which takes writes"),
 			 errhint("Keep the cluster's clients away from it.")));
 }

@@ -75,7 +75,7 @@ ha_facts_missed(const HaNode *node)
 	for (HaSet s = data; s != 0; s &= s - 1)
 		heirs |= ha_config_may_lead(config, ha_set_first(s)) ? ha_set_of(ha_set_first(s)) : 0;
 	heir_needed = pg_atomic_read_u32(&ha_shmem->has_lag_limit) != 0 || !ha_set_has(heirs, config->leader);
-	return count_fed(node, data) < config->k_min ||
+	return count_fed(node, data & (config->rule.sync_set | ~ha_config_never_sync(config))) < config->k_min ||
 		(heir_needed && ha_set_has(heirs, node->hard.id) && count_fed(node, heirs) == 0);
 }
 
@@ -241,7 +241,8 @@ read_drawbacks(HaPg *pg, const HaNode *node)
 		drawbacks |= HA_BLOCK_LACKS_SLOT;
 	if (pg_atomic_read_u32(&ha_shmem->slots_full) != 0)
 		drawbacks |= HA_BLOCK_SLOTS_FULL;
-	if (pg_atomic_read_u32(&ha_shmem->misconfigured) != 0 || pg_atomic_read_u32(&ha_shmem->unfit) != 0)
+	if (pg_atomic_read_u32(&ha_shmem->misconfigured) != 0 || pg_atomic_read_u32(&ha_shmem->unfit) != 0 ||
+		pg_atomic_read_u32(&ha_shmem->locks_out) != 0)
 		drawbacks |= HA_BLOCK_MISCONFIGURED;
 	pg->told_blocks |= drawbacks;
 	if (now_us - heard_us < node->times.election_timeout_ms * HA_US_PER_MS / 2 && node->role == HA_ROLE_FOLLOWER)
@@ -360,4 +361,5 @@ ha_facts_describe(void *self, HaStatus *status)
 	status->lag_limited = pg_atomic_read_u32(&ha_shmem->lag_limited) != 0;
 	status->pause_left_s = pg_atomic_read_u32(&ha_shmem->pause_left_s);
 	strlcpy(status->raised, ha_demands_raised(), sizeof(status->raised));
+	strlcpy(status->cluster_name, cluster_name, sizeof(status->cluster_name));
 }

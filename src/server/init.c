@@ -18,6 +18,7 @@
 #include "server/guc_monitor.h"
 #include "server/guc_sender.h"
 #include "server/ledger_record.h"
+#include "server/logins.h"
 #include "server/orders.h"
 #include "server/preflight.h"
 #include "server/receiver.h"
@@ -51,6 +52,7 @@ _PG_init(void)
 	ha_identity_define();
 	ha_shown_define();
 	ha_ledger_define();
+	ha_logins_define();
 	ha_orders_define();
 	ha_web_define();
 	MarkGUCPrefixReserved("pg_haops");

@@ -18,7 +18,9 @@
 #include "ops/ledger.h"
 #include "server/gate.h"
 #include "server/guard.h"
+#include "server/trial_start.h"
 #include "tcop/utility.h"
+#include "utils/builtins.h"
 #include "utils/guc.h"
 #include "utils/varlena.h"
 
@@ -53,8 +55,9 @@ write_file(const char *text, int level)
 
 /* ---- Would this server take it, and start with it? ---- */
 
+/* A library that sessions can't load keeps everybody out. */
 static void
-try_libraries(const char *value)
+try_libraries(const char *value, bool local)
 {
 	List *names;
 
@@ -63,13 +66,42 @@ try_libraries(const char *value)
 	for (int i = 0; i < list_length(names); i++)
 	{
 		const char *name = list_nth(names, i);
-		const char *path;
 
-		name += strncmp(name, "$libdir/", 8) == 0 ? 8 : 0;
-		path = is_absolute_path(name) ? name : psprintf("%s/%s", pkglib_path, name);
-		if (access(path, R_OK) != 0 && access(psprintf("%s" DLSUFFIX, path), R_OK) != 0)
-			ereport(ERROR, (errmsg("the library \"%s\" is not installed", name)));
+		load_file(local && first_dir_separator(name) == NULL ? psprintf("$libdir/plugins/%s", name) : name, local);
 	}
+}
+
+/* With such a value everywhere nobody could lead, or follow; and the change that ends it might not arrive. */
+static void
+refuse_unfit(const char *name, const char *value)
+{
+	static const struct
+	{
+		const char *name;
+		int least; /* 1 = on */
+	} needed[] = {{"fsync", 1},
+				  {"full_page_writes", 1},
+				  {"restart_after_crash", 1},
+				  {"hot_standby", 1},
+				  {"max_wal_senders", 10},
+				  {"max_replication_slots", 10},
+				  {"max_worker_processes", 12},
+				  {"max_connections", 20}};
+	int number;
+	bool on;
+
+	for (size_t i = 0; i < lengthof(needed); i++)
+	{
+		if (pg_strcasecmp(name, needed[i].name) != 0)
+			continue;
+		if (needed[i].least == 1 && parse_bool(value, &on) && !on)
+			ereport(ERROR, (errmsg("members need %s = on", needed[i].name)));
+		if (needed[i].least > 1 && parse_int(value, &number, 0, NULL) && number < needed[i].least)
+			ereport(ERROR, (errmsg("members need %s = %d at least", needed[i].name, needed[i].least)));
+	}
+	if (pg_strcasecmp(name, "recovery_min_apply_delay") == 0 || pg_strncasecmp(name, "recovery_target", 15) == 0 ||
+		pg_strncasecmp(name, "unix_socket_", 12) == 0 || pg_strcasecmp(name, "log_directory") == 0)
+		ereport(ERROR, (errmsg("\"%s\" belongs to one machine", name)));
 }
 
 static void
@@ -81,15 +113,16 @@ try_setting(const char *name, const char *value)
 		ereport(ERROR, (errmsg("\"%s\" is not set for the whole cluster", name)));
 	ha_guard_setting(name, value);
 	(void) set_config_option(name, value, PGC_POSTMASTER, PGC_S_TEST, GUC_ACTION_SET, false, ERROR, false);
-	if (pg_strcasecmp(name, "shared_preload_libraries") == 0 || pg_strcasecmp(name, "session_preload_libraries") == 0)
-		try_libraries(value);
+	refuse_unfit(name, value);
+	if (pg_strcasecmp(name, "local_preload_libraries") == 0 || pg_strcasecmp(name, "session_preload_libraries") == 0)
+		try_libraries(value, pg_tolower(name[0]) == 'l');
 	if (pg_strcasecmp(name, "shared_buffers") == 0 && parse_int(value, &blocks, GUC_UNIT_BLOCKS, NULL) &&
 		(double) blocks * BLCKSZ > (double) sysconf(_SC_PHYS_PAGES) * sysconf(_SC_PAGESIZE))
 		ereport(ERROR, (errmsg("shared_buffers = %s is more than the memory of this machine", value)));
 }
 
 /* The names come first: the parser would follow an include. */
-static void
+static const ConfigVariable *
 try_text(const char *text)
 {
 	const char *rest = text;
@@ -118,8 +151,9 @@ try_text(const char *text)
 		fclose(file);
 	}
 	PG_END_TRY();
-	for (; head != NULL; head = head->next)
-		try_setting(head->name, head->value);
+	for (const ConfigVariable *line = head; line != NULL; line = line->next)
+		try_setting(line->name, line->value);
+	return head;
 }
 
 /* ---- The record ---- */
@@ -162,6 +196,7 @@ carry_out(const DoStmt *statement)
 {
 	const char *language = "";
 	const char *text = "";
+	const ConfigVariable *settings;
 
 	if (MyProcPort == NULL || MyProcPort->user_name == NULL || !ha_login_is_role(MyProcPort->user_name))
 		return false;
@@ -174,9 +209,11 @@ carry_out(const DoStmt *statement)
 	if (strcmp(language, "pg_haops_try") != 0 && strcmp(language, "pg_haops_store") != 0)
 		return false;
 	SetConfigOption("log_min_error_statement", "panic", PGC_SUSET, PGC_S_OVERRIDE); /* settings may be secrets */
-	try_text(text);
+	settings = try_text(text);
 	if (strcmp(language, "pg_haops_store") == 0)
 		store(text);
+	else
+		ha_trial_start(settings);
 	return true;
 }
 

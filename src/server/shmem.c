@@ -190,6 +190,7 @@ init_atomics(void)
 		&s->tablespace_drops,
 		&s->misconfigured,
 		&s->unfit,
+		&s->locks_out,
 		&s->promotion_asked,
 		&s->promotion_refused,
 		&s->checkpoint_tli,
@@ -240,6 +241,7 @@ start_shmem(void)
 	if (!found)
 	{
 		memset(ha_shmem, 0, shmem_size());
+		SpinLockInit(&ha_shmem->logins.lock);
 		ha_shmem->in_flight_count = in_flight_count();
 		init_atomics();
 	}

@@ -14,6 +14,7 @@
 
 #include "server/compat.h"
 
+#include "server/seen_logins.h"
 #include "core/node.h"
 #include "drive/watermark.h"
 #include "ops/hook.h"
@@ -209,8 +210,10 @@ typedef struct HaShmem
 	pg_atomic_uint32 blocked;			  /* HaSet of members that may not lead now; of the leader */
 	pg_atomic_uint32 silent;			  /* HaSet: members that were not heard for an election timeout */
 	pg_atomic_uint32 misconfigured;		  /* configuration.h */
-	pg_atomic_uint32 unfit;				  /* HA_UNFIT_... (fitness.h) */
-	pg_atomic_uint32 promotion_asked;	  /* promotion.h */
+	pg_atomic_uint32 locks_out;			  /* this standby would refuse a client of the leader */
+	HaSeenLogins logins;
+	pg_atomic_uint32 unfit;			  /* HA_UNFIT_... (fitness.h) */
+	pg_atomic_uint32 promotion_asked; /* promotion.h */
 	pg_atomic_uint32 promotion_refused;
 	pg_atomic_uint32 stopped_with_lease; /* archive.h */
 	pg_atomic_uint32 checkpoint_tli;	 /* of the last complete checkpoint */

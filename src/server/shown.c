@@ -22,6 +22,19 @@ asker_is_member(void)
 	return MyProcPort != NULL && MyProcPort->user_name != NULL && ha_login_is_role(MyProcPort->user_name);
 }
 
+void
+ha_shown_add_setting(StringInfo text, const char *name, const char *value)
+{
+	appendStringInfo(text, "%s = '", name);
+	for (const char *c = value; *c != '\0'; c++)
+	{
+		if (*c == '\'' || *c == '\\' || *c == '\n')
+			appendStringInfoChar(text, *c == '\'' ? '\'' : '\\');
+		appendStringInfoChar(text, *c == '\n' ? 'n' : *c);
+	}
+	appendStringInfoString(text, "'\n");
+}
+
 static const char *
 show_settings(void)
 {
@@ -42,14 +55,7 @@ show_settings(void)
 		if (file != NULL && strstr(line->filename, "pg_haops") != NULL &&
 			(strcmp(file + 1, HA_LOCAL_SERVER_CONF) == 0 || strcmp(file + 1, HA_LEDGER_FILE) == 0))
 			continue;
-		appendStringInfo(&text, "%s = '", line->name);
-		for (const char *c = line->value; *c != '\0'; c++)
-		{
-			if (*c == '\'' || *c == '\\' || *c == '\n')
-				appendStringInfoChar(&text, *c == '\'' ? '\'' : '\\');
-			appendStringInfoChar(&text, *c == '\n' ? 'n' : *c);
-		}
-		appendStringInfoString(&text, "'\n");
+		ha_shown_add_setting(&text, line->name, line->value);
 	}
 	return text.data;
 }

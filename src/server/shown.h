@@ -10,6 +10,11 @@
 #ifndef HA_SERVER_SHOWN_H
 #define HA_SERVER_SHOWN_H
 
+#include "lib/stringinfo.h"
+
 extern void ha_shown_define(void);
+
+/* One line of a configuration file. */
+extern void ha_shown_add_setting(StringInfo text, const char *name, const char *value);
 
 #endif

@@ -20,6 +20,7 @@
 #include "server/event_spool.h"
 #include "server/guc_monitor.h"
 #include "server/monitor_query.h"
+#include "server/preflight.h"
 #include "server/shmem.h"
 #include "server/turns.h"
 #include "utils/snapmgr.h"
@@ -190,7 +191,7 @@ ha_worker_alerts_main(Datum arg)
 						   .trouble = "alerts can't be kept",
 						   .turn = turn,
 						   .failed = forget,
-						   .always = keep_events,
+						   .always = ha_preflight_member ? keep_events : NULL,
 						   .database_bad = &ha_shmem->alerts_database_bad};
 
 	ha_shmem_attach(&ha_shmem->alerts_proc);

@@ -21,6 +21,7 @@
 #include "server/gate.h"
 #include "server/guc_monitor.h"
 #include "server/lagring.h"
+#include "server/logins.h"
 #include "server/preflight.h"
 #include "server/samples.h"
 #include "server/shmem.h"
@@ -304,6 +305,7 @@ ha_worker_monitor_main(Datum arg)
 		MemoryContextSwitchTo(turn);
 		MemoryContextReset(turn);
 		ha_lagring_take();
+		ha_logins_look();
 		if (RecoveryInProgress())
 			sample_standby();
 		else if (may_write())

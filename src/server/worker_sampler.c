@@ -21,6 +21,7 @@
 #include "postmaster/interrupt.h"
 #include "server/alert_rights.h"
 #include "server/monitor_query.h"
+#include "server/preflight.h"
 #include "server/shmem.h"
 #include "server/turns.h"
 #include "server/web.h"
@@ -53,7 +54,7 @@ may_read(void)
 {
 	static HaStatus status;
 
-	return RecoveryInProgress() ||
+	return RecoveryInProgress() || !ha_preflight_member ||
 		(ha_shmem_status(&status) && (status.role == HA_ROLE_LEADER || status.role == HA_ROLE_OPENING));
 }
 

@@ -19,6 +19,7 @@
 #include "postmaster/interrupt.h"
 #include "server/guc_sender.h"
 #include "server/hooks.h"
+#include "server/preflight.h"
 #include "server/sender.h"
 #include "server/shmem.h"
 #include "server/web.h"
@@ -134,6 +135,12 @@ turn(void)
 	int wait_ms = REST_MS;
 	int next_ms;
 
+	if (!ha_preflight_member)
+	{
+		status.gate.open = true; /* nobody else sends */
+		status.lease_left_us = 1;
+		return ha_sender_serve(&status, (HaEventLog){0}, cluster_text(), now);
+	}
 	next_ms = ha_web_serve(now);
 	if (next_ms >= 0)
 		wait_ms = Min(wait_ms, next_ms);

@@ -12,6 +12,7 @@
 #include "utils/guc.h"
 
 #define RESTART_S 1
+#define ALONE_WORKERS 6 /* without a cluster: four, the rules worker and a job of the monitor */
 
 /*
  * Any role may set max_parallel_workers, and take all places with one query. Beyond what the server was started with
@@ -47,6 +48,12 @@ register_one(const char *name, const char *function, BgWorkerStartTime start)
 void
 ha_workers_register(bool member)
 {
+	if (!member && max_worker_processes < ALONE_WORKERS + max_parallel_workers)
+		ereport(
+			LOG,
+			(errmsg("pg_haops: up to %d workers are needed for alerts and samples, and lacking for parallel queries",
+					ALONE_WORKERS),
+			 errhint("Set max_worker_processes to %d.", ALONE_WORKERS + max_parallel_workers)));
 	if (member)
 	{
 		parallel_max = Max(max_parallel_workers, max_worker_processes - HA_WORKERS_KEPT);
@@ -54,10 +61,10 @@ ha_workers_register(bool member)
 		register_one("ha", "ha_worker_ha_main", BgWorkerStart_PostmasterStart);
 		register_one("maintenance", "ha_worker_maintenance_main", BgWorkerStart_PostmasterStart);
 		register_one("volumes", "ha_worker_volumes_main", BgWorkerStart_PostmasterStart);
-		register_one("sender", "ha_worker_sender_main", BgWorkerStart_PostmasterStart);
-		register_one("alerts", "ha_worker_alerts_main", BgWorkerStart_ConsistentState);
-		register_one("sampler", "ha_worker_sampler_main", BgWorkerStart_ConsistentState);
 	}
+	register_one("sender", "ha_worker_sender_main", BgWorkerStart_PostmasterStart);
+	register_one("alerts", "ha_worker_alerts_main", BgWorkerStart_ConsistentState);
+	register_one("sampler", "ha_worker_sampler_main", BgWorkerStart_ConsistentState);
 	register_one("monitor", "ha_worker_monitor_main", BgWorkerStart_ConsistentState);
 }
 

@@ -12,6 +12,7 @@
 #include "server/configuration.h"
 #include "server/control.h"
 #include "server/facts.h"
+#include "server/faults.h"
 #include "server/gate.h"
 #include "server/guc.h"
 #include "server/holders.h"
@@ -51,7 +52,7 @@ static struct
 static HaAnswer
 world_restart(void *self, const HaNode *node, HaRequestKind kind)
 {
-	return ha_restart_ask(node, kind);
+	return kind >= HA_REQUEST_KILL ? ha_faults_ask(node, kind) : ha_restart_ask(node, kind);
 }
 
 /*
@@ -386,6 +387,7 @@ ha_world_turn(HaEngine *engine)
 {
 	HaPg pg;
 
+	ha_faults_progress(ha_engine_node(engine));
 	take_times(engine);
 	ha_facts_read(&pg, ha_control_orders(), ha_engine_node(engine));
 	pg.told_blocks |= ha_control_rejoin_blocks() | (ha_configuration_prevents_start() ? HA_BLOCK_MISCONFIGURED : 0);

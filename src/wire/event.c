@@ -7,8 +7,8 @@ static_assert(HA_EVENTS_PER_FRAME * (4 + 8 + 8 + 8 + 8 + 4 + 1 + 4 + 8 + 8 + 2 +
 			  "a batch fits into a frame");
 
 /* What the members' names for kinds beyond the core's are. */
-static const char *const other_name[] = {"hook",   "alert",	  "server", "peer", "readiness",
-										 "member", "request", "page",	"drill"};
+static const char *const other_name[] = {"hook",   "alert",	  "server", "peer",	 "readiness",
+										 "member", "request", "page",	"drill", "failover-drill"};
 
 static int
 compare_number(uint64_t a, uint64_t b)

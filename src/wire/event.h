@@ -25,6 +25,7 @@
 #define HA_EVENT_KIND_REQUEST 1006	 /* a change that somebody asked for, and who */
 #define HA_EVENT_KIND_PAGE 1007		 /* where a member serves its page (ops/members.h) */
 #define HA_EVENT_KIND_DRILL 1008	 /* a restore drill has passed */
+#define HA_EVENT_KIND_FAILOVER_DRILL 1009 /* one has passed (info), or failed */
 #define HA_EVENT_KIND_MAX 65535
 
 typedef struct HaEventKey

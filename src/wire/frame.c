@@ -111,6 +111,14 @@ ha_request_text(const HaRequest *request, const char *member, char *text, size_t
 		case HA_REQUEST_FORCE:
 			snprintf(text, size, "failover without a majority");
 			return;
+		case HA_REQUEST_SET_TAGS:
+			snprintf(text, size, "other tags for member \"%s\"", member);
+			return;
+		case HA_REQUEST_KILL:
+		case HA_REQUEST_FREEZE:
+		case HA_REQUEST_PARTITION:
+			snprintf(text, size, "a failover drill on member \"%s\"", member);
+			return;
 		case HA_REQUEST_RESTART:
 		case HA_REQUEST_RESTART_CLOSED:
 		case HA_REQUEST_CLONE:
@@ -368,7 +376,7 @@ ha_get_message(HaReader *reader, const HaFrameHead *head, HaMessageBox *box)
 static bool
 request_kind_valid(HaRequestKind kind)
 {
-	return (uint32_t) kind >= HA_REQUEST_ADD_MEMBER && (uint32_t) kind <= HA_REQUEST_CLONE;
+	return (uint32_t) kind >= HA_REQUEST_ADD_MEMBER && (uint32_t) kind <= HA_REQUEST_PARTITION;
 }
 
 void

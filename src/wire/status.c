@@ -123,6 +123,7 @@ ha_put_status(HaWriter *writer, const HaStatus *status)
 	ha_put_bool(writer, status->lag_limited);
 	ha_put_u32(writer, status->pause_left_s);
 	ha_put_text(writer, status->raised, sizeof(status->raised));
+	ha_put_text(writer, status->cluster_name, sizeof(status->cluster_name));
 	put_pg(writer, &status->pg);
 	ha_put_id(writer, status->upstream);
 	ha_put_u32(writer, status->reaches);
@@ -167,6 +168,7 @@ ha_get_status(HaReader *reader, HaStatus *status)
 	status->lag_limited = ha_get_bool(reader);
 	status->pause_left_s = ha_get_u32(reader);
 	ha_get_text(reader, status->raised, sizeof(status->raised));
+	ha_get_text(reader, status->cluster_name, sizeof(status->cluster_name));
 	get_pg(reader, &status->pg);
 	status->upstream = ha_get_id(reader);
 	status->reaches = ha_get_u32(reader);

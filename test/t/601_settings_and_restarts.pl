@@ -26,9 +26,13 @@ sub until_has
 told(qw(status --wait 60));
 like(told(qw(config set), @$_[ 1 .. $#$_ ]), qr/nothing was changed.*$_->[0]/, "refused: $_->[1]")
   for ['invalid value', 'work_mem=banana'], ['unrecognized', 'wrk_mem=1MB'], ['one machine', 'port=1'],
-  ['one machine', 'include=/etc/passwd'], ['not installed', 'shared_preload_libraries=pg_haops,nothing'],
+  ['one machine', 'include=/etc/passwd'], ['not start.*nothing', 'shared_preload_libraries=pg_haops,nothing'],
   ['as a member', 'shared_preload_libraries='], ['memory', 'shared_buffers=7TB'],
-  ['whole cluster', 'pg_haops.on_promote=/bin/true'];
+  ['whole cluster', 'pg_haops.on_promote=/bin/true'], ['not start.*twice', 'min_wal_size=16MB'],
+  ['not start.*root certificate', 'ssl_ca_file=/nope'], ['not start.*pg_haops', 'dynamic_library_path=/opt/x'],
+  ['not start.*cipher', 'ssl_ciphers=bad'], ['members need', 'hot_standby=off'], ['members need', 'max_wal_senders=0'],
+  ['one machine', 'recovery_min_apply_delay=1h'], ['plugins', 'local_preload_libraries=auto_explain'],
+  ['nothing', 'session_preload_libraries=nothing'];
 like(told(qw(config set work_mem=7MB), "shop.motto=it's \\ #1"), qr/version 1 .* every member/, 'a change');
 is(everywhere('work_mem'), '7MB 7MB 7MB', 'is in force when the command ends');
 is($cluster->sql('n3', 'SHOW shop.motto'), "it's \\ #1", 'with its quotes');
@@ -48,6 +52,10 @@ is(everywhere('work_mem'), '4MB 4MB 5MB', 'reset');
 $cluster->sql('n3', 'ALTER SYSTEM RESET work_mem');
 like(join('', $cluster->run('psql', '-h', $dir, '-p', $cluster->node('n1')->{port}, '-d', 'postgres', '-c',
 	"DO LANGUAGE pg_haops_store 'pg_haops.settings_version = 5'")), qr/does not exist/, 'only members may');
+like(told(qw(config set ssl_max_protocol_version=TLSv1.2 ssl_ciphers=AES256-SHA --timeout 2)),
+	qr/taken back, for members could not log in/, 'a change that locks members out');
+is($cluster->sql('n1', 'SHOW ssl_max_protocol_version'), '', 'does not stay');
+$cluster->until_true(sub { told(qw(config diff)) !~ /error/ }, 'nor on the standbys');
 
 $cluster->stop('n3');
 like(told(qw(config set work_mem=9MB)), qr/n3 can't try/, 'a member that is away');
@@ -114,4 +122,5 @@ is($cluster->run_ok(qw(psql -XAtq -d postgres -h), $dir, '-p', $port, '-c', 'CRE
 ok(!-e "$dir/copy/standby.signal" && !-e "$dir/copy/pg_haops", 'as no member');
 kill 'INT', $copy;
 waitpid $copy, 0;
+like(HaBackup::read_file("$dir/copy/postgresql.auto.conf"), qr/^pg_haops.monitor = 'off'/m, 'and raises no alerts');
 done_testing();

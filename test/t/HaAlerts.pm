@@ -25,9 +25,11 @@ sub new
 		keyword => $self->{keyword}, %{ $args{receiver} // {} });
 	$self->{channels} = File::Temp::tempdir('channels_XXXXXX', TMPDIR => 1, CLEANUP => 1);
 	$self->channel($_, $args{channels}{$_}) for sort keys %{ $args{channels} // {} };
-	$self->{cluster} = ($args{class} // 'HaOps')->new(nodes => $args{nodes} // 1, witnesses => $args{witnesses} // 0,
+	my $make = $args{alone} ? 'plain' : 'new';
+	$self->{cluster} = ($args{class} // 'HaOps')->$make(nodes => $args{nodes} // 1, witnesses => $args{witnesses} // 0,
 		sync => $args{sync} // 0, options => "pg_haops.election_timeout = 1s\npg_haops.heartbeat_interval = 100ms\n"
 			. "pg_haops.channel_directory = '$self->{channels}'\n" . ($args{options} // ''));
+	$self->{alone} = $args{alone};
 	$self->sql('CREATE EXTENSION pg_haops');
 	$self->sql('UPDATE haops.alert_rule SET enabled = false') if !$args{default_rules};
 	$self->sql('CREATE TABLE trouble (rule text, thing text, value float8, PRIMARY KEY (rule, thing));
@@ -37,7 +39,7 @@ sub new
 
 sub cluster { return $_[0]{cluster} }
 sub receiver { return $_[0]{receiver} }
-sub leader { my ($self) = @_; return $self->{cluster}->leader }
+sub leader { my ($self) = @_; return $self->{alone} ? 'n1' : $self->{cluster}->leader }
 sub sql { my ($self, @queries) = @_; return $self->{cluster}->sql($self->leader, @queries) }
 
 # Writes a channel's file anew; further lines may say what else it has.

@@ -577,6 +577,42 @@ sub keep_logs
 	return;
 }
 
+# What status, doctor and haops.readiness say on a member that runs: one word if they agree, none without a leader.
+sub verdicts
+{
+	my ($self, $name) = @_;
+	my %said;
+
+	for my $command (qw(status doctor))
+	{
+		my ($code, $out) = $self->run($self->inside($name, 'pg_haops', $command, qw(--json --timeout 1 --data),
+			$self->data($name)));
+		my ($verdict) = $out =~ /^  "verdict": "(\w+)"/m;
+
+		return if !$verdict || ($command eq 'status' && $out =~ /^  "leader": null/m);
+		$said{ $code == 0 && $verdict !~ /^(well|single)$/ ? "$verdict, yet $command ends well" : $verdict } = 1;
+	}
+	my $sql = $self->sql_or_error($name, "SET statement_timeout = '1s'; SELECT verdict FROM haops.readiness");
+	$said{$1} = 1 if ($sql // '') =~ /(\w+)$/;
+	return sort keys %said;
+}
+
+# In the state in which each story leaves its cluster. They are asked in turn, so a change can come between them.
+sub require_one_verdict
+{
+	my ($self) = @_;
+	my ($name) = grep { $self->postmaster($_) && -e $self->state_file($_, 'key') } $self->names;
+	my @said;
+
+	return if !$name || %{ $self->{frozen} // {} } || !Test::Builder->new->is_passing || ${^GLOBAL_PHASE} eq 'DESTRUCT';
+	for (1 .. 20)
+	{
+		return if (@said = $self->verdicts($name)) <= 1;
+	}
+	Test::Builder->new->ok(0, "status, doctor and haops.readiness agree, and do not say: @said");
+	return;
+}
+
 sub DESTROY { my ($self) = @_; local $?; $self->end; return }
 
 sub end
@@ -584,6 +620,7 @@ sub end
 	my ($self) = @_;
 
 	return if $self->{ended}++ || $self->{maker} != $$;
+	$self->require_one_verdict;
 	$self->keep_logs;
 	kill 'CONT', @$_ for values %{ $self->{frozen} // {} };
 	for my $node (@{ $self->{nodes} })

@@ -1,0 +1,20 @@
+/*
+ * faults.h: the leader breaks itself for a failover drill, and comes back without help.
+ *
+ * All is done by the ha worker, which stands still on purpose meanwhile. Nothing else knows of the drill: the lease
+ * runs out, and the others act, as they would without one.
+ */
+#ifndef HA_SERVER_FAULTS_H
+#define HA_SERVER_FAULTS_H
+
+#include "server/compat.h"
+
+#include "core/node.h"
+
+/* HA_REQUEST_KILL, _FREEZE or _PARTITION. It happens when the answer has left. */
+extern HaAnswer ha_faults_ask(const HaNode *node, HaRequestKind kind);
+
+/* Every turn. */
+extern void ha_faults_progress(const HaNode *node);
+
+#endif

@@ -1,0 +1,236 @@
+/*
+ * logins.c: see logins.h.
+ */
+#include "server/compat.h"
+
+#include "server/logins.h"
+
+#include <netdb.h>
+
+#include "common/hashfn.h"
+#include "io/clock.h"
+#include "io/fault.h"
+#include "io/login.h"
+#include "ops/members.h"
+#include "replication/walsender.h"
+#include "server/monitor_ask.h"
+#include "server/shmem.h"
+#include "utils/acl.h"
+#include "utils/builtins.h"
+#include "utils/guc.h"
+#include "utils/memutils.h"
+#include "utils/timestamp.h"
+
+#define AGAIN_US (15000 * HA_US_PER_MS)
+#define FIRST_US (3000 * HA_US_PER_MS)
+#define ASK_LIMIT_MS 3000
+#define GIVEN "haops.logins" /* what the standby's session is to try */
+
+static bool has_rules = false; /* this is a member's session */
+
+/* ---- The leader remembers ---- */
+
+static void
+remember(const HaSeenLogin *login)
+{
+	HaSeenLogins *all = &ha_shmem->logins;
+	uint32 hash = hash_bytes((const unsigned char *) login, sizeof(*login));
+	int place = 0;
+
+	SpinLockAcquire(&all->lock);
+	for (int i = 0; i < HA_LOGINS_MAX && all->hash[place] != hash; i++)
+		place = all->hash[i] == hash || all->seen[i] < all->seen[place] ? i : place;
+	all->hash[place] = hash;
+	all->seen[place] = ++all->count;
+	all->login[place] = *login;
+	SpinLockRelease(&all->lock);
+}
+
+/* The rules lie in one context below the postmaster's, which a backend deletes after the login (15 to 19; story 602).
+ */
+void
+ha_logins_note(Port *port)
+{
+	HaSeenLogin login = {.tls = port->ssl_in_use};
+	int family = port->raddr.addr.ss_family;
+
+	if (ha_login_is_role(port->user_name) && !am_walsender)
+	{
+		MemoryContextSetParent(GetMemoryChunkContext(port->hba), TopMemoryContext);
+		has_rules = true;
+	}
+	if (ha_login_is_role(port->user_name) || strcmp(port->user_name, HA_LOGIN_BACKUP) == 0 || RecoveryInProgress() ||
+		(family != AF_INET && family != AF_INET6) || (am_walsender && !am_db_walsender) ||
+		port->hba->conntype == ctHostGSS ||
+		getnameinfo((struct sockaddr *) &port->raddr.addr, port->raddr.salen, login.address, sizeof(login.address),
+					NULL, 0, NI_NUMERICHOST) != 0)
+		return;
+	strlcpy(login.role, port->user_name, sizeof(login.role));
+	strlcpy(login.database, port->database_name, sizeof(login.database));
+	remember(&login);
+}
+
+/* ---- A session tries ---- */
+
+/* A promotion reloads. Like that, this keeps the old rules when the file has errors. */
+static void
+read_rules(void)
+{
+	MemoryContext usual = PostmasterContext;
+	HbaLine *copy = MemoryContextAllocZero(TopMemoryContext, sizeof(HbaLine));
+
+	copy->auth_method = MyProcPort->hba->auth_method;
+	MyProcPort->hba = copy; /* the old one is about to be freed */
+	PostmasterContext = TopMemoryContext;
+	(void) load_hba();
+	PostmasterContext = usual;
+}
+
+static UserAuth
+method_for(HaSeenLogin *login)
+{
+	const struct addrinfo hints = {.ai_flags = AI_NUMERICHOST};
+	Port port = {.user_name = login->role, .database_name = login->database, .ssl_in_use = login->tls};
+	struct addrinfo *found;
+
+	if (getaddrinfo(login->address, NULL, &hints, &found) != 0)
+		return uaReject;
+	memcpy(&port.raddr.addr, found->ai_addr, found->ai_addrlen);
+	port.raddr.salen = found->ai_addrlen;
+	freeaddrinfo(found);
+	hba_getauthmethod(&port);
+	return port.hba->auth_method == uaImplicitReject ? uaReject : port.hba->auth_method;
+}
+
+static bool
+writes_by_default(void)
+{
+	return strcmp(GetConfigOptionResetString("default_transaction_read_only"), "on") != 0;
+}
+
+/* Those whom it would let in again. */
+static const char *
+show_logins(void)
+{
+	char *text = palloc0(2 * sizeof(ha_shmem->logins.login) + 1);
+	char *to = text;
+
+	if (!has_rules || RecoveryInProgress() || ha_shmem->logins.count == 0)
+		return "";
+	read_rules();
+	for (int i = 0; i < HA_LOGINS_MAX; i++)
+	{
+		HaSeenLogin login;
+
+		SpinLockAcquire(&ha_shmem->logins.lock);
+		login = ha_shmem->logins.login[i];
+		SpinLockRelease(&ha_shmem->logins.lock);
+		login.method = login.role[0] != '\0' && OidIsValid(get_role_oid(login.role, true)) ? method_for(&login) :
+																							 uaReject;
+		login.writes = writes_by_default();
+		if (login.method != uaReject)
+			to += hex_encode((const char *) &login, sizeof(login), to);
+	}
+	return text;
+}
+
+/* Would what he has shown to the leader do here? A password that does for SCRAM does for the other two. */
+static bool
+is_enough(UserAuth there, UserAuth here)
+{
+	bool has_password = there == uaSCRAM || there == uaMD5 || there == uaPassword;
+
+	return here == there || here == uaTrust || (has_password && (here == uaMD5 || here == uaPassword));
+}
+
+static const char *
+show_refusal(void)
+{
+	const char *rest = GetConfigOption(GIVEN, true, false);
+
+	if (!has_rules || rest == NULL)
+		return "";
+	read_rules();
+	for (HaSeenLogin login; strlen(rest) >= 2 * sizeof(login); rest += 2 * sizeof(login))
+	{
+		UserAuth method;
+
+		hex_decode(rest, 2 * sizeof(login), (char *) &login);
+		login.role[NAMEDATALEN - 1] = login.database[NAMEDATALEN - 1] = login.address[INET6_ADDRSTRLEN - 1] = '\0';
+		method = method_for(&login);
+		if (!is_enough(login.method, method))
+			return psprintf("pg_hba.conf would %s %s from %s to the database %s%s",
+							method == uaReject ? "not admit" : "ask another proof of", login.role, login.address,
+							login.database, method == uaReject ? ", as the leader does" : " than the leader");
+		if (login.writes && !writes_by_default())
+			return "default_transaction_read_only is on, and not on the leader";
+	}
+	return "";
+}
+
+void
+ha_logins_define(void)
+{
+	static const char *const name[] = {"pg_haops.shown_logins", "pg_haops.shown_refusal"};
+	static const GucShowHook show[] = {show_logins, show_refusal};
+	static char *unused[lengthof(name)];
+
+	for (size_t i = 0; i < lengthof(name); i++)
+		DefineCustomStringVariable(name[i], "Lets members compare whom they admit.", NULL, &unused[i], "", PGC_INTERNAL,
+								   GUC_NO_SHOW_ALL | GUC_NOT_IN_SAMPLE | GUC_DISALLOW_IN_FILE, NULL, NULL, show[i]);
+}
+
+/* ---- The standby asks ---- */
+
+static char *
+ask(const HaMember *member, const char *query)
+{
+	char why[64];
+
+	return member != NULL ? ha_monitor_ask(member, HA_LOGIN_DATABASE, query, ASK_LIMIT_MS, why, sizeof(why)) : NULL;
+}
+
+static void
+tell(char *refusal)
+{
+	static char told[HA_EVENT_TEXT_SIZE];
+	bool refuses = refusal[0] != '\0';
+
+	ha_fault_clean(refusal);
+	if (pg_atomic_exchange_u32(&ha_shmem->locks_out, refuses) == refuses &&
+		strncmp(told, refusal, sizeof(told) - 1) == 0)
+		return;
+	strlcpy(told, refusal, sizeof(told));
+	if (refuses)
+		ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING, psprintf(HA_MEMBERS_MISCONFIGURED "%s", refusal));
+	else
+		ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_INFO, "it would admit the leader's clients again");
+}
+
+/* Without an answer the last finding stands. */
+void
+ha_logins_look(void)
+{
+	static HaStatus status;
+	static HaUs due_us = 0;
+	static TimestampTz reloaded_at = 0;
+	static bool any = false;
+	HaUs now_us = ha_clock_boot_us();
+	char *text;
+
+	due_us = due_us != 0 ? due_us : now_us + FIRST_US;
+	if ((now_us < due_us && !(any && reloaded_at != PgReloadTime)) || !ha_shmem_status(&status) || !status.has_config ||
+		status.role != HA_ROLE_FOLLOWER || status.leader == 0 || status.joined_term != status.term)
+		return;
+	due_us = now_us + AGAIN_US;
+	reloaded_at = PgReloadTime;
+	text = ask(ha_config_member(&status.config, status.leader), "SHOW pg_haops.shown_logins");
+	if (text == NULL || text[strspn(text, "0123456789abcdef")] != '\0')
+		return;
+	any = text[0] != '\0';
+	if (any)
+		text = ask(ha_config_member(&status.config, status.id),
+				   psprintf("SET " GIVEN " = '%s'; SHOW pg_haops.shown_refusal", text));
+	if (text != NULL)
+		tell(text);
+}

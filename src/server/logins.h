@@ -1,0 +1,27 @@
+/*
+ * logins.h: would a standby let in whom the leader lets in?
+ *
+ * Files that differ say little: each machine may have lines of its own. So the leader remembers who has logged in over
+ * the network (role, database, address, TLS), and each standby puts these to PostgreSQL's own check of its pg_hba.conf.
+ * One that would refuse somebody, ask for another kind of proof, or make his transactions read-only is the last choice
+ * in an election, and no member calls it ready.
+ *
+ * Only a session has the rules, so both sides ask by one: pg_haops.shown_logins on the leader, and
+ * pg_haops.shown_refusal at home. To every role but that of the members both are empty.
+ */
+#ifndef HA_SERVER_LOGINS_H
+#define HA_SERVER_LOGINS_H
+
+#include "server/compat.h"
+
+#include "libpq/libpq-be.h"
+
+extern void ha_logins_define(void);
+
+/* Of a backend whose client has proved who he is. */
+extern void ha_logins_note(Port *port);
+
+/* Of the monitor worker, every turn. A standby asks every 15 s and after a reload; tells ha_shmem->locks_out. */
+extern void ha_logins_look(void);
+
+#endif

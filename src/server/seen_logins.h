@@ -1,0 +1,35 @@
+/*
+ * seen_logins.h: who has logged in on this server, in shared memory; see logins.h.
+ */
+#ifndef HA_SERVER_SEEN_LOGINS_H
+#define HA_SERVER_SEEN_LOGINS_H
+
+#include "server/compat.h"
+
+#include <netinet/in.h>
+
+#include "storage/spin.h"
+
+#define HA_LOGINS_MAX 256 /* the one that was not seen for the longest time gives way */
+
+typedef struct HaSeenLogin
+{
+	char role[NAMEDATALEN];
+	char database[NAMEDATALEN];
+	char address[INET6_ADDRSTRLEN];
+	bool tls;
+	bool writes;  /* as the leader shows it: its transactions are not read-only by default */
+	uint8 method; /* the same: a UserAuth */
+} HaSeenLogin;
+
+/* In shared memory. */
+typedef struct HaSeenLogins
+{
+	slock_t lock;
+	uint64 count;
+	uint32 hash[HA_LOGINS_MAX];
+	uint64 seen[HA_LOGINS_MAX]; /* `count` at that time; 0 = free */
+	HaSeenLogin login[HA_LOGINS_MAX];
+} HaSeenLogins;
+
+#endif

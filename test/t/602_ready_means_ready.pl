@@ -1,0 +1,69 @@
+# A standby is ready when it would admit those whom the leader admits; rules that concern nobody make no difference.
+# And what status shows, and a member for which no commit waits.
+use strict;
+use warnings;
+use Test::More;
+use HaBackup;
+
+my $cluster = HaOps->new(nodes => 2, witnesses => 1, options => $HaBackup::QUICK);
+my $hba = $cluster->data('n2') . '/pg_hba.conf';
+my $usual = HaBackup::read_file($hba);
+
+sub told { return join '', ($cluster->run('pg_haops', @_, '--data', $cluster->data('n1')))[ 1, 2 ] }
+
+sub with_rule
+{
+	HaBackup::write_file($hba, "$_[0]\n$usual");
+	return $cluster->sql('n2', 'SELECT pg_reload_conf()');
+}
+
+sub until_told
+{
+	my ($pattern, $verdict, $what) = @_;
+
+	$cluster->until_true(sub { told('status') =~ $pattern }, $what);
+	return is(join(' ', $cluster->verdicts('n1')), $verdict, $what);
+}
+
+$cluster->sql('n1', "CREATE EXTENSION pg_haops; CREATE ROLE apps; CREATE ROLE app LOGIN PASSWORD 'pw' IN ROLE apps");
+$cluster->run_ok(qw(env PGPASSWORD=pw psql -X -h 127.0.0.1 -U app -d postgres -c), 'SELECT 1',
+	'-p', $cluster->node('n1')->{port});
+with_rule('host all +apps 127.0.0.0/8 reject');
+until_told(qr/n2: .*would not admit app from 127.0.0.1 to the database postgres.*NOT ready/s, 'unwell', 'a refusal');
+like(told(qw(switchover --dry-run)), qr/error/, 'no switchover is promised');
+with_rule('host all somebody all reject');
+until_told(qr/^ready: .* n2$/m, 'well', 'a rule for others');
+with_rule('host all app all ident');
+until_told(qr/ask another proof of app/, 'unwell', 'a proof that he has never given');
+$cluster->sql('n2', 'ALTER SYSTEM SET default_transaction_read_only = on');
+with_rule('');
+until_told(qr/default_transaction_read_only is on/, 'unwell', 'no writes');
+$cluster->sql('n2', 'ALTER SYSTEM RESET default_transaction_read_only');
+with_rule('');
+until_told(qr/^ready: .* n2$/m, 'well', 'mended');
+is($cluster->sql('n1', 'SHOW pg_haops.shown_logins'), '', 'only members learn who logs in');
+
+is(join('', grep { length > 80 } split /\n/, told('status')), '', 'status fits 80 columns');
+like(told('status'), qr/^cluster \Q@{[ $cluster->sql('n1', 'SHOW cluster_name') ]}\E, term/, 'names the cluster');
+like(told(qw(status --wide)), qr/timeline +lsn .* peer$/m, 'has more');
+my $watch = $cluster->spawn('watch', qw(env TERM=xterm script -qefc),
+	'pg_haops status --watch --data ' . $cluster->data('n1'), '/dev/null');
+$cluster->until_logged('watch', qr/(\e\[H.*\e\[32mready.*){2}/s);
+pass('and comes again, in colours on a terminal');
+kill 'TERM', -$watch;
+waitpid $watch, 0;
+
+$cluster->join_node('n3');
+told(qw(status --wait 60));
+told(qw(sync 1));
+like(told(qw(tag n3 never-synchronous)), qr/do not wait for n3/, 'a tag');
+until_told(qr/wait for 1 of 1.*n3 .* never /s, 'well', 'takes it out of the set');
+like(told(qw(tag n2 never-synchronous)), qr/too few would be left/, 'not the last one');
+told(qw(tag n3 none));
+until_told(qr/wait for 1 of 2/, 'well', 'and lets it in again');
+
+with_rule('host all app all reject');
+$cluster->until_true(sub { told('status') =~ /would not admit app/ }, 'n2 would refuse him');
+$cluster->kill_postmaster('n1');
+is($cluster->until_writable(undef, qw(n2 n3)), 'n3', 'the member that admits him is elected');
+done_testing();

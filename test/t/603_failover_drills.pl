@@ -1,0 +1,42 @@
+# A drill breaks the leader in each of its ways, measures, brings all back, and tells the team.
+use strict;
+use warnings;
+use Test::More;
+use HaAlerts;
+
+my $story = HaAlerts->new(nodes => 2, witnesses => 1, channels => { feishu => 'feishu' });
+my $cluster = $story->cluster;
+
+sub told { return join '', ($cluster->run('pg_haops', @_, '--data', $cluster->data('n2')))[ 1, 2 ] }
+
+told(qw(status --wait 60));
+like(told(qw(drill --fault kill)), qr/asynchronous.*--accept-loss/s, 'no commit is put at risk unasked');
+like(told(qw(drill --fault fire)), qr/is switchover, kill/, 'an unknown fault');
+told('pause');
+like(told(qw(drill --fault switchover)), qr/not ready for a failover \(paused\)/, 'not in a cluster that is not ready');
+told('resume');
+told(qw(sync 1));
+for my $fault (qw(switchover kill freeze partition))
+{
+	told(qw(status --wait 60));
+	$cluster->until_synchronous('n2');
+	my $said = told(qw(drill --fault), $fault);
+
+	note $said;
+	like($said, qr/n2 took over: no writes for \d+ ms, 0 of .*n1 leads now.*has passed/s, $fault);
+}
+is($story->sql("SELECT string_agg(concat_ws(' ', kind, verdict, lost_commits, outage > '200ms'), ', ')"
+			. " FROM haops.drills WHERE kind IN ('freeze', 'partition')"),
+	'partition passed 0 t, freeze passed 0 t', 'haops.drills: a silent leader costs time');
+ok($story->until_taken('feishu', qr/partition of n1; n2 took over, no writes for \d+ ms/), 'a card');
+is($cluster->sql_or_error('n1', "SET SESSION AUTHORIZATION pg_monitor; SELECT haops_internal.drill_commit('x')"), undef,
+	'nobody else writes drills');
+
+told(qw(status --wait 60));
+$cluster->until_synchronous('n2');
+my $drill = $cluster->spawn('drill', qw(pg_haops drill --fault partition --wait 1 --data), $cluster->data('n2'));
+$cluster->until_logged('drill', qr/has (passed|FAILED)/);
+waitpid $drill, 0;
+is($? >> 8, 3, 'a member that is not back in time fails the drill');
+ok($story->until_taken('feishu', qr/a failover drill has failed/), 'and that is told, too');
+done_testing();

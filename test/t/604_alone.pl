@@ -1,0 +1,28 @@
+# A server without a cluster has views, samples and alerts.
+use strict;
+use warnings;
+use Test::More;
+use HaAlerts;
+
+my $story = HaAlerts->new(alone => 1, default_rules => 1, channels => { feishu => 'feishu' },
+	options => "shared_preload_libraries = 'pg_haops'\npg_haops.health_interval = 1s\n");
+my $cluster = $story->cluster;
+
+$story->until_sql('SELECT count(*) = 1 FROM haops.alert_channel', 'the channel is read');
+is($story->sql("SELECT delivered FROM haops.test_alert('feishu')"), 't', 'a test arrives');
+$story->rule('disk', severity => 'critical');
+$story->wrong('disk', a => 95);
+ok($story->until_taken('feishu', qr/a is at 95/), 'an alert');
+$story->right('disk', 'a');
+ok($story->until_taken('feishu', qr/resolved/i), 'and its end');
+is($story->sql('SELECT * FROM haops.alerts WHERE state = \'firing\''), '', 'no default rule misses the cluster');
+is($story->sql('SELECT * FROM haops.alert_evaluation WHERE NOT known'), '', 'or fails without one');
+unlike($cluster->log_of('n1'), qr/WARNING|ERROR/, 'the log is quiet');
+
+$cluster->sql('n1', "ALTER SYSTEM SET shared_preload_libraries = 'plpgsql'");
+$cluster->stop('n1');
+$cluster->start('n1');
+like($story->sql('SELECT count(*) FROM haops.blockers'), qr/^0/, 'without the library the views work');
+like(join('', $cluster->run(qw(psql -X -d postgres -h), $cluster->dir, '-p', $cluster->node('n1')->{port}, '-c',
+	'TABLE haops.alert_channel')), qr/no alerts are sent.*shared_preload_libraries/s, 'and alerts say what is missing');
+done_testing();
