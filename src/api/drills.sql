@@ -4,7 +4,7 @@ CREATE TABLE haops_internal.failover_drill (
 	drill varchar(32) PRIMARY KEY, fault text CHECK (fault IN ('switchover', 'kill', 'freeze', 'partition')),
 	verdict text CHECK (verdict IN ('passed', 'failed', 'not_tried')), reason varchar(2000), started timestamptz,
 	ended timestamptz, old_leader varchar(32), new_leader varchar(32), outage_ms int, lost_commits bigint,
-	commits bigint DEFAULT 0);
+	commits bigint DEFAULT 0, seen timestamptz DEFAULT pg_catalog.now());
 COMMENT ON TABLE haops_internal.failover_drill IS 'source of haops.drills; a drill''s clients count commits up';
 
 CREATE VIEW haops.drills AS
@@ -56,7 +56,7 @@ BEGIN
 		PERFORM set_config('synchronous_commit', 'on', true);
 		INSERT INTO haops_internal.failover_drill AS d (drill, commits)
 			SELECT name, 1 WHERE (SELECT count(*) FROM haops_internal.failover_drill) < 200
-			ON CONFLICT (drill) DO UPDATE SET commits = d.commits + 1 RETURNING d.commits INTO number;
+			ON CONFLICT (drill) DO UPDATE SET commits = d.commits + 1, seen = now() RETURNING d.commits INTO number;
 	END IF;
 	RETURN number;
 END
@@ -77,6 +77,12 @@ AS $$
 DECLARE
 	began timestamptz;
 BEGIN
+	LOCK TABLE haops_internal.failover_drill IN EXCLUSIVE MODE;
+	IF verdict = 'not_tried' AND EXISTS (SELECT FROM haops_internal.failover_drill d WHERE d.drill = name
+		OR d.ended IS NULL AND d.seen BETWEEN now() - interval '10 s' AND now() + interval '10 s')
+	THEN
+		RAISE EXCEPTION 'another drill is under way, or was a moment ago' USING ERRCODE = 'object_in_use';
+	END IF;
 	DELETE FROM haops_internal.failover_drill d WHERE d.drill = name RETURNING d.started INTO began;
 	DELETE FROM haops_internal.failover_drill d
 		WHERE d.drill IN (SELECT o.drill FROM haops_internal.failover_drill o ORDER BY o.drill DESC OFFSET 99);

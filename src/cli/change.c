@@ -150,10 +150,11 @@ store_or_take_back(const HaChange *change, struct pg_conn *session, const char *
 	HaUs limit_us = change->reach->limit_us;
 	char answer[16];
 	HaFault why;
+	bool has_room = ask(change, leader_of(change), "SELECT 1", answer, sizeof(answer), &why); /* for a second session */
 
 	if (!ha_pgconn_ask_on(session, statement("store", next), answer, sizeof(answer), limit_us, fault))
 		return ha_fault_prefix(fault, "look at pg_haops config history: ");
-	if (await_version(change, leader_of(change), ha_ledger_version(next), fault))
+	if (!has_room || await_version(change, leader_of(change), ha_ledger_version(next), fault))
 		return true;
 	ha_process_clear_interrupt();
 	if (ask(change, leader_of(change), "SELECT 1", answer, sizeof(answer), &why))

@@ -149,7 +149,8 @@ count_commit(HaId id, const HaPgWatch *watch)
 {
 	int64_t number = strtoll(watch->answer, NULL, 10);
 
-	if (drill.commits++ > 0 && watch->answer_us - drill.commit_us > drill.outage_us && drill.heir == 0)
+	if ((drill.commits++ > 0 || id != drill.before.id) && watch->answer_us - drill.commit_us > drill.outage_us &&
+		drill.heir == 0)
 		drill.outage_us = watch->answer_us - drill.commit_us;
 	drill.commit_us = watch->answer_us;
 	if (id == drill.before.id)
@@ -216,22 +217,31 @@ begin_clients(HaFault *fault)
 /* ---- The drill ---- */
 
 static bool
-may_begin(HaFault *fault)
+is_ready(HaStatus *leader, HaFault *fault)
 {
 	HaClusterVerdict verdict;
-	char answer[16];
 
-	if (!ha_contact_leader(&given.reach.contact, &drill.before, NULL, given.reach.limit_us, fault))
+	if (!ha_contact_leader(&given.reach.contact, leader, NULL, given.reach.limit_us, fault))
 		return false;
-	verdict = ha_verdict(&drill.before, (HaVerdictFacts){0});
+	verdict = ha_verdict(leader, (HaVerdictFacts){0});
 	if (verdict.code != HA_VERDICT_WELL)
 		return ha_fault(fault, "pg_haops status says why", "the cluster is not ready for a failover (%s)",
 						ha_verdict_word(verdict.code));
-	if (drill.kind != HA_REQUEST_TRANSFER && !verdict.lossless && !given.accept_loss)
-		return ha_fault(fault, "run pg_haops sync 1 first, or say --accept-loss",
-						"commits are asynchronous: this fault can lose the last ones of your applications");
-	return ha_bring_ask(&given.reach.contact.key, ha_config_member(&drill.before.config, drill.before.id),
-						"SHOW pg_haops.database", drill.database, sizeof(drill.database), fault) &&
+	if (!ha_config_may_lead(&leader->config, leader->id))
+		return ha_fault(fault, "run pg_haops switchover first", "the leader has priority 0, and could not lead again");
+	return drill.kind == HA_REQUEST_TRANSFER || verdict.lossless || given.accept_loss ||
+		ha_fault(fault, "run pg_haops sync 1 first, or say --accept-loss",
+				 "commits are asynchronous: this fault can lose the last ones of your applications");
+}
+
+static bool
+may_begin(HaFault *fault)
+{
+	char answer[16];
+
+	return is_ready(&drill.before, fault) &&
+		ha_bring_ask(&given.reach.contact.key, ha_config_member(&drill.before.config, drill.before.id),
+					 "SHOW pg_haops.database", drill.database, sizeof(drill.database), fault) &&
 		ask_leader("SELECT 1 FROM pg_extension WHERE extname = 'pg_haops'", answer, sizeof(answer), fault) &&
 		(answer[0] != '\0' ||
 		 ha_fault(fault, "run CREATE EXTENSION pg_haops there", "the database %s has no table for drills",
@@ -242,10 +252,16 @@ static bool
 break_leader(HaFault *fault)
 {
 	HaRequest request = {.kind = drill.kind, .member.id = drill.kind == HA_REQUEST_TRANSFER ? 0 : drill.before.id};
+	static HaStatus now;
 	HaReply reply;
 
+	if (!is_ready(&now, fault))
+		return false;
+	if (now.term != drill.before.term || ha_version_compare(now.config.version, drill.before.config.version) != 0)
+		return ha_fault(fault, "run this again", "the cluster has changed meanwhile");
 	ha_command_say("%s of %s, which leads", given.fault, name_of(drill.before.id));
 	drill.outage_us = 0;
+	drill.commits = 0; /* no client was served meanwhile */
 	return ha_contact_request(&given.reach.contact, drill.before.term, &request, &reply, given.reach.limit_us, fault);
 }
 

@@ -184,6 +184,7 @@ cycle(const HaMember *member, HaRequestKind kind, HaFault *fault)
 		return ha_fault(fault, "pg_haops status says more", "%s refuses: %s", member->name,
 						reply.answer == HA_ANSWER_MISCONFIGURED ? "with its configuration it would not start again" :
 							reply.answer == HA_ANSWER_BUSY		? "it is restarting" :
+							reply.answer == HA_ANSWER_DENIED	? "a witness's key may only look" :
 																  "it is not a standby that knows its leader");
 	ha_command_say(kind == HA_REQUEST_CLONE		  ? "%s copies the leader" :
 					   kind == HA_REQUEST_RESTART ? "%s restarts" :

@@ -41,7 +41,8 @@ static const HaCommand priority_command =
 
 static const HaCommand tag_command = {"tag",
 									  "MEMBER never-synchronous|none [OPTION]...",
-									  "Commits do not wait for a member with this tag: one that is far away, say.",
+									  "Commits do not wait for a member with this tag: one that is far away, say.\n"
+									  "Only when --at-least of pg_haops sync would stop the writes otherwise, they do.",
 									  priority_options,
 									  false,
 									  2};

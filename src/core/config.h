@@ -127,7 +127,7 @@ extern HaId ha_config_free_id(const HaConfig *config);
 /* True for 1..31 bytes of a-z A-Z 0-9 _ -, not beginning with '-': usable in file, slot and service names. */
 extern bool ha_name_valid(const char *name);
 
-/* The members with HA_MEMBER_NEVER_SYNC. One stays in the synchronous set while k_min needs it there. */
+/* The members with HA_MEMBER_NEVER_SYNC. They are in the synchronous set only while k_min needs them. */
 extern HaSet ha_config_never_sync(const HaConfig *config);
 
 #endif

@@ -36,7 +36,7 @@ belongs(const HaNode *node, HaId id)
 	bool inside = ha_set_has(node->hard.config.rule.sync_set, id);
 	bool fed = peer->joined_term == node->hard.term && (peer->blocks & HA_BLOCKS_SYNC) == 0;
 
-	if (id == node->drop_id || !ha_node_alive(node, id) || ha_set_has(ha_config_never_sync(&node->hard.config), id))
+	if (id == node->drop_id || !ha_node_alive(node, id))
 		return false;
 	if (inside)
 		return fed || has_grace(node, peer);
@@ -50,6 +50,7 @@ wanted_rule(const HaNode *node)
 	const HaConfig *config = &node->hard.config;
 	HaSyncRule rule = {.sync = config->k_wanted > 0, .k = 0, .sync_set = 0};
 	uint32_t others;
+	HaSet willing;
 
 	if (!rule.sync)
 		return rule;
@@ -59,6 +60,9 @@ wanted_rule(const HaNode *node)
 		if (belongs(node, ha_set_first(s)))
 			rule.sync_set |= ha_set_of(ha_set_first(s));
 	}
+	willing = (rule.sync_set & ~ha_config_never_sync(config)) | ha_node_self(node);
+	if ((uint32_t) ha_set_count(willing) > config->k_min)
+		rule.sync_set = willing;
 	others = (uint32_t) ha_set_count(rule.sync_set) - 1;
 	rule.k = config->k_wanted < others ? config->k_wanted : others;
 	if (rule.k < config->k_min)

@@ -24,7 +24,8 @@
 static HaPath
 folder_of(const HaDrill *drill)
 {
-	return ha_path("%s/drill", drill->directory != NULL ? drill->directory : drill->repository->directory);
+	return drill->directory != NULL ? ha_path("%s/pg_haops_drill", drill->directory) :
+									  ha_repository_path(drill->repository, "drill");
 }
 
 /* What ran in it may have taken our rights away. */

@@ -80,29 +80,37 @@ ask_canary(HaRestore *restore, const HaTarget *target, int64_t noted_us, HaFault
 						 ha_moment_text(noted_us).text);
 }
 
-/* In a schema of his, a database's owner could have put a function in front of amcheck's. It is installed anew. */
-static const char install[] = "DROP EXTENSION IF EXISTS amcheck CASCADE; CREATE EXTENSION amcheck SCHEMA pg_catalog;"
-							  " CREATE EXTENSION IF NOT EXISTS plpgsql";
+/*
+ * In a schema of his, a database's owner could have put a function in front of amcheck's. So it is moved. Nothing is
+ * dropped: anybody can make his tables depend on it.
+ */
+static const char install[] =
+	"UPDATE pg_event_trigger SET evtenabled = 'D';"
+	" CREATE EXTENSION IF NOT EXISTS amcheck SCHEMA pg_catalog; ALTER EXTENSION amcheck SET SCHEMA pg_catalog;"
+	" ALTER EXTENSION amcheck UPDATE; CREATE EXTENSION IF NOT EXISTS plpgsql";
 
 /*
  * Index expressions are computed without a search_path; a function that needs one is no damage. That is told by the
  * error's code: the words of pg_amcheck hold names, which their owners choose. Prints the indexes that it concerns.
+ * The loop is over an array: such a function could move a cursor.
  * Many a function that is called immutable depends on the time zone: it is the database's, or else the cluster's.
  */
 static const char indexes[] =
-	"SELECT count(set_config('TimeZone', :'zone', false)) FROM pg_settings, pg_timezone_names z"
-	" WHERE pg_settings.name = 'TimeZone' AND source <> 'database' AND z.name = :'zone' \\gset\n"
-	"DO $$ DECLARE i record; sound bool; skipped text := ''; more text := CASE WHEN"
+	"SELECT count(set_config('TimeZone', :'zone', false)) FROM pg_settings WHERE name = 'TimeZone'"
+	" AND source <> 'database' AND (:'zone' ~ '[0-9]' OR :'zone' IN (SELECT name FROM pg_timezone_names)) \\gset\n"
+	"DO $$ DECLARE id regclass; sound bool; skipped text := ''; more text := CASE WHEN"
 	" current_setting('server_version_num')::int >= 170000 THEN ', true' ELSE '' END;"
-	" BEGIN FOR i IN SELECT c.oid::regclass AS id, x.indexprs IS NOT NULL OR x.indpred IS NOT NULL AS computes"
-	" FROM pg_class c JOIN pg_index x ON x.indexrelid = c.oid JOIN pg_am a ON a.oid = c.relam"
-	" WHERE a.amname = 'btree' AND c.relkind = 'i' AND c.relpersistence <> 't'"
-	" AND x.indisready AND x.indisvalid AND x.indislive LOOP"
-	" sound := false; BEGIN EXECUTE 'SELECT bt_index_check($1, true' || more || ')' USING i.id;"
+	" BEGIN FOREACH id IN ARRAY ARRAY(SELECT c.oid FROM pg_class c JOIN pg_index x ON x.indexrelid = c.oid"
+	" WHERE c.relkind = 'i' AND c.relpersistence <> 't' AND x.indisready AND x.indisvalid AND x.indislive) LOOP"
+	" IF pg_relation_size(id) = 0 AND (SELECT relam < 16384 FROM pg_class WHERE oid = id) THEN"
+	" RAISE 'index % of database % has no file', id, current_database(); END IF;"
+	" CONTINUE WHEN (SELECT a.amname <> 'btree' FROM pg_class c JOIN pg_am a ON a.oid = c.relam WHERE c.oid = id);"
+	" sound := false; BEGIN EXECUTE 'SELECT bt_index_check($1, true' || more || ')' USING id;"
 	" sound := true; RAISE 'back'; EXCEPTION WHEN OTHERS THEN CONTINUE WHEN sound;"
-	" IF NOT i.computes OR SQLSTATE NOT IN ('42883', '42P01', '42704', '3F000') THEN"
-	" RAISE 'index % of database %: %', i.id, current_database(), SQLERRM; END IF;"
-	" PERFORM bt_index_check(i.id, false); skipped := left(skipped || ' ' || i.id::text, 500); END; END LOOP;"
+	" IF (SELECT indexprs IS NULL AND indpred IS NULL FROM pg_index WHERE indexrelid = id)"
+	" OR SQLSTATE NOT IN ('42883', '42P01', '42704', '3F000') THEN"
+	" RAISE 'index % of database %: %', id, current_database(), SQLERRM; END IF;"
+	" PERFORM bt_index_check(id, false); skipped := left(skipped || ' ' || id::text, 500); END; END LOOP;"
 	" PERFORM set_config('drill.skipped', skipped, false); END $$;\n"
 	"SELECT current_setting('drill.skipped')";
 

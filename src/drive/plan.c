@@ -171,6 +171,11 @@ ha_plan_make(HaPlan *plan, const HaCatalog *catalog, const HaTarget *target, HaF
 			return false;
 		if (end == HA_WAL_DAMAGED)
 			ha_repository_say(catalog->repository, "%s", fault->text);
+		if (end == HA_WAL_DAMAGED && walk.named != 0)
+			return ha_fault(fault, "give that position to --to, if this is the one that you mean",
+							"a restore point of that name ends at " HA_LSN_FORMAT
+							", but WAL is missing after it, with a newer one perhaps",
+							HA_LSN_ARGS(walk.named));
 		if (walk.target.kind == HA_TARGET_NAME && walk.named != 0)
 		{
 			if (walk.times > 1)

@@ -134,6 +134,8 @@ run_alone(const HaLocal *local, const char *input, const char *what, HaFault *fa
 								"-c",
 								"lc_messages=C",
 								"-c",
+								"log_checkpoints=off",
+								"-c",
 								"search_path=pg_catalog,pg_temp",
 								HA_LOGIN_DATABASE,
 								NULL};
@@ -169,6 +171,7 @@ ha_setup_role(const HaLocal *local, const HaKey *key, HaFault *fault)
 	return ok;
 }
 
+/* One that has rights in another database stays, and can do nothing. */
 bool
 ha_setup_drop_roles(const HaLocal *local, HaFault *fault)
 {
@@ -177,8 +180,8 @@ ha_setup_drop_roles(const HaLocal *local, HaFault *fault)
 		"DO $$ DECLARE r name; BEGIN FOR r IN SELECT rolname FROM pg_roles WHERE rolname IN ('" HA_LOGIN_ROLE
 		"', '" HA_LOGIN_ROLE_2 "', '" HA_LOGIN_BACKUP "') LOOP"
 		" EXECUTE format('ALTER ROLE %I NOLOGIN NOREPLICATION PASSWORD NULL', r);"
-		" BEGIN EXECUTE format('DROP OWNED BY %I; DROP ROLE %1$I', r);"
-		" EXCEPTION WHEN dependent_objects_still_exist THEN NULL; END; END LOOP; END $$;\n\n",
+		" BEGIN SET LOCAL exit_on_error = off; EXECUTE format('DROP OWNED BY %I; DROP ROLE %1$I', r);"
+		" SET LOCAL exit_on_error = on; EXCEPTION WHEN OTHERS THEN NULL; END; END LOOP; END $$;\n\n",
 		"the roles of pg_haops can't be dropped", fault);
 }
 

@@ -80,7 +80,8 @@ ha_verify_end(const HaRepository *repository, const char *folder, HaTask *task, 
 	HaControl control;
 
 	if (!ha_task_await(task, fault))
-		return task->end.exit_code == 1 && !task->end.interrupted ?
+		return task->end.exit_code == 1 && !task->end.interrupted &&
+				strstr(task->end.tail, ": Permission denied") == NULL ?
 			ha_fault_lasting(fault, NULL, "%s", task->end.tail) :
 			false;
 	if (!ha_pgdata_control(repository->programs, ha_repository_path(repository, "base/%s", folder).text, &control,

@@ -30,14 +30,13 @@ bool
 ha_verdict_lacks_standbys(const HaStatus *leader)
 {
 	const HaConfig *config = &leader->config;
-	HaSet left_out = ha_config_never_sync(config) & ~config->rule.sync_set;
 	uint32_t count = 0;
 
 	for (uint32_t i = 0; i < leader->summary_count; i++)
 	{
 		const HaSummary *member = &leader->summary[i];
 
-		count += member->id != leader->id && ha_set_has(config->voters & leader->gate.joined & ~left_out, member->id) &&
+		count += member->id != leader->id && ha_set_has(config->voters & leader->gate.joined, member->id) &&
 			member->seen_ms <= leader->election_timeout_ms && (member->blocks & HA_BLOCKS_SYNC) == 0;
 	}
 	return count < config->k_min;

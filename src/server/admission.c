@@ -238,6 +238,8 @@ admit_backup_server(void)
 	object_access_hook = watch_objects;
 	SetConfigOption("local_preload_libraries", "", PGC_BACKEND, PGC_S_OVERRIDE);
 	SetConfigOption("log_parameter_max_length", "0", PGC_SUSET, PGC_S_OVERRIDE);
+	/* A sender that waits for its reader answers no barrier: DROP DATABASE, and its replay, would wait with it. */
+	SetConfigOption("tcp_user_timeout", "15s", PGC_USERSET, PGC_S_OVERRIDE);
 	if (GetConfigOption("event_triggers", true, false) != NULL)
 		SetConfigOption("event_triggers", "off", PGC_SUSET, PGC_S_OVERRIDE);
 }

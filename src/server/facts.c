@@ -75,7 +75,7 @@ ha_facts_missed(const HaNode *node)
 	for (HaSet s = data; s != 0; s &= s - 1)
 		heirs |= ha_config_may_lead(config, ha_set_first(s)) ? ha_set_of(ha_set_first(s)) : 0;
 	heir_needed = pg_atomic_read_u32(&ha_shmem->has_lag_limit) != 0 || !ha_set_has(heirs, config->leader);
-	return count_fed(node, data & (config->rule.sync_set | ~ha_config_never_sync(config))) < config->k_min ||
+	return count_fed(node, data) < config->k_min ||
 		(heir_needed && ha_set_has(heirs, node->hard.id) && count_fed(node, heirs) == 0);
 }
 

@@ -5,6 +5,10 @@
 
 #include "server/faults.h"
 
+#include <poll.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
 #include "io/clock.h"
 #include "server/configuration.h"
 #include "server/control.h"
@@ -47,12 +51,20 @@ stand_still(const HaNode *node)
 		(void) WaitLatch(NULL, WL_TIMEOUT | WL_POSTMASTER_DEATH, NAP_MS, PG_WAIT_EXTENSION);
 }
 
-/* The pids are kept: a process may leave its place before the signal reaches it. */
+static void
+signal_all(const pid_t *pid, int count, int number)
+{
+	for (int i = 0; i < count; i++)
+		kill(pid[i], number);
+}
+
+/* A second process ends it, should this one be killed meanwhile. */
 static void
 freeze(const HaNode *node)
 {
 	pid_t *stopped = palloc((ProcGlobal->allProcCount + 1) * sizeof(pid_t));
 	int count = 0;
+	pid_t second;
 
 	stopped[count++] = PostmasterPid;
 	for (uint32 i = 0; i < ProcGlobal->allProcCount; i++)
@@ -63,11 +75,18 @@ freeze(const HaNode *node)
 		if (pid > 0 && pid != MyProcPid && ProcGlobal->allProcs[i].procLatch.owner_pid == pid)
 			stopped[count++] = pid;
 	}
-	for (int i = 0; i < count; i++)
-		kill(stopped[i], SIGSTOP);
+	second = fork();
+	if (second == 0)
+	{
+		(void) poll(NULL, 0, (TIMEOUTS + 1) * node->times.election_timeout_ms);
+		signal_all(stopped, count, SIGCONT);
+		_exit(0);
+	}
+	signal_all(stopped, second > 0 ? count : 0, SIGSTOP);
 	stand_still(node);
-	for (int i = 0; i < count; i++)
-		kill(stopped[i], SIGCONT);
+	signal_all(stopped, count, SIGCONT);
+	if (second > 0 && kill(second, SIGKILL) == 0)
+		waitpid(second, NULL, 0);
 }
 
 void
@@ -76,9 +95,7 @@ ha_faults_progress(const HaNode *node)
 	if (begin_us == 0 || ha_clock_boot_us() < begin_us)
 		return;
 	begin_us = 0;
-	if (judge(node) != HA_ANSWER_DONE)
-		ha_shmem_log(HA_SEVERITY_WARNING, "the drill's fault is left out: things have changed");
-	else if (asked == HA_REQUEST_FREEZE)
+	if (asked == HA_REQUEST_FREEZE)
 		freeze(node);
 	else if (asked == HA_REQUEST_PARTITION)
 		stand_still(node);

@@ -11,7 +11,7 @@
 
 #include "core/node.h"
 
-/* HA_REQUEST_KILL, _FREEZE or _PARTITION. It happens when the answer has left. */
+/* HA_REQUEST_KILL, _FREEZE or _PARTITION. It happens when the answer has left, whatever comes between. */
 extern HaAnswer ha_faults_ask(const HaNode *node, HaRequestKind kind);
 
 /* Every turn. */

@@ -20,6 +20,7 @@
 #include "server/guard.h"
 #include "server/trial_start.h"
 #include "tcop/utility.h"
+#include "utils/backend_status.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
 #include "utils/varlena.h"
@@ -209,6 +210,7 @@ carry_out(const DoStmt *statement)
 	if (strcmp(language, "pg_haops_try") != 0 && strcmp(language, "pg_haops_store") != 0)
 		return false;
 	SetConfigOption("log_min_error_statement", "panic", PGC_SUSET, PGC_S_OVERRIDE); /* settings may be secrets */
+	pgstat_report_activity(STATE_RUNNING, "a change of the cluster's settings");
 	settings = try_text(text);
 	if (strcmp(language, "pg_haops_store") == 0)
 		store(text);

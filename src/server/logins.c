@@ -7,10 +7,13 @@
 
 #include <netdb.h>
 
+#include "access/xact.h"
+#include "commands/dbcommands.h"
 #include "common/hashfn.h"
 #include "io/clock.h"
 #include "io/fault.h"
 #include "io/login.h"
+#include "libpq/crypt.h"
 #include "ops/members.h"
 #include "replication/walsender.h"
 #include "server/monitor_ask.h"
@@ -20,29 +23,57 @@
 #include "utils/guc.h"
 #include "utils/memutils.h"
 #include "utils/timestamp.h"
+#include "utils/varlena.h"
 
 #define AGAIN_US (15000 * HA_US_PER_MS)
 #define FIRST_US (3000 * HA_US_PER_MS)
 #define ASK_LIMIT_MS 3000
+#define SHARE 16
 #define GIVEN "haops.logins" /* what the standby's session is to try */
 
+static char why[256];		   /* of the last question without an answer */
 static bool has_rules = false; /* this is a member's session */
 
 /* ---- The leader remembers ---- */
 
+/* A role that has its share of a full table replaces its own: nobody can push all others out. */
+static int
+find_place(const HaSeenLogins *all, uint32 hash, uint32 role)
+{
+	int oldest = 0;
+	int own = -1;
+	int own_count = 0;
+
+	for (int i = 0; i < HA_LOGINS_MAX; i++)
+	{
+		if (all->hash[i] == hash)
+			return i;
+		oldest = all->seen[i] < all->seen[oldest] ? i : oldest;
+		own_count += all->role[i] == role;
+		own = all->role[i] == role && (own < 0 || all->seen[i] < all->seen[own]) ? i : own;
+	}
+	return all->seen[oldest] != 0 && own_count >= SHARE ? own : oldest;
+}
+
+/* The transaction in which a session gets its database commits only when the login has succeeded. */
 static void
-remember(const HaSeenLogin *login)
+remember(XactEvent event, void *login)
 {
 	HaSeenLogins *all = &ha_shmem->logins;
-	uint32 hash = hash_bytes((const unsigned char *) login, sizeof(*login));
-	int place = 0;
+	uint32 hash;
+	uint32 role;
+	int place;
 
+	if (event != XACT_EVENT_COMMIT || !IsInitProcessingMode() || !OidIsValid(MyDatabaseId))
+		return;
+	hash = hash_bytes(login, sizeof(HaSeenLogin));
+	role = GetSessionUserId();
 	SpinLockAcquire(&all->lock);
-	for (int i = 0; i < HA_LOGINS_MAX && all->hash[place] != hash; i++)
-		place = all->hash[i] == hash || all->seen[i] < all->seen[place] ? i : place;
+	place = find_place(all, hash, role);
 	all->hash[place] = hash;
+	all->role[place] = role;
 	all->seen[place] = ++all->count;
-	all->login[place] = *login;
+	all->login[place] = *(HaSeenLogin *) login;
 	SpinLockRelease(&all->lock);
 }
 
@@ -51,7 +82,7 @@ remember(const HaSeenLogin *login)
 void
 ha_logins_note(Port *port)
 {
-	HaSeenLogin login = {.tls = port->ssl_in_use};
+	static HaSeenLogin login;
 	int family = port->raddr.addr.ss_family;
 
 	if (ha_login_is_role(port->user_name) && !am_walsender)
@@ -67,7 +98,9 @@ ha_logins_note(Port *port)
 		return;
 	strlcpy(login.role, port->user_name, sizeof(login.role));
 	strlcpy(login.database, port->database_name, sizeof(login.database));
-	remember(&login);
+	login.tls = port->ssl_in_use;
+	login.certificate = port->peer_cert_valid;
+	RegisterXactCallback(remember, &login);
 }
 
 /* ---- A session tries ---- */
@@ -86,6 +119,7 @@ read_rules(void)
 	PostmasterContext = usual;
 }
 
+/* With a SCRAM secret, md5 means SCRAM. */
 static UserAuth
 method_for(HaSeenLogin *login)
 {
@@ -99,6 +133,15 @@ method_for(HaSeenLogin *login)
 	port.raddr.salen = found->ai_addrlen;
 	freeaddrinfo(found);
 	hba_getauthmethod(&port);
+	if (port.hba->clientcert != clientCertOff && !login->certificate)
+		return uaReject;
+	if (port.hba->auth_method == uaMD5)
+	{
+		const char *why;
+		const char *secret = get_role_password(login->role, &why);
+
+		return secret != NULL && get_password_type(secret) == PASSWORD_TYPE_SCRAM_SHA_256 ? uaSCRAM : uaMD5;
+	}
 	return port.hba->auth_method == uaImplicitReject ? uaReject : port.hba->auth_method;
 }
 
@@ -125,8 +168,10 @@ show_logins(void)
 		SpinLockAcquire(&ha_shmem->logins.lock);
 		login = ha_shmem->logins.login[i];
 		SpinLockRelease(&ha_shmem->logins.lock);
-		login.method = login.role[0] != '\0' && OidIsValid(get_role_oid(login.role, true)) ? method_for(&login) :
-																							 uaReject;
+		login.method = login.role[0] != '\0' && OidIsValid(get_role_oid(login.role, true)) &&
+				OidIsValid(get_database_oid(login.database, true)) ?
+			method_for(&login) :
+			uaReject;
 		login.writes = writes_by_default();
 		if (login.method != uaReject)
 			to += hex_encode((const char *) &login, sizeof(login), to);
@@ -185,8 +230,7 @@ ha_logins_define(void)
 static char *
 ask(const HaMember *member, const char *query)
 {
-	char why[64];
-
+	why[0] = '\0';
 	return member != NULL ? ha_monitor_ask(member, HA_LOGIN_DATABASE, query, ASK_LIMIT_MS, why, sizeof(why)) : NULL;
 }
 
@@ -205,6 +249,22 @@ tell(char *refusal)
 		ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING, psprintf(HA_MEMBERS_MISCONFIGURED "%s", refusal));
 	else
 		ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_INFO, "it would admit the leader's clients again");
+}
+
+/* The words are in any language; the library's name is among them. */
+static char *
+refusal_by_library(void)
+{
+	List *names;
+
+	if (!SplitDirectoriesString(pstrdup(session_preload_libraries_string), ',', &names))
+		return NULL;
+	for (int i = 0; i < list_length(names); i++)
+	{
+		if (strstr(why, list_nth(names, i)) != NULL)
+			return psprintf("nobody can log in: session_preload_libraries has %s", (char *) list_nth(names, i));
+	}
+	return NULL;
 }
 
 /* Without an answer the last finding stands. */
@@ -227,10 +287,11 @@ ha_logins_look(void)
 	text = ask(ha_config_member(&status.config, status.leader), "SHOW pg_haops.shown_logins");
 	if (text == NULL || text[strspn(text, "0123456789abcdef")] != '\0')
 		return;
-	any = text[0] != '\0';
+	any = text[0] != '\0' || session_preload_libraries_string[0] != '\0';
 	if (any)
 		text = ask(ha_config_member(&status.config, status.id),
 				   psprintf("SET " GIVEN " = '%s'; SHOW pg_haops.shown_refusal", text));
+	text = text != NULL ? text : refusal_by_library();
 	if (text != NULL)
 		tell(text);
 }

@@ -18,8 +18,9 @@ typedef struct HaSeenLogin
 	char database[NAMEDATALEN];
 	char address[INET6_ADDRSTRLEN];
 	bool tls;
-	bool writes;  /* as the leader shows it: its transactions are not read-only by default */
-	uint8 method; /* the same: a UserAuth */
+	bool certificate; /* he has shown a valid one */
+	bool writes;	  /* as the leader shows it: its transactions are not read-only by default */
+	uint8 method;	  /* the same: a UserAuth */
 } HaSeenLogin;
 
 /* In shared memory. */
@@ -28,6 +29,7 @@ typedef struct HaSeenLogins
 	slock_t lock;
 	uint64 count;
 	uint32 hash[HA_LOGINS_MAX];
+	Oid role[HA_LOGINS_MAX];
 	uint64 seen[HA_LOGINS_MAX]; /* `count` at that time; 0 = free */
 	HaSeenLogin login[HA_LOGINS_MAX];
 } HaSeenLogins;

@@ -11,6 +11,7 @@
 #include "server/workers.h"
 
 #include <signal.h>
+#include <unistd.h>
 
 #include "io/clock.h"
 #include "ops/members.h"
@@ -56,11 +57,15 @@ child_ended(SIGNAL_ARGS)
 
 /* ---- Turns ---- */
 
-/* The name of the cluster for people. */
+/* The name of the cluster for people; without one, that of the machine. */
 static const char *
 cluster_text(void)
 {
-	return cluster_name != NULL ? cluster_name : "";
+	static char host[HA_NAME_SIZE];
+
+	if (!ha_preflight_member && cluster_name[0] == '\0' && host[0] == '\0')
+		(void) gethostname(host, sizeof(host) - 1);
+	return cluster_name[0] != '\0' ? cluster_name : host;
 }
 
 /* The readiness according to the last event; true when there is none. */

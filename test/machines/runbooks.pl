@@ -156,7 +156,32 @@ my %after = (
 			'and no line but those of the certificate');
 		types(n3 => "pg_ctlcluster $major main start");
 		is(sql(n3 => 'SELECT pg_is_in_recovery()'), 't', 'a member that has left is no second primary');
+
+		# For the next section: as repmgr leaves a primary and its standby.
+		types(n2 => "echo 'host replication repmgr 10.0.0.0/24 trust' >>$etc/pg_hba.conf
+			pg_ctlcluster $major main reload");
+		sql(n2 => "CREATE ROLE repmgr LOGIN REPLICATION; SELECT pg_create_physical_replication_slot('repmgr_slot_3')");
+		sql(n3 => "ALTER SYSTEM SET $_")
+		  for "primary_conninfo = 'host=10.0.0.2 user=repmgr'", "primary_slot_name = 'repmgr_slot_3'";
+		types(n3 => "pg_ctlcluster $major main reload");
+	},
+	'From repmgr or Patroni' => sub {
+		like(on(n2 => 'pg_haops status'), qr/n3 +standby +following/, 'the standby is a member');
+		sql(n2 => 'CREATE EXTENSION pg_haops');
+	},
+	'Major upgrade' => sub {
+		is(sql(n3 => 'SELECT max(bbalance), (SELECT count(*) FROM haops.cluster) FROM pgbench_branches'), '8|2',
+			'the data and the views have come through');
 	});
+
+# There is one version of PostgreSQL.
+sub for_this_release
+{
+	my ($command) = @_;
+
+	$command =~ s/^(pg_upgradecluster)(.*)/$1 --rename new$2 && pg_renamecluster 17 new main/;
+	return $command =~ s/\b1[57]\b/$major/gr;
+}
 
 open(my $page, '<', 'docs/runbooks.md') or die $!;
 for my $section (split /^## /m, do { local $/ = undef; <$page> })
@@ -167,7 +192,7 @@ for my $section (split /^## /m, do { local $/ = undef; <$page> })
 	while ($section =~ /^(\w\d)# (.*)/mg)
 	{
 		my ($machine, $command) = ($1, $2);
-		my $text = types($machine, $command =~ s/\b15\b/$major/gr);
+		my $text = types($machine, for_this_release($command));
 
 		is($text, "the job runs\n", 'on the leader') if $command =~ /the job runs/;
 		is(on(n1 => $command), '', 'and not on a standby') if $command =~ /the job runs/;

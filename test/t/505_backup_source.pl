@@ -30,7 +30,7 @@ $cluster->until_streaming($_, 'n2') for qw(n1 n3);
 $cluster->sql($_, 'SELECT pg_wal_replay_pause()') for qw(n1 n3);
 $backup->fill_segment;
 is($backup->take->{source}, 'n2', 'no standby is copied whose replay stands still');
-$cluster->sql($_, 'SELECT pg_wal_replay_resume()') for qw(n1 n3);
+$cluster->sql_or_error($_, 'SELECT pg_wal_replay_resume()') for qw(n1 n3);    # replay may cancel this very query
 
 $cluster->run_ok('pg_haops', 'status', '--data', $cluster->data('n2'), '--wait', 60);
 my @frozen = values %{ $backup->processes };
@@ -42,4 +42,15 @@ $cluster->until_streaming('n2', 'n1', 30);
 kill 'CONT', @frozen;
 $backup->until_received;
 is(($backup->run('backups', '--verify'))[0], 0, 'and leaves no hole');
+
+# A copy that is not read any more.
+my $stuck = $cluster->spawn('stuck', 'sh', '-c', 'pg_basebackup -d "$0" -c fast -X none -Ft -D - | tail -f /dev/null',
+	"host=haops_backup hostaddr=127.0.0.1 user=haops_backup passfile=$backup->{key} port="
+	  . $cluster->node('n1')->{port});
+$backup->sql('CREATE DATABASE victim');
+$backup->until_sql("SELECT count(*) > 0 FROM pg_stat_activity WHERE query ~ '^BASE_BACKUP' AND wait_event ~ 'Write'",
+	'its sender waits');
+is($backup->sql('DROP DATABASE victim'), '', 'holds up no DROP DATABASE for good');
+kill 'KILL', -$stuck;
+waitpid $stuck, 0;
 done_testing();

@@ -104,6 +104,13 @@ like(join('', $cluster->run(qw(pg_haops backups --verify --dir), "$dir/second"))
 $backup->run('restore', '--to', 'latest', '--data', "$dir/copy");
 is($cluster->run_ok('postgres', '-D', "$dir/copy", '-C', 'data_directory'), "$dir/copy\n",
 	'a copy never starts the original');
+in('shop', q{ALTER DATABASE shop SET DateStyle = 'ISO, DMY'; SET DateStyle = 'ISO, DMY';
+	CREATE FUNCTION day_of(text) RETURNS date IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN $1::date; END';
+	CREATE TABLE days AS SELECT '03/04/2026' AS d; CREATE INDEX ON days (day_of(d));
+	CREATE FUNCTION audit() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN PERFORM FROM days; END';
+	CREATE EVENT TRIGGER audit ON ddl_command_start WHEN TAG IN ('CREATE EXTENSION') EXECUTE FUNCTION audit();
+	ALTER EVENT TRIGGER audit ENABLE ALWAYS});
+$backup->until_received;
 is($backup->drill->{reason}, undef, 'settings, event triggers and an index that needs a search_path stop no drill');
 
 # An ordinary user makes a false answer true: by an operator, and by an index function that writes.
@@ -131,6 +138,7 @@ unlink $backup->dir . '/questions/q.sql';
 in('closed', "UPDATE pg_index SET indisready = $_ WHERE indexrelid = 't_pkey'::regclass"
 	. ($_ eq 'true' ? '' : '; INSERT INTO t VALUES (1)'))
   for qw(false true);
+in('closed', 'CREATE EXTENSION IF NOT EXISTS amcheck; ALTER INDEX t_pkey DEPENDS ON EXTENSION amcheck');
 in('closed', 'ALTER INDEX t_pkey RENAME TO "t_pkey does not exist"');
 $backup->sql('ALTER DATABASE closed ALLOW_CONNECTIONS false');
 $backup->until_received;

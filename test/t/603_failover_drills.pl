@@ -34,6 +34,16 @@ is($cluster->sql_or_error('n1', "SET SESSION AUTHORIZATION pg_monitor; SELECT ha
 
 told(qw(status --wait 60));
 $cluster->until_synchronous('n2');
+my $frozen = $cluster->spawn('frozen', qw(pg_haops drill --fault freeze --data), $cluster->data('n2'));
+my ($worker, $postmaster) = ($cluster->ha_worker('n1'), $cluster->postmaster('n1'));
+$cluster->until_true(sub { `ps -o stat= -p $postmaster` =~ /T/ }, 'n1 is frozen');
+kill 'KILL', $worker;
+$cluster->until_logged('frozen', qr/has (passed|FAILED)/);
+waitpid $frozen, 0;
+is($?, 0, 'a freeze ends although the worker that made it is killed');
+
+told(qw(status --wait 60));
+$cluster->until_synchronous('n2');
 my $drill = $cluster->spawn('drill', qw(pg_haops drill --fault partition --wait 1 --data), $cluster->data('n2'));
 $cluster->until_logged('drill', qr/has (passed|FAILED)/);
 waitpid $drill, 0;
