@@ -167,11 +167,13 @@ my %after = (
 	},
 	'From repmgr or Patroni' => sub {
 		like(on(n2 => 'pg_haops status'), qr/n3 +standby +following/, 'the standby is a member');
-		sql(n2 => 'CREATE EXTENSION pg_haops');
+		types(n2 => q{runuser -u postgres -- psql -c 'CREATE EXTENSION pg_haops' \\
+			-c "UPDATE haops.alert_rule SET threshold = 77 WHERE name = 'drill_old'"});
 	},
 	'Major upgrade' => sub {
-		is(sql(n3 => 'SELECT max(bbalance), (SELECT count(*) FROM haops.cluster) FROM pgbench_branches'), '8|2',
-			'the data and the views have come through');
+		is(sql(n3 => 'SELECT max(bbalance) FROM pgbench_branches'), 8, 'the data has come through');
+		like(on(n3 => q{runuser -u postgres -- psql -c "SELECT name FROM haops.alert_rule WHERE threshold = 77"}),
+			qr/drill_old/, 'and a rule');
 	});
 
 # There is one version of PostgreSQL.
@@ -179,6 +181,7 @@ sub for_this_release
 {
 	my ($command) = @_;
 
+	$command =~ s/pg_dropcluster .*/$& && rm -rf $etc \/var\/lib\/postgresql\/*\/*.before-join/;
 	$command =~ s/^(pg_upgradecluster)(.*)/$1 --rename new$2 && pg_renamecluster 17 new main/;
 	return $command =~ s/\b1[57]\b/$major/gr;
 }
