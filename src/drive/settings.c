@@ -387,7 +387,9 @@ ha_settings_write(const HaLocal *local, const HaControl *control, const HaSettin
 		(control->checksums || add_if(local, "wal_log_hints", "off", "on", block, fault)) &&
 		add_listen(local, wishes->sql_host, block, fault) && add_tls(local, block, fault) &&
 		add_wishes(wishes, block) && add_include(local, block))
-		return ha_conffile_set_block(path, block, HA_CONF_END, fault);
+		return ha_conffile_set_block(path, block, HA_CONF_END, fault) &&
+			ha_pgdata_setting_number(local->programs, local->config, "port", &(long){0},
+									 fault); /* PostgreSQL takes it */
 	if (fault->text[0] != '\0')
 		return false;
 	return ha_fault(fault, NULL, "the settings are too long together, or one of them holds a line end");

@@ -31,7 +31,7 @@ like(said('stauts'), qr/did you mean pg_haops status\?/, 'a mistyped command');
 like(said(qw(status --jsn)), qr/did you mean --json\?/, 'a mistyped option');
 is(said(qw(help join)), said(qw(join -h)), 'help COMMAND is -h');
 my $page = HaBackup::read_file(File::Basename::dirname(__FILE__) . '/../../docs/runbooks.md');
-for my $row ($page =~ /^(\| (?:`|none).*)/mg)
+for my $row (($page =~ s/.*^## From repmgr//msr) =~ /^(\| (?:`|none).*)/mg)
 {
 	my (@theirs) = $row =~ /`(.*?)`/g;
 	my $ours = pop @theirs;
