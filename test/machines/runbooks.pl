@@ -49,7 +49,10 @@ sub sql { return on($_[0], qq{cd /; runuser -u postgres -- psql -XAtq -d shop -c
 sub types
 {
 	my ($machine, $command) = @_;
-	my $text = on($machine, $command);
+
+	# A small release has no ip.
+	my $text = $command =~ /^ip / ? output('nsenter', '-t', $init{$machine}, qw(-n sh -c), $command) :
+	  on($machine, $command);
 
 	ok($? == 0, "$machine: $command") or diag($text, on($machine, 'tail -n 20 /var/log/postgresql/*')), finish();
 	note $text if $command =~ /^pg_haops/;
