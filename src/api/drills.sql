@@ -40,7 +40,7 @@ COMMENT ON COLUMN haops.drills.isolation IS
 'namespaces: no network, and nothing to write to but the copy; settings: the kernel refused these';
 COMMENT ON COLUMN haops.drills.old_leader IS 'member that was broken';
 COMMENT ON COLUMN haops.drills.new_leader IS 'member that took over';
-COMMENT ON COLUMN haops.drills.outage IS 'longest time in which the drill''s clients could commit nowhere';
+COMMENT ON COLUMN haops.drills.outage IS 'longest time without a commit of the drill''s, up to the takeover';
 COMMENT ON COLUMN haops.drills.lost_commits IS 'their acknowledged commits that the new leader did not have';
 
 -- ---- For "pg_haops drill --fault", which logs in as haops_backup ----
@@ -85,7 +85,7 @@ BEGIN
 	END IF;
 	DELETE FROM haops_internal.failover_drill d WHERE d.drill = name RETURNING d.started INTO began;
 	DELETE FROM haops_internal.failover_drill d
-		WHERE d.drill IN (SELECT o.drill FROM haops_internal.failover_drill o ORDER BY o.drill DESC OFFSET 99);
+		WHERE d.drill IN (SELECT o.drill FROM haops_internal.failover_drill o ORDER BY o.seen DESC OFFSET 99);
 	INSERT INTO haops_internal.failover_drill VALUES (name, fault, verdict, nullif(reason, ''), coalesce(began, now()),
 		CASE WHEN verdict <> 'not_tried' THEN now() END, old_leader, new_leader, outage_ms, lost_commits);
 	IF verdict <> 'not_tried' AND (SELECT count(*) FROM haops.events e WHERE e."time" > now() - interval '10 min'

@@ -216,9 +216,11 @@ begin_clients(HaFault *fault)
 
 /* ---- The drill ---- */
 
+/* The leader counts a member for an election timeout after its end. So each is asked, too. */
 static bool
 is_ready(HaStatus *leader, HaFault *fault)
 {
+	static HaStatus own;
 	HaClusterVerdict verdict;
 
 	if (!ha_contact_leader(&given.reach.contact, leader, NULL, given.reach.limit_us, fault))
@@ -227,6 +229,11 @@ is_ready(HaStatus *leader, HaFault *fault)
 	if (verdict.code != HA_VERDICT_WELL)
 		return ha_fault(fault, "pg_haops status says why", "the cluster is not ready for a failover (%s)",
 						ha_verdict_word(verdict.code));
+	for (uint32_t i = 0; i < leader->config.member_count; i++)
+	{
+		if (!ha_contact_member(&given.reach.contact, &leader->config.member[i], &own, HA_CONTACT_ONE_US, fault))
+			return ha_fault_prefix(fault, "%s does not answer: ", leader->config.member[i].name);
+	}
 	if (!ha_config_may_lead(&leader->config, leader->id))
 		return ha_fault(fault, "run pg_haops switchover first", "the leader has priority 0, and could not lead again");
 	return drill.kind == HA_REQUEST_TRANSFER || verdict.lossless || given.accept_loss ||
@@ -304,6 +311,24 @@ judge(int64_t lost, HaFault *fault)
 		ha_fault(fault, "please report this", "%" PRId64 " acknowledged commits were lost", lost);
 }
 
+/* That restarts the member which has led meanwhile. */
+static bool
+give_back(HaFault *fault)
+{
+	static HaStatus now;
+	HaUs until_us = ha_clock_now().mono_us + given.wait_s * HA_SECOND_US;
+
+	if (!ha_switchover_to(&given.reach, name_of(drill.before.id), fault))
+		return ha_fault_prefix(fault, "the lead could not be given back: ");
+	while (!ha_contact_leader(&given.reach.contact, &now, NULL, given.reach.limit_us, fault) ||
+		   ha_verdict(&now, (HaVerdictFacts){0}).code != HA_VERDICT_WELL)
+	{
+		if (ha_clock_now().mono_us >= until_us || !ha_process_pause(REFUSED_US))
+			return ha_fault(fault, "pg_haops status says why", "the lead is back, but not all members are well again");
+	}
+	return true;
+}
+
 static HaExit
 finish(bool recovered, HaFault *fault)
 {
@@ -320,8 +345,7 @@ finish(bool recovered, HaFault *fault)
 						  drill.outage_us / HA_US_PER_MS, lost);
 	}
 	if (passed && !given.stay)
-		passed = ha_switchover_to(&given.reach, name_of(drill.before.id), fault) ||
-			ha_fault_prefix(fault, "the lead could not be given back: ");
+		passed = give_back(fault);
 	if (!record(passed ? "passed" : "failed", passed ? "" : fault->text, figures.text, &later))
 	{
 		ha_fault_prefix(&later, "the result is not in haops.drills: ");

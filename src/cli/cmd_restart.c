@@ -233,6 +233,9 @@ hand_over(const HaConfig *config, HaFault *fault)
 	heir = ha_config_member(config, id);
 	if (heir == NULL)
 		return ha_fault(fault, "restart its server yourself", "nobody can take over from %s", old->name);
+	if (ha_set_count(ha_config_data_voters(config)) - 2 < (int) config->k_min)
+		return ha_fault(fault, "lower --at-least of pg_haops sync for the time",
+						"without %s there are too few synchronous standbys, and no writes", old->name);
 	closed = raised(heir)[0] != '\0';
 	if (closed && (!cycle(heir, HA_REQUEST_RESTART_CLOSED, fault) || !await_well(heir, reach.limit_us, fault)))
 		return false;

@@ -121,7 +121,11 @@ static const char indexes[] =
 static bool
 ask_indexes(HaRestore *restore, const char *database, const char *zone, HaFault *fault)
 {
-	HaQuestion question = {.database = database, .script = indexes, .variable = zone, .read_only = true};
+	HaQuestion question = {.database = database,
+						   .script = indexes,
+						   .variable = zone,
+						   .read_only = true,
+						   .users_formats = true};
 	char *skipped = ha_restore_client(restore, &(HaQuestion){.database = database, .script = install}, -1, fault) ?
 		ha_restore_ask(restore, &question, fault) :
 		NULL;
@@ -187,6 +191,21 @@ ask_file(HaRestore *restore, const char *name, HaFault *fault)
 	return ha_fault_lasting(fault, NULL, "the answer to questions/%s is not true: see the backup server's log", name);
 }
 
+/* Any role may give itself settings, so an owner's code could choose the next question's answer. */
+static bool
+is_reader_unchanged(HaRestore *restore, const char *name, HaFault *fault)
+{
+	HaQuestion question = {.database = HA_LOGIN_DATABASE,
+						   .script = "SELECT count(*) FROM pg_db_role_setting WHERE setrole <> 0"};
+	char *answer = ha_restore_ask(restore, &question, fault);
+	bool ok = answer != NULL &&
+		(strcmp(answer, "0") == 0 ||
+		 ha_fault_lasting(fault, NULL, "code that questions/%s has run has changed the settings of its role", name));
+
+	free(answer);
+	return ok;
+}
+
 static bool
 ask_files(HaRestore *restore, HaFault *fault)
 {
@@ -201,7 +220,7 @@ ask_files(HaRestore *restore, HaFault *fault)
 		const char *ending = strrchr(names[i]->d_name, '.');
 
 		if (ok && ending != NULL && strcmp(ending, ".sql") == 0)
-			ok = ask_file(restore, names[i]->d_name, fault);
+			ok = ask_file(restore, names[i]->d_name, fault) && is_reader_unchanged(restore, names[i]->d_name, fault);
 		free(names[i]);
 	}
 	if (count >= 0)

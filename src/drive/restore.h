@@ -53,6 +53,7 @@ typedef struct HaQuestion
 	bool by_reader; /* who can read all tables, and nothing else: it may run code of anybody who owns one */
 	bool read_only;
 	bool users_path;		 /* the search_path is the database's, and not pg_catalog alone */
+	bool users_formats;		 /* so are DateStyle and IntervalStyle, in which output may be ambiguous */
 	const char *const *argv; /* a client program of PostgreSQL's; NULL = psql */
 	const char *script;		 /* for psql */
 	const char *variable;	 /* NAME=VALUE, for psql; may be NULL */

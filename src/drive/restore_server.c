@@ -281,7 +281,8 @@ ha_restore_client(HaRestore *restore, const HaQuestion *question, int output, Ha
 	HaPath work = ha_path("%s/" HA_RESTORE_WORK, restore->data.text);
 	HaPath user = ha_path("PGUSER=%s", role_of(restore, question->by_reader).text);
 	HaPath name = ha_path("PGDATABASE=%s", question->database);
-	HaPath options = ha_path("PGOPTIONS=%s%s", question->users_path ? "" : "-csearch_path=pg_catalog,pg_temp",
+	HaPath options = ha_path("PGOPTIONS=%s%s%s", question->users_path ? "" : "-csearch_path=pg_catalog,pg_temp",
+							 question->users_formats ? "" : " -cDateStyle=ISO,MDY -cIntervalStyle=postgres",
 							 question->read_only ? " -cdefault_transaction_read_only=on" : "");
 	const char *const environment[] =
 		{"PGHOST=/proc/self/cwd", name.text, "PGCLIENTENCODING=UTF8", user.text, options.text, NULL};

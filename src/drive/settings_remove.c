@@ -48,8 +48,8 @@ is_ours(HaSpan line)
 	bool names_us = memmem(line.at, (size_t) line.length, "pg_haops", strlen("pg_haops")) != NULL;
 
 	return strncmp(line.at, "# ---- pg_haops: ", 17) == 0 || strncmp(name.at, "pg_haops.", 9) == 0 ||
-		(names_us && ha_conf_is(name, LIBRARIES)) || includes(line, "/" HA_LOCAL_SERVER_CONF "'") ||
-		includes(line, HA_LEDGER_FILE "'");
+		(names_us && (ha_conf_is(name, LIBRARIES) || ha_conf_is(name, "archive_library"))) ||
+		includes(line, "/" HA_LOCAL_SERVER_CONF "'") || includes(line, HA_LEDGER_FILE "'");
 }
 
 static void
@@ -57,6 +57,13 @@ add_plain(char *plain, size_t size, HaSpan line)
 {
 	size_t used = strlen(plain);
 
+	/* Archiving goes on, by PostgreSQL itself. */
+	if (ha_conf_is(ha_conf_name(line), "pg_haops.archive_command"))
+	{
+		const char *rest = strchr(line.at, '.') + 1;
+
+		line = (HaSpan){rest, line.length - (int) (rest - line.at)};
+	}
 	if (!is_ours(line))
 		snprintf(plain + used, size - used, "%.*s\n", line.length, line.at);
 }

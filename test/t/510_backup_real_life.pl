@@ -104,13 +104,15 @@ like(join('', $cluster->run(qw(pg_haops backups --verify --dir), "$dir/second"))
 $backup->run('restore', '--to', 'latest', '--data', "$dir/copy");
 is($cluster->run_ok('postgres', '-D', "$dir/copy", '-C', 'data_directory'), "$dir/copy\n",
 	'a copy never starts the original');
-in('shop', q{ALTER DATABASE shop SET DateStyle = 'ISO, DMY'; SET DateStyle = 'ISO, DMY';
+in('shop', q{ALTER DATABASE shop SET DateStyle = 'SQL, DMY'; SET DateStyle = 'ISO, DMY';
 	CREATE FUNCTION day_of(text) RETURNS date IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN $1::date; END';
 	CREATE TABLE days AS SELECT '03/04/2026' AS d; CREATE INDEX ON days (day_of(d));
 	CREATE FUNCTION audit() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN PERFORM FROM days; END';
 	CREATE EVENT TRIGGER audit ON ddl_command_start WHEN TAG IN ('CREATE EXTENSION') EXECUTE FUNCTION audit();
-	ALTER EVENT TRIGGER audit ENABLE ALWAYS});
+	ALTER EVENT TRIGGER audit ENABLE ALWAYS; CREATE TABLE dated AS SELECT date '2026-03-04' AS d});
 $backup->until_received;
+like(($backup->run(qw(restore --to latest --table dated --data), "$dir/scratch"))[1], qr/^2026-03-04$/m,
+	"a table's dates are unambiguous, whatever its database prefers");
 is($backup->drill->{reason}, undef, 'settings, event triggers and an index that needs a search_path stop no drill');
 
 # An ordinary user makes a false answer true: by an operator, and by an index function that writes.
@@ -132,7 +134,11 @@ in('shop', q{SET ROLE eve; CREATE OR REPLACE FUNCTION fill() RETURNS void LANGUA
 	'BEGIN RESET transaction_read_only; INSERT INTO public.keyless SELECT FROM generate_series(1, 100); END'});
 $backup->until_received;
 like($backup->drill->{reason}, qr/is not true|cannot be reset/, 'not by leaving the read-only transaction either');
-in('shop', 'DROP TABLE hers');
+in('shop', q{DROP TABLE hers; SET ROLE eve; CREATE FUNCTION sly() RETURNS bool LANGUAGE plpgsql AS
+	'BEGIN ALTER ROLE CURRENT_USER SET timezone = ''UTC+120''; RETURN true; END'});
+HaBackup::write_file($backup->dir . '/questions/q.sql', "\\connect shop\nSELECT public.sly()");
+$backup->until_received;
+like($backup->drill->{reason}, qr/changed the settings of its role/, 'nor can she prepare the next question');
 unlink $backup->dir . '/questions/q.sql';
 
 in('closed', "UPDATE pg_index SET indisready = $_ WHERE indexrelid = 't_pkey'::regclass"

@@ -49,4 +49,11 @@ $cluster->until_logged('drill', qr/has (passed|FAILED)/);
 waitpid $drill, 0;
 is($? >> 8, 3, 'a member that is not back in time fails the drill');
 ok($story->until_taken('feishu', qr/a failover drill has failed/), 'and that is told, too');
+
+told(qw(status --wait 60));
+told(qw(sync 1 --at-least 1));
+$cluster->sql($cluster->leader, $_) for "ALTER SYSTEM SET shared_buffers = '21MB'", 'SELECT pg_reload_conf()';
+like(told(qw(restart --rolling --pending)), qr/too few synchronous standbys/, 'a leader that is needed stays');
+kill 'KILL', $cluster->{witnesses}{w1}{pid};
+like(told(qw(drill --fault kill)), qr/w1 does not answer|not ready/, 'no drill just after a voter has died');
 done_testing();
