@@ -19,7 +19,7 @@ COMMENT ON TABLE haops_internal.backup_server IS 'source of haops.backup_server;
 CREATE TABLE haops_internal.backup (
 	backup text, kind text, parent text, state text, reason text, source text, started timestamptz,
 	duration_s numeric(12, 3), size_bytes bigint, timeline bigint, start_lsn pg_lsn, end_lsn pg_lsn,
-	checked timestamptz, proven timestamptz);
+	checked timestamptz, proven timestamptz, CHECK (duration_s <> 'NaN'));
 COMMENT ON TABLE haops_internal.backup IS 'source of haops.backups';
 
 CREATE TABLE haops_internal.restore_window (
@@ -29,7 +29,8 @@ COMMENT ON TABLE haops_internal.restore_window IS 'source of haops.restore_windo
 CREATE TABLE haops_internal.drill (
 	drill text, backup text, target text, verdict text, reason text, started timestamptz, duration_s numeric(12, 3),
 	copy_s numeric(12, 3), verify_s numeric(12, 3), recover_s numeric(12, 3), ask_s numeric(12, 3), expected_lsn pg_lsn,
-	reached_lsn pg_lsn, newest_commit timestamptz, isolation text);
+	reached_lsn pg_lsn, newest_commit timestamptz, isolation text,
+	CHECK ('NaN' <> ALL (ARRAY[duration_s, copy_s, verify_s, recover_s, ask_s])));
 COMMENT ON TABLE haops_internal.drill IS 'source of haops.drills';
 
 -- ---- Views ----

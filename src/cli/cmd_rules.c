@@ -97,6 +97,8 @@ ha_cmd_sync(int argc, char **argv)
 		printf("commits wait for %ld of the standbys, or for as many as there are\n", wanted);
 	else
 		printf("commits wait for %ld of the standbys; with fewer than %ld no writes are taken\n", wanted, least);
+	if (wanted > least && ha_config_never_sync(&status.config) != 0)
+		printf("those with the tag never-synchronous are not counted\n");
 	return HA_EXIT_OK;
 }
 

@@ -161,13 +161,20 @@ check_archiving(const HaReach *reach, HaFindings *findings)
 {
 	char mode[HA_PGDATA_VALUE_SIZE];
 	char library[HA_PGDATA_VALUE_SIZE];
+	char command[HA_PGDATA_VALUE_SIZE];
 
 	if (!value_of(reach, "archive_mode", mode, findings) || strcmp(mode, "off") == 0 ||
-		!value_of(reach, "archive_library", library, findings) || strcmp(library, "pg_haops") == 0)
+		!value_of(reach, "archive_library", library, findings))
 		return;
-	ha_findings_add(findings, HA_FINDING_WARN,
-					"set archive_library = 'pg_haops', and move archive_command to pg_haops.archive_command",
-					"WAL is archived without a look at the lease");
+	if (strcmp(library, "pg_haops") != 0)
+		ha_findings_add(findings, HA_FINDING_WARN,
+						"set archive_library = 'pg_haops', and move archive_command to pg_haops.archive_command",
+						"WAL is archived without a look at the lease");
+	else if (!ha_pgdata_setting(reach->local.programs, reach->local.config, "pg_haops.archive_command", command,
+								&(HaFault){0}) ||
+			 command[0] == '\0')
+		ha_findings_add(findings, HA_FINDING_WARN, "set pg_haops.archive_command, or archive_mode = off",
+						"no WAL is archived, and all is kept: there is no command");
 }
 
 static void

@@ -74,7 +74,7 @@ ha_backup_next_is_ours(const HaBackupServer *server, char **rest)
 }
 
 static char addresses[HA_MEMBERS_MAX * (HA_HOST_SIZE + 10)]; /* as this process knows them */
-static char time_zone[64];
+static char formats[512];
 
 static void
 put_members(HaBackupBoard *board, const char *known)
@@ -92,8 +92,8 @@ void
 ha_backup_note_cluster(const HaBackupServer *server)
 {
 	json_t *old = ha_repository_note(&server->repository, "cluster");
-	json_t *note = json_pack("{ss ss so* so*}", "members", addresses, "database", server->board->database, "time_zone",
-							 json_string(time_zone), "key", json_string(server->key_file.text));
+	json_t *note = json_pack("{ss ss so* so*}", "members", addresses, "database", server->board->database, "formats",
+							 json_string(formats), "key", json_string(server->key_file.text));
 	HaFault ignored;
 
 	if (note != NULL && !json_equal(old, note))
@@ -109,7 +109,7 @@ ha_backup_learn(const HaBackupServer *server, HaBackupMember member, HaFault *fa
 	char *rest = ha_backup_ask(server, member, HA_LOGIN_DATABASE, fault,
 							   "SELECT " HA_BACKUP_IDENTITY_SQL
 							   ", current_setting('pg_haops.database'), " HA_BACKUP_DIGEST_SQL
-							   ", current_setting('summarize_wal', true), current_setting('TimeZone')"
+							   ", current_setting('summarize_wal', true), current_setting('" HA_LOGIN_FORMATS "', true)"
 							   " FROM pg_control_system()");
 
 	if (rest == NULL)
@@ -121,7 +121,7 @@ ha_backup_learn(const HaBackupServer *server, HaBackupMember member, HaFault *fa
 	snprintf(board->database, sizeof(board->database), "%s", ha_backup_next(&rest));
 	snprintf(board->tablespaces, sizeof(board->tablespaces), "%s", ha_backup_next(&rest));
 	board->summarizes = strcmp(ha_backup_next(&rest), "on") == 0;
-	snprintf(time_zone, sizeof(time_zone), "%s", ha_backup_next(&rest));
+	snprintf(formats, sizeof(formats), "%s", ha_backup_next(&rest));
 	rest = ha_backup_ask(server, member, NULL, fault, "SELECT to_regclass('haops.backups') IS NOT NULL");
 	if (rest != NULL && strcmp(rest, "t") != 0)
 		return ha_fault(fault, "run CREATE EXTENSION pg_haops there, on the leader",
@@ -143,7 +143,7 @@ ha_backup_recall(const HaBackupServer *server)
 
 	put_members(server->board, ha_json_text(note, "members"));
 	snprintf(server->board->database, sizeof(server->board->database), "%s", ha_json_text(note, "database"));
-	snprintf(time_zone, sizeof(time_zone), "%s", ha_json_text(note, "time_zone"));
+	snprintf(formats, sizeof(formats), "%s", ha_json_text(note, "formats"));
 	json_decref(note);
 }
 

@@ -93,11 +93,16 @@ static const char install[] =
  * Index expressions are computed without a search_path; a function that needs one is no damage. That is told by the
  * error's code: the words of pg_amcheck hold names, which their owners choose. Prints the indexes that it concerns.
  * The loop is over an array: such a function could move a cursor.
- * Many a function that is called immutable depends on the time zone: it is the database's, or else the cluster's.
+ * Many a function that is called immutable depends on the time zone and its like: they are the database's, or else the
+ * cluster's. A value that does not exist here is left out.
  */
 static const char indexes[] =
-	"SELECT count(set_config('TimeZone', :'zone', false)) FROM pg_settings WHERE name = 'TimeZone'"
-	" AND source <> 'database' AND (:'zone' ~ '[0-9]' OR :'zone' IN (SELECT name FROM pg_timezone_names)) \\gset\n"
+	"SET drill.formats = :'formats';\n"
+	"DO $$ DECLARE s text; BEGIN FOR s IN SELECT f FROM string_to_table(current_setting('drill.formats'), ';') f"
+	" JOIN pg_settings ON name = split_part(f, '=', 1) WHERE source <> 'database'"
+	" AND name IN ('TimeZone', 'DateStyle', 'IntervalStyle', 'default_text_search_config') LOOP"
+	" BEGIN PERFORM set_config(split_part(s, '=', 1), split_part(s, '=', 2), false);"
+	" EXCEPTION WHEN OTHERS THEN NULL; END; END LOOP; END $$;\n"
 	"DO $$ DECLARE id regclass; sound bool; skipped text := ''; more text := CASE WHEN"
 	" current_setting('server_version_num')::int >= 170000 THEN ', true' ELSE '' END;"
 	" BEGIN FOREACH id IN ARRAY ARRAY(SELECT c.oid FROM pg_class c JOIN pg_index x ON x.indexrelid = c.oid"
@@ -119,11 +124,11 @@ static const char indexes[] =
  * RESET: so each check is rolled back, too.
  */
 static bool
-ask_indexes(HaRestore *restore, const char *database, const char *zone, HaFault *fault)
+ask_indexes(HaRestore *restore, const char *database, const char *formats, HaFault *fault)
 {
 	HaQuestion question = {.database = database,
 						   .script = indexes,
-						   .variable = zone,
+						   .variable = formats,
 						   .read_only = true,
 						   .users_formats = true};
 	char *skipped = ha_restore_client(restore, &(HaQuestion){.database = database, .script = install}, -1, fault) ?
@@ -154,14 +159,14 @@ ask_amcheck(HaRestore *restore, HaFault *fault)
 						   .script = "SELECT datname FROM pg_database WHERE datallowconn AND datconnlimit <> -2"
 									 " AND EXISTS (SELECT FROM pg_available_extensions WHERE name = 'amcheck')"};
 	json_t *cluster = ha_repository_note(restore->plan->catalog->repository, "cluster");
-	HaPath zone = ha_path("zone=%s", ha_json_text(cluster, "time_zone"));
+	HaPath formats = ha_path("formats=%s", ha_json_text(cluster, "formats"));
 	char *all = ha_restore_ask(restore, &question, fault);
 	char *rest = all;
 	bool ok = all != NULL &&
 		(all[0] != '\0' || ha_fault(fault, NULL, "PostgreSQL's extension amcheck is not installed on this machine"));
 
 	for (const char *database; ok && (database = strsep(&rest, "\n")) != NULL;)
-		ok = ask_indexes(restore, database, zone.text, fault);
+		ok = ask_indexes(restore, database, formats.text, fault);
 	json_decref(cluster);
 	free(all);
 	return ok && ask_tables(restore, fault);

@@ -18,8 +18,9 @@
 
 #define HA_LOGIN_ROLE "haops_replicator"
 #define HA_LOGIN_ROLE_2 "haops_replicator_2"
-#define HA_LOGIN_BACKUP "haops_backup" /* the backup server's role, slot and application_name */
-#define HA_LOGIN_DATABASE "postgres"   /* where pg_rewind connects to, and where its functions are granted */
+#define HA_LOGIN_BACKUP "haops_backup"	 /* the backup server's role, slot and application_name */
+#define HA_LOGIN_FORMATS "haops.formats" /* a setting of its sessions: NAME=VALUE; of the server's zone and styles */
+#define HA_LOGIN_DATABASE "postgres"	 /* where pg_rewind connects to, and where its functions are granted */
 #define HA_LOGIN_PASSFILE "passfile"
 #define HA_LOGIN_AUTHORITY "authority.crt"
 #define HA_LOGIN_SERVER_NAME_SIZE 64

@@ -17,8 +17,8 @@
 	X(NO_STANDBY, "no other data member may lead", "没有其他可以成为主库的数据节点") \
 	X(NO_MAJORITY, "too few members answer: without the leader there would be no majority", \
 	  "在线成员不足：失去主库后将没有多数派") \
-	X(NONE_READY, "no standby that answers could take over: each is behind, blocked or not joined yet", \
-	  "在线的备库都不能接管：落后、受阻或尚未加入") \
+	X(NONE_READY, "no standby that answers is fit to take over: each is behind, blocked or not joined yet", \
+	  "在线的备库都不适合接管：落后、受阻或尚未加入") \
 	X(NO_DATA_QUORUM, "too few synchronous standbys answer: one that holds every commit might be missing", \
 	  "在线的同步备库不足：可能缺少持有全部已提交事务的节点")
 

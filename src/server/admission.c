@@ -228,11 +228,33 @@ watch_objects(ObjectAccessType access, Oid class, Oid object, int column, void *
 		prev_object_access(access, class, object, column, arg);
 }
 
-/* It sends whole segments as parameters, which no log must get. */
+/* For drills: the server's own values, before those of this session's database replace them. */
+static void
+keep_formats(void)
+{
+	static const char *const names[] = {"TimeZone", "DateStyle", "IntervalStyle", "default_text_search_config"};
+	char *all = "";
+
+	for (size_t i = 0; i < lengthof(names); i++)
+		all = psprintf("%s%s=%s;", all, names[i], GetConfigOption(names[i], false, false));
+	SetConfigOption(HA_LOGIN_FORMATS, all, PGC_USERSET, PGC_S_OVERRIDE);
+}
+
+/*
+ * It sends whole segments as parameters, which no log must get. Under a standby's name its sender could confirm
+ * commits; only a sender with a database can SET another.
+ */
 static void
 admit_backup_server(void)
 {
 	refuse_retired_password(HA_LOGIN_BACKUP);
+	if (am_db_walsender)
+		ereport(FATAL,
+				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				 errmsg("the role \"%s\" makes no connections for logical replication", HA_LOGIN_BACKUP)));
+	if (am_walsender)
+		SetConfigOption("application_name", HA_LOGIN_BACKUP, PGC_USERSET, PGC_S_OVERRIDE);
+	keep_formats();
 	RegisterXactCallback(watch_backup_server, NULL);
 	prev_object_access = object_access_hook;
 	object_access_hook = watch_objects;

@@ -6,6 +6,7 @@
 #include "server/logins.h"
 
 #include <netdb.h>
+#include <unistd.h>
 
 #include "access/xact.h"
 #include "commands/dbcommands.h"
@@ -15,6 +16,7 @@
 #include "io/login.h"
 #include "libpq/crypt.h"
 #include "ops/members.h"
+#include "postmaster/postmaster.h"
 #include "replication/walsender.h"
 #include "server/monitor_ask.h"
 #include "server/shmem.h"
@@ -29,6 +31,7 @@
 #define FIRST_US (3000 * HA_US_PER_MS)
 #define ASK_LIMIT_MS 3000
 #define SHARE 16
+#define PLUGINS "$libdir/plugins/"
 #define GIVEN "haops.logins" /* what the standby's session is to try */
 
 static char why[256];		   /* of the last question without an answer */
@@ -267,6 +270,43 @@ refusal_by_library(void)
 	return NULL;
 }
 
+/* Members' sessions load none of these. As load_libraries() and expand_dynamic_library_name() look for them. */
+static char *
+refusal_by_plugin(void)
+{
+	List *names;
+
+	if (!SplitDirectoriesString(pstrdup(local_preload_libraries_string), ',', &names))
+		return NULL;
+	for (int i = 0; i < list_length(names); i++)
+	{
+		const char *name = list_nth(names, i);
+		const char *file = strncmp(name, PLUGINS, strlen(PLUGINS)) == 0 ? name + strlen(PLUGINS) : name;
+		char *path = psprintf("%s/plugins/%s", pkglib_path, file);
+
+		if (strchr(file, '/') != NULL || (access(path, R_OK) != 0 && access(psprintf("%s" DLSUFFIX, path), R_OK) != 0))
+			return psprintf("nobody can log in: local_preload_libraries has %s", name);
+	}
+	return NULL;
+}
+
+/* NULL: it is not known. */
+static char *
+find_refusal(const HaStatus *status)
+{
+	char *text = EnableSSL ? refusal_by_plugin() : pstrdup("ssl is off: no member could follow it");
+
+	if (text != NULL)
+		return text;
+	text = ask(ha_config_member(&status->config, status->leader), "SHOW pg_haops.shown_logins");
+	if (text == NULL || text[strspn(text, "0123456789abcdef")] != '\0')
+		return NULL;
+	if (text[0] != '\0' || session_preload_libraries_string[0] != '\0')
+		text = ask(ha_config_member(&status->config, status->id),
+				   psprintf("SET " GIVEN " = '%s'; SHOW pg_haops.shown_refusal", text));
+	return text != NULL ? text : refusal_by_library();
+}
+
 /* Without an answer the last finding stands. */
 void
 ha_logins_look(void)
@@ -274,24 +314,17 @@ ha_logins_look(void)
 	static HaStatus status;
 	static HaUs due_us = 0;
 	static TimestampTz reloaded_at = 0;
-	static bool any = false;
 	HaUs now_us = ha_clock_boot_us();
 	char *text;
 
 	due_us = due_us != 0 ? due_us : now_us + FIRST_US;
-	if ((now_us < due_us && !(any && reloaded_at != PgReloadTime)) || !ha_shmem_status(&status) || !status.has_config ||
-		status.role != HA_ROLE_FOLLOWER || status.leader == 0 || status.joined_term != status.term)
+	if ((now_us < due_us && (reloaded_at == 0 || reloaded_at == PgReloadTime)) || !ha_shmem_status(&status) ||
+		!status.has_config || status.role != HA_ROLE_FOLLOWER || status.leader == 0 ||
+		status.joined_term != status.term)
 		return;
 	due_us = now_us + AGAIN_US;
 	reloaded_at = PgReloadTime;
-	text = ask(ha_config_member(&status.config, status.leader), "SHOW pg_haops.shown_logins");
-	if (text == NULL || text[strspn(text, "0123456789abcdef")] != '\0')
-		return;
-	any = text[0] != '\0' || session_preload_libraries_string[0] != '\0';
-	if (any)
-		text = ask(ha_config_member(&status.config, status.id),
-				   psprintf("SET " GIVEN " = '%s'; SHOW pg_haops.shown_refusal", text));
-	text = text != NULL ? text : refusal_by_library();
+	text = find_refusal(&status);
 	if (text != NULL)
 		tell(text);
 }

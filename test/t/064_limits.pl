@@ -128,7 +128,7 @@ $cluster->until_streaming($other, $leader);
 	}
 	is($cluster->sql($leader, "SELECT state FROM haops.replication_lag WHERE standby = '$other'"), 'wal_missing',
 		'S49: and the view that the alert reads');
-	like($cluster->sql($leader, 'SELECT ready, reason FROM haops.readiness'), qr/^f\|no standby that answers could/,
+	like($cluster->sql($leader, 'SELECT ready, reason FROM haops.readiness'), qr/^f\|no standby that answers is fit/,
 		'S49: a standby whose WAL is gone is no candidate');
 
 	# With pg_haops.auto_clone it is cloned without a command, also while the leader needs its vote (R38).

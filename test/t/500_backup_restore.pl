@@ -113,6 +113,13 @@ like(($cluster->run('psql', '-Xw', $as_backup, '-c', $_))[2], qr/creates and alt
 like(($cluster->run('psql', '-Xw', "$as_backup dbname=template1", '-c', 'SELECT txid_current()'))[2],
 	qr/writes nothing/,
 	'nor write in another database');
+like($cluster->run_ok('psql', '-XAtw', "$as_backup replication=true application_name=n2", '-c', 'SHOW application_name'),
+	qr/^haops_backup$/, "nor stream under a standby's name");
+like(($cluster->run('psql', '-Xw', "$as_backup replication=database", '-c', ''))[2], qr/makes no connections/,
+	'nor set one later');
+like(($cluster->run('psql', '-Xw', $as_backup, '-c',
+	q{SELECT haops_internal.backup_report('{"server": {}, "backups": [{"duration_s": "NaN"}]}')}))[2],
+	qr/check constraint/, 'nor break the views');
 my $hidden = IPC::Run::start([ 'psql', '-XAtw', "$as_backup options='-c post_auth_delay=6'", '-c', 'SELECT 4711' ],
 	'<', \undef, '>', \my $late, '2>&1');
 $cluster->pass_time(1);

@@ -7,7 +7,7 @@ use Test::More;
 use HaBackup;
 
 my $cluster = HaOps->new(nodes => 1, options => $HaBackup::QUICK . 'pg_haops.election_timeout = 3s'
-	  . "\ntimezone = 'Asia/Shanghai'");
+	  . "\ntimezone = 'Asia/Shanghai'\ndefault_text_search_config = 'german'");
 my $backup = HaBackup->new($cluster);
 my $dir = $cluster->dir;
 my @psql = ('psql', '-XAtq', '-v', 'ON_ERROR_STOP=1', '-h', $dir, '-p', $cluster->node('n1')->{port}, '-d');
@@ -41,6 +41,9 @@ in('shop', q{CREATE TABLE keyless AS SELECT i % 2 AS i, '{}'::json AS j FROM gen
 in('shop', q{CREATE TABLE late (i int PRIMARY KEY DEFERRABLE, t text); INSERT INTO late VALUES (1), (2);
 	CREATE TABLE floats AS SELECT 1 / 7.0::float8 AS f, timestamptz '2026-01-01 03:00+08' AS at;
 	CREATE FUNCTION day(timestamptz) RETURNS date IMMUTABLE RETURN $1::date; CREATE INDEX ON floats (day(at))});
+in('shop', q{CREATE FUNCTION stems(text) RETURNS text IMMUTABLE RETURN to_tsvector($1)::text;
+	CREATE TABLE words AS SELECT 'Katzen' AS w; CREATE INDEX ON words (stems(w))});
+$backup->sql("ALTER DATABASE postgres SET timezone = 'UTC'");
 in('latin', 'DROP EXTENSION plpgsql');
 in('latin', qq{CREATE DATABASE "caf\xe9"});
 $backup->sql("CREATE DATABASE $_") for 'U&"a\000a"', 'a_';

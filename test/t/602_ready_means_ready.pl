@@ -40,6 +40,15 @@ until_told(qr/nobody can log in/, 'unwell', 'a library that is missing');
 $cluster->run_ok('sed', '-i', '/nope/d', $cluster->data('n2') . '/postgresql.auto.conf');
 kill 'HUP', $cluster->postmaster('n2');
 until_told(qr/^ready: .* n2$/m, 'well', 'or not needed any more');
+for ([ 'ssl = off', qr/ssl is off/ ], [ "local_preload_libraries = 'nope'", qr/local_preload_libraries has nope/ ])
+{
+	$cluster->sql('n2', "ALTER SYSTEM SET $_->[0]");
+	kill 'HUP', $cluster->postmaster('n2');
+	until_told($_->[1], 'unwell', $_->[0]);
+	$cluster->run_ok('sed', '-i', '/nope\\|^ssl = .off/d', $cluster->data('n2') . '/postgresql.auto.conf');
+	kill 'HUP', $cluster->postmaster('n2');
+	until_told(qr/^ready: .* n2$/m, 'well', 'and taken back');
+}
 with_rule('host all app all ident');
 until_told(qr/ask another proof of app/, 'unwell', 'a proof that he has never given');
 $cluster->sql('n2', 'ALTER SYSTEM SET default_transaction_read_only = on');
