@@ -15,9 +15,9 @@
 CORE = candidate change config follower history invariant leader leadership lease lineage node note quorum roles round \
 	shift step transfer voter
 WIRE = checksum codec event frame receiver record status
-OPS = alert argv bloat card card_batch channel_type cluster_event conf health hook lag ledger members metric outbox \
-	past queue readiness redundant retention sampling sampling_table sheet sheet_metric suppress template text \
-	trend verdict waits wal_reader windows
+OPS = alert amount argv bloat card card_batch card_event channel_type cluster_event conf health hook lag ledger \
+	members metric outbox past queue readiness redundant retention sampling sampling_table sheet sheet_metric \
+	suppress template text trend verdict waits wal_reader windows
 # Floor 3: the outside world without the server. Floor 4: joins decisions to the world.
 IO = address alertmanager binding board cell certificate channel channel_send child clock conffile dingtalk fault \
 	feishu files helper httpd key link login mac mail message moment notifier operator passwords peer peer_greet \
@@ -32,8 +32,9 @@ DRIVE = alone answer aside ask backup backup_cluster backup_expire backup_give b
 	stamps verify view wal_first wal_folder waldump watermark web web_json witness
 # Floor 5: the server, and the program. Floor 6: what SQL sees, C and SQL; API_SQL is the order of
 # installation.
-SERVER = acknowledge admission alert_book alert_claim alert_eval alert_grants alert_page alert_part \
-	alert_results alert_rights alert_rule alert_runs archive catalog_locks configuration consumers control demands \
+SERVER = acknowledge admission alert_book alert_claim alert_eval alert_finding alert_grants alert_page alert_part \
+	alert_results alert_rights alert_round alert_rule alert_runs alert_silences \
+	archive catalog_locks configuration consumers control demands \
 	event_spool extent facts fence fitness gate guard guc guc_monitor guc_sender holders hooks horizon identity init \
 	copy faults ledger_record logins restart trial_start \
 	lagring limit listing monitor_ask monitor_collect monitor_job monitor_query notifier orders preflight promotion \
@@ -50,8 +51,8 @@ API = alerts backup bloat bloat_btree bloat_gin bloat_heap bloat_index bloat_sam
 	health indexes indexes_keys indexes_read indexes_scan indexes_text inspect locks locks_collect locks_words \
 	monitor operate replication replication_view replication_wal row sizes statements tables
 API_SQL = 00_header 10_schema cluster operate monitor settings remedy locks bloat indexes index_usage replication \
-	statements explain tables health samples vacuum inspect_checks inspect backup drills alerts alert_flow \
-	alert_channels alert_rules alert_rules_backup 99_grants
+	statements explain tables health samples vacuum inspect_checks inspect backup drills alerts alert_silences \
+	alert_flow alert_channels alert_rules alert_rules_data alert_rules_backup 99_grants
 # Regression tests (sql/, expected/), in the order in which they run, one after the other.
 REGRESS = roles settings cluster locks bloat indexes replication statements tables health inspect \
 	alerts privileges objects

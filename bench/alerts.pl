@@ -28,11 +28,11 @@ sub one_run
 	my ($story) = @_;
 	my $cluster = $story->cluster;
 	my $leader = $cluster->leader;
-	my $before = () = $story->receiver->taken('feishu', qr/failover: n\d leads now/);
+	my $before = () = $story->receiver->taken('feishu', qr/is down, n\d took over/);
 	my $killed = Time::HiRes::time();
 
 	$cluster->kill_postmaster($leader);
-	my $card = ($story->until_taken('feishu', qr/failover: n\d leads now/, $before + 1))[-1];
+	my $card = ($story->until_taken('feishu', qr/is down, n\d took over/, $before + 1))[-1];
 	my $next = $cluster->until_writable(60, $cluster->others($leader));
 	$cluster->start($leader);
 	$cluster->until_streaming($leader, $next);

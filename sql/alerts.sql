@@ -1,5 +1,6 @@
 -- Rules: the default ones, what is refused, who may write one and whose rights it has; silences.
-SELECT name, severity, comparison AS is, threshold, pending_for, every, evaluate_on, enabled
+SELECT name, severity, comparison AS is, threshold, critical_threshold AS critical, end_threshold AS ends, pending_for,
+	keep_firing_for AS keep, every, evaluate_on
 FROM haops.alert_rule ORDER BY name COLLATE "C";
 
 -- Each of them can be evaluated: no row may come.
@@ -10,6 +11,9 @@ WHERE p.note LIKE 'it could not%' ORDER BY 1;
 SELECT name FROM haops.alert_rule WHERE summary_zh IS NULL OR description_zh IS NULL OR description = '';
 SELECT r.name, i AS not_there FROM haops.alert_rule r, unnest(r.inhibited_by) i
 WHERE NOT EXISTS (SELECT FROM haops.alert_rule o WHERE o.name = i);
+
+-- None has a label that changes in its identity, or a remedy that a robot would spoil.
+SELECT name FROM haops.alert_rule WHERE identified_by IS NULL OR remedy ~ '[*<>@#]';
 
 -- An own one fires.
 INSERT INTO haops.alert_rule (name, query, comparison, threshold, summary, labels)
@@ -77,8 +81,8 @@ REVOKE haops_alerts FROM regress_operator;
 SELECT note FROM haops.preview_alert('own');
 SELECT name, owner = 'regress_operator' AS theirs, threshold
 FROM haops.alert_rule WHERE name IN ('own', 'theirs') ORDER BY 1;
-UPDATE haops.alert_rule SET threshold = 75 WHERE name = 'disk_used_warning';
-SELECT is_default, changed_at IS NOT NULL AS changed FROM haops.alert_rule WHERE name = 'disk_used_warning';
+UPDATE haops.alert_rule SET threshold = 64 WHERE name = 'disk_used';
+SELECT is_default, changed_at IS NOT NULL AS changed, end_threshold FROM haops.alert_rule WHERE name = 'disk_used';
 
 -- Silences.
 SET ROLE regress_operator;
@@ -89,7 +93,7 @@ SELECT haops.unsilence(:number), haops.unsilence(:number), haops.unsilence(-1);
 RESET ROLE;
 
 DELETE FROM haops.alert_rule WHERE name IN ('own', 'theirs', 'divides', 'sleeps', 'writes');
-UPDATE haops.alert_rule SET threshold = 80, changed_at = NULL WHERE name = 'disk_used_warning';
+UPDATE haops.alert_rule SET threshold = 80, changed_at = NULL WHERE name = 'disk_used';
 DROP SEQUENCE regress_alerts;
 DROP TABLE regress_secret;
 DROP ROLE regress_operator;

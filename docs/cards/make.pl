@@ -16,13 +16,13 @@ my $story = HaAlerts->new(nodes => 2, witnesses => 1, keyword => 'pg_haops',
 my ($cluster, $receiver) = ($story->cluster, $story->receiver);
 
 $cluster->until_streaming('n2', 'n1');
-my $disk = q{SELECT 'data directory' AS place, thing AS path, 'n1' AS node, value FROM public.trouble
+my $disk = q{SELECT '14 GB' AS free, thing AS path, 'n1' AS node, value FROM public.trouble
 	WHERE rule = 'disk'};
 my $lag = q{SELECT thing AS node, value FROM public.trouble WHERE rule = 'lag'};
-for my $rule ([ disk_used_critical => $disk ], [ lag_bytes_critical => $lag ])
+for my $rule ([ disk_used => $disk ], [ lag_bytes => $lag ])
 {
-	$story->sql("UPDATE haops.alert_rule SET enabled = true, every = '1 s', pending_for = '0', evaluate_on = 'leader',
-		query = \$q\$$rule->[1]\$q\$ WHERE name = '$rule->[0]'");
+	$story->sql("UPDATE haops.alert_rule SET enabled = true, every = '1 s', pending_for = '0', keep_firing_for = '0',
+		evaluate_on = 'leader', query = \$q\$$rule->[1]\$q\$ WHERE name = '$rule->[0]'");
 }
 
 # In the place of all that follows: the result of a drill.
@@ -43,12 +43,12 @@ $story->until_taken($_, qr/93/) for @vendors;
 $story->right('disk', '/srv/pg');
 $story->until_taken($_, qr/93/, 2) for @vendors;
 $story->sql("INSERT INTO trouble VALUES ('disk', '/srv/pg', 95), ('disk', '/srv/wal', 91), ('lag', 'n3', 2147483648)");
-$story->until_taken($_, qr/2147483648/) for @vendors;
+$story->until_taken($_, qr/2 GB/) for @vendors;
 $story->until_sql("SELECT count(*) = 0 FROM haops.alert_notification WHERE state NOT IN ('sent', 'merged')",
 	'all is sent');
 $cluster->kill_postmaster('n1');
 $cluster->until_writable(30, 'n2');
-$story->until_taken($_, qr/failover|故障切换/) for @vendors;
+$story->until_taken($_, qr/took over|已接管/) for @vendors;
 for my $vendor (@vendors)
 {
 	my $page = HTTP::Tiny->new->get("http://127.0.0.1:$receiver->{ready}{http}/?channel=$vendor&last=4");

@@ -34,6 +34,25 @@ COMMENT ON COLUMN haops.alert_channel.answer IS 'result of the last request, or 
 COMMENT ON COLUMN haops.alert_channel.waiting IS 'notifications that the receiver has not confirmed yet';
 COMMENT ON COLUMN haops.alert_channel.oldest IS 'when the oldest of them was written';
 
+-- A dump may be restored before the channels are there.
+CREATE FUNCTION haops_internal.alert_channels_check(channels text[], restored boolean) RETURNS void
+LANGUAGE plpgsql VOLATILE STRICT PARALLEL UNSAFE
+SET search_path = pg_catalog, pg_temp
+AS $$
+DECLARE
+	unknown text := (SELECT string_agg(format('"%s"', n), ', ') FROM unnest(channels) n
+		WHERE NOT EXISTS (SELECT FROM haops_internal.alert_channels() c WHERE c.name = n));
+BEGIN
+	IF unknown IS NOT NULL AND restored THEN
+		RAISE WARNING 'this node has no channel %', unknown;
+	ELSIF unknown IS NOT NULL THEN
+		RAISE EXCEPTION 'this node has no channel %', unknown USING ERRCODE = 'undefined_object',
+			HINT = 'haops.alert_channel shows the channels; a new file is read within five seconds.';
+	END IF;
+END
+$$;
+COMMENT ON FUNCTION haops_internal.alert_channels_check(text[], boolean) IS 'refuses channels that there are not';
+
 CREATE FUNCTION haops.test_alert(channel text, OUT delivered boolean, OUT answer text, OUT took interval) RETURNS record
 LANGUAGE c VOLATILE STRICT PARALLEL UNSAFE
 SET search_path = pg_catalog, pg_temp
@@ -59,4 +78,5 @@ COMMENT ON FUNCTION haops_internal.alert_observed() IS 'results of the rules on 
 GRANT SELECT ON haops.alert_channel TO pg_monitor, haops_operator;
 GRANT EXECUTE ON FUNCTION haops_internal.alert_channels(), haops_internal.alert_observed() TO pg_monitor,
 	haops_operator;
-GRANT EXECUTE ON FUNCTION haops.test_alert(text), haops.preview_alert(text) TO haops_operator;
+GRANT EXECUTE ON FUNCTION haops.test_alert(text), haops.preview_alert(text),
+	haops_internal.alert_channels_check(text[], boolean) TO haops_operator;

@@ -21,22 +21,27 @@ BEGIN
 		severity text, state text, since_us bigint, starts_us bigint, fired_us bigint, ended_us bigint,
 		notified_us bigint, unknown_since_us bigint, transition integer, value text, summary text, description text,
 		suppressed_by text, definition text, reason text)
-	ON CONFLICT (alert_id) DO UPDATE SET (severity, state, since, fired_at, ended_at, notified_at, unknown_since,
-		transition, value, summary, description, suppressed_by, reason) = (excluded.severity, excluded.state,
-		excluded.since, excluded.fired_at, excluded.ended_at, excluded.notified_at, excluded.unknown_since,
-		excluded.transition, excluded.value, excluded.summary, excluded.description, excluded.suppressed_by,
-		excluded.reason);
+	ON CONFLICT (alert_id) DO UPDATE SET (alert_id, fingerprint, rule, labels, severity, state, since, starts_at,
+		fired_at, ended_at, notified_at, unknown_since, transition, value, summary, description, suppressed_by,
+		definition, reason) = ROW(excluded.*);
 
-	-- The end is sent to the channels that were notified of the beginning, even if the rule has other channels now.
+	-- A channel is told when it has a notification. To one that has none, the alert begins; to those that have, the end
+	-- is sent, even if the rule has other channels now, with the words that they know.
 	INSERT INTO haops.alert_notification (alert_id, transition, channel, kind, severity, content)
-	SELECT r.alert_id, r.transition, c.channel, r.kind, r.severity, r.content
+	SELECT r.alert_id, r.transition, c.channel, CASE WHEN told.content IS NULL THEN 'firing' ELSE r.kind END,
+		r.severity, CASE WHEN r.kind <> 'resolved' THEN r.content ELSE told.content || r.content
+			|| jsonb_build_object('zh', (told.content -> 'zh') || (r.content -> 'zh')) END
 	FROM jsonb_to_recordset(round -> 'notifications') AS r (alert_id text, transition integer, kind text, severity text,
 			channels text[], but text[], content jsonb)
 	CROSS JOIN LATERAL (
 		SELECT unnest(r.channels) AS channel
 		UNION
 		SELECT d.channel FROM haops.alert_notification d
-		WHERE r.kind = 'resolved' AND d.alert_id = r.alert_id AND d.channel <> ALL (r.but)) c
+		WHERE d.alert_id = r.alert_id AND (r.kind = 'eased' OR r.kind = 'resolved' AND d.channel <> ALL (r.but))) c
+	LEFT JOIN LATERAL (
+		SELECT d.content FROM haops.alert_notification d WHERE d.alert_id = r.alert_id AND d.channel = c.channel
+		ORDER BY d.transition DESC LIMIT 1) told ON true
+	WHERE r.kind <> 'untold' OR told.content IS NULL
 	ON CONFLICT (alert_id, transition, channel) DO NOTHING;
 END
 $$;
@@ -88,17 +93,17 @@ BEGIN
 	UPDATE haops.alert_notification d SET
 		state = CASE WHEN u.place = 1 THEN d.state ELSE 'merged' END,
 		kind = CASE WHEN u.place > 1 OR t.alert_id IS NOT NULL OR NOT u.untold THEN d.kind
-			WHEN d.kind = 'resolved' THEN 'late' WHEN d.kind = 'repeat' THEN 'firing' ELSE d.kind END
+			WHEN d.kind = 'resolved' THEN 'late' WHEN d.kind IN ('repeat', 'eased') THEN 'firing' ELSE d.kind END
 	FROM due u LEFT JOIN told t ON t.alert_id = u.alert_id AND t.channel = u.channel
 	WHERE d.alert_id = u.alert_id AND d.transition = u.transition AND d.channel = u.channel
-		AND (u.place > 1 OR d.kind IN ('resolved', 'repeat') AND u.untold AND t.alert_id IS NULL);
+		AND (u.place > 1 OR d.kind IN ('resolved', 'repeat', 'eased') AND u.untold AND t.alert_id IS NULL);
 
 	SELECT count(*) INTO waiting FROM haops_internal.alert_due d WHERE d.channel = ANY (of_channels);
 
 	WITH chosen AS (
 		SELECT d.alert_id, d.transition, d.channel, row_number() OVER (ORDER BY
-			array_position(ARRAY['critical', 'warning', 'info'], d.severity), d.created_at, d.alert_id, d.channel)
-			AS place
+			d.kind IN ('resolved', 'late'), array_position(ARRAY['critical', 'warning', 'info'], d.severity),
+			d.created_at, d.alert_id, d.channel) AS place
 		FROM haops_internal.alert_due d
 		WHERE d.channel = ANY (of_channels)
 		ORDER BY place LIMIT most),
@@ -140,8 +145,8 @@ BEGIN
 	-- A message after a long outage contains the first notifications, and stands for all of them.
 	WITH claimed AS (
 		SELECT d.alert_id, d.transition, d.channel, count(*) OVER () AS together, row_number() OVER (ORDER BY
-			array_position(ARRAY['critical', 'warning', 'info'], d.severity), d.created_at, d.alert_id, d.channel)
-			AS place
+			d.kind IN ('resolved', 'late'), array_position(ARRAY['critical', 'warning', 'info'], d.severity),
+			d.created_at, d.alert_id, d.channel) AS place
 		FROM haops.alert_notification d
 		WHERE d.claim = of_number AND d.state = 'sending')
 	UPDATE haops.alert_notification d SET
@@ -178,25 +183,27 @@ AS $$
 	DELETE FROM haops_internal.alert e
 	WHERE e.ended_at < clock_timestamp() - kept
 		AND NOT EXISTS (SELECT FROM haops.alert_notification d WHERE d.alert_id = e.alert_id);
-	DELETE FROM haops.alert_silence s WHERE s.ends_at < clock_timestamp() - kept;
+	DELETE FROM haops.alert_silence s
+	WHERE least(s.ended_at, CASE WHEN s.every IS NULL THEN s.ends_at END) < clock_timestamp() - greatest(kept, '1 day');
 $$;
 COMMENT ON FUNCTION haops_internal.alert_expire(interval) IS
 'deletes alerts that ended before this time, their notifications and old silences';
 
-CREATE FUNCTION haops_internal.alert_evaluated(rules jsonb) RETURNS void
+CREATE FUNCTION haops_internal.alert_evaluated(round jsonb) RETURNS void
 LANGUAGE plpgsql VOLATILE STRICT PARALLEL UNSAFE
 SET search_path = pg_catalog, pg_temp
 AS $$
 BEGIN
 	INSERT INTO haops.alert_evaluation AS e (rule, node, known, why, since)
 	SELECT r.rule, r.node, r.known, r.why, clock_timestamp()
-	FROM jsonb_to_recordset(rules) AS r (rule text, node text, known boolean, why text)
+	FROM jsonb_to_recordset(round -> 'rules') AS r (rule text, node text, known boolean, why text)
 	ON CONFLICT (rule, node) DO UPDATE SET (known, why, since) = (excluded.known, excluded.why,
 		CASE WHEN e.known = excluded.known THEN e.since ELSE excluded.since END)
 	WHERE (e.known, e.why) IS DISTINCT FROM (excluded.known, excluded.why);
 	DELETE FROM haops.alert_evaluation e
 	WHERE NOT EXISTS (SELECT FROM haops.alert_rule r WHERE r.name = e.rule AND r.enabled
-		AND (e.node = 'leader') = (r.evaluate_on = 'leader'));
+		AND CASE WHEN r.evaluate_on = 'leader' THEN e.node = 'leader'
+			ELSE round -> 'standbys' ? e.node OR r.evaluate_on = 'every node' AND e.node = round ->> 'leader' END);
 END
 $$;
 COMMENT ON FUNCTION haops_internal.alert_evaluated(jsonb) IS
@@ -213,8 +220,7 @@ COMMENT ON COLUMN haops.alert_evaluation.why IS 'why it failed, or which rows we
 COMMENT ON COLUMN haops.alert_evaluation.since IS 'when the column known changed last';
 
 GRANT SELECT ON haops_internal.alert_due, haops.alert_rule, haops_internal.alert, haops.alert_notification,
-	haops.alert_silence, haops.alerts, haops.alert_history, haops.alert_evaluation TO pg_monitor, haops_operator;
+	haops.alerts, haops.alert_history, haops.alert_evaluation TO pg_monitor, haops_operator;
 GRANT INSERT, UPDATE, DELETE ON haops.alert_rule TO haops_operator;
-GRANT INSERT (matchers, starts_at, ends_at, comment), UPDATE (ends_at), DELETE ON haops.alert_silence TO haops_operator;
-GRANT EXECUTE ON FUNCTION haops.silence(interval, text, jsonb), haops.unsilence(bigint),
-	haops_internal.alert_rule_check(text, boolean), haops_internal.alert_template_check(text) TO haops_operator;
+GRANT EXECUTE ON FUNCTION haops_internal.alert_rule_check(text, boolean, text[]),
+	haops_internal.alert_template_check(text) TO haops_operator;

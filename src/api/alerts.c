@@ -11,6 +11,8 @@
 #include "io/clock.h"
 #include "ops/template.h"
 #include "server/alert_book.h"
+#include "server/alert_part.h"
+#include "server/guc_sender.h"
 #include "server/outgoing.h"
 #include "server/shmem.h"
 #include "storage/ipc.h"
@@ -26,6 +28,8 @@ PG_FUNCTION_INFO_V1(ha_api_alert_channels);
 PG_FUNCTION_INFO_V1(ha_api_alert_observed);
 PG_FUNCTION_INFO_V1(ha_api_test_alert);
 PG_FUNCTION_INFO_V1(ha_api_preview_alert);
+PG_FUNCTION_INFO_V1(ha_api_silence_fits);
+PG_FUNCTION_INFO_V1(ha_api_silence_names);
 
 #define TEST_LIMIT_MS 20000
 #define TEST_POLL_MS 200
@@ -35,7 +39,7 @@ PG_FUNCTION_INFO_V1(ha_api_preview_alert);
 Datum
 ha_api_alert_rule_check(PG_FUNCTION_ARGS)
 {
-	ha_rule_check(text_to_cstring(PG_GETARG_TEXT_PP(0)), PG_GETARG_BOOL(1));
+	ha_rule_check(text_to_cstring(PG_GETARG_TEXT_PP(0)), PG_GETARG_BOOL(1), ha_words_of_array(PG_GETARG_DATUM(2)));
 	PG_RETURN_VOID();
 }
 
@@ -51,23 +55,22 @@ ha_api_alert_template_check(PG_FUNCTION_ARGS)
 	PG_RETURN_VOID();
 }
 
-static char *
-expanded(const HaRule *rule, const HaFinding *finding, const char *pattern, size_t size)
+static const HaStatus *
+own_status(void)
 {
-	char *bytes = palloc(size);
-	HaText text = ha_text(bytes, size);
-	HaLabelText label[HA_LABELS_MAX + 1];
+	static HaStatus status;
 
-	memcpy(label, finding->label, sizeof(HaLabelText) * finding->label_count);
-	label[finding->label_count] = (HaLabelText){"rule", rule->name};
-	ha_template_expand(&text, pattern, label, finding->label_count + 1, finding->value != NULL ? finding->value : "");
-	return bytes;
+	if (ha_shmem == NULL || !ha_shmem_status(&status))
+		memset(&status, 0, sizeof(status));
+	return &status;
 }
 
 static void
 put_finding(FunctionCallInfo fcinfo, const HaRule *rule, const HaFinding *finding, const char *note)
 {
 	HaRow row = {0};
+	HaLanguage language = (HaLanguage) ha_guc_language;
+	const char *node = ha_alert_node(own_status());
 	StringInfoData json;
 
 	initStringInfo(&json);
@@ -78,8 +81,11 @@ put_finding(FunctionCallInfo fcinfo, const HaRule *rule, const HaFinding *findin
 	ha_row_add_bool(&row, true);
 	ha_row_add(&row, DirectFunctionCall1(jsonb_in, CStringGetDatum(json.data)));
 	ha_row_add_text(&row, finding->value);
-	ha_row_add_text(&row, expanded(rule, finding, rule->summary, sizeof(((HaNotification *) NULL)->summary)));
-	ha_row_add_text(&row, expanded(rule, finding, rule->description, sizeof(((HaNotification *) NULL)->description)));
+	ha_row_add_text(&row,
+					ha_finding_words(rule, finding, node, rule->summary[language], language, HA_FINDING_SIZE(summary)));
+	ha_row_add_text(&row,
+					ha_finding_words(rule, finding, node, rule->description[language], language,
+									 HA_FINDING_SIZE(description)));
 	ha_row_add_text(&row, note);
 	ha_row_put(fcinfo, &row);
 }
@@ -103,6 +109,7 @@ ha_api_preview_alert(PG_FUNCTION_ARGS)
 	List *rules;
 	SPIPlanPtr plan = NULL;
 	HaOutcome outcome;
+	uint32 count = 0;
 	const HaRule *rule;
 
 	InitMaterializedSRF(fcinfo, 0);
@@ -115,11 +122,49 @@ ha_api_preview_alert(PG_FUNCTION_ARGS)
 	ha_rule_evaluate(rule, &plan, &outcome);
 	if (plan != NULL)
 		SPI_freeplan(plan);
-	for (uint32 i = 0; i < outcome.count; i++)
-		put_finding(fcinfo, rule, &outcome.finding[i], outcome.why);
-	if (outcome.count == 0)
+	for (; count < outcome.count && outcome.finding[count].level >= HA_LEVEL_PASSES; count++)
+		put_finding(fcinfo, rule, &outcome.finding[count], outcome.why);
+	if (count == 0)
 		put_nothing(fcinfo,
-					outcome.known ? "it finds nothing" : psprintf("it could not be evaluated: %s", outcome.why));
+					!outcome.known			? psprintf("it could not be evaluated: %s", outcome.why) :
+						outcome.why != NULL ? psprintf("it finds nothing; %s", outcome.why) :
+											  "it finds nothing");
+	if (rule->identified_by.word == NULL && outcome.count > 0 &&
+		outcome.finding[0].label_count > (uint32) rule->label_count)
+		ereport(WARNING,
+				(errmsg("all columns of \"%s\" identify its alerts: one whose text changes begins another alert", name),
+				 errhint("Name the lasting ones in identified_by.")));
+	return (Datum) 0;
+}
+
+/* ---- Silences ---- */
+
+Datum
+ha_api_silence_fits(PG_FUNCTION_ARGS)
+{
+	PG_RETURN_BOOL(ha_suppress_fits(text_to_cstring(PG_GETARG_TEXT_PP(0)), text_to_cstring(PG_GETARG_TEXT_PP(1))));
+}
+
+static void
+put_name(FunctionCallInfo fcinfo, const char *name)
+{
+	HaRow row = {0};
+
+	ha_row_add_text(&row, name);
+	ha_row_put(fcinfo, &row);
+}
+
+Datum
+ha_api_silence_names(PG_FUNCTION_ARGS)
+{
+	const char *label = text_to_cstring(PG_GETARG_TEXT_PP(0));
+	const HaStatus *status = own_status();
+
+	InitMaterializedSRF(fcinfo, MAT_SRF_USE_EXPECTED_DESC);
+	for (int kind = 0; strcmp(label, "rule") == 0 && kind < HA_CLUSTER_EVENT_COUNT; kind++)
+		put_name(fcinfo, ha_cluster_event_name((HaClusterEventKind) kind));
+	for (uint32 i = 0; strcmp(label, "node") == 0 && i < Max(status->config.member_count, 1); i++)
+		put_name(fcinfo, status->has_config ? status->config.member[i].name : ha_alert_node(status));
 	return (Datum) 0;
 }
 

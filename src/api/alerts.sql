@@ -1,4 +1,4 @@
--- alerts.sql: rules, alerts, notifications and silences.
+-- alerts.sql: rules, alerts and notifications.
 
 -- ---- Rules ----
 
@@ -7,12 +7,17 @@ CREATE TABLE haops.alert_rule (
 	query text NOT NULL,
 	comparison text CHECK (comparison IN ('>', '>=', '<', '<=', '=', '<>')),
 	threshold double precision CHECK ((threshold IS NULL) = (comparison IS NULL)),
+	critical_threshold double precision,
+	end_threshold double precision,
+	unit text CHECK (unit IN ('bytes', 'seconds', 'percent', 'count')),
+	identified_by text[],
 	pending_for interval NOT NULL DEFAULT '0' CHECK (extract(epoch FROM pending_for) BETWEEN 0 AND 31557600),
 	keep_firing_for interval NOT NULL DEFAULT '0' CHECK (extract(epoch FROM keep_firing_for) BETWEEN 0 AND 31557600),
 	every interval NOT NULL DEFAULT '15 s' CHECK (extract(epoch FROM every) BETWEEN 1 AND 86400),
 	severity text NOT NULL DEFAULT 'warning' CHECK (severity IN ('info', 'warning', 'critical')),
 	summary text NOT NULL DEFAULT '{rule}: {value}',
 	description text NOT NULL DEFAULT '',
+	remedy text NOT NULL DEFAULT '',
 	summary_zh text,
 	description_zh text,
 	labels jsonb NOT NULL DEFAULT '{}' CHECK (jsonb_typeof(labels) = 'object'),
@@ -27,16 +32,25 @@ CREATE TABLE haops.alert_rule (
 	owner name NOT NULL DEFAULT current_user,
 	owner_id oid,
 	is_default boolean NOT NULL DEFAULT false,
-	changed_at timestamptz);
+	changed_at timestamptz,
+	CONSTRAINT only_an_order_has_more_thresholds CHECK (coalesce(critical_threshold, end_threshold) IS NULL
+		OR coalesce(comparison, '') IN ('>', '>=', '<', '<=')));
 COMMENT ON TABLE haops.alert_rule IS
 'alert rules: each row of the query whose value passes the threshold is an alert; the other columns are its labels; a
 rule is checked when it is written; pg_dump keeps new and changed rules';
 COMMENT ON COLUMN haops.alert_rule.name IS 'a-z, 0-9 and _';
 COMMENT ON COLUMN haops.alert_rule.query IS
-'one SELECT with schema-qualified names; its column "value" is compared with the threshold; it runs read only, with the
-rights of haops_alerts, for at most two seconds; at most 100 alerts are taken from it';
+'one SELECT with schema-qualified names; its column "value" is compared with the threshold, and "since" may say when the
+trouble began; it runs read only, with the rights of haops_alerts, for at most two seconds; the worst 100 rows count';
 COMMENT ON COLUMN haops.alert_rule.comparison IS 'of value and threshold; NULL: every row is an alert';
 COMMENT ON COLUMN haops.alert_rule.threshold IS 'in the unit of value';
+COMMENT ON COLUMN haops.alert_rule.critical_threshold IS 'beyond this one the same alert is critical; NULL: none';
+COMMENT ON COLUMN haops.alert_rule.end_threshold IS
+'an alert that fires goes on while it passes this one; NULL: threshold';
+COMMENT ON COLUMN haops.alert_rule.unit IS 'how {value} is written: bytes, seconds, percent or count; NULL: as it is';
+COMMENT ON COLUMN haops.alert_rule.identified_by IS
+'the columns that tell its alerts apart; of rows that agree in them the worst counts; NULL: all columns';
+COMMENT ON COLUMN haops.alert_rule.remedy IS 'a statement or command to copy; {label} is replaced, and is not quoted';
 COMMENT ON COLUMN haops.alert_rule.pending_for IS 'how long the condition must hold before the alert fires';
 COMMENT ON COLUMN haops.alert_rule.keep_firing_for IS
 'how long the condition must be gone before the alert is resolved';
@@ -70,11 +84,11 @@ COMMENT ON COLUMN haops.alert_rule.owner_id IS
 COMMENT ON COLUMN haops.alert_rule.is_default IS 'true: the rule came with pg_haops';
 COMMENT ON COLUMN haops.alert_rule.changed_at IS 'when a user changed it last; NULL: never';
 
-CREATE FUNCTION haops_internal.alert_rule_check(query text, has_threshold boolean) RETURNS void
+CREATE FUNCTION haops_internal.alert_rule_check(query text, has_threshold boolean, identified_by text[]) RETURNS void
 LANGUAGE c VOLATILE STRICT PARALLEL UNSAFE
 SET search_path = pg_catalog, pg_temp
 AS 'MODULE_PATHNAME', 'ha_api_alert_rule_check';
-COMMENT ON FUNCTION haops_internal.alert_rule_check(text, boolean) IS
+COMMENT ON FUNCTION haops_internal.alert_rule_check(text, boolean, text[]) IS
 'raises an error unless the text is a query that a rule can have; plans the query as haops_alerts, does not run it';
 
 CREATE FUNCTION haops_internal.alert_template_check(template text) RETURNS void
@@ -110,14 +124,25 @@ BEGIN
 	END IF;
 	NEW.owner_id := CASE WHEN TG_OP = 'UPDATE' AND NEW.owner = OLD.owner AND NEW.query = OLD.query THEN OLD.owner_id
 		ELSE (SELECT r.oid FROM pg_roles r WHERE r.rolname = NEW.owner) END;
+	IF NEW.channels IS DISTINCT FROM OLD.channels AND NEW.channels <> '{}' THEN
+		PERFORM haops_internal.alert_channels_check(NEW.channels, TG_OP = 'INSERT' AND NEW.changed_at IS NOT NULL);
+	END IF;
+	-- Who moves the threshold moves that for the end, or the alert would not end where he expects it.
+	IF NEW.end_threshold = OLD.end_threshold AND NEW.threshold <> OLD.threshold THEN
+		NEW.end_threshold := OLD.end_threshold * NEW.threshold / nullif(OLD.threshold, 0);
+	END IF;
 	IF TG_OP = 'UPDATE' OR NOT NEW.is_default THEN
 		NEW.changed_at := coalesce(NULLIF(NEW.changed_at, OLD.changed_at), clock_timestamp());
 	END IF;
-	IF TG_OP = 'INSERT' OR NEW.query <> OLD.query THEN
-		PERFORM haops_internal.alert_rule_check(NEW.query, NEW.comparison IS NOT NULL);
+	IF TG_OP = 'INSERT' OR NEW.query <> OLD.query
+		OR NEW.identified_by IS DISTINCT FROM OLD.identified_by AND pg_has_role('haops_alerts', 'USAGE')
+	THEN
+		PERFORM haops_internal.alert_rule_check(NEW.query, NEW.comparison IS NOT NULL,
+			coalesce(NEW.identified_by, '{}'));
 	END IF;
 	PERFORM haops_internal.alert_template_check(NEW.summary), haops_internal.alert_template_check(NEW.description),
-		haops_internal.alert_template_check(NEW.summary_zh), haops_internal.alert_template_check(NEW.description_zh);
+		haops_internal.alert_template_check(NEW.summary_zh), haops_internal.alert_template_check(NEW.description_zh),
+		haops_internal.alert_template_check(NEW.remedy);
 	RETURN NEW;
 END
 $$;
@@ -212,7 +237,7 @@ COMMENT ON COLUMN haops.alert_notification.transition IS
 'number of the alert''s notification; the message contains the id <alert_id>-<transition>';
 COMMENT ON COLUMN haops.alert_notification.channel IS 'the channel to notify';
 COMMENT ON COLUMN haops.alert_notification.kind IS
-'firing, repeat, resolved, or late (the alert fired and ended before the channel could be notified)';
+'firing, repeat, eased (no longer critical), resolved, or late (it ended before the channel could be notified)';
 COMMENT ON COLUMN haops.alert_notification.severity IS 'info, warning or critical';
 COMMENT ON COLUMN haops.alert_notification.content IS 'what the message says';
 COMMENT ON COLUMN haops.alert_notification.state IS
@@ -227,78 +252,15 @@ COMMENT ON COLUMN haops.alert_notification.via IS
 COMMENT ON COLUMN haops.alert_notification.node IS 'the node that sent it';
 COMMENT ON COLUMN haops.alert_notification.answer IS 'result of the last attempt';
 
--- ---- Silences ----
-
-CREATE TABLE haops.alert_silence (
-	id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
-	matchers jsonb NOT NULL DEFAULT '{}' CHECK (jsonb_typeof(matchers) = 'object'),
-	starts_at timestamptz NOT NULL,
-	ends_at timestamptz NOT NULL CHECK (ends_at > starts_at),
-	created_by name NOT NULL DEFAULT current_user,
-	comment text NOT NULL);
-COMMENT ON TABLE haops.alert_silence IS
-'silences: no notification is sent for an alert that matches an active one';
-COMMENT ON COLUMN haops.alert_silence.id IS 'argument of haops.unsilence()';
-COMMENT ON COLUMN haops.alert_silence.matchers IS
-'label: pattern; all must match; * matches any characters, ? one character; a leading ! negates; {} matches all alerts';
-COMMENT ON COLUMN haops.alert_silence.starts_at IS 'when it begins';
-COMMENT ON COLUMN haops.alert_silence.ends_at IS 'when it ends';
-COMMENT ON COLUMN haops.alert_silence.created_by IS 'role';
-COMMENT ON COLUMN haops.alert_silence.comment IS 'why';
-SELECT pg_catalog.pg_extension_config_dump('haops.alert_silence', '');
-SELECT pg_catalog.pg_extension_config_dump('haops.alert_silence_id_seq', '');
-
-CREATE FUNCTION haops.silence(for_time interval, comment text, matchers jsonb DEFAULT '{}') RETURNS bigint
-LANGUAGE plpgsql VOLATILE STRICT PARALLEL UNSAFE
-SET search_path = pg_catalog, pg_temp
-AS $$
-DECLARE
-	number bigint;
-	wrong text;
-BEGIN
-	IF for_time <= interval '0' THEN
-		RAISE EXCEPTION 'the duration of a silence must be positive' USING ERRCODE = 'invalid_parameter_value';
-	END IF;
-	IF jsonb_typeof(matchers) <> 'object' THEN
-		RAISE EXCEPTION 'matchers must be a JSON object of labels and patterns'
-			USING ERRCODE = 'invalid_parameter_value',
-				HINT = 'For example {"rule": "disk_*", "node": "n2"}; {} silences all alerts.';
-	END IF;
-	SELECT m.key INTO wrong FROM jsonb_each(matchers) m WHERE jsonb_typeof(m.value) <> 'string' LIMIT 1;
-	IF FOUND THEN
-		RAISE EXCEPTION 'the pattern for label "%" must be a string', wrong
-			USING ERRCODE = 'invalid_parameter_value';
-	END IF;
-	INSERT INTO haops.alert_silence (matchers, starts_at, ends_at, comment)
-	VALUES (matchers, clock_timestamp(), clock_timestamp() + for_time, comment)
-	RETURNING id INTO number;
-	RETURN number;
-END
-$$;
-COMMENT ON FUNCTION haops.silence(interval, text, jsonb) IS
-'suppresses notifications of alerts with these labels for this time; {}: of all alerts, for maintenance; the end of an
-alert is still sent to channels that were notified of its beginning; returns the id for haops.unsilence()';
-
-CREATE FUNCTION haops.unsilence(number bigint) RETURNS boolean
-LANGUAGE plpgsql VOLATILE STRICT PARALLEL UNSAFE
-SET search_path = pg_catalog, pg_temp
-AS $$
-BEGIN
-	UPDATE haops.alert_silence s SET ends_at = greatest(clock_timestamp(), s.starts_at + interval '1 microsecond')
-	WHERE s.id = number AND s.ends_at > clock_timestamp();
-	RETURN FOUND;
-END
-$$;
-COMMENT ON FUNCTION haops.unsilence(bigint) IS
-'ends a silence; returns false when there is no active silence with this id';
-
 -- ---- Views ----
 
 CREATE VIEW haops.alerts AS
 	SELECT e.rule, e.severity,
 		CASE WHEN e.unknown_since IS NOT NULL THEN 'unknown' ELSE e.state END AS state,
-		e.summary, e.labels, e.value, e.starts_at, e.fired_at, e.notified_at, e.suppressed_by, e.unknown_since,
-		e.description, e.alert_id
+		e.summary, e.labels, e.value, e.starts_at, e.fired_at,
+		(SELECT pg_catalog.max(d.created_at) FROM haops.alert_notification d
+			WHERE d.alert_id = e.alert_id) AS notified_at,
+		e.suppressed_by, e.unknown_since, e.description, e.alert_id
 	FROM haops_internal.alert e
 	WHERE e.ended_at IS NULL;
 COMMENT ON VIEW haops.alerts IS 'present alerts of the rules';

@@ -176,9 +176,14 @@ COMMENT ON COLUMN haops.long_transactions.holds_horizon IS
 COMMENT ON COLUMN haops.long_transactions.query IS 'current statement, or the last one if the session is idle';
 
 CREATE VIEW haops.connections AS
-	WITH usable AS (
-		SELECT current_setting('max_connections')::integer - current_setting('superuser_reserved_connections')::integer
-			- coalesce(current_setting('reserved_connections', true), '0')::integer AS usable),
+	WITH kept AS (
+		SELECT current_setting('max_connections')::integer AS total,
+			current_setting('superuser_reserved_connections')::integer
+			+ coalesce(current_setting('reserved_connections', true), '0')::integer AS kept),
+	-- A member keeps three more for the others (server/admission.c).
+	usable AS (
+		SELECT total - kept - CASE WHEN current_setting('pg_haops.cluster_id', true) <> '' AND total > 4 * (kept + 3)
+			THEN 3 ELSE 0 END AS usable FROM kept),
 	client AS MATERIALIZED (
 		SELECT a.datid, a.usesysid, a.state FROM pg_catalog.pg_stat_activity a WHERE a.backend_type = 'client backend')
 	SELECT 'server' AS scope, NULL::text AS name, count(c.*)::integer AS used, u.usable AS "limit",

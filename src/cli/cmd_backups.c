@@ -8,6 +8,7 @@
 #include "cli/command.h"
 #include "cli/commands.h"
 #include "drive/drill.h"
+#include "drive/plan.h"
 #include "drive/verify.h"
 #include "io/files.h"
 #include "io/clock.h"
@@ -159,6 +160,7 @@ typedef struct Listing
 {
 	int64_t from_us;
 	int64_t until_us;
+	HaLsn until;
 	HaLsn marked;
 	struct
 	{
@@ -189,13 +191,12 @@ list_commit(void *self, const HaWalRecord *record)
 	if (record->kind == HA_WAL_DATABASE_DROP && listing->writer[slot].marked != 0)
 		listing->writer[slot].drops = true;
 	listing->writer[slot].bytes += record->xid != 0 ? record->end - record->start : 0;
-	if (record->kind != HA_WAL_COMMIT || record->wall_us < listing->from_us)
-		return true;
+	if (record->kind != HA_WAL_COMMIT || record->wall_us < listing->from_us || record->wall_us > listing->until_us)
+		return record->end < listing->until;
 	drops = record->xid != 0 && listing->writer[slot].drops;
-	return record->wall_us <= listing->until_us &&
-		printf("%-31s %10u %13s  " HA_LSN_FORMAT "\n", ha_moment_exact(record->wall_us).text, (unsigned) record->xid,
-			   drops ? "DROP DATABASE" : ha_moment_size(record->xid != 0 ? listing->writer[slot].bytes : 0).text,
-			   HA_LSN_ARGS(drops ? listing->writer[slot].marked : record->start)) > 0;
+	return printf("%-31s %10u %13s  " HA_LSN_FORMAT "\n", ha_moment_exact(record->wall_us).text, (unsigned) record->xid,
+				  drops ? "DROP DATABASE" : ha_moment_size(record->xid != 0 ? listing->writer[slot].bytes : 0).text,
+				  HA_LSN_ARGS(drops ? listing->writer[slot].marked : record->start)) > 0;
 }
 
 static bool
@@ -222,6 +223,7 @@ list_commits(const HaCatalog *catalog, HaFault *fault)
 		ha_command_say("nothing before %s can be restored, or is listed for sure", ha_moment_text(from->ended_us).text);
 	if (listing.from_us > ha_clock_wall_us())
 		ha_command_say("%s is in the future", ha_moment_text(listing.from_us).text);
+	listing.until = ha_plan_horizon(catalog, from->end_lsn, listing.until_us);
 	printf("%-31s %10s %13s  %s\n", "committed", "xid", "WAL", "undone by --to");
 	return ha_scan_run(&scan, from->end_lsn - from->end_lsn % repository.segment_bytes, fault) != HA_WAL_DAMAGED;
 }

@@ -31,6 +31,7 @@
 #define TURN_US HA_US_PER_MS
 #define ASK_US (10 * HA_SECOND_US)
 #define TAKEOVER_US (60 * HA_SECOND_US) /* beyond four election timeouts */
+#define STALL_US (2 * HA_SECOND_US)
 #define COMMITS_BEFORE 10
 #define DATABASE_SIZE 64
 
@@ -91,6 +92,8 @@ static struct
 	HaUs commit_us;
 	HaUs outage_us;
 	bool two_leaders;
+	HaUs old_asked_us; /* of the old leader's last commit */
+	bool stalled;	   /* this program has, during the outage */
 } drill;
 
 static const char *
@@ -156,6 +159,7 @@ count_commit(HaId id, const HaPgWatch *watch)
 	if (id == drill.before.id)
 	{
 		drill.old_last = number;
+		drill.old_asked_us = watch->asked_us;
 		drill.two_leaders |= drill.heir != 0 && watch->asked_us > drill.heir_us;
 	}
 	else if (drill.heir == 0)
@@ -211,7 +215,8 @@ begin_clients(HaFault *fault)
 	if (silent < 0)
 		return ha_fault(fault, NULL, "the leader does not take the drill's commits");
 	return ha_fault(fault, NULL, "the drill's client gets no answer from %s: %s", config->member[silent].name,
-					drill.client[silent].watch.fault.text);
+					drill.client[silent].watch.fault.text[0] != '\0' ? drill.client[silent].watch.fault.text :
+																	   "it is silent");
 }
 
 /* ---- The drill ---- */
@@ -246,9 +251,12 @@ may_begin(HaFault *fault)
 {
 	char answer[16];
 
-	return is_ready(&drill.before, fault) &&
-		ha_bring_ask(&given.reach.contact.key, ha_config_member(&drill.before.config, drill.before.id),
-					 "SHOW pg_haops.database", drill.database, sizeof(drill.database), fault) &&
+	if (!is_ready(&drill.before, fault))
+		return false;
+	for (uint32_t i = 0; i < drill.before.config.member_count; i++)
+		ha_bring_refresh(&given.reach.contact.key, &drill.before.config.member[i]);
+	return ha_bring_ask(&given.reach.contact.key, ha_config_member(&drill.before.config, drill.before.id),
+						"SHOW pg_haops.database", drill.database, sizeof(drill.database), fault) &&
 		ask_leader("SELECT 1 FROM pg_extension WHERE extname = 'pg_haops'", answer, sizeof(answer), fault) &&
 		(answer[0] != '\0' ||
 		 ha_fault(fault, "run CREATE EXTENSION pg_haops there", "the database %s has no table for drills",
@@ -278,13 +286,17 @@ await_recovery(HaFault *fault)
 {
 	static HaStatus now;
 	HaUs began_us = ha_clock_now().mono_us;
+	HaUs over_us = began_us + 3 * HA_US_PER_MS * drill.before.election_timeout_ms + LOOK_US; /* server/faults.c */
 	HaUs look_us = 0;
 	HaFault ignored;
 
-	while (serve_clients())
+	for (HaUs last_us = began_us, now_us; serve_clients(); last_us = now_us)
 	{
-		HaUs now_us = ha_clock_now().mono_us;
-
+		now_us = ha_clock_now().mono_us;
+		drill.stalled |= now_us - last_us > STALL_US && (drill.heir == 0 || drill.heir_us > last_us);
+		if (drill.heir == 0 && drill.kind != HA_REQUEST_TRANSFER && drill.old_asked_us > over_us)
+			return ha_fault(fault, "pg_haops events says what has happened",
+							"no other member has taken over: %s leads on", name_of(drill.before.id));
 		if (drill.heir == 0 && now_us - began_us > TAKEOVER_US + 4 * HA_US_PER_MS * drill.before.election_timeout_ms)
 			return ha_fault(fault, "pg_haops events says what has happened", "no other member has taken over");
 		if (drill.heir == 0 || now_us < look_us)
@@ -346,6 +358,12 @@ finish(bool recovered, HaFault *fault)
 	}
 	if (passed && !given.stay)
 		passed = give_back(fault);
+	if (ha_process_interrupted() || (passed && drill.stalled))
+	{
+		ha_fault(fault, "pg_haops status says who leads",
+				 ha_process_interrupted() ? "interrupted" : "this program stood still, so the outage is not known");
+		return ha_command_fail(&command, fault);
+	}
 	if (!record(passed ? "passed" : "failed", passed ? "" : fault->text, figures.text, &later))
 	{
 		ha_fault_prefix(&later, "the result is not in haops.drills: ");

@@ -150,7 +150,7 @@ can_spare(const HaMember *member, HaFault *fault)
 	for (uint32_t i = 0; i < without.summary_count; i++)
 		without.summary[i].seen_ms = without.summary[i].id == member->id ? UINT32_MAX : without.summary[i].seen_ms;
 	if (member->id == leader.id)
-		return ha_fault(fault, "pg_haops switchover restarts it, as a standby", "%s leads", member->name);
+		return ha_fault(fault, "pg_haops switchover makes it a standby, by a restart", "%s leads", member->name);
 	if ((member->flags & HA_MEMBER_DATA) == 0)
 		return ha_fault(fault, NULL, "%s is a witness", member->name);
 	if (!ha_majority_joint(ha_verdict(&without, (HaVerdictFacts){0}).heard, config->voters, config->voters_previous))
@@ -172,12 +172,15 @@ cycle(const HaMember *member, HaRequestKind kind, HaFault *fault)
 	HaReply reply;
 	bool ok;
 
+	ha_bring_refresh(&reach.contact.key, member);
 	if (!ask_leader(fault) || !can_spare(member, fault))
 		return false;
 	op = ha_contact_open(&reach.contact, &place, reach.limit_us, fault);
 	ok = op != NULL && ha_operator_status(op, &own, reach.limit_us, fault) &&
 		ha_operator_request(op, &request, &reply, reach.limit_us, fault);
 	ha_operator_close(op);
+	if (!ok && kind == HA_REQUEST_CLONE)
+		snprintf(fault->hint, sizeof(fault->hint), "if it does not start, run pg_haops rejoin --clone there");
 	if (!ok)
 		return ha_fault_prefix(fault, "%s must run for this: ", member->name);
 	if (reply.answer != HA_ANSWER_DONE)
@@ -229,6 +232,7 @@ hand_over(const HaConfig *config, HaFault *fault)
 	HaId id;
 	bool closed;
 
+	ha_bring_refresh(&reach.contact.key, old);
 	(void) ha_readiness(&leader, &id);
 	heir = ha_config_member(config, id);
 	if (heir == NULL)

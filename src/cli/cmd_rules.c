@@ -58,10 +58,21 @@ await_rule(const HaRequest *request, HaStatus *status, HaFault *fault)
 		if (ha_status_has_rule(status, request->k_wanted, request->k_min))
 			return true;
 		if (ha_clock_now().mono_us >= until_us || !ha_process_pause(AGAIN_US))
-			return ha_fault(fault, "pg_haops status shows when it is; until then a failover goes by the old rule",
+			return ha_fault(fault,
+							"see pg_haops status; until it is, writes may wait, and a failover goes by the old rule",
 							"the new rule is stored, but not in force yet: too few members hold the present WAL");
 	}
 	return false;
+}
+
+static bool
+has_enough(HaStatus *status, HaFault *fault)
+{
+	return least == 0 ||
+		(ha_contact_leader(&reach.contact, status, NULL, reach.limit_us, fault) &&
+		 (least < ha_set_count(ha_config_data(&status->config)) ||
+		  ha_fault(fault, "the leader does not count", "there are fewer than %ld standbys: all writes would stop",
+				   least)));
 }
 
 int
@@ -86,7 +97,8 @@ ha_cmd_sync(int argc, char **argv)
 		return code;
 	request.k_wanted = (uint32_t) wanted;
 	request.k_min = (uint32_t) least;
-	ok = ha_contact_request(&reach.contact, 0, &request, &reply, reach.limit_us, &fault) &&
+	ok = has_enough(&status, &fault) &&
+		ha_contact_request(&reach.contact, 0, &request, &reply, reach.limit_us, &fault) &&
 		await_rule(&request, &status, &fault);
 	ha_reach_close(&reach);
 	if (!ok)

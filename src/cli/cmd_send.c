@@ -127,21 +127,24 @@ static bool
 fill_in(HaNotificationBatch *batch, const HaNotifierRequest *request, const HaCardContext *context, char *reason,
 		size_t size)
 {
+	bool chinese = context->language == HA_LANGUAGE_ZH;
 	char why[160];
 
 	memset(batch, 0, sizeof(*batch));
 	if (request->work == HA_NOTIFIER_TEST)
-		one_notification(batch, HA_NOTIFICATION_TEST, "test", "this is a test", context->wall_us);
+		one_notification(batch, HA_NOTIFICATION_TEST, "test", chinese ? "这是一条测试消息" : "this is a test",
+						 context->wall_us);
 	else if (request->work == HA_NOTIFIER_HEARTBEAT)
 		one_notification(batch, HA_NOTIFICATION_HEARTBEAT, "heartbeat",
-						 "rules are evaluated and notifications are sent", context->wall_us);
+						 chinese ? "规则评估和通知发送均正常" : "rules are evaluated and notifications are sent",
+						 context->wall_us);
 	else if (request->work == HA_NOTIFIER_EVENTS)
 	{
 		batch->count = request->event_count;
 		for (uint32_t i = 0; i < request->event_count; i++)
 			ha_notification_of_event(&batch->notification[i], &request->event[i], context);
 	}
-	else if (!ha_message_read(request->json, request->json_bytes, batch, why, sizeof(why)))
+	else if (!ha_message_read(request->json, request->json_bytes, context->language, batch, why, sizeof(why)))
 	{
 		snprintf(reason, size, "the message can't be read: %s", why);
 		return false;

@@ -7,6 +7,8 @@
 
 #include "cli/compare.h"
 #include "cli/findings.h"
+#include "drive/bring.h"
+#include "drive/repository.h"
 #include "io/clock.h"
 #include "io/login.h"
 #include "io/mac.h"
@@ -15,6 +17,7 @@
 #include "ops/verdict.h"
 
 #define CLOCK_WARN_US (1000 * HA_US_PER_MS)
+#define CHANNELS_SIZE 512
 #define SQL_LIMIT_US (5 * 1000 * HA_US_PER_MS)
 
 typedef struct Answers
@@ -253,6 +256,57 @@ check_files(HaReach *reach, const Answers *answers, const HaMember *member, HaFi
 						leader->name);
 }
 
+/* Whoever leads sends, so each needs all channels. `all` holds " NAME=STATE" of each member. */
+static void
+check_channels(const HaConfig *config, char all[][CHANNELS_SIZE], HaSet asked, HaFindings *findings)
+{
+	for (uint32_t i = 0; i < config->member_count; i++)
+	{
+		const char *rest = all[i];
+		char name[64], state[16];
+
+		for (int length; sscanf(rest, " %63[^=]=%15s%n", name, state, &length) == 2; rest += length)
+		{
+			HaPath word = ha_path(" %s=", name);
+			uint32_t first = 0;
+
+			if (strcmp(state, "working") != 0 && strcmp(state, "held") != 0)
+				ha_findings_add(findings, HA_FINDING_WARN, "haops.alert_channel there says why",
+								"the channel %s of %s is %s", name, config->member[i].name, state);
+			while (strstr(all[first], word.text) == NULL && first < i)
+				first++;
+			for (uint32_t j = 0; first == i && j < config->member_count; j++)
+			{
+				if (ha_set_has(asked, config->member[j].id) && strstr(all[j], word.text) == NULL)
+					ha_findings_add(findings, HA_FINDING_WARN, "copy its file there: the leader sends the alerts",
+									"%s lacks the channel %s of %s", config->member[j].name, name,
+									config->member[i].name);
+			}
+		}
+	}
+}
+
+static void
+ask_channels(HaReach *reach, const Answers *answers, HaFindings *findings)
+{
+	const HaConfig *config = &answers->cluster.config;
+	char all[HA_MEMBERS_MAX][CHANNELS_SIZE] = {""};
+	HaSet asked = 0;
+	HaFault ignored;
+
+	for (uint32_t i = 0; i < config->member_count; i++)
+	{
+		const HaMember *member = &config->member[i];
+
+		if (ha_set_has(answers->answered, member->id) && has_server(&answers->of[member->id]) &&
+			ha_bring_ask(&reach->contact.key, member, "SHOW pg_haops.shown_channels", all[i], CHANNELS_SIZE, &ignored))
+			asked |= ha_set_of(member->id);
+		else
+			all[i][0] = '\0';
+	}
+	check_channels(config, all, asked, findings);
+}
+
 static void
 check_members(const Answers *answers, HaFindings *findings)
 {
@@ -339,6 +393,9 @@ ha_doctor_cluster(HaReach *reach, HaFindings *findings)
 			check_files(reach, &answers, member, findings);
 	}
 	if (!with_own_key)
+	{
+		ask_channels(reach, &answers, findings);
 		check_members(&answers, findings);
+	}
 	check_readiness(&answers, &no_leader, findings);
 }

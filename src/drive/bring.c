@@ -274,3 +274,13 @@ ha_bring_undo(const char *directory)
 			unlink(ha_path("%s" KEPT, path.text).text);
 	}
 }
+
+void
+ha_bring_refresh(const HaKey *key, const HaMember *member)
+{
+	char answer[16];
+	HaFault ignored;
+
+	if ((member->flags & HA_MEMBER_DATA) != 0)
+		(void) ha_bring_ask(key, member, "SHOW pg_haops.shown_start", answer, sizeof(answer), &ignored);
+}

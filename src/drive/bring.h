@@ -39,6 +39,9 @@ extern struct pg_conn *ha_bring_open(const HaKey *key, const HaMember *member, H
 extern bool
 ha_bring_ask(const HaKey *key, const HaMember *member, const char *sql, char *text, size_t size, HaFault *fault);
 
+/* Before a member is told to restart: it looks at its files afresh, and so refuses if it would not start again. */
+extern void ha_bring_refresh(const HaKey *key, const HaMember *member);
+
 /* `altered`: with the cluster's settings, and what ALTER SYSTEM has set. To be freed, after a fault too. */
 extern bool ha_bring_read(const HaKey *key, const HaMember *member, bool altered, HaShown *shown, HaFault *fault);
 extern void ha_bring_free(HaShown *shown);

@@ -40,15 +40,20 @@ ha_drill_noted_canary(const HaCatalog *catalog, int64_t until_us)
 	char *text = ha_files_read(ha_repository_path(catalog->repository, "notes/canary").text,
 							   CANARY_LINES * CANARY_LINE_BYTES, &count);
 	int64_t newest_us = 0;
+	HaLsn newest = 0;
 
 	for (size_t at = 0; text != NULL && at + CANARY_LINE_BYTES <= count; at += CANARY_LINE_BYTES)
 	{
 		int64_t wall_us = strtoll(text + at, NULL, 10);
+		HaLsn lsn = strtoull(text + at + 26, NULL, 16);
 
-		if (wall_us > newest_us && wall_us <= until_us &&
-			strtoull(text + at + 26, NULL, 16) <
-				ha_windows_end_of(catalog->wal.line, (HaTli) strtoul(text + at + 17, NULL, 16)))
+		/* The position says which is the newest: the leader's clock may have jumped. */
+		if (wall_us != 0 && wall_us <= until_us && lsn > newest &&
+			lsn < ha_windows_end_of(catalog->wal.line, (HaTli) strtoul(text + at + 17, NULL, 16)))
+		{
 			newest_us = wall_us;
+			newest = lsn;
+		}
 	}
 	free(text);
 	return newest_us;

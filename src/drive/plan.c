@@ -7,8 +7,10 @@
 #include "drive/plan.h"
 #include "drive/verify.h"
 #include "io/moment.h"
+#include "ops/retention.h"
 
 #define SEE_WINDOWS "pg_haops backups shows what can be restored"
+#define DISORDER_US (2 * HA_SECOND_US) /* a commit reads the clock before it writes its record */
 
 typedef struct Walk
 {
@@ -113,6 +115,66 @@ walk_from(Walk *walk, const HaBackup *backup, HaFault *fault)
 	return end;
 }
 
+typedef struct Ahead
+{
+	int64_t target_us;
+	HaLsn from;
+	HaLsn until;
+	int64_t highest_us;
+	bool set_back;
+	HaLsn last; /* end of the last commit with a time before the target */
+} Ahead;
+
+static bool
+look_ahead(void *self, const HaWalRecord *record)
+{
+	Ahead *ahead = self;
+
+	if (record->kind == HA_WAL_COMMIT && record->start >= ahead->from)
+	{
+		ahead->highest_us = record->wall_us > ahead->highest_us ? record->wall_us : ahead->highest_us;
+		ahead->last = record->wall_us <= ahead->target_us ? record->end : ahead->last;
+		ahead->set_back |= record->wall_us <= ahead->target_us && ahead->highest_us - record->wall_us > DISORDER_US;
+	}
+	return record->end < ahead->until;
+}
+
+/* After a clock was set back, or a failover to a slower one, a time names two places. Damage ahead is no concern. */
+static bool
+is_unambiguous(const HaPlan *plan, const HaTarget *target, HaFault *fault)
+{
+	const HaCatalog *catalog = plan->catalog;
+	Ahead ahead = {.target_us = target->wall_us,
+				   .from = plan->expected_lsn,
+				   .until = ha_plan_horizon(catalog, plan->expected_lsn, target->wall_us)};
+	HaScan scan = {.wal = &catalog->wal, .visit = look_ahead, .self = &ahead};
+	HaFault ignored;
+
+	ha_scan_run(&scan, ahead.from - ahead.from % catalog->repository->segment_bytes, &ignored);
+	if (!ahead.set_back)
+		return true;
+	ha_fault(fault, NULL, "the leader's clock was set back from %s, so that time is ambiguous",
+			 ha_moment_text(ahead.highest_us).text);
+	snprintf(fault->hint, sizeof(fault->hint),
+			 "--to " HA_LSN_FORMAT " has all commits that bear an earlier time; --to " HA_LSN_FORMAT
+			 " has none that bears a later one",
+			 HA_LSN_ARGS(ahead.last), HA_LSN_ARGS(plan->expected_lsn));
+	return false;
+}
+
+HaLsn
+ha_plan_horizon(const HaCatalog *catalog, HaLsn from, int64_t wall_us)
+{
+	for (int i = 0; i < catalog->count; i++)
+	{
+		const HaBackup *backup = &catalog->backup[i];
+
+		if (ha_backup_is_usable(backup) && backup->end_lsn > from && backup->started_us > wall_us)
+			return backup->end_lsn;
+	}
+	return UINT64_MAX;
+}
+
 static bool
 is_before(const HaBackup *backup, const HaTarget *target)
 {
@@ -191,7 +253,7 @@ ha_plan_make(HaPlan *plan, const HaCatalog *catalog, const HaTarget *target, HaF
 
 		/* A commit of the backup itself can be later than its noted end, when the members' clocks differ. */
 		if (plan->expected_lsn >= backup->end_lsn && (walk.reached || walk.target.kind != HA_TARGET_NAME))
-			return true;
+			return walk.target.kind != HA_TARGET_TIME || !walk.reached || is_unambiguous(plan, target, fault);
 	}
 	plan->backup = NULL;
 	return refuse(catalog, target, fault);

@@ -52,6 +52,10 @@ extern bool ha_target_parse(const char *text, HaTarget *target, HaFault *fault);
 extern bool ha_plan_make(HaPlan *plan, const HaCatalog *catalog, const HaTarget *target, HaFault *fault);
 extern void ha_plan_close(HaPlan *plan);
 
+/* Beyond this position, which is after `from`, no commit was made before that time, whatever the leader's clock said.
+ */
+extern HaLsn ha_plan_horizon(const HaCatalog *catalog, HaLsn from, int64_t wall_us);
+
 /* How WAL is read for it. */
 extern HaScan ha_plan_scan(const HaPlan *plan);
 

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
@@ -172,7 +173,11 @@ ha_repository_lock(const HaRepository *repository, HaRepositoryLock lock, HaUs l
 {
 	const char *folder = lock == HA_LOCK_SERVER ? "." : lock == HA_LOCK_DRILL ? "notes" : "base";
 	HaUs until_us = ha_clock_now().mono_us + limit_us;
-	int fd = open(ha_repository_path(repository, "%s", folder).text, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	int fd;
+
+	if (lock == HA_LOCK_DRILL)
+		(void) mkdir(ha_repository_path(repository, "%s", folder).text, 0700); /* a copy may lack it */
+	fd = open(ha_repository_path(repository, "%s", folder).text, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
 	/* Where a file system has no locks, one does without. */
 	while (fd >= 0 && flock(fd, (lock == HA_LOCK_READ ? LOCK_SH : LOCK_EX) | LOCK_NB) != 0 && errno == EWOULDBLOCK)

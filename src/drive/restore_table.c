@@ -13,11 +13,12 @@
 #include "drive/restore.h"
 #include "io/login.h"
 
-/* Three letters: its kind; u if it or a partition is unlogged; c if other tables inherit from it. */
+/* Three letters: its kind; u if it or a partition is unlogged or foreign; c if other tables inherit from it. */
 static const char find[] =
 	"SELECT COALESCE(pg_catalog.to_regclass(:'table')::pg_catalog.oid, '0') AS id \\gset\n"
 	"SET search_path = pg_catalog, pg_temp;\n"
-	"SELECT relkind::text || (SELECT max(p.relpersistence::text) FROM pg_class p WHERE p.oid = c.oid"
+	"SELECT relkind::text || (SELECT max(CASE p.relkind WHEN 'f' THEN 'u' ELSE p.relpersistence::text END)"
+	" FROM pg_class p WHERE p.oid = c.oid"
 	" OR p.oid IN (SELECT relid FROM pg_partition_tree(c.oid))) || CASE WHEN relkind = 'r'"
 	" AND c.oid IN (SELECT inhparent FROM pg_inherits) THEN 'c' ELSE '-' END FROM pg_class c WHERE oid = :'id'::oid";
 
@@ -107,8 +108,9 @@ ha_restore_print_table(HaRestore *restore, const char *table, const char *databa
 	ok = all != NULL && find_database(restore, &question, all, kind, fault);
 	if (ok && (strchr("rp", kind[0]) == NULL || kind[1] != 'p'))
 		ok = ha_fault(fault, "--table takes a table whose rows are all in the WAL, or one partition",
-					  kind[1] == 'u' ? "the table, or a partition of it, is unlogged: no backup has those rows" :
-									   "that is no table");
+					  kind[1] == 'u' ?
+						  "the table, or a partition of it, is unlogged or foreign: no backup has the rows" :
+						  "that is no table");
 	question.script = print;
 	ok = ok && ha_restore_client(restore, &question, STDOUT_FILENO, fault);
 	ha_restore_close(restore);

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <jansson.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "io/alertmanager.h"
@@ -28,8 +29,7 @@ time_of(int64_t us)
 static bool
 is_over(const HaNotification *notification)
 {
-	return notification->kind == HA_NOTIFICATION_RESOLVED || notification->kind == HA_NOTIFICATION_LATE ||
-		(notification->kind == HA_NOTIFICATION_EVENT && notification->mended);
+	return ha_notification_is_over(notification) || notification->mended;
 }
 
 static const char *
@@ -70,6 +70,8 @@ annotations_of(const HaNotification *notification)
 
 	if (notification->value[0] != '\0')
 		json_object_set_new(annotations, "value", json_string(notification->value));
+	if (notification->remedy[0] != '\0')
+		json_object_set_new(annotations, "remedy", json_string(notification->remedy));
 	if (notification->reason[0] != '\0')
 		json_object_set_new(annotations, "reason", json_string(notification->reason));
 	if (notification->page[0] != '\0')
@@ -180,14 +182,78 @@ ha_alertmanager_layout(HaLayout *layout)
 
 /* ---- The answer ---- */
 
+#define BODY_SIZE 2048
+#define WORD_MAX 12 /* a longer one may be a token */
+#define WORD "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-+%"
+
+/* Its beginning, without quotes and their escapes: a relay gives the robot's JSON as a string in JSON. */
+static void
+take_body(const HaWebhookAnswer *answer, char body[BODY_SIZE])
+{
+	size_t length = 0;
+
+	for (size_t i = 0; i < answer->body_bytes && length < BODY_SIZE - 1; i++)
+	{
+		if (strchr("\\\"\r\n", answer->body[i]) == NULL)
+			body[length++] = answer->body[i];
+	}
+	body[length] = '\0';
+}
+
+/*
+ * PrometheusAlert answers 200, with what the robot has said: DingTalk and WeCom have an errcode, Feishu a code. Other
+ * receivers say "code" with any number for a success, so only Feishu's ranges count. The Chinese words are its own, for
+ * a kind of robot that is switched off.
+ */
+static bool
+relays_refusal(const char *body)
+{
+	for (const char *at = body; (at = strstr(at, "code:")) != NULL; at++)
+	{
+		long code = strtol(at + strlen("code:"), NULL, 10);
+
+		if (at - body >= 3 && strncmp(at - 3, "err", 3) == 0 ?
+				code != 0 && code != 200 :
+				code == 9499 || code / 1000 == 11 || code / 1000 == 19 || code == 99991400)
+			return true;
+	}
+	return strstr(body, "未配置未开启") != NULL;
+}
+
+/* The body may repeat the address, which is a secret. */
+static void
+add_body(HaText *text, const char *body)
+{
+	while (*body != '\0')
+	{
+		size_t word = strspn(body, WORD);
+		size_t rest = strcspn(body + word, WORD);
+
+		if (word > WORD_MAX || (word > 0 && body[-1] == '/') || (word > 0 && body[-1] == '='))
+			ha_text_add(text, "...");
+		else
+			ha_text_add_foreign(text, body, word);
+		ha_text_add_foreign(text, body + word, rest);
+		body += word + rest;
+	}
+}
+
 HaVerdict
 ha_alertmanager_judge(const HaWebhookAnswer *answer, int64_t wall_s, char *reason, size_t size)
 {
+	HaText text = ha_text(reason, size);
+	char bytes[1 + BODY_SIZE] = " ";
+	char *body = bytes + 1;
 	HaVerdict verdict;
 
 	(void) wall_s;
 	if (ha_channel_judge_status(answer, &verdict, reason, size))
 		return verdict;
-	snprintf(reason, size, "taken (HTTP %d)", answer->status);
-	return HA_VERDICT_DELIVERED;
+	take_body(answer, body);
+	verdict = relays_refusal(body) ? HA_VERDICT_RETRY : HA_VERDICT_DELIVERED;
+	ha_text_format(&text,
+				   verdict == HA_VERDICT_RETRY ? "the receiver can't pass it on (HTTP %d)%s" : "taken (HTTP %d)%s",
+				   answer->status, body[0] != '\0' ? ": " : "");
+	add_body(&text, body);
+	return verdict;
 }

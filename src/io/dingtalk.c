@@ -82,6 +82,17 @@ add_markdown(HaText *text, const HaLayout *layout)
 	ha_text_add(text, "\n\n");
 }
 
+/* What a phone shows before the message is opened. */
+static json_t *
+title_of(const HaCard *card)
+{
+	char bytes[3 * sizeof(card->title)];
+	HaText text = ha_text(bytes, sizeof(bytes));
+
+	ha_text_add_harmless(&text, card->title, true);
+	return json_string(bytes);
+}
+
 /* Who is called stands in the text and in the list, else nobody is. */
 static json_t *
 calls_of(HaText *text, const HaLayout *layout)
@@ -127,7 +138,7 @@ ha_dingtalk_layout(HaLayout *layout)
 							calls);
 	else
 		message = json_pack("{s:s, s:{s:o, s:o}, s:o}", "msgtype", "markdown", "markdown", "title",
-							json_string(layout->card->title), "text", json_string(bytes), "at", calls);
+							title_of(layout->card), "text", json_string(bytes), "at", calls);
 	length = message != NULL && add_signature(layout) ? json_dumpb(message, layout->body, layout->size, JSON_COMPACT) :
 														0;
 	json_decref(message);

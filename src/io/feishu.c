@@ -34,7 +34,7 @@ block(const char *text)
 	return json_pack("{s:s, s:o}", "tag", "div", "text", plain_text(text));
 }
 
-/* The facts, two in a row. */
+/* The facts; short ones two in a row. */
 static json_t *
 fields_of(const HaCard *card)
 {
@@ -42,10 +42,12 @@ fields_of(const HaCard *card)
 
 	for (uint32_t i = 0; i < card->field_count; i++)
 	{
-		char text[256];
+		char text[sizeof(HaCardField) + 2];
 
 		snprintf(text, sizeof(text), "%s: %s", card->field[i].name, card->field[i].value);
-		json_array_append_new(fields, json_pack("{s:b, s:o}", "is_short", 1, "text", plain_text(text)));
+		json_array_append_new(fields,
+							  json_pack("{s:b, s:o}", "is_short", strlen(text) <= HA_CARD_SHORT_BYTES, "text",
+										plain_text(text)));
 	}
 	return fields;
 }

@@ -14,7 +14,7 @@ static const char *const kind_name[HA_NOTIFICATION_KIND_COUNT] = {
 	[HA_NOTIFICATION_FIRING] = "firing",	   [HA_NOTIFICATION_REPEAT] = "repeat",
 	[HA_NOTIFICATION_RESOLVED] = "resolved",   [HA_NOTIFICATION_LATE] = "late",
 	[HA_NOTIFICATION_EVENT] = "event",		   [HA_NOTIFICATION_TEST] = "test",
-	[HA_NOTIFICATION_HEARTBEAT] = "heartbeat",
+	[HA_NOTIFICATION_HEARTBEAT] = "heartbeat", [HA_NOTIFICATION_EASED] = "eased",
 };
 
 static const char *const severity_name[] = {
@@ -106,8 +106,10 @@ take_labels(json_t *labels, HaNotification *notification)
 }
 
 static const char *
-take_notification(const json_t *object, HaNotification *notification)
+take_notification(const json_t *object, HaLanguage language, HaNotification *notification)
 {
+	const json_t *chinese = language == HA_LANGUAGE_ZH ? json_object_get(object, "zh") : NULL;
+	const json_t *words = chinese != NULL ? chinese : object;
 	int kind = place_of(object, "kind", kind_name, HA_NOTIFICATION_KIND_COUNT);
 	int severity = place_of(object, "severity", severity_name, 3);
 
@@ -123,10 +125,11 @@ take_notification(const json_t *object, HaNotification *notification)
 	notification->mended = json_is_true(json_object_get(object, "mended"));
 	take_text(object, "id", notification->id, sizeof(notification->id));
 	take_text(object, "rule", notification->rule, sizeof(notification->rule));
-	take_text(object, "summary", notification->summary, sizeof(notification->summary));
-	take_text(object, "description", notification->description, sizeof(notification->description));
-	take_text(object, "value", notification->value, sizeof(notification->value));
-	take_text(object, "reason", notification->reason, sizeof(notification->reason));
+	take_text(words, "summary", notification->summary, sizeof(notification->summary));
+	take_text(words, "description", notification->description, sizeof(notification->description));
+	take_text(words, "value", notification->value, sizeof(notification->value));
+	take_text(words, "reason", notification->reason, sizeof(notification->reason));
+	take_text(object, "remedy", notification->remedy, sizeof(notification->remedy));
 	take_page(object, notification->page, sizeof(notification->page));
 	notification->starts_us = time_of(object, "starts_us");
 	notification->ends_us = time_of(object, "ends_us");
@@ -135,7 +138,7 @@ take_notification(const json_t *object, HaNotification *notification)
 }
 
 static const char *
-take_batch(const json_t *root, HaNotificationBatch *batch)
+take_batch(const json_t *root, HaLanguage language, HaNotificationBatch *batch)
 {
 	json_t *notifications = json_object_get(root, "notifications");
 	int64_t more = number_of(root, "more");
@@ -149,14 +152,15 @@ take_batch(const json_t *root, HaNotificationBatch *batch)
 	batch->more = more > 0 && more < INT32_MAX ? (uint32_t) more : 0;
 	for (size_t i = 0; i < json_array_size(notifications) && i < HA_NOTIFICATIONS_MAX && wrong == NULL; i++)
 	{
-		wrong = take_notification(json_array_get(notifications, i), &batch->notification[i]);
+		wrong = take_notification(json_array_get(notifications, i), language, &batch->notification[i]);
 		batch->count++;
 	}
 	return wrong;
 }
 
 bool
-ha_message_read(const char *json, size_t length, HaNotificationBatch *batch, char *why, size_t why_size)
+ha_message_read(const char *json, size_t length, HaLanguage language, HaNotificationBatch *batch, char *why,
+				size_t why_size)
 {
 	json_error_t error;
 	json_t *root = json_loadb(json, length, JSON_REJECT_DUPLICATES, &error);
@@ -168,7 +172,7 @@ ha_message_read(const char *json, size_t length, HaNotificationBatch *batch, cha
 		snprintf(why, why_size, "no JSON, byte %d: %s", error.position, error.text);
 		return false;
 	}
-	wrong = take_batch(root, batch);
+	wrong = take_batch(root, language, batch);
 	json_decref(root);
 	if (wrong != NULL)
 		snprintf(why, why_size, "%s", wrong);

@@ -53,7 +53,8 @@ fields_of(const HaCard *card)
 	for (uint32_t i = 0; i < card->field_count; i++)
 		json_array_append_new(fields,
 							  json_pack("{s:o, s:o, s:b}", "title", words_of(card->field[i].name), "value",
-										words_of(card->field[i].value), "short", 1));
+										words_of(card->field[i].value), "short",
+										strlen(card->field[i].value) <= HA_CARD_SHORT_BYTES));
 	return fields;
 }
 

@@ -142,6 +142,22 @@ ha_alert_step(HaAlert *alert, const HaAlertTimes *rule, HaSeen seen, bool suppre
 }
 
 HaNotify
+ha_alert_remind(HaAlert *alert, int64_t now_us)
+{
+	return tell(alert, alert->state == HA_ALERT_FIRING && alert->notified_us != 0 ? HA_NOTIFY_REPEAT : HA_NOTIFY_NONE,
+				now_us);
+}
+
+void
+ha_alert_move(HaAlert *alert, int64_t from_us, int64_t by_us)
+{
+	int64_t *const time[] = {&alert->since_us, &alert->starts_us, &alert->notified_us, &alert->unknown_since_us};
+
+	for (unsigned i = 0; i < sizeof(time) / sizeof(time[0]); i++)
+		*time[i] += *time[i] != 0 && *time[i] >= from_us ? by_us : 0;
+}
+
+HaNotify
 ha_alert_close(HaAlert *alert, int64_t now_us)
 {
 	bool changed;

@@ -64,6 +64,12 @@ typedef enum HaNotify
 extern HaNotify
 ha_alert_step(HaAlert *alert, const HaAlertTimes *rule, HaSeen seen, bool suppressed, int64_t now_us, bool *changed);
 
+/* One more notification of an alert that was told and still fires: REPEAT; else NONE. */
+extern HaNotify ha_alert_remind(HaAlert *alert, int64_t now_us);
+
+/* The clock was wrong since `from_us`, and is moved by `by_us`: so are the times that were read from it. */
+extern void ha_alert_move(HaAlert *alert, int64_t from_us, int64_t by_us);
+
 /* Ends the alert, because its rule was changed or dropped. Returns RESOLVED when its beginning was sent, else NONE. */
 extern HaNotify ha_alert_close(HaAlert *alert, int64_t now_us);
 

@@ -10,12 +10,7 @@
 #include "core/config.h"
 #include "ops/cluster_event.h"
 #include "ops/notification.h"
-
-typedef enum HaLanguage
-{
-	HA_LANGUAGE_EN,
-	HA_LANGUAGE_ZH
-} HaLanguage;
+#include "ops/text.h"
 
 typedef enum HaCardColour
 {
@@ -27,29 +22,30 @@ typedef enum HaCardColour
 
 #define HA_CARD_FIELDS_MAX 12
 #define HA_CARD_LINE_SIZE 400
+#define HA_CARD_SHORT_BYTES 20 /* a field that can share its row */
 
 typedef struct HaCardField
 {
 	char name[40];
-	char value[160];
+	char value[400];
 } HaCardField;
 
 /* All texts are valid UTF-8 on one line. */
 typedef struct HaCard
 {
 	HaCardColour colour;
-	char title[200]; /* begins with [pg_haops], which can be the robot's keyword */
+	char title[400]; /* severity, who, fact; it ends with pg_haops, which can be the robot's keyword */
 	char sentence[400];
-	char detail[300]; /* in English, as in haops.events; may be empty */
+	char detail[768]; /* what it means, or the text of haops.events; may be empty */
 	uint32_t field_count;
 	HaCardField field[HA_CARD_FIELDS_MAX];
-	uint32_t line_count; /* for several alerts, one line each, the most severe first; there are no fields then */
+	uint32_t line_count; /* for several alerts, one line each */
 	char line[HA_NOTIFICATIONS_MAX][HA_CARD_LINE_SIZE];
 	uint32_t more; /* further alerts without a line, see haops.alerts */
 	HaLanguage language;
 	char link[256]; /* https address, empty = none */
 	bool calls;		/* a critical alert or event begins: people are mentioned */
-	char note[160]; /* small print: id and sender */
+	char note[240]; /* small print: id and sender */
 } HaCard;
 
 typedef struct HaCardContext
@@ -85,5 +81,25 @@ extern void ha_card_member(const HaConfig *config, HaId id, char *name, size_t s
 
 /* "2026-11-22 10:31:07.123 +08:00" of a wall time in microseconds. */
 extern void ha_card_time(int64_t wall_us, int utc_offset_s, char *text, size_t size);
+
+/* The same for people: without milliseconds. */
+typedef struct HaCardMoment
+{
+	char text[48];
+} HaCardMoment;
+
+extern HaCardMoment ha_card_moment(int64_t wall_us, int utc_offset_s);
+
+/* ---- For card_event.c and card_batch.c; the card's language is set ---- */
+
+/* A coloured dot, which shows where a receiver has no colours; the severity, or that it is over; the summary. */
+extern void ha_card_add_headline(HaText *text, const HaNotification *notification, HaLanguage language);
+
+/* Title and colour, by the first notification and the number of `others`. */
+extern void ha_card_set_title(HaCard *card, const HaNotification *first, const char *cluster, uint32_t others);
+
+/* Nothing is added for an empty value. */
+extern void ha_card_add_field(HaCard *card, const char *name, const char *value);
+extern void ha_card_add_remedy(HaCard *card, const char *remedy);
 
 #endif

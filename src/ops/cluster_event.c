@@ -47,6 +47,29 @@ ha_cluster_event_from_us(const HaClusterEvent *event)
 	return event->record->key.wall_us + kinds[event->kind].hold_us;
 }
 
+HaId
+ha_cluster_event_about(const HaClusterEvent *event)
+{
+	if (event->kind == HA_CLUSTER_EVENT_FAILOVER || event->kind == HA_CLUSTER_EVENT_SWITCHOVER)
+		return event->previous;
+	return event->record->kind == HA_EVENT_KIND_MEMBER ? event->record->member : event->record->key.origin;
+}
+
+bool
+ha_cluster_event_lasts(const HaClusterEvent *event)
+{
+	return event->kind == HA_CLUSTER_EVENT_FENCED || event->kind == HA_CLUSTER_EVENT_NO_LEADER ||
+		event->kind == HA_CLUSTER_EVENT_DOWN || event->kind == HA_CLUSTER_EVENT_UNREADY;
+}
+
+bool
+ha_cluster_event_needs(const HaConfig *config, HaId member)
+{
+	int voters = ha_set_count(config->voters);
+
+	return ha_set_has(config->voters, member) && voters - 2 <= voters / 2;
+}
+
 static bool
 same_event(const HaEventKey *a, const HaEventKey *b)
 {
@@ -193,7 +216,7 @@ ha_cluster_event_came_back(HaEventLog log, uint32_t index)
 	return false;
 }
 
-/* ---- The alerts ---- */
+/* ---- New leaders ---- */
 
 /* The last opening before the record's: in a lower term, or in the same one by the same member; NULL = unknown. */
 static const HaEventRecord *
@@ -262,6 +285,103 @@ kind_of_opened(HaEventLog log, HaClusterEvent *event)
 	return HA_CLUSTER_EVENT_SWITCHOVER;
 }
 
+/* ---- Members that are away ---- */
+
+/* The nearest record of the same kind, before or after it, and about the same member if it is about members. */
+static uint32_t
+neighbour(HaEventLog log, uint32_t index, int step)
+{
+	const HaEventRecord *record = &log.record[index];
+
+	for (uint32_t i = index + (uint32_t) step; i < log.count; i += (uint32_t) step)
+		if (log.record[i].kind == record->kind &&
+			(record->kind != HA_EVENT_KIND_MEMBER || log.record[i].member == record->member))
+			return i;
+	return log.count;
+}
+
+/*
+ * The failover by which the member went, if the log says nothing more of it up to `index`; else log.count. Its clock
+ * may differ from the leader's, so the terms decide what came after the failover.
+ */
+static uint32_t
+failed_over(HaEventLog log, uint32_t index, HaId member)
+{
+	uint32_t last = log.count;
+
+	for (uint32_t i = 0; i < log.count; i++)
+	{
+		HaClusterEvent event = {.record = &log.record[i]};
+
+		if (event.record->kind == HA_NOTE_OPENED && event.record->term <= log.record[index].term &&
+			(last == log.count || event.record->term > log.record[last].term) &&
+			kind_of_opened(log, &event) == HA_CLUSTER_EVENT_FAILOVER && event.previous == member)
+			last = i;
+	}
+	for (uint32_t i = 0; last < log.count && i < index; i++)
+	{
+		const HaEventRecord *other = &log.record[i];
+
+		if (other->term >= log.record[last].term &&
+			(other->kind == HA_EVENT_KIND_MEMBER ? other->member == member :
+												   other->kind == HA_NOTE_JOINED && other->key.origin == member))
+			return log.count;
+	}
+	return last;
+}
+
+static bool
+is_told_down(HaEventLog log, uint32_t index)
+{
+	uint32_t failover = failed_over(log, index, log.record[index].member);
+
+	return failover < log.count && ha_cluster_event_marked(log, failover);
+}
+
+static HaClusterEventKind
+kind_of_member(HaEventLog log, uint32_t index)
+{
+	uint32_t down = neighbour(log, index, -1);
+
+	if (log.record[index].severity != HA_SEVERITY_INFO)
+		return neighbour(log, index, 1) < log.count || is_told_down(log, index) ? HA_CLUSTER_EVENT_COUNT :
+																				  HA_CLUSTER_EVENT_DOWN;
+	return down == log.count || ha_cluster_event_marked(log, down) || is_told_down(log, down) ? HA_CLUSTER_EVENT_UP :
+																								HA_CLUSTER_EVENT_COUNT;
+}
+
+/* The end of a failover that no other event ends, or of what needed more than a start. */
+static bool
+has_rejoined(HaEventLog log, uint32_t index)
+{
+	const HaEventRecord *record = &log.record[index];
+	uint32_t joined = said_before(log, record, HA_NOTE_JOINED);
+
+	for (uint32_t i = 0; i < log.count; i++)
+		if ((log.record[i].kind == HA_NOTE_MUST_CLONE || log.record[i].kind == HA_NOTE_ROGUE) &&
+			later(&log.record[i].key, &record->key) &&
+			(joined == log.count || later(&log.record[joined].key, &log.record[i].key)))
+			return true;
+	return failed_over(log, index, record->key.origin) < log.count;
+}
+
+/* One that names a member as its cause is told by the events of that member. */
+static HaClusterEventKind
+kind_of_readiness(HaEventLog log, uint32_t index)
+{
+	bool ready = log.record[index].severity == HA_SEVERITY_INFO;
+
+	if (!ready)
+		return log.record[index].member == 0 && neighbour(log, index, 1) == log.count ? HA_CLUSTER_EVENT_UNREADY :
+																						HA_CLUSTER_EVENT_COUNT;
+	while ((index = neighbour(log, index, -1)) < log.count && log.record[index].severity != HA_SEVERITY_INFO)
+		if (ha_cluster_event_marked(log, index))
+			return HA_CLUSTER_EVENT_READY;
+	return HA_CLUSTER_EVENT_COUNT;
+}
+
+/* ---- All kinds ---- */
+
 /* The kind of event that a record makes by what the log holds, HA_CLUSTER_EVENT_COUNT = none. */
 static HaClusterEventKind
 kind_of(HaEventLog log, uint32_t index, HaClusterEvent *event)
@@ -288,9 +408,11 @@ kind_of(HaEventLog log, uint32_t index, HaClusterEvent *event)
 				return HA_CLUSTER_EVENT_COUNT;
 			return HA_CLUSTER_EVENT_NO_LEADER;
 		case HA_NOTE_JOINED:
-			return ha_cluster_event_came_back(log, index) ? HA_CLUSTER_EVENT_REJOINED : HA_CLUSTER_EVENT_COUNT;
+			return has_rejoined(log, index) ? HA_CLUSTER_EVENT_REJOINED : HA_CLUSTER_EVENT_COUNT;
+		case HA_EVENT_KIND_MEMBER:
+			return kind_of_member(log, index);
 		case HA_EVENT_KIND_READINESS:
-			return record->severity == HA_SEVERITY_INFO ? HA_CLUSTER_EVENT_READY : HA_CLUSTER_EVENT_UNREADY;
+			return kind_of_readiness(log, index);
 		case HA_EVENT_KIND_HOOK:
 			return record->severity == HA_SEVERITY_INFO ? HA_CLUSTER_EVENT_COUNT : HA_CLUSTER_EVENT_HOOK_FAILED;
 	}

@@ -5,12 +5,16 @@
  * also recorded there, as a mark (see ha_cluster_event_mark_text()). So every member knows what is still to be sent,
  * and a new leader continues where the old one stopped.
  *
+ * One cause has one message at its beginning and one at its end: a leader that is down is told by the failover, and a
+ * member that restarts within seconds is not told at all.
+ *
  * All functions are pure. A log is an array of records in the order of ha_event_compare(); cluster events point into
  * it.
  */
 #ifndef HA_OPS_CLUSTER_EVENT_H
 #define HA_OPS_CLUSTER_EVENT_H
 
+#include "core/config.h"
 #include "wire/event.h"
 
 /* kind, short name, how long the record must stand before it is sent (ms), shown as good news */
@@ -21,6 +25,8 @@
 	X(FENCED, "majority-lost", 3000, false) \
 	X(UNFENCED, "majority-back", 0, true) \
 	X(NO_LEADER, "no-leader", 10000, false) \
+	X(DOWN, "down", 0, false) \
+	X(UP, "up", 0, true) \
 	X(REJOINED, "rejoined", 0, true) \
 	X(UNREADY, "not-ready", 0, false) \
 	X(READY, "ready", 0, true) \
@@ -69,6 +75,18 @@ extern const char *ha_cluster_event_name(HaClusterEventKind kind);
  * (a fence that was lifted, a leader that was found again) is one only when its beginning was sent.
  */
 extern bool ha_cluster_event_of(HaEventLog log, uint32_t index, HaClusterEvent *event);
+
+/* The member that it concerns: who is down, who has handed over; else where it happened. */
+extern HaId ha_cluster_event_about(const HaClusterEvent *event);
+
+/* Is it a state that lasts as long as ha_cluster_event_of() returns it? The others happen at one moment. */
+extern bool ha_cluster_event_lasts(const HaClusterEvent *event);
+
+/*
+ * True when without this member no majority is left after the leader's failure. The card that calls it down says so,
+ * and an event of the readiness that names it as the cause is not sent.
+ */
+extern bool ha_cluster_event_needs(const HaConfig *config, HaId member);
 
 /* Wall time in microseconds from which the event can be sent. */
 extern int64_t ha_cluster_event_from_us(const HaClusterEvent *event);

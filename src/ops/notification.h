@@ -10,10 +10,18 @@
 
 #include "core/note.h"
 
+typedef enum HaLanguage
+{
+	HA_LANGUAGE_EN,
+	HA_LANGUAGE_ZH,
+	HA_LANGUAGE_COUNT
+} HaLanguage;
+
 typedef enum HaNotificationKind
 {
-	HA_NOTIFICATION_FIRING, /* the alert began to fire */
+	HA_NOTIFICATION_FIRING, /* the alert began to fire, or became critical */
 	HA_NOTIFICATION_REPEAT, /* the alert still fires */
+	HA_NOTIFICATION_EASED,	/* it is no longer critical, and still fires */
 	HA_NOTIFICATION_RESOLVED,
 	HA_NOTIFICATION_LATE,	   /* the alert fired and ended before the channel could be notified */
 	HA_NOTIFICATION_EVENT,	   /* an event of the cluster (ops/cluster_event) */
@@ -41,6 +49,7 @@ typedef struct HaNotification
 	char rule[HA_NOTIFICATION_NAME_SIZE];
 	char summary[256];
 	char description[768];
+	char remedy[256];  /* a statement or command to copy, empty = none */
 	char value[32];	   /* last measured value, empty = none */
 	char reason[96];   /* why it ended, when its condition still held */
 	char page[256];	   /* address of a page about the rule, empty = none */
@@ -50,6 +59,12 @@ typedef struct HaNotification
 	HaNotificationLabel label[HA_LABELS_MAX];
 } HaNotification;
 
+static inline bool
+ha_notification_is_over(const HaNotification *notification)
+{
+	return notification->kind == HA_NOTIFICATION_RESOLVED || notification->kind == HA_NOTIFICATION_LATE;
+}
+
 #define HA_NOTIFICATIONS_MAX 40
 #define HA_CHANNEL_NAME_SIZE 32
 
@@ -58,7 +73,7 @@ typedef struct HaNotificationBatch
 	char channel[HA_CHANNEL_NAME_SIZE];
 	char cluster[HA_NOTIFICATION_NAME_SIZE];
 	char sender[HA_NOTIFICATION_NAME_SIZE]; /* the member that sends it */
-	uint32_t count;							/* of notifications, the most severe first */
+	uint32_t count;							/* of notifications, those that fire first, the most severe of them first */
 	uint32_t more;							/* further alerts that are only counted */
 	HaNotification notification[HA_NOTIFICATIONS_MAX];
 } HaNotificationBatch;

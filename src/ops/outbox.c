@@ -3,7 +3,9 @@
  */
 #include <string.h>
 
+#include "ops/members.h"
 #include "ops/outbox.h"
+#include "ops/suppress.h"
 
 void
 ha_outbox_start(HaOutbox *outbox)
@@ -100,6 +102,26 @@ below(const HaClusterEvent *event, HaSeverity least)
 	return event->severity < least && !(event->mended && least < HA_SEVERITY_CRITICAL);
 }
 
+static bool
+is_silenced(const HaOutboxSilences *all, const HaClusterEvent *event, const HaStatus *status, int64_t wall_us)
+{
+	static const char *const severities[] = {"info", "warning", "critical"};
+	const char *node = ha_members_name(status, ha_cluster_event_about(event));
+	const char *value[] = {ha_cluster_event_name(event->kind), node != NULL ? node : "", severities[event->severity]};
+	int64_t at_us = ha_cluster_event_lasts(event) ? wall_us : event->record->key.wall_us;
+
+	for (uint32_t i = 0; all != NULL && i < all->count; i++)
+	{
+		bool matches = at_us >= all->silence[i].starts_us && at_us < all->silence[i].ends_us;
+
+		for (int j = 0; j < 3; j++)
+			matches = matches && ha_suppress_fits(all->silence[i].pattern[j], value[j]);
+		if (matches)
+			return true;
+	}
+	return false;
+}
+
 bool
 ha_outbox_next(const HaOutbox *outbox, HaEventLog log, HaSeverity least, const HaStatus *status, int64_t wall_us,
 			   HaClusterEvent *event, HaUs *wait_us)
@@ -116,7 +138,8 @@ ha_outbox_next(const HaOutbox *outbox, HaEventLog log, HaSeverity least, const H
 		HaUs wait;
 
 		if (log.record[i].key.wall_us < wall_us - HA_CLUSTER_EVENT_AGE_MAX_US || is_done(outbox, &log.record[i].key) ||
-			!ha_cluster_event_of(log, i, &next) || below(&next, least) || ha_cluster_event_marked(log, i))
+			!ha_cluster_event_of(log, i, &next) || below(&next, least) || ha_cluster_event_marked(log, i) ||
+			is_silenced(outbox->silences, &next, status, wall_us))
 			continue;
 		wait = time_to_wait(&next, status, spoke_us, wall_us);
 		if (wait == 0 && (!found || next.severity > event->severity))

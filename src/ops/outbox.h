@@ -6,12 +6,15 @@
  * event may be sent twice, but is never lost; both messages have the same id. A copy of a member that was not adopted
  * sends nothing.
  *
+ * What happens during a silence is not sent; a state that outlasts the silence is sent at its end.
+ *
  * See queue.h for the pace of requests. Pure; wall time is an argument.
  */
 #ifndef HA_OPS_OUTBOX_H
 #define HA_OPS_OUTBOX_H
 
 #include "ops/cluster_event.h"
+#include "ops/notification.h"
 #include "wire/status.h"
 
 #define HA_OUTBOX_DONE_MAX 64
@@ -19,11 +22,26 @@
 #define HA_OUTBOX_RANK_US (INT64_C(10) * 1000 * 1000)
 #define HA_OUTBOX_STEP_IN_US (INT64_C(60) * 1000 * 1000)
 
+#define HA_OUTBOX_SILENCES_MAX 64
+
+/* The silences that can concern events: patterns (ops/suppress.h) for their name, member and severity. Wall time. */
+typedef struct HaOutboxSilences
+{
+	uint32_t count;
+	struct
+	{
+		int64_t starts_us;
+		int64_t ends_us;
+		char pattern[3][HA_NOTIFICATION_NAME_SIZE];
+	} silence[HA_OUTBOX_SILENCES_MAX];
+} HaOutboxSilences;
+
 /* The events that were sent to one channel. */
 typedef struct HaOutbox
 {
 	HaEventKey done[HA_OUTBOX_DONE_MAX]; /* sent by this process; the log may not have their marks yet */
 	uint32_t done_count;				 /* since the start; the newest HA_OUTBOX_DONE_MAX are kept */
+	const HaOutboxSilences *silences;	 /* NULL = none */
 } HaOutbox;
 
 extern void ha_outbox_start(HaOutbox *outbox);

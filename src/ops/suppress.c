@@ -62,6 +62,12 @@ ha_suppress_like(const char *pattern, const char *text)
 	return *pattern == '\0';
 }
 
+bool
+ha_suppress_fits(const char *pattern, const char *text)
+{
+	return pattern[0] == '!' ? !ha_suppress_like(pattern + 1, text) : ha_suppress_like(pattern, text);
+}
+
 static const char *
 value_of(const char *name, const HaLabelText *labels, uint32_t count)
 {

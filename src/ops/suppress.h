@@ -56,4 +56,7 @@ extern bool ha_suppress_inhibits(const char *source_rule, const HaLabelText *sou
  */
 extern bool ha_suppress_like(const char *pattern, const char *text);
 
+/* The same for the pattern of a silence, which a leading ! negates. */
+extern bool ha_suppress_fits(const char *pattern, const char *text);
+
 #endif

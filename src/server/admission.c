@@ -28,6 +28,7 @@
 #include "server/workers.h"
 #include "utils/acl.h"
 #include "utils/guc.h"
+#include "utils/lsyscache.h"
 #include "utils/timestamp.h"
 #include "wire/receiver.h"
 
@@ -224,6 +225,12 @@ watch_objects(ObjectAccessType access, Oid class, Oid object, int column, void *
 		ereport(ERROR,
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				 errmsg("the role \"%s\" creates and alters nothing", HA_LOGIN_BACKUP)));
+	/* It needs no transaction, and consumers of slots would get it. */
+	if (access == OAT_FUNCTION_EXECUTE && object < FirstNormalObjectId &&
+		strcmp(get_func_name(object), "pg_logical_emit_message") == 0)
+		ereport(ERROR,
+				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				 errmsg("the role \"%s\" emits no messages", HA_LOGIN_BACKUP)));
 	if (prev_object_access != NULL)
 		prev_object_access(access, class, object, column, arg);
 }

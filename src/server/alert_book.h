@@ -10,8 +10,11 @@
 
 #include "server/compat.h"
 
-#include "ops/suppress.h"
 #include "server/alert_rule.h"
+#include "server/alert_silences.h"
+#include "server/outgoing.h"
+#include "utils/hsearch.h"
+#include "wire/status.h"
 
 #define HA_BOOK_ALERTS_MAX 20000
 
@@ -33,53 +36,85 @@ typedef struct HaAlertEntry
 	char *rule;
 	char *definition;
 	HaSeverity severity;
-	uint32 label_count;
-	HaLabelText label[HA_LABELS_MAX];
-	char *value;
-	char *summary;
+	HaSeverity told_severity; /* of its last notification */
+	int64 eased_us;			  /* since when its value is not critical; 0 = it is */
+	uint32 audience;		  /* the channels for which that was written; see ha_book_page_audience() */
+	HaFinding finding;		  /* the last one that was an alert, with the label node */
+	char *value_now;		  /* of a row that is none any more; NULL = there is no such row */
+	char *summary;			  /* in pg_haops.language */
 	char *description;
-	char *page;
 	char *suppressed;
-	HaSeen seen;	/* in this round */
+	HaSeen seen;	/* at its last evaluation */
 	bool evaluated; /* in this round */
+	bool changed;	/* its row has to be written */
 } HaAlertEntry;
 
 /* Forgets the memory; the next round reads the table. */
 extern void ha_book_forget(void);
 
+/* False when it is known that there are no alerts. */
+extern bool ha_book_has_alerts(void);
+
+/* As ha_alert_move(), for all alerts. */
+extern void ha_book_move(int64 from_us, int64 by_us);
+
 /*
  * One round, in a transaction. `rules` are all enabled rules, `results` (HaResult) the results of those that were
- * evaluated, `cluster` is the 16 bytes of its id, `now_us` as in ops/alert. Raises errors: call ha_book_forget() then.
+ * evaluated, `now_us` as in ops/alert. Returns the number of notifications. Raises errors: call ha_book_forget() then.
  */
-extern int ha_book_round(List *rules, List *results, const uint8 *cluster, int64 now_us);
+extern int ha_book_round(List *rules, List *results, const HaStatus *status, int64 now_us);
 
-/* ---- Of its parts (alert_book.c, alert_page.c) ---- */
+/* ---- Of its parts (alert_book.c, alert_round.c, alert_page.c) ---- */
 
-/* What a round writes: arrays of JSON, comma separated. */
+/* Enters what the rules have found. */
+extern void ha_book_note(List *results, const HaStatus *status);
+
+/* The entry that a walk has just given may leave. */
+extern void ha_book_begin_walk(HASH_SEQ_STATUS *seq);
+extern void ha_book_leave(HaAlertEntry *entry);
+
+/* "" when it has no such label. */
+extern const char *ha_book_label(const HaAlertEntry *entry, const char *name);
+
+/* Replaces a text of the entry; false when it is the same. Either may be NULL. */
+extern bool ha_book_replace(HaAlertEntry *entry, char **text, const char *with);
+
+typedef enum HaEndReason
+{
+	HA_END_RESOLVED,
+	HA_END_RULE_GONE,
+	HA_END_RULE_CHANGED,
+	HA_END_NODE_GONE
+} HaEndReason;
+
+/* What a round goes by, and what it writes: arrays of JSON, comma separated. */
 typedef struct HaBookPage
 {
+	const char *node; /* the leader */
+	int64 now_us;
+	List *silences;
+	HaChannelViews *channels;
 	StringInfoData alerts;
 	StringInfoData notifications;
 	StringInfoData dropped; /* pending ones that never fired */
 	int count;
 } HaBookPage;
 
-extern void ha_book_page_begin(HaBookPage *page);
-extern void ha_book_page_alert(HaBookPage *page, const HaAlertEntry *entry, int64 ended_us, const char *reason);
+extern void ha_book_page_begin(HaBookPage *page, const char *node, int64 now_us);
+extern void ha_book_page_alert(HaBookPage *page, const HaAlertEntry *entry, int64 ended_us, HaEndReason reason);
 extern void ha_book_page_dropped(HaBookPage *page, const HaAlertEntry *entry);
-extern void ha_book_page_notification(HaBookPage *page, const HaAlertEntry *entry, const HaRule *rule, HaNotify notify,
-									  int64 now_us, const char *reason);
 extern void ha_book_page_write(HaBookPage *page);
 
-/* The active silences: a list of HaSilenceNow. */
-typedef struct HaSilenceNow
-{
-	char *name; /* "silence 12" */
-	uint32 matcher_count;
-	HaMatcher *matcher;
-} HaSilenceNow;
+/* A hash of the channels that take such an alert; never 0. */
+extern uint32 ha_book_page_audience(const HaBookPage *page, const HaRule *rule, HaSeverity severity);
 
-extern List *ha_book_silences(void);
+/* That it fires; with `catches_up` only to channels that have no notification of it. */
+extern void ha_book_page_notification(HaBookPage *page, const HaAlertEntry *entry, const HaRule *rule,
+									  HaNotificationKind kind, bool catches_up);
+
+/* That it has ended, to the channels that have a notification of it. `rule` may be NULL. */
+extern void
+ha_book_page_end(HaBookPage *page, const HaAlertEntry *entry, const HaRule *rule, int64 ended_us, HaEndReason reason);
 
 /* Adds a member to a JSON object, or an element to an array (key NULL). */
 extern void ha_book_json(StringInfo json, const char *key, const char *value);

@@ -27,6 +27,8 @@ typedef struct Kept
 	char *definition;		/* of the plan */
 	SPIPlanPtr plan;
 	HaUs due_us;	/* 0 = now */
+	HaUs began_us;	/* of its last evaluation */
+	HaUs rested_us; /* when it has rested enough after that */
 	HaUs at_us;		/* when its result was published; 0 = not yet */
 	char *observed; /* its result as JSON; NULL = none is kept */
 	uint32 seen;	/* last turn in which the rule existed */
@@ -77,6 +79,8 @@ static void
 fit(Kept *entry, const HaRule *rule)
 {
 	entry->seen = turn_number;
+	if (entry->due_us != 0)
+		entry->due_us = Max(entry->began_us + rule->every_us, entry->rested_us);
 	if (entry->definition != NULL && strcmp(entry->definition, rule->definition) == 0)
 		return;
 	drop_plan(entry);
@@ -122,13 +126,15 @@ ha_eval_all_due(void)
 
 /* ---- Evaluating ---- */
 
+/* The labels of a row that is no alert are nobody's business. */
 static void
 add_row(StringInfo json, const HaFinding *finding)
 {
 	appendStringInfoString(json, json->data[json->len - 1] == '[' ? "{" : ",{");
 	ha_book_json(json, "value", finding->value);
-	appendStringInfoString(json, ",\"labels\":{");
-	for (uint32 i = 0; i < finding->label_count; i++)
+	appendStringInfo(json, ",\"key\":" INT64_FORMAT ",\"level\":%d,\"since_us\":" INT64_FORMAT ",\"labels\":{",
+					 (int64) finding->key, (int) finding->level, finding->since_us);
+	for (uint32 i = 0; finding->level >= HA_LEVEL_LINGERS && i < finding->label_count; i++)
 		ha_book_json(json, finding->label[i].name, finding->label[i].value);
 	appendStringInfoString(json, "}}");
 }
@@ -142,7 +148,8 @@ keep(Kept *entry, const HaOutcome *outcome)
 	appendStringInfoString(&json, ",\"rows\":[");
 	for (uint32 i = 0; i < outcome->count; i++)
 		add_row(&json, &outcome->finding[i]);
-	appendStringInfo(&json, "],\"known\":%s", outcome->known ? "true" : "false");
+	appendStringInfo(&json, "],\"known\":%s,\"partial\":%s", outcome->known ? "true" : "false",
+					 outcome->partial ? "true" : "false");
 	ha_book_json(&json, "why", outcome->why);
 	drop_text(&entry->observed);
 	entry->observed = MemoryContextStrdup(TopMemoryContext, json.data);
@@ -211,7 +218,9 @@ ha_eval_due(List *rules, bool leads, HaUs *wait_us)
 			any = true;
 			evaluate(rule, entry);
 			end_us = ha_clock_boot_us();
-			entry->due_us = Max(now_us + rule->every_us, end_us + (end_us - now_us) * REST_TIMES);
+			entry->began_us = now_us;
+			entry->rested_us = end_us + (end_us - now_us) * REST_TIMES;
+			entry->due_us = Max(now_us + rule->every_us, entry->rested_us);
 		}
 		*wait_us = Min(*wait_us, Max(entry->due_us - ha_clock_boot_us(), 0));
 	}

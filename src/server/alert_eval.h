@@ -4,8 +4,8 @@
  * It keeps the last result of each rule, and publishes them all as JSON for haops_internal.alert_observed(), which the
  * leader's alerts worker asks on every node:
  *
- *     [{"rule": "disk_used", "at_us": 123, "rows": [{"value": "91", "labels": {"path": "/data"}}],
- *       "known": true, "why": null}]
+ *     [{"rule": "disk_used", "at_us": 123, "known": true, "partial": false, "why": null,
+ *       "rows": [{"value": "91", "key": 4711, "level": 4, "since_us": 0, "labels": {"path": "/data"}}]}]
  *
  * at_us is this node's BOOTTIME when the result was published: what is new has a higher one than all before.
  */

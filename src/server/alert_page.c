@@ -1,5 +1,5 @@
 /*
- * alert_page.c: writes the alerts and notifications of a round, and reads the silences.
+ * alert_page.c: writes the alerts and notifications of a round.
  *
  * A round is stored by one call of haops_internal.alert_store(), as JSON.
  */
@@ -10,10 +10,17 @@
 #include <inttypes.h>
 
 #include "catalog/pg_type_d.h"
-#include "server/outgoing.h"
+#include "common/hashfn.h"
 #include "server/shmem.h"
 #include "utils/builtins.h"
 #include "utils/json.h"
+
+static const char *const reasons[][HA_LANGUAGE_COUNT] = {
+	[HA_END_RULE_GONE] = {"its rule was dropped or disabled", "规则已删除或停用"},
+	[HA_END_RULE_CHANGED] = {"its rule was changed", "规则已修改"},
+	[HA_END_NODE_GONE] = {"its node has left, or the rule does not apply there any more",
+						  "节点已离开，或规则不再适用于该节点"},
+};
 
 /* ---- JSON ---- */
 
@@ -41,12 +48,16 @@ add_number(StringInfo json, const char *key, int64 value)
 	appendStringInfo(json, ":" INT64_FORMAT, value);
 }
 
+/* With a rule only those that identify the alert: receivers tell alerts apart by their labels. */
 static void
-add_labels(StringInfo json, const HaAlertEntry *entry)
+add_labels(StringInfo json, const HaFinding *finding, const HaRule *rule)
 {
 	appendStringInfoString(json, ",\"labels\":{");
-	for (uint32 i = 0; i < entry->label_count; i++)
-		ha_book_json(json, entry->label[i].name, entry->label[i].value);
+	for (uint32 i = 0; i < finding->label_count; i++)
+	{
+		if (rule == NULL || ha_finding_identifies(rule, finding->label[i].name))
+			ha_book_json(json, finding->label[i].name, finding->label[i].value);
+	}
 	appendStringInfoChar(json, '}');
 }
 
@@ -61,16 +72,18 @@ begin_object(StringInfo json)
 /* ---- The page ---- */
 
 void
-ha_book_page_begin(HaBookPage *page)
+ha_book_page_begin(HaBookPage *page, const char *node, int64 now_us)
 {
+	*page = (HaBookPage){node, now_us, ha_silences_now(), palloc0(sizeof(HaChannelViews))};
+	if (!ha_box_read(&ha_shmem->channels_box, ha_shmem->channels, page->channels, sizeof(HaChannelViews)))
+		page->channels->count = 0;
 	initStringInfo(&page->alerts);
 	initStringInfo(&page->notifications);
 	initStringInfo(&page->dropped);
-	page->count = 0;
 }
 
 void
-ha_book_page_alert(HaBookPage *page, const HaAlertEntry *entry, int64 ended_us, const char *reason)
+ha_book_page_alert(HaBookPage *page, const HaAlertEntry *entry, int64 ended_us, HaEndReason reason)
 {
 	StringInfo json = &page->alerts;
 	char fingerprint[17];
@@ -82,12 +95,12 @@ ha_book_page_alert(HaBookPage *page, const HaAlertEntry *entry, int64 ended_us, 
 	ha_book_json(json, "rule", entry->rule);
 	ha_book_json(json, "severity", ha_rule_severity_name(entry->severity));
 	ha_book_json(json, "state", ha_alert_state_name(entry->alert.state, false));
-	ha_book_json(json, "value", entry->value);
+	ha_book_json(json, "value", entry->finding.value);
 	ha_book_json(json, "summary", entry->summary);
 	ha_book_json(json, "description", entry->description);
 	ha_book_json(json, "suppressed_by", entry->suppressed);
 	ha_book_json(json, "definition", entry->definition);
-	ha_book_json(json, "reason", reason);
+	ha_book_json(json, "reason", reasons[reason][HA_LANGUAGE_EN]);
 	add_number(json, "since_us", entry->alert.since_us);
 	add_number(json, "starts_us", entry->alert.starts_us);
 	add_number(json, "fired_us", entry->fired_us);
@@ -95,7 +108,7 @@ ha_book_page_alert(HaBookPage *page, const HaAlertEntry *entry, int64 ended_us, 
 	add_number(json, "notified_us", entry->alert.notified_us);
 	add_number(json, "unknown_since_us", entry->alert.unknown_since_us);
 	add_number(json, "transition", entry->alert.transition);
-	add_labels(json, entry);
+	add_labels(json, &entry->finding, NULL);
 	appendStringInfoChar(json, '}');
 }
 
@@ -109,64 +122,110 @@ ha_book_page_dropped(HaBookPage *page, const HaAlertEntry *entry)
 	escape_json(&page->dropped, entry->id);
 }
 
-/*
- * Adds the channels to notify: those that the rule names, or all that take the alert's severity. The end of an alert is
- * sent to the channels that were notified of its beginning, which haops_internal.alert_store() knows; the channels that
- * take no ends are listed here.
- */
+/* ---- Notifications ---- */
+
+/* Those that the rule names, or all that take the severity. */
 static void
-add_channels(StringInfo json, const HaRule *rule, HaNotify notify, HaSeverity severity)
+add_channels(StringInfo json, const HaBookPage *page, const HaRule *rule, HaSeverity severity)
 {
-	HaChannelViews *views = palloc0(sizeof(HaChannelViews));
-
-	(void) ha_box_read(&ha_shmem->channels_box, ha_shmem->channels, views, sizeof(*views));
-	appendStringInfoString(json, notify == HA_NOTIFY_RESOLVED ? ",\"but\":[" : ",\"channels\":[");
-	for (uint32 i = 0; i < views->count; i++)
+	for (uint32 i = 0; rule->all_channels && i < page->channels->count; i++)
 	{
-		const HaChannelView *channel = &views->channel[i];
-
-		if (notify == HA_NOTIFY_RESOLVED ? !channel->resolved : rule->all_channels && severity >= channel->severity)
-			ha_book_json(json, NULL, channel->name);
+		if (severity >= page->channels->channel[i].severity)
+			ha_book_json(json, NULL, page->channels->channel[i].name);
 	}
-	for (int i = 0; notify != HA_NOTIFY_RESOLVED && !rule->all_channels && i < rule->channels.count; i++)
+	for (int i = 0; i < rule->channels.count; i++)
 		ha_book_json(json, NULL, rule->channels.word[i]);
-	appendStringInfoChar(json, ']');
-	pfree(views);
 }
 
-void
-ha_book_page_notification(HaBookPage *page, const HaAlertEntry *entry, const HaRule *rule, HaNotify notify,
-						  int64 now_us, const char *reason)
+uint32
+ha_book_page_audience(const HaBookPage *page, const HaRule *rule, HaSeverity severity)
 {
-	static const char *const kind[] = {
-		[HA_NOTIFY_FIRING] = "firing",
-		[HA_NOTIFY_REPEAT] = "repeat",
-		[HA_NOTIFY_RESOLVED] = "resolved",
-	};
-	StringInfo json = &page->notifications;
-	const char *severity = ha_rule_severity_name(entry->severity);
+	StringInfoData names;
+	uint32 hash;
 
-	Assert(notify == HA_NOTIFY_RESOLVED || rule != NULL);
+	initStringInfo(&names);
+	add_channels(&names, page, rule, severity);
+	hash = hash_bytes((const unsigned char *) names.data, names.len);
+	pfree(names.data);
+	return hash != 0 ? hash : 1;
+}
+
+static StringInfo
+begin_notification(HaBookPage *page, const HaAlertEntry *entry, const char *kind)
+{
+	StringInfo json = &page->notifications;
+
 	page->count++;
 	begin_object(json);
 	ha_book_json(json, "alert_id", entry->id);
 	add_number(json, "transition", entry->alert.transition);
-	ha_book_json(json, "kind", kind[notify]);
-	ha_book_json(json, "severity", severity);
-	add_channels(json, rule, notify, entry->severity);
-	appendStringInfoString(json, ",\"content\":{");
-	ha_book_json(json, "kind", kind[notify]);
-	ha_book_json(json, "severity", severity);
+	ha_book_json(json, "kind", kind);
+	ha_book_json(json, "severity", ha_rule_severity_name(entry->severity));
+	return json;
+}
+
+/* A channel may have its own language. */
+static void
+add_words(StringInfo json, const HaBookPage *page, const HaFinding *finding, const HaRule *rule, HaLanguage language)
+{
+	ha_book_json(json, "summary",
+				 ha_finding_words(rule, finding, page->node, rule->summary[language], language,
+								  HA_FINDING_SIZE(summary)));
+	ha_book_json(json, "description",
+				 ha_finding_words(rule, finding, page->node, rule->description[language], language,
+								  HA_FINDING_SIZE(description)));
+	ha_book_json(json, "value", ha_finding_amount(rule, finding->value, language));
+}
+
+void
+ha_book_page_notification(HaBookPage *page, const HaAlertEntry *entry, const HaRule *rule, HaNotificationKind kind,
+						  bool catches_up)
+{
+	static const char *const kinds[] = {
+		[HA_NOTIFICATION_FIRING] = "firing",
+		[HA_NOTIFICATION_REPEAT] = "repeat",
+		[HA_NOTIFICATION_EASED] = "eased",
+	};
+	StringInfo json = begin_notification(page, entry, catches_up ? "untold" : kinds[kind]);
+
+	appendStringInfoString(json, ",\"channels\":[");
+	add_channels(json, page, rule, entry->severity);
+	appendStringInfoString(json, "],\"content\":{");
+	ha_book_json(json, "severity", ha_rule_severity_name(entry->severity));
 	ha_book_json(json, "rule", entry->rule);
-	ha_book_json(json, "summary", entry->summary != NULL ? entry->summary : entry->rule);
-	ha_book_json(json, "description", entry->description != NULL ? entry->description : "");
-	ha_book_json(json, "value", entry->value != NULL ? entry->value : "");
-	ha_book_json(json, "reason", reason != NULL ? reason : "");
-	ha_book_json(json, "page", entry->page != NULL ? entry->page : "");
+	ha_book_json(json, "page", rule->page);
+	ha_book_json(json, "remedy",
+				 ha_finding_words(rule, &entry->finding, page->node, rule->remedy, HA_LANGUAGE_EN,
+								  HA_FINDING_SIZE(remedy)));
 	add_number(json, "starts_us", entry->alert.starts_us);
-	add_number(json, "ends_us", notify == HA_NOTIFY_RESOLVED ? now_us : 0);
-	add_labels(json, entry);
-	appendStringInfoString(json, "}}");
+	add_labels(json, &entry->finding, rule);
+	add_words(json, page, &entry->finding, rule, HA_LANGUAGE_EN);
+	appendStringInfoString(json, ",\"zh\":{");
+	add_words(json, page, &entry->finding, rule, HA_LANGUAGE_ZH);
+	appendStringInfoString(json, "}}}");
+}
+
+/* What it was is what the channel was told last, which haops_internal.alert_store() knows. */
+void
+ha_book_page_end(HaBookPage *page, const HaAlertEntry *entry, const HaRule *rule, int64 ended_us, HaEndReason reason)
+{
+	StringInfo json = begin_notification(page, entry, "resolved");
+
+	appendStringInfoString(json, ",\"but\":[");
+	for (uint32 i = 0; i < page->channels->count; i++)
+	{
+		if (!page->channels->channel[i].resolved)
+			ha_book_json(json, NULL, page->channels->channel[i].name);
+	}
+	appendStringInfo(json, "],\"content\":{\"starts_us\":" INT64_FORMAT, entry->alert.starts_us);
+	add_number(json, "ends_us", ended_us);
+	for (HaLanguage language = 0; language < HA_LANGUAGE_COUNT; language++)
+	{
+		appendStringInfoString(json, language == HA_LANGUAGE_ZH ? ",\"zh\":{" : "");
+		ha_book_json(json, "value", rule != NULL ? ha_finding_amount(rule, entry->value_now, language) : "");
+		ha_book_json(json, "reason", reasons[reason][language]);
+	}
+	appendStringInfoString(json, "}}}");
 }
 
 void
@@ -187,48 +246,4 @@ ha_book_page_write(HaBookPage *page)
 		SPI_OK_SELECT)
 		elog(ERROR, "the alerts can't be stored");
 	SPI_finish();
-}
-
-/* ---- Silences ---- */
-
-static const char silences_query[] =
-	"SELECT s.id, ARRAY(SELECT m.key FROM jsonb_each_text(s.matchers) m ORDER BY m.key),"
-	" ARRAY(SELECT coalesce(m.value, '') FROM jsonb_each_text(s.matchers) m ORDER BY m.key)"
-	" FROM haops.alert_silence s WHERE clock_timestamp() >= s.starts_at AND clock_timestamp() < s.ends_at";
-
-static HaSilenceNow *
-silence_of(HeapTuple tuple, TupleDesc form)
-{
-	HaSilenceNow *silence = palloc0(sizeof(HaSilenceNow));
-	HaWords name = ha_words_of(tuple, form, 2);
-	HaWords value = ha_words_of(tuple, form, 3);
-
-	silence->name = psprintf("silence %s", SPI_getvalue(tuple, form, 1));
-	silence->matcher = palloc0(sizeof(HaMatcher) * Max(name.count, 1));
-	silence->matcher_count = (uint32) Min(name.count, value.count);
-	for (uint32 i = 0; i < silence->matcher_count; i++)
-	{
-		bool negated = value.word[i][0] == '!';
-
-		silence->matcher[i].name = name.word[i];
-		silence->matcher[i].match = negated ? HA_MATCH_UNLIKE : HA_MATCH_LIKE;
-		silence->matcher[i].text = value.word[i] + negated;
-	}
-	return silence;
-}
-
-List *
-ha_book_silences(void)
-{
-	MemoryContext caller = CurrentMemoryContext;
-	List *silences = NIL;
-
-	SPI_connect();
-	if (SPI_execute(silences_query, true, 0) != SPI_OK_SELECT)
-		elog(ERROR, "the silences can't be read");
-	MemoryContextSwitchTo(caller);
-	for (uint64 i = 0; i < SPI_processed; i++)
-		silences = lappend(silences, silence_of(SPI_tuptable->vals[i], SPI_tuptable->tupdesc));
-	SPI_finish();
-	return silences;
 }

@@ -50,6 +50,17 @@ ha_alert_node(const HaStatus *status)
 }
 
 bool
+ha_alert_is_standby(const HaStatus *status, const char *node)
+{
+	for (uint32 i = 0; i < status->config.member_count; i++)
+	{
+		if (strcmp(status->config.member[i].name, node) == 0)
+			return status->config.member[i].id != status->id && (status->config.member[i].flags & HA_MEMBER_DATA) != 0;
+	}
+	return false;
+}
+
+bool
 ha_alert_installed(void)
 {
 	return ha_monitor_query("SELECT 1 FROM pg_extension WHERE extname = 'pg_haops' AND extversion = $1", 1,

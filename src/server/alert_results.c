@@ -32,26 +32,13 @@ static const char rows_query[] =
 	" ($1 ->> 'now_us')::bigint - (o ->> 'at_us')::bigint,"
 	" r.row ->> 'value', ARRAY(SELECT l.key FROM jsonb_each_text(r.row -> 'labels') l ORDER BY l.key),"
 	" ARRAY(SELECT coalesce(l.value, '') FROM jsonb_each_text(r.row -> 'labels') l ORDER BY l.key), r.row IS NOT NULL,"
-	" (o ->> 'at_us')::bigint"
+	" (o ->> 'at_us')::bigint, (o ->> 'partial')::boolean, (r.row ->> 'key')::bigint, (r.row ->> 'level')::bigint,"
+	" (r.row ->> 'since_us')::bigint"
 	" FROM jsonb_array_elements($1 -> 'results') o"
 	" LEFT JOIN LATERAL jsonb_array_elements(o -> 'rows') AS r (row) ON true"
 	" ORDER BY 9 DESC, 1 LIMIT 20000";
 
 /* ---- An answer ---- */
-
-static void
-add_finding(HaOutcome *outcome, HeapTuple tuple, TupleDesc form)
-{
-	HaFinding *finding;
-
-	if (outcome->count == HA_RULE_ROWS_MAX)
-		return;
-	if (outcome->finding == NULL)
-		outcome->finding = palloc0(sizeof(HaFinding) * HA_RULE_ROWS_MAX);
-	finding = &outcome->finding[outcome->count++];
-	finding->value = SPI_getvalue(tuple, form, 5);
-	finding->label_count = ha_words_labels(tuple, form, 6, 7, finding->label, HA_LABELS_MAX - 1);
-}
 
 /* A rule that is newer than our list of them: the results are read again with a new list. */
 static bool
@@ -97,6 +84,23 @@ truth_of(HeapTuple tuple, TupleDesc form, int column)
 	return !null && DatumGetBool(value);
 }
 
+static void
+add_finding(HaOutcome *outcome, HeapTuple tuple, TupleDesc form)
+{
+	HaFinding *finding;
+
+	if (outcome->count == HA_RULE_FINDINGS_MAX)
+		return;
+	if (outcome->finding == NULL)
+		outcome->finding = palloc0(sizeof(HaFinding) * HA_RULE_FINDINGS_MAX);
+	finding = &outcome->finding[outcome->count++];
+	finding->value = SPI_getvalue(tuple, form, 5);
+	finding->label_count = ha_words_labels(tuple, form, 6, 7, finding->label, HA_LABELS_MAX - 1);
+	finding->key = (uint64) number_of(tuple, form, 11);
+	finding->level = (HaLevel) number_of(tuple, form, 12);
+	finding->since_us = number_of(tuple, form, 13);
+}
+
 /* One row of an answer: an alert, or a rule without alerts. Drops the result when it was given before. */
 static List *
 take_row(List *results, HeapTuple tuple, TupleDesc form, int64 after_us)
@@ -114,6 +118,7 @@ take_row(List *results, HeapTuple tuple, TupleDesc form, int64 after_us)
 	if (number_of(tuple, form, 9) <= after_us)
 		return list_delete_ptr(results, result);
 	result->outcome.known = truth_of(tuple, form, 2);
+	result->outcome.partial = truth_of(tuple, form, 10);
 	result->outcome.why = SPI_getvalue(tuple, form, 3);
 	if (truth_of(tuple, form, 8))
 		add_finding(&result->outcome, tuple, form);
@@ -255,7 +260,7 @@ ha_results_forget(void)
 /* ---- Which rules work ---- */
 
 void
-ha_results_note(List *results)
+ha_results_note(List *results, const HaStatus *status)
 {
 	StringInfoData json;
 	Oid type = TEXTOID;
@@ -265,18 +270,26 @@ ha_results_note(List *results)
 	if (results == NIL)
 		return;
 	initStringInfo(&json);
-	appendStringInfoChar(&json, '[');
+	appendStringInfoChar(&json, '{');
+	ha_book_json(&json, "leader", ha_alert_node(status));
+	appendStringInfoString(&json, ",\"standbys\":[");
+	for (uint32 i = 0; i < status->config.member_count; i++)
+	{
+		if (ha_alert_is_standby(status, status->config.member[i].name))
+			ha_book_json(&json, NULL, status->config.member[i].name);
+	}
+	appendStringInfoString(&json, "],\"rules\":[");
 	foreach (cell, results)
 	{
 		const HaResult *result = lfirst(cell);
 
-		appendStringInfoString(&json, json.len > 1 ? ",{" : "{");
+		appendStringInfoString(&json, cell != list_head(results) ? ",{" : "{");
 		ha_book_json(&json, "rule", result->rule->name);
 		ha_book_json(&json, "node", result->node != NULL ? result->node : "leader");
 		ha_book_json(&json, "why", result->outcome.why);
 		appendStringInfo(&json, ",\"known\":%s}", result->outcome.known ? "true" : "false");
 	}
-	appendStringInfoChar(&json, ']');
+	appendStringInfoString(&json, "]}");
 	value = CStringGetTextDatum(json.data);
 	SPI_connect();
 	if (SPI_execute_with_args("SELECT haops_internal.alert_evaluated($1::jsonb)", 1, &type, &value, NULL, false, 1) !=

@@ -25,6 +25,6 @@ extern List *ha_results_ask(List *rules, const HaStatus *status, const char *dat
 extern void ha_results_forget(void);
 
 /* Records in haops.alert_evaluation which rules could be evaluated. In a transaction. */
-extern void ha_results_note(List *results);
+extern void ha_results_note(List *results, const HaStatus *status);
 
 #endif

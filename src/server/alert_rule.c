@@ -5,16 +5,12 @@
 
 #include "server/alert_rule.h"
 
-#include <math.h>
-
 #include "access/xact.h"
 #include "catalog/pg_authid.h"
 #include "catalog/pg_type.h"
 #include "io/clock.h"
 #include "mb/pg_wchar.h"
-#include "ops/card.h"
 #include "server/alert_rights.h"
-#include "server/guc_sender.h"
 #include "server/limit.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
@@ -22,15 +18,12 @@
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/resowner.h"
+#include "utils/rls.h"
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
 
 #define EVALUATOR "haops_alerts"
-#define VALUE_COLUMN "value"
-#define ROWS_READ_MAX 10000
 #define WHY_MAX 500
-#define LABEL_NAME_SIZE sizeof(((HaNotificationLabel *) NULL)->name)
-#define LABEL_VALUE_SIZE sizeof(((HaNotificationLabel *) NULL)->value)
 
 static const char *const severity_name[] = {
 	[HA_SEVERITY_INFO] = "info",
@@ -55,8 +48,8 @@ us_of(HeapTuple tuple, TupleDesc form, int column)
 	return is_null ? 0 : DatumGetInt64(value);
 }
 
-static HaSeverity
-severity_of(const char *name)
+HaSeverity
+ha_rule_severity_of(const char *name)
 {
 	HaSeverity severity = HA_SEVERITY_CRITICAL;
 
@@ -76,7 +69,12 @@ enum
 	EVERY,
 	SEVERITY,
 	SUMMARY,
-	DESCRIPTION,
+	DESCRIPTION = SUMMARY + HA_LANGUAGE_COUNT,
+	REMEDY = DESCRIPTION + HA_LANGUAGE_COUNT,
+	CRITICAL_THRESHOLD,
+	END_THRESHOLD,
+	UNIT,
+	IDENTIFIED_BY,
 	LABEL_NAMES,
 	LABEL_VALUES,
 	CHANNELS,
@@ -94,16 +92,16 @@ static const char rules_query[] =
 	"SELECT r.name, r.query, r.comparison, r.threshold,"
 	" (extract(epoch FROM r.pending_for) * 1000000)::bigint, (extract(epoch FROM r.keep_firing_for) * 1000000)::bigint,"
 	" (extract(epoch FROM r.every) * 1000000)::bigint, r.severity,"
-	" coalesce(CASE WHEN $1 THEN r.summary_zh END, r.summary),"
-	" coalesce(CASE WHEN $1 THEN r.description_zh END, r.description),"
+	" r.summary, coalesce(r.summary_zh, r.summary), r.description, coalesce(r.description_zh, r.description), r.remedy,"
+	" coalesce(r.critical_threshold, 'NaN'), coalesce(r.end_threshold, 'NaN'), r.unit, r.identified_by,"
 	" ARRAY(SELECT l.key FROM jsonb_each_text(r.labels) l ORDER BY l.key),"
 	" ARRAY(SELECT coalesce(l.value, '') FROM jsonb_each_text(r.labels) l ORDER BY l.key),"
 	" r.channels, r.evaluate_on, r.expect_rows, r.inhibited_by, r.equal_labels,"
 	" (extract(epoch FROM r.repeat_every) * 1000000)::bigint, r.page,"
 	" (SELECT a.rolname::text FROM pg_roles a WHERE a.oid = r.owner_id),"
 	" md5(concat_ws(E'\\x01', r.query, coalesce(r.comparison, '-'), coalesce(r.threshold::text, '-'), r.labels::text,"
-	" r.evaluate_on))"
-	" FROM haops.alert_rule r WHERE CASE WHEN $2 IS NULL THEN r.enabled ELSE r.name = $2 END ORDER BY r.name";
+	" r.evaluate_on, ROW(r.critical_threshold, r.end_threshold, r.identified_by)))"
+	" FROM haops.alert_rule r WHERE CASE WHEN $1 IS NULL THEN r.enabled ELSE r.name = $1 END ORDER BY r.name";
 
 static HaRule *
 rule_of(HeapTuple tuple, TupleDesc form)
@@ -120,9 +118,17 @@ rule_of(HeapTuple tuple, TupleDesc form)
 	rule->times.keep_us = us_of(tuple, form, KEEP);
 	rule->times.repeat_us = us_of(tuple, form, REPEAT);
 	rule->every_us = us_of(tuple, form, EVERY);
-	rule->severity = severity_of(SPI_getvalue(tuple, form, SEVERITY));
-	rule->summary = SPI_getvalue(tuple, form, SUMMARY);
-	rule->description = SPI_getvalue(tuple, form, DESCRIPTION);
+	rule->severity = ha_rule_severity_of(SPI_getvalue(tuple, form, SEVERITY));
+	for (int language = 0; language < HA_LANGUAGE_COUNT; language++)
+	{
+		rule->summary[language] = SPI_getvalue(tuple, form, SUMMARY + language);
+		rule->description[language] = SPI_getvalue(tuple, form, DESCRIPTION + language);
+	}
+	rule->remedy = SPI_getvalue(tuple, form, REMEDY);
+	rule->critical_threshold = DatumGetFloat8(SPI_getbinval(tuple, form, CRITICAL_THRESHOLD, &is_null));
+	rule->end_threshold = DatumGetFloat8(SPI_getbinval(tuple, form, END_THRESHOLD, &is_null));
+	rule->unit = ha_amount_unit(SPI_getvalue(tuple, form, UNIT));
+	rule->identified_by = ha_words_of(tuple, form, IDENTIFIED_BY);
 	rule->label = palloc0(sizeof(HaLabelText) * HA_LABELS_MAX);
 	rule->label_count = (int) ha_words_labels(tuple, form, LABEL_NAMES, LABEL_VALUES, rule->label, HA_LABELS_MAX);
 	rule->channels = ha_words_of(tuple, form, CHANNELS);
@@ -143,15 +149,12 @@ List *
 ha_rule_load(const char *name)
 {
 	MemoryContext caller = CurrentMemoryContext;
-	Oid type[2] = {BOOLOID, TEXTOID};
-	Datum value[2] = {BoolGetDatum(ha_guc_language == HA_LANGUAGE_ZH), (Datum) 0};
-	char null[3] = {' ', name == NULL ? 'n' : ' ', '\0'};
+	Oid type = TEXTOID;
+	Datum value = name != NULL ? CStringGetTextDatum(name) : (Datum) 0;
 	List *rules = NIL;
 
-	if (name != NULL)
-		value[1] = CStringGetTextDatum(name);
 	SPI_connect();
-	if (SPI_execute_with_args(rules_query, 2, type, value, null, true, 0) != SPI_OK_SELECT)
+	if (SPI_execute_with_args(rules_query, 1, &type, &value, name != NULL ? " " : "n", true, 0) != SPI_OK_SELECT)
 		elog(ERROR, "the rules can't be read");
 	MemoryContextSwitchTo(caller);
 	for (uint64 i = 0; i < SPI_processed; i++)
@@ -162,46 +165,12 @@ ha_rule_load(const char *name)
 
 /* ---- The query ---- */
 
-/* The number of the column whose value is compared; 0 = none. */
-static int
-value_column(TupleDesc form)
-{
-	for (int i = 0; i < form->natts; i++)
-	{
-		if (strcmp(NameStr(TupleDescAttr(form, i)->attname), VALUE_COLUMN) == 0)
-			return i + 1;
-	}
-	return 0;
-}
-
-static bool
-is_number(Oid type)
-{
-	return type == INT2OID || type == INT4OID || type == INT8OID || type == FLOAT4OID || type == FLOAT8OID ||
-		type == NUMERICOID;
-}
-
-/* Raises an error without a value for the threshold. Columns can be renamed after the rule was written. */
-static int
-checked_column(TupleDesc form, bool compares)
-{
-	int column = value_column(form);
-
-	if (compares && (column == 0 || !is_number(TupleDescAttr(form, column - 1)->atttypid)))
-		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("a rule with a threshold needs a column \"%s\" that is a number", VALUE_COLUMN),
-				 errhint("Name it so: SELECT count(*) AS value, ...")));
-	return column;
-}
-
 /* Plans the query; raises an error when it can't be a rule's. */
 static SPIPlanPtr
-prepare(const char *query, bool compares)
+prepare(const HaRule *rule)
 {
-	SPIPlanPtr plan = SPI_prepare(query, 0, NULL);
+	SPIPlanPtr plan = SPI_prepare(rule->query, 0, NULL);
 	CachedPlanSource *source;
-	int column;
 
 	if (plan == NULL)
 		ereport(ERROR,
@@ -214,11 +183,7 @@ prepare(const char *query, bool compares)
 	source = linitial(SPI_plan_get_plan_sources(plan));
 	if (!source->resultDesc)
 		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE), errmsg("a rule's query must return rows")));
-	column = checked_column(source->resultDesc, compares);
-	if (source->resultDesc->natts - (column > 0) > HA_LABELS_MAX - 1)
-		ereport(ERROR,
-				(errcode(ERRCODE_TOO_MANY_COLUMNS),
-				 errmsg("an alert can't have more than %d labels", HA_LABELS_MAX - 1)));
+	ha_finding_check(rule, source->resultDesc);
 	return plan;
 }
 
@@ -235,90 +200,6 @@ enter_guc_nest(void)
 }
 
 /* ---- Evaluating ---- */
-
-static bool
-passes(const HaRule *rule, double value)
-{
-	const char *c = rule->comparison;
-
-	if (c == NULL)
-		return true;
-	if (isnan(value))
-		return false;
-	if (strcmp(c, ">") == 0)
-		return value > rule->threshold;
-	if (strcmp(c, ">=") == 0)
-		return value >= rule->threshold;
-	if (strcmp(c, "<") == 0)
-		return value < rule->threshold;
-	if (strcmp(c, "<=") == 0)
-		return value <= rule->threshold;
-	return (value == rule->threshold) == (strcmp(c, "=") == 0);
-}
-
-static int
-compare_labels(const void *a, const void *b)
-{
-	return strcmp(((const HaLabelText *) a)->name, ((const HaLabelText *) b)->name);
-}
-
-static void
-add_label(HaFinding *finding, const char *name, const char *value)
-{
-	if (finding->label_count == HA_LABELS_MAX - 1) /* one more is the label node */
-		return;
-	for (uint32 i = 0; i < finding->label_count; i++)
-	{
-		if (strcmp(finding->label[i].name, name) == 0)
-			return;
-	}
-	finding->label[finding->label_count].name = name;
-	finding->label[finding->label_count++].value = value;
-}
-
-/* Fills in the finding. False when the row is no alert: its value does not pass the threshold, or is NULL. */
-static bool
-finding_of(const HaRule *rule, HeapTuple tuple, TupleDesc form, int column, HaFinding *finding)
-{
-	memset(finding, 0, sizeof(*finding));
-	finding->value = column > 0 ? SPI_getvalue(tuple, form, column) : NULL;
-	if (rule->comparison != NULL &&
-		(finding->value == NULL ||
-		 !passes(rule, DatumGetFloat8(DirectFunctionCall1(float8in, CStringGetDatum(finding->value))))))
-		return false;
-	if (finding->value != NULL)
-		finding->value = ha_words_clip(finding->value, LABEL_VALUE_SIZE);
-	for (int i = 1; i <= form->natts; i++)
-	{
-		char *text = i == column ? NULL : SPI_getvalue(tuple, form, i);
-
-		if (text != NULL && text[0] != '\0')
-			add_label(finding, ha_words_clip(pstrdup(NameStr(TupleDescAttr(form, i - 1)->attname)), LABEL_NAME_SIZE),
-					  ha_words_clip(text, LABEL_VALUE_SIZE));
-	}
-	for (int i = 0; i < rule->label_count; i++)
-		add_label(finding, rule->label[i].name, rule->label[i].value);
-	qsort(finding->label, finding->label_count, sizeof(HaLabelText), compare_labels);
-	return true;
-}
-
-static void
-collect(const HaRule *rule, HaOutcome *outcome)
-{
-	TupleDesc form = SPI_tuptable->tupdesc;
-	int column = checked_column(form, rule->comparison != NULL);
-
-	outcome->known = SPI_processed > 0 || !rule->expect_rows;
-	if (!outcome->known)
-		outcome->why = pstrdup("its query returned no rows");
-	outcome->finding = palloc(sizeof(HaFinding) * (Min(SPI_processed, HA_RULE_ROWS_MAX) + 1));
-	for (uint64 i = 0; i < SPI_processed && outcome->count < HA_RULE_ROWS_MAX; i++)
-		outcome->count += finding_of(rule, SPI_tuptable->vals[i], form, column, &outcome->finding[outcome->count]);
-	if (outcome->count == HA_RULE_ROWS_MAX)
-		outcome->why = psprintf("the query returned at least %d alerts; only these are used", HA_RULE_ROWS_MAX);
-	else if (SPI_processed == ROWS_READ_MAX)
-		outcome->why = psprintf("only the first %d rows of the query are looked at", ROWS_READ_MAX);
-}
 
 /*
  * The role that evaluates all rules. It has few rights: the owner of a table that the query reads can replace it by a
@@ -338,6 +219,19 @@ evaluator_of(const HaRule *rule)
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				 errmsg("its owner \"%s\" is not a member of " EVALUATOR, rule->owner)));
 	return evaluator;
+}
+
+static bool
+hides_rows(const CachedPlanSource *source)
+{
+	ListCell *cell;
+
+	foreach (cell, source->relationOids)
+	{
+		if (check_enable_rls(lfirst_oid(cell), InvalidOid, true) == RLS_ENABLED)
+			return true;
+	}
+	return false;
 }
 
 /* Without an outcome the query is only planned. What is set here is undone with the subtransaction. */
@@ -362,16 +256,18 @@ run(const HaRule *rule, SPIPlanPtr *plan, HaOutcome *outcome, MemoryContext call
 	SPI_connect();
 	if (*plan == NULL)
 	{
-		SPIPlanPtr fresh = prepare(rule->query, rule->comparison != NULL);
+		SPIPlanPtr fresh = prepare(rule);
 
 		SPI_keepplan(fresh);
 		*plan = fresh;
 	}
-	if (outcome != NULL && SPI_execute_plan(*plan, NULL, NULL, true, ROWS_READ_MAX) != SPI_OK_SELECT)
+	if (outcome != NULL && SPI_execute_plan(*plan, NULL, NULL, true, HA_FINDING_ROWS_READ_MAX) != SPI_OK_SELECT)
 		elog(ERROR, "the rule's query is no SELECT");
 	MemoryContextSwitchTo(caller);
 	if (outcome != NULL)
-		collect(rule, outcome);
+		ha_finding_collect(rule, outcome);
+	if (outcome != NULL && outcome->why == NULL && hides_rows(linitial(SPI_plan_get_plan_sources(*plan))))
+		outcome->why = "row-level security may hide rows from it: it sees what a policy shows to " EVALUATOR;
 	SPI_finish();
 	SetUserIdAndSecContext(user, context);
 }
@@ -407,9 +303,11 @@ run_apart(const HaRule *rule, SPIPlanPtr *plan, HaOutcome *outcome)
 }
 
 void
-ha_rule_check(const char *query, bool compares)
+ha_rule_check(const char *query, bool compares, HaWords identified_by)
 {
-	HaRule rule = {.query = unconstify(char *, query), .comparison = compares ? ">" : NULL};
+	HaRule rule = {.query = unconstify(char *, query),
+				   .comparison = compares ? ">" : NULL,
+				   .identified_by = identified_by};
 	SPIPlanPtr plan = NULL;
 	ErrorData *error;
 

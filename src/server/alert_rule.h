@@ -14,10 +14,12 @@
 #include "executor/spi.h"
 #include "nodes/pg_list.h"
 #include "ops/alert.h"
-#include "ops/notification.h"
+#include "ops/amount.h"
 #include "server/words.h"
 
 #define HA_RULE_ROWS_MAX 100
+#define HA_RULE_CLEAR_MAX 20 /* rows that are no alerts: they say what became of one */
+#define HA_RULE_FINDINGS_MAX (HA_RULE_ROWS_MAX + HA_RULE_CLEAR_MAX)
 #define HA_RULE_LIMIT_MS 2000
 
 typedef enum HaRulePlace
@@ -34,11 +36,16 @@ typedef struct HaRule
 	char *query;
 	char *comparison; /* NULL: each row is an alert */
 	double threshold;
+	double critical_threshold; /* NaN: none */
+	double end_threshold;	   /* NaN: none */
+	HaUnit unit;
+	HaWords identified_by; /* word = NULL: all columns */
 	HaAlertTimes times;
 	int64 every_us;
 	HaSeverity severity;
-	char *summary; /* in the language of pg_haops.language */
-	char *description;
+	char *summary[HA_LANGUAGE_COUNT];
+	char *description[HA_LANGUAGE_COUNT];
+	char *remedy;
 	int label_count;
 	HaLabelText *label; /* labels of all its alerts */
 	bool all_channels;
@@ -49,12 +56,24 @@ typedef struct HaRule
 	HaWords equal_labels;
 	char *page;		  /* NULL: none */
 	char *owner;	  /* who wrote the query; NULL: the role was dropped */
-	char *definition; /* hash of query, comparison, threshold, labels and place */
+	char *definition; /* hash of what decides which alerts there are */
 } HaRule;
 
-/* A row of the query that is an alert. */
+typedef enum HaLevel
+{
+	HA_LEVEL_CLEAR,
+	HA_LEVEL_UNKNOWN, /* NULL or NaN */
+	HA_LEVEL_LINGERS, /* between the threshold and that for the end */
+	HA_LEVEL_PASSES,
+	HA_LEVEL_CRITICAL
+} HaLevel;
+
+/* A row of the query. */
 typedef struct HaFinding
 {
+	uint64 key; /* hash of the labels that identify it */
+	HaLevel level;
+	int64 since_us;		/* wall time at which the trouble began; 0 = the query does not say */
 	uint32 label_count; /* sorted by name, without the label node */
 	HaLabelText label[HA_LABELS_MAX];
 	char *value; /* NULL: none */
@@ -64,13 +83,15 @@ typedef struct HaFinding
 typedef struct HaOutcome
 {
 	bool known;
-	char *why; /* why it failed, or which rows were ignored; NULL: nothing */
+	bool partial; /* nothing is known of alerts that are not among the findings */
+	char *why;	  /* why it failed, or which rows were ignored; NULL: nothing */
 	int32 took_ms;
 	uint32 count;
-	HaFinding *finding;
+	HaFinding *finding; /* the worst first, no two with one key */
 } HaOutcome;
 
 extern const char *ha_rule_severity_name(HaSeverity severity);
+extern HaSeverity ha_rule_severity_of(const char *name);
 
 /*
  * Reads the enabled rules, or the rule `name` whether enabled or not: a list of HaRule in the current memory context.
@@ -88,6 +109,31 @@ extern void ha_rule_evaluate(const HaRule *rule, SPIPlanPtr *plan, HaOutcome *ou
  * Raises an error unless the query can be a rule's; a warning when only rights are missing, which can be granted later.
  * Plans it with the rights of haops_alerts, of which the present role must be a member, and does not run it.
  */
-extern void ha_rule_check(const char *query, bool compares);
+extern void ha_rule_check(const char *query, bool compares, HaWords identified_by);
+
+/* ---- What the rows of a query say, and the words for them (alert_finding.c) ---- */
+
+#define HA_FINDING_ROWS_READ_MAX 10000
+
+/* Raises an error when the columns do not fit the rule. They can be renamed after it was written. */
+extern void ha_finding_check(const HaRule *rule, TupleDesc form);
+
+/* Fills in the outcome from the rows of SPI, in the current memory context. */
+extern void ha_finding_collect(const HaRule *rule, HaOutcome *outcome);
+
+/* Is this label one of those that tell the rule's alerts apart? The others may change while an alert lasts. */
+extern bool ha_finding_identifies(const HaRule *rule, const char *label);
+
+/* The value in the rule's unit, as people read it; "" for NULL. */
+extern const char *ha_finding_amount(const HaRule *rule, const char *value, HaLanguage language);
+
+/*
+ * The pattern, filled in and palloc'd, of at most size - 1 bytes. `node` is for {node} where the finding has no such
+ * label.
+ */
+extern char *ha_finding_words(const HaRule *rule, const HaFinding *finding, const char *node, const char *pattern,
+							  HaLanguage language, size_t size);
+
+#define HA_FINDING_SIZE(member) sizeof(((HaNotification *) NULL)->member)
 
 #endif

@@ -19,6 +19,8 @@
 #include "utils/timestamp.h"
 
 #define LIMIT_MS 10000
+#define REFRESH_US (4000 * HA_US_PER_MS)
+#define REFRESH_POLL_MS 10
 #define AGAIN_US (60 * 1000 * HA_US_PER_MS)	   /* for errors in included files that nobody has reloaded */
 #define AGAIN_BAD_US (3 * 1000 * HA_US_PER_MS) /* and for their mend */
 
@@ -97,6 +99,20 @@ ha_configuration_prevents_start(void)
 		(pg_atomic_read_u32(&ha_shmem->unfit) & HA_UNFIT_TO_START) != 0;
 }
 
+void
+ha_configuration_refresh(void)
+{
+	uint32 wish = pg_atomic_add_fetch_u32(&ha_shmem->configuration_wishes, 1);
+	HaUs until_us = ha_clock_boot_us() + REFRESH_US;
+
+	while ((int32) (wish - pg_atomic_read_u32(&ha_shmem->configuration_answers)) > 0 && ha_clock_boot_us() < until_us)
+	{
+		ha_shmem_wake(&ha_shmem->maintenance_proc);
+		(void) WaitLatch(NULL, WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, REFRESH_POLL_MS, PG_WAIT_EXTENSION);
+		CHECK_FOR_INTERRUPTS();
+	}
+}
+
 bool
 ha_configuration_lacks_orders(void)
 {
@@ -133,6 +149,8 @@ ha_configuration_look(bool reloaded)
 	static int64 tried = 0;
 	static TimestampTz taken_at = 0;
 	static bool refused = false;
+	static uint32 answers = 0; /* the wishes that the child will answer */
+	uint32 wishes = pg_atomic_read_u32(&ha_shmem->configuration_wishes);
 	static HaUs tried_us = 0;
 	HaUs now_us = ha_clock_now().boot_us;
 	HaUs again_us = pg_atomic_read_u32(&ha_shmem->misconfigured) != 0 ? AGAIN_BAD_US : AGAIN_US;
@@ -149,8 +167,10 @@ ha_configuration_look(bool reloaded)
 			judge(&child);
 		return;
 	}
-	if (changed == tried && !refused && now_us - tried_us < again_us)
+	pg_atomic_write_u32(&ha_shmem->configuration_answers, answers);
+	if (changed == tried && !refused && now_us - tried_us < again_us && wishes == answers)
 		return;
+	answers = wishes;
 	tried_us = now_us;
 	tried = changed;
 	refused = false;

@@ -20,6 +20,10 @@ extern void ha_configuration_look(bool reloaded);
 /* Of any process: would the server not start again as a member? See fitness.h, too. */
 extern bool ha_configuration_prevents_start(void);
 
+/* Of a session: has the files tried now, and waits some seconds for that. Included ones are else tried once a minute.
+ */
+extern void ha_configuration_refresh(void);
+
 /* Has this process not read the last settings that the ha worker has written? */
 extern bool ha_configuration_lacks_orders(void);
 

@@ -100,6 +100,8 @@ refuse_unfit(const char *name, const char *value)
 		if (needed[i].least > 1 && parse_int(value, &number, 0, NULL) && number < needed[i].least)
 			ereport(ERROR, (errmsg("members need %s = %d at least", needed[i].name, needed[i].least)));
 	}
+	if (pg_strcasecmp(name, "wal_log_hints") == 0 && parse_bool(value, &on) && !on && !DataChecksumsEnabled())
+		ereport(ERROR, (errmsg("without checksums, members need wal_log_hints = on to be rewound")));
 	if (pg_strcasecmp(name, "recovery_min_apply_delay") == 0 || pg_strncasecmp(name, "recovery_target", 15) == 0 ||
 		pg_strncasecmp(name, "unix_socket_", 12) == 0 || pg_strcasecmp(name, "log_directory") == 0)
 		ereport(ERROR, (errmsg("\"%s\" belongs to one machine", name)));

@@ -16,10 +16,10 @@
 #include "io/login.h"
 #include "libpq/crypt.h"
 #include "ops/members.h"
-#include "postmaster/postmaster.h"
 #include "replication/walsender.h"
 #include "server/monitor_ask.h"
 #include "server/shmem.h"
+#include "server/shown.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
@@ -149,6 +149,14 @@ method_for(HaSeenLogin *login)
 }
 
 static bool
+will_be_on(const char *name)
+{
+	bool on;
+
+	return parse_bool(ha_shown_after_reload(name), &on) && on;
+}
+
+static bool
 writes_by_default(void)
 {
 	return strcmp(GetConfigOptionResetString("default_transaction_read_only"), "on") != 0;
@@ -195,9 +203,11 @@ static const char *
 show_refusal(void)
 {
 	const char *rest = GetConfigOption(GIVEN, true, false);
+	bool writes;
 
 	if (!has_rules || rest == NULL)
 		return "";
+	writes = writes_by_default() && !will_be_on("default_transaction_read_only");
 	read_rules();
 	for (HaSeenLogin login; strlen(rest) >= 2 * sizeof(login); rest += 2 * sizeof(login))
 	{
@@ -210,7 +220,7 @@ show_refusal(void)
 			return psprintf("pg_hba.conf would %s %s from %s to the database %s%s",
 							method == uaReject ? "not admit" : "ask another proof of", login.role, login.address,
 							login.database, method == uaReject ? ", as the leader does" : " than the leader");
-		if (login.writes && !writes_by_default())
+		if (login.writes && !writes)
 			return "default_transaction_read_only is on, and not on the leader";
 	}
 	return "";
@@ -276,7 +286,7 @@ refusal_by_plugin(void)
 {
 	List *names;
 
-	if (!SplitDirectoriesString(pstrdup(local_preload_libraries_string), ',', &names))
+	if (!SplitDirectoriesString(pstrdup(ha_shown_after_reload("local_preload_libraries")), ',', &names))
 		return NULL;
 	for (int i = 0; i < list_length(names); i++)
 	{
@@ -290,11 +300,12 @@ refusal_by_plugin(void)
 	return NULL;
 }
 
-/* NULL: it is not known. */
+/* NULL: it is not known. A line that rejects everybody rejects the question, too: if that lasts, it is the finding. */
 static char *
 find_refusal(const HaStatus *status)
 {
-	char *text = EnableSSL ? refusal_by_plugin() : pstrdup("ssl is off: no member could follow it");
+	static HaUs failing_us = 0; /* since when its own server does not answer */
+	char *text = will_be_on("ssl") ? refusal_by_plugin() : pstrdup("ssl is off: no member could follow it");
 
 	if (text != NULL)
 		return text;
@@ -304,7 +315,11 @@ find_refusal(const HaStatus *status)
 	if (text[0] != '\0' || session_preload_libraries_string[0] != '\0')
 		text = ask(ha_config_member(&status->config, status->id),
 				   psprintf("SET " GIVEN " = '%s'; SHOW pg_haops.shown_refusal", text));
-	return text != NULL ? text : refusal_by_library();
+	failing_us = text != NULL ? 0 : failing_us != 0 ? failing_us : ha_clock_boot_us();
+	text = text != NULL ? text : refusal_by_library();
+	if (text == NULL && ha_clock_boot_us() - failing_us >= AGAIN_US)
+		return psprintf("logins can't be tried there: %s", why);
+	return text;
 }
 
 /* Without an answer the last finding stands. */

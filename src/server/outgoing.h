@@ -11,6 +11,7 @@
 #include "server/compat.h"
 
 #include "ops/channel_type.h"
+#include "ops/outbox.h"
 #include "ops/queue.h"
 #include "ops/notification.h"
 #include "port/atomics.h"

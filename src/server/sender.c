@@ -24,6 +24,7 @@
 #define OUTGOING_WAIT_MAX_US ((HaUs) 15 * 1000 * HA_US_PER_MS)
 
 static bool reload = true;
+static HaOutboxSilences silences;
 
 /* Gives back what the previous sender was sending: the result is unknown. */
 static void
@@ -121,6 +122,7 @@ waiting_event(const HaSenderChannel *channel, HaSenderTurn *turn, HaClusterEvent
 
 		if (!carries(channel, meant) || !meant->view.events)
 			continue;
+		meant->outbox.silences = &silences;
 		if (ha_outbox_next(&meant->outbox, log_for(meant, turn), meant->view.severity, turn->status, turn->wall_us,
 						   event, &wait_us) &&
 			!is_under_way(meant, &event->record->key))
@@ -361,6 +363,8 @@ ha_sender_serve(const HaStatus *status, HaEventLog log, const char *cluster, HaN
 
 	turn.wall_us = ha_clock_wall_us();
 	turn.wait_us = (HaUs) REST_MS * HA_US_PER_MS;
+	if (!ha_box_read(&ha_shmem->silences_box, ha_shmem->silences, &silences, sizeof(silences)))
+		silences.count = 0;
 	serve_helper(&turn);
 	ha_sender_channels_look(now, reload);
 	reload = false;

@@ -145,11 +145,11 @@ init_wide(HaShmem *s)
 		&s->history_start,		  &s->refused,
 		&s->unacknowledged,		  &s->opening_done_term,
 		&s->lag_box.version,	  &s->receiver_error_box.version,
-		&s->channels_box.version, &s->observed_box.version,
-		&s->permits_from,		  &s->startup_tail,
-		&s->startup_damaged,	  &s->flush_wanted,
-		&s->alerts_round_us,	  &s->alerts_waiting_us,
-		&s->no_readers_until_us,
+		&s->channels_box.version, &s->silences_box.version,
+		&s->observed_box.version, &s->permits_from,
+		&s->startup_tail,		  &s->startup_damaged,
+		&s->flush_wanted,		  &s->alerts_round_us,
+		&s->alerts_waiting_us,	  &s->no_readers_until_us,
 	};
 
 	for (size_t i = 0; i < lengthof(wide); i++)
@@ -188,6 +188,8 @@ init_atomics(void)
 		&s->config_blocks,
 		&s->tablespace_blocks,
 		&s->tablespace_drops,
+		&s->configuration_wishes,
+		&s->configuration_answers,
 		&s->misconfigured,
 		&s->unfit,
 		&s->locks_out,

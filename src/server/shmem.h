@@ -199,18 +199,20 @@ typedef struct HaShmem
 	pg_atomic_uint32 heartbeat_interval_ms;
 	pg_atomic_uint32 stall_limit_ms;
 	pg_atomic_uint32 has_lag_limit;
-	pg_atomic_uint64 no_readers_until_us; /* BOOTTIME (replay.h) */
-	pg_atomic_uint32 auto_clone;		  /* 1 = pg_haops.auto_clone is on, and all data is in the data directory */
-	pg_atomic_uint32 demands_unmet;		  /* 1 = replay needs a restart of this server (demands.h) */
-	pg_atomic_uint32 config_blocks;		  /* HA_BLOCK_... that come from settings */
-	pg_atomic_uint32 tablespace_blocks;	  /* ... and from the look at the tablespaces */
-	pg_atomic_uint32 tablespace_drops;	  /* processes in DROP TABLESPACE (volumes.h) */
-	pg_atomic_uint64 login_since;		  /* TimestampTz at which the last change of the key began */
-	pg_atomic_uint32 login_roles;		  /* which of the two (io/login.h) are let in: 1, 2; 0 = not known yet */
-	pg_atomic_uint32 blocked;			  /* HaSet of members that may not lead now; of the leader */
-	pg_atomic_uint32 silent;			  /* HaSet: members that were not heard for an election timeout */
-	pg_atomic_uint32 misconfigured;		  /* configuration.h */
-	pg_atomic_uint32 locks_out;			  /* this standby would refuse a client of the leader */
+	pg_atomic_uint64 no_readers_until_us;	/* BOOTTIME (replay.h) */
+	pg_atomic_uint32 auto_clone;			/* 1 = pg_haops.auto_clone is on, and all data is in the data directory */
+	pg_atomic_uint32 demands_unmet;			/* 1 = replay needs a restart of this server (demands.h) */
+	pg_atomic_uint32 config_blocks;			/* HA_BLOCK_... that come from settings */
+	pg_atomic_uint32 tablespace_blocks;		/* ... and from the look at the tablespaces */
+	pg_atomic_uint32 tablespace_drops;		/* processes in DROP TABLESPACE (volumes.h) */
+	pg_atomic_uint64 login_since;			/* TimestampTz at which the last change of the key began */
+	pg_atomic_uint32 login_roles;			/* which of the two (io/login.h) are let in: 1, 2; 0 = not known yet */
+	pg_atomic_uint32 blocked;				/* HaSet of members that may not lead now; of the leader */
+	pg_atomic_uint32 silent;				/* HaSet: members that were not heard for an election timeout */
+	pg_atomic_uint32 configuration_wishes;	/* how often a try was asked for, */
+	pg_atomic_uint32 configuration_answers; /* and up to which one that is done */
+	pg_atomic_uint32 misconfigured;			/* configuration.h */
+	pg_atomic_uint32 locks_out;				/* this standby would refuse a client of the leader */
 	HaSeenLogins logins;
 	pg_atomic_uint32 unfit;			  /* HA_UNFIT_... (fitness.h) */
 	pg_atomic_uint32 promotion_asked; /* promotion.h */
@@ -274,6 +276,8 @@ typedef struct HaShmem
 	HaOutgoing outgoing[HA_CHANNELS_MAX];
 	HaOutgoing test;
 	pg_atomic_uint32 test_asker; /* index of its PGPROC + 1 */
+	HaBox silences_box;			 /* of the alerts worker */
+	HaOutboxSilences silences[2];
 	HaBox observed_box;
 	HaObserved observed[2];
 	pg_atomic_uint32 run_number;

@@ -9,7 +9,9 @@
 #include "io/login.h"
 #include "libpq/libpq-be.h"
 #include "ops/ledger.h"
+#include "server/configuration.h"
 #include "server/guc.h"
+#include "server/shmem.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
 
@@ -126,11 +128,51 @@ show_ident(void)
 	return show_rules(IdentFileName);
 }
 
+static const char *
+show_start(void)
+{
+	if (!asker_is_member() || ha_shmem == NULL)
+		return "";
+	ha_configuration_refresh();
+	return ha_configuration_prevents_start() ? FAULTY : FINE;
+}
+
+static const char *
+show_channels(void)
+{
+	HaChannelViews *views = palloc0(sizeof(HaChannelViews));
+	char *text = "";
+
+	if (!asker_is_member() || ha_shmem == NULL ||
+		!ha_box_read(&ha_shmem->channels_box, ha_shmem->channels, views, sizeof(*views)))
+		return "";
+	for (const HaChannelView *channel = views->channel; channel < views->channel + views->count; channel++)
+		text = psprintf("%s %s=%s", text, channel->name,
+						channel->usable ? ha_queue_state_name(channel->state) : "unusable");
+	return text;
+}
+
+const char *
+ha_shown_after_reload(const char *name)
+{
+	const char *value = GetConfigOption(name, false, false);
+	ConfigVariable *head = NULL;
+	ConfigVariable *tail = NULL;
+
+	if (!ParseConfigFile(ConfigFileName, true, NULL, 0, 0, DEBUG3, &head, &tail) ||
+		!ParseConfigFile(psprintf("%s/" PG_AUTOCONF_FILENAME, DataDir), false, NULL, 0, 0, DEBUG3, &head, &tail))
+		return value;
+	for (const ConfigVariable *line = head; line != NULL; line = line->next)
+		value = pg_strcasecmp(line->name, name) == 0 ? line->value : value;
+	return value;
+}
+
 void
 ha_shown_define(void)
 {
-	static const char *const name[] = {"pg_haops.shown_settings", "pg_haops.shown_hba", "pg_haops.shown_ident"};
-	static const GucShowHook show[] = {show_settings, show_hba, show_ident};
+	static const char *const name[] = {"pg_haops.shown_settings", "pg_haops.shown_hba", "pg_haops.shown_ident",
+									   "pg_haops.shown_start", "pg_haops.shown_channels"};
+	static const GucShowHook show[] = {show_settings, show_hba, show_ident, show_start, show_channels};
 	static char *unused[lengthof(name)];
 
 	for (size_t i = 0; i < lengthof(name); i++)

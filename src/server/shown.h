@@ -6,6 +6,8 @@
  * pg_haops.shown_settings (without ALTER SYSTEM, and without what the ha worker writes), pg_haops.shown_hba and
  * pg_haops.shown_ident. Each begins with the line "ok", or is "error" when the files have one. They can hold passwords:
  * to every role but that of the members they are empty.
+ *
+ * pg_haops.shown_start has the files tried afresh (configuration.h); pg_haops.shown_channels is " NAME=STATE" for each.
  */
 #ifndef HA_SERVER_SHOWN_H
 #define HA_SERVER_SHOWN_H
@@ -13,6 +15,9 @@
 #include "lib/stringinfo.h"
 
 extern void ha_shown_define(void);
+
+/* What the files say of a setting, which a promotion reloads; else its present value. */
+extern const char *ha_shown_after_reload(const char *name);
 
 /* One line of a configuration file. */
 extern void ha_shown_add_setting(StringInfo text, const char *name, const char *value);

@@ -12,21 +12,26 @@
 #include "utils/builtins.h"
 
 HaWords
-ha_words_of(HeapTuple tuple, TupleDesc form, int column)
+ha_words_of_array(Datum array)
 {
 	HaWords words = {0};
 	Datum *datum;
 	bool *null;
-	bool is_null;
-	Datum array = SPI_getbinval(tuple, form, column, &is_null);
 
-	if (is_null)
-		return words;
 	deconstruct_array(DatumGetArrayTypeP(array), TEXTOID, -1, false, TYPALIGN_INT, &datum, &null, &words.count);
 	words.word = palloc(sizeof(char *) * Max(words.count, 1));
 	for (int i = 0; i < words.count; i++)
 		words.word[i] = null[i] ? pstrdup("") : TextDatumGetCString(datum[i]);
 	return words;
+}
+
+HaWords
+ha_words_of(HeapTuple tuple, TupleDesc form, int column)
+{
+	bool null;
+	Datum array = SPI_getbinval(tuple, form, column, &null);
+
+	return null ? (HaWords){0} : ha_words_of_array(array);
 }
 
 uint32

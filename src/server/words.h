@@ -18,6 +18,7 @@ typedef struct HaWords
 
 /* None when the column is null. All is palloc'd in the current memory context. */
 extern HaWords ha_words_of(HeapTuple tuple, TupleDesc form, int column);
+extern HaWords ha_words_of_array(Datum array);
 
 /* Names and values of two such columns as labels: at most `most` of them. Returns how many. */
 extern uint32 ha_words_labels(HeapTuple tuple, TupleDesc form, int names, int values, HaLabelText *labels, uint32 most);

@@ -30,26 +30,31 @@
 #define ASK_US (15000 * HA_US_PER_MS) /* interval of questions to the other members */
 #define EXPIRE_US ((HaUs) 3600 * 1000 * HA_US_PER_MS)
 #define QUERY_LIMIT_MS 5000
+#define JUMP_US (2000 * HA_US_PER_MS)
 
 static HaUs asked_us = 0;
 static HaUs expired_us = 0;
 static HaAlertPart part = HA_ALERT_REST;
 static bool installed = false;
-static int rule_count = -1; /* in the last round; -1 = there was none since this server leads */
 static HaStatus status;
 
 /*
- * Microseconds since 1970 that run steadily while this process lives, whatever happens to the wall clock; both agree at
- * the start.
+ * Microseconds since 1970. When the wall clock jumps it is believed, and the times that were read from it before are
+ * moved with it: no duration changes, and a clock that was wrong at boot leaves no wrong "since".
  */
 static int64
 steady_us(void)
 {
 	static int64 offset_us = 0;
+	static HaUs first_us = 0;
 	HaUs now_us = ha_clock_now().boot_us;
+	int64 jump_us = ha_clock_wall_us() - now_us - offset_us;
 
-	if (offset_us == 0)
-		offset_us = ha_clock_wall_us() - now_us;
+	first_us = first_us != 0 ? first_us : now_us;
+	if (offset_us != 0 && llabs(jump_us) > JUMP_US)
+		ha_book_move(first_us + offset_us, jump_us);
+	if (offset_us == 0 || llabs(jump_us) > JUMP_US)
+		offset_us += jump_us;
 	return now_us + offset_us;
 }
 
@@ -75,8 +80,8 @@ round_of(List *rules, List *results)
 	StartTransactionCommand();
 	PushActiveSnapshot(GetTransactionSnapshot());
 	ha_monitor_enter_schema();
-	(void) ha_book_round(rules, results, status.cluster.byte, steady_us());
-	ha_results_note(results);
+	(void) ha_book_round(rules, results, &status, steady_us());
+	ha_results_note(results, &status);
 	PopActiveSnapshot();
 	CommitTransactionCommand();
 	MemoryContextSwitchTo(caller);
@@ -100,7 +105,8 @@ publish_waiting(void)
 {
 	char *waiting = ha_monitor_query("SELECT (extract(epoch FROM min(d.created_at)) * 1000000)::bigint"
 									 " FROM haops.alert_notification d WHERE d.severity = 'critical'"
-									 " AND d.state IN ('queued', 'sending', 'failed')",
+									 " AND d.state IN ('queued', 'sending', 'failed')"
+									 " AND d.channel IN (SELECT name FROM haops_internal.alert_channels())",
 									 0, NULL, QUERY_LIMIT_MS);
 
 	pg_atomic_write_u64(&ha_shmem->alerts_waiting_us, waiting != NULL ? strtou64(waiting, NULL, 10) : 0);
@@ -114,13 +120,10 @@ lead(bool evaluated)
 	List *results = new_results(rules);
 	int next_ms;
 
-	/* Alerts of a rule that was dropped end, too. */
-	if (results != NIL || list_length(rules) != rule_count)
-	{
+	/* Without results, too: rules, silences, channels and members change. */
+	if (results != NIL || ha_book_has_alerts())
 		round_of(rules, results);
-		publish_waiting();
-		rule_count = list_length(rules);
-	}
+	publish_waiting();
 	if (evaluated)
 		pg_atomic_write_u64(&ha_shmem->alerts_round_us, (uint64) ha_clock_boot_us());
 	next_ms = ha_alert_claim(ha_alert_node(&status));
@@ -138,7 +141,6 @@ forget(void)
 	ha_results_forget();
 	ha_alert_forget_rules();
 	installed = false;
-	rule_count = -1;
 	part = HA_ALERT_REST; /* the next turn on the leader queues again what was claimed */
 }
 
@@ -173,6 +175,7 @@ turn(void)
 	if (now != part)
 		change_part(now);
 	installed = true;
+	ha_silences_publish();
 	evaluated = ha_runs_watch();
 	return now == HA_ALERT_LEAD ? lead(evaluated) : TURN_MS;
 }

@@ -68,16 +68,25 @@ cluster_text(void)
 	return cluster_name[0] != '\0' ? cluster_name : host;
 }
 
-/* The readiness according to the last event; true when there is none. */
+/* Does the last event say so? Without one the cluster was ready. */
 static bool
-told_ready(HaEventLog log)
+is_told(HaEventLog log, bool ready, HaId cause)
 {
-	bool ready = true;
-
-	for (uint32_t i = 0; i < log.count; i++)
+	for (uint32_t i = log.count; i-- > 0;)
 		if (log.record[i].kind == HA_EVENT_KIND_READINESS)
-			ready = log.record[i].severity == HA_SEVERITY_INFO;
+			return (log.record[i].severity == HA_SEVERITY_INFO) == ready && (log.record[i].member == 0 || cause != 0);
 	return ready;
+}
+
+/* A member whose absence explains that the cluster is not ready; 0 = none. */
+static HaId
+missed_member(void)
+{
+	for (uint32_t i = 0; i < status.summary_count; i++)
+		if (status.summary[i].seen_ms > status.election_timeout_ms &&
+			ha_cluster_event_needs(&status.config, status.summary[i].id))
+			return status.summary[i].id;
+	return 0;
 }
 
 /* The leader writes an event when a failover would not succeed any more, and when it would again. */
@@ -85,25 +94,28 @@ static void
 watch_readiness(HaEventLog log, HaNow now)
 {
 	static HaUs differs_since_us = 0;
+	static bool was_ready = true;
 	char text[HA_EVENT_TEXT_SIZE];
 	HaReadiness readiness = ha_readiness(&status, NULL);
 	bool alone = status.has_config && status.config.member_count == 1;
 	bool ready = readiness == HA_READINESS_READY || alone;
+	HaId cause = ready ? 0 : missed_member();
 
 	if (!status.gate.open || status.lease_left_us <= 0 || readiness == HA_READINESS_UNKNOWN ||
-		readiness == HA_READINESS_PAUSED || ready == told_ready(log))
+		readiness == HA_READINESS_PAUSED || is_told(log, ready, cause))
 	{
 		differs_since_us = 0;
 		return;
 	}
-	if (differs_since_us == 0)
+	if (differs_since_us == 0 || ready != was_ready)
 		differs_since_us = now.mono_us;
+	was_ready = ready;
 	if (now.mono_us - differs_since_us < (ready ? READY_HOLD_US : UNREADY_HOLD_US))
 		return;
 	differs_since_us = 0;
 	snprintf(text, sizeof(text), "%s%s",
 			 ready ? "" : "the next failure will not fail over: ", ha_readiness_text(readiness, false));
-	ha_shmem_say(HA_EVENT_KIND_READINESS, ready ? HA_SEVERITY_INFO : HA_SEVERITY_WARNING, text);
+	ha_shmem_say_of(cause, HA_EVENT_KIND_READINESS, ready ? HA_SEVERITY_INFO : HA_SEVERITY_WARNING, text);
 }
 
 /* The leader writes an event when a member does not answer, and when it answers again. */

@@ -61,7 +61,7 @@ try_message(const char *text, size_t length)
 	static HaCard card;
 	char why[200];
 
-	if (!ha_message_read(text, length, &batch, why, sizeof(why)))
+	if (!ha_message_read(text, length, (HaLanguage) (length % 2), &batch, why, sizeof(why)))
 		return;
 	CHECK(batch.count >= 1 && batch.count <= HA_NOTIFICATIONS_MAX);
 	for (int i = 0; i < 2 * HA_CHANNEL_TYPE_COUNT; i++)

@@ -10,6 +10,7 @@ use Time::HiRes qw(time);
 
 use constant LASTS_S => 8;		# an alert, after it was written
 use constant STEP_S => 0.5;		# between two writes
+use constant GUEST_S => 20;		# a channel stays at least so long
 use constant QUIET_S => 300;	# for what still waits at the end
 
 my %option = (minutes => 20, alerts => 10000, kills => 100, crashes => 10, switchovers => 5, fail => 30);
@@ -25,7 +26,8 @@ my ($cluster, $receiver) = ($story->cluster, $story->receiver);
 my (%done, %count);
 
 $cluster->until_streaming($_, 'n1') for qw(n2 n3);
-$story->rule('soak', repeat_every => '0');
+$story->rule($_, repeat_every => '0') for qw(soak lasting);
+$story->wrong('lasting', always => 95);
 # DingTalk's and Feishu's limits in compressed time are those of real time.
 $receiver->control({ channel => '*', what => 'answer', status => 503, body => '', percent => $option{fail} / 2 },
 	{ channel => '*', what => 'drop_after', percent => $option{fail} / 2 });
@@ -42,6 +44,20 @@ sub write_step
 		if @$end;
 	my $leader = eval { $cluster->leader } || return 0;
 	return defined $cluster->sql_or_error($leader, "$statement COMMIT");
+}
+
+# Channels come and go, and each refuses at first. The one alert that fires all the time must reach each of them.
+my ($guest, $guest_since) = (0, 0);
+
+sub next_guest
+{
+	return if time - $guest_since < GUEST_S || $guest && !$receiver->taken("feishu:guest$guest", qr/always is at/);
+	$story->drop_channel("guest$guest");
+	$guest++;
+	$guest_since = time;
+	$receiver->control({ channel => "feishu:guest$guest", what => 'code', code => 19021, times => 1 });
+	$story->channel("guest$guest", 'feishu');
+	return;
 }
 
 sub worker_of
@@ -108,6 +124,7 @@ while (time - $began < $total_s + DEADLINE_S
 		if (eval { disturb($what) }) { $done{$what}++; shift @plan }
 		elsif ($elapsed > $plan[0][0] + 30) { shift @plan }
 	}
+	next_guest();
 	select(undef, undef, undef, STEP_S);
 }
 
@@ -115,14 +132,15 @@ while (time - $began < $total_s + DEADLINE_S
 
 $receiver->control({ clear => '*' });
 $story->until_sql("SELECT count(*) = 0 FROM haops.alerts WHERE rule = 'soak'", 'all has ended', QUIET_S);
-$story->until_sql("SELECT count(*) = 0 FROM haops.alert_notification WHERE state NOT IN ('sent', 'merged')",
-	'nothing waits', QUIET_S);
+$story->until_sql("SELECT count(*) = 0 FROM haops.alert_notification WHERE state NOT IN ('sent', 'merged')
+	AND channel IN (SELECT name FROM haops.alert_channel)", 'nothing waits', QUIET_S);
 
 # ---- The count ----
 
 my @fired = split /\n/, $story->sql("SELECT alert_id, labels ->> 'thing' FROM haops_internal.alert
 	WHERE rule = 'soak' AND fired_at IS NOT NULL");
-my %lost;
+my %lost = (guest => 0 + !$receiver->taken("feishu:guest$guest", qr/always is at/));
+$count{guests} = $guest;
 for my $name (sort keys %vendor)
 {
 	my (%told, %thing, %counted);
@@ -132,7 +150,7 @@ for my $name (sort keys %vendor)
 	{
 		$told{ (split /-/, $_)[0] } = 1 for @{ $record->{ids} };
 		$thing{$_} = 1 for ($record->{text} // '') =~ /\b(e\d+) is at/g;
-		$in_numbers += $1 - @{ $record->{ids} } if ($record->{title} // '') =~ /: (\d+) alerts:/;
+		$in_numbers += $1 - @{ $record->{ids} } if ($record->{text} // '') =~ /(\d+) alerts: /;
 	}
 	# What waited together with more than a thousand others stands in a message as a number.
 	for my $line (split /\n/, $story->sql("SELECT d.alert_id, e.labels ->> 'thing' FROM haops.alert_notification d

@@ -86,7 +86,7 @@ pg_haops.on_leader_change = '$hook'
 pg_haops.hook_timeout = 1s
 CONF
 
-until_delivered($cluster, qr/n1 takes writes/);
+until_delivered($cluster, qr/n1 leads and takes writes/);
 pass('the first leader is told of');
 $cluster->sql('n1', 'CREATE EXTENSION pg_haops');
 until_told($cluster, 'promote n1 n1 story 1 an argument no n1');
@@ -110,8 +110,8 @@ my $killed = Time::HiRes::time();
 is($cluster->until_writable(30, 'n2'), 'n2', 'n2 takes writes');
 cmp_ok(Time::HiRes::time() - $killed, '<', 8, 'the hook that hangs holds up nothing');
 $cluster->start('n1');
-until_delivered($cluster, qr/failover: n2 leads now/);
-is(scalar(delivered(qr/failover: n2 leads now/)), 1, 'the failover is told of once, after the robot was too busy');
+until_delivered($cluster, qr/is down, n2 took over/);
+is(scalar(delivered(qr/is down, n2 took over/)), 1, 'the failover is told of once, after the robot was too busy');
 is(scalar(grep { $_->{code} == 11232 } $receiver->seen('feishu')), 1, 'it had refused it before');
 $cluster->until_true(
 	sub {
@@ -152,7 +152,7 @@ $cluster->stop('n2');
 cmp_ok(Time::HiRes::time() - $stopped, '<', 5, 'a stop takes less than 5 s whatever hangs');
 like(read_file("$cluster->{dir}/n2.log"), qr/hook demote was ended because the server stops/,
 	'the log says what was ended');
-is($cluster->until_writable(30, 'n1'), 'n1', 'n1 takes writes');
+is($cluster->until_writable(30, 'n1'), 'n1', 'n1 leads and takes writes');
 
 # ---- The hook that may hold up a promotion ----
 

@@ -42,5 +42,6 @@ is(failures(sql("SELECT string_agg('SELECT count(v) FROM (SELECT * FROM haops.' 
 		FROM pg_class WHERE relnamespace = 'haops'::regnamespace AND relkind = 'v'")), '', 'VA12 every view answers');
 is(sql("SELECT string_agg(\"check\" || ': ' || finding, ' ') FROM haops.inspect()
 		WHERE severity = 'not checked' AND \"check\" <> 'recovery_conflicts'"), '', 'VA12 ... every check is made');
-is(failures(sql("SELECT string_agg(query, E'\\n') FROM haops.alert_rule")), '', 'VA12 ... every rule, too');
+is(failures(sql("SELECT string_agg(replace(query, E'\\n', ' '), E'\\n') FROM haops.alert_rule")),
+	'', 'VA12 ... every rule, too');
 done_testing();

@@ -134,7 +134,7 @@ $story->until_taken('feishu', qr/f is at 97/);
 $story->sql("DELETE FROM haops.alert_rule WHERE name = 'disk'");
 $story->until_sql("SELECT reason = 'its rule was dropped or disabled' FROM haops.alert_history
 	WHERE rule = 'disk' AND labels ->> 'thing' = 'f'", '38 an alert does not outlive its rule');
-$story->until_taken('feishu', qr/resolved.*f is at 97/s);	# with the reason, when it comes alone
+$story->until_taken('feishu', qr/closed: f is at 97/);	# with the reason, when it comes alone
 
 is($receiver->counts->{all}{limit_exceeded}, 0, '7 no receiver was asked more often than it allows');
 is($receiver->counts->{all}{duplicates}, 0, 'nothing came twice');

@@ -38,15 +38,15 @@ $cluster->until_true(sub { $cluster->sql('n2', $sent) >= 2 },
 	'n2 has them');
 $cluster->kill_postmaster('n1');
 my $leader = $cluster->until_writable(30, qw(n2 n3));
-$story->until_taken('feishu', qr/failover: $leader leads now/);
-is(scalar(about('feishu', qr/failover: $leader/)), 1, '14 the failover is told of once');
+$story->until_taken('feishu', qr/is down, $leader took over/);
+is(scalar(about('feishu', qr/is down, $leader took/)), 1, '14 the failover is told of once');
 my $evaluates = "SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'pg_haops alerts' AND backend_xid IS NULL";
 $cluster->until_true(sub { $cluster->sql($leader, $evaluates) }, 'the new leader evaluates');
 $story->right('lasting', 'a');
 my ($end) = $story->until_taken('feishu', qr/resolved.*a is at 95/s);
 is((split /-/, $end->{ids}[0])[0], (split /-/, $first->{ids}[0])[0],
 	'16 the new leader tells the end of the same alert');
-is(scalar(about('feishu', qr/: firing: a is at 95/)), 1, '16 and not its beginning again')
+is(scalar(about('feishu', qr/warning: a is at 95/)), 1, '16 and not its beginning again')
 	or diag(map { "$_->{text}\n----\n" } about('feishu', qr/a is at 95/));
 $cluster->start('n1');
 $cluster->until_streaming('n1', $leader);
@@ -113,7 +113,7 @@ is(scalar(about('feishu', qr/b is at 95/)), $told, '19 and repeats nothing');
 
 my @others = grep { $_ ne $leader } qw(n1 n2 n3);
 $cluster->freeze($_) for @others;
-$story->until_taken('feishu', qr/majority lost: $leader refuses writes/);
+$story->until_taken('feishu', qr/$leader is fenced/);
 pass('33 a fenced leader says so');
 $cluster->thaw($_) for @others;
 $cluster->until_writable(30);
@@ -125,7 +125,7 @@ $receiver->control({ channel => '*', what => 'answer', status => 503, body => ''
 $cluster->kill_postmaster($leader);
 $next = $cluster->until_writable(30, grep { $_ ne $leader } qw(n1 n2 n3));
 my $term = $cluster->sql($next, "SELECT max(term) FROM haops.events WHERE member = '$next'");
-my $telling = qr/failover: $next leads now/;
+my $telling = qr/is down, $next took over/;
 my $told_before = about('feishu', $telling);
 $cluster->until_true(sub {
 	open(my $spool, '<', $cluster->state_file($next, 'events')) or return 0;

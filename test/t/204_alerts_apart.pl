@@ -49,9 +49,9 @@ for my $size (@{ HaOps::amount([ [ 2, 1 ] ], [ [ 2, 1 ], [ 5, 0 ] ]) })
 	$net->unplug('n1');
 	$cluster->kill_postmaster('n1');
 	my $leader = $cluster->until_writable(30, $cluster->others('n1'));
-	$story->until_taken('feishu', qr/failover: $leader leads now/);
+	$story->until_taken('feishu', qr/is down, $leader took over/);
 	$cluster->pass_time(12);
-	is(told($receiver, qr/failover: $leader/), 1, "14 $standbys standbys: one of them tells of it, once");
+	is(told($receiver, qr/is down, $leader took/), 1, "14 $standbys standbys: one of them tells of it, once");
 	$net->plug('n1');
 }
 
@@ -60,7 +60,7 @@ for my $size (@{ HaOps::amount([ [ 2, 1 ] ], [ [ 2, 1 ], [ 5, 0 ] ]) })
 my ($story, $cluster, $receiver) = start(nodes => 3, sync => 1);
 $story->rule('r', severity => 'critical', repeat_every => '0');
 $story->wrong('r', lasting => 95);
-my ($first) = $story->until_taken('feishu', qr/firing: lasting is at 95/);
+my ($first) = $story->until_taken('feishu', qr/critical: lasting is at 95/);
 $story->until_sql("SELECT count(*) = 0 FROM haops.alert_notification WHERE state <> 'sent'", 'it is recorded');
 $cluster->until_true(sub {
 	$cluster->sql($_, "SELECT count(*) FROM haops.alert_notification WHERE state = 'sent'") or return 0 for qw(n2 n3);
@@ -68,17 +68,17 @@ $cluster->until_true(sub {
 }, 'the standbys have it');
 $net->cut_off('n1', qw(n2 n3));
 my $leader = $cluster->until_writable(30, qw(n2 n3));
-$story->until_taken('feishu', qr/majority lost: n1 refuses writes/);
-$story->until_taken('feishu', qr/failover: $leader leads now/);
+$story->until_taken('feishu', qr/n1 is fenced/);
+$story->until_taken('feishu', qr/is down, $leader took over/);
 $cluster->sql($leader, "INSERT INTO trouble VALUES ('r', 'during', 95)");
-$story->until_taken('feishu', qr/firing: during is at 95/);
+$story->until_taken('feishu', qr/critical: during is at 95/);
 $net->heal('n1');
 $cluster->until_streaming('n1', $leader);
 $cluster->pass_time(5);
 is(told($receiver, qr/lasting is at 95/), 1, '15 what fired before is told once, on neither side again');
 is(told($receiver, qr/during is at 95/), 1, '15 what began meanwhile, too');
-is(told($receiver, qr/majority lost: n1/), 1, '15 the side without a majority says that, once');
-is(told($receiver, qr/failover: $leader/), 1, '15 the other one who leads, once');
+is(told($receiver, qr/n1 is fenced/), 1, '15 the side without a majority says that, once');
+is(told($receiver, qr/is down, $leader took/), 1, '15 the other one who leads, once');
 
 # ---- A copy of a member ----
 

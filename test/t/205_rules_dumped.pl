@@ -21,7 +21,7 @@ sub restored
 $server->sql('n1', 'CREATE EXTENSION pg_haops; CREATE TABLE orders AS SELECT generate_series(1, 3);
 	GRANT SELECT ON orders TO haops_alerts');
 my $defaults = $server->sql('n1', 'SELECT count(*) FROM haops.alert_rule');
-$server->sql('n1', "UPDATE haops.alert_rule SET threshold = 123 WHERE name = 'idle_in_transaction_warning';
+$server->sql('n1', "UPDATE haops.alert_rule SET threshold = 123 WHERE name = 'idle_in_transaction';
 	UPDATE haops.alert_rule SET enabled = false WHERE name = 'cache_hit';
 	INSERT INTO haops.alert_rule (name, query, comparison, threshold, summary)
 		VALUES ('own', 'SELECT count(*) AS value FROM public.orders', '>', 2, 'ours');

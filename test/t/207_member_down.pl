@@ -33,7 +33,7 @@ sub until_silent
 
 $cluster->until_streaming('n2', 'n1');
 $story->sql("UPDATE haops.alert_rule SET enabled = true, threshold = 5, every = '1 s'"
-		. " WHERE name = 'member_down_warning'");
+		. " WHERE name = 'member_still_down'");
 $cluster->until_true(sub { $cluster->sql('n2', "SELECT count(*) FROM haops.alert_rule WHERE enabled") eq '1' },
 	'n2 has the rule');
 
@@ -46,7 +46,7 @@ is($cluster->until_writable(30, 'n2'), 'n2', 'n2 leads');
 until_silent('the new leader says that the old one is silent, and since when');
 like(($cluster->run('pg_haops', 'status', '--data', $cluster->data('n2')))[1], qr/^  n1 .* silent .* \d+ m?s /m,
 	'so does the program');
-$story->until_taken('feishu', qr/member n1 has not been heard for \d+ s/);
+$story->until_taken('feishu', qr/n1 is still down, for \d+ s/);
 pass('people are told');
 $cluster->until_true(sub { $cluster->sql('n2', $down) }, 'there is an event');
 
@@ -59,9 +59,9 @@ until_silent('it still knows since when n1 is silent');
 # As long as it takes to tell it, had it not been told: the events are looked at every second.
 $cluster->pass_time(5);
 is($cluster->sql('n2', $down), '1', 'the event was told once');
-is($story->sql("SELECT count(*) FROM haops.alerts WHERE rule = 'member_down_warning' AND state = 'firing'"), '1',
+is($story->sql("SELECT count(*) FROM haops.alerts WHERE rule = 'member_still_down' AND state = 'firing'"), '1',
 	'the alert goes on');
-is(scalar($receiver->taken('feishu', qr/resolved.*member n1/s)), 0, 'nobody was told that it is over');
+is(scalar($receiver->taken('feishu', qr/resolved: n1/s)), 0, 'nobody was told that it is over');
 
 # ---- It comes back ----
 
@@ -70,7 +70,7 @@ $cluster->until_streaming('n1', 'n2');
 $cluster->until_true(sub { $cluster->sql('n2', "SELECT count(*) FROM haops.events WHERE kind = 'member'"
 			. " AND about = 'n1' AND severity = 'info'") eq '1' }, 'n1 is told to answer again');
 pass('its return is an event, too');
-$story->until_taken('feishu', qr/resolved.*member n1/s);
+$story->until_taken('feishu', qr/resolved: n1/s);
 pass('and the end of the alert');
 
 # ---- A learner: not while the leader is copied to it, but when it does not come afterwards ----
@@ -85,10 +85,10 @@ my $join = $cluster->spawn('join', 'pg_haops', 'join', '--data', $cluster->data(
 $cluster->until_true(sub { $cluster->sql('n2', "SELECT state, blocks FROM haops.cluster WHERE member = 'n3'") eq
 			'joining|{"being copied from the leader"}' }, 'n3 is being copied');
 $cluster->pass_time(7);
-is(scalar($receiver->taken('feishu', qr/member n3/)), 0, 'nobody is told that it is down');
+is(scalar($receiver->taken('feishu', qr/n3 is/)), 0, 'nobody is told that it is down');
 kill 'CONT', $checkpointer;
 $cluster->until_true(sub { !$cluster->lives($join) }, 'the copy is made');
-$story->until_taken('feishu', qr/member n3 has not been heard for \d+ s/);
+$story->until_taken('feishu', qr/n3 is still down, for \d+ s/);
 is($cluster->sql('n2', "SELECT role, votes FROM haops.cluster WHERE member = 'n3'"), 'learner|f',
 	'a learner that does not answer is told, too');
 

@@ -113,7 +113,10 @@ like(($cluster->run('psql', '-Xw', $as_backup, '-c', $_))[2], qr/creates and alt
 like(($cluster->run('psql', '-Xw', "$as_backup dbname=template1", '-c', 'SELECT txid_current()'))[2],
 	qr/writes nothing/,
 	'nor write in another database');
-like($cluster->run_ok('psql', '-XAtw', "$as_backup replication=true application_name=n2", '-c', 'SHOW application_name'),
+like(($cluster->run('psql', '-Xw', $as_backup, '-c', "SELECT pg_logical_emit_message(false, 'a', 'b')"))[2],
+	qr/emits no/, 'nor talk to consumers');
+like($cluster->run_ok('psql', '-XAtw', "$as_backup replication=true application_name=n2",
+		'-c', 'SHOW application_name'),
 	qr/^haops_backup$/, "nor stream under a standby's name");
 like(($cluster->run('psql', '-Xw', "$as_backup replication=database", '-c', ''))[2], qr/makes no connections/,
 	'nor set one later');

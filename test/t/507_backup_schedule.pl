@@ -65,7 +65,7 @@ $backup->fill_segment;
 $backup->until_sql("SELECT archive_state = 'readable' FROM haops.backup_server", 'the archive is read');
 HaBackup::write_file("$dir/lie", '');
 my $lie = $backup->fill_segment;
-ok($story->until_taken('feishu', qr/is not in the archive: unreadable/),
+ok($story->until_taken('feishu', qr/is not in the archive/),
 	'an archive_command that stores nothing is told');
 HaBackup::write_file("$dir/archived_$lie", 'x' x (16 << 20));
 $backup->until_sql("SELECT archive_state = 'differs' FROM haops.backup_server", 'and one that stores something else');

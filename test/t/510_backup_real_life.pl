@@ -44,6 +44,9 @@ in('shop', q{CREATE TABLE late (i int PRIMARY KEY DEFERRABLE, t text); INSERT IN
 in('shop', q{CREATE FUNCTION stems(text) RETURNS text IMMUTABLE RETURN to_tsvector($1)::text;
 	CREATE TABLE words AS SELECT 'Katzen' AS w; CREATE INDEX ON words (stems(w))});
 $backup->sql("ALTER DATABASE postgres SET timezone = 'UTC'");
+in('shop', q{CREATE FOREIGN DATA WRAPPER nothing; CREATE SERVER far FOREIGN DATA WRAPPER nothing;
+	CREATE TABLE spread (i int) PARTITION BY LIST (i);
+	CREATE FOREIGN TABLE away PARTITION OF spread DEFAULT SERVER far});
 in('latin', 'DROP EXTENSION plpgsql');
 in('latin', qq{CREATE DATABASE "caf\xe9"});
 $backup->sql("CREATE DATABASE $_") for 'U&"a\000a"', 'a_';
@@ -87,6 +90,7 @@ is(bring_back($before, 'old', 'bytes'), 1, 'bytes that are no UTF-8');
 like(bring_back($before, 'shop', 'loose'), qr/unlogged/, 'an unlogged table is refused');
 
 like(bring_back($before, 'shop', 'mixed'), qr/unlogged/, 'and one with such a partition');
+like(bring_back($before, 'shop', 'spread'), qr/unlogged or foreign/, 'or a foreign one');
 is(bring_back($before, 'shop', 'keyless'), 6, 'without a key no row is doubled');
 is(bring_back($before, 'shop', 'late'), 2, 'nor with a deferrable one');
 {

@@ -49,6 +49,13 @@ for ([ 'ssl = off', qr/ssl is off/ ], [ "local_preload_libraries = 'nope'", qr/l
 	kill 'HUP', $cluster->postmaster('n2');
 	until_told(qr/^ready: .* n2$/m, 'well', 'and taken back');
 }
+with_rule('host all all all reject');
+until_told(qr/logins can't be tried there: .*pg_hba.conf/, 'unwell', 'a line that rejects everybody');
+with_rule('');
+until_told(qr/^ready: .* n2$/m, 'well', 'is gone');
+$cluster->sql('n2', 'ALTER SYSTEM SET default_transaction_read_only = on');
+until_told(qr/default_transaction_read_only is on/, 'unwell', 'what only the promotion would reload');
+$cluster->sql('n2', 'ALTER SYSTEM RESET default_transaction_read_only');
 with_rule('host all app all ident');
 until_told(qr/ask another proof of app/, 'unwell', 'a proof that he has never given');
 $cluster->sql('n2', 'ALTER SYSTEM SET default_transaction_read_only = on');

@@ -51,6 +51,27 @@ is($? >> 8, 3, 'a member that is not back in time fails the drill');
 ok($story->until_taken('feishu', qr/a failover drill has failed/), 'and that is told, too');
 
 told(qw(status --wait 60));
+told(qw(switchover --to n1));
+told(qw(status --wait 60));
+$cluster->until_synchronous('n2');
+$drill = $cluster->spawn('paused', qw(pg_haops drill --fault freeze --data), $cluster->data('n2'));
+$cluster->until_logged('paused', qr/which leads/);
+$cluster->freeze('n2');
+$cluster->until_logged('paused', qr/no other member has taken over: n1 leads on/);
+$cluster->thaw('n2');
+waitpid $drill, 0;
+pass('a fault that has caused no failover is not waited for');
+
+told(qw(status --wait 60));
+my $data = $cluster->data($cluster->leader);
+$cluster->run_ok('sh', '-c', "mkdir $data/more && echo \"include_dir 'more'\" >>$data/postgresql.auto.conf");
+$cluster->pass_time(3);
+$cluster->run_ok('sh', '-c', "echo wrk_mem = 1 >$data/more/a.conf");
+like(told(qw(drill --fault kill --accept-loss)), qr/files have errors|not ready/, 'no drill after a fresh misspelling');
+$cluster->run_ok('sed', '-i', '/include_dir/d', "$data/postgresql.auto.conf");
+
+told(qw(status --wait 60));
+like(told(qw(sync 2 --at-least 2)), qr/would stop/, 'more standbys than there are can not be demanded');
 told(qw(sync 1 --at-least 1));
 $cluster->sql($cluster->leader, $_) for "ALTER SYSTEM SET shared_buffers = '21MB'", 'SELECT pg_reload_conf()';
 like(told(qw(restart --rolling --pending)), qr/too few synchronous standbys/, 'a leader that is needed stays');

@@ -116,8 +116,10 @@ sub until_taken
 {
 	my ($self, $channel, $pattern, $count, $limit) = @_;
 
-	$self->{receiver}->wait_for(sub { ($self->{receiver}->taken($channel, $pattern)) >= ($count // 1) },
-		"a message about $pattern comes to $channel", $limit);
+	eval {
+		$self->{receiver}->wait_for(sub { ($self->{receiver}->taken($channel, $pattern)) >= ($count // 1) },
+			"a message about $pattern comes to $channel", $limit);
+	} or die $@, map { "---- it got\n$_->{text}\n" } grep { defined } ($self->{receiver}->taken($channel))[ -3 .. -1 ];
 	return $self->{receiver}->taken($channel, $pattern);
 }
 

@@ -3,7 +3,7 @@
 #     my $receiver = HaReceiver->new(secret_feishu => 's', keyword => 'pg_haops');
 #     ... url = $receiver->url('feishu', 'team') ...
 #     $receiver->control({ channel => 'feishu', what => 'code', code => 11232 });
-#     $receiver->wait_for(sub { $receiver->taken('feishu', qr/n2 leads now/) }, 'the failover is told of');
+#     $receiver->wait_for(sub { $receiver->taken('feishu', qr/n2 took over/) }, 'the failover is told of');
 #
 # It listens on loopback, on ports of its own from 10000 on, and ends with the story, whatever becomes of that. A
 # channel is a robot's name, "feishu:team", or a vendor's, "feishu". test/receiver/README.md describes records, counts

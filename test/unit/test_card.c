@@ -9,6 +9,7 @@
 #include <string.h>
 #include <cmocka.h>
 
+#include "ops/amount.h"
 #include "ops/card.h"
 #include "ops/readiness.h"
 #include "ops/text.h"
@@ -43,15 +44,14 @@ test_english(void **state)
 	ha_card_make(&card, &event, &context);
 	assert_int_equal(card.colour, HA_CARD_ORANGE);
 	ha_card_text(&card, 0, text, sizeof(text));
-	assert_string_equal(text,
-						"[pg_haops] prod: failover: n2 leads now\n"
-						"n1 failed or was cut off; n2 was elected in term 8 and takes writes.\n"
-						"Cluster: prod\n"
-						"Member: n2\n"
-						"Before: n1\n"
-						"Term: 8\n"
-						"Time: 2026-11-22 18:31:07.123 +08:00\n"
-						"event 2/5/17, sent by n2");
+	assert_string_equal(
+		text,
+		"\U0001F7E0 warning: n1 is down, n2 took over: repair n1 [prod, pg_haops]\n"
+		"n1 has failed, was stopped or is cut off. n2 takes writes. Start n1 again: it rejoins by itself."
+		" Until it is back, the next failure would not fail over.\n"
+		"Time: 2026-11-22 18:31:07 +08:00\n"
+		"Run: pg_haops status\n"
+		"event 2/5/17, sent by n2");
 }
 
 static void
@@ -64,13 +64,11 @@ test_chinese(void **state)
 	ha_card_make(&card, &event, &context);
 	ha_card_text(&card, 0, text, sizeof(text));
 	assert_string_equal(text,
-						"[pg_haops] prod: 故障切换：n2 成为新主库\n"
-						"n1 故障或失联；n2 在任期 8 当选主库，已接受写入。\n"
-						"集群: prod\n"
-						"节点: n2\n"
-						"原主库: n1\n"
-						"任期: 8\n"
-						"时间: 2026-11-22 18:31:07.123 +08:00\n"
+						"\U0001F7E0 警告：n1 已宕机，n2 已接管：请修复 n1 [prod, pg_haops]\n"
+						"n1 故障、被停止或失联。n2 已接受写入。重新启动 n1 后，它会自动重新加入。"
+						"在它恢复之前，下一次故障将无法自动切换。\n"
+						"时间: 2026-11-22 18:31:07 +08:00\n"
+						"执行: pg_haops status\n"
 						"事件 2/5/17，由 n2 发送");
 }
 
@@ -87,12 +85,10 @@ test_all_kinds(void **state)
 			event.kind = (HaClusterEventKind) kind;
 			context.language = (HaLanguage) language;
 			ha_card_make(&card, &event, &context);
-			assert_int_equal(strncmp(card.title, "[pg_haops] ", 11), 0);
-			assert_true(strlen(card.title) > strlen("[pg_haops] prod: "));
+			assert_non_null(strstr(card.title, " [prod, pg_haops]"));
 			assert_true(strlen(card.sentence) > 0);
 			ha_card_text(&card, 0, text, sizeof(text));
 			assert_null(strchr(text, '%'));
-			assert_non_null(strstr(text, "[pg_haops]"));
 		}
 }
 
@@ -119,7 +115,7 @@ test_reason_in_chinese(void **state)
 	snprintf(record.text, sizeof(record.text), "the next failure will not fail over: %s",
 			 ha_readiness_text(HA_READINESS_NO_MAJORITY, false));
 	ha_card_make(&card, &event, &context);
-	assert_string_equal(card.detail, record.text);
+	assert_string_equal(card.detail, ha_readiness_text(HA_READINESS_NO_MAJORITY, false));
 	context.language = HA_LANGUAGE_ZH;
 	ha_card_make(&card, &event, &context);
 	assert_string_equal(card.detail, ha_readiness_text(HA_READINESS_NO_MAJORITY, true));
@@ -134,7 +130,7 @@ test_late(void **state)
 	context.wall_us = record.key.wall_us + INT64_C(600) * 1000 * 1000;
 	ha_card_make(&card, &event, &context);
 	ha_card_text(&card, 0, text, sizeof(text));
-	assert_non_null(strstr(text, "18:31:07.123 +08:00 (late, now 2026-11-22 18:41:07.123 +08:00)"));
+	assert_non_null(strstr(text, "18:31:07 +08:00 (late, now 2026-11-22 18:41:07 +08:00)"));
 }
 
 static void
@@ -144,7 +140,8 @@ test_unknown_members(void **state)
 	context.config = NULL;
 	context.cluster = "";
 	ha_card_make(&card, &event, &context);
-	assert_string_equal(card.title, "[pg_haops] failover: member 2 leads now");
+	assert_string_equal(card.title,
+						"\U0001F7E0 warning: member 1 is down, member 2 took over: repair member 1 [pg_haops]");
 }
 
 /* What comes from events makes no mention, no link and no second line. */
@@ -214,15 +211,67 @@ test_times(void **state)
 	}
 }
 
+static void
+test_amounts(void **state)
+{
+	static const struct
+	{
+		double value;
+		const char *unit;
+		const char *text[2];
+	} cases[] = {
+		{94371840, "bytes", {"90 MB", "90 MB"}},
+		{1610612736, "bytes", {"1.5 GB", "1.5 GB"}},
+		{7500, "seconds", {"2 h 5 min", "2 小时 5 分钟"}},
+		{-60.9, "seconds", {"-1 min", "-1 分钟"}},
+		{93.04, "percent", {"93 %", "93 %"}},
+		{1234567890, "count", {"1.2 billion", "12 亿"}},
+		{1e300, "seconds", {"1e+300", "1e+300"}},
+	};
+
+	(void) state;
+	for (size_t i = 0; i < 2 * sizeof(cases) / sizeof(cases[0]); i++)
+	{
+		char bytes[32];
+		HaText text = ha_text(bytes, sizeof(bytes));
+
+		ha_amount_add(&text, cases[i / 2].value, ha_amount_unit(cases[i / 2].unit), (HaLanguage) (i % 2));
+		assert_string_equal(bytes, cases[i / 2].text[i % 2]);
+	}
+}
+
+/* A superuser pastes it. */
+static void
+test_silence_takes_no_foreign_sql(void **state)
+{
+	static HaNotificationBatch batch = {.count = 1,
+										.notification = {{.rule = "r",
+														  .summary = "x'); DROP n1",
+														  .label_count = 2,
+														  .label = {{"name", "x'); DROP"}, {"node", "n1"}}}}};
+
+	(void) state;
+	ha_card_of_batch(&card, &batch, &context);
+	assert_string_equal(card.field[0].value,
+						"SELECT haops.silence('2 h', 'known', '{\"rule\": \"r\", \"node\": \"n1\"}');");
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup(test_english, start),		   cmocka_unit_test_setup(test_chinese, start),
-		cmocka_unit_test_setup(test_all_kinds, start),		   cmocka_unit_test_setup(test_colours, start),
-		cmocka_unit_test_setup(test_reason_in_chinese, start), cmocka_unit_test_setup(test_late, start),
-		cmocka_unit_test_setup(test_unknown_members, start),   cmocka_unit_test_setup(test_foreign, start),
-		cmocka_unit_test_setup(test_longest, start),		   cmocka_unit_test(test_times),
+		cmocka_unit_test_setup(test_english, start),
+		cmocka_unit_test_setup(test_chinese, start),
+		cmocka_unit_test_setup(test_all_kinds, start),
+		cmocka_unit_test_setup(test_colours, start),
+		cmocka_unit_test_setup(test_reason_in_chinese, start),
+		cmocka_unit_test_setup(test_late, start),
+		cmocka_unit_test_setup(test_unknown_members, start),
+		cmocka_unit_test_setup(test_foreign, start),
+		cmocka_unit_test_setup(test_longest, start),
+		cmocka_unit_test(test_times),
+		cmocka_unit_test(test_amounts),
+		cmocka_unit_test_setup(test_silence_takes_no_foreign_sql, start),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

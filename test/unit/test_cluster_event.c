@@ -260,12 +260,21 @@ test_joining_is_not_coming_back(void **state)
 	say(3, 1, HA_NOTE_JOINED, 3)->member = 1;
 	expect("");
 	say(3, 2, HA_NOTE_JOINED, 4)->member = 1;
-	expect("rejoined");
-	say(3, 2, HA_NOTE_DIVERGED, 5);
-	say(3, 2, HA_NOTE_JOINED, 5)->member = 2;
-	expect("rejoined rejoined");
-	say(3, 2, HA_NOTE_JOINED, 6)->member = 1;
-	expect("rejoined rejoined");
+	assert_true(ha_cluster_event_came_back(log, 3));
+	expect("");
+	say(3, 2, HA_NOTE_MUST_CLONE, 5);
+	say(3, 3, HA_NOTE_JOINED, 5)->member = 2;
+	say(3, 3, HA_NOTE_JOINED, 6)->member = 1;
+	expect("must-clone rejoined");
+}
+
+static void
+hear(HaId leader, HaTerm term, HaId member, bool silent)
+{
+	HaEventRecord *r = say(leader, 1, HA_EVENT_KIND_MEMBER, term);
+
+	r->member = member;
+	r->severity = silent ? HA_SEVERITY_WARNING : HA_SEVERITY_INFO;
 }
 
 static void
@@ -273,8 +282,37 @@ test_readiness(void **state)
 {
 	(void) state;
 	say(1, 1, HA_EVENT_KIND_READINESS, 4)->severity = HA_SEVERITY_WARNING;
+	expect("not-ready");
+	mark(1);
 	say(1, 1, HA_EVENT_KIND_READINESS, 4)->severity = HA_SEVERITY_INFO;
-	expect("not-ready ready");
+	expect("ready");
+}
+
+/* One message for its beginning and one for its end; and as many for the next time. */
+static void
+test_dead_leader_is_one_cause(void **state)
+{
+	HaEventRecord *unready;
+
+	(void) state;
+	say(1, 1, HA_NOTE_OPENED, 1);
+	mark(1);
+	say(2, 1, HA_NOTE_OPENED, 2);
+	mark(3);
+	hear(2, 2, 1, true);
+	unready = say(2, 1, HA_EVENT_KIND_READINESS, 2);
+	unready->severity = HA_SEVERITY_WARNING;
+	unready->member = 1;
+	expect("");
+	hear(2, 2, 1, false);
+	say(1, 2, HA_NOTE_JOINED, 2)->member = 2;
+	say(2, 1, HA_EVENT_KIND_READINESS, 2);
+	expect("up");
+	mark(7);
+	hear(2, 2, 1, true);
+	expect("down");
+	hear(2, 2, 1, false);
+	expect("");
 }
 
 static void
@@ -355,6 +393,7 @@ main(void)
 		cmocka_unit_test_setup(test_two_members_miss_one_leader, start),
 		cmocka_unit_test_setup(test_joining_is_not_coming_back, start),
 		cmocka_unit_test_setup(test_readiness, start),
+		cmocka_unit_test_setup(test_dead_leader_is_one_cause, start),
 		cmocka_unit_test_setup(test_others, start),
 		cmocka_unit_test_setup(test_marks, start),
 	};

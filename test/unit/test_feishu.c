@@ -161,7 +161,7 @@ test_too_many_lines(void **state)
 	assert_in_range(lay_out(&card, false, "", sizeof(body)), 8000, HA_FEISHU_BODY_MAX);
 }
 
-/* The largest card stays far below the robot's limit. */
+/* The largest card stays below the robot's limit. Its texts have no control characters (ops/card.h). */
 static void
 test_largest_body(void **state)
 {
@@ -172,12 +172,12 @@ test_largest_body(void **state)
 	memset(&card, 0, sizeof(card));
 	memset(card.title, '"', sizeof(card.title) - 1);
 	memset(card.sentence, '\\', sizeof(card.sentence) - 1);
-	memset(card.detail, 1, sizeof(card.detail) - 1);
+	memset(card.detail, '"', sizeof(card.detail) - 1);
 	card.field_count = HA_CARD_FIELDS_MAX;
 	for (int i = 0; i < HA_CARD_FIELDS_MAX; i++)
 	{
-		memset(card.field[i].name, 1, sizeof(card.field[i].name) - 1);
-		memset(card.field[i].value, 1, sizeof(card.field[i].value) - 1);
+		memset(card.field[i].name, '"', sizeof(card.field[i].name) - 1);
+		memset(card.field[i].value, '"', sizeof(card.field[i].value) - 1);
 	}
 	length = lay_out(&card, false, "demo", sizeof(body));
 	assert_in_range(length, 1, HA_FEISHU_BODY_MAX);

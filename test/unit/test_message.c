@@ -19,7 +19,7 @@ static bool
 takes(const char *json)
 {
 	why[0] = '\0';
-	return ha_message_read(json, strlen(json), &batch, why, sizeof(why));
+	return ha_message_read(json, strlen(json), HA_LANGUAGE_EN, &batch, why, sizeof(why));
 }
 
 static void

@@ -1,0 +1,151 @@
+-- alert_silences.sql: times in which no notification is sent.
+
+CREATE TABLE haops.alert_silence (
+	id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
+	matchers jsonb NOT NULL DEFAULT '{}' CHECK (jsonb_typeof(matchers) = 'object'),
+	starts_at timestamptz NOT NULL CHECK (starts_at BETWEEN '2000-01-01Z' AND '3000-01-01Z'),
+	ends_at timestamptz NOT NULL CHECK (ends_at > starts_at),
+	every interval CHECK (extract(epoch FROM every) BETWEEN 3600 AND 31557600
+		AND extract(year FROM every) = 0 AND extract(month FROM every) = 0 AND ends_at < starts_at + every),
+	ended_at timestamptz,
+	created_by name NOT NULL DEFAULT current_user,
+	comment text NOT NULL);
+COMMENT ON TABLE haops.alert_silence IS
+'silences: no notification is sent for an alert or an event that matches an active one';
+COMMENT ON COLUMN haops.alert_silence.id IS 'argument of haops.unsilence()';
+COMMENT ON COLUMN haops.alert_silence.matchers IS
+'label: pattern; all must match; * matches any characters, ? one character; a leading ! negates; {} matches everything';
+COMMENT ON COLUMN haops.alert_silence.starts_at IS 'when it begins, for the first time';
+COMMENT ON COLUMN haops.alert_silence.ends_at IS 'when it ends, for the first time';
+COMMENT ON COLUMN haops.alert_silence.every IS
+'it comes again after this time: hours, or days in the time zone of the server; NULL: once';
+COMMENT ON COLUMN haops.alert_silence.ended_at IS 'when haops.unsilence() has ended it for good';
+COMMENT ON COLUMN haops.alert_silence.created_by IS 'role';
+COMMENT ON COLUMN haops.alert_silence.comment IS 'why';
+SELECT pg_catalog.pg_extension_config_dump('haops.alert_silence', '');
+SELECT pg_catalog.pg_extension_config_dump('haops.alert_silence_id_seq', '');
+
+-- Events are sent up to a day late, so the windows of the last day count.
+CREATE VIEW haops.silences AS
+	SELECT s.id, w.starts_at <= n.now AND n.now < w.ends_at AS active, w.starts_at, w.ends_at, s.matchers, s.comment
+	FROM haops.alert_silence s
+	CROSS JOIN (SELECT pg_catalog.clock_timestamp()) AS n (now)
+	CROSS JOIN LATERAL (SELECT greatest(pg_catalog.floor(extract(epoch FROM n.now - s.starts_at)
+		/ extract(epoch FROM s.every)), 0)::integer) AS k (past)
+	CROSS JOIN LATERAL pg_catalog.generate_series(greatest(k.past - 26, 0), k.past + (s.every IS NOT NULL)::integer) i
+	CROSS JOIN LATERAL (SELECT s.starts_at + coalesce(i * s.every, '0'),
+		least(s.ends_at + coalesce(i * s.every, '0'), s.ended_at)) AS w (starts_at, ends_at)
+	WHERE w.ends_at > greatest(w.starts_at, n.now - interval '1 day')
+	ORDER BY w.starts_at;
+COMMENT ON VIEW haops.silences IS 'the windows of the silences: those of the last day, the present and the next ones';
+COMMENT ON COLUMN haops.silences.id IS 'as in haops.alert_silence';
+COMMENT ON COLUMN haops.silences.active IS 'true: it is in force now';
+COMMENT ON COLUMN haops.silences.starts_at IS 'when this window begins';
+COMMENT ON COLUMN haops.silences.ends_at IS 'when it ends';
+COMMENT ON COLUMN haops.silences.matchers IS 'as in haops.alert_silence';
+COMMENT ON COLUMN haops.silences.comment IS 'why';
+
+CREATE FUNCTION haops_internal.silence_fits(pattern text, label text) RETURNS boolean
+LANGUAGE c IMMUTABLE STRICT PARALLEL SAFE AS 'MODULE_PATHNAME', 'ha_api_silence_fits';
+COMMENT ON FUNCTION haops_internal.silence_fits(text, text) IS 'whether the pattern of a silence matches this text';
+
+CREATE FUNCTION haops_internal.silence_names(label text) RETURNS SETOF text
+LANGUAGE c STABLE STRICT PARALLEL RESTRICTED ROWS 20 AS 'MODULE_PATHNAME', 'ha_api_silence_names';
+COMMENT ON FUNCTION haops_internal.silence_names(text) IS 'for "rule" the names of events, for "node" those of members';
+
+-- A label is known when the text of a rule has it: its query is not run for this.
+CREATE FUNCTION haops_internal.silence_tell(matchers jsonb) RETURNS void
+LANGUAGE plpgsql VOLATILE STRICT PARALLEL UNSAFE
+SET search_path = pg_catalog, pg_temp
+AS $$
+DECLARE
+	m record;
+	everything boolean := true;
+BEGIN
+	FOR m IN SELECT e.key, e.value, count(n) FILTER (WHERE haops_internal.silence_fits(e.value, n)) AS fit,
+			count(n) AS names
+		FROM jsonb_each_text(matchers) e LEFT JOIN LATERAL (
+			SELECT haops_internal.silence_names(e.key)
+			UNION SELECT r.name FROM haops.alert_rule r WHERE e.key = 'rule'
+			UNION SELECT unnest('{info,warning,critical}'::text[]) WHERE e.key = 'severity'
+			UNION SELECT a.labels ->> e.key FROM haops.alerts a) AS known (n) ON true
+		GROUP BY 1, 2
+	LOOP
+		everything := everything AND (m.value ~ '^\*+$' OR m.key IN ('rule', 'severity') AND m.fit = m.names);
+		CONTINUE WHEN m.fit > 0 OR haops_internal.silence_fits(m.value, '');
+		IF m.key IN ('rule', 'severity', 'node') THEN
+			RAISE WARNING 'this silences nothing: no % is named "%"', m.key, m.value;
+		ELSIF m.names = 0 AND NOT EXISTS (SELECT FROM haops.alert_rule r
+			WHERE strpos(r.query, m.key) > 0 OR r.labels ? m.key) THEN
+			RAISE WARNING 'this silences nothing: no rule has the label "%"', m.key;
+		ELSE
+			RAISE NOTICE 'no present alert has "%" as its %', m.value, m.key;
+		END IF;
+	END LOOP;
+	IF everything THEN
+		RAISE NOTICE 'this silences all alerts and all events of the cluster, a failover too';
+	END IF;
+END
+$$;
+COMMENT ON FUNCTION haops_internal.silence_tell(jsonb) IS 'says so when these matchers match nothing, or everything';
+
+CREATE FUNCTION haops.silence(for_time interval, comment text, matchers jsonb DEFAULT '{}',
+	starts_at timestamptz DEFAULT pg_catalog.clock_timestamp(), every interval DEFAULT '0') RETURNS bigint
+LANGUAGE plpgsql VOLATILE STRICT PARALLEL UNSAFE
+SET search_path = pg_catalog, pg_temp
+AS $$
+DECLARE
+	number bigint;
+	wrong text;
+BEGIN
+	IF for_time <= interval '0' THEN
+		RAISE EXCEPTION 'the duration of a silence must be positive' USING ERRCODE = 'invalid_parameter_value';
+	END IF;
+	IF every <> '0' AND (every < '1 h' OR every <= for_time OR date_trunc('month', every) <> '0') THEN
+		RAISE EXCEPTION 'a silence can''t come again every %', every USING ERRCODE = 'invalid_parameter_value',
+			HINT = 'Say hours, days or weeks: at least an hour, and more than it lasts.';
+	END IF;
+	IF every = '0' AND starts_at + for_time <= clock_timestamp() THEN
+		RAISE EXCEPTION 'this silence is over already' USING ERRCODE = 'invalid_parameter_value';
+	END IF;
+	IF jsonb_typeof(matchers) <> 'object' THEN
+		RAISE EXCEPTION 'matchers must be a JSON object of labels and patterns'
+			USING ERRCODE = 'invalid_parameter_value',
+				HINT = 'For example {"rule": "disk_*", "node": "n2"}; {} silences everything.';
+	END IF;
+	SELECT m.key INTO wrong FROM jsonb_each(matchers) m WHERE jsonb_typeof(m.value) <> 'string' LIMIT 1;
+	IF FOUND THEN
+		RAISE EXCEPTION 'the pattern for label "%" must be a string', wrong
+			USING ERRCODE = 'invalid_parameter_value';
+	END IF;
+	PERFORM haops_internal.silence_tell(matchers);
+	INSERT INTO haops.alert_silence (matchers, starts_at, ends_at, every, comment)
+	VALUES (matchers, starts_at, starts_at + for_time, nullif(every, '0'), comment)
+	RETURNING id INTO number;
+	RETURN number;
+END
+$$;
+COMMENT ON FUNCTION haops.silence(interval, text, jsonb, timestamptz, interval) IS
+'suppresses notifications of alerts and events with these labels for this time, now or from starts_at, once or every so
+often; {}: of all, for maintenance; the end of an alert is still sent to channels that were notified of its beginning;
+returns the id for haops.unsilence()';
+
+CREATE FUNCTION haops.unsilence(number bigint) RETURNS boolean
+LANGUAGE plpgsql VOLATILE STRICT PARALLEL UNSAFE
+SET search_path = pg_catalog, pg_temp
+AS $$
+BEGIN
+	UPDATE haops.alert_silence s SET ended_at = clock_timestamp()
+	WHERE s.id = number AND s.ended_at IS NULL AND (s.ends_at > clock_timestamp() OR s.every IS NOT NULL);
+	RETURN FOUND;
+END
+$$;
+COMMENT ON FUNCTION haops.unsilence(bigint) IS
+'ends a silence for good; returns false when no silence with this id is in force or to come';
+
+GRANT SELECT ON haops.alert_silence, haops.silences TO pg_monitor, haops_operator;
+GRANT INSERT (matchers, starts_at, ends_at, every, comment), UPDATE (ends_at, ended_at), DELETE ON haops.alert_silence
+	TO haops_operator;
+GRANT EXECUTE ON FUNCTION haops.silence(interval, text, jsonb, timestamptz, interval), haops.unsilence(bigint),
+	haops_internal.silence_fits(text, text), haops_internal.silence_names(text), haops_internal.silence_tell(jsonb)
+	TO haops_operator;

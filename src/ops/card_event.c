@@ -1,0 +1,215 @@
+/*
+ * card_event.c: the words and the card of an event of the cluster (see card.h).
+ */
+#include <assert.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "ops/alert.h"
+#include "ops/card.h"
+#include "ops/readiness.h"
+
+#define LATE_US (INT64_C(60) * 1000 * 1000)
+#define STATUS "pg_haops status"
+
+/*
+ * Placeholders: %o the member where it happened, %m the member that it is about, %p the previous leader, %n what the
+ * cluster lacks without the member that is away.
+ */
+static const struct
+{
+	const char *title[2];
+	const char *sentence[2];
+	const char *command;
+} words[HA_CLUSTER_EVENT_COUNT] = {
+	[HA_CLUSTER_EVENT_FIRST_LEADER] = {{"%o leads and takes writes", "%o 成为主库，开始接受写入"},
+									   {"Clients can connect and write.", "客户端可以连接并写入。"}},
+	[HA_CLUSTER_EVENT_FAILOVER] =
+		{{"%p is down, %o took over: repair %p", "%p 已宕机，%o 已接管：请修复 %p"},
+		 {"%p has failed, was stopped or is cut off. %o takes writes. Start %p again: it rejoins by itself.%n",
+		  "%p 故障、被停止或失联。%o 已接受写入。重新启动 %p 后，它会自动重新加入。%n"},
+		 STATUS},
+	[HA_CLUSTER_EVENT_SWITCHOVER] = {{"%p handed over to %o, as planned", "%p 已按计划切换到 %o"},
+									 {"%o takes writes, and %p restarts as a standby.",
+									  "%o 已接受写入，%p 将重启为备库。"}},
+	[HA_CLUSTER_EVENT_FENCED] = {{"%o is fenced: commits are refused", "%o 已被隔离：拒绝提交"},
+								 {"%o leads, but too few members answer. Start them, or mend the network.",
+								  "%o 是主库，但应答的成员不足多数。请启动其他成员或修复网络。"},
+								 STATUS},
+	[HA_CLUSTER_EVENT_UNFENCED] = {{"%o takes writes again", "%o 重新接受写入"},
+								   {"A majority answers %o again.", "多数成员重新应答 %o。"}},
+	[HA_CLUSTER_EVENT_NO_LEADER] = {{"no leader: the cluster takes no writes", "没有主库：集群暂不可写"},
+									{"%m does not answer, and nobody was elected in its place. The status says why.",
+									 "%m 不再应答，且没有选出新的主库。原因见下面的命令。"},
+									STATUS},
+	[HA_CLUSTER_EVENT_DOWN] = {{"%m is down: repair it", "%m 已宕机：请修复"},
+							   {"Running without %m: it has failed, was stopped or is cut off. %o takes writes.%n",
+								"运行中，缺少 %m：它故障、被停止或失联。%o 仍接受写入。%n"},
+							   STATUS},
+	[HA_CLUSTER_EVENT_UP] = {{"%m is back", "%m 已恢复"}, {"%m answers %o again.", "%m 重新应答 %o。"}},
+	[HA_CLUSTER_EVENT_REJOINED] = {{"%o is back and follows %m", "%o 已恢复，跟随 %m"},
+								   {"%o is a standby of %m now.", "%o 现在是 %m 的备库。"}},
+	[HA_CLUSTER_EVENT_UNREADY] = {{"%o runs, but a failure would not fail over", "%o 运行中，但故障时无法自动切换"},
+								  {"If %o failed now, no member would be ready to take over.",
+								   "如果 %o 现在故障，没有节点能够正常接管。"},
+								  STATUS},
+	[HA_CLUSTER_EVENT_READY] = {{"a failure of %o would fail over again", "%o 故障时又可以自动切换了"},
+								{"If %o failed now, another member could take over.",
+								 "如果 %o 现在故障，已有节点能够接管。"}},
+	[HA_CLUSTER_EVENT_PAUSED] = {{"automatic failover is paused", "自动切换已暂停"},
+								 {"Until it is resumed, nobody takes over when the leader fails.",
+								  "恢复之前，主库故障时不会自动切换。"},
+								 "pg_haops resume"},
+	[HA_CLUSTER_EVENT_RESUMED] = {{"automatic failover is on again", "自动切换已恢复"},
+								  {"The pause has ended.", "暂停已结束。"}},
+	[HA_CLUSTER_EVENT_MUST_CLONE] = {{"%o must be cloned anew", "%o 需要重新克隆"},
+									 {"%o has no common history with the leader and can't come back by itself.",
+									  "%o 与主库没有共同历史，无法自动恢复。"},
+									 STATUS},
+	[HA_CLUSTER_EVENT_ROGUE] = {{"%o was promoted by hand", "%o 被手工提升"},
+								{"PostgreSQL of %o was promoted without an election; it is stopped and rewound.",
+								 "%o 未经选举被提升为主库，正在停止并回退。"}},
+	[HA_CLUSTER_EVENT_FORCED] = {{"%o was forced into the lead", "%o 被强制成为主库"},
+								 {"%o was forced to lead without a majority: commits may have been lost.",
+								  "操作员在没有多数派的情况下强制 %o 成为主库，可能丢失已提交的事务。"}},
+	[HA_CLUSTER_EVENT_TROUBLE] = {{"%o needs attention", "%o 需要人工处理"},
+								  {"Something happened on %o that it can't mend by itself.",
+								   "%o 发生了无法自行恢复的问题。"},
+								  STATUS},
+	[HA_CLUSTER_EVENT_HOOK_FAILED] = {{"a hook of %o failed", "%o 的钩子命令失败"},
+									  {"A command that %o runs at a change of its role did not end well.",
+									   "%o 在角色变化时执行的命令没有正常结束。"}},
+	[HA_CLUSTER_EVENT_DRILL] = {{"the restore drill has passed", "恢复演练通过"},
+								{"A backup was restored, started and checked.", "备份已成功恢复、启动并通过检查。"}},
+	[HA_CLUSTER_EVENT_FAILOVER_DRILL] = {{"the failover drill has passed", "容灾演练通过"},
+										 {"The leader was broken on purpose, and all members are back.",
+										  "已人为制造主库故障，切换成功，所有成员均已恢复。"}},
+};
+
+static const struct
+{
+	const char *needed;
+	const char *quote;
+	const char *time;
+	const char *late;
+	const char *note;
+} labels[2] = {
+	{" Until it is back, the next failure would not fail over.", "", "Time", " (late, now %s)", "event %s, sent by %s"},
+	{"在它恢复之前，下一次故障将无法自动切换。", "日志原文：", "时间", "（延迟送达，现在 %s）", "事件 %s，由 %s 发送"},
+};
+
+static void
+expand(char *bytes, size_t size, const char *pattern, const HaClusterEvent *event, const HaCardContext *context)
+{
+	HaText text = ha_text(bytes, size);
+
+	for (const char *mark; (mark = strchr(pattern, '%')) != NULL; pattern = mark + 2)
+	{
+		char name[64];
+
+		assert(mark[1] != '\0' && strchr("ompn", mark[1]) != NULL);
+		ha_text_add_foreign(&text, pattern, (size_t) (mark - pattern));
+		ha_card_member(context->config,
+					   mark[1] == 'o'	  ? event->record->key.origin :
+						   mark[1] == 'm' ? event->record->member :
+											event->previous,
+					   name, sizeof(name));
+		if (mark[1] != 'n')
+			ha_text_add_foreign(&text, name, strlen(name));
+		else if (context->config != NULL && ha_cluster_event_needs(context->config, ha_cluster_event_about(event)))
+			ha_text_add(&text, labels[context->language].needed);
+	}
+	ha_text_add(&text, pattern);
+}
+
+/* Adds the event's own text where the sentence does not contain it. */
+static void
+add_detail(HaCard *card, const HaClusterEvent *event)
+{
+	HaText text = ha_text(card->detail, sizeof(card->detail));
+	HaReadiness reason = ha_readiness_of_text(event->record->text);
+
+	if (event->kind == HA_CLUSTER_EVENT_UNREADY && reason != HA_READINESS_COUNT)
+		ha_text_add(&text, ha_readiness_text(reason, card->language == HA_LANGUAGE_ZH));
+	else if (event->kind == HA_CLUSTER_EVENT_UNREADY || event->kind >= HA_CLUSTER_EVENT_TROUBLE ||
+			 event->kind == HA_CLUSTER_EVENT_MUST_CLONE)
+	{
+		ha_text_add(&text, labels[card->language].quote);
+		ha_text_add_foreign(&text, event->record->text, strlen(event->record->text));
+	}
+}
+
+static void
+add_time(HaCard *card, int64_t wall_us, const HaCardContext *context)
+{
+	char bytes[160];
+	HaText text = ha_text(bytes, sizeof(bytes));
+
+	ha_text_add(&text, ha_card_moment(wall_us, context->utc_offset_s).text);
+	if (context->wall_us - wall_us > LATE_US)
+		ha_text_format(&text, labels[card->language].late,
+					   ha_card_moment(context->wall_us, context->utc_offset_s).text);
+	ha_card_add_field(card, labels[card->language].time, bytes);
+}
+
+void
+ha_card_make(HaCard *card, const HaClusterEvent *event, const HaCardContext *context)
+{
+	const HaEventKey *key = &event->record->key;
+	HaNotification notification;
+	char number[72], sender[64];
+	HaText text;
+
+	ha_notification_of_event(&notification, event, context);
+	memset(card, 0, sizeof(*card));
+	card->language = context->language;
+	card->calls = event->severity == HA_SEVERITY_CRITICAL;
+	ha_card_set_title(card, &notification, context->cluster, 0);
+	text = ha_text(card->sentence, sizeof(card->sentence));
+	ha_text_add(&text, notification.description);
+	add_detail(card, event);
+	add_time(card, key->wall_us, context);
+	ha_card_add_remedy(card, notification.remedy);
+	snprintf(number, sizeof(number), "%" PRIu32 "/%" PRIu64 "/%" PRIu64, key->origin, key->run, key->number);
+	ha_card_member(context->config, context->sender, sender, sizeof(sender));
+	text = ha_text(card->note, sizeof(card->note));
+	ha_text_format(&text, labels[context->language].note, number, sender);
+}
+
+/* ---- As data ---- */
+
+static void
+add_label(HaNotification *notification, const char *name, const char *value)
+{
+	HaNotificationLabel *label = &notification->label[notification->label_count++];
+
+	snprintf(label->name, sizeof(label->name), "%s", name);
+	snprintf(label->value, sizeof(label->value), "%s", value);
+}
+
+void
+ha_notification_of_event(HaNotification *notification, const HaClusterEvent *event, const HaCardContext *context)
+{
+	const HaEventKey *key = &event->record->key;
+	char name[64];
+
+	memset(notification, 0, sizeof(*notification));
+	snprintf(notification->id, sizeof(notification->id), "%016" PRIx64 "-1",
+			 ha_alert_id(ha_alert_id(key->origin, (int64_t) key->run), (int64_t) key->number));
+	notification->kind = HA_NOTIFICATION_EVENT;
+	notification->severity = event->severity;
+	notification->mended = event->mended;
+	snprintf(notification->rule, sizeof(notification->rule), "%s", ha_cluster_event_name(event->kind));
+	expand(notification->summary, sizeof(notification->summary), words[event->kind].title[context->language], event,
+		   context);
+	expand(notification->description, sizeof(notification->description), words[event->kind].sentence[context->language],
+		   event, context);
+	if (words[event->kind].command != NULL)
+		snprintf(notification->remedy, sizeof(notification->remedy), "%s", words[event->kind].command);
+	notification->starts_us = key->wall_us;
+	ha_card_member(context->config, ha_cluster_event_about(event), name, sizeof(name));
+	add_label(notification, "node", name);
+	snprintf(name, sizeof(name), "%" PRIu64, event->record->term);
+	add_label(notification, "term", name);
+}

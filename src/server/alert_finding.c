@@ -1,0 +1,291 @@
+/*
+ * alert_finding.c: of alert_rule.h, what the rows of a query say: the worst first, and one for each alert.
+ */
+#include "server/compat.h"
+
+#include "server/alert_rule.h"
+
+#include <math.h>
+
+#include "catalog/pg_type.h"
+#include "ops/template.h"
+#include "utils/builtins.h"
+#include "utils/timestamp.h"
+
+#define VALUE_COLUMN "value"
+#define SINCE_COLUMN "since"
+#define EPOCH_US ((int64) (POSTGRES_EPOCH_JDATE - UNIX_EPOCH_JDATE) * USECS_PER_DAY)
+
+typedef struct Row
+{
+	uint64 number;
+	HaLevel level;
+	double badness;
+} Row;
+
+/* ---- Columns ---- */
+
+/* Its number; 0 = none. */
+static int
+column_of(TupleDesc form, const char *name)
+{
+	for (int i = 0; i < form->natts; i++)
+	{
+		if (strcmp(NameStr(TupleDescAttr(form, i)->attname), name) == 0)
+			return i + 1;
+	}
+	return 0;
+}
+
+static int
+since_column(TupleDesc form)
+{
+	int column = column_of(form, SINCE_COLUMN);
+
+	return column > 0 && SPI_gettypeid(form, column) == TIMESTAMPTZOID ? column : 0;
+}
+
+void
+ha_finding_check(const HaRule *rule, TupleDesc form)
+{
+	int column = column_of(form, VALUE_COLUMN);
+	Oid type = column > 0 ? SPI_gettypeid(form, column) : InvalidOid;
+
+	if (rule->comparison != NULL && type != INT2OID && type != INT4OID && type != INT8OID && type != FLOAT4OID &&
+		type != FLOAT8OID && type != NUMERICOID)
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("a rule with a threshold needs a column \"%s\" that is a number", VALUE_COLUMN),
+				 errhint("Name it so: SELECT count(*) AS value, ...")));
+	if (form->natts - (column > 0) - (since_column(form) > 0) > HA_LABELS_MAX - 1)
+		ereport(ERROR,
+				(errcode(ERRCODE_TOO_MANY_COLUMNS),
+				 errmsg("an alert can't have more than %d labels", HA_LABELS_MAX - 1)));
+	for (int i = 0; i < rule->identified_by.count; i++)
+	{
+		int named = column_of(form, rule->identified_by.word[i]);
+
+		if (named == 0 || named == column || named == since_column(form))
+			ereport(ERROR,
+					(errcode(ERRCODE_UNDEFINED_COLUMN),
+					 errmsg("identified_by names \"%s\", which is no label of the query",
+							rule->identified_by.word[i])));
+	}
+}
+
+bool
+ha_finding_identifies(const HaRule *rule, const char *label)
+{
+	bool named = rule->identified_by.word == NULL || (rule->place != HA_RULE_LEADER && strcmp(label, "node") == 0);
+
+	for (int i = 0; i < rule->identified_by.count; i++)
+		named = named || strncmp(rule->identified_by.word[i], label, HA_FINDING_SIZE(label[0].name) - 1) == 0;
+	for (int i = 0; i < rule->label_count; i++)
+		named = named || strcmp(rule->label[i].name, label) == 0;
+	return named;
+}
+
+/* ---- Rows ---- */
+
+/* A threshold that is NaN is not there. */
+static bool
+passes(const char *comparison, double value, double threshold)
+{
+	if (strcmp(comparison, "<>") == 0)
+		return !isnan(threshold) && value != threshold;
+	return (value > threshold && strchr(comparison, '>') != NULL) ||
+		(value < threshold && strchr(comparison, '<') != NULL) ||
+		(value == threshold && strchr(comparison, '=') != NULL);
+}
+
+static Row
+row_of(const HaRule *rule, uint64 number, int column)
+{
+	Row row = {number, HA_LEVEL_PASSES, 0};
+	char *text;
+	double value;
+
+	if (rule->comparison == NULL)
+		return row;
+	text = SPI_getvalue(SPI_tuptable->vals[number], SPI_tuptable->tupdesc, column);
+	value = text != NULL ? strtod(text, NULL) : NAN;
+	if (text != NULL)
+		pfree(text);
+	row.badness = isnan(value) ? 0 : rule->comparison[0] == '<' ? -value : value;
+	if (isnan(value))
+		row.level = HA_LEVEL_UNKNOWN;
+	else if (!passes(rule->comparison, value, rule->threshold))
+		row.level = passes(rule->comparison, value, rule->end_threshold) ? HA_LEVEL_LINGERS : HA_LEVEL_CLEAR;
+	else if (passes(rule->comparison, value, rule->critical_threshold))
+		row.level = HA_LEVEL_CRITICAL;
+	return row;
+}
+
+static int
+worst_first(const void *first, const void *second)
+{
+	const Row *a = first;
+	const Row *b = second;
+
+	if (a->level != b->level)
+		return (int) b->level - (int) a->level;
+	if (a->badness != b->badness)
+		return a->badness > b->badness ? -1 : 1;
+	return a->number < b->number ? -1 : 1;
+}
+
+static int
+compare_labels(const void *a, const void *b)
+{
+	return strcmp(((const HaLabelText *) a)->name, ((const HaLabelText *) b)->name);
+}
+
+/* Where it was evaluated is the node, whatever the query says. */
+static void
+add_label(const HaRule *rule, HaFinding *finding, const char *name, const char *value)
+{
+	if (finding->label_count == HA_LABELS_MAX - 1 || (rule->place != HA_RULE_LEADER && strcmp(name, "node") == 0))
+		return;
+	for (uint32 i = 0; i < finding->label_count; i++)
+	{
+		if (strcmp(finding->label[i].name, name) == 0)
+			return;
+	}
+	finding->label[finding->label_count++] = (HaLabelText){name, value};
+}
+
+/* Returns how many of its columns identify it. */
+static uint32
+fill_in(const HaRule *rule, const Row *row, HaFinding *finding)
+{
+	static const uint8 no_cluster[16] = {0};
+	HeapTuple tuple = SPI_tuptable->vals[row->number];
+	TupleDesc form = SPI_tuptable->tupdesc;
+	int column = column_of(form, VALUE_COLUMN);
+	int since = since_column(form);
+	HaLabelText identity[HA_LABELS_MAX];
+	uint32 count = 0;
+	bool null = true;
+	TimestampTz time = since > 0 ? DatumGetTimestampTz(SPI_getbinval(tuple, form, since, &null)) : 0;
+
+	*finding = (HaFinding){.level = row->level, .value = column > 0 ? SPI_getvalue(tuple, form, column) : NULL};
+	if (finding->value != NULL)
+		finding->value = ha_words_clip(finding->value, HA_FINDING_SIZE(label[0].value));
+	if (!null && time > -EPOCH_US && time < GetCurrentTimestamp())
+		finding->since_us = time + EPOCH_US;
+	for (int i = 1; i <= form->natts; i++)
+	{
+		char *text = i == column || i == since ? NULL : SPI_getvalue(tuple, form, i);
+
+		if (text != NULL && text[0] != '\0')
+			add_label(rule, finding, ha_words_clip(SPI_fname(form, i), HA_FINDING_SIZE(label[0].name)),
+					  ha_words_clip(text, HA_FINDING_SIZE(label[0].value)));
+	}
+	for (uint32 i = 0; i < finding->label_count; i++)
+	{
+		if (ha_finding_identifies(rule, finding->label[i].name))
+			identity[count++] = finding->label[i];
+	}
+	finding->key = ha_alert_fingerprint(no_cluster, rule->name, identity, count);
+	for (int i = 0; i < rule->label_count; i++)
+		add_label(rule, finding, rule->label[i].name, rule->label[i].value);
+	qsort(finding->label, finding->label_count, sizeof(HaLabelText), compare_labels);
+	return count;
+}
+
+static bool
+is_new(const HaOutcome *outcome, const HaFinding *finding)
+{
+	for (uint32 i = 0; i < outcome->count; i++)
+	{
+		if (outcome->finding[i].key == finding->key)
+			return false;
+	}
+	return true;
+}
+
+/* A row of nothing but NULLs, as an aggregate over no rows gives it, could be about any alert. */
+static void
+take_rows(const HaRule *rule, const Row *rows, HaOutcome *outcome)
+{
+	uint32 clear = 0;
+
+	for (uint64 i = 0; i < SPI_processed && clear < HA_RULE_CLEAR_MAX; i++)
+	{
+		HaFinding *finding = &outcome->finding[outcome->count];
+		bool nameless = fill_in(rule, &rows[i], finding) == 0;
+
+		CHECK_FOR_INTERRUPTS();
+		clear += finding->level == HA_LEVEL_CLEAR;
+		if (!is_new(outcome, finding))
+			continue;
+		if (finding->level == HA_LEVEL_UNKNOWN)
+		{
+			outcome->partial |= nameless;
+			outcome->why = "a value is NULL or NaN: an alert about that row neither begins nor ends";
+		}
+		if (finding->level != HA_LEVEL_CLEAR && outcome->count == HA_RULE_ROWS_MAX)
+		{
+			outcome->partial = true;
+			outcome->why = psprintf("the query returned more than %d alerts; the worst are used, the rest is unknown",
+									HA_RULE_ROWS_MAX);
+			return;
+		}
+		outcome->count++;
+	}
+}
+
+void
+ha_finding_collect(const HaRule *rule, HaOutcome *outcome)
+{
+	int column = column_of(SPI_tuptable->tupdesc, VALUE_COLUMN);
+	Row *rows = palloc(sizeof(Row) * (SPI_processed + 1));
+
+	ha_finding_check(rule, SPI_tuptable->tupdesc);
+	outcome->known = SPI_processed > 0 || !rule->expect_rows;
+	if (!outcome->known)
+		outcome->why = "its query returned no rows";
+	if (SPI_processed == HA_FINDING_ROWS_READ_MAX)
+	{
+		outcome->partial = true;
+		outcome->why = psprintf("only the first %d rows of the query are looked at", HA_FINDING_ROWS_READ_MAX);
+	}
+	for (uint64 i = 0; i < SPI_processed; i++)
+		rows[i] = row_of(rule, i, column);
+	qsort(rows, SPI_processed, sizeof(Row), worst_first);
+	outcome->finding = palloc(sizeof(HaFinding) * (Min(SPI_processed, HA_RULE_FINDINGS_MAX) + 1));
+	take_rows(rule, rows, outcome);
+	pfree(rows);
+}
+
+/* ---- Words ---- */
+
+const char *
+ha_finding_amount(const HaRule *rule, const char *value, HaLanguage language)
+{
+	char bytes[HA_FINDING_SIZE(value)];
+	HaText text = ha_text(bytes, sizeof(bytes));
+	char *end = NULL;
+	double number = value != NULL ? strtod(value, &end) : 0;
+
+	if (value == NULL || rule->unit == HA_UNIT_NONE || end == value || *end != '\0')
+		return value != NULL ? value : "";
+	ha_amount_add(&text, number, rule->unit, language);
+	return pstrdup(bytes);
+}
+
+char *
+ha_finding_words(const HaRule *rule, const HaFinding *finding, const char *node, const char *pattern,
+				 HaLanguage language, size_t size)
+{
+	HaLabelText label[HA_LABELS_MAX + 2];
+	uint32 count = finding->label_count;
+	char *bytes = palloc(size);
+	HaText text = ha_text(bytes, size);
+
+	memcpy(label, finding->label, sizeof(HaLabelText) * count);
+	label[count++] = (HaLabelText){"node", node};
+	label[count++] = (HaLabelText){"rule", rule->name};
+	ha_template_expand(&text, pattern, label, count, ha_finding_amount(rule, finding->value, language));
+	return bytes;
+}

@@ -1,0 +1,244 @@
+/*
+ * alert_round.c: of alert_book.h, the round: what becomes of each alert, and who is not to hear of it.
+ */
+#include "server/compat.h"
+
+#include "server/alert_book.h"
+
+#include <inttypes.h>
+
+#include "server/alert_part.h"
+
+#define SILENCE "silence "
+
+/* ---- Who is not to hear of it ---- */
+
+/* The labels for matchers: the alert's own, and rule and severity. */
+static uint32
+all_labels(const HaAlertEntry *entry, HaLabelText label[HA_LABELS_MAX + 3])
+{
+	uint32 count = entry->finding.label_count;
+
+	memcpy(label, entry->finding.label, sizeof(HaLabelText) * count);
+	label[count++] = (HaLabelText){"rule", entry->rule};
+	label[count++] = (HaLabelText){"severity", ha_rule_severity_name(entry->severity)};
+	return count;
+}
+
+/* A cause that has just gone still explains what it has left behind. */
+static bool
+explains(const HaAlertEntry *source, const HaAlertEntry *target, const HaRule *rule)
+{
+	HaLabelText of_source[HA_LABELS_MAX + 3];
+	HaLabelText of_target[HA_LABELS_MAX + 3];
+	const char *equal[HA_LABELS_MAX];
+	uint32 equal_count = 0;
+
+	if (source == target || source->alert.state < HA_ALERT_FIRING)
+		return false;
+	for (int i = 0; i < rule->equal_labels.count && equal_count < HA_LABELS_MAX; i++)
+	{
+		if (ha_book_label(target, rule->equal_labels.word[i])[0] != '\0')
+			equal[equal_count++] = rule->equal_labels.word[i];
+	}
+	return ha_suppress_inhibits(source->rule, of_source, all_labels(source, of_source),
+								(const char *const *) rule->inhibited_by.word, (uint32) rule->inhibited_by.count, equal,
+								equal_count, of_target, all_labels(target, of_target));
+}
+
+static bool
+is_silence(const char *suppressed)
+{
+	return suppressed != NULL && strncmp(suppressed, SILENCE, strlen(SILENCE)) == 0;
+}
+
+static char *
+silenced_by(const HaAlertEntry *entry, const HaBookPage *page)
+{
+	HaLabelText label[HA_LABELS_MAX + 3];
+	uint32 count = all_labels(entry, label);
+	ListCell *cell;
+
+	label[count++] = (HaLabelText){"node", page->node};
+	foreach (cell, page->silences)
+	{
+		const HaSilenceNow *silence = lfirst(cell);
+
+		if (ha_suppress_matches(silence->matcher, silence->matcher_count, label, count))
+			return psprintf(SILENCE "%s", silence->id);
+	}
+	return NULL;
+}
+
+/* The silence or the alert that suppresses it, palloc'd; NULL = none. Only a fresh look ends an inhibition. */
+static char *
+suppressed_by(const HaAlertEntry *entry, const HaRule *rule, const HaBookPage *page)
+{
+	char *why = silenced_by(entry, page);
+	HASH_SEQ_STATUS seq;
+	HaAlertEntry *source;
+
+	if (why != NULL || rule->inhibited_by.count == 0)
+		return why;
+	if (!entry->evaluated && !is_silence(entry->suppressed))
+		return entry->suppressed != NULL ? pstrdup(entry->suppressed) : NULL;
+	ha_book_begin_walk(&seq);
+	while ((source = hash_seq_search(&seq)) != NULL)
+	{
+		if (why == NULL && explains(source, entry, rule))
+			why = psprintf("inhibited by %s", source->rule);
+	}
+	return why;
+}
+
+/* ---- One alert ---- */
+
+static void
+end(HaBookPage *page, HaAlertEntry *entry, const HaRule *rule, HaNotify notify, int64 ended_us, HaEndReason reason)
+{
+	if (entry->fired_us == 0)
+		ha_book_page_dropped(page, entry);
+	else
+	{
+		ha_book_page_alert(page, entry, ended_us, reason);
+		if (notify != HA_NOTIFY_NONE)
+			ha_book_page_end(page, entry, rule, ended_us, reason);
+	}
+	ha_book_leave(entry);
+}
+
+/* It rises at once, and falls when the value has stayed below for as long as an end would take. */
+static HaSeverity
+severity_of(HaAlertEntry *entry, const HaRule *rule, int64 now_us)
+{
+	bool critical = entry->finding.level == HA_LEVEL_CRITICAL;
+
+	if (!entry->evaluated || entry->seen != HA_SEEN_TRUE)
+		return entry->severity;
+	entry->eased_us = critical ? 0 : entry->eased_us != 0 ? entry->eased_us : now_us;
+	if (critical ||
+		(entry->severity == HA_SEVERITY_CRITICAL && entry->fired_us != 0 &&
+		 now_us - entry->eased_us < rule->times.keep_us))
+		return HA_SEVERITY_CRITICAL;
+	return rule->severity;
+}
+
+/*
+ * Tells what ops/alert does not know of: another severity, the end of a silence, a channel that has come. Returns
+ * whether the alert has changed.
+ */
+static bool
+tell(HaBookPage *page, HaAlertEntry *entry, const HaRule *rule, HaNotify notify, bool unsilenced)
+{
+	uint32 audience = ha_book_page_audience(page, rule, entry->severity);
+	HaNotificationKind kind = notify == HA_NOTIFY_FIRING ? HA_NOTIFICATION_FIRING : HA_NOTIFICATION_REPEAT;
+
+	if (entry->alert.state != HA_ALERT_FIRING || entry->seen != HA_SEEN_TRUE || entry->suppressed != NULL)
+		return false;
+	if (notify != HA_NOTIFY_FIRING && entry->severity != entry->told_severity)
+		kind = entry->severity > entry->told_severity ? HA_NOTIFICATION_FIRING : HA_NOTIFICATION_EASED;
+	if (notify == HA_NOTIFY_NONE && (kind != HA_NOTIFICATION_REPEAT || unsilenced))
+		notify = ha_alert_remind(&entry->alert, page->now_us);
+	if (notify != HA_NOTIFY_NONE || audience != entry->audience)
+		ha_book_page_notification(page, entry, rule, kind, notify == HA_NOTIFY_NONE);
+	entry->audience = audience;
+	entry->told_severity = entry->severity;
+	return notify != HA_NOTIFY_NONE;
+}
+
+static void
+step(HaBookPage *page, HaAlertEntry *entry, const HaRule *rule)
+{
+	HaAlert before = entry->alert;
+	HaSeverity severity = severity_of(entry, rule, page->now_us);
+	bool changed = entry->changed || severity != entry->severity;
+	bool unsilenced;
+	char *suppressed;
+	HaNotify notify;
+
+	entry->severity = severity;
+	entry->changed = false;
+	suppressed = suppressed_by(entry, rule, page);
+	unsilenced = suppressed == NULL && is_silence(entry->suppressed);
+	changed |= ha_book_replace(entry, &entry->suppressed, suppressed);
+	notify = ha_alert_step(&entry->alert, &rule->times, entry->seen, suppressed != NULL, page->now_us, &changed);
+	if (before.state == HA_ALERT_OK && entry->alert.state != HA_ALERT_OK)
+	{
+		snprintf(entry->id, sizeof(entry->id), "%016" PRIx64, ha_alert_id(entry->fingerprint, page->now_us));
+		entry->alert.starts_us = entry->finding.since_us != 0 ? entry->finding.since_us : page->now_us;
+	}
+	if (entry->fired_us == 0 && entry->alert.state == HA_ALERT_FIRING)
+		entry->fired_us = page->now_us;
+	if (entry->alert.state == HA_ALERT_OK)
+		end(page, entry, rule, notify, before.state == HA_ALERT_RESOLVING ? before.since_us : page->now_us,
+			HA_END_RESOLVED);
+	else if (tell(page, entry, rule, notify, unsilenced) || changed)
+		ha_book_page_alert(page, entry, 0, HA_END_RESOLVED);
+}
+
+/* ---- All of them ---- */
+
+static const HaRule *
+rule_for(List *rules, const HaAlertEntry *entry)
+{
+	ListCell *cell;
+
+	foreach (cell, rules)
+	{
+		if (strcmp(((HaRule *) lfirst(cell))->name, entry->rule) == 0)
+			return lfirst(cell);
+	}
+	return NULL;
+}
+
+/* Why nobody will ever say that it is over; HA_END_RESOLVED when somebody will. */
+static HaEndReason
+orphaned(const HaAlertEntry *entry, const HaRule *rule, const HaStatus *status)
+{
+	const char *node = ha_book_label(entry, "node");
+
+	if (rule == NULL)
+		return HA_END_RULE_GONE;
+	if (entry->evaluated && entry->seen == HA_SEEN_FALSE && entry->alert.state == HA_ALERT_FIRING &&
+		entry->definition != NULL && strcmp(entry->definition, rule->definition) != 0)
+		return HA_END_RULE_CHANGED;
+	if (rule->place == HA_RULE_LEADER || ha_alert_is_standby(status, node) ||
+		(rule->place == HA_RULE_EVERY_NODE && strcmp(node, ha_alert_node(status)) == 0))
+		return HA_END_RESOLVED;
+	return HA_END_NODE_GONE;
+}
+
+/* Alerts that others can inhibit come after the others. Between two evaluations only one that fires is looked at. */
+static void
+step_all(HaBookPage *page, List *rules, const HaStatus *status, bool explained)
+{
+	HASH_SEQ_STATUS seq;
+	HaAlertEntry *entry;
+
+	ha_book_begin_walk(&seq);
+	while ((entry = hash_seq_search(&seq)) != NULL)
+	{
+		const HaRule *rule = rule_for(rules, entry);
+		HaEndReason reason = orphaned(entry, rule, status);
+
+		if (explained != (rule != NULL && rule->inhibited_by.count > 0))
+			continue;
+		if (reason != HA_END_RESOLVED)
+			end(page, entry, rule, ha_alert_close(&entry->alert, page->now_us), page->now_us, reason);
+		else if (entry->evaluated || (entry->seen == HA_SEEN_TRUE && entry->alert.state == HA_ALERT_FIRING))
+			step(page, entry, rule);
+	}
+}
+
+int
+ha_book_round(List *rules, List *results, const HaStatus *status, int64 now_us)
+{
+	HaBookPage page;
+
+	ha_book_note(results, status);
+	ha_book_page_begin(&page, ha_alert_node(status), now_us);
+	step_all(&page, rules, status, false);
+	step_all(&page, rules, status, true);
+	ha_book_page_write(&page);
+	return page.count;
+}

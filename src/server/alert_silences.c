@@ -1,0 +1,86 @@
+/*
+ * alert_silences.c: see alert_silences.h.
+ */
+#include "server/compat.h"
+
+#include "server/alert_silences.h"
+
+#include "executor/spi.h"
+#include "server/monitor_query.h"
+#include "server/shmem.h"
+#include "server/words.h"
+
+#define QUERY_LIMIT_MS 5000
+
+static const char now_query[] = "SELECT s.id, ARRAY(SELECT m.key FROM jsonb_each_text(s.matchers) m ORDER BY m.key),"
+								" ARRAY(SELECT coalesce(m.value, '') FROM jsonb_each_text(s.matchers) m ORDER BY m.key)"
+								" FROM haops.silences s WHERE s.active";
+
+/* A line for each, the nearest first. */
+static const char events_query[] =
+	"SELECT string_agg(line, E'\\n') FROM (SELECT concat_ws(E'\\t', (extract(epoch FROM s.starts_at) * 1e6)::bigint,"
+	" (extract(epoch FROM least(s.ends_at, now() + '1 year')) * 1e6)::bigint, coalesce(s.matchers ->> 'rule', '*'),"
+	" coalesce(s.matchers ->> 'node', '*'), coalesce(s.matchers ->> 'severity', '*')) AS line"
+	" FROM haops.silences s WHERE s.matchers - '{rule,node,severity}'::text[] = '{}'"
+	" AND s.matchers::text !~ '\\\\[nt]' AND s.starts_at < now() + '1 day'"
+	" ORDER BY greatest(s.starts_at - now(), now() - least(s.ends_at, now()))"
+	" LIMIT " CppAsString2(HA_OUTBOX_SILENCES_MAX) ") l";
+
+static HaSilenceNow *
+silence_of(HeapTuple tuple, TupleDesc form)
+{
+	HaSilenceNow *silence = palloc0(sizeof(HaSilenceNow));
+	HaWords name = ha_words_of(tuple, form, 2);
+	HaWords value = ha_words_of(tuple, form, 3);
+
+	silence->id = SPI_getvalue(tuple, form, 1);
+	silence->matcher = palloc0(sizeof(HaMatcher) * Max(name.count, 1));
+	silence->matcher_count = (uint32) Min(name.count, value.count);
+	for (uint32 i = 0; i < silence->matcher_count; i++)
+	{
+		bool negated = value.word[i][0] == '!';
+
+		silence->matcher[i] = (HaMatcher){name.word[i], negated ? HA_MATCH_UNLIKE : HA_MATCH_LIKE,
+										  value.word[i] + negated};
+	}
+	return silence;
+}
+
+List *
+ha_silences_now(void)
+{
+	MemoryContext caller = CurrentMemoryContext;
+	List *silences = NIL;
+
+	SPI_connect();
+	if (SPI_execute(now_query, true, 0) != SPI_OK_SELECT)
+		elog(ERROR, "the silences can't be read");
+	MemoryContextSwitchTo(caller);
+	for (uint64 i = 0; i < SPI_processed; i++)
+		silences = lappend(silences, silence_of(SPI_tuptable->vals[i], SPI_tuptable->tupdesc));
+	SPI_finish();
+	return silences;
+}
+
+void
+ha_silences_publish(void)
+{
+	HaOutboxSilences *all = palloc0(sizeof(HaOutboxSilences));
+	char *rest = ha_monitor_query("SELECT 1 FROM haops.alert_silence LIMIT 1", 0, NULL, QUERY_LIMIT_MS) != NULL ?
+		ha_monitor_query(events_query, 0, NULL, QUERY_LIMIT_MS) :
+		NULL;
+
+	for (; rest != NULL && all->count < HA_OUTBOX_SILENCES_MAX; all->count++)
+	{
+		char *field[5];
+
+		for (size_t i = 0; i < lengthof(field); i++)
+			field[i] = rest != NULL ? strsep(&rest, "\t\n") : "";
+		all->silence[all->count].starts_us = strtoi64(field[0], NULL, 10);
+		all->silence[all->count].ends_us = strtoi64(field[1], NULL, 10);
+		for (int i = 0; i < 3; i++)
+			strlcpy(all->silence[all->count].pattern[i], field[2 + i], HA_NOTIFICATION_NAME_SIZE);
+	}
+	ha_box_write(&ha_shmem->silences_box, ha_shmem->silences, all, sizeof(*all));
+	pfree(all);
+}

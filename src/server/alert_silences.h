@@ -1,0 +1,28 @@
+/*
+ * alert_silences.h: reads the silences. Part of the alerts worker.
+ */
+#ifndef HA_SERVER_ALERT_SILENCES_H
+#define HA_SERVER_ALERT_SILENCES_H
+
+#include "server/compat.h"
+
+#include "nodes/pg_list.h"
+#include "ops/suppress.h"
+
+typedef struct HaSilenceNow
+{
+	char *id;
+	uint32 matcher_count;
+	HaMatcher *matcher;
+} HaSilenceNow;
+
+/* Those in force: a list of HaSilenceNow in the current memory context. In a transaction. */
+extern List *ha_silences_now(void);
+
+/*
+ * Gives the sender, which has no database, those that can concern events. On every node, because each may have to send;
+ * in a transaction of its own.
+ */
+extern void ha_silences_publish(void);
+
+#endif

@@ -1,0 +1,161 @@
+# No alert is lost before the queue, and "resolved" is true. The numbers are those of "Telling the truth" in
+# docs/alerting.md.
+# Rare: left to CI.
+use strict;
+use warnings;
+use utf8;
+use Test::More;
+use HaAlerts;
+use HaBackup;
+
+my $story = HaAlerts->new(nodes => 3, receiver => { no_limits => 1 });
+my ($cluster, $receiver) = ($story->cluster, $story->receiver);
+
+sub told { return scalar $receiver->taken('feishu:ops', $_[0]) }
+sub comes { my ($pattern, $what) = @_; $story->until_taken('feishu:ops', $pattern); return pass($what) }
+sub said { $cluster->sql_or_error($story->leader, $_[0]); return $cluster->{error} }
+sub program { return join '', ($cluster->run('pg_haops', @_, '--data', $cluster->data('n1')))[ 1, 2 ] }
+
+sub until_state
+{
+	my ($rule, $state) = @_;
+
+	return $story->until_sql("SELECT count(*) FROM haops.alerts WHERE rule = '$rule' AND state = '$state'",
+		"$rule is $state");
+}
+
+# ---- Channels ----
+
+$story->rule('early', summary_zh => '{thing} 已达 {value}', unit => 'bytes');
+$story->wrong('early', a => 95e6);
+until_state('early', 'firing');
+is($story->sql('SELECT notified_at IS NULL FROM haops.alerts'), 't', '1 without a channel nobody was told');
+$story->sql("UPDATE haops.alert_rule SET every = '1 h' WHERE name = 'early'");
+$story->channel(ops => 'feishu');
+comes(qr/warning: a is at 91 MB/, '1 a new channel gets what fires');
+$story->channel(zh => [ 'feishu', 'language = zh' ]);
+ok($story->until_taken('feishu:zh', qr/警告：a 已达 91 MB/), '1 and the next one, in its own language');
+is(told(qr/a is at/), 1, '1 but not the first one again');
+$story->wrong('early', a => 12);
+$story->sql("UPDATE haops.alert_rule SET every = '1 s' WHERE name = 'early'");
+comes(qr/resolved: a is at 91 MB.*It lasted \d+ s.*Now it is 12 B/s, 'every counts at once; the end says all');
+like(said("UPDATE haops.alert_rule SET channels = '{ops,opps}' WHERE name = 'early'"), qr/no channel "opps"/,
+	'1 an unknown channel is refused');
+
+my $conf = $cluster->data('n2') . '/postgresql.auto.conf';
+$cluster->run_ok('sh', '-c', "echo pg_haops.channel_directory = nowhere >>$conf");
+$cluster->$_('n2') for qw(stop start);
+$cluster->until_true(sub { program('doctor') =~ /n2 lacks the channel ops of n1/ }, 'doctor sees it');
+pass('1 doctor compares the channels');
+$cluster->run_ok('sed', '-i', '/nowhere/d', $conf);
+$cluster->$_('n2') for qw(stop start);
+
+$story->sql("UPDATE haops.alert_rule SET enabled = true, every = '1 s', pending_for = '0', keep_firing_for = '0'
+	WHERE name = 'channel_failing'");
+$receiver->control({ channel => 'webhook', what => 'answer', status => 200,
+		body => '"{\"code\":19021,\"msg\":\"sign match fail\",\"to\":\"/hook/abc-secret\"}"' });
+$story->channel(relay => 'webhook');
+comes(qr/channel relay gets no messages.*can't pass it on.*19021/s,
+	'2 a refusal inside HTTP 200 is told to the others');
+is(told(qr/abc-secret/), 0, '2 without what could be its address');
+$story->drop_channel($_) for qw(relay zh);
+
+# ---- Resolved is true ----
+
+$story->rule('many');
+$story->wrong('many', old => 91);
+comes(qr/old is at 91/, 'one fires');
+$story->sql("INSERT INTO trouble SELECT 'many', 'm' || i, 100 + i FROM generate_series(1, 120) i");
+comes(qr/m120 is at 220/, '3 of too many rows the worst count');
+until_state('many', 'unknown');
+is(told(qr/resolved: old|m1 is at/), 0, '3 and the rest is unknown');
+$story->sql("DELETE FROM haops.alert_rule WHERE name = 'many'");
+comes(qr/closed: old is at 91/, '3 what ends with its rule is not called resolved');
+
+$story->rule('level', critical_threshold => 95, end_threshold => 80);
+$story->wrong('level', b => 91);
+comes(qr/warning: b is at 91/, 'a warning');
+$story->wrong('level', b => 99);
+comes(qr/critical: b is at 99/, '3 becomes critical');
+$story->wrong('level', b => 92);
+comes(qr/down to warning: b is at 92.*not over/s, '3 and a warning again');
+for my $value (85, 91, 86)
+{
+	$story->wrong('level', b => $value);
+	$story->until_sql("SELECT value = '$value' FROM haops.alerts WHERE rule = 'level'", "it is at $value");
+}
+$story->wrong('level', b => 'NULL');
+until_state('level', 'unknown');
+is(told(qr/b is at/), 3, '3, 4 neither NULL nor a value around the threshold makes a message');
+$story->wrong('level', b => 70);
+comes(qr/resolved: b is at 92.*Now it is 70/s, '4 the threshold for the end does');
+
+my $ticking = "SELECT thing, clock_timestamp()::text AS seen, value, now() - interval '3 h' AS since
+	FROM public.trouble WHERE rule = 'ticking'";
+$story->rule('ticking', query => $ticking, identified_by => '{thing}', pending_for => '2 s');
+$story->wrong('ticking', c => 95);
+comes(qr/c is at 95.*for 3 h/s, '5 a label that changes does not hold it back; it is told since when the trouble is');
+like(said("BEGIN; UPDATE haops.alert_rule SET identified_by = NULL WHERE name = 'ticking';
+	SELECT haops.preview_alert('ticking'); ROLLBACK"), qr/WARNING: .*identify its alerts/, '5 the preview warns');
+like(said("UPDATE haops.alert_rule SET identified_by = '{think}' WHERE name = 'ticking'"), qr/names "think"/,
+	'5 a column that there is not is refused');
+
+$story->sql('CREATE TABLE hidden AS SELECT 99 AS value; ALTER TABLE hidden ENABLE ROW LEVEL SECURITY;
+	GRANT SELECT ON hidden TO haops_alerts');
+$story->rule('blind', query => 'SELECT value FROM public.hidden');
+like($story->sql("SELECT note FROM haops.preview_alert('blind')"), qr/row-level security/,
+	'a rule that is blind says so');
+
+# ---- Silences ----
+
+like(said(q{SELECT haops.silence('1 s', 'x', '{"rule": "tiking"}')}), qr/nothing: no rule is named/, '6 a misspelling');
+like(said(q{SELECT haops.silence('1 s', 'x', '{"node": "n9"}')}), qr/nothing: no node is named/, '6 of a node');
+like(said(q{SELECT haops.silence('1 s', 'x', '{"rule": "*"}')}), qr/silences all/, '6 and one that takes everything');
+my ($line) = ($receiver->taken('feishu:ops', qr/c is at 95/))[0]{text} =~ /To silence: (.*)/;
+my $silence = $story->sql($line);
+$story->until_sql("SELECT suppressed_by FROM haops.alerts WHERE rule = 'ticking'", 'it is silenced');
+$story->sql("SELECT haops.unsilence($silence)");
+comes(qr/still warning: c is at 95/, "6 the card's line silences it, and the end of that is told");
+
+$silence = $story->sql("SELECT haops.silence('1 h', 'nightly',
+	starts_at => now() - interval '72 h 1 min', every => '24 h')");
+is($story->sql("SELECT count(*) FILTER (WHERE active), count(*) FILTER (WHERE starts_at > now())
+	FROM haops.silences WHERE id = $silence"), '1|1', '6 a window that comes again');
+$cluster->pass_time(3);    # each node reads the silences every second
+program(qw(switchover --to n2));
+program(qw(status --wait 60));
+$story->sql("SELECT haops.unsilence($silence)");
+$cluster->pass_time(2);
+program('pause');
+comes(qr/failover is paused/, 'an event after the silence');
+is(told(qr/handed over/), 0, '6 but none that has happened in it');
+program('resume');
+
+# ---- A member leaves ----
+
+$story->rule('everywhere', evaluate_on => 'standbys', query => 'SELECT 99 AS value', summary => 'on {node}');
+comes(qr/on n3/, 'an alert of a standby');
+$cluster->stop('n3');
+program(qw(leave --member n3));
+comes(qr/closed: on n3.*its node has left/s, '7 ends when that has left');
+$story->until_sql("SELECT count(*) = 0 FROM haops.alert_evaluation WHERE node = 'n3'", 'nothing is left of n3');
+
+# ---- The clock was a year behind at the start ----
+
+my $lone = HaAlerts->new(alone => 1, options => "shared_preload_libraries = 'pg_haops'");
+my $dir = $lone->cluster->dir;
+$cluster->run_ok($ENV{CC} // 'cc', qw(-shared -fPIC -O2 -o), "$dir/wall_clock.so", 'test/t/wall_clock.c');
+HaBackup::write_file("$dir/clock", pack('q', -365 * 86400));
+$lone->cluster->stop('n1');
+{
+	local @ENV{qw(LD_PRELOAD WALL_CLOCK)} = ("$dir/wall_clock.so", "$dir/clock");
+	$lone->cluster->start('n1');
+}
+$lone->rule('boot');
+$lone->wrong('boot', d => 95);
+$lone->until_sql('SELECT count(*) FROM haops.alerts', 'it fires');
+open(my $clock, '+<', "$dir/clock") or die $!;
+syswrite $clock, pack('q', 0);
+ok($lone->until_sql("SELECT to_timestamp($^T) < starts_at AND starts_at < now() FROM haops.alerts", 'it is corrected'),
+	'8 since when it fires is corrected with the clock');
+done_testing();
