@@ -52,7 +52,7 @@ $cluster->$_('n2') for qw(stop start);
 
 $story->sql("UPDATE haops.alert_rule SET enabled = true, every = '1 s', pending_for = '0', keep_firing_for = '0'
 	WHERE name = 'channel_failing'");
-$receiver->control({ channel => 'webhook', what => 'answer', status => 200,
+$receiver->control({ channel => 'webhook', what => 'answer', status => 200, times => 1000,
 		body => '"{\"code\":19021,\"msg\":\"sign match fail\",\"to\":\"/hook/abc-secret\"}"' });
 $story->channel(relay => 'webhook');
 comes(qr/channel relay gets no messages.*can't pass it on.*19021/s,

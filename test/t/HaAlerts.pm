@@ -9,6 +9,7 @@ package HaAlerts;
 
 use strict;
 use warnings;
+use Encode ();
 use HaOps;
 use HaReceiver;
 
@@ -119,7 +120,8 @@ sub until_taken
 	eval {
 		$self->{receiver}->wait_for(sub { ($self->{receiver}->taken($channel, $pattern)) >= ($count // 1) },
 			"a message about $pattern comes to $channel", $limit);
-	} or die $@, map { "---- it got\n$_->{text}\n" } grep { defined } ($self->{receiver}->taken($channel))[ -3 .. -1 ];
+	} or die $@, map { Encode::encode_utf8("---- it got\n$_->{text}\n") }
+	  grep { defined } ($self->{receiver}->taken($channel))[ -3 .. -1 ];
 	return $self->{receiver}->taken($channel, $pattern);
 }
 
