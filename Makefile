@@ -15,8 +15,9 @@
 CORE = candidate change config follower history invariant leader leadership lease lineage node note quorum roles round \
 	shift step transfer voter
 WIRE = checksum codec event frame receiver record status
-OPS = alert amount argv bloat card card_batch card_event channel_type cluster_event conf health hook lag ledger \
-	members metric outbox past queue readiness redundant retention sampling sampling_table sheet sheet_metric \
+OPS = alert amount argv bloat card card_batch card_event channel_type cluster_event cluster_mark conf health hook \
+	lag ledger members metric outbox past queue readiness redundant retention sampling sampling_table sheet \
+	sheet_metric \
 	suppress template text trend verdict waits wal_reader windows
 # Floor 3: the outside world without the server. Floor 4: joins decisions to the world.
 IO = address alertmanager binding board cell certificate channel channel_send child clock conffile dingtalk fault \
@@ -29,7 +30,7 @@ DRIVE = alone answer aside ask backup backup_cluster backup_expire backup_give b
 	interim keyring lengths local lost marker mismatch moved outside page page_past page_samples places plan \
 	rejoin rejoin_rewind rejoin_source repository restore restore_finish restore_server restore_table rewind room \
 	seal settings settings_remove setup \
-	stamps verify view wal_first wal_folder waldump watermark web web_json witness
+	ladder load load_watch stamps verify view wal_first wal_folder waldump watermark web web_json witness
 # Floor 5: the server, and the program. Floor 6: what SQL sees, C and SQL; API_SQL is the order of
 # installation.
 SERVER = acknowledge admission alert_book alert_claim alert_eval alert_finding alert_grants alert_page alert_part \
@@ -42,7 +43,8 @@ SERVER = acknowledge admission alert_book alert_claim alert_eval alert_finding a
 	sessions shmem shown slot_record slot_replay slots source standby stops tablespace tail timelines turns views \
 	volumes watchdog web web_board words worker_alerts worker_ha worker_login worker_maintenance worker_monitor \
 	worker_rules worker_sampler worker_sender worker_volumes workers world writes
-CLI = cmd_address cmd_backup_server cmd_backups cmd_config cmd_create cmd_doctor cmd_events cmd_failover cmd_join \
+CLI = cmd_bench cmd_report \
+	cmd_address cmd_backup_server cmd_backups cmd_config cmd_create cmd_doctor cmd_events cmd_failover cmd_join \
 	cmd_leave cmd_rejoin cmd_relocate cmd_restore cmd_rotate_key cmd_rules cmd_send cmd_serve cmd_status \
 	cmd_switchover cmd_uninstall cmd_witness command compare doctor_cluster doctor_local findings launch machine main \
 	change cmd_failover_drill cmd_restart reach status_json status_table status_view vacate
@@ -52,7 +54,8 @@ API = alerts backup bloat bloat_btree bloat_gin bloat_heap bloat_index bloat_sam
 	monitor operate replication replication_view replication_wal row sizes statements tables
 API_SQL = 00_header 10_schema cluster operate monitor settings remedy locks bloat indexes index_usage replication \
 	statements explain tables health samples vacuum inspect_checks inspect backup drills alerts alert_silences \
-	alert_flow alert_channels alert_rules alert_rules_data alert_rules_backup 99_grants
+	alert_flow alert_channels alert_rules alert_rules_data alert_rules_backup \
+	report_parts report 99_grants
 # Regression tests (sql/, expected/), in the order in which they run, one after the other.
 REGRESS = roles settings cluster locks bloat indexes replication statements tables health inspect \
 	alerts privileges objects
@@ -74,7 +77,7 @@ PG_SERVER_INCLUDE := $(shell $(PG_CONFIG) --includedir-server 2>/dev/null)
 WERROR ?= -Werror
 CLANG_FUZZ ?= clang
 SERVER_LIBS = -lpq -lssl -lcrypto
-HAOPS_LIBS = -lmicrohttpd -lz -lcrypt -lcurl -ljansson $(SERVER_LIBS)
+HAOPS_LIBS = -lmicrohttpd -lz -lcrypt -lcurl -ljansson -lm $(SERVER_LIBS)
 
 # Floors 1 and 2 have nothing but C11. Floor 3 and above see Linux and libpq, but not the server.
 WARNINGS = -Wall -Wextra -Wmissing-prototypes -Wstrict-prototypes -Wpointer-arith -Wvla $(WERROR)
@@ -165,11 +168,11 @@ build/server/version: FORCE
 	@mkdir -p $(@D)
 	@echo '$(PG_VERSION)' | cmp -s - $@ || echo '$(PG_VERSION)' >$@
 
-pg_haops--1.0.sql: $(API_SQL:%=src/api/%.sql) Makefile
+pg_haops--1.0.sql: $(API_SQL:%=src/api/%.sql) web/style.css web/report.css Makefile
 	@if grep -n -i -E 'OR[[:space:]]+REPLACE|IF[[:space:]]+NOT[[:space:]]+EXISTS' \
 		/dev/null $(filter %.sql,$^); \
 	then echo "pg_haops: an install script creates; it never replaces or skips" >&2; exit 1; fi
-	cat /dev/null $(filter %.sql,$^) >$@
+	sed -e '/^@STYLE@$$/{r web/style.css' -e 'r web/report.css' -e 'd}' /dev/null $(filter %.sql,$^) >$@
 
 # --------------------------------------------------------------------------------------------------
 # The library and the program

@@ -3,30 +3,36 @@
 --
 -- A summary says who and what; a description what that means and what to do. A remedy has none of * < > @ #, which the
 -- robots would take for markup. A rule that explains another one fires before it, and is named in its inhibited_by.
+-- Where something can't be seen the value is NULL, and the row stays: without it the alert would be resolved.
 
 INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold, critical_threshold, end_threshold,
 	unit, pending_for, keep_firing_for, every, evaluate_on, identified_by, inhibited_by, equal_labels, query,
 	summary, description, summary_zh, description_zh, remedy) VALUES
 (true, 'member_still_down', 'critical', '>', 600, NULL, NULL, 'seconds',
 	'0', '0', '15 s', 'leader', '{node}', '{}', '{}',
-	$$SELECT c.member AS node, extract(epoch FROM c.last_seen)::int AS value, now() - c.last_seen AS since FROM
-		haops.cluster c WHERE NOT c.this_server$$,
+	$$SELECT c.member AS node, extract(epoch FROM now() - s.since)::int AS value, s.since FROM haops.cluster c,
+		LATERAL (SELECT least(now() - c.last_seen, (SELECT CASE WHEN e.severity <> 'info' THEN e.time - interval '20
+		s' END FROM haops.events e WHERE e.kind = 'member' AND e.about = c.member LIMIT 1))) s (since) WHERE NOT
+		c.this_server$$,
 	'{node} is still down, for {value}: repair it',
 	'The cluster runs without it. Start it again, or remove it with pg_haops leave.',
 	'{node} 已宕机 {value}，仍未恢复：请修复',
 	'集群在缺少它的情况下运行。请重新启动它，或用 pg_haops leave 将其移除。',
 	'pg_haops status'),
-(true, 'standby_needs_clone', 'critical', NULL, NULL, NULL, NULL, NULL,
+(true, 'standby_needs_clone', 'critical', '>', 0, NULL, NULL, NULL,
 	'1 min', '1 min', '15 s', 'leader', '{node}', '{}', '{}',
-	$$SELECT l.standby AS node FROM haops.replication_lag l WHERE l.state = 'wal_missing'$$,
+	$$SELECT l.standby AS node, CASE WHEN l.state NOT IN ('unknown', 'joining') AND (l.pid IS NOT NULL OR
+		l.last_seen IS NOT NULL) THEN (l.state = 'wal_missing')::int END AS value FROM haops.replication_lag l$$,
 	'{node} can''t follow: the WAL that it needs is gone',
 	'It can''t take over, and its readers see old data. Copy the leader to it anew.',
 	'{node} 无法跟随：所需的 WAL 已不存在',
 	'它无法接管，查询看到的是旧数据。请从主库重新克隆。',
 	'pg_haops reinit {node}'),
-(true, 'standby_no_wal', 'critical', NULL, NULL, NULL, NULL, NULL,
+(true, 'standby_no_wal', 'critical', '>', 0, NULL, NULL, NULL,
 	'1 min', '1 min', '15 s', 'leader', '{node}', '{member_down, standby_needs_clone}', '{node}',
-	$$SELECT l.standby AS node FROM haops.replication_lag l WHERE l.state IN ('no_receiver', 'stalled')$$,
+	$$SELECT l.standby AS node, CASE WHEN l.state NOT IN ('unknown', 'joining') AND (l.pid IS NOT NULL OR
+		l.last_seen IS NOT NULL) THEN (l.state IN ('no_receiver', 'stalled'))::int END AS value FROM
+		haops.replication_lag l$$,
 	'{node} runs, but takes no WAL',
 	'It falls behind, and a failover to it would lose what it lacks. Its log says why.',
 	'{node} 在运行，但没有接收 WAL',
@@ -35,8 +41,8 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 (true, 'lag_seconds', 'warning', '>', 30, 300, 10, 'seconds',
 	'2 min', '1 min', '15 s', 'leader', '{node}',
 	'{member_down, standby_needs_clone, standby_no_wal, replay_paused}', '{node}',
-	$$SELECT l.standby AS node, CASE WHEN l.state NOT IN ('unknown', 'joining') THEN extract(epoch FROM
-		l.lag)::int END AS value FROM haops.replication_lag l$$,
+	$$SELECT l.standby AS node, CASE WHEN l.state NOT IN ('unknown', 'joining') AND (l.pid IS NOT NULL OR
+		l.last_seen IS NOT NULL) THEN extract(epoch FROM l.lag)::int END AS value FROM haops.replication_lag l$$,
 	'{node} is {value} behind',
 	'Its readers see data that is so old, and a failover to it takes longer. Look at its disk, its long queries and '
 	'the network.',
@@ -46,17 +52,17 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 (true, 'lag_bytes', 'warning', '>', 67108864, 1073741824, 33554432, 'bytes',
 	'3 min', '1 min', '15 s', 'leader', '{node}',
 	'{member_down, standby_needs_clone, standby_no_wal, replay_paused, lag_seconds}', '{node}',
-	$$SELECT l.standby AS node, CASE WHEN l.state NOT IN ('unknown', 'joining') THEN l.lag_bytes END AS value FROM
-		haops.replication_lag l$$,
+	$$SELECT l.standby AS node, CASE WHEN l.state NOT IN ('unknown', 'joining') AND (l.pid IS NOT NULL OR
+		l.last_seen IS NOT NULL) THEN l.lag_bytes END AS value FROM haops.replication_lag l$$,
 	'{node} is {value} of WAL behind',
 	'Its readers see old data, and a failover to it takes longer. Look at its disk, its long queries and the '
 	'network.',
 	'{node} 落后 {value} 的 WAL',
 	'备库查询看到旧数据，切换到它会更慢。请检查其磁盘、长查询和网络。',
 	'TABLE haops.replication_lag;'),
-(true, 'replay_paused', 'warning', NULL, NULL, NULL, NULL, NULL,
-	'1 min', '1 min', '15 s', 'leader', '{node}', '{}', '{}',
-	$$SELECT l.standby AS node FROM haops.replication_lag l WHERE l.state = 'paused'$$,
+(true, 'replay_paused', 'warning', '>', 0, NULL, NULL, NULL, '1 min', '1 min', '15 s', 'leader', '{node}', '{}', '{}',
+	$$SELECT l.standby AS node, CASE WHEN l.state NOT IN ('unknown', 'joining') AND (l.pid IS NOT NULL OR
+		l.last_seen IS NOT NULL) THEN (l.state = 'paused')::int END AS value FROM haops.replication_lag l$$,
 	'{node}: replay is paused',
 	'Somebody called pg_wal_replay_pause(), perhaps to save what the leader has lost; or a setting is too low (see '
 	'the log there). Ask before pg_wal_replay_resume().',
@@ -120,17 +126,17 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'{node}：{path} 所在磁盘已用 {value}，剩余 {free}',
 	'写满后写入会失败，或 PostgreSQL 会停止。请检查保留 WAL 的复制槽和归档、临时文件以及增长的表。',
 	'TABLE haops.disk_space;'),
-(true, 'checksum_failure', 'critical', '>', 0, NULL, NULL, NULL,
-	'0', '0', '1 min', 'every node', '{database}', '{}', '{}',
-	$$SELECT coalesce(c.database, 'pg_global') AS database, c.failures AS value, c.last_failure AS since FROM
-		haops.checksum_failures c WHERE c.failures IS NOT NULL$$,
+(true, 'checksum_failure', 'critical', '>', 0, NULL, NULL, NULL, '0', '0', '1 min', 'every node', '{}', '{}', '{}',
+	$$SELECT coalesce(max(c.datname::text) FILTER (WHERE c.checksum_failures > 0), 'pg_global') AS database, CASE
+		WHEN sum(c.checksum_failures) > 0 THEN 1 WHEN max(c.stats_reset) > pg_postmaster_start_time() THEN 0 END AS
+		value, min(c.checksum_last_failure) AS since FROM pg_catalog.pg_stat_database c$$,
 	'{node}: a damaged page was read in database {database}',
 	'Its disk or memory gave back what was not written; the log names the file. If it leads, switch over. Then '
-	'check the machine, and run pg_haops reinit {node}. A reset of the statistics ends this alert, and mends '
-	'nothing.',
+	'check the machine, and run pg_haops reinit {node}. A restart forgets the count, so the alert stays until you '
+	'run pg_stat_reset() there, after the repair.',
 	'{node}：数据库 {database} 读到了损坏的页面',
 	'磁盘或内存返回了错误的数据，文件名见日志。如果它是主库，请先切换。然后检查主机，并执行 pg_haops reinit {node}。'
-	'重置统计信息只会结束告警，不会修复数据。',
+	'重启会丢失计数，因此告警会一直保留，直到修复后在该节点执行 pg_stat_reset()。',
 	'TABLE haops.checksum_failures;'),
 (true, 'setting_pending', 'info', NULL, NULL, NULL, NULL, NULL, '0', '0', '10 min', 'every node', '{}', '{}', '{}',
 	$$SELECT string_agg(p.name, ', ' ORDER BY p.name) AS names FROM haops.settings_pending p HAVING count(*) > 0$$,
@@ -183,8 +189,10 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	summary, description, summary_zh, description_zh, remedy, channels) VALUES
 (true, 'member_down', 'warning', '>', 20, NULL, NULL, 'seconds',
 	'0', '0', '5 s', 'leader', '{node}', '{member_still_down}', '{node}',
-	$$SELECT c.member AS node, extract(epoch FROM c.last_seen)::int AS value, now() - c.last_seen AS since FROM
-		haops.cluster c WHERE NOT c.this_server$$,
+	$$SELECT c.member AS node, extract(epoch FROM now() - s.since)::int AS value, s.since FROM haops.cluster c,
+		LATERAL (SELECT least(now() - c.last_seen, (SELECT CASE WHEN e.severity <> 'info' THEN e.time - interval '20
+		s' END FROM haops.events e WHERE e.kind = 'member' AND e.about = c.member LIMIT 1))) s (since) WHERE NOT
+		c.this_server$$,
 	'{node} is down, for {value}',
 	'It has failed, was stopped or is cut off. Start it again: it rejoins by itself.',
 	'{node} 已宕机 {value}',

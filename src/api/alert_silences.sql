@@ -6,7 +6,8 @@ CREATE TABLE haops.alert_silence (
 	starts_at timestamptz NOT NULL CHECK (starts_at BETWEEN '2000-01-01Z' AND '3000-01-01Z'),
 	ends_at timestamptz NOT NULL CHECK (ends_at > starts_at),
 	every interval CHECK (extract(epoch FROM every) BETWEEN 3600 AND 31557600
-		AND extract(year FROM every) = 0 AND extract(month FROM every) = 0 AND ends_at < starts_at + every),
+		AND extract(year FROM every) = 0 AND extract(month FROM every) = 0 AND extract(day FROM every) BETWEEN 0 AND 366
+		AND ends_at < starts_at + every),
 	ended_at timestamptz,
 	created_by name NOT NULL DEFAULT current_user,
 	comment text NOT NULL);

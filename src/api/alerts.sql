@@ -27,7 +27,7 @@ CREATE TABLE haops.alert_rule (
 	inhibited_by text[] NOT NULL DEFAULT '{}',
 	equal_labels text[] NOT NULL DEFAULT '{node}',
 	repeat_every interval NOT NULL DEFAULT '4 h' CHECK (extract(epoch FROM repeat_every) BETWEEN 0 AND 31557600),
-	page text CHECK (page ~ '^https://[!-~]+$'),
+	page text CHECK (page ~ '^https://[!-~]{1,240}$'),
 	enabled boolean NOT NULL DEFAULT true,
 	owner name NOT NULL DEFAULT current_user,
 	owner_id oid,
@@ -50,7 +50,8 @@ COMMENT ON COLUMN haops.alert_rule.end_threshold IS
 COMMENT ON COLUMN haops.alert_rule.unit IS 'how {value} is written: bytes, seconds, percent or count; NULL: as it is';
 COMMENT ON COLUMN haops.alert_rule.identified_by IS
 'the columns that tell its alerts apart; of rows that agree in them the worst counts; NULL: all columns';
-COMMENT ON COLUMN haops.alert_rule.remedy IS 'a statement or command to copy; {label} is replaced, and is not quoted';
+COMMENT ON COLUMN haops.alert_rule.remedy IS
+'a statement or command to copy; {label} is replaced, and is not quoted; only superusers write it';
 COMMENT ON COLUMN haops.alert_rule.pending_for IS 'how long the condition must hold before the alert fires';
 COMMENT ON COLUMN haops.alert_rule.keep_firing_for IS
 'how long the condition must be gone before the alert is resolved';
@@ -120,6 +121,12 @@ BEGIN
 		IF NEW.owner = current_user AND NOT pg_has_role('haops_alerts', 'USAGE') THEN
 			RAISE EXCEPTION 'only members of haops_alerts can write the query of a rule'
 				USING ERRCODE = 'insufficient_privilege', HINT = 'You can change the other columns.';
+		END IF;
+		-- Superusers paste it.
+		IF NEW.remedy NOT IN ('', coalesce(OLD.remedy, '')) THEN
+			RAISE EXCEPTION 'only superusers can write the remedy of a rule' USING ERRCODE = 'insufficient_privilege';
+		ELSIF NEW.remedy ~ '\{' AND (NEW.query, NEW.labels) <> (OLD.query, OLD.labels) THEN
+			NEW.remedy := '';
 		END IF;
 	END IF;
 	NEW.owner_id := CASE WHEN TG_OP = 'UPDATE' AND NEW.owner = OLD.owner AND NEW.query = OLD.query THEN OLD.owner_id

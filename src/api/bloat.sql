@@ -37,8 +37,10 @@ CREATE VIEW haops.table_bloat AS
 			END AS reserve,
 			w.row_bytes + 4 AS row_bytes, w.padding_bytes, w.columns_unknown, w.varying, w.columns_dropped,
 			w.columns_added,
-			c.relpages > 0 AND c.reltuples >= 0 AND w.columns_unknown = 0 AS known
+			c.relpages > 0 AND c.reltuples >= 0 AND w.columns_unknown = 0 AS known, s.old
 		FROM pg_catalog.pg_class c
+		CROSS JOIN LATERAL (
+			SELECT pg_catalog.pg_stat_get_mod_since_analyze(c.oid) >= greatest(c.reltuples, 1000)) s (old)
 		CROSS JOIN (SELECT pg_catalog.current_setting('block_size')::integer AS size) b
 		JOIN haops_internal.row_widths(false) w ON w.relation = c.oid
 		LEFT JOIN pg_catalog.pg_class t ON t.oid = c.reltoastrelid AND c.reltoastrelid <> 0
@@ -58,6 +60,8 @@ CREATE VIEW haops.table_bloat AS
 			columns_dropped, 1::bigint AS tables, known,
 			CASE WHEN reltuples < 0 OR bytes = 0 THEN 'never vacuumed or analyzed, or empty at that time'
 				WHEN columns_unknown > 0 THEN 'columns without statistics: ' || columns_unknown
+				WHEN old AND expected < 0.7 * bytes
+					THEN 'old statistics: all rows may have changed; ANALYZE or measure it'
 				WHEN columns_dropped > 0 THEN 'dropped columns that older rows still contain: ' || columns_dropped
 				WHEN columns_added > 0 THEN 'added columns that older rows do not contain: ' || columns_added
 			END AS note
@@ -86,9 +90,11 @@ CREATE VIEW haops.table_bloat AS
 		e.toast_reclaimable_bytes, e.fillfactor_reserve_bytes, e.padding_bytes, e.columns_dropped AS dropped_columns,
 		CASE WHEN e.reclaimable_bytes > 0 THEN 'rewrite' END AS reclaimable_by,
 		CASE WHEN NOT e.known THEN NULL WHEN e.bytes < 1048576 THEN 'small'
+			WHEN e.note LIKE 'old statistics%' THEN 'uncertain'
 			WHEN e.reclaimable_bytes * 10 >= e.bytes * 3 THEN 'bloated' ELSE 'ok' END AS verdict,
 		CASE WHEN e.known THEN 'estimate' ELSE 'not estimated' END AS method, e.note
-	FROM every e JOIN pg_catalog.pg_namespace n ON n.oid = e.relnamespace;
+	FROM every e JOIN pg_catalog.pg_namespace n ON n.oid = e.relnamespace
+	ORDER BY e.reclaimable_bytes DESC NULLS LAST;
 COMMENT ON VIEW haops.table_bloat IS
 'estimated bloat of each table and materialized view; haops.relation_bloat() measures one of them';
 COMMENT ON COLUMN haops.table_bloat.schema IS 'schema of the table';
@@ -110,7 +116,7 @@ COMMENT ON COLUMN haops.table_bloat.dropped_columns IS
 'number of dropped columns; older rows keep their values until a rewrite';
 COMMENT ON COLUMN haops.table_bloat.reclaimable_by IS 'rewrite; NULL: nothing to free';
 COMMENT ON COLUMN haops.table_bloat.verdict IS
-'small: below 1 MB; bloated: 30 % or more can be freed; ok; NULL: not estimated';
+'small: below 1 MB; bloated: 30 % or more can be freed; uncertain: so by old statistics; ok; NULL: not estimated';
 COMMENT ON COLUMN haops.table_bloat.method IS 'estimate or not estimated';
 COMMENT ON COLUMN haops.table_bloat.note IS 'why there is no estimate, or what makes it doubtful';
 

@@ -36,6 +36,8 @@ PG_FUNCTION_INFO_V1(ha_api_explain_findings);
 #define LOOP_ROWS 1e6
 #define LOOP_TURNS 1e5
 
+#define LIMIT_ROWS 100 /* where the limit is a parameter */
+
 #define FINDINGS_MAX 30
 
 /* What is collected of one statement. */
@@ -49,6 +51,7 @@ typedef struct Walk
 	Findings *findings;
 	List *rtable;
 	double divisor; /* a parallel scan gives a process so much less than it reads */
+	Plan *advised;	/* a scan for which the node above it has found an index */
 } Walk;
 
 /* One for each kind, object and statement: partitions have many. */
@@ -113,6 +116,61 @@ read_size(Oid relation, double *pages, double *tuples)
 
 /* ---- Nodes ---- */
 
+static bool
+is_big_scan(const Walk *walk, const Plan *plan)
+{
+	double pages;
+	double tuples;
+
+	if (!IsA(plan, SeqScan) || relation_of(walk, plan) < FirstNormalObjectId)
+		return false;
+	read_size(relation_of(walk, plan), &pages, &tuples);
+	return pages >= BIG_PAGES && tuples >= BIG_TUPLES;
+}
+
+static void
+advise(Walk *walk, Plan *scan, HaFinding *index)
+{
+	if (index == NULL)
+		return;
+	index->node = psprintf("Seq Scan on %s", ha_explain_name(relation_of(walk, scan)));
+	add(walk, index);
+	walk->advised = scan;
+}
+
+/* A plain index gives the rows in ascending order with NULLs last, and backwards. */
+static void
+look_at_order(Walk *walk, Sort *sort, const Limit *limit)
+{
+	Plan *scan = outerPlan(sort);
+	Const *count = limit != NULL ? (Const *) limit->limitCount : NULL;
+	bool descends;
+
+	if (count == NULL || sort->numCols != 1 || !is_big_scan(walk, scan) || (IsA(count, Const) && count->constisnull) ||
+		!OidIsValid(get_equality_op_for_ordering_op(sort->sortOperators[0], &descends)) ||
+		descends != sort->nullsFirst[0])
+		return;
+	advise(walk, scan,
+		   ha_explain_index_for_order((Scan *) scan, relation_of(walk, scan), sort->sortColIdx[0],
+									  IsA(count, Const) ? (double) DatumGetInt64(count->constvalue) : LIMIT_ROWS));
+}
+
+/* A big table is read whole for the few rows that were hashed. Not when all of its rows are wanted anyway. */
+static void
+look_at_join(Walk *walk, HashJoin *join)
+{
+	Plan *scan = outerPlan(join);
+	Var *key = linitial(join->hashkeys);
+	JoinType type = join->join.jointype;
+
+	if (IsA(key, RelabelType))
+		key = (Var *) ((RelabelType *) key)->arg;
+	if ((type == JOIN_INNER || type == JOIN_SEMI || type == JOIN_RIGHT) && IsA(key, Var) && is_big_scan(walk, scan))
+		advise(walk, scan,
+			   ha_explain_index_for_join((Scan *) scan, relation_of(walk, scan), key->varattno,
+										 innerPlan(join)->plan_rows));
+}
+
 static void
 look_at_scan(Walk *walk, Plan *scan)
 {
@@ -124,8 +182,7 @@ look_at_scan(Walk *walk, Plan *scan)
 	HaFinding *index;
 
 	read_size(relation, &pages, &tuples);
-	if (relation < FirstNormalObjectId || scan->qual == NIL || pages < BIG_PAGES || tuples < BIG_TUPLES ||
-		rows > tuples * SELECTIVE)
+	if (!is_big_scan(walk, scan) || scan == walk->advised || scan->qual == NIL || rows > tuples * SELECTIVE)
 		return;
 	index = ha_explain_index((Scan *) scan, relation, rows);
 	finding = new_finding("sequential scan", pages >= 12800 ? "warning" : "info",
@@ -261,6 +318,10 @@ look(Walk *walk, Plan *plan, const Limit *limit)
 			break;
 		case T_Sort:
 			look_at_sort(walk, plan, limit);
+			look_at_order(walk, (Sort *) plan, limit);
+			break;
+		case T_HashJoin:
+			look_at_join(walk, (HashJoin *) plan);
 			break;
 		case T_Hash:
 			look_at_hash(walk, plan);
@@ -284,7 +345,7 @@ look(Walk *walk, Plan *plan, const Limit *limit)
 			break;
 	}
 	foreach (cell, ha_explain_children(plan))
-		look(walk, lfirst(cell), IsA(plan, Limit) ? (Limit *) plan : NULL);
+		look(walk, lfirst(cell), IsA(plan, Limit) ? (Limit *) plan : IsA(plan, GatherMerge) ? limit : NULL);
 	walk->divisor = divisor;
 }
 

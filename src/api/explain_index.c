@@ -21,6 +21,7 @@
 #include "nodes/nodeFuncs.h"
 #include "optimizer/cost.h"
 #include "optimizer/optimizer.h"
+#include "parser/parsetree.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
@@ -39,7 +40,9 @@ typedef struct Wanted
 	AttrNumber equal[COLUMNS_MAX];
 	double distinct[COLUMNS_MAX];
 	AttrNumber range; /* 0 = none */
-	int others;		  /* conditions that no column of the index meets */
+	bool partition;
+	double descents; /* how often the index would be searched */
+	int others;		 /* conditions that no column of the index meets */
 } Wanted;
 
 /* ---- What the filter compares ---- */
@@ -231,7 +234,8 @@ rows_found(const Wanted *wanted, double rows)
 static double
 cost_by_index(const Wanted *wanted, double found)
 {
-	return random_page_cost * (3 + Min(found, wanted->pages)) + found * (cpu_index_tuple_cost + cpu_tuple_cost);
+	return random_page_cost * (2 + wanted->descents + Min(found, wanted->pages)) +
+		found * (cpu_index_tuple_cost + cpu_tuple_cost);
 }
 
 static double
@@ -255,30 +259,34 @@ columns_of(const Wanted *wanted)
 	return columns.data;
 }
 
-HaFinding *
-ha_explain_index(Scan *scan, Oid relation, double rows)
+static Wanted
+wanted_by_filter(Scan *scan, Oid relation)
 {
-	Wanted wanted = {.scan = scan, .relation = relation};
-	HaFinding *finding;
+	Wanted wanted = {.scan = scan, .relation = relation, .descents = 1};
 	HeapTuple tuple = SearchSysCache1(RELOID, ObjectIdGetDatum(relation));
-	bool partition;
-	char *table;
-	double found;
 	ListCell *cell;
 
 	if (!HeapTupleIsValid(tuple))
-		return NULL;
+		return wanted;
 	wanted.pages = ((Form_pg_class) GETSTRUCT(tuple))->relpages;
 	wanted.tuples = ((Form_pg_class) GETSTRUCT(tuple))->reltuples;
-	partition = ((Form_pg_class) GETSTRUCT(tuple))->relispartition;
+	wanted.partition = ((Form_pg_class) GETSTRUCT(tuple))->relispartition;
 	ReleaseSysCache(tuple);
 	foreach (cell, scan->plan.qual)
 		want_clause(&wanted, lfirst(cell));
 	if (is_wanted_equal(&wanted, wanted.range))
 		wanted.range = 0;
-	if (wanted.equal_count == 0 && (wanted.range == 0 || wanted.others > 0))
-		return NULL;
-	found = rows_found(&wanted, rows);
+	return wanted;
+}
+
+static HaFinding *
+finding_of(Wanted wanted, double found)
+{
+	Oid relation = wanted.relation;
+	bool partition = wanted.partition;
+	HaFinding *finding;
+	char *table;
+
 	if (cost_by_index(&wanted, found) > cost_by_scan(&wanted) / 2 || is_there(&wanted))
 		return NULL;
 
@@ -297,4 +305,55 @@ ha_explain_index(Scan *scan, Oid relation, double rows)
 		finding->statement = psprintf("CREATE INDEX CONCURRENTLY ON %s (%s)", table, columns_of(&wanted));
 	finding->hypothetical = psprintf("CREATE INDEX ON %s (%s)", ha_explain_name(relation), columns_of(&wanted));
 	return finding;
+}
+
+HaFinding *
+ha_explain_index(Scan *scan, Oid relation, double rows)
+{
+	Wanted wanted = wanted_by_filter(scan, relation);
+
+	if (wanted.equal_count == 0 && (wanted.range == 0 || wanted.others > 0))
+		return NULL;
+	return finding_of(wanted, rows_found(&wanted, rows));
+}
+
+static AttrNumber
+column_of_entry(const Wanted *wanted, AttrNumber entry)
+{
+	const TargetEntry *target = get_tle_by_resno(wanted->scan->plan.targetlist, entry);
+
+	return target != NULL ? column_of(wanted, (Node *) target->expr) : 0;
+}
+
+HaFinding *
+ha_explain_index_for_order(Scan *scan, Oid relation, AttrNumber entry, double limit)
+{
+	Wanted wanted = wanted_by_filter(scan, relation);
+	AttrNumber column = column_of_entry(&wanted, entry);
+	ListCell *cell;
+
+	if (column == 0 || wanted.others > 0 || is_wanted_equal(&wanted, column) ||
+		(wanted.range != 0 && wanted.range != column))
+		return NULL;
+	foreach (cell, scan->plan.qual)
+	{
+		if (!IsA(lfirst(cell), OpExpr)) /* after IN the rows do not come in order */
+			return NULL;
+	}
+	wanted.range = column;
+	return finding_of(wanted, limit);
+}
+
+HaFinding *
+ha_explain_index_for_join(Scan *scan, Oid relation, AttrNumber entry, double others)
+{
+	Wanted wanted = wanted_by_filter(scan, relation);
+	AttrNumber column = column_of_entry(&wanted, entry);
+
+	if (column == 0)
+		return NULL;
+	wanted.equal_count = wanted.range = 0;
+	wanted.descents = others;
+	want_equal(&wanted, column);
+	return finding_of(wanted, others * wanted.tuples / Max(wanted.distinct[0], 1));
 }

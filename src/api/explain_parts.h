@@ -111,6 +111,12 @@ typedef struct HaFinding
  */
 extern HaFinding *ha_explain_index(Scan *scan, Oid relation, double rows);
 
+/* The same for a scan of which only the first `limit` rows by one column are wanted: an entry of its target list. */
+extern HaFinding *ha_explain_index_for_order(Scan *scan, Oid relation, AttrNumber entry, double limit);
+
+/* The same for a scan whose rows are joined, by one column, with `others` rows. */
+extern HaFinding *ha_explain_index_for_join(Scan *scan, Oid relation, AttrNumber entry, double others);
+
 /* Adds to the figure of the finding what HypoPG says of the index, where that is installed in this database. */
 extern void ha_explain_hypo(const HaStatement *statement, HaFinding *finding);
 

@@ -326,6 +326,10 @@ ha_explain_plan_after(const HaStatement *statement, void (*before)(void *arg), v
 	*note = pstrdup(attempt.note.data);
 	if (error != NULL)
 		reason = pstrdup(error->message != NULL ? error->message : "an error without a message");
+	if (error != NULL && error->sqlerrcode == ERRCODE_GROUPING_ERROR)
+		reason = psprintf("%s: pg_stat_statements has made two parameters of one constant, so that two expressions "
+						  "differ; GROUP BY the column's number or name would be planned",
+						  reason);
 	MemoryContextDelete(context);
 	return reason;
 }

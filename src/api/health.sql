@@ -59,7 +59,7 @@ CREATE VIEW haops.wraparound AS
 		round(100.0 * mxid_age(d.datminmxid) / (2147483648.0 - 3000000), 2) AS mxid_percent,
 		round(100.0 * age(d.datfrozenxid) / current_setting('autovacuum_freeze_max_age')::numeric, 1)
 			AS forced_vacuum_percent
-	FROM pg_catalog.pg_database d;
+	FROM pg_catalog.pg_database d ORDER BY xid_age DESC, database;
 COMMENT ON VIEW haops.wraparound IS
 'transaction ID and multixact age of each database; at 100 percent the server refuses writes';
 COMMENT ON COLUMN haops.wraparound.database IS 'name of the database';
@@ -82,7 +82,7 @@ CREATE VIEW haops.table_age AS
 	FROM pg_catalog.pg_class c
 	JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
 	LEFT JOIN pg_catalog.pg_class t ON t.oid = c.reltoastrelid AND t.relfrozenxid <> '0'
-	WHERE c.relkind IN ('r', 'm') AND c.relfrozenxid <> '0';
+	WHERE c.relkind IN ('r', 'm') AND c.relfrozenxid <> '0' ORDER BY xid_age DESC;
 COMMENT ON VIEW haops.table_age IS
 'transaction ID and multixact age of each table with its TOAST table, system catalogs included';
 COMMENT ON COLUMN haops.table_age.schema IS 'schema of the table';
@@ -96,7 +96,8 @@ COMMENT ON COLUMN haops.table_age.forced_vacuum_percent IS 'age as a percentage 
 
 CREATE VIEW haops.horizon AS
 	SELECT h.kind, h.pid, h.name, h.database, h.username, h.application, h.client, h.state, h.xmin,
-		age(h.xmin) AS xid_age, h.since, age(h.xmin) = max(age(h.xmin)) OVER () AS is_oldest,
+		age(h.xmin) AS xid_age, h.since, h.keeps,
+		h.keeps = 'rows' AND age(h.xmin) = max(age(h.xmin)) OVER (PARTITION BY h.keeps) AS is_oldest,
 		r.statement AS remedy, r.note AS remedy_note
 	FROM (
 		SELECT CASE a.backend_type WHEN 'walsender' THEN 'standby' ELSE 'session' END AS kind, a.pid,
@@ -107,23 +108,27 @@ CREATE VIEW haops.horizon AS
 				THEN a.backend_xid ELSE a.backend_xmin END AS xmin,
 			coalesce(a.xact_start, a.backend_start) AS since, a.backend_type AS holder, a.wait_event,
 			CASE WHEN a.state LIKE 'idle in%' AND a.backend_xid IS NOT NULL THEN clock_timestamp() - a.state_change END
-				AS idle
+				AS idle,
+			CASE WHEN a.datname <> current_database() AND a.backend_type <> 'walsender' THEN 'rows of another database'
+				ELSE 'rows' END AS keeps
 		FROM pg_catalog.pg_stat_activity a
 		WHERE (a.backend_xmin IS NOT NULL OR a.backend_xid IS NOT NULL) AND a.pid <> pg_backend_pid()
 			AND a.pid NOT IN (SELECT v.pid FROM pg_catalog.pg_stat_progress_vacuum v)
 		UNION ALL
 		SELECT 'prepared transaction', NULL, haops_internal.readable(p.gid), p.database, p.owner,
 			NULL, NULL, 'prepared', p.transaction,
-			p.prepared, 'prepared transaction', NULL, NULL
+			p.prepared, 'prepared transaction', NULL, NULL,
+			CASE WHEN p.database <> current_database() THEN 'rows of another database' ELSE 'rows' END
 		FROM pg_catalog.pg_prepared_xacts p
 		UNION ALL
 		SELECT 'slot', s.active_pid, s.slot_name, s.database, NULL, NULL, NULL,
-			CASE WHEN s.active THEN 'active' ELSE 'inactive' END,
-			CASE WHEN s.xmin IS NULL OR age(s.catalog_xmin) > age(s.xmin) THEN s.catalog_xmin ELSE s.xmin END, NULL,
-			CASE WHEN s.wal_status = 'lost' THEN 'lost' ELSE s.slot_type END || ' slot', NULL, NULL
-		FROM pg_catalog.pg_replication_slots s
-		WHERE s.xmin IS NOT NULL OR s.catalog_xmin IS NOT NULL) AS h
-	CROSS JOIN LATERAL haops_internal.remedy(h.holder, h.pid, h.name, h.state, h.wait_event, h.idle) AS r;
+			CASE WHEN s.active THEN 'active' ELSE 'inactive' END, x.xmin, NULL,
+			CASE WHEN s.wal_status = 'lost' THEN 'lost' ELSE s.slot_type END || ' slot', NULL, NULL, x.keeps
+		FROM pg_catalog.pg_replication_slots s,
+			LATERAL (VALUES (s.xmin, 'rows'), (s.catalog_xmin, 'catalogs')) AS x (xmin, keeps)
+		WHERE x.xmin IS NOT NULL) AS h
+	CROSS JOIN LATERAL haops_internal.remedy(h.holder, h.pid, h.name, h.state, h.wait_event, h.idle) AS r
+	ORDER BY h.keeps <> 'rows', age(h.xmin) DESC;
 COMMENT ON VIEW haops.horizon IS
 'sessions, prepared transactions, slots and standbys that keep VACUUM from removing dead rows';
 COMMENT ON COLUMN haops.horizon.kind IS
@@ -135,11 +140,12 @@ COMMENT ON COLUMN haops.horizon.username IS 'user of the session, or owner of th
 COMMENT ON COLUMN haops.horizon.application IS 'application_name of the session or the standby';
 COMMENT ON COLUMN haops.horizon.client IS 'client address of the session';
 COMMENT ON COLUMN haops.horizon.state IS 'state of the session; active or inactive for a slot';
-COMMENT ON COLUMN haops.horizon.xmin IS
-'oldest transaction whose rows are kept; for a slot the older of xmin and catalog_xmin';
+COMMENT ON COLUMN haops.horizon.xmin IS 'oldest transaction whose rows are kept';
 COMMENT ON COLUMN haops.horizon.xid_age IS 'age of xmin in transactions';
 COMMENT ON COLUMN haops.horizon.since IS 'start time; NULL: not known';
-COMMENT ON COLUMN haops.horizon.is_oldest IS 'whether this is the oldest one: VACUUM depends on it';
+COMMENT ON COLUMN haops.horizon.keeps IS
+'rows: of the tables of this database; rows of another database; catalogs: of system tables only';
+COMMENT ON COLUMN haops.horizon.is_oldest IS 'whether VACUUM of the tables of this database depends on this one';
 COMMENT ON COLUMN haops.horizon.remedy IS 'statement that ends it; NULL: look at remedy_note first';
 COMMENT ON COLUMN haops.horizon.remedy_note IS 'what to find out before you end it';
 
@@ -148,7 +154,8 @@ CREATE VIEW haops.long_transactions AS
 		a.application_name AS application, host(a.client_addr) AS client, a.state,
 		clock_timestamp() - a.xact_start AS xact_age, clock_timestamp() - a.state_change AS state_age,
 		a.backend_xid IS NOT NULL AS has_written,
-		a.backend_xid IS NOT NULL OR a.backend_xmin IS NOT NULL AS holds_horizon,
+		(a.backend_xid IS NOT NULL OR a.backend_xmin IS NOT NULL)
+			AND a.pid NOT IN (SELECT v.pid FROM pg_catalog.pg_stat_progress_vacuum v) AS holds_horizon,
 		haops_internal.readable(a.query) AS query
 	FROM pg_catalog.pg_stat_activity a
 	WHERE a.xact_start IS NOT NULL AND a.backend_type IN ('client backend', 'parallel worker', 'background worker')
@@ -157,7 +164,8 @@ CREATE VIEW haops.long_transactions AS
 	SELECT NULL, haops_internal.readable(p.gid), p.database::text, p.owner::text,
 		NULL, NULL, 'prepared', clock_timestamp() - p.prepared,
 		clock_timestamp() - p.prepared, true, true, NULL
-	FROM pg_catalog.pg_prepared_xacts p;
+	FROM pg_catalog.pg_prepared_xacts p
+	ORDER BY xact_age DESC;
 COMMENT ON VIEW haops.long_transactions IS
 'open transactions, prepared ones included, with their age and what they block';
 COMMENT ON COLUMN haops.long_transactions.pid IS 'process of the session; NULL: a prepared transaction';
@@ -220,9 +228,11 @@ COMMENT ON COLUMN haops.connections.idle_in_transaction IS 'connections that are
 CREATE VIEW haops.checkpoints AS
 	SELECT c.timed, c.requested, c.done, round(100.0 * c.requested / nullif(c.timed + c.requested, 0), 1)
 			AS requested_percent,
+		round(100 * least(c.requested, floor(3 * w.wal_bytes / pg_size_bytes(current_setting('max_wal_size'))))
+			/ nullif(c.timed + c.requested, 0), 1) AS by_wal_percent,
 		c.timed + c.requested >= 10 AS enough_to_judge, c.restartpoints, c.write_s, c.sync_s, c.buffers_written,
 		c.buffers_by_backends, c.since
-	FROM haops_internal.checkpoint_counters() c;
+	FROM haops_internal.checkpoint_counters() c, pg_catalog.pg_stat_wal w;
 COMMENT ON VIEW haops.checkpoints IS
 'checkpoint counters; many requested checkpoints mean that max_wal_size is too small';
 COMMENT ON COLUMN haops.checkpoints.timed IS
@@ -230,6 +240,8 @@ COMMENT ON COLUMN haops.checkpoints.timed IS
 COMMENT ON COLUMN haops.checkpoints.requested IS 'checkpoints started by the volume of WAL, a command or a backup';
 COMMENT ON COLUMN haops.checkpoints.done IS 'completed checkpoints; NULL before PostgreSQL 18';
 COMMENT ON COLUMN haops.checkpoints.requested_percent IS 'requested as a percentage of all checkpoints';
+COMMENT ON COLUMN haops.checkpoints.by_wal_percent IS
+'as many of those as the volume of WAL can have caused: restarts, backups and CHECKPOINT are requested, too';
 COMMENT ON COLUMN haops.checkpoints.enough_to_judge IS 'whether ten or more checkpoints were counted';
 COMMENT ON COLUMN haops.checkpoints.restartpoints IS 'completed restartpoints of a standby; NULL before PostgreSQL 17';
 COMMENT ON COLUMN haops.checkpoints.write_s IS 'seconds spent writing files';
@@ -287,7 +299,8 @@ CREATE VIEW haops.sequences AS
 		FROM pg_catalog.pg_depend d
 		JOIN pg_catalog.pg_attrdef ad ON ad.oid = d.objid
 		WHERE d.classid = 'pg_catalog.pg_attrdef'::regclass AND d.refclassid = 'pg_catalog.pg_class'::regclass
-			AND d.refobjid = c.oid) AS used ON true
+			AND d.refobjid = c.oid
+			AND NOT (SELECT p.relispartition FROM pg_catalog.pg_class p WHERE p.oid = ad.adrelid)) AS used ON true
 	LEFT JOIN pg_catalog.pg_attribute a ON a.attrelid = used.relid AND a.attnum = used.attnum AND NOT a.attisdropped
 	LEFT JOIN pg_catalog.pg_class t ON t.oid = a.attrelid
 	LEFT JOIN pg_catalog.pg_namespace tn ON tn.oid = t.relnamespace
@@ -297,7 +310,8 @@ CREATE VIEW haops.sequences AS
 				THEN least(s.seqmax, CASE a.atttypid WHEN 21 THEN 32767 WHEN 23 THEN 2147483647 END)
 				ELSE greatest(s.seqmin, CASE a.atttypid WHEN 21 THEN -32768 WHEN 23 THEN -2147483648 END)
 			END AS largest) AS l
-	CROSS JOIN LATERAL haops_internal.sequence_value(c.oid) AS v;
+	CROSS JOIN LATERAL haops_internal.sequence_value(c.oid) AS v
+	ORDER BY percent DESC NULLS LAST;
 COMMENT ON VIEW haops.sequences IS 'how much of each sequence is used, with respect to the type of its column';
 COMMENT ON COLUMN haops.sequences.schema IS 'schema of the sequence';
 COMMENT ON COLUMN haops.sequences."sequence" IS 'name of the sequence';

@@ -14,7 +14,8 @@ CREATE VIEW haops.redundant_indexes AS
 		r.verdict, r.why, r.bytes, r.drop_statement, r.create_statement, r.warnings, r.index_relation,
 		r.covering_relation
 	FROM haops_internal.find_redundant_indexes() r
-	JOIN pg_catalog.pg_namespace n ON n.oid = r.namespace;
+	JOIN pg_catalog.pg_namespace n ON n.oid = r.namespace
+	ORDER BY r.bytes DESC NULLS LAST;
 COMMENT ON VIEW haops.redundant_indexes IS 'indexes that another index of the same table can replace';
 COMMENT ON COLUMN haops.redundant_indexes.schema IS 'schema of the table and its indexes';
 COMMENT ON COLUMN haops.redundant_indexes."table" IS 'name of the table';
@@ -100,7 +101,8 @@ CREATE VIEW haops.invalid_indexes AS
 			WHEN 'in progress' THEN 'CREATE or DROP INDEX CONCURRENTLY seems to be running on its table'
 			WHEN 'unknown' THEN 'being built or left over: only the primary knows'
 			WHEN 'incomplete' THEN pg_catalog.format(
-				'%s partitions have no valid index attached: it was created ON ONLY the parent', j.lacking)
+				'%s partitions have no valid index attached: it was created ON ONLY the parent; create them '
+				'CONCURRENTLY, and ALTER INDEX ... ATTACH PARTITION each', j.lacking)
 			WHEN 'half dropped' THEN 'DROP INDEX CONCURRENTLY did not finish'
 			WHEN 'leftover' THEN pg_catalog.format(CASE j.suffix
 				WHEN 'ccnew' THEN 'REINDEX CONCURRENTLY failed while it built this; %I is as it was'
@@ -113,7 +115,6 @@ CREATE VIEW haops.invalid_indexes AS
 				SELECT FROM pg_catalog.pg_constraint k WHERE k.conindid = j.indexrelid)
 			THEN pg_catalog.format('DROP INDEX %s%s', j.concurrently, j.qualified) END AS drop_statement,
 		CASE j.state WHEN 'failed' THEN pg_catalog.format('REINDEX INDEX %s%s', j.concurrently, j.qualified)
-			WHEN 'incomplete' THEN pg_catalog.format('ALTER INDEX %s ATTACH PARTITION ...', j.qualified)
 			END AS repair_statement,
 		j.indexrelid AS index_relation
 	FROM judged j;
@@ -142,6 +143,12 @@ AS 'MODULE_PATHNAME', 'ha_api_index_serves_key';
 COMMENT ON FUNCTION haops_internal.index_serves_key(pg_catalog.pg_index, smallint[], oid[], boolean) IS
 'whether an index finds the rows of a foreign key, or at least begins with one of its columns';
 
+CREATE FUNCTION haops_internal.rows_estimated(t pg_catalog.pg_class) RETURNS bigint
+LANGUAGE sql STABLE STRICT PARALLEL RESTRICTED
+SET search_path = pg_catalog, pg_temp
+AS $$ SELECT CASE WHEN t.reltuples >= 0 THEN t.reltuples::bigint ELSE nullif(pg_stat_get_live_tuples(t.oid), 0) END $$;
+COMMENT ON FUNCTION haops_internal.rows_estimated(pg_catalog.pg_class) IS 'by ANALYZE, or else by the counters';
+
 CREATE VIEW haops.unindexed_foreign_keys AS
 	-- Keys of partitioned tables without an index of their own, with the keys of their partitions.
 	WITH RECURSIVE part AS (
@@ -152,45 +159,67 @@ CREATE VIEW haops.unindexed_foreign_keys AS
 				AND haops_internal.index_serves_key(i.*, k.conkey, k.conpfeqop, false))
 		UNION ALL
 		SELECT p.root, k.oid FROM part p JOIN pg_catalog.pg_constraint k ON k.conparentid = p.oid),
-	-- The key needs an index if a partition has none. If all partitions have one, it needs no more.
-	lacking AS (
-		SELECT p.root FROM part p
+	-- The key needs an index if a partition has none. When each has the same plain one, that of the whole table only
+	-- attaches them; it would build what is missing while all writers wait.
+	leaf AS (
+		SELECT p.root, haops_internal.rows_estimated(t.*) AS rows_estimated, n.nspname, t.relname,
+			NOT EXISTS (SELECT FROM pg_catalog.pg_index i WHERE i.indrelid = k.conrelid
+				AND haops_internal.index_serves_key(i.*, k.conkey, k.conpfeqop, false)) AS lacks,
+			EXISTS (SELECT FROM pg_catalog.pg_index i JOIN pg_catalog.pg_class c ON c.oid = i.indexrelid
+				WHERE i.indrelid = k.conrelid AND i.indkey::text = pg_catalog.array_to_string(k.conkey, ' ')
+					AND i.indisvalid AND NOT i.indisunique AND i.indpred IS NULL AND i.indoption::text !~ '[1-9]'
+					AND c.relam = 403 AND NOT c.relispartition
+					AND NOT EXISTS (SELECT FROM pg_catalog.pg_opclass o
+						WHERE o.oid = ANY (i.indclass) AND NOT o.opcdefault)
+					AND haops_internal.index_serves_key(i.*, k.conkey, k.conpfeqop, false)) AS has_plain
+		FROM part p
 		JOIN pg_catalog.pg_constraint k ON k.oid = p.oid
 		JOIN pg_catalog.pg_class t ON t.oid = k.conrelid AND t.relkind = 'r'
-		WHERE NOT EXISTS (
-			SELECT FROM pg_catalog.pg_index i WHERE i.indrelid = k.conrelid
-				AND haops_internal.index_serves_key(i.*, k.conkey, k.conpfeqop, false)))
+		JOIN pg_catalog.pg_namespace n ON n.oid = t.relnamespace),
+	lacking AS (
+		SELECT root, pg_catalog.sum(rows_estimated)::bigint AS rows_estimated,
+			pg_catalog.array_agg(pg_catalog.format('%I.%I', nspname, relname) ORDER BY relname)
+				FILTER (WHERE NOT has_plain) AS tables
+		FROM leaf GROUP BY root HAVING pg_catalog.bool_or(lacks))
 	SELECT n.nspname AS schema, t.relname AS "table", k.conname AS constraint,
 		(SELECT pg_catalog.array_agg(a.attname ORDER BY p.place) FROM pg_catalog.unnest(k.conkey)
 			WITH ORDINALITY AS p (attnum, place)
 			JOIN pg_catalog.pg_attribute a ON a.attrelid = k.conrelid AND a.attnum = p.attnum) AS columns,
 		rn.nspname AS referenced_schema, r.relname AS referenced_table,
-		nullif(t.reltuples, -1)::bigint AS rows_estimated,
-		pg_catalog.pg_stat_get_tuples_deleted(r.oid) + pg_catalog.pg_stat_get_tuples_updated(r.oid)
-			AS referenced_changes,
+		coalesce(l.rows_estimated, haops_internal.rows_estimated(t.*)) AS rows_estimated,
+		pg_catalog.pg_stat_get_tuples_deleted(r.oid) + CASE WHEN r.relkind <> 'p' THEN 0 ELSE (
+			SELECT coalesce(pg_catalog.sum(pg_catalog.pg_stat_get_tuples_deleted(h.inhrelid)), 0)::bigint
+			FROM pg_catalog.pg_inherits h WHERE h.inhparent = r.oid) END AS referenced_changes,
 		(SELECT pg_catalog.min(c.relname::text) FROM pg_catalog.pg_index i
 			JOIN pg_catalog.pg_class c ON c.oid = i.indexrelid
 			WHERE i.indrelid = k.conrelid AND i.indkey[0] = ANY (k.conkey)
 				AND haops_internal.index_serves_key(i.*, k.conkey, k.conpfeqop, true))
 			AS partly_by,
-		CASE WHEN t.relkind <> 'p' THEN pg_catalog.format('CREATE INDEX CONCURRENTLY ON %I.%I (%s)', n.nspname,
-			t.relname, (
-				SELECT pg_catalog.string_agg(pg_catalog.quote_ident(a.attname), ', ' ORDER BY p.place)
-				FROM pg_catalog.unnest(k.conkey) WITH ORDINALITY AS p (attnum, place)
-				JOIN pg_catalog.pg_attribute a ON a.attrelid = k.conrelid AND a.attnum = p.attnum))
+		CASE WHEN t.relkind <> 'p'
+			THEN pg_catalog.format('CREATE INDEX CONCURRENTLY ON %I.%I (%s)', n.nspname, t.relname, key.names)
+			ELSE (SELECT pg_catalog.string_agg(
+					pg_catalog.format(E'CREATE INDEX CONCURRENTLY ON %s (%s);\n', p, key.names), '')
+				FROM pg_catalog.unnest(l.tables) p) || haops_internal.briefly(
+					pg_catalog.format('CREATE INDEX ON %I.%I (%s)', n.nspname, t.relname, key.names))
 			END AS create_statement
 	FROM pg_catalog.pg_constraint k
 	JOIN pg_catalog.pg_class t ON t.oid = k.conrelid
 	JOIN pg_catalog.pg_namespace n ON n.oid = t.relnamespace
 	JOIN pg_catalog.pg_class r ON r.oid = k.confrelid
 	JOIN pg_catalog.pg_namespace rn ON rn.oid = r.relnamespace
+	LEFT JOIN lacking l ON l.root = k.oid
+	CROSS JOIN LATERAL (
+		SELECT pg_catalog.string_agg(pg_catalog.quote_ident(a.attname), ', ' ORDER BY p.place)
+		FROM pg_catalog.unnest(k.conkey) WITH ORDINALITY AS p (attnum, place)
+		JOIN pg_catalog.pg_attribute a ON a.attrelid = k.conrelid AND a.attnum = p.attnum) AS key (names)
 	WHERE k.contype = 'f' AND k.conparentid = 0 AND t.relpersistence <> 't'
 		-- A key that is not enforced (PostgreSQL 18) needs no index.
 		AND (k.convalidated OR coalesce((pg_catalog.to_jsonb(k) ->> 'conenforced')::boolean, true))
 		AND NOT EXISTS (
 			SELECT FROM pg_catalog.pg_index i WHERE i.indrelid = k.conrelid AND i.indkey[0] = ANY (k.conkey)
 				AND haops_internal.index_serves_key(i.*, k.conkey, k.conpfeqop, false))
-		AND (t.relkind <> 'p' OR k.oid IN (SELECT l.root FROM lacking l));
+		AND (t.relkind <> 'p' OR l.root IS NOT NULL)
+	ORDER BY rows_estimated DESC NULLS LAST;
 COMMENT ON VIEW haops.unindexed_foreign_keys IS 'foreign keys without an index on the referencing columns';
 COMMENT ON COLUMN haops.unindexed_foreign_keys.schema IS 'schema of the referencing table';
 COMMENT ON COLUMN haops.unindexed_foreign_keys."table" IS 'referencing table';
@@ -199,16 +228,18 @@ COMMENT ON COLUMN haops.unindexed_foreign_keys.columns IS 'columns of the refere
 COMMENT ON COLUMN haops.unindexed_foreign_keys.referenced_schema IS 'schema of the referenced table';
 COMMENT ON COLUMN haops.unindexed_foreign_keys.referenced_table IS 'referenced table';
 COMMENT ON COLUMN haops.unindexed_foreign_keys.rows_estimated IS
-'estimated rows of the referencing table; NULL: never vacuumed or analyzed';
+'estimated rows of the referencing table, with its partitions; NULL: not known';
 COMMENT ON COLUMN haops.unindexed_foreign_keys.referenced_changes IS
-'rows deleted or updated in the referenced table since its counters started';
+'rows deleted in the referenced table since its counters started; an update looks for rows only when it changes the
+key';
 COMMENT ON COLUMN haops.unindexed_foreign_keys.partly_by IS
 'index that begins with one of the columns, which may be enough';
 COMMENT ON COLUMN haops.unindexed_foreign_keys.create_statement IS
-'statement that creates the missing index; NULL: the table is partitioned, create one on each partition CONCURRENTLY';
+'statement that creates the missing index; for a partitioned table several, to be run one after the other';
 
 GRANT SELECT ON haops.invalid_indexes, haops.unindexed_foreign_keys TO pg_monitor, haops_operator;
 GRANT EXECUTE ON FUNCTION haops_internal.index_bytes(oid), haops_internal.index_create_statement(oid),
+	haops_internal.rows_estimated(pg_catalog.pg_class),
 	haops_internal.index_serves_key(pg_catalog.pg_index, smallint[], oid[], boolean) TO pg_monitor, haops_operator;
 GRANT SELECT ON haops.redundant_indexes TO pg_monitor, haops_operator;
 GRANT EXECUTE ON FUNCTION haops_internal.find_redundant_indexes() TO pg_monitor, haops_operator;

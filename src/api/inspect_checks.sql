@@ -81,8 +81,9 @@ AS $checks$ VALUES
 		concat_ws('; ', format('unlogged, %s', pg_size_pretty(s.bytes)),
 			'SET LOGGED rewrites it, and nobody can read it meanwhile', l.lack) AS finding,
 		CASE WHEN s.bytes < 104857600 AND l.lack IS NULL
-			THEN format('ALTER TABLE %I.%I SET LOGGED', n.nspname, c.relname) END AS fix,
-		format('ALTER TABLE %I.%I SET UNLOGGED', n.nspname, c.relname) AS undo, s.bytes AS weight
+			THEN haops_internal.briefly(format('ALTER TABLE %I.%I SET LOGGED', n.nspname, c.relname)) END AS fix,
+		haops_internal.briefly(format('ALTER TABLE %I.%I SET UNLOGGED', n.nspname, c.relname)) AS undo,
+		s.bytes AS weight
 	FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
 	JOIN (SELECT relation, table_bytes + coalesce(toast_bytes, 0) + index_bytes AS bytes
 		FROM haops_internal.table_sizes()) AS s
@@ -129,7 +130,7 @@ AS $checks$ VALUES
 (250, 'checksum_failures', NULL, 'Data on the disk is damaged; further reads may fail.', $q$
 	SELECT CASE WHEN failures > 0 THEN 'critical' ELSE 'info' END AS severity,
 		coalesce('database ' || quote_ident(database), 'shared catalog') AS object,
-		CASE WHEN failures > 0 THEN format('%s pages with a wrong checksum, the last at %s', failures, last_failure)
+		CASE WHEN failures > 0 THEN format('%s reads found a wrong checksum, the last at %s', failures, last_failure)
 			ELSE 'checksums are off: damage is not noticed' END AS finding,
 		NULL AS fix, NULL AS undo, failures AS weight
 	FROM haops.checksum_failures
@@ -146,7 +147,8 @@ AS $checks$ VALUES
 		remedy AS fix, NULL AS undo, blocked AS weight
 	FROM haops.blockers WHERE longest_wait > interval '1 minute' OR blocked >= 10 $q$),
 (310, 'long_transactions', NULL, 'An open transaction keeps its locks, and keeps VACUUM from removing rows.', $q$
-	SELECT CASE WHEN xact_age > interval '2 hours' OR (state LIKE 'idle%' AND state_age > interval '15 minutes')
+	SELECT CASE WHEN NOT holds_horizon THEN 'info'
+			WHEN xact_age > interval '2 hours' OR (state LIKE 'idle%' AND state_age > interval '15 minutes')
 			THEN 'critical' ELSE 'warning' END AS severity,
 		format('process %s of %s in %s', pid, quote_ident(username), quote_ident(database)) AS object,
 		format('%s, transaction open for %s%s; %s%s', state, date_trunc('second', xact_age),
@@ -166,9 +168,9 @@ AS $checks$ VALUES
 	FROM haops.long_transactions
 	CROSS JOIN LATERAL haops_internal.remedy('prepared transaction', NULL, gid, NULL, NULL, NULL) AS r
 	WHERE gid IS NOT NULL AND xact_age > interval '5 minutes' $q$),
-(330, 'horizon', NULL, 'VACUUM cannot remove rows that died since then, in any table.', $q$
+(330, 'horizon', NULL, 'VACUUM cannot remove rows that died since then.', $q$
 	SELECT 'warning' AS severity, concat_ws(' ', kind, coalesce(quote_ident(name), application), pid) AS object,
-		concat_ws('; ', format('keeps what died in the last %s transactions, since %s', xid_age,
+		concat_ws('; ', format('keeps %s as of %s transactions ago, since %s', keeps, xid_age,
 			coalesce(date_trunc('second', since)::text, 'nobody knows when')), remedy_note) AS finding,
 		remedy AS fix, NULL AS undo, xid_age AS weight
 	FROM haops.horizon WHERE xid_age > 10000000 $q$),
@@ -222,16 +224,16 @@ AS $checks$ VALUES
 	FROM haops.temp_files WHERE bytes > 10737418240 $q$),
 (450, 'checkpoints', 'primary', 'Frequent checkpoints increase the volume of WAL.', $q$
 	SELECT 'warning' AS severity, 'max_wal_size' AS object,
-		format('%s percent of %s checkpoints were requested, not timed; max_wal_size is %s', requested_percent,
+		format('%s percent of %s checkpoints came by the volume of WAL; max_wal_size is %s', by_wal_percent,
 			timed + requested, current_setting('max_wal_size')) AS finding,
 		CASE WHEN d.free_bytes > 4 * s.size
 			THEN format('ALTER SYSTEM SET max_wal_size = %L', 2 * s.size / 1048576 || 'MB') END AS fix,
 		format('ALTER SYSTEM SET max_wal_size = %L', current_setting('max_wal_size')) AS undo,
-		requested_percent AS weight
+		by_wal_percent AS weight
 	FROM haops.checkpoints
 	CROSS JOIN (SELECT pg_size_bytes(current_setting('max_wal_size')) AS size) AS s
 	LEFT JOIN haops.disk_space d ON d.place = 'wal'
-	WHERE enough_to_judge AND requested_percent > 50 $q$),
+	WHERE enough_to_judge AND by_wal_percent > 50 $q$),
 (460, 'activity', 'primary', 'Activity during the last hour.', $q$
 	SELECT f.severity, format('database %I', c.database) AS object, f.finding, NULL AS fix, NULL AS undo,
 		f.place AS weight
@@ -239,10 +241,10 @@ AS $checks$ VALUES
 	CROSS JOIN LATERAL (VALUES
 		(3, 'warning', CASE WHEN c.deadlocks * 3600 > 60 * extract(epoch FROM c.over) AND c.deadlocks > 5
 			THEN format('%s deadlocks in %s', c.deadlocks, date_trunc('second', c.over)) END),
-		(2, 'info', CASE WHEN c.hit_percent < 95 THEN format('%s percent of %s pages found in shared buffers',
-			c.hit_percent, c.blocks_hit + c.blocks_read) END),
+		(2, 'info', CASE WHEN c.hit_percent < 95 THEN format('%s percent of %s pages found in shared buffers; after '
+			'a bulk load or a dump that is no trouble', c.hit_percent, c.blocks_hit + c.blocks_read) END),
 		(1, 'info', CASE WHEN c.rollbacks * 10 > c.commits + c.rollbacks
-				AND c.commits + c.rollbacks > 10 * extract(epoch FROM c.over)
+				AND c.commits + c.rollbacks > greatest(10 * extract(epoch FROM c.over), 100)
 			THEN format('%s of %s transactions rolled back', c.rollbacks, c.commits + c.rollbacks) END),
 		(0, 'info', CASE WHEN c.temp_bytes > 10737418240 * extract(epoch FROM c.over) / 3600 AND c.temp_files > 0
 			THEN format('%s written to %s temporary files', pg_size_pretty(c.temp_bytes), c.temp_files) END))
@@ -275,9 +277,10 @@ AS $checks$ VALUES
 (506, 'unindexed_foreign_keys', NULL, 'Each DELETE or UPDATE of a referenced row reads the whole table.', $q$
 	SELECT CASE WHEN referenced_changes > 0 THEN 'warning' ELSE 'info' END AS severity,
 		format('%I.%I', schema, "table") AS object,
-		concat_ws('; ', format('no index serves the foreign key %I: about %s rows, and %s changes of referenced rows '
+		concat_ws('; ', format('no index serves the foreign key %I: about %s rows, and %s deletions of referenced rows '
 				'so far', "constraint", rows_estimated, referenced_changes),
-			CASE WHEN create_statement IS NULL THEN 'make one on each partition CONCURRENTLY' END, lack) AS finding,
+			CASE WHEN length(create_statement) > 600 THEN 'haops.unindexed_foreign_keys has the statements' END,
+				lack) AS finding,
 		CASE WHEN lack IS NULL THEN create_statement END AS fix, NULL AS undo,
 		rows_estimated::numeric * (1 + referenced_changes) AS weight
 	FROM haops.unindexed_foreign_keys
@@ -295,13 +298,16 @@ AS $checks$ VALUES
 		AND coalesce((to_jsonb(c) ->> 'conenforced')::boolean, true) $q$),
 (520, 'no_primary_key', NULL, 'Without a primary key UPDATE and DELETE cannot be replicated logically.', $q$
 	SELECT 'info' AS severity, format('%I.%I', n.nspname, c.relname) AS object,
-		format('no primary key, %s', pg_size_pretty(c.relpages * current_setting('block_size')::bigint)) AS finding,
+		'no primary key, and no unique one that could serve' || CASE WHEN c.relpages > 0
+			THEN ', ' || pg_size_pretty(c.relpages * current_setting('block_size')::bigint) ELSE '' END AS finding,
 		NULL AS fix, NULL AS undo, c.relpages AS weight
 	FROM pg_class c
 	JOIN pg_namespace n ON n.oid = c.relnamespace
 	WHERE c.relkind IN ('r', 'p') AND c.relpersistence <> 't' AND NOT c.relispartition
 		AND n.nspname <> 'information_schema' AND n.nspname !~ '^pg_'
-		AND NOT EXISTS (SELECT FROM pg_index i WHERE i.indrelid = c.oid AND i.indisprimary)
+		AND NOT EXISTS (SELECT FROM pg_index i WHERE i.indrelid = c.oid AND i.indisunique AND i.indisvalid
+			AND i.indpred IS NULL AND i.indnkeyatts = (SELECT count(*) FROM pg_attribute a WHERE a.attrelid = c.oid
+				AND a.attnotnull AND a.attnum = ANY (i.indkey[0:i.indnkeyatts - 1])))
 		AND NOT EXISTS (SELECT FROM pg_depend d WHERE d.classid = 'pg_class'::regclass AND d.objid = c.oid
 			AND d.objsubid = 0 AND d.deptype = 'e') $q$),
 (530, 'disabled_triggers', NULL, 'A disabled trigger does not enforce its rule.', $q$

@@ -41,3 +41,14 @@ COMMENT ON FUNCTION haops_internal.remedy(text, bigint, text, text, text, interv
 'statement that ends a session, a prepared transaction or a slot that blocks others, and what to know about it';
 
 GRANT EXECUTE ON FUNCTION haops_internal.remedy(text, bigint, text, text, text, interval) TO pg_monitor, haops_operator;
+
+-- While a statement waits for a strong lock, everybody waits behind it.
+CREATE FUNCTION haops_internal.briefly(statement text) RETURNS text
+LANGUAGE sql IMMUTABLE STRICT PARALLEL SAFE
+SET search_path = pg_catalog, pg_temp
+AS $$
+	SELECT 'BEGIN; SET LOCAL lock_timeout = ''2s''; SET LOCAL statement_timeout = ''10s''; ' || statement || '; COMMIT'
+$$;
+COMMENT ON FUNCTION haops_internal.briefly(text) IS
+'the statement, giving up when it does not get its lock, or end, soon';
+GRANT EXECUTE ON FUNCTION haops_internal.briefly(text) TO pg_monitor, haops_operator;

@@ -29,7 +29,8 @@ CREATE VIEW haops.table_stats AS
 	FROM pg_catalog.pg_class c
 	JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
 	JOIN haops_internal.table_sizes() s ON s.relation = c.oid
-	WHERE n.nspname <> 'information_schema' AND n.nspname !~ '^pg_';
+	WHERE n.nspname <> 'information_schema' AND n.nspname !~ '^pg_'
+	ORDER BY total_bytes DESC NULLS LAST;
 COMMENT ON VIEW haops.table_stats IS 'size and activity of each table and materialized view, without waiting for locks';
 COMMENT ON COLUMN haops.table_stats.schema IS 'schema of the table';
 COMMENT ON COLUMN haops.table_stats."table" IS 'name of the table';

@@ -151,6 +151,11 @@ can_spare(const HaMember *member, HaFault *fault)
 		without.summary[i].seen_ms = without.summary[i].id == member->id ? UINT32_MAX : without.summary[i].seen_ms;
 	if (member->id == leader.id)
 		return ha_fault(fault, "pg_haops switchover makes it a standby, by a restart", "%s leads", member->name);
+	for (const HaSummary *other = leader.summary; other < leader.summary + leader.summary_count; other++)
+	{
+		if (other->id != member->id && ha_set_has(config->voters, other->id) && (other->blocks & HA_BLOCK_BEING_COPIED))
+			return ha_fault(fault, "wait for that", "%s is being copied", ha_members_name(&leader, other->id));
+	}
 	if ((member->flags & HA_MEMBER_DATA) == 0)
 		return ha_fault(fault, NULL, "%s is a witness", member->name);
 	if (!ha_majority_joint(ha_verdict(&without, (HaVerdictFacts){0}).heard, config->voters, config->voters_previous))

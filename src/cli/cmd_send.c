@@ -23,6 +23,7 @@
 #include "io/notifier.h"
 #include "ops/text.h"
 
+#define SECRET_BYTES_MIN 4
 #define US_PER_S INT64_C(1000000)
 
 typedef struct Attempt
@@ -31,6 +32,7 @@ typedef struct Attempt
 	uint64_t number;
 	HaChannelType type;
 	uint32_t told;
+	char url[sizeof(((HaChannel *) NULL)->url)]; /* a secret, which the answer may repeat */
 } Attempt;
 
 static const HaCommand command = {"send", "", "Sends notifications for a server, which starts this program itself.",
@@ -152,6 +154,8 @@ fill_in(HaNotificationBatch *batch, const HaNotifierRequest *request, const HaCa
 	memcpy(batch->channel, request->channel, sizeof(batch->channel));
 	memcpy(batch->cluster, request->cluster, sizeof(batch->cluster));
 	ha_card_member(context->config, context->sender, batch->sender, sizeof(batch->sender));
+	if (context->sender == 0)
+		memcpy(batch->sender, batch->cluster, sizeof(batch->sender));
 	return batch->count > 0;
 }
 
@@ -213,6 +217,7 @@ begin_request(const HaNotifierRequest *request, HaNotifierAnswer *answer)
 	}
 	attempt->number = request->number;
 	attempt->type = channel.type;
+	memcpy(attempt->url, channel.url, sizeof(attempt->url));
 	attempt->told = begin(attempt, request, &channel, answer->reason, sizeof(answer->reason));
 	ha_channel_wipe(&channel);
 	return attempt->told > 0;
@@ -248,6 +253,19 @@ take_requests(void)
 	return bytes < 0 && (errno == EAGAIN || errno == EINTR);
 }
 
+/* Overwrites in the text each word of the address after its host. */
+static void
+hide_address(char *text, char *url)
+{
+	char *rest = strstr(url, "://") != NULL ? strchr(strstr(url, "://") + strlen("://"), '/') : NULL;
+
+	for (const char *word; (word = strsep(&rest, "/?&=")) != NULL;)
+	{
+		for (char *at; strlen(word) >= SECRET_BYTES_MIN && (at = strstr(text, word)) != NULL;)
+			memset(at, word[0] == '.' ? '_' : '.', strlen(word));
+	}
+}
+
 /* Continues a request, and answers when it has ended. False when the worker is gone. */
 static bool
 serve(Attempt *attempt)
@@ -263,6 +281,9 @@ serve(Attempt *attempt)
 	answer.retry_after_s = said.retry_after_s;
 	answer.verdict = ha_channel_judge(attempt->type, &said, ha_clock_wall_us() / US_PER_S, answer.reason,
 									  sizeof(answer.reason));
+	if (attempt->type == HA_CHANNEL_WEBHOOK && strstr(answer.reason, "): ") != NULL)
+		hide_address(strstr(answer.reason, "): "), attempt->url);
+	memset(attempt->url, 0, sizeof(attempt->url));
 	return answer_with(&answer);
 }
 

@@ -35,5 +35,7 @@ extern int ha_cmd_priority(int argc, char **argv);
 extern int ha_cmd_uninstall(int argc, char **argv);
 extern int ha_cmd_send(int argc, char **argv);
 extern int ha_cmd_serve(int argc, char **argv);
+extern int ha_cmd_report(int argc, char **argv);
+extern int ha_cmd_bench(int argc, char **argv);
 
 #endif

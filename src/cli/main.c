@@ -43,6 +43,8 @@ static const struct
 	{"backups", ha_cmd_backups, "show the backups, and what can be restored"},
 	{"restore", ha_cmd_restore, "bring a server, a cluster or a table back as it was"},
 	{"drill", ha_cmd_drill, "try now whether a restore, or a failover, works"},
+	{"report", ha_cmd_report, "write an inspection report over all members"},
+	{"bench", ha_cmd_bench, "find how much load the cluster takes"},
 	{"send", ha_cmd_send, NULL},
 	{"serve", ha_cmd_serve, NULL},
 };

@@ -191,7 +191,7 @@ refuse(const HaCatalog *catalog, const HaTarget *target, HaFault *fault)
 
 		if (ha_backup_is_usable(oldest) && target->kind == HA_TARGET_NAME)
 			return ha_fault(fault, "--to takes latest, a time as 2026-12-24 18:30:00+08, a position, or a name",
-							"there is no restore point \"%.64s\", and no backup of that name", target->text);
+							"there is no restore point \"%.64s\", and no usable backup of that name", target->text);
 		if (ha_backup_is_usable(oldest))
 			return ha_fault(fault, SEE_WINDOWS, "%.64s is before the end of the oldest backup: %s, " HA_LSN_FORMAT,
 							target->text, ha_moment_exact(oldest->ended_us).text, HA_LSN_ARGS(oldest->end_lsn));

@@ -42,7 +42,8 @@ begin_copy(const HaRestore *restore, HaTask *task)
 
 	for (int i = (int) (restore->plan->backup - catalog->backup); i >= 0 && count < CHAIN_MAX; count++)
 	{
-		snprintf(folder[count], sizeof(folder[0]), "%s/base/%s", catalog->repository->directory, catalog->backup[i].id);
+		snprintf(folder[count], sizeof(folder[0]), "%s/base/%s/", catalog->repository->directory,
+				 catalog->backup[i].id);
 		i = catalog->backup[i].parent;
 	}
 	if (count == 1)
@@ -124,8 +125,13 @@ move_tablespaces(const HaRestore *restore, HaFault *fault)
 		HaPath from = ha_path("%s/%s", links.text, names[i]->d_name);
 		HaPath to = ha_path("%s/%s", restore->tablespaces.text, names[i]->d_name);
 		const char *const argv[] = {"/bin/mv", "-T", from.text, to.text, NULL};
+		struct stat about;
 		HaTask task;
 
+		/* The restored server would write into the backup. */
+		if (ok && lstat(from.text, &about) == 0 && S_ISLNK(about.st_mode))
+			ok = ha_fault(fault, "put the folder itself there, or mount it",
+						  "the tablespace %s of the backup is a symbolic link", names[i]->d_name);
 		if (ok && names[i]->d_name[0] != '.')
 		{
 			ok = ha_files_make_directory(restore->tablespaces.text, 0700) ||

@@ -25,6 +25,7 @@ static const char find[] =
 /*
  * Without a primary key no conflict tells which rows are there. They are compared as text, which every type has, in
  * formats that lose nothing. ON CONFLICT refuses a table with a deferrable constraint; there the key is compared.
+ * A row that a policy hides would seem to be missing.
  */
 static const char print[] =
 	"SELECT :'table'::pg_catalog.regclass::pg_catalog.oid AS id \\gset\n"
@@ -45,6 +46,7 @@ static const char print[] =
 	"SELECT E'\\\\.\\nCOMMIT;\\n-- To put the missing rows back:\\n-- ' ||"
 	" regexp_replace(format(CASE WHEN keyed THEN '' ELSE"
 	" 'SET extra_float_digits = 3; SET DateStyle = ISO; SET array_nulls = on; SET xmloption = content; ' END ||"
+	" CASE WHEN keyed AND prompt THEN '' ELSE 'SET row_security = off; ' END ||"
 	" 'INSERT INTO %1$s (%2$s) OVERRIDING SYSTEM VALUE SELECT ' || CASE WHEN NOT keyed"
 	" THEN '(line::%3$s).* FROM (SELECT ROW(%2$s)::text AS line FROM %3$s"
 	" EXCEPT ALL SELECT ROW(%2$s)::text FROM %4$s%1$s) missing' WHEN prompt THEN '%2$s FROM %3$s'"

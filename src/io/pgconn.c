@@ -226,6 +226,16 @@ send_until(PGconn *conn, const char *sql, const HaPgParameters *parameters, HaUs
 }
 
 bool
+ha_pgconn_ask_on_with(PGconn *conn, const char *sql, const HaPgParameters *parameters, char *text, size_t size,
+					  HaUs limit_us, HaFault *fault)
+{
+	HaUs until_us = ha_clock_now().mono_us + limit_us;
+
+	text[0] = '\0';
+	return send_until(conn, sql, parameters, until_us, fault) && await_rows(conn, text, size, until_us, fault);
+}
+
+bool
 ha_pgconn_ask_with(const char *conninfo, const char *sql, const HaPgParameters *parameters, char *text, size_t size,
 				   HaUs limit_us, HaFault *fault)
 {
@@ -235,7 +245,7 @@ ha_pgconn_ask_with(const char *conninfo, const char *sql, const HaPgParameters *
 
 	text[0] = '\0';
 	ok = connect_until(conn, until_us, fault) && settle(conn, text, size, until_us, fault) &&
-		send_until(conn, sql, parameters, until_us, fault) && await_rows(conn, text, size, until_us, fault);
+		ha_pgconn_ask_on_with(conn, sql, parameters, text, size, until_us - ha_clock_now().mono_us, fault);
 	PQfinish(conn);
 	return ok;
 }

@@ -40,6 +40,8 @@ typedef struct HaPgParameters
 	int bytes[3];
 } HaPgParameters;
 
+extern bool ha_pgconn_ask_on_with(struct pg_conn *conn, const char *sql, const HaPgParameters *parameters, char *text,
+								  size_t size, HaUs limit_us, HaFault *fault);
 extern bool ha_pgconn_ask_with(const char *conninfo, const char *sql, const HaPgParameters *parameters, char *text,
 							   size_t size, HaUs limit_us, HaFault *fault);
 

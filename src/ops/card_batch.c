@@ -10,7 +10,7 @@
 #include "ops/card.h"
 
 #define US_PER_S 1e6
-#define PLAIN "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-./: "
+#define PLAIN "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-./:+$ "
 
 static const struct
 {
@@ -74,10 +74,12 @@ add_sentence(HaCard *card, const HaNotification *alert, const HaCardContext *con
 static bool
 is_plain(const char *words)
 {
-	return words[0] != '\0' && strspn(words, PLAIN) == strlen(words);
+	while (*words != '\0' && ((unsigned char) *words >= 0x80 || strchr(PLAIN, *words) != NULL))
+		words++;
+	return *words == '\0';
 }
 
-/* It is pasted by a superuser, and others choose the labels: one that would need quoting is left out. */
+/* It is pasted by a superuser, and others choose the labels: where one would need quoting, there is no such line. */
 static void
 add_silence(HaCard *card, const HaNotification *alert)
 {
@@ -92,11 +94,12 @@ add_silence(HaCard *card, const HaNotification *alert)
 	{
 		const HaNotificationLabel *label = &alert->label[i];
 
-		if (is_plain(label->name) && is_plain(label->value) && text.length + sizeof(*label) + 16 < sizeof(bytes))
-			ha_text_format(&text, ", \"%s\": \"%s\"", label->name, label->value);
+		if (!is_plain(label->name) || !is_plain(label->value))
+			return;
+		ha_text_format(&text, ", \"%s\": \"%s\"", label->name, label->value);
 	}
 	ha_text_add(&text, "}');");
-	ha_card_add_field(card, labels[card->language].silence, bytes);
+	ha_card_add_field(card, labels[card->language].silence, text.cut ? "" : bytes);
 }
 
 /* A label is shown when the words do not say it. */

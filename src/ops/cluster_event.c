@@ -94,49 +94,18 @@ ha_cluster_event_mark_text(const HaClusterEvent *event, const char *channel, cha
 			 ha_cluster_event_name(event->kind), key->origin, key->run, key->number);
 }
 
-/* Reads digits and the character after them. */
 static bool
-read_number(const char **from, char closing, uint64_t *number)
+misses_leader(const HaEventRecord *record)
 {
-	int digits = 0;
-
-	for (*number = 0; **from >= '0' && **from <= '9' && digits < 19; digits++)
-		*number = *number * 10 + (uint64_t) (*(*from)++ - '0');
-	return digits > 0 && *(*from)++ == closing;
-}
-
-bool
-ha_cluster_event_mark_key(const HaEventRecord *record, const char *channel, HaEventKey *key)
-{
-	static const char head[] = "sent to ";
-	static const char middle[] = ", event ";
-	const char *from;
-	uint64_t origin;
-
-	memset(key, 0, sizeof(*key));
-	if (record->kind != HA_EVENT_KIND_ALERT || record->severity != HA_SEVERITY_INFO ||
-		strncmp(record->text, head, sizeof(head) - 1) != 0)
-		return false;
-	from = record->text + sizeof(head) - 1;
-	if (channel != NULL && (strncmp(from, channel, strlen(channel)) != 0 || from[strlen(channel)] != ':'))
-		return false;
-	from = strstr(from, middle);
-	if (from == NULL)
-		return false;
-	from += sizeof(middle) - 1;
-	if (!read_number(&from, '/', &origin) || origin == 0 || origin > HA_ID_MAX || !read_number(&from, '/', &key->run) ||
-		!read_number(&from, '\0', &key->number))
-		return false;
-	key->origin = (HaId) origin;
-	return true;
+	return record->kind == HA_NOTE_LEADER_LOST ||
+		(record->kind == HA_EVENT_KIND_SERVER && strcmp(record->text, HA_CLUSTER_EVENT_LEADERLESS) == 0);
 }
 
 /* True for the same event, or when two members lost the same leader. */
 static bool
 same_story(const HaEventRecord *a, const HaEventRecord *b)
 {
-	return same_event(&a->key, &b->key) ||
-		(a->kind == HA_NOTE_LEADER_LOST && b->kind == HA_NOTE_LEADER_LOST && a->term == b->term);
+	return same_event(&a->key, &b->key) || (misses_leader(a) && misses_leader(b) && a->term == b->term);
 }
 
 bool
@@ -343,9 +312,10 @@ kind_of_member(HaEventLog log, uint32_t index)
 {
 	uint32_t down = neighbour(log, index, -1);
 
+	if (neighbour(log, index, 1) < log.count)
+		return HA_CLUSTER_EVENT_COUNT;
 	if (log.record[index].severity != HA_SEVERITY_INFO)
-		return neighbour(log, index, 1) < log.count || is_told_down(log, index) ? HA_CLUSTER_EVENT_COUNT :
-																				  HA_CLUSTER_EVENT_DOWN;
+		return is_told_down(log, index) ? HA_CLUSTER_EVENT_COUNT : HA_CLUSTER_EVENT_DOWN;
 	return down == log.count || ha_cluster_event_marked(log, down) || is_told_down(log, down) ? HA_CLUSTER_EVENT_UP :
 																								HA_CLUSTER_EVENT_COUNT;
 }
@@ -389,7 +359,7 @@ kind_of(HaEventLog log, uint32_t index, HaClusterEvent *event)
 	const HaEventRecord *record = event->record;
 	uint32_t before;
 
-	switch (record->kind)
+	switch (misses_leader(record) ? HA_NOTE_LEADER_LOST : record->kind)
 	{
 		case HA_NOTE_OPENED:
 			return kind_of_opened(log, event);

@@ -48,6 +48,9 @@ typedef enum HaClusterEventKind
 	HA_CLUSTER_EVENT_COUNT
 } HaClusterEventKind;
 
+/* The text of a record of the server, for a member that has never had a leader to lose. */
+#define HA_CLUSTER_EVENT_LEADERLESS "this member has heard no leader since its start"
+
 /* Older events are not sent; haops.events still shows them. */
 #define HA_CLUSTER_EVENT_AGE_MAX_US (INT64_C(86400) * 1000 * 1000)
 

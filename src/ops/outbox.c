@@ -102,14 +102,21 @@ below(const HaClusterEvent *event, HaSeverity least)
 	return event->severity < least && !(event->mended && least < HA_SEVERITY_CRITICAL);
 }
 
+/* The end of what was told is not silenced. Of a member that has left nothing more is said. */
 static bool
 is_silenced(const HaOutboxSilences *all, const HaClusterEvent *event, const HaStatus *status, int64_t wall_us)
 {
 	static const char *const severities[] = {"info", "warning", "critical"};
-	const char *node = ha_members_name(status, ha_cluster_event_about(event));
+	bool of_all = ha_cluster_event_lasts(event) && event->kind != HA_CLUSTER_EVENT_DOWN;
+	const char *node = of_all ? NULL : ha_members_name(status, ha_cluster_event_about(event));
 	const char *value[] = {ha_cluster_event_name(event->kind), node != NULL ? node : "", severities[event->severity]};
 	int64_t at_us = ha_cluster_event_lasts(event) ? wall_us : event->record->key.wall_us;
 
+	if (event->record->kind == HA_EVENT_KIND_MEMBER && status->has_config && node == NULL)
+		return true;
+	if (event->kind == HA_CLUSTER_EVENT_UP || event->kind == HA_CLUSTER_EVENT_READY ||
+		event->kind == HA_CLUSTER_EVENT_UNFENCED)
+		return false;
 	for (uint32_t i = 0; all != NULL && i < all->count; i++)
 	{
 		bool matches = at_us >= all->silence[i].starts_us && at_us < all->silence[i].ends_us;

@@ -273,6 +273,27 @@ admit_backup_server(void)
 		SetConfigOption("event_triggers", "off", PGC_SUSET, PGC_S_OVERRIDE);
 }
 
+static emit_log_hook_type prev_log = NULL;
+
+/* A base backup leaves out a file that is a link, with a warning; recovery then makes it anew, empty (story 510). */
+static void
+watch_skipped(ErrorData *report)
+{
+	static const char *const data[] = {"\"./base", "\"./global", "\"./pg_xact", "\"./pg_multixact", "/PG_"};
+
+	if (prev_log != NULL)
+		prev_log(report);
+	if (report->message_id == NULL || strcmp(report->message_id, "skipping special file \"%s\"") != 0)
+		return;
+	for (size_t i = 0; i < lengthof(data); i++)
+	{
+		if (strstr(report->message, data[i]) != NULL)
+			ereport(ERROR,
+					(errmsg("the copy would lack data: %s", report->message),
+					 errhint("Put the file itself there, and use a tablespace for another disk.")));
+	}
+}
+
 static void
 authenticated(Port *port, int status)
 {
@@ -291,6 +312,11 @@ authenticated(Port *port, int status)
 		return;
 	ha_sessions_make_endable();
 	ha_logins_note(port);
+	if (am_walsender && (ha_login_is_role(port->user_name) || strcmp(port->user_name, HA_LOGIN_BACKUP) == 0))
+	{
+		prev_log = emit_log_hook;
+		emit_log_hook = watch_skipped;
+	}
 	if (am_db_walsender)
 	{
 		refuse_without_lease();

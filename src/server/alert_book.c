@@ -200,18 +200,29 @@ read_book(void)
 
 /* ---- What the rules found ---- */
 
-/* May the rule add an alert? None takes the others' place. */
+/* May the rule add an alert? It takes no other rule's place, but that of an own one of which nothing is known. */
 static bool
 has_room(const HaRule *rule)
 {
 	HASH_SEQ_STATUS seq;
 	HaAlertEntry *entry;
+	HaAlertEntry *unknown = NULL;
 	int own = 0;
 
 	hash_seq_init(&seq, book);
 	while ((entry = hash_seq_search(&seq)) != NULL)
-		own += strcmp(entry->rule, rule->name) == 0;
-	return own < RULE_ALERTS_MAX && hash_get_num_entries(book) < HA_BOOK_ALERTS_MAX;
+	{
+		if (entry->displaced || strcmp(entry->rule, rule->name) != 0)
+			continue;
+		own++;
+		if (entry->alert.unknown_since_us != 0 && entry->seen == HA_SEEN_UNKNOWN)
+			unknown = entry;
+	}
+	if (own < RULE_ALERTS_MAX && hash_get_num_entries(book) < HA_BOOK_ALERTS_MAX)
+		return true;
+	if (unknown != NULL)
+		unknown->displaced = true;
+	return unknown != NULL;
 }
 
 /* A row between the two thresholds keeps an alert that has fired, and begins none. */
@@ -263,8 +274,10 @@ note_finding(const HaResult *result, const HaFinding *finding, const HaStatus *s
 	(void) ha_book_replace(entry, &entry->value_now, seen == HA_SEEN_FALSE ? finding->value : NULL);
 	entry->seen = seen;
 	entry->evaluated = true;
+	entry->displaced = false;
 	if (seen == HA_SEEN_TRUE)
 		take_finding(entry, result, *finding, ha_alert_node(status));
+	entry->of_member |= ha_alert_member(status, ha_book_label(entry, "node")) != NULL;
 }
 
 const char *

@@ -47,6 +47,8 @@ typedef struct HaAlertEntry
 	HaSeen seen;	/* at its last evaluation */
 	bool evaluated; /* in this round */
 	bool changed;	/* its row has to be written */
+	bool of_member; /* its label node has named a member */
+	bool displaced; /* nothing is known of it, and a new one needs its place */
 } HaAlertEntry;
 
 /* Forgets the memory; the next round reads the table. */
@@ -84,7 +86,8 @@ typedef enum HaEndReason
 	HA_END_RESOLVED,
 	HA_END_RULE_GONE,
 	HA_END_RULE_CHANGED,
-	HA_END_NODE_GONE
+	HA_END_NODE_GONE,
+	HA_END_DISPLACED
 } HaEndReason;
 
 /* What a round goes by, and what it writes: arrays of JSON, comma separated. */

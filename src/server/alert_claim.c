@@ -5,6 +5,8 @@
 
 #include "server/alert_claim.h"
 
+#include "access/xact.h"
+#include "catalog/namespace.h"
 #include "io/clock.h"
 #include "lib/stringinfo.h"
 #include "mb/pg_wchar.h"
@@ -82,17 +84,38 @@ channels_through(const HaChannelViews *views, const HaChannelView *through)
 	return names.data;
 }
 
-/* Messages are in UTF-8, but a database with encoding SQL_ASCII may contain any bytes. */
+/*
+ * Messages are in UTF-8. A database in SQL_ASCII may have any bytes, and another one some that have no equivalent: an
+ * error for them would stop all alerts, so each becomes a question mark.
+ */
 static char *
 in_utf8(char *text)
 {
-	char *converted = pg_server_to_any(text, (int) strlen(text), PG_UTF8);
+	int from = GetDatabaseEncoding();
+	int left = (int) strlen(text);
+	char *converted = palloc((Size) left * MAX_CONVERSION_GROWTH + 1);
+	char *to = converted;
+	MemoryContext caller = CurrentMemoryContext;
+	Oid conversion;
 
-	for (char *c = converted; !pg_verify_mbstr(PG_UTF8, converted, (int) strlen(converted), true) && *c != '\0'; c++)
+	StartTransactionCommand();
+	conversion = from != PG_UTF8 && from != PG_SQL_ASCII ? FindDefaultConversionProc(from, PG_UTF8) : InvalidOid;
+	while (left > 0)
 	{
-		if (IS_HIGHBIT_SET(*c))
-			*c = '?';
+		int good = OidIsValid(conversion) ?
+			pg_do_encoding_conversion_buf(conversion, from, PG_UTF8, (unsigned char *) text, left, (unsigned char *) to,
+										  left * MAX_CONVERSION_GROWTH + 1, true) :
+			pg_encoding_verifymbstr(PG_UTF8, text, left);
+
+		if (!OidIsValid(conversion))
+			strlcpy(to, text, good + 1);
+		to += strlen(to);
+		to += strlcpy(to, good < left ? "?" : "", 2);
+		text += good + 1;
+		left -= good + 1;
 	}
+	CommitTransactionCommand();
+	MemoryContextSwitchTo(caller);
 	return converted;
 }
 
@@ -104,6 +127,9 @@ record(int64 number, uint32 told, bool taken, const char *answer, const char *no
 
 	snprintf(number_text, sizeof(number_text), INT64_FORMAT, number);
 	snprintf(told_text, sizeof(told_text), "%u", told);
+	/* The receiver's words are UTF-8, and the database may not be. */
+	for (char *c = (char *) (answer = pstrdup(answer)); *c != '\0'; c++)
+		*c = IS_HIGHBIT_SET(*c) && GetDatabaseEncoding() != PG_UTF8 ? '?' : *c;
 	(void) ha_monitor_query("SELECT haops_internal.alert_answered($1::bigint, $2::integer, $3::boolean, $4, $5)", 5,
 							(const char *const[]){number_text, told_text, taken ? "true" : "false", answer, node},
 							QUERY_LIMIT_MS);

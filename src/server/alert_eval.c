@@ -84,6 +84,7 @@ fit(Kept *entry, const HaRule *rule)
 	if (entry->definition != NULL && strcmp(entry->definition, rule->definition) == 0)
 		return;
 	drop_plan(entry);
+	drop_text(&entry->observed);
 	entry->definition = MemoryContextStrdup(TopMemoryContext, rule->definition);
 	entry->due_us = 0;
 }
@@ -151,6 +152,7 @@ keep(Kept *entry, const HaOutcome *outcome)
 	appendStringInfo(&json, "],\"known\":%s,\"partial\":%s", outcome->known ? "true" : "false",
 					 outcome->partial ? "true" : "false");
 	ha_book_json(&json, "why", outcome->why);
+	ha_book_json(&json, "definition", entry->definition);
 	drop_text(&entry->observed);
 	entry->observed = MemoryContextStrdup(TopMemoryContext, json.data);
 	entry->at_us = 0;

@@ -188,7 +188,8 @@ fill_in(const HaRule *rule, const Row *row, HaFinding *finding)
 	}
 	finding->key = ha_alert_fingerprint(no_cluster, rule->name, identity, count);
 	for (int i = 0; i < rule->label_count; i++)
-		add_label(rule, finding, rule->label[i].name, rule->label[i].value);
+		add_label(rule, finding, ha_words_clip(pstrdup(rule->label[i].name), HA_FINDING_SIZE(label[0].name)),
+				  ha_words_clip(pstrdup(rule->label[i].value), HA_FINDING_SIZE(label[0].value)));
 	qsort(finding->label, finding->label_count, sizeof(HaLabelText), compare_labels);
 	return count;
 }

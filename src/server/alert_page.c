@@ -20,6 +20,7 @@ static const char *const reasons[][HA_LANGUAGE_COUNT] = {
 	[HA_END_RULE_CHANGED] = {"its rule was changed", "规则已修改"},
 	[HA_END_NODE_GONE] = {"its node has left, or the rule does not apply there any more",
 						  "节点已离开，或规则不再适用于该节点"},
+	[HA_END_DISPLACED] = {"its rule has too many alerts, and worse ones", "该规则的告警过多，已让位于更严重的"},
 };
 
 /* ---- JSON ---- */
@@ -210,6 +211,7 @@ void
 ha_book_page_end(HaBookPage *page, const HaAlertEntry *entry, const HaRule *rule, int64 ended_us, HaEndReason reason)
 {
 	StringInfo json = begin_notification(page, entry, "resolved");
+	bool shows_value = rule != NULL && (rule->unit != HA_UNIT_NONE || strstr(rule->summary[0], "{value}") != NULL);
 
 	appendStringInfoString(json, ",\"but\":[");
 	for (uint32 i = 0; i < page->channels->count; i++)
@@ -222,7 +224,7 @@ ha_book_page_end(HaBookPage *page, const HaAlertEntry *entry, const HaRule *rule
 	for (HaLanguage language = 0; language < HA_LANGUAGE_COUNT; language++)
 	{
 		appendStringInfoString(json, language == HA_LANGUAGE_ZH ? ",\"zh\":{" : "");
-		ha_book_json(json, "value", rule != NULL ? ha_finding_amount(rule, entry->value_now, language) : "");
+		ha_book_json(json, "value", shows_value ? ha_finding_amount(rule, entry->value_now, language) : "");
 		ha_book_json(json, "reason", reasons[reason][language]);
 	}
 	appendStringInfoString(json, "}}}");

@@ -49,15 +49,23 @@ ha_alert_node(const HaStatus *status)
 	return cluster_name[0] != '\0' ? cluster_name : "this server";
 }
 
-bool
-ha_alert_is_standby(const HaStatus *status, const char *node)
+const HaMember *
+ha_alert_member(const HaStatus *status, const char *node)
 {
 	for (uint32 i = 0; i < status->config.member_count; i++)
 	{
 		if (strcmp(status->config.member[i].name, node) == 0)
-			return status->config.member[i].id != status->id && (status->config.member[i].flags & HA_MEMBER_DATA) != 0;
+			return &status->config.member[i];
 	}
-	return false;
+	return NULL;
+}
+
+bool
+ha_alert_is_standby(const HaStatus *status, const char *node)
+{
+	const HaMember *member = ha_alert_member(status, node);
+
+	return member != NULL && member->id != status->id && (member->flags & HA_MEMBER_DATA) != 0;
 }
 
 bool

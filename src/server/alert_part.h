@@ -22,6 +22,9 @@ extern HaAlertPart ha_alert_part(HaStatus *status);
 /* The name of this node. */
 extern const char *ha_alert_node(const HaStatus *status);
 
+/* The member of that name; NULL = none. */
+extern const HaMember *ha_alert_member(const HaStatus *status, const char *node);
+
 /* Is that the name of another data member? */
 extern bool ha_alert_is_standby(const HaStatus *status, const char *node);
 

@@ -33,23 +33,33 @@ static const char rows_query[] =
 	" r.row ->> 'value', ARRAY(SELECT l.key FROM jsonb_each_text(r.row -> 'labels') l ORDER BY l.key),"
 	" ARRAY(SELECT coalesce(l.value, '') FROM jsonb_each_text(r.row -> 'labels') l ORDER BY l.key), r.row IS NOT NULL,"
 	" (o ->> 'at_us')::bigint, (o ->> 'partial')::boolean, (r.row ->> 'key')::bigint, (r.row ->> 'level')::bigint,"
-	" (r.row ->> 'since_us')::bigint"
+	" (r.row ->> 'since_us')::bigint, o ->> 'definition'"
 	" FROM jsonb_array_elements($1 -> 'results') o"
 	" LEFT JOIN LATERAL jsonb_array_elements(o -> 'rows') AS r (row) ON true"
 	" ORDER BY 9 DESC, 1 LIMIT 20000";
 
 /* ---- An answer ---- */
 
+/* Each worker reads the rules by itself, so the row may be of another version of its rule. */
+static bool
+is_of(const HaRule *rule, HeapTuple tuple, TupleDesc form)
+{
+	const char *definition = SPI_getvalue(tuple, form, 14);
+
+	return definition == NULL || strcmp(definition, rule->definition) == 0;
+}
+
 /* A rule that is newer than our list of them: the results are read again with a new list. */
 static bool
-is_new(List *rules, const char *name)
+is_new(List *rules, HeapTuple tuple, TupleDesc form)
 {
+	const char *name = SPI_getvalue(tuple, form, 1);
 	ListCell *cell;
 
 	foreach (cell, rules)
 	{
 		if (strcmp(((HaRule *) lfirst(cell))->name, name) == 0)
-			return false;
+			return !is_of(lfirst(cell), tuple, form);
 	}
 	return true;
 }
@@ -108,7 +118,7 @@ take_row(List *results, HeapTuple tuple, TupleDesc form, int64 after_us)
 	char *name = SPI_getvalue(tuple, form, 1);
 	HaResult *result = name != NULL ? result_of(results, name) : NULL;
 
-	if (result == NULL)
+	if (result == NULL || !is_of(result->rule, tuple, form))
 		return results;
 	if (number_of(tuple, form, 4) > Max(result->rule->every_us * FRESH_INTERVALS, FRESH_MIN_US))
 	{
@@ -145,7 +155,7 @@ take_answer(List *rules, List *results, const char *answer, int64 *seen)
 	if (SPI_processed > 0)
 		newest_us = number_of(SPI_tuptable->vals[0], SPI_tuptable->tupdesc, 9);
 	for (uint64 i = 0; i < SPI_processed; i++)
-		new = new || is_new(rules, SPI_getvalue(SPI_tuptable->vals[i], SPI_tuptable->tupdesc, 1));
+		new = new || is_new(rules, SPI_tuptable->vals[i], SPI_tuptable->tupdesc);
 	for (uint64 i = 0; i < SPI_processed; i++)
 		results = take_row(results, SPI_tuptable->vals[i], SPI_tuptable->tupdesc, newest_us < *seen ? 0 : *seen);
 	SPI_finish();

@@ -25,7 +25,7 @@ all_labels(const HaAlertEntry *entry, HaLabelText label[HA_LABELS_MAX + 3])
 	return count;
 }
 
-/* A cause that has just gone still explains what it has left behind. */
+/* A cause that has just gone still explains what it has left behind. A warning hides nothing critical. */
 static bool
 explains(const HaAlertEntry *source, const HaAlertEntry *target, const HaRule *rule)
 {
@@ -34,7 +34,7 @@ explains(const HaAlertEntry *source, const HaAlertEntry *target, const HaRule *r
 	const char *equal[HA_LABELS_MAX];
 	uint32 equal_count = 0;
 
-	if (source == target || source->alert.state < HA_ALERT_FIRING)
+	if (source == target || source->alert.state < HA_ALERT_FIRING || source->severity < target->severity)
 		return false;
 	for (int i = 0; i < rule->equal_labels.count && equal_count < HA_LABELS_MAX; i++)
 	{
@@ -199,6 +199,10 @@ orphaned(const HaAlertEntry *entry, const HaRule *rule, const HaStatus *status)
 
 	if (rule == NULL)
 		return HA_END_RULE_GONE;
+	if (entry->displaced)
+		return HA_END_DISPLACED;
+	if (entry->of_member && ha_alert_member(status, node) == NULL && entry->seen != HA_SEEN_TRUE)
+		return HA_END_NODE_GONE;
 	if (entry->evaluated && entry->seen == HA_SEEN_FALSE && entry->alert.state == HA_ALERT_FIRING &&
 		entry->definition != NULL && strcmp(entry->definition, rule->definition) != 0)
 		return HA_END_RULE_CHANGED;

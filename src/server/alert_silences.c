@@ -22,7 +22,7 @@ static const char events_query[] =
 	" (extract(epoch FROM least(s.ends_at, now() + '1 year')) * 1e6)::bigint, coalesce(s.matchers ->> 'rule', '*'),"
 	" coalesce(s.matchers ->> 'node', '*'), coalesce(s.matchers ->> 'severity', '*')) AS line"
 	" FROM haops.silences s WHERE s.matchers - '{rule,node,severity}'::text[] = '{}'"
-	" AND s.matchers::text !~ '\\\\[nt]' AND s.starts_at < now() + '1 day'"
+	" AND s.matchers::text !~ '\\\\[nt]|[^\"]{64}' AND s.starts_at < now() + '1 day'"
 	" ORDER BY greatest(s.starts_at - now(), now() - least(s.ends_at, now()))"
 	" LIMIT " CppAsString2(HA_OUTBOX_SILENCES_MAX) ") l";
 

@@ -31,7 +31,7 @@
 #define FIRST_US (3000 * HA_US_PER_MS)
 #define ASK_LIMIT_MS 3000
 #define SHARE 16
-#define PLUGINS "$libdir/plugins/"
+#define LIBDIR_WORD "$libdir"
 #define GIVEN "haops.logins" /* what the standby's session is to try */
 
 static char why[256];		   /* of the last question without an answer */
@@ -280,22 +280,35 @@ refusal_by_library(void)
 	return NULL;
 }
 
-/* Members' sessions load none of these. As load_libraries() and expand_dynamic_library_name() look for them. */
+static bool
+is_library(const char *path)
+{
+	return access(path, R_OK) == 0 || access(psprintf("%s" DLSUFFIX, path), R_OK) == 0;
+}
+
+/*
+ * Of libraries that no session of ours has loaded, as load_libraries() and expand_dynamic_library_name() look for them.
+ * `below` is their folder in $libdir.
+ */
 static char *
-refusal_by_plugin(void)
+refusal_by_file(const char *setting, const char *below)
 {
 	List *names;
 
-	if (!SplitDirectoriesString(pstrdup(ha_shown_after_reload("local_preload_libraries")), ',', &names))
+	if (!SplitDirectoriesString(pstrdup(ha_shown_after_reload(setting)), ',', &names))
 		return NULL;
 	for (int i = 0; i < list_length(names); i++)
 	{
 		const char *name = list_nth(names, i);
-		const char *file = strncmp(name, PLUGINS, strlen(PLUGINS)) == 0 ? name + strlen(PLUGINS) : name;
-		char *path = psprintf("%s/plugins/%s", pkglib_path, file);
+		bool bare = strchr(name, '/') == NULL;
 
-		if (strchr(file, '/') != NULL || (access(path, R_OK) != 0 && access(psprintf("%s" DLSUFFIX, path), R_OK) != 0))
-			return psprintf("nobody can log in: local_preload_libraries has %s", name);
+		if (bare && below[0] == '\0' && strcmp(ha_shown_after_reload("dynamic_library_path"), LIBDIR_WORD) != 0)
+			continue;
+		if (!is_library(bare ? psprintf("%s/%s%s", pkglib_path, below, name) :
+							strncmp(name, LIBDIR_WORD, strlen(LIBDIR_WORD)) == 0 ?
+							   psprintf("%s%s", pkglib_path, name + strlen(LIBDIR_WORD)) :
+							   name))
+			return psprintf("nobody can log in: %s has %s", setting, name);
 	}
 	return NULL;
 }
@@ -305,8 +318,10 @@ static char *
 find_refusal(const HaStatus *status)
 {
 	static HaUs failing_us = 0; /* since when its own server does not answer */
-	char *text = will_be_on("ssl") ? refusal_by_plugin() : pstrdup("ssl is off: no member could follow it");
+	char *text = will_be_on("ssl") ? refusal_by_file("local_preload_libraries", "plugins/") :
+									 pstrdup("ssl is off: no member could follow it");
 
+	text = text != NULL ? text : refusal_by_file("session_preload_libraries", "");
 	if (text != NULL)
 		return text;
 	text = ask(ha_config_member(&status->config, status->leader), "SHOW pg_haops.shown_logins");

@@ -39,6 +39,8 @@
 #define UNREADY_HOLD_US (20 * 1000 * HA_US_PER_MS)
 #define READY_HOLD_US (5 * 1000 * HA_US_PER_MS)
 
+#define LEADERLESS_US (5 * 1000 * HA_US_PER_MS) /* beyond two election timeouts */
+
 /* After an event about a member; by then the log contains it. */
 #define MEMBERS_AGAIN_US (2000 * HA_US_PER_MS)
 
@@ -127,7 +129,10 @@ watch_members(HaEventLog log, HaNow now)
 	const HaMember *member;
 	bool silent;
 
-	if (!status.gate.open || status.lease_left_us <= 0 || now.mono_us < next_us)
+	/* What it knows of the others is old when it has just got its lease. */
+	if (!status.gate.open || status.lease_left_us <= 0)
+		next_us = now.mono_us + MEMBERS_AGAIN_US;
+	if (now.mono_us < next_us)
 		return;
 	member = ha_members_untold(&status, log, &silent);
 	if (member == NULL)
@@ -139,6 +144,20 @@ watch_members(HaEventLog log, HaNow now)
 	else
 		snprintf(text, sizeof(text), "member \"%s\" answers again", member->name);
 	ha_shmem_say_of(member->id, HA_EVENT_KIND_MEMBER, silent ? HA_SEVERITY_WARNING : HA_SEVERITY_INFO, text);
+}
+
+/* The core tells of a leader that is lost. After a start there may never have been one. */
+static void
+watch_start(HaNow now)
+{
+	static HaUs since_us = 0;
+	static bool over = false;
+
+	over = over || status.leader != 0;
+	since_us = since_us != 0 && status.has_config && status.role != HA_ROLE_HELD ? since_us : now.mono_us;
+	if (!over && now.mono_us - since_us > LEADERLESS_US + 2 * status.election_timeout_ms * HA_US_PER_MS &&
+		ha_config_member(&status.config, status.id) != NULL)
+		over = ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING, HA_CLUSTER_EVENT_LEADERLESS);
 }
 
 /* One turn; returns the milliseconds until the next one at the latest. */
@@ -173,6 +192,7 @@ turn(void)
 	ha_hooks_serve(now);
 	watch_readiness(log, now);
 	watch_members(log, now);
+	watch_start(now);
 	ha_web_announce(&status, log, now);
 	wait_ms = Min(wait_ms, ha_sender_serve(&status, log, cluster_text(), now));
 	next_ms = ha_hooks_wait_ms();

@@ -89,7 +89,8 @@ like(found('SELECT * FROM big ORDER BY t'), qr/^spilling sort\|\|SET LOCAL work_
 my ($megabytes) = found('SELECT t, id FROM big ORDER BY t', 'statement') =~ /(\d+)MB/;
 is(found('SELECT t, id FROM big ORDER BY t', undef, "SET work_mem = '${megabytes}MB';"), '',
 	'ST16 what it advises suffices');
-is(found('SELECT * FROM big ORDER BY t LIMIT 10'), '', 'ST16 none where a limit keeps few rows');
+is(found('SELECT * FROM big ORDER BY t LIMIT 10', 'finding'), 'missing index',
+	'ST16 none where a limit keeps few rows');
 is(found('SELECT * FROM small ORDER BY x'), '', 'ST16 none where it fits');
 like(found('SELECT b.t FROM big b JOIN big c ON b.t = c.t', undef, "SET enable_mergejoin = off; SET work_mem = '1MB';"),
 	qr/^spilling hash\|\|SET LOCAL work_mem = '\d+MB'/, 'ST16 a hash beyond its memory');

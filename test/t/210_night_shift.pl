@@ -16,6 +16,7 @@ plan skip_all => "no namespaces: $hindrance" if $hindrance;
 
 # The disks are its own: the machine's may be full.
 $ENV{TMPDIR} = '/run';
+$File::Temp::KEEP_ALL = 1;    # they go with the namespace
 system(qw(mount -t tmpfs -o size=4G none /run)) == 0 or die 'no disk';
 my $story = HaAlerts->new(nodes => 2, default_rules => 1, keyword => 'pg_haops', receiver => { no_limits => 1 },
 	channels => { en => 'feishu', zh => [ 'feishu', 'language = zh' ] },

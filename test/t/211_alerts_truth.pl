@@ -90,6 +90,15 @@ is(told(qr/b is at/), 3, '3, 4 neither NULL nor a value around the threshold mak
 $story->wrong('level', b => 70);
 comes(qr/resolved: b is at 92.*Now it is 70/s, '4 the threshold for the end does');
 
+$story->rule('cause');
+$story->rule('effect', severity => 'critical', inhibited_by => '{cause}');
+$story->wrong('cause', small => 91);
+comes(qr/warning: small/, 'a warning');
+$story->wrong('effect', great => 91);
+comes(qr/critical: great/, 'hides nothing critical');
+$story->sql("UPDATE haops.alert_rule SET threshold = 95 WHERE name IN ('cause', 'effect')");
+comes(qr/closed: $_/, '3 a higher threshold mends nothing') for qw(small great);
+
 my $ticking = "SELECT thing, clock_timestamp()::text AS seen, value, now() - interval '3 h' AS since
 	FROM public.trouble WHERE rule = 'ticking'";
 $story->rule('ticking', query => $ticking, identified_by => '{thing}', pending_for => '2 s');
@@ -135,10 +144,27 @@ program('resume');
 
 $story->rule('everywhere', evaluate_on => 'standbys', query => 'SELECT 99 AS value', summary => 'on {node}');
 comes(qr/on n3/, 'an alert of a standby');
-$cluster->stop('n3');
+$story->sql("UPDATE haops.alert_rule SET enabled = true, every = '1 s', pending_for = '0', keep_firing_for = '0'
+	WHERE name = 'replay_paused'");
+$cluster->until_true(sub { $cluster->sql('n3',
+	"SELECT count(*) FROM haops.alert_rule WHERE name ~ '^replay' AND enabled") },
+	'n3 follows');
+$cluster->sql('n3', 'SELECT pg_wal_replay_pause()');
+comes(qr/n3: replay is paused/, 'and one about it');
+$cluster->kill_postmaster('n3');
+until_state('replay_paused', 'unknown');
 program(qw(leave --member n3));
-comes(qr/closed: on n3.*its node has left/s, '7 ends when that has left');
+comes(qr/closed: $_/, '7 end when that has left') for 'on n3', 'n3: replay';
+is(told(qr/resolved: (on )?n3/), 0, '7 and neither that nor its silence is called resolved');
 $story->until_sql("SELECT count(*) = 0 FROM haops.alert_evaluation WHERE node = 'n3'", 'nothing is left of n3');
+
+# ---- All are stopped, and too few come back ----
+
+$story->sql(q{SELECT haops.silence('1 h', 'work', '{"node": "n1"}')});
+$cluster->pass_time(2);
+$cluster->kill_postmaster($_) for qw(n1 n2);
+$cluster->start('n1');
+comes(qr/critical: no leader/, 'that nobody leads is told by a member that has just started, silenced or not');
 
 # ---- The clock was a year behind at the start ----
 

@@ -92,6 +92,7 @@ like(bring_back($before, 'shop', 'loose'), qr/unlogged/, 'an unlogged table is r
 like(bring_back($before, 'shop', 'mixed'), qr/unlogged/, 'and one with such a partition');
 like(bring_back($before, 'shop', 'spread'), qr/unlogged or foreign/, 'or a foreign one');
 is(bring_back($before, 'shop', 'keyless'), 6, 'without a key no row is doubled');
+like(HaBackup::read_file("$dir/table.sql"), qr/SET row_security = off; INSERT/, 'nor one that a policy hides');
 is(bring_back($before, 'shop', 'late'), 2, 'nor with a deferrable one');
 {
 	local $ENV{PGOPTIONS} = '-cextra_float_digits=0 -cDateStyle=SQL,DMY';
@@ -157,4 +158,11 @@ $backup->sql('ALTER DATABASE closed ALLOW_CONNECTIONS false');
 $backup->until_received;
 like($backup->drill->{reason}, qr/t_pkey/,
 	'an index that lacks a row fails it, in a closed database, behind a false amcheck and a false name');
+
+$backup->sql('CREATE TABLE moved AS SELECT 1');
+my $file = "$dir/n1/" . $backup->sql("SELECT pg_relation_filepath('moved')");
+$cluster->run_ok('sh', '-c', "mv $file $dir/elsewhere && ln -s $dir/elsewhere $file");
+$backup->sql('SELECT haops.backup_now()');
+$cluster->until_logged('backup', qr/has failed: .*would lack data/);
+pass("a backup fails where a table's file is a link");
 done_testing();

@@ -35,8 +35,7 @@ $cluster->run(qw(env PGPASSWORD=pw psql -X -h 127.0.0.1 -U app -d typo -p), $clu
 with_rule("host all somebody all reject\nhost typo all all reject\nhost all app all md5");
 until_told(qr/^ready: .* n2$/m, 'well', 'rules for others, for a login that has failed, and one that is as good');
 $cluster->sql('n2', "ALTER SYSTEM SET session_preload_libraries = 'nope'");
-with_rule('');
-until_told(qr/nobody can log in/, 'unwell', 'a library that is missing');
+until_told(qr/nobody can log in/, 'unwell', 'a library that is missing, before any reload');
 $cluster->run_ok('sed', '-i', '/nope/d', $cluster->data('n2') . '/postgresql.auto.conf');
 kill 'HUP', $cluster->postmaster('n2');
 until_told(qr/^ready: .* n2$/m, 'well', 'or not needed any more');

@@ -28,7 +28,8 @@ sub new
 	$self->channel($_, $args{channels}{$_}) for sort keys %{ $args{channels} // {} };
 	my $make = $args{alone} ? 'plain' : 'new';
 	$self->{cluster} = ($args{class} // 'HaOps')->$make(nodes => $args{nodes} // 1, witnesses => $args{witnesses} // 0,
-		sync => $args{sync} // 0, options => "pg_haops.election_timeout = 1s\npg_haops.heartbeat_interval = 100ms\n"
+		initdb => $args{initdb}, sync => $args{sync} // 0,
+		options => "pg_haops.election_timeout = 1s\npg_haops.heartbeat_interval = 100ms\n"
 			. "pg_haops.channel_directory = '$self->{channels}'\n" . ($args{options} // ''));
 	$self->{alone} = $args{alone};
 	$self->sql('CREATE EXTENSION pg_haops');

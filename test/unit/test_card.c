@@ -252,8 +252,10 @@ test_silence_takes_no_foreign_sql(void **state)
 
 	(void) state;
 	ha_card_of_batch(&card, &batch, &context);
-	assert_string_equal(card.field[0].value,
-						"SELECT haops.silence('2 h', 'known', '{\"rule\": \"r\", \"node\": \"n1\"}');");
+	assert_int_equal(card.field_count, 0);
+	snprintf(batch.notification[0].label[0].value, 2, "x");
+	ha_card_of_batch(&card, &batch, &context);
+	assert_non_null(strstr(card.field[0].value, "'{\"rule\": \"r\", \"name\": \"x\", \"node\": \"n1\"}');"));
 }
 
 int

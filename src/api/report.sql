@@ -1,0 +1,289 @@
+-- report.sql: makes one document of the members' parts (report_parts.sql): finished markup, without scripts.
+--
+-- Every text passes report_text(). The document ends with a comment that holds what the next report compares with.
+
+CREATE FUNCTION haops_internal.report_text(words text, html boolean) RETURNS text
+LANGUAGE sql IMMUTABLE PARALLEL SAFE
+SET search_path = pg_catalog, pg_temp
+AS $$
+	SELECT CASE WHEN html THEN e ELSE regexp_replace(translate(e, E'\n\r', '  '), '([\\`*_\[\]|#!~])', '\\\1', 'g') END
+	FROM replace(replace(replace(coalesce(words, ''), '&', '&amp;'), '<', '&lt;'), '>', '&gt;') e
+$$;
+COMMENT ON FUNCTION haops_internal.report_text(text, boolean) IS 'a text in which nothing is HTML, or Markdown';
+
+CREATE FUNCTION haops_internal.report_word(word text, zh boolean) RETURNS text
+LANGUAGE sql IMMUTABLE PARALLEL SAFE
+SET search_path = pg_catalog, pg_temp
+AS $$
+	SELECT coalesce(CASE WHEN zh THEN '{"member": "成员", "role": "角色", "state": "状态", "sync": "同步", "address": "地址",
+		"time": "时间", "message": "说明", "severity": "级别", "duration": "时长", "lag": "延迟", "name": "名称",
+		"kind": "类型", "size": "大小", "used": "已用", "limit": "上限", "active": "活动", "idle": "空闲", "pid": "进程",
+		"application": "应用", "blocked": "阻塞数", "statement": "语句", "calls": "次数", "mean_ms": "平均毫秒",
+		"plan": "计划", "path": "路径", "free": "剩余", "full_in_days": "预计写满（天）", "rows": "行数",
+		"reclaimable": "可回收", "dead_rows": "死行", "last_vacuum": "上次清理", "age": "年龄", "archive": "归档",
+		"waiting": "等待", "checkpoints": "检查点", "early": "提前触发", "critical": "严重", "warning": "警告",
+		"info": "提示", "not checked": "未检查", "new": "新增", "gone": "已消失", "fix": "修复", "undo": "撤销",
+		"None.": "无。", "Findings": "发现的问题", "Not checked": "未能检查的项目", "Inspection report": "巡检报告",
+		"Gone since the last report": "自上次报告以来已消失", "Something needs attention now": "有问题需要立即处理",
+		"Running, with warnings": "运行中，有警告", "All is well": "一切正常", "database": "数据库",
+		"Nothing was found, but not all members were checked": "未发现问题，但有成员未能检查",
+		"last report": "上次报告", "curve": "数值", "highest": "最高"}'::json ->> word END, replace(word, '_', ' '))
+$$;
+COMMENT ON FUNCTION haops_internal.report_word(text, boolean) IS 'a word of the report in its language';
+
+-- ---- Sections ----
+
+CREATE FUNCTION haops_internal.report_curve(points json, zh boolean) RETURNS text
+LANGUAGE sql IMMUTABLE PARALLEL SAFE
+SET search_path = pg_catalog, pg_temp
+AS $$
+	SELECT format('<figure><svg viewBox="0 0 %s 100" preserveAspectRatio="none"><polyline points="%s"/></svg>'
+		'<small>%s / %s, %s %s</small></figure>', greatest(count(*) - 1, 1),
+		string_agg(format('%s,%s', n - 1, round(99 - 98 * y / greatest(top, 0.001))), ' ' ORDER BY n),
+		haops_internal.report_text(min(at), true), haops_internal.report_text(max(at), true),
+		haops_internal.report_word('highest', zh), max(y))
+	FROM (SELECT n, p ->> 'time' AS at, (p ->> 'curve')::numeric AS y, max((p ->> 'curve')::numeric) OVER () AS top
+		FROM json_array_elements(points) WITH ORDINALITY AS e (p, n)) AS s
+$$;
+COMMENT ON FUNCTION haops_internal.report_curve(json, boolean) IS 'a line over time';
+
+CREATE FUNCTION haops_internal.report_cell(name text, value text, html boolean) RETURNS text
+LANGUAGE sql IMMUTABLE PARALLEL SAFE
+SET search_path = pg_catalog, pg_temp
+AS $$
+	SELECT CASE WHEN name = 'share' THEN format(CASE WHEN html THEN '<td class="share"><i style="width:%s%%"></i></td>'
+			ELSE ' %s %% |' END, round(100 * least(greatest(value::numeric, 0), 1)))
+		ELSE format(CASE WHEN NOT html THEN ' %s |' WHEN name = 'plan' THEN '<td><pre>%s</pre></td>'
+			WHEN length(value) > 40 THEN '<td class="long">%s</td>' ELSE '<td>%s</td>' END,
+			haops_internal.report_text(value, html)) END
+$$;
+COMMENT ON FUNCTION haops_internal.report_cell(text, text, boolean) IS 'one cell of a table';
+
+CREATE FUNCTION haops_internal.report_table(lines json, html boolean, zh boolean) RETURNS text
+LANGUAGE sql IMMUTABLE PARALLEL SAFE
+SET search_path = pg_catalog, pg_temp
+AS $$
+	SELECT CASE WHEN json_array_length(lines) = 0 THEN
+			format(CASE WHEN html THEN '<p class="none">%s</p>' ELSE E'%s\n' END, haops_internal.report_word('None.',
+				zh))
+		WHEN html AND lines -> 1 -> 'curve' IS NOT NULL THEN haops_internal.report_curve(lines, zh)
+		WHEN html THEN format('<div class="table"><table><tr>%s</tr>%s</table></div>', head.cells, body.cells)
+		ELSE format(E'|%s\n|%s\n%s', head.cells, repeat('---|', head.count::integer), body.cells) END
+	FROM (SELECT count(*), string_agg(format(CASE WHEN html THEN '<th>%s</th>' ELSE ' %s |' END,
+			haops_internal.report_text(haops_internal.report_word(nullif(k, 'share'), zh), html)), ''
+				ORDER BY n) AS cells
+		FROM json_object_keys(lines -> 0) WITH ORDINALITY AS e (k, n)) AS head,
+		(SELECT string_agg(format(CASE WHEN html THEN E'<tr>%s</tr>\n' ELSE E'|%s\n' END,
+			(SELECT string_agg(haops_internal.report_cell(k, v, html), '' ORDER BY m)
+				FROM json_each_text(line) WITH ORDINALITY AS c (k, v, m))), '' ORDER BY n) AS cells
+		FROM json_array_elements(lines) WITH ORDINALITY AS e (line, n)) AS body
+$$;
+COMMENT ON FUNCTION haops_internal.report_table(json, boolean, boolean) IS 'rows as a table, or as a line';
+
+CREATE FUNCTION haops_internal.report_panel(title text, content text, html boolean) RETURNS text
+LANGUAGE sql IMMUTABLE STRICT PARALLEL SAFE
+SET search_path = pg_catalog, pg_temp
+AS $$
+	SELECT format(CASE WHEN html THEN E'<section class="panel"><h2>%s</h2>\n%s</section>\n' ELSE E'\n## %s\n\n%s' END,
+		haops_internal.report_text(title, html), content)
+$$;
+COMMENT ON FUNCTION haops_internal.report_panel(text, text, boolean) IS
+'a section with its title; NULL without content';
+
+-- ---- The members' parts as one ----
+
+-- What the leader finds in the data, its standbys find too: a finding is listed once, with the members that have it.
+-- A finding is gone only when its check was made this time, on all members.
+CREATE FUNCTION haops_internal.report_merge(parts json, previous json) RETURNS json
+LANGUAGE sql STABLE STRICT PARALLEL RESTRICTED
+SET search_path = pg_catalog, pg_temp
+SET datestyle = 'ISO'
+AS $$
+	WITH part AS (
+		SELECT p, n, p ->> 'member' AS member FROM json_array_elements(parts) WITH ORDINALITY AS e (p, n)),
+	seen AS (
+		SELECT part.member, part.n, (p ->> 'leads')::boolean AS leads, f.*
+		FROM part, ROWS FROM (json_to_recordset(p -> 'findings') AS ("check" text, severity text, object text,
+			finding text, why text, fix text, undo text)) WITH ORDINALITY AS f),
+	finding AS (
+		SELECT DISTINCT ON ("check", severity, object) "check", severity, object, finding, why, fix, undo, n,
+			ordinality,
+			string_agg(member, ', ') OVER (PARTITION BY "check", severity, object ORDER BY n
+				ROWS BETWEEN UNBOUNDED PRECEDING AND UNBOUNDED FOLLOWING) AS members,
+			previous ->> 'time' IS NOT NULL AND NOT (previous -> 'findings')::jsonb
+				@> jsonb_build_array(jsonb_build_object('check', "check", 'object', object)) AS new
+		FROM seen WHERE severity <> 'not checked' ORDER BY "check", severity, object, leads DESC, n),
+	section AS (
+		SELECT s.*, part.member, part.n, (p -> 'sections' ->> s.number::text)::json AS lines
+		FROM haops_internal.report_sections() s JOIN part ON p -> 'sections' ->> s.number::text IS NOT NULL),
+	unchecked AS (
+		SELECT member, NULL AS name, p ->> 'error' AS message FROM part WHERE p ->> 'error' IS NOT NULL
+		UNION ALL
+		SELECT string_agg(member, ', '), "check", finding FROM seen
+		WHERE severity = 'not checked' AND finding !~ 'run it on the' GROUP BY 2, 3
+		UNION ALL
+		SELECT string_agg(member, ', '), title, lines #>> '{}' FROM section WHERE json_typeof(lines) = 'string'
+			GROUP BY 2, 3)
+	SELECT json_build_object('cluster', current_setting('cluster_name'), 'database', current_database(),
+		'time', date_trunc('second', now())::text, 'last_report', previous ->> 'time',
+		'complete', NOT EXISTS (SELECT FROM unchecked WHERE name IS NULL) AND EXISTS (SELECT FROM part
+			WHERE (p ->> 'leads')::boolean),
+		'findings', (SELECT coalesce(json_agg(to_jsonb(f) - '{n,ordinality}'::text[]
+			ORDER BY array_position('{critical,warning,info}', severity), n, ordinality), '[]') FROM finding f),
+		'gone', (SELECT coalesce(json_agg(json_build_object('name', o."check", 'message', o.object)), '[]')
+			FROM json_to_recordset(previous -> 'findings') AS o ("check" text, object text)
+			WHERE NOT EXISTS (SELECT FROM finding f WHERE f."check" = o."check" AND (f.object = o.object
+				OR f.object IS NULL))
+				AND o.object IS NOT NULL AND NOT EXISTS (SELECT FROM unchecked u WHERE coalesce(u.name,
+					o."check") = o."check")),
+		'sections', (SELECT json_agg(s ORDER BY number) FROM (
+			SELECT number, title, title_zh, coalesce(json_agg(CASE WHEN each
+				THEN ('{"member":' || to_json(member) || ',' || substr(line::text, 2))::json ELSE line END ORDER BY n,
+					m)
+				FILTER (WHERE line IS NOT NULL), '[]') AS rows
+			FROM (SELECT * FROM section WHERE json_typeof(lines) = 'array') a
+			LEFT JOIN LATERAL json_array_elements(lines) WITH ORDINALITY AS e (line, m) ON true GROUP BY 1, 2, 3) s),
+		'not_checked', (SELECT coalesce(json_agg(u), '[]') FROM unchecked u),
+		'free', (SELECT json_object_agg(member, p -> 'free') FROM part))
+$$;
+COMMENT ON FUNCTION haops_internal.report_merge(json, json) IS 'the report as JSON';
+
+-- ---- The document ----
+
+CREATE FUNCTION haops_internal.report_findings(findings json, html boolean, zh boolean) RETURNS text
+LANGUAGE sql IMMUTABLE PARALLEL SAFE
+SET search_path = pg_catalog, pg_temp
+AS $$
+	SELECT string_agg(format(CASE WHEN html
+			THEN E'<div class="finding"><b class="%1$s">%2$s</b> <b>%3$s</b> <small>%4$s</small><p>%5$s</p>'
+				'<p class="soft">%6$s</p>%7$s</div>\n'
+			ELSE E'- **%2$s** %3$s (%4$s): %5$s. %6$s%7$s\n' END,
+		CASE WHEN severity IN ('critical', 'warning') THEN severity ELSE 'info' END,
+		haops_internal.report_text(haops_internal.report_word(severity, zh), html), haops_internal.report_text(object,
+			html),
+		haops_internal.report_text(concat_ws(', ', "check", members,
+			CASE WHEN new THEN haops_internal.report_word('new', zh) END), html),
+		haops_internal.report_text(finding, html), haops_internal.report_text(why, html),
+		(SELECT string_agg(format(CASE WHEN html THEN '<code>-- %s&#10;%s;</code>' ELSE ' %s: %s;' END,
+			haops_internal.report_word(w, zh), haops_internal.report_text(s, html)), '')
+			FROM (VALUES ('fix', fix), ('undo', undo)) AS v (w, s) WHERE s IS NOT NULL AND fix IS NOT NULL)),
+		'' ORDER BY ordinality)
+	FROM ROWS FROM (json_to_recordset(findings) AS ("check" text, severity text, object text, finding text, why text,
+		fix text, undo text, members text, new boolean)) WITH ORDINALITY AS f
+$$;
+COMMENT ON FUNCTION haops_internal.report_findings(json, boolean, boolean) IS 'each with its figure, why, fix and undo';
+
+CREATE FUNCTION haops_internal.report_frame(title text, body text, zh boolean) RETURNS text
+LANGUAGE sql IMMUTABLE PARALLEL SAFE
+SET search_path = pg_catalog, pg_temp
+AS $$
+	SELECT format(E'<!doctype html>\n<html lang="%s" data-theme="light"><head><meta charset="utf-8">'
+		'<meta name="viewport" content="width=device-width, initial-scale=1">'
+		'<meta http-equiv="Content-Security-Policy" content="default-src ''none''; style-src ''unsafe-inline''">'
+		'<title>%2$s</title><style>%4$s</style></head>\n<body><header><span class="name">%2$s</span></header>'
+		'<main class="report">\n%3$s</main></body></html>\n', CASE WHEN zh THEN 'zh' ELSE 'en' END, title, body, $css$
+@STYLE@
+$css$)
+$$;
+COMMENT ON FUNCTION haops_internal.report_frame(text, text, boolean) IS
+'the page around it, with the style of the web page';
+
+CREATE FUNCTION haops_internal.report_head(report json, html boolean, zh boolean) RETURNS text
+LANGUAGE sql IMMUTABLE PARALLEL SAFE
+SET search_path = pg_catalog, pg_temp
+AS $$
+	WITH light AS (
+		SELECT s, n, (SELECT coalesce(sum(CASE WHEN f ->> 'object' IS NULL
+				THEN substring(f ->> 'finding' FROM '^and (\d+) more$')::bigint ELSE 1 END), 0)
+			FROM json_array_elements(report -> 'findings') f WHERE f ->> 'severity' = s) AS count
+		FROM unnest('{critical,warning,info}'::text[]) WITH ORDINALITY AS e (s, n)
+		UNION ALL
+		SELECT 'not checked', 4, json_array_length(report -> 'not_checked')),
+	verdict AS (
+		SELECT * FROM (VALUES (1, 'critical', '&#9632;', 'Something needs attention now'),
+			(2, 'warning', '&#9650;', 'Running, with warnings'),
+			(3, 'warning', '&#9650;', 'Nothing was found, but not all members were checked'),
+			(4, 'ok', '&#9679;', 'All is well')) AS v (n, level, mark, words)
+		WHERE n = coalesce((SELECT min(n) FROM light WHERE n < 3 AND count > 0),
+			3 + (report ->> 'complete')::boolean::int))
+	SELECT format(CASE WHEN html THEN E'<div class="verdict"><span class="%1$s">%2$s</span><h1>%3$s</h1>'
+			'<p>%4$s</p></div>\n'
+			'<section class="panel lights">%5$s</section>\n' ELSE E'**%3$s.** %4$s\n\n%5$s' END,
+		level, mark, haops_internal.report_word(words, zh),
+		haops_internal.report_text(concat_ws('; ', report ->> 'time',
+			haops_internal.report_word('database', zh) || ' ' || (report ->> 'database'),
+			haops_internal.report_word('last report', zh) || ' ' || (report ->> 'last_report')), html),
+		(SELECT string_agg(format(CASE WHEN html THEN '<span class="%s"><b>%s</b>%s</span>' ELSE E'- %2$s %3$s\n' END,
+			CASE WHEN n < 3 AND count > 0 THEN s ELSE 'soft' END, count, haops_internal.report_word(s, zh)), ''
+				ORDER BY n)
+			FROM light))
+	FROM verdict
+$$;
+COMMENT ON FUNCTION haops_internal.report_head(json, boolean, boolean) IS 'the verdict and the traffic lights';
+
+CREATE FUNCTION haops_internal.report_write(parts json, previous json, format text, language text) RETURNS text
+LANGUAGE plpgsql STABLE STRICT PARALLEL RESTRICTED
+SET search_path = pg_catalog, pg_temp
+AS $$
+DECLARE
+	report json := haops_internal.report_merge(parts, previous);
+	html boolean := format = 'html';
+	zh boolean := language = 'zh';
+	title text := haops_internal.report_text(concat_ws(': ', nullif(report ->> 'cluster', ''),
+		haops_internal.report_word('Inspection report', zh)), html);
+	body text;
+BEGIN
+	IF format NOT IN ('html', 'markdown', 'json') OR language NOT IN ('en', 'zh') THEN
+		RAISE EXCEPTION 'a report is html, markdown or json, in en or zh' USING ERRCODE = 'invalid_parameter_value';
+	ELSIF format = 'json' THEN
+		RETURN report::text || E'\n';
+	END IF;
+	SELECT concat(haops_internal.report_head(report, html, zh),
+		haops_internal.report_panel(haops_internal.report_word('Findings', zh),
+			haops_internal.report_findings(report -> 'findings', html, zh), html),
+		string_agg(haops_internal.report_panel(s.title, haops_internal.report_table(s.lines, html, zh), html), ''
+			ORDER BY s.n)) INTO body
+	FROM (SELECT haops_internal.report_word('Gone since the last report', zh), report -> 'gone', 0
+			WHERE report ->> 'last_report' IS NOT NULL
+		UNION ALL
+		SELECT e ->> CASE WHEN zh THEN 'title_zh' ELSE 'title' END, e -> 'rows', (e ->> 'number')::integer
+		FROM json_array_elements(nullif((report -> 'sections')::text, 'null')::json) e
+		UNION ALL
+		SELECT haops_internal.report_word('Not checked', zh), report -> 'not_checked', 1000) AS s (title, lines, n);
+	RETURN CASE WHEN html THEN haops_internal.report_frame(title, body, zh) ELSE '# ' || title || E'\n\n' || body END
+		|| E'\n<!-- pg_haops ' || replace(replace(replace(json_build_object('time', report -> 'time', 'free',
+			report -> 'free',
+			'findings', (SELECT coalesce(json_agg(json_build_object('check', f -> 'check', 'object', f -> 'object')),
+				'[]')
+				FROM json_array_elements(report -> 'findings') f))::jsonb::text, '<', '\u003c'), '>', '\u003e'), '--',
+					'-\u002d')
+		|| E' -->\n';
+END
+$$;
+COMMENT ON FUNCTION haops_internal.report_write(json, json, text, text) IS 'the report of these parts';
+
+CREATE FUNCTION haops.report(format text DEFAULT 'html', language text DEFAULT 'en', previous text DEFAULT '')
+RETURNS text
+LANGUAGE sql VOLATILE STRICT PARALLEL UNSAFE
+SET search_path = pg_catalog, pg_temp
+AS $$
+	SELECT haops_internal.report_write((SELECT json_agg(CASE WHEN m.this_server THEN haops_internal.report_part(p.kept)
+			ELSE json_build_object('member', m.member, 'error', 'only "pg_haops report" asks the other members') END)
+		FROM haops_internal.data_members() m), p.kept, format, language)
+	FROM (SELECT coalesce(substring(previous FROM '<!-- pg_haops (\{[^\n]*\}) -->\s*$'), substring(previous
+		FROM '^\{.*'),
+		'{}')::json) AS p (kept)
+$$;
+COMMENT ON FUNCTION haops.report(text, text, text) IS
+'the inspection report of this server and this database, as html, markdown or json, in en or zh; with the text of the
+previous one it says what has changed';
+
+GRANT EXECUTE ON FUNCTION haops.report(text, text, text), haops_internal.report_sections(),
+	haops_internal.report_part(json), haops_internal.report_text(text, boolean), haops_internal.report_word(text,
+		boolean),
+	haops_internal.report_curve(json, boolean), haops_internal.report_cell(text, text, boolean),
+	haops_internal.report_table(json, boolean, boolean), haops_internal.report_panel(text, text, boolean),
+	haops_internal.report_merge(json, json), haops_internal.report_findings(json, boolean, boolean),
+	haops_internal.report_frame(text, text, boolean), haops_internal.report_head(json, boolean, boolean),
+	haops_internal.report_write(json, json, text, text)
+	TO pg_monitor, haops_operator;

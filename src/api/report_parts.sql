@@ -1,0 +1,125 @@
+-- report_parts.sql: what one server gives to the inspection report. Each figure is read from a view.
+--
+-- A section has a title in both languages, and a query. `each`: every member is asked, else the leader alone. Some
+-- names of columns are drawn: share (0 to 1) as a bar, curve (the only one beside time) as a line, plan as it is.
+
+CREATE FUNCTION haops_internal.report_sections(
+	OUT number integer, OUT title text, OUT title_zh text, OUT each boolean, OUT query text)
+RETURNS SETOF record
+LANGUAGE sql IMMUTABLE PARALLEL SAFE ROWS 30
+SET search_path = pg_catalog, pg_temp
+AS $sections$ VALUES
+(10, 'Members', '成员', false, $q$
+	SELECT member, role, state, sync, address FROM haops.cluster $q$),
+(20, 'Changes of the leader, and trouble', '主库变更与故障', false, $q$
+	SELECT date_trunc('second', "time")::text AS "time", member, message FROM haops.events
+	WHERE "time" > $1 AND (kind = 'opened' OR kind IN ('member', 'readiness') OR severity = 'critical') $q$),
+(30, 'Alerts that fired', '已触发的告警', false, $q$
+	SELECT date_trunc('second', starts_at)::text AS "time", severity, summary AS message,
+		date_trunc('second', lasted)::text AS duration
+	FROM haops.alert_history WHERE coalesce(ended_at, now()) > $1 ORDER BY starts_at DESC $q$),
+(40, 'Replication', '复制', false, $q$
+	SELECT standby AS member, state, pg_size_pretty(lag_bytes) AS lag, date_trunc('milliseconds', lag)::text AS duration
+	FROM haops.replication_lag $q$),
+(50, 'Slots', '复制槽', false, $q$
+	SELECT slot AS name, kind, state, pg_size_pretty(retained_bytes) AS size FROM haops.replication_slots
+	ORDER BY retained_bytes DESC NULLS LAST $q$),
+(60, 'Commits a second', '每秒提交数', false, $q$
+	SELECT date_trunc('minute', min(taken_at))::text AS "time", round(avg(rate), 1) AS curve
+	FROM (SELECT taken_at, rate, ntile(200) OVER (ORDER BY taken_at) AS step FROM (
+		SELECT taken_at, (commits - lag(commits) OVER w) / extract(epoch FROM taken_at - lag(taken_at) OVER w) AS rate
+		FROM haops_internal.health_sample WHERE datid = (SELECT oid FROM pg_database WHERE datname = current_database())
+		WINDOW w AS (ORDER BY taken_at)) r WHERE rate >= 0) s
+	GROUP BY step ORDER BY step $q$),
+(70, 'Connections', '连接', true, $q$
+	SELECT used, "limit", active, idle, percent / 100 AS share FROM haops.connections WHERE scope = 'server' $q$),
+(80, 'Sessions that block others', '阻塞其他会话的会话', true, $q$
+	SELECT pid, application, blocked, date_trunc('second', longest_wait)::text AS duration, left(query,
+		300) AS statement
+	FROM haops.blockers $q$),
+(90, 'Statements that take the most time', '耗时最多的语句', false, $q$
+	SELECT left(query, 300) AS statement, calls, round(mean_ms::numeric, 2) AS mean_ms, share_percent / 100 AS share
+	FROM haops.slow_statements WHERE "user" !~ '^haops_' ORDER BY total_ms DESC LIMIT 10 $q$),
+(100, 'Their plans', '执行计划', false, $q$
+	SELECT left(s.query, 300) AS statement, left(coalesce(e.plan, e.note), 4000) AS plan
+	FROM (SELECT * FROM haops.slow_statements WHERE "user" !~ '^haops_' AND database = current_database()
+			AND query ~* '^\s*(select|with|update|delete|merge)' ORDER BY total_ms DESC LIMIT 5) s,
+		LATERAL (SELECT * FROM haops.explain(s.queryid) ORDER BY plan IS NULL LIMIT 1) e
+	ORDER BY s.total_ms DESC $q$),
+(110, 'Disks', '磁盘', true, $q$
+	SELECT DISTINCT ON (d.filesystem) d.path, pg_size_pretty(d.total_bytes) AS size,
+		pg_size_pretty(d.free_bytes) AS free,
+		d.used_percent || ' %' AS used, CASE WHEN g.bytes > 0 AND now() - $1 >= '1 h'
+			THEN round(d.free_bytes / g.bytes * extract(epoch FROM now() - $1) / 86400) END AS full_in_days,
+		d.used_percent / 100 AS share
+	FROM haops.disk_space d, LATERAL (SELECT ($2 ->> d.path)::numeric - d.free_bytes) g (bytes)
+	ORDER BY d.filesystem, length(d.path) $q$),
+(120, 'The largest tables', '最大的表', false, $q$
+	SELECT format('%I.%I', schema, "table") AS name, rows_estimated AS rows, pg_size_pretty(total_bytes) AS size,
+		total_bytes::numeric / nullif(max(total_bytes) OVER (), 0) AS share
+	FROM (SELECT * FROM haops.table_stats WHERE schema !~ '^haops' LIMIT 10) t ORDER BY total_bytes DESC $q$),
+(130, 'Bloat, estimated', '膨胀（估算）', false, $q$
+	SELECT format('%I.%I', schema, "table") AS name, pg_size_pretty(bytes) AS size,
+		pg_size_pretty(reclaimable_bytes) AS reclaimable, reclaimable_percent / 100 AS share
+	FROM haops.table_bloat WHERE verdict = 'bloated' ORDER BY reclaimable_bytes DESC LIMIT 10 $q$),
+(140, 'Indexes that could go', '可删除的索引', false, $q$
+	SELECT format('%I.%I', schema, index) AS name, pg_size_pretty(bytes) AS size, why AS message FROM (
+		SELECT schema, index, bytes, why FROM haops.redundant_indexes WHERE verdict = 'redundant'
+		UNION ALL SELECT schema, index, bytes, why FROM haops.unused_indexes WHERE verdict = 'unused') i
+	ORDER BY bytes DESC NULLS LAST LIMIT 10 $q$),
+(150, 'Tables that wait for VACUUM', '等待清理的表', false, $q$
+	SELECT format('%I.%I', schema, "table") AS name, dead_rows, date_trunc('second', last_vacuum)::text AS last_vacuum
+	FROM haops.autovacuum_queue WHERE due <> '{}' AND dead_rows > 1000 ORDER BY dead_rows DESC LIMIT 10 $q$),
+(160, 'Transactions until wraparound', '事务回卷', false, $q$
+	SELECT database AS name, xid_age AS age, xid_percent || ' %' AS used, xid_percent / 100 AS share
+	FROM haops.wraparound LIMIT 10 $q$),
+(170, 'WAL', 'WAL', false, $q$
+	SELECT a.state AS archive, a.ready_files AS waiting, c.timed + c.requested AS checkpoints,
+		c.by_wal_percent || ' %' AS early
+	FROM haops.wal_archiving a, haops.checkpoints c $q$),
+(180, 'Backups', '备份', false, $q$
+	SELECT backup AS name, kind, state, pg_size_pretty(size_bytes) AS size, date_trunc('second',
+		duration)::text AS duration
+	FROM haops.backups LIMIT 10 $q$),
+(190, 'Drills', '演练', false, $q$
+	SELECT date_trunc('second', started)::text AS "time", kind, verdict AS state,
+		date_trunc('milliseconds', coalesce(outage, duration))::text AS duration, reason AS message
+	FROM haops.drills ORDER BY started DESC LIMIT 10 $q$),
+(200, 'Settings that differ', '不一致的参数', false, $q$
+	SELECT name, "values"::text AS message FROM haops.settings_drift ORDER BY name $q$)
+$sections$;
+COMMENT ON FUNCTION haops_internal.report_sections() IS 'the sections of the report';
+
+-- `previous` is what the last report has kept of itself, see report.sql. A section that fails says why.
+CREATE FUNCTION haops_internal.report_part(previous json) RETURNS json
+LANGUAGE plpgsql VOLATILE STRICT PARALLEL UNSAFE
+SET search_path = pg_catalog, pg_temp
+SET intervalstyle = 'postgres'
+SET datestyle = 'ISO'
+SET jit = off
+SET lock_timeout = '1s'
+AS $$
+DECLARE
+	own text := (SELECT m.member FROM haops_internal.data_members() m WHERE m.this_server);
+	section record;
+	found_rows json;
+	sections jsonb := '{}';
+BEGIN
+	FOR section IN SELECT * FROM haops_internal.report_sections() s WHERE s.each OR NOT pg_is_in_recovery() LOOP
+		BEGIN
+			EXECUTE format('SELECT coalesce(json_agg(r), ''[]'') FROM (SELECT * FROM (%s) q LIMIT 200) r',
+				section.query)
+			INTO found_rows USING coalesce((previous ->> 'time')::timestamptz, now() - interval '7 days'),
+				previous -> 'free' -> own;
+		EXCEPTION WHEN OTHERS THEN
+			found_rows := to_json(left(SQLERRM, 300));
+		END;
+		-- As text, because jsonb forgets the order of the columns.
+		sections := sections || jsonb_build_object(section.number, found_rows::text);
+	END LOOP;
+	RETURN json_build_object('member', own, 'leads', NOT pg_is_in_recovery(), 'sections', sections,
+		'free', (SELECT json_object_agg(d.path, d.free_bytes) FROM haops.disk_space d),
+		'findings', (SELECT coalesce(json_agg(i), '[]') FROM haops.inspect('20 s', '3 min') i));
+END
+$$;
+COMMENT ON FUNCTION haops_internal.report_part(json) IS 'the figures and findings of this server';

@@ -1,0 +1,270 @@
+/*
+ * load.c: see load.h.
+ */
+#include <dirent.h>
+#include <errno.h>
+#include <inttypes.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "drive/load.h"
+#include "drive/repository.h"
+#include "io/clock.h"
+#include "io/files.h"
+#include "io/pgconn.h"
+#include "io/schema.h"
+#include "io/task.h"
+#include "ops/retention.h"
+
+#define LEADER "target_session_attrs=primary application_name='pg_haops bench'"
+#define LOCK "7308604897068083044"
+#define MARK "made by pg_haops bench, which drops it"
+#define CONNECT_US (10 * HA_SECOND_US)
+#define LEADER_US (60 * HA_SECOND_US) /* for a failover or a restart, before the end gives up */
+#define LOOK_US (HA_SECOND_US / 2)
+#define BYTES_A_SCALE 3e7 /* rows, indexes and their WAL */
+#define RESERVE_S 3		  /* of WAL at the present rate */
+
+/* ---- The database ---- */
+
+static bool
+lock(HaLoad *load, HaFault *fault)
+{
+	const char *answer;
+
+	ha_pgconn_close(load->conn);
+	load->conn = ha_pgconn_open(LEADER, NULL, CONNECT_US, fault);
+	answer = ha_load_ask(load, fault,
+						 "SELECT pg_try_advisory_lock(" LOCK "), current_database() = current_setting("
+						 "'pg_haops.database', true) IS NOT FALSE");
+	if (answer != NULL && answer[0] != 't')
+		return ha_fault_lasting(fault, NULL, "another load test runs");
+	return answer != NULL &&
+		(answer[2] == 't' || ha_fault_lasting(fault, "say --dbname", "it needs the database of pg_haops.database"));
+}
+
+/* CREATE DATABASE can't give the comment, so a limit that nobody else would choose stands in for it until then. */
+static bool
+drop_database(HaLoad *load, HaFault *fault)
+{
+	const char *answer = ha_load_ask(load, fault,
+									 "SELECT (shobj_description(oid, 'pg_database') = '" MARK
+									 "' OR datconnlimit = 734651) IS TRUE"
+									 " FROM pg_database WHERE datname = '" HA_LOAD_DATABASE "'");
+
+	if (answer == NULL || answer[0] == '\0')
+		return answer != NULL;
+	if (answer[0] != 't')
+		return ha_fault_lasting(fault, "rename it", "there is a database " HA_LOAD_DATABASE " that is not ours");
+	return ha_load_ask(load, fault, "DROP DATABASE " HA_LOAD_DATABASE " WITH (FORCE)") != NULL;
+}
+
+static double
+wal_position(const HaLoad *load, HaFault *fault)
+{
+	const char *answer = ha_load_ask(load, fault, "SELECT pg_current_wal_lsn() - '0/0'");
+
+	return answer != NULL ? strtod(answer, NULL) : -1;
+}
+
+/* Returns false, with pgbench stopped, when the test must end. With a step it measures from `from_us` on. */
+static bool
+watch(HaLoad *load, HaTask *task, HaLoadStep *step, HaUs from_us, HaFault *fault)
+{
+	double last = wal_position(load, fault);
+	HaUs last_us = ha_clock_now().mono_us;
+	bool ok = last >= 0;
+
+	while (ok && ha_task_runs(task, LOOK_US))
+	{
+		double position = wal_position(load, fault);
+		HaUs now_us = ha_clock_now().mono_us;
+		double seconds = (double) (now_us - last_us) / HA_SECOND_US;
+		bool counts = step != NULL && last_us >= from_us;
+
+		ok = (!ha_process_interrupted() || ha_fault(fault, NULL, "interrupted")) && position >= 0 &&
+			ha_load_is_safe(load, (position - last) / seconds * RESERVE_S, fault) &&
+			(!counts || ha_load_look(load, step, fault));
+		if (ok && counts)
+		{
+			step->wal_bytes += position - last;
+			step->wal_s += seconds;
+		}
+		last = position;
+		last_us = now_us;
+	}
+	ha_task_stop(task, SIGTERM, HA_SECOND_US);
+	return ok;
+}
+
+static void
+begin_pgbench(const HaLoad *load, HaTask *task, const char *const *argv)
+{
+	static const char *const environment[] = {"PGDATABASE=" HA_LOAD_DATABASE, "PGTARGETSESSIONATTRS=primary", NULL};
+
+	ha_task_begin(task, load->programs,
+				  &(HaProcessJob){.argv = argv, .environment = environment, .keep_environment = true}, -1);
+}
+
+static const char identity[] =
+	"SELECT json_build_object('version', current_setting('server_version'), 'settings', (SELECT json_object_agg(name,"
+	" setting) FROM pg_settings WHERE source NOT IN ('default', 'override', 'session', 'client') AND vartype <>"
+	" 'string'"
+	" AND name !~ '^pg_haops' OR name = 'synchronous_standby_names'), 'free_connections',"
+	" (SELECT \"limit\" - used FROM haops.connections WHERE scope = 'server'))";
+
+static bool
+may_begin(HaLoad *load, long clients_max, json_t *about, HaFault *fault)
+{
+	const char *answer = ha_load_ask(load, fault, HA_SCHEMA_ENTER) != NULL ? ha_load_ask(load, fault, identity) : NULL;
+	json_t *server = answer != NULL ? json_loads(answer, 0, NULL) : NULL;
+	json_int_t room = json_integer_value(json_object_get(server, "free_connections"));
+
+	if (server == NULL)
+		return ha_fault_prefix(fault, "it needs CREATE EXTENSION pg_haops, and the rights of pg_monitor: ");
+	json_object_del(server, "free_connections");
+	json_object_update(about, server);
+	json_decref(server);
+	if (clients_max > room)
+		return ha_fault(fault, "raise max_connections, or say --clients", "there is room for %ld clients, not for %ld",
+						(long) room, clients_max);
+	return ha_load_is_safe(load, (double) load->scale * BYTES_A_SCALE, fault);
+}
+
+bool
+ha_load_begin(HaLoad *load, long clients_max, json_t *about, HaFault *fault)
+{
+	HaPath scale = ha_path("--scale=%ld", load->scale);
+	const char *const argv[] = {"pgbench", "--initialize", "--quiet", scale.text, NULL};
+	const char *temporary = getenv("TMPDIR");
+	HaTask task = {0};
+
+	if (!lock(load, fault) || !drop_database(load, fault) || !may_begin(load, clients_max, about, fault))
+		return false;
+	snprintf(load->folder, sizeof(load->folder), "%s/pg_haops-bench.XXXXXX", temporary != NULL ? temporary : "/tmp");
+	if (mkdtemp(load->folder) == NULL)
+	{
+		ha_fault(fault, NULL, "\"%s\" can't be made: %s", load->folder, strerror(errno));
+		load->folder[0] = '\0';
+		return false;
+	}
+	load->has_database = true;
+	if (!ha_load_ask(load, fault, "CREATE DATABASE " HA_LOAD_DATABASE " TEMPLATE template0 CONNECTION LIMIT 734651") ||
+		!ha_load_ask(load, fault,
+					 "COMMENT ON DATABASE " HA_LOAD_DATABASE " IS '" MARK "'; REVOKE ALL ON DATABASE " HA_LOAD_DATABASE
+					 " FROM PUBLIC"))
+		return false;
+	begin_pgbench(load, &task, argv);
+	return watch(load, &task, NULL, 0, fault) && ha_task_succeeded(&task, fault);
+}
+
+bool
+ha_load_end(HaLoad *load, HaFault *fault)
+{
+	HaUs until_us = ha_clock_now().mono_us + LEADER_US;
+	bool ok;
+
+	ha_process_clear_interrupt();
+	if (load->folder[0] != '\0')
+		ha_files_remove_tree(load->folder);
+	ok = !load->has_database || drop_database(load, fault);
+	while (!ok && ha_clock_now().mono_us < until_us && ha_process_pause(LOOK_US))
+		ok = lock(load, fault) && drop_database(load, fault);
+	ha_pgconn_close(load->conn);
+	return ok || ha_fault_prefix(fault, "the database " HA_LOAD_DATABASE " is left, until the next test: ");
+}
+
+/* ---- One run ---- */
+
+/* "client transaction latency_us script seconds microseconds"; a word stands for the latency of one that has failed. */
+static uint64_t
+read_log(const char *path, int64_t from_us, int64_t until_us, HaLoadStep *step)
+{
+	FILE *file = fopen(path, "re");
+	uint64_t count = 0;
+	char line[256], latency[32];
+	int64_t seconds, us;
+
+	while (file != NULL && fgets(line, sizeof(line), file) != NULL)
+	{
+		if (sscanf(line, "%*s %*s %31s %*s %" SCNd64 " %" SCNd64, latency, &seconds, &us) != 3 ||
+			seconds * HA_SECOND_US + us < from_us || seconds * HA_SECOND_US + us >= until_us)
+			continue;
+		if (latency[0] > '9')
+			step->conflicts++;
+		else
+		{
+			ha_ladder_add(&step->latencies, strtoll(latency, NULL, 10));
+			count++;
+		}
+	}
+	if (file != NULL)
+		fclose(file);
+	return count;
+}
+
+/* The measured time ends a moment before pgbench does: its clients stop one by one. */
+static void
+read_logs(const HaLoad *load, int64_t ended_us, HaLoadStep *step)
+{
+	int64_t until_us = ended_us - HA_SECOND_US / 4;
+	DIR *folder = opendir(load->folder);
+	const struct dirent *entry;
+	uint64_t count = 0;
+
+	while (folder != NULL && (entry = readdir(folder)) != NULL)
+	{
+		if (entry->d_name[0] != '.')
+			count += read_log(ha_path("%s/%s", load->folder, entry->d_name).text,
+							  until_us - load->measure_s * HA_SECOND_US, until_us, step);
+	}
+	if (folder != NULL)
+		closedir(folder);
+	step->tps.value[step->tps.count++] = (double) count / (double) load->measure_s;
+}
+
+static bool
+prepare_run(const HaLoad *load, HaFault *fault)
+{
+	char none[8];
+	struct pg_conn *own = ha_pgconn_open(LEADER " dbname=" HA_LOAD_DATABASE, NULL, CONNECT_US, fault);
+	bool ok = ha_pgconn_ask_on(own, "TRUNCATE public.pgbench_history", none, sizeof(none), LEADER_US, fault) &&
+		ha_pgconn_ask_on(own, "VACUUM ANALYZE public.pgbench_accounts, public.pgbench_branches, public.pgbench_tellers",
+						 none, sizeof(none), 60 * LEADER_US, fault);
+
+	ha_pgconn_close(own);
+	ha_files_empty(load->folder);
+	return ok && ha_load_ask(load, fault, "CHECKPOINT") != NULL && ha_load_await_standbys(load, fault);
+}
+
+bool
+ha_load_run(HaLoad *load, HaLoadStep *step, HaFault *fault)
+{
+	long cores = sysconf(_SC_NPROCESSORS_ONLN);
+	HaPath clients = ha_path("--client=%ld", step->clients);
+	HaPath jobs = ha_path("--jobs=%ld", cores > step->clients ? step->clients : cores > 0 ? cores : 1);
+	HaPath time = ha_path("--time=%ld", load->warm_s + load->measure_s);
+	HaPath prefix = ha_path("--log-prefix=%s/log", load->folder);
+	HaPath scale = ha_path("--scale=%ld", load->scale);
+	const char *const argv[] = {"pgbench",	  "--no-vacuum", "--log",	prefix.text,
+								clients.text, jobs.text,	 time.text, load->script != NULL ? scale.text : NULL,
+								"--file",	  load->script,	 NULL};
+	HaTask task = {0};
+	HaFault why = {.text = ""};
+	int64_t began_us;
+	bool ok;
+
+	if (!prepare_run(load, fault))
+		return false;
+	began_us = ha_clock_wall_us();
+	begin_pgbench(load, &task, argv);
+	ok = watch(load, &task, step, ha_clock_now().mono_us + load->warm_s * HA_SECOND_US, fault);
+	if (ok && ha_task_succeeded(&task, &why))
+		read_logs(load, began_us + (load->warm_s + load->measure_s) * HA_SECOND_US, step);
+	else
+		snprintf(step->invalid, sizeof(step->invalid), "%.255s", ok ? why.text : fault->text);
+	return ok;
+}

@@ -1,0 +1,73 @@
+/*
+ * load.h: runs pgbench against the leader, in a database of its own, and watches the cluster meanwhile.
+ *
+ * The server is named by libpq's environment. The role needs CREATEDB, pg_monitor and pg_checkpoint. The database bears
+ * a mark: one that is left over is dropped by the next test, and one without the mark never is.
+ */
+#ifndef HA_DRIVE_LOAD_H
+#define HA_DRIVE_LOAD_H
+
+#include <jansson.h>
+#include <limits.h>
+
+#include "drive/ladder.h"
+#include "io/fault.h"
+
+#define HA_LOAD_DATABASE "haops_bench"
+
+typedef struct HaLoad
+{
+	char programs[PATH_MAX];
+	const char *script; /* for pgbench; NULL = its own, which is like TPC-B */
+	long scale;
+	long warm_s;
+	long measure_s;
+	bool force; /* although others work */
+
+	/* Of load.c. */
+	struct pg_conn *conn; /* holds the lock that keeps a second test out */
+	bool has_database;
+	char folder[PATH_MAX];
+} HaLoad;
+
+/* One number of clients, over all its repetitions. All zero at first, but for `clients`. */
+typedef struct HaLoadStep
+{
+	long clients;
+	HaRuns tps; /* of the valid runs */
+	HaLatencies latencies;
+	uint64_t conflicts; /* transactions that failed by a deadlock or a serialization failure */
+	double wal_bytes;	/* over `wal_s` */
+	double wal_s;
+	json_t *lags;	   /* standby: the most bytes that it had not replayed; null: it was away at some time */
+	json_t *waits;	   /* wait event: in how many looks a client had it */
+	char invalid[256]; /* why a run does not count; "" = all do */
+} HaLoadStep;
+
+/* Takes the lock, looks whether it may begin, and makes the data. `about` gets what a comparison must know. */
+extern bool ha_load_begin(HaLoad *load, long clients_max, json_t *about, HaFault *fault);
+
+/*
+ * One run: VACUUM, a checkpoint, a wait for the standbys, the warm-up and the measurement. False when the test must not
+ * go on: a slot or a disk is in danger, others work, the server has gone, or this process is interrupted.
+ */
+extern bool ha_load_run(HaLoad *load, HaLoadStep *step, HaFault *fault);
+
+/* Removes all, on whoever leads now; also after a failure of the other two. */
+extern bool ha_load_end(HaLoad *load, HaFault *fault);
+
+/* ---- Of its parts (load_watch.c) ---- */
+
+/* The answer is in a static buffer; NULL with a fault. */
+extern const char *ha_load_ask(const HaLoad *load, HaFault *fault, const char *sql);
+
+/* False when the test must end. `reserve_bytes` of WAL or data could be written before the next look. */
+extern bool ha_load_is_safe(const HaLoad *load, double reserve_bytes, HaFault *fault);
+
+/* Adds the present lags and waits to the step. */
+extern bool ha_load_look(const HaLoad *load, HaLoadStep *step, HaFault *fault);
+
+/* Until the standbys have replayed all, for a minute at the most. */
+extern bool ha_load_await_standbys(const HaLoad *load, HaFault *fault);
+
+#endif

@@ -1,0 +1,111 @@
+/*
+ * load_watch.c: of load.h, what is asked of the leader while the load runs.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "drive/load.h"
+#include "io/clock.h"
+#include "io/pgconn.h"
+#include "io/process.h"
+#include "ops/retention.h"
+
+#define ASK_US (600 * HA_SECOND_US) /* a checkpoint may take long */
+#define DRAIN_US (60 * HA_SECOND_US)
+
+const char *
+ha_load_ask(const HaLoad *load, HaFault *fault, const char *sql)
+{
+	static char answer[1 << 16];
+
+	return ha_pgconn_ask_on(load->conn, sql, answer, sizeof(answer), ASK_US, fault) ? answer : NULL;
+}
+
+/* Half of what a slot may keep, and a tenth of each disk, stay untouched. */
+static const char dangers[] =
+	"SELECT format('the slot %%s would lose WAL', slot_name) FROM pg_replication_slots WHERE wal_status <> 'lost'"
+	" AND safe_wal_size - %1$.0f < pg_size_bytes(current_setting('max_slot_wal_keep_size')) / 2"
+	" AND pg_current_wal_lsn() - restart_lsn > %1$.0f"
+	" UNION ALL SELECT format('the disk of %%s has only %%s left', path, pg_size_pretty(free_bytes)) FROM"
+	" haops.disk_space"
+	" WHERE free_bytes - %1$.0f < total_bytes / 10"
+	" UNION ALL SELECT 'the archive fails' FROM haops.wal_archiving WHERE state = 'failing'"
+	" UNION ALL SELECT format('%%s works in the database %%s: say --force if that does not matter', usename, datname)"
+	" FROM pg_stat_activity WHERE %2$s AND backend_type = 'client backend' AND datname <> '" HA_LOAD_DATABASE "'"
+	" AND pid <> pg_backend_pid() AND usename !~ '^haops_' AND (state <> 'idle' OR state_change > now() -"
+	" interval '2 s')"
+	" LIMIT 1";
+
+bool
+ha_load_is_safe(const HaLoad *load, double reserve_bytes, HaFault *fault)
+{
+	char sql[sizeof(dangers) + 256];
+	const char *answer;
+
+	snprintf(sql, sizeof(sql), dangers, reserve_bytes, load->force ? "false" : "true");
+	answer = ha_load_ask(load, fault, sql);
+	return answer != NULL && (answer[0] == '\0' || ha_fault(fault, NULL, "%s", answer));
+}
+
+/* A standby is known by its slot, or else by its connection. */
+static const char sight[] =
+	"SELECT json_build_object('lags', (SELECT json_object_agg("
+	"coalesce(r.application_name, substr(s.slot_name, 10)), pg_current_wal_lsn() - r.replay_lsn)"
+	" FROM pg_stat_replication r FULL JOIN pg_replication_slots s ON s.active_pid = r.pid"
+	" WHERE s.slot_name ~ '^pg_haops_' OR r.replay_lsn IS NOT NULL),"
+	" 'waits', (SELECT json_object_agg(w, n) FROM (SELECT coalesce(wait_event_type || ':' || wait_event,"
+	" 'CPU'), count(*)"
+	" FROM pg_stat_activity WHERE datname = '" HA_LOAD_DATABASE
+	"' AND backend_type = 'client backend' GROUP BY 1) a (w, n)))";
+
+bool
+ha_load_look(const HaLoad *load, HaLoadStep *step, HaFault *fault)
+{
+	const char *answer = ha_load_ask(load, fault, sight);
+	json_t *seen = answer != NULL ? json_loads(answer, 0, NULL) : NULL;
+	const char *name;
+	json_t *value;
+
+	step->lags = step->lags != NULL ? step->lags : json_pack("{}");
+	step->waits = step->waits != NULL ? step->waits : json_pack("{}");
+	json_object_foreach(step->lags, name, value)
+	{
+		if (json_object_get(json_object_get(seen, "lags"), name) == NULL)
+			json_object_set_new(step->lags, name, json_null());
+	}
+	json_object_foreach(json_object_get(seen, "lags"), name, value)
+	{
+		const json_t *most = json_object_get(step->lags, name);
+
+		if (most == NULL || json_is_null(value) ||
+			(!json_is_null(most) && json_number_value(value) > json_number_value(most)))
+			json_object_set(step->lags, name, value);
+	}
+	json_object_foreach(json_object_get(seen, "waits"), name, value)
+	{
+		json_object_set_new(step->waits, name,
+							json_integer(json_integer_value(json_object_get(step->waits, name)) +
+										 json_integer_value(value)));
+	}
+	json_decref(seen);
+	return answer != NULL;
+}
+
+bool
+ha_load_await_standbys(const HaLoad *load, HaFault *fault)
+{
+	HaUs until_us = ha_clock_now().mono_us + DRAIN_US;
+	const char *answer;
+
+	while (
+		(answer = ha_load_ask(load, fault,
+							  "SELECT 1 FROM pg_stat_replication WHERE pg_current_wal_lsn() - replay_lsn > 1048576")) !=
+			NULL &&
+		answer[0] != '\0' && ha_clock_now().mono_us < until_us)
+	{
+		if (!ha_process_pause(HA_SECOND_US / 10))
+			return ha_fault(fault, NULL, "interrupted");
+	}
+	return answer != NULL;
+}

@@ -1,0 +1,113 @@
+# Findings that were false or missing on real schemas; and the fixes of the inspection, run while clients write.
+use strict;
+use warnings;
+use HaBackup;
+use HaOps;
+use Test::More;
+use Time::HiRes qw(time);
+
+my $server = HaOps->plain(options => "shared_preload_libraries = 'pg_stat_statements'\nfsync = off\nautovacuum = off\n"
+	  . "wal_level = logical\nmax_parallel_workers_per_gather = 0");
+my $dir = $server->dir;
+my @to = ('-h', $dir, '-p', $server->node('n1')->{port});
+
+sub sql { return $server->sql('n1', $_[0]) }
+sub found { return sql("SELECT $_[1] FROM haops.inspect() WHERE \"check\" = '$_[0]'") }
+
+# As psql does with what is pasted: one statement at a time.
+sub paste
+{
+	HaBackup::write_file("$dir/pasted.sql", $_[0]);
+	return ($server->run('psql', '-Xq', @to, '-d', 'postgres', '-f', "$dir/pasted.sql"))[2];
+}
+
+sql($_) for 'CREATE EXTENSION pg_haops; CREATE EXTENSION pg_stat_statements', 'CREATE DATABASE other';
+
+# ---- Who keeps which rows ----
+
+sql("SELECT pg_create_logical_replication_slot('feed', 'pgoutput')");
+my $elsewhere = $server->spawn('elsewhere', 'psql', @to, '-d', 'other', '-c', 'SELECT txid_current(), pg_sleep(600)');
+$server->until_true(sub { sql("SELECT count(*) FROM haops.horizon WHERE database = 'other'") }, 'it runs');
+my $here = $server->session('n1');
+$here->do('BEGIN; SELECT txid_current()');
+is(sql("SELECT string_agg(concat_ws(' ', kind, keeps, is_oldest), ', ' ORDER BY keeps) FROM haops.horizon"),
+	'slot catalogs f, session rows t, session rows of another database f', 'only one of three holds these tables');
+$here->do('COMMIT');
+sql("SELECT pg_terminate_backend(pid), pg_drop_replication_slot('feed') FROM pg_stat_activity WHERE datname = 'other'");
+
+sql('CREATE TABLE slow AS SELECT generate_series(1, 100000) AS i; DELETE FROM slow');
+$here->do('SET vacuum_cost_delay = 100; SET vacuum_cost_limit = 1');
+$here->begin('VACUUM slow');
+$server->until_true(sub { sql('SELECT count(*) FROM pg_stat_progress_vacuum') }, 'VACUUM runs');
+is(sql('SELECT holds_horizon FROM haops.long_transactions WHERE pid = ' . $here->pid), 'f', 'VACUUM keeps no rows');
+sql('SELECT pg_terminate_backend(' . $here->pid . ')');
+
+# ---- Partitions ----
+
+sql(q{CREATE TABLE customer (id int PRIMARY KEY); INSERT INTO customer SELECT generate_series(1, 1000);
+	CREATE TABLE orders (id serial, customer int REFERENCES customer) PARTITION BY HASH (customer);
+	CREATE TABLE orders_0 PARTITION OF orders FOR VALUES WITH (modulus 3, remainder 0);
+	CREATE TABLE orders_1 PARTITION OF orders FOR VALUES WITH (modulus 3, remainder 1);
+	CREATE TABLE orders_2 PARTITION OF orders FOR VALUES WITH (modulus 3, remainder 2);
+	CREATE INDEX ON orders_1 (customer); INSERT INTO orders (customer) SELECT 1 + i % 1000 FROM generate_series(1,
+		30000) i;
+	UPDATE customer SET id = id; CREATE TABLE keyed (k int NOT NULL UNIQUE); CREATE TABLE loose (k int UNIQUE)});
+is(found('unindexed_foreign_keys', 'severity, object'), 'info|public.orders',
+	'a key is found without ANALYZE, and updates that keep the key are no warning');
+is(sql('SELECT count(*) FROM haops.sequences WHERE sequence = \'orders_id_seq\''), 1, 'one sequence is one row');
+sql('ANALYZE orders');
+is(found('no_primary_key', "string_agg(object || (finding ~ '-'), ' ' ORDER BY object)"),
+	'public.loosefalse public.ordersfalse public.slowfalse', 'a unique key without NULLs will do; no size is negative');
+
+# ---- What is no trouble ----
+
+sql('CHECKPOINT') for 1 .. 12;
+is(found('checkpoints', 'count(*)'), 0, 'checkpoints that WAL has not caused are no reason for more max_wal_size');
+sql("CREATE TABLE reloaded AS SELECT i, 'x' AS t FROM generate_series(1, 20000) i; ANALYZE reloaded");
+sql("TRUNCATE reloaded; INSERT INTO reloaded SELECT i, repeat('x', 200) FROM generate_series(1, 20000) i");
+sql('VACUUM reloaded');
+like(sql("SELECT verdict, note FROM haops.table_bloat WHERE \"table\" = 'reloaded'"), qr/^uncertain.*ANALYZE/,
+	'old statistics are no bloat');
+
+# ---- Plans ----
+
+sql('CREATE TABLE item (id int, kind int, day int, owner int);
+	INSERT INTO item SELECT i, i % 5, i, i % 20000 FROM generate_series(1, 100000) i; ANALYZE item, customer');
+for ([ 'SELECT * FROM item WHERE kind = 1 ORDER BY day DESC LIMIT 5', qr/ON public.item \(kind, day\)$/m, 'an order' ],
+	[ 'SELECT * FROM item i JOIN customer c ON c.id = i.owner WHERE c.id BETWEEN 1 AND 3', qr/item \(owner\)$/m,
+		'a join' ],
+	[ 'SELECT day / 7 FROM item GROUP BY day / 7', qr/two parameters of one constant/, 'GROUP BY' ])
+{
+	sql('SELECT pg_stat_statements_reset()');
+	sql($_->[0]);
+	like(sql("SELECT coalesce(f.statement, f.figure) FROM pg_stat_statements s, haops.explain_findings(s.queryid) f
+		WHERE s.query ~ 'FROM item'"), $_->[1], $_->[2]);
+}
+
+# ---- The fixes, under load ----
+
+sql(q{CREATE UNLOGGED TABLE cache AS SELECT 1 AS i; CREATE INDEX twin_1 ON item (id); CREATE INDEX twin_2 ON item (id);
+	ALTER TABLE item ADD CONSTRAINT sane CHECK (id > 0) NOT VALID});
+$server->sql_or_error('n1', 'CREATE UNIQUE INDEX CONCURRENTLY failed ON reloaded (t)');
+sql('TRUNCATE reloaded');
+sql("UPDATE pg_index SET indisvalid = false WHERE indexrelid = 'failed'::regclass");
+HaBackup::write_file("$dir/load.sql", "INSERT INTO orders (customer) VALUES (1), (2), (3);\nUPDATE cache SET i = i;\n"
+	  . "INSERT INTO item VALUES (1, 1, 1, 1);\n");
+my $load = $server->spawn('load', 'pgbench', @to, qw(-n -c 2 -R 50 -T 600 -f), "$dir/load.sql", 'postgres');
+my $reader = $server->session('n1');
+$reader->do('BEGIN; TABLE cache');
+my $began = time;
+like(paste(found('unlogged_tables', 'fix')), qr/lock timeout/, 'a fix gives way to a long reader');
+cmp_ok(time - $began, '<', 10, 'soon');
+$reader->do('COMMIT');
+for my $check (qw(unlogged_tables invalid_indexes redundant_indexes unindexed_foreign_keys constraints_not_valid))
+{
+	my ($fix, $undo) = map { found($check, $_) } qw(fix undo);
+
+	ok($fix ne '' && paste($fix) eq '' && found($check, 'count(*)') == 0, "$check: its fix mends it") or diag($fix);
+	ok(paste($undo) eq '' && found($check, 'count(*)') == 1, "$check: its undo takes that back") if $undo ne '';
+}
+is(sql("SELECT count(*) FROM pg_index WHERE indrelid::regclass::text ~ '^orders'"), 4, 'no partition got two indexes');
+ok($server->lives($load) && $server->log_of('load') !~ /error/i, 'no client has failed');
+kill 'TERM', $load;
+done_testing();

@@ -1,0 +1,66 @@
+# The inspection report: over all members, with the views' figures, harmless whatever things are named, and compared
+# with the last one. HA_REPORT=FOLDER keeps the pages.
+use strict;
+use warnings;
+use HaBackup;
+use JSON::PP;
+use Test::More;
+
+my $cluster = HaOps->new(nodes => 3, options => "shared_preload_libraries = 'pg_haops, pg_stat_statements'\n"
+	  . "pg_haops.health_interval = 1s\ncluster_name = 'prod'");
+my $file = $cluster->dir . '/report.html';
+
+sub sql { return $cluster->sql($cluster->leader, $_[0]) }
+sub report { return $cluster->run_ok(qw(pg_haops report --data), $cluster->data('n2'), @_) }
+
+sub page
+{
+	report('--output', $file, @_);
+	return HaBackup::read_file($file);
+}
+
+sql(q{CREATE EXTENSION pg_haops; CREATE EXTENSION pg_stat_statements;
+	CREATE TABLE "<script>--></script>|x" (i int); CREATE UNLOGGED TABLE cart (i int PRIMARY KEY)});
+$cluster->run_ok('pgbench', '-h', $cluster->dir, '-p', $cluster->node('n1')->{port}, @$_, 'postgres')
+  for [qw(-iq -s 2)], [qw(-c 2 -R 100 -T 8)];
+sql('CREATE ROLE app; GRANT SELECT ON pgbench_accounts TO app');
+$cluster->run_ok(qw(pg_haops switchover --to n2 --data), $cluster->data('n2'));
+$cluster->run_ok(qw(pg_haops status --wait 60 --data), $cluster->data('n2'));
+$cluster->until_true(sub {
+		$cluster->run_ok('pgbench', '-h', $cluster->dir, '-p', $cluster->node('n2')->{port},
+			qw(-n -c 2 -R 100 -t 50 postgres));
+		sql('SET ROLE app; SELECT count(*) FROM pgbench_accounts WHERE bid = 1');
+		return sql('SELECT count(DISTINCT taken_at) > 8 FROM haops_internal.health_sample') eq 't';
+	}, 'there are samples');
+
+my $json = decode_json(report(qw(--format json)));
+my %rows = map { ($_->{title} => $_->{rows}) } @{ $json->{sections} };
+is(join(' ', map { $_->{member} } @{ $rows{Connections} }), 'n1 n2 n3', 'all members are asked');
+is($rows{'The largest tables'}[0]{size}, sql('SELECT pg_size_pretty(max(total_bytes)) FROM haops.table_stats'),
+	'a figure is that of the view');
+like(join('', map { $_->{plan} } @{ $rows{'Their plans'} }), qr/cost=/, 'statements have their plans');
+is(join(' ', map { $_->{members} } grep { $_->{object} =~ /script/ } @{ $json->{findings} }), 'n1, n2, n3',
+	'what all have is one finding');
+is(join(' ', sort map { $_->{name} } @{ $json->{not_checked} }), 'client_authentication', 'what is not checked is said')
+  or diag(explain($json->{not_checked}));
+
+my $page = page();
+unlike($page, qr/<script|<link|<img|url\(|https?:/, 'the page runs nothing, and needs nothing');
+ok($page =~ /<h1>.*SET LOGGED.*SET UNLOGGED.*<polyline/s, 'verdict, fix, undo and charts');
+sql('ALTER TABLE cart SET LOGGED; CREATE UNLOGGED TABLE session (i int PRIMARY KEY)');
+$page = page();
+like($page, qr/public.session<\/b> <small>[^<]*new.*Gone since.*public.cart/s, 'the next one says what has changed');
+HaBackup::write_file("$ENV{HA_REPORT}/report.html", $page) if $ENV{HA_REPORT};
+$page = page(qw(--language zh));
+like($page, qr/巡检报告/, 'in Chinese');
+HaBackup::write_file("$ENV{HA_REPORT}/report_zh.html", $page) if $ENV{HA_REPORT};
+like(report(qw(--format markdown)),
+	qr/&lt;script&gt;--&gt;&lt;\/script&gt;\\\|x.*^\| n1 \| standby \|/ms, 'as Markdown');
+like(($cluster->run(qw(pg_haops report --data), $cluster->data('n2'), '--output',
+	$cluster->data('n2') . '/PG_VERSION'))[2],
+	qr/is no report/, 'another file is not overwritten');
+
+like(sql("SELECT haops.report('markdown')"), qr/asks the other members/, 'the function says that it knows one server');
+$cluster->stop('n3');
+like(report(qw(--format markdown)), qr/^\| n3 \|  \| it gives no answer/m, 'a member that is down is a line in it');
+done_testing();

@@ -1,0 +1,91 @@
+# The load test: its figures, its guards, and that it leaves nothing behind, however it ends.
+# Rare: left to CI.
+use strict;
+use warnings;
+use HaBackup;
+use JSON::PP;
+use Test::More;
+
+my $cluster = HaOps->new(nodes => 3);
+my $dir = $cluster->dir;
+my @bench = (qw(pg_haops bench --scale 1 --warm-up 1 --host), join(',', ($dir) x 3), '--port',
+	join(',', map { $cluster->node("n$_")->{port} } 1 .. 3));
+my @long = qw(--clients 2 --seconds 600 --repeat 1);
+
+sub sql { return $cluster->sql($cluster->leader, $_[0]) }
+sub bench { return join '', ($cluster->run(@bench, @_))[ 1, 2 ] }
+sub left { return sql("SELECT count(*) FROM pg_database WHERE datname = 'haops_bench'") }
+
+# It may begin when the story's own sessions have gone; they come again, which is why it is forced.
+sub begin
+{
+	my ($name, @options) = @_;
+	my $pid = $cluster->spawn($name, @bench, '--force', @options);
+
+	$cluster->until_logged($name, qr/run 1 of/);
+	$cluster->until_true(
+		sub { sql("SELECT count(*) = 2 FROM pg_stat_activity WHERE application_name = 'pgbench'") eq 't' },
+		'the load runs');
+	return $pid;
+}
+
+sub end_of { my ($name, $pid) = @_; waitpid $pid, 0; return ($? >> 8) . ' ' . $cluster->log_of($name) }
+
+sql('CREATE EXTENSION pg_haops');
+my @short = ('--clients', '1,4', qw(--seconds 1 --repeat 3));
+my $said = bench(@short, '--output', "$dir/first.json");
+note($said);
+like($said, qr/^ +4 +\d+ +\d+ - +\d+ .*#.* n2: .*knee/ms, 'a table, the lags and the knee');
+my $step = decode_json(HaBackup::read_file("$dir/first.json"))->{steps}[0];
+ok(@{ $step->{runs_tps} } == 3 && $step->{p50_ms} < $step->{p99_ms} && $step->{tps} < 2000 / $step->{p50_ms},
+	'throughput and latency agree') or diag(explain($step));
+is(left(), 0, 'nothing is left');
+HaBackup::write_file("$dir/slow.sql", 'SELECT pg_sleep(0.2)');
+like(bench(@short, '--script', "$dir/slow.sql", '--baseline', "$dir/first.json"), qr/^slower \(-9/m, 'a comparison');
+like(bench(qw(--clients 3 --baseline), "$dir/first.json"), qr/no result of a test with these steps/,
+	'of like with like');
+HaBackup::write_file("$dir/bad.sql", 'SELECT 1 / 0');
+like(bench(qw(--clients 1 --seconds 1 --repeat 1 --script), "$dir/bad.sql"), qr/is invalid: .*division by zero/,
+	'an error is no lower throughput');
+HaBackup::write_file("$dir/conflict.sql", "BEGIN ISOLATION LEVEL REPEATABLE READ;\n"
+	  . "UPDATE pgbench_branches SET bbalance = 1;\nCOMMIT;\n");
+like(bench(qw(--clients 4 --seconds 1 --repeat 1 --json --script), "$dir/conflict.sql"),
+	qr/"conflicts": [1-9].*"invalid": null/s, 'conflicts are counted apart');
+
+# ---- Guards ----
+
+like(bench(qw(--clients 500)), qr/room for \d+ clients/, 'too many clients');
+my $other = $cluster->session('n1');
+$other->do('BEGIN');
+like(bench(@long), qr/works in the database postgres/, 'others work');
+$other->close;
+sql('CREATE DATABASE haops_bench');
+like(bench(@long), qr/not ours/, 'a database of that name');
+is(left(), 1, 'stays');
+sql('DROP DATABASE haops_bench');
+
+my $pid = begin('first', @long);
+like(bench(@long, '--force'), qr/another load test runs/, 'one at a time');
+kill 'KILL', $pid;
+waitpid $pid, 0;
+$cluster->until_true(sub { sql("SELECT count(*) FROM pg_stat_activity WHERE application_name ~ 'bench'") == 0 },
+	'its clients end with it');
+$pid = begin('second', qw(--clients 2 --seconds 6 --repeat 1));
+$cluster->stop('n3');
+like(end_of('second', $pid), qr/^0 .* n3: unknown/s, 'the next one clears up; the lag of a standby that has gone');
+$cluster->start('n3');
+
+sql($_) for "SELECT pg_create_physical_replication_slot('local_unread', true)",
+  "ALTER SYSTEM SET max_slot_wal_keep_size = '256MB'", 'SELECT pg_reload_conf()';
+HaBackup::write_file("$dir/wal.sql", "SELECT pg_logical_emit_message(true, '', repeat('x', 200000)), pg_sleep(0.02)");
+like(bench(@long, '--script', "$dir/wal.sql"), qr/slot local_unread would lose WAL/, 'it stops for a slot');
+sql('CHECKPOINT');
+isnt(sql("SELECT wal_status FROM pg_replication_slots WHERE slot_name = 'local_unread'"), 'lost', 'in time');
+sql("SELECT pg_drop_replication_slot('local_unread')");
+$cluster->run_ok(qw(pg_haops status --wait 60 --data), $cluster->data('n2'));
+
+$pid = begin('failover', @long);
+$cluster->kill_postmaster('n1');
+like(end_of('failover', $pid), qr/^3 .*is invalid/s, 'a failover makes the run invalid');
+is(left(), 0, 'and the new leader is left clean');
+done_testing();
