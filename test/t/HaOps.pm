@@ -604,6 +604,7 @@ sub require_one_verdict
 	my ($name) = grep { $self->postmaster($_) && -e $self->state_file($_, 'key') } $self->names;
 	my @said;
 
+	return if !$INC{'Test/Builder.pm'};    # a benchmark
 	return if !$name || %{ $self->{frozen} // {} } || !Test::Builder->new->is_passing || ${^GLOBAL_PHASE} eq 'DESTRUCT';
 	for (1 .. 20)
 	{
