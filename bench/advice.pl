@@ -98,7 +98,8 @@ sub verdicts
 
 		HaBackup::write_file("$dir/load.sql", "BEGIN;\nINSERT INTO pgbench_history (tid) VALUES (1);\n"
 			  . "SELECT pg_sleep($delay_ms / 1000.0);\nCOMMIT;\n");
-		return decode_json($cluster->run_ok(qw(pg_haops bench --json --scale 1 --clients 8 --warm-up 1 --seconds 2 --force),
+		return decode_json($cluster->run_ok(qw(pg_haops bench --json --scale 1 --clients 8 --force),
+				qw(--warm-up 1 --seconds 2),
 				qw(--repeat 5 --host), $dir, '--port', $cluster->node('n1')->{port}, '--script',
 					"$dir/load.sql", @more));
 	};

@@ -86,7 +86,8 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'TABLE haops.horizon;'),
 (true, 'sequence_ends', 'warning', '>', 75, 90, NULL, 'percent',
 	'0', '0', '30 min', 'leader', '{schema, sequence}', '{}', '{}',
-	$$SELECT s.schema, s."sequence", s.percent AS value FROM haops.sequences s WHERE s.percent IS NOT NULL$$,
+	$$SELECT s.schema, s."sequence", s.percent AS value FROM haops.sequences s WHERE s.percent IS NOT NULL OR
+		s.note LIKE 'locked%'$$,
 	'{node}: sequence {schema}.{sequence} has used {value}',
 	'When it ends, or the column behind it, inserts fail. Plan the change to bigint in time: it rewrites the table, '
 	'which nobody can use meanwhile.',

@@ -26,6 +26,9 @@
 #define NOT_CHECKED "not checked"
 #define CHECKS "SELECT number, \"check\", only_on, why, query FROM haops_internal.inspect_checks() ORDER BY number"
 
+/* Pasted into a terminal, such a character in a name would be a key that edits the line. */
+#define CONTROL "E'[\\x01-\\x09\\x0b-\\x1f\\x7f]'"
+
 /*
  * What a check found, the worst of each severity first, and how many there are of each. Texts are cut, statements
  * never: one that is too long is not given at all. So a row is some 2,000 characters at the most, and psql pads no
@@ -33,8 +36,8 @@
  */
 #define FINDINGS \
 	"SELECT severity, pg_catalog.left(object, 200), pg_catalog.left(finding, 300)," \
-	" CASE WHEN pg_catalog.length(fix) <= 600 THEN fix END," \
-	" CASE WHEN pg_catalog.length(undo) <= 600 THEN undo END, place, total" \
+	" CASE WHEN pg_catalog.length(fix) <= 600 AND fix !~ " CONTROL " THEN fix END," \
+	" CASE WHEN pg_catalog.length(undo) <= 600 AND undo !~ " CONTROL " THEN undo END, place, total" \
 	" FROM (SELECT f.*," \
 	" pg_catalog.row_number() OVER (PARTITION BY severity ORDER BY weight DESC NULLS LAST, object) AS place," \
 	" pg_catalog.count(*) OVER (PARTITION BY severity) AS total FROM (%s) AS f) AS f WHERE place <= %d" \

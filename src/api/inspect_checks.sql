@@ -110,11 +110,12 @@ AS $checks$ VALUES
 		format('VACUUM %I.%I', schema, "table") AS fix, NULL AS undo, xid_age AS weight
 	FROM haops.table_age WHERE forced_vacuum_percent > 125 $q$),
 (220, 'sequences', NULL, 'At the limit every INSERT fails.', $q$
-	SELECT CASE WHEN percent > 90 THEN 'critical' ELSE 'warning' END AS severity,
+	SELECT CASE WHEN percent IS NULL THEN 'not checked' WHEN percent > 90 THEN 'critical'
+		ELSE 'warning' END AS severity,
 		coalesce("column", format('%I.%I', schema, "sequence")) AS object,
-		format('%s percent used up: %s of %s%s', percent, last_value, "limit", '; ' || note) AS finding,
+		concat_ws('; ', percent || ' percent used up: ' || last_value || ' of ' || "limit", note) AS finding,
 		NULL AS fix, NULL AS undo, percent AS weight
-	FROM haops.sequences WHERE percent > 75 $q$),
+	FROM haops.sequences WHERE percent > 75 OR note LIKE 'locked%' $q$),
 (230, 'disk_space', NULL, 'The server stops when the disk with the WAL is full.', $q$
 	SELECT DISTINCT ON (filesystem) CASE WHEN used_percent > 90 THEN 'critical' ELSE 'warning' END AS severity,
 		concat_ws(' ', place, name, path) AS object,
@@ -224,7 +225,8 @@ AS $checks$ VALUES
 	FROM haops.temp_files WHERE bytes > 10737418240 $q$),
 (450, 'checkpoints', 'primary', 'Frequent checkpoints increase the volume of WAL.', $q$
 	SELECT 'warning' AS severity, 'max_wal_size' AS object,
-		format('%s percent of %s checkpoints came by the volume of WAL; max_wal_size is %s', by_wal_percent,
+		format('%s percent of %s checkpoints came by the volume of WAL; max_wal_size is %s; a change needs a reload',
+			by_wal_percent,
 			timed + requested, current_setting('max_wal_size')) AS finding,
 		CASE WHEN d.free_bytes > 4 * s.size
 			THEN format('ALTER SYSTEM SET max_wal_size = %L', 2 * s.size / 1048576 || 'MB') END AS fix,
@@ -288,13 +290,19 @@ AS $checks$ VALUES
 	WHERE rows_estimated > 10000 $q$),
 (510, 'constraints_not_valid', NULL, 'Older rows may violate the constraint, and the planner does not use it.', $q$
 	SELECT 'info' AS severity, format('%I.%I', n.nspname, t.relname) AS object,
-		format('constraint %I was never validated', c.conname) AS finding,
-		format('ALTER TABLE %I.%I VALIDATE CONSTRAINT %I', n.nspname, t.relname, c.conname) AS fix, NULL AS undo,
+		format('constraint %I was never validated%s', c.conname, CASE WHEN NOT k.plain
+			THEN '; VALIDATE CONSTRAINT runs its code with your rights: log in as the owner for it' END) AS finding,
+		CASE WHEN k.plain THEN format('ALTER TABLE %I.%I VALIDATE CONSTRAINT %I', n.nspname, t.relname, c.conname) END
+			AS fix, NULL AS undo,
 		t.relpages AS weight
 	FROM pg_constraint c
 	JOIN pg_class t ON t.oid = c.conrelid
 	JOIN pg_namespace n ON n.oid = t.relnamespace
-	WHERE NOT c.convalidated AND c.contype IN ('c', 'f', 'n')
+	CROSS JOIN LATERAL (SELECT c.contype <> 'c' AND NOT EXISTS (SELECT FROM pg_attribute a WHERE a.atttypid >= 16384
+		AND (a.attrelid = t.oid AND a.attnum = ANY (c.conkey) OR a.attrelid = c.confrelid
+			AND a.attnum = ANY (c.confkey))))
+		AS k (plain)
+	WHERE NOT c.convalidated AND c.contype IN ('c', 'f', 'n') AND t.relpersistence <> 't'
 		AND coalesce((to_jsonb(c) ->> 'conenforced')::boolean, true) $q$),
 (520, 'no_primary_key', NULL, 'Without a primary key UPDATE and DELETE cannot be replicated logically.', $q$
 	SELECT 'info' AS severity, format('%I.%I', n.nspname, c.relname) AS object,
@@ -377,7 +385,8 @@ AS $checks$ VALUES
 		NULL AS fix, NULL AS undo, 1 AS weight
 	FROM haops.settings_drift $q$),
 (610, 'unsafe_settings', NULL, 'With this setting a crash can lose or damage data.', $q$
-	SELECT u.severity, s.name AS object, format('%s is %s: %s', s.name, s.reset_val, u.because) AS finding,
+	SELECT u.severity, s.name AS object, format('%s is %s: %s; a change needs a reload', s.name, s.reset_val,
+		u.because) AS finding,
 		CASE WHEN u.good IS NOT NULL THEN format('ALTER SYSTEM SET %s = %L', s.name, u.good) END AS fix,
 		CASE WHEN u.good IS NULL THEN NULL WHEN s.sourcefile LIKE '%/postgresql.auto.conf'
 			THEN format('ALTER SYSTEM SET %s = %L', s.name, s.reset_val)

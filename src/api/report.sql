@@ -7,7 +7,8 @@ LANGUAGE sql IMMUTABLE PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp
 AS $$
 	SELECT CASE WHEN html THEN e ELSE regexp_replace(translate(e, E'\n\r', '  '), '([\\`*_\[\]|#!~])', '\\\1', 'g') END
-	FROM replace(replace(replace(coalesce(words, ''), '&', '&amp;'), '<', '&lt;'), '>', '&gt;') e
+	FROM replace(replace(replace(regexp_replace(coalesce(words, ''), E'[\x01-\x08\x0b-\x1f\x7f]', '?', 'g'),
+		'&', '&amp;'), '<', '&lt;'), '>', '&gt;') e
 $$;
 COMMENT ON FUNCTION haops_internal.report_text(text, boolean) IS 'a text in which nothing is HTML, or Markdown';
 
@@ -26,7 +27,7 @@ AS $$
 		"None.": "无。", "Findings": "发现的问题", "Not checked": "未能检查的项目", "Inspection report": "巡检报告",
 		"Gone since the last report": "自上次报告以来已消失", "Something needs attention now": "有问题需要立即处理",
 		"Running, with warnings": "运行中，有警告", "All is well": "一切正常", "database": "数据库",
-		"Nothing was found, but not all members were checked": "未发现问题，但有成员未能检查",
+		"Nothing was found, but not all was checked": "未发现问题，但有项目未能检查",
 		"last report": "上次报告", "curve": "数值", "highest": "最高"}'::json ->> word END, replace(word, '_', ' '))
 $$;
 COMMENT ON FUNCTION haops_internal.report_word(text, boolean) IS 'a word of the report in its language';
@@ -102,31 +103,33 @@ AS $$
 	WITH part AS (
 		SELECT p, n, p ->> 'member' AS member FROM json_array_elements(parts) WITH ORDINALITY AS e (p, n)),
 	seen AS (
-		SELECT part.member, part.n, (p ->> 'leads')::boolean AS leads, f.*
+		SELECT part.member, part.n, (p ->> 'leads')::boolean AS leads, f.*,
+			row_number() OVER (PARTITION BY part.n, "check", severity, object ORDER BY ordinality) AS nth
 		FROM part, ROWS FROM (json_to_recordset(p -> 'findings') AS ("check" text, severity text, object text,
 			finding text, why text, fix text, undo text)) WITH ORDINALITY AS f),
 	finding AS (
-		SELECT DISTINCT ON ("check", severity, object) "check", severity, object, finding, why, fix, undo, n,
+		SELECT DISTINCT ON ("check", severity, object, nth) "check", severity, object, finding, why, fix, undo, n,
 			ordinality,
-			string_agg(member, ', ') OVER (PARTITION BY "check", severity, object ORDER BY n
+			string_agg(member, ', ') OVER (PARTITION BY "check", severity, object, nth ORDER BY n
 				ROWS BETWEEN UNBOUNDED PRECEDING AND UNBOUNDED FOLLOWING) AS members,
 			previous ->> 'time' IS NOT NULL AND NOT (previous -> 'findings')::jsonb
 				@> jsonb_build_array(jsonb_build_object('check', "check", 'object', object)) AS new
-		FROM seen WHERE severity <> 'not checked' ORDER BY "check", severity, object, leads DESC, n),
+		FROM seen WHERE severity <> 'not checked' ORDER BY "check", severity, object, nth, leads DESC, n),
 	section AS (
 		SELECT s.*, part.member, part.n, (p -> 'sections' ->> s.number::text)::json AS lines
 		FROM haops_internal.report_sections() s JOIN part ON p -> 'sections' ->> s.number::text IS NOT NULL),
 	unchecked AS (
 		SELECT member, NULL AS name, p ->> 'error' AS message FROM part WHERE p ->> 'error' IS NOT NULL
 		UNION ALL
-		SELECT string_agg(member, ', '), "check", finding FROM seen
+		SELECT string_agg(member, ', '), "check", concat_ws(': ', object, finding) FROM seen
 		WHERE severity = 'not checked' AND finding !~ 'run it on the' GROUP BY 2, 3
 		UNION ALL
 		SELECT string_agg(member, ', '), title, lines #>> '{}' FROM section WHERE json_typeof(lines) = 'string'
 			GROUP BY 2, 3)
 	SELECT json_build_object('cluster', current_setting('cluster_name'), 'database', current_database(),
 		'time', date_trunc('second', now())::text, 'last_report', previous ->> 'time',
-		'complete', NOT EXISTS (SELECT FROM unchecked WHERE name IS NULL) AND EXISTS (SELECT FROM part
+		'complete', NOT EXISTS (SELECT FROM unchecked WHERE name IS NULL OR name ~ '^[a-z]'
+			AND name <> 'client_authentication') AND EXISTS (SELECT FROM part
 			WHERE (p ->> 'leads')::boolean),
 		'findings', (SELECT coalesce(json_agg(to_jsonb(f) - '{n,ordinality}'::text[]
 			ORDER BY array_position('{critical,warning,info}', severity), n, ordinality), '[]') FROM finding f),
@@ -164,9 +167,11 @@ AS $$
 		haops_internal.report_text(concat_ws(', ', "check", members,
 			CASE WHEN new THEN haops_internal.report_word('new', zh) END), html),
 		haops_internal.report_text(finding, html), haops_internal.report_text(why, html),
-		(SELECT string_agg(format(CASE WHEN html THEN '<code>-- %s&#10;%s;</code>' ELSE ' %s: %s;' END,
-			haops_internal.report_word(w, zh), haops_internal.report_text(s, html)), '')
-			FROM (VALUES ('fix', fix), ('undo', undo)) AS v (w, s) WHERE s IS NOT NULL AND fix IS NOT NULL)),
+		(SELECT string_agg(format(CASE WHEN html THEN '<code>-- %s&#10;%s;</code>'
+				ELSE E'\n\n      -- %s\n      %s;' END, haops_internal.report_word(w, zh),
+			CASE WHEN html THEN haops_internal.report_text(s, true) ELSE replace(s, E'\n', E'\n      ') END), '')
+			FROM (VALUES ('fix', fix), ('undo', undo)) AS v (w, s) WHERE s IS NOT NULL AND fix IS NOT NULL
+				AND (html OR s !~ '"[^"]*\n'))),
 		'' ORDER BY ordinality)
 	FROM ROWS FROM (json_to_recordset(findings) AS ("check" text, severity text, object text, finding text, why text,
 		fix text, undo text, members text, new boolean)) WITH ORDINALITY AS f
@@ -202,7 +207,7 @@ AS $$
 	verdict AS (
 		SELECT * FROM (VALUES (1, 'critical', '&#9632;', 'Something needs attention now'),
 			(2, 'warning', '&#9650;', 'Running, with warnings'),
-			(3, 'warning', '&#9650;', 'Nothing was found, but not all members were checked'),
+			(3, 'warning', '&#9650;', 'Nothing was found, but not all was checked'),
 			(4, 'ok', '&#9679;', 'All is well')) AS v (n, level, mark, words)
 		WHERE n = coalesce((SELECT min(n) FROM light WHERE n < 3 AND count > 0),
 			3 + (report ->> 'complete')::boolean::int))

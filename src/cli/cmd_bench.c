@@ -13,6 +13,7 @@
 #include "drive/load.h"
 #include "io/clock.h"
 #include "io/moment.h"
+#include "io/pgconn.h"
 #include "io/pgdata.h"
 #include "io/process.h"
 
@@ -46,7 +47,7 @@ static const HaOption options[] = {
 	{"repeat", HA_OPTION_NUMBER, &given.repeat, "N", "runs of each step (3; take 5 to compare)", 1, HA_LADDER_RUNS_MAX},
 	{"scale", HA_OPTION_NUMBER, &load.scale, "N", "of pgbench; each is 15 MB (100)", 1, 100000},
 	{"script", HA_OPTION_TEXT, &load.script, "FILE", "a script for pgbench, instead of its own", 0, 0},
-	{"output", HA_OPTION_TEXT, &given.output, "FILE", "keep the result as JSON", 0, 0},
+	{"output", HA_OPTION_TEXT, &given.output, "FILE", "keep the result as JSON, if it is valid", 0, 0},
 	{"baseline", HA_OPTION_TEXT, &given.baseline, "FILE", "compare with such a result", 0, 0},
 	{"json", HA_OPTION_FLAG, &given.json, NULL, "print JSON", 0, 0},
 	{"force", HA_OPTION_FLAG, &load.force, NULL, "also where other clients work", 0, 0},
@@ -77,9 +78,9 @@ json_of(const HaLoadStep *step)
 					 "waits", step->waits, "invalid", step->invalid[0] != '\0' ? json_string(step->invalid) : NULL);
 }
 
-/* A repetition is one sample: the sum of its steps. Only a test without an invalid run has any. */
+/* A repetition is one sample: the sum of its steps, each against the baseline's. An invalid test has none. */
 static HaRuns
-runs_of(const json_t *result)
+runs_of(const json_t *result, const json_t *baseline)
 {
 	HaRuns runs = {0};
 	const json_t *step, *run;
@@ -88,12 +89,13 @@ runs_of(const json_t *result)
 	json_array_foreach(json_object_get(result, "steps"), i, step)
 	{
 		const json_t *all = json_object_get(step, "runs_tps");
+		double usual = json_number_value(json_object_get(json_array_get(json_object_get(baseline, "steps"), i), "tps"));
 
-		if (json_array_size(all) > HA_LADDER_RUNS_MAX || (i > 0 && (int) json_array_size(all) != runs.count) ||
-			!json_is_null(json_object_get(step, "invalid")))
+		if (usual <= 0 || json_array_size(all) > HA_LADDER_RUNS_MAX ||
+			(i > 0 && (int) json_array_size(all) != runs.count) || !json_is_null(json_object_get(step, "invalid")))
 			return (HaRuns){0};
 		runs.count = (int) json_array_size(all);
-		json_array_foreach(all, j, run) runs.value[j] += json_number_value(run);
+		json_array_foreach(all, j, run) runs.value[j] += json_number_value(run) / usual;
 	}
 	return runs;
 }
@@ -117,8 +119,8 @@ compare(const json_t *baseline, const json_t *result)
 	static const char *const verdicts[] = {"no significant difference", "faster", "slower",
 										   "no verdict: it needs three valid runs of each step",
 										   "no verdict: the runs scatter too much"};
-	HaRuns before = runs_of(baseline);
-	HaRuns now = runs_of(result);
+	HaRuns before = runs_of(baseline, baseline);
+	HaRuns now = runs_of(result, baseline);
 	HaDifference found = ha_ladder_compare(&before, &now);
 	json_t *names = json_pack("{}");
 
@@ -162,7 +164,7 @@ print_causes(const HaLoadStep *step)
 }
 
 static void
-print_result(const json_t *result, double best)
+print_result(const json_t *result, double best, bool whole)
 {
 	const json_t *comparison = json_object_get(result, "comparison");
 	const char *name;
@@ -186,7 +188,7 @@ print_result(const json_t *result, double best)
 	}
 	if (json_is_integer(json_object_get(result, "knee_clients")))
 		printf("the knee is at %.0f clients: more of them add hardly any throughput\n", number(result, "knee_clients"));
-	else
+	else if (whole)
 		printf("no knee was found: the limit may lie beyond the last step\n");
 	if (comparison == NULL)
 		return;
@@ -253,10 +255,10 @@ conclude(json_t *result, const json_t *baseline, bool whole)
 	if (baseline != NULL)
 		json_object_set_new(result, "comparison", compare(baseline, result));
 	if (!given.json)
-		print_result(result, best);
+		print_result(result, best, whole);
 	else if (json_dumpf(result, stdout, JSON_INDENT(1) | JSON_REAL_PRECISION(6)) == 0)
 		printf("\n");
-	if (given.output == NULL || json_dump_file(result, given.output, JSON_INDENT(1)) == 0)
+	if (given.output == NULL || !whole || json_dump_file(result, given.output, JSON_INDENT(1)) == 0)
 		return whole;
 	ha_command_say("\"%s\" can't be written: %s", given.output, strerror(errno));
 	return false;
@@ -271,7 +273,10 @@ run(json_t *result, const json_t *baseline)
 	bool valid;
 
 	if (given.baseline != NULL && !json_equal(json_object_get(baseline, "ladder"), json_object_get(result, "ladder")))
-		return ha_command_misuse(&command, "--baseline is no result of a test with these steps, seconds and scale");
+		return ha_command_misuse(&command,
+								 baseline == NULL ?
+									 "--baseline can't be read as JSON" :
+									 "--baseline is no result of a test with these steps, seconds and scale");
 	whole = ha_pgdata_find_programs(given.programs, load.programs, &fault) && climb(result, &fault);
 	if (!ha_load_end(&load, &later))
 		ha_command_warn(&later);
@@ -286,7 +291,7 @@ run(json_t *result, const json_t *baseline)
 int
 ha_cmd_bench(int argc, char **argv)
 {
-	static const char *const variables[] = {"PGHOST", "PGPORT", "PGUSER", "PGDATABASE"};
+	static const char *const names[] = {"host", "port", "user", "dbname"};
 	json_t *baseline, *result;
 	HaExit code;
 	int operand;
@@ -297,10 +302,10 @@ ha_cmd_bench(int argc, char **argv)
 	if (!read_steps())
 		return ha_command_misuse(&command, "--clients takes up to %d growing numbers, with commas", STEPS_MAX);
 	setenv("PGDATABASE", "postgres", 0);
-	for (size_t i = 0; i < sizeof(variables) / sizeof(variables[0]); i++)
+	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
 	{
-		if (given.libpq[i] != NULL)
-			setenv(variables[i], given.libpq[i], 1);
+		if (!ha_pgconn_add(load.conninfo, sizeof(load.conninfo), names[i], given.libpq[i]))
+			return ha_command_misuse(&command, "the %s is too long", names[i]);
 	}
 	ha_process_catch_signals();
 	baseline = given.baseline != NULL ? json_load_file(given.baseline, 0, NULL) : NULL;

@@ -17,9 +17,13 @@
 #include "io/pgconn.h"
 #include "io/schema.h"
 #include "ops/retention.h"
+#include "ops/text.h"
 
 #define TEXT_BYTES_MAX ((size_t) 16 << 20)
 #define ASK_US (600 * HA_SECOND_US)
+#define BEGIN \
+	"SET exit_on_error = off; SELECT set_config('client_encoding', CASE getdatabaseencoding() WHEN 'SQL_ASCII'" \
+	" THEN 'SQL_ASCII' ELSE 'UTF8' END, false); BEGIN READ ONLY; " HA_SCHEMA_ENTER
 #define KEPT "\n<!-- pg_haops "
 
 static struct
@@ -60,11 +64,13 @@ ask(const HaMember *member, const char *sql, const json_t *argument, HaFault *fa
 			ha_login_set_database(database, conninfo) && ha_login_password(key, password) ?
 		ha_pgconn_open(conninfo, password, given.reach.limit_us, fault) :
 		NULL;
-	bool ok = ha_pgconn_ask_on(conn, "SET client_encoding = UTF8; BEGIN READ ONLY; " HA_SCHEMA_ENTER, answer,
-							   sizeof(answer), given.reach.limit_us, fault) &&
+	bool ok = ha_pgconn_ask_on(conn, BEGIN, answer, sizeof(answer), given.reach.limit_us, fault) &&
 		ha_pgconn_ask_on_with(conn, sql, &(HaPgParameters){1, {text}, {(int) strlen(text)}}, answer, sizeof(answer),
 							  ASK_US, fault);
 
+	/* A database in SQL_ASCII may have any bytes. */
+	for (char *c = answer, *end = answer + strlen(answer); c < end; c += ha_text_char_bytes(c, (size_t) (end - c)))
+		*c = ha_text_char_bytes(c, (size_t) (end - c)) > 0 ? *c : '?';
 	ha_mac_wipe(password, sizeof(password));
 	ha_pgconn_close(conn);
 	free(text);
@@ -120,7 +126,8 @@ ask_parts(const HaStatus *status, json_t *previous, json_t *parts, HaFault *faul
 								  json_pack("{ss ss}", "member", member->name, "error", "it gives no answer"));
 	}
 	if (writer == NULL)
-		ha_fault(fault, "the database needs CREATE EXTENSION pg_haops", "no member has answered in \"%s\"", database);
+		ha_fault(fault, "the lines above say why; the database needs CREATE EXTENSION pg_haops",
+				 "no member has answered in \"%s\"", database);
 	return writer;
 }
 

@@ -36,7 +36,7 @@ lock(HaLoad *load, HaFault *fault)
 	const char *answer;
 
 	ha_pgconn_close(load->conn);
-	load->conn = ha_pgconn_open(LEADER, NULL, CONNECT_US, fault);
+	load->conn = ha_pgconn_open(ha_path(LEADER "%s", load->conninfo).text, NULL, CONNECT_US, fault);
 	answer = ha_load_ask(load, fault,
 						 "SELECT pg_try_advisory_lock(" LOCK "), current_database() = current_setting("
 						 "'pg_haops.database', true) IS NOT FALSE");
@@ -103,17 +103,15 @@ watch(HaLoad *load, HaTask *task, HaLoadStep *step, HaUs from_us, HaFault *fault
 static void
 begin_pgbench(const HaLoad *load, HaTask *task, const char *const *argv)
 {
-	static const char *const environment[] = {"PGDATABASE=" HA_LOAD_DATABASE, "PGTARGETSESSIONATTRS=primary", NULL};
-
-	ha_task_begin(task, load->programs,
-				  &(HaProcessJob){.argv = argv, .environment = environment, .keep_environment = true}, -1);
+	ha_task_begin(task, load->programs, &(HaProcessJob){.argv = argv, .keep_environment = true}, -1);
 }
 
 static const char identity[] =
 	"SELECT json_build_object('version', current_setting('server_version'), 'settings', (SELECT json_object_agg(name,"
 	" setting) FROM pg_settings WHERE source NOT IN ('default', 'override', 'session', 'client') AND vartype <>"
 	" 'string'"
-	" AND name !~ '^pg_haops' OR name = 'synchronous_standby_names'), 'free_connections',"
+	" AND name !~ '^pg_haops' OR name = 'synchronous_standby_names'), 'lost_slots',"
+	" (SELECT count(*) FROM pg_replication_slots WHERE wal_status = 'lost'), 'free_connections',"
 	" (SELECT \"limit\" - used FROM haops.connections WHERE scope = 'server'))";
 
 static bool
@@ -125,6 +123,8 @@ may_begin(HaLoad *load, long clients_max, json_t *about, HaFault *fault)
 
 	if (server == NULL)
 		return ha_fault_prefix(fault, "it needs CREATE EXTENSION pg_haops, and the rights of pg_monitor: ");
+	load->lost_slots = (long) json_integer_value(json_object_get(server, "lost_slots"));
+	json_object_del(server, "lost_slots");
 	json_object_del(server, "free_connections");
 	json_object_update(about, server);
 	json_decref(server);
@@ -138,7 +138,7 @@ bool
 ha_load_begin(HaLoad *load, long clients_max, json_t *about, HaFault *fault)
 {
 	HaPath scale = ha_path("--scale=%ld", load->scale);
-	const char *const argv[] = {"pgbench", "--initialize", "--quiet", scale.text, NULL};
+	const char *const argv[] = {"pgbench", "--initialize", "--quiet", scale.text, load->own, NULL};
 	const char *temporary = getenv("TMPDIR");
 	HaTask task = {0};
 
@@ -151,11 +151,14 @@ ha_load_begin(HaLoad *load, long clients_max, json_t *about, HaFault *fault)
 		load->folder[0] = '\0';
 		return false;
 	}
+	snprintf(load->own, sizeof(load->own), "dbname=" HA_LOAD_DATABASE);
+	if (!ha_pgconn_add_server(load->own, sizeof(load->own), load->conn))
+		return ha_fault(fault, NULL, "the server's name is too long");
 	load->has_database = true;
 	if (!ha_load_ask(load, fault, "CREATE DATABASE " HA_LOAD_DATABASE " TEMPLATE template0 CONNECTION LIMIT 734651") ||
 		!ha_load_ask(load, fault,
 					 "COMMENT ON DATABASE " HA_LOAD_DATABASE " IS '" MARK "'; REVOKE ALL ON DATABASE " HA_LOAD_DATABASE
-					 " FROM PUBLIC"))
+					 " FROM PUBLIC; ALTER ROLE CURRENT_USER IN DATABASE " HA_LOAD_DATABASE " SET search_path = public"))
 		return false;
 	begin_pgbench(load, &task, argv);
 	return watch(load, &task, NULL, 0, fault) && ha_task_succeeded(&task, fault);
@@ -179,58 +182,82 @@ ha_load_end(HaLoad *load, HaFault *fault)
 
 /* ---- One run ---- */
 
-/* "client transaction latency_us script seconds microseconds"; a word stands for the latency of one that has failed. */
-static uint64_t
-read_log(const char *path, int64_t from_us, int64_t until_us, HaLoadStep *step)
+typedef struct Window
+{
+	int64_t from_us; /* wall time */
+	int64_t until_us;
+	uint64_t inside; /* transactions that have ended in it */
+	uint64_t logged;
+} Window;
+
+/*
+ * "client transaction latency_us script seconds microseconds"; a word stands for the latency of one that has failed.
+ * One that ends after the window counts among the latencies: it may have stalled all through it.
+ */
+static void
+read_log(const char *path, Window *window, HaLoadStep *step)
 {
 	FILE *file = fopen(path, "re");
-	uint64_t count = 0;
 	char line[256], latency[32];
 	int64_t seconds, us;
 
 	while (file != NULL && fgets(line, sizeof(line), file) != NULL)
 	{
-		if (sscanf(line, "%*s %*s %31s %*s %" SCNd64 " %" SCNd64, latency, &seconds, &us) != 3 ||
-			seconds * HA_SECOND_US + us < from_us || seconds * HA_SECOND_US + us >= until_us)
+		if (sscanf(line, "%*s %*s %31s %*s %" SCNd64 " %" SCNd64, latency, &seconds, &us) != 3)
 			continue;
-		if (latency[0] > '9')
+		us += seconds * HA_SECOND_US;
+		window->logged += latency[0] <= '9';
+		if (us >= window->from_us && latency[0] > '9')
 			step->conflicts++;
-		else
+		else if (us >= window->from_us)
 		{
 			ha_ladder_add(&step->latencies, strtoll(latency, NULL, 10));
-			count++;
+			window->inside += us < window->until_us;
 		}
 	}
 	if (file != NULL)
 		fclose(file);
-	return count;
 }
 
-/* The measured time ends a moment before pgbench does: its clients stop one by one. */
-static void
-read_logs(const HaLoad *load, int64_t ended_us, HaLoadStep *step)
+/* The number after these words in pgbench's summary; -1 = they are not there. */
+static double
+said(const HaTask *task, const char *words)
 {
-	int64_t until_us = ended_us - HA_SECOND_US / 4;
-	DIR *folder = opendir(load->folder);
-	const struct dirent *entry;
-	uint64_t count = 0;
+	const char *at = strstr(task->end.tail, words);
 
+	return at != NULL ? strtod(at + strlen(words), NULL) : -1;
+}
+
+/* The window ends a moment before pgbench does: its clients stop one by one. It does not notice a log that is cut. */
+static bool
+read_logs(const HaLoad *load, const HaTask *task, int64_t began_us, HaLoadStep *step, HaFault *fault)
+{
+	int64_t from_us = began_us + load->warm_s * HA_SECOND_US - HA_SECOND_US / 4;
+	Window window = {from_us, from_us + load->measure_s * HA_SECOND_US, 0, 0};
+	const struct dirent *entry;
+	DIR *folder;
+
+	if (said(task, "initial connection time = ") * HA_US_PER_MS > (double) (from_us - began_us))
+		return ha_fault(fault, NULL, "its clients took longer to connect than the warm-up lasts");
+	folder = opendir(load->folder);
 	while (folder != NULL && (entry = readdir(folder)) != NULL)
 	{
 		if (entry->d_name[0] != '.')
-			count += read_log(ha_path("%s/%s", load->folder, entry->d_name).text,
-							  until_us - load->measure_s * HA_SECOND_US, until_us, step);
+			read_log(ha_path("%s/%s", load->folder, entry->d_name).text, &window, step);
 	}
 	if (folder != NULL)
 		closedir(folder);
-	step->tps.value[step->tps.count++] = (double) count / (double) load->measure_s;
+	if ((double) window.logged != said(task, "actually processed: "))
+		return ha_fault(fault, NULL, "pgbench's log lacks transactions: is the disk of TMPDIR full?");
+	step->tps.value[step->tps.count++] = (double) window.inside / (double) load->measure_s;
+	return true;
 }
 
 static bool
 prepare_run(const HaLoad *load, HaFault *fault)
 {
 	char none[8];
-	struct pg_conn *own = ha_pgconn_open(LEADER " dbname=" HA_LOAD_DATABASE, NULL, CONNECT_US, fault);
+	struct pg_conn *own = ha_pgconn_open(load->own, NULL, CONNECT_US, fault);
 	bool ok = ha_pgconn_ask_on(own, "TRUNCATE public.pgbench_history", none, sizeof(none), LEADER_US, fault) &&
 		ha_pgconn_ask_on(own, "VACUUM ANALYZE public.pgbench_accounts, public.pgbench_branches, public.pgbench_tellers",
 						 none, sizeof(none), 60 * LEADER_US, fault);
@@ -249,9 +276,9 @@ ha_load_run(HaLoad *load, HaLoadStep *step, HaFault *fault)
 	HaPath time = ha_path("--time=%ld", load->warm_s + load->measure_s);
 	HaPath prefix = ha_path("--log-prefix=%s/log", load->folder);
 	HaPath scale = ha_path("--scale=%ld", load->scale);
-	const char *const argv[] = {"pgbench",	  "--no-vacuum", "--log",	prefix.text,
-								clients.text, jobs.text,	 time.text, load->script != NULL ? scale.text : NULL,
-								"--file",	  load->script,	 NULL};
+	HaPath script = load->script != NULL ? ha_path("--file=%s", load->script) : ha_path("--builtin=tpcb-like");
+	const char *const argv[] = {"pgbench", "--no-vacuum", "--log",	   prefix.text, clients.text, jobs.text,
+								time.text, scale.text,	  script.text, load->own,	NULL};
 	HaTask task = {0};
 	HaFault why = {.text = ""};
 	int64_t began_us;
@@ -262,9 +289,7 @@ ha_load_run(HaLoad *load, HaLoadStep *step, HaFault *fault)
 	began_us = ha_clock_wall_us();
 	begin_pgbench(load, &task, argv);
 	ok = watch(load, &task, step, ha_clock_now().mono_us + load->warm_s * HA_SECOND_US, fault);
-	if (ok && ha_task_succeeded(&task, &why))
-		read_logs(load, began_us + (load->warm_s + load->measure_s) * HA_SECOND_US, step);
-	else
+	if (!ok || !ha_task_succeeded(&task, &why) || !read_logs(load, &task, began_us, step, &why))
 		snprintf(step->invalid, sizeof(step->invalid), "%.255s", ok ? why.text : fault->text);
 	return ok;
 }

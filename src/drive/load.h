@@ -1,7 +1,7 @@
 /*
  * load.h: runs pgbench against the leader, in a database of its own, and watches the cluster meanwhile.
  *
- * The server is named by libpq's environment. The role needs CREATEDB, pg_monitor and pg_checkpoint. The database bears
+ * The role needs CREATEDB, pg_monitor and pg_checkpoint. The database bears
  * a mark: one that is left over is dropped by the next test, and one without the mark never is.
  */
 #ifndef HA_DRIVE_LOAD_H
@@ -18,7 +18,8 @@
 typedef struct HaLoad
 {
 	char programs[PATH_MAX];
-	const char *script; /* for pgbench; NULL = its own, which is like TPC-B */
+	char conninfo[2048]; /* of the cluster; the rest is libpq's environment */
+	const char *script;	 /* for pgbench; NULL = its own, which is like TPC-B */
 	long scale;
 	long warm_s;
 	long measure_s;
@@ -26,6 +27,8 @@ typedef struct HaLoad
 
 	/* Of load.c. */
 	struct pg_conn *conn; /* holds the lock that keeps a second test out */
+	char own[2048];		  /* the conninfo of its database, on that very server */
+	long lost_slots;	  /* at the beginning */
 	bool has_database;
 	char folder[PATH_MAX];
 } HaLoad;

@@ -22,11 +22,12 @@ ha_load_ask(const HaLoad *load, HaFault *fault, const char *sql)
 	return ha_pgconn_ask_on(load->conn, sql, answer, sizeof(answer), ASK_US, fault) ? answer : NULL;
 }
 
-/* Half of what a slot may keep, and a tenth of each disk, stay untouched. */
+/* Half of what a slot may keep, and a tenth of each disk, stay untouched. One that is read may keep up. */
 static const char dangers[] =
-	"SELECT format('the slot %%s would lose WAL', slot_name) FROM pg_replication_slots WHERE wal_status <> 'lost'"
-	" AND safe_wal_size - %1$.0f < pg_size_bytes(current_setting('max_slot_wal_keep_size')) / 2"
-	" AND pg_current_wal_lsn() - restart_lsn > %1$.0f"
+	"SELECT 'a slot has lost WAL' FROM pg_replication_slots WHERE wal_status = 'lost' HAVING count(*) > %3$ld"
+	" UNION ALL SELECT format('the slot %%s would lose WAL', slot_name) FROM pg_replication_slots"
+	" WHERE safe_wal_size - least(%1$.0f, CASE WHEN active THEN pg_current_wal_lsn() - restart_lsn END)"
+	" < pg_size_bytes(current_setting('max_slot_wal_keep_size')) / 2"
 	" UNION ALL SELECT format('the disk of %%s has only %%s left', path, pg_size_pretty(free_bytes)) FROM"
 	" haops.disk_space"
 	" WHERE free_bytes - %1$.0f < total_bytes / 10"
@@ -43,17 +44,17 @@ ha_load_is_safe(const HaLoad *load, double reserve_bytes, HaFault *fault)
 	char sql[sizeof(dangers) + 256];
 	const char *answer;
 
-	snprintf(sql, sizeof(sql), dangers, reserve_bytes, load->force ? "false" : "true");
+	snprintf(sql, sizeof(sql), dangers, reserve_bytes, load->force ? "false" : "true", load->lost_slots);
 	answer = ha_load_ask(load, fault, sql);
 	return answer != NULL && (answer[0] == '\0' || ha_fault(fault, NULL, "%s", answer));
 }
 
 /* A standby is known by its slot, or else by its connection. */
 static const char sight[] =
-	"SELECT json_build_object('lags', (SELECT json_object_agg("
-	"coalesce(r.application_name, substr(s.slot_name, 10)), pg_current_wal_lsn() - r.replay_lsn)"
+	"SELECT json_build_object('lags', (SELECT json_object_agg(name, lag) FROM (SELECT"
+	" coalesce(r.application_name, substr(s.slot_name, 10)), max(pg_current_wal_lsn() - r.replay_lsn)"
 	" FROM pg_stat_replication r FULL JOIN pg_replication_slots s ON s.active_pid = r.pid"
-	" WHERE s.slot_name ~ '^pg_haops_' OR r.replay_lsn IS NOT NULL),"
+	" WHERE s.slot_name ~ '^pg_haops_' OR r.replay_lsn IS NOT NULL GROUP BY 1) l (name, lag)),"
 	" 'waits', (SELECT json_object_agg(w, n) FROM (SELECT coalesce(wait_event_type || ':' || wait_event,"
 	" 'CPU'), count(*)"
 	" FROM pg_stat_activity WHERE datname = '" HA_LOAD_DATABASE

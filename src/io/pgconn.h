@@ -30,6 +30,12 @@ extern bool
 ha_pgconn_ask_on(struct pg_conn *conn, const char *sql, char *text, size_t size, HaUs limit_us, HaFault *fault);
 extern void ha_pgconn_close(struct pg_conn *conn);
 
+/* Adds name='value' to a conninfo; nothing for NULL or "". False when it does not fit. */
+extern bool ha_pgconn_add(char *conninfo, size_t size, const char *name, const char *value);
+
+/* Adds the one server that this connection has reached, and its role. */
+extern bool ha_pgconn_add_server(char *conninfo, size_t size, const struct pg_conn *conn);
+
 /*
  * The same with `count` parameters in their binary form, which for a text is the text.
  */

@@ -87,7 +87,7 @@ for ([ 'SELECT * FROM item WHERE kind = 1 ORDER BY day DESC LIMIT 5', qr/ON publ
 # ---- The fixes, under load ----
 
 sql(q{CREATE UNLOGGED TABLE cache AS SELECT 1 AS i; CREATE INDEX twin_1 ON item (id); CREATE INDEX twin_2 ON item (id);
-	ALTER TABLE item ADD CONSTRAINT sane CHECK (id > 0) NOT VALID});
+	ALTER TABLE keyed ADD FOREIGN KEY (k) REFERENCES customer NOT VALID});
 $server->sql_or_error('n1', 'CREATE UNIQUE INDEX CONCURRENTLY failed ON reloaded (t)');
 sql('TRUNCATE reloaded');
 sql("UPDATE pg_index SET indisvalid = false WHERE indexrelid = 'failed'::regclass");
@@ -110,4 +110,13 @@ for my $check (qw(unlogged_tables invalid_indexes redundant_indexes unindexed_fo
 is(sql("SELECT count(*) FROM pg_index WHERE indrelid::regclass::text ~ '^orders'"), 4, 'no partition got two indexes');
 ok($server->lives($load) && $server->log_of('load') !~ /error/i, 'no client has failed');
 kill 'TERM', $load;
+
+# ---- What others name or write runs nowhere ----
+
+sql(q{ALTER TABLE item ADD CHECK (query_to_xml('SELECT 1', true, true, '') IS NOT NULL) NOT VALID;
+	CREATE UNLOGGED TABLE U&"\0015\005C! touch x" (i int); CREATE SEQUENCE ending MAXVALUE 100});
+is(found('constraints_not_valid', 'count(*), count(fix)'), '1|0', 'no fix runs the code of a CHECK');
+is(found('unlogged_tables', "count(fix) FILTER (WHERE object ~ 'touch')"), 0, 'nor for a name that edits the line');
+$reader->do('BEGIN; DROP SEQUENCE ending');
+is(found('sequences', 'severity, object'), 'not checked|public.ending', 'what is locked is not called well');
 done_testing();

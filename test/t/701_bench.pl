@@ -9,7 +9,7 @@ use Test::More;
 my $cluster = HaOps->new(nodes => 3);
 my $dir = $cluster->dir;
 my @bench = (qw(pg_haops bench --scale 1 --warm-up 1 --host), join(',', ($dir) x 3), '--port',
-	join(',', map { $cluster->node("n$_")->{port} } 1 .. 3));
+	join(',', map { $cluster->node("n$_")->{port} } 3, 2, 1));
 my @long = qw(--clients 2 --seconds 600 --repeat 1);
 
 sub sql { return $cluster->sql($cluster->leader, $_[0]) }
@@ -31,7 +31,7 @@ sub begin
 
 sub end_of { my ($name, $pid) = @_; waitpid $pid, 0; return ($? >> 8) . ' ' . $cluster->log_of($name) }
 
-sql('CREATE EXTENSION pg_haops');
+sql('CREATE EXTENSION pg_haops; ALTER ROLE CURRENT_USER SET search_path = nowhere');
 my @short = ('--clients', '1,4', qw(--seconds 1 --repeat 3));
 my $said = bench(@short, '--output', "$dir/first.json");
 note($said);
@@ -77,6 +77,8 @@ $cluster->start('n3');
 
 sql($_) for "SELECT pg_create_physical_replication_slot('local_unread', true)",
   "ALTER SYSTEM SET max_slot_wal_keep_size = '256MB'", 'SELECT pg_reload_conf()';
+like(join('', $cluster->run(map({ $_ eq '1' ? 20 : $_ } @bench), @long)), qr/error: the slot local_unread would lose/,
+	'it does not begin when the data alone would cost a slot');
 HaBackup::write_file("$dir/wal.sql", "SELECT pg_logical_emit_message(true, '', repeat('x', 200000)), pg_sleep(0.02)");
 like(bench(@long, '--script', "$dir/wal.sql"), qr/slot local_unread would lose WAL/, 'it stops for a slot');
 sql('CHECKPOINT');
