@@ -58,12 +58,13 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'恢复会很慢，甚至失败。原因见备份服务器的日志。',
 	'TABLE haops.backups;'),
 (true, 'drill_failed', 'critical', NULL, NULL, NULL, NULL, NULL, '0', '0', '1 min', 'leader', '{}', '{}', '{}',
-	$$SELECT d.backup, d.reason FROM (SELECT * FROM haops.drills WHERE kind = 'restore' AND verdict <> 'not_tried'
-		LIMIT 1) d WHERE d.verdict = 'failed'$$,
+	$$WITH tried AS (SELECT * FROM haops.drills WHERE kind = 'restore' AND verdict <> 'not_tried') SELECT
+		d.backup, d.reason FROM ((TABLE tried ORDER BY started DESC LIMIT 1) UNION (TABLE tried ORDER BY backup
+		DESC, started DESC LIMIT 1)) d WHERE d.verdict = 'failed' LIMIT 1$$,
 	'a restore drill of backup {backup} has failed',
-	'What is damaged is replaced by a new backup, and tried again. The cause: {reason}',
+	'The damage may be in the backup, or in the member that it was copied from. The cause: {reason}',
 	'备份 {backup} 的恢复演练失败',
-	'损坏的备份会自动重做并再次演练。原始错误：{reason}',
+	'损坏可能在备份中，也可能在被备份的节点上。原始错误：{reason}',
 	'TABLE haops.drills;'),
 (true, 'drill_not_tried', 'warning', NULL, NULL, NULL, NULL, NULL,
 	'1 h', '2 min', '1 min', 'leader', '{}', '{backup_server_silent}', '{}',

@@ -145,8 +145,7 @@ COMMENT ON FUNCTION haops.unsilence(bigint) IS
 'ends a silence for good; returns false when no silence with this id is in force or to come';
 
 GRANT SELECT ON haops.alert_silence, haops.silences TO pg_monitor, haops_operator;
-GRANT INSERT (matchers, starts_at, ends_at, every, comment), UPDATE (ends_at, ended_at), DELETE ON haops.alert_silence
-	TO haops_operator;
+GRANT INSERT (matchers, starts_at, ends_at, every, comment), UPDATE (ended_at) ON haops.alert_silence TO haops_operator;
 GRANT EXECUTE ON FUNCTION haops.silence(interval, text, jsonb, timestamptz, interval), haops.unsilence(bigint),
 	haops_internal.silence_fits(text, text), haops_internal.silence_names(text), haops_internal.silence_tell(jsonb)
 	TO haops_operator;

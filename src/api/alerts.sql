@@ -21,7 +21,7 @@ CREATE TABLE haops.alert_rule (
 	summary_zh text,
 	description_zh text,
 	labels jsonb NOT NULL DEFAULT '{}' CHECK (jsonb_typeof(labels) = 'object'),
-	channels text[],
+	channels text[] CHECK (cardinality(channels) <= 64),
 	evaluate_on text NOT NULL DEFAULT 'leader' CHECK (evaluate_on IN ('leader', 'standbys', 'every node')),
 	expect_rows boolean NOT NULL DEFAULT false,
 	inhibited_by text[] NOT NULL DEFAULT '{}',
@@ -136,7 +136,9 @@ BEGIN
 	END IF;
 	-- Who moves the threshold moves that for the end, or the alert would not end where he expects it.
 	IF NEW.end_threshold = OLD.end_threshold AND NEW.threshold <> OLD.threshold THEN
-		NEW.end_threshold := OLD.end_threshold * NEW.threshold / nullif(OLD.threshold, 0);
+		NEW.end_threshold := CASE WHEN NEW.unit = 'percent' AND NEW.comparison LIKE '<%'
+			THEN 100 - (100 - OLD.end_threshold) * (100 - NEW.threshold) / nullif(100 - OLD.threshold, 0)
+			ELSE OLD.end_threshold * NEW.threshold / nullif(OLD.threshold, 0) END;
 	END IF;
 	IF TG_OP = 'UPDATE' OR NOT NEW.is_default THEN
 		NEW.changed_at := coalesce(NULLIF(NEW.changed_at, OLD.changed_at), clock_timestamp());

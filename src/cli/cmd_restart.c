@@ -235,6 +235,7 @@ hand_over(const HaConfig *config, HaFault *fault)
 	const HaMember *heir;
 	HaFault ignored;
 	HaId id;
+	char gid[64];
 	bool closed;
 
 	ha_bring_refresh(&reach.contact.key, old);
@@ -246,11 +247,16 @@ hand_over(const HaConfig *config, HaFault *fault)
 		return ha_fault(fault, "lower --at-least of pg_haops sync for the time",
 						"without %s there are too few synchronous standbys, and no writes", old->name);
 	closed = raised(heir)[0] != '\0';
+	if (closed &&
+		ha_bring_ask(&reach.contact.key, old, "SELECT min(gid) FROM pg_prepared_xacts", gid, sizeof(gid), &ignored) &&
+		gid[0] != '\0')
+		return ha_fault(fault, "run this again when it has ended",
+						"a lower limit may have no room for prepared transaction \"%s\"", gid);
 	if (closed && (!cycle(heir, HA_REQUEST_RESTART_CLOSED, fault) || !await_well(heir, reach.limit_us, fault)))
 		return false;
 	if (raised(heir)[0] != '\0')
-		return ha_fault(fault, "docs/settings.md says why", "%s can't have a lower %s while it has a logical slot",
-						heir->name, raised(heir));
+		return ha_fault(fault, "a logical slot forbids it; else see its log, and try again after a CHECKPOINT",
+						"%s did not start with a lower %s", heir->name, raised(heir));
 	if (ha_switchover_to(&reach, heir->name, fault))
 		return await_well(old, wait_s * HA_SECOND_US, fault);
 	if (closed)

@@ -130,6 +130,8 @@ tell_plan(const HaPlan *plan)
 	ha_command_say("plan: backup %s (%s), then %s of WAL; about %s", plan->backup->id,
 				   ha_moment_size(ha_plan_bytes(plan)).text, ha_moment_size(wal_bytes).text,
 				   ha_moment_length((HaUs) (seconds * HA_SECOND_US)).text);
+	if (plan->backup->doubt != NULL)
+		ha_command_say("warning: the last drill of this backup has failed: %s", plan->backup->doubt);
 	if (plan->commit_us != 0)
 		ha_command_say("up to " HA_LSN_FORMAT "; last commit: %s", HA_LSN_ARGS(plan->expected_lsn),
 					   ha_moment_exact(plan->commit_us).text);

@@ -124,6 +124,19 @@ one_notification(HaNotificationBatch *batch, HaNotificationKind kind, const char
 	snprintf(notification->id, sizeof(notification->id), "%016" PRIx64 "-1", (uint64_t) wall_us);
 }
 
+/* The most severe one gives the title; the others keep the order of time. */
+static void
+of_events(HaNotificationBatch *batch, const HaNotifierRequest *request, const HaCardContext *context)
+{
+	uint32_t worst = 0;
+
+	for (uint32_t i = 0; i < request->event_count; i++)
+		worst = request->event[i].severity > request->event[worst].severity ? i : worst;
+	batch->count = request->event_count;
+	for (uint32_t i = 0; i < request->event_count; i++)
+		ha_notification_of_event(&batch->notification[i == worst ? 0 : i + (i < worst)], &request->event[i], context);
+}
+
 /* Fills in the notifications. False when the JSON has an error. */
 static bool
 fill_in(HaNotificationBatch *batch, const HaNotifierRequest *request, const HaCardContext *context, char *reason,
@@ -141,11 +154,7 @@ fill_in(HaNotificationBatch *batch, const HaNotifierRequest *request, const HaCa
 						 chinese ? "规则评估和通知发送均正常" : "rules are evaluated and notifications are sent",
 						 context->wall_us);
 	else if (request->work == HA_NOTIFIER_EVENTS)
-	{
-		batch->count = request->event_count;
-		for (uint32_t i = 0; i < request->event_count; i++)
-			ha_notification_of_event(&batch->notification[i], &request->event[i], context);
-	}
+		of_events(batch, request, context);
 	else if (!ha_message_read(request->json, request->json_bytes, context->language, batch, why, sizeof(why)))
 	{
 		snprintf(reason, size, "the message can't be read: %s", why);

@@ -10,7 +10,10 @@
 #define AGAIN_US (100 * HA_US_PER_MS)
 #define CATCH_UP_US (15 * HA_SECOND_US) /* without any progress */
 
-/* The standby that has the most to spare: it keeps up, and is the last to be elected. One that failed comes later. */
+/*
+ * The standby that has the most to spare: it keeps up, and is the last to be elected. One that failed comes later, and
+ * so does one whose copy has failed the last drill: the damage may be its own.
+ */
 static bool
 ask_for_source(const HaBackupServer *server, HaBackupSource *source, bool *expected, HaFault *fault)
 {
@@ -19,7 +22,9 @@ ask_for_source(const HaBackupServer *server, HaBackupSource *source, bool *expec
 		"SELECT member, address, this_server, EXISTS (SELECT FROM haops.cluster WHERE kind = 'data'"
 		" AND state IN ('joining', 'unknown', 'deposed primary')) FROM haops.cluster WHERE kind = 'data' AND"
 		" (this_server OR state IN ('following', 'blocked') AND lsn - replay_lsn + lag_bytes < 5e8)"
-		" ORDER BY strpos('%s', ',' || member || ',') > 0, this_server, state <> 'following',"
+		" ORDER BY strpos('%s', ',' || member || ',') > 0,"
+		" member IN (SELECT b.source FROM (SELECT * FROM haops.drills WHERE kind = 'restore' LIMIT 1) d"
+		" JOIN haops.backups b USING (backup) WHERE d.verdict = 'failed'), this_server, state <> 'following',"
 		" lsn - replay_lsn + lag_bytes > 16e6, priority, lag_bytes, id DESC LIMIT 1",
 		source->tried);
 

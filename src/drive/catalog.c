@@ -270,9 +270,13 @@ find_proof(HaCatalog *catalog, int index)
 
 	json_array_foreach(catalog->drills, number, drill)
 	{
-		if (strcmp(ha_json_text(drill, "backup"), catalog->backup[index].id) != 0 ||
-			strcmp(ha_json_text(drill, "verdict"), "passed") != 0)
+		if (strcmp(ha_json_text(drill, "backup"), catalog->backup[index].id) != 0)
 			continue;
+		if (strcmp(ha_json_text(drill, "verdict"), "failed") == 0)
+			catalog->backup[index].doubt = ha_json_text(drill, "reason");
+		if (strcmp(ha_json_text(drill, "verdict"), "passed") != 0)
+			continue;
+		catalog->backup[index].doubt = NULL;
 		for (int i = index; i >= 0; i = catalog->backup[i].parent)
 			catalog->backup[i].proven_us = ha_json_time(drill, "started");
 	}

@@ -218,6 +218,7 @@ bool
 ha_plan_make(HaPlan *plan, const HaCatalog *catalog, const HaTarget *target, HaFault *fault)
 {
 	Walk walk = {plan, *target, UINT64_MAX, false, 0, 0, 0};
+	bool holed = false;
 
 	*plan = (HaPlan){.catalog = catalog};
 	for (int i = resolve_backup_name(catalog, &walk.target); i >= 0; i--)
@@ -233,7 +234,8 @@ ha_plan_make(HaPlan *plan, const HaCatalog *catalog, const HaTarget *target, HaF
 			return false;
 		if (end == HA_WAL_DAMAGED)
 			ha_repository_say(catalog->repository, "%s", fault->text);
-		if (end == HA_WAL_DAMAGED && walk.named != 0)
+		holed |= end == HA_WAL_DAMAGED;
+		if (holed && walk.named != 0)
 			return ha_fault(fault, "give that position to --to, if this is the one that you mean",
 							"a restore point of that name ends at " HA_LSN_FORMAT
 							", but WAL is missing after it, with a newer one perhaps",

@@ -307,6 +307,20 @@ is_told_down(HaEventLog log, uint32_t index)
 	return failover < log.count && ha_cluster_event_marked(log, failover);
 }
 
+/* The last that the channel has heard of this member is that it is down. */
+static bool
+is_left_down(HaEventLog log, uint32_t index)
+{
+	while ((index = neighbour(log, index, -1)) < log.count)
+	{
+		bool down = log.record[index].severity != HA_SEVERITY_INFO;
+
+		if (ha_cluster_event_marked(log, index) || (down && is_told_down(log, index)))
+			return down;
+	}
+	return false;
+}
+
 static HaClusterEventKind
 kind_of_member(HaEventLog log, uint32_t index)
 {
@@ -316,8 +330,7 @@ kind_of_member(HaEventLog log, uint32_t index)
 		return HA_CLUSTER_EVENT_COUNT;
 	if (log.record[index].severity != HA_SEVERITY_INFO)
 		return is_told_down(log, index) ? HA_CLUSTER_EVENT_COUNT : HA_CLUSTER_EVENT_DOWN;
-	return down == log.count || ha_cluster_event_marked(log, down) || is_told_down(log, down) ? HA_CLUSTER_EVENT_UP :
-																								HA_CLUSTER_EVENT_COUNT;
+	return down == log.count || is_left_down(log, index) ? HA_CLUSTER_EVENT_UP : HA_CLUSTER_EVENT_COUNT;
 }
 
 /* The end of a failover that no other event ends, or of what needed more than a start. */
@@ -411,4 +424,22 @@ ha_cluster_event_of(HaEventLog log, uint32_t index, HaClusterEvent *event)
 		return false;
 	event->mended = kinds[event->kind].mended;
 	return true;
+}
+
+bool
+ha_cluster_event_ends(HaEventLog log, const HaClusterEvent *event)
+{
+	for (uint32_t i = 0; event->record->kind == HA_NOTE_OPENED && i < log.count; i++)
+	{
+		const HaEventRecord *other = &log.record[i];
+		bool fenced = other->kind == HA_NOTE_FENCED;
+
+		if ((fenced || misses_leader(other)) && other->term >= event->previous_term &&
+			other->term < event->record->term &&
+			!said_after(log, other, fenced ? HA_NOTE_UNFENCED : HA_NOTE_LEADER_FOUND) &&
+			ha_cluster_event_marked(log, i))
+			return true;
+	}
+	return event->kind == HA_CLUSTER_EVENT_READY || event->kind == HA_CLUSTER_EVENT_UNFENCED ||
+		(event->kind == HA_CLUSTER_EVENT_UP && is_left_down(log, (uint32_t) (event->record - log.record)));
 }

@@ -79,6 +79,9 @@ extern const char *ha_cluster_event_name(HaClusterEventKind kind);
  */
 extern bool ha_cluster_event_of(HaEventLog log, uint32_t index, HaClusterEvent *event);
 
+/* Does it end a trouble that the log's channel was told of? */
+extern bool ha_cluster_event_ends(HaEventLog log, const HaClusterEvent *event);
+
 /* The member that it concerns: who is down, who has handed over; else where it happened. */
 extern HaId ha_cluster_event_about(const HaClusterEvent *event);
 

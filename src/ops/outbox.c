@@ -102,7 +102,6 @@ below(const HaClusterEvent *event, HaSeverity least)
 	return event->severity < least && !(event->mended && least < HA_SEVERITY_CRITICAL);
 }
 
-/* The end of what was told is not silenced. Of a member that has left nothing more is said. */
 static bool
 is_silenced(const HaOutboxSilences *all, const HaClusterEvent *event, const HaStatus *status, int64_t wall_us)
 {
@@ -110,13 +109,9 @@ is_silenced(const HaOutboxSilences *all, const HaClusterEvent *event, const HaSt
 	bool of_all = ha_cluster_event_lasts(event) && event->kind != HA_CLUSTER_EVENT_DOWN;
 	const char *node = of_all ? NULL : ha_members_name(status, ha_cluster_event_about(event));
 	const char *value[] = {ha_cluster_event_name(event->kind), node != NULL ? node : "", severities[event->severity]};
-	int64_t at_us = ha_cluster_event_lasts(event) ? wall_us : event->record->key.wall_us;
+	bool paused = event->kind == HA_CLUSTER_EVENT_PAUSED && status->has_config && status->config.paused;
+	int64_t at_us = ha_cluster_event_lasts(event) || paused ? wall_us : event->record->key.wall_us;
 
-	if (event->record->kind == HA_EVENT_KIND_MEMBER && status->has_config && node == NULL)
-		return true;
-	if (event->kind == HA_CLUSTER_EVENT_UP || event->kind == HA_CLUSTER_EVENT_READY ||
-		event->kind == HA_CLUSTER_EVENT_UNFENCED)
-		return false;
 	for (uint32_t i = 0; all != NULL && i < all->count; i++)
 	{
 		bool matches = at_us >= all->silence[i].starts_us && at_us < all->silence[i].ends_us;
@@ -129,12 +124,23 @@ is_silenced(const HaOutboxSilences *all, const HaClusterEvent *event, const HaSt
 	return false;
 }
 
+/* Of a member that has left nothing more is said. Who was told of a trouble is told of its end. */
+static bool
+is_wanted(const HaOutbox *outbox, HaEventLog log, const HaClusterEvent *event, HaSeverity least, const HaStatus *status,
+		  int64_t wall_us)
+{
+	if (event->record->kind == HA_EVENT_KIND_MEMBER && status->has_config &&
+		ha_members_name(status, event->record->member) == NULL)
+		return false;
+	return (!below(event, least) && !is_silenced(outbox->silences, event, status, wall_us)) ||
+		ha_cluster_event_ends(log, event);
+}
+
 bool
 ha_outbox_next(const HaOutbox *outbox, HaEventLog log, HaSeverity least, const HaStatus *status, int64_t wall_us,
 			   HaClusterEvent *event, HaUs *wait_us)
 {
 	int64_t spoke_us = leader_spoke_us(log, status);
-	bool found = false;
 
 	*wait_us = HA_US_NEVER;
 	if (status->role == HA_ROLE_HELD)
@@ -145,19 +151,19 @@ ha_outbox_next(const HaOutbox *outbox, HaEventLog log, HaSeverity least, const H
 		HaUs wait;
 
 		if (log.record[i].key.wall_us < wall_us - HA_CLUSTER_EVENT_AGE_MAX_US || is_done(outbox, &log.record[i].key) ||
-			!ha_cluster_event_of(log, i, &next) || below(&next, least) || ha_cluster_event_marked(log, i) ||
-			is_silenced(outbox->silences, &next, status, wall_us))
+			!ha_cluster_event_of(log, i, &next) || !is_wanted(outbox, log, &next, least, status, wall_us) ||
+			ha_cluster_event_marked(log, i))
 			continue;
 		wait = time_to_wait(&next, status, spoke_us, wall_us);
-		if (wait == 0 && (!found || next.severity > event->severity))
+		if (wait == 0)
 		{
 			*event = next;
-			found = true;
+			return true;
 		}
-		if (wait > 0 && wait < *wait_us)
+		if (wait < *wait_us)
 			*wait_us = wait;
 	}
-	return found;
+	return false;
 }
 
 void

@@ -47,8 +47,9 @@ typedef struct HaOutbox
 extern void ha_outbox_start(HaOutbox *outbox);
 
 /*
- * The event to send now: the most severe, then the oldest, of those with at least the severity `least` (good news: of
- * all but critical channels). log.channel is the outbox's channel. False when there is none; then `wait_us` says when
+ * The event to send now: the oldest, so that the last message tells the present, of those with at least the severity
+ * `least` (good news: of all but critical channels) and the ends of what was sent.
+ * log.channel is the outbox's channel. False when there is none; then `wait_us` says when
  * to ask again at the latest (HA_US_NEVER = when something changes).
  */
 extern bool ha_outbox_next(const HaOutbox *outbox, HaEventLog log, HaSeverity least, const HaStatus *status,

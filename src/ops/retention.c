@@ -31,10 +31,10 @@ may_go(const HaBackupChain *chain, int count, int index, int64_t keep_us, const 
 		replaced = replaced || (i > index && age_us(&chain[i], now) >= keep_us);
 		newer_proven = newer_proven || (i > index && chain[i].proven);
 	}
-	if (usable < CHAINS_MIN)
+	if (usable < CHAINS_MIN || (own->proven && !newer_proven))
 		return false;
 	if (own->usable)
-		return replaced && (!own->proven || newer_proven);
+		return replaced;
 	return age_us(own, now) >= keep_us && (!own->behind_fork || age_us(own, now) >= HA_RETENTION_ASIDE_US);
 }
 

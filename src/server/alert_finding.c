@@ -230,9 +230,11 @@ take_rows(const HaRule *rule, const Row *rows, HaOutcome *outcome)
 			outcome->partial = true;
 			outcome->why = psprintf("the query returned more than %d alerts; the worst are used, the rest is unknown",
 									HA_RULE_ROWS_MAX);
-			return;
+			if (finding->level != HA_LEVEL_UNKNOWN)
+				return;
 		}
-		outcome->count++;
+		else
+			outcome->count++;
 	}
 }
 

@@ -13,19 +13,26 @@
 
 /* ---- Who is not to hear of it ---- */
 
-/* The labels for matchers: the alert's own, and rule and severity. */
+/* The labels for matchers: rule and severity, which no column of that name hides, and the alert's own. */
 static uint32
 all_labels(const HaAlertEntry *entry, HaLabelText label[HA_LABELS_MAX + 3])
 {
-	uint32 count = entry->finding.label_count;
-
-	memcpy(label, entry->finding.label, sizeof(HaLabelText) * count);
-	label[count++] = (HaLabelText){"rule", entry->rule};
-	label[count++] = (HaLabelText){"severity", ha_rule_severity_name(entry->severity)};
-	return count;
+	label[0] = (HaLabelText){"rule", entry->rule};
+	label[1] = (HaLabelText){"severity", ha_rule_severity_name(entry->severity)};
+	memcpy(label + 2, entry->finding.label, sizeof(HaLabelText) * entry->finding.label_count);
+	return entry->finding.label_count + 2;
 }
 
-/* A cause that has just gone still explains what it has left behind. A warning hides nothing critical. */
+static bool
+is_silence(const char *suppressed)
+{
+	return suppressed != NULL && strncmp(suppressed, SILENCE, strlen(SILENCE)) == 0;
+}
+
+/*
+ * A cause that has just gone still explains what it has left behind. A warning hides nothing critical; and one that is
+ * unknown or hidden itself hides nothing, or two could hide each other.
+ */
 static bool
 explains(const HaAlertEntry *source, const HaAlertEntry *target, const HaRule *rule)
 {
@@ -34,7 +41,8 @@ explains(const HaAlertEntry *source, const HaAlertEntry *target, const HaRule *r
 	const char *equal[HA_LABELS_MAX];
 	uint32 equal_count = 0;
 
-	if (source == target || source->alert.state < HA_ALERT_FIRING || source->severity < target->severity)
+	if (source == target || source->alert.state < HA_ALERT_FIRING || source->severity < target->severity ||
+		source->seen == HA_SEEN_UNKNOWN || (source->suppressed != NULL && !is_silence(source->suppressed)))
 		return false;
 	for (int i = 0; i < rule->equal_labels.count && equal_count < HA_LABELS_MAX; i++)
 	{
@@ -44,12 +52,6 @@ explains(const HaAlertEntry *source, const HaAlertEntry *target, const HaRule *r
 	return ha_suppress_inhibits(source->rule, of_source, all_labels(source, of_source),
 								(const char *const *) rule->inhibited_by.word, (uint32) rule->inhibited_by.count, equal,
 								equal_count, of_target, all_labels(target, of_target));
-}
-
-static bool
-is_silence(const char *suppressed)
-{
-	return suppressed != NULL && strncmp(suppressed, SILENCE, strlen(SILENCE)) == 0;
 }
 
 static char *

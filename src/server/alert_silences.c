@@ -84,3 +84,11 @@ ha_silences_publish(void)
 	ha_box_write(&ha_shmem->silences_box, ha_shmem->silences, all, sizeof(*all));
 	pfree(all);
 }
+
+void
+ha_silences_withdraw(void)
+{
+	static const HaOutboxSilences none;
+
+	ha_box_write(&ha_shmem->silences_box, ha_shmem->silences, &none, sizeof(none));
+}

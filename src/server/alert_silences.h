@@ -25,4 +25,7 @@ extern List *ha_silences_now(void);
  */
 extern void ha_silences_publish(void);
 
+/* When they can't be read any more: one that nobody can see or end must not hide an event. */
+extern void ha_silences_withdraw(void);
+
 #endif

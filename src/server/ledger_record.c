@@ -8,9 +8,12 @@
 #include <signal.h>
 #include <unistd.h>
 
+#include "access/genam.h"
+#include "access/table.h"
 #include "access/xlog_internal.h"
 #include "access/xloginsert.h"
 #include "catalog/pg_control.h"
+#include "catalog/pg_replication_origin.h"
 #include "commands/defrem.h"
 #include "io/files.h"
 #include "io/login.h"
@@ -72,6 +75,26 @@ try_libraries(const char *value, bool local)
 	}
 }
 
+/* StartupReplicationOrigin() panics when it has no room for them. The setting is another one from 18 on. */
+static void
+refuse_no_room_for_origins(const char *name, int number)
+{
+	const char *limit = "max_active_replication_origins";
+	Relation origins;
+	SysScanDesc scan;
+	int count = 0;
+
+	if (pg_strcasecmp(name, GetConfigOption(limit, true, false) != NULL ? limit : "max_replication_slots") != 0)
+		return;
+	origins = table_open(ReplicationOriginRelationId, AccessShareLock);
+	for (scan = systable_beginscan(origins, InvalidOid, false, NULL, 0, NULL); systable_getnext(scan) != NULL;)
+		count++;
+	systable_endscan(scan);
+	table_close(origins, AccessShareLock);
+	if (number < count)
+		ereport(ERROR, (errmsg("members need %s = %d at least, for their replication origins", name, count)));
+}
+
 /* With such a value everywhere nobody could lead, or follow; and the change that ends it might not arrive. */
 static void
 refuse_unfit(const char *name, const char *value)
@@ -100,6 +123,8 @@ refuse_unfit(const char *name, const char *value)
 		if (needed[i].least > 1 && parse_int(value, &number, 0, NULL) && number < needed[i].least)
 			ereport(ERROR, (errmsg("members need %s = %d at least", needed[i].name, needed[i].least)));
 	}
+	if (parse_int(value, &number, 0, NULL))
+		refuse_no_room_for_origins(name, number);
 	if (pg_strcasecmp(name, "wal_log_hints") == 0 && parse_bool(value, &on) && !on && !DataChecksumsEnabled())
 		ereport(ERROR, (errmsg("without checksums, members need wal_log_hints = on to be rewound")));
 	if (pg_strcasecmp(name, "recovery_min_apply_delay") == 0 || pg_strncasecmp(name, "recovery_target", 15) == 0 ||

@@ -21,6 +21,7 @@
 #include "server/guc_monitor.h"
 #include "server/monitor_query.h"
 #include "server/preflight.h"
+#include "server/guc.h"
 #include "server/shmem.h"
 #include "server/turns.h"
 #include "utils/snapmgr.h"
@@ -168,10 +169,15 @@ turn(void)
 	{
 		if (part != HA_ALERT_REST)
 			change_part(HA_ALERT_REST);
+		if (!ha_guc_monitor)
+			ha_silences_withdraw();
 		return TURN_MS;
 	}
 	if (!installed && !ha_alert_installed())
+	{
+		ha_silences_withdraw();
 		return ABSENT_MS;
+	}
 	if (now != part)
 		change_part(now);
 	installed = true;

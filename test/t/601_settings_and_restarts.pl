@@ -33,6 +33,11 @@ like(told(qw(config set), @$_[ 1 .. $#$_ ]), qr/nothing was changed.*$_->[0]/, "
   ['not start.*cipher', 'ssl_ciphers=bad'], ['members need', 'hot_standby=off'], ['members need', 'max_wal_senders=0'],
   ['one machine', 'recovery_min_apply_delay=1h'], ['plugins', 'local_preload_libraries=auto_explain'],
   ['nothing', 'session_preload_libraries=nothing'];
+my $origins = $cluster->sql('n1', q{SELECT max(name) FROM pg_settings WHERE name = 'max_active_replication_origins'})
+  || 'max_replication_slots';
+$cluster->sql('n1', q{SELECT pg_replication_origin_create('o' || i) FROM generate_series(1, 12) i});
+like(told(qw(config set), "$origins=11"), qr/nothing was changed.*12 at least/, 'refused: no room for the origins');
+$cluster->sql('n1', 'SELECT pg_replication_origin_drop(roname) FROM pg_replication_origin');
 like(told(qw(config set work_mem=7MB), "shop.motto=it's \\ #1"), qr/version 1 .* every member/, 'a change');
 is(everywhere('work_mem'), '7MB 7MB 7MB', 'is in force when the command ends');
 is($cluster->sql('n3', 'SHOW shop.motto'), "it's \\ #1", 'with its quotes');

@@ -151,7 +151,7 @@ test_old_events_are_left_alone(void **state)
 }
 
 static void
-test_severe_first_then_oldest(void **state)
+test_in_the_order_of_time(void **state)
 {
 	HaClusterEvent event;
 	HaUs wait_us;
@@ -167,7 +167,7 @@ test_severe_first_then_oldest(void **state)
 	record[1].severity = HA_SEVERITY_WARNING;
 	record[2].severity = record[3].severity = HA_SEVERITY_CRITICAL;
 	assert_true(ha_outbox_next(&outbox, log, HA_SEVERITY_INFO, &status, HAPPENED_US + 9, &event, &wait_us));
-	assert_ptr_equal(event.record, &record[2]);
+	assert_ptr_equal(event.record, &record[0]);
 }
 
 static void
@@ -228,6 +228,26 @@ test_least_severity(void **state)
 	assert_false(ha_outbox_next(&outbox, log, HA_SEVERITY_CRITICAL, &status, HAPPENED_US, &event, &wait_us));
 }
 
+static void
+test_who_heard_of_no_leader_hears_of_the_next(void **state)
+{
+	HaClusterEvent lost = {.kind = HA_CLUSTER_EVENT_NO_LEADER, .record = &record[1]};
+	HaClusterEvent event;
+	HaUs wait_us;
+
+	(void) state;
+	lead();
+	record[0].term = 9;
+	record[1] = (HaEventRecord){.key = {2, 1, 7, HAPPENED_US}, .kind = HA_NOTE_LEADER_LOST, .term = 8, .member = 3};
+	record[2] = (HaEventRecord){.key = {2, 1, 8, HAPPENED_US}, .kind = HA_EVENT_KIND_ALERT};
+	ha_cluster_event_mark_text(&lost, log.channel, record[2].text);
+	log.count = 2;
+	assert_false(ha_outbox_next(&outbox, log, HA_SEVERITY_CRITICAL, &status, HAPPENED_US, &event, &wait_us));
+	log.count = 3;
+	assert_true(ha_outbox_next(&outbox, log, HA_SEVERITY_CRITICAL, &status, HAPPENED_US, &event, &wait_us));
+	assert_int_equal(event.kind, HA_CLUSTER_EVENT_FAILOVER);
+}
+
 int
 main(void)
 {
@@ -239,10 +259,11 @@ main(void)
 		cmocka_unit_test_setup(test_hold, start),
 		cmocka_unit_test_setup(test_copy_stays_silent, start),
 		cmocka_unit_test_setup(test_old_events_are_left_alone, start),
-		cmocka_unit_test_setup(test_severe_first_then_oldest, start),
+		cmocka_unit_test_setup(test_in_the_order_of_time, start),
 		cmocka_unit_test_setup(test_delivered_once, start),
 		cmocka_unit_test_setup(test_each_channel_has_its_own_marks, start),
 		cmocka_unit_test_setup(test_least_severity, start),
+		cmocka_unit_test_setup(test_who_heard_of_no_leader_hears_of_the_next, start),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -52,6 +52,7 @@ test_two_chains_and_the_proven_one_stay(void **state)
 	assert_int_equal(CHOOSE(99, PROVEN(0), GOOD(50), GOOD(99)), -1);
 	assert_int_equal(CHOOSE(99, PROVEN(0), GOOD(7), GOOD(50), GOOD(99)), 1);
 	assert_int_equal(CHOOSE(99, PROVEN(0), GOOD(50), PROVEN(99)), 0);
+	assert_int_equal(CHOOSE(99, {DAY(0), DAY(0), false, false, true}, GOOD(50), GOOD(99)), -1);
 	assert_int_equal(CHOOSE(20, FORKED(0), GOOD(13), GOOD(20)), -1);
 	assert_int_equal(CHOOSE(30, FORKED(0), GOOD(23), GOOD(30)), 0);
 }
