@@ -96,10 +96,10 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	$$SELECT s.slot FROM haops.replication_slots s WHERE s.slot !~ '^(pg_haops_|haops_backup$)' AND s.state =
 		'lost'$$,
 	'{node}: slot {slot} is lost',
-	'Its reader can''t go on, and must copy everything again with a new slot. This one is of no use any more.',
+	'Its reader must copy everything again with a new slot, unless it is a standby that finds the WAL in an archive.',
 	'{node}：复制槽 {slot} 已失效',
-	'它的读取者无法继续，需要用新的槽重新全量同步。该槽已无用处。',
-	'SELECT pg_drop_replication_slot(''{slot}'');'),
+	'它的读取者需要用新的槽重新全量同步，除非它是能从归档取得所缺 WAL 的备库。',
+	'TABLE haops.replication_slots;'),
 (true, 'archive_failing', 'critical', '>', 0, NULL, NULL, NULL, '5 min', '2 min', '30 s', 'leader', '{}', '{}', '{}',
 	$$SELECT pg_size_pretty(a.ready_bytes) AS size, now() - a.oldest_ready_age AS since, CASE WHEN a.severity <>
 		'ok' OR a.oldest_ready_age > '5 min' THEN 1 WHEN a.state = 'off' OR a.last_archived_at IS NOT NULL OR

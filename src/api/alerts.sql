@@ -65,7 +65,7 @@ COMMENT ON COLUMN haops.alert_rule.summary_zh IS 'in Chinese; NULL: summary';
 COMMENT ON COLUMN haops.alert_rule.description_zh IS 'in Chinese; NULL: description';
 COMMENT ON COLUMN haops.alert_rule.labels IS 'additional labels of all its alerts, name: value';
 COMMENT ON COLUMN haops.alert_rule.channels IS
-'channels that are notified; NULL: all channels that take its severity';
+'channels that are notified; NULL, or none of them exists: all channels that take its severity';
 COMMENT ON COLUMN haops.alert_rule.evaluate_on IS
 'leader, standbys or every node; alerts of the last two have the label node';
 COMMENT ON COLUMN haops.alert_rule.expect_rows IS

@@ -300,7 +300,7 @@ finding_of(Wanted wanted, double found)
 	finding->advice = partition ?
 		psprintf("create an index on (%s) of each partition CONCURRENTLY: on the whole table it would block writers",
 				 columns_of(&wanted)) :
-		"each index slows down writes: check whether an existing one can be extended";
+		"an index slows down writes, and refuses values over 2.7 kB: check whether an existing one can be extended";
 	if (!partition)
 		finding->statement = psprintf("CREATE INDEX CONCURRENTLY ON %s (%s)", table, columns_of(&wanted));
 	finding->hypothetical = psprintf("CREATE INDEX ON %s (%s)", ha_explain_name(relation), columns_of(&wanted));

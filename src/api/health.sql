@@ -123,7 +123,7 @@ CREATE VIEW haops.horizon AS
 		UNION ALL
 		SELECT 'slot', s.active_pid, s.slot_name, s.database, NULL, NULL, NULL,
 			CASE WHEN s.active THEN 'active' ELSE 'inactive' END, x.xmin, NULL,
-			CASE WHEN s.wal_status = 'lost' THEN 'lost' ELSE s.slot_type END || ' slot', NULL, NULL, x.keeps
+			CASE s.wal_status WHEN 'lost' THEN 'lost ' ELSE '' END || s.slot_type || ' slot', NULL, NULL, x.keeps
 		FROM pg_catalog.pg_replication_slots s,
 			LATERAL (VALUES (s.xmin, 'rows'), (s.catalog_xmin, 'catalogs')) AS x (xmin, keeps)
 		WHERE x.xmin IS NOT NULL) AS h
@@ -299,13 +299,14 @@ CREATE VIEW haops.sequences AS
 		FROM pg_catalog.pg_depend d
 		JOIN pg_catalog.pg_attrdef ad ON ad.oid = d.objid
 		WHERE d.classid = 'pg_catalog.pg_attrdef'::regclass AND d.refclassid = 'pg_catalog.pg_class'::regclass
-			AND d.refobjid = c.oid
+			AND d.refobjid = c.oid AND ad.adbin::text ~ ':funcid 1574 ' AND ad.adbin::text !~ 'OPEXPR' -- plain nextval
 			AND NOT (SELECT p.relispartition FROM pg_catalog.pg_class p WHERE p.oid = ad.adrelid)) AS used ON true
 	LEFT JOIN pg_catalog.pg_attribute a ON a.attrelid = used.relid AND a.attnum = used.attnum AND NOT a.attisdropped
 	LEFT JOIN pg_catalog.pg_class t ON t.oid = a.attrelid
 	LEFT JOIN pg_catalog.pg_namespace tn ON tn.oid = t.relnamespace
 	CROSS JOIN LATERAL (
-		SELECT CASE WHEN s.seqincrement > 0 THEN s.seqmin ELSE s.seqmax END AS start,
+		SELECT CASE WHEN s.seqincrement > 0 THEN greatest(s.seqmin, least(s.seqstart, 0))
+				ELSE least(s.seqmax, greatest(s.seqstart, 0)) END AS start,
 			CASE WHEN s.seqincrement > 0
 				THEN least(s.seqmax, CASE a.atttypid WHEN 21 THEN 32767 WHEN 23 THEN 2147483647 END)
 				ELSE greatest(s.seqmin, CASE a.atttypid WHEN 21 THEN -32768 WHEN 23 THEN -2147483648 END)

@@ -140,7 +140,7 @@ CREATE VIEW haops.unused_indexes AS
 			coalesce(u.scans_by_member, '{}') AS scans_by_member,
 			greatest(w.counted_since, s.seen_at) AS counted_since, w.unheard, w.needed,
 			w.members IS NOT NULL AND s.seen_at IS NOT NULL AS sampled, s.seen_at > w.counted_since AS young,
-			i.indexprs IS NOT NULL AS on_expression, i.indpred IS NOT NULL AS partial,
+			i.indexprs IS NOT NULL AS on_expression, i.indpred IS NOT NULL AS partial, i.indisclustered,
 			coalesce(u.scans, 0) > 0 AND u.on_primary = 0 AS standbys_only,
 			(SELECT k.conname FROM pg_catalog.pg_constraint k
 				WHERE k.conrelid = i.indrelid AND k.contype = 'f'
@@ -166,6 +166,7 @@ CREATE VIEW haops.unused_indexes AS
 			WHEN j.counted_since > pg_catalog.clock_timestamp() - j.needed THEN 'insufficient history'
 			WHEN j.scans > 0 THEN 'hardly scanned'
 			WHEN j.serves IS NOT NULL THEN 'serves a foreign key'
+			WHEN j.indexrelid IN (SELECT r.covering_relation FROM haops.redundant_indexes r) THEN 'replaces another'
 			ELSE 'unused' END AS verdict
 		FROM judged j)
 	SELECT v.nspname AS schema, v.table_name AS "table", v.relname AS index, v.verdict,
@@ -177,6 +178,7 @@ CREATE VIEW haops.unused_indexes AS
 				WHEN v.young THEN pg_catalog.format('known since %s', pg_catalog.date_trunc('second', v.counted_since))
 				ELSE pg_catalog.format('the counters of a member start at %s, after a crash, a reset or a new copy',
 					pg_catalog.date_trunc('second', v.counted_since)) END
+			WHEN 'replaces another' THEN 'haops.redundant_indexes counts on it: drop only one of the two'
 			WHEN 'hardly scanned' THEN
 				'at most one row per scan: probably the planner, which looks up the ends of an index'
 			WHEN 'serves a foreign key' THEN pg_catalog.format(
@@ -187,10 +189,12 @@ CREATE VIEW haops.unused_indexes AS
 		haops_internal.index_bytes(v.indexrelid) AS bytes,
 		NULLIF(pg_catalog.array_remove(ARRAY[
 			CASE WHEN v.on_expression THEN 'the statistics of its expressions are dropped with it' END,
+			CASE WHEN v.indisclustered THEN 'CLUSTER sorts the table by it' END,
 			CASE WHEN v.partial THEN 'partial index: its queries may be rare' END], NULL), '{}') AS warnings,
-		CASE v.verdict WHEN 'unused' THEN pg_catalog.format('DROP INDEX %s%I.%I',
-			CASE v.relkind WHEN 'i' THEN 'CONCURRENTLY ' ELSE '' END, v.nspname, v.relname) END AS drop_statement,
-		CASE v.verdict WHEN 'unused' THEN haops_internal.index_create_statement(v.indexrelid) END AS create_statement,
+		CASE v.verdict WHEN 'unused' THEN haops_internal.briefly(pg_catalog.format('DROP INDEX %s%I.%I',
+			CASE v.relkind WHEN 'i' THEN 'CONCURRENTLY ' ELSE '' END, v.nspname, v.relname)) END AS drop_statement,
+		CASE v.verdict WHEN 'unused' THEN haops_internal.briefly(haops_internal.index_create_statement(v.indexrelid))
+			END AS create_statement,
 		v.indexrelid AS index_relation
 	FROM verdicts v;
 COMMENT ON VIEW haops.unused_indexes IS
@@ -199,8 +203,8 @@ COMMENT ON COLUMN haops.unused_indexes.schema IS 'schema of the table and its in
 COMMENT ON COLUMN haops.unused_indexes."table" IS 'name of the table';
 COMMENT ON COLUMN haops.unused_indexes.index IS 'name of the index';
 COMMENT ON COLUMN haops.unused_indexes.verdict IS
-'unused; hardly scanned; serves a foreign key; used on standbys only; insufficient history; unknown: a member did not
-answer';
+'unused; hardly scanned; serves a foreign key; replaces another; used on standbys only; insufficient history; unknown:
+a member did not answer';
 COMMENT ON COLUMN haops.unused_indexes.why IS 'reason of the verdict';
 COMMENT ON COLUMN haops.unused_indexes.scans IS 'index scans on all members, by queries and by the planner';
 COMMENT ON COLUMN haops.unused_indexes.tuples_read IS 'index entries that these scans returned';

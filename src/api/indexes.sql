@@ -11,7 +11,8 @@ COMMENT ON FUNCTION haops_internal.find_redundant_indexes() IS 'source of haops.
 
 CREATE VIEW haops.redundant_indexes AS
 	SELECT n.nspname AS schema, r.table_name AS "table", r.index_name AS index, r.covering_name AS covered_by,
-		r.verdict, r.why, r.bytes, r.drop_statement, r.create_statement, r.warnings, r.index_relation,
+		r.verdict, r.why, r.bytes, haops_internal.briefly(r.drop_statement) AS drop_statement,
+		haops_internal.briefly(r.create_statement) AS create_statement, r.warnings, r.index_relation,
 		r.covering_relation
 	FROM haops_internal.find_redundant_indexes() r
 	JOIN pg_catalog.pg_namespace n ON n.oid = r.namespace
@@ -73,7 +74,8 @@ CREATE VIEW haops.invalid_indexes AS
 			CASE WHEN b.suffix IS NOT NULL THEN (
 				SELECT o.relname FROM pg_catalog.pg_index i JOIN pg_catalog.pg_class o ON o.oid = i.indexrelid
 				WHERE i.indrelid = b.indrelid AND i.indexrelid <> b.indexrelid
-					AND i.indisvalid AND i.indisready AND i.indislive
+					AND (i.indisvalid AND i.indisready AND i.indislive
+						OR b.suffix = 'ccnew' AND o.relname !~ '_cc(new|old)\d*$')
 					AND i.indkey = b.indkey AND i.indclass = b.indclass AND i.indcollation = b.indcollation
 					AND i.indoption = b.indoption AND i.indisunique = b.indisunique
 					AND (i.indexprs IS NULL) = (b.indexprs IS NULL) AND (i.indpred IS NULL) = (b.indpred IS NULL)
@@ -195,7 +197,7 @@ CREATE VIEW haops.unindexed_foreign_keys AS
 			WHERE i.indrelid = k.conrelid AND i.indkey[0] = ANY (k.conkey)
 				AND haops_internal.index_serves_key(i.*, k.conkey, k.conpfeqop, true))
 			AS partly_by,
-		CASE WHEN t.relkind <> 'p'
+		CASE WHEN key.converted THEN NULL WHEN t.relkind <> 'p'
 			THEN pg_catalog.format('CREATE INDEX CONCURRENTLY ON %I.%I (%s)', n.nspname, t.relname, key.names)
 			ELSE (SELECT pg_catalog.string_agg(
 					pg_catalog.format(E'CREATE INDEX CONCURRENTLY ON %s (%s);\n', p, key.names), '')
@@ -209,9 +211,15 @@ CREATE VIEW haops.unindexed_foreign_keys AS
 	JOIN pg_catalog.pg_namespace rn ON rn.oid = r.relnamespace
 	LEFT JOIN lacking l ON l.root = k.oid
 	CROSS JOIN LATERAL (
-		SELECT pg_catalog.string_agg(pg_catalog.quote_ident(a.attname), ', ' ORDER BY p.place)
+		-- No index of a column serves when it is converted for the comparison.
+		SELECT pg_catalog.string_agg(pg_catalog.quote_ident(a.attname), ', ' ORDER BY p.place),
+			pg_catalog.bool_or(w.typtype <> 'p' AND w.oid NOT IN (y.oid, y.typbasetype)
+				AND (w.typname, coalesce(nullif(y.typbasetype, 0), y.oid)) NOT IN (('text', 1043), ('inet', 650)))
 		FROM pg_catalog.unnest(k.conkey) WITH ORDINALITY AS p (attnum, place)
-		JOIN pg_catalog.pg_attribute a ON a.attrelid = k.conrelid AND a.attnum = p.attnum) AS key (names)
+		JOIN pg_catalog.pg_attribute a ON a.attrelid = k.conrelid AND a.attnum = p.attnum
+		JOIN pg_catalog.pg_type y ON y.oid = a.atttypid
+		JOIN pg_catalog.pg_operator o ON o.oid = k.conpfeqop[p.place]
+		JOIN pg_catalog.pg_type w ON w.oid = o.oprright) AS key (names, converted)
 	WHERE k.contype = 'f' AND k.conparentid = 0 AND t.relpersistence <> 't'
 		-- A key that is not enforced (PostgreSQL 18) needs no index.
 		AND (k.convalidated OR coalesce((pg_catalog.to_jsonb(k) ->> 'conenforced')::boolean, true))
@@ -235,7 +243,8 @@ key';
 COMMENT ON COLUMN haops.unindexed_foreign_keys.partly_by IS
 'index that begins with one of the columns, which may be enough';
 COMMENT ON COLUMN haops.unindexed_foreign_keys.create_statement IS
-'statement that creates the missing index; for a partitioned table several, to be run one after the other';
+'statement that creates the missing index; for a partitioned table several, to be run one after the other;
+NULL: none would serve, because the types of the two sides differ';
 
 GRANT SELECT ON haops.invalid_indexes, haops.unindexed_foreign_keys TO pg_monitor, haops_operator;
 GRANT EXECUTE ON FUNCTION haops_internal.index_bytes(oid), haops_internal.index_create_statement(oid),

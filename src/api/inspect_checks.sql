@@ -35,8 +35,7 @@ AS $checks$ VALUES
 	SELECT CASE WHEN NOT open THEN 'critical' ELSE 'info' END AS severity, 'this server' AS object,
 		CASE WHEN NOT open THEN 'it refuses commits: it has no lease'
 			ELSE format('%s commits refused and %s not acknowledged since its start', refused, unacknowledged) END
-			AS finding,
-		NULL AS fix, NULL AS undo, 1 AS weight
+			AS finding, NULL AS fix, NULL AS undo, 1 AS weight
 	FROM haops.fence
 	WHERE member AND ((NOT open AND NOT pg_is_in_recovery()) OR refused > 0 OR unacknowledged > 0) $q$),
 (130, 'replication_lag', NULL, 'A standby that is far behind returns old data, and a failover to it loses more.', $q$
@@ -54,12 +53,11 @@ AS $checks$ VALUES
 	SELECT severity, format('slot %I', slot) AS object,
 		concat_ws(', ', state, 'keeps ' || pg_size_pretty(retained_bytes),
 			pg_size_pretty(safe_bytes) || ' until it loses WAL',
-			'loses WAL in ' || date_trunc('second', time_to_loss), s.note, r.note) AS finding,
+			'loses WAL in ' || nullif(date_trunc('second', time_to_loss), '0'), s.note, r.note) AS finding,
 		r.statement AS fix, NULL AS undo, retained_bytes AS weight
 	FROM haops.replication_slots s
-	CROSS JOIN LATERAL haops_internal.remedy(CASE WHEN state = 'lost' THEN state ELSE kind END || ' slot', NULL,
-		slot, NULL,
-		NULL, NULL) AS r
+	CROSS JOIN LATERAL haops_internal.remedy(CASE state WHEN 'lost' THEN 'lost ' ELSE '' END || kind || ' slot',
+		NULL, slot, NULL, NULL, NULL) AS r
 	WHERE severity <> 'ok' $q$),
 (150, 'wal_archiving', NULL, 'Without the archive there is no point-in-time recovery, and WAL fills the disk.', $q$
 	SELECT severity, 'archive' AS object,
@@ -79,16 +77,18 @@ AS $checks$ VALUES
 (170, 'unlogged_tables', 'primary', 'Unlogged tables are empty after a crash and after every failover.', $q$
 	SELECT 'warning' AS severity, format('%I.%I', n.nspname, c.relname) AS object,
 		concat_ws('; ', format('unlogged, %s', pg_size_pretty(s.bytes)),
-			'SET LOGGED rewrites it, and nobody can read it meanwhile', l.lack) AS finding,
-		CASE WHEN s.bytes < 104857600 AND l.lack IS NULL
+			'SET LOGGED rewrites it, and nobody can read it meanwhile', l.lack,
+			'publication ' || p.name || ' would take it up: it needs a key, and the subscribers need it') AS finding,
+		CASE WHEN s.bytes < 104857600 AND l.lack IS NULL AND p.name IS NULL
 			THEN haops_internal.briefly(format('ALTER TABLE %I.%I SET LOGGED', n.nspname, c.relname)) END AS fix,
 		haops_internal.briefly(format('ALTER TABLE %I.%I SET UNLOGGED', n.nspname, c.relname)) AS undo,
-		s.bytes AS weight
+			s.bytes AS weight
 	FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
 	JOIN (SELECT relation, table_bytes + coalesce(toast_bytes, 0) + index_bytes AS bytes
-		FROM haops_internal.table_sizes()) AS s
-		ON s.relation = c.oid
+		FROM haops_internal.table_sizes()) AS s ON s.relation = c.oid
 	CROSS JOIN LATERAL haops_internal.lack_of_space(s.bytes) AS l (lack)
+	CROSS JOIN LATERAL (SELECT min(quote_ident(pubname)) FROM pg_publication WHERE puballtables
+		OR oid IN (SELECT pnpubid FROM pg_publication_namespace WHERE pnnspid = n.oid)) AS p (name)
 	WHERE c.relkind = 'r' AND c.relpersistence = 'u' $q$),
 
 -- ---- Limits that stop the server ----
@@ -153,7 +153,8 @@ AS $checks$ VALUES
 			THEN 'critical' ELSE 'warning' END AS severity,
 		format('process %s of %s in %s', pid, quote_ident(username), quote_ident(database)) AS object,
 		format('%s, transaction open for %s%s; %s%s', state, date_trunc('second', xact_age),
-			CASE WHEN holds_horizon THEN ', keeps dead rows' ELSE '' END, r.note, ': ' || left(query, 100)) AS finding,
+			CASE WHEN holds_horizon THEN ', keeps dead rows' ELSE '' END, r.note, ': '
+				|| left(haops_internal.without_strings(query), 100)) AS finding,
 		r.statement AS fix, NULL AS undo, extract(epoch FROM xact_age) AS weight
 	FROM haops.long_transactions AS t
 	CROSS JOIN LATERAL haops_internal.remedy('client backend', pid, NULL, state,
@@ -281,8 +282,9 @@ AS $checks$ VALUES
 		format('%I.%I', schema, "table") AS object,
 		concat_ws('; ', format('no index serves the foreign key %I: about %s rows, and %s deletions of referenced rows '
 				'so far', "constraint", rows_estimated, referenced_changes),
-			CASE WHEN length(create_statement) > 600 THEN 'haops.unindexed_foreign_keys has the statements' END,
-				lack) AS finding,
+			CASE WHEN create_statement IS NULL THEN 'first give its columns the types of the referenced ones'
+				WHEN length(create_statement) > 600 THEN 'haops.unindexed_foreign_keys has the statements' END,
+			lack) AS finding,
 		CASE WHEN lack IS NULL THEN create_statement END AS fix, NULL AS undo,
 		rows_estimated::numeric * (1 + referenced_changes) AS weight
 	FROM haops.unindexed_foreign_keys
@@ -293,15 +295,13 @@ AS $checks$ VALUES
 		format('constraint %I was never validated%s', c.conname, CASE WHEN NOT k.plain
 			THEN '; VALIDATE CONSTRAINT runs its code with your rights: log in as the owner for it' END) AS finding,
 		CASE WHEN k.plain THEN format('ALTER TABLE %I.%I VALIDATE CONSTRAINT %I', n.nspname, t.relname, c.conname) END
-			AS fix, NULL AS undo,
-		t.relpages AS weight
+			AS fix, NULL AS undo, t.relpages AS weight
 	FROM pg_constraint c
 	JOIN pg_class t ON t.oid = c.conrelid
 	JOIN pg_namespace n ON n.oid = t.relnamespace
 	CROSS JOIN LATERAL (SELECT c.contype <> 'c' AND NOT EXISTS (SELECT FROM pg_attribute a WHERE a.atttypid >= 16384
 		AND (a.attrelid = t.oid AND a.attnum = ANY (c.conkey) OR a.attrelid = c.confrelid
-			AND a.attnum = ANY (c.confkey))))
-		AS k (plain)
+			AND a.attnum = ANY (c.confkey)))) AS k (plain)
 	WHERE NOT c.convalidated AND c.contype IN ('c', 'f', 'n') AND t.relpersistence <> 't'
 		AND coalesce((to_jsonb(c) ->> 'conenforced')::boolean, true) $q$),
 (520, 'no_primary_key', NULL, 'Without a primary key UPDATE and DELETE cannot be replicated logically.', $q$
@@ -311,7 +311,7 @@ AS $checks$ VALUES
 		NULL AS fix, NULL AS undo, c.relpages AS weight
 	FROM pg_class c
 	JOIN pg_namespace n ON n.oid = c.relnamespace
-	WHERE c.relkind IN ('r', 'p') AND c.relpersistence <> 't' AND NOT c.relispartition
+	WHERE c.relkind IN ('r', 'p') AND c.relpersistence <> 't' AND NOT c.relispartition AND c.relreplident <> 'f'
 		AND n.nspname <> 'information_schema' AND n.nspname !~ '^pg_'
 		AND NOT EXISTS (SELECT FROM pg_index i WHERE i.indrelid = c.oid AND i.indisunique AND i.indisvalid
 			AND i.indpred IS NULL AND i.indnkeyatts = (SELECT count(*) FROM pg_attribute a WHERE a.attrelid = c.oid
@@ -385,10 +385,10 @@ AS $checks$ VALUES
 		NULL AS fix, NULL AS undo, 1 AS weight
 	FROM haops.settings_drift $q$),
 (610, 'unsafe_settings', NULL, 'With this setting a crash can lose or damage data.', $q$
-	SELECT u.severity, s.name AS object, format('%s is %s: %s; a change needs a reload', s.name, s.reset_val,
-		u.because) AS finding,
-		CASE WHEN u.good IS NOT NULL THEN format('ALTER SYSTEM SET %s = %L', s.name, u.good) END AS fix,
-		CASE WHEN u.good IS NULL THEN NULL WHEN s.sourcefile LIKE '%/postgresql.auto.conf'
+	SELECT u.severity, s.name AS object, format('%s is %s: %s; %s', s.name, s.reset_val, u.because,
+			CASE WHEN f.in_file THEN 'a change needs a reload' ELSE 'its source: ' || s.source END) AS finding,
+		CASE WHEN u.good IS NOT NULL AND f.in_file THEN format('ALTER SYSTEM SET %s = %L', s.name, u.good) END AS fix,
+		CASE WHEN u.good IS NULL OR NOT f.in_file THEN NULL WHEN s.sourcefile LIKE '%/postgresql.auto.conf'
 			THEN format('ALTER SYSTEM SET %s = %L', s.name, s.reset_val)
 			ELSE format('ALTER SYSTEM RESET %s', s.name) END AS undo, 0 AS weight
 	FROM (VALUES
@@ -404,7 +404,8 @@ AS $checks$ VALUES
 		('password_encryption', 'md5', NULL, 'warning',
 			'new passwords get a weak hash; see whether all clients know scram-sha-256'))
 		AS u (name, bad, good, severity, because)
-	JOIN pg_settings s ON s.name = u.name AND s.reset_val = u.bad $q$),
+	JOIN pg_settings s ON s.name = u.name AND s.reset_val = u.bad
+	CROSS JOIN LATERAL (SELECT s.source IN ('configuration file', 'default')) AS f (in_file) $q$),
 (620, 'client_authentication', NULL, 'Anyone who can reach the port can log in.', $q$
 	SELECT CASE WHEN h.auth_method = 'trust' AND h.type <> 'local'
 				AND coalesce(h.address, '') NOT IN ('127.0.0.1', '::1')

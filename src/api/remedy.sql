@@ -19,7 +19,11 @@ AS $$
 		(kind = 'startup', NULL, 'it replays a lock of the primary and goes on by itself, unless replay is paused: ask '
 			'who paused it, and why, before pg_wal_replay_resume()'),
 		(kind = 'walsender', NULL, 'queries on the standby hold it: see haops.horizon there'),
-		(kind = 'lost slot', format('SELECT pg_drop_replication_slot(%L)', name), 'nobody can read from it any more'),
+		(kind = 'lost physical slot', NULL,
+			'its standby goes on only with WAL from an archive, and then uses it again; '
+			'if there is none, drop it and copy the standby anew'),
+		(kind = 'lost logical slot', format('SELECT pg_drop_replication_slot(%L)', name),
+			'nobody can read from it any more'),
 		(kind = 'logical slot', NULL, 'let its consumer read and confirm; without the slot the consumer loses the '
 			'changes that it has not read, and must copy all tables again'),
 		(kind = 'physical slot', NULL, 'start its standby, or end long queries there; without the slot the standby may '
@@ -47,8 +51,17 @@ CREATE FUNCTION haops_internal.briefly(statement text) RETURNS text
 LANGUAGE sql IMMUTABLE STRICT PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp
 AS $$
-	SELECT 'BEGIN; SET LOCAL lock_timeout = ''2s''; SET LOCAL statement_timeout = ''10s''; ' || statement || '; COMMIT'
+	SELECT CASE WHEN statement ~ '^[A-Z ]* INDEX CONCURRENTLY ' THEN statement ELSE
+		'BEGIN; SET LOCAL lock_timeout = ''2s''; SET LOCAL statement_timeout = ''10s''; ' || statement || '; COMMIT' END
 $$;
 COMMENT ON FUNCTION haops_internal.briefly(text) IS
-'the statement, giving up when it does not get its lock, or end, soon';
+'the statement, giving up when it does not get its lock, or end, soon; one with CONCURRENTLY as it is';
 GRANT EXECUTE ON FUNCTION haops_internal.briefly(text) TO pg_monitor, haops_operator;
+
+CREATE FUNCTION haops_internal.without_strings(statement text) RETURNS text
+LANGUAGE sql IMMUTABLE STRICT PARALLEL SAFE
+SET search_path = pg_catalog, pg_temp
+AS $body$ SELECT regexp_replace(statement, '(''|\$([^$0-9\s][^$\s]*)?\$).*', '...') $body$;
+COMMENT ON FUNCTION haops_internal.without_strings(text) IS
+'a statement up to its first string, which may be a password: for what is handed to others';
+GRANT EXECUTE ON FUNCTION haops_internal.without_strings(text) TO pg_monitor, haops_operator;

@@ -34,14 +34,16 @@ AS $sections$ VALUES
 (70, 'Connections', '连接', true, $q$
 	SELECT used, "limit", active, idle, percent / 100 AS share FROM haops.connections WHERE scope = 'server' $q$),
 (80, 'Sessions that block others', '阻塞其他会话的会话', true, $q$
-	SELECT pid, application, blocked, date_trunc('second', longest_wait)::text AS duration, left(query,
+	SELECT pid, application, blocked, date_trunc('second', longest_wait)::text AS duration,
+		left(haops_internal.without_strings(query),
 		300) AS statement
 	FROM haops.blockers $q$),
 (90, 'Statements that take the most time', '耗时最多的语句', false, $q$
-	SELECT left(query, 300) AS statement, calls, round(mean_ms::numeric, 2) AS mean_ms, share_percent / 100 AS share
+	SELECT left(haops_internal.without_strings(query), 300) AS statement, calls, round(mean_ms::numeric,
+		2) AS mean_ms, share_percent / 100 AS share
 	FROM haops.slow_statements WHERE "user" !~ '^haops_' ORDER BY total_ms DESC LIMIT 10 $q$),
 (100, 'Their plans', '执行计划', false, $q$
-	SELECT left(s.query, 300) AS statement, left(coalesce(e.plan, e.note), 4000) AS plan
+	SELECT left(haops_internal.without_strings(s.query), 300) AS statement, left(coalesce(e.plan, e.note), 4000) AS plan
 	FROM (SELECT * FROM haops.slow_statements WHERE "user" !~ '^haops_' AND database = current_database()
 			AND query ~* '^\s*(select|with|update|delete|merge)' ORDER BY total_ms DESC LIMIT 5) s,
 		LATERAL (SELECT * FROM haops.explain(s.queryid) ORDER BY plan IS NULL LIMIT 1) e

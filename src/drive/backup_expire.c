@@ -97,8 +97,8 @@ remove_chain(HaCatalog *catalog, int root)
 			return;
 		remove_note(catalog, "", backup->id);
 		unlink(ha_repository_path(catalog->repository, "notes/%s.discarded", backup->id).text);
-		ha_repository_say(catalog->repository, "backup %s has expired, and is removed", backup->id);
-		ha_files_remove_tree(old.text);
+		ha_repository_say(catalog->repository, "backup %s has expired, %s", backup->id,
+						  ha_files_remove_tree(old.text) ? "and is removed" : "but its folder can't be removed");
 		backup->state = HA_BACKUP_FAILED;
 	}
 }
@@ -174,9 +174,27 @@ ha_backup_expire_notes(const HaCatalog *catalog)
 	}
 }
 
+/* It may come back, as when disks are changed, and need its WAL. */
+static bool
+is_one_away(const HaCatalog *catalog, HaUs keep_us)
+{
+	for (const HaBackup *backup = catalog->backup; backup < catalog->backup + catalog->count; backup++)
+	{
+		if (!backup->away || ha_clock_wall_us() - backup->started_us >= keep_us)
+			continue;
+		ha_repository_say(catalog->repository,
+						  "nothing expires: the folder of backup %s is gone; if for good, remove notes/%s.json",
+						  backup->id, backup->id);
+		return true;
+	}
+	return false;
+}
+
 void
 ha_backup_expire(HaCatalog *catalog, HaUs keep_us)
 {
+	if (is_one_away(catalog, keep_us))
+		return;
 	remove_one_chain(catalog, keep_us);
 	remove_wal(catalog);
 }

@@ -167,7 +167,8 @@ read_backup(const HaCatalog *catalog, HaBackup *backup)
 	read_note(repository, backup);
 	if (!ha_files_exists(ha_repository_path(repository, "base/%s", backup->id).text))
 	{
-		if (backup->state > HA_BACKUP_FAILED)
+		backup->away = backup->state > HA_BACKUP_FAILED;
+		if (backup->away)
 			judge(backup, HA_BACKUP_FAILED, "its folder is gone");
 		return;
 	}

@@ -49,6 +49,7 @@ typedef struct HaBackup
 	HaTli start_tli;
 	HaTli tli;		   /* of its end */
 	int64_t proven_us; /* the last drill that passed; 0 = none */
+	bool away;		   /* only its note is there */
 	const char *doubt; /* why its last drill has failed, in the catalog; NULL = it has not */
 } HaBackup;
 

@@ -7,6 +7,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "drive/drill_ask.h"
@@ -225,7 +226,7 @@ ask_files(HaRestore *restore, HaFault *fault)
 	HaPath folder = ha_repository_path(restore->plan->catalog->repository, "questions");
 	struct dirent **names;
 	int count = scandir(folder.text, &names, NULL, alphasort);
-	bool ok = count >= 0 || errno == ENOENT ||
+	bool ok = count >= 0 || (errno == ENOENT && lstat(folder.text, &(struct stat){0}) != 0) ||
 		ha_fault(fault, NULL, "\"%s\" can't be read: %s", folder.text, strerror(errno));
 
 	for (int i = 0; i < count; i++)

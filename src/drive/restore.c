@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <ftw.h>
 #include <signal.h>
+#include <ftw.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -221,6 +222,14 @@ make_folders(const char *data)
 	return true;
 }
 
+/* The repository may be write-protected. */
+static int
+make_writable(const char *path, const struct stat *about, int kind, struct FTW *place)
+{
+	(void) place;
+	return kind == FTW_SL || (about->st_mode & S_IWUSR) ? 0 : chmod(path, (about->st_mode & 0777) | S_IWUSR);
+}
+
 /* The member's own settings are put away for the time of the recovery: PostgreSQL reads that file in any case. */
 static bool
 prepare(const HaRestore *restore, HaFault *fault)
@@ -228,7 +237,7 @@ prepare(const HaRestore *restore, HaFault *fault)
 	const char *data = restore->data.text;
 	HaPath work = ha_path("%s/" HA_RESTORE_WORK, data);
 
-	if (chmod(data, 0700) != 0 || !make_folders(data) ||
+	if (chmod(data, 0700) != 0 || nftw(data, make_writable, 16, FTW_PHYS) != 0 || !make_folders(data) ||
 		!ha_files_remove_tree(ha_path("%s/" HA_LOCAL_FOLDER, data).text) ||
 		!ha_files_remove(data, HA_PGDATA_SIGNAL_STANDBY) || !ha_files_remove(data, "backup_manifest") ||
 		!ha_files_remove(data, "tablespace_map") || !ha_files_remove(data, HA_BACKUP_FIRST_RECORD) ||

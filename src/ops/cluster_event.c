@@ -70,21 +70,6 @@ ha_cluster_event_needs(const HaConfig *config, HaId member)
 	return ha_set_has(config->voters, member) && voters - 2 <= voters / 2;
 }
 
-static bool
-same_event(const HaEventKey *a, const HaEventKey *b)
-{
-	return a->origin == b->origin && a->run == b->run && a->number == b->number;
-}
-
-/* Of one member: true when b happened there after a. */
-static bool
-later(const HaEventKey *a, const HaEventKey *b)
-{
-	return a->origin == b->origin && (b->run != a->run ? b->run > a->run : b->number > a->number);
-}
-
-/* ---- Marks ---- */
-
 void
 ha_cluster_event_mark_text(const HaClusterEvent *event, const char *channel, char text[HA_EVENT_TEXT_SIZE])
 {
@@ -94,34 +79,11 @@ ha_cluster_event_mark_text(const HaClusterEvent *event, const char *channel, cha
 			 ha_cluster_event_name(event->kind), key->origin, key->run, key->number);
 }
 
+/* Of one member: true when b happened there after a. */
 static bool
-misses_leader(const HaEventRecord *record)
+later(const HaEventKey *a, const HaEventKey *b)
 {
-	return record->kind == HA_NOTE_LEADER_LOST ||
-		(record->kind == HA_EVENT_KIND_SERVER && strcmp(record->text, HA_CLUSTER_EVENT_LEADERLESS) == 0);
-}
-
-/* True for the same event, or when two members lost the same leader. */
-static bool
-same_story(const HaEventRecord *a, const HaEventRecord *b)
-{
-	return same_event(&a->key, &b->key) || (misses_leader(a) && misses_leader(b) && a->term == b->term);
-}
-
-bool
-ha_cluster_event_marked(HaEventLog log, uint32_t index)
-{
-	for (uint32_t i = 0; i < log.count; i++)
-	{
-		HaEventKey key;
-
-		if (!ha_cluster_event_mark_key(&log.record[i], log.channel, &key))
-			continue;
-		for (uint32_t j = 0; j < log.count; j++)
-			if (same_event(&log.record[j].key, &key) && same_story(&log.record[j], &log.record[index]))
-				return true;
-	}
-	return false;
+	return a->origin == b->origin && (b->run != a->run ? b->run > a->run : b->number > a->number);
 }
 
 /* ---- What became of it ---- */
@@ -182,6 +144,27 @@ ha_cluster_event_came_back(HaEventLog log, uint32_t index)
 		if (at != log.count && (before == log.count || later(&log.record[before].key, &log.record[at].key)))
 			return true;
 	}
+	return false;
+}
+
+static bool
+has_restarted(HaEventLog log, const HaEventRecord *record)
+{
+	for (uint32_t i = 0; i < log.count; i++)
+		if (log.record[i].key.origin == record->key.origin && log.record[i].key.run > record->key.run)
+			return true;
+	return false;
+}
+
+/* The channel was told that there is no leader, and this is the old one: no opening will say so. */
+static bool
+is_found_again(HaEventLog log, uint32_t index)
+{
+	const HaEventRecord *record = &log.record[index];
+
+	while (index-- > 0)
+		if (ha_cluster_event_misses_leader(&log.record[index]) && log.record[index].key.origin == record->key.origin)
+			return log.record[index].term == record->term && ha_cluster_event_marked(log, index);
 	return false;
 }
 
@@ -372,7 +355,7 @@ kind_of(HaEventLog log, uint32_t index, HaClusterEvent *event)
 	const HaEventRecord *record = event->record;
 	uint32_t before;
 
-	switch (misses_leader(record) ? HA_NOTE_LEADER_LOST : record->kind)
+	switch (ha_cluster_event_misses_leader(record) ? HA_NOTE_LEADER_LOST : record->kind)
 	{
 		case HA_NOTE_OPENED:
 			return kind_of_opened(log, event);
@@ -387,9 +370,12 @@ kind_of(HaEventLog log, uint32_t index, HaClusterEvent *event)
 																				 HA_CLUSTER_EVENT_COUNT;
 		case HA_NOTE_LEADER_LOST:
 			event->severity = HA_SEVERITY_CRITICAL;
-			if (said_after(log, record, HA_NOTE_LEADER_FOUND) || opened_after(log, record))
+			if (said_after(log, record, HA_NOTE_LEADER_FOUND) || opened_after(log, record) ||
+				has_restarted(log, record))
 				return HA_CLUSTER_EVENT_COUNT;
 			return HA_CLUSTER_EVENT_NO_LEADER;
+		case HA_NOTE_LEADER_FOUND:
+			return is_found_again(log, index) ? HA_CLUSTER_EVENT_LEADER_BACK : HA_CLUSTER_EVENT_COUNT;
 		case HA_NOTE_JOINED:
 			return has_rejoined(log, index) ? HA_CLUSTER_EVENT_REJOINED : HA_CLUSTER_EVENT_COUNT;
 		case HA_EVENT_KIND_MEMBER:
@@ -424,22 +410,4 @@ ha_cluster_event_of(HaEventLog log, uint32_t index, HaClusterEvent *event)
 		return false;
 	event->mended = kinds[event->kind].mended;
 	return true;
-}
-
-bool
-ha_cluster_event_ends(HaEventLog log, const HaClusterEvent *event)
-{
-	for (uint32_t i = 0; event->record->kind == HA_NOTE_OPENED && i < log.count; i++)
-	{
-		const HaEventRecord *other = &log.record[i];
-		bool fenced = other->kind == HA_NOTE_FENCED;
-
-		if ((fenced || misses_leader(other)) && other->term >= event->previous_term &&
-			other->term < event->record->term &&
-			!said_after(log, other, fenced ? HA_NOTE_UNFENCED : HA_NOTE_LEADER_FOUND) &&
-			ha_cluster_event_marked(log, i))
-			return true;
-	}
-	return event->kind == HA_CLUSTER_EVENT_READY || event->kind == HA_CLUSTER_EVENT_UNFENCED ||
-		(event->kind == HA_CLUSTER_EVENT_UP && is_left_down(log, (uint32_t) (event->record - log.record)));
 }

@@ -25,6 +25,7 @@
 	X(FENCED, "majority-lost", 3000, false) \
 	X(UNFENCED, "majority-back", 0, true) \
 	X(NO_LEADER, "no-leader", 10000, false) \
+	X(LEADER_BACK, "leader-back", 0, true) \
 	X(DOWN, "down", 0, false) \
 	X(UP, "up", 0, true) \
 	X(REJOINED, "rejoined", 0, true) \
@@ -78,6 +79,9 @@ extern const char *ha_cluster_event_name(HaClusterEventKind kind);
  * (a fence that was lifted, a leader that was found again) is one only when its beginning was sent.
  */
 extern bool ha_cluster_event_of(HaEventLog log, uint32_t index, HaClusterEvent *event);
+
+/* Does the record say that its member has no leader: that it is silent, has resigned or was never heard? */
+extern bool ha_cluster_event_misses_leader(const HaEventRecord *record);
 
 /* Does it end a trouble that the log's channel was told of? */
 extern bool ha_cluster_event_ends(HaEventLog log, const HaClusterEvent *event);

@@ -1,5 +1,5 @@
 /*
- * cluster_mark.c: of cluster_event.h, reads the text of a mark.
+ * cluster_mark.c: of cluster_event.h, the marks of what was sent.
  */
 #include <string.h>
 
@@ -40,4 +40,111 @@ ha_cluster_event_mark_key(const HaEventRecord *record, const char *channel, HaEv
 		return false;
 	key->origin = (HaId) origin;
 	return true;
+}
+
+bool
+ha_cluster_event_misses_leader(const HaEventRecord *record)
+{
+	return record->kind == HA_NOTE_LEADER_LOST || record->kind == HA_NOTE_RESIGNED ||
+		(record->kind == HA_EVENT_KIND_SERVER && strcmp(record->text, HA_CLUSTER_EVENT_LEADERLESS) == 0);
+}
+
+static bool
+same_event(const HaEventKey *a, const HaEventKey *b)
+{
+	return a->origin == b->origin && a->run == b->run && a->number == b->number;
+}
+
+/* How often the record's member has found the leader of that term from the record up to `until`. */
+static uint32_t
+times_found(HaEventLog log, uint32_t index, uint32_t until)
+{
+	const HaEventRecord *record = &log.record[index];
+	uint32_t count = 0;
+
+	for (uint32_t i = index + 1; i < until; i++)
+		count += log.record[i].kind == HA_NOTE_LEADER_FOUND && log.record[i].term == record->term &&
+			log.record[i].key.origin == record->key.origin;
+	return count;
+}
+
+/* Two members have lost the same leader at one time, or have found it again with no loss between. */
+static bool
+same_story(HaEventLog log, uint32_t a, uint32_t b)
+{
+	uint32_t first = a < b ? a : b;
+	uint32_t last = a < b ? b : a;
+	bool found = log.record[a].kind == HA_NOTE_LEADER_FOUND && log.record[b].kind == HA_NOTE_LEADER_FOUND;
+
+	if (a == b || log.record[a].term != log.record[b].term)
+		return a == b;
+	for (uint32_t i = first; found && i < last; i++)
+		found = !ha_cluster_event_misses_leader(&log.record[i]);
+	return found ||
+		(ha_cluster_event_misses_leader(&log.record[a]) && ha_cluster_event_misses_leader(&log.record[b]) &&
+		 times_found(log, first, last) == 0);
+}
+
+bool
+ha_cluster_event_marked(HaEventLog log, uint32_t index)
+{
+	for (uint32_t i = 0; i < log.count; i++)
+	{
+		HaEventKey key;
+
+		if (!ha_cluster_event_mark_key(&log.record[i], log.channel, &key))
+			continue;
+		for (uint32_t j = 0; j < log.count; j++)
+			if (same_event(&log.record[j].key, &key) && same_story(log, j, index))
+				return true;
+	}
+	return false;
+}
+
+/* An opening ends the want of a leader in an earlier term. */
+static bool
+ends_outage(HaEventLog log, const HaClusterEvent *event, uint32_t index)
+{
+	const HaEventRecord *trouble = &log.record[index];
+
+	if (trouble->term < event->previous_term || trouble->term >= event->record->term)
+		return false;
+	for (uint32_t i = index; trouble->kind == HA_NOTE_FENCED && i < log.count; i++)
+		if (log.record[i].kind == HA_NOTE_UNFENCED && log.record[i].term == trouble->term)
+			return false;
+	return trouble->kind == HA_NOTE_FENCED ||
+		(ha_cluster_event_misses_leader(trouble) && times_found(log, index, log.count) == 0);
+}
+
+/* Is it a record of the trouble that the event, which comes later, can end? */
+static bool
+is_beginning(const HaEventRecord *record, const HaClusterEvent *event)
+{
+	switch (event->kind)
+	{
+		case HA_CLUSTER_EVENT_RESUMED:
+			return record->kind == HA_NOTE_PAUSED;
+		case HA_CLUSTER_EVENT_UP:
+			return record->kind == HA_EVENT_KIND_MEMBER && record->member == event->record->member;
+		case HA_CLUSTER_EVENT_REJOINED:
+			return record->kind == HA_NOTE_OPENED ||
+				((record->kind == HA_NOTE_MUST_CLONE || record->kind == HA_NOTE_ROGUE) &&
+				 record->key.origin == event->record->key.origin);
+		default:
+			return false;
+	}
+}
+
+/* Some ends are events only when their beginning was sent. */
+bool
+ha_cluster_event_ends(HaEventLog log, const HaClusterEvent *event)
+{
+	for (uint32_t i = 0; event->record->kind == HA_NOTE_OPENED && i < log.count; i++)
+		if (ends_outage(log, event, i) && ha_cluster_event_marked(log, i))
+			return true;
+	for (uint32_t i = (uint32_t) (event->record - log.record); i-- > 0;)
+		if (is_beginning(&log.record[i], event))
+			return event->kind == HA_CLUSTER_EVENT_UP || ha_cluster_event_marked(log, i);
+	return event->kind == HA_CLUSTER_EVENT_READY || event->kind == HA_CLUSTER_EVENT_UNFENCED ||
+		event->kind == HA_CLUSTER_EVENT_LEADER_BACK;
 }

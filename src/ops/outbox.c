@@ -129,9 +129,8 @@ static bool
 is_wanted(const HaOutbox *outbox, HaEventLog log, const HaClusterEvent *event, HaSeverity least, const HaStatus *status,
 		  int64_t wall_us)
 {
-	if (event->record->kind == HA_EVENT_KIND_MEMBER && status->has_config &&
-		ha_members_name(status, event->record->member) == NULL)
-		return false;
+	if (status->has_config && ha_members_name(status, ha_cluster_event_about(event)) == NULL)
+		return event->record->kind == HA_NOTE_OPENED && ha_cluster_event_ends(log, event);
 	return (!below(event, least) && !is_silenced(outbox->silences, event, status, wall_us)) ||
 		ha_cluster_event_ends(log, event);
 }

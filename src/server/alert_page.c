@@ -125,11 +125,23 @@ ha_book_page_dropped(HaBookPage *page, const HaAlertEntry *entry)
 
 /* ---- Notifications ---- */
 
-/* Those that the rule names, or all that take the severity. */
+static bool
+names_a_channel(const HaBookPage *page, const HaRule *rule)
+{
+	for (uint32 i = 0; i < page->channels->count; i++)
+		for (int j = 0; j < rule->channels.count; j++)
+			if (strcmp(page->channels->channel[i].name, rule->channels.word[j]) == 0)
+				return true;
+	return false;
+}
+
+/* Those that the rule names; all that take the severity if it names none, or only such as are gone. */
 static void
 add_channels(StringInfo json, const HaBookPage *page, const HaRule *rule, HaSeverity severity)
 {
-	for (uint32 i = 0; rule->all_channels && i < page->channels->count; i++)
+	bool all = rule->all_channels || (rule->channels.count > 0 && !names_a_channel(page, rule));
+
+	for (uint32 i = 0; all && i < page->channels->count; i++)
 	{
 		if (severity >= page->channels->channel[i].severity)
 			ha_book_json(json, NULL, page->channels->channel[i].name);

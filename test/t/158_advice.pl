@@ -111,6 +111,30 @@ is(sql("SELECT count(*) FROM pg_index WHERE indrelid::regclass::text ~ '^orders'
 ok($server->lives($load) && $server->log_of('load') !~ /error/i, 'no client has failed');
 kill 'TERM', $load;
 
+# ---- Advice that would do harm ----
+
+sql(q{CREATE UNLOGGED TABLE queue (i int); CREATE PUBLICATION everything FOR ALL TABLES});
+is(found('unlogged_tables', 'count(fix)'), 0, 'no SET LOGGED into a publication');
+sql(q{DROP PUBLICATION everything; DROP TABLE queue; CREATE TABLE amount (n numeric PRIMARY KEY, t text UNIQUE);
+	CREATE TABLE paid (n int REFERENCES amount, t varchar(5) REFERENCES amount (t))});
+is(sql(q{SELECT count(*), min(create_statement) FROM haops.unindexed_foreign_keys WHERE "table" = 'paid'}),
+	'2|CREATE INDEX CONCURRENTLY ON public.paid (t)', 'an index is offered where it serves');
+is(sql(q{SELECT count(create_statement) FROM haops.unindexed_foreign_keys WHERE "table" = 'paid'}), 1, 'only there');
+sql(q{CREATE SEQUENCE wide MINVALUE -9223372036854775808 START 1; CREATE SEQUENCE turn START 100000;
+	CREATE TABLE numbered (i int DEFAULT nextval('wide'), shard smallint DEFAULT nextval('turn') % 16);
+	INSERT INTO numbered DEFAULT VALUES});
+is(found('sequences', 'count(*)'), 0, 'sequences that are far from their end are no finding');
+sql('CREATE INDEX second ON orders (customer)');
+like(sql(q{SELECT drop_statement FROM haops.redundant_indexes WHERE "table" = 'orders'}), qr/lock_timeout.*DROP INDEX/,
+	'a partitioned index is dropped without a long wait');
+sql("INSERT INTO loose VALUES (1), (3)");
+$server->sql_or_error('n1', $_)
+  for 'CREATE UNIQUE INDEX CONCURRENTLY odd ON loose ((k % 2))', 'REINDEX INDEX CONCURRENTLY odd';
+is(sql("SELECT string_agg(state, ' ' ORDER BY index) FROM haops.invalid_indexes"), 'failed leftover',
+	'a repair that fails is not repaired itself');
+is(sql(q{SELECT haops_internal.without_strings(s) FROM (VALUES ($$ALTER ROLE a PASSWORD 'x'$$), ('DO $a$ x $a$'),
+	('SELECT $1,$2')) v (s)}), "ALTER ROLE a PASSWORD ...\nDO ...\nSELECT \$1,\$2", 'a report has no strings');
+
 # ---- What others name or write runs nowhere ----
 
 sql(q{ALTER TABLE item ADD CHECK (query_to_xml('SELECT 1', true, true, '') IS NOT NULL) NOT VALID;

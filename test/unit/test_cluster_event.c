@@ -246,8 +246,11 @@ test_two_members_miss_one_leader(void **state)
 	mark(1);
 	expect("");
 	say(3, 1, HA_NOTE_LEADER_FOUND, 4)->member = 1;
+	expect("leader-back");
+	mark(log.count - 1);
+	say(2, 1, HA_NOTE_LEADER_FOUND, 4)->member = 1;
 	expect("");
-	say(3, 1, HA_NOTE_LEADER_LOST, 5)->member = 2;
+	say(3, 1, HA_NOTE_RESIGNED, 4)->member = 2;
 	expect("no-leader");
 }
 
