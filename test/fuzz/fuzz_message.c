@@ -100,11 +100,14 @@ try_answer(const char *text, size_t length)
 	{
 		HaWebhookAnswer answer = {.arrived = true, .status = 200, .date_s = 1000, .body = text, .body_bytes = length};
 		char reason[256] = "";
+		json_t *string;
 
 		(void) ha_channel_judge(type, &answer, 1000, reason, sizeof(reason));
 		CHECK(reason[0] != '\0');
 		for (const char *c = reason; *c != '\0'; c++)
-			CHECK(*c >= ' ' && *c <= '~');
+			CHECK((unsigned char) *c >= ' ' && *c != 0x7f);
+		CHECK((string = json_string(reason)) != NULL); /* it is UTF-8 */
+		json_decref(string);
 	}
 }
 

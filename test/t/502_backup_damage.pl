@@ -148,6 +148,13 @@ SKIP:
 }
 unlink "$repository/questions/rows.sql";
 ok(!-e "$repository/drill", 'a folder without rights does not stay');
+rmdir "$repository/questions";
+symlink("$dir/unmounted", "$repository/questions") or die $!;
+is($backup->drill->{verdict}, 'not_tried', 'questions that are out of reach are not passed');
+unlink "$repository/questions";
+$cluster->run_ok('chmod', '-R', 'a-w', $base);
+is($backup->ask_at($early, 'SELECT count(*) FROM t'), 0, 'a write-protected backup is restored');
+$cluster->run_ok('chmod', '-R', 'u+w', $base);
 HaBackup::write_file("$dir/bin/postgres", "#!/bin/sh\n[ \$1 != -D ] || { rm -r \$2/../pg_serial;"
 	  . " ln -s $repository/base \$2/../pg_serial; }\nexec $bin/postgres \"\$@\"\n");
 like($backup->drill('--programs', "$dir/bin")->{reason}, qr/has left a symbolic link/,

@@ -59,6 +59,16 @@ $backup->start('--drill-every', 'never', '--restore-command', "cp $dir/archived_
 $backup->until_good(@before + 3);
 pass('and when it is right again, backups go on');
 
+# ---- A folder is away for a while ----
+
+$oldest = ($backup->good)[0];
+my @segments = glob "$repository/wal/" . '?' x 24;
+rename("$repository/base/$oldest->{backup}", "$dir/away") or die $!;
+$backup->take;
+$cluster->until_logged('backup', qr/nothing expires/);
+rename("$dir/away", "$repository/base/$oldest->{backup}") or die $!;
+is_deeply([ grep { !-e } @segments ], [], 'its WAL stays');
+
 # ---- Alerts ----
 
 $backup->fill_segment;
