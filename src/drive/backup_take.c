@@ -130,6 +130,18 @@ source_is_well(const Take *take, const HaPgWatch *watch, HaUs quiet_us, HaFault 
 		ha_fault(fault, NULL, "%s has fallen more than %s behind", name, ha_moment_size(LAG_BYTES_MAX).text);
 }
 
+/* pg_basebackup does not always say so. Returns false. */
+static bool
+name_promotion(const Take *take, HaFault *fault)
+{
+	HaFault ignored;
+	char *answer = take->source.leads ?
+		NULL :
+		ha_backup_ask(take->server, take->source.member, HA_LOGIN_DATABASE, &ignored, "SELECT pg_is_in_recovery()");
+
+	return answer != NULL && answer[0] == 'f' && ha_fault(fault, NULL, "%s leads now", take->backup.source);
+}
+
 static bool
 watch_copy(const Take *take, HaTask *task, const HaConninfo *conninfo, HaFault *fault)
 {
@@ -154,7 +166,7 @@ watch_copy(const Take *take, HaTask *task, const HaConninfo *conninfo, HaFault *
 	if (strstr(task->end.tail, "pg_basebackup: ") != NULL) /* without its lines of progress */
 		memmove(task->end.tail, strstr(task->end.tail, "pg_basebackup: "),
 				strlen(strstr(task->end.tail, "pg_basebackup: ")) + 1);
-	return ok && ha_task_succeeded(task, fault);
+	return ok && (ha_task_succeeded(task, fault) || name_promotion(take, fault));
 }
 
 static bool

@@ -37,7 +37,7 @@ SQL
 my %use = (
 	'a new threshold' => "UPDATE haops.alert_rule SET threshold = 2 WHERE name = 'u'",
 	'a new query' => "UPDATE haops.alert_rule SET query = query || ' AND true' WHERE name = 'u'",
-	'a check' => "SELECT haops_internal.alert_rule_check(\$\$$tags\$\$, true)",
+	'a check' => "SELECT haops_internal.alert_rule_check(\$\$$tags\$\$, true, '{}')",
 	'a preview' => "SELECT * FROM haops.preview_alert('u')");
 for my $what (sort keys %use)
 {
@@ -71,7 +71,7 @@ ok(defined $cluster->sql_or_error($leader,
 		"SET ROLE operator; UPDATE haops.alert_rule SET enabled = false WHERE name = 'u'"),
 	'an operator disables a rule over a schema that he may not use');
 ok(!defined $cluster->sql_or_error($leader,
-		"SET ROLE operator; SELECT haops_internal.alert_rule_check('SELECT 1', false)"),
+		"SET ROLE operator; SELECT haops_internal.alert_rule_check('SELECT 1', false, '{}')"),
 	'and parses no query of his own with the rights of haops_alerts');
 mallory('GRANT USAGE ON SCHEMA m TO PUBLIC');
 
