@@ -88,7 +88,9 @@ AS $checks$ VALUES
 		FROM haops_internal.table_sizes()) AS s ON s.relation = c.oid
 	CROSS JOIN LATERAL haops_internal.lack_of_space(s.bytes) AS l (lack)
 	CROSS JOIN LATERAL (SELECT min(quote_ident(pubname)) FROM pg_publication WHERE puballtables
-		OR oid IN (SELECT pnpubid FROM pg_publication_namespace WHERE pnnspid = n.oid)) AS p (name)
+		OR oid IN (SELECT pnpubid FROM pg_publication_namespace WHERE pnnspid = n.oid OR c.relispartition)
+		OR oid IN (SELECT prpubid FROM pg_publication_rel, pg_partition_ancestors(c.oid)
+			WHERE prrelid = relid)) p (name)
 	WHERE c.relkind = 'r' AND c.relpersistence = 'u' $q$),
 
 -- ---- Limits that stop the server ----
@@ -208,7 +210,8 @@ AS $checks$ VALUES
 			pg_size_pretty(bytes), reclaimable_percent) AS finding,
 		format('SELECT * FROM haops.relation_bloat(%L)', format('%I.%I', schema, "table")) AS fix, NULL AS undo,
 		reclaimable_bytes AS weight
-	FROM haops.table_bloat WHERE reclaimable_bytes > 1073741824 AND reclaimable_percent > 30 $q$),
+	FROM haops.table_bloat WHERE reclaimable_bytes > 2 ^ 30 AND reclaimable_percent > 30
+		AND verdict <> 'uncertain' $q$),
 (430, 'index_bloat', NULL, 'Bloat makes the index slower and wastes cache.', $q$
 	SELECT CASE WHEN reclaimable_bytes > 1073741824 THEN 'warning' ELSE 'info' END AS severity,
 		format('%I.%I', schema, "index") AS object,
@@ -221,8 +224,7 @@ AS $checks$ VALUES
 (440, 'temporary_files', NULL, 'Sorts and hashes do not fit into work_mem.', $q$
 	SELECT 'info' AS severity, format('tablespace %I', tablespace) AS object,
 		format('%s in %s files, the oldest of %s', pg_size_pretty(bytes), files, date_trunc('second', oldest))
-			AS finding,
-		NULL AS fix, NULL AS undo, bytes AS weight
+			AS finding, NULL AS fix, NULL AS undo, bytes AS weight
 	FROM haops.temp_files WHERE bytes > 10737418240 $q$),
 (450, 'checkpoints', 'primary', 'Frequent checkpoints increase the volume of WAL.', $q$
 	SELECT 'warning' AS severity, 'max_wal_size' AS object,
@@ -231,8 +233,7 @@ AS $checks$ VALUES
 			timed + requested, current_setting('max_wal_size')) AS finding,
 		CASE WHEN d.free_bytes > 4 * s.size
 			THEN format('ALTER SYSTEM SET max_wal_size = %L', 2 * s.size / 1048576 || 'MB') END AS fix,
-		format('ALTER SYSTEM SET max_wal_size = %L', current_setting('max_wal_size')) AS undo,
-		by_wal_percent AS weight
+		format('ALTER SYSTEM SET max_wal_size = %L', current_setting('max_wal_size')) AS undo, by_wal_percent AS weight
 	FROM haops.checkpoints
 	CROSS JOIN (SELECT pg_size_bytes(current_setting('max_wal_size')) AS size) AS s
 	LEFT JOIN haops.disk_space d ON d.place = 'wal'
@@ -296,8 +297,7 @@ AS $checks$ VALUES
 			THEN '; VALIDATE CONSTRAINT runs its code with your rights: log in as the owner for it' END) AS finding,
 		CASE WHEN k.plain THEN format('ALTER TABLE %I.%I VALIDATE CONSTRAINT %I', n.nspname, t.relname, c.conname) END
 			AS fix, NULL AS undo, t.relpages AS weight
-	FROM pg_constraint c
-	JOIN pg_class t ON t.oid = c.conrelid
+	FROM pg_constraint c JOIN pg_class t ON t.oid = c.conrelid
 	JOIN pg_namespace n ON n.oid = t.relnamespace
 	CROSS JOIN LATERAL (SELECT c.contype <> 'c' AND NOT EXISTS (SELECT FROM pg_attribute a WHERE a.atttypid >= 16384
 		AND (a.attrelid = t.oid AND a.attnum = ANY (c.conkey) OR a.attrelid = c.confrelid
@@ -347,8 +347,9 @@ AS $checks$ VALUES
 	SELECT 'warning', format('collation %I.%I', n.nspname, c.collname),
 		concat_ws('; ', format('version %s in the catalog, %s in the system: first REINDEX what uses it, and only then '
 			'ALTER COLLATION %I.%I REFRESH VERSION', c.collversion, v.actual, n.nspname, c.collname),
-			CASE WHEN i.count > 1 THEN 'one after the other: ' || i.statements END, i.lack),
-		CASE WHEN i.lack IS NULL AND i.count = 1 THEN i.statements END, NULL, 1
+			CASE WHEN i.count > 1 OR t.hidden THEN 'one after the other: ' || i.statements END, i.lack,
+			CASE WHEN t.hidden THEN 'composite or range types use it: find and rebuild their indexes, too' END),
+		CASE WHEN i.lack IS NULL AND i.count = 1 AND NOT t.hidden THEN i.statements END, NULL, 1
 	FROM pg_collation c
 	JOIN pg_namespace n ON n.oid = c.collnamespace
 	CROSS JOIN LATERAL (SELECT pg_collation_actual_version(c.oid) AS actual) AS v
@@ -360,6 +361,8 @@ AS $checks$ VALUES
 		FROM pg_depend d JOIN pg_index x ON d.classid = 'pg_class'::regclass AND x.indexrelid = d.objid
 		JOIN pg_class xc ON xc.oid = x.indexrelid AND xc.relpersistence <> 't'
 		WHERE d.refclassid = 'pg_collation'::regclass AND d.refobjid = c.oid) AS i
+	CROSS JOIN LATERAL (SELECT EXISTS (SELECT FROM pg_range WHERE rngcollation = c.oid) OR EXISTS (SELECT FROM
+		pg_attribute a, pg_class k WHERE k.oid = attrelid AND relkind = 'c' AND attcollation = c.oid)) AS t (hidden)
 	WHERE c.collversion <> v.actual AND EXISTS (SELECT FROM pg_depend d
 		WHERE d.refclassid = 'pg_collation'::regclass AND d.refobjid = c.oid) $q$),
 (550, 'extensions_outdated', NULL, 'The version of the files differs from the version in the database.', $q$
@@ -406,13 +409,13 @@ AS $checks$ VALUES
 		AS u (name, bad, good, severity, because)
 	JOIN pg_settings s ON s.name = u.name AND s.reset_val = u.bad
 	CROSS JOIN LATERAL (SELECT s.source IN ('configuration file', 'default')) AS f (in_file) $q$),
-(620, 'client_authentication', NULL, 'Anyone who can reach the port can log in.', $q$
+(620, 'client_authentication', NULL, 'Logins are checked weakly, or not at all.', $q$
 	SELECT CASE WHEN h.auth_method = 'trust' AND h.type <> 'local'
-				AND coalesce(h.address, '') NOT IN ('127.0.0.1', '::1')
+				AND concat(h.address, h.netmask) !~ '^(127\.0\.0\.1255|::1ffff|localhost$)'
 			THEN 'critical' WHEN h.error IS NOT NULL THEN 'critical' ELSE 'warning' END AS severity,
 		'pg_hba.conf line ' || h.line_number AS object,
 		coalesce('the line is not valid: ' || h.error, concat_ws(' ', h.type, array_to_string(h.database, ','),
-			array_to_string(h.user_name, ','), h.address, h.auth_method)) AS finding,
+			array_to_string(h.user_name, ','), h.address, h.netmask, h.auth_method)) AS finding,
 		NULL AS fix, NULL AS undo, 10000 - h.line_number AS weight
 	FROM pg_hba_file_rules h
 	WHERE h.error IS NOT NULL OR h.auth_method IN ('trust', 'password', 'md5', 'ident') $q$),
@@ -428,8 +431,7 @@ AS $checks$ VALUES
 (640, 'open_schemas', NULL, 'A role that can create objects here can make others execute them.', $q$
 	SELECT 'warning' AS severity, format('schema %I', n.nspname) AS object,
 		'everybody may create objects in it: give CREATE to those who do, and only then take it from PUBLIC'
-			|| coalesce('; objects there belong to ' || o.owners, '') AS finding,
-		NULL AS fix, NULL AS undo, 0 AS weight
+			|| coalesce('; objects there belong to ' || o.owners, '') AS finding, NULL AS fix, NULL AS undo, 0 AS weight
 	FROM pg_namespace n
 	CROSS JOIN LATERAL (
 		SELECT string_agg(DISTINCT quote_ident(pg_get_userbyid(c.relowner)), ', ') AS owners
@@ -440,8 +442,7 @@ AS $checks$ VALUES
 		format('%I.%I(%s)', n.nspname, p.proname, pg_get_function_identity_arguments(p.oid)) AS object,
 		format('SECURITY DEFINER of %I without a search_path of its own: give it one with the schemas that it uses',
 			r.rolname) AS finding, NULL AS fix, NULL AS undo, 0 AS weight
-	FROM pg_proc p
-	JOIN pg_namespace n ON n.oid = p.pronamespace
+	FROM pg_proc p JOIN pg_namespace n ON n.oid = p.pronamespace
 	JOIN pg_roles r ON r.oid = p.proowner
 	WHERE p.prosecdef AND NOT EXISTS (SELECT FROM unnest(p.proconfig) AS o (setting) WHERE setting LIKE 'search_path=%')
 		AND n.nspname <> 'pg_catalog' $q$)

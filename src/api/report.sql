@@ -108,7 +108,9 @@ AS $$
 		FROM part, ROWS FROM (json_to_recordset(p -> 'findings') AS ("check" text, severity text, object text,
 			finding text, why text, fix text, undo text)) WITH ORDINALITY AS f),
 	finding AS (
-		SELECT DISTINCT ON ("check", severity, object, nth) "check", severity, object, finding, why, fix, undo, n,
+		SELECT DISTINCT ON ("check", severity, object, nth) "check", severity, object, finding, why,
+			CASE WHEN fix !~ '^SELECT pg_terminate_backend' THEN fix END AS fix, -- it is read hours later
+			undo, n,
 			ordinality,
 			string_agg(member, ', ') OVER (PARTITION BY "check", severity, object, nth ORDER BY n
 				ROWS BETWEEN UNBOUNDED PRECEDING AND UNBOUNDED FOLLOWING) AS members,

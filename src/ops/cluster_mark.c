@@ -143,8 +143,16 @@ ha_cluster_event_ends(HaEventLog log, const HaClusterEvent *event)
 		if (ends_outage(log, event, i) && ha_cluster_event_marked(log, i))
 			return true;
 	for (uint32_t i = (uint32_t) (event->record - log.record); i-- > 0;)
-		if (is_beginning(&log.record[i], event))
-			return event->kind == HA_CLUSTER_EVENT_UP || ha_cluster_event_marked(log, i);
+	{
+		if (!is_beginning(&log.record[i], event))
+			continue;
+		if (log.record[i].kind == HA_NOTE_OPENED && log.record[i].key.origin == event->record->key.origin)
+			return false; /* its own term came before its failure */
+		if (event->kind == HA_CLUSTER_EVENT_UP || ha_cluster_event_marked(log, i))
+			return true;
+		if (log.record[i].kind != HA_NOTE_OPENED) /* a switchover may follow the failover */
+			return false;
+	}
 	return event->kind == HA_CLUSTER_EVENT_READY || event->kind == HA_CLUSTER_EVENT_UNFENCED ||
 		event->kind == HA_CLUSTER_EVENT_LEADER_BACK;
 }

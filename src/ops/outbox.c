@@ -106,7 +106,8 @@ static bool
 is_silenced(const HaOutboxSilences *all, const HaClusterEvent *event, const HaStatus *status, int64_t wall_us)
 {
 	static const char *const severities[] = {"info", "warning", "critical"};
-	bool of_all = ha_cluster_event_lasts(event) && event->kind != HA_CLUSTER_EVENT_DOWN;
+	bool of_all = (ha_cluster_event_lasts(event) && event->kind != HA_CLUSTER_EVENT_DOWN) ||
+		event->kind == HA_CLUSTER_EVENT_PAUSED;
 	const char *node = of_all ? NULL : ha_members_name(status, ha_cluster_event_about(event));
 	const char *value[] = {ha_cluster_event_name(event->kind), node != NULL ? node : "", severities[event->severity]};
 	bool paused = event->kind == HA_CLUSTER_EVENT_PAUSED && status->has_config && status->config.paused;
