@@ -65,7 +65,8 @@ is(verdict('t_e'), 'serves a foreign key', 'UN8 the index of a foreign key');
 is(field('drop_statement', 't_e'), '', 'UN8 nothing drops it');
 is(sql("SELECT count(*) FROM haops.unused_indexes WHERE index LIKE 'parted%'"), '2', 'UN7 a parent once');
 is(verdict('parted_i'), 'unused', 'UN7 no partition was scanned');
-is(field('drop_statement', 'parted_i'), 'DROP INDEX public.parted_i', 'UN7 a parent is not dropped concurrently');
+like(field('drop_statement', 'parted_i'), qr/lock_timeout.*; DROP INDEX public.parted_i;/,
+	'UN7 a parent is not dropped concurrently');
 my $odd = "SET pg_haops.unused_index_after = 0; SELECT %s FROM haops.unused_indexes WHERE index LIKE 't\\_expr%%'";
 is(sql(sprintf($odd, 'warnings[1]')), 'the statistics of its expressions are dropped with it',
 	'what to think of first');
@@ -90,7 +91,7 @@ is(sql("SELECT count(*) FROM haops_internal.index_usage WHERE last_scan IS NOT N
 sql('CREATE INDEX t_young ON t (a, b)');
 my $before = sql('SELECT clock_timestamp()');
 take();
-like(field('why', 't_young'), qr/^not scanned/, 'UN6 an index that has just been made, when no time is asked for');
+is(verdict('t_young'), 'replaces another', 'UN6 a new index is judged when no time is asked for; t_a needs this one');
 is(sql("SET pg_haops.unused_index_after = '1s'; SELECT bool_and(counted_since >= '$before')
 	FROM haops.unused_indexes WHERE index = 't_young'"), 't', 'UN6 its own age counts');
 sql('DROP INDEX t_young');

@@ -247,7 +247,7 @@ test_two_members_miss_one_leader(void **state)
 	expect("");
 	say(3, 1, HA_NOTE_LEADER_FOUND, 4)->member = 1;
 	expect("leader-back");
-	mark(log.count - 1);
+	mark(log.count);
 	say(2, 1, HA_NOTE_LEADER_FOUND, 4)->member = 1;
 	expect("");
 	say(3, 1, HA_NOTE_RESIGNED, 4)->member = 2;
