@@ -155,6 +155,25 @@ is_the_only_one(const HaBackupServer *server, HaFault *fault)
 	return true;
 }
 
+/* A mount point without its disk looks like a new repository, and the cluster would forget the real one. */
+static bool
+is_not_lost(const HaBackupServer *server, HaBackupMember join, HaFault *fault)
+{
+	char host[256] = "";
+	HaFault ignored;
+	HaPath own;
+	char *known = ha_backup_ask(server, join, NULL, &ignored,
+								"SELECT repository FROM haops.backup_server"
+								" WHERE EXISTS (SELECT FROM haops.backups WHERE state IN ('good', 'proven'))");
+
+	gethostname(host, sizeof(host) - 1);
+	own = ha_path("%s:%s", host, server->repository.directory);
+	ha_fault_clean(own.text);
+	return known == NULL || strcmp(known, own.text) != 0 ||
+		ha_fault(fault, "is its disk mounted? If they are gone for good, run SELECT haops.forget_backup_server()",
+				 "\"%s\" is empty, and the cluster knows of backups in it", server->repository.directory);
+}
+
 static bool
 open_server(HaBackupServer *server, const HaBackupOrder *order, bool may_be_new, HaTeller teller, HaFault *fault)
 {
@@ -185,6 +204,8 @@ open_server(HaBackupServer *server, const HaBackupOrder *order, bool may_be_new,
 			return false;
 		server->board->member[HA_MEMBERS_MAX - 1] = join;
 	}
+	if (is_new && !is_not_lost(server, join, fault))
+		return false;
 	return server->board->member[0].port != 0 || join.port != 0 ||
 		ha_fault(fault, "name one with --join", "no member of the cluster is known");
 }

@@ -142,11 +142,31 @@ name_promotion(const Take *take, HaFault *fault)
 	return answer != NULL && answer[0] == 'f' && ha_fault(fault, NULL, "%s leads now", take->backup.source);
 }
 
+/* What the source has warned of, in whatever language: a configuration file that is a link is left out, for one. */
+static void
+tell_warnings(const Take *take, FILE *output)
+{
+	char line[512];
+	char told[4096] = ""; /* each comes twice: the files are counted first */
+
+	rewind(output);
+	while (strlen(told) + sizeof(line) < sizeof(told) && fgets(line, sizeof(line), output) != NULL)
+	{
+		line[strcspn(line, "\r\n")] = '\0';
+		if (strchr(" 0123456789", line[0]) != NULL || strcmp(line, "waiting for checkpoint") == 0 ||
+			strstr(told, line) != NULL)
+			continue;
+		ha_repository_say(take->repository, "backup %s: %s says: %s", take->backup.id, take->backup.source, line);
+		memcpy(told + strlen(told), line, strlen(line) + 1);
+	}
+}
+
 static bool
 watch_copy(const Take *take, HaTask *task, const HaConninfo *conninfo, HaFault *fault)
 {
 	HaPgWatch watch = {0};
 	HaUs heard_us = task->began_us;
+	FILE *output = task->pid != 0 ? fdopen(fcntl(task->output, F_DUPFD_CLOEXEC, 0), "r") : NULL;
 	uint64_t said = 0;
 	bool ok = true;
 
@@ -163,6 +183,10 @@ watch_copy(const Take *take, HaTask *task, const HaConninfo *conninfo, HaFault *
 	}
 	ha_pgconn_unwatch(&watch);
 	ha_task_stop(task, SIGKILL, 0);
+	if (output != NULL && task->end.exit_code == 0)
+		tell_warnings(take, output);
+	if (output != NULL)
+		fclose(output);
 	if (strstr(task->end.tail, "pg_basebackup: ") != NULL) /* without its lines of progress */
 		memmove(task->end.tail, strstr(task->end.tail, "pg_basebackup: "),
 				strlen(strstr(task->end.tail, "pg_basebackup: ")) + 1);

@@ -113,6 +113,7 @@ restore_and_ask(const HaDrill *drill, HaPlan *plan, const HaTarget *target, int6
 	if (ok)
 	{
 		ok = ha_restore_open(&restore, fault) && ha_drill_ask(&restore, target, canary_us, fault);
+		json_object_set_new(note, "questions", json_integer(restore.questions));
 		ha_json_set_seconds(note, "ask_s", ha_clock_now().mono_us - began_us);
 	}
 	ha_restore_close(&restore);
@@ -172,11 +173,14 @@ ha_drill_describe(const json_t *note, char *text, size_t size)
 	if (strcmp(ha_json_text(note, "verdict"), "passed") != 0)
 		snprintf(text, size, "%s", ha_json_text(note, "reason"));
 	else
-		snprintf(text, size, "backup %s (%s) was restored up to %s in %s: copy %s, verify %s, recover %s, ask %s",
-				 ha_json_text(note, "backup"),
-				 ha_moment_size((uint64_t) json_integer_value(json_object_get(note, "size_bytes"))).text,
-				 commit_us != 0 ? ha_moment_text(commit_us).text : ha_json_text(note, "reached_lsn"), took[0].text,
-				 took[1].text, took[2].text, took[3].text, took[4].text);
+		snprintf(
+			text, size,
+			"backup %s (%s) was restored up to %s in %s: copy %s, verify %s, recover %s, ask %s; own questions: %d",
+			ha_json_text(note, "backup"),
+			ha_moment_size((uint64_t) json_integer_value(json_object_get(note, "size_bytes"))).text,
+			commit_us != 0 ? ha_moment_text(commit_us).text : ha_json_text(note, "reached_lsn"), took[0].text,
+			took[1].text, took[2].text, took[3].text, took[4].text,
+			(int) json_integer_value(json_object_get(note, "questions")));
 }
 
 static void

@@ -234,7 +234,10 @@ ask_files(HaRestore *restore, HaFault *fault)
 		const char *ending = strrchr(names[i]->d_name, '.');
 
 		if (ok && ending != NULL && strcmp(ending, ".sql") == 0)
+		{
 			ok = ask_file(restore, names[i]->d_name, fault) && is_reader_unchanged(restore, names[i]->d_name, fault);
+			restore->questions++;
+		}
 		free(names[i]);
 	}
 	if (count >= 0)

@@ -5,7 +5,6 @@
 #include <errno.h>
 #include <ftw.h>
 #include <signal.h>
-#include <ftw.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -63,20 +62,27 @@ begin_copy(const HaRestore *restore, HaTask *task)
 				  -1);
 }
 
-/* How far the copy is, by the space that it takes. */
+/* Until the copy has ended. How far it is shows in the space that it takes. */
 static void
-tell_copy(const HaRestore *restore, HaTask *copy, uint64_t space_before)
+attend_copy(const HaRestore *restore, HaTask *copy, uint64_t space_before)
 {
 	uint64_t total = ha_plan_bytes(restore->plan);
+	HaTask flush = {.began_us = copy->began_us};
+	HaUs told_us = copy->began_us;
 
-	while (!restore->quiet && ha_task_runs(copy, TELL_EVERY_US) && !ha_process_interrupted())
+	while (!restore->quiet && ha_task_runs(copy, TURN_US) && !ha_process_interrupted())
 	{
 		uint64_t space = ha_files_space(restore->data.text);
 		uint64_t done = space < space_before ? space_before - space : 0;
 
+		ha_task_flush(&flush, restore->data.text);
+		if (ha_clock_now().mono_us - told_us < TELL_EVERY_US)
+			continue;
+		told_us = ha_clock_now().mono_us;
 		ha_repository_say(restore->plan->catalog->repository, "copying: about %s of %s",
 						  ha_moment_size(done < total ? done : total).text, ha_moment_size(total).text);
 	}
+	ha_task_stop(&flush, SIGKILL, 0);
 }
 
 /* Both read the same files at about the same time, so the disk delivers them once. */
@@ -97,7 +103,7 @@ copy_and_verify(HaRestore *restore, HaFault *fault)
 		HaTask verify;
 
 		ha_verify_begin(catalog->repository, catalog->backup[i].id, &verify);
-		tell_copy(restore, &copy, space);
+		attend_copy(restore, &copy, space);
 		ok = ha_restore_await(restore, &verify, began_us, fault) &&
 			ha_verify_end_noted(catalog->repository, &catalog->backup[i], &verify, fault);
 		restore->verify_us += verify.took_us;

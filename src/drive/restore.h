@@ -29,6 +29,7 @@ typedef struct HaRestore
 	HaUs verify_us;
 	HaUs recover_us;
 	HaLsn reached_lsn;
+	int questions; /* of the operator's own, that a drill has asked */
 
 	HaTask server;
 	uint64_t role;		  /* ends the names of our roles in it */

@@ -16,6 +16,7 @@
 
 #define ARGUMENTS_MAX 1024
 #define TURN_MS 10
+#define FLUSH_EVERY_US (1000 * HA_US_PER_MS)
 #define GRACE_US (2000 * HA_US_PER_MS)
 
 void
@@ -142,4 +143,11 @@ ha_task_succeeded(const HaTask *task, HaFault *fault)
 		return true;
 	ha_process_end_text(&task->end, why, sizeof(why));
 	return ha_fault(fault, NULL, "%s %s", task->name, why);
+}
+
+void
+ha_task_flush(HaTask *task, const char *path)
+{
+	if (reap(task) && ha_clock_now().mono_us - task->began_us >= FLUSH_EVERY_US)
+		ha_task_begin(task, NULL, &(HaProcessJob){.argv = (const char *const[]){"/bin/sync", "-f", path, NULL}}, -1);
 }

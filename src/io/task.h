@@ -37,6 +37,13 @@ extern bool ha_task_await(HaTask *task, HaFault *fault);
 /* Of one that has ended: with exit code 0? The fault says how else, and what it said last. */
 extern bool ha_task_succeeded(const HaTask *task, HaFault *fault);
 
+/*
+ * Has the file system of `path` written out, unless `task` (zeroed at first) still does so. Called again and again
+ * beside a copy, it lets the disk work while the copy does: the kernel would begin only when much of the memory is
+ * dirty.
+ */
+extern void ha_task_flush(HaTask *task, const char *path);
+
 /* Of one that runs: its last lines into task->end.tail. Returns how many bytes it has written. */
 extern uint64_t ha_task_listen(HaTask *task);
 

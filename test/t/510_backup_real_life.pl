@@ -39,6 +39,8 @@ in('shop', "CREATE TABLE parent (id int GENERATED ALWAYS AS IDENTITY PRIMARY KEY
 in('shop', q{CREATE TABLE keyless AS SELECT i % 2 AS i, '{}'::json AS j FROM generate_series(1, 6) i;
 	CREATE TABLE mixed (i int) PARTITION BY LIST (i); CREATE UNLOGGED TABLE half PARTITION OF mixed DEFAULT});
 in('shop', q{CREATE TABLE late (i int PRIMARY KEY DEFERRABLE, t text); INSERT INTO late VALUES (1), (2);
+	CREATE TABLE made (i int, k int GENERATED ALWAYS AS (2 * i) STORED PRIMARY KEY DEFERRABLE);
+	INSERT INTO made VALUES (1), (2);
 	CREATE TABLE floats AS SELECT 1 / 7.0::float8 AS f, timestamptz '2026-01-01 03:00+08' AS at;
 	CREATE FUNCTION day(timestamptz) RETURNS date IMMUTABLE RETURN $1::date; CREATE INDEX ON floats (day(at))});
 in('shop', q{CREATE FUNCTION stems(text) RETURNS text IMMUTABLE RETURN to_tsvector($1)::text;
@@ -61,13 +63,17 @@ in('shop', q{CREATE FUNCTION planted() RETURNS int IMMUTABLE LANGUAGE plpgsql AS
 	CREATE INDEX ON parent ((id + planted()))});
 $backup->sql("ALTER DATABASE latin SET statement_timeout = 1; REVOKE CONNECT ON DATABASE shop FROM PUBLIC");
 $cluster->run_ok('sed', '-i', "1i data_directory = '$dir/n1'", "$dir/n1/postgresql.conf");
+symlink '/dev/null', "$dir/n1/linked.conf";
 $backup->start('--drill-every', 'never', '--report-every', '1min');
 $backup->until_good(1);
+is(join('|', $backup->log =~ /n1 says: (.*)/g), 'WARNING:  skipping special file "./linked.conf"',
+	'a file that is left out is named');
 $backup->sql('INSERT INTO t DEFAULT VALUES');
 my $before = $backup->now;
 $backup->sql('DROP DATABASE victim');
 in('shop', "DELETE FROM parent; DELETE FROM $long");
 in('shop', "DELETE FROM late WHERE i = 1; UPDATE late SET t = 'new'; DELETE FROM floats");
+in('shop', 'DELETE FROM made WHERE i = 1');
 in('shop', "DELETE FROM keyless WHERE ctid < '(0,4)'");
 $backup->sql($_) for ("SELECT pg_create_restore_point('again')", 'INSERT INTO t DEFAULT VALUES') x 2;
 in('old', 'DELETE FROM bytes');
@@ -94,6 +100,7 @@ like(bring_back($before, 'shop', 'spread'), qr/unlogged or foreign/, 'or a forei
 is(bring_back($before, 'shop', 'keyless'), 6, 'without a key no row is doubled');
 like(HaBackup::read_file("$dir/table.sql"), qr/SET row_security = off; INSERT/, 'nor one that a policy hides');
 is(bring_back($before, 'shop', 'late'), 2, 'nor with a deferrable one');
+is(bring_back($before, 'shop', 'made'), 2, 'which may be generated');
 {
 	local $ENV{PGOPTIONS} = '-cextra_float_digits=0 -cDateStyle=SQL,DMY';
 	bring_back($before, 'shop', 'floats');
@@ -165,4 +172,9 @@ $cluster->run_ok('sh', '-c', "mv $file $dir/elsewhere && ln -s $dir/elsewhere $f
 $backup->sql('SELECT haops.backup_now()');
 $cluster->until_logged('backup', qr/has failed: .*would lack data/);
 pass("a backup fails where a table's file is a link");
+
+$backup->stop;
+rename $backup->dir, "$dir/unmounted" or die $!;
+like(join('', $cluster->run('timeout', 20, $backup->command)), qr/is empty, and the cluster knows of backups/,
+	'a mount point without its disk does not become a new repository');
 done_testing();
