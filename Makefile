@@ -17,7 +17,7 @@ CORE = candidate change config follower history invariant leader leadership leas
 WIRE = checksum codec event frame receiver record status
 OPS = alert amount argv bloat card card_batch card_event channel_type cluster_event cluster_mark conf health hook \
 	lag ledger members metric outbox past queue readiness redundant retention sampling sampling_table sheet \
-	sheet_metric \
+	cluster_trouble sheet_metric \
 	suppress template text trend verdict waits wal_reader windows
 # Floor 3: the outside world without the server. Floor 4: joins decisions to the world.
 IO = address alertmanager binding board cell certificate channel channel_send child clock conffile dingtalk fault \
@@ -27,11 +27,12 @@ IO = address alertmanager binding board cell certificate channel channel_send ch
 	statedir store task tls usage web_settings webhook webhook_mail webhook_request wecom
 DRIVE = alone answer aside ask backup backup_cluster backup_expire backup_give backup_partial backup_receive \
 	backup_report backup_schedule backup_source backup_take backup_wal bring catalog catalog_windows clone \
+	clone_source \
 	common_wal contact deputy distrust drill drill_ask durable effects engine fetch frames gap gossip hints \
 	interim keyring lengths local lost marker mismatch moved outside page page_past page_samples places plan \
 	rejoin rejoin_rewind rejoin_source repository restore restore_finish restore_server restore_table rewind room \
 	seal settings settings_remove setup \
-	ladder load load_watch stamps verify view wal_first wal_folder waldump watermark web web_json witness
+	ladder load load_sysbench load_watch stamps verify view wal_first wal_folder waldump watermark web web_json witness
 # Floor 5: the server, and the program. Floor 6: what SQL sees, C and SQL; API_SQL is the order of
 # installation.
 SERVER = acknowledge admission alert_book alert_claim alert_eval alert_finding alert_grants alert_page alert_part \
@@ -44,7 +45,7 @@ SERVER = acknowledge admission alert_book alert_claim alert_eval alert_finding a
 	sessions shmem shown slot_record slot_replay slots source standby stops tablespace tail timelines turns views \
 	volumes watchdog web web_board words worker_alerts worker_ha worker_login worker_maintenance worker_monitor \
 	worker_rules worker_sampler worker_sender worker_volumes workers world writes
-CLI = cmd_bench cmd_report \
+CLI = cmd_bench cmd_report report_send \
 	cmd_address cmd_backup_server cmd_backups cmd_config cmd_create cmd_doctor cmd_events cmd_failover cmd_join \
 	cmd_leave cmd_rejoin cmd_relocate cmd_restore cmd_rotate_key cmd_rules cmd_send cmd_serve cmd_status \
 	cmd_switchover cmd_uninstall cmd_witness command compare doctor_cluster doctor_local findings launch machine main \
@@ -54,9 +55,9 @@ API = alerts backup bloat bloat_btree bloat_gin bloat_heap bloat_index bloat_sam
 	health indexes indexes_keys indexes_read indexes_scan indexes_text inspect locks locks_collect locks_words \
 	monitor operate replication replication_view replication_wal row sizes statements tables
 API_SQL = 00_header 10_schema cluster operate monitor settings remedy locks bloat indexes index_usage replication \
-	statements explain tables health samples vacuum inspect_checks inspect backup drills alerts alert_silences \
-	alert_flow alert_channels alert_rules alert_rules_data alert_rules_backup \
-	report_parts report 99_grants
+	statements explain tables health samples vacuum inspect_objects inspect_checks inspect backup drills alerts \
+	alert_silences alert_flow alert_channels alert_rules alert_rules_data alert_rules_backup \
+	report_parts report_chinese report brief 99_grants
 # Regression tests (sql/, expected/), in the order in which they run, one after the other.
 REGRESS = roles settings cluster locks bloat indexes replication statements tables health inspect \
 	alerts privileges objects

@@ -73,7 +73,8 @@ CREATE VIEW haops.table_bloat AS
 			sum(toast_reclaimable_bytes)::bigint AS toast_reclaimable_bytes,
 			sum(fillfactor_reserve_bytes)::bigint AS fillfactor_reserve_bytes,
 			sum(padding_bytes)::bigint AS padding_bytes, max(columns_dropped) AS columns_dropped, count(*) AS tables,
-			bool_or(known) AS known, count(*) FILTER (WHERE NOT known) AS unknown
+			bool_or(known) AS known, count(*) FILTER (WHERE NOT known) AS unknown,
+			sum(reclaimable_bytes) FILTER (WHERE note LIKE 'old statistics%') AS uncertain_bytes
 		FROM one WHERE relispartition GROUP BY 1),
 	every AS (
 		SELECT * FROM one
@@ -81,6 +82,8 @@ CREATE VIEW haops.table_bloat AS
 		SELECT p.oid, c.relnamespace, c.relname, false, p.bytes, p.toast_bytes, p.expected_bytes, p.reclaimable_bytes,
 			p.toast_reclaimable_bytes, p.fillfactor_reserve_bytes, p.padding_bytes, p.columns_dropped, p.tables,
 			p.known,
+			CASE WHEN (p.reclaimable_bytes - p.uncertain_bytes) * 10 < p.bytes * 3
+				THEN 'old statistics in some partitions; ' ELSE '' END ||
 			'sum of ' || p.tables || ' partitions' ||
 				CASE WHEN p.unknown > 0 THEN ', ' || p.unknown || ' of which are not estimated' ELSE '' END
 		FROM part p JOIN pg_catalog.pg_class c ON c.oid = p.oid)
@@ -134,7 +137,8 @@ CREATE VIEW haops.index_bloat AS
 				AS distinct_keys,
 			c.reltuples * w.null_share AS nulls,
 			floor((b.size / 10 - 8 - w.row_bytes) / 6) AS posting_max,
-			c.relam = 403 AND c.relpages > 0 AND c.reltuples >= 0 AND w.columns_unknown = 0 AS known
+			c.relam = 403 AND c.relpages > 0 AND c.reltuples >= 0 AND w.columns_unknown = 0 AS known,
+			pg_catalog.pg_stat_get_mod_since_analyze(r.oid) >= greatest(r.reltuples, 1000) AS old
 		FROM pg_catalog.pg_class c
 		CROSS JOIN (SELECT pg_catalog.current_setting('block_size')::integer AS size) b
 		JOIN pg_catalog.pg_index i ON i.indexrelid = c.oid
@@ -168,15 +172,19 @@ CREATE VIEW haops.index_bloat AS
 			round(1000 * greatest(o.bytes - o.leaf_bytes / 0.7, 0) / o.bytes) / 10 END AS lasting_percent,
 		CASE WHEN o.bytes > o.expected_bytes THEN 'reindex' END AS reclaimable_by,
 		CASE WHEN NOT o.known THEN NULL WHEN o.bytes < 1048576 THEN 'small'
-			WHEN o.leaf_bytes <= o.bytes * 0.49::double precision THEN 'bloated' ELSE 'ok' END AS verdict,
+			WHEN o.leaf_bytes > o.bytes * 0.49::double precision THEN 'ok'
+			WHEN o.old THEN 'uncertain' ELSE 'bloated' END AS verdict,
 		CASE WHEN o.known THEN 'estimate' ELSE 'not estimated' END AS method,
 		CASE WHEN o.relam <> 403 THEN 'only a btree can be estimated: see haops.relation_bloat()'
 			WHEN o.entries < 0 OR o.bytes = 0 THEN 'never vacuumed or analyzed, or empty at that time'
 			WHEN o.columns_unknown > 0 THEN 'columns without statistics, or of type name: ' || o.columns_unknown
+			WHEN o.old AND o.leaf_bytes <= o.bytes * 0.49::double precision
+				THEN 'old statistics: all rows may have changed; ANALYZE or measure it'
 		END AS note
 	FROM one o
 	JOIN pg_catalog.pg_namespace n ON n.oid = o.relnamespace
-	JOIN pg_catalog.pg_am a ON a.oid = o.relam;
+	JOIN pg_catalog.pg_am a ON a.oid = o.relam
+	ORDER BY reclaimable_bytes DESC NULLS LAST;
 COMMENT ON VIEW haops.index_bloat IS 'estimated bloat of each index; haops.relation_bloat() measures one of them';
 COMMENT ON COLUMN haops.index_bloat.schema IS 'schema of the index';
 COMMENT ON COLUMN haops.index_bloat."table" IS 'table of the index';
@@ -192,9 +200,9 @@ COMMENT ON COLUMN haops.index_bloat.lasting_percent IS
 'percentage that stays free after random inserts have filled the index to 70 % again';
 COMMENT ON COLUMN haops.index_bloat.reclaimable_by IS 'reindex; NULL: nothing to free';
 COMMENT ON COLUMN haops.index_bloat.verdict IS
-'small: below 1 MB; bloated: lasting_percent is 30 or more; ok; NULL: not estimated';
+'small: below 1 MB; bloated: lasting_percent is 30 or more; uncertain: so by old statistics; ok; NULL: not estimated';
 COMMENT ON COLUMN haops.index_bloat.method IS 'estimate or not estimated';
-COMMENT ON COLUMN haops.index_bloat.note IS 'why there is no estimate';
+COMMENT ON COLUMN haops.index_bloat.note IS 'why there is no estimate, or what makes it doubtful';
 
 GRANT SELECT ON haops.table_bloat, haops.index_bloat TO pg_monitor, haops_operator;
 GRANT EXECUTE ON FUNCTION haops.relation_bloat(regclass), haops_internal.row_widths(boolean)

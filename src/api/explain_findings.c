@@ -17,6 +17,7 @@
 #include "executor/nodeAgg.h"
 #include "executor/nodeHash.h"
 #include "funcapi.h"
+#include "nodes/nodeFuncs.h"
 #include "nodes/pg_list.h"
 #include "optimizer/cost.h"
 #include "optimizer/optimizer.h"
@@ -24,6 +25,7 @@
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"
+#include "utils/typcache.h"
 
 PG_FUNCTION_INFO_V1(ha_api_explain_findings);
 
@@ -138,6 +140,22 @@ advise(Walk *walk, Plan *scan, HaFinding *index)
 	walk->advised = scan;
 }
 
+/* Not by COLLATE or USING. */
+static bool
+is_plain_order(const Sort *sort, const Plan *scan)
+{
+	const TargetEntry *target = get_tle_by_resno(scan->targetlist, sort->sortColIdx[0]);
+	const Node *column = target != NULL ? (Node *) target->expr : NULL;
+	const TypeCacheEntry *type;
+
+	while (column != NULL && IsA(column, RelabelType))
+		column = (Node *) ((const RelabelType *) column)->arg;
+	if (column == NULL || exprCollation(column) != sort->collations[0])
+		return false;
+	type = lookup_type_cache(exprType(column), TYPECACHE_LT_OPR | TYPECACHE_GT_OPR);
+	return sort->sortOperators[0] == type->lt_opr || sort->sortOperators[0] == type->gt_opr;
+}
+
 /* A plain index gives the rows in ascending order with NULLs last, and backwards. */
 static void
 look_at_order(Walk *walk, Sort *sort, const Limit *limit)
@@ -148,7 +166,7 @@ look_at_order(Walk *walk, Sort *sort, const Limit *limit)
 
 	if (count == NULL || sort->numCols != 1 || !is_big_scan(walk, scan) || (IsA(count, Const) && count->constisnull) ||
 		!OidIsValid(get_equality_op_for_ordering_op(sort->sortOperators[0], &descends)) ||
-		descends != sort->nullsFirst[0])
+		descends != sort->nullsFirst[0] || !is_plain_order(sort, scan))
 		return;
 	advise(walk, scan,
 		   ha_explain_index_for_order((Scan *) scan, relation_of(walk, scan), sort->sortColIdx[0],

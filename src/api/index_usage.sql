@@ -142,11 +142,12 @@ CREATE VIEW haops.unused_indexes AS
 			w.members IS NOT NULL AND s.seen_at IS NOT NULL AS sampled, s.seen_at > w.counted_since AS young,
 			i.indexprs IS NOT NULL AS on_expression, i.indpred IS NOT NULL AS partial, i.indisclustered,
 			coalesce(u.scans, 0) > 0 AND u.on_primary = 0 AS standbys_only,
-			(SELECT k.conname FROM pg_catalog.pg_constraint k
-				WHERE k.conrelid = i.indrelid AND k.contype = 'f'
-					AND (i.indkey::smallint[])[0:pg_catalog.cardinality(k.conkey) - 1] <@ k.conkey
-					AND k.conkey <@ (i.indkey::smallint[])[0:pg_catalog.cardinality(k.conkey) - 1]
-				ORDER BY k.conname LIMIT 1) AS serves
+			coalesce((SELECT pg_catalog.min(k.conname::text) FROM pg_catalog.pg_constraint k
+				WHERE k.conrelid = i.indrelid AND k.contype = 'f' AND i.indkey[0] = ANY (k.conkey)),
+				CASE c.relkind WHEN 'I' THEN (SELECT pg_catalog.min(k.conname::text) FROM up
+					JOIN pg_catalog.pg_index x ON x.indexrelid = up.leaf
+					JOIN pg_catalog.pg_constraint k ON k.conrelid = x.indrelid AND k.contype = 'f'
+					WHERE up.top = i.indexrelid AND x.indkey[0] = ANY (k.conkey)) END) AS serves
 		FROM pg_catalog.pg_index i
 		JOIN pg_catalog.pg_class c ON c.oid = i.indexrelid
 		JOIN pg_catalog.pg_class t ON t.oid = i.indrelid
@@ -196,7 +197,8 @@ CREATE VIEW haops.unused_indexes AS
 		CASE v.verdict WHEN 'unused' THEN haops_internal.briefly(haops_internal.index_create_statement(v.indexrelid))
 			END AS create_statement,
 		v.indexrelid AS index_relation
-	FROM verdicts v;
+	FROM verdicts v
+	ORDER BY v.verdict <> 'unused', bytes DESC NULLS LAST;
 COMMENT ON VIEW haops.unused_indexes IS
 'indexes that no query uses on any member; unique, exclusion and replica identity indexes are left out';
 COMMENT ON COLUMN haops.unused_indexes.schema IS 'schema of the table and its indexes';

@@ -56,6 +56,7 @@ COMMENT ON COLUMN haops.inspect_summary.checks_named IS 'names of these checks';
 
 GRANT SELECT ON haops.inspect_summary TO pg_monitor, haops_operator;
 GRANT EXECUTE ON FUNCTION
-	haops_internal.inspect_checks(), haops_internal.inspect_rows(integer, integer, integer),
+	haops_internal.inspect_checks(), haops_internal.inspect_objects(),
+	haops_internal.inspect_rows(integer, integer, integer),
 	haops.inspect(interval, interval, integer)
 	TO pg_monitor, haops_operator;

@@ -14,7 +14,7 @@ CREATE FUNCTION haops_internal.inspect_checks(
 RETURNS SETOF record
 LANGUAGE SQL IMMUTABLE PARALLEL SAFE ROWS 50
 SET search_path = pg_catalog, pg_temp
-AS $checks$ VALUES
+AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 
 -- ---- Availability ----
 
@@ -78,8 +78,9 @@ AS $checks$ VALUES
 	SELECT 'warning' AS severity, format('%I.%I', n.nspname, c.relname) AS object,
 		concat_ws('; ', format('unlogged, %s', pg_size_pretty(s.bytes)),
 			'SET LOGGED rewrites it, and nobody can read it meanwhile', l.lack,
+			'first ' || k.other || ', which it references',
 			'publication ' || p.name || ' would take it up: it needs a key, and the subscribers need it') AS finding,
-		CASE WHEN s.bytes < 104857600 AND l.lack IS NULL AND p.name IS NULL
+		CASE WHEN s.bytes < 104857600 AND l.lack IS NULL AND p.name IS NULL AND k.other IS NULL
 			THEN haops_internal.briefly(format('ALTER TABLE %I.%I SET LOGGED', n.nspname, c.relname)) END AS fix,
 		haops_internal.briefly(format('ALTER TABLE %I.%I SET UNLOGGED', n.nspname, c.relname)) AS undo,
 			s.bytes AS weight
@@ -91,6 +92,8 @@ AS $checks$ VALUES
 		OR oid IN (SELECT pnpubid FROM pg_publication_namespace WHERE pnnspid = n.oid OR c.relispartition)
 		OR oid IN (SELECT prpubid FROM pg_publication_rel, pg_partition_ancestors(c.oid)
 			WHERE prrelid = relid)) p (name)
+	CROSS JOIN LATERAL (SELECT min(r.oid::regclass::text) FROM pg_constraint f JOIN pg_class r ON r.oid = f.confrelid
+		WHERE f.conrelid = c.oid AND r.oid <> c.oid AND r.relpersistence = 'u') k (other)
 	WHERE c.relkind = 'r' AND c.relpersistence = 'u' $q$),
 
 -- ---- Limits that stop the server ----
@@ -255,124 +258,6 @@ AS $checks$ VALUES
 		AS f (place, severity, finding)
 	WHERE f.finding IS NOT NULL $q$),
 
--- ---- Objects ----
-
-(500, 'invalid_indexes', NULL, 'An invalid index slows down writes, and no query can use it.', $q$
-	SELECT CASE state WHEN 'incomplete' THEN 'info' ELSE 'warning' END AS severity,
-		format('%I.%I', schema, index) AS object,
-		concat_ws('; ', format('%s, %s, on %I: %s', state, pg_size_pretty(bytes), "table", why),
-			CASE WHEN state = 'failed' THEN lack END) AS finding,
-		CASE WHEN state <> 'failed' THEN drop_statement WHEN lack IS NULL THEN repair_statement END AS fix,
-		NULL AS undo, bytes AS weight
-	FROM haops.invalid_indexes CROSS JOIN LATERAL haops_internal.lack_of_space(bytes) AS l (lack)
-	WHERE state NOT IN ('building', 'in progress') $q$),
-(502, 'redundant_indexes', NULL, 'A redundant index slows down writes, and another index does its work.', $q$
-	SELECT 'info' AS severity, format('%I.%I', schema, index) AS object,
-		format('%s, on %I: %s as %I', pg_size_pretty(bytes), "table", why, covered_by) AS finding,
-		CASE WHEN warnings IS NULL AND drop_statement LIKE 'DROP INDEX CONCURRENTLY %' THEN drop_statement END AS fix,
-		create_statement AS undo, bytes AS weight
-	FROM haops.redundant_indexes WHERE verdict = 'redundant' AND bytes > 1048576 $q$),
-(504, 'unused_indexes', NULL, 'An unused index slows down writes.', $q$
-	SELECT 'info' AS severity, format('%I.%I', schema, index) AS object,
-		format('%s, on %I: %s', pg_size_pretty(bytes), "table", why) AS finding,
-		CASE WHEN warnings IS NULL AND drop_statement LIKE 'DROP INDEX CONCURRENTLY %' THEN drop_statement END AS fix,
-		create_statement AS undo, bytes AS weight
-	FROM haops.unused_indexes WHERE verdict = 'unused' AND bytes > 1048576 $q$),
-(506, 'unindexed_foreign_keys', NULL, 'Each DELETE or UPDATE of a referenced row reads the whole table.', $q$
-	SELECT CASE WHEN referenced_changes > 0 THEN 'warning' ELSE 'info' END AS severity,
-		format('%I.%I', schema, "table") AS object,
-		concat_ws('; ', format('no index serves the foreign key %I: about %s rows, and %s deletions of referenced rows '
-				'so far', "constraint", rows_estimated, referenced_changes),
-			CASE WHEN create_statement IS NULL THEN 'first give its columns the types of the referenced ones'
-				WHEN length(create_statement) > 600 THEN 'haops.unindexed_foreign_keys has the statements' END,
-			lack) AS finding,
-		CASE WHEN lack IS NULL THEN create_statement END AS fix, NULL AS undo,
-		rows_estimated::numeric * (1 + referenced_changes) AS weight
-	FROM haops.unindexed_foreign_keys
-	CROSS JOIN LATERAL haops_internal.lack_of_space(40 * cardinality(columns) * rows_estimated) AS l (lack)
-	WHERE rows_estimated > 10000 $q$),
-(510, 'constraints_not_valid', NULL, 'Older rows may violate the constraint, and the planner does not use it.', $q$
-	SELECT 'info' AS severity, format('%I.%I', n.nspname, t.relname) AS object,
-		format('constraint %I was never validated%s', c.conname, CASE WHEN NOT k.plain
-			THEN '; VALIDATE CONSTRAINT runs its code with your rights: log in as the owner for it' END) AS finding,
-		CASE WHEN k.plain THEN format('ALTER TABLE %I.%I VALIDATE CONSTRAINT %I', n.nspname, t.relname, c.conname) END
-			AS fix, NULL AS undo, t.relpages AS weight
-	FROM pg_constraint c JOIN pg_class t ON t.oid = c.conrelid
-	JOIN pg_namespace n ON n.oid = t.relnamespace
-	CROSS JOIN LATERAL (SELECT c.contype <> 'c' AND NOT EXISTS (SELECT FROM pg_attribute a WHERE a.atttypid >= 16384
-		AND (a.attrelid = t.oid AND a.attnum = ANY (c.conkey) OR a.attrelid = c.confrelid
-			AND a.attnum = ANY (c.confkey)))) AS k (plain)
-	WHERE NOT c.convalidated AND c.contype IN ('c', 'f', 'n') AND t.relpersistence <> 't'
-		AND coalesce((to_jsonb(c) ->> 'conenforced')::boolean, true) $q$),
-(520, 'no_primary_key', NULL, 'Without a primary key UPDATE and DELETE cannot be replicated logically.', $q$
-	SELECT 'info' AS severity, format('%I.%I', n.nspname, c.relname) AS object,
-		'no primary key, and no unique one that could serve' || CASE WHEN c.relpages > 0
-			THEN ', ' || pg_size_pretty(c.relpages * current_setting('block_size')::bigint) ELSE '' END AS finding,
-		NULL AS fix, NULL AS undo, c.relpages AS weight
-	FROM pg_class c
-	JOIN pg_namespace n ON n.oid = c.relnamespace
-	WHERE c.relkind IN ('r', 'p') AND c.relpersistence <> 't' AND NOT c.relispartition AND c.relreplident <> 'f'
-		AND n.nspname <> 'information_schema' AND n.nspname !~ '^pg_'
-		AND NOT EXISTS (SELECT FROM pg_index i WHERE i.indrelid = c.oid AND i.indisunique AND i.indisvalid
-			AND i.indpred IS NULL AND i.indnkeyatts = (SELECT count(*) FROM pg_attribute a WHERE a.attrelid = c.oid
-				AND a.attnotnull AND a.attnum = ANY (i.indkey[0:i.indnkeyatts - 1])))
-		AND NOT EXISTS (SELECT FROM pg_depend d WHERE d.classid = 'pg_class'::regclass AND d.objid = c.oid
-			AND d.objsubid = 0 AND d.deptype = 'e') $q$),
-(530, 'disabled_triggers', NULL, 'A disabled trigger does not enforce its rule.', $q$
-	SELECT CASE WHEN g.tgisinternal THEN 'warning' ELSE 'info' END AS severity,
-		format('%I.%I', n.nspname, c.relname) AS object,
-		CASE WHEN g.tgisinternal THEN format('the trigger of foreign key %I is disabled', k.conname)
-			ELSE format('trigger %I is disabled', g.tgname) END
-			|| '; ask who disabled it, and why: when something else does its work now, it would be done twice'
-			AS finding, NULL AS fix, NULL AS undo, 0 AS weight
-	FROM pg_trigger g
-	JOIN pg_class c ON c.oid = g.tgrelid
-	JOIN pg_namespace n ON n.oid = c.relnamespace
-	LEFT JOIN pg_constraint k ON k.oid = g.tgconstraint
-	WHERE g.tgenabled = 'D' AND (NOT g.tgisinternal OR k.conname IS NOT NULL) $q$),
-(540, 'collation_versions', NULL, 'The sort order of text has changed: indexes may miss rows.', $q$
-	SELECT 'critical' AS severity, format('database %I', d.datname) AS object,
-		concat_ws('; ', format('its indexes were built with version %s of the collation, the system has %s: first '
-			'REINDEX in it, and only then ALTER DATABASE %I REFRESH COLLATION VERSION', d.datcollversion, v.actual,
-			d.datname), 'CONCURRENTLY leaves out the indexes of exclusion constraints: rebuild those without it',
-			CASE WHEN d.datname = current_database() THEN l.lack END) AS finding,
-		CASE WHEN d.datname = current_database() AND l.lack IS NULL
-			THEN format('REINDEX DATABASE CONCURRENTLY %I', d.datname) END AS fix,
-		NULL AS undo, 2 AS weight
-	FROM pg_database d CROSS JOIN LATERAL (SELECT pg_database_collation_actual_version(d.oid) AS actual) AS v
-	CROSS JOIN (SELECT haops_internal.lack_of_space(sum(s.index_bytes)) AS lack
-		FROM haops_internal.table_sizes() s) AS l
-	WHERE d.datcollversion <> v.actual
-	UNION ALL
-	SELECT 'warning', format('collation %I.%I', n.nspname, c.collname),
-		concat_ws('; ', format('version %s in the catalog, %s in the system: first REINDEX what uses it, and only then '
-			'ALTER COLLATION %I.%I REFRESH VERSION', c.collversion, v.actual, n.nspname, c.collname),
-			CASE WHEN i.count > 1 OR t.hidden THEN 'one after the other: ' || i.statements END, i.lack,
-			CASE WHEN t.hidden THEN 'composite or range types use it: find and rebuild their indexes, too' END),
-		CASE WHEN i.lack IS NULL AND i.count = 1 AND NOT t.hidden THEN i.statements END, NULL, 1
-	FROM pg_collation c
-	JOIN pg_namespace n ON n.oid = c.collnamespace
-	CROSS JOIN LATERAL (SELECT pg_collation_actual_version(c.oid) AS actual) AS v
-	CROSS JOIN LATERAL (
-		SELECT string_agg(DISTINCT format('REINDEX INDEX %s%s', CASE WHEN NOT x.indisexclusion THEN 'CONCURRENTLY ' END,
-				x.indexrelid::regclass), '; ') AS statements,
-			count(DISTINCT x.indexrelid),
-			haops_internal.lack_of_space(sum(haops_internal.index_bytes(x.indexrelid))) AS lack
-		FROM pg_depend d JOIN pg_index x ON d.classid = 'pg_class'::regclass AND x.indexrelid = d.objid
-		JOIN pg_class xc ON xc.oid = x.indexrelid AND xc.relpersistence <> 't'
-		WHERE d.refclassid = 'pg_collation'::regclass AND d.refobjid = c.oid) AS i
-	CROSS JOIN LATERAL (SELECT EXISTS (SELECT FROM pg_range WHERE rngcollation = c.oid) OR EXISTS (SELECT FROM
-		pg_attribute a, pg_class k WHERE k.oid = attrelid AND relkind = 'c' AND attcollation = c.oid)) AS t (hidden)
-	WHERE c.collversion <> v.actual AND EXISTS (SELECT FROM pg_depend d
-		WHERE d.refclassid = 'pg_collation'::regclass AND d.refobjid = c.oid) $q$),
-(550, 'extensions_outdated', NULL, 'The version of the files differs from the version in the database.', $q$
-	SELECT CASE WHEN available IS NULL THEN 'warning' ELSE 'info' END AS severity,
-		format('extension %I', extension) AS object,
-		format('version %s, the files have %s', installed, coalesce(available::text, 'none')) || coalesce(
-			'; there is no way back: read its notes, and then ' || remedy, '') AS finding,
-		NULL AS fix, NULL AS undo, 0 AS weight
-	FROM haops.extensions_outdated $q$),
-
 -- ---- Settings and access ----
 
 (600, 'settings_pending', NULL, 'The next restart changes these settings.', $q$
@@ -445,6 +330,6 @@ AS $checks$ VALUES
 	FROM pg_proc p JOIN pg_namespace n ON n.oid = p.pronamespace
 	JOIN pg_roles r ON r.oid = p.proowner
 	WHERE p.prosecdef AND NOT EXISTS (SELECT FROM unnest(p.proconfig) AS o (setting) WHERE setting LIKE 'search_path=%')
-		AND n.nspname <> 'pg_catalog' $q$)
+		AND p.prosqlbody IS NULL AND n.nspname <> 'pg_catalog' $q$)
 $checks$;
 COMMENT ON FUNCTION haops_internal.inspect_checks() IS 'the checks of haops.inspect()';

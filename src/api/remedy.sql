@@ -4,10 +4,11 @@
 -- prepared or kept for a reader, and no work that somebody waits for. Otherwise the note says what to find out first.
 
 -- The first row that applies is used. A transaction that has written nothing may be open on purpose: the first session
--- of a parallel pg_dump keeps the snapshot for the others.
+-- of a parallel pg_dump keeps the snapshot for the others. A session is ended only if it has done nothing since: the
+-- statement may be pasted much later. That statement fits a label of an alert, 127 bytes.
 CREATE FUNCTION haops_internal.remedy(kind text, pid bigint, name text, state text, wait_event text, idle interval,
 	OUT statement text, OUT note text)
-LANGUAGE sql IMMUTABLE PARALLEL SAFE
+LANGUAGE sql STABLE PARALLEL RESTRICTED
 SET search_path = pg_catalog, pg_temp
 AS $$
 	SELECT r.statement, r.note FROM (VALUES
@@ -32,7 +33,9 @@ AS $$
 		(kind = 'autovacuum worker', NULL, 'let it end: to whoever waits for its lock it gives way by itself'),
 		(kind = 'advisory lock', NULL, 'it holds an advisory lock: its application lets the others wait, perhaps on '
 			'purpose, as those that stand by for a leader'),
-		(kind = 'client backend' AND idle >= '5 minutes', format('SELECT pg_terminate_backend(%s)', pid),
+		(kind = 'client backend' AND idle >= '5 minutes',
+			format('SELECT pg_terminate_backend(pid) FROM pg_stat_get_activity(%s) WHERE state_change = %L', pid,
+				(SELECT to_json(a.state_change) #>> '{}' FROM pg_stat_get_activity($2::integer) a)),
 			'its client does not go on: ends the session, and rolls back what it has not committed'),
 		(kind = 'client backend' AND state LIKE 'idle%', NULL, 'idle in a transaction, but it may go on: ask whose it '
 			'is; a parallel pg_dump keeps its snapshot so'),

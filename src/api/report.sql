@@ -155,6 +155,12 @@ COMMENT ON FUNCTION haops_internal.report_merge(json, json) IS 'the report as JS
 
 -- ---- The document ----
 
+CREATE FUNCTION haops_internal.report_finding(finding text, zh boolean) RETURNS text
+LANGUAGE sql IMMUTABLE PARALLEL SAFE
+SET search_path = pg_catalog, pg_temp
+AS $$ SELECT CASE WHEN zh THEN haops_internal.report_chinese(finding) ELSE finding END $$;
+COMMENT ON FUNCTION haops_internal.report_finding(text, boolean) IS 'the words of a finding in the report''s language';
+
 CREATE FUNCTION haops_internal.report_findings(findings json, html boolean, zh boolean) RETURNS text
 LANGUAGE sql IMMUTABLE PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp
@@ -164,11 +170,12 @@ AS $$
 				'<p class="soft">%6$s</p>%7$s</div>\n'
 			ELSE E'- **%2$s** %3$s (%4$s): %5$s. %6$s%7$s\n' END,
 		CASE WHEN severity IN ('critical', 'warning') THEN severity ELSE 'info' END,
-		haops_internal.report_text(haops_internal.report_word(severity, zh), html), haops_internal.report_text(object,
-			html),
+		haops_internal.report_text(haops_internal.report_word(severity, zh), html),
+		haops_internal.report_text(haops_internal.report_finding(object, zh), html),
 		haops_internal.report_text(concat_ws(', ', "check", members,
 			CASE WHEN new THEN haops_internal.report_word('new', zh) END), html),
-		haops_internal.report_text(finding, html), haops_internal.report_text(why, html),
+		haops_internal.report_text(haops_internal.report_finding(finding, zh), html),
+		haops_internal.report_text(haops_internal.report_finding(why, zh), html),
 		(SELECT string_agg(format(CASE WHEN html THEN '<code>-- %s&#10;%s;</code>'
 				ELSE E'\n\n      -- %s\n      %s;' END, haops_internal.report_word(w, zh),
 			CASE WHEN html THEN haops_internal.report_text(s, true) ELSE replace(s, E'\n', E'\n      ') END), '')
@@ -269,6 +276,24 @@ END
 $$;
 COMMENT ON FUNCTION haops_internal.report_write(json, json, text, text) IS 'the report of these parts';
 
+CREATE FUNCTION haops_internal.report_brief(parts json, previous json, language text) RETURNS json
+LANGUAGE sql STABLE STRICT PARALLEL RESTRICTED
+SET search_path = pg_catalog, pg_temp
+AS $$
+	SELECT json_build_object('cluster', report -> 'cluster',
+		'verdict', format('%s: %s (%s)', haops_internal.report_word('Inspection report', zh),
+			substring(head FROM '^\*\*(.*)\.\*\*'),
+			(SELECT string_agg(m[1], ', ') FROM regexp_matches(head, '^- ([1-9].*)', 'gn') m)),
+		'findings', (SELECT json_agg(json_build_object('severity', f -> 'severity',
+				'object', haops_internal.report_finding(f ->> 'object', zh),
+				'finding', haops_internal.report_finding(f ->> 'finding', zh)))
+			FROM (SELECT json_array_elements(report -> 'findings') LIMIT 10) AS first (f)))
+	FROM haops_internal.report_merge(parts, previous) report, LATERAL (SELECT language = 'zh') l (zh),
+		haops_internal.report_head(report, false, zh) head
+$$;
+COMMENT ON FUNCTION haops_internal.report_brief(json, json,
+	text) IS 'the verdict and the first findings, for a channel';
+
 CREATE FUNCTION haops.report(format text DEFAULT 'html', language text DEFAULT 'en', previous text DEFAULT '')
 RETURNS text
 LANGUAGE sql VOLATILE STRICT PARALLEL UNSAFE
@@ -292,5 +317,6 @@ GRANT EXECUTE ON FUNCTION haops.report(text, text, text), haops_internal.report_
 	haops_internal.report_table(json, boolean, boolean), haops_internal.report_panel(text, text, boolean),
 	haops_internal.report_merge(json, json), haops_internal.report_findings(json, boolean, boolean),
 	haops_internal.report_frame(text, text, boolean), haops_internal.report_head(json, boolean, boolean),
-	haops_internal.report_write(json, json, text, text)
+	haops_internal.report_write(json, json, text, text), haops_internal.report_finding(text, boolean),
+	haops_internal.report_brief(json, json, text)
 	TO pg_monitor, haops_operator;

@@ -68,7 +68,8 @@ CREATE VIEW haops.slow_statements AS
 			io_ms,
 		c.jit_generation_time + c.jit_inlining_time + c.jit_optimization_time + c.jit_emission_time AS jit_ms,
 		c.stats_since AS counted_since, c.query
-	FROM counted c LEFT JOIN pg_catalog.pg_database d ON d.oid = c.dbid;
+	FROM counted c LEFT JOIN pg_catalog.pg_database d ON d.oid = c.dbid
+	ORDER BY c.total_ms DESC;
 COMMENT ON VIEW haops.slow_statements IS 'cost of each statement since its counters started, from pg_stat_statements';
 COMMENT ON COLUMN haops.slow_statements.database IS 'name of the database; NULL: dropped';
 COMMENT ON COLUMN haops.slow_statements."user" IS 'user who ran the statement; a number: dropped';

@@ -47,6 +47,8 @@ static const HaOption options[] = {
 	{"repeat", HA_OPTION_NUMBER, &given.repeat, "N", "runs of each step (3; take 5 to compare)", 1, HA_LADDER_RUNS_MAX},
 	{"scale", HA_OPTION_NUMBER, &load.scale, "N", "of pgbench; each is 15 MB (100)", 1, 100000},
 	{"script", HA_OPTION_TEXT, &load.script, "FILE", "a script for pgbench, instead of its own", 0, 0},
+	{"sysbench", HA_OPTION_FLAG, &load.sysbench, NULL, "load by sysbench's oltp_read_write", 0, 0},
+	{"standby", HA_OPTION_FLAG, &load.on_standby, NULL, "only read, on the first standby of --host", 0, 0},
 	{"output", HA_OPTION_TEXT, &given.output, "FILE", "keep the result as JSON, if it is valid", 0, 0},
 	{"baseline", HA_OPTION_TEXT, &given.baseline, "FILE", "compare with such a result", 0, 0},
 	{"json", HA_OPTION_FLAG, &given.json, NULL, "print JSON", 0, 0},
@@ -68,14 +70,15 @@ json_of(const HaLoadStep *step)
 
 	for (int i = 0; i < step->tps.count; i++)
 		json_array_append_new(runs, json_real(step->tps.value[i]));
-	return json_pack("{sI so sf sf sf sf sf sI sf sO? sO? so?}", "clients", (json_int_t) step->clients, "runs_tps",
+	return json_pack("{sI so sf sf sf sf sf sI sf sO? sO? sO? so?}", "clients", (json_int_t) step->clients, "runs_tps",
 					 runs, "tps", ha_ladder_rank(&step->tps, 0.5), "p50_ms",
 					 ha_ladder_percentile_ms(&step->latencies, 0.5), "p95_ms",
 					 ha_ladder_percentile_ms(&step->latencies, 0.95), "p99_ms",
 					 ha_ladder_percentile_ms(&step->latencies, 0.99), "max_ms",
 					 ha_ladder_percentile_ms(&step->latencies, 1), "conflicts", (json_int_t) step->conflicts,
 					 "wal_bytes_per_s", step->wal_s > 0 ? step->wal_bytes / step->wal_s : 0, "lag_bytes", step->lags,
-					 "waits", step->waits, "invalid", step->invalid[0] != '\0' ? json_string(step->invalid) : NULL);
+					 "waits", step->waits, "outage", step->outage, "invalid",
+					 step->invalid[0] != '\0' ? json_string(step->invalid) : NULL);
 }
 
 /* A repetition is one sample: the sum of its steps, each against the baseline's. An invalid test has none. */
@@ -164,6 +167,18 @@ print_causes(const HaLoadStep *step)
 }
 
 static void
+print_outage(const json_t *outage)
+{
+	printf("it went in second %.1f of the run; ", number(outage, "at_s"));
+	if (json_is_null(json_object_get(outage, "seconds")))
+		printf("no host took writes within a minute\n");
+	else
+		printf("writes were taken again after %.2f s\n", number(outage, "seconds"));
+	if (!json_is_null(json_object_get(outage, "lost_transactions")))
+		printf("acknowledged transactions that are lost: %.0f\n", number(outage, "lost_transactions"));
+}
+
+static void
 print_result(const json_t *result, double best, bool whole)
 {
 	const json_t *comparison = json_object_get(result, "comparison");
@@ -185,6 +200,8 @@ print_result(const json_t *result, double best, bool whole)
 	{
 		if (steps[i].invalid[0] != '\0')
 			printf("a run with %ld clients is invalid: %s\n", steps[i].clients, steps[i].invalid);
+		if (steps[i].outage != NULL)
+			print_outage(steps[i].outage);
 	}
 	if (json_is_integer(json_object_get(result, "knee_clients")))
 		printf("the knee is at %.0f clients: more of them add hardly any throughput\n", number(result, "knee_clients"));
@@ -276,7 +293,7 @@ run(json_t *result, const json_t *baseline)
 		return ha_command_misuse(&command,
 								 baseline == NULL ?
 									 "--baseline can't be read as JSON" :
-									 "--baseline is no result of a test with these steps, seconds and scale");
+									 "--baseline is no result of a test with these steps, seconds, scale and load");
 	whole = ha_pgdata_find_programs(given.programs, load.programs, &fault) && climb(result, &fault);
 	if (!ha_load_end(&load, &later))
 		ha_command_warn(&later);
@@ -301,6 +318,8 @@ ha_cmd_bench(int argc, char **argv)
 	given.clients = given.clients != NULL ? given.clients : "10,20,40,60,80,100";
 	if (!read_steps())
 		return ha_command_misuse(&command, "--clients takes up to %d growing numbers, with commas", STEPS_MAX);
+	if (load.sysbench && load.script != NULL)
+		return ha_command_misuse(&command, "--script is for pgbench");
 	setenv("PGDATABASE", "postgres", 0);
 	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
 	{
@@ -309,9 +328,10 @@ ha_cmd_bench(int argc, char **argv)
 	}
 	ha_process_catch_signals();
 	baseline = given.baseline != NULL ? json_load_file(given.baseline, 0, NULL) : NULL;
-	result = json_pack("{ss s{ss sI sI} ss?}", "time", ha_moment_text(ha_clock_wall_us()).text, "ladder", "clients",
-					   given.clients, "seconds", (json_int_t) load.measure_s, "scale", (json_int_t) load.scale,
-					   "script", load.script);
+	result = json_pack("{ss s{ss sI sI sb sb} ss?}", "time", ha_moment_text(ha_clock_wall_us()).text, "ladder",
+					   "clients", given.clients, "seconds", (json_int_t) load.measure_s, "scale",
+					   (json_int_t) load.scale, "sysbench", load.sysbench, "standby", load.on_standby, "script",
+					   load.script);
 	code = run(result, baseline);
 	json_decref(result);
 	json_decref(baseline);

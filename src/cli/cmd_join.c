@@ -15,6 +15,7 @@
 #include "cli/reach.h"
 #include "cli/vacate.h"
 #include "drive/bring.h"
+#include "drive/clone_source.h"
 #include "drive/gap.h"
 #include "drive/places.h"
 #include "drive/repository.h"
@@ -95,7 +96,7 @@ typedef struct Join
 	bool added;
 	char cluster[HA_NAME_SIZE]; /* its name */
 	bool existed;				/* the directory, empty, before the copy */
-	bool copied;				/* it holds a whole copy now */
+	bool copied;				/* it may hold a copy now */
 } Join;
 
 /* ---- What was given ---- */
@@ -328,11 +329,11 @@ copy_leader(Join *join, HaFault *fault)
 
 	ha_command_say("copying %s, which leads", clone.leader->name);
 	join->existed = ha_files_exists(join->local.data);
-	if (!ha_clone_await_slot(&clone, SLOT_US, fault) || !ha_clone_list_tablespaces(&clone, fault) ||
-		!ha_clone_run(&clone, fault))
+	if (!ha_clone_await_slot(&clone, SLOT_US, fault) || !ha_clone_list_tablespaces(&clone, fault))
 		return false;
 	join->copied = true;
-	if (!ha_places_settle_copy(&clone, fault) || !ha_contact_leader(&join->contact, &after, NULL, CLUSTER_US, fault))
+	if (!ha_clone_source_run(&clone, fault) || !ha_places_settle_copy(&clone, fault) ||
+		!ha_contact_leader(&join->contact, &after, NULL, CLUSTER_US, fault))
 		return false;
 	if (after.id != join->leader.id || after.term != join->leader.term)
 		return ha_fault(fault, "try again", "the leader changed during the copy");

@@ -10,7 +10,9 @@
 
 #include "cli/commands.h"
 #include "cli/reach.h"
+#include "cli/report_send.h"
 #include "drive/bring.h"
+#include "drive/repository.h"
 #include "io/files.h"
 #include "io/login.h"
 #include "io/mac.h"
@@ -24,6 +26,7 @@
 #define BEGIN \
 	"SET exit_on_error = off; SELECT set_config('client_encoding', CASE getdatabaseencoding() WHEN 'SQL_ASCII'" \
 	" THEN 'SQL_ASCII' ELSE 'UTF8' END, false); BEGIN READ ONLY; " HA_SCHEMA_ENTER
+#define OF_ALL " FROM (SELECT $1::text::json) AS all_of_it (a)"
 #define KEPT "\n<!-- pg_haops "
 
 static struct
@@ -34,6 +37,8 @@ static struct
 	const char *language;
 	const char *database;
 	const char *previous;
+	const char *send;
+	bool on_leader;
 } given = {.reach = {.timeout_s = HA_REACH_TIMEOUT_S}};
 
 static const HaOption options[] = {
@@ -42,6 +47,10 @@ static const HaOption options[] = {
 	{"language", HA_OPTION_TEXT, &given.language, "WHICH", "en (default) or zh", 0, 0},
 	{"database", HA_OPTION_TEXT, &given.database, "NAME", "whose tables it looks at; default: pg_haops.database", 0, 0},
 	{"previous", HA_OPTION_TEXT, &given.previous, "FILE", "the report to compare with; default: --output", 0, 0},
+	{"send", HA_OPTION_TEXT, &given.send, "FILE", "of a channel: it gets the verdict, and a mail the\nwhole report", 0,
+	 0},
+	{"on-leader", HA_OPTION_FLAG, &given.on_leader, NULL,
+	 "do nothing unless this machine's member leads: for\na timer on every node", 0, 0},
 	HA_REACH_OPTIONS(given.reach),
 	{NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
@@ -144,6 +153,32 @@ find_database(const HaStatus *status, HaFault *fault)
 }
 
 static bool
+deliver(const HaMember *writer, const json_t *all, HaFault *fault)
+{
+	json_t *brief = NULL;
+	bool ok = given.send == NULL ||
+		ask(writer, "SELECT haops_internal.report_brief(a -> 'parts', a -> 'previous', a ->> 'language')" OF_ALL, all,
+			fault);
+
+	brief = ok && given.send != NULL ? json_loads(answer, 0, NULL) : NULL;
+	ok = ok &&
+		ask(writer,
+			"SELECT haops_internal.report_write(a -> 'parts', a -> 'previous', a ->> 'format',"
+			" a ->> 'language')" OF_ALL,
+			all, fault);
+	if (ok &&
+		(given.output != NULL ? !ha_files_write(given.output, answer, strlen(answer), 0600) :
+								given.send == NULL && (fputs(answer, stdout) < 0 || fflush(stdout) != 0)))
+		ok = ha_fault(fault, NULL, "the report can't be written: %s", strerror(errno));
+	ok = ok &&
+		(given.send == NULL ||
+		 ha_report_send(given.send, brief, strcmp(given.language, "zh") == 0,
+						ha_path("report.%s", given.format[0] == 'm' ? "md" : given.format).text, answer, fault));
+	json_decref(brief);
+	return ok;
+}
+
+static bool
 report(HaFault *fault)
 {
 	static HaStatus status;
@@ -151,19 +186,14 @@ report(HaFault *fault)
 	json_t *all = json_pack("{s[] so* ss ss}", "parts", "previous", previous, "format", given.format, "language",
 							given.language);
 	const HaMember *writer;
-	bool ok = previous != NULL && ha_contact_any(&given.reach.contact, &status, given.reach.limit_us, fault) &&
-		find_database(&status, fault) &&
-		(writer = ask_parts(&status, previous, json_object_get(all, "parts"), fault)) != NULL &&
-		ask(writer,
-			"SELECT haops_internal.report_write(a -> 'parts', a -> 'previous', a ->> 'format', a ->> 'language')"
-			" FROM (SELECT $1::text::json) AS all_of_it (a)",
-			all, fault);
+	bool ok = previous != NULL && ha_contact_any(&given.reach.contact, &status, given.reach.limit_us, fault);
 
+	/* While nobody leads each one reports: that is no week to be silent in. */
+	if (ok && !(given.on_leader && status.leader != 0 && status.leader != given.reach.hard.id))
+		ok = find_database(&status, fault) &&
+			(writer = ask_parts(&status, previous, json_object_get(all, "parts"), fault)) != NULL &&
+			deliver(writer, all, fault);
 	json_decref(all);
-	if (ok &&
-		(given.output != NULL ? !ha_files_write(given.output, answer, strlen(answer), 0600) :
-								fputs(answer, stdout) < 0 || fflush(stdout) != 0))
-		return ha_fault(fault, NULL, "the report can't be written: %s", strerror(errno));
 	return ok;
 }
 
@@ -182,6 +212,8 @@ ha_cmd_report(int argc, char **argv)
 		return ha_command_misuse(&command, "--format is html, markdown or json");
 	if (strcmp(given.language, "en") != 0 && strcmp(given.language, "zh") != 0)
 		return ha_command_misuse(&command, "--language is en or zh");
+	if (given.on_leader && given.reach.through != NULL)
+		return ha_command_misuse(&command, "--on-leader goes with the member of this machine, not with --through");
 	if (!ha_reach_open(&given.reach, &command, &code))
 		return code;
 	code = report(&fault) ? HA_EXIT_OK : ha_command_fail(&command, &fault);

@@ -13,13 +13,17 @@
 #include "cli/switchover.h"
 #include "drive/bring.h"
 #include "io/clock.h"
+#include "io/login.h"
 #include "io/moment.h"
+#include "io/pgconn.h"
 #include "io/process.h"
 #include "ops/members.h"
 #include "ops/retention.h"
 #include "ops/verdict.h"
 
 #define AGAIN_US (100 * HA_US_PER_MS)
+#define TELL_EVERY_US (15 * HA_SECOND_US)
+#define TURN_NAME "pg_haops restart"
 
 static HaReach reach = {.timeout_s = HA_REACH_TIMEOUT_S};
 static const char *only;
@@ -119,19 +123,33 @@ await_well(const HaMember *member, HaUs limit_us, HaFault *fault)
 	return false;
 }
 
+static void
+tell_waiting(const HaMember *member, HaUs began_us)
+{
+	static HaUs told_us;
+	HaUs now_us = ha_clock_now().mono_us;
+
+	if (now_us - (told_us > began_us ? told_us : began_us) < TELL_EVERY_US)
+		return;
+	told_us = now_us;
+	ha_command_say("%s is not back after %s: %s; its log says how far it is", member->name,
+				   ha_moment_length(now_us - began_us).text, ha_members_row(&leader, member).state);
+}
+
 /* Others may be away. While it is cloned it answers, and is not well. */
 static bool
 await_back(const HaMember *member, uint64_t run, HaFault *fault)
 {
 	static HaStatus own;
-	HaUs until_us = ha_clock_now().mono_us + wait_s * HA_SECOND_US;
+	HaUs began_us = ha_clock_now().mono_us;
 
-	while (!ha_contact_member(&reach.contact, member, &own, HA_CONTACT_ONE_US, fault) || own.run == run ||
-		   own.pg.state != HA_PG_STANDBY || own.role != HA_ROLE_FOLLOWER ||
-		   !ha_contact_leader(&reach.contact, &leader, NULL, reach.limit_us, fault) || own.joined_term != leader.term ||
+	while (!ha_contact_leader(&reach.contact, &leader, NULL, reach.limit_us, fault) ||
+		   !ha_contact_member(&reach.contact, member, &own, HA_CONTACT_ONE_US, fault) || own.run == run ||
+		   own.pg.state != HA_PG_STANDBY || own.role != HA_ROLE_FOLLOWER || own.joined_term != leader.term ||
 		   !ha_members_row(&leader, member).well)
 	{
-		if (ha_clock_now().mono_us >= until_us || !ha_process_pause(AGAIN_US))
+		tell_waiting(member, began_us);
+		if (ha_clock_now().mono_us - began_us >= wait_s * HA_SECOND_US || !ha_process_pause(AGAIN_US))
 			return ha_fault(fault, "its log says why; if a setting of the cluster is the cause, see docs/settings.md",
 							"%s is not back yet; no further member is stopped", member->name);
 	}
@@ -139,6 +157,39 @@ await_back(const HaMember *member, uint64_t run, HaFault *fault)
 }
 
 /* ---- One member ---- */
+
+/*
+ * Two commands could each find that the cluster can spare a member. So each keeps a session on the leader, names it,
+ * and then looks for another of that name: at least one sees the other. Any role could hold an advisory lock instead.
+ */
+static bool
+take_turn(HaFault *fault)
+{
+	static struct pg_conn *session;
+	char other[128];
+
+	if (!ask_leader(fault))
+		return false;
+	if (!ha_pgconn_ask_on(session, "SELECT 1 WHERE NOT pg_is_in_recovery()", other, sizeof(other), reach.limit_us,
+						  fault) ||
+		other[0] == '\0')
+	{
+		ha_pgconn_close(session);
+		session = ha_bring_open(&reach.contact.key, ha_config_member(&leader.config, leader.id), fault);
+	}
+	if (!ha_pgconn_ask_on(
+			session,
+			"SET application_name = '" TURN_NAME "'; SET tcp_keepalives_idle = 20; SET idle_session_timeout = 0;"
+			" SELECT format('%s, in process %s of the leader', host(client_addr), pid) FROM pg_stat_activity"
+			" WHERE application_name = '" TURN_NAME "' AND pid <> pg_backend_pid()"
+			" AND usename IN ('" HA_LOGIN_ROLE "', '" HA_LOGIN_ROLE_2 "') LIMIT 1",
+			other, sizeof(other), reach.limit_us, fault))
+		return false;
+	ha_fault_clean(other);
+	return (other[0] == '\0' ||
+			ha_fault(fault, "wait for its end", "another restart or reinit runs, from %s", other)) &&
+		ask_leader(fault);
+}
 
 static bool
 can_spare(const HaMember *member, HaFault *fault)
@@ -178,7 +229,7 @@ cycle(const HaMember *member, HaRequestKind kind, HaFault *fault)
 	bool ok;
 
 	ha_bring_refresh(&reach.contact.key, member);
-	if (!ask_leader(fault) || !can_spare(member, fault))
+	if (!take_turn(fault) || !can_spare(member, fault))
 		return false;
 	op = ha_contact_open(&reach.contact, &place, reach.limit_us, fault);
 	ok = op != NULL && ha_operator_status(op, &own, reach.limit_us, fault) &&
@@ -239,6 +290,8 @@ hand_over(const HaConfig *config, HaFault *fault)
 	bool closed;
 
 	ha_bring_refresh(&reach.contact.key, old);
+	if (!take_turn(fault))
+		return false;
 	(void) ha_readiness(&leader, &id);
 	heir = ha_config_member(config, id);
 	if (heir == NULL)

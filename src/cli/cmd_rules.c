@@ -40,9 +40,10 @@ static const HaCommand priority_command =
 	 2};
 
 static const HaCommand tag_command = {"tag",
-									  "MEMBER never-synchronous|none [OPTION]...",
-									  "Commits do not wait for a member with this tag: one that is far away, say.\n"
-									  "Only when --at-least of pg_haops sync would stop the writes otherwise, they do.",
+									  "MEMBER never-synchronous|clone-from|none [OPTION]...",
+									  "never-synchronous: commits do not wait for it, unless --at-least of pg_haops\n"
+									  "sync would stop the writes otherwise. clone-from: join and reinit copy this\n"
+									  "standby, and spare the leader. none takes both off.",
 									  priority_options,
 									  false,
 									  2};
@@ -160,7 +161,7 @@ static bool
 set_tag(const char *name, uint32_t tags, HaFault *fault)
 {
 	static HaStatus status;
-	HaRequest request = {.kind = HA_REQUEST_SET_TAGS, .member.flags = tags};
+	HaRequest request = {.kind = HA_REQUEST_SET_TAGS};
 	const HaConfig *config = &status.config;
 	const HaMember *member;
 	HaReply reply;
@@ -169,16 +170,20 @@ set_tag(const char *name, uint32_t tags, HaFault *fault)
 		(member = ha_reach_named(config, name, fault)) == NULL)
 		return false;
 	if ((member->flags & HA_MEMBER_DATA) == 0)
-		return ha_fault(fault, NULL, "%s is a witness: no commit waits for it", name);
-	if (tags != 0 && config->k_wanted > 0 &&
+		return ha_fault(fault, NULL, "%s is a witness: no commit waits for it, and it has nothing to copy", name);
+	if (tags == HA_MEMBER_NEVER_SYNC && config->k_wanted > 0 &&
 		ha_set_count(ha_config_data_voters(config) & ~ha_config_never_sync(config) & ~ha_set_of(member->id)) <=
 			(int) config->k_wanted)
 		return ha_fault(fault, "lower the number with pg_haops sync first",
 						"commits are to wait for %u of the standbys, and too few would be left", config->k_wanted);
 	request.member.id = member->id;
+	request.member.flags = tags != 0 ? tags | (member->flags & HA_MEMBER_TAGS) : 0;
 	if (!ha_contact_request(&reach.contact, 0, &request, &reply, reach.limit_us, fault))
 		return false;
-	printf(tags != 0 ? "commits do not wait for %s\n" : "%s has no tag\n", name);
+	printf(tags == HA_MEMBER_NEVER_SYNC ? "commits do not wait for %s\n" :
+			   tags != 0				? "copies come from %s while it is a standby\n" :
+										  "%s has no tag\n",
+		   name);
 	return true;
 }
 
@@ -188,17 +193,19 @@ ha_cmd_tag(int argc, char **argv)
 	HaFault fault = {.text = ""};
 	HaExit code;
 	int operand;
-	bool never;
+	uint32_t tag;
 
 	if (!ha_command_read(&tag_command, argc, argv, &operand, &code))
 		return code;
-	never = strcmp(argv[operand + 1], "never-synchronous") == 0;
-	if (!never && strcmp(argv[operand + 1], "none") != 0)
-		return ha_command_misuse(&tag_command, "say never-synchronous or none; one with priority 0 never leads");
+	tag = strcmp(argv[operand + 1], "never-synchronous") == 0 ? HA_MEMBER_NEVER_SYNC :
+		strcmp(argv[operand + 1], "clone-from") == 0		  ? HA_MEMBER_CLONE_FROM :
+																0;
+	if (tag == 0 && strcmp(argv[operand + 1], "none") != 0)
+		return ha_command_misuse(&tag_command,
+								 "say never-synchronous, clone-from or none; one with priority 0 never leads");
 	if (!ha_reach_open(&reach, &tag_command, &code))
 		return code;
-	code = set_tag(argv[operand], never ? HA_MEMBER_NEVER_SYNC : 0, &fault) ? HA_EXIT_OK :
-																			  ha_command_fail(&tag_command, &fault);
+	code = set_tag(argv[operand], tag, &fault) ? HA_EXIT_OK : ha_command_fail(&tag_command, &fault);
 	ha_reach_close(&reach);
 	return code;
 }

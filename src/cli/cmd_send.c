@@ -74,6 +74,7 @@ describe(const char *directory, HaNotifierChannel *info)
 	snprintf(path, sizeof(path), "%s/%s.conf", directory, info->name);
 	(void) stat(path, &file);
 	info->version = (uint64_t) file.st_mtim.tv_sec * 1000000000 + (uint64_t) file.st_mtim.tv_nsec + file.st_ino;
+	info->written_us = (int64_t) file.st_ctim.tv_sec * US_PER_S;
 	info->usable = ha_channel_read(directory, info->name, &channel, &fault);
 	if (!info->usable)
 	{

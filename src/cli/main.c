@@ -26,7 +26,7 @@ static const struct
 	{"reinit", ha_cmd_reinit, "replace a standby's data by a new copy"},
 	{"sync", ha_cmd_sync, "set for how many standbys commits wait"},
 	{"priority", ha_cmd_priority, "set who is preferred as the leader"},
-	{"tag", ha_cmd_tag, "let commits never wait for a member"},
+	{"tag", ha_cmd_tag, "make a member never synchronous, or the one that is copied"},
 	{"switchover", ha_cmd_switchover, "make another member the leader"},
 	{"pause", ha_cmd_pause, "turn automatic failover off"},
 	{"resume", ha_cmd_resume, "turn automatic failover on again"},

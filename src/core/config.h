@@ -18,9 +18,10 @@
 #define HA_HOST_SIZE 64 /* a numeric address, with the closing zero: the ha worker resolves no names */
 
 /* What a member is. */
-#define HA_MEMBER_DATA 0x1					/* has a PostgreSQL data directory; without it: a witness */
-#define HA_MEMBER_NEVER_SYNC 0x2			/* it is not taken into the synchronous set */
-#define HA_MEMBER_TAGS HA_MEMBER_NEVER_SYNC /* what an operator changes */
+#define HA_MEMBER_DATA 0x1		 /* has a PostgreSQL data directory; without it: a witness */
+#define HA_MEMBER_NEVER_SYNC 0x2 /* it is not taken into the synchronous set */
+#define HA_MEMBER_CLONE_FROM 0x4 /* as a standby it is copied in the leader's place */
+#define HA_MEMBER_TAGS (HA_MEMBER_NEVER_SYNC | HA_MEMBER_CLONE_FROM) /* what an operator changes */
 
 typedef struct HaMember
 {

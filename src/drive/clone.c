@@ -367,8 +367,8 @@ run_basebackup(const HaClone *clone, const char *conninfo, const char *const *en
 	char program[PATH_MAX];
 	char slot[HA_NAME_SIZE + 16];
 	char why[HA_PROCESS_TAIL_SIZE + 64];
-	const char *argv[ARGUMENTS_MAX + 1] = {program, "-D", clone->target, "-d",	 conninfo, "-X", "stream",
-										   "-S",	slot, "-c",			 "fast", "-P",	   "-w"};
+	const char *argv[ARGUMENTS_MAX + 1] = {program,	 "-D", clone->target, "-d", conninfo, "-X",
+										   "stream", "-c", "fast",		  "-P", "-w"};
 	Progress progress = {clone, -TELL_PERCENT, ha_clock_now().mono_us, ha_clock_now().mono_us};
 	HaProcessJob job = {.argv = argv,
 						.environment = environment,
@@ -382,6 +382,11 @@ run_basebackup(const HaClone *clone, const char *conninfo, const char *const *en
 	ha_clone_slot_name(clone->member, slot);
 	while (argv[count] != NULL)
 		count++;
+	if (clone->standby == NULL) /* a standby moves the member's slot by the leader's word */
+	{
+		argv[count++] = "-S";
+		argv[count++] = slot;
+	}
 	for (int i = 0; i < clone->mapping_count; i++)
 	{
 		argv[count++] = "-T";
@@ -423,7 +428,8 @@ ha_clone_run(const HaClone *clone, HaFault *fault)
 	if (!claim_places(clone, fault))
 		return false;
 	ok = ha_login_environment(clone->key, password) &&
-		ha_login_conninfo(clone->key, clone->leader, clone->member, conninfo) &&
+		ha_login_conninfo(clone->key, clone->standby != NULL ? clone->standby : clone->leader, clone->member,
+						  conninfo) &&
 		ha_login_add_receiver(&clone->receiver, conninfo) && run_basebackup(clone, conninfo, environment, fault) &&
 		claim_places(clone, fault) /* those that were missing */ && fetch_backlog(clone, fault);
 	ha_mac_wipe(password, sizeof(password));

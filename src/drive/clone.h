@@ -37,6 +37,7 @@ typedef struct HaClone
 	const char *member;	 /* the name of the one that is to have it: its slot is used */
 	HaReceiver receiver; /* who that is, and the leader's term */
 	const HaMember *leader;
+	const HaMember *standby; /* that is copied in its place (clone_source.h); NULL = none */
 	const HaKey *key;
 	HaContact *contact; /* by which the copy learns that its source was replaced; may be NULL */
 	int tablespace_count;

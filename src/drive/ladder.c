@@ -16,10 +16,16 @@
 void
 ha_ladder_add(HaLatencies *latencies, int64_t us)
 {
+	ha_ladder_add_many(latencies, us, 1);
+}
+
+void
+ha_ladder_add_many(HaLatencies *latencies, int64_t us, uint64_t count)
+{
 	double place = us > 1 ? log((double) us) / log(WIDTH) : 0;
 
-	latencies->bucket[place < HA_LADDER_BUCKETS ? (int) place : HA_LADDER_BUCKETS - 1]++;
-	latencies->count++;
+	latencies->bucket[place < HA_LADDER_BUCKETS ? (int) place : HA_LADDER_BUCKETS - 1] += count;
+	latencies->count += count;
 }
 
 double

@@ -17,6 +17,7 @@ typedef struct HaLatencies
 } HaLatencies;
 
 extern void ha_ladder_add(HaLatencies *latencies, int64_t us);
+extern void ha_ladder_add_many(HaLatencies *latencies, int64_t us, uint64_t count);
 
 /* That below which `share` (0 to 1) of them are, within one percent; 0 when there are none. */
 extern double ha_ladder_percentile_ms(const HaLatencies *latencies, double share);

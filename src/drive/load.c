@@ -3,6 +3,7 @@
  */
 #include <dirent.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
@@ -20,6 +21,7 @@
 #include "ops/retention.h"
 
 #define LEADER "target_session_attrs=primary application_name='pg_haops bench'"
+#define STANDBY "target_session_attrs=standby application_name='pg_haops bench'"
 #define LOCK "7308604897068083044"
 #define MARK "made by pg_haops bench, which drops it"
 #define CONNECT_US (10 * HA_SECOND_US)
@@ -96,6 +98,7 @@ watch(HaLoad *load, HaTask *task, HaLoadStep *step, HaUs from_us, HaFault *fault
 		last = position;
 		last_us = now_us;
 	}
+	(void) ha_task_runs(task, HA_SECOND_US / 10); /* when its server has gone it ends by itself, with a whole log */
 	ha_task_stop(task, SIGTERM, HA_SECOND_US);
 	return ok;
 }
@@ -128,6 +131,9 @@ may_begin(HaLoad *load, long clients_max, json_t *about, HaFault *fault)
 	json_object_del(server, "free_connections");
 	json_object_update(about, server);
 	json_decref(server);
+	if (load->on_standby &&
+		(load->standby = ha_pgconn_open(ha_path(STANDBY "%s", load->conninfo).text, NULL, CONNECT_US, fault)) == NULL)
+		return ha_fault_prefix(fault, "no standby is among the hosts: ");
 	if (clients_max > room)
 		return ha_fault(fault, "raise max_connections, or say --clients", "there is room for %ld clients, not for %ld",
 						(long) room, clients_max);
@@ -160,8 +166,11 @@ ha_load_begin(HaLoad *load, long clients_max, json_t *about, HaFault *fault)
 					 "COMMENT ON DATABASE " HA_LOAD_DATABASE " IS '" MARK "'; REVOKE ALL ON DATABASE " HA_LOAD_DATABASE
 					 " FROM PUBLIC; ALTER ROLE CURRENT_USER IN DATABASE " HA_LOAD_DATABASE " SET search_path = public"))
 		return false;
-	begin_pgbench(load, &task, argv);
-	return watch(load, &task, NULL, 0, fault) && ha_task_succeeded(&task, fault);
+	if (load->sysbench)
+		ha_load_sysbench_begin(load, load->own, 1, 0, -1, &task);
+	else
+		begin_pgbench(load, &task, argv);
+	return watch(load, &task, NULL, 0, fault) && ha_task_succeeded(&task, fault) && ha_load_choose_server(load, fault);
 }
 
 bool
@@ -177,6 +186,7 @@ ha_load_end(HaLoad *load, HaFault *fault)
 	while (!ok && ha_clock_now().mono_us < until_us && ha_process_pause(LOOK_US))
 		ok = lock(load, fault) && drop_database(load, fault);
 	ha_pgconn_close(load->conn);
+	ha_pgconn_close(load->standby);
 	return ok || ha_fault_prefix(fault, "the database " HA_LOAD_DATABASE " is left, until the next test: ");
 }
 
@@ -188,6 +198,7 @@ typedef struct Window
 	int64_t until_us;
 	uint64_t inside; /* transactions that have ended in it */
 	uint64_t logged;
+	int64_t last_us; /* when the last one ended */
 } Window;
 
 /*
@@ -207,6 +218,7 @@ read_log(const char *path, Window *window, HaLoadStep *step)
 			continue;
 		us += seconds * HA_SECOND_US;
 		window->logged += latency[0] <= '9';
+		window->last_us = us > window->last_us ? us : window->last_us;
 		if (us >= window->from_us && latency[0] > '9')
 			step->conflicts++;
 		else if (us >= window->from_us)
@@ -217,6 +229,21 @@ read_log(const char *path, Window *window, HaLoadStep *step)
 	}
 	if (file != NULL)
 		fclose(file);
+}
+
+static void
+read_folder(const HaLoad *load, Window *window, HaLoadStep *step)
+{
+	DIR *folder = opendir(load->folder);
+	const struct dirent *entry;
+
+	while (folder != NULL && (entry = readdir(folder)) != NULL)
+	{
+		if (entry->d_name[0] != '.')
+			read_log(ha_path("%s/%s", load->folder, entry->d_name).text, window, step);
+	}
+	if (folder != NULL)
+		closedir(folder);
 }
 
 /* The number after these words in pgbench's summary; -1 = they are not there. */
@@ -233,20 +260,11 @@ static bool
 read_logs(const HaLoad *load, const HaTask *task, int64_t began_us, HaLoadStep *step, HaFault *fault)
 {
 	int64_t from_us = began_us + load->warm_s * HA_SECOND_US - HA_SECOND_US / 4;
-	Window window = {from_us, from_us + load->measure_s * HA_SECOND_US, 0, 0};
-	const struct dirent *entry;
-	DIR *folder;
+	Window window = {from_us, from_us + load->measure_s * HA_SECOND_US, 0, 0, 0};
 
 	if (said(task, "initial connection time = ") * HA_US_PER_MS > (double) (from_us - began_us))
 		return ha_fault(fault, NULL, "its clients took longer to connect than the warm-up lasts");
-	folder = opendir(load->folder);
-	while (folder != NULL && (entry = readdir(folder)) != NULL)
-	{
-		if (entry->d_name[0] != '.')
-			read_log(ha_path("%s/%s", load->folder, entry->d_name).text, &window, step);
-	}
-	if (folder != NULL)
-		closedir(folder);
+	read_folder(load, &window, step);
 	if ((double) window.logged != said(task, "actually processed: "))
 		return ha_fault(fault, NULL, "pgbench's log lacks transactions: is the disk of TMPDIR full?");
 	step->tps.value[step->tps.count++] = (double) window.inside / (double) load->measure_s;
@@ -258,17 +276,63 @@ prepare_run(const HaLoad *load, HaFault *fault)
 {
 	char none[8];
 	struct pg_conn *own = ha_pgconn_open(load->own, NULL, CONNECT_US, fault);
-	bool ok = ha_pgconn_ask_on(own, "TRUNCATE public.pgbench_history", none, sizeof(none), LEADER_US, fault) &&
-		ha_pgconn_ask_on(own, "VACUUM ANALYZE public.pgbench_accounts, public.pgbench_branches, public.pgbench_tellers",
-						 none, sizeof(none), 60 * LEADER_US, fault);
+	bool ok = (load->sysbench ||
+			   ha_pgconn_ask_on(own, "TRUNCATE public.pgbench_history", none, sizeof(none), LEADER_US, fault)) &&
+		ha_pgconn_ask_on(own, "VACUUM ANALYZE", none, sizeof(none), 60 * LEADER_US, fault);
 
 	ha_pgconn_close(own);
 	ha_files_empty(load->folder);
 	return ok && ha_load_ask(load, fault, "CHECKPOINT") != NULL && ha_load_await_standbys(load, fault);
 }
 
-bool
-ha_load_run(HaLoad *load, HaLoadStep *step, HaFault *fault)
+/* pgbench's own script writes one row of history for each transaction that its log has. */
+static bool
+measure_outage(const HaLoad *load, int64_t began_us, int64_t failed_us, HaLoadStep *step, HaFault *fault)
+{
+	Window window = {.from_us = INT64_MAX};
+	int64_t again_us;
+	double rows;
+
+	if (load->on_standby || !ha_load_probe(load, &again_us, &rows))
+		return false;
+	if (!load->sysbench)
+		read_folder(load, &window, step);
+	failed_us = window.last_us != 0 ? window.last_us : failed_us;
+	step->outage =
+		json_pack("{sf so so}", "at_s", (double) (failed_us - began_us) / HA_SECOND_US, "seconds",
+				  again_us != 0 ? json_real((double) (again_us - failed_us) / HA_SECOND_US) : json_null(),
+				  "lost_transactions",
+				  rows < 0 || load->script != NULL ?
+					  json_null() :
+					  json_integer((double) window.logged > rows ? (json_int_t) window.logged - (json_int_t) rows : 0));
+	return !ha_fault(fault, NULL, "the leader has gone");
+}
+
+/* It has no warm-up of its own. */
+static bool
+run_sysbench(HaLoad *load, HaLoadStep *step, HaFault *why, HaFault *fault)
+{
+	HaPath path = ha_path("%s/output", load->folder);
+	HaTask task = {0};
+	bool ok = true;
+
+	for (int measures = 0; ok && measures <= 1; measures++)
+	{
+		int output = open(path.text, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+
+		ha_load_sysbench_begin(load, load->loaded, step->clients, measures ? load->measure_s : load->warm_s, output,
+							   &task);
+		close(output);
+		ok = watch(load, &task, measures ? step : NULL, 0, fault);
+	}
+	if (ok && ha_load_sysbench_read(load, path.text, step, why))
+		(void) ha_task_succeeded(&task, why);
+	return ok;
+}
+
+/* False when the test must end; `why` says why only this run is invalid. */
+static bool
+run_pgbench(HaLoad *load, HaLoadStep *step, int64_t began_us, HaFault *why, HaFault *fault)
 {
 	long cores = sysconf(_SC_NPROCESSORS_ONLN);
 	HaPath clients = ha_path("--client=%ld", step->clients);
@@ -276,10 +340,23 @@ ha_load_run(HaLoad *load, HaLoadStep *step, HaFault *fault)
 	HaPath time = ha_path("--time=%ld", load->warm_s + load->measure_s);
 	HaPath prefix = ha_path("--log-prefix=%s/log", load->folder);
 	HaPath scale = ha_path("--scale=%ld", load->scale);
-	HaPath script = load->script != NULL ? ha_path("--file=%s", load->script) : ha_path("--builtin=tpcb-like");
-	const char *const argv[] = {"pgbench", "--no-vacuum", "--log",	   prefix.text, clients.text, jobs.text,
-								time.text, scale.text,	  script.text, load->own,	NULL};
+	HaPath script = load->script != NULL ? ha_path("--file=%s", load->script) :
+										   ha_path("--builtin=%s", load->on_standby ? "select-only" : "tpcb-like");
+	const char *const argv[] = {"pgbench", "--no-vacuum", "--log",	   prefix.text,	 clients.text, jobs.text,
+								time.text, scale.text,	  script.text, load->loaded, NULL};
 	HaTask task = {0};
+	bool ok;
+
+	begin_pgbench(load, &task, argv);
+	ok = watch(load, &task, step, ha_clock_now().mono_us + load->warm_s * HA_SECOND_US, fault);
+	if (ok && ha_task_succeeded(&task, why))
+		(void) read_logs(load, &task, began_us, step, why);
+	return ok;
+}
+
+bool
+ha_load_run(HaLoad *load, HaLoadStep *step, HaFault *fault)
+{
 	HaFault why = {.text = ""};
 	int64_t began_us;
 	bool ok;
@@ -287,9 +364,10 @@ ha_load_run(HaLoad *load, HaLoadStep *step, HaFault *fault)
 	if (!prepare_run(load, fault))
 		return false;
 	began_us = ha_clock_wall_us();
-	begin_pgbench(load, &task, argv);
-	ok = watch(load, &task, step, ha_clock_now().mono_us + load->warm_s * HA_SECOND_US, fault);
-	if (!ok || !ha_task_succeeded(&task, &why) || !read_logs(load, &task, began_us, step, &why))
-		snprintf(step->invalid, sizeof(step->invalid), "%.255s", ok ? why.text : fault->text);
+	ok = load->sysbench ? run_sysbench(load, step, &why, fault) : run_pgbench(load, step, began_us, &why, fault);
+	if (ok && why.text[0] == '\0')
+		return true;
+	ok = (ha_process_interrupted() || !measure_outage(load, began_us, ha_clock_wall_us(), step, fault)) && ok;
+	snprintf(step->invalid, sizeof(step->invalid), "%.255s", ok ? why.text : fault->text);
 	return ok;
 }

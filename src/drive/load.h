@@ -1,5 +1,6 @@
 /*
- * load.h: runs pgbench against the leader, in a database of its own, and watches the cluster meanwhile.
+ * load.h: runs pgbench or sysbench against the leader or a standby, in a database of its own, and watches the cluster
+ * meanwhile.
  *
  * The role needs CREATEDB, pg_monitor and pg_checkpoint. The database bears
  * a mark: one that is left over is dropped by the next test, and one without the mark never is.
@@ -11,7 +12,7 @@
 #include <limits.h>
 
 #include "drive/ladder.h"
-#include "io/fault.h"
+#include "io/task.h"
 
 #define HA_LOAD_DATABASE "haops_bench"
 
@@ -24,11 +25,15 @@ typedef struct HaLoad
 	long warm_s;
 	long measure_s;
 	bool force; /* although others work */
+	bool sysbench;
+	bool on_standby; /* the clients only read, on the first standby of the conninfo */
 
 	/* Of load.c. */
-	struct pg_conn *conn; /* holds the lock that keeps a second test out */
-	char own[2048];		  /* the conninfo of its database, on that very server */
-	long lost_slots;	  /* at the beginning */
+	struct pg_conn *conn;	 /* holds the lock that keeps a second test out */
+	char own[2048];			 /* the conninfo of its database, on that very server */
+	struct pg_conn *standby; /* with on_standby */
+	char loaded[2048];		 /* as `own`, where the clients go */
+	long lost_slots;		 /* at the beginning */
 	bool has_database;
 	char folder[PATH_MAX];
 } HaLoad;
@@ -44,6 +49,7 @@ typedef struct HaLoadStep
 	double wal_s;
 	json_t *lags;	   /* standby: the most bytes that it had not replayed; null: it was away at some time */
 	json_t *waits;	   /* wait event: in how many looks a client had it */
+	json_t *outage;	   /* when the leader went during a run: at_s, seconds, lost_transactions */
 	char invalid[256]; /* why a run does not count; "" = all do */
 } HaLoadStep;
 
@@ -72,5 +78,23 @@ extern bool ha_load_look(const HaLoad *load, HaLoadStep *step, HaFault *fault);
 
 /* Until the standbys have replayed all, for a minute at the most. */
 extern bool ha_load_await_standbys(const HaLoad *load, HaFault *fault);
+
+/* With on_standby: finds one, and waits until it has the data. Else the clients go to the leader. */
+extern bool ha_load_choose_server(HaLoad *load, HaFault *fault);
+
+/*
+ * After a run has failed: false when the leader is as before. Else waits until somebody commits again, for a minute at
+ * the most, and gives the wall time of that (0 = nobody has), and the rows of pgbench's history there (-1 = unknown).
+ */
+extern bool ha_load_probe(const HaLoad *load, int64_t *wall_us, double *rows);
+
+/* ---- load_sysbench.c ---- */
+
+/* With 0 seconds it makes its tables. `output` as for ha_task_begin(). */
+extern void
+ha_load_sysbench_begin(const HaLoad *load, const char *conninfo, long clients, long seconds, int output, HaTask *task);
+
+/* Adds the run whose output is in the file to the step. False: the run is invalid. */
+extern bool ha_load_sysbench_read(const HaLoad *load, const char *path, HaLoadStep *step, HaFault *fault);
 
 #endif

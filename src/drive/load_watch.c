@@ -6,12 +6,14 @@
 #include <string.h>
 
 #include "drive/load.h"
+#include "drive/repository.h"
 #include "io/clock.h"
 #include "io/pgconn.h"
 #include "io/process.h"
 #include "ops/retention.h"
 
 #define ASK_US (600 * HA_SECOND_US) /* a checkpoint may take long */
+#define CONNECT_US (2 * HA_SECOND_US)
 #define DRAIN_US (60 * HA_SECOND_US)
 
 const char *
@@ -24,7 +26,7 @@ ha_load_ask(const HaLoad *load, HaFault *fault, const char *sql)
 
 /* Half of what a slot may keep, and a tenth of each disk, stay untouched. One that is read may keep up. */
 static const char dangers[] =
-	"SELECT 'a slot has lost WAL' FROM pg_replication_slots WHERE wal_status = 'lost' HAVING count(*) > %3$ld"
+	"SELECT 'a slot has lost WAL' FROM pg_replication_slots WHERE wal_status = 'lost' HAVING count(*) > %2$ld"
 	" UNION ALL SELECT format('the slot %%s would lose WAL', slot_name) FROM pg_replication_slots"
 	" WHERE safe_wal_size - least(%1$.0f, CASE WHEN active THEN pg_current_wal_lsn() - restart_lsn END)"
 	" < pg_size_bytes(current_setting('max_slot_wal_keep_size')) / 2"
@@ -32,21 +34,33 @@ static const char dangers[] =
 	" haops.disk_space"
 	" WHERE free_bytes - %1$.0f < total_bytes / 10"
 	" UNION ALL SELECT 'the archive fails' FROM haops.wal_archiving WHERE state = 'failing'"
-	" UNION ALL SELECT format('%%s works in the database %%s: say --force if that does not matter', usename, datname)"
-	" FROM pg_stat_activity WHERE %2$s AND backend_type = 'client backend' AND datname <> '" HA_LOAD_DATABASE "'"
-	" AND pid <> pg_backend_pid() AND usename !~ '^haops_' AND (state <> 'idle' OR state_change > now() -"
-	" interval '2 s')"
 	" LIMIT 1";
+
+static const char others[] =
+	"SELECT format('%s works in the database %s: say --force if that does not matter', usename, datname)"
+	" FROM pg_stat_activity WHERE backend_type = 'client backend' AND datname <> '" HA_LOAD_DATABASE "'"
+	" AND pid <> pg_backend_pid() AND usename !~ '^haops_'"
+	" AND (state <> 'idle' OR state_change > now() - interval '2 s') LIMIT 1";
+
+static bool
+finds_nothing(struct pg_conn *conn, const char *sql, HaFault *fault)
+{
+	char answer[512];
+
+	return ha_pgconn_ask_on(conn, sql, answer, sizeof(answer), ASK_US, fault) &&
+		(answer[0] == '\0' || ha_fault(fault, NULL, "%s", answer));
+}
 
 bool
 ha_load_is_safe(const HaLoad *load, double reserve_bytes, HaFault *fault)
 {
 	char sql[sizeof(dangers) + 256];
-	const char *answer;
 
-	snprintf(sql, sizeof(sql), dangers, reserve_bytes, load->force ? "false" : "true", load->lost_slots);
-	answer = ha_load_ask(load, fault, sql);
-	return answer != NULL && (answer[0] == '\0' || ha_fault(fault, NULL, "%s", answer));
+	snprintf(sql, sizeof(sql), dangers, reserve_bytes, load->lost_slots);
+	return finds_nothing(load->conn, sql, fault) &&
+		(load->force ||
+		 (finds_nothing(load->conn, others, fault) &&
+		  (load->standby == NULL || finds_nothing(load->standby, others, fault))));
 }
 
 /* A standby is known by its slot, or else by its connection. */
@@ -54,20 +68,27 @@ static const char sight[] =
 	"SELECT json_build_object('lags', (SELECT json_object_agg(name, lag) FROM (SELECT"
 	" coalesce(r.application_name, substr(s.slot_name, 10)), max(pg_current_wal_lsn() - r.replay_lsn)"
 	" FROM pg_stat_replication r FULL JOIN pg_replication_slots s ON s.active_pid = r.pid"
-	" WHERE s.slot_name ~ '^pg_haops_' OR r.replay_lsn IS NOT NULL GROUP BY 1) l (name, lag)),"
-	" 'waits', (SELECT json_object_agg(w, n) FROM (SELECT coalesce(wait_event_type || ':' || wait_event,"
-	" 'CPU'), count(*)"
-	" FROM pg_stat_activity WHERE datname = '" HA_LOAD_DATABASE
-	"' AND backend_type = 'client backend' GROUP BY 1) a (w, n)))";
+	" WHERE s.slot_name ~ '^pg_haops_' OR r.replay_lsn IS NOT NULL GROUP BY 1) l (name, lag)))";
+
+static const char waits[] =
+	"SELECT json_object_agg(w, n) FROM (SELECT coalesce(wait_event_type || ':' || wait_event, 'CPU'), count(*)"
+	" FROM pg_stat_activity WHERE datname = '" HA_LOAD_DATABASE "' AND backend_type = 'client backend' GROUP BY 1)"
+	" a (w, n)";
 
 bool
 ha_load_look(const HaLoad *load, HaLoadStep *step, HaFault *fault)
 {
 	const char *answer = ha_load_ask(load, fault, sight);
 	json_t *seen = answer != NULL ? json_loads(answer, 0, NULL) : NULL;
+	char waiting[4096];
+	bool ok = answer != NULL &&
+		ha_pgconn_ask_on(load->standby != NULL ? load->standby : load->conn, waits, waiting, sizeof(waiting), ASK_US,
+						 fault);
 	const char *name;
 	json_t *value;
 
+	if (ok)
+		json_object_set_new(seen, "waits", json_loads(waiting, 0, NULL));
 	step->lags = step->lags != NULL ? step->lags : json_pack("{}");
 	step->waits = step->waits != NULL ? step->waits : json_pack("{}");
 	json_object_foreach(step->lags, name, value)
@@ -90,7 +111,7 @@ ha_load_look(const HaLoad *load, HaLoadStep *step, HaFault *fault)
 										 json_integer_value(value)));
 	}
 	json_decref(seen);
-	return answer != NULL;
+	return ok;
 }
 
 bool
@@ -109,4 +130,54 @@ ha_load_await_standbys(const HaLoad *load, HaFault *fault)
 			return ha_fault(fault, NULL, "interrupted");
 	}
 	return answer != NULL;
+}
+
+bool
+ha_load_choose_server(HaLoad *load, HaFault *fault)
+{
+	HaUs until_us = ha_clock_now().mono_us + DRAIN_US;
+	const char *lsn = ha_load_ask(load, fault, "SELECT pg_current_wal_flush_lsn()");
+	HaPath behind = ha_path(
+		"SELECT 'the standby has not replayed the data within a minute' WHERE pg_last_wal_replay_lsn() < '%.20s'",
+		lsn != NULL ? lsn : "");
+
+	memcpy(load->loaded, load->own, sizeof(load->loaded));
+	if (lsn == NULL || !load->on_standby)
+		return lsn != NULL;
+	while (!finds_nothing(load->standby, behind.text, fault))
+	{
+		if (ha_clock_now().mono_us > until_us || !ha_process_pause(HA_SECOND_US / 10))
+			return false;
+	}
+	snprintf(load->loaded, sizeof(load->loaded), "dbname=" HA_LOAD_DATABASE);
+	return ha_pgconn_add_server(load->loaded, sizeof(load->loaded), load->standby) ||
+		ha_fault(fault, NULL, "the server's name is too long");
+}
+
+bool
+ha_load_probe(const HaLoad *load, int64_t *wall_us, double *rows)
+{
+	HaPath conninfo = ha_path("%s dbname=" HA_LOAD_DATABASE " target_session_attrs=read-write connect_timeout=2",
+							  load->conninfo);
+	HaUs until_us = ha_clock_now().mono_us + DRAIN_US;
+	char answer[32];
+	HaFault ignored;
+
+	if (ha_pgconn_ask_on(load->conn, "SELECT pg_current_xact_id()", answer, sizeof(answer), CONNECT_US, &ignored))
+		return false;
+	*wall_us = 0;
+	*rows = -1;
+	while (*wall_us == 0 && ha_clock_now().mono_us < until_us && ha_process_pause(HA_SECOND_US / 50))
+	{
+		struct pg_conn *conn = ha_pgconn_open(conninfo.text, NULL, 3 * CONNECT_US, &ignored);
+
+		if (ha_pgconn_ask_on(conn, "SELECT pg_current_xact_id()", answer, sizeof(answer), CONNECT_US, &ignored))
+			*wall_us = ha_clock_wall_us();
+		if (*wall_us != 0 &&
+			ha_pgconn_ask_on(conn, "SELECT count(*) FROM public.pgbench_history", answer, sizeof(answer), DRAIN_US,
+							 &ignored))
+			*rows = strtod(answer, NULL);
+		ha_pgconn_close(conn);
+	}
+	return true;
 }

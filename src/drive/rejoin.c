@@ -15,6 +15,7 @@
 #include <string.h>
 
 #include "drive/aside.h"
+#include "drive/clone_source.h"
 #include "drive/deputy.h"
 #include "drive/gap.h"
 #include "drive/lengths.h"
@@ -193,8 +194,8 @@ clone_copy(HaRejoin *r)
 	if (!ha_aside_possible(r->local->data, r->fault) || !clear_copy(r, r->fault))
 		return false;
 	ok = ha_clone_list_tablespaces(&clone, r->fault) && ha_places_map(r->local->data, r->work, &clone, r->fault) &&
-		ha_clone_check(&clone, r->fault) && ha_clone_run(&clone, r->fault) && ha_places_settle_copy(&clone, r->fault) &&
-		ha_pgdata_control(r->local->programs, r->clone, &control, r->fault);
+		ha_clone_check(&clone, r->fault) && ha_clone_source_run(&clone, r->fault) &&
+		ha_places_settle_copy(&clone, r->fault) && ha_pgdata_control(r->local->programs, r->clone, &control, r->fault);
 	ha_places_forget(&clone);
 	if (!ok)
 		return false;

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "io/alertmanager.h"
+#include "ops/alert.h"
 #include "ops/text.h"
 
 /* ---- The request ---- */
@@ -79,18 +80,75 @@ annotations_of(const HaNotification *notification)
 	return annotations;
 }
 
+/* An event's is that of its labels, as in Alertmanager: its end has another id. */
+static uint64_t
+fingerprint_of(const HaNotificationBatch *batch, const HaNotification *event)
+{
+	const char *const parts[] = {batch->cluster, event->rule, event->label[0].value};
+	uint64_t print = event->severity;
+
+	for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++)
+		for (size_t at = 0; at <= strlen(parts[i]); at++)
+			print = ha_alert_id(print, parts[i][at]);
+	return print;
+}
+
 static json_t *
 alert_of(const HaNotificationBatch *batch, const HaNotification *notification)
 {
 	char fingerprint[17];
 
-	snprintf(fingerprint, sizeof(fingerprint), "%.16s", notification->id);
+	if (notification->kind == HA_NOTIFICATION_EVENT)
+		snprintf(fingerprint, sizeof(fingerprint), "%016" PRIx64, fingerprint_of(batch, notification));
+	else
+		snprintf(fingerprint, sizeof(fingerprint), "%.16s", notification->id);
 	return json_pack("{s:s, s:o, s:o, s:o, s:o, s:s, s:o}", "status", status_of(notification), "labels",
 					 labels_of(batch, notification), "annotations", annotations_of(notification), "startsAt",
 					 time_of(notification->starts_us), "endsAt",
 					 time_of(is_over(notification) && notification->ends_us == 0 ? notification->starts_us :
 																				   notification->ends_us),
 					 "generatorURL", "", "fingerprint", json_string(fingerprint));
+}
+
+static bool
+fires(const json_t *alert)
+{
+	const char *status = json_string_value(json_object_get(alert, "status"));
+
+	return status != NULL && strcmp(status, "firing") == 0;
+}
+
+/* Of two with one fingerprint the later one says how things stand. */
+static void
+put(json_t *alerts, json_t *alert)
+{
+	for (size_t i = json_array_size(alerts); i-- > 0;)
+		if (json_equal(json_object_get(json_array_get(alerts, i), "fingerprint"),
+					   json_object_get(alert, "fingerprint")))
+			json_array_remove(alerts, i);
+	json_array_append_new(alerts, alert);
+}
+
+/* Receivers pair an end with its beginning by their labels. So an event resolves each trouble under that one's name. */
+static void
+add_alerts(json_t *alerts, const HaNotificationBatch *batch, const HaNotification *notification)
+{
+	if (notification->ended_count == 0 || !notification->mended)
+		put(alerts, alert_of(batch, notification));
+	for (uint32_t i = 0; i < notification->ended_count; i++)
+	{
+		const HaClusterTrouble *trouble = &notification->ended[i];
+		HaNotification end = *notification;
+
+		snprintf(end.rule, sizeof(end.rule), "%s", ha_cluster_event_name(trouble->kind));
+		snprintf(end.label[0].value, sizeof(end.label[0].value), "%s", trouble->name);
+		end.remedy[0] = '\0';
+		end.severity = trouble->severity;
+		end.mended = true;
+		end.starts_us = trouble->since_us;
+		end.ends_us = notification->starts_us > trouble->since_us ? notification->starts_us : trouble->since_us;
+		put(alerts, alert_of(batch, &end));
+	}
 }
 
 /* Keeps of `common` what `labels` has alike. */
@@ -162,11 +220,10 @@ ha_alertmanager_layout(HaLayout *layout)
 	size_t length;
 
 	for (uint32_t i = 0; i < batch->count && i < layout->lines; i++)
-	{
-		json_array_append_new(alerts, alert_of(batch, &batch->notification[i]));
-		if (!is_over(&batch->notification[i]))
+		add_alerts(alerts, batch, &batch->notification[i]);
+	for (size_t i = 0; i < json_array_size(alerts); i++)
+		if (fires(json_array_get(alerts, i)))
 			status = "firing";
-	}
 	group_key(batch, key, sizeof(key));
 	message = json_pack("{s:s, s:o, s:i, s:s, s:o, s:{s:o}, s:o, s:o, s:s, s:s, s:o}", "version", "4", "groupKey",
 						json_string(key), "truncatedAlerts", (int) batch->more, "status", status, "receiver",

@@ -7,6 +7,7 @@
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "io/alertmanager.h"
@@ -84,7 +85,8 @@ uint32_t
 ha_channel_send(HaWebhook *hook, const HaChannel *channel, const HaNotificationBatch *batch, const HaCard *card,
 				bool plain, int64_t wall_us, HaNow now, char *reason, size_t size)
 {
-	static char body[BODY_MAX];
+	size_t body_bytes = BODY_MAX + (batch->file != NULL ? 2 * strlen(batch->file) : 0);
+	char *body = malloc(body_bytes);
 	HaLayout layout = {
 		.channel = channel,
 		.card = card,
@@ -92,19 +94,18 @@ ha_channel_send(HaWebhook *hook, const HaChannel *channel, const HaNotificationB
 		.plain = plain,
 		.wall_us = wall_us,
 		.body = body,
-		.size = sizeof(body),
+		.size = body_bytes,
 	};
-	size_t length;
-	uint32_t told = fit(&layout, &length);
+	size_t length = 0;
+	uint32_t told = body != NULL ? fit(&layout, &length) : 0;
 
 	if (told == 0)
-	{
 		snprintf(reason, size, "the message could not be laid out");
-		return 0;
-	}
-	if (!begin(hook, &layout, length, now, reason, size))
+	else if (!begin(hook, &layout, length, now, reason, size))
 		told = 0;
-	ha_secret_wipe(body, length); /* it may contain a signature */
+	if (body != NULL)
+		ha_secret_wipe(body, length < body_bytes ? length : body_bytes); /* it may contain a signature */
+	free(body);
 	return told;
 }
 

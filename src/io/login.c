@@ -255,7 +255,7 @@ ha_login_sql(const char *role, const char *password, char *sql, size_t size)
 						  "ALTER ROLE %s WITH LOGIN REPLICATION INHERIT NOSUPERUSER NOCREATEDB NOCREATEROLE"
 						  " NOBYPASSRLS CONNECTION LIMIT -1 PASSWORD '%s' VALID UNTIL 'infinity';\n\n"
 						  "ALTER ROLE %s RESET ALL;\n\n"
-						  "GRANT pg_monitor TO %s;\n\n"
+						  "GRANT pg_monitor, pg_checkpoint TO %s;\n\n"
 						  "GRANT CONNECT ON DATABASE " HA_LOGIN_DATABASE " TO %s;\n\n"
 						  "GRANT SELECT ON pg_catalog.pg_tablespace TO %s;\n\n"
 						  "GRANT EXECUTE ON FUNCTION pg_catalog.pg_ls_dir(text, boolean, boolean),"

@@ -11,7 +11,8 @@
 #include "ops/text.h"
 
 #define TEXT_MAX 32768
-#define ENCODED_LINE 57 /* bytes that make a line of 76 characters */
+#define BOUNDARY "=_pg_haops" /* base 64 has no underscore */
+#define ENCODED_LINE 57		  /* bytes that make a line of 76 characters */
 
 /* Subject of so many bytes at most; each encoded word holds 45 of them, in 60 characters (RFC 2047: at most 75). */
 #define SUBJECT_MAX 180
@@ -106,10 +107,10 @@ add_headers(HaText *text, const HaLayout *layout)
 	ha_text_add(text, "\r\n");
 	add_subject(text, layout->card->title);
 	add_numbers(text, layout);
-	ha_text_add(text,
-				"MIME-Version: 1.0\r\nContent-Type: text/plain; charset=UTF-8\r\n"
-				"Content-Transfer-Encoding: base64\r\nAuto-Submitted: auto-generated\r\n"
-				"X-Auto-Response-Suppress: All\r\n\r\n");
+	ha_text_add(text, "MIME-Version: 1.0\r\nAuto-Submitted: auto-generated\r\nX-Auto-Response-Suppress: All\r\n");
+	if (layout->batch->file != NULL)
+		ha_text_add(text, "Content-Type: multipart/mixed; boundary=\"" BOUNDARY "\"\r\n\r\n--" BOUNDARY "\r\n");
+	ha_text_add(text, "Content-Type: text/plain; charset=UTF-8\r\nContent-Transfer-Encoding: base64\r\n\r\n");
 }
 
 /* ---- The body ---- */
@@ -138,6 +139,15 @@ ha_mail_layout(HaLayout *layout)
 	ha_card_text(layout->card, layout->lines, words, sizeof(words));
 	add_headers(&text, layout);
 	add_encoded(&text, words, strlen(words));
+	if (layout->batch->file != NULL)
+	{
+		ha_text_format(&text,
+					   "--" BOUNDARY "\r\nContent-Type: text/%s; charset=UTF-8\r\nContent-Transfer-Encoding: base64\r\n"
+					   "Content-Disposition: attachment; filename=\"%s\"\r\n\r\n",
+					   strstr(layout->batch->file_name, ".html") != NULL ? "html" : "plain", layout->batch->file_name);
+		add_encoded(&text, layout->batch->file, strlen(layout->batch->file));
+		ha_text_add(&text, "--" BOUNDARY "--\r\n");
+	}
 	return text.cut || strlen(words) + 1 == sizeof(words) ? HA_LAYOUT_TOO_LONG : text.length;
 }
 

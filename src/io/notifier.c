@@ -7,7 +7,7 @@
 #include "wire/event.h"
 
 /* Grows with each change of what follows: the program on disk may be newer than the server that runs. */
-#define LAYOUT 1
+#define LAYOUT 2
 
 /* ---- Requests ---- */
 
@@ -19,6 +19,16 @@ put_event(HaWriter *writer, const HaClusterEvent *event)
 	ha_put_bool(writer, event->mended);
 	ha_put_id(writer, event->previous);
 	ha_put_event(writer, event->record);
+	ha_put_text(writer, event->name, sizeof(event->name));
+	ha_put_bool(writer, event->stalls);
+	ha_put_u32(writer, event->ended_count);
+	for (const HaClusterTrouble *trouble = event->ended; trouble < event->ended + event->ended_count; trouble++)
+	{
+		ha_put_u32(writer, trouble->kind);
+		ha_put_u32(writer, trouble->severity);
+		ha_put_text(writer, trouble->name, sizeof(trouble->name));
+		ha_put_i64(writer, trouble->since_us);
+	}
 }
 
 static void
@@ -30,6 +40,16 @@ get_event(HaReader *reader, HaClusterEvent *event, HaEventRecord *record)
 	event->previous = ha_get_id(reader);
 	event->record = record;
 	ha_get_event(reader, record);
+	ha_get_text(reader, event->name, sizeof(event->name));
+	event->stalls = ha_get_bool(reader);
+	event->ended_count = ha_get_u32_max(reader, HA_CLUSTER_EVENT_ENDED_MAX);
+	for (HaClusterTrouble *trouble = event->ended; trouble < event->ended + event->ended_count; trouble++)
+	{
+		trouble->kind = (HaClusterEventKind) ha_get_u32_max(reader, HA_CLUSTER_EVENT_COUNT - 1);
+		trouble->severity = (HaSeverity) ha_get_u32_max(reader, HA_SEVERITY_CRITICAL);
+		ha_get_text(reader, trouble->name, sizeof(trouble->name));
+		trouble->since_us = ha_get_i64(reader);
+	}
 }
 
 size_t
@@ -95,6 +115,7 @@ put_channel(HaWriter *writer, const HaNotifierChannel *channel)
 	ha_put_bool(writer, channel->usable);
 	ha_put_text(writer, channel->wrong, sizeof(channel->wrong));
 	ha_put_u64(writer, channel->version);
+	ha_put_i64(writer, channel->written_us);
 	ha_put_u32(writer, channel->type);
 	ha_put_u32(writer, channel->severity);
 	ha_put_bool(writer, channel->events);
@@ -111,6 +132,7 @@ get_channel(HaReader *reader, HaNotifierChannel *channel)
 	channel->usable = ha_get_bool(reader);
 	ha_get_text(reader, channel->wrong, sizeof(channel->wrong));
 	channel->version = ha_get_u64(reader);
+	channel->written_us = ha_get_i64(reader);
 	channel->type = (HaChannelType) ha_get_u32_max(reader, HA_CHANNEL_TYPE_COUNT - 1);
 	channel->severity = (HaSeverity) ha_get_u32_max(reader, HA_SEVERITY_CRITICAL + 1);
 	channel->events = ha_get_bool(reader);

@@ -55,6 +55,7 @@ typedef struct HaNotifierChannel
 	bool usable;
 	char wrong[HA_NOTIFIER_REASON_SIZE]; /* with the file, when it is not usable */
 	uint64_t version;					 /* another one after each change of the file */
+	int64_t written_us;					 /* wall time of its last change */
 	HaChannelType type;
 	HaSeverity severity; /* HA_SEVERITY_CRITICAL + 1: nothing but heartbeats and tests */
 	bool events;

@@ -15,7 +15,7 @@
 
 /*
  * Placeholders: %o the member where it happened, %m the member that it is about, %p the previous leader, %n what the
- * cluster lacks without the member that is away.
+ * cluster lacks without the member that is away, %z that failover is paused, if it is.
  */
 static const struct
 {
@@ -43,8 +43,8 @@ static const struct
 								   {"A majority answers %o again.", "多数成员重新应答 %o。"},
 								   NULL},
 	[HA_CLUSTER_EVENT_NO_LEADER] = {{"no leader: the cluster takes no writes", "没有主库：集群暂不可写"},
-									{"%o hears no leader, and none was elected. The status says why.",
-									 "%o 联系不到主库，且没有选出新的主库。原因见下面的命令。"},
+									{"%o hears no leader, and none was elected.%z The status says why.",
+									 "%o 联系不到主库，且没有选出新的主库。%z原因见下面的命令。"},
 									STATUS},
 	[HA_CLUSTER_EVENT_LEADER_BACK] = {{"%m is heard again, and leads", "%m 已恢复联系，仍是主库"},
 									  {"%o hears it again.", "%o 重新联系到了它。"},
@@ -57,6 +57,9 @@ static const struct
 	[HA_CLUSTER_EVENT_REJOINED] = {{"%o is back and follows %m", "%o 已恢复，跟随 %m"},
 								   {"%o is a standby of %m now.", "%o 现在是 %m 的备库。"},
 								   NULL},
+	[HA_CLUSTER_EVENT_LEFT] = {{"%m was removed from the cluster", "%m 已从集群移除"},
+							   {"It is not missed any more.", "集群不再等待该节点。"},
+							   NULL},
 	[HA_CLUSTER_EVENT_UNREADY] = {{"%o runs, but a failure would not fail over", "%o 运行中，但故障时无法自动切换"},
 								  {"If %o failed now, no member would be ready to take over.",
 								   "如果 %o 现在故障，没有节点能够正常接管。"},
@@ -104,14 +107,30 @@ static const struct
 static const struct
 {
 	const char *needed;
+	const char *stalls;
+	const char *paused;
 	const char *quote;
 	const char *time;
 	const char *late;
 	const char *note;
 } labels[2] = {
-	{" Until it is back, the next failure would not fail over.", "", "Time", " (late, now %s)", "event %s, sent by %s"},
-	{"在它恢复之前，下一次故障将无法自动切换。", "日志原文：", "时间", "（延迟送达，现在 %s）", "事件 %s，由 %s 发送"},
+	{" Until it is back, the next failure would not fail over.",
+	 " Commits wait now: too few synchronous standbys are left. Start it, or lower --at-least of pg_haops sync.",
+	 " Automatic failover is paused: start the leader again.", "", "Time", " (late, now %s)", "event %s, sent by %s"},
+	{"在它恢复之前，下一次故障将无法自动切换。",
+	 "同步备库不足，提交正在等待。请启动它，或调低 pg_haops sync 的 --at-least。", "自动切换已暂停：请重新启动主库。",
+	 "日志原文：", "时间", "（延迟送达，现在 %s）", "事件 %s，由 %s 发送"},
 };
+
+/* The configuration does not know one that has left. */
+static void
+name_member(const HaClusterEvent *event, const HaCardContext *context, HaId id, char name[64])
+{
+	if (id == ha_cluster_event_about(event) && event->name[0] != '\0')
+		snprintf(name, 64, "%s", event->name);
+	else
+		ha_card_member(context->config, id, name, 64);
+}
 
 static void
 expand(char *bytes, size_t size, const char *pattern, const HaClusterEvent *event, const HaCardContext *context)
@@ -122,15 +141,20 @@ expand(char *bytes, size_t size, const char *pattern, const HaClusterEvent *even
 	{
 		char name[64];
 
-		assert(mark[1] != '\0' && strchr("ompn", mark[1]) != NULL);
+		assert(mark[1] != '\0' && strchr("ompnz", mark[1]) != NULL);
 		ha_text_add_foreign(&text, pattern, (size_t) (mark - pattern));
-		ha_card_member(context->config,
-					   mark[1] == 'o'	  ? event->record->key.origin :
-						   mark[1] == 'm' ? event->record->member :
-											event->previous,
-					   name, sizeof(name));
-		if (mark[1] != 'n')
+		name_member(event, context,
+					mark[1] == 'o'	   ? event->record->key.origin :
+						mark[1] == 'm' ? event->record->member :
+										 event->previous,
+					name);
+		if (mark[1] == 'z')
+			ha_text_add(&text,
+						context->config != NULL && context->config->paused ? labels[context->language].paused : "");
+		else if (mark[1] != 'n')
 			ha_text_add_foreign(&text, name, strlen(name));
+		else if (event->stalls)
+			ha_text_add(&text, labels[context->language].stalls);
 		else if (context->config != NULL && ha_cluster_event_needs(context->config, ha_cluster_event_about(event)))
 			ha_text_add(&text, labels[context->language].needed);
 	}
@@ -206,11 +230,14 @@ void
 ha_notification_of_event(HaNotification *notification, const HaClusterEvent *event, const HaCardContext *context)
 {
 	const HaEventKey *key = &event->record->key;
+	uint64_t origin = key->origin;
 	char name[64];
 
+	for (const char *c = context->cluster; *c != '\0'; c++) /* clusters may share a receiver */
+		origin = ha_alert_id(origin, *c);
 	memset(notification, 0, sizeof(*notification));
 	snprintf(notification->id, sizeof(notification->id), "%016" PRIx64 "-1",
-			 ha_alert_id(ha_alert_id(key->origin, (int64_t) key->run), (int64_t) key->number));
+			 ha_alert_id(ha_alert_id(origin, (int64_t) key->run), (int64_t) key->number));
 	notification->kind = HA_NOTIFICATION_EVENT;
 	notification->severity = event->severity;
 	notification->mended = event->mended;
@@ -222,8 +249,8 @@ ha_notification_of_event(HaNotification *notification, const HaClusterEvent *eve
 	if (words[event->kind].command != NULL)
 		snprintf(notification->remedy, sizeof(notification->remedy), "%s", words[event->kind].command);
 	notification->starts_us = key->wall_us;
-	ha_card_member(context->config, ha_cluster_event_about(event), name, sizeof(name));
+	name_member(event, context, ha_cluster_event_about(event), name);
 	add_label(notification, "node", name);
-	snprintf(name, sizeof(name), "%" PRIu64, event->record->term);
-	add_label(notification, "term", name);
+	notification->ended_count = event->ended_count;
+	memcpy(notification->ended, event->ended, sizeof(notification->ended));
 }

@@ -2,8 +2,6 @@
  * cluster_event.c: see cluster_event.h.
  */
 #include <assert.h>
-#include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "ops/cluster_event.h"
@@ -25,13 +23,10 @@ static const struct
 	uint32_t record;
 	HaClusterEventKind event;
 } plain[] = {
-	{HA_NOTE_PAUSED, HA_CLUSTER_EVENT_PAUSED},
-	{HA_NOTE_RESUMED, HA_CLUSTER_EVENT_RESUMED},
-	{HA_NOTE_MUST_CLONE, HA_CLUSTER_EVENT_MUST_CLONE},
-	{HA_NOTE_ROGUE, HA_CLUSTER_EVENT_ROGUE},
-	{HA_NOTE_FORCED, HA_CLUSTER_EVENT_FORCED},
-	{HA_EVENT_KIND_DRILL, HA_CLUSTER_EVENT_DRILL},
-	{HA_EVENT_KIND_FAILOVER_DRILL, HA_CLUSTER_EVENT_FAILOVER_DRILL},
+	{HA_NOTE_PAUSED, HA_CLUSTER_EVENT_PAUSED},		   {HA_NOTE_RESUMED, HA_CLUSTER_EVENT_RESUMED},
+	{HA_NOTE_MUST_CLONE, HA_CLUSTER_EVENT_MUST_CLONE}, {HA_NOTE_MEMBER_DROPPED, HA_CLUSTER_EVENT_LEFT},
+	{HA_NOTE_ROGUE, HA_CLUSTER_EVENT_ROGUE},		   {HA_NOTE_FORCED, HA_CLUSTER_EVENT_FORCED},
+	{HA_EVENT_KIND_DRILL, HA_CLUSTER_EVENT_DRILL},	   {HA_EVENT_KIND_FAILOVER_DRILL, HA_CLUSTER_EVENT_FAILOVER_DRILL},
 };
 
 const char *
@@ -52,7 +47,15 @@ ha_cluster_event_about(const HaClusterEvent *event)
 {
 	if (event->kind == HA_CLUSTER_EVENT_FAILOVER || event->kind == HA_CLUSTER_EVENT_SWITCHOVER)
 		return event->previous;
-	return event->record->kind == HA_EVENT_KIND_MEMBER ? event->record->member : event->record->key.origin;
+	if (event->record->kind == HA_EVENT_KIND_MEMBER || event->kind == HA_CLUSTER_EVENT_LEFT)
+		return event->record->member;
+	return event->record->key.origin;
+}
+
+bool
+ha_cluster_event_only_ends(const HaClusterEvent *event)
+{
+	return event->mended && event->record->kind != HA_NOTE_OPENED && event->kind < HA_CLUSTER_EVENT_DRILL;
 }
 
 bool
@@ -68,15 +71,6 @@ ha_cluster_event_needs(const HaConfig *config, HaId member)
 	int voters = ha_set_count(config->voters);
 
 	return ha_set_has(config->voters, member) && voters - 2 <= voters / 2;
-}
-
-void
-ha_cluster_event_mark_text(const HaClusterEvent *event, const char *channel, char text[HA_EVENT_TEXT_SIZE])
-{
-	const HaEventKey *key = &event->record->key;
-
-	snprintf(text, HA_EVENT_TEXT_SIZE, "sent to %s: %s, event %" PRIu32 "/%" PRIu64 "/%" PRIu64, channel,
-			 ha_cluster_event_name(event->kind), key->origin, key->run, key->number);
 }
 
 /* Of one member: true when b happened there after a. */
@@ -409,5 +403,6 @@ ha_cluster_event_of(HaEventLog log, uint32_t index, HaClusterEvent *event)
 	if (event->kind == HA_CLUSTER_EVENT_COUNT)
 		return false;
 	event->mended = kinds[event->kind].mended;
+	event->severity = event->kind == HA_CLUSTER_EVENT_LEFT ? HA_SEVERITY_INFO : event->severity;
 	return true;
 }

@@ -29,6 +29,7 @@
 	X(DOWN, "down", 0, false) \
 	X(UP, "up", 0, true) \
 	X(REJOINED, "rejoined", 0, true) \
+	X(LEFT, "left", 0, true) \
 	X(UNREADY, "not-ready", 0, false) \
 	X(READY, "ready", 0, true) \
 	X(PAUSED, "paused", 0, false) \
@@ -62,6 +63,18 @@ typedef struct HaEventLog
 	const char *channel; /* only marks of this channel count; NULL = of any */
 } HaEventLog;
 
+/* The beginning of a trouble, as a channel was told of it. */
+typedef struct HaClusterTrouble
+{
+	HaClusterEventKind kind;
+	HaSeverity severity;
+	HaId member;			 /* ha_cluster_event_about() */
+	char name[HA_NAME_SIZE]; /* of that member, then; "-" = unknown */
+	int64_t since_us;
+} HaClusterTrouble;
+
+#define HA_CLUSTER_EVENT_ENDED_MAX 8
+
 typedef struct HaClusterEvent
 {
 	HaClusterEventKind kind;
@@ -70,6 +83,12 @@ typedef struct HaClusterEvent
 	const HaEventRecord *record;
 	HaId previous; /* of an opening: the leader before, which may be the same; 0 = not known */
 	HaTerm previous_term;
+
+	/* Filled in by ops/outbox. */
+	char name[HA_NAME_SIZE]; /* of the member that it is about; empty = unknown */
+	bool stalls;			 /* without that member commits wait for synchronous standbys */
+	uint32_t ended_count;
+	HaClusterTrouble ended[HA_CLUSTER_EVENT_ENDED_MAX];
 } HaClusterEvent;
 
 extern const char *ha_cluster_event_name(HaClusterEventKind kind);
@@ -83,8 +102,11 @@ extern bool ha_cluster_event_of(HaEventLog log, uint32_t index, HaClusterEvent *
 /* Does the record say that its member has no leader: that it is silent, has resigned or was never heard? */
 extern bool ha_cluster_event_misses_leader(const HaEventRecord *record);
 
-/* Does it end a trouble that the log's channel was told of? */
-extern bool ha_cluster_event_ends(HaEventLog log, const HaClusterEvent *event);
+/* Fills in event->ended: the troubles that it ends, of those that the log's channel was told of. */
+extern void ha_cluster_event_find_ended(HaEventLog log, HaClusterEvent *event);
+
+/* Does it say nothing but that a trouble has ended? */
+extern bool ha_cluster_event_only_ends(const HaClusterEvent *event);
 
 /* The member that it concerns: who is down, who has handed over; else where it happened. */
 extern HaId ha_cluster_event_about(const HaClusterEvent *event);

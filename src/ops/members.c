@@ -113,8 +113,27 @@ told_silent(HaEventLog log, HaId id)
 	{
 		if (log.record[i].kind == HA_EVENT_KIND_MEMBER && log.record[i].member == id)
 			silent = log.record[i].severity != HA_SEVERITY_INFO;
+		if (log.record[i].kind == HA_NOTE_MEMBER_DROPPED && log.record[i].member == id)
+			silent = false;
 	}
 	return silent;
+}
+
+static uint32_t
+silence_allowed_ms(const HaStatus *status, HaEventLog log, HaId id)
+{
+	bool restarts = false;
+	uint32_t ms;
+
+	for (const HaEventRecord *record = log.record; record < log.record + log.count; record++)
+	{
+		if (record->key.origin != id)
+			continue;
+		restarts = record->kind == HA_NOTE_HANDING_OVER || record->kind == HA_NOTE_RESTART ||
+			record->kind == HA_EVENT_KIND_REQUEST || (restarts && record->kind != HA_NOTE_JOINED);
+	}
+	ms = restarts || !ha_set_has(status->config.voters, id) ? HA_MEMBERS_RESTART_MS : HA_MEMBERS_SILENT_MS;
+	return ms > status->election_timeout_ms ? ms : status->election_timeout_ms;
 }
 
 const HaMember *
@@ -124,7 +143,7 @@ ha_members_untold(const HaStatus *status, HaEventLog log, bool *silent)
 	{
 		const HaSummary *summary = &status->summary[i];
 
-		*silent = summary->seen_ms > HA_MEMBERS_SILENT_MS;
+		*silent = summary->seen_ms > silence_allowed_ms(status, log, summary->id);
 		if (*silent != told_silent(log, summary->id) && (*silent || summary->seen_ms <= status->election_timeout_ms))
 			return ha_config_member(&status->config, summary->id);
 	}

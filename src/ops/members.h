@@ -32,8 +32,12 @@ extern HaMemberRow ha_members_row(const HaStatus *status, const HaMember *member
 /* Name of a member, NULL when the status knows none of this number. */
 extern const char *ha_members_name(const HaStatus *status, HaId id);
 
-/* How long a member must be silent before it is an event: a restart is faster. */
-#define HA_MEMBERS_SILENT_MS 20000
+/*
+ * How long a voter must be silent before it is an event, and for an election timeout at least. A learner, and one that
+ * has said that it restarts, get more time.
+ */
+#define HA_MEMBERS_SILENT_MS 3500
+#define HA_MEMBERS_RESTART_MS 20000
 
 /*
  * By the leader's status: a member whose silence, or the end of it, is still to be told as an event of kind

@@ -8,7 +8,7 @@
 #ifndef HA_OPS_NOTIFICATION_H
 #define HA_OPS_NOTIFICATION_H
 
-#include "core/note.h"
+#include "ops/cluster_event.h"
 
 typedef enum HaLanguage
 {
@@ -57,6 +57,8 @@ typedef struct HaNotification
 	int64_t ends_us;   /* 0 = it has not ended */
 	uint32_t label_count;
 	HaNotificationLabel label[HA_LABELS_MAX];
+	uint32_t ended_count; /* HA_NOTIFICATION_EVENT: the troubles that it ends */
+	HaClusterTrouble ended[HA_CLUSTER_EVENT_ENDED_MAX];
 } HaNotification;
 
 static inline bool
@@ -75,6 +77,8 @@ typedef struct HaNotificationBatch
 	char sender[HA_NOTIFICATION_NAME_SIZE]; /* the member that sends it */
 	uint32_t count;							/* of notifications, those that fire first, the most severe of them first */
 	uint32_t more;							/* further alerts that are only counted */
+	const char *file;						/* a text that a mail has attached; NULL = none */
+	const char *file_name;
 	HaNotification notification[HA_NOTIFICATIONS_MAX];
 } HaNotificationBatch;
 

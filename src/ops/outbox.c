@@ -1,11 +1,13 @@
 /*
  * outbox.c: see outbox.h.
  */
+#include <stdio.h>
 #include <string.h>
 
 #include "ops/members.h"
 #include "ops/outbox.h"
 #include "ops/suppress.h"
+#include "ops/verdict.h"
 
 void
 ha_outbox_start(HaOutbox *outbox)
@@ -48,12 +50,23 @@ is_led(const HaStatus *status)
 	return !ha_role_leads(status->role) && status->leader != 0 && status->timeout_left_us > 0;
 }
 
-/* How long this member waits with an event of this origin, in addition to the hold of its kind. */
-static HaUs
-patience(const HaStatus *status, HaId origin)
+/* Each standby has its own record of the lost leader. Those before this one have the first word. */
+static uint32_t
+standbys_before(const HaStatus *status)
 {
-	HaUs us = rank_of(status, origin) * HA_OUTBOX_RANK_US;
+	HaSet standbys = status->has_config ? ha_config_data(&status->config) & ~ha_set_of(status->config.leader) : 0;
 
+	return (uint32_t) ha_set_count(standbys & (ha_set_of(status->id) - 1));
+}
+
+/* How long this member waits with an event, in addition to the hold of its kind. */
+static HaUs
+patience(const HaStatus *status, const HaClusterEvent *event)
+{
+	HaUs us = rank_of(status, event->record->key.origin) * HA_OUTBOX_RANK_US;
+
+	if (event->kind == HA_CLUSTER_EVENT_NO_LEADER)
+		us += standbys_before(status) * HA_OUTBOX_LEADERLESS_US;
 	if (ha_role_leads(status->role) && status->gate.open && status->lease_left_us > 0)
 		return 0;
 	return is_led(status) ? us + HA_OUTBOX_STEP_IN_US : us;
@@ -89,7 +102,7 @@ time_to_wait(const HaClusterEvent *event, const HaStatus *status, int64_t spoke_
 	/* The members' clocks differ: an event in the future counts as new. */
 	if (stood_us < 0)
 		stood_us = 0;
-	wanted_us += patience(status, event->record->key.origin);
+	wanted_us += patience(status, event);
 	if (is_led(status) && spoke_us > event->record->key.wall_us)
 		wanted_us += spoke_us - event->record->key.wall_us;
 	return wanted_us > stood_us ? wanted_us - stood_us : 0;
@@ -102,6 +115,20 @@ below(const HaClusterEvent *event, HaSeverity least)
 	return event->severity < least && !(event->mended && least < HA_SEVERITY_CRITICAL);
 }
 
+/* Who silences the rule member_down means this event. */
+static bool
+names_rule(const char *pattern, const HaClusterEvent *event)
+{
+	return event->kind == HA_CLUSTER_EVENT_DOWN && pattern[0] != '!' && ha_suppress_fits(pattern, "member_down");
+}
+
+static bool
+is_present(const HaClusterEvent *event, const HaStatus *status)
+{
+	return ha_cluster_event_lasts(event) ||
+		(event->kind == HA_CLUSTER_EVENT_PAUSED && status->has_config && status->config.paused);
+}
+
 static bool
 is_silenced(const HaOutboxSilences *all, const HaClusterEvent *event, const HaStatus *status, int64_t wall_us)
 {
@@ -110,30 +137,79 @@ is_silenced(const HaOutboxSilences *all, const HaClusterEvent *event, const HaSt
 		event->kind == HA_CLUSTER_EVENT_PAUSED;
 	const char *node = of_all ? NULL : ha_members_name(status, ha_cluster_event_about(event));
 	const char *value[] = {ha_cluster_event_name(event->kind), node != NULL ? node : "", severities[event->severity]};
-	bool paused = event->kind == HA_CLUSTER_EVENT_PAUSED && status->has_config && status->config.paused;
-	int64_t at_us = ha_cluster_event_lasts(event) || paused ? wall_us : event->record->key.wall_us;
+	int64_t at_us = is_present(event, status) ? wall_us : event->record->key.wall_us;
 
 	for (uint32_t i = 0; all != NULL && i < all->count; i++)
 	{
 		bool matches = at_us >= all->silence[i].starts_us && at_us < all->silence[i].ends_us;
 
 		for (int j = 0; j < 3; j++)
-			matches = matches && ha_suppress_fits(all->silence[i].pattern[j], value[j]);
+			matches = matches &&
+				(ha_suppress_fits(all->silence[i].pattern[j], value[j]) ||
+				 (j == 0 && names_rule(all->silence[i].pattern[j], event)));
 		if (matches)
 			return true;
 	}
 	return false;
 }
 
-/* Of a member that has left nothing more is said. Who was told of a trouble is told of its end. */
+/* The event of a record, with what the status and the channel's marks add to it. */
+static bool
+describe(HaEventLog log, uint32_t index, const HaStatus *status, HaClusterEvent *event)
+{
+	const char *name;
+
+	if (!ha_cluster_event_of(log, index, event) || ha_cluster_event_marked(log, index))
+		return false;
+	ha_cluster_event_find_ended(log, event);
+	name = ha_members_name(status, ha_cluster_event_about(event));
+	if (event->kind == HA_CLUSTER_EVENT_LEFT) /* its number may be another one's by now */
+		name = event->ended_count > 0 ? event->ended[0].name : NULL;
+	snprintf(event->name, sizeof(event->name), "%s", name != NULL ? name : "");
+	event->stalls = event->kind == HA_CLUSTER_EVENT_DOWN && ha_role_leads(status->role) && status->has_config &&
+		ha_set_has(ha_config_data_voters(&status->config), event->record->member) && ha_verdict_lacks_standbys(status);
+	event->severity = event->stalls ? HA_SEVERITY_CRITICAL : event->severity;
+	return true;
+}
+
+static bool
+has_left_since(HaEventLog log, const HaClusterEvent *event)
+{
+	for (const HaEventRecord *record = event->record; record < log.record + log.count; record++)
+		if (record->kind == HA_NOTE_MEMBER_DROPPED && record->member == ha_cluster_event_about(event))
+			return true;
+	return false;
+}
+
+/* Who was told of a trouble is told of its end. Of a member that has left nothing else is said. */
 static bool
 is_wanted(const HaOutbox *outbox, HaEventLog log, const HaClusterEvent *event, HaSeverity least, const HaStatus *status,
 		  int64_t wall_us)
 {
-	if (status->has_config && ha_members_name(status, ha_cluster_event_about(event)) == NULL)
-		return event->record->kind == HA_NOTE_OPENED && ha_cluster_event_ends(log, event);
-	return (!below(event, least) && !is_silenced(outbox->silences, event, status, wall_us)) ||
-		ha_cluster_event_ends(log, event);
+	if (outbox->no_ends && ha_cluster_event_only_ends(event))
+		return false;
+	if (event->ended_count > 0 && !outbox->no_ends)
+		return true;
+	if ((status->has_config && event->name[0] == '\0') || has_left_since(log, event) ||
+		(event->record->key.wall_us < outbox->since_us && !is_present(event, status)))
+		return false;
+	return !below(event, least) && !is_silenced(outbox->silences, event, status, wall_us);
+}
+
+/* Its end follows by itself, for this channel has then been told of the beginning. */
+static bool
+is_covered(const HaOutbox *outbox, HaEventLog log, uint32_t index, const HaStatus *status, int64_t wall_us)
+{
+	for (const HaOutboxCover *cover = outbox->cover; cover < outbox->cover + outbox->cover_count; cover++)
+	{
+		HaClusterEvent event;
+
+		log.channel = cover->channel;
+		if (!is_done(cover->outbox, &log.record[index].key) && describe(log, index, status, &event) &&
+			is_wanted(cover->outbox, log, &event, cover->least, status, wall_us))
+			return true;
+	}
+	return false;
 }
 
 bool
@@ -151,8 +227,8 @@ ha_outbox_next(const HaOutbox *outbox, HaEventLog log, HaSeverity least, const H
 		HaUs wait;
 
 		if (log.record[i].key.wall_us < wall_us - HA_CLUSTER_EVENT_AGE_MAX_US || is_done(outbox, &log.record[i].key) ||
-			!ha_cluster_event_of(log, i, &next) || !is_wanted(outbox, log, &next, least, status, wall_us) ||
-			ha_cluster_event_marked(log, i))
+			!describe(log, i, status, &next) ||
+			!(is_wanted(outbox, log, &next, least, status, wall_us) || is_covered(outbox, log, i, status, wall_us)))
 			continue;
 		wait = time_to_wait(&next, status, spoke_us, wall_us);
 		if (wait == 0)

@@ -20,6 +20,7 @@
 #define HA_OUTBOX_DONE_MAX 64
 
 #define HA_OUTBOX_RANK_US (INT64_C(10) * 1000 * 1000)
+#define HA_OUTBOX_LEADERLESS_US (INT64_C(3) * 1000 * 1000) /* between members that all miss the leader */
 #define HA_OUTBOX_STEP_IN_US (INT64_C(60) * 1000 * 1000)
 
 #define HA_OUTBOX_SILENCES_MAX 64
@@ -36,12 +37,26 @@ typedef struct HaOutboxSilences
 	} silence[HA_OUTBOX_SILENCES_MAX];
 } HaOutboxSilences;
 
+/* A channel that fails, and has this one as its fallback. */
+typedef struct HaOutboxCover
+{
+	const struct HaOutbox *outbox;
+	const char *channel;
+	HaSeverity least;
+} HaOutboxCover;
+
+#define HA_OUTBOX_COVERS_MAX 8
+
 /* The events that were sent to one channel. */
 typedef struct HaOutbox
 {
 	HaEventKey done[HA_OUTBOX_DONE_MAX]; /* sent by this process; the log may not have their marks yet */
 	uint32_t done_count;				 /* since the start; the newest HA_OUTBOX_DONE_MAX are kept */
 	const HaOutboxSilences *silences;	 /* NULL = none */
+	int64_t since_us; /* wall time at which the channel came; of what was before, it gets only what lasts */
+	bool no_ends;	  /* resolved = off */
+	uint32_t cover_count;
+	HaOutboxCover cover[HA_OUTBOX_COVERS_MAX]; /* what waits for these goes here, too */
 } HaOutbox;
 
 extern void ha_outbox_start(HaOutbox *outbox);

@@ -1,8 +1,20 @@
 /*
  * past.c: see past.h.
  */
+#include <stdio.h>
+
 #include "ops/members.h"
 #include "ops/past.h"
+
+/* 'member "n3" has not been heard for 4 s' */
+static int64_t
+silent_us(const HaEventRecord *record)
+{
+	unsigned seconds = HA_MEMBERS_SILENT_MS / 1000;
+
+	(void) sscanf(record->text, "member %*s has not been heard for %5u", &seconds);
+	return (int64_t) seconds * 1000 * HA_US_PER_MS;
+}
 
 /* Does the record show that the previous leader was at work then? What was said of its end before that was premature.
  */
@@ -85,7 +97,7 @@ ha_past_change(HaEventLog log, uint32_t index, uint32_t election_timeout_ms, HaP
 		case HA_EVENT_KIND_MEMBER:
 			if (record->severity == HA_SEVERITY_INFO)
 				return is(change, "back", record->member);
-			change->at_us -= HA_MEMBERS_SILENT_MS * HA_US_PER_MS;
+			change->at_us -= silent_us(record);
 			return is(change, "gone", record->member);
 		case HA_NOTE_MEMBER_ADDED:
 			return is(change, "joined", record->member);

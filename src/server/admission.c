@@ -52,6 +52,19 @@ elected_term(void)
 		0;
 }
 
+/* A standby may be copied for a member of the term that it has joined itself (drive/clone_source.h). */
+static bool
+may_be_copied(const char *options)
+{
+	static HaStatus status;
+	HaReceiver receiver;
+
+	return RecoveryInProgress() && ha_receiver_parse(options, &receiver) && receiver.copies &&
+		ha_shmem_status(&status) && status.role == HA_ROLE_FOLLOWER && status.joined_term == receiver.joined_term &&
+		status.has_config && ha_config_member(&status.config, status.id) != NULL &&
+		(ha_config_member(&status.config, status.id)->flags & HA_MEMBER_CLONE_FROM) != 0;
+}
+
 static void
 refuse_unless_joined(const char *options)
 {
@@ -343,7 +356,7 @@ authenticated(Port *port, int status)
 	if (GetConfigOption("event_triggers", true, false) != NULL)
 		SetConfigOption("event_triggers", "off", PGC_SUSET, PGC_S_OVERRIDE);
 	ha_workers_keep_encoding();
-	if (am_walsender)
+	if (am_walsender && !may_be_copied(port->cmdline_options))
 		refuse_unless_joined(port->cmdline_options);
 	if (!ha_receiver_parse(port->cmdline_options, &receiver) || !receiver.copies)
 		return;

@@ -71,65 +71,22 @@ ha_sender_reload(void)
 
 /* ---- What is next for a channel ---- */
 
-/*
- * True when this channel sends the events for `other`: itself, or a channel that fails and has this one as its
- * fallback.
- */
-static bool
-carries(const HaSenderChannel *channel, const HaSenderChannel *other)
+/* The events of channels that fail go to their fallback. They get what is left to say when they work again. */
+static void
+cover_others(HaSenderChannel *channel)
 {
-	if (!other->used || !other->view.usable)
-		return false;
-	return channel == other || (other->view.gave_up && strcmp(other->view.fallback, channel->view.name) == 0);
-}
-
-/* True when the event is being sent for `meant`. */
-static bool
-is_under_way(const HaSenderChannel *meant, const HaEventKey *event)
-{
+	StaticAssertStmt(HA_OUTBOX_COVERS_MAX >= HA_CHANNELS_MAX, "one channel can be the fallback of all");
+	channel->outbox.cover_count = 0;
 	for (int i = 0; i < HA_CHANNELS_MAX; i++)
 	{
-		const HaSenderChannel *channel = &ha_sender_channel[i];
+		HaSenderChannel *other = &ha_sender_channel[i];
 
-		for (uint32 j = 0; channel->work == HA_NOTIFIER_EVENTS && channel->meant == meant && j < channel->event_count;
-			 j++)
-		{
-			if (ha_event_compare(&channel->record[j].key, event) == 0)
-				return true;
-		}
+		other->outbox.silences = &silences;
+		if (other != channel && other->used && other->view.events && other->view.gave_up &&
+			strcmp(other->view.fallback, channel->view.name) == 0)
+			channel->outbox.cover[channel->outbox.cover_count++] = (HaOutboxCover){&other->outbox, other->view.name,
+																				   other->view.severity};
 	}
-	return false;
-}
-
-/* The log with the marks of this channel. */
-static HaEventLog
-log_for(const HaSenderChannel *channel, const HaSenderTurn *turn)
-{
-	HaEventLog log = turn->log;
-
-	log.channel = channel->view.name;
-	return log;
-}
-
-/* The channel whose event is next to be sent through this one; NULL = none. */
-static HaSenderChannel *
-waiting_event(const HaSenderChannel *channel, HaSenderTurn *turn, HaClusterEvent *event)
-{
-	for (int i = 0; i < HA_CHANNELS_MAX; i++)
-	{
-		HaSenderChannel *meant = &ha_sender_channel[i];
-		HaUs wait_us;
-
-		if (!carries(channel, meant) || !meant->view.events)
-			continue;
-		meant->outbox.silences = &silences;
-		if (ha_outbox_next(&meant->outbox, log_for(meant, turn), meant->view.severity, turn->status, turn->wall_us,
-						   event, &wait_us) &&
-			!is_under_way(meant, &event->record->key))
-			return meant;
-		turn->wait_us = Min(turn->wait_us, wait_us);
-	}
-	return NULL;
 }
 
 /* The message of the alerts worker that is ready for this channel; NULL = none. */
@@ -170,14 +127,13 @@ next_heartbeat(HaSenderChannel *channel, const HaSenderTurn *turn)
 static void
 next_work(HaSenderChannel *channel, HaSenderTurn *turn)
 {
-	HaClusterEvent event;
-	HaSenderChannel *meant = waiting_event(channel, turn, &event);
 	HaOutgoing *outgoing = ready_outgoing(channel);
 
-	switch (ha_queue_choose(&channel->queue, meant != NULL, outgoing != NULL))
+	cover_others(channel);
+	switch (ha_queue_choose(&channel->queue, ha_sender_take_events(channel, turn), outgoing != NULL))
 	{
 		case HA_QUEUE_EVENTS:
-			ha_sender_send_events(channel, meant, log_for(meant, turn), &event, turn);
+			ha_sender_send(channel, HA_NOTIFIER_EVENTS, turn);
 			break;
 		case HA_QUEUE_ALERTS:
 			ha_sender_send_alerts(channel, outgoing, turn);

@@ -11,6 +11,7 @@
 
 #define LOOK_US (5000 * HA_US_PER_MS) /* between two looks at the directory */
 #define LOOK_LIMIT_MS 10000
+#define JUST_BEFORE_US (INT64CONST(10) * 1000 * 1000) /* events that a new channel still gets */
 
 HaSenderChannel ha_sender_channel[HA_CHANNELS_MAX];
 
@@ -34,12 +35,13 @@ end_channel(HaSenderChannel *channel)
 }
 
 static void
-begin_channel(HaSenderChannel *channel, const char *name)
+begin_channel(HaSenderChannel *channel, const HaNotifierChannel *file)
 {
 	memset(channel, 0, sizeof(*channel));
-	strlcpy(channel->view.name, name, sizeof(channel->view.name));
+	strlcpy(channel->view.name, file->name, sizeof(channel->view.name));
 	channel->used = true;
 	ha_outbox_start(&channel->outbox);
+	channel->outbox.since_us = Min(file->written_us, ha_clock_wall_us()) - JUST_BEFORE_US;
 }
 
 /* Takes over the channel's file. A channel of another type has another receiver: its queue begins anew. */
@@ -66,6 +68,7 @@ fit_channel(HaSenderChannel *channel, const HaNotifierChannel *file, HaNow now)
 	channel->view.severity = file->severity;
 	channel->view.events = file->events;
 	channel->view.resolved = file->resolved;
+	channel->outbox.no_ends = !file->resolved;
 	strlcpy(channel->view.fallback, file->fallback, sizeof(channel->view.fallback));
 	channel->fallback_after_s = file->fallback_after_s;
 	channel->heartbeat_s = file->heartbeat_s;
@@ -162,7 +165,7 @@ ha_sender_channels_take(const HaNotifierAnswer *answer, HaNow now)
 		HaSenderChannel *channel = channel_named(answer->channel[i].name);
 
 		if (channel == NULL && (channel = free_channel()) != NULL)
-			begin_channel(channel, answer->channel[i].name);
+			begin_channel(channel, &answer->channel[i]);
 		if (channel != NULL)
 			fit_channel(channel, &answer->channel[i], now);
 	}

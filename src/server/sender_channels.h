@@ -8,6 +8,8 @@
 #include "ops/outbox.h"
 #include "server/outgoing.h"
 
+#define HA_SENDER_EVENTS_TOGETHER 12 /* in one message; each needs a mark (at most HA_SAYS_MAX) */
+
 typedef struct HaSenderChannel
 {
 	HaChannelView view;	 /* what others see */
@@ -19,13 +21,17 @@ typedef struct HaSenderChannel
 	HaOutbox outbox;
 	HaUs heartbeat_us; /* when the last heartbeat was sent (monotonic); 0 = none */
 
+	/* Of the events that were sent last: they count until the log has them. */
+	uint32 mark_count;
+	HaEventRecord mark[HA_SENDER_EVENTS_TOGETHER];
+	HaUs marked_us; /* monotonic */
+
 	/* The present request. */
-	HaNotifierWork work;		   /* HA_NOTIFIER_NOTHING: there is none */
-	uint64 request;				   /* its number */
-	struct HaSenderChannel *meant; /* HA_NOTIFIER_EVENTS: whose events; not this channel when it is a fallback */
-	uint32 event_count;			   /* HA_NOTIFIER_EVENTS */
-	HaClusterEvent event[HA_NOTIFICATIONS_MAX]; /* each points to its record */
-	HaEventRecord record[HA_NOTIFICATIONS_MAX];
+	HaNotifierWork work;							 /* HA_NOTIFIER_NOTHING: there is none */
+	uint64 request;									 /* its number */
+	uint32 event_count;								 /* HA_NOTIFIER_EVENTS */
+	HaClusterEvent event[HA_SENDER_EVENTS_TOGETHER]; /* each points to its record */
+	HaEventRecord record[HA_SENDER_EVENTS_TOGETHER];
 	HaOutgoing *outgoing;
 	int64 number; /* of the outgoing message */
 } HaSenderChannel;

@@ -13,9 +13,8 @@
 
 #define US_PER_S INT64CONST(1000000)
 
-/* Up to EVENTS_ALONE events are sent one by one. More are sent together; each needs a mark (at most HA_SAYS_MAX). */
-#define EVENTS_ALONE 3
-#define EVENTS_TOGETHER 12
+#define EVENTS_ALONE 3 /* so many are sent one by one, more together */
+#define MARKS_COUNT_US (3 * US_PER_S)
 
 /* Time limits of a request: those of io/webhook, and some time for a busy machine. */
 #define LIMIT_MS (HA_WEBHOOK_TIMEOUT_MS + 5000)
@@ -75,10 +74,31 @@ ha_sender_wake_asker(void)
 		ha_shmem_wake(&ha_shmem->test_asker);
 }
 
+static HaEventRecord
+mark_of(const HaSenderChannel *channel, const HaClusterEvent *event)
+{
+	HaEventRecord mark = {.kind = HA_EVENT_KIND_ALERT, .severity = HA_SEVERITY_INFO};
+
+	ha_cluster_event_mark_text(event, channel->view.name, mark.text);
+	return mark;
+}
+
+static void
+mark_events(HaSenderChannel *channel, uint32 count, const HaSenderTurn *turn)
+{
+	channel->mark_count = count;
+	channel->marked_us = turn->now.mono_us;
+	for (uint32 i = 0; i < count; i++)
+	{
+		ha_outbox_done(&channel->outbox, &channel->record[i].key);
+		channel->mark[i] = mark_of(channel, &channel->event[i]);
+		say(HA_SEVERITY_INFO, channel->mark[i].text);
+	}
+}
+
 void
 ha_sender_conclude(HaSenderChannel *channel, const HaNotifierAnswer *answer, const HaSenderTurn *turn)
 {
-	char text[HA_EVENT_TEXT_SIZE];
 	HaVerdict verdict = answer->verdict;
 	bool again = verdict == HA_VERDICT_PLAIN && !channel->queue.plain;
 	bool tell = ha_queue_result(&channel->queue, verdict, answer->retry_after_s, turn->now.mono_us);
@@ -90,14 +110,8 @@ ha_sender_conclude(HaSenderChannel *channel, const HaNotifierAnswer *answer, con
 	switch (channel->work)
 	{
 		case HA_NOTIFIER_EVENTS:
-			for (uint32 i = 0; verdict == HA_VERDICT_DELIVERED && channel->meant->used && i < channel->event_count; i++)
-			{
-				if (i >= answer->told)
-					break;
-				ha_outbox_done(&channel->meant->outbox, &channel->record[i].key);
-				ha_cluster_event_mark_text(&channel->event[i], channel->meant->view.name, text);
-				say(HA_SEVERITY_INFO, text);
-			}
+			if (verdict == HA_VERDICT_DELIVERED)
+				mark_events(channel, Min(channel->event_count, answer->told), turn);
 			break;
 		case HA_NOTIFIER_ALERTS:
 			if (again)
@@ -151,37 +165,36 @@ ha_sender_send(HaSenderChannel *channel, HaNotifierWork work, const HaSenderTurn
 		ha_sender_conclude(channel, &refused, turn);
 }
 
-/* Takes the event, and when many wait, as many as a message can contain. */
-static void
-take_events(HaSenderChannel *channel, HaEventLog log, const HaClusterEvent *first, const HaSenderTurn *turn)
+/* What an event says depends on what the channel has been told. So in these copies each one that is taken is sent. */
+bool
+ha_sender_take_events(HaSenderChannel *channel, HaSenderTurn *turn)
 {
-	static HaOutbox outbox; /* a copy in which the events that are taken count as sent */
-	HaClusterEvent event = *first;
-	HaUs wait_us;
+	static HaEventRecord record[HA_EVENTS_KEPT + 2 * HA_SENDER_EVENTS_TOGETHER];
+	static HaOutbox outbox;
+	HaEventLog log = {turn->log.count, record, channel->view.name};
+	HaSeverity least = channel->view.events ? channel->view.severity : HA_SEVERITY_CRITICAL + 1;
+	HaUs wait_us = HA_US_NEVER;
 
-	outbox = channel->meant->outbox;
-	channel->event_count = 0;
-	do
+	if (log.count > 0)
+		memcpy(record, turn->log.record, log.count * sizeof(record[0]));
+	for (uint32 i = 0; i < channel->mark_count && turn->now.mono_us - channel->marked_us < MARKS_COUNT_US; i++)
+		record[log.count++] = channel->mark[i];
+	outbox = channel->outbox;
+	for (channel->event_count = 0; channel->event_count < HA_SENDER_EVENTS_TOGETHER; channel->event_count++)
 	{
-		channel->record[channel->event_count] = *event.record;
-		channel->event[channel->event_count] = event;
-		channel->event[channel->event_count].record = &channel->record[channel->event_count];
-		channel->event_count++;
-		ha_outbox_done(&outbox, &event.record->key);
-	} while (
-		channel->event_count < EVENTS_TOGETHER &&
-		ha_outbox_next(&outbox, log, channel->meant->view.severity, turn->status, turn->wall_us, &event, &wait_us));
-	if (channel->event_count <= EVENTS_ALONE)
-		channel->event_count = 1;
-}
+		HaClusterEvent *event = &channel->event[channel->event_count];
 
-void
-ha_sender_send_events(HaSenderChannel *channel, HaSenderChannel *meant, HaEventLog log, const HaClusterEvent *event,
-					  const HaSenderTurn *turn)
-{
-	channel->meant = meant;
-	take_events(channel, log, event, turn);
-	ha_sender_send(channel, HA_NOTIFIER_EVENTS, turn);
+		if (!ha_outbox_next(&outbox, log, least, turn->status, turn->wall_us, event, &wait_us))
+			break;
+		channel->record[channel->event_count] = *event->record;
+		event->record = &channel->record[channel->event_count];
+		ha_outbox_done(&outbox, &event->record->key);
+		record[log.count++] = mark_of(channel, event);
+	}
+	turn->wait_us = Min(turn->wait_us, wait_us);
+	if (channel->event_count <= EVENTS_ALONE)
+		channel->event_count = Min(channel->event_count, 1);
+	return channel->event_count > 0;
 }
 
 void

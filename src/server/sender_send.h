@@ -22,12 +22,8 @@ typedef struct HaSenderTurn
  */
 extern void ha_sender_conclude(HaSenderChannel *channel, const HaNotifierAnswer *answer, const HaSenderTurn *turn);
 
-/*
- * Sends the event, or several when many wait; `meant` is the channel that is to be notified, and may use this one as
- * its fallback.
- */
-extern void ha_sender_send_events(HaSenderChannel *channel, HaSenderChannel *meant, HaEventLog log,
-								  const HaClusterEvent *event, const HaSenderTurn *turn);
+/* Takes the next event for the channel, or several when many wait, for ha_sender_send(). False: there is none. */
+extern bool ha_sender_take_events(HaSenderChannel *channel, HaSenderTurn *turn);
 
 /* Sends a message of the alerts worker, whose state is READY. */
 extern void ha_sender_send_alerts(HaSenderChannel *channel, HaOutgoing *outgoing, const HaSenderTurn *turn);

@@ -89,7 +89,8 @@ let_in(const char *role, const HaKey *key)
 		" AND pg_catalog.has_function_privilege(oid, 'pg_catalog.pg_ls_dir(text,boolean,boolean)', 'EXECUTE')"
 		" AND pg_catalog.has_function_privilege(oid, 'pg_catalog.pg_stat_file(text,boolean)', 'EXECUTE')"
 		" AND pg_catalog.has_database_privilege(oid, pg_catalog.current_database(), 'CONNECT')"
-		" AND pg_catalog.pg_has_role(oid, 'pg_monitor', 'USAGE')";
+		" AND pg_catalog.pg_has_role(oid, 'pg_monitor', 'USAGE')"
+		" AND pg_catalog.pg_has_role(oid, 'pg_checkpoint', 'USAGE')";
 	char password[HA_LOGIN_PASSWORD_SIZE];
 	char sql[SQL_MAX];
 	bool granted = holds(rights, role);

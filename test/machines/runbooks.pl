@@ -179,6 +179,34 @@ my %after = (
 			qr/drill_old/, 'and a rule');
 	});
 
+# What status, doctor and haops.readiness say on a machine whose server runs in a cluster with a leader.
+my $compared = 0;
+
+sub verdicts
+{
+	my $text = on($_[0], q{cd /; pg_lsclusters -h | grep -q online && pg_haops status --json --timeout 1 2>/dev/null |
+		grep -E '^  "(verdict|leader)"' && pg_haops doctor --json --timeout 1 2>/dev/null | grep '^  "verdict"' &&
+		runuser -u postgres -- psql -XAtc "SELECT format('\\"verdict\\": \\"%s\\"', verdict) FROM haops.readiness"});
+	my @said = $text =~ /"verdict": "(\w+)"/g;
+
+	return $text =~ /"leader": null/ ? () : @said;
+}
+
+# They are asked in turn, so a change can come between them.
+sub require_one_verdict
+{
+	my ($machine, $command) = @_;
+	my @said;
+
+	for (1 .. 20)
+	{
+		@said = verdicts($machine);
+		next if grep { $_ ne $said[0] } @said;
+		return $compared += @said > 1;
+	}
+	return fail("after $command status, doctor and haops.readiness agree, and do not say: @said");
+}
+
 # There is one version of PostgreSQL.
 sub for_this_release
 {
@@ -200,6 +228,7 @@ for my $section (split /^## /m, do { local $/ = undef; <$page> })
 		my ($machine, $command) = ($1, $2);
 		my $text = types($machine, for_this_release($command));
 
+		require_one_verdict($machine, $command);
 		is($text, "the job runs\n", 'on the leader') if $command =~ /the job runs/;
 		is(on(n1 => $command), '', 'and not on a standby') if $command =~ /the job runs/;
 	}
@@ -207,5 +236,6 @@ for my $section (split /^## /m, do { local $/ = undef; <$page> })
 	note sprintf '%s: %.1f s', $title, time - $began;
 }
 is(join(', ', keys %after), '', 'all sections are there');
+cmp_ok($compared, '>', 20, "status, doctor and haops.readiness have agreed after $compared steps");
 done_testing();
 finish();

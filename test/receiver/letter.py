@@ -6,12 +6,13 @@ Every header that a mail needs is there, once, in ASCII; the subject and the bod
 import base64
 import binascii
 import re
-from email import errors, header, utils
+from email import errors, header, message_from_bytes, utils
 
 from verdict import Refused, Shown
 
-NEEDED = ("date", "from", "to", "subject", "message-id", "mime-version", "content-type", "content-transfer-encoding")
-KNOWN = set(NEEDED) | {"references", "in-reply-to", "auto-submitted", "precedence", "importance", "reply-to", "sender",
+NEEDED = ("date", "from", "to", "subject", "message-id", "mime-version", "content-type")
+KNOWN = set(NEEDED) | {"content-transfer-encoding",
+	"references", "in-reply-to", "auto-submitted", "precedence", "importance", "reply-to", "sender",
 	"user-agent", "x-mailer", "list-id"}
 MESSAGE_ID = re.compile(r"^<[A-Za-z0-9.!#$%&'*+/=?^_`{|}~-]+@[A-Za-z0-9.\[\]:_-]+>$")
 WORD = re.compile(r"=\?[^?\s]+\?[bBqQ]\?[^?\s]*\?=")
@@ -57,7 +58,7 @@ def decode_words(text, name):
 
 
 def decode_body(headers, body):
-	encoding = headers["content-transfer-encoding"].lower()
+	encoding = headers.get("content-transfer-encoding", "").lower()
 	want(encoding == "base64", "the body is not base64")
 	want(all(len(line) <= 76 for line in body.split(b"\r\n")), "a line of base64 of more than 76 characters")
 	try:
@@ -66,6 +67,15 @@ def decode_body(headers, body):
 		raise Refused(554, "the body: %s" % error) from error
 	want(not re.search(r"[\x00-\x08\x0b\x0c\x0e-\x1f\x7f]", text), "the body: a control character")
 	return text.replace("\r\n", "\n")
+
+
+def read_parts(data):
+	"""A text and one attached file, as one text."""
+	letter = message_from_bytes(data)
+	parts = letter.get_payload()
+	want(letter.is_multipart() and len(parts) == 2 and not letter.defects, "not a text and a file")
+	texts = [decode_body(part, part.get_payload().encode()) for part in parts]
+	return "%s\nattached %s: %s" % (texts[0], parts[1].get_filename(), texts[1])
 
 
 def read(data):
@@ -81,8 +91,11 @@ def read(data):
 	for name in ("references", "in-reply-to"):
 		want(all(MESSAGE_ID.match(one) for one in headers.get(name, "").split()), "%s is not a list of ids" % name)
 	want(headers["mime-version"] == "1.0", "MIME-Version is not 1.0")
-	want(re.fullmatch(r'text/plain;\s*charset="?utf-8"?', headers["content-type"], re.I), "not text/plain in UTF-8")
-	subject, text = decode_words(headers["subject"], "Subject"), decode_body(headers, body)
+	mixed = headers["content-type"].startswith("multipart/mixed;")
+	want(mixed or re.fullmatch(r'text/plain;\s*charset="?utf-8"?', headers["content-type"], re.I),
+		"not text/plain in UTF-8")
+	subject = decode_words(headers["subject"], "Subject")
+	text = read_parts(data) if mixed else decode_body(headers, body)
 	facts = {"From": decode_words(headers["from"], "From"), "To": decode_words(headers["to"], "To"), "Subject": subject,
 		"Date": headers["date"], "Message-ID": headers["message-id"]}
 	facts.update({name: headers[name.lower()] for name in ("References", "In-Reply-To") if name.lower() in headers})

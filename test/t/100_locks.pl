@@ -76,7 +76,8 @@ like(sql("SELECT concat_ws('|', pid, blocked, coalesce(remedy, 'none'), remedy_n
 	qr/^@{[ at('holder')->pid ]}\|3\|none\|.*it may go on/, 'a blocker that wrote a moment ago: it is not to be ended');
 is(sql("SELECT statement FROM haops_internal.remedy('client backend', 7, NULL, 'idle in transaction', NULL,
 	'6 minutes')"),
-	'SELECT pg_terminate_backend(7)', 'what would end one that its client has left');
+	'SELECT pg_terminate_backend(pid) FROM pg_stat_get_activity(7) WHERE state_change = NULL',
+	'what would end one that its client has left');
 is(at('watcher', 'n1', user => 'watcher')->do("SELECT count(blocker_query) FROM haops.lock_waits"), '3',
 	'a member of pg_monitor sees the texts');
 like(at('nobody', 'n1', user => 'nobody_special')->error('SELECT * FROM haops.lock_waits'), qr/permission denied/,

@@ -69,6 +69,15 @@ sql('VACUUM reloaded');
 like(sql("SELECT verdict, note FROM haops.table_bloat WHERE \"table\" = 'reloaded'"), qr/^uncertain.*ANALYZE/,
 	'old statistics are no bloat');
 
+sql(q{CREATE TABLE again (i int, t text) PARTITION BY LIST (i); CREATE TABLE again_1 PARTITION OF again DEFAULT;
+	CREATE INDEX ON again (t); INSERT INTO again SELECT i, i FROM generate_series(1, 20000) i; ANALYZE again});
+sql("TRUNCATE again; INSERT INTO again SELECT i, lpad(i::text, 200, '0') FROM generate_series(1, 20000) i");
+sql($_) for 'REINDEX TABLE again_1', 'VACUUM again';
+is(sql(q{SELECT verdict FROM haops.table_bloat WHERE "table" = 'again'
+	UNION ALL SELECT verdict FROM haops.index_bloat WHERE "table" = 'again_1'}), "uncertain\nuncertain",
+	'nor of a partitioned table, or an index');
+sql('DROP TABLE again');
+
 # ---- Plans ----
 
 sql('CREATE TABLE item (id int, kind int, day int, owner int);
@@ -84,12 +93,19 @@ for ([ 'SELECT * FROM item WHERE kind = 1 ORDER BY day DESC LIMIT 5', qr/ON publ
 		WHERE s.query ~ 'FROM item'"), $_->[1], $_->[2]);
 }
 
+sql("SELECT pg_stat_statements_reset(); ALTER TABLE item ADD name text");
+sql('SELECT * FROM item ORDER BY name COLLATE "POSIX" LIMIT 5; SELECT * FROM item ORDER BY name USING ~<~ LIMIT 5');
+is(sql("SELECT count(f.statement) FROM pg_stat_statements s, haops.explain_findings(s.queryid) f
+	WHERE s.query ~ '^SELECT . FROM item' AND f.finding =
+		'missing index'"), 0, 'no index for another order');
+
 # ---- The fixes, under load ----
 
 sql(q{CREATE UNLOGGED TABLE cache AS SELECT 1 AS i; CREATE INDEX twin_1 ON item (id); CREATE INDEX twin_2 ON item (id);
 	ALTER TABLE keyed ADD FOREIGN KEY (k) REFERENCES customer NOT VALID});
-$server->sql_or_error('n1', 'CREATE UNIQUE INDEX CONCURRENTLY failed ON reloaded (t)');
-sql('TRUNCATE reloaded');
+$server->sql_or_error('n1', 'CREATE UNIQUE INDEX CONCURRENTLY twice ON reloaded (t)');
+is(found('invalid_indexes', 'count(*), count(fix)'), '1|0', 'no REINDEX that would fail on the same rows');
+sql('DROP INDEX twice; CREATE INDEX failed ON reloaded (t)');
 sql("UPDATE pg_index SET indisvalid = false WHERE indexrelid = 'failed'::regclass");
 HaBackup::write_file("$dir/load.sql", "INSERT INTO orders (customer) VALUES (1), (2), (3);\nUPDATE cache SET i = i;\n"
 	  . "INSERT INTO item VALUES (1, 1, 1, 1);\n");
@@ -115,7 +131,10 @@ kill 'TERM', $load;
 
 sql(q{CREATE UNLOGGED TABLE queue (i int); CREATE PUBLICATION everything FOR ALL TABLES});
 is(found('unlogged_tables', 'count(fix)'), 0, 'no SET LOGGED into a publication');
-sql(q{DROP PUBLICATION everything; DROP TABLE queue; CREATE TABLE amount (n numeric PRIMARY KEY, t text UNIQUE);
+sql('DROP PUBLICATION everything; ALTER TABLE queue ADD UNIQUE (i);
+	CREATE UNLOGGED TABLE job (i int REFERENCES queue (i))');
+is(found('unlogged_tables', "count(fix) FILTER (WHERE object ~ 'job')"), 0, 'nor before the table that it references');
+sql(q{DROP TABLE job; DROP TABLE queue; CREATE TABLE amount (n numeric PRIMARY KEY, t text UNIQUE);
 	CREATE TABLE paid (n int REFERENCES amount, t varchar(5) REFERENCES amount (t))});
 is(sql(q{SELECT count(*), min(create_statement) FROM haops.unindexed_foreign_keys WHERE "table" = 'paid'}),
 	'2|CREATE INDEX CONCURRENTLY ON public.paid (t)', 'an index is offered where it serves');

@@ -115,8 +115,7 @@ fault('archive', 8,
 	sub { HaBackup::write_file('/run/broken', ''); $story->sql('SELECT txid_current(), pg_switch_wal()') },
 	sub { unlink '/run/broken'; $story->sql('SELECT txid_current(), pg_switch_wal()') });
 
-# A member is down when it has been silent for 20 seconds.
-fault('standby gone', 25, sub { $cluster->kill_postmaster('n3') }, sub { $cluster->start('n3') });
+fault('standby gone', 5, sub { $cluster->kill_postmaster('n3') }, sub { $cluster->start('n3') });
 fault('failover', 5, sub { $cluster->kill_postmaster('n1') }, sub {
 		$story->until_sql("SELECT count(*) FROM haops.alerts WHERE rule = 'member_down' AND summary ~ '^n1'",
 			'n1 is listed as down');

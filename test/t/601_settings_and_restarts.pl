@@ -62,6 +62,15 @@ like(told(qw(config set ssl_max_protocol_version=TLSv1.2 ssl_ciphers=AES256-SHA 
 is($cluster->sql('n1', 'SHOW ssl_max_protocol_version'), '', 'does not stay');
 $cluster->until_true(sub { told(qw(config diff)) !~ /error/ }, 'nor on the standbys');
 
+told(qw(config set max_files_per_process=900));
+unlike(told(qw(config undo)), qr/needs a restart/, 'a change that was taken back needs no restart');
+my @both = map { IPC::Run::start([ qw(pg_haops restart --data), $cluster->data('n1'), '--member', $_ ],
+	'>&', "$dir/restart.$_") } qw(n2 n3);
+$_->finish for @both;
+like(join('', map { HaBackup::read_file($_) } glob "$dir/restart.*"), qr/another restart or reinit runs/,
+	'two restarts do not run at once');
+told(qw(status --wait 60));
+
 $cluster->stop('n3');
 like(told(qw(config set work_mem=9MB)), qr/n3 can't try/, 'a member that is away');
 like(told(qw(restart --member n2)), qr/no majority/, 'lets no other one restart');
@@ -105,6 +114,7 @@ my $file = $cluster->data($standby) . '/' . $cluster->sql($standby, "SELECT pg_r
 truncate $file, 0;
 like(told('reinit', $standby), qr/$standby is back/, 'a standby is');
 is($cluster->sql($standby, 'SELECT count(*) FROM pgbench_accounts'), 100000, 'and has its rows again');
+unlike($cluster->log_of($standby), qr/clone-from/, 'from the leader');
 like(told('events'), qr/clone of member "$standby", asked for by/, 'the events say who asked');
 
 told(qw(status --wait 60));

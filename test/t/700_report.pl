@@ -2,6 +2,7 @@
 # with the last one. HA_REPORT=FOLDER keeps the pages.
 use strict;
 use warnings;
+use HaAlerts;
 use HaBackup;
 use JSON::PP;
 use Test::More;
@@ -53,12 +54,34 @@ like($page, qr/public.session<\/b> <small>[^<]*new.*Gone since.*public.cart/s, '
 HaBackup::write_file("$ENV{HA_REPORT}/report.html", $page) if $ENV{HA_REPORT};
 $page = page(qw(--language zh));
 like($page, qr/巡检报告/, 'in Chinese');
+my @english = grep { /\b[a-z]+ [a-z]+ [a-z]+\b/ } $page =~ /<div class="finding">.*?<p>(.*?)<\/p><p
+	class="soft">(.*?)</g;
+is("@english", '', 'its findings, too');
+is(sql(q{SELECT string_agg(why, ' ') FROM haops_internal.inspect_checks()
+	WHERE haops_internal.report_chinese(why) ~ '[a-z] [a-z]'}),
+	'', 'and the reasons of all checks');
 HaBackup::write_file("$ENV{HA_REPORT}/report_zh.html", $page) if $ENV{HA_REPORT};
 like(report(qw(--format markdown)),
 	qr/&lt;script&gt;--&gt;&lt;\/script&gt;\\\|x.*^\| n1 \| standby \|/ms, 'as Markdown');
 like(($cluster->run(qw(pg_haops report --data), $cluster->data('n2'), '--output',
 	$cluster->data('n2') . '/PG_VERSION'))[2],
 	qr/is no report/, 'another file is not overwritten');
+
+my $post = bless { keyword => 'pg_haops', channels => $cluster->dir,
+	receiver => HaReceiver->new(secret_feishu => 'feishu-secret', keyword => 'pg_haops') }, 'HaAlerts';
+$post->channel(boss => [ 'mail', 'to = boss@example.com' ]);
+$post->channel(team => 'feishu');
+for my $channel (qw(boss team))
+{
+	$cluster->run_ok(qw(pg_haops report --on-leader --data), $cluster->data($_), '--send', $cluster->dir
+		. "/$channel.conf")
+	  for qw(n1 n2 n3);
+}
+my ($mail, $card, @more) = $post->receiver->taken;
+like($mail->{text}, qr/attached report.html: <!doctype html>.*public.session.*<\/html>/s, 'a mail has it attached');
+like($card->{text}, qr/warning: Inspection report: Running, with warnings \(\d+ warning.*public.session/s,
+	'a robot gets the verdict');
+is(scalar @more, 0, 'and of a timer on every node only the leader\'s sends');
 
 like(sql("SELECT haops.report('markdown')"), qr/asks the other members/, 'the function says that it knows one server');
 $cluster->stop('n3');

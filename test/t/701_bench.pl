@@ -52,6 +52,24 @@ HaBackup::write_file("$dir/conflict.sql", "BEGIN ISOLATION LEVEL REPEATABLE READ
 like(bench(qw(--clients 4 --seconds 1 --repeat 1 --json --script), "$dir/conflict.sql"),
 	qr/"conflicts": [1-9].*"invalid": null/s, 'conflicts are counted apart');
 
+my @once = qw(--clients 2 --seconds 2 --repeat 1 --json);
+for my $how ([qw(--sysbench)], [qw(--standby)], [qw(--sysbench --standby)])
+{
+	my $out = $cluster->run_ok(@bench, @once, @$how);
+
+	$step = decode_json($out)->{steps}[0];
+	ok($step->{tps} > 0 && $step->{tps} < 4000 / $step->{p50_ms} && $step->{p50_ms} < $step->{p99_ms}, "@$how")
+		or diag($out);
+	cmp_ok($step->{wal_bytes_per_s}, '<', 300000, 'the leader is left alone') if "@$how" =~ /standby/;
+}
+mkdir "$dir/false";
+HaBackup::write_file("$dir/false/sysbench",
+	"#!/bin/sh\necho ' transactions: 100 (50.0 per sec.)'; echo ' queries: 1500'\n");
+chmod 0755, "$dir/false/sysbench";
+like(join('', $cluster->run('env', "PATH=$dir/false:$ENV{PATH}", @bench, @once, '--sysbench')),
+	qr/15.0 statements a tr/,
+	'transactions that are not whole');
+
 # ---- Guards ----
 
 like(bench(qw(--clients 500)), qr/room for \d+ clients/, 'too many clients');
@@ -86,8 +104,13 @@ isnt(sql("SELECT wal_status FROM pg_replication_slots WHERE slot_name = 'local_u
 sql("SELECT pg_drop_replication_slot('local_unread')");
 $cluster->run_ok(qw(pg_haops status --wait 60 --data), $cluster->data('n2'));
 
+$cluster->run_ok(qw(pg_haops sync 1 --data), $cluster->data('n2'));
 $pid = begin('failover', @long);
+$cluster->pass_time(2);
 $cluster->kill_postmaster('n1');
-like(end_of('failover', $pid), qr/^3 .*is invalid/s, 'a failover makes the run invalid');
+$said = end_of('failover', $pid);
+note($said);
+like($said, qr/^3 .*is invalid.*in second [\d.]+ of the run; writes were taken again after \d\.\d+ s.*lost: 0$/ms,
+	'a failover makes the run invalid, and is measured');
 is(left(), 0, 'and the new leader is left clean');
 done_testing();

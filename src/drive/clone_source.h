@@ -1,0 +1,15 @@
+/*
+ * clone_source.h: a copy comes from a standby with the tag clone-from, if one can give it, and spares the leader.
+ *
+ * It must be as good as the leader's. So it begins at a checkpoint that the leader makes now, and holds all WAL that
+ * the member has ever confirmed (R31); it is of the leader's term (R33); and it gets the leader's configuration files.
+ */
+#ifndef HA_DRIVE_CLONE_SOURCE_H
+#define HA_DRIVE_CLONE_SOURCE_H
+
+#include "drive/clone.h"
+
+/* ha_clone_run() from such a standby, or else from the leader. After a fault the caller removes the target. */
+extern bool ha_clone_source_run(HaClone *clone, HaFault *fault);
+
+#endif

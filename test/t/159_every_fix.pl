@@ -1,0 +1,126 @@
+# Every kind of statement that is offered is pasted while clients write: it does what it says, its undo takes that back,
+# and no client fails or waits for long. 158_advice.pl has the other kinds. And the brief views fit a terminal.
+use strict;
+use warnings;
+use HaBackup;
+use Test::More;
+
+my $server = HaOps->plain(initdb => [ '--locale-provider=icu', '--icu-locale=en' ],
+	options => "shared_preload_libraries = 'pg_haops, pg_stat_statements'\nfsync = off\nautovacuum_naptime = 1d\n"
+	  . "wal_level = logical\nmax_slot_wal_keep_size = 16MB\nmin_wal_size = 32MB\nmax_wal_size = 32MB\n"
+	  . "pg_haops.unused_index_after = 1s\nautovacuum_freeze_max_age = 100000000");
+my $dir = $server->dir;
+my @to = ('-h', $dir, '-p', $server->node('n1')->{port});
+my $long = 'long_name_' x 6;
+my %tried = map { $_ => 1 } qw(unlogged_tables invalid_indexes redundant_indexes unindexed_foreign_keys
+  constraints_not_valid);
+$tried{prepared_transactions} = 'its remedy is never a statement: 157_remedies.pl';
+
+sub sql { return $server->sql('n1', $_[0]) }
+
+sub paste
+{
+	HaBackup::write_file("$dir/pasted.sql", $_[0]);
+	return ($server->run('psql', '-Xq', @to, '-d', 'postgres', '-f',
+		"$dir/pasted.sql"))[2] =~ s/^(?!.*(ERROR|FATAL)).*\n//mgr;
+}
+
+# What a check finds of the object, when its thresholds are those of a small test.
+sub found
+{
+	my ($check, $object, $column) = @_;
+	my $query = sql("SELECT query FROM haops_internal.inspect_checks() WHERE \"check\" = '$check'");
+
+	$query =~ s/interval '[^']+'/interval '0'/g;
+	$query =~ s/> (?:2 \^ 30|104857600|500000000|10000000|125)\b/>= 0/g;
+	$query =~ s/enough_to_judge AND by_wal_percent > 50/true/;
+	return sql("SET search_path = pg_catalog; SELECT $column FROM ($query) f WHERE object ~ '$object' LIMIT 1");
+}
+
+# `state` is a query whose answer the fix changes, and the undo brings back.
+sub mends
+{
+	my ($check, $object, $state) = @_;
+	my ($fix, $undo) = map { found($check, $object, $_) } qw(fix undo);
+	my $before = sql($state);
+
+	$tried{$check} = 1;
+	ok($fix ne '' && paste($fix) eq '' && sql($state) ne $before, "$check: $fix");
+	ok(paste($undo) eq '' && sql($state) eq $before, "$check: $undo") if $undo ne '';
+	return;
+}
+
+sub in_files { return "SELECT setting FROM pg_file_settings WHERE name = '$_[0]' ORDER BY seqno DESC LIMIT 1" }
+
+sql(qq{CREATE EXTENSION pg_haops; CREATE EXTENSION pg_stat_statements; CREATE SCHEMA $long;
+	CREATE TABLE t (i int PRIMARY KEY, k int, n text COLLATE "de-x-icu") WITH (autovacuum_enabled = off);
+	INSERT INTO t SELECT i, i, i FROM generate_series(1, 200000) i; CREATE INDEX idle ON t (n);
+	DELETE FROM t WHERE i > 60000; CREATE TABLE held AS SELECT 1 AS i;
+	CREATE TABLE parts (i int) PARTITION BY LIST (i); CREATE TABLE part PARTITION OF parts DEFAULT;
+	INSERT INTO parts SELECT generate_series(1, 1000);
+	CREATE TABLE $long.$long (id serial, $long int REFERENCES t); CREATE INDEX ON $long.$long (id);
+	CREATE INDEX ON $long.$long (id)});
+HaBackup::write_file("$dir/load.sql", "\\set i random(1, 60000)\nUPDATE t SET k = k + 1 WHERE i = :i;\n"
+	  . "INSERT INTO parts VALUES (:i);\n");
+my $load = $server->spawn('load', 'env', 'PGOPTIONS=-clock_timeout=2s', 'pgbench', @to, qw(-n -c 2 -R 50 -T 600 -f),
+	"$dir/load.sql", 'postgres');
+
+mends('autovacuum', 'public.t$', "SELECT reloptions FROM pg_class WHERE relname = 't'");
+mends('autovacuum', 'parts', "SELECT reltuples FROM pg_class WHERE relname = 'parts'");
+mends('old_tables', 'public.t$', "SELECT vacuum_count FROM pg_stat_user_tables WHERE relname = 't'");
+sql("DELETE FROM t WHERE i BETWEEN 10000 AND 20000; ANALYZE t");
+is(paste(found('table_bloat', 'public.t$', 'fix') || 'none'), '', $tried{table_bloat} = 'table_bloat: it is measured');
+mends('index_bloat', 't_pkey', "SELECT pg_relation_size('t_pkey') < 2500000");
+mends('wraparound', 'postgres', "SELECT vacuum_count FROM pg_stat_user_tables WHERE relname = 'held'");
+sql("ANALYZE held; SELECT pg_stat_force_next_flush()");
+sql("SELECT pg_stat_reset_single_table_counters('held'::regclass)");
+mends('statistics_lost', '', "SELECT analyze_count FROM pg_stat_user_tables WHERE relname = 'held'");
+mends('checkpoints', '', in_files('max_wal_size'));
+mends('unsafe_settings', 'fsync', in_files('fsync'));
+sql("UPDATE pg_collation SET collversion = '1' WHERE collname = 'de-x-icu'");
+mends('collation_versions', 'de-x', "SELECT pg_relation_filenode('idle')");
+sql('ALTER COLLATION "de-x-icu" REFRESH VERSION');
+$server->until_true(sub { sql('SELECT haops_internal.index_usage_take()'); found('unused_indexes', 'idle', 'fix') },
+	'the index is unused');
+mends('unused_indexes', 'idle', "SELECT indexdef FROM pg_indexes WHERE indexname = 'idle'");
+
+sql("SELECT pg_create_logical_replication_slot('$long', 'pgoutput')");
+sql($_) for ("SELECT pg_logical_emit_message(false, '', ''), pg_switch_wal()") x 4, 'CHECKPOINT';
+
+sql('SELECT * FROM t WHERE k = 7');
+my $index = sql("SELECT f.statement FROM pg_stat_statements s, haops.explain_findings(s.queryid) f
+	WHERE s.query ~ '^SELECT . FROM t WHERE k'");
+ok(paste($index) eq '' && sql('EXPLAIN SELECT * FROM t WHERE k = 7') =~ /Index/, "explain_findings: $index");
+$server->sql_or_error('n1', 'CREATE UNIQUE INDEX CONCURRENTLY odd ON t ((i % 2))');
+
+# ---- A session that its client has left; five minutes are none here ----
+
+sql(sql("SELECT replace(pg_get_functiondef('haops_internal.remedy'::regproc), '5 minutes', '0')"));
+my ($holder, $waiter) = map { $server->session('n1', application_name => $long) } 1, 2;
+$holder->do("BEGIN; UPDATE held SET i = 2 WHERE '$long$long' > ''");
+$waiter->begin("UPDATE held SET i = 3 WHERE '$long$long' > ''");
+$waiter->until_waiting;
+my @wide = grep {
+	grep { length > 160 } split /\n/, $server->run_ok('psql', '-X', @to, '-d', 'postgres', '-c', "TABLE haops_brief.$_")
+} split /\n/, sql("SELECT viewname FROM pg_views WHERE schemaname = 'haops_brief'");
+is("@wide", '', 'the brief views fit 160 columns');
+
+my $lives = 'SELECT count(*) FROM pg_stat_activity WHERE pid = ' . $holder->pid;
+my @fixes = map { $tried{$_} = found($_, '\m' . $holder->pid . '\M', 'fix') } qw(blockers long_transactions horizon);
+is(join('|', map { length($_) < 128 && $_ eq $fixes[0] && /terminate/ } @fixes), '1|1|1', $fixes[0]);
+$holder->do('SELECT 1');
+ok(paste($fixes[0]) eq '' && sql($lives), 'it spares a session that has gone on');
+paste(sql('SELECT remedy FROM haops.blockers'));
+$waiter->finish;
+is(sql('TABLE held'), 3, 'and ends one that has not');
+
+mends('replication_slots', 'long', 'SELECT count(*) FROM pg_replication_slots');
+is(paste(sql('SELECT drop_statement FROM haops.invalid_indexes')) . sql('SELECT count(*) FROM haops.invalid_indexes'),
+	0,
+	'an invalid index is dropped');
+ok($server->lives($load) && $server->log_of('load') !~ /error/i, 'no client has failed, or waited for two seconds');
+kill 'TERM', $load;
+is(join(' ', grep { !$tried{$_} } split /\n/,
+	sql(q{SELECT "check" FROM haops_internal.inspect_checks() WHERE query !~ 'NULL\s+AS fix'})), '',
+		'no kind is left out');
+done_testing();

@@ -1,0 +1,80 @@
+# A receiver that pairs ends with beginnings has nothing open when all is well: after a failover, an outage, a removal.
+# A fallback hears the end of what it was told; a new channel nothing that is over; one with resolved = off no end.
+# Rare: left to CI.
+use strict;
+use warnings;
+use Test::More;
+use HaAlerts;
+
+my $story = HaAlerts->new(nodes => 3, receiver => { no_limits => 1 },
+	channels => { web => 'webhook', terse => [ 'feishu', 'resolved = off' ], spare => [ 'feishu', 'severity = none' ],
+		pager => [ 'feishu', 'severity = critical' ], dead => [ 'feishu', 'fallback = spare', 'fallback_after = 1' ] });
+my ($cluster, $receiver) = ($story->cluster, $story->receiver);
+
+sub program { return $cluster->run_ok('pg_haops', @_, '--data', $cluster->data($story->leader)) }
+sub titles { return join "\n", map { $_->{title} } $receiver->taken("feishu:$_[0]") }
+
+# What fires there, by all that a receiver may pair by.
+sub firing
+{
+	my %open;
+
+	for my $alert (map { @{ JSON::PP->new->decode($_->{body})->{alerts} } } $receiver->taken('webhook:web'))
+	{
+		my $key = JSON::PP->new->canonical->encode([ @$alert{qw(labels fingerprint startsAt)} ]);
+
+		delete $open{$key};
+		$open{$key} = "$alert->{labels}{alertname} $alert->{labels}{node}" if $alert->{status} eq 'firing';
+	}
+	return join ', ', sort values %open;
+}
+
+sub until_firing
+{
+	my ($pattern, $what) = @_;
+
+	eval { $receiver->wait_for(sub { firing() =~ /^$pattern$/ }, $what) };
+	return like(firing(), qr/^$pattern$/, $what);
+}
+
+program(qw(status --wait 60));
+$receiver->control({ channel => 'feishu:dead', what => 'answer', status => 503, body => '', percent => 100 });
+$cluster->kill_postmaster('n1');
+until_firing('failover n1', 'a failover fires');
+$story->until_taken('feishu:spare', qr/n1 is down/);
+$receiver->control({ clear => '*' });
+$story->until_taken('feishu:dead', qr/n1 is down/);
+$cluster->start('n1');
+until_firing('', 'and is resolved when the member is back');
+$story->until_taken("feishu:$_", qr/n1 is back/) for qw(spare dead);
+pass('the fallback and the mended channel hear both');
+
+program(qw(status --wait 60));
+my $leader = $story->leader;
+program('pause');
+until_firing("paused $leader", 'a pause');
+$cluster->kill_postmaster($leader);
+until_firing("no-leader n\\d, paused $leader", 'no leader');
+$cluster->pass_time(5);
+is(scalar($receiver->taken('feishu:pager', qr/no leader.*is paused/s)), 1, 'told by one standby, with the pause');
+$cluster->start($leader);
+$cluster->until_writable;
+program('resume');
+until_firing('', 'both are resolved');
+
+program(qw(status --wait 60));
+program(qw(sync 2 --at-least 2));
+$cluster->kill_postmaster('n1');
+until_firing('down n1', 'a standby is down');
+$story->until_taken('feishu:pager', qr/n1 is down.*Commits wait now/s);
+pass('which is critical when commits wait for it');
+$cluster->pass_time(11);
+$story->channel(late => 'feishu');
+$story->until_taken('feishu:late', qr/n1 is down/);
+program(qw(sync 0));
+program(qw(leave --member n1));
+$story->until_taken("feishu:$_", qr/n1 was removed/) for qw(pager late);
+until_firing('(not-ready n\\d)?', 'its removal ends that');
+unlike(titles('late'), qr/paused|took over|leads/, 'a new channel has heard nothing that was over');
+unlike(titles('terse'), qr/is back|on again|removed/, 'and one with resolved = off no end');
+done_testing();
