@@ -228,7 +228,8 @@ for my $section (split /^## /m, do { local $/ = undef; <$page> })
 		my ($machine, $command) = ($1, $2);
 		my $text = types($machine, for_this_release($command));
 
-		require_one_verdict($machine, $command);
+		# A server that has left hears of the cluster no more. Its views are no member's.
+		require_one_verdict($command eq 'pg_haops leave' ? 'n2' : $machine, $command);
 		is($text, "the job runs\n", 'on the leader') if $command =~ /the job runs/;
 		is(on(n1 => $command), '', 'and not on a standby') if $command =~ /the job runs/;
 	}

@@ -26,11 +26,14 @@ start(void **state)
 {
 	(void) state;
 	sample_config(&config);
-	memset(&record, 0, sizeof(event));
+	memset(&record, 0, sizeof(record));
 	record.key = (HaEventKey){2, 5, 17, INT64_C(1795343467123000)}; /* 2026-11-22 10:31:07.123 UTC */
 	record.term = 8;
 	record.kind = HA_NOTE_OPENED;
-	event = (HaClusterEvent){HA_CLUSTER_EVENT_FAILOVER, HA_SEVERITY_WARNING, false, &record, 1, 0};
+	event = (HaClusterEvent){.kind = HA_CLUSTER_EVENT_FAILOVER,
+							 .severity = HA_SEVERITY_WARNING,
+							 .record = &record,
+							 .previous = 1};
 	context = (HaCardContext){HA_LANGUAGE_EN, "prod", &config, 2, record.key.wall_us + 1000000, 8 * 3600};
 	return 0;
 }

@@ -40,7 +40,10 @@ put_largest_request(void)
 		record->key = (HaEventKey){2, 12, i + 1, 1700000000000000 + i};
 		record->kind = HA_NOTE_OPENED;
 		memset(record->text, 't', sizeof(record->text) - 1);
-		request.event[i] = (HaClusterEvent){HA_CLUSTER_EVENT_FAILOVER, HA_SEVERITY_WARNING, false, record, 1, 0};
+		request.event[i] = (HaClusterEvent){.kind = HA_CLUSTER_EVENT_FAILOVER,
+											.severity = HA_SEVERITY_WARNING,
+											.record = record,
+											.previous = 1};
 	}
 	memset(json, 'j', sizeof(json));
 	request.json = json;
