@@ -27,7 +27,7 @@ IO = address alertmanager binding board cell certificate channel channel_send ch
 	statedir store task tls usage web_settings webhook webhook_mail webhook_request wecom
 DRIVE = alone answer aside ask backup backup_cluster backup_expire backup_give backup_partial backup_receive \
 	backup_report backup_schedule backup_source backup_take backup_wal bring catalog catalog_windows clone \
-	clone_source \
+	clone_progress clone_source \
 	common_wal contact deputy distrust drill drill_ask durable effects engine fetch frames gap gossip hints \
 	interim keyring lengths local lost marker mismatch moved outside page page_past page_samples places plan \
 	rejoin rejoin_rewind rejoin_source repository restore restore_finish restore_server restore_table rewind room \

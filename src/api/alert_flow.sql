@@ -69,7 +69,7 @@ COMMENT ON COLUMN haops_internal.alert_due.kind IS 'as in haops.alert_notificati
 COMMENT ON COLUMN haops_internal.alert_due.severity IS 'info, warning or critical';
 COMMENT ON COLUMN haops_internal.alert_due.created_at IS 'when it was written';
 
-CREATE FUNCTION haops_internal.alert_claim(of_channels text[], through text, of_number bigint, most integer)
+CREATE FUNCTION haops_internal.alert_claim(failing text[], through text, of_number bigint, most integer)
 RETURNS text
 LANGUAGE plpgsql VOLATILE STRICT PARALLEL UNSAFE
 SET search_path = pg_catalog, pg_temp
@@ -79,13 +79,22 @@ DECLARE
 	waiting bigint;
 	notifications jsonb;
 BEGIN
+	-- A fallback gets notifications of its own, and so hears the end. The others wait for their channel.
+	WITH passed AS (
+		UPDATE haops.alert_notification d SET via = through
+		WHERE d.channel = ANY (failing) AND d.state IN ('queued', 'sending', 'failed') AND d.via IS NULL
+		RETURNING d.alert_id, d.transition, d.kind, d.severity, d.content)
+	INSERT INTO haops.alert_notification (alert_id, transition, channel, kind, severity, content)
+	SELECT p.alert_id, p.transition, through, p.kind, p.severity, p.content FROM passed p
+	ON CONFLICT (alert_id, transition, channel) DO NOTHING;
+
 	-- Only the newest notification of an alert is sent. It also says what the channel missed.
 	WITH due AS (
 		SELECT d.alert_id, d.transition, d.channel, d.kind,
 			row_number() OVER newest AS place,
 			bool_or(d.kind IN ('firing', 'late')) OVER (PARTITION BY d.alert_id, d.channel) AS untold
 		FROM haops_internal.alert_due d
-		WHERE d.channel = ANY (of_channels)
+		WHERE d.channel = through
 		WINDOW newest AS (PARTITION BY d.alert_id, d.channel ORDER BY d.transition DESC)),
 	told AS (
 		SELECT DISTINCT d.alert_id, d.channel FROM haops.alert_notification d JOIN due USING (alert_id, channel)
@@ -98,17 +107,17 @@ BEGIN
 	WHERE d.alert_id = u.alert_id AND d.transition = u.transition AND d.channel = u.channel
 		AND (u.place > 1 OR d.kind IN ('resolved', 'repeat', 'eased') AND u.untold AND t.alert_id IS NULL);
 
-	SELECT count(*) INTO waiting FROM haops_internal.alert_due d WHERE d.channel = ANY (of_channels);
+	SELECT count(*) INTO waiting FROM haops_internal.alert_due d WHERE d.channel = through;
 
 	WITH chosen AS (
 		SELECT d.alert_id, d.transition, d.channel, row_number() OVER (ORDER BY
 			d.kind IN ('resolved', 'late'), array_position(ARRAY['critical', 'warning', 'info'], d.severity),
 			d.created_at, d.alert_id, d.channel) AS place
 		FROM haops_internal.alert_due d
-		WHERE d.channel = ANY (of_channels)
+		WHERE d.channel = through
 		ORDER BY place LIMIT most),
 	claimed AS (
-		UPDATE haops.alert_notification d SET state = 'sending', claim = of_number, via = through
+		UPDATE haops.alert_notification d SET state = 'sending', claim = of_number
 		FROM chosen c
 		WHERE d.alert_id = c.alert_id AND d.transition = c.transition AND d.channel = c.channel
 		RETURNING c.place, d.content || jsonb_build_object('kind', d.kind,
@@ -121,9 +130,9 @@ BEGIN
 
 	-- After a long outage, one message says how many notifications there are, instead of thousands of messages.
 	IF waiting > crowd THEN
-		UPDATE haops.alert_notification d SET state = 'sending', claim = of_number, via = through
+		UPDATE haops.alert_notification d SET state = 'sending', claim = of_number
 		FROM haops_internal.alert_due u
-		WHERE u.channel = ANY (of_channels) AND d.alert_id = u.alert_id AND d.transition = u.transition
+		WHERE u.channel = through AND d.alert_id = u.alert_id AND d.transition = u.transition
 			AND d.channel = u.channel;
 	END IF;
 	RETURN jsonb_build_object('channel', through, 'notifications', notifications,
@@ -131,8 +140,8 @@ BEGIN
 END
 $$;
 COMMENT ON FUNCTION haops_internal.alert_claim(text[], text, bigint, integer) IS
-'claims the notifications that are due for these channels, the most severe first, and returns them as one message;
-NULL: there are none';
+'claims the notifications that are due for a channel, and for the failing ones whose fallback it is, the most severe
+first, and returns them as one message; NULL: there are none';
 
 CREATE FUNCTION haops_internal.alert_answered(of_number bigint, told integer, taken boolean, said text, by_node text)
 RETURNS void

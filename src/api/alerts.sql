@@ -257,7 +257,7 @@ COMMENT ON COLUMN haops.alert_notification.claim IS 'number of the message that 
 COMMENT ON COLUMN haops.alert_notification.attempts IS 'completed attempts, timeouts included';
 COMMENT ON COLUMN haops.alert_notification.tried_at IS 'when the last attempt ended';
 COMMENT ON COLUMN haops.alert_notification.via IS
-'the channel through which it was sent: the fallback, when its own channel fails';
+'the fallback that has got it meanwhile, in a row of its own';
 COMMENT ON COLUMN haops.alert_notification.node IS 'the node that sent it';
 COMMENT ON COLUMN haops.alert_notification.answer IS 'result of the last attempt';
 

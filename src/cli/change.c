@@ -17,6 +17,7 @@
 #include "io/moment.h"
 #include "io/pgconn.h"
 #include "io/process.h"
+#include "ops/members.h"
 
 #define AGAIN_US (50 * HA_US_PER_MS)
 #define WORDS_SIZE 200
@@ -36,8 +37,10 @@ leader_of(const HaChange *change)
 bool
 ha_change_read(HaChange *change, HaFault *fault)
 {
-	return ask(change, leader_of(change), "SELECT " HA_BRING_FILE_SQL(HA_LEDGER_FILE), change->ledger, HA_LEDGER_SIZE,
-			   fault);
+	return ask(change, leader_of(change),
+			   "SELECT convert_from(coalesce(pg_read_binary_file('" HA_LEDGER_FILE
+			   "', 0, 1000000, true), ''), 'SQL_ASCII')",
+			   change->ledger, HA_LEDGER_SIZE, fault);
 }
 
 /* ---- Storing ---- */
@@ -107,13 +110,18 @@ tell_hindrances(const HaChange *change, const HaMember *member, const char *chan
 {
 	static char text[HA_LEDGER_SIZE];
 	HaFault ignored;
-	bool read = ask(change, member, "SELECT " HA_BRING_FILE_SQL("postgresql.auto.conf"), text, sizeof(text), &ignored);
+	bool read = ask(change, member, "SHOW pg_haops.shown_later", text, sizeof(text), &ignored);
 
 	for (HaSpan line; read && ha_ledger_next_setting(&changes, &line);)
 	{
-		if (ha_conf_find(text, ha_conf_name(line)).length > 0)
+		HaSpan own = ha_conf_find(text, ha_conf_name(line));
+		bool altered = own.length > 0 && memmem(own.at, (size_t) own.length, ".auto.conf", 10) != NULL;
+
+		if (altered)
 			printf("%s keeps its own %.*s: run ALTER SYSTEM RESET there\n", member->name, ha_conf_name(line).length,
 				   line.at);
+		else if (own.length > 0)
+			printf("%s keeps its own %.*s: remove that line, and reload\n", member->name, own.length, own.at);
 	}
 	return ask(change, member, HA_BRING_PENDING_SQL, text, sizeof(text), &ignored) && text[0] != '\0' &&
 		printf("%s needs a restart for %s\n", member->name, text) > 0;
@@ -180,7 +188,7 @@ store(HaChange *change, const char *next, HaSet asked, HaFault *fault)
 	memcpy(change->ledger, next, HA_LEDGER_SIZE);
 	for (uint32_t i = 0; i < config->member_count; i++)
 	{
-		if (ha_set_has(asked, config->member[i].id) &&
+		if (ha_set_has(asked, config->member[i].id) && !ha_members_row(change->leader, &config->member[i]).delayed &&
 			!await_version(change, &config->member[i], ha_ledger_version(next), fault))
 			return false;
 	}
@@ -214,8 +222,12 @@ ha_change_apply(HaChange *change, const char *changes, HaFault *fault)
 		return false;
 	printf("version %d of the cluster's settings is on %s\n", ha_ledger_version(next),
 		   asked == ha_config_data(config) ? "every member" : "the members that answer");
-	for (uint32_t i = 0; i < config->member_count; i++)
-		restart |= ha_set_has(asked, config->member[i].id) && tell_hindrances(change, &config->member[i], changes);
+	for (const HaMember *member = config->member; member < config->member + config->member_count; member++)
+	{
+		if (ha_members_row(change->leader, member).delayed)
+			printf("but %s gets it only after its delay\n", member->name);
+		restart |= ha_set_has(asked, member->id) && tell_hindrances(change, member, changes);
+	}
 	if (restart)
 		printf("  -> pg_haops restart --rolling --pending\n");
 	return true;

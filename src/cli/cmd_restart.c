@@ -12,6 +12,7 @@
 #include "cli/commands.h"
 #include "cli/switchover.h"
 #include "drive/bring.h"
+#include "drive/clone_source.h"
 #include "io/clock.h"
 #include "io/login.h"
 #include "io/moment.h"
@@ -97,7 +98,7 @@ is_settled(const HaMember *member, HaLsn *checkpointed)
 		leader.config.checkpoint_term != leader.term)
 		return false;
 	*checkpointed = *checkpointed != 0 ? *checkpointed : leader.pg.flush_lsn;
-	return member == NULL ||
+	return member == NULL || ha_members_row(&leader, member).delayed ||
 		(ha_contact_member(&reach.contact, member, &own, HA_CONTACT_ONE_US, &ignored) && own.lockout_left_us <= 0 &&
 		 own.joined_term == leader.term && own.pg.replay_lsn >= *checkpointed);
 }
@@ -145,8 +146,8 @@ await_back(const HaMember *member, uint64_t run, HaFault *fault)
 
 	while (!ha_contact_leader(&reach.contact, &leader, NULL, reach.limit_us, fault) ||
 		   !ha_contact_member(&reach.contact, member, &own, HA_CONTACT_ONE_US, fault) || own.run == run ||
-		   own.pg.state != HA_PG_STANDBY || own.role != HA_ROLE_FOLLOWER || own.joined_term != leader.term ||
-		   !ha_members_row(&leader, member).well)
+		   own.pg.state != HA_PG_STANDBY || own.role != HA_ROLE_FOLLOWER || !ha_members_row(&leader, member).well ||
+		   (own.joined_term != leader.term && !ha_members_row(&leader, member).delayed))
 	{
 		tell_waiting(member, began_us);
 		if (ha_clock_now().mono_us - began_us >= wait_s * HA_SECOND_US || !ha_process_pause(AGAIN_US))
@@ -226,11 +227,13 @@ cycle(const HaMember *member, HaRequestKind kind, HaFault *fault)
 	HaUs began_us = ha_clock_now().mono_us;
 	HaOperator *op;
 	HaReply reply;
+	HaLsn began_lsn;
 	bool ok;
 
 	ha_bring_refresh(&reach.contact.key, member);
 	if (!take_turn(fault) || !can_spare(member, fault))
 		return false;
+	began_lsn = leader.pg.flush_lsn;
 	op = ha_contact_open(&reach.contact, &place, reach.limit_us, fault);
 	ok = op != NULL && ha_operator_status(op, &own, reach.limit_us, fault) &&
 		ha_operator_request(op, &request, &reply, reach.limit_us, fault);
@@ -245,11 +248,15 @@ cycle(const HaMember *member, HaRequestKind kind, HaFault *fault)
 							reply.answer == HA_ANSWER_BUSY		? "it is restarting" :
 							reply.answer == HA_ANSWER_DENIED	? "a witness's key may only look" :
 																  "it is not a standby that knows its leader");
-	ha_command_say(kind == HA_REQUEST_CLONE		  ? "%s copies the leader" :
+	ha_command_say(kind == HA_REQUEST_CLONE		  ? "%s is copied anew" :
 					   kind == HA_REQUEST_RESTART ? "%s restarts" :
 													"%s restarts without clients, to have a lower limit",
 				   member->name);
 	if (!await_back(member, own.run, fault))
+		return kind == HA_REQUEST_RESTART_CLOSED ?
+			ha_fault(fault, "run this again", "%s lets no client in until this has ended", member->name) :
+			false;
+	if (kind == HA_REQUEST_CLONE && !ha_clone_source_came(&reach.contact, member, began_lsn, fault))
 		return false;
 	printf("%s is back after %s\n", member->name, ha_moment_length(ha_clock_now().mono_us - began_us).text);
 	return true;

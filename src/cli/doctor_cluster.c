@@ -320,7 +320,8 @@ check_members(const Answers *answers, HaFindings *findings)
 		const char *block;
 		int bit = 0;
 
-		while (row.summary != NULL && (block = ha_members_next_block(row.summary->blocks, &bit)) != NULL)
+		while (row.summary != NULL && !row.delayed &&
+			   (block = ha_members_next_block(row.summary->blocks, &bit)) != NULL)
 			ha_findings_add(findings, HA_FINDING_BAD, remedy != NULL ? remedy : hint, "%s may not lead: %s",
 							member->name, block);
 		if (!row.well && ha_set_has(answers->answered, member->id))

@@ -137,7 +137,7 @@ seal_and_give(const HaBackupServer *server, const HaWalFolder *wal)
 					  " SELECT min(greatest(lsn, '0/1')) FROM haops.cluster WHERE kind = 'data' AND NOT this_server"
 					  " AND (state <> 'following' OR lag_bytes > 2::bigint * %u);"
 					  " SELECT id, member, address, greatest(lsn, replay_lsn) FROM haops.cluster"
-					  " WHERE kind = 'data' AND state IN ('following', 'blocked')",
+					  " WHERE kind = 'data' AND state IN ('following', 'blocked', 'delayed')",
 					  (unsigned) wal->files.segment_bytes);
 	char *copy = answer != NULL ? strdup(answer) : NULL;
 	char *rest = copy;

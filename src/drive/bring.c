@@ -21,7 +21,6 @@
 #define ASK_US (10 * 1000 * HA_US_PER_MS)
 #define KEPT ".before-join"
 #define OUR_ROLES " " HA_LOGIN_ROLE "," HA_LOGIN_ROLE_2 "," HA_LOGIN_BACKUP " "
-#define ALTERED_SQL " || " HA_BRING_FILE_SQL(HA_LEDGER_FILE) " || " HA_BRING_FILE_SQL("postgresql.auto.conf")
 
 const char *const ha_shown_names[HA_SHOWN_COUNT] = {"postgresql.conf", "pg_hba.conf", "pg_ident.conf"};
 
@@ -91,8 +90,8 @@ ha_bring_read(const HaKey *key, const HaMember *member, bool altered, HaShown *s
 	*shown = (HaShown){0};
 	for (int file = 0; file < HA_SHOWN_COUNT; file++)
 	{
-		HaPath sql = ha_path("SELECT current_setting('pg_haops.shown_%s')%s", setting[file],
-							 altered && file == HA_SHOWN_SETTINGS ? ALTERED_SQL : "");
+		HaPath sql = ha_path("SELECT current_setting('pg_haops.shown_%s')",
+							 altered && file == HA_SHOWN_SETTINGS ? "all" : setting[file]);
 
 		shown->text[file] = malloc(TEXT_BYTES);
 		if (shown->text[file] == NULL)

@@ -29,16 +29,13 @@ typedef struct HaShown
 /* "postgresql.conf" and so on. */
 extern const char *const ha_shown_names[HA_SHOWN_COUNT];
 
-/* The text of a file in the data directory, empty if it is missing. */
-#define HA_BRING_FILE_SQL(name) \
-	"convert_from(coalesce(pg_read_binary_file('" name "', 0, 1000000, true), ''), 'SQL_ASCII')"
-
-/* The settings that wait for a restart. pending_restart stays on when a line is taken out before it has come into force
- * (story 601). */
+/*
+ * The settings that wait for a restart. pending_restart stays on when a line is taken out before it has come into force
+ * (story 601).
+ */
 #define HA_BRING_PENDING_SQL \
 	"SELECT string_agg(name, ', ') FROM pg_settings WHERE pending_restart AND source <> 'override'" \
-	" AND (source <> 'default' OR concat_ws(chr(10), current_setting('pg_haops.shown_settings'), " HA_BRING_FILE_SQL( \
-		HA_LEDGER_FILE) ", " HA_BRING_FILE_SQL("postgresql.auto.conf") ") ~* ('(?n)^ *' || name || '[ =]'))"
+	" AND (source <> 'default' OR current_setting('pg_haops.shown_all') ~* ('(?n)^' || name || ' ='))"
 
 /* Asks its PostgreSQL, by the members' role; or opens such a session (io/pgconn.h). */
 extern struct pg_conn *ha_bring_open(const HaKey *key, const HaMember *member, HaFault *fault);

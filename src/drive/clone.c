@@ -17,7 +17,6 @@
 #include "io/private.h"
 #include "io/login.h"
 #include "io/mac.h"
-#include "io/moment.h"
 #include "io/pgconn.h"
 #include "io/process.h"
 
@@ -26,8 +25,7 @@
 #define RUN_LIMIT_US ((HaUs) 30 * 24 * 3600 * 1000 * HA_US_PER_MS)
 #define SPARE_BYTES ((uint64_t) 256 * 1024 * 1024) /* for WAL that comes meanwhile */
 #define USERS_SLOTS "slot_name !~ '^(pg_haops|local)_'"
-#define TELL_PERCENT 10
-#define TELL_US (60 * 1000 * HA_US_PER_MS)
+#define SILENT_MS 10000
 #define ARGUMENTS_MAX (20 + 2 * HA_CLONE_TABLESPACES_MAX)
 
 _Static_assert(HA_CLONE_TABLESPACES_MAX + 2 <= HA_ROOM_PLACES_MAX, "with the WAL and the logs");
@@ -304,61 +302,19 @@ fetch_backlog(const HaClone *clone, HaFault *fault)
 
 /* ---- The copy ---- */
 
-int
-ha_clone_percent(const char *line)
-{
-	const char *open = strchr(line, '(');
-	int percent;
-	int used = 0;
-
-	if (open == NULL || sscanf(open, "(%3d%%)%n", &percent, &used) != 1 || used == 0)
-		return -1;
-	return percent < 0 || percent > 100 ? -1 : percent;
-}
-
-typedef struct Progress
-{
-	const HaClone *clone;
-	int told; /* percent, last */
-	HaUs began_us;
-	HaUs told_us;
-} Progress;
-
-static void
-hear(void *self, const char *line)
-{
-	Progress *progress = self;
-	int percent = ha_clone_percent(line);
-	HaUs now_us = ha_clock_now().mono_us;
-	double took_us = (double) (now_us - progress->began_us + 1);
-	char *rest;
-	uint64_t done = strtoull(line, &rest, 10) * 1024; /* "123/4567 kB (2%)" */
-	uint64_t all = *rest == '/' ? strtoull(rest + 1, NULL, 10) * 1024 : 0;
-	char text[128];
-
-	if (percent < 0 || progress->clone->teller.tell == NULL || progress->told == 100 ||
-		(percent < progress->told + TELL_PERCENT && percent != 100 && now_us - progress->told_us < TELL_US))
-		return;
-	progress->told = percent;
-	progress->told_us = now_us;
-	snprintf(text, sizeof(text), "copied %d %% of %s, %s/s", percent, ha_moment_size(all).text,
-			 ha_moment_size((uint64_t) ((double) done * 1e6 / took_us)).text);
-	if (percent > 0 && done > 0 && done < all)
-		snprintf(text + strlen(text), sizeof(text) - strlen(text), ", %s left",
-				 ha_moment_length((HaUs) (took_us * (double) (all - done) / (double) done)).text);
-	progress->clone->teller.tell(progress->clone->teller.self, text);
-}
-
 /* A source that hangs would keep the copy for days. That no leader answers for a moment is no reason to give up. */
 static bool
 go_on(void *self)
 {
-	const HaClone *clone = ((Progress *) self)->clone;
+	const HaClone *clone = ((HaCloneProgress *) self)->owner;
+	const HaSummary *source;
 	HaStatus now;
 	HaFault ignored;
 
-	return clone->contact == NULL || !ha_contact_leader(clone->contact, &now, NULL, HA_CONTACT_ONE_US, &ignored) ||
-		now.term <= clone->receiver.joined_term;
+	if (clone->contact == NULL || !ha_contact_leader(clone->contact, &now, NULL, HA_CONTACT_ONE_US, &ignored))
+		return true;
+	source = ha_status_summary(&now, clone->standby != NULL ? clone->standby->id : 0);
+	return now.term <= clone->receiver.joined_term && (source == NULL || source->seen_ms < SILENT_MS);
 }
 
 static bool
@@ -369,11 +325,11 @@ run_basebackup(const HaClone *clone, const char *conninfo, const char *const *en
 	char why[HA_PROCESS_TAIL_SIZE + 64];
 	const char *argv[ARGUMENTS_MAX + 1] = {program,	 "-D", clone->target, "-d", conninfo, "-X",
 										   "stream", "-c", "fast",		  "-P", "-w"};
-	Progress progress = {clone, -TELL_PERCENT, ha_clock_now().mono_us, ha_clock_now().mono_us};
+	HaCloneProgress progress = ha_clone_progress(clone->teller, clone);
 	HaProcessJob job = {.argv = argv,
 						.environment = environment,
 						.limit_us = RUN_LIMIT_US,
-						.line = hear,
+						.line = ha_clone_hear,
 						.go_on = go_on,
 						.self = &progress};
 	HaProcessEnd end = {.exit_code = -1};
@@ -400,20 +356,30 @@ run_basebackup(const HaClone *clone, const char *conninfo, const char *const *en
 	if (ha_files_path(program, clone->programs, "pg_basebackup") && ha_process_run(&job, &end))
 		return true;
 	if (end.given_up)
-		return ha_fault(fault, "try again", "the leader changed during the copy");
+		return ha_fault(fault, "try again", "%sthe leader changed during the copy",
+						clone->standby != NULL ? "it fell silent, or " : "");
 	ha_process_end_text(&end, why, sizeof(why));
-	return ha_fault(fault, NULL, "the copy failed: pg_basebackup %s", why);
+	return ha_fault(fault, NULL, "the copy failed: pg_basebackup %s",
+					strstr(why, "error: ") != NULL ? strstr(why, "error: ") : why);
+}
+
+/* The target, the WAL, the tablespaces. NULL = that one has no place of its own. */
+static const char *
+place_at(const HaClone *clone, int index)
+{
+	const char *location = index < 2 ? NULL : clone->tablespace[index - 2].location;
+
+	return index == 0 ? clone->target : index == 1 ? clone->wal : location != NULL ? place_of(clone, location) : NULL;
 }
 
 static bool
 claim_places(const HaClone *clone, HaFault *fault)
 {
-	bool ok = clone->wal == NULL || ha_private_claim_if_there(clone->wal, fault);
+	bool ok = true;
 
-	for (int i = 0; ok && i < clone->tablespace_count; i++)
-		ok = clone->tablespace[i].location == NULL ||
-			ha_private_claim_if_there(place_of(clone, clone->tablespace[i].location), fault);
-	return ok && ha_private_claim_if_there(clone->target, fault);
+	for (int i = 0; ok && i < 2 + clone->tablespace_count; i++)
+		ok = place_at(clone, i) == NULL || ha_private_claim_if_there(place_at(clone, i), fault);
+	return ok;
 }
 
 bool
@@ -422,20 +388,27 @@ ha_clone_run(const HaClone *clone, HaFault *fault)
 	char conninfo[HA_LOGIN_CONNINFO_SIZE];
 	char password[HA_LOGIN_ENVIRONMENT_SIZE];
 	const char *const environment[] = {password, NULL};
+	bool was_empty[2 + HA_CLONE_TABLESPACES_MAX];
 	bool existed = ha_files_exists(clone->target);
 	bool ok;
 
+	for (int i = 0; i < 2 + clone->tablespace_count; i++)
+		was_empty[i] = place_at(clone, i) != NULL && ha_files_is_empty(place_at(clone, i));
 	if (!claim_places(clone, fault))
 		return false;
 	ok = ha_login_environment(clone->key, password) &&
 		ha_login_conninfo(clone->key, clone->standby != NULL ? clone->standby : clone->leader, clone->member,
 						  conninfo) &&
 		ha_login_add_receiver(&clone->receiver, conninfo) && run_basebackup(clone, conninfo, environment, fault) &&
-		claim_places(clone, fault) /* those that were missing */ && fetch_backlog(clone, fault);
+		claim_places(clone, fault) /* those that were missing */ && fetch_backlog(clone, fault) &&
+		(clone->finish == NULL || clone->finish(clone, fault));
 	ha_mac_wipe(password, sizeof(password));
-	if (!ok && existed)
-		ha_files_empty(clone->target);
-	else if (!ok)
+	for (int i = 0; !ok && i < 2 + clone->tablespace_count; i++)
+	{
+		if (was_empty[i])
+			ha_files_empty(place_at(clone, i));
+	}
+	if (!ok && !existed)
 		ha_files_remove_tree(clone->target);
 	return ok;
 }

@@ -8,19 +8,13 @@
 #define HA_DRIVE_CLONE_H
 
 #include "core/config.h"
+#include "drive/clone_progress.h"
 #include "drive/contact.h"
 #include "io/key.h"
 #include "io/pgdata.h"
 #include "wire/receiver.h"
 
 #define HA_CLONE_TABLESPACES_MAX 256
-
-/* One sentence about what goes on; may be called often. */
-typedef struct HaTeller
-{
-	void (*tell)(void *self, const char *text);
-	void *self;
-} HaTeller;
 
 typedef struct HaCloneTablespace
 {
@@ -38,6 +32,8 @@ typedef struct HaClone
 	HaReceiver receiver; /* who that is, and the leader's term */
 	const HaMember *leader;
 	const HaMember *standby; /* that is copied in its place (clone_source.h); NULL = none */
+	bool (*finish)(const struct HaClone *clone, HaFault *fault); /* the last step of such a copy */
+	HaLsn least_lsn;											 /* where it begins at the earliest */
 	const HaKey *key;
 	HaContact *contact; /* by which the copy learns that its source was replaced; may be NULL */
 	int tablespace_count;
@@ -64,8 +60,5 @@ extern bool ha_clone_run(const HaClone *clone, HaFault *fault);
 
 /* pg_haops_<name>, in lower case, with _ for -. */
 extern void ha_clone_slot_name(const char *member, char slot[HA_NAME_SIZE + 16]);
-
-/* How PostgreSQL's programs shall say how far they are: "... (12%) ..." gives 12; -1 = nothing of that kind. */
-extern int ha_clone_percent(const char *line);
 
 #endif

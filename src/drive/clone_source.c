@@ -2,8 +2,12 @@
  * clone_source.c: see clone_source.h.
  */
 #include <errno.h>
+#include <glob.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
+
+#include <openssl/evp.h>
 
 #include "drive/bring.h"
 #include "drive/clone_source.h"
@@ -12,12 +16,12 @@
 #include "io/files.h"
 #include "io/pgconn.h"
 #include "io/process.h"
-#include "ops/ledger.h"
+#include "ops/members.h"
 
 #define AGAIN_US (100 * HA_US_PER_MS)
 #define STANDSTILL_US (15 * 1000 * HA_US_PER_MS)
 #define CHECKPOINT_US (1800 * 1000 * HA_US_PER_MS)
-#define TEXT_BYTES ((size_t) 1100 * 1000)
+#define FILE_BYTES (3 * 1024 * 1024)
 
 static bool
 follows(const HaClone *clone, const HaMember *source, HaStatus *own, HaFault *fault)
@@ -64,35 +68,62 @@ catch_up(const HaClone *clone, const HaMember *source, HaLsn *least_lsn, HaFault
 	return ok;
 }
 
-/* One that the leader does not have in its data directory is removed. */
 static bool
-take_file(const HaClone *clone, const char *name, char *text, HaFault *fault)
+take_file(const HaClone *clone, char *name, HaFault *fault)
 {
+	static char text[FILE_BYTES / 3 * 4 + 8];
+	static unsigned char bytes[FILE_BYTES + 8];
+	HaPath sql = ha_path("SELECT replace(encode(pg_read_binary_file($n$%s$n$), 'base64'), chr(10), '')", name);
 	HaPath path = ha_path("%s/%s", clone->target, name);
+	HaPath folder = path;
+	int length;
+	int count;
 
-	return ha_bring_ask(clone->key, clone->leader, ha_path("SELECT " HA_BRING_FILE_SQL("%s"), name).text, text,
-						TEXT_BYTES, fault) &&
-		((text[0] == '\0' ? ha_files_remove(clone->target, name) :
-							ha_files_write(path.text, text, strlen(text), 0600)) ||
-		 ha_fault(fault, NULL, "\"%s\" can't be written: %s", path.text, strerror(errno)));
+	if (!ha_bring_ask(clone->key, clone->leader, sql.text, text, sizeof(text), fault))
+		return ha_fault_prefix(fault, "\"%s\": ", name);
+	length = (int) strlen(text);
+	count = EVP_DecodeBlock(bytes, (unsigned char *) text, length) - (length - (int) strcspn(text, "="));
+	*strrchr(folder.text, '/') = '\0';
+	return (count >= 0 && ha_files_make_directory(folder.text, 0700) &&
+			ha_files_write(path.text, bytes, (size_t) count, 0600)) ||
+		ha_fault(fault, NULL, "\"%s\" can't be written: %s", path.text, strerror(errno));
+}
+
+/* The leader's configuration files take the place of the standby's: *.conf, in the data directory and its folders. */
+static bool
+take_files(const HaClone *clone, HaFault *fault)
+{
+	static const char sql[] =
+		"SELECT name FROM pg_ls_dir('.', true, false) AS top, LATERAL (SELECT top UNION ALL SELECT top || '/' || file"
+		" FROM pg_ls_dir(CASE WHEN top !~ '^(pg_|base$|global$|lost.found$)' THEN CASE WHEN"
+		" (pg_stat_file(top, true)).isdir THEN top END END, true, false) AS file) AS files (name)"
+		" WHERE name ~ '^[^$\n]+[.]conf$'";
+	static char names[64 * 1024];
+	char *rest = names;
+	glob_t own = {0};
+	bool ok = ha_bring_ask(clone->key, clone->leader, sql, names, sizeof(names), fault);
+
+	glob(ha_path("%s/*.conf", clone->target).text, 0, NULL, &own);
+	glob(ha_path("%s/*/*.conf", clone->target).text, GLOB_APPEND, NULL, &own);
+	for (size_t i = 0; i < own.gl_pathc; i++)
+		unlink(own.gl_pathv[i]);
+	globfree(&own);
+	while (ok && rest != NULL && rest[0] != '\0')
+		ok = take_file(clone, strsep(&rest, "\n"), fault);
+	return ok;
 }
 
 /* Checks the copy of a standby, and makes it one of the leader. */
 static bool
-finish(const HaClone *clone, HaLsn least_lsn, HaFault *fault)
+finish(const HaClone *clone, HaFault *fault)
 {
-	static const char *const files[] = {"postgresql.conf", "postgresql.auto.conf", "pg_hba.conf", "pg_ident.conf",
-										HA_LEDGER_FILE};
-	static char text[TEXT_BYTES];
 	static HaStatus own;
 	HaControl control;
-	bool ok = follows(clone, clone->standby, &own, fault) &&
-		ha_pgdata_control(clone->programs, clone->target, &control, fault) &&
-		(control.checkpoint >= least_lsn || ha_fault(fault, "try again", "it begins before the leader's checkpoint"));
 
-	for (size_t i = 0; ok && i < sizeof(files) / sizeof(files[0]); i++)
-		ok = take_file(clone, files[i], text, fault);
-	return ok || ha_fault_prefix(fault, "the copy of %s is given up: ", clone->standby->name);
+	return follows(clone, clone->standby, &own, fault) &&
+		ha_pgdata_control(clone->programs, clone->target, &control, fault) &&
+		(control.checkpoint >= clone->least_lsn || ha_fault(fault, NULL, "it begins before the leader's checkpoint")) &&
+		take_files(clone, fault);
 }
 
 static void
@@ -110,22 +141,59 @@ ha_clone_source_run(HaClone *clone, HaFault *fault)
 	HaFault why = {.text = ""};
 	bool known = ha_contact_member(clone->contact, clone->leader, &leader, HA_CONTACT_ONE_US, &why);
 
+	clone->finish = finish;
 	for (uint32_t i = 0; known && i < leader.config.member_count; i++)
 	{
 		const HaMember *member = clone->standby = &leader.config.member[i];
-		HaLsn least_lsn = 0;
 
 		if ((member->flags & HA_MEMBER_CLONE_FROM) == 0 || member->id == leader.id ||
 			strcmp(member->name, clone->member) == 0)
 			continue;
 		tell(clone, ha_path("%s has the tag clone-from, and is copied in the leader's place", member->name));
 		if (follows(clone, member, &own, &why) && has_same_places(clone, member, &why) &&
-			catch_up(clone, member, &least_lsn, &why) && ha_clone_run(clone, &why))
-			return finish(clone, least_lsn, fault);
+			catch_up(clone, member, &clone->least_lsn, &why) && ha_clone_run(clone, &why))
+			return true;
 		if (ha_process_interrupted())
 			return ha_fault(fault, NULL, "interrupted");
 		tell(clone, ha_path("%s can't be copied: %s", member->name, why.text));
 	}
 	clone->standby = NULL;
+	clone->finish = NULL;
 	return ha_clone_run(clone, fault);
+}
+
+/* The member's last word on a rejoin that has failed. */
+static const char *
+failure_of(HaContact *contact, const HaMember *member)
+{
+	static HaEventRecord record[HA_EVENTS_KEPT];
+	HaPlace place = ha_operator_place(member);
+	HaSummary failed = {.id = member->id, .blocks = HA_BLOCK_REJOIN_FAILED};
+	HaFault ignored;
+	HaOperator *op = ha_contact_open(contact, &place, HA_CONTACT_ONE_US, &ignored);
+	uint32_t count = 0;
+
+	if (op != NULL)
+		(void) ha_operator_events(op, record, &count, HA_CONTACT_ONE_US, &ignored);
+	ha_operator_close(op);
+	return ha_members_reason(&failed, (HaEventLog){.record = record, .count = count});
+}
+
+bool
+ha_clone_source_came(HaContact *contact, const HaMember *member, HaLsn since_lsn, HaFault *fault)
+{
+	static const char sql[] = "SELECT substring(encode(pg_read_binary_file('backup_label.old', 0, 1000, true),"
+							  " 'escape') FROM 'CHECKPOINT LOCATION: ([0-9A-F/]+)')";
+	HaUs until_us = ha_clock_now().mono_us + STANDSTILL_US;
+	char said[32];
+	HaLsn lsn;
+
+	while (!ha_bring_ask(&contact->key, member, sql, said, sizeof(said), fault))
+	{
+		if (ha_clock_now().mono_us > until_us || !ha_process_pause(AGAIN_US))
+			return ha_fault_prefix(fault, "it is not known whether %s was copied: ", member->name);
+	}
+	return (ha_pgdata_lsn(said, &lsn) && lsn >= since_lsn) ||
+		ha_fault(fault, "mend that, and run this again", "%s was NOT copied, and runs with its old data: %s",
+				 member->name, failure_of(contact, member));
 }

@@ -9,7 +9,13 @@
 
 #include "drive/clone.h"
 
-/* ha_clone_run() from such a standby, or else from the leader. After a fault the caller removes the target. */
+/* ha_clone_run() from such a standby, or else from the leader. */
 extern bool ha_clone_source_run(HaClone *clone, HaFault *fault);
+
+/*
+ * Does a running member have a copy that was begun after `since_lsn`? One whose copy has failed comes back with its old
+ * data, and looks well. PostgreSQL keeps the label of the backup that it has started from (story 605).
+ */
+extern bool ha_clone_source_came(HaContact *contact, const HaMember *member, HaLsn since_lsn, HaFault *fault);
 
 #endif

@@ -377,8 +377,8 @@ remember_failure(const HaLocal *local, const char *why)
 	char number[16];
 
 	snprintf(number, sizeof(number), "%u", failures);
-	snprintf(text, sizeof(text), "%u " HA_MEMBERS_CANT_REJOIN "%.180s; tried again in %d s", failures, why,
-			 (int) (ha_rejoin_pause_us(failures) / (1000 * HA_US_PER_MS)));
+	snprintf(text, sizeof(text), "%u " HA_MEMBERS_CANT_REJOIN "%.160s; tried again in %d s, if it can't follow",
+			 failures, why, (int) (ha_rejoin_pause_us(failures) / (1000 * HA_US_PER_MS)));
 	if (ha_files_write_line(local->state, HA_LOCAL_REJOIN_FAILED, text))
 		unsetenv(HA_REJOIN_FAILURES_VARIABLE);
 	else

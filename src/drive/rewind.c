@@ -10,6 +10,7 @@
 
 #include "drive/aside.h"
 #include "drive/durable.h"
+#include "drive/clone_progress.h"
 #include "drive/rewind.h"
 #include "io/files.h"
 #include "io/login.h"

@@ -57,13 +57,6 @@ add_plain(char *plain, size_t size, HaSpan line)
 {
 	size_t used = strlen(plain);
 
-	/* Archiving goes on, by PostgreSQL itself. */
-	if (ha_conf_is(ha_conf_name(line), "pg_haops.archive_command"))
-	{
-		const char *rest = strchr(line.at, '.') + 1;
-
-		line = (HaSpan){rest, line.length - (int) (rest - line.at)};
-	}
 	if (!is_ours(line))
 		snprintf(plain + used, size - used, "%.*s\n", line.length, line.at);
 }
@@ -80,11 +73,43 @@ make_plain(const char *text, const char *ledger, char *plain, size_t size)
 	}
 }
 
+static bool
+has_value(const HaLocal *local, const char *name, const char *wanted)
+{
+	char value[HA_PGDATA_VALUE_SIZE];
+	HaFault ignored;
+
+	return ha_pgdata_setting(local->programs, local->config, name, value, &ignored) && strcmp(value, wanted) == 0;
+}
+
+/*
+ * What must count, whichever file says otherwise: archiving goes on, by PostgreSQL itself; and so does the wal_level
+ * that the library has held for a logical slot, without which the server would not start.
+ */
+static bool
+add_last_words(const HaLocal *local, bool archives, char *plain, size_t size)
+{
+	char command[HA_PGDATA_VALUE_SIZE];
+	HaControl control;
+	HaFault ignored;
+
+	if (archives && ha_pgdata_setting(local->programs, local->config, "pg_haops.archive_command", command, &ignored) &&
+		!ha_conffile_add(plain, size, "archive_command", command))
+		return false;
+	if (archives)
+		snprintf(plain + strlen(plain), size - strlen(plain), "archive_library = ''\n");
+	return !ha_pgdata_control(local->programs, local->data, &control, &ignored) || !control.logical ||
+		has_value(local, "wal_level", "logical") || ha_conffile_add(plain, size, "wal_level", "logical");
+}
+
 bool
 ha_settings_remove(const HaLocal *local, HaFault *fault)
 {
 	static const char *const guards[] = {"recovery_target_action", "promote_trigger_file", LIBRARIES, NULL};
+	static const char *const archiving[] = {"archive_library", "archive_command", "pg_haops.archive_command", NULL};
 	HaPath path = ha_path("%s/postgresql.conf", local->config);
+	HaPath altered = ha_path("%s/postgresql.auto.conf", local->data);
+	bool archives = has_value(local, "archive_library", "pg_haops");
 	char others[HA_PGDATA_VALUE_SIZE];
 	char *text = NULL;
 	char *plain = NULL;
@@ -97,19 +122,21 @@ ha_settings_remove(const HaLocal *local, HaFault *fault)
 		return false;
 	text = ha_files_read(path.text, CONF_BYTES_MAX, &size);
 	ledger = ha_files_read(ha_path("%s/" HA_LEDGER_FILE, local->data).text, HA_LEDGER_SIZE, NULL);
-	size += 3 * sizeof(others) + HA_LEDGER_SIZE;
+	size += 6 * sizeof(others) + HA_LEDGER_SIZE;
 	ok = text != NULL && (plain = calloc(size, 1)) != NULL;
 	if (ok)
 		make_plain(text, ledger != NULL ? ledger : "", plain, size);
 	free(ledger);
-	ok = (ok && ha_conffile_add(plain, size, LIBRARIES, others) && ha_files_edit(path.text, plain, strlen(plain))) ||
+	ok = (ok && ha_conffile_add(plain, size, LIBRARIES, others) && add_last_words(local, archives, plain, size) &&
+		  ha_files_edit(path.text, plain, strlen(plain))) ||
 		ha_fault(fault, NULL, "\"%s\" can't be written: %s", path.text, strerror(errno));
 	free(text);
 	free(plain);
 	if (ok)
 		(void) ha_files_remove(local->data, HA_LEDGER_FILE);
 	return ok && ha_conffile_set_block(ha_path("%s/pg_hba.conf", local->config).text, "", HA_CONF_TOP, fault) &&
-		ha_conffile_unset(ha_path("%s/postgresql.auto.conf", local->data).text, guards, &count, fault);
+		ha_conffile_unset(altered.text, guards, &count, fault) &&
+		(!archives || ha_conffile_unset(altered.text, archiving, &count, fault));
 }
 
 bool

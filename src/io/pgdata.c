@@ -211,6 +211,8 @@ ha_pgdata_control_line(HaControl *control, const char *line)
 		(void) read_u32(value, &control->max_prepared);
 	else if (IS("max_locks_per_xact setting"))
 		(void) read_u32(value, &control->max_locks);
+	else if (IS("wal_level setting"))
+		control->logical = strcmp(value, "logical") == 0;
 	else if (IS("Data page checksum version") && read_u32(value, &version))
 	{
 		control->checksums = version != 0;

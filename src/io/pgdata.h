@@ -48,6 +48,7 @@ typedef struct HaControl
 	HaTli min_recovery_tli;
 	bool checksums;
 	bool wal_log_hints;
+	bool logical; /* its wal_level */
 	bool commit_timestamps;
 	uint32_t segment_bytes; /* of WAL */
 	uint32_t max_prepared;	/* transactions, as the WAL says at that checkpoint */

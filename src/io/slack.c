@@ -17,10 +17,13 @@
 static void
 add_words(HaText *text, const char *words)
 {
-	for (; *words != '\0'; words++)
+	for (size_t length; *words != '\0'; words += length)
 	{
-		char word[2] = {*words, '\0'};
+		char word[5] = "";
 
+		length = ha_text_char_bytes(words, strnlen(words, 4));
+		length = length > 0 ? length : 1;
+		memcpy(word, words, length);
 		ha_text_add(text, *words == '&' ? "&amp;" : *words == '<' ? "&lt;" : *words == '>' ? "&gt;" : word);
 	}
 }

@@ -15,14 +15,16 @@
 
 /*
  * Placeholders: %o the member where it happened, %m the member that it is about, %p the previous leader, %n what the
- * cluster lacks without the member that is away, %z that failover is paused, if it is.
+ * cluster lacks without the member that is away, %z that failover is paused, if it is, %a who does not answer.
  */
-static const struct
+typedef struct Words
 {
 	const char *title[2];
 	const char *sentence[2];
 	const char *command;
-} words[HA_CLUSTER_EVENT_COUNT] = {
+} Words;
+
+static const Words words[HA_CLUSTER_EVENT_COUNT] = {
 	[HA_CLUSTER_EVENT_FIRST_LEADER] = {{"%o leads and takes writes", "%o 成为主库，开始接受写入"},
 									   {"Clients can connect and write.", "客户端可以连接并写入。"},
 									   NULL},
@@ -36,15 +38,15 @@ static const struct
 									  "%o 已接受写入，%p 将重启为备库。"},
 									 NULL},
 	[HA_CLUSTER_EVENT_FENCED] = {{"%o is fenced: commits are refused", "%o 已被隔离：拒绝提交"},
-								 {"%o leads, but too few members answer. Start them, or mend the network.",
-								  "%o 是主库，但应答的成员不足多数。请启动其他成员或修复网络。"},
+								 {"%o leads, but too few members answer.%a Start them, or mend the network.",
+								  "%o 是主库，但应答的成员不足多数。%a请启动其他成员或修复网络。"},
 								 STATUS},
 	[HA_CLUSTER_EVENT_UNFENCED] = {{"%o takes writes again", "%o 重新接受写入"},
 								   {"A majority answers %o again.", "多数成员重新应答 %o。"},
 								   NULL},
 	[HA_CLUSTER_EVENT_NO_LEADER] = {{"no leader: the cluster takes no writes", "没有主库：集群暂不可写"},
-									{"%o hears no leader, and none was elected.%z The status says why.",
-									 "%o 联系不到主库，且没有选出新的主库。%z原因见下面的命令。"},
+									{"%o hears no leader, and none has taken over.%a%z The status says why.",
+									 "%o 联系不到主库，且没有节点接管。%a%z原因见下面的命令。"},
 									STATUS},
 	[HA_CLUSTER_EVENT_LEADER_BACK] = {{"%m is heard again, and leads", "%m 已恢复联系，仍是主库"},
 									  {"%o hears it again.", "%o 重新联系到了它。"},
@@ -104,6 +106,30 @@ static const struct
 										 NULL},
 };
 
+static const Words failover_over = {{"%p was down, %o took over", "%p 曾宕机，%o 已接管"},
+									{"%p had failed, was stopped or was cut off. %o takes writes.",
+									 "%p 曾故障、被停止或失联。%o 已接受写入。"},
+									NULL};
+static const Words fence_over = {{"%o refused commits for a while, and takes writes again",
+								  "%o 曾拒绝提交，现已重新接受写入"},
+								 {"Too few members answered it. The events say for how long.",
+								  "当时应答的成员不足多数。持续时间见事件记录。"},
+								 "pg_haops events"};
+static const Words stalled =
+	{{"no writes: the new leader lacks a synchronous standby", "集群暂不可写：新主库缺少同步备库"},
+	 {"A leader was elected, but too few standbys follow it.%a Start them, or lower --at-least of pg_haops sync.",
+	  "已选出新主库，但跟随它的备库不足。%a请启动它们，或调低 pg_haops sync 的 --at-least。"},
+	 STATUS};
+
+static const Words *
+words_of(const HaClusterEvent *event)
+{
+	return event->kind == HA_CLUSTER_EVENT_FAILOVER && event->over ? &failover_over :
+		event->kind == HA_CLUSTER_EVENT_UNFENCED && event->over	   ? &fence_over :
+		event->kind == HA_CLUSTER_EVENT_NO_LEADER && event->stalls ? &stalled :
+																	 &words[event->kind];
+}
+
 static const struct
 {
 	const char *needed;
@@ -133,6 +159,22 @@ name_member(const HaClusterEvent *event, const HaCardContext *context, HaId id, 
 }
 
 static void
+add_unheard(HaText *text, const HaClusterEvent *event, const HaCardContext *context)
+{
+	bool chinese = context->language == HA_LANGUAGE_ZH;
+
+	for (HaSet s = event->unheard; s != 0; s &= s - 1)
+	{
+		char name[64];
+
+		name_member(event, context, ha_set_first(s), name);
+		ha_text_add(text, s != event->unheard ? ", " : chinese ? "无应答：" : " No answer from ");
+		ha_text_add_foreign(text, name, strlen(name));
+		ha_text_add(text, (s & (s - 1)) != 0 ? "" : chinese ? "。" : ".");
+	}
+}
+
+static void
 expand(char *bytes, size_t size, const char *pattern, const HaClusterEvent *event, const HaCardContext *context)
 {
 	HaText text = ha_text(bytes, size);
@@ -141,14 +183,16 @@ expand(char *bytes, size_t size, const char *pattern, const HaClusterEvent *even
 	{
 		char name[64];
 
-		assert(mark[1] != '\0' && strchr("ompnz", mark[1]) != NULL);
+		assert(mark[1] != '\0' && strchr("ompnza", mark[1]) != NULL);
 		ha_text_add_foreign(&text, pattern, (size_t) (mark - pattern));
 		name_member(event, context,
 					mark[1] == 'o'	   ? event->record->key.origin :
 						mark[1] == 'm' ? event->record->member :
 										 event->previous,
 					name);
-		if (mark[1] == 'z')
+		if (mark[1] == 'a')
+			add_unheard(&text, event, context);
+		else if (mark[1] == 'z')
 			ha_text_add(&text,
 						context->config != NULL && context->config->paused ? labels[context->language].paused : "");
 		else if (mark[1] != 'n')
@@ -242,12 +286,12 @@ ha_notification_of_event(HaNotification *notification, const HaClusterEvent *eve
 	notification->severity = event->severity;
 	notification->mended = event->mended;
 	snprintf(notification->rule, sizeof(notification->rule), "%s", ha_cluster_event_name(event->kind));
-	expand(notification->summary, sizeof(notification->summary), words[event->kind].title[context->language], event,
+	expand(notification->summary, sizeof(notification->summary), words_of(event)->title[context->language], event,
 		   context);
-	expand(notification->description, sizeof(notification->description), words[event->kind].sentence[context->language],
+	expand(notification->description, sizeof(notification->description), words_of(event)->sentence[context->language],
 		   event, context);
-	if (words[event->kind].command != NULL)
-		snprintf(notification->remedy, sizeof(notification->remedy), "%s", words[event->kind].command);
+	if (words_of(event)->command != NULL)
+		snprintf(notification->remedy, sizeof(notification->remedy), "%s", words_of(event)->command);
 	notification->starts_us = key->wall_us;
 	name_member(event, context, ha_cluster_event_about(event), name);
 	add_label(notification, "node", name);

@@ -6,6 +6,8 @@
 
 #include "ops/cluster_event.h"
 
+#define LONG_FENCE_US (INT64_C(10) * 1000 * 1000)
+
 static const struct
 {
 	const char *name;
@@ -55,7 +57,8 @@ ha_cluster_event_about(const HaClusterEvent *event)
 bool
 ha_cluster_event_only_ends(const HaClusterEvent *event)
 {
-	return event->mended && event->record->kind != HA_NOTE_OPENED && event->kind < HA_CLUSTER_EVENT_DRILL;
+	return event->mended && !event->over && event->record->kind != HA_NOTE_OPENED &&
+		event->kind < HA_CLUSTER_EVENT_DRILL;
 }
 
 bool
@@ -342,12 +345,25 @@ kind_of_readiness(HaEventLog log, uint32_t index)
 
 /* ---- All kinds ---- */
 
+/* A channel that has missed the beginning of a long one hears of it now. */
+static HaClusterEventKind
+kind_of_unfenced(HaEventLog log, HaClusterEvent *event)
+{
+	uint32_t before = said_before(log, event->record, HA_NOTE_FENCED);
+
+	if (before == log.count)
+		return HA_CLUSTER_EVENT_COUNT;
+	event->over = !ha_cluster_event_marked(log, before);
+	return !event->over || event->record->key.wall_us - log.record[before].key.wall_us > LONG_FENCE_US ?
+		HA_CLUSTER_EVENT_UNFENCED :
+		HA_CLUSTER_EVENT_COUNT;
+}
+
 /* The kind of event that a record makes by what the log holds, HA_CLUSTER_EVENT_COUNT = none. */
 static HaClusterEventKind
 kind_of(HaEventLog log, uint32_t index, HaClusterEvent *event)
 {
 	const HaEventRecord *record = event->record;
-	uint32_t before;
 
 	switch (ha_cluster_event_misses_leader(record) ? HA_NOTE_LEADER_LOST : record->kind)
 	{
@@ -359,9 +375,7 @@ kind_of(HaEventLog log, uint32_t index, HaClusterEvent *event)
 				return HA_CLUSTER_EVENT_COUNT;
 			return HA_CLUSTER_EVENT_FENCED;
 		case HA_NOTE_UNFENCED:
-			before = said_before(log, record, HA_NOTE_FENCED);
-			return before != log.count && ha_cluster_event_marked(log, before) ? HA_CLUSTER_EVENT_UNFENCED :
-																				 HA_CLUSTER_EVENT_COUNT;
+			return kind_of_unfenced(log, event);
 		case HA_NOTE_LEADER_LOST:
 			event->severity = HA_SEVERITY_CRITICAL;
 			if (said_after(log, record, HA_NOTE_LEADER_FOUND) || opened_after(log, record) ||

@@ -86,7 +86,9 @@ typedef struct HaClusterEvent
 
 	/* Filled in by ops/outbox. */
 	char name[HA_NAME_SIZE]; /* of the member that it is about; empty = unknown */
-	bool stalls;			 /* without that member commits wait for synchronous standbys */
+	bool stalls;			 /* commits wait for synchronous standbys */
+	bool over;				 /* the channel hears of a failover or a fence only after its end */
+	HaSet unheard;			 /* the members that do not answer now */
 	uint32_t ended_count;
 	HaClusterTrouble ended[HA_CLUSTER_EVENT_ENDED_MAX];
 } HaClusterEvent;

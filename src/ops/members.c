@@ -19,6 +19,13 @@ is_itself_leader(const HaStatus *status, const HaMember *member)
 	return member->id == status->id && member->id == status->leader;
 }
 
+/* With priority 0 a delay is meant. Such a standby receives nothing until it has replayed what it has. */
+static bool
+is_delayed(const HaMember *member, const HaSummary *summary)
+{
+	return member->priority == 0 && (summary->blocks & ~(uint32_t) HA_BLOCK_NO_WAL) == HA_BLOCK_APPLY_DELAY;
+}
+
 static const char *
 state_of(const HaStatus *status, const HaMember *member, const HaSummary *summary)
 {
@@ -45,6 +52,8 @@ state_of(const HaStatus *status, const HaMember *member, const HaSummary *summar
 		return "joining";
 	if (summary->primary)
 		return "deposed primary";
+	if (is_delayed(member, summary))
+		return "delayed";
 	if (summary->joined_term != status->term)
 		return "joining";
 	return summary->blocks != 0 ? "blocked" : "following";
@@ -58,7 +67,7 @@ is_well(const HaMemberRow *row)
 		 !(row->summary->blocks &
 		   (HA_BLOCK_MISCONFIGURED | HA_BLOCK_NOT_IN_CHARGE | HA_BLOCK_BLANK_TABLESPACE | HA_BLOCK_SLOTS_FULL))) &&
 		(strcmp(row->state, "leader") == 0 || strcmp(row->state, "voting") == 0 ||
-		 strcmp(row->state, "following") == 0);
+		 strcmp(row->state, "following") == 0 || row->delayed);
 }
 
 HaMemberRow
@@ -77,6 +86,7 @@ ha_members_row(const HaStatus *status, const HaMember *member)
 	row.votes = ha_set_has(status->config.voters, member->id);
 	if (data && member->id != status->leader)
 		row.sync = rule->sync && rule->k > 0 && ha_set_has(rule->sync_set, member->id) ? "quorum" : "async";
+	row.delayed = strcmp(row.state, "delayed") == 0;
 	row.well = is_well(&row);
 	if (is_itself_leader(status, member))
 		row.lease_ms = status->lease_left_us / HA_US_PER_MS;
@@ -217,7 +227,7 @@ ha_members_remedy(uint32_t blocks)
 	if (blocks & HA_BLOCK_PAUSED_REPLAY)
 		return "SELECT pg_wal_replay_resume() there ends the pause";
 	if (blocks & HA_BLOCK_APPLY_DELAY)
-		return "recovery_min_apply_delay = 0 there lets it lead, and follow a new leader at once";
+		return "if the delay is meant, say so by pg_haops priority NAME 0; else set recovery_min_apply_delay = 0 there";
 	if (blocks & HA_BLOCK_SLOTS_FULL)
 		return "drop one of its slots with pg_drop_replication_slot(), or raise max_replication_slots";
 	if (blocks & HA_BLOCK_LACKS_SLOT)
@@ -269,7 +279,7 @@ ha_members_next_block(uint32_t blocks, int *bit)
 									   "the leader no longer has the WAL that it needs",
 									   "its WAL can't be rewound",
 									   "its last rejoin failed",
-									   "being copied from the leader",
+									   "being copied",
 									   "errors in its configuration files",
 									   "still recovering",
 									   "it lacks a replication slot of the leader",

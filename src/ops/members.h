@@ -19,6 +19,7 @@ typedef struct HaMemberRow
 	const char *sync;		  /* quorum, async; NULL for the leader and witnesses */
 	bool votes;
 	bool well;		   /* it is where it should be, and answers */
+	bool delayed;	   /* on purpose: nothing waits for its replay */
 	HaLsn lsn;		   /* 0 = unknown */
 	HaTli tli;		   /* the same */
 	int64_t lag_bytes; /* behind the leader; -1 = unknown */

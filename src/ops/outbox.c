@@ -122,11 +122,21 @@ names_rule(const char *pattern, const HaClusterEvent *event)
 	return event->kind == HA_CLUSTER_EVENT_DOWN && pattern[0] != '!' && ha_suppress_fits(pattern, "member_down");
 }
 
+/* The next record of this kind and member, in its term or a later one; NULL = none. */
+static const HaEventRecord *
+next_of(HaEventLog log, const HaEventRecord *from, uint32_t kind, HaId origin, HaTerm term)
+{
+	for (; from < log.record + log.count; from++)
+		if (from->kind == kind && (origin == 0 || from->key.origin == origin) && from->term >= term)
+			return from;
+	return NULL;
+}
+
 static bool
 is_present(const HaClusterEvent *event, const HaStatus *status)
 {
 	return ha_cluster_event_lasts(event) ||
-		(event->kind == HA_CLUSTER_EVENT_PAUSED && status->has_config && status->config.paused);
+		(event->kind == HA_CLUSTER_EVENT_PAUSED && !event->over && status->has_config && status->config.paused);
 }
 
 static bool
@@ -134,7 +144,7 @@ is_silenced(const HaOutboxSilences *all, const HaClusterEvent *event, const HaSt
 {
 	static const char *const severities[] = {"info", "warning", "critical"};
 	bool of_all = (ha_cluster_event_lasts(event) && event->kind != HA_CLUSTER_EVENT_DOWN) ||
-		event->kind == HA_CLUSTER_EVENT_PAUSED;
+		event->kind == HA_CLUSTER_EVENT_PAUSED || event->kind == HA_CLUSTER_EVENT_FAILOVER;
 	const char *node = of_all ? NULL : ha_members_name(status, ha_cluster_event_about(event));
 	const char *value[] = {ha_cluster_event_name(event->kind), node != NULL ? node : "", severities[event->severity]};
 	int64_t at_us = is_present(event, status) ? wall_us : event->record->key.wall_us;
@@ -169,6 +179,17 @@ describe(HaEventLog log, uint32_t index, const HaStatus *status, HaClusterEvent 
 	event->stalls = event->kind == HA_CLUSTER_EVENT_DOWN && ha_role_leads(status->role) && status->has_config &&
 		ha_set_has(ha_config_data_voters(&status->config), event->record->member) && ha_verdict_lacks_standbys(status);
 	event->severity = event->stalls ? HA_SEVERITY_CRITICAL : event->severity;
+	if (event->kind == HA_CLUSTER_EVENT_FAILOVER)
+		event->over = next_of(log, log.record, HA_NOTE_JOINED, event->previous, event->record->term) != NULL;
+	if (event->kind == HA_CLUSTER_EVENT_PAUSED)
+		event->over = next_of(log, event->record, HA_NOTE_RESUMED, 0, 0) != NULL;
+	if ((event->kind == HA_CLUSTER_EVENT_NO_LEADER || event->kind == HA_CLUSTER_EVENT_FENCED) && status->has_config)
+	{
+		HaClusterVerdict verdict = ha_verdict(status, (HaVerdictFacts){0});
+
+		event->stalls = verdict.code == HA_VERDICT_STALLED;
+		event->unheard = ha_config_members(&status->config) & ~verdict.heard;
+	}
 	return true;
 }
 
@@ -212,6 +233,15 @@ is_covered(const HaOutbox *outbox, HaEventLog log, uint32_t index, const HaStatu
 	return false;
 }
 
+static bool
+is_due(const HaOutbox *outbox, HaEventLog log, uint32_t index, HaSeverity least, const HaStatus *status,
+	   int64_t wall_us, HaClusterEvent *event)
+{
+	return log.record[index].key.wall_us >= wall_us - HA_CLUSTER_EVENT_AGE_MAX_US &&
+		!is_done(outbox, &log.record[index].key) && describe(log, index, status, event) &&
+		(is_wanted(outbox, log, event, least, status, wall_us) || is_covered(outbox, log, index, status, wall_us));
+}
+
 bool
 ha_outbox_next(const HaOutbox *outbox, HaEventLog log, HaSeverity least, const HaStatus *status, int64_t wall_us,
 			   HaClusterEvent *event, HaUs *wait_us)
@@ -223,13 +253,17 @@ ha_outbox_next(const HaOutbox *outbox, HaEventLog log, HaSeverity least, const H
 		return false;
 	for (uint32_t i = 0; i < log.count; i++)
 	{
+		const HaEventRecord *opening = next_of(log, &log.record[i], HA_NOTE_OPENED, 0, log.record[i].term);
 		HaClusterEvent next;
+		HaClusterEvent first;
 		HaUs wait;
 
-		if (log.record[i].key.wall_us < wall_us - HA_CLUSTER_EVENT_AGE_MAX_US || is_done(outbox, &log.record[i].key) ||
-			!describe(log, i, status, &next) ||
-			!(is_wanted(outbox, log, &next, least, status, wall_us) || is_covered(outbox, log, i, status, wall_us)))
+		if (!is_due(outbox, log, i, least, status, wall_us, &next))
 			continue;
+		/* A leader may open only when the old one has joined it. The failover is told before its end all the same. */
+		if (next.kind == HA_CLUSTER_EVENT_REJOINED && opening != NULL && opening->term == next.record->term &&
+			is_due(outbox, log, (uint32_t) (opening - log.record), least, status, wall_us, &first))
+			next = first;
 		wait = time_to_wait(&next, status, spoke_us, wall_us);
 		if (wait == 0)
 		{

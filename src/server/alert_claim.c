@@ -61,10 +61,7 @@ ha_alert_reclaim(void)
 
 /* ---- Claims ---- */
 
-/*
- * The channels whose notifications are sent through this one: the channel itself, and those of which it is the
- * fallback.
- */
+/* The failing channels of which this one is the fallback. */
 static char *
 channels_through(const HaChannelViews *views, const HaChannelView *through)
 {
@@ -76,7 +73,7 @@ channels_through(const HaChannelViews *views, const HaChannelView *through)
 	{
 		const HaChannelView *channel = &views->channel[i];
 
-		if (channel != through && (!channel->gave_up || strcmp(channel->fallback, through->name) != 0))
+		if (!channel->gave_up || strcmp(channel->fallback, through->name) != 0)
 			continue;
 		appendStringInfo(&names, "%s\"%s\"", names.len > 1 ? "," : "", channel->name);
 	}

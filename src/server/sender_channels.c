@@ -188,7 +188,8 @@ ha_sender_channels_publish(HaNow now)
 		channel->view.state = channel->queue.state;
 		channel->view.failures = channel->queue.failures;
 		channel->view.gave_up = channel->view.fallback[0] != '\0' &&
-			ha_queue_gave_up(&channel->queue, (HaUs) channel->fallback_after_s * 1000 * HA_US_PER_MS, now.mono_us);
+			(!channel->view.usable ||
+			 ha_queue_gave_up(&channel->queue, (HaUs) channel->fallback_after_s * 1000 * HA_US_PER_MS, now.mono_us));
 		channel->view.not_before_us = ha_queue_next_us(&channel->queue) + now.boot_us - now.mono_us;
 		views.channel[views.count++] = channel->view;
 	}

@@ -37,29 +37,75 @@ ha_shown_add_setting(StringInfo text, const char *name, const char *value)
 	appendStringInfoString(text, "'\n");
 }
 
-static const char *
-show_settings(void)
+static bool
+is_in(const ConfigVariable *line, const char *name)
 {
-	ConfigVariable *head = NULL;
+	const char *file = last_dir_separator(line->filename);
+
+	return file != NULL && strcmp(file + 1, name) == 0 && strstr(line->filename, "pg_haops") != NULL;
+}
+
+/* In the order in which the server reads them. */
+static bool
+read_settings(bool altered, ConfigVariable **head)
+{
 	ConfigVariable *tail = NULL;
+
+	*head = NULL;
+	return ParseConfigFile(ConfigFileName, true, NULL, 0, 0, DEBUG3, head, &tail) &&
+		(!altered ||
+		 ParseConfigFile(psprintf("%s/" PG_AUTOCONF_FILENAME, DataDir), false, NULL, 0, 0, DEBUG3, head, &tail));
+}
+
+typedef enum Part
+{
+	OWN_FILES,
+	ALL_FILES,
+	LATER_PLACES
+} Part;
+
+static const char *
+show_part(Part part)
+{
+	ConfigVariable *head;
 	StringInfoData text;
+	bool later = false;
 
 	if (!asker_is_member())
 		return "";
-	if (!ParseConfigFile(ConfigFileName, true, NULL, 0, 0, DEBUG3, &head, &tail))
+	if (!read_settings(part != OWN_FILES, &head))
 		return FAULTY;
 	initStringInfo(&text);
 	appendStringInfoString(&text, FINE);
 	for (const ConfigVariable *line = head; line != NULL; line = line->next)
 	{
-		const char *file = last_dir_separator(line->filename);
-
-		if (file != NULL && strstr(line->filename, "pg_haops") != NULL &&
-			(strcmp(file + 1, HA_LOCAL_SERVER_CONF) == 0 || strcmp(file + 1, HA_LEDGER_FILE) == 0))
+		later = later || is_in(line, HA_LEDGER_FILE);
+		if (is_in(line, HA_LOCAL_SERVER_CONF) || (part != ALL_FILES && is_in(line, HA_LEDGER_FILE)))
 			continue;
-		ha_shown_add_setting(&text, line->name, line->value);
+		if (part != LATER_PLACES)
+			ha_shown_add_setting(&text, line->name, line->value);
+		else if (later)
+			appendStringInfo(&text, "%s in line %d of \"%s\"\n", line->name, line->sourceline, line->filename);
 	}
 	return text.data;
+}
+
+static const char *
+show_settings(void)
+{
+	return show_part(OWN_FILES);
+}
+
+static const char *
+show_all(void)
+{
+	return show_part(ALL_FILES);
+}
+
+static const char *
+show_later(void)
+{
+	return show_part(LATER_PLACES);
 }
 
 /* A word means something else when it begins with a quote: "all" is a name. So other quotes begin later. */
@@ -156,11 +202,9 @@ const char *
 ha_shown_after_reload(const char *name)
 {
 	const char *value = GetConfigOption(name, false, false);
-	ConfigVariable *head = NULL;
-	ConfigVariable *tail = NULL;
+	ConfigVariable *head;
 
-	if (!ParseConfigFile(ConfigFileName, true, NULL, 0, 0, DEBUG3, &head, &tail) ||
-		!ParseConfigFile(psprintf("%s/" PG_AUTOCONF_FILENAME, DataDir), false, NULL, 0, 0, DEBUG3, &head, &tail))
+	if (!read_settings(true, &head))
 		return value;
 	for (const ConfigVariable *line = head; line != NULL; line = line->next)
 		value = pg_strcasecmp(line->name, name) == 0 ? line->value : value;
@@ -170,9 +214,11 @@ ha_shown_after_reload(const char *name)
 void
 ha_shown_define(void)
 {
-	static const char *const name[] = {"pg_haops.shown_settings", "pg_haops.shown_hba", "pg_haops.shown_ident",
-									   "pg_haops.shown_start", "pg_haops.shown_channels"};
-	static const GucShowHook show[] = {show_settings, show_hba, show_ident, show_start, show_channels};
+	static const char *const name[] = {"pg_haops.shown_settings", "pg_haops.shown_hba",		 "pg_haops.shown_ident",
+									   "pg_haops.shown_start",	  "pg_haops.shown_channels", "pg_haops.shown_all",
+									   "pg_haops.shown_later"};
+	static const GucShowHook show[] = {show_settings, show_hba, show_ident, show_start,
+									   show_channels, show_all, show_later};
 	static char *unused[lengthof(name)];
 
 	for (size_t i = 0; i < lengthof(name); i++)

@@ -99,6 +99,10 @@ run(const char *folder)
 	child.output[Min(child.output_bytes, sizeof(child.output) - 1)] = '\0';
 	fatal = strstr(child.output, "FATAL:  ");
 	fatal = fatal != NULL ? fatal + strlen("FATAL:  ") : child.output;
+	/* The postmaster says some things without a level, after its notes. */
+	while (strstr(fatal, "LOG:  ") != NULL && strchr(fatal, '\n') != NULL &&
+		   strchr(fatal, '\n') > strstr(fatal, "LOG:  "))
+		fatal = strchr(fatal, '\n') + 1;
 	fatal[strcspn(fatal, "\n")] = '\0';
 	ha_fault_clean(fatal);
 	ereport(ERROR, (errmsg("the server would not start: %s", fatal[0] != '\0' ? fatal : "the cause is not known")));

@@ -106,7 +106,7 @@ publish_waiting(void)
 {
 	char *waiting = ha_monitor_query("SELECT (extract(epoch FROM min(d.created_at)) * 1000000)::bigint"
 									 " FROM haops.alert_notification d WHERE d.severity = 'critical'"
-									 " AND d.state IN ('queued', 'sending', 'failed')"
+									 " AND d.state IN ('queued', 'sending', 'failed') AND d.via IS NULL"
 									 " AND d.channel IN (SELECT name FROM haops_internal.alert_channels())",
 									 0, NULL, QUERY_LIMIT_MS);
 

@@ -83,7 +83,7 @@ my $join = $cluster->spawn('join', 'pg_haops', 'join', '--data', $cluster->data(
 	'--key', $cluster->key, '--through', $cluster->place('n2', 'peer'),
 	'--address', $cluster->place('n3', 'port'), '--peer', $cluster->place('n3', 'peer'));
 $cluster->until_true(sub { $cluster->sql('n2', "SELECT state, blocks FROM haops.cluster WHERE member = 'n3'") eq
-			'joining|{"being copied from the leader"}' }, 'n3 is being copied');
+			'joining|{"being copied"}' }, 'n3 is being copied');
 $cluster->pass_time(7);
 is(scalar($receiver->taken('feishu', qr/n3 is/)), 0, 'nobody is told that it is down');
 kill 'CONT', $checkpointer;

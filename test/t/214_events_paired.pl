@@ -77,4 +77,35 @@ $story->until_taken("feishu:$_", qr/n1 was removed/) for qw(pager late);
 until_firing('(not-ready n\\d)?', 'its removal ends that');
 unlike(titles('late'), qr/paused|took over|leads/, 'a new channel has heard nothing that was over');
 unlike(titles('terse'), qr/is back|on again|removed/, 'and one with resolved = off no end');
+
+# ---- A fallback and the alerts of rules ----
+
+$story->rule('r');
+$receiver->control({ channel => 'feishu:dead', what => 'answer', status => 503, body => '', percent => 100 });
+$story->wrong('r', passed => 95);
+$story->until_taken('feishu:spare', qr/passed is at 95/);
+$receiver->control({ clear => '*' });
+$story->until_taken('feishu:dead', qr/passed is at 95/);
+$story->right('r', 'passed');
+$story->until_taken("feishu:$_", qr/resolved.*passed/) for qw(spare dead);
+pass('both hear the beginning and the end');
+$story->channel(dead => [ 'feishu', 'fallback = spare', 'mistyped = 1' ]);
+$story->until_sql("SELECT state = 'unusable' FROM haops.alert_channel WHERE name = 'dead'", 'a file is unusable');
+$story->wrong('r', unusable => 95);
+$story->until_taken('feishu:spare', qr/unusable is at 95/);
+pass('the fallback of an unusable channel is used');
+
+# ---- A new leader that waits for the old one ----
+
+$story = HaAlerts->new(nodes => 2, witnesses => 1, receiver => { no_limits => 1 },
+	channels => { web => 'webhook', ops => 'feishu' });
+($cluster, $receiver) = ($story->cluster, $story->receiver);
+program(qw(sync 1 --at-least 1));
+program(qw(status --wait 60));
+$cluster->kill_postmaster('n1');
+$story->until_taken('feishu:ops', qr/lacks a synchronous standby.*No answer from n1\./s);
+$cluster->start('n1');
+$story->until_taken('feishu:ops', qr/n1 is back/);
+like(titles('ops'), qr/n1 was down, n2 took over.*\n.*n1 is back.*\z/, 'the failover is told as over, before its end');
+until_firing('', 'and nothing stays open');
 done_testing();

@@ -15,7 +15,17 @@ like(told(qw(status --wide)), qr/n2 .* never-synchronous,clone-from /, 'stays be
 $cluster->sql('n1', 'CREATE TABLE t AS SELECT generate_series(1, 1000)');
 $cluster->sql('n1', "ALTER SYSTEM SET work_mem = '7MB'");
 $cluster->sql('n2', "ALTER SYSTEM SET temp_buffers = '9MB'");
+for (qw(n1 n2))
+{
+	my $data = $cluster->data($_);
+
+	mkdir "$data/conf.d";
+	HaBackup::write_file("$data/conf.d/$_.conf", "# ge\xe4ndert\n" . ($_ eq 'n1' ? '' : "temp_buffers = 10MB\n"));
+	HaBackup::write_file("$data/postgresql.conf", HaBackup::read_file("$data/postgresql.conf")
+		. "include_dir 'conf.d'\n");
+}
 $cluster->join_node('n3');
+is(HaBackup::read_file($cluster->data('n3') . '/conf.d/n1.conf'), "# ge\xe4ndert\n", "a copy has the leader's files");
 is(copies(), '1 1', 'join copies that standby');
 is($cluster->sql('n3', "SELECT count(*), current_setting('work_mem'), current_setting('temp_buffers') FROM t"),
 	'1000|7MB|8MB', "with the leader's rows and settings");
@@ -36,4 +46,40 @@ like(told(qw(reinit n3)), qr/n3 is back/, 'and copied again when it is well');
 told(qw(status --wait 60));
 like(told(qw(switchover --to n3)), qr/n3 leads now/, 'its copy can lead');
 is($cluster->sql('n3', 'SELECT count(*) FROM t') . ' ' . copies(), '1001 2 3', 'and has all rows');
+
+# ---- Copies that fail ----
+
+sub spoil
+{
+	my $file = $cluster->data($_[0]) . '/unreadable';
+
+	HaBackup::write_file($file, 'x');
+	chmod 0, $file;
+	return $file;
+}
+
+told(qw(status --wait 60));
+my @spoilt = spoil('n2');
+like(told(qw(reinit n1)), qr/n1 is back/, 'when the copy of the standby breaks off, the leader is copied');
+told(qw(status --wait 60));
+push @spoilt, spoil('n3');
+like(told(qw(reinit n1)), qr/n1 was NOT copied, and runs with its old data.*unreadable/s, 'no copy is no success');
+unlink @spoilt;
+
+# ---- A standby that is delayed on purpose ----
+
+told(qw(tag n2 none));
+$cluster->sql('n1', "ALTER SYSTEM SET recovery_min_apply_delay = '1h'");
+$cluster->sql('n1', 'SELECT pg_reload_conf()');
+told(qw(priority n1 0));
+$cluster->until_true(sub { told('status') =~ /n1 .* delayed/ }, 'n1 is delayed');
+$cluster->sql('n3', 'INSERT INTO t VALUES (-1)');
+is(($cluster->run(qw(pg_haops status --wait 60 --data), $cluster->data('n3')))[0], 0, 'the cluster is well with it');
+HaBackup::write_file($cluster->data('n2') . '/conf.d/late.conf', "maintenance_work_mem = 5MB\n");
+like(told(qw(config set maintenance_work_mem=6MB)),
+	qr/n1 gets it only after its delay.*n2 keeps its own maintenance_work_mem in line 1 of \S*late.conf/s,
+	'a setting does not wait for it; and a line that counts more is named');
+like(told(qw(config diff)), qr/maintenance_work_mem = '5MB'/, 'and is a difference');
+like(told(qw(config set superuser_reserved_connections=900)), qr/would not start: .*must be less/, 'the true cause');
+like(told(qw(restart --rolling --wait 60)), qr/done; n2 leads/, 'a rolling restart does not wait for it either');
 done_testing();

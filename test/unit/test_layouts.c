@@ -192,6 +192,10 @@ test_foreign_text_is_text(void **state)
 	fit();
 	assert_null(strstr(body, "<!"));
 	assert_null(strstr(body, "<https"));
+	begin(HA_CHANNEL_SLACK, 2, "磁盘");
+	fit();
+	assert_non_null(strstr(body, "磁盘"));
+	assert_null(strstr(body, "??"));
 }
 
 /* Case 34: no text adds a header. */

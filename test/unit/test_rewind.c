@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 #include "drive/clone.h"
+#include "drive/clone_progress.h"
 #include "drive/rewind.h"
 
 static void
