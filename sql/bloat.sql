@@ -55,6 +55,7 @@ VACUUM ANALYZE regress_dedup;
 SELECT reclaimable, verdict FROM regress_bloat('regress_dedup_d', 'index');
 SELECT reclaimable_percent BETWEEN 0 AND 2 AS none FROM haops.index_bloat WHERE relation = 'regress_dedup_d'::regclass;
 DELETE FROM regress_dedup WHERE id % 5 <> 0;
+DO $$ BEGIN PERFORM pg_stat_force_next_flush(); END $$; -- else the changes may be counted after ANALYZE
 VACUUM ANALYZE regress_dedup;
 SELECT reclaimable BETWEEN 76 AND 82 AS right, by, verdict FROM regress_bloat('regress_dedup_d', 'index');
 SELECT reclaimable_percent BETWEEN 60 AND 85 AS right, verdict

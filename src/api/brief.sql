@@ -9,10 +9,13 @@ CREATE FUNCTION haops_internal.short(words text, width integer) RETURNS text
 LANGUAGE sql IMMUTABLE STRICT PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp
 AS $$
-	SELECT CASE WHEN length(line) > width THEN left(line, width - 2) || '..' ELSE line END
+	SELECT CASE WHEN length(line) + octet_length(line) <= 2 * width THEN line
+		WHEN length(line) = octet_length(line) THEN left(line, width - 2) || '..'
+		ELSE (SELECT left(line, max(n)) || '..' FROM generate_series(0, width) n -- three bytes take two columns
+			WHERE n + octet_length(left(line, n)) <= 2 * (width - 2)) END
 	FROM regexp_replace(left(words, 1000), '(?<=\S)\s+', ' ', 'g') line
 $$;
-COMMENT ON FUNCTION haops_internal.short(text, integer) IS 'a text on one line of at most so many characters';
+COMMENT ON FUNCTION haops_internal.short(text, integer) IS 'a text on one line of at most so many columns';
 
 CREATE VIEW haops_brief.alert_history WITH (security_invoker) AS
 	SELECT haops_internal.short(rule, 24) AS rule, severity, starts_at::timestamp(0) AS starts_at,

@@ -113,7 +113,7 @@ CREATE VIEW haops.horizon AS
 				ELSE 'rows' END AS keeps
 		FROM pg_catalog.pg_stat_activity a
 		WHERE (a.backend_xmin IS NOT NULL OR a.backend_xid IS NOT NULL) AND a.pid <> pg_backend_pid()
-			AND a.pid NOT IN (SELECT v.pid FROM pg_catalog.pg_stat_progress_vacuum v)
+			AND coalesce(a.leader_pid, a.pid) NOT IN (SELECT v.pid FROM pg_catalog.pg_stat_progress_vacuum v)
 		UNION ALL
 		SELECT 'prepared transaction', NULL, haops_internal.readable(p.gid), p.database, p.owner,
 			NULL, NULL, 'prepared', p.transaction,
@@ -155,7 +155,8 @@ CREATE VIEW haops.long_transactions AS
 		clock_timestamp() - a.xact_start AS xact_age, clock_timestamp() - a.state_change AS state_age,
 		a.backend_xid IS NOT NULL AS has_written,
 		(a.backend_xid IS NOT NULL OR a.backend_xmin IS NOT NULL)
-			AND a.pid NOT IN (SELECT v.pid FROM pg_catalog.pg_stat_progress_vacuum v) AS holds_horizon,
+			AND coalesce(a.leader_pid, a.pid) NOT IN (SELECT v.pid
+				FROM pg_catalog.pg_stat_progress_vacuum v) AS holds_horizon,
 		haops_internal.readable(a.query) AS query
 	FROM pg_catalog.pg_stat_activity a
 	WHERE a.xact_start IS NOT NULL AND a.backend_type IN ('client backend', 'parallel worker', 'background worker')
@@ -304,12 +305,15 @@ CREATE VIEW haops.sequences AS
 	LEFT JOIN pg_catalog.pg_attribute a ON a.attrelid = used.relid AND a.attnum = used.attnum AND NOT a.attisdropped
 	LEFT JOIN pg_catalog.pg_class t ON t.oid = a.attrelid
 	LEFT JOIN pg_catalog.pg_namespace tn ON tn.oid = t.relnamespace
+	LEFT JOIN LATERAL ( -- a domain has the output function of its base type: int2out, int4out
+		SELECT CASE y.typoutput::oid WHEN 39 THEN 32767 WHEN 43 THEN 2147483647 END AS most
+		FROM pg_catalog.pg_type y WHERE y.oid = a.atttypid) AS w ON true
 	CROSS JOIN LATERAL (
 		SELECT CASE WHEN s.seqincrement > 0 THEN greatest(s.seqmin, least(s.seqstart, 0))
 				ELSE least(s.seqmax, greatest(s.seqstart, 0)) END AS start,
 			CASE WHEN s.seqincrement > 0
-				THEN least(s.seqmax, CASE a.atttypid WHEN 21 THEN 32767 WHEN 23 THEN 2147483647 END)
-				ELSE greatest(s.seqmin, CASE a.atttypid WHEN 21 THEN -32768 WHEN 23 THEN -2147483648 END)
+				THEN least(s.seqmax, w.most)
+				ELSE greatest(s.seqmin, -w.most - 1)
 			END AS largest) AS l
 	CROSS JOIN LATERAL haops_internal.sequence_value(c.oid) AS v
 	ORDER BY percent DESC NULLS LAST;

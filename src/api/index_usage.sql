@@ -194,8 +194,9 @@ CREATE VIEW haops.unused_indexes AS
 			CASE WHEN v.partial THEN 'partial index: its queries may be rare' END], NULL), '{}') AS warnings,
 		CASE v.verdict WHEN 'unused' THEN haops_internal.briefly(pg_catalog.format('DROP INDEX %s%I.%I',
 			CASE v.relkind WHEN 'i' THEN 'CONCURRENTLY ' ELSE '' END, v.nspname, v.relname)) END AS drop_statement,
-		CASE v.verdict WHEN 'unused' THEN haops_internal.briefly(haops_internal.index_create_statement(v.indexrelid))
-			END AS create_statement,
+		CASE v.verdict WHEN 'unused' THEN
+			haops_internal.index_undo(v.indexrelid,
+				haops_internal.index_create_statement(v.indexrelid)) END AS create_statement,
 		v.indexrelid AS index_relation
 	FROM verdicts v
 	ORDER BY v.verdict <> 'unused', bytes DESC NULLS LAST;

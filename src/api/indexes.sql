@@ -1,5 +1,39 @@
 -- indexes.sql: redundant and invalid indexes, and foreign keys without an index.
 
+-- ---- Single indexes ----
+
+CREATE FUNCTION haops_internal.index_bytes(index oid) RETURNS bigint
+LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED
+AS 'MODULE_PATHNAME', 'ha_api_index_bytes';
+COMMENT ON FUNCTION haops_internal.index_bytes(oid) IS
+'size of an index with its partitions, read without a lock; NULL: the index is gone';
+
+CREATE FUNCTION haops_internal.index_create_statement(index oid) RETURNS text
+LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED
+AS 'MODULE_PATHNAME', 'ha_api_index_create_statement';
+COMMENT ON FUNCTION haops_internal.index_create_statement(oid) IS
+'statement that creates an index again; NULL: the index is gone, or its table is locked';
+
+-- A partitioned index can't be built concurrently, but it takes over those that its partitions have.
+CREATE FUNCTION haops_internal.index_undo(index oid, statement text) RETURNS text
+LANGUAGE sql VOLATILE STRICT PARALLEL RESTRICTED
+SET search_path = pg_catalog, pg_temp
+AS $$
+	WITH RECURSIVE part (id) AS (
+		SELECT index WHERE statement !~ '^[A-Z ]* INDEX CONCURRENTLY '
+		UNION ALL SELECT h.inhrelid FROM part JOIN pg_inherits h ON h.inhparent = part.id),
+	leaf AS (
+		SELECT id, haops_internal.index_create_statement(id) AS creates FROM part
+		WHERE (SELECT c.relkind FROM pg_class c WHERE c.oid = id) = 'i')
+	SELECT CASE WHEN count(*) = count(creates)
+		THEN concat(string_agg(creates || E';\n', '' ORDER BY id), haops_internal.briefly(statement)) END FROM leaf
+$$;
+COMMENT ON FUNCTION haops_internal.index_undo(oid, text) IS
+'the statements that create an index again without holding up writers, given its own; NULL: a table is locked';
+GRANT EXECUTE ON FUNCTION haops_internal.index_undo(oid, text) TO pg_monitor, haops_operator;
+
+-- ---- Redundant ----
+
 CREATE FUNCTION haops_internal.find_redundant_indexes(
 	OUT namespace oid, OUT relation oid, OUT table_name name, OUT index_relation oid, OUT index_name name,
 	OUT covering_relation oid, OUT covering_name name, OUT verdict text, OUT why text, OUT bytes bigint,
@@ -12,7 +46,11 @@ COMMENT ON FUNCTION haops_internal.find_redundant_indexes() IS 'source of haops.
 CREATE VIEW haops.redundant_indexes AS
 	SELECT n.nspname AS schema, r.table_name AS "table", r.index_name AS index, r.covering_name AS covered_by,
 		r.verdict, r.why, r.bytes, haops_internal.briefly(r.drop_statement) AS drop_statement,
-		haops_internal.briefly(r.create_statement) AS create_statement, r.warnings, r.index_relation,
+		haops_internal.index_undo(r.index_relation, r.create_statement) AS create_statement,
+		CASE WHEN haops_internal.index_bytes(r.covering_relation) > greatest(5 * r.bytes, 8388608)
+			THEN r.warnings || 'the other index is more than five times as large: queries will read more'::text
+			ELSE r.warnings END AS warnings,
+		r.index_relation,
 		r.covering_relation
 	FROM haops_internal.find_redundant_indexes() r
 	JOIN pg_catalog.pg_namespace n ON n.oid = r.namespace
@@ -28,24 +66,10 @@ COMMENT ON COLUMN haops.redundant_indexes.why IS 'why the other index replaces i
 COMMENT ON COLUMN haops.redundant_indexes.bytes IS 'size on disk, of all partitions';
 COMMENT ON COLUMN haops.redundant_indexes.drop_statement IS 'statement that drops the index';
 COMMENT ON COLUMN haops.redundant_indexes.create_statement IS
-'statement that creates the index again; NULL: its table is locked';
+'statements that create the index again, to be run one by one; NULL: its table is locked';
 COMMENT ON COLUMN haops.redundant_indexes.warnings IS 'what to check before you drop the index; NULL: nothing';
 COMMENT ON COLUMN haops.redundant_indexes.index_relation IS 'OID of the index';
 COMMENT ON COLUMN haops.redundant_indexes.covering_relation IS 'OID of the index that replaces it';
-
--- ---- Single indexes ----
-
-CREATE FUNCTION haops_internal.index_bytes(index oid) RETURNS bigint
-LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED
-AS 'MODULE_PATHNAME', 'ha_api_index_bytes';
-COMMENT ON FUNCTION haops_internal.index_bytes(oid) IS
-'size of an index with its partitions, read without a lock; NULL: the index is gone';
-
-CREATE FUNCTION haops_internal.index_create_statement(index oid) RETURNS text
-LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED
-AS 'MODULE_PATHNAME', 'ha_api_index_create_statement';
-COMMENT ON FUNCTION haops_internal.index_create_statement(oid) IS
-'statement that creates an index again; NULL: the index is gone, or its table is locked';
 
 -- ---- Invalid ----
 
@@ -109,7 +133,8 @@ CREATE VIEW haops.invalid_indexes AS
 			WHEN 'leftover' THEN pg_catalog.format(CASE j.suffix
 				WHEN 'ccnew' THEN 'REINDEX CONCURRENTLY failed while it built this; %I is as it was'
 				ELSE 'REINDEX CONCURRENTLY did not finish; %I has taken its place' END, j.twin)
-			ELSE 'CREATE INDEX CONCURRENTLY failed' || CASE WHEN j.indisunique THEN
+			ELSE CASE WHEN j.indisready THEN 'CREATE or DROP'
+				ELSE 'CREATE' END || ' INDEX CONCURRENTLY failed' || CASE WHEN j.indisunique THEN
 				', perhaps because of duplicates: remove these first' ELSE '' END END AS why,
 		j.indisready AS costs_writes,
 		haops_internal.index_bytes(j.indexrelid) AS bytes,

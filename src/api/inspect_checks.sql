@@ -27,6 +27,10 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 		NULL AS fix, NULL AS undo, extract(epoch FROM last_seen) AS weight
 	FROM haops.cluster
 	WHERE state IN ('fenced', 'deposed primary', 'silent', 'unknown', 'running', 'joining', 'blocked') $q$),
+(105, 'cluster_writes', NULL, 'Applications cannot write.', $q$
+	SELECT 'critical' AS severity, 'cluster' AS object, 'no member takes writes; pg_haops status says why' AS finding,
+		NULL AS fix, NULL AS undo, 1 AS weight
+	FROM haops.readiness WHERE verdict IN ('fenced', 'no_majority', 'no_leader', 'stalled') $q$),
 (110, 'failover_readiness', 'primary', 'If the primary failed now, no standby would take over.', $q$
 	SELECT 'critical' AS severity, 'cluster' AS object, 'no failover is possible: ' || reason AS finding,
 		NULL AS fix, NULL AS undo, 1 AS weight

@@ -12,8 +12,9 @@ AS $checks$ VALUES
 		concat_ws('; ', format('%s, %s, on %I: %s', state, pg_size_pretty(bytes), "table", why),
 			CASE WHEN state = 'failed' THEN lack END) AS finding,
 		CASE WHEN state <> 'failed' THEN drop_statement WHEN lack IS NULL AND EXISTS (SELECT FROM pg_index
-			WHERE indexrelid = index_relation AND NOT indisunique AND indexprs IS NULL AND indpred IS NULL)
-			THEN repair_statement END AS fix, -- the others may fail again, on the same rows
+			WHERE indexrelid = index_relation AND NOT indisunique AND indexprs IS NULL AND indpred IS NULL
+				AND NOT indisready AND NOT EXISTS (SELECT FROM pg_attribute WHERE attrelid = indexrelid AND attlen < 0))
+			THEN repair_statement END AS fix, -- the others may fail again on the same rows, or were to be dropped
 		NULL AS undo, bytes AS weight
 	FROM haops.invalid_indexes CROSS JOIN LATERAL haops_internal.lack_of_space(bytes) AS l (lack)
 	WHERE state NOT IN ('building', 'in progress') $q$),
@@ -54,7 +55,7 @@ AS $checks$ VALUES
 	CROSS JOIN LATERAL (SELECT c.contype <> 'c' AND NOT EXISTS (SELECT FROM pg_attribute a WHERE a.atttypid >= 16384
 		AND (a.attrelid = t.oid AND a.attnum = ANY (c.conkey) OR a.attrelid = c.confrelid
 			AND a.attnum = ANY (c.confkey)))) AS k (plain)
-	WHERE NOT c.convalidated AND c.contype IN ('c', 'f', 'n') AND t.relpersistence <> 't'
+	WHERE NOT c.convalidated AND c.conparentid = 0 AND c.contype IN ('c', 'f', 'n') AND t.relpersistence <> 't'
 		AND coalesce((to_jsonb(c) ->> 'conenforced')::boolean, true) $q$),
 (520, 'no_primary_key', NULL, 'Without a primary key UPDATE and DELETE cannot be replicated logically.', $q$
 	SELECT 'info' AS severity, format('%I.%I', n.nspname, c.relname) AS object,
@@ -110,9 +111,13 @@ AS $checks$ VALUES
 				x.indexrelid::regclass), '; ') AS statements,
 			count(DISTINCT x.indexrelid),
 			haops_internal.lack_of_space(sum(haops_internal.index_bytes(x.indexrelid))) AS lack
-		FROM pg_depend d JOIN pg_index x ON d.classid = 'pg_class'::regclass AND x.indexrelid = d.objid
-		JOIN pg_class xc ON xc.oid = x.indexrelid AND xc.relpersistence <> 't'
-		WHERE d.refclassid = 'pg_collation'::regclass AND d.refobjid = c.oid) AS i
+		FROM pg_index x JOIN pg_class xc ON xc.oid = x.indexrelid AND xc.relpersistence <> 't'
+		WHERE c.collversion <> v.actual AND x.indexrelid IN (
+			SELECT d.objid FROM pg_depend d
+			WHERE d.classid = 'pg_class'::regclass AND d.refclassid = 'pg_collation'::regclass AND d.refobjid = c.oid
+			UNION -- an expression or a predicate takes the collation of its columns, and that is not recorded
+			SELECT e.indexrelid FROM pg_index e JOIN pg_attribute a ON a.attrelid = e.indrelid
+			WHERE a.attcollation = c.oid AND (e.indexprs IS NOT NULL OR e.indpred IS NOT NULL))) AS i
 	CROSS JOIN LATERAL (SELECT EXISTS (SELECT FROM pg_range WHERE rngcollation = c.oid) OR EXISTS (SELECT FROM
 		pg_attribute a, pg_class k WHERE k.oid = attrelid AND relkind = 'c' AND attcollation = c.oid)) AS t (hidden)
 	WHERE c.collversion <> v.actual AND EXISTS (SELECT FROM pg_depend d

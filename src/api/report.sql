@@ -123,6 +123,9 @@ AS $$
 	unchecked AS (
 		SELECT member, NULL AS name, p ->> 'error' AS message FROM part WHERE p ->> 'error' IS NOT NULL
 		UNION ALL
+		SELECT NULL, NULL, 'no leader was asked: all that it alone tells is missing'
+		WHERE NOT EXISTS (SELECT FROM part WHERE (p ->> 'leads')::boolean)
+		UNION ALL
 		SELECT string_agg(member, ', '), "check", concat_ws(': ', object, finding) FROM seen
 		WHERE severity = 'not checked' AND finding !~ 'run it on the' GROUP BY 2, 3
 		UNION ALL
@@ -180,7 +183,7 @@ AS $$
 				ELSE E'\n\n      -- %s\n      %s;' END, haops_internal.report_word(w, zh),
 			CASE WHEN html THEN haops_internal.report_text(s, true) ELSE replace(s, E'\n', E'\n      ') END), '')
 			FROM (VALUES ('fix', fix), ('undo', undo)) AS v (w, s) WHERE s IS NOT NULL AND fix IS NOT NULL
-				AND (html OR s !~ '"[^"]*\n'))),
+				AND (html OR concat(fix, undo) !~ '\r' AND concat(fix, undo) !~ '^[^"]*("[^"\n]*"[^"]*)*"[^"]*\n'))),
 		'' ORDER BY ordinality)
 	FROM ROWS FROM (json_to_recordset(findings) AS ("check" text, severity text, object text, finding text, why text,
 		fix text, undo text, members text, new boolean)) WITH ORDINALITY AS f
@@ -249,6 +252,8 @@ DECLARE
 BEGIN
 	IF format NOT IN ('html', 'markdown', 'json') OR language NOT IN ('en', 'zh') THEN
 		RAISE EXCEPTION 'a report is html, markdown or json, in en or zh' USING ERRCODE = 'invalid_parameter_value';
+	ELSIF previous ->> 'database' <> current_database() THEN
+		RAISE EXCEPTION 'the previous report is of the database "%": name another file', previous ->> 'database';
 	ELSIF format = 'json' THEN
 		RETURN report::text || E'\n';
 	END IF;
@@ -266,7 +271,7 @@ BEGIN
 		SELECT haops_internal.report_word('Not checked', zh), report -> 'not_checked', 1000) AS s (title, lines, n);
 	RETURN CASE WHEN html THEN haops_internal.report_frame(title, body, zh) ELSE '# ' || title || E'\n\n' || body END
 		|| E'\n<!-- pg_haops ' || replace(replace(replace(json_build_object('time', report -> 'time', 'free',
-			report -> 'free',
+			report -> 'free', 'database', report -> 'database',
 			'findings', (SELECT coalesce(json_agg(json_build_object('check', f -> 'check', 'object', f -> 'object')),
 				'[]')
 				FROM json_array_elements(report -> 'findings') f))::jsonb::text, '<', '\u003c'), '>', '\u003e'), '--',
@@ -311,6 +316,7 @@ COMMENT ON FUNCTION haops.report(text, text, text) IS
 previous one it says what has changed';
 
 GRANT EXECUTE ON FUNCTION haops.report(text, text, text), haops_internal.report_sections(),
+	haops_internal.report_rows(json, text),
 	haops_internal.report_part(json), haops_internal.report_text(text, boolean), haops_internal.report_word(text,
 		boolean),
 	haops_internal.report_curve(json, boolean), haops_internal.report_cell(text, text, boolean),

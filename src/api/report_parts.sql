@@ -28,7 +28,7 @@ AS $sections$ VALUES
 	SELECT date_trunc('minute', min(taken_at))::text AS "time", round(avg(rate), 1) AS curve
 	FROM (SELECT taken_at, rate, ntile(200) OVER (ORDER BY taken_at) AS step FROM (
 		SELECT taken_at, (commits - lag(commits) OVER w) / extract(epoch FROM taken_at - lag(taken_at) OVER w) AS rate
-		FROM haops_internal.health_sample WHERE datid = (SELECT oid FROM pg_database WHERE datname = current_database())
+		FROM haops_internal.health_sample WHERE datid = (SELECT oid FROM pg_database WHERE datname = $3)
 		WINDOW w AS (ORDER BY taken_at)) r WHERE rate >= 0) s
 	GROUP BY step ORDER BY step $q$),
 (70, 'Connections', '连接', true, $q$
@@ -92,8 +92,9 @@ AS $sections$ VALUES
 $sections$;
 COMMENT ON FUNCTION haops_internal.report_sections() IS 'the sections of the report';
 
--- `previous` is what the last report has kept of itself, see report.sql. A section that fails says why.
-CREATE FUNCTION haops_internal.report_part(previous json) RETURNS json
+-- `previous` is what the last report has kept of itself, see report.sql. A section that fails says why. Alerts,
+-- samples, backups and drills are kept in pg_haops.database: that gives them to the report of another one.
+CREATE FUNCTION haops_internal.report_rows(previous json, of_database text) RETURNS jsonb
 LANGUAGE plpgsql VOLATILE STRICT PARALLEL UNSAFE
 SET search_path = pg_catalog, pg_temp
 SET intervalstyle = 'postgres'
@@ -103,25 +104,48 @@ SET lock_timeout = '1s'
 AS $$
 DECLARE
 	own text := (SELECT m.member FROM haops_internal.data_members() m WHERE m.this_server);
+	home text := coalesce(current_setting('pg_haops.database', true), current_database());
+	kept constant integer[] := '{30,60,180,190}';
 	section record;
 	found_rows json;
 	sections jsonb := '{}';
 BEGIN
-	FOR section IN SELECT * FROM haops_internal.report_sections() s WHERE s.each OR NOT pg_is_in_recovery() LOOP
+	FOR section IN SELECT * FROM haops_internal.report_sections() s WHERE (s.each OR NOT pg_is_in_recovery())
+		AND (of_database = current_database() OR s.number = ANY (kept))
+	LOOP
 		BEGIN
+			IF section.number = ANY (kept) AND home <> current_database() THEN
+				RAISE EXCEPTION 'it is kept in the database %', home;
+			ELSIF section.query ~ 'slow_statements' AND NOT EXISTS (
+				SELECT FROM pg_extension WHERE extname = 'pg_stat_statements') THEN
+				RAISE EXCEPTION 'this database lacks the extension pg_stat_statements';
+			END IF;
 			EXECUTE format('SELECT coalesce(json_agg(r), ''[]'') FROM (SELECT * FROM (%s) q LIMIT 200) r',
 				section.query)
 			INTO found_rows USING coalesce((previous ->> 'time')::timestamptz, now() - interval '7 days'),
-				previous -> 'free' -> own;
+				previous -> 'free' -> own, of_database;
 		EXCEPTION WHEN OTHERS THEN
 			found_rows := to_json(left(SQLERRM, 300));
 		END;
 		-- As text, because jsonb forgets the order of the columns.
 		sections := sections || jsonb_build_object(section.number, found_rows::text);
 	END LOOP;
-	RETURN json_build_object('member', own, 'leads', NOT pg_is_in_recovery(), 'sections', sections,
-		'free', (SELECT json_object_agg(d.path, d.free_bytes) FROM haops.disk_space d),
-		'findings', (SELECT coalesce(json_agg(i), '[]') FROM haops.inspect('20 s', '3 min') i));
+	RETURN sections;
 END
+$$;
+COMMENT ON FUNCTION haops_internal.report_rows(json, text) IS 'the sections that this database gives to a report';
+
+CREATE FUNCTION haops_internal.report_part(previous json) RETURNS json
+LANGUAGE sql VOLATILE STRICT PARALLEL UNSAFE
+SET search_path = pg_catalog, pg_temp
+SET intervalstyle = 'postgres'
+SET datestyle = 'ISO'
+SET jit = off
+SET lock_timeout = '1s'
+AS $$
+	SELECT json_build_object('member', (SELECT m.member FROM haops_internal.data_members() m WHERE m.this_server),
+		'leads', NOT pg_is_in_recovery(), 'sections', haops_internal.report_rows(previous, current_database()),
+		'free', (SELECT json_object_agg(d.path, d.free_bytes) FROM haops.disk_space d),
+		'findings', (SELECT coalesce(json_agg(i), '[]') FROM haops.inspect('20 s', '3 min') i))
 $$;
 COMMENT ON FUNCTION haops_internal.report_part(json) IS 'the figures and findings of this server';

@@ -4,13 +4,16 @@
  * The ladder is climbed up and down in turns, so that what drifts meanwhile weighs on all steps alike.
  */
 #include <errno.h>
+#include <libgen.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "cli/command.h"
 #include "cli/commands.h"
 #include "drive/load.h"
+#include "drive/repository.h"
 #include "io/clock.h"
 #include "io/moment.h"
 #include "io/pgconn.h"
@@ -209,9 +212,12 @@ print_result(const json_t *result, double best, bool whole)
 		printf("no knee was found: the limit may lie beyond the last step\n");
 	if (comparison == NULL)
 		return;
-	printf("%s (%+.1f %%; between %+.1f and %+.1f %%; noise %.1f %%)\n",
-		   json_string_value(json_object_get(comparison, "verdict")), number(comparison, "percent"),
-		   number(comparison, "low_percent"), number(comparison, "high_percent"), number(comparison, "noise_percent"));
+	fputs(json_string_value(json_object_get(comparison, "verdict")), stdout);
+	if (number(comparison, "high_percent") > number(comparison, "low_percent"))
+		printf(" (%+.1f %%; between %+.1f and %+.1f %%; noise %.1f %%)", number(comparison, "percent"),
+			   number(comparison, "low_percent"), number(comparison, "high_percent"),
+			   number(comparison, "noise_percent"));
+	putchar('\n');
 	json_object_foreach(json_object_get(comparison, "settings_differ"), name, value) printf("%s differs\n", name);
 }
 
@@ -310,6 +316,7 @@ ha_cmd_bench(int argc, char **argv)
 {
 	static const char *const names[] = {"host", "port", "user", "dbname"};
 	json_t *baseline, *result;
+	HaPath folder;
 	HaExit code;
 	int operand;
 
@@ -320,6 +327,11 @@ ha_cmd_bench(int argc, char **argv)
 		return ha_command_misuse(&command, "--clients takes up to %d growing numbers, with commas", STEPS_MAX);
 	if (load.sysbench && load.script != NULL)
 		return ha_command_misuse(&command, "--script is for pgbench");
+	if (load.script != NULL && access(load.script, R_OK) != 0)
+		return ha_command_misuse(&command, "\"%s\" can't be read: %s", load.script, strerror(errno));
+	folder = ha_path("%s", given.output != NULL ? given.output : "");
+	if (given.output != NULL && access(given.output, W_OK) != 0 && access(dirname(folder.text), W_OK) != 0)
+		return ha_command_misuse(&command, "\"%s\" can't be written: %s", given.output, strerror(errno));
 	setenv("PGDATABASE", "postgres", 0);
 	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
 	{

@@ -60,17 +60,18 @@ static const HaCommand command = {"report", "[--output FILE] [OPTION]...",
 
 static char answer[TEXT_BYTES_MAX];
 static char database[64];
+static char home[64]; /* pg_haops.database */
 
 /* The argument is $1. */
 static bool
-ask(const HaMember *member, const char *sql, const json_t *argument, HaFault *fault)
+ask(const HaMember *member, const char *in, const char *sql, const json_t *argument, HaFault *fault)
 {
 	const HaKey *key = &given.reach.contact.key;
 	char conninfo[HA_LOGIN_CONNINFO_SIZE];
 	char password[HA_LOGIN_PASSWORD_SIZE];
 	char *text = json_dumps(argument, JSON_COMPACT);
 	struct pg_conn *conn = text != NULL && ha_login_conninfo(key, member, "pg_haops report", conninfo) &&
-			ha_login_set_database(database, conninfo) && ha_login_password(key, password) ?
+			ha_login_set_database(in, conninfo) && ha_login_password(key, password) ?
 		ha_pgconn_open(conninfo, password, given.reach.limit_us, fault) :
 		NULL;
 	bool ok = ha_pgconn_ask_on(conn, BEGIN, answer, sizeof(answer), given.reach.limit_us, fault) &&
@@ -110,6 +111,19 @@ read_previous(HaFault *fault)
 	return previous;
 }
 
+/* Without an answer, the part says where those sections are kept. */
+static void
+add_kept(const HaMember *member, json_t *previous, json_t *part)
+{
+	json_t *question = json_pack("{sO ss}", "previous", previous, "database", database);
+	HaFault ignored;
+
+	if (ask(member, home, "SELECT haops_internal.report_rows(a -> 'previous', a ->> 'database')" OF_ALL, question,
+			&ignored))
+		json_object_update_new(json_object_get(part, "sections"), json_loads(answer, 0, NULL));
+	json_decref(question);
+}
+
 /* A member that does not answer is a line in the report. Returns one that has answered, the leader if it has. */
 static const HaMember *
 ask_parts(const HaStatus *status, json_t *previous, json_t *parts, HaFault *fault)
@@ -123,9 +137,11 @@ ask_parts(const HaStatus *status, json_t *previous, json_t *parts, HaFault *faul
 
 		if ((member->flags & HA_MEMBER_DATA) == 0)
 			continue;
-		part = ask(member, "SELECT haops_internal.report_part($1::text::json)", previous, fault) ?
+		part = ask(member, database, "SELECT haops_internal.report_part($1::text::json)", previous, fault) ?
 			json_loads(answer, 0, NULL) :
 			NULL;
+		if (part != NULL && strcmp(database, home) != 0)
+			add_kept(member, previous, part);
 		writer = part != NULL && (writer == NULL || member->id == status->leader) ? member : writer;
 		if (part == NULL)
 			ha_command_say("%s is not checked: %s", member->name, fault->text);
@@ -143,12 +159,13 @@ ask_parts(const HaStatus *status, json_t *previous, json_t *parts, HaFault *faul
 static bool
 find_database(const HaStatus *status, HaFault *fault)
 {
-	bool found = given.database != NULL && snprintf(database, sizeof(database), "%s", given.database) > 0;
+	bool found = false;
 
 	for (uint32_t i = 0; !found && i < status->config.member_count; i++)
 		found = (status->config.member[i].flags & HA_MEMBER_DATA) != 0 &&
-			ha_bring_ask(&given.reach.contact.key, &status->config.member[i], "SHOW pg_haops.database", database,
-						 sizeof(database), fault);
+			ha_bring_ask(&given.reach.contact.key, &status->config.member[i], "SHOW pg_haops.database", home,
+						 sizeof(home), fault);
+	snprintf(database, sizeof(database), "%s", given.database != NULL ? given.database : home);
 	return found;
 }
 
@@ -157,12 +174,12 @@ deliver(const HaMember *writer, const json_t *all, HaFault *fault)
 {
 	json_t *brief = NULL;
 	bool ok = given.send == NULL ||
-		ask(writer, "SELECT haops_internal.report_brief(a -> 'parts', a -> 'previous', a ->> 'language')" OF_ALL, all,
-			fault);
+		ask(writer, database,
+			"SELECT haops_internal.report_brief(a -> 'parts', a -> 'previous', a ->> 'language')" OF_ALL, all, fault);
 
 	brief = ok && given.send != NULL ? json_loads(answer, 0, NULL) : NULL;
 	ok = ok &&
-		ask(writer,
+		ask(writer, database,
 			"SELECT haops_internal.report_write(a -> 'parts', a -> 'previous', a ->> 'format',"
 			" a ->> 'language')" OF_ALL,
 			all, fault);

@@ -43,7 +43,8 @@ lock(HaLoad *load, HaFault *fault)
 						 "SELECT pg_try_advisory_lock(" LOCK "), current_database() = current_setting("
 						 "'pg_haops.database', true) IS NOT FALSE");
 	if (answer != NULL && answer[0] != 't')
-		return ha_fault_lasting(fault, NULL, "another load test runs");
+		return ha_fault_lasting(fault, "pg_locks shows the session that holds the advisory lock " LOCK,
+								"another load test runs");
 	return answer != NULL &&
 		(answer[2] == 't' || ha_fault_lasting(fault, "say --dbname", "it needs the database of pg_haops.database"));
 }

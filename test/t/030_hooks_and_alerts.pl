@@ -110,8 +110,8 @@ my $killed = Time::HiRes::time();
 is($cluster->until_writable(30, 'n2'), 'n2', 'n2 takes writes');
 cmp_ok(Time::HiRes::time() - $killed, '<', 8, 'the hook that hangs holds up nothing');
 $cluster->start('n1');
-until_delivered($cluster, qr/is down, n2 took over/);
-is(scalar(delivered(qr/is down, n2 took over/)), 1, 'the failover is told of once, after the robot was too busy');
+until_delivered($cluster, qr/s down, n2 took over/);
+is(scalar(delivered(qr/s down, n2 took over/)), 1, 'the failover is told of once, after the robot was too busy');
 is(scalar(grep { $_->{code} == 11232 } $receiver->seen('feishu')), 1, 'it had refused it before');
 $cluster->until_true(
 	sub {

@@ -12,6 +12,7 @@ my $server = HaOps->plain(initdb => [ '--locale-provider=icu', '--icu-locale=en'
 my $dir = $server->dir;
 my @to = ('-h', $dir, '-p', $server->node('n1')->{port});
 my $long = 'long_name_' x 6;
+my $chinese = "\xe5\xae\xbd" x 99;
 my %tried = map { $_ => 1 } qw(unlogged_tables invalid_indexes redundant_indexes unindexed_foreign_keys
   constraints_not_valid);
 $tried{prepared_transactions} = 'its remedy is never a statement: 157_remedies.pl';
@@ -79,10 +80,21 @@ mends('checkpoints', '', in_files('max_wal_size'));
 mends('unsafe_settings', 'fsync', in_files('fsync'));
 sql("UPDATE pg_collation SET collversion = '1' WHERE collname = 'de-x-icu'");
 mends('collation_versions', 'de-x', "SELECT pg_relation_filenode('idle')");
+sql("CREATE INDEX early ON t (i) WHERE n < '2'");
+like(found('collation_versions', 'de-x', 'finding'), qr/CONCURRENTLY public.early/, 'a predicate has a collation, too');
 sql('ALTER COLLATION "de-x-icu" REFRESH VERSION');
 $server->until_true(sub { sql('SELECT haops_internal.index_usage_take()'); found('unused_indexes', 'idle', 'fix') },
 	'the index is unused');
 mends('unused_indexes', 'idle', "SELECT indexdef FROM pg_indexes WHERE indexname = 'idle'");
+
+sql('CREATE INDEX parts_one ON parts (i); CREATE INDEX parts_two ON parts (i, i)');
+my ($drop, $undo) = map { sql("SELECT ${_}_statement FROM haops.redundant_indexes WHERE index = 'parts_one'") }
+  qw(drop create);
+like($undo, qr/^CREATE INDEX CONCURRENTLY \w+ ON public.part /, 'a partitioned index comes back by its partitions');
+is(paste($drop) . paste($undo) . sql("SELECT count(*) FROM pg_indexes WHERE tablename ~ '^parts?\$'"), 4, 'and once');
+sql("CREATE DOMAIN small AS int; CREATE SEQUENCE spent; CREATE TABLE spends (i small DEFAULT nextval('spent'));
+	SELECT setval('spent', 2147483647)");
+is(found('sequences', 'spends', 'severity'), 'critical', 'a sequence ends with the domain of its column');
 
 sql("SELECT pg_create_logical_replication_slot('$long', 'pgoutput')");
 sql($_) for ("SELECT pg_logical_emit_message(false, '', ''), pg_switch_wal()") x 4, 'CHECKPOINT';
@@ -103,6 +115,7 @@ $waiter->until_waiting;
 my @wide = grep {
 	grep { length > 160 } split /\n/, $server->run_ok('psql', '-X', @to, '-d', 'postgres', '-c', "TABLE haops_brief.$_")
 } split /\n/, sql("SELECT viewname FROM pg_views WHERE schemaname = 'haops_brief'");
+is(sql("SELECT length(haops_internal.short('$chinese', 20))"), 11, 'wide letters count twice');
 is("@wide", '', 'the brief views fit 160 columns');
 
 my $lives = 'SELECT count(*) FROM pg_stat_activity WHERE pid = ' . $holder->pid;

@@ -55,10 +55,12 @@ $story->sql("UPDATE haops.alert_rule SET enabled = true, every = '1 s', pending_
 $receiver->control({ channel => 'webhook', what => 'answer', status => 200, times => 1000,
 		body => '"{\"code\":19021,\"msg\":\"sign match fail\",\"to\":\"/hook/abc-secret\"}"' });
 $story->channel(relay => 'webhook');
+$story->wrong('early', z => 95e6);
 comes(qr/channel relay gets no messages.*can't pass it on.*19021/s,
 	'2 a refusal inside HTTP 200 is told to the others');
 is(told(qr/abc-secret/), 0, '2 without what could be its address');
 $story->drop_channel($_) for qw(relay zh);
+$story->right('early', 'z');
 
 # ---- Resolved is true ----
 

@@ -83,7 +83,20 @@ like($card->{text}, qr/warning: Inspection report: Running, with warnings \(\d+ 
 	'a robot gets the verdict');
 is(scalar @more, 0, 'and of a timer on every node only the leader\'s sends');
 
+sql('CREATE DATABASE app');
+$cluster->run_ok('psql', '-h', $cluster->dir, '-p', $cluster->node('n2')->{port}, '-c', 'CREATE EXTENSION pg_haops',
+	'app');
+$json = decode_json(report(qw(--format json --database app)));
+is(join(', ', sort grep { /^[A-Z]/ } map { $_->{name} } @{ $json->{not_checked} }),
+	'Statements that take the most time, Their plans',
+		'another database has the alerts and backups, and says what it lacks');
+like(($cluster->run(qw(pg_haops report --database app --data), $cluster->data('n2'), '--output', $file))[2],
+	qr/previous report is of the database "postgres"/, 'and is not compared with the first');
+
 like(sql("SELECT haops.report('markdown')"), qr/asks the other members/, 'the function says that it knows one server');
 $cluster->stop('n3');
 like(report(qw(--format markdown)), qr/^\| n3 \|  \| it gives no answer/m, 'a member that is down is a line in it');
+$cluster->stop('n2');
+$cluster->until_true(sub { $cluster->sql('n1', 'SELECT verdict FROM haops.readiness') eq 'no_majority' }, 'no leader');
+like(report(qw(--format markdown)), qr/no member takes writes.*no leader was asked/s, 'an outage is its first finding');
 done_testing();
