@@ -30,7 +30,8 @@ BEGIN
 	INSERT INTO haops.alert_notification (alert_id, transition, channel, kind, severity, content)
 	SELECT r.alert_id, r.transition, c.channel, CASE WHEN told.content IS NULL THEN 'firing' ELSE r.kind END,
 		r.severity, CASE WHEN r.kind <> 'resolved' THEN r.content ELSE told.content || r.content
-			|| jsonb_build_object('zh', (told.content -> 'zh') || (r.content -> 'zh')) END
+			|| jsonb_build_object('labels', told.content -> 'labels', 'zh',
+				(told.content -> 'zh') || (r.content -> 'zh')) END
 	FROM jsonb_to_recordset(round -> 'notifications') AS r (alert_id text, transition integer, kind text, severity text,
 			channels text[], but text[], content jsonb)
 	CROSS JOIN LATERAL (

@@ -209,7 +209,7 @@ look_at_scan(Walk *walk, Plan *scan)
 	finding->figure = psprintf("estimated: %.0f rows of %.0f, from %.0f pages", rows, tuples, pages);
 	finding->advice = index != NULL ?
 		"see the missing index below" :
-		"no simple index makes this filter cheaper; an index on an expression or a partial one might";
+		"no index was found for this filter; one in the order of the query, on an expression or a partial one may do";
 	add(walk, finding);
 	if (index != NULL)
 	{
@@ -363,7 +363,10 @@ look(Walk *walk, Plan *plan, const Limit *limit)
 			break;
 	}
 	foreach (cell, ha_explain_children(plan))
-		look(walk, lfirst(cell), IsA(plan, Limit) ? (Limit *) plan : IsA(plan, GatherMerge) ? limit : NULL);
+		look(walk, lfirst(cell),
+			 IsA(plan, Limit)								   ? (Limit *) plan :
+				 IsA(plan, GatherMerge) || IsA(plan, LockRows) ? limit :
+																 NULL);
 	walk->divisor = divisor;
 }
 

@@ -14,6 +14,18 @@ AS 'MODULE_PATHNAME', 'ha_api_index_create_statement';
 COMMENT ON FUNCTION haops_internal.index_create_statement(oid) IS
 'statement that creates an index again; NULL: the index is gone, or its table is locked';
 
+-- The index of a partitioned table takes over an invalid one, too, which a step before it has left.
+CREATE FUNCTION haops_internal.attaching(statement text) RETURNS text
+LANGUAGE sql IMMUTABLE STRICT PARALLEL SAFE
+SET search_path = pg_catalog, pg_temp
+AS $$
+	SELECT haops_internal.briefly(statement || '; DO $a$BEGIN ASSERT NOT EXISTS (SELECT FROM pg_index '
+		'WHERE NOT indisvalid AND age(xmin) = 0), ''a step has failed: see haops.invalid_indexes''; END$a$')
+$$;
+COMMENT ON FUNCTION haops_internal.attaching(text) IS
+'the last step of a partitioned index, which is taken back unless the index is valid';
+GRANT EXECUTE ON FUNCTION haops_internal.attaching(text) TO pg_monitor, haops_operator;
+
 -- A partitioned index can't be built concurrently, but it takes over those that its partitions have.
 CREATE FUNCTION haops_internal.index_undo(index oid, statement text) RETURNS text
 LANGUAGE sql VOLATILE STRICT PARALLEL RESTRICTED
@@ -26,7 +38,10 @@ AS $$
 		SELECT id, haops_internal.index_create_statement(id) AS creates FROM part
 		WHERE (SELECT c.relkind FROM pg_class c WHERE c.oid = id) = 'i')
 	SELECT CASE WHEN count(*) = count(creates)
-		THEN concat(string_agg(creates || E';\n', '' ORDER BY id), haops_internal.briefly(statement)) END FROM leaf
+		THEN concat(string_agg(creates || E';\n', '' ORDER BY id), CASE WHEN count(*) = 0
+			THEN haops_internal.briefly(statement)
+			ELSE haops_internal.attaching(statement) END) END
+	FROM leaf
 $$;
 COMMENT ON FUNCTION haops_internal.index_undo(oid, text) IS
 'the statements that create an index again without holding up writers, given its own; NULL: a table is locked';
@@ -195,7 +210,8 @@ CREATE VIEW haops.unindexed_foreign_keys AS
 			EXISTS (SELECT FROM pg_catalog.pg_index i JOIN pg_catalog.pg_class c ON c.oid = i.indexrelid
 				WHERE i.indrelid = k.conrelid AND i.indkey::text = pg_catalog.array_to_string(k.conkey, ' ')
 					AND i.indisvalid AND NOT i.indisunique AND i.indpred IS NULL AND i.indoption::text !~ '[1-9]'
-					AND c.relam = 403 AND NOT c.relispartition
+					AND c.relam = 403 AND (NOT c.relispartition OR (SELECT r.indisvalid FROM pg_catalog.pg_index r
+						WHERE r.indexrelid = pg_catalog.pg_partition_root(c.oid)))
 					AND NOT EXISTS (SELECT FROM pg_catalog.pg_opclass o
 						WHERE o.oid = ANY (i.indclass) AND NOT o.opcdefault)
 					AND haops_internal.index_serves_key(i.*, k.conkey, k.conpfeqop, false)) AS has_plain
@@ -226,7 +242,7 @@ CREATE VIEW haops.unindexed_foreign_keys AS
 			THEN pg_catalog.format('CREATE INDEX CONCURRENTLY ON %I.%I (%s)', n.nspname, t.relname, key.names)
 			ELSE (SELECT pg_catalog.string_agg(
 					pg_catalog.format(E'CREATE INDEX CONCURRENTLY ON %s (%s);\n', p, key.names), '')
-				FROM pg_catalog.unnest(l.tables) p) || haops_internal.briefly(
+				FROM pg_catalog.unnest(l.tables) p) || haops_internal.attaching(
 					pg_catalog.format('CREATE INDEX ON %I.%I (%s)', n.nspname, t.relname, key.names))
 			END AS create_statement
 	FROM pg_catalog.pg_constraint k

@@ -55,7 +55,8 @@ LANGUAGE sql IMMUTABLE STRICT PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp
 AS $$
 	SELECT CASE WHEN statement ~ '^[A-Z ]* INDEX CONCURRENTLY ' THEN statement ELSE
-		'BEGIN; SET LOCAL lock_timeout = ''2s''; SET LOCAL statement_timeout = ''10s''; ' || statement || '; COMMIT' END
+		'BEGIN; SET LOCAL lock_timeout = ''2s''; SET LOCAL statement_timeout = ''10s''; ' || statement || '; COMMIT;'
+			END
 $$;
 COMMENT ON FUNCTION haops_internal.briefly(text) IS
 'the statement, giving up when it does not get its lock, or end, soon; one with CONCURRENTLY as it is';

@@ -137,8 +137,11 @@ read_change(const char *word, bool sets)
 	if (length >= sizeof(name) || !ha_conffile_name_valid(name, length) || (word[length] == '=') != sets ||
 		strpbrk(word, "\t\r") != NULL)
 		return false;
-	return sets ? ha_conffile_add(changes, sizeof(changes), name, word + length + 1) :
-				  snprintf(changes + used, sizeof(changes) - used, "%s\n", name) < (int) (sizeof(changes) - used);
+	if (sets && (word[length + 1] != '\'' || word[strlen(word) - 1] != '\'' || strchr(word, '\n') != NULL))
+		return ha_conffile_add(changes, sizeof(changes), name, word + length + 1);
+	/* A value in quotes is written as in postgresql.conf. */
+	return snprintf(changes + used, sizeof(changes) - used, "%s%s%s\n", name, sets ? " = " : "", word + length + sets) <
+		(int) (sizeof(changes) - used);
 }
 
 static HaExit

@@ -182,7 +182,7 @@ check_data(Plan *plan, HaFault *fault)
 	if (plan->control.state != HA_CONTROL_SHUT_DOWN)
 		return ha_fault(fault, "start it, and stop it with pg_ctl stop -m fast",
 						"\"%s\" was not shut down cleanly: it is \"%s\"", local->data, plan->control.state_text);
-	return ha_settings_check(local, fault);
+	return ha_settings_check(local, true, fault);
 }
 
 /* Without a port in --address it is the configuration's. */

@@ -232,7 +232,7 @@ check_adopted(Join *join, HaFault *fault)
 						"\"%s\" is on timeline %u, the leader on %u", local->data,
 						ha_pgdata_control_tli(&join->control), ha_history_last(&join->leader.config.history)->tli);
 	return ha_gap_check_foreign(local, &join->control, &join->leader, &join->contact.key, fault) &&
-		ha_settings_check(local, fault);
+		ha_settings_check(local, given.priority > 0, fault);
 }
 
 /* Nothing is stopped or moved for a cluster that can't be reached, or that refuses the name. */
@@ -261,6 +261,8 @@ look(Join *join, HaFault *fault)
 		(given.replace &&
 		 !(ha_vacate(&join->vacated, &join->places, fault) && ha_local_open_new(&join->local, &join->places, fault))))
 		return false;
+	if (join->shown.issuer[0] != '\0')
+		ha_command_say("the leader has a certificate of an authority: get one for this machine, or clients refuse it");
 	clone = clone_job(join);
 	return ha_clone_list_tablespaces(&clone, fault) && ha_clone_check(&clone, fault);
 }

@@ -291,6 +291,7 @@ hand_over(const HaConfig *config, HaFault *fault)
 {
 	const HaMember *old = ha_config_member(config, leader.id);
 	const HaMember *heir;
+	HaSet serving = ha_config_data_voters(config);
 	HaFault ignored;
 	HaId id;
 	char gid[64];
@@ -303,7 +304,9 @@ hand_over(const HaConfig *config, HaFault *fault)
 	heir = ha_config_member(config, id);
 	if (heir == NULL)
 		return ha_fault(fault, "restart its server yourself", "nobody can take over from %s", old->name);
-	if (ha_set_count(ha_config_data_voters(config)) - 2 < (int) config->k_min)
+	for (const HaSummary *other = leader.summary; other < leader.summary + leader.summary_count; other++)
+		serving &= other->blocks & HA_BLOCKS_SYNC ? ~ha_set_of(other->id) : serving;
+	if (ha_set_count(serving) - 2 < (int) config->k_min)
 		return ha_fault(fault, "lower --at-least of pg_haops sync for the time",
 						"without %s there are too few synchronous standbys, and no writes", old->name);
 	closed = raised(heir)[0] != '\0';

@@ -103,6 +103,19 @@ remove_slots(const HaLocal *local)
 	return ok;
 }
 
+/* They were kept in step with the leader's. They are of use if it is promoted, so they stay. */
+static void
+tell_leftovers(const HaLocal *local)
+{
+	glob_t found = {0};
+
+	glob(ha_path("%s/pg_replslot/*", local->data).text, 0, NULL, &found);
+	for (size_t i = 0; i < found.gl_pathc; i++)
+		printf("it still has the slot %s, which keeps WAL until you drop it\n", strrchr(found.gl_pathv[i], '/') + 1);
+	globfree(&found);
+	printf("if you promote it, take LOGIN from the roles haops_*\n");
+}
+
 static bool
 uninstall(HaFault *fault)
 {
@@ -126,6 +139,8 @@ uninstall(HaFault *fault)
 		printf("\"%s\" is not needed any more\n", local.state);
 	if (last)
 		printf("where the extension was created, DROP EXTENSION pg_haops removes the views\n");
+	else
+		tell_leftovers(&local);
 	return true;
 }
 

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "cli/compare.h"
+#include "drive/repository.h"
 #include "ops/conf.h"
 
 #define WORDS_SIZE 180
@@ -50,6 +51,15 @@ ha_compare(const HaKey *key, const HaMember *leader, const HaMember *member, HaC
 		*count += (pair.file == HA_SHOWN_SETTINGS ?
 					   ha_conf_compare_settings :
 					   ha_conf_compare_rules)(first.text[pair.file], second.text[pair.file], tell_difference, &pair);
+	if (ok && first.issuer[0] != '\0' && strcmp(first.issuer, second.issuer) != 0)
+	{
+		(*count)++;
+		ha_fault_clean(first.issuer);
+		tell(self, HA_SHOWN_HBA,
+			 ha_path("%s has no certificate of %s, as %s has: clients that verify it will refuse", member->name,
+					 first.issuer, leader->name)
+				 .text);
+	}
 	ha_bring_free(&first);
 	ha_bring_free(&second);
 	return ok;

@@ -187,8 +187,10 @@ check_settings(const HaReach *reach, HaFindings *findings)
 
 	if (!check_library(reach, findings))
 		return;
-	if (ha_settings_check(&reach->local, &fault))
-		ha_findings_add(findings, HA_FINDING_GOOD, NULL, "its settings allow it to lead");
+	if (ha_settings_check(&reach->local, self == NULL || self->priority > 0, &fault))
+		ha_findings_add(findings, HA_FINDING_GOOD, NULL,
+						self == NULL || self->priority > 0 ? "its settings allow it to lead" :
+															 "its settings are those of a member");
 	else
 		ha_findings_add_fault(findings, HA_FINDING_BAD, &fault);
 	if (value_of(reach, "wal_level", value, findings) && strcmp(value, "minimal") == 0)

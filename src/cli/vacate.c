@@ -59,6 +59,8 @@ ha_vacate(HaVacated *vacated, const HaLocalPlaces *places, HaFault *fault)
 						strerror(errno));
 	vacated->kept = kept;
 	ha_command_say("the server that was here is kept as \"%s\"", kept.text);
+	if (ha_files_is_apart(ha_path("%s/pg_wal", kept.text).text))
+		ha_command_say("its WAL lay elsewhere, and that of the copy does not: stop it later, move pg_wal, and link it");
 	return mkdir(data, 0700) == 0 || ha_fault(fault, NULL, "\"%s\" can't be made: %s", data, strerror(errno));
 }
 

@@ -103,7 +103,7 @@ ha_bring_read(const HaKey *key, const HaMember *member, bool altered, HaShown *s
 							ha_shown_names[file], member->name);
 		tidy(shown, file);
 	}
-	return true;
+	return ha_bring_ask(key, member, "SHOW pg_haops.shown_issuer", shown->issuer, sizeof(shown->issuer), fault);
 }
 
 void

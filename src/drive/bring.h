@@ -23,6 +23,7 @@ typedef enum HaShownFile
 typedef struct HaShown
 {
 	char *text[HA_SHOWN_COUNT];
+	char issuer[128];  /* of its certificate for clients; empty = it is signed by itself */
 	char network[128]; /* of that block; empty = it has none */
 } HaShown;
 

@@ -85,26 +85,32 @@ take_file(const HaClone *clone, char *name, HaFault *fault)
 	count = EVP_DecodeBlock(bytes, (unsigned char *) text, length) - (length - (int) strcspn(text, "="));
 	*strrchr(folder.text, '/') = '\0';
 	return (count >= 0 && ha_files_make_directory(folder.text, 0700) &&
-			ha_files_write(path.text, bytes, (size_t) count, 0600)) ||
+			ha_files_edit(path.text, bytes, (size_t) count)) ||
 		ha_fault(fault, NULL, "\"%s\" can't be written: %s", path.text, strerror(errno));
 }
 
-/* The leader's configuration files take the place of the standby's: *.conf, in the data directory and its folders. */
+/*
+ * The leader's configuration takes the place of the standby's. Any file may be included by it: so these are all small
+ * ones that are not PostgreSQL's own. What the standby alone has could count by include_dir.
+ */
 static bool
 take_files(const HaClone *clone, HaFault *fault)
 {
 	static const char sql[] =
-		"SELECT name FROM pg_ls_dir('.', true, false) AS top, LATERAL (SELECT top UNION ALL SELECT top || '/' || file"
-		" FROM pg_ls_dir(CASE WHEN top !~ '^(pg_|base$|global$|lost.found$)' THEN CASE WHEN"
-		" (pg_stat_file(top, true)).isdir THEN top END END, true, false) AS file) AS files (name)"
-		" WHERE name ~ '^[^$\n]+[.]conf$'";
+		"WITH RECURSIVE file (name, depth) AS (SELECT name, 0 FROM pg_ls_dir('.', true, false) AS name"
+		" WHERE name ~ '[.]conf$' OR name <> current_setting('log_directory') AND name !~ '^(pg_|postmaster[.]|backup_"
+		"|tablespace_map|current_logfiles|(base|global|log|lost.found|PG_VERSION|[a-z]+[.]signal)$)'"
+		" UNION ALL SELECT name || '/' || below, depth + 1 FROM file,"
+		" pg_ls_dir(CASE WHEN (pg_stat_file(name, true)).isdir THEN name END, true, false) AS below WHERE depth < 5)"
+		" SELECT name FROM file, pg_stat_file(name, true) WHERE NOT isdir AND size < 1e6 AND name !~ '[$\n]'";
 	static char names[64 * 1024];
 	char *rest = names;
 	glob_t own = {0};
 	bool ok = ha_bring_ask(clone->key, clone->leader, sql, names, sizeof(names), fault);
 
-	glob(ha_path("%s/*.conf", clone->target).text, 0, NULL, &own);
-	glob(ha_path("%s/*/*.conf", clone->target).text, GLOB_APPEND, NULL, &own);
+	for (int depth = 0; depth < 4; depth++)
+		glob(ha_path("%s/%.*s*.conf", clone->target, 2 * depth, "*/*/*/").text, depth > 0 ? GLOB_APPEND : 0, NULL,
+			 &own);
 	for (size_t i = 0; i < own.gl_pathc; i++)
 		unlink(own.gl_pathv[i]);
 	globfree(&own);

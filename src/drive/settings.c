@@ -59,28 +59,24 @@ check_auto_conf(const HaLocal *local, HaFault *fault)
 	char *text = read_conf(local->data, "postgresql.auto.conf");
 	char *rest = text;
 	char *line;
-	bool ok = true;
+	char names[512] = "";
 
-	while (ok && (line = strsep(&rest, "\n")) != NULL)
+	while ((line = strsep(&rest, "\n")) != NULL)
 	{
 		size_t length;
 
 		line += strspn(line, " \t");
 		length = strcmp(line, HA_CONFFILE_NO_TARGET) != 0 ? strcspn(line, " =") : 0;
-		for (int i = 0; ok && ruled[i] != NULL; i++)
+		for (int i = 0; ruled[i] != NULL; i++)
 		{
-			char hint[128];
-
-			if (strlen(ruled[i]) != length || strncasecmp(line, ruled[i], length) != 0)
-				continue;
-			snprintf(hint, sizeof(hint), "ALTER SYSTEM RESET %s, or take the line out while the server is stopped",
-					 ruled[i]);
-			ok = ha_fault(fault, hint, "\"%s/postgresql.auto.conf\" sets %s, which the cluster must rule", local->data,
-						  ruled[i]);
+			if (strlen(ruled[i]) == length && strncasecmp(line, ruled[i], length) == 0)
+				snprintf(names + strlen(names), sizeof(names) - strlen(names), "%s, ", ruled[i]);
 		}
 	}
 	free(text);
-	return ok;
+	return names[0] == '\0' ||
+		ha_fault(fault, "move those lines to the end of postgresql.conf, which keeps their values",
+				 "\"%s/postgresql.auto.conf\" sets %swhich the cluster must rule", local->data, names);
 }
 
 static bool
@@ -143,15 +139,15 @@ check_sockets(const HaLocal *local, HaFault *fault)
 }
 
 bool
-ha_settings_check(const HaLocal *local, HaFault *fault)
+ha_settings_check(const HaLocal *local, bool may_lead, HaFault *fault)
 {
 	static const char lost[] = "a member that may lose what it acknowledged never leads";
-	static const char late[] = "a member that replays late never leads";
+	static const char late[] = "a member that replays late never leads; if that is meant, give it priority 0";
 
 	return check_auto_conf(local, fault) && check_sockets(local, fault) && check_hba_place(local, fault) &&
 		check_setting(local, "fsync", "on", lost, fault) &&
 		check_setting(local, "full_page_writes", "on", lost, fault) &&
-		check_setting(local, "recovery_min_apply_delay", "0", late, fault) &&
+		(!may_lead || check_setting(local, "recovery_min_apply_delay", "0", late, fault)) &&
 		check_setting(local, "restart_after_crash", "on",
 					  "a member comes back by itself after a crash of one of its processes", fault);
 }

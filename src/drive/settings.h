@@ -26,7 +26,7 @@ typedef struct HaSettingsWishes
  * Settings that would keep a member from ever leading, or that the cluster must rule, but stand in
  * postgresql.auto.conf. Nothing is changed.
  */
-extern bool ha_settings_check(const HaLocal *local, HaFault *fault);
+extern bool ha_settings_check(const HaLocal *local, bool may_lead, HaFault *fault);
 
 /* Takes those of postgresql.auto.conf out that came with a copy of another member's directory. *count: how many. */
 extern bool ha_settings_drop_copied(const HaLocal *local, int *count, HaFault *fault);

@@ -6,6 +6,7 @@
 
 #include <openssl/bn.h>
 #include <openssl/ec.h>
+#include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
@@ -185,4 +186,19 @@ ha_certificate_make(const char *directory, HaFault *fault)
 	return ok ||
 		ha_fault(fault, NULL, "a certificate can't be made in \"%s\": %s", directory,
 				 errno != 0 ? strerror(errno) : "OpenSSL refuses");
+}
+
+void
+ha_certificate_issuer(const char *path, char *issuer, int size)
+{
+	BIO *file = BIO_new_file(path, "r");
+	X509 *certificate = file != NULL ? PEM_read_bio_X509(file, NULL, NULL, "") : NULL;
+
+	issuer[0] = '\0';
+	if (certificate != NULL &&
+		X509_NAME_cmp(X509_get_issuer_name(certificate), X509_get_subject_name(certificate)) != 0)
+		(void) X509_NAME_oneline(X509_get_issuer_name(certificate), issuer, size);
+	X509_free(certificate);
+	BIO_free(file);
+	ERR_clear_error();
 }

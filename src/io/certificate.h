@@ -30,4 +30,7 @@ extern bool ha_certificate_authority(const HaKey *key, char pem[HA_CERTIFICATE_P
 /* Issues one for `name`, and lets the server's end of a handshake show it instead of all others. */
 extern bool ha_certificate_show(SSL *ssl, const HaKey *key, const char *name);
 
+/* Who has issued the certificate in a file; empty when it is signed by itself, or can't be read. */
+extern void ha_certificate_issuer(const char *path, char *issuer, int size);
+
 #endif

@@ -107,6 +107,9 @@ extern bool ha_cluster_event_misses_leader(const HaEventRecord *record);
 /* Fills in event->ended: the troubles that it ends, of those that the log's channel was told of. */
 extern void ha_cluster_event_find_ended(HaEventLog log, HaClusterEvent *event);
 
+/* Is a lost majority among them? */
+extern bool ha_cluster_event_ends_fence(const HaClusterEvent *event);
+
 /* Does it say nothing but that a trouble has ended? */
 extern bool ha_cluster_event_only_ends(const HaClusterEvent *event);
 

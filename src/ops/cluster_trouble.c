@@ -9,7 +9,21 @@
 
 #define OPEN_MAX 32
 
+/* That a fence was told is known only to the one who was cut off, until it is back. So a mark says if it has ended it.
+ */
+#define ENDS_FENCE ", ending a fence"
+
 static const char *const severities[] = {"info", "warning", "critical"};
+
+bool
+ha_cluster_event_ends_fence(const HaClusterEvent *event)
+{
+	bool ends = false;
+
+	for (uint32_t i = 0; i < event->ended_count; i++)
+		ends |= event->ended[i].kind == HA_CLUSTER_EVENT_FENCED;
+	return ends;
+}
 
 void
 ha_cluster_event_mark_text(const HaClusterEvent *event, const char *channel, char text[HA_EVENT_TEXT_SIZE])
@@ -17,10 +31,10 @@ ha_cluster_event_mark_text(const HaClusterEvent *event, const char *channel, cha
 	const HaEventKey *key = &event->record->key;
 
 	snprintf(text, HA_EVENT_TEXT_SIZE,
-			 "sent to %s: %s (%s) of %s (member %" PRIu32 "), event %" PRIu32 "/%" PRIu64 "/%" PRIu64, channel,
+			 "sent to %s: %s (%s) of %s (member %" PRIu32 ")%s, event %" PRIu32 "/%" PRIu64 "/%" PRIu64, channel,
 			 ha_cluster_event_name(event->kind), severities[event->severity],
-			 event->name[0] != '\0' ? event->name : "-", ha_cluster_event_about(event), key->origin, key->run,
-			 key->number);
+			 event->name[0] != '\0' ? event->name : "-", ha_cluster_event_about(event),
+			 ha_cluster_event_ends_fence(event) ? ENDS_FENCE : "", key->origin, key->run, key->number);
 }
 
 /* "sent to ops: down (warning) of n3 (member 3), event 1/2/3". False for a mark that names no kind. */
@@ -68,7 +82,8 @@ can_end(HaClusterEventKind kind, HaId member, const HaClusterTrouble *trouble)
 			return is_opening(kind) || kind == HA_CLUSTER_EVENT_LEADER_BACK ||
 				(kind == HA_CLUSTER_EVENT_LEFT && member == trouble->member);
 		case HA_CLUSTER_EVENT_FENCED:
-			return is_opening(kind) || kind == HA_CLUSTER_EVENT_UNFENCED;
+			return is_opening(kind) || kind == HA_CLUSTER_EVENT_UNFENCED || returns ||
+				(member == trouble->member && kind == HA_CLUSTER_EVENT_UP);
 		case HA_CLUSTER_EVENT_UNREADY:
 			return kind == HA_CLUSTER_EVENT_READY;
 		case HA_CLUSTER_EVENT_PAUSED:
@@ -117,7 +132,7 @@ typedef struct Open
 } Open;
 
 static void
-note_told(Open *open, const HaClusterTrouble *told, const HaEventRecord *record)
+note_told(Open *open, const HaClusterTrouble *told, const HaEventRecord *record, bool ended_fence)
 {
 	bool known = false;
 	uint32_t kept = 0;
@@ -126,7 +141,8 @@ note_told(Open *open, const HaClusterTrouble *told, const HaEventRecord *record)
 	{
 		const HaClusterTrouble *trouble = &open->trouble[i];
 
-		if (can_end(told->kind, told->member, trouble) && precedes(open->record[i], record))
+		if (can_end(told->kind, told->member, trouble) && precedes(open->record[i], record) &&
+			(trouble->kind != HA_CLUSTER_EVENT_FENCED || ended_fence))
 			continue;
 		known |= trouble->kind == told->kind && trouble->member == told->member && trouble->severity == told->severity;
 		open->record[kept] = open->record[i];
@@ -154,7 +170,7 @@ ha_cluster_event_find_ended(HaEventLog log, HaClusterEvent *event)
 			continue;
 		record = find_record(log, &key);
 		told.since_us = record != NULL ? record->key.wall_us : told.since_us;
-		note_told(&open, &told, record);
+		note_told(&open, &told, record, strstr(log.record[i].text, ENDS_FENCE) != NULL);
 	}
 	event->ended_count = 0;
 	for (uint32_t i = 0; i < open.count && event->ended_count < HA_CLUSTER_EVENT_ENDED_MAX; i++)

@@ -129,9 +129,18 @@ told_silent(HaEventLog log, HaId id)
 	return silent;
 }
 
+static bool
+announces_restart(const HaEventRecord *record)
+{
+	return record->kind == HA_NOTE_HANDING_OVER || record->kind == HA_NOTE_RESTART ||
+		(record->kind == HA_EVENT_KIND_REQUEST &&
+		 (strncmp(record->text, "restart", 7) == 0 || strncmp(record->text, "clone", 5) == 0));
+}
+
 static uint32_t
 silence_allowed_ms(const HaStatus *status, HaEventLog log, HaId id)
 {
+	int64_t heard_us = status->wall_us - (int64_t) ha_status_summary(status, id)->seen_ms * HA_US_PER_MS;
 	bool restarts = false;
 	uint32_t ms;
 
@@ -139,8 +148,11 @@ silence_allowed_ms(const HaStatus *status, HaEventLog log, HaId id)
 	{
 		if (record->key.origin != id)
 			continue;
-		restarts = record->kind == HA_NOTE_HANDING_OVER || record->kind == HA_NOTE_RESTART ||
-			record->kind == HA_EVENT_KIND_REQUEST || (restarts && record->kind != HA_NOTE_JOINED);
+		if (announces_restart(record))
+			restarts = true;
+		/* Its word that it is back may come before its first answer. */
+		else if (record->kind == HA_NOTE_JOINED && (status->wall_us == 0 || record->key.wall_us <= heard_us))
+			restarts = false;
 	}
 	ms = restarts || !ha_set_has(status->config.voters, id) ? HA_MEMBERS_RESTART_MS : HA_MEMBERS_SILENT_MS;
 	return ms > status->election_timeout_ms ? ms : status->election_timeout_ms;

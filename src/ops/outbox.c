@@ -136,7 +136,7 @@ static bool
 is_present(const HaClusterEvent *event, const HaStatus *status)
 {
 	return ha_cluster_event_lasts(event) ||
-		(event->kind == HA_CLUSTER_EVENT_PAUSED && !event->over && status->has_config && status->config.paused);
+		(event->kind == HA_CLUSTER_EVENT_PAUSED && status->has_config && status->config.paused);
 }
 
 static bool
@@ -144,14 +144,15 @@ is_silenced(const HaOutboxSilences *all, const HaClusterEvent *event, const HaSt
 {
 	static const char *const severities[] = {"info", "warning", "critical"};
 	bool of_all = (ha_cluster_event_lasts(event) && event->kind != HA_CLUSTER_EVENT_DOWN) ||
-		event->kind == HA_CLUSTER_EVENT_PAUSED || event->kind == HA_CLUSTER_EVENT_FAILOVER;
+		event->kind == HA_CLUSTER_EVENT_PAUSED || event->kind == HA_CLUSTER_EVENT_FAILOVER || event->stalls;
 	const char *node = of_all ? NULL : ha_members_name(status, ha_cluster_event_about(event));
 	const char *value[] = {ha_cluster_event_name(event->kind), node != NULL ? node : "", severities[event->severity]};
 	int64_t at_us = is_present(event, status) ? wall_us : event->record->key.wall_us;
 
 	for (uint32_t i = 0; all != NULL && i < all->count; i++)
 	{
-		bool matches = at_us >= all->silence[i].starts_us && at_us < all->silence[i].ends_us;
+		bool matches = at_us >= all->silence[i].starts_us && at_us < all->silence[i].ends_us &&
+			!(of_all && all->silence[i].pattern[1][0] == '!');
 
 		for (int j = 0; j < 3; j++)
 			matches = matches &&
@@ -168,10 +169,16 @@ static bool
 describe(HaEventLog log, uint32_t index, const HaStatus *status, HaClusterEvent *event)
 {
 	const char *name;
+	bool is_event = ha_cluster_event_of(log, index, event);
 
-	if (!ha_cluster_event_of(log, index, event) || ha_cluster_event_marked(log, index))
+	/* A member that was fenced says so only when it is back: its return is one more end of that. */
+	if (!is_event && log.record[index].kind == HA_NOTE_JOINED)
+		*event = (HaClusterEvent){.kind = HA_CLUSTER_EVENT_REJOINED, .mended = true, .record = &log.record[index]};
+	if (event->kind == HA_CLUSTER_EVENT_COUNT || ha_cluster_event_marked(log, index))
 		return false;
 	ha_cluster_event_find_ended(log, event);
+	if (!is_event && !ha_cluster_event_ends_fence(event))
+		return false;
 	name = ha_members_name(status, ha_cluster_event_about(event));
 	if (event->kind == HA_CLUSTER_EVENT_LEFT) /* its number may be another one's by now */
 		name = event->ended_count > 0 ? event->ended[0].name : NULL;
@@ -180,7 +187,8 @@ describe(HaEventLog log, uint32_t index, const HaStatus *status, HaClusterEvent 
 		ha_set_has(ha_config_data_voters(&status->config), event->record->member) && ha_verdict_lacks_standbys(status);
 	event->severity = event->stalls ? HA_SEVERITY_CRITICAL : event->severity;
 	if (event->kind == HA_CLUSTER_EVENT_FAILOVER)
-		event->over = next_of(log, log.record, HA_NOTE_JOINED, event->previous, event->record->term) != NULL;
+		event->over = next_of(log, log.record, HA_NOTE_JOINED, event->previous, event->record->term) != NULL ||
+			next_of(log, log.record, HA_NOTE_RESTART, event->previous, event->record->term) != NULL;
 	if (event->kind == HA_CLUSTER_EVENT_PAUSED)
 		event->over = next_of(log, event->record, HA_NOTE_RESUMED, 0, 0) != NULL;
 	if ((event->kind == HA_CLUSTER_EVENT_NO_LEADER || event->kind == HA_CLUSTER_EVENT_FENCED) && status->has_config)
@@ -207,7 +215,8 @@ static bool
 is_wanted(const HaOutbox *outbox, HaEventLog log, const HaClusterEvent *event, HaSeverity least, const HaStatus *status,
 		  int64_t wall_us)
 {
-	if (outbox->no_ends && ha_cluster_event_only_ends(event))
+	if ((outbox->no_ends && ha_cluster_event_only_ends(event)) ||
+		(event->kind == HA_CLUSTER_EVENT_PAUSED && event->over))
 		return false;
 	if (event->ended_count > 0 && !outbox->no_ends)
 		return true;

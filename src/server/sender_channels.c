@@ -63,6 +63,8 @@ fit_channel(HaSenderChannel *channel, const HaNotifierChannel *file, HaNow now)
 					   ++seed_of_channels, now.mono_us);
 	if (channel->file_version != 0 && channel->file_version != file->version)
 		ha_queue_changed(&channel->queue);
+	if (channel->file_version != 0 && (file->severity < channel->view.severity || file->events > channel->view.events))
+		channel->outbox.since_us = ha_clock_wall_us(); /* it takes more from now on */
 	channel->file_version = file->version;
 	channel->view.type = file->type;
 	channel->view.severity = file->severity;

@@ -6,6 +6,7 @@
 #include "server/shown.h"
 
 #include "drive/local.h"
+#include "io/certificate.h"
 #include "io/login.h"
 #include "libpq/libpq-be.h"
 #include "ops/ledger.h"
@@ -175,6 +176,17 @@ show_ident(void)
 }
 
 static const char *
+show_issuer(void)
+{
+	static char issuer[128];
+
+	if (!asker_is_member())
+		return "";
+	ha_certificate_issuer(GetConfigOption("ssl_cert_file", false, false), issuer, sizeof(issuer));
+	return issuer;
+}
+
+static const char *
 show_start(void)
 {
 	if (!asker_is_member() || ha_shmem == NULL)
@@ -216,9 +228,9 @@ ha_shown_define(void)
 {
 	static const char *const name[] = {"pg_haops.shown_settings", "pg_haops.shown_hba",		 "pg_haops.shown_ident",
 									   "pg_haops.shown_start",	  "pg_haops.shown_channels", "pg_haops.shown_all",
-									   "pg_haops.shown_later"};
+									   "pg_haops.shown_later",	  "pg_haops.shown_issuer"};
 	static const GucShowHook show[] = {show_settings, show_hba, show_ident, show_start,
-									   show_channels, show_all, show_later};
+									   show_channels, show_all, show_later, show_issuer};
 	static char *unused[lengthof(name)];
 
 	for (size_t i = 0; i < lengthof(name); i++)

@@ -9,6 +9,7 @@
  *
  * pg_haops.shown_all has the cluster's settings and ALTER SYSTEM too, in the server's order; pg_haops.shown_later says
  * where the lines stand that count more than the cluster's settings.
+ * pg_haops.shown_issuer is the authority of the certificate for clients, if it has one.
  * pg_haops.shown_start has the files tried afresh (configuration.h); pg_haops.shown_channels is " NAME=STATE" for each.
  */
 #ifndef HA_SERVER_SHOWN_H

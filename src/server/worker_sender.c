@@ -32,6 +32,9 @@
 /* Longest time between two turns; changes set the latch. */
 #define REST_MS 1000
 
+/* How long the core may take to say that this member has joined. */
+#define RETURNED_US (500 * HA_US_PER_MS)
+
 /* How long hooks may still run when the server stops. */
 #define STOP_MS 3500
 
@@ -146,6 +149,39 @@ watch_members(HaEventLog log, HaNow now)
 	ha_shmem_say_of(member->id, HA_EVENT_KIND_MEMBER, silent ? HA_SEVERITY_WARNING : HA_SEVERITY_INFO, text);
 }
 
+/*
+ * The core tells when a member joins a term. One that was rewound or cloned has joined before its start. And one that
+ * ended fenced says it once more, for the others learn only now who was told of the fence (ops/outbox.c).
+ */
+static void
+watch_return(HaEventLog log, HaNow now)
+{
+	static HaUs since_us = 0;
+	static bool over = false;
+	char text[HA_EVENT_TEXT_SIZE];
+	bool said = false;
+	bool fenced = false;
+	bool follows = status.role == HA_ROLE_FOLLOWER && status.pg.state == HA_PG_STANDBY && status.timeout_left_us > 0 &&
+		status.joined_term == status.term && ha_members_name(&status, status.leader) != NULL;
+
+	since_us = since_us != 0 && follows ? since_us : now.mono_us;
+	if (over || now.mono_us - since_us < RETURNED_US)
+		return;
+	for (const HaEventRecord *record = log.record; record < log.record + log.count; record++)
+	{
+		if (record->key.origin != status.id)
+			continue;
+		said |= record->key.run == status.run && (record->kind == HA_NOTE_JOINED || record->kind == HA_NOTE_OPENED);
+		fenced = record->kind == HA_NOTE_FENCED || (fenced && record->kind != HA_NOTE_UNFENCED);
+	}
+	over = said && !fenced;
+	if (over)
+		return;
+	snprintf(text, sizeof(text), "this member follows \"%s\" in term " UINT64_FORMAT,
+			 ha_members_name(&status, status.leader), (uint64) status.term);
+	over = ha_shmem_say_of(status.leader, HA_NOTE_JOINED, HA_SEVERITY_INFO, text);
+}
+
 /* The core tells of a leader that is lost. After a start there may never have been one. */
 static void
 watch_start(HaNow now)
@@ -192,6 +228,7 @@ turn(void)
 	ha_hooks_serve(now);
 	watch_readiness(log, now);
 	watch_members(log, now);
+	watch_return(log, now);
 	watch_start(now);
 	ha_web_announce(&status, log, now);
 	wait_ms = Min(wait_ms, ha_sender_serve(&status, log, cluster_text(), now));

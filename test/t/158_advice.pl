@@ -105,7 +105,7 @@ sql(q{CREATE UNLOGGED TABLE cache AS SELECT 1 AS i; CREATE INDEX twin_1 ON item 
 	ALTER TABLE keyed ADD FOREIGN KEY (k) REFERENCES customer NOT VALID});
 $server->sql_or_error('n1', 'CREATE UNIQUE INDEX CONCURRENTLY twice ON reloaded (t)');
 is(found('invalid_indexes', 'count(*), count(fix)'), '1|0', 'no REINDEX that would fail on the same rows');
-sql('DROP INDEX twice; CREATE INDEX failed ON reloaded (t)');
+sql('DROP INDEX twice; CREATE INDEX failed ON reloaded (i)');
 sql("UPDATE pg_index SET indisvalid = false, indisready = false WHERE indexrelid = 'failed'::regclass");
 HaBackup::write_file("$dir/load.sql", "INSERT INTO orders (customer) VALUES (1), (2), (3);\nUPDATE cache SET i = i;\n"
 	  . "INSERT INTO item VALUES (1, 1, 1, 1);\n");

@@ -92,6 +92,11 @@ my ($drop, $undo) = map { sql("SELECT ${_}_statement FROM haops.redundant_indexe
   qw(drop create);
 like($undo, qr/^CREATE INDEX CONCURRENTLY \w+ ON public.part /, 'a partitioned index comes back by its partitions');
 is(paste($drop) . paste($undo) . sql("SELECT count(*) FROM pg_indexes WHERE tablename ~ '^parts?\$'"), 4, 'and once');
+like($undo, qr/COMMIT;$/, 'psql sends its last word when it is pasted');
+paste($drop . $undo =~ s/\n.*//sr .
+	"\nUPDATE pg_index SET indisvalid = false WHERE indexrelid = 'part_i_idx'::regclass;");
+like(paste($undo), qr/a step has failed/, 'an invalid part is not taken over');
+sql('DROP INDEX part_i_idx');
 sql("CREATE DOMAIN small AS int; CREATE SEQUENCE spent; CREATE TABLE spends (i small DEFAULT nextval('spent'));
 	SELECT setval('spent', 2147483647)");
 is(found('sequences', 'spends', 'severity'), 'critical', 'a sequence ends with the domain of its column');

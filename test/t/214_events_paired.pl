@@ -95,6 +95,32 @@ $story->wrong('r', unusable => 95);
 $story->until_taken('feishu:spare', qr/unusable is at 95/);
 pass('the fallback of an unusable channel is used');
 
+# ---- A leader that is rewound at once; one that dies while it is fenced ----
+
+$story = HaAlerts->new(nodes => 3, receiver => { no_limits => 1 }, channels => { web => 'webhook', ops => 'feishu' });
+($cluster, $receiver) = ($story->cluster, $story->receiver);
+program(qw(status --wait 60));
+my @senders = split /\n/, $story->sql('SELECT pid FROM pg_stat_replication');
+kill 'STOP', @senders;
+$story->sql('CREATE TABLE lost AS SELECT generate_series(1, 1000)');
+kill 'KILL', @senders;
+$cluster->kill_postmaster('n1');
+until_firing('failover n1', 'a leader fails with WAL of its own');
+$cluster->start('n1');
+until_firing('', 'and its return is told after the rewind');
+program(qw(status --wait 60));
+$leader = $story->leader;
+my @others = grep { $_ ne $leader } qw(n1 n2 n3);
+$cluster->kill_postmaster($_) for @others;
+until_firing("majority-lost $leader", 'a leader is fenced');
+$cluster->pass_time(2);    # what was sent is on disk within a second
+$cluster->kill_postmaster($leader);
+$cluster->start($_) for @others;
+until_firing(".*failover $leader.*", 'and dies');
+$cluster->start($leader);
+until_firing('', 'that ends when it is back, at the latest');
+unlike(titles('ops'), qr/is down: repair it/, 'nobody was called down after its return');
+
 # ---- A new leader that waits for the old one ----
 
 $story = HaAlerts->new(nodes => 2, witnesses => 1, receiver => { no_limits => 1 },

@@ -20,12 +20,14 @@ for (qw(n1 n2))
 	my $data = $cluster->data($_);
 
 	mkdir "$data/conf.d";
+	HaBackup::write_file("$data/admins", "$_\n");
 	HaBackup::write_file("$data/conf.d/$_.conf", "# ge\xe4ndert\n" . ($_ eq 'n1' ? '' : "temp_buffers = 10MB\n"));
 	HaBackup::write_file("$data/postgresql.conf", HaBackup::read_file("$data/postgresql.conf")
 		. "include_dir 'conf.d'\n");
 }
 $cluster->join_node('n3');
 is(HaBackup::read_file($cluster->data('n3') . '/conf.d/n1.conf'), "# ge\xe4ndert\n", "a copy has the leader's files");
+is(HaBackup::read_file($cluster->data('n3') . '/admins'), "n1\n", 'whatever their names');
 is(copies(), '1 1', 'join copies that standby');
 is($cluster->sql('n3', "SELECT count(*), current_setting('work_mem'), current_setting('temp_buffers') FROM t"),
 	'1000|7MB|8MB', "with the leader's rows and settings");
@@ -75,6 +77,7 @@ told(qw(priority n1 0));
 $cluster->until_true(sub { told('status') =~ /n1 .* delayed/ }, 'n1 is delayed');
 $cluster->sql('n3', 'INSERT INTO t VALUES (-1)');
 is(($cluster->run(qw(pg_haops status --wait 60 --data), $cluster->data('n3')))[0], 0, 'the cluster is well with it');
+unlike(told('doctor'), qr/BAD/, 'and doctor does not object');
 HaBackup::write_file($cluster->data('n2') . '/conf.d/late.conf', "maintenance_work_mem = 5MB\n");
 like(told(qw(config set maintenance_work_mem=6MB)),
 	qr/n1 gets it only after its delay.*n2 keeps its own maintenance_work_mem in line 1 of \S*late.conf/s,
@@ -82,4 +85,18 @@ like(told(qw(config set maintenance_work_mem=6MB)),
 like(told(qw(config diff)), qr/maintenance_work_mem = '5MB'/, 'and is a difference');
 like(told(qw(config set superuser_reserved_connections=900)), qr/would not start: .*must be less/, 'the true cause');
 like(told(qw(restart --rolling --wait 60)), qr/done; n2 leads/, 'a rolling restart does not wait for it either');
+told('config', 'set', "search_path='app, public'");
+is($cluster->sql('n2', 'SHOW search_path'), 'app, public', 'quotes are those of postgresql.conf');
+
+# ---- A certificate that clients can verify ----
+
+my $dir = $cluster->dir;
+my @key = qw(openssl req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256);
+$cluster->run_ok(@key, qw(-subj /CN=company -keyout), "$dir/ca.key", '-out', "$dir/ca.crt");
+$cluster->run_ok(@key, qw(-subj /CN=n2 -keyout), "$dir/n2.key", '-out', "$dir/n2.crt", '-CA', "$dir/ca.crt", '-CAkey',
+	"$dir/ca.key");
+$cluster->sql('n2', $_) for "ALTER SYSTEM SET ssl_cert_file = '$dir/n2.crt'",
+  "ALTER SYSTEM SET ssl_key_file = '$dir/n2.key'", 'SELECT pg_reload_conf()';
+ok($cluster->until_true(sub { told(qw(config diff)) =~ /n3 has no certificate of \/CN=company/ }, 'it is seen'),
+	'a standby that clients would refuse is named');
 done_testing();
