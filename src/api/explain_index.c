@@ -164,7 +164,11 @@ want_clause(Wanted *wanted, Node *clause)
 	}
 	else if (IsA(clause, NullTest) && ((NullTest *) clause)->nulltesttype == IS_NULL)
 	{
-		column = column_of(wanted, (Node *) ((NullTest *) clause)->arg);
+		Node *value = (Node *) ((NullTest *) clause)->arg;
+		TypeCacheEntry *type = lookup_type_cache(exprType(value), TYPECACHE_BTREE_OPFAMILY);
+
+		/* Its other values must fit into an index, too. */
+		column = type->typlen > 0 && OidIsValid(type->btree_opf) ? column_of(wanted, value) : 0;
 		strategy = BTEqualStrategyNumber;
 	}
 	want(wanted, column, strategy);

@@ -81,7 +81,8 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 (170, 'unlogged_tables', 'primary', 'Unlogged tables are empty after a crash and after every failover.', $q$
 	SELECT 'warning' AS severity, format('%I.%I', n.nspname, c.relname) AS object,
 		concat_ws('; ', format('unlogged, %s', pg_size_pretty(s.bytes)),
-			'SET LOGGED rewrites it, and nobody can read it meanwhile', l.lack,
+			'SET LOGGED rewrites it, and nobody can read it meanwhile',
+			'a transaction in REPEATABLE READ that has begun before would find it empty', l.lack,
 			'first ' || k.other || ', which it references',
 			'publication ' || p.name || ' would take it up: it needs a key, and the subscribers need it') AS finding,
 		CASE WHEN s.bytes < 104857600 AND l.lack IS NULL AND p.name IS NULL AND k.other IS NULL
@@ -224,7 +225,9 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 		format('%I.%I', schema, "index") AS object,
 		concat_ws('; ', format('%s of %s could be given back (%s percent, estimated)',
 			pg_size_pretty(reclaimable_bytes), pg_size_pretty(bytes), reclaimable_percent), lack) AS finding,
-		CASE WHEN lack IS NULL THEN format('REINDEX INDEX CONCURRENTLY %I.%I', schema, "index") END AS fix,
+		CASE WHEN lack IS NULL AND EXISTS (SELECT FROM pg_index -- not of a catalog, or an exclusion constraint
+				WHERE indexrelid = relation AND indexrelid >= 16384 AND NOT indisexclusion)
+			THEN format('REINDEX INDEX CONCURRENTLY %I.%I', schema, "index") END AS fix,
 		NULL AS undo, reclaimable_bytes AS weight
 	FROM haops.index_bloat CROSS JOIN LATERAL haops_internal.lack_of_space(bytes) AS l (lack)
 	WHERE verdict = 'bloated' AND reclaimable_bytes > 104857600 $q$),

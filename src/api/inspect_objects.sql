@@ -88,6 +88,7 @@ AS $checks$ VALUES
 		concat_ws('; ', format('its indexes were built with version %s of the collation, the system has %s: first '
 			'REINDEX in it, and only then ALTER DATABASE %I REFRESH COLLATION VERSION', d.datcollversion, v.actual,
 			d.datname), 'CONCURRENTLY leaves out the indexes of exclusion constraints: rebuild those without it',
+			'no REINDEX moves the rows of a table that is partitioned by a range of text: copy it anew',
 			CASE WHEN d.datname = current_database() THEN l.lack END) AS finding,
 		CASE WHEN d.datname = current_database() AND l.lack IS NULL
 			THEN format('REINDEX DATABASE CONCURRENTLY %I', d.datname) END AS fix,
@@ -100,9 +101,11 @@ AS $checks$ VALUES
 	SELECT 'warning', format('collation %I.%I', n.nspname, c.collname),
 		concat_ws('; ', format('version %s in the catalog, %s in the system: first REINDEX what uses it, and only then '
 			'ALTER COLLATION %I.%I REFRESH VERSION', c.collversion, v.actual, n.nspname, c.collname),
-			CASE WHEN i.count > 1 OR t.hidden THEN 'one after the other: ' || i.statements END, i.lack,
-			CASE WHEN t.hidden THEN 'composite or range types use it: find and rebuild their indexes, too' END),
-		CASE WHEN i.lack IS NULL AND i.count = 1 AND NOT t.hidden THEN i.statements END, NULL, 1
+			CASE WHEN i.count > 1 OR t.hidden OR p.tables IS NOT NULL THEN 'one after the other: ' || i.statements END,
+				i.lack,
+			CASE WHEN t.hidden THEN 'composite or range types use it: find and rebuild their indexes, too' END,
+			'no REINDEX moves the rows of ' || p.tables || ', which it partitions: copy them anew'),
+		CASE WHEN i.lack IS NULL AND i.count = 1 AND NOT t.hidden AND p.tables IS NULL THEN i.statements END, NULL, 1
 	FROM pg_collation c
 	JOIN pg_namespace n ON n.oid = c.collnamespace
 	CROSS JOIN LATERAL (SELECT pg_collation_actual_version(c.oid) AS actual) AS v
@@ -120,6 +123,8 @@ AS $checks$ VALUES
 			WHERE a.attcollation = c.oid AND (e.indexprs IS NOT NULL OR e.indpred IS NOT NULL))) AS i
 	CROSS JOIN LATERAL (SELECT EXISTS (SELECT FROM pg_range WHERE rngcollation = c.oid) OR EXISTS (SELECT FROM
 		pg_attribute a, pg_class k WHERE k.oid = attrelid AND relkind = 'c' AND attcollation = c.oid)) AS t (hidden)
+	CROSS JOIN LATERAL (SELECT string_agg(partrelid::regclass::text, ', ') FROM pg_partitioned_table
+		WHERE c.oid = ANY (partcollation) AND (partstrat = 'r' OR NOT c.collisdeterministic)) AS p (tables)
 	WHERE c.collversion <> v.actual AND EXISTS (SELECT FROM pg_depend d
 		WHERE d.refclassid = 'pg_collation'::regclass AND d.refobjid = c.oid) $q$),
 (550, 'extensions_outdated', NULL, 'The version of the files differs from the version in the database.', $q$

@@ -31,7 +31,12 @@ AS $$
 			'have to be made again'),
 		(kind = 'autovacuum worker (to prevent wraparound)', NULL, 'let it end: it would be started anew at once'),
 		(kind = 'autovacuum worker', NULL, 'let it end: to whoever waits for its lock it gives way by itself'),
-		(kind = 'advisory lock', NULL, 'it holds an advisory lock: its application lets the others wait, perhaps on '
+		(CASE WHEN idle >= '5 minutes' THEN EXISTS (SELECT FROM pg_stat_get_activity($2::integer) a
+			WHERE a.application_name ~ '^(postgres_fdw|dblink|citus)') END, NULL,
+			'it is part of a transaction on another server, which may be at work: look there'),
+		(kind = 'advisory lock' OR CASE WHEN idle >= '5 minutes' THEN EXISTS (SELECT FROM pg_lock_status() l
+			WHERE l.pid = $2 AND l.locktype = 'advisory') END, NULL,
+			'it holds an advisory lock: its application lets the others wait, perhaps on '
 			'purpose, as those that stand by for a leader'),
 		(kind = 'client backend' AND idle >= '5 minutes',
 			format('SELECT pg_terminate_backend(pid) FROM pg_stat_get_activity(%s) WHERE state_change = %L', pid,

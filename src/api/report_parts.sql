@@ -13,7 +13,7 @@ AS $sections$ VALUES
 	SELECT member, role, state, sync, address FROM haops.cluster $q$),
 (20, 'Changes of the leader, and trouble', '主库变更与故障', false, $q$
 	SELECT date_trunc('second', "time")::text AS "time", member, message FROM haops.events
-	WHERE "time" > $1 AND (kind = 'opened' OR kind IN ('member', 'readiness') OR severity = 'critical') $q$),
+	WHERE "time" > $1 AND (kind IN ('open', 'member', 'readiness') OR severity = 'critical') $q$),
 (30, 'Alerts that fired', '已触发的告警', false, $q$
 	SELECT date_trunc('second', starts_at)::text AS "time", severity, summary AS message,
 		date_trunc('second', lasted)::text AS duration
@@ -67,7 +67,9 @@ AS $sections$ VALUES
 (140, 'Indexes that could go', '可删除的索引', false, $q$
 	SELECT format('%I.%I', schema, index) AS name, pg_size_pretty(bytes) AS size, why AS message FROM (
 		SELECT schema, index, bytes, why FROM haops.redundant_indexes WHERE verdict = 'redundant'
-		UNION ALL SELECT schema, index, bytes, why FROM haops.unused_indexes WHERE verdict = 'unused') i
+		UNION ALL SELECT schema, index, bytes, why FROM haops.unused_indexes WHERE verdict = 'unused'
+			AND index_relation NOT IN (SELECT index_relation FROM haops.redundant_indexes
+				WHERE verdict = 'redundant')) i
 	ORDER BY bytes DESC NULLS LAST LIMIT 10 $q$),
 (150, 'Tables that wait for VACUUM', '等待清理的表', false, $q$
 	SELECT format('%I.%I', schema, "table") AS name, dead_rows, date_trunc('second', last_vacuum)::text AS last_vacuum

@@ -82,6 +82,8 @@ sql("UPDATE pg_collation SET collversion = '1' WHERE collname = 'de-x-icu'");
 mends('collation_versions', 'de-x', "SELECT pg_relation_filenode('idle')");
 sql("CREATE INDEX early ON t (i) WHERE n < '2'");
 like(found('collation_versions', 'de-x', 'finding'), qr/CONCURRENTLY public.early/, 'a predicate has a collation, too');
+sql('CREATE TABLE ranges (n text COLLATE "de-x-icu") PARTITION BY RANGE (n)');
+like(found('collation_versions', 'de-x', 'finding'), qr/no REINDEX moves the rows of public.ranges/, 'and a partition');
 sql('ALTER COLLATION "de-x-icu" REFRESH VERSION');
 $server->until_true(sub { sql('SELECT haops_internal.index_usage_take()'); found('unused_indexes', 'idle', 'fix') },
 	'the index is unused');
@@ -131,6 +133,15 @@ ok(paste($fixes[0]) eq '' && sql($lives), 'it spares a session that has gone on'
 paste(sql('SELECT remedy FROM haops.blockers'));
 $waiter->finish;
 is(sql('TABLE held'), 3, 'and ends one that has not');
+
+for my $sign ('SELECT pg_advisory_xact_lock(1)', 'SET LOCAL application_name = postgres_fdw')
+{
+	my $other = $server->session('n1');
+
+	$other->do("BEGIN; $sign; UPDATE held SET i = 4");
+	is(found('long_transactions', '\m' . $other->pid . '\M', 'fix IS NULL'), 't', "no session is ended after $sign");
+	$other->do('COMMIT');
+}
 
 mends('replication_slots', 'long', 'SELECT count(*) FROM pg_replication_slots');
 is(paste(sql('SELECT drop_statement FROM haops.invalid_indexes')) . sql('SELECT count(*) FROM haops.invalid_indexes'),

@@ -37,6 +37,8 @@ $cluster->until_true(sub {
 my $json = decode_json(report(qw(--format json)));
 my %rows = map { ($_->{title} => $_->{rows}) } @{ $json->{sections} };
 is(join(' ', map { $_->{member} } @{ $rows{Connections} }), 'n1 n2 n3', 'all members are asked');
+like(join('', map { $_->{message} } @{ $rows{'Changes of the leader, and trouble'} }), qr/leader of term 2/,
+	'a change of the leader is listed');
 is($rows{'The largest tables'}[0]{size}, sql('SELECT pg_size_pretty(max(total_bytes)) FROM haops.table_stats'),
 	'a figure is that of the view');
 like(join('', map { $_->{plan} } @{ $rows{'Their plans'} }), qr/cost=/, 'statements have their plans');
@@ -87,7 +89,7 @@ sql('CREATE DATABASE app');
 $cluster->run_ok('psql', '-h', $cluster->dir, '-p', $cluster->node('n2')->{port}, '-c', 'CREATE EXTENSION pg_haops',
 	'app');
 $json = decode_json(report(qw(--format json --database app)));
-is(join(', ', sort grep { /^[A-Z]/ } map { $_->{name} } @{ $json->{not_checked} }),
+is(join(', ', sort grep { /^[A-Z]/ } map { $_->{name} // "" } @{ $json->{not_checked} }),
 	'Statements that take the most time, Their plans',
 		'another database has the alerts and backups, and says what it lacks');
 like(($cluster->run(qw(pg_haops report --database app --data), $cluster->data('n2'), '--output', $file))[2],
