@@ -94,10 +94,9 @@ sub verdicts
 	my $dir = $cluster->dir;
 	my %figure = (pairs => $option{pairs}, same_found_same => 0, slow_found_slower => 0);
 	my $bench = sub {
-		my ($delay_ms, @more) = @_;
+		my ($delay_us, @more) = @_;
 
-		HaBackup::write_file("$dir/load.sql", "BEGIN;\nINSERT INTO pgbench_history (tid) VALUES (1);\n"
-			  . "SELECT pg_sleep($delay_ms / 1000.0);\nCOMMIT;\n");
+		HaBackup::write_file("$dir/load.sql", HaBackup::read_file('bench/waiting.sql') =~ s/:delay/$delay_us/r);
 		return decode_json($cluster->run_ok(qw(pg_haops bench --json --scale 1 --clients 8 --force),
 				qw(--warm-up 1 --seconds 2),
 				qw(--repeat 5 --host), $dir, '--port', $cluster->node('n1')->{port}, '--script',
@@ -107,8 +106,10 @@ sub verdicts
 	$cluster->sql('n1', 'CREATE EXTENSION pg_haops');
 	for (1 .. $option{pairs})
 	{
-		$bench->(19, '--output', "$dir/base.json");
-		my ($same, $slow) = map { $bench->($_, '--baseline', "$dir/base.json")->{comparison} } 19, 20;
+		# pg_sleep() rounds to milliseconds. The 5 % are of the whole transaction, as it was measured.
+		my $whole_us = 8e6 / $bench->(40000, '--output', "$dir/base.json")->{steps}[0]{tps};
+		my ($same, $slow) = map { $bench->($_, '--baseline', "$dir/base.json")->{comparison} } 40000,
+		  40000 + int($whole_us / 20);
 		$figure{same_found_same} += $same->{verdict} eq 'no significant difference';
 		$figure{slow_found_slower} += $slow->{verdict} eq 'slower';
 		$figure{slow_percent} += $slow->{percent} / $option{pairs};

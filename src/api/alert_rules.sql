@@ -11,8 +11,9 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 (true, 'member_still_down', 'critical', '>', 600, NULL, NULL, 'seconds',
 	'0', '0', '15 s', 'leader', '{node}', '{}', '{}',
 	$$SELECT c.member AS node, extract(epoch FROM now() - s.since)::int AS value, s.since FROM haops.cluster c,
-		LATERAL (SELECT least(now() - c.last_seen, (SELECT CASE WHEN e.severity <> 'info' THEN e.time - interval '20
-		s' END FROM haops.events e WHERE e.kind = 'member' AND e.about = c.member LIMIT 1))) s (since) WHERE NOT
+		LATERAL (SELECT least(now() - c.last_seen, (SELECT CASE WHEN e.severity <> 'info'
+			THEN e.time - '3.5 s'::interval
+		END FROM haops.events e WHERE e.kind = 'member' AND e.about = c.member LIMIT 1))) s (since) WHERE NOT
 		c.this_server$$,
 	'{node} is still down, for {value}: repair it',
 	'The cluster runs without it. Start it again, or remove it with pg_haops leave.',
@@ -146,6 +147,14 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'成员之间的参数不一致：{names}',
 	'切换后会改变所有客户端的行为。',
 	'pg_haops config diff'),
+(true, 'commits_wait', 'critical', NULL, NULL, NULL, NULL, NULL,
+	'15 s', '15 s', '5 s', 'leader', '{}', '{}', '{}',
+	$$SELECT 1 AS value FROM haops.readiness WHERE verdict = 'stalled'$$,
+	'no writes: commits wait for standbys',
+	'Too few standbys follow the leader. Bring one back, or lower --at-least of pg_haops sync.',
+	'集群暂不可写：提交正在等待备库',
+	'跟随主库的备库不足。请恢复备库，或调低 pg_haops sync 的 --at-least。',
+	'pg_haops status'),
 (true, 'channel_failing', 'warning', NULL, NULL, NULL, NULL, NULL,
 	'1 min', '5 min', '15 s', 'leader', '{channel}', '{}', '{}',
 	$$SELECT c.name AS channel, coalesce(nullif(c.answer, ''), c.state) AS answer FROM haops.alert_channel c WHERE
@@ -191,8 +200,9 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 (true, 'member_down', 'warning', '>', 20, NULL, NULL, 'seconds',
 	'0', '0', '5 s', 'leader', '{node}', '{member_still_down}', '{node}',
 	$$SELECT c.member AS node, extract(epoch FROM now() - s.since)::int AS value, s.since FROM haops.cluster c,
-		LATERAL (SELECT least(now() - c.last_seen, (SELECT CASE WHEN e.severity <> 'info' THEN e.time - interval '20
-		s' END FROM haops.events e WHERE e.kind = 'member' AND e.about = c.member LIMIT 1))) s (since) WHERE NOT
+		LATERAL (SELECT least(now() - c.last_seen, (SELECT CASE WHEN e.severity <> 'info'
+			THEN e.time - '3.5 s'::interval
+		END FROM haops.events e WHERE e.kind = 'member' AND e.about = c.member LIMIT 1))) s (since) WHERE NOT
 		c.this_server$$,
 	'{node} is down, for {value}',
 	'It has failed, was stopped or is cut off. Start it again: it rejoins by itself.',

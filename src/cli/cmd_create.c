@@ -12,6 +12,7 @@
 #include "cli/launch.h"
 #include "cli/machine.h"
 #include "cli/reach.h"
+#include "drive/bring.h"
 #include "drive/settings.h"
 #include "drive/setup.h"
 #include "drive/stamps.h"
@@ -182,7 +183,10 @@ check_data(Plan *plan, HaFault *fault)
 	if (plan->control.state != HA_CONTROL_SHUT_DOWN)
 		return ha_fault(fault, "start it, and stop it with pg_ctl stop -m fast",
 						"\"%s\" was not shut down cleanly: it is \"%s\"", local->data, plan->control.state_text);
-	return ha_settings_check(local, true, fault);
+	return (strcmp(local->config, local->data) == 0 ||
+			ha_bring_check(&(HaLocalPlaces){.data = local->data, .config = local->config, .programs = local->programs},
+						   fault)) &&
+		ha_settings_check(local, true, fault);
 }
 
 /* Without a port in --address it is the configuration's. */

@@ -262,7 +262,7 @@ look(Join *join, HaFault *fault)
 		 !(ha_vacate(&join->vacated, &join->places, fault) && ha_local_open_new(&join->local, &join->places, fault))))
 		return false;
 	if (join->shown.issuer[0] != '\0')
-		ha_command_say("the leader has a certificate of an authority: get one for this machine, or clients refuse it");
+		ha_command_say("the leader has a certificate of an authority: give this member one, by ALTER SYSTEM");
 	clone = clone_job(join);
 	return ha_clone_list_tablespaces(&clone, fault) && ha_clone_check(&clone, fault);
 }

@@ -111,32 +111,6 @@ become_server(const char *data, char **argv)
 	return HA_EXIT_FAILED;
 }
 
-/* Where the server's command line says that its configuration is. */
-static const char *
-find_config(char **argv)
-{
-	static char directory[PATH_MAX];
-
-	for (int i = 1; argv[i] != NULL; i++)
-	{
-		const char *file = strstr(argv[i], "config_file=") != NULL ? strchr(argv[i], '=') + 1 :
-			strncmp(argv[i], "--config-file=", 14) == 0			   ? argv[i] + 14 :
-																	 NULL;
-
-		if (file != NULL && strrchr(file, '/') != NULL)
-		{
-			snprintf(directory, sizeof(directory), "%.*s", (int) (strrchr(file, '/') - file), file);
-			return directory;
-		}
-	}
-	for (int i = 1; argv[i] != NULL; i++)
-	{
-		if (strncmp(argv[i], "-D", 2) == 0)
-			return argv[i][2] != '\0' ? argv[i] + 2 : argv[i + 1];
-	}
-	return NULL;
-}
-
 /* "clone-now" is "clone", and permission to do it. */
 static bool
 read_lineage(HaLineage *lineage)
@@ -224,8 +198,6 @@ ha_cmd_rejoin(int argc, char **argv)
 	/* Nothing to be done, and nothing to be waited for. */
 	if (given.in_place && order.lineage == HA_LINEAGE_STREAM && !given.resume)
 		return become_server(given.places.data, argv + operand);
-	if (given.in_place && given.places.config == NULL)
-		given.places.config = find_config(argv + operand);
 	order.patience_us = (HaUs) given.patience_s * 1000 * HA_US_PER_MS;
 	order.allow_clone = given.allow_clone;
 	order.auto_clone = given.auto_clone;

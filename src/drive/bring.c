@@ -197,23 +197,18 @@ rules(HaShownFile file, const char *shown, HaTeller teller)
 }
 
 static bool
-is_at(const char *programs, const char *config, const char *setting, const char *wanted, const char *also,
-	  HaFault *fault)
+is_at(const char *programs, const char *config, const char *setting, const char *wanted, HaFault *fault)
 {
 	char value[HA_PGDATA_VALUE_SIZE];
 	HaPath real[2];
 
-	if (!ha_pgdata_setting(programs, config, setting, value, fault))
-		return false;
-	for (const char *place = wanted; place != NULL; place = place == wanted ? also : NULL)
-	{
-		if (strcmp(value, place) == 0 ||
-			(realpath(value, real[0].text) != NULL && realpath(place, real[1].text) != NULL &&
-			 strcmp(real[0].text, real[1].text) == 0))
-			return true;
-	}
-	return ha_fault(fault, "is that this server's configuration? Then change the setting, or link the one to the other",
-					"\"%s/postgresql.conf\" has %s = \"%s\", not \"%s\"", config, setting, value, wanted);
+	return ha_pgdata_setting(programs, config, setting, value, fault) &&
+		(strcmp(value, wanted) == 0 ||
+		 (realpath(value, real[0].text) != NULL && realpath(wanted, real[1].text) != NULL &&
+		  strcmp(real[0].text, real[1].text) == 0) ||
+		 ha_fault(fault,
+				  "is that this server's configuration? Then let it name data_directory, hba_file and ident_file",
+				  "\"%s/postgresql.conf\" has %s = \"%s\", not \"%s\"", config, setting, value, wanted));
 }
 
 bool
@@ -225,9 +220,9 @@ ha_bring_check(const HaLocalPlaces *places, HaFault *fault)
 	if (config == NULL || !ha_files_exists(ha_path("%s/postgresql.conf", config).text))
 		return true;
 	return ha_pgdata_find_programs(places->programs, programs, fault) &&
-		is_at(programs, config, "data_directory", places->data, config != places->data ? config : NULL, fault) &&
-		is_at(programs, config, "hba_file", ha_path("%s/pg_hba.conf", config).text, NULL, fault) &&
-		is_at(programs, config, "ident_file", ha_path("%s/pg_ident.conf", config).text, NULL, fault);
+		is_at(programs, config, "data_directory", places->data, fault) &&
+		is_at(programs, config, "hba_file", ha_path("%s/pg_hba.conf", config).text, fault) &&
+		is_at(programs, config, "ident_file", ha_path("%s/pg_ident.conf", config).text, fault);
 }
 
 bool

@@ -106,8 +106,8 @@ check_hba_place(const HaLocal *local, HaFault *fault)
 		return false;
 	return (ha_files_path(usual, local->config, "pg_hba.conf") && stat(usual, &beside) == 0 &&
 			stat(value, &named) == 0 && named.st_dev == beside.st_dev && named.st_ino == beside.st_ino) ||
-		ha_fault(fault, "make pg_hba.conf beside postgresql.conf a link to it", "hba_file is \"%s\", and not \"%s\"",
-				 value, usual);
+		ha_fault(fault, "move pg_hba.conf beside postgresql.conf, or link it there",
+				 "hba_file is \"%s\", and \"%s\" is missing or another file", value, usual);
 }
 
 /* pg_rewind reads every file of its source but those below a pgsql_tmp, and fails at a socket. */

@@ -115,6 +115,11 @@ static const Words fence_over = {{"%o refused commits for a while, and takes wri
 								 {"Too few members answered it. The events say for how long.",
 								  "当时应答的成员不足多数。持续时间见事件记录。"},
 								 "pg_haops events"};
+static const Words outage_over = {{"the cluster had no leader for a while; %o takes writes",
+								   "集群曾没有主库，%o 现已接受写入"},
+								  {"Nobody took writes for more than 10 s. The events say for how long.",
+								   "集群有 10 秒以上不可写。持续时间见事件记录。"},
+								  "pg_haops events"};
 static const Words stalled =
 	{{"no writes: the new leader lacks a synchronous standby", "集群暂不可写：新主库缺少同步备库"},
 	 {"A leader was elected, but too few standbys follow it.%a Start them, or lower --at-least of pg_haops sync.",
@@ -124,10 +129,13 @@ static const Words stalled =
 static const Words *
 words_of(const HaClusterEvent *event)
 {
-	return event->kind == HA_CLUSTER_EVENT_FAILOVER && event->over ? &failover_over :
-		event->kind == HA_CLUSTER_EVENT_UNFENCED && event->over	   ? &fence_over :
-		event->kind == HA_CLUSTER_EVENT_NO_LEADER && event->stalls ? &stalled :
-																	 &words[event->kind];
+	if (event->over && event->kind == HA_CLUSTER_EVENT_FAILOVER)
+		return &failover_over;
+	if (event->over && event->kind == HA_CLUSTER_EVENT_UNFENCED)
+		return &fence_over;
+	if (event->over && event->kind == HA_CLUSTER_EVENT_FIRST_LEADER)
+		return &outage_over;
+	return event->stalls && event->kind == HA_CLUSTER_EVENT_NO_LEADER ? &stalled : &words[event->kind];
 }
 
 static const struct

@@ -164,6 +164,26 @@ is_silenced(const HaOutboxSilences *all, const HaClusterEvent *event, const HaSt
 	return false;
 }
 
+/* Did nobody lead before this opening for so long that it would have been told? */
+static bool
+follows_outage(HaEventLog log, const HaClusterEvent *opening)
+{
+	for (const HaEventRecord *record = log.record; opening->previous_term != 0 && record < opening->record; record++)
+	{
+		HaClusterEvent missing = {.kind = HA_CLUSTER_EVENT_NO_LEADER, .record = record};
+
+		if (ha_cluster_event_misses_leader(record) && record->term >= opening->previous_term &&
+			ha_cluster_event_from_us(&missing) < opening->record->key.wall_us)
+		{
+			const HaEventRecord *found = next_of(log, record, HA_NOTE_LEADER_FOUND, record->key.origin, 0);
+
+			if (found == NULL || found->key.wall_us > ha_cluster_event_from_us(&missing))
+				return true;
+		}
+	}
+	return false;
+}
+
 /* The event of a record, with what the status and the channel's marks add to it. */
 static bool
 describe(HaEventLog log, uint32_t index, const HaStatus *status, HaClusterEvent *event)
@@ -189,6 +209,8 @@ describe(HaEventLog log, uint32_t index, const HaStatus *status, HaClusterEvent 
 	if (event->kind == HA_CLUSTER_EVENT_FAILOVER)
 		event->over = next_of(log, log.record, HA_NOTE_JOINED, event->previous, event->record->term) != NULL ||
 			next_of(log, log.record, HA_NOTE_RESTART, event->previous, event->record->term) != NULL;
+	if (event->kind == HA_CLUSTER_EVENT_FIRST_LEADER)
+		event->over = event->ended_count == 0 && follows_outage(log, event);
 	if (event->kind == HA_CLUSTER_EVENT_PAUSED)
 		event->over = next_of(log, event->record, HA_NOTE_RESUMED, 0, 0) != NULL;
 	if ((event->kind == HA_CLUSTER_EVENT_NO_LEADER || event->kind == HA_CLUSTER_EVENT_FENCED) && status->has_config)
@@ -228,27 +250,34 @@ is_wanted(const HaOutbox *outbox, HaEventLog log, const HaClusterEvent *event, H
 
 /* Its end follows by itself, for this channel has then been told of the beginning. */
 static bool
-is_covered(const HaOutbox *outbox, HaEventLog log, uint32_t index, const HaStatus *status, int64_t wall_us)
+is_covered(const HaOutbox *outbox, HaEventLog log, uint32_t index, const HaStatus *status, int64_t wall_us,
+		   HaClusterEvent *event)
 {
 	for (const HaOutboxCover *cover = outbox->cover; cover < outbox->cover + outbox->cover_count; cover++)
 	{
-		HaClusterEvent event;
-
 		log.channel = cover->channel;
-		if (!is_done(cover->outbox, &log.record[index].key) && describe(log, index, status, &event) &&
-			is_wanted(cover->outbox, log, &event, cover->least, status, wall_us))
+		if (!is_done(cover->outbox, &log.record[index].key) && describe(log, index, status, event) &&
+			is_wanted(cover->outbox, log, event, cover->least, status, wall_us))
 			return true;
 	}
 	return false;
 }
 
+/* An end may be an event only for the channel that fails, which has heard the beginning. */
 static bool
 is_due(const HaOutbox *outbox, HaEventLog log, uint32_t index, HaSeverity least, const HaStatus *status,
 	   int64_t wall_us, HaClusterEvent *event)
 {
-	return log.record[index].key.wall_us >= wall_us - HA_CLUSTER_EVENT_AGE_MAX_US &&
-		!is_done(outbox, &log.record[index].key) && describe(log, index, status, event) &&
-		(is_wanted(outbox, log, event, least, status, wall_us) || is_covered(outbox, log, index, status, wall_us));
+	HaClusterEvent other;
+
+	if (log.record[index].key.wall_us < wall_us - HA_CLUSTER_EVENT_AGE_MAX_US ||
+		is_done(outbox, &log.record[index].key))
+		return false;
+	if (!describe(log, index, status, event))
+		return is_covered(outbox, log, index, status, wall_us, event) && event->mended &&
+			!ha_cluster_event_marked(log, index);
+	return is_wanted(outbox, log, event, least, status, wall_us) ||
+		is_covered(outbox, log, index, status, wall_us, &other);
 }
 
 bool

@@ -144,6 +144,8 @@ try_setting(const char *name, const char *value)
 	refuse_unfit(name, value);
 	if (pg_strcasecmp(name, "local_preload_libraries") == 0 || pg_strcasecmp(name, "session_preload_libraries") == 0)
 		try_libraries(value, pg_tolower(name[0]) == 'l');
+	if (pg_strcasecmp(name, "archive_library") == 0)
+		try_libraries(value, false);
 	if (pg_strcasecmp(name, "shared_buffers") == 0 && parse_int(value, &blocks, GUC_UNIT_BLOCKS, NULL) &&
 		(double) blocks * BLCKSZ > (double) sysconf(_SC_PHYS_PAGES) * sysconf(_SC_PAGESIZE))
 		ereport(ERROR, (errmsg("shared_buffers = %s is more than the memory of this machine", value)));

@@ -61,6 +61,7 @@ static bool recovers = false; /* this server has come as far as that */
 bool ha_preflight_member = false;
 
 static char *arguments[ARGUMENTS_MAX + 1]; /* the postmaster's own */
+static char config_directory[MAXPGPATH];
 static int argument_count = 0;
 static Wish wish;
 static uint32 misconfigured = 0; /* kept over a restart of the backends, for which the files are not read */
@@ -75,6 +76,7 @@ load_arguments(void)
 	int fd = open("/proc/self/cmdline", O_RDONLY | O_CLOEXEC);
 	ssize_t size = 0;
 	ssize_t count = 0;
+	char *start = config_directory;
 
 	if (line == NULL || fd < 0)
 		ereport(FATAL, (errmsg("pg_haops: the command line of the postmaster can't be read: %m")));
@@ -87,12 +89,18 @@ load_arguments(void)
 	if (count > 0 || argument_count == ARGUMENTS_MAX || argument_count == 0)
 		ereport(FATAL, (errmsg("pg_haops: the command line of the postmaster is too long")));
 
-	/* 17 and later want the full path. A relative -D was relative to a directory that we have left. */
+	/* 17 wants the full path. We have left the directory of a relative -D, which may name that of the configuration. */
 	arguments[0] = my_exec_path;
+	strlcpy(config_directory, ConfigFileName, sizeof(config_directory));
+	get_parent_directory(config_directory);
+	for (int i = 1; i < argument_count; i++)
+		start = strstr(arguments[i], "config_file=") || strstr(arguments[i], "config-file=") ? DataDir : start;
+	if (getenv("PGDATA") != NULL && !is_absolute_path(getenv("PGDATA")))
+		setenv("PGDATA", start, 1);
 	for (int i = 1; i < argument_count; i++)
 	{
 		if (strcmp(arguments[i], "-D") == 0 && i + 1 < argument_count && !is_absolute_path(arguments[i + 1]))
-			arguments[i + 1] = DataDir;
+			arguments[i + 1] = start;
 	}
 }
 
@@ -137,6 +145,8 @@ become_program(const char *lineage, HaId leader)
 	command[count++] = "--in-place";
 	command[count++] = "--data";
 	command[count++] = DataDir;
+	command[count++] = "--config";
+	command[count++] = config_directory;
 	if (ha_guc_auto_clone)
 		command[count++] = "--auto-clone";
 	if (lineage == NULL)

@@ -51,6 +51,7 @@ pass('the fallback and the mended channel hear both');
 
 program(qw(status --wait 60));
 my $leader = $story->leader;
+$receiver->control({ channel => 'feishu:dead', what => 'answer', status => 503, body => '', percent => 100 });
 program('pause');
 until_firing("paused $leader", 'a pause');
 $cluster->kill_postmaster($leader);
@@ -61,12 +62,15 @@ $cluster->start($leader);
 $cluster->until_writable;
 program('resume');
 until_firing('', 'both are resolved');
+$receiver->control({ clear => '*' });
+ok($story->until_taken('feishu:dead', qr/had no leader for a while/), 'a mended channel hears of the outage');
 
 program(qw(status --wait 60));
 program(qw(sync 2 --at-least 2));
 $cluster->kill_postmaster('n1');
 until_firing('down n1', 'a standby is down');
 $story->until_taken('feishu:pager', qr/n1 is down.*Commits wait now/s);
+is($story->sql("SELECT count(*) FROM haops.preview_alert('commits_wait')"), 1, 'a rule sees that, whatever the cause');
 pass('which is critical when commits wait for it');
 $cluster->pass_time(11);
 $story->channel(late => 'feishu');

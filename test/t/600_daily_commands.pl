@@ -76,6 +76,12 @@ like(join_as('n3', '--config', $etc, '--replace', '--start'), qr/work_mem has it
 like(HaBackup::read_file("$etc/pg_hba.conf"), qr/^host "all" "a b",c .* ldapbasedn="cn= " ldapbindpasswd=hush$/m,
 	'rules keep their quotes');
 like(told(qw(config diff)), qr/no difference/, 'nothing differs');
+for my $start ('pg_ctl -D etc', "PGDATA=$etc pg_ctl")
+{
+	$cluster->run_ok('sh', '-c', "cd $dir && pg_ctl -D $etc stop && $start -l n3.log start");
+	told(qw(status --wait 60));
+	like(told(qw(reinit n3 --wait 60)), qr/n3 is back/, "it finds its configuration after $start start");
+}
 $cluster->sql('n3', "ALTER SYSTEM SET work_mem = '5MB'");
 HaBackup::write_file("$etc/pg_hba.conf", HaBackup::read_file("$etc/pg_hba.conf") =~ s/hush/other/r);
 my $diff = told(qw(config diff));
