@@ -10,8 +10,9 @@ CREATE TABLE haops_internal.index_usage (
 	tuples_fetched bigint NOT NULL, last_scan timestamptz, PRIMARY KEY (member, index_relation));
 COMMENT ON TABLE haops_internal.index_usage IS 'index scan counters of each member, from its last sample';
 
-CREATE TABLE haops_internal.index_seen (index_relation oid PRIMARY KEY, seen_at timestamptz NOT NULL);
-COMMENT ON TABLE haops_internal.index_seen IS 'first time that each index of this database was seen';
+CREATE TABLE haops_internal.index_seen (
+	index_relation oid PRIMARY KEY, seen_at timestamptz NOT NULL, whole_table oid NOT NULL);
+COMMENT ON TABLE haops_internal.index_seen IS 'since when each index of this database is watched';
 
 -- ---- Samples ----
 
@@ -90,10 +91,14 @@ BEGIN
 	SELECT d.member, d.this_server FROM haops_internal.data_members() d
 	ON CONFLICT (member) DO UPDATE SET is_primary = excluded.is_primary WHERE m.is_primary <> excluded.is_primary;
 
+	-- When an index that was in use goes, or its partition, its queries turn to the others: their past says nothing.
+	UPDATE haops_internal.index_seen s SET seen_at = clock_timestamp() WHERE s.whole_table IN (
+		SELECT g.whole_table FROM haops_internal.index_seen g JOIN haops_internal.index_usage u USING (index_relation)
+		WHERE NOT EXISTS (SELECT FROM pg_catalog.pg_index i WHERE i.indexrelid = g.index_relation));
 	DELETE FROM haops_internal.index_seen s
 	WHERE NOT EXISTS (SELECT FROM pg_index i WHERE i.indexrelid = s.index_relation);
 	INSERT INTO haops_internal.index_seen
-	SELECT i.indexrelid, clock_timestamp() FROM pg_index i
+	SELECT i.indexrelid, clock_timestamp(), coalesce(pg_partition_root(i.indrelid), i.indrelid) FROM pg_index i
 	WHERE i.indexrelid >= 16384 AND NOT EXISTS (
 		SELECT FROM haops_internal.index_seen s WHERE s.index_relation = i.indexrelid);
 	EXECUTE haops_internal.index_usage_query() INTO answer;
@@ -123,6 +128,9 @@ CREATE VIEW haops.unused_indexes AS
 			pg_catalog.jsonb_object_agg(c.member, c.scans) AS scans_by_member
 		FROM counted c JOIN haops_internal.index_usage_member m ON m.member = c.member
 		GROUP BY c.index_relation),
+	outdated AS (		-- until the next sample: see index_usage_take()
+		SELECT g.whole_table FROM haops_internal.index_seen g JOIN haops_internal.index_usage u USING (index_relation)
+		WHERE NOT EXISTS (SELECT FROM pg_catalog.pg_index i WHERE i.indexrelid = g.index_relation)),
 	heard AS (
 		SELECT pg_catalog.max(m.counted_since) AS counted_since,
 			pg_catalog.string_agg(m.member, ', ' ORDER BY m.counted_since DESC NULLS LAST, m.member) AS members,
@@ -139,7 +147,8 @@ CREATE VIEW haops.unused_indexes AS
 			coalesce(u.scans, 0) AS scans, coalesce(u.tuples_read, 0) AS tuples_read, u.last_scan,
 			coalesce(u.scans_by_member, '{}') AS scans_by_member,
 			greatest(w.counted_since, s.seen_at) AS counted_since, w.unheard, w.needed,
-			w.members IS NOT NULL AND s.seen_at IS NOT NULL AS sampled, s.seen_at > w.counted_since AS young,
+			w.members IS NOT NULL AND s.seen_at IS NOT NULL AND s.whole_table NOT IN (TABLE outdated) AS sampled,
+			s.seen_at > w.counted_since AS young,
 			i.indexprs IS NOT NULL AS on_expression, i.indpred IS NOT NULL AS partial, i.indisclustered,
 			coalesce(u.scans, 0) > 0 AND u.on_primary = 0 AS standbys_only,
 			coalesce((SELECT pg_catalog.min(k.conname::text) FROM pg_catalog.pg_constraint k

@@ -151,7 +151,7 @@ ask_parts(const HaStatus *status, json_t *previous, json_t *parts, HaFault *faul
 								  json_pack("{ss ss}", "member", member->name, "error", "it gives no answer"));
 	}
 	if (writer == NULL)
-		ha_fault(fault, "the lines above say why; the database needs CREATE EXTENSION pg_haops",
+		ha_fault(fault, "the lines above say why; the database needs the extension, and CONNECT for pg_monitor",
 				 "no member has answered in \"%s\"", database);
 	return writer;
 }

@@ -87,6 +87,14 @@ like(found('collation_versions', 'de-x', 'finding'), qr/no REINDEX moves the row
 sql('ALTER COLLATION "de-x-icu" REFRESH VERSION');
 $server->until_true(sub { sql('SELECT haops_internal.index_usage_take()'); found('unused_indexes', 'idle', 'fix') },
 	'the index is unused');
+sql('CREATE INDEX busy ON t (n, k); SELECT haops_internal.index_usage_take()');
+sql("SELECT count(*) FROM t WHERE n = '7' AND k = 7; SELECT pg_stat_force_next_flush()");
+$server->until_true(sub { sql("SELECT haops_internal.index_usage_take(); SELECT count(*) FROM haops_internal.index_usage
+	WHERE index_relation = 'busy'::regclass") =~ /1/ }, 'another one is used');
+is(sql("DROP INDEX busy; SELECT verdict FROM haops.unused_indexes WHERE index = 'idle'"), 'insufficient history',
+	'when that goes, the first is watched anew');
+$server->until_true(sub { sql('SELECT haops_internal.index_usage_take()'); found('unused_indexes', 'idle', 'fix') },
+	'it is unused again');
 mends('unused_indexes', 'idle', "SELECT indexdef FROM pg_indexes WHERE indexname = 'idle'");
 
 sql('CREATE INDEX parts_one ON parts (i); CREATE INDEX parts_two ON parts (i, i)');
