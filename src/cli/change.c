@@ -121,7 +121,7 @@ tell_hindrances(const HaChange *change, const HaMember *member, const char *chan
 			printf("%s keeps its own %.*s: run ALTER SYSTEM RESET there\n", member->name, ha_conf_name(line).length,
 				   line.at);
 		else if (own.length > 0)
-			printf("%s keeps its own %.*s: remove that line, and reload\n", member->name, own.length, own.at);
+			printf("%s keeps its own %.*s: remove it there\n", member->name, own.length, own.at);
 	}
 	return ask(change, member, HA_BRING_PENDING_SQL, text, sizeof(text), &ignored) && text[0] != '\0' &&
 		printf("%s needs a restart for %s\n", member->name, text) > 0;

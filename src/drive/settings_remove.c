@@ -134,6 +134,10 @@ ha_settings_remove(const HaLocal *local, HaFault *fault)
 	free(plain);
 	if (ok)
 		(void) ha_files_remove(local->data, HA_LEDGER_FILE);
+	/* What the cluster has overridden counts again, and there may be no standby of that name any more. */
+	ok = ok &&
+		(has_value(local, "synchronous_standby_names", "") ||
+		 ha_conffile_keep_line(path.text, "synchronous_standby_names = ''", fault));
 	return ok && ha_conffile_set_block(ha_path("%s/pg_hba.conf", local->config).text, "", HA_CONF_TOP, fault) &&
 		ha_conffile_unset(altered.text, guards, &count, fault) &&
 		(!archives || ha_conffile_unset(altered.text, archiving, &count, fault));

@@ -7,6 +7,7 @@
 
 #include "drive/local.h"
 #include "io/certificate.h"
+#include "io/files.h"
 #include "io/login.h"
 #include "libpq/libpq-be.h"
 #include "ops/ledger.h"
@@ -18,6 +19,7 @@
 
 #define FINE "ok\n"
 #define FAULTY "error"
+#define OPTIONS_BYTES_MAX 65536
 
 static bool
 asker_is_member(void)
@@ -58,6 +60,31 @@ read_settings(bool altered, ConfigVariable **head)
 		 ParseConfigFile(psprintf("%s/" PG_AUTOCONF_FILENAME, DataDir), false, NULL, 0, 0, DEBUG3, head, &tail));
 }
 
+/* They count more than any file. PostgreSQL notes its arguments in postmaster.opts, each in double quotes. */
+static void
+add_command_line(StringInfo text, bool places)
+{
+	char *options = ha_files_read("postmaster.opts", OPTIONS_BYTES_MAX, NULL);
+	char *rest = pstrdup(options != NULL ? options : "");
+	bool follows = false;
+
+	free(options);
+	for (char *word; strsep(&rest, "\"") != NULL && (word = strsep(&rest, "\"")) != NULL;)
+	{
+		char *setting = follows ? word : strncmp(word, "-c", 2) == 0 || strncmp(word, "--", 2) == 0 ? word + 2 : "";
+		char *name = NULL;
+		char *value = NULL;
+
+		follows = strcmp(word, "-c") == 0;
+		if (strchr(setting, '=') != NULL)
+			ParseLongOption(setting, &name, &value);
+		if (name != NULL && places)
+			appendStringInfo(text, "%s on its command line\n", name);
+		else if (name != NULL)
+			ha_shown_add_setting(text, name, value);
+	}
+}
+
 typedef enum Part
 {
 	OWN_FILES,
@@ -88,6 +115,8 @@ show_part(Part part)
 		else if (later)
 			appendStringInfo(&text, "%s in line %d of \"%s\"\n", line->name, line->sourceline, line->filename);
 	}
+	if (part != OWN_FILES)
+		add_command_line(&text, part == LATER_PLACES);
 	return text.data;
 }
 

@@ -7,8 +7,8 @@
  * pg_haops.shown_ident. Each begins with the line "ok", or is "error" when the files have one. They can hold passwords:
  * to every role but that of the members they are empty.
  *
- * pg_haops.shown_all has the cluster's settings and ALTER SYSTEM too, in the server's order; pg_haops.shown_later says
- * where the lines stand that count more than the cluster's settings.
+ * pg_haops.shown_all has the cluster's settings, ALTER SYSTEM and the command line too, in the server's order;
+ * pg_haops.shown_later says where the lines stand that count more than the cluster's settings.
  * pg_haops.shown_issuer is the authority of the certificate for clients, if it has one.
  * pg_haops.shown_start has the files tried afresh (configuration.h); pg_haops.shown_channels is " NAME=STATE" for each.
  */

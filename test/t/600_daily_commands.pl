@@ -76,6 +76,10 @@ like(join_as('n3', '--config', $etc, '--replace', '--start'), qr/work_mem has it
 like(HaBackup::read_file("$etc/pg_hba.conf"), qr/^host "all" "a b",c .* ldapbasedn="cn= " ldapbindpasswd=hush$/m,
 	'rules keep their quotes');
 like(told(qw(config diff)), qr/no difference/, 'nothing differs');
+$cluster->run_ok('sh', '-c', "pg_ctl -D $etc stop && pg_ctl -D $etc -o '-c lock_timeout=7s --cursor-tuple-fraction=1'"
+	  . " -l $dir/n3.log start");
+told(qw(status --wait 60));
+like(told(qw(config diff)), qr/n3 has lock_timeout = '7s'.*cursor_tuple_fraction/s, 'the command line counts');
 for my $start ('pg_ctl -D etc', "PGDATA=$etc pg_ctl")
 {
 	$cluster->run_ok('sh', '-c', "cd $dir && pg_ctl -D $etc stop && $start -l n3.log start");
@@ -112,11 +116,12 @@ like(told('uninstall'), qr/stop it first/, 'not while it runs');
 $cluster->stop('n1');
 like(told('uninstall'), qr/one of 3 members/, 'nor of a member that the cluster counts on');
 $cluster->run_ok('pg_basebackup', '-h', $dir, '-p', $cluster->node('n2')->{port}, '-c', 'fast', '-D', "$dir/copy");
-append("$dir/copy/postgresql.conf", "include 'archive.conf'\n");
+append("$dir/copy/postgresql.conf", "include 'archive.conf'\nsynchronous_standby_names = 'old'\n");
 HaBackup::write_file("$dir/copy/archive.conf", "pg_haops.archive_command = 'true %p'\narchive_library = 'pg_haops'\n");
 append("$dir/copy/postgresql.auto.conf", "archive_library = 'pg_haops'\n");
 like(said('uninstall', '--data', "$dir/copy"), qr/plain standby/, 'a base backup becomes a plain standby');
 is(setting("$dir/copy", 'archive_library') . setting("$dir/copy", 'archive_command'), 'true %p', 'that archives');
+is(setting("$dir/copy", 'synchronous_standby_names'), '', 'and waits for no forgotten standby');
 $cluster->run_ok('pg_ctl', '-D', "$dir/copy", '-l', "$dir/copy.log", '-o', '-p ' . HaOps::free_port(), 'start');
 $cluster->run_ok('pg_ctl', '-D', "$dir/copy", $_) for qw(promote stop);
 unlike($cluster->log_of('copy'), qr/pg_haops[: ]/, 'which starts and opens without a word of ours');
