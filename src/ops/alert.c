@@ -148,6 +148,13 @@ ha_alert_remind(HaAlert *alert, int64_t now_us)
 				now_us);
 }
 
+HaNotify
+ha_alert_announce(HaAlert *alert, int64_t now_us)
+{
+	assert(alert->state == HA_ALERT_FIRING);
+	return tell(alert, HA_NOTIFY_FIRING, now_us);
+}
+
 void
 ha_alert_move(HaAlert *alert, int64_t from_us, int64_t by_us)
 {

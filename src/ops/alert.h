@@ -67,6 +67,9 @@ ha_alert_step(HaAlert *alert, const HaAlertTimes *rule, HaSeen seen, bool suppre
 /* One more notification of an alert that was told and still fires: REPEAT; else NONE. */
 extern HaNotify ha_alert_remind(HaAlert *alert, int64_t now_us);
 
+/* For one that has fired while it was suppressed, and is unknown since. */
+extern HaNotify ha_alert_announce(HaAlert *alert, int64_t now_us);
+
 /* The clock was wrong since `from_us`, and is moved by `by_us`: so are the times that were read from it. */
 extern void ha_alert_move(HaAlert *alert, int64_t from_us, int64_t by_us);
 

@@ -55,13 +55,15 @@ explains(const HaAlertEntry *source, const HaAlertEntry *target, const HaRule *r
 }
 
 static char *
-silenced_by(const HaAlertEntry *entry, const HaBookPage *page)
+silenced_by(const HaAlertEntry *entry, const HaRule *rule, const HaBookPage *page)
 {
 	HaLabelText label[HA_LABELS_MAX + 3];
 	uint32 count = all_labels(entry, label);
 	ListCell *cell;
 
-	label[count++] = (HaLabelText){"node", page->node};
+	/* What does not name the leader is about the whole cluster. */
+	if (strstr(rule->summary[HA_LANGUAGE_EN], "{node}") != NULL)
+		label[count++] = (HaLabelText){"node", page->node};
 	foreach (cell, page->silences)
 	{
 		const HaSilenceNow *silence = lfirst(cell);
@@ -76,7 +78,7 @@ silenced_by(const HaAlertEntry *entry, const HaBookPage *page)
 static char *
 suppressed_by(const HaAlertEntry *entry, const HaRule *rule, const HaBookPage *page)
 {
-	char *why = silenced_by(entry, page);
+	char *why = silenced_by(entry, rule, page);
 	HASH_SEQ_STATUS seq;
 	HaAlertEntry *source;
 
@@ -133,10 +135,14 @@ static bool
 tell(HaBookPage *page, HaAlertEntry *entry, const HaRule *rule, HaNotify notify, bool unsilenced)
 {
 	uint32 audience = ha_book_page_audience(page, rule, entry->severity);
-	HaNotificationKind kind = notify == HA_NOTIFY_FIRING ? HA_NOTIFICATION_FIRING : HA_NOTIFICATION_REPEAT;
+	bool stands = entry->seen == HA_SEEN_UNKNOWN && entry->evaluated; /* its rule runs, and can't say that it is over */
+	HaNotificationKind kind;
 
-	if (entry->alert.state != HA_ALERT_FIRING || entry->seen != HA_SEEN_TRUE || entry->suppressed != NULL)
+	if (entry->alert.state != HA_ALERT_FIRING || (entry->seen != HA_SEEN_TRUE && !stands) || entry->suppressed != NULL)
 		return false;
+	if (stands && entry->alert.notified_us == 0)
+		notify = ha_alert_announce(&entry->alert, page->now_us);
+	kind = notify == HA_NOTIFY_FIRING ? HA_NOTIFICATION_FIRING : HA_NOTIFICATION_REPEAT;
 	if (notify != HA_NOTIFY_FIRING && entry->severity != entry->told_severity)
 		kind = entry->severity > entry->told_severity ? HA_NOTIFICATION_FIRING : HA_NOTIFICATION_EASED;
 	if (notify == HA_NOTIFY_NONE && (kind != HA_NOTIFICATION_REPEAT || unsilenced))

@@ -128,6 +128,16 @@ $story->until_sql("SELECT suppressed_by FROM haops.alerts WHERE rule = 'ticking'
 $story->sql("SELECT haops.unsilence($silence)");
 comes(qr/still warning: c is at 95/, "6 the card's line silences it, and the end of that is told");
 
+$story->rule('lost');
+$silence = $story->sql(q{SELECT haops.silence('1 h', 'work', '{"rule": "lost"}')});
+$cluster->pass_time(2);
+$story->wrong('lost', page => 95);
+until_state('lost', 'firing');
+$story->wrong('lost', page => 'NULL');
+until_state('lost', 'unknown');
+$story->sql(qq{SELECT haops.unsilence($silence), haops.silence('30 s', 'work', '{"node": "n1", "rule": "lost"}')});
+comes(qr/warning: page is at 95/, '6 what has fired, and is unknown since, is told; it is not about the leader');
+
 $silence = $story->sql("SELECT haops.silence('1 h', 'nightly',
 	starts_at => now() - interval '72 h 1 min', every => '24 h')");
 is($story->sql("SELECT count(*) FILTER (WHERE active), count(*) FILTER (WHERE starts_at > now())
