@@ -301,7 +301,18 @@ CREATE VIEW haops.sequences AS
 		JOIN pg_catalog.pg_attrdef ad ON ad.oid = d.objid
 		WHERE d.classid = 'pg_catalog.pg_attrdef'::regclass AND d.refclassid = 'pg_catalog.pg_class'::regclass
 			AND d.refobjid = c.oid AND ad.adbin::text ~ ':funcid 1574 ' AND ad.adbin::text !~ 'OPEXPR' -- plain nextval
-			AND NOT (SELECT p.relispartition FROM pg_catalog.pg_class p WHERE p.oid = ad.adrelid)) AS used ON true
+			AND NOT (SELECT p.relispartition FROM pg_catalog.pg_class p WHERE p.oid = ad.adrelid)
+		UNION
+		SELECT k.conrelid, k.conkey[1] -- a narrower column that references it ends first
+		FROM pg_catalog.pg_depend d
+		JOIN pg_catalog.pg_depend r ON (r.refclassid, r.refobjid, r.refobjsubid) = (d.refclassid, d.refobjid,
+			d.refobjsubid)
+		JOIN pg_catalog.pg_constraint k ON r.classid = 'pg_catalog.pg_constraint'::regclass AND k.oid = r.objid
+		WHERE d.classid = 'pg_catalog.pg_class'::regclass AND d.objid = c.oid AND d.deptype IN ('a', 'i')
+			AND k.confrelid = d.refobjid AND k.confkey = ARRAY[d.refobjsubid::smallint] AND k.conparentid = 0
+			AND (SELECT attlen FROM pg_catalog.pg_attribute WHERE attrelid = k.conrelid AND attnum = k.conkey[1])
+				< (SELECT attlen FROM pg_catalog.pg_attribute WHERE attrelid = k.confrelid AND attnum = k.confkey[1])
+		) AS used ON true
 	LEFT JOIN pg_catalog.pg_attribute a ON a.attrelid = used.relid AND a.attnum = used.attnum AND NOT a.attisdropped
 	LEFT JOIN pg_catalog.pg_class t ON t.oid = a.attrelid
 	LEFT JOIN pg_catalog.pg_namespace tn ON tn.oid = t.relnamespace

@@ -253,6 +253,8 @@ DECLARE
 BEGIN
 	IF format NOT IN ('html', 'markdown', 'json') OR language NOT IN ('en', 'zh') THEN
 		RAISE EXCEPTION 'a report is html, markdown or json, in en or zh' USING ERRCODE = 'invalid_parameter_value';
+	ELSIF zh AND getdatabaseencoding() NOT IN ('UTF8', 'SQL_ASCII') THEN
+		RAISE EXCEPTION 'a report in Chinese needs a database in UTF8' USING ERRCODE = 'feature_not_supported';
 	ELSIF previous ->> 'database' <> current_database() THEN
 		RAISE EXCEPTION 'the previous report is of the database "%": name another file', previous ->> 'database';
 	ELSIF format = 'json' THEN

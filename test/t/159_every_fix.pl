@@ -111,6 +111,10 @@ sql("CREATE DOMAIN small AS int; CREATE SEQUENCE spent; CREATE TABLE spends (i s
 	SELECT setval('spent', 2147483647)");
 is(found('sequences', 'spends', 'severity'), 'critical', 'a sequence ends with the domain of its column');
 
+sql("CREATE TABLE wide (i bigserial PRIMARY KEY); CREATE TABLE narrow (i int REFERENCES wide);
+	SELECT setval('wide_i_seq', 2147483000)");
+is(found('sequences', 'narrow', 'severity'), 'critical', 'or with a column that references it');
+
 sql("SELECT pg_create_logical_replication_slot('$long', 'pgoutput')");
 sql($_) for ("SELECT pg_logical_emit_message(false, '', ''), pg_switch_wal()") x 4, 'CHECKPOINT';
 
