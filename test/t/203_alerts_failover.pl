@@ -125,7 +125,7 @@ $receiver->control({ channel => '*', what => 'answer', status => 503, body => ''
 $cluster->kill_postmaster($leader);
 $next = $cluster->until_writable(30, grep { $_ ne $leader } qw(n1 n2 n3));
 my $term = $cluster->sql($next, "SELECT max(term) FROM haops.events WHERE member = '$next'");
-my $telling = qr/is down, $next took over/;
+my $telling = qr/(?:is|was) down, $next took over/;    # "was" if it is back before the channel takes the message
 my $told_before = about('feishu', $telling);
 $cluster->until_true(sub {
 	open(my $spool, '<', $cluster->state_file($next, 'events')) or return 0;
