@@ -3,8 +3,10 @@
 INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold, critical_threshold, end_threshold,
 	unit, pending_for, keep_firing_for, every, evaluate_on, identified_by, inhibited_by, equal_labels, query,
 	summary, description, summary_zh, description_zh, remedy) VALUES
-(true, 'connections_used', 'warning', '>', 80, 95, 70, 'percent', '1 min', '2 min', '15 s', 'leader', '{}', '{}', '{}',
-	$$SELECT c.used, c."limit", c.percent AS value, CASE WHEN c.used >= c."limit" THEN 'clients are refused' ELSE
+(true, 'connections_used', 'warning', '>', 80, 95, 70, 'percent',
+	'1 min', '2 min', '15 s', 'every node', '{}', '{}', '{}',
+	$$SELECT least(c.used, c."limit") AS used, c."limit", least(c.percent, 100) AS value,
+		CASE WHEN c.used >= c."limit" THEN 'clients are refused' ELSE
 		(c."limit" - c.used) || ' left' END AS rest, CASE WHEN c.used >= c."limit" THEN '新连接被拒绝' ELSE '剩余 ' ||
 		(c."limit" - c.used) END AS rest_zh FROM haops.connections c WHERE c.scope = 'server'$$,
 	'{node}: {used} of {limit} connections used, {rest}',

@@ -249,7 +249,7 @@ run_editor(const char *path)
 
 /* Every old setting goes, unless a later line names it. */
 bool
-ha_change_edit(const HaChange *change, char changes[HA_LEDGER_SIZE], HaFault *fault)
+ha_change_edit(HaChange *change, char changes[HA_LEDGER_SIZE], HaFault *fault)
 {
 	char path[] = "/tmp/pg_haops.XXXXXX.conf";
 	int fd = mkstemps(path, strlen(".conf"));
@@ -264,11 +264,15 @@ ha_change_edit(const HaChange *change, char changes[HA_LEDGER_SIZE], HaFault *fa
 	close(fd);
 	if (run_editor(path))
 		text = ha_files_read(path, HA_LEDGER_SIZE, NULL);
-	unlink(path);
 	rest = text;
 	ok = text != NULL || ha_fault(fault, "set EDITOR", "the editor has failed; nothing was changed");
 	for (HaSpan line; ok && ha_ledger_next_setting(&rest, &line);)
 		ok = add_line(changes, line) || ha_fault(fault, NULL, "the settings are too long");
+	ok = ok && ha_change_apply(change, changes, fault);
+	if (ok || text == NULL)
+		unlink(path);
+	else
+		ha_command_say("what you wrote is kept in \"%s\"", path);
 	free(text);
 	return ok;
 }

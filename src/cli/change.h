@@ -21,8 +21,8 @@ extern bool ha_change_read(HaChange *change, HaFault *fault);
 /* Says what it has done. A fault says whether the change was stored. */
 extern bool ha_change_apply(HaChange *change, const char *changes, HaFault *fault);
 
-/* Lets the user's editor change the settings, and makes `changes` of what it has left. */
-extern bool ha_change_edit(const HaChange *change, char changes[HA_LEDGER_SIZE], HaFault *fault);
+/* Lets the user's editor change the settings, and applies what it has left. A refused text is kept. */
+extern bool ha_change_edit(HaChange *change, char changes[HA_LEDGER_SIZE], HaFault *fault);
 
 /* The changes that take one version back; 0: the newest. */
 extern bool ha_change_undo(const HaChange *change, int version, char changes[HA_LEDGER_SIZE], HaFault *fault);

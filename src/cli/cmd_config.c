@@ -93,9 +93,10 @@ work_on_ledger(const char *verb, HaFault *fault)
 {
 	if (!ha_change_read(&change, fault))
 		return false;
+	if (strcmp(verb, "edit") == 0)
+		return ha_change_edit(&change, changes, fault);
 	if (strcmp(verb, "history") != 0)
-		return (strcmp(verb, "edit") != 0 || ha_change_edit(&change, changes, fault)) &&
-			(strcmp(verb, "undo") != 0 || ha_change_undo(&change, (int) undone, changes, fault)) &&
+		return (strcmp(verb, "undo") != 0 || ha_change_undo(&change, (int) undone, changes, fault)) &&
 			ha_change_apply(&change, changes, fault);
 	ha_change_show_history(&change);
 	return true;

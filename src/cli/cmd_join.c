@@ -41,6 +41,7 @@ static struct
 	const char *web;
 	const char *network;
 	const char *log;
+	const char *wal;
 	long priority;
 	bool adopt;
 	bool replace;
@@ -67,6 +68,7 @@ static const HaOption options[] = {
 	{"set", HA_OPTION_LIST, &given.settings, "NAME=VALUE", "a setting for postgresql.conf; can be repeated", 0, 0},
 	{"tablespace-mapping", HA_OPTION_LIST, &given.mappings, "OLD=NEW", "new place of a tablespace; can be repeated", 0,
 	 0},
+	{"wal-directory", HA_OPTION_TEXT, &given.wal, "DIR", "place of pg_wal: missing or empty", 0, 0},
 	{"network", HA_OPTION_TEXT, &given.network, "CIDR",
 	 "network of the members, as in pg_hba.conf;\ndefault: as in the copied file, or all", 0, 0},
 	{"start", HA_OPTION_FLAG, &given.start, NULL, "start the server, and wait until it follows and votes", 0, 0},
@@ -95,11 +97,23 @@ typedef struct Join
 	HaVacated vacated;
 	bool added;
 	char cluster[HA_NAME_SIZE]; /* its name */
-	bool existed;				/* the directory, empty, before the copy */
-	bool copied;				/* it may hold a copy now */
+	HaClone copy;				/* the one that was made */
+	bool existed;				/* the directory, empty, before it */
+	bool copied;
 } Join;
 
 /* ---- What was given ---- */
+
+static const char *
+misuse(void)
+{
+	if (given.name == NULL || given.places.key == NULL || given.through == NULL || given.address == NULL ||
+		given.peer == NULL)
+		return "--name, --key, --through, --address and --peer are needed";
+	if (given.adopt && (given.replace || given.wal != NULL))
+		return "--adopt keeps the data as it lies: it goes without --replace and --wal-directory";
+	return given.wal != NULL && given.wal[0] != '/' ? "--wal-directory takes an absolute path" : NULL;
+}
 
 static bool
 read_given(Join *join, HaExit *code)
@@ -110,15 +124,9 @@ read_given(Join *join, HaExit *code)
 	uint16_t port;
 
 	*code = HA_EXIT_USAGE;
-	if (given.name == NULL || given.places.key == NULL || given.through == NULL || given.address == NULL ||
-		given.peer == NULL)
+	if (misuse() != NULL)
 	{
-		ha_command_misuse(&command, "--name, --key, --through, --address and --peer are needed");
-		return false;
-	}
-	if (given.adopt && given.replace)
-	{
-		ha_command_misuse(&command, "--adopt keeps the data, and --replace does not: give one");
+		ha_command_misuse(&command, "%s", misuse());
 		return false;
 	}
 	if (!ha_name_valid(given.name))
@@ -203,6 +211,8 @@ clone_job(Join *join)
 		.key = &join->contact.key,
 		.contact = &join->contact,
 		.mapping_count = given.mappings.count,
+		.wal = given.wal != NULL && strcmp(given.wal, ha_path("%s/pg_wal", join->local.data).text) != 0 ? given.wal :
+																										  NULL,
 		.teller = ha_command_teller(),
 	};
 
@@ -259,7 +269,8 @@ look(Join *join, HaFault *fault)
 		return check_adopted(join, fault);
 	if (!ha_bring_check(&join->places, fault) || !ha_bring_read(clone.key, clone.leader, false, &join->shown, fault) ||
 		(given.replace &&
-		 !(ha_vacate(&join->vacated, &join->places, fault) && ha_local_open_new(&join->local, &join->places, fault))))
+		 !(ha_vacate(&join->vacated, &join->places, given.wal != NULL, fault) &&
+		   ha_local_open_new(&join->local, &join->places, fault))))
 		return false;
 	if (join->shown.issuer[0] != '\0')
 		ha_command_say("the leader has a certificate of an authority: give this member one, by ALTER SYSTEM");
@@ -331,10 +342,12 @@ copy_leader(Join *join, HaFault *fault)
 
 	ha_command_say("copying %s, which leads", clone.leader->name);
 	join->existed = ha_files_exists(join->local.data);
-	if (!ha_clone_await_slot(&clone, SLOT_US, fault) || !ha_clone_list_tablespaces(&clone, fault))
+	if (!ha_clone_await_slot(&clone, SLOT_US, fault) || !ha_clone_list_tablespaces(&clone, fault) ||
+		!ha_clone_check(&clone, fault))
 		return false;
-	join->copied = true;
-	if (!ha_clone_source_run(&clone, fault) || !ha_places_settle_copy(&clone, fault) ||
+	join->copy = clone;
+	join->copied = ha_clone_source_run(&clone, fault);
+	if (!join->copied || !ha_places_settle_copy(&clone, fault) ||
 		!ha_contact_leader(&join->contact, &after, NULL, CLUSTER_US, fault))
 		return false;
 	if (after.id != join->leader.id || after.term != join->leader.term)
@@ -373,18 +386,16 @@ static bool
 write_all(Join *join, HaFault *fault)
 {
 	HaSetup setup;
-	int copied = 0;
 	bool ok;
 
 	if (!ha_setup_begin(&setup, &join->local, fault))
 		return false;
-	ok = (given.adopt || ha_settings_drop_copied(&join->local, &copied, fault)) &&
+	ok = (given.adopt || ha_settings_drop_copied(&join->local, ha_command_teller(), fault)) &&
 		ha_setup_secrets(&join->local, &join->contact.key, fault) && write_state(join, fault) &&
 		ha_settings_hba(&join->local, &join->wishes, fault) &&
 		ha_settings_write(&join->local, &join->control, &join->wishes, fault) &&
 		(!given.adopt || ha_settings_end_silence(&join->local, true, fault));
-	if (copied > 0)
-		ha_command_say("%d settings of ALTER SYSTEM that the leader has for itself were left out", copied);
+	ha_settings_tell_overridden(&join->local, &join->wishes, ha_command_teller());
 	if (ok)
 		ha_setup_keep(&setup);
 	else
@@ -398,10 +409,8 @@ make_member(Join *join, HaFault *fault)
 	if (look(join, fault) && ask_to_add(join, fault) && (given.adopt || copy_leader(join, fault)) &&
 		write_all(join, fault))
 		return true;
-	if (join->copied && join->existed)
-		ha_files_empty(join->local.data);
-	else if (join->copied)
-		ha_files_remove_tree(join->local.data);
+	if (join->copied)
+		ha_clone_remove(&join->copy, join->existed);
 	if (join->places.config != NULL)
 		ha_bring_undo(join->places.config);
 	ask_to_drop(join);

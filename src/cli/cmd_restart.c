@@ -24,6 +24,7 @@
 
 #define AGAIN_US (100 * HA_US_PER_MS)
 #define TELL_EVERY_US (15 * HA_SECOND_US)
+#define SILENT_US (60 * HA_SECOND_US) /* a copy may take a day, but its member answers meanwhile */
 #define TURN_NAME "pg_haops restart"
 
 static HaReach reach = {.timeout_s = HA_REACH_TIMEOUT_S};
@@ -139,18 +140,23 @@ tell_waiting(const HaMember *member, HaUs began_us)
 
 /* Others may be away. While it is cloned it answers, and is not well. */
 static bool
-await_back(const HaMember *member, uint64_t run, HaFault *fault)
+await_back(const HaMember *member, uint64_t run, bool cloned, HaFault *fault)
 {
 	static HaStatus own;
 	HaUs began_us = ha_clock_now().mono_us;
+	HaUs heard_us = began_us;
 
 	while (!ha_contact_leader(&reach.contact, &leader, NULL, reach.limit_us, fault) ||
 		   !ha_contact_member(&reach.contact, member, &own, HA_CONTACT_ONE_US, fault) || own.run == run ||
 		   own.pg.state != HA_PG_STANDBY || own.role != HA_ROLE_FOLLOWER || !ha_members_row(&leader, member).well ||
 		   (own.joined_term != leader.term && !ha_members_row(&leader, member).delayed))
 	{
+		HaUs now_us = ha_clock_now().mono_us;
+
 		tell_waiting(member, began_us);
-		if (ha_clock_now().mono_us - began_us >= wait_s * HA_SECOND_US || !ha_process_pause(AGAIN_US))
+		heard_us = strcmp(ha_members_row(&leader, member).state, "silent") != 0 ? now_us : heard_us;
+		if (now_us - began_us >= wait_s * HA_SECOND_US || (cloned && now_us - heard_us >= SILENT_US) ||
+			!ha_process_pause(AGAIN_US))
 			return ha_fault(fault, "its log says why; if a setting of the cluster is the cause, see docs/settings.md",
 							"%s is not back yet; no further member is stopped", member->name);
 	}
@@ -252,10 +258,9 @@ cycle(const HaMember *member, HaRequestKind kind, HaFault *fault)
 					   kind == HA_REQUEST_RESTART ? "%s restarts" :
 													"%s restarts without clients, to have a lower limit",
 				   member->name);
-	if (!await_back(member, own.run, fault))
-		return kind == HA_REQUEST_RESTART_CLOSED ?
-			ha_fault(fault, "run this again", "%s lets no client in until this has ended", member->name) :
-			false;
+	if (!await_back(member, own.run, kind == HA_REQUEST_CLONE, fault))
+		return kind == HA_REQUEST_RESTART_CLOSED &&
+			ha_fault(fault, "run this again", "%s lets no client in for a minute, and restarts then", member->name);
 	if (kind == HA_REQUEST_CLONE && !ha_clone_source_came(&reach.contact, member, began_lsn, fault))
 		return false;
 	printf("%s is back after %s\n", member->name, ha_moment_length(ha_clock_now().mono_us - began_us).text);

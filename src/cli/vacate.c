@@ -31,7 +31,7 @@ ha_vacate_open(HaLocal *local, const HaLocalPlaces *places, HaFault *fault)
 }
 
 bool
-ha_vacate(HaVacated *vacated, const HaLocalPlaces *places, HaFault *fault)
+ha_vacate(HaVacated *vacated, const HaLocalPlaces *places, bool wal_placed, HaFault *fault)
 {
 	const char *data = vacated->data.text;
 	HaPath kept;
@@ -49,6 +49,9 @@ ha_vacate(HaVacated *vacated, const HaLocalPlaces *places, HaFault *fault)
 		return ha_fault(fault,
 						"pg_haops rejoin --clone copies a member anew; or run pg_haops leave and uninstall first",
 						"\"%s\" is a member of a cluster, or was one", data);
+	if (!wal_placed && ha_files_is_apart(ha_path("%s/pg_wal", data).text))
+		return ha_fault(fault, "give --wal-directory: an empty directory there, or DATA/pg_wal to have it inside",
+						"the WAL of \"%s\" lies elsewhere, and stays with it", data);
 	if (ha_pgdata_in_use(data, &pid) && ha_machine_log() == NULL)
 		return ha_fault(fault, "stop it with pg_ctl stop -m fast", "a server (process %d) runs in \"%s\"", (int) pid,
 						data);
@@ -59,8 +62,6 @@ ha_vacate(HaVacated *vacated, const HaLocalPlaces *places, HaFault *fault)
 						strerror(errno));
 	vacated->kept = kept;
 	ha_command_say("the server that was here is kept as \"%s\"", kept.text);
-	if (ha_files_is_apart(ha_path("%s/pg_wal", kept.text).text))
-		ha_command_say("its WAL lay elsewhere, and that of the copy does not: stop it later, move pg_wal, and link it");
 	return mkdir(data, 0700) == 0 || ha_fault(fault, NULL, "\"%s\" can't be made: %s", data, strerror(errno));
 }
 

@@ -167,6 +167,8 @@ ha_clone_check(const HaClone *clone, HaFault *fault)
 	bool ok = check_version(clone, fault) && ha_room_take(&room, wal, SPARE_BYTES + ask_bytes(clone, backlog), fault) &&
 		(ask_bytes(clone, logs_inside) == 0 || ha_room_take(&room, clone->target, ask_bytes(clone, logs), fault));
 
+	if (ok && clone->wal != NULL && !ha_files_is_empty(wal))
+		return ha_fault(fault, "name a new directory in it", "\"%s\" is to hold the WAL, and is not empty", wal);
 	for (int i = 0; ok && i < clone->tablespace_count; i++)
 		ok = check_tablespace(clone, &clone->tablespace[i], &room, fault);
 	return ok;
@@ -411,4 +413,16 @@ ha_clone_run(const HaClone *clone, HaFault *fault)
 	if (!ok && !existed)
 		ha_files_remove_tree(clone->target);
 	return ok;
+}
+
+void
+ha_clone_remove(const HaClone *clone, bool existed)
+{
+	for (int i = 0; i < 2 + clone->tablespace_count; i++)
+	{
+		if (place_at(clone, i) != NULL)
+			ha_files_empty(place_at(clone, i));
+	}
+	if (!existed)
+		ha_files_remove_tree(clone->target);
 }

@@ -58,6 +58,9 @@ extern bool ha_clone_await_slot(const HaClone *clone, HaUs limit_us, HaFault *fa
 
 extern bool ha_clone_run(const HaClone *clone, HaFault *fault);
 
+/* Removes a copy that has succeeded, with its WAL and tablespaces. The target itself stays if it `existed`. */
+extern void ha_clone_remove(const HaClone *clone, bool existed);
+
 /* pg_haops_<name>, in lower case, with _ for -. */
 extern void ha_clone_slot_name(const char *member, char slot[HA_NAME_SIZE + 16]);
 

@@ -51,8 +51,10 @@ take_events(HaEngine *engine, const HaFrameHead *head, HaReader *body)
 	ha_get_event_batch(body, &engine->batch);
 	if (!ha_reader_done(body) || head->from.id == 0)
 		return false;
+	engine->gossip.catches_up = engine->batch.count == HA_EVENTS_PER_FRAME;
 	for (uint32_t i = 0; i < engine->batch.count; i++)
 		ha_frames_take_event(engine, &engine->batch.record[i]);
+	engine->gossip.catches_up = false;
 	return true;
 }
 

@@ -3,6 +3,8 @@
  */
 #include "drive/gossip.h"
 
+#include "ops/cluster_event.h"
+
 void
 ha_gossip_start(HaGossip *gossip, HaId self, uint64_t run)
 {
@@ -22,9 +24,13 @@ ha_gossip_add(HaGossip *gossip, const HaEventRecord *record)
 		return false;
 	if (gossip->count == HA_EVENTS_KEPT)
 	{
-		if (at == 0)
+		uint32_t spare = gossip->catches_up ?
+			0 :
+			ha_cluster_event_oldest_spare((HaEventLog){gossip->count, gossip->record, NULL});
+
+		if (at <= spare)
 			return false;
-		memmove(&gossip->record[0], &gossip->record[1], sizeof(HaEventRecord) * (at - 1));
+		memmove(&gossip->record[spare], &gossip->record[spare + 1], sizeof(HaEventRecord) * (at - 1 - spare));
 		at--;
 	}
 	else

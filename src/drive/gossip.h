@@ -6,6 +6,8 @@
  * events that it has, and the other side sends what is missing. So members that can reach each other hold the same
  * events, in whatever order these arrived.
  *
+ * A few older ones stay in the place of newer ones, for as long as their trouble lasts (ops/cluster_event.h).
+ *
  * What a witness tells is not taken (distrust.c): its own events stay with it.
  *
  * Uses no clock and no socket.
@@ -21,6 +23,7 @@ typedef struct HaGossip
 	uint64_t run;
 	uint64_t number; /* of the last own event in this run */
 	int64_t wall_us; /* its time: own events do not go back */
+	bool catches_up; /* it has missed so much that the end of a trouble may be among it: only the newest are kept */
 	uint32_t count;
 	HaEventRecord record[HA_EVENTS_KEPT]; /* ascending */
 } HaGossip;

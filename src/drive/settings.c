@@ -24,24 +24,23 @@
 #define KEEP_MB_MIN 256
 #define SLOT_KEEP "16GB"
 
-/* Settings that the program or the ha worker writes; postgresql.auto.conf would take precedence over them. */
-static const char *const ruled[] = {"primary_conninfo",
-									"primary_slot_name",
-									"synchronous_standby_names",
-									"recovery_target_action",
-									"recovery_target_timeline",
-									"restore_command",
-									"wal_retrieve_retry_interval",
-									"port",
-									"listen_addresses",
-									"cluster_name",
-									"shared_preload_libraries",
-									"hot_standby",
-									"wal_level",
-									"max_wal_senders",
-									"max_replication_slots",
-									"wal_log_hints",
-									NULL};
+const char *const ha_settings_ruled[] = {"primary_conninfo",
+										 "primary_slot_name",
+										 "synchronous_standby_names",
+										 "recovery_target_action",
+										 "recovery_target_timeline",
+										 "restore_command",
+										 "wal_retrieve_retry_interval",
+										 "port",
+										 "listen_addresses",
+										 "cluster_name",
+										 "shared_preload_libraries",
+										 "hot_standby",
+										 "wal_level",
+										 "max_wal_senders",
+										 "max_replication_slots",
+										 "wal_log_hints",
+										 NULL};
 
 static char *
 read_conf(const char *directory, const char *name)
@@ -67,10 +66,10 @@ check_auto_conf(const HaLocal *local, HaFault *fault)
 
 		line += strspn(line, " \t");
 		length = strcmp(line, HA_CONFFILE_NO_TARGET) != 0 ? strcspn(line, " =") : 0;
-		for (int i = 0; ruled[i] != NULL; i++)
+		for (int i = 0; ha_settings_ruled[i] != NULL; i++)
 		{
-			if (strlen(ruled[i]) == length && strncasecmp(line, ruled[i], length) == 0)
-				snprintf(names + strlen(names), sizeof(names) - strlen(names), "%s, ", ruled[i]);
+			if (strlen(ha_settings_ruled[i]) == length && strncasecmp(line, ha_settings_ruled[i], length) == 0)
+				snprintf(names + strlen(names), sizeof(names) - strlen(names), "%s, ", ha_settings_ruled[i]);
 		}
 	}
 	free(text);
@@ -150,22 +149,6 @@ ha_settings_check(const HaLocal *local, bool may_lead, HaFault *fault)
 		(!may_lead || check_setting(local, "recovery_min_apply_delay", "0", late, fault)) &&
 		check_setting(local, "restart_after_crash", "on",
 					  "a member comes back by itself after a crash of one of its processes", fault);
-}
-
-bool
-ha_settings_drop_copied(const HaLocal *local, int *count, HaFault *fault)
-{
-	char path[PATH_MAX];
-	char *text = read_conf(local->data, "postgresql.auto.conf");
-	bool ok = ha_files_path(path, local->data, "postgresql.auto.conf") && ha_conffile_unset(path, ruled, count, fault);
-
-	if (ok && text != NULL && strstr(text, HA_CONFFILE_NO_TARGET) != NULL)
-	{
-		(*count)--; /* that one stays */
-		ok = ha_conffile_keep_line(path, HA_CONFFILE_NO_TARGET, fault);
-	}
-	free(text);
-	return ok;
 }
 
 /* ---- postgresql.conf ---- */

@@ -7,6 +7,7 @@
 #ifndef HA_DRIVE_SETTINGS_H
 #define HA_DRIVE_SETTINGS_H
 
+#include "drive/clone_progress.h"
 #include "drive/local.h"
 
 #define HA_SETTINGS_GIVEN_MAX 32
@@ -28,8 +29,18 @@ typedef struct HaSettingsWishes
  */
 extern bool ha_settings_check(const HaLocal *local, bool may_lead, HaFault *fault);
 
-/* Takes those of postgresql.auto.conf out that came with a copy of another member's directory. *count: how many. */
-extern bool ha_settings_drop_copied(const HaLocal *local, int *count, HaFault *fault);
+/* Settings that the program or the ha worker writes; postgresql.auto.conf would take precedence over them. NULL ends.
+ */
+extern const char *const ha_settings_ruled[];
+
+/*
+ * Takes those out of a postgresql.auto.conf that came with a copy of another member's directory. What is the same on
+ * all machines moves to postgresql.conf; the others are named.
+ */
+extern bool ha_settings_drop_copied(const HaLocal *local, HaTeller teller, HaFault *fault);
+
+/* Names each of the wishes that a setting of the cluster or ALTER SYSTEM overrides. */
+extern void ha_settings_tell_overridden(const HaLocal *local, const HaSettingsWishes *wishes, HaTeller teller);
 
 /* The block in postgresql.conf. `control`: does it need wal_log_hints? */
 extern bool

@@ -120,6 +120,13 @@ static const Words outage_over = {{"the cluster had no leader for a while; %o ta
 								  {"Nobody took writes for more than 10 s. The events say for how long.",
 								   "集群有 10 秒以上不可写。持续时间见事件记录。"},
 								  "pg_haops events"};
+static const Words rewound =
+	{{"%o is back and follows %m; commits that only it had are discarded",
+	  "%o 已恢复，跟随 %m；仅存在于它的提交已被丢弃"},
+	 {"In asynchronous mode clients may have been told that they had succeeded. The events say how many, and where "
+	  "their WAL is kept.",
+	  "在异步模式下，客户端可能已收到这些提交成功的应答。数量及其 WAL 的保存位置见事件记录。"},
+	 "pg_haops events"};
 static const Words stalled =
 	{{"no writes: the new leader lacks a synchronous standby", "集群暂不可写：新主库缺少同步备库"},
 	 {"A leader was elected, but too few standbys follow it.%a Start them, or lower --at-least of pg_haops sync.",
@@ -129,6 +136,8 @@ static const Words stalled =
 static const Words *
 words_of(const HaClusterEvent *event)
 {
+	if (event->discarded)
+		return &rewound;
 	if (event->over && event->kind == HA_CLUSTER_EVENT_FAILOVER)
 		return &failover_over;
 	if (event->over && event->kind == HA_CLUSTER_EVENT_UNFENCED)

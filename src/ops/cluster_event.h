@@ -53,6 +53,9 @@ typedef enum HaClusterEventKind
 /* The text of a record of the server, for a member that has never had a leader to lose. */
 #define HA_CLUSTER_EVENT_LEADERLESS "this member has heard no leader since its start"
 
+/* In the text of a record of the server, before the number of commits that a rewind has discarded. */
+#define HA_CLUSTER_EVENT_DISCARDED " was discarded, with "
+
 /* Older events are not sent; haops.events still shows them. */
 #define HA_CLUSTER_EVENT_AGE_MAX_US (INT64_C(86400) * 1000 * 1000)
 
@@ -88,6 +91,7 @@ typedef struct HaClusterEvent
 	char name[HA_NAME_SIZE]; /* of the member that it is about; empty = unknown */
 	bool stalls;			 /* commits wait for synchronous standbys */
 	bool over;				 /* the channel hears of a failover or a fence only after its end */
+	bool discarded;			 /* of a return: its rewind has discarded commits, or may have */
 	HaSet unheard;			 /* the members that do not answer now */
 	uint32_t ended_count;
 	HaClusterTrouble ended[HA_CLUSTER_EVENT_ENDED_MAX];
@@ -107,7 +111,14 @@ extern bool ha_cluster_event_misses_leader(const HaEventRecord *record);
 /* Fills in event->ended: the troubles that it ends, of those that the log's channel was told of. */
 extern void ha_cluster_event_find_ended(HaEventLog log, HaClusterEvent *event);
 
-/* Is a lost majority among them? */
+/*
+ * The index of the record that a full log gives up: the oldest, but for the beginning of a trouble that lasts, and its
+ * marks. Without them it would be told again, and its end would name another beginning.
+ */
+#define HA_CLUSTER_EVENT_NEEDED_MAX 48
+extern uint32_t ha_cluster_event_oldest_spare(HaEventLog log);
+
+/* Is a lost majority among the troubles that it ends? */
 extern bool ha_cluster_event_ends_fence(const HaClusterEvent *event);
 
 /* Does it say nothing but that a trouble has ended? */

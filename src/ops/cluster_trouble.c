@@ -8,6 +8,7 @@
 #include "ops/cluster_event.h"
 
 #define OPEN_MAX 32
+#define NEW_RECORDS 64
 
 /* That a fence was told is known only to the one who was cut off, until it is back. So a mark says if it has ended it.
  */
@@ -179,4 +180,69 @@ ha_cluster_event_find_ended(HaEventLog log, HaClusterEvent *event)
 			precedes(open.record[i], event->record))
 			event->ended[event->ended_count++] = open.trouble[i];
 	}
+}
+
+/* ---- What the log must not forget ---- */
+
+/* By the records, not by the marks: a channel may never be told of an end. */
+static bool
+is_end(const HaEventRecord *record, const HaClusterTrouble *trouble)
+{
+	bool good = record->severity == HA_SEVERITY_INFO;
+
+	switch (record->kind)
+	{
+		case HA_EVENT_KIND_MEMBER:
+			return good && can_end(HA_CLUSTER_EVENT_UP, record->member, trouble);
+		case HA_NOTE_JOINED:
+			return can_end(HA_CLUSTER_EVENT_REJOINED, record->key.origin, trouble);
+		case HA_NOTE_MEMBER_DROPPED:
+			return can_end(HA_CLUSTER_EVENT_LEFT, record->member, trouble);
+		case HA_NOTE_OPENED:
+		case HA_NOTE_LEADER_FOUND:
+		case HA_NOTE_UNFENCED:
+			return can_end(HA_CLUSTER_EVENT_FIRST_LEADER, 0, trouble);
+		case HA_NOTE_RESUMED:
+			return trouble->kind == HA_CLUSTER_EVENT_PAUSED;
+		default:
+			return record->kind == HA_EVENT_KIND_READINESS && trouble->kind == HA_CLUSTER_EVENT_UNREADY;
+	}
+}
+
+/* Has the trouble of this mark no end, or one so new that it may be untold? */
+static bool
+stands(HaEventLog log, const HaEventRecord *mark, const HaEventKey *key)
+{
+	const HaEventRecord *begun = find_record(log, key);
+	HaClusterTrouble told;
+
+	if (begun == NULL || !read_mark(mark, &told) || !has_an_end(&told))
+		return false;
+	for (uint32_t i = (uint32_t) (begun - log.record) + 1; i + NEW_RECORDS < log.count; i++)
+		if (is_end(&log.record[i], &told))
+			return false;
+	return true;
+}
+
+static bool
+is_needed(HaEventLog log, const HaEventRecord *record)
+{
+	HaEventKey key;
+
+	if (ha_cluster_event_mark_key(record, NULL, &key))
+		return stands(log, record, &key);
+	for (const HaEventRecord *mark = log.record; mark < log.record + log.count; mark++)
+		if (ha_cluster_event_mark_key(mark, NULL, &key) && key.number == record->key.number &&
+			key.run == record->key.run && key.origin == record->key.origin)
+			return stands(log, mark, &key);
+	return false;
+}
+
+uint32_t
+ha_cluster_event_oldest_spare(HaEventLog log)
+{
+	for (uint32_t i = 0; i < log.count && i < HA_CLUSTER_EVENT_NEEDED_MAX; i++)
+		if (!is_needed(log, &log.record[i]))
+			return i;
+	return 0;
 }

@@ -184,6 +184,21 @@ follows_outage(HaEventLog log, const HaClusterEvent *opening)
 	return false;
 }
 
+/* Does the start that brings the member back follow a rewind that has cost commits? */
+static bool
+has_discarded(HaEventLog log, const HaEventRecord *joined)
+{
+	for (const HaEventRecord *record = log.record; record < log.record + log.count; record++)
+	{
+		const char *count = strstr(record->text, HA_CLUSTER_EVENT_DISCARDED);
+
+		if (count != NULL && record->kind == HA_EVENT_KIND_SERVER && record->key.origin == joined->key.origin &&
+			record->key.run == joined->key.run)
+			return count[strlen(HA_CLUSTER_EVENT_DISCARDED)] != '0';
+	}
+	return false;
+}
+
 /* The event of a record, with what the status and the channel's marks add to it. */
 static bool
 describe(HaEventLog log, uint32_t index, const HaStatus *status, HaClusterEvent *event)
@@ -206,6 +221,7 @@ describe(HaEventLog log, uint32_t index, const HaStatus *status, HaClusterEvent 
 	event->stalls = event->kind == HA_CLUSTER_EVENT_DOWN && ha_role_leads(status->role) && status->has_config &&
 		ha_set_has(ha_config_data_voters(&status->config), event->record->member) && ha_verdict_lacks_standbys(status);
 	event->severity = event->stalls ? HA_SEVERITY_CRITICAL : event->severity;
+	event->discarded = event->kind == HA_CLUSTER_EVENT_REJOINED && has_discarded(log, event->record);
 	if (event->kind == HA_CLUSTER_EVENT_FAILOVER)
 		event->over = next_of(log, log.record, HA_NOTE_JOINED, event->previous, event->record->term) != NULL ||
 			next_of(log, log.record, HA_NOTE_RESTART, event->previous, event->record->term) != NULL;

@@ -24,6 +24,8 @@
 
 #define LOCKS_FILE "more_locks"
 #define CLOSED_FILE "start_closed"
+
+static bool closed; /* every process has it from the postmaster */
 #define LOCKS_FACTOR 4
 #define LOCKS_FACTOR_MAX 16 /* of the configured value: any role can fill the table of a standby, again and again */
 #define LOCKS_MAX 1000000
@@ -218,8 +220,15 @@ close_if_asked(void)
 
 	ha_guc_state_path(CLOSED_FILE, path);
 	(void) read_slots(&logical);
-	if (unlink(path) == 0 && (!logical || PG_MAJORVERSION_NUM < 16))
+	closed = unlink(path) == 0 && (!logical || PG_MAJORVERSION_NUM < 16);
+	if (closed)
 		hold("hot_standby", "off", "It is to lead with lower limits than its WAL was written with.");
+}
+
+bool
+ha_demands_closed(void)
+{
+	return closed;
 }
 
 void

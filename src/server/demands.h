@@ -31,6 +31,9 @@ extern void ha_demands_meet(void);
 /* Of the postmaster at its end: the next start, and only that, has hot_standby = off. */
 extern void ha_demands_close_next(void);
 
+/* Was this such a start? */
+extern bool ha_demands_closed(void);
+
 /* The name of the first setting that the WAL has raised at this start; "" = none. */
 extern const char *ha_demands_raised(void);
 

@@ -32,8 +32,6 @@ ha_event_spool_restore(void)
 	HaFault fault = {0};
 	int count;
 
-	if (pg_atomic_read_u32(&ha_shmem->restored_state) != HA_RESTORED_NOT_YET)
-		return;
 	ha_guc_state_path("events", path);
 	count = ha_spool_read(path, ha_shmem->restored.record, &fault);
 	if (count < 0)
@@ -41,7 +39,6 @@ ha_event_spool_restore(void)
 	ha_shmem->restored.count = Max(count, 0);
 	pg_write_barrier();
 	pg_atomic_write_u32(&ha_shmem->restored_state, HA_RESTORED_READY);
-	ha_shmem_wake(&ha_shmem->ha_proc);
 }
 
 int

@@ -1,12 +1,15 @@
 /*
  * event_spool.h: keeps the cluster's events on disk, and restores them after a start (io/spool).
  *
- * Part of the alerts worker: it may wait for the disk, and no other process waits for it.
+ * The alerts worker writes them: it may wait for the disk, and no other process waits for it.
  */
 #ifndef HA_SERVER_EVENT_SPOOL_H
 #define HA_SERVER_EVENT_SPOOL_H
 
-/* Gives the events in the file to the ha worker, once after the start. Later calls do nothing. */
+/*
+ * Of the postmaster, before any worker: leaves the events of the file for the ha worker. So the first member that asks
+ * gets them, and knows what this one has told people before it hears that it is back.
+ */
 extern void ha_event_spool_restore(void);
 
 /*

@@ -11,6 +11,7 @@
 #include "server/admission.h"
 #include "server/consumers.h"
 #include "server/demands.h"
+#include "server/event_spool.h"
 #include "server/fence.h"
 #include "server/guard.h"
 #include "server/guc.h"
@@ -37,6 +38,15 @@ PG_MODULE_MAGIC;
 
 extern PGDLLEXPORT void _PG_init(void);
 
+/* Shared memory is there, and no other process yet. */
+static void
+before_recovery(void)
+{
+	ha_preflight_before_recovery();
+	if (ha_preflight_member && !IsUnderPostmaster)
+		ha_event_spool_restore();
+}
+
 void
 _PG_init(void)
 {
@@ -57,7 +67,7 @@ _PG_init(void)
 	ha_web_define();
 	MarkGUCPrefixReserved("pg_haops");
 	ha_preflight_install();
-	ha_shmem_install(ha_preflight_before_recovery);
+	ha_shmem_install(before_recovery);
 	ha_standby_install(ha_preflight_member);
 	if (!ha_preflight_member)
 	{

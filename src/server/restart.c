@@ -8,8 +8,10 @@
 #include "io/clock.h"
 #include "server/configuration.h"
 #include "server/control.h"
+#include "server/demands.h"
 
 #define ANSWER_US (100 * HA_US_PER_MS)
+#define CLOSED_US (60000 * HA_US_PER_MS)
 
 static HaRequestKind asked;
 static HaUs stop_us; /* 0 = nobody has asked */
@@ -38,9 +40,25 @@ ha_restart_ask(const HaNode *node, HaRequestKind kind)
 	return answer;
 }
 
+/* A standby that lets no client in is to lead within moments. The command that wanted so may have been killed. */
+static void
+open_when_forgotten(const HaNode *node)
+{
+	static HaUs since_us;
+
+	if (node->role != HA_ROLE_FOLLOWER || node->hard.joined_term != node->hard.term)
+		since_us = 0;
+	else if (since_us == 0)
+		since_us = node->now.boot_us;
+	else if (node->now.boot_us - since_us > CLOSED_US && ha_restart_ask(node, HA_REQUEST_RESTART) == HA_ANSWER_DONE)
+		ha_shmem_log(HA_SEVERITY_WARNING, "the server restarts to let clients in: a rolling restart was cut short");
+}
+
 void
 ha_restart_progress(const HaNode *node)
 {
+	if (ha_demands_closed())
+		open_when_forgotten(node);
 	if (stop_us == 0 || ha_clock_boot_us() < stop_us)
 		return;
 	stop_us = 0;

@@ -52,9 +52,8 @@ add_file(StringInfo text, const char *path)
 	}
 }
 
-/* Without ALTER SYSTEM where the cluster has a value: that one must do, too, on the day when the other is reset. */
 static void
-write_folder(const char *folder, const ConfigVariable *settings)
+write_folder(const char *folder, const ConfigVariable *settings, bool altered_last)
 {
 	StringInfoData text;
 
@@ -65,6 +64,8 @@ write_folder(const char *folder, const ConfigVariable *settings)
 	add_file(&text, PG_AUTOCONF_FILENAME);
 	for (; settings != NULL; settings = settings->next)
 		add_line(&text, settings->name, settings->value);
+	if (altered_last)
+		add_file(&text, PG_AUTOCONF_FILENAME);
 	if (!ha_files_remove_tree(folder) || !ha_files_make_directory(psprintf("%s/global", folder), 0700) ||
 		!ha_files_copy("global/pg_control", psprintf("%s/global/pg_control", folder)) ||
 		!ha_files_write_line(folder, "PG_VERSION", PG_MAJORVERSION) ||
@@ -123,7 +124,10 @@ ha_trial_start(const ConfigVariable *settings)
 
 	PG_ENSURE_ERROR_CLEANUP(clean_up, CStringGetDatum(folder));
 	{
-		write_folder(folder, settings);
+		/* ALTER SYSTEM comes first; the cluster's values must do, too, on the day when that is reset. */
+		write_folder(folder, settings, true);
+		run(folder);
+		write_folder(folder, settings, false);
 		run(folder);
 	}
 	PG_END_ENSURE_ERROR_CLEANUP(clean_up, CStringGetDatum(folder));

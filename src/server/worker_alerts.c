@@ -186,13 +186,6 @@ turn(void)
 	return now == HA_ALERT_LEAD ? lead(evaluated) : TURN_MS;
 }
 
-static int
-keep_events(void)
-{
-	ha_event_spool_restore();
-	return ha_event_spool_keep();
-}
-
 void
 ha_worker_alerts_main(Datum arg)
 {
@@ -200,7 +193,7 @@ ha_worker_alerts_main(Datum arg)
 						   .trouble = "alerts can't be kept",
 						   .turn = turn,
 						   .failed = forget,
-						   .always = ha_preflight_member ? keep_events : NULL,
+						   .always = ha_preflight_member ? ha_event_spool_keep : NULL,
 						   .database_bad = &ha_shmem->alerts_database_bad};
 
 	ha_shmem_attach(&ha_shmem->alerts_proc);

@@ -368,7 +368,6 @@ take_from_others(HaEngine *engine)
 		ha_engine_request(engine, &request);
 	while (ha_shmem_hear(&member, &kind, &severity, text))
 		ha_engine_say(engine, member, kind, severity, text);
-	take_restored(engine);
 }
 
 /* It has a vote to give, or campaigns (R14), or would if its replay were not paused. */
@@ -394,6 +393,7 @@ ha_world_turn(HaEngine *engine)
 	pg.unreached = pg.state == HA_PG_STANDBY && ha_watchdog_log_hangs(ha_clock_now().boot_us);
 	pg.held_shut = held_shut(ha_engine_node(engine), &pg);
 	ha_engine_facts(engine, &pg);
+	take_restored(engine);
 	ha_engine_serve(engine);
 	take_from_others(engine);
 	check_watchdog(engine);

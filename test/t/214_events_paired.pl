@@ -112,6 +112,8 @@ $cluster->kill_postmaster('n1');
 until_firing('failover n1', 'a leader fails with WAL of its own');
 $cluster->start('n1');
 until_firing('', 'and its return is told after the rewind');
+ok($story->until_taken('feishu:ops', qr/n1 is back.*commits that only it had are discarded/),
+	'with what that has cost');
 program(qw(status --wait 60));
 $leader = $story->leader;
 my @others = grep { $_ ne $leader } qw(n1 n2 n3);
@@ -124,6 +126,19 @@ until_firing(".*failover $leader.*", 'and dies');
 $cluster->start($leader);
 until_firing('', 'that ends when it is back, at the latest');
 unlike(titles('ops'), qr/is down: repair it/, 'nobody was called down after its return');
+
+# ---- A trouble that outlasts the log ----
+
+program(qw(status --wait 60));
+my ($away, $other) = grep { $_ ne $story->leader } qw(n1 n2 n3);
+$cluster->kill_postmaster($away);
+until_firing("down $away", 'a standby is down');
+$story->until_taken('feishu:ops', qr/$away is down: repair it/);
+program('priority', $other, 100 + $_ % 2) for 1 .. 270;
+is($story->sql("SELECT count(*) FROM haops.events WHERE kind = 'opened'"), 0, 'the log forgets what was before');
+$cluster->start($away);
+until_firing('', 'its end has that beginning');
+is(scalar($receiver->taken('feishu:ops', qr/is down: repair it/)), 1, 'which was told once');
 
 # ---- A new leader that waits for the old one ----
 

@@ -47,6 +47,13 @@ like(told(qw(config set work_mem=7MB)), qr/changes nothing/, 'the same again is 
 	told(qw(config edit));
 }
 is(everywhere('work_mem'), '8MB 8MB 8MB', 'edit');
+{
+	local $ENV{VISUAL} = 'sed -i s/work_mem/wrok_mem/';
+	my ($kept) = told(qw(config edit)) =~ /is kept in "(.*)"/;
+
+	like(HaBackup::read_file($kept), qr/wrok_mem/, 'a text that is refused is kept');
+	unlink $kept;
+}
 like(told(qw(config history)), qr/version 2: .*- shop.motto = \.\.\.\n  - work_mem = '7MB'\n  \+ work_mem = '8MB'/s,
 	'history');
 told(qw(config undo));

@@ -1,0 +1,85 @@
+/*
+ * settings_copy.c: of settings.h, the settings that come with a copy of the leader's data directory.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "drive/repository.h"
+#include "drive/settings.h"
+#include "io/conffile.h"
+#include "io/files.h"
+#include "ops/ledger.h"
+
+#define CONF_BYTES_MAX ((size_t) 4 * 1024 * 1024)
+#define AUTO_CONF "postgresql.auto.conf"
+
+static char *
+read_conf(const char *directory, const char *name)
+{
+	return ha_files_read(ha_path("%s/%s", directory, name).text, CONF_BYTES_MAX, NULL);
+}
+
+/* To the end of our block, where ha_settings_write() keeps it. */
+static bool
+add_to_block(const HaLocal *local, HaSpan line, HaFault *fault)
+{
+	char *text = read_conf(local->config, "postgresql.conf");
+	char *block = text != NULL ? ha_conffile_block(text) : NULL;
+	char *lines = NULL;
+	bool ok = asprintf(&lines, "%s%.*s\n", block != NULL ? block : "", line.length, line.at) > 0 &&
+		ha_conffile_set_block(ha_path("%s/postgresql.conf", local->config).text, lines, HA_CONF_END, fault);
+
+	free(lines);
+	free(block);
+	free(text);
+	return ok;
+}
+
+bool
+ha_settings_drop_copied(const HaLocal *local, HaTeller teller, HaFault *fault)
+{
+	HaPath path = ha_path("%s/" AUTO_CONF, local->data);
+	char *text = read_conf(local->data, AUTO_CONF);
+	int count;
+	bool ok = ha_conffile_unset(path.text, ha_settings_ruled, &count, fault);
+
+	for (const char *const *name = ha_settings_ruled; ok && text != NULL && *name != NULL; name++)
+	{
+		HaSpan line = ha_conf_find(text, (HaSpan){*name, (int) strlen(*name)});
+
+		if (line.length == 0 || strncmp(*name, "recovery_target", strlen("recovery_target")) == 0)
+			continue;
+		if (ha_conf_is_own(line) || strcmp(*name, "restore_command") == 0)
+			teller.tell(teller.self, ha_path("left out: the leader's own ALTER SYSTEM SET %s", *name).text);
+		else
+			ok = add_to_block(local, line, fault);
+	}
+	if (ok && text != NULL && strstr(text, HA_CONFFILE_NO_TARGET) != NULL)
+		ok = ha_conffile_keep_line(path.text, HA_CONFFILE_NO_TARGET, fault);
+	free(text);
+	return ok;
+}
+
+void
+ha_settings_tell_overridden(const HaLocal *local, const HaSettingsWishes *wishes, HaTeller teller)
+{
+	static const char *const later[][2] = {{HA_LEDGER_FILE,
+											"the cluster has a value, and ALTER SYSTEM here overrides it"},
+										   {AUTO_CONF, "the leader's ALTER SYSTEM came along; reset it here"}};
+
+	for (size_t file = 0; file < sizeof(later) / sizeof(later[0]); file++)
+	{
+		char *text = read_conf(local->data, later[file][0]);
+
+		for (int i = 0; text != NULL && i < wishes->setting_count; i++)
+		{
+			HaSpan name = {wishes->setting[i], (int) strcspn(wishes->setting[i], "=")};
+
+			if (ha_conf_find(text, name).length > 0)
+				teller.tell(teller.self,
+							ha_path("--set %.*s has NO effect: %s", name.length, name.at, later[file][1]).text);
+		}
+		free(text);
+	}
+}

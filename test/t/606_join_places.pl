@@ -1,0 +1,45 @@
+# A copy's WAL lies where it is told to, and it has what ALTER SYSTEM gave the leader. A standby that a rolling restart
+# has left without clients opens by itself. One member alone is well in status and doctor alike.
+# Rare: left to CI.
+use strict;
+use warnings;
+use Test::More;
+use HaBackup;
+
+my $cluster = HaOps->new(nodes => 1, options => $HaBackup::QUICK);
+my $dir = $cluster->dir;
+
+sub run { return $cluster->run('pg_haops', @_, '--data', $cluster->data('n1')) }
+sub told { return join '', (run(@_))[ 1, 2 ] }
+
+like(told('doctor'), qr/^warning +no other data member may lead/m, 'one member alone is no fault');
+
+told(qw(config set work_mem=6MB));
+$cluster->sql('n1', "ALTER SYSTEM SET $_") for 'max_replication_slots = 33', "listen_addresses = '127.0.0.1'";
+my $node = $cluster->add_node('n2');
+my @join = (qw(pg_haops join --name n2 --data), $cluster->data('n2'), '--key', $cluster->key, '--through',
+	$cluster->place('n1', 'peer'), '--address', $cluster->place('n2', 'port'), '--peer', $cluster->place('n2', 'peer'));
+
+sub joined { return join '', ($cluster->run(@join, @_))[ 1, 2 ] }
+
+like(joined('--wal-directory', $dir), qr/is to hold the WAL, and is not empty/, 'a place that is taken');
+like(joined('--wal-directory', "$dir/wal", '--set', 'shared_buffers=plenty'), qr/shared_buffers/,
+	'a failure at the end');
+is(scalar(() = glob "$dir/wal/*"), 0, 'leaves no WAL behind');
+my $said = joined('--wal-directory', "$dir/wal", '--set', 'work_mem=9MB');
+like($said, qr/left out: .* listen_addresses.*--set work_mem has NO effect.*is a member/s, 'join says what is not so');
+is(readlink($cluster->data('n2') . '/pg_wal'), "$dir/wal", 'the WAL lies apart');
+$cluster->settle_conf($node);
+$cluster->start('n2');
+$cluster->until_true(sub { $cluster->member('n2')->{voter} }, 'n2 votes');
+is($cluster->sql('n2', 'SHOW max_replication_slots'), 33, "with the leader's ALTER SYSTEM");
+$cluster->sql('n1', "ALTER SYSTEM RESET $_") for qw(max_replication_slots listen_addresses);
+$cluster->join_witness('w1');
+
+$cluster->stop('n2');
+HaBackup::write_file($cluster->state_file('n2', 'start_closed'), '');
+$cluster->begin_start('n2');
+$cluster->until_true(sub { told('doctor') =~ /runs with hot_standby = off/ }, 'doctor names the cause');
+$cluster->until_true(sub { eval { $cluster->sql('n2', 'SELECT 1') } }, 'n2 lets clients in', 120);
+like($cluster->log_of('n2'), qr/restarts to let clients in/, 'a standby does not stay closed');
+done_testing();
