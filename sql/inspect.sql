@@ -69,6 +69,9 @@ DROP TABLE regress_written;
 -- What is to be found, is; what each row says is to be done makes it vanish; what undoes that brings it back.
 CREATE UNLOGGED TABLE "regress ""unlogged'
 DROP TABLE x; --" (id int PRIMARY KEY);
+ALTER TABLE "regress ""unlogged'
+DROP TABLE x; --" ADD CONSTRAINT regress_key FOREIGN KEY (id) REFERENCES "regress ""unlogged'
+DROP TABLE x; --" NOT VALID;
 CREATE TABLE regress_constraint (id int PRIMARY KEY, i int);
 ALTER TABLE regress_constraint ADD CONSTRAINT "regress c'" CHECK (i > 0) NOT VALID;
 CREATE FUNCTION regress_trigger() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END';

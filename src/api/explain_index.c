@@ -12,11 +12,13 @@
 #include "access/genam.h"
 #include "access/htup_details.h"
 #include "access/stratnum.h"
+#include "access/sysattr.h"
 #include "access/table.h"
 #include "catalog/partition.h"
 #include "catalog/pg_am.h"
 #include "catalog/pg_index.h"
 #include "catalog/pg_statistic.h"
+#include "catalog/pg_type.h"
 #include "lib/stringinfo.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/cost.h"
@@ -29,6 +31,8 @@
 #include "utils/typcache.h"
 
 #define COLUMNS_MAX 4
+#define ENTRY_BYTES (BLCKSZ / 3 - 128) /* of a btree index, without its headers */
+#define HASH_EQUALS_MAX 1000		   /* rows with one value; more make writes to a hash index slow */
 
 typedef struct Wanted
 {
@@ -200,6 +204,30 @@ serves(const Wanted *wanted, Form_pg_index index)
 }
 
 static bool
+has_parameter(Node *node, void *context)
+{
+	return node != NULL && (IsA(node, Param) || expression_tree_walker(node, has_parameter, context));
+}
+
+/* A plan for unknown values can't use a partial index that the real values may fit. */
+static bool
+may_fit(const Wanted *wanted, Relation index)
+{
+	Bitmapset *columns = NULL;
+	int member = -1;
+
+	pull_varattnos((Node *) RelationGetIndexPredicate(index), 1, &columns);
+	while ((member = bms_next_member(columns, member)) >= 0)
+	{
+		AttrNumber column = (AttrNumber) (member + FirstLowInvalidHeapAttributeNumber);
+
+		if (!is_wanted_equal(wanted, column) && column != wanted->range)
+			return false;
+	}
+	return has_parameter((Node *) wanted->scan->plan.qual, NULL);
+}
+
+static bool
 is_there(const Wanted *wanted)
 {
 	Relation table = table_open(wanted->relation, AccessShareLock);
@@ -211,9 +239,13 @@ is_there(const Wanted *wanted)
 	{
 		Relation index = index_open(lfirst_oid(cell), AccessShareLock);
 
-		found = found ||
-			(index->rd_rel->relam == BTREE_AM_OID && index->rd_index->indisvalid &&
-			 heap_attisnull(index->rd_indextuple, Anum_pg_index_indpred, NULL) && serves(wanted, index->rd_index));
+		if (index->rd_index->indisvalid && !heap_attisnull(index->rd_indextuple, Anum_pg_index_indpred, NULL))
+			found = found || may_fit(wanted, index);
+		else if (index->rd_index->indisvalid)
+			found = found ||
+				((index->rd_rel->relam == BTREE_AM_OID ||
+				  (index->rd_rel->relam == HASH_AM_OID && wanted->range == 0)) &&
+				 serves(wanted, index->rd_index));
 		index_close(index, AccessShareLock);
 	}
 	table_close(table, AccessShareLock);
@@ -263,6 +295,41 @@ columns_of(const Wanted *wanted)
 	return columns.data;
 }
 
+/* The most bytes that a value of the column takes; ENTRY_BYTES = there is no such limit. */
+static int
+width_max(const Wanted *wanted, AttrNumber column)
+{
+	Oid type;
+	int32 modifier;
+	Oid collation;
+
+	get_atttypetypmodcoll(wanted->relation, column, &type, &modifier, &collation);
+	type = getBaseTypeAndTypmod(type, &modifier);
+	if (get_typlen(type) > 0)
+		return get_typlen(type);
+	if (type == INETOID || type == CIDROID)
+		return 32;
+	return type_maximum_size(type, modifier) > 0 ? type_maximum_size(type, modifier) : ENTRY_BYTES;
+}
+
+/* A btree index makes every write of a value fail that is too long for it; a hash index takes any. NULL = neither. */
+static const char *
+harmless_method(const Wanted *wanted)
+{
+	int64 bytes = wanted->range != 0 ? width_max(wanted, wanted->range) : 0;
+
+	for (int i = 0; i < wanted->equal_count; i++)
+		bytes += width_max(wanted, wanted->equal[i]);
+	if (bytes < ENTRY_BYTES)
+		return "";
+	if (wanted->equal_count > 1 || wanted->range != 0 || wanted->distinct[0] * HASH_EQUALS_MAX < wanted->tuples)
+		return NULL;
+	return OidIsValid(
+			   lookup_type_cache(get_atttype(wanted->relation, wanted->equal[0]), TYPECACHE_HASH_PROC)->hash_proc) ?
+		"USING hash " :
+		NULL;
+}
+
 static Wanted
 wanted_by_filter(Scan *scan, Oid relation)
 {
@@ -283,6 +350,28 @@ wanted_by_filter(Scan *scan, Oid relation)
 	return wanted;
 }
 
+static void
+advise(HaFinding *finding, const Wanted *wanted)
+{
+	const char *method = harmless_method(wanted);
+	const char *columns = columns_of(wanted);
+
+	if (wanted->partition)
+		finding->advice =
+			psprintf("create an index on (%s) of each partition CONCURRENTLY: on the whole table it would "
+					 "block writers",
+					 columns);
+	else if (method == NULL)
+		finding->advice = psprintf("if no value will ever exceed 2 kB, which it would refuse: "
+								   "CREATE INDEX CONCURRENTLY ON %s (%s)",
+								   finding->object, columns);
+	else
+	{
+		finding->advice = "an index slows down writes: check whether an existing one can be extended";
+		finding->statement = psprintf("CREATE INDEX CONCURRENTLY ON %s %s(%s)", finding->object, method, columns);
+	}
+}
+
 static HaFinding *
 finding_of(Wanted wanted, double found)
 {
@@ -301,12 +390,7 @@ finding_of(Wanted wanted, double found)
 	finding->object = table;
 	finding->figure = psprintf("estimated cost: %.0f, with the index %.0f (%.0f rows of %.0f)", cost_by_scan(&wanted),
 							   cost_by_index(&wanted, found), found, wanted.tuples);
-	finding->advice = partition ?
-		psprintf("create an index on (%s) of each partition CONCURRENTLY: on the whole table it would block writers",
-				 columns_of(&wanted)) :
-		"an index slows down writes, and refuses values over 2.7 kB: check whether an existing one can be extended";
-	if (!partition)
-		finding->statement = psprintf("CREATE INDEX CONCURRENTLY ON %s (%s)", table, columns_of(&wanted));
+	advise(finding, &wanted);
 	finding->hypothetical = psprintf("CREATE INDEX ON %s (%s)", ha_explain_name(relation), columns_of(&wanted));
 	return finding;
 }

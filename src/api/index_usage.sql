@@ -83,6 +83,10 @@ AS $$
 DECLARE
 	answer json;
 BEGIN
+	-- The counters of a member go with it. What it has used, or may have since its last sample, is watched anew.
+	UPDATE haops_internal.index_seen SET seen_at = clock_timestamp() WHERE EXISTS (
+		SELECT FROM haops_internal.index_usage_member m
+		WHERE m.member NOT IN (SELECT d.member FROM haops_internal.data_members() d));
 	DELETE FROM haops_internal.index_usage_member m
 	WHERE m.member NOT IN (SELECT d.member FROM haops_internal.data_members() d);
 	DELETE FROM haops_internal.index_usage u

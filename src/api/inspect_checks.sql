@@ -81,14 +81,10 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 (170, 'unlogged_tables', 'primary', 'Unlogged tables are empty after a crash and after every failover.', $q$
 	SELECT 'warning' AS severity, format('%I.%I', n.nspname, c.relname) AS object,
 		concat_ws('; ', format('unlogged, %s', pg_size_pretty(s.bytes)),
-			'SET LOGGED rewrites it, and nobody can read it meanwhile',
-			'a transaction in REPEATABLE READ that has begun before would find it empty', l.lack,
+			'SET LOGGED only while nobody uses it: a COPY or a transaction at that time may find it empty', l.lack,
 			'first ' || k.other || ', which it references',
 			'publication ' || p.name || ' would take it up: it needs a key, and the subscribers need it') AS finding,
-		CASE WHEN s.bytes < 104857600 AND l.lack IS NULL AND p.name IS NULL AND k.other IS NULL
-			THEN haops_internal.briefly(format('ALTER TABLE %I.%I SET LOGGED', n.nspname, c.relname)) END AS fix,
-		haops_internal.briefly(format('ALTER TABLE %I.%I SET UNLOGGED', n.nspname, c.relname)) AS undo,
-			s.bytes AS weight
+		NULL AS fix, NULL AS undo, s.bytes AS weight
 	FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
 	JOIN (SELECT relation, table_bytes + coalesce(toast_bytes, 0) + index_bytes AS bytes
 		FROM haops_internal.table_sizes()) AS s ON s.relation = c.oid

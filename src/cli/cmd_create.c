@@ -4,15 +4,18 @@
  * Everything is looked at before anything is written, and what was written is taken back when a later step fails.
  */
 #include <errno.h>
+#include <glob.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "cli/commands.h"
 #include "cli/launch.h"
 #include "cli/machine.h"
 #include "cli/reach.h"
 #include "drive/bring.h"
+#include "drive/repository.h"
 #include "drive/settings.h"
 #include "drive/setup.h"
 #include "drive/stamps.h"
@@ -38,10 +41,11 @@ static struct
 	const char *log;
 	long sync;
 	bool initdb;
+	bool lose_unlogged;
 	bool start;
 	HaOptionList settings;
 	HaOptionList initdb_options;
-} given;
+} given = {.sync = -1};
 
 static const HaOption options[] =
 	{{"data", HA_OPTION_TEXT, &given.places.data, "DIR", "data directory; default: this machine's server", 0, 0},
@@ -59,6 +63,8 @@ static const HaOption options[] =
 	 {"set", HA_OPTION_LIST, &given.settings, "NAME=VALUE", "a setting for postgresql.conf; can be repeated", 0, 0},
 	 {"network", HA_OPTION_TEXT, &given.network, "CIDR", "network of the members, as in pg_hba.conf (all)", 0, 0},
 	 {"key", HA_OPTION_TEXT, &given.places.key, "FILE", "use this key instead of a new one", 0, 0},
+	 {"lose-unlogged", HA_OPTION_FLAG, &given.lose_unlogged, NULL,
+	  "go on although unlogged tables have rows:\nevery start of a member empties them", 0, 0},
 	 {"start", HA_OPTION_FLAG, &given.start, NULL, "start the server, and wait until it leads", 0, 0},
 	 {"log", HA_OPTION_TEXT, &given.log, "FILE", "with --start: log file of the server", 0, 0},
 	 {"config", HA_OPTION_TEXT, &given.places.config, "DIR", "directory of postgresql.conf, if not the data directory",
@@ -81,6 +87,7 @@ typedef struct Plan
 	HaMember member;
 	HaControl control;
 	HaKey key;
+	bool slots_unlimited; /* until now */
 } Plan;
 
 static bool
@@ -160,6 +167,48 @@ run_initdb(const HaLocal *local, HaFault *fault)
 	return ha_fault(fault, NULL, "the data directory can't be made: initdb %s", why);
 }
 
+/* A table's init fork is empty; that of an index or a sequence is not. */
+static int
+count_unlogged_with_rows(const char *data)
+{
+	glob_t found = {0};
+	int count = 0;
+
+	glob(ha_path("%s/base/*/*_init", data).text, GLOB_NOSORT, NULL, &found);
+	glob(ha_path("%s/pg_tblspc/*/*/*/*_init", data).text, GLOB_NOSORT | GLOB_APPEND, NULL, &found);
+	for (size_t i = 0; i < found.gl_pathc; i++)
+	{
+		const char *init = found.gl_pathv[i];
+		struct stat about;
+
+		count += stat(init, &about) == 0 && about.st_size == 0 &&
+			stat(ha_path("%.*s", (int) (strlen(init) - strlen("_init")), init).text, &about) == 0 && about.st_size > 0;
+	}
+	globfree(&found);
+	return count;
+}
+
+/* What a plain server has and a member has not is given up only on request. */
+static bool
+check_losses(Plan *plan, HaFault *fault)
+{
+	const HaLocal *local = &plan->local;
+	char value[HA_PGDATA_VALUE_SIZE];
+
+	if (!ha_pgdata_setting(local->programs, local->config, "synchronous_standby_names", value, fault))
+		return false;
+	if (value[0] != '\0' && given.sync < 0)
+		return ha_fault(fault, "give --sync K for K synchronous standbys among the members, or --sync 0 for none",
+						"it has synchronous_standby_names, which the cluster will replace");
+	if (!given.lose_unlogged && count_unlogged_with_rows(local->data) > 0)
+		return ha_fault(fault, "make them LOGGED or dump them (pg_class.relpersistence = 'u'), or give --lose-unlogged",
+						"it has unlogged tables with rows, and every start of a member empties those");
+	if (!ha_pgdata_setting(local->programs, local->config, "max_slot_wal_keep_size", value, fault))
+		return false;
+	plan->slots_unlimited = !given.initdb && strcmp(value, "-1") == 0;
+	return true;
+}
+
 /* It must be stopped cleanly, be no member already, and be able to lead. */
 static bool
 check_data(Plan *plan, HaFault *fault)
@@ -167,9 +216,12 @@ check_data(Plan *plan, HaFault *fault)
 	const HaLocal *local = &plan->local;
 	pid_t pid;
 
+	if (ha_local_is_member(local) && !ha_files_exists(local->state) &&
+		ha_files_exists(ha_path("%s/backup_label", local->data).text))
+		return ha_fault(fault, "start it, which makes it a server of its own, and stop it with pg_ctl stop -m fast",
+						"\"%s\" is a base backup of a member, and has never run", local->data);
 	if (ha_local_is_member(local))
-		return ha_fault(fault,
-						"take it out with pg_haops leave first, or remove its folder pg_haops when its cluster is gone",
+		return ha_fault(fault, "when it has left its cluster, or that is gone, pg_haops uninstall makes it plain again",
 						"\"%s\" is already a member of a cluster", local->data);
 	if (ha_pgdata_in_use(local->data, &pid))
 		return ha_fault(fault,
@@ -186,7 +238,7 @@ check_data(Plan *plan, HaFault *fault)
 	return (strcmp(local->config, local->data) == 0 ||
 			ha_bring_check(&(HaLocalPlaces){.data = local->data, .config = local->config, .programs = local->programs},
 						   fault)) &&
-		ha_settings_check(local, true, fault);
+		ha_settings_check(local, true, fault) && check_losses(plan, fault);
 }
 
 /* Without a port in --address it is the configuration's. */
@@ -243,7 +295,7 @@ make_hard(Plan *plan, HaHard *hard, HaFault *fault)
 	config->voters = ha_set_of(plan->member.id);
 	config->rule.sync = given.sync > 0;
 	config->rule.sync_set = given.sync > 0 ? ha_set_of(plan->member.id) : 0;
-	config->k_wanted = (uint32_t) given.sync;
+	config->k_wanted = given.sync > 0 ? (uint32_t) given.sync : 0;
 	config->history = hard->history;
 	config->tli_max = ha_pgdata_tli_max(plan->local.data, tli);
 	return true;
@@ -304,6 +356,25 @@ make_member(Plan *plan, HaFault *fault)
 
 /* ---- After ---- */
 
+static void
+tell_settings(const Plan *plan)
+{
+	const HaLocal *local = &plan->local;
+	char *altered = ha_files_read(ha_path("%s/postgresql.auto.conf", local->data).text, 1000000, NULL);
+	long limit_mb;
+	HaFault ignored;
+
+	if (plan->slots_unlimited &&
+		ha_pgdata_setting_number(local->programs, local->config, "max_slot_wal_keep_size", &limit_mb, &ignored) &&
+		limit_mb >= 0)
+		ha_command_say("max_slot_wal_keep_size is %ld MB now: a slot that is further behind is lost, yours too",
+					   limit_mb);
+	if (altered != NULL && strstr(altered, HA_SETTINGS_NO_ARCHIVE) != NULL)
+		ha_command_say(
+			"ALTER SYSTEM has archive_mode off, as in every copy of a member: give it an archive of its own");
+	free(altered);
+}
+
 static HaExit
 start_it(Plan *plan)
 {
@@ -336,6 +407,7 @@ ha_cmd_create(int argc, char **argv)
 	}
 	ha_command_say("\"%s\" is the first member of the cluster %s; its key is in \"%s\"", plan.member.name,
 				   given.cluster, plan.local.key_file);
+	tell_settings(&plan);
 	code = given.start ? start_it(&plan) : HA_EXIT_OK;
 	ha_key_wipe(&plan.key);
 	if (code != HA_EXIT_OK)

@@ -258,7 +258,8 @@ look(Join *join, HaFault *fault)
 	if (given.adopt ? !ha_local_open_plain(&join->local, &join->places, fault) :
 					  !given.replace && !ha_vacate_open(&join->local, &join->places, fault))
 		return false;
-	if (!ha_contact_leader(&join->contact, &join->leader, NULL, CLUSTER_US, fault) || !check_config(join, fault))
+	if (!ha_contact_leader(&join->contact, &join->leader, NULL, CLUSTER_US, fault) || !check_config(join, fault) ||
+		!ha_launch_can_listen(&join->member, &join->wishes, fault))
 		return false;
 	clone = clone_job(join);
 	if (!ha_clone_cluster_name(&clone, join->cluster, fault))
@@ -294,9 +295,8 @@ ask_to_add(Join *join, HaFault *fault)
 		return false;
 	join->member.id = reply.id;
 	join->added = true;
-	if (!ha_contact_leader(&join->contact, &join->leader, NULL, CLUSTER_US, fault))
-		return false;
-	return join->leader.term == term || ha_fault(fault, "try again", "the leader changed meanwhile");
+	return ha_contact_leader(&join->contact, &join->leader, NULL, CLUSTER_US, fault) &&
+		(join->leader.term == term || ha_fault(fault, "try again", "the leader changed meanwhile"));
 }
 
 /* Nobody shall be left waiting for a member that does not come. */

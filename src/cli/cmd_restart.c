@@ -354,6 +354,8 @@ static bool
 roll(HaFault *fault)
 {
 	static HaConfig config;
+	char names[256];
+	HaFault ignored;
 	HaId first;
 	int count = 0;
 	bool due;
@@ -375,6 +377,11 @@ roll(HaFault *fault)
 			return ha_fault(fault, "pg_haops config diff shows whether the leader has the lower value, too",
 							"%s still runs with a higher %s than is configured", config.member[i].name,
 							raised(&config.member[i]));
+		if ((config.member[i].flags & HA_MEMBER_DATA) != 0 &&
+			ha_bring_ask(&reach.contact.key, &config.member[i], HA_BRING_PENDING_SQL, names, sizeof(names), &ignored) &&
+			names[0] != '\0')
+			return ha_fault(fault, "pg_haops config diff shows what overrides it",
+							"%s has restarted, and %s still waits", config.member[i].name, names);
 	}
 	printf(due || count > 0 ? "done; %s leads\n" : "no setting waits for a restart\n",
 		   ha_members_name(&leader, leader.id));

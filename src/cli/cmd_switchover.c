@@ -247,6 +247,19 @@ foretell(HaReach *reach, const HaStatus *leader, HaId target, HaFault *fault)
 }
 
 static bool
+was_failover(HaReach *reach, const HaStatus *after, HaTerm term)
+{
+	static HaEventList events;
+	HaPlace place = ha_operator_place(ha_config_member(&after->config, after->id));
+	HaFault ignored;
+	HaOperator *op = ha_contact_open(&reach->contact, &place, HA_CONTACT_ONE_US, &ignored);
+	bool known = op != NULL && ha_operator_events(op, events.record, &events.count, HA_CONTACT_ONE_US, &ignored);
+
+	ha_operator_close(op);
+	return known && ha_cluster_event_lost_leader((HaEventLog){events.count, events.record, NULL}, term, after->id);
+}
+
+static bool
 transfer(HaReach *reach, HaFault *fault)
 {
 	HaId target;
@@ -271,6 +284,10 @@ transfer(HaReach *reach, HaFault *fault)
 		return false;
 	printf("%s leads now, in term %" PRIu64 ", after %" PRId64 " ms\n", ha_members_name(&after, after.id), after.term,
 		   (ha_clock_now().mono_us - began_us) / HA_US_PER_MS);
+	if (was_failover(reach, &after, term))
+		return ha_fault(fault,
+						"in asynchronous mode the last commits may be lost; pg_haops events says when it is back",
+						"%s has failed before it had handed over", ha_members_name(&before, before.id));
 	return given.to == NULL || after.id == target ||
 		ha_fault(fault, "its log says why", "%s has not taken over: another member was elected", given.to);
 }

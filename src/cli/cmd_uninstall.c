@@ -116,6 +116,23 @@ tell_leftovers(const HaLocal *local)
 	printf("if you promote it, take LOGIN from the roles haops_*\n");
 }
 
+/* A folder of the state that is the DBA's: beside the data directory, or in it under a name that no backup copies. */
+static bool
+keep(const HaLocal *local, const char *name, const char *what, HaFault *fault)
+{
+	HaPath folder = ha_path("%s/" HA_LOCAL_STATE "/%s", local->data, name);
+	HaPath places_to_try[] = {ha_path("%s.%s", local->data, name), ha_path("%s/pgsql_tmp.%s", local->data, name)};
+
+	if (ha_files_is_empty(folder.text))
+		return true;
+	for (int i = 0; i < 2; i++)
+	{
+		if (rename(folder.text, places_to_try[i].text) == 0)
+			return printf("%s kept in \"%s\"\n", what, places_to_try[i].text) > 0;
+	}
+	return ha_fault(fault, "move it away yourself", "\"%s\" can't be moved: %s", folder.text, strerror(errno));
+}
+
 static bool
 uninstall(HaFault *fault)
 {
@@ -123,7 +140,8 @@ uninstall(HaFault *fault)
 	bool last;
 
 	if (!ha_machine_become_owner(&places, false, fault) || !ha_local_open(&local, &places, fault) ||
-		!may_go(&local, &last, fault))
+		!may_go(&local, &last, fault) || !keep(&local, "channels", "the channels of alerts are", fault) ||
+		!keep(&local, "lost", "the WAL that rewinds have discarded is", fault))
 		return false;
 	if (last ? !ha_files_remove(local.data, HA_PGDATA_SIGNAL_STANDBY) :
 			   !ha_files_write(ha_path("%s/" HA_PGDATA_SIGNAL_STANDBY, local.data).text, "", 0, 0600))
@@ -138,7 +156,8 @@ uninstall(HaFault *fault)
 	if (!local.state_inside)
 		printf("\"%s\" is not needed any more\n", local.state);
 	if (last)
-		printf("where the extension was created, DROP EXTENSION pg_haops removes the views\n");
+		printf("where the extension was created, DROP EXTENSION pg_haops removes the views;\n"
+			   "DROP ROLE haops_alerts, haops_operator, haops_worker then removes its roles\n");
 	else
 		tell_leftovers(&local);
 	return true;

@@ -109,7 +109,8 @@ drop_step(HaNode *node, HaEffects *fx)
 		return wait_to_drop(node, fx);
 	if (ha_set_has(config->voters, id))
 	{
-		if (!confirmed(node, config->voters & ~ha_set_of(id)))
+		/* The write needs both majorities, and can't be taken back. */
+		if (!confirmed(node, config->voters & ~ha_set_of(id)) || !confirmed(node, config->voters))
 			return wait_to_drop(node, fx);
 		change_voters(node, fx, config->voters & ~ha_set_of(id));
 		return true;

@@ -67,13 +67,15 @@ typedef struct HaToken
 #define HA_BLOCK_SLOTS_FULL 0x8000		 /* it has no room for the slot of another member; only for a while */
 
 /* For the leader only, never in HaPg.blocks. */
-#define HA_BLOCK_NO_WAL 0x10		 /* no WAL arrives from it */
-#define HA_BLOCK_WAL_REMOVED 0x20	 /* the leader no longer has the WAL that comes next */
-#define HA_BLOCK_NEEDS_CLONE 0x40	 /* the member's own WAL can't be rewound */
-#define HA_BLOCK_REJOIN_FAILED 0x80	 /* its last rejoin failed, and is tried again */
-#define HA_BLOCK_BEING_COPIED 0x100	 /* it is being cloned or rewound, or has left for that */
-#define HA_BLOCK_MISCONFIGURED 0x200 /* its server reads no configuration any more, and would not start again */
-#define HA_BLOCK_WENT_BACK 0x2000	 /* by the leader itself: it ignores the member (R6) */
+#define HA_BLOCK_NO_WAL 0x10		   /* no WAL arrives from it */
+#define HA_BLOCK_WAL_REMOVED 0x20	   /* the leader no longer has the WAL that comes next */
+#define HA_BLOCK_NEEDS_CLONE 0x40	   /* the member's own WAL can't be rewound */
+#define HA_BLOCK_REJOIN_FAILED 0x80	   /* its last rejoin failed, and is tried again */
+#define HA_BLOCK_BEING_COPIED 0x100	   /* it is being cloned or rewound, or has left for that */
+#define HA_BLOCK_MISCONFIGURED 0x200   /* its server reads no configuration any more, and would not start again */
+#define HA_BLOCK_WENT_BACK 0x2000	   /* by the leader itself: it ignores the member (R6) */
+#define HA_BLOCK_REPLAY_STANDS 0x10000 /* it has WAL to replay, nothing holds that up, and yet it does not go on */
+#define HA_BLOCK_CLOSED 0x20000		   /* hot_standby is off: nobody can try whether clients could log in */
 
 /* In the answer to a pre-vote only: it has not reached the end of its WAL since its start. */
 #define HA_BLOCK_RECOVERING 0x400
@@ -82,7 +84,7 @@ typedef struct HaToken
 #define HA_BLOCKS_SYNC (HA_BLOCK_INCONSISTENT | HA_BLOCK_NO_WAL | HA_BLOCK_WAL_REMOVED | HA_BLOCK_APPLY_DELAY)
 
 /* These make a member the last choice only: it leads when no other one can. */
-#define HA_BLOCKS_DRAWBACK (HA_BLOCK_LACKS_SLOT | HA_BLOCK_SLOTS_FULL | HA_BLOCK_MISCONFIGURED)
+#define HA_BLOCKS_DRAWBACK (HA_BLOCK_LACKS_SLOT | HA_BLOCK_SLOTS_FULL | HA_BLOCK_MISCONFIGURED | HA_BLOCK_CLOSED)
 
 /* These end with a clone only. */
 #define HA_BLOCKS_CLONE (HA_BLOCK_WAL_REMOVED | HA_BLOCK_NEEDS_CLONE)

@@ -82,9 +82,11 @@ place_of(const HaClone *clone, const char *location)
 	for (int i = 0; i < clone->mapping_count; i++)
 	{
 		const char *equals = strchr(clone->mapping[i], '=');
+		size_t length = equals != NULL ? (size_t) (equals - clone->mapping[i]) : 0;
 
-		if (equals != NULL && strncmp(clone->mapping[i], location, (size_t) (equals - clone->mapping[i])) == 0 &&
-			location[equals - clone->mapping[i]] == '\0')
+		while (length > 1 && clone->mapping[i][length - 1] == '/')
+			length--;
+		if (length > 0 && strncmp(clone->mapping[i], location, length) == 0 && location[length] == '\0')
 			return equals + 1;
 	}
 	return location;

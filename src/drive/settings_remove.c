@@ -143,14 +143,32 @@ ha_settings_remove(const HaLocal *local, HaFault *fault)
 		(!archives || ha_conffile_unset(altered.text, archiving, &count, fault));
 }
 
+/* Only that line: an earlier one of the same name is the DBA's, and counts again. */
+static void
+cut_line(char *text, const char *line)
+{
+	char *at = strstr(text, line);
+	const char *rest = at + strcspn(at, "\n");
+
+	rest += *rest == '\n';
+	memmove(at, rest, strlen(rest) + 1);
+}
+
 bool
 ha_settings_end_silence(const HaLocal *local, bool same_cluster, HaFault *fault)
 {
-	static const char *const names[] = {"archive_mode", "pg_haops.monitor", NULL};
 	HaPath path = ha_path("%s/postgresql.auto.conf", local->data);
-	char *text = ha_files_read(path.text, HA_LEDGER_SIZE, NULL);
-	bool silent = text != NULL && strstr(text, HA_SETTINGS_NO_ARCHIVE) && strstr(text, HA_SETTINGS_NO_MONITOR);
+	char *text = ha_files_read(path.text, CONF_BYTES_MAX, NULL);
+	bool ok = true;
 
+	if (text != NULL && strstr(text, HA_SETTINGS_NO_ARCHIVE) && strstr(text, HA_SETTINGS_NO_MONITOR))
+	{
+		cut_line(text, HA_SETTINGS_NO_MONITOR);
+		if (same_cluster)
+			cut_line(text, HA_SETTINGS_NO_ARCHIVE);
+		ok = ha_files_edit(path.text, text, strlen(text)) ||
+			ha_fault(fault, NULL, "\"%s\" can't be written: %s", path.text, strerror(errno));
+	}
 	free(text);
-	return !silent || ha_conffile_unset(path.text, names + (same_cluster ? 0 : 1), &(int){0}, fault);
+	return ok;
 }

@@ -22,7 +22,6 @@ put_event(HaWriter *writer, const HaClusterEvent *event)
 	ha_put_text(writer, event->name, sizeof(event->name));
 	ha_put_bool(writer, event->stalls);
 	ha_put_bool(writer, event->over);
-	ha_put_bool(writer, event->discarded);
 	ha_put_u32(writer, event->unheard);
 	ha_put_u32(writer, event->ended_count);
 	for (const HaClusterTrouble *trouble = event->ended; trouble < event->ended + event->ended_count; trouble++)
@@ -46,7 +45,6 @@ get_event(HaReader *reader, HaClusterEvent *event, HaEventRecord *record)
 	ha_get_text(reader, event->name, sizeof(event->name));
 	event->stalls = ha_get_bool(reader);
 	event->over = ha_get_bool(reader);
-	event->discarded = ha_get_bool(reader);
 	event->unheard = ha_get_u32(reader);
 	event->ended_count = ha_get_u32_max(reader, HA_CLUSTER_EVENT_ENDED_MAX);
 	for (HaClusterTrouble *trouble = event->ended; trouble < event->ended + event->ended_count; trouble++)

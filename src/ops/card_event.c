@@ -55,7 +55,7 @@ static const Words words[HA_CLUSTER_EVENT_COUNT] = {
 							   {"Running without %m: it has failed, was stopped or is cut off.%n",
 								"运行中，缺少 %m：它故障、被停止或失联。%n"},
 							   STATUS},
-	[HA_CLUSTER_EVENT_UP] = {{"%m is back", "%m 已恢复"}, {"%m answers %o again.", "%m 重新应答 %o。"}, NULL},
+	[HA_CLUSTER_EVENT_UP] = {{"%m is back", "%m 已恢复"}, {"%m answers again.", "%m 已重新应答。"}, NULL},
 	[HA_CLUSTER_EVENT_REJOINED] = {{"%o is back and follows %m", "%o 已恢复，跟随 %m"},
 								   {"%o is a standby of %m now.", "%o 现在是 %m 的备库。"},
 								   NULL},
@@ -89,6 +89,12 @@ static const Words words[HA_CLUSTER_EVENT_COUNT] = {
 								 {"%o was forced to lead without a majority: commits may have been lost.",
 								  "操作员在没有多数派的情况下强制 %o 成为主库，可能丢失已提交的事务。"},
 								 NULL},
+	[HA_CLUSTER_EVENT_DISCARDED] =
+		{{"commits that only %o had are discarded", "仅存在于 %o 的提交已被丢弃"},
+		 {"%o was rewound to follow the leader. In asynchronous mode clients may have been told that they had "
+		  "succeeded. The events say how many they are, and where their WAL is kept.",
+		  "%o 已回退以跟随主库。在异步模式下，客户端可能已收到这些提交成功的应答。数量及其 WAL 的保存位置见事件记录。"},
+		 "pg_haops events"},
 	[HA_CLUSTER_EVENT_TROUBLE] = {{"%o needs attention", "%o 需要人工处理"},
 								  {"Something happened on %o that it can't mend by itself.",
 								   "%o 发生了无法自行恢复的问题。"},
@@ -120,13 +126,6 @@ static const Words outage_over = {{"the cluster had no leader for a while; %o ta
 								  {"Nobody took writes for more than 10 s. The events say for how long.",
 								   "集群有 10 秒以上不可写。持续时间见事件记录。"},
 								  "pg_haops events"};
-static const Words rewound =
-	{{"%o is back and follows %m; commits that only it had are discarded",
-	  "%o 已恢复，跟随 %m；仅存在于它的提交已被丢弃"},
-	 {"In asynchronous mode clients may have been told that they had succeeded. The events say how many, and where "
-	  "their WAL is kept.",
-	  "在异步模式下，客户端可能已收到这些提交成功的应答。数量及其 WAL 的保存位置见事件记录。"},
-	 "pg_haops events"};
 static const Words stalled =
 	{{"no writes: the new leader lacks a synchronous standby", "集群暂不可写：新主库缺少同步备库"},
 	 {"A leader was elected, but too few standbys follow it.%a Start them, or lower --at-least of pg_haops sync.",
@@ -136,8 +135,6 @@ static const Words stalled =
 static const Words *
 words_of(const HaClusterEvent *event)
 {
-	if (event->discarded)
-		return &rewound;
 	if (event->over && event->kind == HA_CLUSTER_EVENT_FAILOVER)
 		return &failover_over;
 	if (event->over && event->kind == HA_CLUSTER_EVENT_UNFENCED)

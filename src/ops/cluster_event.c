@@ -202,15 +202,27 @@ ended_before(HaEventLog log, const HaEventRecord *record)
 	return last;
 }
 
-/* True when the leader of `term` handed over to the member, as it was asked to. */
+bool
+ha_cluster_event_lost_leader(HaEventLog log, HaTerm term, HaId member)
+{
+	bool lost = false;
+
+	for (const HaEventRecord *record = log.record; record < log.record + log.count; record++)
+		if (record->key.origin == member && record->term == term)
+			lost = ha_cluster_event_misses_leader(record) || (lost && record->kind != HA_NOTE_LEADER_FOUND);
+	return lost;
+}
+
+/* True when the leader of `term` handed over to the member, as it was asked to, and lived until then. */
 static bool
 handed_over(HaEventLog log, HaTerm term, HaId member)
 {
-	for (uint32_t i = 0; i < log.count; i++)
-		if (log.record[i].kind == HA_NOTE_HANDING_OVER && log.record[i].term == term &&
-			log.record[i].member == member && !said_after(log, &log.record[i], HA_NOTE_TRANSFER_ABORTED))
-			return true;
-	return false;
+	bool begun = false;
+
+	for (const HaEventRecord *record = log.record; record < log.record + log.count; record++)
+		if (record->term == term && (record->kind == HA_NOTE_HANDING_OVER || record->kind == HA_NOTE_TRANSFER_ABORTED))
+			begun = record->kind == HA_NOTE_HANDING_OVER && record->member == member;
+	return begun && !ha_cluster_event_lost_leader(log, term, member);
 }
 
 static HaClusterEventKind
@@ -359,6 +371,14 @@ kind_of_unfenced(HaEventLog log, HaClusterEvent *event)
 		HA_CLUSTER_EVENT_COUNT;
 }
 
+static bool
+has_discarded_commits(const HaEventRecord *record)
+{
+	const char *count = strstr(record->text, HA_CLUSTER_EVENT_COMMITS);
+
+	return count != NULL && count[strlen(HA_CLUSTER_EVENT_COMMITS)] != '0';
+}
+
 /* The kind of event that a record makes by what the log holds, HA_CLUSTER_EVENT_COUNT = none. */
 static HaClusterEventKind
 kind_of(HaEventLog log, uint32_t index, HaClusterEvent *event)
@@ -390,6 +410,8 @@ kind_of(HaEventLog log, uint32_t index, HaClusterEvent *event)
 			return kind_of_member(log, index);
 		case HA_EVENT_KIND_READINESS:
 			return kind_of_readiness(log, index);
+		case HA_EVENT_KIND_SERVER:
+			return has_discarded_commits(record) ? HA_CLUSTER_EVENT_DISCARDED : HA_CLUSTER_EVENT_COUNT;
 		case HA_EVENT_KIND_HOOK:
 			return record->severity == HA_SEVERITY_INFO ? HA_CLUSTER_EVENT_COUNT : HA_CLUSTER_EVENT_HOOK_FAILED;
 	}

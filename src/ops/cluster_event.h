@@ -37,6 +37,7 @@
 	X(MUST_CLONE, "must-clone", 0, false) \
 	X(ROGUE, "rogue", 0, false) \
 	X(FORCED, "forced", 0, false) \
+	X(DISCARDED, "discarded", 0, false) \
 	X(TROUBLE, "trouble", 0, false) \
 	X(HOOK_FAILED, "hook-failed", 0, false) \
 	X(DRILL, "drill", 0, true) \
@@ -54,7 +55,7 @@ typedef enum HaClusterEventKind
 #define HA_CLUSTER_EVENT_LEADERLESS "this member has heard no leader since its start"
 
 /* In the text of a record of the server, before the number of commits that a rewind has discarded. */
-#define HA_CLUSTER_EVENT_DISCARDED " was discarded, with "
+#define HA_CLUSTER_EVENT_COMMITS " was discarded, with "
 
 /* Older events are not sent; haops.events still shows them. */
 #define HA_CLUSTER_EVENT_AGE_MAX_US (INT64_C(86400) * 1000 * 1000)
@@ -91,7 +92,6 @@ typedef struct HaClusterEvent
 	char name[HA_NAME_SIZE]; /* of the member that it is about; empty = unknown */
 	bool stalls;			 /* commits wait for synchronous standbys */
 	bool over;				 /* the channel hears of a failover or a fence only after its end */
-	bool discarded;			 /* of a return: its rewind has discarded commits, or may have */
 	HaSet unheard;			 /* the members that do not answer now */
 	uint32_t ended_count;
 	HaClusterTrouble ended[HA_CLUSTER_EVENT_ENDED_MAX];
@@ -107,6 +107,12 @@ extern bool ha_cluster_event_of(HaEventLog log, uint32_t index, HaClusterEvent *
 
 /* Does the record say that its member has no leader: that it is silent, has resigned or was never heard? */
 extern bool ha_cluster_event_misses_leader(const HaEventRecord *record);
+
+/* Was the member's last word about the leader of `term` that it is gone? Then that one has not handed over to it. */
+extern bool ha_cluster_event_lost_leader(HaEventLog log, HaTerm term, HaId member);
+
+/* Was the log's channel told of this very trouble before, and not of its end? */
+extern bool ha_cluster_event_is_open(HaEventLog log, const HaClusterEvent *event);
 
 /* Fills in event->ended: the troubles that it ends, of those that the log's channel was told of. */
 extern void ha_cluster_event_find_ended(HaEventLog log, HaClusterEvent *event);

@@ -156,8 +156,8 @@ note_told(Open *open, const HaClusterTrouble *told, const HaEventRecord *record,
 	open->trouble[open->count++] = *told;
 }
 
-void
-ha_cluster_event_find_ended(HaEventLog log, HaClusterEvent *event)
+static Open
+find_open(HaEventLog log)
 {
 	Open open = {0};
 
@@ -173,6 +173,26 @@ ha_cluster_event_find_ended(HaEventLog log, HaClusterEvent *event)
 		told.since_us = record != NULL ? record->key.wall_us : told.since_us;
 		note_told(&open, &told, record, strstr(log.record[i].text, ENDS_FENCE) != NULL);
 	}
+	return open;
+}
+
+bool
+ha_cluster_event_is_open(HaEventLog log, const HaClusterEvent *event)
+{
+	Open open = find_open(log);
+
+	for (const HaClusterTrouble *trouble = open.trouble; trouble < open.trouble + open.count; trouble++)
+		if (trouble->kind == event->kind && trouble->member == ha_cluster_event_about(event) &&
+			trouble->severity == event->severity)
+			return true;
+	return false;
+}
+
+void
+ha_cluster_event_find_ended(HaEventLog log, HaClusterEvent *event)
+{
+	Open open = find_open(log);
+
 	event->ended_count = 0;
 	for (uint32_t i = 0; i < open.count && event->ended_count < HA_CLUSTER_EVENT_ENDED_MAX; i++)
 	{

@@ -150,6 +150,8 @@ silence_allowed_ms(const HaStatus *status, HaEventLog log, HaId id)
 			continue;
 		if (announces_restart(record))
 			restarts = true;
+		else if (record->kind == HA_NOTE_TRANSFER_ABORTED)
+			restarts = false;
 		/* Its word that it is back may come before its first answer. */
 		else if (record->kind == HA_NOTE_JOINED && (status->wall_us == 0 || record->key.wall_us <= heard_us))
 			restarts = false;
@@ -240,6 +242,8 @@ ha_members_remedy(uint32_t blocks)
 		return "SELECT pg_wal_replay_resume() there ends the pause";
 	if (blocks & HA_BLOCK_APPLY_DELAY)
 		return "if the delay is meant, say so by pg_haops priority NAME 0; else set recovery_min_apply_delay = 0 there";
+	if (blocks & HA_BLOCK_REPLAY_STANDS)
+		return "look at its disks, and at its startup process in pg_stat_activity; one long record may take its time";
 	if (blocks & HA_BLOCK_SLOTS_FULL)
 		return "drop one of its slots with pg_drop_replication_slot(), or raise max_replication_slots";
 	if (blocks & HA_BLOCK_LACKS_SLOT)
@@ -248,7 +252,7 @@ ha_members_remedy(uint32_t blocks)
 	if (blocks & HA_BLOCK_NO_WAL)
 		return "its log says why; if a record of the leader's WAL is invalid, stop its server, and run pg_haops rejoin "
 			   "--clone there";
-	return NULL;
+	return blocks & HA_BLOCK_CLOSED ? "set hot_standby = on there, and restart it" : NULL;
 }
 
 bool
@@ -298,7 +302,9 @@ ha_members_next_block(uint32_t blocks, int *bit)
 									   "its data is older than it was",
 									   "its state is older than it was, and it is ignored",
 									   "the volume of a tablespace is blank or old",
-									   "it has no room for the replication slot of a member"};
+									   "it has no room for the replication slot of a member",
+									   "its replay stands still",
+									   "hot_standby is off, so logins can't be tried"};
 
 	for (; *bit < (int) (sizeof(name) / sizeof(name[0])); (*bit)++)
 	{

@@ -184,21 +184,6 @@ follows_outage(HaEventLog log, const HaClusterEvent *opening)
 	return false;
 }
 
-/* Does the start that brings the member back follow a rewind that has cost commits? */
-static bool
-has_discarded(HaEventLog log, const HaEventRecord *joined)
-{
-	for (const HaEventRecord *record = log.record; record < log.record + log.count; record++)
-	{
-		const char *count = strstr(record->text, HA_CLUSTER_EVENT_DISCARDED);
-
-		if (count != NULL && record->kind == HA_EVENT_KIND_SERVER && record->key.origin == joined->key.origin &&
-			record->key.run == joined->key.run)
-			return count[strlen(HA_CLUSTER_EVENT_DISCARDED)] != '0';
-	}
-	return false;
-}
-
 /* The event of a record, with what the status and the channel's marks add to it. */
 static bool
 describe(HaEventLog log, uint32_t index, const HaStatus *status, HaClusterEvent *event)
@@ -221,7 +206,6 @@ describe(HaEventLog log, uint32_t index, const HaStatus *status, HaClusterEvent 
 	event->stalls = event->kind == HA_CLUSTER_EVENT_DOWN && ha_role_leads(status->role) && status->has_config &&
 		ha_set_has(ha_config_data_voters(&status->config), event->record->member) && ha_verdict_lacks_standbys(status);
 	event->severity = event->stalls ? HA_SEVERITY_CRITICAL : event->severity;
-	event->discarded = event->kind == HA_CLUSTER_EVENT_REJOINED && has_discarded(log, event->record);
 	if (event->kind == HA_CLUSTER_EVENT_FAILOVER)
 		event->over = next_of(log, log.record, HA_NOTE_JOINED, event->previous, event->record->term) != NULL ||
 			next_of(log, log.record, HA_NOTE_RESTART, event->previous, event->record->term) != NULL;
@@ -256,6 +240,9 @@ is_wanted(const HaOutbox *outbox, HaEventLog log, const HaClusterEvent *event, H
 	if ((outbox->no_ends && ha_cluster_event_only_ends(event)) ||
 		(event->kind == HA_CLUSTER_EVENT_PAUSED && event->over))
 		return false;
+	/* It has come back and gone again, and the channel has heard of neither. */
+	if (event->kind == HA_CLUSTER_EVENT_DOWN && !outbox->no_ends && ha_cluster_event_is_open(log, event))
+		return false;
 	if (event->ended_count > 0 && !outbox->no_ends)
 		return true;
 	if ((status->has_config && event->name[0] == '\0') || has_left_since(log, event) ||
@@ -286,7 +273,8 @@ is_due(const HaOutbox *outbox, HaEventLog log, uint32_t index, HaSeverity least,
 {
 	HaClusterEvent other;
 
-	if (log.record[index].key.wall_us < wall_us - HA_CLUSTER_EVENT_AGE_MAX_US ||
+	if ((log.record[index].key.wall_us < wall_us - HA_CLUSTER_EVENT_AGE_MAX_US &&
+		 !(log.record[index].kind == HA_NOTE_PAUSED && status->has_config && status->config.paused)) ||
 		is_done(outbox, &log.record[index].key))
 		return false;
 	if (!describe(log, index, status, event))

@@ -22,11 +22,13 @@ lacks_state(char directory[MAXPGPATH])
 	return access(directory, F_OK) != 0 && errno == ENOENT;
 }
 
-/* pg_basebackup -R has made a standby on purpose, and it stays one. */
+/* With a primary or an archive to follow it may be meant as a standby, and stays one. */
 void
 ha_copy_release(void)
 {
-	bool standby = PrimaryConnInfo != NULL && PrimaryConnInfo[0] != '\0';
+	bool archived = recoveryRestoreCommand != NULL && recoveryRestoreCommand[0] != '\0';
+	bool standby = (PrimaryConnInfo != NULL && PrimaryConnInfo[0] != '\0') ||
+		(archived && ha_files_exists(STANDBY_SIGNAL_FILE) && !ha_files_exists(RECOVERY_SIGNAL_FILE));
 	char directory[MAXPGPATH];
 	HaFault fault;
 

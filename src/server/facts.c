@@ -10,7 +10,9 @@
 #include "io/process.h"
 #include "replication/walreceiver.h"
 #include "server/demands.h"
+#include "server/demands.h"
 #include "server/extent.h"
+#include "server/replay.h"
 #include "server/facts.h"
 #include "server/holders.h"
 #include "server/shmem.h"
@@ -23,6 +25,7 @@
  * Without WAL for so long: longer than any receiver takes to connect again (S25, S49); than one needs to be told that
  * the WAL is gone; than it takes to get the leader's history files.
  */
+#define WHOLE_BYTES (64 * 1024)
 #define NO_WAL_US (15 * 1000 * HA_US_PER_MS)
 #define REMOVED_US (3 * 1000 * HA_US_PER_MS)
 #define MISLED_US (2 * 1000 * HA_US_PER_MS)
@@ -227,6 +230,21 @@ stands_still(const HaNode *node, const HaPg *pg)
 	return now_us - since_us >= NO_WAL_US;
 }
 
+/* A disk or the startup process may hang while WAL still arrives. Less than WHOLE_BYTES may be part of one record. */
+static bool
+replay_stands(const HaPg *pg)
+{
+	static HaLsn last_lsn = 0;
+	static HaUs since_us = 0;
+	uint32 proc = pg_atomic_read_u32(&ha_shmem->startup_proc);
+
+	if (pg->replay_lsn != last_lsn || pg->flush_lsn < pg->replay_lsn + WHOLE_BYTES || pg->blocks != 0 || pg->no_wal ||
+		pg->gap || proc == 0 || ha_replay_is_held_up(&ProcGlobal->allProcs[proc - 1]))
+		since_us = ha_clock_boot_us();
+	last_lsn = pg->replay_lsn;
+	return ha_clock_boot_us() - since_us >= NO_WAL_US;
+}
+
 /* A member that would be a worse leader leaves the first moment of an election to the others. */
 static void
 read_drawbacks(HaPg *pg, const HaNode *node)
@@ -244,6 +262,8 @@ read_drawbacks(HaPg *pg, const HaNode *node)
 	if (pg_atomic_read_u32(&ha_shmem->misconfigured) != 0 || pg_atomic_read_u32(&ha_shmem->unfit) != 0 ||
 		pg_atomic_read_u32(&ha_shmem->locks_out) != 0)
 		drawbacks |= HA_BLOCK_MISCONFIGURED;
+	if (!EnableHotStandby && !ha_demands_closed())
+		drawbacks |= HA_BLOCK_CLOSED;
 	pg->told_blocks |= drawbacks;
 	if (now_us - heard_us < node->times.election_timeout_ms * HA_US_PER_MS / 2 && node->role == HA_ROLE_FOLLOWER)
 		pg->blocks |= drawbacks;
@@ -312,6 +332,8 @@ read_standby(HaPg *pg, const HaOrders *orders, const HaNode *node)
 		pg->blocks |= HA_BLOCK_PAUSED_REPLAY;
 	if (pg->state == HA_PG_STARTING)
 		pg->blocks |= HA_BLOCK_INCONSISTENT;
+	if (replay_stands(pg))
+		pg->told_blocks |= HA_BLOCK_REPLAY_STANDS;
 }
 
 static void

@@ -157,8 +157,8 @@ oldest_xmin(void)
 }
 
 /* Does recovery wait for somebody's snapshot, pin or lock? (ResolveRecoveryConflictWith...(), 15 to 19) */
-static bool
-is_held_up(const PGPROC *startup)
+bool
+ha_replay_is_held_up(const PGPROC *startup)
 {
 	uint32 event = startup->wait_event_info;
 
@@ -304,7 +304,7 @@ ha_replay_look(void)
 		return false;
 	}
 	end_unknown_blockers(startup, now_us);
-	if (!is_held_up(startup))
+	if (!ha_replay_is_held_up(startup))
 	{
 		since_us = 0;
 		return true;

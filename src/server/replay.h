@@ -17,10 +17,15 @@
 #ifndef HA_SERVER_REPLAY_H
 #define HA_SERVER_REPLAY_H
 
-#include <stdbool.h>
+#include "server/compat.h"
+
+#include "storage/proc.h"
 
 /* Before recovery: puts the password back that an earlier run put away. */
 extern void ha_replay_begin(void);
+
+/* Does the startup process wait for a reader? That ends when the member is to vote or to lead. */
+extern bool ha_replay_is_held_up(const PGPROC *startup);
 
 /* Of the maintenance worker. True while it should be called soon again. */
 extern bool ha_replay_look(void);

@@ -66,9 +66,8 @@ $cluster->until_streaming($other, $leader);
 		qr/^$leader runs with a higher max_connections than is configured/m, 'S60: as does status');
 
 	# The way by which the lower value comes into force.
-	open(my $conf, '>>', $cluster->data($other) . '/postgresql.conf') or die $!;
-	print $conf "hot_standby = off\n";
-	close $conf;
+	open(my $closed, '>', $cluster->state_file($other, 'start_closed')) or die $!;
+	close $closed;
 	$cluster->stop($other);
 	$cluster->begin_start($other);
 	my $streams = "SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming'";
@@ -77,9 +76,6 @@ $cluster->until_streaming($other, $leader);
 	is($status, 0, 'S60: a member with hot_standby = off takes over') or diag $err;
 	($leader, $other) = ($other, $leader);
 	$has->($leader, $low);
-	open($conf, '>>', $cluster->data($leader) . '/postgresql.conf') or die $!;
-	print $conf "hot_standby = on\n";
-	close $conf;
 	$cluster->until_streaming($other, $leader);
 	$cluster->stop($other);
 	$cluster->start($other);

@@ -177,8 +177,11 @@ $cluster->until_true(
 	'the new leader samples');
 $cluster->until_true(sub { verdict('t_a') eq '' }, 'what the new primary uses is used');
 pass('after a switchover the new primary is the one that counts');
+my $before_leave = sql('SELECT clock_timestamp()');
 $cluster->run_ok('pg_haops', 'leave', '--data', $cluster->data($other));
 $cluster->until_true(sub { sql('SELECT count(*) FROM haops_internal.index_usage_member') eq '2' },
 	'a member that left is forgotten');
 pass('a member that left is forgotten');
+is(sql("SELECT bool_and(seen_at > '$before_leave') FROM haops_internal.index_seen"), 't',
+	'what only it has used is not taken for unused');
 done_testing();

@@ -111,12 +111,15 @@ HaBackup::write_file("$dir/load.sql", "INSERT INTO orders (customer) VALUES (1),
 	  . "INSERT INTO item VALUES (1, 1, 1, 1);\n");
 my $load = $server->spawn('load', 'pgbench', @to, qw(-n -c 2 -R 50 -T 600 -f), "$dir/load.sql", 'postgres');
 my $reader = $server->session('n1');
-$reader->do('BEGIN; TABLE cache');
+sql('CREATE TABLE split (i int PRIMARY KEY) PARTITION BY RANGE (i); CREATE TABLE split_1 PARTITION OF split DEFAULT;
+	CREATE INDEX split_twin ON split (i)');
+$reader->do('BEGIN; TABLE split');
 my $began = time;
-like(paste(found('unlogged_tables', 'fix')), qr/lock timeout/, 'a fix gives way to a long reader');
+like(paste(sql("SELECT drop_statement FROM haops.redundant_indexes WHERE index = 'split_twin'")),
+	qr/lock timeout/, 'a fix gives way to a long transaction');
 cmp_ok(time - $began, '<', 10, 'soon');
-$reader->do('COMMIT');
-for my $check (qw(unlogged_tables invalid_indexes redundant_indexes unindexed_foreign_keys constraints_not_valid))
+$reader->do('DROP TABLE split; COMMIT');
+for my $check (qw(invalid_indexes redundant_indexes unindexed_foreign_keys constraints_not_valid))
 {
 	my ($fix, $undo) = map { found($check, $_) } qw(fix undo);
 
@@ -129,12 +132,24 @@ kill 'TERM', $load;
 
 # ---- Advice that would do harm ----
 
-sql(q{CREATE UNLOGGED TABLE queue (i int); CREATE PUBLICATION everything FOR ALL TABLES});
-is(found('unlogged_tables', 'count(fix)'), 0, 'no SET LOGGED into a publication');
-sql('DROP PUBLICATION everything; ALTER TABLE queue ADD UNIQUE (i);
-	CREATE UNLOGGED TABLE job (i int REFERENCES queue (i))');
-is(found('unlogged_tables', "count(fix) FILTER (WHERE object ~ 'job')"), 0, 'nor before the table that it references');
-sql(q{DROP TABLE job; DROP TABLE queue; CREATE TABLE amount (n numeric PRIMARY KEY, t text UNIQUE);
+is(found('unlogged_tables', 'count(*), count(fix)'), '1|0', 'no SET LOGGED: its readers would find the table empty');
+sql(q{CREATE TABLE note AS SELECT i::text AS t, to_jsonb(i) AS j, (i % 2)::text AS state, i::varchar(20) AS code
+	FROM generate_series(1, 200000) i; ANALYZE note});
+
+sub offered
+{
+	sql("SELECT pg_stat_statements_reset(); SELECT * FROM note WHERE " . $_[0] =~ s/\$\d/'1'/gr);
+	return sql(q{SELECT coalesce(f.statement, '-') FROM pg_stat_statements s, haops.explain_findings(s.queryid) f
+		WHERE s.query LIKE 'SELECT * FROM note%' AND f.finding = 'missing index'});
+}
+is(offered('code = $1'), 'CREATE INDEX CONCURRENTLY ON public.note (code)', 'a btree index for short values');
+is(offered('t = $1 AND state = $2'), '-', 'none that could refuse a value');
+is(paste(offered('j = $1')) . offered('j = $1'), '', 'an index for long ones');
+is(sql("INSERT INTO note (j) SELECT jsonb_agg(md5(i::text)) FROM generate_series(1, 999) i RETURNING 1"), 1,
+	'takes them');
+sql("CREATE INDEX ON note (t) WHERE state = '1'");
+is(offered('t = $1 AND state = $2'), '', 'and none where a partial one may fit');
+sql(q{DROP TABLE note; CREATE TABLE amount (n numeric PRIMARY KEY, t text UNIQUE);
 	CREATE TABLE paid (n int REFERENCES amount, t varchar(5) REFERENCES amount (t))});
 is(sql(q{SELECT count(*), min(create_statement) FROM haops.unindexed_foreign_keys WHERE "table" = 'paid'}),
 	'2|CREATE INDEX CONCURRENTLY ON public.paid (t)', 'an index is offered where it serves');
@@ -157,9 +172,11 @@ is(sql(q{SELECT haops_internal.without_strings(s) FROM (VALUES ($$ALTER ROLE a P
 # ---- What others name or write runs nowhere ----
 
 sql(q{ALTER TABLE item ADD CHECK (query_to_xml('SELECT 1', true, true, '') IS NOT NULL) NOT VALID;
-	CREATE UNLOGGED TABLE U&"\0015\005C! touch x" (i int); CREATE SEQUENCE ending MAXVALUE 100});
+	CREATE TABLE U&"\0015\005C! touch x" (i int); CREATE SEQUENCE ending MAXVALUE 100});
 is(found('constraints_not_valid', 'count(*), count(fix)'), '1|0', 'no fix runs the code of a CHECK');
-is(found('unlogged_tables', "count(fix) FILTER (WHERE object ~ 'touch')"), 0, 'nor for a name that edits the line');
+sql(q{ALTER TABLE U&"\0015\005C! touch x" ADD FOREIGN KEY (i) REFERENCES customer NOT VALID});
+is(found('constraints_not_valid', "max(coalesce(fix, '-')) FILTER (WHERE object ~ 'touch')"), '-',
+	 'nor for a name that edits the line');
 $reader->do('BEGIN; DROP SEQUENCE ending');
 is(found('sequences', 'severity, object'), 'not checked|public.ending', 'what is locked is not called well');
 done_testing();

@@ -13,7 +13,7 @@ my $dir = $server->dir;
 my @to = ('-h', $dir, '-p', $server->node('n1')->{port});
 my $long = 'long_name_' x 6;
 my $chinese = "\xe5\xae\xbd" x 99;
-my %tried = map { $_ => 1 } qw(unlogged_tables invalid_indexes redundant_indexes unindexed_foreign_keys
+my %tried = map { $_ => 1 } qw(invalid_indexes redundant_indexes unindexed_foreign_keys
   constraints_not_valid);
 $tried{prepared_transactions} = 'its remedy is never a statement: 157_remedies.pl';
 

@@ -26,7 +26,7 @@ sub firing
 		delete $open{$key};
 		$open{$key} = "$alert->{labels}{alertname} $alert->{labels}{node}" if $alert->{status} eq 'firing';
 	}
-	return join ', ', sort values %open;
+	return join ', ', sort grep { !/^discarded/ } values %open;    # that has no end
 }
 
 sub until_firing
@@ -112,7 +112,7 @@ $cluster->kill_postmaster('n1');
 until_firing('failover n1', 'a leader fails with WAL of its own');
 $cluster->start('n1');
 until_firing('', 'and its return is told after the rewind');
-ok($story->until_taken('feishu:ops', qr/n1 is back.*commits that only it had are discarded/),
+ok($story->until_taken('feishu:ops', qr/commits that only n1 had are discarded/),
 	'with what that has cost');
 program(qw(status --wait 60));
 $leader = $story->leader;

@@ -22,6 +22,7 @@ my @join = (qw(pg_haops join --name n2 --data), $cluster->data('n2'), '--key', $
 
 sub joined { return join '', ($cluster->run(@join, @_))[ 1, 2 ] }
 
+like(($cluster->run(@join[ 0 .. $#join - 1 ], '192.0.2.1:7432'))[2], qr/can't be listened on/, "another one's address");
 like(joined('--wal-directory', $dir), qr/is to hold the WAL, and is not empty/, 'a place that is taken');
 like(joined('--wal-directory', "$dir/wal", '--set', 'shared_buffers=plenty'), qr/shared_buffers/,
 	'a failure at the end');
@@ -34,7 +35,17 @@ $cluster->start('n2');
 $cluster->until_true(sub { $cluster->member('n2')->{voter} }, 'n2 votes');
 is($cluster->sql('n2', 'SHOW max_replication_slots'), 33, "with the leader's ALTER SYSTEM");
 $cluster->sql('n1', "ALTER SYSTEM RESET $_") for qw(max_replication_slots listen_addresses);
+$cluster->stop('n2');
+like(told(qw(leave --member n2)), qr/can't do without|needed|majority/, 'one of two is not removed while it is away');
+$cluster->start('n2');
+$cluster->until_writable;
 $cluster->join_witness('w1');
+
+my $startup = $cluster->sql('n2', "SELECT pid FROM pg_stat_activity WHERE backend_type = 'startup'");
+kill 'STOP', $startup;
+$cluster->sql('n1', 'CREATE TABLE t AS SELECT generate_series(1, 10000)');
+ok($cluster->until_true(sub { told('status') =~ /replay stands still.*NOT ready/s }, 'status'), 'a replay that hangs');
+kill 'CONT', $startup;
 
 $cluster->stop('n2');
 HaBackup::write_file($cluster->state_file('n2', 'start_closed'), '');
@@ -42,4 +53,21 @@ $cluster->begin_start('n2');
 $cluster->until_true(sub { told('doctor') =~ /runs with hot_standby = off/ }, 'doctor names the cause');
 $cluster->until_true(sub { eval { $cluster->sql('n2', 'SELECT 1') } }, 'n2 lets clients in', 120);
 like($cluster->log_of('n2'), qr/restarts to let clients in/, 'a standby does not stay closed');
+
+# ---- What a plain server would lose ----
+
+$cluster = HaOps->plain;
+$dir = $cluster->dir;
+$cluster->sql('n1', 'CREATE UNLOGGED TABLE staged AS SELECT 1');
+$cluster->stop('n1');
+my $conf = $cluster->data('n1') . '/postgresql.conf';
+HaBackup::write_file($conf, HaBackup::read_file($conf) . "synchronous_standby_names = 'a'\n");
+my @create = (qw(create --name n1 --cluster story --address 127.0.0.1 --peer), '127.0.0.1:' . HaOps::free_port());
+like(told(@create), qr/give --sync K/, 'synchronous commits are not given up unasked');
+like(told(@create, qw(--sync 0)), qr/unlogged tables with rows/, 'nor the rows of unlogged tables');
+like(told(@create, qw(--sync 0 --lose-unlogged)), qr/first member.*max_slot_wal_keep_size is/s, 'a new limit is said');
+mkdir $cluster->state_file('n1', 'channels');
+HaBackup::write_file($cluster->state_file('n1', 'channels/ops.conf'), 'type = feishu');
+my ($kept) = told('uninstall') =~ /channels of alerts are kept in "(.*)"/;
+ok(-e "$kept/ops.conf", 'uninstall keeps the channels');
 done_testing();

@@ -24,7 +24,7 @@ sql(q{CREATE EXTENSION pg_haops; CREATE EXTENSION pg_stat_statements;
 	CREATE TABLE "<script>--></script>|x" (i int); CREATE UNLOGGED TABLE cart (i int PRIMARY KEY)});
 $cluster->run_ok('pgbench', '-h', $cluster->dir, '-p', $cluster->node('n1')->{port}, @$_, 'postgres')
   for [qw(-iq -s 2)], [qw(-c 2 -R 100 -T 8)];
-sql('CREATE ROLE app; GRANT SELECT ON pgbench_accounts TO app');
+sql('CREATE INDEX twin ON pgbench_accounts (aid); CREATE ROLE app; GRANT SELECT ON pgbench_accounts TO app');
 $cluster->run_ok(qw(pg_haops switchover --to n2 --data), $cluster->data('n2'));
 $cluster->run_ok(qw(pg_haops status --wait 60 --data), $cluster->data('n2'));
 $cluster->until_true(sub {
@@ -49,7 +49,7 @@ is(join(' ', sort map { $_->{name} } @{ $json->{not_checked} }), 'client_authent
 
 my $page = page();
 unlike($page, qr/<script|<link|<img|url\(|https?:/, 'the page runs nothing, and needs nothing');
-ok($page =~ /<h1>.*SET LOGGED.*SET UNLOGGED.*<polyline/s, 'verdict, fix, undo and charts');
+ok($page =~ /<h1>.*DROP INDEX.*CREATE INDEX.*<polyline/s, 'verdict, fix, undo and charts');
 sql('ALTER TABLE cart SET LOGGED; CREATE UNLOGGED TABLE session (i int PRIMARY KEY)');
 $page = page();
 like($page, qr/public.session<\/b> <small>[^<]*new.*Gone since.*public.cart/s, 'the next one says what has changed');

@@ -163,6 +163,22 @@ test_switchover_aborted(void **state)
 	expect("failover");
 }
 
+/* The leader dies in one; and one that is given up later says nothing of it. */
+static void
+test_switchover_is_judged_by_its_own_term(void **state)
+{
+	(void) state;
+	say(1, 1, HA_NOTE_HANDING_OVER, 4)->member = 2;
+	say(2, 1, HA_NOTE_RESIGNED, 4)->member = 1;
+	say(2, 1, HA_NOTE_OPENED, 5);
+	expect("failover");
+	start(NULL);
+	say(1, 1, HA_NOTE_HANDING_OVER, 4)->member = 2;
+	say(2, 1, HA_NOTE_OPENED, 5);
+	say(1, 2, HA_NOTE_TRANSFER_ABORTED, 6)->member = 3;
+	expect("switchover");
+}
+
 static void
 test_leads_again(void **state)
 {
@@ -387,6 +403,7 @@ main(void)
 		cmocka_unit_test_setup(test_opening_before_is_forgotten, start),
 		cmocka_unit_test_setup(test_outage_begins_with_the_last_loss, start),
 		cmocka_unit_test_setup(test_switchover_aborted, start),
+		cmocka_unit_test_setup(test_switchover_is_judged_by_its_own_term, start),
 		cmocka_unit_test_setup(test_leads_again, start),
 		cmocka_unit_test_setup(test_opens_twice_in_a_term, start),
 		cmocka_unit_test_setup(test_clock_of_the_new_leader_is_behind, start),
