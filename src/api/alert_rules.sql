@@ -13,8 +13,8 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	$$SELECT c.member AS node, extract(epoch FROM now() - s.since)::int AS value, s.since FROM haops.cluster c,
 		LATERAL (SELECT least(now() - c.last_seen, (SELECT CASE WHEN e.severity <> 'info'
 			THEN e.time - '3.5 s'::interval
-		END FROM haops.events e WHERE e.kind = 'member' AND e.about = c.member LIMIT 1))) s (since) WHERE NOT
-		c.this_server$$,
+		END FROM haops.events e WHERE e.kind IN ('member', 'member-added') AND e.about = c.member LIMIT 1))) s (since)
+		WHERE NOT c.this_server$$,
 	'{node} is still down, for {value}: repair it',
 	'The cluster runs without it. Start it again, or remove it with pg_haops leave.',
 	'{node} 已宕机 {value}，仍未恢复：请修复',
@@ -202,8 +202,8 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	$$SELECT c.member AS node, extract(epoch FROM now() - s.since)::int AS value, s.since FROM haops.cluster c,
 		LATERAL (SELECT least(now() - c.last_seen, (SELECT CASE WHEN e.severity <> 'info'
 			THEN e.time - '3.5 s'::interval
-		END FROM haops.events e WHERE e.kind = 'member' AND e.about = c.member LIMIT 1))) s (since) WHERE NOT
-		c.this_server$$,
+		END FROM haops.events e WHERE e.kind IN ('member', 'member-added') AND e.about = c.member LIMIT 1))) s (since)
+		WHERE NOT c.this_server$$,
 	'{node} is down, for {value}',
 	'It has failed, was stopped or is cut off. Start it again: it rejoins by itself.',
 	'{node} 已宕机 {value}',

@@ -58,6 +58,7 @@ COMMENT ON FUNCTION haops_internal.silence_names(text) IS 'for "rule" the names 
 CREATE FUNCTION haops_internal.silence_tell(matchers jsonb) RETURNS void
 LANGUAGE plpgsql VOLATILE STRICT PARALLEL UNSAFE
 SET search_path = pg_catalog, pg_temp
+SET standard_conforming_strings = on
 AS $$
 DECLARE
 	m record;

@@ -104,6 +104,7 @@ COMMENT ON FUNCTION haops_internal.alert_template_check(text) IS
 CREATE FUNCTION haops_internal.alert_rule_written() RETURNS trigger
 LANGUAGE plpgsql VOLATILE PARALLEL UNSAFE
 SET search_path = pg_catalog, pg_temp
+SET standard_conforming_strings = on
 AS $$
 DECLARE
 	may_give boolean := (SELECT r.rolsuper FROM pg_roles r WHERE r.rolname = current_user);

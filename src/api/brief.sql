@@ -8,6 +8,7 @@ COMMENT ON SCHEMA haops_brief IS 'the views of the schema haops, short enough fo
 CREATE FUNCTION haops_internal.short(words text, width integer) RETURNS text
 LANGUAGE sql IMMUTABLE STRICT PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp
+SET standard_conforming_strings = on
 AS $$
 	SELECT CASE WHEN length(line) + octet_length(line) <= 2 * width THEN line
 		WHEN length(line) = octet_length(line) THEN left(line, width - 2) || '..'

@@ -18,7 +18,6 @@
 #include "catalog/pg_am.h"
 #include "catalog/pg_index.h"
 #include "catalog/pg_statistic.h"
-#include "catalog/pg_type.h"
 #include "lib/stringinfo.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/cost.h"
@@ -31,8 +30,6 @@
 #include "utils/typcache.h"
 
 #define COLUMNS_MAX 4
-#define ENTRY_BYTES (BLCKSZ / 3 - 128) /* of a btree index, without its headers */
-#define HASH_EQUALS_MAX 1000		   /* rows with one value; more make writes to a hash index slow */
 
 typedef struct Wanted
 {
@@ -295,41 +292,6 @@ columns_of(const Wanted *wanted)
 	return columns.data;
 }
 
-/* The most bytes that a value of the column takes; ENTRY_BYTES = there is no such limit. */
-static int
-width_max(const Wanted *wanted, AttrNumber column)
-{
-	Oid type;
-	int32 modifier;
-	Oid collation;
-
-	get_atttypetypmodcoll(wanted->relation, column, &type, &modifier, &collation);
-	type = getBaseTypeAndTypmod(type, &modifier);
-	if (get_typlen(type) > 0)
-		return get_typlen(type);
-	if (type == INETOID || type == CIDROID)
-		return 32;
-	return type_maximum_size(type, modifier) > 0 ? type_maximum_size(type, modifier) : ENTRY_BYTES;
-}
-
-/* A btree index makes every write of a value fail that is too long for it; a hash index takes any. NULL = neither. */
-static const char *
-harmless_method(const Wanted *wanted)
-{
-	int64 bytes = wanted->range != 0 ? width_max(wanted, wanted->range) : 0;
-
-	for (int i = 0; i < wanted->equal_count; i++)
-		bytes += width_max(wanted, wanted->equal[i]);
-	if (bytes < ENTRY_BYTES)
-		return "";
-	if (wanted->equal_count > 1 || wanted->range != 0 || wanted->distinct[0] * HASH_EQUALS_MAX < wanted->tuples)
-		return NULL;
-	return OidIsValid(
-			   lookup_type_cache(get_atttype(wanted->relation, wanted->equal[0]), TYPECACHE_HASH_PROC)->hash_proc) ?
-		"USING hash " :
-		NULL;
-}
-
 static Wanted
 wanted_by_filter(Scan *scan, Oid relation)
 {
@@ -353,7 +315,8 @@ wanted_by_filter(Scan *scan, Oid relation)
 static void
 advise(HaFinding *finding, const Wanted *wanted)
 {
-	const char *method = harmless_method(wanted);
+	const char *method = ha_explain_method(wanted->relation, wanted->equal, wanted->equal_count, wanted->range,
+										   wanted->tuples);
 	const char *columns = columns_of(wanted);
 
 	if (wanted->partition)

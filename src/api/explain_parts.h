@@ -117,6 +117,10 @@ extern HaFinding *ha_explain_index_for_order(Scan *scan, Oid relation, AttrNumbe
 /* The same for a scan whose rows are joined, by one column, with `others` rows. */
 extern HaFinding *ha_explain_index_for_join(Scan *scan, Oid relation, AttrNumber entry, double others);
 
+/* For CREATE INDEX on these columns (`range`: 0 = none): "" for btree, "USING hash ", or NULL when both could harm. */
+extern const char *
+ha_explain_method(Oid relation, const AttrNumber *equal, int equal_count, AttrNumber range, double tuples);
+
 /* Adds to the figure of the finding what HypoPG says of the index, where that is installed in this database. */
 extern void ha_explain_hypo(const HaStatement *statement, HaFinding *finding);
 

@@ -8,6 +8,7 @@ CREATE FUNCTION haops_internal.inspect_rows(
 RETURNS SETOF record
 LANGUAGE C VOLATILE STRICT PARALLEL UNSAFE COST 1000000 ROWS 100
 SET search_path = pg_catalog, pg_temp
+SET standard_conforming_strings = on
 SET lock_timeout = '100ms'
 SET intervalstyle = 'postgres'
 SET datestyle = 'ISO'

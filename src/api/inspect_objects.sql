@@ -39,7 +39,9 @@ AS $checks$ VALUES
 			CASE WHEN create_statement IS NULL THEN 'first give its columns the types of the referenced ones'
 				WHEN length(create_statement) > 600 THEN 'haops.unindexed_foreign_keys has the statements' END,
 			lack) AS finding,
-		CASE WHEN lack IS NULL THEN create_statement END AS fix, NULL AS undo,
+		CASE WHEN lack IS NULL AND row_number() OVER (PARTITION BY create_statement) = 1
+			THEN create_statement END AS fix,
+		NULL AS undo,
 		rows_estimated::numeric * (1 + referenced_changes) AS weight
 	FROM haops.unindexed_foreign_keys
 	CROSS JOIN LATERAL haops_internal.lack_of_space(40 * cardinality(columns) * rows_estimated) AS l (lack)

@@ -71,6 +71,7 @@ GRANT EXECUTE ON FUNCTION haops_internal.briefly(text) TO pg_monitor, haops_oper
 CREATE FUNCTION haops_internal.without_strings(statement text) RETURNS text
 LANGUAGE sql IMMUTABLE STRICT PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp
+SET standard_conforming_strings = on
 AS $body$ SELECT regexp_replace(statement, '(''|\$([^$0-9\s][^$\s]*)?\$).*', '...') $body$;
 COMMENT ON FUNCTION haops_internal.without_strings(text) IS
 'a statement up to its first string, which may be a password: for what is handed to others';

@@ -5,6 +5,7 @@
 CREATE FUNCTION haops_internal.report_text(words text, html boolean) RETURNS text
 LANGUAGE sql IMMUTABLE PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp
+SET standard_conforming_strings = on
 AS $$
 	SELECT CASE WHEN html THEN e ELSE regexp_replace(translate(e, E'\n\r', '  '), '([\\`*_\[\]|#!~])', '\\\1', 'g') END
 	FROM replace(replace(replace(regexp_replace(coalesce(words, ''), E'[\x01-\x08\x0b-\x1f\x7f]', '?', 'g'),
@@ -167,6 +168,7 @@ COMMENT ON FUNCTION haops_internal.report_finding(text, boolean) IS 'the words o
 CREATE FUNCTION haops_internal.report_findings(findings json, html boolean, zh boolean) RETURNS text
 LANGUAGE sql IMMUTABLE PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp
+SET standard_conforming_strings = on
 AS $$
 	SELECT string_agg(format(CASE WHEN html
 			THEN E'<div class="finding"><b class="%1$s">%2$s</b> <b>%3$s</b> <small>%4$s</small><p>%5$s</p>'
@@ -209,6 +211,7 @@ COMMENT ON FUNCTION haops_internal.report_frame(text, text, boolean) IS
 CREATE FUNCTION haops_internal.report_head(report json, html boolean, zh boolean) RETURNS text
 LANGUAGE sql IMMUTABLE PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp
+SET standard_conforming_strings = on
 AS $$
 	WITH light AS (
 		SELECT s, n, (SELECT coalesce(sum(CASE WHEN f ->> 'object' IS NULL
@@ -242,6 +245,7 @@ COMMENT ON FUNCTION haops_internal.report_head(json, boolean, boolean) IS 'the v
 CREATE FUNCTION haops_internal.report_write(parts json, previous json, format text, language text) RETURNS text
 LANGUAGE plpgsql STABLE STRICT PARALLEL RESTRICTED
 SET search_path = pg_catalog, pg_temp
+SET standard_conforming_strings = on
 AS $$
 DECLARE
 	report json := haops_internal.report_merge(parts, previous);
@@ -287,6 +291,7 @@ COMMENT ON FUNCTION haops_internal.report_write(json, json, text, text) IS 'the 
 CREATE FUNCTION haops_internal.report_brief(parts json, previous json, language text) RETURNS json
 LANGUAGE sql STABLE STRICT PARALLEL RESTRICTED
 SET search_path = pg_catalog, pg_temp
+SET standard_conforming_strings = on
 AS $$
 	SELECT json_build_object('cluster', report -> 'cluster',
 		'verdict', format('%s: %s (%s)', haops_internal.report_word('Inspection report', zh),
@@ -306,6 +311,7 @@ CREATE FUNCTION haops.report(format text DEFAULT 'html', language text DEFAULT '
 RETURNS text
 LANGUAGE sql VOLATILE STRICT PARALLEL UNSAFE
 SET search_path = pg_catalog, pg_temp
+SET standard_conforming_strings = on
 AS $$
 	SELECT haops_internal.report_write((SELECT json_agg(CASE WHEN m.this_server THEN haops_internal.report_part(p.kept)
 			ELSE json_build_object('member', m.member, 'error', 'only "pg_haops report" asks the other members') END)

@@ -267,6 +267,7 @@ COMMENT ON FUNCTION haops_internal.report_clauses() IS 'the clauses of findings,
 CREATE FUNCTION haops_internal.report_chinese(rest text) RETURNS text
 LANGUAGE plpgsql IMMUTABLE STRICT PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp
+SET standard_conforming_strings = on
 AS $$
 DECLARE
 	clause CONSTANT text := '((?:(?![,;:] ).)*)';

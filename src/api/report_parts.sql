@@ -8,6 +8,7 @@ CREATE FUNCTION haops_internal.report_sections(
 RETURNS SETOF record
 LANGUAGE sql IMMUTABLE PARALLEL SAFE ROWS 30
 SET search_path = pg_catalog, pg_temp
+SET standard_conforming_strings = on
 AS $sections$ VALUES
 (10, 'Members', '成员', false, $q$
 	SELECT member, role, state, sync, address FROM haops.cluster $q$),

@@ -135,6 +135,7 @@ COMMENT ON VIEW haops_internal.statement_texts IS 'texts of the sampled statemen
 CREATE FUNCTION haops_internal.statement_kept(query text) RETURNS text
 LANGUAGE sql IMMUTABLE STRICT PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp
+SET standard_conforming_strings = on
 AS $$
 	SELECT CASE WHEN left(query, 4000) ~* ('^(\s|--[^\n\r]*[\n\r]|/\*((?!/\*|\*/).)*\*/|\()*'
 			'(select|insert|update|delete|merge|with|values|table)\M')

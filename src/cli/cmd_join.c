@@ -326,7 +326,7 @@ bring_configuration(Join *join, HaFault *fault)
 	const char *directory = join->places.config != NULL ? join->places.config : join->local.data;
 
 	if (join->places.config == NULL && ha_files_exists(ha_path("%s/postgresql.conf", directory).text))
-		return true;
+		return ha_settings_drop_paths(&join->local, fault);
 	if (given.network == NULL && join->shown.network[0] != '\0')
 		join->wishes.network = join->shown.network;
 	for (int file = 0; file < HA_SHOWN_COUNT; file++)

@@ -12,6 +12,7 @@
 #include "io/mac.h"
 #include "io/pgconn.h"
 #include "io/process.h"
+#include "ops/members.h"
 
 #define LOGIN_US (30 * 1000 * HA_US_PER_MS)
 #define CONNECT_US (15 * 1000 * HA_US_PER_MS)
@@ -167,6 +168,13 @@ not_let_in(const Change *change, const HaMember *member, HaFault *fault)
 	return ha_fault_prefix(fault, "%s does not take the new password: ", member->name);
 }
 
+/* A standby that is delayed on purpose gets roles and passwords by its replay, which nothing waits for. */
+static bool
+is_awaited(const Change *change, const HaMember *member)
+{
+	return (member->flags & HA_MEMBER_DATA) != 0 && !ha_members_row(&change->leader, member).delayed;
+}
+
 /* Until each server with data lets the new key in, or the old one not any more. */
 static bool
 await_login(const Change *change, bool in, HaFault *fault)
@@ -180,7 +188,7 @@ await_login(const Change *change, bool in, HaFault *fault)
 	{
 		const HaMember *member = &config->member[i];
 
-		while ((member->flags & HA_MEMBER_DATA) && ask_as(key, member, "SELECT 1", text, fault) != in)
+		while (is_awaited(change, member) && ask_as(key, member, "SELECT 1", text, fault) != in)
 		{
 			if (ha_clock_now().mono_us >= until_us || !ha_process_pause(AGAIN_US))
 			{
@@ -227,7 +235,7 @@ none_left_over(const Change *change, HaFault *fault)
 		const HaMember *member = &config->member[i];
 		HaFault ignored;
 
-		ok = !(member->flags & HA_MEMBER_DATA) || await_end(&back, member, LOGIN_US / 3, &ignored) ||
+		ok = !is_awaited(change, member) || await_end(&back, member, LOGIN_US / 3, &ignored) ||
 			ha_fault(fault, "the old key is still in use; end such sessions, or run pg_haops doctor",
 					 "%s does not confirm that no session of the retired role %s is left", member->name,
 					 ha_login_role(&change->next));
@@ -258,7 +266,10 @@ forget(const Change *change, HaFault *fault)
 		return false;
 	for (uint32_t i = 0; i < config->member_count; i++)
 	{
-		if ((config->member[i].flags & HA_MEMBER_DATA) && !await_end(change, &config->member[i], LOGIN_US, fault))
+		if (ha_members_row(&change->leader, &config->member[i]).delayed)
+			ha_command_say("the PostgreSQL of %s takes the old key in the new one's place until its delay is over",
+						   config->member[i].name);
+		if (is_awaited(change, &config->member[i]) && !await_end(change, &config->member[i], LOGIN_US, fault))
 			return false;
 	}
 	return true;

@@ -23,14 +23,15 @@ on_up(void *self, HaId id)
 	ha_frames_ask_events(self, id);
 }
 
-/* Connections that fail because somebody tampers with them are events; the rest goes to the log alone. */
+/* Connections that fail because somebody tampers with them, or because a member has another key, are events. */
 static void
 on_log(void *self, HaSeverity severity, const char *text)
 {
 	HaEngine *engine = self;
 	HaEventRecord record = {.term = engine->node.hard.term, .kind = HA_EVENT_KIND_PEER, .severity = severity};
 
-	if (severity == HA_SEVERITY_CRITICAL)
+	if (severity == HA_SEVERITY_CRITICAL ||
+		(strncmp(text, "member ", strlen("member ")) == 0 && strstr(text, ha_frame_error_text(HA_FRAME_BAD_KEY))))
 	{
 		ha_event_set_text(&record, text);
 		ha_effects_event(engine, &record);

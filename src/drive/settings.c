@@ -260,6 +260,22 @@ add_if(const HaLocal *local, const char *name, const char *bad, const char *want
 	return strcmp(value, bad) != 0 || put(block, name, wanted);
 }
 
+/* A member gets these from its ha worker. A copy of it has none, and must not fall back to what was before. */
+static bool
+add_blanks(const HaLocal *local, char *block, HaFault *fault)
+{
+	static const char *const names[] = {"primary_conninfo", "primary_slot_name", "synchronous_standby_names"};
+	char value[HA_PGDATA_VALUE_SIZE];
+
+	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+	{
+		if (!ha_pgdata_setting(local->programs, local->config, names[i], value, fault) ||
+			(value[0] != '\0' && !put(block, names[i], "")))
+			return false;
+	}
+	return true;
+}
+
 /*
  * Members connect to each other by TLS only. Where the administrator has not set it up, this member's own files do.
  * They lie where a base backup takes them along: the server that is restored from it does not start without them.
@@ -365,7 +381,7 @@ ha_settings_write(const HaLocal *local, const HaControl *control, const HaSettin
 		add_if(local, "max_slot_wal_keep_size", "-1", SLOT_KEEP, block, fault) &&
 		(control->checksums || add_if(local, "wal_log_hints", "off", "on", block, fault)) &&
 		add_listen(local, wishes->sql_host, block, fault) && add_tls(local, block, fault) &&
-		add_wishes(wishes, block) && add_include(local, block))
+		add_blanks(local, block, fault) && add_wishes(wishes, block) && add_include(local, block))
 		return ha_conffile_set_block(path, block, HA_CONF_END, fault) &&
 			ha_pgdata_setting_number(local->programs, local->config, "port", &(long){0},
 									 fault); /* PostgreSQL takes it */

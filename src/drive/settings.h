@@ -39,6 +39,9 @@ extern const char *const ha_settings_ruled[];
  */
 extern bool ha_settings_drop_copied(const HaLocal *local, HaTeller teller, HaFault *fault);
 
+/* For a copy that has the leader's postgresql.conf: takes out the paths of the leader's own files. */
+extern bool ha_settings_drop_paths(const HaLocal *local, HaFault *fault);
+
 /* Names each of the wishes that a setting of the cluster or ALTER SYSTEM overrides. */
 extern void ha_settings_tell_overridden(const HaLocal *local, const HaSettingsWishes *wishes, HaTeller teller);
 

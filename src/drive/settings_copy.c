@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "drive/bring.h"
 #include "drive/repository.h"
 #include "drive/settings.h"
 #include "io/conffile.h"
@@ -61,11 +62,23 @@ ha_settings_drop_copied(const HaLocal *local, HaTeller teller, HaFault *fault)
 	return ok;
 }
 
+bool
+ha_settings_drop_paths(const HaLocal *local, HaFault *fault)
+{
+	static const char *const names[] = {"data_directory", "hba_file", "ident_file", "external_pid_file", NULL};
+	const HaLocalPlaces places = {.data = local->data, .config = local->data, .programs = local->programs};
+	int count;
+
+	/* An included file may name them, too. */
+	return ha_conffile_unset(ha_path("%s/postgresql.conf", local->data).text, names, &count, fault) &&
+		ha_conffile_unset(ha_path("%s/" AUTO_CONF, local->data).text, names, &count, fault) &&
+		ha_bring_check(&places, fault);
+}
+
 void
 ha_settings_tell_overridden(const HaLocal *local, const HaSettingsWishes *wishes, HaTeller teller)
 {
-	static const char *const later[][2] = {{HA_LEDGER_FILE,
-											"the cluster has a value, and ALTER SYSTEM here overrides it"},
+	static const char *const later[][2] = {{HA_LEDGER_FILE, "the cluster has a value; use ALTER SYSTEM here"},
 										   {AUTO_CONF, "the leader's ALTER SYSTEM came along; reset it here"}};
 
 	for (size_t file = 0; file < sizeof(later) / sizeof(later[0]); file++)

@@ -144,7 +144,8 @@ is_silenced(const HaOutboxSilences *all, const HaClusterEvent *event, const HaSt
 {
 	static const char *const severities[] = {"info", "warning", "critical"};
 	bool of_all = (ha_cluster_event_lasts(event) && event->kind != HA_CLUSTER_EVENT_DOWN) ||
-		event->kind == HA_CLUSTER_EVENT_PAUSED || event->kind == HA_CLUSTER_EVENT_FAILOVER || event->stalls;
+		event->kind == HA_CLUSTER_EVENT_PAUSED || event->kind == HA_CLUSTER_EVENT_FAILOVER || event->stalls ||
+		event->kind == HA_CLUSTER_EVENT_DISCARDED || event->kind == HA_CLUSTER_EVENT_FORCED;
 	const char *node = of_all ? NULL : ha_members_name(status, ha_cluster_event_about(event));
 	const char *value[] = {ha_cluster_event_name(event->kind), node != NULL ? node : "", severities[event->severity]};
 	int64_t at_us = is_present(event, status) ? wall_us : event->record->key.wall_us;
@@ -232,6 +233,14 @@ has_left_since(HaEventLog log, const HaClusterEvent *event)
 	return false;
 }
 
+/* Was no commit of this member acknowledged before another one had it? Then a rewind has cost no client anything. */
+static bool
+was_synchronous(HaEventLog log, const HaStatus *status, HaId member)
+{
+	return status->has_config && status->config.k_wanted > 0 &&
+		(status->config.k_min > 0 || next_of(log, log.record, HA_NOTE_SYNC_DEGRADED, member, 0) == NULL);
+}
+
 /* Who was told of a trouble is told of its end. Of a member that has left nothing else is said. */
 static bool
 is_wanted(const HaOutbox *outbox, HaEventLog log, const HaClusterEvent *event, HaSeverity least, const HaStatus *status,
@@ -239,6 +248,8 @@ is_wanted(const HaOutbox *outbox, HaEventLog log, const HaClusterEvent *event, H
 {
 	if ((outbox->no_ends && ha_cluster_event_only_ends(event)) ||
 		(event->kind == HA_CLUSTER_EVENT_PAUSED && event->over))
+		return false;
+	if (event->kind == HA_CLUSTER_EVENT_DISCARDED && was_synchronous(log, status, event->record->key.origin))
 		return false;
 	/* It has come back and gone again, and the channel has heard of neither. */
 	if (event->kind == HA_CLUSTER_EVENT_DOWN && !outbox->no_ends && ha_cluster_event_is_open(log, event))

@@ -6,6 +6,7 @@
 #include "server/alert_claim.h"
 
 #include "access/xact.h"
+#include "access/xlog.h"
 #include "catalog/namespace.h"
 #include "io/clock.h"
 #include "lib/stringinfo.h"
@@ -18,6 +19,8 @@
 
 #define QUERY_LIMIT_MS 5000
 #define REST_MS 60000
+#define STANDBY_US (3000 * HA_US_PER_MS)
+#define STANDBY_AGAIN_MS 10
 
 static HaOutgoing *
 outgoing_of(const char *channel)
@@ -172,6 +175,38 @@ claim(HaOutgoing *outgoing, const char *channels, const char *through, const cha
 	ha_shmem_wake(&ha_shmem->sender_proc);
 }
 
+/* Has a member that streams flushed the WAL up to there? True, too, when none streams. */
+static bool
+is_replicated(XLogRecPtr lsn)
+{
+	return ha_monitor_query(psprintf("SELECT 1 FROM pg_replication_slots WHERE active AND slot_type = 'physical' AND"
+									 " starts_with(slot_name, 'pg_haops_') HAVING max(restart_lsn) < '%X/%X'",
+									 LSN_FORMAT_ARGS(lsn)),
+							0, NULL, QUERY_LIMIT_MS) == NULL;
+}
+
+/*
+ * Only a next leader that has an alert can end it. But alerts must get out when replication hangs: so this waits for a
+ * moment, and not again while the standbys are still behind where it has given up.
+ */
+static void
+await_standby(void)
+{
+	static XLogRecPtr missed = InvalidXLogRecPtr;
+	XLogRecPtr written = GetFlushRecPtr(NULL);
+	HaUs until_us = ha_clock_boot_us() + STANDBY_US;
+
+	if (missed != InvalidXLogRecPtr && !is_replicated(missed))
+		return;
+	missed = InvalidXLogRecPtr;
+	while (missed == InvalidXLogRecPtr && !is_replicated(written))
+	{
+		missed = ha_clock_boot_us() >= until_us ? written : InvalidXLogRecPtr;
+		(void) WaitLatch(MyLatch, WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, STANDBY_AGAIN_MS, PG_WAIT_EXTENSION);
+		CHECK_FOR_INTERRUPTS();
+	}
+}
+
 /* The channels with notifications that are due, as {a,b}; NULL = none. */
 static char *
 channels_waiting(void)
@@ -205,6 +240,7 @@ ha_alert_claim(const char *node)
 	record_answers(node);
 	if (channels_waiting() == NULL)
 		return -1;
+	await_standby();
 	(void) ha_box_read(&ha_shmem->channels_box, ha_shmem->channels, views, sizeof(*views));
 	for (uint32 i = 0; i < views->count; i++)
 	{

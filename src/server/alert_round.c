@@ -59,16 +59,22 @@ silenced_by(const HaAlertEntry *entry, const HaRule *rule, const HaBookPage *pag
 {
 	HaLabelText label[HA_LABELS_MAX + 3];
 	uint32 count = all_labels(entry, label);
+	bool names_node = strstr(rule->summary[HA_LANGUAGE_EN], "{node}") != NULL;
+	bool has_node = names_node || ha_book_label(entry, "node")[0] != '\0';
 	ListCell *cell;
 
 	/* What does not name the leader is about the whole cluster. */
-	if (strstr(rule->summary[HA_LANGUAGE_EN], "{node}") != NULL)
+	if (names_node)
 		label[count++] = (HaLabelText){"node", page->node};
 	foreach (cell, page->silences)
 	{
 		const HaSilenceNow *silence = lfirst(cell);
+		bool of_nodes = false;
 
-		if (ha_suppress_matches(silence->matcher, silence->matcher_count, label, count))
+		/* "All nodes but one" is not the whole cluster either. */
+		for (uint32 i = 0; i < silence->matcher_count; i++)
+			of_nodes |= strcmp(silence->matcher[i].name, "node") == 0 && strcmp(silence->matcher[i].text, "*") != 0;
+		if ((has_node || !of_nodes) && ha_suppress_matches(silence->matcher, silence->matcher_count, label, count))
 			return psprintf(SILENCE "%s", silence->id);
 	}
 	return NULL;
@@ -127,6 +133,12 @@ severity_of(HaAlertEntry *entry, const HaRule *rule, int64 now_us)
 	return rule->severity;
 }
 
+static bool
+is_due_again(const HaAlertEntry *entry, const HaRule *rule, int64 now_us)
+{
+	return rule->times.repeat_us > 0 && now_us - entry->alert.notified_us >= rule->times.repeat_us;
+}
+
 /*
  * Tells what ops/alert does not know of: another severity, the end of a silence, a channel that has come. Returns
  * whether the alert has changed.
@@ -145,7 +157,8 @@ tell(HaBookPage *page, HaAlertEntry *entry, const HaRule *rule, HaNotify notify,
 	kind = notify == HA_NOTIFY_FIRING ? HA_NOTIFICATION_FIRING : HA_NOTIFICATION_REPEAT;
 	if (notify != HA_NOTIFY_FIRING && entry->severity != entry->told_severity)
 		kind = entry->severity > entry->told_severity ? HA_NOTIFICATION_FIRING : HA_NOTIFICATION_EASED;
-	if (notify == HA_NOTIFY_NONE && (kind != HA_NOTIFICATION_REPEAT || unsilenced))
+	if (notify == HA_NOTIFY_NONE &&
+		(kind != HA_NOTIFICATION_REPEAT || unsilenced || (stands && is_due_again(entry, rule, page->now_us))))
 		notify = ha_alert_remind(&entry->alert, page->now_us);
 	if (notify != HA_NOTIFY_NONE || audience != entry->audience)
 		ha_book_page_notification(page, entry, rule, kind, notify == HA_NOTIFY_NONE);

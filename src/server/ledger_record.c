@@ -13,7 +13,9 @@
 #include "access/xlog_internal.h"
 #include "access/xloginsert.h"
 #include "catalog/pg_control.h"
+#include "catalog/pg_database.h"
 #include "catalog/pg_replication_origin.h"
+#include "commands/dbcommands.h"
 #include "commands/defrem.h"
 #include "io/files.h"
 #include "io/login.h"
@@ -142,6 +144,10 @@ try_setting(const char *name, const char *value)
 	ha_guard_setting(name, value);
 	(void) set_config_option(name, value, PGC_POSTMASTER, PGC_S_TEST, GUC_ACTION_SET, false, ERROR, false);
 	refuse_unfit(name, value);
+	if (pg_strcasecmp(name, "pg_haops.database") == 0)
+		(void) get_database_oid(value, false);
+	if (pg_strcasecmp(name, "log_filename") == 0 && strchr(value, '/') != NULL)
+		ereport(ERROR, (errmsg("log_filename is a name in log_directory, without a slash")));
 	if (pg_strcasecmp(name, "local_preload_libraries") == 0 || pg_strcasecmp(name, "session_preload_libraries") == 0)
 		try_libraries(value, pg_tolower(name[0]) == 'l');
 	if (pg_strcasecmp(name, "archive_library") == 0)

@@ -182,6 +182,17 @@ watch_return(HaEventLog log, HaNow now)
 	over = ha_shmem_say_of(status.leader, HA_NOTE_JOINED, HA_SEVERITY_INFO, text);
 }
 
+/* A removal changes the key, so who was away then never hears of it. It knows nothing of the cluster any more. */
+static bool
+is_shut_out(void)
+{
+	for (const HaEventRecord *record = events.record; record < events.record + events.count; record++)
+		if (record->kind == HA_EVENT_KIND_PEER && record->key.origin == status.id && record->key.run == status.run &&
+			strstr(record->text, ha_frame_error_text(HA_FRAME_BAD_KEY)))
+			return true;
+	return false;
+}
+
 /* The core tells of a leader that is lost. After a start there may never have been one. */
 static void
 watch_start(HaNow now)
@@ -193,7 +204,10 @@ watch_start(HaNow now)
 	since_us = since_us != 0 && status.has_config && status.role != HA_ROLE_HELD ? since_us : now.mono_us;
 	if (!over && now.mono_us - since_us > LEADERLESS_US + 2 * status.election_timeout_ms * HA_US_PER_MS &&
 		ha_config_member(&status.config, status.id) != NULL)
-		over = ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING, HA_CLUSTER_EVENT_LEADERLESS);
+		over = ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING,
+							is_shut_out() ?
+								"others hold another key: this member may have been removed while it was away" :
+								HA_CLUSTER_EVENT_LEADERLESS);
 }
 
 /* One turn; returns the milliseconds until the next one at the latest. */

@@ -133,7 +133,8 @@ kill 'TERM', $load;
 # ---- Advice that would do harm ----
 
 is(found('unlogged_tables', 'count(*), count(fix)'), '1|0', 'no SET LOGGED: its readers would find the table empty');
-sql(q{CREATE TABLE note AS SELECT i::text AS t, to_jsonb(i) AS j, (i % 2)::text AS state, i::varchar(20) AS code
+sql(q{CREATE TABLE note AS SELECT i::text AS t, to_jsonb(i) AS j, (i % 2)::text AS state, i::varchar(20) AS code,
+	greatest(i, 150000)::text AS token
 	FROM generate_series(1, 200000) i; ANALYZE note});
 
 sub offered
@@ -144,6 +145,7 @@ sub offered
 }
 is(offered('code = $1'), 'CREATE INDEX CONCURRENTLY ON public.note (code)', 'a btree index for short values');
 is(offered('t = $1 AND state = $2'), '-', 'none that could refuse a value');
+is(offered('token = $1'), '-', 'no hash index where many rows have one value');
 is(paste(offered('j = $1')) . offered('j = $1'), '', 'an index for long ones');
 is(sql("INSERT INTO note (j) SELECT jsonb_agg(md5(i::text)) FROM generate_series(1, 999) i RETURNING 1"), 1,
 	'takes them');

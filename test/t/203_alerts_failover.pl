@@ -51,6 +51,18 @@ is(scalar(about('feishu', qr/warning: a is at 95/)), 1, '16 and not its beginnin
 $cluster->start('n1');
 $cluster->until_streaming('n1', $leader);
 
+# ---- An alert waits for a standby, for a while ----
+
+my @senders = split /\n/, $story->sql('SELECT pid FROM pg_stat_replication');
+kill 'STOP', @senders;
+$story->wrong('lasting', held => 95);
+$story->until_taken('webhook', qr/held is at 95/);
+cmp_ok($story->sql("SELECT extract(epoch FROM now() - fired_at) FROM haops.alerts WHERE labels ->> 'thing' = 'held'"),
+	'>', 3, '17 an alert waits for a standby, and is sent without one');
+kill 'CONT', @senders;
+$story->right('lasting', 'held');
+$story->until_taken('feishu', qr/resolved.*held is at 95/s);
+
 # ---- The sender is killed between the receiver's answer and ours ----
 
 $receiver->control({ channel => 'feishu', what => 'delay', delay_s => 2 });

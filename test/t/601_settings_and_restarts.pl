@@ -30,7 +30,9 @@ like(told(qw(config set), @$_[ 1 .. $#$_ ]), qr/nothing was changed.*$_->[0]/, "
   ['as a member', 'shared_preload_libraries='], ['memory', 'shared_buffers=7TB'],
   ['whole cluster', 'pg_haops.on_promote=/bin/true'], ['not start.*twice', 'min_wal_size=16MB'],
   ['not start.*root certificate', 'ssl_ca_file=/nope'], ['not start.*pg_haops', 'dynamic_library_path=/opt/x'],
-  ['not start.*cipher', 'ssl_ciphers=bad'], ['members need', 'hot_standby=off'], ['members need', 'max_wal_senders=0'],
+  ['not start.*cipher', 'ssl_ciphers=bad'], ['members need', 'hot_standby=off'],
+  ['does not exist', 'pg_haops.database=postgers'], ['without a slash', 'log_filename=/no/x'],
+  ['members need', 'max_wal_senders=0'],
   ['one machine', 'recovery_min_apply_delay=1h'], ['plugins', 'local_preload_libraries=auto_explain'],
   ['nothing', 'session_preload_libraries=nothing'];
 my $origins = $cluster->sql('n1', q{SELECT max(name) FROM pg_settings WHERE name = 'max_active_replication_origins'})

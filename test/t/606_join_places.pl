@@ -16,6 +16,9 @@ like(told('doctor'), qr/^warning +no other data member may lead/m, 'one member a
 
 told(qw(config set work_mem=6MB));
 $cluster->sql('n1', "ALTER SYSTEM SET $_") for 'max_replication_slots = 33', "listen_addresses = '127.0.0.1'";
+my $conf = $cluster->data('n1') . '/postgresql.conf';
+HaBackup::write_file($conf, "hba_file = '" . $cluster->data('n1') . "/pg_hba.conf'\nsynchronous_standby_names = 'old'\n"
+	  . HaBackup::read_file($conf));
 my $node = $cluster->add_node('n2');
 my @join = (qw(pg_haops join --name n2 --data), $cluster->data('n2'), '--key', $cluster->key, '--through',
 	$cluster->place('n1', 'peer'), '--address', $cluster->place('n2', 'port'), '--peer', $cluster->place('n2', 'peer'));
@@ -34,6 +37,9 @@ $cluster->settle_conf($node);
 $cluster->start('n2');
 $cluster->until_true(sub { $cluster->member('n2')->{voter} }, 'n2 votes');
 is($cluster->sql('n2', 'SHOW max_replication_slots'), 33, "with the leader's ALTER SYSTEM");
+is($cluster->sql('n2', 'SHOW hba_file'), $cluster->data('n2') . '/pg_hba.conf', 'and files of its own');
+like(HaBackup::read_file($cluster->data('n2') . '/postgresql.conf'), qr/'old'.*^synchronous_standby_names = ''/ms,
+	'a copy of it would wait for no standby of old');
 $cluster->sql('n1', "ALTER SYSTEM RESET $_") for qw(max_replication_slots listen_addresses);
 $cluster->stop('n2');
 like(told(qw(leave --member n2)), qr/can't do without|needed|majority/, 'one of two is not removed while it is away');
@@ -60,7 +66,7 @@ $cluster = HaOps->plain;
 $dir = $cluster->dir;
 $cluster->sql('n1', 'CREATE UNLOGGED TABLE staged AS SELECT 1');
 $cluster->stop('n1');
-my $conf = $cluster->data('n1') . '/postgresql.conf';
+$conf = $cluster->data('n1') . '/postgresql.conf';
 HaBackup::write_file($conf, HaBackup::read_file($conf) . "synchronous_standby_names = 'a'\n");
 my @create = (qw(create --name n1 --cluster story --address 127.0.0.1 --peer), '127.0.0.1:' . HaOps::free_port());
 like(told(@create), qr/give --sync K/, 'synchronous commits are not given up unasked');
