@@ -84,6 +84,8 @@ strategy_of(Oid operator, Oid collation, Node *column)
 	if (!OidIsValid(left) || (OidIsValid(collation) && collation != exprCollation(bare(column))))
 		return 0;
 	type = lookup_type_cache(left, TYPECACHE_BTREE_OPFAMILY);
+	if (type->btree_opf != lookup_type_cache(getBaseType(exprType(bare(column))), TYPECACHE_BTREE_OPFAMILY)->btree_opf)
+		return 0; /* behind a cast, as of citext to text */
 	return OidIsValid(type->btree_opf) ? get_op_opfamily_strategy(operator, type->btree_opf) : 0;
 }
 

@@ -17,6 +17,7 @@
 #include "utils/typcache.h"
 
 #define ENTRY_BYTES (BLCKSZ / 3 - 128) /* of a btree index, without its headers */
+#define HASH_DISTINCT_MIN 0.9		   /* of all rows */
 #define HASH_EQUALS_MAX 1000		   /* rows with one value */
 
 /* The most bytes that a value of the column takes; ENTRY_BYTES = there is no such limit. */
@@ -36,18 +37,19 @@ width_max(Oid relation, AttrNumber column)
 	return type_maximum_size(type, modifier) > 0 ? type_maximum_size(type, modifier) : ENTRY_BYTES;
 }
 
-/* The rows that have the most common value; all, where that is not known. */
+/* The rows that have the most common value. All, where that is not known, or values repeat: such groups can grow. */
 static double
 most_equals(Oid relation, AttrNumber column, double tuples)
 {
 	HeapTuple tuple = SearchSysCache3(STATRELATTINH, ObjectIdGetDatum(relation), Int16GetDatum(column),
 									  BoolGetDatum(false));
 	AttStatsSlot common;
-	double share = 0;
+	double share;
 
 	if (!HeapTupleIsValid(tuple))
 		return tuples;
-	if (get_attstatsslot(&common, tuple, STATISTIC_KIND_MCV, InvalidOid, ATTSTATSSLOT_NUMBERS))
+	share = ((Form_pg_statistic) GETSTRUCT(tuple))->stadistinct <= -HASH_DISTINCT_MIN ? 0 : 1;
+	if (share == 0 && get_attstatsslot(&common, tuple, STATISTIC_KIND_MCV, InvalidOid, ATTSTATSSLOT_NUMBERS))
 	{
 		share = common.numbers[0];
 		free_attstatsslot(&common);

@@ -265,13 +265,15 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 
 (600, 'settings_pending', NULL, 'The next restart changes these settings.', $q$
 	SELECT 'info' AS severity, name AS object,
-		concat_ws(', ', 'in force: ' || setting || coalesce(' ' || unit, ''), 'waiting: ' || file_setting, reason)
+		concat_ws(', ', 'in force: ' || haops_internal.without_secret(name, setting) || coalesce(' ' || unit, ''),
+			'waiting: ' || haops_internal.without_secret(name, file_setting), reason)
 			AS finding, NULL AS fix, NULL AS undo, 0 AS weight
 	FROM haops.settings_pending $q$),
 (605, 'settings_drift', NULL, 'A failover changes the setting for all clients, or stops replay on a standby.', $q$
 	SELECT CASE WHEN note LIKE 'a standby with less%' THEN 'warning' ELSE 'info' END AS severity,
 		'setting ' || name AS object,
-		(SELECT string_agg(format('%s on %s', coalesce(nullif(v.value, ''), '(empty)'), v.key), ', ' ORDER BY v.key)
+		(SELECT string_agg(format('%s on %s', coalesce(nullif(haops_internal.without_secret(name, v.value), ''),
+				'(empty)'), v.key), ', ' ORDER BY v.key)
 			FROM jsonb_each_text("values") AS v) || coalesce(', in ' || unit, '') AS finding,
 		NULL AS fix, NULL AS undo, 1 AS weight
 	FROM haops.settings_drift $q$),

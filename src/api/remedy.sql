@@ -76,3 +76,14 @@ AS $body$ SELECT regexp_replace(statement, '(''|\$([^$0-9\s][^$\s]*)?\$).*', '..
 COMMENT ON FUNCTION haops_internal.without_strings(text) IS
 'a statement up to its first string, which may be a password: for what is handed to others';
 GRANT EXECUTE ON FUNCTION haops_internal.without_strings(text) TO pg_monitor, haops_operator;
+
+CREATE FUNCTION haops_internal.without_secret(name text, value text) RETURNS text
+LANGUAGE sql IMMUTABLE STRICT PARALLEL SAFE
+SET search_path = pg_catalog, pg_temp
+AS $$
+	SELECT CASE WHEN value <> '' AND name <> 'password_encryption'
+		AND name ~* 'passw|secret|token|key|_command|conninfo|pg_haops[.]on_|url' THEN '...' ELSE value END
+$$;
+COMMENT ON FUNCTION haops_internal.without_secret(text, text) IS
+'the value of a setting, unless it may hold a password: for what is handed to others';
+GRANT EXECUTE ON FUNCTION haops_internal.without_secret(text, text) TO pg_monitor, haops_operator;

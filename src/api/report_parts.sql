@@ -44,7 +44,8 @@ AS $sections$ VALUES
 		2) AS mean_ms, share_percent / 100 AS share
 	FROM haops.slow_statements WHERE "user" !~ '^haops_' ORDER BY total_ms DESC LIMIT 10 $q$),
 (100, 'Their plans', '执行计划', false, $q$
-	SELECT left(haops_internal.without_strings(s.query), 300) AS statement, left(coalesce(e.plan, e.note), 4000) AS plan
+	SELECT left(haops_internal.without_strings(s.query), 300) AS statement,
+		left(coalesce(regexp_replace(e.plan, '''([^'']|'''')*''', '''...''', 'g'), e.note), 4000) AS plan
 	FROM (SELECT * FROM haops.slow_statements WHERE "user" !~ '^haops_' AND database = current_database()
 			AND query ~* '^\s*(select|with|update|delete|merge)' ORDER BY total_ms DESC LIMIT 5) s,
 		LATERAL (SELECT * FROM haops.explain(s.queryid) ORDER BY plan IS NULL LIMIT 1) e
@@ -91,7 +92,8 @@ AS $sections$ VALUES
 		date_trunc('milliseconds', coalesce(outage, duration))::text AS duration, reason AS message
 	FROM haops.drills ORDER BY started DESC LIMIT 10 $q$),
 (200, 'Settings that differ', '不一致的参数', false, $q$
-	SELECT name, "values"::text AS message FROM haops.settings_drift ORDER BY name $q$)
+	SELECT name, (SELECT jsonb_object_agg(key, haops_internal.without_secret(name, value))::text
+		FROM jsonb_each_text("values")) AS message FROM haops.settings_drift ORDER BY name $q$)
 $sections$;
 COMMENT ON FUNCTION haops_internal.report_sections() IS 'the sections of the report';
 

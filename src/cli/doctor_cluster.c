@@ -176,7 +176,7 @@ check_sql(HaReach *reach, const HaMember *member, bool answered, HaFindings *fin
 {
 	char conninfo[HA_LOGIN_CONNINFO_SIZE];
 	char password[HA_LOGIN_PASSWORD_SIZE] = "";
-	char text[64];
+	char text[256];
 	HaFault fault = {.text = ""};
 	bool ok = ha_login_conninfo(&reach->contact.key, member, "pg_haops doctor", conninfo) &&
 		ha_login_password(&reach->contact.key, password) &&
@@ -202,6 +202,10 @@ check_sql(HaReach *reach, const HaMember *member, bool answered, HaFindings *fin
 	{
 		ha_findings_add(findings, HA_FINDING_GOOD, NULL, "%s lets the replication role in from here; PostgreSQL %.40s",
 						member->name, text);
+		if (ha_bring_ask(&reach->contact.key, member, HA_BRING_PENDING_SQL, text, sizeof(text), &fault) &&
+			text[0] != '\0')
+			ha_findings_add(findings, HA_FINDING_WARN, "pg_haops restart --rolling --pending",
+							"%s needs a restart for %s", member->name, text);
 		return;
 	}
 	ha_login_hint(fault.text, member->sql_port, fault.hint, sizeof(fault.hint));

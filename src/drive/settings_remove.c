@@ -2,6 +2,7 @@
  * settings_remove.c: of settings.h, the way back to plain PostgreSQL.
  */
 #include <errno.h>
+#include <glob.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -82,6 +83,20 @@ has_value(const HaLocal *local, const char *name, const char *wanted)
 	return ha_pgdata_setting(local->programs, local->config, name, value, &ignored) && strcmp(value, wanted) == 0;
 }
 
+/* A setting that is lower than the number of these files would keep the server from starting. */
+static bool
+add_room_for(const HaLocal *local, const char *folder, const char *name, char *plain, size_t size)
+{
+	glob_t found = {0};
+	long count = glob(ha_path("%s/%s/*", local->data, folder).text, 0, NULL, &found) == 0 ? (long) found.gl_pathc : 0;
+	long value;
+	HaFault ignored;
+
+	globfree(&found);
+	return !ha_pgdata_setting_number(local->programs, local->config, name, &value, &ignored) || value >= count ||
+		ha_conffile_add(plain, size, name, ha_path("%ld", count).text);
+}
+
 /*
  * What must count, whichever file says otherwise: archiving goes on, by PostgreSQL itself; and so does the wal_level
  * that the library has held for a logical slot, without which the server would not start.
@@ -98,6 +113,9 @@ add_last_words(const HaLocal *local, bool archives, char *plain, size_t size)
 		return false;
 	if (archives)
 		snprintf(plain + strlen(plain), size - strlen(plain), "archive_library = ''\n");
+	if (!add_room_for(local, "pg_replslot", "max_replication_slots", plain, size) ||
+		!add_room_for(local, "pg_twophase", "max_prepared_transactions", plain, size))
+		return false;
 	return !ha_pgdata_control(local->programs, local->data, &control, &ignored) || !control.logical ||
 		has_value(local, "wal_level", "logical") || ha_conffile_add(plain, size, "wal_level", "logical");
 }

@@ -14,7 +14,7 @@
  * Whatever the database has: its owner chooses that. Most of it is SET: members are compared by their settings
  * (haops_internal.settings_query()), and an option of the connection would be seen there as the server's own.
  */
-#define OPTIONS "-c idle_session_timeout=0"
+#define OPTIONS "-c idle_session_timeout=0 -c idle_in_transaction_session_timeout=0"
 #define SETTINGS \
 	"SET statement_timeout = 0; SET lock_timeout = 0; SET ROLE NONE; SET search_path = pg_catalog, pg_temp;" \
 	" SET default_transaction_read_only = off; SET default_transaction_isolation = 'read committed';" \

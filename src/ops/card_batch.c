@@ -86,7 +86,7 @@ add_silence(HaCard *card, const HaNotification *alert)
 	char bytes[sizeof(card->field[0].value)];
 	HaText text = ha_text(bytes, sizeof(bytes));
 
-	if (!is_plain(alert->rule))
+	if (!is_plain(alert->rule) || strcmp(alert->rule, "commits_wait") == 0) /* its commit would wait, too */
 		return;
 	ha_text_format(&text, "SELECT haops.silence('2 h', '%s', '{\"rule\": \"%s\"", labels[card->language].why,
 				   alert->rule);

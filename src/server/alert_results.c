@@ -237,6 +237,8 @@ ask(List *rules, const HaMember *member, bool reached, const char *database)
 
 	if (reached)
 		answer = ha_monitor_ask(member, database, ASK, ASK_LIMIT_MS, why, sizeof(why));
+	if (answer == NULL)
+		seen_us[member->id] = 0; /* all are unknown now, so its last results will be news again */
 	results = expected_of(rules, node, false, answer != NULL ? NOT_YET : why);
 	return answer != NULL ? take_answer(rules, results, answer, &seen_us[member->id]) : results;
 }

@@ -156,10 +156,11 @@ will_be_on(const char *name)
 	return parse_bool(ha_shown_after_reload(name), &on) && on;
 }
 
+/* Not by this session's value: its database may have one of its own. */
 static bool
 writes_by_default(void)
 {
-	return strcmp(GetConfigOptionResetString("default_transaction_read_only"), "on") != 0;
+	return !will_be_on("default_transaction_read_only");
 }
 
 /* Those whom it would let in again. */
@@ -207,7 +208,7 @@ show_refusal(void)
 
 	if (!has_rules || rest == NULL)
 		return "";
-	writes = writes_by_default() && !will_be_on("default_transaction_read_only");
+	writes = writes_by_default();
 	read_rules();
 	for (HaSeenLogin login; strlen(rest) >= 2 * sizeof(login); rest += 2 * sizeof(login))
 	{

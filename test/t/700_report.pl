@@ -47,6 +47,8 @@ is(join(' ', map { $_->{members} } grep { $_->{object} =~ /script/ } @{ $json->{
 is(join(' ', sort map { $_->{name} } @{ $json->{not_checked} }), 'client_authentication', 'what is not checked is said')
   or diag(explain($json->{not_checked}));
 
+is(sql(q{SELECT haops_internal.without_secret('archive_command', 'sshpass -p x')
+	|| haops_internal.without_secret('work_mem', '4MB')}), '...4MB', 'a command may hold a password');
 my $page = page();
 unlike($page, qr/<script|<link|<img|url\(|https?:/, 'the page runs nothing, and needs nothing');
 ok($page =~ /<h1>.*DROP INDEX.*CREATE INDEX.*<polyline/s, 'verdict, fix, undo and charts');
