@@ -74,7 +74,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 (true, 'slot_unread', 'warning', '>', 1073741824, NULL, 536870912, 'bytes',
 	'5 min', '2 min', '1 min', 'leader', '{slot}', '{slot_in_danger, slot_lost}', '{slot}',
 	$$SELECT s.slot, s.retained_bytes AS value FROM haops.replication_slots s WHERE s.slot !~
-		'^(pg_haops_|haops_backup$)' AND s.state <> 'unused'$$,
+		'^(pg_haops_|local_|haops_backup$)' AND s.state <> 'unused'$$,
 	'{node}: slot {slot} keeps {value} of unread WAL',
 	'The disk fills until it is read. Start its reader, or see why it is behind. Drop the slot only if that is gone '
 	'for good: it would have to copy everything again.',
@@ -86,7 +86,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'0', '2 min', '30 s', 'leader', '{slot}', '{slot_lost}', '{slot}',
 	$$SELECT s.slot, CASE s.state WHEN 'losing' THEN 100 WHEN 'near' THEN 100.0 * s.retained_bytes /
 		(s.retained_bytes + s.safe_bytes) END AS value FROM haops.replication_slots s WHERE s.slot !~
-		'^(pg_haops_|haops_backup$)' AND s.state IN ('near', 'losing', 'lost')$$,
+		'^(pg_haops_|local_|haops_backup$)' AND s.state IN ('near', 'losing', 'lost')$$,
 	'{node}: slot {slot} keeps {value} of the WAL that it may keep',
 	'At 100 % it is lost, and its reader must copy everything again. Let it read, or raise max_slot_wal_keep_size '
 	'if the disk has room.',
@@ -94,7 +94,28 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'达到 100 % 后该槽将失效，读取者需要重新全量同步。请让它尽快读取，或在磁盘允许时调大 max_slot_wal_keep_size。',
 	'TABLE haops.replication_slots;'),
 (true, 'slot_lost', 'critical', NULL, NULL, NULL, NULL, NULL, '0', '1 min', '30 s', 'leader', '{slot}', '{}', '{}',
-	$$SELECT s.slot FROM haops.replication_slots s WHERE s.slot !~ '^(pg_haops_|haops_backup$)' AND s.state =
+	$$SELECT s.slot FROM haops.replication_slots s WHERE s.slot !~ '^(pg_haops_|local_|haops_backup$)' AND s.state =
+		'lost'$$,
+	'{node}: slot {slot} is lost',
+	'Its reader must copy everything again with a new slot, unless it is a standby that finds the WAL in an archive.',
+	'{node}：复制槽 {slot} 已失效',
+	'它的读取者需要用新的槽重新全量同步，除非它是能从归档取得所缺 WAL 的备库。',
+	'TABLE haops.replication_slots;'),
+-- These slots stay with their server when another one leads.
+(true, 'local_slot_unread', 'warning', '>', 1073741824, NULL, 536870912, 'bytes',
+	'5 min', '2 min', '1 min', 'every node', '{slot}', '{local_slot_lost}', '{node, slot}',
+	$$SELECT s.slot, s.retained_bytes AS value FROM haops.replication_slots s WHERE s.slot ~
+		'^local_' AND s.state <> 'unused'$$,
+	'{node}: slot {slot} keeps {value} of unread WAL',
+	'The disk fills until it is read. Start its reader, or see why it is behind. Drop the slot only if that is gone '
+	'for good: it would have to copy everything again.',
+	'{node}：复制槽 {slot} 保留了 {value} 未读取的 WAL',
+	'在它被读取之前，磁盘会持续增长。请启动它的读取者，或检查其落后的原因。只有确认不再使用时才能删除该槽，'
+	'否则读取者需要重新全量同步。',
+	'TABLE haops.replication_slots;'),
+(true, 'local_slot_lost', 'critical', NULL, NULL, NULL, NULL, NULL,
+	'0', '1 min', '30 s', 'every node', '{slot}', '{}', '{}',
+	$$SELECT s.slot FROM haops.replication_slots s WHERE s.slot ~ '^local_' AND s.state =
 		'lost'$$,
 	'{node}: slot {slot} is lost',
 	'Its reader must copy everything again with a new slot, unless it is a standby that finds the WAL in an archive.',

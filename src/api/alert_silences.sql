@@ -74,6 +74,9 @@ BEGIN
 		GROUP BY 1, 2
 	LOOP
 		everything := everything AND (m.value ~ '^\*+$' OR m.key IN ('rule', 'severity') AND m.fit = m.names);
+		IF m.key NOT IN ('rule', 'severity', 'node') AND haops_internal.silence_fits(m.value, '') THEN
+			RAISE WARNING '"%" also matches every alert that has no label "%"', m.value, m.key;
+		END IF;
 		CONTINUE WHEN m.fit > 0 OR haops_internal.silence_fits(m.value, '');
 		IF m.key IN ('rule', 'severity', 'node') THEN
 			RAISE WARNING 'this silences nothing: no % is named "%"', m.key, m.value;

@@ -128,6 +128,7 @@ BEGIN
 			RAISE EXCEPTION 'only superusers can write the remedy of a rule' USING ERRCODE = 'insufficient_privilege';
 		ELSIF NEW.remedy ~ '\{' AND (NEW.query, NEW.labels) <> (OLD.query, OLD.labels) THEN
 			NEW.remedy := '';
+			RAISE NOTICE 'the remedy of this rule is removed: it is made of its labels; a superuser can write it again';
 		END IF;
 	END IF;
 	NEW.owner_id := CASE WHEN TG_OP = 'UPDATE' AND NEW.owner = OLD.owner AND NEW.query = OLD.query THEN OLD.owner_id

@@ -238,7 +238,8 @@ check_data(Plan *plan, HaFault *fault)
 	return (strcmp(local->config, local->data) == 0 ||
 			ha_bring_check(&(HaLocalPlaces){.data = local->data, .config = local->config, .programs = local->programs},
 						   fault)) &&
-		ha_settings_check(local, true, fault) && check_losses(plan, fault);
+		ha_settings_check(local, true, fault) && check_losses(plan, fault) &&
+		ha_settings_check_hooks(local, &plan->wishes, fault);
 }
 
 /* Without a port in --address it is the configuration's. */

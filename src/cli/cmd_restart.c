@@ -153,6 +153,9 @@ await_back(const HaMember *member, uint64_t run, bool cloned, HaFault *fault)
 	{
 		HaUs now_us = ha_clock_now().mono_us;
 
+		if (leader.id == member->id)
+			return ha_fault(fault, "pg_haops events says why", "%s was elected meanwhile, with its old data",
+							member->name);
 		tell_waiting(member, began_us);
 		heard_us = strcmp(ha_members_row(&leader, member).state, "silent") != 0 ? now_us : heard_us;
 		if (now_us - began_us >= wait_s * HA_SECOND_US || (cloned && now_us - heard_us >= SILENT_US) ||
@@ -260,7 +263,7 @@ cycle(const HaMember *member, HaRequestKind kind, HaFault *fault)
 				   member->name);
 	if (!await_back(member, own.run, kind == HA_REQUEST_CLONE, fault))
 		return kind == HA_REQUEST_RESTART_CLOSED &&
-			ha_fault(fault, "run this again", "%s lets no client in for a minute, and restarts then", member->name);
+			ha_fault_prefix(fault, "if %s runs, it lets no client in for a minute: ", member->name);
 	if (kind == HA_REQUEST_CLONE && !ha_clone_source_came(&reach.contact, member, began_lsn, fault))
 		return false;
 	printf("%s is back after %s\n", member->name, ha_moment_length(ha_clock_now().mono_us - began_us).text);
@@ -320,6 +323,11 @@ hand_over(const HaConfig *config, HaFault *fault)
 		gid[0] != '\0')
 		return ha_fault(fault, "run this again when it has ended",
 						"a lower limit may have no room for prepared transaction \"%s\"", gid);
+	/* Its start replays the WAL since the last checkpoint, which may have needed the higher limit. */
+	if (closed &&
+		!(ha_bring_checkpoint(&reach.contact.key, old, wait_s * HA_SECOND_US, fault) &&
+		  await_well(heir, reach.limit_us, fault)))
+		return false;
 	if (closed && (!cycle(heir, HA_REQUEST_RESTART_CLOSED, fault) || !await_well(heir, reach.limit_us, fault)))
 		return false;
 	if (raised(heir)[0] != '\0')

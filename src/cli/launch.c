@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cli/command.h"
 #include "cli/launch.h"
 #include "cli/machine.h"
 #include "io/clock.h"
@@ -184,9 +185,10 @@ ha_launch_await(const HaLocal *local, HaContact *contact, HaId id, bool lead, Ha
 }
 
 bool
-ha_launch_can_listen(const HaMember *member, const HaSettingsWishes *wishes, HaFault *fault)
+ha_launch_can_listen(const HaMember *member, const HaSettingsWishes *wishes, bool here, HaFault *fault)
 {
 	HaSocketAddress address;
+	HaFault why;
 	int fd;
 
 	for (int i = 0; i < wishes->setting_count; i++)
@@ -195,10 +197,14 @@ ha_launch_can_listen(const HaMember *member, const HaSettingsWishes *wishes, HaF
 	if (!ha_socket_address(member->peer_host, member->peer_port, &address))
 		return true;
 	fd = ha_socket_listen(&address);
-	if (fd < 0)
-		return ha_fault(fault, "give a free port at an address of this machine; behind NAT, --set " LISTEN_ADDRESS,
-						"--peer %s port %u can't be listened on: %s", member->peer_host, member->peer_port,
-						strerror(errno));
-	ha_socket_close(fd);
-	return true;
+	if (fd >= 0)
+	{
+		ha_socket_close(fd);
+		return true;
+	}
+	ha_fault(here ? fault : &why, "give a free port at an address of this machine; behind NAT, --set " LISTEN_ADDRESS,
+			 "--peer %s port %u can't be listened on: %s", member->peer_host, member->peer_port, strerror(errno));
+	if (!here)
+		ha_command_warn(&why);
+	return !here;
 }

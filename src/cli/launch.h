@@ -25,7 +25,8 @@ ha_launch_await(const HaLocal *local, HaContact *contact, HaId id, bool lead, Ha
  */
 extern void ha_launch_complaint(char *log, bool ended, char *complaint, size_t size);
 
-/* Could the member listen for the others on this machine? Else it would follow, and never be able to elect. */
-extern bool ha_launch_can_listen(const HaMember *member, const HaSettingsWishes *wishes, HaFault *fault);
+/* Could the member listen for the others on this machine? Else it would follow, and never be able to elect.
+ * Unless it starts `here` and now, that is only a warning: its container may be another one. */
+extern bool ha_launch_can_listen(const HaMember *member, const HaSettingsWishes *wishes, bool here, HaFault *fault);
 
 #endif

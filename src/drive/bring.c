@@ -278,3 +278,14 @@ ha_bring_refresh(const HaKey *key, const HaMember *member)
 	if ((member->flags & HA_MEMBER_DATA) != 0)
 		(void) ha_bring_ask(key, member, "SHOW pg_haops.shown_start", answer, sizeof(answer), &ignored);
 }
+
+bool
+ha_bring_checkpoint(const HaKey *key, const HaMember *member, HaUs limit_us, HaFault *fault)
+{
+	struct pg_conn *conn = ha_bring_open(key, member, fault);
+	char answer[16];
+	bool ok = ha_pgconn_ask_on(conn, "CHECKPOINT; SELECT 1", answer, sizeof(answer), limit_us, fault);
+
+	ha_pgconn_close(conn);
+	return ok;
+}

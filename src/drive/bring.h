@@ -65,4 +65,7 @@ extern bool ha_bring_write(const HaShown *shown, const char *directory, HaTeller
 /* Puts the files back that ha_bring_write() has kept. */
 extern void ha_bring_undo(const char *directory);
 
+/* Has that server make a checkpoint, and waits for its end. */
+extern bool ha_bring_checkpoint(const HaKey *key, const HaMember *member, HaUs limit_us, HaFault *fault);
+
 #endif

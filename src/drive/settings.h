@@ -42,6 +42,9 @@ extern bool ha_settings_drop_copied(const HaLocal *local, HaTeller teller, HaFau
 /* For a copy that has the leader's postgresql.conf: takes out the paths of the leader's own files. */
 extern bool ha_settings_drop_paths(const HaLocal *local, HaFault *fault);
 
+/* A base backup has the hooks of its origin, which may move that one's addresses. Each must be given anew, or go. */
+extern bool ha_settings_check_hooks(const HaLocal *local, const HaSettingsWishes *wishes, HaFault *fault);
+
 /* Names each of the wishes that a setting of the cluster or ALTER SYSTEM overrides. */
 extern void ha_settings_tell_overridden(const HaLocal *local, const HaSettingsWishes *wishes, HaTeller teller);
 

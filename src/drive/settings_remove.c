@@ -179,10 +179,10 @@ ha_settings_end_silence(const HaLocal *local, bool same_cluster, HaFault *fault)
 	char *text = ha_files_read(path.text, CONF_BYTES_MAX, NULL);
 	bool ok = true;
 
-	if (text != NULL && strstr(text, HA_SETTINGS_NO_ARCHIVE) && strstr(text, HA_SETTINGS_NO_MONITOR))
+	if (text != NULL && strstr(text, HA_SETTINGS_NO_MONITOR) != NULL)
 	{
 		cut_line(text, HA_SETTINGS_NO_MONITOR);
-		if (same_cluster)
+		if (same_cluster && strstr(text, HA_SETTINGS_NO_ARCHIVE) != NULL)
 			cut_line(text, HA_SETTINGS_NO_ARCHIVE);
 		ok = ha_files_edit(path.text, text, strlen(text)) ||
 			ha_fault(fault, NULL, "\"%s\" can't be written: %s", path.text, strerror(errno));

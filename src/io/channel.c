@@ -334,6 +334,8 @@ ha_channel_read(const char *directory, const char *name, HaChannel *channel, HaF
 	memset(channel, 0, sizeof(*channel));
 	snprintf(path, sizeof(path), "%s/%s.conf", directory, name);
 	wrong = ha_secret_read_bytes(path, text, sizeof(text), &length);
+	if (wrong == HA_SECRET_FAILED && errno == ENOENT)
+		return ha_fault(fault, NULL, "%s.conf is not there; a name has up to 31 of a-z 0-9 _ -", name);
 	if (wrong == HA_SECRET_FAILED)
 		return ha_fault(fault, NULL, "%s.conf: %s: %s", name, wrong, strerror(errno));
 	if (wrong != NULL)
@@ -359,7 +361,7 @@ insert_name(char names[HA_CHANNELS_MAX][HA_CHANNEL_NAME_SIZE], int count, const 
 
 	while (at > 0 && strcmp(names[at - 1], name) > 0)
 		at--;
-	if (at == HA_CHANNELS_MAX)
+	if (at == HA_CHANNELS_MAX || (at > 0 && strcmp(names[at - 1], name) == 0))
 		return count;
 	if (count == HA_CHANNELS_MAX)
 		count--;
@@ -368,17 +370,18 @@ insert_name(char names[HA_CHANNELS_MAX][HA_CHANNEL_NAME_SIZE], int count, const 
 	return count + 1;
 }
 
-/* The channel's name from that of its file; false for other files. */
+/* The channel's name from that of its file. A name that is none gets a similar one, and so is shown as unusable. */
 static bool
 name_of(const char *file, char name[HA_CHANNEL_NAME_SIZE])
 {
 	size_t length = strlen(file);
 
-	if (length < 6 || length - 5 >= HA_CHANNEL_NAME_SIZE || strcmp(file + length - 5, ".conf") != 0)
+	if (length < 6 || file[0] == '.' || strcmp(file + length - 5, ".conf") != 0)
 		return false;
-	memcpy(name, file, length - 5);
-	name[length - 5] = '\0';
-	return is_name(name);
+	snprintf(name, HA_CHANNEL_NAME_SIZE, "%.*s", (int) length - 5, file);
+	for (char *c = name; *c != '\0'; c++)
+		*c = strchr("abcdefghijklmnopqrstuvwxyz0123456789_-", *c) != NULL ? *c : '_';
+	return true;
 }
 
 int

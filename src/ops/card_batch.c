@@ -96,7 +96,8 @@ add_silence(HaCard *card, const HaNotification *alert)
 
 		if (!is_plain(label->name) || !is_plain(label->value))
 			return;
-		ha_text_format(&text, ", \"%s\": \"%s\"", label->name, label->value);
+		if (strcmp(label->name, "rule") != 0 && strcmp(label->name, "severity") != 0) /* the alert's own count */
+			ha_text_format(&text, ", \"%s\": \"%s\"", label->name, label->value);
 	}
 	ha_text_add(&text, "}');");
 	ha_card_add_field(card, labels[card->language].silence, text.cut ? "" : bytes);

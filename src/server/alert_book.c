@@ -261,8 +261,9 @@ take_finding(HaAlertEntry *entry, const HaResult *result, HaFinding finding, con
 static void
 note_finding(const HaResult *result, const HaFinding *finding, const HaStatus *status)
 {
+	static const uint8 no_cluster[16] = {0}; /* an alert stays the same when its server begins a cluster */
 	HaLabelText identity = {psprintf(UINT64_FORMAT, finding->key), result->node != NULL ? result->node : ""};
-	uint64 fingerprint = ha_alert_fingerprint(status->cluster.byte, result->rule->name, &identity, 1);
+	uint64 fingerprint = ha_alert_fingerprint(no_cluster, result->rule->name, &identity, 1);
 	HaAlertEntry *entry = hash_search(book, &fingerprint, HASH_FIND, NULL);
 	HaSeen seen = seen_of(finding, entry);
 	bool found;

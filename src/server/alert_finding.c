@@ -292,3 +292,17 @@ ha_finding_words(const HaRule *rule, const HaFinding *finding, const char *node,
 	ha_template_expand(&text, pattern, label, count, ha_finding_amount(rule, finding->value, language));
 	return bytes;
 }
+
+char *
+ha_finding_remedy(const HaRule *rule, const HaFinding *finding, const char *node)
+{
+	char *remedy = ha_finding_words(rule, finding, node, rule->remedy, HA_LANGUAGE_EN, 2 * HA_FINDING_SIZE(remedy));
+
+	for (uint32 i = 0; i < finding->label_count; i++)
+	{
+		if (strlen(finding->label[i].value) + MAX_MULTIBYTE_CHAR_LEN >= HA_FINDING_SIZE(label[0].value) &&
+			strstr(rule->remedy, psprintf("{%s}", finding->label[i].name)) != NULL)
+			return "";
+	}
+	return strlen(remedy) < HA_FINDING_SIZE(remedy) ? remedy : "";
+}

@@ -179,11 +179,18 @@ begin_notification(HaBookPage *page, const HaAlertEntry *entry, const char *kind
 
 /* A channel may have its own language. */
 static void
-add_words(StringInfo json, const HaBookPage *page, const HaFinding *finding, const HaRule *rule, HaLanguage language)
+add_words(StringInfo json, const HaBookPage *page, const HaAlertEntry *entry, const HaRule *rule, HaLanguage language)
 {
+	static const char *const stale[] = {"unknown now; last seen: ", "当前未知；最后所见："};
+	const HaFinding *finding = &entry->finding;
+	const char *before = entry->seen != HA_SEEN_UNKNOWN ?
+		"" :
+		stale[GetDatabaseEncoding() == PG_UTF8 ? language : HA_LANGUAGE_EN];
+
 	ha_book_json(json, "summary",
-				 ha_finding_words(rule, finding, page->node, rule->summary[language], language,
-								  HA_FINDING_SIZE(summary)));
+				 psprintf("%s%s", before,
+						  ha_finding_words(rule, finding, page->node, rule->summary[language], language,
+										   HA_FINDING_SIZE(summary) - strlen(before))));
 	ha_book_json(json, "description",
 				 ha_finding_words(rule, finding, page->node, rule->description[language], language,
 								  HA_FINDING_SIZE(description)));
@@ -207,14 +214,12 @@ ha_book_page_notification(HaBookPage *page, const HaAlertEntry *entry, const HaR
 	ha_book_json(json, "severity", ha_rule_severity_name(entry->severity));
 	ha_book_json(json, "rule", entry->rule);
 	ha_book_json(json, "page", rule->page);
-	ha_book_json(json, "remedy",
-				 ha_finding_words(rule, &entry->finding, page->node, rule->remedy, HA_LANGUAGE_EN,
-								  HA_FINDING_SIZE(remedy)));
+	ha_book_json(json, "remedy", ha_finding_remedy(rule, &entry->finding, page->node));
 	add_number(json, "starts_us", entry->alert.starts_us);
 	add_labels(json, &entry->finding, rule);
-	add_words(json, page, &entry->finding, rule, HA_LANGUAGE_EN);
+	add_words(json, page, entry, rule, HA_LANGUAGE_EN);
 	appendStringInfoString(json, ",\"zh\":{");
-	add_words(json, page, &entry->finding, rule, HA_LANGUAGE_ZH);
+	add_words(json, page, entry, rule, HA_LANGUAGE_ZH);
 	appendStringInfoString(json, "}}}");
 }
 

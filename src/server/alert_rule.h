@@ -136,4 +136,8 @@ extern char *ha_finding_words(const HaRule *rule, const HaFinding *finding, cons
 
 #define HA_FINDING_SIZE(member) sizeof(((HaNotification *) NULL)->member)
 
+/* Superusers paste it. So it is empty when it, or a label in it, may have been cut: a closing quote could be missing.
+ */
+extern char *ha_finding_remedy(const HaRule *rule, const HaFinding *finding, const char *node);
+
 #endif

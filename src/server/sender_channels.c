@@ -39,6 +39,9 @@ begin_channel(HaSenderChannel *channel, const HaNotifierChannel *file)
 {
 	memset(channel, 0, sizeof(*channel));
 	strlcpy(channel->view.name, file->name, sizeof(channel->view.name));
+	/* Until its file can be read: nothing that it may not want waits for it, and no end is dropped. */
+	channel->view.severity = HA_SEVERITY_CRITICAL;
+	channel->view.resolved = true;
 	channel->used = true;
 	ha_outbox_start(&channel->outbox);
 	channel->outbox.since_us = Min(file->written_us, ha_clock_wall_us()) - JUST_BEFORE_US;

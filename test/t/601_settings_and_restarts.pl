@@ -114,6 +114,12 @@ note "pgbench: $acked transactions; its connection broke $broken times, in 2 swi
 cmp_ok($broken, '<=', 2, 'no transaction fails but at a switchover');
 cmp_ok($cluster->sql($cluster->leader, 'SELECT count(*) FROM pgbench_history'), '>=', $acked || 1, 'none is lost');
 like(told(qw(restart --rolling --pending)), qr/no setting waits/, 'nothing is left');
+for my $name (@all)
+{
+	$cluster->sql($name, $_) for 'ALTER SYSTEM SET max_prepared_transactions = 0', 'SELECT pg_reload_conf()';
+}
+$cluster->sql($cluster->leader, $_) for "BEGIN; CREATE TABLE two (); PREPARE TRANSACTION 'x'", "COMMIT PREPARED 'x'";
+like(told(qw(restart --rolling --pending --wait 60)), qr/^done/m, 'a limit falls below what the last WAL has needed');
 
 # ---- A clone, and a change that a failover has lost ----
 

@@ -25,7 +25,8 @@ my @join = (qw(pg_haops join --name n2 --data), $cluster->data('n2'), '--key', $
 
 sub joined { return join '', ($cluster->run(@join, @_))[ 1, 2 ] }
 
-like(($cluster->run(@join[ 0 .. $#join - 1 ], '192.0.2.1:7432'))[2], qr/can't be listened on/, "another one's address");
+like(($cluster->run(@join[ 0 .. $#join - 1 ], '192.0.2.1:7432', '--start'))[2], qr/error: .*can't be listened on/,
+	"another one's address");
 like(joined('--wal-directory', $dir), qr/is to hold the WAL, and is not empty/, 'a place that is taken');
 like(joined('--wal-directory', "$dir/wal", '--set', 'shared_buffers=plenty'), qr/shared_buffers/,
 	'a failure at the end');
@@ -71,7 +72,15 @@ HaBackup::write_file($conf, HaBackup::read_file($conf) . "synchronous_standby_na
 my @create = (qw(create --name n1 --cluster story --address 127.0.0.1 --peer), '127.0.0.1:' . HaOps::free_port());
 like(told(@create), qr/give --sync K/, 'synchronous commits are not given up unasked');
 like(told(@create, qw(--sync 0)), qr/unlogged tables with rows/, 'nor the rows of unlogged tables');
-like(told(@create, qw(--sync 0 --lose-unlogged)), qr/first member.*max_slot_wal_keep_size is/s, 'a new limit is said');
+my $altered = $cluster->data('n1') . '/postgresql.auto.conf';
+HaBackup::write_file($altered, "pg_haops.monitor = 'off'\n");
+HaBackup::write_file($conf, HaBackup::read_file($conf) . "pg_haops.on_opening = 'true'\nprimary_conninfo = 'host=a'\n");
+push @create, qw(--sync 0 --lose-unlogged);
+like(told(@create), qr/copy of a member, and has that one's hook/, 'a copy runs no hook of its origin unasked');
+like(told(@create, '--set', 'pg_haops.on_opening='), qr/first member.*max_slot_wal_keep_size is/s,
+	'a new limit is said');
+unlike(HaBackup::read_file($altered), qr/monitor/, 'its rules are evaluated again');
+like(HaBackup::read_file($conf), qr/host=a.*^primary_conninfo = ''/ms, 'and its copies follow no primary of old');
 mkdir $cluster->state_file('n1', 'channels');
 HaBackup::write_file($cluster->state_file('n1', 'channels/ops.conf'), 'type = feishu');
 my ($kept) = told('uninstall') =~ /channels of alerts are kept in "(.*)"/;

@@ -1,0 +1,35 @@
+# What a newcomer gets wrong is said; what others can name does not get out of its quotes; old news says that it is old.
+use strict;
+use warnings;
+use Test::More;
+use HaAlerts;
+
+my $story = HaAlerts->new(alone => 1, options => "shared_preload_libraries = 'pg_haops'",
+	receiver => { no_limits => 1 }, channels => { ops => 'feishu', 'dba.team' => 'feishu' });
+
+ok($story->until_sql("SELECT count(*) FROM haops.alert_channel WHERE name = 'dba_team' AND state = 'unusable'",
+	'listed'),
+	'a file with a name that is none is shown');
+
+$story->rule('quoted', query => 'SELECT quote_literal(thing) AS q, value FROM public.trouble', summary => 'at {value}',
+	remedy => 'SELECT {q};', repeat_every => '3 s');
+$story->wrong('quoted', short => 95);
+like(($story->until_taken('feishu:ops', qr/at 95/))[0]{text}, qr/SELECT 'short';/, 'a remedy');
+$story->sql('UPDATE trouble SET value = NULL');
+ok($story->until_taken('feishu:ops', qr/unknown now; last seen: at 95/), 'a reminder says that it is unknown');
+$story->wrong('quoted', 'x' x 130 => 96);
+unlike(($story->until_taken('feishu:ops', qr/at 96/))[0]{text}, qr/SELECT 'x/, 'none with a label that was cut');
+
+my $cluster = $story->cluster;
+$story->channel(ops => [ 'feishu', 'mistyped = 1' ]);
+$cluster->stop('n1');
+$cluster->start('n1');
+$story->right('quoted', 'short');
+$story->until_sql("SELECT count(*) = 1 FROM haops.alerts", 'one has ended');
+$story->channel(ops => 'feishu');
+ok($story->until_taken('feishu:ops', qr/resolved.*at 95/s), 'a channel that was unusable at the start gets the end');
+
+like(($cluster->run(qw(psql -d postgres -h), $cluster->dir, '-p', $cluster->node('n1')->{port}, '-c',
+	q{SELECT haops.silence('1 min', 'typo', '{"regoin": "!eu"}')}))[2], qr/every alert that has no label/,
+		'a negation');
+done_testing();
