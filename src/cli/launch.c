@@ -2,22 +2,18 @@
  * launch.c: see launch.h.
  */
 #include <fcntl.h>
-#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cli/command.h"
 #include "cli/launch.h"
 #include "cli/machine.h"
 #include "io/clock.h"
 #include "io/files.h"
 #include "io/process.h"
 #include "ops/text.h"
-#include "io/socket.h"
 
-#define LISTEN_ADDRESS "pg_haops.listen_address"
 #define START_LIMIT_US (60 * 1000 * HA_US_PER_MS)
 #define ASK_US (100 * HA_US_PER_MS)
 #define LOCK_US (2000 * HA_US_PER_MS)
@@ -182,29 +178,4 @@ ha_launch_await(const HaLocal *local, HaContact *contact, HaId id, bool lead, Ha
 	return fault_with_log(fault, false, "the server's log and pg_haops status say more",
 						  lead ? "the server was started, but does not lead in time" :
 								 "the server was started, but does not follow and vote in time");
-}
-
-bool
-ha_launch_can_listen(const HaMember *member, const HaSettingsWishes *wishes, bool here, HaFault *fault)
-{
-	HaSocketAddress address;
-	HaFault why;
-	int fd;
-
-	for (int i = 0; i < wishes->setting_count; i++)
-		if (strncmp(wishes->setting[i], LISTEN_ADDRESS "=", strlen(LISTEN_ADDRESS "=")) == 0)
-			return true;
-	if (!ha_socket_address(member->peer_host, member->peer_port, &address))
-		return true;
-	fd = ha_socket_listen(&address);
-	if (fd >= 0)
-	{
-		ha_socket_close(fd);
-		return true;
-	}
-	ha_fault(here ? fault : &why, "give a free port at an address of this machine; behind NAT, --set " LISTEN_ADDRESS,
-			 "--peer %s port %u can't be listened on: %s", member->peer_host, member->peer_port, strerror(errno));
-	if (!here)
-		ha_command_warn(&why);
-	return !here;
 }

@@ -6,7 +6,6 @@
 
 #include "drive/contact.h"
 #include "drive/local.h"
-#include "drive/settings.h"
 
 /* By pg_ctl, in the background, its output in `log` (NULL: server.log in the state directory). Does not wait. One that
  * pg_lsclusters shows is started by pg_ctlcluster, unless `log` is given. */
@@ -24,9 +23,5 @@ ha_launch_await(const HaLocal *local, HaContact *contact, HaId id, bool lead, Ha
  * when none is found, and the server has ended, the last lines of the log; else nothing. Cuts the log.
  */
 extern void ha_launch_complaint(char *log, bool ended, char *complaint, size_t size);
-
-/* Could the member listen for the others on this machine? Else it would follow, and never be able to elect.
- * Unless it starts `here` and now, that is only a warning: its container may be another one. */
-extern bool ha_launch_can_listen(const HaMember *member, const HaSettingsWishes *wishes, bool here, HaFault *fault);
 
 #endif

@@ -1,6 +1,7 @@
 /*
  * reach.c: see reach.h.
  */
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,6 +15,9 @@
 #include "io/mac.h"
 #include "io/pgconn.h"
 #include "io/process.h"
+#include "io/socket.h"
+
+#define LISTEN_ADDRESS "pg_haops.listen_address"
 
 bool
 ha_reach_address(const HaCommand *command, const char *option, const char *text, uint16_t default_port,
@@ -203,4 +207,29 @@ ha_reach_wal_refused(const HaReach *reach, const HaMember *member, bool logs_in,
 	ha_fault(fault, "put the lines of pg_haops at the top of its pg_hba.conf, as on the other members, and reload",
 			 "nobody here could follow %s: %s", member->name, said.text);
 	return true;
+}
+
+bool
+ha_reach_can_listen(const HaMember *member, const HaSettingsWishes *wishes, bool here, HaFault *fault)
+{
+	HaSocketAddress address;
+	HaFault why;
+	int fd;
+
+	for (int i = 0; i < wishes->setting_count; i++)
+		if (strncmp(wishes->setting[i], LISTEN_ADDRESS "=", strlen(LISTEN_ADDRESS "=")) == 0)
+			return true;
+	if (!ha_socket_address(member->peer_host, member->peer_port, &address))
+		return true;
+	fd = ha_socket_listen(&address);
+	if (fd >= 0)
+	{
+		ha_socket_close(fd);
+		return true;
+	}
+	ha_fault(here ? fault : &why, "give a free port at an address of this machine; behind NAT, --set " LISTEN_ADDRESS,
+			 "--peer %s port %u can't be listened on: %s", member->peer_host, member->peer_port, strerror(errno));
+	if (!here)
+		ha_command_warn(&why);
+	return !here;
 }

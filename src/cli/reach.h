@@ -7,6 +7,7 @@
 #include "cli/command.h"
 #include "drive/contact.h"
 #include "drive/local.h"
+#include "drive/settings.h"
 
 typedef struct HaReach
 {
@@ -73,5 +74,9 @@ extern bool ha_reach_address(const HaCommand *command, const char *option, const
  * A connection that has passed is refused by pg_haops (server/admission.c), which is a line in that server's log.
  */
 extern bool ha_reach_wal_refused(const HaReach *reach, const HaMember *member, bool logs_in, HaFault *fault);
+
+/* Could the member listen for the others on this machine? Else it would follow, and never be able to elect.
+ * Unless it starts `here` and now, that is only a warning: its container may be another one. */
+extern bool ha_reach_can_listen(const HaMember *member, const HaSettingsWishes *wishes, bool here, HaFault *fault);
 
 #endif

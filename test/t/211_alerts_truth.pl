@@ -136,7 +136,8 @@ until_state('lost', 'firing');
 $story->wrong('lost', page => 'NULL');
 until_state('lost', 'unknown');
 $story->sql(qq{SELECT haops.unsilence($silence), haops.silence('30 s', 'work', '{"node": "n1", "rule": "lost"}')});
-comes(qr/warning: page is at 95/, '6 what has fired, and is unknown since, is told; it is not about the leader');
+comes(qr/warning: unknown now; last seen: page is at 95/,
+	'6 what has fired, and is unknown since, is told; it is not about the leader');
 
 $silence = $story->sql("SELECT haops.silence('1 h', 'nightly',
 	starts_at => now() - interval '72 h 1 min', every => '24 h')");
