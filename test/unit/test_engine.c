@@ -419,6 +419,15 @@ test_a_witness_leaves_nothing_behind(void **state)
 	CREW_UNTIL(crew_leader() != 0);
 }
 
+static bool
+is_reached_by(HaId id, HaId other)
+{
+	static HaStatus status;
+
+	ha_engine_status(crew[id].engine, &status);
+	return ha_set_has(status.reached_by, other);
+}
+
 static void
 test_a_witness_pushes_no_events_out(void **state)
 {
@@ -426,7 +435,10 @@ test_a_witness_pushes_no_events_out(void **state)
 	Caller run[2];
 
 	(void) state;
+	/* A connection of the real one that is still on its way would take the place of the first thief's. */
+	CREW_UNTIL(is_reached_by(1, 3));
 	crew_kill(3);
+	CREW_UNTIL(!is_reached_by(1, 3));
 	run[0] = call_as_thief(1, 98);
 	run[1] = call_as_thief(1, 99);
 	for (int i = 0; i < 60 * 50; i++)
