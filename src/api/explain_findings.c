@@ -25,7 +25,6 @@
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"
-#include "utils/typcache.h"
 
 PG_FUNCTION_INFO_V1(ha_api_explain_findings);
 
@@ -140,37 +139,16 @@ advise(Walk *walk, Plan *scan, HaFinding *index)
 	walk->advised = scan;
 }
 
-/* Not by COLLATE or USING. */
-static bool
-is_plain_order(const Sort *sort, const Plan *scan)
-{
-	const TargetEntry *target = get_tle_by_resno(scan->targetlist, sort->sortColIdx[0]);
-	const Node *column = target != NULL ? (Node *) target->expr : NULL;
-	const TypeCacheEntry *type;
-
-	while (column != NULL && IsA(column, RelabelType))
-		column = (Node *) ((const RelabelType *) column)->arg;
-	if (column == NULL || exprCollation(column) != sort->collations[0])
-		return false;
-	type = lookup_type_cache(exprType(column), TYPECACHE_LT_OPR | TYPECACHE_GT_OPR);
-	return sort->sortOperators[0] == type->lt_opr || sort->sortOperators[0] == type->gt_opr;
-}
-
-/* A plain index gives the rows in ascending order with NULLs last, and backwards. */
 static void
 look_at_order(Walk *walk, Sort *sort, const Limit *limit)
 {
 	Plan *scan = outerPlan(sort);
 	Const *count = limit != NULL ? (Const *) limit->limitCount : NULL;
-	bool descends;
 
-	if (count == NULL || sort->numCols != 1 || !is_big_scan(walk, scan) || (IsA(count, Const) && count->constisnull) ||
-		!OidIsValid(get_equality_op_for_ordering_op(sort->sortOperators[0], &descends)) ||
-		descends != sort->nullsFirst[0] || !is_plain_order(sort, scan))
-		return;
-	advise(walk, scan,
-		   ha_explain_index_for_order((Scan *) scan, relation_of(walk, scan), sort->sortColIdx[0],
-									  IsA(count, Const) ? (double) DatumGetInt64(count->constvalue) : LIMIT_ROWS));
+	if (count != NULL && is_big_scan(walk, scan) && !(IsA(count, Const) && count->constisnull))
+		advise(walk, scan,
+			   ha_explain_index_for_order(sort, relation_of(walk, scan),
+										  IsA(count, Const) ? (double) DatumGetInt64(count->constvalue) : LIMIT_ROWS));
 }
 
 /* A big table is read whole for the few rows that were hashed. Not when all of its rows are wanted anyway. */
@@ -178,15 +156,10 @@ static void
 look_at_join(Walk *walk, HashJoin *join)
 {
 	Plan *scan = outerPlan(join);
-	Var *key = linitial(join->hashkeys);
 	JoinType type = join->join.jointype;
 
-	if (IsA(key, RelabelType))
-		key = (Var *) ((RelabelType *) key)->arg;
-	if ((type == JOIN_INNER || type == JOIN_SEMI || type == JOIN_RIGHT) && IsA(key, Var) && is_big_scan(walk, scan))
-		advise(walk, scan,
-			   ha_explain_index_for_join((Scan *) scan, relation_of(walk, scan), key->varattno,
-										 innerPlan(join)->plan_rows));
+	if ((type == JOIN_INNER || type == JOIN_SEMI || type == JOIN_RIGHT) && is_big_scan(walk, scan))
+		advise(walk, scan, ha_explain_index_for_join(join, relation_of(walk, scan)));
 }
 
 static void
@@ -441,7 +414,10 @@ ha_api_explain_findings(PG_FUNCTION_ARGS)
 			if (foreach_current_index(cell) >= FINDINGS_MAX)
 				break;
 			if (((HaFinding *) lfirst(cell))->hypothetical != NULL)
+			{
 				ha_explain_hypo(&statements[i], lfirst(cell));
+				ha_explain_index_doubt(&statements[i], lfirst(cell));
+			}
 			put_finding(fcinfo, &statements[i], lfirst(cell));
 		}
 	}

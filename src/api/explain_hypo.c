@@ -101,4 +101,9 @@ ha_explain_hypo(const HaStatement *statement, HaFinding *finding)
 	else if (hypo.after > 0)
 		finding->figure = psprintf("%s; HypoPG: cost of the statement %.0f, with the index %.0f", finding->figure,
 								   hypo.before, hypo.after);
+	if (reason == NULL && hypo.after > 0 && hypo.after >= hypo.before)
+	{
+		finding->advice = "the planner would not use such an index";
+		finding->statement = NULL;
+	}
 }

@@ -1,205 +1,58 @@
 /*
  * explain_index.c: finds the index that a sequential scan lacks.
  *
- * Its columns are those that the filter compares with a constant for the scan, by an operator of the default btree
- * operator class: first columns compared for equality, the one with most distinct values first, then one column with a
- * range. The estimated cost assumes that each row is on a page of its own.
+ * explain_wanted.h says what its columns are. The estimated cost assumes that each row is on a page of its own, unless
+ * the table lies in their order.
  */
 #include "server/compat.h"
 
 #include "api/explain_parts.h"
+#include "api/explain_wanted.h"
 
 #include "access/genam.h"
 #include "access/htup_details.h"
-#include "access/stratnum.h"
 #include "access/sysattr.h"
 #include "access/table.h"
+#include "access/transam.h"
 #include "catalog/partition.h"
 #include "catalog/pg_am.h"
 #include "catalog/pg_index.h"
-#include "catalog/pg_statistic.h"
 #include "lib/stringinfo.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/cost.h"
 #include "optimizer/optimizer.h"
-#include "parser/parsetree.h"
 #include "utils/builtins.h"
+#include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
-#include "utils/syscache.h"
-#include "utils/typcache.h"
-
-#define COLUMNS_MAX 4
-
-typedef struct Wanted
-{
-	Scan *scan;
-	Oid relation;
-	double pages;
-	double tuples;
-	int equal_count;
-	AttrNumber equal[COLUMNS_MAX];
-	double distinct[COLUMNS_MAX];
-	AttrNumber range; /* 0 = none */
-	bool partition;
-	double descents; /* how often the index would be searched */
-	int others;		 /* conditions that no column of the index meets */
-} Wanted;
-
-/* ---- What the filter compares ---- */
-
-static Node *
-bare(Node *node)
-{
-	while (node != NULL && IsA(node, RelabelType))
-		node = (Node *) ((RelabelType *) node)->arg;
-	return node;
-}
-
-/* The column of the scanned table that the node is; 0 for anything else. */
-static AttrNumber
-column_of(const Wanted *wanted, Node *node)
-{
-	Var *var = (Var *) bare(node);
-
-	if (var == NULL || !IsA(var, Var) || var->varno != (int) wanted->scan->scanrelid || var->varlevelsup != 0)
-		return 0;
-	return Max(var->varattno, 0);
-}
-
-static bool
-is_steady(Node *node)
-{
-	return !contain_var_clause(node) && !contain_volatile_functions(node);
-}
-
-static int
-strategy_of(Oid operator, Oid collation, Node *column)
-{
-	Oid left;
-	Oid right;
-	TypeCacheEntry *type;
-
-	op_input_types(operator, & left, &right);
-	if (!OidIsValid(left) || (OidIsValid(collation) && collation != exprCollation(bare(column))))
-		return 0;
-	type = lookup_type_cache(left, TYPECACHE_BTREE_OPFAMILY);
-	if (type->btree_opf != lookup_type_cache(getBaseType(exprType(bare(column))), TYPECACHE_BTREE_OPFAMILY)->btree_opf)
-		return 0; /* behind a cast, as of citext to text */
-	return OidIsValid(type->btree_opf) ? get_op_opfamily_strategy(operator, type->btree_opf) : 0;
-}
-
-static double
-distinct_values(const Wanted *wanted, AttrNumber column)
-{
-	HeapTuple tuple = SearchSysCache3(STATRELATTINH, ObjectIdGetDatum(wanted->relation), Int16GetDatum(column),
-									  BoolGetDatum(false));
-	double distinct;
-
-	if (!HeapTupleIsValid(tuple))
-		return 0;
-	distinct = ((Form_pg_statistic) GETSTRUCT(tuple))->stadistinct;
-	ReleaseSysCache(tuple);
-	return distinct < 0 ? -distinct * wanted->tuples : distinct;
-}
-
-static void
-want_equal(Wanted *wanted, AttrNumber column)
-{
-	double distinct = distinct_values(wanted, column);
-	int place = wanted->equal_count;
-
-	for (int i = 0; i < wanted->equal_count; i++)
-	{
-		if (wanted->equal[i] == column)
-			return;
-	}
-	if (place == COLUMNS_MAX)
-	{
-		wanted->others++;
-		return;
-	}
-	for (; place > 0 && wanted->distinct[place - 1] < distinct; place--)
-	{
-		wanted->equal[place] = wanted->equal[place - 1];
-		wanted->distinct[place] = wanted->distinct[place - 1];
-	}
-	wanted->equal[place] = column;
-	wanted->distinct[place] = distinct;
-	wanted->equal_count++;
-}
-
-/* Takes column and strategy of a comparison. */
-static void
-want(Wanted *wanted, AttrNumber column, int strategy)
-{
-	if (column != 0 && strategy == BTEqualStrategyNumber)
-		want_equal(wanted, column);
-	else if (column != 0 && strategy != 0 && (wanted->range == 0 || wanted->range == column))
-		wanted->range = column;
-	else
-		wanted->others++;
-}
-
-static void
-want_clause(Wanted *wanted, Node *clause)
-{
-	AttrNumber column = 0;
-	int strategy = 0;
-
-	if (IsA(clause, OpExpr) && list_length(((OpExpr *) clause)->args) == 2)
-	{
-		OpExpr *op = (OpExpr *) clause;
-		Node *left = linitial(op->args);
-		Node *right = lsecond(op->args);
-
-		if ((column = column_of(wanted, left)) != 0 && is_steady(right))
-			strategy = strategy_of(op->opno, op->inputcollid, left);
-		else if ((column = column_of(wanted, right)) != 0 && is_steady(left) && OidIsValid(get_commutator(op->opno)))
-			strategy = strategy_of(get_commutator(op->opno), op->inputcollid, right);
-	}
-	else if (IsA(clause, ScalarArrayOpExpr) && ((ScalarArrayOpExpr *) clause)->useOr)
-	{
-		ScalarArrayOpExpr *op = (ScalarArrayOpExpr *) clause;
-
-		if ((column = column_of(wanted, linitial(op->args))) != 0 && is_steady(lsecond(op->args)))
-			strategy = strategy_of(op->opno, op->inputcollid, linitial(op->args));
-	}
-	else if (IsA(clause, NullTest) && ((NullTest *) clause)->nulltesttype == IS_NULL)
-	{
-		Node *value = (Node *) ((NullTest *) clause)->arg;
-		TypeCacheEntry *type = lookup_type_cache(exprType(value), TYPECACHE_BTREE_OPFAMILY);
-
-		/* Its other values must fit into an index, too. */
-		column = type->typlen > 0 && OidIsValid(type->btree_opf) ? column_of(wanted, value) : 0;
-		strategy = BTEqualStrategyNumber;
-	}
-	want(wanted, column, strategy);
-}
 
 /* ---- Whether it is there ---- */
 
+/* True when the first columns of the index are those wanted, in any order that serves. It can be read backwards. */
 static bool
-is_wanted_equal(const Wanted *wanted, AttrNumber column)
+serves(const HaWanted *wanted, Relation index)
 {
-	for (int i = 0; i < wanted->equal_count; i++)
+	const int16 *key = index->rd_index->indkey.values;
+	int first = wanted->equal_count;
+	int turn;
+
+	if (index->rd_index->indnkeyatts < first + wanted->sorted_count)
+		return false;
+	for (int i = 0; i < first; i++)
 	{
-		if (wanted->equal[i] == column)
-			return true;
+		if (!ha_wanted_is_equal(wanted, key[i]))
+			return false;
 	}
-	return false;
-}
-
-/* True when the first columns of the index are those wanted, in any order that serves. */
-static bool
-serves(const Wanted *wanted, Form_pg_index index)
-{
-	int met = 0;
-
-	while (met < index->indnkeyatts && met < wanted->equal_count && is_wanted_equal(wanted, index->indkey.values[met]))
-		met++;
-	return met == wanted->equal_count &&
-		(wanted->range == 0 || (met < index->indnkeyatts && index->indkey.values[met] == wanted->range));
+	turn = wanted->in_order && ((index->rd_indoption[first] ^ wanted->option[0]) & INDOPTION_DESC) != 0 ?
+		INDOPTION_DESC | INDOPTION_NULLS_FIRST :
+		0;
+	for (int i = 0; i < wanted->sorted_count; i++)
+	{
+		if (key[first + i] != wanted->sorted[i] ||
+			(wanted->in_order && (index->rd_indoption[first + i] ^ turn) != wanted->option[i]))
+			return false;
+	}
+	return true;
 }
 
 static bool
@@ -210,7 +63,7 @@ has_parameter(Node *node, void *context)
 
 /* A plan for unknown values can't use a partial index that the real values may fit. */
 static bool
-may_fit(const Wanted *wanted, Relation index)
+may_fit(const HaWanted *wanted, Relation index)
 {
 	Bitmapset *columns = NULL;
 	int member = -1;
@@ -220,14 +73,14 @@ may_fit(const Wanted *wanted, Relation index)
 	{
 		AttrNumber column = (AttrNumber) (member + FirstLowInvalidHeapAttributeNumber);
 
-		if (!is_wanted_equal(wanted, column) && column != wanted->range)
+		if (!ha_wanted_is_equal(wanted, column) && (wanted->sorted_count == 0 || column != wanted->sorted[0]))
 			return false;
 	}
 	return has_parameter((Node *) wanted->scan->plan.qual, NULL);
 }
 
 static bool
-is_there(const Wanted *wanted)
+is_there(const HaWanted *wanted)
 {
 	Relation table = table_open(wanted->relation, AccessShareLock);
 	List *indexes = RelationGetIndexList(table);
@@ -243,8 +96,8 @@ is_there(const Wanted *wanted)
 		else if (index->rd_index->indisvalid)
 			found = found ||
 				((index->rd_rel->relam == BTREE_AM_OID ||
-				  (index->rd_rel->relam == HASH_AM_OID && wanted->range == 0)) &&
-				 serves(wanted, index->rd_index));
+				  (index->rd_rel->relam == HASH_AM_OID && wanted->sorted_count == 0)) &&
+				 serves(wanted, index));
 		index_close(index, AccessShareLock);
 	}
 	table_close(table, AccessShareLock);
@@ -255,7 +108,7 @@ is_there(const Wanted *wanted)
 
 /* The rows that the index would find: those of the filter, unless it has conditions that the index can't meet. */
 static double
-rows_found(const Wanted *wanted, double rows)
+rows_found(const HaWanted *wanted, double rows)
 {
 	double found = wanted->tuples;
 
@@ -267,58 +120,41 @@ rows_found(const Wanted *wanted, double rows)
 }
 
 static double
-cost_by_index(const Wanted *wanted, double found)
+cost_by_index(const HaWanted *wanted, double found)
 {
-	return random_page_cost * (2 + wanted->descents + Min(found, wanted->pages)) +
-		found * (cpu_index_tuple_cost + cpu_tuple_cost);
+	double together = ha_wanted_correlation(wanted) * ha_wanted_correlation(wanted); /* as the planner weighs it */
+	double pages = together * found * wanted->pages / wanted->tuples + (1 - together) * Min(found, wanted->pages);
+
+	return random_page_cost * (2 + wanted->descents + pages) + found * (cpu_index_tuple_cost + cpu_tuple_cost);
 }
 
 static double
-cost_by_scan(const Wanted *wanted)
+cost_by_scan(const HaWanted *wanted)
 {
 	return seq_page_cost * wanted->pages + wanted->tuples * (cpu_tuple_cost + cpu_operator_cost);
 }
 
 static char *
-columns_of(const Wanted *wanted)
+columns_of(const HaWanted *wanted)
 {
+	static const char *const options[] = {"", " DESC NULLS LAST", " NULLS FIRST", " DESC"};
 	StringInfoData columns;
 
 	initStringInfo(&columns);
 	for (int i = 0; i < wanted->equal_count; i++)
 		appendStringInfo(&columns, "%s%s", i > 0 ? ", " : "",
 						 quote_identifier(get_attname(wanted->relation, wanted->equal[i], false)));
-	if (wanted->range != 0)
-		appendStringInfo(&columns, "%s%s", columns.len > 0 ? ", " : "",
-						 quote_identifier(get_attname(wanted->relation, wanted->range, false)));
+	for (int i = 0; i < wanted->sorted_count; i++)
+		appendStringInfo(&columns, "%s%s%s", columns.len > 0 ? ", " : "",
+						 quote_identifier(get_attname(wanted->relation, wanted->sorted[i], false)),
+						 options[wanted->option[i]]);
 	return columns.data;
 }
 
-static Wanted
-wanted_by_filter(Scan *scan, Oid relation)
-{
-	Wanted wanted = {.scan = scan, .relation = relation, .descents = 1};
-	HeapTuple tuple = SearchSysCache1(RELOID, ObjectIdGetDatum(relation));
-	ListCell *cell;
-
-	if (!HeapTupleIsValid(tuple))
-		return wanted;
-	wanted.pages = ((Form_pg_class) GETSTRUCT(tuple))->relpages;
-	wanted.tuples = ((Form_pg_class) GETSTRUCT(tuple))->reltuples;
-	wanted.partition = ((Form_pg_class) GETSTRUCT(tuple))->relispartition;
-	ReleaseSysCache(tuple);
-	foreach (cell, scan->plan.qual)
-		want_clause(&wanted, lfirst(cell));
-	if (is_wanted_equal(&wanted, wanted.range))
-		wanted.range = 0;
-	return wanted;
-}
-
 static void
-advise(HaFinding *finding, const Wanted *wanted)
+advise(HaFinding *finding, const HaWanted *wanted)
 {
-	const char *method = ha_explain_method(wanted->relation, wanted->equal, wanted->equal_count, wanted->range,
-										   wanted->tuples);
+	const char *method = ha_wanted_method(wanted);
 	const char *columns = columns_of(wanted);
 
 	if (wanted->partition)
@@ -338,7 +174,7 @@ advise(HaFinding *finding, const Wanted *wanted)
 }
 
 static HaFinding *
-finding_of(Wanted wanted, double found)
+finding_of(HaWanted wanted, double found)
 {
 	Oid relation = wanted.relation;
 	bool partition = wanted.partition;
@@ -353,6 +189,7 @@ finding_of(Wanted wanted, double found)
 	finding->finding = "missing index";
 	finding->severity = wanted.pages >= 12800 ? "warning" : "info";
 	finding->object = table;
+	finding->relation = relation;
 	finding->figure = psprintf("estimated cost: %.0f, with the index %.0f (%.0f rows of %.0f)", cost_by_scan(&wanted),
 							   cost_by_index(&wanted, found), found, wanted.tuples);
 	advise(finding, &wanted);
@@ -363,50 +200,68 @@ finding_of(Wanted wanted, double found)
 HaFinding *
 ha_explain_index(Scan *scan, Oid relation, double rows)
 {
-	Wanted wanted = wanted_by_filter(scan, relation);
+	HaWanted wanted = ha_wanted_by_filter(scan, relation);
 
-	if (wanted.equal_count == 0 && (wanted.range == 0 || wanted.others > 0))
+	if (wanted.equal_count == 0 && (wanted.sorted_count == 0 || wanted.others > 0))
 		return NULL;
 	return finding_of(wanted, rows_found(&wanted, rows));
 }
 
-static AttrNumber
-column_of_entry(const Wanted *wanted, AttrNumber entry)
+HaFinding *
+ha_explain_index_for_order(Sort *sort, Oid relation, double limit)
 {
-	const TargetEntry *target = get_tle_by_resno(wanted->scan->plan.targetlist, entry);
+	HaWanted wanted = ha_wanted_by_filter((Scan *) outerPlan(sort), relation);
 
-	return target != NULL ? column_of(wanted, (Node *) target->expr) : 0;
+	return ha_wanted_for_order(&wanted, sort) ? finding_of(wanted, limit) : NULL;
 }
 
 HaFinding *
-ha_explain_index_for_order(Scan *scan, Oid relation, AttrNumber entry, double limit)
+ha_explain_index_for_join(HashJoin *join, Oid relation)
 {
-	Wanted wanted = wanted_by_filter(scan, relation);
-	AttrNumber column = column_of_entry(&wanted, entry);
-	ListCell *cell;
+	HaWanted wanted = ha_wanted_by_filter((Scan *) outerPlan(join), relation);
 
-	if (column == 0 || wanted.others > 0 || is_wanted_equal(&wanted, column) ||
-		(wanted.range != 0 && wanted.range != column))
+	if (!ha_wanted_for_join(&wanted, join))
 		return NULL;
-	foreach (cell, scan->plan.qual)
+	return finding_of(wanted, wanted.descents * wanted.tuples / Max(wanted.distinct[0], 1));
+}
+
+/* ---- Whether it is that table ---- */
+
+static bool
+has_namesake(Oid relation, char *name)
+{
+	Relation classes = table_open(RelationRelationId, AccessShareLock);
+	ScanKeyData key;
+	SysScanDesc scan;
+	HeapTuple tuple;
+	bool found = false;
+
+	ScanKeyInit(&key, Anum_pg_class_relname, BTEqualStrategyNumber, F_NAMEEQ, CStringGetDatum(name));
+	scan = systable_beginscan(classes, ClassNameNspIndexId, true, NULL, 1, &key);
+	while (!found && HeapTupleIsValid(tuple = systable_getnext(scan)))
 	{
-		if (!IsA(lfirst(cell), OpExpr)) /* after IN the rows do not come in order */
-			return NULL;
+		Form_pg_class class = (Form_pg_class) GETSTRUCT(tuple);
+
+		found = class->oid != relation && class->oid >= FirstNormalObjectId && class->relkind == RELKIND_RELATION;
 	}
-	wanted.range = column;
-	return finding_of(wanted, limit);
+	systable_endscan(scan);
+	table_close(classes, AccessShareLock);
+	return found;
 }
 
-HaFinding *
-ha_explain_index_for_join(Scan *scan, Oid relation, AttrNumber entry, double others)
+void
+ha_explain_index_doubt(const HaStatement *statement, HaFinding *finding)
 {
-	Wanted wanted = wanted_by_filter(scan, relation);
-	AttrNumber column = column_of_entry(&wanted, entry);
+	char *name = get_rel_name(finding->relation);
+	char *schema = get_namespace_name(get_rel_namespace(finding->relation));
 
-	if (column == 0)
-		return NULL;
-	wanted.equal_count = wanted.range = 0;
-	wanted.descents = others;
-	want_equal(&wanted, column);
-	return finding_of(wanted, others * wanted.tuples / Max(wanted.distinct[0], 1));
+	if (finding->statement == NULL || name == NULL || schema == NULL ||
+		strstr(statement->text, finding->object) != NULL ||
+		strstr(statement->text, psprintf("\"%s\".\"%s\"", schema, name)) != NULL ||
+		!has_namesake(finding->relation, name))
+		return;
+	finding->advice = psprintf("other schemas have a table of this name, and a session may set its own search_path; "
+							   "if the statement means this one: %s",
+							   finding->statement);
+	finding->statement = NULL;
 }

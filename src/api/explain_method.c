@@ -6,7 +6,7 @@
  */
 #include "server/compat.h"
 
-#include "api/explain_parts.h"
+#include "api/explain_wanted.h"
 
 #include "access/htup_details.h"
 #include "catalog/pg_statistic.h"
@@ -59,17 +59,21 @@ most_equals(Oid relation, AttrNumber column, double tuples)
 }
 
 const char *
-ha_explain_method(Oid relation, const AttrNumber *equal, int equal_count, AttrNumber range, double tuples)
+ha_wanted_method(const HaWanted *wanted)
 {
-	int64 bytes = range != 0 ? width_max(relation, range) : 0;
+	Oid relation = wanted->relation;
+	int64 bytes = 0;
 
-	for (int i = 0; i < equal_count; i++)
-		bytes += width_max(relation, equal[i]);
+	for (int i = 0; i < wanted->equal_count; i++)
+		bytes += width_max(relation, wanted->equal[i]);
+	for (int i = 0; i < wanted->sorted_count; i++)
+		bytes += width_max(relation, wanted->sorted[i]);
 	if (bytes < ENTRY_BYTES)
 		return "";
-	if (equal_count > 1 || range != 0 || most_equals(relation, equal[0], tuples) > HASH_EQUALS_MAX)
+	if (wanted->equal_count > 1 || wanted->sorted_count > 0 ||
+		most_equals(relation, wanted->equal[0], wanted->tuples) > HASH_EQUALS_MAX)
 		return NULL;
-	return OidIsValid(lookup_type_cache(get_atttype(relation, equal[0]), TYPECACHE_HASH_PROC)->hash_proc) ?
+	return OidIsValid(lookup_type_cache(get_atttype(relation, wanted->equal[0]), TYPECACHE_HASH_PROC)->hash_proc) ?
 		"USING hash " :
 		NULL;
 }

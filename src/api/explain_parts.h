@@ -102,6 +102,7 @@ typedef struct HaFinding
 	char *advice;
 	char *statement;	/* NULL: none that helps for certain */
 	char *hypothetical; /* the index of the statement, as HypoPG wants it; else NULL */
+	Oid relation;		/* of that index */
 	int more;			/* others of the same kind, on other partitions for example */
 } HaFinding;
 
@@ -111,17 +112,19 @@ typedef struct HaFinding
  */
 extern HaFinding *ha_explain_index(Scan *scan, Oid relation, double rows);
 
-/* The same for a scan of which only the first `limit` rows by one column are wanted: an entry of its target list. */
-extern HaFinding *ha_explain_index_for_order(Scan *scan, Oid relation, AttrNumber entry, double limit);
+/* The same for the scan below a sort of which only the first `limit` rows are wanted. */
+extern HaFinding *ha_explain_index_for_order(Sort *sort, Oid relation, double limit);
 
-/* The same for a scan whose rows are joined, by one column, with `others` rows. */
-extern HaFinding *ha_explain_index_for_join(Scan *scan, Oid relation, AttrNumber entry, double others);
+/* The same for the scan whose rows are joined with those that were hashed. */
+extern HaFinding *ha_explain_index_for_join(HashJoin *join, Oid relation);
 
-/* For CREATE INDEX on these columns (`range`: 0 = none): "" for btree, "USING hash ", or NULL when both could harm. */
-extern const char *
-ha_explain_method(Oid relation, const AttrNumber *equal, int equal_count, AttrNumber range, double tuples);
+/* pg_stat_statements does not say in which schema a name was found. Takes the statement back where that is unsure. */
+extern void ha_explain_index_doubt(const HaStatement *statement, HaFinding *finding);
 
-/* Adds to the figure of the finding what HypoPG says of the index, where that is installed in this database. */
+/*
+ * Adds to the figure of the finding what HypoPG says of the index, where that is installed in this database, and takes
+ * the statement back when the planner would not gain by it.
+ */
 extern void ha_explain_hypo(const HaStatement *statement, HaFinding *finding);
 
 /* As ha_explain_plan(); before() comes while the session is the role's already, and code runs still. */

@@ -40,7 +40,10 @@ AS $$
 	SELECT CASE WHEN count(*) = count(creates)
 		THEN concat(string_agg(creates || E';\n', '' ORDER BY id), CASE WHEN count(*) = 0
 			THEN haops_internal.briefly(statement)
-			ELSE haops_internal.attaching(statement) END) END
+			ELSE haops_internal.attaching(statement) END,
+			(SELECT string_agg(format(E';\nCOMMENT ON INDEX %s IS %L', d.objoid::regclass, d.description), '')
+				FROM pg_description d WHERE d.classoid = 'pg_class'::regclass AND d.objsubid = 0
+					AND d.objoid = ANY (index || ARRAY(SELECT id FROM leaf)))) END
 	FROM leaf
 $$;
 COMMENT ON FUNCTION haops_internal.index_undo(oid, text) IS

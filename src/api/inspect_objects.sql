@@ -7,7 +7,8 @@ LANGUAGE SQL IMMUTABLE PARALLEL SAFE ROWS 10
 SET search_path = pg_catalog, pg_temp
 AS $checks$ VALUES
 (500, 'invalid_indexes', NULL, 'An invalid index slows down writes, and no query can use it.', $q$
-	SELECT CASE state WHEN 'incomplete' THEN 'info' ELSE 'warning' END AS severity,
+	SELECT CASE state WHEN 'incomplete' THEN 'info' WHEN 'in progress' THEN 'not checked'
+		ELSE 'warning' END AS severity,
 		format('%I.%I', schema, index) AS object,
 		concat_ws('; ', format('%s, %s, on %I: %s', state, pg_size_pretty(bytes), "table", why),
 			CASE WHEN state = 'failed' THEN lack END) AS finding,
@@ -17,7 +18,7 @@ AS $checks$ VALUES
 			THEN repair_statement END AS fix, -- the others may fail again on the same rows, or were to be dropped
 		NULL AS undo, bytes AS weight
 	FROM haops.invalid_indexes CROSS JOIN LATERAL haops_internal.lack_of_space(bytes) AS l (lack)
-	WHERE state NOT IN ('building', 'in progress') $q$),
+	WHERE state <> 'building' $q$),
 (502, 'redundant_indexes', NULL, 'A redundant index slows down writes, and another index does its work.', $q$
 	SELECT 'info' AS severity, format('%I.%I', schema, index) AS object,
 		format('%s, on %I: %s as %I', pg_size_pretty(bytes), "table", why, covered_by) AS finding,
@@ -32,6 +33,7 @@ AS $checks$ VALUES
 	FROM haops.unused_indexes WHERE verdict = 'unused' AND bytes > 1048576
 		AND index_relation NOT IN (SELECT index_relation FROM haops.redundant_indexes WHERE verdict = 'redundant') $q$),
 (506, 'unindexed_foreign_keys', NULL, 'Each DELETE or UPDATE of a referenced row reads the whole table.', $q$
+	WITH k AS MATERIALIZED (SELECT * FROM haops.unindexed_foreign_keys WHERE rows_estimated > 10000)
 	SELECT CASE WHEN referenced_changes > 0 THEN 'warning' ELSE 'info' END AS severity,
 		format('%I.%I', schema, "table") AS object,
 		concat_ws('; ', format('no index serves the foreign key %I: about %s rows, and %s deletions of referenced rows '
@@ -40,12 +42,13 @@ AS $checks$ VALUES
 				WHEN length(create_statement) > 600 THEN 'haops.unindexed_foreign_keys has the statements' END,
 			lack) AS finding,
 		CASE WHEN lack IS NULL AND row_number() OVER (PARTITION BY create_statement) = 1
+			AND NOT EXISTS (SELECT FROM k AS wider WHERE (wider.schema, wider."table") = (k.schema, k."table")
+				AND wider.create_statement <> k.create_statement
+				AND wider.columns[:cardinality(k.columns)] = k.columns)
 			THEN create_statement END AS fix,
 		NULL AS undo,
 		rows_estimated::numeric * (1 + referenced_changes) AS weight
-	FROM haops.unindexed_foreign_keys
-	CROSS JOIN LATERAL haops_internal.lack_of_space(40 * cardinality(columns) * rows_estimated) AS l (lack)
-	WHERE rows_estimated > 10000 $q$),
+	FROM k CROSS JOIN LATERAL haops_internal.lack_of_space(40 * cardinality(columns) * rows_estimated) AS l (lack) $q$),
 (510, 'constraints_not_valid', NULL, 'Older rows may violate the constraint, and the planner does not use it.', $q$
 	SELECT 'info' AS severity, format('%I.%I', n.nspname, t.relname) AS object,
 		format('constraint %I was never validated%s', c.conname, CASE WHEN NOT k.plain

@@ -146,7 +146,9 @@ AS $$
 				AND o.object IS NOT NULL AND NOT EXISTS (SELECT FROM unchecked u WHERE coalesce(u.name,
 					o."check") = o."check")),
 		'sections', (SELECT json_agg(s ORDER BY number) FROM (
-			SELECT number, title, title_zh, coalesce(json_agg(CASE WHEN each
+			SELECT number, title, CASE WHEN getdatabaseencoding() IN ('UTF8', 'SQL_ASCII')
+				THEN title_zh END AS title_zh,
+				coalesce(json_agg(CASE WHEN each
 				THEN ('{"member":' || to_json(member) || ',' || substr(line::text, 2))::json ELSE line END ORDER BY n,
 					m)
 				FILTER (WHERE line IS NOT NULL), '[]') AS rows

@@ -232,6 +232,8 @@ AS $clauses$ VALUES
 ('no REINDEX moves the rows of a table that is partitioned by a range of text: copy it anew',
 	'按文本范围分区的表，REINDEX 不会移动其中的行：须重新复制'),
 ('no REINDEX moves the rows of %s, which it partitions: copy them anew', '%s 按它分区，REINDEX 不会移动其中的行：须重新复制'),
+('it has taken a job from a queue, and may be at work on it: ask whose it is',
+	'它已从队列中领取任务，可能仍在处理：请先确认它属于谁'),
 ('it is part of a transaction on another server, which may be at work: look there',
 	'它属于另一台服务器上的事务，该事务可能仍在运行：请到那里查看'),
 ('nobody can see who blocks whom', '无法看到谁阻塞了谁'),

@@ -29,8 +29,7 @@ is_member(const HaEngine *engine, const HaUuid *incarnation)
 bool
 ha_distrust_frame(const HaEngine *engine, const HaFrameHead *head)
 {
-	/* Events run hooks, tell people, and are the trail. */
-	if (head->type == HA_FRAME_EVENTS || head->type == HA_FRAME_REQUEST_R)
+	if (head->type == HA_FRAME_REQUEST_R)
 		return true;
 	return head->type != HA_FRAME_MESSAGE && !is_member(engine, &head->from.incarnation);
 }
@@ -41,6 +40,21 @@ seal_holds(const HaEngine *engine, const HaConfig *config)
 {
 	return ha_seal_holds(&engine->keyring.key, config) ||
 		(engine->keyring.two && ha_seal_holds(&engine->keyring.also, config));
+}
+
+/* Events tell people, and are the trail. */
+void
+ha_distrust_events(const HaEngine *engine, HaEventBatch *batch)
+{
+	uint32_t kept = 0;
+
+	for (const HaEventRecord *record = batch->record; record < batch->record + batch->count; record++)
+	{
+		if (ha_seal_of_event_holds(&engine->keyring.key, record) ||
+			(engine->keyring.two && ha_seal_of_event_holds(&engine->keyring.also, record)))
+			batch->record[kept++] = *record;
+	}
+	batch->count = kept;
 }
 
 static bool

@@ -50,24 +50,34 @@ send_messages(HaEngine *engine)
 }
 
 void
+ha_effects_put_events(const HaEngine *engine, HaWriter *writer, HaEventBatch *batch, bool to_witness)
+{
+	batch->sealed = engine->is_witness || to_witness;
+	for (uint32_t i = 0; to_witness && !engine->is_witness && i < batch->count; i++)
+		(void) ha_seal_event(&engine->keyring.key, &batch->record[i]);
+	ha_put_event_batch(writer, batch);
+}
+
+void
 ha_effects_event(HaEngine *engine, HaEventRecord *record)
 {
+	const HaConfig *config = &engine->node.hard.config;
 	HaId to;
 
 	ha_gossip_own(&engine->gossip, record, ha_clock_wall_us());
 	if (engine->world.event != NULL)
 		engine->world.event(engine->world.self, record, true);
-	if (engine->peers == NULL)
+	if (engine->peers == NULL || engine->is_witness)
 		return;
-	for (HaSet rest = ha_config_members(&engine->node.hard.config); (to = ha_set_first(rest)) != 0; rest &= rest - 1)
+	engine->own.count = 1;
+	engine->own.record[0] = *record;
+	for (HaSet rest = ha_config_members(config); (to = ha_set_first(rest)) != 0; rest &= rest - 1)
 	{
 		HaWriter *writer = ha_peers_begin(engine->peers, to, HA_FRAME_EVENTS);
 
 		if (writer == NULL)
 			continue;
-		ha_put_bool(writer, false);
-		ha_put_u32(writer, 1);
-		ha_put_event(writer, record);
+		ha_effects_put_events(engine, writer, &engine->own, !ha_set_has(ha_config_data(config), to));
 		(void) ha_peers_end(engine->peers);
 	}
 }

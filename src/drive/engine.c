@@ -98,6 +98,7 @@ ha_engine_open(const HaEngineOptions *options, const HaWorld *world, char *error
 	engine->keyring = options->keys;
 	engine->moved = options->moved;
 	ha_node_start(&engine->node, &options->store->hard, options->times, ha_clock_now(), seed, &engine->effects);
+	engine->is_witness = options->has_own_key;
 	ha_gossip_start(&engine->gossip, engine->node.hard.id, engine->node.hard.run);
 	engine->ask_us = ha_clock_now().boot_us + ASK_EVENTS_US;
 	ha_effects_run(engine); /* the run is on the disk before anything is heard or said */

@@ -39,6 +39,7 @@ struct HaEngine
 	HaPeers *peers;	   /* NULL during the start: nothing is said then */
 	HaEffects effects; /* of the step under way */
 	bool stepping;
+	bool is_witness;
 	HaId upstream; /* last told to the world */
 	bool upstream_told;
 	HaVersion members; /* the same */
@@ -61,6 +62,7 @@ struct HaEngine
 	HaMessageBox box;
 	HaEventKeys keys;
 	HaEventBatch batch;
+	HaEventBatch own; /* an event can happen while `batch` is in use */
 	HaStatus status;
 };
 
@@ -81,6 +83,9 @@ extern void ha_frames_ask_events(HaEngine *engine, HaId id);
 extern bool ha_distrust_frame(const HaEngine *engine, const HaFrameHead *head);
 extern bool ha_distrust_message(HaEngine *engine, HaMessage *message);
 
+/* Leaves only the events that a member with data has sealed. */
+extern void ha_distrust_events(const HaEngine *engine, HaEventBatch *batch);
+
 /* ---- ask.c ---- */
 
 /* A request that came on this link; 0: from the owner of the engine. */
@@ -96,6 +101,9 @@ extern void ha_effects_run(HaEngine *engine);
 
 /* The trail of what people did: an event that says who asked for this change. */
 extern void ha_effects_trail(HaEngine *engine, const HaRequest *request);
+
+/* Writes the body of HA_FRAME_EVENTS; with seals when it goes to a witness or comes from one. */
+extern void ha_effects_put_events(const HaEngine *engine, HaWriter *writer, HaEventBatch *batch, bool to_witness);
 
 /* An own event: kept, told to the world and to all members. The record's key is filled in here. */
 extern void ha_effects_event(HaEngine *engine, HaEventRecord *record);

@@ -46,11 +46,13 @@ ha_frames_take_event(HaEngine *engine, const HaEventRecord *record)
 }
 
 static bool
-take_events(HaEngine *engine, const HaFrameHead *head, HaReader *body)
+take_events(HaEngine *engine, HaLink link, const HaFrameHead *head, HaReader *body)
 {
 	ha_get_event_batch(body, &engine->batch);
 	if (!ha_reader_done(body) || head->from.id == 0)
 		return false;
+	if (ha_peers_is_witness(engine->peers, link) && !engine->is_witness)
+		ha_distrust_events(engine, &engine->batch);
 	engine->gossip.catches_up = engine->batch.count == HA_EVENTS_PER_FRAME;
 	for (uint32_t i = 0; i < engine->batch.count; i++)
 		ha_frames_take_event(engine, &engine->batch.record[i]);
@@ -73,7 +75,7 @@ answer_events(HaEngine *engine, HaLink link, HaReader *body)
 		if (writer == NULL)
 			return true;
 		from = ha_gossip_missing(&engine->gossip, &engine->keys, from, &engine->batch);
-		ha_put_event_batch(writer, &engine->batch);
+		ha_effects_put_events(engine, writer, &engine->batch, ha_peers_is_witness(engine->peers, link));
 		if (!ha_peers_end(engine->peers))
 			return true;
 	} while (from != 0);
@@ -193,7 +195,7 @@ ha_frames_take(void *self, HaLink link, const HaFrameHead *head, HaReader *body)
 		case HA_FRAME_EVENTS_ASK:
 			return answer_events(self, link, body);
 		case HA_FRAME_EVENTS:
-			return take_events(self, head, body);
+			return take_events(self, link, head, body);
 		case HA_FRAME_REQUEST:
 			return take_request(self, link, body);
 		case HA_FRAME_REQUEST_R:
@@ -212,9 +214,7 @@ ha_frames_take(void *self, HaLink link, const HaFrameHead *head, HaReader *body)
 void
 ha_frames_ask_events(HaEngine *engine, HaId id)
 {
-	const HaMember *member = ha_config_member(&engine->node.hard.config, id);
-	bool witness = member != NULL && !(member->flags & HA_MEMBER_DATA);
-	HaWriter *writer = witness ? NULL : ha_peers_begin(engine->peers, id, HA_FRAME_EVENTS_ASK);
+	HaWriter *writer = ha_peers_begin(engine->peers, id, HA_FRAME_EVENTS_ASK);
 
 	if (writer == NULL)
 		return;

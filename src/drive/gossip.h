@@ -8,7 +8,7 @@
  *
  * A few older ones stay in the place of newer ones, for as long as their trouble lasts (ops/cluster_event.h).
  *
- * What a witness tells is not taken (distrust.c): its own events stay with it.
+ * From a witness only sealed events are taken (seal.h): its own ones stay with it.
  *
  * Uses no clock and no socket.
  */

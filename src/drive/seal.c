@@ -33,3 +33,29 @@ ha_seal_holds(const HaKey *key, const HaConfig *config)
 
 	return make(key, config, seal) && ha_mac_equal(seal, config->seal);
 }
+
+static bool
+make_for_event(const HaKey *key, const HaEventRecord *record, uint8_t seal[HA_SEAL_SIZE])
+{
+	static const char label[] = "pg_haops event";
+	uint8_t bytes[sizeof(label) + sizeof(*record)];
+	HaWriter writer = ha_writer(bytes, sizeof(bytes));
+
+	ha_put_bytes(&writer, label, sizeof(label));
+	ha_put_event(&writer, record);
+	return !writer.bad && ha_mac(key->byte, bytes, writer.used, seal);
+}
+
+bool
+ha_seal_event(const HaKey *key, HaEventRecord *record)
+{
+	return make_for_event(key, record, record->seal);
+}
+
+bool
+ha_seal_of_event_holds(const HaKey *key, const HaEventRecord *record)
+{
+	uint8_t seal[HA_SEAL_SIZE];
+
+	return make_for_event(key, record, seal) && ha_mac_equal(seal, record->seal);
+}

@@ -311,7 +311,7 @@ on_fatal(void *self, const char *text)
 	_exit(1);
 }
 
-/* What was done to it while it was stopped. The others take no events from a witness. */
+/* What was done to it while it was stopped. The others take no events that a witness has made. */
 static void
 log_requests(const char *state, const Witness *self)
 {

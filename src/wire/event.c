@@ -3,7 +3,8 @@
  */
 #include "wire/event.h"
 
-static_assert(HA_EVENTS_PER_FRAME * (4 + 8 + 8 + 8 + 8 + 4 + 1 + 4 + 8 + 8 + 2 + HA_EVENT_TEXT_SIZE) < 60000,
+static_assert(HA_EVENTS_PER_FRAME * (4 + 8 + 8 + 8 + 8 + 4 + 1 + 4 + 8 + 8 + 2 + HA_EVENT_TEXT_SIZE + HA_SEAL_SIZE) <
+				  60000,
 			  "a batch fits into a frame");
 
 /* What the members' names for kinds beyond the core's are. */
@@ -133,6 +134,8 @@ ha_put_event_batch(HaWriter *writer, const HaEventBatch *batch)
 	ha_put_u32(writer, batch->count);
 	for (uint32_t i = 0; !writer->bad && i < batch->count; i++)
 		ha_put_event(writer, &batch->record[i]);
+	for (uint32_t i = 0; batch->sealed && !writer->bad && i < batch->count; i++)
+		ha_put_bytes(writer, batch->record[i].seal, HA_SEAL_SIZE);
 }
 
 void
@@ -142,6 +145,9 @@ ha_get_event_batch(HaReader *reader, HaEventBatch *batch)
 	batch->count = ha_get_u32_max(reader, HA_EVENTS_PER_FRAME);
 	for (uint32_t i = 0; i < batch->count; i++)
 		ha_get_event(reader, &batch->record[i]);
+	batch->sealed = !reader->bad && !ha_reader_done(reader);
+	for (uint32_t i = 0; batch->sealed && i < batch->count; i++)
+		ha_get_bytes(reader, batch->record[i].seal, HA_SEAL_SIZE);
 	if (reader->bad)
 		batch->count = 0;
 }

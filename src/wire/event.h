@@ -7,6 +7,7 @@
 #ifndef HA_WIRE_EVENT_H
 #define HA_WIRE_EVENT_H
 
+#include "core/config.h"
 #include "core/note.h"
 #include "wire/codec.h"
 
@@ -46,6 +47,7 @@ typedef struct HaEventRecord
 	HaLsn lsn;
 	int64_t value;
 	char text[HA_EVENT_TEXT_SIZE]; /* a sentence in printable ASCII */
+	uint8_t seal[HA_SEAL_SIZE];	   /* only on the way to and from a witness, and there (drive/seal.h) */
 } HaEventRecord;
 
 /* -1, 0 or 1: by time, then by origin, run and number. 0 only for the same event. */
@@ -70,7 +72,8 @@ extern void ha_get_event(HaReader *reader, HaEventRecord *record);
 /* The body of HA_FRAME_EVENTS. `count` <= HA_EVENTS_PER_FRAME. */
 typedef struct HaEventBatch
 {
-	bool more; /* another batch of the same answer follows */
+	bool more;	 /* another batch of the same answer follows */
+	bool sealed; /* the seals follow the last event */
 	uint32_t count;
 	HaEventRecord record[HA_EVENTS_PER_FRAME];
 } HaEventBatch;

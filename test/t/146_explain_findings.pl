@@ -82,6 +82,28 @@ like(found('SELECT t FROM big WHERE many = 10', 'figure', 'SET max_parallel_work
 	SET parallel_setup_cost = 0; SET parallel_tuple_cost = 0; SET min_parallel_table_scan_size = 0;'),
 	qr/estimated: 5 rows of 100000/, 'ST16 of all processes of a parallel scan');
 
+my $offer = 'statement';
+is(found("SELECT t FROM big WHERE few = 1 ORDER BY $_->[0] LIMIT 10", $offer), "$index (few, $_->[1])",
+	"an index for ORDER BY $_->[0]")
+  for [ 'many DESC, day DESC', 'many, day' ], [ 'many DESC, day', 'many DESC, day' ],
+  [ 'many DESC NULLS LAST', 'many DESC NULLS LAST' ];
+sql('CREATE INDEX turned ON big (few, many, day DESC)');
+is(found('SELECT t FROM big WHERE few = 1 ORDER BY many DESC, day LIMIT 10', $offer,
+		'SET enable_indexscan = off; SET enable_bitmapscan = off;'), '', 'none where one can be read backwards');
+sql('DROP INDEX turned');
+is(found('SELECT t FROM big WHERE "Odd name" BETWEEN 1 AND 5', "max($offer)"), qq($index ("Odd name")),
+	'one for a range in whose order the rows lie');
+sql(q{CREATE TABLE coded AS SELECT i::varchar(9) AS code, i FROM generate_series(1, 100000) i;
+	CREATE TABLE codes AS SELECT code, code::char(9) AS padded, i FROM coded LIMIT 3; ANALYZE coded, codes;
+	GRANT SELECT ON coded, codes TO alice});
+is(found("SELECT a.i FROM coded a JOIN codes b ON a.code = $_->[0]", "max($offer)"), $_->[1], "a join by $_->[0]")
+  for [ 'b.code', 'CREATE INDEX CONCURRENTLY ON public.coded (code)' ], [ 'b.padded', '' ], [ 'b.code COLLATE "POSIX"',
+	'' ];
+sql('CREATE SCHEMA tenant; CREATE TABLE tenant.coded (i int)');
+like(found('SELECT code FROM coded WHERE i = 1', "count($offer), max(advice) FILTER (WHERE finding ~ 'index')"),
+	qr/^0\|other schemas have/, 'no statement where the name may mean another table');
+is(found('SELECT code FROM public.coded WHERE i = 1', "count($offer)"), 1, 'unless its schema is written');
+
 # ---- Spills ----
 
 like(found('SELECT * FROM big ORDER BY t'), qr/^spilling sort\|\|SET LOCAL work_mem = '\d+MB'$/,

@@ -163,6 +163,10 @@ is(found('sequences', 'count(*)'), 0, 'sequences that are far from their end are
 sql('CREATE INDEX second ON orders (customer)');
 like(sql(q{SELECT drop_statement FROM haops.redundant_indexes WHERE "table" = 'orders'}), qr/lock_timeout.*DROP INDEX/,
 	'a partitioned index is dropped without a long wait');
+sql(q{CREATE TABLE remarked (i int PRIMARY KEY); CREATE INDEX again ON remarked (i);
+	COMMENT ON INDEX again IS 'it''s'});
+is(paste(sql(q{SELECT drop_statement || ';' || create_statement FROM haops.redundant_indexes WHERE index = 'again'}))
+	  . sql("SELECT obj_description('again'::regclass)"), "it's", 'an undo restores the comment');
 sql("INSERT INTO loose VALUES (1), (3)");
 $server->sql_or_error('n1', $_)
   for 'CREATE UNIQUE INDEX CONCURRENTLY odd ON loose ((k % 2))', 'REINDEX INDEX CONCURRENTLY odd';

@@ -126,9 +126,16 @@ fault('switchover', 5, sub { program(qw(switchover --to n1)) });
 
 my @clients;
 fault('connections used up', 15, sub {
-		push @clients, $cluster->spawn('client', @app, $cluster->node('n1')->{port}, '-c', 'SELECT pg_sleep(600)')
-		  for 1 .. 96;
-		$cluster->until_logged('client', qr/connection slots/);
+		# Whoever is being refused, or asks how many there are, takes a place meanwhile: so some must try again.
+		my $missing = 96;
+		while ($missing > 0)
+		{
+			push @clients, $cluster->spawn('client', @app, $cluster->node('n1')->{port}, '-c', '\warn admitted', '-c',
+				'SELECT pg_sleep(600)') for 1 .. $missing;
+			$cluster->until_true(sub { (() = $cluster->log_of('client') =~ /admitted|psql: error/g) == @clients },
+				'all clients have an answer');
+			$missing = $story->sql(q{SELECT "limit" - (used - 1) FROM haops.connections WHERE scope = 'server'});
+		}
 	},
 	sub {
 		$story->sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'app'");

@@ -153,4 +153,17 @@ $cluster->start('n1');
 $story->until_taken('feishu:ops', qr/n1 is back/);
 like(titles('ops'), qr/n1 was down, n2 took over.*\n.*n1 is back.*\z/, 'the failover is told as over, before its end');
 until_firing('', 'and nothing stays open');
+
+# ---- Two members with data that never meet again: the witness knows what was told ----
+
+program(qw(sync 0));
+program(qw(status --wait 60));
+$cluster->kill_postmaster('n1');
+until_firing('down n1', 'one is down');
+$cluster->pass_time(1);
+$cluster->kill_postmaster('n2');
+$cluster->start('n1');
+until_firing('failover n2', 'it takes over from the other one, and is not down any more');
+program(qw(leave --member n2));
+until_firing('(not-ready n1)?', 'the removal of the other one ends the rest');
 done_testing();

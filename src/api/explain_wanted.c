@@ -1,0 +1,268 @@
+/*
+ * explain_wanted.c: see explain_wanted.h.
+ */
+#include "server/compat.h"
+
+#include "api/explain_wanted.h"
+
+#include <math.h>
+
+#include "access/htup_details.h"
+#include "access/stratnum.h"
+#include "catalog/pg_class.h"
+#include "catalog/pg_index.h"
+#include "catalog/pg_statistic.h"
+#include "nodes/nodeFuncs.h"
+#include "optimizer/optimizer.h"
+#include "parser/parsetree.h"
+#include "utils/lsyscache.h"
+#include "utils/syscache.h"
+#include "utils/typcache.h"
+
+/* ---- What the filter compares ---- */
+
+static Node *
+bare(Node *node)
+{
+	while (node != NULL && IsA(node, RelabelType))
+		node = (Node *) ((RelabelType *) node)->arg;
+	return node;
+}
+
+/* The column of the scanned table that the node is; 0 for anything else. */
+static AttrNumber
+column_of(const HaWanted *wanted, Node *node)
+{
+	Var *var = (Var *) bare(node);
+
+	if (var == NULL || !IsA(var, Var) || var->varno != (int) wanted->scan->scanrelid || var->varlevelsup != 0)
+		return 0;
+	return Max(var->varattno, 0);
+}
+
+static bool
+is_steady(Node *node)
+{
+	return !contain_var_clause(node) && !contain_volatile_functions(node);
+}
+
+static int
+strategy_of(Oid operator, Oid collation, Node *column)
+{
+	Oid left;
+	Oid right;
+	TypeCacheEntry *type;
+
+	op_input_types(operator, & left, &right);
+	if (!OidIsValid(left) || (OidIsValid(collation) && collation != exprCollation(bare(column))))
+		return 0;
+	type = lookup_type_cache(left, TYPECACHE_BTREE_OPFAMILY);
+	if (type->btree_opf != lookup_type_cache(getBaseType(exprType(bare(column))), TYPECACHE_BTREE_OPFAMILY)->btree_opf)
+		return 0; /* behind a cast, as of citext to text */
+	return OidIsValid(type->btree_opf) ? get_op_opfamily_strategy(operator, type->btree_opf) : 0;
+}
+
+static double
+distinct_values(const HaWanted *wanted, AttrNumber column)
+{
+	HeapTuple tuple = SearchSysCache3(STATRELATTINH, ObjectIdGetDatum(wanted->relation), Int16GetDatum(column),
+									  BoolGetDatum(false));
+	double distinct;
+
+	if (!HeapTupleIsValid(tuple))
+		return 0;
+	distinct = ((Form_pg_statistic) GETSTRUCT(tuple))->stadistinct;
+	ReleaseSysCache(tuple);
+	return distinct < 0 ? -distinct * wanted->tuples : distinct;
+}
+
+static void
+want_equal(HaWanted *wanted, AttrNumber column)
+{
+	double distinct = distinct_values(wanted, column);
+	int place = wanted->equal_count;
+
+	for (int i = 0; i < wanted->equal_count; i++)
+	{
+		if (wanted->equal[i] == column)
+			return;
+	}
+	if (place == HA_WANTED_MAX)
+	{
+		wanted->others++;
+		return;
+	}
+	for (; place > 0 && wanted->distinct[place - 1] < distinct; place--)
+	{
+		wanted->equal[place] = wanted->equal[place - 1];
+		wanted->distinct[place] = wanted->distinct[place - 1];
+	}
+	wanted->equal[place] = column;
+	wanted->distinct[place] = distinct;
+	wanted->equal_count++;
+}
+
+/* Takes column and strategy of a comparison. */
+static void
+want(HaWanted *wanted, AttrNumber column, int strategy)
+{
+	if (column != 0 && strategy == BTEqualStrategyNumber)
+		want_equal(wanted, column);
+	else if (column != 0 && strategy != 0 && (wanted->sorted_count == 0 || wanted->sorted[0] == column))
+	{
+		wanted->sorted[0] = column;
+		wanted->sorted_count = 1;
+	}
+	else
+		wanted->others++;
+}
+
+static void
+want_clause(HaWanted *wanted, Node *clause)
+{
+	AttrNumber column = 0;
+	int strategy = 0;
+
+	if (IsA(clause, OpExpr) && list_length(((OpExpr *) clause)->args) == 2)
+	{
+		OpExpr *op = (OpExpr *) clause;
+		Node *left = linitial(op->args);
+		Node *right = lsecond(op->args);
+
+		if ((column = column_of(wanted, left)) != 0 && is_steady(right))
+			strategy = strategy_of(op->opno, op->inputcollid, left);
+		else if ((column = column_of(wanted, right)) != 0 && is_steady(left) && OidIsValid(get_commutator(op->opno)))
+			strategy = strategy_of(get_commutator(op->opno), op->inputcollid, right);
+	}
+	else if (IsA(clause, ScalarArrayOpExpr) && ((ScalarArrayOpExpr *) clause)->useOr)
+	{
+		ScalarArrayOpExpr *op = (ScalarArrayOpExpr *) clause;
+
+		if ((column = column_of(wanted, linitial(op->args))) != 0 && is_steady(lsecond(op->args)))
+			strategy = strategy_of(op->opno, op->inputcollid, linitial(op->args));
+	}
+	else if (IsA(clause, NullTest) && ((NullTest *) clause)->nulltesttype == IS_NULL)
+	{
+		Node *value = (Node *) ((NullTest *) clause)->arg;
+		TypeCacheEntry *type = lookup_type_cache(exprType(value), TYPECACHE_BTREE_OPFAMILY);
+
+		/* Its other values must fit into an index, too. */
+		column = type->typlen > 0 && OidIsValid(type->btree_opf) ? column_of(wanted, value) : 0;
+		strategy = BTEqualStrategyNumber;
+	}
+	want(wanted, column, strategy);
+}
+
+bool
+ha_wanted_is_equal(const HaWanted *wanted, AttrNumber column)
+{
+	for (int i = 0; i < wanted->equal_count; i++)
+	{
+		if (wanted->equal[i] == column)
+			return true;
+	}
+	return false;
+}
+
+HaWanted
+ha_wanted_by_filter(Scan *scan, Oid relation)
+{
+	HaWanted wanted = {.scan = scan, .relation = relation, .descents = 1};
+	HeapTuple tuple = SearchSysCache1(RELOID, ObjectIdGetDatum(relation));
+	ListCell *cell;
+
+	if (!HeapTupleIsValid(tuple))
+		return wanted;
+	wanted.pages = ((Form_pg_class) GETSTRUCT(tuple))->relpages;
+	wanted.tuples = ((Form_pg_class) GETSTRUCT(tuple))->reltuples;
+	wanted.partition = ((Form_pg_class) GETSTRUCT(tuple))->relispartition;
+	ReleaseSysCache(tuple);
+	foreach (cell, scan->plan.qual)
+		want_clause(&wanted, lfirst(cell));
+	if (ha_wanted_is_equal(&wanted, wanted.sorted[0]))
+		wanted.sorted_count = 0;
+	return wanted;
+}
+
+double
+ha_wanted_correlation(const HaWanted *wanted)
+{
+	AttrNumber first = wanted->equal_count > 0 ? wanted->equal[0] : wanted->sorted[0];
+	HeapTuple tuple = SearchSysCache3(STATRELATTINH, ObjectIdGetDatum(wanted->relation), Int16GetDatum(first),
+									  BoolGetDatum(false));
+	AttStatsSlot slot;
+	double correlation = 0;
+
+	if (!HeapTupleIsValid(tuple))
+		return 0;
+	if (get_attstatsslot(&slot, tuple, STATISTIC_KIND_CORRELATION, InvalidOid, ATTSTATSSLOT_NUMBERS))
+	{
+		correlation = fabs(slot.numbers[0]);
+		free_attstatsslot(&slot);
+	}
+	ReleaseSysCache(tuple);
+	return correlation;
+}
+
+/* ---- What the node above it compares ---- */
+
+/* The column in the scan's target list, if the operator of an index on it is this one; else 0. */
+static AttrNumber
+column_compared(const HaWanted *wanted, AttrNumber entry, Oid operator, Oid collation, int *strategy)
+{
+	const TargetEntry *target = get_tle_by_resno(wanted->scan->plan.targetlist, entry);
+	AttrNumber column = target != NULL ? column_of(wanted, (Node *) target->expr) : 0;
+
+	*strategy = column != 0 ? strategy_of(operator, collation, (Node *) target->expr) : 0;
+	return *strategy != 0 ? column : 0;
+}
+
+bool
+ha_wanted_for_order(HaWanted *wanted, const Sort *sort)
+{
+	AttrNumber range = wanted->sorted_count > 0 ? wanted->sorted[0] : 0;
+	bool backwards = true;
+	ListCell *cell;
+
+	foreach (cell, wanted->scan->plan.qual)
+	{
+		if (!IsA(lfirst(cell), OpExpr)) /* after IN the rows do not come in order */
+			return false;
+	}
+	if (wanted->others > 0 || sort->numCols > HA_WANTED_MAX)
+		return false;
+	for (int i = 0; i < sort->numCols; i++)
+	{
+		int strategy;
+
+		wanted->sorted[i] = column_compared(wanted, sort->sortColIdx[i], sort->sortOperators[i], sort->collations[i],
+											&strategy);
+		if (wanted->sorted[i] == 0 || ha_wanted_is_equal(wanted, wanted->sorted[i]))
+			return false;
+		wanted->option[i] = (strategy == BTGreaterStrategyNumber ? INDOPTION_DESC : 0) |
+			(sort->nullsFirst[i] ? INDOPTION_NULLS_FIRST : 0);
+		backwards &= wanted->option[i] == (INDOPTION_DESC | INDOPTION_NULLS_FIRST);
+	}
+	if (backwards) /* as a plain index can be read */
+		memset(wanted->option, 0, sizeof(wanted->option));
+	wanted->sorted_count = sort->numCols;
+	wanted->in_order = true;
+	return range == 0 || range == wanted->sorted[0];
+}
+
+bool
+ha_wanted_for_join(HaWanted *wanted, const HashJoin *join)
+{
+	Var *key = (Var *) bare(linitial(join->hashkeys));
+	int strategy = 0;
+	AttrNumber column = IsA(key, Var) ? column_compared(wanted, key->varattno, linitial_oid(join->hashoperators),
+														linitial_oid(join->hashcollations), &strategy) :
+										0;
+
+	if (strategy != BTEqualStrategyNumber)
+		return false;
+	wanted->equal_count = wanted->sorted_count = 0;
+	wanted->descents = innerPlan(join)->plan_rows;
+	want_equal(wanted, column);
+	return true;
+}
