@@ -1,13 +1,5 @@
 -- alert_channels.sql: the channels of this node; tests of a channel and of a rule.
 
-CREATE FUNCTION haops_internal.alert_channels(OUT name text, OUT type text, OUT severity text, OUT events boolean,
-	OUT resolved boolean, OUT fallback text, OUT state text, OUT failures integer, OUT next_at timestamptz,
-	OUT tried_at timestamptz, OUT answer text) RETURNS SETOF record
-LANGUAGE c VOLATILE STRICT PARALLEL RESTRICTED
-SET search_path = pg_catalog, pg_temp
-AS 'MODULE_PATHNAME', 'ha_api_alert_channels';
-COMMENT ON FUNCTION haops_internal.alert_channels() IS 'see the view haops.alert_channel';
-
 CREATE VIEW haops.alert_channel AS
 	SELECT c.name, c.type, c.severity, c.events, c.resolved, c.fallback, c.state, c.failures, c.next_at, c.tried_at,
 		c.answer, coalesce(d.waiting, 0) AS waiting, d.oldest

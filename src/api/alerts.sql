@@ -265,6 +265,14 @@ COMMENT ON COLUMN haops.alert_notification.answer IS 'result of the last attempt
 
 -- ---- Views ----
 
+CREATE FUNCTION haops_internal.alert_channels(OUT name text, OUT type text, OUT severity text, OUT events boolean,
+	OUT resolved boolean, OUT fallback text, OUT state text, OUT failures integer, OUT next_at timestamptz,
+	OUT tried_at timestamptz, OUT answer text) RETURNS SETOF record
+LANGUAGE c VOLATILE STRICT PARALLEL RESTRICTED
+SET search_path = pg_catalog, pg_temp
+AS 'MODULE_PATHNAME', 'ha_api_alert_channels';
+COMMENT ON FUNCTION haops_internal.alert_channels() IS 'see the view haops.alert_channel';
+
 CREATE VIEW haops.alerts AS
 	SELECT e.rule, e.severity,
 		CASE WHEN e.unknown_since IS NOT NULL THEN 'unknown' ELSE e.state END AS state,
@@ -273,7 +281,8 @@ CREATE VIEW haops.alerts AS
 			WHERE d.alert_id = e.alert_id) AS notified_at,
 		e.suppressed_by, e.unknown_since, e.description, e.alert_id
 	FROM haops_internal.alert e
-	WHERE e.ended_at IS NULL;
+	WHERE e.ended_at IS NULL
+		AND (SELECT pg_catalog.count(*) FROM haops_internal.alert_channels()) >= 0; -- it warns without the library
 COMMENT ON VIEW haops.alerts IS 'present alerts of the rules';
 COMMENT ON COLUMN haops.alerts.rule IS 'name of the rule';
 COMMENT ON COLUMN haops.alerts.severity IS 'info, warning or critical';

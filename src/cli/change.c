@@ -280,7 +280,17 @@ ha_change_edit(HaChange *change, char changes[HA_LEDGER_SIZE], HaFault *fault)
 bool
 ha_change_undo(const HaChange *change, int version, char changes[HA_LEDGER_SIZE], HaFault *fault)
 {
+	const char *rest = change->ledger;
+
 	find_undoing(change->ledger, version != 0 ? version : ha_ledger_version(change->ledger), changes);
+	for (HaLedgerEntry later; version != 0 && ha_ledger_next_entry(&rest, &later) && later.version > version;)
+	{
+		HaSpan name = ha_conf_name(later.after);
+
+		if (ha_conf_find(changes, name).length > 0)
+			return ha_fault(fault, "give the value that you want to pg_haops config set",
+							"version %d has changed %.*s again", later.version, name.length, name.at);
+	}
 	return changes[0] != '\0' || ha_fault(fault, "pg_haops config history shows them", "there is no such change");
 }
 

@@ -319,19 +319,14 @@ ask_to_drop(Join *join)
 
 /* ---- The data directory ---- */
 
-/* The copy has the leader's files where both keep them in the data directory. */
 static bool
 bring_configuration(Join *join, HaFault *fault)
 {
-	const char *directory = join->places.config != NULL ? join->places.config : join->local.data;
-
-	if (join->places.config == NULL && ha_files_exists(ha_path("%s/postgresql.conf", directory).text))
-		return ha_settings_drop_paths(&join->local, fault);
-	if (given.network == NULL && join->shown.network[0] != '\0')
+	if (!ha_bring_into_copy(&join->shown, &join->local, join->places.config, ha_command_teller(), fault))
+		return false;
+	if (given.network == NULL && join->shown.text[HA_SHOWN_HBA] != NULL && join->shown.network[0] != '\0')
 		join->wishes.network = join->shown.network;
-	for (int file = 0; file < HA_SHOWN_COUNT; file++)
-		ha_files_remove(join->local.data, ha_shown_names[file]); /* they would be taken for the ones that count */
-	return ha_bring_write(&join->shown, directory, ha_command_teller(), fault);
+	return join->shown.text[HA_SHOWN_SETTINGS] != NULL || ha_settings_drop_paths(&join->local, fault);
 }
 
 static bool

@@ -7,6 +7,7 @@
 
 #include "cli/commands.h"
 #include "cli/switchover.h"
+#include "drive/bring.h"
 #include "io/clock.h"
 #include "io/login.h"
 #include "io/mac.h"
@@ -16,6 +17,7 @@
 #include "ops/members.h"
 #include "ops/readiness.h"
 
+#define LOGINS_SIZE (256 * 1024)
 #define SQL_LIMIT_US (2 * 1000 * HA_US_PER_MS)
 
 #define LATE_US (60 * 1000 * HA_US_PER_MS)
@@ -138,12 +140,31 @@ transfer_under_way(HaReach *reach, HaFault *fault)
 	return true;
 }
 
+/* The target looks for itself only from time to time. A question without an answer is no refusal. */
+static bool
+check_clients(HaReach *reach, const HaStatus *leader, const HaMember *target, HaFault *fault)
+{
+	static char logins[LOGINS_SIZE];
+	static char sql[LOGINS_SIZE + sizeof(HA_LOGIN_TRY_SQL)];
+	const HaMember *self = ha_config_member(&leader->config, leader->id);
+	char refusal[HA_EVENT_TEXT_SIZE];
+	HaFault ignored;
+
+	if (self == NULL ||
+		!ha_bring_ask(&reach->contact.key, self, "SHOW pg_haops.shown_logins", logins, sizeof(logins), &ignored) ||
+		logins[strspn(logins, "0123456789abcdef")] != '\0')
+		return true;
+	snprintf(sql, sizeof(sql), HA_LOGIN_TRY_SQL, logins);
+	return !ha_bring_ask(&reach->contact.key, target, sql, refusal, sizeof(refusal), &ignored) || refusal[0] == '\0' ||
+		ha_fault(fault, "mend that there, and reload", "%s could not take over: %s", target->name, refusal);
+}
+
 /*
  * Members follow each other by TLS, and pg_hba.conf must let them. What else hinders a connection from here may concern
  * this machine alone.
  */
 static bool
-check_followers(HaReach *reach, const HaMember *target, HaFault *fault)
+check_followers(HaReach *reach, const HaStatus *leader, const HaMember *target, HaFault *fault)
 {
 	char conninfo[HA_LOGIN_CONNINFO_SIZE];
 	char password[HA_LOGIN_PASSWORD_SIZE] = "";
@@ -156,7 +177,11 @@ check_followers(HaReach *reach, const HaMember *target, HaFault *fault)
 	ha_mac_wipe(password, sizeof(password));
 	if (target != NULL && reach->is_local && ha_reach_wal_refused(reach, target, said.text[0] == '\0', fault))
 		return false;
-	if (strstr(said.text, "handshake failure") != NULL)
+	if (target != NULL && said.text[0] == '\0')
+		return check_clients(reach, leader, target, fault);
+	/* One that is down is refused by the leader, in other words. */
+	if (strstr(said.text, "handshake failure") != NULL ||
+		(reach->is_local && strstr(said.text, "Connection refused") != NULL && ha_members_row(leader, target).well))
 	{
 		ha_login_hint(said.text, target->sql_port, said.hint, sizeof(said.hint));
 		return ha_fault(fault, said.hint, "nobody could follow %s: %s", target->name, said.text);
@@ -212,7 +237,7 @@ request_transfer(HaReach *reach, HaTerm term, HaStatus *before, HaUs *began_us, 
 		ha_switchover_await_voices(reach, &before->config);
 		if (!ha_contact_leader(&reach->contact, before, NULL, reach->limit_us, fault) ||
 			!find_target(before, &request.member.id, fault) ||
-			!check_followers(reach, ha_config_member(&before->config, request.member.id), fault))
+			!check_followers(reach, before, ha_config_member(&before->config, request.member.id), fault))
 			return false;
 		*began_us = ha_clock_now().mono_us;
 		if (ha_contact_request(&reach->contact, term, &request, &reply, reach->limit_us, fault))
@@ -239,7 +264,7 @@ foretell(HaReach *reach, const HaStatus *leader, HaId target, HaFault *fault)
 	if (block != NULL || !row.well)
 		return ha_fault(fault, "pg_haops status says more", "%s could not take over: %s%s", member->name,
 						block != NULL ? "" : "it is ", block != NULL ? block : row.state);
-	if (!check_followers(reach, member, fault))
+	if (!check_followers(reach, leader, member, fault))
 		return false;
 	printf("%s would take over from %s; it is %s behind\n", member->name, ha_members_name(leader, leader->id),
 		   ha_moment_size(row.lag_bytes > 0 ? (uint64_t) row.lag_bytes : 0).text);

@@ -21,6 +21,8 @@
 #include "io/login.h"
 #include "io/process.h"
 
+#define REMOVED "pgsql_tmp.uninstalled"
+
 static HaLocalPlaces places;
 
 static const HaOption options[] =
@@ -133,6 +135,31 @@ keep(const HaLocal *local, const char *name, const char *what, HaFault *fault)
 	return ha_fault(fault, "move it away yourself", "\"%s\" can't be moved: %s", folder.text, strerror(errno));
 }
 
+/* At one moment: without its state the next run would take the last member for a copy. */
+static bool
+remove_folder(const HaLocal *local)
+{
+	HaPath removed = ha_path("%s/" REMOVED, local->data);
+
+	return ha_files_remove_tree(removed.text) &&
+		rename(ha_path("%s/" HA_LOCAL_FOLDER, local->data).text, removed.text) == 0 &&
+		ha_files_remove_tree(removed.text) && ha_files_sync_directory(local->data);
+}
+
+/* Two primaries in one archive stop each other's archiving, and mislead a restore. */
+static bool
+leave_archive(const HaLocal *local, HaFault *fault)
+{
+	bool archived;
+
+	if (!ha_settings_silence(local, &archived, fault))
+		return false;
+	if (archived)
+		printf("archive_mode is off, so that it never writes into the cluster's archive; when\n"
+			   "it is the only primary: ALTER SYSTEM RESET archive_mode, and restart it\n");
+	return true;
+}
+
 static bool
 uninstall(HaFault *fault)
 {
@@ -146,9 +173,10 @@ uninstall(HaFault *fault)
 	if (last ? !ha_files_remove(local.data, HA_PGDATA_SIGNAL_STANDBY) :
 			   !ha_files_write(ha_path("%s/" HA_PGDATA_SIGNAL_STANDBY, local.data).text, "", 0, 0600))
 		return ha_fault(fault, NULL, "\"%s\" can't be written: %s", local.data, strerror(errno));
-	if (!ha_settings_remove(&local, fault) || (last && !ha_setup_drop_roles(&local, fault)))
+	if (!ha_settings_remove(&local, fault) ||
+		!(last ? ha_setup_drop_roles(&local, fault) : leave_archive(&local, fault)))
 		return false;
-	if (!remove_slots(&local) || !ha_files_remove_tree(ha_path("%s/" HA_LOCAL_FOLDER, local.data).text))
+	if (!remove_slots(&local) || !remove_folder(&local))
 		return ha_fault(fault, NULL, "\"%s\" can't be written: %s", local.data, strerror(errno));
 	printf("\"%s\" is a plain %s\n", local.data,
 		   last ? "server again, and takes writes when it is started" :

@@ -24,6 +24,7 @@ typedef struct Answers
 {
 	HaStatus cluster; /* the configuration that all is compared with */
 	HaSet answered;
+	HaSet other_key;
 	HaStatus of[HA_ID_MAX + 1];
 	int64_t clock_us[HA_ID_MAX + 1]; /* ahead of ours */
 } Answers;
@@ -48,6 +49,11 @@ ask_member(HaReach *reach, Answers *answers, const HaMember *member, HaFindings 
 	if (!ha_contact_member(&reach->contact, member, status, HA_CONTACT_ONE_US, &fault))
 	{
 		ha_fault_prefix(&fault, "%s: ", member->name);
+		if (strstr(fault.hint, "key file") != NULL)
+		{
+			answers->other_key |= ha_set_of(member->id);
+			snprintf(fault.hint, sizeof(fault.hint), "one of the two may have been removed while it was away");
+		}
 		if (fault.hint[0] == '\0')
 			snprintf(fault.hint, sizeof(fault.hint), "is it running, and may this machine reach port %u of %s?",
 					 member->peer_port, member->peer_host);
@@ -345,6 +351,10 @@ check_readiness(const Answers *answers, const HaFault *no_leader, HaFindings *fi
 		ha_findings_add_fault(findings, HA_FINDING_BAD, &why);
 	else if (!ha_contact_leads(&answers->cluster) && answers->cluster.config.paused)
 		ha_findings_add_fault(findings, HA_FINDING_BAD, no_leader);
+	else if (!ha_contact_leads(&answers->cluster) && answers->other_key != 0)
+		ha_findings_add(findings, HA_FINDING_BAD,
+						"run pg_haops status there; if this member was removed, stop it, and run pg_haops uninstall",
+						"others hold another key, and may be well without this member");
 	else if (!ha_contact_leads(&answers->cluster))
 		ha_findings_add(findings, HA_FINDING_BAD,
 						"a majority of the voters must run and reach each other; if they are lost for good, run "
@@ -393,6 +403,8 @@ ha_doctor_cluster(HaReach *reach, HaFindings *findings)
 		const HaMember *member = &config->member[i];
 		bool answered = ha_set_has(answers.answered, member->id);
 
+		if (ha_set_has(answers.other_key, member->id))
+			continue;
 		if (answered ? has_server(&answers.of[member->id]) : (member->flags & HA_MEMBER_DATA) != 0)
 			check_sql(reach, member, answered, findings);
 		if (answered && has_server(&answers.of[member->id]))

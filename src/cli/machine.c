@@ -255,19 +255,29 @@ owner_of(HaPath path)
 	return about.st_uid != 0 ? getpwuid(about.st_uid) : there ? NULL : getpwnam("postgres");
 }
 
+/* Whoever owns a link chooses the file. */
+static bool
+is_of_another(const char *path, const struct passwd *owner)
+{
+	struct stat about;
+
+	return (stat(path, &about) == 0 && about.st_uid != 0 && about.st_uid != owner->pw_uid) ||
+		(lstat(path, &about) == 0 && about.st_uid != 0 && about.st_uid != owner->pw_uid);
+}
+
 bool
 ha_machine_become_owner(HaLocalPlaces *places, bool controls, HaFault *fault)
 {
 	static HaPath kept[4];
-	struct stat about;
 	const char **path[4] = {&places->data, &places->config, &places->key, &places->programs};
 	const struct passwd *owner = geteuid() == 0 ? owner_of(whole(places->data)) : NULL;
 
 	if (owner == NULL || owner->pw_uid == 0)
 		return true;
 	/* Or the owner of the configuration could choose, by data_directory, as whom his settings run. */
-	if (places->config != NULL && stat(places->config, &about) == 0 && about.st_uid != 0 &&
-		about.st_uid != owner->pw_uid)
+	if (places->config != NULL &&
+		(is_of_another(places->config, owner) ||
+		 is_of_another(ha_path("%s/postgresql.conf", places->config).text, owner)))
 		return ha_fault(fault, NULL, "\"%s\" and \"%s\" have different owners", places->config, places->data);
 	if (controls && located != NULL && !start_controller(fault))
 		return false;

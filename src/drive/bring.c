@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "drive/bring.h"
@@ -20,6 +21,7 @@
 #define TEXT_BYTES ((size_t) 4 * 1024 * 1024)
 #define ASK_US (10 * 1000 * HA_US_PER_MS)
 #define KEPT ".before-join"
+#define PRIVATE "private.conf"
 #define OUR_ROLES " " HA_LOGIN_ROLE "," HA_LOGIN_ROLE_2 "," HA_LOGIN_BACKUP " "
 
 const char *const ha_shown_names[HA_SHOWN_COUNT] = {"postgresql.conf", "pg_hba.conf", "pg_ident.conf"};
@@ -103,7 +105,8 @@ ha_bring_read(const HaKey *key, const HaMember *member, bool altered, HaShown *s
 							ha_shown_names[file], member->name);
 		tidy(shown, file);
 	}
-	return ha_bring_ask(key, member, "SHOW pg_haops.shown_issuer", shown->issuer, sizeof(shown->issuer), fault);
+	return ha_bring_ask(key, member, "SHOW pg_haops.shown_places", shown->places, sizeof(shown->places), fault) &&
+		ha_bring_ask(key, member, "SHOW pg_haops.shown_issuer", shown->issuer, sizeof(shown->issuer), fault);
 }
 
 void
@@ -117,17 +120,13 @@ ha_bring_free(HaShown *shown)
 void
 ha_bring_words(const char *line, int length, char *words, size_t size)
 {
-	static const char *const telling[] = {"passw",	  "secret",	  "token",		  "key",
-										  "_command", "conninfo", "pg_haops.on_", "url"};
 	HaSpan name = ha_conf_name((HaSpan){line, length});
 	bool hidden = memchr(name.at, '.', (size_t) name.length) != NULL && strncmp(name.at, "pg_haops.", 9) != 0;
 	char *equals;
 
 	snprintf(words, size, "%.*s", length, line);
 	equals = strchr(words, '=');
-	for (size_t i = 0; i < sizeof(telling) / sizeof(telling[0]); i++)
-		hidden = hidden || (strcasestr(words, telling[i]) != NULL && !ha_conf_is(name, "password_encryption"));
-	if (hidden && equals != NULL)
+	if ((hidden || ha_conf_may_be_secret((HaSpan){line, length})) && equals != NULL)
 		snprintf(equals, size - (size_t) (equals - words), "= ...");
 }
 
@@ -225,17 +224,66 @@ ha_bring_check(const HaLocalPlaces *places, HaFault *fault)
 		is_at(programs, config, "ident_file", ha_path("%s/pg_ident.conf", config).text, fault);
 }
 
-bool
-ha_bring_write(const HaShown *shown, const char *directory, HaTeller teller, HaFault *fault)
+/*
+ * What may be a password goes from `text` into a file of its own, when the leader keeps it from other accounts. Those
+ * must go on reading postgresql.conf: Debian's psql finds the port there.
+ */
+static bool
+keep_private(char **text, const char *directory, HaTeller teller)
+{
+	static const char include[] = "include = '" PRIVATE "'\n";
+	const char *rest = *text;
+	char *public = calloc(strlen(rest) + sizeof(include) + 1, 1);
+	char *private = calloc(strlen(rest) + 2, 1);
+	bool ok = public != NULL && private != NULL;
+
+	if (ok && strstr(rest, include) == NULL)
+		memcpy(public, include, sizeof(include));
+	for (HaSpan line; ok && ha_conf_next(&rest, &line);)
+	{
+		char *to = ha_conf_name(line).length > 0 && !ha_conf_is_own(line) && ha_conf_may_be_secret(line) ? private :
+																										   public;
+
+		snprintf(to + strlen(to), (size_t) line.length + 2, "%.*s\n", line.length, line.at);
+	}
+	ok = ok && ha_files_write(ha_path("%s/" PRIVATE, directory).text, private, strlen(private), 0600);
+	teller.tell(teller.self, "what may hold a password stands in " PRIVATE ", for the leader keeps it private");
+	free(private);
+	free(*text);
+	*text = public;
+	return ok;
+}
+
+static bool
+is_public(const char *path)
+{
+	struct stat about;
+
+	return stat(path, &about) == 0 && (about.st_mode & S_IROTH) != 0;
+}
+
+static bool
+came_along(const HaShown *shown, HaShownFile file, const char *data)
+{
+	return strstr(shown->places, ha_shown_names[file]) != NULL &&
+		ha_files_exists(ha_path("%s/%s", data, ha_shown_names[file]).text);
+}
+
+static bool
+write_files(const HaShown *shown, const char *directory, HaTeller teller, HaFault *fault)
 {
 	for (int file = 0; file < HA_SHOWN_COUNT; file++)
 	{
 		HaPath path = ha_path("%s/%s", directory, ha_shown_names[file]);
 		HaPath kept = ha_path("%s" KEPT, path.text);
-		char *before = done[file].before = ha_files_read(path.text, TEXT_BYTES, NULL);
-		bool ok = before != NULL || errno == ENOENT;
 		char *text = NULL;
+		char *before;
+		bool ok;
 
+		if (shown->text[file] == NULL)
+			continue;
+		before = done[file].before = ha_files_read(path.text, TEXT_BYTES, NULL);
+		ok = before != NULL || errno == ENOENT;
 		if (before != NULL && !ha_files_exists(kept.text))
 			ok = done[file].kept = ha_files_write(kept.text, before, strlen(before), 0600);
 		done[file].written = ok;
@@ -243,7 +291,10 @@ ha_bring_write(const HaShown *shown, const char *directory, HaTeller teller, HaF
 			text = merged_settings(before != NULL ? before : "", shown->text[file], teller);
 		else if (ok)
 			text = rules(file, shown->text[file], teller);
-		ok = (text != NULL && ha_files_edit(path.text, text, strlen(text))) ||
+		if (text != NULL && file == HA_SHOWN_SETTINGS && strstr(shown->places, "private") != NULL &&
+			is_public(path.text))
+			ok = keep_private(&text, directory, teller);
+		ok = (ok && text != NULL && ha_files_edit(path.text, text, strlen(text))) ||
 			ha_fault(fault, NULL, "\"%s\" can't be written: %s", path.text, strerror(errno));
 		if (ok && file == HA_SHOWN_SETTINGS)
 			tell_includes(text, directory, teller);
@@ -252,6 +303,22 @@ ha_bring_write(const HaShown *shown, const char *directory, HaTeller teller, HaF
 			return false;
 	}
 	return true;
+}
+
+bool
+ha_bring_into_copy(HaShown *shown, const HaLocal *local, const char *config, HaTeller teller, HaFault *fault)
+{
+	for (int file = 0; file < HA_SHOWN_COUNT; file++)
+	{
+		if (config == NULL && came_along(shown, file, local->data))
+		{
+			free(shown->text[file]);
+			shown->text[file] = NULL;
+		}
+		else
+			(void) ha_files_remove(local->data, ha_shown_names[file]); /* it would be taken for the one that counts */
+	}
+	return write_files(shown, config != NULL ? config : local->data, teller, fault);
 }
 
 void

@@ -24,6 +24,7 @@ typedef struct HaShown
 {
 	char *text[HA_SHOWN_COUNT];
 	char issuer[128];  /* of its certificate for clients; empty = it is signed by itself */
+	char places[64];   /* pg_haops.shown_places (server/shown.h) */
 	char network[128]; /* of that block; empty = it has none */
 } HaShown;
 
@@ -57,12 +58,14 @@ extern void ha_bring_words(const char *line, int length, char *words, size_t siz
 extern bool ha_bring_check(const HaLocalPlaces *places, HaFault *fault);
 
 /*
- * Writes the three files in `directory`, and says what has changed. Each that was there is kept with the ending
- * ".before-join".
+ * Gives a fresh copy the leader's three files, in `config` (NULL = its data directory), and says what has changed. Each
+ * that was in `config` is kept with the ending ".before-join". One that has come with the copy, and counts on the
+ * leader, stays as it is: its text in `shown` becomes NULL.
  */
-extern bool ha_bring_write(const HaShown *shown, const char *directory, HaTeller teller, HaFault *fault);
+extern bool
+ha_bring_into_copy(HaShown *shown, const HaLocal *local, const char *config, HaTeller teller, HaFault *fault);
 
-/* Puts the files back that ha_bring_write() has kept. */
+/* Puts the files back that ha_bring_into_copy() has kept. */
 extern void ha_bring_undo(const char *directory);
 
 /* Has that server make a checkpoint, and waits for its end. */

@@ -136,6 +136,33 @@ has_configuration(const HaLocal *local, HaFault *fault)
 				 "there is no postgresql.conf in \"%s\"", local->config);
 }
 
+/*
+ * Files that initdb has left in the data directory may not be those that count. PostgreSQL notes its arguments in
+ * postmaster.opts, each in double quotes; a copy may have that of another server.
+ */
+static void
+place_config(HaLocal *local)
+{
+	char path[PATH_MAX];
+	char *options = ha_files_path(path, local->data, "postmaster.opts") ? ha_files_read(path, 65536, NULL) : NULL;
+	char *file = options != NULL ? strstr(options, "config_file=/") : NULL;
+	char *directory = options != NULL ? strstr(options, "\"-D\" \"/") : NULL;
+	char *named = file != NULL ? strchr(file, '/') : directory != NULL ? strchr(directory, '/') : NULL;
+	char value[HA_PGDATA_VALUE_SIZE];
+	HaFault ignored;
+
+	memcpy(local->config, local->data, sizeof(local->data));
+	if (named != NULL)
+		named[strcspn(named, "\"")] = '\0';
+	if (file != NULL)
+		*strrchr(named, '/') = '\0';
+	if (named != NULL && realpath(named, path) != NULL && strcmp(path, local->data) != 0 &&
+		ha_pgdata_setting(local->programs, named, "data_directory", value, &ignored) && realpath(value, path) != NULL &&
+		strcmp(path, local->data) == 0)
+		snprintf(local->config, sizeof(local->config), "%s", named);
+	free(options);
+}
+
 bool
 ha_local_settle(HaLocal *local, const HaLocalPlaces *places, HaFault *fault)
 {
@@ -152,7 +179,7 @@ ha_local_settle(HaLocal *local, const HaLocalPlaces *places, HaFault *fault)
 						"\"%s\" is of PostgreSQL %d, the programs in \"%s\" are of %d", local->data, major,
 						local->programs, local->major);
 	if (places->config == NULL)
-		memcpy(local->config, local->data, sizeof(local->data));
+		place_config(local);
 	else if (!absolute(places->config, local->config, fault))
 		return false;
 	return has_configuration(local, fault) && place_state(local, places, fault) && place_key(local, places, fault);

@@ -26,7 +26,7 @@
 typedef struct HaLocalPlaces
 {
 	const char *data;
-	const char *config; /* default: the data directory */
+	const char *config; /* default: that of the last start, or the data directory */
 	const char *state;	/* default: pg_haops.state_directory, else HA_LOCAL_STATE */
 	const char *key;	/* default: pg_haops.key_file, else `key` in the state directory */
 	const char *programs;

@@ -63,6 +63,7 @@ check_auto_conf(const HaLocal *local, HaFault *fault)
 	while ((line = strsep(&rest, "\n")) != NULL)
 	{
 		size_t length;
+		int workers;
 
 		line += strspn(line, " \t");
 		length = strcmp(line, HA_CONFFILE_NO_TARGET) != 0 ? strcspn(line, " =") : 0;
@@ -71,6 +72,9 @@ check_auto_conf(const HaLocal *local, HaFault *fault)
 			if (strlen(ha_settings_ruled[i]) == length && strncasecmp(line, ha_settings_ruled[i], length) == 0)
 				snprintf(names + strlen(names), sizeof(names) - strlen(names), "%s, ", ha_settings_ruled[i]);
 		}
+		if (strcmp(line, "ssl = 'off'") == 0 ||
+			(sscanf(line, "max_worker_processes = '%3d", &workers) == 1 && workers < WORKERS_MIN))
+			snprintf(names + strlen(names), sizeof(names) - strlen(names), "%.*s, ", (int) length, line);
 	}
 	free(text);
 	return names[0] == '\0' ||

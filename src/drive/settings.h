@@ -67,6 +67,9 @@ extern bool ha_settings_valid(const char *setting, HaFault *fault);
 #define HA_SETTINGS_NO_ARCHIVE "archive_mode = 'off'"
 #define HA_SETTINGS_NO_MONITOR "pg_haops.monitor = 'off'"
 
+/* Writes that, if the server would archive. */
+extern bool ha_settings_silence(const HaLocal *local, bool *archived, HaFault *fault);
+
 /* Takes that out, for a member. One of another cluster must still not write to the old one's archive. */
 extern bool ha_settings_end_silence(const HaLocal *local, bool same_cluster, HaFault *fault);
 

@@ -62,7 +62,7 @@ add_plain(char *plain, size_t size, HaSpan line)
 		snprintf(plain + used, size - used, "%.*s\n", line.length, line.at);
 }
 
-/* The cluster's settings stay, in the place where they were included. */
+/* The cluster's settings stay, in the place where they were included; but see keep_secrets(). */
 static void
 make_plain(const char *text, const char *ledger, char *plain, size_t size)
 {
@@ -70,8 +70,28 @@ make_plain(const char *text, const char *ledger, char *plain, size_t size)
 	{
 		add_plain(plain, size, line);
 		for (HaSpan setting; includes(line, HA_LEDGER_FILE "'") && ha_ledger_next_setting(&ledger, &setting);)
-			add_plain(plain, size, setting);
+		{
+			if (!ha_conf_may_be_secret(setting))
+				add_plain(plain, size, setting);
+		}
 	}
+}
+
+/* Everybody may read postgresql.conf. So these go where ALTER SYSTEM writes, unless that has overridden them. */
+static bool
+keep_secrets(const char *ledger, const char *altered, HaFault *fault)
+{
+	char *text = ha_files_read(altered, CONF_BYTES_MAX, NULL);
+	bool ok = true;
+
+	for (HaSpan line; ok && ha_ledger_next_setting(&ledger, &line);)
+	{
+		if (ha_conf_may_be_secret(line) && !is_ours(line) &&
+			ha_conf_find(text != NULL ? text : "", ha_conf_name(line)).length == 0)
+			ok = ha_conffile_keep_line(altered, ha_path("%.*s", line.length, line.at).text, fault);
+	}
+	free(text);
+	return ok;
 }
 
 static bool
@@ -144,10 +164,11 @@ ha_settings_remove(const HaLocal *local, HaFault *fault)
 	ok = text != NULL && (plain = calloc(size, 1)) != NULL;
 	if (ok)
 		make_plain(text, ledger != NULL ? ledger : "", plain, size);
-	free(ledger);
-	ok = (ok && ha_conffile_add(plain, size, LIBRARIES, others) && add_last_words(local, archives, plain, size) &&
+	ok = (ok && keep_secrets(ledger != NULL ? ledger : "", altered.text, fault) &&
+		  ha_conffile_add(plain, size, LIBRARIES, others) && add_last_words(local, archives, plain, size) &&
 		  ha_files_edit(path.text, plain, strlen(plain))) ||
 		ha_fault(fault, NULL, "\"%s\" can't be written: %s", path.text, strerror(errno));
+	free(ledger);
 	free(text);
 	free(plain);
 	if (ok)
@@ -189,4 +210,15 @@ ha_settings_end_silence(const HaLocal *local, bool same_cluster, HaFault *fault)
 	}
 	free(text);
 	return ok;
+}
+
+bool
+ha_settings_silence(const HaLocal *local, bool *archived, HaFault *fault)
+{
+	HaPath path = ha_path("%s/postgresql.auto.conf", local->data);
+
+	*archived = !has_value(local, "archive_mode", "off");
+	return !*archived ||
+		(ha_conffile_keep_line(path.text, HA_SETTINGS_NO_MONITOR, fault) &&
+		 ha_conffile_keep_line(path.text, HA_SETTINGS_NO_ARCHIVE, fault));
 }

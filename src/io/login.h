@@ -21,6 +21,10 @@
 #define HA_LOGIN_BACKUP "haops_backup"	 /* the backup server's role, slot and application_name */
 #define HA_LOGIN_FORMATS "haops.formats" /* a setting of its sessions: NAME=VALUE; of the server's zone and styles */
 #define HA_LOGIN_DATABASE "postgres"	 /* where pg_rewind connects to, and where its functions are granted */
+
+/* Would that server admit the logins of the leader's pg_haops.shown_logins? Empty, or why not (server/logins.h). */
+#define HA_LOGIN_GIVEN "haops.logins"
+#define HA_LOGIN_TRY_SQL "SET " HA_LOGIN_GIVEN " = '%s'; SHOW pg_haops.shown_refusal"
 #define HA_LOGIN_PASSFILE "passfile"
 #define HA_LOGIN_AUTHORITY "authority.crt"
 #define HA_LOGIN_SERVER_NAME_SIZE 64

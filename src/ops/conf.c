@@ -91,6 +91,23 @@ ha_conf_find(const char *text, HaSpan name)
 	return found;
 }
 
+bool
+ha_conf_may_be_secret(HaSpan line)
+{
+	static const char *const telling[] = {"passw",	  "secret",	  "token",		  "key",
+										  "_command", "conninfo", "pg_haops.on_", "url"};
+	bool found = false;
+
+	for (size_t i = 0; i < sizeof(telling) / sizeof(telling[0]); i++)
+	{
+		HaSpan part = {line.at, (int) strlen(telling[i])};
+
+		for (; part.at + part.length <= line.at + line.length; part.at++)
+			found = found || ha_conf_is(part, telling[i]);
+	}
+	return found && !ha_conf_is(ha_conf_name(line), "password_encryption");
+}
+
 /* Without its quotes, or up to the comment. */
 static HaSpan
 value_of(HaSpan line)

@@ -32,6 +32,9 @@ extern HaSpan ha_conf_find(const char *text, HaSpan name);
 /* Does the line set what belongs to one machine, or what the cluster rules? Such a line is never brought along. */
 extern bool ha_conf_is_own(HaSpan line);
 
+/* Might a setting or rule hold a password, by its words? */
+extern bool ha_conf_may_be_secret(HaSpan line);
+
 /* Each change; `line` is the leader's, or the name alone where the leader does not set it. */
 typedef void (*HaConfChange)(void *self, HaSpan line, bool set);
 

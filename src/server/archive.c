@@ -4,7 +4,11 @@
 #include "server/compat.h"
 
 #include "access/xlog.h"
+#include "access/xlog_internal.h"
+#include "access/xlogarchive.h"
 #include "common/controldata_utils.h"
+#include "pgstat.h"
+#include "postmaster/pgarch.h"
 #include "server/archive.h"
 #include "server/gate.h"
 #include "server/guc.h"
@@ -73,6 +77,22 @@ archive(HA_ARCHIVE_ARGS(const char *file, const char *path))
 	}
 	PG_END_TRY();
 	return done;
+}
+
+void
+ha_archive_look(void)
+{
+	const char *failed;
+
+	if (!ha_preflight_member || !XLogArchivingActive() || RecoveryInProgress())
+		return;
+	pgstat_clear_snapshot();
+	failed = pgstat_fetch_stat_archiver()->last_failed_wal;
+	if (!IsPartialXLogFileName(failed) || !XLogArchiveIsReady(failed))
+		return;
+	XLogArchiveForceDone(failed);
+	PgArchWakeup();
+	ereport(LOG, (errmsg("pg_haops: the archive has not taken \"%s\": it is left out", failed)));
 }
 
 HA_ARCHIVE_MODULE(configured, archive)

@@ -10,9 +10,17 @@
  * A leader that is stopped gives its lease up at once, and PostgreSQL then ends the segment. Nobody else would archive
  * that one, so this server does, after its shutdown checkpoint.
  *
- * There is nothing to call: PostgreSQL loads the module by its name in the archiver process.
+ * PostgreSQL loads the module by its name in the archiver process.
  */
 #ifndef HA_SERVER_ARCHIVE_H
 #define HA_SERVER_ARCHIVE_H
+
+/*
+ * Of the monitor worker, every turn, whatever archives. A promotion leaves the last segment of the old timeline as
+ * NAME.partial. When the promoted member dies before anybody follows it, the next one has a file of that name, too, and
+ * an archive that overwrites nothing would refuse it, and so all later ones, for ever. No recovery reads such a file,
+ * and the first segment of the new timeline has its WAL: so one that has failed is given up.
+ */
+extern void ha_archive_look(void);
 
 #endif

@@ -13,6 +13,7 @@
 #include "io/conffile.h"
 #include "io/files.h"
 #include "server/guc.h"
+#include "server/shown.h"
 #include "utils/guc.h"
 
 static bool
@@ -35,6 +36,11 @@ ha_copy_release(void)
 	if (!ha_files_exists(HA_LOCAL_FOLDER) || !ha_files_exists(BACKUP_LABEL_FILE) || !lacks_state(directory) ||
 		!ha_files_is_empty(HA_LOCAL_FOLDER))
 		return;
+	if (ha_shown_member_file() != NULL)
+		ereport(FATAL,
+				(errmsg("pg_haops: this is a base backup, but its configuration includes \"%s\" of a member",
+						ha_shown_member_file()),
+				 errhint("Let the two include_if_exists at the end of postgresql.conf name this data directory.")));
 	if (!ha_conffile_keep_line(PG_AUTOCONF_FILENAME, HA_SETTINGS_NO_ARCHIVE, &fault) ||
 		!ha_conffile_keep_line(PG_AUTOCONF_FILENAME, HA_SETTINGS_NO_MONITOR, &fault))
 		ereport(FATAL, (errmsg("pg_haops: %s", fault.text)));

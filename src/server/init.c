@@ -44,7 +44,10 @@ before_recovery(void)
 {
 	ha_preflight_before_recovery();
 	if (ha_preflight_member && !IsUnderPostmaster)
+	{
 		ha_event_spool_restore();
+		ha_logins_restore();
+	}
 }
 
 void

@@ -21,8 +21,10 @@
 #include "io/login.h"
 #include "libpq/libpq-be.h"
 #include "ops/ledger.h"
+#include "replication/slot.h"
 #include "server/gate.h"
 #include "server/guard.h"
+#include "server/shmem.h"
 #include "server/trial_start.h"
 #include "tcop/utility.h"
 #include "utils/backend_status.h"
@@ -97,6 +99,18 @@ refuse_no_room_for_origins(const char *name, int number)
 		ereport(ERROR, (errmsg("members need %s = %d at least, for their replication origins", name, count)));
 }
 
+static void
+refuse_logical_slots(void)
+{
+	for (int i = 0; i < max_replication_slots; i++)
+	{
+		const ReplicationSlot *slot = &ReplicationSlotCtl->replication_slots[i];
+
+		if (slot->in_use && SlotIsLogical(slot))
+			ereport(ERROR, (errmsg("the slot \"%s\" needs wal_level = logical", NameStr(slot->data.name))));
+	}
+}
+
 /* With such a value everywhere nobody could lead, or follow; and the change that ends it might not arrive. */
 static void
 refuse_unfit(const char *name, const char *value)
@@ -127,6 +141,8 @@ refuse_unfit(const char *name, const char *value)
 	}
 	if (parse_int(value, &number, 0, NULL))
 		refuse_no_room_for_origins(name, number);
+	if (pg_strcasecmp(name, "wal_level") == 0 && pg_strcasecmp(value, "logical") != 0)
+		refuse_logical_slots();
 	if (pg_strcasecmp(name, "wal_log_hints") == 0 && parse_bool(value, &on) && !on && !DataChecksumsEnabled())
 		ereport(ERROR, (errmsg("without checksums, members need wal_log_hints = on to be rewound")));
 	if (pg_strcasecmp(name, "recovery_min_apply_delay") == 0 || pg_strncasecmp(name, "recovery_target", 15) == 0 ||
@@ -214,6 +230,17 @@ write_record(const char *text)
 }
 
 static void
+tell_change(const char *text)
+{
+	HaLedgerEntry entry;
+
+	if (ha_ledger_next_entry(&text, &entry))
+		(void) ha_shmem_say(HA_EVENT_KIND_REQUEST, HA_SEVERITY_INFO,
+							psprintf("version %d of the cluster's settings, asked for at %.*s from %s", entry.version,
+									 entry.stamp.length, entry.stamp.at, MyProcPort->remote_host));
+}
+
+static void
 store(const char *text)
 {
 	LWLockAcquire(AutoFileLock, LW_EXCLUSIVE);
@@ -224,6 +251,7 @@ store(const char *text)
 	write_file(text, ERROR);
 	LWLockRelease(AutoFileLock);
 	ereport(LOG, (errmsg("pg_haops: the cluster's settings have version %d", ha_ledger_version(text))));
+	tell_change(text);
 }
 
 /* Carries the statement out, if it is one of ours and a member says it. */

@@ -9,14 +9,17 @@
 #include <unistd.h>
 
 #include "access/xact.h"
+#include "access/xlogrecovery.h"
 #include "commands/dbcommands.h"
 #include "common/hashfn.h"
 #include "io/clock.h"
 #include "io/fault.h"
+#include "io/files.h"
 #include "io/login.h"
 #include "libpq/crypt.h"
 #include "ops/members.h"
 #include "replication/walsender.h"
+#include "server/guc.h"
 #include "server/monitor_ask.h"
 #include "server/shmem.h"
 #include "server/shown.h"
@@ -32,7 +35,7 @@
 #define ASK_LIMIT_MS 3000
 #define SHARE 16
 #define LIBDIR_WORD "$libdir"
-#define GIVEN "haops.logins" /* what the standby's session is to try */
+#define FINDING_FILE "locks_out"
 
 static char why[256];		   /* of the last question without an answer */
 static bool has_rules = false; /* this is a member's session */
@@ -122,7 +125,7 @@ read_rules(void)
 	PostmasterContext = usual;
 }
 
-/* With a SCRAM secret, md5 means SCRAM. */
+/* With a SCRAM secret, md5 means SCRAM. Only the leader asks for that: a standby's catalog may be behind. */
 static UserAuth
 method_for(HaSeenLogin *login)
 {
@@ -138,7 +141,7 @@ method_for(HaSeenLogin *login)
 	hba_getauthmethod(&port);
 	if (port.hba->clientcert != clientCertOff && !login->certificate)
 		return uaReject;
-	if (port.hba->auth_method == uaMD5)
+	if (port.hba->auth_method == uaMD5 && !RecoveryInProgress())
 	{
 		const char *why;
 		const char *secret = get_role_password(login->role, &why);
@@ -163,15 +166,18 @@ writes_by_default(void)
 	return !will_be_on("default_transaction_read_only");
 }
 
-/* Those whom it would let in again. */
+/* Those whom it would let in again, after one without a name that stands for all that come by a socket. */
 static const char *
 show_logins(void)
 {
-	char *text = palloc0(2 * sizeof(ha_shmem->logins.login) + 1);
+	char *text = palloc0(2 * (sizeof(ha_shmem->logins.login) + sizeof(HaSeenLogin)) + 1);
 	char *to = text;
+	static HaSeenLogin anybody;
 
-	if (!has_rules || RecoveryInProgress() || ha_shmem->logins.count == 0)
+	if (!has_rules || RecoveryInProgress())
 		return "";
+	anybody.writes = writes_by_default();
+	to += hex_encode((const char *) &anybody, sizeof(anybody), to);
 	read_rules();
 	for (int i = 0; i < HA_LOGINS_MAX; i++)
 	{
@@ -184,7 +190,7 @@ show_logins(void)
 				OidIsValid(get_database_oid(login.database, true)) ?
 			method_for(&login) :
 			uaReject;
-		login.writes = writes_by_default();
+		login.writes = anybody.writes;
 		if (login.method != uaReject)
 			to += hex_encode((const char *) &login, sizeof(login), to);
 	}
@@ -203,7 +209,7 @@ is_enough(UserAuth there, UserAuth here)
 static const char *
 show_refusal(void)
 {
-	const char *rest = GetConfigOption(GIVEN, true, false);
+	const char *rest = GetConfigOption(HA_LOGIN_GIVEN, true, false);
 	bool writes;
 
 	if (!has_rules || rest == NULL)
@@ -216,7 +222,7 @@ show_refusal(void)
 
 		hex_decode(rest, 2 * sizeof(login), (char *) &login);
 		login.role[NAMEDATALEN - 1] = login.database[NAMEDATALEN - 1] = login.address[INET6_ADDRSTRLEN - 1] = '\0';
-		method = method_for(&login);
+		method = login.role[0] != '\0' ? method_for(&login) : login.method;
 		if (!is_enough(login.method, method))
 			return psprintf("pg_hba.conf would %s %s from %s to the database %s%s",
 							method == uaReject ? "not admit" : "ask another proof of", login.role, login.address,
@@ -253,12 +259,15 @@ tell(char *refusal)
 {
 	static char told[HA_EVENT_TEXT_SIZE];
 	bool refuses = refusal[0] != '\0';
+	char state[MAXPGPATH];
 
 	ha_fault_clean(refusal);
 	if (pg_atomic_exchange_u32(&ha_shmem->locks_out, refuses) == refuses &&
 		strncmp(told, refusal, sizeof(told) - 1) == 0)
 		return;
 	strlcpy(told, refusal, sizeof(told));
+	ha_guc_state_path(NULL, state);
+	(void) (refuses ? ha_files_write_line(state, FINDING_FILE, refusal) : ha_files_remove(state, FINDING_FILE));
 	if (refuses)
 		ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING, psprintf(HA_MEMBERS_MISCONFIGURED "%s", refusal));
 	else
@@ -314,6 +323,43 @@ refusal_by_file(const char *setting, const char *below)
 	return NULL;
 }
 
+/*
+ * Puts the leader's logins to its own server; NULL without an answer, and *asked = false when that is not for its own
+ * server. A role may belong to a group by a change that is not replayed yet: so a refusal counts only when the replay
+ * has come to where the leader was, and until then the question is kept.
+ */
+static char *
+try_logins(const HaStatus *status, bool *asked)
+{
+	static char *question = NULL;
+	static XLogRecPtr wanted;
+	static HaTerm term;
+	bool replayed;
+	char *text;
+
+	*asked = false;
+	if (question == NULL || term != status->term)
+	{
+		text = ask(ha_config_member(&status->config, status->leader),
+				   "SELECT current_setting('pg_haops.shown_logins') || ' ' || (pg_current_wal_flush_lsn() - '0/0')");
+		if (text == NULL || text[strspn(text, "0123456789abcdef")] != ' ')
+			return NULL;
+		wanted = strtou64(strchr(text, ' ') + 1, NULL, 10);
+		*strchr(text, ' ') = '\0';
+		term = status->term;
+		question = MemoryContextStrdup(TopMemoryContext, psprintf(HA_LOGIN_TRY_SQL, text));
+	}
+	replayed = GetXLogReplayRecPtr(NULL) >= wanted;
+	text = ask(ha_config_member(&status->config, status->id), question);
+	*asked = replayed || text == NULL || strncmp(text, "pg_hba.conf", strlen("pg_hba.conf")) != 0;
+	if (*asked)
+	{
+		pfree(question);
+		question = NULL;
+	}
+	return *asked ? text : NULL;
+}
+
 /* NULL: it is not known. A line that rejects everybody rejects the question, too: if that lasts, it is the finding. */
 static char *
 find_refusal(const HaStatus *status)
@@ -321,21 +367,28 @@ find_refusal(const HaStatus *status)
 	static HaUs failing_us = 0; /* since when its own server does not answer */
 	char *text = will_be_on("ssl") ? refusal_by_file("local_preload_libraries", "plugins/") :
 									 pstrdup("ssl is off: no member could follow it");
+	bool asked;
 
 	text = text != NULL ? text : refusal_by_file("session_preload_libraries", "");
 	if (text != NULL)
 		return text;
-	text = ask(ha_config_member(&status->config, status->leader), "SHOW pg_haops.shown_logins");
-	if (text == NULL || text[strspn(text, "0123456789abcdef")] != '\0')
+	text = try_logins(status, &asked);
+	if (!asked)
 		return NULL;
-	if (text[0] != '\0' || session_preload_libraries_string[0] != '\0')
-		text = ask(ha_config_member(&status->config, status->id),
-				   psprintf("SET " GIVEN " = '%s'; SHOW pg_haops.shown_refusal", text));
 	failing_us = text != NULL ? 0 : failing_us != 0 ? failing_us : ha_clock_boot_us();
 	text = text != NULL ? text : refusal_by_library();
 	if (text == NULL && ha_clock_boot_us() - failing_us >= AGAIN_US)
 		return psprintf("logins can't be tried there: %s", why);
 	return text;
+}
+
+void
+ha_logins_restore(void)
+{
+	char path[MAXPGPATH];
+
+	ha_guc_state_path(FINDING_FILE, path);
+	pg_atomic_write_u32(&ha_shmem->locks_out, ha_files_exists(path));
 }
 
 /* Without an answer the last finding stands. */

@@ -5,6 +5,8 @@
 
 #include "server/shown.h"
 
+#include <sys/stat.h>
+
 #include "drive/local.h"
 #include "io/certificate.h"
 #include "io/files.h"
@@ -215,6 +217,61 @@ show_issuer(void)
 	return issuer;
 }
 
+/* Can every account read the file, as far as its own mode and that of its directory tell? */
+static bool
+is_public(const char *path)
+{
+	char *directory = pstrdup(path);
+	struct stat about;
+
+	get_parent_directory(directory);
+	return stat(path, &about) == 0 && (about.st_mode & S_IROTH) != 0 && stat(directory, &about) == 0 &&
+		(about.st_mode & S_IXOTH) != 0;
+}
+
+static const char *
+show_places(void)
+{
+	const char *const name[] = {"postgresql.conf", "pg_hba.conf", "pg_ident.conf"};
+	const char *const path[] = {ConfigFileName, HbaFileName, IdentFileName};
+	const char *text = "";
+	ConfigVariable *head;
+
+	if (!asker_is_member() || !read_settings(false, &head))
+		return "";
+	for (size_t i = 0; i < lengthof(name); i++)
+	{
+		struct stat inside;
+		struct stat used;
+
+		if (lstat(name[i], &inside) == 0 && stat(path[i], &used) == 0 && inside.st_dev == used.st_dev &&
+			inside.st_ino == used.st_ino)
+			text = psprintf("%s %s", text, name[i]);
+	}
+	for (const ConfigVariable *line = head; line != NULL; line = line->next)
+	{
+		char *words = psprintf("%s = %s", line->name, line->value);
+		HaSpan span = {words, (int) strlen(words)};
+
+		if (line->value[0] != '\0' && ha_conf_may_be_secret(span) && !ha_conf_is_own(span) &&
+			!is_in(line, HA_LEDGER_FILE) && !is_in(line, HA_LOCAL_SERVER_CONF) && !is_public(line->filename))
+			return psprintf("%s private", text);
+	}
+	return text;
+}
+
+const char *
+ha_shown_member_file(void)
+{
+	ConfigVariable *head;
+
+	if (!read_settings(false, &head))
+		return NULL;
+	while (head != NULL && !is_in(head, HA_LOCAL_SERVER_CONF))
+		head = head->next;
+	return head != NULL ? head->filename : NULL;
+}
+
 static const char *
 show_start(void)
 {
@@ -257,9 +314,9 @@ ha_shown_define(void)
 {
 	static const char *const name[] = {"pg_haops.shown_settings", "pg_haops.shown_hba",		 "pg_haops.shown_ident",
 									   "pg_haops.shown_start",	  "pg_haops.shown_channels", "pg_haops.shown_all",
-									   "pg_haops.shown_later",	  "pg_haops.shown_issuer"};
-	static const GucShowHook show[] = {show_settings, show_hba, show_ident, show_start,
-									   show_channels, show_all, show_later, show_issuer};
+									   "pg_haops.shown_later",	  "pg_haops.shown_issuer",	 "pg_haops.shown_places"};
+	static const GucShowHook show[] = {show_settings, show_hba,	  show_ident,  show_start, show_channels,
+									   show_all,	  show_later, show_issuer, show_places};
 	static char *unused[lengthof(name)];
 
 	for (size_t i = 0; i < lengthof(name); i++)

@@ -10,6 +10,8 @@
  * pg_haops.shown_all has the cluster's settings, ALTER SYSTEM and the command line too, in the server's order;
  * pg_haops.shown_later says where the lines stand that count more than the cluster's settings.
  * pg_haops.shown_issuer is the authority of the certificate for clients, if it has one.
+ * pg_haops.shown_places names those of the three files that lie in the data directory, and then has the word "private"
+ * if what may be a password stands in a file that other accounts can't read.
  * pg_haops.shown_start has the files tried afresh (configuration.h); pg_haops.shown_channels is " NAME=STATE" for each.
  */
 #ifndef HA_SERVER_SHOWN_H
@@ -21,6 +23,9 @@ extern void ha_shown_define(void);
 
 /* What the files say of a setting, which a promotion reloads; else its present value. */
 extern const char *ha_shown_after_reload(const char *name);
+
+/* The file of a member's ha worker that the configuration includes; NULL = none. */
+extern const char *ha_shown_member_file(void);
 
 /* One line of a configuration file. */
 extern void ha_shown_add_setting(StringInfo text, const char *name, const char *value);

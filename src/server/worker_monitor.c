@@ -18,6 +18,7 @@
 #include "io/clock.h"
 #include "postmaster/bgworker.h"
 #include "postmaster/interrupt.h"
+#include "server/archive.h"
 #include "server/gate.h"
 #include "server/guc_monitor.h"
 #include "server/lagring.h"
@@ -306,6 +307,7 @@ ha_worker_monitor_main(Datum arg)
 		MemoryContextReset(turn);
 		ha_lagring_take();
 		ha_logins_look();
+		ha_archive_look();
 		if (RecoveryInProgress())
 			sample_standby();
 		else if (may_write())

@@ -25,12 +25,21 @@ sub until_told
 	return is(join(' ', $cluster->verdicts('n1')), $verdict, $what);
 }
 
+told(qw(status --wait 60));
+$cluster->sql('n2', 'ALTER SYSTEM SET default_transaction_read_only = on');
+like(told('switchover'), qr/default_transaction_read_only is on|blocked/,
+	'a switchover tries at once, without a login');
+$cluster->sql('n2', 'ALTER SYSTEM RESET default_transaction_read_only');
 $cluster->sql('n1', "CREATE EXTENSION pg_haops; CREATE ROLE apps; CREATE ROLE app LOGIN PASSWORD 'pw' IN ROLE apps");
 $cluster->run_ok(qw(env PGPASSWORD=pw psql -X -h 127.0.0.1 -U app -d postgres -c), 'SELECT 1',
 	'-p', $cluster->node('n1')->{port});
 with_rule('host all +apps 127.0.0.0/8 reject');
 until_told(qr/n2: .*would not admit app from 127.0.0.1 to the database postgres.*NOT ready/s, 'unwell', 'a refusal');
 like(told(qw(switchover --dry-run)), qr/error/, 'no switchover is promised');
+$cluster->stop('n2');
+$cluster->start('n2');
+$cluster->until_streaming('n2', 'n1');
+like(told('status'), qr/NOT ready/, 'a restart does not forget it');
 $cluster->run(qw(env PGPASSWORD=pw psql -X -h 127.0.0.1 -U app -d typo -p), $cluster->node('n1')->{port});
 with_rule("host all somebody all reject\nhost typo all all reject\nhost all app all md5");
 until_told(qr/^ready: .* n2$/m, 'well', 'rules for others, for a login that has failed, and one that is as good');
@@ -63,6 +72,21 @@ until_told(qr/default_transaction_read_only is on/, 'unwell', 'no writes');
 $cluster->sql('n2', 'ALTER SYSTEM RESET default_transaction_read_only');
 with_rule('');
 until_told(qr/^ready: .* n2$/m, 'well', 'mended');
+with_rule('host all +late all scram-sha-256' . "\nhost all app all reject");
+until_told(qr/would not admit app/, 'unwell', 'a group that he is not in');
+$cluster->sql('n1', 'CREATE ROLE late ROLE app');
+until_told(qr/^ready: .* n2$/m, 'well', 'and then is');
+with_rule('');
+$cluster->sql('n2', "ALTER SYSTEM SET listen_addresses = '127.0.0.9'");
+$cluster->stop('n2');
+$cluster->start('n2');
+$cluster->until_streaming('n2', 'n1');
+like(told('switchover'), qr/nobody could follow n2/, 'no switchover to a member that does not listen on its address');
+until_told(qr/logins can't be tried there/, 'unwell', 'which is not ready');
+$cluster->sql('n2', 'ALTER SYSTEM RESET listen_addresses');
+$cluster->stop('n2');
+$cluster->start('n2');
+until_told(qr/^ready: .* n2$/m, 'well', 'until it does');
 is($cluster->sql('n1', 'SHOW pg_haops.shown_logins'), '', 'only members learn who logs in');
 
 is(join('', grep { length > 80 } split /\n/, told('status')), '', 'status fits 80 columns');

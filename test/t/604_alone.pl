@@ -24,5 +24,6 @@ $cluster->stop('n1');
 $cluster->start('n1');
 like($story->sql('SELECT count(*) FROM haops.blockers'), qr/^0/, 'without the library the views work');
 like(join('', $cluster->run(qw(psql -X -d postgres -h), $cluster->dir, '-p', $cluster->node('n1')->{port}, '-c',
-	'TABLE haops.alert_channel')), qr/no alerts are sent.*shared_preload_libraries/s, 'and alerts say what is missing');
+	"TABLE haops.$_")), qr/no alerts are sent.*shared_preload_libraries/s, "and $_ says what is missing")
+  for qw(alert_channel alerts);
 done_testing();
