@@ -181,7 +181,8 @@ CREATE TABLE public.before AS
 SELECT index, verdict, drop_statement, create_statement FROM haops.redundant_indexes WHERE schema LIKE 'ix%';
 SELECT index FROM haops.redundant_indexes WHERE schema LIKE 'ix%'
 	AND pg_get_indexdef(index_relation) <>
-		replace(regexp_replace(create_statement, 'CONCURRENTLY |^.*10s''; |; (DO|COMMIT).*', '', 'g'),
+		replace(regexp_replace(create_statement, '^SET [^;]*;.|CONCURRENTLY |^.*10s''; |;.(DO|COMMIT|RESET).*',
+			'', 'g'),
 			'ON ix.ix19 ', 'ON ONLY ix.ix19 ');
 SELECT string_agg(replace(drop_statement, 'CONCURRENTLY ', ''), '; ') AS drops,
 	string_agg(replace(create_statement, 'CONCURRENTLY ', ''), '; ') AS creates
@@ -190,6 +191,7 @@ FROM public.before WHERE verdict = 'redundant'
 :drops;
 SELECT index, verdict FROM haops.redundant_indexes WHERE schema LIKE 'ix%' ORDER BY index COLLATE "C";
 :creates;
+SET search_path = ix;
 SELECT count(*) = (SELECT count(*) FROM public.before) AS all_again
 FROM haops.redundant_indexes WHERE schema LIKE 'ix%';
 

@@ -12,7 +12,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'0', '0', '15 s', 'leader', '{node}', '{}', '{}',
 	$$SELECT c.member AS node, extract(epoch FROM now() - s.since)::int AS value, s.since FROM haops.cluster c,
 		LATERAL (SELECT least(now() - c.last_seen, (SELECT CASE WHEN e.severity <> 'info'
-			THEN e.time - '3.5 s'::interval
+			AND (c.state IN ('silent', 'unknown') OR c.last_seen > '2 s') THEN e.time - '3.5 s'::interval
 		END FROM haops.events e WHERE e.kind IN ('member', 'member-added') AND e.about = c.member LIMIT 1))) s (since)
 		WHERE NOT c.this_server$$,
 	'{node} is still down, for {value}: repair it',
@@ -222,7 +222,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'0', '0', '5 s', 'leader', '{node}', '{member_still_down}', '{node}',
 	$$SELECT c.member AS node, extract(epoch FROM now() - s.since)::int AS value, s.since FROM haops.cluster c,
 		LATERAL (SELECT least(now() - c.last_seen, (SELECT CASE WHEN e.severity <> 'info'
-			THEN e.time - '3.5 s'::interval
+			AND (c.state IN ('silent', 'unknown') OR c.last_seen > '2 s') THEN e.time - '3.5 s'::interval
 		END FROM haops.events e WHERE e.kind IN ('member', 'member-added') AND e.about = c.member LIMIT 1))) s (since)
 		WHERE NOT c.this_server$$,
 	'{node} is down, for {value}',

@@ -103,6 +103,10 @@ DECLARE
 	number bigint;
 	wrong text;
 BEGIN
+	IF pg_is_in_recovery() THEN
+		RAISE EXCEPTION 'this server is a standby' USING ERRCODE = 'read_only_sql_transaction',
+			HINT = 'Make the silence on the leader: it counts for all members.';
+	END IF;
 	IF for_time <= interval '0' THEN
 		RAISE EXCEPTION 'the duration of a silence must be positive' USING ERRCODE = 'invalid_parameter_value';
 	END IF;

@@ -142,6 +142,12 @@ BEGIN
 			THEN 100 - (100 - OLD.end_threshold) * (100 - NEW.threshold) / nullif(100 - OLD.threshold, 0)
 			ELSE OLD.end_threshold * NEW.threshold / nullif(OLD.threshold, 0) END;
 	END IF;
+	IF (NEW.threshold, NEW.critical_threshold) IS DISTINCT FROM (OLD.threshold, OLD.critical_threshold)
+		AND (NEW.comparison LIKE '>%' AND NEW.threshold >= NEW.critical_threshold
+			OR NEW.comparison IN ('<', '<=') AND NEW.threshold <= NEW.critical_threshold)
+	THEN
+		RAISE WARNING 'this rule is critical as soon as it fires: critical_threshold is %', NEW.critical_threshold;
+	END IF;
 	IF TG_OP = 'UPDATE' OR NOT NEW.is_default THEN
 		NEW.changed_at := coalesce(NULLIF(NEW.changed_at, OLD.changed_at), clock_timestamp());
 	END IF;

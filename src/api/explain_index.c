@@ -151,13 +151,23 @@ columns_of(const HaWanted *wanted)
 	return columns.data;
 }
 
+static bool
+has_control(const char *name)
+{
+	while (*name == '\n' || ((unsigned char) *name >= ' ' && *name != 0x7f))
+		name++;
+	return *name != '\0';
+}
+
 static void
 advise(HaFinding *finding, const HaWanted *wanted)
 {
 	const char *method = ha_wanted_method(wanted);
 	const char *columns = columns_of(wanted);
 
-	if (wanted->partition)
+	if (has_control(finding->object) || has_control(columns))
+		finding->advice = "a name has a control character, which would edit the line in a terminal: rename it first";
+	else if (wanted->partition)
 		finding->advice =
 			psprintf("create an index on (%s) of each partition CONCURRENTLY: on the whole table it would "
 					 "block writers",

@@ -152,7 +152,7 @@ CREATE VIEW haops.unused_indexes AS
 			coalesce(u.scans_by_member, '{}') AS scans_by_member,
 			greatest(w.counted_since, s.seen_at) AS counted_since, w.unheard, w.needed,
 			w.members IS NOT NULL AND s.seen_at IS NOT NULL AND s.whole_table NOT IN (TABLE outdated) AS sampled,
-			s.seen_at > w.counted_since AS young,
+			s.seen_at > w.counted_since AS young, t.relispartition AS of_partition,
 			i.indexprs IS NOT NULL AS on_expression, i.indpred IS NOT NULL AS partial, i.indisclustered,
 			coalesce(u.scans, 0) > 0 AND u.on_primary = 0 AS standbys_only,
 			coalesce((SELECT pg_catalog.min(k.conname::text) FROM pg_catalog.pg_constraint k
@@ -180,6 +180,7 @@ CREATE VIEW haops.unused_indexes AS
 			WHEN j.counted_since > pg_catalog.clock_timestamp() - j.needed THEN 'insufficient history'
 			WHEN j.scans > 0 THEN 'hardly scanned'
 			WHEN j.serves IS NOT NULL THEN 'serves a foreign key'
+			WHEN j.of_partition THEN 'of a partition'
 			WHEN j.indexrelid IN (SELECT r.covering_relation FROM haops.redundant_indexes r) THEN 'replaces another'
 			ELSE 'unused' END AS verdict
 		FROM judged j)
@@ -193,6 +194,7 @@ CREATE VIEW haops.unused_indexes AS
 				ELSE pg_catalog.format('the counters of a member start at %s, after a crash, a reset or a new copy',
 					pg_catalog.date_trunc('second', v.counted_since)) END
 			WHEN 'replaces another' THEN 'haops.redundant_indexes counts on it: drop only one of the two'
+			WHEN 'of a partition' THEN 'not scanned, but the time of its partition may be yet to come'
 			WHEN 'hardly scanned' THEN
 				'at most one row per scan: probably the planner, which looks up the ends of an index'
 			WHEN 'serves a foreign key' THEN pg_catalog.format(
@@ -208,8 +210,7 @@ CREATE VIEW haops.unused_indexes AS
 		CASE v.verdict WHEN 'unused' THEN haops_internal.briefly(pg_catalog.format('DROP INDEX %s%I.%I',
 			CASE v.relkind WHEN 'i' THEN 'CONCURRENTLY ' ELSE '' END, v.nspname, v.relname)) END AS drop_statement,
 		CASE v.verdict WHEN 'unused' THEN
-			haops_internal.index_undo(v.indexrelid,
-				haops_internal.index_create_statement(v.indexrelid)) END AS create_statement,
+			haops_internal.index_undo(v.indexrelid) END AS create_statement,
 		v.indexrelid AS index_relation
 	FROM verdicts v
 	ORDER BY v.verdict <> 'unused', bytes DESC NULLS LAST;
@@ -219,8 +220,8 @@ COMMENT ON COLUMN haops.unused_indexes.schema IS 'schema of the table and its in
 COMMENT ON COLUMN haops.unused_indexes."table" IS 'name of the table';
 COMMENT ON COLUMN haops.unused_indexes.index IS 'name of the index';
 COMMENT ON COLUMN haops.unused_indexes.verdict IS
-'unused; hardly scanned; serves a foreign key; replaces another; used on standbys only; insufficient history; unknown:
-a member did not answer';
+'unused; hardly scanned; serves a foreign key; replaces another; of a partition; used on standbys only;
+insufficient history; unknown: a member did not answer';
 COMMENT ON COLUMN haops.unused_indexes.why IS 'reason of the verdict';
 COMMENT ON COLUMN haops.unused_indexes.scans IS 'index scans on all members, by queries and by the planner';
 COMMENT ON COLUMN haops.unused_indexes.tuples_read IS 'index entries that these scans returned';

@@ -85,7 +85,6 @@ put(const Batch *batch, const HaIndex *index, HeapTuple tuple, HeapTuple class, 
 	ha_row_add_text(&row, ha_redundant_why(index->cover));
 	ha_row_add_int8(&row, ha_index_bytes(batch->texts, class));
 	ha_row_add_text(&row, ha_index_drop(class));
-	ha_row_add_text(&row, create);
 	if (warnings != NULL)
 		ha_row_add(&row, PointerGetDatum(warnings));
 	else

@@ -27,35 +27,49 @@ COMMENT ON FUNCTION haops_internal.attaching(text) IS
 GRANT EXECUTE ON FUNCTION haops_internal.attaching(text) TO pg_monitor, haops_operator;
 
 -- A partitioned index can't be built concurrently, but it takes over those that its partitions have.
-CREATE FUNCTION haops_internal.index_undo(index oid, statement text) RETURNS text
+--
+-- The text of an expression must mean the same in any session. Its constants are read with the rights of whoever runs
+-- the statement, and that runs the checks of domains: so there is none for a type that somebody else can change.
+CREATE FUNCTION haops_internal.index_undo(index oid) RETURNS text
 LANGUAGE sql VOLATILE STRICT PARALLEL RESTRICTED
 SET search_path = pg_catalog, pg_temp
+SET datestyle = 'ISO'
+SET intervalstyle = 'postgres'
+SET extra_float_digits = 3
 AS $$
-	WITH RECURSIVE part (id) AS (
-		SELECT index WHERE statement !~ '^[A-Z ]* INDEX CONCURRENTLY '
+	WITH RECURSIVE whole AS MATERIALIZED (
+		SELECT haops_internal.index_create_statement(index) AS statement,
+			i.indexprs IS NOT NULL OR i.indpred IS NOT NULL AS computes
+		FROM pg_index i WHERE i.indexrelid = index AND NOT EXISTS (
+			SELECT FROM pg_depend d JOIN pg_type t ON t.oid = d.refobjid
+			WHERE d.classid = 'pg_class'::regclass AND d.objid = index AND d.refclassid = 'pg_type'::regclass
+				AND NOT haops_internal.is_trusted(t.typowner, t.typnamespace))),
+	part (id) AS (
+		SELECT index FROM whole WHERE statement !~ '^[A-Z ]* INDEX CONCURRENTLY '
 		UNION ALL SELECT h.inhrelid FROM part JOIN pg_inherits h ON h.inhparent = part.id),
 	leaf AS (
 		SELECT id, haops_internal.index_create_statement(id) AS creates FROM part
 		WHERE (SELECT c.relkind FROM pg_class c WHERE c.oid = id) = 'i')
-	SELECT CASE WHEN count(*) = count(creates)
-		THEN concat(string_agg(creates || E';\n', '' ORDER BY id), CASE WHEN count(*) = 0
-			THEN haops_internal.briefly(statement)
-			ELSE haops_internal.attaching(statement) END,
-			(SELECT string_agg(format(E';\nCOMMENT ON INDEX %s IS %L', d.objoid::regclass, d.description), '')
+	SELECT haops_internal.printable(CASE WHEN computes THEN E'SET search_path TO pg_catalog;\n' ELSE '' END
+		|| coalesce(l.creates, '')
+		|| CASE WHEN l.count = 0 THEN haops_internal.briefly(statement) ELSE haops_internal.attaching(statement) END
+		|| concat((SELECT string_agg(format(E';\nCOMMENT ON INDEX %s IS %L', d.objoid::regclass, d.description), '')
 				FROM pg_description d WHERE d.classoid = 'pg_class'::regclass AND d.objsubid = 0
-					AND d.objoid = ANY (index || ARRAY(SELECT id FROM leaf)))) END
-	FROM leaf
+					AND d.objoid = ANY (index || ARRAY(SELECT id FROM leaf))),
+			CASE WHEN computes THEN E';\nRESET search_path' END))
+	FROM whole, (SELECT count(*), string_agg(creates || E';\n', '' ORDER BY id) AS creates FROM leaf
+		HAVING count(*) = count(creates)) l
 $$;
-COMMENT ON FUNCTION haops_internal.index_undo(oid, text) IS
+COMMENT ON FUNCTION haops_internal.index_undo(oid) IS
 'the statements that create an index again without holding up writers, given its own; NULL: a table is locked';
-GRANT EXECUTE ON FUNCTION haops_internal.index_undo(oid, text) TO pg_monitor, haops_operator;
+GRANT EXECUTE ON FUNCTION haops_internal.index_undo(oid) TO pg_monitor, haops_operator;
 
 -- ---- Redundant ----
 
 CREATE FUNCTION haops_internal.find_redundant_indexes(
 	OUT namespace oid, OUT relation oid, OUT table_name name, OUT index_relation oid, OUT index_name name,
 	OUT covering_relation oid, OUT covering_name name, OUT verdict text, OUT why text, OUT bytes bigint,
-	OUT drop_statement text, OUT create_statement text, OUT warnings text[])
+	OUT drop_statement text, OUT warnings text[])
 RETURNS SETOF record
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED ROWS 1000
 AS 'MODULE_PATHNAME', 'ha_api_redundant_indexes';
@@ -64,10 +78,12 @@ COMMENT ON FUNCTION haops_internal.find_redundant_indexes() IS 'source of haops.
 CREATE VIEW haops.redundant_indexes AS
 	SELECT n.nspname AS schema, r.table_name AS "table", r.index_name AS index, r.covering_name AS covered_by,
 		r.verdict, r.why, r.bytes, haops_internal.briefly(r.drop_statement) AS drop_statement,
-		haops_internal.index_undo(r.index_relation, r.create_statement) AS create_statement,
-		CASE WHEN haops_internal.index_bytes(r.covering_relation) > greatest(5 * r.bytes, 8388608)
-			THEN r.warnings || 'the other index is more than five times as large: queries will read more'::text
-			ELSE r.warnings END AS warnings,
+		haops_internal.index_undo(r.index_relation) AS create_statement,
+		nullif(pg_catalog.array_remove(r.warnings || ARRAY[
+			CASE WHEN haops_internal.index_bytes(r.covering_relation) > greatest(5 * r.bytes, 8388608)
+				THEN 'the other index is more than five times as large: queries will read more' END,
+			CASE WHEN (SELECT i.indisunique FROM pg_catalog.pg_index i WHERE i.indexrelid = r.index_relation)
+				THEN 'an INSERT with ON CONFLICT may fail at that moment' END], NULL), '{}') AS warnings,
 		r.index_relation,
 		r.covering_relation
 	FROM haops_internal.find_redundant_indexes() r
@@ -84,7 +100,8 @@ COMMENT ON COLUMN haops.redundant_indexes.why IS 'why the other index replaces i
 COMMENT ON COLUMN haops.redundant_indexes.bytes IS 'size on disk, of all partitions';
 COMMENT ON COLUMN haops.redundant_indexes.drop_statement IS 'statement that drops the index';
 COMMENT ON COLUMN haops.redundant_indexes.create_statement IS
-'statements that create the index again, to be run one by one; NULL: its table is locked';
+'statements that create the index again, to be run one by one; NULL: its table is locked, or it has a constant of a type
+of another role, who should make it himself';
 COMMENT ON COLUMN haops.redundant_indexes.warnings IS 'what to check before you drop the index; NULL: nothing';
 COMMENT ON COLUMN haops.redundant_indexes.index_relation IS 'OID of the index';
 COMMENT ON COLUMN haops.redundant_indexes.covering_relation IS 'OID of the index that replaces it';
@@ -123,6 +140,10 @@ CREATE VIEW haops.invalid_indexes AS
 					AND (i.indexprs IS NULL) = (b.indexprs IS NULL) AND (i.indpred IS NULL) = (b.indpred IS NULL)
 					AND pg_catalog.starts_with(o.relname::text, b.origin)
 				ORDER BY o.relname LIMIT 1) END AS twin,
+			b.indexprs IS NULL AND b.indpred IS NULL AND EXISTS (SELECT FROM pg_catalog.pg_index i
+				WHERE i.indrelid = b.indrelid AND i.indisvalid AND i.indexprs IS NULL AND i.indpred IS NULL
+					AND i.indkey = b.indkey AND i.indclass = b.indclass AND i.indcollation = b.indcollation
+					AND i.indoption = b.indoption AND i.indisunique = b.indisunique) AS made_again,
 			(SELECT pg_catalog.count(*) FROM pg_catalog.pg_inherits h
 				WHERE b.relkind = 'I' AND h.inhparent = b.indrelid AND NOT EXISTS (
 					SELECT FROM pg_catalog.pg_inherits x
@@ -158,8 +179,10 @@ CREATE VIEW haops.invalid_indexes AS
 		haops_internal.index_bytes(j.indexrelid) AS bytes,
 		CASE WHEN j.state IN ('half dropped', 'leftover', 'failed') AND NOT j.relispartition AND NOT EXISTS (
 				SELECT FROM pg_catalog.pg_constraint k WHERE k.conindid = j.indexrelid)
-			THEN pg_catalog.format('DROP INDEX %s%s', j.concurrently, j.qualified) END AS drop_statement,
-		CASE j.state WHEN 'failed' THEN pg_catalog.format('REINDEX INDEX %s%s', j.concurrently, j.qualified)
+			THEN haops_internal.printable(pg_catalog.format('DROP INDEX %s%s', j.concurrently, j.qualified))
+			END AS drop_statement,
+		CASE WHEN j.state = 'failed' AND NOT j.made_again
+			THEN haops_internal.printable(pg_catalog.format('REINDEX INDEX %s%s', j.concurrently, j.qualified))
 			END AS repair_statement,
 		j.indexrelid AS index_relation
 	FROM judged j;
@@ -241,13 +264,13 @@ CREATE VIEW haops.unindexed_foreign_keys AS
 			WHERE i.indrelid = k.conrelid AND i.indkey[0] = ANY (k.conkey)
 				AND haops_internal.index_serves_key(i.*, k.conkey, k.conpfeqop, true))
 			AS partly_by,
-		CASE WHEN key.converted THEN NULL WHEN t.relkind <> 'p'
+		haops_internal.printable(CASE WHEN key.converted THEN NULL WHEN t.relkind <> 'p'
 			THEN pg_catalog.format('CREATE INDEX CONCURRENTLY ON %I.%I (%s)', n.nspname, t.relname, key.names)
 			ELSE (SELECT pg_catalog.string_agg(
 					pg_catalog.format(E'CREATE INDEX CONCURRENTLY ON %s (%s);\n', p, key.names), '')
 				FROM pg_catalog.unnest(l.tables) p) || haops_internal.attaching(
 					pg_catalog.format('CREATE INDEX ON %I.%I (%s)', n.nspname, t.relname, key.names))
-			END AS create_statement
+			END) AS create_statement
 	FROM pg_catalog.pg_constraint k
 	JOIN pg_catalog.pg_class t ON t.oid = k.conrelid
 	JOIN pg_catalog.pg_namespace n ON n.oid = t.relnamespace

@@ -112,8 +112,10 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 (210, 'old_tables', 'primary', 'Autovacuum does not freeze rows fast enough to prevent wraparound.', $q$
 	SELECT 'warning' AS severity, format('%I.%I', schema, "table") AS object,
 		format('%s transactions old, %s percent of autovacuum_freeze_max_age%s', xid_age, forced_vacuum_percent,
-			CASE WHEN toast_is_older THEN ', in its TOAST table' ELSE '' END) AS finding,
-		format('VACUUM %I.%I', schema, "table") AS fix, NULL AS undo, xid_age AS weight
+			CASE WHEN schema ~ '^pg_temp_' THEN '; only its own session can freeze it: end that one'
+				WHEN toast_is_older THEN ', in its TOAST table' ELSE '' END) AS finding,
+		CASE WHEN schema !~ '^pg_temp_' THEN format('VACUUM %I.%I', schema, "table") END AS fix,
+		NULL AS undo, xid_age AS weight
 	FROM haops.table_age WHERE forced_vacuum_percent > 125 $q$),
 (220, 'sequences', NULL, 'At the limit every INSERT fails.', $q$
 	SELECT CASE WHEN percent IS NULL THEN 'not checked' WHEN percent > 90 THEN 'critical'
@@ -220,7 +222,9 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 	SELECT CASE WHEN reclaimable_bytes > 1073741824 THEN 'warning' ELSE 'info' END AS severity,
 		format('%I.%I', schema, "index") AS object,
 		concat_ws('; ', format('%s of %s could be given back (%s percent, estimated)',
-			pg_size_pretty(reclaimable_bytes), pg_size_pretty(bytes), reclaimable_percent), lack) AS finding,
+			pg_size_pretty(reclaimable_bytes), pg_size_pretty(bytes), reclaimable_percent), lack,
+			(SELECT 'an INSERT with ON CONFLICT may fail at that moment' FROM pg_index
+				WHERE indexrelid = relation AND indisunique)) AS finding,
 		CASE WHEN lack IS NULL AND EXISTS (SELECT FROM pg_index -- not of a catalog, or an exclusion constraint
 				WHERE indexrelid = relation AND indexrelid >= 16384 AND NOT indisexclusion)
 			THEN format('REINDEX INDEX CONCURRENTLY %I.%I', schema, "index") END AS fix,

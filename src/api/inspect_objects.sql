@@ -12,7 +12,8 @@ AS $checks$ VALUES
 		format('%I.%I', schema, index) AS object,
 		concat_ws('; ', format('%s, %s, on %I: %s', state, pg_size_pretty(bytes), "table", why),
 			CASE WHEN state = 'failed' THEN lack END) AS finding,
-		CASE WHEN state <> 'failed' THEN drop_statement WHEN lack IS NULL AND EXISTS (SELECT FROM pg_index
+		CASE WHEN repair_statement IS NULL THEN drop_statement
+			WHEN lack IS NULL AND EXISTS (SELECT FROM pg_index
 			WHERE indexrelid = index_relation AND NOT indisunique AND indexprs IS NULL AND indpred IS NULL
 				AND NOT indisready AND NOT EXISTS (SELECT FROM pg_attribute WHERE attrelid = indexrelid AND attlen < 0))
 			THEN repair_statement END AS fix, -- the others may fail again on the same rows, or were to be dropped
@@ -22,13 +23,15 @@ AS $checks$ VALUES
 (502, 'redundant_indexes', NULL, 'A redundant index slows down writes, and another index does its work.', $q$
 	SELECT 'info' AS severity, format('%I.%I', schema, index) AS object,
 		format('%s, on %I: %s as %I', pg_size_pretty(bytes), "table", why, covered_by) AS finding,
-		CASE WHEN warnings IS NULL AND drop_statement LIKE 'DROP INDEX CONCURRENTLY %' THEN drop_statement END AS fix,
+		CASE WHEN warnings IS NULL AND drop_statement LIKE 'DROP INDEX CONCURRENTLY %'
+			AND create_statement IS NOT NULL THEN drop_statement END AS fix,
 		create_statement AS undo, bytes AS weight
 	FROM haops.redundant_indexes WHERE verdict = 'redundant' AND bytes > 1048576 $q$),
 (504, 'unused_indexes', NULL, 'An unused index slows down writes.', $q$
 	SELECT 'info' AS severity, format('%I.%I', schema, index) AS object,
 		format('%s, on %I: %s', pg_size_pretty(bytes), "table", why) AS finding,
-		CASE WHEN warnings IS NULL AND drop_statement LIKE 'DROP INDEX CONCURRENTLY %' THEN drop_statement END AS fix,
+		CASE WHEN warnings IS NULL AND drop_statement LIKE 'DROP INDEX CONCURRENTLY %'
+			AND create_statement IS NOT NULL THEN drop_statement END AS fix,
 		create_statement AS undo, bytes AS weight
 	FROM haops.unused_indexes WHERE verdict = 'unused' AND bytes > 1048576
 		AND index_relation NOT IN (SELECT index_relation FROM haops.redundant_indexes WHERE verdict = 'redundant') $q$),
@@ -57,9 +60,15 @@ AS $checks$ VALUES
 			AS fix, NULL AS undo, t.relpages AS weight
 	FROM pg_constraint c JOIN pg_class t ON t.oid = c.conrelid
 	JOIN pg_namespace n ON n.oid = t.relnamespace
-	CROSS JOIN LATERAL (SELECT c.contype <> 'c' AND NOT EXISTS (SELECT FROM pg_attribute a WHERE a.atttypid >= 16384
-		AND (a.attrelid = t.oid AND a.attnum = ANY (c.conkey) OR a.attrelid = c.confrelid
-			AND a.attnum = ANY (c.confkey)))) AS k (plain)
+	LEFT JOIN pg_class r ON r.oid = c.confrelid
+	CROSS JOIN LATERAL (SELECT c.contype <> 'c' AND haops_internal.is_trusted(t.relowner, t.relnamespace)
+		AND haops_internal.is_trusted(r.relowner, r.relnamespace) IS NOT false
+		AND NOT EXISTS (SELECT FROM pg_inherits h JOIN pg_class p ON p.oid = h.inhrelid
+			WHERE pg_partition_root(p.oid) IN (pg_partition_root(t.oid), pg_partition_root(r.oid))
+				AND NOT haops_internal.is_trusted(p.relowner, p.relnamespace))
+		AND NOT EXISTS (SELECT FROM pg_attribute a WHERE a.atttypid >= 16384
+			AND (a.attrelid = t.oid AND a.attnum = ANY (c.conkey) OR a.attrelid = c.confrelid
+				AND a.attnum = ANY (c.confkey)))) AS k (plain)
 	WHERE NOT c.convalidated AND c.conparentid = 0 AND c.contype IN ('c', 'f', 'n') AND t.relpersistence <> 't'
 		AND coalesce((to_jsonb(c) ->> 'conenforced')::boolean, true) $q$),
 (520, 'no_primary_key', NULL, 'Without a primary key UPDATE and DELETE cannot be replicated logically.', $q$

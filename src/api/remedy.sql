@@ -58,6 +58,27 @@ COMMENT ON FUNCTION haops_internal.remedy(text, bigint, text, text, text, interv
 
 GRANT EXECUTE ON FUNCTION haops_internal.remedy(text, bigint, text, text, text, interval) TO pg_monitor, haops_operator;
 
+-- Pasted into a terminal, a control character in a name would be a key that edits the line.
+CREATE FUNCTION haops_internal.printable(statement text) RETURNS text
+LANGUAGE sql IMMUTABLE STRICT PARALLEL SAFE
+SET search_path = pg_catalog, pg_temp
+AS $$ SELECT statement WHERE statement !~ E'[\x01-\x09\x0b-\x1f\x7f]' $$;
+COMMENT ON FUNCTION haops_internal.printable(text) IS 'the statement; NULL if it has a control character';
+GRANT EXECUTE ON FUNCTION haops_internal.printable(text) TO pg_monitor, haops_operator;
+
+-- A statement names objects, and is run later. Whoever owns one, or its schema, can put his code behind that name.
+CREATE FUNCTION haops_internal.is_trusted(owner oid, namespace oid) RETURNS boolean
+LANGUAGE sql STABLE STRICT PARALLEL SAFE
+SET search_path = pg_catalog, pg_temp
+AS $$
+	SELECT bool_and(r.rolsuper OR r.rolname = current_user) FROM pg_namespace n, pg_database d, pg_roles r
+	WHERE n.oid = namespace AND d.datname = current_database() AND r.oid IN (owner,
+		CASE n.nspowner WHEN 'pg_database_owner'::regrole THEN d.datdba ELSE n.nspowner END)
+$$;
+COMMENT ON FUNCTION haops_internal.is_trusted(oid, oid) IS
+	'whether only superusers and the caller can replace an object';
+GRANT EXECUTE ON FUNCTION haops_internal.is_trusted(oid, oid) TO pg_monitor, haops_operator;
+
 -- While a statement waits for a strong lock, everybody waits behind it.
 CREATE FUNCTION haops_internal.briefly(statement text) RETURNS text
 LANGUAGE sql IMMUTABLE STRICT PARALLEL SAFE
@@ -66,6 +87,7 @@ AS $$
 	SELECT CASE WHEN statement ~ '^[A-Z ]* INDEX CONCURRENTLY ' THEN statement ELSE
 		'BEGIN; SET LOCAL lock_timeout = ''2s''; SET LOCAL statement_timeout = ''10s''; ' || statement || '; COMMIT;'
 			END
+	WHERE haops_internal.printable(statement) IS NOT NULL
 $$;
 COMMENT ON FUNCTION haops_internal.briefly(text) IS
 'the statement, giving up when it does not get its lock, or end, soon; one with CONCURRENTLY as it is';

@@ -354,13 +354,15 @@ put_sender(FunctionCallInfo fcinfo, const HaReplication *replication, const HaSe
 	put_line(fcinfo, replication, &line);
 }
 
-/* A slot that a standby has left, or has not come to yet. A member's has its row already, or belongs to the leader. */
+/* A slot that a standby has left, or has not come to yet. A member's has its row already; and those of a member that is
+ * a standby belong to the leader. */
 static void
 put_slot(FunctionCallInfo fcinfo, const HaReplication *replication, const HaSlot *slot)
 {
 	Line line;
 
-	if (slot->pid != 0 || (replication->status != NULL && strncmp(slot->name, "pg_haops_", 9) == 0))
+	if (slot->pid != 0 ||
+		(replication->status != NULL && (replication->recovery || strncmp(slot->name, "pg_haops_", 9) == 0)))
 		return;
 	begin_line(&line, replication);
 	line.standby = slot->name;

@@ -105,19 +105,24 @@ AS $$
 		SELECT p, n, p ->> 'member' AS member FROM json_array_elements(parts) WITH ORDINALITY AS e (p, n)),
 	seen AS (
 		SELECT part.member, part.n, (p ->> 'leads')::boolean AS leads, f.*,
-			row_number() OVER (PARTITION BY part.n, "check", severity, object ORDER BY ordinality) AS nth
-		FROM part, ROWS FROM (json_to_recordset(p -> 'findings') AS ("check" text, severity text, object text,
+			row_number() OVER (PARTITION BY part.n, "check", severity, object ORDER BY ordinality) AS nth,
+			CASE WHEN "check" IN ('replication_lag', 'fence', 'disk_space', 'connections', 'checksum_failures',
+				'recovery_conflicts', 'temporary_files', 'settings_pending') THEN finding END AS own -- of one server
+		FROM part, LATERAL (SELECT (p -> 'sections' ->> '35')::jsonb) AS kept (lines),
+			ROWS FROM (jsonb_to_recordset((p -> 'findings')::jsonb
+				|| CASE jsonb_typeof(lines) WHEN 'array' THEN lines ELSE '[]' END) AS ("check" text, severity text,
+					object text,
 			finding text, why text, fix text, undo text)) WITH ORDINALITY AS f),
 	finding AS (
-		SELECT DISTINCT ON ("check", severity, object, nth) "check", severity, object, finding, why,
+		SELECT DISTINCT ON ("check", severity, object, nth, own) "check", severity, object, finding, why,
 			CASE WHEN fix !~ '^SELECT pg_terminate_backend' THEN fix END AS fix, -- it is read hours later
 			undo, n,
 			ordinality,
-			string_agg(member, ', ') OVER (PARTITION BY "check", severity, object, nth ORDER BY n
+			string_agg(member, ', ') OVER (PARTITION BY "check", severity, object, nth, own ORDER BY n
 				ROWS BETWEEN UNBOUNDED PRECEDING AND UNBOUNDED FOLLOWING) AS members,
 			previous ->> 'time' IS NOT NULL AND NOT (previous -> 'findings')::jsonb
 				@> jsonb_build_array(jsonb_build_object('check', "check", 'object', object)) AS new
-		FROM seen WHERE severity <> 'not checked' ORDER BY "check", severity, object, nth, leads DESC, n),
+		FROM seen WHERE severity <> 'not checked' ORDER BY "check", severity, object, nth, own, leads DESC, n),
 	section AS (
 		SELECT s.*, part.member, part.n, (p -> 'sections' ->> s.number::text)::json AS lines
 		FROM haops_internal.report_sections() s JOIN part ON p -> 'sections' ->> s.number::text IS NOT NULL),
@@ -152,7 +157,7 @@ AS $$
 				THEN ('{"member":' || to_json(member) || ',' || substr(line::text, 2))::json ELSE line END ORDER BY n,
 					m)
 				FILTER (WHERE line IS NOT NULL), '[]') AS rows
-			FROM (SELECT * FROM section WHERE json_typeof(lines) = 'array') a
+			FROM (SELECT * FROM section WHERE json_typeof(lines) = 'array' AND number <> 35) a
 			LEFT JOIN LATERAL json_array_elements(lines) WITH ORDINALITY AS e (line, m) ON true GROUP BY 1, 2, 3) s),
 		'not_checked', (SELECT coalesce(json_agg(u), '[]') FROM unchecked u),
 		'free', (SELECT json_object_agg(member, p -> 'free') FROM part))

@@ -1,7 +1,8 @@
 -- report_parts.sql: what one server gives to the inspection report. Each figure is read from a view.
 --
 -- A section has a title in both languages, and a query. `each`: every member is asked, else the leader alone. Some
--- names of columns are drawn: share (0 to 1) as a bar, curve (the only one beside time) as a line, plan as it is.
+-- names of columns are drawn: share (0 to 1) as a bar, curve (the only one beside time) as a line, plan as it is. The
+-- rows of section 35 become findings.
 
 CREATE FUNCTION haops_internal.report_sections(
 	OUT number integer, OUT title text, OUT title_zh text, OUT each boolean, OUT query text)
@@ -19,6 +20,21 @@ AS $sections$ VALUES
 	SELECT date_trunc('second', starts_at)::text AS "time", severity, summary AS message,
 		date_trunc('second', lasted)::text AS duration
 	FROM haops.alert_history WHERE coalesce(ended_at, now()) > $1 ORDER BY starts_at DESC $q$),
+(35, 'Alerts, backups and drills', '告警、备份与演练', false, $q$
+	SELECT 'alerts' AS "check", severity, 'alert ' || rule AS object, summary AS finding, 'This alert fires now.' AS why
+	FROM haops.alerts WHERE fired_at IS NOT NULL
+	UNION ALL
+	SELECT 'backups', f.*, 'What cannot be restored is lost with the servers.' FROM (
+		SELECT 'critical', 'backups', concat_ws(': ', 'the last backup is ' || state, reason)
+		FROM (SELECT * FROM haops.backups WHERE state NOT IN ('copying', 'waiting', 'checking') LIMIT 1) b
+		WHERE state IN ('failed', 'damaged')
+		UNION ALL
+		SELECT 'critical', 'drill ' || kind, concat_ws(': ', 'the last drill has failed', reason)
+		FROM (SELECT DISTINCT ON (kind) * FROM haops.drills WHERE verdict IN ('passed', 'failed')
+			ORDER BY kind, started DESC) d WHERE verdict = 'failed'
+		UNION ALL
+		SELECT 'info', 'backups', 'neither a backup server nor an archive is known'
+		WHERE current_setting('archive_mode') = 'off' AND NOT EXISTS (SELECT FROM haops.backup_server)) f $q$),
 (40, 'Replication', '复制', false, $q$
 	SELECT standby AS member, state, pg_size_pretty(lag_bytes) AS lag, date_trunc('milliseconds', lag)::text AS duration
 	FROM haops.replication_lag $q$),
@@ -42,7 +58,7 @@ AS $sections$ VALUES
 (90, 'Statements that take the most time', '耗时最多的语句', false, $q$
 	SELECT left(haops_internal.without_strings(query), 300) AS statement, calls, round(mean_ms::numeric,
 		2) AS mean_ms, share_percent / 100 AS share
-	FROM haops.slow_statements WHERE "user" !~ '^haops_' ORDER BY total_ms DESC LIMIT 10 $q$),
+	FROM haops.slow_statements WHERE "user" !~ '^haops_' AND database IS NOT NULL ORDER BY total_ms DESC LIMIT 10 $q$),
 (100, 'Their plans', '执行计划', false, $q$
 	SELECT left(haops_internal.without_strings(s.query), 300) AS statement,
 		left(coalesce(regexp_replace(e.plan, '''([^'']|'''')*''', '''...''', 'g'), e.note), 4000) AS plan
@@ -84,7 +100,8 @@ AS $sections$ VALUES
 		c.by_wal_percent || ' %' AS early
 	FROM haops.wal_archiving a, haops.checkpoints c $q$),
 (180, 'Backups', '备份', false, $q$
-	SELECT backup AS name, kind, state, pg_size_pretty(size_bytes) AS size, date_trunc('second',
+	SELECT date_trunc('second', started)::text AS "time", kind, state, pg_size_pretty(size_bytes) AS size,
+		date_trunc('second',
 		duration)::text AS duration
 	FROM haops.backups LIMIT 10 $q$),
 (190, 'Drills', '演练', false, $q$
@@ -110,7 +127,7 @@ AS $$
 DECLARE
 	own text := (SELECT m.member FROM haops_internal.data_members() m WHERE m.this_server);
 	home text := coalesce(current_setting('pg_haops.database', true), current_database());
-	kept constant integer[] := '{30,60,180,190}';
+	kept constant integer[] := '{30,35,60,180,190}';
 	section record;
 	found_rows json;
 	sections jsonb := '{}';
@@ -124,6 +141,9 @@ BEGIN
 			ELSIF section.query ~ 'slow_statements' AND NOT EXISTS (
 				SELECT FROM pg_extension WHERE extname = 'pg_stat_statements') THEN
 				RAISE EXCEPTION 'this database lacks the extension pg_stat_statements';
+			ELSIF section.query ~ 'slow_statements' AND NOT EXISTS (
+				SELECT FROM pg_settings WHERE name = 'pg_stat_statements.max') THEN
+				RAISE EXCEPTION 'pg_stat_statements is not in shared_preload_libraries';
 			END IF;
 			EXECUTE format('SELECT coalesce(json_agg(r), ''[]'') FROM (SELECT * FROM (%s) q LIMIT 200) r',
 				section.query)

@@ -2,6 +2,7 @@
  * cmd_backup_server.c: `pg_haops backup-server`, and `pg_haops backup-key`, which prints its key on a member.
  */
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -121,6 +122,7 @@ ha_cmd_backup_server(int argc, char **argv)
 		return code;
 	if (!read_order())
 		return HA_EXIT_USAGE;
+	unsetenv("PGPASSWORD"); /* libpq would prefer it to the file of passwords */
 	ha_process_catch_signals();
 	if (!(given.remove ? ha_backup_remove : ha_backup_run)(&order, teller, &fault))
 		return ha_command_fail(&command, &fault);

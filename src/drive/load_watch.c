@@ -13,6 +13,7 @@
 #include "ops/retention.h"
 
 #define ASK_US (600 * HA_SECOND_US) /* a checkpoint may take long */
+#define LOOK_US (10 * HA_SECOND_US) /* then the leader is taken for gone */
 #define CONNECT_US (2 * HA_SECOND_US)
 #define DRAIN_US (60 * HA_SECOND_US)
 
@@ -47,7 +48,7 @@ finds_nothing(struct pg_conn *conn, const char *sql, HaFault *fault)
 {
 	char answer[512];
 
-	return ha_pgconn_ask_on(conn, sql, answer, sizeof(answer), ASK_US, fault) &&
+	return ha_pgconn_ask_on(conn, sql, answer, sizeof(answer), LOOK_US, fault) &&
 		(answer[0] == '\0' || ha_fault(fault, NULL, "%s", answer));
 }
 
@@ -78,11 +79,12 @@ static const char waits[] =
 bool
 ha_load_look(const HaLoad *load, HaLoadStep *step, HaFault *fault)
 {
-	const char *answer = ha_load_ask(load, fault, sight);
-	json_t *seen = answer != NULL ? json_loads(answer, 0, NULL) : NULL;
+	char lags[4096];
+	bool answered = ha_pgconn_ask_on(load->conn, sight, lags, sizeof(lags), LOOK_US, fault);
+	json_t *seen = answered ? json_loads(lags, 0, NULL) : NULL;
 	char waiting[4096];
-	bool ok = answer != NULL &&
-		ha_pgconn_ask_on(load->standby != NULL ? load->standby : load->conn, waits, waiting, sizeof(waiting), ASK_US,
+	bool ok = answered &&
+		ha_pgconn_ask_on(load->standby != NULL ? load->standby : load->conn, waits, waiting, sizeof(waiting), LOOK_US,
 						 fault);
 	const char *name;
 	json_t *value;

@@ -334,7 +334,7 @@ ha_channel_read(const char *directory, const char *name, HaChannel *channel, HaF
 	memset(channel, 0, sizeof(*channel));
 	snprintf(path, sizeof(path), "%s/%s.conf", directory, name);
 	wrong = ha_secret_read_bytes(path, text, sizeof(text), &length);
-	if (wrong == HA_SECRET_FAILED && errno == ENOENT)
+	if (wrong != NULL && access(path, F_OK) != 0 && errno == ENOENT)
 		return ha_fault(fault, NULL, "%s.conf is not there; a name has up to 31 of a-z 0-9 _ -", name);
 	if (wrong == HA_SECRET_FAILED)
 		return ha_fault(fault, NULL, "%s.conf: %s: %s", name, wrong, strerror(errno));

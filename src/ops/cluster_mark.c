@@ -55,7 +55,7 @@ same_event(const HaEventKey *a, const HaEventKey *b)
 	return a->origin == b->origin && a->run == b->run && a->number == b->number;
 }
 
-/* How often the record's member has found the leader of that term from the record up to `until`. */
+/* How often the member of either record has found the leader of that term between the two. */
 static uint32_t
 times_found(HaEventLog log, uint32_t index, uint32_t until)
 {
@@ -64,7 +64,8 @@ times_found(HaEventLog log, uint32_t index, uint32_t until)
 
 	for (uint32_t i = index + 1; i < until; i++)
 		count += log.record[i].kind == HA_NOTE_LEADER_FOUND && log.record[i].term == record->term &&
-			log.record[i].key.origin == record->key.origin;
+			(log.record[i].key.origin == record->key.origin ||
+			 log.record[i].key.origin == log.record[until].key.origin);
 	return count;
 }
 

@@ -209,7 +209,8 @@ describe(HaEventLog log, uint32_t index, const HaStatus *status, HaClusterEvent 
 	event->severity = event->stalls ? HA_SEVERITY_CRITICAL : event->severity;
 	if (event->kind == HA_CLUSTER_EVENT_FAILOVER)
 		event->over = next_of(log, log.record, HA_NOTE_JOINED, event->previous, event->record->term) != NULL ||
-			next_of(log, log.record, HA_NOTE_RESTART, event->previous, event->record->term) != NULL;
+			(next_of(log, log.record, HA_NOTE_RESTART, event->previous, event->record->term) != NULL &&
+			 ha_set_has(status->reached_by, event->previous));
 	if (event->kind == HA_CLUSTER_EVENT_FIRST_LEADER)
 		event->over = event->ended_count == 0 && follows_outage(log, event);
 	if (event->kind == HA_CLUSTER_EVENT_PAUSED)
@@ -248,6 +249,9 @@ is_wanted(const HaOutbox *outbox, HaEventLog log, const HaClusterEvent *event, H
 {
 	if ((outbox->no_ends && ha_cluster_event_only_ends(event)) ||
 		(event->kind == HA_CLUSTER_EVENT_PAUSED && event->over))
+		return false;
+	/* Only a member itself knows whether it still hears nobody. When nobody leads, each has a record of its own. */
+	if (event->kind == HA_CLUSTER_EVENT_NO_LEADER && event->record->key.origin != status->id)
 		return false;
 	if (event->kind == HA_CLUSTER_EVENT_DISCARDED && was_synchronous(log, status, event->record->key.origin))
 		return false;

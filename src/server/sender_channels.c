@@ -177,6 +177,17 @@ ha_sender_channels_take(const HaNotifierAnswer *answer, HaNow now)
 	return true;
 }
 
+static bool
+lacks_fallback(const HaSenderChannel *channel)
+{
+	bool lacks = channel->view.fallback[0] != '\0';
+
+	for (int i = 0; i < HA_CHANNELS_MAX; i++)
+		lacks = lacks &&
+			!(ha_sender_channel[i].used && strcmp(ha_sender_channel[i].view.name, channel->view.fallback) == 0);
+	return lacks;
+}
+
 void
 ha_sender_channels_publish(HaNow now)
 {
@@ -196,7 +207,11 @@ ha_sender_channels_publish(HaNow now)
 			(!channel->view.usable ||
 			 ha_queue_gave_up(&channel->queue, (HaUs) channel->fallback_after_s * 1000 * HA_US_PER_MS, now.mono_us));
 		channel->view.not_before_us = ha_queue_next_us(&channel->queue) + now.boot_us - now.mono_us;
-		views.channel[views.count++] = channel->view;
+		views.channel[views.count] = channel->view;
+		if (channel->view.usable && channel->view.failures == 0 && lacks_fallback(channel))
+			snprintf(views.channel[views.count].answer, sizeof(channel->view.answer),
+					 "its fallback %s is no channel of this node", channel->view.fallback);
+		views.count++;
 	}
 	for (uint32 i = 0; i < views.count && i < published.count; i++)
 	{

@@ -114,7 +114,7 @@ is(sql("SELECT string_agg(index || ' ' || (create_statement IS NOT NULL), ', ' O
 my $before = sql("SELECT pg_get_indexdef('held_expression'::regclass)");
 my $statements = sql("SELECT drop_statement || '|' || create_statement FROM haops.redundant_indexes
 	WHERE index = 'held_expression'");
-sql($_) for split /\|/, $statements;
+sql($_) for split /\||;\n/, $statements;
 is(sql("SELECT pg_get_indexdef('held_expression'::regclass)"), $before, 'dropped and brought back: the same');
 
 my $churn = $server->client('n1', 'DO $$ BEGIN FOR i IN 1 .. 300 LOOP

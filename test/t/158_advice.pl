@@ -183,6 +183,22 @@ is(found('constraints_not_valid', 'count(*), count(fix)'), '1|0', 'no fix runs t
 sql(q{ALTER TABLE U&"\0015\005C! touch x" ADD FOREIGN KEY (i) REFERENCES customer NOT VALID});
 is(found('constraints_not_valid', "max(coalesce(fix, '-')) FILTER (WHERE object ~ 'touch')"), '-',
 	 'nor for a name that edits the line');
+sql(q{CREATE ROLE eve; CREATE SCHEMA AUTHORIZATION eve; SET ROLE eve; CREATE DOMAIN eve.d AS int;
+	CREATE TABLE eve.t (i int PRIMARY KEY, z eve.d[]); ALTER TABLE eve.t ADD FOREIGN KEY (i) REFERENCES eve.t NOT VALID;
+	CREATE INDEX e1 ON eve.t (i) WHERE z <> '{1}'; CREATE INDEX e2 ON eve.t (i) WHERE z <> '{1}'});
+is(found('constraints_not_valid', "max(coalesce(fix, '-')) FILTER (WHERE object = 'eve.t')"), '-',
+	"nor for another role's table, whose indexes the planner would run");
+is(sql(q{SELECT count(*), count(create_statement) FROM haops.redundant_indexes WHERE schema = 'eve'}), '1|0',
+	'no undo reads a constant of his type');
+is(sql(q{SELECT count(*), count(create_statement) FROM haops.unindexed_foreign_keys WHERE "table" ~ 'touch'}), '1|0',
+	'no view has a statement that edits the line');
+sql(q{CREATE TABLE dated (d date, z int[]); CREATE INDEX d1 ON dated (d) WHERE d > '2026-03-04' AND cardinality(z) > 0;
+	CREATE INDEX d2 ON dated (d) WHERE d > '2026-03-04' AND cardinality(z) > 0});
+my $undo = sql(q{SET datestyle = 'SQL, DMY';
+	SELECT drop_statement || ';' || create_statement FROM haops.redundant_indexes WHERE "table" = 'dated'});
+sql(q{CREATE FUNCTION public.cardinality(int[]) RETURNS int IMMUTABLE RETURN 1});
+is(paste($undo) . sql(q{SELECT count(*) FROM haops.redundant_indexes WHERE "table" = 'dated'}), 1,
+	'an undo means the same in another session, whatever has been planted since');
 $reader->do('BEGIN; DROP SEQUENCE ending');
 is(found('sequences', 'severity, object'), 'not checked|public.ending', 'what is locked is not called well');
 done_testing();

@@ -140,6 +140,24 @@ $cluster->start($away);
 until_firing('', 'its end has that beginning');
 is(scalar($receiver->taken('feishu:ops', qr/is down: repair it/)), 1, 'which was told once');
 
+# ---- A standby that misses the leader for a moment, and dies ----
+
+program(qw(status --wait 60));
+$leader = $story->leader;
+($away, $other) = grep { $_ ne $leader } qw(n1 n2 n3);
+my $told = $receiver->taken('feishu:ops', qr/no leader/);
+my @frozen = map { $cluster->ha_worker($_) } $leader, $other;
+my $logged = length $cluster->log_of($away);
+kill 'STOP', @frozen;
+$cluster->until_logged($away, qr/has not been heard/, $logged);
+$cluster->kill_postmaster($away);
+kill 'CONT', @frozen;
+$leader = $cluster->until_writable(undef, $leader, $other);
+$cluster->pass_time(13);
+is(scalar($receiver->taken('feishu:ops', qr/no leader/)), $told, 'nobody repeats its last word');
+$cluster->kill_postmaster($leader);
+until_firing('.*no-leader n\d.*', 'and a real outage is told after it');
+
 # ---- A new leader that waits for the old one ----
 
 $story = HaAlerts->new(nodes => 2, witnesses => 1, receiver => { no_limits => 1 },

@@ -49,6 +49,13 @@ is(join(' ', sort map { $_->{name} } @{ $json->{not_checked} }), 'client_authent
 
 is(sql(q{SELECT haops_internal.without_secret('archive_command', 'sshpass -p x')
 	|| haops_internal.without_secret('work_mem', '4MB')}), '...4MB', 'a command may hold a password');
+sql(q{INSERT INTO haops.alert_rule (name, severity, query, summary, every, pending_for, keep_firing_for)
+	VALUES ('own', 'critical', 'SELECT 1 AS one', 'all is lost', '1 s', '0', '0')});
+$cluster->until_true(sub { sql("SELECT count(fired_at) FROM haops.alerts WHERE rule = 'own'") }, 'a rule fires');
+like(report(qw(--format markdown)), qr/needs attention now.*critical\*\* alert own .*all is lost/s,
+	'an alert that fires is a finding');
+sql("DELETE FROM haops.alert_rule WHERE name = 'own'");
+$cluster->until_true(sub { !sql("SELECT count(*) FROM haops.alerts WHERE rule = 'own'") }, 'it has ended');
 my $page = page();
 unlike($page, qr/<script|<link|<img|url\(|https?:/, 'the page runs nothing, and needs nothing');
 ok($page =~ /<h1>.*DROP INDEX.*CREATE INDEX.*<polyline/s, 'verdict, fix, undo and charts');
