@@ -361,7 +361,8 @@ CREATE VIEW haops.settings_pending AS
 	LEFT JOIN LATERAL (
 		SELECT p.setting, p.sourcefile, p.sourceline FROM haops_internal.file_settings() p
 		WHERE p.name = s.name ORDER BY p.seqno DESC LIMIT 1) AS f ON true
-	WHERE s.pending_restart AND (s.source <> 'default' OR f.sourcefile IS NOT NULL); -- else its line is gone again
+	WHERE s.pending_restart AND (s.source <> 'default' OR f.sourcefile IS NOT NULL) -- else its line is gone again
+		AND NOT (s.source = 'override' AND s.name ~ '^recovery_target'); -- a member has none, whatever the files say
 COMMENT ON VIEW haops.settings_pending IS 'settings whose new value needs a restart of the server';
 COMMENT ON COLUMN haops.settings_pending.name IS 'name of the setting';
 COMMENT ON COLUMN haops.settings_pending.setting IS 'current value';

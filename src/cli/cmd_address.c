@@ -214,7 +214,7 @@ ha_cmd_address(int argc, char **argv)
 	if (ok && stopped && !led)
 		printf("no member leads: say it on the other machines with data, too, while their servers are stopped\n");
 	else if (ok && !stopped && led)
-		printf("listen_addresses must allow them: run pg_haops doctor when the members that have moved are up\n");
+		printf("listen_addresses must allow them: say this on each member that moves, too, while it is stopped\n");
 	else if (ok && !led)
 		ok = ha_fault(&fault, "stop all members, and say it on each machine with data",
 					  "no member leads, and this one can't change the configuration while it runs");

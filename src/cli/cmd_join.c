@@ -326,7 +326,7 @@ bring_configuration(Join *join, HaFault *fault)
 		return false;
 	if (given.network == NULL && join->shown.text[HA_SHOWN_HBA] != NULL && join->shown.network[0] != '\0')
 		join->wishes.network = join->shown.network;
-	return join->shown.text[HA_SHOWN_SETTINGS] != NULL || ha_settings_drop_paths(&join->local, fault);
+	return join->places.config != NULL || ha_settings_drop_paths(&join->local, fault);
 }
 
 static bool

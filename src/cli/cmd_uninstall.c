@@ -156,7 +156,7 @@ leave_archive(const HaLocal *local, HaFault *fault)
 		return false;
 	if (archived)
 		printf("archive_mode is off, so that it never writes into the cluster's archive; when\n"
-			   "it is the only primary: ALTER SYSTEM RESET archive_mode, and restart it\n");
+			   "it is the only primary: ALTER SYSTEM SET archive_mode = on, and restart it\n");
 	return true;
 }
 

@@ -2,6 +2,7 @@
  * machine.c: see machine.h.
  */
 #include <errno.h>
+#include <fcntl.h>
 #include <glob.h>
 #include <grp.h>
 #include <pwd.h>
@@ -9,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -265,6 +267,21 @@ is_of_another(const char *path, const struct passwd *owner)
 		(lstat(path, &about) == 0 && about.st_uid != 0 && about.st_uid != owner->pw_uid);
 }
 
+/*
+ * The owner can take over a process of his, and could type into root's shell by its controlling terminal (TIOCSTI).
+ * Without that it still reads, writes and gets Ctrl-C. The leader of a session has no shell behind it.
+ */
+static void
+leave_terminal(void)
+{
+	int fd = getsid(0) != getpid() ? open("/dev/tty", O_RDWR | O_CLOEXEC) : -1;
+
+	if (fd < 0)
+		return;
+	(void) ioctl(fd, TIOCNOTTY);
+	close(fd);
+}
+
 bool
 ha_machine_become_owner(HaLocalPlaces *places, bool controls, HaFault *fault)
 {
@@ -288,6 +305,7 @@ ha_machine_become_owner(HaLocalPlaces *places, bool controls, HaFault *fault)
 		kept[i] = whole(*path[i]);
 		*path[i] = kept[i].text;
 	}
+	leave_terminal();
 	setenv("SUDO_USER", "root", 0); /* for the events, which say who asked */
 	setenv("HOME", owner->pw_dir, 1);
 	setenv("USER", owner->pw_name, 1);

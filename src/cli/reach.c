@@ -4,6 +4,9 @@
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
+#include <sys/stat.h>
+#include <pwd.h>
 #include <string.h>
 
 #include "cli/machine.h"
@@ -111,8 +114,20 @@ bool
 ha_reach_become_with_key(HaLocalPlaces *places, HaKey *key, HaFault *fault)
 {
 	bool read = places->key == NULL || ha_key_read(places->key, key) == HA_KEY_OK;
+	bool lends = geteuid() == 0;
+	const struct passwd *owner;
+	struct stat file;
 
-	return ha_machine_become_owner(places, true, fault) && (read || ha_local_read_key(places->key, key, fault));
+	if (!ha_machine_become_owner(places, true, fault))
+		return false;
+	/* Any account can make a directory that looks like a server's. */
+	owner = lends && geteuid() != 0 && places->key != NULL && read ? getpwuid(geteuid()) : NULL;
+	if (owner != NULL && strcmp(owner->pw_name, "postgres") != 0 && strcmp(places->data, HA_WITNESS_STATE) != 0 &&
+		(stat(places->key, &file) != 0 || file.st_uid != owner->pw_uid))
+		return ha_fault(fault,
+						"name another directory with --data; if that is meant, give the key file to that account",
+						"\"%s\" belongs to %s, who would get the cluster's key", places->data, owner->pw_name);
+	return read || ha_local_read_key(places->key, key, fault);
 }
 
 bool

@@ -120,13 +120,11 @@ ha_bring_free(HaShown *shown)
 void
 ha_bring_words(const char *line, int length, char *words, size_t size)
 {
-	HaSpan name = ha_conf_name((HaSpan){line, length});
-	bool hidden = memchr(name.at, '.', (size_t) name.length) != NULL && strncmp(name.at, "pg_haops.", 9) != 0;
 	char *equals;
 
 	snprintf(words, size, "%.*s", length, line);
 	equals = strchr(words, '=');
-	if ((hidden || ha_conf_may_be_secret((HaSpan){line, length})) && equals != NULL)
+	if (ha_conf_may_be_secret((HaSpan){line, length}) && equals != NULL)
 		snprintf(equals, size - (size_t) (equals - words), "= ...");
 }
 
@@ -294,6 +292,9 @@ write_files(const HaShown *shown, const char *directory, HaTeller teller, HaFaul
 		if (text != NULL && file == HA_SHOWN_SETTINGS && strstr(shown->places, "private") != NULL &&
 			is_public(path.text))
 			ok = keep_private(&text, directory, teller);
+		if (text != NULL && file == HA_SHOWN_HBA && is_public(path.text) &&
+			(strstr(text, "passwd") || strstr(text, "secret")))
+			ok = chmod(path.text, 0640) == 0;
 		ok = (ok && text != NULL && ha_files_edit(path.text, text, strlen(text))) ||
 			ha_fault(fault, NULL, "\"%s\" can't be written: %s", path.text, strerror(errno));
 		if (ok && file == HA_SHOWN_SETTINGS)
@@ -310,13 +311,13 @@ ha_bring_into_copy(HaShown *shown, const HaLocal *local, const char *config, HaT
 {
 	for (int file = 0; file < HA_SHOWN_COUNT; file++)
 	{
-		if (config == NULL && came_along(shown, file, local->data))
+		if (config != NULL || !came_along(shown, file, local->data))
+			(void) ha_files_remove(local->data, ha_shown_names[file]); /* it would be taken for the one that counts */
+		else if (file != HA_SHOWN_SETTINGS || strstr(shown->places, "includes") == NULL)
 		{
 			free(shown->text[file]);
 			shown->text[file] = NULL;
 		}
-		else
-			(void) ha_files_remove(local->data, ha_shown_names[file]); /* it would be taken for the one that counts */
 	}
 	return write_files(shown, config != NULL ? config : local->data, teller, fault);
 }

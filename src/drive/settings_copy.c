@@ -40,6 +40,14 @@ add_to_block(const HaLocal *local, HaSpan line, HaFault *fault)
 bool
 ha_settings_drop_copied(const HaLocal *local, HaTeller teller, HaFault *fault)
 {
+	static const char *const of_machine[] = {"ssl",
+											 "ssl_cert_file",
+											 "ssl_key_file",
+											 "ssl_passphrase_command",
+											 "unix_socket_directories",
+											 "pg_haops.listen_address",
+											 "pg_haops.web_address",
+											 NULL};
 	HaPath path = ha_path("%s/" AUTO_CONF, local->data);
 	char *text = read_conf(local->data, AUTO_CONF);
 	int count;
@@ -56,6 +64,10 @@ ha_settings_drop_copied(const HaLocal *local, HaTeller teller, HaFault *fault)
 		else
 			ok = add_to_block(local, line, fault);
 	}
+	/* A server with files of its own has these there. */
+	if (ok && strcmp(local->config, local->data) != 0 &&
+		(ok = ha_conffile_unset(path.text, of_machine, &count, fault)) && count > 0)
+		teller.tell(teller.self, "left out: the leader's own ALTER SYSTEM SET of certificates, sockets and addresses");
 	if (ok && text != NULL && strstr(text, HA_CONFFILE_NO_TARGET) != NULL)
 		ok = ha_conffile_keep_line(path.text, HA_CONFFILE_NO_TARGET, fault);
 	free(text);

@@ -200,9 +200,10 @@ ha_settings_end_silence(const HaLocal *local, bool same_cluster, HaFault *fault)
 	char *text = ha_files_read(path.text, CONF_BYTES_MAX, NULL);
 	bool ok = true;
 
-	if (text != NULL && strstr(text, HA_SETTINGS_NO_MONITOR) != NULL)
+	if (text != NULL && (strstr(text, HA_SETTINGS_NO_MONITOR) != NULL || strstr(text, HA_SETTINGS_NO_ARCHIVE) != NULL))
 	{
-		cut_line(text, HA_SETTINGS_NO_MONITOR);
+		if (strstr(text, HA_SETTINGS_NO_MONITOR) != NULL)
+			cut_line(text, HA_SETTINGS_NO_MONITOR);
 		if (same_cluster && strstr(text, HA_SETTINGS_NO_ARCHIVE) != NULL)
 			cut_line(text, HA_SETTINGS_NO_ARCHIVE);
 		ok = ha_files_edit(path.text, text, strlen(text)) ||
@@ -218,7 +219,5 @@ ha_settings_silence(const HaLocal *local, bool *archived, HaFault *fault)
 	HaPath path = ha_path("%s/postgresql.auto.conf", local->data);
 
 	*archived = !has_value(local, "archive_mode", "off");
-	return !*archived ||
-		(ha_conffile_keep_line(path.text, HA_SETTINGS_NO_MONITOR, fault) &&
-		 ha_conffile_keep_line(path.text, HA_SETTINGS_NO_ARCHIVE, fault));
+	return !*archived || ha_conffile_keep_line(path.text, HA_SETTINGS_NO_ARCHIVE, fault);
 }

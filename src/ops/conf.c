@@ -96,7 +96,8 @@ ha_conf_may_be_secret(HaSpan line)
 {
 	static const char *const telling[] = {"passw",	  "secret",	  "token",		  "key",
 										  "_command", "conninfo", "pg_haops.on_", "url"};
-	bool found = false;
+	HaSpan name = ha_conf_name(line);
+	bool found = memchr(name.at, '.', (size_t) name.length) != NULL && strncmp(name.at, "pg_haops.", 9) != 0;
 
 	for (size_t i = 0; i < sizeof(telling) / sizeof(telling[0]); i++)
 	{
@@ -105,7 +106,7 @@ ha_conf_may_be_secret(HaSpan line)
 		for (; part.at + part.length <= line.at + line.length; part.at++)
 			found = found || ha_conf_is(part, telling[i]);
 	}
-	return found && !ha_conf_is(ha_conf_name(line), "password_encryption");
+	return found && !ha_conf_is(name, "password_encryption");
 }
 
 /* Without its quotes, or up to the comment. */

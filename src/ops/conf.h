@@ -32,7 +32,7 @@ extern HaSpan ha_conf_find(const char *text, HaSpan name);
 /* Does the line set what belongs to one machine, or what the cluster rules? Such a line is never brought along. */
 extern bool ha_conf_is_own(HaSpan line);
 
-/* Might a setting or rule hold a password, by its words? */
+/* Might a setting or rule hold a password, by its words? Of others' extensions each may. */
 extern bool ha_conf_may_be_secret(HaSpan line);
 
 /* Each change; `line` is the leader's, or the name alone where the leader does not set it. */

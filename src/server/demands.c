@@ -14,6 +14,7 @@
 #include "common/controldata_utils.h"
 #include "io/conffile.h"
 #include "io/files.h"
+#include "io/store.h"
 #include "postmaster/bgworker_internals.h"
 #include "replication/walsender.h"
 #include "server/guc.h"
@@ -211,6 +212,28 @@ ha_demands_close_next(void)
 	(void) ha_files_write_line(state, CLOSED_FILE, "");
 }
 
+static bool
+is_below(const ControlFileData *control)
+{
+	return MaxConnections < control->MaxConnections || max_worker_processes < control->max_worker_processes ||
+		max_wal_senders < control->max_wal_senders || max_prepared_xacts < control->max_prepared_xacts ||
+		max_locks_per_xact < control->max_locks_per_xact;
+}
+
+/* The only member with data has no heir that could bring lower limits in. After a clean stop it replays nothing. */
+static bool
+lowers_alone(void)
+{
+	static HaHard hard;
+	char state[MAXPGPATH];
+	bool whole;
+	ControlFileData *control = get_controlfile(DataDir, &whole);
+
+	ha_guc_state_path(NULL, state);
+	return whole && control->state == DB_SHUTDOWNED && is_below(control) && ha_files_is_empty("pg_twophase") &&
+		ha_store_peek(state, &hard) == HA_STORE_OK && ha_config_data(&hard.config) == ha_set_of(hard.id);
+}
+
 /* From 16 on no standby with a logical slot starts so (RestoreSlotFromDisk()). */
 static void
 close_if_asked(void)
@@ -220,7 +243,7 @@ close_if_asked(void)
 
 	ha_guc_state_path(CLOSED_FILE, path);
 	(void) read_slots(&logical);
-	closed = unlink(path) == 0 && (!logical || PG_MAJORVERSION_NUM < 16);
+	closed = (unlink(path) == 0 || lowers_alone()) && (!logical || PG_MAJORVERSION_NUM < 16);
 	if (closed)
 		hold("hot_standby", "off", "It is to lead with lower limits than its WAL was written with.");
 }
@@ -266,8 +289,5 @@ ha_demands_unmet(const ControlFileData *control)
 		(void) read_slots(&logical);
 	if (logical)
 		return true;
-	return EnableHotStandby &&
-		(MaxConnections < control->MaxConnections || max_worker_processes < control->max_worker_processes ||
-		 max_wal_senders < control->max_wal_senders || max_prepared_xacts < control->max_prepared_xacts ||
-		 max_locks_per_xact < control->max_locks_per_xact);
+	return EnableHotStandby && is_below(control);
 }

@@ -35,6 +35,7 @@
 #define ASK_LIMIT_MS 3000
 #define SHARE 16
 #define LIBDIR_WORD "$libdir"
+#define TRACK "pg_stat_statements.track_utility"
 #define FINDING_FILE "locks_out"
 
 static char why[256];		   /* of the last question without an answer */
@@ -42,23 +43,52 @@ static bool has_rules = false; /* this is a member's session */
 
 /* ---- The leader remembers ---- */
 
-/* A role that has its share of a full table replaces its own: nobody can push all others out. */
+/* The role that has more than half of the places, if one has (Boyer and Moore); else any. */
+static uint32
+find_crowd(const HaSeenLogins *all)
+{
+	uint32 role = 0;
+	int lead = 0;
+
+	for (int i = 0; i < HA_LOGINS_MAX; i++)
+	{
+		role = lead == 0 ? all->role[i] : role;
+		lead += all->role[i] == role ? 1 : -1;
+	}
+	return role;
+}
+
+/* The oldest place of a role that has its share; -1 = it has not. */
+static int
+find_spare(const HaSeenLogins *all, uint32 role)
+{
+	int oldest = -1;
+	int count = 0;
+
+	for (int i = 0; i < HA_LOGINS_MAX; i++)
+	{
+		count += all->role[i] == role;
+		oldest = all->role[i] == role && (oldest < 0 || all->seen[i] < all->seen[oldest]) ? i : oldest;
+	}
+	return count >= SHARE ? oldest : -1;
+}
+
+/* In a full table a role with its share gives way, its own first: one role can't push all others out. */
 static int
 find_place(const HaSeenLogins *all, uint32 hash, uint32 role)
 {
 	int oldest = 0;
-	int own = -1;
-	int own_count = 0;
+	int spare;
 
 	for (int i = 0; i < HA_LOGINS_MAX; i++)
 	{
 		if (all->hash[i] == hash)
 			return i;
 		oldest = all->seen[i] < all->seen[oldest] ? i : oldest;
-		own_count += all->role[i] == role;
-		own = all->role[i] == role && (own < 0 || all->seen[i] < all->seen[own]) ? i : own;
 	}
-	return all->seen[oldest] != 0 && own_count >= SHARE ? own : oldest;
+	spare = find_spare(all, role);
+	spare = spare >= 0 ? spare : find_spare(all, find_crowd(all));
+	return all->seen[oldest] != 0 && spare >= 0 ? spare : oldest;
 }
 
 /* The transaction in which a session gets its database commits only when the login has succeeded. */
@@ -95,6 +125,8 @@ ha_logins_note(Port *port)
 	{
 		MemoryContextSetParent(GetMemoryChunkContext(port->hba), TopMemoryContext);
 		has_rules = true;
+		if (GetConfigOption(TRACK, true, false) != NULL) /* the cluster's settings are in such statements */
+			SetConfigOption(TRACK, "off", PGC_SUSET, PGC_S_OVERRIDE);
 	}
 	if (ha_login_is_role(port->user_name) || strcmp(port->user_name, HA_LOGIN_BACKUP) == 0 || RecoveryInProgress() ||
 		(family != AF_INET && family != AF_INET6) || (am_walsender && !am_db_walsender) ||
@@ -373,10 +405,13 @@ find_refusal(const HaStatus *status)
 	if (text != NULL)
 		return text;
 	text = try_logins(status, &asked);
-	if (!asked)
+	if (!asked || (text == NULL && strstr(why, "does not answer in time") != NULL)) /* load is no fault of its files */
 		return NULL;
 	failing_us = text != NULL ? 0 : failing_us != 0 ? failing_us : ha_clock_boot_us();
 	text = text != NULL ? text : refusal_by_library();
+	if (text == NULL && strstr(why, strerror(ECONNREFUSED)) != NULL)
+		return psprintf("listen_addresses or port lacks its address %s: add it, and restart",
+						ha_config_member(&status->config, status->id)->sql_host);
 	if (text == NULL && ha_clock_boot_us() - failing_us >= AGAIN_US)
 		return psprintf("logins can't be tried there: %s", why);
 	return text;

@@ -229,6 +229,16 @@ is_public(const char *path)
 		(about.st_mode & S_IXOTH) != 0;
 }
 
+/* A copy leaves out what a link leads to. */
+static bool
+lies_inside(const char *path)
+{
+	char real[PATH_MAX];
+	char data[PATH_MAX];
+
+	return realpath(path, real) != NULL && realpath(DataDir, data) != NULL && path_is_prefix_of_path(data, real);
+}
+
 static const char *
 show_places(void)
 {
@@ -236,6 +246,8 @@ show_places(void)
 	const char *const path[] = {ConfigFileName, HbaFileName, IdentFileName};
 	const char *text = "";
 	ConfigVariable *head;
+	bool private = false;
+	bool outside = false;
 
 	if (!asker_is_member() || !read_settings(false, &head))
 		return "";
@@ -253,11 +265,12 @@ show_places(void)
 		char *words = psprintf("%s = %s", line->name, line->value);
 		HaSpan span = {words, (int) strlen(words)};
 
-		if (line->value[0] != '\0' && ha_conf_may_be_secret(span) && !ha_conf_is_own(span) &&
-			!is_in(line, HA_LEDGER_FILE) && !is_in(line, HA_LOCAL_SERVER_CONF) && !is_public(line->filename))
-			return psprintf("%s private", text);
+		if (ha_conf_is_own(span) || is_in(line, HA_LEDGER_FILE) || is_in(line, HA_LOCAL_SERVER_CONF))
+			continue;
+		private = private || (line->value[0] != '\0' && ha_conf_may_be_secret(span) && !is_public(line->filename));
+		outside = outside || !lies_inside(line->filename);
 	}
-	return text;
+	return psprintf("%s%s%s", text, private ? " private" : "", outside ? " includes" : "");
 }
 
 const char *

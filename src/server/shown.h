@@ -11,7 +11,8 @@
  * pg_haops.shown_later says where the lines stand that count more than the cluster's settings.
  * pg_haops.shown_issuer is the authority of the certificate for clients, if it has one.
  * pg_haops.shown_places names those of the three files that lie in the data directory, and then has the word "private"
- * if what may be a password stands in a file that other accounts can't read.
+ * if what may be a password stands in a file that other accounts can't read, and "includes" if settings stand
+ * outside of the data directory.
  * pg_haops.shown_start has the files tried afresh (configuration.h); pg_haops.shown_channels is " NAME=STATE" for each.
  */
 #ifndef HA_SERVER_SHOWN_H

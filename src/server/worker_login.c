@@ -116,6 +116,20 @@ let_in(const char *role, const HaKey *key)
 	ha_mac_wipe(password, sizeof(password));
 }
 
+/* The extension's script has given them. But pg_haops uninstall drops the role, and the extension may have stayed. */
+static void
+give_backup_functions(void)
+{
+	run("SELECT 'GRANT EXECUTE ON FUNCTION ' || string_agg(p.oid::regprocedure::text, ', ') || ' TO " HA_LOGIN_BACKUP
+		"'"
+		" FROM pg_proc p JOIN pg_depend d ON d.classid = p.tableoid AND d.objid = p.oid AND d.deptype = 'e'"
+		" JOIN pg_extension e ON e.oid = d.refobjid AND e.extname = 'pg_haops' WHERE p.proname IN ('backup_report',"
+		" 'drill_commit', 'drill_record', 'forget_backup_server', 'seal_wal', 'take_wal')"
+		" AND NOT has_function_privilege('" HA_LOGIN_BACKUP "', p.oid, 'EXECUTE') HAVING count(*) > 0");
+	if (SPI_processed > 0)
+		run(SPI_getvalue(SPI_tuptable->vals[0], SPI_tuptable->tupdesc, 1));
+}
+
 /* The backup server's role has the password of the key in use: a new key locks a stolen backup server out. */
 static void
 let_backup_server_in(const HaKeyring *ring)
@@ -139,6 +153,7 @@ let_backup_server_in(const HaKeyring *ring)
 					 " ALTER ROLE " HA_LOGIN_BACKUP " RESET ALL",
 					 make_secret(password)));
 	ha_mac_wipe(password, sizeof(password));
+	give_backup_functions();
 }
 
 /* Those that began before this member had the key that it uses. */

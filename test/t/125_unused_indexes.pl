@@ -72,7 +72,7 @@ is(sql(sprintf($odd, 'warnings[1]')), 'the statistics of its expressions are dro
 	'what to think of first');
 is(sql(sprintf($odd, 'drop_statement')), qq{DROP INDEX CONCURRENTLY public."t_expr'""ession"}, 'an odd name');
 like(sql(sprintf($odd, 'create_statement')),
-	qr/^CREATE INDEX CONCURRENTLY "t_expr'""ession" ON .*\(\(d \+ 1\)\).*\(d > 5\)/,
+	qr/;\nCREATE INDEX CONCURRENTLY "t_expr'""ession" ON .*\(\(d \+ 1\)\).*\(d > 5\)/,
 	'and what brings it back');
 
 sql('SELECT * FROM t WHERE b = 5; SET enable_seqscan = off; SELECT count(*) FROM t WHERE b < 500');

@@ -77,4 +77,24 @@ told(qw(leave --member n1 --data), $cluster->data('n2'));
 $cluster->run('pg_ctl', '-D', "$dir/etc", 'stop');
 like(told('uninstall', '--data', $data), qr/plain standby/, 'without --config');
 is(setting("$dir/etc", 'shared_preload_libraries'), '', 'the files of the last start are meant');
+
+# ---- One member alone; and a new cluster where the extension has stayed ----
+
+$cluster = HaOps->new(nodes => 1, options => $HaBackup::QUICK);
+$data = $cluster->data('n1');
+$cluster->sql('n1', 'CREATE EXTENSION pg_haops');
+told(qw(config set max_connections=40 --data), $data);
+$cluster->stop('n1');
+$cluster->start('n1');
+$cluster->until_writable;
+is($cluster->sql('n1', 'SHOW max_connections'), 40, 'the only member lowers a limit by a restart');
+$cluster->stop('n1');
+told('uninstall', '--data', $data);
+like(told(qw(create --cluster again --name n1 --data), $data, '--address', $cluster->place('n1', 'port'), '--peer',
+		$cluster->place('n1', 'peer')), qr/first member/, 'a new cluster');
+$cluster->start('n1');
+ok($cluster->until_true(sub {
+		eval { $cluster->sql('n1', q{SELECT 1 WHERE has_function_privilege('haops_backup',
+			'haops_internal.backup_report(json)', 'EXECUTE')}) }
+	}, 'the rights are back'), 'takes reports of backups again');
 done_testing();
