@@ -23,7 +23,7 @@
 #define HA_LOGIN_DATABASE "postgres"	 /* where pg_rewind connects to, and where its functions are granted */
 
 /* Would that server admit the logins of the leader's pg_haops.shown_logins? Empty, or why not (server/logins.h). */
-#define HA_LOGIN_GIVEN "haops.logins"
+#define HA_LOGIN_GIVEN "haops_trial.logins"
 #define HA_LOGIN_TRY_SQL "SET " HA_LOGIN_GIVEN " = '%s'; SHOW pg_haops.shown_refusal"
 #define HA_LOGIN_PASSFILE "passfile"
 #define HA_LOGIN_AUTHORITY "authority.crt"

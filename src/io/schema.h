@@ -24,11 +24,16 @@
 	" IF NOT FOUND THEN RAISE EXCEPTION 'schema haops does not belong to the extension pg_haops'; END IF;" \
 	" END $$"
 
-/* True when the query names an object in one of them. */
+/* True when the query names an object in one of them. The settings pg_haops.* need no extension. */
 static inline bool
 ha_schema_is_used(const char *query)
 {
-	return strstr(query, "haops.") != NULL || strstr(query, "haops_internal.") != NULL;
+	for (const char *at = query; (at = strstr(at, "haops.")) != NULL; at++)
+	{
+		if (at - query < 3 || strncmp(at - 3, "pg_", 3) != 0)
+			return true;
+	}
+	return strstr(query, "haops_internal.") != NULL;
 }
 
 #endif

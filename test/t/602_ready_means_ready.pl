@@ -30,12 +30,13 @@ $cluster->sql('n2', 'ALTER SYSTEM SET default_transaction_read_only = on');
 like(told('switchover'), qr/default_transaction_read_only is on|blocked/,
 	'a switchover tries at once, without a login');
 $cluster->sql('n2', 'ALTER SYSTEM RESET default_transaction_read_only');
-$cluster->sql('n1', "CREATE EXTENSION pg_haops; CREATE ROLE apps; CREATE ROLE app LOGIN PASSWORD 'pw' IN ROLE apps");
+$cluster->sql('n1', "CREATE ROLE apps; CREATE ROLE app LOGIN PASSWORD 'pw' IN ROLE apps");
 $cluster->run_ok(qw(env PGPASSWORD=pw psql -X -h 127.0.0.1 -U app -d postgres -c), 'SELECT 1',
 	'-p', $cluster->node('n1')->{port});
 with_rule('host all +apps 127.0.0.0/8 reject');
 until_told(qr/n2: .*would not admit app from 127.0.0.1 to the database postgres.*NOT ready/s, 'unwell', 'a refusal');
 like(told(qw(switchover --dry-run)), qr/error/, 'no switchover is promised');
+$cluster->sql('n1', 'CREATE EXTENSION pg_haops');    # that has needed none
 $cluster->stop('n2');
 $cluster->start('n2');
 $cluster->until_streaming('n2', 'n1');
