@@ -37,7 +37,8 @@ AS $$
 		(9, 'gone', NULL, true, 'SELECT * FROM haops.never_was'),
 		(10, 'many', NULL, true, $q$
 			SELECT (ARRAY['info', 'critical', 'warning'])[g % 3 + 1] AS severity, 'object ' || g AS object,
-				repeat('x', 100000) AS finding, 'fix ' || g AS fix, repeat('y', 601) AS undo, g AS weight
+				repeat('x', 100000) AS finding, 'fix ' || g AS fix, repeat('y', 601 * (g % 2)) AS undo,
+				g AS weight
 			FROM generate_series(1, 30) AS g $q$),
 		(11, 'nothing', NULL, false, '0 AS weight WHERE false'),
 		(12, 'of a standby', 'standby', true, 'SELECT 1'),

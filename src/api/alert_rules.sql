@@ -32,8 +32,10 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 (true, 'standby_no_wal', 'critical', '>', 0, NULL, NULL, NULL,
 	'1 min', '1 min', '15 s', 'leader', '{node}', '{member_down, standby_needs_clone}', '{node}',
 	$$SELECT l.standby AS node, CASE WHEN l.state NOT IN ('unknown', 'joining') AND (l.pid IS NOT NULL OR
-		l.last_seen IS NOT NULL) THEN (l.state IN ('no_receiver', 'stalled', 'wal_missing'))::int END AS value FROM
-		haops.replication_lag l$$,
+		l.last_seen IS NOT NULL) THEN (l.state IN ('no_receiver', 'stalled', 'wal_missing'))::int
+		WHEN l.standby IN (SELECT c.member FROM haops.cluster c WHERE c.state = 'joining' AND c.blocks <> '{}'
+			AND c.blocks <@ '{recovery_min_apply_delay, replay paused, no WAL comes}') THEN 1 END AS value
+		FROM haops.replication_lag l$$,
 	'{node} runs, but takes no WAL',
 	'It falls behind, and a failover to it would lose what it lacks. Its log says why.',
 	'{node} 在运行，但没有接收 WAL',
@@ -43,7 +45,9 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'2 min', '1 min', '15 s', 'leader', '{node}',
 	'{member_down, member_still_down, standby_needs_clone, standby_no_wal, replay_paused}', '{node}',
 	$$SELECT l.standby AS node, CASE WHEN l.state NOT IN ('unknown', 'joining') AND (l.pid IS NOT NULL OR
-		l.last_seen IS NOT NULL) THEN extract(epoch FROM l.lag)::int END AS value FROM haops.replication_lag l$$,
+		l.last_seen IS NOT NULL) THEN extract(epoch FROM l.lag)::int END AS value FROM haops.replication_lag l
+		WHERE l.flush_lag_bytes > 1048576 OR l.standby NOT IN (SELECT member FROM haops.cluster
+			WHERE state = 'delayed')$$,
 	'{node} is {value} behind',
 	'Its readers see data that is so old, and a failover to it takes longer. Look at its disk, its long queries and '
 	'the network.',
@@ -54,7 +58,9 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'3 min', '1 min', '15 s', 'leader', '{node}',
 	'{member_down, member_still_down, standby_needs_clone, standby_no_wal, replay_paused, lag_seconds}', '{node}',
 	$$SELECT l.standby AS node, CASE WHEN l.state NOT IN ('unknown', 'joining') AND (l.pid IS NOT NULL OR
-		l.last_seen IS NOT NULL) THEN l.lag_bytes END AS value FROM haops.replication_lag l$$,
+		l.last_seen IS NOT NULL) THEN l.lag_bytes END AS value FROM haops.replication_lag l
+		WHERE l.flush_lag_bytes > 1048576 OR l.standby NOT IN (SELECT member FROM haops.cluster
+			WHERE state = 'delayed')$$,
 	'{node} is {value} of WAL behind',
 	'Its readers see old data, and a failover to it takes longer. Look at its disk, its long queries and the '
 	'network.',
@@ -179,7 +185,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 (true, 'channel_failing', 'warning', NULL, NULL, NULL, NULL, NULL,
 	'1 min', '5 min', '15 s', 'leader', '{channel}', '{}', '{}',
 	$$SELECT c.name AS channel, coalesce(nullif(c.answer, ''), c.state) AS answer FROM haops.alert_channel c WHERE
-		c.state IN ('failing', 'broken')$$,
+		c.state IN ('failing', 'broken') OR c.state = 'held' AND c.oldest < now() - interval '1 min'$$,
 	'{node}: channel {channel} gets no messages',
 	'Its readers hear of nothing; what waits is sent when it works again. The cause: {answer}',
 	'{node}：消息无法发送到通道 {channel}',

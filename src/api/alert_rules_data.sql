@@ -26,7 +26,8 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 (true, 'lock_wait', 'warning', '>', 60, 300, NULL, 'seconds',
 	'0', '30 s', '15 s', 'leader', '{database, username}', '{prepared_transaction}', '{session}',
 	$$SELECT coalesce(b.database, '-') AS database, coalesce(b.username, '-') AS username, coalesce(b.pid::text,
-		b.gid, '-') AS session, b.blocked, extract(epoch FROM b.waits_total)::int AS value, now() - b.longest_wait
+		CASE WHEN b.gid ~ '^[0-9]+$' THEN 'gid ' ELSE '' END || b.gid, '-') AS session, b.blocked, extract(epoch
+			FROM b.waits_total)::int AS value, now() - b.longest_wait
 		AS since, coalesce(b.remedy, 'TABLE haops.lock_tree') AS remedy FROM haops.blockers b$$,
 	'{node}: session {session} holds a lock; sessions that wait: {blocked}',
 	'It is of user {username} in database {database}. The others wait until its transaction ends. haops.blockers '
@@ -61,7 +62,8 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'TABLE haops.long_transactions;'),
 (true, 'prepared_transaction', 'warning', '>', 300, 3600, NULL, 'seconds',
 	'0', '1 min', '1 min', 'leader', '{session, database}', '{}', '{}',
-	$$SELECT t.gid AS session, t.database, extract(epoch FROM t.xact_age)::int AS value, now() - t.xact_age AS
+	$$SELECT CASE WHEN t.gid ~ '^[0-9]+$' THEN 'gid ' ELSE '' END || t.gid AS session,
+		t.database, extract(epoch FROM t.xact_age)::int AS value, now() - t.xact_age AS
 		since FROM haops.long_transactions t WHERE t.gid IS NOT NULL$$,
 	'{node}: prepared transaction {session} in {database} is open, for {value}',
 	'It keeps its locks and dead rows until COMMIT PREPARED or ROLLBACK PREPARED, over restarts too. Ask its '

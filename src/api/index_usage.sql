@@ -206,6 +206,11 @@ CREATE VIEW haops.unused_indexes AS
 		NULLIF(pg_catalog.array_remove(ARRAY[
 			CASE WHEN v.on_expression THEN 'the statistics of its expressions are dropped with it' END,
 			CASE WHEN v.indisclustered THEN 'CLUSTER sorts the table by it' END,
+			CASE WHEN EXISTS (SELECT FROM pg_catalog.pg_replication_slots s WHERE s.slot_type = 'physical'
+					AND s.slot_name !~ '^(pg_haops_|haops_backup$)')
+				OR EXISTS (SELECT FROM pg_catalog.pg_stat_activity a WHERE a.backend_type = 'walsender'
+					AND a.datid IS NULL AND a.usename !~ '^haops_')
+				THEN 'a standby that is no member was not asked, and may use it' END,
 			CASE WHEN v.partial THEN 'partial index: its queries may be rare' END], NULL), '{}') AS warnings,
 		CASE v.verdict WHEN 'unused' THEN haops_internal.briefly(pg_catalog.format('DROP INDEX %s%I.%I',
 			CASE v.relkind WHEN 'i' THEN 'CONCURRENTLY ' ELSE '' END, v.nspname, v.relname)) END AS drop_statement,

@@ -29,7 +29,8 @@ GRANT EXECUTE ON FUNCTION haops_internal.attaching(text) TO pg_monitor, haops_op
 -- A partitioned index can't be built concurrently, but it takes over those that its partitions have.
 --
 -- The text of an expression must mean the same in any session. Its constants are read with the rights of whoever runs
--- the statement, and that runs the checks of domains: so there is none for a type that somebody else can change.
+-- the statement, and that runs the checks of domains: so there is none with a type, function or operator that
+-- somebody else can change.
 CREATE FUNCTION haops_internal.index_undo(index oid) RETURNS text
 LANGUAGE sql VOLATILE STRICT PARALLEL RESTRICTED
 SET search_path = pg_catalog, pg_temp
@@ -41,9 +42,13 @@ AS $$
 		SELECT haops_internal.index_create_statement(index) AS statement,
 			i.indexprs IS NOT NULL OR i.indpred IS NOT NULL AS computes
 		FROM pg_index i WHERE i.indexrelid = index AND NOT EXISTS (
-			SELECT FROM pg_depend d JOIN pg_type t ON t.oid = d.refobjid
-			WHERE d.classid = 'pg_class'::regclass AND d.objid = index AND d.refclassid = 'pg_type'::regclass
-				AND NOT haops_internal.is_trusted(t.typowner, t.typnamespace))),
+			SELECT FROM pg_depend d, LATERAL (
+				SELECT typowner, typnamespace FROM pg_type WHERE (tableoid, oid) = (d.refclassid, d.refobjid)
+				UNION ALL SELECT proowner, pronamespace FROM pg_proc WHERE (tableoid, oid) = (d.refclassid, d.refobjid)
+				UNION ALL SELECT oprowner, oprnamespace FROM pg_operator
+					WHERE (tableoid, oid) = (d.refclassid, d.refobjid)) AS o (owner, namespace)
+			WHERE d.classid = 'pg_class'::regclass AND d.objid = index
+				AND NOT haops_internal.is_trusted(o.owner, o.namespace))),
 	part (id) AS (
 		SELECT index FROM whole WHERE statement !~ '^[A-Z ]* INDEX CONCURRENTLY '
 		UNION ALL SELECT h.inhrelid FROM part JOIN pg_inherits h ON h.inhparent = part.id),
@@ -59,6 +64,7 @@ AS $$
 			CASE WHEN computes THEN E';\nRESET search_path' END))
 	FROM whole, (SELECT count(*), string_agg(creates || E';\n', '' ORDER BY id) AS creates FROM leaf
 		HAVING count(*) = count(creates)) l
+	WHERE strpos(statement, 'ROW(') = 0 -- its constants take the type of whatever stands beside it
 $$;
 COMMENT ON FUNCTION haops_internal.index_undo(oid) IS
 'the statements that create an index again without holding up writers, given its own; NULL: a table is locked';
@@ -100,7 +106,7 @@ COMMENT ON COLUMN haops.redundant_indexes.why IS 'why the other index replaces i
 COMMENT ON COLUMN haops.redundant_indexes.bytes IS 'size on disk, of all partitions';
 COMMENT ON COLUMN haops.redundant_indexes.drop_statement IS 'statement that drops the index';
 COMMENT ON COLUMN haops.redundant_indexes.create_statement IS
-'statements that create the index again, to be run one by one; NULL: its table is locked, or it has a constant of a type
+'statements that create the index again, to be run one by one; NULL: its table is locked, or it has a type or function
 of another role, who should make it himself';
 COMMENT ON COLUMN haops.redundant_indexes.warnings IS 'what to check before you drop the index; NULL: nothing';
 COMMENT ON COLUMN haops.redundant_indexes.index_relation IS 'OID of the index';
@@ -143,7 +149,8 @@ CREATE VIEW haops.invalid_indexes AS
 			b.indexprs IS NULL AND b.indpred IS NULL AND EXISTS (SELECT FROM pg_catalog.pg_index i
 				WHERE i.indrelid = b.indrelid AND i.indisvalid AND i.indexprs IS NULL AND i.indpred IS NULL
 					AND i.indkey = b.indkey AND i.indclass = b.indclass AND i.indcollation = b.indcollation
-					AND i.indoption = b.indoption AND i.indisunique = b.indisunique) AS made_again,
+					AND i.indoption = b.indoption AND i.indisunique = b.indisunique
+					AND i.indnullsnotdistinct = b.indnullsnotdistinct) AS made_again,
 			(SELECT pg_catalog.count(*) FROM pg_catalog.pg_inherits h
 				WHERE b.relkind = 'I' AND h.inhparent = b.indrelid AND NOT EXISTS (
 					SELECT FROM pg_catalog.pg_inherits x

@@ -35,8 +35,9 @@
  * more.
  */
 #define FINDINGS \
-	"SELECT severity, pg_catalog.left(object, 200), pg_catalog.left(finding, 300)," \
-	" CASE WHEN pg_catalog.length(fix) <= 600 AND fix !~ " CONTROL " THEN fix END," \
+	"SELECT severity, pg_catalog.left(object, 200), pg_catalog.left(finding, 1000)," \
+	" CASE WHEN pg_catalog.length(fix) <= 600 AND fix !~ " CONTROL \
+	" AND (pg_catalog.length(undo) <= 600 AND undo !~ " CONTROL ") IS NOT false THEN fix END," \
 	" CASE WHEN pg_catalog.length(undo) <= 600 AND undo !~ " CONTROL " THEN undo END, place, total" \
 	" FROM (SELECT f.*," \
 	" pg_catalog.row_number() OVER (PARTITION BY severity ORDER BY weight DESC NULLS LAST, object) AS place," \

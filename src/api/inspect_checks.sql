@@ -26,7 +26,8 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 			'blocked: ' || array_to_string(blocks, ', ')) AS finding,
 		NULL AS fix, NULL AS undo, extract(epoch FROM last_seen) AS weight
 	FROM haops.cluster
-	WHERE state IN ('fenced', 'deposed primary', 'silent', 'unknown', 'running', 'joining', 'blocked') $q$),
+	WHERE state IN ('fenced', 'deposed primary', 'silent', 'unknown', 'running', 'joining', 'blocked')
+		OR state = 'leader' AND cardinality(blocks) > 0 $q$),
 (105, 'cluster_writes', NULL, 'Applications cannot write.', $q$
 	SELECT 'critical' AS severity, 'cluster' AS object, 'no member takes writes; pg_haops status says why' AS finding,
 		NULL AS fix, NULL AS undo, 1 AS weight
@@ -51,8 +52,10 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 				'ask who paused it, and why, before pg_wal_replay_resume()' END) AS finding,
 		NULL AS fix, NULL AS undo, lag_bytes AS weight
 	FROM haops.replication_lag
-	WHERE state IN ('wal_missing', 'no_receiver', 'paused', 'stalled', 'unknown')
-		OR lag_bytes > 67108864 OR lag > interval '30 seconds' $q$),
+	WHERE (state IN ('wal_missing', 'no_receiver', 'paused', 'stalled', 'unknown')
+			OR lag_bytes > 67108864 OR lag > interval '30 seconds')
+		AND (flush_lag_bytes > 1048576 OR NOT EXISTS (SELECT FROM haops.cluster c WHERE c.state = 'delayed'
+			AND c.member = standby)) $q$),
 (140, 'replication_slots', NULL, 'A slot can fill the disk with WAL, or lose WAL that its reader needs.', $q$
 	SELECT severity, format('slot %I', slot) AS object,
 		concat_ws(', ', state, 'keeps ' || pg_size_pretty(retained_bytes),

@@ -29,7 +29,7 @@ AS $checks$ VALUES
 	FROM haops.redundant_indexes WHERE verdict = 'redundant' AND bytes > 1048576 $q$),
 (504, 'unused_indexes', NULL, 'An unused index slows down writes.', $q$
 	SELECT 'info' AS severity, format('%I.%I', schema, index) AS object,
-		format('%s, on %I: %s', pg_size_pretty(bytes), "table", why) AS finding,
+		format('%s, on %I: %s', pg_size_pretty(bytes), "table", array_to_string(why || warnings, '; ')) AS finding,
 		CASE WHEN warnings IS NULL AND drop_statement LIKE 'DROP INDEX CONCURRENTLY %'
 			AND create_statement IS NOT NULL THEN drop_statement END AS fix,
 		create_statement AS undo, bytes AS weight
@@ -114,9 +114,13 @@ AS $checks$ VALUES
 	UNION ALL
 	SELECT 'warning', format('collation %I.%I', n.nspname, c.collname),
 		concat_ws('; ', format('version %s in the catalog, %s in the system: first REINDEX what uses it, and only then '
-			'ALTER COLLATION %I.%I REFRESH VERSION', c.collversion, v.actual, n.nspname, c.collname),
-			CASE WHEN i.count > 1 OR t.hidden OR p.tables IS NOT NULL THEN 'one after the other: ' || i.statements END,
-				i.lack,
+			'ALTER COLLATION %I.%I REFRESH VERSION', regexp_replace(c.collversion, '[^0-9.]', '?', 'g'), v.actual,
+			n.nspname, c.collname),
+			CASE WHEN length(i.statements) > 400 OR haops_internal.printable(i.statements) IS NULL AND i.count > 0
+				THEN format('%s indexes use it: REINDEX DATABASE CONCURRENTLY rebuilds all but those of exclusion '
+					'constraints', i.count)
+				WHEN i.count > 1 OR t.hidden OR p.tables IS NOT NULL THEN 'one after the other: ' || i.statements END,
+			i.lack,
 			CASE WHEN t.hidden THEN 'composite or range types use it: find and rebuild their indexes, too' END,
 			'no REINDEX moves the rows of ' || p.tables || ', which it partitions: copy them anew'),
 		CASE WHEN i.lack IS NULL AND i.count = 1 AND NOT t.hidden AND p.tables IS NULL THEN i.statements END, NULL, 1

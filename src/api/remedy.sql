@@ -5,13 +5,17 @@
 
 -- The first row that applies is used. A transaction that has written nothing may be open on purpose: the first session
 -- of a parallel pg_dump keeps the snapshot for the others. A session is ended only if it has done nothing since: the
--- statement may be pasted much later. That statement fits a label of an alert, 127 bytes.
+-- statement may be pasted much later. That statement fits a label of an alert, 127 bytes; so its names have no
+-- schema, and there is none when the owner of a database has put functions of his own before PostgreSQL's.
 CREATE FUNCTION haops_internal.remedy(kind text, pid bigint, name text, state text, wait_event text, idle interval,
 	OUT statement text, OUT note text)
 LANGUAGE sql STABLE PARALLEL RESTRICTED
 SET search_path = pg_catalog, pg_temp
 AS $$
-	SELECT r.statement, r.note FROM (VALUES
+	SELECT CASE WHEN NOT p.misleads THEN r.statement END, r.note || CASE WHEN p.misleads AND r.statement IS NOT NULL
+		THEN '; a database has a search_path that hides pg_catalog' ELSE '' END
+	FROM (SELECT EXISTS (SELECT FROM pg_db_role_setting s, unnest(s.setconfig) AS c (line)
+		WHERE s.setrole = 0 AND c.line ~* '^search_path=.*,.*pg_catalog')) AS p (misleads), (VALUES
 		(kind = 'deadlock', NULL, 'a deadlock: PostgreSQL ends one of them after deadlock_timeout'),
 		(wait_event = 'SyncRep', NULL, 'its COMMIT waits for a synchronous standby: bring one back; to end the wait '
 			'would acknowledge a commit that no standby has'),
@@ -58,12 +62,14 @@ COMMENT ON FUNCTION haops_internal.remedy(text, bigint, text, text, text, interv
 
 GRANT EXECUTE ON FUNCTION haops_internal.remedy(text, bigint, text, text, text, interval) TO pg_monitor, haops_operator;
 
--- Pasted into a terminal, a control character in a name would be a key that edits the line.
+-- Pasted into a terminal, a control character in a name would be a key that edits the line. And what a backslash means
+-- depends on settings, which the owner of a database can give to every session in it.
 CREATE FUNCTION haops_internal.printable(statement text) RETURNS text
 LANGUAGE sql IMMUTABLE STRICT PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp
-AS $$ SELECT statement WHERE statement !~ E'[\x01-\x09\x0b-\x1f\x7f]' $$;
-COMMENT ON FUNCTION haops_internal.printable(text) IS 'the statement; NULL if it has a control character';
+AS $$ SELECT statement WHERE statement !~ E'[\x01-\x09\x0b-\x1f\x7f]' AND strpos(statement, chr(92)) = 0 $$;
+COMMENT ON FUNCTION haops_internal.printable(text) IS 'the statement; NULL if it has a control character
+or a backslash';
 GRANT EXECUTE ON FUNCTION haops_internal.printable(text) TO pg_monitor, haops_operator;
 
 -- A statement names objects, and is run later. Whoever owns one, or its schema, can put his code behind that name.
@@ -85,8 +91,9 @@ LANGUAGE sql IMMUTABLE STRICT PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp
 AS $$
 	SELECT CASE WHEN statement ~ '^[A-Z ]* INDEX CONCURRENTLY ' THEN statement ELSE
-		'BEGIN; SET LOCAL lock_timeout = ''2s''; SET LOCAL statement_timeout = ''10s''; ' || statement || '; COMMIT;'
-			END
+		'BEGIN; SET LOCAL lock_timeout = ''2s''; SET LOCAL statement_timeout = ''10s''; '
+		|| CASE WHEN statement ~ '; DO ' THEN 'SET LOCAL search_path TO pg_catalog; ' ELSE '' END || statement
+		|| '; COMMIT;' END
 	WHERE haops_internal.printable(statement) IS NOT NULL
 $$;
 COMMENT ON FUNCTION haops_internal.briefly(text) IS

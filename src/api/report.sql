@@ -139,7 +139,7 @@ AS $$
 			GROUP BY 2, 3)
 	SELECT json_build_object('cluster', current_setting('cluster_name'), 'database', current_database(),
 		'time', date_trunc('second', now())::text, 'last_report', previous ->> 'time',
-		'complete', NOT EXISTS (SELECT FROM unchecked WHERE name IS NULL OR name ~ '^[a-z]'
+		'complete', NOT EXISTS (SELECT FROM unchecked WHERE name IS NULL OR name ~ '^([a-z]|Alerts,)'
 			AND name <> 'client_authentication') AND EXISTS (SELECT FROM part
 			WHERE (p ->> 'leads')::boolean),
 		'findings', (SELECT coalesce(json_agg(to_jsonb(f) - '{n,ordinality}'::text[]

@@ -24,6 +24,9 @@ AS $sections$ VALUES
 	SELECT 'alerts' AS "check", severity, 'alert ' || rule AS object, summary AS finding, 'This alert fires now.' AS why
 	FROM haops.alerts WHERE fired_at IS NOT NULL
 	UNION ALL
+	SELECT 'alerts', 'warning', 'pg_haops.monitor', 'no rule is evaluated', 'Trouble is told to nobody.'
+	WHERE current_setting('pg_haops.monitor', true) = 'off'
+	UNION ALL
 	SELECT 'backups', f.*, 'What cannot be restored is lost with the servers.' FROM (
 		SELECT 'critical', 'backups', concat_ws(': ', 'the last backup is ' || state, reason)
 		FROM (SELECT * FROM haops.backups WHERE state NOT IN ('copying', 'waiting', 'checking') LIMIT 1) b

@@ -162,6 +162,8 @@ ha_settings_valid(const char *setting, HaFault *fault)
 {
 	const char *equals = strchr(setting, '=');
 
+	if (strncasecmp(setting, "shared_preload_libraries=", 25) == 0 && strstr(setting, "pg_haops") == NULL)
+		return ha_fault(fault, "add it to the list", "shared_preload_libraries needs pg_haops");
 	if (equals != NULL && ha_conffile_name_valid(setting, (size_t) (equals - setting)) &&
 		strpbrk(equals, "\r\n") == NULL && strlen(equals) < 512)
 		return true;

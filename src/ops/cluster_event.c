@@ -68,14 +68,6 @@ ha_cluster_event_lasts(const HaClusterEvent *event)
 		event->kind == HA_CLUSTER_EVENT_DOWN || event->kind == HA_CLUSTER_EVENT_UNREADY;
 }
 
-bool
-ha_cluster_event_needs(const HaConfig *config, HaId member)
-{
-	int voters = ha_set_count(config->voters);
-
-	return ha_set_has(config->voters, member) && voters - 2 <= voters / 2;
-}
-
 /* Of one member: true when b happened there after a. */
 static bool
 later(const HaEventKey *a, const HaEventKey *b)
@@ -274,7 +266,8 @@ failed_over(HaEventLog log, uint32_t index, HaId member)
 	{
 		HaClusterEvent event = {.record = &log.record[i]};
 
-		if (event.record->kind == HA_NOTE_OPENED && event.record->term <= log.record[index].term &&
+		if (event.record->kind == HA_NOTE_OPENED &&
+			(index == log.count || event.record->term <= log.record[index].term) &&
 			(last == log.count || event.record->term > log.record[last].term) &&
 			kind_of_opened(log, &event) == HA_CLUSTER_EVENT_FAILOVER && event.previous == member)
 			last = i;
@@ -289,6 +282,12 @@ failed_over(HaEventLog log, uint32_t index, HaId member)
 			return log.count;
 	}
 	return last;
+}
+
+bool
+ha_cluster_event_is_gone(HaEventLog log, HaId member)
+{
+	return failed_over(log, log.count, member) < log.count;
 }
 
 static bool
@@ -322,7 +321,8 @@ kind_of_member(HaEventLog log, uint32_t index)
 		return HA_CLUSTER_EVENT_COUNT;
 	if (log.record[index].severity != HA_SEVERITY_INFO)
 		return is_told_down(log, index) ? HA_CLUSTER_EVENT_COUNT : HA_CLUSTER_EVENT_DOWN;
-	return down == log.count || is_left_down(log, index) ? HA_CLUSTER_EVENT_UP : HA_CLUSTER_EVENT_COUNT;
+	return down == log.count || is_left_down(log, index) || is_told_down(log, index) ? HA_CLUSTER_EVENT_UP :
+																					   HA_CLUSTER_EVENT_COUNT;
 }
 
 /* The end of a failover that no other event ends, or of what needed more than a start. */
@@ -371,12 +371,15 @@ kind_of_unfenced(HaEventLog log, HaClusterEvent *event)
 		HA_CLUSTER_EVENT_COUNT;
 }
 
-static bool
-has_discarded_commits(const HaEventRecord *record)
+static HaClusterEventKind
+kind_of_server(const HaEventRecord *record)
 {
 	const char *count = strstr(record->text, HA_CLUSTER_EVENT_COMMITS);
 
-	return count != NULL && count[strlen(HA_CLUSTER_EVENT_COMMITS)] != '0';
+	if (strstr(record->text, HA_CLUSTER_EVENT_NO_RULES) == record->text)
+		return HA_CLUSTER_EVENT_TROUBLE;
+	return count != NULL && count[strlen(HA_CLUSTER_EVENT_COMMITS)] != '0' ? HA_CLUSTER_EVENT_DISCARDED :
+																			 HA_CLUSTER_EVENT_COUNT;
 }
 
 /* The kind of event that a record makes by what the log holds, HA_CLUSTER_EVENT_COUNT = none. */
@@ -411,7 +414,7 @@ kind_of(HaEventLog log, uint32_t index, HaClusterEvent *event)
 		case HA_EVENT_KIND_READINESS:
 			return kind_of_readiness(log, index);
 		case HA_EVENT_KIND_SERVER:
-			return has_discarded_commits(record) ? HA_CLUSTER_EVENT_DISCARDED : HA_CLUSTER_EVENT_COUNT;
+			return kind_of_server(record);
 		case HA_EVENT_KIND_HOOK:
 			return record->severity == HA_SEVERITY_INFO ? HA_CLUSTER_EVENT_COUNT : HA_CLUSTER_EVENT_HOOK_FAILED;
 	}

@@ -57,6 +57,9 @@ typedef enum HaClusterEventKind
 /* In the text of a record of the server, before the number of commits that a rewind has discarded. */
 #define HA_CLUSTER_EVENT_COMMITS " was discarded, with "
 
+/* How the text of a record of the server begins, when no rule can tell of it. */
+#define HA_CLUSTER_EVENT_NO_RULES "alert rules can't be evaluated"
+
 /* Older events are not sent; haops.events still shows them. */
 #define HA_CLUSTER_EVENT_AGE_MAX_US (INT64_C(86400) * 1000 * 1000)
 
@@ -123,6 +126,9 @@ extern void ha_cluster_event_find_ended(HaEventLog log, HaClusterEvent *event);
  */
 #define HA_CLUSTER_EVENT_NEEDED_MAX 48
 extern uint32_t ha_cluster_event_oldest_spare(HaEventLog log);
+
+/* Is a failover from this member the last that the log says of it? */
+extern bool ha_cluster_event_is_gone(HaEventLog log, HaId member);
 
 /* Is a lost majority among the troubles that it ends? */
 extern bool ha_cluster_event_ends_fence(const HaClusterEvent *event);

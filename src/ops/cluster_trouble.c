@@ -17,6 +17,14 @@
 static const char *const severities[] = {"info", "warning", "critical"};
 
 bool
+ha_cluster_event_needs(const HaConfig *config, HaId member)
+{
+	int voters = ha_set_count(config->voters);
+
+	return ha_set_has(config->voters, member) && voters - 2 <= voters / 2;
+}
+
+bool
 ha_cluster_event_ends_fence(const HaClusterEvent *event)
 {
 	bool ends = false;

@@ -168,6 +168,9 @@ ha_members_untold(const HaStatus *status, HaEventLog log, bool *silent)
 		const HaSummary *summary = &status->summary[i];
 
 		*silent = summary->seen_ms > silence_allowed_ms(status, log, summary->id);
+		/* A leader joins nobody: so nothing else says that it is back from a failover. */
+		if (summary->id == status->id && !*silent && ha_cluster_event_is_gone(log, summary->id))
+			return ha_config_member(&status->config, summary->id);
 		if (*silent != told_silent(log, summary->id) && (*silent || summary->seen_ms <= status->election_timeout_ms))
 			return ha_config_member(&status->config, summary->id);
 	}

@@ -214,7 +214,9 @@ ha_book_page_notification(HaBookPage *page, const HaAlertEntry *entry, const HaR
 	ha_book_json(json, "severity", ha_rule_severity_name(entry->severity));
 	ha_book_json(json, "rule", entry->rule);
 	ha_book_json(json, "page", rule->page);
-	ha_book_json(json, "remedy", ha_finding_remedy(rule, &entry->finding, page->node));
+	/* Labels of another query, which a lesser role may have written, make no statement for a superuser. */
+	if (entry->definition != NULL && strcmp(entry->definition, rule->definition) == 0)
+		ha_book_json(json, "remedy", ha_finding_remedy(rule, &entry->finding, page->node));
 	add_number(json, "starts_us", entry->alert.starts_us);
 	add_labels(json, &entry->finding, rule);
 	add_words(json, page, entry, rule, HA_LANGUAGE_EN);

@@ -98,7 +98,7 @@ static const char rules_query[] =
 	" ARRAY(SELECT coalesce(l.value, '') FROM jsonb_each_text(r.labels) l ORDER BY l.key),"
 	" r.channels, r.evaluate_on, r.expect_rows, r.inhibited_by, r.equal_labels,"
 	" (extract(epoch FROM r.repeat_every) * 1000000)::bigint, r.page,"
-	" (SELECT a.rolname::text FROM pg_roles a WHERE a.oid = r.owner_id),"
+	" nullif(pg_get_userbyid(r.owner_id)::text, 'unknown (OID=' || r.owner_id || ')')," /* anybody can lock pg_roles */
 	" md5(concat_ws(E'\\x01', r.query, coalesce(r.comparison, '-'), coalesce(r.threshold::text, '-'), r.labels::text,"
 	" r.evaluate_on, ROW(r.critical_threshold, r.end_threshold, r.identified_by)))"
 	" FROM haops.alert_rule r WHERE CASE WHEN $1 IS NULL THEN r.enabled ELSE r.name = $1 END ORDER BY r.name";

@@ -125,7 +125,9 @@ ha_logins_note(Port *port)
 	{
 		MemoryContextSetParent(GetMemoryChunkContext(port->hba), TopMemoryContext);
 		has_rules = true;
-		if (GetConfigOption(TRACK, true, false) != NULL) /* the cluster's settings are in such statements */
+		/* The program's statements hold the cluster's settings. Other sessions compare this setting. */
+		if (GetConfigOption(TRACK, true, false) && port->application_name &&
+			!strcmp(port->application_name, "pg_haops"))
 			SetConfigOption(TRACK, "off", PGC_SUSET, PGC_S_OVERRIDE);
 	}
 	if (ha_login_is_role(port->user_name) || strcmp(port->user_name, HA_LOGIN_BACKUP) == 0 || RecoveryInProgress() ||
@@ -242,11 +244,10 @@ static const char *
 show_refusal(void)
 {
 	const char *rest = GetConfigOption(HA_LOGIN_GIVEN, true, false);
-	bool writes;
+	bool writes = has_rules && writes_by_default();
 
 	if (!has_rules || rest == NULL)
 		return "";
-	writes = writes_by_default();
 	read_rules();
 	for (HaSeenLogin login; strlen(rest) >= 2 * sizeof(login); rest += 2 * sizeof(login))
 	{

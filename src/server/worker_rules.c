@@ -9,6 +9,7 @@
 #include "server/workers.h"
 
 #include "io/clock.h"
+#include "ops/cluster_event.h"
 #include "server/alert_eval.h"
 #include "server/alert_part.h"
 #include "server/alert_runs.h"
@@ -61,7 +62,7 @@ void
 ha_worker_rules_main(Datum arg)
 {
 	const HaTurns turns = {.name = "pg_haops rules",
-						   .trouble = "alert rules can't be evaluated",
+						   .trouble = HA_CLUSTER_EVENT_NO_RULES,
 						   .turn = turn,
 						   .failed = forget,
 						   .database_bad = &ha_shmem->alerts_database_bad};

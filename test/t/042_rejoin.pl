@@ -136,11 +136,14 @@ is(slurp($cluster->data($old) . '/server.key'), "of $old\n", 'S46: its own certi
 is(slurp(state_file($old, 'key')), $key, 'S46: its own state');
 ok(!-e $cluster->data($old) . '/only_theirs', 'S46: and nothing of the other one');
 is($cluster->sql($old, 'SHOW port'), $cluster->node($old)->{port}, 'S46: on its own port');
-like(slurp("$dir/$old.log"), qr/WAL from \S+ to \S+ on timeline \d+ was discarded, with 3 commits; it is kept in lost/,
+# Three are this story's; autovacuum may have added some.
+like(slurp("$dir/$old.log"),
+	qr/WAL from \S+ to \S+ on timeline \d+ was discarded, with [3-9] commits; it is kept in lost/,
 	'S47: says what was lost');
 $cluster->until_true(
 	sub {
-		(pg_haops('status', '--events', '--data', $cluster->data($new)))[1] =~ /$old .*was discarded, with 3 commits/;
+		(pg_haops('status', '--events', '--data', $cluster->data($new)))[1] =~ /$old .*was discarded,
+			with [3-9] commits/;
 	}, 'the event is told on another node');
 pass('S47: as an event, on all nodes');
 my @kept = glob state_file($old, 'lost/*/0*');

@@ -199,6 +199,10 @@ my $undo = sql(q{SET datestyle = 'SQL, DMY';
 sql(q{CREATE FUNCTION public.cardinality(int[]) RETURNS int IMMUTABLE RETURN 1});
 is(paste($undo) . sql(q{SELECT count(*) FROM haops.redundant_indexes WHERE "table" = 'dated'}), 1,
 	'an undo means the same in another session, whatever has been planted since');
+sql(q{CREATE FUNCTION eve.f(int) RETURNS bool IMMUTABLE RETURN true; CREATE TABLE eve.u (i int, t text)});
+sql("CREATE INDEX ON eve.u (i) WHERE $_") for ('eve.f(i)', q{t <> '\\'}) x 2;
+is(sql(q{SELECT count(*), count(create_statement) FROM haops.redundant_indexes WHERE "table" = 'u'}), '2|0',
+	'no undo has a function of his, or a backslash');
 $reader->do('BEGIN; DROP SEQUENCE ending');
 is(found('sequences', 'severity, object'), 'not checked|public.ending', 'what is locked is not called well');
 done_testing();
