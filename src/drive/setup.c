@@ -103,16 +103,19 @@ run_alone(const HaLocal *local, const char *input, const char *what, HaFault *fa
 {
 	char postgres[PATH_MAX];
 	char why[HA_PROCESS_TAIL_SIZE + 64];
+	char level[HA_PGDATA_VALUE_SIZE];
+	HaFault unknown;
+	/* A member starts as a standby, which PostgreSQL refuses while the control file says "minimal". */
+	bool raises = ha_pgdata_setting(local->programs, local->config, "wal_level", level, &unknown) &&
+		strcmp(level, "minimal") == 0;
 	/* Quiet about the password, and waiting for no standby. */
 	const char *const argv[] = {postgres,
 								"--single",
 								"-j",
 								"-D",
 								local->config,
-								"-c",
-								"exit_on_error=on",
-								"-c",
-								"log_statement=none",
+								"-cexit_on_error=on",
+								"-clog_statement=none",
 								"-c",
 								"log_min_error_statement=panic",
 								"-c",
@@ -133,8 +136,8 @@ run_alone(const HaLocal *local, const char *input, const char *what, HaFault *fa
 								"logging_collector=off",
 								"-c",
 								"lc_messages=C",
-								"-c",
-								"log_checkpoints=off",
+								"-clog_checkpoints=off",
+								raises ? "-cwal_level=replica" : "-j",
 								"-c",
 								"search_path=pg_catalog,pg_temp",
 								HA_LOGIN_DATABASE,

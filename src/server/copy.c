@@ -12,6 +12,8 @@
 #include "drive/settings.h"
 #include "io/conffile.h"
 #include "io/files.h"
+#include "io/login.h"
+#include "libpq/auth.h"
 #include "server/guc.h"
 #include "server/shown.h"
 #include "utils/guc.h"
@@ -64,4 +66,25 @@ ha_copy_require_state(void)
 		ereport(FATAL,
 				(errmsg("pg_haops: there is no state directory \"%s\"", directory),
 				 errhint("If it is a volume, mount it. \"pg_haops uninstall\" makes this a plain standby.")));
+}
+
+static ClientAuthentication_hook_type prev_authentication;
+
+static void
+refuse_members(Port *port, int status)
+{
+	if (prev_authentication != NULL)
+		prev_authentication(port, status);
+	if (status == STATUS_OK && port->raddr.addr.ss_family != AF_UNIX &&
+		(ha_login_is_role(port->user_name) || strcmp(port->user_name, HA_LOGIN_BACKUP) == 0))
+		ereport(FATAL,
+				(errcode(ERRCODE_INVALID_AUTHORIZATION_SPECIFICATION),
+				 errmsg("this server is no member of a cluster: the role \"%s\" does not log in", port->user_name)));
+}
+
+void
+ha_copy_install(void)
+{
+	prev_authentication = ClientAuthentication_hook;
+	ClientAuthentication_hook = refuse_members;
 }

@@ -14,4 +14,7 @@ extern void ha_copy_release(void);
 /* Of the postmaster of a member, before recovery: raises FATAL without a state directory. */
 extern void ha_copy_require_state(void);
 
+/* In _PG_init of a server that is no member: a copy has the passwords of keys that may be retired, and takes none. */
+extern void ha_copy_install(void);
+
 #endif

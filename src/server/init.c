@@ -10,6 +10,7 @@
 #include "fmgr.h"
 #include "server/admission.h"
 #include "server/consumers.h"
+#include "server/copy.h"
 #include "server/demands.h"
 #include "server/event_spool.h"
 #include "server/fence.h"
@@ -74,6 +75,7 @@ _PG_init(void)
 	ha_standby_install(ha_preflight_member);
 	if (!ha_preflight_member)
 	{
+		ha_copy_install();
 		ha_workers_register(false);
 		return;
 	}

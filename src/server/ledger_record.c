@@ -273,6 +273,8 @@ carry_out(const DoStmt *statement)
 	if (strcmp(language, "pg_haops_try") != 0 && strcmp(language, "pg_haops_store") != 0)
 		return false;
 	SetConfigOption("log_min_error_statement", "panic", PGC_SUSET, PGC_S_OVERRIDE); /* settings may be secrets */
+	SetConfigOption("log_min_duration_statement", "-1", PGC_SUSET, PGC_S_OVERRIDE);
+	SetConfigOption("log_min_duration_sample", "-1", PGC_SUSET, PGC_S_OVERRIDE);
 	pgstat_report_activity(STATE_RUNNING, "a change of the cluster's settings");
 	settings = try_text(text);
 	if (strcmp(language, "pg_haops_store") == 0)

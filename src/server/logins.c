@@ -406,7 +406,7 @@ find_refusal(const HaStatus *status)
 	if (text != NULL)
 		return text;
 	text = try_logins(status, &asked);
-	if (!asked || (text == NULL && strstr(why, "does not answer in time") != NULL)) /* load is no fault of its files */
+	if (!asked || (text == NULL && (strstr(why, "not answer in time") || strstr(why, "too many clients")))) /* load */
 		return NULL;
 	failing_us = text != NULL ? 0 : failing_us != 0 ? failing_us : ha_clock_boot_us();
 	text = text != NULL ? text : refusal_by_library();

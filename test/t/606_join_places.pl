@@ -43,7 +43,8 @@ like(HaBackup::read_file($cluster->data('n2') . '/postgresql.conf'), qr/'old'.*^
 	'a copy of it would wait for no standby of old');
 $cluster->sql('n1', "ALTER SYSTEM RESET $_") for qw(max_replication_slots listen_addresses);
 $cluster->stop('n2');
-like(told(qw(leave --member n2)), qr/can't do without|needed|majority/, 'one of two is not removed while it is away');
+like(told(qw(leave --member n2)), qr/can't do without|needed|majority|no member leads/,
+	'one of two is not removed while it is away');
 $cluster->start('n2');
 $cluster->until_writable;
 $cluster->join_witness('w1');

@@ -97,4 +97,19 @@ ok($cluster->until_true(sub {
 		eval { $cluster->sql('n1', q{SELECT 1 WHERE has_function_privilege('haops_backup',
 			'haops_internal.backup_report(json)', 'EXECUTE')}) }
 	}, 'the rights are back'), 'takes reports of backups again');
+
+$cluster = HaOps->plain(options => "wal_level = minimal\nmax_wal_senders = 0");
+$cluster->stop('n1');
+like(told(qw(create --cluster small --name n1 --start --data), $cluster->data('n1'), '--address',
+		$cluster->place('n1', 'port'), '--peer', '127.0.0.1:' . HaOps::free_port()),
+	qr/leads and takes writes/, 'a server with wal_level = minimal becomes a member');
+$cluster->run_ok('pg_basebackup', '-h', $cluster->dir, '-p', $cluster->node('n1')->{port}, '-c', 'fast', '-D',
+	"$dir/old");
+$cluster->stop('n1');
+$cluster->run_ok('pg_ctl', '-D', "$dir/old", '-l', "$dir/old.log", 'start');
+my ($role, $password) = HaBackup::read_file($cluster->state_file('n1', 'passfile')) =~ /(haops_\w+):(.*)/;
+like(($cluster->run('env', "PGPASSWORD=$password", qw(psql -Xw -h 127.0.0.1 -d postgres),
+		'-U', $role, '-p', $cluster->node('n1')->{port}, '-c', 'SELECT 1'))[2],
+	qr/no member of a cluster/, "a copy lets no member's role in");
+$cluster->run_ok('pg_ctl', '-D', "$dir/old", 'stop');
 done_testing();
