@@ -35,7 +35,8 @@
  * more.
  */
 #define FINDINGS \
-	"SELECT severity, pg_catalog.left(object, 200), pg_catalog.left(finding, 1000)," \
+	"SELECT severity, pg_catalog.left(object, 200)," \
+	" pg_catalog.left(finding, CASE WHEN undo IS NULL THEN 900 ELSE 300 END)," \
 	" CASE WHEN pg_catalog.length(fix) <= 600 AND fix !~ " CONTROL \
 	" AND (pg_catalog.length(undo) <= 600 AND undo !~ " CONTROL ") IS NOT false THEN fix END," \
 	" CASE WHEN pg_catalog.length(undo) <= 600 AND undo !~ " CONTROL " THEN undo END, place, total" \

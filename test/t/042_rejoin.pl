@@ -142,8 +142,8 @@ like(slurp("$dir/$old.log"),
 	'S47: says what was lost');
 $cluster->until_true(
 	sub {
-		(pg_haops('status', '--events', '--data', $cluster->data($new)))[1] =~ /$old .*was discarded,
-			with [3-9] commits/;
+		(pg_haops('status', '--events', '--data', $cluster->data($new)))[1] =~
+		  /$old .*was discarded, with [3-9] commits/;
 	}, 'the event is told on another node');
 pass('S47: as an event, on all nodes');
 my @kept = glob state_file($old, 'lost/*/0*');
