@@ -56,7 +56,8 @@ read_sequence(Relation rel, int64 *value)
 		Form_pg_sequence_data data = (Form_pg_sequence_data) ((char *) tuple + tuple->t_hoff);
 
 		*value = data->last_value;
-		reason = data->is_called ? NULL : "never called";
+		/* After RESTART WITH it is as far as that says. */
+		reason = data->is_called || *value > 1 || *value < -1 ? NULL : "never called";
 	}
 	UnlockReleaseBuffer(buffer);
 	return reason;

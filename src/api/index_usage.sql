@@ -1,9 +1,11 @@
 -- index_usage.sql: indexes that no member uses. PostgreSQL counts index scans on each server separately.
 
 CREATE TABLE haops_internal.index_usage_member (
-	member text PRIMARY KEY, is_primary boolean NOT NULL, counted_since timestamptz, taken_at timestamptz, fault text);
+	member text PRIMARY KEY, is_primary boolean NOT NULL, counted_since timestamptz, taken_at timestamptz, fault text,
+	fed_other_at timestamptz);
 COMMENT ON TABLE haops_internal.index_usage_member IS
-'members whose index counters were sampled, and the start of these counters';
+'members whose index counters were sampled, the start of these counters, and when a standby that is no member
+followed them last';
 
 CREATE TABLE haops_internal.index_usage (
 	member text NOT NULL, index_relation oid NOT NULL, scans bigint NOT NULL, tuples_read bigint NOT NULL,
@@ -18,15 +20,20 @@ COMMENT ON TABLE haops_internal.index_seen IS 'since when each index of this dat
 
 -- The monitor asks every member the same query. pg_stat_database shows a manual reset of the counters. A crash resets
 -- all counters of the server at once, which shows only in the server-wide ones. The answer contains ages, not times,
--- because clocks differ.
+-- because clocks differ. Without track_counts nothing is counted: the counters then start now, again and again.
 CREATE FUNCTION haops_internal.index_usage_query() RETURNS text
 LANGUAGE sql STABLE STRICT PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp
 AS $$
 	SELECT format($query$
 		SELECT pg_catalog.json_build_object(
-			'counted_s', extract(epoch FROM pg_catalog.clock_timestamp() - greatest(d.stats_reset,
-				least(b.stats_reset, a.stats_reset, w.stats_reset)))::float8,
+			'counted_s', CASE WHEN NOT pg_catalog.current_setting('track_counts')::boolean OR EXISTS (
+					SELECT FROM pg_catalog.pg_db_role_setting s, pg_catalog.unnest(s.setconfig) AS c (line)
+					WHERE s.setdatabase IN (0, d.datid) AND c.line ~* '^track_counts=(of|[fn0])') THEN 0
+				ELSE extract(epoch FROM pg_catalog.clock_timestamp() - greatest(d.stats_reset,
+					least(b.stats_reset, a.stats_reset, w.stats_reset)))::float8 END,
+			'feeds_other', EXISTS (SELECT FROM pg_catalog.pg_stat_replication r JOIN pg_catalog.pg_stat_activity y
+					USING (pid) WHERE y.datid IS NULL AND r.usename !~ '^haops_' AND r.replay_lsn IS NOT NULL),
 			'indexes', (SELECT pg_catalog.json_agg(pg_catalog.json_build_array(i.indexrelid::bigint,
 					pg_catalog.pg_stat_get_numscans(i.indexrelid), pg_catalog.pg_stat_get_tuples_returned(i.indexrelid),
 					pg_catalog.pg_stat_get_tuples_fetched(i.indexrelid), %s))
@@ -63,7 +70,9 @@ AS $$
 		(excluded.scans, excluded.tuples_read, excluded.tuples_fetched);
 
 	UPDATE haops_internal.index_usage_member SET taken_at = clock_timestamp(), fault = NULL,
-		counted_since = clock_timestamp() - make_interval(secs => (answer ->> 'counted_s')::float8)
+		counted_since = CASE WHEN since IS NOT NULL THEN greatest(counted_since, since) END,
+		fed_other_at = CASE WHEN (answer ->> 'feeds_other')::boolean THEN clock_timestamp() ELSE fed_other_at END
+	FROM (SELECT clock_timestamp() - make_interval(secs => (answer ->> 'counted_s')::float8)) AS c (since)
 	WHERE member = of_member
 $$;
 COMMENT ON FUNCTION haops_internal.index_usage_store(text, json) IS
@@ -136,7 +145,7 @@ CREATE VIEW haops.unused_indexes AS
 		SELECT g.whole_table FROM haops_internal.index_seen g JOIN haops_internal.index_usage u USING (index_relation)
 		WHERE NOT EXISTS (SELECT FROM pg_catalog.pg_index i WHERE i.indexrelid = g.index_relation)),
 	heard AS (
-		SELECT pg_catalog.max(m.counted_since) AS counted_since,
+		SELECT pg_catalog.max(m.counted_since) AS counted_since, pg_catalog.max(m.fed_other_at) AS fed_other_at,
 			pg_catalog.string_agg(m.member, ', ' ORDER BY m.counted_since DESC NULLS LAST, m.member) AS members,
 			pg_catalog.string_agg(pg_catalog.format('%s was not heard %s', m.member, CASE WHEN m.fault IS NULL
 					THEN pg_catalog.format('since %s', pg_catalog.date_trunc('second', m.taken_at))
@@ -150,7 +159,9 @@ CREATE VIEW haops.unused_indexes AS
 		SELECT n.nspname, t.relname AS table_name, c.relname, c.relkind, i.indexrelid, i.indrelid,
 			coalesce(u.scans, 0) AS scans, coalesce(u.tuples_read, 0) AS tuples_read, u.last_scan,
 			coalesce(u.scans_by_member, '{}') AS scans_by_member,
-			greatest(w.counted_since, s.seen_at) AS counted_since, w.unheard, w.needed,
+			greatest(w.counted_since, s.seen_at) AS counted_since, w.unheard, w.needed, w.fed_other_at,
+			u.scans IS NULL AND (pg_catalog.pg_stat_get_numscans(i.indexrelid) > 0
+				OR i.indexrelid IN (SELECT up.top FROM up WHERE pg_catalog.pg_stat_get_numscans(up.leaf) > 0)) AS woken,
 			w.members IS NOT NULL AND s.seen_at IS NOT NULL AND s.whole_table NOT IN (TABLE outdated) AS sampled,
 			s.seen_at > w.counted_since AS young, t.relispartition AS of_partition,
 			i.indexprs IS NOT NULL AS on_expression, i.indpred IS NOT NULL AS partial, i.indisclustered,
@@ -175,7 +186,7 @@ CREATE VIEW haops.unused_indexes AS
 			AND (u.scans IS NULL OR u.on_primary = 0 OR u.scans <= 100 AND u.tuples_read <= u.scans)),
 	verdicts AS (
 		SELECT j.*, CASE WHEN j.standbys_only THEN 'used on standbys only'
-			WHEN NOT j.sampled THEN 'insufficient history'
+			WHEN NOT j.sampled OR j.woken THEN 'insufficient history'
 			WHEN j.unheard IS NOT NULL THEN 'unknown'
 			WHEN j.counted_since > pg_catalog.clock_timestamp() - j.needed THEN 'insufficient history'
 			WHEN j.scans > 0 THEN 'hardly scanned'
@@ -190,8 +201,10 @@ CREATE VIEW haops.unused_indexes AS
 			WHEN 'unknown' THEN v.unheard
 			WHEN 'insufficient history' THEN CASE
 				WHEN NOT v.sampled THEN 'not in any sample yet: see haops.monitor'
+				WHEN v.woken THEN 'scanned here since the last sample'
 				WHEN v.young THEN pg_catalog.format('known since %s', pg_catalog.date_trunc('second', v.counted_since))
-				ELSE pg_catalog.format('the counters of a member start at %s, after a crash, a reset or a new copy',
+				ELSE pg_catalog.format('the counters of a member start at %s, after a crash, a reset, a new copy or '
+					'track_counts = off',
 					pg_catalog.date_trunc('second', v.counted_since)) END
 			WHEN 'replaces another' THEN 'haops.redundant_indexes counts on it: drop only one of the two'
 			WHEN 'of a partition' THEN 'not scanned, but the time of its partition may be yet to come'
@@ -210,6 +223,7 @@ CREATE VIEW haops.unused_indexes AS
 					AND s.slot_name !~ '^(pg_haops_|haops_backup$)')
 				OR EXISTS (SELECT FROM pg_catalog.pg_stat_activity a WHERE a.backend_type = 'walsender'
 					AND a.datid IS NULL AND a.usename !~ '^haops_')
+				OR v.fed_other_at > pg_catalog.clock_timestamp() - greatest(v.needed, interval '1 hour')
 				THEN 'a standby that is no member was not asked, and may use it' END,
 			CASE WHEN v.partial THEN 'partial index: its queries may be rare' END], NULL), '{}') AS warnings,
 		CASE v.verdict WHEN 'unused' THEN haops_internal.briefly(pg_catalog.format('DROP INDEX %s%I.%I',

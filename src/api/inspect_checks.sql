@@ -284,7 +284,7 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 			FROM jsonb_each_text("values") AS v) || coalesce(', in ' || unit, '') AS finding,
 		NULL AS fix, NULL AS undo, 1 AS weight
 	FROM haops.settings_drift $q$),
-(610, 'unsafe_settings', NULL, 'With this setting a crash can lose or damage data.', $q$
+(610, 'unsafe_settings', NULL, 'This setting turns off a protection of the server.', $q$
 	SELECT u.severity, s.name AS object, format('%s is %s: %s; %s', s.name, s.reset_val, u.because,
 			CASE WHEN f.in_file THEN 'a change needs a reload' ELSE 'its source: ' || s.source END) AS finding,
 		CASE WHEN u.good IS NOT NULL AND f.in_file THEN format('ALTER SYSTEM SET %s = %L', s.name, u.good) END AS fix,

@@ -136,7 +136,12 @@ AS $$
 		WHERE severity = 'not checked' AND finding !~ 'run it on the' GROUP BY 2, 3
 		UNION ALL
 		SELECT string_agg(member, ', '), title, lines #>> '{}' FROM section WHERE json_typeof(lines) = 'string'
-			GROUP BY 2, 3)
+			GROUP BY 2, 3
+		UNION ALL
+		SELECT NULL, 'other_databases', left(string_agg(datname, ', ' ORDER BY datname), 1000)
+			|| ': their tables, indexes and sequences; pg_haops report --database NAME looks at one'
+		FROM pg_database WHERE datallowconn AND NOT datistemplate AND datname NOT IN (current_database(), 'postgres',
+			coalesce(current_setting('pg_haops.database', true), ''), 'haops_bench') HAVING count(*) > 0)
 	SELECT json_build_object('cluster', current_setting('cluster_name'), 'database', current_database(),
 		'time', date_trunc('second', now())::text, 'last_report', previous ->> 'time',
 		'complete', NOT EXISTS (SELECT FROM unchecked WHERE name IS NULL OR name ~ '^([a-z]|Alerts,)'

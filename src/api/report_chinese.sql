@@ -64,7 +64,7 @@ AS $clauses$ VALUES
 ('The next restart changes these settings.', '下次重启会改变这些参数。'),
 ('A failover changes the setting for all clients, or stops replay on a standby.',
 	'切换会改变所有客户端的该参数，或使备库停止回放。'),
-('With this setting a crash can lose or damage data.', '在此设置下，崩溃可能丢失或损坏数据。'),
+('This setting turns off a protection of the server.', '此设置关闭了服务器的一项保护。'),
 ('Logins are checked weakly, or not at all.', '登录验证很弱，或根本没有验证。'),
 ('Unneeded rights are a risk.', '不必要的权限是一种风险。'),
 ('A role that can create objects here can make others execute them.',

@@ -112,7 +112,7 @@ ha_ladder_compare(const HaRuns *first, const HaRuns *second)
 	reach = a + b > 0 ?
 		t_for(pow(a + b, 2) / (a * a / (first->count - 1) + b * b / (second->count - 1))) * 100 * sqrt(a + b) / base :
 		0;
-	found.low = found.mean - reach;
+	found.low = fmax(found.mean - reach, -100);
 	found.high = found.mean + reach;
 	if (ha_ladder_rank(first, 0) > APART * ha_ladder_rank(second, 1) ||
 		ha_ladder_rank(second, 0) > APART * ha_ladder_rank(first, 1) ||

@@ -78,6 +78,7 @@ like(sql(sprintf($odd, 'create_statement')),
 sql('SELECT * FROM t WHERE b = 5; SET enable_seqscan = off; SELECT count(*) FROM t WHERE b < 500');
 sql('SET enable_seqscan = off; SELECT count(*) FROM parted WHERE i = 15');
 sql('EXPLAIN SELECT * FROM t WHERE c > 9990') for 1 .. 3;
+is(verdict('t_b') . verdict('parted_i'), 'insufficient history' x 2, 'what is scanned after a sample is not dropped');
 take();
 is(verdict('t_b'), '', 'an index that is used is not listed');
 is(verdict('parted_i'), '', 'UN7 a scan of one partition is use of the parent');
@@ -114,6 +115,10 @@ sql('SELECT pg_stat_reset()');
 take();
 is(sql("SELECT counted_since > '$reset' FROM haops_internal.index_usage_member"), 't', 'a reset by hand, too');
 is(verdict('t_b'), 'unused', 'what was counted before is forgotten');
+$reset = sql('SELECT clock_timestamp()');
+sql('SET track_counts = off; SELECT haops_internal.index_usage_take()');
+take();
+is(sql("SELECT counted_since > '$reset' FROM haops_internal.index_usage_member"), 't', 'nor was without track_counts');
 is($cluster->sql_or_error($node, "SELECT haops_internal.index_usage_store('this server', '$_')"), undef,
 	"no answer: $_")
 	for 'x', '{"counted_s": 1, "indexes": [[]]}', '{"counted_s": "x", "indexes": []}', '{"indexes": [["1", 2]]}';
@@ -156,6 +161,14 @@ $cluster->until_true(sub { $cluster->sql($standby, "SELECT verdict FROM haops.un
 		'used on standbys only' }, 'the standby says the same');
 pass('UN1 the same on a standby');
 is(verdict('t_b'), 'unused', 'the other one is not used anywhere');
+
+my $replica = $cluster->dir . '/replica';
+$cluster->run_ok('pg_basebackup', '-h', $cluster->dir, '-p', $cluster->node($standby)->{port}, qw(-R -c fast -D),
+	$replica);
+$cluster->run_ok('pg_ctl', '-D', $replica, '-l', "$replica.log", '-o', '-p ' . HaOps::free_port(), 'start');
+ok($cluster->until_true(sub { field('warnings', 't_b') =~ /no member was not asked/ }, 'it is heard of'),
+	'a replica behind a standby may use it');
+$cluster->run_ok('pg_ctl', '-D', $replica, 'stop');
 
 $cluster->kill_postmaster($other);
 $cluster->until_true(sub { verdict('t_b') eq 'unknown' }, 'a member that is not heard');

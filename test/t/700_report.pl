@@ -97,6 +97,8 @@ is(scalar @more, 0, 'and of a timer on every node only the leader\'s sends');
 sql('CREATE DATABASE app');
 $cluster->run_ok('psql', '-h', $cluster->dir, '-p', $cluster->node('n2')->{port}, '-c', 'CREATE EXTENSION pg_haops',
 	'app');
+like(report(qw(--format markdown)), qr/Not checked.*other.?_databases \| app: /s,
+	'another database is not called well');
 $json = decode_json(report(qw(--format json --database app)));
 is(join(', ', sort grep { /^[A-Z]/ } map { $_->{name} // "" } @{ $json->{not_checked} }),
 	'Statements that take the most time, Their plans',
