@@ -39,7 +39,7 @@ SERVER = acknowledge admission alert_book alert_claim alert_eval alert_finding a
 	alert_results alert_rights alert_round alert_rule alert_runs alert_silences \
 	archive catalog_locks configuration consumers control demands \
 	event_spool extent facts fence fitness gate guard guc guc_monitor guc_sender holders hooks horizon identity init \
-	copy faults ledger_record logins restart trial_start \
+	copy faults ledger_record logins logins_look restart trial_start \
 	lagring limit listing monitor_ask monitor_collect monitor_job monitor_query notifier orders preflight promotion \
 	publisher ranges reach receiver refusal replay requests retry samples sender sender_channels sender_send \
 	sessions shmem shown slot_record slot_replay slots source standby stops tablespace tail timelines turns views \

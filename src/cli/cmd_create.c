@@ -258,7 +258,7 @@ settle_port(Plan *plan, HaFault *fault)
 	plan->wishes.sql_port = plan->member.sql_port;
 	if (plan->member.sql_port == plan->member.peer_port && strcmp(plan->member.sql_host, plan->member.peer_host) == 0)
 		return ha_fault(fault, NULL, "--address and --peer name the same port: PostgreSQL and the peers need one each");
-	return true;
+	return ha_reach_can_listen(&plan->member, &plan->wishes, given.start, fault);
 }
 
 /* ---- Writing ---- */
@@ -315,7 +315,7 @@ write_all(Plan *plan, HaFault *fault)
 		ha_pgdata_control(plan->local.programs, plan->local.data, &plan->control, fault) &&
 		ha_setup_secrets(&plan->local, &plan->key, fault) && ha_settings_hba(&plan->local, &plan->wishes, fault) &&
 		ha_settings_write(&plan->local, &plan->control, &plan->wishes, fault) &&
-		ha_settings_end_silence(&plan->local, false, fault) &&
+		ha_settings_end_silence(&plan->local, false, fault) && ha_settings_try_start(&plan->local, fault) &&
 		ha_stamps_keep(plan->local.data, plan->local.major, HA_STAMPS_TAKE, fault) &&
 		ha_setup_state(&plan->local, &hard, fault);
 	if (ok)

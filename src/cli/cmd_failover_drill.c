@@ -254,7 +254,10 @@ may_begin(HaFault *fault)
 	if (!is_ready(&drill.before, fault))
 		return false;
 	for (uint32_t i = 0; i < drill.before.config.member_count; i++)
-		ha_bring_refresh(&given.reach.contact.key, &drill.before.config.member[i]);
+	{
+		if (!ha_bring_would_start(&given.reach.contact.key, &drill.before.config.member[i], fault))
+			return false;
+	}
 	return ha_bring_ask(&given.reach.contact.key, ha_config_member(&drill.before.config, drill.before.id),
 						"SHOW pg_haops.database", drill.database, sizeof(drill.database), fault) &&
 		ask_leader("SELECT 1 FROM pg_extension WHERE extname = 'pg_haops'", answer, sizeof(answer), fault) &&

@@ -259,7 +259,8 @@ look(Join *join, HaFault *fault)
 					  !given.replace && !ha_vacate_open(&join->local, &join->places, fault))
 		return false;
 	if (!ha_contact_leader(&join->contact, &join->leader, NULL, CLUSTER_US, fault) || !check_config(join, fault) ||
-		!ha_reach_can_listen(&join->member, &join->wishes, given.start, fault))
+		!ha_reach_can_listen(&join->member, &join->wishes, given.start, fault) ||
+		!ha_settings_try_wishes(given.places.programs, &join->wishes, fault))
 		return false;
 	clone = clone_job(join);
 	if (!ha_clone_cluster_name(&clone, join->cluster, fault))

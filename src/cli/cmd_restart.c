@@ -117,7 +117,7 @@ await_well(const HaMember *member, HaUs limit_us, HaFault *fault)
 		if (!ha_process_pause(AGAIN_US))
 			return ha_fault(fault, "pg_haops status shows how far it has come", "interrupted");
 		if (ha_clock_now().mono_us >= until_us)
-			return ha_fault(fault, "pg_haops status says why; then run this again",
+			return ha_fault(fault, "pg_haops status says why; restart --member NAME restarts one standby",
 							"the cluster is not ready (%s), so no %smember is stopped",
 							ha_verdict_word(ha_verdict(&leader, (HaVerdictFacts){0}).code),
 							member != NULL ? "further " : "");
@@ -239,8 +239,7 @@ cycle(const HaMember *member, HaRequestKind kind, HaFault *fault)
 	HaLsn began_lsn;
 	bool ok;
 
-	ha_bring_refresh(&reach.contact.key, member);
-	if (!take_turn(fault) || !can_spare(member, fault))
+	if (!ha_bring_would_start(&reach.contact.key, member, fault) || !take_turn(fault) || !can_spare(member, fault))
 		return false;
 	began_lsn = leader.pg.flush_lsn;
 	op = ha_contact_open(&reach.contact, &place, reach.limit_us, fault);
@@ -305,8 +304,7 @@ hand_over(const HaConfig *config, HaFault *fault)
 	char gid[64];
 	bool closed;
 
-	ha_bring_refresh(&reach.contact.key, old);
-	if (!take_turn(fault))
+	if (!ha_bring_would_start(&reach.contact.key, old, fault) || !take_turn(fault))
 		return false;
 	(void) ha_readiness(&leader, &id);
 	heir = ha_config_member(config, id);

@@ -31,7 +31,7 @@ static struct
 static const HaOption options[] =
 	{HA_REACH_OPTIONS(given.reach),
 	 {"json", HA_OPTION_FLAG, &given.json, NULL, "one JSON object", 0, 0},
-	 {"wide", HA_OPTION_FLAG, &given.wide, NULL, "timelines, positions and peer addresses, too", 0, 0},
+	 {"wide", HA_OPTION_FLAG, &given.wide, NULL, "timelines, positions, priorities and peer addresses, too", 0, 0},
 	 {"watch", HA_OPTION_FLAG, &given.watch, NULL, "anew every second, until Ctrl-C", 0, 0},
 	 {"events", HA_OPTION_FLAG, &given.events, NULL, "what happened, too: the newest events, oldest first", 0, 0},
 	 {"wait", HA_OPTION_NUMBER, &given.wait_s, "SECONDS", "wait until all is well, so long at the most", 0, 86400},
@@ -225,8 +225,8 @@ show_stuck_leader(const HaStatusView *view)
 		show_unreached_leader(config, ha_config_member(config, config->leader));
 	else if (!view->has_leader && last != NULL && !ha_set_has(view->heard, config->leader))
 		printf("%s led last, and does not answer%s\n"
-			   "  -> start it; if it is lost for good and nobody is elected: pg_haops failover --force\n"
-			   "  -> if this member was removed while it was away: stop it, and run pg_haops uninstall\n",
+			   "  -> was this member removed while it was away? Then stop it, and run pg_haops uninstall\n"
+			   "  -> else start the leader; if it is lost for good and nobody is elected: pg_haops failover --force\n",
 			   last, config->rule.sync && config->rule.k == 0 ? "; it alone holds its last commits" : "");
 	else if (!view->has_leader && last != NULL)
 		printf(

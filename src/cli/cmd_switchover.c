@@ -301,6 +301,8 @@ transfer(HaReach *reach, HaFault *fault)
 	if (before.config.paused)
 		return ha_fault(fault, "pg_haops resume ends the pause", "automatic failover is paused: only %s may lead",
 						ha_members_name(&before, before.id));
+	if (!ha_bring_would_start(&reach->contact.key, ha_config_member(&before.config, before.id), fault))
+		return false;
 	if (given.dry_run)
 		return foretell(reach, &before, target, fault);
 	term = before.term;

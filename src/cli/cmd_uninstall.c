@@ -67,8 +67,6 @@ may_go(const HaLocal *local, bool *last, HaFault *fault)
 	pid_t pid;
 
 	*last = false;
-	if (!ha_local_is_member(local))
-		return ha_fault(fault, NULL, "\"%s\" is no member of a cluster, and no copy of one", local->data);
 	if (ha_pgdata_in_use(local->data, &pid))
 		return ha_fault(fault, "stop it first", "a server (process %d) runs in \"%s\"", (int) pid, local->data);
 	if (ha_files_exists(ha_path("%s/" HA_MARKER_FILE, local->state).text))
@@ -160,14 +158,38 @@ leave_archive(const HaLocal *local, HaFault *fault)
 	return true;
 }
 
+/* A base backup that has run is a server of its own (server/copy.h), but has the member's lines and roles. */
+static bool
+uninstall_copy(const HaLocal *local, HaFault *fault)
+{
+	HaControl control;
+	pid_t pid;
+
+	if (!ha_settings_of_member(local))
+		return ha_fault(fault, NULL, "\"%s\" is no member of a cluster, and no copy of one", local->data);
+	if (ha_pgdata_in_use(local->data, &pid))
+		return ha_fault(fault, "stop it first", "a server (process %d) runs in \"%s\"", (int) pid, local->data);
+	if (!ha_pgdata_control(local->programs, local->data, &control, fault) ||
+		(control.state == HA_CONTROL_SHUT_DOWN && !ha_setup_drop_roles(local, fault)) ||
+		!ha_settings_remove(local, fault))
+		return false;
+	printf("\"%s\" is plain PostgreSQL again\n", local->data);
+	if (control.state != HA_CONTROL_SHUT_DOWN)
+		printf("when it takes writes, take LOGIN from the roles haops_*\n");
+	return true;
+}
+
 static bool
 uninstall(HaFault *fault)
 {
 	static HaLocal local;
 	bool last;
 
-	if (!ha_machine_become_owner(&places, false, fault) || !ha_local_open(&local, &places, fault) ||
-		!may_go(&local, &last, fault) || !keep(&local, "channels", "the channels of alerts are", fault) ||
+	if (!ha_machine_become_owner(&places, false, fault) || !ha_local_open(&local, &places, fault))
+		return false;
+	if (!ha_local_is_member(&local))
+		return uninstall_copy(&local, fault);
+	if (!may_go(&local, &last, fault) || !keep(&local, "channels", "the channels of alerts are", fault) ||
 		!keep(&local, "lost", "the WAL that rewinds have discarded is", fault))
 		return false;
 	if (last ? !ha_files_remove(local.data, HA_PGDATA_SIGNAL_STANDBY) :

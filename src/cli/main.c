@@ -73,6 +73,8 @@ static const struct
 	{"service status", "status"},
 	{"service pause", "pause"},
 	{"service unpause", "resume"},
+	{"readiness", "status"},
+	{"check", "doctor"},
 	{"list", "status"},
 	{"topology", "status"},
 	{"history", "events"},

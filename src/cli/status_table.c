@@ -20,6 +20,7 @@ typedef enum Column
 	LSN,
 	LAG,
 	SYNC,
+	PRIORITY,
 	TAGS,
 	SEEN,
 	ADDRESS,
@@ -32,10 +33,10 @@ static const struct
 	const char *title;
 	bool right; /* aligned so */
 	bool wide;	/* only with --wide */
-} columns[COLUMNS] = {{"member", false, false},	 {"role", false, false}, {"state", false, false},
-					  {"timeline", true, true},	 {"lsn", false, true},	 {"lag", true, false},
-					  {"sync", false, false},	 {"tags", false, true},	 {"seen", true, false},
-					  {"address", false, false}, {"peer", false, true}};
+} columns[COLUMNS] = {{"member", false, false}, {"role", false, false},	   {"state", false, false},
+					  {"timeline", true, true}, {"lsn", false, true},	   {"lag", true, false},
+					  {"sync", false, false},	{"priority", true, true},  {"tags", false, true},
+					  {"seen", true, false},	{"address", false, false}, {"peer", false, true}};
 
 const char *
 ha_status_colour(HaStatusColour colour)
@@ -116,6 +117,7 @@ fill_row(const HaStatusView *view, const HaMember *member, char cell[COLUMNS][CE
 			 row.sync == NULL															  ? "-" :
 				 (member->flags & HA_MEMBER_NEVER_SYNC) && strcmp(row.sync, "async") == 0 ? "never" :
 																							row.sync);
+	snprintf(cell[PRIORITY], CELL_SIZE, member->flags & HA_MEMBER_DATA ? "%u" : "-", member->priority);
 	snprintf(cell[TAGS], CELL_SIZE, "%s", tags[(member->flags & HA_MEMBER_TAGS) / HA_MEMBER_NEVER_SYNC]);
 	ms_text(member->id == view->told.id ? -1 : row.seen_ms, cell[SEEN]);
 	ha_status_address_text(member->sql_host, member->sql_port, cell[ADDRESS]);

@@ -337,14 +337,20 @@ ha_bring_undo(const char *directory)
 	}
 }
 
-void
-ha_bring_refresh(const HaKey *key, const HaMember *member)
+bool
+ha_bring_would_start(const HaKey *key, const HaMember *member, HaFault *fault)
 {
-	char answer[16];
+	static const char failed[] = "error: ";
+	char answer[256];
 	HaFault ignored;
 
-	if ((member->flags & HA_MEMBER_DATA) != 0)
-		(void) ha_bring_ask(key, member, "SHOW pg_haops.shown_start", answer, sizeof(answer), &ignored);
+	if (member == NULL || (member->flags & HA_MEMBER_DATA) == 0 ||
+		!ha_bring_ask(key, member, "SHOW pg_haops.shown_start", answer, sizeof(answer), &ignored) ||
+		strncmp(answer, failed, strlen(failed)) != 0)
+		return true;
+	ha_fault_clean(answer);
+	return ha_fault(fault, "mend that there; it runs on meanwhile", "%s would not start again: %s", member->name,
+					answer + strlen(failed));
 }
 
 bool

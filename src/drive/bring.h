@@ -33,19 +33,25 @@ extern const char *const ha_shown_names[HA_SHOWN_COUNT];
 
 /*
  * The settings that wait for a restart. pending_restart stays on when a line is taken out before it has come into force
- * (story 601).
+ * (story 601); and for a value that pg_haops holds, which only a higher limit ends (story 608).
  */
 #define HA_BRING_PENDING_SQL \
-	"SELECT string_agg(name, ', ') FROM pg_settings WHERE pending_restart AND source <> 'override'" \
-	" AND (source <> 'default' OR current_setting('pg_haops.shown_all') ~* ('(?n)^' || name || ' ='))"
+	"SELECT string_agg(name, ', ') FROM pg_settings WHERE pending_restart AND CASE source" \
+	" WHEN 'default' THEN current_setting('pg_haops.shown_all') ~* ('(?n)^' || name || ' =')" \
+	" WHEN 'override' THEN CASE WHEN name ~ '^max_' THEN setting::numeric <" \
+	" substring(lower(current_setting('pg_haops.shown_all')), '^.*\\n' || name || ' = .(\\d+)')::numeric END" \
+	" ELSE true END"
 
 /* Asks its PostgreSQL, by the members' role; or opens such a session (io/pgconn.h). */
 extern struct pg_conn *ha_bring_open(const HaKey *key, const HaMember *member, HaFault *fault);
 extern bool
 ha_bring_ask(const HaKey *key, const HaMember *member, const char *sql, char *text, size_t size, HaFault *fault);
 
-/* Before a member is told to restart: it looks at its files afresh, and so refuses if it would not start again. */
-extern void ha_bring_refresh(const HaKey *key, const HaMember *member);
+/*
+ * Before a member is told to restart. It looks at its files afresh, and so refuses if they have errors; and it tries a
+ * start. False only when that has failed.
+ */
+extern bool ha_bring_would_start(const HaKey *key, const HaMember *member, HaFault *fault);
 
 /* `altered`: with the cluster's settings, and what ALTER SYSTEM has set. To be freed, after a fault too. */
 extern bool ha_bring_read(const HaKey *key, const HaMember *member, bool altered, HaShown *shown, HaFault *fault);

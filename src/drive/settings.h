@@ -45,6 +45,15 @@ extern bool ha_settings_drop_paths(const HaLocal *local, HaFault *fault);
 /* A base backup has the hooks of its origin, which may move that one's addresses. Each must be given anew, or go. */
 extern bool ha_settings_check_hooks(const HaLocal *local, const HaSettingsWishes *wishes, HaFault *fault);
 
+/* Has its postgresql.conf the lines of a member? */
+extern bool ha_settings_of_member(const HaLocal *local);
+
+/* Would PostgreSQL take each of them? Needs no data directory. `programs` may be NULL. */
+extern bool ha_settings_try_wishes(const char *programs, const HaSettingsWishes *wishes, HaFault *fault);
+
+/* Would the stopped server start with its files? TLS brings settings into force that have done nothing so far. */
+extern bool ha_settings_try_start(const HaLocal *local, HaFault *fault);
+
 /* Names each of the wishes that a setting of the cluster or ALTER SYSTEM overrides. */
 extern void ha_settings_tell_overridden(const HaLocal *local, const HaSettingsWishes *wishes, HaTeller teller);
 

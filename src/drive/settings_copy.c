@@ -1,5 +1,5 @@
 /*
- * settings_copy.c: of settings.h, the settings that come with a copy of the leader's data directory.
+ * settings_copy.c: of settings.h, the settings that come with a copy of the leader's data directory, or are given.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,9 +10,11 @@
 #include "drive/settings.h"
 #include "io/conffile.h"
 #include "io/files.h"
+#include "io/process.h"
 #include "ops/ledger.h"
 
 #define CONF_BYTES_MAX ((size_t) 4 * 1024 * 1024)
+#define TRY_LIMIT_US (60 * 1000 * HA_US_PER_MS)
 #define AUTO_CONF "postgresql.auto.conf"
 
 static char *
@@ -135,4 +137,55 @@ ha_settings_tell_overridden(const HaLocal *local, const HaSettingsWishes *wishes
 		}
 		free(text);
 	}
+}
+
+static bool
+try_postgres(const char *const argv[], const char *what, const char *hint, HaFault *fault)
+{
+	const HaProcessJob job = {.argv = argv, .errors_apart = true, .limit_us = TRY_LIMIT_US};
+	char why[HA_PROCESS_TAIL_SIZE + 64];
+	HaProcessEnd end;
+
+	if (ha_process_run(&job, &end))
+		return true;
+	ha_process_end_text(&end, why, sizeof(why));
+	return ha_fault(fault, hint, "%s: postgres %s", what, why);
+}
+
+bool
+ha_settings_try_wishes(const char *programs, const HaSettingsWishes *wishes, HaFault *fault)
+{
+	char found[PATH_MAX];
+	bool ok = ha_pgdata_find_programs(programs, found, fault);
+	HaPath postgres = ha_path("%s/postgres", found);
+
+	for (int i = 0; ok && i < wishes->setting_count; i++)
+	{
+		const char *const argv[] =
+			{postgres.text,		 "-C", "port", "-D/", "-cconfig_file=/dev/null", "-clc_messages=C", "-c",
+			 wishes->setting[i], NULL};
+
+		ok = strncasecmp(wishes->setting[i], "include", strlen("include")) == 0 ||
+			try_postgres(argv, "--set", NULL, fault);
+	}
+	return ok;
+}
+
+/* See server/trial_start.h. */
+bool
+ha_settings_try_start(const HaLocal *local, HaFault *fault)
+{
+	HaPath postgres = ha_path("%s/postgres", local->programs);
+	const char *const argv[] = {postgres.text,
+								"-D",
+								local->config,
+								"-C",
+								"shared_memory_size",
+								"-clc_messages=C",
+								"-clog_destination=stderr",
+								"-clog_line_prefix=",
+								NULL};
+
+	return try_postgres(argv, "as a member, with ssl on, the server would not start",
+						"mend that setting, and try again", fault);
 }

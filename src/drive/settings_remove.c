@@ -103,29 +103,56 @@ has_value(const HaLocal *local, const char *name, const char *wanted)
 	return ha_pgdata_setting(local->programs, local->config, name, value, &ignored) && strcmp(value, wanted) == 0;
 }
 
-/* A setting that is lower than the number of these files would keep the server from starting. */
 static bool
-add_room_for(const HaLocal *local, const char *folder, const char *name, char *plain, size_t size)
+add_at_least(const HaLocal *local, const char *name, long least, char *plain, size_t size)
+{
+	long value;
+	int count;
+	HaFault ignored;
+
+	return !ha_pgdata_setting_number(local->programs, local->config, name, &value, &ignored) || value >= least ||
+		(ha_conffile_unset(ha_path("%s/postgresql.auto.conf", local->data).text, (const char *[]){name, NULL}, &count,
+						   &ignored) &&
+		 ha_conffile_add(plain, size, name, ha_path("%ld", least).text));
+}
+
+static long
+count_files(const HaLocal *local, const char *folder)
 {
 	glob_t found = {0};
 	long count = glob(ha_path("%s/%s/*", local->data, folder).text, 0, NULL, &found) == 0 ? (long) found.gl_pathc : 0;
-	long value;
-	HaFault ignored;
 
 	globfree(&found);
-	return !ha_pgdata_setting_number(local->programs, local->config, name, &value, &ignored) || value >= count ||
-		ha_conffile_add(plain, size, name, ha_path("%ld", count).text);
+	return count;
 }
 
-/*
- * What must count, whichever file says otherwise: archiving goes on, by PostgreSQL itself; and so does the wal_level
- * that the library has held for a logical slot, without which the server would not start.
- */
+/* What the library has held (server/demands.h): without that the server would not start. */
+static bool
+add_demands(const HaLocal *local, char *plain, size_t size)
+{
+	HaControl control;
+	HaFault ignored;
+	bool known = ha_pgdata_control(local->programs, local->data, &control, &ignored);
+	bool standby = known && ha_files_exists(ha_path("%s/" HA_PGDATA_SIGNAL_STANDBY, local->data).text);
+
+	if (standby &&
+		!(add_at_least(local, "max_connections", control.max_connections, plain, size) &&
+		  add_at_least(local, "max_worker_processes", control.max_workers, plain, size) &&
+		  add_at_least(local, "max_wal_senders", control.max_senders, plain, size) &&
+		  add_at_least(local, "max_locks_per_transaction", control.max_locks, plain, size)))
+		return false;
+	return add_at_least(local, "max_replication_slots", count_files(local, "pg_replslot"), plain, size) &&
+		add_at_least(local, "max_prepared_transactions",
+					 standby ? control.max_prepared : count_files(local, "pg_twophase"), plain, size) &&
+		(!known || !control.logical || has_value(local, "wal_level", "logical") ||
+		 ha_conffile_add(plain, size, "wal_level", "logical"));
+}
+
+/* What must count, whichever file says otherwise: archiving goes on, by PostgreSQL itself. */
 static bool
 add_last_words(const HaLocal *local, bool archives, char *plain, size_t size)
 {
 	char command[HA_PGDATA_VALUE_SIZE];
-	HaControl control;
 	HaFault ignored;
 
 	if (archives && ha_pgdata_setting(local->programs, local->config, "pg_haops.archive_command", command, &ignored) &&
@@ -133,11 +160,20 @@ add_last_words(const HaLocal *local, bool archives, char *plain, size_t size)
 		return false;
 	if (archives)
 		snprintf(plain + strlen(plain), size - strlen(plain), "archive_library = ''\n");
-	if (!add_room_for(local, "pg_replslot", "max_replication_slots", plain, size) ||
-		!add_room_for(local, "pg_twophase", "max_prepared_transactions", plain, size))
-		return false;
-	return !ha_pgdata_control(local->programs, local->data, &control, &ignored) || !control.logical ||
-		has_value(local, "wal_level", "logical") || ha_conffile_add(plain, size, "wal_level", "logical");
+	return add_demands(local, plain, size);
+}
+
+bool
+ha_settings_of_member(const HaLocal *local)
+{
+	char *text = ha_files_read(ha_path("%s/postgresql.conf", local->config).text, CONF_BYTES_MAX, NULL);
+	const char *rest = text != NULL ? text : "";
+	bool found = false;
+
+	for (HaSpan line; !found && ha_conf_next(&rest, &line);)
+		found = includes(line, "/" HA_LOCAL_SERVER_CONF "'");
+	free(text);
+	return found;
 }
 
 bool

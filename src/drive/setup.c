@@ -98,6 +98,16 @@ ha_setup_keep(HaSetup *setup)
 static const char backup_sql[] = "DO $$ BEGIN IF pg_catalog.to_regrole('" HA_LOGIN_BACKUP
 								 "') IS NULL THEN CREATE ROLE " HA_LOGIN_BACKUP "; END IF; END $$;\n\n";
 
+/* They are about to read every file, the key too. Whoever has made one beforehand may have a hold on it. */
+static const char unheld_sql[] =
+	"DO $$ DECLARE hold text; BEGIN SELECT format('%I %s: drop that role, or take that away', r.rolname, h.what)"
+	" INTO hold FROM pg_roles r,"
+	" LATERAL (SELECT format('is granted to %I', u.rolname) FROM pg_auth_members m JOIN pg_roles u"
+	" ON u.oid = m.member WHERE m.roleid = r.oid AND NOT u.rolsuper UNION ALL SELECT 'owns objects' FROM pg_shdepend d"
+	" WHERE d.refclassid = 'pg_authid'::regclass AND d.refobjid = r.oid AND d.deptype = 'o') h(what)"
+	" WHERE r.rolname IN ('" HA_LOGIN_ROLE "', '" HA_LOGIN_ROLE_2 "', '" HA_LOGIN_BACKUP "');"
+	" IF FOUND THEN RAISE '%', hold; END IF; END $$;\n\n";
+
 static bool
 run_alone(const HaLocal *local, const char *input, const char *what, HaFault *fault)
 {
@@ -137,6 +147,7 @@ run_alone(const HaLocal *local, const char *input, const char *what, HaFault *fa
 								"-c",
 								"lc_messages=C",
 								"-clog_checkpoints=off",
+								"-clog_error_verbosity=terse",
 								raises ? "-cwal_level=replica" : "-j",
 								"-c",
 								"search_path=pg_catalog,pg_temp",
@@ -148,7 +159,10 @@ run_alone(const HaLocal *local, const char *input, const char *what, HaFault *fa
 	if (ha_files_path(postgres, local->programs, "postgres") && ha_process_run(&job, &end))
 		return true;
 	ha_process_end_text(&end, why, sizeof(why));
-	return ha_fault(fault, "the database \"" HA_LOGIN_DATABASE "\" must exist; the server must be stopped",
+	return ha_fault(fault,
+					strstr(why, "drop that role") != NULL ? NULL :
+															"the database \"" HA_LOGIN_DATABASE
+															"\" must exist; the server must be stopped",
 					"%s: postgres --single %s", what, why);
 }
 
@@ -158,13 +172,13 @@ ha_setup_role(const HaLocal *local, const HaKey *key, HaFault *fault)
 	char password[HA_LOGIN_PASSWORD_SIZE];
 	char verifier[256]; /* other libraries of the server may keep the statements */
 	char sql[2][2048];	/* for both roles, so that nobody else makes the second one */
-	char input[sizeof(sql) + sizeof(backup_sql)];
+	char input[sizeof(sql) + sizeof(backup_sql) + sizeof(unheld_sql)];
 	const char *role = ha_login_role(key);
 	const char *other = strcmp(role, HA_LOGIN_ROLE) == 0 ? HA_LOGIN_ROLE_2 : HA_LOGIN_ROLE;
 	char what[96];
 	bool ok = ha_login_password(key, password) && ha_pgconn_verifier(password, verifier, sizeof(verifier)) &&
 		ha_login_sql(role, verifier, sql[0], sizeof(sql[0])) && ha_login_sql(other, "", sql[1], sizeof(sql[1])) &&
-		snprintf(input, sizeof(input), "%s%s%s", sql[0], sql[1], backup_sql) > 0;
+		snprintf(input, sizeof(input), "%s%s%s%s", unheld_sql, sql[0], sql[1], backup_sql) > 0;
 
 	snprintf(what, sizeof(what), "the role %s can't be made", role);
 	ok = ok ? run_alone(local, input, what, fault) : ha_fault(fault, NULL, "%s: there is no password for it", what);

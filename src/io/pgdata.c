@@ -184,8 +184,14 @@ ha_pgdata_control_line(HaControl *control, const char *line)
 	size_t label = colon != NULL ? (size_t) (colon - line) : 0;
 	const char *value = colon != NULL ? colon + 1 + strspn(colon + 1, " ") : "";
 	uint32_t version;
-
 #define IS(text) (label == sizeof(text) - 1 && memcmp(line, text, label) == 0)
+	uint32_t *limit = IS("max_prepared_xacts setting") ? &control->max_prepared :
+		IS("max_locks_per_xact setting")			   ? &control->max_locks :
+		IS("max_connections setting")				   ? &control->max_connections :
+		IS("max_worker_processes setting")			   ? &control->max_workers :
+		IS("max_wal_senders setting")				   ? &control->max_senders :
+														 NULL;
+
 	if (IS("Database system identifier") && read_number(value, UINT64_MAX, &control->system_id))
 		control->seen |= SEEN_SYSTEM;
 	else if (IS("Database cluster state") && read_state(control, value))
@@ -207,10 +213,8 @@ ha_pgdata_control_line(HaControl *control, const char *line)
 		control->seen |= SEEN_SEGMENT;
 	else if (IS("track_commit_timestamp setting"))
 		control->commit_timestamps = strcmp(value, "on") == 0;
-	else if (IS("max_prepared_xacts setting"))
-		(void) read_u32(value, &control->max_prepared);
-	else if (IS("max_locks_per_xact setting"))
-		(void) read_u32(value, &control->max_locks);
+	else if (limit != NULL)
+		(void) read_u32(value, limit);
 	else if (IS("wal_level setting"))
 		control->logical = strcmp(value, "logical") == 0;
 	else if (IS("Data page checksum version") && read_u32(value, &version))

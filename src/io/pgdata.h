@@ -50,10 +50,13 @@ typedef struct HaControl
 	bool wal_log_hints;
 	bool logical; /* its wal_level */
 	bool commit_timestamps;
-	uint32_t segment_bytes; /* of WAL */
-	uint32_t max_prepared;	/* transactions, as the WAL says at that checkpoint */
-	uint32_t max_locks;		/* for each transaction, likewise */
-	uint32_t seen;			/* which of the lines were there; for the parser */
+	uint32_t segment_bytes;	  /* of WAL */
+	uint32_t max_prepared;	  /* transactions, as the WAL says at that checkpoint */
+	uint32_t max_locks;		  /* for each transaction, likewise */
+	uint32_t max_connections; /* and the other limits of server/demands.h */
+	uint32_t max_workers;
+	uint32_t max_senders;
+	uint32_t seen; /* which of the lines were there; for the parser */
 } HaControl;
 
 /* Takes one line of pg_controldata's output (LC_ALL=C); unknown lines are passed over. For the reader and its test. */

@@ -11,6 +11,7 @@
 #include "io/child.h"
 #include "io/clock.h"
 #include "io/fault.h"
+#include "io/files.h"
 #include "ops/members.h"
 #include "server/fitness.h"
 #include "server/orders.h"
@@ -19,10 +20,49 @@
 #include "utils/timestamp.h"
 
 #define LIMIT_MS 10000
+#define OPTIONS_BYTES_MAX 65536
 #define REFRESH_US (4000 * HA_US_PER_MS)
 #define REFRESH_POLL_MS 10
 #define AGAIN_US (60 * 1000 * HA_US_PER_MS)	   /* for errors in included files that nobody has reloaded */
 #define AGAIN_BAD_US (3 * 1000 * HA_US_PER_MS) /* and for their mend */
+
+void
+ha_configuration_add_setting(StringInfo text, const char *name, const char *value)
+{
+	appendStringInfo(text, "%s = '", name);
+	for (const char *c = value; *c != '\0'; c++)
+	{
+		if (*c == '\'' || *c == '\\' || *c == '\n')
+			appendStringInfoChar(text, *c == '\'' ? '\'' : '\\');
+		appendStringInfoChar(text, *c == '\n' ? 'n' : *c);
+	}
+	appendStringInfoString(text, "'\n");
+}
+
+/* PostgreSQL notes its arguments in postmaster.opts, each in double quotes. */
+const ConfigVariable *
+ha_configuration_command_line(void)
+{
+	char *options = ha_files_read("postmaster.opts", OPTIONS_BYTES_MAX, NULL);
+	char *rest = pstrdup(options != NULL ? options : "");
+	ConfigVariable *head = NULL;
+	ConfigVariable **tail = &head;
+	bool follows = false;
+
+	free(options);
+	for (char *word; strsep(&rest, "\"") != NULL && (word = strsep(&rest, "\"")) != NULL;)
+	{
+		char *setting = follows ? word : strncmp(word, "-c", 2) == 0 || strncmp(word, "--", 2) == 0 ? word + 2 : "";
+
+		follows = strcmp(word, "-c") == 0;
+		if (strchr(setting, '=') == NULL)
+			continue;
+		*tail = palloc0(sizeof(ConfigVariable));
+		ParseLongOption(setting, &(*tail)->name, &(*tail)->value);
+		tail = &(*tail)->next;
+	}
+	return head;
+}
 
 /* When the files changed last that are no includes. */
 static int64

@@ -9,7 +9,11 @@
 #ifndef HA_SERVER_CONFIGURATION_H
 #define HA_SERVER_CONFIGURATION_H
 
+#include "server/compat.h"
+
 #include "io/child.h"
+#include "lib/stringinfo.h"
+#include "utils/guc.h"
 
 /*
  * Of the maintenance worker, every turn; `reloaded`: it has just read the files, or has tried to. Tells
@@ -26,6 +30,12 @@ extern void ha_configuration_refresh(void);
 
 /* Has this process not read the last settings that the ha worker has written? */
 extern bool ha_configuration_lacks_orders(void);
+
+/* The settings on the server's command line, which count more than any file. Only name, value and next are set. */
+extern const ConfigVariable *ha_configuration_command_line(void);
+
+/* One line of a configuration file. */
+extern void ha_configuration_add_setting(StringInfo text, const char *name, const char *value);
 
 /* Starts postgres to ask it something, with messages in English and ten seconds of time. */
 extern bool ha_configuration_begin_child(HaChild *child, char *const argv[]);

@@ -5,6 +5,8 @@
 
 #include "server/fitness.h"
 
+#include <unistd.h>
+
 #include "io/clock.h"
 #include "io/files.h"
 #include "io/login.h"
@@ -127,18 +129,29 @@ why_no_followers(void)
 	return admits ? NULL : "pg_hba.conf lets no member stream WAL from it; copy the lines of pg_haops from another";
 }
 
+/* A standby may write on for long in files that it has; a promotion needs new ones. */
+static const char *
+why_no_promotion(void)
+{
+	if (access("pg_wal", W_OK) != 0)
+		return psprintf("it can't make files in pg_wal, as a promotion does: %m");
+	return access(".", W_OK) != 0 ? psprintf("it can't make files in its data directory, as a promotion does: %m") :
+									NULL;
+}
+
 static void
 look(void)
 {
 	const char *no_start = why_no_start();
-	const char *no_followers = why_no_followers();
-	uint32 unfit = (no_start != NULL ? HA_UNFIT_TO_START : 0) | (no_followers != NULL ? HA_UNFIT_TO_LEAD : 0);
+	const char *no_promotion = why_no_promotion();
+	const char *no_lead = no_promotion != NULL ? no_promotion : why_no_followers();
+	uint32 unfit = (no_start != NULL ? HA_UNFIT_TO_START : 0) | (no_lead != NULL ? HA_UNFIT_TO_LEAD : 0);
 
 	if (pg_atomic_exchange_u32(&ha_shmem->unfit, unfit) == unfit)
 		return;
 	if (unfit != 0)
 		ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING,
-					 psprintf(HA_MEMBERS_MISCONFIGURED "%s", no_start != NULL ? no_start : no_followers));
+					 psprintf(HA_MEMBERS_MISCONFIGURED "%s", no_start != NULL ? no_start : no_lead));
 	else
 		ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_INFO, "its configuration files are those of a member again");
 }

@@ -100,6 +100,17 @@ refuse_no_room_for_origins(const char *name, int number)
 }
 
 static void
+refuse_no_room_for_slots(int number)
+{
+	int count = 0;
+
+	for (int i = 0; i < max_replication_slots; i++)
+		count += ReplicationSlotCtl->replication_slots[i].in_use;
+	if (number < count)
+		ereport(ERROR, (errmsg("members need max_replication_slots = %d at least, for their slots", count)));
+}
+
+static void
 refuse_logical_slots(void)
 {
 	for (int i = 0; i < max_replication_slots; i++)
@@ -141,6 +152,11 @@ refuse_unfit(const char *name, const char *value)
 	}
 	if (parse_int(value, &number, 0, NULL))
 		refuse_no_room_for_origins(name, number);
+	if (pg_strcasecmp(name, "max_replication_slots") == 0 && parse_int(value, &number, 0, NULL))
+		refuse_no_room_for_slots(number);
+	if ((pg_strcasecmp(name, "wal_sender_timeout") == 0 || pg_strcasecmp(name, "wal_receiver_timeout") == 0) &&
+		parse_int(value, &number, GUC_UNIT_MS, NULL) && number > 0 && number < 1000)
+		ereport(ERROR, (errmsg("members need %s = 1s at least; a number without a unit means milliseconds", name)));
 	if (pg_strcasecmp(name, "wal_level") == 0 && pg_strcasecmp(value, "logical") != 0)
 		refuse_logical_slots();
 	if (pg_strcasecmp(name, "wal_log_hints") == 0 && parse_bool(value, &on) && !on && !DataChecksumsEnabled())

@@ -16,30 +16,17 @@
 #include "server/configuration.h"
 #include "server/guc.h"
 #include "server/shmem.h"
+#include "server/trial_start.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
 
 #define FINE "ok\n"
 #define FAULTY "error"
-#define OPTIONS_BYTES_MAX 65536
 
 static bool
 asker_is_member(void)
 {
 	return MyProcPort != NULL && MyProcPort->user_name != NULL && ha_login_is_role(MyProcPort->user_name);
-}
-
-void
-ha_shown_add_setting(StringInfo text, const char *name, const char *value)
-{
-	appendStringInfo(text, "%s = '", name);
-	for (const char *c = value; *c != '\0'; c++)
-	{
-		if (*c == '\'' || *c == '\\' || *c == '\n')
-			appendStringInfoChar(text, *c == '\'' ? '\'' : '\\');
-		appendStringInfoChar(text, *c == '\n' ? 'n' : *c);
-	}
-	appendStringInfoString(text, "'\n");
 }
 
 static bool
@@ -62,28 +49,15 @@ read_settings(bool altered, ConfigVariable **head)
 		 ParseConfigFile(psprintf("%s/" PG_AUTOCONF_FILENAME, DataDir), false, NULL, 0, 0, DEBUG3, head, &tail));
 }
 
-/* They count more than any file. PostgreSQL notes its arguments in postmaster.opts, each in double quotes. */
 static void
 add_command_line(StringInfo text, bool places)
 {
-	char *options = ha_files_read("postmaster.opts", OPTIONS_BYTES_MAX, NULL);
-	char *rest = pstrdup(options != NULL ? options : "");
-	bool follows = false;
-
-	free(options);
-	for (char *word; strsep(&rest, "\"") != NULL && (word = strsep(&rest, "\"")) != NULL;)
+	for (const ConfigVariable *line = ha_configuration_command_line(); line != NULL; line = line->next)
 	{
-		char *setting = follows ? word : strncmp(word, "-c", 2) == 0 || strncmp(word, "--", 2) == 0 ? word + 2 : "";
-		char *name = NULL;
-		char *value = NULL;
-
-		follows = strcmp(word, "-c") == 0;
-		if (strchr(setting, '=') != NULL)
-			ParseLongOption(setting, &name, &value);
-		if (name != NULL && places)
-			appendStringInfo(text, "%s on its command line\n", name);
-		else if (name != NULL)
-			ha_shown_add_setting(text, name, value);
+		if (places)
+			appendStringInfo(text, "%s on its command line\n", line->name);
+		else
+			ha_configuration_add_setting(text, line->name, line->value);
 	}
 }
 
@@ -113,7 +87,7 @@ show_part(Part part)
 		if (is_in(line, HA_LOCAL_SERVER_CONF) || (part != ALL_FILES && is_in(line, HA_LEDGER_FILE)))
 			continue;
 		if (part != LATER_PLACES)
-			ha_shown_add_setting(&text, line->name, line->value);
+			ha_configuration_add_setting(&text, line->name, line->value);
 		else if (later)
 			appendStringInfo(&text, "%s in line %d of \"%s\"\n", line->name, line->sourceline, line->filename);
 	}
@@ -288,10 +262,15 @@ ha_shown_member_file(void)
 static const char *
 show_start(void)
 {
+	const char *cause;
+
 	if (!asker_is_member() || ha_shmem == NULL)
 		return "";
 	ha_configuration_refresh();
-	return ha_configuration_prevents_start() ? FAULTY : FINE;
+	if (ha_configuration_prevents_start())
+		return FAULTY;
+	cause = ha_trial_start_again();
+	return cause != NULL ? psprintf(FAULTY ": %s", cause) : FINE;
 }
 
 static const char *
@@ -320,6 +299,14 @@ ha_shown_after_reload(const char *name)
 	for (const ConfigVariable *line = head; line != NULL; line = line->next)
 		value = pg_strcasecmp(line->name, name) == 0 ? line->value : value;
 	return value;
+}
+
+bool
+ha_shown_will_be_on(const char *name)
+{
+	bool on;
+
+	return parse_bool(ha_shown_after_reload(name), &on) && on;
 }
 
 void

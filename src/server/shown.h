@@ -13,22 +13,19 @@
  * pg_haops.shown_places names those of the three files that lie in the data directory, and then has the word "private"
  * if what may be a password stands in a file that other accounts can't read, and "includes" if settings stand
  * outside of the data directory.
- * pg_haops.shown_start has the files tried afresh (configuration.h); pg_haops.shown_channels is " NAME=STATE" for each.
+ * pg_haops.shown_start has the files tried afresh (configuration.h), and then a start: "error: CAUSE" if that fails.
+ * pg_haops.shown_channels is " NAME=STATE" for each.
  */
 #ifndef HA_SERVER_SHOWN_H
 #define HA_SERVER_SHOWN_H
-
-#include "lib/stringinfo.h"
 
 extern void ha_shown_define(void);
 
 /* What the files say of a setting, which a promotion reloads; else its present value. */
 extern const char *ha_shown_after_reload(const char *name);
+extern bool ha_shown_will_be_on(const char *name);
 
 /* The file of a member's ha worker that the configuration includes; NULL = none. */
 extern const char *ha_shown_member_file(void);
-
-/* One line of a configuration file. */
-extern void ha_shown_add_setting(StringInfo text, const char *name, const char *value);
 
 #endif

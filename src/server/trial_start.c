@@ -10,7 +10,6 @@
 #include "io/files.h"
 #include "ops/ledger.h"
 #include "server/configuration.h"
-#include "server/shown.h"
 #include "storage/ipc.h"
 
 #define TURN_MS 5
@@ -32,14 +31,16 @@ add_line(StringInfo text, const char *name, const char *value)
 {
 	bool is_path = pg_strncasecmp(name, "ssl_", 4) == 0 && (strstr(name, "_file") || strstr(name, "_dir"));
 
-	if (pg_strcasecmp(name, "data_directory") == 0 || pg_strcasecmp(name, "pg_haops.state_directory") == 0)
+	if (pg_strcasecmp(name, "data_directory") == 0 || pg_strcasecmp(name, "config_file") == 0 ||
+		pg_strcasecmp(name, "pg_haops.state_directory") == 0)
 		return;
-	ha_shown_add_setting(text, name,
-						 is_path && value[0] != '\0' && value[0] != '/' ? psprintf("%s/%s", DataDir, value) : value);
+	ha_configuration_add_setting(text, name,
+								 is_path && value[0] != '\0' && value[0] != '/' ? psprintf("%s/%s", DataDir, value) :
+																				  value);
 }
 
 static void
-add_file(StringInfo text, const char *path)
+add_file(StringInfo text, const char *path, bool with_ledger)
 {
 	ConfigVariable *line = NULL;
 	ConfigVariable *tail = NULL;
@@ -47,25 +48,35 @@ add_file(StringInfo text, const char *path)
 	(void) ParseConfigFile(path, false, NULL, 0, 0, ERROR, &line, &tail);
 	for (; line != NULL; line = line->next)
 	{
-		if (!is_of_ledger(line))
+		if (with_ledger || !is_of_ledger(line))
 			add_line(text, line->name, line->value);
 	}
 }
 
+typedef enum Order
+{
+	AS_IT_IS,
+	ALTERED_LAST, /* with other settings of the cluster */
+	SETTINGS_LAST /* these must do, too, on the day when ALTER SYSTEM is reset */
+} Order;
+
 static void
-write_folder(const char *folder, const ConfigVariable *settings, bool altered_last)
+write_folder(const char *folder, const ConfigVariable *settings, Order order)
 {
 	StringInfoData text;
 
 	initStringInfo(&text);
 	add_line(&text, "ssl_cert_file", "server.crt");
 	add_line(&text, "ssl_key_file", "server.key");
-	add_file(&text, ConfigFileName);
-	add_file(&text, PG_AUTOCONF_FILENAME);
+	add_file(&text, ConfigFileName, order == AS_IT_IS);
+	add_file(&text, PG_AUTOCONF_FILENAME, false);
 	for (; settings != NULL; settings = settings->next)
 		add_line(&text, settings->name, settings->value);
-	if (altered_last)
-		add_file(&text, PG_AUTOCONF_FILENAME);
+	if (order == ALTERED_LAST)
+		add_file(&text, PG_AUTOCONF_FILENAME, false);
+	for (settings = ha_configuration_command_line(); settings != NULL && order != SETTINGS_LAST;
+		 settings = settings->next)
+		add_line(&text, settings->name, settings->value);
 	if (!ha_files_remove_tree(folder) || !ha_files_make_directory(psprintf("%s/global", folder), 0700) ||
 		!ha_files_copy("global/pg_control", psprintf("%s/global/pg_control", folder)) ||
 		!ha_files_write_line(folder, "PG_VERSION", PG_MAJORVERSION) ||
@@ -73,7 +84,8 @@ write_folder(const char *folder, const ConfigVariable *settings, bool altered_la
 		ereport(ERROR, (errcode_for_file_access(), errmsg("could not write to \"%s\": %m", folder)));
 }
 
-static void
+/* Why it did not start; NULL = it did. */
+static const char *
 run(const char *folder)
 {
 	char *const argv[] = {my_exec_path,
@@ -96,7 +108,7 @@ run(const char *folder)
 		CHECK_FOR_INTERRUPTS();
 	}
 	if (child.exit_code == 0)
-		return;
+		return NULL;
 	child.output[Min(child.output_bytes, sizeof(child.output) - 1)] = '\0';
 	fatal = strstr(child.output, "FATAL:  ");
 	fatal = fatal != NULL ? fatal + strlen("FATAL:  ") : child.output;
@@ -106,7 +118,7 @@ run(const char *folder)
 		fatal = strchr(fatal, '\n') + 1;
 	fatal[strcspn(fatal, "\n")] = '\0';
 	ha_fault_clean(fatal);
-	ereport(ERROR, (errmsg("the server would not start: %s", fatal[0] != '\0' ? fatal : "the cause is not known")));
+	return fatal[0] != '\0' ? pstrdup(fatal) : "the cause is not known";
 }
 
 static void
@@ -117,19 +129,36 @@ clean_up(int code, Datum folder)
 	(void) ha_files_remove_tree(DatumGetCString(folder));
 }
 
-void
-ha_trial_start(const ConfigVariable *settings)
+static const char *
+try_start(const ConfigVariable *settings, Order order)
 {
 	char *folder = psprintf("%s/" FOLDER, DataDir, MyProcPid);
+	const char *volatile cause = NULL;
 
 	PG_ENSURE_ERROR_CLEANUP(clean_up, CStringGetDatum(folder));
 	{
-		/* ALTER SYSTEM comes first; the cluster's values must do, too, on the day when that is reset. */
-		write_folder(folder, settings, true);
-		run(folder);
-		write_folder(folder, settings, false);
-		run(folder);
+		write_folder(folder, settings, order);
+		cause = run(folder);
 	}
 	PG_END_ENSURE_ERROR_CLEANUP(clean_up, CStringGetDatum(folder));
 	clean_up(0, CStringGetDatum(folder));
+	return cause;
+}
+
+void
+ha_trial_start(const ConfigVariable *settings)
+{
+	const char *cause = try_start(settings, ALTERED_LAST);
+
+	cause = cause != NULL ? cause : try_start(settings, SETTINGS_LAST);
+	if (cause != NULL)
+		ereport(ERROR, (errmsg("the server would not start: %s", cause)));
+}
+
+const char *
+ha_trial_start_again(void)
+{
+	const char *cause = try_start(NULL, AS_IT_IS);
+
+	return child.exit_code == 1 ? cause : NULL; /* a slow machine is no finding */
 }

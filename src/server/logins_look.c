@@ -1,0 +1,170 @@
+/*
+ * logins_look.c: of logins.h, the standby that asks.
+ */
+#include "server/compat.h"
+
+#include "server/logins.h"
+
+#include <unistd.h>
+
+#include "io/clock.h"
+#include "io/fault.h"
+#include "io/files.h"
+#include "io/login.h"
+#include "ops/members.h"
+#include "server/guc.h"
+#include "server/monitor_ask.h"
+#include "server/shmem.h"
+#include "server/shown.h"
+#include "utils/timestamp.h"
+#include "utils/varlena.h"
+
+#define AGAIN_US (15000 * HA_US_PER_MS)
+#define FIRST_US (3000 * HA_US_PER_MS)
+#define ASK_LIMIT_MS 3000
+#define LIBDIR_WORD "$libdir"
+#define FINDING_FILE "locks_out"
+
+static char why[256]; /* of the last question without an answer */
+
+static char *
+ask(const HaMember *member, const char *query)
+{
+	why[0] = '\0';
+	return member != NULL ? ha_monitor_ask(member, HA_LOGIN_DATABASE, query, ASK_LIMIT_MS, why, sizeof(why)) : NULL;
+}
+
+static void
+tell(char *refusal)
+{
+	static char told[HA_EVENT_TEXT_SIZE];
+	bool refuses = refusal[0] != '\0';
+	char state[MAXPGPATH];
+
+	ha_fault_clean(refusal);
+	if (pg_atomic_exchange_u32(&ha_shmem->locks_out, refuses) == refuses &&
+		strncmp(told, refusal, sizeof(told) - 1) == 0)
+		return;
+	strlcpy(told, refusal, sizeof(told));
+	ha_guc_state_path(NULL, state);
+	(void) (refuses ? ha_files_write_line(state, FINDING_FILE, refusal) : ha_files_remove(state, FINDING_FILE));
+	if (refuses)
+		ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING, psprintf(HA_MEMBERS_MISCONFIGURED "%s", refusal));
+	else
+		ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_INFO, "it would admit the leader's clients again");
+}
+
+/* The words are in any language; the library's name is among them. */
+static char *
+refusal_by_library(void)
+{
+	List *names;
+
+	if (!SplitDirectoriesString(pstrdup(session_preload_libraries_string), ',', &names))
+		return NULL;
+	for (int i = 0; i < list_length(names); i++)
+	{
+		if (strstr(why, list_nth(names, i)) != NULL)
+			return psprintf("nobody can log in: session_preload_libraries has %s", (char *) list_nth(names, i));
+	}
+	return NULL;
+}
+
+static bool
+is_library(const char *path)
+{
+	return access(path, R_OK) == 0 || access(psprintf("%s" DLSUFFIX, path), R_OK) == 0;
+}
+
+/*
+ * Of libraries that no session of ours has loaded, as load_libraries() and expand_dynamic_library_name() look for them.
+ * `below` is their folder in $libdir.
+ */
+static char *
+refusal_by_file(const char *setting, const char *below)
+{
+	List *names;
+
+	if (!SplitDirectoriesString(pstrdup(ha_shown_after_reload(setting)), ',', &names))
+		return NULL;
+	for (int i = 0; i < list_length(names); i++)
+	{
+		const char *name = list_nth(names, i);
+		bool bare = strchr(name, '/') == NULL;
+
+		if (bare && below[0] == '\0' && strcmp(ha_shown_after_reload("dynamic_library_path"), LIBDIR_WORD) != 0)
+			continue;
+		if (!is_library(bare ? psprintf("%s/%s%s", pkglib_path, below, name) :
+							strncmp(name, LIBDIR_WORD, strlen(LIBDIR_WORD)) == 0 ?
+							   psprintf("%s%s", pkglib_path, name + strlen(LIBDIR_WORD)) :
+							   name))
+			return psprintf("nobody can log in: %s has %s", setting, name);
+	}
+	return NULL;
+}
+
+/* Puts the leader's logins to its own server. NULL without an answer; *asked = false when that is the leader's. */
+static char *
+try_logins(const HaStatus *status, bool *asked)
+{
+	char *logins = ask(ha_config_member(&status->config, status->leader), "SHOW pg_haops.shown_logins");
+
+	*asked = logins != NULL && logins[strspn(logins, "0123456789abcdef")] == '\0';
+	return *asked ? ask(ha_config_member(&status->config, status->id), psprintf(HA_LOGIN_TRY_SQL, logins)) : NULL;
+}
+
+/* NULL: it is not known. A line that rejects everybody rejects the question, too: if that lasts, it is the finding. */
+static char *
+find_refusal(const HaStatus *status)
+{
+	static HaUs failing_us = 0; /* since when its own server does not answer */
+	char *text = ha_shown_will_be_on("ssl") ? refusal_by_file("local_preload_libraries", "plugins/") :
+											  pstrdup("ssl is off: no member could follow it");
+	bool asked;
+
+	text = text != NULL ? text : refusal_by_file("session_preload_libraries", "");
+	if (text != NULL)
+		return text;
+	text = try_logins(status, &asked);
+	if (!asked || (text == NULL && (strstr(why, "not answer in time") || strstr(why, "too many clients")))) /* load */
+		return NULL;
+	failing_us = text != NULL ? 0 : failing_us != 0 ? failing_us : ha_clock_boot_us();
+	text = text != NULL ? text : refusal_by_library();
+	if (text == NULL && strstr(why, strerror(ECONNREFUSED)) != NULL)
+		return psprintf("listen_addresses or port lacks its address %s: add it, and restart",
+						ha_config_member(&status->config, status->id)->sql_host);
+	if (text == NULL && ha_clock_boot_us() - failing_us >= AGAIN_US)
+		return psprintf("logins can't be tried there: %s", why);
+	return text;
+}
+
+void
+ha_logins_restore(void)
+{
+	char path[MAXPGPATH];
+
+	ha_guc_state_path(FINDING_FILE, path);
+	pg_atomic_write_u32(&ha_shmem->locks_out, ha_files_exists(path));
+}
+
+/* Without an answer the last finding stands. */
+void
+ha_logins_look(void)
+{
+	static HaStatus status;
+	static HaUs due_us = 0;
+	static TimestampTz reloaded_at = 0;
+	HaUs now_us = ha_clock_boot_us();
+	char *text;
+
+	due_us = due_us != 0 ? due_us : now_us + FIRST_US;
+	if ((now_us < due_us && (reloaded_at == 0 || reloaded_at == PgReloadTime)) || !ha_shmem_status(&status) ||
+		!status.has_config || status.role != HA_ROLE_FOLLOWER || status.leader == 0 ||
+		status.joined_term != status.term)
+		return;
+	due_us = now_us + AGAIN_US;
+	reloaded_at = PgReloadTime;
+	text = find_refusal(&status);
+	if (text != NULL)
+		tell(text);
+}

@@ -1,0 +1,105 @@
+# Nothing is made a member, or stopped, that would not start; and what goes back to plain PostgreSQL starts.
+# Rare: left to CI.
+use strict;
+use warnings;
+use Test::More;
+use HaBackup;
+
+my $cluster = HaOps->plain;
+my ($dir, $data) = ($cluster->dir, $cluster->data('n1'));
+
+sub told { return join '', ($cluster->run('pg_haops', @_))[ 1, 2 ] }
+sub on_n1 { return told(@_, '--data', $data) }
+
+sub created
+{
+	return on_n1(qw(create --cluster tried --name n1 --address), $cluster->place('n1', 'port'), '--peer',
+		shift() . ':' . HaOps::free_port(), @_);
+}
+
+sub with_sql
+{
+	$cluster->start('n1');
+	$cluster->sql('n1', $_[0]);
+	return $cluster->stop('n1');
+}
+
+$cluster->sql('n1', 'CREATE ROLE haops_replicator; CREATE ROLE eve LOGIN IN ROLE haops_replicator');
+$cluster->stop('n1');
+like(created('127.0.0.1'), qr/haops_replicator is granted to eve/, 'a role that somebody holds gets no rights');
+with_sql('DROP ROLE eve; CREATE SCHEMA planted AUTHORIZATION haops_replicator');
+like(created('127.0.0.1'), qr/haops_replicator owns objects/, 'nor one that may own a function');
+with_sql('DROP SCHEMA planted');
+like(created('192.0.2.1', '--start'), qr/can't be listened on/, 'an address of another machine');
+like(created('127.0.0.1', '--set', 'ssl_ca_file=gone.crt'), qr/would not start.*gone.crt/s, 'a setting that TLS wakes');
+like(created('127.0.0.1', '--start'), qr/leads and takes writes/, 'nothing of that stands in the way');
+$cluster->stop('n1');
+
+$cluster = HaOps->new(nodes => 2, witnesses => 1, options => $HaBackup::QUICK);
+($dir, $data) = ($cluster->dir, $cluster->data('n1'));
+$cluster->sql('n1', 'CREATE EXTENSION pg_haops');
+on_n1(qw(status --wait 60));
+$cluster->add_node('n3');
+my $said = told(qw(join --name n3 --set wrk_mem=1MB --key), $cluster->key, '--data', $cluster->data('n3'),
+	'--through', $cluster->place('n1', 'peer'), '--address', $cluster->place('n3', 'port'),
+	'--peer', $cluster->place('n3', 'peer'));
+ok($said =~ /unrecognized.*wrk_mem/ && $said !~ /copying/, 'join tries --set before it copies') or diag $said;
+
+$cluster->sql($_, 'ALTER SYSTEM SET superuser_reserved_connections = 5000') for qw(n1 n2);
+like(on_n1(@$_), qr/would not start again: .*superuser_reserved/, "settings that conflict: no @$_")
+  for ['switchover'], [qw(drill --fault kill --accept-loss)], [qw(restart --rolling)];
+$cluster->sql($_, 'ALTER SYSTEM RESET superuser_reserved_connections') for qw(n1 n2);
+
+like(on_n1(qw(config set wal_sender_timeout=30)), qr/means milliseconds/, 'a timeout that ends all replication');
+chmod 0500, $cluster->data('n2') . '/pg_wal';
+ok($cluster->until_true(sub { on_n1('status') =~ /can't make files in pg_wal.*NOT ready/s }, 'it is found'),
+	'a standby that could not be promoted is not ready');
+chmod 0700, $cluster->data('n2') . '/pg_wal';
+like(on_n1(qw(status --wide --wait 60)), qr/priority.* 100 .*^ready/ms, 'until it could');
+
+# Both have the same rule. That the standby has not replayed the GRANT yet is no difference.
+for (qw(n1 n2))
+{
+	my $hba = $cluster->data($_) . '/pg_hba.conf';
+	HaBackup::write_file($hba, "host all +apps all trust\nhost all app all reject\n" . HaBackup::read_file($hba));
+	$cluster->sql($_, 'SELECT pg_reload_conf()');
+}
+$cluster->sql('n1', 'CREATE ROLE apps; CREATE ROLE app LOGIN IN ROLE apps');
+$cluster->run_ok(qw(psql -X -h 127.0.0.1 -U app -d postgres -p), $cluster->node('n1')->{port}, '-c', 'SELECT 1');
+my ($role, $password) = HaBackup::read_file($cluster->state_file('n1', 'passfile')) =~ /(haops_\w+):(.*)/;
+
+sub as_member
+{
+	return $cluster->run_ok('env', "PGPASSWORD=$password", qw(psql -XAtq -h 127.0.0.1 -d postgres -U), $role,
+		'-p', $cluster->node($_[0])->{port}, '-c', $_[1]) =~ s/\n//r;
+}
+my $logins = as_member('n1', 'SHOW pg_haops.shown_logins');
+$cluster->sql('n1', 'REVOKE apps FROM app; CREATE TABLE revoked ()');
+$cluster->until_true(sub { $cluster->sql('n2', "SELECT to_regclass('revoked')") }, 'the standby has the REVOKE');
+is(as_member('n2', "SET haops_trial.logins = '$logins'; SHOW pg_haops.shown_refusal"), '',
+	'a change of groups between question and answer blocks no standby');
+
+# More slots than configured: pg_haops holds the limit, and a raise is pending all the same.
+$cluster->sql('n2', "SELECT pg_create_physical_replication_slot('s' || i) FROM generate_series(1, 12) i");
+like(on_n1(qw(config set max_replication_slots=10)), qr/at least, for their slots/, 'no limit below what is there');
+$cluster->sql('n2', $_) for 'ALTER SYSTEM SET max_replication_slots = 10', 'ALTER SYSTEM SET max_connections = 25';
+$cluster->stop('n2');
+$cluster->start('n2');
+on_n1(qw(status --wait 60));
+$cluster->sql('n2', $_) for 'ALTER SYSTEM SET max_replication_slots = 30', 'SELECT pg_reload_conf()';
+like(on_n1('doctor'), qr/max_replication_slots/, 'a raise of a held limit waits for a restart');
+
+$cluster->run_ok('pg_basebackup', '-h', $dir, '-p', $cluster->node('n1')->{port}, '-c', 'fast', '-D', "$dir/copy");
+on_n1(qw(leave --member n2));
+$cluster->stop('n2');
+told('uninstall', '--data', $cluster->data('n2'));
+$cluster->start('n2');
+is($cluster->sql('n2', 'SHOW max_connections'), $cluster->sql('n1', 'SHOW max_connections'),
+	'a plain standby has the limits that its WAL demands');
+
+$cluster->stop('n1');
+$cluster->run_ok('pg_ctl', '-D', "$dir/copy", '-l', "$dir/copy.log", $_) for qw(start stop);
+like(told('uninstall', '--data', "$dir/copy"), qr/plain PostgreSQL again/, 'a copy that has run');
+is($cluster->run_ok('postgres', '-D', "$dir/copy", '-C', 'shared_preload_libraries'), "\n", 'loses the library');
+like(told('uninstall', '--data', "$dir/copy"), qr/no member of a cluster/, 'once');
+done_testing();
