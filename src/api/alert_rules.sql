@@ -45,7 +45,8 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'2 min', '1 min', '15 s', 'leader', '{node}',
 	'{member_down, member_still_down, standby_needs_clone, standby_no_wal, replay_paused}', '{node}',
 	$$SELECT l.standby AS node, CASE WHEN l.state NOT IN ('unknown', 'joining') AND (l.pid IS NOT NULL OR
-		l.last_seen IS NOT NULL) THEN extract(epoch FROM l.lag)::int END AS value FROM haops.replication_lag l
+		l.last_seen IS NOT NULL) THEN extract(epoch FROM l.lag)::int END AS value, now() - l.lag AS since
+		FROM haops.replication_lag l
 		WHERE l.flush_lag_bytes > 1048576 OR l.standby NOT IN (SELECT member FROM haops.cluster
 			WHERE state = 'delayed')$$,
 	'{node} is {value} behind',
@@ -128,15 +129,18 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'{node}：复制槽 {slot} 已失效',
 	'它的读取者需要用新的槽重新全量同步，除非它是能从归档取得所缺 WAL 的备库。',
 	'TABLE haops.replication_slots;'),
-(true, 'archive_failing', 'critical', '>', 0, NULL, NULL, NULL, '5 min', '2 min', '30 s', 'leader', '{}', '{}', '{}',
-	$$SELECT pg_size_pretty(a.ready_bytes) AS size, now() - a.oldest_ready_age AS since, CASE WHEN a.severity <>
+(true, 'archive_failing', 'critical', '>', 0, NULL, NULL, NULL,
+	'5 min', '2 min', '30 s', 'leader', '{leader}', '{}', '{}',
+	$$SELECT (SELECT c.member FROM haops.cluster c WHERE c.this_server) AS leader,
+		pg_size_pretty(a.ready_bytes) AS size, now() - a.oldest_ready_age AS since, CASE WHEN a.severity <>
 		'ok' OR a.oldest_ready_age > '5 min' THEN 1 WHEN a.state = 'off' OR a.last_archived_at IS NOT NULL OR
 		a.ready_files = 0 THEN 0 END AS value FROM haops.wal_archiving a$$,
 	'{node}: WAL archiving fails, and {size} pile up',
 	'The archive can''t restore the present, and pg_wal grows. The archive command fails (see the log), hangs, is '
-	'too slow or is not set.',
+	'too slow or is not set. If the leader changes first, the archive keeps a gap: then take a base backup.',
 	'{node}：WAL 归档失败，{size} 等待归档',
-	'无法用归档恢复到当前时间点，pg_wal 会持续增长。归档命令失败（见日志）、卡住、太慢或没有设置。',
+	'无法用归档恢复到当前时间点，pg_wal 会持续增长。归档命令失败（见日志）、卡住、太慢或没有设置。'
+	'如果在恢复之前主库发生切换，归档会留下缺口：届时请做一次基础备份。',
 	'TABLE haops.wal_archiving;'),
 (true, 'disk_used', 'warning', '>', 80, 90, 75, 'percent', '0', '5 min', '1 min', 'every node', '{path}', '{}', '{}',
 	$$SELECT DISTINCT ON (d.filesystem) d.path, pg_size_pretty(d.free_bytes) AS free, d.used_percent AS value FROM
@@ -166,9 +170,11 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'{node}：{names} 等待重启生效',
 	'配置文件与运行值不一致。',
 	'pg_haops restart --rolling --pending'),
-(true, 'settings_drift', 'warning', NULL, NULL, NULL, NULL, NULL,
+(true, 'settings_drift', 'warning', '>', 0, NULL, NULL, NULL,
 	'10 min', '1 min', '10 min', 'leader', '{}', '{}', '{}',
-	$$SELECT string_agg(DISTINCT d.name, ', ') AS names FROM haops.settings_drift d HAVING count(*) > 0$$,
+	$$SELECT string_agg(DISTINCT d.name, ', ') AS names, CASE WHEN count(*) > 0 THEN 1 WHEN NOT EXISTS (
+		SELECT FROM haops_internal.member_settings m WHERE m.fault IS NOT NULL) THEN 0 END AS value
+		FROM haops.settings_drift d$$,
 	'the members differ in {names}',
 	'A failover would change that for all clients.',
 	'成员之间的参数不一致：{names}',

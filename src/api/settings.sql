@@ -59,9 +59,11 @@ COMMENT ON FUNCTION haops_internal.settings_take() IS
 'stores the settings of this server; the monitor then asks the other members';
 
 CREATE VIEW haops.settings_drift WITH (security_barrier) AS
-	WITH named AS (
+	WITH heard AS (		-- what a silent member has said is old
+		SELECT * FROM haops_internal.member_settings m WHERE m.fault IS NULL),
+	named AS (
 		SELECT s.name, m.member, s.value
-		FROM haops_internal.member_settings m CROSS JOIN LATERAL pg_catalog.jsonb_each_text(m.settings)
+		FROM heard m CROSS JOIN LATERAL pg_catalog.jsonb_each_text(m.settings)
 			AS s (name, value)),
 	differing AS (
 		SELECT n.name, pg_catalog.jsonb_object_agg(n.member, n.value) AS values,
@@ -69,18 +71,18 @@ CREATE VIEW haops.settings_drift WITH (security_barrier) AS
 		FROM named n GROUP BY n.name
 		-- Settings of a library are known only in sessions that have loaded it.
 		HAVING pg_catalog.count(DISTINCT n.value) > 1 OR n.name !~ '\.'
-			AND pg_catalog.count(*) < (SELECT pg_catalog.count(m.settings) FROM haops_internal.member_settings m))
+			AND pg_catalog.count(*) < (SELECT pg_catalog.count(m.settings) FROM heard m))
 	SELECT d.name, s.unit, d.values, s.context,
 		CASE WHEN d.not_everywhere THEN 'some members do not have this setting: their versions differ'
 			WHEN d.name IN ('max_connections', 'max_worker_processes', 'max_wal_senders',
 				'max_prepared_transactions', 'max_locks_per_transaction', 'wal_level') THEN
 				'replay pauses on a standby with a lower value than the primary''s'
 			ELSE 'a failover changes it for all clients' END AS note,
-		(SELECT pg_catalog.min(m.taken_at) FROM haops_internal.member_settings m) AS taken_at
+		(SELECT pg_catalog.min(m.taken_at) FROM heard m) AS taken_at
 	FROM differing d LEFT JOIN pg_catalog.pg_settings s ON s.name = d.name
 	-- pg_settings shows a user what SHOW tells him.
 	WHERE s.name IS NOT NULL OR pg_catalog.pg_has_role('pg_read_all_settings', 'USAGE');
-COMMENT ON VIEW haops.settings_drift IS 'settings that differ between the members of the cluster';
+COMMENT ON VIEW haops.settings_drift IS 'settings that differ between the members that answer';
 COMMENT ON COLUMN haops.settings_drift.name IS 'name of the setting';
 COMMENT ON COLUMN haops.settings_drift.unit IS 'unit of the values';
 COMMENT ON COLUMN haops.settings_drift.values IS 'value on each member, for new sessions';

@@ -30,6 +30,7 @@ static struct
 	const char *to;
 	const char *at;
 	bool dry_run;
+	bool ends_pauses;
 } given = {.reach = {.timeout_s = HA_REACH_TIMEOUT_S}};
 
 #define NO_MORE \
@@ -41,6 +42,8 @@ static const HaOption switchover_options[] =
 	{HA_REACH_OPTIONS(given.reach),
 	 {"to", HA_OPTION_TEXT, &given.to, "NAME", "to this member; without it: to the best", 0, 0},
 	 {"at", HA_OPTION_TEXT, &given.at, "TIME", "wait until then: '2026-12-24 02:00'", 0, 0},
+	 {"resume-replay", HA_OPTION_FLAG, &given.ends_pauses, NULL, "also when that ends a standby's pause of replay", 0,
+	  0},
 	 {"dry-run", HA_OPTION_FLAG, &given.dry_run, NULL, "only say whether it would work now, and to whom", 0, 0},
 	 NO_MORE};
 
@@ -284,6 +287,21 @@ was_failover(HaReach *reach, const HaStatus *after, HaTerm term)
 	return known && ha_cluster_event_lost_leader((HaEventLog){events.count, events.record, NULL}, term, after->id);
 }
 
+/* What the old leader needs to come back; and no member follows a new one while its replay is paused. */
+static bool
+check_members(HaReach *reach, const HaStatus *leader, HaId target, HaFault *fault)
+{
+	for (const HaSummary *other = leader->summary; other < leader->summary + leader->summary_count; other++)
+	{
+		if (other->id != target && (other->blocks & HA_BLOCK_PAUSED_REPLAY) && !given.ends_pauses &&
+			other->seen_ms <= leader->election_timeout_ms)
+			return ha_fault(fault, "if nobody needs its data as it is, say --resume-replay",
+							"replay is paused on %s, and a new leader would end that",
+							ha_members_name(leader, other->id));
+	}
+	return ha_bring_would_start(&reach->contact.key, ha_config_member(&leader->config, leader->id), fault);
+}
+
 static bool
 transfer(HaReach *reach, HaFault *fault)
 {
@@ -301,7 +319,7 @@ transfer(HaReach *reach, HaFault *fault)
 	if (before.config.paused)
 		return ha_fault(fault, "pg_haops resume ends the pause", "automatic failover is paused: only %s may lead",
 						ha_members_name(&before, before.id));
-	if (!ha_bring_would_start(&reach->contact.key, ha_config_member(&before.config, before.id), fault))
+	if (!check_members(reach, &before, target, fault))
 		return false;
 	if (given.dry_run)
 		return foretell(reach, &before, target, fault);

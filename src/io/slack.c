@@ -136,7 +136,9 @@ ha_slack_judge(const HaWebhookAnswer *answer, int64_t wall_s, char *reason, size
 	for (length = answer->body_bytes; length > 0 && strchr("\r\n", answer->body[length - 1]) != NULL;)
 		length--;
 	ok = answer->status == 200 &&
-		(json_is_true(json_object_get(root, "ok")) || (length == 2 && memcmp(answer->body, "ok", 2) == 0));
+		(json_is_true(json_object_get(root, "ok")) ||
+		 json_is_true(json_object_get(root, "success")) || /* Rocket.Chat */
+		 (length == 2 && memcmp(answer->body, "ok", 2) == 0));
 	json_decref(root);
 	snprintf(reason, size, ok ? "taken" : "the answer is not that of a Slack webhook (HTTP %d)", answer->status);
 	return ok ? HA_VERDICT_DELIVERED : HA_VERDICT_RETRY;

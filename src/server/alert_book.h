@@ -87,6 +87,7 @@ typedef enum HaEndReason
 	HA_END_RULE_GONE,
 	HA_END_RULE_CHANGED,
 	HA_END_NODE_GONE,
+	HA_END_LEADER_GONE, /* its label leader names a standby */
 	HA_END_DISPLACED
 } HaEndReason;
 

@@ -80,7 +80,7 @@ silenced_by(const HaAlertEntry *entry, const HaRule *rule, const HaBookPage *pag
 	return NULL;
 }
 
-/* The silence or the alert that suppresses it, palloc'd; NULL = none. Only a fresh look ends an inhibition. */
+/* The silence or the alert that suppresses it, palloc'd; NULL = none. Only a look that sees it ends an inhibition. */
 static char *
 suppressed_by(const HaAlertEntry *entry, const HaRule *rule, const HaBookPage *page)
 {
@@ -90,7 +90,7 @@ suppressed_by(const HaAlertEntry *entry, const HaRule *rule, const HaBookPage *p
 
 	if (why != NULL || rule->inhibited_by.count == 0)
 		return why;
-	if (!entry->evaluated && !is_silence(entry->suppressed))
+	if ((!entry->evaluated || entry->seen == HA_SEEN_UNKNOWN) && !is_silence(entry->suppressed))
 		return entry->suppressed != NULL ? pstrdup(entry->suppressed) : NULL;
 	ha_book_begin_walk(&seq);
 	while ((source = hash_seq_search(&seq)) != NULL)
@@ -217,6 +217,7 @@ static HaEndReason
 orphaned(const HaAlertEntry *entry, const HaRule *rule, const HaStatus *status)
 {
 	const char *node = ha_book_label(entry, "node");
+	const char *leader = ha_book_label(entry, "leader");
 
 	if (rule == NULL)
 		return HA_END_RULE_GONE;
@@ -224,6 +225,8 @@ orphaned(const HaAlertEntry *entry, const HaRule *rule, const HaStatus *status)
 		return HA_END_DISPLACED;
 	if (entry->of_member && ha_alert_member(status, node) == NULL && entry->seen != HA_SEEN_TRUE)
 		return HA_END_NODE_GONE;
+	if (entry->evaluated && entry->seen != HA_SEEN_TRUE && ha_alert_is_standby(status, leader))
+		return HA_END_LEADER_GONE;
 	if (entry->evaluated && entry->seen == HA_SEEN_FALSE && entry->alert.state == HA_ALERT_FIRING &&
 		entry->definition != NULL && strcmp(entry->definition, rule->definition) != 0)
 		return HA_END_RULE_CHANGED;

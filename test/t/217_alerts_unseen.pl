@@ -1,0 +1,43 @@
+# What can't be seen any more is neither news nor resolved.
+# Rare: left to CI.
+use strict;
+use warnings;
+use Test::More;
+use HaAlerts;
+
+my $story = HaAlerts->new(nodes => 3, receiver => { no_limits => 1 }, channels => { ops => 'feishu' },
+	options => "archive_mode = on\narchive_command = 'false'\n");
+my $cluster = $story->cluster;
+
+sub told { return join '', ($cluster->run('pg_haops', @_, '--data', $cluster->data('n1')))[ 1, 2 ] }
+sub heard { return join "\n", map { $_->{text} } $story->receiver->taken }
+
+$story->rule('cause', summary => 'the cause');
+$story->rule('effect', summary => 'the effect', inhibited_by => '{cause}');
+$story->wrong('cause', x => 95);
+$story->until_taken('feishu:ops', qr/the cause/);
+$story->wrong('effect', x => 95);
+$story->until_sql("SELECT count(*) FROM haops.alerts WHERE suppressed_by ~ 'cause'", 'it is inhibited');
+$story->sql('UPDATE trouble SET value = NULL');
+$story->until_sql('SELECT count(unknown_since) = 2 FROM haops_internal.alert', 'both are unknown');
+
+$story->sql("UPDATE haops.alert_rule SET enabled = true, pending_for = '0', every = '1 s'
+	WHERE name = 'archive_failing'; SELECT pg_switch_wal()");
+$story->until_taken('feishu:ops', qr/n1: WAL archiving fails.*take a base backup/s);
+unlike(heard(), qr/the effect/, 'an inhibited alert is not sent when it turns unknown');
+
+told(qw(status --wait 60));
+$cluster->sql('n3', 'SELECT pg_wal_replay_pause()');
+$cluster->until_true(sub { told('status') =~ /replay paused/ }, 'the pause is known');
+like(told(qw(switchover --to n2)), qr/replay is paused on n3/, 'a switchover ends no pause unasked');
+$cluster->sql('n2', $_) for "ALTER SYSTEM SET archive_command = 'true'", 'SELECT pg_reload_conf()';
+like(told(qw(switchover --to n2 --resume-replay --timeout 60)), qr/n2 leads now/, 'but when it is told to');
+ok($story->until_taken('feishu:ops', qr/closed: n1: WAL archiving fails.*does not make up/s),
+	'what the old leader has not archived is not called resolved');
+
+$story->sql("BEGIN; SELECT haops_internal.settings_take();
+	SELECT haops_internal.settings_store('n1', '{\"work_mem\": \"1\"}');
+	SELECT haops_internal.settings_missed('n1', 'down');
+	CREATE TABLE drift AS SELECT name FROM haops.settings_drift WHERE \"values\" ? 'n1'; COMMIT");
+is($story->sql('TABLE drift'), '', 'the old settings of a member that is down differ from nobody');
+done_testing();
