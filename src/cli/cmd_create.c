@@ -373,6 +373,8 @@ tell_settings(const Plan *plan)
 	if (altered != NULL && strstr(altered, HA_SETTINGS_NO_ARCHIVE) != NULL)
 		ha_command_say(
 			"ALTER SYSTEM has archive_mode off, as in every copy of a member: give it an archive of its own");
+	if (altered != NULL && strstr(altered, HA_SETTINGS_NO_SUBSCRIBER) != NULL)
+		ha_command_say("ALTER SYSTEM has max_logical_replication_workers 0: no subscription runs until you reset that");
 	free(altered);
 }
 

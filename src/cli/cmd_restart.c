@@ -93,10 +93,12 @@ static bool
 is_settled(const HaMember *member, HaLsn *checkpointed)
 {
 	static HaStatus own;
+	HaClusterVerdict verdict = ha_verdict(&leader, (HaVerdictFacts){0});
+	bool by_priorities = member != NULL && verdict.code == HA_VERDICT_NOT_READY &&
+		verdict.readiness == HA_READINESS_NO_STANDBY;
 	HaFault ignored;
 
-	if (!ha_verdict_is_well(ha_verdict(&leader, (HaVerdictFacts){0}).code) ||
-		leader.config.checkpoint_term != leader.term)
+	if (!(ha_verdict_is_well(verdict.code) || by_priorities) || leader.config.checkpoint_term != leader.term)
 		return false;
 	*checkpointed = *checkpointed != 0 ? *checkpointed : leader.pg.flush_lsn;
 	return member == NULL || ha_members_row(&leader, member).delayed ||
@@ -117,9 +119,7 @@ await_well(const HaMember *member, HaUs limit_us, HaFault *fault)
 		if (!ha_process_pause(AGAIN_US))
 			return ha_fault(fault, "pg_haops status shows how far it has come", "interrupted");
 		if (ha_clock_now().mono_us >= until_us)
-			return ha_fault(fault, "pg_haops status says why; restart --member NAME restarts one standby",
-							"the cluster is not ready (%s), so no %smember is stopped",
-							ha_verdict_word(ha_verdict(&leader, (HaVerdictFacts){0}).code),
+			return ha_fault(fault, "pg_haops status says why", "the cluster is not ready, so no %smember is stopped",
 							member != NULL ? "further " : "");
 	}
 	return false;
@@ -158,8 +158,9 @@ await_back(const HaMember *member, uint64_t run, bool cloned, HaFault *fault)
 							member->name);
 		tell_waiting(member, began_us);
 		heard_us = strcmp(ha_members_row(&leader, member).state, "silent") != 0 ? now_us : heard_us;
-		if (now_us - began_us >= wait_s * HA_SECOND_US || (cloned && now_us - heard_us >= SILENT_US) ||
-			!ha_process_pause(AGAIN_US))
+		if (!ha_process_pause(AGAIN_US))
+			return ha_fault(fault, NULL, "interrupted; %s goes on by itself", member->name);
+		if (now_us - began_us >= wait_s * HA_SECOND_US || (cloned && now_us - heard_us >= SILENT_US))
 			return ha_fault(fault, "its log says why; if a setting of the cluster is the cause, see docs/settings.md",
 							"%s is not back yet; no further member is stopped", member->name);
 	}

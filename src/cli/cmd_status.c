@@ -288,6 +288,8 @@ show_table(const HaStatusView *view)
 	else
 		printf("%sNOT ready%s: %s\n", ha_status_colour(HA_STATUS_BAD), ha_status_colour(HA_STATUS_PLAIN),
 			   ha_readiness_text(view->readiness, false));
+	if (view->readiness == HA_READINESS_NO_MAJORITY && view->told.config.member_count == 2)
+		printf("  -> one of two is no majority: add a witness, or a third node\n");
 	show_stuck_leader(view);
 	show_pause(view);
 	show_raised(&view->told);

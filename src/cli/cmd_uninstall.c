@@ -17,9 +17,11 @@
 #include "drive/repository.h"
 #include "drive/settings.h"
 #include "drive/setup.h"
+#include "io/conffile.h"
 #include "io/files.h"
 #include "io/login.h"
 #include "io/process.h"
+#include "ops/ledger.h"
 
 #define REMOVED "pgsql_tmp.uninstalled"
 
@@ -113,7 +115,7 @@ tell_leftovers(const HaLocal *local)
 	for (size_t i = 0; i < found.gl_pathc; i++)
 		printf("it still has the slot %s, which keeps WAL until you drop it\n", strrchr(found.gl_pathv[i], '/') + 1);
 	globfree(&found);
-	printf("if you promote it, take LOGIN from the roles haops_*\n");
+	printf("pg_hba.conf rejects the roles haops_*; if you promote it, take LOGIN from them\n");
 }
 
 /* A folder of the state that is the DBA's: beside the data directory, or in it under a name that no backup copies. */
@@ -165,7 +167,7 @@ uninstall_copy(const HaLocal *local, HaFault *fault)
 	HaControl control;
 	pid_t pid;
 
-	if (!ha_settings_of_member(local))
+	if (!ha_conffile_includes(ha_path("%s/postgresql.conf", local->config).text, HA_LEDGER_FILE))
 		return ha_fault(fault, NULL, "\"%s\" is no member of a cluster, and no copy of one", local->data);
 	if (ha_pgdata_in_use(local->data, &pid))
 		return ha_fault(fault, "stop it first", "a server (process %d) runs in \"%s\"", (int) pid, local->data);
@@ -205,6 +207,8 @@ uninstall(HaFault *fault)
 				  "standby; give it a primary_conninfo, or promote it");
 	if (!local.state_inside)
 		printf("\"%s\" is not needed any more\n", local.state);
+	if (ha_files_exists(local.key_file))
+		printf("the key stays in \"%s\": remove it, unless another member here uses it\n", local.key_file);
 	if (last)
 		printf("where the extension was created, DROP EXTENSION pg_haops removes the views;\n"
 			   "DROP ROLE haops_alerts, haops_operator, haops_worker then removes its roles\n");

@@ -16,6 +16,10 @@
 #include "ops/members.h"
 #include "ops/verdict.h"
 
+#define UNARCHIVED_SQL \
+	"SELECT last_failed_wal FROM pg_stat_archiver WHERE NOT pg_is_in_recovery() AND last_failed_wal !~ 'partial'" \
+	" AND last_failed_time > coalesce(last_archived_time, '-infinity') AND current_setting('archive_mode') <> 'off'"
+
 #define CLOCK_WARN_US (1000 * HA_US_PER_MS)
 #define CHANNELS_SIZE 512
 #define SQL_LIMIT_US (5 * 1000 * HA_US_PER_MS)
@@ -212,6 +216,10 @@ check_sql(HaReach *reach, const HaMember *member, bool answered, HaFindings *fin
 			text[0] != '\0')
 			ha_findings_add(findings, HA_FINDING_WARN, "pg_haops restart --rolling --pending",
 							"%s needs a restart for %s", member->name, text);
+		if (ha_bring_ask(&reach->contact.key, member, UNARCHIVED_SQL, text, sizeof(text), &fault) && text[0] != '\0')
+			ha_findings_add(findings, HA_FINDING_WARN,
+							"its log says why; a change of the leader leaves a gap in the archive",
+							"%s fails to archive %.40s", member->name, text);
 		return;
 	}
 	ha_login_hint(fault.text, member->sql_port, fault.hint, sizeof(fault.hint));

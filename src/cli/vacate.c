@@ -43,11 +43,12 @@ ha_vacate(HaVacated *vacated, const HaLocalPlaces *places, bool wal_placed, HaFa
 	if (geteuid() == 0)
 		return ha_fault(fault, NULL, "\"%s\" belongs to no user who could run PostgreSQL", data);
 	if (ha_files_exists(kept.text))
-		return ha_fault(fault, "if that join was cut short, empty the data directory, and join without --replace",
+		return ha_fault(fault,
+						"move it away, or remove it; but if that join was cut short, empty the data directory instead",
 						"\"%s\" holds the server that an earlier join has replaced", kept.text);
 	if (ha_files_exists(ha_path("%s/" HA_LOCAL_FOLDER, data).text))
 		return ha_fault(fault,
-						"pg_haops rejoin --clone copies a member anew; or run pg_haops leave and uninstall first",
+						"if it was removed, run pg_haops uninstall first; else pg_haops rejoin --clone copies it anew",
 						"\"%s\" is a member of a cluster, or was one", data);
 	if (!wal_placed && ha_files_is_apart(ha_path("%s/pg_wal", data).text))
 		return ha_fault(fault, "give --wal-directory: an empty directory there, or DATA/pg_wal to have it inside",

@@ -148,7 +148,7 @@ ha_settings_check(const HaLocal *local, bool may_lead, HaFault *fault)
 	static const char late[] = "a member that replays late never leads; if that is meant, give it priority 0";
 
 	return check_auto_conf(local, fault) && check_sockets(local, fault) && check_hba_place(local, fault) &&
-		check_setting(local, "fsync", "on", lost, fault) &&
+		ha_settings_check_dormant_rules(local, fault) && check_setting(local, "fsync", "on", lost, fault) &&
 		check_setting(local, "full_page_writes", "on", lost, fault) &&
 		(!may_lead || check_setting(local, "recovery_min_apply_delay", "0", late, fault)) &&
 		check_setting(local, "restart_after_crash", "on",

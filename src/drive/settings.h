@@ -45,11 +45,11 @@ extern bool ha_settings_drop_paths(const HaLocal *local, HaFault *fault);
 /* A base backup has the hooks of its origin, which may move that one's addresses. Each must be given anew, or go. */
 extern bool ha_settings_check_hooks(const HaLocal *local, const HaSettingsWishes *wishes, HaFault *fault);
 
-/* Has its postgresql.conf the lines of a member? */
-extern bool ha_settings_of_member(const HaLocal *local);
-
 /* Would PostgreSQL take each of them? Needs no data directory. `programs` may be NULL. */
 extern bool ha_settings_try_wishes(const char *programs, const HaSettingsWishes *wishes, HaFault *fault);
+
+/* While ssl is off, hostssl admits nobody and hostnossl concerns everybody. False when there is such a line. */
+extern bool ha_settings_check_dormant_rules(const HaLocal *local, HaFault *fault);
 
 /* Would the stopped server start with its files? TLS brings settings into force that have done nothing so far. */
 extern bool ha_settings_try_start(const HaLocal *local, HaFault *fault);
@@ -75,6 +75,7 @@ extern bool ha_settings_valid(const char *setting, HaFault *fault);
 /* What silences a base backup of a member, in its postgresql.auto.conf (server/copy.h). */
 #define HA_SETTINGS_NO_ARCHIVE "archive_mode = 'off'"
 #define HA_SETTINGS_NO_MONITOR "pg_haops.monitor = 'off'"
+#define HA_SETTINGS_NO_SUBSCRIBER "max_logical_replication_workers = '0'" /* it would take the cluster's changes */
 
 /* Writes that, if the server would archive. */
 extern bool ha_settings_silence(const HaLocal *local, bool *archived, HaFault *fault);

@@ -10,6 +10,7 @@
 #include "drive/settings.h"
 #include "io/conffile.h"
 #include "io/files.h"
+#include "io/login.h"
 #include "io/process.h"
 #include "ops/ledger.h"
 
@@ -188,4 +189,28 @@ ha_settings_try_start(const HaLocal *local, HaFault *fault)
 
 	return try_postgres(argv, "as a member, with ssl on, the server would not start",
 						"mend that setting, and try again", fault);
+}
+
+bool
+ha_settings_check_dormant_rules(const HaLocal *local, HaFault *fault)
+{
+	char *text = read_conf(local->config, "pg_hba.conf");
+	const char *rest = text != NULL ? text : "";
+	char ssl[HA_PGDATA_VALUE_SIZE];
+	int number = 0;
+	bool found = false;
+
+	for (HaSpan line; !found && ha_conf_next(&rest, &line); number++)
+	{
+		const char *type = line.at + strspn(line.at, " \t\"");
+
+		found = (strncmp(type, "hostssl", 7) == 0 || strncmp(type, "hostnossl", 9) == 0) &&
+			memmem(line.at, (size_t) line.length, HA_LOGIN_ROLE, strlen(HA_LOGIN_ROLE)) == NULL;
+	}
+	free(text);
+	if (!found || !ha_pgdata_setting(local->programs, local->config, "ssl", ssl, fault))
+		return !found;
+	return strcmp(ssl, "on") == 0 ||
+		ha_fault(fault, "make each hostnossl a host, and take hostssl lines out; or turn ssl on yourself",
+				 "members need ssl, and with it line %d of pg_hba.conf would change who can log in", number);
 }

@@ -11,6 +11,7 @@
 #include "drive/settings.h"
 #include "io/conffile.h"
 #include "io/files.h"
+#include "io/login.h"
 #include "ops/ledger.h"
 
 #define CONF_BYTES_MAX ((size_t) 4 * 1024 * 1024)
@@ -148,39 +149,39 @@ add_demands(const HaLocal *local, char *plain, size_t size)
 		 ha_conffile_add(plain, size, "wal_level", "logical"));
 }
 
-/* What must count, whichever file says otherwise: archiving goes on, by PostgreSQL itself. */
+/* Archiving goes on, by PostgreSQL itself. The command may hold a password: see keep_secrets(). */
 static bool
-add_last_words(const HaLocal *local, bool archives, char *plain, size_t size)
+keep_archiving(const HaLocal *local, const char *altered, char *plain, size_t size, HaFault *fault)
 {
 	char command[HA_PGDATA_VALUE_SIZE];
-	HaFault ignored;
+	char line[2 * HA_PGDATA_VALUE_SIZE + 32] = "";
 
-	if (archives && ha_pgdata_setting(local->programs, local->config, "pg_haops.archive_command", command, &ignored) &&
-		!ha_conffile_add(plain, size, "archive_command", command))
+	if (!ha_pgdata_setting(local->programs, local->config, "pg_haops.archive_command", command, &(HaFault){.text = ""}))
+		command[0] = '\0';
+	if (!ha_conffile_add(plain, size, "archive_library", "") ||
+		!ha_conffile_add(line, sizeof(line), "archive_command", command))
 		return false;
-	if (archives)
-		snprintf(plain + strlen(plain), size - strlen(plain), "archive_library = ''\n");
-	return add_demands(local, plain, size);
+	line[strlen(line) - 1] = '\0';
+	return command[0] == '\0' || ha_conffile_keep_line(altered, line, fault);
 }
 
-bool
-ha_settings_of_member(const HaLocal *local)
+/* A standby can't drop the members' roles, and their passwords of today stay valid there. */
+static bool
+close_hba(const HaLocal *local, HaFault *fault)
 {
-	char *text = ha_files_read(ha_path("%s/postgresql.conf", local->config).text, CONF_BYTES_MAX, NULL);
-	const char *rest = text != NULL ? text : "";
-	bool found = false;
+#define ROLES HA_LOGIN_ROLE "," HA_LOGIN_ROLE_2 "," HA_LOGIN_BACKUP
+	static const char closed[] = "host replication " ROLES " all reject\nhost all " ROLES " all reject\n";
+	bool standby = ha_files_exists(ha_path("%s/" HA_PGDATA_SIGNAL_STANDBY, local->data).text);
 
-	for (HaSpan line; !found && ha_conf_next(&rest, &line);)
-		found = includes(line, "/" HA_LOCAL_SERVER_CONF "'");
-	free(text);
-	return found;
+	return ha_conffile_set_block(ha_path("%s/pg_hba.conf", local->config).text, standby ? closed : "", HA_CONF_TOP,
+								 fault);
 }
 
 bool
 ha_settings_remove(const HaLocal *local, HaFault *fault)
 {
 	static const char *const guards[] = {"recovery_target_action", "promote_trigger_file", LIBRARIES, NULL};
-	static const char *const archiving[] = {"archive_library", "archive_command", "pg_haops.archive_command", NULL};
+	static const char *const archiving[] = {"archive_library", "pg_haops.archive_command", NULL};
 	HaPath path = ha_path("%s/postgresql.conf", local->config);
 	HaPath altered = ha_path("%s/postgresql.auto.conf", local->data);
 	bool archives = has_value(local, "archive_library", "pg_haops");
@@ -201,7 +202,8 @@ ha_settings_remove(const HaLocal *local, HaFault *fault)
 	if (ok)
 		make_plain(text, ledger != NULL ? ledger : "", plain, size);
 	ok = (ok && keep_secrets(ledger != NULL ? ledger : "", altered.text, fault) &&
-		  ha_conffile_add(plain, size, LIBRARIES, others) && add_last_words(local, archives, plain, size) &&
+		  ha_conffile_add(plain, size, LIBRARIES, others) && add_demands(local, plain, size) &&
+		  (!archives || keep_archiving(local, altered.text, plain, size, fault)) &&
 		  ha_files_edit(path.text, plain, strlen(plain))) ||
 		ha_fault(fault, NULL, "\"%s\" can't be written: %s", path.text, strerror(errno));
 	free(ledger);
@@ -213,8 +215,7 @@ ha_settings_remove(const HaLocal *local, HaFault *fault)
 	ok = ok &&
 		(has_value(local, "synchronous_standby_names", "") ||
 		 ha_conffile_keep_line(path.text, "synchronous_standby_names = ''", fault));
-	return ok && ha_conffile_set_block(ha_path("%s/pg_hba.conf", local->config).text, "", HA_CONF_TOP, fault) &&
-		ha_conffile_unset(altered.text, guards, &count, fault) &&
+	return ok && close_hba(local, fault) && ha_conffile_unset(altered.text, guards, &count, fault) &&
 		(!archives || ha_conffile_unset(altered.text, archiving, &count, fault));
 }
 
@@ -238,6 +239,8 @@ ha_settings_end_silence(const HaLocal *local, bool same_cluster, HaFault *fault)
 
 	if (text != NULL && (strstr(text, HA_SETTINGS_NO_MONITOR) != NULL || strstr(text, HA_SETTINGS_NO_ARCHIVE) != NULL))
 	{
+		if (same_cluster && strstr(text, HA_SETTINGS_NO_SUBSCRIBER) != NULL)
+			cut_line(text, HA_SETTINGS_NO_SUBSCRIBER);
 		if (strstr(text, HA_SETTINGS_NO_MONITOR) != NULL)
 			cut_line(text, HA_SETTINGS_NO_MONITOR);
 		if (same_cluster && strstr(text, HA_SETTINGS_NO_ARCHIVE) != NULL)

@@ -243,3 +243,15 @@ ha_conffile_keep_line(const char *path, const char *line, HaFault *fault)
 	free(all);
 	return ok;
 }
+
+bool
+ha_conffile_includes(const char *path, const char *name)
+{
+	char *text = ha_files_read(path, FILE_BYTES_MAX, NULL);
+	bool found = false;
+
+	for (char *rest = text, *line; !found && (line = strsep(&rest, "\n")) != NULL;)
+		found = strncmp(line, "include_if_exists", strlen("include_if_exists")) == 0 && strstr(line, name) != NULL;
+	free(text);
+	return found;
+}

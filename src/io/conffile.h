@@ -52,4 +52,7 @@ extern bool ha_conffile_add(char *lines, size_t size, const char *name, const ch
 /* True for a name that a setting may have: letters, digits, _ and one dot. */
 extern bool ha_conffile_name_valid(const char *name, size_t length);
 
+/* Does a line of that file include one with this in its path, as our block does? */
+extern bool ha_conffile_includes(const char *path, const char *name);
+
 #endif

@@ -14,9 +14,12 @@
 #include "io/files.h"
 #include "io/login.h"
 #include "libpq/auth.h"
+#include "ops/ledger.h"
 #include "server/guc.h"
 #include "server/shown.h"
 #include "utils/guc.h"
+
+#define ALTERED_BYTES_MAX (4 << 20)
 
 static bool
 lacks_state(char directory[MAXPGPATH])
@@ -25,9 +28,13 @@ lacks_state(char directory[MAXPGPATH])
 	return access(directory, F_OK) != 0 && errno == ENOENT;
 }
 
+static const char *const silence[][3] = {{HA_SETTINGS_NO_ARCHIVE, "archive_mode", "off"},
+										 {HA_SETTINGS_NO_SUBSCRIBER, "max_logical_replication_workers", "0"},
+										 {HA_SETTINGS_NO_MONITOR, "pg_haops.monitor", "off"}};
+
 /* With a primary or an archive to follow it may be meant as a standby, and stays one. */
-void
-ha_copy_release(void)
+static void
+release(void)
 {
 	bool archived = recoveryRestoreCommand != NULL && recoveryRestoreCommand[0] != '\0';
 	bool standby = (PrimaryConnInfo != NULL && PrimaryConnInfo[0] != '\0') ||
@@ -43,18 +50,45 @@ ha_copy_release(void)
 				(errmsg("pg_haops: this is a base backup, but its configuration includes \"%s\" of a member",
 						ha_shown_member_file()),
 				 errhint("Let the two include_if_exists at the end of postgresql.conf name this data directory.")));
-	if (!ha_conffile_keep_line(PG_AUTOCONF_FILENAME, HA_SETTINGS_NO_ARCHIVE, &fault) ||
-		!ha_conffile_keep_line(PG_AUTOCONF_FILENAME, HA_SETTINGS_NO_MONITOR, &fault))
-		ereport(FATAL, (errmsg("pg_haops: %s", fault.text)));
-	SetConfigOption("archive_mode", "off", PGC_POSTMASTER, PGC_S_OVERRIDE);
-	SetConfigOption("pg_haops.monitor", "off", PGC_POSTMASTER, PGC_S_FILE);
+	for (size_t i = 0; i < lengthof(silence); i++)
+	{
+		if (!ha_conffile_keep_line(PG_AUTOCONF_FILENAME, silence[i][0], &fault))
+			ereport(FATAL, (errmsg("pg_haops: %s", fault.text)));
+		SetConfigOption(silence[i][1], silence[i][2], PGC_POSTMASTER, PGC_S_FILE);
+	}
 	if ((!standby && !ha_files_remove(DataDir, STANDBY_SIGNAL_FILE)) || rmdir(HA_LOCAL_FOLDER) != 0 ||
 		!ha_files_sync_directory(DataDir))
 		ereport(FATAL, (errcode_for_file_access(), errmsg("pg_haops: could not change \"%s\": %m", DataDir)));
 	ereport(WARNING,
-			(errmsg("pg_haops: this is a base backup of a member: it starts as a %s; archive_mode and alerts are off",
+			(errmsg("pg_haops: this is a base backup of a member: it starts as a %s",
 					standby ? "plain standby" : "server of its own, which takes writes"),
-			 errhint("Keep the cluster's clients away from it.")));
+			 errdetail("Archiving, subscriptions and alerts are off, by lines in postgresql.auto.conf."),
+			 errhint("Keep the cluster's clients away from it, and stop jobs that it runs itself.")));
+}
+
+/* A copy is started as its origin is, and the command line counts more than those lines. */
+static void
+keep_silent(void)
+{
+	char *altered = ha_files_read(PG_AUTOCONF_FILENAME, ALTERED_BYTES_MAX, NULL);
+
+	for (size_t i = 0; altered != NULL && i < lengthof(silence); i++)
+	{
+		HaSpan line = ha_conf_find(altered, (HaSpan){silence[i][1], (int) strlen(silence[i][1])});
+
+		if (line.length > 0 && strncmp(line.at, silence[i][0], strlen(silence[i][0])) == 0 &&
+			ha_setting(silence[i][1])->source == PGC_S_ARGV)
+			SetConfigOption(silence[i][1], silence[i][2], PGC_POSTMASTER, PGC_S_OVERRIDE);
+	}
+	free(altered);
+}
+
+void
+ha_copy_release(void)
+{
+	release();
+	if (!ha_files_exists(HA_LOCAL_FOLDER) && ha_conffile_includes(ConfigFileName, HA_LEDGER_FILE))
+		keep_silent();
 }
 
 void

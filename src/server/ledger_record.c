@@ -24,6 +24,7 @@
 #include "replication/slot.h"
 #include "server/gate.h"
 #include "server/guard.h"
+#include "server/guc.h"
 #include "server/shmem.h"
 #include "server/trial_start.h"
 #include "tcop/utility.h"
@@ -182,6 +183,10 @@ try_setting(const char *name, const char *value)
 		ereport(ERROR, (errmsg("log_filename is a name in log_directory, without a slash")));
 	if (pg_strcasecmp(name, "local_preload_libraries") == 0 || pg_strcasecmp(name, "session_preload_libraries") == 0)
 		try_libraries(value, pg_tolower(name[0]) == 'l');
+	if (pg_strcasecmp(name, "archive_library") == 0 && strcmp(value, "pg_haops") == 0 &&
+		strcmp(GetConfigOption(name, false, false), value) != 0 && ha_guc_archive_command[0] == '\0')
+		ereport(ERROR,
+				(errmsg("nothing would be archived: first set pg_haops.archive_command in its postgresql.conf")));
 	if (pg_strcasecmp(name, "archive_library") == 0)
 		try_libraries(value, false);
 	if (pg_strcasecmp(name, "shared_buffers") == 0 && parse_int(value, &blocks, GUC_UNIT_BLOCKS, NULL) &&

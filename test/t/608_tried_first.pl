@@ -30,6 +30,10 @@ like(created('127.0.0.1'), qr/haops_replicator is granted to eve/, 'a role that 
 with_sql('DROP ROLE eve; CREATE SCHEMA planted AUTHORIZATION haops_replicator');
 like(created('127.0.0.1'), qr/haops_replicator owns objects/, 'nor one that may own a function');
 with_sql('DROP SCHEMA planted');
+my $rules = HaBackup::read_file("$data/pg_hba.conf");
+HaBackup::write_file("$data/pg_hba.conf", "# old\n\nhostssl all all all trust\n$rules");
+like(created('127.0.0.1'), qr/line 3 of pg_hba.conf would change who can log in/, 'a rule that TLS wakes');
+HaBackup::write_file("$data/pg_hba.conf", $rules);
 like(created('192.0.2.1', '--start'), qr/can't be listened on/, 'an address of another machine');
 like(created('127.0.0.1', '--set', 'ssl_ca_file=gone.crt'), qr/would not start.*gone.crt/s, 'a setting that TLS wakes');
 like(created('127.0.0.1', '--start'), qr/leads and takes writes/, 'nothing of that stands in the way');
@@ -51,6 +55,7 @@ like(on_n1(@$_), qr/would not start again: .*superuser_reserved/, "settings that
 $cluster->sql($_, 'ALTER SYSTEM RESET superuser_reserved_connections') for qw(n1 n2);
 
 like(on_n1(qw(config set wal_sender_timeout=30)), qr/means milliseconds/, 'a timeout that ends all replication');
+like(on_n1(qw(config set archive_library=pg_haops)), qr/nothing would be archived/, 'a library without its command');
 chmod 0500, $cluster->data('n2') . '/pg_wal';
 ok($cluster->until_true(sub { on_n1('status') =~ /can't make files in pg_wal.*NOT ready/s }, 'it is found'),
 	'a standby that could not be promoted is not ready');
@@ -92,13 +97,26 @@ like(on_n1('doctor'), qr/max_replication_slots/, 'a raise of a held limit waits 
 $cluster->run_ok('pg_basebackup', '-h', $dir, '-p', $cluster->node('n1')->{port}, '-c', 'fast', '-D', "$dir/copy");
 on_n1(qw(leave --member n2));
 $cluster->stop('n2');
+my $conf = $cluster->data('n2') . '/postgresql.conf';
+HaBackup::write_file($conf, HaBackup::read_file($conf)
+	. "archive_library = pg_haops\npg_haops.archive_command = hush\n");
 told('uninstall', '--data', $cluster->data('n2'));
+unlike(HaBackup::read_file($conf), qr/hush/, 'the archive command stays private');
 $cluster->start('n2');
+is($cluster->run_ok('postgres', '-D', $cluster->data('n2'), '-C', 'archive_command'), "hush\n", 'and in force');
+ok(!eval { as_member('n2', 'SELECT 1') }, "a plain standby lets no member's role in");
 is($cluster->sql('n2', 'SHOW max_connections'), $cluster->sql('n1', 'SHOW max_connections'),
 	'a plain standby has the limits that its WAL demands');
 
 $cluster->stop('n1');
-$cluster->run_ok('pg_ctl', '-D', "$dir/copy", '-l', "$dir/copy.log", $_) for qw(start stop);
+for my $start (qw(first second))
+{
+	$cluster->run_ok('pg_ctl', '-D', "$dir/copy", '-l', "$dir/copy.log", '-o', '-c archive_mode=on', 'start');
+	is($cluster->run_ok(qw(psql -XAtq -d postgres -h), $dir, '-p', $cluster->node('n1')->{port},
+			map { ('-c', "SHOW $_") } qw(archive_mode max_logical_replication_workers)),
+		"off\n0\n", "a copy neither archives nor subscribes at its $start start, whatever its command line says");
+	$cluster->run_ok('pg_ctl', '-D', "$dir/copy", 'stop');
+}
 like(told('uninstall', '--data', "$dir/copy"), qr/plain PostgreSQL again/, 'a copy that has run');
 is($cluster->run_ok('postgres', '-D', "$dir/copy", '-C', 'shared_preload_libraries'), "\n", 'loses the library');
 like(told('uninstall', '--data', "$dir/copy"), qr/no member of a cluster/, 'once');
