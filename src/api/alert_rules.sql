@@ -151,17 +151,18 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'{node}：{path} 所在磁盘已用 {value}，剩余 {free}',
 	'写满后写入会失败，或 PostgreSQL 会停止。请检查保留 WAL 的复制槽和归档、临时文件以及增长的表。',
 	'TABLE haops.disk_space;'),
-(true, 'checksum_failure', 'critical', '>', 0, NULL, NULL, NULL, '0', '0', '1 min', 'every node', '{}', '{}', '{}',
-	$$SELECT coalesce(max(c.datname::text) FILTER (WHERE c.checksum_failures > 0), 'pg_global') AS database, CASE
-		WHEN sum(c.checksum_failures) > 0 THEN 1 WHEN max(c.stats_reset) > pg_postmaster_start_time() THEN 0 END AS
-		value, min(c.checksum_last_failure) AS since FROM pg_catalog.pg_stat_database c$$,
+(true, 'checksum_failure', 'critical', '>', 0, NULL, NULL, NULL,
+	'0', '0', '1 min', 'every node', '{database}', '{}', '{}',
+	$$SELECT coalesce(c.datname::text, 'pg_global') AS database, CASE WHEN c.checksum_failures > 0 THEN 1
+		WHEN CASE c.datid WHEN 0 THEN max(c.stats_reset) OVER () ELSE c.stats_reset END > pg_postmaster_start_time()
+		THEN 0 END AS value, c.checksum_last_failure AS since FROM pg_catalog.pg_stat_database c$$,
 	'{node}: a damaged page was read in database {database}',
 	'Its disk or memory gave back what was not written; the log names the file. If it leads, switch over. Then '
 	'check the machine, and run pg_haops reinit {node}. A restart forgets the count, so the alert stays until you '
-	'run pg_stat_reset() there, after the repair.',
+	'run pg_stat_reset() in that database there, after the repair.',
 	'{node}：数据库 {database} 读到了损坏的页面',
 	'磁盘或内存返回了错误的数据，文件名见日志。如果它是主库，请先切换。然后检查主机，并执行 pg_haops reinit {node}。'
-	'重启会丢失计数，因此告警会一直保留，直到修复后在该节点执行 pg_stat_reset()。',
+	'重启会丢失计数，因此告警会一直保留，直到修复后在该节点的该数据库中执行 pg_stat_reset()。',
 	'TABLE haops.checksum_failures;'),
 (true, 'setting_pending', 'info', NULL, NULL, NULL, NULL, NULL, '0', '0', '10 min', 'every node', '{}', '{}', '{}',
 	$$SELECT string_agg(p.name, ', ' ORDER BY p.name) AS names FROM haops.settings_pending p HAVING count(*) > 0$$,

@@ -100,8 +100,9 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'TABLE haops.sequences;'),
 (true, 'table_bloat', 'warning', '>', 30, NULL, 25, 'percent',
 	'6 h', '1 min', '1 h', 'leader', '{schema, table}', '{}', '{}',
-	$$SELECT b.schema, b."table", pg_size_pretty(b.reclaimable_bytes) AS size, b.reclaimable_percent AS value FROM
-		haops.table_bloat b WHERE b.reclaimable_bytes > 1073741824 AND b.verdict <> 'uncertain'$$,
+	$$SELECT b.schema, b."table", pg_size_pretty(b.reclaimable_bytes) AS size,
+		CASE WHEN b.verdict <> 'uncertain' THEN b.reclaimable_percent END AS value
+		FROM haops.table_bloat b WHERE b.reclaimable_bytes > 1073741824$$,
 	'{node}: {value} of table {schema}.{table} is bloat, {size}',
 	'That is an estimate; haops.relation_bloat() measures it.',
 	'{node}：表 {schema}.{table} 膨胀 {value}，约 {size}',

@@ -102,6 +102,7 @@ typedef struct HaBookPage
 	StringInfoData notifications;
 	StringInfoData dropped; /* pending ones that never fired */
 	int count;
+	List *rules;
 } HaBookPage;
 
 extern void ha_book_page_begin(HaBookPage *page, const char *node, int64 now_us);

@@ -13,6 +13,33 @@
 
 /* ---- Who is not to hear of it ---- */
 
+static const HaRule *
+rule_for(List *rules, const HaAlertEntry *entry)
+{
+	ListCell *cell;
+
+	foreach (cell, rules)
+	{
+		if (strcmp(((HaRule *) lfirst(cell))->name, entry->rule) == 0)
+			return lfirst(cell);
+	}
+	return NULL;
+}
+
+/* Does all that `target` goes to hear of `source`? A rule without channels stands for an event, which all get. */
+static bool
+reaches(const HaRule *source, const HaRule *target)
+{
+	int shared = 0;
+
+	if (source == NULL || source->all_channels || source->channels.count == 0)
+		return source != NULL;
+	for (int i = 0; i < target->channels.count; i++)
+		for (int j = 0; j < source->channels.count; j++)
+			shared += strcmp(target->channels.word[i], source->channels.word[j]) == 0;
+	return !target->all_channels && shared >= target->channels.count;
+}
+
 /* The labels for matchers: rule and severity, which no column of that name hides, and the alert's own. */
 static uint32
 all_labels(const HaAlertEntry *entry, HaLabelText label[HA_LABELS_MAX + 3])
@@ -85,20 +112,21 @@ static char *
 suppressed_by(const HaAlertEntry *entry, const HaRule *rule, const HaBookPage *page)
 {
 	char *why = silenced_by(entry, rule, page);
+	char *before = entry->suppressed != NULL && !is_silence(entry->suppressed) ? pstrdup(entry->suppressed) : NULL;
 	HASH_SEQ_STATUS seq;
 	HaAlertEntry *source;
 
 	if (why != NULL || rule->inhibited_by.count == 0)
 		return why;
-	if ((!entry->evaluated || entry->seen == HA_SEEN_UNKNOWN) && !is_silence(entry->suppressed))
-		return entry->suppressed != NULL ? pstrdup(entry->suppressed) : NULL;
+	if (!entry->evaluated && !is_silence(entry->suppressed))
+		return before;
 	ha_book_begin_walk(&seq);
 	while ((source = hash_seq_search(&seq)) != NULL)
 	{
-		if (why == NULL && explains(source, entry, rule))
+		if (why == NULL && explains(source, entry, rule) && reaches(rule_for(page->rules, source), rule))
 			why = psprintf("inhibited by %s", source->rule);
 	}
-	return why;
+	return why == NULL && entry->seen == HA_SEEN_UNKNOWN ? before : why;
 }
 
 /* ---- One alert ---- */
@@ -199,19 +227,6 @@ step(HaBookPage *page, HaAlertEntry *entry, const HaRule *rule)
 
 /* ---- All of them ---- */
 
-static const HaRule *
-rule_for(List *rules, const HaAlertEntry *entry)
-{
-	ListCell *cell;
-
-	foreach (cell, rules)
-	{
-		if (strcmp(((HaRule *) lfirst(cell))->name, entry->rule) == 0)
-			return lfirst(cell);
-	}
-	return NULL;
-}
-
 /* Why nobody will ever say that it is over; HA_END_RESOLVED when somebody will. */
 static HaEndReason
 orphaned(const HaAlertEntry *entry, const HaRule *rule, const HaStatus *status)
@@ -238,7 +253,7 @@ orphaned(const HaAlertEntry *entry, const HaRule *rule, const HaStatus *status)
 
 /* Alerts that others can inhibit come after the others. Between two evaluations only one that fires is looked at. */
 static void
-step_all(HaBookPage *page, List *rules, const HaStatus *status, bool explained)
+step_all(HaBookPage *page, const HaStatus *status, bool explained)
 {
 	HASH_SEQ_STATUS seq;
 	HaAlertEntry *entry;
@@ -246,7 +261,7 @@ step_all(HaBookPage *page, List *rules, const HaStatus *status, bool explained)
 	ha_book_begin_walk(&seq);
 	while ((entry = hash_seq_search(&seq)) != NULL)
 	{
-		const HaRule *rule = rule_for(rules, entry);
+		const HaRule *rule = rule_for(page->rules, entry);
 		HaEndReason reason = orphaned(entry, rule, status);
 
 		if (explained != (rule != NULL && rule->inhibited_by.count > 0))
@@ -265,8 +280,9 @@ ha_book_round(List *rules, List *results, const HaStatus *status, int64 now_us)
 
 	ha_book_note(results, status);
 	ha_book_page_begin(&page, ha_alert_node(status), now_us);
-	step_all(&page, rules, status, false);
-	step_all(&page, rules, status, true);
+	page.rules = rules;
+	step_all(&page, status, false);
+	step_all(&page, status, true);
 	ha_book_page_write(&page);
 	return page.count;
 }

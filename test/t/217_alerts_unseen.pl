@@ -12,6 +12,15 @@ my $cluster = $story->cluster;
 sub told { return join '', ($cluster->run('pg_haops', @_, '--data', $cluster->data('n1')))[ 1, 2 ] }
 sub heard { return join "\n", map { $_->{text} } $story->receiver->taken }
 
+$story->channel(dev => 'feishu');
+$story->until_sql("SELECT count(*) FROM haops.alert_channel WHERE name = 'dev'", 'a second channel');
+$story->rule('theirs', summary => 'for developers', channels => '{dev}');
+$story->rule('ours', summary => 'for all', inhibited_by => '{theirs}');
+$story->wrong($_, x => 95) for qw(theirs ours);
+ok($story->until_taken('feishu:ops', qr/for all/), 'an alert that only others hear of inhibits nothing');
+$story->sql("DELETE FROM haops.alert_rule WHERE name IN ('theirs', 'ours')");
+$story->until_sql('SELECT count(*) = 0 FROM haops.alerts', 'both have ended');
+
 $story->rule('cause', summary => 'the cause');
 $story->rule('effect', summary => 'the effect', inhibited_by => '{cause}');
 $story->wrong('cause', x => 95);
@@ -19,7 +28,8 @@ $story->until_taken('feishu:ops', qr/the cause/);
 $story->wrong('effect', x => 95);
 $story->until_sql("SELECT count(*) FROM haops.alerts WHERE suppressed_by ~ 'cause'", 'it is inhibited');
 $story->sql('UPDATE trouble SET value = NULL');
-$story->until_sql('SELECT count(unknown_since) = 2 FROM haops_internal.alert', 'both are unknown');
+$story->until_sql('SELECT count(unknown_since) = 2 FROM haops_internal.alert WHERE ended_at IS NULL',
+	'both are unknown');
 
 $story->sql("UPDATE haops.alert_rule SET enabled = true, pending_for = '0', every = '1 s'
 	WHERE name = 'archive_failing'; SELECT pg_switch_wal()");
