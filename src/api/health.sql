@@ -229,11 +229,14 @@ COMMENT ON COLUMN haops.connections.idle_in_transaction IS 'connections that are
 CREATE VIEW haops.checkpoints AS
 	SELECT c.timed, c.requested, c.done, round(100.0 * c.requested / nullif(c.timed + c.requested, 0), 1)
 			AS requested_percent,
-		round(100 * least(c.requested, floor(3 * w.wal_bytes / pg_size_bytes(current_setting('max_wal_size'))))
-			/ nullif(c.timed + c.requested, 0), 1) AS by_wal_percent,
+		CASE WHEN c.since <= w.stats_reset + '1 min' THEN round(100 * least(c.requested, floor(w.wal_bytes / s.bytes /
+			greatest(1, floor(pg_size_bytes(current_setting('max_wal_size')) / s.bytes		-- CheckPointSegments
+				/ (1 + current_setting('checkpoint_completion_target')::numeric)))))
+			/ nullif(c.timed + c.requested, 0), 1) END AS by_wal_percent,
 		c.timed + c.requested >= 10 AS enough_to_judge, c.restartpoints, c.write_s, c.sync_s, c.buffers_written,
 		c.buffers_by_backends, c.since
-	FROM haops_internal.checkpoint_counters() c, pg_catalog.pg_stat_wal w;
+	FROM haops_internal.checkpoint_counters() c, pg_catalog.pg_stat_wal w,
+		pg_catalog.pg_size_bytes(current_setting('wal_segment_size')) AS s (bytes);
 COMMENT ON VIEW haops.checkpoints IS
 'checkpoint counters; many requested checkpoints mean that max_wal_size is too small';
 COMMENT ON COLUMN haops.checkpoints.timed IS
@@ -242,7 +245,8 @@ COMMENT ON COLUMN haops.checkpoints.requested IS 'checkpoints started by the vol
 COMMENT ON COLUMN haops.checkpoints.done IS 'completed checkpoints; NULL before PostgreSQL 18';
 COMMENT ON COLUMN haops.checkpoints.requested_percent IS 'requested as a percentage of all checkpoints';
 COMMENT ON COLUMN haops.checkpoints.by_wal_percent IS
-'as many of those as the volume of WAL can have caused: restarts, backups and CHECKPOINT are requested, too';
+'as many of those as the volume of WAL can have caused: restarts, backups and CHECKPOINT are requested, too;
+NULL: these counters were reset, and those of pg_stat_wal were not';
 COMMENT ON COLUMN haops.checkpoints.enough_to_judge IS 'whether ten or more checkpoints were counted';
 COMMENT ON COLUMN haops.checkpoints.restartpoints IS 'completed restartpoints of a standby; NULL before PostgreSQL 17';
 COMMENT ON COLUMN haops.checkpoints.write_s IS 'seconds spent writing files';
@@ -301,7 +305,11 @@ CREATE VIEW haops.sequences AS
 		JOIN pg_catalog.pg_attrdef ad ON ad.oid = d.objid
 		WHERE d.classid = 'pg_catalog.pg_attrdef'::regclass AND d.refclassid = 'pg_catalog.pg_class'::regclass
 			AND d.refobjid = c.oid AND ad.adbin::text ~ ':funcid 1574 ' AND ad.adbin::text !~ 'OPEXPR' -- plain nextval
-			AND NOT (SELECT p.relispartition FROM pg_catalog.pg_class p WHERE p.oid = ad.adrelid)
+			AND NOT EXISTS (SELECT FROM pg_catalog.pg_inherits h		-- its parent stands for it
+				JOIN pg_catalog.pg_attrdef pd ON pd.adrelid = h.inhparent
+				WHERE h.inhrelid = ad.adrelid AND pg_catalog.strpos(pd.adbin::text, ':funcid 1574 ') > 0
+					AND c.oid IN (SELECT x.refobjid FROM pg_catalog.pg_depend x
+						WHERE x.classid = d.classid AND x.objid = pd.oid OFFSET 0))
 		UNION
 		SELECT k.conrelid, k.conkey[1] -- a narrower column that references it ends first
 		FROM pg_catalog.pg_depend d
@@ -316,9 +324,12 @@ CREATE VIEW haops.sequences AS
 	LEFT JOIN pg_catalog.pg_attribute a ON a.attrelid = used.relid AND a.attnum = used.attnum AND NOT a.attisdropped
 	LEFT JOIN pg_catalog.pg_class t ON t.oid = a.attrelid
 	LEFT JOIN pg_catalog.pg_namespace tn ON tn.oid = t.relnamespace
-	LEFT JOIN LATERAL ( -- a domain has the output function of its base type: int2out, int4out
-		SELECT CASE y.typoutput::oid WHEN 39 THEN 32767 WHEN 43 THEN 2147483647 END AS most
-		FROM pg_catalog.pg_type y WHERE y.oid = a.atttypid) AS w ON true
+	LEFT JOIN LATERAL ( -- a domain has the output function of its base type: int2out, int4out, numeric_out
+		SELECT CASE y.typoutput::oid WHEN 39 THEN 32767 WHEN 43 THEN 2147483647
+			WHEN 1702 THEN CASE WHEN m > 0 AND (m >> 16) - (m & 2047) BETWEEN 1 AND 18
+				THEN (10::numeric ^ ((m >> 16) - (m & 2047)))::bigint - 1 END END AS most
+		FROM pg_catalog.pg_type y, LATERAL (SELECT greatest(a.atttypmod, y.typtypmod) - 4) AS p (m)
+			WHERE y.oid = a.atttypid) AS w ON true
 	CROSS JOIN LATERAL (
 		SELECT CASE WHEN s.seqincrement > 0 THEN greatest(s.seqmin, least(s.seqstart, 0))
 				ELSE least(s.seqmax, greatest(s.seqstart, 0)) END AS start,

@@ -288,7 +288,11 @@ CREATE VIEW haops.unindexed_foreign_keys AS
 		-- No index of a column serves when it is converted for the comparison.
 		SELECT pg_catalog.string_agg(pg_catalog.quote_ident(a.attname), ', ' ORDER BY p.place),
 			pg_catalog.bool_or(w.typtype <> 'p' AND w.oid NOT IN (y.oid, y.typbasetype)
-				AND (w.typname, coalesce(nullif(y.typbasetype, 0), y.oid)) NOT IN (('text', 1043), ('inet', 650)))
+				AND (w.typname, coalesce(nullif(y.typbasetype, 0), y.oid)) NOT IN (('text', 1043), ('inet', 650))
+				OR EXISTS (SELECT FROM pg_catalog.pg_attribute b JOIN pg_catalog.pg_collation l ON l.oid =
+					b.attcollation
+					WHERE b.attrelid = k.confrelid AND b.attnum = k.confkey[p.place] AND NOT l.collisdeterministic
+						AND l.oid <> a.attcollation))
 		FROM pg_catalog.unnest(k.conkey) WITH ORDINALITY AS p (attnum, place)
 		JOIN pg_catalog.pg_attribute a ON a.attrelid = k.conrelid AND a.attnum = p.attnum
 		JOIN pg_catalog.pg_type y ON y.oid = a.atttypid

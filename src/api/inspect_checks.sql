@@ -241,12 +241,15 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 	FROM haops.temp_files WHERE bytes > 10737418240 $q$),
 (450, 'checkpoints', 'primary', 'Frequent checkpoints increase the volume of WAL.', $q$
 	SELECT 'warning' AS severity, 'max_wal_size' AS object,
-		format('%s percent of %s checkpoints came by the volume of WAL; max_wal_size is %s; a change needs a reload',
-			by_wal_percent,
+		format('up to %s percent of %s checkpoints came by the volume of WAL; max_wal_size is %s; '
+			'a change needs a reload', by_wal_percent,
 			timed + requested, current_setting('max_wal_size')) AS finding,
 		CASE WHEN d.free_bytes > 4 * s.size
 			THEN format('ALTER SYSTEM SET max_wal_size = %L', 2 * s.size / 1048576 || 'MB') END AS fix,
-		format('ALTER SYSTEM SET max_wal_size = %L', current_setting('max_wal_size')) AS undo, by_wal_percent AS weight
+		(SELECT CASE WHEN p.sourcefile LIKE '%/postgresql.auto.conf'
+			THEN format('ALTER SYSTEM SET max_wal_size = %L', current_setting(p.name))
+			ELSE 'ALTER SYSTEM RESET max_wal_size' END FROM pg_settings p WHERE p.name = 'max_wal_size') AS undo,
+		by_wal_percent AS weight
 	FROM haops.checkpoints
 	CROSS JOIN (SELECT pg_size_bytes(current_setting('max_wal_size')) AS size) AS s
 	LEFT JOIN haops.disk_space d ON d.place = 'wal'

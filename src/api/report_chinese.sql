@@ -182,7 +182,7 @@ AS $clauses$ VALUES
 ('of %s tables it is unknown how many dead rows they have', '有 %s 张表的死行数未知'),
 ('%s of %s could be given back (%s percent, estimated)', '%2$s 中约有 %1$s 可以回收（%3$s%%）'),
 ('%s in %s files, the oldest of %s', '%2$s 个文件共 %1$s，最早的来自 %3$s'),
-('%s percent of %s checkpoints came by the volume of WAL', '%2$s 个检查点中有 %1$s%% 由 WAL 量触发'),
+('up to %s percent of %s checkpoints came by the volume of WAL', '%2$s 个检查点中至多有 %1$s%% 由 WAL 量触发'),
 ('max_wal_size is %s', 'max_wal_size 为 %s'),
 ('a change needs a reload', '修改后需要重新加载'),
 ('%s deadlocks in %s', '%2$s 内发生 %1$s 次死锁'),

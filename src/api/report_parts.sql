@@ -15,7 +15,10 @@ AS $sections$ VALUES
 	SELECT member, role, state, sync, address FROM haops.cluster $q$),
 (20, 'Changes of the leader, and trouble', '主库变更与故障', false, $q$
 	SELECT date_trunc('second', "time")::text AS "time", member, message FROM haops.events
-	WHERE "time" > $1 AND (kind IN ('open', 'member', 'readiness') OR severity = 'critical') $q$),
+	WHERE "time" > $1 AND (kind IN ('open', 'member', 'readiness') OR severity = 'critical')
+	UNION ALL		-- HA_EVENTS_KEPT
+	SELECT date_trunc('second', min("time"))::text, NULL, 'older events are not kept: see the logs of the members'
+	FROM haops.events HAVING count(*) >= 256 AND min("time") > $1 $q$),
 (30, 'Alerts that fired', '已触发的告警', false, $q$
 	SELECT date_trunc('second', starts_at)::text AS "time", severity, summary AS message,
 		date_trunc('second', lasted)::text AS duration

@@ -138,7 +138,7 @@ may_begin(HaLoad *load, long clients_max, json_t *about, HaFault *fault)
 	if (clients_max > room)
 		return ha_fault(fault, "raise max_connections, or say --clients", "there is room for %ld clients, not for %ld",
 						(long) room, clients_max);
-	return ha_load_is_safe(load, (double) load->scale * BYTES_A_SCALE, fault);
+	return ha_load_is_safe(load, (double) load->scale * BYTES_A_SCALE, fault) && ha_load_is_alone(load, fault);
 }
 
 bool

@@ -76,6 +76,9 @@ extern bool ha_load_is_safe(const HaLoad *load, double reserve_bytes, HaFault *f
 /* Adds the present lags and waits to the step. */
 extern bool ha_load_look(const HaLoad *load, HaLoadStep *step, HaFault *fault);
 
+/* Looks for others all the time, for a second: a client may connect for each request. */
+extern bool ha_load_is_alone(const HaLoad *load, HaFault *fault);
+
 /* Until the standbys have replayed all, for a minute at the most. */
 extern bool ha_load_await_standbys(const HaLoad *load, HaFault *fault);
 

@@ -15,6 +15,7 @@
 #define ASK_US (600 * HA_SECOND_US) /* a checkpoint may take long */
 #define LOOK_US (10 * HA_SECOND_US) /* then the leader is taken for gone */
 #define CONNECT_US (2 * HA_SECOND_US)
+#define GLANCES 200
 #define DRAIN_US (60 * HA_SECOND_US)
 
 const char *
@@ -62,6 +63,17 @@ ha_load_is_safe(const HaLoad *load, double reserve_bytes, HaFault *fault)
 		(load->force ||
 		 (finds_nothing(load->conn, others, fault) &&
 		  (load->standby == NULL || finds_nothing(load->standby, others, fault))));
+}
+
+bool
+ha_load_is_alone(const HaLoad *load, HaFault *fault)
+{
+	for (int i = 0; !load->force && i < GLANCES && ha_process_pause(HA_SECOND_US / GLANCES); i++)
+	{
+		if (!finds_nothing(load->conn, others, fault))
+			return false;
+	}
+	return true;
 }
 
 /* A standby is known by its slot, or else by its connection. */

@@ -205,4 +205,13 @@ is(sql(q{SELECT count(*), count(create_statement) FROM haops.redundant_indexes W
 	'no undo has a function of his, or a backslash');
 $reader->do('BEGIN; DROP SEQUENCE ending');
 is(found('sequences', 'severity, object'), 'not checked|public.ending', 'what is locked is not called well');
+sql(q{CREATE SEQUENCE from_oracle RESTART WITH 990000;
+	CREATE TABLE moved (id numeric(6) DEFAULT nextval('from_oracle'))});
+is(sql(q{SELECT "limit" || ' ' || round(percent) FROM haops.sequences WHERE "sequence" = 'from_oracle'}), '999999 99',
+	'a sequence ends with the digits of its column, and is as far as RESTART says');
+sql(q{CREATE SEQUENCE low; CREATE TABLE cut (id int) PARTITION BY LIST (id); CREATE TABLE cut1 PARTITION OF cut DEFAULT;
+	ALTER TABLE cut1 ALTER id SET DEFAULT nextval('low'); CREATE TABLE heir () INHERITS (moved)});
+is(sql(q{SELECT string_agg("column", ' ' ORDER BY "column") FROM haops.sequences
+	WHERE "sequence" IN ('low', 'from_oracle')}), 'public.cut1.id public.moved.id',
+	'a child is listed when its parent does not stand for it');
 done_testing();
