@@ -195,6 +195,27 @@ store(HaChange *change, const char *next, HaSet asked, HaFault *fault)
 	return true;
 }
 
+/* A leader that has lost its file would wipe the others'. */
+static bool
+nobody_has_settings(const HaChange *change, HaFault *fault)
+{
+	const HaConfig *config = &change->leader->config;
+
+	for (const HaMember *member = config->member; member < config->member + config->member_count; member++)
+	{
+		char version[16];
+		HaFault ignored;
+
+		if ((member->flags & HA_MEMBER_DATA) != 0 && member->id != change->leader->id &&
+			ask(change, member, "SHOW " HA_LEDGER_VERSION, version, sizeof(version), &ignored) && atoi(version) > 0)
+			return ha_fault(fault,
+							"copy " HA_LEDGER_FILE " from that member's data directory to the leader's, and reload",
+							"%s has version %d of the cluster's settings, and the leader none", member->name,
+							atoi(version));
+	}
+	return true;
+}
+
 /* Version 0 is empty. When all have it, whoever leads has a file, and so ends a change that a failover has lost. */
 bool
 ha_change_apply(HaChange *change, const char *changes, HaFault *fault)
@@ -216,7 +237,7 @@ ha_change_apply(HaChange *change, const char *changes, HaFault *fault)
 	count = ha_ledger_change(is_first ? first : change->ledger, changes, stamp.text, next);
 	if (count <= 0)
 		return count == 0 ? puts("that changes nothing") >= 0 : ha_fault(fault, NULL, "the settings are too long");
-	if (!try_everywhere(change, next, &asked, fault))
+	if ((is_first && !nobody_has_settings(change, fault)) || !try_everywhere(change, next, &asked, fault))
 		return ha_fault_prefix(fault, "nothing was changed: ");
 	if ((is_first && !store(change, first, asked, fault)) || !store(change, next, asked, fault))
 		return false;

@@ -255,7 +255,7 @@ may_begin(HaFault *fault)
 		return false;
 	for (uint32_t i = 0; i < drill.before.config.member_count; i++)
 	{
-		if (!ha_bring_would_start(&given.reach.contact.key, &drill.before.config.member[i], fault))
+		if (!ha_reach_would_start(&given.reach, &drill.before.config.member[i], fault))
 			return false;
 	}
 	return ha_bring_ask(&given.reach.contact.key, ha_config_member(&drill.before.config, drill.before.id),

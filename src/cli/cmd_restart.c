@@ -240,7 +240,7 @@ cycle(const HaMember *member, HaRequestKind kind, HaFault *fault)
 	HaLsn began_lsn;
 	bool ok;
 
-	if (!ha_bring_would_start(&reach.contact.key, member, fault) || !take_turn(fault) || !can_spare(member, fault))
+	if (!ha_reach_would_start(&reach, member, fault) || !take_turn(fault) || !can_spare(member, fault))
 		return false;
 	began_lsn = leader.pg.flush_lsn;
 	op = ha_contact_open(&reach.contact, &place, reach.limit_us, fault);
@@ -305,7 +305,7 @@ hand_over(const HaConfig *config, HaFault *fault)
 	char gid[64];
 	bool closed;
 
-	if (!ha_bring_would_start(&reach.contact.key, old, fault) || !take_turn(fault))
+	if (!ha_reach_would_start(&reach, old, fault) || !take_turn(fault))
 		return false;
 	(void) ha_readiness(&leader, &id);
 	heir = ha_config_member(config, id);

@@ -299,7 +299,7 @@ check_members(HaReach *reach, const HaStatus *leader, HaId target, HaFault *faul
 							"replay is paused on %s, and a new leader would end that",
 							ha_members_name(leader, other->id));
 	}
-	return ha_bring_would_start(&reach->contact.key, ha_config_member(&leader->config, leader->id), fault);
+	return ha_reach_would_start(reach, ha_config_member(&leader->config, leader->id), fault);
 }
 
 static bool

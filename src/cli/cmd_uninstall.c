@@ -146,7 +146,7 @@ remove_folder(const HaLocal *local)
 		ha_files_remove_tree(removed.text) && ha_files_sync_directory(local->data);
 }
 
-/* Two primaries in one archive stop each other's archiving, and mislead a restore. */
+/* Two primaries in one archive stop each other's archiving, and mislead a restore; two subscribers share a slot. */
 static bool
 leave_archive(const HaLocal *local, HaFault *fault)
 {
@@ -157,6 +157,8 @@ leave_archive(const HaLocal *local, HaFault *fault)
 	if (archived)
 		printf("archive_mode is off, so that it never writes into the cluster's archive; when\n"
 			   "it is the only primary: ALTER SYSTEM SET archive_mode = on, and restart it\n");
+	printf("no subscription runs, for it would take the cluster's changes; when it is the\n"
+		   "only primary: ALTER SYSTEM RESET max_logical_replication_workers, and restart it\n");
 	return true;
 }
 

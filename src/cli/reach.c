@@ -11,6 +11,7 @@
 
 #include "cli/machine.h"
 #include "cli/reach.h"
+#include "drive/bring.h"
 #include "drive/witness.h"
 #include "io/address.h"
 #include "io/files.h"
@@ -247,4 +248,21 @@ ha_reach_can_listen(const HaMember *member, const HaSettingsWishes *wishes, bool
 	if (!here)
 		ha_command_warn(&why);
 	return !here;
+}
+
+bool
+ha_reach_would_start(const HaReach *reach, const HaMember *member, HaFault *fault)
+{
+	static const char failed[] = "error: ";
+	char answer[256] = "";
+	HaFault why;
+
+	if (member == NULL || (member->flags & HA_MEMBER_DATA) == 0)
+		return true;
+	if (!ha_bring_ask(&reach->contact.key, member, "SHOW pg_haops.shown_start", answer, sizeof(answer), &why))
+		ha_command_say("whether %s would start again is not known: it takes no question", member->name);
+	ha_fault_clean(answer);
+	return strncmp(answer, failed, strlen(failed)) != 0 ||
+		ha_fault(fault, "mend that there; it runs on meanwhile", "%s would not start again: %s", member->name,
+				 answer + strlen(failed));
 }

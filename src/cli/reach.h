@@ -79,4 +79,10 @@ extern bool ha_reach_wal_refused(const HaReach *reach, const HaMember *member, b
  * Unless it starts `here` and now, that is only a warning: its container may be another one. */
 extern bool ha_reach_can_listen(const HaMember *member, const HaSettingsWishes *wishes, bool here, HaFault *fault);
 
+/*
+ * Before a member is told to restart. It looks at its files afresh, and so refuses if they have errors; and it tries a
+ * start. False only when that has failed; says so when it can't be asked.
+ */
+extern bool ha_reach_would_start(const HaReach *reach, const HaMember *member, HaFault *fault);
+
 #endif

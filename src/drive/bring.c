@@ -338,22 +338,6 @@ ha_bring_undo(const char *directory)
 }
 
 bool
-ha_bring_would_start(const HaKey *key, const HaMember *member, HaFault *fault)
-{
-	static const char failed[] = "error: ";
-	char answer[256];
-	HaFault ignored;
-
-	if (member == NULL || (member->flags & HA_MEMBER_DATA) == 0 ||
-		!ha_bring_ask(key, member, "SHOW pg_haops.shown_start", answer, sizeof(answer), &ignored) ||
-		strncmp(answer, failed, strlen(failed)) != 0)
-		return true;
-	ha_fault_clean(answer);
-	return ha_fault(fault, "mend that there; it runs on meanwhile", "%s would not start again: %s", member->name,
-					answer + strlen(failed));
-}
-
-bool
 ha_bring_checkpoint(const HaKey *key, const HaMember *member, HaUs limit_us, HaFault *fault)
 {
 	struct pg_conn *conn = ha_bring_open(key, member, fault);

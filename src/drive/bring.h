@@ -47,12 +47,6 @@ extern struct pg_conn *ha_bring_open(const HaKey *key, const HaMember *member, H
 extern bool
 ha_bring_ask(const HaKey *key, const HaMember *member, const char *sql, char *text, size_t size, HaFault *fault);
 
-/*
- * Before a member is told to restart. It looks at its files afresh, and so refuses if they have errors; and it tries a
- * start. False only when that has failed.
- */
-extern bool ha_bring_would_start(const HaKey *key, const HaMember *member, HaFault *fault);
-
 /* `altered`: with the cluster's settings, and what ALTER SYSTEM has set. To be freed, after a fault too. */
 extern bool ha_bring_read(const HaKey *key, const HaMember *member, bool altered, HaShown *shown, HaFault *fault);
 extern void ha_bring_free(HaShown *shown);

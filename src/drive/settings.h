@@ -77,7 +77,7 @@ extern bool ha_settings_valid(const char *setting, HaFault *fault);
 #define HA_SETTINGS_NO_MONITOR "pg_haops.monitor = 'off'"
 #define HA_SETTINGS_NO_SUBSCRIBER "max_logical_replication_workers = '0'" /* it would take the cluster's changes */
 
-/* Writes that, if the server would archive. */
+/* Turns its subscriptions off; and its archiving, if it has any. */
 extern bool ha_settings_silence(const HaLocal *local, bool *archived, HaFault *fault);
 
 /* Takes that out, for a member. One of another cluster must still not write to the old one's archive. */

@@ -78,16 +78,19 @@ make_plain(const char *text, const char *ledger, char *plain, size_t size)
 	}
 }
 
-/* Everybody may read postgresql.conf. So these go where ALTER SYSTEM writes, unless that has overridden them. */
+/* Everybody may read postgresql.conf. So these go where ALTER SYSTEM writes, unless that, or a line of
+ * `conf` after the cluster's, has overridden them. */
 static bool
-keep_secrets(const char *ledger, const char *altered, HaFault *fault)
+keep_secrets(const char *ledger, const char *conf, const char *altered, HaFault *fault)
 {
+	const char *later = strstr(conf, HA_LEDGER_FILE "'");
 	char *text = ha_files_read(altered, CONF_BYTES_MAX, NULL);
 	bool ok = true;
 
 	for (HaSpan line; ok && ha_ledger_next_setting(&ledger, &line);)
 	{
 		if (ha_conf_may_be_secret(line) && !is_ours(line) &&
+			(later == NULL || ha_conf_find(later, ha_conf_name(line)).length == 0) &&
 			ha_conf_find(text != NULL ? text : "", ha_conf_name(line)).length == 0)
 			ok = ha_conffile_keep_line(altered, ha_path("%.*s", line.length, line.at).text, fault);
 	}
@@ -180,8 +183,12 @@ close_hba(const HaLocal *local, HaFault *fault)
 bool
 ha_settings_remove(const HaLocal *local, HaFault *fault)
 {
-	static const char *const guards[] = {"recovery_target_action", "promote_trigger_file", LIBRARIES, NULL};
+	static const char *const libraries[] = {LIBRARIES, NULL};
 	static const char *const archiving[] = {"archive_library", "pg_haops.archive_command", NULL};
+	static const char *const targets[] = {"recovery_target",	  "recovery_target_action",
+										  "recovery_target_lsn",  "recovery_target_name",
+										  "recovery_target_time", "recovery_target_xid",
+										  "promote_trigger_file", NULL}; /* a member has ignored them */
 	HaPath path = ha_path("%s/postgresql.conf", local->config);
 	HaPath altered = ha_path("%s/postgresql.auto.conf", local->data);
 	bool archives = has_value(local, "archive_library", "pg_haops");
@@ -201,7 +208,7 @@ ha_settings_remove(const HaLocal *local, HaFault *fault)
 	ok = text != NULL && (plain = calloc(size, 1)) != NULL;
 	if (ok)
 		make_plain(text, ledger != NULL ? ledger : "", plain, size);
-	ok = (ok && keep_secrets(ledger != NULL ? ledger : "", altered.text, fault) &&
+	ok = (ok && keep_secrets(ledger != NULL ? ledger : "", text, altered.text, fault) &&
 		  ha_conffile_add(plain, size, LIBRARIES, others) && add_demands(local, plain, size) &&
 		  (!archives || keep_archiving(local, altered.text, plain, size, fault)) &&
 		  ha_files_edit(path.text, plain, strlen(plain))) ||
@@ -215,7 +222,9 @@ ha_settings_remove(const HaLocal *local, HaFault *fault)
 	ok = ok &&
 		(has_value(local, "synchronous_standby_names", "") ||
 		 ha_conffile_keep_line(path.text, "synchronous_standby_names = ''", fault));
-	return ok && close_hba(local, fault) && ha_conffile_unset(altered.text, guards, &count, fault) &&
+	return ok && close_hba(local, fault) && ha_conffile_unset(path.text, targets, &count, fault) &&
+		ha_conffile_unset(altered.text, targets, &count, fault) &&
+		ha_conffile_unset(altered.text, libraries, &count, fault) &&
 		(!archives || ha_conffile_unset(altered.text, archiving, &count, fault));
 }
 
@@ -233,21 +242,19 @@ cut_line(char *text, const char *line)
 bool
 ha_settings_end_silence(const HaLocal *local, bool same_cluster, HaFault *fault)
 {
+	static const char *const lines[] = {HA_SETTINGS_NO_MONITOR, HA_SETTINGS_NO_ARCHIVE, HA_SETTINGS_NO_SUBSCRIBER};
 	HaPath path = ha_path("%s/postgresql.auto.conf", local->data);
 	char *text = ha_files_read(path.text, CONF_BYTES_MAX, NULL);
-	bool ok = true;
+	size_t length = text != NULL ? strlen(text) : 0;
+	bool ok;
 
-	if (text != NULL && (strstr(text, HA_SETTINGS_NO_MONITOR) != NULL || strstr(text, HA_SETTINGS_NO_ARCHIVE) != NULL))
+	for (int i = 0; text != NULL && i < (same_cluster ? 3 : 1); i++)
 	{
-		if (same_cluster && strstr(text, HA_SETTINGS_NO_SUBSCRIBER) != NULL)
-			cut_line(text, HA_SETTINGS_NO_SUBSCRIBER);
-		if (strstr(text, HA_SETTINGS_NO_MONITOR) != NULL)
-			cut_line(text, HA_SETTINGS_NO_MONITOR);
-		if (same_cluster && strstr(text, HA_SETTINGS_NO_ARCHIVE) != NULL)
-			cut_line(text, HA_SETTINGS_NO_ARCHIVE);
-		ok = ha_files_edit(path.text, text, strlen(text)) ||
-			ha_fault(fault, NULL, "\"%s\" can't be written: %s", path.text, strerror(errno));
+		if (strstr(text, lines[i]) != NULL)
+			cut_line(text, lines[i]);
 	}
+	ok = text == NULL || strlen(text) == length || ha_files_edit(path.text, text, strlen(text)) ||
+		ha_fault(fault, NULL, "\"%s\" can't be written: %s", path.text, strerror(errno));
 	free(text);
 	return ok;
 }
@@ -258,5 +265,6 @@ ha_settings_silence(const HaLocal *local, bool *archived, HaFault *fault)
 	HaPath path = ha_path("%s/postgresql.auto.conf", local->data);
 
 	*archived = !has_value(local, "archive_mode", "off");
-	return !*archived || ha_conffile_keep_line(path.text, HA_SETTINGS_NO_ARCHIVE, fault);
+	return ha_conffile_keep_line(path.text, HA_SETTINGS_NO_SUBSCRIBER, fault) &&
+		(!*archived || ha_conffile_keep_line(path.text, HA_SETTINGS_NO_ARCHIVE, fault));
 }

@@ -168,7 +168,8 @@ ha_login_conninfo(const HaKey *key, const HaMember *member, const char *who, cha
 		add_authority(conninfo, key) && add_value(conninfo, "port", number) &&
 		add_value(conninfo, "user", ha_login_role(key)) && add_value(conninfo, "dbname", HA_LOGIN_DATABASE) &&
 		add_value(conninfo, "application_name", who) && add_value(conninfo, "connect_timeout", "5") &&
-		add_value(conninfo, "tcp_user_timeout", "10000") && add_text(conninfo, " " HA_LOGIN_PROTECTION);
+		add_value(conninfo, "tcp_user_timeout", "10000") &&
+		add_text(conninfo, " target_session_attrs=any " HA_LOGIN_PROTECTION);
 }
 
 bool

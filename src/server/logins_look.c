@@ -113,6 +113,14 @@ try_logins(const HaStatus *status, bool *asked)
 	return *asked ? ask(ha_config_member(&status->config, status->id), psprintf(HA_LOGIN_TRY_SQL, logins)) : NULL;
 }
 
+/* The server's words may be in any language: so its places are counted, too. */
+static bool
+is_for_load(void)
+{
+	return strstr(why, "not answer in time") || strstr(why, "too many clients") || strstr(why, "connection slots") ||
+		!ha_has_free_procs(ha_reserved_connections() + Max(5, MaxConnections / 10));
+}
+
 /* NULL: it is not known. A line that rejects everybody rejects the question, too: if that lasts, it is the finding. */
 static char *
 find_refusal(const HaStatus *status)
@@ -126,7 +134,7 @@ find_refusal(const HaStatus *status)
 	if (text != NULL)
 		return text;
 	text = try_logins(status, &asked);
-	if (!asked || (text == NULL && (strstr(why, "not answer in time") || strstr(why, "too many clients")))) /* load */
+	if (!asked || (text == NULL && is_for_load()))
 		return NULL;
 	failing_us = text != NULL ? 0 : failing_us != 0 ? failing_us : ha_clock_boot_us();
 	text = text != NULL ? text : refusal_by_library();

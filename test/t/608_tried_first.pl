@@ -56,6 +56,10 @@ $cluster->sql($_, 'ALTER SYSTEM RESET superuser_reserved_connections') for qw(n1
 
 like(on_n1(qw(config set wal_sender_timeout=30)), qr/means milliseconds/, 'a timeout that ends all replication');
 like(on_n1(qw(config set archive_library=pg_haops)), qr/nothing would be archived/, 'a library without its command');
+on_n1(qw(config set work_mem=5MB));
+rename "$data/pg_haops.conf", "$dir/lost.conf";
+like(on_n1(qw(config set work_mem=6MB)), qr/n2 has version 1 .* the leader none/, 'a lost file wipes no settings');
+rename "$dir/lost.conf", "$data/pg_haops.conf";
 chmod 0500, $cluster->data('n2') . '/pg_wal';
 ok($cluster->until_true(sub { on_n1('status') =~ /can't make files in pg_wal.*NOT ready/s }, 'it is found'),
 	'a standby that could not be promoted is not ready');
@@ -100,10 +104,12 @@ $cluster->stop('n2');
 my $conf = $cluster->data('n2') . '/postgresql.conf';
 HaBackup::write_file($conf, HaBackup::read_file($conf)
 	. "archive_library = pg_haops\npg_haops.archive_command = hush\n");
+HaBackup::write_file($conf, HaBackup::read_file($conf) . "recovery_target_time = '2020-01-01'\n");
 told('uninstall', '--data', $cluster->data('n2'));
 unlike(HaBackup::read_file($conf), qr/hush/, 'the archive command stays private');
 $cluster->start('n2');
 is($cluster->run_ok('postgres', '-D', $cluster->data('n2'), '-C', 'archive_command'), "hush\n", 'and in force');
+is($cluster->sql('n2', 'SHOW max_logical_replication_workers'), 0, 'it would run no subscription');
 ok(!eval { as_member('n2', 'SELECT 1') }, "a plain standby lets no member's role in");
 is($cluster->sql('n2', 'SHOW max_connections'), $cluster->sql('n1', 'SHOW max_connections'),
 	'a plain standby has the limits that its WAL demands');
