@@ -111,8 +111,9 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 -- These slots stay with their server when another one leads.
 (true, 'local_slot_unread', 'warning', '>', 1073741824, NULL, 536870912, 'bytes',
 	'5 min', '2 min', '1 min', 'every node', '{slot}', '{local_slot_lost}', '{node, slot}',
-	$$SELECT s.slot, s.retained_bytes AS value FROM haops.replication_slots s WHERE s.slot ~
-		'^local_' AND s.state <> 'unused'$$,
+	$$SELECT s.slot, CASE WHEN s.slot ~ '^local_' OR pg_is_in_recovery() AND NOT haops_internal.slot_is_copied(s.slot)
+		THEN s.retained_bytes WHEN s.state = 'active' THEN 0 END AS value FROM haops.replication_slots s
+		WHERE s.slot !~ '^(pg_haops|haops_backup$)' AND s.state <> 'unused'$$,
 	'{node}: slot {slot} keeps {value} of unread WAL',
 	'The disk fills until it is read. Start its reader, or see why it is behind. Drop the slot only if that is gone '
 	'for good: it would have to copy everything again.',
@@ -216,8 +217,18 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'{node}：数据库 {database} 已 {value} 没有采样',
 	'在此期间，基于速率的规则不起作用。',
 	'TABLE haops.monitor;'),
+-- Superusers take the places that are kept for members, too. Then connections_used can't be asked there.
+(true, 'connections_refused', 'critical', NULL, NULL, NULL, NULL, NULL,
+	'1 min', '2 min', '15 s', 'leader', '{node}', '{connections_used}', '{node}',
+	$$SELECT e.node, e.since FROM haops.alert_evaluation e WHERE e.rule = 'connections_used' AND NOT e.known
+		AND e.why ~ 'too many clients|connection slots'$$,
+	'{node}: all connections are used, clients are refused',
+	'Even the leader gets none, so no other alert of this node begins or ends. Look at who holds them.',
+	'{node}：连接已用尽，新连接被拒绝',
+	'主库也无法连接它，因此该节点的其他告警既不触发也不恢复。请检查是谁占用了连接。',
+	''),
 (true, 'rule_not_evaluated', 'warning', NULL, NULL, NULL, NULL, NULL,
-	'10 min', '1 min', '1 min', 'leader', '{node}', '{}', '{}',
+	'10 min', '1 min', '1 min', 'leader', '{node}', '{connections_refused}', '{node}',
 	$$SELECT nullif(e.node, 'leader') AS node, string_agg(e.rule, ', ' ORDER BY e.rule) AS rules, min(e.why) AS
 		why, min(e.since) AS since FROM haops.alert_evaluation e WHERE NOT e.known AND e.rule <>
 		'rule_not_evaluated' AND e.why <> 'the leader does not reach it' GROUP BY e.node$$,

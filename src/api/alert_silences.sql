@@ -96,7 +96,7 @@ COMMENT ON FUNCTION haops_internal.silence_tell(jsonb) IS 'says so when these ma
 
 CREATE FUNCTION haops.silence(for_time interval, comment text, matchers jsonb DEFAULT '{}',
 	starts_at timestamptz DEFAULT pg_catalog.clock_timestamp(), every interval DEFAULT '0') RETURNS bigint
-LANGUAGE plpgsql VOLATILE STRICT PARALLEL UNSAFE
+LANGUAGE plpgsql VOLATILE PARALLEL UNSAFE
 SET search_path = pg_catalog, pg_temp
 AS $$
 DECLARE
@@ -106,6 +106,9 @@ BEGIN
 	IF pg_is_in_recovery() THEN
 		RAISE EXCEPTION 'this server is a standby' USING ERRCODE = 'read_only_sql_transaction',
 			HINT = 'Make the silence on the leader: it counts for all members.';
+	END IF;
+	IF num_nulls(for_time, comment, matchers, starts_at, every) > 0 THEN
+		RAISE EXCEPTION 'no argument of a silence may be NULL' USING ERRCODE = 'null_value_not_allowed';
 	END IF;
 	IF for_time <= interval '0' THEN
 		RAISE EXCEPTION 'the duration of a silence must be positive' USING ERRCODE = 'invalid_parameter_value';

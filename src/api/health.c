@@ -14,6 +14,7 @@
 #include "commands/tablespace.h"
 #include "common/relpath.h"
 #include "funcapi.h"
+#include "ops/conf.h"
 #include "server/samples.h"
 #include "storage/bufmgr.h"
 #include "storage/fd.h"
@@ -24,6 +25,7 @@
 
 PG_FUNCTION_INFO_V1(ha_api_sequence_value);
 PG_FUNCTION_INFO_V1(ha_api_filesystems);
+PG_FUNCTION_INFO_V1(ha_api_setting_is_own);
 PG_FUNCTION_INFO_V1(ha_api_standby_samples);
 
 /* ---- Sequences ---- */
@@ -92,6 +94,17 @@ ha_api_sequence_value(PG_FUNCTION_ARGS)
 	values[1] = CStringGetTextDatum(reason != NULL ? reason : "");
 	nulls[1] = reason == NULL;
 	PG_RETURN_DATUM(HeapTupleGetDatum(heap_form_tuple(BlessTupleDesc(desc), values, nulls)));
+}
+
+/* ---- Settings ---- */
+
+/* haops_internal.setting_is_own(text) */
+Datum
+ha_api_setting_is_own(PG_FUNCTION_ARGS)
+{
+	const char *line = psprintf("%s = ''", text_to_cstring(PG_GETARG_TEXT_PP(0)));
+
+	PG_RETURN_BOOL(ha_conf_is_own((HaSpan){line, (int) strlen(line)}));
 }
 
 /* ---- File systems ---- */

@@ -294,7 +294,7 @@ CREATE VIEW haops.sequences AS
 	FROM pg_catalog.pg_sequence s
 	JOIN pg_catalog.pg_class c ON c.oid = s.seqrelid
 	JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
-	LEFT JOIN LATERAL (
+	LEFT JOIN LATERAL (WITH feeds AS (
 		SELECT d.refobjid AS relid, d.refobjsubid AS attnum
 		FROM pg_catalog.pg_depend d
 		WHERE d.classid = 'pg_catalog.pg_class'::regclass AND d.objid = c.oid AND d.deptype IN ('a', 'i')
@@ -309,15 +309,15 @@ CREATE VIEW haops.sequences AS
 				JOIN pg_catalog.pg_attrdef pd ON pd.adrelid = h.inhparent
 				WHERE h.inhrelid = ad.adrelid AND pg_catalog.strpos(pd.adbin::text, ':funcid 1574 ') > 0
 					AND c.oid IN (SELECT x.refobjid FROM pg_catalog.pg_depend x
-						WHERE x.classid = d.classid AND x.objid = pd.oid OFFSET 0))
+						WHERE x.classid = d.classid AND x.objid = pd.oid OFFSET 0)))
+		TABLE feeds
 		UNION
 		SELECT k.conrelid, k.conkey[1] -- a narrower column that references it ends first
-		FROM pg_catalog.pg_depend d
-		JOIN pg_catalog.pg_depend r ON (r.refclassid, r.refobjid, r.refobjsubid) = (d.refclassid, d.refobjid,
-			d.refobjsubid)
+		FROM feeds f
+		JOIN pg_catalog.pg_depend r ON (r.refclassid, r.refobjid, r.refobjsubid)
+			= ('pg_catalog.pg_class'::regclass, f.relid, f.attnum)
 		JOIN pg_catalog.pg_constraint k ON r.classid = 'pg_catalog.pg_constraint'::regclass AND k.oid = r.objid
-		WHERE d.classid = 'pg_catalog.pg_class'::regclass AND d.objid = c.oid AND d.deptype IN ('a', 'i')
-			AND k.confrelid = d.refobjid AND k.confkey = ARRAY[d.refobjsubid::smallint] AND k.conparentid = 0
+		WHERE k.confrelid = f.relid AND k.confkey = ARRAY[f.attnum::smallint] AND k.conparentid = 0
 			AND (SELECT attlen FROM pg_catalog.pg_attribute WHERE attrelid = k.conrelid AND attnum = k.conkey[1])
 				< (SELECT attlen FROM pg_catalog.pg_attribute WHERE attrelid = k.confrelid AND attnum = k.confkey[1])
 		) AS used ON true

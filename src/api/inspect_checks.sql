@@ -211,7 +211,7 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 		format('of %s tables it is unknown how many dead rows they have', count(*)) AS finding,
 		'ANALYZE' AS fix, NULL AS undo, count(*) AS weight
 	FROM haops.autovacuum_queue
-	WHERE note LIKE 'statistics were lost%' AND schema <> 'information_schema' AND schema !~ '^pg_'
+	WHERE note LIKE 'statistics were lost%' AND schema <> 'information_schema' AND schema !~ '^(pg_|haops)'
 	HAVING count(*) > 0 $q$),
 (420, 'table_bloat', NULL, 'Bloat makes scans slower and wastes cache.', $q$
 	SELECT 'warning' AS severity, format('%I.%I', schema, "table") AS object,

@@ -50,6 +50,11 @@ COMMENT ON FUNCTION haops_internal.wal_rate() IS
 'WAL that the primary writes per second, in bytes, over the last 5 minutes; NULL: not known';
 
 -- Columns that not every version of PostgreSQL has are read from the row as JSON: a missing column is NULL.
+CREATE FUNCTION haops_internal.slot_is_copied(slot name) RETURNS boolean
+LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED
+AS 'MODULE_PATHNAME', 'ha_api_slot_is_copied';
+COMMENT ON FUNCTION haops_internal.slot_is_copied(name) IS 'whether all members have this slot';
+
 CREATE VIEW haops.replication_slots AS
 	WITH here AS MATERIALIZED (
 		SELECT r.standby, haops_internal.wal_rate() AS rate,
@@ -241,5 +246,5 @@ COMMENT ON COLUMN haops.recovery_conflicts.note IS 'additional information';
 GRANT SELECT ON haops.replication_lag, haops.replication_slots, haops.wal_archiving, haops.recovery_conflicts
 	TO pg_monitor, haops_operator;
 GRANT EXECUTE ON FUNCTION haops_internal.replication_lag_rows(), haops_internal.wal_rate(),
-	haops_internal.archive_files()
+	haops_internal.archive_files(), haops_internal.slot_is_copied(name)
 	TO pg_monitor, haops_operator;

@@ -11,6 +11,7 @@
 #include "api/row.h"
 #include "funcapi.h"
 #include "replication/walreceiver.h"
+#include "server/slot_record.h"
 #include "storage/fd.h"
 #include "utils/builtins.h"
 #include "utils/timestamp.h"
@@ -19,6 +20,7 @@
 #include <unistd.h>
 
 PG_FUNCTION_INFO_V1(ha_api_archive_files);
+PG_FUNCTION_INFO_V1(ha_api_slot_is_copied);
 
 #define STATUS_DIRECTORY XLOGDIR "/archive_status"
 #define NAMES_MAX 1000000
@@ -186,4 +188,13 @@ ha_api_archive_files(PG_FUNCTION_ARGS)
 	ha_row_add_bool(&row, files.complete);
 	ha_row_put(fcinfo, &row);
 	return (Datum) 0;
+}
+
+/* haops_internal.slot_is_copied(name) */
+Datum
+ha_api_slot_is_copied(PG_FUNCTION_ARGS)
+{
+	const char *name = NameStr(*PG_GETARG_NAME(0));
+
+	PG_RETURN_BOOL(strpbrk(name, "/.") == NULL && ha_slot_record_marked(name));
 }

@@ -122,7 +122,9 @@ AS $$
 				ROWS BETWEEN UNBOUNDED PRECEDING AND UNBOUNDED FOLLOWING) AS members,
 			previous ->> 'time' IS NOT NULL AND NOT (previous -> 'findings')::jsonb
 				@> jsonb_build_array(jsonb_build_object('check', "check", 'object', object)) AS new
-		FROM seen WHERE severity <> 'not checked' ORDER BY "check", severity, object, nth, own, leads DESC, n),
+		FROM seen WHERE severity <> 'not checked' AND (leads OR "check" NOT IN ('sequences', 'unindexed_foreign_keys')
+			OR NOT EXISTS (SELECT FROM part WHERE (p ->> 'leads')::boolean)) -- a standby has other figures for these
+		ORDER BY "check", severity, object, nth, own, leads DESC, n),
 	section AS (
 		SELECT s.*, part.member, part.n, (p -> 'sections' ->> s.number::text)::json AS lines
 		FROM haops_internal.report_sections() s JOIN part ON p -> 'sections' ->> s.number::text IS NOT NULL),

@@ -3,21 +3,26 @@
 CREATE TABLE haops_internal.member_settings (member text PRIMARY KEY, taken_at timestamptz, fault text, settings jsonb);
 COMMENT ON TABLE haops_internal.member_settings IS 'settings of each member';
 
--- Left out are settings of a single server or session, those that pg_haops sets itself, those that can contain a
--- secret, and search_path, which the monitor sets for its own sessions.
+CREATE FUNCTION haops_internal.setting_is_own(name text) RETURNS boolean
+LANGUAGE C IMMUTABLE STRICT PARALLEL SAFE
+AS 'MODULE_PATHNAME', 'ha_api_setting_is_own';
+COMMENT ON FUNCTION haops_internal.setting_is_own(text) IS
+'whether a setting belongs to one machine, as for pg_haops config diff';
+
+-- Left out are settings of a session and those that can contain a secret. A value that the monitor's own session has
+-- brought along, or that pg_haops holds, says nothing: it is null.
 CREATE FUNCTION haops_internal.settings_query() RETURNS text
 LANGUAGE sql STABLE STRICT PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp
 AS $$
 	SELECT $query$
-		SELECT pg_catalog.json_object_agg(s.name, s.reset_val ORDER BY s.name)
+		SELECT pg_catalog.json_object_agg(s.name, CASE WHEN s.source NOT IN ('client', 'override', 'user',
+			'database user') THEN s.reset_val END ORDER BY s.name)
 		FROM pg_catalog.pg_settings s
 		WHERE s.context <> 'internal' AND s.name !~ '^transaction_' AND s.name <> ALL (ARRAY[
-			'application_name', 'client_encoding', 'cluster_name', 'config_file', 'data_directory',
-			'external_pid_file', 'hba_file', 'ident_file', 'idle_session_timeout', 'listen_addresses',
-			'pg_haops.key_file', 'pg_haops.listen_address', 'pg_haops.orders_number', 'pg_haops.state_directory',
-			'port', 'primary_conninfo', 'primary_slot_name', 'restore_command', 'ssl_passphrase_command',
-			'synchronous_standby_names', 'unix_socket_directories', 'wal_retrieve_retry_interval'])$query$
+			'application_name', 'client_encoding', 'pg_haops.orders_number', 'primary_conninfo', 'restore_command',
+			'ssl_passphrase_command', 'synchronous_standby_names', 'wal_retrieve_retry_interval',
+			'pg_haops.settings_version', 'recovery_min_apply_delay'])$query$
 $$;
 COMMENT ON FUNCTION haops_internal.settings_query() IS
 'query that reads the settings of a member, as one row and column';
@@ -64,10 +69,11 @@ CREATE VIEW haops.settings_drift WITH (security_barrier) AS
 	named AS (
 		SELECT s.name, m.member, s.value
 		FROM heard m CROSS JOIN LATERAL pg_catalog.jsonb_each_text(m.settings)
-			AS s (name, value)),
+			AS s (name, value)
+		WHERE NOT haops_internal.setting_is_own(s.name)),
 	differing AS (
 		SELECT n.name, pg_catalog.jsonb_object_agg(n.member, n.value) AS values,
-			pg_catalog.count(DISTINCT n.value) = 1 AS not_everywhere
+			pg_catalog.count(DISTINCT n.value) <= 1 AS not_everywhere
 		FROM named n GROUP BY n.name
 		-- Settings of a library are known only in sessions that have loaded it.
 		HAVING pg_catalog.count(DISTINCT n.value) > 1 OR n.name !~ '\.'
@@ -92,4 +98,5 @@ COMMENT ON COLUMN haops.settings_drift.taken_at IS 'time of the oldest answer of
 
 GRANT SELECT ON haops_internal.member_settings TO pg_monitor;
 GRANT SELECT ON haops.settings_drift TO pg_monitor, haops_operator;
-GRANT EXECUTE ON FUNCTION haops_internal.settings_query() TO pg_monitor, haops_operator;
+GRANT EXECUTE ON FUNCTION haops_internal.settings_query(), haops_internal.setting_is_own(text)
+	TO pg_monitor, haops_operator;

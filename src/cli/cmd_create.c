@@ -365,6 +365,7 @@ tell_settings(const Plan *plan)
 	long limit_mb;
 	HaFault ignored;
 
+	ha_settings_tell_overridden(local, &plan->wishes, ha_command_teller());
 	if (plan->slots_unlimited &&
 		ha_pgdata_setting_number(local->programs, local->config, "max_slot_wal_keep_size", &limit_mb, &ignored) &&
 		limit_mb >= 0)

@@ -11,12 +11,11 @@
 
 #include "cli/commands.h"
 #include "cli/switchover.h"
+#include "cli/turn.h"
 #include "drive/bring.h"
 #include "drive/clone_source.h"
 #include "io/clock.h"
-#include "io/login.h"
 #include "io/moment.h"
-#include "io/pgconn.h"
 #include "io/process.h"
 #include "ops/members.h"
 #include "ops/retention.h"
@@ -25,7 +24,6 @@
 #define AGAIN_US (100 * HA_US_PER_MS)
 #define TELL_EVERY_US (15 * HA_SECOND_US)
 #define SILENT_US (60 * HA_SECOND_US) /* a copy may take a day, but its member answers meanwhile */
-#define TURN_NAME "pg_haops restart"
 
 static HaReach reach = {.timeout_s = HA_REACH_TIMEOUT_S};
 static const char *only;
@@ -119,8 +117,8 @@ await_well(const HaMember *member, HaUs limit_us, HaFault *fault)
 		if (!ha_process_pause(AGAIN_US))
 			return ha_fault(fault, "pg_haops status shows how far it has come", "interrupted");
 		if (ha_clock_now().mono_us >= until_us)
-			return ha_fault(fault, "pg_haops status says why", "the cluster is not ready, so no %smember is stopped",
-							member != NULL ? "further " : "");
+			return ha_fault(fault, "pg_haops status says why; where nobody can take over, restart the servers yourself",
+							"the cluster is not ready, so no %smember is stopped", member != NULL ? "further " : "");
 	}
 	return false;
 }
@@ -138,6 +136,15 @@ tell_waiting(const HaMember *member, HaUs began_us)
 				   ha_moment_length(now_us - began_us).text, ha_members_row(&leader, member).state);
 }
 
+/* What it had against it before, a restart or a copy may not end. */
+static bool
+follows(const HaMember *member)
+{
+	HaMemberRow row = ha_members_row(&leader, member);
+
+	return row.well || (strcmp(row.state, "blocked") == 0 && (row.summary->blocks & ~HA_BLOCKS_DRAWBACK) == 0);
+}
+
 /* Others may be away. While it is cloned it answers, and is not well. */
 static bool
 await_back(const HaMember *member, uint64_t run, bool cloned, HaFault *fault)
@@ -148,7 +155,7 @@ await_back(const HaMember *member, uint64_t run, bool cloned, HaFault *fault)
 
 	while (!ha_contact_leader(&reach.contact, &leader, NULL, reach.limit_us, fault) ||
 		   !ha_contact_member(&reach.contact, member, &own, HA_CONTACT_ONE_US, fault) || own.run == run ||
-		   own.pg.state != HA_PG_STANDBY || own.role != HA_ROLE_FOLLOWER || !ha_members_row(&leader, member).well ||
+		   own.pg.state != HA_PG_STANDBY || own.role != HA_ROLE_FOLLOWER || !follows(member) ||
 		   (own.joined_term != leader.term && !ha_members_row(&leader, member).delayed))
 	{
 		HaUs now_us = ha_clock_now().mono_us;
@@ -169,36 +176,10 @@ await_back(const HaMember *member, uint64_t run, bool cloned, HaFault *fault)
 
 /* ---- One member ---- */
 
-/*
- * Two commands could each find that the cluster can spare a member. So each keeps a session on the leader, names it,
- * and then looks for another of that name: at least one sees the other. Any role could hold an advisory lock instead.
- */
 static bool
 take_turn(HaFault *fault)
 {
-	static struct pg_conn *session;
-	char other[128];
-
-	if (!ask_leader(fault))
-		return false;
-	if (!ha_pgconn_ask_on(session, "SELECT 1 WHERE NOT pg_is_in_recovery()", other, sizeof(other), reach.limit_us,
-						  fault) ||
-		other[0] == '\0')
-	{
-		ha_pgconn_close(session);
-		session = ha_bring_open(&reach.contact.key, ha_config_member(&leader.config, leader.id), fault);
-	}
-	if (!ha_pgconn_ask_on(
-			session,
-			"SET application_name = '" TURN_NAME "'; SET tcp_keepalives_idle = 20; SET idle_session_timeout = 0;"
-			" SELECT format('%s, in process %s of the leader', host(client_addr), pid) FROM pg_stat_activity"
-			" WHERE application_name = '" TURN_NAME "' AND pid <> pg_backend_pid()"
-			" AND usename IN ('" HA_LOGIN_ROLE "', '" HA_LOGIN_ROLE_2 "') LIMIT 1",
-			other, sizeof(other), reach.limit_us, fault))
-		return false;
-	ha_fault_clean(other);
-	return (other[0] == '\0' ||
-			ha_fault(fault, "wait for its end", "another restart or reinit runs, from %s", other)) &&
+	return ask_leader(fault) && ha_turn_take(&reach, ha_config_member(&leader.config, leader.id), fault) &&
 		ask_leader(fault);
 }
 

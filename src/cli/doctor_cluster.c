@@ -340,8 +340,9 @@ check_members(const Answers *answers, HaFindings *findings)
 
 		while (row.summary != NULL && !row.delayed &&
 			   (block = ha_members_next_block(row.summary->blocks, &bit)) != NULL)
-			ha_findings_add(findings, HA_FINDING_BAD, remedy != NULL ? remedy : hint, "%s may not lead: %s",
-							member->name, block);
+			ha_findings_add(findings, HA_FINDING_BAD,
+							remedy != NULL && !(row.summary->blocks & HA_BLOCK_MISCONFIGURED) ? remedy : hint,
+							"%s may not lead: %s", member->name, block);
 		if (!row.well && ha_set_has(answers->answered, member->id))
 			ha_findings_add(findings, HA_FINDING_WARN, NULL, "the state of %s is \"%s\"%s", member->name, row.state,
 							row.votes ? "" : ", and it does not vote");

@@ -21,7 +21,7 @@
 #define TEXT_BYTES ((size_t) 4 * 1024 * 1024)
 #define ASK_US (10 * 1000 * HA_US_PER_MS)
 #define KEPT ".before-join"
-#define PRIVATE "private.conf"
+#define PRIVATE "haops_private.conf"
 #define OUR_ROLES " " HA_LOGIN_ROLE "," HA_LOGIN_ROLE_2 "," HA_LOGIN_BACKUP " "
 
 const char *const ha_shown_names[HA_SHOWN_COUNT] = {"postgresql.conf", "pg_hba.conf", "pg_ident.conf"};
@@ -150,7 +150,8 @@ tell_includes(const char *text, const char *directory, HaTeller teller)
 		HaSpan name = ha_conf_name(line);
 		glob_t found;
 
-		if (quote == NULL || strncasecmp(name.at, "include", strlen("include")) != 0)
+		if (quote == NULL || strncasecmp(name.at, "include", strlen("include")) != 0 ||
+			strncmp(quote + 1, PRIVATE, strlen(PRIVATE)) == 0)
 			continue;
 		if (glob(ha_path("%s/%.*s%s", quote[1] == '/' ? "" : directory, (int) strcspn(quote + 1, "'\n"), quote + 1,
 						 ha_conf_is(name, "include_dir") ? "/*.conf" : "")

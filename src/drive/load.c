@@ -116,7 +116,8 @@ static const char identity[] =
 	" 'string'"
 	" AND name !~ '^pg_haops' OR name = 'synchronous_standby_names'), 'lost_slots',"
 	" (SELECT count(*) FROM pg_replication_slots WHERE wal_status = 'lost'), 'free_connections',"
-	" (SELECT \"limit\" - used FROM haops.connections WHERE scope = 'server'))";
+	" (SELECT \"limit\" - used FROM haops.connections WHERE scope = 'server'))"
+	" WHERE pg_has_role('pg_read_all_stats', 'USAGE')";
 
 static bool
 may_begin(HaLoad *load, long clients_max, json_t *about, HaFault *fault)
@@ -125,6 +126,8 @@ may_begin(HaLoad *load, long clients_max, json_t *about, HaFault *fault)
 	json_t *server = answer != NULL ? json_loads(answer, 0, NULL) : NULL;
 	json_int_t room = json_integer_value(json_object_get(server, "free_connections"));
 
+	if (answer != NULL && server == NULL)
+		return ha_fault(fault, "GRANT pg_monitor to it", "this role would not see whether others work");
 	if (server == NULL)
 		return ha_fault_prefix(fault, "it needs CREATE EXTENSION pg_haops, and the rights of pg_monitor: ");
 	load->lost_slots = (long) json_integer_value(json_object_get(server, "lost_slots"));
@@ -272,14 +275,20 @@ read_logs(const HaLoad *load, const HaTask *task, int64_t began_us, HaLoadStep *
 	return true;
 }
 
+/* Not the shared catalogs: to remove their dead rows cancels queries on standbys, in all databases. */
+static const char vacuum[] = "SELECT 'VACUUM ANALYZE ' || string_agg(oid::regclass::text, ', ') FROM pg_class"
+							 " WHERE relkind = 'r' AND relpersistence <> 't' AND oid >= 16384";
+
 static bool
 prepare_run(const HaLoad *load, HaFault *fault)
 {
+	char sql[8192];
 	char none[8];
 	struct pg_conn *own = ha_pgconn_open(load->own, NULL, CONNECT_US, fault);
 	bool ok = (load->sysbench ||
 			   ha_pgconn_ask_on(own, "TRUNCATE public.pgbench_history", none, sizeof(none), LEADER_US, fault)) &&
-		ha_pgconn_ask_on(own, "VACUUM ANALYZE", none, sizeof(none), 60 * LEADER_US, fault);
+		ha_pgconn_ask_on(own, vacuum, sql, sizeof(sql), LEADER_US, fault) &&
+		(sql[0] == '\0' || ha_pgconn_ask_on(own, sql, none, sizeof(none), 60 * LEADER_US, fault));
 
 	ha_pgconn_close(own);
 	ha_files_empty(load->folder);

@@ -122,7 +122,7 @@ void
 ha_settings_tell_overridden(const HaLocal *local, const HaSettingsWishes *wishes, HaTeller teller)
 {
 	static const char *const later[][2] = {{HA_LEDGER_FILE, "the cluster has a value; use ALTER SYSTEM here"},
-										   {AUTO_CONF, "the leader's ALTER SYSTEM came along; reset it here"}};
+										   {AUTO_CONF, "ALTER SYSTEM has a value; reset it here"}};
 
 	for (size_t file = 0; file < sizeof(later) / sizeof(later[0]); file++)
 	{

@@ -57,7 +57,7 @@ refuse_copy(void)
 
 	if (MyReplicationSlot == NULL || strcmp(NameStr(own.data.name), NameStr(MyReplicationSlot->data.name)) == 0)
 		return;
-	if (ha_slot_record_marked(&(HaSlotEntry){.data = MyReplicationSlot->data}))
+	if (ha_slot_record_marked(NameStr(MyReplicationSlot->data.name)))
 		ereport(
 			ERROR,
 			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),

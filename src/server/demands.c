@@ -26,7 +26,8 @@
 #define LOCKS_FILE "more_locks"
 #define CLOSED_FILE "start_closed"
 
-static bool closed; /* every process has it from the postmaster */
+static bool closed;	   /* every process has it from the postmaster */
+static int recoveries; /* likewise */
 #define LOCKS_FACTOR 4
 #define LOCKS_FACTOR_MAX 16 /* of the configured value: any role can fill the table of a standby, again and again */
 #define LOCKS_MAX 1000000
@@ -252,6 +253,18 @@ bool
 ha_demands_closed(void)
 {
 	return closed;
+}
+
+void
+ha_demands_count_recovery(void)
+{
+	recoveries++;
+}
+
+bool
+ha_demands_closed_again(void)
+{
+	return closed && recoveries > 1;
 }
 
 void

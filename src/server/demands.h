@@ -34,6 +34,10 @@ extern void ha_demands_close_next(void);
 /* Was this such a start? */
 extern bool ha_demands_closed(void);
 
+/* Of the postmaster, before each recovery. One after a crash lets no client in either, and has no reason for that. */
+extern void ha_demands_count_recovery(void);
+extern bool ha_demands_closed_again(void);
+
 /* The name of the first setting that the WAL has raised at this start; "" = none. */
 extern const char *ha_demands_raised(void);
 

@@ -439,6 +439,7 @@ ha_preflight_before_recovery(void)
 	close(fd);
 	recovers = true;
 	ha_demands_outlast();
+	ha_demands_count_recovery();
 	ha_control_write_first();
 	reachedConsistency = false; /* from 18 on the postmaster has its own, which a new startup process would inherit */
 	ha_replay_begin();

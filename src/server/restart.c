@@ -50,8 +50,9 @@ open_when_forgotten(const HaNode *node)
 		since_us = 0;
 	else if (since_us == 0)
 		since_us = node->now.boot_us;
-	else if (node->now.boot_us - since_us > CLOSED_US && ha_restart_ask(node, HA_REQUEST_RESTART) == HA_ANSWER_DONE)
-		ha_shmem_log(HA_SEVERITY_WARNING, "the server restarts to let clients in: a rolling restart was cut short");
+	else if ((ha_demands_closed_again() || node->now.boot_us - since_us > CLOSED_US) &&
+			 ha_restart_ask(node, HA_REQUEST_RESTART) == HA_ANSWER_DONE)
+		ha_shmem_log(HA_SEVERITY_WARNING, "the server restarts to let clients in: a rolling restart has closed it");
 }
 
 void

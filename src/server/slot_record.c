@@ -92,9 +92,9 @@ ha_slot_record_count_mappings(const HaSlotEntry *entry)
 }
 
 bool
-ha_slot_record_marked(const HaSlotEntry *entry)
+ha_slot_record_marked(const char *name)
 {
-	return ha_files_exists(psprintf(MARK_PATH, NameStr(entry->data.name)));
+	return ha_files_exists(psprintf(MARK_PATH, name));
 }
 
 void

@@ -60,7 +60,7 @@ extern void ha_slot_record_snapshot_path(const HaSlotEntry *entry, char path[MAX
 extern uint32 ha_slot_record_count_mappings(const HaSlotEntry *entry);
 
 /* A slot that was in a record has a mark in its directory. Any other is a standby's own. */
-extern bool ha_slot_record_marked(const HaSlotEntry *entry);
+extern bool ha_slot_record_marked(const char *name);
 extern void ha_slot_record_mark(const HaSlotEntry *entry);
 
 #endif

@@ -193,7 +193,7 @@ must_go(const HaSlotEntry *own, const char *next, const char *end)
 {
 	HaSlotEntry wanted;
 	Change change = {.wanted = &wanted};
-	bool copy = ha_slot_record_marked(own);
+	bool copy = ha_slot_record_marked(NameStr(own->data.name));
 
 	while (read_entry(&next, end, &change))
 	{
@@ -359,7 +359,7 @@ ha_slot_replay_look(void)
 	{
 		XLogRecPtr lsn = own[i].data.restart_lsn;
 
-		if (!ha_slot_record_marked(&own[i]) || ha_slot_is_lost(&own[i]))
+		if (!ha_slot_record_marked(NameStr(own[i].data.name)) || ha_slot_is_lost(&own[i]))
 			continue;
 		usable++;
 		if (!XLogRecPtrIsInvalid(lsn) && (XLogRecPtrIsInvalid(oldest) || lsn < oldest))

@@ -10,6 +10,7 @@
 #include "access/tableam.h"
 #include "access/xact.h"
 #include "catalog/pg_database.h"
+#include "io/clock.h"
 #include "postmaster/bgworker.h"
 #include "postmaster/interrupt.h"
 #include "server/guc_monitor.h"
@@ -23,7 +24,8 @@
 
 #define ABSENT_MS 2000	/* between two checks whether the database exists */
 #define FAILED_MS 5000	/* after an error */
-#define FAILURES_TOLD 6 /* so many in a row are an event */
+#define FAILURES_TOLD 6 /* so many are an event, unless a calm lies between them: not every turn has work */
+#define CALM_US (30000 * HA_US_PER_MS)
 
 static MemoryContext of_turn;
 
@@ -35,10 +37,15 @@ complain(const HaTurns *turns, const char *text)
 {
 	static char told[256] = "";
 	static uint64 failures = 0;
+	static HaUs failed_us = 0;
 
-	failures = text != NULL ? failures + 1 : 0;
-	if (failures == FAILURES_TOLD)
-		(void) ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING, psprintf("%s: %s", turns->trouble, text));
+	if (text != NULL)
+		failed_us = ha_clock_boot_us();
+	else if (ha_clock_boot_us() - failed_us > CALM_US)
+		failures = 0;
+	if (text != NULL && ++failures == FAILURES_TOLD)
+		(void) ha_shmem_say(HA_EVENT_KIND_SERVER, turns->critical ? HA_SEVERITY_CRITICAL : HA_SEVERITY_WARNING,
+							psprintf("%s: %s", turns->trouble, text));
 	if (text == NULL)
 		told[0] = '\0';
 	else if (strncmp(told, text, sizeof(told) - 1) != 0)

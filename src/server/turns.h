@@ -16,6 +16,7 @@ typedef struct HaTurns
 {
 	const char *name;				/* application_name */
 	const char *trouble;			/* what an error means, for the log */
+	bool critical;					/* when it lasts; else it is a warning */
 	int (*turn)(void);				/* one turn; returns the milliseconds until the next one at the latest */
 	void (*failed)(void);			/* after an error: what is in memory may be wrong */
 	int (*always)(void);			/* after each turn, whatever came of it; returns milliseconds, too. May be NULL */

@@ -12,6 +12,7 @@
 
 #include "access/xact.h"
 #include "io/clock.h"
+#include "ops/cluster_event.h"
 #include "server/alert_book.h"
 #include "server/alert_claim.h"
 #include "server/alert_part.h"
@@ -190,7 +191,8 @@ void
 ha_worker_alerts_main(Datum arg)
 {
 	const HaTurns turns = {.name = "pg_haops alerts",
-						   .trouble = "alerts can't be kept",
+						   .trouble = HA_CLUSTER_EVENT_NO_ALERTS,
+						   .critical = true,
 						   .turn = turn,
 						   .failed = forget,
 						   .always = ha_preflight_member ? ha_event_spool_keep : NULL,

@@ -49,6 +49,7 @@ typedef struct Place
 	Oid database; /* the key */
 	uint32 round; /* in which it was last seen in the list */
 	HaUs due_us[HA_DUTY_COUNT];
+	int interval_s[HA_DUTY_COUNT]; /* by which that was set */
 	uint32 failures[HA_DUTY_COUNT];
 } Place;
 
@@ -95,6 +96,7 @@ look_at_databases(HaUs now_us)
 		{
 			place->due_us[duty] = now_us + FIRST_LOOK_US;
 			place->failures[duty] = 0;
+			place->interval_s[duty] = 0;
 		}
 	}
 	table_endscan(scan);
@@ -214,6 +216,10 @@ serve(Place *place)
 	job->limit_ms = DUTY_LIMIT_MS;
 	for (HaDuty duty = 0; duty < HA_DUTY_COUNT; duty++)
 	{
+		/* An interval may have been shortened. */
+		if (ha_guc_duty_s[duty] > 0 && place->interval_s[duty] > ha_guc_duty_s[duty])
+			place->due_us[duty] = now_us;
+		place->interval_s[duty] = ha_guc_duty_s[duty];
 		job->due[duty] = ha_guc_duty_s[duty] > 0 && now_us >= place->due_us[duty];
 		any = any || job->due[duty];
 	}

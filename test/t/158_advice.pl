@@ -157,7 +157,7 @@ is(sql(q{SELECT count(*), min(create_statement) FROM haops.unindexed_foreign_key
 	'2|CREATE INDEX CONCURRENTLY ON public.paid (t)', 'an index is offered where it serves');
 is(sql(q{SELECT count(create_statement) FROM haops.unindexed_foreign_keys WHERE "table" = 'paid'}), 1, 'only there');
 sql(q{CREATE SEQUENCE wide MINVALUE -9223372036854775808 START 1; CREATE SEQUENCE turn START 100000;
-	CREATE TABLE numbered (i int DEFAULT nextval('wide'), shard smallint DEFAULT nextval('turn') % 16);
+	CREATE TABLE numbered (i int DEFAULT nextval('broad'), shard smallint DEFAULT nextval('turn') % 16);
 	INSERT INTO numbered DEFAULT VALUES});
 is(found('sequences', 'count(*)'), 0, 'sequences that are far from their end are no finding');
 sql('CREATE INDEX second ON orders (customer)');
@@ -214,4 +214,7 @@ sql(q{CREATE SEQUENCE low; CREATE TABLE cut (id int) PARTITION BY LIST (id); CRE
 is(sql(q{SELECT string_agg("column", ' ' ORDER BY "column") FROM haops.sequences
 	WHERE "sequence" IN ('low', 'from_oracle')}), 'public.cut1.id public.moved.id',
 	'a child is listed when its parent does not stand for it');
+sql(q{CREATE SEQUENCE broad; CREATE TABLE g1 (id bigint PRIMARY KEY DEFAULT nextval('broad'));
+	CREATE TABLE g2 (g int REFERENCES g1); SELECT setval('broad', 2147483647)});
+is(sql(q{SELECT max(percent) FROM haops.sequences WHERE "sequence" = 'broad'}), '100.00', 'a narrower key ends first');
 done_testing();

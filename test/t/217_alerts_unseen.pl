@@ -50,4 +50,33 @@ $story->sql("BEGIN; SELECT haops_internal.settings_take();
 	SELECT haops_internal.settings_missed('n1', 'down');
 	CREATE TABLE drift AS SELECT name FROM haops.settings_drift WHERE \"values\" ? 'n1'; COMMIT");
 is($story->sql('TABLE drift'), '', 'the old settings of a member that is down differ from nobody');
+
+$story->sql(q{UPDATE haops.alert_rule SET enabled = true, pending_for = '0', every = '1 s'
+	WHERE name IN ('local_slot_unread', 'connections_refused', 'connections_used');
+	UPDATE haops.alert_rule SET threshold = 1000, end_threshold = 500 WHERE name = 'local_slot_unread';
+	SELECT pg_create_physical_replication_slot('shared', true)});
+$cluster->sql('n3', q{SELECT pg_create_physical_replication_slot('dr_site', true)});
+$story->sql('SELECT pg_switch_wal(); CREATE TABLE more ()');
+ok($story->until_taken('feishu:ops', qr/n3: slot dr_site keeps/), "a standby's own slot is watched");
+unlike(heard(), qr/slot shared/, "the leader's slots are not told once more for each member");
+
+$story->sql("UPDATE haops.alert_rule SET pending_for = '1 h' WHERE name = 'connections_used'");
+my @fillers;
+$cluster->until_true(sub {
+		push @fillers, map { $cluster->spawn("filler$_", qw(psql -X -d postgres -h), $cluster->dir,
+			'-p', $cluster->node('n3')->{port}, '-c', 'LISTEN x', '-c',
+				'\\! exec tail -f /dev/null --pid $PPID') } 1 .. 10;
+		heard() =~ /n3: all connections are used/;
+	}, 'n3 is full');
+pass('a standby that superusers have filled is told');
+kill 'TERM', @fillers;
+waitpid $_, 0 for @fillers;
+
+my $locker = $cluster->session('n2');
+$story->rule('late', summary => 'late news');
+$locker->do('BEGIN; LOCK haops.alert_notification');
+$story->wrong('late', x => 95);
+ok($story->until_taken('feishu:ops', qr/critical.*alerts can't be kept/s), "alerts that can't be stored are an event");
+$locker->close;
+ok($story->until_taken('feishu:ops', qr/late news/), 'and come afterwards');
 done_testing();

@@ -44,7 +44,7 @@ $cluster->start('n2');
 
 HaBackup::write_file("$dir/etc3/postgresql.conf", "data_directory = '$dir/n3'\n");
 chmod 0644, "$dir/etc3/postgresql.conf";
-like(joined('n3', '--config', "$dir/etc3"), qr/stands in private.conf.*is a member/s, 'into a file that all can read');
+like(joined('n3', '--config', "$dir/etc3"), qr/in haops_private.conf.*is a member/s, 'into a public file');
 unlike(HaBackup::read_file("$dir/etc3/postgresql.conf"), qr/hush/, 'goes no secret');
 like(setting("$dir/etc3", 'archive_command'), qr/hush/, 'which counts all the same');
 told(qw(leave --member n3 --data), $data);

@@ -1,6 +1,6 @@
 -- Settings that differ between the members.
 SET search_path = public, tap;
-SELECT plan(8);
+SELECT plan(9);
 SELECT eventually('leader', 'SELECT count(*) FROM haops_internal.member_settings WHERE fault IS NULL
 	AND taken_at IS NOT NULL',
 	'3', 'all members were asked');
@@ -10,6 +10,10 @@ SELECT is(ask('leader', 'SELECT count(*) FROM haops_internal.member_settings
 	WHERE settings ?| ARRAY[''primary_conninfo'', ''ssl_passphrase_command'']
 		OR NOT settings ? ''shared_preload_libraries'''),
 	'0', 'nothing that may be a secret is kept');
+SELECT is(ask('leader', 'SELECT bool_and(haops_internal.setting_is_own(n)) AND EXISTS (
+		SELECT FROM haops_internal.member_settings WHERE settings -> ''idle_in_transaction_session_timeout'' = ''null'')
+	FROM unnest(ARRAY[''pg_haops.web_address'', ''ssl_cert_file'', ''port'']) n'),
+	't', 'what is a machine''s own, or the monitor''s, is no difference');
 SELECT is(ask('other', 'ALTER SYSTEM SET work_mem = ''12MB'''), 'ALTER SYSTEM', 'another setting on a standby');
 SELECT is(ask('other', 'SELECT pg_reload_conf()'), 't', 'that is in force');
 SELECT eventually('leader', 'SELECT concat_ws('' '', name, unit, "values" ->> (SELECT member FROM haops.cluster
