@@ -113,8 +113,12 @@ BEGIN
 	WITH chosen AS (
 		SELECT d.alert_id, d.transition, d.channel, row_number() OVER (ORDER BY
 			d.kind IN ('resolved', 'late'), array_position(ARRAY['critical', 'warning', 'info'], d.severity),
+			date_trunc('minute', d.created_at), a.rule,
+			CASE WHEN a.value ~ '^-?[0-9]{1,30}([.][0-9]{1,30})?$' THEN a.value::numeric END
+				* CASE WHEN r.comparison ~ '<' THEN 1 ELSE -1 END,
 			d.created_at, d.alert_id, d.channel) AS place
 		FROM haops_internal.alert_due d
+		LEFT JOIN haops_internal.alert a USING (alert_id) LEFT JOIN haops.alert_rule r ON r.name = a.rule
 		WHERE d.channel = through
 		ORDER BY place LIMIT most),
 	claimed AS (

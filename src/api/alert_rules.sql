@@ -108,11 +108,13 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'{node}：复制槽 {slot} 已失效',
 	'它的读取者需要用新的槽重新全量同步，除非它是能从归档取得所缺 WAL 的备库。',
 	'TABLE haops.replication_slots;'),
--- These slots stay with their server when another one leads.
+-- These slots stay with their server when another one leads. One that a standby has brought into the lead is the
+-- business of the rules above: here it only ends.
 (true, 'local_slot_unread', 'warning', '>', 1073741824, NULL, 536870912, 'bytes',
 	'5 min', '2 min', '1 min', 'every node', '{slot}', '{local_slot_lost}', '{node, slot}',
 	$$SELECT s.slot, CASE WHEN s.slot ~ '^local_' OR pg_is_in_recovery() AND NOT haops_internal.slot_is_copied(s.slot)
-		THEN s.retained_bytes WHEN s.state = 'active' THEN 0 END AS value FROM haops.replication_slots s
+		OR s.retained_bytes <= (SELECT coalesce(r.end_threshold, r.threshold) FROM haops.alert_rule r
+			WHERE r.name = 'local_slot_unread') THEN s.retained_bytes END AS value FROM haops.replication_slots s
 		WHERE s.slot !~ '^(pg_haops|haops_backup$)' AND s.state <> 'unused'$$,
 	'{node}: slot {slot} keeps {value} of unread WAL',
 	'The disk fills until it is read. Start its reader, or see why it is behind. Drop the slot only if that is gone '
@@ -121,10 +123,11 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'在它被读取之前，磁盘会持续增长。请启动它的读取者，或检查其落后的原因。只有确认不再使用时才能删除该槽，'
 	'否则读取者需要重新全量同步。',
 	'TABLE haops.replication_slots;'),
-(true, 'local_slot_lost', 'critical', NULL, NULL, NULL, NULL, NULL,
+(true, 'local_slot_lost', 'critical', '>', 0, NULL, NULL, NULL,
 	'0', '1 min', '30 s', 'every node', '{slot}', '{}', '{}',
-	$$SELECT s.slot FROM haops.replication_slots s WHERE s.slot ~ '^local_' AND s.state =
-		'lost'$$,
+	$$SELECT s.slot, CASE WHEN s.slot ~ '^local_' OR pg_is_in_recovery() AND NOT haops_internal.slot_is_copied(s.slot)
+		THEN 1 END AS value FROM haops.replication_slots s
+		WHERE s.slot !~ '^(pg_haops|haops_backup$)' AND s.state = 'lost'$$,
 	'{node}: slot {slot} is lost',
 	'Its reader must copy everything again with a new slot, unless it is a standby that finds the WAL in an archive.',
 	'{node}：复制槽 {slot} 已失效',
@@ -190,10 +193,11 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'集群暂不可写：提交正在等待备库',
 	'跟随主库的备库不足。请恢复备库，或调低 pg_haops sync 的 --at-least。',
 	'pg_haops status'),
-(true, 'channel_failing', 'warning', NULL, NULL, NULL, NULL, NULL,
+(true, 'channel_failing', 'warning', '>', 0, NULL, NULL, NULL,
 	'1 min', '5 min', '15 s', 'leader', '{channel}', '{}', '{}',
-	$$SELECT c.name AS channel, coalesce(nullif(c.answer, ''), c.state) AS answer FROM haops.alert_channel c WHERE
-		c.state IN ('failing', 'broken') OR c.state = 'held' AND c.oldest < now() - interval '1 min'$$,
+	$$SELECT c.name AS channel, coalesce(nullif(c.answer, ''), c.state) AS answer, CASE
+		WHEN c.state IN ('failing', 'broken') OR c.state = 'held' AND c.oldest < now() - interval '1 min' THEN 1
+		WHEN c.tried_at IS NOT NULL THEN 0 END AS value FROM haops.alert_channel c$$,
 	'{node}: channel {channel} gets no messages',
 	'Its readers hear of nothing; what waits is sent when it works again. The cause: {answer}',
 	'{node}：消息无法发送到通道 {channel}',

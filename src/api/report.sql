@@ -146,6 +146,7 @@ AS $$
 			coalesce(current_setting('pg_haops.database', true), ''), 'haops_bench') HAVING count(*) > 0)
 	SELECT json_build_object('cluster', current_setting('cluster_name'), 'database', current_database(),
 		'time', date_trunc('second', now())::text, 'last_report', previous ->> 'time',
+		'leader', (SELECT min(member) FROM part WHERE (p ->> 'leads')::boolean),
 		'complete', NOT EXISTS (SELECT FROM unchecked WHERE name IS NULL OR name ~ '^([a-z]|Alerts,)'
 			AND name <> 'client_authentication') AND EXISTS (SELECT FROM part
 			WHERE (p ->> 'leads')::boolean),
@@ -155,6 +156,9 @@ AS $$
 			FROM json_to_recordset(previous -> 'findings') AS o ("check" text, object text)
 			WHERE NOT EXISTS (SELECT FROM finding f WHERE f."check" = o."check" AND (f.object = o.object
 				OR f.object IS NULL))
+				AND (o."check" NOT IN ('autovacuum', 'unused_indexes', 'checkpoints') -- its counters may be new
+					OR pg_postmaster_start_time() < (previous ->> 'time')::timestamptz
+					AND previous ->> 'leader' IN (SELECT member FROM part WHERE (p ->> 'leads')::boolean))
 				AND o.object IS NOT NULL AND NOT EXISTS (SELECT FROM unchecked u WHERE coalesce(u.name,
 					o."check") = o."check")),
 		'sections', (SELECT json_agg(s ORDER BY number) FROM (
@@ -292,7 +296,7 @@ BEGIN
 		SELECT haops_internal.report_word('Not checked', zh), report -> 'not_checked', 1000) AS s (title, lines, n);
 	RETURN CASE WHEN html THEN haops_internal.report_frame(title, body, zh) ELSE '# ' || title || E'\n\n' || body END
 		|| E'\n<!-- pg_haops ' || replace(replace(replace(json_build_object('time', report -> 'time', 'free',
-			report -> 'free', 'database', report -> 'database',
+			report -> 'free', 'database', report -> 'database', 'leader', report -> 'leader',
 			'findings', (SELECT coalesce(json_agg(json_build_object('check', f -> 'check', 'object', f -> 'object')),
 				'[]')
 				FROM json_array_elements(report -> 'findings') f))::jsonb::text, '<', '\u003c'), '>', '\u003e'), '--',

@@ -235,8 +235,15 @@ ha_change_apply(HaChange *change, const char *changes, HaFault *fault)
 	ha_fault_clean(stamp.text);
 	(void) ha_ledger_change("", "", "", first);
 	count = ha_ledger_change(is_first ? first : change->ledger, changes, stamp.text, next);
-	if (count <= 0)
-		return count == 0 ? puts("that changes nothing") >= 0 : ha_fault(fault, NULL, "the settings are too long");
+	if (count < 0)
+		return ha_fault(fault, NULL, "the settings are too long");
+	if (count == 0)
+	{
+		puts("that changes nothing");
+		for (const HaMember *member = config->member; member < config->member + config->member_count; member++)
+			(void) ((member->flags & HA_MEMBER_DATA) != 0 && tell_hindrances(change, member, changes));
+		return true;
+	}
 	if ((is_first && !nobody_has_settings(change, fault)) || !try_everywhere(change, next, &asked, fault))
 		return ha_fault_prefix(fault, "nothing was changed: ");
 	if ((is_first && !store(change, first, asked, fault)) || !store(change, next, asked, fault))

@@ -230,8 +230,9 @@ check_data(Plan *plan, HaFault *fault)
 	if (!ha_pgdata_control(local->programs, local->data, &plan->control, fault))
 		return false;
 	if (plan->control.state == HA_CONTROL_SHUT_DOWN_STANDBY)
-		return ha_fault(fault, "create the cluster on the primary; let the standbys join with --adopt",
-						"\"%s\" is a standby", local->data);
+		return ha_fault(
+			fault, "create the cluster on the primary, and let standbys join with --adopt; if none is left, promote it",
+			"\"%s\" is a standby", local->data);
 	if (plan->control.state != HA_CONTROL_SHUT_DOWN)
 		return ha_fault(fault, "start it, and stop it with pg_ctl stop -m fast",
 						"\"%s\" was not shut down cleanly: it is \"%s\"", local->data, plan->control.state_text);

@@ -223,6 +223,10 @@ cycle(const HaMember *member, HaRequestKind kind, HaFault *fault)
 
 	if (!ha_reach_would_start(&reach, member, fault) || !take_turn(fault) || !can_spare(member, fault))
 		return false;
+	if (kind == HA_REQUEST_RESTART && ha_status_summary(&leader, member->id) != NULL &&
+		(ha_status_summary(&leader, member->id)->blocks & HA_BLOCK_PAUSED_REPLAY) != 0)
+		return ha_fault(fault, "if nobody needs its data as it is, SELECT pg_wal_replay_resume() there",
+						"replay is paused on %s, and a restart would end that", member->name);
 	began_lsn = leader.pg.flush_lsn;
 	op = ha_contact_open(&reach.contact, &place, reach.limit_us, fault);
 	ok = op != NULL && ha_operator_status(op, &own, reach.limit_us, fault) &&

@@ -2,6 +2,7 @@
  * cmd_switchover.c: `pg_haops switchover`, `pause` and `resume`: what an operator asks of the leader.
  */
 #include <inttypes.h>
+#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -354,12 +355,19 @@ ha_switchover_read_time(const char *text, int64_t *at_us, HaFault *fault)
 bool
 ha_switchover_await_time(int64_t at_us, HaFault *fault)
 {
-	ha_command_say("waiting until %s; ending this command cancels it", ha_moment_text(at_us).text);
+	sigset_t hangup;
+	sigset_t usual;
+
+	sigemptyset(&hangup);
+	sigaddset(&hangup, SIGHUP);
+	sigprocmask(SIG_UNBLOCK, &hangup, &usual); /* nohup has it ignored */
+	ha_command_say("waiting until %s; ending this command, or its terminal, cancels it", ha_moment_text(at_us).text);
 	while (ha_clock_wall_us() < at_us)
 	{
 		if (!ha_process_pause(5 * AGAIN_US))
 			return ha_fault(fault, NULL, "interrupted; nothing was changed");
 	}
+	sigprocmask(SIG_SETMASK, &usual, NULL);
 	return ha_clock_wall_us() - at_us < LATE_US ||
 		ha_fault(fault, NULL, "%s is long over; nothing was changed", ha_moment_text(at_us).text);
 }

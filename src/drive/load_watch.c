@@ -30,7 +30,8 @@ ha_load_ask(const HaLoad *load, HaFault *fault, const char *sql)
 static const char dangers[] =
 	"SELECT 'a slot has lost WAL' FROM pg_replication_slots WHERE wal_status = 'lost' HAVING count(*) > %2$ld"
 	" UNION ALL SELECT format('the slot %%s would lose WAL', slot_name) FROM pg_replication_slots"
-	" WHERE safe_wal_size - least(%1$.0f, CASE WHEN active THEN pg_current_wal_lsn() - restart_lsn END)"
+	" WHERE restart_lsn IS NOT NULL"
+	" AND safe_wal_size - least(%1$.0f, CASE WHEN active THEN pg_current_wal_lsn() - restart_lsn END)"
 	" < pg_size_bytes(current_setting('max_slot_wal_keep_size')) / 2"
 	" UNION ALL SELECT format('the disk of %%s has only %%s left', path, pg_size_pretty(free_bytes)) FROM"
 	" haops.disk_space"

@@ -164,6 +164,10 @@ ha_settings_valid(const char *setting, HaFault *fault)
 
 	if (strncasecmp(setting, "shared_preload_libraries=", 25) == 0 && strstr(setting, "pg_haops") == NULL)
 		return ha_fault(fault, "add it to the list", "shared_preload_libraries needs pg_haops");
+	if (strncasecmp(setting, "pg_haops.state_directory=", 25) == 0 ||
+		strncasecmp(setting, "pg_haops.key_file=", 18) == 0)
+		return ha_fault(fault, "put it into postgresql.conf first, or move the files afterwards",
+						"that place can't be given so");
 	if (equals != NULL && ha_conffile_name_valid(setting, (size_t) (equals - setting)) &&
 		strpbrk(equals, "\r\n") == NULL && strlen(equals) < 512)
 		return true;

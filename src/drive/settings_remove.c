@@ -180,15 +180,27 @@ close_hba(const HaLocal *local, HaFault *fault)
 								 fault);
 }
 
+/* A member has ignored them. A copy obeys them: it may be a restore that is under way. */
+static bool
+drop_targets(const HaLocal *local, HaFault *fault)
+{
+	static const char *const targets[] = {"recovery_target",	  "recovery_target_action",
+										  "recovery_target_lsn",  "recovery_target_name",
+										  "recovery_target_time", "recovery_target_xid",
+										  "promote_trigger_file", NULL};
+	int count;
+
+	return !ha_local_is_member(local) || !ha_files_exists(ha_path("%s/" HA_STORE_FILE, local->state).text) ||
+		ha_files_exists(ha_path("%s/recovery.signal", local->data).text) ||
+		(ha_conffile_unset(ha_path("%s/postgresql.conf", local->config).text, targets, &count, fault) &&
+		 ha_conffile_unset(ha_path("%s/postgresql.auto.conf", local->data).text, targets, &count, fault));
+}
+
 bool
 ha_settings_remove(const HaLocal *local, HaFault *fault)
 {
 	static const char *const libraries[] = {LIBRARIES, NULL};
 	static const char *const archiving[] = {"archive_library", "pg_haops.archive_command", NULL};
-	static const char *const targets[] = {"recovery_target",	  "recovery_target_action",
-										  "recovery_target_lsn",  "recovery_target_name",
-										  "recovery_target_time", "recovery_target_xid",
-										  "promote_trigger_file", NULL}; /* a member has ignored them */
 	HaPath path = ha_path("%s/postgresql.conf", local->config);
 	HaPath altered = ha_path("%s/postgresql.auto.conf", local->data);
 	bool archives = has_value(local, "archive_library", "pg_haops");
@@ -222,8 +234,7 @@ ha_settings_remove(const HaLocal *local, HaFault *fault)
 	ok = ok &&
 		(has_value(local, "synchronous_standby_names", "") ||
 		 ha_conffile_keep_line(path.text, "synchronous_standby_names = ''", fault));
-	return ok && close_hba(local, fault) && ha_conffile_unset(path.text, targets, &count, fault) &&
-		ha_conffile_unset(altered.text, targets, &count, fault) &&
+	return ok && close_hba(local, fault) && drop_targets(local, fault) &&
 		ha_conffile_unset(altered.text, libraries, &count, fault) &&
 		(!archives || ha_conffile_unset(altered.text, archiving, &count, fault));
 }

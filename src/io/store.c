@@ -32,9 +32,10 @@ static const struct
 	[HA_STORE_UNSAFE] = {"the state file belongs to another user, is no regular file, or others have rights on it",
 						 "make the server's user its owner and set its mode to 0600"},
 	[HA_STORE_BUSY] = {"another process has the state file open", "stop the member that runs on this directory first"},
-	[HA_STORE_FOREIGN] = {"the state file is a copy of another member's, or was moved here",
-						  "it takes no part; if it was moved, run pg_haops relocate; if it is a backup, remove the "
-						  "member with pg_haops leave, then run: pg_haops join --adopt"},
+	[HA_STORE_FOREIGN] =
+		{"the state file is a copy of another member's, or was moved here",
+		 "it takes no part; if it was moved, run pg_haops relocate; if it is a copy, pg_haops uninstall; if it is "
+		 "to replace the member, remove the member with pg_haops leave, then run: pg_haops join --adopt"},
 	[HA_STORE_BROKEN] = {"the state file is damaged",
 						 "a member that lost its state joins anew with: pg_haops join --adopt"},
 	[HA_STORE_NEWER] = {"the state file was written by a newer release of pg_haops", "install that release"},

@@ -62,7 +62,7 @@ release(void)
 	ereport(WARNING,
 			(errmsg("pg_haops: this is a base backup of a member: it starts as a %s",
 					standby ? "plain standby" : "server of its own, which takes writes"),
-			 errdetail("Archiving, subscriptions and alerts are off, by lines in postgresql.auto.conf."),
+			 errdetail("Archiving, subscriptions and alerts are off: it shares archive and slots with its origin."),
 			 errhint("Keep the cluster's clients away from it, and stop jobs that it runs itself.")));
 }
 

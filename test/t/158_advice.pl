@@ -157,7 +157,7 @@ is(sql(q{SELECT count(*), min(create_statement) FROM haops.unindexed_foreign_key
 	'2|CREATE INDEX CONCURRENTLY ON public.paid (t)', 'an index is offered where it serves');
 is(sql(q{SELECT count(create_statement) FROM haops.unindexed_foreign_keys WHERE "table" = 'paid'}), 1, 'only there');
 sql(q{CREATE SEQUENCE wide MINVALUE -9223372036854775808 START 1; CREATE SEQUENCE turn START 100000;
-	CREATE TABLE numbered (i int DEFAULT nextval('broad'), shard smallint DEFAULT nextval('turn') % 16);
+	CREATE TABLE numbered (i int DEFAULT nextval('wide'), shard smallint DEFAULT nextval('turn') % 16);
 	INSERT INTO numbered DEFAULT VALUES});
 is(found('sequences', 'count(*)'), 0, 'sequences that are far from their end are no finding');
 sql('CREATE INDEX second ON orders (customer)');

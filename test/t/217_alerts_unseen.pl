@@ -13,6 +13,7 @@ sub told { return join '', ($cluster->run('pg_haops', @_, '--data', $cluster->da
 sub heard { return join "\n", map { $_->{text} } $story->receiver->taken }
 
 $story->channel(dev => 'feishu');
+$story->channel(idle => [ 'feishu', 'severity = none', 'events = off' ]);
 $story->until_sql("SELECT count(*) FROM haops.alert_channel WHERE name = 'dev'", 'a second channel');
 $story->rule('theirs', summary => 'for developers', channels => '{dev}');
 $story->rule('ours', summary => 'for all', inhibited_by => '{theirs}');
@@ -39,6 +40,7 @@ unlike(heard(), qr/the effect/, 'an inhibited alert is not sent when it turns un
 told(qw(status --wait 60));
 $cluster->sql('n3', 'SELECT pg_wal_replay_pause()');
 $cluster->until_true(sub { told('status') =~ /replay paused/ }, 'the pause is known');
+like(told(qw(restart --member n3)), qr/replay is paused on n3/, 'a restart ends no pause');
 like(told(qw(switchover --to n2)), qr/replay is paused on n3/, 'a switchover ends no pause unasked');
 $cluster->sql('n2', $_) for "ALTER SYSTEM SET archive_command = 'true'", 'SELECT pg_reload_conf()';
 like(told(qw(switchover --to n2 --resume-replay --timeout 60)), qr/n2 leads now/, 'but when it is told to');
@@ -53,12 +55,24 @@ is($story->sql('TABLE drift'), '', 'the old settings of a member that is down di
 
 $story->sql(q{UPDATE haops.alert_rule SET enabled = true, pending_for = '0', every = '1 s'
 	WHERE name IN ('local_slot_unread', 'connections_refused', 'connections_used');
-	UPDATE haops.alert_rule SET threshold = 1000, end_threshold = 500 WHERE name = 'local_slot_unread';
+	UPDATE haops.alert_rule SET threshold = 2e7, end_threshold = 2e7, keep_firing_for = '0'
+	WHERE name = 'local_slot_unread';
 	SELECT pg_create_physical_replication_slot('shared', true)});
 $cluster->sql('n3', q{SELECT pg_create_physical_replication_slot('dr_site', true)});
-$story->sql('SELECT pg_switch_wal(); CREATE TABLE more ()');
+$story->sql("SELECT pg_switch_wal(); CREATE TABLE more$_ ()") for 1 .. 3;
 ok($story->until_taken('feishu:ops', qr/n3: slot dr_site keeps/), "a standby's own slot is watched");
 unlike(heard(), qr/slot shared/, "the leader's slots are not told once more for each member");
+
+told(qw(status --wait 60));
+told(qw(switchover --to n3 --timeout 60));
+$cluster->until_writable;
+$story->sql(q{SELECT pg_replication_slot_advance('dr_site', pg_current_wal_lsn())});
+ok($story->until_taken('feishu:ops', qr/resolved: .*n3: slot dr_site keeps/), 'it ends when that one leads, too');
+is($story->sql(q{SELECT count(*) || ' ' || count(value) FROM haops.preview_alert('channel_failing')
+	WHERE labels ->> 'channel' = 'idle'}), '1 0', 'a channel that was not tried is not called well');
+told(qw(status --wait 60));
+told(qw(switchover --to n2 --timeout 60));
+$cluster->until_writable;
 
 $story->sql("UPDATE haops.alert_rule SET pending_for = '1 h' WHERE name = 'connections_used'");
 my @fillers;

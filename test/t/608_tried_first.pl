@@ -60,6 +60,12 @@ on_n1(qw(config set work_mem=5MB));
 rename "$data/pg_haops.conf", "$dir/lost.conf";
 like(on_n1(qw(config set work_mem=6MB)), qr/n2 has version 1 .* the leader none/, 'a lost file wipes no settings');
 rename "$dir/lost.conf", "$data/pg_haops.conf";
+my $later = $cluster->spawn('later', qw(pg_haops drill --fault switchover --data), $data,
+	'--at', '2099-01-01 02:00');
+$cluster->until_logged('later', qr/waiting until/);
+kill 'HUP', $later;
+waitpid $later, 0;
+is($? & 127, 1, 'a terminal that closes cancels what was planned there');
 chmod 0500, $cluster->data('n2') . '/pg_wal';
 ok($cluster->until_true(sub { on_n1('status') =~ /can't make files in pg_wal.*NOT ready/s }, 'it is found'),
 	'a standby that could not be promoted is not ready');
@@ -123,7 +129,10 @@ for my $start (qw(first second))
 		"off\n0\n", "a copy neither archives nor subscribes at its $start start, whatever its command line says");
 	$cluster->run_ok('pg_ctl', '-D', "$dir/copy", 'stop');
 }
+$conf = "$dir/copy/postgresql.auto.conf";
+HaBackup::write_file($conf, HaBackup::read_file($conf) . "recovery_target_name = 'before'\n");
 like(told('uninstall', '--data', "$dir/copy"), qr/plain PostgreSQL again/, 'a copy that has run');
+like(HaBackup::read_file($conf), qr/^recovery_target_name/m, 'keeps the target of its recovery');
 is($cluster->run_ok('postgres', '-D', "$dir/copy", '-C', 'shared_preload_libraries'), "\n", 'loses the library');
 like(told('uninstall', '--data', "$dir/copy"), qr/no member of a cluster/, 'once');
 done_testing();

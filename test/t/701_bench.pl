@@ -102,6 +102,10 @@ like(bench(@long, '--script', "$dir/wal.sql"), qr/slot local_unread would lose W
 sql('CHECKPOINT');
 isnt(sql("SELECT wal_status FROM pg_replication_slots WHERE slot_name = 'local_unread'"), 'lost', 'in time');
 sql("SELECT pg_drop_replication_slot('local_unread')");
+sql("SELECT pg_create_physical_replication_slot('keeps_nothing')");
+sql('SELECT pg_logical_emit_message(true, 1::text, 1::text); SELECT pg_switch_wal()') for 1 .. 10;
+unlike(bench(qw(--force --clients 1 --seconds 1 --repeat 1)), qr/keeps_nothing/, 'a slot without WAL loses none');
+sql("SELECT pg_drop_replication_slot('keeps_nothing')");
 $cluster->run_ok(qw(pg_haops status --wait 60 --data), $cluster->data('n2'));
 
 $cluster->run_ok(qw(pg_haops sync 1 --data), $cluster->data('n2'));
