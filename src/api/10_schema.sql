@@ -1,5 +1,18 @@
 -- 10_schema.sql: the schemas and the roles of pg_haops.
 
+-- A subscriber that lacks one of our tables stops at the first row of it.
+DO $$
+DECLARE
+	publication name := (SELECT pg_catalog.min(pubname) FROM pg_catalog.pg_publication WHERE puballtables);
+BEGIN
+	IF publication IS NOT NULL AND pg_catalog.current_setting('haops.published', true) IS DISTINCT FROM 'on' THEN
+		RAISE EXCEPTION 'publication "%" would take up the tables of pg_haops, and stop its subscribers', publication
+			USING ERRCODE = 'object_not_in_prerequisite_state', HINT = 'Publish FOR TABLES IN SCHEMA instead. If its '
+				'consumers leave out the schemas haops and haops_internal, first SET haops.published = on.';
+	END IF;
+END
+$$;
+
 CREATE SCHEMA haops;
 COMMENT ON SCHEMA haops IS 'pg_haops: views and functions for administrators';
 

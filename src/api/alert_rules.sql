@@ -15,9 +15,9 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 			AND (c.state IN ('silent', 'unknown') OR c.last_seen > '2 s') THEN e.time - '3.5 s'::interval
 		END FROM haops.events e WHERE e.kind IN ('member', 'member-added') AND e.about = c.member LIMIT 1))) s (since)
 		WHERE NOT c.this_server$$,
-	'{node} is still down, for {value}: repair it',
+	'{node} has been down for {value}',
 	'The cluster runs without it. Start it again, or remove it with pg_haops leave.',
-	'{node} 已宕机 {value}，仍未恢复：请修复',
+	'{node} 已持续宕机 {value}',
 	'集群在缺少它的情况下运行。请重新启动它，或用 pg_haops leave 将其移除。',
 	'pg_haops status'),
 (true, 'standby_needs_clone', 'critical', '>', 0, NULL, NULL, NULL,
@@ -197,7 +197,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'1 min', '5 min', '15 s', 'leader', '{channel}', '{}', '{}',
 	$$SELECT c.name AS channel, coalesce(nullif(c.answer, ''), c.state) AS answer, CASE
 		WHEN c.state IN ('failing', 'broken') OR c.state = 'held' AND c.oldest < now() - interval '1 min' THEN 1
-		WHEN c.tried_at IS NOT NULL THEN 0 END AS value FROM haops.alert_channel c$$,
+		WHEN c.tried_at IS NOT NULL AND c.state <> 'unusable' THEN 0 END AS value FROM haops.alert_channel c$$,
 	'{node}: channel {channel} gets no messages',
 	'Its readers hear of nothing; what waits is sent when it works again. The cause: {answer}',
 	'{node}：消息无法发送到通道 {channel}',

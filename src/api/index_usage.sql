@@ -163,7 +163,9 @@ CREATE VIEW haops.unused_indexes AS
 			u.scans IS NULL AND (pg_catalog.pg_stat_get_numscans(i.indexrelid) > 0
 				OR i.indexrelid IN (SELECT up.top FROM up WHERE pg_catalog.pg_stat_get_numscans(up.leaf) > 0)) AS woken,
 			w.members IS NOT NULL AND s.seen_at IS NOT NULL AND s.whole_table NOT IN (TABLE outdated) AS sampled,
-			s.seen_at > w.counted_since AS young, t.relispartition AS of_partition,
+			s.seen_at > w.counted_since AS young,
+			EXISTS (SELECT FROM pg_catalog.pg_inherits h WHERE h.inhrelid = t.oid) AS of_partition,
+			t.relkind = 'r' AND t.relhassubclass AS of_parent,
 			i.indexprs IS NOT NULL AS on_expression, i.indpred IS NOT NULL AS partial, i.indisclustered,
 			coalesce(u.scans, 0) > 0 AND u.on_primary = 0 AS standbys_only,
 			coalesce((SELECT pg_catalog.min(k.conname::text) FROM pg_catalog.pg_constraint k
@@ -218,6 +220,7 @@ CREATE VIEW haops.unused_indexes AS
 		haops_internal.index_bytes(v.indexrelid) AS bytes,
 		NULLIF(pg_catalog.array_remove(ARRAY[
 			CASE WHEN v.on_expression THEN 'the statistics of its expressions are dropped with it' END,
+			CASE WHEN v.of_parent THEN 'new children of its table may be made after it' END,
 			CASE WHEN v.indisclustered THEN 'CLUSTER sorts the table by it' END,
 			CASE WHEN EXISTS (SELECT FROM pg_catalog.pg_replication_slots s WHERE s.slot_type = 'physical'
 					AND s.slot_name !~ '^(pg_haops_|haops_backup$)')

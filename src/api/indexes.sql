@@ -265,7 +265,9 @@ CREATE VIEW haops.unindexed_foreign_keys AS
 		coalesce(l.rows_estimated, haops_internal.rows_estimated(t.*)) AS rows_estimated,
 		pg_catalog.pg_stat_get_tuples_deleted(r.oid) + CASE WHEN r.relkind <> 'p' THEN 0 ELSE (
 			SELECT coalesce(pg_catalog.sum(pg_catalog.pg_stat_get_tuples_deleted(h.inhrelid)), 0)::bigint
-			FROM pg_catalog.pg_inherits h WHERE h.inhparent = r.oid) END AS referenced_changes,
+			FROM pg_catalog.pg_inherits h WHERE h.inhparent IN (SELECT r.oid
+				UNION ALL SELECT s.inhrelid FROM pg_catalog.pg_inherits s
+					WHERE s.inhparent = r.oid)) END AS referenced_changes,
 		(SELECT pg_catalog.min(c.relname::text) FROM pg_catalog.pg_index i
 			JOIN pg_catalog.pg_class c ON c.oid = i.indexrelid
 			WHERE i.indrelid = k.conrelid AND i.indkey[0] = ANY (k.conkey)

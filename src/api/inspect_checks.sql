@@ -61,7 +61,7 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 		concat_ws(', ', state, 'keeps ' || pg_size_pretty(retained_bytes),
 			pg_size_pretty(safe_bytes) || ' until it loses WAL',
 			'loses WAL in ' || nullif(date_trunc('second', time_to_loss), '0'), s.note, r.note) AS finding,
-		r.statement AS fix, NULL AS undo, retained_bytes AS weight
+		NULL AS fix, NULL AS undo, retained_bytes AS weight
 	FROM haops.replication_slots s
 	CROSS JOIN LATERAL haops_internal.remedy(CASE state WHEN 'lost' THEN 'lost ' ELSE '' END || kind || ' slot',
 		NULL, slot, NULL, NULL, NULL) AS r

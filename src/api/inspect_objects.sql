@@ -70,6 +70,7 @@ AS $checks$ VALUES
 			AND (a.attrelid = t.oid AND a.attnum = ANY (c.conkey) OR a.attrelid = c.confrelid
 				AND a.attnum = ANY (c.confkey)))) AS k (plain)
 	WHERE NOT c.convalidated AND c.conparentid = 0 AND c.contype IN ('c', 'f', 'n') AND t.relpersistence <> 't'
+		AND c.coninhcount = 0
 		AND coalesce((to_jsonb(c) ->> 'conenforced')::boolean, true) $q$),
 (520, 'no_primary_key', NULL, 'Without a primary key UPDATE and DELETE cannot be replicated logically.', $q$
 	SELECT 'info' AS severity, format('%I.%I', n.nspname, c.relname) AS object,
@@ -79,6 +80,8 @@ AS $checks$ VALUES
 	FROM pg_class c
 	JOIN pg_namespace n ON n.oid = c.relnamespace
 	WHERE c.relkind IN ('r', 'p') AND c.relpersistence <> 't' AND NOT c.relispartition AND c.relreplident <> 'f'
+		AND (c.relkind = 'r' OR NOT EXISTS (SELECT FROM pg_inherits h JOIN pg_index i ON i.indrelid = h.inhrelid
+			WHERE h.inhparent = c.oid AND i.indisprimary))
 		AND n.nspname <> 'information_schema' AND n.nspname !~ '^pg_'
 		AND NOT EXISTS (SELECT FROM pg_index i WHERE i.indrelid = c.oid AND i.indisunique AND i.indisvalid
 			AND i.indpred IS NULL AND i.indnkeyatts = (SELECT count(*) FROM pg_attribute a WHERE a.attrelid = c.oid
@@ -96,7 +99,8 @@ AS $checks$ VALUES
 	JOIN pg_class c ON c.oid = g.tgrelid
 	JOIN pg_namespace n ON n.oid = c.relnamespace
 	LEFT JOIN pg_constraint k ON k.oid = g.tgconstraint
-	WHERE g.tgenabled = 'D' AND (NOT g.tgisinternal OR k.conname IS NOT NULL) $q$),
+	WHERE g.tgenabled = 'D' AND (NOT g.tgisinternal OR k.conname IS NOT NULL)
+		AND NOT EXISTS (SELECT FROM pg_trigger p WHERE p.oid = g.tgparentid AND p.tgenabled = 'D') $q$),
 (540, 'collation_versions', NULL, 'The sort order of text has changed: indexes may miss rows.', $q$
 	SELECT 'critical' AS severity, format('database %I', d.datname) AS object,
 		concat_ws('; ', format('its indexes were built with version %s of the collation, the system has %s: first '

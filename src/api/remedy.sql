@@ -27,9 +27,9 @@ AS $$
 		(kind = 'lost physical slot', NULL,
 			'its standby goes on only with WAL from an archive, and then uses it again; '
 			'if there is none, drop it and copy the standby anew'),
-		(kind = 'lost logical slot', format('SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots '
-			'WHERE slot_name = %L AND wal_status = ''lost''', name),
-			'nobody can read from it any more'),
+		(kind = 'lost logical slot', NULL,
+			'its consumer has missed changes: let it copy all tables again, and drop the '
+			'slot only then'),
 		(kind = 'logical slot', NULL, 'let its consumer read and confirm; without the slot the consumer loses the '
 			'changes that it has not read, and must copy all tables again'),
 		(kind = 'physical slot', NULL, 'start its standby, or end long queries there; without the slot the standby may '

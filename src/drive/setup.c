@@ -160,9 +160,7 @@ run_alone(const HaLocal *local, const char *input, const char *what, HaFault *fa
 		return true;
 	ha_process_end_text(&end, why, sizeof(why));
 	return ha_fault(fault,
-					strstr(why, "drop that role") != NULL ? NULL :
-															"the database \"" HA_LOGIN_DATABASE
-															"\" must exist; the server must be stopped",
+					strstr(why, "does not exist") == NULL ? NULL : "the database \"" HA_LOGIN_DATABASE "\" must exist",
 					"%s: postgres --single %s", what, why);
 }
 

@@ -58,7 +58,10 @@ labels_of(const HaNotificationBatch *batch, const HaNotification *notification)
 	{
 		const char *node = json_string_value(json_object_get(labels, "node"));
 
-		json_object_set_new(labels, "instance", json_string(node != NULL ? node : batch->sender));
+		/* Receivers pair by labels, and another leader may send the end. */
+		if (node == NULL)
+			node = batch->cluster[0] != '\0' ? batch->cluster : batch->sender;
+		json_object_set_new(labels, "instance", json_string(node));
 	}
 	return labels;
 }

@@ -147,7 +147,8 @@ add_lines(HaCard *card, const HaNotificationBatch *batch, const HaCardContext *c
 	card->more = batch->more;
 	text = ha_text(card->sentence, sizeof(card->sentence));
 	ha_text_format(&text, labels[card->language].several, batch->count + batch->more, batch->count - over, over);
-	for (uint32_t i = 0; i < batch->count; i++)
+	/* Beside one that fires, it would be read as that one's reason. */
+	for (uint32_t i = 0; over == batch->count && i < batch->count; i++)
 	{
 		if (!ha_notification_is_over(&batch->notification[i]) || batch->notification[i].reason[0] == '\0')
 			continue;

@@ -46,6 +46,12 @@ configured(HA_ARCHIVE_NO_ARGS)
 		ha_archive_detail("\"pg_haops.archive_command\" is empty.");
 		return false;
 	}
+	/* As PostgreSQL does from 16 on. On a copy ours is the origin's command, and the other one is meant. */
+	if (!ha_preflight_member && XLogArchiveCommand != NULL && XLogArchiveCommand[0] != '\0')
+	{
+		ereport(WARNING, (errmsg("pg_haops: nothing is archived: both archive_command and archive_library are set")));
+		return false;
+	}
 	if (may == waits)
 		ereport(LOG,
 				(may ? errmsg("pg_haops: archiving goes on") :

@@ -111,6 +111,9 @@ def show(data):
 	shown = Shown("alertmanager v4", title="[%s:%d] %s" % (data["status"].upper(), len(data["alerts"]),
 		" ".join(data["groupLabels"].values()) or data["receiver"]),
 		colour="red" if data["status"] == "firing" else "green")
+	if data["truncatedAlerts"]:
+		shown.blocks.append(("text", "plain", "%d alerts: not all are listed"
+			% (len(data["alerts"]) + data["truncatedAlerts"])))
 	for alert in data["alerts"]:
 		lines = ["%s: %s" % (alert["status"], alert["annotations"].get("summary", alert["labels"]["alertname"]))]
 		lines.extend("%s: %s" % pair for pair in alert["annotations"].items() if pair[0] != "summary")

@@ -63,8 +63,8 @@ is(sql("SELECT coalesce(remedy, 'none') FROM haops.horizon WHERE name = 'feed'")
 sql("SELECT pg_logical_emit_message(false, '', ''), pg_switch_wal()") for 1 .. 4;
 sql('CHECKPOINT');
 is(sql("SELECT state FROM haops.replication_slots WHERE slot = 'feed'"), 'lost', 'a slot that has lost its WAL');
-like(found('replication_slots', 'fix'), qr/^SELECT pg_drop_replication_slot.* = 'feed' AND wal_status = 'lost'$/,
-	'RM3 ... serves nobody, and can go');
+like(found('replication_slots', "concat(fix, '|', finding)"), qr/^\|.*has missed changes/,
+	'RM3 ... is not dropped: its consumer would make it anew, and go on with a gap');
 
 # ---- RM4: text that sorts otherwise ----
 

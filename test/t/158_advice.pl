@@ -217,4 +217,8 @@ is(sql(q{SELECT string_agg("column", ' ' ORDER BY "column") FROM haops.sequences
 sql(q{CREATE SEQUENCE broad; CREATE TABLE g1 (id bigint PRIMARY KEY DEFAULT nextval('broad'));
 	CREATE TABLE g2 (g int REFERENCES g1); SELECT setval('broad', 2147483647)});
 is(sql(q{SELECT max(percent) FROM haops.sequences WHERE "sequence" = 'broad'}), '100.00', 'a narrower key ends first');
+sql('CREATE DATABASE source');
+like(($server->run(qw(psql -X -d source), @to,
+	'-c', 'CREATE PUBLICATION p FOR ALL TABLES', '-c', 'CREATE EXTENSION pg_haops'))[2],
+	qr/would take up the tables of pg_haops/, 'the extension stops no subscriber');
 done_testing();

@@ -155,7 +155,7 @@ for my $sign ('SELECT pg_advisory_xact_lock(1)', 'SET LOCAL application_name = p
 	$other->do('COMMIT');
 }
 
-mends('replication_slots', 'long', 'SELECT count(*) FROM pg_replication_slots');
+is(found('replication_slots', 'long', 'fix IS NULL'), 't', 'a lost slot stays until its consumer is copied anew');
 is(paste(sql('SELECT drop_statement FROM haops.invalid_indexes')) . sql('SELECT count(*) FROM haops.invalid_indexes'),
 	0,
 	'an invalid index is dropped');

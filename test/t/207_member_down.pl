@@ -46,7 +46,7 @@ is($cluster->until_writable(30, 'n2'), 'n2', 'n2 leads');
 until_silent('the new leader says that the old one is silent, and since when');
 like(($cluster->run('pg_haops', 'status', '--data', $cluster->data('n2')))[1], qr/^  n1 .* silent .* \d+ m?s /m,
 	'so does the program');
-$story->until_taken('feishu', qr/n1 is still down, for \d+ s/);
+$story->until_taken('feishu', qr/n1 has been down for \d+ s/);
 pass('people are told');
 $cluster->until_true(sub { $cluster->sql('n2', $down) }, 'there is an event');
 
@@ -88,7 +88,7 @@ $cluster->pass_time(7);
 is(scalar($receiver->taken('feishu', qr/n3 is/)), 0, 'nobody is told that it is down');
 kill 'CONT', $checkpointer;
 $cluster->until_true(sub { !$cluster->lives($join) }, 'the copy is made');
-$story->until_taken('feishu', qr/n3 is still down, for \d+ s/);
+$story->until_taken('feishu', qr/n3 has been down for \d+ s/);
 is($cluster->sql('n2', "SELECT role, votes FROM haops.cluster WHERE member = 'n3'"), 'learner|f',
 	'a learner that does not answer is told, too');
 

@@ -68,8 +68,9 @@ told(qw(switchover --to n3 --timeout 60));
 $cluster->until_writable;
 $story->sql(q{SELECT pg_replication_slot_advance('dr_site', pg_current_wal_lsn())});
 ok($story->until_taken('feishu:ops', qr/resolved: .*n3: slot dr_site keeps/), 'it ends when that one leads, too');
-is($story->sql(q{SELECT count(*) || ' ' || count(value) FROM haops.preview_alert('channel_failing')
-	WHERE labels ->> 'channel' = 'idle'}), '1 0', 'a channel that was not tried is not called well');
+my $failing = $story->sql("SELECT query FROM haops.alert_rule WHERE name = 'channel_failing'");
+is($story->sql("SELECT count(*) || ' ' || count(value) FROM ($failing) r WHERE channel = 'idle'"), '1 0',
+	'a channel that was not tried is not called well');
 told(qw(status --wait 60));
 told(qw(switchover --to n2 --timeout 60));
 $cluster->until_writable;

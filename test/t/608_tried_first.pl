@@ -5,7 +5,7 @@ use warnings;
 use Test::More;
 use HaBackup;
 
-my $cluster = HaOps->plain;
+my $cluster = HaOps->plain(options => "shared_preload_libraries = 'passwordcheck'");
 my ($dir, $data) = ($cluster->dir, $cluster->data('n1'));
 
 sub told { return join '', ($cluster->run('pg_haops', @_))[ 1, 2 ] }
