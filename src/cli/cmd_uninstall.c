@@ -193,7 +193,8 @@ uninstall(HaFault *fault)
 		return false;
 	if (!ha_local_is_member(&local))
 		return uninstall_copy(&local, fault);
-	if (!may_go(&local, &last, fault) || !keep(&local, "channels", "the channels of alerts are", fault) ||
+	if (!ha_local_owns_state(local.data, local.state, fault) || !may_go(&local, &last, fault) ||
+		!keep(&local, "channels", "the channels of alerts are", fault) ||
 		!keep(&local, "lost", "the WAL that rewinds have discarded is", fault))
 		return false;
 	if (last ? !ha_files_remove(local.data, HA_PGDATA_SIGNAL_STANDBY) :

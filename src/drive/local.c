@@ -319,3 +319,24 @@ ha_local_note_request(const HaLocal *local, const char *what, HaFault *fault)
 		close(fd);
 	return ok;
 }
+
+bool
+ha_local_owns_state(const char *data, const char *state, HaFault *fault)
+{
+	char path[PATH_MAX];
+	char *owner = ha_files_path(path, state, HA_LOCAL_OWNER) ? ha_files_read(path, PATH_MAX, NULL) : NULL;
+	struct stat there;
+	struct stat here;
+	bool ok = true;
+
+	if (owner != NULL)
+		owner[strcspn(owner, "\n")] = '\0';
+	if (owner != NULL && stat(owner, &there) == 0 && stat(data, &here) == 0 &&
+		(there.st_dev != here.st_dev || there.st_ino != here.st_ino))
+		ok = ha_fault(fault,
+					  "if this is a copy, take pg_haops.state_directory and the include of server.conf out of its "
+					  "configuration; if the member has moved here, remove the file \"" HA_LOCAL_OWNER "\" there",
+					  "the state in \"%s\" is that of \"%s\"", state, owner);
+	free(owner);
+	return ok;
+}

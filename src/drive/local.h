@@ -14,6 +14,7 @@
 #define HA_LOCAL_FOLDER "pg_haops"			/* in the data directory; its being there makes it a member's */
 #define HA_LOCAL_STATE "pg_haops/pgsql_tmp" /* no copy made by PostgreSQL's programs contains it */
 #define HA_LOCAL_KEY "key"
+#define HA_LOCAL_OWNER "owner" /* in a state directory that lies elsewhere: the data directory that it is for */
 #define HA_LOCAL_SERVER_CONF "server.conf"
 #define HA_LOCAL_NEEDS_CLONE \
 	"needs_clone"					 /* one line: why; the member does not ask for a rejoin as long as it is there */
@@ -78,5 +79,9 @@ extern bool ha_local_note_request(const HaLocal *local, const char *what, HaFaul
 /* A setting that may be unknown as long as the library is not loaded: empty then. */
 extern bool
 ha_local_setting_if_known(const HaLocal *local, const char *name, char value[HA_PGDATA_VALUE_SIZE], HaFault *fault);
+
+/* A copy of a member names the same outside state directory. False when that is another data directory's, which exists.
+ */
+extern bool ha_local_owns_state(const char *data, const char *state, HaFault *fault);
 
 #endif

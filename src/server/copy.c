@@ -83,9 +83,24 @@ keep_silent(void)
 	free(altered);
 }
 
+static void
+claim_outside_state(void)
+{
+	char directory[MAXPGPATH];
+	HaFault fault;
+
+	if (!ha_files_exists(HA_LOCAL_FOLDER) || lacks_state(directory) || !is_absolute_path(ha_guc_state_directory) ||
+		path_is_prefix_of_path(DataDir, directory))
+		return;
+	if (!ha_local_owns_state(DataDir, directory, &fault))
+		ereport(FATAL, (errmsg("pg_haops: %s", fault.text), errhint("%s", fault.hint)));
+	(void) ha_files_write_line(directory, HA_LOCAL_OWNER, DataDir);
+}
+
 void
 ha_copy_release(void)
 {
+	claim_outside_state();
 	release();
 	if (!ha_files_exists(HA_LOCAL_FOLDER) && ha_conffile_includes(ConfigFileName, HA_LEDGER_FILE))
 		keep_silent();

@@ -39,6 +39,20 @@ like(created('127.0.0.1', '--set', 'ssl_ca_file=gone.crt'), qr/would not start.*
 like(created('127.0.0.1', '--start'), qr/leads and takes writes/, 'nothing of that stands in the way');
 $cluster->stop('n1');
 
+# A copy names the same state directory, when that lies outside.
+rename "$data/pg_haops/pgsql_tmp", "$dir/state";
+$cluster->run_ok('sed', '-i', '-e', "s|pg_haops/pgsql_tmp/|$dir/state/|",
+	'-e', "1i pg_haops.state_directory = '$dir/state'",
+	"$data/postgresql.conf");
+on_n1('relocate');
+$cluster->start('n1');
+$cluster->until_true(sub { eval { $cluster->sql('n1', 'SELECT 1 WHERE NOT pg_is_in_recovery()') } }, 'it leads');
+$cluster->run_ok('pg_basebackup', '-h', $dir, '-p', $cluster->node('n1')->{port}, '-c', 'fast', '-D', "$dir/twin");
+$cluster->stop('n1');
+like(($cluster->run('timeout', 20, 'postgres', '-D', "$dir/twin"))[2], qr/is that of "\Q$data\E"/,
+	'a copy does not start as the member');
+like(told('uninstall', '--data', "$dir/twin"), qr/is that of/, 'and is not taken for it');
+
 $cluster = HaOps->new(nodes => 2, witnesses => 1, options => $HaBackup::QUICK);
 ($dir, $data) = ($cluster->dir, $cluster->data('n1'));
 $cluster->sql('n1', 'CREATE EXTENSION pg_haops');
