@@ -319,6 +319,15 @@ ha_change_undo(const HaChange *change, int version, char changes[HA_LEDGER_SIZE]
 			return ha_fault(fault, "give the value that you want to pg_haops config set",
 							"version %d has changed %.*s again", later.version, name.length, name.at);
 	}
+	rest = changes;
+	for (HaSpan line; ha_conf_next(&rest, &line);)
+	{
+		char words[WORDS_SIZE];
+
+		ha_bring_words(line.at, line.length, words, sizeof(words));
+		ha_command_say("going back to: %s%s", words,
+					   ha_conf_name(line).length == line.length ? " as each member's files have it" : "");
+	}
 	return changes[0] != '\0' || ha_fault(fault, "pg_haops config history shows them", "there is no such change");
 }
 

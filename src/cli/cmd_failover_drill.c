@@ -34,6 +34,7 @@
 #define STALL_US (2 * HA_SECOND_US)
 #define COMMITS_BEFORE 10
 #define DATABASE_SIZE 64
+#define UNDER_WAY "another drill is under way, or was a moment ago" /* api/drills.sql */
 
 static const struct
 {
@@ -142,7 +143,9 @@ record(const char *verdict, const char *reason, const char *figures, HaFault *fa
 		*c = *c == '\'' ? '`' : *c;
 	snprintf(sql, sizeof(sql), HA_SCHEMA_ENTER "; SELECT haops_internal.drill_record('%s', '%s', '%s', '%s', %s)",
 			 drill.name.text, given.fault, verdict, quoted, figures);
-	return ask_leader(sql, answer, sizeof(answer), fault);
+	if (ask_leader(sql, answer, sizeof(answer), fault))
+		return true;
+	return strstr(fault->text, UNDER_WAY) != NULL && ha_fault(fault, "try again in ten seconds", UNDER_WAY);
 }
 
 /* ---- The clients ---- */
@@ -249,6 +252,8 @@ is_ready(HaStatus *leader, HaFault *fault)
 static bool
 may_begin(HaFault *fault)
 {
+	const HaKey *key = &given.reach.contact.key;
+	const HaMember *leader;
 	char answer[16];
 
 	if (!is_ready(&drill.before, fault))
@@ -258,8 +263,15 @@ may_begin(HaFault *fault)
 		if (!ha_reach_would_start(&given.reach, &drill.before.config.member[i], fault))
 			return false;
 	}
-	return ha_bring_ask(&given.reach.contact.key, ha_config_member(&drill.before.config, drill.before.id),
-						"SHOW pg_haops.database", drill.database, sizeof(drill.database), fault) &&
+	leader = ha_config_member(&drill.before.config, drill.before.id);
+	return ha_bring_ask(key, leader, "SHOW pg_haops.database", drill.database, sizeof(drill.database), fault) &&
+		ha_bring_ask(key, leader,
+					 "SELECT has_database_privilege('" HA_LOGIN_BACKUP
+					 "', current_setting('pg_haops.database'), 'CONNECT')",
+					 answer, sizeof(answer), fault) &&
+		(answer[0] == 't' ||
+		 ha_fault(fault, "GRANT CONNECT on it TO " HA_LOGIN_BACKUP,
+				  "the drill's clients may not connect to the database %s", drill.database)) &&
 		ask_leader("SELECT 1 FROM pg_extension WHERE extname = 'pg_haops'", answer, sizeof(answer), fault) &&
 		(answer[0] != '\0' ||
 		 ha_fault(fault, "run CREATE EXTENSION pg_haops there", "the database %s has no table for drills",

@@ -21,6 +21,7 @@
 #include "drive/repository.h"
 #include "drive/settings.h"
 #include "drive/setup.h"
+#include "drive/suitable.h"
 #include "io/files.h"
 #include "io/mac.h"
 #include "io/process.h"
@@ -263,7 +264,7 @@ look(Join *join, HaFault *fault)
 		!ha_settings_try_wishes(given.places.programs, &join->wishes, fault))
 		return false;
 	clone = clone_job(join);
-	if (!ha_clone_cluster_name(&clone, join->cluster, fault))
+	if (!ha_clone_cluster_name(&clone, join->cluster, fault) || !ha_suitable_locales(&clone, fault))
 		return false;
 	if (join->cluster[0] != '\0')
 		join->wishes.cluster = join->cluster;
@@ -277,7 +278,8 @@ look(Join *join, HaFault *fault)
 	if (join->shown.issuer[0] != '\0')
 		ha_command_say("the leader has a certificate of an authority: give this member one, by ALTER SYSTEM");
 	clone = clone_job(join);
-	return ha_clone_list_tablespaces(&clone, fault) && ha_clone_check(&clone, fault);
+	return ha_clone_list_tablespaces(&clone, fault) && ha_clone_check(&clone, fault) &&
+		ha_suitable_settings(&clone, &join->wishes, fault);
 }
 
 /* ---- The cluster ---- */

@@ -169,6 +169,17 @@ find_database(const HaStatus *status, HaFault *fault)
 	return found;
 }
 
+/* Returns false. */
+static bool
+keep_unsent(void)
+{
+	HaPath path = ha_path("%s.unsent", given.output != NULL ? given.output : "");
+
+	if (given.output != NULL && ha_files_write(path.text, answer, strlen(answer), 0600))
+		ha_command_say("the report is kept in \"%s\"", path.text);
+	return false;
+}
+
 static bool
 deliver(const HaMember *writer, const json_t *all, HaFault *fault)
 {
@@ -183,14 +194,16 @@ deliver(const HaMember *writer, const json_t *all, HaFault *fault)
 			"SELECT haops_internal.report_write(a -> 'parts', a -> 'previous', a ->> 'format',"
 			" a ->> 'language')" OF_ALL,
 			all, fault);
+	/* The file last: the next report tells what has changed since the one that people have got. */
+	ok = ok &&
+		(given.send == NULL ||
+		 ha_report_send(given.send, brief, strcmp(given.language, "zh") == 0,
+						ha_path("report.%s", given.format[0] == 'm' ? "md" : given.format).text, answer, fault) ||
+		 keep_unsent());
 	if (ok &&
 		(given.output != NULL ? !ha_files_write(given.output, answer, strlen(answer), 0600) :
 								given.send == NULL && (fputs(answer, stdout) < 0 || fflush(stdout) != 0)))
 		ok = ha_fault(fault, NULL, "the report can't be written: %s", strerror(errno));
-	ok = ok &&
-		(given.send == NULL ||
-		 ha_report_send(given.send, brief, strcmp(given.language, "zh") == 0,
-						ha_path("report.%s", given.format[0] == 'm' ? "md" : given.format).text, answer, fault));
 	json_decref(brief);
 	return ok;
 }

@@ -414,7 +414,10 @@ ha_doctor_cluster(HaReach *reach, HaFindings *findings)
 
 		if (ha_set_has(answers.other_key, member->id))
 			continue;
-		if (answered ? has_server(&answers.of[member->id]) : (member->flags & HA_MEMBER_DATA) != 0)
+		if (answered && answers.of[member->id].closed)
+			ha_findings_add(findings, HA_FINDING_WARN, "it opens when it leads, or by itself within a minute",
+							"a rolling restart has closed %s to clients", member->name);
+		else if (answered ? has_server(&answers.of[member->id]) : (member->flags & HA_MEMBER_DATA) != 0)
 			check_sql(reach, member, answered, findings);
 		if (answered && has_server(&answers.of[member->id]))
 			check_files(reach, &answers, member, findings);

@@ -137,7 +137,7 @@ tell_change(void *self, HaSpan line, bool set)
 	char words[200];
 
 	ha_bring_words(line.at, line.length, words, sizeof(words));
-	teller->tell(teller->self, ha_path("as on the leader: %s%s", words, set ? "" : " has its default").text);
+	teller->tell(teller->self, ha_path("as on the leader: %s%s", words, set ? "" : " is not set in this file").text);
 }
 
 /* They are the DBA's, and may be those of other servers, too. */
@@ -153,8 +153,8 @@ tell_includes(const char *text, const char *directory, HaTeller teller)
 		if (quote == NULL || strncasecmp(name.at, "include", strlen("include")) != 0 ||
 			strncmp(quote + 1, PRIVATE, strlen(PRIVATE)) == 0)
 			continue;
-		if (glob(ha_path("%s/%.*s%s", quote[1] == '/' ? "" : directory, (int) strcspn(quote + 1, "'\n"), quote + 1,
-						 ha_conf_is(name, "include_dir") ? "/*.conf" : "")
+		if (glob(ha_path("%s%s%.*s%s", quote[1] == '/' ? "" : directory, quote[1] == '/' ? "" : "/",
+						 (int) strcspn(quote + 1, "'\n"), quote + 1, ha_conf_is(name, "include_dir") ? "/*.conf" : "")
 					 .text,
 				 0, NULL, &found) == 0)
 			teller.tell(teller.self,
@@ -163,6 +163,37 @@ tell_includes(const char *text, const char *directory, HaTeller teller)
 							.text);
 		globfree(&found);
 	}
+}
+
+/* What the leader's included files set is among the merged lines. One that is not here would keep the server down. */
+static char *
+without_missing_includes(char *text, const char *directory, HaTeller teller)
+{
+	const char *rest = text;
+	char *kept = text != NULL ? calloc(2 * strlen(text) + 2, 1) : NULL;
+	char *to = kept;
+
+	for (HaSpan line; kept != NULL && ha_conf_next(&rest, &line);)
+	{
+		HaSpan name = ha_conf_name(line);
+		const char *quote = memchr(line.at, '\'', (size_t) line.length);
+
+		if (quote != NULL && (ha_conf_is(name, "include") || ha_conf_is(name, "include_dir")))
+		{
+			HaPath path = ha_path("%s%s%.*s", quote[1] == '/' ? "" : directory, quote[1] == '/' ? "" : "/",
+								  (int) strcspn(quote + 1, "'\n"), quote + 1);
+
+			if (!ha_files_exists(path.text) && strstr(path.text, PRIVATE) == NULL)
+			{
+				*to++ = '#';
+				teller.tell(teller.self, ha_path("not included: \"%s\" is not here; its settings are", path.text).text);
+			}
+		}
+		to = mempcpy(to, line.at, (size_t) line.length);
+		*to++ = '\n';
+	}
+	free(text);
+	return kept;
 }
 
 /* Without an old block of ours, which is no concern of the leader's. */
@@ -287,7 +318,8 @@ write_files(const HaShown *shown, const char *directory, HaTeller teller, HaFaul
 			ok = done[file].kept = ha_files_write(kept.text, before, strlen(before), 0600);
 		done[file].written = ok;
 		if (ok && file == HA_SHOWN_SETTINGS)
-			text = merged_settings(before != NULL ? before : "", shown->text[file], teller);
+			text = without_missing_includes(merged_settings(before != NULL ? before : "", shown->text[file], teller),
+											directory, teller);
 		else if (ok)
 			text = rules(file, shown->text[file], teller);
 		if (text != NULL && file == HA_SHOWN_SETTINGS && strstr(shown->places, "private") != NULL &&

@@ -43,7 +43,9 @@ static const char others[] =
 	"SELECT format('%s works in the database %s: say --force if that does not matter', usename, datname)"
 	" FROM pg_stat_activity WHERE backend_type = 'client backend' AND datname <> '" HA_LOAD_DATABASE "'"
 	" AND pid <> pg_backend_pid() AND usename !~ '^haops_'"
-	" AND (state <> 'idle' OR state_change > now() - interval '2 s') LIMIT 1";
+	" AND (state <> 'idle' OR state_change > now() - interval '2 s')"
+	" UNION ALL SELECT format('the subscription %s takes changes: say --force if that does not matter', s.subname)"
+	" FROM pg_stat_subscription s JOIN pg_stat_activity a USING (pid) WHERE a.xact_start IS NOT NULL LIMIT 1";
 
 static bool
 finds_nothing(struct pg_conn *conn, const char *sql, HaFault *fault)

@@ -51,8 +51,8 @@ extern bool ha_settings_try_wishes(const char *programs, const HaSettingsWishes 
 /* While ssl is off, hostssl admits nobody and hostnossl concerns everybody. False when there is such a line. */
 extern bool ha_settings_check_dormant_rules(const HaLocal *local, HaFault *fault);
 
-/* Would the stopped server start with its files? TLS brings settings into force that have done nothing so far. */
-extern bool ha_settings_try_start(const HaLocal *local, HaFault *fault);
+/* Would the stopped server start with its files? The fault begins with `what`. */
+extern bool ha_settings_try_start(const HaLocal *local, const char *what, const char *hint, HaFault *fault);
 
 /* Names each of the wishes that a setting of the cluster or ALTER SYSTEM overrides. */
 extern void ha_settings_tell_overridden(const HaLocal *local, const HaSettingsWishes *wishes, HaTeller teller);

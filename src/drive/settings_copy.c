@@ -174,7 +174,7 @@ ha_settings_try_wishes(const char *programs, const HaSettingsWishes *wishes, HaF
 
 /* See server/trial_start.h. */
 bool
-ha_settings_try_start(const HaLocal *local, HaFault *fault)
+ha_settings_try_start(const HaLocal *local, const char *what, const char *hint, HaFault *fault)
 {
 	HaPath postgres = ha_path("%s/postgres", local->programs);
 	const char *const argv[] = {postgres.text,
@@ -187,8 +187,7 @@ ha_settings_try_start(const HaLocal *local, HaFault *fault)
 								"-clog_line_prefix=",
 								NULL};
 
-	return try_postgres(argv, "as a member, with ssl on, the server would not start",
-						"mend that setting, and try again", fault);
+	return try_postgres(argv, what, hint, fault);
 }
 
 bool

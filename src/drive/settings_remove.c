@@ -196,11 +196,32 @@ drop_targets(const HaLocal *local, HaFault *fault)
 		 ha_conffile_unset(ha_path("%s/postgresql.auto.conf", local->data).text, targets, &count, fault));
 }
 
+/* Without the library, ALTER SYSTEM RESET does not know these names any more (15 and 16). */
+static bool
+drop_altered(const char *path, HaFault *fault)
+{
+	char *text = ha_files_read(path, CONF_BYTES_MAX, NULL);
+	const char *rest = text != NULL ? text : "";
+	bool ok = true;
+	int count;
+
+	for (HaSpan line; ok && ha_conf_next(&rest, &line);)
+	{
+		HaPath name = ha_path("%.*s", ha_conf_name(line).length, ha_conf_name(line).at);
+
+		if (strncmp(name.text, "pg_haops.", 9) == 0 &&
+			strncmp(line.at, HA_SETTINGS_NO_MONITOR, strlen(HA_SETTINGS_NO_MONITOR)) != 0)
+			ok = ha_conffile_unset(path, (const char *[]){name.text, NULL}, &count, fault);
+	}
+	free(text);
+	return ok;
+}
+
 bool
 ha_settings_remove(const HaLocal *local, HaFault *fault)
 {
 	static const char *const libraries[] = {LIBRARIES, NULL};
-	static const char *const archiving[] = {"archive_library", "pg_haops.archive_command", NULL};
+	static const char *const archiving[] = {"archive_library", NULL};
 	HaPath path = ha_path("%s/postgresql.conf", local->config);
 	HaPath altered = ha_path("%s/postgresql.auto.conf", local->data);
 	bool archives = has_value(local, "archive_library", "pg_haops");
@@ -236,7 +257,7 @@ ha_settings_remove(const HaLocal *local, HaFault *fault)
 		 ha_conffile_keep_line(path.text, "synchronous_standby_names = ''", fault));
 	return ok && close_hba(local, fault) && drop_targets(local, fault) &&
 		ha_conffile_unset(altered.text, libraries, &count, fault) &&
-		(!archives || ha_conffile_unset(altered.text, archiving, &count, fault));
+		(!archives || ha_conffile_unset(altered.text, archiving, &count, fault)) && drop_altered(altered.text, fault);
 }
 
 /* Only that line: an earlier one of the same name is the DBA's, and counts again. */
@@ -259,6 +280,8 @@ ha_settings_end_silence(const HaLocal *local, bool same_cluster, HaFault *fault)
 	size_t length = text != NULL ? strlen(text) : 0;
 	bool ok;
 
+	/* Without the last of these lines, the one on archiving is the DBA's. */
+	same_cluster = same_cluster && text != NULL && strstr(text, HA_SETTINGS_NO_SUBSCRIBER) != NULL;
 	for (int i = 0; text != NULL && i < (same_cluster ? 3 : 1); i++)
 	{
 		if (strstr(text, lines[i]) != NULL)

@@ -50,7 +50,17 @@ labels_of(const HaNotificationBatch *batch, const HaNotification *notification)
 	json_t *labels = json_pack("{}");
 
 	for (uint32_t i = 0; i < notification->label_count; i++)
-		json_object_set_new(labels, notification->label[i].name, json_string(notification->label[i].value));
+	{
+		const char *name = notification->label[i].name;
+		char renamed[sizeof(notification->label[i].name) + sizeof("exported_")];
+
+		/* As Prometheus does. Else two alerts that differ in such a column would be one to the receiver. */
+		snprintf(renamed, sizeof(renamed), "exported_%s", name);
+		if (notification->kind < HA_NOTIFICATION_EVENT &&
+			(strcmp(name, "alertname") == 0 || strcmp(name, "cluster") == 0 || strcmp(name, "severity") == 0))
+			name = renamed;
+		json_object_set_new(labels, name, json_string(notification->label[i].value));
+	}
 	json_object_set_new(labels, "alertname", json_string(notification->rule));
 	json_object_set_new(labels, "cluster", json_string(batch->cluster));
 	json_object_set_new(labels, "severity", json_string(severity[notification->severity]));

@@ -219,8 +219,7 @@ ha_login_hint(const char *said, uint16_t port, char *hint, size_t size)
 		 {"pg_hba.conf", "pg_hba.conf of that server must let " HA_LOGIN_ROLE " and " HA_LOGIN_ROLE_2 " in from here"},
 		 {"is not permitted to log in",
 		  "that role was changed: the leader mends that within ten minutes, and when it restarts"},
-		 {"not accepting connections",
-		  "it runs with hot_standby = off: for a minute at most if a rolling restart did that; else set it on"},
+		 {"not accepting connections", "it runs with hot_standby = off: set it on, and restart it"},
 		 {"too many c", "end sessions there, or raise max_connections"},
 		 {"connection slots are reserved", "end sessions there, or raise max_connections"}};
 

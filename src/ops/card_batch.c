@@ -24,16 +24,17 @@ static const struct
 	const char *silence;
 	const char *why;
 	const char *several;
+	const char *some_closed;
 	const char *note;
 	const char *sender;
 	const char *id;
 } labels[2] = {
 	{"Since %s, for %s.", "It lasted %s, until %s.", " Now it is %s.", " It is gone now.", " It may still hold: %s.",
 	 " It is no longer critical, but not over.", " It could not be delivered before.", "To silence", "known",
-	 "%u alerts: %u firing, %u resolved", "%s, id %s, ", "sent by %s", " (%s, id %s)"},
+	 "%u alerts: %u firing, %u resolved", ", %u closed", "%s, id %s, ", "sent by %s", " (%s, id %s)"},
 	{"始于 %s，已持续 %s。", "持续了 %s，止于 %s。", "当前为 %s。", "现已消失。", "问题可能仍然存在：%s。",
-	 "已不再严重，但尚未恢复。", "此前未能送达。", "静默", "已知", "%u 条告警：%u 条触发，%u 条恢复", "%s，编号 %s，",
-	 "由 %s 发送", "（%s，编号 %s）"},
+	 "已不再严重，但尚未恢复。", "此前未能送达。", "静默", "已知", "%u 条告警：%u 条触发，%u 条恢复", "，%u 条关闭",
+	 "%s，编号 %s，", "由 %s 发送", "（%s，编号 %s）"},
 };
 
 static void
@@ -132,6 +133,7 @@ add_lines(HaCard *card, const HaNotificationBatch *batch, const HaCardContext *c
 {
 	HaText text;
 	uint32_t over = 0;
+	uint32_t closed = 0;
 
 	for (uint32_t i = 0; i < batch->count; i++)
 	{
@@ -139,6 +141,7 @@ add_lines(HaCard *card, const HaNotificationBatch *batch, const HaCardContext *c
 		HaCardMoment since = ha_card_moment(alert->starts_us, context->utc_offset_s);
 
 		over += ha_notification_is_over(alert) || alert->mended;
+		closed += ha_notification_is_over(alert) && alert->reason[0] != '\0';
 		text = ha_text(card->line[card->line_count++], HA_CARD_LINE_SIZE);
 		ha_card_add_headline(&text, alert, card->language);
 		since.text[strlen("2026-11-22 10:31:07")] = '\0';
@@ -146,7 +149,10 @@ add_lines(HaCard *card, const HaNotificationBatch *batch, const HaCardContext *c
 	}
 	card->more = batch->more;
 	text = ha_text(card->sentence, sizeof(card->sentence));
-	ha_text_format(&text, labels[card->language].several, batch->count + batch->more, batch->count - over, over);
+	ha_text_format(&text, labels[card->language].several, batch->count + batch->more, batch->count - over,
+				   over - closed);
+	if (closed > 0)
+		ha_text_format(&text, labels[card->language].some_closed, closed);
 	/* Beside one that fires, it would be read as that one's reason. */
 	for (uint32_t i = 0; over == batch->count && i < batch->count; i++)
 	{

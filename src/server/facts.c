@@ -10,7 +10,6 @@
 #include "io/process.h"
 #include "replication/walreceiver.h"
 #include "server/demands.h"
-#include "server/demands.h"
 #include "server/extent.h"
 #include "server/replay.h"
 #include "server/facts.h"
@@ -381,6 +380,7 @@ void
 ha_facts_describe(void *self, HaStatus *status)
 {
 	status->lag_limited = pg_atomic_read_u32(&ha_shmem->lag_limited) != 0;
+	status->closed = ha_demands_closed() && status->pg.state == HA_PG_STANDBY;
 	status->pause_left_s = pg_atomic_read_u32(&ha_shmem->pause_left_s);
 	strlcpy(status->raised, ha_demands_raised(), sizeof(status->raised));
 	strlcpy(status->cluster_name, cluster_name, sizeof(status->cluster_name));

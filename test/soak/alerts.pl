@@ -23,7 +23,7 @@ my %vendor = (ops => 'feishu', team => 'dingtalk', web => 'webhook');
 my $story = HaAlerts->new(nodes => 3, sync => 1, channels => \%vendor,
 	options => "max_wal_senders = 20\nrestart_after_crash = on\n");
 my ($cluster, $receiver) = ($story->cluster, $story->receiver);
-my (%done, %count);
+my (%done, %count, %written_s, %ended_s, @disturbed);
 
 $cluster->until_streaming($_, 'n1') for qw(n2 n3);
 $story->rule($_, repeat_every => '0') for qw(soak lasting);
@@ -116,12 +116,15 @@ while (time - $began < $total_s + DEADLINE_S
 		my %ended = map { $_ => 1 } @end;
 		@lasting = grep { !$ended{ $_->[0] } } @lasting;
 		push @lasting, map { [ $_, time ] } @begin;
+		$written_s{$_} = time - $began for @begin;
+		$ended_s{$_} = time - $began for @end;
 		$next = $begin[-1] + 1 if @begin;
 	}
 	if (@plan && $plan[0][0] <= $elapsed)
 	{
 		my $what = $plan[0][1];
-		if (eval { disturb($what) }) { $done{$what}++; shift @plan }
+		if (eval { disturb($what) }) { $done{$what}++; shift @plan; push @disturbed, [ $what, $elapsed,
+			time - $began ] }
 		elsif ($elapsed > $plan[0][0] + 30) { shift @plan }
 	}
 	next_guest();
@@ -139,6 +142,13 @@ $story->until_sql("SELECT count(*) = 0 FROM haops.alert_notification WHERE state
 
 my @fired = split /\n/, $story->sql("SELECT alert_id, labels ->> 'thing' FROM haops_internal.alert
 	WHERE rule = 'soak' AND fired_at IS NOT NULL");
+my %has_fired = map { (split /\|e/)[1] => 1 } @fired;
+for my $n (grep { !$has_fired{$_} } 1 .. $next - 1)
+{
+	printf STDERR "e%d never fired: it held from %.1f to %.1f s; %s\n", $n, $written_s{$n}, $ended_s{$n}, join ', ',
+		map { sprintf '%s from %.1f to %.1f s', @$_ }
+		grep { $_->[2] > $written_s{$n} - LASTS_S && $_->[1] < $ended_s{$n} } @disturbed;
+}
 my %lost = (guest => 0 + !$receiver->taken("feishu:guest$guest", qr/always is at/));
 $count{guests} = $guest;
 for my $name (sort keys %vendor)

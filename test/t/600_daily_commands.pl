@@ -71,7 +71,7 @@ append($conf, "lc_time = 'xx_NOWHERE'\n");
 like(join_as('n3', '--config', $etc, '--replace'), qr/back in its place.*xx_NOWHERE/s, 'a join that fails says why');
 is(HaBackup::read_file("$etc/postgresql.conf") . join('', glob "$etc/*-join $dir/*-join"), $own, 'and leaves nothing');
 HaBackup::write_file($conf, HaBackup::read_file($conf) =~ s/^lc_time = 'xx.*//mr);
-like(join_as('n3', '--config', $etc, '--replace', '--start'), qr/work_mem has its default.*follows the leader/s,
+like(join_as('n3', '--config', $etc, '--replace', '--start'), qr/work_mem is not set in this file.*follows the leader/s,
 	'the next one says what it changes');
 like(HaBackup::read_file("$etc/pg_hba.conf"), qr/^host "all" "a b",c .* ldapbasedn="cn= " ldapbindpasswd=hush$/m,
 	'rules keep their quotes');

@@ -31,13 +31,29 @@ like(joined('--wal-directory', $dir), qr/is to hold the WAL, and is not empty/, 
 like(joined('--wal-directory', "$dir/wal", '--set', 'shared_buffers=plenty'), qr/shared_buffers/,
 	'a failure at the end');
 is(scalar(() = glob "$dir/wal/*"), 0, 'leaves no WAL behind');
+
+# What the leader has, and this machine has not.
+my $before = HaBackup::read_file($conf);
+for ([ "shared_preload_libraries = 'pg_haops,gone'", qr/would not start here.*"gone"/s ],
+	[ "logging_collector = on\nlog_directory = '/gone/log'", qr/log_directory "\/gone\/log" can't be written/ ])
+{
+	HaBackup::write_file($conf, "$before$_->[0]\n");
+	like(joined(), qr/\A(?!.*copying).*$_->[1]/s, 'what a start would lack is found before the copy');
+}
+$cluster->sql('n1', "UPDATE pg_database SET datctype = 'xx_YY' WHERE datname = 'template1'");
+like(joined(), qr/lacks the locale xx_YY.*template1/, "and so is a database's locale");
+$cluster->sql('n1', "UPDATE pg_database SET datctype = datcollate WHERE datname = 'template1'");
+HaBackup::write_file("$dir/beside.conf", "geqo_effort = 7\n");
+HaBackup::write_file($conf, "include '/proc/self/cwd/../beside.conf'\n$before");
 my $said = joined('--wal-directory', "$dir/wal", '--set', 'work_mem=9MB');
+like($said, qr/not included: .*beside.conf/, 'a file that only the leader can find');
 like($said, qr/left out: .* listen_addresses.*--set work_mem has NO effect.*is a member/s, 'join says what is not so');
 is(readlink($cluster->data('n2') . '/pg_wal'), "$dir/wal", 'the WAL lies apart');
 $cluster->settle_conf($node);
 $cluster->start('n2');
 $cluster->until_true(sub { $cluster->member('n2')->{voter} }, 'n2 votes');
 is($cluster->sql('n2', 'SHOW max_replication_slots'), 33, "with the leader's ALTER SYSTEM");
+is($cluster->sql('n2', 'SHOW geqo_effort'), 7, 'and what that includes');
 is($cluster->sql('n2', 'SHOW hba_file'), $cluster->data('n2') . '/pg_hba.conf', 'and files of its own');
 like(HaBackup::read_file($cluster->data('n2') . '/postgresql.conf'), qr/'old'.*^synchronous_standby_names = ''/ms,
 	'a copy of it would wait for no standby of old');
@@ -58,7 +74,9 @@ kill 'CONT', $startup;
 $cluster->stop('n2');
 HaBackup::write_file($cluster->state_file('n2', 'start_closed'), '');
 $cluster->begin_start('n2');
-$cluster->until_true(sub { told('doctor') =~ /runs with hot_standby = off/ }, 'doctor names the cause');
+$cluster->until_true(sub { told('doctor') =~ /rolling restart has closed n2/ && (run('status'))[0] == 0 },
+	'it is closed');
+is((run('doctor'))[0], 0, 'a standby that a rolling restart has closed could take over, by doctor as by status');
 $cluster->until_true(sub { eval { $cluster->sql('n2', 'SELECT 1') } }, 'n2 lets clients in', 120);
 like($cluster->log_of('n2'), qr/restarts to let clients in/, 'a standby does not stay closed');
 

@@ -119,6 +119,7 @@ $cluster->sql('n2', $_) for 'ALTER SYSTEM SET max_replication_slots = 30', 'SELE
 like(on_n1('doctor'), qr/max_replication_slots/, 'a raise of a held limit waits for a restart');
 
 $cluster->run_ok('pg_basebackup', '-h', $dir, '-p', $cluster->node('n1')->{port}, '-c', 'fast', '-D', "$dir/copy");
+$cluster->sql('n2', "ALTER SYSTEM SET pg_haops.language = 'zh'");
 on_n1(qw(leave --member n2));
 $cluster->stop('n2');
 my $conf = $cluster->data('n2') . '/postgresql.conf';
@@ -126,6 +127,8 @@ HaBackup::write_file($conf, HaBackup::read_file($conf)
 	. "archive_library = pg_haops\npg_haops.archive_command = hush\n");
 HaBackup::write_file($conf, HaBackup::read_file($conf) . "recovery_target_time = '2020-01-01'\n");
 told('uninstall', '--data', $cluster->data('n2'));
+unlike(HaBackup::read_file($cluster->data('n2') . '/postgresql.auto.conf'), qr/^pg_haops/m,
+	'no setting of ours is left');
 unlike(HaBackup::read_file($conf), qr/hush/, 'the archive command stays private');
 $cluster->start('n2');
 is($cluster->run_ok('postgres', '-D', $cluster->data('n2'), '-C', 'archive_command'), "hush\n", 'and in force');
