@@ -1,9 +1,10 @@
 -- alert_flow.sql: functions of the alerts worker: they store alerts, claim notifications for a message and record the
--- receiver's answer.
+-- receiver's answer. They are planned at each call: a plan that was kept from a calm day reads a backlog for each row.
 
 CREATE FUNCTION haops_internal.alert_store(round jsonb) RETURNS void
 LANGUAGE plpgsql VOLATILE STRICT PARALLEL UNSAFE
 SET search_path = pg_catalog, pg_temp
+SET plan_cache_mode = force_custom_plan
 AS $$
 BEGIN
 	DELETE FROM haops_internal.alert e
@@ -55,13 +56,14 @@ AS $$ SELECT timestamptz 'epoch' + NULLIF(us, 0) * interval '1 microsecond' $$;
 COMMENT ON FUNCTION haops_internal.alert_time(bigint) IS
 'converts microseconds since 1970; 0 becomes NULL';
 
--- A notification must not overtake an older one of the same alert: it waits while that one is being sent.
+-- A notification must not overtake an older one of the same alert: it waits while that one is being sent. OFFSET 0
+-- makes that one lookup for each row: a join that is planned for one waiting row compares each with all.
 CREATE VIEW haops_internal.alert_due AS
 	SELECT d.alert_id, d.transition, d.channel, d.kind, d.severity, d.created_at
 	FROM haops.alert_notification d
 	WHERE d.state IN ('queued', 'failed') AND NOT EXISTS (
 		SELECT FROM haops.alert_notification s
-		WHERE s.alert_id = d.alert_id AND s.channel = d.channel AND s.state = 'sending');
+		WHERE s.alert_id = d.alert_id AND s.channel = d.channel AND s.state = 'sending' OFFSET 0);
 COMMENT ON VIEW haops_internal.alert_due IS 'notifications that can be sent now';
 COMMENT ON COLUMN haops_internal.alert_due.alert_id IS 'as in haops_internal.alert';
 COMMENT ON COLUMN haops_internal.alert_due.transition IS 'as in haops.alert_notification';
@@ -74,6 +76,7 @@ CREATE FUNCTION haops_internal.alert_claim(failing text[], through text, of_numb
 RETURNS text
 LANGUAGE plpgsql VOLATILE STRICT PARALLEL UNSAFE
 SET search_path = pg_catalog, pg_temp
+SET plan_cache_mode = force_custom_plan
 AS $$
 DECLARE
 	crowd constant integer := 1000;
@@ -93,20 +96,18 @@ BEGIN
 	WITH due AS (
 		SELECT d.alert_id, d.transition, d.channel, d.kind,
 			row_number() OVER newest AS place,
-			bool_or(d.kind IN ('firing', 'late')) OVER (PARTITION BY d.alert_id, d.channel) AS untold
+			bool_or(d.kind IN ('firing', 'late')) OVER (PARTITION BY d.alert_id, d.channel) AND NOT EXISTS (
+				SELECT FROM haops.alert_notification s
+				WHERE s.alert_id = d.alert_id AND s.channel = d.channel AND s.state = 'sent' OFFSET 0) AS untold
 		FROM haops_internal.alert_due d
 		WHERE d.channel = through
-		WINDOW newest AS (PARTITION BY d.alert_id, d.channel ORDER BY d.transition DESC)),
-	told AS (
-		SELECT DISTINCT d.alert_id, d.channel FROM haops.alert_notification d JOIN due USING (alert_id, channel)
-		WHERE d.state = 'sent')
+		WINDOW newest AS (PARTITION BY d.alert_id, d.channel ORDER BY d.transition DESC))
 	UPDATE haops.alert_notification d SET
 		state = CASE WHEN u.place = 1 THEN d.state ELSE 'merged' END,
-		kind = CASE WHEN u.place > 1 OR t.alert_id IS NOT NULL OR NOT u.untold THEN d.kind
-			WHEN d.kind = 'resolved' THEN 'late' WHEN d.kind IN ('repeat', 'eased') THEN 'firing' ELSE d.kind END
-	FROM due u LEFT JOIN told t ON t.alert_id = u.alert_id AND t.channel = u.channel
+		kind = CASE WHEN u.place > 1 THEN d.kind WHEN d.kind = 'resolved' THEN 'late' ELSE 'firing' END
+	FROM due u
 	WHERE d.alert_id = u.alert_id AND d.transition = u.transition AND d.channel = u.channel
-		AND (u.place > 1 OR d.kind IN ('resolved', 'repeat', 'eased') AND u.untold AND t.alert_id IS NULL);
+		AND (u.place > 1 OR u.kind IN ('resolved', 'repeat', 'eased') AND u.untold);
 
 	SELECT count(*) INTO waiting FROM haops_internal.alert_due d WHERE d.channel = through;
 
@@ -152,6 +153,7 @@ CREATE FUNCTION haops_internal.alert_answered(of_number bigint, told integer, ta
 RETURNS void
 LANGUAGE plpgsql VOLATILE STRICT PARALLEL UNSAFE
 SET search_path = pg_catalog, pg_temp
+SET plan_cache_mode = force_custom_plan
 AS $$
 DECLARE
 	crowd constant integer := 1000;

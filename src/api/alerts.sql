@@ -242,7 +242,9 @@ CREATE TABLE haops.alert_notification (
 	node text,
 	answer text,
 	PRIMARY KEY (alert_id, transition, channel));
-CREATE INDEX alert_notification_due ON haops.alert_notification (channel)
+-- Statistics nearly always say that nothing waits, so the planner takes either index to find what is being sent of an
+-- alert. Both must have alert_id, or a backlog costs its square (story 218).
+CREATE INDEX alert_notification_due ON haops.alert_notification (channel, alert_id)
 	WHERE state IN ('queued', 'sending', 'failed');
 CREATE INDEX alert_notification_sending ON haops.alert_notification (alert_id, channel) WHERE state = 'sending';
 CREATE INDEX alert_notification_created ON haops.alert_notification (created_at);

@@ -380,6 +380,15 @@ check_readiness(const Answers *answers, const HaFault *no_leader, HaFindings *fi
 						ha_readiness_text(readiness, false));
 }
 
+/* By its own word only: one whose files have hot_standby = off tells the leader, too. */
+static bool
+is_closed_for_restart(const Answers *answers, HaId id)
+{
+	const HaSummary *told = ha_status_summary(&answers->cluster, id);
+
+	return told != NULL && (answers->of[id].pg.blocks & ~told->blocks & HA_BLOCK_CLOSED) != 0;
+}
+
 void
 ha_doctor_cluster(HaReach *reach, HaFindings *findings)
 {
@@ -414,7 +423,7 @@ ha_doctor_cluster(HaReach *reach, HaFindings *findings)
 
 		if (ha_set_has(answers.other_key, member->id))
 			continue;
-		if (answered && answers.of[member->id].closed)
+		if (answered && is_closed_for_restart(&answers, member->id))
 			ha_findings_add(findings, HA_FINDING_WARN, "it opens when it leads, or by itself within a minute",
 							"a rolling restart has closed %s to clients", member->name);
 		else if (answered ? has_server(&answers.of[member->id]) : (member->flags & HA_MEMBER_DATA) != 0)

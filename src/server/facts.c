@@ -380,7 +380,8 @@ void
 ha_facts_describe(void *self, HaStatus *status)
 {
 	status->lag_limited = pg_atomic_read_u32(&ha_shmem->lag_limited) != 0;
-	status->closed = ha_demands_closed() && status->pg.state == HA_PG_STANDBY;
+	/* For doctor. The leader is not told: such a member is about to take over. */
+	status->pg.blocks |= ha_demands_closed() && status->pg.state == HA_PG_STANDBY ? HA_BLOCK_CLOSED : 0;
 	status->pause_left_s = pg_atomic_read_u32(&ha_shmem->pause_left_s);
 	strlcpy(status->raised, ha_demands_raised(), sizeof(status->raised));
 	strlcpy(status->cluster_name, cluster_name, sizeof(status->cluster_name));

@@ -121,7 +121,6 @@ ha_put_status(HaWriter *writer, const HaStatus *status)
 	ha_put_id(writer, status->target);
 	ha_put_bool(writer, status->two_keys);
 	ha_put_bool(writer, status->lag_limited);
-	ha_put_bool(writer, status->closed);
 	ha_put_u32(writer, status->pause_left_s);
 	ha_put_text(writer, status->raised, sizeof(status->raised));
 	ha_put_text(writer, status->cluster_name, sizeof(status->cluster_name));
@@ -167,7 +166,6 @@ ha_get_status(HaReader *reader, HaStatus *status)
 	status->target = ha_get_id(reader);
 	status->two_keys = ha_get_bool(reader);
 	status->lag_limited = ha_get_bool(reader);
-	status->closed = ha_get_bool(reader);
 	status->pause_left_s = ha_get_u32(reader);
 	ha_get_text(reader, status->raised, sizeof(status->raised));
 	ha_get_text(reader, status->cluster_name, sizeof(status->cluster_name));

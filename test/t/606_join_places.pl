@@ -47,6 +47,7 @@ HaBackup::write_file("$dir/beside.conf", "geqo_effort = 7\n");
 HaBackup::write_file($conf, "include '/proc/self/cwd/../beside.conf'\n$before");
 my $said = joined('--wal-directory', "$dir/wal", '--set', 'work_mem=9MB');
 like($said, qr/not included: .*beside.conf/, 'a file that only the leader can find');
+HaBackup::write_file($conf, $before);
 like($said, qr/left out: .* listen_addresses.*--set work_mem has NO effect.*is a member/s, 'join says what is not so');
 is(readlink($cluster->data('n2') . '/pg_wal'), "$dir/wal", 'the WAL lies apart');
 $cluster->settle_conf($node);
@@ -76,7 +77,8 @@ HaBackup::write_file($cluster->state_file('n2', 'start_closed'), '');
 $cluster->begin_start('n2');
 $cluster->until_true(sub { told('doctor') =~ /rolling restart has closed n2/ && (run('status'))[0] == 0 },
 	'it is closed');
-is((run('doctor'))[0], 0, 'a standby that a rolling restart has closed could take over, by doctor as by status');
+is((run('doctor'))[0], 0, 'a standby that a rolling restart has closed could take over, by doctor as by status')
+  or diag told('doctor');
 $cluster->until_true(sub { eval { $cluster->sql('n2', 'SELECT 1') } }, 'n2 lets clients in', 120);
 like($cluster->log_of('n2'), qr/restarts to let clients in/, 'a standby does not stay closed');
 
