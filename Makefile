@@ -37,7 +37,7 @@ DRIVE = alone answer aside ask backup backup_cluster backup_expire backup_give b
 # installation.
 SERVER = acknowledge admission alert_book alert_claim alert_eval alert_finding alert_grants alert_page alert_part \
 	alert_results alert_rights alert_round alert_rule alert_runs alert_silences \
-	archive catalog_locks configuration consumers control demands \
+	archive arguments catalog_locks configuration consumers control demands \
 	event_spool extent facts fence fitness gate guard guc guc_monitor guc_sender holders hooks horizon identity init \
 	copy faults ledger_record logins logins_look restart trial_start \
 	lagring limit listing monitor_ask monitor_collect monitor_job monitor_query notifier orders preflight promotion \

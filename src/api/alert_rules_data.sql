@@ -37,7 +37,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'以及能否安全地结束它。',
 	'{remedy};'),
 (true, 'idle_in_transaction', 'warning', '>', 300, 900, NULL, 'seconds',
-	'0', '30 s', '30 s', 'leader', '{database, username}', '{lock_wait}', '{database, username}',
+	'0', '30 s', '30 s', 'leader', '{database, username}', '{lock_wait}', '{session}',
 	$$SELECT t.database, t.username, t.pid::text AS session, extract(epoch FROM t.state_age)::int AS value, now()
 		- t.state_age AS since, coalesce(r.statement, 'TABLE haops.horizon') AS remedy FROM haops.long_transactions
 		t, haops_internal.remedy('client backend', t.pid, NULL, t.state, NULL, CASE WHEN t.has_written THEN
@@ -50,7 +50,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'{remedy};'),
 (true, 'long_transaction', 'warning', '>', 1800, 7200, NULL, 'seconds',
 	'0', '1 min', '1 min', 'leader', '{database, username}',
-	'{lock_wait, idle_in_transaction}', '{database, username}',
+	'{lock_wait, idle_in_transaction}', '{session}',
 	$$SELECT t.database, t.username, t.pid::text AS session, extract(epoch FROM t.xact_age)::int AS value, now() -
 		t.xact_age AS since FROM haops.long_transactions t WHERE t.gid IS NULL AND t.username IS NOT NULL$$,
 	'{node}: session {session} has had a transaction open for {value}',

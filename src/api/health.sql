@@ -290,7 +290,9 @@ CREATE VIEW haops.sequences AS
 		CASE WHEN v.last_value IS NULL THEN v.reason
 			WHEN s.seqcycle AND l.largest = CASE WHEN s.seqincrement > 0 THEN s.seqmax ELSE s.seqmin END THEN 'cycles'
 			WHEN l.largest <> CASE WHEN s.seqincrement > 0 THEN s.seqmax ELSE s.seqmin END
-				THEN 'the type of the column ends before the sequence' END AS note
+				THEN 'the type of the column ends before the sequence'
+			WHEN a.atttypid = 20 AND s.seqtypid <> 20
+				THEN 'the sequence ends before the column: ALTER SEQUENCE can widen it' END AS note
 	FROM pg_catalog.pg_sequence s
 	JOIN pg_catalog.pg_class c ON c.oid = s.seqrelid
 	JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace

@@ -227,7 +227,7 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 		concat_ws('; ', format('%s of %s could be given back (%s percent, estimated)',
 			pg_size_pretty(reclaimable_bytes), pg_size_pretty(bytes), reclaimable_percent), lack,
 			(SELECT 'an INSERT with ON CONFLICT may fail at that moment' FROM pg_index
-				WHERE indexrelid = relation AND indisunique)) AS finding,
+				WHERE indexrelid = relation AND indisunique), haops_internal.standbys_wait()) AS finding,
 		CASE WHEN lack IS NULL AND EXISTS (SELECT FROM pg_index -- not of a catalog, or an exclusion constraint
 				WHERE indexrelid = relation AND indexrelid >= 16384 AND NOT indisexclusion)
 			THEN format('REINDEX INDEX CONCURRENTLY %I.%I', schema, "index") END AS fix,

@@ -1,5 +1,16 @@
 -- inspect_objects.sql: the checks of haops.inspect() for indexes, constraints and collations; see inspect_checks.sql.
 
+-- An index that goes is locked on standbys, where every query on its table holds it; CONCURRENTLY does not help there.
+CREATE FUNCTION haops_internal.standbys_wait() RETURNS text
+LANGUAGE sql VOLATILE PARALLEL RESTRICTED
+SET search_path = pg_catalog, pg_temp
+AS $$
+	SELECT 'first see that no long query reads the table on a standby: replay would wait for it, and then cancel it'
+	WHERE pg_is_in_recovery() OR EXISTS (SELECT FROM pg_stat_get_wal_senders())
+$$;
+COMMENT ON FUNCTION haops_internal.standbys_wait() IS 'what to know before an index is dropped; NULL: no standby';
+GRANT EXECUTE ON FUNCTION haops_internal.standbys_wait() TO pg_monitor, haops_operator;
+
 CREATE FUNCTION haops_internal.inspect_objects(
 	OUT number integer, OUT "check" text, OUT only_on text, OUT why text, OUT query text)
 RETURNS SETOF record
@@ -11,7 +22,9 @@ AS $checks$ VALUES
 		ELSE 'warning' END AS severity,
 		format('%I.%I', schema, index) AS object,
 		concat_ws('; ', format('%s, %s, on %I: %s', state, pg_size_pretty(bytes), "table", why),
-			CASE WHEN state = 'failed' THEN lack END) AS finding,
+			CASE WHEN state = 'failed' THEN lack END,
+			CASE WHEN state IN ('failed', 'leftover', 'half dropped')
+				THEN haops_internal.standbys_wait() END) AS finding,
 		CASE WHEN repair_statement IS NULL THEN drop_statement
 			WHEN lack IS NULL AND EXISTS (SELECT FROM pg_index
 			WHERE indexrelid = index_relation AND NOT indisunique AND indexprs IS NULL AND indpred IS NULL
@@ -22,14 +35,16 @@ AS $checks$ VALUES
 	WHERE state <> 'building' $q$),
 (502, 'redundant_indexes', NULL, 'A redundant index slows down writes, and another index does its work.', $q$
 	SELECT 'info' AS severity, format('%I.%I', schema, index) AS object,
-		format('%s, on %I: %s as %I', pg_size_pretty(bytes), "table", why, covered_by) AS finding,
+		concat_ws('; ', format('%s, on %I: %s as %I', pg_size_pretty(bytes), "table", why, covered_by),
+			haops_internal.standbys_wait()) AS finding,
 		CASE WHEN warnings IS NULL AND drop_statement LIKE 'DROP INDEX CONCURRENTLY %'
 			AND create_statement IS NOT NULL THEN drop_statement END AS fix,
 		create_statement AS undo, bytes AS weight
 	FROM haops.redundant_indexes WHERE verdict = 'redundant' AND bytes > 1048576 $q$),
 (504, 'unused_indexes', NULL, 'An unused index slows down writes.', $q$
 	SELECT 'info' AS severity, format('%I.%I', schema, index) AS object,
-		format('%s, on %I: %s', pg_size_pretty(bytes), "table", array_to_string(why || warnings, '; ')) AS finding,
+		format('%s, on %I: %s', pg_size_pretty(bytes), "table",
+			array_to_string(why || warnings || haops_internal.standbys_wait(), '; ')) AS finding,
 		CASE WHEN warnings IS NULL AND drop_statement LIKE 'DROP INDEX CONCURRENTLY %'
 			AND create_statement IS NOT NULL THEN drop_statement END AS fix,
 		create_statement AS undo, bytes AS weight
@@ -107,14 +122,14 @@ AS $checks$ VALUES
 			'REINDEX in it, and only then ALTER DATABASE %I REFRESH COLLATION VERSION', d.datcollversion, v.actual,
 			d.datname), 'CONCURRENTLY leaves out the indexes of exclusion constraints: rebuild those without it',
 			'no REINDEX moves the rows of a table that is partitioned by a range of text: copy it anew',
-			CASE WHEN d.datname = current_database() THEN l.lack END) AS finding,
+			CASE WHEN d.datname = current_database() THEN l.lack END, haops_internal.standbys_wait()) AS finding,
 		CASE WHEN d.datname = current_database() AND l.lack IS NULL
 			THEN format('REINDEX DATABASE CONCURRENTLY %I', d.datname) END AS fix,
 		NULL AS undo, 2 AS weight
 	FROM pg_database d CROSS JOIN LATERAL (SELECT pg_database_collation_actual_version(d.oid) AS actual) AS v
 	CROSS JOIN (SELECT haops_internal.lack_of_space(sum(s.index_bytes)) AS lack
 		FROM haops_internal.table_sizes() s) AS l
-	WHERE d.datcollversion <> v.actual
+	WHERE d.datcollversion <> v.actual AND NOT pg_is_in_recovery()
 	UNION ALL
 	SELECT 'warning', format('collation %I.%I', n.nspname, c.collname),
 		concat_ws('; ', format('version %s in the catalog, %s in the system: first REINDEX what uses it, and only then '
@@ -147,8 +162,22 @@ AS $checks$ VALUES
 		pg_attribute a, pg_class k WHERE k.oid = attrelid AND relkind = 'c' AND attcollation = c.oid)) AS t (hidden)
 	CROSS JOIN LATERAL (SELECT string_agg(partrelid::regclass::text, ', ') FROM pg_partitioned_table
 		WHERE c.oid = ANY (partcollation) AND (partstrat = 'r' OR NOT c.collisdeterministic)) AS p (tables)
-	WHERE c.collversion <> v.actual AND EXISTS (SELECT FROM pg_depend d
-		WHERE d.refclassid = 'pg_collation'::regclass AND d.refobjid = c.oid) $q$),
+	WHERE c.collversion <> v.actual AND NOT pg_is_in_recovery() AND EXISTS (SELECT FROM pg_depend d
+		WHERE d.refclassid = 'pg_collation'::regclass AND d.refobjid = c.oid)
+	UNION ALL
+	SELECT v.severity, v.object,
+		format('its indexes were built with version %s of the collation, the system has %s: if the primary does not '
+			'have this finding, a REINDEX there does not help: give all members the same operating system, and let '
+			'no client read here until then', regexp_replace(v.built, '[^0-9.]', '?', 'g'), v.actual), NULL, NULL, 1
+	FROM (SELECT 'critical', format('database %I', datname), datcollversion, pg_database_collation_actual_version(oid)
+		FROM pg_database
+		UNION ALL
+		SELECT 'warning', format('collation %s.%I', c.collnamespace::regnamespace, c.collname), c.collversion,
+			pg_collation_actual_version(c.oid)
+		FROM pg_collation c WHERE c.collversion IS NOT NULL AND EXISTS (SELECT FROM pg_depend d
+			WHERE d.refclassid = 'pg_collation'::regclass AND d.refobjid = c.oid) OFFSET 0)
+		AS v (severity, object, built, actual)
+	WHERE pg_is_in_recovery() AND v.built <> v.actual $q$),
 (550, 'extensions_outdated', NULL, 'The version of the files differs from the version in the database.', $q$
 	SELECT CASE WHEN available IS NULL THEN 'warning' ELSE 'info' END AS severity,
 		format('extension %I', extension) AS object,

@@ -37,7 +37,7 @@ AS $$
 		(kind = 'autovacuum worker (to prevent wraparound)', NULL, 'let it end: it would be started anew at once'),
 		(kind = 'autovacuum worker', NULL, 'let it end: to whoever waits for its lock it gives way by itself'),
 		(CASE WHEN idle >= '5 minutes' THEN EXISTS (SELECT FROM pg_stat_get_activity($2::integer) a
-			WHERE a.application_name ~ '^(postgres_fdw|dblink|citus)') END, NULL,
+			WHERE a.application_name ~ '^(postgres_fdw|citus)') END, NULL,
 			'it is part of a transaction on another server, which may be at work: look there'),
 		(CASE WHEN idle >= '5 minutes' THEN EXISTS (SELECT FROM pg_stat_get_activity($2::integer) a
 			WHERE a.query ~* 'skip[[:space:]]+locked') END, NULL,

@@ -56,6 +56,7 @@ CREATE VIEW haops.autovacuum_queue AS
 			CASE WHEN c.relkind = 'p' THEN 'autovacuum does not analyze partitioned tables'
 				WHEN s.dead_rows IS NULL AND c.oid >= 16384
 					THEN 'statistics were lost in a crash or by a reset: not known until the next VACUUM'
+				WHEN c.relkind = 't' AND NOT l.enabled THEN 'autovacuum is off for its TOAST table'
 				WHEN c.relkind = 't' THEN 'its TOAST table'
 				WHEN NOT l.enabled THEN 'autovacuum is off' END AS note
 		FROM pg_catalog.pg_class c

@@ -52,7 +52,7 @@ change(HaConfig *config, HaSet *moved, HaFault *fault)
 
 		if (equals == NULL || (size_t) (equals - given.members.item[i]) >= sizeof(name) ||
 			!ha_address_split(equals + 1, host, &port) || port != 1 || ha_address_is_any(host))
-			return ha_fault(fault, "for example: --member n1=10.0.0.1", "\"%.100s\" is no NAME=ADDRESS",
+			return ha_fault(fault, "the address is numeric: --member n1=10.0.0.1", "\"%.100s\" is no NAME=ADDRESS",
 							given.members.item[i]);
 		snprintf(name, sizeof(name), "%.*s", (int) (equals - given.members.item[i]), given.members.item[i]);
 		named = ha_reach_named(config, name, fault);

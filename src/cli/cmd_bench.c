@@ -15,6 +15,7 @@
 #include "drive/load.h"
 #include "drive/repository.h"
 #include "io/clock.h"
+#include "io/files.h"
 #include "io/moment.h"
 #include "io/pgconn.h"
 #include "io/pgdata.h"
@@ -22,6 +23,7 @@
 
 #define STEPS_MAX 16
 #define CLIENTS_MAX 10000
+#define SCRIPT_BYTES_MAX (1 << 20)
 #define BAR_COLUMNS 14
 
 static HaLoad load = {.scale = 100, .warm_s = 10, .measure_s = 60};
@@ -243,8 +245,14 @@ read_steps(void)
 static bool
 climb(json_t *result, HaFault *fault)
 {
+	char *script;
+
 	if (!ha_load_begin(&load, steps[step_count - 1].clients, result, fault))
 		return false;
+	/* Among the settings, so that a comparison says when it differs. */
+	script = load.script != NULL ? ha_files_read(load.script, SCRIPT_BYTES_MAX, NULL) : NULL;
+	json_object_set_new(json_object_get(result, "settings"), "the script", json_string(script));
+	free(script);
 	for (int run = 0; run < given.repeat * step_count; run++)
 	{
 		HaLoadStep *step = &steps[run / step_count % 2 == 0 ? run % step_count : step_count - 1 - run % step_count];

@@ -229,10 +229,10 @@ show_stuck_leader(const HaStatusView *view)
 			   "  -> else start the leader; if it is lost for good and nobody is elected: pg_haops failover --force\n",
 			   last, config->rule.sync && config->rule.k == 0 ? "; it alone holds its last commits" : "");
 	else if (!view->has_leader && last != NULL)
-		printf(
-			"%s led last and answers, but %s\n"
-			"  -> start the other members; if nobody is elected: pg_haops failover --force on the one with most WAL\n",
-			last, ha_config_may_lead(config, config->leader) ? "nobody is elected yet" : "it has priority 0");
+		printf("%s led last and answers, but %s\n"
+			   "  -> if the others run, see pg_haops doctor: this member may have been removed while it was away\n"
+			   "  -> else start the other members; if none is elected: pg_haops failover --force where most WAL is\n",
+			   last, ha_config_may_lead(config, config->leader) ? "nobody is elected yet" : "it has priority 0");
 }
 
 static const char *

@@ -20,6 +20,11 @@
 	"SELECT last_failed_wal FROM pg_stat_archiver WHERE NOT pg_is_in_recovery() AND last_failed_wal !~ 'partial'" \
 	" AND last_failed_time > coalesce(last_archived_time, '-infinity') AND current_setting('archive_mode') <> 'off'"
 
+/* The C library or ICU of its machine, against those that the indexes were built with. */
+#define COLLATION_SQL \
+	"SELECT min(datname::text) FROM pg_database WHERE datallowconn" \
+	" AND datcollversion <> pg_database_collation_actual_version(oid)"
+
 #define CLOCK_WARN_US (1000 * HA_US_PER_MS)
 #define CHANNELS_SIZE 512
 #define SQL_LIMIT_US (5 * 1000 * HA_US_PER_MS)
@@ -216,6 +221,10 @@ check_sql(HaReach *reach, const HaMember *member, bool answered, HaFindings *fin
 			text[0] != '\0')
 			ha_findings_add(findings, HA_FINDING_WARN, "pg_haops restart --rolling --pending",
 							"%s needs a restart for %s", member->name, text);
+		if (ha_bring_ask(&reach->contact.key, member, COLLATION_SQL, text, sizeof(text), &fault) && text[0] != '\0')
+			ha_findings_add(findings, HA_FINDING_WARN,
+							"queries there may miss rows: see \"A newer operating system\" in the runbooks",
+							"%s may sort text otherwise than the indexes of the database %.63s do", member->name, text);
 		if (ha_bring_ask(&reach->contact.key, member, UNARCHIVED_SQL, text, sizeof(text), &fault) && text[0] != '\0')
 			ha_findings_add(findings, HA_FINDING_WARN,
 							"its log says why; a change of the leader leaves a gap in the archive",
@@ -370,8 +379,9 @@ check_readiness(const Answers *answers, const HaFault *no_leader, HaFindings *fi
 						"pg_haops failover --force on a survivor",
 						"no member leads at the moment");
 	else if (readiness == HA_READINESS_READY && !ha_verdict_is_well(findings->verdict))
-		ha_findings_add(findings, HA_FINDING_BAD, "pg_haops status says more", "%s, to %s; not all members are well",
-						ha_readiness_text(readiness, false), name_of(answers, candidate));
+		ha_findings_add(findings, HA_FINDING_BAD, "pg_haops status says more",
+						"not all members are well, though %s, to %s", ha_readiness_text(readiness, false),
+						name_of(answers, candidate));
 	else if (readiness == HA_READINESS_READY)
 		ha_findings_add(findings, HA_FINDING_GOOD, NULL, "%s, to %s", ha_readiness_text(readiness, false),
 						name_of(answers, candidate));

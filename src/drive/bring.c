@@ -186,7 +186,7 @@ without_missing_includes(char *text, const char *directory, HaTeller teller)
 			if (!ha_files_exists(path.text) && strstr(path.text, PRIVATE) == NULL)
 			{
 				*to++ = '#';
-				teller.tell(teller.self, ha_path("not included: \"%s\" is not here; its settings are", path.text).text);
+				teller.tell(teller.self, ha_path("not included: \"%s\" is not on this machine", path.text).text);
 			}
 		}
 		to = mempcpy(to, line.at, (size_t) line.length);
@@ -292,11 +292,36 @@ is_public(const char *path)
 	return stat(path, &about) == 0 && (about.st_mode & S_IROTH) != 0;
 }
 
+/* Rules that take lines or names from elsewhere on the leader's machine are written out. */
 static bool
 came_along(const HaShown *shown, HaShownFile file, const char *data)
 {
-	return strstr(shown->places, ha_shown_names[file]) != NULL &&
-		ha_files_exists(ha_path("%s/%s", data, ha_shown_names[file]).text);
+	char *text = ha_files_read(ha_path("%s/%s", data, ha_shown_names[file]).text, TEXT_BYTES, NULL);
+	bool came = text != NULL && strstr(shown->places, ha_shown_names[file]) != NULL;
+	const char *rest = text;
+
+	for (HaSpan line; came && file != HA_SHOWN_SETTINGS && ha_conf_next(&rest, &line);)
+	{
+		HaPath words = ha_path("%.*s", (int) strcspn(line.at, "#\n"), line.at);
+
+		came = strstr(words.text, "@/") == NULL && strstr(words.text, "@..") == NULL &&
+			!(strncmp(ha_conf_name(line).at, "include", strlen("include")) == 0 && strchr(words.text, '/') != NULL);
+	}
+	free(text);
+	return came;
+}
+
+/* For a postgresql.conf that stays as it has come. */
+static bool
+drop_missing_includes(const char *data, HaTeller teller, HaFault *fault)
+{
+	HaPath path = ha_path("%s/postgresql.conf", data);
+	char *text = without_missing_includes(ha_files_read(path.text, TEXT_BYTES, NULL), data, teller);
+	bool ok = (text != NULL && ha_files_edit(path.text, text, strlen(text))) ||
+		ha_fault(fault, NULL, "\"%s\" can't be written: %s", path.text, strerror(errno));
+
+	free(text);
+	return ok;
 }
 
 static bool
@@ -352,7 +377,8 @@ ha_bring_into_copy(HaShown *shown, const HaLocal *local, const char *config, HaT
 			shown->text[file] = NULL;
 		}
 	}
-	return write_files(shown, config != NULL ? config : local->data, teller, fault);
+	return (shown->text[HA_SHOWN_SETTINGS] != NULL || drop_missing_includes(local->data, teller, fault)) &&
+		write_files(shown, config != NULL ? config : local->data, teller, fault);
 }
 
 void

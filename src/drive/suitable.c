@@ -2,7 +2,6 @@
  * suitable.c: see suitable.h.
  */
 #include <errno.h>
-#include <libgen.h>
 #include <locale.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -71,21 +70,25 @@ write_settings(const HaClone *clone, const HaSettingsWishes *wishes, const char 
 	return ok && ((file != NULL && fclose(file) == 0) || cant_write(folder, fault));
 }
 
-/* A trial ends before the server opens its log. That makes the last folder of the path, and no other. */
+/* A trial ends before the server opens its log, and has TLS off. What is relative comes with the copy. */
 static bool
-can_log(const HaLocal *trial, HaFault *fault)
+has_files(const HaLocal *trial, HaFault *fault)
 {
+	static const char *const names[] = {"log_directory", "ssl_ca_file", "ssl_crl_file", "ssl_dh_params_file"};
 	char collects[HA_PGDATA_VALUE_SIZE];
 	char path[HA_PGDATA_VALUE_SIZE];
-	HaPath above;
 
-	if (!ha_pgdata_setting(trial->programs, trial->config, "logging_collector", collects, fault) ||
-		!ha_pgdata_setting(trial->programs, trial->config, "log_directory", path, fault))
+	if (!ha_pgdata_setting(trial->programs, trial->config, "logging_collector", collects, fault))
 		return false;
-	above = ha_path("%s", path);
-	return strcmp(collects, "on") != 0 || path[0] != '/' ||
-		access(ha_files_exists(path) ? path : dirname(above.text), W_OK) == 0 ||
-		ha_fault(fault, HINT, "the leader's log_directory \"%s\" can't be written here: %s", path, strerror(errno));
+	for (size_t i = strcmp(collects, "on") == 0 ? 0 : 1; i < sizeof(names) / sizeof(names[0]); i++)
+	{
+		if (!ha_pgdata_setting(trial->programs, trial->config, names[i], path, fault))
+			return false;
+		if (path[0] == '/' && !(i == 0 ? ha_files_can_fill(path) : access(path, R_OK) == 0))
+			return ha_fault(fault, HINT, "the leader's %s \"%s\" can't be %s here: %s", names[i], path,
+							i == 0 ? "written" : "read", strerror(errno));
+	}
+	return true;
 }
 
 bool
@@ -105,7 +108,7 @@ ha_suitable_settings(const HaClone *clone, const HaSettingsWishes *wishes, HaFau
 	}
 	ok = write_control(clone, trial.config, fault) && write_settings(clone, wishes, trial.config, fault) &&
 		ha_settings_try_start(&trial, "with the leader's settings the server would not start here", HINT, fault) &&
-		can_log(&trial, fault);
+		has_files(&trial, fault);
 	(void) ha_files_remove_tree(trial.config);
 	return ok;
 }

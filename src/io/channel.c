@@ -289,7 +289,9 @@ ha_channel_parse(const char *name, const char *text, size_t length, HaChannel *c
 	channel->type = HA_CHANNEL_TYPE_COUNT;
 	channel->events = channel->resolved = true;
 	channel->fallback_after_s = 60;
-	for (size_t at = 0; at < length && wrong == NULL; number++)
+	/* Some editors begin a file with a byte order mark. */
+	for (size_t at = length >= 3 && memcmp(text, "\xEF\xBB\xBF", 3) == 0 ? 3 : 0; at < length && wrong == NULL;
+		 number++)
 	{
 		const char *end = memchr(text + at, '\n', length - at);
 		size_t bytes = end != NULL ? (size_t) (end - text) - at : length - at;

@@ -4,6 +4,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -349,4 +350,13 @@ ha_files_space(const char *path)
 	if (about.f_blocks == 0)
 		errno = ENOTSUP;
 	return (uint64_t) about.f_bavail * about.f_frsize;
+}
+
+bool
+ha_files_can_fill(const char *path)
+{
+	char above[PATH_MAX];
+
+	snprintf(above, sizeof(above), "%s", path);
+	return access(ha_files_exists(path) ? path : dirname(above), W_OK) == 0;
 }

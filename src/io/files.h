@@ -26,6 +26,9 @@ extern bool ha_files_is_apart(const char *path);
 /* True when there is no such directory, or nothing is in it. False with errno otherwise (ENOTEMPTY, ENOTDIR, ...). */
 extern bool ha_files_is_empty(const char *path);
 
+/* May we write in that directory; or make it, when only its last part is missing? False with errno. */
+extern bool ha_files_can_fill(const char *path);
+
 /* Makes the directory and what is missing above it. An existing one is fine. */
 extern bool ha_files_make_directory(const char *path, mode_t mode);
 

@@ -171,6 +171,7 @@ read_entry(HeapTuple tuple, TupleDesc form)
 	entry->severity = ha_rule_severity_of(SPI_getvalue(tuple, form, 4));
 	entry->told_severity = ha_rule_severity_of(SPI_getvalue(tuple, form, 19));
 	entry->seen = HA_SEEN_UNKNOWN;
+	entry->reread = true;
 	entry->alert.state = state_of(SPI_getvalue(tuple, form, 5));
 	entry->alert.since_us = number_of(tuple, form, 6);
 	entry->alert.starts_us = number_of(tuple, form, 7);

@@ -46,6 +46,7 @@ typedef struct HaAlertEntry
 	char *suppressed;
 	HaSeen seen;	/* at its last evaluation */
 	bool evaluated; /* in this round */
+	bool reread;	/* it was not evaluated since it was read from the table */
 	bool changed;	/* its row has to be written */
 	bool of_member; /* its label node has named a member */
 	bool displaced; /* nothing is known of it, and a new one needs its place */

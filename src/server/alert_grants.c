@@ -7,6 +7,7 @@
 
 #include "access/transam.h"
 #include "catalog/namespace.h"
+#include "catalog/pg_authid.h"
 #include "catalog/pg_namespace.h"
 #include "nodes/nodeFuncs.h"
 #include "parser/parser.h"
@@ -58,6 +59,8 @@ ha_rights_missing(const char *query, Oid role)
 	Missing missing = {role};
 	ListCell *cell;
 
+	if (!has_privs_of_role(role, ROLE_PG_MONITOR) && strcmp(GetUserNameFromId(role, false), "haops_alerts") == 0)
+		return pstrdup("GRANT pg_monitor TO haops_alerts");
 	initStringInfo(&missing.grants);
 	foreach (cell, raw_parser(query, RAW_PARSE_DEFAULT))
 	{

@@ -268,6 +268,9 @@ step_all(HaBookPage *page, const HaStatus *status, bool explained)
 			continue;
 		if (reason != HA_END_RESOLVED)
 			end(page, entry, rule, ha_alert_close(&entry->alert, page->now_us), page->now_us, reason);
+		/* Nobody may have looked for long: one glance before an outage and one after it are no lasting condition. */
+		else if (entry->reread && entry->seen == HA_SEEN_TRUE && entry->alert.state == HA_ALERT_PENDING)
+			entry->reread = false;
 		else if (entry->evaluated || (entry->seen == HA_SEEN_TRUE && entry->alert.state == HA_ALERT_FIRING))
 			step(page, entry, rule);
 	}

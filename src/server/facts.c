@@ -209,7 +209,8 @@ is_consistent(void)
 
 /*
  * Does nothing come from the leader, although it has more? The receiver, the sender or the disk may hang while all of
- * them live; a synchronous commit would wait for this member without end.
+ * them live; a synchronous commit would wait for this member without end. After a start flush_lsn stays at the
+ * beginning of its segment until WAL comes that the standby did not have (XLogWalRcvFlush(), 15 to 19; story 609).
  */
 static bool
 stands_still(const HaNode *node, const HaPg *pg)
@@ -217,13 +218,14 @@ stands_still(const HaNode *node, const HaPg *pg)
 	static HaLsn last_lsn = 0;
 	static HaUs since_us = 0;
 	HaUs now_us = ha_clock_now().boot_us;
+	HaLsn held_lsn = Max(pg->flush_lsn, pg->replay_lsn);
 	bool behind = false;
 
 	for (uint32_t i = 0; i < node->summary_count; i++)
-		behind = behind || (node->summary[i].id == node->leader && node->summary[i].position.lsn > pg->flush_lsn);
-	if (!behind || pg->state != HA_PG_STANDBY || pg->flush_lsn != last_lsn || since_us == 0)
+		behind = behind || (node->summary[i].id == node->leader && node->summary[i].position.lsn > held_lsn);
+	if (!behind || pg->state != HA_PG_STANDBY || held_lsn != last_lsn || since_us == 0)
 	{
-		last_lsn = pg->flush_lsn;
+		last_lsn = held_lsn;
 		since_us = now_us;
 	}
 	return now_us - since_us >= NO_WAL_US;

@@ -24,6 +24,7 @@
 #include "server/guc.h"
 #include "server/retry.h"
 #include "server/preflight.h"
+#include "server/arguments.h"
 #include "server/promotion.h"
 #include "server/replay.h"
 #include "server/stops.h"
@@ -40,8 +41,6 @@
 #define WISH_FILE "rejoin"
 #define NEEDS_CLONE_FILE "needs_clone"
 #define LOCK_FILE "postmaster.pid"
-#define ARGUMENTS_MAX 256
-#define COMMAND_LINE_MAX (64 * 1024)
 
 /* Set for the program, and for the server that it becomes: what it has just found is not looked at again and again. */
 #define RUN_VARIABLE "PG_HAOPS_PREFLIGHT"
@@ -60,49 +59,13 @@ typedef struct Wish
 static bool recovers = false; /* this server has come as far as that */
 bool ha_preflight_member = false;
 
-static char *arguments[ARGUMENTS_MAX + 1]; /* the postmaster's own */
+static char *arguments[HA_ARGUMENTS_MAX + 1]; /* the postmaster's own */
 static char config_directory[MAXPGPATH];
 static int argument_count = 0;
 static Wish wish;
 static uint32 misconfigured = 0; /* kept over a restart of the backends, for which the files are not read */
 
 /* ---- The command line ---- */
-
-/* PostgreSQL does not keep it; the kernel does. */
-static void
-load_arguments(void)
-{
-	char *line = malloc(COMMAND_LINE_MAX);
-	int fd = open("/proc/self/cmdline", O_RDONLY | O_CLOEXEC);
-	ssize_t size = 0;
-	ssize_t count = 0;
-	char *start = config_directory;
-
-	if (line == NULL || fd < 0)
-		ereport(FATAL, (errmsg("pg_haops: the command line of the postmaster can't be read: %m")));
-	while (size < COMMAND_LINE_MAX - 1 && (count = read(fd, line + size, COMMAND_LINE_MAX - 1 - size)) > 0)
-		size += count;
-	close(fd);
-	line[size] = '\0';
-	for (char *word = line; word < line + size && argument_count < ARGUMENTS_MAX; word += strlen(word) + 1)
-		arguments[argument_count++] = word;
-	if (count > 0 || argument_count == ARGUMENTS_MAX || argument_count == 0)
-		ereport(FATAL, (errmsg("pg_haops: the command line of the postmaster is too long")));
-
-	/* 17 wants the full path. We have left the directory of a relative -D, which may name that of the configuration. */
-	arguments[0] = my_exec_path;
-	strlcpy(config_directory, ConfigFileName, sizeof(config_directory));
-	get_parent_directory(config_directory);
-	for (int i = 1; i < argument_count; i++)
-		start = strstr(arguments[i], "config_file=") || strstr(arguments[i], "config-file=") ? DataDir : start;
-	if (getenv("PGDATA") != NULL && !is_absolute_path(getenv("PGDATA")))
-		setenv("PGDATA", start, 1);
-	for (int i = 1; i < argument_count; i++)
-	{
-		if (strcmp(arguments[i], "-D") == 0 && i + 1 < argument_count && !is_absolute_path(arguments[i + 1]))
-			arguments[i + 1] = start;
-	}
-}
 
 static bool
 only_shows_a_setting(void)
@@ -132,7 +95,7 @@ wish_name(void)
 static void
 become_program(const char *lineage, HaId leader)
 {
-	char *command[ARGUMENTS_MAX + 16];
+	char *command[HA_ARGUMENTS_MAX + 16];
 	char program[MAXPGPATH];
 	char leader_text[16];
 	int count = 0;
@@ -352,7 +315,9 @@ ha_preflight_install(void)
 	/* First in, last out: at the end everything of the server is gone but its lock file. */
 	on_proc_exit(at_the_end, (Datum) 0);
 	ha_stops_install();
-	load_arguments();
+	strlcpy(config_directory, ConfigFileName, sizeof(config_directory));
+	get_parent_directory(config_directory);
+	argument_count = ha_arguments_load(arguments, config_directory);
 	if (only_shows_a_setting())
 		return;
 	ha_copy_release();

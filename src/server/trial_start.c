@@ -11,11 +11,16 @@
 #include "ops/ledger.h"
 #include "server/configuration.h"
 #include "storage/ipc.h"
+#include "utils/builtins.h"
 
 #define TURN_MS 5
 #define FOLDER "base/pgsql_tmp/pgsql_tmp.pg_haops_trial.%d" /* no backup copies it, and a start removes it */
 
 static HaChild child;
+
+/* Of the last lines that were added: the child ends before it opens its log. */
+static bool collects;
+static const char *log_directory;
 
 static bool
 is_of_ledger(const ConfigVariable *line)
@@ -31,6 +36,10 @@ add_line(StringInfo text, const char *name, const char *value)
 {
 	bool is_path = pg_strncasecmp(name, "ssl_", 4) == 0 && (strstr(name, "_file") || strstr(name, "_dir"));
 
+	if (pg_strcasecmp(name, "logging_collector") == 0)
+		(void) parse_bool(value, &collects);
+	if (pg_strcasecmp(name, "log_directory") == 0)
+		log_directory = value;
 	if (pg_strcasecmp(name, "data_directory") == 0 || pg_strcasecmp(name, "config_file") == 0 ||
 		pg_strcasecmp(name, "pg_haops.state_directory") == 0)
 		return;
@@ -66,6 +75,8 @@ write_folder(const char *folder, const ConfigVariable *settings, Order order)
 	StringInfoData text;
 
 	initStringInfo(&text);
+	collects = false;
+	log_directory = "log";
 	add_line(&text, "ssl_cert_file", "server.crt");
 	add_line(&text, "ssl_key_file", "server.key");
 	add_file(&text, ConfigFileName, order == AS_IT_IS);
@@ -108,7 +119,9 @@ run(const char *folder)
 		CHECK_FOR_INTERRUPTS();
 	}
 	if (child.exit_code == 0)
-		return NULL;
+		return collects && !ha_files_can_fill(log_directory) ?
+			psprintf("log_directory \"%s\" can't be written: %m", log_directory) :
+			NULL;
 	child.output[Min(child.output_bytes, sizeof(child.output) - 1)] = '\0';
 	fatal = strstr(child.output, "FATAL:  ");
 	fatal = fatal != NULL ? fatal + strlen("FATAL:  ") : child.output;
@@ -160,5 +173,5 @@ ha_trial_start_again(void)
 {
 	const char *cause = try_start(NULL, AS_IT_IS);
 
-	return child.exit_code == 1 ? cause : NULL; /* a slow machine is no finding */
+	return child.exit_code == 0 || child.exit_code == 1 ? cause : NULL; /* a slow machine is no finding */
 }

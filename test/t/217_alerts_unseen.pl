@@ -87,6 +87,18 @@ pass('a standby that superusers have filled is told');
 kill 'TERM', @fillers;
 waitpid $_, 0 for @fillers;
 
+$story->sql("UPDATE haops.alert_rule SET enabled = true, threshold = 1, every = '1 s'
+	WHERE name IN ('lock_wait', 'idle_in_transaction')");
+my ($holder, $idler) = map { $cluster->session('n2') } 1 .. 2;
+$holder->do('SELECT pg_advisory_lock(1)');
+my $waiter = $cluster->spawn('waiter', qw(psql -X -d postgres -h), $cluster->dir, '-p', $cluster->node('n2')->{port},
+	'-c', 'SELECT pg_advisory_lock(1)');
+$story->until_taken('feishu:ops', qr/holds a lock/);
+$idler->do("BEGIN; INSERT INTO trouble VALUES ('none', 'x', 1)");
+ok($story->until_taken('feishu:ops', qr/idle in a transaction/), "a lock hides no other session of its holder's user");
+$_->close for $holder, $idler;
+waitpid $waiter, 0;
+
 my $locker = $cluster->session('n2');
 $story->rule('late', summary => 'late news');
 $locker->do('BEGIN; LOCK haops.alert_notification');
