@@ -123,7 +123,7 @@ BEGIN
 		WHERE d.channel = through
 		ORDER BY place LIMIT most),
 	claimed AS (
-		UPDATE haops.alert_notification d SET state = 'sending', claim = of_number
+		UPDATE haops.alert_notification d SET state = 'sending', claim = of_number, place = c.place
 		FROM chosen c
 		WHERE d.alert_id = c.alert_id AND d.transition = c.transition AND d.channel = c.channel
 		RETURNING c.place, d.content || jsonb_build_object('kind', d.kind,
@@ -136,7 +136,7 @@ BEGIN
 
 	-- After a long outage, one message says how many notifications there are, instead of thousands of messages.
 	IF waiting > crowd THEN
-		UPDATE haops.alert_notification d SET state = 'sending', claim = of_number
+		UPDATE haops.alert_notification d SET state = 'sending', claim = of_number, place = NULL
 		FROM haops_internal.alert_due u
 		WHERE u.channel = through AND d.alert_id = u.alert_id AND d.transition = u.transition
 			AND d.channel = u.channel;
@@ -160,9 +160,7 @@ DECLARE
 BEGIN
 	-- A message after a long outage contains the first notifications, and stands for all of them.
 	WITH claimed AS (
-		SELECT d.alert_id, d.transition, d.channel, count(*) OVER () AS together, row_number() OVER (ORDER BY
-			d.kind IN ('resolved', 'late'), array_position(ARRAY['critical', 'warning', 'info'], d.severity),
-			d.created_at, d.alert_id, d.channel) AS place
+		SELECT d.alert_id, d.transition, d.channel, count(*) OVER () AS together, coalesce(d.place, crowd) AS place
 		FROM haops.alert_notification d
 		WHERE d.claim = of_number AND d.state = 'sending')
 	UPDATE haops.alert_notification d SET

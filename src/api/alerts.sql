@@ -236,6 +236,7 @@ CREATE TABLE haops.alert_notification (
 	state text NOT NULL DEFAULT 'queued' CHECK (state IN ('queued', 'sending', 'failed', 'sent', 'merged')),
 	created_at timestamptz NOT NULL DEFAULT clock_timestamp(),
 	claim bigint,
+	place integer,
 	attempts integer NOT NULL DEFAULT 0,
 	tried_at timestamptz,
 	via text,
@@ -264,6 +265,7 @@ COMMENT ON COLUMN haops.alert_notification.state IS
 replaces it';
 COMMENT ON COLUMN haops.alert_notification.created_at IS 'when it was written';
 COMMENT ON COLUMN haops.alert_notification.claim IS 'number of the message that contains it';
+COMMENT ON COLUMN haops.alert_notification.place IS 'its place in that message; NULL: it is only counted there';
 COMMENT ON COLUMN haops.alert_notification.attempts IS 'completed attempts, timeouts included';
 COMMENT ON COLUMN haops.alert_notification.tried_at IS 'when the last attempt ended';
 COMMENT ON COLUMN haops.alert_notification.via IS

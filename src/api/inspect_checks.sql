@@ -124,7 +124,9 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 	SELECT CASE WHEN percent IS NULL THEN 'not checked' WHEN percent > 90 THEN 'critical'
 		ELSE 'warning' END AS severity,
 		coalesce("column", format('%I.%I', schema, "sequence")) AS object,
-		concat_ws('; ', percent || ' percent used up: ' || last_value || ' of ' || "limit", note) AS finding,
+		concat_ws('; ', percent || ' percent used up: ' || last_value || ' of ' || "limit", note,
+			CASE WHEN percent > 75 AND "limit" IN (32767, 2147483647) AND coalesce(note, '') !~ 'ALTER'
+				THEN 'plan the change to bigint, which rewrites and locks the table' END) AS finding,
 		NULL AS fix, NULL AS undo, percent AS weight
 	FROM haops.sequences WHERE percent > 75 OR note LIKE 'locked%' $q$),
 (230, 'disk_space', NULL, 'The server stops when the disk with the WAL is full.', $q$

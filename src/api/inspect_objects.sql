@@ -88,12 +88,18 @@ AS $checks$ VALUES
 		AND c.coninhcount = 0
 		AND coalesce((to_jsonb(c) ->> 'conenforced')::boolean, true) $q$),
 (520, 'no_primary_key', NULL, 'Without a primary key UPDATE and DELETE cannot be replicated logically.', $q$
-	SELECT 'info' AS severity, format('%I.%I', n.nspname, c.relname) AS object,
+	SELECT CASE WHEN p.name IS NULL THEN 'info' ELSE 'warning' END AS severity,
+		format('%I.%I', n.nspname, c.relname) AS object,
 		'no primary key, and no unique one that could serve' || CASE WHEN c.relpages > 0
-			THEN ', ' || pg_size_pretty(c.relpages * current_setting('block_size')::bigint) ELSE '' END AS finding,
+			THEN ', ' || pg_size_pretty(c.relpages * current_setting('block_size')::bigint) ELSE '' END
+			|| coalesce('; UPDATE or DELETE fails, because of publication ' || p.name, '') AS finding,
 		NULL AS fix, NULL AS undo, c.relpages AS weight
 	FROM pg_class c
 	JOIN pg_namespace n ON n.oid = c.relnamespace
+	CROSS JOIN LATERAL (SELECT min(quote_ident(pubname)) FROM pg_publication u
+		WHERE (pubupdate OR pubdelete) AND c.relkind = 'r' AND c.relpersistence = 'p' AND (puballtables
+			OR EXISTS (SELECT FROM pg_publication_rel WHERE prpubid = u.oid AND prrelid = c.oid)
+			OR EXISTS (SELECT FROM pg_publication_namespace WHERE pnpubid = u.oid AND pnnspid = n.oid))) AS p (name)
 	WHERE c.relkind IN ('r', 'p') AND c.relpersistence <> 't' AND NOT c.relispartition AND c.relreplident <> 'f'
 		AND (c.relkind = 'r' OR NOT EXISTS (SELECT FROM pg_inherits h JOIN pg_index i ON i.indrelid = h.inhrelid
 			WHERE h.inhparent = c.oid AND i.indisprimary))

@@ -218,6 +218,8 @@ AS $clauses$ VALUES
 	'请让所有成员使用相同的操作系统，在此之前不要让客户端在这里读取'),
 ('first see that no long query reads the table on a standby: replay would wait for it, and then cancel it',
 	'请先确认备库上没有读取该表的长查询：回放会等待它，然后将其取消'),
+('plan the change to bigint, which rewrites and locks the table', '请安排改为 bigint：这会重写并锁住该表'),
+('UPDATE or DELETE fails, because of publication %s', '由于发布 %s，UPDATE 或 DELETE 会失败'),
 ('the sequence ends before the column', '序列先于列用尽'),
 ('ALTER SEQUENCE can widen it', '可用 ALTER SEQUENCE 扩大其范围'),
 ('autovacuum is off for its TOAST table', '其 TOAST 表的自动清理已关闭'),

@@ -55,7 +55,8 @@ static const HaOption options[] = {
 	{NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
 static const HaCommand command = {"report", "[--output FILE] [OPTION]...",
-								  "Writes an inspection report over all members, as one file that needs no other.",
+								  "Writes an inspection report over all members, as one file that needs no other.\n"
+								  "Exit code 0 says that it was written, whatever it has found.",
 								  options, false};
 
 static char answer[TEXT_BYTES_MAX];
@@ -151,7 +152,8 @@ ask_parts(const HaStatus *status, json_t *previous, json_t *parts, HaFault *faul
 								  json_pack("{ss ss}", "member", member->name, "error", "it gives no answer"));
 	}
 	if (writer == NULL)
-		ha_fault(fault, "the lines above say why; the database needs the extension, and CONNECT for pg_monitor",
+		ha_fault(fault,
+				 "the lines above say why; the database needs CREATE EXTENSION pg_haops, and CONNECT for pg_monitor",
 				 "no member has answered in \"%s\"", database);
 	return writer;
 }
@@ -203,7 +205,8 @@ deliver(const HaMember *writer, const json_t *all, HaFault *fault)
 	if (ok &&
 		(given.output != NULL ? !ha_files_write(given.output, answer, strlen(answer), 0600) :
 								given.send == NULL && (fputs(answer, stdout) < 0 || fflush(stdout) != 0)))
-		ok = ha_fault(fault, NULL, "the report can't be written: %s", strerror(errno));
+		ok = ha_fault(fault, NULL, "the report can't be written to %s: %s",
+					  given.output != NULL ? given.output : "the standard output", strerror(errno));
 	json_decref(brief);
 	return ok;
 }

@@ -255,14 +255,17 @@ cycle(const HaMember *member, HaRequestKind kind, HaFault *fault)
 	return true;
 }
 
-/* The setting that it runs with a higher value of, or "". */
+/* The setting that it runs with a higher value of, or "". A delayed one must, for the WAL that it has yet to replay. */
 static const char *
 raised(const HaMember *member)
 {
 	static HaStatus own;
 	HaFault ignored;
 
-	return ha_contact_member(&reach.contact, member, &own, HA_CONTACT_ONE_US, &ignored) ? own.raised : "";
+	return !ha_members_row(&leader, member).delayed &&
+			ha_contact_member(&reach.contact, member, &own, HA_CONTACT_ONE_US, &ignored) ?
+		own.raised :
+		"";
 }
 
 /* One that lets nobody in is left from a run that was cut short. */

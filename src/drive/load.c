@@ -46,7 +46,9 @@ lock(HaLoad *load, HaFault *fault)
 		return ha_fault_lasting(fault, "pg_locks shows the session that holds the advisory lock " LOCK,
 								"another load test runs");
 	return answer != NULL &&
-		(answer[2] == 't' || ha_fault_lasting(fault, "say --dbname", "it needs the database of pg_haops.database"));
+		(answer[2] == 't' ||
+		 ha_fault_lasting(fault, "name that one by --dbname: the load gets its own",
+						  "it needs the database of pg_haops.database"));
 }
 
 /* CREATE DATABASE can't give the comment, so a limit that nobody else would choose stands in for it until then. */

@@ -264,8 +264,8 @@ ha_local_peek(const HaLocal *local, HaHard *hard, HaFault *fault)
 	HaStoreError error;
 
 	if (!ha_local_is_member(local) && local->state_inside)
-		return ha_fault(fault, "make it one with pg_haops create or pg_haops join", "\"%s\" is no member of a cluster",
-						local->data);
+		return ha_fault(fault, "name a member by --data, or make this one with pg_haops create or join",
+						"\"%s\" is no member of a cluster", local->data);
 	error = ha_store_peek(local->state, hard);
 	return error == HA_STORE_OK || ha_local_store_fault(local, error, fault);
 }

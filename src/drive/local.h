@@ -11,8 +11,9 @@
 #include "io/pgdata.h"
 #include "io/store.h"
 
-#define HA_LOCAL_FOLDER "pg_haops"			/* in the data directory; its being there makes it a member's */
-#define HA_LOCAL_STATE "pg_haops/pgsql_tmp" /* no copy made by PostgreSQL's programs contains it */
+#define HA_LOCAL_CLONE_LABEL "pg_haops member" /* of the base backup that makes one (server/copy.h) */
+#define HA_LOCAL_FOLDER "pg_haops"			   /* in the data directory; its being there makes it a member's */
+#define HA_LOCAL_STATE "pg_haops/pgsql_tmp"	   /* no copy made by PostgreSQL's programs contains it */
 #define HA_LOCAL_KEY "key"
 #define HA_LOCAL_OWNER "owner" /* in a state directory that lies elsewhere: the data directory that it is for */
 #define HA_LOCAL_SERVER_CONF "server.conf"

@@ -202,3 +202,36 @@ ha_certificate_issuer(const char *path, char *issuer, int size)
 	BIO_free(file);
 	ERR_clear_error();
 }
+
+static uint16_t
+hash_of_key(const X509 *certificate)
+{
+	unsigned char digest[EVP_MAX_MD_SIZE];
+	unsigned int bytes;
+
+	return X509_pubkey_digest(certificate, EVP_sha256(), digest, &bytes) == 1 ?
+		(uint16_t) (digest[0] << 8 | digest[1] | 1) :
+		0;
+}
+
+uint16_t
+ha_certificate_root(SSL *ssl)
+{
+	STACK_OF(X509) *chain = SSL_get0_verified_chain(ssl);
+
+	return chain != NULL && sk_X509_num(chain) > 0 ? hash_of_key(sk_X509_value(chain, sk_X509_num(chain) - 1)) : 0;
+}
+
+bool
+ha_certificate_trusts(const char *path, uint16_t root)
+{
+	BIO *file = BIO_new_file(path, "r");
+	bool found = false;
+
+	for (X509 *one; file != NULL && !found && (one = PEM_read_bio_X509_AUX(file, NULL, NULL, NULL)) != NULL;
+		 X509_free(one))
+		found = hash_of_key(one) == root;
+	BIO_free(file);
+	ERR_clear_error();
+	return found;
+}

@@ -33,4 +33,11 @@ extern bool ha_certificate_show(SSL *ssl, const HaKey *key, const char *name);
 /* Who has issued the certificate in a file; empty when it is signed by itself, or can't be read. */
 extern void ha_certificate_issuer(const char *path, char *issuer, int size);
 
+/* A short hash, never 0, of the key of the authority by which the peer's certificate was verified; 0 = there is none.
+ */
+extern uint16_t ha_certificate_root(SSL *ssl);
+
+/* Does a file of authorities hold one with that hash? */
+extern bool ha_certificate_trusts(const char *path, uint16_t root);
+
 #endif

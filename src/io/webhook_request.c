@@ -27,7 +27,7 @@ ha_webhook_check_url(const char *url, bool local)
 		if (*c <= ' ' || *c > '~' || *c == '#')
 			return "The URL contains a character that must be percent-encoded.";
 	if (http && !local)
-		return "The URL begins with http://, which is allowed for local receivers only.";
+		return "The URL begins with http://, which is allowed for local receivers only (local = on).";
 	return NULL;
 }
 

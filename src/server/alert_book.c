@@ -233,7 +233,7 @@ seen_of(const HaFinding *finding, const HaAlertEntry *entry)
 	if (finding->level == HA_LEVEL_UNKNOWN)
 		return HA_SEEN_UNKNOWN;
 	return finding->level >= HA_LEVEL_PASSES ||
-			(finding->level == HA_LEVEL_LINGERS && entry != NULL && entry->alert.state == HA_ALERT_FIRING) ?
+			(finding->level == HA_LEVEL_LINGERS && entry != NULL && entry->alert.state >= HA_ALERT_FIRING) ?
 		HA_SEEN_TRUE :
 		HA_SEEN_FALSE;
 }

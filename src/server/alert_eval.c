@@ -25,6 +25,7 @@ typedef struct Kept
 {
 	char name[NAMEDATALEN]; /* the key */
 	char *definition;		/* of the plan */
+	int64 changed_us;		/* of the rule that was seen last */
 	SPIPlanPtr plan;
 	HaUs due_us;	/* 0 = now */
 	HaUs began_us;	/* of its last evaluation */
@@ -81,6 +82,10 @@ fit(Kept *entry, const HaRule *rule)
 	entry->seen = turn_number;
 	if (entry->due_us != 0)
 		entry->due_us = Max(entry->began_us + rule->every_us, entry->rested_us);
+	/* It may have been disabled for a moment: not here, but for the alerts worker, which has then closed its alerts. */
+	if (entry->changed_us != rule->changed_us)
+		entry->rested_us = entry->began_us = entry->due_us = 0;
+	entry->changed_us = rule->changed_us;
 	if (entry->definition != NULL && strcmp(entry->definition, rule->definition) == 0)
 		return;
 	drop_plan(entry);

@@ -154,8 +154,8 @@ add_label(const HaRule *rule, HaFinding *finding, const char *name, const char *
 	finding->label[finding->label_count++] = (HaLabelText){name, value};
 }
 
-/* Returns how many of its columns identify it. */
-static uint32
+/* False when the row does not say whose it is: a column that identifies it is NULL, or there is none. */
+static bool
 fill_in(const HaRule *rule, const Row *row, HaFinding *finding)
 {
 	static const uint8 no_cluster[16] = {0};
@@ -165,6 +165,7 @@ fill_in(const HaRule *rule, const Row *row, HaFinding *finding)
 	int since = since_column(form);
 	HaLabelText identity[HA_LABELS_MAX];
 	uint32 count = 0;
+	bool whole = true;
 	bool null = true;
 	TimestampTz time = since > 0 ? DatumGetTimestampTz(SPI_getbinval(tuple, form, since, &null)) : 0;
 
@@ -177,6 +178,8 @@ fill_in(const HaRule *rule, const Row *row, HaFinding *finding)
 	{
 		char *text = i == column || i == since ? NULL : SPI_getvalue(tuple, form, i);
 
+		whole = whole &&
+			(text != NULL || i == column || i == since || !ha_finding_identifies(rule, SPI_fname(form, i)));
 		if (text != NULL && text[0] != '\0')
 			add_label(rule, finding, ha_words_clip(SPI_fname(form, i), HA_FINDING_SIZE(label[0].name)),
 					  ha_words_clip(text, HA_FINDING_SIZE(label[0].value)));
@@ -191,7 +194,7 @@ fill_in(const HaRule *rule, const Row *row, HaFinding *finding)
 		add_label(rule, finding, ha_words_clip(pstrdup(rule->label[i].name), HA_FINDING_SIZE(label[0].name)),
 				  ha_words_clip(pstrdup(rule->label[i].value), HA_FINDING_SIZE(label[0].value)));
 	qsort(finding->label, finding->label_count, sizeof(HaLabelText), compare_labels);
-	return count;
+	return whole && count > 0;
 }
 
 static bool
@@ -214,7 +217,7 @@ take_rows(const HaRule *rule, const Row *rows, HaOutcome *outcome)
 	for (uint64 i = 0; i < SPI_processed && clear < HA_RULE_CLEAR_MAX; i++)
 	{
 		HaFinding *finding = &outcome->finding[outcome->count];
-		bool nameless = fill_in(rule, &rows[i], finding) == 0;
+		bool nameless = !fill_in(rule, &rows[i], finding);
 
 		CHECK_FOR_INTERRUPTS();
 		clear += finding->level == HA_LEVEL_CLEAR;

@@ -26,13 +26,13 @@ rule_for(List *rules, const HaAlertEntry *entry)
 	return NULL;
 }
 
-/* Does all that `target` goes to hear of `source`? A rule without channels stands for an event, which all get. */
+/* Does all that `target` goes to hear of `source`? member_down stands for an event, which all get. */
 static bool
 reaches(const HaRule *source, const HaRule *target)
 {
 	int shared = 0;
 
-	if (source == NULL || source->all_channels || source->channels.count == 0)
+	if (source == NULL || source->all_channels || strcmp(source->name, "member_down") == 0)
 		return source != NULL;
 	for (int i = 0; i < target->channels.count; i++)
 		for (int j = 0; j < source->channels.count; j++)

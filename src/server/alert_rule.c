@@ -85,7 +85,8 @@ enum
 	REPEAT,
 	PAGE,
 	OWNER,
-	DEFINITION
+	DEFINITION,
+	CHANGED
 };
 
 static const char rules_query[] =
@@ -100,7 +101,8 @@ static const char rules_query[] =
 	" (extract(epoch FROM r.repeat_every) * 1000000)::bigint, r.page,"
 	" nullif(pg_get_userbyid(r.owner_id)::text, 'unknown (OID=' || r.owner_id || ')')," /* anybody can lock pg_roles */
 	" md5(concat_ws(E'\\x01', r.query, coalesce(r.comparison, '-'), coalesce(r.threshold::text, '-'), r.labels::text,"
-	" r.evaluate_on, ROW(r.critical_threshold, r.end_threshold, r.identified_by)))"
+	" r.evaluate_on, ROW(r.critical_threshold, r.end_threshold, r.identified_by))),"
+	" (extract(epoch FROM r.changed_at) * 1000000)::bigint"
 	" FROM haops.alert_rule r WHERE CASE WHEN $1 IS NULL THEN r.enabled ELSE r.name = $1 END ORDER BY r.name";
 
 static HaRule *
@@ -142,6 +144,7 @@ rule_of(HeapTuple tuple, TupleDesc form)
 	rule->page = SPI_getvalue(tuple, form, PAGE);
 	rule->owner = SPI_getvalue(tuple, form, OWNER);
 	rule->definition = SPI_getvalue(tuple, form, DEFINITION);
+	rule->changed_us = us_of(tuple, form, CHANGED);
 	return rule;
 }
 

@@ -57,6 +57,7 @@ typedef struct HaRule
 	char *page;		  /* NULL: none */
 	char *owner;	  /* who wrote the query; NULL: the role was dropped */
 	char *definition; /* hash of what decides which alerts there are */
+	int64 changed_us; /* when a user changed any of it; 0 = never */
 } HaRule;
 
 typedef enum HaLevel

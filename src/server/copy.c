@@ -32,6 +32,21 @@ static const char *const silence[][3] = {{HA_SETTINGS_NO_ARCHIVE, "archive_mode"
 										 {HA_SETTINGS_NO_SUBSCRIBER, "max_logical_replication_workers", "0"},
 										 {HA_SETTINGS_NO_MONITOR, "pg_haops.monitor", "off"}};
 
+/*
+ * Some backup tools leave the state directory empty, not out. A volume that is not mounted looks the same: so not when
+ * the label is that of a join, a clone or a rewind.
+ */
+static void
+drop_empty_state(void)
+{
+	char *label = ha_files_read(BACKUP_LABEL_FILE, ALTERED_BYTES_MAX, NULL);
+
+	if (label != NULL && strstr(label, "LABEL: " HA_LOCAL_CLONE_LABEL "\n") == NULL &&
+		strstr(label, "BACKUP METHOD: pg_rewind") == NULL)
+		(void) rmdir(HA_LOCAL_STATE);
+	free(label);
+}
+
 /* With a primary or an archive to follow it may be meant as a standby, and stays one. */
 static void
 release(void)
@@ -101,6 +116,7 @@ void
 ha_copy_release(void)
 {
 	claim_outside_state();
+	drop_empty_state();
 	release();
 	if (!ha_files_exists(HA_LOCAL_FOLDER) && ha_conffile_includes(ConfigFileName, HA_LEDGER_FILE))
 		keep_silent();

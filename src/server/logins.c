@@ -11,6 +11,7 @@
 #include "catalog/pg_auth_members.h"
 #include "commands/dbcommands.h"
 #include "common/hashfn.h"
+#include "io/certificate.h"
 #include "io/login.h"
 #include "libpq/crypt.h"
 #include "replication/walsender.h"
@@ -127,6 +128,7 @@ ha_logins_note(Port *port)
 	strlcpy(login.database, port->database_name, sizeof(login.database));
 	login.tls = port->ssl_in_use;
 	login.certificate = port->peer_cert_valid;
+	login.authority = port->peer_cert_valid ? ha_certificate_root(port->ssl) : 0;
 	RegisterXactCallback(remember, &login);
 }
 
@@ -235,6 +237,10 @@ show_logins(void)
 		if (login.role[0] == '\0' || !OidIsValid(get_role_oid(login.role, true)) ||
 			!OidIsValid(get_database_oid(login.database, true)))
 			continue;
+		/* After a change of authorities he must come with a new certificate. */
+		if (login.authority != 0 &&
+			!ha_certificate_trusts(GetConfigOption("ssl_ca_file", false, false), login.authority))
+			continue;
 		login.groups = groups_of(login.role);
 		if (!find_method(&login, &method) || method == uaReject)
 			continue;
@@ -259,9 +265,11 @@ show_refusal(void)
 {
 	const char *rest = GetConfigOption(HA_LOGIN_GIVEN, true, false);
 	bool writes = has_rules && writes_by_default();
+	const char *authorities;
 
 	if (!has_rules || rest == NULL)
 		return "";
+	authorities = ha_shown_after_reload("ssl_ca_file");
 	read_rules();
 	for (HaSeenLogin login; strlen(rest) >= 2 * sizeof(login); rest += 2 * sizeof(login))
 	{
@@ -269,6 +277,15 @@ show_refusal(void)
 
 		hex_decode(rest, 2 * sizeof(login), (char *) &login);
 		login.role[NAMEDATALEN - 1] = login.database[NAMEDATALEN - 1] = login.address[INET6_ADDRSTRLEN - 1] = '\0';
+		/* Without authorities no certificate is asked for; with others the handshake fails, whatever the rules say. */
+		if (login.authority != 0 && authorities[0] != '\0' && !ha_certificate_trusts(authorities, login.authority))
+			return psprintf("its ssl_ca_file lacks the authority of the certificate of %s", login.role);
+		if (login.certificate && authorities[0] == '\0' && method_for(&login) != uaReject)
+		{
+			login.certificate = false;
+			if (method_for(&login) == uaReject)
+				return psprintf("%s logs in by a certificate, and it has no ssl_ca_file", login.role);
+		}
 		if (login.role[0] != '\0' && find_method(&login, &method) && !is_enough(login.method, method))
 			return psprintf("pg_hba.conf would %s %s from %s to the database %s%s",
 							method == uaReject ? "not admit" : "ask another proof of", login.role, login.address,

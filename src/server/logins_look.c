@@ -20,6 +20,7 @@
 #include "utils/varlena.h"
 
 #define AGAIN_US (15000 * HA_US_PER_MS)
+#define SILENT_US (40000 * HA_US_PER_MS) /* four looks in a row */
 #define FIRST_US (3000 * HA_US_PER_MS)
 #define ASK_LIMIT_MS 3000
 #define LIBDIR_WORD "$libdir"
@@ -126,6 +127,7 @@ static char *
 find_refusal(const HaStatus *status)
 {
 	static HaUs failing_us = 0; /* since when its own server does not answer */
+	static HaUs silent_us = 0;	/* the same, without a word */
 	char *text = ha_shown_will_be_on("ssl") ? refusal_by_file("local_preload_libraries", "plugins/") :
 											  pstrdup("ssl is off: no member could follow it");
 	bool asked;
@@ -134,6 +136,12 @@ find_refusal(const HaStatus *status)
 	if (text != NULL)
 		return text;
 	text = try_logins(status, &asked);
+	silent_us = !asked || strstr(why, "not answer in time") == NULL ? 0 :
+		silent_us != 0												? silent_us :
+																	  ha_clock_boot_us();
+	if (silent_us != 0 && ha_clock_boot_us() - silent_us >= SILENT_US)
+		return pstrdup(
+			"its server has answered no login for 40 s: its postmaster may hang, or the machine is overloaded");
 	if (!asked || (text == NULL && is_for_load()))
 		return NULL;
 	failing_us = text != NULL ? 0 : failing_us != 0 ? failing_us : ha_clock_boot_us();

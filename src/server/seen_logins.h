@@ -21,6 +21,7 @@ typedef struct HaSeenLogin
 	bool certificate; /* he has shown a valid one */
 	bool writes;	  /* as the leader shows it: its transactions are not read-only by default */
 	uint8 method;	  /* the same: a UserAuth */
+	uint16 authority; /* of that certificate: ha_certificate_root(); 0 = not known */
 	uint32 groups;	  /* the same: a hash of the roles that he belongs to */
 } HaSeenLogin;
 

@@ -5,7 +5,7 @@ use warnings;
 use Test::More;
 use HaAlerts;
 
-my $story = HaAlerts->new(alone => 1, options => "autovacuum = off\n");
+my $story = HaAlerts->new(receiver => { no_limits => 1 }, options => "autovacuum = off\n");
 
 sub fill
 {
@@ -34,4 +34,15 @@ $story->sql('TRUNCATE haops.alert_notification; ANALYZE haops.alert_notification
 is(drain(), 0, 'in one that was empty');
 $story->sql('TRUNCATE haops.alert_notification;' . fill('old', 5000, 'sent') . 'ANALYZE haops.alert_notification');
 is(drain(), 0, 'and in one where nothing waited');
+
+# A message that is cut has told the first ones of its own order, which is by value.
+$story->sql('TRUNCATE haops.alert_notification');
+$story->channel(narrow => 'wecom');
+$story->until_sql('SELECT count(*) FROM haops.alert_channel', 'a channel');
+$story->rule('wordy', summary => 'thing {thing} is ' . 'very ' x 25 . 'wrong');
+$story->wrong('wordy', map { ("t$_" => 100 + $_) } 1 .. 40);
+$story->until_sql("SELECT count(*) = 40 FROM haops.alert_notification WHERE state = 'sent'", 'all are sent', 120);
+my @messages = $story->receiver->taken;
+my %told = map { $_ => 1 } map { $_->{text} =~ /thing (t\d+) is/g } @messages;
+is(@messages > 1 && keys %told, 40, 'what is recorded as sent has arrived');
 done_testing();

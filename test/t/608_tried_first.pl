@@ -138,6 +138,7 @@ is($cluster->sql('n2', 'SHOW max_connections'), $cluster->sql('n1', 'SHOW max_co
 	'a plain standby has the limits that its WAL demands');
 
 $cluster->stop('n1');
+mkdir "$dir/copy/pg_haops/pgsql_tmp", 0700;    # as some backup tools leave it
 for my $start (qw(first second))
 {
 	$cluster->run_ok('pg_ctl', '-D', "$dir/copy", '-l', "$dir/copy.log", '-o', '-c archive_mode=on', 'start');

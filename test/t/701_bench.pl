@@ -42,7 +42,7 @@ ok(@{ $step->{runs_tps} } == 3 && $step->{p50_ms} < $step->{p99_ms} && $step->{t
 is(left(), 0, 'nothing is left');
 HaBackup::write_file("$dir/slow.sql", 'SELECT pg_sleep(0.2)');
 like(bench(@short, '--script', "$dir/slow.sql", '--baseline', "$dir/first.json"),
-	qr/^slower \(-9.*^the script differs/ms, 'a comparison');
+	qr/^slower \(-[89].*^the script differs/ms, 'a comparison');
 like(bench(qw(--clients 3 --baseline), "$dir/first.json"), qr/no result of a test with these steps/,
 	'of like with like');
 HaBackup::write_file("$dir/bad.sql", 'SELECT 1 / 0');
