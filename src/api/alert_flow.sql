@@ -83,13 +83,26 @@ DECLARE
 	waiting bigint;
 	notifications jsonb;
 BEGIN
-	-- A fallback gets notifications of its own, and so hears the end. The others wait for their channel.
+	-- A fallback gets notifications of its own, and so hears the end. The others wait for their channel. It gets
+	-- nothing older than what it has; and of an alert that is over, it gets both ends in one, for no other end may
+	-- follow.
 	WITH passed AS (
 		UPDATE haops.alert_notification d SET via = through
-		WHERE d.channel = ANY (failing) AND d.state IN ('queued', 'sending', 'failed') AND d.via IS NULL
+		WHERE d.channel = ANY (failing) AND d.state IN ('queued', 'sending', 'failed')
+			AND d.via IS DISTINCT FROM through
 		RETURNING d.alert_id, d.transition, d.kind, d.severity, d.content)
 	INSERT INTO haops.alert_notification (alert_id, transition, channel, kind, severity, content)
-	SELECT p.alert_id, p.transition, through, p.kind, p.severity, p.content FROM passed p
+	SELECT p.alert_id, p.transition, through, CASE WHEN a.ended IS NULL THEN p.kind ELSE 'late' END, p.severity,
+		p.content || coalesce(a.ended, '{}')
+	FROM passed p
+	LEFT JOIN LATERAL (
+		SELECT (jsonb_build_object('ends_us', (extract(epoch FROM e.ended_at) * 1000000)::bigint, 'reason', e.reason,
+			'value', '', 'zh', (p.content -> 'zh') || '{"value": ""}'))
+		FROM haops_internal.alert e
+		WHERE e.alert_id = p.alert_id AND e.ended_at IS NOT NULL AND p.kind NOT IN ('resolved', 'late') OFFSET 0)
+		AS a (ended) ON true
+	WHERE NOT EXISTS (SELECT FROM haops.alert_notification n
+		WHERE n.alert_id = p.alert_id AND n.channel = through AND n.transition > p.transition OFFSET 0)
 	ON CONFLICT (alert_id, transition, channel) DO NOTHING;
 
 	-- Only the newest notification of an alert is sent. It also says what the channel missed.

@@ -89,7 +89,9 @@ CREATE VIEW haops.redundant_indexes AS
 			CASE WHEN haops_internal.index_bytes(r.covering_relation) > greatest(5 * r.bytes, 8388608)
 				THEN 'the other index is more than five times as large: queries will read more' END,
 			CASE WHEN (SELECT i.indisunique FROM pg_catalog.pg_index i WHERE i.indexrelid = r.index_relation)
-				THEN 'an INSERT with ON CONFLICT may fail at that moment' END], NULL), '{}') AS warnings,
+				THEN 'an INSERT with ON CONFLICT may fail at that moment' END,
+			CASE WHEN pg_catalog.pg_is_in_recovery() THEN 'this standby may be behind: ask the primary' END], NULL),
+				'{}') AS warnings,
 		r.index_relation,
 		r.covering_relation
 	FROM haops_internal.find_redundant_indexes() r

@@ -26,11 +26,11 @@ LANGUAGE SQL VOLATILE STRICT PARALLEL UNSAFE ROWS 100
 SET search_path = pg_catalog, pg_temp
 AS $$
 	SELECT r."check", r.severity, r.object,
-		concat_ws('; on the primary: ', r.finding, CASE WHEN NOT h.possible THEN r.fix END), r.why,
+		concat_ws('; ', r.finding, CASE WHEN NOT h.possible THEN 'for the fix, run this on the primary' END), r.why,
 		CASE WHEN h.possible THEN r.fix END, CASE WHEN h.possible THEN r.undo END
 	FROM haops_internal.inspect_rows(least(1000 * extract(epoch FROM check_limit), 2147483647)::integer,
 		least(1000 * extract(epoch FROM total_limit), 2147483647)::integer, rows_limit) WITH ORDINALITY AS r
-	-- A standby changes nothing but its own settings and slots.
+	-- A standby changes nothing but its own settings and slots; and its catalog may be hours old.
 	CROSS JOIN LATERAL (SELECT NOT pg_is_in_recovery() OR r.fix ~ '^(ALTER SYSTEM|SELECT) ' AS possible) AS h
 	WHERE r.severity <> 'ok'
 	ORDER BY array_position(ARRAY['critical', 'warning', 'info', 'not checked'], r.severity), r.ordinality

@@ -88,22 +88,37 @@ AS $checks$ VALUES
 		AND c.coninhcount = 0
 		AND coalesce((to_jsonb(c) ->> 'conenforced')::boolean, true) $q$),
 (520, 'no_primary_key', NULL, 'Without a primary key UPDATE and DELETE cannot be replicated logically.', $q$
-	SELECT CASE WHEN p.name IS NULL THEN 'info' ELSE 'warning' END AS severity,
-		format('%I.%I', n.nspname, c.relname) AS object,
+	WITH RECURSIVE published (relid, name) AS (
+		SELECT t.relid, u.pubname FROM pg_publication u, LATERAL (
+			SELECT prrelid FROM pg_publication_rel WHERE prpubid = u.oid
+			UNION ALL SELECT c.oid FROM pg_class c WHERE c.relkind IN ('r', 'p') AND c.oid >= 16384 AND (u.puballtables
+				OR c.relnamespace IN (SELECT pnnspid FROM pg_publication_namespace WHERE pnpubid = u.oid))) AS t (relid)
+		WHERE u.pubupdate OR u.pubdelete
+		UNION
+		SELECT h.inhrelid, name FROM published JOIN pg_inherits h ON h.inhparent = relid
+		JOIN pg_class c ON c.oid = h.inhrelid AND c.relispartition),
+	failing AS (
+		SELECT c.oid, c.relnamespace, c.relname, c.relpages, min(quote_ident(name)) AS name
+		FROM published JOIN pg_class c ON c.oid = relid
+		WHERE c.relkind = 'r' AND c.relpersistence = 'p' AND c.relreplident <> 'f' AND NOT EXISTS (
+			SELECT FROM pg_index i WHERE i.indrelid = c.oid
+				AND (i.indisreplident OR c.relreplident = 'd' AND i.indisprimary AND i.indimmediate))
+		GROUP BY 1, 2, 3, 4)
+	SELECT 'warning' AS severity, format('%s.%I', relnamespace::regnamespace, relname) AS object,
+		'no replica identity: UPDATE or DELETE fails, because of publication ' || name AS finding,
+		NULL AS fix, NULL AS undo, relpages AS weight
+	FROM failing
+	UNION ALL
+	SELECT 'info', format('%I.%I', n.nspname, c.relname),
 		'no primary key, and no unique one that could serve' || CASE WHEN c.relpages > 0
-			THEN ', ' || pg_size_pretty(c.relpages * current_setting('block_size')::bigint) ELSE '' END
-			|| coalesce('; UPDATE or DELETE fails, because of publication ' || p.name, '') AS finding,
-		NULL AS fix, NULL AS undo, c.relpages AS weight
+			THEN ', ' || pg_size_pretty(c.relpages * current_setting('block_size')::bigint) ELSE '' END,
+		NULL, NULL, c.relpages
 	FROM pg_class c
 	JOIN pg_namespace n ON n.oid = c.relnamespace
-	CROSS JOIN LATERAL (SELECT min(quote_ident(pubname)) FROM pg_publication u
-		WHERE (pubupdate OR pubdelete) AND c.relkind = 'r' AND c.relpersistence = 'p' AND (puballtables
-			OR EXISTS (SELECT FROM pg_publication_rel WHERE prpubid = u.oid AND prrelid = c.oid)
-			OR EXISTS (SELECT FROM pg_publication_namespace WHERE pnpubid = u.oid AND pnnspid = n.oid))) AS p (name)
 	WHERE c.relkind IN ('r', 'p') AND c.relpersistence <> 't' AND NOT c.relispartition AND c.relreplident <> 'f'
 		AND (c.relkind = 'r' OR NOT EXISTS (SELECT FROM pg_inherits h JOIN pg_index i ON i.indrelid = h.inhrelid
 			WHERE h.inhparent = c.oid AND i.indisprimary))
-		AND n.nspname <> 'information_schema' AND n.nspname !~ '^pg_'
+		AND n.nspname <> 'information_schema' AND n.nspname !~ '^pg_' AND c.oid NOT IN (SELECT oid FROM failing)
 		AND NOT EXISTS (SELECT FROM pg_index i WHERE i.indrelid = c.oid AND i.indisunique AND i.indisvalid
 			AND i.indpred IS NULL AND i.indnkeyatts = (SELECT count(*) FROM pg_attribute a WHERE a.attrelid = c.oid
 				AND a.attnotnull AND a.attnum = ANY (i.indkey[0:i.indnkeyatts - 1])))

@@ -115,15 +115,20 @@ AS $$
 			finding text, why text, fix text, undo text)) WITH ORDINALITY AS f),
 	finding AS (
 		SELECT DISTINCT ON ("check", severity, object, nth, own) "check", severity, object, finding, why,
-			CASE WHEN fix !~ '^SELECT pg_terminate_backend' THEN fix END AS fix, -- it is read hours later
+			-- It is read hours later. And a member may have used an index since the last sample.
+			CASE WHEN fix !~ '^SELECT pg_terminate_backend' AND ("check" <> 'unused_indexes'
+				OR count(*) OVER (PARTITION BY "check", object) = (SELECT count(*) FROM part)) THEN fix END AS fix,
 			undo, n,
 			ordinality,
 			string_agg(member, ', ') OVER (PARTITION BY "check", severity, object, nth, own ORDER BY n
 				ROWS BETWEEN UNBOUNDED PRECEDING AND UNBOUNDED FOLLOWING) AS members,
 			previous ->> 'time' IS NOT NULL AND NOT (previous -> 'findings')::jsonb
 				@> jsonb_build_array(jsonb_build_object('check', "check", 'object', object)) AS new
-		FROM seen WHERE severity <> 'not checked' AND (leads OR "check" NOT IN ('sequences', 'unindexed_foreign_keys')
-			OR NOT EXISTS (SELECT FROM part WHERE (p ->> 'leads')::boolean)) -- a standby has other figures for these
+		-- Of these a standby has other figures, or an older catalog.
+		FROM seen WHERE severity <> 'not checked' AND (leads OR "check" NOT IN ('sequences', 'unindexed_foreign_keys',
+				'redundant_indexes', 'invalid_indexes', 'table_bloat', 'index_bloat', 'no_primary_key',
+				'constraints_not_valid', 'disabled_triggers')
+			OR NOT EXISTS (SELECT FROM part WHERE (p ->> 'leads')::boolean))
 		ORDER BY "check", severity, object, nth, own, leads DESC, n),
 	section AS (
 		SELECT s.*, part.member, part.n, (p -> 'sections' ->> s.number::text)::json AS lines

@@ -94,6 +94,7 @@ AS $sections$ VALUES
 		UNION ALL SELECT schema, index, bytes, why FROM haops.unused_indexes WHERE verdict = 'unused'
 			AND index_relation NOT IN (SELECT index_relation FROM haops.redundant_indexes
 				WHERE verdict = 'redundant')) i
+	WHERE NOT pg_is_in_recovery() -- its catalog may be old
 	ORDER BY bytes DESC NULLS LAST LIMIT 10 $q$),
 (150, 'Tables that wait for VACUUM', '等待清理的表', false, $q$
 	SELECT format('%I.%I', schema, "table") AS name, dead_rows, date_trunc('second', last_vacuum)::text AS last_vacuum

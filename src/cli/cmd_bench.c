@@ -5,6 +5,7 @@
  */
 #include <errno.h>
 #include <libgen.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -347,6 +348,7 @@ ha_cmd_bench(int argc, char **argv)
 			return ha_command_misuse(&command, "the %s is too long", names[i]);
 	}
 	ha_process_catch_signals();
+	signal(SIGTSTP, SIG_IGN); /* Ctrl-Z would stop the guards, and not the load */
 	baseline = given.baseline != NULL ? json_load_file(given.baseline, 0, NULL) : NULL;
 	result = json_pack("{ss s{ss sI sI sb sb} ss?}", "time", ha_moment_text(ha_clock_wall_us()).text, "ladder",
 					   "clients", given.clients, "seconds", (json_int_t) load.measure_s, "scale",

@@ -316,7 +316,7 @@ write_all(Plan *plan, HaFault *fault)
 		ha_pgdata_control(plan->local.programs, plan->local.data, &plan->control, fault) &&
 		ha_setup_secrets(&plan->local, &plan->key, fault) && ha_settings_hba(&plan->local, &plan->wishes, fault) &&
 		ha_settings_write(&plan->local, &plan->control, &plan->wishes, fault) &&
-		ha_settings_end_silence(&plan->local, false, fault) &&
+		ha_settings_end_silence(&plan->local, false, false, fault) &&
 		ha_settings_try_start(&plan->local, "as a member, with ssl on, the server would not start",
 							  "mend that setting, and try again", fault) &&
 		ha_stamps_keep(plan->local.data, plan->local.major, HA_STAMPS_TAKE, fault) &&

@@ -256,7 +256,7 @@ may_begin(HaFault *fault)
 	const HaMember *leader;
 	char answer[16];
 
-	if (!is_ready(&drill.before, fault))
+	if (!is_ready(&drill.before, fault) || !ha_switchover_check_heir(&given.reach, &drill.before, fault))
 		return false;
 	for (uint32_t i = 0; i < drill.before.config.member_count; i++)
 	{

@@ -98,6 +98,7 @@ typedef struct Join
 	HaVacated vacated;
 	bool added;
 	char cluster[HA_NAME_SIZE]; /* its name */
+	char does[8];				/* the answer to HA_SETTINGS_DOES_SQL */
 	HaClone copy;				/* the one that was made */
 	bool existed;				/* the directory, empty, before it */
 	bool copied;
@@ -269,7 +270,8 @@ look(Join *join, HaFault *fault)
 	if (join->cluster[0] != '\0')
 		join->wishes.cluster = join->cluster;
 	if (given.adopt)
-		return check_adopted(join, fault);
+		return check_adopted(join, fault) &&
+			ha_bring_ask(clone.key, clone.leader, HA_SETTINGS_DOES_SQL, join->does, sizeof(join->does), fault);
 	if (!ha_bring_check(&join->places, fault) || !ha_bring_read(clone.key, clone.leader, false, &join->shown, fault) ||
 		(given.replace &&
 		 !(ha_vacate(&join->vacated, &join->places, given.wal != NULL, fault) &&
@@ -392,7 +394,7 @@ write_all(Join *join, HaFault *fault)
 		ha_setup_secrets(&join->local, &join->contact.key, fault) && write_state(join, fault) &&
 		ha_settings_hba(&join->local, &join->wishes, fault) &&
 		ha_settings_write(&join->local, &join->control, &join->wishes, fault) &&
-		(!given.adopt || ha_settings_end_silence(&join->local, true, fault));
+		(!given.adopt || ha_settings_end_silence(&join->local, join->does[0] == 't', join->does[2] == 't', fault));
 	ha_settings_tell_overridden(&join->local, &join->wishes, ha_command_teller());
 	if (ok)
 		ha_setup_keep(&setup);

@@ -34,11 +34,6 @@ static struct
 	bool ends_pauses;
 } given = {.reach = {.timeout_s = HA_REACH_TIMEOUT_S}};
 
-#define NO_MORE \
-	{ \
-		NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0 \
-	}
-
 static const HaOption switchover_options[] =
 	{HA_REACH_OPTIONS(given.reach),
 	 {"to", HA_OPTION_TEXT, &given.to, "NAME", "to this member; without it: to the best", 0, 0},
@@ -46,9 +41,9 @@ static const HaOption switchover_options[] =
 	 {"resume-replay", HA_OPTION_FLAG, &given.ends_pauses, NULL, "also when that ends a standby's pause of replay", 0,
 	  0},
 	 {"dry-run", HA_OPTION_FLAG, &given.dry_run, NULL, "only say whether it would work now, and to whom", 0, 0},
-	 NO_MORE};
+	 {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
-static const HaOption pause_options[] = {HA_REACH_OPTIONS(given.reach), NO_MORE};
+static const HaOption pause_options[] = {HA_REACH_OPTIONS(given.reach), {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
 static const HaCommand switchover_command =
 	{"switchover", "[--to NAME] [--data DIR | --through HOST:PORT --key FILE] [OPTION]...",
@@ -193,6 +188,15 @@ check_followers(HaReach *reach, const HaStatus *leader, const HaMember *target, 
 	return strstr(said.text, "does not support SSL") == NULL ||
 		ha_fault(fault, "set ssl = on in its postgresql.conf, and reload it",
 				 "ssl is off on %s: nobody could follow it", target->name);
+}
+
+bool
+ha_switchover_check_heir(HaReach *reach, const HaStatus *leader, HaFault *fault)
+{
+	HaId id;
+
+	(void) ha_readiness(leader, &id);
+	return check_followers(reach, leader, ha_config_member(&leader->config, id), fault);
 }
 
 /* Whom the operator named, or who would be chosen now, 0 = nobody; false with a fault. */

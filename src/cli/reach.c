@@ -12,6 +12,7 @@
 #include "cli/machine.h"
 #include "cli/reach.h"
 #include "drive/bring.h"
+#include "drive/repository.h"
 #include "drive/witness.h"
 #include "io/address.h"
 #include "io/files.h"
@@ -255,12 +256,18 @@ ha_reach_would_start(const HaReach *reach, const HaMember *member, HaFault *faul
 {
 	static const char failed[] = "error: ";
 	char answer[256] = "";
+	char rules[128];
 	HaFault why;
 
 	if (member == NULL || (member->flags & HA_MEMBER_DATA) == 0)
 		return true;
 	if (!ha_bring_ask(&reach->contact.key, member, "SHOW pg_haops.shown_start", answer, sizeof(answer), &why))
 		ha_command_say("whether %s would start again is not known: it takes no question", member->name);
+	else if (strncmp(answer, "ok", 2) == 0 &&
+			 ha_bring_ask(&reach->contact.key, member, ha_path(HA_LOGIN_TRY_SQL, "").text, rules, sizeof(rules),
+						  &why) &&
+			 rules[0] != '\0')
+		snprintf(answer, sizeof(answer), "%s%s", failed, rules);
 	ha_fault_clean(answer);
 	return strncmp(answer, failed, strlen(failed)) != 0 ||
 		ha_fault(fault, "mend that there; it runs on meanwhile", "%s would not start again: %s", member->name,

@@ -9,6 +9,9 @@
 /* Returns when that member leads, and prints so. */
 extern bool ha_switchover_to(HaReach *reach, const char *name, HaFault *fault);
 
+/* Would whoever is to take over let the members and the clients in? */
+extern bool ha_switchover_check_heir(HaReach *reach, const HaStatus *leader, HaFault *fault);
+
 /* A member that was just started neither votes nor campaigns yet (R10). */
 extern void ha_switchover_await_voices(HaReach *reach, const HaConfig *config);
 

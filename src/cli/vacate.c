@@ -44,7 +44,7 @@ ha_vacate(HaVacated *vacated, const HaLocalPlaces *places, bool wal_placed, HaFa
 		return ha_fault(fault, NULL, "\"%s\" belongs to no user who could run PostgreSQL", data);
 	if (ha_files_exists(kept.text))
 		return ha_fault(fault,
-						"move it away, or remove it; but if that join was cut short, empty the data directory instead",
+						"move it away, or remove it; only if that join was cut short, empty the data directory instead",
 						"\"%s\" holds the server that an earlier join has replaced", kept.text);
 	if (ha_files_exists(ha_path("%s/" HA_LOCAL_FOLDER, data).text))
 		return ha_fault(fault,

@@ -222,7 +222,7 @@ tell_nobody_leads(const Answers *answers, HaFault *fault)
 	int bit = 0;
 
 	if (leader == NULL && config->member_count > 0 && !ha_majority(answers->answered, config->voters))
-		return ha_fault(fault, "start the others; only if they are lost for good, see pg_haops failover --force",
+		return ha_fault(fault, "start the others; if they run, pg_haops doctor says why they do not answer",
 						"no member leads at the moment, and no majority of the voters answers");
 	if (leader == NULL)
 		return ha_fault(fault, "pg_haops status shows what each member sees", "no member leads at the moment");

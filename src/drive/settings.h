@@ -77,10 +77,15 @@ extern bool ha_settings_valid(const char *setting, HaFault *fault);
 #define HA_SETTINGS_NO_MONITOR "pg_haops.monitor = 'off'"
 #define HA_SETTINGS_NO_SUBSCRIBER "max_logical_replication_workers = '0'" /* it would take the cluster's changes */
 
+/* Does a server archive, and may it subscribe? "t\tf" and so on. */
+#define HA_SETTINGS_DOES_SQL \
+	"SELECT current_setting('archive_mode') <> 'off', current_setting('max_logical_replication_workers') <> '0'"
+
 /* Turns its subscriptions off; and its archiving, if it has any. */
 extern bool ha_settings_silence(const HaLocal *local, bool *archived, HaFault *fault);
 
-/* Takes that out, for a member. One of another cluster must still not write to the old one's archive. */
-extern bool ha_settings_end_silence(const HaLocal *local, bool same_cluster, HaFault *fault);
+/* Takes that out, for a member, as far as its leader does these things: a cluster that was made of a copy must still
+ * not. */
+extern bool ha_settings_end_silence(const HaLocal *local, bool archives, bool subscribes, HaFault *fault);
 
 #endif

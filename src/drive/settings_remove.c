@@ -272,19 +272,19 @@ cut_line(char *text, const char *line)
 }
 
 bool
-ha_settings_end_silence(const HaLocal *local, bool same_cluster, HaFault *fault)
+ha_settings_end_silence(const HaLocal *local, bool archives, bool subscribes, HaFault *fault)
 {
 	static const char *const lines[] = {HA_SETTINGS_NO_MONITOR, HA_SETTINGS_NO_ARCHIVE, HA_SETTINGS_NO_SUBSCRIBER};
 	HaPath path = ha_path("%s/postgresql.auto.conf", local->data);
 	char *text = ha_files_read(path.text, CONF_BYTES_MAX, NULL);
 	size_t length = text != NULL ? strlen(text) : 0;
 	bool ok;
-
 	/* Without the last of these lines, the one on archiving is the DBA's. */
-	same_cluster = same_cluster && text != NULL && strstr(text, HA_SETTINGS_NO_SUBSCRIBER) != NULL;
-	for (int i = 0; text != NULL && i < (same_cluster ? 3 : 1); i++)
+	const bool ends[] = {true, archives && text != NULL && strstr(text, HA_SETTINGS_NO_SUBSCRIBER) != NULL, subscribes};
+
+	for (int i = 0; text != NULL && i < 3; i++)
 	{
-		if (strstr(text, lines[i]) != NULL)
+		if (ends[i] && strstr(text, lines[i]) != NULL)
 			cut_line(text, lines[i]);
 	}
 	ok = text == NULL || strlen(text) == length || ha_files_edit(path.text, text, strlen(text)) ||

@@ -28,12 +28,19 @@ rule_for(List *rules, const HaAlertEntry *entry)
 
 /* Does all that `target` goes to hear of `source`? member_down stands for an event, which all get. */
 static bool
-reaches(const HaRule *source, const HaRule *target)
+reaches(const HaRule *source, HaSeverity severity, const HaRule *target, const HaChannelViews *views)
 {
 	int shared = 0;
 
-	if (source == NULL || source->all_channels || strcmp(source->name, "member_down") == 0)
+	if (source == NULL || strcmp(source->name, "member_down") == 0)
 		return source != NULL;
+	/* A channel that a rule names gets its alerts of any severity. */
+	for (uint32 i = 0; source->all_channels && i < views->count; i++)
+		for (int j = 0; j < target->channels.count; j++)
+			shared += severity < views->channel[i].severity &&
+				strcmp(views->channel[i].name, target->channels.word[j]) == 0;
+	if (source->all_channels)
+		return shared == 0;
 	for (int i = 0; i < target->channels.count; i++)
 		for (int j = 0; j < source->channels.count; j++)
 			shared += strcmp(target->channels.word[i], source->channels.word[j]) == 0;
@@ -123,7 +130,8 @@ suppressed_by(const HaAlertEntry *entry, const HaRule *rule, const HaBookPage *p
 	ha_book_begin_walk(&seq);
 	while ((source = hash_seq_search(&seq)) != NULL)
 	{
-		if (why == NULL && explains(source, entry, rule) && reaches(rule_for(page->rules, source), rule))
+		if (why == NULL && explains(source, entry, rule) &&
+			reaches(rule_for(page->rules, source), source->severity, rule, page->channels))
 			why = psprintf("inhibited by %s", source->rule);
 	}
 	return why == NULL && entry->seen == HA_SEEN_UNKNOWN ? before : why;

@@ -135,17 +135,19 @@ ha_logins_note(Port *port)
 /* ---- A session tries ---- */
 
 /* A promotion reloads. Like that, this keeps the old rules when the file has errors. */
-static void
+static bool
 read_rules(void)
 {
 	MemoryContext usual = PostmasterContext;
 	HbaLine *copy = MemoryContextAllocZero(TopMemoryContext, sizeof(HbaLine));
+	bool ok;
 
 	copy->auth_method = MyProcPort->hba->auth_method;
 	MyProcPort->hba = copy; /* the old one is about to be freed */
 	PostmasterContext = TopMemoryContext;
-	(void) load_hba();
+	ok = load_hba();
 	PostmasterContext = usual;
+	return ok;
 }
 
 /* With a SCRAM secret, md5 means SCRAM. Only the leader asks for that: a standby's catalog may be behind. */
@@ -225,7 +227,7 @@ show_logins(void)
 		return "";
 	anybody.writes = writes_by_default();
 	to += hex_encode((const char *) &anybody, sizeof(anybody), to);
-	read_rules();
+	(void) read_rules();
 	for (int i = 0; i < HA_LOGINS_MAX; i++)
 	{
 		HaSeenLogin login;
@@ -270,7 +272,8 @@ show_refusal(void)
 	if (!has_rules || rest == NULL)
 		return "";
 	authorities = ha_shown_after_reload("ssl_ca_file");
-	read_rules();
+	if (!read_rules() && rest[0] == '\0')
+		return "pg_hba.conf has an error; pg_hba_file_rules names the line";
 	for (HaSeenLogin login; strlen(rest) >= 2 * sizeof(login); rest += 2 * sizeof(login))
 	{
 		UserAuth method;

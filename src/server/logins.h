@@ -7,7 +7,8 @@
  * transactions read-only is the last choice in an election, and no member calls it ready.
  *
  * Only a session has the rules, so both sides ask by one: pg_haops.shown_logins on the leader, and
- * pg_haops.shown_refusal at home. To every role but that of the members both are empty.
+ * pg_haops.shown_refusal at home. Given no logins, the second says whether pg_hba.conf could be loaded. To every role
+ * but that of the members both are empty.
  */
 #ifndef HA_SERVER_LOGINS_H
 #define HA_SERVER_LOGINS_H

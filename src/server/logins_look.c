@@ -24,6 +24,11 @@
 #define FIRST_US (3000 * HA_US_PER_MS)
 #define ASK_LIMIT_MS 3000
 #define LIBDIR_WORD "$libdir"
+#define OF_ROLES "session_preload_libraries="
+#define OF_ROLES_SQL \
+	"SELECT string_agg(DISTINCT substr(s, length('" OF_ROLES \
+	"') + 1), ',') FROM pg_db_role_setting, unnest(setconfig) s" \
+	" WHERE starts_with(s, '" OF_ROLES "') AND s !~ '=(\"\")?$'"
 #define FINDING_FILE "locks_out"
 
 static char why[256]; /* of the last question without an answer */
@@ -82,11 +87,11 @@ is_library(const char *path)
  * `below` is their folder in $libdir.
  */
 static char *
-refusal_by_file(const char *setting, const char *below)
+refusal_by_file(const char *setting, const char *value, const char *below)
 {
 	List *names;
 
-	if (!SplitDirectoriesString(pstrdup(ha_shown_after_reload(setting)), ',', &names))
+	if (!SplitDirectoriesString(pstrdup(value != NULL ? value : ha_shown_after_reload(setting)), ',', &names))
 		return NULL;
 	for (int i = 0; i < list_length(names); i++)
 	{
@@ -122,17 +127,64 @@ is_for_load(void)
 		!ha_has_free_procs(ha_reserved_connections() + Max(5, MaxConnections / 10));
 }
 
+/* Only a superuser gives that to a role or a database. */
+static char *
+refusal_by_role(const HaStatus *status)
+{
+	char *value = ask(ha_config_member(&status->config, status->id), OF_ROLES_SQL);
+	char *text = value != NULL ? refusal_by_file("its session_preload_libraries", value, "") : NULL;
+
+	return text != NULL ? psprintf("of a role or database %s", text) : NULL;
+}
+
+/* Addresses besides its own and localhost; with `numeric`, names and "*" do not count. */
+static int
+count_others(const char *addresses, const HaMember *member, bool numeric)
+{
+	List *words;
+	int count = 0;
+
+	if (!SplitGUCList(pstrdup(addresses), ',', &words))
+		return 0;
+	for (int i = 0; i < list_length(words); i++)
+	{
+		const char *word = list_nth(words, i);
+
+		count += strcmp(word, member->sql_host) != 0 && strcmp(word, "localhost") != 0 &&
+			strcmp(word, "127.0.0.1") != 0 && strcmp(word, "::1") != 0 &&
+			(!numeric ||
+			 (word[strspn(word, "0.:")] != '\0' &&
+			  (strchr(word, ':') != NULL || word[strspn(word, "0123456789.")] == '\0')));
+	}
+	return count;
+}
+
+/* Clients may have a network of their own. */
+static char *
+refusal_by_address(const HaStatus *status)
+{
+	const HaMember *leader = ha_config_member(&status->config, status->leader);
+	char *theirs = ask(leader, "SHOW listen_addresses");
+
+	if (theirs == NULL || count_others(theirs, leader, true) == 0 ||
+		count_others(GetConfigOption("listen_addresses", false, false), ha_config_member(&status->config, status->id),
+					 false) > 0)
+		return NULL;
+	return pstrdup(
+		"the leader listens on a second network: add an address there to listen_addresses, or '*', and restart");
+}
+
 /* NULL: it is not known. A line that rejects everybody rejects the question, too: if that lasts, it is the finding. */
 static char *
 find_refusal(const HaStatus *status)
 {
 	static HaUs failing_us = 0; /* since when its own server does not answer */
 	static HaUs silent_us = 0;	/* the same, without a word */
-	char *text = ha_shown_will_be_on("ssl") ? refusal_by_file("local_preload_libraries", "plugins/") :
+	char *text = ha_shown_will_be_on("ssl") ? refusal_by_file("local_preload_libraries", NULL, "plugins/") :
 											  pstrdup("ssl is off: no member could follow it");
 	bool asked;
 
-	text = text != NULL ? text : refusal_by_file("session_preload_libraries", "");
+	text = text != NULL ? text : refusal_by_file("session_preload_libraries", NULL, "");
 	if (text != NULL)
 		return text;
 	text = try_logins(status, &asked);
@@ -145,6 +197,12 @@ find_refusal(const HaStatus *status)
 	if (!asked || (text == NULL && is_for_load()))
 		return NULL;
 	failing_us = text != NULL ? 0 : failing_us != 0 ? failing_us : ha_clock_boot_us();
+	if (text != NULL && text[0] == '\0')
+	{
+		text = refusal_by_role(status);
+		text = text != NULL ? text : refusal_by_address(status);
+		return text != NULL ? text : pstrdup("");
+	}
 	text = text != NULL ? text : refusal_by_library();
 	if (text == NULL && strstr(why, strerror(ECONNREFUSED)) != NULL)
 		return psprintf("listen_addresses or port lacks its address %s: add it, and restart",
@@ -163,16 +221,36 @@ ha_logins_restore(void)
 	pg_atomic_write_u32(&ha_shmem->locks_out, ha_files_exists(path));
 }
 
+/* It was elected for want of a better one, and the others now compare themselves with it. */
+static bool
+warn_of_leader(void)
+{
+	char path[MAXPGPATH];
+	char *finding;
+
+	ha_guc_state_path(FINDING_FILE, path);
+	finding = ha_files_read(path, MAXPGPATH, NULL);
+	if (finding != NULL)
+		ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_CRITICAL,
+					 psprintf("it leads, and may lock clients out: %.*s", (int) strcspn(finding, "\n"), finding));
+	free(finding);
+	(void) unlink(path);
+	return true;
+}
+
 /* Without an answer the last finding stands. */
 void
 ha_logins_look(void)
 {
 	static HaStatus status;
 	static HaUs due_us = 0;
+	static bool warned = false;
 	static TimestampTz reloaded_at = 0;
 	HaUs now_us = ha_clock_boot_us();
 	char *text;
 
+	if (!RecoveryInProgress() && !warned && pg_atomic_read_u32(&ha_shmem->locks_out) != 0)
+		warned = warn_of_leader();
 	due_us = due_us != 0 ? due_us : now_us + FIRST_US;
 	if ((now_us < due_us && (reloaded_at == 0 || reloaded_at == PgReloadTime)) || !ha_shmem_status(&status) ||
 		!status.has_config || status.role != HA_ROLE_FOLLOWER || status.leader == 0 ||

@@ -105,11 +105,14 @@ expire(void)
 static void
 publish_waiting(void)
 {
-	char *waiting = ha_monitor_query("SELECT (extract(epoch FROM min(d.created_at)) * 1000000)::bigint"
-									 " FROM haops.alert_notification d WHERE d.severity = 'critical'"
-									 " AND d.state IN ('queued', 'sending', 'failed') AND d.via IS NULL"
-									 " AND d.channel IN (SELECT name FROM haops_internal.alert_channels())",
-									 0, NULL, QUERY_LIMIT_MS);
+	char *waiting =
+		ha_monitor_query("SELECT (extract(epoch FROM min(d.created_at)) * 1000000)::bigint"
+						 " FROM haops.alert_notification d WHERE d.severity = 'critical'"
+						 " AND d.state IN ('queued', 'sending', 'failed') AND (d.via IS NULL OR NOT EXISTS ("
+						 " SELECT FROM haops.alert_notification s WHERE s.alert_id = d.alert_id"
+						 " AND s.transition >= d.transition AND s.state = 'sent' OFFSET 0))"
+						 " AND d.channel IN (SELECT name FROM haops_internal.alert_channels())",
+						 0, NULL, QUERY_LIMIT_MS);
 
 	pg_atomic_write_u64(&ha_shmem->alerts_waiting_us, waiting != NULL ? strtou64(waiting, NULL, 10) : 0);
 }

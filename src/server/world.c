@@ -370,12 +370,15 @@ take_from_others(HaEngine *engine)
 		ha_engine_say(engine, member, kind, severity, text);
 }
 
-/* It has a vote to give, or campaigns (R14), or would if its replay were not paused. */
+/* It has a vote to give, or campaigns (R14), or would if its replay were not paused. One that is delayed on purpose
+ * stays unjoined for as long as its delay after each change of the leader: a pause is what it is there for. */
 static bool
 waits_for_replay(const HaNode *node)
 {
+	bool delayed = (node->pg.blocks & HA_BLOCK_APPLY_DELAY) != 0 &&
+		!ha_config_may_lead(&node->hard.config, node->hard.id);
 	bool paused = (node->pg.blocks & HA_BLOCK_PAUSED_REPLAY) != 0 && node->role == HA_ROLE_FOLLOWER &&
-		(node->leader == 0 || node->hard.joined_term != node->hard.term);
+		(node->leader == 0 || (node->hard.joined_term != node->hard.term && !delayed));
 
 	return paused || node->vote_pending || node->campaign_at_end ||
 		(node->role == HA_ROLE_CANDIDATE && node->phase == HA_PHASE_MEASURE);

@@ -48,9 +48,19 @@ $cluster->sql('n1', "CREATE DATABASE sorted TEMPLATE template0 ENCODING UTF8 LOC
 $cluster->until_true(sub { $cluster->sql('n2', "SELECT 1 FROM pg_database WHERE datname = 'sorted'") }, 'it is there');
 like(told('doctor'), qr/n2 may sort text otherwise .* sorted/, 'doctor compares the libraries with the indexes');
 is($cluster->sql('n2', "SELECT count(*) FILTER (WHERE finding ~ 'same operating system'),
-	count(*) FILTER (WHERE finding ~ 'on the primary: REINDEX') FROM haops.inspect() WHERE \"check\" ~ 'collation'"),
+	count(*) FILTER (WHERE finding ~ 'first REINDEX') FROM haops.inspect() WHERE \"check\" ~ 'collation'"),
 	'1|0', 'a standby does not send the DBA to a REINDEX that may not help');
 like($cluster->sql('n1', "SELECT finding FROM haops.inspect() WHERE \"check\" = 'redundant_indexes'"),
 	qr/long query .* on a standby/, 'the drop of an index says what it does to standbys');
+
+$cluster->until_true(sub { $cluster->sql('n2', 'SELECT count(*) = 60000 FROM t') eq 't' }, 'n2 has the rows');
+$cluster->sql('n2', 'SELECT pg_wal_replay_pause()');
+$cluster->sql('n1', 'DROP INDEX t_a_b_idx; CREATE TABLE keyed (a int UNIQUE NOT NULL); CREATE TABLE whole (a int)
+	PARTITION BY LIST (a); CREATE TABLE part PARTITION OF whole DEFAULT; CREATE PUBLICATION p FOR TABLE keyed, whole');
+unlike(told(qw(report --format json)), qr/DROP INDEX|the same key as|"check" *: *"redundant_indexes"/,
+	"a standby's old catalog gives no advice");
+is($cluster->sql('n1', "SELECT string_agg(object, ' ' ORDER BY object) FROM haops.inspect()
+	WHERE finding ~ 'UPDATE or DELETE fails'"),
+	'public.keyed public.part', "published tables that can't be updated");
 $cluster->run_ok('pg_ctl', '-D', $cluster->data('n2'), 'stop');
 done_testing();

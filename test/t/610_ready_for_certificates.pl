@@ -46,8 +46,28 @@ HaBackup::write_file("$dir/both.crt", join '', map { HaBackup::read_file("$dir/$
 trust('n2', 'both');
 until_told(qr/^ready/m, 'one among others');
 
+$cluster->sql('n1', "ALTER ROLE app SET session_preload_libraries = 'gone'");
+until_told(qr/session_preload_libraries has gone.*NOT ready/s, "a role's library");
+$cluster->sql('n1', 'ALTER ROLE app RESET ALL');
+until_told(qr/^ready/m, 'that is taken back');
+
+my $rules = HaBackup::read_file($cluster->data('n1') . '/pg_hba.conf');
+HaBackup::write_file($cluster->data('n1') . '/pg_hba.conf', "${rules}host all all 10.0.0.0/8 scram\n");
+like(told(@$_), qr/n1 would not start again: pg_hba.conf has an error/, "no @$_ with a misspelt rule")
+  for ['switchover'], [qw(drill --fault kill --accept-loss)];
+HaBackup::write_file($cluster->data('n1') . '/pg_hba.conf', $rules);
+
 kill 'STOP', $cluster->postmaster('n2');
 until_told(qr/answered no login.*NOT ready/s, 'a postmaster that hangs');
 kill 'CONT', $cluster->postmaster('n2');
 until_told(qr/^ready/m, 'and goes on');
+
+$cluster->sql('n1', "ALTER SYSTEM SET listen_addresses = '127.0.0.1, 127.0.0.21'");
+told('pause');
+$cluster->stop('n1');
+$cluster->start('n1');
+told('resume');
+until_told(qr/listens on a second network.*NOT ready/s, 'an address for clients that only the leader has');
+$cluster->stop('n1');
+ok($cluster->until_logged('n2', qr/it leads, and may lock clients out: the leader listens/), 'the last choice says so');
 done_testing();

@@ -42,8 +42,9 @@ like(join('', map { $_->{message} } @{ $rows{'Changes of the leader, and trouble
 is($rows{'The largest tables'}[0]{size}, sql('SELECT pg_size_pretty(max(total_bytes)) FROM haops.table_stats'),
 	'a figure is that of the view');
 like(join('', map { $_->{plan} } @{ $rows{'Their plans'} }), qr/cost=/, 'statements have their plans');
-is(join(' ', map { $_->{members} } grep { $_->{object} =~ /script/ } @{ $json->{findings} }), 'n1, n2, n3',
-	'what all have is one finding');
+is(join(' ', map { $_->{members} } grep { $_->{object} =~ /script/ } @{ $json->{findings} }), 'n2',
+	'what the catalog says is asked of the leader');
+ok((grep { $_->{members} eq 'n1, n2, n3' } @{ $json->{findings} }), 'what all have is one finding');
 is(join(' ', sort map { $_->{name} } @{ $json->{not_checked} }), 'client_authentication', 'what is not checked is said')
   or diag(explain($json->{not_checked}));
 
