@@ -26,10 +26,12 @@ BEGIN
 		fired_at, ended_at, notified_at, unknown_since, transition, value, summary, description, suppressed_by,
 		definition, reason) = ROW(excluded.*);
 
-	-- A channel is told when it has a notification. To one that has none, the alert begins; to those that have, the end
+	-- A channel is told when it has a notification of the present severity.
+	-- To one that has none, the alert begins; to those that have, the end
 	-- is sent, even if the rule has other channels now, with the words that they know.
 	INSERT INTO haops.alert_notification (alert_id, transition, channel, kind, severity, content)
-	SELECT r.alert_id, r.transition, c.channel, CASE WHEN told.content IS NULL THEN 'firing' ELSE r.kind END,
+	SELECT r.alert_id, r.transition, c.channel, CASE WHEN told.content IS NULL THEN 'firing'
+			WHEN r.kind <> 'untold' THEN r.kind WHEN told.severity = 'critical' THEN 'eased' ELSE 'firing' END,
 		r.severity, CASE WHEN r.kind <> 'resolved' THEN r.content ELSE told.content || r.content
 			|| jsonb_build_object('labels', told.content -> 'labels', 'zh',
 				(told.content -> 'zh') || (r.content -> 'zh')) END
@@ -41,9 +43,10 @@ BEGIN
 		SELECT d.channel FROM haops.alert_notification d
 		WHERE d.alert_id = r.alert_id AND (r.kind = 'eased' OR r.kind = 'resolved' AND d.channel <> ALL (r.but))) c
 	LEFT JOIN LATERAL (
-		SELECT d.content FROM haops.alert_notification d WHERE d.alert_id = r.alert_id AND d.channel = c.channel
+		SELECT d.content, d.severity FROM haops.alert_notification d
+		WHERE d.alert_id = r.alert_id AND d.channel = c.channel
 		ORDER BY d.transition DESC LIMIT 1) told ON true
-	WHERE r.kind <> 'untold' OR told.content IS NULL
+	WHERE r.kind <> 'untold' OR told.severity IS DISTINCT FROM r.severity
 	ON CONFLICT (alert_id, transition, channel) DO NOTHING;
 END
 $$;
@@ -84,23 +87,14 @@ DECLARE
 	notifications jsonb;
 BEGIN
 	-- A fallback gets notifications of its own, and so hears the end. The others wait for their channel. It gets
-	-- nothing older than what it has; and of an alert that is over, it gets both ends in one, for no other end may
-	-- follow.
+	-- nothing older than what it has.
 	WITH passed AS (
 		UPDATE haops.alert_notification d SET via = through
 		WHERE d.channel = ANY (failing) AND d.state IN ('queued', 'sending', 'failed')
 			AND d.via IS DISTINCT FROM through
 		RETURNING d.alert_id, d.transition, d.kind, d.severity, d.content)
 	INSERT INTO haops.alert_notification (alert_id, transition, channel, kind, severity, content)
-	SELECT p.alert_id, p.transition, through, CASE WHEN a.ended IS NULL THEN p.kind ELSE 'late' END, p.severity,
-		p.content || coalesce(a.ended, '{}')
-	FROM passed p
-	LEFT JOIN LATERAL (
-		SELECT (jsonb_build_object('ends_us', (extract(epoch FROM e.ended_at) * 1000000)::bigint, 'reason', e.reason,
-			'value', '', 'zh', (p.content -> 'zh') || '{"value": ""}'))
-		FROM haops_internal.alert e
-		WHERE e.alert_id = p.alert_id AND e.ended_at IS NOT NULL AND p.kind NOT IN ('resolved', 'late') OFFSET 0)
-		AS a (ended) ON true
+	SELECT p.alert_id, p.transition, through, p.kind, p.severity, p.content FROM passed p
 	WHERE NOT EXISTS (SELECT FROM haops.alert_notification n
 		WHERE n.alert_id = p.alert_id AND n.channel = through AND n.transition > p.transition OFFSET 0)
 	ON CONFLICT (alert_id, transition, channel) DO NOTHING;
@@ -122,18 +116,34 @@ BEGIN
 	WHERE d.alert_id = u.alert_id AND d.transition = u.transition AND d.channel = u.channel
 		AND (u.place > 1 OR u.kind IN ('resolved', 'repeat', 'eased') AND u.untold);
 
+	-- No end follows on a channel that takes none, or on its fallback: what is over by now must not come as firing.
+	WITH stale AS MATERIALIZED (
+		SELECT d.alert_id, d.transition, e.ended_at, e.reason FROM haops_internal.alert_due d,
+			LATERAL (SELECT * FROM haops_internal.alert a WHERE a.alert_id = d.alert_id OFFSET 0) e
+		WHERE d.channel = through AND d.kind NOT IN ('resolved', 'late') AND e.ended_at IS NOT NULL)
+	UPDATE haops.alert_notification d SET kind = CASE d.kind WHEN 'firing' THEN 'late' ELSE d.kind END,
+		state = CASE d.kind WHEN 'firing' THEN d.state ELSE 'merged' END,
+		content = d.content || jsonb_build_object('ends_us', (extract(epoch FROM s.ended_at) * 1000000)::bigint,
+			'reason', s.reason, 'value', '', 'zh', (d.content -> 'zh') || '{"value": ""}')
+	FROM stale s WHERE d.alert_id = s.alert_id AND d.transition = s.transition AND d.channel = through;
+
 	SELECT count(*) INTO waiting FROM haops_internal.alert_due d WHERE d.channel = through;
 
-	WITH chosen AS (
+	-- An alert that has come again waits for a message of its own: the end of the last one must not be the last word.
+	WITH due AS (
+		SELECT d.*, a.rule, a.value, d.kind IN ('resolved', 'late') AS ends, bool_or(d.kind IN ('resolved', 'late'))
+			OVER (PARTITION BY coalesce(a.fingerprint, d.alert_id)) AS one_ends
+		FROM haops_internal.alert_due d LEFT JOIN haops_internal.alert a USING (alert_id)
+		WHERE d.channel = through),
+	chosen AS (
 		SELECT d.alert_id, d.transition, d.channel, row_number() OVER (ORDER BY
-			d.kind IN ('resolved', 'late'), array_position(ARRAY['critical', 'warning', 'info'], d.severity),
-			date_trunc('minute', d.created_at), a.rule,
-			CASE WHEN a.value ~ '^-?[0-9]{1,30}([.][0-9]{1,30})?$' THEN a.value::numeric END
+			d.ends, array_position(ARRAY['critical', 'warning', 'info'], d.severity),
+			date_trunc('minute', d.created_at), d.rule,
+			CASE WHEN d.value ~ '^-?[0-9]{1,30}([.][0-9]{1,30})?$' THEN d.value::numeric END
 				* CASE WHEN r.comparison ~ '<' THEN 1 ELSE -1 END,
 			d.created_at, d.alert_id, d.channel) AS place
-		FROM haops_internal.alert_due d
-		LEFT JOIN haops_internal.alert a USING (alert_id) LEFT JOIN haops.alert_rule r ON r.name = a.rule
-		WHERE d.channel = through
+		FROM due d LEFT JOIN haops.alert_rule r ON r.name = d.rule
+		WHERE d.ends OR NOT d.one_ends
 		ORDER BY place LIMIT most),
 	claimed AS (
 		UPDATE haops.alert_notification d SET state = 'sending', claim = of_number, place = c.place

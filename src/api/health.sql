@@ -94,7 +94,12 @@ COMMENT ON COLUMN haops.table_age.mxid_age IS 'age of the oldest multixact';
 COMMENT ON COLUMN haops.table_age.toast_is_older IS 'whether the TOAST table has the higher age';
 COMMENT ON COLUMN haops.table_age.forced_vacuum_percent IS 'age as a percentage of autovacuum_freeze_max_age';
 
+-- A transaction that has written, in whatever database, enters every snapshot and the feedback of standbys.
 CREATE VIEW haops.horizon AS
+	WITH passed AS MATERIALIZED (
+		SELECT backend_xmin AS xid FROM pg_catalog.pg_stat_activity WHERE pid <> pg_backend_pid()
+			AND (datname = current_database() OR backend_type = 'walsender')
+		UNION ALL SELECT xmin FROM pg_catalog.pg_replication_slots)
 	SELECT h.kind, h.pid, h.name, h.database, h.username, h.application, h.client, h.state, h.xmin,
 		age(h.xmin) AS xid_age, h.since, h.keeps,
 		h.keeps = 'rows' AND age(h.xmin) = max(age(h.xmin)) OVER (PARTITION BY h.keeps) AS is_oldest,
@@ -109,7 +114,8 @@ CREATE VIEW haops.horizon AS
 			coalesce(a.xact_start, a.backend_start) AS since, a.backend_type AS holder, a.wait_event,
 			CASE WHEN a.state LIKE 'idle in%' AND a.backend_xid IS NOT NULL THEN clock_timestamp() - a.state_change END
 				AS idle,
-			CASE WHEN a.datname <> current_database() AND a.backend_type <> 'walsender' THEN 'rows of another database'
+			CASE WHEN a.datname <> current_database() AND a.backend_type <> 'walsender'
+				AND (a.backend_xid IN (TABLE passed)) IS NOT TRUE THEN 'rows of another database'
 				ELSE 'rows' END AS keeps
 		FROM pg_catalog.pg_stat_activity a
 		WHERE (a.backend_xmin IS NOT NULL OR a.backend_xid IS NOT NULL) AND a.pid <> pg_backend_pid()
@@ -118,7 +124,8 @@ CREATE VIEW haops.horizon AS
 		SELECT 'prepared transaction', NULL, haops_internal.readable(p.gid), p.database, p.owner,
 			NULL, NULL, 'prepared', p.transaction,
 			p.prepared, 'prepared transaction', NULL, NULL,
-			CASE WHEN p.database <> current_database() THEN 'rows of another database' ELSE 'rows' END
+			CASE WHEN p.database <> current_database() AND (p.transaction IN (TABLE passed)) IS NOT TRUE
+				THEN 'rows of another database' ELSE 'rows' END
 		FROM pg_catalog.pg_prepared_xacts p
 		UNION ALL
 		SELECT 'slot', s.active_pid, s.slot_name, s.database, NULL, NULL, NULL,
@@ -128,7 +135,7 @@ CREATE VIEW haops.horizon AS
 			LATERAL (VALUES (s.xmin, 'rows'), (s.catalog_xmin, 'catalogs')) AS x (xmin, keeps)
 		WHERE x.xmin IS NOT NULL) AS h
 	CROSS JOIN LATERAL haops_internal.remedy(h.holder, h.pid, h.name, h.state, h.wait_event, h.idle) AS r
-	ORDER BY h.keeps <> 'rows', age(h.xmin) DESC;
+	ORDER BY h.keeps <> 'rows', age(h.xmin) DESC, h.since;
 COMMENT ON VIEW haops.horizon IS
 'sessions, prepared transactions, slots and standbys that keep VACUUM from removing dead rows';
 COMMENT ON COLUMN haops.horizon.kind IS
@@ -307,6 +314,7 @@ CREATE VIEW haops.sequences AS
 		JOIN pg_catalog.pg_attrdef ad ON ad.oid = d.objid
 		WHERE d.classid = 'pg_catalog.pg_attrdef'::regclass AND d.refclassid = 'pg_catalog.pg_class'::regclass
 			AND d.refobjid = c.oid AND ad.adbin::text ~ ':funcid 1574 ' AND ad.adbin::text !~ 'OPEXPR' -- plain nextval
+			AND ad.adbin::text !~ ':funcid (?!1574 )[0-9]+ [^{]*:funcformat 0 ' -- and no call but casts
 			AND NOT EXISTS (SELECT FROM pg_catalog.pg_inherits h		-- its parent stands for it
 				JOIN pg_catalog.pg_attrdef pd ON pd.adrelid = h.inhparent
 				WHERE h.inhrelid = ad.adrelid AND pg_catalog.strpos(pd.adbin::text, ':funcid 1574 ') > 0

@@ -164,6 +164,7 @@ AS $$
 				AND (o."check" NOT IN ('autovacuum', 'unused_indexes', 'checkpoints') -- its counters may be new
 					OR pg_postmaster_start_time() < (previous ->> 'time')::timestamptz
 					AND previous ->> 'leader' IN (SELECT member FROM part WHERE (p ->> 'leads')::boolean))
+				AND o."check" <> 'checksum_failures' -- a crash forgets the count, and mends no page
 				AND o.object IS NOT NULL AND NOT EXISTS (SELECT FROM unchecked u WHERE coalesce(u.name,
 					o."check") = o."check")),
 		'sections', (SELECT json_agg(s ORDER BY number) FROM (

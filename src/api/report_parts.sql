@@ -52,7 +52,7 @@ AS $sections$ VALUES
 	FROM (SELECT taken_at, rate, ntile(200) OVER (ORDER BY taken_at) AS step FROM (
 		SELECT taken_at, (commits - lag(commits) OVER w) / extract(epoch FROM taken_at - lag(taken_at) OVER w) AS rate
 		FROM haops_internal.health_sample WHERE datid = (SELECT oid FROM pg_database WHERE datname = $3)
-		WINDOW w AS (ORDER BY taken_at)) r WHERE rate >= 0) s
+		WINDOW w AS (PARTITION BY started_at ORDER BY taken_at)) r WHERE rate >= 0) s
 	GROUP BY step ORDER BY step $q$),
 (70, 'Connections', '连接', true, $q$
 	SELECT used, "limit", active, idle, percent / 100 AS share FROM haops.connections WHERE scope = 'server' $q$),

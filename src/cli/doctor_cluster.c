@@ -46,8 +46,6 @@ name_of(const Answers *answers, HaId id)
 	return name != NULL ? name : "?";
 }
 
-/* ---- Asking ---- */
-
 static void
 ask_member(HaReach *reach, Answers *answers, const HaMember *member, HaFindings *findings)
 {
@@ -203,7 +201,8 @@ check_sql(HaReach *reach, const HaMember *member, bool answered, HaFindings *fin
 		if (strstr(fault.text, "certificate verify failed") != NULL ||
 			strstr(fault.text, "does not support SSL") != NULL)
 			ha_findings_add(findings, HA_FINDING_BAD,
-							"look for the lines of pg_haops in its postgresql.conf, and restart it; do not promote it",
+							"if it is a copy, it may take writes: stop it now, and join it anew; else look for the "
+							"lines of pg_haops in its postgresql.conf, and restart it; do not promote it",
 							"at the address of %s a PostgreSQL runs without pg_haops, or without the cluster's key",
 							member->name);
 		return;

@@ -39,6 +39,26 @@ status_of(const HaNotification *notification)
 	return is_over(notification) ? "resolved" : "firing";
 }
 
+#define LABEL_SIZE 128
+
+/*
+ * A receiver may refuse a whole message for one name that is not [a-zA-Z_][a-zA-Z0-9_]*: other bytes are written in
+ * hex. A column that is named like a label of ours is renamed as by Prometheus, or two alerts would be one there.
+ */
+static void
+name_label(const char *column, bool of_rule, char name[LABEL_SIZE])
+{
+	bool taken = strcmp(column, "alertname") == 0 || strcmp(column, "cluster") == 0 || strcmp(column, "severity") == 0;
+	size_t used = (size_t) snprintf(name, LABEL_SIZE, "%s", of_rule && taken ? "exported_" : "");
+
+	for (const unsigned char *c = (const unsigned char *) column; *c != '\0' && used + 4 < LABEL_SIZE; c++)
+	{
+		bool plain = *c == '_' || ((*c | 0x20) >= 'a' && (*c | 0x20) <= 'z') || (used > 0 && *c >= '0' && *c <= '9');
+
+		used += (size_t) snprintf(name + used, LABEL_SIZE - used, plain ? "%c" : "_%02x", *c);
+	}
+}
+
 static json_t *
 labels_of(const HaNotificationBatch *batch, const HaNotification *notification)
 {
@@ -51,14 +71,9 @@ labels_of(const HaNotificationBatch *batch, const HaNotification *notification)
 
 	for (uint32_t i = 0; i < notification->label_count; i++)
 	{
-		const char *name = notification->label[i].name;
-		char renamed[sizeof(notification->label[i].name) + sizeof("exported_")];
+		char name[LABEL_SIZE];
 
-		/* As Prometheus does. Else two alerts that differ in such a column would be one to the receiver. */
-		snprintf(renamed, sizeof(renamed), "exported_%s", name);
-		if (notification->kind < HA_NOTIFICATION_EVENT &&
-			(strcmp(name, "alertname") == 0 || strcmp(name, "cluster") == 0 || strcmp(name, "severity") == 0))
-			name = renamed;
+		name_label(notification->label[i].name, notification->kind < HA_NOTIFICATION_EVENT, name);
 		json_object_set_new(labels, name, json_string(notification->label[i].value));
 	}
 	json_object_set_new(labels, "alertname", json_string(notification->rule));

@@ -23,11 +23,29 @@
 #include "utils/guc.h"
 #include "utils/memutils.h"
 #include "utils/syscache.h"
+#include "utils/varlena.h"
 
 #define SHARE 16
 #define TRACK "pg_stat_statements.track_utility"
 
-static bool has_rules = false; /* this is a member's session */
+static char door[INET6_ADDRSTRLEN]; /* this server's end of the session */
+static bool has_rules = false;		/* this is a member's session */
+
+static bool
+is_localhost(const char *address)
+{
+	return strcmp(address, "127.0.0.1") == 0 || strcmp(address, "::1") == 0 || strcmp(address, "localhost") == 0;
+}
+
+/* Is it neither localhost nor this member's address? Clients may have a network of their own. */
+static bool
+is_side_door(const char *address)
+{
+	static HaStatus status;
+	const HaMember *self = ha_shmem_status(&status) ? ha_config_member(&status.config, status.id) : NULL;
+
+	return self != NULL && address[0] != '\0' && !is_localhost(address) && strcmp(address, self->sql_host) != 0;
+}
 
 /* ---- The leader remembers ---- */
 
@@ -98,6 +116,9 @@ remember(XactEvent event, void *login)
 	all->role[place] = role;
 	all->seen[place] = ++all->count;
 	all->login[place] = *(HaSeenLogin *) login;
+	for (place = 0; place < HA_DOORS_MAX - 1 && all->door[place][0] != '\0' && strcmp(all->door[place], door) != 0;)
+		place++;
+	memcpy(all->door[place], door, sizeof(door));
 	SpinLockRelease(&all->lock);
 }
 
@@ -123,6 +144,11 @@ ha_logins_note(Port *port)
 		port->hba->conntype == ctHostGSS ||
 		getnameinfo((struct sockaddr *) &port->raddr.addr, port->raddr.salen, login.address, sizeof(login.address),
 					NULL, 0, NI_NUMERICHOST) != 0)
+		return;
+	/* Who comes from this machine to its own address would, on another one, come from that one's. */
+	if (getnameinfo((struct sockaddr *) &port->laddr.addr, port->laddr.salen, door, sizeof(door), NULL, 0,
+					NI_NUMERICHOST) != 0 ||
+		(strcmp(door, login.address) == 0 && !is_localhost(door)))
 		return;
 	strlcpy(login.role, port->user_name, sizeof(login.role));
 	strlcpy(login.database, port->database_name, sizeof(login.database));
@@ -215,7 +241,8 @@ writes_by_default(void)
 	return !ha_shown_will_be_on("default_transaction_read_only");
 }
 
-/* Those whom it would let in again, after one without a name that stands for all that come by a socket. */
+/* Those whom it would let in again, after one without a name that stands for all that come by a socket; its address is
+ * a side door that was used. */
 static const char *
 show_logins(void)
 {
@@ -226,6 +253,15 @@ show_logins(void)
 	if (!has_rules || RecoveryInProgress())
 		return "";
 	anybody.writes = writes_by_default();
+	anybody.address[0] = '\0';
+	for (int i = 0; i < HA_DOORS_MAX; i++)
+	{
+		SpinLockAcquire(&ha_shmem->logins.lock);
+		memcpy(door, ha_shmem->logins.door[i], sizeof(door));
+		SpinLockRelease(&ha_shmem->logins.lock);
+		if (is_side_door(door))
+			memcpy(anybody.address, door, sizeof(door));
+	}
 	to += hex_encode((const char *) &anybody, sizeof(anybody), to);
 	(void) read_rules();
 	for (int i = 0; i < HA_LOGINS_MAX; i++)
@@ -262,6 +298,18 @@ is_enough(UserAuth there, UserAuth here)
 	return here == there || here == uaTrust || (has_password && (here == uaMD5 || here == uaPassword));
 }
 
+/* "*" and names count as one. */
+static bool
+has_side_door(void)
+{
+	List *words;
+	bool found = !SplitGUCList(pstrdup(GetConfigOption("listen_addresses", false, false)), ',', &words);
+
+	for (int i = 0; !found && i < list_length(words); i++)
+		found = is_side_door(list_nth(words, i));
+	return found;
+}
+
 static const char *
 show_refusal(void)
 {
@@ -280,6 +328,9 @@ show_refusal(void)
 
 		hex_decode(rest, 2 * sizeof(login), (char *) &login);
 		login.role[NAMEDATALEN - 1] = login.database[NAMEDATALEN - 1] = login.address[INET6_ADDRSTRLEN - 1] = '\0';
+		if (login.role[0] == '\0' && login.address[0] != '\0' && !has_side_door())
+			return psprintf("clients use the leader's second address %s, and listen_addresses here has none",
+							login.address);
 		/* Without authorities no certificate is asked for; with others the handshake fails, whatever the rules say. */
 		if (login.authority != 0 && authorities[0] != '\0' && !ha_certificate_trusts(authorities, login.authority))
 			return psprintf("its ssl_ca_file lacks the authority of the certificate of %s", login.role);

@@ -137,43 +137,6 @@ refusal_by_role(const HaStatus *status)
 	return text != NULL ? psprintf("of a role or database %s", text) : NULL;
 }
 
-/* Addresses besides its own and localhost; with `numeric`, names and "*" do not count. */
-static int
-count_others(const char *addresses, const HaMember *member, bool numeric)
-{
-	List *words;
-	int count = 0;
-
-	if (!SplitGUCList(pstrdup(addresses), ',', &words))
-		return 0;
-	for (int i = 0; i < list_length(words); i++)
-	{
-		const char *word = list_nth(words, i);
-
-		count += strcmp(word, member->sql_host) != 0 && strcmp(word, "localhost") != 0 &&
-			strcmp(word, "127.0.0.1") != 0 && strcmp(word, "::1") != 0 &&
-			(!numeric ||
-			 (word[strspn(word, "0.:")] != '\0' &&
-			  (strchr(word, ':') != NULL || word[strspn(word, "0123456789.")] == '\0')));
-	}
-	return count;
-}
-
-/* Clients may have a network of their own. */
-static char *
-refusal_by_address(const HaStatus *status)
-{
-	const HaMember *leader = ha_config_member(&status->config, status->leader);
-	char *theirs = ask(leader, "SHOW listen_addresses");
-
-	if (theirs == NULL || count_others(theirs, leader, true) == 0 ||
-		count_others(GetConfigOption("listen_addresses", false, false), ha_config_member(&status->config, status->id),
-					 false) > 0)
-		return NULL;
-	return pstrdup(
-		"the leader listens on a second network: add an address there to listen_addresses, or '*', and restart");
-}
-
 /* NULL: it is not known. A line that rejects everybody rejects the question, too: if that lasts, it is the finding. */
 static char *
 find_refusal(const HaStatus *status)
@@ -200,7 +163,6 @@ find_refusal(const HaStatus *status)
 	if (text != NULL && text[0] == '\0')
 	{
 		text = refusal_by_role(status);
-		text = text != NULL ? text : refusal_by_address(status);
 		return text != NULL ? text : pstrdup("");
 	}
 	text = text != NULL ? text : refusal_by_library();

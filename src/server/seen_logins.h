@@ -11,6 +11,7 @@
 #include "storage/spin.h"
 
 #define HA_LOGINS_MAX 256 /* the one that was not seen for the longest time gives way */
+#define HA_DOORS_MAX 4
 
 typedef struct HaSeenLogin
 {
@@ -34,6 +35,7 @@ typedef struct HaSeenLogins
 	Oid role[HA_LOGINS_MAX];
 	uint64 seen[HA_LOGINS_MAX]; /* `count` at that time; 0 = free */
 	HaSeenLogin login[HA_LOGINS_MAX];
+	char door[HA_DOORS_MAX][INET6_ADDRSTRLEN]; /* this server's addresses at which they came; the first ones */
 } HaSeenLogins;
 
 #endif

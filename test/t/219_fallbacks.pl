@@ -1,4 +1,4 @@
-# A fallback gets nothing stale, and what waits follows when it is changed.
+# A fallback gets nothing stale, and what waits follows when it is changed. No channel's last word is an old one.
 use strict;
 use warnings;
 use Test::More;
@@ -27,4 +27,22 @@ $story->sql("INSERT INTO haops_internal.alert (alert_id, fingerprint, rule, labe
 	ended_at, transition, summary, description)
 	VALUES ('one', '1', 'r', '{}', 'warning', 'ok', now(), now(), now(), 2, '', '')");
 is(kinds_for('fourth'), 'late', 'what is over comes with its end');
+
+$story->sql("INSERT INTO haops_internal.alert SELECT (jsonb_populate_record(a, '{\"alert_id\": \"again\",
+	\"ended_at\": null}')).* FROM haops_internal.alert a");
+waits('one', 2, 'direct', 'resolved', 'failed');
+waits('again', 1, 'direct', 'firing', 'failed');
+$story->sql("DELETE FROM haops.alert_notification WHERE channel = 'broken'");
+is(kinds_for('direct') . ', ' . kinds_for('direct'), 'resolved, firing', 'an old end comes before the new beginning');
+
+$story = HaAlerts->new(channels => { web => 'webhook', other => 'feishu' }, receiver => { no_limits => 1 });
+$story->rule('odd', query => 'SELECT thing, 1 + 1, value FROM public.trouble', critical_threshold => 98);
+$story->wrong('odd', x => 95);
+ok($story->until_taken('webhook:web', qr/x is at 95/), 'a column without a name');
+$story->drop_channel('web');
+$story->until_sql('SELECT count(*) = 1 FROM haops.alert_channel', 'the channel is away');
+$story->wrong('odd', x => 99);
+$story->until_taken('feishu:other', qr/x is at 99/);
+$story->channel(web => 'webhook');
+ok($story->until_taken('webhook:web', qr/x is at 99/), 'a channel that is back hears that it has become critical');
 done_testing();
