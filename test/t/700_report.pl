@@ -44,7 +44,10 @@ is($rows{'The largest tables'}[0]{size}, sql('SELECT pg_size_pretty(max(total_by
 like(join('', map { $_->{plan} } @{ $rows{'Their plans'} }), qr/cost=/, 'statements have their plans');
 is(join(' ', map { $_->{members} } grep { $_->{object} =~ /script/ } @{ $json->{findings} }), 'n2',
 	'what the catalog says is asked of the leader');
-ok((grep { $_->{members} eq 'n1, n2, n3' } @{ $json->{findings} }), 'what all have is one finding');
+$cluster->run_ok(qw(pg_haops config set ignore_checksum_failure=on --data), $cluster->data('n2'));
+is(join(' ', map { $_->{members} } grep { $_->{object} eq 'ignore_checksum_failure' }
+	@{ decode_json(report(qw(--format json)))->{findings} }), 'n1, n2, n3', 'what all have is one finding');
+$cluster->run_ok(qw(pg_haops config undo --data), $cluster->data('n2'));
 is(join(' ', sort map { $_->{name} } @{ $json->{not_checked} }), 'client_authentication', 'what is not checked is said')
   or diag(explain($json->{not_checked}));
 
