@@ -93,6 +93,7 @@ $pid = begin('second', qw(--clients 2 --seconds 6 --repeat 1));
 $cluster->stop('n3');
 like(end_of('second', $pid), qr/^0 .* n3: unknown/s, 'the next one clears up; the lag of a standby that has gone');
 $cluster->start('n3');
+$cluster->until_streaming('n3', 'n1');
 
 sql($_) for "SELECT pg_create_physical_replication_slot('local_unread', true)",
   "ALTER SYSTEM SET max_slot_wal_keep_size = '256MB'", 'SELECT pg_reload_conf()';
