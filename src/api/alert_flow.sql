@@ -97,6 +97,8 @@ BEGIN
 	SELECT p.alert_id, p.transition, through, p.kind, p.severity, p.content FROM passed p
 	WHERE NOT EXISTS (SELECT FROM haops.alert_notification n
 		WHERE n.alert_id = p.alert_id AND n.channel = through AND n.transition > p.transition OFFSET 0)
+		AND (p.kind <> 'resolved'
+			OR NOT EXISTS (SELECT FROM haops_internal.alert_channels() c WHERE c.name = through AND NOT c.resolved))
 	ON CONFLICT (alert_id, transition, channel) DO NOTHING;
 
 	-- Only the newest notification of an alert is sent. It also says what the channel missed.
@@ -260,4 +262,4 @@ GRANT SELECT ON haops_internal.alert_due, haops.alert_rule, haops_internal.alert
 	haops.alerts, haops.alert_history, haops.alert_evaluation TO pg_monitor, haops_operator;
 GRANT INSERT, UPDATE, DELETE ON haops.alert_rule TO haops_operator;
 GRANT EXECUTE ON FUNCTION haops_internal.alert_rule_check(text, boolean, text[]),
-	haops_internal.alert_template_check(text) TO haops_operator;
+	haops_internal.alert_template_check(text), haops_internal.alert_rule_doubts(haops.alert_rule) TO haops_operator;

@@ -99,6 +99,23 @@ AS 'MODULE_PATHNAME', 'ha_api_alert_template_check';
 COMMENT ON FUNCTION haops_internal.alert_template_check(text) IS
 'raises an error when the braces of a rule''s text are wrong';
 
+-- Its author may not be allowed to plan the query; so a label counts as there when the query has its name, or a star.
+CREATE FUNCTION haops_internal.alert_rule_doubts(r haops.alert_rule) RETURNS SETOF text
+LANGUAGE sql STABLE STRICT PARALLEL SAFE
+SET search_path = pg_catalog, pg_temp
+SET standard_conforming_strings = on
+AS $$
+	SELECT DISTINCT format('{%s} is no label of this rule, and stays as it is', m[1])
+	FROM regexp_matches(replace(concat_ws(' ', r.summary, r.description, r.summary_zh, r.description_zh, r.remedy),
+		'{{', ''), '\{(\w+)\}', 'g') m
+	WHERE m[1] NOT IN ('value', 'node', 'rule') AND NOT r.labels ? m[1] AND r.query !~* ('\m' || m[1] || '\M')
+		AND r.query !~* '(select|distinct|[,.])\s*[*]|\m(table|values)\M'
+	UNION ALL
+	SELECT format('inhibited_by names "%s", which is no rule yet', other) FROM unnest(r.inhibited_by) other
+	WHERE NOT EXISTS (SELECT FROM haops.alert_rule WHERE name = other)
+$$;
+COMMENT ON FUNCTION haops_internal.alert_rule_doubts(haops.alert_rule) IS 'what seems to be misspelled in a rule';
+
 -- A query reads with the rights of haops_alerts, so only its members may write one. A restored rule replaces the
 -- default rule of the same name.
 CREATE FUNCTION haops_internal.alert_rule_written() RETURNS trigger
@@ -108,6 +125,7 @@ SET standard_conforming_strings = on
 AS $$
 DECLARE
 	may_give boolean := (SELECT r.rolsuper FROM pg_roles r WHERE r.rolname = current_user);
+	doubt text;
 BEGIN
 	IF TG_OP = 'UPDATE' AND NEW IS NOT DISTINCT FROM OLD THEN
 		RETURN NEW;
@@ -149,6 +167,9 @@ BEGIN
 		RAISE WARNING 'this rule is critical as soon as it fires: critical_threshold is %', NEW.critical_threshold;
 	END IF;
 	IF TG_OP = 'UPDATE' OR NOT NEW.is_default THEN
+		FOR doubt IN SELECT haops_internal.alert_rule_doubts(NEW) WHERE TG_OP = 'UPDATE' OR NEW.changed_at IS NULL LOOP
+			RAISE WARNING '%', doubt;
+		END LOOP;
 		NEW.changed_at := coalesce(NULLIF(NEW.changed_at, OLD.changed_at), clock_timestamp());
 	END IF;
 	IF TG_OP = 'INSERT' OR NEW.query <> OLD.query
@@ -289,7 +310,9 @@ CREATE VIEW haops.alerts AS
 		e.summary, e.labels, e.value, e.starts_at, e.fired_at,
 		(SELECT pg_catalog.max(d.created_at) FROM haops.alert_notification d
 			WHERE d.alert_id = e.alert_id) AS notified_at,
-		e.suppressed_by, e.unknown_since, e.description, e.alert_id
+		e.suppressed_by, e.unknown_since, e.description, e.alert_id,
+		(SELECT 'nobody is told: put a channel into pg_haops.channel_directory' WHERE NOT pg_catalog.pg_is_in_recovery()
+			AND NOT EXISTS (SELECT FROM haops_internal.alert_channels() c WHERE c.state <> 'unusable')) AS note
 	FROM haops_internal.alert e
 	WHERE e.ended_at IS NULL
 		AND (SELECT pg_catalog.count(*) FROM haops_internal.alert_channels()) >= 0; -- it warns without the library
@@ -310,6 +333,7 @@ COMMENT ON COLUMN haops.alerts.suppressed_by IS
 'the silence, or the alert that inhibits it; NULL: notifications are sent';
 COMMENT ON COLUMN haops.alerts.unknown_since IS 'since when its rule can''t be evaluated; NULL: it can';
 COMMENT ON COLUMN haops.alerts.description IS 'what it means and what to do';
+COMMENT ON COLUMN haops.alerts.note IS 'says so when this server has no channel';
 COMMENT ON COLUMN haops.alerts.alert_id IS 'as in haops.alert_notification';
 
 CREATE VIEW haops.alert_history AS

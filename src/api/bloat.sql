@@ -24,6 +24,19 @@ AS 'MODULE_PATHNAME', 'ha_api_row_widths';
 COMMENT ON FUNCTION haops_internal.row_widths(boolean) IS
 'average width of the rows of each table, or of the entries of each index, from the statistics of ANALYZE';
 
+-- May all rows have changed since the last ANALYZE? Standbys and new leaders have no counters that say so. But TRUNCATE
+-- writes a new row of pg_class, where VACUUM and ANALYZE write in place (15 to 19; story 156).
+CREATE VIEW haops_internal.old_statistics AS
+	SELECT c.oid AS relation FROM pg_catalog.pg_class c
+	WHERE c.relkind IN ('r', 'm') AND c.relpages > 0 AND CASE
+		WHEN pg_catalog.pg_stat_get_mod_since_analyze(c.oid) >= greatest(c.reltuples, 1000) THEN true
+		WHEN c.relfilenode NOT IN (0, c.oid)
+			AND pg_catalog.pg_stat_get_analyze_count(c.oid) + pg_catalog.pg_stat_get_autoanalyze_count(c.oid) = 0
+		THEN pg_catalog.age(c.xmin) < (SELECT pg_catalog.min(pg_catalog.age(s.xmin)) FROM pg_catalog.pg_statistic s
+			WHERE s.starelid = c.oid) END;
+COMMENT ON VIEW haops_internal.old_statistics IS 'tables whose statistics may be of other rows than they have';
+COMMENT ON COLUMN haops_internal.old_statistics.relation IS 'OID of the table';
+
 -- OFFSET 0 keeps the planner from evaluating the expressions of a step again in later steps.
 CREATE VIEW haops.table_bloat AS
 	WITH leaf AS (
@@ -37,10 +50,9 @@ CREATE VIEW haops.table_bloat AS
 			END AS reserve,
 			w.row_bytes + 4 AS row_bytes, w.padding_bytes, w.columns_unknown, w.varying, w.columns_dropped,
 			w.columns_added,
-			c.relpages > 0 AND c.reltuples >= 0 AND w.columns_unknown = 0 AS known, s.old
+			c.relpages > 0 AND c.reltuples >= 0 AND w.columns_unknown = 0 AS known,
+			c.oid IN (TABLE haops_internal.old_statistics) AS old
 		FROM pg_catalog.pg_class c
-		CROSS JOIN LATERAL (
-			SELECT pg_catalog.pg_stat_get_mod_since_analyze(c.oid) >= greatest(c.reltuples, 1000)) s (old)
 		CROSS JOIN (SELECT pg_catalog.current_setting('block_size')::integer AS size) b
 		JOIN haops_internal.row_widths(false) w ON w.relation = c.oid
 		LEFT JOIN pg_catalog.pg_class t ON t.oid = c.reltoastrelid AND c.reltoastrelid <> 0
@@ -138,7 +150,7 @@ CREATE VIEW haops.index_bloat AS
 			c.reltuples * w.null_share AS nulls,
 			floor((b.size / 10 - 8 - w.row_bytes) / 6) AS posting_max,
 			c.relam = 403 AND c.relpages > 0 AND c.reltuples >= 0 AND w.columns_unknown = 0 AS known,
-			pg_catalog.pg_stat_get_mod_since_analyze(r.oid) >= greatest(r.reltuples, 1000) AS old
+			r.oid IN (TABLE haops_internal.old_statistics) AS old
 		FROM pg_catalog.pg_class c
 		CROSS JOIN (SELECT pg_catalog.current_setting('block_size')::integer AS size) b
 		JOIN pg_catalog.pg_index i ON i.indexrelid = c.oid

@@ -26,7 +26,8 @@ COMMENT ON VIEW haops_brief.alert_history IS 'haops.alert_history, in short';
 
 CREATE VIEW haops_brief.alerts WITH (security_invoker) AS
 	SELECT haops_internal.short(rule, 24) AS rule, severity, state, starts_at::timestamp(0) AS starts_at,
-		haops_internal.short(summary, 62) AS summary, haops_internal.short(suppressed_by::text, 16) AS suppressed_by
+		haops_internal.short(summary, 62) AS summary,
+		haops_internal.short(coalesce(suppressed_by, left(note, 14)), 16) AS suppressed_by
 	FROM haops.alerts;
 COMMENT ON VIEW haops_brief.alerts IS 'haops.alerts, in short';
 
@@ -109,6 +110,12 @@ CREATE VIEW haops_brief.index_bloat WITH (security_invoker) AS
 		verdict, haops_internal.short(note, 50) AS note
 	FROM haops.index_bloat;
 COMMENT ON VIEW haops_brief.index_bloat IS 'haops.index_bloat, in short';
+
+CREATE VIEW haops_brief.inspect WITH (security_invoker) AS
+	SELECT severity, haops_internal.short("check", 22) AS "check", haops_internal.short(object, 30) AS object,
+		haops_internal.short(finding, 76) AS finding, fix IS NOT NULL AS has_fix
+	FROM haops.inspect();
+COMMENT ON VIEW haops_brief.inspect IS 'haops.inspect(), in short';
 
 CREATE VIEW haops_brief.invalid_indexes WITH (security_invoker) AS
 	SELECT haops_internal.short(schema, 14) AS schema, haops_internal.short(index, 32) AS index,

@@ -71,6 +71,12 @@ ha_explain_plan(const HaStatement *statement, void (*use)(HaPlans *plans, void *
 /* A text as pg_stat_statements leaves it: "date $1" becomes "$1::date", and so on, so that it can be parsed again. */
 extern char *ha_explain_text(const char *normalized);
 
+/*
+ * pg_stat_statements makes parameters of the constants of an expression, but not where GROUP BY repeats it. Gives
+ * expressions that differ from one of GROUP BY in nothing else its constants back.
+ */
+extern char *ha_explain_text_regrouped(const char *text);
+
 /* The statement of a text, if it is one that has a plan, else an error. */
 extern RawStmt *ha_explain_parse(const char *text);
 

@@ -45,6 +45,7 @@ typedef struct Attempt
 	Oid *types;
 	int count;
 	bool last; /* nothing more is guessed */
+	bool regrouped;
 	StringInfoData note;
 } Attempt;
 
@@ -214,7 +215,8 @@ attempt_once(HaPlans *plans, Attempt *attempt, void (*before)(void *arg), void (
 		if (before != NULL)
 			before(arg);
 		ha_explain_guard_begin(user);
-		plans->text = ha_explain_text(plans->statement->text);
+		plans->text = ha_explain_text(attempt->regrouped ? ha_explain_text_regrouped(plans->statement->text) :
+														   plans->statement->text);
 		queries = analyze(plans, attempt);
 		SetUserIdAndSecContext(NOBODY, security | RESTRICTED);
 		ha_explain_guard_analyzed();
@@ -278,6 +280,13 @@ guess_types(Attempt *attempt, const ErrorData *error)
 		case ERRCODE_DATATYPE_MISMATCH:
 			attempt->last = true;
 			return guess(attempt, TEXTOID, INT4OID);
+		case ERRCODE_GROUPING_ERROR:
+			if (attempt->regrouped)
+				return false;
+			appendStringInfo(&attempt->note,
+							 "%sexpressions that are like one of GROUP BY are taken to have its constants",
+							 attempt->note.len > 0 ? "; " : "");
+			return attempt->regrouped = true;
 		default:
 			return false;
 	}
@@ -327,7 +336,7 @@ ha_explain_plan_after(const HaStatement *statement, void (*before)(void *arg), v
 	if (error != NULL)
 		reason = pstrdup(error->message != NULL ? error->message : "an error without a message");
 	if (error != NULL && error->sqlerrcode == ERRCODE_GROUPING_ERROR)
-		reason = psprintf("%s: pg_stat_statements has made two parameters of one constant, so that two expressions "
+		reason = psprintf("%s: pg_stat_statements has made a parameter of a constant, so that two expressions "
 						  "differ; GROUP BY the column's number or name would be planned",
 						  reason);
 	MemoryContextDelete(context);

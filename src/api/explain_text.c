@@ -177,6 +177,92 @@ ha_explain_text(const char *normalized)
 	return out.data;
 }
 
+/* ---- GROUP BY ---- */
+
+/* The token after the item of GROUP BY that begins at i. */
+static int
+item_end(const Tokens *tokens, int i)
+{
+	static const char *const ends[] = {",",		")",   ";",		"having",	 "window", "order", "limit",	 "offset",
+									   "fetch", "for", "union", "intersect", "except", "on",	"returning", NULL};
+
+	for (int depth = 0; i < tokens->count && (depth > 0 || !is_one_of(tokens, i, ends)); i++)
+		depth += is(tokens, i, "(") + is(tokens, i, "[") - is(tokens, i, ")") - is(tokens, i, "]");
+	return i;
+}
+
+static bool
+is_constant(const Tokens *tokens, int i)
+{
+	static const char *const words[] = {"true", "false", "null", NULL};
+	char first = first_of(tokens, i);
+
+	return isdigit((unsigned char) first) || first == '\'' || first == '$' || is_one_of(tokens, i, words);
+}
+
+/* Is token b the same as a, or a parameter that may stand for it? */
+static bool
+is_alike(const Tokens *tokens, int a, int b)
+{
+	int length = tokens->token[a].end - tokens->token[a].start;
+
+	if (is_parameter(tokens, b))
+		return is_constant(tokens, a);
+	return tokens->token[b].end - tokens->token[b].start == length &&
+		pg_strncasecmp(tokens->text + tokens->token[a].start, tokens->text + tokens->token[b].start, length) == 0;
+}
+
+/* Wherever the tokens of the item stand, parameters are to be written as its own constants are. */
+static void
+share_constants(const Tokens *tokens, int item, int length, int *written_as)
+{
+	for (int at = 0; length > 1 && at + length <= tokens->count; at++)
+	{
+		int same = 0;
+
+		CHECK_FOR_INTERRUPTS();
+		while (same < length && is_alike(tokens, item + same, at + same))
+			same++;
+		for (int i = 0; same == length && i < length; i++)
+			written_as[at + i] = is_parameter(tokens, at + i) && written_as[at + i] == 0 ? item + i :
+																						   written_as[at + i];
+	}
+}
+
+char *
+ha_explain_text_regrouped(const char *text)
+{
+	Tokens tokens = scan(text);
+	int *written_as = palloc0(sizeof(int) * (tokens.count + 1)); /* 0: as it is */
+	StringInfoData out;
+	int done = 0;
+
+	for (int i = 1; i < tokens.count; i++)
+	{
+		bool more = is(&tokens, i - 1, "group") && is(&tokens, i, "by");
+
+		for (int item = i + 1, end; more; item = end + 1)
+		{
+			end = item_end(&tokens, item);
+			share_constants(&tokens, item, end - item, written_as);
+			more = is(&tokens, end, ",");
+		}
+	}
+	initStringInfo(&out);
+	for (int i = 0; i < tokens.count; i++)
+	{
+		const Token *other = &tokens.token[written_as[i]];
+
+		if (written_as[i] == 0)
+			continue;
+		appendBinaryStringInfo(&out, text + done, tokens.token[i].start - done);
+		appendBinaryStringInfo(&out, text + other->start, other->end - other->start);
+		done = tokens.token[i].end;
+	}
+	appendStringInfoString(&out, text + done);
+	return out.data;
+}
+
 RawStmt *
 ha_explain_parse(const char *text)
 {

@@ -226,6 +226,19 @@ SET search_path = pg_catalog, pg_temp
 AS $$ SELECT CASE WHEN t.reltuples >= 0 THEN t.reltuples::bigint ELSE nullif(pg_stat_get_live_tuples(t.oid), 0) END $$;
 COMMENT ON FUNCTION haops_internal.rows_estimated(pg_catalog.pg_class) IS 'by ANALYZE, or else by the counters';
 
+-- With a name, a statement that is pasted twice builds one index, and can be taken back.
+CREATE FUNCTION haops_internal.index_name(namespace oid, of_table name, columns text) RETURNS text
+LANGUAGE sql STABLE STRICT PARALLEL SAFE
+SET search_path = pg_catalog, pg_temp
+AS $$
+	SELECT quote_ident(n.name)
+	FROM concat(of_table, '_', replace(replace(columns, ', ', '_'), '"', '')) AS whole,
+		substr((repeat('x', 16) || whole)::name::text, 17) AS part, generate_series(0, 99) AS i,
+		concat(part, CASE WHEN part <> whole THEN '_' || to_hex(hashtext(whole)) END, '_idx', nullif(i, 0)) AS n (name)
+	WHERE NOT EXISTS (SELECT FROM pg_class WHERE relname = n.name::name AND relnamespace = namespace OFFSET 0) LIMIT 1
+$$;
+COMMENT ON FUNCTION haops_internal.index_name(oid, name, text) IS 'a free name for an index on these columns, quoted';
+
 CREATE VIEW haops.unindexed_foreign_keys AS
 	-- Keys of partitioned tables without an index of their own, with the keys of their partitions.
 	WITH RECURSIVE part AS (
@@ -239,7 +252,7 @@ CREATE VIEW haops.unindexed_foreign_keys AS
 	-- The key needs an index if a partition has none. When each has the same plain one, that of the whole table only
 	-- attaches them; it would build what is missing while all writers wait.
 	leaf AS (
-		SELECT p.root, haops_internal.rows_estimated(t.*) AS rows_estimated, n.nspname, t.relname,
+		SELECT p.root, haops_internal.rows_estimated(t.*) AS rows_estimated, t.oid,
 			NOT EXISTS (SELECT FROM pg_catalog.pg_index i WHERE i.indrelid = k.conrelid
 				AND haops_internal.index_serves_key(i.*, k.conkey, k.conpfeqop, false)) AS lacks,
 			EXISTS (SELECT FROM pg_catalog.pg_index i JOIN pg_catalog.pg_class c ON c.oid = i.indexrelid
@@ -252,12 +265,11 @@ CREATE VIEW haops.unindexed_foreign_keys AS
 					AND haops_internal.index_serves_key(i.*, k.conkey, k.conpfeqop, false)) AS has_plain
 		FROM part p
 		JOIN pg_catalog.pg_constraint k ON k.oid = p.oid
-		JOIN pg_catalog.pg_class t ON t.oid = k.conrelid AND t.relkind = 'r'
-		JOIN pg_catalog.pg_namespace n ON n.oid = t.relnamespace),
+		JOIN pg_catalog.pg_class t ON t.oid = k.conrelid AND t.relkind = 'r'),
 	lacking AS (
 		SELECT root, pg_catalog.sum(rows_estimated)::bigint AS rows_estimated,
-			pg_catalog.array_agg(pg_catalog.format('%I.%I', nspname, relname) ORDER BY relname)
-				FILTER (WHERE NOT has_plain) AS tables
+			pg_catalog.array_agg(oid) FILTER (WHERE NOT has_plain) AS tables, pg_catalog.bool_or(has_plain)
+				AS takes_over
 		FROM leaf GROUP BY root HAVING pg_catalog.bool_or(lacks))
 	SELECT n.nspname AS schema, t.relname AS "table", k.conname AS constraint,
 		(SELECT pg_catalog.array_agg(a.attname ORDER BY p.place) FROM pg_catalog.unnest(k.conkey)
@@ -276,12 +288,17 @@ CREATE VIEW haops.unindexed_foreign_keys AS
 				AND haops_internal.index_serves_key(i.*, k.conkey, k.conpfeqop, true))
 			AS partly_by,
 		haops_internal.printable(CASE WHEN key.converted THEN NULL WHEN t.relkind <> 'p'
-			THEN pg_catalog.format('CREATE INDEX CONCURRENTLY ON %I.%I (%s)', n.nspname, t.relname, key.names)
-			ELSE (SELECT pg_catalog.string_agg(
-					pg_catalog.format(E'CREATE INDEX CONCURRENTLY ON %s (%s);\n', p, key.names), '')
-				FROM pg_catalog.unnest(l.tables) p) || haops_internal.attaching(
-					pg_catalog.format('CREATE INDEX ON %I.%I (%s)', n.nspname, t.relname, key.names))
-			END) AS create_statement
+			THEN pg_catalog.format('CREATE INDEX CONCURRENTLY %s ON %I.%I (%s)', x.name, n.nspname, t.relname,
+				key.names)
+			ELSE (SELECT pg_catalog.string_agg(pg_catalog.format(E'CREATE INDEX CONCURRENTLY %s ON %s.%I (%s);\n',
+						haops_internal.index_name(p.relnamespace, p.relname, key.names), p.relnamespace::regnamespace,
+						p.relname, key.names), '' ORDER BY p.relname)
+				FROM pg_catalog.pg_class p WHERE p.oid = ANY (l.tables)) || haops_internal.attaching(
+					pg_catalog.format('CREATE INDEX %s ON %I.%I (%s)', x.name, n.nspname, t.relname, key.names))
+			END) AS create_statement,
+		CASE WHEN NOT key.converted AND l.takes_over IS NOT true THEN haops_internal.briefly(pg_catalog.format(
+			'DROP INDEX %s%I.%s', CASE WHEN t.relkind <> 'p' THEN 'CONCURRENTLY ' END, n.nspname, x.name))
+		END AS drop_statement
 	FROM pg_catalog.pg_constraint k
 	JOIN pg_catalog.pg_class t ON t.oid = k.conrelid
 	JOIN pg_catalog.pg_namespace n ON n.oid = t.relnamespace
@@ -291,8 +308,8 @@ CREATE VIEW haops.unindexed_foreign_keys AS
 	CROSS JOIN LATERAL (
 		-- No index of a column serves when it is converted for the comparison.
 		SELECT pg_catalog.string_agg(pg_catalog.quote_ident(a.attname), ', ' ORDER BY p.place),
-			pg_catalog.bool_or(w.typtype <> 'p' AND w.oid NOT IN (y.oid, y.typbasetype)
-				AND (w.typname, coalesce(nullif(y.typbasetype, 0), y.oid)) NOT IN (('text', 1043), ('inet', 650))
+			pg_catalog.bool_or(w.typtype <> 'p' AND w.typoutput <> y.typoutput -- a domain has that of its base type
+				AND (w.typname, y.typoutput::oid) NOT IN (('text', 1047), ('inet', 1427)) -- varchar, cidr
 				OR EXISTS (SELECT FROM pg_catalog.pg_attribute b JOIN pg_catalog.pg_collation l ON l.oid =
 					b.attcollation
 					WHERE b.attrelid = k.confrelid AND b.attnum = k.confkey[p.place] AND NOT l.collisdeterministic
@@ -302,6 +319,7 @@ CREATE VIEW haops.unindexed_foreign_keys AS
 		JOIN pg_catalog.pg_type y ON y.oid = a.atttypid
 		JOIN pg_catalog.pg_operator o ON o.oid = k.conpfeqop[p.place]
 		JOIN pg_catalog.pg_type w ON w.oid = o.oprright) AS key (names, converted)
+	CROSS JOIN LATERAL haops_internal.index_name(t.relnamespace, t.relname, key.names) AS x (name)
 	WHERE k.contype = 'f' AND k.conparentid = 0 AND t.relpersistence <> 't'
 		-- A key that is not enforced (PostgreSQL 18) needs no index.
 		AND (k.convalidated OR coalesce((pg_catalog.to_jsonb(k) ->> 'conenforced')::boolean, true))
@@ -327,10 +345,12 @@ COMMENT ON COLUMN haops.unindexed_foreign_keys.partly_by IS
 COMMENT ON COLUMN haops.unindexed_foreign_keys.create_statement IS
 'statement that creates the missing index; for a partitioned table several, to be run one after the other;
 NULL: none would serve, because the types of the two sides differ';
+COMMENT ON COLUMN haops.unindexed_foreign_keys.drop_statement IS
+'statement that takes that back; NULL: it would drop indexes that partitions have today, too';
 
 GRANT SELECT ON haops.invalid_indexes, haops.unindexed_foreign_keys TO pg_monitor, haops_operator;
 GRANT EXECUTE ON FUNCTION haops_internal.index_bytes(oid), haops_internal.index_create_statement(oid),
-	haops_internal.rows_estimated(pg_catalog.pg_class),
+	haops_internal.rows_estimated(pg_catalog.pg_class), haops_internal.index_name(oid, name, text),
 	haops_internal.index_serves_key(pg_catalog.pg_index, smallint[], oid[], boolean) TO pg_monitor, haops_operator;
 GRANT SELECT ON haops.redundant_indexes TO pg_monitor, haops_operator;
 GRANT EXECUTE ON FUNCTION haops_internal.find_redundant_indexes() TO pg_monitor, haops_operator;

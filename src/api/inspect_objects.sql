@@ -59,14 +59,14 @@ AS $checks$ VALUES
 			CASE WHEN create_statement IS NULL THEN 'first give its columns the types of the referenced ones'
 				WHEN length(create_statement) > 600 THEN 'haops.unindexed_foreign_keys has the statements' END,
 			lack) AS finding,
-		CASE WHEN lack IS NULL AND row_number() OVER (PARTITION BY create_statement) = 1
+		CASE WHEN offered THEN create_statement END AS fix,
+		CASE WHEN offered AND create_statement IS NOT NULL THEN drop_statement END AS undo,
+		rows_estimated::numeric * (1 + referenced_changes) AS weight
+	FROM (SELECT *, lack IS NULL AND row_number() OVER (PARTITION BY create_statement) = 1
 			AND NOT EXISTS (SELECT FROM k AS wider WHERE (wider.schema, wider."table") = (k.schema, k."table")
 				AND wider.create_statement <> k.create_statement
-				AND wider.columns[:cardinality(k.columns)] = k.columns)
-			THEN create_statement END AS fix,
-		NULL AS undo,
-		rows_estimated::numeric * (1 + referenced_changes) AS weight
-	FROM k CROSS JOIN LATERAL haops_internal.lack_of_space(40 * cardinality(columns) * rows_estimated) AS l (lack) $q$),
+				AND wider.columns[:cardinality(k.columns)] = k.columns) AS offered
+		FROM k, haops_internal.lack_of_space(40 * cardinality(columns) * rows_estimated) AS l (lack)) AS f $q$),
 (510, 'constraints_not_valid', NULL, 'Older rows may violate the constraint, and the planner does not use it.', $q$
 	SELECT 'info' AS severity, format('%I.%I', n.nspname, t.relname) AS object,
 		format('constraint %I was never validated%s', c.conname, CASE WHEN NOT k.plain

@@ -4,6 +4,7 @@
  * The ha worker sends each request to the leader (server/requests.h), and an event says who asked. The function returns
  * when the request is done, or fails with the reason.
  */
+#include "ops/readiness.h"
 #include "server/compat.h"
 
 #include "fmgr.h"
@@ -147,7 +148,7 @@ Datum
 ha_api_switchover(PG_FUNCTION_ARGS)
 {
 	HaStatus *status = known_cluster();
-	HaRequest request = {.kind = HA_REQUEST_TRANSFER};
+	HaRequest request = {.kind = HA_REQUEST_TRANSFER, .member.id = ha_readiness_successor(status)};
 
 	if (!PG_ARGISNULL(0))
 		request.member.id = member_id(status, text_to_cstring(PG_GETARG_TEXT_PP(0)));

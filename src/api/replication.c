@@ -267,7 +267,9 @@ take_summary(Line *line, const HaReplication *replication, const HaSummary *summ
 	if (summary->primary)
 		add_note(line, "it is not in recovery, and not the leader");
 	if (summary->blocks & HA_BLOCK_NO_WAL)
-		add_note(line, "it receives no WAL from the leader");
+		add_note(line,
+				 summary->blocks & HA_BLOCK_HELD_UP ? "a query holds up its replay, so it receives no WAL" :
+													  "it receives no WAL from the leader");
 	if (summary->blocks & HA_BLOCK_APPLY_DELAY)
 		add_note(line, "recovery_min_apply_delay is set");
 }

@@ -5,15 +5,18 @@
 
 #include "cli/commands.h"
 #include "cli/status_view.h"
+#include "drive/repository.h"
 #include "io/clock.h"
 #include "io/moment.h"
 
 static HaReach reach = {.timeout_s = HA_REACH_TIMEOUT_S};
 static const char *since;
+static bool json;
 
 static const HaOption options[] = {HA_REACH_OPTIONS(reach),
 								   {"since", HA_OPTION_TEXT, &since, "WHEN",
 									"'2026-12-24 18:30', or so long ago: 10min, 2h, 1d", 0, 0},
+								   {"json", HA_OPTION_FLAG, &json, NULL, "a JSON object on a line for each", 0, 0},
 								   {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
 static const HaCommand command = {"events", "[--since WHEN] [OPTION]...",
@@ -38,7 +41,9 @@ show(int64_t since_us, HaFault *fault)
 		const HaEventRecord *event = &view.event[i];
 		const char *origin = ha_members_name(&view.told, event->key.origin);
 
-		if (event->key.wall_us >= since_us)
+		if (event->key.wall_us >= since_us && json)
+			ha_status_show_event_json(&view, event);
+		else if (event->key.wall_us >= since_us)
 			printf("%s  %s  %s: %s\n", ha_moment_text(event->key.wall_us).text, origin != NULL ? origin : "?",
 				   ha_event_name(event->kind), event->text);
 	}
@@ -58,7 +63,8 @@ ha_cmd_events(int argc, char **argv)
 		return code;
 	if (since != NULL && ha_moment_parse_length(since, &ago_us))
 		since_us = ha_clock_wall_us() - ago_us;
-	else if (since != NULL && !ha_moment_parse(since, &since_us, &fault))
+	else if (since != NULL && !ha_moment_parse(ha_path("%.40s 00:00", since).text, &since_us, &fault) &&
+			 !ha_moment_parse(since, &since_us, &fault))
 		return ha_command_misuse(&command, "--since: %s", fault.text);
 	if (!ha_reach_open(&reach, &command, &code))
 		return code;

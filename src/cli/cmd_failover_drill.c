@@ -281,7 +281,7 @@ may_begin(HaFault *fault)
 static bool
 break_leader(HaFault *fault)
 {
-	HaRequest request = {.kind = drill.kind, .member.id = drill.kind == HA_REQUEST_TRANSFER ? 0 : drill.before.id};
+	HaRequest request = {.kind = drill.kind, .member.id = drill.before.id};
 	static HaStatus now;
 	HaReply reply;
 
@@ -289,6 +289,8 @@ break_leader(HaFault *fault)
 		return false;
 	if (now.term != drill.before.term || ha_version_compare(now.config.version, drill.before.config.version) != 0)
 		return ha_fault(fault, "run this again", "the cluster has changed meanwhile");
+	if (drill.kind == HA_REQUEST_TRANSFER)
+		request.member.id = ha_readiness_successor(&now);
 	ha_command_say("%s of %s, which leads", given.fault, name_of(drill.before.id));
 	drill.outage_us = 0;
 	drill.commits = 0; /* no client was served meanwhile */

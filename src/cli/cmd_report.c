@@ -43,7 +43,7 @@ static struct
 
 static const HaOption options[] = {
 	{"output", HA_OPTION_TEXT, &given.output, "FILE", "where it goes; default: the standard output", 0, 0},
-	{"format", HA_OPTION_TEXT, &given.format, "WHICH", "html (default), markdown or json", 0, 0},
+	{"format", HA_OPTION_TEXT, &given.format, "WHICH", "html, markdown or json; default: by the file's name", 0, 0},
 	{"language", HA_OPTION_TEXT, &given.language, "WHICH", "en (default) or zh", 0, 0},
 	{"database", HA_OPTION_TEXT, &given.database, "NAME", "whose tables it looks at; default: pg_haops.database", 0, 0},
 	{"previous", HA_OPTION_TEXT, &given.previous, "FILE", "the report to compare with; default: --output", 0, 0},
@@ -230,6 +230,14 @@ report(HaFault *fault)
 	return ok;
 }
 
+static const char *
+format_of(const char *file)
+{
+	const char *ending = file != NULL && strrchr(file, '.') != NULL ? strrchr(file, '.') : "";
+
+	return strcmp(ending, ".md") == 0 ? "markdown" : strcmp(ending, ".json") == 0 ? "json" : "html";
+}
+
 int
 ha_cmd_report(int argc, char **argv)
 {
@@ -239,7 +247,7 @@ ha_cmd_report(int argc, char **argv)
 
 	if (!ha_command_read(&command, argc, argv, &operand, &code))
 		return code;
-	given.format = given.format != NULL ? given.format : "html";
+	given.format = given.format != NULL ? given.format : format_of(given.output);
 	given.language = given.language != NULL ? given.language : "en";
 	if (strcmp(given.format, "html") != 0 && strcmp(given.format, "markdown") != 0 && strcmp(given.format, "json") != 0)
 		return ha_command_misuse(&command, "--format is html, markdown or json");

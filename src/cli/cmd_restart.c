@@ -289,14 +289,12 @@ hand_over(const HaConfig *config, HaFault *fault)
 	const HaMember *heir;
 	HaSet serving = ha_config_data_voters(config);
 	HaFault ignored;
-	HaId id;
 	char gid[64];
 	bool closed;
 
 	if (!ha_reach_would_start(&reach, old, fault) || !take_turn(fault))
 		return false;
-	(void) ha_readiness(&leader, &id);
-	heir = ha_config_member(config, id);
+	heir = ha_config_member(config, ha_readiness_successor(&leader));
 	if (heir == NULL)
 		return ha_fault(fault, "restart its server yourself", "nobody can take over from %s", old->name);
 	for (const HaSummary *other = leader.summary; other < leader.summary + leader.summary_count; other++)

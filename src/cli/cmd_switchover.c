@@ -193,10 +193,7 @@ check_followers(HaReach *reach, const HaStatus *leader, const HaMember *target, 
 bool
 ha_switchover_check_heir(HaReach *reach, const HaStatus *leader, HaFault *fault)
 {
-	HaId id;
-
-	(void) ha_readiness(leader, &id);
-	return check_followers(reach, leader, ha_config_member(&leader->config, id), fault);
+	return check_followers(reach, leader, ha_config_member(&leader->config, ha_readiness_successor(leader)), fault);
 }
 
 /* Whom the operator named, or who would be chosen now, 0 = nobody; false with a fault. */
@@ -205,7 +202,7 @@ find_target(const HaStatus *before, HaId *id, HaFault *fault)
 {
 	const HaMember *named;
 
-	(void) ha_readiness(before, id);
+	*id = ha_readiness_successor(before);
 	if (given.to == NULL)
 		return true;
 	named = ha_reach_named(&before->config, given.to, fault);

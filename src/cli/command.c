@@ -95,17 +95,27 @@ ha_command_distance(const char *a, const char *b)
 	return d[m][n];
 }
 
+/* Our option for one of repmgr or patronictl; the same for a member's name that stands alone. */
+static const char *
+in_our_words(const char *word, const char *name)
+{
+	if (word[0] != '-' || strcmp(name, "candidate") == 0)
+		return "to";
+	return strcmp(name, "scheduled") == 0 ? "at" : name;
+}
+
 static void
 not_understood(const HaCommand *command, const char *word)
 {
 	char name[WORD_MAX + 1];
 
 	snprintf(name, sizeof(name), "%.*s", (int) strcspn(word + strspn(word, "-"), "="), word + strspn(word, "-"));
-	for (const HaOption *option = command->options; option->name != NULL && strlen(name) > 2; option++)
+	for (const HaOption *option = command->options; option->name != NULL; option++)
 	{
 		int distance = ha_command_distance(name, option->name);
 
-		if (word[0] != '-' || distance > 1)
+		if (strcmp(in_our_words(word, name), option->name) != 0 &&
+			(word[0] != '-' || distance > 1 || strlen(name) <= 2))
 			continue;
 		if (distance == 0 && word[1] == '-' && option->argument != NULL)
 			ha_command_misuse(command, "\"%.60s\" is not understood without its %s", word, option->argument);

@@ -152,3 +152,13 @@ ha_status_show_json(const HaStatusView *view, const HaReach *reach, bool events)
 	putchar('\n');
 	json_decref(object);
 }
+
+void
+ha_status_show_event_json(const HaStatusView *view, const HaEventRecord *event)
+{
+	json_t *object = event_json(view, event);
+
+	json_dumpf(object, stdout, 0);
+	putchar('\n');
+	json_decref(object);
+}

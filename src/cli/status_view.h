@@ -34,6 +34,9 @@ extern void ha_status_address_text(const char *host, uint16_t port, char text[96
 /* Prints one object; with `events`, what happened, too. */
 extern void ha_status_show_json(const HaStatusView *view, const HaReach *reach, bool events);
 
+/* Prints one of its events, on one line. */
+extern void ha_status_show_event_json(const HaStatusView *view, const HaEventRecord *event);
+
 typedef enum HaStatusColour
 {
 	HA_STATUS_PLAIN,

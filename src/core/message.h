@@ -77,6 +77,10 @@ typedef struct HaToken
 #define HA_BLOCK_REPLAY_STANDS 0x10000 /* it has WAL to replay, nothing holds that up, and yet it does not go on */
 #define HA_BLOCK_CLOSED 0x20000		   /* hot_standby is off: nobody can try whether clients could log in */
 
+/* Causes, for people: each comes together with the block that it explains. */
+#define HA_BLOCK_NO_RELOAD 0x40000 /* of NOT_IN_CHARGE: the postmaster has not passed the reload on */
+#define HA_BLOCK_HELD_UP 0x80000   /* of NO_WAL: replay waits for a query, and so starts no receiver */
+
 /* In the answer to a pre-vote only: it has not reached the end of its WAL since its start. */
 #define HA_BLOCK_RECOVERING 0x400
 

@@ -17,6 +17,7 @@
 #define CONNECT_US (2 * HA_SECOND_US)
 #define GLANCES 200
 #define DRAIN_US (60 * HA_SECOND_US)
+#define STILL_US (11 * HA_SECOND_US) /* a standby reports its replay every ten seconds */
 
 const char *
 ha_load_ask(const HaLoad *load, HaFault *fault, const char *sql)
@@ -131,18 +132,22 @@ ha_load_look(const HaLoad *load, HaLoadStep *step, HaFault *fault)
 	return ok;
 }
 
+/* Not for those that stand still: paused, delayed or stalled. */
 bool
 ha_load_await_standbys(const HaLoad *load, HaFault *fault)
 {
+	static const char behind[] =
+		"SELECT sum(replay_lsn - '0/0') FROM pg_stat_replication WHERE pg_current_wal_lsn() - replay_lsn > 1048576";
 	HaUs until_us = ha_clock_now().mono_us + DRAIN_US;
+	HaUs moved_us = ha_clock_now().mono_us;
 	const char *answer;
+	char last[32] = "";
 
-	while (
-		(answer = ha_load_ask(load, fault,
-							  "SELECT 1 FROM pg_stat_replication WHERE pg_current_wal_lsn() - replay_lsn > 1048576")) !=
-			NULL &&
-		answer[0] != '\0' && ha_clock_now().mono_us < until_us)
+	while ((answer = ha_load_ask(load, fault, behind)) != NULL && answer[0] != '\0' &&
+		   ha_clock_now().mono_us < until_us && ha_clock_now().mono_us - moved_us < STILL_US)
 	{
+		moved_us = strcmp(answer, last) != 0 ? ha_clock_now().mono_us : moved_us;
+		snprintf(last, sizeof(last), "%.31s", answer);
 		if (!ha_process_pause(HA_SECOND_US / 10))
 			return ha_fault(fault, NULL, "interrupted");
 	}

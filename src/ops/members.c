@@ -23,7 +23,8 @@ is_itself_leader(const HaStatus *status, const HaMember *member)
 static bool
 is_delayed(const HaMember *member, const HaSummary *summary)
 {
-	return member->priority == 0 && (summary->blocks & ~(uint32_t) HA_BLOCK_NO_WAL) == HA_BLOCK_APPLY_DELAY;
+	return member->priority == 0 &&
+		(summary->blocks & ~(uint32_t) (HA_BLOCK_NO_WAL | HA_BLOCK_HELD_UP)) == HA_BLOCK_APPLY_DELAY;
 }
 
 static const char *
@@ -203,6 +204,7 @@ ha_members_reason(const HaSummary *summary, HaEventLog log)
 		if (event->key.origin == summary->id &&
 			(strncmp(event->text, HA_MEMBERS_CANT_REJOIN, strlen(HA_MEMBERS_CANT_REJOIN)) == 0 ||
 			 strncmp(event->text, HA_MEMBERS_NEEDS_CLONE, strlen(HA_MEMBERS_NEEDS_CLONE)) == 0 ||
+			 strncmp(event->text, HA_MEMBERS_LOCKS_OUT, strlen(HA_MEMBERS_LOCKS_OUT)) == 0 ||
 			 strncmp(event->text, HA_MEMBERS_MISCONFIGURED, strlen(HA_MEMBERS_MISCONFIGURED)) == 0))
 			return event->text;
 	}
@@ -217,6 +219,8 @@ ha_members_remedy(uint32_t blocks)
 {
 	if (blocks & HA_BLOCK_WENT_BACK)
 		return "remove it with pg_haops leave, and join it anew";
+	if (blocks & HA_BLOCK_NO_RELOAD)
+		return "look at the state of its postmaster with ps; if that hangs, kill it, and start the server";
 	if (blocks & HA_BLOCK_NOT_IN_CHARGE)
 		return "let its postgresql.conf end with the lines of pg_haops (the last one includes server.conf of its "
 			   "state directory), take synchronous_standby_names out of postgresql.auto.conf, and reload";
@@ -240,7 +244,7 @@ ha_members_remedy(uint32_t blocks)
 		return "it catches up when another member leads; if none is elected, run pg_haops failover --force on the "
 			   "member with the most WAL";
 	if (blocks & HA_BLOCK_MISCONFIGURED)
-		return "mend that file, and reload";
+		return "mend that there, and reload";
 	if (blocks & HA_BLOCK_PAUSED_REPLAY)
 		return "SELECT pg_wal_replay_resume() there ends the pause";
 	if (blocks & HA_BLOCK_APPLY_DELAY)
@@ -252,6 +256,8 @@ ha_members_remedy(uint32_t blocks)
 	if (blocks & HA_BLOCK_LACKS_SLOT)
 		return "let the consumers catch up, or drop their slots; it needs room in max_replication_slots, and the "
 			   "leader's max_slot_wal_keep_size";
+	if (blocks & HA_BLOCK_HELD_UP)
+		return "it goes on when that ends: see haops.long_transactions there, and its max_standby_archive_delay";
 	if (blocks & HA_BLOCK_NO_WAL)
 		return "its log says why; if a record of the leader's WAL is invalid, stop its server, and run pg_haops rejoin "
 			   "--clone there";
@@ -299,7 +305,7 @@ ha_members_next_block(uint32_t blocks, int *bit)
 									   "its WAL can't be rewound",
 									   "its last rejoin failed",
 									   "being copied",
-									   "errors in its configuration files",
+									   "it is not configured to take over",
 									   "still recovering",
 									   "it lacks a replication slot of the leader",
 									   "its data is older than it was",
@@ -307,8 +313,12 @@ ha_members_next_block(uint32_t blocks, int *bit)
 									   "the volume of a tablespace is blank or old",
 									   "it has no room for the replication slot of a member",
 									   "its replay stands still",
-									   "hot_standby is off, so logins can't be tried"};
+									   "hot_standby is off, so logins can't be tried",
+									   "its postmaster passes no reload on",
+									   "a query holds up its replay, so no WAL comes"};
 
+	blocks &= blocks & HA_BLOCK_NO_RELOAD ? ~(uint32_t) HA_BLOCK_NOT_IN_CHARGE : blocks;
+	blocks &= blocks & HA_BLOCK_HELD_UP ? ~(uint32_t) HA_BLOCK_NO_WAL : blocks;
 	for (; *bit < (int) (sizeof(name) / sizeof(name[0])); (*bit)++)
 	{
 		if ((blocks & (UINT32_C(1) << *bit)) != 0)

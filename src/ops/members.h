@@ -50,6 +50,7 @@ extern const HaMember *ha_members_untold(const HaStatus *status, HaEventLog log,
 #define HA_MEMBERS_CANT_REJOIN "can't rejoin: "
 #define HA_MEMBERS_NEEDS_CLONE "needs a clone: "
 #define HA_MEMBERS_MISCONFIGURED "its configuration files have errors: "
+#define HA_MEMBERS_LOCKS_OUT "it would not serve as the leader does: "
 
 /* How the event begins by which a member tells where its page is; "http://" or "https://" and HOST:PORT follow. */
 #define HA_MEMBERS_PAGE "its page is at "

@@ -6,6 +6,8 @@
 
 #include "ops/readiness.h"
 
+#define NEAR_BYTES (4 * 1024 * 1024) /* made up for in a small part of the second that a switchover may take */
+
 static const struct
 {
 	const char *english;
@@ -123,4 +125,24 @@ ha_readiness(const HaStatus *status, HaId *best)
 	if (!ha_data_quorum(&config->rule, status->id, left & ha_config_data_voters(config)))
 		return HA_READINESS_NO_DATA_QUORUM;
 	return HA_READINESS_READY;
+}
+
+HaId
+ha_readiness_successor(const HaStatus *status)
+{
+	HaSet heirs = ha_readiness_heirs(status);
+	HaId best;
+	HaLsn replay_lsn;
+
+	(void) ha_readiness(status, &best);
+	if (best == 0)
+		return 0;
+	replay_lsn = ha_status_summary(status, best)->replay_lsn;
+	for (const HaSummary *other = status->summary; other < status->summary + status->summary_count; other++)
+	{
+		if (ha_set_has(heirs, other->id) && other->replay_lsn + NEAR_BYTES >= replay_lsn &&
+			ha_config_member(&status->config, other->id)->priority > ha_config_member(&status->config, best)->priority)
+			best = other->id;
+	}
+	return best;
 }

@@ -33,6 +33,12 @@ typedef enum HaReadiness
 /* `best`: who would win (0 = nobody): the furthest, then the one of highest priority. May be NULL. */
 extern HaReadiness ha_readiness(const HaStatus *status, HaId *best);
 
+/*
+ * Whom a switchover goes to when nobody is named, 0 = nobody. It waits until that member has all WAL, so of those that
+ * are nearly as far as the best one the priority decides.
+ */
+extern HaId ha_readiness_successor(const HaStatus *status);
+
 /* Of a leader's status: all that answer, and could be promoted now. */
 extern HaSet ha_readiness_heirs(const HaStatus *status);
 

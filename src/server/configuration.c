@@ -14,8 +14,10 @@
 #include "io/files.h"
 #include "ops/members.h"
 #include "server/fitness.h"
+#include "replication/syncrep.h"
 #include "server/orders.h"
 #include "server/shmem.h"
+#include "utils/timestamp.h"
 #include "utils/guc.h"
 #include "utils/timestamp.h"
 
@@ -215,4 +217,62 @@ ha_configuration_look(bool reloaded)
 	tried = changed;
 	refused = false;
 	begin(&child);
+}
+
+/* ---- Are the ha worker's orders in force? ---- */
+
+#define NOT_IN_CHARGE_US (5000 * HA_US_PER_MS) /* a reload takes its time */
+
+/*
+ * They are not when server.conf is not included, when synchronous_standby_names stands where it counts more, or when no
+ * reload has come since they were given. Files that can't be read override nothing.
+ */
+static uint32
+find_order_blocks(void)
+{
+	static HaUs wrong_since_us = 0;
+	static HaOrders orders;
+	static TimestampTz reloaded_last_turn = 0;
+	static TimestampTz reloaded_before_orders = 0;
+	uint32 number = orders.number;
+	bool known = ha_box_read(&ha_shmem->orders_box, ha_shmem->orders, &orders, sizeof(orders));
+	bool read = ha_orders_number == (int) orders.number;
+
+	reloaded_before_orders = orders.number != number ? reloaded_last_turn : reloaded_before_orders;
+	reloaded_last_turn = PgReloadTime;
+	if (!known || pg_atomic_read_u32(&ha_shmem->misconfigured) != 0 ||
+		(read && strcmp(SyncRepStandbyNames, orders.sync_names) == 0))
+		wrong_since_us = 0;
+	else if (wrong_since_us == 0)
+		wrong_since_us = ha_clock_boot_us();
+	if (wrong_since_us == 0 || ha_clock_boot_us() - wrong_since_us < NOT_IN_CHARGE_US)
+		return 0;
+	return HA_BLOCK_NOT_IN_CHARGE | (!read && PgReloadTime == reloaded_before_orders ? HA_BLOCK_NO_RELOAD : 0);
+}
+
+uint32
+ha_configuration_order_blocks(void)
+{
+	static uint32 told = 0;
+	uint32 blocks = find_order_blocks();
+
+	if (blocks == told)
+		return blocks;
+	told = blocks;
+	if (blocks == 0)
+		ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_INFO, "the settings that pg_haops keeps are in force again");
+	else if (blocks & HA_BLOCK_NO_RELOAD)
+		ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING,
+					 "its postmaster passes no reload on: this member can't become the leader");
+	else
+	{
+		ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING,
+					 "settings that pg_haops keeps are overridden: this member can't become the leader");
+		ereport(WARNING,
+				errmsg("pg_haops: server.conf is not included, or synchronous_standby_names is not as it stands there"),
+				errdetail("This member can't become the leader."),
+				errhint("postgresql.conf must end with the include of server.conf, and postgresql.auto.conf must"
+						" not set synchronous_standby_names."));
+	}
+	return blocks;
 }

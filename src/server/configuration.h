@@ -31,6 +31,12 @@ extern void ha_configuration_refresh(void);
 /* Has this process not read the last settings that the ha worker has written? */
 extern bool ha_configuration_lacks_orders(void);
 
+/*
+ * Of the maintenance worker, every turn: HA_BLOCK_NOT_IN_CHARGE when those settings have not been in force for some
+ * seconds, with HA_BLOCK_NO_RELOAD if that is the cause; else 0. Tells an event when that changes.
+ */
+extern uint32 ha_configuration_order_blocks(void);
+
 /* The settings on the server's command line, which count more than any file. Only name, value and next are set. */
 extern const ConfigVariable *ha_configuration_command_line(void);
 

@@ -231,16 +231,23 @@ stands_still(const HaNode *node, const HaPg *pg)
 	return now_us - since_us >= NO_WAL_US;
 }
 
+static bool
+is_held_up(void)
+{
+	uint32 proc = pg_atomic_read_u32(&ha_shmem->startup_proc);
+
+	return proc != 0 && ha_replay_is_held_up(&ProcGlobal->allProcs[proc - 1]);
+}
+
 /* A disk or the startup process may hang while WAL still arrives. Less than WHOLE_BYTES may be part of one record. */
 static bool
 replay_stands(const HaPg *pg)
 {
 	static HaLsn last_lsn = 0;
 	static HaUs since_us = 0;
-	uint32 proc = pg_atomic_read_u32(&ha_shmem->startup_proc);
 
 	if (pg->replay_lsn != last_lsn || pg->flush_lsn < pg->replay_lsn + WHOLE_BYTES || pg->blocks != 0 || pg->no_wal ||
-		pg->gap || proc == 0 || ha_replay_is_held_up(&ProcGlobal->allProcs[proc - 1]))
+		pg->gap || pg_atomic_read_u32(&ha_shmem->startup_proc) == 0 || is_held_up())
 		since_us = ha_clock_boot_us();
 	last_lsn = pg->replay_lsn;
 	return ha_clock_boot_us() - since_us >= NO_WAL_US;
@@ -335,6 +342,8 @@ read_standby(HaPg *pg, const HaOrders *orders, const HaNode *node)
 		pg->blocks |= HA_BLOCK_INCONSISTENT;
 	if (replay_stands(pg))
 		pg->told_blocks |= HA_BLOCK_REPLAY_STANDS;
+	if (pg->no_wal && !alive && is_held_up())
+		pg->told_blocks |= HA_BLOCK_HELD_UP;
 }
 
 static void
@@ -346,7 +355,7 @@ read_primary(HaPg *pg)
 	pg->state = HA_PG_PRIMARY;
 	pg->checkpointed = pg_atomic_read_u32(&ha_shmem->checkpoint_tli) == pg->tli;
 	pg->copies = ha_holders_copies();
-	pg->told_blocks = pg_atomic_read_u32(&ha_shmem->config_blocks) & HA_BLOCK_NOT_IN_CHARGE;
+	pg->told_blocks = pg_atomic_read_u32(&ha_shmem->config_blocks) & (HA_BLOCK_NOT_IN_CHARGE | HA_BLOCK_NO_RELOAD);
 	pg->told_blocks |= pg_atomic_read_u32(&ha_shmem->tablespace_blocks);
 	pg->told_blocks |= pg_atomic_read_u32(&ha_shmem->slots_full) != 0 ? HA_BLOCK_SLOTS_FULL : 0;
 }

@@ -60,61 +60,13 @@
 #define CHECKPOINT_POLL_MS 50
 #define LOGIN_AGAIN_US (15 * 1000 * HA_US_PER_MS) /* after a failure */
 #define LOGIN_EVERY_US (600 * 1000 * HA_US_PER_MS)
-#define NOT_IN_CHARGE_US (5000 * HA_US_PER_MS)
 
 /* ---- Settings ---- */
-
-/*
- * The settings that the ha worker ordered are not in force: server.conf is not included, or
- * synchronous_standby_names stands where it counts more. Followed for a while: a reload takes its time. Files that
- * can't be read override nothing.
- */
-static bool
-in_charge(void)
-{
-	static HaUs wrong_since_us = 0;
-	static HaOrders orders;
-	HaUs now_us = ha_clock_now().boot_us;
-
-	if (pg_atomic_read_u32(&ha_shmem->misconfigured) != 0 ||
-		!ha_box_read(&ha_shmem->orders_box, ha_shmem->orders, &orders, sizeof(orders)) ||
-		(ha_orders_number == (int) orders.number && strcmp(SyncRepStandbyNames, orders.sync_names) == 0))
-	{
-		wrong_since_us = 0;
-		return true;
-	}
-	if (wrong_since_us == 0)
-		wrong_since_us = now_us;
-	return now_us - wrong_since_us < NOT_IN_CHARGE_US;
-}
-
-static void
-complain_about_charge(bool charge)
-{
-	static bool said = false;
-
-	if (charge == !said)
-		return;
-	said = !charge;
-	if (charge)
-	{
-		ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_INFO, "the settings that pg_haops keeps are in force again");
-		return;
-	}
-	ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING,
-				 "settings that pg_haops keeps are overridden: this member can't become the leader");
-	ereport(WARNING,
-			(errmsg("pg_haops: server.conf is not included, or synchronous_standby_names is not as it stands there"),
-			 errdetail("This member can't become the leader."),
-			 errhint("postgresql.conf must end with the include of server.conf, and postgresql.auto.conf must"
-					 " not set synchronous_standby_names.")));
-}
 
 static void
 publish_settings(void)
 {
 	static bool said = false;
-	bool charge = in_charge();
 	HaTimes times;
 	bool fits;
 
@@ -132,8 +84,7 @@ publish_settings(void)
 	pg_atomic_write_u32(&ha_shmem->opening_limit_ms,
 						ha_guc_hook[HA_HOOK_OPENING][0] == '\0' ? 0 :
 																  (uint32) ha_guc_hook_timeout_ms + OPENING_SPARE_MS);
-	complain_about_charge(charge);
-	pg_atomic_write_u32(&ha_shmem->config_blocks, ha_facts_config_blocks() | (charge ? 0 : HA_BLOCK_NOT_IN_CHARGE));
+	pg_atomic_write_u32(&ha_shmem->config_blocks, ha_facts_config_blocks() | ha_configuration_order_blocks());
 }
 
 /*

@@ -23,6 +23,14 @@ $cluster->sql($leader, 'CREATE EXTENSION IF NOT EXISTS pg_haops');
 $cluster->until_true(sub { found($leader) eq '' && found($standby) eq '' }, 'nothing is found in a sound cluster');
 pass('RT3 a sound cluster has no finding, on the leader and on a standby');
 
+$cluster->sql($leader, $_) for "CREATE TABLE t WITH (autovacuum_enabled = off) AS
+	SELECT 'x' AS words FROM generate_series(1, 20000)", 'ANALYZE t',
+  "TRUNCATE t; INSERT INTO t SELECT repeat('x', 300) FROM generate_series(1, 20000)", 'VACUUM t',
+  	'CREATE TABLE done ()';
+$cluster->until_true(sub { $cluster->sql($standby, "SELECT to_regclass('done')") }, 'a table is loaded anew');
+is($cluster->sql($_, "SELECT verdict FROM haops.table_bloat WHERE \"table\" = 't'"), 'uncertain', "no bloat on $_")
+  for $leader, $standby;
+
 $cluster->kill_postmaster($other);
 $cluster->until_true(sub { found($leader) =~ /cluster_members (?:warning|critical) member $other/ },
 	'the leader finds the lost member');

@@ -93,7 +93,7 @@ is(sql("BEGIN; CREATE OR REPLACE FUNCTION haops_internal.lack_of_space(bytes num
 sql('CREATE TABLE parts (i int REFERENCES t) PARTITION BY LIST (i); CREATE TABLE part PARTITION OF parts DEFAULT;
 	INSERT INTO parts SELECT i FROM t; ANALYZE parts');
 is(found('unindexed_foreign_keys',
-		"count(*) || '|' || bool_and(fix ~ '^CREATE INDEX CONCURRENTLY ON public.part .*lock_timeout')"),
+		"count(*) || '|' || bool_and(fix ~ '^CREATE INDEX CONCURRENTLY .* ON public.part .*lock_timeout')"),
 	'1|true', 'RM5 no statement that keeps all writers of a partitioned table waiting');
 
 # ---- RM6: work that takes long ----

@@ -85,7 +85,10 @@ sql('CREATE TABLE item (id int, kind int, day int, owner int);
 for ([ 'SELECT * FROM item WHERE kind = 1 ORDER BY day DESC LIMIT 5', qr/ON public.item \(kind, day\)$/m, 'an order' ],
 	[ 'SELECT * FROM item i JOIN customer c ON c.id = i.owner WHERE c.id BETWEEN 1 AND 3', qr/item \(owner\)$/m,
 		'a join' ],
-	[ 'SELECT day / 7 FROM item GROUP BY day / 7', qr/two parameters of one constant/, 'GROUP BY' ])
+	[ 'SELECT kind % 2, sum(day) FROM item WHERE owner = 7 GROUP BY id, kind % 2 ORDER BY kind % 2',
+		qr/item \(owner\)$/m,
+		'GROUP BY an expression with a constant' ],
+	[ 'SELECT day / 7 FROM item GROUP BY ROLLUP (day / 7)', qr/a parameter of a constant/, 'else it says why' ])
 {
 	sql('SELECT pg_stat_statements_reset()');
 	sql($_->[0]);
@@ -154,7 +157,7 @@ is(offered('t = $1 AND state = $2'), '', 'and none where a partial one may fit')
 sql(q{DROP TABLE note; CREATE TABLE amount (n numeric PRIMARY KEY, t text UNIQUE);
 	CREATE TABLE paid (n int REFERENCES amount, t varchar(5) REFERENCES amount (t))});
 is(sql(q{SELECT count(*), min(create_statement) FROM haops.unindexed_foreign_keys WHERE "table" = 'paid'}),
-	'2|CREATE INDEX CONCURRENTLY ON public.paid (t)', 'an index is offered where it serves');
+	'2|CREATE INDEX CONCURRENTLY paid_t_idx ON public.paid (t)', 'an index is offered where it serves');
 is(sql(q{SELECT count(create_statement) FROM haops.unindexed_foreign_keys WHERE "table" = 'paid'}), 1, 'only there');
 sql(q{CREATE SEQUENCE wide MINVALUE -9223372036854775808 START 1; CREATE SEQUENCE turn START 100000;
 	CREATE TABLE numbered (i int DEFAULT nextval('wide'), shard smallint DEFAULT nextval('turn') % 16);

@@ -115,6 +115,17 @@ sql("CREATE TABLE wide (i bigserial PRIMARY KEY); CREATE TABLE narrow (i int REF
 	SELECT setval('wide_i_seq', 2147483000)");
 is(found('sequences', 'narrow', 'severity'), 'critical', 'or with a column that references it');
 
+sql("CREATE SEQUENCE drawn; CREATE DOMAIN ticket AS int DEFAULT nextval('drawn'); CREATE TABLE tickets (i ticket);
+	SELECT setval('drawn', 2147483000)");
+is(found('sequences', 'tickets', 'severity'), 'critical', 'or with one that takes its default from a domain');
+
+sql("CREATE DOMAIN smaller AS small; CREATE TABLE child_t_idx (); CREATE TABLE child (t smaller REFERENCES t);
+	INSERT INTO child SELECT 1 FROM generate_series(1, 20000); ANALYZE child");
+my $of_child = "SELECT count(*) FROM pg_indexes WHERE tablename = 'child'";
+mends('unindexed_foreign_keys', 'child', $of_child);
+paste((found('unindexed_foreign_keys', 'child', 'fix') . ";\n") x 2);
+is(sql($of_child), 1, 'a fix that is pasted twice builds one index');
+
 sql("SELECT pg_create_logical_replication_slot('$long', 'pgoutput')");
 sql($_) for ("SELECT pg_logical_emit_message(false, '', ''), pg_switch_wal()") x 4, 'CHECKPOINT';
 

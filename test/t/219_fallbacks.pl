@@ -45,4 +45,16 @@ $story->wrong('odd', x => 99);
 $story->until_taken('feishu:other', qr/x is at 99/);
 $story->channel(web => 'webhook');
 ok($story->until_taken('webhook:web', qr/x is at 99/), 'a channel that is back hears that it has become critical');
+
+$story->channel(web => [ 'webhook', 'resolved = off' ]);
+$story->until_sql("SELECT NOT resolved FROM haops.alert_channel WHERE name = 'web'", 'it takes no ends');
+waits('two', 2, 'broken', 'resolved', 'failed');
+is(kinds_for('web'), '', 'and gets none as a fallback');
+
+my $cluster = $story->cluster;
+like(join('', $cluster->run(qw(psql -X -d postgres -h), $cluster->dir, '-p', $cluster->node('n1')->{port}, '-c',
+	"UPDATE haops.alert_rule SET summary = '{thing} {thign}', inhibited_by = '{dsik}' WHERE name = 'odd'")),
+	qr/^(?!.*\{thing).*\{thign\} is no label.*"dsik", which is no rule/s, 'what is misspelled in a rule is named');
+$story->drop_channel($_) for qw(web other);
+$story->until_sql("SELECT bool_and(note ~ 'nobody is told') FROM haops.alerts", 'without a channel the alerts say so');
 done_testing();

@@ -131,6 +131,13 @@ test_the_furthest_wins(void **state)
 	expect(HA_READINESS_READY, 3);
 	n2->position.lsn++;
 	expect(HA_READINESS_READY, 2);
+
+	/* A switchover waits for the one of higher priority, unless that is far behind. */
+	n2->replay_lsn = n2->position.lsn;
+	w3->replay_lsn = w3->position.lsn;
+	assert_int_equal(ha_readiness_successor(&status), 3);
+	w3->replay_lsn -= 16 * 1024 * 1024;
+	assert_int_equal(ha_readiness_successor(&status), 2);
 }
 
 static void

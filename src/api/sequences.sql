@@ -1,0 +1,95 @@
+-- sequences.sql: how much of each sequence is used. The view waits for no lock; its C stands in health.c.
+
+CREATE FUNCTION haops_internal.sequence_value(sequence oid, OUT last_value bigint, OUT reason text)
+LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED
+AS 'MODULE_PATHNAME', 'ha_api_sequence_value';
+COMMENT ON FUNCTION haops_internal.sequence_value(oid) IS
+'last value of a sequence; NULL with the reason if there is none, or if the sequence is locked';
+
+CREATE VIEW haops.sequences AS
+	SELECT n.nspname AS schema, c.relname AS "sequence", c.oid AS relation,
+		CASE WHEN a.attnum IS NOT NULL THEN format('%I.%I.%I', tn.nspname, t.relname, a.attname) END AS "column",
+		v.last_value, l.largest AS "limit", s.seqincrement AS increment, s.seqcycle AS cycles,
+		CASE WHEN s.seqcycle AND l.largest = CASE WHEN s.seqincrement > 0 THEN s.seqmax ELSE s.seqmin END
+				OR v.last_value IS NULL THEN NULL
+			ELSE round(100 * (v.last_value::numeric - l.start) / nullif(l.largest::numeric - l.start, 0), 2)
+		END AS percent,
+		CASE WHEN v.last_value IS NULL THEN v.reason
+			WHEN s.seqcycle AND l.largest = CASE WHEN s.seqincrement > 0 THEN s.seqmax ELSE s.seqmin END THEN 'cycles'
+			WHEN l.largest <> CASE WHEN s.seqincrement > 0 THEN s.seqmax ELSE s.seqmin END
+				THEN 'the type of the column ends before the sequence'
+			WHEN a.atttypid = 20 AND s.seqtypid <> 20
+				THEN 'the sequence ends before the column: ALTER SEQUENCE can widen it' END AS note
+	FROM pg_catalog.pg_sequence s
+	JOIN pg_catalog.pg_class c ON c.oid = s.seqrelid
+	JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
+	LEFT JOIN LATERAL (WITH feeds AS (
+		SELECT d.refobjid AS relid, d.refobjsubid AS attnum
+		FROM pg_catalog.pg_depend d
+		WHERE d.classid = 'pg_catalog.pg_class'::regclass AND d.objid = c.oid AND d.deptype IN ('a', 'i')
+			AND d.refclassid = 'pg_catalog.pg_class'::regclass AND d.refobjsubid > 0
+		UNION
+		SELECT ad.adrelid, ad.adnum
+		FROM pg_catalog.pg_depend d
+		JOIN pg_catalog.pg_attrdef ad ON ad.oid = d.objid
+		WHERE d.classid = 'pg_catalog.pg_attrdef'::regclass AND d.refclassid = 'pg_catalog.pg_class'::regclass
+			AND d.refobjid = c.oid AND ad.adbin::text ~ ':funcid 1574 ' AND ad.adbin::text !~ 'OPEXPR' -- plain nextval
+			AND ad.adbin::text !~ ':funcid (?!1574 )[0-9]+ [^{]*:funcformat 0 ' -- and no call but casts
+			AND NOT EXISTS (SELECT FROM pg_catalog.pg_inherits h		-- its parent stands for it
+				JOIN pg_catalog.pg_attrdef pd ON pd.adrelid = h.inhparent
+				WHERE h.inhrelid = ad.adrelid AND pg_catalog.strpos(pd.adbin::text, ':funcid 1574 ') > 0
+					AND c.oid IN (SELECT x.refobjid FROM pg_catalog.pg_depend x
+						WHERE x.classid = d.classid AND x.objid = pd.oid OFFSET 0))
+		UNION
+		SELECT u.objid, u.objsubid -- by the default of a domain
+		FROM pg_catalog.pg_depend d
+		JOIN pg_catalog.pg_type y ON (y.tableoid, y.oid) = (d.classid, d.objid)
+			AND y.typdefault ~ '^nextval[(][^(]*[)]$'
+		JOIN pg_catalog.pg_depend u ON (u.refclassid, u.refobjid, u.classid) = (y.tableoid, y.oid, c.tableoid)
+		JOIN pg_catalog.pg_class t ON t.oid = u.objid AND t.relkind IN ('r', 'p') AND NOT t.relispartition
+		JOIN pg_catalog.pg_attribute a ON (a.attrelid, a.attnum) = (u.objid, u.objsubid) AND NOT a.atthasdef
+		WHERE (d.refclassid, d.refobjid) = (c.tableoid, c.oid))
+		TABLE feeds
+		UNION
+		SELECT k.conrelid, k.conkey[1] -- a narrower column that references it ends first
+		FROM feeds f
+		JOIN pg_catalog.pg_depend r ON (r.refclassid, r.refobjid, r.refobjsubid)
+			= ('pg_catalog.pg_class'::regclass, f.relid, f.attnum)
+		JOIN pg_catalog.pg_constraint k ON r.classid = 'pg_catalog.pg_constraint'::regclass AND k.oid = r.objid
+		WHERE k.confrelid = f.relid AND k.confkey = ARRAY[f.attnum::smallint] AND k.conparentid = 0
+			AND (SELECT attlen FROM pg_catalog.pg_attribute WHERE attrelid = k.conrelid AND attnum = k.conkey[1])
+				< (SELECT attlen FROM pg_catalog.pg_attribute WHERE attrelid = k.confrelid AND attnum = k.confkey[1])
+		) AS used ON true
+	LEFT JOIN pg_catalog.pg_attribute a ON a.attrelid = used.relid AND a.attnum = used.attnum AND NOT a.attisdropped
+	LEFT JOIN pg_catalog.pg_class t ON t.oid = a.attrelid
+	LEFT JOIN pg_catalog.pg_namespace tn ON tn.oid = t.relnamespace
+	LEFT JOIN LATERAL ( -- a domain has the output function of its base type: int2out, int4out, numeric_out
+		SELECT CASE y.typoutput::oid WHEN 39 THEN 32767 WHEN 43 THEN 2147483647
+			WHEN 1702 THEN CASE WHEN m > 0 AND (m >> 16) - (m & 2047) BETWEEN 1 AND 18
+				THEN (10::numeric ^ ((m >> 16) - (m & 2047)))::bigint - 1 END END AS most
+		FROM pg_catalog.pg_type y, LATERAL (SELECT greatest(a.atttypmod, y.typtypmod) - 4) AS p (m)
+			WHERE y.oid = a.atttypid) AS w ON true
+	CROSS JOIN LATERAL (
+		SELECT CASE WHEN s.seqincrement > 0 THEN greatest(s.seqmin, least(s.seqstart, 0))
+				ELSE least(s.seqmax, greatest(s.seqstart, 0)) END AS start,
+			CASE WHEN s.seqincrement > 0
+				THEN least(s.seqmax, w.most)
+				ELSE greatest(s.seqmin, -w.most - 1)
+			END AS largest) AS l
+	CROSS JOIN LATERAL haops_internal.sequence_value(c.oid) AS v
+	ORDER BY percent DESC NULLS LAST;
+COMMENT ON VIEW haops.sequences IS 'how much of each sequence is used, with respect to the type of its column';
+COMMENT ON COLUMN haops.sequences.schema IS 'schema of the sequence';
+COMMENT ON COLUMN haops.sequences."sequence" IS 'name of the sequence';
+COMMENT ON COLUMN haops.sequences.relation IS 'OID of the sequence';
+COMMENT ON COLUMN haops.sequences."column" IS 'column that takes its values; NULL: not known';
+COMMENT ON COLUMN haops.sequences.last_value IS 'last value returned; NULL: see note';
+COMMENT ON COLUMN haops.sequences."limit" IS 'last possible value of the sequence or the column';
+COMMENT ON COLUMN haops.sequences.increment IS 'difference between two values';
+COMMENT ON COLUMN haops.sequences.cycles IS 'whether the sequence starts again at its end';
+COMMENT ON COLUMN haops.sequences.percent IS
+'percentage of the values used; NULL: the sequence cycles or was never used';
+COMMENT ON COLUMN haops.sequences.note IS 'additional information';
+
+GRANT SELECT ON haops.sequences TO pg_monitor, haops_operator;
+GRANT EXECUTE ON FUNCTION haops_internal.sequence_value(oid) TO pg_monitor, haops_operator;
