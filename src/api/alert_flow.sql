@@ -33,8 +33,10 @@ BEGIN
 	SELECT r.alert_id, r.transition, c.channel, CASE WHEN told.content IS NULL THEN 'firing'
 			WHEN r.kind <> 'untold' THEN r.kind WHEN told.severity = 'critical' THEN 'eased' ELSE 'firing' END,
 		r.severity, CASE WHEN r.kind <> 'resolved' THEN r.content ELSE told.content || r.content
+			|| jsonb_strip_nulls(jsonb_build_object('summary', told.content -> 'last_seen'))
 			|| jsonb_build_object('labels', told.content -> 'labels', 'zh',
-				(told.content -> 'zh') || (r.content -> 'zh')) END
+				(told.content -> 'zh') || (r.content -> 'zh')
+				|| jsonb_strip_nulls(jsonb_build_object('summary', told.content #> '{zh, last_seen}'))) END
 	FROM jsonb_to_recordset(round -> 'notifications') AS r (alert_id text, transition integer, kind text, severity text,
 			channels text[], but text[], content jsonb)
 	CROSS JOIN LATERAL (

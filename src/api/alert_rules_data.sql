@@ -23,12 +23,15 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'{node}：{name} 的 {limit} 个连接已用 {used} 个',
 	'该角色或数据库设有连接数上限。达到上限后新连接会被拒绝。',
 	'TABLE haops.connections;'),
-(true, 'lock_wait', 'warning', '>', 60, 300, NULL, 'seconds',
+-- Clients with a timeout give up and come again, so their waits alone would begin and end it while the lock is held.
+(true, 'lock_wait', 'warning', '>', 60, 300, 15, 'seconds',
 	'0', '30 s', '15 s', 'leader', '{database, username}', '{prepared_transaction}', '{session}',
 	$$SELECT coalesce(b.database, '-') AS database, coalesce(b.username, '-') AS username, coalesce(b.pid::text,
-		CASE WHEN b.gid ~ '^[0-9]+$' THEN 'gid ' ELSE '' END || b.gid, '-') AS session, b.blocked, extract(epoch
-			FROM b.waits_total)::int AS value, now() - b.longest_wait
-		AS since, coalesce(b.remedy, 'TABLE haops.lock_tree') AS remedy FROM haops.blockers b$$,
+		CASE WHEN b.gid ~ '^[0-9]+$' THEN 'gid ' ELSE '' END || b.gid, '-') AS session, b.blocked,
+		floor(extract(epoch FROM greatest(b.waits_total, CASE WHEN b.xact_age > '60 s' THEN '60 s' ELSE b.xact_age END,
+			(SELECT now() - a.state_change FROM pg_stat_activity a
+				WHERE a.pid = b.pid AND b.blocked >= 3 AND b.waits_total >= '3 s'))))::int AS value,
+		now() - b.longest_wait AS since, coalesce(b.remedy, 'TABLE haops.lock_tree') AS remedy FROM haops.blockers b$$,
 	'{node}: session {session} holds a lock; sessions that wait: {blocked}',
 	'It is of user {username} in database {database}. The others wait until its transaction ends. haops.blockers '
 	'says what it does, and whether it can be ended without harm.',
@@ -118,8 +121,9 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'查询不会使用它，却可能增加写入成本。视图中有修复或删除它的语句。',
 	'TABLE haops.invalid_indexes;'),
 (true, 'checkpoints_requested', 'warning', '>', 50, NULL, 40, 'percent',
-	'0', '1 min', '10 min', 'leader', '{}', '{}', '{}',
-	$$SELECT c.by_wal_percent AS value FROM haops.checkpoints c WHERE c.enough_to_judge$$,
+	'0', '1 min', '10 min', 'leader', '{leader}', '{}', '{}',
+	$$SELECT (SELECT m.member FROM haops.cluster m WHERE m.this_server) AS leader, c.by_wal_percent AS value
+		FROM haops.checkpoints c WHERE c.enough_to_judge$$,
 	'{node}: {value} of the checkpoints come before their time',
 	'WAL comes faster than max_wal_size allows, and each checkpoint makes more of it. Raise that if the disk has '
 	'room.',

@@ -96,38 +96,48 @@ has_constants_only(List *args)
 	return true;
 }
 
+static Node *
+parameter_for(Node *node, const char *words, Stand *stand)
+{
+	Param *param = makeNode(Param);
+
+	param->paramkind = PARAM_EXTERN;
+	param->paramid = ++stand->parameters;
+	param->paramtype = exprType(node);
+	param->paramtypmod = -1;
+	param->paramcollid = exprCollation(node);
+	param->location = -1;
+	appendStringInfo(&stand->attempt->note, "%s$%d stands for %s", stand->attempt->note.len > 0 ? "; " : "",
+					 param->paramid, words);
+	return (Node *) param;
+}
+
 /*
  * A function of the users' that the planner would call, because nothing in it changes from row to row, is a value that
  * is not known, like a parameter: so the commonest case, WHERE tenant = current_tenant(), has a plan. One that returns
- * a row stays: where it stands in FROM, nothing else may.
+ * a row stays: where it stands in FROM, nothing else may. Nor is current_user known, for NOBODY plans.
  */
 static Node *
 stand_in(Node *node, Stand *stand)
 {
 	FuncExpr *call;
-	Param *param;
 
 	if (node == NULL)
 		return NULL;
 	if (IsA(node, Query))
 		return (Node *) query_tree_mutator((Query *) node, stand_in, stand, 0);
 	node = expression_tree_mutator(node, stand_in, stand);
+	if (IsA(node, SQLValueFunction) &&
+		(((SQLValueFunction *) node)->op == SVFOP_CURRENT_USER ||
+		 ((SQLValueFunction *) node)->op == SVFOP_CURRENT_ROLE || ((SQLValueFunction *) node)->op == SVFOP_USER))
+		return parameter_for(node, "current_user", stand);
 	if (!IsA(node, FuncExpr))
 		return node;
 	call = (FuncExpr *) node;
 	if (call->funcretset || type_is_rowtype(call->funcresulttype) || !has_constants_only(call->args) ||
 		!ha_explain_guard_is_foreign(call->funcid) || func_volatile(call->funcid) == PROVOLATILE_VOLATILE)
 		return node;
-	param = makeNode(Param);
-	param->paramkind = PARAM_EXTERN;
-	param->paramid = ++stand->parameters;
-	param->paramtype = call->funcresulttype;
-	param->paramtypmod = -1;
-	param->paramcollid = call->funccollid;
-	param->location = -1;
-	appendStringInfo(&stand->attempt->note, "%s$%d stands for %s", stand->attempt->note.len > 0 ? "; " : "",
-					 param->paramid, format_procedure(call->funcid));
-	return (Node *) param;
+	return parameter_for(node, format_procedure(call->funcid), stand);
 }
 
 /* ---- One attempt ---- */

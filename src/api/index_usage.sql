@@ -2,10 +2,10 @@
 
 CREATE TABLE haops_internal.index_usage_member (
 	member text PRIMARY KEY, is_primary boolean NOT NULL, counted_since timestamptz, taken_at timestamptz, fault text,
-	fed_other_at timestamptz);
+	fed_other_at timestamptz, in_database oid);
 COMMENT ON TABLE haops_internal.index_usage_member IS
 'members whose index counters were sampled, the start of these counters, and when a standby that is no member
-followed them last';
+followed them last; a copy of a database has these rows, and not its counters';
 
 CREATE TABLE haops_internal.index_usage (
 	member text NOT NULL, index_relation oid NOT NULL, scans bigint NOT NULL, tuples_read bigint NOT NULL,
@@ -91,17 +91,18 @@ SET search_path = pg_catalog, pg_temp
 AS $$
 DECLARE
 	answer json;
+	here oid := (SELECT oid FROM pg_database WHERE datname = current_database());
 BEGIN
 	-- The counters of a member go with it. What it has used, or may have since its last sample, is watched anew.
-	UPDATE haops_internal.index_seen SET seen_at = clock_timestamp() WHERE EXISTS (
-		SELECT FROM haops_internal.index_usage_member m
-		WHERE m.member NOT IN (SELECT d.member FROM haops_internal.data_members() d));
 	DELETE FROM haops_internal.index_usage_member m
-	WHERE m.member NOT IN (SELECT d.member FROM haops_internal.data_members() d);
+	WHERE m.member NOT IN (SELECT d.member FROM haops_internal.data_members() d) OR m.in_database <> here;
+	IF FOUND THEN
+		UPDATE haops_internal.index_seen SET seen_at = clock_timestamp();
+	END IF;
 	DELETE FROM haops_internal.index_usage u
-	WHERE u.member NOT IN (SELECT d.member FROM haops_internal.data_members() d);
-	INSERT INTO haops_internal.index_usage_member AS m
-	SELECT d.member, d.this_server FROM haops_internal.data_members() d
+	WHERE u.member NOT IN (SELECT m.member FROM haops_internal.index_usage_member m);
+	INSERT INTO haops_internal.index_usage_member AS m (member, is_primary, in_database)
+	SELECT d.member, d.this_server, here FROM haops_internal.data_members() d
 	ON CONFLICT (member) DO UPDATE SET is_primary = excluded.is_primary WHERE m.is_primary <> excluded.is_primary;
 
 	-- When an index that was in use goes, or its partition, its queries turn to the others: their past says nothing.
@@ -154,7 +155,8 @@ CREATE VIEW haops.unused_indexes AS
 					OR m.taken_at < pg_catalog.clock_timestamp() - interval '1 hour') AS unheard,
 			coalesce((SELECT p.setting FROM pg_catalog.pg_settings p WHERE p.name = 'pg_haops.unused_index_after'),
 				'2592000')::double precision * interval '1 second' AS needed
-		FROM haops_internal.index_usage_member m),
+		FROM haops_internal.index_usage_member m JOIN pg_catalog.pg_database d ON d.oid = m.in_database
+		WHERE d.datname = pg_catalog.current_database()),
 	judged AS (
 		SELECT n.nspname, t.relname AS table_name, c.relname, c.relkind, i.indexrelid, i.indrelid,
 			coalesce(u.scans, 0) AS scans, coalesce(u.tuples_read, 0) AS tuples_read, u.last_scan,
@@ -194,7 +196,8 @@ CREATE VIEW haops.unused_indexes AS
 			WHEN j.scans > 0 THEN 'hardly scanned'
 			WHEN j.serves IS NOT NULL THEN 'serves a foreign key'
 			WHEN j.of_partition THEN 'of a partition'
-			WHEN j.indexrelid IN (SELECT r.covering_relation FROM haops.redundant_indexes r) THEN 'replaces another'
+			WHEN j.indexrelid IN (SELECT coalesce(p.top, r.covering_relation) FROM haops.redundant_indexes r
+				LEFT JOIN up p ON p.leaf = r.covering_relation) THEN 'replaces another'
 			ELSE 'unused' END AS verdict
 		FROM judged j)
 	SELECT v.nspname AS schema, v.table_name AS "table", v.relname AS index, v.verdict,

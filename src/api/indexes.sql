@@ -40,7 +40,8 @@ SET extra_float_digits = 3
 AS $$
 	WITH RECURSIVE whole AS MATERIALIZED (
 		SELECT haops_internal.index_create_statement(index) AS statement,
-			i.indexprs IS NOT NULL OR i.indpred IS NOT NULL AS computes
+			i.indexprs IS NOT NULL OR i.indpred IS NOT NULL AS computes,
+			CASE WHEN i.indexprs IS NOT NULL THEN E';\nANALYZE ' || i.indrelid::regclass END AS statistics
 		FROM pg_index i WHERE i.indexrelid = index AND NOT EXISTS (
 			SELECT FROM pg_depend d, LATERAL (
 				SELECT typowner, typnamespace FROM pg_type WHERE (tableoid, oid) = (d.refclassid, d.refobjid)
@@ -61,7 +62,7 @@ AS $$
 		|| concat((SELECT string_agg(format(E';\nCOMMENT ON INDEX %s IS %L', d.objoid::regclass, d.description), '')
 				FROM pg_description d WHERE d.classoid = 'pg_class'::regclass AND d.objsubid = 0
 					AND d.objoid = ANY (index || ARRAY(SELECT id FROM leaf))),
-			CASE WHEN computes THEN E';\nRESET search_path' END))
+			statistics, CASE WHEN computes THEN E';\nRESET search_path' END))
 	FROM whole, (SELECT count(*), string_agg(creates || E';\n', '' ORDER BY id) AS creates FROM leaf
 		HAVING count(*) = count(creates)) l
 	WHERE strpos(statement, 'ROW(') = 0 -- its constants take the type of whatever stands beside it
@@ -262,13 +263,15 @@ CREATE VIEW haops.unindexed_foreign_keys AS
 						WHERE r.indexrelid = pg_catalog.pg_partition_root(c.oid)))
 					AND NOT EXISTS (SELECT FROM pg_catalog.pg_opclass o
 						WHERE o.oid = ANY (i.indclass) AND NOT o.opcdefault)
-					AND haops_internal.index_serves_key(i.*, k.conkey, k.conpfeqop, false)) AS has_plain
+					AND haops_internal.index_serves_key(i.*, k.conkey, k.conpfeqop, false)) AS has_plain,
+			EXISTS (SELECT FROM pg_catalog.pg_index i WHERE i.indrelid = k.conrelid
+				AND i.indkey::text = pg_catalog.array_to_string(k.conkey, ' ')) AS has_alike
 		FROM part p
 		JOIN pg_catalog.pg_constraint k ON k.oid = p.oid
 		JOIN pg_catalog.pg_class t ON t.oid = k.conrelid AND t.relkind = 'r'),
 	lacking AS (
 		SELECT root, pg_catalog.sum(rows_estimated)::bigint AS rows_estimated,
-			pg_catalog.array_agg(oid) FILTER (WHERE NOT has_plain) AS tables, pg_catalog.bool_or(has_plain)
+			pg_catalog.array_agg(oid) FILTER (WHERE NOT has_plain) AS tables, pg_catalog.bool_or(has_alike)
 				AS takes_over
 		FROM leaf GROUP BY root HAVING pg_catalog.bool_or(lacks))
 	SELECT n.nspname AS schema, t.relname AS "table", k.conname AS constraint,

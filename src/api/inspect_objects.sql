@@ -36,7 +36,7 @@ AS $checks$ VALUES
 (502, 'redundant_indexes', NULL, 'A redundant index slows down writes, and another index does its work.', $q$
 	SELECT 'info' AS severity, format('%I.%I', schema, index) AS object,
 		concat_ws('; ', format('%s, on %I: %s as %I', pg_size_pretty(bytes), "table", why, covered_by),
-			haops_internal.standbys_wait()) AS finding,
+			array_to_string(warnings, '; '), haops_internal.standbys_wait()) AS finding,
 		CASE WHEN warnings IS NULL AND drop_statement LIKE 'DROP INDEX CONCURRENTLY %'
 			AND create_statement IS NOT NULL THEN drop_statement END AS fix,
 		create_statement AS undo, bytes AS weight

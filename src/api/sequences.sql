@@ -41,14 +41,14 @@ CREATE VIEW haops.sequences AS
 					AND c.oid IN (SELECT x.refobjid FROM pg_catalog.pg_depend x
 						WHERE x.classid = d.classid AND x.objid = pd.oid OFFSET 0))
 		UNION
-		SELECT u.objid, u.objsubid -- by the default of a domain
-		FROM pg_catalog.pg_depend d
-		JOIN pg_catalog.pg_type y ON (y.tableoid, y.oid) = (d.classid, d.objid)
-			AND y.typdefault ~ '^nextval[(][^(]*[)]$'
-		JOIN pg_catalog.pg_depend u ON (u.refclassid, u.refobjid, u.classid) = (y.tableoid, y.oid, c.tableoid)
-		JOIN pg_catalog.pg_class t ON t.oid = u.objid AND t.relkind IN ('r', 'p') AND NOT t.relispartition
-		JOIN pg_catalog.pg_attribute a ON (a.attrelid, a.attnum) = (u.objid, u.objsubid) AND NOT a.atthasdef
-		WHERE (d.refclassid, d.refobjid) = (c.tableoid, c.oid))
+		SELECT u.objid, u.objsubid -- by the default of a domain; OFFSET 0 makes that lookups, whatever statistics say
+		FROM (SELECT objid FROM pg_catalog.pg_depend WHERE (refclassid, refobjid) = (c.tableoid, c.oid)
+			AND classid = 'pg_catalog.pg_type'::regclass OFFSET 0) d
+		CROSS JOIN LATERAL (SELECT u.objid, u.objsubid FROM pg_catalog.pg_type y
+			JOIN pg_catalog.pg_depend u ON (u.refclassid, u.refobjid, u.classid) = (y.tableoid, y.oid, c.tableoid)
+			JOIN pg_catalog.pg_class t ON t.oid = u.objid AND t.relkind IN ('r', 'p') AND NOT t.relispartition
+			JOIN pg_catalog.pg_attribute a ON (a.attrelid, a.attnum) = (u.objid, u.objsubid) AND NOT a.atthasdef
+			WHERE y.oid = d.objid AND y.typdefault ~ '^nextval[(][^(]*[)]$' OFFSET 0) u)
 		TABLE feeds
 		UNION
 		SELECT k.conrelid, k.conkey[1] -- a narrower column that references it ends first

@@ -161,8 +161,8 @@ await_back(const HaMember *member, uint64_t run, bool cloned, HaFault *fault)
 		HaUs now_us = ha_clock_now().mono_us;
 
 		if (leader.id == member->id)
-			return ha_fault(fault, "pg_haops events says why", "%s was elected meanwhile, with its old data",
-							member->name);
+			return ha_fault(fault, "pg_haops events says why", "%s was elected meanwhile%s", member->name,
+							cloned ? ", with its old data" : "");
 		tell_waiting(member, began_us);
 		heard_us = strcmp(ha_members_row(&leader, member).state, "silent") != 0 ? now_us : heard_us;
 		if (!ha_process_pause(AGAIN_US))

@@ -67,13 +67,22 @@ await_rule(const HaRequest *request, HaStatus *status, HaFault *fault)
 }
 
 static bool
-has_enough(HaStatus *status, HaFault *fault)
+has_enough(long wanted, HaStatus *status, HaFault *fault)
 {
-	return least == 0 ||
-		(ha_contact_leader(&reach.contact, status, NULL, reach.limit_us, fault) &&
-		 (least < ha_set_count(ha_config_data(&status->config)) ||
-		  ha_fault(fault, "the leader does not count", "there are fewer than %ld standbys: all writes would stop",
-				   least)));
+	HaSet tagged;
+
+	if (wanted == 0)
+		return true;
+	if (!ha_contact_leader(&reach.contact, status, NULL, reach.limit_us, fault))
+		return false;
+	if (least >= ha_set_count(ha_config_data(&status->config)))
+		return ha_fault(fault, "the leader does not count", "there are fewer than %ld standbys: all writes would stop",
+						least);
+	tagged = ha_config_never_sync(&status->config);
+	return tagged == 0 || least > 0 ||
+		ha_set_count(ha_config_data(&status->config) & ~tagged & ~ha_set_of(status->id)) > 0 ||
+		ha_fault(fault, "pg_haops tag NAME none takes the tag away",
+				 "all standbys are never-synchronous: none could take over");
 }
 
 int
@@ -98,7 +107,7 @@ ha_cmd_sync(int argc, char **argv)
 		return code;
 	request.k_wanted = (uint32_t) wanted;
 	request.k_min = (uint32_t) least;
-	ok = has_enough(&status, &fault) &&
+	ok = has_enough(wanted, &status, &fault) &&
 		ha_contact_request(&reach.contact, 0, &request, &reply, reach.limit_us, &fault) &&
 		await_rule(&request, &status, &fault);
 	ha_reach_close(&reach);

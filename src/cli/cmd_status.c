@@ -290,6 +290,8 @@ show_table(const HaStatusView *view)
 			   ha_readiness_text(view->readiness, false));
 	if (view->readiness == HA_READINESS_NO_MAJORITY && view->told.config.member_count == 2)
 		printf("  -> one of two is no majority: add a witness, or a third node\n");
+	if (view->readiness == HA_READINESS_NO_DATA_QUORUM && ha_config_never_sync(&view->told.config) != 0)
+		printf("  -> never-synchronous ones do not count: pg_haops tag NAME none, or sync 0\n");
 	show_stuck_leader(view);
 	show_pause(view);
 	show_raised(&view->told);

@@ -349,7 +349,10 @@ ha_switchover_to(HaReach *reach, const char *name, HaFault *fault)
 bool
 ha_switchover_read_time(const char *text, int64_t *at_us, HaFault *fault)
 {
-	return ha_moment_parse(text, at_us, fault) &&
+	int64_t ahead_us = (text[0] <= '9' ? 1 : 7) * 86400 * 1000 * HA_US_PER_MS; /* the next "02:00", or "Sun 02:00" */
+
+	return (ha_moment_parse_weekly(text, ha_clock_wall_us() + ahead_us, at_us) ||
+			ha_moment_parse(text, at_us, fault)) &&
 		(*at_us >= ha_clock_wall_us() || ha_fault(fault, NULL, "%s is over", ha_moment_text(*at_us).text));
 }
 

@@ -250,7 +250,7 @@ ha_members_remedy(uint32_t blocks)
 	if (blocks & HA_BLOCK_APPLY_DELAY)
 		return "if the delay is meant, say so by pg_haops priority NAME 0; else set recovery_min_apply_delay = 0 there";
 	if (blocks & HA_BLOCK_REPLAY_STANDS)
-		return "look at its disks, and at its startup process in pg_stat_activity; one long record may take its time";
+		return "look at its disks, its log, and its startup process in pg_stat_activity; a long record takes time";
 	if (blocks & HA_BLOCK_SLOTS_FULL)
 		return "drop one of its slots with pg_drop_replication_slot(), or raise max_replication_slots";
 	if (blocks & HA_BLOCK_LACKS_SLOT)

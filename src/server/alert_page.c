@@ -192,6 +192,10 @@ add_words(StringInfo json, const HaBookPage *page, const HaAlertEntry *entry, co
 				 psprintf("%s%s", before,
 						  ha_finding_words(rule, finding, page->node, rule->summary[language], language,
 										   HA_FINDING_SIZE(summary) - strlen(before))));
+	if (before[0] != '\0') /* for its end */
+		ha_book_json(json, "last_seen",
+					 ha_finding_words(rule, finding, page->node, rule->summary[language], language,
+									  HA_FINDING_SIZE(summary)));
 	ha_book_json(json, "description",
 				 ha_finding_words(rule, finding, page->node, rule->description[language], language,
 								  HA_FINDING_SIZE(description)));

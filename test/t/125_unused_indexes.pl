@@ -57,6 +57,15 @@ is(verdict('t_a'), 'insufficient history', 'UN6 an index that no sample has seen
 like(field('why', 't_a'), qr/^not in any sample yet/, 'UN6 and why');
 take();
 is(verdict('t_a'), 'unused', 'no scan');
+sql('UPDATE haops_internal.index_usage_member SET in_database = 1');
+is(verdict('t_a'), 'insufficient history', 'a copy of the database has the samples, and not the counters');
+my $copied = sql('SELECT clock_timestamp()');
+take();
+is(field("counted_since > '$copied'", 't_a'), 't', 'so it is watched anew');
+sql('CREATE INDEX narrow ON parted_1 (j, i); CREATE INDEX wide ON parted (j, i, j)');
+take();
+is(verdict('wide'), 'replaces another', 'an index that replaces that of a partition');
+sql('DROP INDEX narrow, wide');
 is(verdict('t_a', '1h'), 'insufficient history', 'UN6 counters that are younger than the window');
 is(field('drop_statement', 't_a'), 'DROP INDEX CONCURRENTLY public.t_a', 'and what drops it');
 is(sql("SELECT string_agg(index, ' ') FROM haops.unused_indexes WHERE index IN ('t_pkey', 't_u_key', 't_d',

@@ -85,6 +85,7 @@ sql('CREATE TABLE item (id int, kind int, day int, owner int);
 for ([ 'SELECT * FROM item WHERE kind = 1 ORDER BY day DESC LIMIT 5', qr/ON public.item \(kind, day\)$/m, 'an order' ],
 	[ 'SELECT * FROM item i JOIN customer c ON c.id = i.owner WHERE c.id BETWEEN 1 AND 3', qr/item \(owner\)$/m,
 		'a join' ],
+	[ 'SELECT * FROM item WHERE owner = length(current_user)', qr/item \(owner\)$/m, 'current_user' ],
 	[ 'SELECT kind % 2, sum(day) FROM item WHERE owner = 7 GROUP BY id, kind % 2 ORDER BY kind % 2',
 		qr/item \(owner\)$/m,
 		'GROUP BY an expression with a constant' ],

@@ -58,6 +58,7 @@ $story->sql(q{UPDATE haops.alert_rule SET enabled = true, pending_for = '0', eve
 	UPDATE haops.alert_rule SET threshold = 2e7, end_threshold = 2e7, keep_firing_for = '0'
 	WHERE name = 'local_slot_unread';
 	SELECT pg_create_physical_replication_slot('shared', true)});
+$cluster->until_streaming('n3', 'n2');
 $cluster->sql('n3', q{SELECT pg_create_physical_replication_slot('dr_site', true)});
 $story->sql("SELECT pg_switch_wal(); CREATE TABLE more$_ ()") for 1 .. 3;
 ok($story->until_taken('feishu:ops', qr/n3: slot dr_site keeps/), "a standby's own slot is watched");

@@ -1,0 +1,26 @@
+# Clients that give up on a lock and come again: its alert begins once, and ends when the lock goes.
+# Rare: left to CI.
+use strict;
+use warnings;
+use Test::More;
+use HaAlerts;
+
+my $story = HaAlerts->new(receiver => { no_limits => 1 }, channels => { ops => 'feishu' });
+my $cluster = $story->cluster;
+my $holder = $cluster->session('n1');
+
+$story->sql("CREATE TABLE w (); UPDATE haops.alert_rule SET enabled = true, every = '1 s', keep_firing_for = '6 s',
+	threshold = 20 WHERE name = 'lock_wait'");
+$holder->do('BEGIN; LOCK w');
+my @clients = map {
+	$cluster->spawn("client$_", 'env', 'PGOPTIONS=-clock_timeout=3s', qw(psql -X -d postgres -h), $cluster->dir, '-p',
+		$cluster->node('n1')->{port}, ('-c', 'TABLE w') x 100)
+} 1 .. 4;
+ok($story->until_taken('feishu:ops', qr/holds a lock/), 'it is told, though the waits never add up to the threshold');
+kill 'TERM', splice @clients, 1;
+$cluster->pass_time(15);
+is($story->sql("SELECT count(*), count(ended_at) FROM haops.alert_history WHERE rule = 'lock_wait'"), '1|0',
+	'and lasts while one of them still tries');
+$holder->do('COMMIT');
+ok($story->until_taken('feishu:ops', qr/resolved/), 'it ends with the lock');
+done_testing();
