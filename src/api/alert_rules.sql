@@ -158,23 +158,24 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 (true, 'checksum_failure', 'critical', '>', 0, NULL, NULL, NULL,
 	'0', '0', '1 min', 'every node', '{database}', '{}', '{}',
 	$$SELECT coalesce(c.datname::text, 'pg_global') AS database, CASE WHEN c.checksum_failures > 0 THEN 1
-		WHEN CASE c.datid WHEN 0 THEN max(c.stats_reset) OVER () ELSE c.stats_reset END > pg_postmaster_start_time()
+		WHEN CASE WHEN c.datid IN (SELECT oid FROM pg_catalog.pg_database WHERE datallowconn) THEN c.stats_reset
+		ELSE max(c.stats_reset) OVER () END > pg_postmaster_start_time()
 		THEN 0 END AS value, c.checksum_last_failure AS since FROM pg_catalog.pg_stat_database c$$,
 	'{node}: a damaged page was read in database {database}',
-	'Its disk or memory gave back what was not written; the log names the file. If it leads, switch over. Then '
-	'check the machine, and run pg_haops reinit {node}. A restart forgets the count, so the alert stays until you '
-	'run pg_stat_reset() in that database there, after the repair.',
+	'Its disk or memory gave back what was not written; the log names the file. Check the machine. In a cluster: '
+	'switch over if it leads, and run pg_haops reinit {node}; else restore a backup. The alert stays until you run '
+	'pg_stat_reset() in that database there, after the repair.',
 	'{node}：数据库 {database} 读到了损坏的页面',
-	'磁盘或内存返回了错误的数据，文件名见日志。如果它是主库，请先切换。然后检查主机，并执行 pg_haops reinit {node}。'
-	'重启会丢失计数，因此告警会一直保留，直到修复后在该节点的该数据库中执行 pg_stat_reset()。',
+	'磁盘或内存返回了错误的数据，文件名见日志。请检查主机。集群中：如果它是主库请先切换，再执行 pg_haops reinit {node}；'
+	'单机请从备份恢复。告警会一直保留，直到修复后在该节点的该数据库中执行 pg_stat_reset()。',
 	'TABLE haops.checksum_failures;'),
 (true, 'setting_pending', 'info', NULL, NULL, NULL, NULL, NULL, '0', '0', '10 min', 'every node', '{}', '{}', '{}',
 	$$SELECT string_agg(p.name, ', ' ORDER BY p.name) AS names FROM haops.settings_pending p HAVING count(*) > 0$$,
 	'{node}: {names} would change with a restart',
-	'The files say something else than the server does.',
+	'The files say something else than the server does. In a cluster run pg_haops restart --rolling --pending.',
 	'{node}：{names} 等待重启生效',
-	'配置文件与运行值不一致。',
-	'pg_haops restart --rolling --pending'),
+	'配置文件与运行值不一致。集群中请执行 pg_haops restart --rolling --pending。',
+	'TABLE haops.settings_pending;'),
 (true, 'settings_drift', 'warning', '>', 0, NULL, NULL, NULL,
 	'10 min', '1 min', '10 min', 'leader', '{}', '{}', '{}',
 	$$SELECT string_agg(DISTINCT d.name, ', ') AS names, CASE WHEN count(*) > 0 THEN 1 WHEN NOT EXISTS (

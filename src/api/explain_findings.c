@@ -134,21 +134,33 @@ advise(Walk *walk, Plan *scan, HaFinding *index)
 {
 	if (index == NULL)
 		return;
-	index->node = psprintf("Seq Scan on %s", ha_explain_name(relation_of(walk, scan)));
+	index->node = psprintf("%s Scan on %s", IsA(scan, SeqScan) ? "Seq" : "Index",
+						   ha_explain_name(relation_of(walk, scan)));
 	add(walk, index);
 	walk->advised = scan;
 }
 
-static void
-look_at_order(Walk *walk, Sort *sort, const Limit *limit)
+/* 0: there is no limit. */
+static double
+rows_wanted(const Limit *limit)
 {
-	Plan *scan = outerPlan(sort);
 	Const *count = limit != NULL ? (Const *) limit->limitCount : NULL;
 
-	if (count != NULL && is_big_scan(walk, scan) && !(IsA(count, Const) && count->constisnull))
-		advise(walk, scan,
-			   ha_explain_index_for_order(sort, relation_of(walk, scan),
-										  IsA(count, Const) ? (double) DatumGetInt64(count->constvalue) : LIMIT_ROWS));
+	if (count == NULL || !IsA(count, Const))
+		return count != NULL ? LIMIT_ROWS : 0;
+	return count->constisnull ? 0 : (double) DatumGetInt64(count->constvalue);
+}
+
+static void
+look_at_order(Walk *walk, Plan *plan, const Limit *limit)
+{
+	Plan *scan = IsA(plan, Sort) ? outerPlan(plan) : plan;
+	double rows = rows_wanted(limit);
+
+	if (rows > 0 && IsA(plan, Sort) && is_big_scan(walk, scan))
+		advise(walk, scan, ha_explain_index_for_order((Sort *) plan, relation_of(walk, scan), rows));
+	else if (rows > 0 && IsA(plan, IndexScan) && relation_of(walk, scan) >= FirstNormalObjectId)
+		advise(walk, scan, ha_explain_index_for_index_order((IndexScan *) scan, relation_of(walk, scan), rows));
 }
 
 /* A big table is read whole for the few rows that were hashed. Not when all of its rows are wanted anyway. */
@@ -309,7 +321,9 @@ look(Walk *walk, Plan *plan, const Limit *limit)
 			break;
 		case T_Sort:
 			look_at_sort(walk, plan, limit);
-			look_at_order(walk, (Sort *) plan, limit);
+			/* FALLTHROUGH */
+		case T_IndexScan:
+			look_at_order(walk, plan, limit);
 			break;
 		case T_HashJoin:
 			look_at_join(walk, (HashJoin *) plan);
@@ -337,9 +351,9 @@ look(Walk *walk, Plan *plan, const Limit *limit)
 	}
 	foreach (cell, ha_explain_children(plan))
 		look(walk, lfirst(cell),
-			 IsA(plan, Limit)								   ? (Limit *) plan :
-				 IsA(plan, GatherMerge) || IsA(plan, LockRows) ? limit :
-																 NULL);
+			 IsA(plan, Limit)															 ? (Limit *) plan :
+				 IsA(plan, GatherMerge) || IsA(plan, LockRows) || IsA(plan, MergeAppend) ? limit :
+																						   NULL);
 	walk->divisor = divisor;
 }
 

@@ -26,6 +26,8 @@
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 
+#define NOTICEABLE_COST 250 /* as of reading the smallest table that counts as big */
+
 /* ---- Whether it is there ---- */
 
 /* True when the first columns of the index are those wanted, in any order that serves. It can be read backwards. */
@@ -184,14 +186,14 @@ advise(HaFinding *finding, const HaWanted *wanted)
 }
 
 static HaFinding *
-finding_of(HaWanted wanted, double found)
+finding_of(HaWanted wanted, double found, double cost_now)
 {
 	Oid relation = wanted.relation;
 	bool partition = wanted.partition;
 	HaFinding *finding;
 	char *table;
 
-	if (cost_by_index(&wanted, found) > cost_by_scan(&wanted) / 2 || is_there(&wanted))
+	if (cost_by_index(&wanted, found) > cost_now / 2 || is_there(&wanted))
 		return NULL;
 
 	table = ha_explain_name(partition ? llast_oid(get_partition_ancestors(relation)) : relation);
@@ -200,7 +202,7 @@ finding_of(HaWanted wanted, double found)
 	finding->severity = wanted.pages >= 12800 ? "warning" : "info";
 	finding->object = table;
 	finding->relation = relation;
-	finding->figure = psprintf("estimated cost: %.0f, with the index %.0f (%.0f rows of %.0f)", cost_by_scan(&wanted),
+	finding->figure = psprintf("estimated cost: %.0f, with the index %.0f (%.0f rows of %.0f)", cost_now,
 							   cost_by_index(&wanted, found), found, wanted.tuples);
 	advise(finding, &wanted);
 	finding->hypothetical = psprintf("CREATE INDEX ON %s (%s)", ha_explain_name(relation), columns_of(&wanted));
@@ -214,7 +216,7 @@ ha_explain_index(Scan *scan, Oid relation, double rows)
 
 	if (wanted.equal_count == 0 && (wanted.sorted_count == 0 || wanted.others > 0))
 		return NULL;
-	return finding_of(wanted, rows_found(&wanted, rows));
+	return finding_of(wanted, rows_found(&wanted, rows), cost_by_scan(&wanted));
 }
 
 HaFinding *
@@ -222,7 +224,20 @@ ha_explain_index_for_order(Sort *sort, Oid relation, double limit)
 {
 	HaWanted wanted = ha_wanted_by_filter((Scan *) outerPlan(sort), relation);
 
-	return ha_wanted_for_order(&wanted, sort) ? finding_of(wanted, limit) : NULL;
+	return ha_wanted_for_order(&wanted, sort) ? finding_of(wanted, limit, cost_by_scan(&wanted)) : NULL;
+}
+
+/* It stops at the limit, or reads all when fewer rows pass its filter. */
+HaFinding *
+ha_explain_index_for_index_order(IndexScan *scan, Oid relation, double limit)
+{
+	HaWanted wanted = ha_wanted_by_filter(&scan->scan, relation);
+	double rows = Max(scan->scan.plan.plan_rows, 1);
+	double cost_now = scan->scan.plan.total_cost * Min(limit / rows, 1);
+
+	if (cost_now < NOTICEABLE_COST || !ha_wanted_for_index_order(&wanted))
+		return NULL;
+	return finding_of(wanted, Min(limit, rows), cost_now);
 }
 
 HaFinding *
@@ -232,7 +247,7 @@ ha_explain_index_for_join(HashJoin *join, Oid relation)
 
 	if (!ha_wanted_for_join(&wanted, join))
 		return NULL;
-	return finding_of(wanted, wanted.descents * wanted.tuples / Max(wanted.distinct[0], 1));
+	return finding_of(wanted, wanted.descents * wanted.tuples / Max(wanted.distinct[0], 1), cost_by_scan(&wanted));
 }
 
 /* ---- Whether it is that table ---- */

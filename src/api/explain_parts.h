@@ -122,6 +122,7 @@ extern HaFinding *ha_explain_index(Scan *scan, Oid relation, double rows);
 extern HaFinding *ha_explain_index_for_order(Sort *sort, Oid relation, double limit);
 
 /* The same for the scan whose rows are joined with those that were hashed. */
+extern HaFinding *ha_explain_index_for_index_order(IndexScan *scan, Oid relation, double limit);
 extern HaFinding *ha_explain_index_for_join(HashJoin *join, Oid relation);
 
 /* pg_stat_statements does not say in which schema a name was found. Takes the statement back where that is unsure. */

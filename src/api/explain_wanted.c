@@ -7,6 +7,7 @@
 
 #include <math.h>
 
+#include "access/genam.h"
 #include "access/htup_details.h"
 #include "access/stratnum.h"
 #include "catalog/pg_class.h"
@@ -16,6 +17,7 @@
 #include "optimizer/optimizer.h"
 #include "parser/parsetree.h"
 #include "utils/lsyscache.h"
+#include "utils/rel.h"
 #include "utils/syscache.h"
 #include "utils/typcache.h"
 
@@ -265,4 +267,51 @@ ha_wanted_for_join(HaWanted *wanted, const HashJoin *join)
 	wanted->descents = innerPlan(join)->plan_rows;
 	want_equal(wanted, column);
 	return true;
+}
+
+/* Would an index on the bare column sort as this key of an index does? */
+static bool
+is_plain_key(const HaWanted *wanted, Relation index, int key)
+{
+	AttrNumber column = index->rd_index->indkey.values[key];
+	Oid type;
+	int32 modifier;
+	Oid collation;
+
+	if (column <= 0)
+		return false;
+	get_atttypetypmodcoll(wanted->relation, column, &type, &modifier, &collation);
+	return index->rd_indcollation[key] == collation &&
+		index->rd_opfamily[key] == lookup_type_cache(type, TYPECACHE_BTREE_OPFAMILY)->btree_opf;
+}
+
+bool
+ha_wanted_for_index_order(HaWanted *wanted)
+{
+	IndexScan *scan = (IndexScan *) wanted->scan;
+	Relation index = index_open(scan->indexid, AccessShareLock);
+	bool plain = wanted->equal_count > 0 && RelationGetIndexPredicate(index) == NIL && scan->indexorderby == NIL;
+	ListCell *cell;
+
+	foreach (cell, scan->scan.plan.qual)
+		plain = plain && !IsA(lfirst(cell), ScalarArrayOpExpr); /* after IN the rows do not come in order */
+	foreach (cell, scan->indexqualorig)
+	{
+		if (IsA(lfirst(cell), OpExpr))
+			want_clause(wanted, lfirst(cell));
+	}
+	wanted->sorted_count = 0;
+	for (int i = 0; plain && i < index->rd_index->indnkeyatts; i++)
+	{
+		if (ha_wanted_is_equal(wanted, index->rd_index->indkey.values[i]))
+			continue;
+		plain = wanted->sorted_count < HA_WANTED_MAX && is_plain_key(wanted, index, i);
+		if (!plain)
+			break;
+		wanted->option[wanted->sorted_count] = index->rd_indoption[i];
+		wanted->sorted[wanted->sorted_count++] = index->rd_index->indkey.values[i];
+	}
+	index_close(index, AccessShareLock);
+	wanted->in_order = true;
+	return plain && wanted->sorted_count > 0;
 }

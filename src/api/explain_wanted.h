@@ -38,6 +38,9 @@ extern HaWanted ha_wanted_by_filter(Scan *scan, Oid relation);
 extern bool ha_wanted_for_order(HaWanted *wanted, const Sort *sort);
 extern bool ha_wanted_for_join(HaWanted *wanted, const HashJoin *join);
 
+/* The same for a scan that reads an index in its order, and filters: the columns of the filter, then that order. */
+extern bool ha_wanted_for_index_order(HaWanted *wanted);
+
 extern bool ha_wanted_is_equal(const HaWanted *wanted, AttrNumber column);
 
 /* From 0 to 1: how far the rows of the table lie in the order of the index; 0 when that is unknown. */

@@ -293,6 +293,12 @@ COMMENT ON COLUMN haops.checksum_failures.failures IS
 'failures since the last reset of the counters; NULL: checksums are not checked';
 COMMENT ON COLUMN haops.checksum_failures.last_failure IS 'time of the last failure';
 
+CREATE FUNCTION haops_internal.is_in_files(name text) RETURNS boolean
+LANGUAGE sql VOLATILE STRICT PARALLEL RESTRICTED SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $$ SELECT EXISTS (SELECT FROM pg_show_all_file_settings() f WHERE lower(f.name) = lower($1)) $$;
+COMMENT ON FUNCTION haops_internal.is_in_files(text) IS 'whether a configuration file has a line for this setting';
+
 CREATE VIEW haops.settings_pending AS
 	SELECT s.name, s.setting, s.unit, s.context, f.setting AS file_setting, f.sourcefile AS file, f.sourceline AS line,
 		'needs a restart' AS reason
@@ -300,7 +306,8 @@ CREATE VIEW haops.settings_pending AS
 	LEFT JOIN LATERAL (
 		SELECT p.setting, p.sourcefile, p.sourceline FROM haops_internal.file_settings() p
 		WHERE p.name = s.name ORDER BY p.seqno DESC LIMIT 1) AS f ON true
-	WHERE s.pending_restart AND (s.source <> 'default' OR f.sourcefile IS NOT NULL) -- else its line is gone again
+	WHERE CASE WHEN s.pending_restart
+			THEN s.source <> 'default' OR haops_internal.is_in_files(s.name) END -- else its line is gone again
 		AND NOT (s.source = 'override' AND s.name ~ '^recovery_target'); -- a member has none, whatever the files say
 COMMENT ON VIEW haops.settings_pending IS 'settings whose new value needs a restart of the server';
 COMMENT ON COLUMN haops.settings_pending.name IS 'name of the setting';
@@ -361,5 +368,6 @@ GRANT SELECT ON
 	TO pg_monitor, haops_operator;
 GRANT EXECUTE ON FUNCTION
 	haops_internal.temp_files_in(oid), haops_internal.filesystems(),
+	haops_internal.is_in_files(text),
 	haops_internal.file_settings(), haops_internal.checkpoint_counters(), haops_internal.lack_of_space(numeric)
 	TO pg_monitor, haops_operator;

@@ -16,6 +16,14 @@ CREATE TABLE haops_internal.index_seen (
 	index_relation oid PRIMARY KEY, seen_at timestamptz NOT NULL, whole_table oid NOT NULL);
 COMMENT ON TABLE haops_internal.index_seen IS 'since when each index of this database is watched';
 
+-- When an index that was in use goes, or its partition, its queries turn to the others: their past says nothing.
+CREATE VIEW haops_internal.index_usage_outdated AS
+	SELECT g.whole_table FROM haops_internal.index_seen g JOIN haops_internal.index_usage u USING (index_relation)
+	LEFT JOIN pg_catalog.pg_index i ON i.indexrelid = g.index_relation
+	WHERE g.whole_table IS DISTINCT FROM coalesce(pg_catalog.pg_partition_root(i.indrelid)::oid, i.indrelid);
+COMMENT ON VIEW haops_internal.index_usage_outdated IS 'tables whose indexes are watched anew from the next sample on';
+COMMENT ON COLUMN haops_internal.index_usage_outdated.whole_table IS 'OID of the table';
+
 -- ---- Samples ----
 
 -- The monitor asks every member the same query. pg_stat_database shows a manual reset of the counters. A crash resets
@@ -105,12 +113,10 @@ BEGIN
 	SELECT d.member, d.this_server, here FROM haops_internal.data_members() d
 	ON CONFLICT (member) DO UPDATE SET is_primary = excluded.is_primary WHERE m.is_primary <> excluded.is_primary;
 
-	-- When an index that was in use goes, or its partition, its queries turn to the others: their past says nothing.
-	UPDATE haops_internal.index_seen s SET seen_at = clock_timestamp() WHERE s.whole_table IN (
-		SELECT g.whole_table FROM haops_internal.index_seen g JOIN haops_internal.index_usage u USING (index_relation)
-		WHERE NOT EXISTS (SELECT FROM pg_catalog.pg_index i WHERE i.indexrelid = g.index_relation));
-	DELETE FROM haops_internal.index_seen s
-	WHERE NOT EXISTS (SELECT FROM pg_index i WHERE i.indexrelid = s.index_relation);
+	UPDATE haops_internal.index_seen SET seen_at = clock_timestamp()
+	WHERE whole_table IN (TABLE haops_internal.index_usage_outdated);
+	DELETE FROM haops_internal.index_seen s WHERE NOT EXISTS (SELECT FROM pg_index i
+		WHERE i.indexrelid = s.index_relation AND s.whole_table = coalesce(pg_partition_root(i.indrelid), i.indrelid));
 	INSERT INTO haops_internal.index_seen
 	SELECT i.indexrelid, clock_timestamp(), coalesce(pg_partition_root(i.indrelid), i.indrelid) FROM pg_index i
 	WHERE i.indexrelid >= 16384 AND NOT EXISTS (
@@ -142,9 +148,6 @@ CREATE VIEW haops.unused_indexes AS
 			pg_catalog.jsonb_object_agg(c.member, c.scans) AS scans_by_member
 		FROM counted c JOIN haops_internal.index_usage_member m ON m.member = c.member
 		GROUP BY c.index_relation),
-	outdated AS (		-- until the next sample: see index_usage_take()
-		SELECT g.whole_table FROM haops_internal.index_seen g JOIN haops_internal.index_usage u USING (index_relation)
-		WHERE NOT EXISTS (SELECT FROM pg_catalog.pg_index i WHERE i.indexrelid = g.index_relation)),
 	heard AS (
 		SELECT pg_catalog.max(m.counted_since) AS counted_since, pg_catalog.max(m.fed_other_at) AS fed_other_at,
 			pg_catalog.string_agg(m.member, ', ' ORDER BY m.counted_since DESC NULLS LAST, m.member) AS members,
@@ -164,7 +167,8 @@ CREATE VIEW haops.unused_indexes AS
 			greatest(w.counted_since, s.seen_at) AS counted_since, w.unheard, w.needed, w.fed_other_at,
 			u.scans IS NULL AND (pg_catalog.pg_stat_get_numscans(i.indexrelid) > 0
 				OR i.indexrelid IN (SELECT up.top FROM up WHERE pg_catalog.pg_stat_get_numscans(up.leaf) > 0)) AS woken,
-			w.members IS NOT NULL AND s.seen_at IS NOT NULL AND s.whole_table NOT IN (TABLE outdated) AS sampled,
+			w.members IS NOT NULL AND s.seen_at IS NOT NULL
+				AND s.whole_table NOT IN (TABLE haops_internal.index_usage_outdated) AS sampled,
 			s.seen_at > w.counted_since AS young,
 			EXISTS (SELECT FROM pg_catalog.pg_inherits h WHERE h.inhrelid = t.oid) AS of_partition,
 			t.relkind = 'r' AND t.relhassubclass AS of_parent,
@@ -223,6 +227,9 @@ CREATE VIEW haops.unused_indexes AS
 		haops_internal.index_bytes(v.indexrelid) AS bytes,
 		NULLIF(pg_catalog.array_remove(ARRAY[
 			CASE WHEN v.on_expression THEN 'the statistics of its expressions are dropped with it' END,
+			CASE WHEN (v.on_expression OR v.partial) AND v.verdict = 'unused'
+				AND haops_internal.index_undo(v.indexrelid) IS NULL
+				THEN 'no statement to make it again is offered: keep its definition' END,
 			CASE WHEN v.of_parent THEN 'new children of its table may be made after it' END,
 			CASE WHEN v.indisclustered THEN 'CLUSTER sorts the table by it' END,
 			CASE WHEN EXISTS (SELECT FROM pg_catalog.pg_replication_slots s WHERE s.slot_type = 'physical'
@@ -257,10 +264,10 @@ COMMENT ON COLUMN haops.unused_indexes.bytes IS 'size on disk, of all partitions
 COMMENT ON COLUMN haops.unused_indexes.warnings IS 'what to check before you drop the index; NULL: nothing';
 COMMENT ON COLUMN haops.unused_indexes.drop_statement IS 'statement that drops the index; NULL: do not drop it';
 COMMENT ON COLUMN haops.unused_indexes.create_statement IS
-'statement that creates the index again; NULL: not to be dropped, or its table is locked';
+'statement that creates the index again; NULL: not to be dropped, or as in haops.redundant_indexes';
 COMMENT ON COLUMN haops.unused_indexes.index_relation IS 'OID of the index';
 
 GRANT SELECT ON haops_internal.index_usage_member, haops_internal.index_usage, haops_internal.index_seen,
-	haops.unused_indexes
+	haops_internal.index_usage_outdated, haops.unused_indexes
 	TO pg_monitor, haops_operator;
 GRANT EXECUTE ON FUNCTION haops_internal.index_usage_query() TO pg_monitor, haops_operator;

@@ -62,10 +62,18 @@ AS $$
 		|| concat((SELECT string_agg(format(E';\nCOMMENT ON INDEX %s IS %L', d.objoid::regclass, d.description), '')
 				FROM pg_description d WHERE d.classoid = 'pg_class'::regclass AND d.objsubid = 0
 					AND d.objoid = ANY (index || ARRAY(SELECT id FROM leaf))),
-			statistics, CASE WHEN computes THEN E';\nRESET search_path' END))
+			(SELECT string_agg(format(E';\nALTER INDEX %s ALTER %s SET STATISTICS %s', index::regclass, attnum,
+				attstattarget), '') FROM pg_attribute WHERE attrelid = index AND attstattarget >= 0),
+			CASE WHEN computes THEN E';\nRESET search_path' END, statistics))
 	FROM whole, (SELECT count(*), string_agg(creates || E';\n', '' ORDER BY id) AS creates FROM leaf
 		HAVING count(*) = count(creates)) l
 	WHERE strpos(statement, 'ROW(') = 0 -- its constants take the type of whatever stands beside it
+		-- Before PostgreSQL 17 the body of a function may need the search_path of whoever has made the index.
+		AND NOT EXISTS (SELECT FROM pg_depend d JOIN pg_proc p ON (p.tableoid, p.oid) = (d.refclassid, d.refobjid)
+			JOIN pg_language g ON g.oid = p.prolang AND g.lanname NOT IN ('c', 'internal')
+			WHERE d.classid = 'pg_class'::regclass AND d.objid = index AND p.prosqlbody IS NULL
+				AND (p.proconfig::text ~ 'search_path=') IS NOT true
+				AND current_setting('server_version_num')::integer < 170000)
 $$;
 COMMENT ON FUNCTION haops_internal.index_undo(oid) IS
 'the statements that create an index again without holding up writers, given its own; NULL: a table is locked';
@@ -110,7 +118,7 @@ COMMENT ON COLUMN haops.redundant_indexes.bytes IS 'size on disk, of all partiti
 COMMENT ON COLUMN haops.redundant_indexes.drop_statement IS 'statement that drops the index';
 COMMENT ON COLUMN haops.redundant_indexes.create_statement IS
 'statements that create the index again, to be run one by one; NULL: its table is locked, or it has a type or function
-of another role, who should make it himself';
+of another role, who should make it himself, or a function that may need a search_path: keep pg_get_indexdef()';
 COMMENT ON COLUMN haops.redundant_indexes.warnings IS 'what to check before you drop the index; NULL: nothing';
 COMMENT ON COLUMN haops.redundant_indexes.index_relation IS 'OID of the index';
 COMMENT ON COLUMN haops.redundant_indexes.covering_relation IS 'OID of the index that replaces it';
@@ -235,7 +243,13 @@ AS $$
 	SELECT quote_ident(n.name)
 	FROM concat(of_table, '_', replace(replace(columns, ', ', '_'), '"', '')) AS whole,
 		substr((repeat('x', 16) || whole)::name::text, 17) AS part, generate_series(0, 99) AS i,
-		concat(part, CASE WHEN part <> whole THEN '_' || to_hex(hashtext(whole)) END, '_idx', nullif(i, 0)) AS n (name)
+		LATERAL (SELECT part <> whole OR EXISTS ( -- an index of another table could get the same words
+			SELECT FROM generate_series(2, length(part)) AS k, LATERAL (SELECT FROM pg_class
+				WHERE relname = left(part, k - 1)::name AND relnamespace = namespace AND relkind IN ('r',
+					'p') OFFSET 0) c
+			WHERE substr(part, k, 1) = '_' AND k > length(of_table) + 1)) AS a (ambiguous),
+		concat(part, CASE WHEN ambiguous THEN '_' || to_hex(hashtext(of_table || columns)) END, '_idx', nullif(i, 0))
+			AS n (name)
 	WHERE NOT EXISTS (SELECT FROM pg_class WHERE relname = n.name::name AND relnamespace = namespace OFFSET 0) LIMIT 1
 $$;
 COMMENT ON FUNCTION haops_internal.index_name(oid, name, text) IS 'a free name for an index on these columns, quoted';

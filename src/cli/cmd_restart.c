@@ -117,8 +117,9 @@ await_well(const HaMember *member, HaUs limit_us, HaFault *fault)
 		if (!ha_process_pause(AGAIN_US))
 			return ha_fault(fault, "pg_haops status shows how far it has come", "interrupted");
 		if (ha_clock_now().mono_us >= until_us)
-			return ha_fault(fault, "pg_haops status says why; where nobody can take over, restart the servers yourself",
-							"the cluster is not ready, so no %smember is stopped", member != NULL ? "further " : "");
+			return ha_fault(
+				fault, "mend what pg_haops status names; or pg_haops pause, restart the servers yourself, and resume",
+				"the cluster is not ready, so no %smember is stopped", member != NULL ? "further " : "");
 	}
 	return false;
 }

@@ -12,6 +12,7 @@
 #include "drive/repository.h"
 #include "drive/suitable.h"
 #include "io/files.h"
+#include "io/process.h"
 
 #define CONTROL_BYTES 8192
 #define HINT "give this machine what is missing, or the setting another value by --set"
@@ -110,7 +111,7 @@ ha_suitable_settings(const HaClone *clone, const HaSettingsWishes *wishes, HaFau
 		ha_settings_try_start(&trial, "with the leader's settings the server would not start here", HINT, fault) &&
 		has_files(&trial, fault);
 	(void) ha_files_remove_tree(trial.config);
-	return ok;
+	return ha_process_interrupted() ? ha_fault(fault, NULL, "interrupted") : ok;
 }
 
 bool

@@ -2,6 +2,7 @@
  * certificate.c: see certificate.h.
  */
 #include <errno.h>
+#include <glob.h>
 #include <string.h>
 
 #include <openssl/bn.h>
@@ -234,4 +235,54 @@ ha_certificate_trusts(const char *path, uint16_t root)
 	BIO_free(file);
 	ERR_clear_error();
 	return found;
+}
+
+static void
+read_lists(const char *path, STACK_OF(X509_CRL) * lists)
+{
+	BIO *file = BIO_new_file(path, "r");
+
+	for (X509_CRL *one; file != NULL && (one = PEM_read_bio_X509_CRL(file, NULL, NULL, NULL)) != NULL;)
+	{
+		if (sk_X509_CRL_push(lists, one) == 0)
+			X509_CRL_free(one);
+	}
+	BIO_free(file);
+}
+
+static bool
+has_valid_list(STACK_OF(X509_CRL) * lists, const X509_NAME *issuer)
+{
+	for (int i = 0; i < sk_X509_CRL_num(lists); i++)
+	{
+		const X509_CRL *one = sk_X509_CRL_value(lists, i);
+		const ASN1_TIME *until = X509_CRL_get0_nextUpdate(one);
+
+		if (X509_NAME_cmp(X509_CRL_get_issuer(one), issuer) == 0 && (until == NULL || X509_cmp_current_time(until) > 0))
+			return true;
+	}
+	return false;
+}
+
+bool
+ha_certificate_lists_expired(const char *file, const char *directory)
+{
+	STACK_OF(X509_CRL) *lists = sk_X509_CRL_new_null();
+	char pattern[PATH_MAX];
+	glob_t found = {0};
+	bool expired = false;
+
+	if (lists == NULL)
+		return false;
+	read_lists(file, lists);
+	if (directory[0] != '\0' && ha_files_path(pattern, directory, "*.r[0-9]*"))
+		(void) glob(pattern, 0, NULL, &found);
+	for (size_t i = 0; i < found.gl_pathc; i++)
+		read_lists(found.gl_pathv[i], lists);
+	globfree(&found);
+	for (int i = 0; i < sk_X509_CRL_num(lists); i++)
+		expired = expired || !has_valid_list(lists, X509_CRL_get_issuer(sk_X509_CRL_value(lists, i)));
+	sk_X509_CRL_pop_free(lists, X509_CRL_free);
+	ERR_clear_error();
+	return expired;
 }

@@ -40,4 +40,10 @@ extern uint16_t ha_certificate_root(SSL *ssl);
 /* Does a file of authorities hold one with that hash? */
 extern bool ha_certificate_trusts(const char *path, uint16_t root);
 
+/*
+ * Has the revocation list of an authority expired, in a file or a directory of them (each may be empty)? OpenSSL then
+ * refuses all its certificates.
+ */
+extern bool ha_certificate_lists_expired(const char *file, const char *directory);
+
 #endif

@@ -185,6 +185,17 @@ follows_outage(HaEventLog log, const HaClusterEvent *opening)
 	return false;
 }
 
+/* Do commits wait for this member now? A leader that is being promoted has no standbys yet, whoever answers. */
+static bool
+is_missed(const HaStatus *status, HaId member)
+{
+	const HaSummary *summary = ha_status_summary(status, member);
+
+	return status->role == HA_ROLE_LEADER && status->has_config &&
+		ha_set_has(ha_config_data_voters(&status->config), member) &&
+		(summary == NULL || summary->seen_ms > status->election_timeout_ms) && ha_verdict_lacks_standbys(status);
+}
+
 /* The event of a record, with what the status and the channel's marks add to it. */
 static bool
 describe(HaEventLog log, uint32_t index, const HaStatus *status, HaClusterEvent *event)
@@ -204,8 +215,7 @@ describe(HaEventLog log, uint32_t index, const HaStatus *status, HaClusterEvent 
 	if (event->kind == HA_CLUSTER_EVENT_LEFT) /* its number may be another one's by now */
 		name = event->ended_count > 0 ? event->ended[0].name : NULL;
 	snprintf(event->name, sizeof(event->name), "%s", name != NULL ? name : "");
-	event->stalls = event->kind == HA_CLUSTER_EVENT_DOWN && ha_role_leads(status->role) && status->has_config &&
-		ha_set_has(ha_config_data_voters(&status->config), event->record->member) && ha_verdict_lacks_standbys(status);
+	event->stalls = event->kind == HA_CLUSTER_EVENT_DOWN && is_missed(status, event->record->member);
 	event->severity = event->stalls ? HA_SEVERITY_CRITICAL : event->severity;
 	if (event->kind == HA_CLUSTER_EVENT_FAILOVER)
 		event->over = next_of(log, log.record, HA_NOTE_JOINED, event->previous, event->record->term) != NULL ||

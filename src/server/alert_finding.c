@@ -8,6 +8,7 @@
 #include <math.h>
 
 #include "catalog/pg_type.h"
+#include "mb/pg_wchar.h"
 #include "ops/template.h"
 #include "utils/builtins.h"
 #include "utils/timestamp.h"
@@ -276,6 +277,13 @@ ha_finding_amount(const HaRule *rule, const char *value, HaLanguage language)
 
 	if (value == NULL || rule->unit == HA_UNIT_NONE || end == value || *end != '\0')
 		return value != NULL ? value : "";
+	/* Rounded, it would not be seen to pass a threshold like 0.2 s or 99.99 percent. */
+	if (rule->threshold > floor(rule->threshold) &&
+		(rule->unit == HA_UNIT_PERCENT || (rule->unit == HA_UNIT_SECONDS && fabs(number) < 60)))
+		return psprintf("%.5g %s", number,
+						rule->unit == HA_UNIT_PERCENT									   ? "%" :
+							language == HA_LANGUAGE_ZH && GetDatabaseEncoding() == PG_UTF8 ? "秒" :
+																							 "s");
 	ha_amount_add(&text, number, rule->unit, language);
 	return pstrdup(bytes);
 }

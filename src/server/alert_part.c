@@ -5,6 +5,8 @@
 
 #include "server/alert_part.h"
 
+#include <unistd.h>
+
 #include "access/xact.h"
 #include "io/clock.h"
 #include "server/alert_rule.h"
@@ -41,12 +43,16 @@ ha_alert_part(HaStatus *status)
 const char *
 ha_alert_node(const HaStatus *status)
 {
+	static char host[256];
+
 	for (uint32 i = 0; i < status->config.member_count; i++)
 	{
 		if (status->config.member[i].id == status->id)
 			return status->config.member[i].name;
 	}
-	return cluster_name[0] != '\0' ? cluster_name : "this server";
+	if (host[0] == '\0' && gethostname(host, sizeof(host) - 1) == 0)
+		host[Min(strcspn(host, "."), HA_NAME_SIZE - 1)] = '\0';
+	return cluster_name[0] != '\0' ? cluster_name : host[0] != '\0' ? host : "localhost";
 }
 
 const HaMember *

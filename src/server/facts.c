@@ -8,6 +8,7 @@
 #include "access/xlogrecovery.h"
 #include "io/clock.h"
 #include "io/process.h"
+#include "ops/members.h"
 #include "replication/walreceiver.h"
 #include "server/demands.h"
 #include "server/extent.h"
@@ -253,7 +254,22 @@ replay_stands(const HaPg *pg)
 	return ha_clock_boot_us() - since_us >= NO_WAL_US;
 }
 
-/* A member that would be a worse leader leaves the first moment of an election to the others. */
+/*
+ * A member that would be a worse leader leaves the first moment of an election to the others. One that would lock
+ * clients out also waits for a leader that has resigned or speaks again: that one may be restarting, and can't campaign
+ * for an election timeout afterwards (R10).
+ */
+static HaUs
+patience_us(const HaNode *node, HaUs heard_us)
+{
+	const HaPeer *last = &node->peer[node->hard.config.leader];
+	HaUs timeout_us = node->times.election_timeout_ms * HA_US_PER_MS;
+
+	if (pg_atomic_read_u32(&ha_shmem->locks_out) != 0 && (last->gone || last->spoke_us > heard_us))
+		return HA_MEMBERS_RESTART_MS * HA_US_PER_MS + 2 * timeout_us;
+	return timeout_us / 2;
+}
+
 static void
 read_drawbacks(HaPg *pg, const HaNode *node)
 {
@@ -273,7 +289,7 @@ read_drawbacks(HaPg *pg, const HaNode *node)
 	if (!EnableHotStandby && !ha_demands_closed())
 		drawbacks |= HA_BLOCK_CLOSED;
 	pg->told_blocks |= drawbacks;
-	if (now_us - heard_us < node->times.election_timeout_ms * HA_US_PER_MS / 2 && node->role == HA_ROLE_FOLLOWER)
+	if (now_us - heard_us < patience_us(node, heard_us) && node->role == HA_ROLE_FOLLOWER)
 		pg->blocks |= drawbacks;
 }
 

@@ -154,6 +154,8 @@ ha_logins_note(Port *port)
 	strlcpy(login.database, port->database_name, sizeof(login.database));
 	login.tls = port->ssl_in_use;
 	login.certificate = port->peer_cert_valid;
+	if (port->peer_cert_valid && port->peer_cn != NULL && strcmp(port->peer_cn, port->user_name) == 0)
+		login.certificate = HA_CERTIFICATE_HIS;
 	login.authority = port->peer_cert_valid ? ha_certificate_root(port->ssl) : 0;
 	RegisterXactCallback(remember, &login);
 }
@@ -191,6 +193,9 @@ method_for(HaSeenLogin *login)
 	freeaddrinfo(found);
 	hba_getauthmethod(&port);
 	if (port.hba->clientcert != clientCertOff && !login->certificate)
+		return uaReject;
+	if (port.hba->clientcert == clientCertFull && port.hba->usermap == NULL &&
+		port.hba->clientcertname == clientCertCN && login->certificate != HA_CERTIFICATE_HIS)
 		return uaReject;
 	if (port.hba->auth_method == uaMD5 && !RecoveryInProgress())
 	{
@@ -316,10 +321,13 @@ show_refusal(void)
 	const char *rest = GetConfigOption(HA_LOGIN_GIVEN, true, false);
 	bool writes = has_rules && writes_by_default();
 	const char *authorities;
+	bool expired;
 
 	if (!has_rules || rest == NULL)
 		return "";
 	authorities = ha_shown_after_reload("ssl_ca_file");
+	expired = authorities[0] != '\0' &&
+		ha_certificate_lists_expired(ha_shown_after_reload("ssl_crl_file"), ha_shown_after_reload("ssl_crl_dir"));
 	if (!read_rules() && rest[0] == '\0')
 		return "pg_hba.conf has an error; pg_hba_file_rules names the line";
 	for (HaSeenLogin login; strlen(rest) >= 2 * sizeof(login); rest += 2 * sizeof(login))
@@ -334,6 +342,9 @@ show_refusal(void)
 		/* Without authorities no certificate is asked for; with others the handshake fails, whatever the rules say. */
 		if (login.authority != 0 && authorities[0] != '\0' && !ha_certificate_trusts(authorities, login.authority))
 			return psprintf("its ssl_ca_file lacks the authority of the certificate of %s", login.role);
+		if (login.certificate && expired)
+			return psprintf("a list of its ssl_crl_file or ssl_crl_dir has expired, and %s shows a certificate",
+							login.role);
 		if (login.certificate && authorities[0] == '\0' && method_for(&login) != uaReject)
 		{
 			login.certificate = false;

@@ -12,6 +12,7 @@
 
 #define HA_LOGINS_MAX 256 /* the one that was not seen for the longest time gives way */
 #define HA_DOORS_MAX 4
+#define HA_CERTIFICATE_HIS 2
 
 typedef struct HaSeenLogin
 {
@@ -19,11 +20,11 @@ typedef struct HaSeenLogin
 	char database[NAMEDATALEN];
 	char address[INET6_ADDRSTRLEN];
 	bool tls;
-	bool certificate; /* he has shown a valid one */
-	bool writes;	  /* as the leader shows it: its transactions are not read-only by default */
-	uint8 method;	  /* the same: a UserAuth */
-	uint16 authority; /* of that certificate: ha_certificate_root(); 0 = not known */
-	uint32 groups;	  /* the same: a hash of the roles that he belongs to */
+	uint8 certificate; /* 1: he has shown a valid one; HA_CERTIFICATE_HIS: in his role's name */
+	bool writes;	   /* as the leader shows it: its transactions are not read-only by default */
+	uint8 method;	   /* the same: a UserAuth */
+	uint16 authority;  /* of that certificate: ha_certificate_root(); 0 = not known */
+	uint32 groups;	   /* the same: a hash of the roles that he belongs to */
 } HaSeenLogin;
 
 /* In shared memory. */

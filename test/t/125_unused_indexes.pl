@@ -66,6 +66,15 @@ sql('CREATE INDEX narrow ON parted_1 (j, i); CREATE INDEX wide ON parted (j, i, 
 take();
 is(verdict('wide'), 'replaces another', 'an index that replaces that of a partition');
 sql('DROP INDEX narrow, wide');
+sql('CREATE TABLE months (m int, k int) PARTITION BY LIST (m); CREATE TABLE past PARTITION OF months DEFAULT;
+	CREATE INDEX by_k ON months (k); SET enable_seqscan = off; SELECT * FROM months WHERE k = 1;
+	SELECT pg_stat_force_next_flush()');
+$cluster->until_true(sub { take(); field('scans', 'by_k') ne '0' }, 'a partition is read by its index');
+my $detached = sql('ALTER TABLE months DETACH PARTITION past; SELECT clock_timestamp()');
+is(verdict('by_k'), 'insufficient history', 'the scans of a partition that is detached are not forgotten');
+take();
+is(field("counted_since > '$detached'", 'by_k'), 't', 'and the others are watched anew');
+sql('DROP TABLE months, past');
 is(verdict('t_a', '1h'), 'insufficient history', 'UN6 counters that are younger than the window');
 is(field('drop_statement', 't_a'), 'DROP INDEX CONCURRENTLY public.t_a', 'and what drops it');
 is(sql("SELECT string_agg(index, ' ') FROM haops.unused_indexes WHERE index IN ('t_pkey', 't_u_key', 't_d',

@@ -97,6 +97,17 @@ for ([ 'SELECT * FROM item WHERE kind = 1 ORDER BY day DESC LIMIT 5', qr/ON publ
 		WHERE s.query ~ 'FROM item'"), $_->[1], $_->[2]);
 }
 
+sql('CREATE TABLE post (id bigint PRIMARY KEY, usr int, body text);
+	INSERT INTO post SELECT i, i / 200, i FROM generate_series(1, 200000) i; ANALYZE post');
+for my $query ('* FROM post WHERE usr = 5 ORDER BY id DESC LIMIT 10',
+	'* FROM post WHERE usr = 5 AND id > 7 ORDER BY id LIMIT 10')
+{
+	sql('SELECT pg_stat_statements_reset()');
+	sql("SELECT $query");
+	is(sql("SET enable_seqscan = off; SELECT f.statement FROM pg_stat_statements s, haops.explain_findings(s.queryid) f
+		WHERE s.query ~ 'FROM post WHERE usr'"), 'CREATE INDEX CONCURRENTLY ON public.post (usr, id)', $query);
+}
+
 sql("SELECT pg_stat_statements_reset(); ALTER TABLE item ADD name text");
 sql('SELECT * FROM item ORDER BY name COLLATE "POSIX" LIMIT 5; SELECT * FROM item ORDER BY name USING ~<~ LIMIT 5');
 is(sql("SELECT count(f.statement) FROM pg_stat_statements s, haops.explain_findings(s.queryid) f

@@ -126,6 +126,17 @@ mends('unindexed_foreign_keys', 'child', $of_child);
 paste((found('unindexed_foreign_keys', 'child', 'fix') . ";\n") x 2);
 is(sql($of_child), 1, 'a fix that is pasted twice builds one index');
 
+sql("CREATE TABLE a (b_c int REFERENCES t); CREATE TABLE a_b (c int REFERENCES t);
+	CREATE FUNCTION inner_one(int) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT \$1';
+	CREATE FUNCTION outer_one(int) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT inner_one(\$1)'");
+is(paste(sql("SELECT create_statement || ';' FROM haops.unindexed_foreign_keys WHERE \"table\" IN ('a', 'a_b')")), '',
+	'two indexes get two names');
+if (sql('SHOW server_version_num') < 170000)
+{
+	sql('CREATE INDEX computed ON a (outer_one(b_c))');
+	is(sql("SELECT haops_internal.index_undo('computed'::regclass)"), '', 'no undo that could fail');
+}
+
 sql("SELECT pg_create_logical_replication_slot('$long', 'pgoutput')");
 sql($_) for ("SELECT pg_logical_emit_message(false, '', ''), pg_switch_wal()") x 4, 'CHECKPOINT';
 

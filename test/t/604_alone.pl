@@ -17,6 +17,9 @@ $story->right('disk', 'a');
 ok($story->until_taken('feishu', qr/resolved/i), 'and its end');
 is($story->sql('SELECT * FROM haops.alerts WHERE state = \'firing\''), '', 'no default rule misses the cluster');
 is($story->sql('SELECT * FROM haops.alert_evaluation WHERE NOT known'), '', 'or fails without one');
+$story->sql($_) for 'ALTER SYSTEM SET max_locks_per_transaction = 128', 'SELECT pg_reload_conf()';
+$story->until_sql("SELECT summary ~ '^[^ ]+: max_locks' FROM haops.preview_alert('setting_pending')",
+	'a setting that had its default is pending, on a server with the name of its host');
 unlike($cluster->log_of('n1'), qr/WARNING|ERROR/, 'the log is quiet');
 
 $cluster->sql('n1', "ALTER SYSTEM SET shared_preload_libraries = 'plpgsql'");

@@ -46,6 +46,16 @@ HaBackup::write_file("$dir/both.crt", join '', map { HaBackup::read_file("$dir/$
 trust('n2', 'both');
 until_told(qr/^ready/m, 'one among others');
 
+HaBackup::write_file("$dir/ca.conf", "[ca]\ndefault_ca = d\n[d]\ndatabase = /dev/null\ndefault_md = sha256\n");
+for ([ 1, qr/ssl_crl_dir has expired.*NOT ready/s, 'revocations that are out of date' ], [ 9999, qr/^ready/m, 'new' ])
+{
+	$cluster->run_ok(qw(openssl ca -gencrl -config), "$dir/ca.conf", '-cert', "$dir/new.crt", '-keyfile',
+		"$dir/new.key",
+		'-crlsec', $_->[0], '-out', "$dir/root.crl");
+	$cluster->sql('n2', $_) for "ALTER SYSTEM SET ssl_crl_file = '$dir/root.crl'", 'SELECT pg_reload_conf()';
+	until_told(@$_[ 1, 2 ]);
+}
+
 $cluster->sql('n1', "ALTER ROLE app SET session_preload_libraries = 'gone'");
 until_told(qr/session_preload_libraries has gone.*NOT ready/s, "a role's library");
 $cluster->sql('n1', 'ALTER ROLE app RESET ALL');

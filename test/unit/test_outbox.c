@@ -211,6 +211,26 @@ test_each_channel_has_its_own_marks(void **state)
 }
 
 static void
+test_down_is_critical_while_it_is_missed(void **state)
+{
+	HaClusterEvent event;
+	HaUs wait_us;
+
+	(void) state;
+	lead();
+	record[0].kind = HA_EVENT_KIND_MEMBER;
+	record[0].severity = HA_SEVERITY_WARNING;
+	record[0].member = 1;
+	status.config.k_min = 1;
+	status.election_timeout_ms = 3000;
+	status.summary_count = 1;
+	status.summary[0] = (HaSummary){.id = 1, .seen_ms = 9000};
+	assert_true(ha_outbox_next(&outbox, log, HA_SEVERITY_CRITICAL, &status, HAPPENED_US, &event, &wait_us));
+	status.summary[0].seen_ms = 10; /* it has just voted, and has not joined yet */
+	assert_false(ha_outbox_next(&outbox, log, HA_SEVERITY_CRITICAL, &status, HAPPENED_US, &event, &wait_us));
+}
+
+static void
 test_least_severity(void **state)
 {
 	HaClusterEvent event;
@@ -262,6 +282,7 @@ main(void)
 		cmocka_unit_test_setup(test_in_the_order_of_time, start),
 		cmocka_unit_test_setup(test_delivered_once, start),
 		cmocka_unit_test_setup(test_each_channel_has_its_own_marks, start),
+		cmocka_unit_test_setup(test_down_is_critical_while_it_is_missed, start),
 		cmocka_unit_test_setup(test_least_severity, start),
 		cmocka_unit_test_setup(test_who_heard_of_no_leader_hears_of_the_next, start),
 	};
