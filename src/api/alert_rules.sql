@@ -22,19 +22,21 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'pg_haops status'),
 (true, 'standby_needs_clone', 'critical', '>', 0, NULL, NULL, NULL,
 	'30 s', '1 min', '15 s', 'leader', '{node}', '{}', '{}',
-	$$SELECT l.standby AS node, CASE WHEN l.state NOT IN ('unknown', 'joining') AND (l.pid IS NOT NULL OR
+	$$SELECT l.standby AS node, CASE WHEN l.standby IN (SELECT c.member FROM haops.cluster c
+		WHERE c.state = 'needs a clone') THEN 1 WHEN l.state NOT IN ('unknown', 'joining') AND (l.pid IS NOT NULL OR
 		l.last_seen IS NOT NULL) THEN (l.state = 'wal_missing')::int END AS value FROM haops.replication_lag l$$,
-	'{node} can''t follow: the WAL that it needs is gone',
+	'{node} can''t follow, and needs a new copy',
 	'It can''t take over, and its readers see old data. Copy the leader to it anew.',
-	'{node} 无法跟随：所需的 WAL 已不存在',
+	'{node} 无法跟随，需要重新克隆',
 	'它无法接管，查询看到的是旧数据。请从主库重新克隆。',
 	'pg_haops reinit {node}'),
 (true, 'standby_no_wal', 'critical', '>', 0, NULL, NULL, NULL,
 	'1 min', '1 min', '15 s', 'leader', '{node}', '{member_down, standby_needs_clone}', '{node}',
 	$$SELECT l.standby AS node, CASE WHEN l.state NOT IN ('unknown', 'joining') AND (l.pid IS NOT NULL OR
 		l.last_seen IS NOT NULL) THEN (l.state IN ('no_receiver', 'stalled', 'wal_missing'))::int
-		WHEN l.standby IN (SELECT c.member FROM haops.cluster c WHERE c.state = 'joining' AND c.blocks <> '{}'
-			AND c.blocks <@ '{recovery_min_apply_delay, replay paused, no WAL comes}') THEN 1 END AS value
+		WHEN l.standby IN (SELECT c.member FROM haops.cluster c WHERE c.state IN ('can''t rejoin', 'deposed primary')
+			OR c.state = 'joining' AND c.blocks <> '{}' AND NOT c.blocks && '{being copied, not consistent}')
+		THEN 1 END AS value
 		FROM haops.replication_lag l$$,
 	'{node} runs, but takes no WAL',
 	'It falls behind, and a failover to it would lose what it lacks. Its log says why.',
@@ -197,7 +199,9 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 (true, 'channel_failing', 'warning', '>', 0, NULL, NULL, NULL,
 	'1 min', '5 min', '15 s', 'leader', '{channel}', '{}', '{}',
 	$$SELECT c.name AS channel, coalesce(nullif(c.answer, ''), c.state) AS answer, CASE
-		WHEN c.state IN ('failing', 'broken') OR c.state = 'held' AND c.oldest < now() - interval '1 min' THEN 1
+		WHEN c.state = 'failing' AND c.waiting = 0 AND c.next_at IS NULL AND c.tried_at < now() - interval '30 s'
+		THEN NULL WHEN c.state IN ('failing', 'broken') OR c.state = 'held' AND c.oldest < now() - interval '1 min'
+			THEN 1
 		WHEN c.tried_at IS NOT NULL AND c.state <> 'unusable' THEN 0 END AS value FROM haops.alert_channel c$$,
 	'{node}: channel {channel} gets no messages',
 	'Its readers hear of nothing; what waits is sent when it works again. The cause: {answer}',

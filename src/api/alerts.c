@@ -21,6 +21,8 @@
 #include "utils/jsonb.h"
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
+#include "commands/dbcommands.h"
+#include "server/guc_monitor.h"
 
 PG_FUNCTION_INFO_V1(ha_api_alert_rule_check);
 PG_FUNCTION_INFO_V1(ha_api_alert_template_check);
@@ -200,6 +202,14 @@ put_channel(FunctionCallInfo fcinfo, const HaChannelView *channel)
 	ha_row_put(fcinfo, &row);
 }
 
+static void
+warn_of_other_database(void)
+{
+	if (ha_shmem != NULL && ha_guc_monitor && get_database_oid(ha_guc_database, true) != MyDatabaseId)
+		ereport(WARNING, errmsg("the rules of this database are not evaluated: those of \"%s\" are", ha_guc_database),
+				errhint("Create the extension there, or change pg_haops.database."));
+}
+
 Datum
 ha_api_alert_channels(PG_FUNCTION_ARGS)
 {
@@ -210,6 +220,7 @@ ha_api_alert_channels(PG_FUNCTION_ARGS)
 		ereport(WARNING,
 				(errmsg("pg_haops is not loaded: no alerts are sent"),
 				 errhint("Add \"pg_haops\" to shared_preload_libraries and restart the server.")));
+	warn_of_other_database();
 	if (ha_shmem == NULL || !ha_box_read(&ha_shmem->channels_box, ha_shmem->channels, views, sizeof(*views)))
 		return (Datum) 0;
 	for (uint32 i = 0; i < views->count; i++)
@@ -291,6 +302,7 @@ ha_api_test_alert(PG_FUNCTION_ARGS)
 		elog(ERROR, "the function returns no row");
 	if (strlen(channel) >= HA_CHANNEL_NAME_SIZE)
 		ereport(ERROR, (errcode(ERRCODE_UNDEFINED_OBJECT), errmsg("there is no channel of that name")));
+	warn_of_other_database();
 	begin_test(channel);
 	PG_ENSURE_ERROR_CLEANUP(end_test, (Datum) 0);
 	{

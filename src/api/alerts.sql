@@ -113,6 +113,10 @@ AS $$
 	UNION ALL
 	SELECT format('inhibited_by names "%s", which is no rule yet', other) FROM unnest(r.inhibited_by) other
 	WHERE NOT EXISTS (SELECT FROM haops.alert_rule WHERE name = other)
+	UNION ALL
+	SELECT format('the rules of this database are not evaluated: pg_haops.database is "%s"', home)
+	FROM current_setting('pg_haops.database', true) home
+	WHERE home <> current_database() AND current_setting('pg_haops.monitor', true) = 'on'
 $$;
 COMMENT ON FUNCTION haops_internal.alert_rule_doubts(haops.alert_rule) IS 'what seems to be misspelled in a rule';
 
@@ -125,6 +129,7 @@ SET standard_conforming_strings = on
 AS $$
 DECLARE
 	may_give boolean := (SELECT r.rolsuper FROM pg_roles r WHERE r.rolname = current_user);
+	restored boolean := TG_OP = 'INSERT' AND NEW.changed_at IS NOT NULL;
 	doubt text;
 BEGIN
 	IF TG_OP = 'UPDATE' AND NEW IS NOT DISTINCT FROM OLD THEN
@@ -152,7 +157,7 @@ BEGIN
 	NEW.owner_id := CASE WHEN TG_OP = 'UPDATE' AND NEW.owner = OLD.owner AND NEW.query = OLD.query THEN OLD.owner_id
 		ELSE (SELECT r.oid FROM pg_roles r WHERE r.rolname = NEW.owner) END;
 	IF NEW.channels IS DISTINCT FROM OLD.channels AND NEW.channels <> '{}' THEN
-		PERFORM haops_internal.alert_channels_check(NEW.channels, TG_OP = 'INSERT' AND NEW.changed_at IS NOT NULL);
+		PERFORM haops_internal.alert_channels_check(NEW.channels, restored);
 	END IF;
 	-- Who moves the threshold moves that for the end, or the alert would not end where he expects it.
 	IF NEW.end_threshold = OLD.end_threshold AND NEW.threshold <> OLD.threshold THEN
@@ -167,7 +172,7 @@ BEGIN
 		RAISE WARNING 'this rule is critical as soon as it fires: critical_threshold is %', NEW.critical_threshold;
 	END IF;
 	IF TG_OP = 'UPDATE' OR NOT NEW.is_default THEN
-		FOR doubt IN SELECT haops_internal.alert_rule_doubts(NEW) WHERE TG_OP = 'UPDATE' OR NEW.changed_at IS NULL LOOP
+		FOR doubt IN SELECT haops_internal.alert_rule_doubts(NEW) WHERE NOT restored LOOP
 			RAISE WARNING '%', doubt;
 		END LOOP;
 		NEW.changed_at := coalesce(NULLIF(NEW.changed_at, OLD.changed_at), clock_timestamp());
@@ -175,8 +180,15 @@ BEGIN
 	IF TG_OP = 'INSERT' OR NEW.query <> OLD.query
 		OR NEW.identified_by IS DISTINCT FROM OLD.identified_by AND pg_has_role('haops_alerts', 'USAGE')
 	THEN
-		PERFORM haops_internal.alert_rule_check(NEW.query, NEW.comparison IS NOT NULL,
-			coalesce(NEW.identified_by, '{}'));
+		BEGIN
+			PERFORM haops_internal.alert_rule_check(NEW.query, NEW.comparison IS NOT NULL,
+				coalesce(NEW.identified_by, '{}'));
+		EXCEPTION WHEN OTHERS THEN -- one rule whose table is gone must not cost a restore all the others
+			IF NOT (may_give AND restored) THEN
+				RAISE;
+			END IF;
+			RAISE WARNING 'the rule % can''t be evaluated: %', NEW.name, SQLERRM;
+		END;
 	END IF;
 	PERFORM haops_internal.alert_template_check(NEW.summary), haops_internal.alert_template_check(NEW.description),
 		haops_internal.alert_template_check(NEW.summary_zh), haops_internal.alert_template_check(NEW.description_zh),

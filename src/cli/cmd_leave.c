@@ -99,6 +99,10 @@ leave(HaReach *reach, HaFault *fault)
 	if (!ha_contact_request(&reach->contact, 0, &request, &reply, reach->limit_us, fault))
 		return false;
 	printf("%s is no member of the cluster any more\n", member->name);
+	if (leader.config.k_wanted > 0 && (member->flags & HA_MEMBER_DATA) &&
+		(ha_config_data(&leader.config) & ~ha_config_never_sync(&leader.config) & ~ha_set_of(member->id) &
+		 ~ha_set_of(leader.id)) == 0)
+		printf("no standby is left that commits may wait for: they are on the leader alone\n");
 	reach->contact.barred = ha_operator_place(member); /* it could pass for the leader, and get the new key */
 	own = reach->is_local && member->id == reach->hard.id &&
 		ha_uuid_equal(&member->incarnation, &reach->hard.incarnation);

@@ -96,7 +96,8 @@ is_settled(const HaMember *member, HaLsn *checkpointed)
 		verdict.readiness == HA_READINESS_NO_STANDBY;
 	HaFault ignored;
 
-	if (!(ha_verdict_is_well(verdict.code) || by_priorities) || leader.config.checkpoint_term != leader.term)
+	if (!(ha_verdict_is_well(verdict.code) || by_priorities) || leader.config.checkpoint_term != leader.term ||
+		!ha_reach_all_stream(&reach, &leader))
 		return false;
 	*checkpointed = *checkpointed != 0 ? *checkpointed : leader.pg.flush_lsn;
 	return member == NULL || ha_members_row(&leader, member).delayed ||
@@ -157,7 +158,8 @@ await_back(const HaMember *member, uint64_t run, bool cloned, HaFault *fault)
 	while (!ha_contact_leader(&reach.contact, &leader, NULL, reach.limit_us, fault) ||
 		   !ha_contact_member(&reach.contact, member, &own, HA_CONTACT_ONE_US, fault) || own.run == run ||
 		   own.pg.state != HA_PG_STANDBY || own.role != HA_ROLE_FOLLOWER || !follows(member) ||
-		   (own.joined_term != leader.term && !ha_members_row(&leader, member).delayed))
+		   ((own.joined_term != leader.term || (own.pg.blocks & HA_BLOCK_UNCONNECTED)) &&
+			!ha_members_row(&leader, member).delayed))
 	{
 		HaUs now_us = ha_clock_now().mono_us;
 
@@ -248,7 +250,7 @@ cycle(const HaMember *member, HaRequestKind kind, HaFault *fault)
 													"%s restarts without clients, to have a lower limit",
 				   member->name);
 	if (!await_back(member, own.run, kind == HA_REQUEST_CLONE, fault))
-		return kind == HA_REQUEST_RESTART_CLOSED &&
+		return kind == HA_REQUEST_RESTART_CLOSED && leader.id != member->id &&
 			ha_fault_prefix(fault, "if %s runs, it lets no client in for a minute: ", member->name);
 	if (kind == HA_REQUEST_CLONE && !ha_clone_source_came(&reach.contact, member, began_lsn, fault))
 		return false;

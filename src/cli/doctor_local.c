@@ -15,6 +15,7 @@
 #include "io/conffile.h"
 #include "io/files.h"
 #include "io/process.h"
+#include "ops/conf.h"
 
 #define ASK_LIMIT_US (5 * 1000 * HA_US_PER_MS)
 #define SPACE_BAD_BYTES ((uint64_t) 512 * 1024 * 1024)
@@ -102,12 +103,34 @@ value_of(const HaReach *reach, const char *name, char value[HA_PGDATA_VALUE_SIZE
 	return false;
 }
 
+/* Of a server that runs, the command line counts more than the files. */
+static bool
+check_command_line(const HaReach *reach, HaFindings *findings)
+{
+	static const char *const names[] = {"shared_preload_libraries", "synchronous_standby_names"};
+	char lines[4096];
+	pid_t pid;
+
+	ha_settings_of_last_start(&reach->local, lines, sizeof(lines));
+	for (int i = 0; i < 2 && ha_pgdata_in_use(reach->local.data, &pid); i++)
+	{
+		HaSpan line = ha_conf_find(lines, (HaSpan){names[i], (int) strlen(names[i])});
+
+		if (line.length == 0 || (i == 0 && memmem(line.at, (size_t) line.length, "pg_haops", 8) != NULL))
+			continue;
+		ha_findings_add(findings, HA_FINDING_BAD, "start it without that, and keep your settings in postgresql.conf",
+						"its command line overrides the %s of pg_haops", names[i]);
+		return false;
+	}
+	return true;
+}
+
 static bool
 check_library(const HaReach *reach, HaFindings *findings)
 {
 	char value[HA_PGDATA_VALUE_SIZE];
 
-	if (!value_of(reach, "shared_preload_libraries", value, findings))
+	if (!check_command_line(reach, findings) || !value_of(reach, "shared_preload_libraries", value, findings))
 		return false;
 	if (strstr(value, "pg_haops") != NULL)
 		ha_findings_add(findings, HA_FINDING_GOOD, NULL, "the library is preloaded");

@@ -21,6 +21,7 @@
 #include "io/pgconn.h"
 #include "io/process.h"
 #include "io/socket.h"
+#include "ops/members.h"
 
 #define LISTEN_ADDRESS "pg_haops.listen_address"
 
@@ -197,6 +198,23 @@ ha_reach_named(const HaConfig *config, const char *name, HaFault *fault)
 	}
 	ha_fault(fault, NULL, "no member is called \"%.40s\"; there are %s", name, names);
 	return NULL;
+}
+
+bool
+ha_reach_all_stream(HaReach *reach, const HaStatus *leader)
+{
+	static HaStatus own;
+	HaFault ignored;
+
+	for (const HaMember *member = leader->config.member; member < leader->config.member + leader->config.member_count;
+		 member++)
+	{
+		if (member->id != leader->id && (member->flags & HA_MEMBER_DATA) && !ha_members_row(leader, member).delayed &&
+			ha_contact_member(&reach->contact, member, &own, HA_CONTACT_ONE_US, &ignored) &&
+			(own.pg.blocks & HA_BLOCK_UNCONNECTED))
+			return false;
+	}
+	return true;
 }
 
 bool

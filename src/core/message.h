@@ -81,6 +81,12 @@ typedef struct HaToken
 #define HA_BLOCK_NO_RELOAD 0x40000 /* of NOT_IN_CHARGE: the postmaster has not passed the reload on */
 #define HA_BLOCK_HELD_UP 0x80000   /* of NO_WAL: replay waits for a query, and so starts no receiver */
 
+/* Of a leader: its pg_hba.conf lets no standby connect again. */
+#define HA_BLOCK_NO_FOLLOWERS 0x100000
+
+/* In a standby's own status only: its receiver is not connected at this moment. NO_WAL comes much later. */
+#define HA_BLOCK_UNCONNECTED 0x200000
+
 /* In the answer to a pre-vote only: it has not reached the end of its WAL since its start. */
 #define HA_BLOCK_RECOVERING 0x400
 

@@ -45,6 +45,12 @@ extern bool ha_settings_drop_paths(const HaLocal *local, HaFault *fault);
 /* A base backup has the hooks of its origin, which may move that one's addresses. Each must be given anew, or go. */
 extern bool ha_settings_check_hooks(const HaLocal *local, const HaSettingsWishes *wishes, HaFault *fault);
 
+/*
+ * The settings on the command line of the last start, as lines of a configuration file; without those that say where
+ * the files are. PostgreSQL notes its arguments in postmaster.opts, each in double quotes.
+ */
+extern void ha_settings_of_last_start(const HaLocal *local, char *lines, size_t size);
+
 /* Would PostgreSQL take each of them? Needs no data directory. `programs` may be NULL. */
 extern bool ha_settings_try_wishes(const char *programs, const HaSettingsWishes *wishes, HaFault *fault);
 

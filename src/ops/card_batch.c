@@ -104,6 +104,19 @@ add_silence(HaCard *card, const HaNotification *alert)
 	ha_card_add_field(card, labels[card->language].silence, text.cut ? "" : bytes);
 }
 
+/* Lesser roles name labels: none may pass for a field of the card's own, such as the statement to run. */
+static void
+add_label(HaCard *card, const HaNotificationLabel *label)
+{
+	bool plain = label->name[strspn(label->name, "abcdefghijklmnopqrstuvwxyz0123456789_")] == '\0' &&
+		strncmp(label->name, "run", 3) != 0;
+	char bytes[sizeof(label->name) + sizeof("label ")];
+	HaText name = ha_text(bytes, sizeof(bytes));
+
+	ha_text_format(&name, "%s%s", plain ? "" : "label ", label->name);
+	ha_card_add_field(card, bytes, label->value);
+}
+
 /* A label is shown when the words do not say it. */
 static void
 add_advice(HaCard *card, const HaNotification *alert)
@@ -116,7 +129,7 @@ add_advice(HaCard *card, const HaNotification *alert)
 	{
 		if (alert->kind != HA_NOTIFICATION_EVENT && strstr(alert->summary, alert->label[i].value) == NULL &&
 			strstr(alert->description, alert->label[i].value) == NULL)
-			ha_card_add_field(card, alert->label[i].name, alert->label[i].value);
+			add_label(card, &alert->label[i]);
 	}
 	if (over)
 		return;

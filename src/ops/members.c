@@ -66,7 +66,8 @@ is_well(const HaMemberRow *row)
 	return row->votes &&
 		(row->summary == NULL ||
 		 !(row->summary->blocks &
-		   (HA_BLOCK_MISCONFIGURED | HA_BLOCK_NOT_IN_CHARGE | HA_BLOCK_BLANK_TABLESPACE | HA_BLOCK_SLOTS_FULL))) &&
+		   (HA_BLOCK_MISCONFIGURED | HA_BLOCK_NOT_IN_CHARGE | HA_BLOCK_BLANK_TABLESPACE | HA_BLOCK_SLOTS_FULL |
+			HA_BLOCK_NO_FOLLOWERS))) &&
 		(strcmp(row->state, "leader") == 0 || strcmp(row->state, "voting") == 0 ||
 		 strcmp(row->state, "following") == 0 || row->delayed);
 }
@@ -245,6 +246,8 @@ ha_members_remedy(uint32_t blocks)
 			   "member with the most WAL";
 	if (blocks & HA_BLOCK_MISCONFIGURED)
 		return "mend that there, and reload";
+	if (blocks & HA_BLOCK_NO_FOLLOWERS)
+		return "copy the lines of pg_haops from another member's, and reload";
 	if (blocks & HA_BLOCK_PAUSED_REPLAY)
 		return "SELECT pg_wal_replay_resume() there ends the pause";
 	if (blocks & HA_BLOCK_APPLY_DELAY)
@@ -315,7 +318,8 @@ ha_members_next_block(uint32_t blocks, int *bit)
 									   "its replay stands still",
 									   "hot_standby is off, so logins can't be tried",
 									   "its postmaster passes no reload on",
-									   "a query holds up its replay, so no WAL comes"};
+									   "a query holds up its replay, so no WAL comes",
+									   "its pg_hba.conf lets no standby connect again"};
 
 	blocks &= blocks & HA_BLOCK_NO_RELOAD ? ~(uint32_t) HA_BLOCK_NOT_IN_CHARGE : blocks;
 	blocks &= blocks & HA_BLOCK_HELD_UP ? ~(uint32_t) HA_BLOCK_NO_WAL : blocks;

@@ -175,11 +175,11 @@ claim(HaOutgoing *outgoing, const char *channels, const char *through, const cha
 	ha_shmem_wake(&ha_shmem->sender_proc);
 }
 
-/* Has a member that streams flushed the WAL up to there? True, too, when none streams. */
+/* Has a member that streams flushed the WAL up to there? True, too, when none streams. Any role can lock the view. */
 static bool
 is_replicated(XLogRecPtr lsn)
 {
-	return ha_monitor_query(psprintf("SELECT 1 FROM pg_replication_slots WHERE active AND slot_type = 'physical' AND"
+	return ha_monitor_query(psprintf("SELECT 1 FROM pg_get_replication_slots() WHERE active AND plugin IS NULL AND"
 									 " starts_with(slot_name, 'pg_haops_') HAVING max(restart_lsn) < '%X/%X'",
 									 LSN_FORMAT_ARGS(lsn)),
 							0, NULL, QUERY_LIMIT_MS) == NULL;

@@ -10,6 +10,7 @@
 #include "catalog/pg_type.h"
 #include "mb/pg_wchar.h"
 #include "ops/template.h"
+#include "server/guc_monitor.h"
 #include "utils/builtins.h"
 #include "utils/timestamp.h"
 
@@ -314,6 +315,10 @@ ha_finding_remedy(const HaRule *rule, const HaFinding *finding, const char *node
 		if (strlen(finding->label[i].value) + MAX_MULTIBYTE_CHAR_LEN >= HA_FINDING_SIZE(label[0].value) &&
 			strstr(rule->remedy, psprintf("{%s}", finding->label[i].name)) != NULL)
 			return "";
+		/* There its owner may have made a schema of that name. */
+		if (strcmp(finding->label[i].name, "database") == 0 && strcmp(finding->label[i].value, ha_guc_database) != 0 &&
+			strstr(remedy, "haops.") != NULL)
+			remedy = psprintf("%s -- only in database %s", remedy, ha_guc_database);
 	}
 	return strlen(remedy) < HA_FINDING_SIZE(remedy) ? remedy : "";
 }

@@ -14,6 +14,7 @@
 #include "server/extent.h"
 #include "server/replay.h"
 #include "server/facts.h"
+#include "server/fitness.h"
 #include "server/holders.h"
 #include "server/shmem.h"
 #include "server/source.h"
@@ -363,7 +364,7 @@ read_standby(HaPg *pg, const HaOrders *orders, const HaNode *node)
 }
 
 static void
-read_primary(HaPg *pg)
+read_primary(HaPg *pg, const HaNode *node)
 {
 	pg->flush_lsn = GetFlushRecPtr(&pg->tli);
 	pg->replay_lsn = GetXLogReplayRecPtr(NULL);
@@ -374,6 +375,9 @@ read_primary(HaPg *pg)
 	pg->told_blocks = pg_atomic_read_u32(&ha_shmem->config_blocks) & (HA_BLOCK_NOT_IN_CHARGE | HA_BLOCK_NO_RELOAD);
 	pg->told_blocks |= pg_atomic_read_u32(&ha_shmem->tablespace_blocks);
 	pg->told_blocks |= pg_atomic_read_u32(&ha_shmem->slots_full) != 0 ? HA_BLOCK_SLOTS_FULL : 0;
+	if ((pg_atomic_read_u32(&ha_shmem->unfit) & HA_UNFIT_TO_FEED) &&
+		ha_set_count(ha_config_data(&node->hard.config)) > 1)
+		pg->told_blocks |= HA_BLOCK_NO_FOLLOWERS;
 }
 
 bool
@@ -389,7 +393,7 @@ ha_facts_read(HaPg *pg, const HaOrders *orders, const HaNode *node)
 	if (RecoveryInProgress())
 		read_standby(pg, orders, node);
 	else
-		read_primary(pg);
+		read_primary(pg, node);
 	ha_extent_compare(pg, node);
 }
 
@@ -409,6 +413,8 @@ ha_facts_describe(void *self, HaStatus *status)
 	status->lag_limited = pg_atomic_read_u32(&ha_shmem->lag_limited) != 0;
 	/* For doctor. The leader is not told: such a member is about to take over. */
 	status->pg.blocks |= ha_demands_closed() && status->pg.state == HA_PG_STANDBY ? HA_BLOCK_CLOSED : 0;
+	if (status->pg.state == HA_PG_STANDBY && !(WalRcv->walRcvState == WALRCV_STREAMING && WalRcv->ready_to_display))
+		status->pg.blocks |= HA_BLOCK_UNCONNECTED;
 	status->pause_left_s = pg_atomic_read_u32(&ha_shmem->pause_left_s);
 	strlcpy(status->raised, ha_demands_raised(), sizeof(status->raised));
 	strlcpy(status->cluster_name, cluster_name, sizeof(status->cluster_name));

@@ -144,8 +144,10 @@ look(void)
 {
 	const char *no_start = why_no_start();
 	const char *no_promotion = why_no_promotion();
-	const char *no_lead = no_promotion != NULL ? no_promotion : why_no_followers();
-	uint32 unfit = (no_start != NULL ? HA_UNFIT_TO_START : 0) | (no_lead != NULL ? HA_UNFIT_TO_LEAD : 0);
+	const char *no_followers = why_no_followers();
+	const char *no_lead = no_promotion != NULL ? no_promotion : no_followers;
+	uint32 unfit = (no_start != NULL ? HA_UNFIT_TO_START : 0) | (no_lead != NULL ? HA_UNFIT_TO_LEAD : 0) |
+		(no_followers != NULL ? HA_UNFIT_TO_FEED : 0);
 
 	if (pg_atomic_exchange_u32(&ha_shmem->unfit, unfit) == unfit)
 		return;

@@ -38,12 +38,15 @@ complain(const HaTurns *turns, const char *text)
 	static char told[256] = "";
 	static uint64 failures = 0;
 	static HaUs failed_us = 0;
+	static HaUs counted_us = 0; /* a worker that is woken often fails often */
+	bool counts = text != NULL && ha_clock_boot_us() - counted_us >= FAILED_MS * HA_US_PER_MS * 9 / 10;
 
 	if (text != NULL)
 		failed_us = ha_clock_boot_us();
 	else if (ha_clock_boot_us() - failed_us > CALM_US)
 		failures = 0;
-	if (text != NULL && ++failures == FAILURES_TOLD)
+	counted_us = counts ? failed_us : counted_us;
+	if (counts && ++failures == FAILURES_TOLD)
 		(void) ha_shmem_say(HA_EVENT_KIND_SERVER, turns->critical ? HA_SEVERITY_CRITICAL : HA_SEVERITY_WARNING,
 							psprintf("%s: %s", turns->trouble, text));
 	if (text == NULL)

@@ -28,6 +28,9 @@ $cluster->sql('n2', $_) for $create, 'DROP TABLESPACE a', $create, 'CREATE TABLE
 $cluster->begin_start('n1');
 ok($cluster->until_true(sub { said('status', 'n2') =~ /doctor there names the cause/ }, 'status'), 'status tells');
 like(said('doctor', 'n1'), qr/each\s+tablespace\s+of\s+n2/, 'and doctor names it');
+$cluster->sql('n2', 'CREATE EXTENSION pg_haops');
+ok($cluster->until_true(sub { $cluster->sql('n2', "SELECT fires FROM haops.preview_alert('standby_no_wal')") eq 't' },
+	'the rule'), 'so does an alert');
 symlink "$dir/space1", "$dir/n1/pgsql_tmp_space";
 $cluster->until_streaming('n1', 'n2');
 unlike($cluster->log_of('n1'), qr/clon/, 'the rewind goes on');

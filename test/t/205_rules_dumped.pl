@@ -28,13 +28,15 @@ $server->sql('n1', "UPDATE haops.alert_rule SET threshold = 123 WHERE name = 'id
 	SELECT haops.silence('1 hour', 'maintenance', '{\"rule\": \"own\"}')");
 is($server->sql('n1', "SELECT count(*) FROM haops.alert_rule
 	WHERE threshold = 123 OR NOT enabled AND name = 'cache_hit'"), '2', 'two defaults are changed');
+$server->sql('n1', "CREATE TABLE jobs (x int); GRANT SELECT ON jobs TO haops_alerts;
+	INSERT INTO haops.alert_rule (name, query) VALUES ('stale', 'SELECT x FROM public.jobs'); DROP TABLE jobs");
 my $dump = $server->dir . '/dump.sql';
 $server->run_ok('pg_dump', @to, '-d', 'postgres', '-f', $dump);
 $server->sql('n1', 'CREATE DATABASE restored');
 $server->run_ok('psql', '-XAtq', '-v', 'ON_ERROR_STOP=1', @to, '-d', 'restored', '-f', $dump);
 is(restored($rules), $server->sql('n1', $rules), 'rules of ours, changed defaults and the others');
 is(restored($silences), $server->sql('n1', $silences), 'and silences');
-is(restored('SELECT count(*) FROM haops.alert_rule'), $defaults + 1, 'nothing twice');
+is(restored('SELECT count(*) FROM haops.alert_rule'), $defaults + 2, 'nothing twice, and one whose table is gone, too');
 is(restored("SELECT haops.silence('1 hour', 'next', '{\"rule\": \"x\"}')"), '2',
 	'the next silence gets a number of its own');
 is(restored("SELECT value FROM haops.preview_alert('own')"), '3', 'the rule works there, over its table');
