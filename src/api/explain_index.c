@@ -153,10 +153,11 @@ columns_of(const HaWanted *wanted)
 	return columns.data;
 }
 
+/* Of names, what haops_internal.printable() is of statements. */
 static bool
-has_control(const char *name)
+is_unsafe(const char *name)
 {
-	while (*name == '\n' || ((unsigned char) *name >= ' ' && *name != 0x7f))
+	while (*name == '\n' || ((unsigned char) *name >= ' ' && *name != 0x7f && *name != '\\' && *name != ';'))
 		name++;
 	return *name != '\0';
 }
@@ -167,8 +168,8 @@ advise(HaFinding *finding, const HaWanted *wanted)
 	const char *method = ha_wanted_method(wanted);
 	const char *columns = columns_of(wanted);
 
-	if (has_control(finding->object) || has_control(columns))
-		finding->advice = "a name has a control character, which would edit the line in a terminal: rename it first";
+	if (is_unsafe(finding->object) || is_unsafe(columns))
+		finding->advice = "a name has a control character, a backslash or a semicolon, and is not safe to paste";
 	else if (wanted->partition)
 		finding->advice =
 			psprintf("create an index on (%s) of each partition CONCURRENTLY: on the whole table it would "

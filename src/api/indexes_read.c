@@ -17,6 +17,7 @@
 #include "catalog/pg_attribute.h"
 #include "catalog/pg_constraint.h"
 #include "catalog/pg_depend.h"
+#include "catalog/pg_inherits.h"
 #include "catalog/pg_opclass.h"
 #include "catalog/pg_type_d.h"
 #include "common/hashfn.h"
@@ -354,6 +355,30 @@ storage_of(Table *table, HeapTuple class)
 	return null ? 0 : number_of_options(&table->storages, options);
 }
 
+static bool
+is_needed(Table *table, Form_pg_index form)
+{
+	return form->indisprimary || form->indisexclusion || form->indisreplident || is_of_constraint(table->reader, form);
+}
+
+/* The indexes of the partitions are dropped with it, and each may have a task of its own. */
+static void
+describe_partitions(Table *table, HaIndex *index)
+{
+	List *parts = find_all_inheritors(index->id, NoLock, NULL);
+
+	for (int i = 0; i < list_length(parts) && !index->kept; i++)
+	{
+		HeapTuple tuple = SearchSysCache1(INDEXRELID, ObjectIdGetDatum(list_nth_oid(parts, i)));
+
+		if (!HeapTupleIsValid(tuple))
+			continue;
+		index->kept = is_needed(table, (Form_pg_index) GETSTRUCT(tuple));
+		index->clustered |= ((Form_pg_index) GETSTRUCT(tuple))->indisclustered;
+		ReleaseSysCache(tuple);
+	}
+}
+
 static void
 describe(Table *table, HeapTuple tuple, HeapTuple class, HaIndex *index)
 {
@@ -370,8 +395,9 @@ describe(Table *table, HeapTuple tuple, HeapTuple class, HaIndex *index)
 	index->immediate = form->indimmediate;
 	index->nulls_not_distinct = form->indisunique && form->indnullsnotdistinct;
 	index->clustered = form->indisclustered;
-	index->kept = form->indisprimary || form->indisexclusion || form->indisreplident ||
-		((Form_pg_class) GETSTRUCT(class))->relispartition || is_of_constraint(table->reader, form);
+	index->kept = ((Form_pg_class) GETSTRUCT(class))->relispartition || is_needed(table, form);
+	if (((Form_pg_class) GETSTRUCT(class))->relkind == RELKIND_PARTITIONED_INDEX && !index->kept)
+		describe_partitions(table, index);
 	index->key_count = form->indnkeyatts;
 	index->column_count = form->indnatts;
 	index->usable = form->indisvalid && form->indisready && form->indislive && describe_columns(table, tuple, index);

@@ -26,9 +26,6 @@
 #define NOT_CHECKED "not checked"
 #define CHECKS "SELECT number, \"check\", only_on, why, query FROM haops_internal.inspect_checks() ORDER BY number"
 
-/* Pasted into a terminal, such a character in a name would be a key that edits the line. */
-#define CONTROL "E'[\\x01-\\x09\\x0b-\\x1f\\x7f]'"
-
 /*
  * What a check found, the worst of each severity first, and how many there are of each. Texts are cut, statements
  * never: one that is too long is not given at all. So a row is some 2,000 characters at the most, and psql pads no
@@ -37,9 +34,10 @@
 #define FINDINGS \
 	"SELECT severity, pg_catalog.left(object, 200)," \
 	" pg_catalog.left(finding, CASE WHEN undo IS NULL THEN 900 ELSE 300 END)," \
-	" CASE WHEN pg_catalog.length(fix) <= 600 AND fix !~ " CONTROL \
-	" AND (pg_catalog.length(undo) <= 600 AND undo !~ " CONTROL ") IS NOT false THEN fix END," \
-	" CASE WHEN pg_catalog.length(undo) <= 600 AND undo !~ " CONTROL " THEN undo END, place, total" \
+	" CASE WHEN pg_catalog.length(fix) <= 600 AND (undo IS NULL OR pg_catalog.length(undo) <= 600" \
+	" AND haops_internal.printable(undo) IS NOT NULL) THEN haops_internal.printable(fix) END," \
+	" CASE WHEN pg_catalog.length(undo) <= 600 AND (pg_catalog.length(fix) > 600) IS NOT true" \
+	" THEN haops_internal.printable(undo) END, place, total" \
 	" FROM (SELECT f.*," \
 	" pg_catalog.row_number() OVER (PARTITION BY severity ORDER BY weight DESC NULLS LAST, object) AS place," \
 	" pg_catalog.count(*) OVER (PARTITION BY severity) AS total FROM (%s) AS f) AS f WHERE place <= %d" \

@@ -11,6 +11,13 @@ $$;
 COMMENT ON FUNCTION haops_internal.standbys_wait() IS 'what to know before an index is dropped; NULL: no standby';
 GRANT EXECUTE ON FUNCTION haops_internal.standbys_wait() TO pg_monitor, haops_operator;
 
+CREATE FUNCTION haops_internal.rebuild_locks() RETURNS text
+LANGUAGE sql IMMUTABLE PARALLEL SAFE
+SET search_path = pg_catalog, pg_temp
+AS $$ SELECT 'a REINDEX without CONCURRENTLY stops all who use the table: choose a quiet time, and set lock_timeout' $$;
+COMMENT ON FUNCTION haops_internal.rebuild_locks() IS 'what to know before an exclusion constraint''s index is rebuilt';
+GRANT EXECUTE ON FUNCTION haops_internal.rebuild_locks() TO pg_monitor, haops_operator;
+
 CREATE FUNCTION haops_internal.inspect_objects(
 	OUT number integer, OUT "check" text, OUT only_on text, OUT why text, OUT query text)
 RETURNS SETOF record
@@ -142,6 +149,7 @@ AS $checks$ VALUES
 		concat_ws('; ', format('its indexes were built with version %s of the collation, the system has %s: first '
 			'REINDEX in it, and only then ALTER DATABASE %I REFRESH COLLATION VERSION', d.datcollversion, v.actual,
 			d.datname), 'CONCURRENTLY leaves out the indexes of exclusion constraints: rebuild those without it',
+			haops_internal.rebuild_locks(),
 			'no REINDEX moves the rows of a table that is partitioned by a range of text: copy it anew',
 			CASE WHEN d.datname = current_database() THEN l.lack END, haops_internal.standbys_wait()) AS finding,
 		CASE WHEN d.datname = current_database() AND l.lack IS NULL
@@ -159,20 +167,22 @@ AS $checks$ VALUES
 			CASE WHEN length(i.statements) > 400 OR haops_internal.printable(i.statements) IS NULL AND i.count > 0
 				THEN format('%s indexes use it: REINDEX DATABASE CONCURRENTLY rebuilds all but those of exclusion '
 					'constraints', i.count)
-				WHEN i.count > 1 OR t.hidden OR p.tables IS NOT NULL THEN 'one after the other: ' || i.statements END,
-			i.lack,
+				WHEN i.count > 1 OR i.locks OR t.hidden OR p.tables IS NOT NULL
+				THEN 'one after the other: ' || i.statements END,
+			CASE WHEN i.locks THEN haops_internal.rebuild_locks() END, i.lack,
 			CASE WHEN t.hidden THEN 'composite or range types use it: find and rebuild their indexes, too' END,
 			'no REINDEX moves the rows of ' || p.tables || ', which it partitions: copy them anew'),
-		CASE WHEN i.lack IS NULL AND i.count = 1 AND NOT t.hidden AND p.tables IS NULL THEN i.statements END, NULL, 1
+		CASE WHEN i.lack IS NULL AND i.count = 1 AND NOT (i.locks OR t.hidden) AND p.tables IS NULL
+			THEN i.statements END, NULL, 1
 	FROM pg_collation c
 	JOIN pg_namespace n ON n.oid = c.collnamespace
 	CROSS JOIN LATERAL (SELECT pg_collation_actual_version(c.oid) AS actual) AS v
 	CROSS JOIN LATERAL (
 		SELECT string_agg(DISTINCT format('REINDEX INDEX %s%s', CASE WHEN NOT x.indisexclusion THEN 'CONCURRENTLY ' END,
 				x.indexrelid::regclass), '; ') AS statements,
-			count(DISTINCT x.indexrelid),
+			count(DISTINCT x.indexrelid), bool_or(x.indisexclusion) AS locks,
 			haops_internal.lack_of_space(sum(haops_internal.index_bytes(x.indexrelid))) AS lack
-		FROM pg_index x JOIN pg_class xc ON xc.oid = x.indexrelid AND xc.relpersistence <> 't'
+		FROM pg_index x JOIN pg_class xc ON xc.oid = x.indexrelid AND xc.relpersistence <> 't' AND xc.relkind = 'i'
 		WHERE c.collversion <> v.actual AND x.indexrelid IN (
 			SELECT d.objid FROM pg_depend d
 			WHERE d.classid = 'pg_class'::regclass AND d.refclassid = 'pg_collation'::regclass AND d.refobjid = c.oid

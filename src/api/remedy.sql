@@ -49,7 +49,7 @@ AS $$
 		(kind = 'client backend' AND idle >= '5 minutes',
 			format('SELECT pg_terminate_backend(pid) FROM pg_stat_get_activity(%s) WHERE state_change = %L', pid,
 				(SELECT to_json(a.state_change) #>> '{}' FROM pg_stat_get_activity($2::integer) a)),
-			'its client does not go on: ends the session, and rolls back what it has not committed'),
+			'its client does not go on: to end the session rolls back what it has not committed'),
 		(kind = 'client backend' AND state LIKE 'idle%', NULL, 'idle in a transaction, but it may go on: ask whose it '
 			'is; a parallel pg_dump keeps its snapshot so'),
 		(true, NULL, 'it is at work: ask whose it is; a dump, a report, COPY, VACUUM or CREATE INDEX would have to '
@@ -63,13 +63,18 @@ COMMENT ON FUNCTION haops_internal.remedy(text, bigint, text, text, text, interv
 GRANT EXECUTE ON FUNCTION haops_internal.remedy(text, bigint, text, text, text, interval) TO pg_monitor, haops_operator;
 
 -- Pasted into a terminal, a control character in a name would be a key that edits the line. And what a backslash means
--- depends on settings, which the owner of a database can give to every session in it.
+-- depends on settings, which the owner of a database can give to every session in it. So does
+-- client_encoding: by another one psql may take the quote after a wide letter for part of it, and a name for
+-- statements.
 CREATE FUNCTION haops_internal.printable(statement text) RETURNS text
 LANGUAGE sql IMMUTABLE STRICT PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp
-AS $$ SELECT statement WHERE statement !~ E'[\x01-\x09\x0b-\x1f\x7f]' AND strpos(statement, chr(92)) = 0 $$;
-COMMENT ON FUNCTION haops_internal.printable(text) IS 'the statement; NULL if it has a control character
-or a backslash';
+AS $$
+	SELECT statement WHERE statement !~ E'[\x01-\x09\x0b-\x1f\x7f]' AND strpos(statement, chr(92)) = 0
+		AND (statement !~ E'[^\x01-\x7f]' OR statement !~ '^([^"'']|"[^"]*"|''[^'']*'')*("[^"]*;|''[^'']*;)')
+$$;
+COMMENT ON FUNCTION haops_internal.printable(text) IS
+'the statement; NULL if it has a control character or a backslash, or more than ASCII and a semicolon in quotes';
 GRANT EXECUTE ON FUNCTION haops_internal.printable(text) TO pg_monitor, haops_operator;
 
 -- A statement names objects, and is run later. Whoever owns one, or its schema, can put his code behind that name.

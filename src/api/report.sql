@@ -164,6 +164,8 @@ AS $$
 				AND (o."check" NOT IN ('autovacuum', 'unused_indexes', 'checkpoints') -- its counters may be new
 					OR pg_postmaster_start_time() < (previous ->> 'time')::timestamptz
 					AND previous ->> 'leader' IN (SELECT member FROM part WHERE (p ->> 'leads')::boolean))
+				AND NOT EXISTS (SELECT FROM pg_class c WHERE o."check" = 'unused_indexes' AND c.relkind IN ('i', 'I')
+					AND format('%s.%I', c.relnamespace::regnamespace, c.relname) = o.object) -- it may be watched anew
 				AND o."check" <> 'checksum_failures' -- a crash forgets the count, and mends no page
 				AND o.object IS NOT NULL AND NOT EXISTS (SELECT FROM unchecked u WHERE coalesce(u.name,
 					o."check") = o."check")),

@@ -67,7 +67,9 @@ AS $sections$ VALUES
 	FROM haops.slow_statements WHERE "user" !~ '^haops_' AND database IS NOT NULL ORDER BY total_ms DESC LIMIT 10 $q$),
 (100, 'Their plans', '执行计划', false, $q$
 	SELECT left(haops_internal.without_strings(s.query), 300) AS statement,
-		left(coalesce(regexp_replace(e.plan, '''([^'']|'''')*''', '''...''', 'g'), e.note), 4000) AS plan
+		left(coalesce(replace(replace( -- a name may have an apostrophe
+			regexp_replace(e.plan, '("[^"]*")|''(?:[^'']|'''')*''', chr(92) || '1' || chr(1), 'g'),
+			'"' || chr(1), '"'), chr(1), '''...'''), e.note), 4000) AS plan
 	FROM (SELECT * FROM haops.slow_statements WHERE "user" !~ '^haops_' AND database = current_database()
 			AND query ~* '^\s*(select|with|update|delete|merge)' ORDER BY total_ms DESC LIMIT 5) s,
 		LATERAL (SELECT * FROM haops.explain(s.queryid) ORDER BY plan IS NULL LIMIT 1) e

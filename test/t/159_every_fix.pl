@@ -85,6 +85,13 @@ like(found('collation_versions', 'de-x', 'finding'), qr/CONCURRENTLY public.earl
 sql('CREATE TABLE ranges (n text COLLATE "de-x-icu") PARTITION BY RANGE (n)');
 like(found('collation_versions', 'de-x', 'finding'), qr/no REINDEX moves the rows of public.ranges/, 'and a partition');
 sql('ALTER COLLATION "de-x-icu" REFRESH VERSION');
+sql(q{CREATE TABLE booking (room text COLLATE "fr-x-icu", EXCLUDE (room WITH =));
+	UPDATE pg_collation SET collversion = '1' WHERE collname = 'fr-x-icu'});
+like(found('collation_versions', 'fr-x', 'fix, finding'), qr/^\|.*stops all who use the table/, 'no fix that locks');
+sql('ALTER COLLATION "fr-x-icu" REFRESH VERSION');
+is(sql(qq{SELECT string_agg((haops_internal.printable(s) IS NOT NULL)::text, ' ') FROM (VALUES
+	('TABLE "$chinese"."; DROP ROLE a; --"'), ('TABLE "$chinese"."a"; TABLE "b";'), ('TABLE "a;b"')) v (s)}),
+	'false true true', 'no statement that psql could split in another encoding');
 $server->until_true(sub { sql('SELECT haops_internal.index_usage_take()'); found('unused_indexes', 'idle', 'fix') },
 	'the index is unused');
 sql('CREATE INDEX busy ON t (n, k); SELECT haops_internal.index_usage_take()');
@@ -107,6 +114,10 @@ paste($drop . $undo =~ s/\n.*//sr .
 	"\nUPDATE pg_index SET indisvalid = false WHERE indexrelid = 'part_i_idx'::regclass;");
 like(paste($undo), qr/a step has failed/, 'an invalid part is not taken over');
 sql('DROP INDEX part_i_idx');
+sql('CREATE TABLE ev (i int NOT NULL) PARTITION BY LIST (i); CREATE TABLE ev1 PARTITION OF ev DEFAULT;
+	CREATE UNIQUE INDEX ev_key ON ev (i); ALTER TABLE ev1 REPLICA IDENTITY USING INDEX ev1_i_idx;
+	CREATE UNIQUE INDEX ev_more ON ev (i); ALTER TABLE ev ADD PRIMARY KEY (i)');
+is(sql(q{SELECT index FROM haops.redundant_indexes WHERE "table" = 'ev'}), 'ev_more', "a partition's identity stays");
 sql("CREATE DOMAIN small AS int; CREATE SEQUENCE spent; CREATE TABLE spends (i small DEFAULT nextval('spent'));
 	SELECT setval('spent', 2147483647)");
 is(found('sequences', 'spends', 'severity'), 'critical', 'a sequence ends with the domain of its column');
