@@ -257,8 +257,6 @@ settle_port(Plan *plan, HaFault *fault)
 	}
 	memcpy(plan->wishes.sql_host, plan->member.sql_host, sizeof(plan->wishes.sql_host));
 	plan->wishes.sql_port = plan->member.sql_port;
-	if (plan->member.sql_port == plan->member.peer_port && strcmp(plan->member.sql_host, plan->member.peer_host) == 0)
-		return ha_fault(fault, NULL, "--address and --peer name the same port: PostgreSQL and the peers need one each");
 	return ha_reach_can_listen(&plan->member, &plan->wishes, given.start, fault);
 }
 

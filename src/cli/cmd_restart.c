@@ -119,7 +119,8 @@ await_well(const HaMember *member, HaUs limit_us, HaFault *fault)
 			return ha_fault(fault, "pg_haops status shows how far it has come", "interrupted");
 		if (ha_clock_now().mono_us >= until_us)
 			return ha_fault(
-				fault, "mend what pg_haops status names; or pg_haops pause, restart the servers yourself, and resume",
+				fault,
+				"mend what pg_haops status names; or use --member; or pause, restart the servers yourself, and resume",
 				"the cluster is not ready, so no %smember is stopped", member != NULL ? "further " : "");
 	}
 	return false;
@@ -134,7 +135,7 @@ tell_waiting(const HaMember *member, HaUs began_us)
 	if (now_us - (told_us > began_us ? told_us : began_us) < TELL_EVERY_US)
 		return;
 	told_us = now_us;
-	ha_command_say("%s is not back after %s: %s; its log says how far it is", member->name,
+	ha_command_say("%s is not back after %s: %s; pg_haops status and its log say more", member->name,
 				   ha_moment_length(now_us - began_us).text, ha_members_row(&leader, member).state);
 }
 

@@ -8,6 +8,7 @@
 #include "cli/reach.h"
 #include "io/clock.h"
 #include "io/process.h"
+#include "ops/members.h"
 
 #define AGAIN_US (50 * HA_US_PER_MS)
 #define PRIORITY_MAX 1000
@@ -60,7 +61,7 @@ await_rule(const HaRequest *request, HaStatus *status, HaFault *fault)
 			return true;
 		if (ha_clock_now().mono_us >= until_us || !ha_process_pause(AGAIN_US))
 			return ha_fault(fault,
-							"see pg_haops status; until it is, writes may wait, and a failover goes by the old rule",
+							"until it is, writes may wait, and a failover goes by the old rule; lower numbers end that",
 							"the new rule is stored, but not in force yet: too few members hold the present WAL");
 	}
 	return false;
@@ -70,14 +71,19 @@ static bool
 has_enough(long wanted, HaStatus *status, HaFault *fault)
 {
 	HaSet tagged;
+	int standbys = 0;
 
 	if (wanted == 0)
 		return true;
 	if (!ha_contact_leader(&reach.contact, status, NULL, reach.limit_us, fault))
 		return false;
-	if (least >= ha_set_count(ha_config_data(&status->config)))
-		return ha_fault(fault, "the leader does not count", "there are fewer than %ld standbys: all writes would stop",
-						least);
+	for (const HaMember *member = status->config.member; member < status->config.member + status->config.member_count;
+		 member++)
+		standbys += member->id != status->id && (member->flags & HA_MEMBER_DATA) &&
+			!ha_members_row(status, member).delayed;
+	if (least > standbys)
+		return ha_fault(fault, "the leader does not count, nor does a delayed standby",
+						"there are fewer than %ld standbys: all writes would stop", least);
 	tagged = ha_config_never_sync(&status->config);
 	return tagged == 0 || least > 0 ||
 		ha_set_count(ha_config_data(&status->config) & ~tagged & ~ha_set_of(status->id)) > 0 ||

@@ -251,6 +251,8 @@ ha_reach_can_listen(const HaMember *member, const HaSettingsWishes *wishes, bool
 	HaFault why;
 	int fd;
 
+	if (member->sql_port == member->peer_port && strcmp(member->sql_host, member->peer_host) == 0)
+		return ha_fault(fault, NULL, "--address and --peer name the same port: PostgreSQL and the peers need one each");
 	for (int i = 0; i < wishes->setting_count; i++)
 		if (strncmp(wishes->setting[i], LISTEN_ADDRESS "=", strlen(LISTEN_ADDRESS "=")) == 0)
 			return true;

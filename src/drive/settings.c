@@ -313,7 +313,7 @@ add_tls(const HaLocal *local, char *block, HaFault *fault)
  * machine. Not what a later line overrides, for the block moves to the end.
  */
 static bool
-keep_others(const HaLocal *local, char *block)
+keep_others(const HaLocal *local, bool moved, char *block)
 {
 	char *text = read_conf(local->config, "postgresql.conf");
 	char *lines = text != NULL ? ha_conffile_block(text) : NULL;
@@ -325,11 +325,13 @@ keep_others(const HaLocal *local, char *block)
 		size_t used = strlen(block);
 		HaSpan name = ha_conf_name(line);
 		HaSpan counts = ha_conf_find(text, name);
+		bool anywhere = (!ha_conf_is_own(line) || strncmp(name.at, "pg_haops.", 9) == 0 ||
+						 ha_conf_is(name, "cluster_name") || ha_conf_is(name, "unix_socket_directories") ||
+						 strncmp(name.at, "ssl_pass", 8) == 0) &&
+			!ha_conf_is(name, WEB_ADDRESS);
 
 		if (name.length > 0 && counts.length == line.length && memcmp(counts.at, line.at, (size_t) line.length) == 0 &&
-			(!ha_conf_is_own(line) || strncmp(name.at, "pg_haops.", 9) == 0 || ha_conf_is(name, "cluster_name") ||
-			 ha_conf_is(name, "unix_socket_directories") || strncmp(name.at, "ssl_pass", 8) == 0) &&
-			!ha_conf_is(name, WEB_ADDRESS))
+			(moved ? !ha_conf_is(name, "include_if_exists") : anywhere))
 			ok = snprintf(block + used, BLOCK_SIZE - used, "%.*s\n", line.length, line.at) < (int) (BLOCK_SIZE - used);
 	}
 	free(lines);
@@ -380,7 +382,7 @@ ha_settings_write(const HaLocal *local, const HaControl *control, const HaSettin
 	memset(fault, 0, sizeof(*fault));
 
 	/* A copy brings the other member's block along: what is asked for below is said with what stays of it. */
-	if (ha_files_path(path, local->config, "postgresql.conf") && keep_others(local, block) &&
+	if (ha_files_path(path, local->config, "postgresql.conf") && keep_others(local, wishes->moved, block) &&
 		ha_conffile_set_block(path, block, HA_CONF_END, fault) && add_library(local, block, fault) &&
 		add_if(local, "wal_level", "minimal", "replica", block, fault) &&
 		add_if(local, "hot_standby", "off", "on", block, fault) &&
@@ -400,9 +402,8 @@ ha_settings_write(const HaLocal *local, const HaControl *control, const HaSettin
 	return ha_fault(fault, NULL, "the settings are too long together, or one of them holds a line end");
 }
 
-/* That of the block that is there, as in a copy of the leader. */
-static const char *
-present_network(const HaLocal *local, char network[128])
+const char *
+ha_settings_network(const HaLocal *local, char network[128])
 {
 	char *text = read_conf(local->config, "pg_hba.conf");
 	char *block = text != NULL ? ha_conffile_block(text) : NULL;
@@ -424,7 +425,7 @@ ha_settings_hba(const HaLocal *local, const HaSettingsWishes *wishes, HaFault *f
 	static const char roles[] = HA_LOGIN_ROLE "," HA_LOGIN_ROLE_2 "," HA_LOGIN_BACKUP;
 	char lines[1024];
 	char present[128];
-	const char *network = wishes->network != NULL ? wishes->network : present_network(local, present);
+	const char *network = wishes->network != NULL ? wishes->network : ha_settings_network(local, present);
 
 	snprintf(lines, sizeof(lines),
 			 "hostssl replication %s %s scram-sha-256\n"

@@ -19,6 +19,7 @@ typedef struct HaSettingsWishes
 	uint16_t sql_port;
 	const char *network; /* from where members connect: pg_hba's address field */
 	const char *web;	 /* pg_haops.web_address; "" = none, whatever a copied block says; NULL = leave it */
+	bool moved;			 /* the block is this machine's own, and all of it stays */
 	int setting_count;
 	const char *setting[HA_SETTINGS_GIVEN_MAX]; /* "name=value", checked */
 } HaSettingsWishes;
@@ -66,6 +67,9 @@ extern void ha_settings_tell_overridden(const HaLocal *local, const HaSettingsWi
 /* The block in postgresql.conf. `control`: does it need wal_log_hints? */
 extern bool
 ha_settings_write(const HaLocal *local, const HaControl *control, const HaSettingsWishes *wishes, HaFault *fault);
+
+/* From where pg_hba.conf admits members, by the block that is there; `network` may hold the answer. */
+extern const char *ha_settings_network(const HaLocal *local, char network[128]);
 
 extern bool ha_settings_hba(const HaLocal *local, const HaSettingsWishes *wishes, HaFault *fault);
 
