@@ -12,10 +12,8 @@
 #include "cli/commands.h"
 #include "cli/reach.h"
 #include "drive/moved.h"
-#include "drive/repository.h"
 #include "drive/seal.h"
 #include "drive/settings.h"
-#include "drive/setup.h"
 #include "io/address.h"
 
 #define LEADER_US (3 * 1000 * HA_US_PER_MS)
@@ -120,64 +118,6 @@ tell_leader(HaReach *reach, const HaStatus *leader, HaFault *fault)
 	return true;
 }
 
-/* In a list of hosts, or in HOST:PORT. The loopback address stays with the machine. False when it is not there. */
-static bool
-replace_host(const char *value, const char *old, const char *new, HaPath *changed)
-{
-	size_t length = strlen(old);
-
-	if (strcmp(old, new) == 0 || strcmp(old, "127.0.0.1") == 0 || strcmp(old, "::1") == 0)
-		return false;
-	for (const char *at = value; (at = strstr(at, old)) != NULL; at++)
-	{
-		if ((at == value || strchr(", [", at[-1]) != NULL) &&
-			strchr(strchr(old, ':') != NULL ? ", ]" : ", :", at[length]) != NULL)
-		{
-			*changed = ha_path("%.*s%s%s", (int) (at - value), value, new, at + length);
-			return true;
-		}
-	}
-	return false;
-}
-
-/* postgresql.conf may name the old address, where the server can't listen any more. All else stays. */
-static bool
-write_settings(const HaLocal *local, const HaMember *old, const HaMember *self, HaFault *fault)
-{
-	static const char *const names[] = {"listen_addresses", "pg_haops.web_address"};
-	HaSettingsWishes wishes = {.sql_port = self->sql_port, .moved = true};
-	char value[HA_PGDATA_VALUE_SIZE];
-	HaPath setting[2];
-	HaPath changed;
-	HaControl control;
-	HaSetup setup;
-	bool ok;
-
-	memcpy(wishes.sql_host, self->sql_host, sizeof(wishes.sql_host));
-	for (int i = 0; i < 2; i++)
-	{
-		if (!ha_local_setting_if_known(local, names[i], value, fault))
-			return false;
-		if (!replace_host(value, old->sql_host, self->sql_host, &changed) &&
-			(i == 0 || !replace_host(value, old->peer_host, self->peer_host, &changed)))
-			continue;
-		setting[i] = ha_path("%s=%s", names[i], changed.text);
-		wishes.setting[wishes.setting_count++] = setting[i].text;
-	}
-	if (!ha_pgdata_control(local->programs, local->data, &control, fault) || !ha_setup_begin(&setup, local, fault))
-		return false;
-	ok = ha_settings_write(local, &control, &wishes, fault);
-	for (int i = 0; ok && i < wishes.setting_count; i++)
-		ha_command_say("postgresql.conf has %s now", wishes.setting[i]);
-	if (ok && strcmp(ha_settings_network(local, value), "all") != 0)
-		ha_command_say("pg_hba.conf admits members from %s only: if they move out of that, change it on each", value);
-	if (ok)
-		ha_setup_keep(&setup);
-	else
-		ha_setup_undo(&setup);
-	return ok;
-}
-
 static bool
 note_moves(const HaLocal *local, const HaConfig *config, HaSet moved, HaFault *fault)
 {
@@ -217,7 +157,7 @@ change_state(HaReach *reach, bool led, HaFault *fault)
 		(led || ha_moved_add(local.state, &hard, moved) ||
 		 ha_fault(fault, NULL, "\"%s\" can't be written to: %s", local.state, strerror(errno))) &&
 		(ha_seal_make(&reach->contact.key, &hard.config) || ha_fault(fault, NULL, "OpenSSL fails")) &&
-		write_settings(&local, self, ha_config_member(&hard.config, hard.id), fault);
+		ha_settings_move_address(&local, self, ha_config_member(&hard.config, hard.id), ha_command_teller(), fault);
 	if (ok)
 		error = ha_store_save(&store, &hard);
 	ha_store_close(&store);

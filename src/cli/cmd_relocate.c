@@ -8,6 +8,7 @@
 
 #include "cli/commands.h"
 #include "cli/reach.h"
+#include "drive/settings.h"
 
 static HaReach reach = {.timeout_s = HA_REACH_TIMEOUT_S, .moved = true};
 
@@ -24,6 +25,7 @@ static bool
 relocate(HaFault *fault)
 {
 	const HaMember *self = ha_config_member(&reach.hard.config, reach.hard.id);
+	static HaLocal local;
 	HaStatus status;
 	HaFault silent;
 	HaStore store;
@@ -34,6 +36,9 @@ relocate(HaFault *fault)
 	if (self != NULL && ha_contact_member(&reach.contact, self, &status, HA_CONTACT_ONE_US, &silent))
 		return ha_fault(fault, "to add a node, run pg_haops join", "%s answers at %s: this directory is a copy of it",
 						self->name, self->peer_host);
+	if (self != NULL && (self->flags & HA_MEMBER_DATA) &&
+		!(ha_local_open(&local, &reach.places, fault) && ha_settings_move_directory(&local, fault)))
+		return false;
 	error = ha_store_relocate(&store, reach.local.state, NULL);
 	if (error != HA_STORE_OK)
 		return ha_local_store_fault(&reach.local, error, fault);

@@ -97,7 +97,7 @@ is_settled(const HaMember *member, HaLsn *checkpointed)
 	HaFault ignored;
 
 	if (!(ha_verdict_is_well(verdict.code) || by_priorities) || leader.config.checkpoint_term != leader.term ||
-		!ha_reach_all_stream(&reach, &leader))
+		!ha_reach_all_proven(&reach, &leader))
 		return false;
 	*checkpointed = *checkpointed != 0 ? *checkpointed : leader.pg.flush_lsn;
 	return member == NULL || ha_members_row(&leader, member).delayed ||

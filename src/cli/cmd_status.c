@@ -343,7 +343,7 @@ ha_cmd_status(int argc, char **argv)
 		do
 			answered = ask(&given.reach, &view, &fault);
 		while (ha_clock_now().mono_us < until_us &&
-			   !(answered && view.well && ha_reach_all_stream(&given.reach, &view.told)) && ha_process_pause(AGAIN_US));
+			   !(answered && view.well && ha_reach_all_proven(&given.reach, &view.told)) && ha_process_pause(AGAIN_US));
 		code = show(&view, answered, &fault);
 	} while (given.watch && !ferror(stdout) && ha_process_pause(WATCH_US));
 	ha_reach_close(&given.reach);

@@ -349,10 +349,15 @@ ha_switchover_to(HaReach *reach, const char *name, HaFault *fault)
 bool
 ha_switchover_read_time(const char *text, int64_t *at_us, HaFault *fault)
 {
-	int64_t ahead_us = (text[0] <= '9' ? 1 : 7) * 86400 * 1000 * HA_US_PER_MS; /* the next "02:00", or "Sun 02:00" */
+	for (int day = 0; day < 2 && strlen(text) == strlen("02:00"); day++) /* the next one */
+	{
+		HaWords when = ha_moment_text(ha_clock_wall_us() + day * 86400 * 1000 * HA_US_PER_MS);
 
-	return (ha_moment_parse_weekly(text, ha_clock_wall_us() + ahead_us, at_us) ||
-			ha_moment_parse(text, at_us, fault)) &&
+		memcpy(when.text + strlen("2026-12-24 "), text, sizeof("02:00"));
+		if (ha_moment_parse(when.text, at_us, fault) && *at_us >= ha_clock_wall_us())
+			return true;
+	}
+	return ha_moment_parse(text, at_us, fault) &&
 		(*at_us >= ha_clock_wall_us() || ha_fault(fault, NULL, "%s is over", ha_moment_text(*at_us).text));
 }
 

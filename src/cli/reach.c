@@ -201,7 +201,7 @@ ha_reach_named(const HaConfig *config, const char *name, HaFault *fault)
 }
 
 bool
-ha_reach_all_stream(HaReach *reach, const HaStatus *leader)
+ha_reach_all_proven(HaReach *reach, const HaStatus *leader)
 {
 	static HaStatus own;
 	HaFault ignored;
@@ -211,7 +211,7 @@ ha_reach_all_stream(HaReach *reach, const HaStatus *leader)
 	{
 		if (member->id != leader->id && (member->flags & HA_MEMBER_DATA) && !ha_members_row(leader, member).delayed &&
 			ha_contact_member(&reach->contact, member, &own, HA_CONTACT_ONE_US, &ignored) &&
-			(own.pg.blocks & HA_BLOCK_UNCONNECTED))
+			(own.pg.blocks & HA_BLOCKS_UNPROVEN))
 			return false;
 	}
 	return true;

@@ -69,8 +69,8 @@ extern const HaMember *ha_reach_named(const HaConfig *config, const char *name, 
 extern bool ha_reach_address(const HaCommand *command, const char *option, const char *text, uint16_t default_port,
 							 char host[HA_HOST_SIZE], uint16_t *port);
 
-/* Is the receiver of each standby that answers connected now? Delayed ones aside. The leader knows it only later. */
-extern bool ha_reach_all_stream(HaReach *reach, const HaStatus *leader);
+/* Does each standby that answers stream now, and has it tried the leader's logins? Delayed ones aside. */
+extern bool ha_reach_all_proven(HaReach *reach, const HaStatus *leader);
 
 /*
  * Does the member's pg_hba.conf keep this machine from its WAL? True with a fault. `logs_in`: an ordinary login works.

@@ -84,8 +84,10 @@ typedef struct HaToken
 /* Of a leader: its pg_hba.conf lets no standby connect again. */
 #define HA_BLOCK_NO_FOLLOWERS 0x100000
 
-/* In a standby's own status only: its receiver is not connected at this moment. NO_WAL comes much later. */
-#define HA_BLOCK_UNCONNECTED 0x200000
+/* In a standby's own status only: what may still come to light after its start. */
+#define HA_BLOCK_UNCONNECTED 0x200000 /* its receiver is not connected at this moment; NO_WAL comes much later */
+#define HA_BLOCK_UNTRIED 0x400000	  /* the leader's logins have not been tried on it yet */
+#define HA_BLOCKS_UNPROVEN (HA_BLOCK_UNCONNECTED | HA_BLOCK_UNTRIED)
 
 /* In the answer to a pre-vote only: it has not reached the end of its WAL since its start. */
 #define HA_BLOCK_RECOVERING 0x400

@@ -185,9 +185,8 @@ put(char *block, const char *name, const char *value)
 	return ha_conffile_add(block, BLOCK_SIZE, name, value);
 }
 
-/* Is `host` among the addresses that the server listens on? */
-static bool
-listens_on(const char *list, const char *host)
+bool
+ha_settings_listens_on(const char *list, const char *host)
 {
 	bool four = strchr(host, ':') == NULL;
 	size_t length;
@@ -214,7 +213,7 @@ add_listen(const HaLocal *local, const char *host, char *block, HaFault *fault)
 
 	if (!ha_pgdata_setting(local->programs, local->config, "listen_addresses", value, fault))
 		return false;
-	if (listens_on(value, host))
+	if (ha_settings_listens_on(value, host))
 		return true;
 	snprintf(wanted, sizeof(wanted), "%s%s%s", value, value[0] != '\0' ? ", " : "", host);
 	return put(block, "listen_addresses", wanted);
@@ -234,9 +233,8 @@ add_at_least(const HaLocal *local, const char *name, long least, const char *uni
 	return put(block, name, wanted);
 }
 
-/* Of a path below the directory, from which PostgreSQL reads it: relative, so that a copy names its own file. */
-static const char *
-below(const char *directory, const char *path)
+const char *
+ha_settings_path(const char *directory, const char *path)
 {
 	size_t length = strlen(directory);
 
@@ -313,7 +311,7 @@ add_tls(const HaLocal *local, char *block, HaFault *fault)
  * machine. Not what a later line overrides, for the block moves to the end.
  */
 static bool
-keep_others(const HaLocal *local, bool moved, char *block)
+keep_others(const HaLocal *local, char *block)
 {
 	char *text = read_conf(local->config, "postgresql.conf");
 	char *lines = text != NULL ? ha_conffile_block(text) : NULL;
@@ -325,13 +323,11 @@ keep_others(const HaLocal *local, bool moved, char *block)
 		size_t used = strlen(block);
 		HaSpan name = ha_conf_name(line);
 		HaSpan counts = ha_conf_find(text, name);
-		bool anywhere = (!ha_conf_is_own(line) || strncmp(name.at, "pg_haops.", 9) == 0 ||
-						 ha_conf_is(name, "cluster_name") || ha_conf_is(name, "unix_socket_directories") ||
-						 strncmp(name.at, "ssl_pass", 8) == 0) &&
-			!ha_conf_is(name, WEB_ADDRESS);
 
 		if (name.length > 0 && counts.length == line.length && memcmp(counts.at, line.at, (size_t) line.length) == 0 &&
-			(moved ? !ha_conf_is(name, "include_if_exists") : anywhere))
+			(!ha_conf_is_own(line) || strncmp(name.at, "pg_haops.", 9) == 0 || ha_conf_is(name, "cluster_name") ||
+			 ha_conf_is(name, "unix_socket_directories") || strncmp(name.at, "ssl_pass", 8) == 0) &&
+			!ha_conf_is(name, WEB_ADDRESS))
 			ok = snprintf(block + used, BLOCK_SIZE - used, "%.*s\n", line.length, line.at) < (int) (BLOCK_SIZE - used);
 	}
 	free(lines);
@@ -368,9 +364,9 @@ add_include(const HaLocal *local, char *block)
 
 	return ha_files_path(path, local->data, HA_LEDGER_FILE) &&
 		(ha_files_exists(path) || ha_files_write(path, "", 0, 0600)) &&
-		put(block, "include_if_exists", below(local->config, path)) &&
+		put(block, "include_if_exists", ha_settings_path(local->config, path)) &&
 		ha_files_path(path, local->state, HA_LOCAL_SERVER_CONF) &&
-		ha_conffile_add(block, BLOCK_SIZE, "include_if_exists", below(local->config, path));
+		ha_conffile_add(block, BLOCK_SIZE, "include_if_exists", ha_settings_path(local->config, path));
 }
 
 bool
@@ -382,7 +378,7 @@ ha_settings_write(const HaLocal *local, const HaControl *control, const HaSettin
 	memset(fault, 0, sizeof(*fault));
 
 	/* A copy brings the other member's block along: what is asked for below is said with what stays of it. */
-	if (ha_files_path(path, local->config, "postgresql.conf") && keep_others(local, wishes->moved, block) &&
+	if (ha_files_path(path, local->config, "postgresql.conf") && keep_others(local, block) &&
 		ha_conffile_set_block(path, block, HA_CONF_END, fault) && add_library(local, block, fault) &&
 		add_if(local, "wal_level", "minimal", "replica", block, fault) &&
 		add_if(local, "hot_standby", "off", "on", block, fault) &&

@@ -19,7 +19,6 @@ typedef struct HaSettingsWishes
 	uint16_t sql_port;
 	const char *network; /* from where members connect: pg_hba's address field */
 	const char *web;	 /* pg_haops.web_address; "" = none, whatever a copied block says; NULL = leave it */
-	bool moved;			 /* the block is this machine's own, and all of it stays */
 	int setting_count;
 	const char *setting[HA_SETTINGS_GIVEN_MAX]; /* "name=value", checked */
 } HaSettingsWishes;
@@ -67,6 +66,20 @@ extern void ha_settings_tell_overridden(const HaLocal *local, const HaSettingsWi
 /* The block in postgresql.conf. `control`: does it need wal_log_hints? */
 extern bool
 ha_settings_write(const HaLocal *local, const HaControl *control, const HaSettingsWishes *wishes, HaFault *fault);
+
+/*
+ * settings_move.c: a stopped member has a new address, or its directory a new place. Only the lines that name the old
+ * one change, where they stand.
+ */
+extern bool ha_settings_move_address(const HaLocal *local, const HaMember *old, const HaMember *self, HaTeller teller,
+									 HaFault *fault);
+extern bool ha_settings_move_directory(const HaLocal *local, HaFault *fault);
+
+/* Is `host` among the addresses of that value of listen_addresses? */
+extern bool ha_settings_listens_on(const char *list, const char *host);
+
+/* Of a path below the directory, from which PostgreSQL reads it: relative, so that a copy names its own file. */
+extern const char *ha_settings_path(const char *directory, const char *path);
 
 /* From where pg_hba.conf admits members, by the block that is there; `network` may hold the answer. */
 extern const char *ha_settings_network(const HaLocal *local, char network[128]);

@@ -122,7 +122,7 @@ void
 ha_settings_of_last_start(const HaLocal *local, char *lines, size_t size)
 {
 	char *options = read_conf(local->data, "postmaster.opts");
-	char *rest = options;
+	char *rest = options != NULL && strstr(options, " \"-b\"") == NULL ? options : NULL; /* not pg_upgrade's start */
 	bool announced = false;
 
 	lines[0] = '\0';

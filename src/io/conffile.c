@@ -3,6 +3,7 @@
  */
 #include <ctype.h>
 #include <errno.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -217,6 +218,33 @@ ha_conffile_add(char *lines, size_t size, const char *name, const char *value)
 	}
 	snprintf(lines + used, size - used, "'\n");
 	return true;
+}
+
+bool
+ha_conffile_replace(const char *path, const char *name, const char *part, const char *value, bool *found,
+					HaFault *fault)
+{
+	char *text = ha_files_read(path, FILE_BYTES_MAX, NULL);
+	char line[2 * PATH_MAX] = "";
+	const char *last = NULL;
+	char *all = NULL;
+	bool ok = text != NULL || errno == ENOENT;
+
+	for (const char *at = text; at != NULL && *at != '\0'; at = next_line(at))
+	{
+		if (sets_one_of(at, (const char *const[]){name, NULL}) && memmem(at, strcspn(at, "\n"), part, strlen(part)))
+			last = at;
+	}
+	*found = last != NULL;
+	if (*found)
+		ok = ha_conffile_add(line, sizeof(line), name, value) &&
+			asprintf(&all, "%.*s%s%s", (int) (last - text), text, line, next_line(last)) > 0 &&
+			(strcmp(all, text) == 0 || ha_files_edit(path, all, strlen(all)));
+	if (!ok)
+		ha_fault(fault, NULL, "\"%s\" can't be changed: %s", path, strerror(errno));
+	free(text);
+	free(all);
+	return ok;
 }
 
 bool

@@ -46,6 +46,13 @@ extern bool ha_conffile_unset(const char *path, const char *const *names, int *c
 /* Adds such a line to the end of that file, unless it is the last one there for its setting. A missing file is made. */
 extern bool ha_conffile_keep_line(const char *path, const char *line, HaFault *fault);
 
+/*
+ * Gives the last line that sets `name`, and has `part` in it, this value. It stays where it is, for the order of lines
+ * decides which ones count. *found = false: there is no such line, and nothing was done.
+ */
+extern bool ha_conffile_replace(const char *path, const char *name, const char *part, const char *value, bool *found,
+								HaFault *fault);
+
 /* Adds `name = 'value'` to lines[size], with quotes doubled; false when it does not fit or holds a line end. */
 extern bool ha_conffile_add(char *lines, size_t size, const char *name, const char *value);
 

@@ -35,7 +35,10 @@
 #define BACKUP_US (30 * 1000 * HA_US_PER_MS) /* three reports of a backup server */
 #define READ_AGAIN_US (500 * HA_US_PER_MS)	 /* WAL that could not be read */
 
-static bool at_end; /* of a standby: replay has read all WAL that there is, and no receiver runs */
+#define TRIED_US (10 * 1000 * HA_US_PER_MS) /* one that lets nobody in tries no logins */
+
+static HaUs untried_until_us; /* and a heartbeat's way longer, so that the leader knows the finding */
+static bool at_end;			  /* of a standby: replay has read all WAL that there is, and no receiver runs */
 
 int
 ha_facts_receiver_pid(void)
@@ -294,6 +297,17 @@ read_drawbacks(HaPg *pg, const HaNode *node)
 		pg->blocks |= drawbacks;
 }
 
+static void
+read_untried(const HaNode *node)
+{
+	HaUs now_us = ha_clock_boot_us();
+
+	if (untried_until_us == 0 && node->hard.joined_term == node->hard.term && node->leader != 0)
+		untried_until_us = now_us + TRIED_US;
+	if (pg_atomic_read_u32(&ha_shmem->logins_tried) != 0)
+		untried_until_us = Min(untried_until_us, now_us + 2 * node->times.heartbeat_interval_ms * HA_US_PER_MS);
+}
+
 /*
  * S86: recovery reads a damaged record again before its receiver has replaced it, and ends that receiver. Only a
  * restart makes it forget how far it had received (RequestXLogStreaming(), 15 to 19). 080_damaged_wal.pl watches it.
@@ -353,6 +367,7 @@ read_standby(HaPg *pg, const HaOrders *orders, const HaNode *node)
 	if (!backup_may_come(pg, removed) && removed && ha_source_is_dry())
 		pg->told_blocks |= HA_BLOCK_WAL_REMOVED;
 	read_drawbacks(pg, node);
+	read_untried(node);
 	if (GetRecoveryPauseState() != RECOVERY_NOT_PAUSED)
 		pg->blocks |= HA_BLOCK_PAUSED_REPLAY;
 	if (pg->state == HA_PG_STARTING)
@@ -415,6 +430,8 @@ ha_facts_describe(void *self, HaStatus *status)
 	status->pg.blocks |= ha_demands_closed() && status->pg.state == HA_PG_STANDBY ? HA_BLOCK_CLOSED : 0;
 	if (status->pg.state == HA_PG_STANDBY && !(WalRcv->walRcvState == WALRCV_STREAMING && WalRcv->ready_to_display))
 		status->pg.blocks |= HA_BLOCK_UNCONNECTED;
+	if (status->pg.state == HA_PG_STANDBY && ha_clock_boot_us() < untried_until_us)
+		status->pg.blocks |= HA_BLOCK_UNTRIED;
 	status->pause_left_s = pg_atomic_read_u32(&ha_shmem->pause_left_s);
 	strlcpy(status->raised, ha_demands_raised(), sizeof(status->raised));
 	strlcpy(status->cluster_name, cluster_name, sizeof(status->cluster_name));

@@ -155,7 +155,8 @@ refuse_unfit(const char *name, const char *value)
 		refuse_no_room_for_origins(name, number);
 	if (pg_strcasecmp(name, "max_replication_slots") == 0 && parse_int(value, &number, 0, NULL))
 		refuse_no_room_for_slots(number);
-	if ((pg_strcasecmp(name, "wal_sender_timeout") == 0 || pg_strcasecmp(name, "wal_receiver_timeout") == 0) &&
+	if ((pg_strcasecmp(name, "wal_sender_timeout") == 0 || pg_strcasecmp(name, "wal_receiver_timeout") == 0 ||
+		 pg_strcasecmp(name, "pg_haops.stall_limit") == 0) &&
 		parse_int(value, &number, GUC_UNIT_MS, NULL) && number > 0 && number < 1000)
 		ereport(ERROR, (errmsg("members need %s = 1s at least; a number without a unit means milliseconds", name)));
 	if (pg_strcasecmp(name, "wal_level") == 0 && pg_strcasecmp(value, "logical") != 0)

@@ -223,4 +223,5 @@ ha_logins_look(void)
 	text = find_refusal(&status);
 	if (text != NULL)
 		tell(text);
+	pg_atomic_write_u32(&ha_shmem->logins_tried, 1);
 }

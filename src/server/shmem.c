@@ -191,6 +191,7 @@ init_atomics(void)
 		&s->configuration_wishes,
 		&s->configuration_answers,
 		&s->misconfigured,
+		&s->logins_tried,
 		&s->unfit,
 		&s->locks_out,
 		&s->promotion_asked,

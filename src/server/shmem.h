@@ -211,6 +211,7 @@ typedef struct HaShmem
 	pg_atomic_uint32 silent;				/* HaSet: members that were not heard for an election timeout */
 	pg_atomic_uint32 configuration_wishes;	/* how often a try was asked for, */
 	pg_atomic_uint32 configuration_answers; /* and up to which one that is done */
+	pg_atomic_uint32 logins_tried;			/* once since the start: logins.h */
 	pg_atomic_uint32 misconfigured;			/* configuration.h */
 	pg_atomic_uint32 locks_out;				/* this standby would refuse a client of the leader */
 	HaSeenLogins logins;

@@ -29,6 +29,13 @@ like(told(qw(restart --member n2 --wait 6)), qr/^1 .*n2 is not back yet/s, 'a st
 like(told(qw(status --wait 20)), qr/^3 .*n2: no WAL comes/s, 'and is waited for');
 admit($rules);
 
+like(told(qw(switchover --dry-run --at 00:00)), qr/^[01] (?!.*is (over|no time))/s, 'a time of day is the next one');
+
+told(qw(status --wait 60));
+$cluster->sql($_, 'ALTER SYSTEM SET default_transaction_read_only = on') for qw(n2 n3);
+like(told(qw(restart --rolling --wait 12)), qr/^1 (?!.*n3 restarts).*member is stopped/s,
+	'a rolling restart ends at the first member that comes back unfit');
+
 $cluster->stop('n3');
 my $data = $cluster->data('n3');
 $cluster->run_ok('pg_ctl', '-D', $data, '-l', "$data.other", '-o', '-c shared_preload_libraries=plpgsql', 'start');

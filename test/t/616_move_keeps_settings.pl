@@ -1,8 +1,8 @@
-# A new address changes what names the old one, and nothing else that create has written.
+# A new address or directory changes the lines that name the old one, and nothing else.
 use strict;
 use warnings;
 use Test::More;
-use HaOps;
+use HaBackup;
 
 my $server = HaOps->plain;
 my $data = $server->dir . '/moved';
@@ -22,4 +22,25 @@ for my $time (1, 2)
 	is(join(' ', map { setting($_) } qw(listen_addresses pg_haops.web_address ssl_cert_file)),
 		"127.0.0.22,127.0.0.5 127.0.0.5:$web $data.crt", "the settings, time $time");
 }
+
+sub append { return HaBackup::write_file($_[0], HaBackup::read_file($_[0]) . "$_[1]\n") }
+
+append("$data/postgresql.conf", 'max_slot_wal_keep_size = -1');
+append("$data/postgresql.auto.conf", "listen_addresses = '127.0.0.5'");
+$server->run_ok(qw(pg_haops address --member a=127.0.0.6 --data), $data);
+is(setting('max_slot_wal_keep_size'), -1, "a member's own value stays");
+is(setting('listen_addresses'), '127.0.0.6', 'that of ALTER SYSTEM follows');
+
+my ($old, $new, $etc) = map { $server->dir . "/$_" } qw(old new etc);
+$server->run_ok('initdb', '-D', $old);
+mkdir $etc;
+rename "$old/$_.conf", "$etc/$_.conf" for qw(postgresql pg_hba pg_ident);
+append("$etc/postgresql.conf",
+	"data_directory = '$old'\nhba_file = '$etc/pg_hba.conf'\nident_file = '$etc/pg_ident.conf'");
+$server->run_ok(qw(pg_haops create --name a --cluster c --data), $old, '--config', $etc, '--address', "127.0.0.2:$sql",
+	'--peer', "127.0.0.2:$peer");
+rename $old, $new;
+$server->run_ok('sed', '-i', "/^data_directory/s,$old,$new,", "$etc/postgresql.conf");
+$server->run_ok(qw(pg_haops relocate --data), $new, '--config', $etc);
+unlike(HaBackup::read_file("$etc/postgresql.conf"), qr/\Q$old/, 'a configuration elsewhere follows its data');
 done_testing();
