@@ -271,7 +271,8 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 		(0, 'info', CASE WHEN c.temp_bytes > 10737418240 * extract(epoch FROM c.over) / 3600 AND c.temp_files > 0
 			THEN format('%s written to %s temporary files', pg_size_pretty(c.temp_bytes), c.temp_files) END))
 		AS f (place, severity, finding)
-	WHERE f.finding IS NOT NULL $q$),
+	WHERE f.finding IS NOT NULL
+		AND (EXISTS (TABLE haops_internal.health_sample) OR haops_internal.needs_samples(true)) $q$),
 
 -- ---- Settings and access ----
 

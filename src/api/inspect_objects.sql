@@ -56,6 +56,7 @@ AS $checks$ VALUES
 			AND create_statement IS NOT NULL THEN drop_statement END AS fix,
 		create_statement AS undo, bytes AS weight
 	FROM haops.unused_indexes WHERE verdict = 'unused' AND bytes > 1048576
+		AND (EXISTS (TABLE haops_internal.index_usage_member) OR haops_internal.needs_samples(true))
 		AND index_relation NOT IN (SELECT index_relation FROM haops.redundant_indexes WHERE verdict = 'redundant') $q$),
 (506, 'unindexed_foreign_keys', NULL, 'Each DELETE or UPDATE of a referenced row reads the whole table.', $q$
 	WITH k AS MATERIALIZED (SELECT * FROM haops.unindexed_foreign_keys WHERE rows_estimated > 10000)

@@ -1,5 +1,5 @@
 /*
- * monitor.c: SQL function that shows the last runs of the monitor.
+ * monitor.c: SQL functions that show the last runs of the monitor, or that there is none.
  *
  * It reads shared memory. There are no rows if the library is not preloaded, or before the first sample.
  */
@@ -14,6 +14,23 @@
 #include "utils/timestamp.h"
 
 PG_FUNCTION_INFO_V1(ha_api_monitor);
+PG_FUNCTION_INFO_V1(ha_api_needs_samples);
+
+static void
+tell_unloaded(int level)
+{
+	if (ha_shmem == NULL)
+		ereport(level, errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("pg_haops is not in shared_preload_libraries: no samples are taken"),
+				errhint("Add it there, and restart the server."));
+}
+
+Datum
+ha_api_needs_samples(PG_FUNCTION_ARGS)
+{
+	tell_unloaded(PG_GETARG_BOOL(0) ? ERROR : WARNING);
+	PG_RETURN_BOOL(true);
+}
 
 Datum
 ha_api_monitor(PG_FUNCTION_ARGS)
@@ -22,6 +39,7 @@ ha_api_monitor(PG_FUNCTION_ARGS)
 	HaDutyRuns *runs = palloc(sizeof(HaDutyRuns));
 
 	InitMaterializedSRF(fcinfo, 0);
+	tell_unloaded(WARNING);
 	if (ha_shmem == NULL || !ha_box_read(&ha_shmem->duties_box, ha_shmem->duties, runs, sizeof(*runs)))
 		return (Datum) 0;
 	for (uint32 i = 0; i < runs->count; i++)

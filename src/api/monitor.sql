@@ -18,6 +18,12 @@ COMMENT ON COLUMN haops.monitor.started_at IS 'start time';
 COMMENT ON COLUMN haops.monitor.took IS 'duration';
 COMMENT ON COLUMN haops.monitor.message IS 'why the sample failed';
 
+CREATE FUNCTION haops_internal.needs_samples(fail boolean) RETURNS boolean
+LANGUAGE C STABLE STRICT PARALLEL RESTRICTED
+AS 'MODULE_PATHNAME', 'ha_api_needs_samples';
+COMMENT ON FUNCTION haops_internal.needs_samples(boolean) IS
+'true; without the library preloaded it warns, or fails, and says what is missing';
+
 -- Outside a cluster, or if the library is not preloaded, this server is the only member.
 CREATE FUNCTION haops_internal.data_members(OUT member text, OUT this_server boolean) RETURNS SETOF record
 LANGUAGE plpgsql STABLE STRICT PARALLEL RESTRICTED ROWS 3
@@ -39,4 +45,5 @@ COMMENT ON FUNCTION haops_internal.data_members() IS
 'members that the monitor samples; one row "this server" outside a cluster';
 
 GRANT SELECT ON haops.monitor TO pg_monitor, haops_operator;
-GRANT EXECUTE ON FUNCTION haops_internal.monitor_runs(), haops_internal.data_members() TO pg_monitor, haops_operator;
+GRANT EXECUTE ON FUNCTION haops_internal.monitor_runs(), haops_internal.data_members(),
+	haops_internal.needs_samples(boolean) TO pg_monitor, haops_operator;

@@ -61,7 +61,8 @@ CREATE VIEW haops.cache_hit AS
 	FROM last l JOIN first f USING (datid)
 	JOIN pg_catalog.pg_database d ON d.oid = l.datid
 	WHERE f.taken_at < l.taken_at AND l.blocks_hit >= f.blocks_hit AND l.blocks_read >= f.blocks_read
-		AND l.temp_bytes >= f.temp_bytes AND l.commits >= f.commits;
+		AND l.temp_bytes >= f.temp_bytes AND l.commits >= f.commits
+		AND (EXISTS (TABLE haops_internal.health_sample) OR haops_internal.needs_samples(false));
 COMMENT ON VIEW haops.cache_hit IS
 'cache hit ratio, temporary files, deadlocks and transactions of each database during the last hour';
 COMMENT ON COLUMN haops.cache_hit.database IS 'name of the database';

@@ -43,6 +43,22 @@ $$;
 COMMENT ON FUNCTION haops_internal.statement_counters_info() IS
 'number of entries that pg_stat_statements evicted, and its last reset; NULL before its version 1.9';
 
+CREATE FUNCTION haops_internal.needs_statements() RETURNS boolean
+LANGUAGE plpgsql STABLE PARALLEL RESTRICTED
+SET search_path = pg_catalog, pg_temp
+AS $$
+BEGIN
+	PERFORM FROM pg_extension WHERE extname = 'pg_stat_statements';
+	IF NOT FOUND THEN
+		RAISE WARNING 'this database lacks the extension pg_stat_statements: no statement is shown'
+			USING HINT = 'Add it to shared_preload_libraries, restart, and run CREATE EXTENSION pg_stat_statements.';
+	END IF;
+	RETURN true;
+END
+$$;
+COMMENT ON FUNCTION haops_internal.needs_statements() IS 'true; warns if pg_stat_statements is not installed';
+GRANT EXECUTE ON FUNCTION haops_internal.needs_statements() TO pg_monitor, haops_operator;
+
 CREATE VIEW haops.slow_statements AS
 	WITH counted AS (
 		SELECT r.*, s.counters,
@@ -69,6 +85,7 @@ CREATE VIEW haops.slow_statements AS
 		c.jit_generation_time + c.jit_inlining_time + c.jit_optimization_time + c.jit_emission_time AS jit_ms,
 		c.stats_since AS counted_since, c.query
 	FROM counted c LEFT JOIN pg_catalog.pg_database d ON d.oid = c.dbid
+	WHERE haops_internal.needs_statements()
 	ORDER BY c.total_ms DESC;
 COMMENT ON VIEW haops.slow_statements IS 'cost of each statement since its counters started, from pg_stat_statements';
 COMMENT ON COLUMN haops.slow_statements.database IS 'name of the database; NULL: dropped';
@@ -270,6 +287,7 @@ AS $$
 		100 * a.total_ms / nullif(sum(a.total_ms) OVER (), 0), a.rows, a.blocks_hit, a.blocks_read, a.blocks_dirtied,
 		a.temp_blocks, a.wal_bytes, p.since, p.until, a.partial, t.query
 	FROM added a CROSS JOIN span p LEFT JOIN haops_internal.statement_texts t USING (queryid)
+	WHERE EXISTS (TABLE haops_internal.statement_sample) OR haops_internal.needs_samples(false)
 	ORDER BY a.total_ms DESC
 $$;
 COMMENT ON FUNCTION haops.statement_activity(interval) IS

@@ -374,7 +374,7 @@ tell_settings(const Plan *plan)
 					   limit_mb);
 	if (altered != NULL && strstr(altered, HA_SETTINGS_NO_ARCHIVE) != NULL)
 		ha_command_say("ALTER SYSTEM has archive_mode off, as in every copy of a member: give it an archive of its own "
-					   "(archive_command, or pg_haops.archive_command with that library), and only then turn it on");
+					   "(archive_command or pg_haops.archive_command, and restore_command), and only then turn it on");
 	if (altered != NULL && strstr(altered, HA_SETTINGS_NO_SUBSCRIBER) != NULL)
 		ha_command_say("ALTER SYSTEM has max_logical_replication_workers 0: no subscription runs until you reset that");
 	free(altered);

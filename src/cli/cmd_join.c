@@ -1,9 +1,9 @@
 /*
- * cmd_join.c: `pg_haops join`: another data node, by a copy of the leader or by adopting a stopped standby.
+ * cmd_join.c: `pg_haops join` and `replace`: another data node, by a copy of the leader or an adopted standby.
  *
  * The order: everything that can be looked at is looked at; the leader adds the member as a learner, so that it makes
  * the slot that the copy needs; the copy; the files of the state. What fails after the leader has added the member
- * takes it out again.
+ * takes it out again. A member that is replaced goes last, unless its name or address is needed.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -11,12 +11,12 @@
 
 #include "cli/commands.h"
 #include "cli/launch.h"
+#include "cli/leave.h"
 #include "cli/machine.h"
-#include "cli/reach.h"
+#include "cli/newcomer.h"
 #include "cli/vacate.h"
 #include "drive/bring.h"
 #include "drive/clone_source.h"
-#include "drive/gap.h"
 #include "drive/places.h"
 #include "drive/repository.h"
 #include "drive/settings.h"
@@ -36,6 +36,7 @@ static struct
 {
 	HaLocalPlaces places;
 	const char *name;
+	const char *dead; /* who is replaced */
 	const char *through;
 	const char *address;
 	const char *peer;
@@ -49,7 +50,7 @@ static struct
 	bool start;
 	HaOptionList settings;
 	HaOptionList mappings;
-} given = {.priority = PRIORITY};
+} given = {.priority = -1};
 
 static const HaOption options[] = {
 	{"data", HA_OPTION_TEXT, &given.places.data, "DIR",
@@ -79,11 +80,20 @@ static const HaOption options[] = {
 	{"programs", HA_OPTION_TEXT, &given.places.programs, "DIR", "directory of PostgreSQL's programs", 0, 0},
 	{NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
-static const HaCommand command =
+static HaCommand command =
 	{"join", "--name NAME --key FILE --through HOST:PORT --address HOST[:PORT] --peer HOST:PORT [OPTION]...",
 	 "Adds a data node to a cluster: copies the leader with pg_basebackup, or adopts a stopped standby.\n"
 	 "If this fails, the member is removed from the cluster and the copy is deleted.",
 	 options, false};
+
+static const HaCommand replace_command =
+	{"replace",
+	 "MEMBER --key FILE --through HOST:PORT --address HOST[:PORT] --peer HOST:PORT [OPTION]...",
+	 "Run on a new machine: joins and starts it in the place of a member that is lost for good, removes that\n"
+	 "one, and changes the cluster's key. Name and priority are the lost member's unless you give others.",
+	 options,
+	 false,
+	 1};
 
 typedef struct Join
 {
@@ -91,6 +101,8 @@ typedef struct Join
 	HaLocalPlaces places;
 	HaSettingsWishes wishes;
 	HaMember member;
+	HaMember dead; /* id 0 = none */
+	bool dead_dropped;
 	HaContact contact;
 	HaStatus leader; /* before; then after the member was added */
 	HaControl control;
@@ -111,7 +123,8 @@ misuse(void)
 {
 	if (given.name == NULL || given.places.key == NULL || given.through == NULL || given.address == NULL ||
 		given.peer == NULL)
-		return "--name, --key, --through, --address and --peer are needed";
+		return given.dead != NULL ? "--key, --through, --address and --peer are needed" :
+									"--name, --key, --through, --address and --peer are needed";
 	if (given.adopt && (given.replace || given.wal != NULL))
 		return "--adopt keeps the data as it lies: it goes without --replace and --wal-directory";
 	return given.wal != NULL && given.wal[0] != '/' ? "--wal-directory takes an absolute path" : NULL;
@@ -156,7 +169,6 @@ read_given(Join *join, HaExit *code)
 		join->wishes.setting[join->wishes.setting_count++] = given.settings.item[i];
 	}
 	member->flags = HA_MEMBER_DATA;
-	member->priority = (uint32_t) given.priority;
 	snprintf(member->name, sizeof(member->name), "%s", given.name);
 	join->wishes.network = given.network;
 	return ha_reach_locate(&given.places, &command, code);
@@ -164,40 +176,25 @@ read_given(Join *join, HaExit *code)
 
 /* ---- Before anything is changed ---- */
 
-/* Names and addresses must be one member's own. */
 static bool
 check_config(Join *join, HaFault *fault)
 {
-	const HaConfig *config = &join->leader.config;
-	const HaMember *leader = ha_config_member(config, join->leader.id);
+	const HaMember *leader = ha_config_member(&join->leader.config, join->leader.id);
 	HaMember *member = &join->member;
-	char slot[HA_NAME_SIZE + 16];
-	char other_slot[HA_NAME_SIZE + 16];
 
 	if (leader == NULL)
 		return ha_fault(fault, NULL, "the leader is not in its own configuration");
 	if (member->sql_port == PORT_OF_THE_LEADER)
 		member->sql_port = leader->sql_port;
-	ha_clone_slot_name(member->name, slot);
-	for (uint32_t i = 0; i < config->member_count; i++)
-	{
-		const HaMember *other = &config->member[i];
-
-		ha_clone_slot_name(other->name, other_slot);
-		if (strcmp(slot, other_slot) == 0)
-			return ha_fault(fault, "give another name, or take that member out with pg_haops leave --member",
-							"the name \"%s\" is taken, or differs from %s only in case, - and _", member->name,
-							other->name);
-		if (strcmp(other->peer_host, member->peer_host) == 0 && other->peer_port == member->peer_port)
-			return ha_fault(fault, NULL, "the peer address %s port %u is that of %s", member->peer_host,
-							member->peer_port, other->name);
-		if (strcmp(other->sql_host, member->sql_host) == 0 && other->sql_port == member->sql_port)
-			return ha_fault(fault, NULL, "the address %s port %u is that of %s", member->sql_host, member->sql_port,
-							other->name);
-	}
 	memcpy(join->wishes.sql_host, member->sql_host, sizeof(join->wishes.sql_host));
 	join->wishes.sql_port = member->sql_port;
-	return true;
+	if (given.dead != NULL && !ha_newcomer_replaces(&join->contact, &join->leader, given.dead, &join->dead, fault))
+		return false;
+	member->priority = given.priority >= 0 ? (uint32_t) given.priority :
+		given.dead != NULL				   ? join->dead.priority :
+											 PRIORITY;
+	member->flags |= join->dead.flags;
+	return ha_newcomer_is_unique(&join->leader.config, member, join->dead.id, fault);
 }
 
 static HaClone
@@ -220,31 +217,6 @@ clone_job(Join *join)
 
 	memcpy(clone.mapping, given.mappings.item, sizeof(given.mappings.item));
 	return clone;
-}
-
-static bool
-check_adopted(Join *join, HaFault *fault)
-{
-	const HaLocal *local = &join->local;
-	pid_t pid;
-
-	if (ha_pgdata_in_use(local->data, &pid))
-		return ha_fault(fault, "stop it with pg_ctl stop -m fast", "a server (process %d) runs in \"%s\"", (int) pid,
-						local->data);
-	if (!ha_pgdata_control(local->programs, local->data, &join->control, fault))
-		return false;
-	if (join->control.system_id != join->leader.system_id)
-		return ha_fault(fault, "join with an empty directory: it is copied", "\"%s\" is of another PostgreSQL system",
-						local->data);
-	if (join->control.state != HA_CONTROL_SHUT_DOWN_STANDBY)
-		return ha_fault(fault, "only a standby that was stopped with pg_ctl stop -m fast can be adopted",
-						"\"%s\" is \"%s\"", local->data, join->control.state_text);
-	if (ha_pgdata_control_tli(&join->control) != ha_history_last(&join->leader.config.history)->tli)
-		return ha_fault(fault, "let it follow the leader first, or join with an empty directory",
-						"\"%s\" is on timeline %u, the leader on %u", local->data,
-						ha_pgdata_control_tli(&join->control), ha_history_last(&join->leader.config.history)->tli);
-	return ha_gap_check_foreign(local, &join->control, &join->leader, &join->contact.key, fault) &&
-		ha_settings_check(local, given.priority > 0, fault);
 }
 
 /* Nothing is stopped or moved for a cluster that can't be reached, or that refuses the name. */
@@ -270,7 +242,8 @@ look(Join *join, HaFault *fault)
 	if (join->cluster[0] != '\0')
 		join->wishes.cluster = join->cluster;
 	if (given.adopt)
-		return check_adopted(join, fault) &&
+		return ha_newcomer_can_be_adopted(&join->local, &join->leader, clone.key, join->member.priority > 0,
+										  &join->control, fault) &&
 			ha_bring_ask(clone.key, clone.leader, HA_SETTINGS_DOES_SQL, join->does, sizeof(join->does), fault);
 	if (!ha_bring_check(&join->places, fault) || !ha_bring_read(clone.key, clone.leader, false, &join->shown, fault) ||
 		(given.replace &&
@@ -293,6 +266,15 @@ ask_to_add(Join *join, HaFault *fault)
 	HaReply reply;
 	HaTerm term = join->leader.term;
 
+	if (given.dead != NULL && ha_newcomer_clashes(&join->member, &join->dead, &(HaFault){0}))
+	{
+		join->dead_dropped = ha_leave_drop(&join->contact, &join->dead, CLUSTER_US, fault);
+		if (!join->dead_dropped)
+		{
+			snprintf(fault->hint, sizeof(fault->hint), "with another --name and other addresses it is removed last");
+			return false;
+		}
+	}
 	if (!ha_mac_random(&join->member.incarnation, sizeof(join->member.incarnation)))
 		return ha_fault(fault, NULL, "the operating system gave no random numbers");
 	request.member = join->member;
@@ -302,24 +284,6 @@ ask_to_add(Join *join, HaFault *fault)
 	join->added = true;
 	return ha_contact_leader(&join->contact, &join->leader, NULL, CLUSTER_US, fault) &&
 		(join->leader.term == term || ha_fault(fault, "try again", "the leader changed meanwhile"));
-}
-
-/* Nobody shall be left waiting for a member that does not come. */
-static void
-ask_to_drop(Join *join)
-{
-	HaRequest request = {.kind = HA_REQUEST_DROP_MEMBER, .member = {.id = join->member.id}};
-	HaReply reply;
-	HaFault fault = {.text = ""};
-
-	ha_process_clear_interrupt();
-	if (join->added && !ha_contact_request(&join->contact, 0, &request, &reply, CLUSTER_US, &fault))
-	{
-		ha_fault_prefix(&fault, "the member \"%s\" could not be taken out again: ", join->member.name);
-		snprintf(fault.hint, sizeof(fault.hint), "pg_haops leave --member %s, on another member, does it",
-				 join->member.name);
-		ha_command_warn(&fault);
-	}
 }
 
 /* ---- The data directory ---- */
@@ -413,20 +377,21 @@ make_member(Join *join, HaFault *fault)
 		ha_clone_remove(&join->copy, join->existed);
 	if (join->places.config != NULL)
 		ha_bring_undo(join->places.config);
-	ask_to_drop(join);
+	ha_process_clear_interrupt();
+	if (join->added)
+		ha_leave_take_back(&join->contact, &join->member, CLUSTER_US);
 	ha_vacate_undo(&join->vacated);
 	return false;
 }
 
-int
-ha_cmd_join(int argc, char **argv)
+static int
+run(void)
 {
 	static Join join;
 	HaFault fault = {.text = ""};
 	HaExit code;
-	int operand;
 
-	if (!ha_command_read(&command, argc, argv, &operand, &code) || !read_given(&join, &code))
+	if (!read_given(&join, &code))
 		return code;
 	ha_process_catch_signals();
 	if (!make_member(&join, &fault))
@@ -446,5 +411,33 @@ ha_cmd_join(int argc, char **argv)
 		code = HA_EXIT_OK;
 	}
 	ha_contact_end(&join.contact);
+	if (given.dead != NULL && code == HA_EXIT_OK)
+		return ha_leave_replaced(&command, &join.places, &join.dead, !join.dead_dropped);
+	if (join.dead_dropped)
+		ha_command_say("%s stays removed: go on with pg_haops join, if that is still due, and rotate-key", given.dead);
 	return code;
+}
+
+int
+ha_cmd_join(int argc, char **argv)
+{
+	HaExit code;
+	int operand;
+
+	return ha_command_read(&command, argc, argv, &operand, &code) ? run() : (int) code;
+}
+
+int
+ha_cmd_replace(int argc, char **argv)
+{
+	HaExit code;
+	int operand;
+
+	command = replace_command;
+	if (!ha_command_read(&command, argc, argv, &operand, &code))
+		return code;
+	given.dead = argv[operand];
+	given.name = given.name != NULL ? given.name : given.dead;
+	given.start = true;
+	return run();
 }

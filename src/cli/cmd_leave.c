@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "cli/commands.h"
+#include "cli/leave.h"
 #include "cli/rotate.h"
 
 static struct
@@ -64,27 +65,59 @@ put_state_away(const HaReach *reach)
 
 /* What it knows of the cluster is worth nothing any more. Its own machine can't see to that: it has no say now. */
 static bool
-end_access(HaReach *reach, const char *name, bool own, HaFault *fault)
+end_access(HaReach *reach, const HaConfig *config, const HaMember *member, bool own, HaFault *fault)
 {
 	bool can = !own && reach->is_local;
 
+	/* R42: those who were left behind are a majority of their own until they hear this member, by the key. */
+	if (config->forced_term != 0 && !ha_set_has(config->voters, member->id))
+	{
+		printf("the key stays: without it %s could not hear of the forced failover, and might lead again\n"
+			   "erase its data directory, then run pg_haops rotate-key\n",
+			   member->name);
+		return true;
+	}
 	if (can && ha_rotate(reach, fault))
 	{
 		printf("the cluster has a new key: %s has no access any more\n"
 			   "a backup server needs a new one, too: see pg_haops backup-key\n",
-			   name);
+			   member->name);
 		return true;
 	}
-	printf("%s still knows the cluster's key: run pg_haops rotate-key on a member with data\n", name);
+	printf("%s still knows the cluster's key: run pg_haops rotate-key on a member with data\n", member->name);
 	return !can;
+}
+
+bool
+ha_leave_drop(HaContact *contact, const HaMember *member, HaUs limit_us, HaFault *fault)
+{
+	HaRequest request = {.kind = HA_REQUEST_DROP_MEMBER, .member.id = member->id};
+	HaReply reply;
+
+	if (!ha_contact_request(contact, 0, &request, &reply, limit_us, fault))
+		return false;
+	printf("%s is no member of the cluster any more\n", member->name);
+	return true;
+}
+
+void
+ha_leave_take_back(HaContact *contact, const HaMember *member, HaUs limit_us)
+{
+	HaRequest request = {.kind = HA_REQUEST_DROP_MEMBER, .member.id = member->id};
+	HaReply reply;
+	HaFault fault = {.text = ""};
+
+	if (ha_contact_request(contact, 0, &request, &reply, limit_us, &fault))
+		return;
+	ha_fault_prefix(&fault, "the member \"%s\" could not be taken out again: ", member->name);
+	snprintf(fault.hint, sizeof(fault.hint), "pg_haops leave --member %s, on another member, does it", member->name);
+	ha_command_warn(&fault);
 }
 
 static bool
 leave(HaReach *reach, HaFault *fault)
 {
-	HaRequest request = {.kind = HA_REQUEST_DROP_MEMBER};
 	HaStatus leader;
-	HaReply reply;
 	const HaMember *member;
 	bool own;
 
@@ -95,10 +128,8 @@ leave(HaReach *reach, HaFault *fault)
 		return false;
 	if (member->id == leader.id)
 		return ha_fault(fault, "hand over first: pg_haops switchover", "%s leads", member->name);
-	request.member.id = member->id;
-	if (!ha_contact_request(&reach->contact, 0, &request, &reply, reach->limit_us, fault))
+	if (!ha_leave_drop(&reach->contact, member, reach->limit_us, fault))
 		return false;
-	printf("%s is no member of the cluster any more\n", member->name);
 	if (leader.config.k_wanted > 0 && (member->flags & HA_MEMBER_DATA) &&
 		(ha_config_data(&leader.config) & ~ha_config_never_sync(&leader.config) & ~ha_set_of(member->id) &
 		 ~ha_set_of(leader.id)) == 0)
@@ -108,17 +139,36 @@ leave(HaReach *reach, HaFault *fault)
 		ha_uuid_equal(&member->incarnation, &reach->hard.incarnation);
 	if (own)
 		put_state_away(reach);
-	if ((member->flags & HA_MEMBER_DATA) == 0)
-		return true;
-	/* R42: those who were left behind are a majority of their own, until they hear this member. They need the key for
-	 * it. */
-	if (leader.config.forced_term != 0 && !ha_set_has(leader.config.voters, member->id))
-		printf("the key stays: without it %s could not hear of the forced failover, and might lead again\n"
-			   "erase its data directory, then run pg_haops rotate-key\n",
-			   member->name);
-	else
-		return end_access(reach, member->name, own, fault);
-	return true;
+	return (member->flags & HA_MEMBER_DATA) == 0 || end_access(reach, &leader.config, member, own, fault);
+}
+
+HaExit
+ha_leave_replaced(const HaCommand *as, const HaLocalPlaces *places, const HaMember *dead, bool drop)
+{
+	static HaStatus leader;
+	HaReach *reach = &given.reach;
+	HaFault fault = {.text = ""};
+	HaMember former = *dead;
+	const HaMember *self;
+	HaExit code;
+	bool ok;
+
+	reach->places = *places;
+	if (!ha_reach_open(reach, as, &code))
+		return code;
+	self = ha_config_member(&reach->hard.config, reach->hard.id);
+	if (self != NULL && (strcmp(self->peer_host, dead->peer_host) != 0 || self->peer_port != dead->peer_port))
+		reach->contact.barred = ha_operator_place(dead);
+	if (self != NULL && strcmp(self->name, dead->name) == 0)
+		snprintf(former.name, sizeof(former.name), "the lost machine");
+	ok = ha_contact_leader(&reach->contact, &leader, NULL, reach->limit_us, &fault) &&
+		(!drop || ha_leave_drop(&reach->contact, dead, reach->limit_us, &fault));
+	if (!ok)
+		snprintf(fault.hint, sizeof(fault.hint), "the new member runs; pg_haops %s%s does the rest",
+				 drop ? "leave --member " : "rotate-key", drop ? dead->name : "");
+	ok = ok && end_access(reach, &leader.config, &former, false, &fault);
+	ha_reach_close(reach);
+	return ok ? HA_EXIT_OK : ha_command_fail(as, &fault);
 }
 
 int

@@ -14,8 +14,8 @@
 #include "cli/commands.h"
 #include "cli/machine.h"
 #include "cli/reach.h"
-#include "cli/reach.h"
 #include "drive/rejoin.h"
+#include "drive/repository.h"
 #include "drive/stamps.h"
 #include "io/files.h"
 #include "io/process.h"
@@ -204,6 +204,8 @@ ha_cmd_rejoin(int argc, char **argv)
 	order.stays = given.in_place;
 	if (!ha_machine_become_owner(&given.places, false, &fault) || !ha_local_open(&local, &given.places, &fault))
 	{
+		if (fault.hint[0] == '\0' && !ha_files_exists(ha_path("%s/PG_VERSION", given.places.data).text))
+			snprintf(fault.hint, sizeof(fault.hint), "mount its volume; if that is lost, use pg_haops replace");
 		if (!given.in_place)
 			return ha_command_fail(&command, &fault);
 		log_fault("FATAL", &fault);

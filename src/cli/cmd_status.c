@@ -225,8 +225,8 @@ show_stuck_leader(const HaStatusView *view)
 		show_unreached_leader(config, ha_config_member(config, config->leader));
 	else if (!view->has_leader && last != NULL && !ha_set_has(view->heard, config->leader))
 		printf("%s led last, and does not answer%s\n"
-			   "  -> was this member removed while it was away? Then stop it, and run pg_haops uninstall\n"
-			   "  -> else start the leader; if it is lost for good and nobody is elected: pg_haops failover --force\n",
+			   "  -> start it; if it is lost for good and nobody is elected: pg_haops failover --force\n"
+			   "  -> but if the others run, see pg_haops doctor first: this member may have been removed\n",
 			   last, config->rule.sync && config->rule.k == 0 ? "; it alone holds its last commits" : "");
 	else if (!view->has_leader && last != NULL)
 		printf("%s led last and answers, but %s\n"

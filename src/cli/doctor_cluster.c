@@ -10,24 +10,11 @@
 #include "drive/bring.h"
 #include "drive/repository.h"
 #include "io/clock.h"
-#include "io/login.h"
-#include "io/mac.h"
-#include "io/pgconn.h"
 #include "ops/members.h"
 #include "ops/verdict.h"
 
-#define UNARCHIVED_SQL \
-	"SELECT last_failed_wal FROM pg_stat_archiver WHERE NOT pg_is_in_recovery() AND last_failed_wal !~ 'partial'" \
-	" AND last_failed_time > coalesce(last_archived_time, '-infinity') AND current_setting('archive_mode') <> 'off'"
-
-/* The C library or ICU of its machine, against those that the indexes were built with. */
-#define COLLATION_SQL \
-	"SELECT min(datname::text) FROM pg_database WHERE datallowconn" \
-	" AND datcollversion <> pg_database_collation_actual_version(oid)"
-
 #define CLOCK_WARN_US (1000 * HA_US_PER_MS)
 #define CHANNELS_SIZE 512
-#define SQL_LIMIT_US (5 * 1000 * HA_US_PER_MS)
 
 typedef struct Answers
 {
@@ -181,58 +168,6 @@ check_reach(const Answers *answers, HaFindings *findings)
 	}
 	if (good && ha_set_count(answers->answered) > 1)
 		ha_findings_add(findings, HA_FINDING_GOOD, NULL, "all that answer reach each other, both ways");
-}
-
-/* `answered`: on its peer port. If not, all that matters is whether a PostgreSQL runs there nevertheless. */
-static void
-check_sql(HaReach *reach, const HaMember *member, bool answered, HaFindings *findings)
-{
-	char conninfo[HA_LOGIN_CONNINFO_SIZE];
-	char password[HA_LOGIN_PASSWORD_SIZE] = "";
-	char text[256];
-	HaFault fault = {.text = ""};
-	bool ok = ha_login_conninfo(&reach->contact.key, member, "pg_haops doctor", conninfo) &&
-		ha_login_password(&reach->contact.key, password) &&
-		ha_pgconn_ask(conninfo, password, "SHOW server_version", text, sizeof(text), SQL_LIMIT_US, &fault);
-
-	ha_mac_wipe(password, sizeof(password));
-	if (!answered)
-	{
-		if (strstr(fault.text, "certificate verify failed") != NULL ||
-			strstr(fault.text, "does not support SSL") != NULL)
-			ha_findings_add(findings, HA_FINDING_BAD,
-							"if it is a copy, it may take writes: stop it now, and join it anew; else look for the "
-							"lines of pg_haops in its postgresql.conf, and restart it; do not promote it",
-							"at the address of %s a PostgreSQL runs without pg_haops, or without the cluster's key",
-							member->name);
-		return;
-	}
-	if (ok && ha_reach_wal_refused(reach, member, true, &fault))
-	{
-		ha_findings_add_fault(findings, HA_FINDING_BAD, &fault);
-		return;
-	}
-	if (ok)
-	{
-		ha_findings_add(findings, HA_FINDING_GOOD, NULL, "%s lets the replication role in from here; PostgreSQL %.40s",
-						member->name, text);
-		if (ha_bring_ask(&reach->contact.key, member, HA_BRING_PENDING_SQL, text, sizeof(text), &fault) &&
-			text[0] != '\0')
-			ha_findings_add(findings, HA_FINDING_WARN, "pg_haops restart --rolling --pending",
-							"%s needs a restart for %s", member->name, text);
-		if (ha_bring_ask(&reach->contact.key, member, COLLATION_SQL, text, sizeof(text), &fault) && text[0] != '\0')
-			ha_findings_add(findings, HA_FINDING_WARN,
-							"queries there may miss rows: see \"A newer operating system\" in the runbooks",
-							"%s may sort text otherwise than the indexes of the database %.63s do", member->name, text);
-		if (ha_bring_ask(&reach->contact.key, member, UNARCHIVED_SQL, text, sizeof(text), &fault) && text[0] != '\0')
-			ha_findings_add(findings, HA_FINDING_WARN,
-							"its log says why; a change of the leader leaves a gap in the archive",
-							"%s fails to archive %.40s", member->name, text);
-		return;
-	}
-	ha_login_hint(fault.text, member->sql_port, fault.hint, sizeof(fault.hint));
-	ha_fault_prefix(&fault, "the PostgreSQL of %s does not let the replication role in from here: ", member->name);
-	ha_findings_add_fault(findings, HA_FINDING_BAD, &fault);
 }
 
 typedef struct Differences
@@ -436,13 +371,14 @@ ha_doctor_cluster(HaReach *reach, HaFindings *findings)
 			ha_findings_add(findings, HA_FINDING_WARN, "it opens when it leads, or by itself within a minute",
 							"a rolling restart has closed %s to clients", member->name);
 		else if (answered ? has_server(&answers.of[member->id]) : (member->flags & HA_MEMBER_DATA) != 0)
-			check_sql(reach, member, answered, findings);
+			ha_doctor_server(reach, member, answered, findings);
 		if (answered && has_server(&answers.of[member->id]))
 			check_files(reach, &answers, member, findings);
 	}
 	if (!with_own_key)
 	{
 		ask_channels(reach, &answers, findings);
+		ha_doctor_health_checks(reach, config, answers.answered, findings);
 		check_members(&answers, findings);
 	}
 	check_readiness(&answers, &no_leader, findings);

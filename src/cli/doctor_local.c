@@ -214,7 +214,9 @@ check_settings(const HaReach *reach, HaFindings *findings)
 		ha_findings_add(findings, HA_FINDING_GOOD, NULL,
 						self == NULL || self->priority > 0 ? "its settings allow it to lead" :
 															 "its settings are those of a member");
-	else
+	else if (ha_settings_check_sockets(&reach->local, &(HaFault){0}))
+		ha_findings_add_fault(findings, HA_FINDING_WARN, &fault); /* what it prevents, the member tells itself */
+	if (!ha_settings_check_sockets(&reach->local, &fault))
 		ha_findings_add_fault(findings, HA_FINDING_BAD, &fault);
 	if (value_of(reach, "wal_level", value, findings) && strcmp(value, "minimal") == 0)
 		ha_findings_add(findings, HA_FINDING_BAD, "set wal_level = replica and restart", "wal_level is minimal");

@@ -45,4 +45,13 @@ extern void ha_doctor_local(HaReach *reach, HaFindings *findings);
 /* doctor_cluster.c: the other members: versions, clocks, who reaches whom, PostgreSQL's ports and pg_hba. */
 extern void ha_doctor_cluster(HaReach *reach, HaFindings *findings);
 
+/*
+ * doctor_server.c: does the member's PostgreSQL let members in, and is it in order? `answered`: on its peer port. If
+ * not, all that matters is whether a PostgreSQL runs there nevertheless.
+ */
+extern void ha_doctor_server(HaReach *reach, const HaMember *member, bool answered, HaFindings *findings);
+
+/* The same file: health checks are served by all members that may lead, or by none. */
+extern void ha_doctor_health_checks(HaReach *reach, const HaConfig *config, HaSet answered, HaFindings *findings);
+
 #endif

@@ -33,6 +33,7 @@ static const struct
 	{"address", ha_cmd_address, "tell the cluster new addresses of its members"},
 	{"move", ha_cmd_address, NULL},
 	{"relocate", ha_cmd_relocate, "tell a stopped member that its directory was moved"},
+	{"replace", ha_cmd_replace, "join this machine in the place of a lost member"},
 	{"leave", ha_cmd_leave, "remove a member from the cluster"},
 	{"uninstall", ha_cmd_uninstall, "make a stopped member plain PostgreSQL again"},
 	{"rotate-key", ha_cmd_rotate_key, "give the cluster a new key, and its role a new password"},
@@ -81,7 +82,7 @@ static const struct
 	{"edit-config", "config edit"},
 	{"show-config", "config show"},
 	{"remove", "uninstall"},
-	{"replace", "leave --member NAME, and then pg_haops join"},
+	{"reload", "config set"},
 	{"version", "--version"},
 };
 

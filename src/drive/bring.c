@@ -229,10 +229,13 @@ static bool
 is_at(const char *programs, const char *config, const char *setting, const char *wanted, HaFault *fault)
 {
 	char value[HA_PGDATA_VALUE_SIZE];
+	char here[PATH_MAX];
 	HaPath real[2];
 
+	/* It may not exist yet. */
 	return ha_pgdata_setting(programs, config, setting, value, fault) &&
 		(strcmp(value, wanted) == 0 ||
+		 (getcwd(here, sizeof(here)) != NULL && strcmp(value, ha_path("%s/%s", here, wanted).text) == 0) ||
 		 (realpath(value, real[0].text) != NULL && realpath(wanted, real[1].text) != NULL &&
 		  strcmp(real[0].text, real[1].text) == 0) ||
 		 ha_fault(fault,

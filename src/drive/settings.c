@@ -113,9 +113,8 @@ check_hba_place(const HaLocal *local, HaFault *fault)
 				 "hba_file is \"%s\", and \"%s\" is missing or another file", value, usual);
 }
 
-/* pg_rewind reads every file of its source but those below a pgsql_tmp, and fails at a socket. */
-static bool
-check_sockets(const HaLocal *local, HaFault *fault)
+bool
+ha_settings_check_sockets(const HaLocal *local, HaFault *fault)
 {
 	char value[HA_PGDATA_VALUE_SIZE];
 	char *rest = value;
@@ -144,10 +143,10 @@ check_sockets(const HaLocal *local, HaFault *fault)
 bool
 ha_settings_check(const HaLocal *local, bool may_lead, HaFault *fault)
 {
-	static const char lost[] = "a member that may lose what it acknowledged never leads";
+	static const char lost[] = "a member has it on all the same, so that what it acknowledges is not lost";
 	static const char late[] = "a member that replays late never leads; if that is meant, give it priority 0";
 
-	return check_auto_conf(local, fault) && check_sockets(local, fault) && check_hba_place(local, fault) &&
+	return check_auto_conf(local, fault) && ha_settings_check_sockets(local, fault) && check_hba_place(local, fault) &&
 		ha_settings_check_dormant_rules(local, fault) && check_setting(local, "fsync", "on", lost, fault) &&
 		check_setting(local, "full_page_writes", "on", lost, fault) &&
 		(!may_lead || check_setting(local, "recovery_min_apply_delay", "0", late, fault)) &&
@@ -185,26 +184,6 @@ put(char *block, const char *name, const char *value)
 	return ha_conffile_add(block, BLOCK_SIZE, name, value);
 }
 
-bool
-ha_settings_listens_on(const char *list, const char *host)
-{
-	bool four = strchr(host, ':') == NULL;
-	size_t length;
-
-	for (const char *item = list; *item != '\0'; item += length)
-	{
-		item += strspn(item, ", ");
-		length = strcspn(item, ", ");
-#define IS(text) (length == strlen(text) && strncmp(item, text, length) == 0)
-		if (IS(host) || IS("*") || IS(four ? "0.0.0.0" : "::"))
-			return true;
-		if (IS("localhost") && (strcmp(host, "127.0.0.1") == 0 || strcmp(host, "::1") == 0))
-			return true;
-#undef IS
-	}
-	return false;
-}
-
 static bool
 add_listen(const HaLocal *local, const char *host, char *block, HaFault *fault)
 {
@@ -213,7 +192,7 @@ add_listen(const HaLocal *local, const char *host, char *block, HaFault *fault)
 
 	if (!ha_pgdata_setting(local->programs, local->config, "listen_addresses", value, fault))
 		return false;
-	if (ha_settings_listens_on(value, host))
+	if (ha_conf_listens_on(value, host))
 		return true;
 	snprintf(wanted, sizeof(wanted), "%s%s%s", value, value[0] != '\0' ? ", " : "", host);
 	return put(block, "listen_addresses", wanted);

@@ -29,6 +29,9 @@ typedef struct HaSettingsWishes
  */
 extern bool ha_settings_check(const HaLocal *local, bool may_lead, HaFault *fault);
 
+/* One of those checks: pg_rewind reads every file of its source but those below a pgsql_tmp, and fails at a socket. */
+extern bool ha_settings_check_sockets(const HaLocal *local, HaFault *fault);
+
 /* Settings that the program or the ha worker writes; postgresql.auto.conf would take precedence over them. NULL ends.
  */
 extern const char *const ha_settings_ruled[];
@@ -74,9 +77,6 @@ ha_settings_write(const HaLocal *local, const HaControl *control, const HaSettin
 extern bool ha_settings_move_address(const HaLocal *local, const HaMember *old, const HaMember *self, HaTeller teller,
 									 HaFault *fault);
 extern bool ha_settings_move_directory(const HaLocal *local, HaFault *fault);
-
-/* Is `host` among the addresses of that value of listen_addresses? */
-extern bool ha_settings_listens_on(const char *list, const char *host);
 
 /* Of a path below the directory, from which PostgreSQL reads it: relative, so that a copy names its own file. */
 extern const char *ha_settings_path(const char *directory, const char *path);

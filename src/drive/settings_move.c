@@ -56,7 +56,7 @@ ha_settings_move_address(const HaLocal *local, const HaMember *old, const HaMemb
 	if (!ha_local_setting_if_known(local, "listen_addresses", value, fault))
 		return false;
 	if (!replace_host(value, old->sql_host, self->sql_host, &wanted))
-		wanted = ha_settings_listens_on(value, self->sql_host) ?
+		wanted = ha_conf_listens_on(value, self->sql_host) ?
 			ha_path("%s", value) :
 			ha_path("%s%s%s", value, value[0] != '\0' ? ", " : "", self->sql_host);
 	if ((strcmp(value, wanted.text) != 0 && !set(local, "listen_addresses", wanted.text, teller, fault)) ||

@@ -267,3 +267,23 @@ ha_conf_compare_rules(const char *first, const char *second, HaConfDifference te
 	}
 	return count;
 }
+
+bool
+ha_conf_listens_on(const char *list, const char *host)
+{
+	bool four = strchr(host, ':') == NULL;
+	size_t length;
+
+	for (const char *item = list; *item != '\0'; item += length)
+	{
+		item += strspn(item, ", ");
+		length = strcspn(item, ", ");
+#define IS(text) (length == strlen(text) && strncmp(item, text, length) == 0)
+		if (IS(host) || IS("*") || IS(four ? "0.0.0.0" : "::"))
+			return true;
+		if (IS("localhost") && (strcmp(host, "127.0.0.1") == 0 || strcmp(host, "::1") == 0))
+			return true;
+#undef IS
+	}
+	return false;
+}

@@ -52,4 +52,7 @@ extern int ha_conf_compare_settings(const char *first, const char *second, HaCon
 /* The same for rules: each that only one has. If none, the first two that stand in another order, for order counts. */
 extern int ha_conf_compare_rules(const char *first, const char *second, HaConfDifference tell, void *self);
 
+/* Is `host` among the addresses of that value of listen_addresses? */
+extern bool ha_conf_listens_on(const char *list, const char *host);
+
 #endif

@@ -10,7 +10,9 @@
 #include "io/clock.h"
 #include "io/files.h"
 #include "io/login.h"
+#include "ops/conf.h"
 #include "ops/members.h"
+#include "postmaster/postmaster.h"
 #include "server/shmem.h"
 #include "utils/guc.h"
 
@@ -66,9 +68,8 @@ read_lines(void)
 }
 
 static const char *
-why_no_start(void)
+why_no_start(const ConfigVariable *lines)
 {
-	const ConfigVariable *lines = read_lines();
 	const char *libraries = next_value(lines, "shared_preload_libraries", "");
 	const char *level = next_value(lines, "wal_level", "replica");
 
@@ -79,6 +80,68 @@ why_no_start(void)
 	if (level != NULL && pg_strcasecmp(level, "minimal") == 0)
 		return "it would not start again with wal_level = minimal";
 	return NULL;
+}
+
+/* ---- Its address ---- */
+
+static const HaMember *
+find_self(void)
+{
+	static HaStatus status;
+
+	return ha_shmem_status(&status) ? ha_config_member(&status.config, status.id) : NULL;
+}
+
+/* Nothing is sure of a name, nor of another spelling of an IPv6 address, nor of a member behind NAT. */
+static bool
+surely_lacks(const char *addresses, const char *host)
+{
+	char *rest = pstrdup(addresses);
+
+	for (const char *item; (item = strsep(&rest, ", ")) != NULL;)
+	{
+		if (item[strspn(item, "0123456789.")] != '\0' && strcmp(item, "localhost") != 0 && strcmp(item, "::1") != 0)
+			return false;
+		if (GetConfigOption("pg_haops.listen_address", false, false)[0] != '\0' && isdigit((unsigned char) item[0]) &&
+			strncmp(item, "127.", 4) != 0)
+			return false;
+	}
+	return !ha_conf_listens_on(addresses, host);
+}
+
+static const char *
+why_unreachable_next(const ConfigVariable *lines)
+{
+	const HaMember *self = find_self();
+	const char *addresses = next_value(lines, "listen_addresses", "localhost");
+	const char *port = next_value(lines, "port", NULL);
+	int number;
+
+	if (self == NULL)
+		return NULL;
+	if (lines != NULL && addresses != NULL && surely_lacks(addresses, self->sql_host))
+		return psprintf("listen_addresses would lack its address %s at its next start", self->sql_host);
+	if (port != NULL && PostPortNumber == self->sql_port && parse_int(port, &number, 0, NULL) &&
+		number != PostPortNumber)
+		return psprintf("its port would be %d at its next start, and the cluster knows %d", number, PostPortNumber);
+	return NULL;
+}
+
+/* A start may come at any time, by a switchover or a rewind. */
+static const char *
+why_unreachable(const ConfigVariable *lines)
+{
+	const HaMember *self = find_self();
+
+	return self != NULL && surely_lacks(ListenAddresses, self->sql_host) ?
+		psprintf("listen_addresses lacks its address %s: add it, and restart", self->sql_host) :
+		why_unreachable_next(lines);
+}
+
+const char *
+ha_fitness_why_unreachable_next(void)
+{
+	return why_unreachable_next(read_lines());
 }
 
 /* ---- pg_hba.conf ---- */
@@ -118,8 +181,7 @@ may_admit(char *line, bool on_loopback)
 static const char *
 why_no_followers(void)
 {
-	static HaStatus status;
-	const HaMember *self = ha_shmem_status(&status) ? ha_config_member(&status.config, status.id) : NULL;
+	const HaMember *self = find_self();
 	char *text = self != NULL ? ha_files_read(HbaFileName, HBA_BYTES_MAX, NULL) : NULL;
 	bool admits = text == NULL;
 
@@ -142,10 +204,13 @@ why_no_promotion(void)
 static void
 look(void)
 {
-	const char *no_start = why_no_start();
+	const ConfigVariable *lines = read_lines();
+	const char *no_start = why_no_start(lines);
 	const char *no_promotion = why_no_promotion();
 	const char *no_followers = why_no_followers();
-	const char *no_lead = no_promotion != NULL ? no_promotion : no_followers;
+	const char *no_lead = no_promotion != NULL ? no_promotion :
+		no_followers != NULL				   ? no_followers :
+												 why_unreachable(lines);
 	uint32 unfit = (no_start != NULL ? HA_UNFIT_TO_START : 0) | (no_lead != NULL ? HA_UNFIT_TO_LEAD : 0) |
 		(no_followers != NULL ? HA_UNFIT_TO_FEED : 0);
 

@@ -9,7 +9,7 @@
 #define HA_SERVER_FITNESS_H
 
 #define HA_UNFIT_TO_START 0x1 /* the server would not start again, or not as a member */
-#define HA_UNFIT_TO_LEAD 0x2  /* it could not be promoted, or no other member could stream from it */
+#define HA_UNFIT_TO_LEAD 0x2  /* it could not be promoted, nobody could reach it, or no member stream from it */
 #define HA_UNFIT_TO_FEED 0x4  /* the latter */
 
 /*
@@ -17,5 +17,8 @@
  * ha_shmem->unfit, and an event when that changes.
  */
 extern void ha_fitness_look(void);
+
+/* Why nobody could connect to the server at its address after its next start; NULL = nothing is known. */
+extern const char *ha_fitness_why_unreachable_next(void);
 
 #endif

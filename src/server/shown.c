@@ -14,6 +14,7 @@
 #include "libpq/libpq-be.h"
 #include "ops/ledger.h"
 #include "server/configuration.h"
+#include "server/fitness.h"
 #include "server/guc.h"
 #include "server/shmem.h"
 #include "server/trial_start.h"
@@ -269,7 +270,8 @@ show_start(void)
 	ha_configuration_refresh();
 	if (ha_configuration_prevents_start())
 		return FAULTY;
-	cause = ha_trial_start_again();
+	cause = ha_fitness_why_unreachable_next();
+	cause = cause != NULL ? cause : ha_trial_start_again();
 	return cause != NULL ? psprintf(FAULTY ": %s", cause) : FINE;
 }
 

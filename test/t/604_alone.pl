@@ -29,4 +29,10 @@ like($story->sql('SELECT count(*) FROM haops.blockers'), qr/^0/, 'without the li
 like(join('', $cluster->run(qw(psql -X -d postgres -h), $cluster->dir, '-p', $cluster->node('n1')->{port}, '-c',
 	"TABLE haops.$_")), qr/no alerts are sent.*shared_preload_libraries/s, "and $_ says what is missing")
   for qw(alert_channel alerts);
+like(join('', $cluster->run(qw(psql -X -d template1 -h), $cluster->dir, '-p', $cluster->node('n1')->{port},
+	'-c', 'BEGIN; CREATE EXTENSION pg_haops', '-c', "SELECT * FROM haops.$_")), qr/WARNING.*shared_preload_libraries/s,
+	"so does $_") for 'monitor', 'cache_hit', 'statement_activity()', 'slow_statements';
+like(join('', $cluster->run(qw(psql -X -d template1 -h), $cluster->dir, '-p', $cluster->node('n1')->{port},
+	'-c', 'BEGIN; CREATE EXTENSION pg_haops', '-c', 'SELECT * FROM haops.inspect()')),
+	qr/not checked.*unused_indexes.*no samples|unused_indexes.*not checked.*no samples/, 'and the inspection');
 done_testing();
