@@ -25,7 +25,7 @@ IO = address alertmanager binding board cell certificate channel channel_send ch
 	peer_link peer_listen peer_send pgconn pgconn_words pgdata private process process_alive secret session \
 	slack socket spool \
 	statedir store task tls usage web_settings webhook webhook_mail webhook_request wecom
-DRIVE = alone answer aside ask backup backup_cluster backup_expire backup_give backup_partial backup_receive \
+DRIVE = alike alone answer aside ask backup backup_cluster backup_expire backup_give backup_partial backup_receive \
 	backup_report backup_schedule backup_source backup_take backup_wal bring catalog catalog_windows clone \
 	clone_progress clone_source \
 	common_wal contact deputy distrust drill drill_ask durable effects engine fetch frames gap gossip hints \
@@ -49,7 +49,8 @@ CLI = cmd_bench cmd_report report_send \
 	cmd_address cmd_backup_server cmd_backups cmd_config cmd_create cmd_doctor cmd_events cmd_failover cmd_join \
 	cmd_leave cmd_rejoin cmd_relocate cmd_restore cmd_rotate_key cmd_rules cmd_send cmd_serve cmd_status \
 	cmd_switchover cmd_uninstall cmd_witness command compare doctor_cluster doctor_local findings launch machine main \
-	doctor_server newcomer change cmd_failover_drill cmd_restart reach status_json status_table status_view turn vacate
+	doctor_server join newcomer change cmd_failover_drill cmd_restart \
+	reach status_json status_table status_view turn vacate
 API = alerts backup bloat bloat_btree bloat_gin bloat_heap bloat_index bloat_sample bloat_widths cluster explain \
 	explain_findings explain_guard explain_hypo explain_index \
 	explain_method explain_plan explain_statistics explain_text explain_wanted extension \

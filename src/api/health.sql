@@ -53,7 +53,9 @@ CREATE VIEW haops.wraparound AS
 		round(100.0 * mxid_age(d.datminmxid) / (2147483648.0 - 3000000), 2) AS mxid_percent,
 		round(100.0 * age(d.datfrozenxid) / current_setting('autovacuum_freeze_max_age')::numeric, 1)
 			AS forced_vacuum_percent
-	FROM pg_catalog.pg_database d ORDER BY xid_age DESC, database;
+	FROM pg_catalog.pg_database d
+	WHERE d.datconnlimit <> -2		-- a DROP DATABASE was cut off: it is never vacuumed, and holds nothing back
+	ORDER BY xid_age DESC, database;
 COMMENT ON VIEW haops.wraparound IS
 'transaction ID and multixact age of each database; at 100 percent the server refuses writes';
 COMMENT ON COLUMN haops.wraparound.database IS 'name of the database';

@@ -91,10 +91,10 @@ end_access(HaReach *reach, const HaConfig *config, const HaMember *member, bool 
 bool
 ha_leave_drop(HaContact *contact, const HaMember *member, HaUs limit_us, HaFault *fault)
 {
-	HaRequest request = {.kind = HA_REQUEST_DROP_MEMBER, .member.id = member->id};
+	HaRequest request = {.kind = HA_REQUEST_DROP_MEMBER, .member = *member};
 	HaReply reply;
 
-	if (!ha_contact_request(contact, 0, &request, &reply, limit_us, fault))
+	if (!ha_contact_request(contact, 0, &request, &reply, limit_us, fault) && reply.answer != HA_ANSWER_NO_SUCH_MEMBER)
 		return false;
 	printf("%s is no member of the cluster any more\n", member->name);
 	return true;
@@ -103,11 +103,11 @@ ha_leave_drop(HaContact *contact, const HaMember *member, HaUs limit_us, HaFault
 void
 ha_leave_take_back(HaContact *contact, const HaMember *member, HaUs limit_us)
 {
-	HaRequest request = {.kind = HA_REQUEST_DROP_MEMBER, .member.id = member->id};
+	HaRequest request = {.kind = HA_REQUEST_DROP_MEMBER, .member = *member};
 	HaReply reply;
 	HaFault fault = {.text = ""};
 
-	if (ha_contact_request(contact, 0, &request, &reply, limit_us, &fault))
+	if (ha_contact_request(contact, 0, &request, &reply, limit_us, &fault) || reply.answer == HA_ANSWER_NO_SUCH_MEMBER)
 		return;
 	ha_fault_prefix(&fault, "the member \"%s\" could not be taken out again: ", member->name);
 	snprintf(fault.hint, sizeof(fault.hint), "pg_haops leave --member %s, on another member, does it", member->name);
@@ -157,8 +157,14 @@ ha_leave_replaced(const HaCommand *as, const HaLocalPlaces *places, const HaMemb
 	if (!ha_reach_open(reach, as, &code))
 		return code;
 	self = ha_config_member(&reach->hard.config, reach->hard.id);
-	if (self != NULL && (strcmp(self->peer_host, dead->peer_host) != 0 || self->peer_port != dead->peer_port))
-		reach->contact.barred = ha_operator_place(dead);
+	reach->contact.barred = ha_operator_place(dead);
+	for (const HaMember *m = reach->hard.config.member; m < reach->hard.config.member + reach->hard.config.member_count;
+		 m++)
+	{
+		if (!ha_uuid_equal(&m->incarnation, &dead->incarnation) && strcmp(m->peer_host, dead->peer_host) == 0 &&
+			m->peer_port == dead->peer_port)
+			reach->contact.barred = (HaPlace){0}; /* the address is another one's now */
+	}
 	if (self != NULL && strcmp(self->name, dead->name) == 0)
 		snprintf(former.name, sizeof(former.name), "the lost machine");
 	ok = ha_contact_leader(&reach->contact, &leader, NULL, reach->limit_us, &fault) &&

@@ -164,7 +164,7 @@ await_back(const HaMember *member, uint64_t run, bool cloned, HaFault *fault)
 	{
 		HaUs now_us = ha_clock_now().mono_us;
 
-		if (leader.id == member->id)
+		if (leader.id == member->id && leader.role == HA_ROLE_LEADER)
 			return ha_fault(fault, "pg_haops events says why", "%s was elected meanwhile%s", member->name,
 							cloned ? ", with its old data" : "");
 		tell_waiting(member, began_us);

@@ -269,23 +269,34 @@ ask_channels(HaReach *reach, const Answers *answers, HaFindings *findings)
 }
 
 static void
-check_members(const Answers *answers, HaFindings *findings)
+check_members(HaReach *reach, const Answers *answers, HaFindings *findings)
 {
+	static HaEventRecord event[HA_EVENTS_KEPT];
+	HaEventLog log = {.record = event};
+	HaFault ignored;
+	HaOperator *op = ha_contact_open(&reach->contact, &reach->contact.address[0], HA_CONTACT_ONE_US, &ignored);
+
+	if (op != NULL && !ha_operator_events(op, event, &log.count, HA_CONTACT_ONE_US, &ignored))
+		log.count = 0;
+	ha_operator_close(op);
 	for (uint32_t i = 0; i < answers->cluster.config.member_count; i++)
 	{
 		const HaMember *member = &answers->cluster.config.member[i];
 		HaMemberRow row = ha_members_row(&answers->cluster, member);
 		const char *remedy = row.summary != NULL ? ha_members_remedy(row.summary->blocks) : NULL;
-		bool told = row.summary != NULL && (row.summary->blocks & (HA_BLOCK_REJOIN_FAILED | HA_BLOCK_MISCONFIGURED));
-		const char *hint = told ? "pg_haops status names the cause" : "mend it on that member";
+		const char *reason = row.summary != NULL ? ha_members_reason(row.summary, log) : NULL;
 		const char *block;
 		int bit = 0;
 
 		while (row.summary != NULL && !row.delayed &&
 			   (block = ha_members_next_block(row.summary->blocks, &bit)) != NULL)
-			ha_findings_add(findings, HA_FINDING_BAD,
-							remedy != NULL && !(row.summary->blocks & HA_BLOCK_MISCONFIGURED) ? remedy : hint,
-							"%s may not lead: %s", member->name, block);
+		{
+			bool told = (UINT32_C(1) << (bit - 1) & (HA_BLOCK_REJOIN_FAILED | HA_BLOCK_MISCONFIGURED)) &&
+				reason != block;
+
+			ha_findings_add(findings, HA_FINDING_BAD, remedy != NULL ? remedy : "mend it on that member",
+							"%s may not lead: %s%s%s", member->name, block, told ? "; " : "", told ? reason : "");
+		}
 		if (!row.well && ha_set_has(answers->answered, member->id))
 			ha_findings_add(findings, HA_FINDING_WARN, NULL, "the state of %s is \"%s\"%s", member->name, row.state,
 							row.votes ? "" : ", and it does not vote");
@@ -379,7 +390,7 @@ ha_doctor_cluster(HaReach *reach, HaFindings *findings)
 	{
 		ask_channels(reach, &answers, findings);
 		ha_doctor_health_checks(reach, config, answers.answered, findings);
-		check_members(&answers, findings);
+		check_members(reach, &answers, findings);
 	}
 	check_readiness(&answers, &no_leader, findings);
 }

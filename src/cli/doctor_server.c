@@ -18,7 +18,7 @@
 
 /* The C library or ICU of its machine, against those that the indexes were built with. */
 #define COLLATION_SQL \
-	"SELECT min(datname::text) FROM pg_database WHERE datallowconn" \
+	"SELECT string_agg(datname, ', ' ORDER BY oid) FROM pg_database WHERE datallowconn" \
 	" AND datcollversion <> pg_database_collation_actual_version(oid)"
 
 /* Such as repmgr and Patroni leave behind. On a standby the copies of the leader's slots are never active. */

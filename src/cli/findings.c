@@ -19,6 +19,8 @@ ha_findings_add(HaFindings *findings, HaFindingLevel level, const char *remedy, 
 	va_start(args, format);
 	vsnprintf(finding->text, sizeof(finding->text), format, args);
 	va_end(args);
+	for (char *c = finding->text; *c != '\0'; c++) /* lesser roles name databases */
+		*c = (unsigned char) *c < ' ' || *c == 0x7F ? '?' : *c;
 	snprintf(finding->remedy, sizeof(finding->remedy), "%s", remedy != NULL ? remedy : "");
 }
 

@@ -1,10 +1,12 @@
 /*
  * newcomer.c: see newcomer.h.
  */
+#include <glob.h>
 #include <string.h>
 
 #include "cli/newcomer.h"
 #include "drive/gap.h"
+#include "drive/repository.h"
 
 bool
 ha_newcomer_clashes(const HaMember *member, const HaMember *other, HaFault *fault)
@@ -82,4 +84,22 @@ ha_newcomer_can_be_adopted(const HaLocal *local, const HaStatus *leader, const H
 		return ha_fault(fault, "let it follow the leader first, or join with an empty directory",
 						"\"%s\" is on timeline %u, the leader on %u", local->data, ha_pgdata_control_tli(control), tli);
 	return ha_gap_check_foreign(local, control, leader, key, fault) && ha_settings_check(local, may_lead, fault);
+}
+
+void
+ha_newcomer_tell_slots(const HaLocal *local)
+{
+	glob_t found;
+
+	if (glob(ha_path("%s/pg_replslot/*", local->data).text, 0, NULL, &found) != 0)
+		return;
+	for (size_t i = 0; i < found.gl_pathc; i++)
+	{
+		const char *name = strrchr(found.gl_pathv[i], '/') + 1;
+
+		if (strncmp(name, "pg_haops", strlen("pg_haops")) != 0)
+			ha_command_say("its slot %s keeps WAL: if the old tool has left it, run pg_drop_replication_slot() here",
+						   name);
+	}
+	globfree(&found);
 }

@@ -20,4 +20,7 @@ ha_newcomer_replaces(HaContact *contact, const HaStatus *leader, const char *nam
 extern bool ha_newcomer_can_be_adopted(const HaLocal *local, const HaStatus *leader, const HaKey *key, bool may_lead,
 									   HaControl *control, HaFault *fault);
 
+/* Names the replication slots of an adopted standby. */
+extern void ha_newcomer_tell_slots(const HaLocal *local);
+
 #endif

@@ -190,8 +190,11 @@ static HaAnswer
 drop_member(HaNode *node, const HaRequest *request)
 {
 	HaSet left = node->hard.config.voters & ~ha_set_of(request->member.id);
+	const HaMember *member = ha_config_member(&node->hard.config, request->member.id);
+	const HaUuid *meant = &request->member.incarnation;
 
-	if (ha_config_member(&node->hard.config, request->member.id) == NULL)
+	/* A number that is free goes to the next one who joins. */
+	if (member == NULL || !(ha_uuid_equal(meant, &(HaUuid){{0}}) || ha_uuid_equal(meant, &member->incarnation)))
 		return HA_ANSWER_NO_SUCH_MEMBER;
 	if (request->member.id == node->hard.id)
 		return HA_ANSWER_LEADER_STAYS;

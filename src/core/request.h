@@ -9,7 +9,7 @@
 typedef enum HaRequestKind
 {
 	HA_REQUEST_ADD_MEMBER = 1, /* member (id 0: the lowest free one); it begins as a learner */
-	HA_REQUEST_DROP_MEMBER,	   /* member.id */
+	HA_REQUEST_DROP_MEMBER,	   /* member.id; member.incarnation, unless that is zero */
 	HA_REQUEST_SET_PRIORITY,   /* member.id, member.priority */
 	HA_REQUEST_SET_ADDRESS,	   /* member.id, the hosts and ports */
 	HA_REQUEST_SET_SYNC,	   /* k_wanted, k_min */

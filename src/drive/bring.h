@@ -24,7 +24,7 @@ typedef struct HaShown
 {
 	char *text[HA_SHOWN_COUNT];
 	char issuer[128];  /* of its certificate for clients; empty = it is signed by itself */
-	char places[64];   /* pg_haops.shown_places (server/shown.h) */
+	char places[96];   /* pg_haops.shown_places (server/shown.h) */
 	char network[128]; /* of that block; empty = it has none */
 } HaShown;
 

@@ -86,13 +86,14 @@ static bool
 check_setting(const HaLocal *local, const char *name, const char *wanted, const char *why, HaFault *fault)
 {
 	char value[HA_PGDATA_VALUE_SIZE];
-	char hint[128];
+	char hint[160];
 
 	if (!ha_pgdata_setting(local->programs, local->config, name, value, fault))
 		return false;
 	if (strcmp(value, wanted) == 0)
 		return true;
-	snprintf(hint, sizeof(hint), "set %s = '%s' in postgresql.conf", name, wanted);
+	snprintf(hint, sizeof(hint), "set %s = '%s' in postgresql.conf; if ALTER SYSTEM has set it, reset that", name,
+			 wanted);
 	ha_fault_clean(value);
 	return ha_fault(fault, hint, "%s is \"%.64s\": %s", name, value, why);
 }

@@ -360,3 +360,25 @@ ha_files_can_fill(const char *path)
 	snprintf(above, sizeof(above), "%s", path);
 	return access(ha_files_exists(path) ? path : dirname(above), W_OK) == 0;
 }
+
+bool
+ha_files_lets_others_in(const char *directories)
+{
+	size_t length;
+
+	for (const char *item = directories + strspn(directories, ", \""); *item != '\0';
+		 item += length + strspn(item + length, ", \""))
+	{
+		char path[PATH_MAX];
+		struct stat about;
+		bool open = *item == '/' || *item == '@';
+
+		length = strcspn(item, ", \"");
+		snprintf(path, sizeof(path), "%.*s", (int) length, item);
+		for (char *end; open && (end = strrchr(path, '/')) != NULL; *end = '\0')
+			open = stat(path, &about) != 0 || (about.st_mode & S_IXOTH) != 0;
+		if (open)
+			return true;
+	}
+	return false;
+}

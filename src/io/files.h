@@ -26,6 +26,9 @@ extern bool ha_files_is_apart(const char *path);
 /* True when there is no such directory, or nothing is in it. False with errno otherwise (ENOTEMPTY, ENOTDIR, ...). */
 extern bool ha_files_is_empty(const char *path);
 
+/* May every account enter one of these directories, as unix_socket_directories lists them? By their modes only. */
+extern bool ha_files_lets_others_in(const char *directories);
+
 /* May we write in that directory; or make it, when only its last part is missing? False with errno. */
 extern bool ha_files_can_fill(const char *path);
 

@@ -31,13 +31,15 @@ add_title(HaText *text, const HaCard *card)
 	static const char *const colour[] = {
 		[HA_CARD_BLUE] = "comment",
 		[HA_CARD_GREEN] = "info",
-		[HA_CARD_ORANGE] = "warning",
+		[HA_CARD_ORANGE] = NULL, /* it has three colours only, and "warning" is its red */
 		[HA_CARD_RED] = "warning",
 	};
 
-	ha_text_format(text, "**<font color=\"%s\">", colour[card->colour]);
+	ha_text_add(text, "**");
+	if (colour[card->colour] != NULL)
+		ha_text_format(text, "<font color=\"%s\">", colour[card->colour]);
 	ha_text_add_harmless(text, card->title, true);
-	ha_text_add(text, "</font>**");
+	ha_text_add(text, colour[card->colour] != NULL ? "</font>**" : "**");
 }
 
 static void

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "ops/alert.h"
+#include "ops/amount.h"
 #include "ops/card.h"
 #include "ops/readiness.h"
 
@@ -153,13 +154,15 @@ static const struct
 	const char *time;
 	const char *late;
 	const char *note;
+	const char *lasted;
 } labels[2] = {
 	{" Until it is back, the next failure would not fail over.",
 	 " Commits wait now: too few synchronous standbys are left. Start it, or lower --at-least of pg_haops sync.",
-	 " Automatic failover is paused: start the leader again.", "", "Time", " (late, now %s)", "event %s, sent by %s"},
+	 " Automatic failover is paused: start the leader again.", "", "Time", " (late, now %s)", "event %s, sent by %s",
+	 " The trouble lasted %s."},
 	{"在它恢复之前，下一次故障将无法自动切换。",
 	 "同步备库不足，提交正在等待。请启动它，或调低 pg_haops sync 的 --at-least。", "自动切换已暂停：请重新启动主库。",
-	 "日志原文：", "时间", "（延迟送达，现在 %s）", "事件 %s，由 %s 发送"},
+	 "日志原文：", "时间", "（延迟送达，现在 %s）", "事件 %s，由 %s 发送", "此次异常持续了 %s。"},
 };
 
 /* The configuration does not know one that has left. */
@@ -236,6 +239,23 @@ add_detail(HaCard *card, const HaClusterEvent *event)
 	}
 }
 
+/* From when the trouble was noticed. The clocks of two members may differ. */
+static void
+add_length(HaText *text, const HaClusterEvent *event, HaLanguage language)
+{
+	int64_t length_us = 0;
+	char bytes[64];
+	HaText amount = ha_text(bytes, sizeof(bytes));
+
+	for (uint32_t i = 0; event->mended && i < event->ended_count; i++)
+		if (event->record->key.wall_us - event->ended[i].since_us > length_us)
+			length_us = event->record->key.wall_us - event->ended[i].since_us;
+	if (length_us == 0 || event->kind == HA_CLUSTER_EVENT_SWITCHOVER)
+		return;
+	ha_amount_add(&amount, (double) length_us / 1e6, HA_UNIT_SECONDS, language);
+	ha_text_format(text, labels[language].lasted, bytes);
+}
+
 static void
 add_time(HaCard *card, int64_t wall_us, const HaCardContext *context)
 {
@@ -264,6 +284,7 @@ ha_card_make(HaCard *card, const HaClusterEvent *event, const HaCardContext *con
 	ha_card_set_title(card, &notification, context->cluster, 0);
 	text = ha_text(card->sentence, sizeof(card->sentence));
 	ha_text_add(&text, notification.description);
+	add_length(&text, event, card->language);
 	add_detail(card, event);
 	add_time(card, key->wall_us, context);
 	ha_card_add_remedy(card, notification.remedy);

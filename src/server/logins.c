@@ -5,10 +5,12 @@
 
 #include "server/logins.h"
 
+#include <locale.h>
 #include <netdb.h>
 
 #include "access/xact.h"
 #include "catalog/pg_auth_members.h"
+#include "catalog/pg_database.h"
 #include "commands/dbcommands.h"
 #include "common/hashfn.h"
 #include "io/certificate.h"
@@ -246,8 +248,8 @@ writes_by_default(void)
 	return !ha_shown_will_be_on("default_transaction_read_only");
 }
 
-/* Those whom it would let in again, after one without a name that stands for all that come by a socket; its address is
- * a side door that was used. */
+/* Those whom the rules in force let in, after one without a name that stands for all that come by a socket; its address
+ * is a side door that was used. */
 static const char *
 show_logins(void)
 {
@@ -257,7 +259,8 @@ show_logins(void)
 
 	if (!has_rules || RecoveryInProgress())
 		return "";
-	anybody.writes = writes_by_default();
+	anybody.writes = writes_by_default() ||
+		(!DefaultXactReadOnly && ha_setting("default_transaction_read_only")->source <= PGC_S_FILE);
 	anybody.address[0] = '\0';
 	for (int i = 0; i < HA_DOORS_MAX; i++)
 	{
@@ -268,7 +271,6 @@ show_logins(void)
 			memcpy(anybody.address, door, sizeof(door));
 	}
 	to += hex_encode((const char *) &anybody, sizeof(anybody), to);
-	(void) read_rules();
 	for (int i = 0; i < HA_LOGINS_MAX; i++)
 	{
 		HaSeenLogin login;
@@ -315,6 +317,31 @@ has_side_door(void)
 	return found;
 }
 
+/* As CheckMyDatabase() tries it. A session that began after the locale was installed may still not find it. */
+static const char *
+lacking_locale(const char *database)
+{
+	HeapTuple row = SearchSysCache1(DATABASEOID, ObjectIdGetDatum(get_database_oid(database, true)));
+	const AttrNumber column[] = {Anum_pg_database_datcollate, Anum_pg_database_datctype};
+	const char *lacking = NULL;
+
+	for (size_t i = 0; HeapTupleIsValid(row) && i < lengthof(column); i++)
+	{
+		bool null;
+		Datum value = SysCacheGetAttr(DATABASEOID, row, column[i], &null);
+		const char *name = null ? "C" : TextDatumGetCString(value);
+		locale_t locale = newlocale(i == 0 ? LC_COLLATE_MASK : LC_CTYPE_MASK, name, NULL);
+
+		if (locale != NULL)
+			freelocale(locale);
+		else
+			lacking = name;
+	}
+	if (HeapTupleIsValid(row))
+		ReleaseSysCache(row);
+	return lacking;
+}
+
 static const char *
 show_refusal(void)
 {
@@ -355,6 +382,9 @@ show_refusal(void)
 			return psprintf("pg_hba.conf would %s %s from %s to the database %s%s",
 							method == uaReject ? "not admit" : "ask another proof of", login.role, login.address,
 							login.database, method == uaReject ? ", as the leader does" : " than the leader");
+		if (login.role[0] != '\0' && lacking_locale(login.database) != NULL)
+			return psprintf("its machine lacks the locale %s of the database %s: install it, and restart",
+							lacking_locale(login.database), login.database);
 		if (login.writes && !writes)
 			return "default_transaction_read_only is on, and not on the leader";
 	}

@@ -29,6 +29,11 @@
 	"SELECT string_agg(DISTINCT substr(s, length('" OF_ROLES \
 	"') + 1), ',') FROM pg_db_role_setting, unnest(setconfig) s" \
 	" WHERE starts_with(s, '" OF_ROLES "') AND s !~ '=(\"\")?$'"
+#define DATABASES_SQL \
+	"SELECT oid, datname FROM pg_database WHERE datallowconn AND NOT datistemplate AND datconnlimit = -1" \
+	" AND has_database_privilege(oid, 'CONNECT') AND datname !~ '\\n' ORDER BY oid < %u, oid LIMIT 4"
+#define LACKING_SQL \
+	"SELECT extname FROM pg_extension WHERE extname NOT IN (SELECT name FROM pg_available_extensions) ORDER BY 1"
 #define FINDING_FILE "locks_out"
 
 static char why[256]; /* of the last question without an answer */
@@ -109,6 +114,18 @@ refusal_by_file(const char *setting, const char *value, const char *below)
 	return NULL;
 }
 
+/* It may be what brings the clients here, by moving an address. */
+static char *
+refusal_by_hook(const char *setting)
+{
+	const char *command = ha_shown_after_reload(setting);
+	char *program = pnstrdup(command, strcspn(command, " \t"));
+
+	return program[0] == '/' && strpbrk(program, "\\'\"") == NULL && access(program, X_OK) != 0 ?
+		psprintf("%s can't be run: \"%s\": %m", setting, program) :
+		NULL;
+}
+
 /* Puts the leader's logins to its own server. NULL without an answer; *asked = false when that is the leader's. */
 static char *
 try_logins(const HaStatus *status, bool *asked)
@@ -137,6 +154,46 @@ refusal_by_role(const HaStatus *status)
 	return text != NULL ? psprintf("of a role or database %s", text) : NULL;
 }
 
+/* One whose files the leader has, and this member has not; NULL = none is known. */
+static char *
+lacking_extension(const HaStatus *status, const char *database)
+{
+	const HaMember *self = ha_config_member(&status->config, status->id);
+	const HaMember *leader = ha_config_member(&status->config, status->leader);
+	char *here = ha_monitor_ask(self, database, LACKING_SQL, ASK_LIMIT_MS, why, sizeof(why));
+	char *there = here != NULL && here[0] != '\0' ?
+		ha_monitor_ask(leader, database, LACKING_SQL, ASK_LIMIT_MS, why, sizeof(why)) :
+		NULL;
+
+	if (here != NULL && there == NULL)
+		pfree(here); /* it has room for a long answer */
+	for (char *name; there != NULL && (name = strsep(&here, "\n")) != NULL;)
+	{
+		if (strstr(psprintf("\n%s\n", there), psprintf("\n%s\n", name)) == NULL)
+			return name;
+	}
+	return NULL;
+}
+
+/* A few databases at each look, in turns. One with a finding is the first at the next. */
+static char *
+refusal_by_extension(const HaStatus *status)
+{
+	static Oid next = InvalidOid;
+	char *rows = ask(ha_config_member(&status->config, status->id), psprintf(DATABASES_SQL, next));
+
+	for (char *row; (row = strsep(&rows, "\n")) != NULL && strchr(row, '\t') != NULL; next++)
+	{
+		const char *database = strchr(row, '\t') + 1;
+		const char *name = lacking_extension(status, database);
+
+		next = atooid(row);
+		if (name != NULL)
+			return psprintf("its machine lacks the extension %s of the database %s: install it", name, database);
+	}
+	return NULL;
+}
+
 /* NULL: it is not known. A line that rejects everybody rejects the question, too: if that lasts, it is the finding. */
 static char *
 find_refusal(const HaStatus *status)
@@ -148,6 +205,8 @@ find_refusal(const HaStatus *status)
 	bool asked;
 
 	text = text != NULL ? text : refusal_by_file("session_preload_libraries", NULL, "");
+	text = text != NULL ? text : refusal_by_hook("pg_haops.on_opening");
+	text = text != NULL ? text : refusal_by_hook("pg_haops.on_promote");
 	if (text != NULL)
 		return text;
 	text = try_logins(status, &asked);
@@ -163,6 +222,7 @@ find_refusal(const HaStatus *status)
 	if (text != NULL && text[0] == '\0')
 	{
 		text = refusal_by_role(status);
+		text = text != NULL ? text : refusal_by_extension(status);
 		return text != NULL ? text : pstrdup("");
 	}
 	text = text != NULL ? text : refusal_by_library();

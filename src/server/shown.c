@@ -13,6 +13,7 @@
 #include "io/login.h"
 #include "libpq/libpq-be.h"
 #include "ops/ledger.h"
+#include "postmaster/postmaster.h"
 #include "server/configuration.h"
 #include "server/fitness.h"
 #include "server/guc.h"
@@ -214,6 +215,23 @@ lies_inside(const char *path)
 	return realpath(path, real) != NULL && realpath(DataDir, data) != NULL && path_is_prefix_of_path(data, real);
 }
 
+/* Is nothing but the directory of the socket between other accounts and a rule that trusts them? */
+static bool
+trusts_behind_directory(void)
+{
+	char *text = ha_files_read(HbaFileName, 1 << 20, NULL);
+	bool trusts = false;
+
+	for (char *rest = text, *line; (line = strsep(&rest, "\n")) != NULL;)
+	{
+		line[strcspn(line, "#")] = '\0';
+		trusts |= strncmp(line + strspn(line, " \t"), "local", strlen("local")) == 0 && strstr(line, "trust") != NULL;
+	}
+	free(text);
+	return trusts && (Unix_socket_permissions & S_IWOTH) != 0 &&
+		!ha_files_lets_others_in(ha_shown_after_reload("unix_socket_directories"));
+}
+
 static const char *
 show_places(void)
 {
@@ -245,7 +263,8 @@ show_places(void)
 		private = private || (line->value[0] != '\0' && ha_conf_may_be_secret(span) && !is_public(line->filename));
 		outside = outside || !lies_inside(line->filename);
 	}
-	return psprintf("%s%s%s", text, private ? " private" : "", outside ? " includes" : "");
+	return psprintf("%s%s%s%s", text, private ? " private" : "", outside ? " includes" : "",
+					trusts_behind_directory() ? " trusts" : "");
 }
 
 const char *

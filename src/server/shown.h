@@ -12,7 +12,7 @@
  * pg_haops.shown_issuer is the authority of the certificate for clients, if it has one.
  * pg_haops.shown_places names those of the three files that lie in the data directory, and then has the word "private"
  * if what may be a password stands in a file that other accounts can't read, and "includes" if settings stand
- * outside of the data directory.
+ * outside of the data directory; "trusts" if a local rule does, and other accounts can't reach the socket.
  * pg_haops.shown_start has the files tried afresh (configuration.h), and then a start: "error: CAUSE" if that fails.
  * pg_haops.shown_channels is " NAME=STATE" for each.
  */

@@ -155,10 +155,14 @@ for my $name (sort keys %vendor)
 {
 	my (%told, %thing, %counted);
 	my $in_numbers = 0;
+	my %answered;
 
 	for my $record ($receiver->taken("$vendor{$name}:$name"))
 	{
 		$told{ (split /-/, $_)[0] } = 1 for @{ $record->{ids} };
+		# What got no answer must come again. What did comes again only when its sender was killed before it heard it.
+		$count{messages_repeated_after_answer} += grep({ $answered{$_} } @{ $record->{ids} }) ? 1 : 0;
+		$answered{$_} ||= !$record->{fault} for @{ $record->{ids} };
 		$thing{$_} = 1 for ($record->{text} // '') =~ /\b(e\d+) is at/g;
 		$in_numbers += $1 - @{ $record->{ids} } if ($record->{text} // '') =~ /(\d+) alerts: /;
 	}

@@ -1063,6 +1063,9 @@ removal_needs_the_others(void **state)
 	settle(3, 0, 1);
 	drop.member.id = other_data(first, 0);
 	third = 6 - first - drop.member.id;
+	memset(&drop.member.incarnation, 0xEE, sizeof(HaUuid)); /* one who had that number before */
+	assert_int_equal(town_request(town, first, drop), HA_ANSWER_NO_SUCH_MEMBER);
+	drop.member.incarnation = (HaUuid){{0}};
 	assert_int_equal(town_request(town, first, sync), HA_ANSWER_DONE);
 	town->house[third].pg.blocks = HA_BLOCK_APPLY_DELAY;
 	town_run(town, 10000);
