@@ -14,6 +14,7 @@
 #include "catalog/pg_index.h"
 #include "catalog/pg_statistic.h"
 #include "nodes/nodeFuncs.h"
+#include "optimizer/clauses.h"
 #include "optimizer/optimizer.h"
 #include "parser/parsetree.h"
 #include "utils/lsyscache.h"
@@ -172,15 +173,22 @@ ha_wanted_by_filter(Scan *scan, Oid relation)
 	HaWanted wanted = {.scan = scan, .relation = relation, .descents = 1};
 	HeapTuple tuple = SearchSysCache1(RELOID, ObjectIdGetDatum(relation));
 	ListCell *cell;
+	bool secured;
 
 	if (!HeapTupleIsValid(tuple))
 		return wanted;
+	secured = ((Form_pg_class) GETSTRUCT(tuple))->relrowsecurity;
 	wanted.pages = ((Form_pg_class) GETSTRUCT(tuple))->relpages;
 	wanted.tuples = ((Form_pg_class) GETSTRUCT(tuple))->reltuples;
 	wanted.partition = ((Form_pg_class) GETSTRUCT(tuple))->relispartition;
 	ReleaseSysCache(tuple);
 	foreach (cell, scan->plan.qual)
-		want_clause(&wanted, lfirst(cell));
+	{
+		if (secured && contain_leaked_vars(lfirst(cell)))
+			wanted.others++; /* it is checked after the policy, and so by no index */
+		else
+			want_clause(&wanted, lfirst(cell));
+	}
 	if (ha_wanted_is_equal(&wanted, wanted.sorted[0]))
 		wanted.sorted_count = 0;
 	return wanted;

@@ -95,11 +95,10 @@ await_version(const HaChange *change, const HaMember *member, int version, HaFau
 	while (!ask(change, member, "SHOW " HA_LEDGER_VERSION, answer, sizeof(answer), fault) || atoi(answer) < version)
 	{
 		if (ha_clock_now().mono_us >= until_us || !ha_process_pause(AGAIN_US))
-			return ha_fault(fault,
-							"it may be behind, or its postgresql.conf does not include " HA_LEDGER_FILE
-							"; see pg_haops status",
-							"the leader has stored version %d, but it is not in force on %s yet", version,
-							member->name);
+			return ha_fault(
+				fault,
+				"its replay may be behind (haops.replication_lag), or postgresql.conf may not include " HA_LEDGER_FILE,
+				"the leader has stored version %d, but it is not in force on %s yet", version, member->name);
 	}
 	return true;
 }

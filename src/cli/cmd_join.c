@@ -70,6 +70,11 @@ misuse(void)
 									"--name, --key, --through, --address and --peer are needed";
 	if (given.adopt && (given.replace || given.wal != NULL))
 		return "--adopt keeps the data as it lies: it goes without --replace and --wal-directory";
+	for (int i = 0; i < given.mappings.count; i++)
+	{
+		if (given.mappings.item[i][0] != '/' || strstr(given.mappings.item[i], "=/") == NULL)
+			return "--tablespace-mapping takes two absolute paths, OLD=NEW";
+	}
 	return given.wal != NULL && given.wal[0] != '/' ? "--wal-directory takes an absolute path" : NULL;
 }
 
@@ -154,7 +159,10 @@ run(void)
 		ha_command_say("when this member's server runs, pg_haops %s%s does the rest",
 					   join.dead_dropped ? "rotate-key" : "leave --member ", join.dead_dropped ? "" : given.dead);
 	else if (join.dead_dropped)
-		ha_command_say("%s stays removed: go on with pg_haops join, and then rotate-key", given.dead);
+		ha_command_say("%s stays removed: go on with pg_haops join --priority %u, then %s%srotate-key", given.dead,
+					   join.member.priority,
+					   join.dead.flags & HA_MEMBER_NEVER_SYNC ? "tag NAME never-synchronous, " : "",
+					   join.dead.flags & HA_MEMBER_CLONE_FROM ? "tag NAME clone-from, " : "");
 	return code;
 }
 

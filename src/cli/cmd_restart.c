@@ -167,6 +167,8 @@ await_back(const HaMember *member, uint64_t run, bool cloned, HaFault *fault)
 		if (leader.id == member->id && leader.role == HA_ROLE_LEADER)
 			return ha_fault(fault, "pg_haops events says why", "%s was elected meanwhile%s", member->name,
 							cloned ? ", with its old data" : "");
+		if (leader.role == HA_ROLE_LEADER && ha_config_member(&leader.config, member->id) == NULL)
+			return ha_fault(fault, NULL, "%s was removed from the cluster meanwhile", member->name);
 		tell_waiting(member, began_us);
 		heard_us = strcmp(ha_members_row(&leader, member).state, "silent") != 0 ? now_us : heard_us;
 		if (!ha_process_pause(AGAIN_US))
@@ -317,7 +319,7 @@ hand_over(const HaConfig *config, HaFault *fault)
 		!(ha_bring_checkpoint(&reach.contact.key, old, wait_s * HA_SECOND_US, fault) &&
 		  await_well(heir, reach.limit_us, fault)))
 		return false;
-	if (closed && (!cycle(heir, HA_REQUEST_RESTART_CLOSED, fault) || !await_well(heir, reach.limit_us, fault)))
+	if (closed && (!cycle(heir, HA_REQUEST_RESTART_CLOSED, fault) || !await_well(heir, 3 * reach.limit_us, fault)))
 		return false;
 	if (raised(heir)[0] != '\0')
 		return ha_fault(fault, "a logical slot forbids it; else see its log, and try again after a CHECKPOINT",

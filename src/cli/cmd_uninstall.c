@@ -9,6 +9,7 @@
 #include <glob.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "cli/commands.h"
 #include "cli/machine.h"
@@ -123,11 +124,13 @@ static bool
 keep(const HaLocal *local, const char *name, const char *what, HaFault *fault)
 {
 	HaPath folder = ha_path("%s/" HA_LOCAL_STATE "/%s", local->data, name);
-	HaPath places_to_try[] = {ha_path("%s.%s", local->data, name), ha_path("%s/pgsql_tmp.%s", local->data, name)};
+	HaPath places_to_try[] = {ha_path("%s.%s", local->data, name),
+							  ha_path("%s.%s.%d", local->data, name, (int) getpid()),
+							  ha_path("%s/pgsql_tmp.%s", local->data, name)};
 
 	if (ha_files_is_empty(folder.text))
 		return true;
-	for (int i = 0; i < 2; i++)
+	for (int i = 0; i < 3; i++)
 	{
 		if (rename(folder.text, places_to_try[i].text) == 0)
 			return printf("%s kept in \"%s\"\n", what, places_to_try[i].text) > 0;
@@ -187,6 +190,7 @@ static bool
 uninstall(HaFault *fault)
 {
 	static HaLocal local;
+	char web[HA_PGDATA_VALUE_SIZE];
 	bool last;
 
 	if (!ha_machine_become_owner(&places, false, fault) || !ha_local_open(&local, &places, fault))
@@ -194,6 +198,7 @@ uninstall(HaFault *fault)
 	if (!ha_local_is_member(&local))
 		return uninstall_copy(&local, fault);
 	if (!ha_local_owns_state(local.data, local.state, fault) || !may_go(&local, &last, fault) ||
+		!ha_local_setting_if_known(&local, "pg_haops.web_address", web, fault) ||
 		!keep(&local, "channels", "the channels of alerts are", fault) ||
 		!keep(&local, "lost", "the WAL that rewinds have discarded is", fault))
 		return false;
@@ -208,6 +213,8 @@ uninstall(HaFault *fault)
 	printf("\"%s\" is a plain %s\n", local.data,
 		   last ? "server again, and takes writes when it is started" :
 				  "standby; give it a primary_conninfo, or promote it");
+	if (web[0] != '\0')
+		printf("it answers no health checks any more: a proxy that asks for them sends it no client\n");
 	if (!local.state_inside)
 		printf("\"%s\" is not needed any more\n", local.state);
 	if (ha_files_exists(local.key_file))
@@ -229,6 +236,6 @@ ha_cmd_uninstall(int argc, char **argv)
 
 	if (!ha_command_read(&command, argc, argv, &operand, &code) || !ha_reach_locate(&places, &command, &code))
 		return code;
-	ha_process_catch_signals();
+	ha_process_hold_signals();
 	return uninstall(&fault) ? HA_EXIT_OK : ha_command_fail(&command, &fault);
 }

@@ -83,6 +83,10 @@ ha_newcomer_can_be_adopted(const HaLocal *local, const HaStatus *leader, const H
 	if (ha_pgdata_control_tli(control) != tli)
 		return ha_fault(fault, "let it follow the leader first, or join with an empty directory",
 						"\"%s\" is on timeline %u, the leader on %u", local->data, ha_pgdata_control_tli(control), tli);
+	if (control->tli == tli && control->checkpoint < ha_history_last(&leader->config.history)->start)
+		return ha_fault(fault, "join with an empty directory: it is copied",
+						"\"%s\" has run as a server of its own: its timeline %u began before the leader's", local->data,
+						tli);
 	return ha_gap_check_foreign(local, control, leader, key, fault) && ha_settings_check(local, may_lead, fault);
 }
 

@@ -210,8 +210,8 @@ ha_reach_all_proven(HaReach *reach, const HaStatus *leader)
 		 member++)
 	{
 		if (member->id != leader->id && (member->flags & HA_MEMBER_DATA) && !ha_members_row(leader, member).delayed &&
-			ha_contact_member(&reach->contact, member, &own, HA_CONTACT_ONE_US, &ignored) &&
-			(own.pg.blocks & HA_BLOCKS_UNPROVEN))
+			(!ha_contact_member(&reach->contact, member, &own, HA_CONTACT_ONE_US, &ignored) ||
+			 (own.pg.blocks & HA_BLOCKS_UNPROVEN)))
 			return false;
 	}
 	return true;

@@ -159,9 +159,8 @@ keep_archiving(const HaLocal *local, const char *altered, char *plain, size_t si
 	char command[HA_PGDATA_VALUE_SIZE];
 	char line[2 * HA_PGDATA_VALUE_SIZE + 32] = "";
 
-	if (!ha_pgdata_setting(local->programs, local->config, "pg_haops.archive_command", command, &(HaFault){.text = ""}))
-		command[0] = '\0';
-	if (!ha_conffile_add(plain, size, "archive_library", "") ||
+	if (!ha_local_setting_if_known(local, "pg_haops.archive_command", command, fault) ||
+		!ha_conffile_add(plain, size, "archive_library", "") ||
 		!ha_conffile_add(line, sizeof(line), "archive_command", command))
 		return false;
 	line[strlen(line) - 1] = '\0';

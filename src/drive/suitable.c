@@ -75,7 +75,9 @@ write_settings(const HaClone *clone, const HaSettingsWishes *wishes, const char 
 static bool
 has_files(const HaLocal *trial, HaFault *fault)
 {
-	static const char *const names[] = {"log_directory", "ssl_ca_file", "ssl_crl_file", "ssl_dh_params_file"};
+	static const char *const names[] = {"log_directory",		  "ssl_ca_file",
+										"ssl_crl_file",			  "ssl_dh_params_file",
+										"pg_haops.web_cert_file", "pg_haops.web_key_file"};
 	char collects[HA_PGDATA_VALUE_SIZE];
 	char path[HA_PGDATA_VALUE_SIZE];
 
@@ -83,7 +85,7 @@ has_files(const HaLocal *trial, HaFault *fault)
 		return false;
 	for (size_t i = strcmp(collects, "on") == 0 ? 0 : 1; i < sizeof(names) / sizeof(names[0]); i++)
 	{
-		if (!ha_pgdata_setting(trial->programs, trial->config, names[i], path, fault))
+		if (!ha_local_setting_if_known(trial, names[i], path, fault))
 			return false;
 		if (path[0] == '/' && !(i == 0 ? ha_files_can_fill(path) : access(path, R_OK) == 0))
 			return ha_fault(fault, HINT, "the leader's %s \"%s\" can't be %s here: %s", names[i], path,

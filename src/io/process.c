@@ -45,14 +45,23 @@ fill_caught(sigset_t *set)
 }
 
 bool
-ha_process_catch_signals(void)
+ha_process_hold_signals(void)
 {
 	sigset_t set;
 
 	fill_caught(&set);
-	if (sigprocmask(SIG_BLOCK, &set, NULL) != 0)
-		return false;
 	signal(SIGPIPE, SIG_IGN);
+	return sigprocmask(SIG_BLOCK, &set, NULL) == 0;
+}
+
+bool
+ha_process_catch_signals(void)
+{
+	sigset_t set;
+
+	if (!ha_process_hold_signals())
+		return false;
+	fill_caught(&set);
 	signals_fd = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
 	return signals_fd >= 0;
 }

@@ -66,6 +66,9 @@ extern void ha_process_end_text(const HaProcessEnd *end, char *text, size_t size
  */
 extern bool ha_process_catch_signals(void);
 
+/* In its place, for short work that must not be cut off half done: nobody sees those signals. */
+extern bool ha_process_hold_signals(void);
+
 /* Has one of them come, other than SIGHUP? */
 extern bool ha_process_interrupted(void);
 

@@ -59,6 +59,7 @@ typedef enum HaClusterEventKind
 
 /* How the text of a record of the server begins, when no rule can tell of it. */
 #define HA_CLUSTER_EVENT_NO_ALERTS "alerts can't be kept"
+#define HA_CLUSTER_EVENT_NO_HEALTH "it answers no health checks: "
 #define HA_CLUSTER_EVENT_NO_RULES "alert rules can't be evaluated"
 
 /* Older events are not sent; haops.events still shows them. */

@@ -205,6 +205,7 @@ ha_members_reason(const HaSummary *summary, HaEventLog log)
 		if (event->key.origin == summary->id &&
 			(strncmp(event->text, HA_MEMBERS_CANT_REJOIN, strlen(HA_MEMBERS_CANT_REJOIN)) == 0 ||
 			 strncmp(event->text, HA_MEMBERS_NEEDS_CLONE, strlen(HA_MEMBERS_NEEDS_CLONE)) == 0 ||
+			 strncmp(event->text, HA_CLUSTER_EVENT_NO_HEALTH, strlen(HA_CLUSTER_EVENT_NO_HEALTH)) == 0 ||
 			 strncmp(event->text, HA_MEMBERS_LOCKS_OUT, strlen(HA_MEMBERS_LOCKS_OUT)) == 0 ||
 			 strncmp(event->text, HA_MEMBERS_MISCONFIGURED, strlen(HA_MEMBERS_MISCONFIGURED)) == 0))
 			return event->text;

@@ -288,7 +288,7 @@ read_drawbacks(HaPg *pg, const HaNode *node)
 	if (pg_atomic_read_u32(&ha_shmem->slots_full) != 0)
 		drawbacks |= HA_BLOCK_SLOTS_FULL;
 	if (pg_atomic_read_u32(&ha_shmem->misconfigured) != 0 || pg_atomic_read_u32(&ha_shmem->unfit) != 0 ||
-		pg_atomic_read_u32(&ha_shmem->locks_out) != 0)
+		pg_atomic_read_u32(&ha_shmem->locks_out) != 0 || pg_atomic_read_u32(&ha_shmem->web_fails) != 0)
 		drawbacks |= HA_BLOCK_MISCONFIGURED;
 	if (!EnableHotStandby && !ha_demands_closed())
 		drawbacks |= HA_BLOCK_CLOSED;
@@ -430,7 +430,7 @@ ha_facts_describe(void *self, HaStatus *status)
 	status->pg.blocks |= ha_demands_closed() && status->pg.state == HA_PG_STANDBY ? HA_BLOCK_CLOSED : 0;
 	if (status->pg.state == HA_PG_STANDBY && !(WalRcv->walRcvState == WALRCV_STREAMING && WalRcv->ready_to_display))
 		status->pg.blocks |= HA_BLOCK_UNCONNECTED;
-	if (status->pg.state == HA_PG_STANDBY && ha_clock_boot_us() < untried_until_us)
+	if (status->pg.state == HA_PG_STANDBY && ha_clock_boot_us() < untried_until_us && EnableHotStandby)
 		status->pg.blocks |= HA_BLOCK_UNTRIED;
 	status->pause_left_s = pg_atomic_read_u32(&ha_shmem->pause_left_s);
 	strlcpy(status->raised, ha_demands_raised(), sizeof(status->raised));

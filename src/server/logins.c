@@ -27,7 +27,7 @@
 #include "utils/syscache.h"
 #include "utils/varlena.h"
 
-#define SHARE 16
+#define TLS_MIN "ssl_min_protocol_version"
 #define TRACK "pg_stat_statements.track_utility"
 
 static char door[INET6_ADDRSTRLEN]; /* this server's end of the session */
@@ -51,77 +51,32 @@ is_side_door(const char *address)
 
 /* ---- The leader remembers ---- */
 
-/* The role that has more than half of the places, if one has (Boyer and Moore); else any. */
-static uint32
-find_crowd(const HaSeenLogins *all)
-{
-	uint32 role = 0;
-	int lead = 0;
-
-	for (int i = 0; i < HA_LOGINS_MAX; i++)
-	{
-		role = lead == 0 ? all->role[i] : role;
-		lead += all->role[i] == role ? 1 : -1;
-	}
-	return role;
-}
-
-/* The oldest place of a role that has its share; -1 = it has not. */
-static int
-find_spare(const HaSeenLogins *all, uint32 role)
-{
-	int oldest = -1;
-	int count = 0;
-
-	for (int i = 0; i < HA_LOGINS_MAX; i++)
-	{
-		count += all->role[i] == role;
-		oldest = all->role[i] == role && (oldest < 0 || all->seen[i] < all->seen[oldest]) ? i : oldest;
-	}
-	return count >= SHARE ? oldest : -1;
-}
-
-/* In a full table a role with its share gives way, its own first: one role can't push all others out. */
-static int
-find_place(const HaSeenLogins *all, uint32 hash, uint32 role)
-{
-	int oldest = 0;
-	int spare;
-
-	for (int i = 0; i < HA_LOGINS_MAX; i++)
-	{
-		if (all->hash[i] == hash)
-			return i;
-		oldest = all->seen[i] < all->seen[oldest] ? i : oldest;
-	}
-	spare = find_spare(all, role);
-	spare = spare >= 0 ? spare : find_spare(all, find_crowd(all));
-	return all->seen[oldest] != 0 && spare >= 0 ? spare : oldest;
-}
-
 /* The transaction in which a session gets its database commits only when the login has succeeded. */
 static void
-remember(XactEvent event, void *login)
+at_commit(XactEvent event, void *login)
 {
-	HaSeenLogins *all = &ha_shmem->logins;
-	uint32 hash;
-	uint32 role;
-	int place;
+	if (event == XACT_EVENT_COMMIT && IsInitProcessingMode() && OidIsValid(MyDatabaseId))
+		ha_seen_logins_add(&ha_shmem->logins, login, GetSessionUserId(), door);
+}
 
-	if (event != XACT_EVENT_COMMIT || !IsInitProcessingMode() || !OidIsValid(MyDatabaseId))
-		return;
-	hash = hash_bytes(login, sizeof(HaSeenLogin));
-	role = GetSessionUserId();
-	SpinLockAcquire(&all->lock);
-	place = find_place(all, hash, role);
-	all->hash[place] = hash;
-	all->role[place] = role;
-	all->seen[place] = ++all->count;
-	all->login[place] = *(HaSeenLogin *) login;
-	for (place = 0; place < HA_DOORS_MAX - 1 && all->door[place][0] != '\0' && strcmp(all->door[place], door) != 0;)
-		place++;
-	memcpy(all->door[place], door, sizeof(door));
-	SpinLockRelease(&all->lock);
+/* Of "TLSv1.2" and its like. */
+static uint8
+tls_number(const char *version)
+{
+	return pg_strncasecmp(version, "TLSv1", 5) != 0 ? 1 : 10 + (version[5] == '.' ? version[6] - '0' : 0);
+}
+
+/* False for one who comes from this machine to its own address: on another one he would come from that one's. */
+static bool
+find_address(Port *port, char address[INET6_ADDRSTRLEN])
+{
+	if (port->raddr.addr.ss_family == AF_UNIX)
+		return strlcpy(address, HA_BY_SOCKET, INET6_ADDRSTRLEN) > 0;
+	return getnameinfo((struct sockaddr *) &port->raddr.addr, port->raddr.salen, address, INET6_ADDRSTRLEN, NULL, 0,
+					   NI_NUMERICHOST) == 0 &&
+		getnameinfo((struct sockaddr *) &port->laddr.addr, port->laddr.salen, door, sizeof(door), NULL, 0,
+					NI_NUMERICHOST) == 0 &&
+		(strcmp(door, address) != 0 || is_localhost(door));
 }
 
 /* The rules lie in one context below the postmaster's, which a backend deletes after the login (15 to 19; story 602).
@@ -130,7 +85,6 @@ void
 ha_logins_note(Port *port)
 {
 	static HaSeenLogin login;
-	int family = port->raddr.addr.ss_family;
 
 	if (ha_login_is_role(port->user_name) && !am_walsender)
 	{
@@ -142,24 +96,16 @@ ha_logins_note(Port *port)
 			SetConfigOption(TRACK, "off", PGC_SUSET, PGC_S_OVERRIDE);
 	}
 	if (ha_login_is_role(port->user_name) || strcmp(port->user_name, HA_LOGIN_BACKUP) == 0 || RecoveryInProgress() ||
-		(family != AF_INET && family != AF_INET6) || (am_walsender && !am_db_walsender) ||
-		port->hba->conntype == ctHostGSS ||
-		getnameinfo((struct sockaddr *) &port->raddr.addr, port->raddr.salen, login.address, sizeof(login.address),
-					NULL, 0, NI_NUMERICHOST) != 0)
-		return;
-	/* Who comes from this machine to its own address would, on another one, come from that one's. */
-	if (getnameinfo((struct sockaddr *) &port->laddr.addr, port->laddr.salen, door, sizeof(door), NULL, 0,
-					NI_NUMERICHOST) != 0 ||
-		(strcmp(door, login.address) == 0 && !is_localhost(door)))
+		(am_walsender && !am_db_walsender) || port->hba->conntype == ctHostGSS || !find_address(port, login.address))
 		return;
 	strlcpy(login.role, port->user_name, sizeof(login.role));
 	strlcpy(login.database, port->database_name, sizeof(login.database));
-	login.tls = port->ssl_in_use;
+	login.tls = port->ssl_in_use ? tls_number(be_tls_get_version(port)) : 0;
 	login.certificate = port->peer_cert_valid;
 	if (port->peer_cert_valid && port->peer_cn != NULL && strcmp(port->peer_cn, port->user_name) == 0)
 		login.certificate = HA_CERTIFICATE_HIS;
 	login.authority = port->peer_cert_valid ? ha_certificate_root(port->ssl) : 0;
-	RegisterXactCallback(remember, &login);
+	RegisterXactCallback(at_commit, &login);
 }
 
 /* ---- A session tries ---- */
@@ -185,14 +131,19 @@ static UserAuth
 method_for(HaSeenLogin *login)
 {
 	const struct addrinfo hints = {.ai_flags = AI_NUMERICHOST};
-	Port port = {.user_name = login->role, .database_name = login->database, .ssl_in_use = login->tls};
+	Port port = {.user_name = login->role, .database_name = login->database, .ssl_in_use = login->tls != 0};
 	struct addrinfo *found;
 
-	if (getaddrinfo(login->address, NULL, &hints, &found) != 0)
+	if (strcmp(login->address, HA_BY_SOCKET) == 0)
+		port.raddr.addr.ss_family = AF_UNIX;
+	else if (getaddrinfo(login->address, NULL, &hints, &found) != 0)
 		return uaReject;
-	memcpy(&port.raddr.addr, found->ai_addr, found->ai_addrlen);
-	port.raddr.salen = found->ai_addrlen;
-	freeaddrinfo(found);
+	else
+	{
+		memcpy(&port.raddr.addr, found->ai_addr, found->ai_addrlen);
+		port.raddr.salen = found->ai_addrlen;
+		freeaddrinfo(found);
+	}
 	hba_getauthmethod(&port);
 	if (port.hba->clientcert != clientCertOff && !login->certificate)
 		return uaReject;
@@ -282,6 +233,10 @@ show_logins(void)
 		if (login.role[0] == '\0' || !OidIsValid(get_role_oid(login.role, true)) ||
 			!OidIsValid(get_database_oid(login.database, true)))
 			continue;
+		/* A superuser at the socket is the machine's DBA, and each machine may have its own way for him. */
+		if ((strcmp(login.address, HA_BY_SOCKET) == 0 && superuser_arg(get_role_oid(login.role, true))) ||
+			(login.tls > 1 && login.tls < tls_number(GetConfigOption(TLS_MIN, false, false))))
+			continue;
 		/* After a change of authorities he must come with a new certificate. */
 		if (login.authority != 0 &&
 			!ha_certificate_trusts(GetConfigOption("ssl_ca_file", false, false), login.authority))
@@ -342,6 +297,28 @@ lacking_locale(const char *database)
 	return lacking;
 }
 
+static void
+decode(const char *hex, HaSeenLogin *login)
+{
+	hex_decode(hex, 2 * sizeof(*login), (char *) login);
+	login->role[NAMEDATALEN - 1] = login->database[NAMEDATALEN - 1] = login->address[INET6_ADDRSTRLEN - 1] = '\0';
+}
+
+/* The job of each night has not come to the next leader yet, when the others are compared with that. */
+static void
+keep_for_later(const char *hex)
+{
+	for (HaSeenLogin login; strlen(hex) >= 2 * sizeof(login); hex += 2 * sizeof(login))
+	{
+		decode(hex, &login);
+		login.writes = false;
+		login.method = 0;
+		login.groups = 0;
+		if (login.role[0] != '\0')
+			ha_seen_logins_add(&ha_shmem->logins, &login, get_role_oid(login.role, true), "");
+	}
+}
+
 static const char *
 show_refusal(void)
 {
@@ -349,9 +326,12 @@ show_refusal(void)
 	bool writes = has_rules && writes_by_default();
 	const char *authorities;
 	bool expired;
+	uint8 tls_min;
 
 	if (!has_rules || rest == NULL)
 		return "";
+	keep_for_later(rest);
+	tls_min = tls_number(ha_shown_after_reload(TLS_MIN));
 	authorities = ha_shown_after_reload("ssl_ca_file");
 	expired = authorities[0] != '\0' &&
 		ha_certificate_lists_expired(ha_shown_after_reload("ssl_crl_file"), ha_shown_after_reload("ssl_crl_dir"));
@@ -361,14 +341,15 @@ show_refusal(void)
 	{
 		UserAuth method;
 
-		hex_decode(rest, 2 * sizeof(login), (char *) &login);
-		login.role[NAMEDATALEN - 1] = login.database[NAMEDATALEN - 1] = login.address[INET6_ADDRSTRLEN - 1] = '\0';
+		decode(rest, &login);
 		if (login.role[0] == '\0' && login.address[0] != '\0' && !has_side_door())
 			return psprintf("clients use the leader's second address %s, and listen_addresses here has none",
 							login.address);
 		/* Without authorities no certificate is asked for; with others the handshake fails, whatever the rules say. */
 		if (login.authority != 0 && authorities[0] != '\0' && !ha_certificate_trusts(authorities, login.authority))
 			return psprintf("its ssl_ca_file lacks the authority of the certificate of %s", login.role);
+		if (login.tls > 1 && login.tls < tls_min)
+			return psprintf("its " TLS_MIN " would not admit %s, who comes with TLS 1.%d", login.role, login.tls - 10);
 		if (login.certificate && expired)
 			return psprintf("a list of its ssl_crl_file or ssl_crl_dir has expired, and %s shows a certificate",
 							login.role);

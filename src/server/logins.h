@@ -1,10 +1,10 @@
 /*
  * logins.h: would a standby let in whom the leader lets in?
  *
- * Files that differ say little: each machine may have lines of its own. So the leader remembers who has logged in over
- * the network (role, database, address, TLS, the authority of a certificate), and each standby puts these to
- * PostgreSQL's own check of its pg_hba.conf. One that would refuse somebody, ask for another kind of proof, or make his
- * transactions read-only is the last choice in an election, and no member calls it ready.
+ * Files that differ say little: each machine may have lines of its own. So the leader remembers who has logged in
+ * (role, database, address, TLS, the authority of a certificate), and each standby puts these to PostgreSQL's own check
+ * of its pg_hba.conf, and keeps them for the day when it leads. One that would refuse somebody, ask for another kind of
+ * proof, or make his transactions read-only is the last choice in an election, and no member calls it ready.
  *
  * Only a session has the rules, so both sides ask by one: pg_haops.shown_logins on the leader, and
  * pg_haops.shown_refusal at home. Given no logins, the second says whether pg_hba.conf could be loaded. To every role

@@ -13,13 +13,14 @@
 #define HA_LOGINS_MAX 256 /* the one that was not seen for the longest time gives way */
 #define HA_DOORS_MAX 4
 #define HA_CERTIFICATE_HIS 2
+#define HA_BY_SOCKET "the socket" /* as an address */
 
 typedef struct HaSeenLogin
 {
 	char role[NAMEDATALEN];
 	char database[NAMEDATALEN];
 	char address[INET6_ADDRSTRLEN];
-	bool tls;
+	uint8 tls;		   /* 12 for TLS 1.2, and so on; 0 = none */
 	uint8 certificate; /* 1: he has shown a valid one; HA_CERTIFICATE_HIS: in his role's name */
 	bool writes;	   /* as the leader shows it: its transactions are not read-only by default */
 	uint8 method;	   /* the same: a UserAuth */
@@ -38,5 +39,8 @@ typedef struct HaSeenLogins
 	HaSeenLogin login[HA_LOGINS_MAX];
 	char door[HA_DOORS_MAX][INET6_ADDRSTRLEN]; /* this server's addresses at which they came; the first ones */
 } HaSeenLogins;
+
+/* What only the leader shows is zero. `door`: the address that he came to, or "". */
+extern void ha_seen_logins_add(HaSeenLogins *all, const HaSeenLogin *login, Oid role, const char *door);
 
 #endif

@@ -194,6 +194,7 @@ init_atomics(void)
 		&s->logins_tried,
 		&s->unfit,
 		&s->locks_out,
+		&s->web_fails,
 		&s->promotion_asked,
 		&s->promotion_refused,
 		&s->checkpoint_tli,

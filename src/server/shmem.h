@@ -214,6 +214,7 @@ typedef struct HaShmem
 	pg_atomic_uint32 logins_tried;			/* once since the start: logins.h */
 	pg_atomic_uint32 misconfigured;			/* configuration.h */
 	pg_atomic_uint32 locks_out;				/* this standby would refuse a client of the leader */
+	pg_atomic_uint32 web_fails;				/* health checks are set up, and can't be served (web.h) */
 	HaSeenLogins logins;
 	pg_atomic_uint32 unfit;			  /* HA_UNFIT_... (fitness.h) */
 	pg_atomic_uint32 promotion_asked; /* promotion.h */

@@ -5,6 +5,7 @@
 
 #include "server/web.h"
 
+#include "access/xlog.h"
 #include "io/address.h"
 #include "io/helper.h"
 #include "io/passwords.h"
@@ -17,6 +18,7 @@
 #include "utils/guc.h"
 
 #define ANNOUNCE_AGAIN_US (10 * 1000 * HA_US_PER_MS)
+#define SURE_US (3 * 1000 * HA_US_PER_MS) /* more than the pause before the next start */
 #define SAY_AGAIN_US (60 * 1000 * HA_US_PER_MS)
 
 static char *address;
@@ -120,6 +122,29 @@ warn_of(const HaWebSettings *settings)
 						 "'health'.")));
 }
 
+/* A proxy would not find this member as the leader. `error`: why the process has just given up; NULL = it has not. */
+static void
+judge(const char *error, HaNow now)
+{
+	static HaUs first_us; /* of failures in a row */
+	static HaUs last_us;
+	uint32 fails = pg_atomic_read_u32(&ha_shmem->web_fails);
+	HaSeverity severity = RecoveryInProgress() ? HA_SEVERITY_WARNING : HA_SEVERITY_CRITICAL;
+
+	first_us = last_us == 0 || now.mono_us - last_us >= SURE_US ? now.mono_us : first_us;
+	last_us = error != NULL || last_us == 0 ? now.mono_us : last_us;
+	if (error != NULL && last_us - first_us >= SURE_US && fails != severity)
+	{
+		pg_atomic_write_u32(&ha_shmem->web_fails, severity);
+		ha_shmem_say(HA_EVENT_KIND_SERVER, severity, psprintf(HA_CLUSTER_EVENT_NO_HEALTH "%s", error));
+	}
+	else if (fails != 0 && now.mono_us - last_us >= SURE_US)
+	{
+		pg_atomic_write_u32(&ha_shmem->web_fails, 0);
+		ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_INFO, "its health checks fail no more");
+	}
+}
+
 int
 ha_web_serve(HaNow now)
 {
@@ -129,6 +154,8 @@ ha_web_serve(HaNow now)
 	static HaHelper helper;
 	static char said[HA_HELPER_ERROR_SIZE];
 	static HaUs again_us;
+	bool serves;
+	bool ended;
 
 	read_settings(&wanted);
 	if (memcmp(&wanted, &in_force, sizeof(wanted)) != 0)
@@ -141,9 +168,12 @@ ha_web_serve(HaNow now)
 		if (in_force.port != 0)
 			warn_of(&in_force);
 	}
-	if (in_force.port == 0 || helper.input < 0)
+	serves = in_force.port != 0 && helper.input >= 0;
+	ended = serves && ha_helper_serve(&helper, now);
+	judge(ended && helper.child.exit_code == 1 && (in_force.parts & HA_WEB_HEALTH) ? helper.error : NULL, now);
+	if (!serves)
 		return -1;
-	if (ha_helper_serve(&helper, now) && (strcmp(said, helper.error) != 0 || now.mono_us >= again_us))
+	if (ended && (strcmp(said, helper.error) != 0 || now.mono_us >= again_us))
 	{
 		strlcpy(said, helper.error, sizeof(said));
 		again_us = now.mono_us + SAY_AGAIN_US;

@@ -2,7 +2,7 @@
  * web.h: the server's side of the web process (drive/web.h): its settings, and keeping it running.
  *
  * The web process is a child of the sender worker and ends with it, so it never outlives the server whose lease it
- * tells.
+ * tells. While it gives up again and again, this member is not ready to lead; if it leads, people are told.
  */
 #ifndef HA_SERVER_WEB_H
 #define HA_SERVER_WEB_H

@@ -70,6 +70,10 @@ is(found('SELECT t FROM big WHERE many = 5 LIMIT 1', 'DISTINCT severity'), 'info
 like(found('UPDATE big SET few = few WHERE many = -5'), qr/missing index\|public.big\|\Q$index\E \(many\)/,
 	'ST16 of an UPDATE');
 is(sql('SELECT count(*) FROM big'), '100000', 'ST16 which is not executed');
+sql('CREATE TABLE secured AS SELECT id, many::numeric, t FROM big; ALTER TABLE secured ENABLE ROW LEVEL SECURITY;
+	CREATE POLICY p ON secured USING (length(t) > 0); GRANT SELECT ON secured TO alice; ANALYZE secured');
+unlike(found('SELECT t FROM secured WHERE many = 5'), qr/missing index/,
+	'none that row security keeps from being used');
 is(found('SELECT k FROM parts WHERE v = 5'),
 	"sequential scan|public.parts|\nmissing index|public.parts|",
 	'ST16 partitions are one finding, without a statement that would keep all writers waiting');

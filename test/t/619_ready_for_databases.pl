@@ -25,16 +25,39 @@ like(told(qw(doctor --quiet)), qr/n2 may not lead: .*would not admit app/, 'doct
 $cluster->run_ok('sed', '-i', '1d', $cluster->data($_) . '/pg_hba.conf') for qw(n1 n2);
 until_told(qr/^0/, 'mended');
 
+sub app { $cluster->run_ok('env', @_, qw(PGPASSWORD=pw psql -X -U app -d crm -c), '', '-p',
+	$cluster->node('n1')->{port}) }
+
+sub with_line
+{
+	my ($file, $line, $pattern, $name) = @_;
+	$cluster->run_ok('sed', '-i', "1i $line", $cluster->data('n2') . "/$file");
+	until_told(qr/^3 .*$pattern/s, $name);
+	$cluster->run_ok('sed', '-i', '1d', $cluster->data('n2') . "/$file");
+	until_told(qr/^0/, 'mended');
+}
+
+app(qw(PGHOST=127.0.0.1 PGSSLMAXPROTOCOLVERSION=TLSv1.2));
+with_line('postgresql.conf', "ssl_min_protocol_version = 'TLSv1.3'", qr/app, who comes with TLS 1\.2/, 'an old driver');
+$cluster->run_ok('sed', '-i', '1i local all app trust', $cluster->data($_) . '/pg_hba.conf') for qw(n1 n2);
+$cluster->sql('n1', 'SELECT pg_reload_conf()');
+$cluster->until_true(sub { eval { app('PGHOST=' . $cluster->dir); 1 } }, 'he comes by the socket');
+with_line('pg_hba.conf', 'local all app reject', qr/not admit app from the socket/, 'a pool on each node');
+with_line('postgresql.conf', "pg_haops.web_address = '" . $cluster->place('n1', 'peer') . "'",
+	qr/n2: it answers no health checks: .*can't be opened/, 'health checks that fail');
+with_line('postgresql.conf', "pg_haops.on_promote = '/no/such/script up'", qr/on_promote can't be run/, 'a hook');
+
+like(told(qw(switchover --to n2)), qr/^0/, 'n2 leads');
+$cluster->run_ok('sed', '-i', '1i host all app all reject', $cluster->data('n1') . '/pg_hba.conf');
+until_told(qr/^3 .*n1: .*would not admit app/s, 'and knows the logins of the leader before');
+$cluster->run_ok('sed', '-i', '1d', $cluster->data('n1') . '/pg_hba.conf');
+like(told(qw(status --wait 60)) . told(qw(switchover --to n1)), qr/^0/, 'and back');
+told(qw(status --wait 60));
+
 my $ctype = $cluster->sql('n1', "SELECT datctype FROM pg_database WHERE datname = 'crm'");
 $cluster->sql('n1', "UPDATE pg_database SET datctype = 'xx_YY' WHERE datname = 'crm'");
 until_told(qr/^3 .*lacks the locale xx_YY of the database crm/s, 'a locale');
 $cluster->sql('n1', "UPDATE pg_database SET datctype = '$ctype' WHERE datname = 'crm'");
-until_told(qr/^0/, 'mended');
-
-my $conf = $cluster->data('n2') . '/postgresql.conf';
-$cluster->run_ok('sed', '-i', "1i pg_haops.on_promote = '/no/such/script up'", $conf);
-until_told(qr{^3 .*on_promote can't be run: "/no/such/script"}s, 'a hook');
-$cluster->run_ok('sed', '-i', '1d', $conf);
 until_told(qr/^0/, 'mended');
 
 # The standby gets an installation of its own, without one extension.
