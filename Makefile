@@ -37,7 +37,7 @@ DRIVE = alike alone answer aside ask backup backup_cluster backup_expire backup_
 # installation.
 SERVER = acknowledge admission alert_book alert_claim alert_eval alert_finding alert_grants alert_page alert_part \
 	alert_results alert_rights alert_round alert_rule alert_runs alert_silences \
-	archive arguments catalog_locks configuration consumers control demands \
+	archive arguments backlog catalog_locks configuration consumers control demands \
 	event_spool extent facts fence fitness gate guard guc guc_monitor guc_sender holders hooks horizon identity init \
 	copy faults ledger_record logins logins_look restart trial_start \
 	lagring limit listing monitor_ask monitor_collect monitor_job monitor_query notifier orders preflight promotion \
@@ -50,7 +50,7 @@ CLI = cmd_bench cmd_report report_send \
 	cmd_address cmd_backup_server cmd_backups cmd_config cmd_create cmd_doctor cmd_events cmd_failover cmd_join \
 	cmd_leave cmd_rejoin cmd_relocate cmd_restore cmd_rotate_key cmd_rules cmd_send cmd_serve cmd_status \
 	cmd_switchover cmd_uninstall cmd_witness command compare doctor_cluster doctor_local findings launch machine main \
-	doctor_server join newcomer change cmd_failover_drill cmd_restart \
+	doctor_server switchover_check join newcomer change cmd_failover_drill cmd_restart \
 	reach status_json status_table status_view turn vacate
 API = alerts backup bloat bloat_btree bloat_gin bloat_heap bloat_index bloat_sample bloat_widths cluster explain \
 	explain_findings explain_guard explain_hypo explain_index \

@@ -200,6 +200,12 @@ check_losses(Plan *plan, HaFault *fault)
 	if (value[0] != '\0' && given.sync < 0)
 		return ha_fault(fault, "give --sync K for K synchronous standbys among the members, or --sync 0 for none",
 						"it has synchronous_standby_names, which the cluster will replace");
+	if (!ha_pgdata_setting(local->programs, local->config, "archive_cleanup_command", value, fault))
+		return false;
+	if (value[0] != '\0')
+		return ha_fault(
+			fault, "take it out of the configuration",
+			"it has an archive_cleanup_command: a primary ignores that, but every standby would empty the archive");
 	if (!given.lose_unlogged && count_unlogged_with_rows(local->data) > 0)
 		return ha_fault(fault, "make them LOGGED or dump them (pg_class.relpersistence = 'u'), or give --lose-unlogged",
 						"it has unlogged tables with rows, and every start of a member empties those");

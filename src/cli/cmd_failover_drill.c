@@ -403,7 +403,7 @@ run(void)
 	given.reach.contact.writable = true;
 	if ((given.at != NULL &&
 		 !(ha_switchover_read_time(given.at, &at_us, &fault) && may_begin(&fault) &&
-		   ha_switchover_await_time(at_us, &fault))) ||
+		   ha_switchover_await_time(&given.reach, at_us, &fault))) ||
 		!may_begin(&fault))
 		return ha_command_fail(&command, &fault);
 	ha_switchover_await_voices(&given.reach, &drill.before.config);

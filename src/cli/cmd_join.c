@@ -28,7 +28,7 @@ static const HaOption options[] = {
 	 "numeric address for health checks and metrics;\ndefault: as on the leader, at this member's address", 0, 0},
 	{"adopt", HA_OPTION_FLAG, &given.adopt, NULL, "the directory is a stopped standby of this cluster's system", 0, 0},
 	{"replace", HA_OPTION_FLAG, &given.replace, NULL,
-	 "another server is there: stop it, and keep its\ndirectory as DIR.before-join", 0, 0},
+	 "another server is there: keep its directory as\nDIR.before-join; one of pg_lsclusters is stopped", 0, 0},
 	{"priority", HA_OPTION_NUMBER, &given.priority, "N", "preference as a leader, higher first; 0 = never (100)", 0,
 	 1000},
 	{"set", HA_OPTION_LIST, &given.settings, "NAME=VALUE", "a setting for postgresql.conf; can be repeated", 0, 0},

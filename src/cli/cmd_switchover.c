@@ -8,18 +8,12 @@
 
 #include "cli/commands.h"
 #include "cli/switchover.h"
-#include "drive/bring.h"
+#include "cli/switchover_check.h"
 #include "io/clock.h"
-#include "io/login.h"
-#include "io/mac.h"
 #include "io/moment.h"
-#include "io/pgconn.h"
 #include "io/process.h"
 #include "ops/members.h"
 #include "ops/readiness.h"
-
-#define LOGINS_SIZE (256 * 1024)
-#define SQL_LIMIT_US (2 * 1000 * HA_US_PER_MS)
 
 #define LATE_US (60 * 1000 * HA_US_PER_MS)
 #define AGAIN_US (20 * HA_US_PER_MS)
@@ -32,6 +26,7 @@ static struct
 	const char *at;
 	bool dry_run;
 	bool ends_pauses;
+	bool skips_archive;
 } given = {.reach = {.timeout_s = HA_REACH_TIMEOUT_S}};
 
 static const HaOption switchover_options[] =
@@ -40,6 +35,7 @@ static const HaOption switchover_options[] =
 	 {"at", HA_OPTION_TEXT, &given.at, "TIME", "wait until then: '2026-12-24 02:00'", 0, 0},
 	 {"resume-replay", HA_OPTION_FLAG, &given.ends_pauses, NULL, "also when that ends a standby's pause of replay", 0,
 	  0},
+	 {"skip-archive", HA_OPTION_FLAG, &given.skips_archive, NULL, "also when the archive lacks WAL files", 0, 0},
 	 {"dry-run", HA_OPTION_FLAG, &given.dry_run, NULL, "only say whether it would work now, and to whom", 0, 0},
 	 {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
@@ -139,61 +135,12 @@ transfer_under_way(HaReach *reach, HaFault *fault)
 	return true;
 }
 
-/* The target looks for itself only from time to time. A question without an answer is no refusal. */
-static bool
-check_clients(HaReach *reach, const HaStatus *leader, const HaMember *target, HaFault *fault)
-{
-	static char logins[LOGINS_SIZE];
-	static char sql[LOGINS_SIZE + sizeof(HA_LOGIN_TRY_SQL)];
-	const HaMember *self = ha_config_member(&leader->config, leader->id);
-	char refusal[HA_EVENT_TEXT_SIZE];
-	HaFault ignored;
-
-	if (self == NULL ||
-		!ha_bring_ask(&reach->contact.key, self, "SHOW pg_haops.shown_logins", logins, sizeof(logins), &ignored) ||
-		logins[strspn(logins, "0123456789abcdef")] != '\0')
-		return true;
-	snprintf(sql, sizeof(sql), HA_LOGIN_TRY_SQL, logins);
-	return !ha_bring_ask(&reach->contact.key, target, sql, refusal, sizeof(refusal), &ignored) || refusal[0] == '\0' ||
-		ha_fault(fault, "mend that there, and reload", "%s could not take over: %s", target->name, refusal);
-}
-
-/*
- * Members follow each other by TLS, and pg_hba.conf must let them. What else hinders a connection from here may concern
- * this machine alone.
- */
-static bool
-check_followers(HaReach *reach, const HaStatus *leader, const HaMember *target, HaFault *fault)
-{
-	char conninfo[HA_LOGIN_CONNINFO_SIZE];
-	char password[HA_LOGIN_PASSWORD_SIZE] = "";
-	char text[16];
-	HaFault said = {.text = ""};
-
-	if (target != NULL && ha_login_conninfo(&reach->contact.key, target, "pg_haops switchover", conninfo) &&
-		ha_login_password(&reach->contact.key, password))
-		(void) ha_pgconn_ask(conninfo, password, "SELECT 1", text, sizeof(text), SQL_LIMIT_US, &said);
-	ha_mac_wipe(password, sizeof(password));
-	if (target != NULL && reach->is_local && ha_reach_wal_refused(reach, target, said.text[0] == '\0', fault))
-		return false;
-	if (target != NULL && said.text[0] == '\0')
-		return check_clients(reach, leader, target, fault);
-	/* One that is down is refused by the leader, in other words. */
-	if (strstr(said.text, "handshake failure") != NULL ||
-		(reach->is_local && strstr(said.text, "Connection refused") != NULL && ha_members_row(leader, target).well))
-	{
-		ha_login_hint(said.text, target->sql_port, said.hint, sizeof(said.hint));
-		return ha_fault(fault, said.hint, "nobody could follow %s: %s", target->name, said.text);
-	}
-	return strstr(said.text, "does not support SSL") == NULL ||
-		ha_fault(fault, "set ssl = on in its postgresql.conf, and reload it",
-				 "ssl is off on %s: nobody could follow it", target->name);
-}
-
 bool
 ha_switchover_check_heir(HaReach *reach, const HaStatus *leader, HaFault *fault)
 {
-	return check_followers(reach, leader, ha_config_member(&leader->config, ha_readiness_successor(leader)), fault);
+	return ha_switchover_check_target(reach, leader, ha_config_member(&leader->config, ha_readiness_successor(leader)),
+									  fault) &&
+		ha_switchover_check_archive(reach, leader, fault);
 }
 
 /* Whom the operator named, or who would be chosen now, 0 = nobody; false with a fault. */
@@ -242,7 +189,7 @@ request_transfer(HaReach *reach, HaTerm term, HaStatus *before, HaUs *began_us, 
 		ha_switchover_await_voices(reach, &before->config);
 		if (!ha_contact_leader(&reach->contact, before, NULL, reach->limit_us, fault) ||
 			!find_target(before, &request.member.id, fault) ||
-			!check_followers(reach, before, ha_config_member(&before->config, request.member.id), fault))
+			!ha_switchover_check_target(reach, before, ha_config_member(&before->config, request.member.id), fault))
 			return false;
 		*began_us = ha_clock_now().mono_us;
 		if (ha_contact_request(&reach->contact, term, &request, &reply, reach->limit_us, fault))
@@ -269,7 +216,7 @@ foretell(HaReach *reach, const HaStatus *leader, HaId target, HaFault *fault)
 	if (block != NULL || !row.well)
 		return ha_fault(fault, "pg_haops status says more", "%s could not take over: %s%s", member->name,
 						block != NULL ? "" : "it is ", block != NULL ? block : row.state);
-	if (!check_followers(reach, leader, member, fault))
+	if (!ha_switchover_check_target(reach, leader, member, fault))
 		return false;
 	printf("%s would take over from %s; it is %s behind\n", member->name, ha_members_name(leader, leader->id),
 		   ha_moment_size(row.lag_bytes > 0 ? (uint64_t) row.lag_bytes : 0).text);
@@ -301,7 +248,9 @@ check_members(HaReach *reach, const HaStatus *leader, HaId target, HaFault *faul
 							"replay is paused on %s, and a new leader would end that",
 							ha_members_name(leader, other->id));
 	}
-	return ha_reach_would_start(reach, ha_config_member(&leader->config, leader->id), fault);
+	return ha_switchover_check_majority(reach, leader, fault) &&
+		ha_reach_would_start(reach, ha_config_member(&leader->config, leader->id), fault) &&
+		(given.skips_archive || ha_switchover_check_archive(reach, leader, fault));
 }
 
 static bool
@@ -362,7 +311,7 @@ ha_switchover_read_time(const char *text, int64_t *at_us, HaFault *fault)
 }
 
 bool
-ha_switchover_await_time(int64_t at_us, HaFault *fault)
+ha_switchover_await_time(HaReach *reach, int64_t at_us, HaFault *fault)
 {
 	sigset_t hangup;
 	sigset_t usual;
@@ -377,6 +326,9 @@ ha_switchover_await_time(int64_t at_us, HaFault *fault)
 			return ha_fault(fault, NULL, "interrupted; nothing was changed");
 	}
 	sigprocmask(SIG_SETMASK, &usual, NULL);
+	/* The cluster may have got a new one meanwhile. */
+	if (reach->is_local && !ha_local_read_key(reach->local.key_file, &reach->contact.key, fault))
+		return false;
 	return ha_clock_wall_us() - at_us < LATE_US ||
 		ha_fault(fault, NULL, "%s is long over; nothing was changed", ha_moment_text(at_us).text);
 }
@@ -395,7 +347,7 @@ await_time(HaReach *reach, HaFault *fault)
 	if (!transfer(reach, fault))
 		return false;
 	given.dry_run = false;
-	return ha_switchover_await_time(at_us, fault);
+	return ha_switchover_await_time(reach, at_us, fault);
 }
 
 int

@@ -191,6 +191,7 @@ uninstall(HaFault *fault)
 {
 	static HaLocal local;
 	char web[HA_PGDATA_VALUE_SIZE];
+	char library[HA_PGDATA_VALUE_SIZE];
 	bool last;
 
 	if (!ha_machine_become_owner(&places, false, fault) || !ha_local_open(&local, &places, fault))
@@ -199,6 +200,7 @@ uninstall(HaFault *fault)
 		return uninstall_copy(&local, fault);
 	if (!ha_local_owns_state(local.data, local.state, fault) || !may_go(&local, &last, fault) ||
 		!ha_local_setting_if_known(&local, "pg_haops.web_address", web, fault) ||
+		!ha_local_setting_if_known(&local, "archive_library", library, fault) ||
 		!keep(&local, "channels", "the channels of alerts are", fault) ||
 		!keep(&local, "lost", "the WAL that rewinds have discarded is", fault))
 		return false;
@@ -213,6 +215,8 @@ uninstall(HaFault *fault)
 	printf("\"%s\" is a plain %s\n", local.data,
 		   last ? "server again, and takes writes when it is started" :
 				  "standby; give it a primary_conninfo, or promote it");
+	if (strcmp(library, "pg_haops") == 0)
+		printf("its archive_command stands in postgresql.auto.conf now, which counts more than postgresql.conf\n");
 	if (web[0] != '\0')
 		printf("it answers no health checks any more: a proxy that asks for them sends it no client\n");
 	if (!local.state_inside)

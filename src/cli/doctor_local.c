@@ -11,6 +11,7 @@
 #include "cli/findings.h"
 #include "drive/aside.h"
 #include "drive/marker.h"
+#include "drive/repository.h"
 #include "drive/settings.h"
 #include "io/conffile.h"
 #include "io/files.h"
@@ -18,7 +19,6 @@
 #include "ops/conf.h"
 
 #define ASK_LIMIT_US (5 * 1000 * HA_US_PER_MS)
-#define SPACE_BAD_BYTES ((uint64_t) 512 * 1024 * 1024)
 #define SPACE_WARN_BYTES ((uint64_t) 4 * 1024 * 1024 * 1024)
 
 /* ---- Files ---- */
@@ -69,25 +69,24 @@ check_files(const HaReach *reach, HaFindings *findings)
 	free(text);
 }
 
+/* When too little is left for a promotion, the member says so itself. */
 static void
-check_space(const HaReach *reach, HaFindings *findings)
+check_space(const char *path, const char *what, HaFindings *findings)
 {
-	HaFindingLevel level;
 	uint64_t bytes;
 
 	errno = 0;
-	bytes = ha_files_space(reach->local.data);
-	level = bytes < SPACE_BAD_BYTES ? HA_FINDING_BAD : bytes < SPACE_WARN_BYTES ? HA_FINDING_WARN : HA_FINDING_GOOD;
+	bytes = ha_files_space(path);
 	if (bytes == 0 && errno != 0)
-		ha_findings_add(findings, HA_FINDING_WARN, NULL, "the space left on the disk can't be told: %s",
+		ha_findings_add(findings, HA_FINDING_WARN, NULL, "the space left for %s can't be told: %s", what,
 						strerror(errno));
+	else if (bytes < SPACE_WARN_BYTES)
+		ha_findings_add(findings, HA_FINDING_WARN,
+						"make room: a full disk stops PostgreSQL, and a rewind wants room for the WAL that it keeps",
+						"%llu MB are left for %s", (unsigned long long) (bytes >> 20), what);
 	else
-		ha_findings_add(
-			findings, level,
-			level == HA_FINDING_GOOD ?
-				NULL :
-				"make room: a full disk stops PostgreSQL, and a rewind wants room for the WAL that it keeps",
-			"%llu MB are left for the data directory", (unsigned long long) (bytes >> 20));
+		ha_findings_add(findings, HA_FINDING_GOOD, NULL, "%llu MB are left for %s", (unsigned long long) (bytes >> 20),
+						what);
 }
 
 /* ---- Settings ---- */
@@ -352,6 +351,8 @@ ha_doctor_local(HaReach *reach, HaFindings *findings)
 		ha_fault_prefix(&fault, "this member could not be rewound or cloned: ");
 		ha_findings_add_fault(findings, HA_FINDING_BAD, &fault);
 	}
-	check_space(reach, findings);
+	check_space(reach->local.data, "the data directory", findings);
+	if (ha_files_is_apart(ha_path("%s/pg_wal", reach->local.data).text))
+		check_space(ha_path("%s/pg_wal", reach->local.data).text, "pg_wal", findings);
 	check_supervisor(reach, findings);
 }

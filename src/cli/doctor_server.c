@@ -38,6 +38,8 @@ static const struct
 	{COLLATION_SQL, "may sort text otherwise than the indexes of the database",
 	 "queries there may miss rows: see \"A newer operating system\" in the runbooks"},
 	{UNARCHIVED_SQL, "fails to archive", "its log says why; a change of the leader leaves a gap in the archive"},
+	{"SELECT name FROM pg_settings WHERE name = 'archive_cleanup_command' AND setting <> ''",
+	 "removes WAL from the archive as a standby, by", "take it out if your backups need that archive"},
 	{IDLE_SLOTS_SQL, "keeps WAL, as all members do, for slots that nobody reads now:",
 	 "if one is left from repmgr, Patroni or a server that is gone: pg_drop_replication_slot() on the leader"},
 };

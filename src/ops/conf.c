@@ -221,6 +221,7 @@ ha_conf_compare_settings(const char *first, const char *second, HaConfDifference
 			HaSpan other = ha_conf_find(side == 0 ? second : first, name);
 
 			if (name.length == 0 || ha_conf_is_own(line) || ha_conf_find(rest, name).length > 0 ||
+				strncmp(name.at, "recovery_target", strlen("recovery_target")) == 0 || /* a member ignores them */
 				(other.length > 0 && (side == 1 || same(value_of(line), value_of(other)))))
 				continue;
 			tell(self, side == 0 ? line : other, side == 0 ? other : line);

@@ -88,10 +88,14 @@ archive(HA_ARCHIVE_ARGS(const char *file, const char *path))
 void
 ha_archive_look(void)
 {
+	static bool held = false;
 	const char *failed;
 
 	if (!ha_preflight_member || !XLogArchivingActive() || RecoveryInProgress())
 		return;
+	if (!held && holds_lease())
+		PgArchWakeup(); /* it has been refused, and would rest for a minute */
+	held = holds_lease();
 	pgstat_clear_snapshot();
 	failed = pgstat_fetch_stat_archiver()->last_failed_wal;
 	if (!IsPartialXLogFileName(failed) || !XLogArchiveIsReady(failed))

@@ -4,7 +4,7 @@
  * A deposed primary would archive WAL that is not part of the cluster's history, and a restore would follow it.
  * PostgreSQL's archiver does not ask, so this library can be its module: archive_library = 'pg_haops', with the
  * command in pg_haops.archive_command (%p, %f and the exit status as in archive_command). Without a lease the files
- * wait, as after a failed command. A server that becomes a standby does not archive the files that were waiting. On a
+ * wait, as after a failed command. Of a server that becomes a standby with files that wait, see backlog.h. On a
  * server without a cluster the command runs as PostgreSQL would run it.
  *
  * A leader that is stopped gives its lease up at once, and PostgreSQL then ends the segment. Nobody else would archive

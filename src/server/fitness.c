@@ -7,6 +7,7 @@
 
 #include <unistd.h>
 
+#include "access/xlog.h"
 #include "io/clock.h"
 #include "io/files.h"
 #include "io/login.h"
@@ -18,6 +19,8 @@
 
 #define AGAIN_US (900 * HA_US_PER_MS)
 #define HBA_BYTES_MAX (1 << 20)
+#define PROMOTION_SEGMENTS 2 /* the first one of its timeline is a copy */
+#define SMALL_FILES_BYTES (1 << 20)
 #define HBA_FIELDS 4 /* type, database, user, address */
 
 /* ---- postgresql.conf ---- */
@@ -191,12 +194,24 @@ why_no_followers(void)
 	return admits ? NULL : "pg_hba.conf lets no member stream WAL from it; copy the lines of pg_haops from another";
 }
 
+/* The leader tells of its own disks by rules. */
+static bool
+is_short_of(const char *path, uint64 bytes)
+{
+	errno = 0;
+	return RecoveryInProgress() && ha_files_space(path) < bytes && errno == 0;
+}
+
 /* A standby may write on for long in files that it has; a promotion needs new ones. */
 static const char *
 why_no_promotion(void)
 {
 	if (access("pg_wal", W_OK) != 0)
 		return psprintf("it can't make files in pg_wal, as a promotion does: %m");
+	if (is_short_of("pg_wal", PROMOTION_SEGMENTS * (uint64) wal_segment_size))
+		return "the disk of its pg_wal is full, and a promotion needs new files";
+	if (is_short_of(".", SMALL_FILES_BYTES))
+		return "the disk of its data directory is full, and a promotion needs new files";
 	return access(".", W_OK) != 0 ? psprintf("it can't make files in its data directory, as a promotion does: %m") :
 									NULL;
 }

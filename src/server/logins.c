@@ -66,7 +66,7 @@ tls_number(const char *version)
 	return pg_strncasecmp(version, "TLSv1", 5) != 0 ? 1 : 10 + (version[5] == '.' ? version[6] - '0' : 0);
 }
 
-/* False for one who comes from this machine to its own address: on another one he would come from that one's. */
+/* False for one who comes from this machine to a second address of it: nobody knows that of another member. */
 static bool
 find_address(Port *port, char address[INET6_ADDRSTRLEN])
 {
@@ -76,7 +76,7 @@ find_address(Port *port, char address[INET6_ADDRSTRLEN])
 					   NI_NUMERICHOST) == 0 &&
 		getnameinfo((struct sockaddr *) &port->laddr.addr, port->laddr.salen, door, sizeof(door), NULL, 0,
 					NI_NUMERICHOST) == 0 &&
-		(strcmp(door, address) != 0 || is_localhost(door));
+		(strcmp(door, address) != 0 || !is_side_door(door));
 }
 
 /* The rules lie in one context below the postmaster's, which a backend deletes after the login (15 to 19; story 602).
@@ -199,6 +199,28 @@ writes_by_default(void)
 	return !ha_shown_will_be_on("default_transaction_read_only");
 }
 
+static void
+decode(const char *hex, HaSeenLogin *login)
+{
+	hex_decode(hex, 2 * sizeof(*login), (char *) login);
+	login->role[NAMEDATALEN - 1] = login->database[NAMEDATALEN - 1] = login->address[INET6_ADDRSTRLEN - 1] = '\0';
+}
+
+/* Another member's. The job of each night has not come yet to a leader that is new, or has restarted. */
+static void
+keep_for_later(const char *hex)
+{
+	for (HaSeenLogin login; strlen(hex) >= 2 * sizeof(login); hex += 2 * sizeof(login))
+	{
+		decode(hex, &login);
+		login.writes = false;
+		login.method = 0;
+		login.groups = 0;
+		if (login.role[0] != '\0')
+			ha_seen_logins_add(&ha_shmem->logins, &login, get_role_oid(login.role, true), "");
+	}
+}
+
 /* Those whom the rules in force let in, after one without a name that stands for all that come by a socket; its address
  * is a side door that was used. */
 static const char *
@@ -210,6 +232,8 @@ show_logins(void)
 
 	if (!has_rules || RecoveryInProgress())
 		return "";
+	if (GetConfigOption(HA_LOGIN_GIVEN, true, false) != NULL)
+		keep_for_later(GetConfigOption(HA_LOGIN_GIVEN, true, false));
 	anybody.writes = writes_by_default() ||
 		(!DefaultXactReadOnly && ha_setting("default_transaction_read_only")->source <= PGC_S_FILE);
 	anybody.address[0] = '\0';
@@ -297,26 +321,18 @@ lacking_locale(const char *database)
 	return lacking;
 }
 
-static void
-decode(const char *hex, HaSeenLogin *login)
+/* Who comes from the leader's own machine may stay there, or be a job that comes from this one's when it leads. */
+static bool
+admits_from_home(HaSeenLogin login)
 {
-	hex_decode(hex, 2 * sizeof(*login), (char *) login);
-	login->role[NAMEDATALEN - 1] = login->database[NAMEDATALEN - 1] = login->address[INET6_ADDRSTRLEN - 1] = '\0';
-}
+	static HaStatus status;
+	const HaMember *leader = ha_shmem_status(&status) ? ha_config_member(&status.config, status.leader) : NULL;
+	const HaMember *self = leader != NULL ? ha_config_member(&status.config, status.id) : NULL;
 
-/* The job of each night has not come to the next leader yet, when the others are compared with that. */
-static void
-keep_for_later(const char *hex)
-{
-	for (HaSeenLogin login; strlen(hex) >= 2 * sizeof(login); hex += 2 * sizeof(login))
-	{
-		decode(hex, &login);
-		login.writes = false;
-		login.method = 0;
-		login.groups = 0;
-		if (login.role[0] != '\0')
-			ha_seen_logins_add(&ha_shmem->logins, &login, get_role_oid(login.role, true), "");
-	}
+	if (self == NULL || strcmp(login.address, leader->sql_host) != 0)
+		return false;
+	strlcpy(login.address, self->sql_host, sizeof(login.address));
+	return is_enough(login.method, method_for(&login));
 }
 
 static const char *
@@ -359,7 +375,8 @@ show_refusal(void)
 			if (method_for(&login) == uaReject)
 				return psprintf("%s logs in by a certificate, and it has no ssl_ca_file", login.role);
 		}
-		if (login.role[0] != '\0' && find_method(&login, &method) && !is_enough(login.method, method))
+		if (login.role[0] != '\0' && find_method(&login, &method) && !is_enough(login.method, method) &&
+			!admits_from_home(login))
 			return psprintf("pg_hba.conf would %s %s from %s to the database %s%s",
 							method == uaReject ? "not admit" : "ask another proof of", login.role, login.address,
 							login.database, method == uaReject ? ", as the leader does" : " than the leader");

@@ -16,6 +16,7 @@
 #include "server/monitor_ask.h"
 #include "server/shmem.h"
 #include "server/shown.h"
+#include "utils/builtins.h"
 #include "utils/timestamp.h"
 #include "utils/varlena.h"
 
@@ -34,6 +35,7 @@
 	" AND has_database_privilege(oid, 'CONNECT') AND datname !~ '\\n' ORDER BY oid < %u, oid LIMIT 4"
 #define LACKING_SQL \
 	"SELECT extname FROM pg_extension WHERE extname NOT IN (SELECT name FROM pg_available_extensions) ORDER BY 1"
+#define LOGINS_SQL "SET " HA_LOGIN_GIVEN " = '%s'; SHOW pg_haops.shown_logins"
 #define FINDING_FILE "locks_out"
 
 static char why[256]; /* of the last question without an answer */
@@ -126,13 +128,36 @@ refusal_by_hook(const char *setting)
 		NULL;
 }
 
+static char *
+own_logins(void)
+{
+	HaSeenLogins *all = &ha_shmem->logins;
+	char *text = palloc0(2 * sizeof(all->login) + 1);
+	char *to = text;
+
+	for (int i = 0; i < HA_LOGINS_MAX; i++)
+	{
+		HaSeenLogin login;
+
+		SpinLockAcquire(&all->lock);
+		login = all->login[i];
+		SpinLockRelease(&all->lock);
+		if (login.role[0] != '\0')
+			to += hex_encode((const char *) &login, sizeof(login), to);
+	}
+	return text;
+}
+
 /* Puts the leader's logins to its own server. NULL without an answer; *asked = false when that is the leader's. */
 static char *
 try_logins(const HaStatus *status, bool *asked)
 {
-	char *logins = ask(ha_config_member(&status->config, status->leader), "SHOW pg_haops.shown_logins");
+	static HaTerm reminded = 0; /* the leader of that term has got those that this member has kept */
+	char *logins = ask(ha_config_member(&status->config, status->leader),
+					   psprintf(LOGINS_SQL, reminded != status->term ? own_logins() : ""));
 
-	*asked = logins != NULL && logins[strspn(logins, "0123456789abcdef")] == '\0';
+	reminded = logins != NULL && logins[0] != '\0' ? status->term : reminded;
+	*asked = logins != NULL && logins[0] != '\0' && logins[strspn(logins, "0123456789abcdef")] == '\0';
 	return *asked ? ask(ha_config_member(&status->config, status->id), psprintf(HA_LOGIN_TRY_SQL, logins)) : NULL;
 }
 

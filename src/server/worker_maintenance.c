@@ -23,6 +23,7 @@
 #include "postmaster/bgwriter.h"
 #include "postmaster/interrupt.h"
 #include "replication/syncrep.h"
+#include "server/backlog.h"
 #include "server/catalog_locks.h"
 #include "server/configuration.h"
 #include "server/consumers.h"
@@ -383,6 +384,7 @@ ha_worker_maintenance_main(Datum arg)
 		ha_ledger_repeat();
 		look_at_pause();
 		ha_promotion_look();
+		ha_backlog_look();
 		hurry = look_at_login() || hurry;
 		hurry = ha_sessions_look() || hurry;
 		hurry = ha_replay_look() || ha_slot_record_expected() || hurry;

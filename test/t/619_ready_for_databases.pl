@@ -8,12 +8,15 @@ use HaOps;
 my $cluster = HaOps->new(nodes => 2, witnesses => 1);
 $cluster->until_writable;
 
+my @standby = 'n2';
+
 sub told { return join ' ', $cluster->run('pg_haops', @_, '--data', $cluster->data('n1')) }
 
 sub until_told
 {
 	my ($pattern, $name) = @_;
-	ok($cluster->until_true(sub { kill 'HUP', $cluster->postmaster('n2'); told('status') =~ $pattern }, $name), $name);
+	ok($cluster->until_true(sub { kill 'HUP', map { $cluster->postmaster($_) } @standby; told('status') =~ $pattern },
+		$name), $name);
 }
 
 $cluster->sql('n1', $_) for "CREATE ROLE app LOGIN PASSWORD 'pw'", 'CREATE DATABASE crm';
@@ -48,11 +51,19 @@ with_line('postgresql.conf', "pg_haops.web_address = '" . $cluster->place('n1', 
 with_line('postgresql.conf', "pg_haops.on_promote = '/no/such/script up'", qr/on_promote can't be run/, 'a hook');
 
 like(told(qw(switchover --to n2)), qr/^0/, 'n2 leads');
+told(qw(status --wait 60));
+push @standby, 'n1';
 $cluster->run_ok('sed', '-i', '1i host all app all reject', $cluster->data('n1') . '/pg_hba.conf');
 until_told(qr/^3 .*n1: .*would not admit app/s, 'and knows the logins of the leader before');
+$cluster->stop('n2');
+$cluster->start('n2');
+is($cluster->until_writable, 'n2', 'it restarts');
+$cluster->run_ok('sed', '-i', '1s/reject/ident/', $cluster->data('n1') . '/pg_hba.conf');
+until_told(qr/^3 .*n1: .*another proof of app/s, 'and is reminded of them');
 $cluster->run_ok('sed', '-i', '1d', $cluster->data('n1') . '/pg_hba.conf');
 like(told(qw(status --wait 60)) . told(qw(switchover --to n1)), qr/^0/, 'and back');
 told(qw(status --wait 60));
+pop @standby;
 
 my $ctype = $cluster->sql('n1', "SELECT datctype FROM pg_database WHERE datname = 'crm'");
 $cluster->sql('n1', "UPDATE pg_database SET datctype = 'xx_YY' WHERE datname = 'crm'");
