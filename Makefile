@@ -25,7 +25,8 @@ IO = address alertmanager binding board cell certificate channel channel_send ch
 	peer_link peer_listen peer_send pgconn pgconn_words pgdata private process process_alive secret session \
 	slack socket spool \
 	statedir store task tls usage web_settings webhook webhook_mail webhook_request wecom
-DRIVE = alike alone answer aside ask backup backup_cluster backup_expire backup_give backup_partial backup_receive \
+DRIVE = alike archived \
+	alone answer aside ask backup backup_cluster backup_expire backup_give backup_partial backup_receive \
 	backup_report backup_schedule backup_source backup_take backup_wal bring catalog catalog_windows clone \
 	clone_progress clone_source \
 	common_wal contact deputy distrust drill drill_ask durable effects engine fetch frames gap gossip hints \

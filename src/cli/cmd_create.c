@@ -14,6 +14,7 @@
 #include "cli/launch.h"
 #include "cli/machine.h"
 #include "cli/reach.h"
+#include "drive/archived.h"
 #include "drive/bring.h"
 #include "drive/repository.h"
 #include "drive/settings.h"
@@ -43,6 +44,7 @@ static struct
 	bool initdb;
 	bool lose_unlogged;
 	bool start;
+	bool dry_run;
 	HaOptionList settings;
 	HaOptionList initdb_options;
 } given = {.sync = -1};
@@ -65,6 +67,7 @@ static const HaOption options[] =
 	 {"key", HA_OPTION_TEXT, &given.places.key, "FILE", "use this key instead of a new one", 0, 0},
 	 {"lose-unlogged", HA_OPTION_FLAG, &given.lose_unlogged, NULL,
 	  "go on although unlogged tables have rows:\nevery start of a member empties them", 0, 0},
+	 {"dry-run", HA_OPTION_FLAG, &given.dry_run, NULL, "only say what is in the way; the server may run", 0, 0},
 	 {"start", HA_OPTION_FLAG, &given.start, NULL, "start the server, and wait until it leads", 0, 0},
 	 {"log", HA_OPTION_TEXT, &given.log, "FILE", "with --start: log file of the server", 0, 0},
 	 {"config", HA_OPTION_TEXT, &given.places.config, "DIR", "directory of postgresql.conf, if not the data directory",
@@ -96,6 +99,8 @@ check_names(HaExit *code)
 	*code = HA_EXIT_USAGE;
 	if (given.name == NULL || given.cluster == NULL || given.address == NULL || given.peer == NULL)
 		ha_command_misuse(&command, "--name, --cluster, --address and --peer are needed");
+	else if (given.dry_run && given.initdb)
+		ha_command_misuse(&command, "--dry-run looks at a server that is there: it goes without --initdb");
 	else if (!ha_name_valid(given.name) || !ha_name_valid(given.cluster))
 		ha_command_misuse(&command,
 						  "\"%.40s\" is not a valid name: use 1 to 31 letters, digits, - or _, and do not begin with -",
@@ -229,17 +234,17 @@ check_data(Plan *plan, HaFault *fault)
 	if (ha_local_is_member(local))
 		return ha_fault(fault, "when it has left its cluster, or that is gone, pg_haops uninstall makes it plain again",
 						"\"%s\" is already a member of a cluster", local->data);
-	if (ha_pgdata_in_use(local->data, &pid))
+	if (!given.dry_run && ha_pgdata_in_use(local->data, &pid))
 		return ha_fault(fault,
 						ha_machine_log() != NULL ? "stop it with pg_ctlcluster" : "stop it with pg_ctl stop -m fast",
 						"a server (process %d) runs in \"%s\"", (int) pid, local->data);
 	if (!ha_pgdata_control(local->programs, local->data, &plan->control, fault))
 		return false;
-	if (plan->control.state == HA_CONTROL_SHUT_DOWN_STANDBY)
+	if (plan->control.state == HA_CONTROL_SHUT_DOWN_STANDBY || plan->control.state == HA_CONTROL_FOLLOWING)
 		return ha_fault(
 			fault, "create the cluster on the primary, and let standbys join with --adopt; if none is left, promote it",
 			"\"%s\" is a standby", local->data);
-	if (plan->control.state != HA_CONTROL_SHUT_DOWN)
+	if (plan->control.state != HA_CONTROL_SHUT_DOWN && !given.dry_run)
 		return ha_fault(fault, "start it, and stop it with pg_ctl stop -m fast",
 						"\"%s\" was not shut down cleanly: it is \"%s\"", local->data, plan->control.state_text);
 	return (strcmp(local->config, local->data) == 0 ||
@@ -303,7 +308,7 @@ make_hard(Plan *plan, HaHard *hard, HaFault *fault)
 	config->rule.sync_set = given.sync > 0 ? ha_set_of(plan->member.id) : 0;
 	config->k_wanted = given.sync > 0 ? (uint32_t) given.sync : 0;
 	config->history = hard->history;
-	config->tli_max = ha_pgdata_tli_max(plan->local.data, tli);
+	config->tli_max = ha_archived_tli_max(&plan->local, ha_pgdata_tli_max(plan->local.data, tli));
 	return true;
 }
 
@@ -352,7 +357,7 @@ make_member(Plan *plan, HaFault *fault)
 	places.key = NULL; /* where the server will look for it, not where it comes from */
 	if (!given.initdb)
 		return ha_local_open_plain(&plan->local, &places, fault) && settle_port(plan, fault) &&
-			check_data(plan, fault) && write_all(plan, fault);
+			check_data(plan, fault) && (given.dry_run || write_all(plan, fault));
 	if (!ha_local_open_new(&plan->local, &places, fault) || !ha_private_claim(plan->local.data, fault))
 		return false;
 	ok = run_initdb(&plan->local, fault) && ha_local_settle(&plan->local, &places, fault) && settle_port(plan, fault) &&
@@ -416,6 +421,8 @@ ha_cmd_create(int argc, char **argv)
 		ha_key_wipe(&plan.key);
 		return ha_command_fail(&command, &fault);
 	}
+	if (given.dry_run)
+		return puts("nothing was found in the way; stop the server, and run this without --dry-run") < 0;
 	ha_command_say("\"%s\" is the first member of the cluster %s; its key is in \"%s\"", plan.member.name,
 				   given.cluster, plan.local.key_file);
 	tell_settings(&plan);

@@ -9,10 +9,12 @@
 #include "cli/leave.h"
 #include "cli/newcomer.h"
 #include "drive/alike.h"
+#include "drive/archived.h"
 #include "drive/clone_source.h"
 #include "drive/places.h"
 #include "drive/setup.h"
 #include "drive/suitable.h"
+#include "drive/waldump.h"
 #include "io/files.h"
 #include "io/mac.h"
 #include "io/process.h"
@@ -212,6 +214,18 @@ write_state(HaJoin *join, HaFault *fault)
 	return ha_setup_state(&join->local, &hard, fault);
 }
 
+/* Later names are those of files that wait to be used again. */
+static bool
+mark_adopted(const HaJoin *join, HaFault *fault)
+{
+	const HaControl *control = &join->control;
+	HaLsn end = control->min_recovery > control->checkpoint ? control->min_recovery : control->checkpoint;
+	char next[HA_WALDUMP_NAME_SIZE];
+
+	ha_waldump_name(ha_pgdata_control_tli(control), end + control->segment_bytes, control->segment_bytes, next);
+	return ha_archived_mark(join->local.data, next, fault);
+}
+
 static bool
 write_all(HaJoin *join, HaFault *fault)
 {
@@ -221,7 +235,8 @@ write_all(HaJoin *join, HaFault *fault)
 
 	if (!ha_setup_begin(&setup, &join->local, fault))
 		return false;
-	ok = (join->given->adopt || ha_settings_drop_copied(&join->local, ha_command_teller(), fault)) &&
+	ok = (join->given->adopt ? mark_adopted(join, fault) :
+							   ha_settings_drop_copied(&join->local, ha_command_teller(), fault)) &&
 		ha_setup_secrets(&join->local, &join->contact.key, fault) && write_state(join, fault) &&
 		ha_settings_hba(&join->local, &join->wishes, fault) && ha_alike_web(&alike, &join->wishes, fault) &&
 		ha_alike_channels(&alike, fault) &&

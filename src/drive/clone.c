@@ -9,6 +9,7 @@
 
 #include <openssl/evp.h>
 
+#include "drive/archived.h"
 #include "drive/clone.h"
 #include "drive/local.h"
 #include "drive/room.h"
@@ -407,7 +408,7 @@ ha_clone_run(const HaClone *clone, HaFault *fault)
 						  conninfo) &&
 		ha_login_add_receiver(&clone->receiver, conninfo) && run_basebackup(clone, conninfo, environment, fault) &&
 		claim_places(clone, fault) /* those that were missing */ && fetch_backlog(clone, fault) &&
-		(clone->finish == NULL || clone->finish(clone, fault));
+		ha_archived_mark(clone->target, NULL, fault) && (clone->finish == NULL || clone->finish(clone, fault));
 	ha_mac_wipe(password, sizeof(password));
 	for (int i = 0; !ok && i < 2 + clone->tablespace_count; i++)
 	{

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "drive/archived.h"
 #include "drive/fetch.h"
 #include "drive/gap.h"
 #include "drive/waldump.h"
@@ -110,36 +111,6 @@ move_in(const char *wal, const char *arrivals, const char *first, HaFault *fault
 		ha_fault(fault, NULL, "the last WAL can't be put into \"%s\": %s", wal, strerror(errno));
 }
 
-/*
- * As pg_basebackup does, for the files before the present one. Without a status they would be archived again when this
- * member leads, one of them cut at the fork (gap.h), and an archive that refuses that would take nothing any more.
- */
-static bool
-mark_archived(const char *wal, const HaControl *control, HaFault *fault)
-{
-	char present[HA_WALDUMP_NAME_SIZE];
-	DIR *dir = opendir(wal);
-	const struct dirent *entry;
-	bool ok = dir != NULL;
-
-	ha_waldump_name(control->min_recovery_tli, control->min_recovery, control->segment_bytes, present);
-	while (ok && (entry = readdir(dir)) != NULL)
-	{
-		char path[PATH_MAX];
-		int stem = snprintf(path, sizeof(path), "%s/archive_status/%s.ready", wal, entry->d_name) -
-			(int) strlen("ready");
-
-		if (strlen(entry->d_name) != strlen(present) || strcmp(entry->d_name, present) >= 0 || stem >= PATH_MAX - 8 ||
-			ha_files_exists(path))
-			continue;
-		memcpy(path + stem, "done", sizeof("done"));
-		ok = ha_files_exists(path) || mknod(path, S_IFREG | 0600, 0) == 0;
-	}
-	if (dir != NULL)
-		closedir(dir);
-	return ok || ha_fault(fault, NULL, "\"%s/archive_status\" can't be written: %s", wal, strerror(errno));
-}
-
 /* Takes the whole segments of a try that has failed. Whether the source still has the next one decides the fault. */
 static void
 keep_whole(const HaRewind *rewind, const HaControl *control, const char *wal, const char *arrivals, HaLsn *from,
@@ -171,6 +142,7 @@ ha_fetch_wal(const HaRewind *rewind, const char *directory, HaLsn *from, HaFault
 	char wal[PATH_MAX];
 	char arrivals[PATH_MAX];
 	char first[HA_WALDUMP_NAME_SIZE];
+	char present[HA_WALDUMP_NAME_SIZE];
 	HaControl control;
 
 	if (!ha_files_path(wal, directory, "pg_wal") || !ha_files_path(arrivals, directory, ARRIVALS))
@@ -178,8 +150,9 @@ ha_fetch_wal(const HaRewind *rewind, const char *directory, HaLsn *from, HaFault
 	if (!ha_pgdata_control(rewind->local->programs, directory, &control, fault) ||
 		!lay_out(arrivals, &control, *from, first, fault))
 		return false;
+	ha_waldump_name(control.min_recovery_tli, control.min_recovery, control.segment_bytes, present);
 	if (receive(rewind, arrivals, control.min_recovery, fault))
-		return move_in(wal, arrivals, first, fault) && mark_archived(wal, &control, fault);
+		return move_in(wal, arrivals, first, fault) && ha_archived_mark(directory, present, fault);
 	keep_whole(rewind, &control, wal, arrivals, from, fault);
 	return false;
 }

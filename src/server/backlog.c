@@ -6,6 +6,7 @@
 #include "server/backlog.h"
 
 #include <glob.h>
+#include <signal.h>
 #include <unistd.h>
 
 #include "access/xlog.h"
@@ -18,9 +19,13 @@
 #include "postmaster/pgarch.h"
 #include "server/guc.h"
 #include "server/shmem.h"
-#include "storage/ipc.h"
+#include "storage/proc.h"
+#include "utils/wait_event.h"
 
+#define COMMAND_US (10 * 1000 * HA_US_PER_MS)
+#define UNSEEN_US (100 * HA_US_PER_MS) /* between two files, or in another library */
 #define LIMIT_MS (600 * 1000)
+#define SCRIPT "/bin/sh -c \"$0\" && cd " XLOGDIR "/archive_status && { mv \"$1.ready\" \"$1.done\" || :; }"
 #define AGAIN_US (10 * 1000 * HA_US_PER_MS)
 
 static HaChild child;
@@ -85,22 +90,12 @@ find_next(const HaHistoryEntry *led)
 	return any;
 }
 
-static void
-stop(int code, Datum arg)
-{
-	if (ha_child_runs(&child))
-		ha_child_stop(&child, 0);
-}
-
+/* It is never cut off, for the stump would stay. So it may outlive this server, and notes its success itself. */
 static void
 begin(const char *command)
 {
-	static bool registered = false;
 	StringInfoData line;
 
-	if (!registered)
-		on_proc_exit(stop, (Datum) 0);
-	registered = true;
 	initStringInfo(&line);
 	for (const char *c = command; *c != '\0'; c++)
 	{
@@ -109,7 +104,8 @@ begin(const char *command)
 		else
 			appendStringInfoChar(&line, c[0] == '%' && c[1] == '%' ? *++c : *c);
 	}
-	(void) ha_child_start(&child, (char *[]){"/bin/sh", "-c", line.data, NULL}, environ, LIMIT_MS, ha_clock_now());
+	(void) ha_child_start(&child, (char *[]){"/bin/sh", "-c", SCRIPT, line.data, file, NULL}, environ, LIMIT_MS,
+						  ha_clock_now());
 }
 
 static void
@@ -125,10 +121,9 @@ end(void)
 		ereport(LOG, errmsg("pg_haops: \"%s\" was left from its time as the leader, and is archived now", file));
 	}
 	else if (!warned)
-		warned = ha_shmem_say(
-			HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING,
-			psprintf("the archive may have a gap: %s, which it has written as the leader, is not taken: %.100s", file,
-					 child.output));
+		warned = ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING,
+							  psprintf("the archive may have a gap: it does not take %s (exit code %d) %.100s", file,
+									   child.exit_code, child.output));
 }
 
 void
@@ -138,16 +133,11 @@ ha_backlog_look(void)
 	static HaUs again_us = 0;
 	const HaHistoryEntry *led;
 
-	if (XLogArchiveMode != ARCHIVE_MODE_ON || !RecoveryInProgress())
-	{
-		stop(0, (Datum) 0); /* PostgreSQL's archiver goes on */
-		return;
-	}
 	if (ha_child_runs(&child) && ha_child_serve(&child, ha_clock_now()))
 		end();
-	if (ha_child_runs(&child) || ha_clock_boot_us() < again_us || find_command()[0] == '\0' ||
-		!ha_shmem_status(&status) || status.role != HA_ROLE_FOLLOWER || status.leader == 0 ||
-		status.joined_term != status.term)
+	if (XLogArchiveMode != ARCHIVE_MODE_ON || !RecoveryInProgress() || ha_child_runs(&child) ||
+		ha_clock_boot_us() < again_us || find_command()[0] == '\0' || !ha_shmem_status(&status) ||
+		status.role != HA_ROLE_FOLLOWER || status.leader == 0 || status.joined_term != status.term)
 		return;
 	led = find_led(&status.config.history);
 	if (led != NULL && find_next(led))
@@ -157,4 +147,30 @@ ha_backlog_look(void)
 		file[0] = '\0';
 		again_us = ha_clock_boot_us() + AGAIN_US;
 	}
+}
+
+/*
+ * The archiver is known by what it waits for. At SIGTERM it ends the file that it has begun, and begins no other
+ * (pgarch_ArchiverCopyLoop(), 15 to 19; story 621).
+ */
+bool
+ha_backlog_archiver_rests(HaUs now_us)
+{
+	static HaUs since_us = 0;
+	bool works = false;
+
+	if (!XLogArchivingActive() || RecoveryInProgress())
+		return true;
+	since_us = since_us != 0 ? since_us : now_us;
+	for (int i = MaxBackends; i < MaxBackends + NUM_AUXILIARY_PROCS; i++)
+	{
+		volatile PGPROC *proc = &ProcGlobal->allProcs[i];
+		pid_t pid = proc->pid;
+
+		if (pid != 0 && proc->wait_event_info == WAIT_EVENT_ARCHIVER_MAIN)
+			return true;
+		if (pid != 0 && proc->wait_event_info == WAIT_EVENT_ARCHIVE_COMMAND)
+			works = kill(pid, SIGTERM) == 0;
+	}
+	return now_us - since_us >= (works ? COMMAND_US : UNSEEN_US);
 }

@@ -14,6 +14,7 @@
 #include "ops/members.h"
 #include "replication/walreceiver.h"
 #include "replication/walsender_private.h"
+#include "server/backlog.h"
 #include "server/configuration.h"
 #include "server/facts.h"
 #include "server/gate.h"
@@ -223,9 +224,14 @@ ha_control_stop(bool in_good_order)
 static void
 stop_to_rejoin(void)
 {
-	rejoin_us = ha_configuration_prevents_start() ? ha_clock_boot_us() + CONF_AGAIN_US : 0;
+	bool in_good_order = ha_shmem->rejoin.lineage != HA_LINEAGE_STREAM;
+	HaUs now_us = ha_clock_boot_us();
+
+	rejoin_us = ha_configuration_prevents_start() ? now_us + CONF_AGAIN_US : 0;
+	if (rejoin_us == 0 && !in_good_order && !ha_backlog_archiver_rests(now_us))
+		rejoin_us = now_us + RECEIVER_AGAIN_US;
 	if (rejoin_us == 0)
-		ha_control_stop(ha_shmem->rejoin.lineage != HA_LINEAGE_STREAM);
+		ha_control_stop(in_good_order);
 }
 
 void

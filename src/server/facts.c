@@ -393,6 +393,8 @@ read_primary(HaPg *pg, const HaNode *node)
 	if ((pg_atomic_read_u32(&ha_shmem->unfit) & HA_UNFIT_TO_FEED) &&
 		ha_set_count(ha_config_data(&node->hard.config)) > 1)
 		pg->told_blocks |= HA_BLOCK_NO_FOLLOWERS;
+	if ((pg_atomic_read_u32(&ha_shmem->unfit) & HA_UNFIT_TO_SERVE) || pg_atomic_read_u32(&ha_shmem->web_fails) != 0)
+		pg->told_blocks |= HA_BLOCK_MISCONFIGURED;
 }
 
 bool

@@ -11,6 +11,7 @@
 
 #include "io/clock.h"
 #include "server/configuration.h"
+#include "server/backlog.h"
 #include "server/control.h"
 #include "storage/pmsignal.h"
 
@@ -94,6 +95,8 @@ ha_faults_progress(const HaNode *node)
 {
 	if (begin_us == 0 || ha_clock_boot_us() < begin_us)
 		return;
+	if (asked != HA_REQUEST_FREEZE && asked != HA_REQUEST_PARTITION && !ha_backlog_archiver_rests(ha_clock_boot_us()))
+		return; /* a drill must not damage the archive */
 	begin_us = 0;
 	if (asked == HA_REQUEST_FREEZE)
 		freeze(node);

@@ -112,6 +112,7 @@ surely_lacks(const char *addresses, const char *host)
 	return !ha_conf_listens_on(addresses, host);
 }
 
+/* A start may come at any time, by a switchover or a rewind. */
 static const char *
 why_unreachable_next(const ConfigVariable *lines)
 {
@@ -130,15 +131,14 @@ why_unreachable_next(const ConfigVariable *lines)
 	return NULL;
 }
 
-/* A start may come at any time, by a switchover or a rewind. */
 static const char *
-why_unreachable(const ConfigVariable *lines)
+why_unreachable(void)
 {
 	const HaMember *self = find_self();
 
 	return self != NULL && surely_lacks(ListenAddresses, self->sql_host) ?
 		psprintf("listen_addresses lacks its address %s: add it, and restart", self->sql_host) :
-		why_unreachable_next(lines);
+		NULL;
 }
 
 const char *
@@ -156,9 +156,16 @@ is_loopback(const char *address)
 		strcmp(address, "localhost") == 0;
 }
 
-/* False only for a line that surely lets no member stream. The database "all" does not mean replication. */
-static bool
-may_admit(char *line, bool on_loopback)
+typedef enum Rule
+{
+	RULE_OTHER,	 /* surely, it lets no member in */
+	RULE_ADMITS, /* it may */
+	RULE_REJECTS /* all of them: no later line counts */
+} Rule;
+
+/* The database "all" does not mean replication. */
+static Rule
+judge_line(char *line, bool replication, bool on_loopback)
 {
 	const char *field[HBA_FIELDS];
 	char *rest = NULL;
@@ -166,32 +173,56 @@ may_admit(char *line, bool on_loopback)
 	line[strcspn(line, "#")] = '\0';
 	if (strpbrk(line, "@\\\"") != NULL || strstr(line, ", ") != NULL || strstr(line, ",\t") != NULL ||
 		strstr(line, "include") != NULL)
-		return true;
+		return RULE_ADMITS;
 	for (int i = 0; i < HBA_FIELDS; i++)
 	{
 		field[i] = strtok_r(i == 0 ? line : NULL, " \t\r", &rest);
 		if (field[i] == NULL)
-			return false;
+			return RULE_OTHER;
 	}
-	return (strcmp(field[0], "host") == 0 || strcmp(field[0], "hostssl") == 0 ||
-			strcmp(field[0], "hostnogssenc") == 0) &&
-		strstr(field[1], "replication") != NULL &&
-		(strstr(field[2], "all") != NULL || strstr(field[2], HA_LOGIN_ROLE) != NULL ||
-		 strpbrk(field[2], "+/") != NULL) &&
-		(on_loopback || !is_loopback(field[3])) && strstr(rest, "reject") == NULL;
+	if ((strcmp(field[0], "host") != 0 && strcmp(field[0], "hostssl") != 0 && strcmp(field[0], "hostnogssenc") != 0) ||
+		(replication ? strstr(field[1], "replication") == NULL :
+					   strstr(field[1], "all") == NULL && strstr(field[1], HA_LOGIN_DATABASE) == NULL &&
+				 strchr(field[1], '/') == NULL))
+		return RULE_OTHER;
+	if (strstr(rest, "reject") != NULL)
+		return strstr(field[2], HA_LOGIN_ROLE "," HA_LOGIN_ROLE_2) != NULL && strcmp(field[3], "all") == 0 ?
+			RULE_REJECTS :
+			RULE_OTHER;
+	return (strstr(field[2], "all") != NULL || strstr(field[2], HA_LOGIN_ROLE) != NULL ||
+			strpbrk(field[2], "+/") != NULL) &&
+			(on_loopback || !is_loopback(field[3])) ?
+		RULE_ADMITS :
+		RULE_OTHER;
+}
+
+static bool
+may_admit_members(bool replication)
+{
+	const HaMember *self = find_self();
+	char *text = self != NULL ? ha_files_read(HbaFileName, HBA_BYTES_MAX, NULL) : NULL;
+	Rule rule = text == NULL ? RULE_ADMITS : RULE_OTHER;
+
+	for (char *rest = text; rest != NULL && rule == RULE_OTHER;)
+		rule = judge_line(strsep(&rest, "\n"), replication, is_loopback(self->sql_host));
+	free(text);
+	return rule == RULE_ADMITS;
 }
 
 static const char *
 why_no_followers(void)
 {
-	const HaMember *self = find_self();
-	char *text = self != NULL ? ha_files_read(HbaFileName, HBA_BYTES_MAX, NULL) : NULL;
-	bool admits = text == NULL;
+	return may_admit_members(true) ?
+		NULL :
+		"pg_hba.conf lets no member stream WAL from it; copy the lines of pg_haops from another";
+}
 
-	for (char *rest = text; rest != NULL && !admits;)
-		admits = may_admit(strsep(&rest, "\n"), is_loopback(self->sql_host));
-	free(text);
-	return admits ? NULL : "pg_hba.conf lets no member stream WAL from it; copy the lines of pg_haops from another";
+/* Nobody could be rewound to it, nor compare the logins of clients with it. */
+static const char *
+why_no_questions(void)
+{
+	return may_admit_members(false) ? NULL :
+									  "pg_hba.conf lets no member log in; copy the lines of pg_haops from another";
 }
 
 /* The leader tells of its own disks by rules. */
@@ -223,12 +254,15 @@ look(void)
 	const char *no_start = why_no_start(lines);
 	const char *no_promotion = why_no_promotion();
 	const char *no_followers = why_no_followers();
-	const char *no_lead = no_promotion != NULL ? no_promotion :
-		no_followers != NULL				   ? no_followers :
-												 why_unreachable(lines);
-	uint32 unfit = (no_start != NULL ? HA_UNFIT_TO_START : 0) | (no_lead != NULL ? HA_UNFIT_TO_LEAD : 0) |
-		(no_followers != NULL ? HA_UNFIT_TO_FEED : 0);
+	const char *no_service = why_no_questions();
+	const char *no_lead = no_promotion != NULL ? no_promotion : no_followers;
+	uint32 unfit;
 
+	no_service = no_service != NULL ? no_service : why_unreachable();
+	no_lead = no_lead != NULL ? no_lead : no_service != NULL ? no_service : why_unreachable_next(lines);
+	unfit = (no_start != NULL ? HA_UNFIT_TO_START : 0) | (no_lead != NULL ? HA_UNFIT_TO_LEAD : 0) |
+		(no_followers != NULL ? HA_UNFIT_TO_FEED : 0) |
+		(no_followers == NULL && no_service != NULL ? HA_UNFIT_TO_SERVE : 0);
 	if (pg_atomic_exchange_u32(&ha_shmem->unfit, unfit) == unfit)
 		return;
 	if (unfit != 0)

@@ -11,6 +11,7 @@
 #define HA_UNFIT_TO_START 0x1 /* the server would not start again, or not as a member */
 #define HA_UNFIT_TO_LEAD 0x2  /* it could not be promoted, nobody could reach it, or no member stream from it */
 #define HA_UNFIT_TO_FEED 0x4  /* the latter */
+#define HA_UNFIT_TO_SERVE 0x8 /* nobody reaches it, or no member can log in: that concerns a leader, too */
 
 /*
  * Of the maintenance worker, every turn; reads the files with all that they include, about once a second. Tells

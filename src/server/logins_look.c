@@ -29,7 +29,8 @@
 #define OF_ROLES_SQL \
 	"SELECT string_agg(DISTINCT substr(s, length('" OF_ROLES \
 	"') + 1), ',') FROM pg_db_role_setting, unnest(setconfig) s" \
-	" WHERE starts_with(s, '" OF_ROLES "') AND s !~ '=(\"\")?$'"
+	" WHERE setrole NOT IN (SELECT oid FROM pg_roles WHERE NOT rolcanlogin)" \
+	" AND starts_with(s, '" OF_ROLES "') AND s !~ '=(\"\")?$'"
 #define DATABASES_SQL \
 	"SELECT oid, datname FROM pg_database WHERE datallowconn AND NOT datistemplate AND datconnlimit = -1" \
 	" AND has_database_privilege(oid, 'CONNECT') AND datname !~ '\\n' ORDER BY oid < %u, oid LIMIT 4"
@@ -174,9 +175,9 @@ static char *
 refusal_by_role(const HaStatus *status)
 {
 	char *value = ask(ha_config_member(&status->config, status->id), OF_ROLES_SQL);
-	char *text = value != NULL ? refusal_by_file("its session_preload_libraries", value, "") : NULL;
+	char *text = value != NULL ? refusal_by_file("session_preload_libraries", value, "") : NULL;
 
-	return text != NULL ? psprintf("of a role or database %s", text) : NULL;
+	return text != NULL ? psprintf("as a role or to a database of pg_db_role_setting %s", text) : NULL;
 }
 
 /* One whose files the leader has, and this member has not; NULL = none is known. */

@@ -82,9 +82,9 @@ $cluster->sql('n2', "ALTER SYSTEM SET listen_addresses = '127.0.0.9'");
 $cluster->stop('n2');
 $cluster->start('n2');
 $cluster->until_streaming('n2', 'n1');
-like(told('switchover'), qr/nobody could follow n2|error: .*(?:ready|blocked)/,
+like(told('switchover'), qr/nobody could follow n2|error: .*(?:ready|blocked|can not lead)/,
 	'no switchover to a member that does not listen on its address');
-until_told(qr/listen_addresses or port lacks/, 'unwell', 'which is not ready');
+until_told(qr/listen_addresses (?:or port )?lacks/, 'unwell', 'which is not ready');
 $cluster->sql('n2', 'ALTER SYSTEM RESET listen_addresses');
 $cluster->stop('n2');
 $cluster->start('n2');

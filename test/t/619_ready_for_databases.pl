@@ -50,6 +50,11 @@ with_line('postgresql.conf', "pg_haops.web_address = '" . $cluster->place('n1', 
 	qr/n2: it answers no health checks: .*can't be opened/, 'health checks that fail');
 with_line('postgresql.conf', "pg_haops.on_promote = '/no/such/script up'", qr/on_promote can't be run/, 'a hook');
 
+$cluster->run_ok('sed', '-i', 's/^hostssl all haops/#&/', $cluster->data('n1') . '/pg_hba.conf');
+until_told(qr/^3 .*n1: .*lets no member log in/s, 'a leader that nobody can compare with');
+$cluster->run_ok('sed', '-i', 's/^#\\(hostssl all haops\\)/\\1/', $cluster->data('n1') . '/pg_hba.conf');
+until_told(qr/^0/, 'mended');
+
 like(told(qw(switchover --to n2)), qr/^0/, 'n2 leads');
 told(qw(status --wait 60));
 push @standby, 'n1';

@@ -7,8 +7,9 @@ use File::Temp;
 use HaOps;
 
 my $archive = File::Temp::tempdir('haops_archive_XXXXXX', TMPDIR => 1, CLEANUP => 1);
-my $cluster = HaOps->new(nodes => 3, options => "archive_mode = on\narchive_command = 'head -c 9 %p >$archive/%f; "
-	  . "while test -e $archive/hold; do timeout 0.1 tail -f /dev/null; done; cp %p $archive/%f'");
+my $cluster = HaOps->new(nodes => 3, options => "archive_mode = on\narchive_command = 'test ! -f $archive/%f && "
+	  . "head -c 9 %p >$archive/%f && while test -e $archive/hold; do timeout 0.1 tail -f /dev/null || :; done && "
+	  . "cp %p $archive/%f'");
 $cluster->until_writable;
 
 sub told { return join ' ', $cluster->run('pg_haops', @_, '--data', $cluster->data('n1')) }
@@ -27,6 +28,12 @@ sub all_archived
 	return $cluster->until_true(sub { !grep { (-s "$archive/$_" // 0) < 1e6 } @files }, 'all is archived');
 }
 
+for my $name (qw(n2 n3))
+{
+	my $wal = $cluster->data($name) . '/pg_wal';
+	my ($first) = map { m{(\w{24})$} } glob "$wal/0*";
+	ok(-e "$wal/archive_status/$first.done", "$name will not archive the WAL of its copy again");
+}
 told(qw(status --wait 60));
 hold();
 my @files = map { segment('n1') } 1, 2;

@@ -1,0 +1,24 @@
+/*
+ * archived.h: what the DBA's archive of WAL has already.
+ *
+ * An archive that overwrites nothing refuses a name that it has, and PostgreSQL then archives no later file.
+ */
+#ifndef HA_DRIVE_ARCHIVED_H
+#define HA_DRIVE_ARCHIVED_H
+
+#include "drive/local.h"
+
+/*
+ * Of a data directory whose WAL another server has written: marks the segments that have no status as done, those with
+ * a name before `below` (NULL = all). Else this member would archive them again when it leads. pg_basebackup leaves its
+ * last one so.
+ */
+extern bool ha_archived_mark(const char *data, const char *below, HaFault *fault);
+
+/*
+ * The last of the timelines after `tli` whose history file restore_command finds, or `tli`. A promotion of plain
+ * PostgreSQL asks so; that of a member has no restore_command, and goes by the cluster's configuration (R17).
+ */
+extern HaTli ha_archived_tli_max(const HaLocal *local, HaTli tli);
+
+#endif

@@ -1,0 +1,28 @@
+# create looks before the server is stopped, and takes no timeline that the archive has.
+# Rare: left to CI.
+use strict;
+use warnings;
+use Test::More;
+use File::Temp;
+use HaOps;
+
+my $archive = File::Temp::tempdir('haops_archive_XXXXXX', TMPDIR => 1, CLEANUP => 1);
+my $cluster = HaOps->plain(options => "restore_command = 'cp $archive/%f %p'");
+
+sub create
+{
+	return join ' ', $cluster->run(qw(pg_haops create --name n1 --cluster story --data), $cluster->data('n1'),
+		'--address', $cluster->place('n1', 'port'), '--peer', $cluster->place('n1', 'peer'), @_);
+}
+
+$cluster->sql('n1', "ALTER SYSTEM SET archive_cleanup_command = 'pg_archivecleanup $archive %r'");
+like(create('--dry-run'), qr/^1 .*would empty the archive/s, 'a command that a primary ignores');
+$cluster->sql('n1', 'ALTER SYSTEM RESET archive_cleanup_command');
+like(create('--dry-run'), qr/^0 nothing was found/, 'and nothing else');
+$cluster->stop('n1');
+$cluster->run_ok('sh', '-c', 'echo "1 0/1000000 a restore" >"$0"', "$archive/0000000$_.history") for 2, 3;
+like(create(), qr/^0/, 'a member');
+$cluster->start('n1');
+$cluster->until_writable;
+like($cluster->sql('n1', 'SELECT pg_walfile_name(pg_current_wal_lsn())'), qr/^00000004/, 'after the last timeline');
+done_testing();
