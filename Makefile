@@ -43,7 +43,7 @@ SERVER = acknowledge admission alert_book alert_claim alert_eval alert_finding a
 	copy faults ledger_record logins logins_look restart trial_start \
 	lagring limit listing monitor_ask monitor_collect monitor_job monitor_query notifier orders preflight promotion \
 	publisher ranges reach receiver refusal replay requests retry samples \
-	seen_logins sender sender_channels sender_send \
+	entry seen_logins sender sender_channels sender_send \
 	sessions shmem shown slot_record slot_replay slots source standby stops tablespace tail timelines turns views \
 	volumes watchdog web web_board words worker_alerts worker_ha worker_login worker_maintenance worker_monitor \
 	worker_rules worker_sampler worker_sender worker_volumes workers world writes

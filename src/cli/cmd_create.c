@@ -20,6 +20,7 @@
 #include "drive/settings.h"
 #include "drive/setup.h"
 #include "drive/stamps.h"
+#include "io/conffile.h"
 #include "io/files.h"
 #include "io/private.h"
 #include "io/mac.h"
@@ -321,6 +322,8 @@ write_all(Plan *plan, HaFault *fault)
 
 	if (!make_key(plan, fault) || !make_hard(plan, &hard, fault) || !ha_setup_begin(&setup, &plan->local, fault))
 		return false;
+	if (ha_conffile_includes(ha_path("%s/postgresql.conf", plan->local.config).text, HA_LEDGER_FILE))
+		ha_archived_offer_histories(plan->local.data);
 	ok = ha_setup_role(&plan->local, &plan->key, fault) &&
 		ha_pgdata_control(plan->local.programs, plan->local.data, &plan->control, fault) &&
 		ha_setup_secrets(&plan->local, &plan->key, fault) && ha_settings_hba(&plan->local, &plan->wishes, fault) &&

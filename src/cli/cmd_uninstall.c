@@ -14,6 +14,7 @@
 #include "cli/commands.h"
 #include "cli/machine.h"
 #include "cli/reach.h"
+#include "drive/archived.h"
 #include "drive/marker.h"
 #include "drive/repository.h"
 #include "drive/settings.h"
@@ -180,6 +181,7 @@ uninstall_copy(const HaLocal *local, HaFault *fault)
 		(control.state == HA_CONTROL_SHUT_DOWN && !ha_setup_drop_roles(local, fault)) ||
 		!ha_settings_remove(local, fault))
 		return false;
+	ha_archived_offer_histories(local->data);
 	printf("\"%s\" is plain PostgreSQL again\n", local->data);
 	if (control.state != HA_CONTROL_SHUT_DOWN)
 		printf("when it takes writes, take LOGIN from the roles haops_*\n");

@@ -123,3 +123,14 @@ ha_switchover_check_archive(HaReach *reach, const HaStatus *leader, HaFault *fau
 	}
 	return true;
 }
+
+void
+ha_switchover_tell_backlog(HaReach *reach, const HaMember *member)
+{
+	char answer[64];
+	HaFault ignored;
+
+	if (ha_bring_ask(&reach->contact.key, member, BACKLOG_SQL, answer, sizeof(answer), &ignored) && atol(answer) > 0)
+		ha_command_say("take a base backup afterwards: the archive lacks WAL files of %s, and will not get them",
+					   member->name);
+}

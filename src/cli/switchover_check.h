@@ -17,4 +17,7 @@ extern bool ha_switchover_check_majority(HaReach *reach, const HaStatus *leader,
 /* Waits, while it goes on, until the archive lacks no more than the old leader can make up for (server/backlog.h). */
 extern bool ha_switchover_check_archive(HaReach *reach, const HaStatus *leader, HaFault *fault);
 
+/* Before a former leader is copied anew: says so if it still has files to archive, which are lost by that. */
+extern void ha_switchover_tell_backlog(HaReach *reach, const HaMember *member);
+
 #endif

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "drive/alike.h"
 #include "drive/repository.h"
@@ -13,6 +14,7 @@
 #include "io/mac.h"
 
 #define WEB_ADDRESS "pg_haops.web_address"
+#define DIRECTORIES "unix_socket_directories"
 #define PERMISSIONS "unix_socket_permissions"
 #define CHANNELS_BYTES ((size_t) 1024 * 1024)
 #define CHANNELS_SQL \
@@ -33,15 +35,16 @@ tell(const HaAlike *alike, HaPath words)
 	alike->teller.tell(alike->teller.self, words.text);
 }
 
-static bool
-is_wished(const HaSettingsWishes *wishes, const char *name)
+/* NULL = it was not given. */
+static const char *
+wish_for(const HaSettingsWishes *wishes, const char *name)
 {
-	for (int i = 0; i < wishes->setting_count; i++)
+	for (int i = wishes->setting_count; i-- > 0;)
 	{
 		if (ha_conf_find(wishes->setting[i], (HaSpan){name, (int) strlen(name)}).length > 0)
-			return true;
+			return strchr(wishes->setting[i], '=') + 1;
 	}
-	return false;
+	return NULL;
 }
 
 /* ---- Health checks ---- */
@@ -72,7 +75,7 @@ ha_alike_web(const HaAlike *alike, HaSettingsWishes *wishes, HaFault *fault)
 	const char *mine;
 	uint16_t port = 0;
 
-	if (wishes->web[0] != '\0' || is_wished(wishes, WEB_ADDRESS))
+	if (wishes->web[0] != '\0' || wish_for(wishes, WEB_ADDRESS) != NULL)
 		return true;
 	if (!ask(alike, "SHOW " WEB_ADDRESS, leaders, sizeof(leaders), fault))
 		return false;
@@ -143,16 +146,19 @@ ha_alike_channels(const HaAlike *alike, HaFault *fault)
 bool
 ha_alike_sockets(const HaAlike *alike, const HaShown *shown, HaSettingsWishes *wishes, HaFault *fault)
 {
+	const HaLocal *local = alike->local;
+	const char *given = wish_for(wishes, DIRECTORIES);
 	char directories[HA_PGDATA_VALUE_SIZE];
+	long mode;
 
-	if (strstr(shown->places, "trusts") == NULL || is_wished(wishes, PERMISSIONS) ||
-		is_wished(wishes, "unix_socket_directories"))
+	if (strstr(shown->places, "trusts") == NULL || wish_for(wishes, PERMISSIONS) != NULL)
 		return true;
-	if (!ha_pgdata_setting(alike->local->programs, alike->local->config, "unix_socket_directories", directories, fault))
+	if (!ha_pgdata_setting(local->programs, local->config, DIRECTORIES, directories, fault) ||
+		!ha_pgdata_setting_number(local->programs, local->config, PERMISSIONS, &mode, fault))
 		return false;
-	if (!ha_files_lets_others_in(directories))
+	if ((mode & S_IWOTH) == 0 || !ha_files_lets_others_in(given != NULL ? given : directories))
 		return true;
 	wishes->setting[wishes->setting_count++] = PERMISSIONS "=0700";
-	tell(alike, ha_path(PERMISSIONS " = 0700: pg_hba.conf trusts local users, whom the leader's directory keeps out"));
+	tell(alike, ha_path(PERMISSIONS " = 0700: pg_hba.conf trusts local users, whom the leader's socket keeps out"));
 	return true;
 }

@@ -26,7 +26,7 @@ extern bool ha_alike_web(const HaAlike *alike, HaSettingsWishes *wishes, HaFault
 /* Without channels it would send no alert. Copies those of the leader's state directory that it lacks. */
 extern bool ha_alike_channels(const HaAlike *alike, HaFault *fault);
 
-/* The leader's "local ... trust" may rely on a closed directory. Where this one's is open, the socket gets closed. */
+/* The leader's "local ... trust" may rely on a closed socket. Where this one's would be open, it gets closed. */
 extern bool ha_alike_sockets(const HaAlike *alike, const HaShown *shown, HaSettingsWishes *wishes, HaFault *fault);
 
 #endif

@@ -3,6 +3,7 @@
  */
 #include <dirent.h>
 #include <errno.h>
+#include <glob.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -40,6 +41,29 @@ ha_archived_mark(const char *data, const char *below, HaFault *fault)
 	if (dir != NULL)
 		closedir(dir);
 	return ok || ha_fault(fault, NULL, "\"%s/archive_status\" can't be written: %s", wal, strerror(errno));
+}
+
+void
+ha_archived_offer_histories(const char *data)
+{
+	char path[PATH_MAX + 64];
+	glob_t found = {0};
+
+	snprintf(path, sizeof(path), "%s/pg_wal/*.history", data);
+	(void) glob(path, 0, NULL, &found);
+	for (size_t i = 0; i < found.gl_pathc; i++)
+	{
+		const char *name = strrchr(found.gl_pathv[i], '/') + 1;
+		struct stat about;
+
+		/* An empty one only reserves a number. */
+		snprintf(path, sizeof(path), "%s/pg_wal/archive_status/%s.done", data, name);
+		if (stat(found.gl_pathv[i], &about) != 0 || about.st_size == 0 || ha_files_exists(path))
+			continue;
+		snprintf(path, sizeof(path), "%s/pg_wal/archive_status/%s.ready", data, name);
+		(void) mknod(path, S_IFREG | 0600, 0);
+	}
+	globfree(&found);
 }
 
 static bool

@@ -16,6 +16,12 @@
 extern bool ha_archived_mark(const char *data, const char *below, HaFault *fault);
 
 /*
+ * Of a restored copy: it was promoted with archiving off (server/copy.h), so the history file of its timeline waits for
+ * no archive, and no later restore would find its WAL. Marks those without a status as ready.
+ */
+extern void ha_archived_offer_histories(const char *data);
+
+/*
  * The last of the timelines after `tli` whose history file restore_command finds, or `tli`. A promotion of plain
  * PostgreSQL asks so; that of a member has no restore_command, and goes by the cluster's configuration (R17).
  */

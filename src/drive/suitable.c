@@ -23,7 +23,8 @@
 	" GROUP BY a ORDER BY count(*) DESC LIMIT 1"
 
 #define LOCALES_SQL \
-	"SELECT DISTINCT ON (l) l, datname FROM pg_database, unnest(ARRAY[datcollate, datctype]) l WHERE datallowconn"
+	"SELECT DISTINCT ON (l) l, regexp_replace(datname, '[[:cntrl:]]', '?', 'g')" \
+	" FROM pg_database, unnest(ARRAY[datcollate, datctype]) l WHERE datallowconn"
 
 static bool
 cant_write(const char *folder, HaFault *fault)

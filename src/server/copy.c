@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "access/xlogrecovery.h"
+#include "drive/archived.h"
 #include "drive/local.h"
 #include "drive/settings.h"
 #include "io/conffile.h"
@@ -119,7 +120,10 @@ ha_copy_release(void)
 	drop_empty_state();
 	release();
 	if (!ha_files_exists(HA_LOCAL_FOLDER) && ha_conffile_includes(ConfigFileName, HA_LEDGER_FILE))
+	{
 		keep_silent();
+		ha_archived_offer_histories(DataDir);
+	}
 }
 
 void

@@ -5,26 +5,21 @@
 
 #include "server/logins.h"
 
-#include <locale.h>
 #include <netdb.h>
 
 #include "access/xact.h"
-#include "catalog/pg_auth_members.h"
-#include "catalog/pg_database.h"
 #include "commands/dbcommands.h"
-#include "common/hashfn.h"
 #include "io/certificate.h"
 #include "io/login.h"
 #include "libpq/crypt.h"
 #include "replication/walsender.h"
+#include "server/entry.h"
 #include "server/shmem.h"
 #include "server/shown.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
-#include "utils/catcache.h"
 #include "utils/guc.h"
 #include "utils/memutils.h"
-#include "utils/syscache.h"
 #include "utils/varlena.h"
 
 #define TLS_MIN "ssl_min_protocol_version"
@@ -160,25 +155,6 @@ method_for(HaSeenLogin *login)
 	return port.hba->auth_method == uaImplicitReject ? uaReject : port.hba->auth_method;
 }
 
-static uint32
-groups_of(const char *role)
-{
-	List *roles = list_make1_oid(get_role_oid(role, true));
-	uint32 sum = 0;
-
-	for (int i = 0; i < list_length(roles); i++)
-	{
-		CatCList *grants = SearchSysCacheList1(AUTHMEMMEMROLE, ObjectIdGetDatum(list_nth_oid(roles, i)));
-
-		sum += hash_bytes_uint32(list_nth_oid(roles, i));
-		for (int j = 0; j < grants->n_members; j++)
-			roles = list_append_unique_oid(roles,
-										   ((Form_pg_auth_members) GETSTRUCT(&grants->members[j]->tuple))->roleid);
-		ReleaseSysCacheList(grants);
-	}
-	return sum;
-}
-
 /*
  * A rule may name a group, and two servers see a GRANT at different times. So they compare only what they have found
  * for the same groups. False when his are others than login->groups.
@@ -186,10 +162,10 @@ groups_of(const char *role)
 static bool
 find_method(HaSeenLogin *login, UserAuth *method)
 {
-	bool same = groups_of(login->role) == login->groups;
+	bool same = ha_entry_groups(login->role) == login->groups;
 
 	*method = method_for(login);
-	return same && groups_of(login->role) == login->groups;
+	return same && ha_entry_groups(login->role) == login->groups;
 }
 
 /* Not by this session's value: its database may have one of its own. */
@@ -254,7 +230,7 @@ show_logins(void)
 		SpinLockAcquire(&ha_shmem->logins.lock);
 		login = ha_shmem->logins.login[i];
 		SpinLockRelease(&ha_shmem->logins.lock);
-		if (login.role[0] == '\0' || !OidIsValid(get_role_oid(login.role, true)) ||
+		if (login.role[0] == '\0' || !ha_entry_may_log_in(login.role) ||
 			!OidIsValid(get_database_oid(login.database, true)))
 			continue;
 		/* A superuser at the socket is the machine's DBA, and each machine may have its own way for him. */
@@ -265,7 +241,7 @@ show_logins(void)
 		if (login.authority != 0 &&
 			!ha_certificate_trusts(GetConfigOption("ssl_ca_file", false, false), login.authority))
 			continue;
-		login.groups = groups_of(login.role);
+		login.groups = ha_entry_groups(login.role);
 		if (!find_method(&login, &method) || method == uaReject)
 			continue;
 		login.method = method;
@@ -296,31 +272,6 @@ has_side_door(void)
 	return found;
 }
 
-/* As CheckMyDatabase() tries it. A session that began after the locale was installed may still not find it. */
-static const char *
-lacking_locale(const char *database)
-{
-	HeapTuple row = SearchSysCache1(DATABASEOID, ObjectIdGetDatum(get_database_oid(database, true)));
-	const AttrNumber column[] = {Anum_pg_database_datcollate, Anum_pg_database_datctype};
-	const char *lacking = NULL;
-
-	for (size_t i = 0; HeapTupleIsValid(row) && i < lengthof(column); i++)
-	{
-		bool null;
-		Datum value = SysCacheGetAttr(DATABASEOID, row, column[i], &null);
-		const char *name = null ? "C" : TextDatumGetCString(value);
-		locale_t locale = newlocale(i == 0 ? LC_COLLATE_MASK : LC_CTYPE_MASK, name, NULL);
-
-		if (locale != NULL)
-			freelocale(locale);
-		else
-			lacking = name;
-	}
-	if (HeapTupleIsValid(row))
-		ReleaseSysCache(row);
-	return lacking;
-}
-
 /* Who comes from the leader's own machine may stay there, or be a job that comes from this one's when it leads. */
 static bool
 admits_from_home(HaSeenLogin login)
@@ -333,6 +284,33 @@ admits_from_home(HaSeenLogin login)
 		return false;
 	strlcpy(login.address, self->sql_host, sizeof(login.address));
 	return is_enough(login.method, method_for(&login));
+}
+
+/* Members may come from other addresses than their own, as this session does: so one of them is enough. */
+static bool
+admits_followers(void)
+{
+	static HaStatus status;
+	HaSeenLogin login = {.tls = 1};
+	bool admits = !ha_shmem_status(&status) || !find_address(MyProcPort, login.address);
+
+	strlcpy(login.role, MyProcPort->user_name, sizeof(login.role));
+	am_walsender = true; /* check_db() asks it (15 to 19; story 619) */
+	PG_TRY();
+	{
+		admits = admits || method_for(&login) != uaReject;
+		for (uint32 i = 0; !admits && i < status.config.member_count; i++)
+		{
+			strlcpy(login.address, status.config.member[i].sql_host, sizeof(login.address));
+			admits = method_for(&login) != uaReject;
+		}
+	}
+	PG_FINALLY();
+	{
+		am_walsender = false;
+	}
+	PG_END_TRY();
+	return admits;
 }
 
 static const char *
@@ -353,6 +331,8 @@ show_refusal(void)
 		ha_certificate_lists_expired(ha_shown_after_reload("ssl_crl_file"), ha_shown_after_reload("ssl_crl_dir"));
 	if (!read_rules() && rest[0] == '\0')
 		return "pg_hba.conf has an error; pg_hba_file_rules names the line";
+	if (rest[0] != '\0' && !admits_followers())
+		return "its pg_hba.conf would let no member follow it: see \"Change settings\" in the runbooks";
 	for (HaSeenLogin login; strlen(rest) >= 2 * sizeof(login); rest += 2 * sizeof(login))
 	{
 		UserAuth method;
@@ -380,9 +360,9 @@ show_refusal(void)
 			return psprintf("pg_hba.conf would %s %s from %s to the database %s%s",
 							method == uaReject ? "not admit" : "ask another proof of", login.role, login.address,
 							login.database, method == uaReject ? ", as the leader does" : " than the leader");
-		if (login.role[0] != '\0' && lacking_locale(login.database) != NULL)
+		if (login.role[0] != '\0' && ha_entry_lacking_locale(login.database) != NULL)
 			return psprintf("its machine lacks the locale %s of the database %s: install it, and restart",
-							lacking_locale(login.database), login.database);
+							ha_entry_lacking_locale(login.database), login.database);
 		if (login.writes && !writes)
 			return "default_transaction_read_only is on, and not on the leader";
 	}

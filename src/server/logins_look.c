@@ -31,8 +31,12 @@
 	"') + 1), ',') FROM pg_db_role_setting, unnest(setconfig) s" \
 	" WHERE setrole NOT IN (SELECT oid FROM pg_roles WHERE NOT rolcanlogin)" \
 	" AND starts_with(s, '" OF_ROLES "') AND s !~ '=(\"\")?$'"
+/* Behind a lock on a catalog a login would wait, and no time limit ends that. */
+#define LOCKED_SQL \
+	"SELECT database FROM pg_locks WHERE relation < 16384 AND mode = 'AccessExclusiveLock' AND database IS NOT NULL"
 #define DATABASES_SQL \
-	"SELECT oid, datname FROM pg_database WHERE datallowconn AND NOT datistemplate AND datconnlimit = -1" \
+	"SELECT oid, datname FROM pg_database WHERE datallowconn AND NOT datistemplate AND datconnlimit NOT IN (-2, 0)" \
+	" AND oid NOT IN (" LOCKED_SQL ")" \
 	" AND has_database_privilege(oid, 'CONNECT') AND datname !~ '\\n' ORDER BY oid < %u, oid LIMIT 4"
 #define LACKING_SQL \
 	"SELECT extname FROM pg_extension WHERE extname NOT IN (SELECT name FROM pg_available_extensions) ORDER BY 1"

@@ -13,6 +13,7 @@
 #include "server/guc.h"
 
 #define WHO "pg_haops monitor"
+#define LATER_MS 1000
 #define ANSWER_MAX (64 * 1024 * 1024) /* memory that is not written to costs nothing */
 
 static bool
@@ -51,6 +52,7 @@ ha_monitor_ask(const HaMember *member, const char *database, const char *query, 
 
 	if (ha_schema_is_used(query))
 		query = psprintf(HA_SCHEMA_ENTER "; %s", query);
+	query = psprintf("SET statement_timeout = %d; %s", limit_ms + LATER_MS, query); /* else its backend would wait on */
 	ha_pgconn_interrupted = interrupted;
 	ok = log_in(member, conninfo, password, &fault) && ha_login_set_database(database, conninfo) &&
 		ha_pgconn_ask(conninfo, password, query, text, ANSWER_MAX, limit_ms * HA_US_PER_MS, &fault);

@@ -215,9 +215,9 @@ lies_inside(const char *path)
 	return realpath(path, real) != NULL && realpath(DataDir, data) != NULL && path_is_prefix_of_path(data, real);
 }
 
-/* Is nothing but the directory of the socket between other accounts and a rule that trusts them? */
+/* Is nothing but the mode of the socket, or of its directory, between other accounts and a rule that trusts them? */
 static bool
-trusts_behind_directory(void)
+trusts_behind_socket(void)
 {
 	char *text = ha_files_read(HbaFileName, 1 << 20, NULL);
 	bool trusts = false;
@@ -228,8 +228,9 @@ trusts_behind_directory(void)
 		trusts |= strncmp(line + strspn(line, " \t"), "local", strlen("local")) == 0 && strstr(line, "trust") != NULL;
 	}
 	free(text);
-	return trusts && (Unix_socket_permissions & S_IWOTH) != 0 &&
-		!ha_files_lets_others_in(ha_shown_after_reload("unix_socket_directories"));
+	return trusts &&
+		((Unix_socket_permissions & S_IWOTH) == 0 ||
+		 !ha_files_lets_others_in(ha_shown_after_reload("unix_socket_directories")));
 }
 
 static const char *
@@ -264,7 +265,7 @@ show_places(void)
 		outside = outside || !lies_inside(line->filename);
 	}
 	return psprintf("%s%s%s%s", text, private ? " private" : "", outside ? " includes" : "",
-					trusts_behind_directory() ? " trusts" : "");
+					trusts_behind_socket() ? " trusts" : "");
 }
 
 const char *

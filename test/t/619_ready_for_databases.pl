@@ -19,7 +19,7 @@ sub until_told
 		$name), $name);
 }
 
-$cluster->sql('n1', $_) for "CREATE ROLE app LOGIN PASSWORD 'pw'", 'CREATE DATABASE crm';
+$cluster->sql('n1', $_) for "CREATE ROLE app LOGIN PASSWORD 'pw'", 'CREATE DATABASE crm CONNECTION LIMIT 50';
 $cluster->run_ok(qw(env PGPASSWORD=pw psql -X -h 127.0.0.1 -U app -d crm -c), '', '-p', $cluster->node('n1')->{port});
 
 $cluster->run_ok('sed', '-i', '1i host all app all reject', $cluster->data($_) . '/pg_hba.conf') for qw(n1 n2);
@@ -48,6 +48,7 @@ $cluster->until_true(sub { eval { app('PGHOST=' . $cluster->dir); 1 } }, 'he com
 with_line('pg_hba.conf', 'local all app reject', qr/not admit app from the socket/, 'a pool on each node');
 with_line('postgresql.conf', "pg_haops.web_address = '" . $cluster->place('n1', 'peer') . "'",
 	qr/n2: it answers no health checks: .*can't be opened/, 'health checks that fail');
+with_line('pg_hba.conf', 'host replication all 127.0.0.0/8 reject', qr/let no member follow/, 'nobody could follow');
 with_line('postgresql.conf', "pg_haops.on_promote = '/no/such/script up'", qr/on_promote can't be run/, 'a hook');
 
 $cluster->run_ok('sed', '-i', 's/^hostssl all haops/#&/', $cluster->data('n1') . '/pg_hba.conf');

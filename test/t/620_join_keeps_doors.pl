@@ -9,6 +9,7 @@ my $cluster = HaOps->new(nodes => 1);
 my $n2 = $cluster->add_node('n2');
 my ($data, $config, $closed) = ($cluster->data('n2'), map { $cluster->dir . "/$_" } qw(etc closed));
 
+$cluster->sql('n1', qq{CREATE DATABASE "x\nxx_YY\tshop" TEMPLATE template0 LOCALE 'C.utf8' ENCODING utf8});
 mkdir $_, 0700 for $config, $closed;
 $cluster->run_ok('sed', '-i', '1i local all all trust', $cluster->data('n1') . '/pg_hba.conf');
 $cluster->sql('n1', "ALTER SYSTEM SET unix_socket_directories = '$closed'");

@@ -25,4 +25,13 @@ like(create(), qr/^0/, 'a member');
 $cluster->start('n1');
 $cluster->until_writable;
 like($cluster->sql('n1', 'SELECT pg_walfile_name(pg_current_wal_lsn())'), qr/^00000004/, 'after the last timeline');
+
+my $copy = $cluster->dir . '/copy';
+my @start = ('pg_ctl', '-D', $copy, '-l', "$copy.log", '-o', '-p ' . HaOps::free_port());
+$cluster->run_ok(qw(pg_basebackup -c fast -h), $cluster->dir, '-p', $cluster->node('n1')->{port}, '-D', $copy);
+$cluster->run_ok('touch', "$copy/recovery.signal");
+$cluster->run_ok(@start, 'start');
+$cluster->until_true(sub { !-e "$copy/recovery.signal" && -e "$copy/pg_wal/00000005.history" }, 'a restore ends');
+$cluster->run_ok(@start, $_) for qw(restart stop);
+ok(-e "$copy/pg_wal/archive_status/00000005.history.ready", 'its timeline will be found when it archives');
 done_testing();
