@@ -43,7 +43,8 @@ $cluster->until_true(sub { told('status') =~ /replay paused/ }, 'the pause is kn
 like(told(qw(restart --member n3)), qr/replay is paused on n3/, 'a restart ends no pause');
 like(told(qw(switchover --to n2)), qr/replay is paused on n3/, 'a switchover ends no pause unasked');
 $cluster->sql('n2', $_) for "ALTER SYSTEM SET archive_command = 'true'", 'SELECT pg_reload_conf()';
-like(told(qw(switchover --to n2 --resume-replay --timeout 60)), qr/n2 leads now/, 'but when it is told to');
+like(told(qw(switchover --to n2 --resume-replay --skip-archive --timeout 60)), qr/n2 leads now/,
+	'but when it is told to');
 ok($story->until_taken('feishu:ops', qr/closed: n1: WAL archiving fails.*does not make up/s),
 	'what the old leader has not archived is not called resolved');
 
