@@ -38,9 +38,9 @@ show_text(const HaFindings *findings)
 
 		if (given.quiet && finding->level == HA_FINDING_GOOD)
 			continue;
-		printf("%-8s %s\n", words[finding->level], finding->text);
+		ha_command_print(9, "%-8s %s\n", words[finding->level], finding->text);
 		if (finding->remedy[0] != '\0')
-			printf("         -> %s\n", finding->remedy);
+			ha_command_print(9, "         -> %s\n", finding->remedy);
 	}
 }
 

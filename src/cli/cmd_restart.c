@@ -118,6 +118,10 @@ await_well(const HaMember *member, HaUs limit_us, HaFault *fault)
 			return true;
 		if (!ha_process_pause(AGAIN_US))
 			return ha_fault(fault, "pg_haops status shows how far it has come", "interrupted");
+		if (leader.config.paused)
+			return ha_fault(fault, "run pg_haops resume first; or restart the servers yourself, standbys first",
+							"automatic failover is paused, so no %smember is stopped",
+							member != NULL ? "further " : "");
 		if (ha_clock_now().mono_us >= until_us)
 			return ha_fault(
 				fault,

@@ -157,9 +157,9 @@ show_reason(const HaStatusView *view, const HaMember *member)
 	const char *remedy = reason != NULL ? ha_members_remedy(row.summary->blocks) : NULL;
 
 	if (reason != NULL)
-		printf("%s: %s\n", member->name, reason);
+		ha_command_print(4, "%s: %s\n", member->name, reason);
 	if (remedy != NULL)
-		printf("  -> %s\n", remedy);
+		ha_command_print(4, "  -> %s\n", remedy);
 }
 
 /* Does this member hear the last leader, while no standby that answers has got WAL from it for a long time? */
@@ -187,13 +187,14 @@ is_heard_only(const HaStatus *told)
 static void
 show_unreached_leader(const HaConfig *config, const HaMember *leader)
 {
-	printf("%s leads, and can't be reached at %s: only its own connections work\n"
-		   "  -> open the way to it; if it has moved: stop its server, and run pg_haops address there\n",
-		   leader->name, leader->peer_host);
+	ha_command_print(4,
+					 "%s leads, and can't be reached at %s: only its own connections work\n"
+					 "  -> open the way to it; if it has moved: stop its server, and run pg_haops address there\n",
+					 leader->name, leader->peer_host);
 	if (config->rule.sync && config->rule.k > 0)
-		printf("  -> or stop its server, so that another one can be elected\n");
+		ha_command_print(4, "  -> or stop its server, so that another one can be elected\n");
 	else
-		printf("  it may take writes meanwhile, which no other member has\n");
+		ha_command_print(4, "  it may take writes meanwhile, which no other member has\n");
 }
 
 /* Why nobody takes writes, where that may last, and the way out. */
@@ -207,32 +208,38 @@ show_stuck_leader(const HaStatusView *view)
 	if (ha_contact_opens(&view->told) || (view->has_leader && ha_verdict_lacks_standbys(&view->told)))
 	{
 		ha_contact_tell_opening(&view->told, &why);
-		printf("%s\n  -> %s\n", why.text, why.hint);
+		ha_command_print(4, "%s\n  -> %s\n", why.text, why.hint);
 	}
 	else if (view->told.lag_limited)
-		printf("%s takes no writes: no standby is within pg_haops.async_lag_limit\n"
-			   "  -> start a standby and let it catch up, or raise that limit on %s and reload\n",
-			   last, last);
+		ha_command_print(4,
+						 "%s takes no writes: no standby is within pg_haops.async_lag_limit\n"
+						 "  -> start a standby and let it catch up, or raise that limit on %s and reload\n",
+						 last, last);
 	else if (view->has_leader && config->paused && view->told.write_pending && view->told.shift != HA_SHIFT_NONE &&
 			 !ha_majority_joint(view->heard, config->voters, config->voters_previous))
-		printf("commits on %s still wait for standbys: only a majority can change that\n  -> start the others\n", last);
+		ha_command_print(
+			4, "commits on %s still wait for standbys: only a majority can change that\n  -> start the others\n", last);
 	else if (!view->has_leader && view->told.role == HA_ROLE_LEADER)
-		printf("%s takes no writes: no majority answers it\n"
-			   "  -> start the others; if they are lost for good: pg_haops failover --force\n",
-			   last);
+		ha_command_print(4,
+						 "%s takes no writes: no majority answers it\n"
+						 "  -> start the others; if they are lost for good: pg_haops failover --force\n",
+						 last);
 	else if (!view->has_leader && last != NULL && !ha_set_has(view->heard, config->leader) &&
 			 is_heard_only(&view->told))
 		show_unreached_leader(config, ha_config_member(config, config->leader));
 	else if (!view->has_leader && last != NULL && !ha_set_has(view->heard, config->leader))
-		printf("%s led last, and does not answer%s\n"
-			   "  -> start it; if it is lost for good and nobody is elected: pg_haops failover --force\n"
-			   "  -> but if the others run, see pg_haops doctor first: this member may have been removed\n",
-			   last, config->rule.sync && config->rule.k == 0 ? "; it alone holds its last commits" : "");
+		ha_command_print(4,
+						 "%s led last, and does not answer%s\n"
+						 "  -> start it; if it is lost for good and nobody is elected: pg_haops failover --force\n"
+						 "  -> but if the others run, see pg_haops doctor first: this member may have been removed\n",
+						 last, config->rule.sync && config->rule.k == 0 ? "; it alone holds its last commits" : "");
 	else if (!view->has_leader && last != NULL)
-		printf("%s led last and answers, but %s\n"
-			   "  -> if the others run, see pg_haops doctor: this member may have been removed while it was away\n"
-			   "  -> else start the other members; if none is elected: pg_haops failover --force where most WAL is\n",
-			   last, ha_config_may_lead(config, config->leader) ? "nobody is elected yet" : "it has priority 0");
+		ha_command_print(
+			4,
+			"%s led last and answers, but %s\n"
+			"  -> if the others run, see pg_haops doctor: this member may have been removed while it was away\n"
+			"  -> else start the other members; if none is elected: pg_haops failover --force where most WAL is\n",
+			last, ha_config_may_lead(config, config->leader) ? "nobody is elected yet" : "it has priority 0");
 }
 
 static const char *
@@ -260,19 +267,20 @@ show_pause(const HaStatusView *view)
 			found = &view->event[i];
 	}
 	if (view->told.config.paused && found != NULL)
-		printf("%s: %s; pg_haops resume ends it\n", utc_text(found->key.wall_us, when), found->text);
+		ha_command_print(4, "%s: %s; pg_haops resume ends it\n", utc_text(found->key.wall_us, when), found->text);
 	if (view->told.config.paused && view->told.pause_left_s != 0)
-		printf("the pause ends by itself at %s (pg_haops.pause_limit)\n",
-			   utc_text(view->told.wall_us + (int64_t) view->told.pause_left_s * 1000000, when));
+		ha_command_print(4, "the pause ends by itself at %s (pg_haops.pause_limit)\n",
+						 utc_text(view->told.wall_us + (int64_t) view->told.pause_left_s * 1000000, when));
 }
 
 static void
 show_raised(const HaStatus *status)
 {
 	if (status->raised[0] != '\0' && ha_members_name(status, status->id) != NULL)
-		printf("%s runs with a higher %s than is configured, because its WAL demands that\n"
-			   "  -> pg_haops restart --rolling --pending\n",
-			   ha_members_name(status, status->id), status->raised);
+		ha_command_print(4,
+						 "%s runs with a higher %s than is configured, because its WAL demands that\n"
+						 "  -> pg_haops restart --rolling --pending\n",
+						 ha_members_name(status, status->id), status->raised);
 }
 
 static void
@@ -282,26 +290,26 @@ show_table(const HaStatusView *view)
 	for (uint32_t i = 0; i < view->told.config.member_count; i++)
 		show_reason(view, &view->told.config.member[i]);
 	if (view->readiness == HA_READINESS_READY)
-		printf("%sready%s: %s, to %s%s\n", ha_status_colour(HA_STATUS_GOOD), ha_status_colour(HA_STATUS_PLAIN),
-			   ha_readiness_text(view->readiness, false), ha_members_name(&view->told, view->candidate),
-			   view->well ? "" : "; not all members are well");
+		ha_command_print(4, "%sready%s: %s, to %s%s\n", ha_status_colour(HA_STATUS_GOOD),
+						 ha_status_colour(HA_STATUS_PLAIN), ha_readiness_text(view->readiness, false),
+						 ha_members_name(&view->told, view->candidate), view->well ? "" : "; not all members are well");
 	else
-		printf("%sNOT ready%s: %s\n", ha_status_colour(HA_STATUS_BAD), ha_status_colour(HA_STATUS_PLAIN),
-			   ha_readiness_text(view->readiness, false));
+		ha_command_print(4, "%sNOT ready%s: %s\n", ha_status_colour(HA_STATUS_BAD), ha_status_colour(HA_STATUS_PLAIN),
+						 ha_readiness_text(view->readiness, false));
 	if (view->readiness == HA_READINESS_NO_MAJORITY && view->told.config.member_count == 2)
-		printf("  -> one of two is no majority: add a witness, or a third node\n");
+		ha_command_print(4, "  -> one of two is no majority: add a witness, or a third node\n");
 	if (view->readiness == HA_READINESS_NO_DATA_QUORUM && ha_config_never_sync(&view->told.config) != 0)
-		printf("  -> never-synchronous ones do not count: pg_haops tag NAME none, or sync 0\n");
+		ha_command_print(4, "  -> never-synchronous ones do not count: pg_haops tag NAME none, or sync 0\n");
 	show_stuck_leader(view);
 	show_pause(view);
 	show_raised(&view->told);
 	if (view->asked_answers && view->asked.id != view->told.id)
 		show_raised(&view->asked);
 	if (view->told.two_keys)
-		printf("a change of the key has not ended: the old key still counts\n  -> pg_haops rotate-key\n");
+		ha_command_print(4, "a change of the key has not ended: the old key still counts\n  -> pg_haops rotate-key\n");
 	if (!view->asked_answers)
-		printf("the member that was asked does not answer; this is the view of %s\n",
-			   ha_members_name(&view->told, view->told.id));
+		ha_command_print(4, "the member that was asked does not answer; this is the view of %s\n",
+						 ha_members_name(&view->told, view->told.id));
 	if (given.events)
 		show_events(view);
 }

@@ -184,7 +184,7 @@ uninstall_copy(const HaLocal *local, HaFault *fault)
 	ha_archived_offer_histories(local->data);
 	printf("\"%s\" is plain PostgreSQL again\n", local->data);
 	if (control.state != HA_CONTROL_SHUT_DOWN)
-		printf("when it takes writes, take LOGIN from the roles haops_*\n");
+		printf("pg_hba.conf rejects the roles haops_*; when it takes writes, take LOGIN from them\n");
 	return true;
 }
 

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -205,6 +206,53 @@ ha_command_read(const HaCommand *command, int argc, char **argv, int *operand, H
 }
 
 /* ---- Speaking ---- */
+
+/* Up to the next blank; with "pg_haops" up to the end of the clause. */
+static size_t
+word_length(const char *text)
+{
+	size_t blanks = strspn(text, " ");
+	size_t length = blanks + (strncmp(text + blanks, "pg_haops ", 9) == 0 ? strcspn(text + blanks, ",;\n") : 0);
+
+	return length + strcspn(text + length, " \n");
+}
+
+static const char *
+print_line(const char *line, int indent, int width)
+{
+	int column = 0;
+	int margin = (int) strspn(line, " ");
+
+	margin = strncmp(line + margin, "-> ", 3) == 0 ? margin + 3 : indent;
+	for (size_t length; *line != '\n' && *line != '\0'; line += length)
+	{
+		length = word_length(line);
+		if (column > margin && column + (int) length > width)
+		{
+			column = printf("\n%*s", margin, "") - 1;
+			line += strspn(line, " ");
+			length = word_length(line);
+		}
+		column += printf("%.*s", (int) length, line);
+	}
+	putchar('\n');
+	return *line == '\n' ? line + 1 : line;
+}
+
+void
+ha_command_print(int indent, const char *format, ...)
+{
+	struct winsize window = {0};
+	bool is_terminal = ioctl(STDOUT_FILENO, TIOCGWINSZ, &window) == 0;
+	char text[TEXT_SIZE];
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(text, sizeof(text), format, args);
+	va_end(args);
+	for (const char *rest = text; *rest != '\0';)
+		rest = print_line(rest, indent, !is_terminal ? TEXT_SIZE : window.ws_col > 0 ? window.ws_col : 80);
+}
 
 /* One line on standard error; control characters of what was given do not get through. */
 static void

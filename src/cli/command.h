@@ -75,6 +75,12 @@ extern int ha_command_distance(const char *a, const char *b);
 
 /* ---- Speaking ---- */
 
+/*
+ * Sentences for standard output. On a terminal a line is broken between words to fit, and goes on below its text, which
+ * begins after `indent` columns, blanks and an arrow. A command of ours is not broken: it is there to be copied.
+ */
+extern void ha_command_print(int indent, const char *format, ...) __attribute__((format(printf, 2, 3)));
+
 /* "pg_haops NAME: error: ..." and the hint; returns HA_EXIT_FAILED. */
 extern HaExit ha_command_fail(const HaCommand *command, const HaFault *fault);
 

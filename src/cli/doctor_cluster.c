@@ -331,7 +331,8 @@ check_readiness(const Answers *answers, const HaFault *no_leader, HaFindings *fi
 		ha_findings_add(findings, HA_FINDING_GOOD, NULL, "%s, to %s", ha_readiness_text(readiness, false),
 						name_of(answers, candidate));
 	else
-		ha_findings_add(findings, ha_verdict_is_well(findings->verdict) ? HA_FINDING_WARN : HA_FINDING_BAD, NULL, "%s",
+		ha_findings_add(findings, ha_verdict_is_well(findings->verdict) ? HA_FINDING_WARN : HA_FINDING_BAD,
+						readiness == HA_READINESS_PAUSED ? "pg_haops resume ends that" : NULL, "%s",
 						ha_readiness_text(readiness, false));
 }
 

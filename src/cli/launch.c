@@ -17,7 +17,8 @@
 #define START_LIMIT_US (60 * 1000 * HA_US_PER_MS)
 #define ASK_US (100 * HA_US_PER_MS)
 #define LOCK_US (2000 * HA_US_PER_MS)
-#define LOG_BYTES (64 * 1024) /* of its end */
+#define HOPELESS_US (15 * 1000 * HA_US_PER_MS) /* the leader may still tell what was before the start */
+#define LOG_BYTES (64 * 1024)				   /* of its end */
 #define COMPLAINT_SIZE 512
 
 /* Of the server that was started: one at a time. */
@@ -141,6 +142,15 @@ in_place(const HaStatus *status, HaId id, bool lead)
 	return ha_set_has(status->config.voters, id) && summary != NULL && summary->joined_term == status->term;
 }
 
+/* Waiting does not mend that, unless pg_haops.auto_clone is on. */
+static bool
+needs_clone(const HaStatus *leader, HaId id)
+{
+	const HaSummary *summary = ha_status_summary(leader, id);
+
+	return summary != NULL && (summary->blocks & HA_BLOCKS_CLONE) && !(summary->blocks & HA_BLOCK_BEING_COPIED);
+}
+
 /* After a moment in which it may not have written its lock file yet. */
 static bool
 has_ended(const HaLocal *local, HaUs began_us)
@@ -158,17 +168,25 @@ ha_launch_await(const HaLocal *local, HaContact *contact, HaId id, bool lead, Ha
 {
 	HaUs began_us = ha_clock_now().mono_us;
 	HaUs until_us = began_us + limit_us;
+	HaUs hopeful_us = began_us;
 	HaStatus status;
 
 	for (;;)
 	{
 		HaUs left_us = until_us - ha_clock_now().mono_us;
+		bool led;
 
 		if (left_us <= 0)
 			break;
-		if (ha_contact_leader(contact, &status, NULL, left_us < LOCK_US ? left_us : LOCK_US, fault) &&
-			ha_contact_leads(&status) && in_place(&status, id, lead))
+		led = ha_contact_leader(contact, &status, NULL, left_us < LOCK_US ? left_us : LOCK_US, fault) &&
+			ha_contact_leads(&status);
+		if (led && in_place(&status, id, lead))
 			return true;
+		if (!led || !needs_clone(&status, id))
+			hopeful_us = ha_clock_now().mono_us;
+		else if (ha_clock_now().mono_us > hopeful_us + HOPELESS_US)
+			return ha_fault(fault, "pg_haops status says why; pg_haops reinit makes one",
+							"the server runs, but can't follow the leader without a new copy");
 		if (has_ended(local, began_us))
 			return fault_with_log(fault, true, "the member is set up, and can be started again",
 								  "the server was started, and has ended");

@@ -398,16 +398,13 @@ bool
 ha_settings_hba(const HaLocal *local, const HaSettingsWishes *wishes, HaFault *fault)
 {
 	char path[PATH_MAX];
-	static const char roles[] = HA_LOGIN_ROLE "," HA_LOGIN_ROLE_2 "," HA_LOGIN_BACKUP;
 	char lines[1024];
 	char present[128];
 	const char *network = wishes->network != NULL ? wishes->network : ha_settings_network(local, present);
 
 	snprintf(lines, sizeof(lines),
-			 "hostssl replication %s %s scram-sha-256\n"
-			 "hostssl all %s %s scram-sha-256\n"
-			 "host replication %s all reject\n"
-			 "host all %s all reject\n",
-			 roles, network, roles, network, roles, roles);
+			 "hostssl replication " HA_SETTINGS_ROLES " %s scram-sha-256\n"
+			 "hostssl all " HA_SETTINGS_ROLES " %s scram-sha-256\n" HA_SETTINGS_REJECTS,
+			 network, network);
 	return ha_files_path(path, local->config, "pg_hba.conf") && ha_conffile_set_block(path, lines, HA_CONF_TOP, fault);
 }

@@ -95,6 +95,13 @@ extern bool ha_settings_remove(const HaLocal *local, HaFault *fault);
 /* True when "name=value" names a setting that may be given; else one sentence in the fault. */
 extern bool ha_settings_valid(const char *setting, HaFault *fault);
 
+/* Lines of pg_hba.conf that keep the roles of pg_haops from all later ones, also on a copy without the library. */
+#define HA_SETTINGS_ROLES HA_LOGIN_ROLE "," HA_LOGIN_ROLE_2 "," HA_LOGIN_BACKUP
+#define HA_SETTINGS_REJECTS \
+	"host replication " HA_SETTINGS_ROLES " all reject\n" \
+	"host all " HA_SETTINGS_ROLES " all reject\n" \
+	"local all,replication " HA_SETTINGS_ROLES " reject\n"
+
 /* What silences a base backup of a member, in its postgresql.auto.conf (server/copy.h). */
 #define HA_SETTINGS_NO_ARCHIVE "archive_mode = 'off'"
 #define HA_SETTINGS_NO_MONITOR "pg_haops.monitor = 'off'"

@@ -167,16 +167,17 @@ keep_archiving(const HaLocal *local, const char *altered, char *plain, size_t si
 	return command[0] == '\0' || ha_conffile_keep_line(altered, line, fault);
 }
 
-/* A standby can't drop the members' roles, and their passwords of today stay valid there. */
+/* A standby, or a server that has crashed, can't drop the members' roles, and their passwords stay valid there. */
 static bool
 close_hba(const HaLocal *local, HaFault *fault)
 {
-#define ROLES HA_LOGIN_ROLE "," HA_LOGIN_ROLE_2 "," HA_LOGIN_BACKUP
-	static const char closed[] = "host replication " ROLES " all reject\nhost all " ROLES " all reject\n";
+	HaPath path = ha_path("%s/pg_hba.conf", local->config);
 	bool standby = ha_files_exists(ha_path("%s/" HA_PGDATA_SIGNAL_STANDBY, local->data).text);
+	HaControl control;
 
-	return ha_conffile_set_block(ha_path("%s/pg_hba.conf", local->config).text, standby ? closed : "", HA_CONF_TOP,
-								 fault);
+	return ha_pgdata_control(local->programs, local->data, &control, fault) &&
+		ha_conffile_set_block(path.text, standby || control.state != HA_CONTROL_SHUT_DOWN ? HA_SETTINGS_REJECTS : "",
+							  HA_CONF_TOP, fault);
 }
 
 /* A member has ignored them. A copy obeys them: it may be a restore that is under way. */

@@ -156,6 +156,17 @@ refuse_old_login(const char *role)
 				 errmsg("the key to which the role \"%s\" belongs does not count any more", role)));
 }
 
+/* Whatever pg_hba.conf says: `local all all trust` is meant for applications, and these roles can read all data. */
+static void
+refuse_unproven(const Port *port)
+{
+	if (!ha_logins_proves_key(port->hba->auth_method) || !port->ssl_in_use)
+		ereport(FATAL,
+				(errcode(ERRCODE_INVALID_AUTHORIZATION_SPECIFICATION),
+				 errmsg("the role \"%s\" logs in only by its password, over TLS", port->user_name),
+				 errhint("Let the lines of pg_haops be the first ones of pg_hba.conf.")));
+}
+
 /*
  * The roles take turns, so the catalog of a standby that is behind, or recovers from a crash, can have the password of
  * two keys ago for a role that counts again. So can the leader's, if its login worker is held up.
@@ -312,6 +323,8 @@ authenticated(Port *port, int status)
 {
 	HaReceiver receiver;
 
+	if (status == STATUS_OK && (ha_login_is_role(port->user_name) || strcmp(port->user_name, HA_LOGIN_BACKUP) == 0))
+		refuse_unproven(port);
 	if (status == STATUS_OK && ha_login_is_role(port->user_name))
 	{
 		refuse_old_login(port->user_name);

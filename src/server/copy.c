@@ -144,8 +144,7 @@ refuse_members(Port *port, int status)
 {
 	if (prev_authentication != NULL)
 		prev_authentication(port, status);
-	if (status == STATUS_OK && port->raddr.addr.ss_family != AF_UNIX &&
-		(ha_login_is_role(port->user_name) || strcmp(port->user_name, HA_LOGIN_BACKUP) == 0))
+	if (status == STATUS_OK && (ha_login_is_role(port->user_name) || strcmp(port->user_name, HA_LOGIN_BACKUP) == 0))
 		ereport(FATAL,
 				(errcode(ERRCODE_INVALID_AUTHORIZATION_SPECIFICATION),
 				 errmsg("this server is no member of a cluster: the role \"%s\" does not log in", port->user_name)));

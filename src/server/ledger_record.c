@@ -174,7 +174,7 @@ try_setting(const char *name, const char *value)
 	int blocks;
 
 	if (GetConfigOptionFlags(name, true) & (GUC_DISALLOW_IN_FILE | GUC_DISALLOW_IN_AUTO_FILE))
-		ereport(ERROR, (errmsg("\"%s\" is not set for the whole cluster", name)));
+		ereport(ERROR, (errmsg("\"%s\" can't be set for the whole cluster", name)));
 	ha_guard_setting(name, value);
 	(void) set_config_option(name, value, PGC_POSTMASTER, PGC_S_TEST, GUC_ACTION_SET, false, ERROR, false);
 	refuse_unfit(name, value);

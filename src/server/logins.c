@@ -298,11 +298,11 @@ admits_followers(void)
 	am_walsender = true; /* check_db() asks it (15 to 19; story 619) */
 	PG_TRY();
 	{
-		admits = admits || method_for(&login) != uaReject;
+		admits = admits || ha_logins_proves_key(method_for(&login));
 		for (uint32 i = 0; !admits && i < status.config.member_count; i++)
 		{
 			strlcpy(login.address, status.config.member[i].sql_host, sizeof(login.address));
-			admits = method_for(&login) != uaReject;
+			admits = ha_logins_proves_key(method_for(&login));
 		}
 	}
 	PG_FINALLY();

@@ -19,6 +19,13 @@
 
 extern void ha_logins_define(void);
 
+/* Is it one by which the roles of pg_haops log in? With their secrets, md5 means SCRAM. */
+static inline bool
+ha_logins_proves_key(UserAuth method)
+{
+	return method == uaSCRAM || method == uaMD5;
+}
+
 /* Of a backend whose client has proved who he is. */
 extern void ha_logins_note(Port *port);
 

@@ -71,9 +71,18 @@ my $hba = $cluster->data('n1') . '/pg_hba.conf';
 open(my $in, '<', $hba) or die $!;
 my @lines = <$in>;
 open(my $out, '>', $hba) or die $!;
-print $out "local all mallory trust\n", @lines;
+print $out "local all all trust\nhost all haops_backup 127.0.0.1/32 trust\n", @lines;
 close $out;
 $cluster->sql('n1', 'SELECT pg_reload_conf()');
+for my $way ([$cluster->dir, 'haops_replicator'], [$cluster->dir, 'haops_backup'], ['127.0.0.1', 'haops_backup'])
+{
+	$cluster->until_true(sub {
+			($cluster->run(qw(psql -XAtqw -d postgres -c), 'SELECT 1', '-p', $port, '-h', $way->[0], '-U',
+				$way->[1]))[2]
+			  =~ /only by its password/;
+		}, 'the login is refused');
+	pass("a line for applications lets nobody be $way->[1]");
+}
 
 # PostgreSQL's protocol: an answer that begins with R lets one in, and one with E says why not.
 my ($answer, @sessions) = ('');

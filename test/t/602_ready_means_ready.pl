@@ -100,6 +100,16 @@ $cluster->until_logged('watch', qr/(\e\[H.*\e\[32mready.*){2}/s);
 pass('and comes again, in colours on a terminal');
 kill 'TERM', -$watch;
 waitpid $watch, 0;
+told('pause');
+like(told(qw(restart --rolling)), qr/failover is paused.*resume first/s, 'a rolling restart names a pause');
+for my $command (qw(status doctor))
+{
+	my $data = $cluster->data('n1');
+	my $seen = qx(env NO_COLOR=1 script -qefc 'stty cols 80; pg_haops $command --data $data' /dev/null </dev/null);
+	is(join('', grep { length > 80 && !m{/\S{60}} } split /\r?\n/, $seen), '', "$command fits a terminal");
+	like($seen, qr/pg_haops resume/, 'and a command stays whole');
+}
+told('resume');
 
 $cluster->join_node('n3');
 told(qw(status --wait 60));
