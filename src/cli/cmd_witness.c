@@ -164,7 +164,7 @@ read_address(const char *text, const char *what, char host[HA_HOST_SIZE], uint16
 					"%s: \"%s\" is no numeric address with a port", what, text);
 }
 
-/* The first start: everything must be said. */
+/* The first start: everything must be said. A later one may say it again, as a container's command does. */
 static bool
 join(const Options *options, const char *listen_host, uint16_t listen_port, HaFault *fault)
 {
@@ -173,6 +173,10 @@ join(const Options *options, const char *listen_host, uint16_t listen_port, HaFa
 						  .read = options->read,
 						  .peer_port = listen_port};
 
+	if (ha_witness_has_joined(options->state))
+		return options->key == NULL || options->join == NULL ||
+			(read_address(options->join, "--join", plan.through.host, &plan.through.port, fault) &&
+			 ha_witness_is_known(&plan, fault));
 	if (options->name == NULL || options->key == NULL || options->listen == NULL || options->join == NULL)
 		return ha_fault(fault, "the first start needs --name, --key, --listen and --join",
 						"\"%s\" holds no state of a witness", options->state);
@@ -199,7 +203,8 @@ static bool
 become_owner(Options *options, HaFault *fault)
 {
 	static HaKey key;
-	HaLocalPlaces places = {.data = options->state, .key = ha_witness_has_joined(options->state) ? NULL : options->key};
+	bool spent = options->key != NULL && ha_witness_has_joined(options->state) && !ha_files_exists(options->key);
+	HaLocalPlaces places = {.data = options->state, .key = spent ? NULL : options->key};
 
 	if (strcmp(options->state, HA_WITNESS_STATE) != 0)
 		return true;
@@ -240,8 +245,7 @@ ha_cmd_witness(int argc, char **argv)
 		return fail(&fault);
 	if (options.service)
 		become_service();
-	if (!become_owner(&options, &fault) ||
-		(!ha_witness_has_joined(options.state) && !join(&options, listen_host, listen_port, &fault)))
+	if (!become_owner(&options, &fault) || !join(&options, listen_host, listen_port, &fault))
 		return fail(&fault);
 	if (options.read != NULL)
 		ha_key_wipe(options.read);

@@ -78,7 +78,8 @@ ha_newcomer_can_be_adopted(const HaLocal *local, const HaStatus *leader, const H
 		return ha_fault(fault, "join with an empty directory: it is copied", "\"%s\" is of another PostgreSQL system",
 						local->data);
 	if (control->state != HA_CONTROL_SHUT_DOWN_STANDBY)
-		return ha_fault(fault, "only a standby that was stopped with pg_ctl stop -m fast can be adopted",
+		return ha_fault(fault,
+						"only a standby that was stopped with pg_ctl stop -m fast can be adopted; else use --replace",
 						"\"%s\" is \"%s\"", local->data, control->state_text);
 	if (ha_pgdata_control_tli(control) != tli)
 		return ha_fault(fault, "let it follow the leader first, or join with an empty directory",

@@ -63,7 +63,7 @@ ha_switchover_check_target(HaReach *reach, const HaStatus *leader, const HaMembe
 	if (target != NULL && said.text[0] == '\0')
 		return check_clients(reach, leader, target, fault);
 	/* One that is down is refused by the leader, in other words. */
-	if (strstr(said.text, "handshake failure") != NULL ||
+	if (strstr(said.text, "handshake failure") != NULL || strstr(said.text, HA_PGCONN_BROKEN) != NULL ||
 		(reach->is_local && strstr(said.text, "Connection refused") != NULL && ha_members_row(leader, target).well))
 	{
 		ha_login_hint(said.text, target->sql_port, said.hint, sizeof(said.hint));

@@ -140,15 +140,17 @@ tell_change(void *self, HaSpan line, bool set)
 	teller->tell(teller->self, ha_path("as on the leader: %s%s", words, set ? "" : " is not set in this file").text);
 }
 
-/* They are the DBA's, and may be those of other servers, too. */
-static void
-tell_includes(const char *text, const char *directory, HaTeller teller)
+/* What the files hold that `text` includes, one after the other. They are the DBA's, and may be other servers', too. */
+static char *
+read_includes(const char *text, const char *directory, HaTeller teller)
 {
-	for (HaSpan line; ha_conf_next(&text, &line);)
+	char *all = calloc(TEXT_BYTES, 1);
+
+	for (HaSpan line; all != NULL && ha_conf_next(&text, &line);)
 	{
 		const char *quote = memchr(line.at, '\'', (size_t) line.length);
 		HaSpan name = ha_conf_name(line);
-		glob_t found;
+		glob_t found = {0};
 
 		if (quote == NULL || strncasecmp(name.at, "include", strlen("include")) != 0 ||
 			strncmp(quote + 1, PRIVATE, strlen(PRIVATE)) == 0)
@@ -158,11 +160,19 @@ tell_includes(const char *text, const char *directory, HaTeller teller)
 					 .text,
 				 0, NULL, &found) == 0)
 			teller.tell(teller.self,
-						ha_path("NOT changed: \"%s\"%s, which may override that: see pg_haops config diff",
+						ha_path("NOT changed: \"%s\"%s; pg_haops config diff shows whether that matters",
 								found.gl_pathv[0], found.gl_pathc > 1 ? " and others" : "")
 							.text);
+		for (size_t i = 0; i < found.gl_pathc; i++)
+		{
+			char *one = ha_files_read(found.gl_pathv[i], TEXT_BYTES, NULL);
+
+			snprintf(all + strlen(all), TEXT_BYTES - strlen(all), "%s\n", one != NULL ? one : "");
+			free(one);
+		}
 		globfree(&found);
 	}
+	return all;
 }
 
 /* What the leader's included files set is among the merged lines. One that is not here would keep the server down. */
@@ -198,15 +208,17 @@ without_missing_includes(char *text, const char *directory, HaTeller teller)
 
 /* Without an old block of ours, which is no concern of the leader's. */
 static char *
-merged_settings(const char *before, const char *shown, HaTeller teller)
+merged_settings(const char *before, const char *directory, const char *shown, HaTeller teller)
 {
 	bool marks_bad;
 	char *plain = ha_conffile_edit(before, "", HA_CONF_END, &marks_bad);
 	const char *file = plain != NULL ? plain : before;
 	char *merged = malloc(ha_conf_merged_size(file, shown));
+	char *included = read_includes(file, directory, teller);
 
 	if (merged != NULL)
-		ha_conf_merge(file, shown, merged, tell_change, &teller);
+		ha_conf_merge(file, included != NULL ? included : "", shown, merged, tell_change, &teller);
+	free(included);
 	free(plain);
 	return merged;
 }
@@ -346,7 +358,8 @@ write_files(const HaShown *shown, const char *directory, HaTeller teller, HaFaul
 			ok = done[file].kept = ha_files_write(kept.text, before, strlen(before), 0600);
 		done[file].written = ok;
 		if (ok && file == HA_SHOWN_SETTINGS)
-			text = without_missing_includes(merged_settings(before != NULL ? before : "", shown->text[file], teller),
+			text = without_missing_includes(merged_settings(before != NULL ? before : "", directory, shown->text[file],
+															teller),
 											directory, teller);
 		else if (ok)
 			text = rules(file, shown->text[file], teller);
@@ -358,8 +371,6 @@ write_files(const HaShown *shown, const char *directory, HaTeller teller, HaFaul
 			ok = chmod(path.text, 0640) == 0;
 		ok = (ok && text != NULL && ha_files_edit(path.text, text, strlen(text))) ||
 			ha_fault(fault, NULL, "\"%s\" can't be written: %s", path.text, strerror(errno));
-		if (ok && file == HA_SHOWN_SETTINGS)
-			tell_includes(text, directory, teller);
 		free(text);
 		if (!ok)
 			return false;

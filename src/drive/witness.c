@@ -276,6 +276,34 @@ ha_witness_join(const HaWitnessPlan *plan, HaUs limit_us, HaFault *fault)
 	return write_state(plan->state, &hard, fault);
 }
 
+bool
+ha_witness_is_known(const HaWitnessPlan *plan, HaFault *fault)
+{
+	static HaStatus status;
+	static HaHard hard;
+	const HaMember *self;
+	HaOperator *op = NULL;
+	HaFault ignored;
+	HaKey key;
+	bool answers;
+
+	if (ha_store_peek(plan->state, &hard) == HA_STORE_OK && (plan->read != NULL || read_key(plan->key, &key, &ignored)))
+		op = ha_operator_open(plan->read != NULL ? plan->read : &key, &plan->through, CALL_US / 3, &ignored);
+	answers = op != NULL && ha_operator_status(op, &status, CALL_US / 3, &ignored) && status.has_config;
+	ha_operator_close(op);
+	ha_key_wipe(&key);
+	if (!answers)
+		return true;
+	if (!ha_uuid_equal(&status.cluster, &hard.cluster))
+		return ha_fault(fault, "if that cluster is gone, delete the directory, and run this again; else give --state",
+						"\"%s\" holds the witness of another cluster", plan->state);
+	self = ha_config_member(&status.config, hard.id);
+	return (self != NULL && ha_uuid_equal(&self->incarnation, &hard.incarnation)) ||
+		ha_version_compare(status.config.version, hard.config.version) < 0 ||
+		ha_fault(fault, "to let it join anew, stop it, delete the directory, and run this again",
+				 "\"%s\" holds a witness that was removed from the cluster", plan->state);
+}
+
 /* ---- Taking part ---- */
 
 typedef struct Witness

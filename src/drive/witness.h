@@ -29,6 +29,12 @@ typedef struct HaWitnessPlan
 /* True when the directory holds a state file, whatever its condition: then it has joined. */
 extern bool ha_witness_has_joined(const char *state);
 
+/*
+ * For one that has joined, and is told to join again: false when the member at plan->through has no such witness. One
+ * that does not answer at once proves nothing.
+ */
+extern bool ha_witness_is_known(const HaWitnessPlan *plan, HaFault *fault);
+
 /* Asks the cluster to add this witness and writes its state. Waits limit_us at the most. */
 extern bool ha_witness_join(const HaWitnessPlan *plan, HaUs limit_us, HaFault *fault);
 

@@ -11,6 +11,7 @@
 #include "io/files.h"
 #include "io/login.h"
 #include "io/mac.h"
+#include "io/pgconn.h"
 
 const char *
 ha_login_role(const HaKey *key)
@@ -220,6 +221,7 @@ ha_login_hint(const char *said, uint16_t port, char *hint, size_t size)
 		 {"is not permitted to log in",
 		  "that role was changed: the leader mends that within ten minutes, and when it restarts"},
 		 {"not accepting connections", "it runs with hot_standby = off: set it on, and restart it"},
+		 {HA_PGCONN_BROKEN, "restart that server; if its log speaks of damaged data, run pg_haops reinit for it"},
 		 {"too many c", "end sessions there, or raise max_connections"},
 		 {"connection slots are reserved", "end sessions there, or raise max_connections"}};
 

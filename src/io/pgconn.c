@@ -8,6 +8,7 @@
 
 #include "io/clock.h"
 #include "io/pgconn.h"
+#include "io/pgconn_fault.h"
 #include "io/process.h"
 
 /*
@@ -27,29 +28,6 @@
 #define XLOG_DATA_HEAD_BYTES 25 /* 'w', two positions, a time */
 
 bool (*ha_pgconn_interrupted)(void) = ha_process_interrupted;
-
-/* libpq's words on one line. */
-static bool
-libpq_fault(const PGconn *conn, const char *what, HaFault *fault)
-{
-	const char *message = conn != NULL ? PQerrorMessage(conn) : "no memory";
-	char text[512];
-	size_t length = 0;
-
-	/* Its line ends and tabs become one space each time. */
-	for (const char *c = message; *c != '\0' && length < sizeof(text) - 1; c++)
-	{
-		if (*c != '\n' && *c != '\t')
-			text[length++] = *c;
-		else if (length > 0 && text[length - 1] != ' ')
-			text[length++] = ' ';
-	}
-	while (length > 0 && text[length - 1] == ' ')
-		length--;
-	text[length] = '\0';
-	ha_fault_clean(text);
-	return ha_fault(fault, NULL, "%s: %s", what, text);
-}
 
 static bool
 wait_for(PGconn *conn, short events, HaUs until_us, HaFault *fault)
@@ -73,14 +51,16 @@ connect_until(PGconn *conn, HaUs until_us, HaFault *fault)
 {
 	PostgresPollingStatusType state = PGRES_POLLING_WRITING;
 
+	PQsetErrorVerbosity(conn, PQERRORS_VERBOSE);
 	while (state != PGRES_POLLING_OK)
 	{
 		if (conn == NULL || PQstatus(conn) == CONNECTION_BAD || state == PGRES_POLLING_FAILED)
-			return libpq_fault(conn, "no connection", fault);
+			return ha_pgconn_login_fault(conn, fault);
 		if (!wait_for(conn, state == PGRES_POLLING_READING ? POLLIN : POLLOUT, until_us, fault))
 			return false;
 		state = PQconnectPoll(conn);
 	}
+	PQsetErrorVerbosity(conn, PQERRORS_DEFAULT);
 	return true;
 }
 
@@ -116,13 +96,13 @@ await_rows(PGconn *conn, char *text, size_t size, HaUs until_us, HaFault *fault)
 			if (!wait_for(conn, POLLIN, until_us, fault))
 				return false;
 			if (PQconsumeInput(conn) != 1)
-				return libpq_fault(conn, "a query failed", fault);
+				return ha_pgconn_fault(conn, "a query failed", fault);
 		}
 		result = PQgetResult(conn);
 		if (result != NULL && PQresultStatus(result) == PGRES_TUPLES_OK)
 			ok = ok && take_rows(result, text, size, fault);
 		else if (result != NULL && PQresultStatus(result) != PGRES_COMMAND_OK)
-			ok = ok && libpq_fault(conn, "a query failed", fault);
+			ok = ok && ha_pgconn_fault(conn, "a query failed", fault);
 		PQclear(result);
 	} while (result != NULL);
 	return ok;
@@ -132,7 +112,7 @@ static bool
 ask_until(PGconn *conn, const char *sql, char *text, size_t size, HaUs until_us, HaFault *fault)
 {
 	return PQsendQuery(conn, sql) == 1 ? await_rows(conn, text, size, until_us, fault) :
-										 libpq_fault(conn, "a query failed", fault);
+										 ha_pgconn_fault(conn, "a query failed", fault);
 }
 
 /* The shortest statement_timeout may end the first statement, but not each time. */
@@ -222,7 +202,7 @@ send_until(PGconn *conn, const char *sql, const HaPgParameters *parameters, HaUs
 				return false;
 		}
 	}
-	return left == 0 || libpq_fault(conn, "a query failed", fault);
+	return left == 0 || ha_pgconn_fault(conn, "a query failed", fault);
 }
 
 bool
@@ -267,7 +247,7 @@ static bool
 await_input(PGconn *conn, HaUs until_us, HaFault *fault)
 {
 	return wait_for(conn, POLLIN, until_us, fault) &&
-		(PQconsumeInput(conn) == 1 || libpq_fault(conn, "a query failed", fault));
+		(PQconsumeInput(conn) == 1 || ha_pgconn_fault(conn, "a query failed", fault));
 }
 
 bool
@@ -285,7 +265,7 @@ ha_pgconn_read_wal(const char *conninfo, HaTli tli, HaLsn lsn, uint8_t *bytes, s
 	snprintf(command, sizeof(command), "START_REPLICATION %X/%X TIMELINE %u", (unsigned) (lsn >> 32), (unsigned) lsn,
 			 (unsigned) tli);
 	ok = connect_until(conn, until_us, fault) &&
-		(PQsendQuery(conn, command) == 1 || libpq_fault(conn, "a query failed", fault));
+		(PQsendQuery(conn, command) == 1 || ha_pgconn_fault(conn, "a query failed", fault));
 	while (ok && PQisBusy(conn))
 		ok = await_input(conn, until_us, fault);
 	result = ok ? PQgetResult(conn) : NULL;
@@ -323,7 +303,7 @@ watch_send(HaPgWatch *watch, int step, const char *sql, HaUs now_us)
 {
 	watch->step = step;
 	watch->asked_us = now_us;
-	return PQsendQuery(watch->conn, sql) == 1 || libpq_fault(watch->conn, "a query failed", &watch->fault);
+	return PQsendQuery(watch->conn, sql) == 1 || ha_pgconn_fault(watch->conn, "a query failed", &watch->fault);
 }
 
 static bool
@@ -334,7 +314,7 @@ watch_connect(HaPgWatch *watch, HaUs now_us)
 		struct pollfd wait = {PQsocket(watch->conn), watch->polling == PGRES_POLLING_READING ? POLLIN : POLLOUT, 0};
 
 		if (PQstatus(watch->conn) == CONNECTION_BAD || watch->polling == PGRES_POLLING_FAILED)
-			return libpq_fault(watch->conn, "no connection", &watch->fault);
+			return ha_pgconn_fault(watch->conn, "no connection", &watch->fault);
 		if (poll(&wait, 1, 0) <= 0)
 			return true;
 		watch->polling = PQconnectPoll(watch->conn);
@@ -345,7 +325,7 @@ watch_connect(HaPgWatch *watch, HaUs now_us)
 static bool
 watch_read(HaPgWatch *watch, const char *sql, HaUs now_us)
 {
-	bool ok = PQconsumeInput(watch->conn) == 1 || libpq_fault(watch->conn, "a query failed", &watch->fault);
+	bool ok = PQconsumeInput(watch->conn) == 1 || ha_pgconn_fault(watch->conn, "a query failed", &watch->fault);
 
 	while (ok && watch->step != WATCH_RESTS && !PQisBusy(watch->conn))
 	{
@@ -362,7 +342,7 @@ watch_read(HaPgWatch *watch, const char *sql, HaUs now_us)
 			ok = take_rows(result, watch->answer, sizeof(watch->answer), &watch->fault);
 		}
 		else if (PQresultStatus(result) != PGRES_COMMAND_OK)
-			ok = libpq_fault(watch->conn, "a query failed", &watch->fault);
+			ok = ha_pgconn_fault(watch->conn, "a query failed", &watch->fault);
 		PQclear(result);
 	}
 	return ok;

@@ -170,7 +170,7 @@ put(char *to, const char *before, HaSpan line)
 }
 
 void
-ha_conf_merge(const char *file, const char *shown, char *merged, HaConfChange change, void *self)
+ha_conf_merge(const char *file, const char *included, const char *shown, char *merged, HaConfChange change, void *self)
 {
 	const char *heading = ADDED;
 	char *to = merged;
@@ -195,8 +195,10 @@ ha_conf_merge(const char *file, const char *shown, char *merged, HaConfChange ch
 	for (const char *rest = shown; ha_conf_next(&rest, &line);)
 	{
 		HaSpan name = ha_conf_name(line);
+		HaSpan there = ha_conf_find(included, name);
 
-		if (ha_conf_is_own(line) || ha_conf_find(rest, name).length > 0 || ha_conf_find(file, name).length > 0)
+		if (ha_conf_is_own(line) || ha_conf_find(rest, name).length > 0 || ha_conf_find(file, name).length > 0 ||
+			(there.length > 0 && same(value_of(there), value_of(line))))
 			continue;
 		to = put(to, heading, line);
 		heading = "";

@@ -40,10 +40,12 @@ typedef void (*HaConfChange)(void *self, HaSpan line, bool set);
 
 /*
  * Writes postgresql.conf `file` anew, so that it sets what `shown` does. Lines stay in their places, with the comments
- * around them. `merged` needs ha_conf_merged_size().
+ * around them. What the text of its `included` files says already is not added: it would override them from then on.
+ * `merged` needs ha_conf_merged_size().
  */
 extern size_t ha_conf_merged_size(const char *file, const char *shown);
-extern void ha_conf_merge(const char *file, const char *shown, char *merged, HaConfChange change, void *self);
+extern void
+ha_conf_merge(const char *file, const char *included, const char *shown, char *merged, HaConfChange change, void *self);
 
 /* Each setting in which two shown texts differ, with the line of each; one of them may be empty. Returns how many. */
 typedef void (*HaConfDifference)(void *self, HaSpan first, HaSpan second);

@@ -33,7 +33,7 @@ merges(const char *file, const char *shown, const char *expected, int changes)
 	char *merged = malloc(ha_conf_merged_size(file, shown));
 	int count = 0;
 
-	ha_conf_merge(file, shown, merged, count_change, &count);
+	ha_conf_merge(file, "", shown, merged, count_change, &count);
 	assert_string_equal(merged, expected);
 	assert_int_equal(count, changes);
 	assert_int_equal(ha_conf_compare_settings(shown, merged, ignore, NULL), 0);
@@ -54,6 +54,19 @@ test_merge(void **state)
 }
 
 static void
+test_included(void **state)
+{
+	char merged[256];
+	int count = 0;
+
+	(void) state;
+	ha_conf_merge("include 'x'\n", "a = 1\nb = 1\n", "a = '1'\nb = '2'\n", merged, count_change, &count);
+	assert_null(strstr(merged, "a ="));
+	assert_non_null(strstr(merged, "b = '2'"));
+	assert_int_equal(count, 1);
+}
+
+static void
 test_rules(void **state)
 {
 	(void) state;
@@ -68,6 +81,7 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_merge),
+		cmocka_unit_test(test_included),
 		cmocka_unit_test(test_rules),
 	};
 

@@ -1,0 +1,43 @@
+# No switchover goes to a server that lets nobody in, and a witness that has left does not pretend to join.
+use strict;
+use warnings;
+use Test::More;
+use HaOps;
+
+my $cluster = HaOps->new(nodes => 2, witnesses => 1);
+$cluster->until_writable;
+
+sub told { return join ' ', $cluster->run('pg_haops', @_, '--data', $cluster->data('n1')) }
+
+like(told(qw(status --wait 60)), qr/^0/, 'ready');
+my $map = $cluster->data('n2') . '/base/' . $cluster->sql('n1', "SELECT oid FROM pg_database
+	WHERE datname = 'postgres'")
+  . '/pg_filenode.map';
+rename($map, "$map.away") or die $!;
+my $refusal = told(qw(switchover --dry-run));
+like($refusal, qr/^1 .*the server has an error: .*FATAL:  could not open file.*restart that server/s,
+	'a standby that has just begun to fail at each login');
+unlike($refusal, qr/58P01|\.c:\d/, 'in the usual words');
+rename("$map.away", $map) or die $!;
+like(told(qw(status --wait 60)), qr/^0/, 'mended');
+
+my $other = HaOps->new(nodes => 1);
+$other->until_writable;
+
+sub join_again
+{
+	my ($to) = @_;
+	return join ' ', $cluster->run(qw(timeout 5 pg_haops witness --name w1 --state), $cluster->data('w1'),
+		'--key', $to->key, '--join', $to->place('n1', 'peer'));
+}
+
+kill 'TERM', $cluster->{witnesses}{w1}{pid};
+$cluster->until_true(sub { !$cluster->lives($cluster->{witnesses}{w1}{pid}) }, 'the witness ends');
+like(join_again($cluster), qr/the witness takes part/, 'a member may be started with its first command');
+like(join_again($other), qr/^1 .*witness of another cluster/s, 'not for another cluster');
+told(qw(leave --member w1));
+like(join_again($cluster), qr/^1 .*was removed from the cluster.*delete the directory/s, 'nor after it has left');
+
+undef $other;
+undef $cluster;
+done_testing();
