@@ -11,6 +11,7 @@
 #include "io/login.h"
 #include "io/mac.h"
 #include "io/pgconn.h"
+#include "io/pgconn_fault.h"
 #include "io/process.h"
 #include "ops/members.h"
 #include "ops/verdict.h"

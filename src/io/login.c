@@ -11,7 +11,7 @@
 #include "io/files.h"
 #include "io/login.h"
 #include "io/mac.h"
-#include "io/pgconn.h"
+#include "io/pgconn_fault.h"
 
 const char *
 ha_login_role(const HaKey *key)

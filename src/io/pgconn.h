@@ -14,9 +14,6 @@
 #include "core/types.h"
 #include "io/fault.h"
 
-/* Begins a fault when the server itself has failed: its files, memory or data, by the SQLSTATE in any language. */
-#define HA_PGCONN_BROKEN "no connection, for the server has an error"
-
 /* Says whether to give up; a worker of the server sets its own. Called while a call waits. */
 extern bool (*ha_pgconn_interrupted)(void);
 

@@ -1,6 +1,7 @@
 /*
  * pgconn_fault.c: see pgconn_fault.h.
  */
+#include <libpq-fe.h>
 #include <stdio.h>
 #include <string.h>
 

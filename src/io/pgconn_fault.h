@@ -4,14 +4,16 @@
 #ifndef HA_IO_PGCONN_FAULT_H
 #define HA_IO_PGCONN_FAULT_H
 
-#include <libpq-fe.h>
-
 #include "io/fault.h"
-#include "io/pgconn.h"
 
-extern bool ha_pgconn_fault(const PGconn *conn, const char *what, HaFault *fault);
+/* Begins a fault when the server itself has failed: its files, memory or data, by the SQLSTATE in any language. */
+#define HA_PGCONN_BROKEN "no connection, for the server has an error"
+
+struct pg_conn;
+
+extern bool ha_pgconn_fault(const struct pg_conn *conn, const char *what, HaFault *fault);
 
 /* Of a connection that has failed under PQERRORS_VERBOSE. It may begin with HA_PGCONN_BROKEN. */
-extern bool ha_pgconn_login_fault(const PGconn *conn, HaFault *fault);
+extern bool ha_pgconn_login_fault(const struct pg_conn *conn, HaFault *fault);
 
 #endif
