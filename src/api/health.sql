@@ -295,11 +295,19 @@ COMMENT ON COLUMN haops.checksum_failures.failures IS
 'failures since the last reset of the counters; NULL: checksums are not checked';
 COMMENT ON COLUMN haops.checksum_failures.last_failure IS 'time of the last failure';
 
-CREATE FUNCTION haops_internal.is_in_files(name text) RETURNS boolean
+-- pending_restart stays on when a line is taken out before it has come into force, and for a value that pg_haops holds,
+-- which only a higher limit ends. The program asks the same by HA_BRING_PENDING_SQL.
+CREATE FUNCTION haops_internal.waits_for_restart(name text) RETURNS boolean
 LANGUAGE sql VOLATILE STRICT PARALLEL RESTRICTED SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
-AS $$ SELECT EXISTS (SELECT FROM pg_show_all_file_settings() f WHERE lower(f.name) = lower($1)) $$;
-COMMENT ON FUNCTION haops_internal.is_in_files(text) IS 'whether a configuration file has a line for this setting';
+AS $$
+	SELECT s.pending_restart AND CASE s.source WHEN 'default' THEN f.setting IS NOT NULL WHEN 'override' THEN
+		CASE WHEN s.name ~ '^max_' THEN s.setting::numeric < substring(f.setting, '^[0-9]+')::numeric END ELSE true END
+	FROM pg_settings s LEFT JOIN LATERAL (SELECT p.setting FROM pg_show_all_file_settings() p
+		WHERE lower(p.name) = lower(s.name) ORDER BY p.seqno DESC LIMIT 1) f ON true
+	WHERE s.name = $1
+$$;
+COMMENT ON FUNCTION haops_internal.waits_for_restart(text) IS 'whether a restart would change this setting';
 
 CREATE VIEW haops.settings_pending AS
 	SELECT s.name, s.setting, s.unit, s.context, f.setting AS file_setting, f.sourcefile AS file, f.sourceline AS line,
@@ -308,9 +316,7 @@ CREATE VIEW haops.settings_pending AS
 	LEFT JOIN LATERAL (
 		SELECT p.setting, p.sourcefile, p.sourceline FROM haops_internal.file_settings() p
 		WHERE p.name = s.name ORDER BY p.seqno DESC LIMIT 1) AS f ON true
-	WHERE CASE WHEN s.pending_restart
-			THEN s.source <> 'default' OR haops_internal.is_in_files(s.name) END -- else its line is gone again
-		AND NOT (s.source = 'override' AND s.name ~ '^recovery_target'); -- a member has none, whatever the files say
+	WHERE CASE WHEN s.pending_restart THEN haops_internal.waits_for_restart(s.name) END;
 COMMENT ON VIEW haops.settings_pending IS 'settings whose new value needs a restart of the server';
 COMMENT ON COLUMN haops.settings_pending.name IS 'name of the setting';
 COMMENT ON COLUMN haops.settings_pending.setting IS 'current value';
@@ -370,6 +376,6 @@ GRANT SELECT ON
 	TO pg_monitor, haops_operator;
 GRANT EXECUTE ON FUNCTION
 	haops_internal.temp_files_in(oid), haops_internal.filesystems(),
-	haops_internal.is_in_files(text),
+	haops_internal.waits_for_restart(text),
 	haops_internal.file_settings(), haops_internal.checkpoint_counters(), haops_internal.lack_of_space(numeric)
 	TO pg_monitor, haops_operator;

@@ -251,6 +251,7 @@ check_data(Plan *plan, HaFault *fault)
 	return (strcmp(local->config, local->data) == 0 ||
 			ha_bring_check(&(HaLocalPlaces){.data = local->data, .config = local->config, .programs = local->programs},
 						   fault)) &&
+		ha_settings_check_last_start(local, &plan->wishes, given.start, fault) &&
 		ha_settings_check(local, true, fault) && check_losses(plan, fault) &&
 		ha_settings_check_hooks(local, &plan->wishes, fault);
 }
@@ -424,6 +425,8 @@ ha_cmd_create(int argc, char **argv)
 		ha_key_wipe(&plan.key);
 		return ha_command_fail(&command, &fault);
 	}
+	if (given.dry_run)
+		ha_settings_tell_last_start(&plan.local, ha_command_teller());
 	if (given.dry_run)
 		return puts("nothing was found in the way; stop the server, and run this without --dry-run") < 0;
 	ha_command_say("\"%s\" is the first member of the cluster %s; its key is in \"%s\"", plan.member.name,

@@ -171,13 +171,8 @@ is_here(const char *address, HaFault *fault)
 {
 	char host[HA_HOST_SIZE];
 	uint16_t port = 1;
-	HaSocketAddress place;
-	int fd = ha_address_split(address, host, &port) && ha_socket_address(host, 0, &place) ? ha_socket_listen(&place) :
-																							-1;
 
-	if (fd >= 0)
-		close(fd);
-	return fd >= 0 || errno != EADDRNOTAVAIL ||
+	return !ha_address_split(address, host, &port) || !ha_address_is_foreign(host, 0) ||
 		ha_fault(fault, "the new member runs here: give this machine's addresses", "%s is no address of this machine",
 				 host);
 }

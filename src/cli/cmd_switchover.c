@@ -337,6 +337,8 @@ ha_switchover_await_time(HaReach *reach, int64_t at_us, HaFault *fault)
 static bool
 await_time(HaReach *reach, HaFault *fault)
 {
+	static HaStatus then;
+	static HaStatus now;
 	int64_t at_us;
 
 	if (!ha_switchover_read_time(given.at, &at_us, fault))
@@ -344,10 +346,16 @@ await_time(HaReach *reach, HaFault *fault)
 	if (given.dry_run)
 		return true;
 	given.dry_run = true;
-	if (!transfer(reach, fault))
+	if (!transfer(reach, fault) || !ha_contact_leader(&reach->contact, &then, NULL, reach->limit_us, fault))
 		return false;
 	given.dry_run = false;
-	return ha_switchover_await_time(reach, at_us, fault);
+	if (!ha_switchover_await_time(reach, at_us, fault))
+		return false;
+	/* Without --to it was meant to free that leader, and might bring it back. */
+	return given.to != NULL || !ha_contact_leader(&reach->contact, &now, NULL, reach->limit_us, &(HaFault){0}) ||
+		now.id == then.id ||
+		ha_fault(fault, NULL, "%s leads by now, not %s: nothing was changed", ha_members_name(&now, now.id),
+				 ha_members_name(&then, then.id));
 }
 
 int

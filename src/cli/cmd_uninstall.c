@@ -120,6 +120,24 @@ tell_leftovers(const HaLocal *local)
 	printf("pg_hba.conf rejects the roles haops_*; if you promote it, take LOGIN from them\n");
 }
 
+/* What the DBA's included files set stays, and without the library nothing keeps it from ordinary roles. */
+static void
+tell_exposed(const HaLocal *local)
+{
+	static const char *const names[] = {"archive_command", "on_opening", "on_promote",		"on_fence",
+										"on_demote",	   "on_rejoin",	 "on_leader_change"};
+
+	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+	{
+		char value[HA_PGDATA_VALUE_SIZE];
+		HaFault unset;
+
+		if (ha_pgdata_setting(local->programs, local->config, ha_path("pg_haops.%s", names[i]).text, value, &unset) &&
+			value[0] != '\0')
+			printf("take pg_haops.%s out of your included files: now every role can SHOW it\n", names[i]);
+	}
+}
+
 /* A folder of the state that is the DBA's: beside the data directory, or in it under a name that no backup copies. */
 static bool
 keep(const HaLocal *local, const char *name, const char *what, HaFault *fault)
@@ -183,6 +201,7 @@ uninstall_copy(const HaLocal *local, HaFault *fault)
 		return false;
 	ha_archived_offer_histories(local->data);
 	printf("\"%s\" is plain PostgreSQL again\n", local->data);
+	tell_exposed(local);
 	if (control.state != HA_CONTROL_SHUT_DOWN)
 		printf("pg_hba.conf rejects the roles haops_*; when it takes writes, take LOGIN from them\n");
 	return true;
@@ -217,6 +236,7 @@ uninstall(HaFault *fault)
 	printf("\"%s\" is a plain %s\n", local.data,
 		   last ? "server again, and takes writes when it is started" :
 				  "standby; give it a primary_conninfo, or promote it");
+	tell_exposed(&local);
 	if (strcmp(library, "pg_haops") == 0)
 		printf("its archive_command stands in postgresql.auto.conf now, which counts more than postgresql.conf\n");
 	if (web[0] != '\0')

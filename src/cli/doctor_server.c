@@ -119,6 +119,6 @@ ha_doctor_health_checks(HaReach *reach, const HaConfig *config, HaSet answered, 
 	}
 	for (; serves != NULL && lacking != 0; lacking &= lacking - 1)
 		ha_findings_add(findings, HA_FINDING_WARN, "set pg_haops.web_address in its postgresql.conf",
-						"%s answers no health checks, as %s does: a proxy would not find it as the leader",
+						"%s answers no health checks, unlike %s: a proxy would not find it as the leader",
 						ha_config_member(config, ha_set_first(lacking))->name, serves->name);
 }

@@ -110,8 +110,9 @@ look(HaJoin *join, HaFault *fault)
 	if (join->cluster[0] != '\0')
 		join->wishes.cluster = join->cluster;
 	if (join->given->adopt)
-		return ha_newcomer_can_be_adopted(&join->local, &join->leader, clone.key, join->member.priority > 0,
-										  &join->control, fault) &&
+		return ha_settings_check_last_start(&join->local, &join->wishes, join->given->start, fault) &&
+			ha_newcomer_can_be_adopted(&join->local, &join->leader, clone.key, join->member.priority > 0,
+									   &join->control, fault) &&
 			ha_bring_ask(clone.key, clone.leader, HA_SETTINGS_DOES_SQL, join->does, sizeof(join->does), fault);
 	if (!ha_bring_check(&join->places, fault) || !ha_bring_read(clone.key, clone.leader, false, &join->shown, fault) ||
 		(join->given->replace &&
@@ -242,6 +243,7 @@ write_all(HaJoin *join, HaFault *fault)
 		ha_alike_channels(&alike, fault) &&
 		(join->given->adopt || ha_alike_sockets(&alike, &join->shown, &join->wishes, fault)) &&
 		ha_settings_write(&join->local, &join->control, &join->wishes, fault) &&
+		(join->given->adopt || ha_settings_drop_addresses(&join->local, &join->wishes, ha_command_teller(), fault)) &&
 		(!join->given->adopt ||
 		 ha_settings_end_silence(&join->local, join->does[0] == 't', join->does[2] == 't', fault));
 	ha_settings_tell_overridden(&join->local, &join->wishes, ha_command_teller());

@@ -21,7 +21,6 @@
 #define TEXT_BYTES ((size_t) 4 * 1024 * 1024)
 #define ASK_US (10 * 1000 * HA_US_PER_MS)
 #define KEPT ".before-join"
-#define PRIVATE "haops_private.conf"
 #define OUR_ROLES " " HA_LOGIN_ROLE "," HA_LOGIN_ROLE_2 "," HA_LOGIN_BACKUP " "
 
 const char *const ha_shown_names[HA_SHOWN_COUNT] = {"postgresql.conf", "pg_hba.conf", "pg_ident.conf"};
@@ -153,7 +152,7 @@ read_includes(const char *text, const char *directory, HaTeller teller)
 		glob_t found = {0};
 
 		if (quote == NULL || strncasecmp(name.at, "include", strlen("include")) != 0 ||
-			strncmp(quote + 1, PRIVATE, strlen(PRIVATE)) == 0)
+			strncmp(quote + 1, HA_LOCAL_PRIVATE, strlen(HA_LOCAL_PRIVATE)) == 0)
 			continue;
 		if (glob(ha_path("%s%s%.*s%s", quote[1] == '/' ? "" : directory, quote[1] == '/' ? "" : "/",
 						 (int) strcspn(quote + 1, "'\n"), quote + 1, ha_conf_is(name, "include_dir") ? "/*.conf" : "")
@@ -193,7 +192,7 @@ without_missing_includes(char *text, const char *directory, HaTeller teller)
 			HaPath path = ha_path("%s%s%.*s", quote[1] == '/' ? "" : directory, quote[1] == '/' ? "" : "/",
 								  (int) strcspn(quote + 1, "'\n"), quote + 1);
 
-			if (!ha_files_exists(path.text) && strstr(path.text, PRIVATE) == NULL)
+			if (!ha_files_exists(path.text) && strstr(path.text, HA_LOCAL_PRIVATE) == NULL)
 			{
 				*to++ = '#';
 				teller.tell(teller.self, ha_path("not included: \"%s\" is not on this machine", path.text).text);
@@ -276,7 +275,7 @@ ha_bring_check(const HaLocalPlaces *places, HaFault *fault)
 static bool
 keep_private(char **text, const char *directory, HaTeller teller)
 {
-	static const char include[] = "include = '" PRIVATE "'\n";
+	static const char include[] = "include = '" HA_LOCAL_PRIVATE "'\n";
 	const char *rest = *text;
 	char *public = calloc(strlen(rest) + sizeof(include) + 1, 1);
 	char *private = calloc(strlen(rest) + 2, 1);
@@ -291,8 +290,9 @@ keep_private(char **text, const char *directory, HaTeller teller)
 
 		snprintf(to + strlen(to), (size_t) line.length + 2, "%.*s\n", line.length, line.at);
 	}
-	ok = ok && ha_files_write(ha_path("%s/" PRIVATE, directory).text, private, strlen(private), 0600);
-	teller.tell(teller.self, "what may hold a password stands in " PRIVATE ", for the leader keeps it private");
+	ok = ok && ha_files_write(ha_path("%s/" HA_LOCAL_PRIVATE, directory).text, private, strlen(private), 0600);
+	teller.tell(teller.self,
+				"what may hold a password stands in " HA_LOCAL_PRIVATE ", for the leader keeps it private");
 	free(private);
 	free(*text);
 	*text = public;

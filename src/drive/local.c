@@ -145,7 +145,9 @@ place_config(HaLocal *local)
 {
 	char path[PATH_MAX];
 	char *options = ha_files_path(path, local->data, "postmaster.opts") ? ha_files_read(path, 65536, NULL) : NULL;
-	char *file = options != NULL ? strstr(options, "config_file=/") : NULL;
+	char *file = options != NULL ?
+		strstr(options, strstr(options, "config-file=/") ? "config-file=/" : "config_file=/") :
+		NULL;
 	char *directory = options != NULL ? strstr(options, "\"-D\" \"/") : NULL;
 	char *named = file != NULL ? strchr(file, '/') : directory != NULL ? strchr(directory, '/') : NULL;
 	char value[HA_PGDATA_VALUE_SIZE];

@@ -16,6 +16,7 @@
 #define HA_LOCAL_STATE "pg_haops/pgsql_tmp"	   /* no copy made by PostgreSQL's programs contains it */
 #define HA_LOCAL_KEY "key"
 #define HA_LOCAL_OWNER "owner" /* in a state directory that lies elsewhere: the data directory that it is for */
+#define HA_LOCAL_PRIVATE "haops_private.conf" /* beside postgresql.conf: what may hold a password */
 #define HA_LOCAL_SERVER_CONF "server.conf"
 #define HA_LOCAL_NEEDS_CLONE \
 	"needs_clone"					 /* one line: why; the member does not ask for a rejoin as long as it is there */

@@ -54,6 +54,19 @@ extern bool ha_settings_check_hooks(const HaLocal *local, const HaSettingsWishes
  */
 extern void ha_settings_of_last_start(const HaLocal *local, char *lines, size_t size);
 
+/* Names them. */
+extern void ha_settings_tell_last_start(const HaLocal *local, HaTeller teller);
+
+/*
+ * False when that start had other files for its configuration or its logins than count now: initdb's may trust
+ * everybody. If the program `starts` the server, also when it would not open the same doors.
+ */
+extern bool
+ha_settings_check_last_start(const HaLocal *local, const HaSettingsWishes *wishes, bool starts, HaFault *fault);
+
+/* Was it given by --set? */
+extern bool ha_settings_is_wished(const HaSettingsWishes *wishes, const char *name);
+
 /* Would PostgreSQL take each of them? Needs no data directory. `programs` may be NULL. */
 extern bool ha_settings_try_wishes(const char *programs, const HaSettingsWishes *wishes, HaFault *fault);
 
@@ -69,6 +82,10 @@ extern void ha_settings_tell_overridden(const HaLocal *local, const HaSettingsWi
 /* The block in postgresql.conf. `control`: does it need wal_log_hints? */
 extern bool
 ha_settings_write(const HaLocal *local, const HaControl *control, const HaSettingsWishes *wishes, HaFault *fault);
+
+/* Of a copy that has the leader's listen_addresses: takes out those that this server could not listen on. */
+extern bool
+ha_settings_drop_addresses(const HaLocal *local, const HaSettingsWishes *wishes, HaTeller teller, HaFault *fault);
 
 /*
  * settings_move.c: a stopped member has a new address, or its directory a new place. Only the lines that name the old

@@ -119,52 +119,6 @@ ha_settings_check_hooks(const HaLocal *local, const HaSettingsWishes *wishes, Ha
 }
 
 void
-ha_settings_of_last_start(const HaLocal *local, char *lines, size_t size)
-{
-	char *options = read_conf(local->data, "postmaster.opts");
-	char *rest = options != NULL && strstr(options, " \"-b\"") == NULL ? options : NULL; /* not pg_upgrade's start */
-	bool announced = false;
-
-	lines[0] = '\0';
-	for (char *word; strsep(&rest, "\"") != NULL && (word = strsep(&rest, "\"")) != NULL;
-		 announced = strcmp(word, "-c") == 0)
-	{
-		char *name = announced ? word : strncmp(word, "--", 2) == 0 || strncmp(word, "-c", 2) == 0 ? word + 2 : NULL;
-		char *value = name != NULL ? strchr(name, '=') : NULL;
-
-		if (value == NULL)
-			continue;
-		*value++ = '\0';
-		for (char *c = name; *c != '\0'; c++)
-			*c = *c == '-' ? '_' : *c;
-		if (strstr(" config_file data_directory hba_file ident_file ", ha_path(" %s ", name).text) == NULL)
-			(void) ha_conffile_add(lines, size, name, value);
-	}
-	free(options);
-}
-
-static void
-tell_command_line(const HaLocal *local, HaTeller teller)
-{
-	char lines[4096];
-	char names[400] = "";
-	const char *rest = lines;
-
-	ha_settings_of_last_start(local, lines, sizeof(lines));
-	for (HaSpan line; ha_conf_next(&rest, &line);)
-		snprintf(names + strlen(names), sizeof(names) - strlen(names), " %.*s", ha_conf_name(line).length, line.at);
-	if (names[0] == '\0')
-		return;
-	teller.tell(teller.self, ha_path("its last start had on the command line:%s", names).text);
-	teller.tell(teller.self,
-				"move these into postgresql.conf: --start does not give them, other members do not get them, and "
-				"on the command line they override what pg_haops sets");
-	if (strstr(names, " shared_preload_libraries") != NULL)
-		teller.tell(teller.self,
-					"with shared_preload_libraries there, and no pg_haops in it, the server takes NO writes");
-}
-
-void
 ha_settings_tell_overridden(const HaLocal *local, const HaSettingsWishes *wishes, HaTeller teller)
 {
 	static const char *const later[][2] = {{HA_LEDGER_FILE, "the cluster has a value; use ALTER SYSTEM here"},
@@ -184,7 +138,7 @@ ha_settings_tell_overridden(const HaLocal *local, const HaSettingsWishes *wishes
 		}
 		free(text);
 	}
-	tell_command_line(local, teller);
+	ha_settings_tell_last_start(local, teller);
 }
 
 static bool

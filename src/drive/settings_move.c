@@ -5,6 +5,7 @@
 
 #include "drive/repository.h"
 #include "drive/settings.h"
+#include "io/address.h"
 #include "io/conffile.h"
 #include "ops/ledger.h"
 
@@ -47,10 +48,38 @@ set(const HaLocal *local, const char *name, const char *wanted, HaTeller teller,
 }
 
 bool
+ha_settings_drop_addresses(const HaLocal *local, const HaSettingsWishes *wishes, HaTeller teller, HaFault *fault)
+{
+	char value[HA_PGDATA_VALUE_SIZE];
+	char *rest = value;
+	HaPath wanted = {""};
+	bool drops = false;
+
+	if (ha_settings_is_wished(wishes, "listen_addresses"))
+		return true;
+	if (!ha_local_setting_if_known(local, "listen_addresses", value, fault))
+		return false;
+	for (const char *host; (host = strsep(&rest, ", ")) != NULL;)
+	{
+		bool foreign = strcmp(host, wishes->sql_host) != 0 && !ha_address_is_any(host) &&
+			ha_address_is_foreign(host, wishes->sql_port);
+
+		if (foreign)
+			teller.tell(teller.self, ha_path("left out of listen_addresses: %s, which is the leader's", host).text);
+		else if (host[0] != '\0')
+			wanted = ha_path("%s%s%s", wanted.text, wanted.text[0] != '\0' ? ", " : "", host);
+		drops |= foreign;
+	}
+	return !drops || set(local, "listen_addresses", wanted.text, teller, fault);
+}
+
+bool
 ha_settings_move_address(const HaLocal *local, const HaMember *old, const HaMember *self, HaTeller teller,
 						 HaFault *fault)
 {
 	char value[HA_PGDATA_VALUE_SIZE];
+	char host[HA_HOST_SIZE];
+	uint16_t port = 1;
 	HaPath wanted;
 
 	if (!ha_local_setting_if_known(local, "listen_addresses", value, fault))
@@ -63,7 +92,9 @@ ha_settings_move_address(const HaLocal *local, const HaMember *old, const HaMemb
 		!ha_local_setting_if_known(local, "pg_haops.web_address", value, fault))
 		return false;
 	if ((replace_host(value, old->sql_host, self->sql_host, &wanted) ||
-		 replace_host(value, old->peer_host, self->peer_host, &wanted)) &&
+		 replace_host(value, old->peer_host, self->peer_host, &wanted) ||
+		 (ha_address_split(value, host, &port) && strcmp(host, self->peer_host) != 0 &&
+		  ha_address_is_foreign(host, 0) && replace_host(value, host, self->sql_host, &wanted))) &&
 		!set(local, "pg_haops.web_address", wanted.text, teller, fault))
 		return false;
 	if (strcmp(ha_settings_network(local, value), "all") != 0)

@@ -196,7 +196,8 @@ drop_targets(const HaLocal *local, HaFault *fault)
 		 ha_conffile_unset(ha_path("%s/postgresql.auto.conf", local->data).text, targets, &count, fault));
 }
 
-/* Without the library, ALTER SYSTEM RESET does not know these names any more (15 and 16). */
+/* Without the library, ALTER SYSTEM RESET does not know these names any more (15 and 16), and everybody may SHOW them.
+ */
 static bool
 drop_altered(const char *path, HaFault *fault)
 {
@@ -257,7 +258,8 @@ ha_settings_remove(const HaLocal *local, HaFault *fault)
 		 ha_conffile_keep_line(path.text, "synchronous_standby_names = ''", fault));
 	return ok && close_hba(local, fault) && drop_targets(local, fault) &&
 		ha_conffile_unset(altered.text, libraries, &count, fault) &&
-		(!archives || ha_conffile_unset(altered.text, archiving, &count, fault)) && drop_altered(altered.text, fault);
+		(!archives || ha_conffile_unset(altered.text, archiving, &count, fault)) && drop_altered(altered.text, fault) &&
+		drop_altered(ha_path("%s/" HA_LOCAL_PRIVATE, local->config).text, fault);
 }
 
 /* Only that line: an earlier one of the same name is the DBA's, and counts again. */

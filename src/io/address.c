@@ -2,6 +2,7 @@
  * address.c: see address.h.
  */
 #include <arpa/inet.h>
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -62,6 +63,20 @@ ha_address_split(const char *text, char host[HA_HOST_SIZE], uint16_t *port)
 	memcpy(host, text, length);
 	host[length] = '\0';
 	return (colon == NULL || read_port(colon + 1, port)) && numeric(host);
+}
+
+bool
+ha_address_is_foreign(const char *host, uint16_t port)
+{
+	HaSocketAddress address;
+	int fd;
+
+	if (!numeric(host) || !ha_socket_address(host, port, &address))
+		return false;
+	fd = ha_socket_listen(&address);
+	if (fd >= 0)
+		ha_socket_close(fd);
+	return fd < 0 && (errno == EADDRNOTAVAIL || errno == EADDRINUSE);
 }
 
 bool

@@ -19,6 +19,9 @@ extern bool ha_address_split(const char *text, char host[HA_HOST_SIZE], uint16_t
  */
 extern bool ha_address_is_any(const char *host);
 
+/* Is it a numeric address on which this machine can't listen? With port 0: that it has not; else, or has in use. */
+extern bool ha_address_is_foreign(const char *host, uint16_t port);
+
 /*
  * True for an address that is routed on the public internet. Loopback, link-local, private, shared, multicast,
  * reserved and documentation addresses are not, nor is anything that wraps one of them (IPv4 in IPv6, NAT64, 6to4),

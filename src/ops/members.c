@@ -246,7 +246,7 @@ ha_members_remedy(uint32_t blocks)
 		return "it catches up when another member leads; if none is elected, run pg_haops failover --force on the "
 			   "member with the most WAL";
 	if (blocks & HA_BLOCK_MISCONFIGURED)
-		return "mend that there, and reload";
+		return "mend that there, and reload; restart it for a setting that needs that";
 	if (blocks & HA_BLOCK_NO_FOLLOWERS)
 		return "copy the lines of pg_haops from another member's, and reload";
 	if (blocks & HA_BLOCK_PAUSED_REPLAY)
@@ -258,8 +258,8 @@ ha_members_remedy(uint32_t blocks)
 	if (blocks & HA_BLOCK_SLOTS_FULL)
 		return "drop one of its slots with pg_drop_replication_slot(), or raise max_replication_slots";
 	if (blocks & HA_BLOCK_LACKS_SLOT)
-		return "let the consumers catch up, or drop their slots; it needs room in max_replication_slots, and the "
-			   "leader's max_slot_wal_keep_size";
+		return "pg_haops doctor names it: let its consumer catch up, or drop it; a copy needs room in "
+			   "max_replication_slots, and the leader's max_slot_wal_keep_size";
 	if (blocks & HA_BLOCK_HELD_UP)
 		return "it goes on when that ends: see haops.long_transactions there, and its max_standby_archive_delay";
 	if (blocks & HA_BLOCK_NO_WAL)

@@ -160,10 +160,10 @@ refuse_old_login(const char *role)
 static void
 refuse_unproven(const Port *port)
 {
-	if (!ha_logins_proves_key(port->hba->auth_method) || !port->ssl_in_use)
+	if (!ha_logins_proves_key(port->hba->auth_method))
 		ereport(FATAL,
 				(errcode(ERRCODE_INVALID_AUTHORIZATION_SPECIFICATION),
-				 errmsg("the role \"%s\" logs in only by its password, over TLS", port->user_name),
+				 errmsg("the role \"%s\" logs in only by its password", port->user_name),
 				 errhint("Let the lines of pg_haops be the first ones of pg_hba.conf.")));
 }
 

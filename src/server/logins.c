@@ -9,6 +9,7 @@
 
 #include "access/xact.h"
 #include "commands/dbcommands.h"
+#include "io/address.h"
 #include "io/certificate.h"
 #include "io/login.h"
 #include "libpq/crypt.h"
@@ -260,7 +261,7 @@ is_enough(UserAuth there, UserAuth here)
 	return here == there || here == uaTrust || (has_password && (here == uaMD5 || here == uaPassword));
 }
 
-/* "*" and names count as one. */
+/* "*" and names count as one; an address that PostgreSQL has skipped with a warning does not. */
 static bool
 has_side_door(void)
 {
@@ -268,7 +269,7 @@ has_side_door(void)
 	bool found = !SplitGUCList(pstrdup(GetConfigOption("listen_addresses", false, false)), ',', &words);
 
 	for (int i = 0; !found && i < list_length(words); i++)
-		found = is_side_door(list_nth(words, i));
+		found = is_side_door(list_nth(words, i)) && !ha_address_is_foreign(list_nth(words, i), 0);
 	return found;
 }
 

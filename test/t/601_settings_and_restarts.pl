@@ -5,7 +5,7 @@ use warnings;
 use Test::More;
 use HaBackup;
 
-my $cluster = HaOps->new(nodes => 3, options => $HaBackup::QUICK);
+my $cluster = HaOps->new(nodes => 3, options => "$HaBackup::QUICK\nhot_standby = on");
 my $dir = $cluster->dir;
 my @all = qw(n1 n2 n3);
 
@@ -108,6 +108,7 @@ for my $limit (150, 60)
 }
 kill 'KILL', -$load;
 waitpid $load, 0;
+is($cluster->sql($cluster->leader, 'SELECT name FROM haops.settings_pending'), '', 'and nothing is said to wait');
 my $broken = () = HaBackup::read_file("$dir/ends") =~ /Run was aborted/g;
 my $acked = () = join('', map { HaBackup::read_file($_) } glob "$dir/acked*") =~ /\n/g;
 note "pgbench: $acked transactions; its connection broke $broken times, in 2 switchovers";

@@ -73,7 +73,10 @@ kill 'CONT', $cluster->postmaster('n2');
 until_told(qr/^ready/m, 'and goes on');
 
 $cluster->sql('n1', "ALTER SYSTEM SET listen_addresses = '127.0.0.1, 127.0.0.21'");
+$cluster->sql('n2', "ALTER SYSTEM SET listen_addresses = '127.0.0.1, 192.0.2.21'");    # which it has not
 told('pause');
+$cluster->stop('n2');
+$cluster->start('n2');
 $cluster->stop('n1');
 $cluster->start('n1');
 told('resume');

@@ -39,5 +39,5 @@ alter('n1', 'RESET port');
 $cluster->until_true(sub { $cluster->sql('n1', 'SHOW pg_haops.web_address') }, 'n1 has health checks');
 my $said = told(qw(doctor --quiet));
 like($said, qr/nobody reads now: patroni_node2$/m, 'a slot that was left behind');
-like($said, qr/n2 answers no health checks, as n1 does/, 'a standby that no proxy would find');
+like($said, qr/n2 answers no health checks, unlike n1/, 'a standby that no proxy would find');
 done_testing();

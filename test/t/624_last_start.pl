@@ -1,0 +1,50 @@
+# A server does not become a member with other login rules than it ran with, and uninstall exposes no command.
+use strict;
+use warnings;
+use Test::More;
+use HaBackup;
+
+my $cluster = HaOps->plain;
+my ($dir, $data) = ($cluster->dir, $cluster->data('n1'));
+
+sub told { return join ' ', $cluster->run('pg_haops', @_, '--data', $data) }
+
+sub created_after
+{
+	my ($options, @more) = @_;
+	$cluster->run_ok('pg_ctl', '-D', $data, '-l', "$dir/once.log", '-o', $options, 'start');
+	$cluster->run_ok('pg_ctl', '-D', $data, 'stop');
+	return told(qw(create --cluster c --name n1 --address), $cluster->place('n1', 'port'), '--peer',
+		$cluster->place('n1', 'peer'), @more);
+}
+
+$cluster->stop('n1');
+mkdir "$dir/etc" or die $!;
+$cluster->run_ok('cp', "$data/pg_hba.conf", "$data/postgresql.conf", "$dir/etc");
+like(created_after("-c hba_file=$dir/etc/pg_hba.conf"), qr/^1 .*last start had hba_file/s, 'another pg_hba.conf');
+like(created_after("--config-file=$dir/etc/postgresql.conf"), qr/^1 .*last start had config_file/s, 'other settings');
+like(created_after("-k $dir/etc", '--start'), qr/^1 .*last start had unix_socket_directories/s, 'another socket');
+
+HaBackup::write_file("$data/haops_private.conf", "pg_haops.on_promote = 'true secret'\nwork_mem = 5MB\n");
+HaBackup::write_file("$data/mine.conf", "pg_haops.on_demote = 'true'\n");
+$cluster->run_ok('sed', '-i', '-e', "1i include 'haops_private.conf'", '-e', "1i include 'mine.conf'",
+	"$data/postgresql.conf");
+like(created_after("-k $dir/etc -c hba_file=$data/pg_hba.conf"), qr/^0 .*command line: unix_socket_directories/s,
+	'who starts it himself is told');
+$cluster->start('n1');
+$cluster->until_writable;
+$cluster->run_ok('sed', '-i', "s/^listen_addresses.*/listen_addresses = '127.0.0.1, 192.0.2.21'/",
+	"$data/postgresql.conf");
+$cluster->add_node('n2');
+like(join(' ', $cluster->run(qw(pg_haops join --name n2 --data), "$dir/n2", '--key', $cluster->key,
+			'--through', $cluster->place('n1', 'peer'), '--address', $cluster->place('n2', 'port'),
+			'--peer', $cluster->place('n2', 'peer'))),
+	qr/^0 .*listen_addresses is '127.0.0.1' now/s, "a copy does not keep the leader's addresses");
+told(qw(leave --member n2));
+$cluster->stop('n1');
+my $said = told('uninstall');
+like($said, qr/^0 .*take pg_haops.on_demote out/s, "uninstall names a command that the DBA's files keep");
+is(HaBackup::read_file("$data/haops_private.conf") =~ s/^#.*\n//mgr, "work_mem = 5MB\n", 'and cleans its own');
+
+undef $cluster;
+done_testing();
