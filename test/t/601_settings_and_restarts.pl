@@ -108,7 +108,8 @@ for my $limit (150, 60)
 }
 kill 'KILL', -$load;
 waitpid $load, 0;
-is($cluster->sql($cluster->leader, 'SELECT name FROM haops.settings_pending'), '', 'and nothing is said to wait');
+is($cluster->sql($cluster->leader, 'BEGIN; CREATE EXTENSION pg_haops; TABLE haops.settings_pending; ROLLBACK'),
+	'', 'and nothing is said to wait');
 my $broken = () = HaBackup::read_file("$dir/ends") =~ /Run was aborted/g;
 my $acked = () = join('', map { HaBackup::read_file($_) } glob "$dir/acked*") =~ /\n/g;
 note "pgbench: $acked transactions; its connection broke $broken times, in 2 switchovers";
