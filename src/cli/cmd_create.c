@@ -253,7 +253,8 @@ check_data(Plan *plan, HaFault *fault)
 						   fault)) &&
 		ha_settings_check_last_start(local, &plan->wishes, given.start, fault) &&
 		ha_settings_check(local, true, fault) && check_losses(plan, fault) &&
-		ha_settings_check_hooks(local, &plan->wishes, fault);
+		ha_settings_check_hooks(local, &plan->wishes, fault) &&
+		(given.initdb || ha_settings_check_address(local, &plan->wishes, ha_command_teller(), fault));
 }
 
 /* Without a port in --address it is the configuration's. */

@@ -380,7 +380,9 @@ roll(HaFault *fault)
 	for (uint32_t i = 0; i < config.member_count; i++)
 	{
 		if (raised(&config.member[i])[0] != '\0')
-			return ha_fault(fault, "pg_haops config diff shows whether the leader has the lower value, too",
+			return ha_fault(fault,
+							"pg_haops config diff shows whether the leader has the lower value, too; "
+							"a value on a server's command line counts more than any file",
 							"%s still runs with a higher %s than is configured", config.member[i].name,
 							raised(&config.member[i]));
 		if ((config.member[i].flags & HA_MEMBER_DATA) != 0 &&

@@ -238,7 +238,8 @@ uninstall(HaFault *fault)
 				  "standby; give it a primary_conninfo, or promote it");
 	tell_exposed(&local);
 	if (strcmp(library, "pg_haops") == 0)
-		printf("its archive_command stands in postgresql.auto.conf now, which counts more than postgresql.conf\n");
+		printf("its archive_command stands in postgresql.auto.conf now, which counts more than postgresql.conf;\n"
+			   "every role can SHOW it, so keep passwords out of it\n");
 	if (web[0] != '\0')
 		printf("it answers no health checks any more: a proxy that asks for them sends it no client\n");
 	if (!local.state_inside)

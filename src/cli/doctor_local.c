@@ -190,7 +190,8 @@ check_archiving(const HaReach *reach, HaFindings *findings)
 		return;
 	if (strcmp(library, "pg_haops") != 0)
 		ha_findings_add(findings, HA_FINDING_WARN,
-						"set archive_library = 'pg_haops', and move archive_command to pg_haops.archive_command",
+						"set archive_library = 'pg_haops', and move archive_command to pg_haops.archive_command, "
+						"in each member's postgresql.conf",
 						"WAL is archived without a look at the lease");
 	else if (!ha_pgdata_setting(reach->local.programs, reach->local.config, "pg_haops.archive_command", command,
 								&(HaFault){0}) ||

@@ -111,6 +111,7 @@ look(HaJoin *join, HaFault *fault)
 		join->wishes.cluster = join->cluster;
 	if (join->given->adopt)
 		return ha_settings_check_last_start(&join->local, &join->wishes, join->given->start, fault) &&
+			ha_settings_check_address(&join->local, &join->wishes, ha_command_teller(), fault) &&
 			ha_newcomer_can_be_adopted(&join->local, &join->leader, clone.key, join->member.priority > 0,
 									   &join->control, fault) &&
 			ha_bring_ask(clone.key, clone.leader, HA_SETTINGS_DOES_SQL, join->does, sizeof(join->does), fault);
@@ -228,6 +229,16 @@ mark_adopted(const HaJoin *join, HaFault *fault)
 }
 
 static bool
+drop_addresses(HaJoin *join, HaFault *fault)
+{
+	char of_leader[HA_PGDATA_VALUE_SIZE];
+
+	return ha_bring_ask(&join->contact.key, ha_config_member(&join->leader.config, join->leader.id),
+						"SHOW listen_addresses", of_leader, sizeof(of_leader), fault) &&
+		ha_settings_drop_addresses(&join->local, &join->wishes, of_leader, ha_command_teller(), fault);
+}
+
+static bool
 write_all(HaJoin *join, HaFault *fault)
 {
 	const HaAlike alike = {&join->contact.key, &join->leader, &join->member, &join->local, ha_command_teller()};
@@ -243,7 +254,7 @@ write_all(HaJoin *join, HaFault *fault)
 		ha_alike_channels(&alike, fault) &&
 		(join->given->adopt || ha_alike_sockets(&alike, &join->shown, &join->wishes, fault)) &&
 		ha_settings_write(&join->local, &join->control, &join->wishes, fault) &&
-		(join->given->adopt || ha_settings_drop_addresses(&join->local, &join->wishes, ha_command_teller(), fault)) &&
+		(join->given->adopt || drop_addresses(join, fault)) &&
 		(!join->given->adopt ||
 		 ha_settings_end_silence(&join->local, join->does[0] == 't', join->does[2] == 't', fault));
 	ha_settings_tell_overridden(&join->local, &join->wishes, ha_command_teller());

@@ -11,7 +11,8 @@
 bool
 ha_newcomer_clashes(const HaMember *member, const HaMember *other, HaFault *fault)
 {
-	static const char hint[] = "give another one; if that member is lost, pg_haops replace takes its place";
+	static const char hint[] = "give another one; pg_haops replace takes the place of a lost member, "
+							   "and leave --member removes one that a broken join has left";
 	char slot[HA_NAME_SIZE + 16];
 	char other_slot[HA_NAME_SIZE + 16];
 

@@ -172,6 +172,11 @@ drop_if_unlisted(const char *link, const char *place, void *self)
 bool
 ha_places_settle_copy(HaClone *clone, HaFault *fault)
 {
+	struct stat about;
+
+	/* pg_basebackup leaves the mode of a directory that was there, and PostgreSQL takes only two. */
+	if (stat(clone->target, &about) == 0 && (about.st_mode & S_IRWXO) != 0)
+		(void) chmod(clone->target, 0700);
 	return for_each(clone->target, drop_if_unlisted, clone, fault) && ha_places_are_there(clone->target, fault) &&
 		ha_stamps_keep(clone->target, clone->major, HA_STAMPS_FILL, fault);
 }

@@ -78,7 +78,7 @@ check_auto_conf(const HaLocal *local, HaFault *fault)
 	}
 	free(text);
 	return names[0] == '\0' ||
-		ha_fault(fault, "move those lines to the end of postgresql.conf, which keeps their values",
+		ha_fault(fault, "delete primary_conninfo and primary_slot_name; move others to the end of postgresql.conf",
 				 "\"%s/postgresql.auto.conf\" sets %swhich the cluster must rule", local->data, names);
 }
 

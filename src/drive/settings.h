@@ -83,9 +83,16 @@ extern void ha_settings_tell_overridden(const HaLocal *local, const HaSettingsWi
 extern bool
 ha_settings_write(const HaLocal *local, const HaControl *control, const HaSettingsWishes *wishes, HaFault *fault);
 
-/* Of a copy that has the leader's listen_addresses: takes out those that this server could not listen on. */
+/* Of a server that is there: says that it is to listen on its address; false when that wakes a line with trust. */
 extern bool
-ha_settings_drop_addresses(const HaLocal *local, const HaSettingsWishes *wishes, HaTeller teller, HaFault *fault);
+ha_settings_check_address(const HaLocal *local, const HaSettingsWishes *wishes, HaTeller teller, HaFault *fault);
+
+/*
+ * Of a copy: takes out of listen_addresses what this server could not listen on, and what would wake a line with trust
+ * that the leader's value keeps asleep.
+ */
+extern bool ha_settings_drop_addresses(const HaLocal *local, const HaSettingsWishes *wishes, const char *of_leader,
+									   HaTeller teller, HaFault *fault);
 
 /*
  * settings_move.c: a stopped member has a new address, or its directory a new place. Only the lines that name the old

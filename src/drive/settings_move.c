@@ -1,13 +1,18 @@
 /*
- * settings_move.c: of settings.h, what a new address or a new directory changes.
+ * settings_move.c: of settings.h, where a server listens, and what a new address or a new directory changes.
  */
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "drive/repository.h"
 #include "drive/settings.h"
 #include "io/address.h"
 #include "io/conffile.h"
+#include "io/files.h"
 #include "ops/ledger.h"
+
+#define HBA_BYTES_MAX ((size_t) 4 * 1024 * 1024)
 
 /* In a list of hosts, or in HOST:PORT. The loopback address stays with the machine. False when it is not there. */
 static bool
@@ -47,8 +52,79 @@ set(const HaLocal *local, const char *name, const char *wanted, HaTeller teller,
 	return true;
 }
 
+static bool
+is_loopback(const char *host)
+{
+	return strncmp(host, "127.", 4) == 0 || strcmp(host, "::1") == 0 || strncmp(host, "::1/", 4) == 0 ||
+		strcmp(host, "localhost") == 0 || strcmp(host, "samehost") == 0;
+}
+
+/* The first line of pg_hba.conf that lets somebody in by TCP without a proof; 0 = none. */
+static int
+trusting_line(const HaLocal *local, bool loopback_too)
+{
+	char *text = ha_files_read(ha_path("%s/pg_hba.conf", local->config).text, HBA_BYTES_MAX, NULL);
+	char *rest = text;
+	int found = 0;
+	int number = 1;
+
+	for (char *line; found == 0 && (line = strsep(&rest, "\n")) != NULL; number++)
+	{
+		char type[16], address[64], fifth[64], sixth[64] = "";
+
+		line[strcspn(line, "#")] = '\0';
+		if (sscanf(line, "%15s %*s %*s %63s %63s %63s", type, address, fifth, sixth) >= 3 &&
+			strncmp(type, "host", 4) == 0 && (strcmp(fifth, "trust") == 0 || strcmp(sixth, "trust") == 0) &&
+			(loopback_too || !is_loopback(address)))
+			found = number;
+	}
+	free(text);
+	return found;
+}
+
 bool
-ha_settings_drop_addresses(const HaLocal *local, const HaSettingsWishes *wishes, HaTeller teller, HaFault *fault)
+ha_settings_check_address(const HaLocal *local, const HaSettingsWishes *wishes, HaTeller teller, HaFault *fault)
+{
+	char value[HA_PGDATA_VALUE_SIZE];
+	int line;
+
+	if (ha_settings_is_wished(wishes, "listen_addresses"))
+		return true;
+	if (!ha_local_setting_if_known(local, "listen_addresses", value, fault))
+		return false;
+	if (ha_conf_listens_on(value, wishes->sql_host))
+		return true;
+	line = trusting_line(local,
+						 value[0] == '\0' ||
+							 (is_loopback(wishes->sql_host) && !ha_conf_listens_on(value, "127.0.0.1")));
+	if (line != 0)
+		return ha_fault(
+			fault, "change that line; if it is meant, add the address to listen_addresses yourself",
+			"members need it to listen on %s, and line %d of pg_hba.conf would let people in there without a password",
+			wishes->sql_host, line);
+	teller
+		.tell(teller.self,
+			  ha_path("listen_addresses gets %s, too: pg_hba.conf decides who comes in there", wishes->sql_host).text);
+	return true;
+}
+
+/* NULL when it stays. */
+static const char *
+why_dropped(const HaLocal *local, const HaSettingsWishes *wishes, const char *host, const char *of_leader)
+{
+	bool any = strcmp(host, "*") == 0 || ha_address_is_any(host);
+
+	if (strcmp(host, wishes->sql_host) == 0 || ha_conf_listens_on(of_leader, "0.0.0.0"))
+		return NULL;
+	if ((any || is_loopback(host)) && trusting_line(local, !ha_conf_listens_on(of_leader, "127.0.0.1")) != 0 &&
+		(any || !ha_conf_listens_on(of_leader, "127.0.0.1")))
+		return "the leader does not listen there, and its pg_hba.conf has a line with trust";
+	return !any && ha_address_is_foreign(host, wishes->sql_port) ? "this server can't listen there" : NULL;
+}
+
+bool
+ha_settings_drop_addresses(const HaLocal *local, const HaSettingsWishes *wishes, const char *of_leader, HaTeller teller,
+						   HaFault *fault)
 {
 	char value[HA_PGDATA_VALUE_SIZE];
 	char *rest = value;
@@ -61,15 +137,16 @@ ha_settings_drop_addresses(const HaLocal *local, const HaSettingsWishes *wishes,
 		return false;
 	for (const char *host; (host = strsep(&rest, ", ")) != NULL;)
 	{
-		bool foreign = strcmp(host, wishes->sql_host) != 0 && !ha_address_is_any(host) &&
-			ha_address_is_foreign(host, wishes->sql_port);
+		const char *why = host[0] != '\0' ? why_dropped(local, wishes, host, of_leader) : NULL;
 
-		if (foreign)
-			teller.tell(teller.self, ha_path("left out of listen_addresses: %s, which is the leader's", host).text);
+		if (why != NULL)
+			teller.tell(teller.self, ha_path("left out of listen_addresses: %s, for %s", host, why).text);
 		else if (host[0] != '\0')
 			wanted = ha_path("%s%s%s", wanted.text, wanted.text[0] != '\0' ? ", " : "", host);
-		drops |= foreign;
+		drops |= why != NULL;
 	}
+	if (!ha_conf_listens_on(wanted.text, wishes->sql_host))
+		wanted = ha_path("%s%s%s", wanted.text, wanted.text[0] != '\0' ? ", " : "", wishes->sql_host);
 	return !drops || set(local, "listen_addresses", wanted.text, teller, fault);
 }
 

@@ -32,8 +32,6 @@
 #include "utils/timestamp.h"
 #include "wire/receiver.h"
 
-#define MEMBERS_CONNECTIONS 3
-
 static ClientAuthentication_hook_type prev_authentication = NULL;
 
 /*
@@ -130,7 +128,7 @@ keep_senders_for_members(void)
 static void
 keep_connections_for_members(const char *user)
 {
-	const int kept = ha_reserved_connections() + MEMBERS_CONNECTIONS;
+	const int kept = ha_reserved_connections() + HA_SESSIONS_FOR_MEMBERS;
 
 	if (MaxConnections > 4 * kept && !ha_has_free_procs(kept) && !superuser_arg(get_role_oid(user, true)))
 		ereport(FATAL,

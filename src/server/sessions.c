@@ -269,6 +269,40 @@ ha_sessions_end_all(HaUs waited_us)
 
 /* ---- Of the maintenance worker ---- */
 
+/* Of the sessions that were told to be read-only, those that read at this moment, or the others; how many. */
+static int
+end_readers(bool reading)
+{
+	int count = 0;
+
+	for (int i = 0; i < MaxBackends; i++)
+	{
+		volatile PGPROC *proc = &ProcGlobal->allProcs[i];
+		uint32 session = pg_atomic_read_u32(&ha_shmem->in_flight[i].session);
+
+		if ((session & (TOLD | SPARED)) == TOLD && TransactionIdIsValid(proc->xmin) == reading &&
+			!TransactionIdIsValid(proc->xid) && kill(-(pid_t) (session & ~TOLD), SIGTERM) == 0)
+			count++;
+	}
+	return count;
+}
+
+/* The readers of a standby stay over its promotion, and would keep the writers out. */
+static void
+make_room(void)
+{
+	int wanted = MaxConnections / 10;
+	int count;
+
+	if (ha_has_free_procs(ha_reserved_connections() + HA_SESSIONS_FOR_MEMBERS + wanted))
+		return;
+	count = end_readers(false);
+	count += count < wanted ? end_readers(true) : 0;
+	if (count > 0)
+		ereport(LOG, errmsg("pg_haops: %d sessions that began read-only are ended to make room for writers", count),
+				errdetail("This server takes writes now, and nine tenths of its connections were used."));
+}
+
 /* What clients were told on a standby, or without the lease, is over once this server takes writes. */
 static void
 forget_told(void)
@@ -296,7 +330,10 @@ ha_sessions_look(void)
 	if (!is_fenced())
 	{
 		if (ha_gate_look(&view) == HA_GATE_OPEN)
+		{
+			make_room();
 			forget_told();
+		}
 		since_us = 0;
 		ended = false;
 		return false;

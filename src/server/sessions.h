@@ -6,12 +6,15 @@
  * keep them for as long as the partition lasts; so would a deposed one that can't restart. So while a primary takes no
  * writes, and is not about to, default_transaction_read_only and transaction_read_only are shown as on, in the greeting
  * and by SHOW. No setting is changed: when the lease is back the session writes like any other. As soon as there may be
- * another leader, the sessions from before are ended.
+ * another leader, the sessions from before are ended. A server that begins to take writes while it is nearly full ends
+ * the sessions that it has told so.
  */
 #ifndef HA_SERVER_SESSIONS_H
 #define HA_SERVER_SESSIONS_H
 
 #include "core/node.h"
+
+#define HA_SESSIONS_FOR_MEMBERS 3 /* connections that ordinary roles do not get, beside PostgreSQL's reserved ones */
 
 /*
  * Of a backend whose client was let in, before it is greeted. Not for members: what pg_rewind reads, it reads from a

@@ -25,6 +25,10 @@ like(created_after("-c hba_file=$dir/etc/pg_hba.conf"), qr/^1 .*last start had h
 like(created_after("--config-file=$dir/etc/postgresql.conf"), qr/^1 .*last start had config_file/s, 'other settings');
 like(created_after("-k $dir/etc", '--start'), qr/^1 .*last start had unix_socket_directories/s, 'another socket');
 
+$cluster->run_ok('sed', '-i', '1i host all all 0.0.0.0/0 trust', "$data/pg_hba.conf");
+like(told(qw(create --dry-run --cluster c --name n1 --address 127.0.0.21 --peer), $cluster->place('n1', 'peer')),
+	qr/^1 .*line 1 of pg_hba.conf would let people in/s, 'a new address wakes no line with trust');
+
 HaBackup::write_file("$data/haops_private.conf", "pg_haops.on_promote = 'true secret'\nwork_mem = 5MB\n");
 HaBackup::write_file("$data/mine.conf", "pg_haops.on_demote = 'true'\n");
 $cluster->run_ok('sed', '-i', '-e', "1i include 'haops_private.conf'", '-e', "1i include 'mine.conf'",
@@ -33,13 +37,16 @@ like(created_after("-k $dir/etc -c hba_file=$data/pg_hba.conf"), qr/^0 .*command
 	'who starts it himself is told');
 $cluster->start('n1');
 $cluster->until_writable;
-$cluster->run_ok('sed', '-i', "s/^listen_addresses.*/listen_addresses = '127.0.0.1, 192.0.2.21'/",
+$cluster->run_ok('sed', '-i', "s/^listen_addresses.*/listen_addresses = '127.0.0.1, 192.0.2.21, ::'/",
 	"$data/postgresql.conf");
 $cluster->add_node('n2');
+mkdir "$dir/n2";
+chmod 0755, "$dir/n2";
 like(join(' ', $cluster->run(qw(pg_haops join --name n2 --data), "$dir/n2", '--key', $cluster->key,
 			'--through', $cluster->place('n1', 'peer'), '--address', $cluster->place('n2', 'port'),
 			'--peer', $cluster->place('n2', 'peer'))),
 	qr/^0 .*listen_addresses is '127.0.0.1' now/s, "a copy does not keep the leader's addresses");
+is((stat "$dir/n2")[2] & 0777, 0700, 'and has a mode that PostgreSQL takes');
 told(qw(leave --member n2));
 $cluster->stop('n1');
 my $said = told('uninstall');
