@@ -8,3 +8,7 @@ GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA haops_internal TO h
 GRANT INSERT, UPDATE, DELETE ON haops.alert_evaluation, haops.alert_notification, haops.alert_silence TO haops_worker;
 GRANT USAGE ON ALL SEQUENCES IN SCHEMA haops, haops_internal TO haops_worker;
 GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA haops_internal TO haops_worker;
+
+-- pg_dump reads the rules and the silences, and the owner of a database must still be able to dump it.
+GRANT USAGE ON SCHEMA haops TO pg_database_owner;
+GRANT SELECT ON haops.alert_rule, haops.alert_silence, haops.alert_silence_id_seq TO pg_database_owner, pg_monitor;

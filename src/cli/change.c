@@ -117,8 +117,8 @@ tell_hindrances(const HaChange *change, const HaMember *member, const char *chan
 		bool altered = own.length > 0 && memmem(own.at, (size_t) own.length, ".auto.conf", 10) != NULL;
 
 		if (altered)
-			printf("%s keeps its own %.*s: run ALTER SYSTEM RESET there%s\n", member->name, ha_conf_name(line).length,
-				   line.at,
+			printf("%s keeps its own %.*s: run ALTER SYSTEM RESET there, and reload%s\n", member->name,
+				   ha_conf_name(line).length, line.at,
 				   ha_conf_is(ha_conf_name(line), "archive_mode") ?
 					   "; but a restored copy first needs an archive of its own" :
 					   "");

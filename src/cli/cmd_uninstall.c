@@ -248,7 +248,8 @@ uninstall(HaFault *fault)
 		printf("the key stays in \"%s\": remove it, unless another member here uses it\n", local.key_file);
 	if (last)
 		printf("where the extension was created, DROP EXTENSION pg_haops removes the views;\n"
-			   "DROP ROLE haops_alerts, haops_operator, haops_worker then removes its roles\n");
+			   "DROP ROLE haops_alerts, haops_operator, haops_worker then removes its roles;\n"
+			   "so for haops_backup, if it was left for its rights in another database\n");
 	else
 		tell_leftovers(&local);
 	return true;

@@ -296,7 +296,9 @@ check_supervisor(const HaReach *reach, HaFindings *findings)
 						"process %d has outlived the server of this member: it can't be started", (int) left);
 	}
 	else if (!postmaster.alive)
-		ha_findings_add(findings, HA_FINDING_BAD, "start it", "the server of this member does not run");
+		ha_findings_add(findings, HA_FINDING_BAD,
+						"start it; if it has ended by itself, or does not start, its log says why",
+						"the server of this member does not run");
 	else if (!find_unit(postmaster.pid, &unit) || access(argv[0], X_OK) != 0 || !ha_process_run(&job, &end))
 		ha_findings_add(findings, HA_FINDING_WARN,
 						"let systemd (Restart=on-failure) or a container's restart policy do it",

@@ -16,6 +16,9 @@
 #define WEB_ADDRESS "pg_haops.web_address"
 #define DIRECTORIES "unix_socket_directories"
 #define PERMISSIONS "unix_socket_permissions"
+#define GUARDS_SQL \
+	"SELECT name FROM pg_settings WHERE name ~ '^pg_haops[.]web_(password_file|cert_file|parts)$'" \
+	" AND setting <> boot_val"
 #define CHANNELS_BYTES ((size_t) 1024 * 1024)
 #define CHANNELS_SQL \
 	"SELECT f, encode(pg_read_binary_file('" HA_LOCAL_STATE "/channels/' || f), 'hex')" \
@@ -65,6 +68,28 @@ own_host(const HaAlike *alike, const char *host)
 	return ha_address_is_any(host) || strcmp(host, "127.0.0.1") == 0 || strcmp(host, "::1") == 0 ? host : NULL;
 }
 
+/* The first setting that protects the leader's port, and that this server has not; empty = none. */
+static bool
+find_lacking_guard(const HaAlike *alike, const HaSettingsWishes *wishes, HaPath *lacking, HaFault *fault)
+{
+	char names[256];
+	char *rest = names;
+
+	*lacking = (HaPath){""};
+	if (!ask(alike, GUARDS_SQL, names, sizeof(names), fault))
+		return false;
+	for (const char *name; lacking->text[0] == '\0' && (name = strsep(&rest, "\n")) != NULL && name[0] != '\0';)
+	{
+		char own[HA_PGDATA_VALUE_SIZE];
+
+		if (!ha_local_setting_if_known(alike->local, name, own, fault))
+			return false;
+		if (own[0] == '\0' && wish_for(wishes, name) == NULL)
+			*lacking = ha_path("%s", name);
+	}
+	return true;
+}
+
 bool
 ha_alike_web(const HaAlike *alike, HaSettingsWishes *wishes, HaFault *fault)
 {
@@ -73,6 +98,7 @@ ha_alike_web(const HaAlike *alike, HaSettingsWishes *wishes, HaFault *fault)
 	char own[HA_PGDATA_VALUE_SIZE];
 	char host[HA_HOST_SIZE];
 	const char *mine;
+	HaPath lacking;
 	uint16_t port = 0;
 
 	if (wishes->web[0] != '\0' || wish_for(wishes, WEB_ADDRESS) != NULL)
@@ -81,8 +107,15 @@ ha_alike_web(const HaAlike *alike, HaSettingsWishes *wishes, HaFault *fault)
 		return false;
 	if (!ha_address_split(leaders, host, &port))
 		return true;
-	if (!ha_local_setting_if_known(alike->local, WEB_ADDRESS, own, fault))
+	if (!ha_local_setting_if_known(alike->local, WEB_ADDRESS, own, fault) ||
+		!find_lacking_guard(alike, wishes, &lacking, fault))
 		return false;
+	if (own[0] == '\0' && lacking.text[0] != '\0')
+	{
+		tell(alike,
+			 ha_path("NO health checks and metrics here: set %s as on the leader, then " WEB_ADDRESS, lacking.text));
+		return true;
+	}
 	mine = own_host(alike, host);
 	if (own[0] != '\0' && strcmp(own, leaders) != 0)
 		snprintf(web, sizeof(web), "%.*s", (int) sizeof(web) - 1, own);

@@ -78,7 +78,10 @@ check_auto_conf(const HaLocal *local, HaFault *fault)
 	}
 	free(text);
 	return names[0] == '\0' ||
-		ha_fault(fault, "delete primary_conninfo and primary_slot_name; move others to the end of postgresql.conf",
+		ha_fault(fault,
+				 strstr(names, "primary_") != NULL ?
+					 "delete the lines primary_..., and move others to the end of postgresql.conf" :
+					 "move those lines to the end of postgresql.conf, which keeps their values",
 				 "\"%s/postgresql.auto.conf\" sets %swhich the cluster must rule", local->data, names);
 }
 

@@ -59,24 +59,45 @@ is_loopback(const char *host)
 		strcmp(host, "localhost") == 0 || strcmp(host, "samehost") == 0;
 }
 
+/* By its words, wherever they stand: lists may have blanks. An ident server is believed, whoever runs it. */
+static bool
+trusts(char *rule, bool loopback_too)
+{
+	bool by_tcp = strncmp(rule + strspn(rule, " \t\""), "host", 4) == 0;
+	bool unproven = false;
+	bool loopback = false;
+	bool ident = false;
+
+	for (const char *word; (word = strsep(&rule, " \t\r,\"")) != NULL;)
+	{
+		unproven |= strcmp(word, "trust") == 0;
+		ident |= strcmp(word, "ident") == 0;
+		loopback |= is_loopback(word);
+	}
+	return by_tcp && (loopback ? unproven && loopback_too : unproven || ident);
+}
+
 /* The first line of pg_hba.conf that lets somebody in by TCP without a proof; 0 = none. */
 static int
 trusting_line(const HaLocal *local, bool loopback_too)
 {
 	char *text = ha_files_read(ha_path("%s/pg_hba.conf", local->config).text, HBA_BYTES_MAX, NULL);
+	HaPath rule = {""};
 	char *rest = text;
 	int found = 0;
 	int number = 1;
 
 	for (char *line; found == 0 && (line = strsep(&rest, "\n")) != NULL; number++)
 	{
-		char type[16], address[64], fifth[64], sixth[64] = "";
+		size_t length = strcspn(line, "\r");
+		bool goes_on = length > 0 && line[length - 1] == '\\';
 
-		line[strcspn(line, "#")] = '\0';
-		if (sscanf(line, "%15s %*s %*s %63s %63s %63s", type, address, fifth, sixth) >= 3 &&
-			strncmp(type, "host", 4) == 0 && (strcmp(fifth, "trust") == 0 || strcmp(sixth, "trust") == 0) &&
-			(loopback_too || !is_loopback(address)))
-			found = number;
+		rule = ha_path("%s%.*s", rule.text, (int) length - goes_on, line);
+		if (goes_on)
+			continue;
+		rule.text[strcspn(rule.text, "#")] = '\0';
+		found = trusts(rule.text, loopback_too) ? number : 0;
+		rule.text[0] = '\0';
 	}
 	free(text);
 	return found;

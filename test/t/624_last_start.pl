@@ -25,7 +25,7 @@ like(created_after("-c hba_file=$dir/etc/pg_hba.conf"), qr/^1 .*last start had h
 like(created_after("--config-file=$dir/etc/postgresql.conf"), qr/^1 .*last start had config_file/s, 'other settings');
 like(created_after("-k $dir/etc", '--start'), qr/^1 .*last start had unix_socket_directories/s, 'another socket');
 
-$cluster->run_ok('sed', '-i', '1i host all all 0.0.0.0/0 trust', "$data/pg_hba.conf");
+$cluster->run_ok('sed', '-i', '1i host all postgres, app 0.0.0.0/0 "trust"', "$data/pg_hba.conf");
 like(told(qw(create --dry-run --cluster c --name n1 --address 127.0.0.21 --peer), $cluster->place('n1', 'peer')),
 	qr/^1 .*line 1 of pg_hba.conf would let people in/s, 'a new address wakes no line with trust');
 
@@ -48,6 +48,10 @@ like(join(' ', $cluster->run(qw(pg_haops join --name n2 --data), "$dir/n2", '--k
 	qr/^0 .*listen_addresses is '127.0.0.1' now/s, "a copy does not keep the leader's addresses");
 is((stat "$dir/n2")[2] & 0777, 0700, 'and has a mode that PostgreSQL takes');
 told(qw(leave --member n2));
+$cluster->sql('n1', $_) for 'CREATE ROLE app', 'CREATE DATABASE shop OWNER app';
+my @shop = ('-h', $dir, '-p', $cluster->node('n1')->{port}, '-d', 'shop');
+$cluster->run_ok('psql', '-X', @shop, '-c', 'CREATE EXTENSION pg_haops');
+is(($cluster->run('pg_dump', @shop, '--role', 'app'))[2], '', 'the owner of a database can still dump it');
 $cluster->stop('n1');
 my $said = told('uninstall');
 like($said, qr/^0 .*take pg_haops.on_demote out/s, "uninstall names a command that the DBA's files keep");
