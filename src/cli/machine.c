@@ -125,7 +125,7 @@ choose(const List *list, HaFault *fault)
 	for (int i = 0; i < list->count; i++)
 	{
 		const Listed *server = &list->server[i];
-		bool member = ha_files_exists(ha_path("%s/" HA_LOCAL_FOLDER, server->data.text).text);
+		bool member = ha_local_is_of_member(server->data.text, "");
 
 		members += member ? 1 : 0;
 		located = member || list->count == 1 ? server : located;

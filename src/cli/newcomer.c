@@ -55,10 +55,12 @@ ha_newcomer_replaces(HaContact *contact, const HaStatus *leader, const char *nam
 	if ((named->flags & HA_MEMBER_DATA) == 0)
 		return ha_fault(fault, "remove it with pg_haops leave --member, and run pg_haops witness", "%s is a witness",
 						name);
-	if (named->id == leader->id || (told != NULL && told->seen_ms <= leader->election_timeout_ms) ||
-		ha_contact_member(contact, named, &own, HA_CONTACT_ONE_US, &ignored))
+	if (named->id == leader->id || ha_contact_member(contact, named, &own, HA_CONTACT_ONE_US, &ignored))
 		return ha_fault(fault, "pg_haops reinit copies its data anew; if its machine is to go, stop its server first",
 						"%s still answers", name);
+	if (told != NULL && told->seen_ms <= leader->election_timeout_ms)
+		return ha_fault(fault, "if it has only just been lost, run this again in some seconds",
+						"%s still answers the leader", name);
 	*dead = *named;
 	return true;
 }

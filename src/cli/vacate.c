@@ -46,7 +46,7 @@ ha_vacate(HaVacated *vacated, const HaLocalPlaces *places, bool wal_placed, HaFa
 		return ha_fault(fault,
 						"move it away, or remove it; only if that join was cut short, empty the data directory instead",
 						"\"%s\" holds the server that an earlier join has replaced", kept.text);
-	if (ha_files_exists(ha_path("%s/" HA_LOCAL_FOLDER, data).text))
+	if (ha_local_is_of_member(data, ha_path("%s/postgresql.conf", data).text))
 		return ha_fault(fault,
 						"if it was removed, run pg_haops uninstall first; else pg_haops rejoin --clone copies it anew",
 						"\"%s\" is a member of a cluster, or was one", data);

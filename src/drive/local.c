@@ -1,6 +1,7 @@
 /*
  * local.c: see local.h.
  */
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <pwd.h>
@@ -13,9 +14,11 @@
 
 #include "drive/local.h"
 #include "io/clock.h"
+#include "io/conffile.h"
 #include "io/files.h"
 #include "io/operator.h"
 #include "io/private.h"
+#include "ops/ledger.h"
 
 /* ---- Who runs us ---- */
 
@@ -241,12 +244,39 @@ ha_local_open_plain(HaLocal *local, const HaLocalPlaces *places, HaFault *fault)
 		ha_private_is_ours(local->config, fault);
 }
 
+static bool
+holds_only(const char *directory, const char *name)
+{
+	DIR *dir = opendir(directory);
+	bool only = dir != NULL || errno == ENOENT;
+
+	for (struct dirent *entry; dir != NULL && only && (entry = readdir(dir)) != NULL;)
+		only = strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0 || strcmp(entry->d_name, name) == 0;
+	if (dir != NULL)
+		closedir(dir);
+	return only;
+}
+
+bool
+ha_local_is_of_member(const char *data, const char *config_file)
+{
+	char folder[PATH_MAX];
+	char state[PATH_MAX];
+	char ledger[PATH_MAX];
+
+	if (!ha_files_path(folder, data, HA_LOCAL_FOLDER) || !ha_files_exists(folder))
+		return false;
+	return !ha_files_path(state, data, HA_LOCAL_STATE) || !ha_files_path(ledger, data, HA_LEDGER_FILE) ||
+		!holds_only(folder, "pgsql_tmp") || !holds_only(state, "channels") || ha_files_exists(ledger) ||
+		ha_conffile_includes(config_file, HA_LEDGER_FILE);
+}
+
 bool
 ha_local_is_member(const HaLocal *local)
 {
-	char path[PATH_MAX];
+	char file[PATH_MAX];
 
-	return ha_files_path(path, local->data, HA_LOCAL_FOLDER) && ha_files_exists(path);
+	return ha_local_is_of_member(local->data, ha_files_path(file, local->config, "postgresql.conf") ? file : "");
 }
 
 /* ---- State and key ---- */

@@ -64,6 +64,12 @@ extern bool ha_local_settle(HaLocal *local, const HaLocalPlaces *places, HaFault
 /* Is it a member's, by the folder in it? */
 extern bool ha_local_is_member(const HaLocal *local);
 
+/*
+ * The same by the paths. Its folder makes a member, whatever has become of the state; but not one that somebody has
+ * made for the channels of a server alone, where nothing else tells of a cluster.
+ */
+extern bool ha_local_is_of_member(const char *data, const char *config_file);
+
 /* The member's state, read beside a running server too; a copy (R2) is a fault. */
 extern bool ha_local_peek(const HaLocal *local, HaHard *hard, HaFault *fault);
 

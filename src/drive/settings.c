@@ -150,6 +150,10 @@ ha_settings_check(const HaLocal *local, bool may_lead, HaFault *fault)
 	static const char lost[] = "a member has it on all the same, so that what it acknowledges is not lost";
 	static const char late[] = "a member that replays late never leads; if that is meant, give it priority 0";
 
+	if (ha_settings_path(local->data, local->key_file) != local->key_file &&
+		strstr(local->key_file, "/pgsql_tmp") == NULL)
+		return ha_fault(fault, "let pg_haops.key_file and pg_haops.state_directory lie outside of the data directory",
+						"the key \"%s\" would be in every base backup", local->key_file);
 	return check_auto_conf(local, fault) && ha_settings_check_sockets(local, fault) && check_hba_place(local, fault) &&
 		ha_settings_check_dormant_rules(local, fault) && check_setting(local, "fsync", "on", lost, fault) &&
 		check_setting(local, "full_page_writes", "on", lost, fault) &&

@@ -55,6 +55,10 @@ set(const HaLocal *local, const char *name, const char *wanted, HaTeller teller,
 static bool
 is_loopback(const char *host)
 {
+	const char *mask = strchr(host, '/');
+
+	if (mask != NULL && atoi(mask + 1) < (strchr(host, ':') != NULL ? 128 : 8))
+		return false;
 	return strncmp(host, "127.", 4) == 0 || strcmp(host, "::1") == 0 || strncmp(host, "::1/", 4) == 0 ||
 		strcmp(host, "localhost") == 0 || strcmp(host, "samehost") == 0;
 }
@@ -133,14 +137,18 @@ ha_settings_check_address(const HaLocal *local, const HaSettingsWishes *wishes, 
 static const char *
 why_dropped(const HaLocal *local, const HaSettingsWishes *wishes, const char *host, const char *of_leader)
 {
-	bool any = strcmp(host, "*") == 0 || ha_address_is_any(host);
+	bool loopback_open = ha_conf_listens_on(of_leader, "127.0.0.1");
+	bool as_leader = is_loopback(host) ? loopback_open : ha_conf_listens_on(of_leader, host);
 
 	if (strcmp(host, wishes->sql_host) == 0 || ha_conf_listens_on(of_leader, "0.0.0.0"))
 		return NULL;
-	if ((any || is_loopback(host)) && trusting_line(local, !ha_conf_listens_on(of_leader, "127.0.0.1")) != 0 &&
-		(any || !ha_conf_listens_on(of_leader, "127.0.0.1")))
+	if (!as_leader &&
+		trusting_line(local,
+					  !loopback_open && (is_loopback(host) || strcmp(host, "*") == 0 || ha_address_is_any(host))) != 0)
 		return "the leader does not listen there, and its pg_hba.conf has a line with trust";
-	return !any && ha_address_is_foreign(host, wishes->sql_port) ? "this server can't listen there" : NULL;
+	return !ha_address_is_any(host) && ha_address_is_foreign(host, wishes->sql_port) ?
+		"this server can't listen there" :
+		NULL;
 }
 
 bool

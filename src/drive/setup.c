@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "drive/keyring.h"
+#include "drive/repository.h"
 #include "drive/setup.h"
 #include "drive/watermark.h"
 #include "io/files.h"
@@ -63,6 +64,20 @@ ha_setup_begin(HaSetup *setup, const HaLocal *local, HaFault *fault)
 	return true;
 }
 
+/* A server alone may have had its channels there. */
+static void
+remove_folder(const HaLocal *local, const char *folder)
+{
+	HaPath channels = ha_path("%s/" HA_LOCAL_STATE "/channels", local->data);
+	HaPath aside = ha_path("%s/pgsql_tmp.channels", local->data);
+	bool kept = rename(channels.text, aside.text) == 0;
+
+	ha_files_remove_tree(folder);
+	if (kept && ha_files_make_directory(folder, 0700) &&
+		ha_files_make_directory(ha_path("%s/" HA_LOCAL_STATE, local->data).text, 0700))
+		(void) rename(aside.text, channels.text);
+}
+
 void
 ha_setup_undo(HaSetup *setup)
 {
@@ -78,7 +93,7 @@ ha_setup_undo(HaSetup *setup)
 	{
 		for (int i = 0; ours[i] != NULL; i++)
 			ha_files_remove(local->state, ours[i]);
-		ha_files_remove_tree(folder);
+		remove_folder(local, folder);
 	}
 	memset(setup, 0, sizeof(*setup));
 }

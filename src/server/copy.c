@@ -58,8 +58,8 @@ release(void)
 	char directory[MAXPGPATH];
 	HaFault fault;
 
-	if (!ha_files_exists(HA_LOCAL_FOLDER) || !ha_files_exists(BACKUP_LABEL_FILE) || !lacks_state(directory) ||
-		!ha_files_is_empty(HA_LOCAL_FOLDER))
+	if (!ha_local_is_of_member(DataDir, ConfigFileName) || !ha_files_exists(BACKUP_LABEL_FILE) ||
+		!lacks_state(directory) || !ha_files_is_empty(HA_LOCAL_FOLDER))
 		return;
 	if (ha_shown_member_file() != NULL)
 		ereport(FATAL,

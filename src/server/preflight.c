@@ -36,7 +36,6 @@
 #include "storage/ipc.h"
 #include "utils/guc.h"
 
-#define MEMBER_DIRECTORY "pg_haops"
 #define MARKER_FILE "rewinding"
 #define WISH_FILE "rejoin"
 #define NEEDS_CLONE_FILE "needs_clone"
@@ -310,8 +309,6 @@ refuse_two_keys(void)
 void
 ha_preflight_install(void)
 {
-	struct stat st;
-
 	/* First in, last out: at the end everything of the server is gone but its lock file. */
 	on_proc_exit(at_the_end, (Datum) 0);
 	ha_stops_install();
@@ -321,7 +318,7 @@ ha_preflight_install(void)
 	if (only_shows_a_setting())
 		return;
 	ha_copy_release();
-	ha_preflight_member = stat(MEMBER_DIRECTORY, &st) == 0 && S_ISDIR(st.st_mode);
+	ha_preflight_member = ha_local_is_of_member(DataDir, ConfigFileName);
 	if (ha_preflight_member)
 	{
 		ha_stops_of_member();

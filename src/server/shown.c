@@ -193,7 +193,7 @@ show_issuer(void)
 	return issuer;
 }
 
-/* Can every account read the file, as far as its own mode and that of its directory tell? */
+/* Can every account read the file, as far as its own mode and those of the directories above it tell? */
 static bool
 is_public(const char *path)
 {
@@ -201,8 +201,7 @@ is_public(const char *path)
 	struct stat about;
 
 	get_parent_directory(directory);
-	return stat(path, &about) == 0 && (about.st_mode & S_IROTH) != 0 && stat(directory, &about) == 0 &&
-		(about.st_mode & S_IXOTH) != 0;
+	return stat(path, &about) == 0 && (about.st_mode & S_IROTH) != 0 && ha_files_lets_others_in(directory);
 }
 
 /* A copy leaves out what a link leads to. */

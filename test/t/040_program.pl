@@ -101,7 +101,7 @@ is($view->{told_by}, 'n2', 'status --json: another one tells');
 $cluster->until_true(sub { !status_of('n1')->{ready} }, 'the next failure would not fail over');
 ($status, $out) = pg_haops('doctor', '--data', $cluster->data('n1'));
 is($status, 3, 'doctor: a server that is down is bad');
-like($out, qr/^BAD\s+the server of this member does not run\n\s+-> start it$/m, 'doctor: and what to do');
+like($out, qr/^BAD\s+the server of this member does not run\n\s+-> start it;/m, 'doctor: and what to do');
 
 # ---- leave, and come back by --adopt ----
 

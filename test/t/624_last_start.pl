@@ -4,7 +4,7 @@ use warnings;
 use Test::More;
 use HaBackup;
 
-my $cluster = HaOps->plain;
+my $cluster = HaOps->plain(options => "shared_preload_libraries = 'pg_haops'");
 my ($dir, $data) = ($cluster->dir, $cluster->data('n1'));
 
 sub told { return join ' ', $cluster->run('pg_haops', @_, '--data', $data) }
@@ -18,6 +18,12 @@ sub created_after
 		$cluster->place('n1', 'peer'), @more);
 }
 
+my $channels = $cluster->state_file('n1', 'channels');
+$cluster->run_ok('mkdir', '-p', $channels);
+HaBackup::write_file("$channels/ops.conf", "");
+$cluster->stop('n1');
+$cluster->start('n1');
+is($cluster->sql('n1', 'SELECT pg_is_in_recovery()'), 'f', 'the folder for channels makes no member');
 $cluster->stop('n1');
 mkdir "$dir/etc" or die $!;
 $cluster->run_ok('cp', "$data/pg_hba.conf", "$data/postgresql.conf", "$dir/etc");
@@ -37,6 +43,7 @@ like(created_after("-k $dir/etc -c hba_file=$data/pg_hba.conf"), qr/^0 .*command
 	'who starts it himself is told');
 $cluster->start('n1');
 $cluster->until_writable;
+ok(-e "$channels/ops.conf", 'the channel has come along');
 $cluster->run_ok('sed', '-i', "s/^listen_addresses.*/listen_addresses = '127.0.0.1, 192.0.2.21, ::'/",
 	"$data/postgresql.conf");
 $cluster->add_node('n2');
