@@ -203,11 +203,14 @@ put_channel(FunctionCallInfo fcinfo, const HaChannelView *channel)
 }
 
 static void
-warn_of_other_database(void)
+warn_of_dead_rules(void)
 {
 	if (ha_shmem != NULL && ha_guc_monitor && get_database_oid(ha_guc_database, true) != MyDatabaseId)
 		ereport(WARNING, errmsg("the rules of this database are not evaluated: those of \"%s\" are", ha_guc_database),
 				errhint("Create the extension there, or change pg_haops.database."));
+	if (ha_shmem != NULL && ha_guc_monitor && !RecoveryInProgress() && pg_atomic_read_u32(&ha_shmem->run_lacking) != 0)
+		ereport(WARNING, errmsg("no alert rule is evaluated: no background worker is free for them"),
+				errhint("Add 6 to max_worker_processes, and restart the server."));
 }
 
 Datum
@@ -219,8 +222,8 @@ ha_api_alert_channels(PG_FUNCTION_ARGS)
 	if (ha_shmem == NULL)
 		ereport(WARNING,
 				(errmsg("pg_haops is not loaded: no alerts are sent"),
-				 errhint("Add \"pg_haops\" to shared_preload_libraries and restart the server.")));
-	warn_of_other_database();
+				 errhint("Add \"pg_haops\" to shared_preload_libraries and 6 to max_worker_processes, and restart.")));
+	warn_of_dead_rules();
 	if (ha_shmem == NULL || !ha_box_read(&ha_shmem->channels_box, ha_shmem->channels, views, sizeof(*views)))
 		return (Datum) 0;
 	for (uint32 i = 0; i < views->count; i++)
@@ -302,7 +305,7 @@ ha_api_test_alert(PG_FUNCTION_ARGS)
 		elog(ERROR, "the function returns no row");
 	if (strlen(channel) >= HA_CHANNEL_NAME_SIZE)
 		ereport(ERROR, (errcode(ERRCODE_UNDEFINED_OBJECT), errmsg("there is no channel of that name")));
-	warn_of_other_database();
+	warn_of_dead_rules();
 	begin_test(channel);
 	PG_ENSURE_ERROR_CLEANUP(end_test, (Datum) 0);
 	{

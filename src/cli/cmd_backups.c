@@ -288,7 +288,8 @@ ha_cmd_drill(int argc, char **argv)
 
 	for (int i = 1; i < argc; i++)
 	{
-		if (strncmp(argv[i], "--fault", strlen("--fault")) == 0 || strncmp(argv[i], "--data", strlen("--data")) == 0)
+		if (strncmp(argv[i], "--fault", strlen("--fault")) == 0 || strncmp(argv[i], "--data", strlen("--data")) == 0 ||
+			strncmp(argv[i], "--at", strlen("--at")) == 0)
 			return ha_cmd_failover_drill(argc, argv);
 	}
 	if (!ha_command_read(&drill_command, argc, argv, &operand, &code))

@@ -113,7 +113,8 @@ ha_setup_keep(HaSetup *setup)
 static const char backup_sql[] = "DO $$ BEGIN IF pg_catalog.to_regrole('" HA_LOGIN_BACKUP
 								 "') IS NULL THEN CREATE ROLE " HA_LOGIN_BACKUP "; END IF; END $$;\n\n";
 
-/* They are about to read every file, the key too. Whoever has made one beforehand may have a hold on it. */
+/* They are about to read every file, the key too. Whoever has made one beforehand may have a hold on it;
+ * and a limit of their database would let any session keep them out. */
 static const char unheld_sql[] =
 	"DO $$ DECLARE hold text; BEGIN SELECT format('%I %s: drop that role, or take that away', r.rolname, h.what)"
 	" INTO hold FROM pg_roles r,"
@@ -121,7 +122,9 @@ static const char unheld_sql[] =
 	" ON u.oid = m.member WHERE m.roleid = r.oid AND NOT u.rolsuper UNION ALL SELECT 'owns objects' FROM pg_shdepend d"
 	" WHERE d.refclassid = 'pg_authid'::regclass AND d.refobjid = r.oid AND d.deptype = 'o') h(what)"
 	" WHERE r.rolname IN ('" HA_LOGIN_ROLE "', '" HA_LOGIN_ROLE_2 "', '" HA_LOGIN_BACKUP "');"
-	" IF FOUND THEN RAISE '%', hold; END IF; END $$;\n\n";
+	" IF FOUND THEN RAISE '%', hold; END IF;"
+	" IF (SELECT datconnlimit >= 0 FROM pg_database WHERE datname = current_database()) THEN RAISE"
+	" 'members must get in: run ALTER DATABASE " HA_LOGIN_DATABASE " CONNECTION LIMIT -1'; END IF; END $$;\n\n";
 
 static bool
 run_alone(const HaLocal *local, const char *input, const char *what, HaFault *fault)

@@ -129,11 +129,10 @@ ha_suitable_locales(const HaClone *clone, HaFault *fault)
 	{
 		int length = (int) strcspn(line.at, "\t\n");
 		HaPath name = ha_path("%.*s", length, line.at);
-		locale_t locale = length < line.length ? newlocale(LC_COLLATE_MASK | LC_CTYPE_MASK, name.text, NULL) : NULL;
+		bool lacks = length < line.length && setlocale(LC_COLLATE, name.text) == NULL; /* as a login does */
 
-		if (locale != NULL)
-			freelocale(locale);
-		else if (length < line.length)
+		(void) setlocale(LC_COLLATE, "C");
+		if (lacks)
 			return ha_fault(fault, "install it; on Debian: dpkg-reconfigure locales",
 							"this machine lacks the locale %s, so nobody could use the database %.*s here", name.text,
 							line.length - length - 1, line.at + length + 1);

@@ -222,6 +222,8 @@ ha_login_hint(const char *said, uint16_t port, char *hint, size_t size)
 		  "that role was changed: the leader mends that within ten minutes, and when it restarts"},
 		 {"not accepting connections", "it runs with hot_standby = off: set it on, and restart it"},
 		 {HA_PGCONN_BROKEN, "restart that server; if its log speaks of damaged data, run pg_haops reinit for it"},
+		 {"too many connections for database",
+		  "run ALTER DATABASE " HA_LOGIN_DATABASE " CONNECTION LIMIT -1 on the leader"},
 		 {"too many c", "end sessions there, or raise max_connections"},
 		 {"connection slots are reserved", "end sessions there, or raise max_connections"}};
 

@@ -18,6 +18,7 @@
 #define ASK "SELECT haops_internal.alert_observed()"
 #define ASK_LIMIT_MS 2000
 #define WHY_SIZE 256
+#define NO_WORKER "no background worker is free for the rules: raise max_worker_processes"
 #define NOT_YET "it has not been evaluated there yet"
 
 /* A result is valid for three intervals of its rule, and for at least a minute. */
@@ -221,7 +222,8 @@ ha_results_own(List *rules, const HaStatus *status, bool complete)
 
 	if (version == own_version && !complete)
 		return NIL;
-	results = expected_of(rules, ha_alert_node(status), true, NOT_YET);
+	results = expected_of(rules, ha_alert_node(status), true,
+						  complete && pg_atomic_read_u32(&ha_shmem->run_lacking) != 0 ? NO_WORKER : NOT_YET);
 	own_version = version;
 	results = take_answer(rules, results, ha_monitor_query(ASK, 0, NULL, ASK_LIMIT_MS), &seen_us[status->id]);
 	return complete ? results : answered_of(results);

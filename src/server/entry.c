@@ -16,6 +16,7 @@
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/catcache.h"
+#include "utils/pg_locale.h"
 #include "utils/syscache.h"
 
 bool
@@ -60,11 +61,8 @@ ha_entry_lacking_locale(const char *database)
 		bool null;
 		Datum value = SysCacheGetAttr(DATABASEOID, row, column[i], &null);
 		const char *name = null ? "C" : TextDatumGetCString(value);
-		locale_t locale = newlocale(i == 0 ? LC_COLLATE_MASK : LC_CTYPE_MASK, name, NULL);
 
-		if (locale != NULL)
-			freelocale(locale);
-		else
+		if (!check_locale(i == 0 ? LC_COLLATE : LC_CTYPE, name, NULL)) /* by setlocale(), as a login does */
 			lacking = name;
 	}
 	if (HeapTupleIsValid(row))

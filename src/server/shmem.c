@@ -157,9 +157,8 @@ init_wide(HaShmem *s)
 }
 
 static void
-init_atomics(void)
+init_atomics(HaShmem *s)
 {
-	HaShmem *s = ha_shmem;
 	pg_atomic_uint32 *narrow[] = {
 		&s->drain_wanted,
 		&s->login_asked,
@@ -208,6 +207,7 @@ init_atomics(void)
 		&s->alerts_database_bad,
 		&s->sampler_database_bad,
 		&s->run_number,
+		&s->run_lacking,
 		&s->test.state,
 		&s->test_asker,
 		&s->restored_state,
@@ -247,7 +247,7 @@ start_shmem(void)
 		memset(ha_shmem, 0, shmem_size());
 		SpinLockInit(&ha_shmem->logins.lock);
 		ha_shmem->in_flight_count = in_flight_count();
-		init_atomics();
+		init_atomics(ha_shmem);
 	}
 	LWLockRelease(AddinShmemInitLock);
 	when_started();
@@ -269,7 +269,7 @@ ha_shmem_require(void)
 	if (ha_shmem == NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE), errmsg("pg_haops is not loaded"),
-				 errhint("Add \"pg_haops\" to shared_preload_libraries and restart the server.")));
+				 errhint("Add \"pg_haops\" to shared_preload_libraries and 6 to max_worker_processes, and restart.")));
 }
 
 /* ---- Latches ---- */

@@ -283,6 +283,7 @@ typedef struct HaShmem
 	HaBox observed_box;
 	HaObserved observed[2];
 	pg_atomic_uint32 run_number;
+	pg_atomic_uint32 run_lacking; /* 1: no worker could be started for the rules */
 	HaRun run[HA_RUNS_MAX];
 	HaBarred barred[HA_RUNS_MAX];
 	pg_atomic_uint32 alerts_database_bad;  /* it can't be connected to (turns.c) */

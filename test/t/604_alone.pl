@@ -22,6 +22,13 @@ $story->until_sql("SELECT summary ~ '^[^ ]+: max_locks' FROM haops.preview_alert
 	'a setting that had its default is pending, on a server with the name of its host');
 unlike($cluster->log_of('n1'), qr/WARNING|ERROR/, 'the log is quiet');
 
+$cluster->sql('n1', 'ALTER SYSTEM SET max_worker_processes = 5');
+$cluster->stop('n1');
+$cluster->start('n1');
+ok($cluster->until_logged('n1', qr/no alert rule is evaluated/), 'without a free worker the log says so');
+like(join('', $cluster->run(qw(psql -X -d postgres -h), $cluster->dir, '-p', $cluster->node('n1')->{port}, '-c',
+	'TABLE haops.alerts')), qr/no alert rule is evaluated.*max_worker_processes/s, 'and so does the view');
+
 $cluster->sql('n1', "ALTER SYSTEM SET shared_preload_libraries = 'plpgsql'");
 $cluster->stop('n1');
 $cluster->start('n1');

@@ -31,6 +31,16 @@ like(created_after("-c hba_file=$dir/etc/pg_hba.conf"), qr/^1 .*last start had h
 like(created_after("--config-file=$dir/etc/postgresql.conf"), qr/^1 .*last start had config_file/s, 'other settings');
 like(created_after("-k $dir/etc", '--start'), qr/^1 .*last start had unix_socket_directories/s, 'another socket');
 
+sub with_limit
+{
+	$cluster->start('n1');
+	$cluster->sql('n1', "ALTER DATABASE postgres CONNECTION LIMIT $_[0]");
+	return $cluster->stop('n1');
+}
+with_limit(1);
+like(created_after(''), qr/^1 .*CONNECTION LIMIT -1/s, "a limit on the members' database");
+with_limit(-1);
+
 $cluster->run_ok('sed', '-i', '1i host all postgres, app 0.0.0.0/0 "trust"', "$data/pg_hba.conf");
 like(told(qw(create --dry-run --cluster c --name n1 --address 127.0.0.21 --peer), $cluster->place('n1', 'peer')),
 	qr/^1 .*line 1 of pg_hba.conf would let people in/s, 'a new address wakes no line with trust');
@@ -46,6 +56,7 @@ $cluster->until_writable;
 ok(-e "$channels/ops.conf", 'the channel has come along');
 $cluster->run_ok('sed', '-i', "s/^listen_addresses.*/listen_addresses = '127.0.0.1, 192.0.2.21, ::'/",
 	"$data/postgresql.conf");
+$cluster->sql('n1', q{CREATE DATABASE odd TEMPLATE template0 LC_COLLATE 'C.utf8@a;b'});    # setlocale() takes that
 $cluster->add_node('n2');
 mkdir "$dir/n2";
 chmod 0755, "$dir/n2";
