@@ -342,7 +342,9 @@ CREATE VIEW haops.unindexed_foreign_keys AS
 		AND (k.convalidated OR coalesce((pg_catalog.to_jsonb(k) ->> 'conenforced')::boolean, true))
 		AND NOT EXISTS (
 			SELECT FROM pg_catalog.pg_index i WHERE i.indrelid = k.conrelid AND i.indkey[0] = ANY (k.conkey)
-				AND haops_internal.index_serves_key(i.*, k.conkey, k.conpfeqop, false))
+				-- A unique one on some of the columns finds one row at most.
+				AND haops_internal.index_serves_key(i.*, k.conkey, k.conpfeqop,
+					i.indisunique AND (i.indkey::smallint[])[0:i.indnkeyatts - 1] <@ k.conkey))
 		AND (t.relkind <> 'p' OR l.root IS NOT NULL)
 	ORDER BY rows_estimated DESC NULLS LAST;
 COMMENT ON VIEW haops.unindexed_foreign_keys IS 'foreign keys without an index on the referencing columns';

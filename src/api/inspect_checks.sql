@@ -214,6 +214,7 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 		'ANALYZE' AS fix, NULL AS undo, count(*) AS weight
 	FROM haops.autovacuum_queue
 	WHERE note LIKE 'statistics were lost%' AND schema <> 'information_schema' AND schema !~ '^(pg_|haops)'
+		AND (SELECT c.relkind FROM pg_class c WHERE c.oid = relation) <> 't' -- ANALYZE leaves those out
 	HAVING count(*) > 0 $q$),
 (420, 'table_bloat', NULL, 'Bloat makes scans slower and wastes cache.', $q$
 	SELECT 'warning' AS severity, format('%I.%I', schema, "table") AS object,

@@ -42,6 +42,9 @@ AS $$
 		(CASE WHEN idle >= '5 minutes' THEN EXISTS (SELECT FROM pg_stat_get_activity($2::integer) a
 			WHERE a.query ~* 'skip[[:space:]]+locked') END, NULL,
 			'it has taken a job from a queue, and may be at work on it: ask whose it is'),
+		(CASE WHEN idle >= '5 minutes' THEN EXISTS (SELECT FROM pg_stat_get_activity($2::integer) a WHERE a.query
+			~* 'for[[:space:]]+((no[[:space:]]+)?key[[:space:]]+)?(update|share)|(^|;)[[:space:]]*lock[[:space:]]')
+			END, NULL, 'it has asked for its lock, and may be at work elsewhere, as in a migration: ask whose it is'),
 		(kind = 'advisory lock' OR CASE WHEN idle >= '5 minutes' THEN EXISTS (SELECT FROM pg_lock_status() l
 			WHERE l.pid = $2 AND l.locktype = 'advisory') END, NULL,
 			'it holds an advisory lock: its application lets the others wait, perhaps on '

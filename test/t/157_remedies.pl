@@ -42,6 +42,21 @@ sql("ALTER SYSTEM RESET synchronous_standby_names");
 sql('SELECT pg_reload_conf()');
 $_->finish for $commit, $behind;
 
+# ---- A lock that is an application's mutex; a key that a unique index serves ----
+
+my $guard = $server->session('n1');
+for (['SELECT FROM t FOR UPDATE', 'f'], ['LOCK t', 'f'], ["UPDATE t SET n = n", 't'])
+{
+	$guard->do("BEGIN; $_->[0]");
+	is(sql("SELECT statement IS NOT NULL FROM haops_internal.remedy('client backend', " . $guard->pid .
+				", NULL, 'idle in transaction', NULL, '1 h')"), $_->[1], "whether it is ended after $_->[0]");
+	$guard->do('ROLLBACK');
+}
+sql('CREATE TABLE p (tenant int, id int, PRIMARY KEY (tenant, id));
+	CREATE TABLE ch (id int PRIMARY KEY, tenant int, FOREIGN KEY (tenant, id) REFERENCES p)');
+is(sql('SELECT count(*) FROM haops.unindexed_foreign_keys WHERE "table" = \'ch\''), 0, 'no second index is advised');
+sql('DROP TABLE ch, p');
+
 # ---- RM2: a prepared transaction, whose outcome only its transaction manager knows ----
 
 sql("BEGIN; UPDATE t SET i = 5 WHERE i = 2; PREPARE TRANSACTION 'paid'");
