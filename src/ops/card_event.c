@@ -165,12 +165,21 @@ static const struct
 	 "日志原文：", "时间", "（延迟送达，现在 %s）", "事件 %s，由 %s 发送", "此次异常持续了 %s。"},
 };
 
+/* A server without a cluster has no terms, and the name of its machine in the place of the cluster's. */
+static bool
+is_alone(const HaClusterEvent *event, const HaCardContext *context)
+{
+	return context->config == NULL && event->record->term == 0 && context->cluster[0] != '\0';
+}
+
 /* The configuration does not know one that has left. */
 static void
 name_member(const HaClusterEvent *event, const HaCardContext *context, HaId id, char name[64])
 {
 	if (id == ha_cluster_event_about(event) && event->name[0] != '\0')
 		snprintf(name, 64, "%s", event->name);
+	else if (is_alone(event, context))
+		snprintf(name, 64, "%s", context->cluster);
 	else
 		ha_card_member(context->config, id, name, 64);
 }
@@ -290,6 +299,8 @@ ha_card_make(HaCard *card, const HaClusterEvent *event, const HaCardContext *con
 	ha_card_add_remedy(card, notification.remedy);
 	snprintf(number, sizeof(number), "%" PRIu32 "/%" PRIu64 "/%" PRIu64, key->origin, key->run, key->number);
 	ha_card_member(context->config, context->sender, sender, sizeof(sender));
+	if (is_alone(event, context))
+		snprintf(sender, sizeof(sender), "%s", context->cluster);
 	text = ha_text(card->note, sizeof(card->note));
 	ha_text_format(&text, labels[context->language].note, number, sender);
 }
@@ -325,7 +336,7 @@ ha_notification_of_event(HaNotification *notification, const HaClusterEvent *eve
 		   context);
 	expand(notification->description, sizeof(notification->description), words_of(event)->sentence[context->language],
 		   event, context);
-	if (words_of(event)->command != NULL)
+	if (words_of(event)->command != NULL && !is_alone(event, context))
 		snprintf(notification->remedy, sizeof(notification->remedy), "%s", words_of(event)->command);
 	notification->starts_us = key->wall_us;
 	name_member(event, context, ha_cluster_event_about(event), name);

@@ -6,9 +6,9 @@
 #include "server/alert_runs.h"
 
 #include "io/clock.h"
+#include "ops/cluster_event.h"
 #include "postmaster/bgworker.h"
 #include "server/alert_rule.h"
-#include "server/preflight.h"
 #include "server/shmem.h"
 #include "storage/ipc.h"
 #include "utils/memutils.h"
@@ -19,16 +19,6 @@
 #define BARRED_US ((HaUs) 600 * 1000 * HA_US_PER_MS)
 
 static uint32 own_number;
-
-/* A server without a cluster has no events. */
-static void
-warn(const char *text)
-{
-	if (ha_preflight_member)
-		(void) ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING, text);
-	else
-		ereport(WARNING, errmsg("pg_haops: %s", text));
-}
 
 static HaRun *
 run_of(uint32 number)
@@ -88,7 +78,7 @@ leave(BackgroundWorkerHandle *handle, const HaRun *run, HaUs since_us)
 			 " s; the other rules go on",
 			 run->rule, pg_atomic_read_u32(unconstify(pg_atomic_uint32 *, &run->pid)),
 			 (ha_clock_boot_us() - since_us) / (1000 * HA_US_PER_MS));
-	warn(text);
+	(void) ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING, text);
 	bar(run->rule);
 	TerminateBackgroundWorker(handle);
 }
@@ -102,7 +92,9 @@ bury(HaRun *run)
 
 	if (rule[0] != '\0' && strcmp(rule, last) == 0)
 	{
-		warn(psprintf("alert rule \"%s\" ends the process that evaluates it; the other rules go on", rule));
+		(void) ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING,
+							psprintf("alert rule \"%s\" ends the process that evaluates it; the other rules go on",
+									 rule));
 		bar(rule);
 	}
 	strlcpy(last, rule, sizeof(last));
@@ -156,8 +148,10 @@ ha_runs_watch(void)
 		handle = start(next);
 	}
 	if (handle == NULL && !told)
-		warn("no alert rule is evaluated: no background worker can be started for them; see "
-			 "max_worker_processes, and end what keeps the processes \"pg_haops rules\" busy");
+		(void) ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING,
+							HA_CLUSTER_EVENT_NO_RULES
+							": no background worker can be started for them; see "
+							"max_worker_processes, and end what keeps the processes \"pg_haops rules\" busy");
 	told = handle == NULL;
 	pg_atomic_write_u32(&ha_shmem->run_lacking, told);
 	return handle != NULL;

@@ -210,6 +210,31 @@ watch_start(HaNow now)
 								HA_CLUSTER_EVENT_LEADERLESS);
 }
 
+/* Without a cluster there is no ha worker to keep what the other workers say. This one does, in its memory only. */
+static int
+turn_alone(HaNow now)
+{
+	static uint64 number = 0;
+	HaEventRecord record = {0};
+	char text[HA_EVENT_TEXT_SIZE];
+
+	status.id = 1;
+	status.role = HA_ROLE_LEADER;
+	status.gate.open = true; /* nobody else sends */
+	status.lease_left_us = 1;
+	while (ha_shmem_hear(&record.member, &record.kind, &record.severity, text))
+	{
+		record.key = (HaEventKey){status.id, (uint64) MyStartTime, ++number, ha_clock_wall_us()};
+		ha_event_set_text(&record, text);
+		if (events.count == HA_EVENTS_KEPT)
+			memmove(events.record, events.record + 1, --events.count * sizeof(record));
+		events.record[events.count++] = record;
+		if (record.severity != HA_SEVERITY_INFO)
+			ereport(WARNING, errmsg("pg_haops: %s", record.text));
+	}
+	return ha_sender_serve(&status, (HaEventLog){.count = events.count, .record = events.record}, cluster_text(), now);
+}
+
 /* One turn; returns the milliseconds until the next one at the latest. */
 static int
 turn(void)
@@ -222,11 +247,7 @@ turn(void)
 	int next_ms;
 
 	if (!ha_preflight_member)
-	{
-		status.gate.open = true; /* nobody else sends */
-		status.lease_left_us = 1;
-		return ha_sender_serve(&status, (HaEventLog){0}, cluster_text(), now);
-	}
+		return turn_alone(now);
 	next_ms = ha_web_serve(now);
 	if (next_ms >= 0)
 		wait_ms = Min(wait_ms, next_ms);
