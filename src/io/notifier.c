@@ -9,6 +9,10 @@
 /* Grows with each change of what follows: the program on disk may be newer than the server that runs. */
 #define LAYOUT 2
 
+/* Bits of an event. A new one needs no new layout: an older server does not set it. */
+#define OVER 1
+#define DRILLED 2
+
 /* ---- Requests ---- */
 
 static void
@@ -21,7 +25,7 @@ put_event(HaWriter *writer, const HaClusterEvent *event)
 	ha_put_event(writer, event->record);
 	ha_put_text(writer, event->name, sizeof(event->name));
 	ha_put_bool(writer, event->stalls);
-	ha_put_bool(writer, event->over);
+	ha_put_u8(writer, (event->over ? OVER : 0) | (event->drilled ? DRILLED : 0));
 	ha_put_u32(writer, event->unheard);
 	ha_put_u32(writer, event->ended_count);
 	for (const HaClusterTrouble *trouble = event->ended; trouble < event->ended + event->ended_count; trouble++)
@@ -36,6 +40,8 @@ put_event(HaWriter *writer, const HaClusterEvent *event)
 static void
 get_event(HaReader *reader, HaClusterEvent *event, HaEventRecord *record)
 {
+	uint8_t bits;
+
 	event->kind = (HaClusterEventKind) ha_get_u32_max(reader, HA_CLUSTER_EVENT_COUNT - 1);
 	event->severity = (HaSeverity) ha_get_u32_max(reader, HA_SEVERITY_CRITICAL);
 	event->mended = ha_get_bool(reader);
@@ -44,7 +50,10 @@ get_event(HaReader *reader, HaClusterEvent *event, HaEventRecord *record)
 	ha_get_event(reader, record);
 	ha_get_text(reader, event->name, sizeof(event->name));
 	event->stalls = ha_get_bool(reader);
-	event->over = ha_get_bool(reader);
+	bits = ha_get_u8(reader);
+	reader->bad |= bits > (OVER | DRILLED);
+	event->over = (bits & OVER) != 0;
+	event->drilled = (bits & DRILLED) != 0;
 	event->unheard = ha_get_u32(reader);
 	event->ended_count = ha_get_u32_max(reader, HA_CLUSTER_EVENT_ENDED_MAX);
 	for (HaClusterTrouble *trouble = event->ended; trouble < event->ended + event->ended_count; trouble++)

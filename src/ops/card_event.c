@@ -117,6 +117,11 @@ static const Words failover_over = {{"%p was down, %o took over", "%p 曾宕机�
 									{"%p had failed, was stopped or was cut off. %o takes writes.",
 									 "%p 曾故障、被停止或失联。%o 已接受写入。"},
 									NULL};
+static const Words failover_drilled =
+	{{"drill: %p was broken on purpose, %o took over", "演练：已人为制造 %p 故障，%o 已接管"},
+	 {"%o takes writes. %p comes back by itself; if the drill's verdict does not follow, look after it.",
+	  "%o 已接受写入。%p 会自动恢复；如果随后没有收到演练结果，请检查该节点。"},
+	 STATUS};
 static const Words fence_over = {{"%o refused commits for a while, and takes writes again",
 								  "%o 曾拒绝提交，现已重新接受写入"},
 								 {"Too few members answered it. The events say for how long.",
@@ -133,9 +138,31 @@ static const Words stalled =
 	  "已选出新主库，但跟随它的备库不足。%a请启动它们，或调低 pg_haops sync 的 --at-least。"},
 	 STATUS};
 
+/* The fact of a trouble, for the first line: by the kind of its record, and by how its text begins. */
+static const struct
+{
+	uint32_t kind;
+	const char *part;
+	const char *title[2];
+} troubles[] = {
+	{HA_EVENT_KIND_SERVER,
+	 HA_CLUSTER_EVENT_NO_ALERTS,
+	 {"%o can't keep alerts: none are sent", "%o 无法保存告警：告警不会发出"}},
+	{HA_EVENT_KIND_SERVER, HA_CLUSTER_EVENT_NO_RULES, {"%o can't evaluate alert rules", "%o 无法执行告警规则"}},
+	{HA_EVENT_KIND_SERVER, HA_CLUSTER_EVENT_NO_HEALTH, {"%o answers no health checks", "%o 不应答健康检查"}},
+	{HA_EVENT_KIND_FAILOVER_DRILL, "", {"the failover drill has failed", "容灾演练失败"}},
+	{HA_NOTE_PROMOTION_BAD, "", {"the promotion of %o has failed", "%o 提升为主库失败"}},
+	{HA_NOTE_PROMOTION_LATE, "", {"%o was not promoted in time", "%o 未能及时提升为主库"}},
+	{HA_NOTE_WENT_BACK, "", {"%m came back with an older state, and is ignored", "%m 的状态发生了回退，已被忽略"}},
+	{HA_NOTE_SET_BACK, "", {"the machine of %o was set back: it must not lead", "%o 的机器被回滚：不能担任主库"}},
+	{HA_NOTE_ASSERTION, "", {"%o has an internal error: restart it", "%o 发生内部错误：请重启"}},
+};
+
 static const Words *
 words_of(const HaClusterEvent *event)
 {
+	if (event->drilled)
+		return &failover_drilled;
 	if (event->over && event->kind == HA_CLUSTER_EVENT_FAILOVER)
 		return &failover_over;
 	if (event->over && event->kind == HA_CLUSTER_EVENT_UNFENCED)
@@ -143,6 +170,17 @@ words_of(const HaClusterEvent *event)
 	if (event->over && event->kind == HA_CLUSTER_EVENT_FIRST_LEADER)
 		return &outage_over;
 	return event->stalls && event->kind == HA_CLUSTER_EVENT_NO_LEADER ? &stalled : &words[event->kind];
+}
+
+static const char *
+title_of(const HaClusterEvent *event, HaLanguage language)
+{
+	const HaEventRecord *record = event->record;
+
+	for (size_t i = 0; event->kind == HA_CLUSTER_EVENT_TROUBLE && i < sizeof(troubles) / sizeof(troubles[0]); i++)
+		if (troubles[i].kind == record->kind && strstr(record->text, troubles[i].part) == record->text)
+			return troubles[i].title[language];
+	return words_of(event)->title[language];
 }
 
 static const struct
@@ -332,8 +370,7 @@ ha_notification_of_event(HaNotification *notification, const HaClusterEvent *eve
 	notification->severity = event->severity;
 	notification->mended = event->mended;
 	snprintf(notification->rule, sizeof(notification->rule), "%s", ha_cluster_event_name(event->kind));
-	expand(notification->summary, sizeof(notification->summary), words_of(event)->title[context->language], event,
-		   context);
+	expand(notification->summary, sizeof(notification->summary), title_of(event, context->language), event, context);
 	expand(notification->description, sizeof(notification->description), words_of(event)->sentence[context->language],
 		   event, context);
 	if (words_of(event)->command != NULL && !is_alone(event, context))

@@ -97,6 +97,7 @@ typedef struct HaClusterEvent
 	char name[HA_NAME_SIZE]; /* of the member that it is about; empty = unknown */
 	bool stalls;			 /* commits wait for synchronous standbys */
 	bool over;				 /* the channel hears of a failover or a fence only after its end */
+	bool drilled;			 /* a drill has caused the failover */
 	HaSet unheard;			 /* the members that do not answer now */
 	uint32_t ended_count;
 	HaClusterTrouble ended[HA_CLUSTER_EVENT_ENDED_MAX];

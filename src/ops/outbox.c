@@ -9,6 +9,9 @@
 #include "ops/suppress.h"
 #include "ops/verdict.h"
 
+#define DRILL_TIMEOUTS 3 /* for so many election timeouts the fault of a drill lasts */
+#define DRILL_SLACK_US (INT64_C(5) * 1000 * 1000)
+
 void
 ha_outbox_start(HaOutbox *outbox)
 {
@@ -196,6 +199,20 @@ is_missed(const HaStatus *status, HaId member)
 		(summary == NULL || summary->seen_ms > status->election_timeout_ms) && ha_verdict_lacks_standbys(status);
 }
 
+/* A leader that has outlived its drill, and fails later in the same term, has really failed. */
+static bool
+is_drilled(HaEventLog log, const HaClusterEvent *event, const HaStatus *status)
+{
+	int64_t within_us = INT64_C(1000) * DRILL_TIMEOUTS * status->election_timeout_ms + DRILL_SLACK_US;
+
+	for (const HaEventRecord *record = log.record; record < log.record + log.count; record++)
+		if (record->kind == HA_EVENT_KIND_REQUEST && record->key.origin == event->previous &&
+			record->term == event->previous_term && strstr(record->text, HA_EVENT_DRILL_WORDS) == record->text &&
+			event->record->key.wall_us - record->key.wall_us < within_us)
+			return true;
+	return false;
+}
+
 /* The event of a record, with what the status and the channel's marks add to it. */
 static bool
 describe(HaEventLog log, uint32_t index, const HaStatus *status, HaClusterEvent *event)
@@ -215,6 +232,7 @@ describe(HaEventLog log, uint32_t index, const HaStatus *status, HaClusterEvent 
 	if (event->kind == HA_CLUSTER_EVENT_LEFT) /* its number may be another one's by now */
 		name = event->ended_count > 0 ? event->ended[0].name : NULL;
 	snprintf(event->name, sizeof(event->name), "%s", name != NULL ? name : "");
+	event->drilled = event->kind == HA_CLUSTER_EVENT_FAILOVER && is_drilled(log, event, status);
 	event->stalls = event->kind == HA_CLUSTER_EVENT_DOWN && is_missed(status, event->record->member);
 	event->severity = event->stalls ? HA_SEVERITY_CRITICAL : event->severity;
 	if (event->kind == HA_CLUSTER_EVENT_FAILOVER)

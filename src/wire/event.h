@@ -29,6 +29,9 @@
 #define HA_EVENT_KIND_FAILOVER_DRILL 1009 /* one has passed (info), or failed */
 #define HA_EVENT_KIND_MAX 65535
 
+/* How the text of a request begins that breaks a leader on purpose. */
+#define HA_EVENT_DRILL_WORDS "a failover drill on member"
+
 typedef struct HaEventKey
 {
 	HaId origin;	 /* the member that it happened on */

@@ -3,6 +3,7 @@
  */
 #include <stdio.h>
 
+#include "wire/event.h"
 #include "wire/frame.h"
 
 #define PRIORITY_MAX 1000
@@ -117,7 +118,7 @@ ha_request_text(const HaRequest *request, const char *member, char *text, size_t
 		case HA_REQUEST_KILL:
 		case HA_REQUEST_FREEZE:
 		case HA_REQUEST_PARTITION:
-			snprintf(text, size, "a failover drill on member \"%s\"", member);
+			snprintf(text, size, HA_EVENT_DRILL_WORDS " \"%s\"", member);
 			return;
 		case HA_REQUEST_RESTART:
 		case HA_REQUEST_RESTART_CLOSED:

@@ -29,6 +29,7 @@ is($story->sql("SELECT string_agg(concat_ws(' ', kind, verdict, lost_commits, ou
 			. " FROM haops.drills WHERE kind IN ('freeze', 'partition')"),
 	'partition passed 0 t, freeze passed 0 t', 'haops.drills: a silent leader costs time');
 ok($story->until_taken('feishu', qr/partition of n1; n2 took over, no writes for \d+ ms/), 'a card');
+ok($story->until_taken('feishu', qr/drill: n1 was broken on purpose, n2 took over/), 'the failover is called a drill');
 is($cluster->sql_or_error('n1', "SET SESSION AUTHORIZATION pg_monitor; SELECT haops_internal.drill_commit('x')"), undef,
 	'nobody else writes drills');
 
@@ -48,7 +49,7 @@ my $drill = $cluster->spawn('drill', qw(pg_haops drill --fault partition --wait 
 $cluster->until_logged('drill', qr/has (passed|FAILED)/);
 waitpid $drill, 0;
 is($? >> 8, 3, 'a member that is not back in time fails the drill');
-ok($story->until_taken('feishu', qr/a failover drill has failed/), 'and that is told, too');
+ok($story->until_taken('feishu', qr/the failover drill has failed/), 'and that is told, too');
 
 told(qw(status --wait 60));
 told(qw(switchover --to n1));
