@@ -16,6 +16,7 @@ CREATE VIEW haops.sequences AS
 		END AS percent,
 		CASE WHEN v.last_value IS NULL THEN v.reason
 			WHEN s.seqcycle AND l.largest = CASE WHEN s.seqincrement > 0 THEN s.seqmax ELSE s.seqmin END THEN 'cycles'
+			WHEN r.restarted THEN 'it was restarted below zero: the values from its start on may be taken'
 			WHEN l.largest <> CASE WHEN s.seqincrement > 0 THEN s.seqmax ELSE s.seqmin END
 				THEN 'the type of the column ends before the sequence'
 			WHEN a.atttypid = 20 AND s.seqtypid <> 20
@@ -69,14 +70,17 @@ CREATE VIEW haops.sequences AS
 				THEN (10::numeric ^ ((m >> 16) - (m & 2047)))::bigint - 1 END END AS most
 		FROM pg_catalog.pg_type y, LATERAL (SELECT greatest(a.atttypmod, y.typtypmod) - 4) AS p (m)
 			WHERE y.oid = a.atttypid) AS w ON true
+	CROSS JOIN LATERAL haops_internal.sequence_value(c.oid) AS v
+	CROSS JOIN LATERAL ( -- the usual first aid for one that is used up: it goes on from the most negative value
+		SELECT (s.seqincrement > 0 AND s.seqstart > 0 AND v.last_value < 0 AND NOT s.seqcycle) IS TRUE) AS r (restarted)
 	CROSS JOIN LATERAL (
-		SELECT CASE WHEN s.seqincrement > 0 THEN greatest(s.seqmin, least(s.seqstart, 0))
+		SELECT CASE WHEN r.restarted THEN greatest(s.seqmin, -w.most - 1)
+				WHEN s.seqincrement > 0 THEN greatest(s.seqmin, least(s.seqstart, 0))
 				ELSE least(s.seqmax, greatest(s.seqstart, 0)) END AS start,
-			CASE WHEN s.seqincrement > 0
-				THEN least(s.seqmax, w.most)
+			CASE WHEN r.restarted THEN s.seqstart - 1
+				WHEN s.seqincrement > 0 THEN least(s.seqmax, w.most)
 				ELSE greatest(s.seqmin, -w.most - 1)
 			END AS largest) AS l
-	CROSS JOIN LATERAL haops_internal.sequence_value(c.oid) AS v
 	ORDER BY percent DESC NULLS LAST;
 COMMENT ON VIEW haops.sequences IS 'how much of each sequence is used, with respect to the type of its column';
 COMMENT ON COLUMN haops.sequences.schema IS 'schema of the sequence';

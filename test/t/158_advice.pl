@@ -232,6 +232,9 @@ is(sql(q{SELECT string_agg("column", ' ' ORDER BY "column") FROM haops.sequences
 sql(q{CREATE SEQUENCE broad; CREATE TABLE g1 (id bigint PRIMARY KEY DEFAULT nextval('broad'));
 	CREATE TABLE g2 (g int REFERENCES g1); SELECT setval('broad', 2147483647)});
 is(sql(q{SELECT max(percent) FROM haops.sequences WHERE "sequence" = 'broad'}), '100.00', 'a narrower key ends first');
+sql(q{CREATE TABLE spent (id serial); ALTER SEQUENCE spent_id_seq MINVALUE -2147483648 RESTART -214748365});
+is(sql(q{SELECT "limit" || ' ' || round(percent) FROM haops.sequences WHERE "sequence" = 'spent_id_seq'}), '0 90',
+	'one that was restarted below zero ends where it once began');
 sql('CREATE DATABASE source');
 like(($server->run(qw(psql -X -d source), @to,
 	'-c', 'CREATE PUBLICATION p FOR ALL TABLES', '-c', 'CREATE EXTENSION pg_haops'))[2],
