@@ -32,7 +32,7 @@ DRIVE = alike archived \
 	common_wal contact deputy distrust drill drill_ask durable effects engine fetch frames gap gossip hints \
 	interim keyring lengths local lost marker mismatch moved outside page page_past page_samples places plan \
 	rejoin rejoin_rewind rejoin_source repository restore restore_finish restore_server restore_table rewind room \
-	seal settings settings_copy settings_move settings_remove settings_start setup suitable \
+	seal settings settings_check settings_copy settings_move settings_remove settings_start setup suitable \
 	ladder load load_sysbench load_watch stamps verify view wal_first wal_folder waldump watermark web web_json witness
 # Floor 5: the server, and the program. Floor 6: what SQL sees, C and SQL; API_SQL is the order of
 # installation.

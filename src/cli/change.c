@@ -103,9 +103,9 @@ await_version(const HaChange *change, const HaMember *member, int version, HaFau
 	return true;
 }
 
-/* What keeps the change from having its effect there. Returns whether a restart is due. */
+/* What keeps the change from having its effect there; *kept gets the member then. Returns whether a restart is due. */
 static bool
-tell_hindrances(const HaChange *change, const HaMember *member, const char *changes)
+tell_hindrances(const HaChange *change, const HaMember *member, const char *changes, HaSet *kept)
 {
 	static char text[HA_LEDGER_SIZE];
 	HaFault ignored;
@@ -116,6 +116,7 @@ tell_hindrances(const HaChange *change, const HaMember *member, const char *chan
 		HaSpan own = ha_conf_find(text, ha_conf_name(line));
 		bool altered = own.length > 0 && memmem(own.at, (size_t) own.length, ".auto.conf", 10) != NULL;
 
+		*kept |= own.length > 0 && ha_conf_name(line).length < line.length ? ha_set_of(member->id) : 0;
 		if (altered)
 			printf("%s keeps its own %.*s: run ALTER SYSTEM RESET there, and reload%s\n", member->name,
 				   ha_conf_name(line).length, line.at,
@@ -218,6 +219,24 @@ nobody_has_settings(const HaChange *change, HaFault *fault)
 	return true;
 }
 
+/* A script must not take a value that every member overrides for one that is in force. */
+static bool
+tell_effect(const HaChange *change, const char *changes, HaSet asked, HaFault *fault)
+{
+	const HaConfig *config = &change->leader->config;
+	bool restart = false;
+	HaSet kept = 0;
+
+	for (const HaMember *member = config->member; member < config->member + config->member_count; member++)
+		restart |= ha_set_has(asked, member->id) && tell_hindrances(change, member, changes, &kept);
+	if (restart)
+		printf("  -> pg_haops restart --rolling --pending\n");
+	fflush(stdout);
+	return kept != asked ||
+		ha_fault(fault, "the change is stored, and counts as soon as those are gone",
+				 "every member keeps a value of its own");
+}
+
 /* Version 0 is empty. When all have it, whoever leads has a file, and so ends a change that a failover has lost. */
 bool
 ha_change_apply(HaChange *change, const char *changes, HaFault *fault)
@@ -228,7 +247,6 @@ ha_change_apply(HaChange *change, const char *changes, HaFault *fault)
 	bool is_first = ha_ledger_version(change->ledger) < 0;
 	char account[HA_ASKER_SIZE];
 	HaSet asked = 0;
-	bool restart = false;
 	HaPath stamp;
 	int count;
 
@@ -242,9 +260,7 @@ ha_change_apply(HaChange *change, const char *changes, HaFault *fault)
 	if (count == 0)
 	{
 		puts("that changes nothing");
-		for (const HaMember *member = config->member; member < config->member + config->member_count; member++)
-			(void) ((member->flags & HA_MEMBER_DATA) != 0 && tell_hindrances(change, member, changes));
-		return true;
+		return tell_effect(change, changes, ha_config_data(config), fault);
 	}
 	if ((is_first && !nobody_has_settings(change, fault)) || !try_everywhere(change, next, &asked, fault))
 		return ha_fault_prefix(fault, "nothing was changed: ");
@@ -256,11 +272,8 @@ ha_change_apply(HaChange *change, const char *changes, HaFault *fault)
 	{
 		if (ha_members_row(change->leader, member).delayed)
 			printf("but %s gets it only after its delay\n", member->name);
-		restart |= ha_set_has(asked, member->id) && tell_hindrances(change, member, changes);
 	}
-	if (restart)
-		printf("  -> pg_haops restart --rolling --pending\n");
-	return true;
+	return tell_effect(change, changes, asked, fault);
 }
 
 /* ---- Where changes come from ---- */

@@ -68,7 +68,7 @@ static const HaOption options[] =
 	 {"key", HA_OPTION_TEXT, &given.places.key, "FILE", "use this key instead of a new one", 0, 0},
 	 {"lose-unlogged", HA_OPTION_FLAG, &given.lose_unlogged, NULL,
 	  "go on although unlogged tables have rows:\nevery start of a member empties them", 0, 0},
-	 {"dry-run", HA_OPTION_FLAG, &given.dry_run, NULL, "only say what is in the way; the server may run", 0, 0},
+	 {"dry-run", HA_OPTION_FLAG, &given.dry_run, NULL, "say what changes or is in the way; the server may run", 0, 0},
 	 {"start", HA_OPTION_FLAG, &given.start, NULL, "start the server, and wait until it leads", 0, 0},
 	 {"log", HA_OPTION_TEXT, &given.log, "FILE", "with --start: log file of the server", 0, 0},
 	 {"config", HA_OPTION_TEXT, &given.places.config, "DIR", "directory of postgresql.conf, if not the data directory",
@@ -427,9 +427,11 @@ ha_cmd_create(int argc, char **argv)
 		return ha_command_fail(&command, &fault);
 	}
 	if (given.dry_run)
+	{
+		ha_settings_foretell(&plan.local, &plan.control, &plan.wishes, ha_command_teller());
 		ha_settings_tell_last_start(&plan.local, ha_command_teller());
-	if (given.dry_run)
 		return puts("nothing was found in the way; stop the server, and run this without --dry-run") < 0;
+	}
 	ha_command_say("\"%s\" is the first member of the cluster %s; its key is in \"%s\"", plan.member.name,
 				   given.cluster, plan.local.key_file);
 	tell_settings(&plan);

@@ -43,6 +43,8 @@ static const HaOption restart_options[] = {HA_REACH_OPTIONS(reach),
 										   {"member", HA_OPTION_TEXT, &only, "NAME", "or this standby", 0, 0},
 										   {"pending", HA_OPTION_FLAG, &pending, NULL,
 											"only where a setting waits for a restart", 0, 0},
+										   {"skip-archive", HA_OPTION_FLAG, &reach.skips_archive, NULL,
+											"also when the archive lacks WAL files", 0, 0},
 										   WAIT_OPTION("600"),
 										   {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
@@ -195,32 +197,6 @@ take_turn(HaFault *fault)
 }
 
 static bool
-can_spare(const HaMember *member, HaFault *fault)
-{
-	static HaStatus without;
-	const HaConfig *config = &leader.config;
-
-	without = leader;
-	for (uint32_t i = 0; i < without.summary_count; i++)
-		without.summary[i].seen_ms = without.summary[i].id == member->id ? UINT32_MAX : without.summary[i].seen_ms;
-	if (member->id == leader.id)
-		return ha_fault(fault, "pg_haops switchover makes it a standby, by a restart", "%s leads", member->name);
-	for (const HaSummary *other = leader.summary; other < leader.summary + leader.summary_count; other++)
-	{
-		if (other->id != member->id && ha_set_has(config->voters, other->id) && (other->blocks & HA_BLOCK_BEING_COPIED))
-			return ha_fault(fault, "wait for that", "%s is being copied", ha_members_name(&leader, other->id));
-	}
-	if ((member->flags & HA_MEMBER_DATA) == 0)
-		return ha_fault(fault, NULL, "%s is a witness", member->name);
-	if (!ha_majority_joint(ha_verdict(&without, (HaVerdictFacts){0}).heard, config->voters, config->voters_previous))
-		return ha_fault(fault, "start the other members, or add a witness",
-						"without %s there is no majority, and no writes", member->name);
-	return !ha_verdict_lacks_standbys(&without) ||
-		ha_fault(fault, "lower --at-least of pg_haops sync for the time",
-				 "without %s there are too few synchronous standbys, and no writes", member->name);
-}
-
-static bool
 cycle(const HaMember *member, HaRequestKind kind, HaFault *fault)
 {
 	static HaStatus own;
@@ -232,7 +208,7 @@ cycle(const HaMember *member, HaRequestKind kind, HaFault *fault)
 	HaLsn began_lsn;
 	bool ok;
 
-	if (!ha_reach_would_start(&reach, member, fault) || !take_turn(fault) || !can_spare(member, fault))
+	if (!ha_reach_would_start(&reach, member, fault) || !take_turn(fault) || !ha_turn_can_spare(&leader, member, fault))
 		return false;
 	if (kind == HA_REQUEST_RESTART && ha_status_summary(&leader, member->id) != NULL &&
 		(ha_status_summary(&leader, member->id)->blocks & HA_BLOCK_PAUSED_REPLAY) != 0)
@@ -371,6 +347,8 @@ roll(HaFault *fault)
 	config = leader.config;
 	first = leader.id;
 	due = is_due(ha_config_member(&config, first));
+	if (due && !ha_switchover_check_archive(&reach, &leader, fault))
+		return ha_fault_prefix(fault, "no member is stopped: ");
 	if (!restart_standbys(&config, false, &count, fault))
 		return false;
 	if (leader.id != first)

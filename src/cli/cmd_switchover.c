@@ -26,7 +26,6 @@ static struct
 	const char *at;
 	bool dry_run;
 	bool ends_pauses;
-	bool skips_archive;
 } given = {.reach = {.timeout_s = HA_REACH_TIMEOUT_S}};
 
 static const HaOption switchover_options[] =
@@ -35,7 +34,7 @@ static const HaOption switchover_options[] =
 	 {"at", HA_OPTION_TEXT, &given.at, "TIME", "wait until then: '2026-12-24 02:00'", 0, 0},
 	 {"resume-replay", HA_OPTION_FLAG, &given.ends_pauses, NULL, "also when that ends a standby's pause of replay", 0,
 	  0},
-	 {"skip-archive", HA_OPTION_FLAG, &given.skips_archive, NULL, "also when the archive lacks WAL files", 0, 0},
+	 {"skip-archive", HA_OPTION_FLAG, &given.reach.skips_archive, NULL, "also when the archive lacks WAL files", 0, 0},
 	 {"dry-run", HA_OPTION_FLAG, &given.dry_run, NULL, "only say whether it would work now, and to whom", 0, 0},
 	 {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
@@ -176,6 +175,26 @@ refusal_passes(const HaStatus *leader, HaId target)
 	return leader->shift != HA_SHIFT_NONE;
 }
 
+/* By what the leader knows of it. */
+static bool
+could_take_over(const HaStatus *leader, HaId target, HaFault *fault)
+{
+	const HaMember *member = ha_config_member(&leader->config, target);
+	HaMemberRow row = member != NULL ? ha_members_row(leader, member) : (HaMemberRow){0};
+	int bit = 0;
+	const char *block = row.summary != NULL ? ha_members_next_block(row.summary->blocks, &bit) : NULL;
+
+	if (member == NULL)
+		return ha_fault(fault, "pg_haops status says more", "%s",
+						ha_readiness_text(ha_readiness(leader, &target), false));
+	if (!ha_config_may_lead(&leader->config, target))
+		return ha_fault(fault, NULL, "%s may not lead: it is a witness, has no vote yet, or has priority 0",
+						member->name);
+	return (block == NULL && row.well) ||
+		ha_fault(fault, "pg_haops status says more", "%s could not take over: %s%s", member->name,
+				 block != NULL ? "" : "it is ", block != NULL ? block : row.state);
+}
+
 /* Asks until the leader has begun. `before` is what it said last. */
 static bool
 request_transfer(HaReach *reach, HaTerm term, HaStatus *before, HaUs *began_us, HaFault *fault)
@@ -196,6 +215,8 @@ request_transfer(HaReach *reach, HaTerm term, HaStatus *before, HaUs *began_us, 
 			return true;
 	} while (reply.answer == HA_ANSWER_NOT_READY && refusal_passes(before, request.member.id) && *began_us < until_us &&
 			 ha_process_pause(4 * AGAIN_US));
+	if (reply.answer == HA_ANSWER_NOT_READY)
+		(void) could_take_over(before, request.member.id, fault); /* the leader's answer has no reason */
 	return false;
 }
 
@@ -203,23 +224,13 @@ static bool
 foretell(HaReach *reach, const HaStatus *leader, HaId target, HaFault *fault)
 {
 	const HaMember *member = ha_config_member(&leader->config, target);
-	HaMemberRow row = member != NULL ? ha_members_row(leader, member) : (HaMemberRow){0};
-	int bit = 0;
-	const char *block = row.summary != NULL ? ha_members_next_block(row.summary->blocks, &bit) : NULL;
+	int64_t lag_bytes;
 
-	if (member == NULL)
-		return ha_fault(fault, "pg_haops status says more", "%s",
-						ha_readiness_text(ha_readiness(leader, &target), false));
-	if (!ha_config_may_lead(&leader->config, target))
-		return ha_fault(fault, NULL, "%s may not lead: it is a witness, has no vote yet, or has priority 0",
-						member->name);
-	if (block != NULL || !row.well)
-		return ha_fault(fault, "pg_haops status says more", "%s could not take over: %s%s", member->name,
-						block != NULL ? "" : "it is ", block != NULL ? block : row.state);
-	if (!ha_switchover_check_target(reach, leader, member, fault))
+	if (!could_take_over(leader, target, fault) || !ha_switchover_check_target(reach, leader, member, fault))
 		return false;
+	lag_bytes = ha_members_row(leader, member).lag_bytes;
 	printf("%s would take over from %s; it is %s behind\n", member->name, ha_members_name(leader, leader->id),
-		   ha_moment_size(row.lag_bytes > 0 ? (uint64_t) row.lag_bytes : 0).text);
+		   ha_moment_size(lag_bytes > 0 ? (uint64_t) lag_bytes : 0).text);
 	return true;
 }
 
@@ -250,7 +261,7 @@ check_members(HaReach *reach, const HaStatus *leader, HaId target, HaFault *faul
 	}
 	return ha_switchover_check_majority(reach, leader, fault) &&
 		ha_reach_would_start(reach, ha_config_member(&leader->config, leader->id), fault) &&
-		(given.skips_archive || ha_switchover_check_archive(reach, leader, fault));
+		ha_switchover_check_archive(reach, leader, fault);
 }
 
 static bool

@@ -40,6 +40,18 @@ static const HaCommand command = {"uninstall", "[OPTION]...",
 								  "It must have left its cluster, be its last member, or be a copy of a member.",
 								  options, false};
 
+/* Whoever ends a whole cluster promotes one member afterwards, and the state that says which is about to go. */
+static void
+tell_last_leader(const HaHard *hard)
+{
+	const HaMember *led = ha_config_member(&hard->config, hard->config.leader);
+
+	if (led != NULL && led->id == hard->id)
+		ha_command_say("it was the last leader that it knows of, and may have commits that no other member has");
+	else if (led != NULL)
+		ha_command_say("the last leader that it knows of is %s, which may have commits that it lacks", led->name);
+}
+
 /* One that was removed is not told so. Where nobody answers it may go: as a standby it does no harm. */
 static bool
 is_released(const HaLocal *local, const HaHard *hard, HaFault *fault)
@@ -53,7 +65,10 @@ is_released(const HaLocal *local, const HaHard *hard, HaFault *fault)
 	if (!ha_local_read_key(local->key_file, &contact.key, &silent) ||
 		!(ha_contact_leader(&contact, &status, NULL, HA_CONTACT_ONE_US, &silent) ||
 		  ha_contact_any(&contact, &status, HA_CONTACT_ONE_US, &silent)))
+	{
 		ha_command_say("its cluster does not answer it; if that still lists it, run pg_haops leave --member there");
+		tell_last_leader(hard);
+	}
 	else if (status.has_config)
 		self = ha_config_member(&status.config, hard->id);
 	ha_contact_end(&contact);
@@ -112,7 +127,12 @@ static void
 tell_leftovers(const HaLocal *local)
 {
 	glob_t found = {0};
+	long delay_ms;
 
+	if (ha_pgdata_setting_number(local->programs, local->config, "recovery_min_apply_delay", &delay_ms,
+								 &(HaFault){0}) &&
+		delay_ms > 0)
+		printf("it still has its recovery_min_apply_delay, and so replays late\n");
 	glob(ha_path("%s/pg_replslot/*", local->data).text, 0, NULL, &found);
 	for (size_t i = 0; i < found.gl_pathc; i++)
 		printf("it still has the slot %s, which keeps WAL until you drop it\n", strrchr(found.gl_pathv[i], '/') + 1);

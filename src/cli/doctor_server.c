@@ -41,6 +41,9 @@ static const struct
 	 "its log says why; if the archive has that name, compare the two, and move the one there away"},
 	{"SELECT name FROM pg_settings WHERE name = 'archive_cleanup_command' AND setting <> ''",
 	 "removes WAL from the archive as a standby, by", "take it out if your backups need that archive"},
+	{"SELECT name FROM pg_settings WHERE name = 'default_transaction_read_only' AND reset_val = 'on'"
+	 " AND NOT pg_is_in_recovery()",
+	 "leads, but refuses the writes of clients, by", "turn it off, unless the cluster is meant to be read only"},
 	{IDLE_SLOTS_SQL, "keeps WAL, as all members do, for slots that nobody reads now:",
 	 "if one is left from repmgr, Patroni or a server that is gone: pg_drop_replication_slot() on the leader"},
 };

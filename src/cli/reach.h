@@ -15,7 +15,8 @@ typedef struct HaReach
 	HaLocalPlaces places; /* data NULL = not given */
 	const char *through;
 	long timeout_s;
-	bool moved; /* a state file that was made at another place is no fault (R2) */
+	bool moved;			/* a state file that was made at another place is no fault (R2) */
+	bool skips_archive; /* a switchover may leave a gap in the archive */
 
 	/* What came of it. */
 	bool is_local;

@@ -105,7 +105,8 @@ ha_switchover_check_archive(HaReach *reach, const HaStatus *leader, HaFault *fau
 	char answer[64];
 	HaFault ignored;
 
-	while (ha_bring_ask(&reach->contact.key, self, BACKLOG_SQL, answer, sizeof(answer), &ignored) &&
+	while (!reach->skips_archive &&
+		   ha_bring_ask(&reach->contact.key, self, BACKLOG_SQL, answer, sizeof(answer), &ignored) &&
 		   sscanf(answer, "%ld %ld", &waiting, &beyond) == 2 && beyond > 0)
 	{
 		HaUs now_us = ha_clock_now().mono_us;
@@ -117,7 +118,7 @@ ha_switchover_check_archive(HaReach *reach, const HaStatus *leader, HaFault *fau
 		if (now_us - fewer_us >= reach->limit_us || now_us - began_us >= ARCHIVE_LIMIT_US)
 			return ha_fault(
 				fault,
-				"see haops.wal_archiving; or run pg_haops switchover --skip-archive, and then take a base backup",
+				"see haops.wal_archiving; or give switchover or restart --skip-archive, and then take a base backup",
 				"the archive could keep a gap; WAL files that %s has yet to archive: %ld", self->name, waiting);
 		if (!ha_process_pause(ARCHIVE_AGAIN_US))
 			return ha_fault(fault, NULL, "interrupted; nothing was changed");

@@ -5,6 +5,8 @@
 #include "drive/bring.h"
 #include "io/login.h"
 #include "io/pgconn.h"
+#include "ops/members.h"
+#include "ops/verdict.h"
 
 #define TURN_NAME "pg_haops restart"
 
@@ -31,4 +33,30 @@ ha_turn_take(const HaReach *reach, const HaMember *leader, HaFault *fault)
 		return false;
 	ha_fault_clean(other);
 	return other[0] == '\0' || ha_fault(fault, "wait for its end", "another restart or reinit runs, from %s", other);
+}
+
+bool
+ha_turn_can_spare(const HaStatus *leader, const HaMember *member, HaFault *fault)
+{
+	static HaStatus without;
+	const HaConfig *config = &leader->config;
+
+	without = *leader;
+	for (uint32_t i = 0; i < without.summary_count; i++)
+		without.summary[i].seen_ms = without.summary[i].id == member->id ? UINT32_MAX : without.summary[i].seen_ms;
+	if (member->id == leader->id)
+		return ha_fault(fault, "pg_haops switchover makes it a standby, by a restart", "%s leads", member->name);
+	for (const HaSummary *other = leader->summary; other < leader->summary + leader->summary_count; other++)
+	{
+		if (other->id != member->id && ha_set_has(config->voters, other->id) && (other->blocks & HA_BLOCK_BEING_COPIED))
+			return ha_fault(fault, "wait for that", "%s is being copied", ha_members_name(leader, other->id));
+	}
+	if ((member->flags & HA_MEMBER_DATA) == 0)
+		return ha_fault(fault, NULL, "%s is a witness", member->name);
+	if (!ha_majority_joint(ha_verdict(&without, (HaVerdictFacts){0}).heard, config->voters, config->voters_previous))
+		return ha_fault(fault, "start the other members, or add a witness",
+						"without %s there is no majority, and no writes", member->name);
+	return !ha_verdict_lacks_standbys(&without) ||
+		ha_fault(fault, "lower --at-least of pg_haops sync for the time",
+				 "without %s there are too few synchronous standbys, and no writes", member->name);
 }

@@ -12,4 +12,7 @@
 /* The turn lasts until the program ends or the leader changes: take it again before each step. */
 extern bool ha_turn_take(const HaReach *reach, const HaMember *leader, HaFault *fault);
 
+/* Would the cluster take writes without this standby? `leader` is what the leader has said after the turn was taken. */
+extern bool ha_turn_can_spare(const HaStatus *leader, const HaMember *member, HaFault *fault);
+
 #endif

@@ -5,8 +5,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 
+#include "drive/repository.h"
 #include "drive/settings.h"
 #include "io/certificate.h"
 #include "io/conffile.h"
@@ -20,166 +20,18 @@
 
 /* What a member needs at least, and what its copies of WAL are bounded by. */
 #define SENDERS_MIN 20
-#define WORKERS_MIN 21 /* ours, the default of max_parallel_workers, and some for subscriptions */
 #define KEEP_MB_MIN 256
 #define SLOT_KEEP "16GB"
 
-const char *const ha_settings_ruled[] = {"primary_conninfo",
-										 "primary_slot_name",
-										 "synchronous_standby_names",
-										 "recovery_target_action",
-										 "recovery_target_timeline",
-										 "restore_command",
-										 "wal_retrieve_retry_interval",
-										 "port",
-										 "listen_addresses",
-										 "cluster_name",
-										 "shared_preload_libraries",
-										 "hot_standby",
-										 "wal_level",
-										 "max_wal_senders",
-										 "max_replication_slots",
-										 "wal_log_hints",
-										 NULL};
-
-static char *
-read_conf(const char *directory, const char *name)
+char *
+ha_settings_read(const char *directory, const char *name)
 {
 	char path[PATH_MAX];
 
 	return ha_files_path(path, directory, name) ? ha_files_read(path, CONF_BYTES_MAX, NULL) : NULL;
 }
 
-/* ---- What must not stand there ---- */
-
-static bool
-check_auto_conf(const HaLocal *local, HaFault *fault)
-{
-	char *text = read_conf(local->data, "postgresql.auto.conf");
-	char *rest = text;
-	char *line;
-	char names[512] = "";
-
-	while ((line = strsep(&rest, "\n")) != NULL)
-	{
-		size_t length;
-		int workers;
-
-		line += strspn(line, " \t");
-		length = strcmp(line, HA_CONFFILE_NO_TARGET) != 0 ? strcspn(line, " =") : 0;
-		for (int i = 0; ha_settings_ruled[i] != NULL; i++)
-		{
-			if (strlen(ha_settings_ruled[i]) == length && strncasecmp(line, ha_settings_ruled[i], length) == 0)
-				snprintf(names + strlen(names), sizeof(names) - strlen(names), "%s, ", ha_settings_ruled[i]);
-		}
-		if (strcmp(line, "ssl = 'off'") == 0 ||
-			(sscanf(line, "max_worker_processes = '%3d", &workers) == 1 && workers < WORKERS_MIN))
-			snprintf(names + strlen(names), sizeof(names) - strlen(names), "%.*s, ", (int) length, line);
-	}
-	free(text);
-	return names[0] == '\0' ||
-		ha_fault(fault,
-				 strstr(names, "primary_") != NULL ?
-					 "delete the lines primary_..., and move others to the end of postgresql.conf" :
-					 "move those lines to the end of postgresql.conf, which keeps their values",
-				 "\"%s/postgresql.auto.conf\" sets %swhich the cluster must rule", local->data, names);
-}
-
-static bool
-check_setting(const HaLocal *local, const char *name, const char *wanted, const char *why, HaFault *fault)
-{
-	char value[HA_PGDATA_VALUE_SIZE];
-	char hint[160];
-
-	if (!ha_pgdata_setting(local->programs, local->config, name, value, fault))
-		return false;
-	if (strcmp(value, wanted) == 0)
-		return true;
-	snprintf(hint, sizeof(hint), "set %s = '%s' in postgresql.conf; if ALTER SYSTEM has set it, reset that", name,
-			 wanted);
-	ha_fault_clean(value);
-	return ha_fault(fault, hint, "%s is \"%.64s\": %s", name, value, why);
-}
-
-static bool
-check_hba_place(const HaLocal *local, HaFault *fault)
-{
-	char value[HA_PGDATA_VALUE_SIZE];
-	char usual[PATH_MAX];
-	struct stat named;
-	struct stat beside;
-
-	if (!ha_pgdata_setting(local->programs, local->config, "hba_file", value, fault))
-		return false;
-	return (ha_files_path(usual, local->config, "pg_hba.conf") && stat(usual, &beside) == 0 &&
-			stat(value, &named) == 0 && named.st_dev == beside.st_dev && named.st_ino == beside.st_ino) ||
-		ha_fault(fault, "move pg_hba.conf beside postgresql.conf, or link it there",
-				 "hba_file is \"%s\", and \"%s\" is missing or another file", value, usual);
-}
-
-bool
-ha_settings_check_sockets(const HaLocal *local, HaFault *fault)
-{
-	char value[HA_PGDATA_VALUE_SIZE];
-	char *rest = value;
-	char *item;
-
-	if (!ha_pgdata_setting(local->programs, local->config, "unix_socket_directories", value, fault))
-		return false;
-	while ((item = strsep(&rest, ",")) != NULL)
-	{
-		size_t length = strlen(local->data);
-		char path[PATH_MAX];
-		char real[PATH_MAX];
-
-		item += strspn(item, " \"");
-		item[strcspn(item, " \"")] = '\0';
-		if (item[0] == '\0' || item[0] == '@' || !ha_files_path(path, item[0] == '/' ? "" : local->data, item) ||
-			realpath(path, real) == NULL || strncmp(real, local->data, length) != 0 ||
-			(real[length] != '/' && real[length] != '\0') || strstr(real + length, "/pgsql_tmp") != NULL)
-			continue;
-		return ha_fault(fault, "set unix_socket_directories to a directory outside of the data directory, and restart",
-						"its sockets are in the data directory: when it leads, no other member can be rewound to it");
-	}
-	return true;
-}
-
-bool
-ha_settings_check(const HaLocal *local, bool may_lead, HaFault *fault)
-{
-	static const char lost[] = "a member has it on all the same, so that what it acknowledges is not lost";
-	static const char late[] = "a member that replays late never leads; if that is meant, give it priority 0";
-
-	if (ha_settings_path(local->data, local->key_file) != local->key_file &&
-		strstr(local->key_file, "/pgsql_tmp") == NULL)
-		return ha_fault(fault, "let pg_haops.key_file and pg_haops.state_directory lie outside of the data directory",
-						"the key \"%s\" would be in every base backup", local->key_file);
-	return check_auto_conf(local, fault) && ha_settings_check_sockets(local, fault) && check_hba_place(local, fault) &&
-		ha_settings_check_dormant_rules(local, fault) && check_setting(local, "fsync", "on", lost, fault) &&
-		check_setting(local, "full_page_writes", "on", lost, fault) &&
-		(!may_lead || check_setting(local, "recovery_min_apply_delay", "0", late, fault)) &&
-		check_setting(local, "restart_after_crash", "on",
-					  "a member comes back by itself after a crash of one of its processes", fault);
-}
-
 /* ---- postgresql.conf ---- */
-
-bool
-ha_settings_valid(const char *setting, HaFault *fault)
-{
-	const char *equals = strchr(setting, '=');
-
-	if (strncasecmp(setting, "shared_preload_libraries=", 25) == 0 && strstr(setting, "pg_haops") == NULL)
-		return ha_fault(fault, "add it to the list", "shared_preload_libraries needs pg_haops");
-	if (strncasecmp(setting, "pg_haops.state_directory=", 25) == 0 ||
-		strncasecmp(setting, "pg_haops.key_file=", 18) == 0)
-		return ha_fault(fault, "put it into postgresql.conf first, or move the files afterwards",
-						"that place can't be given so");
-	if (equals != NULL && ha_conffile_name_valid(setting, (size_t) (equals - setting)) &&
-		strpbrk(equals, "\r\n") == NULL && strlen(equals) < 512)
-		return true;
-	return ha_fault(fault, "write it as name=value", "\"%.64s\" is no setting", setting);
-}
 
 /* In place of a line that the block has for it. */
 static bool
@@ -300,7 +152,7 @@ add_tls(const HaLocal *local, char *block, HaFault *fault)
 static bool
 keep_others(const HaLocal *local, char *block)
 {
-	char *text = read_conf(local->config, "postgresql.conf");
+	char *text = ha_settings_read(local->config, "postgresql.conf");
 	char *lines = text != NULL ? ha_conffile_block(text) : NULL;
 	const char *rest = lines;
 	bool ok = lines != NULL;
@@ -356,6 +208,36 @@ add_include(const HaLocal *local, char *block)
 		ha_conffile_add(block, BLOCK_SIZE, "include_if_exists", ha_settings_path(local->config, path));
 }
 
+static bool
+add_needs(const HaLocal *local, const HaControl *control, const char *host, char *block, HaFault *fault)
+{
+	return add_library(local, block, fault) && add_if(local, "wal_level", "minimal", "replica", block, fault) &&
+		add_if(local, "hot_standby", "off", "on", block, fault) &&
+		add_at_least(local, "max_wal_senders", SENDERS_MIN, "", block, fault) &&
+		add_at_least(local, "max_replication_slots", SENDERS_MIN, "", block, fault) &&
+		add_at_least(local, "max_worker_processes", HA_SETTINGS_WORKERS_MIN, "", block, fault) &&
+		add_at_least(local, "wal_keep_size", KEEP_MB_MIN, "MB", block, fault) &&
+		add_if(local, "max_slot_wal_keep_size", "-1", SLOT_KEEP, block, fault) &&
+		(control->checksums || add_if(local, "wal_log_hints", "off", "on", block, fault)) &&
+		add_listen(local, host, block, fault);
+}
+
+void
+ha_settings_foretell(const HaLocal *local, const HaControl *control, const HaSettingsWishes *wishes, HaTeller teller)
+{
+	char block[BLOCK_SIZE] = "";
+	const char *rest = block;
+	HaFault ignored;
+
+	if (!add_needs(local, control, wishes->sql_host, block, &ignored) ||
+		!add_if(local, "ssl", "off", "on", block, &ignored))
+		return;
+	teller.tell(teller.self, "as a member it has lines for its own roles in pg_hba.conf, and in postgresql.conf:");
+	for (HaSpan line; ha_conf_next(&rest, &line);)
+		if (!ha_settings_is_wished(wishes, ha_path("%.*s", ha_conf_name(line).length, line.at).text))
+			teller.tell(teller.self, ha_path("  %.*s", line.length, line.at).text);
+}
+
 bool
 ha_settings_write(const HaLocal *local, const HaControl *control, const HaSettingsWishes *wishes, HaFault *fault)
 {
@@ -366,16 +248,8 @@ ha_settings_write(const HaLocal *local, const HaControl *control, const HaSettin
 
 	/* A copy brings the other member's block along: what is asked for below is said with what stays of it. */
 	if (ha_files_path(path, local->config, "postgresql.conf") && keep_others(local, block) &&
-		ha_conffile_set_block(path, block, HA_CONF_END, fault) && add_library(local, block, fault) &&
-		add_if(local, "wal_level", "minimal", "replica", block, fault) &&
-		add_if(local, "hot_standby", "off", "on", block, fault) &&
-		add_at_least(local, "max_wal_senders", SENDERS_MIN, "", block, fault) &&
-		add_at_least(local, "max_replication_slots", SENDERS_MIN, "", block, fault) &&
-		add_at_least(local, "max_worker_processes", WORKERS_MIN, "", block, fault) &&
-		add_at_least(local, "wal_keep_size", KEEP_MB_MIN, "MB", block, fault) &&
-		add_if(local, "max_slot_wal_keep_size", "-1", SLOT_KEEP, block, fault) &&
-		(control->checksums || add_if(local, "wal_log_hints", "off", "on", block, fault)) &&
-		add_listen(local, wishes->sql_host, block, fault) && add_tls(local, block, fault) &&
+		ha_conffile_set_block(path, block, HA_CONF_END, fault) &&
+		add_needs(local, control, wishes->sql_host, block, fault) && add_tls(local, block, fault) &&
 		add_blanks(local, block, fault) && add_wishes(wishes, block) && add_include(local, block))
 		return ha_conffile_set_block(path, block, HA_CONF_END, fault) &&
 			ha_pgdata_setting_number(local->programs, local->config, "port", &(long){0},
@@ -388,7 +262,7 @@ ha_settings_write(const HaLocal *local, const HaControl *control, const HaSettin
 const char *
 ha_settings_network(const HaLocal *local, char network[128])
 {
-	char *text = read_conf(local->config, "pg_hba.conf");
+	char *text = ha_settings_read(local->config, "pg_hba.conf");
 	char *block = text != NULL ? ha_conffile_block(text) : NULL;
 	bool found = block != NULL && sscanf(block, " hostssl replication %*s %127[^\n]", network) == 1;
 	char *method = found ? strstr(network, " scram-sha-256") : NULL;

@@ -11,6 +11,7 @@
 #include "drive/local.h"
 
 #define HA_SETTINGS_GIVEN_MAX 32
+#define HA_SETTINGS_WORKERS_MIN 21 /* ours, the default of max_parallel_workers, and some for subscriptions */
 
 typedef struct HaSettingsWishes
 {
@@ -22,6 +23,9 @@ typedef struct HaSettingsWishes
 	int setting_count;
 	const char *setting[HA_SETTINGS_GIVEN_MAX]; /* "name=value", checked */
 } HaSettingsWishes;
+
+/* The text of a configuration file, which the caller frees; NULL when it can't be read. */
+extern char *ha_settings_read(const char *directory, const char *name);
 
 /*
  * Settings that would keep a member from ever leading, or that the cluster must rule, but stand in
@@ -82,6 +86,10 @@ extern void ha_settings_tell_overridden(const HaLocal *local, const HaSettingsWi
 /* The block in postgresql.conf. `control`: does it need wal_log_hints? */
 extern bool
 ha_settings_write(const HaLocal *local, const HaControl *control, const HaSettingsWishes *wishes, HaFault *fault);
+
+/* Names the values that ha_settings_write() is going to change on a server that is no member yet. */
+extern void
+ha_settings_foretell(const HaLocal *local, const HaControl *control, const HaSettingsWishes *wishes, HaTeller teller);
 
 /* Of a server that is there: says that it is to listen on its address; false when that wakes a line with trust. */
 extern bool

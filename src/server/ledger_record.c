@@ -163,6 +163,8 @@ refuse_unfit(const char *name, const char *value)
 		refuse_logical_slots();
 	if (pg_strcasecmp(name, "wal_log_hints") == 0 && parse_bool(value, &on) && !on && !DataChecksumsEnabled())
 		ereport(ERROR, (errmsg("without checksums, members need wal_log_hints = on to be rewound")));
+	if (pg_strcasecmp(name, "archive_cleanup_command") == 0 && value[0] != '\0')
+		ereport(ERROR, (errmsg("with an archive_cleanup_command every standby would empty the archive")));
 	if (pg_strcasecmp(name, "recovery_min_apply_delay") == 0 || pg_strncasecmp(name, "recovery_target", 15) == 0 ||
 		pg_strncasecmp(name, "unix_socket_", 12) == 0 || pg_strcasecmp(name, "log_directory") == 0)
 		ereport(ERROR, (errmsg("\"%s\" belongs to one machine", name)));

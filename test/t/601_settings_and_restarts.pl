@@ -63,7 +63,13 @@ is(everywhere('work_mem') . $cluster->sql('n1', 'SHOW shop.motto'), "7MB 7MB 7MB
 $cluster->sql('n3', "ALTER SYSTEM SET work_mem = '5MB'");
 like(told(qw(config reset work_mem)), qr/n3 keeps its own work_mem/, 'ALTER SYSTEM is named');
 is(everywhere('work_mem'), '4MB 4MB 5MB', 'reset');
-$cluster->sql('n3', 'ALTER SYSTEM RESET work_mem');
+$cluster->sql($_, "ALTER SYSTEM SET work_mem = '5MB'") for qw(n1 n2);
+like(told(qw(config set work_mem=6MB)), qr/error: every member keeps a value of its own/,
+	'a value that counts nowhere');
+$cluster->sql($_, 'ALTER SYSTEM RESET work_mem') for qw(n1 n2 n3);
+told(qw(config reset work_mem));
+like(told(qw(config set archive_cleanup_command=true)), qr/nothing was changed.*empty the archive/s,
+	'refused: cleanup');
 like(join('', $cluster->run('psql', '-h', $dir, '-p', $cluster->node('n1')->{port}, '-d', 'postgres', '-c',
 	"DO LANGUAGE pg_haops_store 'pg_haops.settings_version = 5'")), qr/does not exist/, 'only members may');
 like(told(qw(config set ssl_max_protocol_version=TLSv1.2 ssl_ciphers=AES256-SHA --timeout 2)),

@@ -44,6 +44,7 @@ told(qw(status --wait 60));
 hold();
 @files = map { segment('n2') } 1 .. 4;
 like(told(qw(switchover --timeout 2), @$_), qr/^1 .*gap.*--skip-archive/s, "not with more: @$_") for [], ['--dry-run'];
+like(told(qw(restart --rolling --timeout 2)), qr/^1 .*no member is stopped: .*gap/s, 'a rolling restart asks first');
 like(told(qw(switchover --to n1 --skip-archive)), qr/^0/, 'unless that is meant');
 ok(all_archived(@files), 'and they come later, too');
 
