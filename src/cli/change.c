@@ -103,6 +103,16 @@ await_version(const HaChange *change, const HaMember *member, int version, HaFau
 	return true;
 }
 
+static bool
+archives_by_library(const HaChange *change, const HaMember *member)
+{
+	char library[64];
+
+	return ask(change, member, "SHOW archive_library", library, sizeof(library), &(HaFault){0}) && library[0] != '\0' &&
+		printf("%s ignores archive_command, for its archive_library is %s%s\n", member->name, library,
+			   strcmp(library, "pg_haops") == 0 ? ": change pg_haops.archive_command in its postgresql.conf" : "") > 0;
+}
+
 /* What keeps the change from having its effect there; *kept gets the member then. Returns whether a restart is due. */
 static bool
 tell_hindrances(const HaChange *change, const HaMember *member, const char *changes, HaSet *kept)
@@ -116,6 +126,9 @@ tell_hindrances(const HaChange *change, const HaMember *member, const char *chan
 		HaSpan own = ha_conf_find(text, ha_conf_name(line));
 		bool altered = own.length > 0 && memmem(own.at, (size_t) own.length, ".auto.conf", 10) != NULL;
 
+		if (ha_conf_is(ha_conf_name(line), "archive_command") && ha_conf_name(line).length < line.length &&
+			archives_by_library(change, member))
+			*kept |= ha_set_of(member->id);
 		*kept |= own.length > 0 && ha_conf_name(line).length < line.length ? ha_set_of(member->id) : 0;
 		if (altered)
 			printf("%s keeps its own %.*s: run ALTER SYSTEM RESET there, and reload%s\n", member->name,
@@ -233,7 +246,7 @@ tell_effect(const HaChange *change, const char *changes, HaSet asked, HaFault *f
 		printf("  -> pg_haops restart --rolling --pending\n");
 	fflush(stdout);
 	return kept != asked ||
-		ha_fault(fault, "the change is stored, and counts as soon as those are gone",
+		ha_fault(fault, "the change is stored all the same; what is not named above is in force",
 				 "every member keeps a value of its own");
 }
 

@@ -9,7 +9,7 @@
 #include "cli/compare.h"
 #include "io/conffile.h"
 
-static HaReach reach = {.timeout_s = HA_REACH_TIMEOUT_S};
+static HaReach reach = {.timeout_s = HA_REACH_TIMEOUT_S, .needs_sql = true};
 static const char *of_member;
 static HaChange change = {.reach = &reach};
 static char changes[HA_LEDGER_SIZE];
@@ -28,7 +28,7 @@ static const HaCommand command = {"config",
 								  "  edit               both, in your editor\n"
 								  "  history            the changes, and who made them\n"
 								  "  undo [VERSION]     takes a change back; by default the last one\n"
-								  "  show               all that the leader's configuration files say\n"
+								  "  show               what the leader's files say; ... for what may be secret\n"
 								  "  diff               where others differ from it; exit code 3 if one does",
 								  options,
 								  true,

@@ -54,7 +54,7 @@ static struct
 	bool accept_loss;
 	bool stay;
 	long wait_s;
-} given = {.reach = {.timeout_s = HA_REACH_TIMEOUT_S}, .wait_s = 600};
+} given = {.reach = {.timeout_s = HA_REACH_TIMEOUT_S, .needs_sql = true}, .wait_s = 600};
 
 static const HaOption options[] =
 	{{"fault", HA_OPTION_TEXT, &given.fault, "WHAT", "switchover, kill, freeze or partition", 0, 0},

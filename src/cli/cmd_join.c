@@ -152,6 +152,8 @@ run(void)
 		ha_command_say("\"%s\" follows the leader and votes", join.member.name);
 		code = HA_EXIT_OK;
 	}
+	if (made && given.dead == NULL && join.leader.config.member_count == 2)
+		ha_command_say("next: add a witness or a third node; until then the loss of either member stops the writes");
 	ha_contact_end(&join.contact);
 	if (given.dead != NULL && code == HA_EXIT_OK)
 		return ha_leave_replaced(&command, &join.places, &join.dead, !join.dead_dropped);

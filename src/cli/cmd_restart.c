@@ -26,7 +26,7 @@
 #define TELL_EVERY_US (15 * HA_SECOND_US)
 #define SILENT_US (60 * HA_SECOND_US) /* a copy may take a day, but its member answers meanwhile */
 
-static HaReach reach = {.timeout_s = HA_REACH_TIMEOUT_S};
+static HaReach reach = {.timeout_s = HA_REACH_TIMEOUT_S, .needs_sql = true};
 static const char *only;
 static bool rolling;
 static bool pending;

@@ -297,7 +297,9 @@ show_table(const HaStatusView *view)
 		ha_command_print(4, "%sNOT ready%s: %s\n", ha_status_colour(HA_STATUS_BAD), ha_status_colour(HA_STATUS_PLAIN),
 						 ha_readiness_text(view->readiness, false));
 	if (view->readiness == HA_READINESS_NO_MAJORITY && view->told.config.member_count == 2)
-		ha_command_print(4, "  -> one of two is no majority: add a witness, or a third node\n");
+		ha_command_print(
+			4,
+			"  -> one of two is no majority, so the loss of either stops the writes: add a witness, or a third node\n");
 	if (view->readiness == HA_READINESS_NO_DATA_QUORUM && ha_config_never_sync(&view->told.config) != 0)
 		ha_command_print(4, "  -> never-synchronous ones do not count: pg_haops tag NAME none, or sync 0\n");
 	show_stuck_leader(view);

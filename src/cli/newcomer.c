@@ -51,7 +51,11 @@ ha_newcomer_replaces(HaContact *contact, const HaStatus *leader, const char *nam
 	HaFault ignored;
 
 	if (named == NULL)
+	{
+		snprintf(fault->hint, sizeof(fault->hint),
+				 "if an earlier replace has removed it, go on with pg_haops join, and then rotate-key");
 		return false;
+	}
 	if ((named->flags & HA_MEMBER_DATA) == 0)
 		return ha_fault(fault, "remove it with pg_haops leave --member, and run pg_haops witness", "%s is a witness",
 						name);

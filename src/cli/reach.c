@@ -71,6 +71,9 @@ open_witness(HaReach *reach, HaFault *fault)
 	local->state_inside = false;
 	if (!read_state(reach, fault))
 		return false;
+	if (reach->places.key == NULL && reach->needs_sql)
+		return ha_fault(fault, "run this on a member with data, or give the cluster's key by --key",
+						"a witness's key opens no PostgreSQL");
 	if (reach->places.key == NULL)
 		reach->contact.witness = reach->hard.incarnation;
 	return true;

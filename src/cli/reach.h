@@ -16,6 +16,7 @@ typedef struct HaReach
 	const char *through;
 	long timeout_s;
 	bool moved;			/* a state file that was made at another place is no fault (R2) */
+	bool needs_sql;		/* the command logs in to PostgreSQL, which a witness's key can't */
 	bool skips_archive; /* a switchover may leave a gap in the archive */
 
 	/* What came of it. */

@@ -53,7 +53,8 @@ ask_within(const HaClone *clone, const char *sql, char *text, size_t size, HaUs 
 	ha_mac_wipe(password, sizeof(password));
 	if (ok)
 		return true;
-	ha_login_hint(fault->text, clone->leader->sql_port, fault->hint, sizeof(fault->hint));
+	if (!ha_process_interrupted())
+		ha_login_hint(fault->text, clone->leader->sql_port, fault->hint, sizeof(fault->hint));
 	return ha_fault_prefix(fault, "the PostgreSQL of %s at %s: ", clone->leader->name, clone->leader->sql_host);
 }
 

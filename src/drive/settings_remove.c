@@ -234,7 +234,8 @@ ha_settings_remove(const HaLocal *local, HaFault *fault)
 	int count;
 	bool ok;
 
-	if (!other_libraries(local, others, fault))
+	/* The logins first: without the library nothing else keeps the members' roles out. */
+	if (!other_libraries(local, others, fault) || !close_hba(local, fault))
 		return false;
 	text = ha_files_read(path.text, CONF_BYTES_MAX, &size);
 	ledger = ha_files_read(ha_path("%s/" HA_LEDGER_FILE, local->data).text, HA_LEDGER_SIZE, NULL);
@@ -256,8 +257,7 @@ ha_settings_remove(const HaLocal *local, HaFault *fault)
 	ok = ok &&
 		(has_value(local, "synchronous_standby_names", "") ||
 		 ha_conffile_keep_line(path.text, "synchronous_standby_names = ''", fault));
-	return ok && close_hba(local, fault) && drop_targets(local, fault) &&
-		ha_conffile_unset(altered.text, libraries, &count, fault) &&
+	return ok && drop_targets(local, fault) && ha_conffile_unset(altered.text, libraries, &count, fault) &&
 		(!archives || ha_conffile_unset(altered.text, archiving, &count, fault)) && drop_altered(altered.text, fault) &&
 		drop_altered(ha_path("%s/" HA_LOCAL_PRIVATE, local->config).text, fault);
 }

@@ -127,6 +127,14 @@ ha_readiness(const HaStatus *status, HaId *best)
 	return HA_READINESS_READY;
 }
 
+/* One that is never synchronous is mostly far away, so it is the second choice among equals. */
+static uint64_t
+preference(const HaConfig *config, HaId id)
+{
+	return UINT64_C(2) * ha_config_member(config, id)->priority +
+		(ha_set_has(ha_config_never_sync(config), id) ? 0 : 1);
+}
+
 HaId
 ha_readiness_successor(const HaStatus *status)
 {
@@ -141,7 +149,7 @@ ha_readiness_successor(const HaStatus *status)
 	for (const HaSummary *other = status->summary; other < status->summary + status->summary_count; other++)
 	{
 		if (ha_set_has(heirs, other->id) && other->replay_lsn + NEAR_BYTES >= replay_lsn &&
-			ha_config_member(&status->config, other->id)->priority > ha_config_member(&status->config, best)->priority)
+			preference(&status->config, other->id) > preference(&status->config, best))
 			best = other->id;
 	}
 	return best;

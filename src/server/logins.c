@@ -75,6 +75,15 @@ find_address(Port *port, char address[INET6_ADDRSTRLEN])
 		(strcmp(door, address) != 0 || !is_side_door(door));
 }
 
+/* The program's statements hold the cluster's settings. Other sessions of members compare these two settings. */
+static void
+keep_statements_private(void)
+{
+	SetConfigOption("log_statement", "none", PGC_SUSET, PGC_S_OVERRIDE);
+	if (GetConfigOption(TRACK, true, false) != NULL)
+		SetConfigOption(TRACK, "off", PGC_SUSET, PGC_S_OVERRIDE);
+}
+
 /* The rules lie in one context below the postmaster's, which a backend deletes after the login (15 to 19; story 602).
  */
 void
@@ -86,10 +95,8 @@ ha_logins_note(Port *port)
 	{
 		MemoryContextSetParent(GetMemoryChunkContext(port->hba), TopMemoryContext);
 		has_rules = true;
-		/* The program's statements hold the cluster's settings. Other sessions compare this setting. */
-		if (GetConfigOption(TRACK, true, false) && port->application_name &&
-			!strcmp(port->application_name, "pg_haops"))
-			SetConfigOption(TRACK, "off", PGC_SUSET, PGC_S_OVERRIDE);
+		if (port->application_name != NULL && strcmp(port->application_name, "pg_haops") == 0)
+			keep_statements_private();
 	}
 	if (ha_login_is_role(port->user_name) || strcmp(port->user_name, HA_LOGIN_BACKUP) == 0 || RecoveryInProgress() ||
 		(am_walsender && !am_db_walsender) || port->hba->conntype == ctHostGSS || !find_address(port, login.address))

@@ -1,5 +1,6 @@
 #
-# runbooks.pl: what test/machines/run does inside its namespaces. Arguments: the release's root, and an empty folder.
+# runbooks.pl: what test/machines/run does inside its namespaces. Arguments: the release's root, an empty folder, and
+# a minimal system of that release, or ''.
 #
 use strict;
 use warnings;
@@ -7,7 +8,7 @@ use POSIX ();
 use Test::More;
 use Time::HiRes qw(time);
 
-my ($base, $place) = @ARGV;
+my ($base, $place, $minimal) = @ARGV;
 my %address = (n1 => '10.0.0.1', n2 => '10.0.0.2', w1 => '10.0.0.3', n3 => '10.0.0.4');
 my @clean = qw(env -i PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin HOME=/root LANG=C.UTF-8
   DEBIAN_FRONTEND=noninteractive PGPASSWORD=secret);
@@ -95,6 +96,17 @@ types(builder => 'cd /srv/tree && make -s deb');
 is(on(builder => 'lintian --allow-root --fail-on error,warning /srv/tree/build/packages/*.deb'), '',
 	'lintian accepts them');
 ($major) = on(builder => 'ls /srv/tree/build/packages') =~ /postgresql-(\d+)-/;
+
+# The machines reach no mirror, so what apt fetches for the packages is fetched here.
+if ($minimal)
+{
+	$base = overlay('fresh', $minimal);
+	must("cp -r $builder/srv/tree/build/packages $base/tmp; printf '#!/bin/sh\\nexit 101\\n' >$base/usr/sbin/policy-rc.d
+		chmod +x $base/usr/sbin/policy-rc.d");
+	boot('fresh', $base);
+	types(fresh => "apt-get update -qq && apt-get install -qy --no-install-recommends /tmp/packages/*pg-haops_*.deb &&
+		dpkg --purge postgresql-$major-pg-haops pg-haops && rm -r /usr/sbin/policy-rc.d /tmp/packages && ! which cc make");
+}
 
 boot('switch', overlay('switch', $base), '--net');
 my @switch = ('nsenter', '-t', $init{switch}, '-n');

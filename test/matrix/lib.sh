@@ -28,6 +28,13 @@ matrix_choose()
 	[ "$(id -u)" -eq 0 ] || die "this needs root, for chroot and for mounting /proc"
 }
 
+# The address of the Debian archive in apt's own configuration; not the one for security updates.
+configured_mirror()
+{
+	apt-get indextargets --format '$(SITE)' 'Created-By: Packages' 'Label: Debian' |
+		sort | uniq -c | sort -rn | awk 'NR == 1 { print $2 }'
+}
+
 # One matrix command at a time for each version.
 matrix_lock()
 {

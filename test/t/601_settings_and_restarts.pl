@@ -43,6 +43,10 @@ $cluster->sql('n1', 'SELECT pg_replication_origin_drop(roname) FROM pg_replicati
 like(told(qw(config set work_mem=7MB), "shop.motto=it's \\ #1"), qr/version 1 .* every member/, 'a change');
 is(everywhere('work_mem'), '7MB 7MB 7MB', 'is in force when the command ends');
 is($cluster->sql('n3', 'SHOW shop.motto'), "it's \\ #1", 'with its quotes');
+$cluster->sql('n1', $_) for "ALTER SYSTEM SET log_statement = 'all'", 'SELECT pg_reload_conf()';
+like(told(qw(config set work_mem=banana)), qr/invalid value/, 'another try');
+unlike($cluster->log_of('n1'), qr/statement: DO LANGUAGE/, 'logs no setting');
+$cluster->sql('n1', $_) for 'ALTER SYSTEM RESET log_statement', 'SELECT pg_reload_conf()';
 like(told(qw(config set work_mem=7MB)), qr/changes nothing/, 'the same again is none');
 {
 	local $ENV{VISUAL} = 'sed -i -e /motto/d -e s/7MB/8MB/';

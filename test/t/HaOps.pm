@@ -142,6 +142,15 @@ sub node
 	return $node // croak "no node $name";
 }
 
+# A command that changes the cluster, in a story of the operator's day (6xx). The others race with what they have begun.
+sub is_step
+{
+	my ($program, $verb) = @_;
+
+	return $0 =~ m{(^|/)6\d\d_\w+[.]pl$} && $program eq 'pg_haops' && !grep({ /^(-h|--help)$/ } @_) &&
+	  ($verb // '') =~ /^(config|restart|reinit|sync|priority|tag|switchover|pause|resume|drill|join|replace|address)$/;
+}
+
 # Runs a program to its end; returns (exit status, stdout, stderr).
 sub run
 {
@@ -150,7 +159,9 @@ sub run
 
 	eval { IPC::Run::run(\@command, '<', \undef, '>', \$out, '2>', \$err, IPC::Run::timeout($DEADLINE)); 1 }
 	  or return (-1, $out, "$err$@");
-	return ($? >> 8, $out, $err);
+	my $status = $? >> 8;
+	$self->require_one_verdict if $status == 0 && ref $self && is_step(@command);
+	return ($status, $out, $err);
 }
 
 sub run_ok
@@ -597,7 +608,8 @@ sub verdicts
 	return sort keys %said;
 }
 
-# In the state in which each story leaves its cluster. They are asked in turn, so a change can come between them.
+# After each step, and in the state in which a story leaves its cluster.
+# They are asked in turn, so a change can come between them.
 sub require_one_verdict
 {
 	my ($self) = @_;

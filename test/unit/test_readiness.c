@@ -138,6 +138,13 @@ test_the_furthest_wins(void **state)
 	assert_int_equal(ha_readiness_successor(&status), 3);
 	w3->replay_lsn -= 16 * 1024 * 1024;
 	assert_int_equal(ha_readiness_successor(&status), 2);
+
+	/* Of equals, one that is never synchronous is the last choice. */
+	w3->replay_lsn = w3->position.lsn;
+	status.config.member[2].priority = status.config.member[1].priority;
+	assert_int_equal(ha_readiness_successor(&status), 2);
+	status.config.member[1].flags |= HA_MEMBER_NEVER_SYNC;
+	assert_int_equal(ha_readiness_successor(&status), 3);
 }
 
 static void
