@@ -151,6 +151,8 @@ try_postgres(const char *const argv[], const char *what, const char *hint, HaFau
 	if (ha_process_run(&job, &end))
 		return true;
 	ha_process_end_text(&end, why, sizeof(why));
+	if (strstr(why, "undefined symbol") != NULL)
+		hint = "that library was built for another release: install the newest minor release, or build it here";
 	return ha_fault(fault, hint, "%s: postgres %s", what, why);
 }
 

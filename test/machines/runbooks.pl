@@ -101,11 +101,12 @@ is(on(builder => 'lintian --allow-root --fail-on error,warning /srv/tree/build/p
 if ($minimal)
 {
 	$base = overlay('fresh', $minimal);
-	must("cp -r $builder/srv/tree/build/packages $base/tmp; printf '#!/bin/sh\\nexit 101\\n' >$base/usr/sbin/policy-rc.d
-		chmod +x $base/usr/sbin/policy-rc.d");
+	must("cp -r $builder/srv/tree/build/packages $base/tmp
+		printf '#!/bin/sh\\nexit 101\\n' >$base/usr/sbin/policy-rc.d; chmod +x $base/usr/sbin/policy-rc.d");
 	boot('fresh', $base);
 	types(fresh => "apt-get update -qq && apt-get install -qy --no-install-recommends /tmp/packages/*pg-haops_*.deb &&
-		dpkg --purge postgresql-$major-pg-haops pg-haops && rm -r /usr/sbin/policy-rc.d /tmp/packages && ! which cc make");
+		dpkg --purge postgresql-$major-pg-haops pg-haops && rm -r /usr/sbin/policy-rc.d /tmp/packages &&
+		! which cc make");
 }
 
 boot('switch', overlay('switch', $base), '--net');
