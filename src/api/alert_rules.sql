@@ -241,9 +241,9 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	$$SELECT nullif(e.node, 'leader') AS node, string_agg(e.rule, ', ' ORDER BY e.rule) AS rules, min(e.why) AS
 		why, min(e.since) AS since FROM haops.alert_evaluation e WHERE NOT e.known AND e.rule <>
 		'rule_not_evaluated' AND e.why <> 'the leader does not reach it' GROUP BY e.node$$,
-	'{node}: {rules} can''t be evaluated',
+	'{node}: rules can''t be evaluated: {rules}',
 	'None of these alerts begins or ends. The cause: {why}',
-	'{node}：规则 {rules} 无法评估',
+	'{node}：规则无法评估：{rules}',
 	'这些规则的告警既不触发也不恢复。原始错误：{why}',
 	'TABLE haops.alert_evaluation;');
 

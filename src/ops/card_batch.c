@@ -28,19 +28,37 @@ static const struct
 	const char *note;
 	const char *sender;
 	const char *id;
+	const char *id_over;
 } labels[2] = {
 	{"Since %s, for %s.", "It lasted %s, until %s.", " Now it is %s.", " It is gone now.", " It may still hold: %s.",
 	 " It is no longer critical, but not over.", " It could not be delivered before.", "To silence", "known",
-	 "%u alerts: %u firing, %u resolved", ", %u closed", "%s, id %s, ", "sent by %s", " (%s, id %s)"},
+	 "%u alerts: %u firing, %u resolved", ", %u closed", "%s, id %s, ", "sent by %s", " (%s, id %s)",
+	 " (it lasted %s, id %s)"},
 	{"始于 %s，已持续 %s。", "持续了 %s，止于 %s。", "当前为 %s。", "现已消失。", "问题可能仍然存在：%s。",
 	 "已不再严重，但尚未恢复。", "此前未能送达。", "静默", "已知", "%u 条告警：%u 条触发，%u 条恢复", "，%u 条关闭",
-	 "%s，编号 %s，", "由 %s 发送", "（%s，编号 %s）"},
+	 "%s，编号 %s，", "由 %s 发送", "（%s，编号 %s）", "（持续了 %s，编号 %s）"},
 };
 
 static void
 add_foreign(HaText *text, const char *words)
 {
 	ha_text_add_foreign(text, words, strlen(words));
+}
+
+typedef struct Length
+{
+	char text[64];
+} Length;
+
+static Length
+length_of(const HaNotification *alert, int64_t until_us, HaLanguage language)
+{
+	Length length;
+	HaText amount = ha_text(length.text, sizeof(length.text));
+
+	ha_amount_add(&amount, until_us > alert->starts_us ? (double) (until_us - alert->starts_us) / US_PER_S : 0,
+				  HA_UNIT_SECONDS, language);
+	return length;
 }
 
 /* ---- One alert ---- */
@@ -52,16 +70,14 @@ add_sentence(HaCard *card, const HaNotification *alert, const HaCardContext *con
 	HaLanguage language = card->language;
 	bool over = ha_notification_is_over(alert);
 	int64_t until_us = over ? alert->ends_us : context->wall_us;
-	char length[64];
-	HaText amount = ha_text(length, sizeof(length));
+	Length length = length_of(alert, until_us, language);
 
-	ha_amount_add(&amount, until_us > alert->starts_us ? (double) (until_us - alert->starts_us) / US_PER_S : 0,
-				  HA_UNIT_SECONDS, language);
 	if (over)
-		ha_text_format(&text, labels[language].lasted, length, ha_card_moment(until_us, context->utc_offset_s).text);
+		ha_text_format(&text, labels[language].lasted, length.text,
+					   ha_card_moment(until_us, context->utc_offset_s).text);
 	else
 		ha_text_format(&text, labels[language].since, ha_card_moment(alert->starts_us, context->utc_offset_s).text,
-					   length);
+					   length.text);
 	if (over && alert->reason[0] != '\0')
 		ha_text_format(&text, labels[language].closed, alert->reason);
 	else if (over && alert->value[0] != '\0')
@@ -158,7 +174,11 @@ add_lines(HaCard *card, const HaNotificationBatch *batch, const HaCardContext *c
 		text = ha_text(card->line[card->line_count++], HA_CARD_LINE_SIZE);
 		ha_card_add_headline(&text, alert, card->language);
 		since.text[strlen("2026-11-22 10:31:07")] = '\0';
-		ha_text_format(&text, labels[card->language].id, since.text + strlen("2026-"), alert->id);
+		if (ha_notification_is_over(alert))
+			ha_text_format(&text, labels[card->language].id_over, length_of(alert, alert->ends_us, card->language).text,
+						   alert->id);
+		else
+			ha_text_format(&text, labels[card->language].id, since.text + strlen("2026-"), alert->id);
 	}
 	card->more = batch->more;
 	text = ha_text(card->sentence, sizeof(card->sentence));

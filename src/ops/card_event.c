@@ -114,8 +114,8 @@ static const Words words[HA_CLUSTER_EVENT_COUNT] = {
 };
 
 static const Words failover_over = {{"%p was down, %o took over", "%p 曾宕机，%o 已接管"},
-									{"%p had failed, was stopped or was cut off. %o takes writes.",
-									 "%p 曾故障、被停止或失联。%o 已接受写入。"},
+									{"%p had failed, was stopped or was cut off. %o took the writes over.",
+									 "%p 曾故障、被停止或失联。当时由 %o 接管写入。"},
 									NULL};
 static const Words failover_drilled =
 	{{"drill: %p was broken on purpose, %o took over", "演练：已人为制造 %p 故障，%o 已接管"},

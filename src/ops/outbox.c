@@ -168,6 +168,17 @@ is_silenced(const HaOutboxSilences *all, const HaClusterEvent *event, const HaSt
 	return false;
 }
 
+/*
+ * An event that a silence has covered leaves no mark. So one from before this start waits until the silences are read,
+ * and the others send meanwhile. A leader that can't read them has nobody to leave it to.
+ */
+static bool
+may_be_silenced(const HaOutboxSilences *all, const HaClusterEvent *event, const HaStatus *status, int64_t wall_us)
+{
+	return all != NULL && event->record->key.wall_us < all->unread_since_us && !is_present(event, status) &&
+		!(status->gate.open && wall_us - all->unread_since_us > HA_OUTBOX_STEP_IN_US);
+}
+
 /* Did nobody lead before this opening for so long that it would have been told? */
 static bool
 follows_outage(HaEventLog log, const HaClusterEvent *opening)
@@ -291,7 +302,8 @@ is_wanted(const HaOutbox *outbox, HaEventLog log, const HaClusterEvent *event, H
 	if ((status->has_config && event->name[0] == '\0') || has_left_since(log, event) ||
 		(event->record->key.wall_us < outbox->since_us && !is_present(event, status)))
 		return false;
-	return !below(event, least) && !is_silenced(outbox->silences, event, status, wall_us);
+	return !below(event, least) && !is_silenced(outbox->silences, event, status, wall_us) &&
+		!may_be_silenced(outbox->silences, event, status, wall_us);
 }
 
 /* Its end follows by itself, for this channel has then been told of the beginning. */

@@ -28,6 +28,7 @@
 /* The silences that can concern events: patterns (ops/suppress.h) for their name, member and severity. Wall time. */
 typedef struct HaOutboxSilences
 {
+	int64_t unread_since_us; /* the sender's start, while they have not been read since; else 0 */
 	uint32_t count;
 	struct
 	{

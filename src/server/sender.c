@@ -314,13 +314,15 @@ keep_distance(const HaStatus *status, HaNow now)
 int
 ha_sender_serve(const HaStatus *status, HaEventLog log, const char *cluster, HaNow now)
 {
+	static int64 began_us = 0;
 	HaSenderTurn turn = {.status = status, .log = log, .cluster = cluster, .now = now};
 	int wait_ms;
 
 	turn.wall_us = ha_clock_wall_us();
+	began_us = began_us != 0 ? began_us : turn.wall_us;
 	turn.wait_us = (HaUs) REST_MS * HA_US_PER_MS;
 	if (!ha_box_read(&ha_shmem->silences_box, ha_shmem->silences, &silences, sizeof(silences)))
-		silences.count = 0;
+		silences.unread_since_us = began_us;
 	serve_helper(&turn);
 	ha_sender_channels_look(now, reload);
 	reload = false;

@@ -65,6 +65,27 @@ posts_after_s(void)
 	return (at_us - HAPPENED_US) / SECOND_US;
 }
 
+/* A silence may have covered it. */
+static void
+test_old_event_waits_for_the_silences(void **state)
+{
+	static HaOutboxSilences silences = {.unread_since_us = HAPPENED_US + 100 * SECOND_US};
+	HaClusterEvent event;
+	HaUs wait_us;
+
+	(void) state;
+	outbox.silences = &silences;
+	assert_false(
+		ha_outbox_next(&outbox, log, HA_SEVERITY_INFO, &status, HAPPENED_US + 900 * SECOND_US, &event, &wait_us));
+	lead();
+	assert_false(
+		ha_outbox_next(&outbox, log, HA_SEVERITY_INFO, &status, HAPPENED_US + 101 * SECOND_US, &event, &wait_us));
+	assert_true(
+		ha_outbox_next(&outbox, log, HA_SEVERITY_INFO, &status, HAPPENED_US + 161 * SECOND_US, &event, &wait_us));
+	silences.unread_since_us = 0;
+	assert_int_equal(posts_after_s(), 0);
+}
+
 static void
 test_leader_posts_at_once(void **state)
 {
@@ -273,6 +294,7 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(test_leader_posts_at_once, start),
+		cmocka_unit_test_setup(test_old_event_waits_for_the_silences, start),
 		cmocka_unit_test_setup(test_ranks_without_a_leader, start),
 		cmocka_unit_test_setup(test_steps_in_for_a_silent_leader, start),
 		cmocka_unit_test_setup(test_leaves_a_leader_that_posts_alone, start),
