@@ -304,6 +304,8 @@ hand_over(const HaConfig *config, HaFault *fault)
 		return false;
 	if (closed && (!cycle(heir, HA_REQUEST_RESTART_CLOSED, fault) || !await_well(heir, 3 * reach.limit_us, fault)))
 		return false;
+	if (leader.id != old->id)
+		return ha_fault(fault, "run this again", "the leadership has changed meanwhile");
 	if (raised(heir)[0] != '\0')
 		return ha_fault(fault, "a logical slot forbids it; else see its log, and try again after a CHECKPOINT",
 						"%s did not start with a lower %s", heir->name, raised(heir));
@@ -347,7 +349,9 @@ roll(HaFault *fault)
 	config = leader.config;
 	first = leader.id;
 	due = is_due(ha_config_member(&config, first));
-	if (due && !ha_switchover_check_archive(&reach, &leader, fault))
+	if (due &&
+		!(ha_reach_would_start(&reach, ha_config_member(&config, first), fault) &&
+		  ha_switchover_check_archive(&reach, &leader, fault)))
 		return ha_fault_prefix(fault, "no member is stopped: ");
 	if (!restart_standbys(&config, false, &count, fault))
 		return false;

@@ -288,6 +288,8 @@ check_members(HaReach *reach, const Answers *answers, HaFindings *findings)
 		const char *block;
 		int bit = 0;
 
+		if (strcmp(row.state, "silent") == 0 && (row.summary->blocks & HA_BLOCK_BEING_COPIED))
+			continue; /* that it does not answer has been said */
 		while (row.summary != NULL && !row.delayed &&
 			   (block = ha_members_next_block(row.summary->blocks, &bit)) != NULL)
 		{

@@ -3,6 +3,7 @@
  */
 #include <stdio.h>
 #include <string.h>
+#include <string.h>
 
 #include "cli/status_view.h"
 
@@ -29,6 +30,8 @@ ha_status_reason(const HaStatusView *view, const HaMember *member, const HaMembe
 {
 	/* Without a leader only a member itself knows. */
 	if (row->well || row->summary == NULL || (!view->has_leader && !ha_set_has(view->heard, member->id)))
+		return NULL;
+	if (strcmp(row->state, "silent") == 0 && (row->summary->blocks & HA_BLOCK_BEING_COPIED)) /* its last word is old */
 		return NULL;
 	return ha_members_reason(row->summary, (HaEventLog){.count = view->event_count, .record = view->event});
 }

@@ -83,14 +83,20 @@ ha_switchover_check_majority(HaReach *reach, const HaStatus *leader, HaFault *fa
 	HaSet others = ha_verdict(leader, (HaVerdictFacts){0}).heard & ~ha_set_of(leader->id);
 	char names[128];
 	HaFault ignored;
-
 	/* Two members have no other way. */
-	return ha_majority_joint(others, config->voters, config->voters_previous) ||
-		(config->voters & ~others) == ha_set_of(leader->id) ||
+	bool majority = ha_majority_joint(others, config->voters, config->voters_previous) ||
+		(config->voters & ~others) == ha_set_of(leader->id);
+	bool standbys = ha_set_count(others & ha_config_data_voters(config)) - 1 >= (int) config->k_min;
+
+	if ((majority && standbys) ||
 		!ha_bring_ask(&reach->contact.key, self, HA_BRING_PENDING_SQL, names, sizeof(names), &ignored) ||
-		names[0] == '\0' ||
-		ha_fault(fault, "start the members that are away, or take the setting back",
-				 "there is no majority without %s, and it would restart with an untried %s", self->name, names);
+		names[0] == '\0')
+		return true;
+	return ha_fault(fault,
+					majority ? "lower --at-least of pg_haops sync for the time, or take the setting back" :
+							   "start the members that are away, or take the setting back",
+					"there %s without %s, and it would restart with an untried %s",
+					majority ? "are too few synchronous standbys" : "is no majority", self->name, names);
 }
 
 bool

@@ -11,7 +11,7 @@
 /* Would `target`, which may be NULL, let the members in, by TLS, and the leader's clients? */
 extern bool ha_switchover_check_target(HaReach *reach, const HaStatus *leader, const HaMember *target, HaFault *fault);
 
-/* The leader restarts. If there is no majority without it, no setting may wait that could keep it down. */
+/* The leader restarts. If the cluster takes no writes without it, no setting may wait that could keep it down. */
 extern bool ha_switchover_check_majority(HaReach *reach, const HaStatus *leader, HaFault *fault);
 
 /* Waits, while it goes on, until the archive lacks no more than the old leader can make up for (server/backlog.h). */

@@ -95,6 +95,12 @@ ha_round_seen_ms(const HaNode *node, HaId id)
 	return ms < UINT32_MAX ? (uint32_t) ms : UINT32_MAX;
 }
 
+HaSet
+ha_round_newcomers(const HaNode *node)
+{
+	return node->pg.copies & ~(node->hard.config.voters | node->hard.config.voters_previous);
+}
+
 void
 ha_round_take_seen(HaNode *node, const HaMessage *m)
 {
@@ -102,7 +108,7 @@ ha_round_take_seen(HaNode *node, const HaMessage *m)
 		node->heard_us[m->summary[i].id] = node->now.boot_us - (HaUs) m->summary[i].seen_ms * HA_US_PER_MS;
 }
 
-/* So long a member that left to be copied is taken to be on it, while it can't be seen to (HaPg.copies). */
+/* So long a member that left to be copied is taken to be on it, until its deputy answers. */
 #define COPY_BEGINS_MS (60 * 1000)
 
 static uint32_t
@@ -111,7 +117,7 @@ blocks_of(const HaNode *node, HaId id)
 	uint32_t blocks = node->peer[id].blocks |
 		(node->peer[id].stale_count >= HA_STALE_MESSAGES_MAX ? HA_BLOCK_WENT_BACK : 0);
 
-	if (ha_set_has(node->pg.copies, id))
+	if (ha_set_has(ha_round_newcomers(node), id))
 		return blocks | HA_BLOCK_BEING_COPIED;
 	return ha_round_seen_ms(node, id) < COPY_BEGINS_MS ? blocks : blocks & ~(uint32_t) HA_BLOCK_BEING_COPIED;
 }

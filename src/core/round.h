@@ -27,6 +27,12 @@ extern HaSet ha_round_stored_by(const HaNode *node);
 
 /* For how long the member has not been heard, for summaries; and what another member's summary says of that. */
 extern uint32_t ha_round_seen_ms(const HaNode *node, HaId id);
+
+/*
+ * The new members whose copy is being made: they can't answer yet. A voter's deputy does answer (R38), and a copy goes
+ * on for minutes after its machine has hung, so for a voter a copy is no sign of life.
+ */
+extern HaSet ha_round_newcomers(const HaNode *node);
 extern void ha_round_take_seen(HaNode *node, const HaMessage *m);
 
 #endif

@@ -161,7 +161,7 @@ pass_over_gap(HaNode *node, HaUs gap_us)
 
 	for (HaId id = 1; id <= HA_ID_MAX && (stood_still || node->pg.copies != 0); id++)
 	{
-		if (stood_still || ha_set_has(node->pg.copies, id))
+		if (stood_still || ha_set_has(ha_round_newcomers(node), id))
 			node->heard_us[id] += gap_us;
 		if (stood_still && node->peer[id].spoke_us != 0)
 			node->peer[id].spoke_us += gap_us;

@@ -40,7 +40,8 @@ state_of(const HaStatus *status, const HaMember *member, const HaSummary *summar
 	if (summary == NULL)
 		return "unknown";
 	if (summary->seen_ms > status->election_timeout_ms)
-		return summary->blocks & HA_BLOCK_BEING_COPIED ? "joining" : "silent";
+		return (summary->blocks & HA_BLOCK_BEING_COPIED) && !ha_set_has(status->config.voters, member->id) ? "joining" :
+																											 "silent";
 	if (member->id == status->leader)
 		return "leader";
 	if ((member->flags & HA_MEMBER_DATA) == 0)

@@ -100,7 +100,7 @@ test_states(void **state)
 	status.summary[1].seen_ms = 3001;
 	is(2, "standby", "silent", false);
 	status.summary[1].blocks |= HA_BLOCK_BEING_COPIED;
-	is(2, "standby", "joining", false);
+	is(2, "standby", "silent", false); /* its deputy would answer */
 	status.summary[1].blocks = 0;
 	status.summary[1].seen_ms = UINT32_MAX;
 	assert_true(row(2).seen_ms == UINT32_MAX);

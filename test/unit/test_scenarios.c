@@ -1173,9 +1173,9 @@ frozen_leader_heard_nobody(void **state)
 	assert_in_range(seen_ms(first, other), 8000, 16000);
 }
 
-/* A member that is made a copy of the leader does not answer; its silence begins when the copy has ended. */
+/* A copy goes on after its member has hung. Only the answers of its deputy show that a voter lives. */
 static void
-copied_member_is_not_lost(void **state)
+copy_is_no_sign_of_life(void **state)
 {
 	HaId other;
 
@@ -1184,9 +1184,6 @@ copied_member_is_not_lost(void **state)
 	other = other_data(first, 0);
 	town_kill(town, other, false);
 	town->house[first].pg.copies = ha_set_of(other);
-	town_run(town, 60000);
-	assert_in_range(seen_ms(first, other), 0, 3000);
-	town->house[first].pg.copies = 0;
 	town_run(town, 10000);
 	assert_in_range(seen_ms(first, other), 9000, 11000);
 }
@@ -1246,7 +1243,7 @@ main(void)
 		TEST(held_shut_until_the_command_ended),
 		TEST(dead_leader_is_silent),
 		TEST(frozen_leader_heard_nobody),
-		TEST(copied_member_is_not_lost),
+		TEST(copy_is_no_sign_of_life),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
