@@ -243,7 +243,8 @@ tell_effect(const HaChange *change, const char *changes, HaSet asked, HaFault *f
 	for (const HaMember *member = config->member; member < config->member + config->member_count; member++)
 		restart |= ha_set_has(asked, member->id) && tell_hindrances(change, member, changes, &kept);
 	if (restart)
-		printf("  -> pg_haops restart --rolling --pending\n");
+		printf(ha_set_count(ha_config_data(config)) > 1 ? "  -> pg_haops restart --rolling --pending\n" :
+														  "  -> restart its server\n");
 	fflush(stdout);
 	return kept != asked ||
 		ha_fault(fault, "the change is stored all the same; what is not named above is in force",

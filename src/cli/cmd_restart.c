@@ -60,12 +60,14 @@ static const HaCommand restart_command = {"restart",
 										  false,
 										  0};
 
-static const HaCommand reinit_command = {"reinit",
-										 "MEMBER [OPTION]...",
-										 "Replaces the data of a running standby by a new copy of the leader's.",
-										 reinit_options,
-										 false,
-										 1};
+static const HaCommand reinit_command =
+	{"reinit",
+	 "MEMBER [OPTION]...",
+	 "Replaces the data of a running standby by a new copy: of the member with the\n"
+	 "tag clone-from, or else of the leader.",
+	 reinit_options,
+	 false,
+	 1};
 
 /* ---- Waiting ---- */
 

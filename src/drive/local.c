@@ -190,6 +190,23 @@ ha_local_settle(HaLocal *local, const HaLocalPlaces *places, HaFault *fault)
 	return has_configuration(local, fault) && place_state(local, places, fault) && place_key(local, places, fault);
 }
 
+/* A copy has no configuration of its own where that lies outside, and the one at hand is its origin's. */
+static bool
+owns_config(const HaLocal *local, HaFault *fault)
+{
+	char named[HA_PGDATA_VALUE_SIZE];
+	char version[PATH_MAX];
+	struct stat theirs;
+	struct stat ours;
+
+	return strcmp(local->config, local->data) == 0 ||
+		!ha_pgdata_setting(local->programs, local->config, "data_directory", named, &(HaFault){0}) ||
+		!ha_files_path(version, named, "PG_VERSION") || !ha_files_exists(version) || stat(named, &theirs) != 0 ||
+		stat(local->data, &ours) != 0 || (theirs.st_dev == ours.st_dev && theirs.st_ino == ours.st_ino) ||
+		ha_fault(fault, "give --config a copy of it that names its own data_directory, hba_file and ident_file",
+				 "the configuration in \"%s\" is that of another server, in \"%s\"", local->config, named);
+}
+
 bool
 ha_local_open(HaLocal *local, const HaLocalPlaces *places, HaFault *fault)
 {
@@ -197,7 +214,7 @@ ha_local_open(HaLocal *local, const HaLocalPlaces *places, HaFault *fault)
 	if (!ha_files_is_directory(places->data))
 		return ha_fault(fault, NULL, "there is no directory \"%s\"", places->data);
 	return absolute(places->data, local->data, fault) && not_root(fault) && find_programs(local, places, fault) &&
-		ha_local_settle(local, places, fault);
+		ha_local_settle(local, places, fault) && owns_config(local, fault);
 }
 
 bool

@@ -20,6 +20,7 @@
 #define HA_LOCAL_SERVER_CONF "server.conf"
 #define HA_LOCAL_NEEDS_CLONE \
 	"needs_clone"					 /* one line: why; the member does not ask for a rejoin as long as it is there */
+#define HA_LOCAL_GIVEN_UP "given_up" /* a clone has begun to replace this data, and has not (server/extent.h) */
 #define HA_LOCAL_REJOINED "rejoined" /* one line: what came of a rejoin; the server tells it as an event */
 #define HA_LOCAL_REQUESTS "requests" /* a line for each change made to the stopped member; told the same way */
 #define HA_LOCAL_REJOIN_FAILED \
@@ -46,7 +47,7 @@ typedef struct HaLocal
 	bool state_inside; /* the state directory lies in the data directory */
 } HaLocal;
 
-/* An existing data directory that is of the programs' version. */
+/* An existing data directory that is of the programs' version, with a configuration that is not another server's. */
 extern bool ha_local_open(HaLocal *local, const HaLocalPlaces *places, HaFault *fault);
 
 /* The same for those who only talk: finds state and key, and PostgreSQL's programs only when it must ask them where. */

@@ -143,6 +143,7 @@ ha_rejoin_come_in(HaRejoin *r)
 		return HA_REJOIN_FAILED;
 	}
 	ha_files_remove(r->local->state, HA_LOCAL_NEEDS_CLONE);
+	ha_files_remove(r->local->state, HA_LOCAL_GIVEN_UP);
 	if (!ha_rejoin_mark(r, r->marker.method, HA_MARKER_DONE) || !clear(r))
 		return HA_REJOIN_FAILED;
 	ha_files_remove(r->local->state, HA_LENGTHS_FILE);
@@ -207,6 +208,8 @@ static HaRejoinResult
 clone(HaRejoin *r)
 {
 	ha_files_remove(r->local->state, HA_LOCAL_NEEDS_CLONE);
+	if (!r->leader.config.rule.sync) /* else the data quorum keeps old data from being elected */
+		ha_files_write_line(r->local->state, HA_LOCAL_GIVEN_UP, "a clone has begun");
 	ha_rejoin_tell(r, "cloning from %s", ha_rejoin_leader(r)->name);
 	if (!clone_copy(r))
 	{

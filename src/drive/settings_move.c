@@ -187,9 +187,17 @@ ha_settings_move_address(const HaLocal *local, const HaMember *old, const HaMemb
 	char host[HA_HOST_SIZE];
 	uint16_t port = 1;
 	HaPath wanted;
+	int line;
 
 	if (!ha_local_setting_if_known(local, "listen_addresses", value, fault))
 		return false;
+	line = ha_conf_listens_on(value, self->sql_host) || is_loopback(self->sql_host) ? 0 : trusting_line(local, false);
+	if (line != 0)
+		teller.tell(teller.self,
+					ha_path("WARNING: line %d of pg_hba.conf may let people in at %s without a password: "
+							"look at it before you start the server",
+							line, self->sql_host)
+						.text);
 	if (!replace_host(value, old->sql_host, self->sql_host, &wanted))
 		wanted = ha_conf_listens_on(value, self->sql_host) ?
 			ha_path("%s", value) :

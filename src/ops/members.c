@@ -313,7 +313,7 @@ ha_members_next_block(uint32_t blocks, int *bit)
 									   "it is not configured to take over",
 									   "still recovering",
 									   "it lacks a replication slot of the leader",
-									   "its data is older than it was",
+									   "its data is older than it was, or is left from a failed copy",
 									   "its state is older than it was, and it is ignored",
 									   "the volume of a tablespace is blank or old",
 									   "it has no room for the replication slot of a member",

@@ -7,7 +7,9 @@
 
 #include "access/xlogrecovery.h"
 #include "common/controldata_utils.h"
+#include "drive/local.h"
 #include "drive/outside.h"
+#include "io/files.h"
 #include "io/store.h"
 #include "replication/walreceiver.h"
 #include "server/gate.h"
@@ -103,6 +105,16 @@ is_below_watermark(const HaPg *pg, const HaNode *node, HaWatermark watermark)
 	return (pg->settled || pg->receiver_running || node->tail_seen) && (pg->tli <= watermark.tli || pg->tli_start != 0);
 }
 
+void
+ha_extent_read(const char *directory)
+{
+	char path[PATH_MAX];
+
+	ha_shmem->watermark = ha_watermark_read(directory);
+	pg_atomic_write_u32(&ha_shmem->given_up,
+						ha_files_path(path, directory, HA_LOCAL_GIVEN_UP) && ha_files_exists(path));
+}
+
 bool
 ha_extent_unreplayed(const HaPg *pg)
 {
@@ -126,6 +138,10 @@ ha_extent_compare(HaPg *pg, const HaNode *node)
 	}
 	if (shorter || (node->set_back && !node->caught_up)) /* the watermark was set back, too; another member has told */
 		pg->blocks |= HA_BLOCK_INCONSISTENT | HA_BLOCK_DATA_OLDER;
+	if (node->caught_up || pg->state == HA_PG_PRIMARY)
+		pg_atomic_write_u32(&ha_shmem->given_up, 0);
+	if (pg_atomic_read_u32(&ha_shmem->given_up) != 0)
+		pg->blocks |= HA_BLOCK_INCONSISTENT | HA_BLOCK_DATA_OLDER;
 	if (!shorter && pg->receiver_running)
 		said = false;
 	if (!shorter || said)
@@ -140,13 +156,19 @@ void
 ha_extent_raise_watermark(void)
 {
 	static HaWatermark written = {0, 0};
+	static bool trusted = false;
 	HaWatermark now = ha_extent_end();
 	char directory[MAXPGPATH];
 
+	ha_guc_state_path(NULL, directory);
+	if (!trusted && pg_atomic_read_u32(&ha_shmem->given_up) == 0)
+	{
+		(void) ha_files_remove(directory, HA_LOCAL_GIVEN_UP);
+		trusted = true;
+	}
 	if (pg_atomic_read_u32(&ha_shmem->watermark_reached) == 0 || !ha_watermark_below(written, now))
 		return;
 	written = now;
-	ha_guc_state_path(NULL, directory);
 	ha_watermark_write(directory, now);
 }
 

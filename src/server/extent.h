@@ -3,6 +3,9 @@
  *
  * A member must not vouch for WAL that it has lost: by a restore while it was stopped (S78), or by a damaged record or
  * a deleted file while it runs, which to recovery are the end of the WAL (S86).
+ *
+ * Data that a clone was to replace counts as such, too, until it has caught up with a leader: it has stood still for as
+ * long as that copy took, and in asynchronous mode nothing else would keep it from being elected.
  */
 #ifndef HA_SERVER_EXTENT_H
 #define HA_SERVER_EXTENT_H
@@ -16,6 +19,9 @@
  * it. Behind a damaged record it is all that was received.
  */
 extern HaWatermark ha_extent_end(void);
+
+/* Of the postmaster, with new shared memory: what the state directory says of it. */
+extern void ha_extent_read(const char *directory);
 
 /* Does replay stand before that end? */
 extern bool ha_extent_unreplayed(const HaPg *pg);

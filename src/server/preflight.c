@@ -392,7 +392,7 @@ ha_preflight_before_recovery(void)
 	ha_copy_require_state();
 	ha_volumes_before_recovery();
 	pg_atomic_write_u32(&ha_shmem->misconfigured, misconfigured);
-	ha_shmem->watermark = ha_watermark_read(directory);
+	ha_extent_read(directory);
 
 	fd = open(STANDBY_SIGNAL_FILE, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, pg_file_create_mode);
 	if (fd < 0)

@@ -157,7 +157,7 @@ init_wide(HaShmem *s)
 }
 
 static void
-init_atomics(HaShmem *s)
+init_narrow(HaShmem *s)
 {
 	pg_atomic_uint32 *narrow[] = {
 		&s->drain_wanted,
@@ -180,6 +180,7 @@ init_atomics(HaShmem *s)
 		&s->has_lag_limit,
 		&s->gap,
 		&s->watermark_reached,
+		&s->given_up,
 		&s->demands_unmet,
 		&s->replay_wanted,
 		&s->orders_in_force,
@@ -225,10 +226,8 @@ init_atomics(HaShmem *s)
 		&s->slot_copy_useless,
 	};
 
-	init_wide(s);
 	for (size_t i = 0; i < lengthof(narrow); i++)
 		pg_atomic_init_u32(narrow[i], 0);
-	init_arrays();
 }
 
 /* Runs at each start of the server, and again when the backends are restarted after a crash. */
@@ -247,7 +246,9 @@ start_shmem(void)
 		memset(ha_shmem, 0, shmem_size());
 		SpinLockInit(&ha_shmem->logins.lock);
 		ha_shmem->in_flight_count = in_flight_count();
-		init_atomics(ha_shmem);
+		init_narrow(ha_shmem);
+		init_wide(ha_shmem);
+		init_arrays();
 	}
 	LWLockRelease(AddinShmemInitLock);
 	when_started();

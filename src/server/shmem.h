@@ -172,6 +172,7 @@ typedef struct HaShmem
 	/* Of before this start, by the postmaster; and 1 when the ha worker has seen the WAL reach it. */
 	HaWatermark watermark;
 	pg_atomic_uint32 watermark_reached;
+	pg_atomic_uint32 given_up; /* a clone of it has failed, and it has not caught up since */
 
 	/* Written by the WAL receiver when it dies. */
 	HaBox receiver_error_box;

@@ -71,7 +71,7 @@ $cluster->start('n1');
 $cluster->until_logged('n1', qr/"n2" holds WAL up to \S+ that this member wrote and no longer has/);
 $cluster->pass_time(3);
 is($cluster->leader, '', 'a leader that was set back is not elected while a member contradicts it');
-like(status('n2'), qr/^n1: its data is older than it was\n.*--force on the member with the most WAL/m,
+like(status('n2'), qr/^n1: its data is older than it was.*\n.*--force on the member with the most WAL/m,
 	'status names the way out');
 like(($cluster->run(force_command('n1')))[2], qr/n2 holds more WAL/, 'which is not on that member');
 force('n2');

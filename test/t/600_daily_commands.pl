@@ -76,6 +76,8 @@ like(join_as('n3', '--config', $etc, '--replace', '--start'), qr/work_mem is not
 like(HaBackup::read_file("$etc/pg_hba.conf"), qr/^host "all" "a b",c .* ldapbasedn="cn= " ldapbindpasswd=hush$/m,
 	'rules keep their quotes');
 like(told(qw(config diff)), qr/no difference/, 'nothing differs');
+$cluster->run_ok('pg_basebackup', '-N', '-c', 'fast', '-h', $dir, '-p', $cluster->node('n1')->{port}, '-D', "$dir/bk");
+like(said('uninstall', '--data', "$dir/bk", '--config', $etc), qr/that of another server/, "a copy leaves n3's files");
 $cluster->run_ok('sh', '-c', "pg_ctl -D $etc stop && pg_ctl -D $etc -o '-c lock_timeout=7s --cursor-tuple-fraction=1'"
 	  . " -l $dir/n3.log start");
 told(qw(status --wait 60));

@@ -50,7 +50,7 @@ like(setting("$dir/etc3", 'archive_command'), qr/hush/, 'which counts all the sa
 told(qw(leave --member n3 --data), $data);
 told(qw(status --wait 60 --data), $data);
 
-told(qw(config set), $_, '--data', $data) for qw(archive_cleanup_command=hushed work_mem=5MB work_mem=6MB);
+told(qw(config set), $_, '--data', $data) for qw(recovery_end_command=hushed work_mem=5MB work_mem=6MB);
 like(told(qw(config undo 2 --data), $data), qr/version 3 has changed work_mem again/, 'an undo wipes no later change');
 like(told(qw(events --data), $data), qr/version 3 of the cluster's settings, asked/, 'a change is an event');
 
@@ -59,7 +59,7 @@ like(told('uninstall', '--data', "$dir/copy"), qr/archive_mode is off/, 'a copy'
 is(setting("$dir/copy", 'archive_mode'), 'off', "does not write into the cluster's archive");
 unlike(HaBackup::read_file("$dir/copy/postgresql.conf"), qr/hushed/,
 	"a secret of the cluster's settings stays private");
-is(setting("$dir/copy", 'archive_cleanup_command'), 'hushed', 'and in force');
+is(setting("$dir/copy", 'recovery_end_command'), 'hushed', 'and in force');
 
 # As if another member had been promoted from this timeline before.
 my $segment = $cluster->sql('n1', 'SELECT pg_walfile_name(pg_current_wal_lsn() + 1)');

@@ -30,7 +30,7 @@ unlike(told(qw(status --wait 60)), qr/holds up|not all/, 'and nothing else was n
 
 my $postmaster = $cluster->postmaster($reporter);
 kill 'STOP', $postmaster;
-told('switchover', '--to', $next);
+{ local $HaOps::RACES = 1; told('switchover', '--to', $next) }
 ok($cluster->until_true(sub { told('status') =~ /^$reporter: its postmaster passes no reload on/m }, 'status'),
 	'a postmaster that hangs has overridden nothing');
 kill 'CONT', $postmaster;

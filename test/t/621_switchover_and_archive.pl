@@ -11,6 +11,7 @@ my $cluster = HaOps->new(nodes => 3, options => "archive_mode = on\narchive_comm
 	  . "head -c 9 %p >$archive/%f && while test -e $archive/hold; do timeout 0.1 tail -f /dev/null || :; done && "
 	  . "cp %p $archive/%f'");
 $cluster->until_writable;
+$HaOps::RACES = 1;    # an archive command that is held is cut off after 10 s
 
 sub told { return join ' ', $cluster->run('pg_haops', @_, '--data', $cluster->data('n1')) }
 sub hold { $cluster->run_ok('touch', "$archive/hold") }

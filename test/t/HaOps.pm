@@ -143,11 +143,12 @@ sub node
 }
 
 # A command that changes the cluster, in a story of the operator's day (6xx). The others race with what they have begun.
+our $RACES = 0;    # such a story can say so, too, for a step
 sub is_step
 {
 	my ($program, $verb) = @_;
 
-	return $0 =~ m{(^|/)6\d\d_\w+[.]pl$} && $program eq 'pg_haops' && !grep({ /^(-h|--help)$/ } @_) &&
+	return !$RACES && $0 =~ m{(^|/)6\d\d_\w+[.]pl$} && $program eq 'pg_haops' && !grep({ /^(-h|--help)$/ } @_) &&
 	  ($verb // '') =~ /^(config|restart|reinit|sync|priority|tag|switchover|pause|resume|drill|join|replace|address)$/;
 }
 
