@@ -11,6 +11,7 @@
 
 #include "cli/commands.h"
 #include "cli/reach.h"
+#include "drive/bring.h"
 #include "drive/moved.h"
 #include "drive/seal.h"
 #include "drive/settings.h"
@@ -22,12 +23,16 @@ static struct
 {
 	HaReach reach;
 	HaOptionList members;
+	HaOptionList addresses;
+	HaOptionList peers;
 } given = {.reach = {.timeout_s = HA_REACH_TIMEOUT_S}};
 
-static const HaOption options[] = {HA_REACH_OPTIONS(given.reach),
-								   {"member", HA_OPTION_LIST, &given.members, "NAME=ADDRESS",
-									"the new address of a member; may be repeated", 0, 0},
-								   {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
+static const HaOption options[] =
+	{HA_REACH_OPTIONS(given.reach),
+	 {"member", HA_OPTION_LIST, &given.members, "NAME=ADDRESS", "the new address of a member; may be repeated", 0, 0},
+	 {"address", HA_OPTION_LIST, &given.addresses, "NAME=ADDRESS", "or only that of its PostgreSQL", 0, 0},
+	 {"peer", HA_OPTION_LIST, &given.peers, "NAME=ADDRESS", "or only that for messages between members", 0, 0},
+	 {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
 static const HaCommand command =
 	{"address", "--data DIR --member NAME=ADDRESS [--member NAME=ADDRESS]... [OPTION]...",
@@ -36,34 +41,67 @@ static const HaCommand command =
 	 "then start them. Witnesses hear it from the others.",
 	 options, false};
 
+/* NULL with a fault. */
+static HaMember *
+read_move(HaConfig *config, const char *word, char host[HA_HOST_SIZE], HaFault *fault)
+{
+	const char *equals = strchr(word, '=');
+	char name[HA_NAME_SIZE];
+	uint16_t port = 1;
+	const HaMember *named;
+
+	if (equals == NULL || (size_t) (equals - word) >= sizeof(name) || !ha_address_split(equals + 1, host, &port) ||
+		port != 1 || ha_address_is_any(host))
+	{
+		ha_fault(fault, "the address is numeric: --member n1=10.0.0.1", "\"%.100s\" is no NAME=ADDRESS", word);
+		return NULL;
+	}
+	snprintf(name, sizeof(name), "%.*s", (int) (equals - word), word);
+	named = ha_reach_named(config, name, fault);
+	return named != NULL ? ha_config_member_mut(config, named->id) : NULL;
+}
+
+static bool
+take(HaConfig *config, const HaOptionList *list, HaSet *moved, HaFault *fault)
+{
+	for (int i = 0; i < list->count; i++)
+	{
+		char host[HA_HOST_SIZE] = "";
+		HaMember *member = read_move(config, list->item[i], host, fault);
+		bool has_data = member != NULL && (member->flags & HA_MEMBER_DATA) != 0;
+
+		if (member == NULL)
+			return false;
+		if (list == &given.addresses && !has_data)
+			return ha_fault(fault, "use --member", "%s is a witness, and has no PostgreSQL", member->name);
+		if (list == &given.members && has_data && strcmp(member->sql_host, member->peer_host) != 0)
+			return ha_fault(fault, "say which of them moves: --address NAME=ADDRESS, --peer NAME=ADDRESS, or both",
+							"%s has two addresses: %s for its PostgreSQL, and %s for messages", member->name,
+							member->sql_host, member->peer_host);
+		*moved |= ha_set_of(member->id);
+		if (list != &given.addresses)
+			memcpy(member->peer_host, host, sizeof(host));
+		if (list != &given.peers && has_data)
+			memcpy(member->sql_host, host, sizeof(host));
+	}
+	return true;
+}
+
 /* Takes the given addresses into the configuration, and adds their members to the set. */
 static bool
 change(HaConfig *config, HaSet *moved, HaFault *fault)
 {
-	for (int i = 0; i < given.members.count; i++)
-	{
-		const char *equals = strchr(given.members.item[i], '=');
-		char name[HA_NAME_SIZE];
-		char host[HA_HOST_SIZE] = "";
-		uint16_t port = 1;
-		const HaMember *named;
-		HaMember *member;
+	return take(config, &given.members, moved, fault) && take(config, &given.addresses, moved, fault) &&
+		take(config, &given.peers, moved, fault) &&
+		(ha_config_valid(config) || ha_fault(fault, NULL, "two members would have one address and port"));
+}
 
-		if (equals == NULL || (size_t) (equals - given.members.item[i]) >= sizeof(name) ||
-			!ha_address_split(equals + 1, host, &port) || port != 1 || ha_address_is_any(host))
-			return ha_fault(fault, "the address is numeric: --member n1=10.0.0.1", "\"%.100s\" is no NAME=ADDRESS",
-							given.members.item[i]);
-		snprintf(name, sizeof(name), "%.*s", (int) (equals - given.members.item[i]), given.members.item[i]);
-		named = ha_reach_named(config, name, fault);
-		if (named == NULL)
-			return false;
-		*moved |= ha_set_of(named->id);
-		member = ha_config_member_mut(config, named->id);
-		memcpy(member->peer_host, host, sizeof(host));
-		if (member->flags & HA_MEMBER_DATA)
-			memcpy(member->sql_host, host, sizeof(host));
-	}
-	return ha_config_valid(config) || ha_fault(fault, NULL, "two members would have one address and port");
+static bool
+lets_in(const HaReach *reach, const HaMember *member)
+{
+	char answer[8];
+
+	return ha_bring_ask(&reach->contact.key, member, "SELECT 1", answer, sizeof(answer), &(HaFault){0});
 }
 
 /*
@@ -78,7 +116,10 @@ is_found(HaReach *reach, const HaStatus *leader, const HaMember *next, HaFault *
 	HaFault ignored;
 
 	if (ha_contact_member(&reach->contact, next, &there, HA_CONTACT_ONE_US, &ignored))
-		return true;
+		return strcmp(next->sql_host, present->sql_host) == 0 || lets_in(reach, next) || !lets_in(reach, present) ||
+			ha_fault(fault, "check the address; to move a server that listens on the old one only, stop it first",
+					 "the PostgreSQL of %s answers at %s, and not at %s", next->name, present->sql_host,
+					 next->sql_host);
 	if (next->id == leader->id)
 		return ha_fault(fault, "to move the leader, run pg_haops switchover first",
 						"%s leads, and does not answer at %s", next->name, next->peer_host);
@@ -126,7 +167,9 @@ note_moves(const HaLocal *local, const HaConfig *config, HaSet moved, HaFault *f
 		const HaMember *member = &config->member[i];
 		char what[HA_EVENT_TEXT_SIZE];
 
-		snprintf(what, sizeof(what), "address %s for member \"%s\"", member->peer_host, member->name);
+		snprintf(what, sizeof(what), "address %s for member \"%s\"",
+				 given.addresses.count > 0 && member->sql_host[0] != '\0' ? member->sql_host : member->peer_host,
+				 member->name);
 		if (ha_set_has(moved, member->id) && !ha_local_note_request(local, what, fault))
 			return false;
 	}
@@ -177,7 +220,7 @@ ha_cmd_address(int argc, char **argv)
 
 	if (!ha_command_read(&command, argc, argv, &operand, &code))
 		return code;
-	if (given.members.count == 0)
+	if (given.members.count + given.addresses.count + given.peers.count == 0)
 		return ha_command_misuse(&command, "--member is missing");
 	if (!ha_reach_open(&given.reach, &command, &code))
 		return code;

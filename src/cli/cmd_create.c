@@ -64,7 +64,7 @@ static const HaOption options[] =
 	  "synchronous mode: commits wait for K standbys, as soon as\nthere are some; default 0, asynchronous", 0,
 	  HA_MEMBERS_MAX - 1},
 	 {"set", HA_OPTION_LIST, &given.settings, "NAME=VALUE", "a setting for postgresql.conf; can be repeated", 0, 0},
-	 {"network", HA_OPTION_TEXT, &given.network, "CIDR", "network of the members, as in pg_hba.conf (all)", 0, 0},
+	 {"network", HA_OPTION_TEXT, &given.network, "CIDR", "networks of the members, with commas (all)", 0, 0},
 	 {"key", HA_OPTION_TEXT, &given.places.key, "FILE", "use this key instead of a new one", 0, 0},
 	 {"lose-unlogged", HA_OPTION_FLAG, &given.lose_unlogged, NULL,
 	  "go on although unlogged tables have rows:\nevery start of a member empties them", 0, 0},

@@ -12,6 +12,7 @@
 
 #include "cli/commands.h"
 #include "cli/switchover.h"
+#include "cli/switchover_check.h"
 #include "drive/bring.h"
 #include "drive/repository.h"
 #include "io/clock.h"
@@ -256,7 +257,8 @@ may_begin(HaFault *fault)
 	const HaMember *leader;
 	char answer[16];
 
-	if (!is_ready(&drill.before, fault) || !ha_switchover_check_heir(&given.reach, &drill.before, fault))
+	if (!is_ready(&drill.before, fault) || !ha_switchover_check_heir(&given.reach, &drill.before, fault) ||
+		!ha_switchover_check_majority(&given.reach, &drill.before, fault))
 		return false;
 	for (uint32_t i = 0; i < drill.before.config.member_count; i++)
 	{

@@ -36,7 +36,7 @@ static const HaOption options[] = {
 	 0},
 	{"wal-directory", HA_OPTION_TEXT, &given.wal, "DIR", "place of pg_wal: missing or empty", 0, 0},
 	{"network", HA_OPTION_TEXT, &given.network, "CIDR",
-	 "network of the members, as in pg_hba.conf;\ndefault: as in the copied file, or all", 0, 0},
+	 "network of the members, as in pg_hba.conf;\ndefault: the leader's", 0, 0},
 	{"start", HA_OPTION_FLAG, &given.start, NULL, "start the server, and wait until it follows and votes", 0, 0},
 	{"log", HA_OPTION_TEXT, &given.log, "FILE", "with --start: log file of the server", 0, 0},
 	{"config", HA_OPTION_TEXT, &given.places.config, "DIR", "directory of postgresql.conf, if not the data directory",

@@ -2,6 +2,7 @@
  * compare.c: see compare.h.
  */
 #include <stdio.h>
+#include <string.h>
 
 #include "cli/compare.h"
 #include "drive/repository.h"
@@ -51,6 +52,15 @@ ha_compare(const HaKey *key, const HaMember *leader, const HaMember *member, HaC
 		*count += (pair.file == HA_SHOWN_SETTINGS ?
 					   ha_conf_compare_settings :
 					   ha_conf_compare_rules)(first.text[pair.file], second.text[pair.file], tell_difference, &pair);
+	if (ok && strcmp(first.network, second.network) != 0)
+	{
+		HaPath sentence = ha_path("%s admits members from \"%s\", and %s from \"%s\"", member->name, second.network,
+								  leader->name, first.network);
+
+		(*count)++;
+		ha_fault_clean(sentence.text);
+		tell(self, HA_SHOWN_HBA, sentence.text);
+	}
 	if (ok && first.issuer[0] != '\0' && strcmp(first.issuer, second.issuer) != 0)
 	{
 		(*count)++;

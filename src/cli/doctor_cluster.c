@@ -181,7 +181,8 @@ count_difference(void *self, HaShownFile file, const char *sentence)
 {
 	Differences *found = self;
 
-	if (found->count[file]++ == 0)
+	/* Of all settings that one goes unnoticed longest. */
+	if (found->count[file]++ == 0 || strstr(sentence, " archive_mode = ") != NULL)
 		snprintf(found->first[file], sizeof(found->first[file]), "%s", sentence);
 }
 

@@ -109,19 +109,24 @@ look(HaJoin *join, HaFault *fault)
 		return false;
 	if (join->cluster[0] != '\0')
 		join->wishes.cluster = join->cluster;
+	if (!ha_bring_read(clone.key, clone.leader, false, &join->shown, fault))
+		return false;
+	if (join->given->network == NULL && join->shown.network[0] != '\0')
+		join->wishes.network = join->shown.network;
 	if (join->given->adopt)
 		return ha_settings_check_last_start(&join->local, &join->wishes, join->given->start, fault) &&
 			ha_settings_check_address(&join->local, &join->wishes, ha_command_teller(), fault) &&
 			ha_newcomer_can_be_adopted(&join->local, &join->leader, clone.key, join->member.priority > 0,
 									   &join->control, fault) &&
 			ha_bring_ask(clone.key, clone.leader, HA_SETTINGS_DOES_SQL, join->does, sizeof(join->does), fault);
-	if (!ha_bring_check(&join->places, fault) || !ha_bring_read(clone.key, clone.leader, false, &join->shown, fault) ||
+	if (!ha_bring_check(&join->places, fault) ||
 		(join->given->replace &&
 		 !(ha_vacate(&join->vacated, &join->places, join->given->wal != NULL, fault) &&
 		   ha_local_open_new(&join->local, &join->places, fault))))
 		return false;
 	if (join->shown.issuer[0] != '\0')
-		ha_command_say("the leader has a certificate of an authority: give this member one, by ALTER SYSTEM");
+		ha_command_say("the leader has a certificate of an authority: name one for this member at the end of its "
+					   "postgresql.conf");
 	clone = clone_job(join);
 	return ha_clone_list_tablespaces(&clone, fault) && ha_clone_check(&clone, fault) &&
 		ha_suitable_settings(&clone, &join->wishes, fault);
@@ -163,8 +168,6 @@ bring_configuration(HaJoin *join, HaFault *fault)
 {
 	if (!ha_bring_into_copy(&join->shown, &join->local, join->places.config, ha_command_teller(), fault))
 		return false;
-	if (join->given->network == NULL && join->shown.text[HA_SHOWN_HBA] != NULL && join->shown.network[0] != '\0')
-		join->wishes.network = join->shown.network;
 	return join->places.config != NULL || ha_settings_drop_paths(&join->local, fault);
 }
 
@@ -238,6 +241,18 @@ drop_addresses(HaJoin *join, HaFault *fault)
 		ha_settings_drop_addresses(&join->local, &join->wishes, of_leader, ha_command_teller(), fault);
 }
 
+static void
+tell_kept(const HaJoin *join)
+{
+	char mode[HA_PGDATA_VALUE_SIZE];
+
+	ha_newcomer_tell_slots(&join->local);
+	if (join->does[0] == 't' && ha_local_setting_if_known(&join->local, "archive_mode", mode, &(HaFault){0}) &&
+		strcmp(mode, "off") == 0)
+		ha_command_say("the leader archives its WAL, and this server would not when it leads: set that up here");
+	ha_command_say("it keeps its own settings: pg_haops config diff compares them with the leader's");
+}
+
 static bool
 write_all(HaJoin *join, HaFault *fault)
 {
@@ -259,7 +274,7 @@ write_all(HaJoin *join, HaFault *fault)
 		 ha_settings_end_silence(&join->local, join->does[0] == 't', join->does[2] == 't', fault));
 	ha_settings_tell_overridden(&join->local, &join->wishes, ha_command_teller());
 	if (ok && join->given->adopt)
-		ha_newcomer_tell_slots(&join->local);
+		tell_kept(join);
 	if (ok)
 		ha_setup_keep(&setup);
 	else

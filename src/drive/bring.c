@@ -65,15 +65,12 @@ tidy(HaShown *shown, HaShownFile file)
 	const char *rest = shown->text[file] + strlen("ok");
 	char *to = shown->text[file];
 
+	if (file == HA_SHOWN_HBA)
+		(void) ha_conf_networks(rest, HA_LOGIN_ROLE, shown->network, sizeof(shown->network));
 	for (HaSpan line; ha_conf_next(&rest, &line);)
 	{
-		const char *roles = memmem(line.at, (size_t) line.length, OUR_ROLES, strlen(OUR_ROLES));
-		const char *method = memmem(line.at, (size_t) line.length, " scram-sha-256", strlen(" scram-sha-256"));
-		bool ours = file == HA_SHOWN_HBA && roles != NULL;
+		bool ours = file == HA_SHOWN_HBA && memmem(line.at, (size_t) line.length, OUR_ROLES, strlen(OUR_ROLES)) != NULL;
 
-		if (ours && shown->network[0] == '\0' && method != NULL && method > roles + strlen(OUR_ROLES))
-			snprintf(shown->network, sizeof(shown->network), "%.*s", (int) (method - roles - strlen(OUR_ROLES)),
-					 roles + strlen(OUR_ROLES));
 		if (ours || line.length == 0 || line.at[0] == '#')
 			continue;
 		memmove(to, line.at, (size_t) line.length);

@@ -23,9 +23,9 @@ typedef enum HaShownFile
 typedef struct HaShown
 {
 	char *text[HA_SHOWN_COUNT];
-	char issuer[128];  /* of its certificate for clients; empty = it is signed by itself */
-	char places[96];   /* pg_haops.shown_places (server/shown.h) */
-	char network[128]; /* of that block; empty = it has none */
+	char issuer[128];	/* of its certificate for clients; empty = it is signed by itself */
+	char places[96];	/* pg_haops.shown_places (server/shown.h) */
+	char network[1024]; /* from where it admits members (ops/conf.h); empty = not known */
 } HaShown;
 
 /* "postgresql.conf" and so on. */

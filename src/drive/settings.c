@@ -260,32 +260,33 @@ ha_settings_write(const HaLocal *local, const HaControl *control, const HaSettin
 }
 
 const char *
-ha_settings_network(const HaLocal *local, char network[128])
+ha_settings_network(const HaLocal *local, char network[HA_SETTINGS_NETWORKS_SIZE])
 {
 	char *text = ha_settings_read(local->config, "pg_hba.conf");
-	char *block = text != NULL ? ha_conffile_block(text) : NULL;
-	bool found = block != NULL && sscanf(block, " hostssl replication %*s %127[^\n]", network) == 1;
-	char *method = found ? strstr(network, " scram-sha-256") : NULL;
 
-	free(block);
+	(void) ha_conf_networks(text != NULL ? text : "", HA_LOGIN_ROLE, network, HA_SETTINGS_NETWORKS_SIZE);
 	free(text);
-	if (method == NULL)
-		return "all";
-	*method = '\0';
-	return network;
+	return network[0] != '\0' ? network : "all";
 }
 
 bool
 ha_settings_hba(const HaLocal *local, const HaSettingsWishes *wishes, HaFault *fault)
 {
 	char path[PATH_MAX];
-	char lines[1024];
-	char present[128];
+	char lines[BLOCK_SIZE] = "";
+	char present[HA_SETTINGS_NETWORKS_SIZE];
 	const char *network = wishes->network != NULL ? wishes->network : ha_settings_network(local, present);
 
-	snprintf(lines, sizeof(lines),
-			 "hostssl replication " HA_SETTINGS_ROLES " %s scram-sha-256\n"
-			 "hostssl all " HA_SETTINGS_ROLES " %s scram-sha-256\n" HA_SETTINGS_REJECTS,
-			 network, network);
+	for (int length; *network != '\0'; network += length + (network[length] == ','))
+	{
+		length = (int) strcspn(network, ",");
+		snprintf(lines + strlen(lines), sizeof(lines) - strlen(lines),
+				 "hostssl replication " HA_SETTINGS_ROLES " %.*s scram-sha-256\n"
+				 "hostssl all " HA_SETTINGS_ROLES " %.*s scram-sha-256\n",
+				 length, network, length, network);
+	}
+	if (strlen(lines) + sizeof(HA_SETTINGS_REJECTS) >= sizeof(lines))
+		return ha_fault(fault, "name fewer and wider ones by --network", "there are too many networks of members");
+	memcpy(lines + strlen(lines), HA_SETTINGS_REJECTS, sizeof(HA_SETTINGS_REJECTS));
 	return ha_files_path(path, local->config, "pg_hba.conf") && ha_conffile_set_block(path, lines, HA_CONF_TOP, fault);
 }

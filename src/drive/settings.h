@@ -18,7 +18,7 @@ typedef struct HaSettingsWishes
 	const char *cluster; /* its name: becomes cluster_name; NULL = leave it */
 	char sql_host[HA_HOST_SIZE];
 	uint16_t sql_port;
-	const char *network; /* from where members connect: pg_hba's address field */
+	const char *network; /* from where members connect: pg_hba's address fields, with commas */
 	const char *web;	 /* pg_haops.web_address; "" = none, whatever a copied block says; NULL = leave it */
 	int setting_count;
 	const char *setting[HA_SETTINGS_GIVEN_MAX]; /* "name=value", checked */
@@ -113,8 +113,9 @@ extern bool ha_settings_move_directory(const HaLocal *local, HaFault *fault);
 /* Of a path below the directory, from which PostgreSQL reads it: relative, so that a copy names its own file. */
 extern const char *ha_settings_path(const char *directory, const char *path);
 
-/* From where pg_hba.conf admits members, by the block that is there; `network` may hold the answer. */
-extern const char *ha_settings_network(const HaLocal *local, char network[128]);
+/* From where pg_hba.conf admits members, by the block or by lines like it; `network` may hold the answer. */
+#define HA_SETTINGS_NETWORKS_SIZE 1024
+extern const char *ha_settings_network(const HaLocal *local, char network[HA_SETTINGS_NETWORKS_SIZE]);
 
 extern bool ha_settings_hba(const HaLocal *local, const HaSettingsWishes *wishes, HaFault *fault);
 

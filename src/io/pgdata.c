@@ -308,7 +308,7 @@ ha_pgdata_setting(const char *programs, const char *config, const char *name, ch
 	if (ha_process_run(&job, &end))
 		return true;
 	ha_process_end_text(&end, why, sizeof(why));
-	return ha_fault(fault, "postgres -C reads the configuration as the server does; mend what it complains of",
+	return ha_fault(fault, ha_process_interrupted() ? NULL : "the server reads it in the same way: mend that",
 					"the setting %s can't be read from \"%s\": postgres %s", name, config, why);
 }
 

@@ -1,6 +1,7 @@
 /*
  * conf.c: see conf.h.
  */
+#include <stdio.h>
 #include <string.h>
 
 #include "ops/conf.h"
@@ -289,4 +290,82 @@ ha_conf_listens_on(const char *list, const char *host)
 #undef IS
 	}
 	return false;
+}
+
+/* The next word of a rule; empty at its end, and at a comment. */
+static HaSpan
+next_word(HaSpan *rule)
+{
+	const char *end = rule->at + rule->length;
+	HaSpan word = {rule->at, 0};
+
+	while (word.at < end && strchr(" \t\r", *word.at) != NULL)
+		word.at++;
+	while (word.at + word.length < end && strchr(" \t\r#", word.at[word.length]) == NULL)
+		word.length++;
+	*rule = (HaSpan){word.at + word.length, (int) (end - word.at) - word.length};
+	return word;
+}
+
+static bool
+has_part(HaSpan word, const char *part)
+{
+	for (HaSpan at = {word.at, (int) strlen(part)}; at.at + at.length <= word.at + word.length; at.at++)
+		if (ha_conf_is(at, part))
+			return true;
+	return false;
+}
+
+/* Of a rule for TCP that names the role: its method, and in *address what stands before that, a mask included. */
+static HaSpan
+method_for(HaSpan rule, const char *role, HaSpan *address)
+{
+	HaSpan word = next_word(&rule);
+	bool named = false;
+	bool goes_on = false; /* a list of roles may have a blank behind a comma */
+
+	*address = (HaSpan){NULL, 0};
+	if (!has_part(word, "host"))
+		return *address;
+	while ((word = next_word(&rule)).length > 0 && !ha_conf_is(word, "scram-sha-256") && !ha_conf_is(word, "reject"))
+	{
+		if (named && !goes_on)
+			*address = address->at == NULL ? word : (HaSpan){address->at, (int) (word.at - address->at) + word.length};
+		named = named || has_part(word, role);
+		goes_on = word.at[word.length - 1] == ',';
+	}
+	return address->at != NULL ? word : *address;
+}
+
+static bool
+is_listed(const char *list, HaSpan item)
+{
+	for (size_t length; *list != '\0'; list += length + (list[length] == ','))
+	{
+		length = strcspn(list, ",");
+		if (length == (size_t) item.length && memcmp(list, item.at, length) == 0)
+			return true;
+	}
+	return false;
+}
+
+bool
+ha_conf_networks(const char *rules, const char *role, char *networks, size_t size)
+{
+	networks[0] = '\0';
+	for (HaSpan line; ha_conf_next(&rules, &line);)
+	{
+		size_t used = strlen(networks);
+		HaSpan address;
+		HaSpan method = method_for(line, role, &address);
+
+		if (ha_conf_is(method, "reject") && ha_conf_is(address, "all") && used > 0)
+			break;
+		if (!ha_conf_is(method, "scram-sha-256") || is_listed(networks, address))
+			continue;
+		if (used + 1 + (size_t) address.length >= size)
+			return false;
+		snprintf(networks + used, size - used, "%s%.*s", used > 0 ? "," : "", address.length, address.at);
+	}
+	return true;
 }

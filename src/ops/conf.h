@@ -54,6 +54,13 @@ extern int ha_conf_compare_settings(const char *first, const char *second, HaCon
 /* The same for rules: each that only one has. If none, the first two that stand in another order, for order counts. */
 extern int ha_conf_compare_rules(const char *first, const char *second, HaConfDifference tell, void *self);
 
+/*
+ * From where the text of a pg_hba.conf lets `role` in by its password: the address fields, each once, with commas
+ * between them; empty when it has no such rule. Rules behind the role's reject do not count. False when they do not
+ * fit.
+ */
+extern bool ha_conf_networks(const char *rules, const char *role, char *networks, size_t size);
+
 /* Is `host` among the addresses of that value of listen_addresses? */
 extern bool ha_conf_listens_on(const char *list, const char *host);
 

@@ -13,6 +13,15 @@ $cluster->join_node('n2');
 is($cluster->sql('n2', "SELECT DISTINCT address FROM pg_hba_file_rules WHERE type = 'hostssl'"),
 	'127.0.0.0', "join keeps the leader's --network");
 
+# As a template has them: without the marks, with other blanks, and for two sites.
+$cluster->run_ok('sed', '-i', '-e', '/^# -.*pg_haops/d', '-e', '/^hostssl.*haops/{p;s, 127.0.0.0/8 ,\t10.9.0.0/16  ,}',
+	"$data/pg_hba.conf");
+like(($cluster->run(qw(pg_haops config diff --data), $data))[1], qr/n2 admits members from/, 'a difference is seen');
+$cluster->join_node('n3');
+is($cluster->sql('n3', "SELECT string_agg(address, ' ') FROM (SELECT address FROM pg_hba_file_rules LIMIT 4) r"),
+	'127.0.0.0 127.0.0.0 10.9.0.0 10.9.0.0', 'and those of a template');
+$cluster->run_ok(qw(pg_haops leave --member n3 --data), $data);
+
 $cluster->stop('n1');
 File::Copy::cp($cluster->key, $_) or die $! for "$data/key", "$dir/key";
 for my $case (

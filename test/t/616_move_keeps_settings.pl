@@ -23,6 +23,12 @@ for my $time (1, 2)
 		"127.0.0.22,127.0.0.5 127.0.0.5:$web $data.crt", "the settings, time $time");
 }
 
+$server->run_ok(qw(pg_haops address --peer a=127.0.0.9 --data), $data);
+is(setting('listen_addresses'), '127.0.0.22,127.0.0.5', 'a new peer address leaves that of the clients');
+like(($server->run(qw(pg_haops address --member a=127.0.0.7 --data), $data))[2], qr/a has two addresses/,
+	'and two are never made one unasked');
+$server->run_ok(qw(pg_haops address --peer a=127.0.0.5 --data), $data);
+
 sub append { return HaBackup::write_file($_[0], HaBackup::read_file($_[0]) . "$_[1]\n") }
 
 append("$data/postgresql.conf", 'max_slot_wal_keep_size = -1');

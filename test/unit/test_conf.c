@@ -76,6 +76,21 @@ test_rules(void **state)
 	assert_int_equal(ha_conf_compare_rules("", "a\n", ignore, NULL), 1);
 }
 
+static void
+test_networks(void **state)
+{
+	char found[48];
+
+	(void) state;
+	assert_true(
+		ha_conf_networks("# hostssl all rep 1.0.0.0/8 scram-sha-256\nlocal all rep scram-sha-256\n"
+						 "hostssl all x 2.0.0.0/8 scram-sha-256\nhostssl all\trep, x  3.0.0.0/8 scram-sha-256\n"
+						 "hostssl all rep 3.0.0.0/8 scram-sha-256\nhostssl all rep 4.0.0.0 255.0.0.0 scram-sha-256\n"
+						 "host all rep all reject\nhostssl all rep all scram-sha-256",
+						 "rep", found, sizeof(found)));
+	assert_string_equal(found, "3.0.0.0/8,4.0.0.0 255.0.0.0");
+}
+
 int
 main(void)
 {
@@ -83,6 +98,7 @@ main(void)
 		cmocka_unit_test(test_merge),
 		cmocka_unit_test(test_included),
 		cmocka_unit_test(test_rules),
+		cmocka_unit_test(test_networks),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
