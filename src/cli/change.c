@@ -78,7 +78,8 @@ try_everywhere(const HaChange *change, const char *text, HaSet *asked, HaFault *
 			*asked |= ha_set_of(member->id);
 		else if (!change->force)
 			return ha_fault(fault, "with --force it gets the change untried, when it is back",
-							"%s can't try the change: its PostgreSQL does not answer", member->name);
+							"%s can't try the change: its PostgreSQL does not answer, or refuses the login",
+							member->name);
 		if (ha_set_has(*asked, member->id) &&
 			!ask(change, member, statement("try", text), answer, sizeof(answer), fault))
 			return false;

@@ -259,16 +259,21 @@ raised(const HaMember *member)
 		"";
 }
 
-/* One that lets nobody in is left from a run that was cut short. */
+/* One that lets nobody in is left from a run that was cut short; but a delayed one may only lack the new password. */
 static bool
 is_due(const HaMember *member)
 {
 	char names[256];
 	HaFault ignored;
 
-	return !pending || raised(member)[0] != '\0' ||
-		!ha_bring_ask(&reach.contact.key, member, HA_BRING_PENDING_SQL, names, sizeof(names), &ignored) ||
-		names[0] != '\0';
+	if (!pending || raised(member)[0] != '\0')
+		return true;
+	if (ha_bring_ask(&reach.contact.key, member, HA_BRING_PENDING_SQL, names, sizeof(names), &ignored))
+		return names[0] != '\0';
+	if (!ha_members_row(&leader, member).delayed)
+		return true;
+	ha_command_say("%s is delayed and can't be asked, so it is left out: restart it by --member", member->name);
+	return false;
 }
 
 /* ---- All of them ---- */

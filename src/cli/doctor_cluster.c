@@ -291,6 +291,8 @@ check_members(HaReach *reach, const Answers *answers, HaFindings *findings)
 
 		if (strcmp(row.state, "silent") == 0 && (row.summary->blocks & HA_BLOCK_BEING_COPIED))
 			continue; /* that it does not answer has been said */
+		if (remedy != NULL && (row.summary->blocks & HA_BLOCK_BEING_COPIED) && answers->cluster.leader == 0)
+			remedy = "no copy goes on without a leader: pg_haops status says how to get one";
 		while (row.summary != NULL && !row.delayed &&
 			   (block = ha_members_next_block(row.summary->blocks, &bit)) != NULL)
 		{

@@ -116,6 +116,18 @@ ha_reach_locate(HaLocalPlaces *places, const HaCommand *command, HaExit *code)
 	return fault.text[0] == '\0' && places->data != NULL;
 }
 
+static void
+tell_exposed_key(const HaLocalPlaces *places)
+{
+	char data[PATH_MAX];
+	char key[PATH_MAX];
+
+	if (places->key != NULL && realpath(places->data, data) != NULL && realpath(places->key, key) != NULL &&
+		ha_settings_path(data, key) != key && strstr(key + strlen(data), "/pgsql_tmp") == NULL)
+		ha_command_say("remove \"%s\" afterwards: it lies in the data directory, and every base backup would have it",
+					   key);
+}
+
 bool
 ha_reach_become_with_key(HaLocalPlaces *places, HaKey *key, HaFault *fault)
 {
@@ -133,6 +145,7 @@ ha_reach_become_with_key(HaLocalPlaces *places, HaKey *key, HaFault *fault)
 		return ha_fault(fault,
 						"name another directory with --data; if that is meant, give the key file to that account",
 						"\"%s\" belongs to %s, who would get the cluster's key", places->data, owner->pw_name);
+	tell_exposed_key(places);
 	return read || ha_local_read_key(places->key, key, fault);
 }
 

@@ -80,7 +80,7 @@ extern bool ha_settings_check_dormant_rules(const HaLocal *local, HaFault *fault
 /* Would the stopped server start with its files? The fault begins with `what`. */
 extern bool ha_settings_try_start(const HaLocal *local, const char *what, const char *hint, HaFault *fault);
 
-/* Names each of the wishes that a setting of the cluster or ALTER SYSTEM overrides. */
+/* Names each of the wishes that a setting of the cluster or ALTER SYSTEM overrides, or that all can read. */
 extern void ha_settings_tell_overridden(const HaLocal *local, const HaSettingsWishes *wishes, HaTeller teller);
 
 /* The block in postgresql.conf. `control`: does it need wal_log_hints? */

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "drive/bring.h"
 #include "drive/repository.h"
@@ -118,6 +119,27 @@ ha_settings_check_hooks(const HaLocal *local, const HaSettingsWishes *wishes, Ha
 	return ok;
 }
 
+/* Debian keeps postgresql.conf where every account can read it. */
+static void
+tell_public(const HaLocal *local, const HaSettingsWishes *wishes, HaTeller teller)
+{
+	struct stat about;
+
+	if (stat(ha_path("%s/postgresql.conf", local->config).text, &about) != 0 || (about.st_mode & S_IROTH) == 0 ||
+		strcmp(local->config, local->data) == 0)
+		return;
+	for (int i = 0; i < wishes->setting_count; i++)
+	{
+		HaSpan line = {wishes->setting[i], (int) strlen(wishes->setting[i])};
+
+		if (ha_conf_may_be_secret(line))
+			teller.tell(teller.self,
+						ha_path("every account can read %.*s in postgresql.conf: keep passwords out of it",
+								(int) strcspn(line.at, "="), line.at)
+							.text);
+	}
+}
+
 void
 ha_settings_tell_overridden(const HaLocal *local, const HaSettingsWishes *wishes, HaTeller teller)
 {
@@ -138,6 +160,7 @@ ha_settings_tell_overridden(const HaLocal *local, const HaSettingsWishes *wishes
 		}
 		free(text);
 	}
+	tell_public(local, wishes, teller);
 	ha_settings_tell_last_start(local, teller);
 }
 

@@ -206,7 +206,8 @@ ha_login_hint(const char *said, uint16_t port, char *hint, size_t size)
 {
 	static const char *const known[][2] =
 		{{"password authentication failed",
-		  "its password has expired or was changed: the leader mends that within ten minutes, and when it restarts"},
+		  "its password has expired or was changed: the leader mends that within ten minutes, and when it restarts; "
+		  "a delayed standby learns of it after its delay"},
 		 {"database \"" HA_LOGIN_DATABASE "\" does not exist",
 		  "run CREATE DATABASE " HA_LOGIN_DATABASE " on the leader: members connect to it"},
 		 {"database \"" HA_LOGIN_DATABASE "\" is not currently accepting",

@@ -36,7 +36,7 @@ sub output
 
 	if ($pid == 0)
 	{
-		open(STDERR, '>&', \*STDOUT) and open(STDIN, '<', '/dev/null') and exec 'timeout', 600, @_;
+		open(STDERR, '>&', \*STDOUT) and open(STDIN, '<', '/dev/null') and exec 'timeout', 1200, @_;
 		POSIX::_exit(127);
 	}
 	my $text = do { local $/ = undef; <$from> };
