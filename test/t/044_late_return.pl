@@ -26,7 +26,8 @@ for my $archive (0, 1)
 
 	$cluster->stop($leader);
 	$cluster->run_ok('pg_haops', 'rejoin', '--clone', '--data', $cluster->data($leader));
-	$cluster->run_ok('cp', '-r', $cluster->data($between) . '/pg_wal', $kept);
+	mkdir $kept;
+	$cluster->run_ok('cp', glob($cluster->data($between) . '/pg_wal/0*'), $kept);    # temporary files come and go
 	my ($begin) = `cat @{[ $cluster->data($leader) ]}/backup_label` =~ /\(file (\w{24})\)/;
 	unlink grep { /(\w{24})$/ && substr($1, 8) lt substr($begin, 8) } glob $cluster->data($leader) . '/pg_wal/*';
 	$cluster->start($leader);
