@@ -64,7 +64,7 @@ COMMENT ON FUNCTION haops_internal.alert_time(bigint) IS
 -- A notification must not overtake an older one of the same alert: it waits while that one is being sent. OFFSET 0
 -- makes that one lookup for each row: a join that is planned for one waiting row compares each with all.
 CREATE VIEW haops_internal.alert_due AS
-	SELECT d.alert_id, d.transition, d.channel, d.kind, d.severity, d.created_at
+	SELECT d.alert_id, d.transition, d.channel, d.kind, d.severity, d.created_at, d.attempts
 	FROM haops.alert_notification d
 	WHERE d.state IN ('queued', 'failed') AND NOT EXISTS (
 		SELECT FROM haops.alert_notification s
@@ -76,6 +76,7 @@ COMMENT ON COLUMN haops_internal.alert_due.channel IS 'the channel to notify';
 COMMENT ON COLUMN haops_internal.alert_due.kind IS 'as in haops.alert_notification';
 COMMENT ON COLUMN haops_internal.alert_due.severity IS 'info, warning or critical';
 COMMENT ON COLUMN haops_internal.alert_due.created_at IS 'when it was written';
+COMMENT ON COLUMN haops_internal.alert_due.attempts IS 'as in haops.alert_notification';
 
 CREATE FUNCTION haops_internal.alert_claim(failing text[], through text, of_number bigint, most integer)
 RETURNS text
@@ -86,6 +87,7 @@ AS $$
 DECLARE
 	crowd constant integer := 1000;
 	waiting bigint;
+	singly boolean;
 	notifications jsonb;
 BEGIN
 	-- A fallback gets notifications of its own, and so hears the end. The others wait for their channel. It gets
@@ -133,6 +135,10 @@ BEGIN
 
 	SELECT count(*) INTO waiting FROM haops_internal.alert_due d WHERE d.channel = through;
 
+	-- A receiver may refuse the words of one alert. That must not hold up the others: each is tried alone, in turn.
+	singly := waiting <= crowd AND EXISTS (
+		SELECT FROM haops_internal.alert_channels() c WHERE c.name = through AND c.state = 'broken' AND c.failures > 0);
+
 	-- An alert that has come again waits for a message of its own: the end of the last one must not be the last word.
 	WITH due AS (
 		SELECT d.*, a.rule, a.value, d.kind IN ('resolved', 'late') AS ends, bool_or(d.kind IN ('resolved', 'late'))
@@ -141,14 +147,15 @@ BEGIN
 		WHERE d.channel = through),
 	chosen AS (
 		SELECT d.alert_id, d.transition, d.channel, row_number() OVER (ORDER BY
-			d.ends, array_position(ARRAY['critical', 'warning', 'info'], d.severity),
+			CASE WHEN singly THEN d.attempts END, d.ends,
+			array_position(ARRAY['critical', 'warning', 'info'], d.severity),
 			date_trunc('minute', d.created_at), d.rule,
 			CASE WHEN d.value ~ '^-?[0-9]{1,30}([.][0-9]{1,30})?$' THEN d.value::numeric END
 				* CASE WHEN r.comparison ~ '<' THEN 1 ELSE -1 END,
 			d.created_at, d.alert_id, d.channel) AS place
 		FROM due d LEFT JOIN haops.alert_rule r ON r.name = d.rule
 		WHERE d.ends OR NOT d.one_ends
-		ORDER BY place LIMIT most),
+		ORDER BY place LIMIT CASE WHEN singly THEN 1 ELSE most END),
 	claimed AS (
 		UPDATE haops.alert_notification d SET state = 'sending', claim = of_number, place = c.place
 		FROM chosen c

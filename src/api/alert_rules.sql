@@ -150,7 +150,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'TABLE haops.wal_archiving;'),
 (true, 'disk_used', 'warning', '>', 80, 90, 75, 'percent', '0', '5 min', '1 min', 'every node', '{path}', '{}', '{}',
 	$$SELECT DISTINCT ON (d.filesystem) d.path, pg_size_pretty(d.free_bytes) AS free, d.used_percent AS value FROM
-		haops.disk_space d ORDER BY d.filesystem, length(d.path), d.path$$,
+		haops.disk_space d ORDER BY d.filesystem, d.place = 'tablespace', d.place, length(d.path), d.path$$,
 	'{node}: the disk of {path} is {value} full, {free} left',
 	'When it is full, writes fail or PostgreSQL stops. Look for slots and archiving that keep WAL, for temporary '
 	'files and for tables that grow.',

@@ -31,12 +31,14 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 		floor(extract(epoch FROM greatest(b.waits_total, CASE WHEN b.xact_age > '60 s' THEN '60 s' ELSE b.xact_age END,
 			(SELECT now() - a.state_change FROM pg_stat_activity a
 				WHERE a.pid = b.pid AND b.blocked >= 3 AND b.waits_total >= '3 s'))))::int AS value,
-		now() - b.longest_wait AS since, coalesce(b.remedy, 'TABLE haops.lock_tree') AS remedy FROM haops.blockers b$$,
-	'{node}: session {session} holds a lock; sessions that wait: {blocked}',
+		now() - b.longest_wait AS since, coalesce(b.remedy, 'TABLE haops.blockers') AS remedy,
+		CASE WHEN b.gid IS NULL THEN 'session' ELSE 'prepared transaction' END AS kind,
+		CASE WHEN b.gid IS NULL THEN '会话' ELSE '预备事务' END AS kind_zh FROM haops.blockers b$$,
+	'{node}: {kind} {session} holds a lock; sessions that wait: {blocked}',
 	'It is of user {username} in database {database}. The others wait until its transaction ends. haops.blockers '
 	'says what it does, and whether it can be ended without harm.',
-	'{node}：会话 {session} 持有锁，阻塞了 {blocked} 个会话',
-	'该会话属于数据库 {database} 的用户 {username}。其他会话要等到该事务结束。haops.blockers 显示它在做什么，'
+	'{node}：{kind_zh} {session} 持有锁，阻塞了 {blocked} 个会话',
+	'该{kind_zh}属于数据库 {database} 的用户 {username}。其他会话要等到该事务结束。haops.blockers 显示它在做什么，'
 	'以及能否安全地结束它。',
 	'{remedy};'),
 (true, 'idle_in_transaction', 'warning', '>', 300, 900, NULL, 'seconds',

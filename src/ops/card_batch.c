@@ -15,6 +15,7 @@
 static const struct
 {
 	const char *since;
+	const char *so_far;
 	const char *lasted;
 	const char *now;
 	const char *gone;
@@ -30,11 +31,11 @@ static const struct
 	const char *id;
 	const char *id_over;
 } labels[2] = {
-	{"Since %s, for %s.", "It lasted %s, until %s.", " Now it is %s.", " It is gone now.", " It may still hold: %s.",
-	 " It is no longer critical, but not over.", " It could not be delivered before.", "To silence", "known",
-	 "%u alerts: %u firing, %u resolved", ", %u closed", "%s, id %s, ", "sent by %s", " (%s, id %s)",
-	 " (it lasted %s, id %s)"},
-	{"始于 %s，已持续 %s。", "持续了 %s，止于 %s。", "当前为 %s。", "现已消失。", "问题可能仍然存在：%s。",
+	{"Since %s%s%s.", ", for ", "It lasted %s, until %s.", " Now it is %s.", " It is gone now.",
+	 " It may still hold: %s.", " It is no longer critical, but not over.", " It could not be delivered before.",
+	 "To silence", "known", "%u alerts: %u firing, %u resolved", ", %u closed", "%s, id %s, ", "sent by %s",
+	 " (%s, id %s)", " (it lasted %s, id %s)"},
+	{"始于 %s%s%s。", "，已持续 ", "持续了 %s，止于 %s。", "当前为 %s。", "现已消失。", "问题可能仍然存在：%s。",
 	 "已不再严重，但尚未恢复。", "此前未能送达。", "静默", "已知", "%u 条告警：%u 条触发，%u 条恢复", "，%u 条关闭",
 	 "%s，编号 %s，", "由 %s 发送", "（%s，编号 %s）", "（持续了 %s，编号 %s）"},
 };
@@ -71,13 +72,14 @@ add_sentence(HaCard *card, const HaNotification *alert, const HaCardContext *con
 	bool over = ha_notification_is_over(alert);
 	int64_t until_us = over ? alert->ends_us : context->wall_us;
 	Length length = length_of(alert, until_us, language);
+	bool fresh = until_us - alert->starts_us < US_PER_S;
 
 	if (over)
 		ha_text_format(&text, labels[language].lasted, length.text,
 					   ha_card_moment(until_us, context->utc_offset_s).text);
 	else
 		ha_text_format(&text, labels[language].since, ha_card_moment(alert->starts_us, context->utc_offset_s).text,
-					   length.text);
+					   fresh ? "" : labels[language].so_far, fresh ? "" : length.text);
 	if (over && alert->reason[0] != '\0')
 		ha_text_format(&text, labels[language].closed, alert->reason);
 	else if (over && alert->value[0] != '\0')

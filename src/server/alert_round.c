@@ -7,6 +7,7 @@
 
 #include <inttypes.h>
 
+#include "common/hashfn.h"
 #include "server/alert_part.h"
 
 #define SILENCE "silence "
@@ -175,9 +176,29 @@ is_due_again(const HaAlertEntry *entry, const HaRule *rule, int64 now_us)
 	return rule->times.repeat_us > 0 && now_us - entry->alert.notified_us >= rule->times.repeat_us;
 }
 
+/* The labels by which one alert explains another say what it is about: a session, for example. Never 0. */
+static uint32
+cause_of(const HaAlertEntry *entry, const HaRule *rule)
+{
+	uint32 hash = 0;
+
+	for (int i = 0; i < rule->equal_labels.count; i++)
+		hash = hash_combine(hash, string_hash(ha_book_label(entry, rule->equal_labels.word[i]), NAMEDATALEN));
+	return hash | 1;
+}
+
+/* Who has ended the session that was named must hear of the next one. A pool that brings ever more is told ever less.
+ */
+static bool
+has_new_cause(const HaAlertEntry *entry, const HaRule *rule, int64 now_us)
+{
+	return rule->times.repeat_us > 0 && entry->told_cause != cause_of(entry, rule) &&
+		now_us - entry->alert.notified_us >= rule->every_us << Min(2 * entry->alert.transition, 20) >> 1;
+}
+
 /*
- * Tells what ops/alert does not know of: another severity, the end of a silence, a channel that has come. Returns
- * whether the alert has changed.
+ * Tells what ops/alert does not know of: another severity or cause, the end of a silence, a channel that has come.
+ * Returns whether the alert has changed.
  */
 static bool
 tell(HaBookPage *page, HaAlertEntry *entry, const HaRule *rule, HaNotify notify, bool unsilenced)
@@ -193,9 +214,15 @@ tell(HaBookPage *page, HaAlertEntry *entry, const HaRule *rule, HaNotify notify,
 	kind = notify == HA_NOTIFY_FIRING ? HA_NOTIFICATION_FIRING : HA_NOTIFICATION_REPEAT;
 	if (notify != HA_NOTIFY_FIRING && entry->severity != entry->told_severity)
 		kind = entry->severity > entry->told_severity ? HA_NOTIFICATION_FIRING : HA_NOTIFICATION_EASED;
+	if (entry->told_cause == 0)
+		entry->told_cause = cause_of(entry, rule);
 	if (notify == HA_NOTIFY_NONE &&
-		(kind != HA_NOTIFICATION_REPEAT || unsilenced || (stands && is_due_again(entry, rule, page->now_us))))
+		(kind != HA_NOTIFICATION_REPEAT || unsilenced ||
+		 (stands ? is_due_again(entry, rule, page->now_us) :
+				   entry->evaluated && has_new_cause(entry, rule, page->now_us))))
 		notify = ha_alert_remind(&entry->alert, page->now_us);
+	if (notify != HA_NOTIFY_NONE)
+		entry->told_cause = cause_of(entry, rule);
 	if (notify != HA_NOTIFY_NONE || audience != entry->audience)
 		ha_book_page_notification(page, entry, rule, kind, notify == HA_NOTIFY_NONE);
 	entry->audience = audience;

@@ -3,7 +3,8 @@ faults.py: what is to go wrong, and how often: asked for by POST /control, used 
 
 A fault is {"channel": ..., "what": ..., and its own values}, and when it applies: "times": N (the next N requests; 1
 is the default), "seconds": S (all that come within S seconds), "percent": P (each with this chance; together with
-times or seconds, else for ever). The first fault that applies to a request is its fault.
+times or seconds, else for ever); over HTTP also "containing": WORD (only requests with it). The first fault that
+applies to a request is its fault.
 
 For channels (a robot's name, a vendor's or "*"):
 	answer      {status, body, headers, taken}: this answer instead of the right one

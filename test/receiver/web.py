@@ -200,7 +200,7 @@ class Web:
 		wall_s, mono_s = time.time(), time.monotonic()
 		exceeded = robot.limits.exceeded(mono_s)
 		found = robots.VENDORS[vendor].judge(request, robot, wall_s + robot.clock_s, exceeded)
-		fault = app.fault(robot.channel)
+		fault = app.fault(robot.channel, extra=lambda f: f.get("containing", "").encode() in request.body)
 		if fault:
 			found = instead(vendor, fault, found)
 		app.take(robot.channel, found, fault, exceeded, {"wall_s": wall_s, "mono_s": mono_s, "vendor": vendor,

@@ -171,6 +171,8 @@ for my $language (qw(en zh))
 	$said =~ s{/run/haops_\w+}{/srv}g;
 	$said =~ s/template[01]/postgres/g;
 	$said =~ s/\d+ (?:min|分钟)(?: \d+ (?:s|秒))?|\d+ (?:s\b|秒)/DURATION/g;
+	$said =~ s/^(Since TIME)\./$1, for DURATION./mg;    # within its first second it has none
+	$said =~ s/^(始于 TIME)。/$1，已持续 DURATION。/mg;
 	$said =~ s/[\d.]+( MB| %| transactions| of 94|\s个，)/N$1/g;
 	$said =~ s/(session|会话|Now it is|当前为|已达) \d+(?:\.\d+)?(?: 万)?/$1 N/g;
 	$said =~ tr/\x{1F534}\x{1F7E0}\x{1F7E2}/!?+/;    # red, orange, green

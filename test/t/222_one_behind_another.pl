@@ -1,0 +1,43 @@
+# No trouble hides behind another: not the next session of a pool, nor an alert beside one that the receiver refuses.
+# Rare: left to CI.
+use strict;
+use warnings;
+use Test::More;
+use HaAlerts;
+
+my $story = HaAlerts->new(receiver => { no_limits => 1 }, channels => { ops => 'feishu' },
+	options => 'max_prepared_transactions = 1');
+my ($cluster, $receiver) = ($story->cluster, $story->receiver);
+
+sub comes { my ($pattern, $what) = @_; $story->until_taken('feishu:ops', $pattern, 1, 150); return pass($what) }
+
+sub waits_for
+{
+	my ($table) = @_;
+
+	return $cluster->spawn($table, qw(psql -X -d postgres -h), $cluster->dir, '-p', $cluster->node('n1')->{port}, '-c',
+		"TABLE $table");
+}
+
+$story->sql("CREATE TABLE a (); CREATE TABLE b (); UPDATE haops.alert_rule SET enabled = true, every = '1 s',
+	keep_firing_for = '20 s', threshold = 1 WHERE name = 'lock_wait'");
+my $holder = $cluster->session('n1');
+$holder->do('BEGIN; LOCK a');
+waits_for('a');
+comes(qr/warning: n1: session \d+ holds a lock.*Run: TABLE haops.blockers/s, 'a session that blocks is told');
+$story->sql("BEGIN; LOCK b; PREPARE TRANSACTION 'left'");
+waits_for('b');
+$holder->do('COMMIT');
+comes(qr/still warning: n1: prepared transaction left holds a lock/, 'and the next holder of the same user');
+$cluster->pass_time(10);
+is(scalar $receiver->taken('feishu:ops', qr/holds a lock/), 2, 'once');
+$story->sql($_) for "ROLLBACK PREPARED 'left'", 'UPDATE haops.alert_rule SET enabled = false';
+comes(qr/closed|resolved/, 'it ends');
+
+$story->rule('r');
+$receiver->control({ channel => 'feishu:ops', what => 'answer', status => 403, containing => 'banned', times => 1000 });
+$story->sql("INSERT INTO trouble VALUES ('r', 'banned', 99), ('r', 'innocent', 95)");
+comes(qr/innocent is at 95/, 'words that a receiver refuses hold up no other alert');
+is($story->sql("SELECT state <> 'sent' FROM haops.alert_notification WHERE content ->> 'summary' ~ 'banned'"), 't',
+	'and do not count as sent');
+done_testing();
