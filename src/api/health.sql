@@ -126,7 +126,8 @@ CREATE VIEW haops.horizon AS
 		UNION ALL
 		SELECT 'slot', s.active_pid, s.slot_name, s.database, NULL, NULL, NULL,
 			CASE WHEN s.active THEN 'active' ELSE 'inactive' END, x.xmin, NULL,
-			CASE s.wal_status WHEN 'lost' THEN 'lost ' ELSE '' END || s.slot_type || ' slot', NULL, NULL, x.keeps
+			CASE WHEN s.slot_name = 'pg_haops' THEN 'own ' WHEN s.wal_status = 'lost' THEN 'lost ' ELSE '' END
+				|| s.slot_type || ' slot', NULL, NULL, x.keeps
 		FROM pg_catalog.pg_replication_slots s,
 			LATERAL (VALUES (s.xmin, 'rows'), (s.catalog_xmin, 'catalogs')) AS x (xmin, keeps)
 		WHERE x.xmin IS NOT NULL) AS h

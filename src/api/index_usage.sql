@@ -233,7 +233,7 @@ CREATE VIEW haops.unused_indexes AS
 			CASE WHEN v.of_parent THEN 'new children of its table may be made after it' END,
 			CASE WHEN v.indisclustered THEN 'CLUSTER sorts the table by it' END,
 			CASE WHEN EXISTS (SELECT FROM pg_catalog.pg_replication_slots s WHERE s.slot_type = 'physical'
-					AND s.slot_name !~ '^(pg_haops_|haops_backup$)')
+					AND s.slot_name !~ '^(pg_haops|haops_backup$)')
 				OR EXISTS (SELECT FROM pg_catalog.pg_stat_activity a WHERE a.backend_type = 'walsender'
 					AND a.datid IS NULL AND a.usename !~ '^haops_')
 				OR v.fed_other_at > pg_catalog.clock_timestamp() - greatest(v.needed, interval '1 hour')

@@ -365,7 +365,8 @@ COMMENT ON COLUMN haops.unindexed_foreign_keys.create_statement IS
 'statement that creates the missing index; for a partitioned table several, to be run one after the other;
 NULL: none would serve, because the types of the two sides differ';
 COMMENT ON COLUMN haops.unindexed_foreign_keys.drop_statement IS
-'statement that takes that back; NULL: it would drop indexes that partitions have today, too';
+'statement that takes that back; on a standby its replay waits for long queries on the table, and then cancels them;
+NULL: it would drop indexes that partitions have today, too';
 
 GRANT SELECT ON haops.invalid_indexes, haops.unindexed_foreign_keys TO pg_monitor, haops_operator;
 GRANT EXECUTE ON FUNCTION haops_internal.index_bytes(oid), haops_internal.index_create_statement(oid),

@@ -66,7 +66,8 @@ AS $checks$ VALUES
 				'so far', "constraint", rows_estimated, referenced_changes),
 			CASE WHEN create_statement IS NULL THEN 'first give its columns the types of the referenced ones'
 				WHEN length(create_statement) > 600 THEN 'haops.unindexed_foreign_keys has the statements' END,
-			lack) AS finding,
+			lack, CASE WHEN offered AND create_statement IS NOT NULL AND drop_statement IS NOT NULL
+				THEN 'before the undo, ' || haops_internal.standbys_wait() END) AS finding,
 		CASE WHEN offered THEN create_statement END AS fix,
 		CASE WHEN offered AND create_statement IS NOT NULL THEN drop_statement END AS undo,
 		rows_estimated::numeric * (1 + referenced_changes) AS weight

@@ -32,6 +32,7 @@ AS $$
 			'slot only then'),
 		(kind = 'logical slot', NULL, 'let its consumer read and confirm; without the slot the consumer loses the '
 			'changes that it has not read, and must copy all tables again'),
+		(kind = 'own physical slot', NULL, 'pg_haops keeps by it what the logical slots need: look at those'),
 		(kind = 'physical slot', NULL, 'start its standby, or end long queries there; without the slot the standby may '
 			'have to be made again'),
 		(kind = 'autovacuum worker (to prevent wraparound)', NULL, 'let it end: it would be started anew at once'),
@@ -45,6 +46,15 @@ AS $$
 		(CASE WHEN idle >= '5 minutes' THEN EXISTS (SELECT FROM pg_stat_get_activity($2::integer) a WHERE a.query
 			~* 'for[[:space:]]+((no[[:space:]]+)?key[[:space:]]+)?(update|share)|(^|;)[[:space:]]*lock[[:space:]]')
 			END, NULL, 'it has asked for its lock, and may be at work elsewhere, as in a migration: ask whose it is'),
+		-- The text may be cut before its FOR UPDATE, or be a later one. A foreign key takes the same lock.
+		(CASE WHEN idle >= '5 minutes' THEN EXISTS (SELECT FROM pg_stat_get_activity($2::integer) a
+			WHERE octet_length(a.query) >= pg_size_bytes(current_setting('track_activity_query_size')) - 4
+				OR a.datid = (SELECT oid FROM pg_database WHERE datname = current_database()) AND EXISTS (
+				SELECT FROM pg_lock_status() l JOIN pg_class c ON c.oid = l.relation AND c.relkind = 'r'
+				WHERE l.pid = $2 AND l.mode = 'RowShareLock'
+					AND NOT EXISTS (SELECT FROM pg_constraint k WHERE k.contype = 'f'
+						AND c.oid IN (k.conrelid, k.confrelid)))) END,
+			NULL, 'it may have locked rows on purpose, and be at work elsewhere: ask whose it is'),
 		(kind = 'advisory lock' OR CASE WHEN idle >= '5 minutes' THEN EXISTS (SELECT FROM pg_lock_status() l
 			WHERE l.pid = $2 AND l.locktype = 'advisory') END, NULL,
 			'it holds an advisory lock: its application lets the others wait, perhaps on '
@@ -74,6 +84,7 @@ LANGUAGE sql IMMUTABLE STRICT PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp
 AS $$
 	SELECT statement WHERE statement !~ E'[\x01-\x09\x0b-\x1f\x7f]' AND strpos(statement, chr(92)) = 0
+		AND (getdatabaseencoding() <> 'UTF8' OR statement !~ E'[\\u0080-\\u009f\\u202a-\\u202e\\u2066-\\u2069]')
 		AND (statement !~ E'[^\x01-\x7f]' OR statement !~ '^([^"'']|"[^"]*"|''[^'']*'')*("[^"]*;|''[^'']*;)')
 $$;
 COMMENT ON FUNCTION haops_internal.printable(text) IS

@@ -168,7 +168,7 @@ AS $$
 					AND format('%s.%I', c.relnamespace::regnamespace, c.relname) = o.object) -- it may be watched anew
 				AND o."check" <> 'checksum_failures' -- a crash forgets the count, and mends no page
 				AND o.object IS NOT NULL AND NOT EXISTS (SELECT FROM unchecked u WHERE coalesce(u.name,
-					o."check") = o."check")),
+					o."check") = o."check" OR u.name ~ '^Alerts,' AND o."check" IN ('alerts', 'backups'))),
 		'sections', (SELECT json_agg(s ORDER BY number) FROM (
 			SELECT number, title, CASE WHEN getdatabaseencoding() IN ('UTF8', 'SQL_ASCII')
 				THEN title_zh END AS title_zh,

@@ -75,6 +75,10 @@ CREATE VIEW haops.sequences AS
 		SELECT (s.seqincrement > 0 AND s.seqstart > 0 AND v.last_value < 0 AND NOT s.seqcycle) IS TRUE) AS r (restarted)
 	CROSS JOIN LATERAL (
 		SELECT CASE WHEN r.restarted THEN greatest(s.seqmin, -w.most - 1)
+				WHEN v.last_value BETWEEN s.seqstart AND s.seqmax AND s.seqincrement > 0 -- a range of its own
+					AND s.seqmax NOT IN (32767, 2147483647, 9223372036854775807) AND (w.most < s.seqmax) IS NOT TRUE
+					OR v.last_value <= s.seqstart AND s.seqincrement < 0 AND (-w.most - 1 > s.seqmin) IS NOT TRUE
+					AND s.seqmin NOT IN (-32768, -2147483648, -9223372036854775808) THEN s.seqstart
 				WHEN s.seqincrement > 0 THEN greatest(s.seqmin, least(s.seqstart, 0))
 				ELSE least(s.seqmax, greatest(s.seqstart, 0)) END AS start,
 			CASE WHEN r.restarted THEN s.seqstart - 1
@@ -92,7 +96,7 @@ COMMENT ON COLUMN haops.sequences."limit" IS 'last possible value of the sequenc
 COMMENT ON COLUMN haops.sequences.increment IS 'difference between two values';
 COMMENT ON COLUMN haops.sequences.cycles IS 'whether the sequence starts again at its end';
 COMMENT ON COLUMN haops.sequences.percent IS
-'percentage of the values used; NULL: the sequence cycles or was never used';
+'percentage of the values used, from its start if it has a limit of its own; NULL: it cycles or was never used';
 COMMENT ON COLUMN haops.sequences.note IS 'additional information';
 
 GRANT SELECT ON haops.sequences TO pg_monitor, haops_operator;

@@ -193,10 +193,10 @@ print_result(const json_t *result, double best, bool whole)
 
 	printf("%7s %8s %17s %8s %8s %8s\n", "clients", "tps", "lowest - highest", "p50 ms", "p95 ms", "p99 ms");
 	for (const HaLoadStep *step = steps; step < steps + step_count; step++)
-		printf("%7ld %8.0f %7.0f - %7.0f %8.2f %8.2f %8.2f  %.*s\n", step->clients, ha_ladder_rank(&step->tps, 0.5),
-			   ha_ladder_rank(&step->tps, 0), ha_ladder_rank(&step->tps, 1),
-			   ha_ladder_percentile_ms(&step->latencies, 0.5), ha_ladder_percentile_ms(&step->latencies, 0.95),
-			   ha_ladder_percentile_ms(&step->latencies, 0.99),
+		printf(step->tps.count == 0 ? "%7ld        -\n" : "%7ld %8.0f %7.0f - %7.0f %8.2f %8.2f %8.2f  %.*s\n",
+			   step->clients, ha_ladder_rank(&step->tps, 0.5), ha_ladder_rank(&step->tps, 0),
+			   ha_ladder_rank(&step->tps, 1), ha_ladder_percentile_ms(&step->latencies, 0.5),
+			   ha_ladder_percentile_ms(&step->latencies, 0.95), ha_ladder_percentile_ms(&step->latencies, 0.99),
 			   best > 0 ? (int) (BAR_COLUMNS * ha_ladder_rank(&step->tps, 0.5) / best + 0.5) : 0, "##############");
 	printf("\n%7s %11s %9s  %-30s %s\n", "clients", "WAL", "conflicts", "what clients did most", "greatest lag");
 	for (int i = 0; i < step_count; i++)

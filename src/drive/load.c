@@ -64,7 +64,13 @@ drop_database(HaLoad *load, HaFault *fault)
 		return answer != NULL;
 	if (answer[0] != 't')
 		return ha_fault_lasting(fault, "rename it", "there is a database " HA_LOAD_DATABASE " that is not ours");
-	return ha_load_ask(load, fault, "DROP DATABASE " HA_LOAD_DATABASE " WITH (FORCE)") != NULL;
+	/* It waits for every process, also for an archive command that hangs, and keeps VACUUM from its work meanwhile. */
+	if (ha_load_ask(load, fault, "SET statement_timeout = '60 s'") == NULL)
+		return false;
+	if (ha_load_ask(load, fault, "DROP DATABASE " HA_LOAD_DATABASE " WITH (FORCE)") == NULL)
+		return ha_fault_prefix(fault,
+							   "DROP DATABASE has failed (the server's log names a process that it waits for): ");
+	return ha_load_ask(load, fault, "SET statement_timeout = 0") != NULL;
 }
 
 static double
@@ -317,7 +323,7 @@ measure_outage(const HaLoad *load, int64_t began_us, int64_t failed_us, HaLoadSt
 				  rows < 0 || load->script != NULL ?
 					  json_null() :
 					  json_integer((double) window.logged > rows ? (json_int_t) window.logged - (json_int_t) rows : 0));
-	return !ha_fault(fault, NULL, "the leader has gone");
+	return !ha_fault(fault, NULL, "the leader has gone, refuses writes, or has ended the test's session");
 }
 
 /* It has no warm-up of its own. */

@@ -37,7 +37,8 @@ static const char dangers[] =
 	" UNION ALL SELECT format('the disk of %%s has only %%s left', path, pg_size_pretty(free_bytes)) FROM"
 	" haops.disk_space"
 	" WHERE free_bytes - %1$.0f < total_bytes / 10"
-	" UNION ALL SELECT 'the archive fails' FROM haops.wal_archiving WHERE state = 'failing'"
+	" UNION ALL SELECT 'the archive fails or hangs' FROM haops.wal_archiving WHERE state IN ('failing', 'no command')"
+	" OR oldest_ready_age > '1 min' AND state <> 'off' AND (last_archived_at > now() - interval '1 min') IS NOT TRUE"
 	" LIMIT 1";
 
 static const char others[] =

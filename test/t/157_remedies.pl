@@ -45,11 +45,12 @@ $_->finish for $commit, $behind;
 # ---- A lock that is an application's mutex; a key that a unique index serves ----
 
 my $guard = $server->session('n1');
-for (['SELECT FROM t FOR UPDATE', 'f'], ['LOCK t', 'f'], ["UPDATE t SET n = n", 't'])
+for (['SELECT FROM t FOR UPDATE', 'f'], ['LOCK t', 'f'], ["UPDATE t SET n = n", 't'],
+	[ 'SELECT ' . 'n, ' x 400 . 'n FROM t FOR UPDATE', 'f' ])
 {
 	$guard->do("BEGIN; $_->[0]");
 	is(sql("SELECT statement IS NOT NULL FROM haops_internal.remedy('client backend', " . $guard->pid .
-				", NULL, 'idle in transaction', NULL, '1 h')"), $_->[1], "whether it is ended after $_->[0]");
+				", NULL, 'idle in transaction', NULL, '1 h')"), $_->[1], 'ended after ' . substr($_->[0], 0, 30));
 	$guard->do('ROLLBACK');
 }
 sql('CREATE TABLE p (tenant int, id int, PRIMARY KEY (tenant, id));

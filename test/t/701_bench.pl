@@ -110,6 +110,16 @@ unlike(bench(qw(--force --clients 1 --seconds 1 --repeat 1)), qr/keeps_nothing/,
 sql("SELECT pg_drop_replication_slot('keeps_nothing')");
 $cluster->run_ok(qw(pg_haops status --wait 60 --data), $cluster->data('n2'));
 
+my $archiving = HaOps->new(nodes => 1,
+	options => "archive_mode = on\narchive_command = 'cat ../pipe'");
+$archiving->run_ok('mkfifo', $archiving->data('n1') . '/../pipe');
+$archiving->sql('n1', $_) for 'CREATE EXTENSION pg_haops', 'SELECT pg_switch_wal()';
+utime 1e9, 1e9, glob($archiving->data('n1') . '/pg_wal/archive_status/*.ready');
+like(join('', $archiving->run(@bench[ 0 .. 6 ], $archiving->dir, '--port', $archiving->node('n1')->{port}, @once)),
+	qr/error: the archive fails or hangs/, 'an archive that hangs');
+$archiving->kill_postmaster('n1');
+HaBackup::write_file($archiving->data('n1') . '/../pipe', '');
+
 $cluster->run_ok(qw(pg_haops sync 1 --data), $cluster->data('n2'));
 $pid = begin('failover', @long);
 $cluster->pass_time(2);
