@@ -3,6 +3,25 @@
 REVOKE ALL ON ALL FUNCTIONS IN SCHEMA haops, haops_internal FROM PUBLIC;
 REVOKE ALL ON ALL TABLES IN SCHEMA haops, haops_internal FROM PUBLIC;
 
+-- The default privileges of whoever runs this are meant for his applications. A trigger of theirs here would run with
+-- his rights. They may read, as a role for backups must.
+DO $$
+DECLARE
+	other text;
+BEGIN
+	FOR other IN SELECT DISTINCT CASE a.grantee WHEN 0 THEN 'PUBLIC' ELSE a.grantee::regrole::text END
+		FROM pg_default_acl d, aclexplode(d.defaclacl) a
+		WHERE pg_get_userbyid(a.grantee) NOT IN (current_user, 'pg_monitor', 'haops_operator', 'haops_worker')
+	LOOP
+		EXECUTE format('REVOKE CREATE ON SCHEMA haops, haops_internal FROM %1$s;'
+			'REVOKE ALL ON ALL FUNCTIONS IN SCHEMA haops, haops_internal FROM %1$s;'
+			'REVOKE USAGE, UPDATE ON ALL SEQUENCES IN SCHEMA haops, haops_internal FROM %1$s;'
+			'REVOKE INSERT, UPDATE, DELETE, TRUNCATE, REFERENCES, TRIGGER '
+			'ON ALL TABLES IN SCHEMA haops, haops_internal FROM %1$s', other);
+	END LOOP;
+END
+$$;
+
 -- What the workers do beyond reading.
 GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA haops_internal TO haops_worker;
 GRANT INSERT, UPDATE, DELETE ON haops.alert_evaluation, haops.alert_notification, haops.alert_silence TO haops_worker;

@@ -83,7 +83,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 (true, 'slot_unread', 'warning', '>', 1073741824, NULL, 536870912, 'bytes',
 	'5 min', '2 min', '1 min', 'leader', '{slot}', '{slot_in_danger, slot_lost}', '{slot}',
 	$$SELECT s.slot, s.retained_bytes AS value FROM haops.replication_slots s WHERE s.slot !~
-		'^(pg_haops_|local_|haops_backup$)' AND s.state <> 'unused'$$,
+		'^(pg_haops|local_|haops_backup$)' AND s.state <> 'unused'$$,
 	'{node}: slot {slot} keeps {value} of unread WAL',
 	'The disk fills until it is read. Start its reader, or see why it is behind. Drop the slot only if that is gone '
 	'for good: it would have to copy everything again.',
@@ -95,7 +95,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'0', '2 min', '30 s', 'leader', '{slot}', '{slot_lost}', '{slot}',
 	$$SELECT s.slot, CASE s.state WHEN 'losing' THEN 100 WHEN 'near' THEN 100.0 * s.retained_bytes /
 		(s.retained_bytes + s.safe_bytes) END AS value FROM haops.replication_slots s WHERE s.slot !~
-		'^(pg_haops_|local_|haops_backup$)' AND s.state IN ('near', 'losing', 'lost')$$,
+		'^(pg_haops|local_|haops_backup$)' AND s.state IN ('near', 'losing', 'lost')$$,
 	'{node}: slot {slot} keeps {value} of the WAL that it may keep',
 	'At 100 % it is lost, and its reader must copy everything again. Let it read, or raise max_slot_wal_keep_size '
 	'if the disk has room.',
@@ -103,7 +103,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'达到 100 % 后该槽将失效，读取者需要重新全量同步。请让它尽快读取，或在磁盘允许时调大 max_slot_wal_keep_size。',
 	'TABLE haops.replication_slots;'),
 (true, 'slot_lost', 'critical', NULL, NULL, NULL, NULL, NULL, '0', '1 min', '30 s', 'leader', '{slot}', '{}', '{}',
-	$$SELECT s.slot FROM haops.replication_slots s WHERE s.slot !~ '^(pg_haops_|local_|haops_backup$)' AND s.state =
+	$$SELECT s.slot FROM haops.replication_slots s WHERE s.slot !~ '^(pg_haops|local_|haops_backup$)' AND s.state =
 		'lost'$$,
 	'{node}: slot {slot} is lost',
 	'Its reader must copy everything again with a new slot, unless it is a standby that finds the WAL in an archive.',
@@ -230,7 +230,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 (true, 'connections_refused', 'critical', NULL, NULL, NULL, NULL, NULL,
 	'1 min', '2 min', '15 s', 'leader', '{node}', '{connections_used}', '{node}',
 	$$SELECT e.node, e.since FROM haops.alert_evaluation e WHERE e.rule = 'connections_used' AND NOT e.known
-		AND e.why ~ 'too many clients|connection slots'$$,
+		AND e.why ~ 'too many clients'$$,
 	'{node}: all connections are used, clients are refused',
 	'Even the leader gets none, so no other alert of this node begins or ends. Look at who holds them.',
 	'{node}：连接已用尽，新连接被拒绝',

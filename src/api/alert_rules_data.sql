@@ -98,10 +98,11 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	$$SELECT s.schema, s."sequence", s.percent AS value FROM haops.sequences s WHERE s.percent IS NOT NULL OR
 		s.note LIKE 'locked%'$$,
 	'{node}: sequence {schema}.{sequence} has used {value}',
-	'When it ends, or the column behind it, inserts fail. Plan the change to bigint in time: it rewrites the table, '
-	'which nobody can use meanwhile. The sequence needs ALTER SEQUENCE ... AS bigint, too.',
+	'When it ends, or the column behind it, inserts fail. Raise a MAXVALUE of its own; else plan the change to bigint '
+	'in time: it rewrites the table, which nobody can use meanwhile. The sequence needs ALTER SEQUENCE ... AS bigint, '
+	'too.',
 	'{node}：序列 {schema}.{sequence} 已使用 {value}',
-	'用尽后插入会失败。请及时安排把列改为 bigint：这会重写并锁住整个表。序列本身也要改为 bigint。',
+	'用尽后插入会失败。若自设了 MAXVALUE 请调大它；否则请及时安排把列改为 bigint：这会重写并锁住整个表。序列本身也要改为 bigint。',
 	'TABLE haops.sequences;'),
 (true, 'table_bloat', 'warning', '>', 30, NULL, 25, 'percent',
 	'6 h', '1 min', '1 h', 'leader', '{schema, table}', '{}', '{}',

@@ -81,12 +81,18 @@ BEGIN
 		IF m.key IN ('rule', 'severity', 'node') THEN
 			RAISE WARNING 'this silences nothing: no % is named "%"', m.key, m.value;
 		ELSIF m.names = 0 AND NOT EXISTS (SELECT FROM haops.alert_rule r
-			WHERE strpos(r.query, m.key) > 0 OR r.labels ? m.key) THEN
+			WHERE strpos(replace(r.query, 'haops.' || m.key, ''), m.key) > 0 OR r.labels ? m.key) THEN
 			RAISE WARNING 'this silences nothing: no rule has the label "%"', m.key;
 		ELSE
 			RAISE NOTICE 'no present alert has "%" as its %', m.value, m.key;
 		END IF;
 	END LOOP;
+	IF matchers ? 'node' AND matchers ->> 'node' <> '*' AND EXISTS (SELECT FROM haops.alert_rule r
+		WHERE r.name = matchers ->> 'rule' AND r.evaluate_on = 'leader' AND strpos(r.summary, '{node}') = 0
+			AND r.query !~* '\mnode\M' AND NOT r.labels ? 'node')
+	THEN
+		RAISE WARNING 'this silences nothing: the rule "%" is about the whole cluster, not a node', matchers ->> 'rule';
+	END IF;
 	IF everything THEN
 		RAISE NOTICE 'this silences all alerts and all events of the cluster, a failover too';
 	END IF;

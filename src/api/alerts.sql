@@ -32,7 +32,7 @@ CREATE TABLE haops.alert_rule (
 	owner name NOT NULL DEFAULT current_user,
 	owner_id oid,
 	is_default boolean NOT NULL DEFAULT false,
-	changed_at timestamptz,
+	changed_at timestamptz CHECK (isfinite(changed_at)),
 	CONSTRAINT only_an_order_has_more_thresholds CHECK (coalesce(critical_threshold, end_threshold) IS NULL
 		OR coalesce(comparison, '') IN ('>', '>=', '<', '<=')));
 COMMENT ON TABLE haops.alert_rule IS

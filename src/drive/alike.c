@@ -10,8 +10,10 @@
 #include "drive/alike.h"
 #include "drive/repository.h"
 #include "io/address.h"
+#include "io/clock.h"
 #include "io/files.h"
 #include "io/mac.h"
+#include "io/process.h"
 
 #define WEB_ADDRESS "pg_haops.web_address"
 #define DIRECTORIES "unix_socket_directories"
@@ -20,10 +22,13 @@
 	"SELECT name FROM pg_settings WHERE name ~ '^pg_haops[.]web_(password_file|cert_file|parts)$'" \
 	" AND setting <> boot_val"
 #define CHANNELS_BYTES ((size_t) 1024 * 1024)
+#define CHANNELS_READ_US (7000 * HA_US_PER_MS) /* the leader reads its directory every five seconds */
+#define CHANNEL_FILES \
+	" FROM pg_ls_dir('" HA_LOCAL_STATE "/channels', true, false) f WHERE f ~ '^[a-z0-9_-]{1,31}[.]conf$'"
+#define IS_USED "current_setting('pg_haops.shown_channels') ~ (' ' || left(f, -5) || '=')"
+#define UNUSED_SQL "SELECT string_agg(f, ', ')" CHANNEL_FILES " AND NOT " IS_USED
 #define CHANNELS_SQL \
-	"SELECT f, encode(pg_read_binary_file('" HA_LOCAL_STATE "/channels/' || f), 'hex')" \
-	" FROM pg_ls_dir('" HA_LOCAL_STATE "/channels', true, false) f WHERE f ~ '^[a-z0-9_-]{1,31}[.]conf$'" \
-	" AND current_setting('pg_haops.shown_channels') ~ (' ' || left(f, -5) || '=')"
+	"SELECT f, encode(pg_read_binary_file('" HA_LOCAL_STATE "/channels/' || f), 'hex')" CHANNEL_FILES " AND " IS_USED
 
 static bool
 ask(const HaAlike *alike, const char *sql, char *text, size_t size, HaFault *fault)
@@ -152,14 +157,32 @@ write_channel(const HaAlike *alike, char *line, HaFault *fault)
 	return true;
 }
 
+/* Only what the leader has accepted is copied, and a script may have written a file a moment ago. */
+static void
+await_channels(const HaAlike *alike)
+{
+	HaUs until_us = ha_clock_now().mono_us + CHANNELS_READ_US;
+	char unused[256];
+
+	while (ask(alike, UNUSED_SQL, unused, sizeof(unused), &(HaFault){0}) && unused[0] != '\0')
+	{
+		if (ha_clock_now().mono_us < until_us && ha_process_pause(500 * HA_US_PER_MS))
+			continue;
+		tell(alike, ha_path("NOT copied: %s of the leader's channels, which it does not use", unused));
+		return;
+	}
+}
+
 bool
 ha_alike_channels(const HaAlike *alike, HaFault *fault)
 {
 	static char text[CHANNELS_BYTES];
 	char names[512];
-	bool ok = ask(alike, "SHOW pg_haops.shown_channels", names, sizeof(names), fault);
 	char *rest = text;
+	bool ok;
 
+	await_channels(alike);
+	ok = ask(alike, "SHOW pg_haops.shown_channels", names, sizeof(names), fault);
 	if (!ok || names[0] == '\0')
 		return ok;
 	if (!ask(alike, CHANNELS_SQL, text, sizeof(text), &(HaFault){0}) || text[0] == '\0')

@@ -53,8 +53,12 @@ ha_pgconn_login_fault(const PGconn *conn, HaFault *fault)
 	char plain[sizeof(verbose) + 1] = "";
 	char *rest = verbose;
 	bool broken = false;
+	bool full;
 
 	snprintf(verbose, sizeof(verbose), "%s", conn != NULL ? PQerrorMessage(conn) : "no memory");
+	/* The limits of a database and of a role have the same code; the function's name is not translated. */
+	full = strstr(verbose, " 53300: ") != NULL && strstr(verbose, "CheckMyDatabase") == NULL &&
+		strstr(verbose, "InitializeSessionUserId") == NULL;
 	for (char *line; (line = strsep(&rest, "\n")) != NULL;)
 	{
 		char *code = find_sqlstate(line);
@@ -69,5 +73,5 @@ ha_pgconn_login_fault(const PGconn *conn, HaFault *fault)
 		if (code != NULL || source == NULL || source[3 + strspn(source + 3, "0123456789")] != '\0')
 			snprintf(plain + strlen(plain), sizeof(plain) - strlen(plain), "%s\n", line);
 	}
-	return words_fault(plain, broken ? HA_PGCONN_BROKEN : "no connection", fault);
+	return words_fault(plain, broken ? HA_PGCONN_BROKEN : full ? HA_PGCONN_FULL : "no connection", fault);
 }

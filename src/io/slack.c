@@ -13,7 +13,7 @@
 
 /* ---- The request ---- */
 
-/* What Slack takes for more than text is written as it wants it: & < >; nothing in it is markdown. */
+/* What Slack takes for more than text is written as it wants it: & < >. Mattermost reads @name and [a](b) as well. */
 static void
 add_words(HaText *text, const char *words)
 {
@@ -24,7 +24,10 @@ add_words(HaText *text, const char *words)
 		length = ha_text_char_bytes(words, strnlen(words, 4));
 		length = length > 0 ? length : 1;
 		memcpy(word, words, length);
-		ha_text_add(text, *words == '&' ? "&amp;" : *words == '<' ? "&lt;" : *words == '>' ? "&gt;" : word);
+		if (*words == '@' || strncmp(words, "](", 2) == 0)
+			ha_text_add(text, *words == '@' ? "\uFF20" : "] ");
+		else
+			ha_text_add(text, *words == '&' ? "&amp;" : *words == '<' ? "&lt;" : *words == '>' ? "&gt;" : word);
 	}
 }
 

@@ -5,12 +5,20 @@
 
 #include "server/alert_silences.h"
 
+#include "access/xlog.h"
 #include "executor/spi.h"
+#include "io/clock.h"
+#include "server/guc_monitor.h"
+#include "server/monitor_ask.h"
 #include "server/monitor_query.h"
 #include "server/shmem.h"
 #include "server/words.h"
+#include "utils/memutils.h"
 
 #define QUERY_LIMIT_MS 5000
+#define ASK_LIMIT_MS 1000
+#define ASK_US (3000 * HA_US_PER_MS)	/* between two questions to the leader */
+#define BEHIND_US (2000 * HA_US_PER_MS) /* then the own table is too old */
 
 static const char now_query[] = "SELECT s.id, ARRAY(SELECT m.key FROM jsonb_each_text(s.matchers) m ORDER BY m.key),"
 								" ARRAY(SELECT coalesce(m.value, '') FROM jsonb_each_text(s.matchers) m ORDER BY m.key)"
@@ -62,13 +70,64 @@ ha_silences_now(void)
 	return silences;
 }
 
-void
-ha_silences_publish(void)
+/* Has replay not come to where the leader was a moment ago? */
+static bool
+is_behind(const HaStatus *status, const HaSummary *leader, HaUs now_us)
 {
-	HaOutboxSilences *all = palloc0(sizeof(HaOutboxSilences));
-	char *rest = ha_monitor_query("SELECT 1 FROM haops.alert_silence LIMIT 1", 0, NULL, QUERY_LIMIT_MS) != NULL ?
+	static HaLsn wanted = 0;
+	static HaUs wanted_us = 0;
+
+	if (status->pg.replay_lsn >= Min(wanted, leader->position.lsn))
+	{
+		wanted = leader->position.lsn;
+		wanted_us = now_us;
+	}
+	return now_us - wanted_us > BEHIND_US;
+}
+
+/* The last lines that the leader has given; NULL = the own table is as good, or there are none. */
+static const char *
+lines_of_leader(const HaStatus *status)
+{
+	static char *lines = NULL;
+	static HaUs asked_us = 0;
+	HaUs now_us = ha_clock_boot_us();
+	const HaSummary *leader = status->timeout_left_us > 0 ? ha_status_summary(status, status->leader) : NULL;
+	const HaMember *member = ha_config_member(&status->config, status->leader);
+	bool current = !RecoveryInProgress() || (leader != NULL && !is_behind(status, leader, now_us));
+	char *answer = NULL;
+	char why[64];
+
+	if (!current && leader != NULL && member != NULL && now_us - asked_us >= ASK_US)
+	{
+		asked_us = now_us;
+		answer = ha_monitor_ask(member, ha_guc_database, events_query, ASK_LIMIT_MS, why, sizeof(why));
+	}
+	if (lines != NULL && (current || answer != NULL))
+		pfree(lines);
+	if (current || answer != NULL)
+		lines = answer != NULL ? MemoryContextStrdup(TopMemoryContext, answer) : NULL;
+	return lines;
+}
+
+static char *
+own_lines(void)
+{
+	return ha_monitor_query("SELECT 1 FROM haops.alert_silence LIMIT 1", 0, NULL, QUERY_LIMIT_MS) != NULL ?
 		ha_monitor_query(events_query, 0, NULL, QUERY_LIMIT_MS) :
 		NULL;
+}
+
+void
+ha_silences_publish(const HaStatus *status)
+{
+	HaOutboxSilences *all = palloc0(sizeof(HaOutboxSilences));
+	const char *given = lines_of_leader(status);
+	char *rest = given != NULL ? pstrdup(given) : own_lines();
+	/* What a table says that is held back may have been ended since: it hides nothing that lasts. */
+	bool old = given == NULL && (status->pg.blocks & (HA_BLOCK_APPLY_DELAY | HA_BLOCK_PAUSED_REPLAY)) != 0 &&
+		status->pg.replay_lsn < status->position.lsn;
+	int64 known_us = old ? ha_clock_wall_us() : PG_INT64_MAX;
 
 	for (; rest != NULL && all->count < HA_OUTBOX_SILENCES_MAX; all->count++)
 	{
@@ -77,7 +136,7 @@ ha_silences_publish(void)
 		for (size_t i = 0; i < lengthof(field); i++)
 			field[i] = rest != NULL ? strsep(&rest, "\t\n") : "";
 		all->silence[all->count].starts_us = strtoi64(field[0], NULL, 10);
-		all->silence[all->count].ends_us = strtoi64(field[1], NULL, 10);
+		all->silence[all->count].ends_us = Min(strtoi64(field[1], NULL, 10), known_us);
 		for (int i = 0; i < 3; i++)
 			strlcpy(all->silence[all->count].pattern[i], field[2 + i], HA_NOTIFICATION_NAME_SIZE);
 	}

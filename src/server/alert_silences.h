@@ -8,6 +8,7 @@
 
 #include "nodes/pg_list.h"
 #include "ops/suppress.h"
+#include "wire/status.h"
 
 typedef struct HaSilenceNow
 {
@@ -21,9 +22,9 @@ extern List *ha_silences_now(void);
 
 /*
  * Gives the sender, which has no database, those that can concern events. On every node, because each may have to send;
- * in a transaction of its own.
+ * in a transaction of its own. A standby whose replay is behind asks the leader, and waits up to a second for that.
  */
-extern void ha_silences_publish(void);
+extern void ha_silences_publish(const HaStatus *status);
 
 /* When they can't be read any more: one that nobody can see or end must not hide an event. */
 extern void ha_silences_withdraw(void);

@@ -129,6 +129,7 @@ next_work(HaSenderChannel *channel, HaSenderTurn *turn)
 {
 	HaOutgoing *outgoing = ready_outgoing(channel);
 
+	channel->tested = false;
 	cover_others(channel);
 	switch (ha_queue_choose(&channel->queue, ha_sender_take_events(channel, turn), outgoing != NULL))
 	{
@@ -168,6 +169,7 @@ next_test(HaSenderChannel *channel, HaUs queue_wait_us, const HaSenderTurn *turn
 		ha_sender_wake_asker();
 		return false;
 	}
+	channel->tested = true;
 	ha_sender_send(channel, HA_NOTIFIER_TEST, turn);
 	return true;
 }
@@ -181,7 +183,9 @@ serve(HaSenderChannel *channel, HaSenderTurn *turn)
 	if (channel->work != HA_NOTIFIER_NOTHING || !channel->view.usable || !ha_notifier_ready())
 		return;
 	queue_wait_us = ha_queue_wait_us(&channel->queue, turn->now.mono_us);
-	if (!next_test(channel, queue_wait_us, turn) && queue_wait_us == 0)
+	if (channel->tested && queue_wait_us == 0) /* tests get every other turn */
+		next_work(channel, turn);
+	if (channel->work == HA_NOTIFIER_NOTHING && !next_test(channel, queue_wait_us, turn) && queue_wait_us == 0)
 		next_work(channel, turn);
 	queue_wait_us = ha_queue_wait_us(&channel->queue, turn->now.mono_us);
 	if (queue_wait_us > 0)

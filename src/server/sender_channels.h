@@ -19,6 +19,7 @@ typedef struct HaSenderChannel
 	int32 fallback_after_s;
 	HaQueue queue;
 	HaOutbox outbox;
+	bool tested;	   /* its last request was a test */
 	HaUs heartbeat_us; /* when the last heartbeat was sent (monotonic); 0 = none */
 
 	/* Of the events that were sent last: they count until the log has them. */

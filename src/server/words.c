@@ -50,8 +50,12 @@ ha_words_labels(HeapTuple tuple, TupleDesc form, int names, int values, HaLabelT
 char *
 ha_words_clip(char *text, size_t size)
 {
-	char *part = pnstrdup(text, (Size) pg_mbcliplen(text, (int) strlen(text), (int) size - 1));
+	int length = pg_mbcliplen(text, (int) strlen(text), (int) size - 1);
+	char *part = pnstrdup(text, (Size) length);
 
 	pfree(text);
+	/* Names of databases and roles are in the encoding of whoever has made them. */
+	for (int at = 0; (at += pg_encoding_verifymbstr(GetDatabaseEncoding(), part + at, length - at)) < length;)
+		part[at] = '?';
 	return part;
 }

@@ -23,7 +23,7 @@ extern HaWords ha_words_of_array(Datum array);
 /* Names and values of two such columns as labels: at most `most` of them. Returns how many. */
 extern uint32 ha_words_labels(HeapTuple tuple, TupleDesc form, int names, int values, HaLabelText *labels, uint32 most);
 
-/* What of the text fits into `size` bytes with the closing zero; the rest, which may be long, is freed with it. */
+/* What of the text fits into `size` bytes with the closing zero, with "?" for invalid bytes. The text is freed. */
 extern char *ha_words_clip(char *text, size_t size);
 
 #endif

@@ -185,7 +185,7 @@ turn(void)
 	if (now != part)
 		change_part(now);
 	installed = true;
-	ha_silences_publish();
+	ha_silences_publish(&status);
 	evaluated = ha_runs_watch();
 	return now == HA_ALERT_LEAD ? lead(evaluated) : TURN_MS;
 }

@@ -23,6 +23,16 @@ $cluster->sql('n1', $_)
   for 'CREATE EXTENSION pg_haops', 'ALTER SYSTEM SET max_connections = 150', 'SELECT pg_reload_conf()';
 $cluster->until_true(sub { $cluster->sql('n1', "SELECT reason FROM haops.settings_pending") eq 'needs a restart' },
 	'the views know a setting that waits for a restart');
+$cluster->sql('n1', "UPDATE haops.alert_rule SET pending_for = '0', every = '1 s' WHERE name ~ '^connections_[ru]'");
+my @fillers;
+$cluster->until_true(sub {
+		push @fillers, map { $cluster->spawn("filler$_", qw(psql -X -d postgres -h), $cluster->dir,
+			'-p', $cluster->node('n2')->{port}, '-c', '\\! exec tail -f /dev/null --pid $PPID') } 1 .. 10;
+		$cluster->sql('n1', "SELECT count(*) FROM haops.alerts WHERE rule = 'connections_refused'");
+	}, 'n2 is full');
+pass('a standby that refuses clients is known by the code of its error');
+kill 'TERM', @fillers;
+waitpid $_, 0 for @fillers;
 
 # The port is taken: the reason is in the server's log, in its language.
 my $port = $cluster->node('n1')->{port};

@@ -32,4 +32,18 @@ ok($story->until_taken('feishu:ops', qr/resolved.*at 95/s), 'a channel that was 
 like(($cluster->run(qw(psql -d postgres -h), $cluster->dir, '-p', $cluster->node('n1')->{port}, '-c',
 	q{SELECT haops.silence('1 min', 'typo', '{"regoin": "!eu"}')}))[2], qr/every alert that has no label/,
 		'a negation');
+
+$story->sql('SELECT haops.unsilence(id) FROM haops.alert_silence');
+my @psql = (qw(psql -X -d postgres -h), $cluster->dir, '-p', $cluster->node('n1')->{port});
+my @testers = map { $cluster->spawn("tester$_", @psql, ('-c', "SELECT haops.test_alert('ops')") x 500) } 1 .. 4;
+$story->until_taken('feishu:ops', qr/this is a test/);
+$story->wrong('quoted', tested => 97);
+ok($story->until_taken('feishu:ops', qr/at 97/), 'tests without end hold up no alert');
+kill 'TERM', @testers;
+
+$story->sql($_) for 'DROP EXTENSION pg_haops', 'CREATE ROLE app',
+  (map { "ALTER DEFAULT PRIVILEGES GRANT ALL ON $_ TO app" } qw(TABLES FUNCTIONS SCHEMAS)), 'CREATE EXTENSION pg_haops';
+is($story->sql("SELECT has_table_privilege('app', 'haops.alert_rule', 'TRIGGER, INSERT, UPDATE, DELETE'),
+	has_function_privilege('app', 'haops.pause'::regproc, 'EXECUTE'), has_schema_privilege('app', 'haops', 'CREATE')"),
+	'f|f|f', 'default privileges give nobody a hold on it');
 done_testing();

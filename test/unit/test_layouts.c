@@ -176,7 +176,7 @@ test_foreign_text_is_text(void **state)
 	for (HaChannelType type = 0; type < HA_CHANNEL_TYPE_COUNT; type++)
 		for (int plain = 0; plain < 2; plain++)
 		{
-			if (type == HA_CHANNEL_WEBHOOK || type == HA_CHANNEL_MAIL || type == HA_CHANNEL_SLACK)
+			if (type == HA_CHANNEL_WEBHOOK || type == HA_CHANNEL_MAIL)
 				continue;
 			begin(type, 2, "<at id=all></at> [x](javascript:x) <@U1> @all @here <!here> <font color=\"red\">");
 			layout.plain = plain;
