@@ -17,6 +17,7 @@
 #include "catalog/partition.h"
 #include "catalog/pg_am.h"
 #include "catalog/pg_index.h"
+#include "commands/defrem.h"
 #include "lib/stringinfo.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/cost.h"
@@ -153,6 +154,23 @@ columns_of(const HaWanted *wanted)
 	return columns.data;
 }
 
+/* With a name, a statement that is pasted twice builds one index. */
+static const char *
+name_of(const HaWanted *wanted)
+{
+	StringInfoData columns;
+
+	initStringInfo(&columns);
+	for (int i = 0; i < wanted->equal_count + wanted->sorted_count; i++)
+		appendStringInfo(&columns, "%s%s", i > 0 ? "_" : "",
+						 get_attname(wanted->relation,
+									 i < wanted->equal_count ? wanted->equal[i] :
+															   wanted->sorted[i - wanted->equal_count],
+									 false));
+	return quote_identifier(ChooseRelationName(get_rel_name(wanted->relation), columns.data, "idx",
+											   get_rel_namespace(wanted->relation), false));
+}
+
 /* Of names, what haops_internal.printable() is of statements. */
 static bool
 is_unsafe(const char *name)
@@ -182,7 +200,8 @@ advise(HaFinding *finding, const HaWanted *wanted)
 	else
 	{
 		finding->advice = "an index slows down writes: check whether an existing one can be extended";
-		finding->statement = psprintf("CREATE INDEX CONCURRENTLY ON %s %s(%s)", finding->object, method, columns);
+		finding->statement = psprintf("CREATE INDEX CONCURRENTLY %s ON %s %s(%s)", name_of(wanted), finding->object,
+									  method, columns);
 	}
 }
 

@@ -49,15 +49,20 @@ AS $checks$ VALUES
 		create_statement AS undo, bytes AS weight
 	FROM haops.redundant_indexes WHERE verdict = 'redundant' AND bytes > 1048576 $q$),
 (504, 'unused_indexes', NULL, 'An unused index slows down writes.', $q$
+	WITH u AS MATERIALIZED (SELECT * FROM haops.unused_indexes WHERE bytes > 1048576)
 	SELECT 'info' AS severity, format('%I.%I', schema, index) AS object,
 		format('%s, on %I: %s', pg_size_pretty(bytes), "table",
 			array_to_string(why || warnings || haops_internal.standbys_wait(), '; ')) AS finding,
 		CASE WHEN warnings IS NULL AND drop_statement LIKE 'DROP INDEX CONCURRENTLY %'
 			AND create_statement IS NOT NULL THEN drop_statement END AS fix,
 		create_statement AS undo, bytes AS weight
-	FROM haops.unused_indexes WHERE verdict = 'unused' AND bytes > 1048576
+	FROM u WHERE verdict = 'unused'
 		AND (EXISTS (TABLE haops_internal.index_usage_member) OR haops_internal.needs_samples(true))
-		AND index_relation NOT IN (SELECT index_relation FROM haops.redundant_indexes WHERE verdict = 'redundant') $q$),
+		AND index_relation NOT IN (SELECT index_relation FROM haops.redundant_indexes WHERE verdict = 'redundant')
+	UNION ALL
+	SELECT 'not checked', NULL, count(*) || ' indexes that were not scanned have not been watched for long enough',
+		NULL, NULL, 0
+	FROM u WHERE verdict IN ('insufficient history', 'unknown') HAVING count(*) > 0 $q$),
 (506, 'unindexed_foreign_keys', NULL, 'Each DELETE or UPDATE of a referenced row reads the whole table.', $q$
 	WITH k AS MATERIALIZED (SELECT * FROM haops.unindexed_foreign_keys WHERE rows_estimated > 10000)
 	SELECT CASE WHEN referenced_changes > 0 THEN 'warning' ELSE 'info' END AS severity,

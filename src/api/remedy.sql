@@ -43,23 +43,26 @@ AS $$
 		(CASE WHEN idle >= '5 minutes' THEN EXISTS (SELECT FROM pg_stat_get_activity($2::integer) a
 			WHERE a.query ~* 'skip[[:space:]]+locked') END, NULL,
 			'it has taken a job from a queue, and may be at work on it: ask whose it is'),
-		(CASE WHEN idle >= '5 minutes' THEN EXISTS (SELECT FROM pg_stat_get_activity($2::integer) a WHERE a.query
-			~* 'for[[:space:]]+((no[[:space:]]+)?key[[:space:]]+)?(update|share)|(^|;)[[:space:]]*lock[[:space:]]')
-			END, NULL, 'it has asked for its lock, and may be at work elsewhere, as in a migration: ask whose it is'),
-		-- The text may be cut before its FOR UPDATE, or be a later one. A foreign key takes the same lock.
-		(CASE WHEN idle >= '5 minutes' THEN EXISTS (SELECT FROM pg_stat_get_activity($2::integer) a
-			WHERE octet_length(a.query) >= pg_size_bytes(current_setting('track_activity_query_size')) - 4
-				OR a.datid = (SELECT oid FROM pg_database WHERE datname = current_database()) AND EXISTS (
-				SELECT FROM pg_lock_status() l JOIN pg_class c ON c.oid = l.relation AND c.relkind = 'r'
-				WHERE l.pid = $2 AND l.mode = 'RowShareLock'
-					AND NOT EXISTS (SELECT FROM pg_constraint k WHERE k.contype = 'f'
-						AND c.oid IN (k.conrelid, k.confrelid)))) END,
-			NULL, 'it may have locked rows on purpose, and be at work elsewhere: ask whose it is'),
+		-- Its locks say more than its last statement, which may be cut. A foreign key locks rows, too.
+		(CASE WHEN idle >= '5 minutes' THEN (WITH held AS MATERIALIZED (
+				SELECT l.relation, l.mode FROM pg_lock_status() l WHERE l.pid = $2 AND l.locktype = 'relation')
+			SELECT a.query ~* 'for[[:space:]]+((no[[:space:]]+)?key[[:space:]]+)?(update|share)|[[:<:]]lock[[:space:]]'
+				OR octet_length(a.query) >= pg_size_bytes(current_setting('track_activity_query_size')) - 4
+				OR EXISTS (SELECT FROM held h WHERE h.mode !~ '^(AccessShare|RowExclusive|SIRead)'
+					AND NOT (h.mode = 'RowShareLock' AND a.datid = (SELECT oid FROM pg_database
+						WHERE datname = current_database()) AND (
+						EXISTS (SELECT FROM pg_index i WHERE i.indexrelid = h.relation)
+						OR EXISTS (SELECT FROM pg_constraint k, held w WHERE w.mode = 'RowExclusiveLock'
+							AND (h.relation, w.relation) IN ((k.conrelid, k.confrelid), (k.confrelid, k.conrelid))))))
+			FROM pg_stat_get_activity($2::integer) a) END,
+			NULL, 'it has asked for its lock, and may be at work elsewhere, as in a migration: ask whose it is'),
 		(kind = 'advisory lock' OR CASE WHEN idle >= '5 minutes' THEN EXISTS (SELECT FROM pg_lock_status() l
 			WHERE l.pid = $2 AND l.locktype = 'advisory') END, NULL,
 			'it holds an advisory lock: its application lets the others wait, perhaps on '
 			'purpose, as those that stand by for a leader'),
-		(kind = 'client backend' AND idle >= '5 minutes',
+		-- A transaction id is no proof of a write: the reader of a snapshot may have asked for one.
+		(CASE WHEN kind = 'client backend' AND idle >= '5 minutes' THEN EXISTS (SELECT FROM pg_lock_status() l
+			WHERE l.pid = $2 AND l.mode = 'RowExclusiveLock') END,
 			format('SELECT pg_terminate_backend(pid) FROM pg_stat_get_activity(%s) WHERE state_change = %L', pid,
 				(SELECT to_json(a.state_change) #>> '{}' FROM pg_stat_get_activity($2::integer) a)),
 			'its client does not go on: to end the session rolls back what it has not committed'),

@@ -14,8 +14,13 @@ AS $sections$ VALUES
 (10, 'Members', '成员', false, $q$
 	SELECT member, role, state, sync, address FROM haops.cluster $q$),
 (20, 'Changes of the leader, and trouble', '主库变更与故障', false, $q$
-	SELECT date_trunc('second', "time")::text AS "time", member, message FROM haops.events
-	WHERE "time" > $1 AND (kind IN ('open', 'member', 'readiness') OR severity = 'critical')
+	SELECT "time", member, message FROM (SELECT date_trunc('second', "time")::text AS "time", member,
+		CASE WHEN kind <> 'open' THEN ''
+		WHEN lag(kind) OVER w = 'switchover' THEN 'switchover: ' WHEN lag(member) OVER w <> member THEN 'failover: '
+		ELSE '' END || message AS message, "time" AS at
+	FROM haops.events WHERE kind IN ('open', 'switchover', 'switchover-aborted', 'member', 'readiness')
+		OR severity = 'critical'
+	WINDOW w AS (PARTITION BY kind ~ '^(open|switchover)' ORDER BY events."time") ORDER BY at DESC) e WHERE at > $1
 	UNION ALL		-- HA_EVENTS_KEPT
 	SELECT date_trunc('second', min("time"))::text, NULL, 'older events are not kept: see the logs of the members'
 	FROM haops.events HAVING count(*) >= 256 AND min("time") > $1 $q$),

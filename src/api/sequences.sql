@@ -29,6 +29,10 @@ CREATE VIEW haops.sequences AS
 		FROM pg_catalog.pg_depend d
 		WHERE d.classid = 'pg_catalog.pg_class'::regclass AND d.objid = c.oid AND d.deptype IN ('a', 'i')
 			AND d.refclassid = 'pg_catalog.pg_class'::regclass AND d.refobjsubid > 0
+			AND (d.deptype = 'i' OR NOT EXISTS (SELECT FROM pg_catalog.pg_depend x -- else defaults say whom it feeds
+				JOIN pg_catalog.pg_attrdef ad ON (ad.tableoid, ad.oid) = (x.classid, x.objid)
+				WHERE (x.refclassid, x.refobjid) = (c.tableoid, c.oid) AND ad.adrelid = d.refobjid
+				HAVING bool_and(ad.adnum <> d.refobjsubid) OFFSET 0))
 		UNION
 		SELECT ad.adrelid, ad.adnum
 		FROM pg_catalog.pg_depend d

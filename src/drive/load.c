@@ -27,8 +27,9 @@
 #define CONNECT_US (10 * HA_SECOND_US)
 #define LEADER_US (60 * HA_SECOND_US) /* for a failover or a restart, before the end gives up */
 #define LOOK_US (HA_SECOND_US / 2)
-#define BYTES_A_SCALE 3e7 /* rows, indexes and their WAL */
-#define RESERVE_S 3		  /* of WAL at the present rate */
+#define BYTES_A_SCALE 3e7	/* rows, indexes and their WAL */
+#define SPARE_CONNECTIONS 3 /* others who come must get in, to be seen */
+#define RESERVE_S 3			/* of WAL at the present rate */
 
 /* ---- The database ---- */
 
@@ -146,6 +147,7 @@ may_begin(HaLoad *load, long clients_max, json_t *about, HaFault *fault)
 	if (load->on_standby &&
 		(load->standby = ha_pgconn_open(ha_path(STANDBY "%s", load->conninfo).text, NULL, CONNECT_US, fault)) == NULL)
 		return ha_fault_prefix(fault, "no standby is among the hosts: ");
+	room -= load->force ? 0 : SPARE_CONNECTIONS;
 	if (clients_max > room)
 		return ha_fault(fault, "raise max_connections, or say --clients", "there is room for %ld clients, not for %ld",
 						(long) room, clients_max);
@@ -176,7 +178,9 @@ ha_load_begin(HaLoad *load, long clients_max, json_t *about, HaFault *fault)
 	if (!ha_load_ask(load, fault, "CREATE DATABASE " HA_LOAD_DATABASE " TEMPLATE template0 CONNECTION LIMIT 734651") ||
 		!ha_load_ask(load, fault,
 					 "COMMENT ON DATABASE " HA_LOAD_DATABASE " IS '" MARK "'; REVOKE ALL ON DATABASE " HA_LOAD_DATABASE
-					 " FROM PUBLIC; ALTER ROLE CURRENT_USER IN DATABASE " HA_LOAD_DATABASE " SET search_path = public"))
+					 " FROM PUBLIC; ALTER ROLE CURRENT_USER IN DATABASE " HA_LOAD_DATABASE
+					 " SET search_path = public; ALTER ROLE CURRENT_USER IN DATABASE " HA_LOAD_DATABASE
+					 " SET statement_timeout = 0"))
 		return false;
 	if (load->sysbench)
 		ha_load_sysbench_begin(load, load->own, 1, 0, -1, &task);
@@ -288,13 +292,14 @@ static const char vacuum[] = "SELECT 'VACUUM ANALYZE ' || string_agg(oid::regcla
 							 " WHERE relkind = 'r' AND relpersistence <> 't' AND oid >= 16384";
 
 static bool
-prepare_run(const HaLoad *load, HaFault *fault)
+prepare_run(HaLoad *load, HaFault *fault)
 {
 	char sql[8192];
 	char none[8];
 	struct pg_conn *own = ha_pgconn_open(load->own, NULL, CONNECT_US, fault);
 	bool ok = (load->sysbench ||
-			   ha_pgconn_ask_on(own, "TRUNCATE public.pgbench_history", none, sizeof(none), LEADER_US, fault)) &&
+			   ha_pgconn_ask_on(own, "TRUNCATE public.pgbench_history; SELECT " HA_LOAD_HISTORY_FILE,
+								load->history_file, sizeof(load->history_file), LEADER_US, fault)) &&
 		ha_pgconn_ask_on(own, vacuum, sql, sizeof(sql), LEADER_US, fault) &&
 		(sql[0] == '\0' || ha_pgconn_ask_on(own, sql, none, sizeof(none), 60 * LEADER_US, fault));
 

@@ -34,6 +34,7 @@ typedef struct HaLoad
 	struct pg_conn *standby; /* with on_standby */
 	char loaded[2048];		 /* as `own`, where the clients go */
 	long lost_slots;		 /* at the beginning */
+	char history_file[16];	 /* of this run; a new leader may have only that of an earlier one */
 	bool has_database;
 	char folder[PATH_MAX];
 } HaLoad;
@@ -66,6 +67,8 @@ extern bool ha_load_run(HaLoad *load, HaLoadStep *step, HaFault *fault);
 extern bool ha_load_end(HaLoad *load, HaFault *fault);
 
 /* ---- Of its parts (load_watch.c) ---- */
+
+#define HA_LOAD_HISTORY_FILE "pg_relation_filenode('public.pgbench_history')"
 
 /* The answer is in a static buffer; NULL with a fault. */
 extern const char *ha_load_ask(const HaLoad *load, HaFault *fault, const char *sql);

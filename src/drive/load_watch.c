@@ -177,11 +177,30 @@ ha_load_choose_server(HaLoad *load, HaFault *fault)
 		ha_fault(fault, NULL, "the server's name is too long");
 }
 
+/* The rows of this run on the server of `conn`; -1 = unknown. */
+static double
+history_rows(const HaLoad *load, struct pg_conn *conn)
+{
+	char conninfo[2048] = "dbname=" HA_LOAD_DATABASE;
+	HaPath count = ha_path("SELECT count(*) FROM public.pgbench_history WHERE " HA_LOAD_HISTORY_FILE "::text = '%s'",
+						   load->history_file);
+	char answer[32];
+	HaFault ignored;
+
+	if (ha_pgconn_ask_on(conn, "SELECT count(*) FROM pg_database WHERE datname = '" HA_LOAD_DATABASE "'", answer,
+						 sizeof(answer), CONNECT_US, &ignored) &&
+		answer[0] == '0')
+		return 0;
+	return ha_pgconn_add_server(conninfo, sizeof(conninfo), conn) &&
+			ha_pgconn_ask(conninfo, NULL, count.text, answer, sizeof(answer), DRAIN_US, &ignored) ?
+		strtod(answer, NULL) :
+		-1;
+}
+
 bool
 ha_load_probe(const HaLoad *load, int64_t *wall_us, double *rows)
 {
-	HaPath conninfo = ha_path("%s dbname=" HA_LOAD_DATABASE " target_session_attrs=read-write connect_timeout=2",
-							  load->conninfo);
+	HaPath conninfo = ha_path("%s target_session_attrs=read-write connect_timeout=2", load->conninfo);
 	HaUs until_us = ha_clock_now().mono_us + DRAIN_US;
 	char answer[32];
 	HaFault ignored;
@@ -196,10 +215,8 @@ ha_load_probe(const HaLoad *load, int64_t *wall_us, double *rows)
 
 		if (ha_pgconn_ask_on(conn, "SELECT pg_current_xact_id()", answer, sizeof(answer), CONNECT_US, &ignored))
 			*wall_us = ha_clock_wall_us();
-		if (*wall_us != 0 &&
-			ha_pgconn_ask_on(conn, "SELECT count(*) FROM public.pgbench_history", answer, sizeof(answer), DRAIN_US,
-							 &ignored))
-			*rows = strtod(answer, NULL);
+		if (*wall_us != 0)
+			*rows = history_rows(load, conn);
 		ha_pgconn_close(conn);
 	}
 	return true;

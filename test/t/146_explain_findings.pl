@@ -23,7 +23,7 @@ sub found
 	sql("SET ROLE alice; $text /* number $last */");
 	my $queryid = sql("SELECT queryid FROM pg_stat_statements WHERE query LIKE '%/* number $last */%' LIMIT 1");
 	return sql("SET pg_stat_statements.track = none; $settings SET ROLE watcher;
-		SELECT $columns FROM haops.explain_findings($queryid)");
+		SELECT $columns FROM haops.explain_findings($queryid)") =~ s/CONCURRENTLY \K("[^"]+_idx"|\w+_idx) //gr;
 }
 
 sql(<<'SQL');

@@ -44,11 +44,14 @@ $_->finish for $commit, $behind;
 
 # ---- A lock that is an application's mutex; a key that a unique index serves ----
 
+sql('CREATE TABLE head (i int PRIMARY KEY); CREATE TABLE line (i int REFERENCES head); INSERT INTO head VALUES (1)');
 my $guard = $server->session('n1');
 for (['SELECT FROM t FOR UPDATE', 'f'], ['LOCK t', 'f'], ["UPDATE t SET n = n", 't'],
+	[ 'LOCK t; UPDATE t SET n = n', 'f' ], [ 'SELECT FROM t FOR UPDATE', 'f', 'UPDATE t SET n = n' ],
+	[ 'SELECT txid_current(), count(*) FROM t', 'f' ], [ 'INSERT INTO line VALUES (1)', 't' ],
 	[ 'SELECT ' . 'n, ' x 400 . 'n FROM t FOR UPDATE', 'f' ])
 {
-	$guard->do("BEGIN; $_->[0]");
+	$guard->do($_) for "BEGIN; $_->[0]", $_->[2] // ();
 	is(sql("SELECT statement IS NOT NULL FROM haops_internal.remedy('client backend', " . $guard->pid .
 				", NULL, 'idle in transaction', NULL, '1 h')"), $_->[1], 'ended after ' . substr($_->[0], 0, 30));
 	$guard->do('ROLLBACK');

@@ -105,7 +105,8 @@ for my $query ('* FROM post WHERE usr = 5 ORDER BY id DESC LIMIT 10',
 	sql('SELECT pg_stat_statements_reset()');
 	sql("SELECT $query");
 	is(sql("SET enable_seqscan = off; SELECT f.statement FROM pg_stat_statements s, haops.explain_findings(s.queryid) f
-		WHERE s.query ~ 'FROM post WHERE usr'"), 'CREATE INDEX CONCURRENTLY ON public.post (usr, id)', $query);
+		WHERE s.query ~ 'FROM post WHERE usr'"), 'CREATE INDEX CONCURRENTLY post_usr_id_idx ON public.post (usr, id)',
+			$query);
 }
 
 sql("SELECT pg_stat_statements_reset(); ALTER TABLE item ADD name text");
@@ -158,7 +159,8 @@ sub offered
 	return sql(q{SELECT coalesce(f.statement, '-') FROM pg_stat_statements s, haops.explain_findings(s.queryid) f
 		WHERE s.query LIKE 'SELECT * FROM note%' AND f.finding = 'missing index'});
 }
-is(offered('code = $1'), 'CREATE INDEX CONCURRENTLY ON public.note (code)', 'a btree index for short values');
+is(offered('code = $1'), 'CREATE INDEX CONCURRENTLY note_code_idx ON public.note (code)',
+	'a btree index for short values');
 is(offered('t = $1 AND state = $2'), '-', 'none that could refuse a value');
 is(offered('token = $1'), '-', 'no hash index where many rows have one value');
 is(paste(offered('j = $1')) . offered('j = $1'), '', 'an index for long ones');

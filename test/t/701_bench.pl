@@ -129,4 +129,20 @@ note($said);
 like($said, qr/^3 .*is invalid.*in second [\d.]+ of the run; writes were taken again after \d\.\d+ s.*lost: 0$/ms,
 	'a failover makes the run invalid, and is measured');
 is(left(), 0, 'and the new leader is left clean');
+
+$cluster->start('n1');
+$cluster->run_ok(qw(pg_haops), @$_, '--data', $cluster->data('n2')) for [qw(status --wait 60)], [qw(sync 0)];
+$cluster->run_ok(qw(pg_haops status --wait 60 --data), $cluster->data('n2'));
+my $leader = $cluster->leader;
+$pid = begin('behind', qw(--clients 2 --seconds 4 --repeat 2));
+my @senders = split /\n/, sql('SELECT pid FROM pg_stat_replication');
+$cluster->pass_time(3);
+kill 'STOP', @senders;
+$cluster->until_logged('behind', qr/run 2 of/);
+$cluster->until_true(sub { sql("SELECT count(*) FROM pg_stat_activity WHERE application_name = 'pgbench'") },
+	'it runs');
+$cluster->pass_time(1.5);
+$cluster->kill_postmaster($leader);
+kill 'KILL', @senders;
+like(end_of('behind', $pid), qr/lost: [1-9]/, 'the rows of an earlier run do not make up for those that are lost');
 done_testing();
