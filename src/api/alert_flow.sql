@@ -141,7 +141,8 @@ BEGIN
 
 	-- An alert that has come again waits for a message of its own: the end of the last one must not be the last word.
 	WITH due AS (
-		SELECT d.*, a.rule, a.value, d.kind IN ('resolved', 'late') AS ends, bool_or(d.kind IN ('resolved', 'late'))
+		SELECT d.*, a.rule, a.value, a.fired_at, d.kind IN ('resolved', 'late') AS ends, bool_or(d.kind IN ('resolved',
+			'late'))
 			OVER (PARTITION BY coalesce(a.fingerprint, d.alert_id)) AS one_ends
 		FROM haops_internal.alert_due d LEFT JOIN haops_internal.alert a USING (alert_id)
 		WHERE d.channel = through),
@@ -149,6 +150,7 @@ BEGIN
 		SELECT d.alert_id, d.transition, d.channel, row_number() OVER (ORDER BY
 			CASE WHEN singly THEN d.attempts END, d.ends,
 			array_position(ARRAY['critical', 'warning', 'info'], d.severity),
+			CASE WHEN d.ends THEN d.fired_at END DESC, -- the last stage of a trouble says what it was
 			date_trunc('minute', d.created_at), d.rule,
 			CASE WHEN d.value ~ '^-?[0-9]{1,30}([.][0-9]{1,30})?$' THEN d.value::numeric END
 				* CASE WHEN r.comparison ~ '<' THEN 1 ELSE -1 END,

@@ -192,9 +192,9 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'15 s', '15 s', '5 s', 'leader', '{}', '{}', '{}',
 	$$SELECT 1 AS value FROM haops.readiness WHERE verdict = 'stalled'$$,
 	'no writes: commits wait for standbys',
-	'Too few standbys follow the leader. Bring one back, or lower --at-least of pg_haops sync.',
+	'Too few standbys follow the leader. Bring one back, or lower N by pg_haops sync K --at-least N.',
 	'集群暂不可写：提交正在等待备库',
-	'跟随主库的备库不足。请恢复备库，或调低 pg_haops sync 的 --at-least。',
+	'跟随主库的备库不足。请恢复备库，或用 pg_haops sync K --at-least N 调低 N。',
 	'pg_haops status'),
 (true, 'channel_failing', 'warning', '>', 0, NULL, NULL, NULL,
 	'1 min', '5 min', '15 s', 'leader', '{channel}', '{}', '{}',
@@ -238,12 +238,12 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	''),
 (true, 'rule_not_evaluated', 'warning', NULL, NULL, NULL, NULL, NULL,
 	'10 min', '1 min', '1 min', 'leader', '{node}', '{connections_refused}', '{node}',
-	$$SELECT nullif(e.node, 'leader') AS node, string_agg(e.rule, ', ' ORDER BY e.rule) AS rules, min(e.why) AS
+	$$SELECT nullif(e.node, 'leader') AS node, string_agg(e.rule, ', ' ORDER BY e.rule) AS names, min(e.why) AS
 		why, min(e.since) AS since FROM haops.alert_evaluation e WHERE NOT e.known AND e.rule <>
 		'rule_not_evaluated' AND e.why <> 'the leader does not reach it' GROUP BY e.node$$,
-	'{node}: rules can''t be evaluated: {rules}',
+	'{node}: rules can''t be evaluated: {names}',
 	'None of these alerts begins or ends. The cause: {why}',
-	'{node}：规则无法评估：{rules}',
+	'{node}：规则无法评估：{names}',
 	'这些规则的告警既不触发也不恢复。原始错误：{why}',
 	'TABLE haops.alert_evaluation;');
 

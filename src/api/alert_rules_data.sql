@@ -43,15 +43,17 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'{remedy};'),
 (true, 'idle_in_transaction', 'warning', '>', 300, 900, NULL, 'seconds',
 	'0', '30 s', '30 s', 'leader', '{database, username}', '{lock_wait}', '{session}',
-	$$SELECT t.database, t.username, t.pid::text AS session, extract(epoch FROM t.state_age)::int AS value, now()
+	$$SELECT t.database, t.username, t.pid::text AS session, extract(epoch FROM t.state_age)::int AS value,
+		coalesce(nullif(t.application, ''), '-') AS application, now()
 		- t.state_age AS since, coalesce(r.statement, 'TABLE haops.horizon') AS remedy FROM haops.long_transactions
 		t, haops_internal.remedy('client backend', t.pid, NULL, t.state, NULL, CASE WHEN t.has_written THEN
 		t.state_age END) r WHERE t.state LIKE 'idle in transaction%' AND t.holds_horizon$$,
 	'{node}: session {session} has been idle in a transaction for {value}',
-	'It is of user {username} in database {database}. It keeps its locks, and keeps VACUUM from removing dead rows. '
-	'Ending it rolls back what it has not committed.',
+	'It is of user {username} in database {database}, application {application}. It keeps its locks, and keeps VACUUM '
+	'from removing dead rows. Ending it rolls back what it has not committed; a parallel dump, which waits so, fails.',
 	'{node}：会话 {session} 在事务中空闲了 {value}',
-	'该会话属于数据库 {database} 的用户 {username}。它一直持有锁，并阻止清理死行。结束它会回滚尚未提交的修改。',
+	'该会话属于数据库 {database} 的用户 {username}，应用为 {application}。它一直持有锁，并阻止清理死行。'
+	'结束它会回滚尚未提交的修改；并行导出也会这样等待，结束后导出会失败。',
 	'{remedy};'),
 (true, 'long_transaction', 'warning', '>', 1800, 7200, NULL, 'seconds',
 	'0', '1 min', '1 min', 'leader', '{database, username}',
@@ -95,8 +97,9 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'TABLE haops.horizon;'),
 (true, 'sequence_ends', 'warning', '>', 75, 90, NULL, 'percent',
 	'0', '0', '30 min', 'leader', '{schema, sequence}', '{}', '{}',
-	$$SELECT s.schema, s."sequence", s.percent AS value FROM haops.sequences s WHERE s.percent IS NOT NULL OR
-		s.note LIKE 'locked%'$$,
+	$$SELECT s.schema, s."sequence", s.percent AS value FROM haops.sequences s WHERE s.note LIKE 'locked%'
+		OR s.percent >= (SELECT least(r.threshold, r.end_threshold, 50) FROM haops.alert_rule r
+			WHERE r.name = 'sequence_ends')$$,
 	'{node}: sequence {schema}.{sequence} has used {value}',
 	'When it ends, or the column behind it, inserts fail. Raise a MAXVALUE of its own; else plan the change to bigint '
 	'in time: it rewrites the table, which nobody can use meanwhile. The sequence needs ALTER SEQUENCE ... AS bigint, '

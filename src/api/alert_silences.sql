@@ -80,9 +80,12 @@ BEGIN
 		CONTINUE WHEN m.fit > 0 OR haops_internal.silence_fits(m.value, '');
 		IF m.key IN ('rule', 'severity', 'node') THEN
 			RAISE WARNING 'this silences nothing: no % is named "%"', m.key, m.value;
-		ELSIF m.names = 0 AND NOT EXISTS (SELECT FROM haops.alert_rule r
-			WHERE strpos(replace(r.query, 'haops.' || m.key, ''), m.key) > 0 OR r.labels ? m.key) THEN
-			RAISE WARNING 'this silences nothing: no rule has the label "%"', m.key;
+		ELSIF (m.names = 0 OR matchers ? 'rule') AND NOT EXISTS (SELECT FROM haops.alert_rule r
+			WHERE haops_internal.silence_fits(coalesce(matchers ->> 'rule', '*'), r.name) AND (r.labels ? m.key
+				OR r.query ~* '(select|[,.])\s*[*]' OR m.key !~ '^\w+$'
+				OR m.key = ANY (regexp_split_to_array(replace(r.query, 'haops.', 'haops_'), '\W+')))) THEN
+			RAISE WARNING 'this silences nothing: no rule % the label "%"',
+				CASE WHEN matchers ? 'rule' THEN 'of that name has' ELSE 'has' END, m.key;
 		ELSE
 			RAISE NOTICE 'no present alert has "%" as its %', m.value, m.key;
 		END IF;
@@ -164,5 +167,6 @@ COMMENT ON FUNCTION haops.unsilence(bigint) IS
 GRANT SELECT ON haops.alert_silence, haops.silences TO pg_monitor, haops_operator;
 GRANT INSERT (matchers, starts_at, ends_at, every, comment), UPDATE (ended_at) ON haops.alert_silence TO haops_operator;
 GRANT EXECUTE ON FUNCTION haops.silence(interval, text, jsonb, timestamptz, interval), haops.unsilence(bigint),
-	haops_internal.silence_fits(text, text), haops_internal.silence_names(text), haops_internal.silence_tell(jsonb)
-	TO haops_operator;
+	haops_internal.silence_tell(jsonb) TO haops_operator;
+GRANT EXECUTE ON FUNCTION haops_internal.silence_fits(text, text), haops_internal.silence_names(text)
+	TO pg_monitor, haops_operator;

@@ -6,7 +6,8 @@ CREATE TABLE haops.alert_rule (
 	name text PRIMARY KEY CHECK (name ~ '^[a-z][a-z0-9_]{0,62}$'),
 	query text NOT NULL,
 	comparison text CHECK (comparison IN ('>', '>=', '<', '<=', '=', '<>')),
-	threshold double precision CHECK ((threshold IS NULL) = (comparison IS NULL)),
+	threshold double precision
+		CONSTRAINT threshold_and_comparison_go_together CHECK ((threshold IS NULL) = (comparison IS NULL)),
 	critical_threshold double precision,
 	end_threshold double precision,
 	unit text CHECK (unit IN ('bytes', 'seconds', 'percent', 'count')),
@@ -113,6 +114,9 @@ AS $$
 	UNION ALL
 	SELECT format('inhibited_by names "%s", which is no rule yet', other) FROM unnest(r.inhibited_by) other
 	WHERE NOT EXISTS (SELECT FROM haops.alert_rule WHERE name = other)
+	UNION ALL
+	SELECT 'end_threshold lies beyond threshold, and does nothing'
+	WHERE CASE left(r.comparison, 1) WHEN '>' THEN r.end_threshold > r.threshold ELSE r.end_threshold < r.threshold END
 	UNION ALL
 	SELECT format('the rules of this database are not evaluated: pg_haops.database is "%s"', home)
 	FROM current_setting('pg_haops.database', true) home

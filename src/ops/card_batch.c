@@ -188,14 +188,11 @@ add_lines(HaCard *card, const HaNotificationBatch *batch, const HaCardContext *c
 				   over - closed);
 	if (closed > 0)
 		ha_text_format(&text, labels[card->language].some_closed, closed);
-	/* Beside one that fires, it would be read as that one's reason. */
-	for (uint32_t i = 0; over == batch->count && i < batch->count; i++)
+	/* It is read as the reason of the one in the title. */
+	if (over == batch->count && batch->notification[0].reason[0] != '\0')
 	{
-		if (!ha_notification_is_over(&batch->notification[i]) || batch->notification[i].reason[0] == '\0')
-			continue;
 		ha_text_add(&text, card->language == HA_LANGUAGE_ZH ? "。" : ".");
-		ha_text_format(&text, labels[card->language].closed, batch->notification[i].reason);
-		break;
+		ha_text_format(&text, labels[card->language].closed, batch->notification[0].reason);
 	}
 }
 

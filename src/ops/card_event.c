@@ -134,8 +134,8 @@ static const Words outage_over = {{"the cluster had no leader for a while; %o ta
 								  "pg_haops events"};
 static const Words stalled =
 	{{"no writes: the new leader lacks a synchronous standby", "集群暂不可写：新主库缺少同步备库"},
-	 {"A leader was elected, but too few standbys follow it.%a Start them, or lower --at-least of pg_haops sync.",
-	  "已选出新主库，但跟随它的备库不足。%a请启动它们，或调低 pg_haops sync 的 --at-least。"},
+	 {"A leader was elected, but too few standbys follow it.%a Start them, or lower N by pg_haops sync K --at-least N.",
+	  "已选出新主库，但跟随它的备库不足。%a请启动它们，或用 pg_haops sync K --at-least N 调低 N。"},
 	 STATUS};
 
 /* The fact of a trouble, for the first line: by the kind of its record, and by how its text begins. */
@@ -195,12 +195,13 @@ static const struct
 	const char *lasted;
 } labels[2] = {
 	{" Until it is back, the next failure would not fail over.",
-	 " Commits wait now: too few synchronous standbys are left. Start it, or lower --at-least of pg_haops sync.",
+	 " Commits wait now: too few synchronous standbys are left. Start it, or lower N by pg_haops sync K --at-least N.",
 	 " Automatic failover is paused: start the leader again.", "", "Time", " (late, now %s)", "event %s, sent by %s",
 	 " The trouble lasted %s."},
 	{"在它恢复之前，下一次故障将无法自动切换。",
-	 "同步备库不足，提交正在等待。请启动它，或调低 pg_haops sync 的 --at-least。", "自动切换已暂停：请重新启动主库。",
-	 "日志原文：", "时间", "（延迟送达，现在 %s）", "事件 %s，由 %s 发送", "此次异常持续了 %s。"},
+	 "同步备库不足，提交正在等待。请启动它，或用 pg_haops sync K --at-least N 调低 N。",
+	 "自动切换已暂停：请重新启动主库。", "日志原文：", "时间", "（延迟送达，现在 %s）", "事件 %s，由 %s 发送",
+	 "此次异常持续了 %s。"},
 };
 
 /* A server without a cluster has no terms, and the name of its machine in the place of the cluster's. */

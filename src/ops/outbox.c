@@ -118,11 +118,14 @@ below(const HaClusterEvent *event, HaSeverity least)
 	return event->severity < least && !(event->mended && least < HA_SEVERITY_CRITICAL);
 }
 
-/* Who silences the rule member_down means this event. */
+/* Who names the rule member_down means this event: a pattern must fit one of its names, a negation both. */
 static bool
-names_rule(const char *pattern, const HaClusterEvent *event)
+fits_name(const char *pattern, const HaClusterEvent *event)
 {
-	return event->kind == HA_CLUSTER_EVENT_DOWN && pattern[0] != '!' && ha_suppress_fits(pattern, "member_down");
+	bool fits = ha_suppress_fits(pattern, ha_cluster_event_name(event->kind));
+	bool as_rule = event->kind == HA_CLUSTER_EVENT_DOWN ? ha_suppress_fits(pattern, "member_down") : fits;
+
+	return pattern[0] == '!' ? fits && as_rule : fits || as_rule;
 }
 
 /* The next record of this kind and member, in its term or a later one; NULL = none. */
@@ -150,19 +153,14 @@ is_silenced(const HaOutboxSilences *all, const HaClusterEvent *event, const HaSt
 		event->kind == HA_CLUSTER_EVENT_PAUSED || event->kind == HA_CLUSTER_EVENT_FAILOVER || event->stalls ||
 		event->kind == HA_CLUSTER_EVENT_DISCARDED || event->kind == HA_CLUSTER_EVENT_FORCED;
 	const char *node = of_all ? NULL : ha_members_name(status, ha_cluster_event_about(event));
-	const char *value[] = {ha_cluster_event_name(event->kind), node != NULL ? node : "", severities[event->severity]};
 	int64_t at_us = is_present(event, status) ? wall_us : event->record->key.wall_us;
 
 	for (uint32_t i = 0; all != NULL && i < all->count; i++)
 	{
-		bool matches = at_us >= all->silence[i].starts_us && at_us < all->silence[i].ends_us &&
-			!(of_all && all->silence[i].pattern[1][0] == '!');
-
-		for (int j = 0; j < 3; j++)
-			matches = matches &&
-				(ha_suppress_fits(all->silence[i].pattern[j], value[j]) ||
-				 (j == 0 && names_rule(all->silence[i].pattern[j], event)));
-		if (matches)
+		if (at_us >= all->silence[i].starts_us && at_us < all->silence[i].ends_us &&
+			!(of_all && all->silence[i].pattern[1][0] == '!') && fits_name(all->silence[i].pattern[0], event) &&
+			ha_suppress_fits(all->silence[i].pattern[1], node != NULL ? node : "") &&
+			ha_suppress_fits(all->silence[i].pattern[2], severities[event->severity]))
 			return true;
 	}
 	return false;

@@ -176,11 +176,11 @@ is_due_again(const HaAlertEntry *entry, const HaRule *rule, int64 now_us)
 	return rule->times.repeat_us > 0 && now_us - entry->alert.notified_us >= rule->times.repeat_us;
 }
 
-/* The labels by which one alert explains another say what it is about: a session, for example. Never 0. */
+/* What it is about: its label names, and those by which one alert explains another, such as a session. Never 0. */
 static uint32
 cause_of(const HaAlertEntry *entry, const HaRule *rule)
 {
-	uint32 hash = 0;
+	uint32 hash = string_hash(ha_book_label(entry, "names"), HA_FINDING_SIZE(label[0].value));
 
 	for (int i = 0; i < rule->equal_labels.count; i++)
 		hash = hash_combine(hash, string_hash(ha_book_label(entry, rule->equal_labels.word[i]), NAMEDATALEN));

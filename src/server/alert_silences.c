@@ -29,7 +29,10 @@ static const char events_query[] =
 	"SELECT string_agg(line, E'\\n') FROM (SELECT concat_ws(E'\\t', (extract(epoch FROM s.starts_at) * 1e6)::bigint,"
 	" (extract(epoch FROM least(s.ends_at, now() + '1 year')) * 1e6)::bigint, coalesce(s.matchers ->> 'rule', '*'),"
 	" coalesce(s.matchers ->> 'node', '*'), coalesce(s.matchers ->> 'severity', '*')) AS line"
-	" FROM haops.silences s WHERE s.matchers - '{rule,node,severity}'::text[] = '{}'"
+	" FROM haops.silences s WHERE NOT EXISTS"
+	" (SELECT FROM jsonb_each_text(s.matchers - '{rule,node,severity}'::text[]) m"
+	" WHERE m.value <> '*') AND EXISTS (SELECT FROM (SELECT haops_internal.silence_names('rule') UNION ALL"
+	" SELECT 'member_down') e (name) WHERE haops_internal.silence_fits(coalesce(s.matchers ->> 'rule', '*'), e.name))"
 	" AND s.matchers::text !~ '\\\\[nt]|[^\"]{64}' AND s.starts_at < now() + '1 day'"
 	" ORDER BY greatest(s.starts_at - now(), now() - least(s.ends_at, now()))"
 	" LIMIT " CppAsString2(HA_OUTBOX_SILENCES_MAX) ") l";

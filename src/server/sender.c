@@ -239,7 +239,7 @@ static void
 refuse_test(void)
 {
 	HaOutgoing *test = &ha_shmem->test;
-	const char *why = "this node has no such channel: see haops.alert_channel";
+	const char *why = "this node has no such channel: see haops.alert_channel; a new file is read within five seconds";
 
 	if (pg_atomic_read_u32(&test->state) != HA_OUTGOING_READY ||
 		(!ha_sender_channels_known() && ha_notifier_trouble() == NULL))

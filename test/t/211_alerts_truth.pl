@@ -122,7 +122,7 @@ like($story->sql("SELECT note FROM haops.preview_alert('blind')"), qr/row-level 
 like(said(q{SELECT haops.silence('1 s', 'x', '{"rule": "tiking"}')}), qr/nothing: no rule is named/, '6 a misspelling');
 like(said(q{SELECT haops.silence('1 s', 'x', '{"node": "n9"}')}), qr/nothing: no node is named/, '6 of a node');
 like(said(qq{SELECT haops.silence('1 s', 'x', '$_')}), qr/silences nothing/, "6 $_")
-  for '{"rule": "commits_wait", "node": "n1"}', '{"cluster": "story"}';
+  for '{"rule": "commits_wait", "node": "n1"}', '{"cluster": "story"}', '{"rule": "lock_wait", "user": "app"}';
 like(said(q{SELECT haops.silence('1 s', 'x', '{"rule": "*"}')}), qr/silences all/, '6 and one that takes everything');
 my ($line) = ($receiver->taken('feishu:ops', qr/c is at 95/))[0]{text} =~ /To silence: (.*)/;
 my $silence = $story->sql($line);

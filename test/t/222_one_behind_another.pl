@@ -34,6 +34,23 @@ is(scalar $receiver->taken('feishu:ops', qr/holds a lock/), 2, 'once');
 $story->sql($_) for "ROLLBACK PREPARED 'left'", 'UPDATE haops.alert_rule SET enabled = false';
 comes(qr/closed|resolved/, 'it ends');
 
+$story->sql("CREATE TABLE ra (value int); CREATE TABLE rb (value int); GRANT SELECT ON ra, rb TO haops_alerts;
+	UPDATE haops.alert_rule SET enabled = true, every = '1 s', pending_for = '0' WHERE name = 'rule_not_evaluated'");
+for (qw(ra rb))
+{
+	$story->rule($_, query => "TABLE public.$_", summary => 'never');
+	$story->sql("DROP TABLE $_");
+	comes(qr/can't be evaluated: .*$_/, "that the rule $_ is blind is told");
+}
+
+$story->sql("CREATE SEQUENCE s AS int; SELECT setval('s', 2100000000); UPDATE haops.alert_rule
+	SET enabled = (name = 'sequence_ends'), every = '1 s'; CREATE SEQUENCE harmless; SELECT nextval('harmless')");
+my $query = $story->sql("SELECT query FROM haops.alert_rule WHERE name = 'sequence_ends'");
+is($story->sql("SELECT sequence FROM ($query) q"), 's', 'harmless rows do not fill what a rule may return');
+comes(qr/public.s has used/, 'the other one is told');
+$story->sql('ALTER SEQUENCE s AS bigint');
+comes(qr/resolved: .*public.s has used/, 'and its end');
+
 $story->rule('r');
 $receiver->control({ channel => 'feishu:ops', what => 'answer', status => 403, containing => 'banned', times => 1000 });
 $story->sql("INSERT INTO trouble VALUES ('r', 'banned', 99), ('r', 'innocent', 95)");

@@ -9,8 +9,17 @@ use HaAlerts;
 my $story = HaAlerts->new(nodes => 3, receiver => { no_limits => 1 }, channels => { ops => 'feishu' });
 my $cluster = $story->cluster;
 
+my $but = $story->sql(q{SELECT haops.silence('1 h', 'batch', '{"rule": "!member_down"}')});
+$cluster->pass_time(2);
+$cluster->kill_postmaster('n3');
+ok($story->until_taken('feishu:ops', qr/n3 is down/), 'all but member_down does not silence its event');
+$cluster->start('n3');
+$story->until_taken('feishu:ops', qr/n3 is back/);
+$story->sql("SELECT haops.unsilence($but)");
+
 my $old = $story->sql("SELECT haops.silence('1 h', 'ended early')");
-$cluster->until_true(sub { $cluster->sql_or_error('n3', 'SELECT count(*) FROM haops.silences') }, 'n3 has it');
+$cluster->until_true(sub { $cluster->sql_or_error('n3', 'SELECT count(*) FROM haops.silences WHERE id = ' . $old) },
+	'n3 has it');
 $cluster->sql('n3', $_) for "ALTER SYSTEM SET recovery_min_apply_delay = '1h'", 'SELECT pg_reload_conf()';
 $cluster->until_true(sub { $cluster->member('n3')->{state} ne 'following' }, 'n3 is delayed');
 $story->sql(qq{SELECT haops.unsilence($old), haops.silence('1 h', 'work', '{"node": "n2"}')});
