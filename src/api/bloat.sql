@@ -72,7 +72,7 @@ CREATE VIEW haops.table_bloat AS
 			columns_dropped, 1::bigint AS tables, known,
 			CASE WHEN reltuples < 0 OR bytes = 0 THEN 'never vacuumed or analyzed, or empty at that time'
 				WHEN columns_unknown > 0 THEN 'columns without statistics: ' || columns_unknown
-				WHEN old AND expected < 0.7 * bytes
+				WHEN old AND expected < 0.7 * bytes AND reltuples * size >= 0.7 * bytes -- no row is larger than a page
 					THEN 'old statistics: all rows may have changed; ANALYZE or measure it'
 				WHEN columns_dropped > 0 THEN 'dropped columns that older rows still contain: ' || columns_dropped
 				WHEN columns_added > 0 THEN 'added columns that older rows do not contain: ' || columns_added

@@ -54,17 +54,23 @@ explain_cost(Query *query, int options, IntoClause *into, struct ExplainState *s
 }
 
 static void
+add_costs(HaPlans *plans, void *arg)
+{
+	ListCell *cell;
+
+	foreach (cell, plans->plans)
+		((Hypo *) arg)->before += lfirst_node(PlannedStmt, cell)->planTree->total_cost;
+}
+
+static void
 use_plans(HaPlans *plans, void *arg)
 {
 	Hypo *hypo = arg;
 	ExplainStmt *explain = makeNode(ExplainStmt);
 	PlannedStmt *command = makeNode(PlannedStmt);
-	ListCell *cell;
 
 	if (plans->stands > 0)
 		return;
-	foreach (cell, plans->plans)
-		hypo->before += lfirst_node(PlannedStmt, cell)->planTree->total_cost;
 	explain->query = (Node *) plans->query;
 	command->commandType = CMD_UTILITY;
 	command->utilityStmt = (Node *) explain;
@@ -93,7 +99,10 @@ ha_explain_hypo(const HaStatement *statement, HaFinding *finding)
 
 	if (!OidIsValid(hypo.create) || !OidIsValid(drop))
 		return;
-	reason = ha_explain_plan_after(statement, create_index, use_plans, &hypo, &note);
+	/* Before the index is there: after one EXPLAIN, HypoPG shows its indexes to all planning until a query ends. */
+	reason = ha_explain_plan(statement, add_costs, &hypo, &note);
+	if (reason == NULL)
+		reason = ha_explain_plan_after(statement, create_index, use_plans, &hypo, &note);
 	if (OidIsValid(hypo.oid))
 		(void) OidFunctionCall1(drop, ObjectIdGetDatum(hypo.oid));
 	if (reason != NULL)

@@ -345,9 +345,10 @@ ha_explain_plan_after(const HaStatement *statement, void (*before)(void *arg), v
 	*note = pstrdup(attempt.note.data);
 	if (error != NULL)
 		reason = pstrdup(error->message != NULL ? error->message : "an error without a message");
-	if (error != NULL && error->sqlerrcode == ERRCODE_GROUPING_ERROR)
+	if (error != NULL &&
+		(error->sqlerrcode == ERRCODE_GROUPING_ERROR || error->sqlerrcode == ERRCODE_INVALID_COLUMN_REFERENCE))
 		reason = psprintf("%s: pg_stat_statements has made a parameter of a constant, so that two expressions "
-						  "differ; GROUP BY the column's number or name would be planned",
+						  "differ; GROUP BY or ORDER BY the column's number or name would be planned",
 						  reason);
 	MemoryContextDelete(context);
 	return reason;

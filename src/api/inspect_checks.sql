@@ -217,26 +217,30 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 		AND (SELECT c.relkind FROM pg_class c WHERE c.oid = relation) <> 't' -- ANALYZE leaves those out
 	HAVING count(*) > 0 $q$),
 (420, 'table_bloat', NULL, 'Bloat makes scans slower and wastes cache.', $q$
-	SELECT 'warning' AS severity, format('%I.%I', schema, "table") AS object,
-		format('%s of %s could be given back (%s percent, estimated)', pg_size_pretty(reclaimable_bytes),
-			pg_size_pretty(bytes), reclaimable_percent) AS finding,
+	SELECT CASE verdict WHEN 'uncertain' THEN 'not checked' ELSE 'warning' END AS severity,
+		format('%I.%I', schema, "table") AS object,
+		CASE verdict WHEN 'uncertain' THEN 'its statistics are too old: haops.relation_bloat() measures it'
+			ELSE format('%s of %s could be given back (%s percent, estimated)', pg_size_pretty(reclaimable_bytes),
+				pg_size_pretty(bytes), reclaimable_percent) END AS finding,
 		format('SELECT * FROM haops.relation_bloat(%L)', format('%I.%I', schema, "table")) AS fix, NULL AS undo,
 		reclaimable_bytes AS weight
-	FROM haops.table_bloat WHERE reclaimable_bytes > 2 ^ 30 AND reclaimable_percent > 30
-		AND verdict <> 'uncertain' $q$),
+	FROM haops.table_bloat WHERE reclaimable_bytes > 2 ^ 30 AND reclaimable_percent > 30 $q$),
 (430, 'index_bloat', NULL, 'Bloat makes the index slower and wastes cache.', $q$
-	SELECT CASE WHEN reclaimable_bytes > 1073741824 THEN 'warning' ELSE 'info' END AS severity,
+	SELECT CASE WHEN verdict = 'uncertain' THEN 'not checked' WHEN reclaimable_bytes > 1073741824 THEN 'warning'
+			ELSE 'info' END AS severity,
 		format('%I.%I', schema, "index") AS object,
+		CASE verdict WHEN 'uncertain' THEN 'its statistics are too old: haops.relation_bloat() measures it' ELSE
 		concat_ws('; ', format('%s of %s could be given back (%s percent, estimated)',
 			pg_size_pretty(reclaimable_bytes), pg_size_pretty(bytes), reclaimable_percent), lack,
 			(SELECT 'an INSERT with ON CONFLICT may fail at that moment' FROM pg_index
-				WHERE indexrelid = relation AND indisunique), haops_internal.standbys_wait()) AS finding,
-		CASE WHEN lack IS NULL AND EXISTS (SELECT FROM pg_index -- not of a catalog, or an exclusion constraint
+				WHERE indexrelid = relation AND indisunique), haops_internal.standbys_wait()) END AS finding,
+		CASE WHEN verdict = 'bloated' AND lack IS NULL
+			AND EXISTS (SELECT FROM pg_index -- not of a catalog, or an exclusion constraint
 				WHERE indexrelid = relation AND indexrelid >= 16384 AND NOT indisexclusion)
 			THEN format('REINDEX INDEX CONCURRENTLY %I.%I', schema, "index") END AS fix,
 		NULL AS undo, reclaimable_bytes AS weight
 	FROM haops.index_bloat CROSS JOIN LATERAL haops_internal.lack_of_space(bytes) AS l (lack)
-	WHERE verdict = 'bloated' AND reclaimable_bytes > 104857600 $q$),
+	WHERE verdict IN ('bloated', 'uncertain') AND reclaimable_bytes > 104857600 $q$),
 (440, 'temporary_files', NULL, 'Sorts and hashes do not fit into work_mem.', $q$
 	SELECT 'info' AS severity, format('tablespace %I', tablespace) AS object,
 		format('%s in %s files, the oldest of %s', pg_size_pretty(bytes), files, date_trunc('second', oldest))

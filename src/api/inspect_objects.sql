@@ -60,7 +60,7 @@ AS $checks$ VALUES
 		AND (EXISTS (TABLE haops_internal.index_usage_member) OR haops_internal.needs_samples(true))
 		AND index_relation NOT IN (SELECT index_relation FROM haops.redundant_indexes WHERE verdict = 'redundant')
 	UNION ALL
-	SELECT 'not checked', NULL, count(*) || ' indexes that were not scanned have not been watched for long enough',
+	SELECT 'not checked', NULL, 'not scanned, but not yet watched for long enough: ' || count(*),
 		NULL, NULL, 0
 	FROM u WHERE verdict IN ('insufficient history', 'unknown') HAVING count(*) > 0 $q$),
 (506, 'unindexed_foreign_keys', NULL, 'Each DELETE or UPDATE of a referenced row reads the whole table.', $q$

@@ -93,12 +93,13 @@ AS $sections$ VALUES
 	FROM (SELECT * FROM haops.table_stats WHERE schema !~ '^haops' LIMIT 10) t ORDER BY total_bytes DESC $q$),
 (130, 'Bloat, estimated', '膨胀（估算）', false, $q$
 	SELECT format('%I.%I', schema, "table") AS name, pg_size_pretty(bytes) AS size,
-		pg_size_pretty(reclaimable_bytes) AS reclaimable, reclaimable_percent / 100 AS share
-	FROM haops.table_bloat WHERE verdict = 'bloated' ORDER BY reclaimable_bytes DESC LIMIT 10 $q$),
+		pg_size_pretty(reclaimable_bytes) AS reclaimable, verdict AS state, reclaimable_percent / 100 AS share
+	FROM haops.table_bloat WHERE verdict IN ('bloated', 'uncertain') ORDER BY reclaimable_bytes DESC LIMIT 10 $q$),
 (140, 'Indexes that could go', '可删除的索引', false, $q$
-	SELECT format('%I.%I', schema, index) AS name, pg_size_pretty(bytes) AS size, why AS message FROM (
-		SELECT schema, index, bytes, why FROM haops.redundant_indexes WHERE verdict = 'redundant'
-		UNION ALL SELECT schema, index, bytes, why FROM haops.unused_indexes WHERE verdict = 'unused'
+	SELECT format('%I.%I', schema, index) AS name, pg_size_pretty(bytes) AS size,
+		array_to_string(why || warnings, '; ') AS message FROM (
+		SELECT schema, index, bytes, why, warnings FROM haops.redundant_indexes WHERE verdict = 'redundant'
+		UNION ALL SELECT schema, index, bytes, why, warnings FROM haops.unused_indexes WHERE verdict = 'unused'
 			AND index_relation NOT IN (SELECT index_relation FROM haops.redundant_indexes
 				WHERE verdict = 'redundant')) i
 	WHERE NOT pg_is_in_recovery() -- its catalog may be old

@@ -56,14 +56,15 @@ CREATE VIEW haops.sequences AS
 			WHERE y.oid = d.objid AND y.typdefault ~ '^nextval[(][^(]*[)]$' OFFSET 0) u)
 		TABLE feeds
 		UNION
-		SELECT k.conrelid, k.conkey[1] -- a narrower column that references it ends first
+		SELECT k.conrelid, k.conkey[i] -- a narrower column that references it ends first
 		FROM feeds f
 		JOIN pg_catalog.pg_depend r ON (r.refclassid, r.refobjid, r.refobjsubid)
 			= ('pg_catalog.pg_class'::regclass, f.relid, f.attnum)
 		JOIN pg_catalog.pg_constraint k ON r.classid = 'pg_catalog.pg_constraint'::regclass AND k.oid = r.objid
-		WHERE k.confrelid = f.relid AND k.confkey = ARRAY[f.attnum::smallint] AND k.conparentid = 0
-			AND (SELECT attlen FROM pg_catalog.pg_attribute WHERE attrelid = k.conrelid AND attnum = k.conkey[1])
-				< (SELECT attlen FROM pg_catalog.pg_attribute WHERE attrelid = k.confrelid AND attnum = k.confkey[1])
+		CROSS JOIN pg_catalog.array_position(k.confkey, f.attnum::smallint) AS i
+		WHERE k.confrelid = f.relid AND k.conparentid = 0
+			AND (SELECT attlen FROM pg_catalog.pg_attribute WHERE attrelid = k.conrelid AND attnum = k.conkey[i])
+				< (SELECT attlen FROM pg_catalog.pg_attribute WHERE attrelid = k.confrelid AND attnum = k.confkey[i])
 		) AS used ON true
 	LEFT JOIN pg_catalog.pg_attribute a ON a.attrelid = used.relid AND a.attnum = used.attnum AND NOT a.attisdropped
 	LEFT JOIN pg_catalog.pg_class t ON t.oid = a.attrelid

@@ -50,8 +50,10 @@ CREATE VIEW haops.autovacuum_queue AS
 				CASE WHEN c.relkind <> 'p' AND age(c.relfrozenxid) > l.freeze_limit THEN 'wraparound' END,
 				CASE WHEN s.dead_rows > l.dead_limit THEN 'dead rows' END,
 				CASE WHEN s.inserted_rows > l.insert_limit THEN 'inserted rows' END,
-				CASE WHEN s.changed_rows > l.analyze_limit THEN 'analyze' END,
-				CASE WHEN c.relkind = 'p' AND s.last_analyze IS NULL AND c.relhassubclass THEN 'analyze by hand' END],
+				CASE WHEN s.changed_rows > l.analyze_limit AND c.oid <> 'pg_catalog.pg_statistic'::regclass
+					THEN 'analyze' END,
+				CASE WHEN c.relkind = 'p' AND s.last_analyze IS NULL AND c.reltuples < 0 AND c.relhassubclass
+					THEN 'analyze by hand' END],
 				NULL) AS due,
 			CASE WHEN c.relkind = 'p' THEN 'autovacuum does not analyze partitioned tables'
 				WHEN s.dead_rows IS NULL AND c.oid >= 16384

@@ -69,8 +69,7 @@ drop_database(HaLoad *load, HaFault *fault)
 	if (ha_load_ask(load, fault, "SET statement_timeout = '60 s'") == NULL)
 		return false;
 	if (ha_load_ask(load, fault, "DROP DATABASE " HA_LOAD_DATABASE " WITH (FORCE)") == NULL)
-		return ha_fault_prefix(fault,
-							   "DROP DATABASE has failed (the server's log names a process that it waits for): ");
+		return ha_fault_prefix(fault, "it was not dropped (if by a timeout, the server's log says who held that up): ");
 	return ha_load_ask(load, fault, "SET statement_timeout = 0") != NULL;
 }
 
@@ -126,7 +125,7 @@ static const char identity[] =
 	" AND name !~ '^pg_haops' OR name = 'synchronous_standby_names'), 'lost_slots',"
 	" (SELECT count(*) FROM pg_replication_slots WHERE wal_status = 'lost'), 'free_connections',"
 	" (SELECT \"limit\" - used FROM haops.connections WHERE scope = 'server'))"
-	" WHERE pg_has_role('pg_read_all_stats', 'USAGE')";
+	" WHERE pg_has_role('pg_read_all_stats', 'USAGE') AND pg_has_role('pg_checkpoint', 'USAGE')";
 
 static bool
 may_begin(HaLoad *load, long clients_max, json_t *about, HaFault *fault)
@@ -136,7 +135,8 @@ may_begin(HaLoad *load, long clients_max, json_t *about, HaFault *fault)
 	json_int_t room = json_integer_value(json_object_get(server, "free_connections"));
 
 	if (answer != NULL && server == NULL)
-		return ha_fault(fault, "GRANT pg_monitor to it", "this role would not see whether others work");
+		return ha_fault(fault, "GRANT pg_monitor, pg_checkpoint to it",
+						"this role would not see whether others work, or may make no checkpoint");
 	if (server == NULL)
 		return ha_fault_prefix(fault, "it needs CREATE EXTENSION pg_haops, and the rights of pg_monitor: ");
 	load->lost_slots = (long) json_integer_value(json_object_get(server, "lost_slots"));

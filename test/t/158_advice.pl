@@ -68,6 +68,11 @@ sql("TRUNCATE reloaded; INSERT INTO reloaded SELECT i, repeat('x', 200) FROM gen
 sql('VACUUM reloaded');
 like(sql("SELECT verdict, note FROM haops.table_bloat WHERE \"table\" = 'reloaded'"), qr/^uncertain.*ANALYZE/,
 	'old statistics are no bloat');
+sql($_) for "CREATE TABLE jobs AS SELECT i, repeat('x', 1900) AS t FROM generate_series(1, 8000) i",
+  'ALTER TABLE jobs ALTER t SET STORAGE plain', "UPDATE jobs SET t = t || ''", 'DELETE FROM jobs WHERE i % 80 <> 0',
+  'VACUUM ANALYZE jobs', ('UPDATE jobs SET i = i') x 11;
+is(sql("SELECT verdict FROM haops.table_bloat WHERE \"table\" = 'jobs'"), 'bloated', 'but more pages than rows are');
+sql('DROP TABLE jobs');
 
 sql(q{CREATE TABLE again (i int, t text) PARTITION BY LIST (i); CREATE TABLE again_1 PARTITION OF again DEFAULT;
 	CREATE INDEX ON again (t); INSERT INTO again SELECT i, i FROM generate_series(1, 20000) i; ANALYZE again});
