@@ -33,7 +33,8 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 (true, 'standby_no_wal', 'critical', '>', 0, NULL, NULL, NULL,
 	'1 min', '1 min', '15 s', 'leader', '{node}', '{member_down, standby_needs_clone}', '{node}',
 	$$SELECT l.standby AS node, CASE WHEN l.state NOT IN ('unknown', 'joining') AND (l.pid IS NOT NULL OR
-		l.last_seen IS NOT NULL) THEN (l.state IN ('no_receiver', 'stalled', 'wal_missing'))::int
+		l.last_seen IS NOT NULL) THEN CASE WHEN l.state <> 'paused' OR l.pid IS NULL
+			THEN (l.state IN ('no_receiver', 'stalled', 'wal_missing', 'paused'))::int END
 		WHEN l.standby IN (SELECT c.member FROM haops.cluster c WHERE c.state IN ('can''t rejoin', 'deposed primary')
 			OR c.state = 'joining' AND c.blocks <> '{}' AND NOT c.blocks && '{being copied, not consistent}')
 		THEN 1 END AS value
@@ -71,7 +72,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'备库查询看到旧数据，切换到它会更慢。请检查其磁盘、长查询和网络。',
 	'TABLE haops.replication_lag;'),
 (true, 'replay_paused', 'warning', '>', 0, NULL, NULL, NULL, '1 min', '1 min', '15 s', 'leader', '{node}', '{}', '{}',
-	$$SELECT l.standby AS node, CASE WHEN l.state NOT IN ('unknown', 'joining') AND (l.pid IS NOT NULL OR
+	$$SELECT l.standby AS node, CASE WHEN l.state NOT IN ('unknown', 'joining', 'wal_missing') AND (l.pid IS NOT NULL OR
 		l.last_seen IS NOT NULL) THEN (l.state = 'paused')::int END AS value FROM haops.replication_lag l$$,
 	'{node}: replay is paused',
 	'Somebody called pg_wal_replay_pause(), perhaps to save what the leader has lost; or a setting is too low (see '

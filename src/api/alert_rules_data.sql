@@ -35,10 +35,10 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 		CASE WHEN b.gid IS NULL THEN 'session' ELSE 'prepared transaction' END AS kind,
 		CASE WHEN b.gid IS NULL THEN '会话' ELSE '预备事务' END AS kind_zh FROM haops.blockers b$$,
 	'{node}: {kind} {session} holds a lock; sessions that wait: {blocked}',
-	'It is of user {username} in database {database}. The others wait until its transaction ends. haops.blockers '
+	'It is of user {username} in database {database}. The others wait until it lets go. haops.blockers '
 	'says what it does, and whether it can be ended without harm.',
 	'{node}：{kind_zh} {session} 持有锁，阻塞了 {blocked} 个会话',
-	'该{kind_zh}属于数据库 {database} 的用户 {username}。其他会话要等到该事务结束。haops.blockers 显示它在做什么，'
+	'该{kind_zh}属于数据库 {database} 的用户 {username}。其他会话要等到它释放该锁。haops.blockers 显示它在做什么，'
 	'以及能否安全地结束它。',
 	'{remedy};'),
 (true, 'idle_in_transaction', 'warning', '>', 300, 900, NULL, 'seconds',
@@ -69,7 +69,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'TABLE haops.long_transactions;'),
 (true, 'prepared_transaction', 'warning', '>', 300, 3600, NULL, 'seconds',
 	'0', '1 min', '1 min', 'leader', '{session, database}', '{}', '{}',
-	$$SELECT CASE WHEN t.gid ~ '^[0-9]+$' THEN 'gid ' ELSE '' END || t.gid AS session,
+	$$SELECT CASE WHEN t.gid ~ '^[0-9]+$' THEN 'gid ' ELSE '' END || coalesce(nullif(t.gid, ''), '-') AS session,
 		t.database, extract(epoch FROM t.xact_age)::int AS value, now() - t.xact_age AS
 		since FROM haops.long_transactions t WHERE t.gid IS NOT NULL$$,
 	'{node}: prepared transaction {session} in {database} is open, for {value}',

@@ -82,7 +82,7 @@ BEGIN
 			RAISE WARNING 'this silences nothing: no % is named "%"', m.key, m.value;
 		ELSIF (m.names = 0 OR matchers ? 'rule') AND NOT EXISTS (SELECT FROM haops.alert_rule r
 			WHERE haops_internal.silence_fits(coalesce(matchers ->> 'rule', '*'), r.name) AND (r.labels ? m.key
-				OR r.query ~* '(select|[,.])\s*[*]' OR m.key !~ '^\w+$'
+				OR r.query ~* '(select|[,.])\s*[*]' AND NOT r.is_default OR m.key !~ '^\w+$'
 				OR m.key = ANY (regexp_split_to_array(replace(r.query, 'haops.', 'haops_'), '\W+')))) THEN
 			RAISE WARNING 'this silences nothing: no rule % the label "%"',
 				CASE WHEN matchers ? 'rule' THEN 'of that name has' ELSE 'has' END, m.key;

@@ -33,7 +33,7 @@ CREATE TABLE haops.alert_rule (
 	owner name NOT NULL DEFAULT current_user,
 	owner_id oid,
 	is_default boolean NOT NULL DEFAULT false,
-	changed_at timestamptz CHECK (isfinite(changed_at)),
+	changed_at timestamptz CHECK (changed_at BETWEEN '1970-01-01' AND '9999-01-01'),
 	CONSTRAINT only_an_order_has_more_thresholds CHECK (coalesce(critical_threshold, end_threshold) IS NULL
 		OR coalesce(comparison, '') IN ('>', '>=', '<', '<=')));
 COMMENT ON TABLE haops.alert_rule IS

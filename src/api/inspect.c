@@ -18,7 +18,7 @@
 #include "executor/spi.h"
 #include "funcapi.h"
 #include "io/clock.h"
-#include "mb/pg_wchar.h"
+#include "server/words.h"
 #include "utils/builtins.h"
 #include "utils/memutils.h"
 #include "utils/resowner.h"
@@ -80,8 +80,7 @@ put_not_checked(FunctionCallInfo fcinfo, const Check *check, const char *because
 	char *finding = psprintf("not checked because %s", because);
 
 	/* A server's message may hold a name of any length, or several lines. */
-	finding[pg_mbcliplen(finding, (int) strlen(finding), 300)] = '\0';
-	put_row(fcinfo, check, NOT_CHECKED, NULL, finding, NULL, NULL, 1);
+	put_row(fcinfo, check, NOT_CHECKED, NULL, ha_words_cut(finding, 300), NULL, NULL, 1);
 }
 
 static int64

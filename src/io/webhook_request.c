@@ -26,6 +26,8 @@ ha_webhook_check_url(const char *url, bool local)
 	for (const char *c = url; *c != '\0'; c++)
 		if (*c <= ' ' || *c > '~' || *c == '#')
 			return "The URL contains a character that must be percent-encoded.";
+	if (strstr(url, "//")[2 + strcspn(strstr(url, "//") + 2, "/?@")] == '@')
+		return "The URL has a user or a password, which are not supported: use a token in its path or query.";
 	if (http && !local)
 		return "The URL begins with http://, which is allowed for local receivers only (local = on).";
 	return NULL;

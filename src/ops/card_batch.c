@@ -118,7 +118,8 @@ add_silence(HaCard *card, const HaNotification *alert)
 		if (strcmp(label->name, "rule") != 0 && strcmp(label->name, "severity") != 0) /* the alert's own count */
 			ha_text_format(&text, ", \"%s\": \"%s\"", label->name, label->value);
 	}
-	ha_text_add(&text, "}');");
+	/* Who knows of a warning does not know that it has got worse. */
+	ha_text_add(&text, alert->severity == HA_SEVERITY_CRITICAL ? "}');" : ", \"severity\": \"!critical\"}');");
 	ha_card_add_field(card, labels[card->language].silence, text.cut ? "" : bytes);
 }
 

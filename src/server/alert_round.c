@@ -154,6 +154,16 @@ end(HaBookPage *page, HaAlertEntry *entry, const HaRule *rule, HaNotify notify, 
 	ha_book_leave(entry);
 }
 
+/* Of a standby that is no member the view has a row only while it is connected: one that has died is not well. */
+static HaEndReason
+reason_of_end(const HaAlertEntry *entry, const HaRule *rule)
+{
+	bool vanished = rule->comparison != NULL && entry->value_now == NULL && !entry->of_member &&
+		ha_book_label(entry, "node")[0] != '\0' && strstr(rule->query, "haops.replication_lag") != NULL;
+
+	return vanished ? HA_END_STANDBY_GONE : HA_END_RESOLVED;
+}
+
 /* It rises at once, and falls when the value has stayed below for as long as an end would take. */
 static HaSeverity
 severity_of(HaAlertEntry *entry, const HaRule *rule, int64 now_us)
@@ -255,7 +265,7 @@ step(HaBookPage *page, HaAlertEntry *entry, const HaRule *rule)
 		entry->fired_us = page->now_us;
 	if (entry->alert.state == HA_ALERT_OK)
 		end(page, entry, rule, notify, before.state == HA_ALERT_RESOLVING ? before.since_us : page->now_us,
-			HA_END_RESOLVED);
+			reason_of_end(entry, rule));
 	else if (tell(page, entry, rule, notify, unsilenced) || changed)
 		ha_book_page_alert(page, entry, 0, HA_END_RESOLVED);
 }

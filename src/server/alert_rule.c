@@ -332,7 +332,7 @@ reason_of(ErrorData *error)
 {
 	if (ha_limit_was(error))
 		return psprintf("it took longer than %d ms", HA_RULE_LIMIT_MS);
-	return pnstrdup(error->message, pg_mbcliplen(error->message, (int) strnlen(error->message, WHY_MAX), WHY_MAX));
+	return pstrdup(ha_words_cut(error->message, WHY_MAX + 1));
 }
 
 void

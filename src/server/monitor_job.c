@@ -10,7 +10,6 @@
 
 #include "access/xact.h"
 #include "io/clock.h"
-#include "mb/pg_wchar.h"
 #include "postmaster/bgworker.h"
 #include "server/alert_rights.h"
 #include "server/monitor_collect.h"
@@ -19,6 +18,7 @@
 #include "server/workers.h"
 #include "storage/ipc.h"
 #include "tcop/tcopprot.h"
+#include "server/words.h"
 #include "utils/memutils.h"
 #include "utils/timeout.h"
 #include "utils/timestamp.h"
@@ -96,7 +96,7 @@ run(HaJob *job, HaDuty duty)
 		RESUME_INTERRUPTS();
 		report->outcome = HA_DUTY_FAILED;
 		strlcpy(report->text, error->message, HA_DUTY_TEXT_SIZE);
-		report->text[pg_mbcliplen(report->text, (int) strlen(report->text), HA_DUTY_TEXT_SIZE - 1)] = '\0';
+		(void) ha_words_cut(report->text, HA_DUTY_TEXT_SIZE);
 		FreeErrorData(error);
 	}
 	PG_END_TRY();

@@ -48,14 +48,22 @@ ha_words_labels(HeapTuple tuple, TupleDesc form, int names, int values, HaLabelT
 }
 
 char *
+ha_words_cut(char *text, size_t size)
+{
+	int length = (int) strnlen(text, size + MAX_MULTIBYTE_CHAR_LEN);
+
+	/* First, for pg_mbcliplen() believes a last byte that announces more, and counts beyond the end. */
+	for (int at = 0; (at += pg_encoding_verifymbstr(GetDatabaseEncoding(), text + at, length - at)) < length;)
+		text[at] = '?';
+	text[pg_mbcliplen(text, length, (int) size - 1)] = '\0';
+	return text;
+}
+
+char *
 ha_words_clip(char *text, size_t size)
 {
-	int length = pg_mbcliplen(text, (int) strlen(text), (int) size - 1);
-	char *part = pnstrdup(text, (Size) length);
+	char *part = pstrdup(ha_words_cut(text, size));
 
 	pfree(text);
-	/* Names of databases and roles are in the encoding of whoever has made them. */
-	for (int at = 0; (at += pg_encoding_verifymbstr(GetDatabaseEncoding(), part + at, length - at)) < length;)
-		part[at] = '?';
 	return part;
 }

@@ -23,7 +23,13 @@ extern HaWords ha_words_of_array(Datum array);
 /* Names and values of two such columns as labels: at most `most` of them. Returns how many. */
 extern uint32 ha_words_labels(HeapTuple tuple, TupleDesc form, int names, int values, HaLabelText *labels, uint32 most);
 
-/* What of the text fits into `size` bytes with the closing zero, with "?" for invalid bytes. The text is freed. */
+/*
+ * Cuts the text in place to `size` bytes with the closing zero, between characters. Invalid bytes become "?": names of
+ * databases and roles are in the encoding of whoever has made them.
+ */
+extern char *ha_words_cut(char *text, size_t size);
+
+/* The same as a copy; the text, which may be long, is freed. */
 extern char *ha_words_clip(char *text, size_t size);
 
 #endif

@@ -15,4 +15,14 @@ for ([ SQL_ASCII => qr/a\\xFF\\x81 is at 95/ ], [ WIN1252 => qr/thing: aÿ\?/ ])
 	$story->sql(q{INSERT INTO trouble VALUES ('r', E'a\xff\x81', 95)});
 	ok($story->until_taken('feishu', $expected), $encoding);
 }
+
+# The last byte of this name announces two more, in a database that is in UTF-8.
+my $story = HaAlerts->new(alone => 1, initdb => [qw(-E UTF8)], options => "shared_preload_libraries = 'pg_haops'");
+my $cluster = $story->cluster;
+$story->sql("CREATE DATABASE latin ENCODING 'LATIN1' LOCALE 'C' TEMPLATE template0");
+$cluster->run_ok(qw(psql -X -d latin -h), $cluster->dir, '-p', $cluster->node('n1')->{port}, '-c',
+	q{DO $$BEGIN EXECUTE format('CREATE ROLE %I', E'foreign\xe9'); END$$});
+$story->rule('r', query => "SELECT rolname, 95 AS value FROM pg_catalog.pg_roles ORDER BY oid DESC LIMIT 1",
+	summary => '{rolname}.', identified_by => '{rolname}');
+is($story->until_sql('SELECT summary FROM haops.alerts', 'it fires'), 'foreign?.', 'a name of another encoding');
 done_testing();

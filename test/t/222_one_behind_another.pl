@@ -51,6 +51,19 @@ comes(qr/public.s has used/, 'the other one is told');
 $story->sql('ALTER SEQUENCE s AS bigint');
 comes(qr/resolved: .*public.s has used/, 'and its end');
 
+$story->sql("UPDATE haops.alert_rule SET enabled = (name = 'lag_bytes'), threshold = CASE name WHEN 'lag_bytes' THEN 1
+	ELSE threshold END, pending_for = '0', keep_firing_for = '0'");
+my $copy = $cluster->dir . '/copy';
+$cluster->run_ok(qw(pg_basebackup -R -c fast --no-sync -h), $cluster->dir, '-p', $cluster->node('n1')->{port},
+	'-D', $copy);
+my $standby = $cluster->spawn('copy', 'postgres', '-D', $copy, '-p', HaOps::free_port(), '-k', $cluster->dir,
+	qw(-c shared_preload_libraries= -c cluster_name=dr -c recovery_min_apply_delay=1h -c ssl=off));
+$story->until_sql("CREATE TEMP TABLE t (); SELECT count(*) FROM haops.alerts WHERE rule = 'lag_bytes'", 'it lags');
+comes(qr/of WAL behind/, 'a standby that is no member lags');
+kill 'QUIT', $standby;
+waitpid $standby, 0;
+comes(qr/closed: .*of WAL behind.*not connected/s, 'and its death is not called resolved');
+
 $story->rule('r');
 $receiver->control({ channel => 'feishu:ops', what => 'answer', status => 403, containing => 'banned', times => 1000 });
 $story->sql("INSERT INTO trouble VALUES ('r', 'banned', 99), ('r', 'innocent', 95)");

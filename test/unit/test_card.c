@@ -258,7 +258,8 @@ test_silence_takes_no_foreign_sql(void **state)
 	assert_int_equal(card.field_count, 0);
 	snprintf(batch.notification[0].label[0].value, 2, "x");
 	ha_card_of_batch(&card, &batch, &context);
-	assert_non_null(strstr(card.field[0].value, "'{\"rule\": \"r\", \"name\": \"x\", \"node\": \"n1\"}');"));
+	assert_non_null(strstr(card.field[0].value,
+						   "'{\"rule\": \"r\", \"name\": \"x\", \"node\": \"n1\", \"severity\": \"!critical\"}');"));
 }
 
 int

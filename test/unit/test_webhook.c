@@ -349,6 +349,7 @@ test_urls(void **state)
 	assert_null(ha_webhook_check_url("HTTPS://open.feishu.cn/", false));
 	assert_null(ha_webhook_check_url("http://127.0.0.1:8080/", true));
 	assert_non_null(ha_webhook_check_url("http://open.feishu.cn/", false));
+	assert_non_null(ha_webhook_check_url("https://u:p@host/", true));
 	assert_non_null(ha_webhook_check_url("file:///etc/passwd", true));
 	assert_non_null(ha_webhook_check_url("gopher://x/", true));
 	assert_non_null(ha_webhook_check_url("https://x/a b", false));
