@@ -17,6 +17,7 @@
 #include "catalog/pg_type.h"
 #include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
+#include "optimizer/optimizer.h"
 #include "optimizer/planner.h"
 #include "parser/analyze.h"
 #include "tcop/tcopprot.h"
@@ -38,6 +39,8 @@
 
 /* How often a type may be guessed and the text analyzed again. */
 #define ATTEMPTS_MAX 8
+
+#define CALLS_NESTED_MAX 2
 
 /* What outlives an attempt: the types of the parameters, and what is said about it. */
 typedef struct Attempt
@@ -96,6 +99,38 @@ has_constants_only(List *args)
 	return true;
 }
 
+/* How deeply calls are nested, in depth[1]; true when something in it is not known to the planner. */
+static bool
+varies(Node *node, int depth[2])
+{
+	int calls = node != NULL && (IsA(node, FuncExpr) || IsA(node, OpExpr) || IsA(node, CoerceViaIO));
+
+	if (node == NULL)
+		return false;
+	if (IsA(node, Var) || IsA(node, Param) || IsA(node, SubLink) || IsA(node, Aggref) || IsA(node, WindowFunc) ||
+		IsA(node, GroupingFunc))
+		return true;
+	depth[0] += calls;
+	depth[1] = Max(depth[0], depth[1]);
+	if (expression_tree_walker(node, varies, depth))
+		return true;
+	depth[0] -= calls;
+	return false;
+}
+
+/*
+ * The planner computes it even in a branch that the statement has never taken, and many functions heed no time limit.
+ * The text has no constants left, so it takes several calls to make a large one.
+ */
+static bool
+is_computed(Node *node)
+{
+	int depth[2] = {0, 0};
+
+	return (IsA(node, FuncExpr) || IsA(node, OpExpr)) && !varies(node, depth) && depth[1] > CALLS_NESTED_MAX &&
+		!expression_returns_set(node) && !type_is_rowtype(exprType(node)) && !contain_volatile_functions(node);
+}
+
 static Node *
 parameter_for(Node *node, const char *words, Stand *stand)
 {
@@ -131,6 +166,8 @@ stand_in(Node *node, Stand *stand)
 		(((SQLValueFunction *) node)->op == SVFOP_CURRENT_USER ||
 		 ((SQLValueFunction *) node)->op == SVFOP_CURRENT_ROLE || ((SQLValueFunction *) node)->op == SVFOP_USER))
 		return parameter_for(node, "current_user", stand);
+	if (is_computed(node))
+		return parameter_for(node, "a constant expression", stand);
 	if (!IsA(node, FuncExpr))
 		return node;
 	call = (FuncExpr *) node;

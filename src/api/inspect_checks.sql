@@ -138,8 +138,9 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 (240, 'connections', NULL, 'At the limit new connections are refused.', $q$
 	SELECT CASE WHEN percent > 95 THEN 'critical' ELSE 'warning' END AS severity,
 		CASE WHEN scope = 'server' THEN 'server' ELSE format('%s %I', scope, name) END AS object,
-		format('%s of %s used (%s percent): %s active, %s idle, %s idle in transaction', used, "limit", percent, active,
-			idle, idle_in_transaction) AS finding, NULL AS fix, NULL AS undo, percent AS weight
+		format('%s of %s used (%s percent): %s active, %s idle, %s idle in transaction', least(used, "limit"), "limit",
+			least(percent, 100), active, idle, idle_in_transaction) AS finding, NULL AS fix, NULL AS undo, percent
+				AS weight
 	FROM haops.connections WHERE percent > 80 $q$),
 (250, 'checksum_failures', NULL, 'Data on the disk is damaged; further reads may fail.', $q$
 	SELECT CASE WHEN failures > 0 THEN 'critical' ELSE 'info' END AS severity,
@@ -208,7 +209,7 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 	FROM haops.autovacuum_queue
 	WHERE pid IS NULL AND due <> '{}' AND (NOT enabled OR 'analyze by hand' = ANY (due)
 		OR (dead_ratio >= 10 AND coalesce(last_vacuum, pg_postmaster_start_time()) < now() - interval '1 day')) $q$),
-(410, 'statistics_lost', 'primary', 'After a crash autovacuum does not know how many rows are dead.', $q$
+(410, 'statistics_lost', 'primary', 'After a crash or a promotion the dead rows are not known.', $q$
 	SELECT 'info' AS severity, format('database %I', current_database()) AS object,
 		format('of %s tables it is unknown how many dead rows they have', count(*)) AS finding,
 		'ANALYZE' AS fix, NULL AS undo, count(*) AS weight

@@ -30,6 +30,7 @@ AS $checks$ VALUES
 		format('%I.%I', schema, index) AS object,
 		concat_ws('; ', format('%s, %s, on %I: %s', state, pg_size_pretty(bytes), "table", why),
 			CASE WHEN state = 'failed' THEN lack END,
+			CASE WHEN state = 'failed' AND costs_writes THEN 'haops.invalid_indexes has the statements' END,
 			CASE WHEN state IN ('failed', 'leftover', 'half dropped')
 				THEN haops_internal.standbys_wait() END) AS finding,
 		CASE WHEN repair_statement IS NULL THEN drop_statement
@@ -154,7 +155,8 @@ AS $checks$ VALUES
 (540, 'collation_versions', NULL, 'The sort order of text has changed: indexes may miss rows.', $q$
 	SELECT 'critical' AS severity, format('database %I', d.datname) AS object,
 		concat_ws('; ', format('its indexes were built with version %s of the collation, the system has %s: first '
-			'REINDEX in it, and only then ALTER DATABASE %I REFRESH COLLATION VERSION', d.datcollversion, v.actual,
+			'REINDEX in it, and only then ALTER DATABASE %I REFRESH COLLATION VERSION',
+			regexp_replace(d.datcollversion, '[^0-9.]', '?', 'g'), v.actual,
 			d.datname), 'CONCURRENTLY leaves out the indexes of exclusion constraints: rebuild those without it',
 			haops_internal.rebuild_locks(),
 			'no REINDEX moves the rows of a table that is partitioned by a range of text: copy it anew',

@@ -62,7 +62,8 @@ AS $$
 			'purpose, as those that stand by for a leader'),
 		-- A transaction id is no proof of a write: the reader of a snapshot may have asked for one.
 		(CASE WHEN kind = 'client backend' AND idle >= '5 minutes' THEN EXISTS (SELECT FROM pg_lock_status() l
-			WHERE l.pid = $2 AND l.mode = 'RowExclusiveLock') END,
+			WHERE l.pid = $2 AND l.mode = 'RowExclusiveLock'
+				AND NOT EXISTS (SELECT FROM pg_class c WHERE c.oid = l.relation AND c.relpersistence = 't')) END,
 			format('SELECT pg_terminate_backend(pid) FROM pg_stat_get_activity(%s) WHERE state_change = %L', pid,
 				(SELECT to_json(a.state_change) #>> '{}' FROM pg_stat_get_activity($2::integer) a)),
 			'its client does not go on: to end the session rolls back what it has not committed'),

@@ -106,7 +106,8 @@ AS $$
 	seen AS (
 		SELECT part.member, part.n, (p ->> 'leads')::boolean AS leads, f.*,
 			row_number() OVER (PARTITION BY part.n, "check", severity, object ORDER BY ordinality) AS nth,
-			CASE WHEN "check" IN ('replication_lag', 'fence', 'disk_space', 'connections', 'checksum_failures',
+			CASE WHEN "check" IN ('replication_lag', 'fence', 'disk_space', 'disk_growth', 'connections',
+				 'checksum_failures',
 				'recovery_conflicts', 'temporary_files', 'settings_pending') THEN finding END AS own -- of one server
 		FROM part, LATERAL (SELECT (p -> 'sections' ->> '35')::jsonb) AS kept (lines),
 			ROWS FROM (jsonb_to_recordset((p -> 'findings')::jsonb
@@ -145,7 +146,7 @@ AS $$
 		SELECT string_agg(member, ', '), title, lines #>> '{}' FROM section WHERE json_typeof(lines) = 'string'
 			GROUP BY 2, 3
 		UNION ALL
-		SELECT NULL, 'other_databases', left(string_agg(datname, ', ' ORDER BY datname), 1000)
+		SELECT NULL, 'other_databases', left(haops_internal.readable(string_agg(datname, ', ' ORDER BY datname)), 1000)
 			|| ': their tables, indexes and sequences; pg_haops report --database NAME looks at one'
 		FROM pg_database WHERE datallowconn AND NOT datistemplate AND datname NOT IN (current_database(), 'postgres',
 			coalesce(current_setting('pg_haops.database', true), ''), 'haops_bench') HAVING count(*) > 0)

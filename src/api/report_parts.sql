@@ -49,7 +49,7 @@ AS $sections$ VALUES
 (40, 'Replication', '复制', false, $q$
 	SELECT standby AS member, state, pg_size_pretty(lag_bytes) AS lag, date_trunc('milliseconds', lag)::text AS duration
 	FROM haops.replication_lag $q$),
-(50, 'Slots', '复制槽', false, $q$
+(50, 'Slots', '复制槽', true, $q$
 	SELECT slot AS name, kind, state, pg_size_pretty(retained_bytes) AS size FROM haops.replication_slots
 	ORDER BY retained_bytes DESC NULLS LAST $q$),
 (60, 'Commits a second', '每秒提交数', false, $q$
@@ -159,6 +159,9 @@ BEGIN
 			ELSIF section.query ~ 'slow_statements' AND NOT EXISTS (
 				SELECT FROM pg_settings WHERE name = 'pg_stat_statements.max') THEN
 				RAISE EXCEPTION 'pg_stat_statements is not in shared_preload_libraries';
+			ELSIF section.query ~ 'slow_statements' AND (SELECT bool_and(query IS NULL) FROM haops.slow_statements
+				WHERE section.query ~ 'slow_statements') THEN
+				RAISE EXCEPTION 'pg_stat_statements has a text in another encoding, and gives none until it is reset';
 			END IF;
 			EXECUTE format('SELECT coalesce(json_agg(r), ''[]'') FROM (SELECT * FROM (%s) q LIMIT 200) r',
 				section.query)
@@ -168,7 +171,7 @@ BEGIN
 			found_rows := to_json(left(SQLERRM, 300));
 		END;
 		-- As text, because jsonb forgets the order of the columns.
-		sections := sections || jsonb_build_object(section.number, found_rows::text);
+		sections := sections || jsonb_build_object(section.number, haops_internal.readable(found_rows::text));
 	END LOOP;
 	RETURN sections;
 END
@@ -184,8 +187,14 @@ SET jit = off
 SET lock_timeout = '1s'
 AS $$
 	SELECT json_build_object('member', (SELECT m.member FROM haops_internal.data_members() m WHERE m.this_server),
-		'leads', NOT pg_is_in_recovery(), 'sections', haops_internal.report_rows(previous, current_database()),
+		'leads', NOT pg_is_in_recovery(), 'sections', r.sections,
 		'free', (SELECT json_object_agg(d.path, d.free_bytes) FROM haops.disk_space d),
-		'findings', (SELECT coalesce(json_agg(i), '[]') FROM haops.inspect('20 s', '3 min') i))
+		'findings', (SELECT haops_internal.readable(coalesce(json_agg(i), '[]')::text)::json FROM (
+			SELECT "check", severity, object, finding, why, fix, undo FROM haops.inspect('20 s', '3 min')
+			UNION ALL
+			SELECT 'disk_growth', 'warning', d ->> 'path', format('full in %s days at the rate since the last report',
+				d ->> 'full_in_days'), 'The server stops when the disk with the WAL is full.', NULL, NULL
+			FROM jsonb_path_query((r.sections ->> '110')::jsonb, '$[*] ? (@.full_in_days <= 14)') d) i))
+	FROM haops_internal.report_rows(previous, current_database()) AS r (sections)
 $$;
 COMMENT ON FUNCTION haops_internal.report_part(json) IS 'the figures and findings of this server';

@@ -341,12 +341,16 @@ ha_cmd_bench(int argc, char **argv)
 	folder = ha_path("%s", given.output != NULL ? given.output : "");
 	if (given.output != NULL && access(given.output, W_OK) != 0 && access(dirname(folder.text), W_OK) != 0)
 		return ha_command_misuse(&command, "\"%s\" can't be written: %s", given.output, strerror(errno));
+	if (given.output != NULL && ha_files_is_directory(given.output))
+		return ha_command_misuse(&command, "\"%s\" is a directory", given.output);
 	setenv("PGDATABASE", "postgres", 0);
 	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
 	{
 		if (!ha_pgconn_add(load.conninfo, sizeof(load.conninfo), names[i], given.libpq[i]))
 			return ha_command_misuse(&command, "the %s is too long", names[i]);
 	}
+	load.hosts = given.libpq[0];
+	load.ports = given.libpq[1];
 	ha_process_catch_signals();
 	signal(SIGTSTP, SIG_IGN); /* Ctrl-Z would stop the guards, and not the load */
 	baseline = given.baseline != NULL ? json_load_file(given.baseline, 0, NULL) : NULL;

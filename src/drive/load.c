@@ -147,6 +147,7 @@ may_begin(HaLoad *load, long clients_max, json_t *about, HaFault *fault)
 	if (load->on_standby &&
 		(load->standby = ha_pgconn_open(ha_path(STANDBY "%s", load->conninfo).text, NULL, CONNECT_US, fault)) == NULL)
 		return ha_fault_prefix(fault, "no standby is among the hosts: ");
+	ha_load_watch_standbys(load);
 	room -= load->force ? 0 : SPARE_CONNECTIONS;
 	if (clients_max > room)
 		return ha_fault(fault, "raise max_connections, or say --clients", "there is room for %ld clients, not for %ld",
@@ -175,12 +176,14 @@ ha_load_begin(HaLoad *load, long clients_max, json_t *about, HaFault *fault)
 	if (!ha_pgconn_add_server(load->own, sizeof(load->own), load->conn))
 		return ha_fault(fault, NULL, "the server's name is too long");
 	load->has_database = true;
-	if (!ha_load_ask(load, fault, "CREATE DATABASE " HA_LOAD_DATABASE " TEMPLATE template0 CONNECTION LIMIT 734651") ||
+	if (!ha_load_ask(load, fault,
+					 "CREATE DATABASE " HA_LOAD_DATABASE
+					 " TEMPLATE template0 CONNECTION LIMIT 734651 ALLOW_CONNECTIONS false") ||
 		!ha_load_ask(load, fault,
 					 "COMMENT ON DATABASE " HA_LOAD_DATABASE " IS '" MARK "'; REVOKE ALL ON DATABASE " HA_LOAD_DATABASE
 					 " FROM PUBLIC; ALTER ROLE CURRENT_USER IN DATABASE " HA_LOAD_DATABASE
 					 " SET search_path = public; ALTER ROLE CURRENT_USER IN DATABASE " HA_LOAD_DATABASE
-					 " SET statement_timeout = 0"))
+					 " SET statement_timeout = 0; ALTER DATABASE " HA_LOAD_DATABASE " ALLOW_CONNECTIONS true"))
 		return false;
 	if (load->sysbench)
 		ha_load_sysbench_begin(load, load->own, 1, 0, -1, &task);
@@ -203,6 +206,8 @@ ha_load_end(HaLoad *load, HaFault *fault)
 		ok = lock(load, fault) && drop_database(load, fault);
 	ha_pgconn_close(load->conn);
 	ha_pgconn_close(load->standby);
+	for (int i = 0; i < HA_LOAD_WATCHED_MAX; i++)
+		ha_pgconn_close(load->watched[i]);
 	return ok || ha_fault_prefix(fault, "the database " HA_LOAD_DATABASE " is left, until the next test: ");
 }
 

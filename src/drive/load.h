@@ -16,11 +16,15 @@
 
 #define HA_LOAD_DATABASE "haops_bench"
 
+#define HA_LOAD_WATCHED_MAX 16
+
 typedef struct HaLoad
 {
 	char programs[PATH_MAX];
 	char conninfo[2048]; /* of the cluster; the rest is libpq's environment */
-	const char *script;	 /* for pgbench; NULL = its own, which is like TPC-B */
+	const char *hosts;	 /* as in it, with commas; NULL = none */
+	const char *ports;
+	const char *script; /* for pgbench; NULL = its own, which is like TPC-B */
 	long scale;
 	long warm_s;
 	long measure_s;
@@ -29,12 +33,13 @@ typedef struct HaLoad
 	bool on_standby; /* the clients only read, on the first standby of the conninfo */
 
 	/* Of load.c. */
-	struct pg_conn *conn;	 /* holds the lock that keeps a second test out */
-	char own[2048];			 /* the conninfo of its database, on that very server */
-	struct pg_conn *standby; /* with on_standby */
-	char loaded[2048];		 /* as `own`, where the clients go */
-	long lost_slots;		 /* at the beginning */
-	char history_file[16];	 /* of this run; a new leader may have only that of an earlier one */
+	struct pg_conn *conn;						  /* holds the lock that keeps a second test out */
+	char own[2048];								  /* the conninfo of its database, on that very server */
+	struct pg_conn *standby;					  /* with on_standby */
+	struct pg_conn *watched[HA_LOAD_WATCHED_MAX]; /* the standbys among the hosts; NULL = none, or gone */
+	char loaded[2048];							  /* as `own`, where the clients go */
+	long lost_slots;							  /* at the beginning */
+	char history_file[16];						  /* of this run; a new leader may have only that of an earlier one */
 	bool has_database;
 	char folder[PATH_MAX];
 } HaLoad;
@@ -73,8 +78,11 @@ extern bool ha_load_end(HaLoad *load, HaFault *fault);
 /* The answer is in a static buffer; NULL with a fault. */
 extern const char *ha_load_ask(const HaLoad *load, HaFault *fault, const char *sql);
 
+/* Connects to the standbys among the hosts, whose own slots keep the same WAL. */
+extern void ha_load_watch_standbys(HaLoad *load);
+
 /* False when the test must end. `reserve_bytes` of WAL or data could be written before the next look. */
-extern bool ha_load_is_safe(const HaLoad *load, double reserve_bytes, HaFault *fault);
+extern bool ha_load_is_safe(HaLoad *load, double reserve_bytes, HaFault *fault);
 
 /* Adds the present lags and waits to the step. */
 extern bool ha_load_look(const HaLoad *load, HaLoadStep *step, HaFault *fault);

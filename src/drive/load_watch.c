@@ -41,10 +41,18 @@ static const char dangers[] =
 	" OR oldest_ready_age > '1 min' AND state <> 'off' AND (last_archived_at > now() - interval '1 min') IS NOT TRUE"
 	" LIMIT 1";
 
+/* safe_wal_size does not follow the WAL that a standby receives. */
+static const char dangers_there[] =
+	"SELECT format('the slot %%s on a standby would lose WAL', slot_name) FROM pg_replication_slots,"
+	" pg_wal_lsn_diff(greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn()), restart_lsn) kept,"
+	" pg_size_bytes(current_setting('max_slot_wal_keep_size')) most"
+	" WHERE most >= 0 AND slot_name !~ '^pg_haops' AND kept + least(%1$.0f, CASE WHEN active THEN kept END)"
+	" > greatest(most, pg_size_bytes(current_setting('wal_keep_size'))) - most / 2 LIMIT 1";
+
 static const char others[] =
 	"SELECT format('%s works in the database %s: say --force if that does not matter', usename, datname)"
 	" FROM pg_stat_activity WHERE backend_type = 'client backend' AND datname <> '" HA_LOAD_DATABASE "'"
-	" AND pid <> pg_backend_pid() AND usename !~ '^haops_'"
+	" AND usename !~ '^haops_' AND (usename, application_name) <> (session_user, 'pg_haops bench')"
 	" AND (state <> 'idle' OR state_change > now() - interval '2 s')"
 	" UNION ALL SELECT format('the subscription %s takes changes: say --force if that does not matter', s.subname)"
 	" FROM pg_stat_subscription s JOIN pg_stat_activity a USING (pid) WHERE a.xact_start IS NOT NULL LIMIT 1";
@@ -58,13 +66,53 @@ finds_nothing(struct pg_conn *conn, const char *sql, HaFault *fault)
 		(answer[0] == '\0' || ha_fault(fault, NULL, "%s", answer));
 }
 
+void
+ha_load_watch_standbys(HaLoad *load)
+{
+	HaPath hosts = ha_path("%s", load->hosts != NULL ? load->hosts : "");
+	HaPath ports = ha_path("%s", load->ports != NULL ? load->ports : "");
+	char *more_hosts = hosts.text;
+	char *more_ports = ports.text;
+	const char *port = "";
+
+	for (int i = 0; i < HA_LOAD_WATCHED_MAX && more_hosts != NULL; i++)
+	{
+		HaPath conninfo = ha_path("target_session_attrs=standby application_name='pg_haops bench'%s", load->conninfo);
+
+		port = more_ports != NULL ? strsep(&more_ports, ",") : port; /* one serves all */
+		if (ha_pgconn_add(conninfo.text, sizeof(conninfo.text), "host", strsep(&more_hosts, ",")) &&
+			ha_pgconn_add(conninfo.text, sizeof(conninfo.text), "port", port))
+			load->watched[i] = ha_pgconn_open(conninfo.text, NULL, 3 * CONNECT_US, &(HaFault){0});
+	}
+}
+
+/* A standby that has gone takes no WAL, and does not end the test. */
+static bool
+standbys_are_safe(HaLoad *load, double reserve_bytes, HaFault *fault)
+{
+	HaPath sql = ha_path(dangers_there, reserve_bytes);
+	char answer[512];
+
+	for (struct pg_conn **conn = load->watched; conn < load->watched + HA_LOAD_WATCHED_MAX; conn++)
+	{
+		if (!ha_pgconn_ask_on(*conn, sql.text, answer, sizeof(answer), LOOK_US, &(HaFault){0}))
+		{
+			ha_pgconn_close(*conn);
+			*conn = NULL;
+		}
+		else if (answer[0] != '\0')
+			return ha_fault(fault, NULL, "%s", answer);
+	}
+	return true;
+}
+
 bool
-ha_load_is_safe(const HaLoad *load, double reserve_bytes, HaFault *fault)
+ha_load_is_safe(HaLoad *load, double reserve_bytes, HaFault *fault)
 {
 	char sql[sizeof(dangers) + 256];
 
 	snprintf(sql, sizeof(sql), dangers, reserve_bytes, load->lost_slots);
-	return finds_nothing(load->conn, sql, fault) &&
+	return finds_nothing(load->conn, sql, fault) && standbys_are_safe(load, reserve_bytes, fault) &&
 		(load->force ||
 		 (finds_nothing(load->conn, others, fault) &&
 		  (load->standby == NULL || finds_nothing(load->standby, others, fault))));

@@ -46,6 +46,9 @@ GRANT SELECT, UPDATE ON ALL TABLES IN SCHEMA public TO alice;
 ANALYZE;
 SQL
 
+is(found("SELECT CASE WHEN false THEN ln(floor(sin(pi()))) END FROM small", 'count(*)'), 0,
+	'what a statement has never computed is not computed for its plan');
+
 # ---- Scans and indexes ----
 
 my $index = 'CREATE INDEX CONCURRENTLY ON public.big';

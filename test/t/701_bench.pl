@@ -104,6 +104,10 @@ like(bench(@long, '--script', "$dir/wal.sql"), qr/slot local_unread would lose W
 sql('CHECKPOINT');
 isnt(sql("SELECT wal_status FROM pg_replication_slots WHERE slot_name = 'local_unread'"), 'lost', 'in time');
 sql("SELECT pg_drop_replication_slot('local_unread')");
+$cluster->sql('n2', $_) for "SELECT pg_create_physical_replication_slot('local_dr', true)",
+  "ALTER SYSTEM SET max_slot_wal_keep_size = '256MB'", "ALTER SYSTEM SET wal_keep_size = 0", 'SELECT pg_reload_conf()';
+like(bench(@long, '--script', "$dir/wal.sql"), qr/slot local_dr on a standby would lose/, 'and for one of a standby');
+$cluster->sql('n2', "SELECT pg_drop_replication_slot('local_dr')");
 sql("SELECT pg_create_physical_replication_slot('keeps_nothing')");
 sql('SELECT pg_logical_emit_message(true, 1::text, 1::text); SELECT pg_switch_wal()') for 1 .. 10;
 unlike(bench(qw(--force --clients 1 --seconds 1 --repeat 1)), qr/keeps_nothing/, 'a slot without WAL loses none');
