@@ -2,7 +2,8 @@
 -- know; each can be changed or switched off by an UPDATE, which is kept by pg_dump.
 --
 -- A summary says who and what; a description what that means and what to do. A remedy has none of * < > @ #, which the
--- robots would take for markup. A rule that explains another one fires before it, and is named in its inhibited_by.
+-- robots would take for markup, and no name that others choose.
+-- A rule that explains another one fires before it, and is named in its inhibited_by.
 -- Where something can't be seen the value is NULL, and the row stays: without it the alert would be resolved.
 
 INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold, critical_threshold, end_threshold,
@@ -24,12 +25,14 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'30 s', '1 min', '15 s', 'leader', '{node}', '{}', '{}',
 	$$SELECT l.standby AS node, CASE WHEN l.standby IN (SELECT c.member FROM haops.cluster c
 		WHERE c.state = 'needs a clone') THEN 1 WHEN l.state NOT IN ('unknown', 'joining') AND (l.pid IS NOT NULL OR
-		l.last_seen IS NOT NULL) THEN (l.state = 'wal_missing')::int END AS value FROM haops.replication_lag l$$,
+		l.last_seen IS NOT NULL) THEN (l.state = 'wal_missing')::int END AS value,
+		coalesce((SELECT 'pg_haops reinit ' || c.member FROM haops.cluster c WHERE c.member = l.standby),
+			'TABLE haops.replication_lag;') AS remedy FROM haops.replication_lag l$$,
 	'{node} can''t follow, and needs a new copy',
 	'It can''t take over, and its readers see old data. Copy the leader to it anew.',
 	'{node} 无法跟随，需要重新克隆',
 	'它无法接管，查询看到的是旧数据。请从主库重新克隆。',
-	'pg_haops reinit {node}'),
+	'{remedy}'),
 (true, 'standby_no_wal', 'critical', '>', 0, NULL, NULL, NULL,
 	'1 min', '1 min', '15 s', 'leader', '{node}', '{member_down, standby_needs_clone}', '{node}',
 	$$SELECT l.standby AS node, CASE WHEN l.state NOT IN ('unknown', 'joining') AND (l.pid IS NOT NULL OR

@@ -18,7 +18,7 @@ CREATE TABLE haops.alert_rule (
 	severity text NOT NULL DEFAULT 'warning' CHECK (severity IN ('info', 'warning', 'critical')),
 	summary text NOT NULL DEFAULT '{rule}: {value}',
 	description text NOT NULL DEFAULT '',
-	remedy text NOT NULL DEFAULT '',
+	remedy text NOT NULL DEFAULT '' CONSTRAINT remedy_is_one_line CHECK (remedy !~ E'[\x01-\x1f]'),
 	summary_zh text,
 	description_zh text,
 	labels jsonb NOT NULL DEFAULT '{}' CHECK (jsonb_typeof(labels) = 'object'),
@@ -157,6 +157,10 @@ BEGIN
 			NEW.remedy := '';
 			RAISE NOTICE 'the remedy of this rule is removed: it is made of its labels; a superuser can write it again';
 		END IF;
+	END IF;
+	-- Whoever has created the extension may leave; the first superuser can't be dropped.
+	IF may_give AND TG_OP = 'INSERT' AND NEW.is_default AND NOT restored THEN
+		NEW.owner := pg_get_userbyid(10);
 	END IF;
 	NEW.owner_id := CASE WHEN TG_OP = 'UPDATE' AND NEW.owner = OLD.owner AND NEW.query = OLD.query THEN OLD.owner_id
 		ELSE (SELECT r.oid FROM pg_roles r WHERE r.rolname = NEW.owner) END;

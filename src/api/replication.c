@@ -337,6 +337,18 @@ put_members(FunctionCallInfo fcinfo, const HaReplication *replication)
 
 /* ---- Who else receives, and who does not ---- */
 
+/* Whoever may replicate chooses the names of his connection and his slot: he must not pass for a member. */
+static const char *
+stranger(const HaReplication *replication, const char *name)
+{
+	for (uint32 i = 0; replication->status != NULL && i < replication->status->config.member_count; i++)
+	{
+		if (strcmp(replication->status->config.member[i].name, name) == 0)
+			return psprintf("%s (not the member)", name);
+	}
+	return name;
+}
+
 static void
 put_sender(FunctionCallInfo fcinfo, const HaReplication *replication, const HaSender *sender)
 {
@@ -344,7 +356,7 @@ put_sender(FunctionCallInfo fcinfo, const HaReplication *replication, const HaSe
 	Line line;
 
 	begin_line(&line, replication);
-	line.standby = sender->name;
+	line.standby = stranger(replication, sender->name);
 	line.slot = slot != NULL ? slot->name : NULL;
 	take_sender(&line, replication, sender);
 	line.facts.wal_missing = (!replication->recovery && removed_here(line.facts.flush_lsn, sender)) ||
@@ -367,7 +379,7 @@ put_slot(FunctionCallInfo fcinfo, const HaReplication *replication, const HaSlot
 		(replication->status != NULL && (replication->recovery || strncmp(slot->name, "pg_haops_", 9) == 0)))
 		return;
 	begin_line(&line, replication);
-	line.standby = slot->name;
+	line.standby = stranger(replication, slot->name);
 	line.slot = slot->name;
 	line.upstream = name_of_self(replication);
 	line.facts.receiver = HA_LAG_RECEIVER_NONE;

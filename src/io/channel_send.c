@@ -81,15 +81,27 @@ begin(HaWebhook *hook, const HaLayout *layout, size_t length, HaNow now, char *r
 	return begun;
 }
 
+/* What the layout writes otherwise, lest it be taken for a mention or markup; NULL = nothing. */
+static const char *
+altered_by(HaChannelType type, bool plain)
+{
+	if (type == HA_CHANNEL_DINGTALK || type == HA_CHANNEL_WECOM)
+		return "<@>`*\\#";
+	if (type == HA_CHANNEL_WEBHOOK || (type == HA_CHANNEL_FEISHU && !plain))
+		return NULL;
+	return type == HA_CHANNEL_SLACK && !plain ? "@" : "<@";
+}
+
 uint32_t
 ha_channel_send(HaWebhook *hook, const HaChannel *channel, const HaNotificationBatch *batch, const HaCard *card,
 				bool plain, int64_t wall_us, HaNow now, char *reason, size_t size)
 {
 	size_t body_bytes = BODY_MAX + (batch->file != NULL ? 2 * strlen(batch->file) : 0);
 	char *body = malloc(body_bytes);
+	HaCard exact = *card;
 	HaLayout layout = {
 		.channel = channel,
-		.card = card,
+		.card = &exact,
 		.batch = batch,
 		.plain = plain,
 		.wall_us = wall_us,
@@ -97,8 +109,11 @@ ha_channel_send(HaWebhook *hook, const HaChannel *channel, const HaNotificationB
 		.size = body_bytes,
 	};
 	size_t length = 0;
-	uint32_t told = body != NULL ? fit(&layout, &length) : 0;
+	uint32_t told;
 
+	if (altered_by(channel->type, plain) != NULL)
+		ha_card_keep_exact(&exact, altered_by(channel->type, plain));
+	told = body != NULL ? fit(&layout, &length) : 0;
 	if (told == 0)
 		snprintf(reason, size, "the message could not be laid out");
 	else if (!begin(hook, &layout, length, now, reason, size))

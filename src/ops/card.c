@@ -140,10 +140,24 @@ ha_card_add_field(HaCard *card, const char *name, const char *value)
 	ha_text_add_foreign(&text, value, strlen(value));
 }
 
+static const char *const run[HA_LANGUAGE_COUNT] = {"Run", "执行"};
+
 void
 ha_card_add_remedy(HaCard *card, const char *remedy)
 {
-	ha_card_add_field(card, card->language == HA_LANGUAGE_ZH ? "执行" : "Run", remedy);
+	ha_card_add_field(card, run[card->language], remedy);
+}
+
+void
+ha_card_keep_exact(HaCard *card, const char *altered)
+{
+	static const char *const instead[] = {"-- it would be altered here: see haops.alert_notification",
+										  "-- 该语句在此处会被改动：见 haops.alert_notification"};
+
+	for (HaCardField *field = card->field; field < card->field + card->field_count; field++)
+		if (strcmp(field->name, run[card->language]) == 0 &&
+			(strpbrk(field->value, altered) != NULL || strstr(field->value, "](") != NULL))
+			snprintf(field->value, sizeof(field->value), "%s", instead[card->language]);
 }
 
 /* ---- As a plain text ---- */

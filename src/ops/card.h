@@ -102,4 +102,7 @@ extern void ha_card_set_title(HaCard *card, const HaNotification *first, const c
 extern void ha_card_add_field(HaCard *card, const char *name, const char *value);
 extern void ha_card_add_remedy(HaCard *card, const char *remedy);
 
+/* A statement is given exactly or not at all: takes it out if it has one of these characters, or a link's "](". */
+extern void ha_card_keep_exact(HaCard *card, const char *altered);
+
 #endif

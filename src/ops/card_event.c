@@ -298,7 +298,7 @@ add_length(HaText *text, const HaClusterEvent *event, HaLanguage language)
 	for (uint32_t i = 0; event->mended && i < event->ended_count; i++)
 		if (event->record->key.wall_us - event->ended[i].since_us > length_us)
 			length_us = event->record->key.wall_us - event->ended[i].since_us;
-	if (length_us == 0 || event->kind == HA_CLUSTER_EVENT_SWITCHOVER)
+	if (length_us < 1000000 || event->kind == HA_CLUSTER_EVENT_SWITCHOVER)
 		return;
 	ha_amount_add(&amount, (double) length_us / 1e6, HA_UNIT_SECONDS, language);
 	ha_text_format(text, labels[language].lasted, bytes);

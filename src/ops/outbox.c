@@ -246,7 +246,8 @@ describe(HaEventLog log, uint32_t index, const HaStatus *status, HaClusterEvent 
 	event->severity = event->stalls ? HA_SEVERITY_CRITICAL : event->severity;
 	if (event->kind == HA_CLUSTER_EVENT_FAILOVER)
 		event->over = next_of(log, log.record, HA_NOTE_JOINED, event->previous, event->record->term) != NULL ||
-			(next_of(log, log.record, HA_NOTE_RESTART, event->previous, event->record->term) != NULL &&
+			((next_of(log, log.record, HA_NOTE_RESTART, event->previous, event->record->term) != NULL ||
+			  ha_cluster_event_ends_fence(event)) &&
 			 ha_set_has(status->reached_by, event->previous));
 	if (event->kind == HA_CLUSTER_EVENT_FIRST_LEADER)
 		event->over = event->ended_count == 0 && follows_outage(log, event);

@@ -40,6 +40,7 @@ typedef struct HaAlertEntry
 	int64 eased_us;			  /* since when its value is not critical; 0 = it is */
 	uint32 audience;		  /* the channels for which that was written; see ha_book_page_audience() */
 	uint32 told_cause;		  /* hash of its equal_labels then; 0 = not known */
+	uint32 causes;			  /* how often that has changed */
 	HaFinding finding;		  /* the last one that was an alert, with the label node */
 	char *value_now;		  /* of a row that is none any more; NULL = there is no such row */
 	char *summary;			  /* in pg_haops.language */

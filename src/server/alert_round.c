@@ -203,7 +203,7 @@ static bool
 has_new_cause(const HaAlertEntry *entry, const HaRule *rule, int64 now_us)
 {
 	return rule->times.repeat_us > 0 && entry->told_cause != cause_of(entry, rule) &&
-		now_us - entry->alert.notified_us >= rule->every_us << Min(2 * entry->alert.transition, 20) >> 1;
+		now_us - entry->alert.notified_us >= rule->every_us << Min(2 * entry->causes + 1, 20);
 }
 
 /*
@@ -231,8 +231,11 @@ tell(HaBookPage *page, HaAlertEntry *entry, const HaRule *rule, HaNotify notify,
 		 (stands ? is_due_again(entry, rule, page->now_us) :
 				   entry->evaluated && has_new_cause(entry, rule, page->now_us))))
 		notify = ha_alert_remind(&entry->alert, page->now_us);
-	if (notify != HA_NOTIFY_NONE)
+	if (notify != HA_NOTIFY_NONE && entry->told_cause != cause_of(entry, rule))
+	{
 		entry->told_cause = cause_of(entry, rule);
+		entry->causes++;
+	}
 	if (notify != HA_NOTIFY_NONE || audience != entry->audience)
 		ha_book_page_notification(page, entry, rule, kind, notify == HA_NOTIFY_NONE);
 	entry->audience = audience;

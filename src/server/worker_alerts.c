@@ -117,6 +117,23 @@ publish_waiting(void)
 	pg_atomic_write_u64(&ha_shmem->alerts_waiting_us, waiting != NULL ? strtou64(waiting, NULL, 10) : 0);
 }
 
+/* One rule tells when others can't be evaluated. When that one can't either, an event must, and no heartbeat comes. */
+static bool
+is_blind(void)
+{
+	static bool told = false;
+	char *why = ha_monitor_query("SELECT coalesce(e.why, '') FROM haops.alert_evaluation e"
+								 " JOIN haops.alert_rule r ON r.name = e.rule WHERE e.rule = 'rule_not_evaluated'"
+								 " AND r.enabled AND NOT e.known AND e.since < now() - greatest(3 * r.every, '15 s')",
+								 0, NULL, QUERY_LIMIT_MS);
+
+	if (why != NULL && !told)
+		(void) ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_CRITICAL,
+							psprintf(HA_CLUSTER_EVENT_NO_RULES ": see haops.alert_evaluation: %s", why));
+	told = why != NULL;
+	return told;
+}
+
 /* The round is told to the sender, and by it to who watches us, only while rules are evaluated. */
 static int
 lead(bool evaluated)
@@ -129,7 +146,7 @@ lead(bool evaluated)
 	if (results != NIL || ha_book_has_alerts())
 		round_of(rules, results);
 	publish_waiting();
-	if (evaluated)
+	if (evaluated && !is_blind())
 		pg_atomic_write_u64(&ha_shmem->alerts_round_us, (uint64) ha_clock_boot_us());
 	next_ms = ha_alert_claim(ha_alert_node(&status));
 	expire();

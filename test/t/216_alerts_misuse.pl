@@ -41,9 +41,23 @@ $story->wrong('quoted', tested => 97);
 ok($story->until_taken('feishu:ops', qr/at 97/), 'tests without end hold up no alert');
 kill 'TERM', @testers;
 
+$story->sql('TRUNCATE trouble');
+$story->until_sql('SELECT count(*) = 0 FROM haops.alerts', 'all has ended');
+$story->channel(chat => 'wecom');
+$story->rule('exact', query => 'SELECT 99 AS value', remedy => "SELECT 'keep.*';", summary => 'star');
+ok($story->until_taken('wecom:chat', qr/Run.*would be altered/), 'no statement is sent that would be altered');
+$story->drop_channel('chat');
+
 $story->sql($_) for 'DROP EXTENSION pg_haops', 'CREATE ROLE app',
   (map { "ALTER DEFAULT PRIVILEGES GRANT ALL ON $_ TO app" } qw(TABLES FUNCTIONS SCHEMAS)), 'CREATE EXTENSION pg_haops';
 is($story->sql("SELECT has_table_privilege('app', 'haops.alert_rule', 'TRIGGER, INSERT, UPDATE, DELETE'),
 	has_function_privilege('app', 'haops.pause'::regproc, 'EXECUTE'), has_schema_privilege('app', 'haops', 'CREATE')"),
 	'f|f|f', 'default privileges give nobody a hold on it');
+
+$story->sql($_) for 'DROP EXTENSION pg_haops', 'CREATE ROLE alice SUPERUSER',
+  'SET SESSION AUTHORIZATION alice; CREATE EXTENSION pg_haops';
+is($story->sql("SELECT count(*) FROM haops.alert_rule WHERE owner = 'alice'"), 0,
+	'no rule leaves with who has made it');
+$story->sql("UPDATE haops.alert_rule SET every = '1 s', owner = 'app' WHERE name = 'rule_not_evaluated'");
+ok($story->until_taken('feishu:ops', qr/critical: .*can't evaluate alert rules/), 'the rule that watches is watched');
 done_testing();

@@ -57,9 +57,12 @@ my $copy = $cluster->dir . '/copy';
 $cluster->run_ok(qw(pg_basebackup -R -c fast --no-sync -h), $cluster->dir, '-p', $cluster->node('n1')->{port},
 	'-D', $copy);
 my $standby = $cluster->spawn('copy', 'postgres', '-D', $copy, '-p', HaOps::free_port(), '-k', $cluster->dir,
-	qw(-c shared_preload_libraries= -c cluster_name=dr -c recovery_min_apply_delay=1h -c ssl=off));
+	qw(-c shared_preload_libraries= -c cluster_name=n1 -c recovery_min_apply_delay=1h -c ssl=off));
 $story->until_sql("CREATE TEMP TABLE t (); SELECT count(*) FROM haops.alerts WHERE rule = 'lag_bytes'", 'it lags');
 comes(qr/of WAL behind/, 'a standby that is no member lags');
+$query = $story->sql("SELECT query FROM haops.alert_rule WHERE name = 'standby_needs_clone'");
+is($story->sql("SELECT node, remedy FROM ($query) q"), 'n1 (not the member)|TABLE haops.replication_lag;',
+	'it passes for no member, and its name gets into no command');
 kill 'QUIT', $standby;
 waitpid $standby, 0;
 comes(qr/closed: .*of WAL behind.*not connected/s, 'and its death is not called resolved');
