@@ -49,6 +49,7 @@ SELECT setval('regress_down', -91);
 CREATE SEQUENCE regress_cycle MAXVALUE 10 CYCLE;
 SELECT setval('regress_cycle', 10);
 CREATE SEQUENCE regress_new;
+CREATE TEMP TABLE regress_strange (s smallint DEFAULT nextval('regress_big'));
 CREATE SEQUENCE regress_range START 20260000001 MAXVALUE 20269999999;
 SELECT nextval('regress_range');
 SELECT sequence, "column", last_value, "limit", percent, note FROM haops.sequences
@@ -74,4 +75,5 @@ SELECT count(*) > 0 AS sampled FROM haops_internal.health_sample;
 SELECT count(*) FROM haops.cache_hit;
 
 DROP TABLE regress_toasted, regress_toast_only, regress_due, regress_own, regress_quiet, regress_parent, regress_fed;
+DROP TABLE regress_strange;
 DROP SEQUENCE regress_big, regress_down, regress_cycle, regress_new, regress_range;

@@ -150,7 +150,10 @@ CREATE VIEW haops.index_bloat AS
 			c.reltuples * w.null_share AS nulls,
 			floor((b.size / 10 - 8 - w.row_bytes) / 6) AS posting_max,
 			c.relam = 403 AND c.relpages > 0 AND c.reltuples >= 0 AND w.columns_unknown = 0 AS known,
-			r.oid IN (TABLE haops_internal.old_statistics) AS old
+			r.oid IN (TABLE haops_internal.old_statistics) AS old,
+			i.indpred IS NOT NULL OR w.varying AND (w.null_share > 0.2 OR r.reltoastrelid <> 0
+				AND EXISTS (SELECT FROM pg_catalog.pg_class t WHERE t.oid = r.reltoastrelid AND t.relpages > 0))
+					AS vague
 		FROM pg_catalog.pg_class c
 		CROSS JOIN (SELECT pg_catalog.current_setting('block_size')::integer AS size) b
 		JOIN pg_catalog.pg_index i ON i.indexrelid = c.oid
@@ -185,13 +188,15 @@ CREATE VIEW haops.index_bloat AS
 		CASE WHEN o.bytes > o.expected_bytes THEN 'reindex' END AS reclaimable_by,
 		CASE WHEN NOT o.known THEN NULL WHEN o.bytes < 1048576 THEN 'small'
 			WHEN o.leaf_bytes > o.bytes * 0.49::double precision THEN 'ok'
-			WHEN o.old THEN 'uncertain' ELSE 'bloated' END AS verdict,
+			WHEN o.old OR o.vague THEN 'uncertain' ELSE 'bloated' END AS verdict,
 		CASE WHEN o.known THEN 'estimate' ELSE 'not estimated' END AS method,
 		CASE WHEN o.relam <> 403 THEN 'only a btree can be estimated: see haops.relation_bloat()'
 			WHEN o.entries < 0 OR o.bytes = 0 THEN 'never vacuumed or analyzed, or empty at that time'
 			WHEN o.columns_unknown > 0 THEN 'columns without statistics, or of type name: ' || o.columns_unknown
 			WHEN o.old AND o.leaf_bytes <= o.bytes * 0.49::double precision
 				THEN 'old statistics: all rows may have changed; ANALYZE or measure it'
+			WHEN o.vague AND o.leaf_bytes <= o.bytes * 0.49::double precision
+				THEN 'partial, or with many NULLs or TOAST: its keys may be wider than statistics say; measure it'
 		END AS note
 	FROM one o
 	JOIN pg_catalog.pg_namespace n ON n.oid = o.relnamespace
@@ -212,7 +217,7 @@ COMMENT ON COLUMN haops.index_bloat.lasting_percent IS
 'percentage that stays free after random inserts have filled the index to 70 % again';
 COMMENT ON COLUMN haops.index_bloat.reclaimable_by IS 'reindex; NULL: nothing to free';
 COMMENT ON COLUMN haops.index_bloat.verdict IS
-'small: below 1 MB; bloated: lasting_percent is 30 or more; uncertain: so by old statistics; ok; NULL: not estimated';
+'small: below 1 MB; bloated: lasting_percent is 30 or more; uncertain: perhaps, see note; ok; NULL: not estimated';
 COMMENT ON COLUMN haops.index_bloat.method IS 'estimate or not estimated';
 COMMENT ON COLUMN haops.index_bloat.note IS 'why there is no estimate, or what makes it doubtful';
 

@@ -167,6 +167,8 @@ name_of(const HaWanted *wanted)
 									 i < wanted->equal_count ? wanted->equal[i] :
 															   wanted->sorted[i - wanted->equal_count],
 									 false));
+	for (int i = 0; i < wanted->sorted_count; i++)
+		appendStringInfoString(&columns, wanted->option[i] == 0 ? "" : psprintf("_%d", wanted->option[i]));
 	return quote_identifier(ChooseRelationName(get_rel_name(wanted->relation), columns.data, "idx",
 											   get_rel_namespace(wanted->relation), false));
 }

@@ -56,7 +56,8 @@ AS $$
 	leaf AS (
 		SELECT id, haops_internal.index_create_statement(id) AS creates FROM part
 		WHERE (SELECT c.relkind FROM pg_class c WHERE c.oid = id) = 'i')
-	SELECT haops_internal.printable(CASE WHEN computes THEN E'SET search_path TO pg_catalog;\n' ELSE '' END
+	SELECT haops_internal.printable(CASE WHEN computes THEN format(copy, 'haops.path', 'search_path')
+			|| E';\nSET search_path TO pg_catalog;\n' ELSE '' END
 		|| coalesce(l.creates, '')
 		|| CASE WHEN l.count = 0 THEN haops_internal.briefly(statement) ELSE haops_internal.attaching(statement) END
 		|| concat((SELECT string_agg(format(E';\nCOMMENT ON INDEX %s IS %L', d.objoid::regclass, d.description), '')
@@ -64,8 +65,10 @@ AS $$
 					AND d.objoid = ANY (index || ARRAY(SELECT id FROM leaf))),
 			(SELECT string_agg(format(E';\nALTER INDEX %s ALTER %s SET STATISTICS %s', index::regclass, attnum,
 				attstattarget), '') FROM pg_attribute WHERE attrelid = index AND attstattarget >= 0),
-			CASE WHEN computes THEN E';\nRESET search_path' END, statistics))
-	FROM whole, (SELECT count(*), string_agg(creates || E';\n', '' ORDER BY id) AS creates FROM leaf
+			CASE WHEN computes THEN E';\n' || format(copy, 'search_path', 'haops.path') END, statistics))
+	-- RESET would give the path of the database's owner to one who has set his own against it.
+	FROM whole, concat('SELECT pg_catalog.set_config(%L, pg_catalog.current_setting(%L), false)') AS copy,
+		(SELECT count(*), string_agg(creates || E';\n', '' ORDER BY id) AS creates FROM leaf
 		HAVING count(*) = count(creates)) l
 	WHERE strpos(statement, 'ROW(') = 0 -- its constants take the type of whatever stands beside it
 		-- Before PostgreSQL 17 the body of a function may need the search_path of whoever has made the index.
@@ -133,7 +136,7 @@ CREATE VIEW haops.invalid_indexes AS
 			pg_catalog.substring(c.relname::text, '_(cc(?:new|old))\d*$') AS suffix
 		FROM pg_catalog.pg_index i
 		JOIN pg_catalog.pg_class c ON c.oid = i.indexrelid
-		WHERE NOT (i.indisvalid AND i.indisready AND i.indislive)),
+		WHERE NOT (i.indisvalid AND i.indisready AND i.indislive) AND c.relpersistence <> 't'),
 	named AS (
 		SELECT b.*, n.nspname, t.relname AS table_name,
 			CASE b.relkind WHEN 'I' THEN '' ELSE 'CONCURRENTLY ' END AS concurrently,

@@ -227,21 +227,24 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 		reclaimable_bytes AS weight
 	FROM haops.table_bloat WHERE reclaimable_bytes > 2 ^ 30 AND reclaimable_percent > 30 $q$),
 (430, 'index_bloat', NULL, 'Bloat makes the index slower and wastes cache.', $q$
-	SELECT CASE WHEN verdict = 'uncertain' THEN 'not checked' WHEN reclaimable_bytes > 1073741824 THEN 'warning'
+	-- The estimate chooses, a sample judges: statistics know too little of the keys.
+	WITH e AS MATERIALIZED (SELECT schema, "index", relation FROM haops.index_bloat
+		WHERE verdict IN ('bloated', 'uncertain') AND reclaimable_bytes > 104857600)
+	SELECT CASE WHEN verdict IS NULL THEN 'not checked' WHEN reclaimable_bytes > 1073741824 THEN 'warning'
 			ELSE 'info' END AS severity,
 		format('%I.%I', schema, "index") AS object,
-		CASE verdict WHEN 'uncertain' THEN 'its statistics are too old: haops.relation_bloat() measures it' ELSE
+		CASE WHEN verdict IS NULL THEN note ELSE
 		concat_ws('; ', format('%s of %s could be given back (%s percent, estimated)',
 			pg_size_pretty(reclaimable_bytes), pg_size_pretty(bytes), reclaimable_percent), lack,
 			(SELECT 'an INSERT with ON CONFLICT may fail at that moment' FROM pg_index
-				WHERE indexrelid = relation AND indisunique), haops_internal.standbys_wait()) END AS finding,
+				WHERE indexrelid = e.relation AND indisunique), haops_internal.standbys_wait()) END AS finding,
 		CASE WHEN verdict = 'bloated' AND lack IS NULL
 			AND EXISTS (SELECT FROM pg_index -- not of a catalog, or an exclusion constraint
-				WHERE indexrelid = relation AND indexrelid >= 16384 AND NOT indisexclusion)
+				WHERE indexrelid = e.relation AND indexrelid >= 16384 AND NOT indisexclusion)
 			THEN format('REINDEX INDEX CONCURRENTLY %I.%I', schema, "index") END AS fix,
 		NULL AS undo, reclaimable_bytes AS weight
-	FROM haops.index_bloat CROSS JOIN LATERAL haops_internal.lack_of_space(bytes) AS l (lack)
-	WHERE verdict IN ('bloated', 'uncertain') AND reclaimable_bytes > 104857600 $q$),
+	FROM e, haops.relation_bloat(e.relation), haops_internal.lack_of_space(bytes) AS l (lack)
+	WHERE verdict = 'bloated' OR verdict IS NULL $q$),
 (440, 'temporary_files', NULL, 'Sorts and hashes do not fit into work_mem.', $q$
 	SELECT 'info' AS severity, format('tablespace %I', tablespace) AS object,
 		format('%s in %s files, the oldest of %s', pg_size_pretty(bytes), files, date_trunc('second', oldest))
@@ -289,7 +292,7 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 			AS finding, NULL AS fix, NULL AS undo, 0 AS weight
 	FROM haops.settings_pending $q$),
 (605, 'settings_drift', NULL, 'A failover changes the setting for all clients, or stops replay on a standby.', $q$
-	SELECT CASE WHEN note LIKE 'a standby with less%' THEN 'warning' ELSE 'info' END AS severity,
+	SELECT CASE WHEN note LIKE 'replay pauses%' THEN 'warning' ELSE 'info' END AS severity,
 		'setting ' || name AS object,
 		(SELECT string_agg(format('%s on %s', coalesce(nullif(haops_internal.without_secret(name, v.value), ''),
 				'(empty)'), v.key), ', ' ORDER BY v.key)
@@ -298,7 +301,9 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 	FROM haops.settings_drift $q$),
 (610, 'unsafe_settings', NULL, 'This setting turns off a protection of the server.', $q$
 	SELECT u.severity, s.name AS object, format('%s is %s: %s; %s', s.name, s.reset_val, u.because,
-			CASE WHEN f.in_file THEN 'a change needs a reload' ELSE 'its source: ' || s.source END) AS finding,
+			CASE WHEN f.in_file THEN 'a change needs a reload' ELSE 'its source: ' || s.source END)
+			|| concat((SELECT '; in a cluster give the value to pg_haops config set' FROM haops.cluster
+				WHERE u.good IS NOT NULL HAVING count(*) > 1)) AS finding,
 		CASE WHEN u.good IS NOT NULL AND f.in_file THEN format('ALTER SYSTEM SET %s = %L', s.name, u.good) END AS fix,
 		CASE WHEN u.good IS NULL OR NOT f.in_file THEN NULL WHEN s.sourcefile LIKE '%/postgresql.auto.conf'
 			THEN format('ALTER SYSTEM SET %s = %L', s.name, s.reset_val)

@@ -14,8 +14,9 @@ SET search_path = pg_catalog, pg_temp
 AS $$
 	SELECT CASE WHEN NOT p.misleads THEN r.statement END, r.note || CASE WHEN p.misleads AND r.statement IS NOT NULL
 		THEN '; a database has a search_path that hides pg_catalog' ELSE '' END
-	FROM (SELECT EXISTS (SELECT FROM pg_db_role_setting s, unnest(s.setconfig) AS c (line)
-		WHERE s.setrole = 0 AND c.line ~* '^search_path=.*,.*pg_catalog')) AS p (misleads), (VALUES
+	FROM (SELECT EXISTS (SELECT FROM pg_db_role_setting s, -- what is too long to be read counts as bad
+		unnest(CASE WHEN pg_column_size(s.setconfig) > 8000 THEN '{-}' ELSE s.setconfig END) AS c (line)
+		WHERE s.setrole = 0 AND c.line ~* '^-$|^search_path=.*,.*pg_catalog')) AS p (misleads), (VALUES
 		(kind = 'deadlock', NULL, 'a deadlock: PostgreSQL ends one of them after deadlock_timeout'),
 		(wait_event = 'SyncRep', NULL, 'its COMMIT waits for a synchronous standby: bring one back; to end the wait '
 			'would acknowledge a commit that no standby has'),
@@ -63,7 +64,8 @@ AS $$
 		-- A transaction id is no proof of a write: the reader of a snapshot may have asked for one.
 		(CASE WHEN kind = 'client backend' AND idle >= '5 minutes' THEN EXISTS (SELECT FROM pg_lock_status() l
 			WHERE l.pid = $2 AND l.mode = 'RowExclusiveLock'
-				AND NOT EXISTS (SELECT FROM pg_class c WHERE c.oid = l.relation AND c.relpersistence = 't')) END,
+				AND NOT EXISTS (SELECT FROM pg_class c WHERE c.oid = l.relation
+					AND (c.relpersistence = 't' OR c.relkind = 'S'))) END,
 			format('SELECT pg_terminate_backend(pid) FROM pg_stat_get_activity(%s) WHERE state_change = %L', pid,
 				(SELECT to_json(a.state_change) #>> '{}' FROM pg_stat_get_activity($2::integer) a)),
 			'its client does not go on: to end the session rolls back what it has not committed'),

@@ -167,7 +167,7 @@ AS $$
 					AND previous ->> 'leader' IN (SELECT member FROM part WHERE (p ->> 'leads')::boolean))
 				AND NOT EXISTS (SELECT FROM pg_class c WHERE o."check" = 'unused_indexes' AND c.relkind IN ('i', 'I')
 					AND format('%s.%I', c.relnamespace::regnamespace, c.relname) = o.object) -- it may be watched anew
-				AND o."check" <> 'checksum_failures' -- a crash forgets the count, and mends no page
+				AND o."check" NOT IN ('checksum_failures', 'discarded') -- to forget them mends nothing
 				AND o.object IS NOT NULL AND NOT EXISTS (SELECT FROM unchecked u WHERE coalesce(u.name,
 					o."check") = o."check" OR u.name ~ '^Alerts,' AND o."check" IN ('alerts', 'backups'))),
 		'sections', (SELECT json_agg(s ORDER BY number) FROM (

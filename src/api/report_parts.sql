@@ -19,7 +19,7 @@ AS $sections$ VALUES
 		WHEN lag(kind) OVER w = 'switchover' THEN 'switchover: ' WHEN lag(member) OVER w <> member THEN 'failover: '
 		ELSE '' END || message AS message, "time" AS at
 	FROM haops.events WHERE kind IN ('open', 'switchover', 'switchover-aborted', 'member', 'readiness')
-		OR severity = 'critical'
+		OR severity = 'critical' OR severity = 'warning' AND kind IN ('server', 'hook')
 	WINDOW w AS (PARTITION BY kind ~ '^(open|switchover)' ORDER BY events."time") ORDER BY at DESC) e WHERE at > $1
 	UNION ALL		-- HA_EVENTS_KEPT
 	SELECT date_trunc('second', min("time"))::text, NULL, 'older events are not kept: see the logs of the members'
@@ -34,6 +34,11 @@ AS $sections$ VALUES
 	UNION ALL
 	SELECT 'alerts', 'warning', 'pg_haops.monitor', 'no rule is evaluated', 'Trouble is told to nobody.'
 	WHERE current_setting('pg_haops.monitor', true) = 'off'
+	UNION ALL
+	SELECT 'discarded', 'warning', format('member %I', member), date_trunc('second', "time") || ': ' || message,
+		'In asynchronous mode clients may have been told that these commits had succeeded.'
+	FROM haops.events WHERE kind = 'server' AND message ~ ' was discarded, with [^0]'
+		AND "time" > least($1, now() - interval '7 days')
 	UNION ALL
 	SELECT 'backups', f.*, 'What cannot be restored is lost with the servers.' FROM (
 		SELECT 'critical', 'backups', concat_ws(': ', 'the last backup is ' || state, reason)
@@ -194,7 +199,14 @@ AS $$
 			UNION ALL
 			SELECT 'disk_growth', 'warning', d ->> 'path', format('full in %s days at the rate since the last report',
 				d ->> 'full_in_days'), 'The server stops when the disk with the WAL is full.', NULL, NULL
-			FROM jsonb_path_query((r.sections ->> '110')::jsonb, '$[*] ? (@.full_in_days <= 14)') d) i))
+			FROM jsonb_path_query((r.sections ->> '110')::jsonb, '$[*] ? (@.full_in_days <= 14)') d
+			UNION ALL
+			SELECT DISTINCT 'disk_growth', 'warning', o.object,
+				'it was filling at the last report, which is too new to '
+				'measure again', 'The server stops when the disk with the WAL is full.', NULL, NULL
+			FROM json_to_recordset(previous -> 'findings') AS o ("check" text, object text)
+			WHERE o."check" = 'disk_growth' AND now() - (previous ->> 'time')::timestamptz < '1 h'
+				AND o.object IN (SELECT path FROM haops.disk_space)) i))
 	FROM haops_internal.report_rows(previous, current_database()) AS r (sections)
 $$;
 COMMENT ON FUNCTION haops_internal.report_part(json) IS 'the figures and findings of this server';

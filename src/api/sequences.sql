@@ -37,6 +37,7 @@ CREATE VIEW haops.sequences AS
 		SELECT ad.adrelid, ad.adnum
 		FROM pg_catalog.pg_depend d
 		JOIN pg_catalog.pg_attrdef ad ON ad.oid = d.objid
+		JOIN pg_catalog.pg_class t ON t.oid = ad.adrelid AND t.relpersistence <> 't' -- anybody can make one
 		WHERE d.classid = 'pg_catalog.pg_attrdef'::regclass AND d.refclassid = 'pg_catalog.pg_class'::regclass
 			AND d.refobjid = c.oid AND ad.adbin::text ~ ':funcid 1574 ' AND ad.adbin::text !~ 'OPEXPR' -- plain nextval
 			AND ad.adbin::text !~ ':funcid (?!1574 )[0-9]+ [^{]*:funcformat 0 ' -- and no call but casts

@@ -288,6 +288,8 @@ read_logs(const HaLoad *load, const HaTask *task, int64_t began_us, HaLoadStep *
 	read_folder(load, &window, step);
 	if ((double) window.logged != said(task, "actually processed: "))
 		return ha_fault(fault, NULL, "pgbench's log lacks transactions: is the disk of TMPDIR full?");
+	if (window.inside == 0)
+		return ha_fault(fault, NULL, "no transaction has ended within the seconds that are measured");
 	step->tps.value[step->tps.count++] = (double) window.inside / (double) load->measure_s;
 	return true;
 }

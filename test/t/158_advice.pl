@@ -73,6 +73,12 @@ sql($_) for "CREATE TABLE jobs AS SELECT i, repeat('x', 1900) AS t FROM generate
   'VACUUM ANALYZE jobs', ('UPDATE jobs SET i = i') x 11;
 is(sql("SELECT verdict FROM haops.table_bloat WHERE \"table\" = 'jobs'"), 'bloated', 'but more pages than rows are');
 sql('DROP TABLE jobs');
+sql($_) for 'CREATE TABLE sparse AS SELECT CASE WHEN i % 4 = 0 THEN repeat(md5(i::text), 14) END AS url
+	FROM generate_series(1, 40000) i', 'CREATE INDEX sparse_url ON sparse (url) WHERE url IS NOT NULL',
+  'VACUUM ANALYZE sparse';
+my $check = sql(q{SELECT query FROM haops_internal.inspect_checks() WHERE "check" = 'index_bloat'}) =~ s/104857600/0/r;
+is(sql("SELECT count(*) FROM ($check) f WHERE object ~ 'sparse'"), 0, 'a new partial index is not to be rebuilt');
+sql('DROP TABLE sparse');
 
 sql(q{CREATE TABLE again (i int, t text) PARTITION BY LIST (i); CREATE TABLE again_1 PARTITION OF again DEFAULT;
 	CREATE INDEX ON again (t); INSERT INTO again SELECT i, i FROM generate_series(1, 20000) i; ANALYZE again});
