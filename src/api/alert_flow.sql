@@ -64,7 +64,7 @@ COMMENT ON FUNCTION haops_internal.alert_time(bigint) IS
 -- A notification must not overtake an older one of the same alert: it waits while that one is being sent. OFFSET 0
 -- makes that one lookup for each row: a join that is planned for one waiting row compares each with all.
 CREATE VIEW haops_internal.alert_due AS
-	SELECT d.alert_id, d.transition, d.channel, d.kind, d.severity, d.created_at, d.attempts
+	SELECT d.alert_id, d.transition, d.channel, d.kind, d.severity, d.created_at, d.attempts, d.alone
 	FROM haops.alert_notification d
 	WHERE d.state IN ('queued', 'failed') AND NOT EXISTS (
 		SELECT FROM haops.alert_notification s
@@ -77,6 +77,18 @@ COMMENT ON COLUMN haops_internal.alert_due.kind IS 'as in haops.alert_notificati
 COMMENT ON COLUMN haops_internal.alert_due.severity IS 'info, warning or critical';
 COMMENT ON COLUMN haops_internal.alert_due.created_at IS 'when it was written';
 COMMENT ON COLUMN haops_internal.alert_due.attempts IS 'as in haops.alert_notification';
+COMMENT ON COLUMN haops_internal.alert_due.alone IS 'as in haops.alert_notification';
+
+CREATE FUNCTION haops_internal.alert_bare(content jsonb) RETURNS jsonb
+LANGUAGE sql IMMUTABLE STRICT PARALLEL SAFE
+SET search_path = pg_catalog, pg_temp
+AS $$
+	SELECT w.words || jsonb_build_object('labels', '{}'::jsonb, 'remedy', 'TABLE haops.alert_history;', 'page', '',
+		'zh', w.words)
+	FROM jsonb_build_object('summary', content ->> 'rule', 'value', '',
+		'description', 'The receiver has refused the words of this alert.') AS w (words)
+$$;
+COMMENT ON FUNCTION haops_internal.alert_bare(jsonb) IS 'what replaces all words that others may have chosen';
 
 CREATE FUNCTION haops_internal.alert_claim(failing text[], through text, of_number bigint, most integer)
 RETURNS text
@@ -135,7 +147,8 @@ BEGIN
 
 	SELECT count(*) INTO waiting FROM haops_internal.alert_due d WHERE d.channel = through;
 
-	-- A receiver may refuse the words of one alert. That must not hold up the others: each is tried alone, in turn.
+	-- A receiver may refuse the words of one alert. That must not hold up the others: each is tried alone, in turn,
+	-- and then without its words.
 	singly := waiting <= crowd AND EXISTS (
 		SELECT FROM haops_internal.alert_channels() c WHERE c.name = through AND c.state = 'broken' AND c.failures > 0);
 
@@ -148,7 +161,7 @@ BEGIN
 		WHERE d.channel = through),
 	chosen AS (
 		SELECT d.alert_id, d.transition, d.channel, row_number() OVER (ORDER BY
-			CASE WHEN singly THEN d.attempts END, d.ends,
+			singly AND d.alone % 3 = 0, CASE WHEN singly THEN d.attempts END, d.ends,
 			array_position(ARRAY['critical', 'warning', 'info'], d.severity),
 			CASE WHEN d.ends THEN d.fired_at END DESC, -- the last stage of a trouble says what it was
 			date_trunc('minute', d.created_at), d.rule,
@@ -159,11 +172,13 @@ BEGIN
 		WHERE d.ends OR NOT d.one_ends
 		ORDER BY place LIMIT CASE WHEN singly THEN 1 ELSE most END),
 	claimed AS (
-		UPDATE haops.alert_notification d SET state = 'sending', claim = of_number, place = c.place
+		UPDATE haops.alert_notification d SET state = 'sending', claim = of_number, place = c.place,
+			alone = d.alone + singly::integer
 		FROM chosen c
 		WHERE d.alert_id = c.alert_id AND d.transition = c.transition AND d.channel = c.channel
 		RETURNING c.place, d.content || jsonb_build_object('kind', d.kind,
-			'id', format('%s-%s', d.alert_id, d.transition)) AS content)
+			'id', format('%s-%s', d.alert_id, d.transition))
+			|| CASE WHEN singly AND d.alone % 3 = 0 THEN haops_internal.alert_bare(d.content) ELSE '{}' END AS content)
 	SELECT jsonb_agg(c.content ORDER BY c.place) INTO notifications FROM claimed c;
 
 	IF notifications IS NULL THEN

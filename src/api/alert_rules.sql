@@ -244,7 +244,8 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'10 min', '1 min', '1 min', 'leader', '{node}', '{connections_refused}', '{node}',
 	$$SELECT nullif(e.node, 'leader') AS node, string_agg(e.rule, ', ' ORDER BY e.rule) AS names, min(e.why) AS
 		why, min(e.since) AS since FROM haops.alert_evaluation e WHERE NOT e.known AND e.rule <>
-		'rule_not_evaluated' AND e.why <> 'the leader does not reach it' GROUP BY e.node$$,
+		'rule_not_evaluated' AND e.why <> 'the leader does not reach it'
+		AND e.node NOT IN (SELECT c.member FROM haops.cluster c WHERE c.last_seen > '10 s') GROUP BY e.node$$,
 	'{node}: rules can''t be evaluated: {names}',
 	'None of these alerts begins or ends. The cause: {why}',
 	'{node}：规则无法评估：{names}',

@@ -279,6 +279,7 @@ CREATE TABLE haops.alert_notification (
 	claim bigint,
 	place integer,
 	attempts integer NOT NULL DEFAULT 0,
+	alone integer NOT NULL DEFAULT 0,
 	tried_at timestamptz,
 	via text,
 	node text,
@@ -308,6 +309,8 @@ COMMENT ON COLUMN haops.alert_notification.created_at IS 'when it was written';
 COMMENT ON COLUMN haops.alert_notification.claim IS 'number of the message that contains it';
 COMMENT ON COLUMN haops.alert_notification.place IS 'its place in that message; NULL: it is only counted there';
 COMMENT ON COLUMN haops.alert_notification.attempts IS 'completed attempts, timeouts included';
+COMMENT ON COLUMN haops.alert_notification.alone IS
+'how often it was tried alone on a channel that refuses; every third time without its words';
 COMMENT ON COLUMN haops.alert_notification.tried_at IS 'when the last attempt ended';
 COMMENT ON COLUMN haops.alert_notification.via IS
 'the fallback that has got it meanwhile, in a row of its own';

@@ -335,9 +335,9 @@ ha_alertmanager_judge(const HaWebhookAnswer *answer, int64_t wall_s, char *reaso
 	if (ha_channel_judge_status(answer, &verdict, reason, size))
 		return verdict;
 	take_body(answer, body);
-	verdict = relays_refusal(body) ? HA_VERDICT_RETRY : HA_VERDICT_DELIVERED;
+	verdict = relays_refusal(body) ? HA_VERDICT_BROKEN : HA_VERDICT_DELIVERED;
 	ha_text_format(&text,
-				   verdict == HA_VERDICT_RETRY ? "the receiver can't pass it on (HTTP %d)%s" : "taken (HTTP %d)%s",
+				   verdict == HA_VERDICT_BROKEN ? "the receiver can't pass it on (HTTP %d)%s" : "taken (HTTP %d)%s",
 				   answer->status, body[0] != '\0' ? ": " : "");
 	add_body(&text, body);
 	return verdict;

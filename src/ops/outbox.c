@@ -272,12 +272,35 @@ has_left_since(HaEventLog log, const HaClusterEvent *event)
 	return false;
 }
 
-/* Was no commit of this member acknowledged before another one had it? Then a rewind has cost no client anything. */
+/*
+ * Was no commit acknowledged before another member had it, when the discarded WAL was written? Then the rewind has cost
+ * no client anything. The mode may have been changed since: the changes on both sides of the election say what it was.
+ */
 static bool
-was_synchronous(HaEventLog log, const HaStatus *status, HaId member)
+was_synchronous(HaEventLog log, const HaStatus *status, const HaEventRecord *rewind)
 {
-	return status->has_config && status->config.k_wanted > 0 &&
-		(status->config.k_min > 0 || next_of(log, log.record, HA_NOTE_SYNC_DEGRADED, member, 0) == NULL);
+	const HaEventRecord *before = NULL;
+	const HaEventRecord *after = NULL;
+	HaTerm elected = 0;
+
+	for (const HaEventRecord *record = log.record; record < rewind; record++)
+		if ((record->kind == HA_NOTE_ELECTED || record->kind == HA_NOTE_OPENED) &&
+			record->key.origin != rewind->key.origin)
+			elected = record->term;
+	for (const HaEventRecord *record = log.record; record < log.record + log.count; record++)
+	{
+		if (record->kind != HA_NOTE_SYNC_CHANGED && record->kind != HA_NOTE_SYNC_DEGRADED)
+			continue;
+		if (elected != 0 ? record->term < elected : record < rewind)
+			before = record;
+		else if (after == NULL)
+			after = record;
+	}
+	if (after != NULL && (after->kind == HA_NOTE_SYNC_DEGRADED || after->value == 0))
+		return true;
+	if (before != NULL) /* the same number twice: the log lacks a change between them */
+		return before->value > 0 && (after == NULL || after->value != before->value);
+	return after == NULL && status->has_config && status->config.k_wanted > 0;
 }
 
 /* Who was told of a trouble is told of its end. Of a member that has left nothing else is said. */
@@ -291,7 +314,7 @@ is_wanted(const HaOutbox *outbox, HaEventLog log, const HaClusterEvent *event, H
 	/* Only a member itself knows whether it still hears nobody. When nobody leads, each has a record of its own. */
 	if (event->kind == HA_CLUSTER_EVENT_NO_LEADER && event->record->key.origin != status->id)
 		return false;
-	if (event->kind == HA_CLUSTER_EVENT_DISCARDED && was_synchronous(log, status, event->record->key.origin))
+	if (event->kind == HA_CLUSTER_EVENT_DISCARDED && was_synchronous(log, status, event->record))
 		return false;
 	/* It has come back and gone again, and the channel has heard of neither. */
 	if (event->kind == HA_CLUSTER_EVENT_DOWN && !outbox->no_ends && ha_cluster_event_is_open(log, event))

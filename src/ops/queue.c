@@ -9,7 +9,7 @@
 #define SECOND_US (INT64_C(1000) * 1000)
 #define RETRY_FIRST_S 1
 #define RETRY_MAX_S 60
-#define BROKEN_FIRST_S 15
+#define BROKEN_FIRST_S 2 /* it may have refused only the words of one alert */
 #define BROKEN_MAX_S 300
 #define THROTTLE_FIRST_S 5
 #define ASKED_MAX_S 3600

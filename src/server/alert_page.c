@@ -238,6 +238,7 @@ ha_book_page_end(HaBookPage *page, const HaAlertEntry *entry, const HaRule *rule
 	StringInfo json = begin_notification(page, entry, "resolved");
 	bool shows_value = rule != NULL && (rule->unit != HA_UNIT_NONE || strstr(rule->summary[0], "{value}") != NULL);
 
+	shows_value &= strcmp(entry->rule, "member_still_down") != 0; /* "now it is 1 s" would read as down again */
 	appendStringInfoString(json, ",\"but\":[");
 	for (uint32 i = 0; i < page->channels->count; i++)
 	{

@@ -71,6 +71,12 @@ $story->rule('r');
 $receiver->control({ channel => 'feishu:ops', what => 'answer', status => 403, containing => 'banned', times => 1000 });
 $story->sql("INSERT INTO trouble VALUES ('r', 'banned', 99), ('r', 'innocent', 95)");
 comes(qr/innocent is at 95/, 'words that a receiver refuses hold up no other alert');
-is($story->sql("SELECT state <> 'sent' FROM haops.alert_notification WHERE content ->> 'summary' ~ 'banned'"), 't',
-	'and do not count as sent');
+comes(qr/warning: r .*refused the words/s, 'and that one comes without them');
+$story->until_sql("SELECT count(*) = 0 FROM haops.alert_notification WHERE state NOT IN ('sent', 'merged')",
+	'all is sent');
+
+$receiver->control({ channel => 'webhook', what => 'answer', status => 200, body => '{"errcode":430101}',
+		containing => 'banned', times => 1000 });
+$story->channel(relay => 'webhook');
+ok($story->until_taken('webhook:relay', qr/refused the words/), 'also when a relay passes the refusal on');
 done_testing();

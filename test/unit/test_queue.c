@@ -66,7 +66,7 @@ test_backs_off(void **state)
 	assert_in_range(pause_us(HA_VERDICT_THROTTLE, 40), 40 * SECOND_US, 40 * SECOND_US);
 	assert_in_range(pause_us(HA_VERDICT_THROTTLE, 4000000), 3600 * SECOND_US, 3600 * SECOND_US);
 	start(NULL);
-	assert_in_range(pause_us(HA_VERDICT_BROKEN, 0), 7 * SECOND_US, 23 * SECOND_US);
+	assert_in_range(pause_us(HA_VERDICT_BROKEN, 0), SECOND_US, 3 * SECOND_US);
 	assert_int_equal(pause_us(HA_VERDICT_DELIVERED, 0), GAP_US);
 	assert_int_equal(queue.failures, 0);
 }
@@ -79,7 +79,7 @@ test_doubles_up_to_the_most(void **state)
 	{
 		HaVerdict verdict;
 		int64_t first_s, most_s;
-	} row[] = {{HA_VERDICT_RETRY, 1, 60}, {HA_VERDICT_THROTTLE, 5, 60}, {HA_VERDICT_BROKEN, 15, 300}};
+	} row[] = {{HA_VERDICT_RETRY, 1, 60}, {HA_VERDICT_THROTTLE, 5, 60}, {HA_VERDICT_BROKEN, 2, 300}};
 
 	(void) state;
 	for (size_t i = 0; i < sizeof(row) / sizeof(row[0]); i++)
