@@ -22,6 +22,20 @@ BEGIN
 END
 $$;
 
+-- A publication of all tables may come later, and would forbid UPDATE and DELETE on those without a key.
+DO $$
+DECLARE
+	keyless regclass;
+BEGIN
+	FOR keyless IN SELECT c.oid FROM pg_class c WHERE c.relkind = 'r'
+		AND c.relnamespace IN ('haops'::regnamespace, 'haops_internal'::regnamespace)
+		AND NOT EXISTS (SELECT FROM pg_index i WHERE i.indrelid = c.oid AND i.indisprimary)
+	LOOP
+		EXECUTE format('ALTER TABLE %s REPLICA IDENTITY FULL', keyless);
+	END LOOP;
+END
+$$;
+
 -- What the workers do beyond reading.
 GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA haops_internal TO haops_worker;
 GRANT INSERT, UPDATE, DELETE ON haops.alert_evaluation, haops.alert_notification, haops.alert_silence TO haops_worker;

@@ -45,9 +45,12 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'0', '30 s', '30 s', 'leader', '{database, username}', '{lock_wait}', '{session}',
 	$$SELECT t.database, t.username, t.pid::text AS session, extract(epoch FROM t.state_age)::int AS value,
 		coalesce(nullif(t.application, ''), '-') AS application, now()
-		- t.state_age AS since, coalesce(r.statement, 'TABLE haops.horizon') AS remedy FROM haops.long_transactions
-		t, haops_internal.remedy('client backend', t.pid, NULL, t.state, NULL, CASE WHEN t.has_written THEN
-		t.state_age END) r WHERE t.state LIKE 'idle in transaction%' AND t.holds_horizon$$,
+		- t.state_age AS since, coalesce(r.statement, 'TABLE haops.horizon') AS remedy
+		FROM (SELECT *, row_number() OVER (ORDER BY state_age DESC) AS place FROM (
+			SELECT DISTINCT ON (database, username) * FROM haops.long_transactions
+			WHERE state LIKE 'idle in transaction%' AND holds_horizon ORDER BY database, username, state_age DESC) w) t,
+		haops_internal.remedy('client backend', t.pid, NULL, t.state, NULL,
+			CASE WHEN t.has_written AND t.place <= 5 THEN t.state_age END) r$$,
 	'{node}: session {session} has been idle in a transaction for {value}',
 	'It is of user {username} in database {database}, application {application}. It keeps its locks, and keeps VACUUM '
 	'from removing dead rows. Ending it rolls back what it has not committed; a parallel dump, which waits so, fails.',

@@ -108,8 +108,9 @@ CREATE VIEW haops.horizon AS
 			CASE WHEN a.backend_xmin IS NULL OR age(a.backend_xid) > age(a.backend_xmin)
 				THEN a.backend_xid ELSE a.backend_xmin END AS xmin,
 			coalesce(a.xact_start, a.backend_start) AS since, a.backend_type AS holder, a.wait_event,
-			CASE WHEN a.state LIKE 'idle in%' AND a.backend_xid IS NOT NULL THEN clock_timestamp() - a.state_change END
-				AS idle,
+			CASE WHEN a.state LIKE 'idle in%' AND a.backend_xid IS NOT NULL
+				AND row_number() OVER (ORDER BY a.state LIKE 'idle in%' DESC, age(a.backend_xid) DESC NULLS LAST) <= 20
+				THEN clock_timestamp() - a.state_change END AS idle,
 			CASE WHEN a.datname <> current_database() AND a.backend_type <> 'walsender'
 				AND (a.backend_xid IN (TABLE passed)) IS NOT TRUE THEN 'rows of another database'
 				ELSE 'rows' END AS keeps

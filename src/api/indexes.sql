@@ -67,7 +67,7 @@ AS $$
 				attstattarget), '') FROM pg_attribute WHERE attrelid = index AND attstattarget >= 0),
 			CASE WHEN computes THEN E';\n' || format(copy, 'search_path', 'haops.path') END, statistics))
 	-- RESET would give the path of the database's owner to one who has set his own against it.
-	FROM whole, concat('SELECT pg_catalog.set_config(%L, pg_catalog.current_setting(%L), false)') AS copy,
+	FROM whole, concat('SELECT pg_catalog.set_config(%L, pg_catalog.current_setting(%L, true), false)') AS copy,
 		(SELECT count(*), string_agg(creates || E';\n', '' ORDER BY id) AS creates FROM leaf
 		HAVING count(*) = count(creates)) l
 	WHERE strpos(statement, 'ROW(') = 0 -- its constants take the type of whatever stands beside it

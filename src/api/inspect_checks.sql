@@ -170,10 +170,11 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 			CASE WHEN holds_horizon THEN ', keeps dead rows' ELSE '' END, r.note, ': '
 				|| left(haops_internal.without_strings(query), 100)) AS finding,
 		r.statement AS fix, NULL AS undo, extract(epoch FROM xact_age) AS weight
-	FROM haops.long_transactions AS t
+	FROM (SELECT *, row_number() OVER (ORDER BY has_written AND state LIKE 'idle in%' DESC NULLS LAST, state_age DESC)
+		AS place FROM haops.long_transactions) AS t
 	CROSS JOIN LATERAL haops_internal.remedy('client backend', pid, NULL, state,
 		(SELECT a.wait_event FROM pg_stat_activity a WHERE a.pid = t.pid),
-		CASE WHEN state LIKE 'idle in%' AND has_written THEN state_age END) AS r
+		CASE WHEN state LIKE 'idle in%' AND has_written AND place <= 20 THEN state_age END) AS r
 	WHERE pid IS NOT NULL AND (xact_age > interval '30 minutes'
 		OR (state LIKE 'idle in transaction%' AND holds_horizon AND state_age > interval '5 minutes')) $q$),
 (320, 'prepared_transactions', NULL, 'A forgotten prepared transaction keeps its locks, even after a restart.', $q$

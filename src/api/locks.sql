@@ -124,14 +124,14 @@ CREATE VIEW haops.blockers AS
 		pg_catalog.clock_timestamp() - p.xact_start AS xact_age, p.query, g.blocked, v.longest AS longest_wait,
 		v.total AS waits_total,
 		r.statement AS remedy, r.note AS remedy_note
-	FROM graph g
+	FROM (SELECT *, row_number() OVER (ORDER BY blocked DESC, party) AS rank FROM graph WHERE depth = 0
+		AND blocked > 0) g
 	LEFT JOIN party p ON p.party = g.party
 	LEFT JOIN victims v ON v.root IS NOT DISTINCT FROM CASE WHEN g.deadlock THEN NULL ELSE g.party END
 	CROSS JOIN LATERAL (
 		SELECT p.kind || CASE WHEN g.wraparound THEN ' (to prevent wraparound)' ELSE '' END AS kind) AS k
 	CROSS JOIN LATERAL haops_internal.remedy(CASE WHEN g.deadlock THEN 'deadlock' WHEN v.advisory THEN 'advisory lock'
-		ELSE k.kind END, g.party, p.gid, p.state, p.wait_event, p.idle) AS r
-	WHERE g.depth = 0 AND g.blocked > 0
+		ELSE k.kind END, g.party, p.gid, p.state, p.wait_event, CASE WHEN g.rank <= 5 THEN p.idle END) AS r
 	ORDER BY g.blocked DESC, v.longest DESC;
 COMMENT ON VIEW haops.blockers IS
 'sessions and prepared transactions that block others and wait for nobody, with the statement that ends them';

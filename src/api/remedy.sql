@@ -7,6 +7,7 @@
 -- of a parallel pg_dump keeps the snapshot for the others. A session is ended only if it has done nothing since: the
 -- statement may be pasted much later. That statement fits a label of an alert, 127 bytes; so its names have no
 -- schema, and there is none when the owner of a database has put functions of his own before PostgreSQL's.
+-- With an `idle` of five minutes it reads all locks of the server: callers give that for their worst few rows only.
 CREATE FUNCTION haops_internal.remedy(kind text, pid bigint, name text, state text, wait_event text, idle interval,
 	OUT statement text, OUT note text)
 LANGUAGE sql STABLE PARALLEL RESTRICTED

@@ -23,6 +23,7 @@ CREATE VIEW haops.sequences AS
 				THEN 'the sequence ends before the column: ALTER SEQUENCE can widen it' END AS note
 	FROM pg_catalog.pg_sequence s
 	JOIN pg_catalog.pg_class c ON c.oid = s.seqrelid
+		AND (c.relpersistence <> 't' OR c.relnamespace = pg_catalog.pg_my_temp_schema())
 	JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
 	LEFT JOIN LATERAL (WITH feeds AS (
 		SELECT d.refobjid AS relid, d.refobjsubid AS attnum

@@ -288,7 +288,7 @@ take_body(const HaWebhookAnswer *answer, char body[BODY_SIZE])
 /*
  * PrometheusAlert answers 200, with what the robot has said: DingTalk and WeCom have an errcode, Feishu a code. Other
  * receivers say "code" with any number for a success, so only Feishu's ranges count. The Chinese words are its own, for
- * a kind of robot that is switched off.
+ * a kind of robot that is switched off, and for a template that is missing; one that fails gives Go's error.
  */
 static bool
 relays_refusal(const char *body)
@@ -302,7 +302,8 @@ relays_refusal(const char *body)
 				code == 9499 || code / 1000 == 11 || code / 1000 == 19 || code == 99991400)
 			return true;
 	}
-	return strstr(body, "未配置未开启") != NULL;
+	return strstr(body, "未配置未开启") != NULL || strstr(body, "接口参数异常") != NULL ||
+		strstr(body, "template: ") == body;
 }
 
 /* The body may repeat the address, which is a secret. */

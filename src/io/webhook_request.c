@@ -40,6 +40,8 @@ ha_webhook_check_mail_url(const char *url)
 		return "The URL is too long.";
 	if (strncasecmp(url, "smtps://", 8) != 0 && strncasecmp(url, "smtp://", 7) != 0)
 		return "The URL begins neither with smtps:// nor with smtp://.";
+	if (strchr(url, '@') != NULL)
+		return "The URL has a user or a password: give them by the keys user and password.";
 	for (const char *c = url; *c != '\0'; c++)
 		if (*c <= ' ' || *c > '~')
 			return "The URL contains a character that must be percent-encoded.";

@@ -168,13 +168,14 @@ is_silenced(const HaOutboxSilences *all, const HaClusterEvent *event, const HaSt
 
 /*
  * An event that a silence has covered leaves no mark. So one from before this start waits until the silences are read,
- * and the others send meanwhile. A leader that can't read them has nobody to leave it to.
+ * and the others send meanwhile. For a minute only, if it lasts or this member leads: then nobody else may be there.
  */
 static bool
 may_be_silenced(const HaOutboxSilences *all, const HaClusterEvent *event, const HaStatus *status, int64_t wall_us)
 {
-	return all != NULL && event->record->key.wall_us < all->unread_since_us && !is_present(event, status) &&
-		!(status->gate.open && wall_us - all->unread_since_us > HA_OUTBOX_STEP_IN_US);
+	return all != NULL && event->record->key.wall_us < all->unread_since_us &&
+		!((status->gate.open || (is_present(event, status) && !is_led(status))) &&
+		  wall_us - all->unread_since_us > HA_OUTBOX_STEP_IN_US);
 }
 
 /* Did nobody lead before this opening for so long that it would have been told? */
@@ -313,6 +314,8 @@ is_wanted(const HaOutbox *outbox, HaEventLog log, const HaClusterEvent *event, H
 		return false;
 	/* Only a member itself knows whether it still hears nobody. When nobody leads, each has a record of its own. */
 	if (event->kind == HA_CLUSTER_EVENT_NO_LEADER && event->record->key.origin != status->id)
+		return false;
+	if (event->kind == HA_CLUSTER_EVENT_DOWN && event->record->member == status->id) /* it has just come back */
 		return false;
 	if (event->kind == HA_CLUSTER_EVENT_DISCARDED && was_synchronous(log, status, event->record))
 		return false;

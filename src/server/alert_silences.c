@@ -14,8 +14,10 @@
 #include "server/shmem.h"
 #include "server/words.h"
 #include "utils/memutils.h"
+#include "utils/timestamp.h"
 
 #define QUERY_LIMIT_MS 5000
+#define START_MS 5000
 #define ASK_LIMIT_MS 1000
 #define ASK_US (3000 * HA_US_PER_MS)	/* between two questions to the leader */
 #define BEHIND_US (2000 * HA_US_PER_MS) /* then the own table is too old */
@@ -80,12 +82,14 @@ is_behind(const HaStatus *status, const HaSummary *leader, HaUs now_us)
 	static HaLsn wanted = 0;
 	static HaUs wanted_us = 0;
 
+	if (wanted == 0) /* a server that has been away is behind until it has shown otherwise */
+		wanted = leader->position.lsn;
 	if (status->pg.replay_lsn >= Min(wanted, leader->position.lsn))
 	{
 		wanted = leader->position.lsn;
 		wanted_us = now_us;
 	}
-	return now_us - wanted_us > BEHIND_US;
+	return wanted_us == 0 || now_us - wanted_us > BEHIND_US;
 }
 
 /* The last lines that the leader has given; NULL = the own table is as good, or there are none. */
@@ -132,6 +136,10 @@ ha_silences_publish(const HaStatus *status)
 		status->pg.replay_lsn < status->position.lsn;
 	int64 known_us = old ? ha_clock_wall_us() : PG_INT64_MAX;
 
+	/* Just after its start it may learn of old events before it has heard who leads. */
+	if (RecoveryInProgress() && ha_status_summary(status, status->leader) == NULL &&
+		!TimestampDifferenceExceeds(MyStartTimestamp, GetCurrentTimestamp(), START_MS))
+		return;
 	for (; rest != NULL && all->count < HA_OUTBOX_SILENCES_MAX; all->count++)
 	{
 		char *field[5];

@@ -56,6 +56,11 @@ for (['SELECT FROM t FOR UPDATE', 'f'], ['LOCK t', 'f'], ["UPDATE t SET n = n", 
 				", NULL, 'idle in transaction', NULL, '1 h')"), $_->[1], 'ended after ' . substr($_->[0], 0, 30));
 	$guard->do('ROLLBACK');
 }
+my @leaks = map { $server->session('n1') } 1 .. 3;
+$_->do('BEGIN; INSERT INTO line VALUES (1)') for @leaks;
+my $rule = sql("SELECT query FROM haops.alert_rule WHERE name = 'idle_in_transaction'");
+is(sql("SELECT count(*) FROM ($rule) r"), 1, 'of a pool that leaks, the locks of only one session are read');
+$_->close for @leaks;
 sql('CREATE TABLE p (tenant int, id int, PRIMARY KEY (tenant, id));
 	CREATE TABLE ch (id int PRIMARY KEY, tenant int, FOREIGN KEY (tenant, id) REFERENCES p)');
 is(sql('SELECT count(*) FROM haops.unindexed_foreign_keys WHERE "table" = \'ch\''), 0, 'no second index is advised');

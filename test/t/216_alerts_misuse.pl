@@ -60,4 +60,11 @@ is($story->sql("SELECT count(*) FROM haops.alert_rule WHERE owner = 'alice'"), 0
 	'no rule leaves with who has made it');
 $story->sql("UPDATE haops.alert_rule SET every = '1 s', owner = 'app' WHERE name = 'rule_not_evaluated'");
 ok($story->until_taken('feishu:ops', qr/critical: .*can't evaluate alert rules/), 'the rule that watches is watched');
+
+$story->sql($_) for 'CREATE PUBLICATION later FOR ALL TABLES', 'DELETE FROM haops_internal.backup_server';
+pass('a publication of all tables leaves ours writable');
+$story->receiver->control({ channel => 'webhook', what => 'answer', status => 200, body => '"template: :3: failed"' });
+$story->channel(relay => [ 'webhook', 'severity = none' ]);
+$story->until_sql("SELECT count(*) FROM haops.alert_channel WHERE name = 'relay'", 'it is read');
+like($story->sql("SELECT * FROM haops.test_alert('relay')"), qr/^f\|.*template/, "a relay's own error is a failure");
 done_testing();

@@ -17,6 +17,17 @@ $cluster->start('n3');
 $story->until_taken('feishu:ops', qr/n3 is back/);
 $story->sql("SELECT haops.unsilence($but)");
 
+my $work = $story->sql(q{SELECT haops.silence('1 h', 'work', '{"node": "n3"}')});
+$story->channel(hook => 'webhook');
+$cluster->pass_time(6);
+$cluster->kill_postmaster('n3');
+$cluster->pass_time(40) for 1 .. 2;    # then a member sends what the leader has not
+$cluster->start('n3');
+$cluster->pass_time(10);
+is(scalar $story->receiver->taken('webhook:hook', qr/is down/), 0, 'a member that returns does not call itself down');
+$story->drop_channel('hook');
+$story->sql("SELECT haops.unsilence($work)");
+
 my $old = $story->sql("SELECT haops.silence('1 h', 'ended early')");
 $cluster->until_true(sub { $cluster->sql_or_error('n3', 'SELECT count(*) FROM haops.silences WHERE id = ' . $old) },
 	'n3 has it');
