@@ -42,7 +42,7 @@ SERVER = acknowledge admission alert_book alert_claim alert_eval alert_finding a
 	event_spool extent facts fence fitness gate guard guc guc_monitor guc_sender holders hooks horizon identity init \
 	copy faults ledger_record logins logins_look restart trial_start \
 	lagring limit listing monitor_ask monitor_collect monitor_job monitor_query notifier orders preflight promotion \
-	publisher ranges reach receiver refusal replay requests retry samples \
+	publisher ranges reach receiver refusal replay requests retry rewindable samples \
 	entry seen_logins sender sender_channels sender_send \
 	sessions shmem shown slot_record slot_replay slots source standby stops tablespace tail timelines turns views \
 	volumes watchdog web web_board words worker_alerts worker_ha worker_login worker_maintenance worker_monitor \

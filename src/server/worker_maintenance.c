@@ -40,6 +40,7 @@
 #include "server/promotion.h"
 #include "server/replay.h"
 #include "server/requests.h"
+#include "server/rewindable.h"
 #include "server/sessions.h"
 #include "server/shmem.h"
 #include "server/slot_record.h"
@@ -143,6 +144,7 @@ look_at_checkpoints(void)
 		pg_atomic_write_u32(&ha_shmem->checkpoint_tli, control->checkPointCopy.ThisTimeLineID);
 		pg_atomic_write_u32(&ha_shmem->demands_unmet, ha_demands_unmet(control));
 		ha_horizon_look(control);
+		ha_rewindable_look(control);
 		ha_standby_look(control);
 	}
 	if (waiting && whole && !RecoveryInProgress() &&
@@ -292,15 +294,24 @@ look_at_pause(void)
 /* ---- The process ---- */
 
 /* Not before the startup process has read the slots that there are, which it has done when recovery is consistent. */
+static const HaStatus *
+status_for_slots(void)
+{
+	static HaStatus status;
+	bool read = pg_atomic_read_u32(&ha_shmem->consistent) != 0 || HotStandbyActive() || !RecoveryInProgress();
+
+	return read && ha_shmem_status(&status) ? &status : NULL;
+}
+
 static void
 look_at_slots(void)
 {
-	static HaStatus status;
+	const HaStatus *status = status_for_slots();
 
-	if ((pg_atomic_read_u32(&ha_shmem->consistent) != 0 || HotStandbyActive() || !RecoveryInProgress()) &&
-		ha_shmem_status(&status))
+	if (status != NULL)
 	{
-		ha_slots_keep(&status);
+		ha_slots_keep(status);
+		ha_rewindable_keep(status, false);
 		ha_slot_record_look();
 		if (RecoveryInProgress())
 			ha_slot_replay_look();
@@ -343,6 +354,7 @@ tell_lines(const char *name, uint32_t kind, HaSeverity severity)
 void
 ha_worker_maintenance_main(Datum arg)
 {
+	const HaStatus *status;
 	MemoryContext turn;
 
 	pqsignal(SIGHUP, SignalHandlerForConfigReload);
@@ -397,6 +409,8 @@ ha_worker_maintenance_main(Datum arg)
 	}
 	ha_shmem_log_drain();
 	ha_extent_raise_watermark();
+	if ((status = status_for_slots()) != NULL)
+		ha_rewindable_keep(status, true);
 	if (!RecoveryInProgress())
 		ha_slot_record_look();
 	proc_exit(1); /* 0 would mean: never start again */

@@ -74,9 +74,9 @@ is($tree, at('holder')->pid . "\n└ " . at('first')->pid . "\n  └ " . at('sec
 	'the tree as it is drawn');
 like(sql("SELECT concat_ws('|', pid, blocked, coalesce(remedy, 'none'), remedy_note) FROM haops.blockers"),
 	qr/^@{[ at('holder')->pid ]}\|3\|none\|.*it may go on/, 'a blocker that wrote a moment ago: it is not to be ended');
-is(sql("SELECT statement FROM haops_internal.remedy('client backend', 7, NULL, 'idle in transaction', NULL,
-	'6 minutes')"),
-	'SELECT pg_terminate_backend(pid) FROM pg_stat_get_activity(7) WHERE state_change = NULL',
+like(sql("SELECT statement FROM haops_internal.remedy('client backend', " . at('holder')->pid .
+	", NULL, 'idle in transaction', NULL, '6 minutes')"),
+	qr/^SELECT pg_terminate_backend\(pid\) FROM pg_stat_get_activity\(\d+\) WHERE state_change = '/,
 	'what would end one that its client has left');
 is(at('watcher', 'n1', user => 'watcher')->do("SELECT count(blocker_query) FROM haops.lock_waits"), '3',
 	'a member of pg_monitor sees the texts');

@@ -1,0 +1,47 @@
+# E47: a checkpoint behind the fork does not remove the WAL that the rewind reads: not the one with which a deposed
+# leader stops, nor one that it makes while it is cut off.
+use strict;
+use warnings;
+use Test::More;
+use HaOps;
+
+my $cluster = HaOps->new(nodes => 2, witnesses => 1, options => "pg_haops.auto_clone = off\nautovacuum = off");
+my $old = $cluster->until_writable;
+
+$cluster->sql($old, 'CREATE TABLE t (i int)');
+for my $name ($cluster->names)
+{
+	$cluster->sql($name, $_) for 'ALTER SYSTEM SET wal_keep_size = 0', 'SELECT pg_reload_conf()';
+}
+for my $cut_off (0, 1)
+{
+	my ($new) = $cluster->others($old);
+
+	$cluster->until_streaming($new, $old);
+	$cluster->sql($old, 'CHECKPOINT');
+	$cluster->sql($old, 'INSERT INTO t VALUES (1); SELECT pg_switch_wal()') for 1 .. 4;
+	$cluster->sql($old, 'INSERT INTO t VALUES (1)');
+	$cluster->until_true(sub { $cluster->sql($new, 'SELECT count(*) FROM t') == 5 + 5 * $cut_off }, 'replayed');
+	my $from = length $cluster->log_of($old);
+	my @stopped = (split(/\n/, $cluster->sql($old, 'SELECT pid FROM pg_stat_replication')), $cluster->ha_worker($old));
+	my $writer = $cluster->session($old);
+
+	kill 'STOP', $stopped[0];
+	$writer->do('BEGIN; INSERT INTO t SELECT generate_series(1, 10000)');
+	kill 'STOP', @stopped;
+	$cluster->until_writable(undef, $new);
+	if ($cut_off)
+	{
+		$cluster->pass_time(4);
+		$cluster->sql($old, 'CHECKPOINT') for 1, 2;
+	}
+	kill 'CONT', @stopped;
+	$cluster->until_true(sub { substr($cluster->log_of($old), $from) =~ /it is kept in lost|needs a clone/ }, 'tried');
+	unlike(substr($cluster->log_of($old), $from), qr/needs a clone/,
+		$cut_off ? 'rewound after checkpoints without a lease' : 'rewound after its shutdown checkpoint') or last;
+	$cluster->until_streaming($old, $new);
+	$old = $new;
+}
+is($cluster->sql($old, 'SELECT count(*) FROM t'), 10, 'what was committed is there');
+
+done_testing();
