@@ -156,6 +156,10 @@ LANGUAGE plpgsql VOLATILE STRICT PARALLEL UNSAFE
 SET search_path = pg_catalog, pg_temp
 AS $$
 BEGIN
+	IF pg_is_in_recovery() THEN
+		RAISE EXCEPTION 'this server is a standby' USING ERRCODE = 'read_only_sql_transaction',
+			HINT = 'End the silence on the leader.';
+	END IF;
 	UPDATE haops.alert_silence s SET ended_at = clock_timestamp()
 	WHERE s.id = number AND s.ended_at IS NULL AND (s.ends_at > clock_timestamp() OR s.every IS NOT NULL);
 	RETURN FOUND;

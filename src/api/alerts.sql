@@ -66,7 +66,7 @@ COMMENT ON COLUMN haops.alert_rule.summary_zh IS 'in Chinese; NULL: summary';
 COMMENT ON COLUMN haops.alert_rule.description_zh IS 'in Chinese; NULL: description';
 COMMENT ON COLUMN haops.alert_rule.labels IS 'additional labels of all its alerts, name: value';
 COMMENT ON COLUMN haops.alert_rule.channels IS
-'channels that are notified; NULL, or none of them exists: all channels that take its severity';
+'channels that are notified; {}: none; NULL, or none of those named exists: all channels that take its severity';
 COMMENT ON COLUMN haops.alert_rule.evaluate_on IS
 'leader, standbys or every node; alerts of the last two have the label node';
 COMMENT ON COLUMN haops.alert_rule.expect_rows IS
@@ -114,6 +114,9 @@ AS $$
 	UNION ALL
 	SELECT format('inhibited_by names "%s", which is no rule yet', other) FROM unnest(r.inhibited_by) other
 	WHERE NOT EXISTS (SELECT FROM haops.alert_rule WHERE name = other)
+	UNION ALL
+	SELECT 'with channels = ''{}'' this rule notifies nobody; NULL is for all' WHERE r.channels = '{}'
+		AND NOT r.is_default
 	UNION ALL
 	SELECT 'end_threshold lies beyond threshold, and does nothing'
 	WHERE CASE left(r.comparison, 1) WHEN '>' THEN r.end_threshold > r.threshold ELSE r.end_threshold < r.threshold END

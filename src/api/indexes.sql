@@ -238,6 +238,31 @@ SET search_path = pg_catalog, pg_temp
 AS $$ SELECT CASE WHEN t.reltuples >= 0 THEN t.reltuples::bigint ELSE nullif(pg_stat_get_live_tuples(t.oid), 0) END $$;
 COMMENT ON FUNCTION haops_internal.rows_estimated(pg_catalog.pg_class) IS 'by ANALYZE, or else by the counters';
 
+-- An entry has 12 bytes besides its key, up to 7 more for alignment, and 85 % of the file hold them. Where the rows or
+-- the width of a column are not known, the index is taken to be as large as the table.
+CREATE FUNCTION haops_internal.index_bytes_to_come(of_table oid, columns name[]) RETURNS numeric
+LANGUAGE sql VOLATILE STRICT PARALLEL RESTRICTED
+SET search_path = pg_catalog, pg_temp
+AS $$
+	WITH RECURSIVE tree (oid) AS (
+		SELECT of_table UNION ALL
+		SELECT c.oid FROM tree t JOIN pg_inherits h ON h.inhparent = t.oid
+		JOIN pg_class c ON c.oid = h.inhrelid AND c.relispartition)
+	SELECT coalesce(round(sum(haops_internal.index_bytes(c.oid) * coalesce(CASE WHEN c.reltuples > 0
+		THEN (19 + k.width) / 0.85 * c.reltuples::numeric / nullif(c.relpages, 0) / current_setting('block_size')::int
+		END, 1))), 0)
+	FROM tree t JOIN pg_class c ON c.oid = t.oid AND c.relkind IN ('r', 'm')
+	JOIN pg_namespace n ON n.oid = c.relnamespace
+	CROSS JOIN LATERAL (
+		SELECT CASE WHEN count(w.bytes) = cardinality(columns) THEN sum(w.bytes) END
+		FROM pg_attribute a, LATERAL (SELECT CASE WHEN a.attlen > 0 THEN a.attlen ELSE (SELECT max(s.avg_width)
+			FROM pg_stats s WHERE (s.schemaname, s.tablename, s.attname) = (n.nspname, c.relname, a.attname)) END)
+			AS w (bytes)
+		WHERE a.attrelid = c.oid AND a.attname = ANY (columns)) AS k (width)
+$$;
+COMMENT ON FUNCTION haops_internal.index_bytes_to_come(oid, name[]) IS
+'how large an index of these columns would be, rather too much than too little';
+
 -- With a name, a statement that is pasted twice builds one index, and can be taken back.
 CREATE FUNCTION haops_internal.index_name(namespace oid, of_table name, columns text) RETURNS text
 LANGUAGE sql STABLE STRICT PARALLEL SAFE
@@ -374,6 +399,7 @@ NULL: it would drop indexes that partitions have today, too';
 GRANT SELECT ON haops.invalid_indexes, haops.unindexed_foreign_keys TO pg_monitor, haops_operator;
 GRANT EXECUTE ON FUNCTION haops_internal.index_bytes(oid), haops_internal.index_create_statement(oid),
 	haops_internal.rows_estimated(pg_catalog.pg_class), haops_internal.index_name(oid, name, text),
+	haops_internal.index_bytes_to_come(oid, name[]),
 	haops_internal.index_serves_key(pg_catalog.pg_index, smallint[], oid[], boolean) TO pg_monitor, haops_operator;
 GRANT SELECT ON haops.redundant_indexes TO pg_monitor, haops_operator;
 GRANT EXECUTE ON FUNCTION haops_internal.find_redundant_indexes() TO pg_monitor, haops_operator;

@@ -299,7 +299,10 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 				'(empty)'), v.key), ', ' ORDER BY v.key)
 			FROM jsonb_each_text("values") AS v) || coalesce(', in ' || unit, '') AS finding,
 		NULL AS fix, NULL AS undo, 1 AS weight
-	FROM haops.settings_drift $q$),
+	FROM haops.settings_drift
+	UNION ALL
+	SELECT 'not checked', NULL, why, NULL, NULL, 0 FROM haops_internal.settings_not_compared
+		WHERE NOT pg_is_in_recovery() $q$),
 (610, 'unsafe_settings', NULL, 'This setting turns off a protection of the server.', $q$
 	SELECT u.severity, s.name AS object, format('%s is %s: %s; %s', s.name, s.reset_val, u.because,
 			CASE WHEN f.in_file THEN 'a change needs a reload' ELSE 'its source: ' || s.source END)

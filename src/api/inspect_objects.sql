@@ -39,7 +39,10 @@ AS $checks$ VALUES
 				AND NOT indisready AND NOT EXISTS (SELECT FROM pg_attribute WHERE attrelid = indexrelid AND attlen < 0))
 			THEN repair_statement END AS fix, -- the others may fail again on the same rows, or were to be dropped
 		NULL AS undo, bytes AS weight
-	FROM haops.invalid_indexes CROSS JOIN LATERAL haops_internal.lack_of_space(bytes) AS l (lack)
+	FROM haops.invalid_indexes CROSS JOIN LATERAL haops_internal.lack_of_space(greatest(bytes, (
+		SELECT haops_internal.index_bytes_to_come(i.indrelid, ARRAY(SELECT coalesce(a.attname, '')
+			FROM unnest(i.indkey) k LEFT JOIN pg_attribute a ON a.attrelid = i.indrelid AND a.attnum = k))
+		FROM pg_index i WHERE i.indexrelid = index_relation AND state = 'failed'))) AS l (lack)
 	WHERE state <> 'building' $q$),
 (502, 'redundant_indexes', NULL, 'A redundant index slows down writes, and another index does its work.', $q$
 	SELECT 'info' AS severity, format('%I.%I', schema, index) AS object,
@@ -81,7 +84,9 @@ AS $checks$ VALUES
 			AND NOT EXISTS (SELECT FROM k AS wider WHERE (wider.schema, wider."table") = (k.schema, k."table")
 				AND wider.create_statement <> k.create_statement
 				AND wider.columns[:cardinality(k.columns)] = k.columns) AS offered
-		FROM k, haops_internal.lack_of_space(40 * cardinality(columns) * rows_estimated) AS l (lack)) AS f $q$),
+		FROM k, haops_internal.lack_of_space(haops_internal.index_bytes_to_come((
+			SELECT c.oid FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
+			WHERE (n.nspname, c.relname) = (k.schema, k."table")), columns)) AS l (lack)) AS f $q$),
 (510, 'constraints_not_valid', NULL, 'Older rows may violate the constraint, and the planner does not use it.', $q$
 	SELECT 'info' AS severity, format('%I.%I', n.nspname, t.relname) AS object,
 		format('constraint %I was never validated%s', c.conname, CASE WHEN NOT k.plain

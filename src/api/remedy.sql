@@ -45,6 +45,13 @@ AS $$
 		(CASE WHEN idle >= '5 minutes' THEN EXISTS (SELECT FROM pg_stat_get_activity($2::integer) a
 			WHERE a.query ~* 'skip[[:space:]]+locked') END, NULL,
 			'it has taken a job from a queue, and may be at work on it: ask whose it is'),
+		-- What it has locked in another database can't be looked up from here: a key, a sequence, a temporary table?
+		(CASE WHEN kind = 'client backend' AND idle >= '5 minutes' THEN (
+			SELECT a.backend_xmin IS NOT NULL OR EXISTS (SELECT FROM pg_lock_status() l
+				WHERE l.pid = $2 AND l.mode = 'RowShareLock')
+			FROM pg_stat_get_activity($2::integer) a
+			WHERE a.datid <> (SELECT oid FROM pg_database WHERE datname = current_database())) END, NULL,
+			'it may keep a snapshot or locked rows on purpose: ask whose it is, or look again in its database'),
 		-- Its locks say more than its last statement, which may be cut. A foreign key locks rows, too.
 		(CASE WHEN idle >= '5 minutes' THEN (WITH held AS MATERIALIZED (
 				SELECT l.relation, l.mode FROM pg_lock_status() l WHERE l.pid = $2 AND l.locktype = 'relation')

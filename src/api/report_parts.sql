@@ -81,7 +81,8 @@ AS $sections$ VALUES
 			regexp_replace(e.plan, '("[^"]*")|''(?:[^'']|'''')*''', chr(92) || '1' || chr(1), 'g'),
 			'"' || chr(1), '"'), chr(1), '''...'''), e.note), 4000) AS plan
 	FROM (SELECT * FROM haops.slow_statements WHERE "user" !~ '^haops_' AND database = current_database()
-			AND query ~* '^\s*(select|with|update|delete|merge)' ORDER BY total_ms DESC LIMIT 5) s,
+			AND query ~* '^\s*(select|with|update|delete|merge)' ORDER BY total_ms
+			* CASE WHEN "user" IN (SELECT rolname FROM pg_roles WHERE rolsuper) THEN 1e-9 ELSE 1 END DESC LIMIT 5) s,
 		LATERAL (SELECT * FROM haops.explain(s.queryid) ORDER BY plan IS NULL LIMIT 1) e
 	ORDER BY s.total_ms DESC $q$),
 (110, 'Disks', '磁盘', true, $q$
@@ -158,6 +159,8 @@ BEGIN
 		BEGIN
 			IF section.number = ANY (kept) AND home <> current_database() THEN
 				RAISE EXCEPTION 'it is kept in the database %', home;
+			ELSIF section.query ~ 'settings_drift' AND EXISTS (TABLE haops_internal.settings_not_compared) THEN
+				RAISE EXCEPTION '%', (TABLE haops_internal.settings_not_compared);
 			ELSIF section.query ~ 'slow_statements' AND NOT EXISTS (
 				SELECT FROM pg_extension WHERE extname = 'pg_stat_statements') THEN
 				RAISE EXCEPTION 'this database lacks the extension pg_stat_statements';

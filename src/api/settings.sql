@@ -63,6 +63,15 @@ $$;
 COMMENT ON FUNCTION haops_internal.settings_take() IS
 'stores the settings of this server; the monitor then asks the other members';
 
+CREATE VIEW haops_internal.settings_not_compared AS
+	SELECT text 'the settings of the members have not been compared in the last hour: pg_haops config diff does it now'
+		AS why
+	WHERE (SELECT pg_catalog.count(*) FROM haops_internal.data_members()) > 1 AND NOT EXISTS (
+		SELECT FROM haops_internal.member_settings WHERE taken_at > pg_catalog.now() - interval '1 h');
+COMMENT ON VIEW haops_internal.settings_not_compared IS 'has a row when an empty haops.settings_drift means nothing';
+COMMENT ON COLUMN haops_internal.settings_not_compared.why IS 'the reason, and what to do';
+GRANT SELECT ON haops_internal.settings_not_compared TO pg_monitor, haops_operator;
+
 CREATE VIEW haops.settings_drift WITH (security_barrier) AS
 	WITH heard AS (		-- what a silent member has said is old
 		SELECT * FROM haops_internal.member_settings m WHERE m.fault IS NULL),

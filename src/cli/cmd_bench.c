@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "cli/command.h"
@@ -137,6 +138,21 @@ compare(const json_t *baseline, const json_t *result)
 	add_differing(names, json_object_get(result, "settings"), json_object_get(baseline, "settings"));
 	return json_pack("{ss sf sf sf sf so}", "verdict", verdicts[found.verdict], "percent", found.mean, "low_percent",
 					 found.low, "high_percent", found.high, "noise_percent", found.noise, "settings_differ", names);
+}
+
+static bool
+holds_something_else(const char *path)
+{
+	struct stat file;
+	json_t *old;
+	bool other;
+
+	if (stat(path, &file) != 0 || !S_ISREG(file.st_mode) || file.st_size == 0)
+		return false;
+	old = json_load_file(path, 0, NULL);
+	other = json_object_get(old, "ladder") == NULL;
+	json_decref(old);
+	return other;
 }
 
 /* ---- For people ---- */
@@ -343,6 +359,8 @@ ha_cmd_bench(int argc, char **argv)
 		return ha_command_misuse(&command, "\"%s\" can't be written: %s", given.output, strerror(errno));
 	if (given.output != NULL && ha_files_is_directory(given.output))
 		return ha_command_misuse(&command, "\"%s\" is a directory", given.output);
+	if (given.output != NULL && holds_something_else(given.output))
+		return ha_command_misuse(&command, "\"%s\" is no result of pg_haops bench: name another file", given.output);
 	setenv("PGDATABASE", "postgres", 0);
 	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
 	{

@@ -337,7 +337,8 @@ ha_channel_read(const char *directory, const char *name, HaChannel *channel, HaF
 	snprintf(path, sizeof(path), "%s/%s.conf", directory, name);
 	wrong = ha_secret_read_bytes(path, text, sizeof(text), &length);
 	if (wrong != NULL && access(path, F_OK) != 0 && errno == ENOENT)
-		return ha_fault(fault, NULL, "%s.conf is not there; a name has up to 31 of a-z 0-9 _ -", name);
+		return ha_fault(fault, NULL, "no file is named %s.conf; rename one whose name is not up to 31 of a-z 0-9 _ -",
+						name);
 	if (wrong == HA_SECRET_FAILED)
 		return ha_fault(fault, NULL, "%s.conf: %s: %s", name, wrong, strerror(errno));
 	if (wrong != NULL)
@@ -381,8 +382,14 @@ name_of(const char *file, char name[HA_CHANNEL_NAME_SIZE])
 	if (length < 6 || file[0] == '.' || strcmp(file + length - 5, ".conf") != 0)
 		return false;
 	snprintf(name, HA_CHANNEL_NAME_SIZE, "%.*s", (int) length - 5, file);
+	if (is_name(name))
+		return true;
+	snprintf(name, HA_CHANNEL_NAME_SIZE, "_%.*s", (int) length - 5, file); /* not that of another file */
 	for (char *c = name; *c != '\0'; c++)
+	{
+		*c = *c >= 'A' && *c <= 'Z' ? (char) (*c - 'A' + 'a') : *c;
 		*c = strchr("abcdefghijklmnopqrstuvwxyz0123456789_-", *c) != NULL ? *c : '_';
+	}
 	return true;
 }
 
@@ -392,6 +399,7 @@ ha_channel_list(const char *directory, char names[HA_CHANNELS_MAX][HA_CHANNEL_NA
 	DIR *dir = opendir(directory);
 	struct dirent *entry;
 	int count = 0;
+	int files = 0;
 
 	if (dir == NULL && errno == ENOENT)
 		return 0;
@@ -404,9 +412,14 @@ ha_channel_list(const char *directory, char names[HA_CHANNELS_MAX][HA_CHANNEL_NA
 	{
 		char name[HA_CHANNEL_NAME_SIZE];
 
-		if (name_of(entry->d_name, name))
-			count = insert_name(names, count, name);
+		if (!name_of(entry->d_name, name))
+			continue;
+		count = insert_name(names, count, name);
+		files++;
 	}
 	closedir(dir);
+	if (files > count && count == HA_CHANNELS_MAX)
+		ha_fault(fault, NULL, "a node has at most %d channels: those after %s in the alphabet get nothing", count,
+				 names[count - 1]);
 	return count;
 }

@@ -73,7 +73,7 @@ extern void ha_channel_wipe(HaChannel *channel);
 
 /*
  * The names of the channels in a directory, sorted, at most the first HA_CHANNELS_MAX. Other files are ignored. 0 when
- * there is no directory, -1 when it can't be read (fault).
+ * there is no directory, -1 when it can't be read (fault). The fault also says when some are left out.
  */
 extern int ha_channel_list(const char *directory, char names[HA_CHANNELS_MAX][HA_CHANNEL_NAME_SIZE], HaFault *fault);
 

@@ -198,6 +198,15 @@ follows_outage(HaEventLog log, const HaClusterEvent *opening)
 	return false;
 }
 
+/* It is all that is left to tell of a time without writes, whose critical beginning the channel has missed. */
+static bool
+tells_missed_outage(HaEventLog log, const HaClusterEvent *event)
+{
+	if (event->kind == HA_CLUSTER_EVENT_FAILOVER)
+		return event->ended_count == 0 && follows_outage(log, event);
+	return event->over && (event->kind == HA_CLUSTER_EVENT_FIRST_LEADER || event->kind == HA_CLUSTER_EVENT_UNFENCED);
+}
+
 /* Do commits wait for this member now? A leader that is being promoted has no standbys yet, whoever answers. */
 static bool
 is_missed(const HaStatus *status, HaId member)
@@ -317,6 +326,9 @@ is_wanted(const HaOutbox *outbox, HaEventLog log, const HaClusterEvent *event, H
 		return false;
 	if (event->kind == HA_CLUSTER_EVENT_DOWN && event->record->member == status->id) /* it has just come back */
 		return false;
+	/* "Running without it" would be untrue. */
+	if (event->kind == HA_CLUSTER_EVENT_DOWN && !ha_role_leads(status->role) && !is_led(status))
+		return false;
 	if (event->kind == HA_CLUSTER_EVENT_DISCARDED && was_synchronous(log, status, event->record))
 		return false;
 	/* It has come back and gone again, and the channel has heard of neither. */
@@ -327,7 +339,8 @@ is_wanted(const HaOutbox *outbox, HaEventLog log, const HaClusterEvent *event, H
 	if ((status->has_config && event->name[0] == '\0') || has_left_since(log, event) ||
 		(event->record->key.wall_us < outbox->since_us && !is_present(event, status)))
 		return false;
-	return !below(event, least) && !is_silenced(outbox->silences, event, status, wall_us) &&
+	return (!below(event, least) || (least == HA_SEVERITY_CRITICAL && tells_missed_outage(log, event))) &&
+		!is_silenced(outbox->silences, event, status, wall_us) &&
 		!may_be_silenced(outbox->silences, event, status, wall_us);
 }
 

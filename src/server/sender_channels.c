@@ -17,7 +17,8 @@ HaSenderChannel ha_sender_channel[HA_CHANNELS_MAX];
 
 static uint64_t seed_of_channels;
 static HaUs looked_us = 0;
-static uint64 list_number = 0; /* of the request for the list of channels; 0 = it was answered */
+static uint64 list_number = 0;				   /* of the request for the list of channels; 0 = it was answered */
+static char left_out[HA_OUTGOING_ANSWER_SIZE]; /* says that there are too many channels; empty: there are not */
 
 /* ---- One channel ---- */
 
@@ -149,6 +150,9 @@ is_readable(const HaNotifierAnswer *answer)
 				(errmsg("pg_haops: the notification channels can't be read: %s", answer->reason),
 				 errhint("See pg_haops.channel_directory.")));
 	told = !readable;
+	if (readable && answer->reason[0] != '\0' && left_out[0] == '\0')
+		ereport(WARNING, errmsg("pg_haops: %s", answer->reason));
+	strlcpy(left_out, readable ? answer->reason : "", sizeof(left_out));
 	return readable;
 }
 
@@ -208,7 +212,9 @@ ha_sender_channels_publish(HaNow now)
 			 ha_queue_gave_up(&channel->queue, (HaUs) channel->fallback_after_s * 1000 * HA_US_PER_MS, now.mono_us));
 		channel->view.not_before_us = ha_queue_next_us(&channel->queue) + now.boot_us - now.mono_us;
 		views.channel[views.count] = channel->view;
-		if (channel->view.usable && channel->view.failures == 0 && lacks_fallback(channel))
+		if (channel->view.usable && channel->view.failures == 0 && left_out[0] != '\0')
+			strlcpy(views.channel[views.count].answer, left_out, sizeof(channel->view.answer));
+		else if (channel->view.usable && channel->view.failures == 0 && lacks_fallback(channel))
 			snprintf(views.channel[views.count].answer, sizeof(channel->view.answer),
 					 "its fallback %s is no channel of this node", channel->view.fallback);
 		views.count++;

@@ -112,6 +112,22 @@ is(sql("BEGIN; CREATE OR REPLACE FUNCTION haops_internal.lack_of_space(bytes num
 		FROM haops.inspect() WHERE \"check\" = 'collation_versions'; ROLLBACK"), '1|0|t',
 	'RM4 ... without it there is no fix');
 
+# The size of an index that is not there yet: never less than it turns out to be, and by the width of its key.
+sql("CREATE TABLE wide WITH (autovacuum_enabled = off) AS
+	SELECT i, md5(i::text) || md5(i || 'x') AS sha, repeat('x', 200) AS rest FROM generate_series(1, 30000) i");
+is(sql("SELECT haops_internal.index_bytes_to_come('wide'::regclass, '{sha}') = pg_relation_size('wide')"), 't',
+	'RM4 without statistics an index counts as much as its table');
+sql('ANALYZE wide; CREATE INDEX wide_i ON wide (i); CREATE INDEX wide_sha ON wide (sha)');
+is(sql("SELECT haops_internal.index_bytes_to_come('wide'::regclass, '{$_}') / pg_relation_size('wide_$_')
+	BETWEEN 0.99 AND 1.3"), 't', "RM4 ... with them as much as it will take ($_)") for 'i', 'sha';
+sql("DROP INDEX wide_i, wide_sha; CREATE INDEX failed ON wide (i) WHERE false; UPDATE pg_index SET indpred = NULL,
+	indisvalid = false, indisready = false WHERE indexrelid = 'failed'::regclass");
+is(sql("BEGIN; CREATE OR REPLACE FUNCTION haops_internal.lack_of_space(bytes numeric) RETURNS text LANGUAGE sql
+		AS \$\$ SELECT 'full' WHERE bytes > 100000 \$\$; SELECT concat_ws('|', count(*), count(fix))
+		FROM haops.inspect() WHERE object = 'public.failed'; ROLLBACK"), '1|0',
+	'RM4 ... also when it has failed before it wrote anything');
+sql('DROP TABLE wide');
+
 # ---- RM5: an index that can't be built CONCURRENTLY ----
 
 sql('CREATE TABLE parts (i int REFERENCES t) PARTITION BY LIST (i); CREATE TABLE part PARTITION OF parts DEFAULT;

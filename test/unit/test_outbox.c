@@ -289,6 +289,30 @@ test_who_heard_of_no_leader_hears_of_the_next(void **state)
 	assert_int_equal(event.kind, HA_CLUSTER_EVENT_FAILOVER);
 }
 
+/* Its receiver failed while nobody led. It makes no difference whether the old leader or another one leads then. */
+static void
+test_critical_channel_hears_of_a_missed_outage(void **state)
+{
+	HaClusterEvent event;
+	HaUs wait_us;
+
+	(void) state;
+	lead();
+	log.count = 2;
+	record[1] = record[0];
+	record[1].term = 9;
+	for (HaId old = 2; old <= 3; old++)
+	{
+		record[0] = (HaEventRecord){.key = {1, 1, 7, HAPPENED_US - SECOND_US}, .term = 8, .member = old};
+		record[0].kind = HA_NOTE_LEADER_LOST;
+		assert_false(ha_outbox_next(&outbox, log, HA_SEVERITY_CRITICAL, &status, HAPPENED_US, &event, &wait_us));
+		record[0].key.wall_us = HAPPENED_US - 22 * SECOND_US;
+		assert_true(ha_outbox_next(&outbox, log, HA_SEVERITY_CRITICAL, &status, HAPPENED_US, &event, &wait_us));
+		assert_int_equal(event.kind, old == 2 ? HA_CLUSTER_EVENT_FIRST_LEADER : HA_CLUSTER_EVENT_FAILOVER);
+		assert_false(ha_outbox_next(&outbox, log, HA_SEVERITY_CRITICAL + 1, &status, HAPPENED_US, &event, &wait_us));
+	}
+}
+
 int
 main(void)
 {
@@ -306,6 +330,7 @@ main(void)
 		cmocka_unit_test_setup(test_each_channel_has_its_own_marks, start),
 		cmocka_unit_test_setup(test_down_is_critical_while_it_is_missed, start),
 		cmocka_unit_test_setup(test_least_severity, start),
+		cmocka_unit_test_setup(test_critical_channel_hears_of_a_missed_outage, start),
 		cmocka_unit_test_setup(test_who_heard_of_no_leader_hears_of_the_next, start),
 	};
 
