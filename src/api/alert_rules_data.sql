@@ -10,9 +10,10 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 		(c."limit" - c.used) || ' left' END AS rest, CASE WHEN c.used >= c."limit" THEN '新连接被拒绝' ELSE '剩余 ' ||
 		(c."limit" - c.used) END AS rest_zh FROM haops.connections c WHERE c.scope = 'server'$$,
 	'{node}: {used} of {limit} connections used, {rest}',
-	'Look at who holds them: idle ones are a pool that is too large, active ones may wait for a lock.',
+	'Look at who holds them: idle ones are a pool that is too large, active ones may wait for a lock, '
+	'and logins for their client or for LDAP.',
 	'{node}：{limit} 个连接已用 {used} 个，{rest_zh}',
-	'请查看是谁占用了连接：空闲的多说明连接池过大，活动的多则可能在等锁。',
+	'请查看是谁占用了连接：空闲的多说明连接池过大，活动的多则可能在等锁，登录中的多则是在等客户端或 LDAP。',
 	'TABLE haops.connections;'),
 (true, 'connection_limit', 'warning', '>', 80, 95, 70, 'percent',
 	'1 min', '2 min', '15 s', 'leader', '{name}', '{}', '{}',

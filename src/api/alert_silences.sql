@@ -77,6 +77,9 @@ BEGIN
 		IF m.key NOT IN ('rule', 'severity', 'node') AND haops_internal.silence_fits(m.value, '') THEN
 			RAISE WARNING '"%" also matches every alert that has no label "%"', m.value, m.key;
 		END IF;
+		IF m.key = 'node' AND m.value ~ '^![^*?]+$' AND m.fit = m.names THEN
+			RAISE WARNING 'this spares no node: none is named "%"', substr(m.value, 2);
+		END IF;
 		CONTINUE WHEN m.fit > 0 OR haops_internal.silence_fits(m.value, '');
 		IF m.key IN ('rule', 'severity', 'node') THEN
 			RAISE WARNING 'this silences nothing: no % is named "%"', m.key, m.value;

@@ -144,7 +144,7 @@ BEGIN
 	END IF;
 	IF TG_OP = 'INSERT' THEN
 		DELETE FROM haops.alert_rule r WHERE r.name = NEW.name AND r.is_default AND r.changed_at IS NULL
-			AND NOT (NEW.is_default AND NEW.changed_at IS NULL);
+			AND restored;
 	END IF;
 	IF NOT may_give THEN
 		NEW.is_default := TG_OP = 'UPDATE' AND OLD.is_default;

@@ -27,6 +27,23 @@ PG_FUNCTION_INFO_V1(ha_api_sequence_value);
 PG_FUNCTION_INFO_V1(ha_api_filesystems);
 PG_FUNCTION_INFO_V1(ha_api_setting_is_own);
 PG_FUNCTION_INFO_V1(ha_api_standby_samples);
+PG_FUNCTION_INFO_V1(ha_api_connections_taken);
+
+/* ---- Connections ---- */
+
+/*
+ * A backend takes one of max_connections PGPROCs before its login, and is in pg_stat_activity only after it
+ * (InitProcess(), 15 to 19). PostgreSQL counts the free ones only up to a number. 150_health.pl watches it.
+ */
+Datum
+ha_api_connections_taken(PG_FUNCTION_ARGS)
+{
+	int free = 0;
+
+	for (int step = 1 << 18; step > 0; step /= 2)
+		free += free + step <= MaxConnections && ha_has_free_procs(free + step) ? step : 0;
+	PG_RETURN_INT32(MaxConnections - free);
+}
 
 /* ---- Sequences ---- */
 

@@ -189,6 +189,12 @@ COMMENT ON COLUMN haops.long_transactions.holds_horizon IS
 'whether the transaction keeps VACUUM from removing dead rows';
 COMMENT ON COLUMN haops.long_transactions.query IS 'current statement, or the last one if the session is idle';
 
+CREATE FUNCTION haops_internal.connections_taken() RETURNS integer
+LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED
+AS 'MODULE_PATHNAME', 'ha_api_connections_taken';
+COMMENT ON FUNCTION haops_internal.connections_taken() IS 'how many of max_connections are taken, by logins too';
+GRANT EXECUTE ON FUNCTION haops_internal.connections_taken() TO pg_monitor, haops_operator;
+
 CREATE VIEW haops.connections AS
 	WITH kept AS (
 		SELECT current_setting('max_connections')::integer AS total,
@@ -197,27 +203,28 @@ CREATE VIEW haops.connections AS
 	-- A member keeps three more for the others (server/admission.c).
 	usable AS (
 		SELECT total - kept - CASE WHEN current_setting('pg_haops.cluster_id', true) <> '' AND total > 4 * (kept + 3)
-			THEN 3 ELSE 0 END AS usable FROM kept),
+			THEN 3 ELSE 0 END AS usable, haops_internal.connections_taken() AS taken FROM kept),
 	client AS MATERIALIZED (
 		SELECT a.datid, a.usesysid, a.state FROM pg_catalog.pg_stat_activity a WHERE a.backend_type = 'client backend')
-	SELECT 'server' AS scope, NULL::text AS name, count(c.*)::integer AS used, u.usable AS "limit",
-		round(100.0 * count(c.*) / nullif(u.usable, 0), 1) AS percent,
+	SELECT 'server' AS scope, NULL::text AS name, u.taken AS used, u.usable AS "limit",
+		round(100.0 * u.taken / nullif(u.usable, 0), 1) AS percent,
 		count(*) FILTER (WHERE c.state = 'active')::integer AS active,
 		count(*) FILTER (WHERE c.state = 'idle')::integer AS idle,
-		count(*) FILTER (WHERE c.state LIKE 'idle in transaction%')::integer AS idle_in_transaction
-	FROM usable u LEFT JOIN client c ON true GROUP BY u.usable
+		count(*) FILTER (WHERE c.state LIKE 'idle in transaction%')::integer AS idle_in_transaction,
+		greatest(u.taken - count(c.*), 0)::integer AS logging_in
+	FROM usable u LEFT JOIN client c ON true GROUP BY u.usable, u.taken
 	UNION ALL
 	SELECT 'database', d.datname, count(c.*)::integer, nullif(d.datconnlimit, -1),
 		round(100.0 * count(c.*) / nullif(nullif(d.datconnlimit, -1), 0), 1),
 		count(*) FILTER (WHERE c.state = 'active')::integer, count(*) FILTER (WHERE c.state = 'idle')::integer,
-		count(*) FILTER (WHERE c.state LIKE 'idle in transaction%')::integer
+		count(*) FILTER (WHERE c.state LIKE 'idle in transaction%')::integer, NULL
 	FROM pg_catalog.pg_database d LEFT JOIN client c ON c.datid = d.oid
 	GROUP BY d.oid, d.datname, d.datconnlimit HAVING count(c.*) > 0 OR d.datconnlimit >= 0
 	UNION ALL
 	SELECT 'role', r.rolname, count(c.*)::integer, nullif(r.rolconnlimit, -1),
 		round(100.0 * count(c.*) / nullif(nullif(r.rolconnlimit, -1), 0), 1),
 		count(*) FILTER (WHERE c.state = 'active')::integer, count(*) FILTER (WHERE c.state = 'idle')::integer,
-		count(*) FILTER (WHERE c.state LIKE 'idle in transaction%')::integer
+		count(*) FILTER (WHERE c.state LIKE 'idle in transaction%')::integer, NULL
 	FROM pg_catalog.pg_roles r LEFT JOIN client c ON c.usesysid = r.oid
 	GROUP BY r.oid, r.rolname, r.rolconnlimit HAVING count(c.*) > 0 OR r.rolconnlimit >= 0;
 COMMENT ON VIEW haops.connections IS
@@ -230,6 +237,8 @@ COMMENT ON COLUMN haops.connections.percent IS 'used as a percentage of the limi
 COMMENT ON COLUMN haops.connections.active IS 'connections that execute a statement; visible to pg_monitor';
 COMMENT ON COLUMN haops.connections.idle IS 'idle connections';
 COMMENT ON COLUMN haops.connections.idle_in_transaction IS 'connections that are idle in a transaction';
+COMMENT ON COLUMN haops.connections.logging_in IS
+'of the server: connections whose login has not ended; they wait for a password, a directory server or a lock';
 
 CREATE VIEW haops.checkpoints AS
 	SELECT c.timed, c.requested, c.done, round(100.0 * c.requested / nullif(c.timed + c.requested, 0), 1)

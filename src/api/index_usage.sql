@@ -119,7 +119,7 @@ BEGIN
 		WHERE i.indexrelid = s.index_relation AND s.whole_table = coalesce(pg_partition_root(i.indrelid), i.indrelid));
 	INSERT INTO haops_internal.index_seen
 	SELECT i.indexrelid, clock_timestamp(), coalesce(pg_partition_root(i.indrelid), i.indrelid) FROM pg_index i
-	WHERE i.indexrelid >= 16384 AND NOT EXISTS (
+	WHERE i.indexrelid >= 16384 AND i.indisvalid AND NOT EXISTS (
 		SELECT FROM haops_internal.index_seen s WHERE s.index_relation = i.indexrelid);
 	EXECUTE haops_internal.index_usage_query() INTO answer;
 	PERFORM haops_internal.index_usage_store(d.member, answer) FROM haops_internal.data_members() d WHERE d.this_server;
@@ -156,7 +156,8 @@ CREATE VIEW haops.unused_indexes AS
 					ELSE pg_catalog.format('the last time: %s', m.fault) END), '; ' ORDER BY m.member)
 				FILTER (WHERE m.fault IS NOT NULL OR m.taken_at IS NULL OR m.counted_since IS NULL
 					OR m.taken_at < pg_catalog.clock_timestamp() - interval '1 hour') AS unheard,
-			coalesce((SELECT p.setting FROM pg_catalog.pg_settings p WHERE p.name = 'pg_haops.unused_index_after'),
+			coalesce((SELECT p.setting FROM pg_catalog.pg_settings p WHERE p.name = 'pg_haops.unused_index_after'
+				AND p.source <> 'database'), -- its owner is not to have others' indexes dropped
 				'2592000')::double precision * interval '1 second' AS needed
 		FROM haops_internal.index_usage_member m JOIN pg_catalog.pg_database d ON d.oid = m.in_database
 		WHERE d.datname = pg_catalog.current_database()),

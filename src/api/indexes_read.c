@@ -22,6 +22,7 @@
 #include "catalog/pg_type_d.h"
 #include "common/hashfn.h"
 #include "nodes/nodeFuncs.h"
+#include "storage/procarray.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
@@ -379,6 +380,17 @@ describe_partitions(Table *table, HaIndex *index)
 	}
 }
 
+/*
+ * An index that was built over updated rows is not used while a transaction from before lasts, in any database
+ * (get_relation_info(), 15 to 19). 120_indexes.pl watches it.
+ */
+static bool
+is_too_new(HeapTuple tuple)
+{
+	return ((Form_pg_index) GETSTRUCT(tuple))->indcheckxmin &&
+		!TransactionIdPrecedes(HeapTupleHeaderGetXmin(tuple->t_data), GetOldestNonRemovableTransactionId(NULL));
+}
+
 static void
 describe(Table *table, HeapTuple tuple, HeapTuple class, HaIndex *index)
 {
@@ -400,7 +412,8 @@ describe(Table *table, HeapTuple tuple, HeapTuple class, HaIndex *index)
 		describe_partitions(table, index);
 	index->key_count = form->indnkeyatts;
 	index->column_count = form->indnatts;
-	index->usable = form->indisvalid && form->indisready && form->indislive && describe_columns(table, tuple, index);
+	index->usable = form->indisvalid && form->indisready && form->indislive && !is_too_new(tuple) &&
+		describe_columns(table, tuple, index);
 }
 
 void

@@ -102,6 +102,7 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 
 -- ---- Limits that stop the server ----
 
+-- A VACUUM that cuts a table short locks it, on standbys too: there its readers would wait, and be ended.
 (200, 'wraparound', NULL, 'At 100 percent the server refuses writes.', $q$
 	SELECT CASE WHEN greatest(xid_age, mxid_age) > 1200000000 THEN 'critical' ELSE 'warning' END AS severity,
 		format('database %I', database) AS object,
@@ -109,7 +110,7 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 			mxid_percent, xid_age, mxid_age,
 			CASE WHEN NOT allows_connections THEN '; allows no connections: autovacuum alone gets at it' ELSE '' END)
 			AS finding,
-		CASE WHEN database = current_database() THEN 'VACUUM' END AS fix, NULL AS undo,
+		CASE WHEN database = current_database() THEN 'VACUUM (TRUNCATE false)' END AS fix, NULL AS undo,
 		greatest(xid_percent, mxid_percent) AS weight
 	FROM haops.wraparound WHERE greatest(xid_age, mxid_age) > 500000000 $q$),
 (210, 'old_tables', 'primary', 'Autovacuum does not freeze rows fast enough to prevent wraparound.', $q$
@@ -117,7 +118,7 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 		format('%s transactions old, %s percent of autovacuum_freeze_max_age%s', xid_age, forced_vacuum_percent,
 			CASE WHEN schema ~ '^pg_temp_' THEN '; only its own session can freeze it: end that one'
 				WHEN toast_is_older THEN ', in its TOAST table' ELSE '' END) AS finding,
-		CASE WHEN schema !~ '^pg_temp_' THEN format('VACUUM %I.%I', schema, "table") END AS fix,
+		CASE WHEN schema !~ '^pg_temp_' THEN format('VACUUM (TRUNCATE false) %I.%I', schema, "table") END AS fix,
 		NULL AS undo, xid_age AS weight
 	FROM haops.table_age WHERE forced_vacuum_percent > 125 $q$),
 (220, 'sequences', NULL, 'At the limit every INSERT fails.', $q$
@@ -203,7 +204,7 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 		CASE WHEN NOT enabled AND note = 'autovacuum is off' AND current_setting('autovacuum')::boolean
 			THEN format('ALTER TABLE %I.%I RESET (autovacuum_enabled)', schema, "table")
 			WHEN due = '{"analyze by hand"}' THEN format('ANALYZE %I.%I', schema, "table")
-			ELSE format('VACUUM (ANALYZE) %I.%I', schema, "table") END AS fix,
+			ELSE format('VACUUM (ANALYZE, TRUNCATE false) %I.%I', schema, "table") END AS fix,
 		CASE WHEN NOT enabled AND note = 'autovacuum is off' AND current_setting('autovacuum')::boolean
 			THEN format('ALTER TABLE %I.%I SET (autovacuum_enabled = off)', schema, "table") END AS undo,
 		dead_rows AS weight

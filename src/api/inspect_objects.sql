@@ -50,7 +50,9 @@ AS $checks$ VALUES
 			array_to_string(warnings, '; '), haops_internal.standbys_wait()) AS finding,
 		CASE WHEN warnings IS NULL AND drop_statement LIKE 'DROP INDEX CONCURRENTLY %'
 			AND create_statement IS NOT NULL THEN drop_statement END AS fix,
-		create_statement AS undo, bytes AS weight
+		CASE WHEN warnings IS NULL AND drop_statement LIKE 'DROP INDEX CONCURRENTLY %' THEN create_statement END
+			AS undo,
+		bytes AS weight
 	FROM haops.redundant_indexes WHERE verdict = 'redundant' AND bytes > 1048576 $q$),
 (504, 'unused_indexes', NULL, 'An unused index slows down writes.', $q$
 	WITH u AS MATERIALIZED (SELECT * FROM haops.unused_indexes WHERE bytes > 1048576)
@@ -59,7 +61,9 @@ AS $checks$ VALUES
 			array_to_string(why || warnings || haops_internal.standbys_wait(), '; ')) AS finding,
 		CASE WHEN warnings IS NULL AND drop_statement LIKE 'DROP INDEX CONCURRENTLY %'
 			AND create_statement IS NOT NULL THEN drop_statement END AS fix,
-		create_statement AS undo, bytes AS weight
+		CASE WHEN warnings IS NULL AND drop_statement LIKE 'DROP INDEX CONCURRENTLY %' THEN create_statement END
+			AS undo,
+		bytes AS weight
 	FROM u WHERE verdict = 'unused'
 		AND (EXISTS (TABLE haops_internal.index_usage_member) OR haops_internal.needs_samples(true))
 		AND index_relation NOT IN (SELECT index_relation FROM haops.redundant_indexes WHERE verdict = 'redundant')

@@ -56,6 +56,7 @@ AS $$
 		(CASE WHEN idle >= '5 minutes' THEN (WITH held AS MATERIALIZED (
 				SELECT l.relation, l.mode FROM pg_lock_status() l WHERE l.pid = $2 AND l.locktype = 'relation')
 			SELECT a.query ~* 'for[[:space:]]+((no[[:space:]]+)?key[[:space:]]+)?(update|share)|[[:<:]]lock[[:space:]]'
+				OR a.query ~* 'pg_export_snapshot'
 				OR octet_length(a.query) >= pg_size_bytes(current_setting('track_activity_query_size')) - 4
 				OR EXISTS (SELECT FROM held h WHERE h.mode !~ '^(AccessShare|RowExclusive|SIRead)'
 					AND NOT (h.mode = 'RowShareLock' AND a.datid = (SELECT oid FROM pg_database
@@ -147,7 +148,8 @@ LANGUAGE sql IMMUTABLE STRICT PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp
 AS $$
 	SELECT CASE WHEN value <> '' AND name <> 'password_encryption'
-		AND name ~* 'passw|secret|token|key|_command|conninfo|pg_haops[.]on_|url' THEN '...' ELSE value END
+		AND name ~* 'passw|secret|token|key|_command|conninfo|replication_options|pg_haops[.]on_|url' THEN '...'
+			ELSE value END
 $$;
 COMMENT ON FUNCTION haops_internal.without_secret(text, text) IS
 'the value of a setting, unless it may hold a password: for what is handed to others';

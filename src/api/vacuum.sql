@@ -81,6 +81,7 @@ CREATE VIEW haops.autovacuum_queue AS
 					ELSE t.dead END AS dead_rows) AS s
 		WHERE c.relpersistence <> 't') AS q
 	LEFT JOIN pg_catalog.pg_stat_progress_vacuum p ON p.relid = q.relation
+		AND p.datname = pg_catalog.current_database()
 	WHERE q.due <> '{}' OR p.pid IS NOT NULL OR (q.dead_rows IS NULL AND q.note LIKE 'statistics%');
 COMMENT ON VIEW haops.autovacuum_queue IS 'tables that need a VACUUM or ANALYZE by the rules of autovacuum';
 COMMENT ON COLUMN haops.autovacuum_queue.schema IS 'schema of the table';

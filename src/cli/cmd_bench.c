@@ -147,12 +147,25 @@ holds_something_else(const char *path)
 	json_t *old;
 	bool other;
 
-	if (stat(path, &file) != 0 || !S_ISREG(file.st_mode) || file.st_size == 0)
+	if (stat(path, &file) != 0 || (S_ISREG(file.st_mode) && file.st_size == 0))
 		return false;
+	if (!S_ISREG(file.st_mode))
+		return true;
 	old = json_load_file(path, 0, NULL);
 	other = json_object_get(old, "ladder") == NULL;
 	json_decref(old);
 	return other;
+}
+
+/* It may run as root, and for long: a link that has got that name meanwhile is replaced, not followed. */
+static bool
+keep(const json_t *result, const char *path)
+{
+	char *text = json_dumps(result, JSON_INDENT(1));
+	bool ok = text != NULL && ha_files_write(path, text, strlen(text), 0644);
+
+	free(text);
+	return ok;
 }
 
 /* ---- For people ---- */
@@ -306,7 +319,7 @@ conclude(json_t *result, const json_t *baseline, bool whole)
 		print_result(result, best, whole);
 	else if (json_dumpf(result, stdout, JSON_INDENT(1) | JSON_REAL_PRECISION(6)) == 0)
 		printf("\n");
-	if (given.output == NULL || !whole || json_dump_file(result, given.output, JSON_INDENT(1)) == 0)
+	if (given.output == NULL || !whole || keep(result, given.output))
 		return whole;
 	ha_command_say("\"%s\" can't be written: %s", given.output, strerror(errno));
 	return false;
@@ -355,7 +368,7 @@ ha_cmd_bench(int argc, char **argv)
 	if (load.script != NULL && access(load.script, R_OK) != 0)
 		return ha_command_misuse(&command, "\"%s\" can't be read: %s", load.script, strerror(errno));
 	folder = ha_path("%s", given.output != NULL ? given.output : "");
-	if (given.output != NULL && access(given.output, W_OK) != 0 && access(dirname(folder.text), W_OK) != 0)
+	if (given.output != NULL && access(dirname(folder.text), W_OK) != 0)
 		return ha_command_misuse(&command, "\"%s\" can't be written: %s", given.output, strerror(errno));
 	if (given.output != NULL && ha_files_is_directory(given.output))
 		return ha_command_misuse(&command, "\"%s\" is a directory", given.output);

@@ -151,7 +151,7 @@ may_begin(HaLoad *load, long clients_max, json_t *about, HaFault *fault)
 		(load->standby = ha_pgconn_open(ha_path(STANDBY "%s", load->conninfo).text, NULL, CONNECT_US, fault)) == NULL)
 		return ha_fault_prefix(fault, "no standby is among the hosts: ");
 	ha_load_watch_standbys(load);
-	room -= load->force ? 0 : SPARE_CONNECTIONS;
+	room -= SPARE_CONNECTIONS;
 	if (clients_max > room)
 		return ha_fault(fault, "raise max_connections, or say --clients", "there is room for %ld clients, not for %ld",
 						(long) room, clients_max);

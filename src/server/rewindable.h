@@ -4,8 +4,8 @@
  * E47: pg_rewind reads the target's WAL from the last common checkpoint on. Any checkpoint or restartpoint behind the
  * fork removes that WAL, also the one with which the server stops: the slots of the other members stand at the fork
  * (KeepLogSeg(), 15 to 19). So those slots are set back to where the last checkpoint began, for as long as a primary
- * may not commit or a standby has no leader to follow. Afterwards they move on as always, so that this costs no disk
- * while all is well. 044_rewind_after_checkpoint.pl watches it.
+ * may not commit, or a standby has no leader with a majority. Afterwards they stand where they stood, so that this
+ * costs no disk while all is well, and no absent member its slot. 044_rewind_after_checkpoint.pl watches it.
  */
 #ifndef HA_SERVER_REWINDABLE_H
 #define HA_SERVER_REWINDABLE_H

@@ -43,5 +43,28 @@ for my $cut_off (0, 1)
 	$old = $new;
 }
 is($cluster->sql($old, 'SELECT count(*) FROM t'), 10, 'what was committed is there');
+undef $cluster;
+
+# The leader and a standby are a minority for a while, and nobody else is elected.
+$cluster = HaOps->new(nodes => 3, witnesses => 2, options => 'autovacuum = off');
+my $leader = $cluster->until_writable;
+my ($stays, $absent) = $cluster->others($leader);
+
+sub slot_on
+{
+	return $cluster->sql($_[0], "SELECT restart_lsn > redo_lsn FROM pg_replication_slots, pg_control_checkpoint()
+		WHERE slot_name = 'pg_haops_$absent'");
+}
+$cluster->sql($leader, 'CREATE TABLE t AS SELECT generate_series(1, 10000)');
+$cluster->until_true(sub { slot_on($_) eq 't' }, "the slot on $_ follows") for $leader, $stays;
+$cluster->stop($absent);
+my @witnesses = map { $cluster->{witnesses}{$_}{pid} } 'w1', 'w2';
+kill 'STOP', @witnesses;
+$cluster->until_true(sub { slot_on($_) eq 'f' }, "the slot on $_ is set back") for $leader, $stays;
+is(join('', map { $cluster->pass_time(0.5); slot_on($stays) } 1 .. 20), 'f' x 20, 'a fenced leader ends no doubt');
+kill 'CONT', @witnesses;
+ok($cluster->until_true(sub { slot_on($_) eq 't' }, 'it is put back') // 1,
+	"an absent member's slot on $_ is as before")
+  for $leader, $stays;
 
 done_testing();

@@ -158,4 +158,17 @@ $server->until_true(sub { $server->sql('n2', "SELECT pg_last_wal_replay_lsn() >=
 is($server->sql('n2', $all), sql($all), 'a standby says the same of redundant indexes');
 is($server->sql('n2', 'SELECT string_agg("table", \' \' ORDER BY "table") FROM haops.unindexed_foreign_keys'),
 	'held referencing', 'and of foreign keys');
+
+# The planner does not use an index over updated rows while an older transaction lasts.
+{
+	my $older = $server->session('n1');
+	my $listed = "SELECT count(*) FROM haops.redundant_indexes WHERE index = 'hot_a'";
+
+	sql('CREATE TABLE hot (a int, b int); CREATE INDEX hot_a ON hot (a); INSERT INTO hot VALUES (1, 1)');
+	$older->do('BEGIN; SELECT txid_current()');
+	sql($_) for 'UPDATE hot SET b = 2', 'CREATE INDEX hot_a_b ON hot (a, b)';
+	is(sql($listed), 0, 'an index that is too new replaces none');
+	$older->do('COMMIT');
+	is(sql($listed), 1, '... until that transaction has ended');
+}
 done_testing();

@@ -69,6 +69,25 @@ is(sql("SELECT string_agg(concat_ws(':', scope, name, used, \"limit\"), ' ' ORDE
 	'database:postgres:5:10 role:postgres:5 server:5:28', 'VA10 clients only, against what an ordinary role may use');
 $_->close for @three;
 
+# Logins that wait are in no view of PostgreSQL's, and take places all the same.
+{
+	sql('CREATE DATABASE renamed');
+	my $owner = $server->session('n1');
+	$owner->do('BEGIN; ALTER DATABASE renamed RENAME TO other');
+	my @logins = map {
+		open(my $login, '-|', 'psql', '-XAtq', '-h', $server->dir, '-p', $server->node('n1')->{port}, '-c', 'SELECT',
+			'renamed') or die "psql: $!";
+		$login
+	} 1 .. 4;
+	$server->until_true(sub { sql("SELECT count(*) FROM pg_locks WHERE NOT granted") == 4 }, 'the logins wait');
+	is(sql("SELECT used >= 6, logging_in >= 4 FROM haops.connections WHERE scope = 'server'"), 't|t',
+		'VA10 logins that wait are counted');
+	$owner->do('ROLLBACK');
+	$owner->close;
+	<$_>, close $_ for @logins;
+	sql('DROP DATABASE renamed');
+}
+
 # ---- Nobody waits ----
 
 sql('CREATE SEQUENCE s');

@@ -20,6 +20,8 @@ sub restored
 
 $server->sql('n1', 'CREATE EXTENSION pg_haops; CREATE TABLE orders AS SELECT generate_series(1, 3);
 	GRANT SELECT ON orders TO haops_alerts');
+$server->sql_or_error('n1', "INSERT INTO haops.alert_rule (name, query) VALUES ('disk_used', 'SELECT 1')");
+like($server->{error}, qr/already exists/, 'only a restore replaces a default rule');
 my $defaults = $server->sql('n1', 'SELECT count(*) FROM haops.alert_rule');
 $server->sql('n1', "UPDATE haops.alert_rule SET threshold = 123 WHERE name = 'idle_in_transaction';
 	UPDATE haops.alert_rule SET enabled = false WHERE name = 'cache_hit';
