@@ -141,7 +141,8 @@ AS $$
 		WHERE NOT EXISTS (SELECT FROM part WHERE (p ->> 'leads')::boolean)
 		UNION ALL
 		SELECT string_agg(member, ', '), "check", concat_ws(': ', object, finding) FROM seen
-		WHERE severity = 'not checked' AND finding !~ '^this server is a [a-z]+: run it on the' GROUP BY 2, 3
+		WHERE severity = 'not checked'
+			AND finding !~ '^not checked because this server is a [a-z]+: run it on the' GROUP BY 2, 3
 		UNION ALL
 		SELECT string_agg(member, ', '), title, lines #>> '{}' FROM section WHERE json_typeof(lines) = 'string'
 			GROUP BY 2, 3

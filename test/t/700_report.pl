@@ -109,7 +109,9 @@ $json = decode_json(report(qw(--format json --database app)));
 is(join(', ', sort grep { /^(?!Settings)[A-Z]/ } map { $_->{name} // "" } @{ $json->{not_checked} }),
 	'Statements that take the most time, Their plans',
 		'another database has the alerts and backups, and says what it lacks');
-ok((grep { ($_->{name} // '') eq 'settings_drift' } @{ $json->{not_checked} }), 'settings that nobody has compared');
+is(sql(q{BEGIN; DELETE FROM haops_internal.member_settings;
+	SELECT severity FROM haops.inspect() WHERE "check" = 'settings_drift'; ROLLBACK}), 'not checked',
+	'settings that nobody has compared');
 like(($cluster->run(qw(pg_haops report --database app --data), $cluster->data('n2'), '--output', $file))[2],
 	qr/previous report is of the database "postgres"/, 'and is not compared with the first');
 
