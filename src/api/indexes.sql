@@ -282,6 +282,17 @@ AS $$
 $$;
 COMMENT ON FUNCTION haops_internal.index_name(oid, name, text) IS 'a free name for an index on these columns, quoted';
 
+CREATE FUNCTION haops_internal.unfinished_index(of_table oid, key smallint[]) RETURNS text
+LANGUAGE sql STABLE STRICT PARALLEL SAFE
+SET search_path = pg_catalog, pg_temp
+AS $$
+	SELECT min(c.relname::text) || ' (invalid)' FROM pg_index i JOIN pg_class c ON c.oid = i.indexrelid
+	WHERE i.indrelid = of_table AND NOT i.indisvalid AND NOT i.indisunique AND i.indpred IS NULL AND c.relam = 403
+		AND (i.indkey::smallint[])[0:cardinality(key) - 1] @> key
+$$;
+COMMENT ON FUNCTION haops_internal.unfinished_index(oid, smallint[]) IS
+'an index on these columns that somebody has begun: beside it a new one would be a duplicate';
+
 CREATE VIEW haops.unindexed_foreign_keys AS
 	-- Keys of partitioned tables without an index of their own, with the keys of their partitions.
 	WITH RECURSIVE part AS (
@@ -307,14 +318,15 @@ CREATE VIEW haops.unindexed_foreign_keys AS
 						WHERE o.oid = ANY (i.indclass) AND NOT o.opcdefault)
 					AND haops_internal.index_serves_key(i.*, k.conkey, k.conpfeqop, false)) AS has_plain,
 			EXISTS (SELECT FROM pg_catalog.pg_index i WHERE i.indrelid = k.conrelid
-				AND i.indkey::text = pg_catalog.array_to_string(k.conkey, ' ')) AS has_alike
+				AND i.indkey::text = pg_catalog.array_to_string(k.conkey, ' ')) AS has_alike,
+			haops_internal.unfinished_index(k.conrelid, k.conkey) AS unfinished
 		FROM part p
 		JOIN pg_catalog.pg_constraint k ON k.oid = p.oid
 		JOIN pg_catalog.pg_class t ON t.oid = k.conrelid AND t.relkind = 'r'),
 	lacking AS (
 		SELECT root, pg_catalog.sum(rows_estimated)::bigint AS rows_estimated,
-			pg_catalog.array_agg(oid) FILTER (WHERE NOT has_plain) AS tables, pg_catalog.bool_or(has_alike)
-				AS takes_over
+			pg_catalog.array_agg(oid) FILTER (WHERE NOT has_plain) AS tables,
+			pg_catalog.bool_or(has_alike) AS takes_over, pg_catalog.min(unfinished) AS unfinished
 		FROM leaf GROUP BY root HAVING pg_catalog.bool_or(lacks))
 	SELECT n.nspname AS schema, t.relname AS "table", k.conname AS constraint,
 		(SELECT pg_catalog.array_agg(a.attname ORDER BY p.place) FROM pg_catalog.unnest(k.conkey)
@@ -327,12 +339,12 @@ CREATE VIEW haops.unindexed_foreign_keys AS
 			FROM pg_catalog.pg_inherits h WHERE h.inhparent IN (SELECT r.oid
 				UNION ALL SELECT s.inhrelid FROM pg_catalog.pg_inherits s
 					WHERE s.inhparent = r.oid)) END AS referenced_changes,
-		(SELECT pg_catalog.min(c.relname::text) FROM pg_catalog.pg_index i
+		coalesce(u.unfinished, (SELECT pg_catalog.min(c.relname::text) FROM pg_catalog.pg_index i
 			JOIN pg_catalog.pg_class c ON c.oid = i.indexrelid
 			WHERE i.indrelid = k.conrelid AND i.indkey[0] = ANY (k.conkey)
-				AND haops_internal.index_serves_key(i.*, k.conkey, k.conpfeqop, true))
+				AND haops_internal.index_serves_key(i.*, k.conkey, k.conpfeqop, true)))
 			AS partly_by,
-		haops_internal.printable(CASE WHEN key.converted THEN NULL WHEN t.relkind <> 'p'
+		haops_internal.printable(CASE WHEN key.converted OR u.unfinished IS NOT NULL THEN NULL WHEN t.relkind <> 'p'
 			THEN pg_catalog.format('CREATE INDEX CONCURRENTLY %s ON %I.%I (%s)', x.name, n.nspname, t.relname,
 				key.names)
 			ELSE (SELECT pg_catalog.string_agg(pg_catalog.format(E'CREATE INDEX CONCURRENTLY %s ON %s.%I (%s);\n',
@@ -341,8 +353,9 @@ CREATE VIEW haops.unindexed_foreign_keys AS
 				FROM pg_catalog.pg_class p WHERE p.oid = ANY (l.tables)) || haops_internal.attaching(
 					pg_catalog.format('CREATE INDEX %s ON %I.%I (%s)', x.name, n.nspname, t.relname, key.names))
 			END) AS create_statement,
-		CASE WHEN NOT key.converted AND l.takes_over IS NOT true THEN haops_internal.briefly(pg_catalog.format(
-			'DROP INDEX %s%I.%s', CASE WHEN t.relkind <> 'p' THEN 'CONCURRENTLY ' END, n.nspname, x.name))
+		CASE WHEN NOT key.converted AND u.unfinished IS NULL AND l.takes_over IS NOT true
+			THEN haops_internal.briefly(pg_catalog.format('DROP INDEX %s%I.%s',
+				CASE WHEN t.relkind <> 'p' THEN 'CONCURRENTLY ' END, n.nspname, x.name))
 		END AS drop_statement
 	FROM pg_catalog.pg_constraint k
 	JOIN pg_catalog.pg_class t ON t.oid = k.conrelid
@@ -365,6 +378,7 @@ CREATE VIEW haops.unindexed_foreign_keys AS
 		JOIN pg_catalog.pg_operator o ON o.oid = k.conpfeqop[p.place]
 		JOIN pg_catalog.pg_type w ON w.oid = o.oprright) AS key (names, converted)
 	CROSS JOIN LATERAL haops_internal.index_name(t.relnamespace, t.relname, key.names) AS x (name)
+	CROSS JOIN LATERAL coalesce(haops_internal.unfinished_index(t.oid, k.conkey), l.unfinished) AS u (unfinished)
 	WHERE k.contype = 'f' AND k.conparentid = 0 AND t.relpersistence <> 't'
 		-- A key that is not enforced (PostgreSQL 18) needs no index.
 		AND (k.convalidated OR coalesce((pg_catalog.to_jsonb(k) ->> 'conenforced')::boolean, true))
@@ -388,10 +402,10 @@ COMMENT ON COLUMN haops.unindexed_foreign_keys.referenced_changes IS
 'rows deleted in the referenced table since its counters started; an update looks for rows only when it changes the
 key';
 COMMENT ON COLUMN haops.unindexed_foreign_keys.partly_by IS
-'index that begins with one of the columns, which may be enough';
+'index that begins with one of the columns, which may be enough; with "(invalid)": one that is yet to be finished';
 COMMENT ON COLUMN haops.unindexed_foreign_keys.create_statement IS
 'statement that creates the missing index; for a partitioned table several, to be run one after the other;
-NULL: none would serve, because the types of the two sides differ';
+NULL: the types of the two sides differ, so that none would serve; or partly_by names an invalid one';
 COMMENT ON COLUMN haops.unindexed_foreign_keys.drop_statement IS
 'statement that takes that back; on a standby its replay waits for long queries on the table, and then cancels them;
 NULL: it would drop indexes that partitions have today, too';
@@ -399,7 +413,7 @@ NULL: it would drop indexes that partitions have today, too';
 GRANT SELECT ON haops.invalid_indexes, haops.unindexed_foreign_keys TO pg_monitor, haops_operator;
 GRANT EXECUTE ON FUNCTION haops_internal.index_bytes(oid), haops_internal.index_create_statement(oid),
 	haops_internal.rows_estimated(pg_catalog.pg_class), haops_internal.index_name(oid, name, text),
-	haops_internal.index_bytes_to_come(oid, name[]),
+	haops_internal.index_bytes_to_come(oid, name[]), haops_internal.unfinished_index(oid, smallint[]),
 	haops_internal.index_serves_key(pg_catalog.pg_index, smallint[], oid[], boolean) TO pg_monitor, haops_operator;
 GRANT SELECT ON haops.redundant_indexes TO pg_monitor, haops_operator;
 GRANT EXECUTE ON FUNCTION haops_internal.find_redundant_indexes() TO pg_monitor, haops_operator;

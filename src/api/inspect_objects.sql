@@ -77,7 +77,9 @@ AS $checks$ VALUES
 		format('%I.%I', schema, "table") AS object,
 		concat_ws('; ', format('no index serves the foreign key %I: about %s rows, and %s deletions of referenced rows '
 				'so far', "constraint", rows_estimated, referenced_changes),
-			CASE WHEN create_statement IS NULL THEN 'first give its columns the types of the referenced ones'
+			CASE WHEN create_statement IS NULL AND partly_by LIKE '% (invalid)'
+				THEN 'one was begun: finish or drop it, see haops.invalid_indexes'
+				WHEN create_statement IS NULL THEN 'first give its columns the types of the referenced ones'
 				WHEN length(create_statement) > 600 THEN 'haops.unindexed_foreign_keys has the statements' END,
 			lack, CASE WHEN offered AND create_statement IS NOT NULL AND drop_statement IS NOT NULL
 				THEN 'before the undo, ' || haops_internal.standbys_wait() END) AS finding,

@@ -223,6 +223,8 @@ AS $clauses$ VALUES
 ('not scanned on any member since %s', '自 %s 起在所有成员上都未被扫描'),
 ('no index serves the foreign key %s: about %s rows, and %s deletions of referenced rows so far',
 	'外键 %s 没有索引：约 %s 行，被引用的行已删除 %s 次'),
+('one was begun: finish or drop it, see haops.invalid_indexes',
+	'已有一个未建完的索引：请建完或删除，见 haops.invalid_indexes'),
 ('first give its columns the types of the referenced ones', '请先把它的列改为被引用列的类型'),
 ('haops.unindexed_foreign_keys has the statements', '语句见 haops.unindexed_foreign_keys'),
 ('constraint %s was never validated', '约束 %s 从未验证'),

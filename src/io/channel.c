@@ -324,6 +324,43 @@ ha_channel_parse(const char *name, const char *text, size_t length, HaChannel *c
 	return false;
 }
 
+/* The channel's name from that of its file. A name that is none gets a similar one, and so is shown as unusable. */
+static bool
+name_of(const char *file, char name[HA_CHANNEL_NAME_SIZE])
+{
+	size_t length = strlen(file);
+
+	if (length < 6 || file[0] == '.' || strcmp(file + length - 5, ".conf") != 0)
+		return false;
+	snprintf(name, HA_CHANNEL_NAME_SIZE, "%.*s", (int) length - 5, file);
+	if (is_name(name))
+		return true;
+	snprintf(name, HA_CHANNEL_NAME_SIZE, "_%.*s", (int) length - 5, file); /* not that of another file */
+	for (char *c = name; *c != '\0'; c++)
+	{
+		*c = *c >= 'A' && *c <= 'Z' ? (char) (*c - 'A' + 'a') : *c;
+		*c = strchr("abcdefghijklmnopqrstuvwxyz0123456789_-", *c) != NULL ? *c : '_';
+	}
+	return true;
+}
+
+static bool
+say_missing(const char *directory, const char *name, HaFault *fault)
+{
+	DIR *dir = opendir(directory);
+	char similar[HA_CHANNEL_NAME_SIZE];
+
+	ha_fault(fault, NULL, "%s.conf is not there", name);
+	for (struct dirent *entry; dir != NULL && (entry = readdir(dir)) != NULL;)
+	{
+		if (name_of(entry->d_name, similar) && strcmp(similar, name) == 0)
+			ha_fault(fault, NULL, "rename %s: a name has up to 31 of a-z 0-9 _ -", entry->d_name);
+	}
+	if (dir != NULL)
+		closedir(dir);
+	return false;
+}
+
 bool
 ha_channel_read(const char *directory, const char *name, HaChannel *channel, HaFault *fault)
 {
@@ -337,8 +374,7 @@ ha_channel_read(const char *directory, const char *name, HaChannel *channel, HaF
 	snprintf(path, sizeof(path), "%s/%s.conf", directory, name);
 	wrong = ha_secret_read_bytes(path, text, sizeof(text), &length);
 	if (wrong != NULL && access(path, F_OK) != 0 && errno == ENOENT)
-		return ha_fault(fault, NULL, "no file is named %s.conf; rename one whose name is not up to 31 of a-z 0-9 _ -",
-						name);
+		return say_missing(directory, name, fault);
 	if (wrong == HA_SECRET_FAILED)
 		return ha_fault(fault, NULL, "%s.conf: %s: %s", name, wrong, strerror(errno));
 	if (wrong != NULL)
@@ -371,26 +407,6 @@ insert_name(char names[HA_CHANNELS_MAX][HA_CHANNEL_NAME_SIZE], int count, const 
 	memmove(names[at + 1], names[at], (size_t) (count - at) * HA_CHANNEL_NAME_SIZE);
 	memcpy(names[at], name, strlen(name) + 1);
 	return count + 1;
-}
-
-/* The channel's name from that of its file. A name that is none gets a similar one, and so is shown as unusable. */
-static bool
-name_of(const char *file, char name[HA_CHANNEL_NAME_SIZE])
-{
-	size_t length = strlen(file);
-
-	if (length < 6 || file[0] == '.' || strcmp(file + length - 5, ".conf") != 0)
-		return false;
-	snprintf(name, HA_CHANNEL_NAME_SIZE, "%.*s", (int) length - 5, file);
-	if (is_name(name))
-		return true;
-	snprintf(name, HA_CHANNEL_NAME_SIZE, "_%.*s", (int) length - 5, file); /* not that of another file */
-	for (char *c = name; *c != '\0'; c++)
-	{
-		*c = *c >= 'A' && *c <= 'Z' ? (char) (*c - 'A' + 'a') : *c;
-		*c = strchr("abcdefghijklmnopqrstuvwxyz0123456789_-", *c) != NULL ? *c : '_';
-	}
-	return true;
 }
 
 int

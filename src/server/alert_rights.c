@@ -173,7 +173,7 @@ has_statistics_of_expressions(Oid table)
  * up replay.
  */
 static const char *
-strange_code_of(Oid relation)
+strange_code_of(Oid relation, bool has_policy)
 {
 	HeapTuple tuple = SearchSysCache1(RELOID, ObjectIdGetDatum(relation));
 	const char *code = NULL;
@@ -190,7 +190,7 @@ strange_code_of(Oid relation)
 		code = "view";
 	else if (stranger && kind == RELKIND_FOREIGN_TABLE)
 		code = "foreign table";
-	else if (stranger && ((Form_pg_class) GETSTRUCT(tuple))->relrowsecurity)
+	else if (stranger && has_policy)
 		code = "row-level security policy of";
 	ReleaseSysCache(tuple);
 	if (code == NULL && stranger && has_statistics_of_expressions(relation))
@@ -200,7 +200,7 @@ strange_code_of(Oid relation)
 
 /* Of a relation of the query, and of its partitions and children, which the planner adds. */
 static void
-refuse_strange_relation(Oid relation)
+refuse_strange_relation(Oid relation, bool has_policy)
 {
 	List *all = list_make1_oid(relation);
 	ListCell *cell;
@@ -209,7 +209,7 @@ refuse_strange_relation(Oid relation)
 		all = find_all_inheritors(relation, AccessShareLock, NULL);
 	foreach (cell, all)
 	{
-		const char *code = strange_code_of(lfirst_oid(cell));
+		const char *code = strange_code_of(lfirst_oid(cell), has_policy);
 
 		if (code != NULL)
 			ereport(ERROR, errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
@@ -272,7 +272,7 @@ refuse_strange_code(Node *node, void *context)
 	if (IsA(node, RangeTblEntry))
 	{
 		if (OidIsValid(((RangeTblEntry *) node)->relid))
-			refuse_strange_relation(((RangeTblEntry *) node)->relid);
+			refuse_strange_relation(((RangeTblEntry *) node)->relid, ((RangeTblEntry *) node)->securityQuals != NIL);
 		return false;
 	}
 	if (IsA(node, CoerceToDomain) || IsA(node, CoerceViaIO) || IsA(node, FuncExpr))

@@ -7,6 +7,7 @@
 
 #include "access/xact.h"
 #include "catalog/pg_authid.h"
+#include "catalog/pg_class.h"
 #include "catalog/pg_type.h"
 #include "io/clock.h"
 #include "mb/pg_wchar.h"
@@ -18,7 +19,6 @@
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/resowner.h"
-#include "utils/rls.h"
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
 
@@ -202,6 +202,8 @@ enter_guc_nest(void)
 	/* The planner would evaluate the CHECKs of others' tables. */
 	(void) set_config_option("constraint_exclusion", "off", PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE, true, 0,
 							 false);
+	/* An error, instead of fewer rows: the alerts of the others would be called resolved. */
+	(void) set_config_option("row_security", "off", PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE, true, 0, false);
 }
 
 /* ---- Evaluating ---- */
@@ -226,17 +228,30 @@ evaluator_of(const HaRule *rule)
 	return evaluator;
 }
 
-static bool
-hides_rows(const CachedPlanSource *source)
+/* Some of PostgreSQL's views leave out what the role may not read, and raise no error. NULL: the query reads none. */
+static char *
+blindness_of(SPIPlanPtr plan)
 {
+	const CachedPlanSource *source = linitial(SPI_plan_get_plan_sources(plan));
 	ListCell *cell;
 
+	if (has_privs_of_role(get_role_oid(EVALUATOR, true), ROLE_PG_READ_ALL_DATA))
+		return NULL;
 	foreach (cell, source->relationOids)
 	{
-		if (check_enable_rls(lfirst_oid(cell), InvalidOid, true) == RLS_ENABLED)
-			return true;
+		Oid view = lfirst_oid(cell);
+		char *name = get_rel_relkind(view) == RELKIND_VIEW ? get_rel_name(view) : NULL;
+		char *schema = name != NULL ? get_namespace_name(get_rel_namespace(view)) : NULL;
+
+		if (schema != NULL &&
+			(strcmp(schema, "information_schema") == 0 ||
+			 (strcmp(schema, "pg_catalog") == 0 &&
+			  (strncmp(name, "pg_stats", strlen("pg_stats")) == 0 || strcmp(name, "pg_sequences") == 0))))
+			return psprintf("%s.%s shows it only what " EVALUATOR " may read: grant that role SELECT on what the rule "
+							"is to watch",
+							schema, name);
 	}
-	return false;
+	return NULL;
 }
 
 /* Without an outcome the query is only planned. What is set here is undone with the subtransaction. */
@@ -271,8 +286,8 @@ run(const HaRule *rule, SPIPlanPtr *plan, HaOutcome *outcome, MemoryContext call
 	MemoryContextSwitchTo(caller);
 	if (outcome != NULL)
 		ha_finding_collect(rule, outcome);
-	if (outcome != NULL && outcome->why == NULL && hides_rows(linitial(SPI_plan_get_plan_sources(*plan))))
-		outcome->why = "row-level security may hide rows from it: it sees what a policy shows to " EVALUATOR;
+	if (outcome != NULL && outcome->why == NULL)
+		outcome->why = blindness_of(*plan);
 	SPI_finish();
 	SetUserIdAndSecContext(user, context);
 }
@@ -307,6 +322,19 @@ run_apart(const HaRule *rule, SPIPlanPtr *plan, HaOutcome *outcome)
 	return error;
 }
 
+static char *
+reason_of(ErrorData *error)
+{
+	char *message = pstrdup(ha_words_cut(error->message, WHY_MAX + 1));
+
+	if (ha_limit_was(error))
+		return psprintf("it took longer than %d ms", HA_RULE_LIMIT_MS);
+	/* It has no code of its own; 211_alerts_truth.pl watches its words. */
+	if (error->message_id != NULL && strstr(error->message_id, "affected by row-level security") != NULL)
+		return psprintf("%s; let the rule read a view of it that a superuser owns", message);
+	return message;
+}
+
 void
 ha_rule_check(const char *query, bool compares, HaWords identified_by)
 {
@@ -315,24 +343,20 @@ ha_rule_check(const char *query, bool compares, HaWords identified_by)
 				   .identified_by = identified_by};
 	SPIPlanPtr plan = NULL;
 	ErrorData *error;
+	char *blindness;
 
 	rule.owner = GetUserNameFromId(GetUserId(), false);
 	(void) evaluator_of(&rule);
 	error = run_apart(&rule, &plan, NULL);
+	blindness = plan != NULL ? blindness_of(plan) : NULL;
 	if (plan != NULL)
 		SPI_freeplan(plan);
 	if (error != NULL && error->sqlerrcode != ERRCODE_INSUFFICIENT_PRIVILEGE)
 		ReThrowError(error);
 	if (error != NULL)
-		ereport(WARNING, errmsg("the rule can't be evaluated yet: %s", error->message));
-}
-
-static char *
-reason_of(ErrorData *error)
-{
-	if (ha_limit_was(error))
-		return psprintf("it took longer than %d ms", HA_RULE_LIMIT_MS);
-	return pstrdup(ha_words_cut(error->message, WHY_MAX + 1));
+		ereport(WARNING, errmsg("the rule can't be evaluated yet: %s", reason_of(error)));
+	if (blindness != NULL)
+		ereport(WARNING, errmsg("the rule may see too little: %s", blindness));
 }
 
 void

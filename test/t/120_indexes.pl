@@ -171,4 +171,10 @@ is($server->sql('n2', 'SELECT string_agg("table", \' \' ORDER BY "table") FROM h
 	$older->do('COMMIT');
 	is(sql($listed), 1, '... until that transaction has ended');
 }
+
+sql('CREATE TABLE halved (id int REFERENCES referenced) PARTITION BY RANGE (id);
+	CREATE TABLE halved_1 PARTITION OF halved DEFAULT; CREATE INDEX begun ON ONLY halved (id)');
+is(sql("SELECT partly_by, create_statement, drop_statement FROM haops.unindexed_foreign_keys
+	WHERE \"table\" = 'halved'"),
+	'begun (invalid)||', 'beside an index that was begun no second one is advised');
 done_testing();

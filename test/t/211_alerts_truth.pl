@@ -111,11 +111,25 @@ like(said("BEGIN; UPDATE haops.alert_rule SET identified_by = NULL WHERE name = 
 like(said("UPDATE haops.alert_rule SET identified_by = '{think}' WHERE name = 'ticking'"), qr/names "think"/,
 	'5 a column that there is not is refused');
 
-$story->sql('CREATE TABLE hidden AS SELECT 99 AS value; ALTER TABLE hidden ENABLE ROW LEVEL SECURITY;
-	GRANT SELECT ON hidden TO haops_alerts');
-$story->rule('blind', query => 'SELECT value FROM public.hidden');
-like($story->sql("SELECT note FROM haops.preview_alert('blind')"), qr/row-level security/,
-	'a rule that is blind says so');
+$story->sql('CREATE TABLE hidden AS SELECT 99 AS value; CREATE ROLE shop; ALTER TABLE hidden OWNER TO shop;
+	CREATE VIEW shown AS TABLE hidden; GRANT SELECT ON hidden, shown TO haops_alerts');
+$story->rule('blind', query => 'SELECT coalesce(max(value), 0) AS value FROM public.hidden', summary => 'blind');
+comes(qr/warning: blind/, 'a rule on a table');
+$story->sql("ALTER TABLE hidden OWNER TO CURRENT_USER; ALTER TABLE hidden ENABLE ROW LEVEL SECURITY;
+	CREATE POLICY own ON hidden USING (current_user = 'shop')");
+until_state('blind', 'unknown');
+like($story->sql("SELECT why FROM haops.alert_evaluation WHERE rule = 'blind' AND NOT known"),
+	qr/row-level security.*read a view/, '3 row security ends no alert: the rule says that it is blind');
+$story->sql("ALTER TABLE hidden OWNER TO shop;
+	UPDATE haops.alert_rule SET query = 'SELECT value FROM public.shown' WHERE name = 'blind'");
+is($story->sql("SELECT value FROM haops.preview_alert('blind')"), 99, 'and the way out that it names is one');
+for my $view (qw(pg_catalog.pg_stats pg_catalog.pg_sequences information_schema.columns))
+{
+	like(said("UPDATE haops.alert_rule SET query = 'SELECT count(*) AS value FROM $view' WHERE name = 'blind'"),
+		qr/WARNING: .*$view shows it only/, "a rule on $view is warned of");
+	like($story->sql("SELECT note FROM haops.preview_alert('blind')"), qr/$view shows it only/, 'and says so');
+}
+$story->sql("DELETE FROM haops.alert_rule WHERE name = 'blind'");
 
 # ---- Silences ----
 

@@ -7,7 +7,7 @@ use HaAlerts;
 my $story = HaAlerts->new(alone => 1, options => "shared_preload_libraries = 'pg_haops'",
 	receiver => { no_limits => 1 }, channels => { ops => 'feishu', 'dba.team' => 'feishu' });
 
-ok($story->until_sql("SELECT count(*) FROM haops.alert_channel WHERE name = 'dba_team' AND state = 'unusable'",
+ok($story->until_sql("SELECT count(*) FROM haops.alert_channel WHERE state = 'unusable' AND answer ~ 'rename dba.team'",
 	'listed'),
 	'a file with a name that is none is shown');
 

@@ -61,8 +61,10 @@ my %code = (
 for my $what ('the view m.o', 'the row-level security policy of m.o', 'the foreign table m.o',
 	'the foreign table m.child', 'the extended statistics of m.o')
 {
+	my $refusal = $what =~ /policy/ ? qr/affected by row-level security/ : qr/a rule can't use \Q$what\E/;
+
 	sql("SET ROLE mallory; $code{$what}; GRANT SELECT ON m.o TO PUBLIC");
-	$cluster->until_true(sub { state_of('of_mallory') =~ /a rule can't use \Q$what\E/ }, "$what is refused");
+	$cluster->until_true(sub { state_of('of_mallory') =~ $refusal }, "$what is refused");
 	pass("$what of a third role is refused");
 }
 
