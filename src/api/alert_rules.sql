@@ -202,7 +202,8 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'pg_haops status'),
 (true, 'channel_failing', 'warning', '>', 0, NULL, NULL, NULL,
 	'1 min', '5 min', '15 s', 'leader', '{channel}', '{}', '{}',
-	$$SELECT c.name AS channel, coalesce(nullif(c.answer, ''), c.state) AS answer, CASE
+	$$SELECT (SELECT m.member FROM haops.cluster m WHERE m.this_server) AS leader,
+		c.name AS channel, coalesce(nullif(c.answer, ''), c.state) AS answer, CASE
 		WHEN c.state = 'failing' AND c.waiting = 0 AND c.next_at IS NULL AND c.tried_at < now() - interval '30 s'
 		THEN NULL WHEN c.state IN ('failing', 'broken') OR c.state = 'held' AND c.oldest < now() - interval '1 min'
 			THEN 1

@@ -1,5 +1,18 @@
 -- alert_rules_data.sql: the rules about sessions, transactions and tables; see alert_rules.sql.
 
+-- A role can be renamed or dropped while its sessions last.
+CREATE VIEW haops_internal.alert_user AS
+	WITH session AS MATERIALIZED (SELECT pid, usesysid, usename FROM pg_catalog.pg_stat_activity)
+	SELECT s.pid, coalesce(told.username, s.usename::text, 'OID ' || s.usesysid) AS username
+	FROM session s LEFT JOIN (
+		SELECT o.usesysid, pg_catalog.min(a.labels ->> 'username') AS username
+		FROM haops_internal.alert a JOIN session o ON o.pid::text = a.labels ->> 'session'
+		WHERE a.ended_at IS NULL AND a.rule IN ('lock_wait', 'idle_in_transaction', 'long_transaction')
+		GROUP BY 1) told USING (usesysid)
+	WHERE s.usesysid IS NOT NULL;
+COMMENT ON VIEW haops_internal.alert_user IS 'the user of each session, by the name that a present alert has for him';
+GRANT SELECT ON haops_internal.alert_user TO pg_monitor;
+
 INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold, critical_threshold, end_threshold,
 	unit, pending_for, keep_firing_for, every, evaluate_on, identified_by, inhibited_by, equal_labels, query,
 	summary, description, summary_zh, description_zh, remedy) VALUES
@@ -27,14 +40,16 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 -- Clients with a timeout give up and come again, so their waits alone would begin and end it while the lock is held.
 (true, 'lock_wait', 'warning', '>', 60, 300, 15, 'seconds',
 	'0', '30 s', '15 s', 'leader', '{database, username}', '{prepared_transaction}', '{session}',
-	$$SELECT coalesce(b.database, '-') AS database, coalesce(b.username, '-') AS username, coalesce(b.pid::text,
-		CASE WHEN b.gid ~ '^[0-9]+$' THEN 'gid ' ELSE '' END || b.gid, '-') AS session, b.blocked,
+	$$SELECT coalesce(b.database, '-') AS database, coalesce(u.username, b.username, '-') AS username,
+		coalesce(b.pid::text, CASE WHEN b.gid ~ '^[0-9]+$' THEN 'gid ' ELSE '' END || b.gid, '-') AS session,
+		b.blocked,
 		floor(extract(epoch FROM greatest(b.waits_total, CASE WHEN b.xact_age > '60 s' THEN '60 s' ELSE b.xact_age END,
 			(SELECT now() - a.state_change FROM pg_stat_activity a
 				WHERE a.pid = b.pid AND b.blocked >= 3 AND b.waits_total >= '3 s'))))::int AS value,
 		now() - b.longest_wait AS since, coalesce(b.remedy, 'TABLE haops.blockers') AS remedy,
 		CASE WHEN b.gid IS NULL THEN 'session' ELSE 'prepared transaction' END AS kind,
-		CASE WHEN b.gid IS NULL THEN '会话' ELSE '预备事务' END AS kind_zh FROM haops.blockers b$$,
+		CASE WHEN b.gid IS NULL THEN '会话' ELSE '预备事务' END AS kind_zh
+		FROM haops.blockers b LEFT JOIN haops_internal.alert_user u USING (pid)$$,
 	'{node}: {kind} {session} holds a lock; sessions that wait: {blocked}',
 	'It is of user {username} in database {database}. The others wait until it lets go. haops.blockers '
 	'says what it does, and whether it can be ended without harm.',
@@ -44,12 +59,13 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'{remedy};'),
 (true, 'idle_in_transaction', 'warning', '>', 300, 900, NULL, 'seconds',
 	'0', '30 s', '30 s', 'leader', '{database, username}', '{lock_wait}', '{session}',
-	$$SELECT t.database, t.username, t.pid::text AS session, extract(epoch FROM t.state_age)::int AS value,
+	$$SELECT t.database, t.told AS username, t.pid::text AS session, extract(epoch FROM t.state_age)::int AS value,
 		coalesce(nullif(t.application, ''), '-') AS application, now()
 		- t.state_age AS since, coalesce(r.statement, 'TABLE haops.horizon') AS remedy
 		FROM (SELECT *, row_number() OVER (ORDER BY state_age DESC) AS place FROM (
-			SELECT DISTINCT ON (database, username) * FROM haops.long_transactions
-			WHERE state LIKE 'idle in transaction%' AND holds_horizon ORDER BY database, username, state_age DESC) w) t,
+			SELECT DISTINCT ON (database, told) l.*, u.username AS told
+			FROM haops.long_transactions l JOIN haops_internal.alert_user u USING (pid)
+			WHERE state LIKE 'idle in transaction%' AND holds_horizon ORDER BY database, told, state_age DESC) w) t,
 		haops_internal.remedy('client backend', t.pid, NULL, t.state, NULL,
 			CASE WHEN t.has_written AND t.place <= 5 THEN t.state_age END) r$$,
 	'{node}: session {session} has been idle in a transaction for {value}',
@@ -62,8 +78,8 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 (true, 'long_transaction', 'warning', '>', 1800, 7200, NULL, 'seconds',
 	'0', '1 min', '1 min', 'leader', '{database, username}',
 	'{lock_wait, idle_in_transaction}', '{session}',
-	$$SELECT t.database, t.username, t.pid::text AS session, extract(epoch FROM t.xact_age)::int AS value, now() -
-		t.xact_age AS since FROM haops.long_transactions t WHERE t.gid IS NULL AND t.username IS NOT NULL$$,
+	$$SELECT t.database, u.username, t.pid::text AS session, extract(epoch FROM t.xact_age)::int AS value, now() -
+		t.xact_age AS since FROM haops.long_transactions t JOIN haops_internal.alert_user u USING (pid)$$,
 	'{node}: session {session} has had a transaction open for {value}',
 	'It is of user {username} in database {database}. It may keep locks, and keep VACUUM from removing dead rows. '
 	'Ask whose it is: a dump or a report would have to begin anew.',
@@ -114,8 +130,9 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 (true, 'table_bloat', 'warning', '>', 30, NULL, 25, 'percent',
 	'6 h', '1 min', '1 h', 'leader', '{schema, table}', '{}', '{}',
 	$$SELECT b.schema, b."table", pg_size_pretty(b.reclaimable_bytes) AS size,
-		CASE WHEN b.verdict <> 'uncertain' THEN b.reclaimable_percent END AS value
-		FROM haops.table_bloat b WHERE b.reclaimable_bytes > 1073741824$$,
+		CASE WHEN b.verdict <> 'uncertain' AND b.reclaimable_bytes > 1073741824 THEN b.reclaimable_percent END AS value
+		FROM haops.table_bloat b WHERE b.reclaimable_bytes > 1073741824
+			OR b.bytes > 1073741824 AND (b.verdict IS NULL OR b.note LIKE '%not estimated')$$,
 	'{node}: {value} of table {schema}.{table} is bloat, {size}',
 	'That is an estimate; haops.relation_bloat() measures it.',
 	'{node}：表 {schema}.{table} 膨胀 {value}，约 {size}',

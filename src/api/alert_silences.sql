@@ -93,11 +93,19 @@ BEGIN
 			RAISE NOTICE 'no present alert has "%" as its %', m.value, m.key;
 		END IF;
 	END LOOP;
-	IF matchers ? 'node' AND matchers ->> 'node' <> '*' AND EXISTS (SELECT FROM haops.alert_rule r
+	IF matchers ->> 'node' <> '*' AND (EXISTS (SELECT FROM haops.alert_rule r
 		WHERE r.name = matchers ->> 'rule' AND r.evaluate_on = 'leader' AND strpos(r.summary, '{node}') = 0
 			AND r.query !~* '\mnode\M' AND NOT r.labels ? 'node')
+		OR matchers ->> 'rule' IN ('failover', 'no-leader', 'majority-lost', 'not-ready', 'paused', 'discarded',
+			'forced'))
 	THEN
 		RAISE WARNING 'this silences nothing: the rule "%" is about the whole cluster, not a node', matchers ->> 'rule';
+	END IF;
+	IF EXISTS (SELECT FROM haops.alert_rule r WHERE r.name = matchers ->> 'rule' AND r.name <> 'member_down'
+		AND matchers ->> 'severity' IN ('info', 'warning', 'critical') AND matchers ->> 'severity' <> r.severity
+		AND (matchers ->> 'severity' <> 'critical' OR r.critical_threshold IS NULL))
+	THEN
+		RAISE WARNING 'this silences nothing: the rule "%" is never %', matchers ->> 'rule', matchers ->> 'severity';
 	END IF;
 	IF everything THEN
 		RAISE NOTICE 'this silences all alerts and all events of the cluster, a failover too';

@@ -124,7 +124,7 @@ CREATE VIEW haops_brief.invalid_indexes WITH (security_invoker) AS
 COMMENT ON VIEW haops_brief.invalid_indexes IS 'haops.invalid_indexes, in short';
 
 CREATE VIEW haops_brief.lock_tree WITH (security_invoker) AS
-	SELECT haops_internal.short(tree, 28) AS tree, haops_internal.short(username, 12) AS username,
+	SELECT haops_internal.short(tree, 28) AS tree, haops_internal.short(application, 12) AS application,
 		haops_internal.short(state, 19) AS state, haops_internal.short(mode, 19) AS mode,
 		haops_internal.short(target, 18) AS target, date_trunc('second', wait_age) AS wait_age,
 		haops_internal.short(query, 30) AS query

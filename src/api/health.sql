@@ -221,12 +221,12 @@ CREATE VIEW haops.connections AS
 	FROM pg_catalog.pg_database d LEFT JOIN client c ON c.datid = d.oid
 	GROUP BY d.oid, d.datname, d.datconnlimit HAVING count(c.*) > 0 OR d.datconnlimit >= 0
 	UNION ALL
-	SELECT 'role', r.rolname, count(c.*)::integer, nullif(r.rolconnlimit, -1),
-		round(100.0 * count(c.*) / nullif(nullif(r.rolconnlimit, -1), 0), 1),
+	SELECT 'role', r.rolname, count(c.*)::integer, r.most, round(100.0 * count(c.*) / nullif(r.most, 0), 1),
 		count(*) FILTER (WHERE c.state = 'active')::integer, count(*) FILTER (WHERE c.state = 'idle')::integer,
 		count(*) FILTER (WHERE c.state LIKE 'idle in transaction%')::integer, NULL
-	FROM pg_catalog.pg_roles r LEFT JOIN client c ON c.usesysid = r.oid
-	GROUP BY r.oid, r.rolname, r.rolconnlimit HAVING count(c.*) > 0 OR r.rolconnlimit >= 0;
+	FROM (SELECT oid, rolname, CASE WHEN NOT rolsuper THEN nullif(rolconnlimit, -1) END AS most -- none holds for those
+		FROM pg_catalog.pg_roles) r LEFT JOIN client c ON c.usesysid = r.oid
+	GROUP BY r.oid, r.rolname, r.most HAVING count(c.*) > 0 OR r.most >= 0;
 COMMENT ON VIEW haops.connections IS
 'client connections compared with the limits of the server, of each database and of each role';
 COMMENT ON COLUMN haops.connections.scope IS 'server, database or role';

@@ -65,12 +65,18 @@ AS $$
 					AND d.objoid = ANY (index || ARRAY(SELECT id FROM leaf))),
 			(SELECT string_agg(format(E';\nALTER INDEX %s ALTER %s SET STATISTICS %s', index::regclass, attnum,
 				attstattarget), '') FROM pg_attribute WHERE attrelid = index AND attstattarget >= 0),
+			(SELECT format(E';\nALTER TABLE %s CLUSTER ON %I', i.indrelid::regclass, c.relname)
+				FROM pg_index i, pg_class c WHERE i.indexrelid = index AND i.indisclustered AND c.oid = index),
 			CASE WHEN computes THEN E';\n' || format(copy, 'search_path', 'haops.path') END, statistics))
 	-- RESET would give the path of the database's owner to one who has set his own against it.
 	FROM whole, concat('SELECT pg_catalog.set_config(%L, pg_catalog.current_setting(%L, true), false)') AS copy,
 		(SELECT count(*), string_agg(creates || E';\n', '' ORDER BY id) AS creates FROM leaf
 		HAVING count(*) = count(creates)) l
 	WHERE strpos(statement, 'ROW(') = 0 -- its constants take the type of whatever stands beside it
+		-- These have an operator that can't be given its schema.
+		AND (statement !~ 'IS DISTINCT FROM|NULLIF[(]|CASE' OR NOT EXISTS (
+			SELECT FROM pg_depend d JOIN pg_operator o ON (o.tableoid, o.oid) = (d.refclassid, d.refobjid)
+			WHERE d.classid = 'pg_class'::regclass AND d.objid = index AND o.oprname = '='))
 		-- Before PostgreSQL 17 the body of a function may need the search_path of whoever has made the index.
 		AND NOT EXISTS (SELECT FROM pg_depend d JOIN pg_proc p ON (p.tableoid, p.oid) = (d.refclassid, d.refobjid)
 			JOIN pg_language g ON g.oid = p.prolang AND g.lanname NOT IN ('c', 'internal')
@@ -121,7 +127,7 @@ COMMENT ON COLUMN haops.redundant_indexes.bytes IS 'size on disk, of all partiti
 COMMENT ON COLUMN haops.redundant_indexes.drop_statement IS 'statement that drops the index';
 COMMENT ON COLUMN haops.redundant_indexes.create_statement IS
 'statements that create the index again, to be run one by one; NULL: its table is locked, or it has a type or function
-of another role, who should make it himself, or a function that may need a search_path: keep pg_get_indexdef()';
+of another role, who should make it himself, or needs a search_path: keep pg_get_indexdef()';
 COMMENT ON COLUMN haops.redundant_indexes.warnings IS 'what to check before you drop the index; NULL: nothing';
 COMMENT ON COLUMN haops.redundant_indexes.index_relation IS 'OID of the index';
 COMMENT ON COLUMN haops.redundant_indexes.covering_relation IS 'OID of the index that replaces it';
@@ -184,7 +190,7 @@ CREATE VIEW haops.invalid_indexes AS
 		FROM named x)
 	SELECT j.nspname AS schema, j.table_name AS "table", j.relname AS index, j.state,
 		CASE j.state WHEN 'building' THEN 'CREATE INDEX or REINDEX is at work: ' || j.phase
-			WHEN 'in progress' THEN 'CREATE or DROP INDEX CONCURRENTLY seems to be running on its table'
+			WHEN 'in progress' THEN 'its table is locked, perhaps by CREATE or DROP INDEX CONCURRENTLY'
 			WHEN 'unknown' THEN 'being built or left over: only the primary knows'
 			WHEN 'incomplete' THEN pg_catalog.format(
 				'%s partitions have no valid index attached: it was created ON ONLY the parent; create them '
@@ -335,10 +341,11 @@ CREATE VIEW haops.unindexed_foreign_keys AS
 		rn.nspname AS referenced_schema, r.relname AS referenced_table,
 		coalesce(l.rows_estimated, haops_internal.rows_estimated(t.*)) AS rows_estimated,
 		pg_catalog.pg_stat_get_tuples_deleted(r.oid) + CASE WHEN r.relkind <> 'p' THEN 0 ELSE (
-			SELECT coalesce(pg_catalog.sum(pg_catalog.pg_stat_get_tuples_deleted(h.inhrelid)), 0)::bigint
-			FROM pg_catalog.pg_inherits h WHERE h.inhparent IN (SELECT r.oid
-				UNION ALL SELECT s.inhrelid FROM pg_catalog.pg_inherits s
-					WHERE s.inhparent = r.oid)) END AS referenced_changes,
+			WITH RECURSIVE tree (oid) AS (
+				SELECT r.oid
+				UNION ALL SELECT h.inhrelid FROM tree JOIN pg_catalog.pg_inherits h ON h.inhparent = tree.oid)
+			SELECT pg_catalog.sum(pg_catalog.pg_stat_get_tuples_deleted(tree.oid))::bigint FROM tree)
+			END AS referenced_changes,
 		coalesce(u.unfinished, (SELECT pg_catalog.min(c.relname::text) FROM pg_catalog.pg_index i
 			JOIN pg_catalog.pg_class c ON c.oid = i.indexrelid
 			WHERE i.indrelid = k.conrelid AND i.indkey[0] = ANY (k.conkey)

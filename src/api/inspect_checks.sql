@@ -355,7 +355,7 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 	CROSS JOIN LATERAL (
 		SELECT string_agg(DISTINCT quote_ident(pg_get_userbyid(c.relowner)), ', ') AS owners
 		FROM pg_class c WHERE c.relnamespace = n.oid AND c.relowner <> n.nspowner) AS o
-	WHERE has_schema_privilege('public', n.oid, 'CREATE') $q$),
+	WHERE has_schema_privilege('public', n.oid, 'CREATE') AND n.nspname !~ '^pg_(toast_)?temp_' $q$),
 (650, 'definer_functions', NULL, 'The caller chooses what runs with the rights of the owner.', $q$
 	SELECT CASE WHEN r.rolsuper THEN 'warning' ELSE 'info' END AS severity,
 		format('%I.%I(%s)', n.nspname, p.proname, pg_get_function_identity_arguments(p.oid)) AS object,
@@ -364,6 +364,7 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 	FROM pg_proc p JOIN pg_namespace n ON n.oid = p.pronamespace
 	JOIN pg_roles r ON r.oid = p.proowner
 	WHERE p.prosecdef AND NOT EXISTS (SELECT FROM unnest(p.proconfig) AS o (setting) WHERE setting LIKE 'search_path=%')
-		AND p.prosqlbody IS NULL AND n.nspname <> 'pg_catalog' $q$)
+		AND p.prosqlbody IS NULL AND n.nspname <> 'pg_catalog'
+		AND p.prolang NOT IN (SELECT oid FROM pg_language WHERE lanname IN ('c', 'internal')) $q$)
 $checks$;
 COMMENT ON FUNCTION haops_internal.inspect_checks() IS 'the checks of haops.inspect()';

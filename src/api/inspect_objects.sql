@@ -151,7 +151,7 @@ AS $checks$ VALUES
 		AND NOT EXISTS (SELECT FROM pg_depend d WHERE d.classid = 'pg_class'::regclass AND d.objid = c.oid
 			AND d.objsubid = 0 AND d.deptype = 'e') $q$),
 (530, 'disabled_triggers', NULL, 'A disabled trigger does not enforce its rule.', $q$
-	SELECT CASE WHEN g.tgisinternal THEN 'warning' ELSE 'info' END AS severity,
+	SELECT DISTINCT CASE WHEN g.tgisinternal THEN 'warning' ELSE 'info' END AS severity,
 		format('%I.%I', n.nspname, c.relname) AS object,
 		CASE WHEN g.tgisinternal THEN format('the trigger of foreign key %I is disabled', k.conname)
 			ELSE format('trigger %I is disabled', g.tgname) END

@@ -93,7 +93,7 @@ COMMENT ON COLUMN haops.lock_waits.deadlock IS
 CREATE VIEW haops.lock_tree AS
 	WITH party AS MATERIALIZED (SELECT * FROM haops_internal.lock_parties())
 	SELECT g.drawing || CASE WHEN g.party > 0 THEN g.party::text ELSE 'prepared ' || quote_literal(p.gid) END AS tree,
-		p.username, p.database, p.state, g.mode, coalesce(g.target_row, g.target) AS target,
+		p.application, p.username, p.database, p.state, g.mode, coalesce(g.target_row, g.target) AS target,
 		pg_catalog.clock_timestamp() - g.wait_start AS wait_age,
 		pg_catalog.clock_timestamp() - p.xact_start AS xact_age, g.blocked, p.query
 	FROM haops_internal.lock_graph() g
@@ -101,6 +101,7 @@ CREATE VIEW haops.lock_tree AS
 	ORDER BY g."position";
 COMMENT ON VIEW haops.lock_tree IS 'lock waits as a tree: below each process the processes that wait for it';
 COMMENT ON COLUMN haops.lock_tree.tree IS 'process ID or prepared transaction, indented below the one that blocks it';
+COMMENT ON COLUMN haops.lock_tree.application IS 'application_name of the session';
 COMMENT ON COLUMN haops.lock_tree.username IS 'user of the session';
 COMMENT ON COLUMN haops.lock_tree.database IS 'database of the session';
 COMMENT ON COLUMN haops.lock_tree.state IS 'state of the session';

@@ -108,23 +108,33 @@ AS $$
 			row_number() OVER (PARTITION BY part.n, "check", severity, object ORDER BY ordinality) AS nth,
 			CASE WHEN "check" IN ('replication_lag', 'fence', 'disk_space', 'disk_growth', 'connections',
 				 'checksum_failures',
-				'recovery_conflicts', 'temporary_files', 'settings_pending') THEN finding END AS own -- of one server
+				'recovery_conflicts', 'temporary_files', 'settings_pending') THEN finding END AS own, -- of one server
+			-- One object can have several findings of a check.
+			coalesce(f.about, CASE WHEN "check" = 'activity'
+					THEN substring(finding FROM 'deadlocks|shared buffers|rolled back|temporary files')
+				WHEN "check" IN ('unindexed_foreign_keys', 'constraints_not_valid', 'disabled_triggers')
+					THEN substring(finding FROM '(?:key|^constraint|^trigger) ((?:"[^"]*")+|[^ :]+)') END) AS which
 		FROM part, LATERAL (SELECT (p -> 'sections' ->> '35')::jsonb) AS kept (lines),
 			ROWS FROM (jsonb_to_recordset((p -> 'findings')::jsonb
 				|| CASE jsonb_typeof(lines) WHEN 'array' THEN lines ELSE '[]' END) AS ("check" text, severity text,
 					object text,
-			finding text, why text, fix text, undo text)) WITH ORDINALITY AS f),
+			finding text, why text, fix text, undo text, about text)) WITH ORDINALITY AS f),
+	earlier AS (
+		SELECT * FROM json_to_recordset(previous -> 'findings')
+			AS ("check" text, object text, about text, members text)),
 	finding AS (
 		SELECT DISTINCT ON ("check", severity, object, nth, own) "check", severity, object, finding, why,
 			-- It is read hours later. And a member may have used an index since the last sample.
 			CASE WHEN fix !~ '^SELECT pg_terminate_backend' AND ("check" <> 'unused_indexes'
 				OR count(*) OVER (PARTITION BY "check", object) = (SELECT count(*) FROM part)) THEN fix END AS fix,
-			undo, n,
-			ordinality,
+			undo, which AS about, n, ordinality,
 			string_agg(member, ', ') OVER (PARTITION BY "check", severity, object, nth, own ORDER BY n
 				ROWS BETWEEN UNBOUNDED PRECEDING AND UNBOUNDED FOLLOWING) AS members,
-			previous ->> 'time' IS NOT NULL AND NOT (previous -> 'findings')::jsonb
-				@> jsonb_build_array(jsonb_build_object('check', "check", 'object', object)) AS new
+			previous ->> 'time' IS NOT NULL AND bool_or(NOT EXISTS (SELECT FROM earlier o
+				WHERE o."check" = seen."check" AND o.object IS NOT DISTINCT FROM seen.object
+					AND (o.about <> which) IS NOT true
+					AND (own IS NULL OR member = ANY (string_to_array(o.members, ', ')) IS NOT false)))
+				OVER (PARTITION BY "check", severity, object, nth, own) AS new
 		-- Of these a standby has other figures, or an older catalog.
 		FROM seen WHERE severity <> 'not checked' AND (leads OR "check" NOT IN ('sequences', 'unindexed_foreign_keys',
 				'redundant_indexes', 'invalid_indexes', 'table_bloat', 'index_bloat', 'no_primary_key',
@@ -159,10 +169,11 @@ AS $$
 			WHERE (p ->> 'leads')::boolean),
 		'findings', (SELECT coalesce(json_agg(to_jsonb(f) - '{n,ordinality}'::text[]
 			ORDER BY array_position('{critical,warning,info}', severity), n, ordinality), '[]') FROM finding f),
-		'gone', (SELECT coalesce(json_agg(json_build_object('name', o."check", 'message', o.object)), '[]')
-			FROM json_to_recordset(previous -> 'findings') AS o ("check" text, object text)
-			WHERE NOT EXISTS (SELECT FROM finding f WHERE f."check" = o."check" AND (f.object = o.object
-				OR f.object IS NULL))
+		'gone', (SELECT coalesce(json_agg(json_build_object('name', o."check",
+				'message', concat_ws(': ', o.object, o.about))), '[]')
+			FROM (SELECT DISTINCT "check", object, CASE WHEN "check" <> 'alerts' THEN about END AS about FROM earlier) o
+			WHERE NOT EXISTS (SELECT FROM finding f WHERE f."check" = o."check"
+					AND (f.object = o.object AND (f.about <> o.about) IS NOT true OR f.object IS NULL))
 				AND (o."check" NOT IN ('autovacuum', 'unused_indexes', 'checkpoints') -- its counters may be new
 					OR pg_postmaster_start_time() < (previous ->> 'time')::timestamptz
 					AND previous ->> 'leader' IN (SELECT member FROM part WHERE (p ->> 'leads')::boolean))
@@ -307,8 +318,8 @@ BEGIN
 	RETURN CASE WHEN html THEN haops_internal.report_frame(title, body, zh) ELSE '# ' || title || E'\n\n' || body END
 		|| E'\n<!-- pg_haops ' || replace(replace(replace(json_build_object('time', report -> 'time', 'free',
 			report -> 'free', 'database', report -> 'database', 'leader', report -> 'leader',
-			'findings', (SELECT coalesce(json_agg(json_build_object('check', f -> 'check', 'object', f -> 'object')),
-				'[]')
+			'findings', (SELECT coalesce(json_agg(json_build_object('check', f -> 'check', 'object', f -> 'object',
+				'about', f -> 'about', 'members', f -> 'members')), '[]')
 				FROM json_array_elements(report -> 'findings') f))::jsonb::text, '<', '\u003c'), '>', '\u003e'), '--',
 					'-\u002d')
 		|| E' -->\n';

@@ -29,9 +29,10 @@ AS $sections$ VALUES
 		date_trunc('second', lasted)::text AS duration
 	FROM haops.alert_history WHERE coalesce(ended_at, now()) > $1 ORDER BY starts_at DESC $q$),
 (35, 'Alerts, backups and drills', '告警、备份与演练', false, $q$
-	SELECT 'alerts' AS "check", severity, 'alert ' || rule AS object, summary AS finding, 'This alert fires now.' AS why
+	SELECT 'alerts' AS "check", severity, 'alert ' || rule AS object, summary AS finding,
+		'This alert fires now.' AS why, alert_id::text AS about
 	FROM haops.alerts WHERE fired_at IS NOT NULL
-	UNION ALL
+	UNION ALL SELECT *, NULL FROM (
 	SELECT 'alerts', 'warning', 'pg_haops.monitor', 'no rule is evaluated', 'Trouble is told to nobody.'
 	WHERE current_setting('pg_haops.monitor', true) = 'off'
 	UNION ALL
@@ -50,7 +51,7 @@ AS $sections$ VALUES
 			ORDER BY kind, started DESC) d WHERE verdict = 'failed'
 		UNION ALL
 		SELECT 'info', 'backups', 'neither a backup server nor an archive is known'
-		WHERE current_setting('archive_mode') = 'off' AND NOT EXISTS (SELECT FROM haops.backup_server)) f $q$),
+		WHERE current_setting('archive_mode') = 'off' AND NOT EXISTS (SELECT FROM haops.backup_server)) f) AS rest $q$),
 (40, 'Replication', '复制', false, $q$
 	SELECT standby AS member, state, pg_size_pretty(lag_bytes) AS lag, date_trunc('milliseconds', lag)::text AS duration
 	FROM haops.replication_lag $q$),

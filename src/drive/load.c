@@ -123,8 +123,8 @@ begin_pgbench(const HaLoad *load, HaTask *task, const char *const *argv)
 
 static const char identity[] =
 	"SELECT json_build_object('version', current_setting('server_version'), 'settings', (SELECT json_object_agg(name,"
-	" setting) FROM pg_settings WHERE source NOT IN ('default', 'override', 'session', 'client') AND vartype <>"
-	" 'string'"
+	" reset_val) FROM pg_settings WHERE source NOT IN ('default', 'override', 'client') AND vartype <> 'string'"
+	" AND (source <> 'session' OR reset_val <> boot_val)" /* what this connection has SET hides the server's */
 	" AND name !~ '^pg_haops' OR name = 'synchronous_standby_names'), 'lost_slots',"
 	" (SELECT count(*) FROM pg_replication_slots WHERE wal_status = 'lost'), 'free_connections',"
 	" (SELECT \"limit\" - used FROM haops.connections WHERE scope = 'server'))"

@@ -47,7 +47,9 @@ static const char dangers_there[] =
 	" pg_wal_lsn_diff(greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn()), restart_lsn) kept,"
 	" pg_size_bytes(current_setting('max_slot_wal_keep_size')) most"
 	" WHERE most >= 0 AND slot_name !~ '^pg_haops' AND kept + least(%1$.0f, CASE WHEN active THEN kept END)"
-	" > greatest(most, pg_size_bytes(current_setting('wal_keep_size'))) - most / 2 LIMIT 1";
+	" > greatest(most, pg_size_bytes(current_setting('wal_keep_size'))) - most / 2"
+	" UNION ALL SELECT format('the disk of %%s on a standby has only %%s left', path, pg_size_pretty(free_bytes))"
+	" FROM haops.disk_space WHERE free_bytes - %1$.0f < total_bytes / 10 LIMIT 1";
 
 static const char others[] =
 	"SELECT format('%s works in the database %s: say --force if that does not matter', usename, datname)"

@@ -293,6 +293,8 @@ take_body(const HaWebhookAnswer *answer, char body[BODY_SIZE])
 static bool
 relays_refusal(const char *body)
 {
+	if (strstr(body, "groupKey") != NULL) /* it repeats our message, which has the words of others */
+		return false;
 	for (const char *at = body; (at = strstr(at, "code:")) != NULL; at++)
 	{
 		long code = strtol(at + strlen("code:"), NULL, 10);

@@ -128,7 +128,7 @@ static void
 add_label(HaCard *card, const HaNotificationLabel *label)
 {
 	bool plain = label->name[strspn(label->name, "abcdefghijklmnopqrstuvwxyz0123456789_")] == '\0' &&
-		strncmp(label->name, "run", 3) != 0;
+		strncmp(label->name, "run", 3) != 0 && strncmp(label->name, "remedy", 6) != 0;
 	char bytes[sizeof(label->name) + sizeof("label ")];
 	HaText name = ha_text(bytes, sizeof(bytes));
 

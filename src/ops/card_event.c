@@ -132,6 +132,12 @@ static const Words outage_over = {{"the cluster had no leader for a while; %o ta
 								  {"Nobody took writes for more than 10 s. The events say for how long.",
 								   "集群有 10 秒以上不可写。持续时间见事件记录。"},
 								  "pg_haops events"};
+static const Words crashed =
+	{{"%o has crashed, and leads again", "%o 曾崩溃，现已重新担任主库"},
+	 {"A process of %o, or its machine, has failed or was killed, and all sessions were ended. "
+	  "It takes writes again. Its log says why.",
+	  "%o 的进程或主机发生故障或被终止，所有会话均已断开。现已重新接受写入。原因见其日志。"},
+	 NULL};
 static const Words stalled =
 	{{"no writes: the new leader lacks a synchronous standby", "集群暂不可写：新主库缺少同步备库"},
 	 {"A leader was elected, but too few standbys follow it.%a Start them, or lower N by pg_haops sync K --at-least N.",
@@ -169,6 +175,8 @@ words_of(const HaClusterEvent *event)
 		return &fence_over;
 	if (event->over && event->kind == HA_CLUSTER_EVENT_FIRST_LEADER)
 		return &outage_over;
+	if (!event->mended && event->kind == HA_CLUSTER_EVENT_FIRST_LEADER)
+		return &crashed;
 	return event->stalls && event->kind == HA_CLUSTER_EVENT_NO_LEADER ? &stalled : &words[event->kind];
 }
 

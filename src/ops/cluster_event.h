@@ -62,6 +62,9 @@ typedef enum HaClusterEventKind
 #define HA_CLUSTER_EVENT_NO_HEALTH "it answers no health checks: "
 #define HA_CLUSTER_EVENT_NO_RULES "alert rules can't be evaluated"
 
+/* The text of a record of a server that was a primary when it ended without a shutdown. */
+#define HA_CLUSTER_EVENT_CRASHED "it has crashed as a primary, and was started again"
+
 /* Older events are not sent; haops.events still shows them. */
 #define HA_CLUSTER_EVENT_AGE_MAX_US (INT64_C(86400) * 1000 * 1000)
 

@@ -198,6 +198,19 @@ follows_outage(HaEventLog log, const HaClusterEvent *opening)
 	return false;
 }
 
+/* Has the member of this opening crashed since its last one? */
+static bool
+follows_crash(HaEventLog log, const HaEventRecord *opening)
+{
+	bool crashed = false;
+
+	for (const HaEventRecord *record = log.record; record < opening; record++)
+		if (record->key.origin == opening->key.origin)
+			crashed = strcmp(record->text, HA_CLUSTER_EVENT_CRASHED) == 0 ||
+				(crashed && record->kind != HA_NOTE_OPENED);
+	return crashed;
+}
+
 /* It is all that is left to tell of a time without writes, whose critical beginning the channel has missed. */
 static bool
 tells_missed_outage(HaEventLog log, const HaClusterEvent *event)
@@ -261,6 +274,13 @@ describe(HaEventLog log, uint32_t index, const HaStatus *status, HaClusterEvent 
 			 ha_set_has(status->reached_by, event->previous));
 	if (event->kind == HA_CLUSTER_EVENT_FIRST_LEADER)
 		event->over = event->ended_count == 0 && follows_outage(log, event);
+	/* It was back before anybody missed it: this is all that will be said of the crash. */
+	if (event->kind == HA_CLUSTER_EVENT_FIRST_LEADER && event->ended_count == 0 && !event->over &&
+		follows_crash(log, event->record))
+	{
+		event->severity = HA_SEVERITY_WARNING;
+		event->mended = false;
+	}
 	if (event->kind == HA_CLUSTER_EVENT_PAUSED)
 		event->over = next_of(log, event->record, HA_NOTE_RESUMED, 0, 0) != NULL;
 	if ((event->kind == HA_CLUSTER_EVENT_NO_LEADER || event->kind == HA_CLUSTER_EVENT_FENCED) && status->has_config)

@@ -318,7 +318,7 @@ ha_finding_remedy(const HaRule *rule, const HaFinding *finding, const char *node
 		/* There its owner may have made a schema of that name. */
 		if (strcmp(finding->label[i].name, "database") == 0 && strcmp(finding->label[i].value, ha_guc_database) != 0 &&
 			strstr(remedy, "haops.") != NULL)
-			remedy = psprintf("%s -- only in database %s", remedy, ha_guc_database);
+			remedy = psprintf("%s -- psql -d %s", remedy, ha_guc_database);
 	}
 	return strlen(remedy) < HA_FINDING_SIZE(remedy) ? remedy : "";
 }

@@ -288,7 +288,9 @@ orphaned(const HaAlertEntry *entry, const HaRule *rule, const HaStatus *status)
 		return HA_END_DISPLACED;
 	if (entry->of_member && ha_alert_member(status, node) == NULL && entry->seen != HA_SEEN_TRUE)
 		return HA_END_NODE_GONE;
-	if (entry->evaluated && entry->seen != HA_SEEN_TRUE && ha_alert_is_standby(status, leader))
+	/* Unless the label identifies the alert, the next leader may have a row for it. */
+	if (entry->evaluated && entry->seen != HA_SEEN_TRUE && ha_alert_is_standby(status, leader) &&
+		(ha_finding_identifies(rule, "leader") || (entry->seen == HA_SEEN_FALSE && entry->value_now == NULL)))
 		return HA_END_LEADER_GONE;
 	if (entry->evaluated && entry->seen == HA_SEEN_FALSE && entry->alert.state == HA_ALERT_FIRING &&
 		entry->definition != NULL && strcmp(entry->definition, rule->definition) != 0)

@@ -7,6 +7,11 @@
  */
 #include "server/compat.h"
 
+#include <unistd.h>
+
+#include "access/xlog.h"
+#include "common/controldata_utils.h"
+#include "ops/cluster_event.h"
 #include "fmgr.h"
 #include "server/admission.h"
 #include "server/consumers.h"
@@ -39,6 +44,18 @@ PG_MODULE_MAGIC;
 
 extern PGDLLEXPORT void _PG_init(void);
 
+/* A base backup has the control file of a running primary, too. */
+static void
+say_crash(void)
+{
+	bool whole;
+	ControlFileData *control = get_controlfile(DataDir, &whole);
+
+	if (whole && control->state == DB_IN_PRODUCTION && access(BACKUP_LABEL_FILE, F_OK) != 0)
+		(void) ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING, HA_CLUSTER_EVENT_CRASHED);
+	pfree(control);
+}
+
 /* Shared memory is there, and no other process yet. */
 static void
 before_recovery(void)
@@ -48,6 +65,7 @@ before_recovery(void)
 	{
 		ha_event_spool_restore();
 		ha_logins_restore();
+		say_crash();
 	}
 }
 

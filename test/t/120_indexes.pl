@@ -177,4 +177,10 @@ sql('CREATE TABLE halved (id int REFERENCES referenced) PARTITION BY RANGE (id);
 is(sql("SELECT partly_by, create_statement, drop_statement FROM haops.unindexed_foreign_keys
 	WHERE \"table\" = 'halved'"),
 	'begun (invalid)||', 'beside an index that was begun no second one is advised');
+
+sql("CREATE EXTENSION citext; CREATE TABLE cased (id int, state citext);
+	CREATE INDEX ON cased (id) WHERE state IS DISTINCT FROM 'x'; CREATE INDEX ON cased (NULLIF(state, 'x'));
+	CREATE INDEX ON cased ((CASE state WHEN 'x' THEN 1 END)); CREATE INDEX ON cased (NULLIF(id, 0))");
+is(sql("SELECT count(haops_internal.index_undo(indexrelid)) FROM pg_index WHERE indrelid = 'cased'::regclass"), 1,
+	'no undo would find another operator');
 done_testing();

@@ -100,6 +100,14 @@ like($card->{text}, qr/warning: Inspection report: Running, with warnings \(\d+ 
 	'a robot gets the verdict');
 is(scalar @more, 0, 'and of a timer on every node only the leader\'s sends');
 
+my ($new, $temporary) = split /\|/, sql(q{BEGIN; CREATE TABLE twice (i int); CREATE TEMP TABLE kept (report text);
+	ALTER TABLE twice ADD CONSTRAINT mended CHECK (i > 0) NOT VALID; INSERT INTO kept SELECT haops.report('markdown');
+	ALTER TABLE twice DROP CONSTRAINT mended, ADD CONSTRAINT fresh CHECK (i > 0) NOT VALID;
+	SELECT f ->> 'new', count(*) FILTER (WHERE o ->> 'object' ~ 'pg_temp')
+	FROM kept, coalesce(haops.report('json', 'en', report)::jsonb) r, jsonb_array_elements(r -> 'findings') f,
+		jsonb_array_elements(r -> 'findings') o WHERE f ->> 'about' = 'fresh' GROUP BY 1; ROLLBACK});
+is("$new $temporary", 'true 0', 'another finding of the same table is new; a temporary schema is open to nobody');
+
 sql('CREATE DATABASE app');
 $cluster->run_ok('psql', '-h', $cluster->dir, '-p', $cluster->node('n2')->{port}, '-c', 'CREATE EXTENSION pg_haops',
 	'app');

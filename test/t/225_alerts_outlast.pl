@@ -1,0 +1,73 @@
+# A trouble outlasts the name, the statistics and the leader by which it was seen; and a short crash is no good news.
+# Rare: left to CI.
+use strict;
+use warnings;
+use Test::More;
+use HaAlerts;
+
+my $story = HaAlerts->new(nodes => 2, receiver => { no_limits => 1 }, channels => { ops => 'feishu' },
+	options => "autovacuum = off\n");
+my ($cluster, $receiver) = ($story->cluster, $story->receiver);
+
+sub comes { my ($pattern, $what) = @_; $story->until_taken('feishu:ops', $pattern); return pass($what) }
+sub program { return $cluster->run_ok('pg_haops', @_, '--data', $cluster->data('n1')) }
+
+sub enable
+{
+	return $story->sql("UPDATE haops.alert_rule SET enabled = true, every = '1 s', pending_for = '0',
+		keep_firing_for = '0', $_[1] WHERE name = '$_[0]'");
+}
+
+# ---- Roles ----
+
+$story->sql("CREATE ROLE vault LOGIN PASSWORD 'pw'");
+my $session = $cluster->spawn('vault', qw(env PGPASSWORD=pw psql -X -U vault -d postgres -h 127.0.0.1 -p),
+	$cluster->node('n1')->{port}, '-c', 'SELECT pg_sleep(600)');
+enable('long_transaction', 'threshold = 1');
+comes(qr/transaction open.*user vault/s, 'a long transaction');
+for my $change ('ALTER ROLE vault RENAME TO other', 'DROP ROLE other')
+{
+	$story->sql($change);
+	is($story->sql("SELECT labels ->> 'username' FROM haops.preview_alert('long_transaction')"), 'vault',
+		"is the same after $change");
+}
+$story->sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE query = 'SELECT pg_sleep(600)'");
+waitpid $session, 0;
+comes(qr/resolved: .*transaction open/, 'until it ends');
+$story->sql("UPDATE haops.alert_rule SET enabled = false");
+
+# ---- Statistics ----
+
+$story->sql($_) for 'CREATE TABLE b AS SELECT generate_series(1, 1000) AS i', 'ANALYZE b',
+  "UPDATE pg_class SET relpages = 200000 WHERE oid = 'b'::regclass";
+enable('table_bloat', 'threshold = 30');
+comes(qr/public.b is bloat/, 'bloat');
+$story->sql('ALTER TABLE b ADD COLUMN note text');
+ok($story->until_sql("SELECT count(*) FROM haops.alerts WHERE rule = 'table_bloat' AND state = 'unknown'", 'unknown'),
+	'is not mended by a new column');
+
+# ---- A crash ----
+
+program('pause');
+kill 'KILL', $cluster->maintenance_worker('n1');
+comes(qr/warning: n1 has crashed, and leads again/, 'a crash after which the same member leads');
+program('resume');
+$cluster->until_streaming('n2', 'n1');
+
+# ---- A channel that the next leader lacks ----
+
+my $fewer = File::Temp::tempdir('channels_XXXXXX', TMPDIR => 1, CLEANUP => 1);
+$cluster->run_ok('cp', '-p', "$story->{channels}/ops.conf", $fewer);
+$cluster->stop('n2');
+$cluster->run_ok('sed', '-i', "\$a pg_haops.channel_directory = '$fewer'", $cluster->data('n2') . '/postgresql.conf');
+$cluster->start('n2');
+$cluster->until_writable(30, 'n1');
+$cluster->until_streaming('n2', 'n1');
+$story->channel(pager => [ 'webhook', 'url = http://127.0.0.1:1/' ]);
+enable('channel_failing', 'threshold = 0');
+$story->rule('any');
+$story->wrong('any', a => 95);
+comes(qr/channel pager gets no messages/, 'a channel fails');
+program(qw(switchover --to n2));
+comes(qr/closed: .*channel pager/, 'and is not called mended by a leader that lacks it');
+done_testing();
