@@ -107,13 +107,18 @@ COMMENT ON FUNCTION haops_internal.printable(text) IS
 GRANT EXECUTE ON FUNCTION haops_internal.printable(text) TO pg_monitor, haops_operator;
 
 -- A statement names objects, and is run later. Whoever owns one, or its schema, can put his code behind that name.
+-- So can who may create in that schema: a superuser's object may go with something of his, such as a trusted extension.
 CREATE FUNCTION haops_internal.is_trusted(owner oid, namespace oid) RETURNS boolean
 LANGUAGE sql STABLE STRICT PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp
 AS $$
-	SELECT bool_and(r.rolsuper OR r.rolname = current_user) FROM pg_namespace n, pg_database d, pg_roles r
-	WHERE n.oid = namespace AND d.datname = current_database() AND r.oid IN (owner,
-		CASE n.nspowner WHEN 'pg_database_owner'::regrole THEN d.datdba ELSE n.nspowner END)
+	SELECT bool_and((r.rolsuper OR r.rolname = current_user) IS true)
+	FROM pg_namespace n, pg_database d, LATERAL (
+		SELECT owner UNION SELECT n.nspowner
+		UNION SELECT a.grantee FROM aclexplode(n.nspacl) a WHERE a.privilege_type = 'CREATE') AS able (id)
+	LEFT JOIN LATERAL (SELECT rolsuper, rolname FROM pg_roles
+		WHERE oid = CASE able.id WHEN 'pg_database_owner'::regrole THEN d.datdba ELSE able.id END) r ON true
+	WHERE n.oid = namespace AND d.datname = current_database()
 $$;
 COMMENT ON FUNCTION haops_internal.is_trusted(oid, oid) IS
 	'whether only superusers and the caller can replace an object';

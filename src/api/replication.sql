@@ -141,8 +141,8 @@ COMMENT ON COLUMN haops.replication_slots.note IS 'explanation of the state, or 
 -- ---- The archive ----
 
 CREATE FUNCTION haops_internal.archive_files(
-	OUT ready bigint, OUT oldest_ready text, OUT oldest_ready_age interval, OUT unmarked bigint,
-	OUT first_unmarked text, OUT complete boolean)
+	OUT ready bigint, OUT ready_segments bigint, OUT oldest_ready text, OUT oldest_ready_age interval,
+	OUT unmarked bigint, OUT first_unmarked text, OUT complete boolean)
 RETURNS SETOF record
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED ROWS 1
 AS 'MODULE_PATHNAME', 'ha_api_archive_files';
@@ -176,7 +176,7 @@ CREATE VIEW haops.wal_archiving AS
 			ELSE 'ok'
 		END AS severity,
 		ready AS ready_files,
-		ready * pg_catalog.pg_size_bytes(pg_catalog.current_setting('wal_segment_size')) AS ready_bytes,
+		ready_segments * pg_catalog.pg_size_bytes(pg_catalog.current_setting('wal_segment_size')) AS ready_bytes,
 		oldest_ready, oldest_ready_age, unmarked AS gap_files, first_unmarked AS first_gap, complete,
 		archived_count AS archived_files, last_archived_wal AS last_archived, last_archived_time AS last_archived_at,
 		failed_count AS failures, last_failed_wal AS last_failed, last_failed_time AS last_failed_at, stats_reset
@@ -187,7 +187,7 @@ COMMENT ON COLUMN haops.wal_archiving.state IS
 archive; stuck: a file waits for more than 15 minutes; waiting; done';
 COMMENT ON COLUMN haops.wal_archiving.severity IS 'critical: failing or gap; warning: stuck or no command; ok';
 COMMENT ON COLUMN haops.wal_archiving.ready_files IS 'number of files that wait';
-COMMENT ON COLUMN haops.wal_archiving.ready_bytes IS 'size of the files that wait';
+COMMENT ON COLUMN haops.wal_archiving.ready_bytes IS 'size of the WAL segments that wait';
 COMMENT ON COLUMN haops.wal_archiving.oldest_ready IS 'next file to be archived';
 COMMENT ON COLUMN haops.wal_archiving.oldest_ready_age IS 'time that this file has waited; NULL: no file waits';
 COMMENT ON COLUMN haops.wal_archiving.gap_files IS

@@ -30,6 +30,7 @@ PG_FUNCTION_INFO_V1(ha_api_slot_is_copied);
 typedef struct Files
 {
 	int64 ready;			  /* files that wait */
+	int64 ready_segments;	  /* the others, histories of timelines and backups, are tiny */
 	char oldest[MAXFNAMELEN]; /* of them, in the order of the archiver; empty: none waits */
 	bool complete;
 	TimeLineID tli;	   /* the present one; the rest is of its segments */
@@ -95,6 +96,7 @@ take_status(Files *files, const char *entry)
 	if (!ready)
 		return;
 	files->ready++;
+	files->ready_segments += IsXLogFileName(name) || IsPartialXLogFileName(name);
 	if (files->oldest[0] == '\0' || goes_before(name, files->oldest))
 		strlcpy(files->oldest, name, sizeof(files->oldest));
 }
@@ -178,6 +180,7 @@ ha_api_archive_files(PG_FUNCTION_ARGS)
 	read_names(&files, XLOGDIR, take_segment);
 
 	ha_row_add_int8(&row, files.ready);
+	ha_row_add_int8(&row, files.ready_segments);
 	ha_row_add_text(&row, files.oldest);
 	add_age(&row, files.oldest);
 	if (files.complete)

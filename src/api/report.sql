@@ -29,6 +29,7 @@ AS $$
 		"Gone since the last report": "自上次报告以来已消失", "Something needs attention now": "有问题需要立即处理",
 		"Running, with warnings": "运行中，有警告", "All is well": "一切正常", "database": "数据库",
 		"Nothing was found, but not all was checked": "未发现问题，但有项目未能检查",
+		"idle_in_transaction": "事务中空闲",
 		"last report": "上次报告", "curve": "数值", "highest": "最高"}'::json ->> word END, replace(word, '_', ' '))
 $$;
 COMMENT ON FUNCTION haops_internal.report_word(text, boolean) IS 'a word of the report in its language';

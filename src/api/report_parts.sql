@@ -17,7 +17,8 @@ AS $sections$ VALUES
 	SELECT "time", member, message FROM (SELECT date_trunc('second', "time")::text AS "time", member,
 		CASE WHEN kind <> 'open' THEN ''
 		WHEN lag(kind) OVER w = 'switchover' THEN 'switchover: ' WHEN lag(member) OVER w <> member THEN 'failover: '
-		ELSE '' END || message AS message, "time" AS at
+		ELSE '' END || CASE kind WHEN 'hook' THEN 'a hook has failed: see haops.events' -- its output may have a secret
+			ELSE message END AS message, "time" AS at
 	FROM haops.events WHERE kind IN ('open', 'switchover', 'switchover-aborted', 'member', 'readiness')
 		OR severity = 'critical' OR severity = 'warning' AND kind IN ('server', 'hook')
 	WINDOW w AS (PARTITION BY kind ~ '^(open|switchover)' ORDER BY events."time") ORDER BY at DESC) e WHERE at > $1
@@ -66,15 +67,16 @@ AS $sections$ VALUES
 		WINDOW w AS (PARTITION BY started_at ORDER BY taken_at)) r WHERE rate >= 0) s
 	GROUP BY step ORDER BY step $q$),
 (70, 'Connections', '连接', true, $q$
-	SELECT used, "limit", active, idle, percent / 100 AS share FROM haops.connections WHERE scope = 'server' $q$),
+	SELECT used, "limit", active, idle, idle_in_transaction, percent / 100 AS share
+	FROM haops.connections WHERE scope = 'server' $q$),
 (80, 'Sessions that block others', '阻塞其他会话的会话', true, $q$
 	SELECT pid, application, blocked, date_trunc('second', longest_wait)::text AS duration,
 		left(haops_internal.without_strings(query),
 		300) AS statement
 	FROM haops.blockers $q$),
 (90, 'Statements that take the most time', '耗时最多的语句', false, $q$
-	SELECT left(haops_internal.without_strings(query), 300) AS statement, calls, round(mean_ms::numeric,
-		2) AS mean_ms, share_percent / 100 AS share
+	SELECT left(haops_internal.without_strings(query), 300) AS statement, database, calls,
+		round(mean_ms::numeric, 2) AS mean_ms, share_percent / 100 AS share
 	FROM haops.slow_statements WHERE "user" !~ '^haops_' AND database IS NOT NULL ORDER BY total_ms DESC LIMIT 10 $q$),
 (100, 'Their plans', '执行计划', false, $q$
 	SELECT left(haops_internal.without_strings(s.query), 300) AS statement,
@@ -144,6 +146,7 @@ SET search_path = pg_catalog, pg_temp
 SET intervalstyle = 'postgres'
 SET datestyle = 'ISO'
 SET jit = off
+SET max_parallel_workers_per_gather = 0
 SET lock_timeout = '1s'
 AS $$
 DECLARE

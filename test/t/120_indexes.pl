@@ -183,4 +183,7 @@ sql("CREATE EXTENSION citext; CREATE TABLE cased (id int, state citext);
 	CREATE INDEX ON cased ((CASE state WHEN 'x' THEN 1 END)); CREATE INDEX ON cased (NULLIF(id, 0))");
 is(sql("SELECT count(haops_internal.index_undo(indexrelid)) FROM pg_index WHERE indrelid = 'cased'::regclass"), 1,
 	'no undo would find another operator');
+my $undone = "SELECT haops_internal.index_undo('cased_any'::regclass) IS NOT NULL";
+is(sql("CREATE INDEX cased_any ON cased (id) WHERE state <> ALL ('{x}'::citext[]); $undone"), 't', 'others have one');
+is(sql("GRANT CREATE ON SCHEMA public TO PUBLIC; $undone"), 'f', 'unless another role could take the name of a type');
 done_testing();

@@ -181,6 +181,10 @@ my $waiting = $servers->data('n1') . '/pg_wal/archive_status';
 my @ready = sort glob "$waiting/*.ready";
 is(ask('n1', 'SELECT ready_files, oldest_ready FROM haops.wal_archiving'),
 	@ready . '|' . ($ready[0] =~ m{([^/]+)\.ready$})[0], 'RP12 how many wait, and the oldest');
+my $bytes = ask('n1', 'SELECT ready_bytes FROM haops.wal_archiving');
+$servers->run_ok('touch', map { "$waiting/$_" } '../00000009.history', '00000009.history.ready');
+is(ask('n1', 'SELECT ready_bytes FROM haops.wal_archiving'), $bytes, 'RP12 a history file is no segment');
+unlink map { "$waiting/$_" } '00000009.history.ready', '../00000009.history';
 unlink $servers->data('n1') . '/archive_fails';
 rename $ready[-2], "$servers->{dir}/hidden";
 ask('n1', 'SELECT pg_switch_wal()');
