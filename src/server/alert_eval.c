@@ -15,6 +15,7 @@
 #include "utils/snapmgr.h"
 
 /* After so long what was found is published, before the other rules that are due follow. */
+#define ALONG_US (250 * HA_US_PER_MS)
 #define ROUND_US (1000 * HA_US_PER_MS)
 
 /* A rule rests for so many times as long as it took: it can't keep the others waiting for most of the time. */
@@ -218,7 +219,8 @@ ha_eval_due(List *rules, bool leads, HaUs *wait_us)
 		fit(entry, rule);
 		if (leads ? rule->place == HA_RULE_STANDBYS : rule->place == HA_RULE_LEADER)
 			continue;
-		if (entry->due_us <= now_us && now_us < until_us)
+		/* Who is nearly due comes along: a cause must not be seen a moment after what it explains. */
+		if (entry->due_us <= now_us + (any && entry->rested_us <= now_us ? ALONG_US : 0) && now_us < until_us)
 		{
 			HaUs end_us;
 

@@ -301,9 +301,31 @@ orphaned(const HaAlertEntry *entry, const HaRule *rule, const HaStatus *status)
 	return HA_END_NODE_GONE;
 }
 
-/* Alerts that others can inhibit come after the others. Between two evaluations only one that fires is looked at. */
+/* Those of the rules that no other one of them inhibits; all, if they form a circle. */
+static List *
+first_of(List *rules)
+{
+	List *first = NIL;
+	ListCell *cell;
+	ListCell *other;
+
+	foreach (cell, rules)
+	{
+		const HaRule *rule = lfirst(cell);
+		bool waits = false;
+
+		for (int i = 0; i < rule->inhibited_by.count; i++)
+			foreach (other, rules)
+				waits |= other != cell && strcmp(((HaRule *) lfirst(other))->name, rule->inhibited_by.word[i]) == 0;
+		if (!waits)
+			first = lappend(first, lfirst(cell));
+	}
+	return first != NIL ? first : rules;
+}
+
+/* The alerts of these rules; NULL stands for those that are gone. Between two evaluations only one that fires. */
 static void
-step_all(HaBookPage *page, const HaStatus *status, bool explained)
+step_all(HaBookPage *page, const HaStatus *status, List *rules)
 {
 	HASH_SEQ_STATUS seq;
 	HaAlertEntry *entry;
@@ -312,10 +334,11 @@ step_all(HaBookPage *page, const HaStatus *status, bool explained)
 	while ((entry = hash_seq_search(&seq)) != NULL)
 	{
 		const HaRule *rule = rule_for(page->rules, entry);
-		HaEndReason reason = orphaned(entry, rule, status);
+		HaEndReason reason;
 
-		if (explained != (rule != NULL && rule->inhibited_by.count > 0))
+		if (!list_member_ptr(rules, rule))
 			continue;
+		reason = orphaned(entry, rule, status);
 		if (reason != HA_END_RESOLVED)
 			end(page, entry, rule, ha_alert_close(&entry->alert, page->now_us), page->now_us, reason);
 		/* Nobody may have looked for long: one glance before an outage and one after it are no lasting condition. */
@@ -334,8 +357,13 @@ ha_book_round(List *rules, List *results, const HaStatus *status, int64 now_us)
 	ha_book_note(results, status);
 	ha_book_page_begin(&page, ha_alert_node(status), now_us);
 	page.rules = rules;
-	step_all(&page, status, false);
-	step_all(&page, status, true);
+	step_all(&page, status, list_make1(NULL));
+	/* A cause comes before what it explains. */
+	for (List *rest = rules, *first; rest != NIL; rest = list_difference_ptr(rest, first))
+	{
+		first = first_of(rest);
+		step_all(&page, status, first);
+	}
 	ha_book_page_write(&page);
 	return page.count;
 }

@@ -46,6 +46,20 @@ $story->sql('ALTER TABLE b ADD COLUMN note text');
 ok($story->until_sql("SELECT count(*) FROM haops.alerts WHERE rule = 'table_bloat' AND state = 'unknown'", 'unknown'),
 	'is not mended by a new column');
 
+# ---- Causes of causes, in one round ----
+
+for my $rule ([ root => '{}' ], [ cause => '{root}' ], map { [ "effect_$_" => '{cause}' ] } 1 .. 12)
+{
+	$story->rule($rule->[0], inhibited_by => $rule->[1], summary => '{rule} begins',
+		query => "SELECT 99 AS value WHERE '$rule->[0]' <> 'root' AND EXISTS (TABLE public.trouble)", enabled => 'f');
+}
+$story->sql("INSERT INTO trouble VALUES ('all', 'a', 0);
+	UPDATE haops.alert_rule SET enabled = true WHERE summary = '{rule} begins'");
+comes(qr/cause begins/, 'a cause that has a cause of its own');
+is($story->sql("SELECT count(*) FROM haops.alerts WHERE rule ~ '^effect' AND notified_at IS NOT NULL"), 0,
+	'hides what begins with it');
+$story->sql("DELETE FROM haops.alert_rule WHERE summary = '{rule} begins'");
+
 # ---- A crash ----
 
 program('pause');
