@@ -33,7 +33,7 @@
  */
 #define FINDINGS \
 	"SELECT severity, pg_catalog.left(object, 200)," \
-	" pg_catalog.left(finding, CASE WHEN undo IS NULL THEN 900 ELSE 450 END)," \
+	" pg_catalog.left(finding, CASE WHEN undo IS NULL THEN 900 ELSE 350 END)," \
 	" CASE WHEN pg_catalog.length(fix) <= 600 AND (undo IS NULL OR pg_catalog.length(undo) <= 600" \
 	" AND haops_internal.printable(undo) IS NOT NULL) THEN haops_internal.printable(fix) END," \
 	" CASE WHEN pg_catalog.length(undo) <= 600 AND (pg_catalog.length(fix) > 600) IS NOT true" \

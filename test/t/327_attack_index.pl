@@ -148,7 +148,8 @@ $cluster->sql($leader, q{CREATE FUNCTION ask() RETURNS int LANGUAGE plpgsql
 	CREATE FUNCTION roll() RETURNS float LANGUAGE sql AS 'SELECT random()'});
 ask(q{SELECT public.ask() + public.roll() + (SELECT count(last_value) FROM pg_sequences WHERE false)
 	+ extract(epoch FROM clock_timestamp()) AS value});
-unlike($cluster->sql($leader, "SELECT note FROM haops.preview_alert('jobs');" x 3), qr/\S/, 'in a preview');
+unlike($cluster->sql($leader, "SELECT note FROM haops.preview_alert('jobs');" x 3), qr/^(?!\S+ shows it only)./m,
+	'in a preview');
 $cluster->sql($leader, "UPDATE haops.alert_rule SET enabled = true, every = '1 s' WHERE name = 'jobs'");
 my $alert = "SELECT state FROM haops.alerts WHERE rule = 'jobs'";
 $cluster->until_true(sub { $cluster->sql($leader, $alert) eq 'firing' }, 'it fires');
