@@ -83,10 +83,11 @@ CREATE FUNCTION haops_internal.alert_bare(content jsonb) RETURNS jsonb
 LANGUAGE sql IMMUTABLE STRICT PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp
 AS $$
-	SELECT w.words || jsonb_build_object('labels', '{}'::jsonb, 'remedy', 'TABLE haops.alert_history;', 'page', '',
-		'zh', w.words)
-	FROM jsonb_build_object('summary', content ->> 'rule', 'value', '',
-		'description', 'The receiver has refused the words of this alert.') AS w (words)
+	SELECT jsonb_build_object('labels', '{}'::jsonb, 'remedy', 'TABLE haops.alert_history;', 'page', '', 'value', '',
+		'summary', 'one alert of the rule ' || (content ->> 'rule'),
+		'description', 'The receiver has refused it several times, so it comes without its words.',
+		'zh', jsonb_build_object('value', '', 'summary', '规则 ' || (content ->> 'rule') || ' 的一条告警',
+			'description', '接收方多次拒绝了这条告警，因此省略了它的内容。'))
 $$;
 COMMENT ON FUNCTION haops_internal.alert_bare(jsonb) IS 'what replaces all words that others may have chosen';
 
@@ -148,9 +149,10 @@ BEGIN
 	SELECT count(*) INTO waiting FROM haops_internal.alert_due d WHERE d.channel = through;
 
 	-- A receiver may refuse the words of one alert. That must not hold up the others: each is tried alone, in turn,
-	-- and then without its words.
+	-- and then without its words. Not when the answer blames the address or the login (222_one_behind_another.pl).
 	singly := waiting <= crowd AND EXISTS (
-		SELECT FROM haops_internal.alert_channels() c WHERE c.name = through AND c.state = 'broken' AND c.failures > 0);
+		SELECT FROM haops_internal.alert_channels() c WHERE c.name = through AND c.state = 'broken' AND c.failures > 0
+			AND c.answer !~ '^[^:]*(address|signature|clock|keyword|login|robot was|dissolved|HTTP (3..|40[145]|410))');
 
 	-- An alert that has come again waits for a message of its own: the end of the last one must not be the last word.
 	WITH due AS (

@@ -209,9 +209,9 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 			THEN 1
 		WHEN c.tried_at IS NOT NULL AND c.state <> 'unusable' THEN 0 END AS value FROM haops.alert_channel c$$,
 	'{node}: channel {channel} gets no messages',
-	'Its readers hear of nothing; what waits is sent when it works again. The cause: {answer}',
+	'It confirms nothing; what waits is sent again until it does. The cause: {answer}',
 	'{node}：消息无法发送到通道 {channel}',
-	'该通道的接收者收不到任何告警；恢复后会补发。原始错误：{answer}',
+	'该通道没有确认任何消息；未确认的消息会一直重发。原始错误：{answer}',
 	'SELECT haops.test_alert(''{channel}'');'),
 (true, 'channel_unusable', 'warning', NULL, NULL, NULL, NULL, NULL,
 	'1 min', '1 min', '15 s', 'every node', '{channel}', '{}', '{}',
@@ -232,25 +232,27 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'在此期间，基于速率的规则不起作用。',
 	'TABLE haops.monitor;'),
 -- Superusers take the places that are kept for members, too. Then connections_used can't be asked there.
-(true, 'connections_refused', 'critical', NULL, NULL, NULL, NULL, NULL,
+(true, 'connections_refused', 'critical', '>', 0, NULL, NULL, NULL,
 	'1 min', '2 min', '15 s', 'leader', '{node}', '{connections_used}', '{node}',
-	$$SELECT e.node, e.since FROM haops.alert_evaluation e WHERE e.rule = 'connections_used' AND NOT e.known
-		AND e.why ~ 'too many clients'$$,
+	$$SELECT e.node, e.since, CASE WHEN e.why ~ 'too many clients' THEN 1 END AS value FROM haops.alert_evaluation e
+		WHERE e.rule = 'connections_used' AND NOT e.known$$,
 	'{node}: all connections are used, clients are refused',
 	'Even the leader gets none, so no other alert of this node begins or ends. Look at who holds them.',
 	'{node}：连接已用尽，新连接被拒绝',
 	'主库也无法连接它，因此该节点的其他告警既不触发也不恢复。请检查是谁占用了连接。',
 	''),
-(true, 'rule_not_evaluated', 'warning', NULL, NULL, NULL, NULL, NULL,
+(true, 'rule_not_evaluated', 'warning', '>', 0, NULL, NULL, NULL,
 	'10 min', '1 min', '1 min', 'leader', '{node}', '{connections_refused}', '{node}',
-	$$SELECT nullif(e.node, 'leader') AS node, string_agg(e.rule, ', ' ORDER BY e.rule) AS names, min(e.why) AS
-		why, min(e.since) AS since FROM haops.alert_evaluation e WHERE NOT e.known AND e.rule <>
-		'rule_not_evaluated' AND e.why <> 'the leader does not reach it'
-		AND e.node NOT IN (SELECT c.member FROM haops.cluster c WHERE c.last_seen > '10 s') GROUP BY e.node$$,
+	$$SELECT nullif(e.node, 'leader') AS node, string_agg(e.rule, ', ' ORDER BY e.rule) FILTER (WHERE seen) AS names,
+		min(e.why) FILTER (WHERE seen) AS why, min(e.since) FILTER (WHERE seen AND NOT e.known) AS since,
+		max(1) FILTER (WHERE seen) AS value FROM haops.alert_evaluation e,
+		LATERAL (SELECT e.why <> 'the leader does not reach it'
+			AND e.node NOT IN (SELECT c.member FROM haops.cluster c WHERE c.last_seen > '10 s')) s (seen)
+		WHERE (NOT e.known OR e.why LIKE 'only the first %') AND e.rule <> 'rule_not_evaluated' GROUP BY e.node$$,
 	'{node}: rules can''t be evaluated: {names}',
-	'None of these alerts begins or ends. The cause: {why}',
+	'Their alerts may be missed, or not end. The cause: {why}',
 	'{node}：规则无法评估：{names}',
-	'这些规则的告警既不触发也不恢复。原始错误：{why}',
+	'这些规则的告警可能漏报或无法恢复。原始错误：{why}',
 	'TABLE haops.alert_evaluation;');
 
 -- An event of the cluster has told people already. This is for the views, and explains other alerts.

@@ -118,9 +118,9 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'TABLE haops.horizon;'),
 (true, 'sequence_ends', 'warning', '>', 75, 90, NULL, 'percent',
 	'0', '0', '30 min', 'leader', '{schema, sequence}', '{}', '{}',
-	$$SELECT s.schema, s."sequence", s.percent AS value FROM haops.sequences s WHERE s.note LIKE 'locked%'
+	$$SELECT s.schema, s."sequence", max(s.percent) AS value FROM haops.sequences s WHERE s.note LIKE 'locked%'
 		OR s.percent >= (SELECT least(r.threshold, r.end_threshold, 50) FROM haops.alert_rule r
-			WHERE r.name = 'sequence_ends')$$,
+			WHERE r.name = 'sequence_ends') GROUP BY 1, 2 ORDER BY 3 DESC NULLS LAST$$,
 	'{node}: sequence {schema}.{sequence} has used {value}',
 	'When it ends, or the column behind it, inserts fail. Raise a MAXVALUE of its own; else plan the change to bigint '
 	'in time: it rewrites the table, which nobody can use meanwhile. The sequence needs ALTER SEQUENCE ... AS bigint, '

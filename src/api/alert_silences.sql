@@ -114,6 +114,24 @@ END
 $$;
 COMMENT ON FUNCTION haops_internal.silence_tell(jsonb) IS 'says so when these matchers match nothing, or everything';
 
+CREATE FUNCTION haops_internal.silence_place() RETURNS void
+LANGUAGE plpgsql STABLE PARALLEL UNSAFE
+SET search_path = pg_catalog, pg_temp
+AS $$
+DECLARE
+	home text := current_setting('pg_haops.database', true);
+BEGIN
+	IF pg_is_in_recovery() THEN
+		RAISE EXCEPTION 'this server is a standby' USING ERRCODE = 'read_only_sql_transaction',
+			HINT = 'Make and end silences on the leader: they count for all members.';
+	ELSIF home <> current_database() AND current_setting('pg_haops.monitor', true) = 'on' THEN
+		RAISE EXCEPTION 'silences count only in the database "%"', home
+			USING ERRCODE = 'object_not_in_prerequisite_state', HINT = 'Connect to it: that is pg_haops.database.';
+	END IF;
+END
+$$;
+COMMENT ON FUNCTION haops_internal.silence_place() IS 'raises an error where a silence would do nothing';
+
 CREATE FUNCTION haops.silence(for_time interval, comment text, matchers jsonb DEFAULT '{}',
 	starts_at timestamptz DEFAULT pg_catalog.clock_timestamp(), every interval DEFAULT '0') RETURNS bigint
 LANGUAGE plpgsql VOLATILE PARALLEL UNSAFE
@@ -123,10 +141,7 @@ DECLARE
 	number bigint;
 	wrong text;
 BEGIN
-	IF pg_is_in_recovery() THEN
-		RAISE EXCEPTION 'this server is a standby' USING ERRCODE = 'read_only_sql_transaction',
-			HINT = 'Make the silence on the leader: it counts for all members.';
-	END IF;
+	PERFORM haops_internal.silence_place();
 	IF num_nulls(for_time, comment, matchers, starts_at, every) > 0 THEN
 		RAISE EXCEPTION 'no argument of a silence may be NULL' USING ERRCODE = 'null_value_not_allowed';
 	END IF;
@@ -167,10 +182,7 @@ LANGUAGE plpgsql VOLATILE STRICT PARALLEL UNSAFE
 SET search_path = pg_catalog, pg_temp
 AS $$
 BEGIN
-	IF pg_is_in_recovery() THEN
-		RAISE EXCEPTION 'this server is a standby' USING ERRCODE = 'read_only_sql_transaction',
-			HINT = 'End the silence on the leader.';
-	END IF;
+	PERFORM haops_internal.silence_place();
 	UPDATE haops.alert_silence s SET ended_at = clock_timestamp()
 	WHERE s.id = number AND s.ended_at IS NULL AND (s.ends_at > clock_timestamp() OR s.every IS NOT NULL);
 	RETURN FOUND;
@@ -182,6 +194,6 @@ COMMENT ON FUNCTION haops.unsilence(bigint) IS
 GRANT SELECT ON haops.alert_silence, haops.silences TO pg_monitor, haops_operator;
 GRANT INSERT (matchers, starts_at, ends_at, every, comment), UPDATE (ended_at) ON haops.alert_silence TO haops_operator;
 GRANT EXECUTE ON FUNCTION haops.silence(interval, text, jsonb, timestamptz, interval), haops.unsilence(bigint),
-	haops_internal.silence_tell(jsonb) TO haops_operator;
+	haops_internal.silence_place(), haops_internal.silence_tell(jsonb) TO haops_operator;
 GRANT EXECUTE ON FUNCTION haops_internal.silence_fits(text, text), haops_internal.silence_names(text)
 	TO pg_monitor, haops_operator;

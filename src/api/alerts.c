@@ -35,6 +35,8 @@ PG_FUNCTION_INFO_V1(ha_api_silence_names);
 
 #define TEST_LIMIT_MS 20000
 #define TEST_POLL_MS 200
+#define LABEL_BYTES_MAX \
+	1024 /* more than any label has; a match takes up to the square of it, and can't be interrupted */
 
 /* ---- Rules ---- */
 
@@ -144,7 +146,9 @@ ha_api_preview_alert(PG_FUNCTION_ARGS)
 Datum
 ha_api_silence_fits(PG_FUNCTION_ARGS)
 {
-	PG_RETURN_BOOL(ha_suppress_fits(text_to_cstring(PG_GETARG_TEXT_PP(0)), text_to_cstring(PG_GETARG_TEXT_PP(1))));
+	char *label = pnstrdup(text_to_cstring(PG_GETARG_TEXT_PP(1)), LABEL_BYTES_MAX);
+
+	PG_RETURN_BOOL(ha_suppress_fits(text_to_cstring(PG_GETARG_TEXT_PP(0)), label));
 }
 
 static void

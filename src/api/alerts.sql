@@ -340,7 +340,7 @@ CREATE VIEW haops.alerts AS
 		(SELECT 'nobody is told: put a channel into pg_haops.channel_directory' WHERE NOT pg_catalog.pg_is_in_recovery()
 			AND NOT EXISTS (SELECT FROM haops_internal.alert_channels() c WHERE c.state <> 'unusable')) AS note
 	FROM haops_internal.alert e
-	WHERE e.ended_at IS NULL
+	WHERE e.ended_at IS NULL AND (e.fired_at IS NOT NULL OR e.unknown_since IS NULL)
 		AND (SELECT pg_catalog.count(*) FROM haops_internal.alert_channels()) >= 0; -- it warns without the library
 COMMENT ON VIEW haops.alerts IS 'present alerts of the rules';
 COMMENT ON COLUMN haops.alerts.rule IS 'name of the rule';

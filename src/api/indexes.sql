@@ -26,11 +26,37 @@ COMMENT ON FUNCTION haops_internal.attaching(text) IS
 'the last step of a partitioned index, which is taken back unless the index is valid';
 GRANT EXECUTE ON FUNCTION haops_internal.attaching(text) TO pg_monitor, haops_operator;
 
+-- The constants of an expression are read with the rights of whoever runs the statement, and that runs the checks of
+-- domains: so it may have no type, function or operator that somebody else can change, and no type made of others.
+CREATE FUNCTION haops_internal.index_is_plain(indexes oid[], statements text) RETURNS boolean
+LANGUAGE sql STABLE STRICT PARALLEL SAFE
+SET search_path = pg_catalog, pg_temp
+AS $$
+	SELECT strpos(statements, 'ROW(') = 0 -- its constants take the type of whatever stands beside it
+		AND NOT EXISTS (SELECT FROM pg_depend d, LATERAL (
+			SELECT t.typowner, t.typnamespace, coalesce(e.typtype, t.typtype) IN ('b', 'e') FROM pg_type t
+				LEFT JOIN pg_type e ON e.typarray = t.oid AND e.oid = t.typelem
+				WHERE (t.tableoid, t.oid) = (d.refclassid, d.refobjid)
+			UNION ALL -- Before PostgreSQL 17 a body may need the search_path of whoever has made the index.
+			SELECT p.proowner, p.pronamespace, g.lanname IN ('c', 'internal') OR p.prosqlbody IS NOT NULL
+					OR (p.proconfig::text ~ 'search_path=') IS true
+					OR current_setting('server_version_num')::integer >= 170000
+				FROM pg_proc p JOIN pg_language g ON g.oid = p.prolang
+				WHERE (p.tableoid, p.oid) = (d.refclassid, d.refobjid)
+			UNION ALL -- These have an operator that can't be given its schema.
+			SELECT oprowner, oprnamespace, oprname <> '=' OR statements !~ 'IS DISTINCT FROM|NULLIF[(]|CASE'
+				FROM pg_operator WHERE (tableoid, oid) = (d.refclassid, d.refobjid)) AS o (owner, namespace, plain)
+			WHERE d.classid = 'pg_class'::regclass AND d.objid = ANY (indexes)
+				AND NOT (o.plain AND haops_internal.is_trusted(o.owner, o.namespace)))
+$$;
+COMMENT ON FUNCTION haops_internal.index_is_plain(oid[], text) IS
+'whether the statements that create these indexes mean the same in any session, and run no code of others';
+GRANT EXECUTE ON FUNCTION haops_internal.index_is_plain(oid[], text) TO pg_monitor, haops_operator;
+
 -- A partitioned index can't be built concurrently, but it takes over those that its partitions have.
 --
--- The text of an expression must mean the same in any session. Its constants are read with the rights of whoever runs
--- the statement, and that runs the checks of domains: so there is none with a type, function or operator that
--- somebody else can change.
+-- The text of an expression must mean the same in any session. That of a partition's index can be another than its
+-- parent's: they are compared after constants are folded.
 CREATE FUNCTION haops_internal.index_undo(index oid) RETURNS text
 LANGUAGE sql VOLATILE STRICT PARALLEL RESTRICTED
 SET search_path = pg_catalog, pg_temp
@@ -40,16 +66,8 @@ SET extra_float_digits = 3
 AS $$
 	WITH RECURSIVE whole AS MATERIALIZED (
 		SELECT haops_internal.index_create_statement(index) AS statement,
-			i.indexprs IS NOT NULL OR i.indpred IS NOT NULL AS computes,
 			CASE WHEN i.indexprs IS NOT NULL THEN E';\nANALYZE ' || i.indrelid::regclass END AS statistics
-		FROM pg_index i WHERE i.indexrelid = index AND NOT EXISTS (
-			SELECT FROM pg_depend d, LATERAL (
-				SELECT typowner, typnamespace FROM pg_type WHERE (tableoid, oid) = (d.refclassid, d.refobjid)
-				UNION ALL SELECT proowner, pronamespace FROM pg_proc WHERE (tableoid, oid) = (d.refclassid, d.refobjid)
-				UNION ALL SELECT oprowner, oprnamespace FROM pg_operator
-					WHERE (tableoid, oid) = (d.refclassid, d.refobjid)) AS o (owner, namespace)
-			WHERE d.classid = 'pg_class'::regclass AND d.objid = index
-				AND NOT haops_internal.is_trusted(o.owner, o.namespace))),
+		FROM pg_index i WHERE i.indexrelid = index),
 	part (id) AS (
 		SELECT index FROM whole WHERE statement !~ '^[A-Z ]* INDEX CONCURRENTLY '
 		UNION ALL SELECT h.inhrelid FROM part JOIN pg_inherits h ON h.inhparent = part.id),
@@ -71,18 +89,10 @@ AS $$
 	-- RESET would give the path of the database's owner to one who has set his own against it.
 	FROM whole, concat('SELECT pg_catalog.set_config(%L, pg_catalog.current_setting(%L, true), false)') AS copy,
 		(SELECT count(*), string_agg(creates || E';\n', '' ORDER BY id) AS creates FROM leaf
-		HAVING count(*) = count(creates)) l
-	WHERE strpos(statement, 'ROW(') = 0 -- its constants take the type of whatever stands beside it
-		-- These have an operator that can't be given its schema.
-		AND (statement !~ 'IS DISTINCT FROM|NULLIF[(]|CASE' OR NOT EXISTS (
-			SELECT FROM pg_depend d JOIN pg_operator o ON (o.tableoid, o.oid) = (d.refclassid, d.refobjid)
-			WHERE d.classid = 'pg_class'::regclass AND d.objid = index AND o.oprname = '='))
-		-- Before PostgreSQL 17 the body of a function may need the search_path of whoever has made the index.
-		AND NOT EXISTS (SELECT FROM pg_depend d JOIN pg_proc p ON (p.tableoid, p.oid) = (d.refclassid, d.refobjid)
-			JOIN pg_language g ON g.oid = p.prolang AND g.lanname NOT IN ('c', 'internal')
-			WHERE d.classid = 'pg_class'::regclass AND d.objid = index AND p.prosqlbody IS NULL
-				AND (p.proconfig::text ~ 'search_path=') IS NOT true
-				AND current_setting('server_version_num')::integer < 170000)
+		HAVING count(*) = count(creates)) l,
+		(SELECT array_agg(indexrelid), bool_or(indexprs IS NOT NULL OR indpred IS NOT NULL) FROM pg_index
+			WHERE indexrelid = ANY (index || ARRAY(SELECT id FROM leaf))) AS f (family, computes)
+	WHERE CASE WHEN computes THEN haops_internal.index_is_plain(family, concat(statement, l.creates)) ELSE true END
 $$;
 COMMENT ON FUNCTION haops_internal.index_undo(oid) IS
 'the statements that create an index again without holding up writers, given its own; NULL: a table is locked';

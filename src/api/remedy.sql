@@ -93,17 +93,17 @@ GRANT EXECUTE ON FUNCTION haops_internal.remedy(text, bigint, text, text, text, 
 -- Pasted into a terminal, a control character in a name would be a key that edits the line. And what a backslash means
 -- depends on settings, which the owner of a database can give to every session in it. So does
 -- client_encoding: by another one psql may take the quote after a wide letter for part of it, and a name for
--- statements.
+-- statements, in this one or in any that follows it.
 CREATE FUNCTION haops_internal.printable(statement text) RETURNS text
 LANGUAGE sql IMMUTABLE STRICT PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp
 AS $$
 	SELECT statement WHERE statement !~ E'[\x01-\x09\x0b-\x1f\x7f]' AND strpos(statement, chr(92)) = 0
 		AND (getdatabaseencoding() <> 'UTF8' OR statement !~ E'[\\u0080-\\u009f\\u202a-\\u202e\\u2066-\\u2069]')
-		AND (statement !~ E'[^\x01-\x7f]' OR statement !~ '^([^"'']|"[^"]*"|''[^'']*'')*("[^"]*;|''[^'']*;)')
+		AND statement !~ '^([^"'']|"[^"]*"|''[^'']*'')*("[^"]*;|''[^'']*;)'
 $$;
 COMMENT ON FUNCTION haops_internal.printable(text) IS
-'the statement; NULL if it has a control character or a backslash, or more than ASCII and a semicolon in quotes';
+'the statement; NULL if it has a control character or a backslash, or a semicolon in quotes';
 GRANT EXECUTE ON FUNCTION haops_internal.printable(text) TO pg_monitor, haops_operator;
 
 -- A statement names objects, and is run later. Whoever owns one, or its schema, can put his code behind that name.

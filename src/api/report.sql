@@ -29,7 +29,7 @@ AS $$
 		"Gone since the last report": "自上次报告以来已消失", "Something needs attention now": "有问题需要立即处理",
 		"Running, with warnings": "运行中，有警告", "All is well": "一切正常", "database": "数据库",
 		"Nothing was found, but not all was checked": "未发现问题，但有项目未能检查",
-		"idle_in_transaction": "事务中空闲",
+		"idle_in_transaction": "事务中空闲", "share": "占比",
 		"last report": "上次报告", "curve": "数值", "highest": "最高"}'::json ->> word END, replace(word, '_', ' '))
 $$;
 COMMENT ON FUNCTION haops_internal.report_word(text, boolean) IS 'a word of the report in its language';
@@ -73,8 +73,8 @@ AS $$
 		WHEN html THEN format('<div class="table"><table><tr>%s</tr>%s</table></div>', head.cells, body.cells)
 		ELSE format(E'|%s\n|%s\n%s', head.cells, repeat('---|', head.count::integer), body.cells) END
 	FROM (SELECT count(*), string_agg(format(CASE WHEN html THEN '<th>%s</th>' ELSE ' %s |' END,
-			haops_internal.report_text(haops_internal.report_word(nullif(k, 'share'), zh), html)), ''
-				ORDER BY n) AS cells
+			haops_internal.report_text(haops_internal.report_word(CASE WHEN k <> 'share' OR NOT html THEN k END, zh),
+				html)), '' ORDER BY n) AS cells
 		FROM json_object_keys(lines -> 0) WITH ORDINALITY AS e (k, n)) AS head,
 		(SELECT string_agg(format(CASE WHEN html THEN E'<tr>%s</tr>\n' ELSE E'|%s\n' END,
 			(SELECT string_agg(haops_internal.report_cell(k, v, html), '' ORDER BY m)
@@ -177,6 +177,8 @@ AS $$
 					AND (f.object = o.object AND (f.about <> o.about) IS NOT true OR f.object IS NULL))
 				AND (o."check" NOT IN ('autovacuum', 'unused_indexes', 'checkpoints') -- its counters may be new
 					OR pg_postmaster_start_time() < (previous ->> 'time')::timestamptz
+					AND (pg_stat_get_db_stat_reset_time((SELECT oid FROM pg_database
+						WHERE datname = current_database())) > (previous ->> 'time')::timestamptz) IS NOT true
 					AND previous ->> 'leader' IN (SELECT member FROM part WHERE (p ->> 'leads')::boolean))
 				AND NOT EXISTS (SELECT FROM pg_class c WHERE o."check" = 'unused_indexes' AND c.relkind IN ('i', 'I')
 					AND format('%s.%I', c.relnamespace::regnamespace, c.relname) = o.object) -- it may be watched anew

@@ -84,6 +84,7 @@ AS $sections$ VALUES
 			regexp_replace(e.plan, '("[^"]*")|''(?:[^'']|'''')*''', chr(92) || '1' || chr(1), 'g'),
 			'"' || chr(1), '"'), chr(1), '''...'''), e.note), 4000) AS plan
 	FROM (SELECT * FROM haops.slow_statements WHERE "user" !~ '^haops_' AND database = current_database()
+			AND query = haops_internal.without_strings(query) -- its plan, or an error, would have the values after it
 			AND query ~* '^\s*(select|with|update|delete|merge)' ORDER BY total_ms
 			* CASE WHEN "user" IN (SELECT rolname FROM pg_roles WHERE rolsuper) THEN 1e-9 ELSE 1 END DESC LIMIT 5) s,
 		LATERAL (SELECT * FROM haops.explain(s.queryid) ORDER BY plan IS NULL LIMIT 1) e

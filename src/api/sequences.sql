@@ -54,6 +54,7 @@ CREATE VIEW haops.sequences AS
 		CROSS JOIN LATERAL (SELECT u.objid, u.objsubid FROM pg_catalog.pg_type y
 			JOIN pg_catalog.pg_depend u ON (u.refclassid, u.refobjid, u.classid) = (y.tableoid, y.oid, c.tableoid)
 			JOIN pg_catalog.pg_class t ON t.oid = u.objid AND t.relkind IN ('r', 'p') AND NOT t.relispartition
+				AND t.relpersistence <> 't'
 			JOIN pg_catalog.pg_attribute a ON (a.attrelid, a.attnum) = (u.objid, u.objsubid) AND NOT a.atthasdef
 			WHERE y.oid = d.objid AND y.typdefault ~ '^nextval[(][^(]*[)]$' OFFSET 0) u)
 		TABLE feeds

@@ -12,8 +12,8 @@ CREATE VIEW haops.table_stats AS
 		s.table_bytes + coalesce(s.toast_bytes, 0) + s.index_bytes AS total_bytes,
 		s.table_bytes, s.toast_bytes, s.index_bytes, s.indexes,
 		nullif(c.reltuples, -1)::bigint AS rows_estimated,
-		pg_catalog.pg_stat_get_live_tuples(c.oid) AS live_rows,
-		pg_catalog.pg_stat_get_dead_tuples(c.oid) AS dead_rows,
+		CASE WHEN k.counted THEN pg_catalog.pg_stat_get_live_tuples(c.oid) END AS live_rows,
+		CASE WHEN k.counted THEN pg_catalog.pg_stat_get_dead_tuples(c.oid) END AS dead_rows,
 		pg_catalog.pg_stat_get_mod_since_analyze(c.oid) AS changed_since_analyze,
 		pg_catalog.pg_stat_get_ins_since_vacuum(c.oid) AS inserted_since_vacuum,
 		pg_catalog.pg_stat_get_numscans(c.oid) AS sequential_scans,
@@ -29,6 +29,10 @@ CREATE VIEW haops.table_stats AS
 	FROM pg_catalog.pg_class c
 	JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
 	JOIN haops_internal.table_sizes() s ON s.relation = c.oid
+	CROSS JOIN LATERAL (SELECT c.reltuples <= 1.01 * pg_catalog.pg_stat_get_tuples_inserted(c.oid) -- see vacuum.sql
+		OR pg_catalog.pg_stat_get_vacuum_count(c.oid) + pg_catalog.pg_stat_get_autovacuum_count(c.oid)
+			+ pg_catalog.pg_stat_get_analyze_count(c.oid) + pg_catalog.pg_stat_get_autoanalyze_count(c.oid) > 0)
+		AS k (counted)
 	WHERE n.nspname <> 'information_schema' AND n.nspname !~ '^pg_'
 	ORDER BY total_bytes DESC NULLS LAST;
 COMMENT ON VIEW haops.table_stats IS 'size and activity of each table and materialized view, without waiting for locks';
@@ -41,8 +45,8 @@ COMMENT ON COLUMN haops.table_stats.toast_bytes IS 'size of the TOAST table with
 COMMENT ON COLUMN haops.table_stats.index_bytes IS 'size of all indexes';
 COMMENT ON COLUMN haops.table_stats.indexes IS 'number of indexes';
 COMMENT ON COLUMN haops.table_stats.rows_estimated IS 'rows estimated by the planner; NULL: never vacuumed or analyzed';
-COMMENT ON COLUMN haops.table_stats.live_rows IS 'rows according to the statistics';
-COMMENT ON COLUMN haops.table_stats.dead_rows IS 'dead rows according to the statistics';
+COMMENT ON COLUMN haops.table_stats.live_rows IS 'rows according to the statistics; NULL: those were lost';
+COMMENT ON COLUMN haops.table_stats.dead_rows IS 'dead rows according to the statistics; NULL: those were lost';
 COMMENT ON COLUMN haops.table_stats.changed_since_analyze IS 'rows changed since the last ANALYZE';
 COMMENT ON COLUMN haops.table_stats.inserted_since_vacuum IS 'rows inserted since the last VACUUM';
 COMMENT ON COLUMN haops.table_stats.sequential_scans IS 'number of sequential scans';

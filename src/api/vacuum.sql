@@ -71,13 +71,14 @@ CREATE VIEW haops.autovacuum_queue AS
 				greatest(pg_catalog.pg_stat_get_last_analyze_time(c.oid),
 					pg_catalog.pg_stat_get_last_autoanalyze_time(c.oid)) AS last_analyze,
 				pg_catalog.pg_stat_get_dead_tuples(c.oid) AS dead,
-				pg_catalog.pg_stat_get_live_tuples(c.oid) AS live,
+				pg_catalog.pg_stat_get_tuples_inserted(c.oid) AS inserted,
 				pg_catalog.pg_stat_get_ins_since_vacuum(c.oid) AS inserted_rows,
 				pg_catalog.pg_stat_get_mod_since_analyze(c.oid) AS changed_rows) AS t
+		-- Counters were lost when the table had more rows than they have seen come. What they count since is the least.
 		CROSS JOIN LATERAL (
 			SELECT t.last_vacuum, t.last_analyze, t.inserted_rows, t.changed_rows,
-				CASE WHEN c.relkind = 'p' OR t.live + t.dead = 0 AND c.reltuples > 0 AND t.last_vacuum IS NULL
-						AND t.last_analyze IS NULL THEN NULL
+				CASE WHEN c.relkind = 'p' OR c.reltuples > 1.01 * t.inserted AND t.last_vacuum IS NULL
+						AND t.last_analyze IS NULL AND t.dead <= l.dead_limit THEN NULL
 					ELSE t.dead END AS dead_rows) AS s
 		WHERE c.relpersistence <> 't') AS q
 	LEFT JOIN pg_catalog.pg_stat_progress_vacuum p ON p.relid = q.relation

@@ -150,7 +150,7 @@ may_begin(HaLoad *load, long clients_max, json_t *about, HaFault *fault)
 	if (load->on_standby &&
 		(load->standby = ha_pgconn_open(ha_path(STANDBY "%s", load->conninfo).text, NULL, CONNECT_US, fault)) == NULL)
 		return ha_fault_prefix(fault, "no standby is among the hosts: ");
-	ha_load_watch_standbys(load);
+	ha_load_begin_watch(load);
 	room -= SPARE_CONNECTIONS;
 	if (clients_max > room)
 		return ha_fault(fault, "raise max_connections, or say --clients", "there is room for %ld clients, not for %ld",
@@ -210,7 +210,7 @@ ha_load_end(HaLoad *load, HaFault *fault)
 	ha_pgconn_close(load->conn);
 	ha_pgconn_close(load->standby);
 	for (int i = 0; i < HA_LOAD_WATCHED_MAX; i++)
-		ha_pgconn_close(load->watched[i]);
+		ha_pgconn_close(load->watched[i].conn);
 	return ok || ha_fault_prefix(fault, "the database " HA_LOAD_DATABASE " is left, until the next test: ");
 }
 

@@ -12,11 +12,21 @@
 #include <limits.h>
 
 #include "drive/ladder.h"
+#include "drive/repository.h"
 #include "io/task.h"
 
 #define HA_LOAD_DATABASE "haops_bench"
 
 #define HA_LOAD_WATCHED_MAX 16
+
+/* A standby among the hosts. */
+typedef struct HaLoadWatched
+{
+	HaPath conninfo;	  /* "" = none */
+	struct pg_conn *conn; /* NULL = it is away */
+	char slot[64];		  /* by which it takes WAL; "" = none */
+	int misses;			  /* looks in a row in which it took WAL, and gave no answer */
+} HaLoadWatched;
 
 typedef struct HaLoad
 {
@@ -33,13 +43,14 @@ typedef struct HaLoad
 	bool on_standby; /* the clients only read, on the first standby of the conninfo */
 
 	/* Of load.c. */
-	struct pg_conn *conn;						  /* holds the lock that keeps a second test out */
-	char own[2048];								  /* the conninfo of its database, on that very server */
-	struct pg_conn *standby;					  /* with on_standby */
-	struct pg_conn *watched[HA_LOAD_WATCHED_MAX]; /* the standbys among the hosts; NULL = none, or gone */
-	char loaded[2048];							  /* as `own`, where the clients go */
-	long lost_slots;							  /* at the beginning */
-	char history_file[16];						  /* of this run; a new leader may have only that of an earlier one */
+	struct pg_conn *conn;	 /* holds the lock that keeps a second test out */
+	char own[2048];			 /* the conninfo of its database, on that very server */
+	struct pg_conn *standby; /* with on_standby */
+	HaLoadWatched watched[HA_LOAD_WATCHED_MAX];
+	char loaded[2048];	   /* as `own`, where the clients go */
+	long lost_slots;	   /* at the beginning */
+	long sessions[2];	   /* ever begun in the databases of others, by then: on `conn` and on `standby` */
+	char history_file[16]; /* of this run; a new leader may have only that of an earlier one */
 	bool has_database;
 	char folder[PATH_MAX];
 } HaLoad;
@@ -78,8 +89,8 @@ extern bool ha_load_end(HaLoad *load, HaFault *fault);
 /* The answer is in a static buffer; NULL with a fault. */
 extern const char *ha_load_ask(const HaLoad *load, HaFault *fault, const char *sql);
 
-/* Connects to the standbys among the hosts, whose own slots keep the same WAL. */
-extern void ha_load_watch_standbys(HaLoad *load);
+/* Notes what later looks compare with, and connects to the standbys among the hosts: their slots keep the same WAL. */
+extern void ha_load_begin_watch(HaLoad *load);
 
 /* False when the test must end. `reserve_bytes` of WAL or data could be written before the next look. */
 extern bool ha_load_is_safe(HaLoad *load, double reserve_bytes, HaFault *fault);

@@ -16,6 +16,7 @@
 #define LOOK_US (10 * HA_SECOND_US) /* then the leader is taken for gone */
 #define CONNECT_US (2 * HA_SECOND_US)
 #define GLANCES 200
+#define MISSES_MAX 3
 #define DRAIN_US (60 * HA_SECOND_US)
 #define STILL_US (11 * HA_SECOND_US) /* a standby reports its replay every ten seconds */
 
@@ -68,56 +69,106 @@ finds_nothing(struct pg_conn *conn, const char *sql, HaFault *fault)
 		(answer[0] == '\0' || ha_fault(fault, NULL, "%s", answer));
 }
 
-void
-ha_load_watch_standbys(HaLoad *load)
+/* A client that connects for each request is rarely seen. Members connect to each other, in the databases left out. */
+static const char sessions[] =
+	"SELECT coalesce(sum(sessions), 0) FROM pg_stat_database WHERE datname NOT IN ('" HA_LOAD_DATABASE "', 'postgres',"
+	" current_database(), coalesce(current_setting('pg_haops.database', true), ''))";
+
+static long
+sessions_on(struct pg_conn *conn)
 {
+	char answer[32];
+
+	return ha_pgconn_ask_on(conn, sessions, answer, sizeof(answer), LOOK_US, &(HaFault){0}) ? atol(answer) : -1;
+}
+
+static bool
+nobody_works(struct pg_conn *conn, long sessions_before, HaFault *fault)
+{
+	if (!finds_nothing(conn, others, fault))
+		return false;
+	return sessions_before < 0 || sessions_on(conn) <= sessions_before ||
+		ha_fault(fault, NULL, "a client has connected to another database: say --force if that does not matter");
+}
+
+void
+ha_load_begin_watch(HaLoad *load)
+{
+	static const char slot[] =
+		"SELECT coalesce((SELECT slot_name FROM pg_stat_wal_receiver), current_setting('primary_slot_name'))";
 	HaPath hosts = ha_path("%s", load->hosts != NULL ? load->hosts : "");
 	HaPath ports = ha_path("%s", load->ports != NULL ? load->ports : "");
 	char *more_hosts = hosts.text;
 	char *more_ports = ports.text;
 	const char *port = "";
 
-	for (int i = 0; i < HA_LOAD_WATCHED_MAX && more_hosts != NULL; i++)
+	load->sessions[0] = sessions_on(load->conn);
+	load->sessions[1] = sessions_on(load->standby);
+	for (HaLoadWatched *one = load->watched; one < load->watched + HA_LOAD_WATCHED_MAX && more_hosts != NULL; one++)
 	{
 		HaPath conninfo = ha_path("target_session_attrs=standby application_name='pg_haops bench'%s", load->conninfo);
 
 		port = more_ports != NULL ? strsep(&more_ports, ",") : port; /* one serves all */
 		if (ha_pgconn_add(conninfo.text, sizeof(conninfo.text), "host", strsep(&more_hosts, ",")) &&
 			ha_pgconn_add(conninfo.text, sizeof(conninfo.text), "port", port))
-			load->watched[i] = ha_pgconn_open(conninfo.text, NULL, 3 * CONNECT_US, &(HaFault){0});
+			one->conn = ha_pgconn_open(conninfo.text, NULL, 3 * CONNECT_US, &(HaFault){0});
+		if (ha_pgconn_ask_on(one->conn, slot, one->slot, sizeof(one->slot), LOOK_US, &(HaFault){0}))
+			one->conninfo = conninfo;
 	}
 }
 
-/* A standby that has gone takes no WAL, and does not end the test. */
+/* By the leader's word. The name of a slot has only letters, digits and underscores. */
 static bool
-standbys_are_safe(HaLoad *load, double reserve_bytes, HaFault *fault)
+takes_wal(const HaLoad *load, const HaLoadWatched *standby)
 {
-	HaPath sql = ha_path(dangers_there, reserve_bytes);
-	char answer[512];
+	HaPath active = ha_path("SELECT 1 FROM pg_replication_slots WHERE active AND slot_name = '%s'", standby->slot);
 
-	for (struct pg_conn **conn = load->watched; conn < load->watched + HA_LOAD_WATCHED_MAX; conn++)
+	return strchr(standby->slot, '\'') == NULL && !finds_nothing(load->conn, active.text, &(HaFault){0});
+}
+
+/* One that has gone takes no WAL, and does not end the test. When it is back, it is watched again, or the test ends. */
+static bool
+standby_is_safe(const HaLoad *load, HaLoadWatched *standby, const char *sql, HaFault *fault)
+{
+	char answer[512];
+	HaFault why = {0};
+
+	if (standby->conn == NULL && standby->slot[0] != '\0' && !takes_wal(load, standby))
 	{
-		if (!ha_pgconn_ask_on(*conn, sql.text, answer, sizeof(answer), LOOK_US, &(HaFault){0}))
-		{
-			ha_pgconn_close(*conn);
-			*conn = NULL;
-		}
-		else if (answer[0] != '\0')
-			return ha_fault(fault, NULL, "%s", answer);
+		standby->misses = 0;
+		return true;
 	}
-	return true;
+	if (standby->conn == NULL)
+		standby->conn = ha_pgconn_open(standby->conninfo.text, NULL, CONNECT_US, &why);
+	if (standby->conn != NULL && ha_pgconn_ask_on(standby->conn, sql, answer, sizeof(answer), LOOK_US, &why))
+	{
+		standby->misses = 0;
+		return answer[0] == '\0' || ha_fault(fault, NULL, "%s", answer);
+	}
+	ha_pgconn_close(standby->conn);
+	standby->conn = NULL;
+	return standby->slot[0] == '\0' || ++standby->misses <= MISSES_MAX ||
+		ha_fault(fault, NULL, "the standby of the slot %s takes WAL, but its slots and disks can't be seen: %s",
+				 standby->slot, why.text);
 }
 
 bool
 ha_load_is_safe(HaLoad *load, double reserve_bytes, HaFault *fault)
 {
+	HaPath there = ha_path(dangers_there, reserve_bytes);
 	char sql[sizeof(dangers) + 256];
 
 	snprintf(sql, sizeof(sql), dangers, reserve_bytes, load->lost_slots);
-	return finds_nothing(load->conn, sql, fault) && standbys_are_safe(load, reserve_bytes, fault) &&
-		(load->force ||
-		 (finds_nothing(load->conn, others, fault) &&
-		  (load->standby == NULL || finds_nothing(load->standby, others, fault))));
+	if (!finds_nothing(load->conn, sql, fault))
+		return false;
+	for (HaLoadWatched *one = load->watched; one < load->watched + HA_LOAD_WATCHED_MAX; one++)
+	{
+		if (one->conninfo.text[0] != '\0' && !standby_is_safe(load, one, there.text, fault))
+			return false;
+	}
+	return load->force ||
+		(nobody_works(load->conn, load->sessions[0], fault) &&
+		 (load->standby == NULL || nobody_works(load->standby, load->sessions[1], fault)));
 }
 
 bool

@@ -288,7 +288,8 @@ take_body(const HaWebhookAnswer *answer, char body[BODY_SIZE])
 /*
  * PrometheusAlert answers 200, with what the robot has said: DingTalk and WeCom have an errcode, Feishu a code. Other
  * receivers say "code" with any number for a success, so only Feishu's ranges count. The Chinese words are its own, for
- * a kind of robot that is switched off, and for a template that is missing; one that fails gives Go's error.
+ * a kind of robot that is switched off, and for a template that is missing; one that fails gives Go's error. The
+ * gateway before DingTalk's robot has no code, but a punishment.
  */
 static bool
 relays_refusal(const char *body)
@@ -305,7 +306,7 @@ relays_refusal(const char *body)
 			return true;
 	}
 	return strstr(body, "未配置未开启") != NULL || strstr(body, "接口参数异常") != NULL ||
-		strstr(body, "template: ") == body;
+		strstr(body, "template: ") == body || strstr(body, "punish:") != NULL;
 }
 
 /* The body may repeat the address, which is a secret. */

@@ -154,14 +154,21 @@ end(HaBookPage *page, HaAlertEntry *entry, const HaRule *rule, HaNotify notify, 
 	ha_book_leave(entry);
 }
 
-/* Of a standby that is no member the view has a row only while it is connected: one that has died is not well. */
+/*
+ * A row that vanishes does not always say that all is well: a standby that is no member has one only while it is
+ * connected, and a channel only while its file exists.
+ */
 static HaEndReason
 reason_of_end(const HaAlertEntry *entry, const HaRule *rule)
 {
-	bool vanished = rule->comparison != NULL && entry->value_now == NULL && !entry->of_member &&
-		ha_book_label(entry, "node")[0] != '\0' && strstr(rule->query, "haops.replication_lag") != NULL;
-
-	return vanished ? HA_END_STANDBY_GONE : HA_END_RESOLVED;
+	if (rule->comparison == NULL || entry->value_now != NULL)
+		return HA_END_RESOLVED;
+	if (!entry->of_member && ha_book_label(entry, "node")[0] != '\0' &&
+		strstr(rule->query, "haops.replication_lag") != NULL)
+		return HA_END_STANDBY_GONE;
+	if (strcmp(rule->name, "channel_failing") == 0)
+		return HA_END_CHANNEL_GONE;
+	return HA_END_RESOLVED;
 }
 
 /* It rises at once, and falls when the value has stayed below for as long as an end would take. */

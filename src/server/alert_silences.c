@@ -33,7 +33,7 @@ static const char events_query[] =
 	" coalesce(s.matchers ->> 'node', '*'), coalesce(s.matchers ->> 'severity', '*')) AS line"
 	" FROM haops.silences s WHERE NOT EXISTS"
 	" (SELECT FROM jsonb_each_text(s.matchers - '{rule,node,severity}'::text[]) m"
-	" WHERE m.value <> '*') AND EXISTS (SELECT FROM (SELECT haops_internal.silence_names('rule') UNION ALL"
+	" WHERE m.value !~ '^[*]+$') AND EXISTS (SELECT FROM (SELECT haops_internal.silence_names('rule') UNION ALL"
 	" SELECT 'member_down') e (name) WHERE haops_internal.silence_fits(coalesce(s.matchers ->> 'rule', '*'), e.name))"
 	" AND s.matchers::text !~ '\\\\[nt]|[^\"]{64}' AND s.starts_at < now() + '1 day'"
 	" ORDER BY greatest(s.starts_at - now(), now() - least(s.ends_at, now()))"

@@ -44,14 +44,14 @@ PG_MODULE_MAGIC;
 
 extern PGDLLEXPORT void _PG_init(void);
 
-/* A base backup has the control file of a running primary, too. */
+/* A base backup has the control file of a running primary, too; and so has one that has stopped for a switchover. */
 static void
 say_crash(void)
 {
 	bool whole;
 	ControlFileData *control = get_controlfile(DataDir, &whole);
 
-	if (whole && control->state == DB_IN_PRODUCTION && access(BACKUP_LABEL_FILE, F_OK) != 0)
+	if (whole && control->state == DB_IN_PRODUCTION && !ha_preflight_rejoined && access(BACKUP_LABEL_FILE, F_OK) != 0)
 		(void) ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING, HA_CLUSTER_EVENT_CRASHED);
 	pfree(control);
 }

@@ -57,6 +57,7 @@ typedef struct Wish
 
 static bool recovers = false; /* this server has come as far as that */
 bool ha_preflight_member = false;
+bool ha_preflight_rejoined = false;
 
 static char *arguments[HA_ARGUMENTS_MAX + 1]; /* the postmaster's own */
 static char config_directory[MAXPGPATH];
@@ -235,6 +236,7 @@ finish_what_was_begun(void)
 	struct stat st;
 	bool tried = getenv(RUN_VARIABLE) != NULL;
 
+	ha_preflight_rejoined = tried;
 	unsetenv(RUN_VARIABLE);
 	ha_guc_state_path(MARKER_FILE, path);
 	if (stat(path, &st) == 0)

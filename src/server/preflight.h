@@ -19,6 +19,9 @@
 /* This data directory belongs to a cluster: it has a folder pg_haops. Known from _PG_init on, in every process. */
 extern bool ha_preflight_member;
 
+/* The server had stopped itself to rejoin, and the program has started it again. Known in the postmaster. */
+extern bool ha_preflight_rejoined;
+
 /* First of all in _PG_init, in the postmaster only. May not return. */
 extern void ha_preflight_install(void);
 

@@ -185,5 +185,14 @@ is(sql("SELECT count(haops_internal.index_undo(indexrelid)) FROM pg_index WHERE 
 	'no undo would find another operator');
 my $undone = "SELECT haops_internal.index_undo('cased_any'::regclass) IS NOT NULL";
 is(sql("CREATE INDEX cased_any ON cased (id) WHERE state <> ALL ('{x}'::citext[]); $undone"), 't', 'others have one');
+sql("CREATE ROLE planter; CREATE SCHEMA his AUTHORIZATION planter; CREATE DOMAIN his.d AS int;
+	ALTER DOMAIN his.d OWNER TO planter; CREATE TABLE holds (x his.d);
+	CREATE TABLE split (a int) PARTITION BY RANGE (a); CREATE TABLE split1 PARTITION OF split DEFAULT;
+	CREATE INDEX twin ON ONLY split (a) WHERE a > 1;
+	CREATE INDEX leaf ON split1 (a) WHERE a > cardinality('{1}'::his.d[]);
+	ALTER INDEX twin ATTACH PARTITION leaf;
+	CREATE INDEX inside ON cased (id) WHERE id > cardinality('{(1)}'::holds[])");
+is(sql("SELECT haops_internal.index_undo('$_->[0]'::regclass)"), '', "nor with another role's domain $_->[1]")
+  for [ twin => 'in a partition' ], [ inside => 'inside of a type' ];
 is(sql("GRANT CREATE ON SCHEMA public TO PUBLIC; $undone"), 'f', 'unless another role could take the name of a type');
 done_testing();

@@ -107,6 +107,9 @@ $server->until_true(sub { sql("SELECT count(*)
 	FROM haops.autovacuum_queue WHERE \"table\" = 't' AND 'dead rows' = ANY (due)") eq '1' }, 'dead rows');
 $server->kill_postmaster('n1');
 $server->start('n1');
+sql('INSERT INTO t DEFAULT VALUES; SELECT pg_stat_force_next_flush()');
+is(sql("SELECT num_nulls(live_rows, dead_rows) FROM haops.table_stats WHERE \"table\" = 't'"), 2,
+	'VA7 one row that comes after a crash does not make the others known');
 is(sql("SELECT concat_ws('|', dead_rows, note) FROM haops.autovacuum_queue WHERE \"table\" = 't'"),
 	'statistics were lost in a crash or by a reset: not known until the next VACUUM',
 	'VA7 after a crash dead rows are unknown');

@@ -91,7 +91,7 @@ like(found('collation_versions', 'fr-x', 'fix, finding'), qr/^\|.*stops all who 
 sql('ALTER COLLATION "fr-x-icu" REFRESH VERSION');
 is(sql(qq{SELECT string_agg((haops_internal.printable(s) IS NOT NULL)::text, ' ') FROM (VALUES
 	('TABLE "$chinese"."; DROP ROLE a; --"'), ('TABLE "$chinese"."a"; TABLE "b";'), ('TABLE "a;b"')) v (s)}),
-	'false true true', 'no statement that psql could split in another encoding');
+	'false true false', 'no statement that psql could split in another encoding');
 $server->until_true(sub { sql('SELECT haops_internal.index_usage_take()'); found('unused_indexes', 'idle', 'fix') },
 	'the index is unused');
 sql('CREATE INDEX busy ON t (n, k); SELECT haops_internal.index_usage_take()');

@@ -67,4 +67,24 @@ $story->receiver->control({ channel => 'webhook', what => 'answer', status => 20
 $story->channel(relay => [ 'webhook', 'severity = none' ]);
 $story->until_sql("SELECT count(*) FROM haops.alert_channel WHERE name = 'relay'", 'it is read');
 like($story->sql("SELECT * FROM haops.test_alert('relay')"), qr/^f\|.*template/, "a relay's own error is a failure");
+$story->receiver->control({ channel => 'webhook', what => 'answer', status => 200,
+	body => '"{\\"status\\":1111,\\"wait\\":5,\\"punish\\":\\"deny\\"}"' });
+like($story->sql("SELECT * FROM haops.test_alert('relay')"), qr/^f\|.*punish/, "and so is a robot's punishment");
+
+$story->sql('CREATE DATABASE shop');
+my @shop = ('psql', '-X', '-h', $story->cluster->dir, '-p', $story->cluster->node('n1')->{port}, '-d', 'shop');
+like(($story->cluster->run(@shop, '-c', 'CREATE EXTENSION pg_haops', '-c', "SELECT haops.silence('1 h', 'x')"))[2],
+	qr/ERROR: +silences count only in the database "postgres"/, 'a silence in another database is refused');
+is($story->sql("SET statement_timeout = '5 s';
+	SELECT haops_internal.silence_fits('*' || repeat('a', 40000) || 'b', repeat('a', 120000))"), 'f', 'a huge pattern');
+
+is($story->sql("CREATE SEQUENCE wide AS int START 100000; SELECT nextval('wide') WHERE nextval('wide') < 0;
+	CREATE DOMAIN pg_temp.d AS smallint DEFAULT nextval('wide'); CREATE TEMP TABLE narrow (a pg_temp.d);
+	SELECT max(percent) < 1 FROM haops.sequences WHERE sequence = 'wide'"), 't', 'a temporary table ends no sequence');
+$story->sql("UPDATE haops.alert_rule SET owner = current_user, pending_for = '0', enabled = true
+	WHERE name = 'rule_not_evaluated'");
+$story->sql("INSERT INTO haops.alert_rule (name, query, identified_by, comparison, threshold, summary)
+	VALUES ('long', 'SELECT i, i AS value FROM pg_catalog.generate_series(1, 20000) i', '{i}', '>', 19000, 'x')");
+ok($story->until_taken('feishu:ops', qr/can't be evaluated: .*long.*first 10000 rows/s),
+	'rows that are not read are told');
 done_testing();

@@ -86,8 +86,16 @@ $cluster->until_true(sub {
 		heard() =~ /n3: all connections are used/;
 	}, 'n3 is full');
 pass('a standby that superusers have filled is told');
+$story->sql("UPDATE haops.alert_rule SET enabled = true, every = '1 s', pending_for = '0', keep_firing_for = '0'
+	WHERE name IN ('connections_refused', 'rule_not_evaluated')");
+my $of_n3 = "SELECT count(*) = 2 FROM haops.alerts WHERE rule IN ('connections_refused', 'rule_not_evaluated')
+	AND labels ->> 'node' = 'n3' AND state =";
+$story->until_sql("$of_n3 'firing'", 'no rule is evaluated there');
+$cluster->stop('n3');
+ok($story->until_sql("$of_n3 'unknown'", 'it is down'), 'which is not called resolved when it goes down');
 kill 'TERM', @fillers;
 waitpid $_, 0 for @fillers;
+$cluster->start('n3');
 
 $story->sql("UPDATE haops.alert_rule SET enabled = true, threshold = 1, every = '1 s'
 	WHERE name IN ('lock_wait', 'idle_in_transaction')");

@@ -71,12 +71,18 @@ $story->rule('r');
 $receiver->control({ channel => 'feishu:ops', what => 'answer', status => 403, containing => 'banned', times => 1000 });
 $story->sql("INSERT INTO trouble VALUES ('r', 'banned', 99), ('r', 'innocent', 95)");
 comes(qr/innocent is at 95/, 'words that a receiver refuses hold up no other alert');
-comes(qr/warning: r .*refused the words/s, 'and that one comes without them');
+comes(qr/warning: one alert of the rule r.*without its words/s, 'and that one comes without them');
 $story->until_sql("SELECT count(*) = 0 FROM haops.alert_notification WHERE state NOT IN ('sent', 'merged')",
 	'all is sent');
 
 $receiver->control({ channel => 'webhook', what => 'answer', status => 200, body => '{"errcode":430101}',
 		containing => 'banned', times => 1000 });
 $story->channel(relay => 'webhook');
-ok($story->until_taken('webhook:relay', qr/refused the words/), 'also when a relay passes the refusal on');
+ok($story->until_taken('webhook:relay', qr/without its words/), 'also when a relay passes the refusal on');
+
+$receiver->control({ channel => 'webhook:relay', what => 'answer', status => 404, times => 3 });
+$receiver->control({ channel => 'feishu:ops', what => 'code', code => 19001, containing => 'harmless', times => 3 });
+$story->sql("INSERT INTO trouble VALUES ('r', 'harmless', 95)");
+ok($story->until_taken($_, qr/harmless is at 95/, 1, 150), 'a wrong address costs an alert no words')
+  for 'webhook:relay', 'feishu:ops';
 done_testing();

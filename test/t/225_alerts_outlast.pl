@@ -77,11 +77,17 @@ $cluster->run_ok('sed', '-i', "\$a pg_haops.channel_directory = '$fewer'", $clus
 $cluster->start('n2');
 $cluster->until_writable(30, 'n1');
 $cluster->until_streaming('n2', 'n1');
-$story->channel(pager => [ 'webhook', 'url = http://127.0.0.1:1/' ]);
+$story->channel($_ => [ 'webhook', 'url = http://127.0.0.1:1/' ]) for qw(old pager);
 enable('channel_failing', 'threshold = 0');
 $story->rule('any');
 $story->wrong('any', a => 95);
 comes(qr/channel pager gets no messages/, 'a channel fails');
+comes(qr/channel old gets no messages/, 'and another one');
+unlink "$story->{channels}/old.conf" or die $!;
+comes(qr/closed: .*channel old.*file of that channel is gone/s, 'which is not called mended when it is deleted');
 program(qw(switchover --to n2));
 comes(qr/closed: .*channel pager/, 'and is not called mended by a leader that lacks it');
+$cluster->until_streaming('n1', 'n2');
+is($cluster->sql('n1', "SELECT count(*) FROM haops.events WHERE message ~ 'has crashed as a primary'"), 1,
+	'a switchover is no crash');
 done_testing();

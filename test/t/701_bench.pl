@@ -41,8 +41,11 @@ ok(@{ $step->{runs_tps} } == 3 && $step->{p50_ms} < $step->{p99_ms} && $step->{t
 	'throughput and latency agree') or diag(explain($step));
 is(left(), 0, 'nothing is left');
 HaBackup::write_file("$dir/slow.sql", 'SELECT pg_sleep(0.2)');
-like(bench(@short, '--script', "$dir/slow.sql", '--baseline', "$dir/first.json"),
-	qr/^slower \(-[89].*^the script differs/ms, 'a comparison');
+{
+	local $ENV{PGOPTIONS} = '-c work_mem=5MB';
+	like(bench(@short, '--script', "$dir/slow.sql", '--baseline', "$dir/first.json"),
+		qr/^slower \(-[89].*^the script differs.*^PGOPTIONS differs/ms, 'a comparison');
+}
 like(bench(qw(--clients 3 --baseline), "$dir/first.json"), qr/no result of a test with these steps/,
 	'of like with like');
 HaBackup::write_file("$dir/bad.sql", 'SELECT 1 / 0');
@@ -78,6 +81,13 @@ my $other = $cluster->session('n1');
 $other->do('BEGIN');
 like(bench(@long), qr/works in the database postgres/, 'others work');
 $other->close;
+sql('CREATE DATABASE shop');
+my $visited = $cluster->spawn('visited', @bench, @long);
+$cluster->until_logged('visited', qr/run 1 of/);
+$cluster->run_ok(qw(psql -X -d shop -c SELECT -h), $dir, '-p', $cluster->node('n1')->{port});
+$cluster->until_logged('visited', qr/connected to another database|works in the database shop/);
+like(end_of('visited', $visited), qr/^3 /, 'a client that comes for one request');
+sql('DROP DATABASE shop');
 sql('CREATE DATABASE haops_bench');
 like(bench(@long), qr/not ours/, 'a database of that name');
 is(left(), 1, 'stays');
@@ -107,6 +117,12 @@ sql("SELECT pg_drop_replication_slot('local_unread')");
 $cluster->sql('n2', $_) for "SELECT pg_create_physical_replication_slot('local_dr', true)",
   "ALTER SYSTEM SET max_slot_wal_keep_size = '256MB'", "ALTER SYSTEM SET wal_keep_size = 0", 'SELECT pg_reload_conf()';
 like(bench(@long, '--script', "$dir/wal.sql"), qr/slot local_dr on a standby would lose/, 'and for one of a standby');
+$cluster->sql('n2', "SELECT pg_drop_replication_slot('local_dr'); CHECKPOINT");
+$cluster->sql('n2', "SELECT pg_create_physical_replication_slot('local_dr', true)");
+$pid = begin('again', @long, '--script', "$dir/wal.sql");
+$cluster->sql('n2', "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = 'pg_haops bench'");
+$cluster->until_logged('again', qr/slot local_dr on a standby would lose/);
+like(end_of('again', $pid), qr/^3 /, 'also when it has lost its connection to that one');
 $cluster->sql('n2', "SELECT pg_drop_replication_slot('local_dr')");
 sql("SELECT pg_create_physical_replication_slot('keeps_nothing')");
 sql('SELECT pg_logical_emit_message(true, 1::text, 1::text); SELECT pg_switch_wal()') for 1 .. 10;
