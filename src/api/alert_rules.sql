@@ -89,11 +89,11 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	$$SELECT s.slot, s.retained_bytes AS value FROM haops.replication_slots s WHERE s.slot !~
 		'^(pg_haops|local_|haops_backup$)' AND s.state <> 'unused'$$,
 	'{node}: slot {slot} keeps {value} of unread WAL',
-	'The disk fills until it is read. Start its reader, or see why it is behind. Drop the slot only if that is gone '
-	'for good: it would have to copy everything again.',
+	'The disk fills until it is read. Start its reader, or see why it is behind; a long transaction holds it back, '
+	'too. Drop the slot only if its reader is gone for good: it would have to copy everything again.',
 	'{node}：复制槽 {slot} 保留了 {value} 未读取的 WAL',
-	'在它被读取之前，磁盘会持续增长。请启动它的读取者，或检查其落后的原因。只有确认不再使用时才能删除该槽，'
-	'否则读取者需要重新全量同步。',
+	'在它被读取之前，磁盘会持续增长。请启动它的读取者，或检查其落后的原因；长事务也会拖住它。'
+	'只有确认不再使用时才能删除该槽，否则读取者需要重新全量同步。',
 	'TABLE haops.replication_slots;'),
 (true, 'slot_in_danger', 'warning', '>', 0, 95, NULL, 'percent',
 	'0', '2 min', '30 s', 'leader', '{slot}', '{slot_lost}', '{slot}',
@@ -123,11 +123,11 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 			WHERE r.name = 'local_slot_unread') THEN s.retained_bytes END AS value FROM haops.replication_slots s
 		WHERE s.slot !~ '^(pg_haops|haops_backup$)' AND s.state <> 'unused'$$,
 	'{node}: slot {slot} keeps {value} of unread WAL',
-	'The disk fills until it is read. Start its reader, or see why it is behind. Drop the slot only if that is gone '
-	'for good: it would have to copy everything again.',
+	'The disk fills until it is read. Start its reader, or see why it is behind; a long transaction holds it back, '
+	'too. Drop the slot only if its reader is gone for good: it would have to copy everything again.',
 	'{node}：复制槽 {slot} 保留了 {value} 未读取的 WAL',
-	'在它被读取之前，磁盘会持续增长。请启动它的读取者，或检查其落后的原因。只有确认不再使用时才能删除该槽，'
-	'否则读取者需要重新全量同步。',
+	'在它被读取之前，磁盘会持续增长。请启动它的读取者，或检查其落后的原因；长事务也会拖住它。'
+	'只有确认不再使用时才能删除该槽，否则读取者需要重新全量同步。',
 	'TABLE haops.replication_slots;'),
 (true, 'local_slot_lost', 'critical', '>', 0, NULL, NULL, NULL,
 	'0', '1 min', '30 s', 'every node', '{slot}', '{}', '{}',
@@ -213,6 +213,17 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'{node}：消息无法发送到通道 {channel}',
 	'该通道没有确认任何消息；未确认的消息会一直重发。原始错误：{answer}',
 	'SELECT haops.test_alert(''{channel}'');'),
+(true, 'recipient_refused', 'warning', '>', 0, NULL, NULL, NULL,
+	'0', '5 min', '15 s', 'leader', '{channel}', '{}', '{}',
+	$$SELECT (SELECT m.member FROM haops.cluster m WHERE m.this_server) AS leader, c.name AS channel,
+		CASE WHEN c.answer LIKE 'taken, but %' OR EXISTS (SELECT FROM haops.alert_notification n
+			WHERE n.channel = c.name AND n.tried_at > now() - interval '30 s' AND n.answer LIKE 'taken, but %') THEN 1
+		WHEN c.answer LIKE 'taken %' THEN 0 END AS value FROM haops.alert_channel c WHERE c.type = 'mail'$$,
+	'{node}: channel {channel} has not reached all its recipients',
+	'The mail server has taken a mail for the others, so it is not sent again. Its log names who was refused.',
+	'{node}：通道 {channel} 的邮件未送达所有收件人',
+	'邮件服务器已为其他收件人接收了邮件，因此不会重发。被拒绝的收件人见邮件服务器的日志。',
+	'TABLE haops.alert_notification;'),
 (true, 'channel_unusable', 'warning', NULL, NULL, NULL, NULL, NULL,
 	'1 min', '1 min', '15 s', 'every node', '{channel}', '{}', '{}',
 	$$SELECT c.name AS channel, c.answer FROM haops.alert_channel c WHERE c.state = 'unusable'$$,

@@ -76,11 +76,16 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'该会话属于数据库 {database} 的用户 {username}，应用为 {application}。它一直持有锁，并阻止清理死行。'
 	'结束它会回滚尚未提交的修改；并行导出也会这样等待，结束后导出会失败。',
 	'{remedy};'),
+-- One that is long only because it waits for a lock is told by lock_wait, which names the cause.
 (true, 'long_transaction', 'warning', '>', 1800, 7200, NULL, 'seconds',
 	'0', '1 min', '1 min', 'leader', '{database, username}',
 	'{lock_wait, idle_in_transaction}', '{session}',
 	$$SELECT t.database, u.username, t.pid::text AS session, extract(epoch FROM t.xact_age)::int AS value, now() -
-		t.xact_age AS since FROM haops.long_transactions t JOIN haops_internal.alert_user u USING (pid)$$,
+		t.xact_age AS since FROM haops.long_transactions t JOIN haops_internal.alert_user u USING (pid)
+		WHERE t.pid NOT IN (SELECT l.pid FROM pg_catalog.pg_locks l JOIN pg_catalog.pg_stat_activity a USING (pid)
+			WHERE extract(epoch FROM l.waitstart - a.xact_start) < (SELECT least(r.threshold, r.end_threshold)
+				FROM haops.alert_rule r, haops.alert_rule w
+				WHERE r.name = 'long_transaction' AND w.name = 'lock_wait' AND w.enabled))$$,
 	'{node}: session {session} has had a transaction open for {value}',
 	'It is of user {username} in database {database}. It may keep locks, and keep VACUUM from removing dead rows. '
 	'Ask whose it is: a dump or a report would have to begin anew.',

@@ -80,6 +80,9 @@ BEGIN
 		IF m.key = 'node' AND m.value ~ '^![^*?]+$' AND m.fit = m.names THEN
 			RAISE WARNING 'this spares no node: none is named "%"', substr(m.value, 2);
 		END IF;
+		IF m.key IN ('rule', 'severity', 'node') AND m.value = '' THEN
+			RAISE WARNING 'the pattern for % is empty, and matches no name', m.key;
+		END IF;
 		CONTINUE WHEN m.fit > 0 OR haops_internal.silence_fits(m.value, '');
 		IF m.key IN ('rule', 'severity', 'node') THEN
 			RAISE WARNING 'this silences nothing: no % is named "%"', m.key, m.value;

@@ -139,7 +139,7 @@ CREATE VIEW haops.index_bloat AS
 	WITH base AS (
 		SELECT c.oid, c.relnamespace, c.relname, r.relname AS table_name, c.relam,
 			c.relpages::bigint * b.size AS bytes, b.size, c.reltuples AS entries, w.row_bytes, w.columns_unknown,
-			b.size * CASE WHEN c.reloptions IS NULL THEN 90 ELSE
+			w.varying, b.size * CASE WHEN c.reloptions IS NULL THEN 90 ELSE
 				coalesce(substring(c.reloptions::text FROM '[{,]fillfactor=([1-9][0-9]0?)[,}]')::integer, 90) END / 100
 				AS filled,
 			w.deduplicates AND (c.reloptions IS NULL OR
@@ -177,7 +177,10 @@ CREATE VIEW haops.index_bloat AS
 	one AS (
 		SELECT estimate.*, CASE WHEN known THEN (size * least(1 + ceil(leaves) +
 			CASE WHEN leaves > 1 THEN ceil(leaves * (row_bytes + 4) / (size * 0.7::double precision)) ELSE 0 END,
-			bytes / size))::bigint END AS expected_bytes
+			bytes / size))::bigint END AS expected_bytes,
+			-- A frequent key is stored once, and the others may be far wider than the average of all rows.
+			vague OR row_bytes > size / 16 OR varying AND deduplicates AND bytes * 0.49::double precision
+				< least(entries * (row_bytes + 4), leaf_bytes + distinct_keys * size / 3) AS doubtful
 		FROM estimate OFFSET 0)
 	SELECT n.nspname AS schema, o.table_name AS "table", o.relname AS index, o.oid AS relation,
 		a.amname AS access_method,
@@ -188,15 +191,15 @@ CREATE VIEW haops.index_bloat AS
 		CASE WHEN o.bytes > o.expected_bytes THEN 'reindex' END AS reclaimable_by,
 		CASE WHEN NOT o.known THEN NULL WHEN o.bytes < 1048576 THEN 'small'
 			WHEN o.leaf_bytes > o.bytes * 0.49::double precision THEN 'ok'
-			WHEN o.old OR o.vague THEN 'uncertain' ELSE 'bloated' END AS verdict,
+			WHEN o.old OR o.doubtful THEN 'uncertain' ELSE 'bloated' END AS verdict,
 		CASE WHEN o.known THEN 'estimate' ELSE 'not estimated' END AS method,
 		CASE WHEN o.relam <> 403 THEN 'only a btree can be estimated: see haops.relation_bloat()'
 			WHEN o.entries < 0 OR o.bytes = 0 THEN 'never vacuumed or analyzed, or empty at that time'
 			WHEN o.columns_unknown > 0 THEN 'columns without statistics, or of type name: ' || o.columns_unknown
 			WHEN o.old AND o.leaf_bytes <= o.bytes * 0.49::double precision
 				THEN 'old statistics: all rows may have changed; ANALYZE or measure it'
-			WHEN o.vague AND o.leaf_bytes <= o.bytes * 0.49::double precision
-				THEN 'partial, or with many NULLs or TOAST: its keys may be wider than statistics say; measure it'
+			WHEN o.doubtful AND o.leaf_bytes <= o.bytes * 0.49::double precision
+				THEN 'partial, or with wide or repeated keys, NULLs or TOAST: statistics say too little; measure it'
 		END AS note
 	FROM one o
 	JOIN pg_catalog.pg_namespace n ON n.oid = o.relnamespace

@@ -14,7 +14,7 @@ AS $$
 		WHEN length(line) = octet_length(line) THEN left(line, width - 2) || '..'
 		ELSE (SELECT left(line, max(n)) || '..' FROM generate_series(0, width) n -- three bytes take two columns
 			WHERE n + octet_length(left(line, n)) <= 2 * (width - 2)) END
-	FROM regexp_replace(left(words, 1000), '(?<=\S)\s+', ' ', 'g') line
+	FROM regexp_replace(left(haops_internal.readable(words), 1000), '(?<=\S)\s+', ' ', 'g') line
 $$;
 COMMENT ON FUNCTION haops_internal.short(text, integer) IS 'a text on one line of at most so many columns';
 

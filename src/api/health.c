@@ -19,6 +19,7 @@
 #include "storage/bufmgr.h"
 #include "storage/fd.h"
 #include "storage/lmgr.h"
+#include "storage/proc.h"
 #include "utils/builtins.h"
 #include "utils/rel.h"
 #include "utils/syscache.h"
@@ -28,6 +29,7 @@ PG_FUNCTION_INFO_V1(ha_api_filesystems);
 PG_FUNCTION_INFO_V1(ha_api_setting_is_own);
 PG_FUNCTION_INFO_V1(ha_api_standby_samples);
 PG_FUNCTION_INFO_V1(ha_api_connections_taken);
+PG_FUNCTION_INFO_V1(ha_api_horizon_ignores);
 
 /* ---- Connections ---- */
 
@@ -43,6 +45,24 @@ ha_api_connections_taken(PG_FUNCTION_ARGS)
 	for (int step = 1 << 18; step > 0; step /= 2)
 		free += free + step <= MaxConnections && ha_has_free_procs(free + step) ? step : 0;
 	PG_RETURN_INT32(MaxConnections - free);
+}
+
+/* As ComputeXidHorizons() does (15 to 19; 158_advice.pl). Without a lock: the answer is of a moment anyway. */
+Datum
+ha_api_horizon_ignores(PG_FUNCTION_ARGS)
+{
+	InitMaterializedSRF(fcinfo, MAT_SRF_USE_EXPECTED_DESC);
+	for (int i = 0; i < MaxBackends; i++)
+	{
+		volatile PGPROC *proc = &ProcGlobal->allProcs[i];
+		HaRow row = {0};
+
+		if ((proc->statusFlags & (PROC_IN_VACUUM | PROC_IN_LOGICAL_DECODING)) == 0)
+			continue;
+		ha_row_add(&row, Int32GetDatum(proc->pid));
+		ha_row_put(fcinfo, &row);
+	}
+	return (Datum) 0;
 }
 
 /* ---- Sequences ---- */

@@ -90,19 +90,28 @@ COMMENT ON COLUMN haops.table_age.mxid_age IS 'age of the oldest multixact';
 COMMENT ON COLUMN haops.table_age.toast_is_older IS 'whether the TOAST table has the higher age';
 COMMENT ON COLUMN haops.table_age.forced_vacuum_percent IS 'age as a percentage of autovacuum_freeze_max_age';
 
--- A transaction that has written, in whatever database, enters every snapshot and the feedback of standbys.
+CREATE FUNCTION haops_internal.horizon_ignores() RETURNS SETOF integer
+LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED ROWS 10
+AS 'MODULE_PATHNAME', 'ha_api_horizon_ignores';
+COMMENT ON FUNCTION haops_internal.horizon_ignores() IS
+'processes whose snapshot keeps no rows: a VACUUM, also one that waits for its lock, and logical decoding';
+GRANT EXECUTE ON FUNCTION haops_internal.horizon_ignores() TO pg_monitor, haops_operator;
+
+-- A transaction that has written, in whatever database, enters every snapshot and the feedback of standbys. A WAL
+-- sender that has a database serves no standby, and counts like a session.
 CREATE VIEW haops.horizon AS
 	WITH passed AS MATERIALIZED (
 		SELECT backend_xmin AS xid FROM pg_catalog.pg_stat_activity WHERE pid <> pg_backend_pid()
-			AND (datname = current_database() OR backend_type = 'walsender')
+			AND (datname = current_database() OR backend_type = 'walsender' AND datid IS NULL)
+			AND pid NOT IN (SELECT haops_internal.horizon_ignores())
 		UNION ALL SELECT xmin FROM pg_catalog.pg_replication_slots)
 	SELECT h.kind, h.pid, h.name, h.database, h.username, h.application, h.client, h.state, h.xmin,
 		age(h.xmin) AS xid_age, h.since, h.keeps,
 		h.keeps = 'rows' AND age(h.xmin) = max(age(h.xmin)) OVER (PARTITION BY h.keeps) AS is_oldest,
 		r.statement AS remedy, r.note AS remedy_note
 	FROM (
-		SELECT CASE a.backend_type WHEN 'walsender' THEN 'standby' ELSE 'session' END AS kind, a.pid,
-			NULL::text AS name, a.datname::text AS database, a.usename::text AS username,
+		SELECT CASE WHEN a.backend_type = 'walsender' AND a.datid IS NULL THEN 'standby' ELSE 'session' END AS kind,
+			a.pid, NULL::text AS name, a.datname::text AS database, a.usename::text AS username,
 			a.application_name AS application,
 			host(a.client_addr) AS client, a.state,
 			CASE WHEN a.backend_xmin IS NULL OR age(a.backend_xid) > age(a.backend_xmin)
@@ -111,12 +120,12 @@ CREATE VIEW haops.horizon AS
 			CASE WHEN a.state LIKE 'idle in%' AND a.backend_xid IS NOT NULL
 				AND row_number() OVER (ORDER BY a.state LIKE 'idle in%' DESC, age(a.backend_xid) DESC NULLS LAST) <= 20
 				THEN clock_timestamp() - a.state_change END AS idle,
-			CASE WHEN a.datname <> current_database() AND a.backend_type <> 'walsender'
+			CASE WHEN a.datname <> current_database()
 				AND (a.backend_xid IN (TABLE passed)) IS NOT TRUE THEN 'rows of another database'
 				ELSE 'rows' END AS keeps
 		FROM pg_catalog.pg_stat_activity a
 		WHERE (a.backend_xmin IS NOT NULL OR a.backend_xid IS NOT NULL) AND a.pid <> pg_backend_pid()
-			AND coalesce(a.leader_pid, a.pid) NOT IN (SELECT v.pid FROM pg_catalog.pg_stat_progress_vacuum v)
+			AND coalesce(a.leader_pid, a.pid) NOT IN (SELECT haops_internal.horizon_ignores())
 		UNION ALL
 		SELECT 'prepared transaction', NULL, haops_internal.readable(p.gid), p.database, p.owner,
 			NULL, NULL, 'prepared', p.transaction,
@@ -160,8 +169,7 @@ CREATE VIEW haops.long_transactions AS
 		clock_timestamp() - a.xact_start AS xact_age, clock_timestamp() - a.state_change AS state_age,
 		a.backend_xid IS NOT NULL AS has_written,
 		(a.backend_xid IS NOT NULL OR a.backend_xmin IS NOT NULL)
-			AND coalesce(a.leader_pid, a.pid) NOT IN (SELECT v.pid
-				FROM pg_catalog.pg_stat_progress_vacuum v) AS holds_horizon,
+			AND coalesce(a.leader_pid, a.pid) NOT IN (SELECT haops_internal.horizon_ignores()) AS holds_horizon,
 		haops_internal.readable(a.query) AS query
 	FROM pg_catalog.pg_stat_activity a
 	WHERE a.xact_start IS NOT NULL AND a.backend_type IN ('client backend', 'parallel worker', 'background worker')

@@ -12,6 +12,7 @@ SET standard_conforming_strings = on
 SET lock_timeout = '100ms'
 SET intervalstyle = 'postgres'
 SET datestyle = 'ISO'
+SET quote_all_identifiers = off
 SET jit = off
 SET max_parallel_workers_per_gather = 0
 AS 'MODULE_PATHNAME', 'ha_api_inspect_rows';

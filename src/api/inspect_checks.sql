@@ -220,18 +220,24 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 		AND (SELECT c.relkind FROM pg_class c WHERE c.oid = relation) <> 't' -- ANALYZE leaves those out
 	HAVING count(*) > 0 $q$),
 (420, 'table_bloat', NULL, 'Bloat makes scans slower and wastes cache.', $q$
-	SELECT CASE verdict WHEN 'uncertain' THEN 'not checked' ELSE 'warning' END AS severity,
+	SELECT CASE WHEN verdict = 'uncertain' OR verdict IS NULL THEN 'not checked' ELSE 'warning' END AS severity,
 		format('%I.%I', schema, "table") AS object,
-		CASE verdict WHEN 'uncertain' THEN 'its statistics are too old: haops.relation_bloat() measures it'
+		CASE WHEN verdict = 'uncertain' OR verdict IS NULL
+			THEN 'its statistics are too old: haops.relation_bloat() measures it'
 			ELSE format('%s of %s could be given back (%s percent, estimated)', pg_size_pretty(reclaimable_bytes),
 				pg_size_pretty(bytes), reclaimable_percent) END AS finding,
 		format('SELECT * FROM haops.relation_bloat(%L)', format('%I.%I', schema, "table")) AS fix, NULL AS undo,
-		reclaimable_bytes AS weight
-	FROM haops.table_bloat WHERE reclaimable_bytes > 2 ^ 30 AND reclaimable_percent > 30 $q$),
+		coalesce(reclaimable_bytes, 0) AS weight
+	FROM haops.table_bloat
+	WHERE reclaimable_bytes > 2 ^ 30 AND reclaimable_percent > 30 OR verdict IS NULL AND bytes > 2 ^ 30 $q$),
 (430, 'index_bloat', NULL, 'Bloat makes the index slower and wastes cache.', $q$
 	-- The estimate chooses, a sample judges: statistics know too little of the keys.
 	WITH e AS MATERIALIZED (SELECT schema, "index", relation FROM haops.index_bloat
-		WHERE verdict IN ('bloated', 'uncertain') AND reclaimable_bytes > 104857600)
+		WHERE verdict IN ('bloated', 'uncertain') AND reclaimable_bytes > 104857600
+			OR CASE WHEN verdict IS NULL AND access_method = 'btree' THEN EXISTS (SELECT FROM pg_index i
+				JOIN pg_class t ON t.oid = i.indrelid WHERE i.indexrelid = relation AND i.indisvalid
+					AND (t.relpages > 1000 OR bytes > 104857600) AND haops_internal.index_bytes(relation) > 104857600)
+			END)
 	SELECT CASE WHEN verdict IS NULL THEN 'not checked' WHEN reclaimable_bytes > 1073741824 THEN 'warning'
 			ELSE 'info' END AS severity,
 		format('%I.%I', schema, "index") AS object,
@@ -334,12 +340,15 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 			THEN 'critical' WHEN h.error IS NOT NULL THEN 'critical' ELSE 'warning' END AS severity,
 		'pg_hba.conf line ' || h.line_number AS object,
 		coalesce('the line is not valid: ' || h.error, concat_ws(' ', h.type, array_to_string(h.database, ','),
-			array_to_string(h.user_name, ','), h.address, h.netmask, h.auth_method)) AS finding,
+			array_to_string(h.user_name, ','), h.address, h.netmask, h.auth_method,
+			substring(h.options::text FROM 'clientcert=[a-z-]+'))) AS finding,
 		NULL AS fix, NULL AS undo, 10000 - h.line_number AS weight
 	FROM pg_hba_file_rules h
-	WHERE h.error IS NOT NULL OR h.auth_method IN ('trust', 'password', 'md5', 'ident') $q$),
+	WHERE h.error IS NOT NULL OR h.auth_method IN ('trust', 'password', 'md5', 'ident')
+		AND ('clientcert=verify-full' = ANY (h.options)) IS NOT true $q$),
 (630, 'roles', NULL, 'Unneeded rights are a risk.', $q$
-	SELECT f.severity, format('role %I', r.rolname) AS object, f.finding, NULL AS fix, NULL AS undo, 0 AS weight
+	SELECT f.severity, format('role %I', haops_internal.readable(r.rolname)) AS object, f.finding, NULL AS fix,
+		NULL AS undo, 0 AS weight
 	FROM pg_roles r
 	CROSS JOIN LATERAL (VALUES
 		('info', CASE WHEN r.rolsuper AND r.rolcanlogin AND r.oid <> 10 THEN 'may log in as a superuser' END),
@@ -364,7 +373,7 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 	FROM pg_proc p JOIN pg_namespace n ON n.oid = p.pronamespace
 	JOIN pg_roles r ON r.oid = p.proowner
 	WHERE p.prosecdef AND NOT EXISTS (SELECT FROM unnest(p.proconfig) AS o (setting) WHERE setting LIKE 'search_path=%')
-		AND p.prosqlbody IS NULL AND n.nspname <> 'pg_catalog'
+		AND p.prosqlbody IS NULL AND n.nspname !~ '^pg_(catalog$|temp_)'
 		AND p.prolang NOT IN (SELECT oid FROM pg_language WHERE lanname IN ('c', 'internal')) $q$)
 $checks$;
 COMMENT ON FUNCTION haops_internal.inspect_checks() IS 'the checks of haops.inspect()';

@@ -161,7 +161,7 @@ AS $checks$ VALUES
 	JOIN pg_class c ON c.oid = g.tgrelid
 	JOIN pg_namespace n ON n.oid = c.relnamespace
 	LEFT JOIN pg_constraint k ON k.oid = g.tgconstraint
-	WHERE g.tgenabled = 'D' AND (NOT g.tgisinternal OR k.conname IS NOT NULL)
+	WHERE g.tgenabled = 'D' AND c.relpersistence <> 't' AND (NOT g.tgisinternal OR k.conname IS NOT NULL)
 		AND NOT EXISTS (SELECT FROM pg_trigger p WHERE p.oid = g.tgparentid AND p.tgenabled = 'D') $q$),
 (540, 'collation_versions', NULL, 'The sort order of text has changed: indexes may miss rows.', $q$
 	SELECT 'critical' AS severity, format('database %I', d.datname) AS object,
@@ -195,7 +195,7 @@ AS $checks$ VALUES
 		CASE WHEN i.lack IS NULL AND i.count = 1 AND NOT (i.locks OR t.hidden) AND p.tables IS NULL
 			THEN i.statements END, NULL, 1
 	FROM pg_collation c
-	JOIN pg_namespace n ON n.oid = c.collnamespace
+	JOIN pg_namespace n ON n.oid = c.collnamespace AND n.nspname !~ '^pg_temp_'
 	CROSS JOIN LATERAL (SELECT pg_collation_actual_version(c.oid) AS actual) AS v
 	CROSS JOIN LATERAL (
 		SELECT string_agg(DISTINCT format('REINDEX INDEX %s%s', CASE WHEN NOT x.indisexclusion THEN 'CONCURRENTLY ' END,

@@ -25,6 +25,8 @@ AS $$
 			'or ROLLBACK PREPARED in its database'),
 		(kind = 'startup', NULL, 'it replays a lock of the primary and goes on by itself, unless replay is paused: ask '
 			'who paused it, and why, before pg_wal_replay_resume()'),
+		(CASE WHEN kind = 'walsender' THEN EXISTS (SELECT FROM pg_stat_get_activity($2::integer) a WHERE a.datid <> 0)
+			END, NULL, 'a subscriber copies a table, or makes its slot: let it end, or it begins anew'),
 		(kind = 'walsender', NULL, 'queries on the standby hold it: see haops.horizon there'),
 		(kind = 'lost physical slot', NULL,
 			'its standby goes on only with WAL from an archive, and then uses it again; '

@@ -101,6 +101,7 @@ CREATE FUNCTION haops_internal.report_merge(parts json, previous json) RETURNS j
 LANGUAGE sql STABLE STRICT PARALLEL RESTRICTED
 SET search_path = pg_catalog, pg_temp
 SET datestyle = 'ISO'
+SET quote_all_identifiers = off
 AS $$
 	WITH part AS (
 		SELECT p, n, p ->> 'member' AS member FROM json_array_elements(parts) WITH ORDINALITY AS e (p, n)),

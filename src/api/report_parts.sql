@@ -87,7 +87,11 @@ AS $sections$ VALUES
 			AND query = haops_internal.without_strings(query) -- its plan, or an error, would have the values after it
 			AND query ~* '^\s*(select|with|update|delete|merge)' ORDER BY total_ms
 			* CASE WHEN "user" IN (SELECT rolname FROM pg_roles WHERE rolsuper) THEN 1e-9 ELSE 1 END DESC LIMIT 5) s,
-		LATERAL (SELECT * FROM haops.explain(s.queryid) ORDER BY plan IS NULL LIMIT 1) e
+		LATERAL (SELECT * FROM haops.explain(s.queryid) x -- another role may have another plan, and another text
+			WHERE s."user" IN (x."user", quote_ident(x."user")) AND x.database = s.database
+				AND (x.query <> haops_internal.without_strings(x.query)) IS NOT true
+				AND (x.plan ~ '(?n)^ *CTE .*["'']') IS NOT true -- EXPLAIN does not quote that name
+			ORDER BY plan IS NULL LIMIT 1) e
 	ORDER BY s.total_ms DESC $q$),
 (110, 'Disks', '磁盘', true, $q$
 	SELECT DISTINCT ON (d.filesystem) d.path, pg_size_pretty(d.total_bytes) AS size,
@@ -99,12 +103,14 @@ AS $sections$ VALUES
 	ORDER BY d.filesystem, length(d.path) $q$),
 (120, 'The largest tables', '最大的表', false, $q$
 	SELECT format('%I.%I', schema, "table") AS name, rows_estimated AS rows, pg_size_pretty(total_bytes) AS size,
-		total_bytes::numeric / nullif(max(total_bytes) OVER (), 0) AS share
-	FROM (SELECT * FROM haops.table_stats WHERE schema !~ '^haops' LIMIT 10) t ORDER BY total_bytes DESC $q$),
+		total_bytes::numeric / nullif(sum(total_bytes) OVER (), 0) AS share
+	FROM haops.table_stats WHERE schema !~ '^haops' ORDER BY total_bytes DESC NULLS LAST LIMIT 10 $q$),
 (130, 'Bloat, estimated', '膨胀（估算）', false, $q$
 	SELECT format('%I.%I', schema, "table") AS name, pg_size_pretty(bytes) AS size,
-		pg_size_pretty(reclaimable_bytes) AS reclaimable, verdict AS state, reclaimable_percent / 100 AS share
-	FROM haops.table_bloat WHERE verdict IN ('bloated', 'uncertain') ORDER BY reclaimable_bytes DESC LIMIT 10 $q$),
+		pg_size_pretty(reclaimable_bytes) AS reclaimable, coalesce(verdict, method) AS state,
+		reclaimable_percent / 100 AS share
+	FROM haops.table_bloat WHERE verdict IN ('bloated', 'uncertain') OR verdict IS NULL AND bytes > 104857600
+	ORDER BY reclaimable_bytes DESC NULLS LAST LIMIT 10 $q$),
 (140, 'Indexes that could go', '可删除的索引', false, $q$
 	SELECT format('%I.%I', schema, index) AS name, pg_size_pretty(bytes) AS size,
 		array_to_string(why || warnings, '; ') AS message FROM (
@@ -146,6 +152,7 @@ LANGUAGE plpgsql VOLATILE STRICT PARALLEL UNSAFE
 SET search_path = pg_catalog, pg_temp
 SET intervalstyle = 'postgres'
 SET datestyle = 'ISO'
+SET quote_all_identifiers = off
 SET jit = off
 SET max_parallel_workers_per_gather = 0
 SET lock_timeout = '1s'
@@ -196,6 +203,7 @@ LANGUAGE sql VOLATILE STRICT PARALLEL UNSAFE
 SET search_path = pg_catalog, pg_temp
 SET intervalstyle = 'postgres'
 SET datestyle = 'ISO'
+SET quote_all_identifiers = off
 SET jit = off
 SET lock_timeout = '1s'
 AS $$

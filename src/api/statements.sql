@@ -76,7 +76,7 @@ CREATE VIEW haops.slow_statements AS
 	SELECT d.datname AS database, c.userid::pg_catalog.regrole::text AS "user", c.queryid, c.toplevel, c.calls,
 		c.total_ms, c.total_ms / nullif(c.calls, 0) AS mean_ms, c.max_exec_time AS max_ms,
 		c.stddev_exec_time AS stddev_ms,
-		100 * c.total_ms / nullif(sum(c.total_ms) OVER (), 0) AS share_percent,
+		100 * c.total_ms / nullif(sum(c.total_ms) FILTER (WHERE c.toplevel) OVER (), 0) AS share_percent,
 		c.total_exec_time AS exec_ms, c.total_plan_time AS plan_ms, c.rows,
 		c.shared_blks_hit AS blocks_hit, c.shared_blks_read AS blocks_read, c.shared_blks_dirtied AS blocks_dirtied,
 		c.temp_blks_read + c.temp_blks_written AS temp_blocks, c.wal_bytes,
@@ -98,7 +98,7 @@ COMMENT ON COLUMN haops.slow_statements.total_ms IS 'total time for planning and
 COMMENT ON COLUMN haops.slow_statements.mean_ms IS 'average time of one execution, in ms';
 COMMENT ON COLUMN haops.slow_statements.max_ms IS 'longest execution, in ms';
 COMMENT ON COLUMN haops.slow_statements.stddev_ms IS 'standard deviation of the execution time, in ms';
-COMMENT ON COLUMN haops.slow_statements.share_percent IS 'share of the total time of all statements';
+COMMENT ON COLUMN haops.slow_statements.share_percent IS 'share of the total time of all top-level statements';
 COMMENT ON COLUMN haops.slow_statements.exec_ms IS 'execution time, in ms';
 COMMENT ON COLUMN haops.slow_statements.plan_ms IS
 'planning time, in ms; 0 unless pg_stat_statements.track_planning is on';
@@ -284,7 +284,8 @@ AS $$
 		GROUP BY s.userid, s.queryid, s.toplevel)
 	SELECT a.userid::regrole::text, a.queryid, a.toplevel, a.calls,
 		a.calls / nullif(extract(epoch FROM p.until - p.since)::float8, 0), a.total_ms, a.total_ms / nullif(a.calls, 0),
-		100 * a.total_ms / nullif(sum(a.total_ms) OVER (), 0), a.rows, a.blocks_hit, a.blocks_read, a.blocks_dirtied,
+		100 * a.total_ms / nullif(sum(a.total_ms) FILTER (WHERE a.toplevel) OVER (), 0),
+		a.rows, a.blocks_hit, a.blocks_read, a.blocks_dirtied,
 		a.temp_blocks, a.wal_bytes, p.since, p.until, a.partial, t.query
 	FROM added a CROSS JOIN span p LEFT JOIN haops_internal.statement_texts t USING (queryid)
 	WHERE EXISTS (TABLE haops_internal.statement_sample) OR haops_internal.needs_samples(false)

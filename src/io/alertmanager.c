@@ -49,7 +49,7 @@ static void
 name_label(const char *column, bool of_rule, char name[LABEL_SIZE])
 {
 	bool taken = strcmp(column, "alertname") == 0 || strcmp(column, "cluster") == 0 || strcmp(column, "severity") == 0;
-	size_t used = (size_t) snprintf(name, LABEL_SIZE, "%s", of_rule && taken ? "exported_" : "");
+	size_t used = (size_t) snprintf(name, LABEL_SIZE, "%s", (of_rule && taken) || column[0] == '\0' ? "exported_" : "");
 
 	for (const unsigned char *c = (const unsigned char *) column; *c != '\0' && used + 4 < LABEL_SIZE; c++)
 	{

@@ -31,7 +31,7 @@ static const struct
 	const char *id;
 	const char *id_over;
 } labels[2] = {
-	{"Since %s%s%s.", ", for ", "It lasted %s, until %s.", " Now it is %s.", " It is gone now.",
+	{"Since %s%s%s.", ", for ", "It lasted %s, until %s.", " Now it is %s.", " That is over now.",
 	 " It may still hold: %s.", " It is no longer critical, but not over.", " It could not be delivered before.",
 	 "To silence", "known", "%u alerts: %u firing, %u resolved", ", %u closed", "%s, id %s, ", "sent by %s",
 	 " (%s, id %s)", " (it lasted %s, id %s)"},
@@ -182,6 +182,8 @@ add_lines(HaCard *card, const HaNotificationBatch *batch, const HaCardContext *c
 						   alert->id);
 		else
 			ha_text_format(&text, labels[card->language].id, since.text + strlen("2026-"), alert->id);
+		if (ha_notification_is_over(alert) && alert->reason[0] == '\0' && alert->value[0] != '\0')
+			ha_text_format(&text, labels[card->language].now, alert->value);
 	}
 	card->more = batch->more;
 	text = ha_text(card->sentence, sizeof(card->sentence));

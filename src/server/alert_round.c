@@ -166,7 +166,7 @@ reason_of_end(const HaAlertEntry *entry, const HaRule *rule)
 	if (!entry->of_member && ha_book_label(entry, "node")[0] != '\0' &&
 		strstr(rule->query, "haops.replication_lag") != NULL)
 		return HA_END_STANDBY_GONE;
-	if (strcmp(rule->name, "channel_failing") == 0)
+	if (strcmp(rule->name, "channel_failing") == 0 || strcmp(rule->name, "recipient_refused") == 0)
 		return HA_END_CHANNEL_GONE;
 	return HA_END_RESOLVED;
 }

@@ -131,4 +131,16 @@ $session->do("SET min_parallel_table_scan_size = 0; SET parallel_setup_cost = 0;
 is($session->do("SELECT string_agg(\"check\" || ': ' || finding, ' ') FROM haops.inspect()
 	WHERE severity = 'not checked' AND \"check\" <> 'recovery_conflicts'"), '', 'plans that are parallel');
 
+$server->sql('n1', $_) for "CREATE UNLOGGED TABLE big (code varchar(50));
+	INSERT INTO big SELECT md5(i::text) FROM generate_series(1, 250000) i;
+	CREATE INDEX big_code ON big (code) WITH (fillfactor = 10); ALTER INDEX big_code RESET (fillfactor);
+	CREATE TABLE visits AS SELECT repeat(md5(i::text), 3 * (i % 10 = 0)::int) r FROM generate_series(1, 200000) i;
+	CREATE INDEX ON visits (r)", 'VACUUM ANALYZE big, visits', "ALTER TABLE big ALTER code TYPE varchar(100);
+	ALTER TABLE big ADD more int; UPDATE pg_class SET relpages = 200000 WHERE relname = 'big'";
+is($server->sql('n1', "SELECT string_agg(\"check\" || ' ' || severity, ', ' ORDER BY \"check\") FROM haops.inspect()
+	WHERE \"check\" ~ 'bloat' AND object ~ 'big'"), 'index_bloat info, table_bloat not checked',
+	'a migration that takes the statistics hides no bloat');
+is($server->sql('n1', "SELECT verdict FROM haops.index_bloat WHERE \"table\" = 'visits'"), 'uncertain',
+	'a frequent short key does not make a new index bloated');
+
 done_testing();

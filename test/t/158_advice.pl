@@ -40,6 +40,15 @@ $here->do('SET vacuum_cost_delay = 100; SET vacuum_cost_limit = 1');
 $here->begin('VACUUM slow');
 $server->until_true(sub { sql('SELECT count(*) FROM pg_stat_progress_vacuum') }, 'VACUUM runs');
 is(sql('SELECT holds_horizon FROM haops.long_transactions WHERE pid = ' . $here->pid), 'f', 'VACUUM keeps no rows');
+$server->spawn('second', 'psql', @to, '-d', 'postgres', '-c', 'VACUUM slow');
+$server->until_true(sub { sql("SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'relation'") }, 'one waits');
+is(sql("SELECT count(*) FROM haops.horizon JOIN pg_stat_activity a USING (pid) WHERE a.query = 'VACUUM slow'"), 0,
+	'nor does one that waits for its lock');
+$server->spawn('copy', 'psql', @to, '-d', 'dbname=other replication=database', '-c', 'SELECT pg_sleep(600)');
+my $copies = "SELECT kind, keeps, remedy_note FROM haops.horizon WHERE database = 'other'";
+$server->until_true(sub { sql($copies) }, 'a subscriber has a snapshot');
+like(sql($copies), qr/^session\|rows of another database\|a subscriber copies/, 'and is no standby');
+sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = 'other' OR wait_event = 'relation'");
 sql('SELECT pg_terminate_backend(' . $here->pid . ')');
 
 # ---- Partitions ----

@@ -50,6 +50,8 @@ $story->until_taken('mail', qr/letter is at 95/);
 $story->until_sql("SELECT count(*) $of 'letter' AND channel = 'mail' AND answer LIKE '%1 of the recipients%'",
 	'the refusal is recorded');
 pass('34 the other recipient gets the mail, and the failure is recorded');
+my $refused = $story->sql("SELECT query FROM haops.alert_rule WHERE name = 'recipient_refused'");
+is($story->sql("SELECT channel, value FROM ($refused) r"), 'mail|1', '34 and a rule finds it');
 wrong('mail', what => 'code', code => 451);
 $story->wrong('r', again => 95);
 $story->until_taken('mail', qr/again is at 95/);

@@ -43,6 +43,14 @@ like(join('', map { $_->{message} } @{ $rows{'Changes of the leader, and trouble
 is($rows{'The largest tables'}[0]{size}, sql('SELECT pg_size_pretty(max(total_bytes)) FROM haops.table_stats'),
 	'a figure is that of the view');
 like(join('', map { $_->{plan} } @{ $rows{'Their plans'} }), qr/cost=/, 'statements have their plans');
+sql('CREATE ROLE one; CREATE ROLE all_of; CREATE TABLE owned AS SELECT generate_series(1, 200000) AS i;
+	GRANT SELECT ON owned TO one, all_of; ALTER TABLE owned ENABLE ROW LEVEL SECURITY;
+	CREATE POLICY one ON owned TO one USING (i = 7); CREATE POLICY all_of ON owned TO all_of USING (true)');
+sql("SET ROLE $_; SELECT max(i) FROM owned") for qw(one all_of);
+my ($plans) = grep { $_->{title} eq 'Their plans' } @{ decode_json(report(qw(--format json)))->{sections} };
+is(join(' ', sort map { $_->{plan} =~ /i = 7/ ? 'one' : 'all' } grep { $_->{statement} =~ /FROM owned/ }
+	@{ $plans->{rows} }), 'all one', 'each role has its own');
+sql('DROP TABLE owned');
 is(join(' ', map { $_->{members} } grep { $_->{object} =~ /script/ } @{ $json->{findings} }), 'n2',
 	'what the catalog says is asked of the leader');
 $cluster->run_ok(qw(pg_haops config set ignore_checksum_failure=on --data), $cluster->data('n2'));
