@@ -69,5 +69,12 @@ GRANT USAGE ON SCHEMA haops, haops_internal TO pg_monitor, haops_operator;
 CREATE FUNCTION haops_internal.readable(text) RETURNS text
 LANGUAGE C IMMUTABLE STRICT PARALLEL SAFE
 AS 'MODULE_PATHNAME', 'ha_api_readable';
-COMMENT ON FUNCTION haops_internal.readable(text) IS 'the text, with a question mark for each invalid byte';
-GRANT EXECUTE ON FUNCTION haops_internal.readable(text) TO pg_monitor, haops_operator;
+COMMENT ON FUNCTION haops_internal.readable(text) IS
+'the text, with a question mark for each byte that is invalid, or that a client in UTF8 could not get';
+
+CREATE FUNCTION haops_internal.from_utf8(bytea) RETURNS text
+LANGUAGE C STABLE STRICT PARALLEL SAFE
+AS 'MODULE_PATHNAME', 'ha_api_from_utf8';
+COMMENT ON FUNCTION haops_internal.from_utf8(bytea) IS
+'the text, with question marks for what this database can''t hold';
+GRANT EXECUTE ON FUNCTION haops_internal.readable(text), haops_internal.from_utf8(bytea) TO pg_monitor, haops_operator;

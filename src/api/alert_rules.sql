@@ -53,7 +53,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	$$SELECT l.standby AS node, CASE WHEN l.state NOT IN ('unknown', 'joining') AND (l.pid IS NOT NULL OR
 		l.last_seen IS NOT NULL) THEN extract(epoch FROM l.lag)::int END AS value, now() - l.lag AS since
 		FROM haops.replication_lag l
-		WHERE l.flush_lag_bytes > 1048576 OR l.standby NOT IN (SELECT member FROM haops.cluster
+		WHERE (l.flush_lag_bytes <= 1048576) IS NOT true OR l.standby NOT IN (SELECT member FROM haops.cluster
 			WHERE state = 'delayed')$$,
 	'{node} is {value} behind',
 	'Its readers see data that is so old, and a failover to it takes longer. Look at its disk, its long queries and '
@@ -65,8 +65,10 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'3 min', '1 min', '15 s', 'leader', '{node}',
 	'{member_down, member_still_down, standby_needs_clone, standby_no_wal, replay_paused, lag_seconds}', '{node}',
 	$$SELECT l.standby AS node, CASE WHEN l.state NOT IN ('unknown', 'joining') AND (l.pid IS NOT NULL OR
-		l.last_seen IS NOT NULL) THEN l.lag_bytes END AS value FROM haops.replication_lag l
-		WHERE l.flush_lag_bytes > 1048576 OR l.standby NOT IN (SELECT member FROM haops.cluster
+		l.last_seen IS NOT NULL) THEN l.lag_bytes
+		WHEN l.state = 'joining' AND l.standby IN (SELECT member FROM haops.cluster WHERE state = 'delayed')
+		THEN greatest(l.primary_lsn - l.flush_lsn, 0) END AS value FROM haops.replication_lag l
+		WHERE (l.flush_lag_bytes <= 1048576) IS NOT true OR l.standby NOT IN (SELECT member FROM haops.cluster
 			WHERE state = 'delayed')$$,
 	'{node} is {value} of WAL behind',
 	'Its readers see old data, and a failover to it takes longer. Look at its disk, its long queries and the '

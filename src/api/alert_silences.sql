@@ -187,7 +187,8 @@ AS $$
 BEGIN
 	PERFORM haops_internal.silence_place();
 	UPDATE haops.alert_silence s SET ended_at = clock_timestamp()
-	WHERE s.id = number AND s.ended_at IS NULL AND (s.ends_at > clock_timestamp() OR s.every IS NOT NULL);
+	WHERE s.id = number AND (s.ended_at <= clock_timestamp()) IS NOT true
+		AND (s.ends_at > clock_timestamp() OR s.every IS NOT NULL);
 	RETURN FOUND;
 END
 $$;

@@ -224,6 +224,17 @@ COMMENT ON COLUMN haops.index_bloat.verdict IS
 COMMENT ON COLUMN haops.index_bloat.method IS 'estimate or not estimated';
 COMMENT ON COLUMN haops.index_bloat.note IS 'why there is no estimate, or what makes it doubtful';
 
+CREATE FUNCTION haops_internal.is_measured_sound(of_table oid) RETURNS boolean
+LANGUAGE sql VOLATILE STRICT PARALLEL UNSAFE COST 100000
+SET search_path = pg_catalog, pg_temp
+AS $$
+	SELECT CASE WHEN EXISTS (SELECT FROM pg_class WHERE oid = of_table AND relkind IN ('r', 'm'))
+		THEN EXISTS (SELECT FROM haops.relation_bloat(of_table) WHERE part = 'table' AND verdict = 'ok') ELSE false END
+$$;
+COMMENT ON FUNCTION haops_internal.is_measured_sound(oid) IS
+'whether a sample finds no bloat: rows may have grown wider than the statistics know; false for a partitioned table';
+
+GRANT EXECUTE ON FUNCTION haops_internal.is_measured_sound(oid) TO pg_monitor, haops_operator;
 GRANT SELECT ON haops.table_bloat, haops.index_bloat TO pg_monitor, haops_operator;
 GRANT EXECUTE ON FUNCTION haops.relation_bloat(regclass), haops_internal.row_widths(boolean)
 	TO pg_monitor, haops_operator;

@@ -177,7 +177,7 @@ name_of(const HaWanted *wanted)
 static bool
 is_unsafe(const char *name)
 {
-	while (*name == '\n' || ((unsigned char) *name >= ' ' && *name != 0x7f && *name != '\\' && *name != ';'))
+	while ((unsigned char) *name >= ' ' && *name != 0x7f && *name != '\\' && *name != ';')
 		name++;
 	return *name != '\0';
 }

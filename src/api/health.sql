@@ -90,6 +90,21 @@ COMMENT ON COLUMN haops.table_age.mxid_age IS 'age of the oldest multixact';
 COMMENT ON COLUMN haops.table_age.toast_is_older IS 'whether the TOAST table has the higher age';
 COMMENT ON COLUMN haops.table_age.forced_vacuum_percent IS 'age as a percentage of autovacuum_freeze_max_age';
 
+CREATE FUNCTION haops_internal.needs_monitor() RETURNS boolean
+LANGUAGE plpgsql STABLE PARALLEL RESTRICTED
+SET search_path = pg_catalog, pg_temp
+AS $$
+BEGIN
+	IF NOT pg_has_role('pg_read_all_stats', 'USAGE') THEN
+		RAISE WARNING 'this role does not see the sessions of others: the answer is incomplete'
+			USING HINT = 'GRANT pg_monitor to it.';
+	END IF;
+	RETURN true;
+END
+$$;
+COMMENT ON FUNCTION haops_internal.needs_monitor() IS 'true; warns if the caller sees only his own sessions';
+GRANT EXECUTE ON FUNCTION haops_internal.needs_monitor() TO pg_monitor, haops_operator;
+
 CREATE FUNCTION haops_internal.horizon_ignores() RETURNS SETOF integer
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED ROWS 10
 AS 'MODULE_PATHNAME', 'ha_api_horizon_ignores';
@@ -142,6 +157,7 @@ CREATE VIEW haops.horizon AS
 			LATERAL (VALUES (s.xmin, 'rows'), (s.catalog_xmin, 'catalogs')) AS x (xmin, keeps)
 		WHERE x.xmin IS NOT NULL) AS h
 	CROSS JOIN LATERAL haops_internal.remedy(h.holder, h.pid, h.name, h.state, h.wait_event, h.idle) AS r
+	WHERE haops_internal.needs_monitor()
 	ORDER BY h.keeps <> 'rows', age(h.xmin) DESC, h.since;
 COMMENT ON VIEW haops.horizon IS
 'sessions, prepared transactions, slots and standbys that keep VACUUM from removing dead rows';
@@ -173,7 +189,7 @@ CREATE VIEW haops.long_transactions AS
 		haops_internal.readable(a.query) AS query
 	FROM pg_catalog.pg_stat_activity a
 	WHERE a.xact_start IS NOT NULL AND a.backend_type IN ('client backend', 'parallel worker', 'background worker')
-		AND a.pid <> pg_backend_pid()
+		AND a.pid <> pg_backend_pid() AND haops_internal.needs_monitor()
 	UNION ALL
 	SELECT NULL, haops_internal.readable(p.gid), p.database::text, p.owner::text,
 		NULL, NULL, 'prepared', clock_timestamp() - p.prepared,
@@ -213,7 +229,8 @@ CREATE VIEW haops.connections AS
 		SELECT total - kept - CASE WHEN current_setting('pg_haops.cluster_id', true) <> '' AND total > 4 * (kept + 3)
 			THEN 3 ELSE 0 END AS usable, haops_internal.connections_taken() AS taken FROM kept),
 	client AS MATERIALIZED (
-		SELECT a.datid, a.usesysid, a.state FROM pg_catalog.pg_stat_activity a WHERE a.backend_type = 'client backend')
+		SELECT a.datid, a.usesysid, a.state FROM pg_catalog.pg_stat_activity a
+		WHERE a.backend_type = 'client backend' AND haops_internal.needs_monitor())
 	SELECT 'server' AS scope, NULL::text AS name, u.taken AS used, u.usable AS "limit",
 		round(100.0 * u.taken / nullif(u.usable, 0), 1) AS percent,
 		count(*) FILTER (WHERE c.state = 'active')::integer AS active,
@@ -251,14 +268,20 @@ COMMENT ON COLUMN haops.connections.logging_in IS
 CREATE VIEW haops.checkpoints AS
 	SELECT c.timed, c.requested, c.done, round(100.0 * c.requested / nullif(c.timed + c.requested, 0), 1)
 			AS requested_percent,
-		CASE WHEN c.since <= w.stats_reset + '1 min' THEN round(100 * least(c.requested, floor(w.wal_bytes / s.bytes /
-			greatest(1, floor(pg_size_bytes(current_setting('max_wal_size')) / s.bytes		-- CheckPointSegments
-				/ (1 + current_setting('checkpoint_completion_target')::numeric)))))
-			/ nullif(c.timed + c.requested, 0), 1) END AS by_wal_percent,
-		c.timed + c.requested >= 10 AS enough_to_judge, c.restartpoints, c.write_s, c.sync_s, c.buffers_written,
+		CASE WHEN c.since <= w.stats_reset + '1 min' THEN round(100 * k.by_wal / nullif(k.total, 0), 1) END
+			AS by_wal_percent,
+		k.total >= 10 AS enough_to_judge, c.restartpoints, c.write_s, c.sync_s, c.buffers_written,
 		c.buffers_by_backends, c.since
 	FROM haops_internal.checkpoint_counters() c, pg_catalog.pg_stat_wal w,
-		pg_catalog.pg_size_bytes(current_setting('wal_segment_size')) AS s (bytes);
+		pg_catalog.pg_size_bytes(current_setting('wal_segment_size')) AS s (bytes),
+		LATERAL (SELECT least(c.requested, floor(w.wal_bytes / s.bytes /
+			greatest(1, floor(pg_size_bytes(current_setting('max_wal_size')) / s.bytes		-- CheckPointSegments
+				/ (1 + current_setting('checkpoint_completion_target')::numeric)))))) AS b (by_wal),
+		-- Before 17 the counters have every try of a restartpoint, and a promotion keeps them.
+		LATERAL (SELECT b.by_wal, CASE WHEN c.restartpoints IS NULL AND pg_last_wal_receive_lsn() IS NOT NULL
+			THEN b.by_wal + least(c.timed, floor(extract(epoch FROM now() - c.since)
+				/ extract(epoch FROM current_setting('checkpoint_timeout')::interval)))
+			ELSE c.timed + c.requested END) AS k (by_wal, total);
 COMMENT ON VIEW haops.checkpoints IS
 'checkpoint counters; many requested checkpoints mean that max_wal_size is too small';
 COMMENT ON COLUMN haops.checkpoints.timed IS

@@ -15,10 +15,12 @@
 #include "api/row.h"
 
 #include "access/xact.h"
+#include "catalog/pg_authid.h"
 #include "executor/spi.h"
 #include "funcapi.h"
 #include "io/clock.h"
 #include "server/words.h"
+#include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/memutils.h"
 #include "utils/resowner.h"
@@ -206,6 +208,14 @@ limit_argument(FunctionCallInfo fcinfo, int argument, const char *name, int32 mo
 	return value;
 }
 
+/* Others get NULL for what sessions do and where settings come from, and the checks would believe it. */
+static bool
+sees_all(void)
+{
+	return has_privs_of_role(GetUserId(), ROLE_PG_READ_ALL_STATS) &&
+		has_privs_of_role(GetUserId(), ROLE_PG_READ_ALL_SETTINGS);
+}
+
 /* (check_limit_ms, total_limit_ms, rows_limit), all integer */
 Datum
 ha_api_inspect_rows(PG_FUNCTION_ARGS)
@@ -229,7 +239,9 @@ ha_api_inspect_rows(PG_FUNCTION_ARGS)
 		int64 left_ms = total_limit_ms - (ha_clock_now().boot_us - start_us) / HA_US_PER_MS;
 
 		CHECK_FOR_INTERRUPTS();
-		if (check->only_on != NULL && strcmp(check->only_on, standby ? "standby" : "primary") != 0)
+		if (!sees_all())
+			put_not_checked(fcinfo, check, "this role lacks pg_monitor");
+		else if (check->only_on != NULL && strcmp(check->only_on, standby ? "standby" : "primary") != 0)
 			put_not_checked(fcinfo, check,
 							standby ? "this server is a standby: run it on the primary" :
 									  "this server is a primary: run it on the standbys");

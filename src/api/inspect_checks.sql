@@ -228,8 +228,10 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 				pg_size_pretty(bytes), reclaimable_percent) END AS finding,
 		format('SELECT * FROM haops.relation_bloat(%L)', format('%I.%I', schema, "table")) AS fix, NULL AS undo,
 		coalesce(reclaimable_bytes, 0) AS weight
-	FROM haops.table_bloat
-	WHERE reclaimable_bytes > 2 ^ 30 AND reclaimable_percent > 30 OR verdict IS NULL AND bytes > 2 ^ 30 $q$),
+	FROM (SELECT *, row_number() OVER (ORDER BY reclaimable_bytes DESC NULLS LAST) AS place FROM haops.table_bloat
+		WHERE reclaimable_bytes > 2 ^ 30 AND reclaimable_percent > 30 OR verdict IS NULL AND bytes > 2 ^ 30) AS b
+	WHERE CASE WHEN verdict = 'bloated' AND place <= 20 THEN NOT haops_internal.is_measured_sound(relation)
+		ELSE true END $q$),
 (430, 'index_bloat', NULL, 'Bloat makes the index slower and wastes cache.', $q$
 	-- The estimate chooses, a sample judges: statistics know too little of the keys.
 	WITH e AS MATERIALIZED (SELECT schema, "index", relation FROM haops.index_bloat
@@ -263,14 +265,15 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 		format('up to %s percent of %s checkpoints came by the volume of WAL; max_wal_size is %s; '
 			'a change needs a reload', by_wal_percent,
 			timed + requested, current_setting('max_wal_size')) AS finding,
-		CASE WHEN d.free_bytes > 4 * s.size
+		CASE WHEN d.free_bytes > 4 * s.size AND s.in_file
 			THEN format('ALTER SYSTEM SET max_wal_size = %L', 2 * s.size / 1048576 || 'MB') END AS fix,
 		(SELECT CASE WHEN p.sourcefile LIKE '%/postgresql.auto.conf'
 			THEN format('ALTER SYSTEM SET max_wal_size = %L', current_setting(p.name))
 			ELSE 'ALTER SYSTEM RESET max_wal_size' END FROM pg_settings p WHERE p.name = 'max_wal_size') AS undo,
 		by_wal_percent AS weight
 	FROM haops.checkpoints
-	CROSS JOIN (SELECT pg_size_bytes(current_setting('max_wal_size')) AS size) AS s
+	CROSS JOIN (SELECT pg_size_bytes(current_setting(name)) AS size, source <> 'command line' AS in_file
+		FROM pg_settings WHERE name = 'max_wal_size') AS s
 	LEFT JOIN haops.disk_space d ON d.place = 'wal'
 	WHERE enough_to_judge AND by_wal_percent > 50 $q$),
 (460, 'activity', 'primary', 'Activity during the last hour.', $q$

@@ -79,6 +79,7 @@ AS $checks$ VALUES
 				'so far', "constraint", rows_estimated, referenced_changes),
 			CASE WHEN create_statement IS NULL AND partly_by LIKE '% (invalid)'
 				THEN 'one was begun: finish or drop it, see haops.invalid_indexes'
+				WHEN haops_internal.printable(format('%I.%I', schema, "table")) IS NULL THEN NULL
 				WHEN create_statement IS NULL THEN 'first give its columns the types of the referenced ones'
 				WHEN length(create_statement) > 600 THEN 'haops.unindexed_foreign_keys has the statements' END,
 			lack, CASE WHEN offered AND create_statement IS NOT NULL AND drop_statement IS NOT NULL
@@ -142,8 +143,10 @@ AS $checks$ VALUES
 	FROM pg_class c
 	JOIN pg_namespace n ON n.oid = c.relnamespace
 	WHERE c.relkind IN ('r', 'p') AND c.relpersistence <> 't' AND NOT c.relispartition AND c.relreplident <> 'f'
-		AND (c.relkind = 'r' OR NOT EXISTS (SELECT FROM pg_inherits h JOIN pg_index i ON i.indrelid = h.inhrelid
-			WHERE h.inhparent = c.oid AND i.indisprimary))
+		AND (c.relkind = 'r' OR c.oid NOT IN (SELECT pg_partition_root(p.oid)::oid FROM pg_class p
+			WHERE p.relispartition AND p.relkind = 'r' AND pg_partition_root(p.oid) IS NOT NULL
+				AND (p.relreplident = 'f' OR p.oid IN (SELECT indrelid FROM pg_index WHERE indisprimary
+					OR indisreplident))))
 		AND n.nspname <> 'information_schema' AND n.nspname !~ '^pg_' AND c.oid NOT IN (SELECT oid FROM failing)
 		AND NOT EXISTS (SELECT FROM pg_index i WHERE i.indrelid = c.oid AND i.indisunique AND i.indisvalid
 			AND i.indpred IS NULL AND i.indnkeyatts = (SELECT count(*) FROM pg_attribute a WHERE a.attrelid = c.oid
@@ -166,9 +169,10 @@ AS $checks$ VALUES
 (540, 'collation_versions', NULL, 'The sort order of text has changed: indexes may miss rows.', $q$
 	SELECT 'critical' AS severity, format('database %I', d.datname) AS object,
 		concat_ws('; ', format('its indexes were built with version %s of the collation, the system has %s: first '
-			'REINDEX in it, and only then ALTER DATABASE %I REFRESH COLLATION VERSION',
+			'REINDEX in it, and only then ALTER DATABASE %s REFRESH COLLATION VERSION',
 			regexp_replace(d.datcollversion, '[^0-9.]', '?', 'g'), v.actual,
-			d.datname), 'CONCURRENTLY leaves out the indexes of exclusion constraints: rebuild those without it',
+			coalesce(haops_internal.printable(quote_ident(d.datname)), '...')),
+			'CONCURRENTLY leaves out the indexes of exclusion constraints: rebuild those without it',
 			haops_internal.rebuild_locks(),
 			'no REINDEX moves the rows of a table that is partitioned by a range of text: copy it anew',
 			CASE WHEN d.datname = current_database() THEN l.lack END, haops_internal.standbys_wait()) AS finding,
@@ -182,8 +186,8 @@ AS $checks$ VALUES
 	UNION ALL
 	SELECT 'warning', format('collation %I.%I', n.nspname, c.collname),
 		concat_ws('; ', format('version %s in the catalog, %s in the system: first REINDEX what uses it, and only then '
-			'ALTER COLLATION %I.%I REFRESH VERSION', regexp_replace(c.collversion, '[^0-9.]', '?', 'g'), v.actual,
-			n.nspname, c.collname),
+			'ALTER COLLATION %s REFRESH VERSION', regexp_replace(c.collversion, '[^0-9.]', '?', 'g'), v.actual,
+			coalesce(haops_internal.printable(format('%I.%I', n.nspname, c.collname)), '...')),
 			CASE WHEN length(i.statements) > 400 OR haops_internal.printable(i.statements) IS NULL AND i.count > 0
 				THEN format('%s indexes use it: REINDEX DATABASE CONCURRENTLY rebuilds all but those of exclusion '
 					'constraints', i.count)
@@ -199,7 +203,7 @@ AS $checks$ VALUES
 	CROSS JOIN LATERAL (SELECT pg_collation_actual_version(c.oid) AS actual) AS v
 	CROSS JOIN LATERAL (
 		SELECT string_agg(DISTINCT format('REINDEX INDEX %s%s', CASE WHEN NOT x.indisexclusion THEN 'CONCURRENTLY ' END,
-				x.indexrelid::regclass), '; ') AS statements,
+				x.indexrelid::regclass), E';\n') AS statements,
 			count(DISTINCT x.indexrelid), bool_or(x.indisexclusion) AS locks,
 			haops_internal.lack_of_space(sum(haops_internal.index_bytes(x.indexrelid))) AS lack
 		FROM pg_index x JOIN pg_class xc ON xc.oid = x.indexrelid AND xc.relpersistence <> 't' AND xc.relkind = 'i'

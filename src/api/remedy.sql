@@ -82,6 +82,7 @@ AS $$
 			'its client does not go on: to end the session rolls back what it has not committed'),
 		(kind = 'client backend' AND state LIKE 'idle%', NULL, 'idle in a transaction, but it may go on: ask whose it '
 			'is; a parallel pg_dump keeps its snapshot so'),
+		(state IS NULL AND NOT pg_has_role('pg_read_all_stats', 'USAGE'), NULL, 'only pg_monitor sees what it does'),
 		(true, NULL, 'it is at work: ask whose it is; a dump, a report, COPY, VACUUM or CREATE INDEX would have to '
 			'begin anew'))
 		AS r (applies, statement, note)
@@ -102,10 +103,10 @@ SET search_path = pg_catalog, pg_temp
 AS $$
 	SELECT statement WHERE statement !~ E'[\x01-\x09\x0b-\x1f\x7f]' AND strpos(statement, chr(92)) = 0
 		AND (getdatabaseencoding() <> 'UTF8' OR statement !~ E'[\\u0080-\\u009f\\u202a-\\u202e\\u2066-\\u2069]')
-		AND statement !~ '^([^"'']|"[^"]*"|''[^'']*'')*("[^"]*;|''[^'']*;)'
+		AND statement !~ E'^([^"'']|"[^"]*"|''[^'']*'')*("[^"]*|''[^'']*)[;\n]'
 $$;
 COMMENT ON FUNCTION haops_internal.printable(text) IS
-'the statement; NULL if it has a control character or a backslash, or a semicolon in quotes';
+'the statement; NULL if it has a control character or a backslash, or a semicolon or a line''s end in quotes';
 GRANT EXECUTE ON FUNCTION haops_internal.printable(text) TO pg_monitor, haops_operator;
 
 -- A statement names objects, and is run later. Whoever owns one, or its schema, can put his code behind that name.

@@ -133,9 +133,9 @@ AS $$
 			string_agg(member, ', ') OVER (PARTITION BY "check", severity, object, nth, own ORDER BY n
 				ROWS BETWEEN UNBOUNDED PRECEDING AND UNBOUNDED FOLLOWING) AS members,
 			previous ->> 'time' IS NOT NULL AND bool_or(NOT EXISTS (SELECT FROM earlier o
-				WHERE o."check" = seen."check" AND o.object IS NOT DISTINCT FROM seen.object
-					AND (o.about <> which) IS NOT true
-					AND (own IS NULL OR member = ANY (string_to_array(o.members, ', ')) IS NOT false)))
+				WHERE o."check" = seen."check" AND (o.object IS NULL -- that list was cut
+					OR o.object = seen.object AND (o.about <> which) IS NOT true
+					AND (own IS NULL OR member = ANY (string_to_array(o.members, ', ')) IS NOT false))))
 				OVER (PARTITION BY "check", severity, object, nth, own) AS new
 		-- Of these a standby has other figures, or an older catalog.
 		FROM seen WHERE severity <> 'not checked' AND (leads OR "check" NOT IN ('sequences', 'unindexed_foreign_keys',
@@ -195,7 +195,10 @@ AS $$
 				FILTER (WHERE line IS NOT NULL), '[]') AS rows
 			FROM (SELECT * FROM section WHERE json_typeof(lines) = 'array' AND number <> 35) a
 			LEFT JOIN LATERAL json_array_elements(lines) WITH ORDINALITY AS e (line, m) ON true GROUP BY 1, 2, 3) s),
-		'not_checked', (SELECT coalesce(json_agg(u), '[]') FROM unchecked u),
+		'not_checked', (SELECT coalesce(json_agg(u), '[]') FROM (TABLE unchecked UNION ALL
+			SELECT DISTINCT NULL, "check", 'its list is cut: what is new or gone is not known'
+			FROM (SELECT "check", object FROM finding UNION ALL SELECT "check", object FROM earlier) c
+			WHERE object IS NULL AND previous ->> 'time' IS NOT NULL) u),
 		'free', (SELECT json_object_agg(member, p -> 'free') FROM part))
 $$;
 COMMENT ON FUNCTION haops_internal.report_merge(json, json) IS 'the report as JSON';

@@ -109,8 +109,9 @@ AS $sections$ VALUES
 	SELECT format('%I.%I', schema, "table") AS name, pg_size_pretty(bytes) AS size,
 		pg_size_pretty(reclaimable_bytes) AS reclaimable, coalesce(verdict, method) AS state,
 		reclaimable_percent / 100 AS share
-	FROM haops.table_bloat WHERE verdict IN ('bloated', 'uncertain') OR verdict IS NULL AND bytes > 104857600
-	ORDER BY reclaimable_bytes DESC NULLS LAST LIMIT 10 $q$),
+	FROM (SELECT * FROM haops.table_bloat WHERE verdict IN ('bloated', 'uncertain') OR verdict IS NULL
+		AND bytes > 104857600 ORDER BY reclaimable_bytes DESC NULLS LAST LIMIT 10) AS b
+	WHERE CASE verdict WHEN 'bloated' THEN NOT haops_internal.is_measured_sound(relation) ELSE true END $q$),
 (140, 'Indexes that could go', '可删除的索引', false, $q$
 	SELECT format('%I.%I', schema, index) AS name, pg_size_pretty(bytes) AS size,
 		array_to_string(why || warnings, '; ') AS message FROM (
@@ -127,7 +128,8 @@ AS $sections$ VALUES
 	SELECT database AS name, xid_age AS age, xid_percent || ' %' AS used, xid_percent / 100 AS share
 	FROM haops.wraparound LIMIT 10 $q$),
 (170, 'WAL', 'WAL', false, $q$
-	SELECT a.state AS archive, a.ready_files AS waiting, c.timed + c.requested AS checkpoints,
+	SELECT a.state AS archive, a.ready_files AS waiting, CASE WHEN c.restartpoints IS NOT NULL
+		OR pg_last_wal_receive_lsn() IS NULL THEN c.timed + c.requested END AS checkpoints,
 		c.by_wal_percent || ' %' AS early
 	FROM haops.wal_archiving a, haops.checkpoints c $q$),
 (180, 'Backups', '备份', false, $q$
@@ -171,6 +173,8 @@ BEGIN
 		BEGIN
 			IF section.number = ANY (kept) AND home <> current_database() THEN
 				RAISE EXCEPTION 'it is kept in the database %', home;
+			ELSIF NOT pg_has_role('pg_read_all_stats', 'USAGE') THEN
+				RAISE EXCEPTION 'this role lacks pg_monitor';
 			ELSIF section.query ~ 'settings_drift' AND EXISTS (TABLE haops_internal.settings_not_compared) THEN
 				RAISE EXCEPTION '%', (TABLE haops_internal.settings_not_compared);
 			ELSIF section.query ~ 'slow_statements' AND NOT EXISTS (
@@ -211,7 +215,11 @@ AS $$
 		'leads', NOT pg_is_in_recovery(), 'sections', r.sections,
 		'free', (SELECT json_object_agg(d.path, d.free_bytes) FROM haops.disk_space d),
 		'findings', (SELECT haops_internal.readable(coalesce(json_agg(i), '[]')::text)::json FROM (
-			SELECT "check", severity, object, finding, why, fix, undo FROM haops.inspect('20 s', '3 min')
+			SELECT "check", severity, object, finding, why, CASE WHEN whole THEN fix END AS fix, undo
+			FROM haops.inspect('20 s', '3 min'), LATERAL (SELECT concat(fix, undo)) AS b (statements),
+				LATERAL (SELECT haops_internal.from_utf8(convert_to(haops_internal.readable(statements),
+					CASE getdatabaseencoding() WHEN 'SQL_ASCII' THEN 'SQL_ASCII' ELSE 'UTF8' END)) = statements)
+					AS w (whole) -- with a question mark for a byte it would name something else
 			UNION ALL
 			SELECT 'disk_growth', 'warning', d ->> 'path', format('full in %s days at the rate since the last report',
 				d ->> 'full_in_days'), 'The server stops when the disk with the WAL is full.', NULL, NULL

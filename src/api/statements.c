@@ -5,23 +5,54 @@
 
 #include "api/extension.h"
 #include "api/row.h"
+#include "catalog/namespace.h"
+#include "common/string.h"
 #include "funcapi.h"
 #include "mb/pg_wchar.h"
+#include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "utils/builtins.h"
 
 PG_FUNCTION_INFO_V1(ha_api_readable);
+PG_FUNCTION_INFO_V1(ha_api_from_utf8);
 PG_FUNCTION_INFO_V1(ha_api_statement_rows);
 
-/* Each byte that is not valid in this database's encoding becomes a question mark. */
+/* Puts a question mark for each byte that is invalid, or has no equivalent in the other encoding. Returns that form. */
+static char *
+convert(char *all, int from, int to)
+{
+	int length = (int) strlen(all);
+	int room = (int) Min((Size) length * MAX_CONVERSION_GROWTH + 1, MaxAllocSize);
+	Oid proc = from == to || pg_is_ascii(all) ? InvalidOid : FindDefaultConversionProc(from, to);
+	unsigned char *other = OidIsValid(proc) ? palloc(room) : NULL;
+
+	for (int at = 0;; all[at] = '?')
+	{
+		CHECK_FOR_INTERRUPTS();
+		at += other == NULL ?
+			pg_encoding_verifymbstr(from, all + at, length - at) :
+			pg_do_encoding_conversion_buf(proc, from, to, (unsigned char *) all + at, length - at, other, room, true);
+		if (at == length)
+			break;
+	}
+	return other == NULL ? all : (char *) pg_do_encoding_conversion((unsigned char *) all, length, from, to);
+}
+
 Datum
 ha_api_readable(PG_FUNCTION_ARGS)
 {
 	char *all = TextDatumGetCString(PG_GETARG_DATUM(0));
-	int length = (int) strlen(all);
 
-	for (int at = 0; (at += pg_encoding_verifymbstr(GetDatabaseEncoding(), all + at, length - at)) < length;)
-		all[at] = '?';
+	(void) convert(all, GetDatabaseEncoding(), PG_UTF8);
+	return CStringGetTextDatum(all);
+}
+
+Datum
+ha_api_from_utf8(PG_FUNCTION_ARGS)
+{
+	char *all = convert(TextDatumGetCString(PG_GETARG_DATUM(0)), PG_UTF8, GetDatabaseEncoding());
+
+	pg_verifymbstr(all, (int) strlen(all), false);
 	return CStringGetTextDatum(all);
 }
 

@@ -26,7 +26,8 @@
 #define BEGIN \
 	"SET exit_on_error = off; SELECT set_config('client_encoding', CASE getdatabaseencoding() WHEN 'SQL_ASCII'" \
 	" THEN 'SQL_ASCII' ELSE 'UTF8' END, false); BEGIN READ ONLY; " HA_SCHEMA_ENTER
-#define OF_ALL " FROM (SELECT $1::text::json) AS all_of_it (a)"
+#define GIVEN "haops_internal.from_utf8($1)::json"
+#define OF_ALL " FROM (SELECT " GIVEN " OFFSET 0) AS all_of_it (a)"
 #define KEPT "\n<!-- pg_haops "
 
 static struct
@@ -138,7 +139,7 @@ ask_parts(const HaStatus *status, json_t *previous, json_t *parts, HaFault *faul
 
 		if ((member->flags & HA_MEMBER_DATA) == 0)
 			continue;
-		part = ask(member, database, "SELECT haops_internal.report_part($1::text::json)", previous, fault) ?
+		part = ask(member, database, "SELECT haops_internal.report_part(" GIVEN ")", previous, fault) ?
 			json_loads(answer, 0, NULL) :
 			NULL;
 		if (part != NULL && strcmp(database, home) != 0)

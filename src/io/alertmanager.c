@@ -286,27 +286,44 @@ take_body(const HaWebhookAnswer *answer, char body[BODY_SIZE])
 }
 
 /*
- * PrometheusAlert answers 200, with what the robot has said: DingTalk and WeCom have an errcode, Feishu a code. Other
- * receivers say "code" with any number for a success, so only Feishu's ranges count. The Chinese words are its own, for
- * a kind of robot that is switched off, and for a template that is missing; one that fails gives Go's error. The
- * gateway before DingTalk's robot has no code, but a punishment.
+ * DingTalk and WeCom have an errcode, Feishu a code. Other receivers say "code" with any number for a success, so only
+ * Feishu's ranges count. The gateway before DingTalk's robot has no code, but a punishment.
  */
 static bool
-relays_refusal(const char *body)
+is_refusal(const json_t *said)
 {
-	if (strstr(body, "groupKey") != NULL) /* it repeats our message, which has the words of others */
-		return false;
-	for (const char *at = body; (at = strstr(at, "code:")) != NULL; at++)
-	{
-		long code = strtol(at + strlen("code:"), NULL, 10);
+	json_int_t errcode = json_integer_value(json_object_get(said, "errcode"));
+	json_int_t code = json_integer_value(json_object_get(said, "code"));
 
-		if (at - body >= 3 && strncmp(at - 3, "err", 3) == 0 ?
-				code != 0 && code != 200 :
-				code == 9499 || code / 1000 == 11 || code / 1000 == 19 || code == 99991400)
-			return true;
+	return (errcode != 0 && errcode != 200) || code == 9499 || code / 1000 == 11 || code / 1000 == 19 ||
+		code == 99991400 || json_object_get(said, "punish") != NULL;
+}
+
+/*
+ * PrometheusAlert answers 200, with a string of what its robots have said, one after the other. The Chinese words are
+ * its own, for a kind of robot that is switched off, and for a template that is missing; one that fails gives Go's
+ * error. Only the outermost keys count: a receiver may repeat our message, which has the words of others.
+ */
+static bool
+relays_refusal(const HaWebhookAnswer *answer)
+{
+	json_t *whole = json_loadb(answer->body, answer->body_bytes, JSON_DECODE_ANY, NULL);
+	const char *rest = json_is_string(whole) ? json_string_value(whole) : "";
+	bool refuses = is_refusal(whole) || strncmp(rest, "template: ", strlen("template: ")) == 0;
+
+	while (!refuses && *rest != '\0')
+	{
+		size_t words = strcspn(rest, "{");
+		json_error_t end;
+		json_t *said = json_loads(rest + words, JSON_DISABLE_EOF_CHECK, &end);
+
+		refuses = is_refusal(said) || memmem(rest, words, "未配置未开启", strlen("未配置未开启")) != NULL ||
+			memmem(rest, words, "接口参数异常", strlen("接口参数异常")) != NULL;
+		rest = said != NULL ? rest + words + end.position : "";
+		json_decref(said);
 	}
-	return strstr(body, "未配置未开启") != NULL || strstr(body, "接口参数异常") != NULL ||
-		strstr(body, "template: ") == body || strstr(body, "punish:") != NULL;
+	json_decref(whole);
+	return refuses;
 }
 
 /* The body may repeat the address, which is a secret. */
@@ -315,10 +332,11 @@ add_body(HaText *text, const char *body)
 {
 	while (*body != '\0')
 	{
-		size_t word = strspn(body, WORD);
+		bool of_address = body[-1] == '/' || body[-1] == '=';
+		size_t word = of_address ? strcspn(body, " ,<>{}[]/=&?") : strspn(body, WORD);
 		size_t rest = strcspn(body + word, WORD);
 
-		if (word > WORD_MAX || (word > 0 && body[-1] == '/') || (word > 0 && body[-1] == '='))
+		if (word > WORD_MAX || (word > 0 && of_address))
 			ha_text_add(text, "...");
 		else
 			ha_text_add_foreign(text, body, word);
@@ -339,7 +357,7 @@ ha_alertmanager_judge(const HaWebhookAnswer *answer, int64_t wall_s, char *reaso
 	if (ha_channel_judge_status(answer, &verdict, reason, size))
 		return verdict;
 	take_body(answer, body);
-	verdict = relays_refusal(body) ? HA_VERDICT_BROKEN : HA_VERDICT_DELIVERED;
+	verdict = relays_refusal(answer) ? HA_VERDICT_BROKEN : HA_VERDICT_DELIVERED;
 	ha_text_format(&text,
 				   verdict == HA_VERDICT_BROKEN ? "the receiver can't pass it on (HTTP %d)%s" : "taken (HTTP %d)%s",
 				   answer->status, body[0] != '\0' ? ": " : "");

@@ -62,6 +62,9 @@ typedef enum HaClusterEventKind
 #define HA_CLUSTER_EVENT_NO_HEALTH "it answers no health checks: "
 #define HA_CLUSTER_EVENT_NO_RULES "alert rules can't be evaluated"
 
+/* While alerts do not work that is said so often: a silence may have covered it, or a channel be new. */
+#define HA_CLUSTER_EVENT_AGAIN_US (INT64_C(1800) * 1000 * 1000)
+
 /* The text of a record of a server that was a primary when it ended without a shutdown. */
 #define HA_CLUSTER_EVENT_CRASHED "it has crashed as a primary, and was started again"
 

@@ -18,17 +18,26 @@ ha_lag_state_name(HaLagState state)
 
 /* ---- The ring ---- */
 
-/* Gives up every second sample of the older half, never the first: what is left is still true. */
+/* Gives up the sample that leaves the smallest gap for its age, never the first: what is left is still true. */
 static void
-thin(HaLagRing *ring)
+thin(HaLagRing *ring, HaUs now_us)
 {
-	uint32_t half = ring->count / 2;
-	uint32_t kept = 0;
+	HaLagSample *sample = ring->sample;
+	uint32_t spare = 1;
+	double least = 0;
 
-	for (uint32_t i = 0; i < half; i += 2)
-		ring->sample[kept++] = ring->sample[i];
-	memmove(&ring->sample[kept], &ring->sample[half], sizeof(HaLagSample) * (ring->count - half));
-	ring->count = kept + ring->count - half;
+	for (uint32_t i = 1; i + 1 < ring->count; i++)
+	{
+		double gap = (double) (sample[i + 1].first_us - sample[i - 1].last_us) /
+			(double) (now_us - sample[i + 1].first_us + 1);
+
+		if (i == 1 || gap < least)
+		{
+			least = gap;
+			spare = i;
+		}
+	}
+	memmove(&sample[spare], &sample[spare + 1], sizeof(HaLagSample) * (--ring->count - spare));
 }
 
 void
@@ -47,7 +56,7 @@ ha_lag_add(HaLagRing *ring, HaLsn lsn, HaUs now_us)
 	if (ring->count > 1 && now_us - ring->sample[ring->count - 2].last_us < HA_LAG_SPACING_US)
 		ring->count--;
 	if (ring->count == HA_LAG_SAMPLES_MAX)
-		thin(ring);
+		thin(ring, now_us);
 	ring->sample[ring->count++] = (HaLagSample){.lsn = lsn, .first_us = now_us, .last_us = now_us};
 }
 

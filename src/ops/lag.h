@@ -26,8 +26,8 @@ typedef struct HaLagSample
 } HaLagSample;
 
 /*
- * Oldest first, positions and moments grow. When it is full, every second one of the older half is given up: the ring
- * reaches back to its beginning, the older the coarser. All zero = empty.
+ * Oldest first, positions and moments grow. The ring reaches back to its beginning, the older the coarser: the gap
+ * between two samples is a few percent of their age. All zero = empty.
  */
 typedef struct HaLagRing
 {

@@ -146,12 +146,21 @@ is_present(const HaClusterEvent *event, const HaStatus *status)
 }
 
 static bool
+says_alerts_fail(const HaClusterEvent *event)
+{
+	const char *text = event->record->text;
+
+	return event->kind == HA_CLUSTER_EVENT_TROUBLE &&
+		(strstr(text, HA_CLUSTER_EVENT_NO_ALERTS) == text || strstr(text, HA_CLUSTER_EVENT_NO_RULES) == text);
+}
+
+static bool
 is_silenced(const HaOutboxSilences *all, const HaClusterEvent *event, const HaStatus *status, int64_t wall_us)
 {
 	static const char *const severities[] = {"info", "warning", "critical"};
 	bool of_all = (ha_cluster_event_lasts(event) && event->kind != HA_CLUSTER_EVENT_DOWN) ||
 		event->kind == HA_CLUSTER_EVENT_PAUSED || event->kind == HA_CLUSTER_EVENT_FAILOVER || event->stalls ||
-		event->kind == HA_CLUSTER_EVENT_DISCARDED || event->kind == HA_CLUSTER_EVENT_FORCED;
+		event->kind == HA_CLUSTER_EVENT_DISCARDED || event->kind == HA_CLUSTER_EVENT_FORCED || says_alerts_fail(event);
 	const char *node = of_all ? NULL : ha_members_name(status, ha_cluster_event_about(event));
 	int64_t at_us = is_present(event, status) ? wall_us : event->record->key.wall_us;
 

@@ -59,6 +59,10 @@ ha_finding_check(const HaRule *rule, TupleDesc form)
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				 errmsg("a rule with a threshold needs a column \"%s\" that is a number", VALUE_COLUMN),
 				 errhint("Name it so: SELECT count(*) AS value, ...")));
+	if (column_of(form, SINCE_COLUMN) > 0 && SPI_gettypeid(form, column_of(form, SINCE_COLUMN)) == TIMESTAMPOID)
+		ereport(ERROR,
+				(errcode(ERRCODE_DATATYPE_MISMATCH), errmsg("the column \"%s\" has no time zone", SINCE_COLUMN),
+				 errhint("Say which one it means, by AT TIME ZONE.")));
 	if (form->natts - (column > 0) - (since_column(form) > 0) > HA_LABELS_MAX - 1)
 		ereport(ERROR,
 				(errcode(ERRCODE_TOO_MANY_COLUMNS),

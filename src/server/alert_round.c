@@ -345,6 +345,7 @@ step_all(HaBookPage *page, const HaStatus *status, List *rules)
 
 		if (!list_member_ptr(rules, rule))
 			continue;
+		entry->of_member |= ha_alert_member(status, ha_book_label(entry, "node")) != NULL;
 		reason = orphaned(entry, rule, status);
 		if (reason != HA_END_RESOLVED)
 			end(page, entry, rule, ha_alert_close(&entry->alert, page->now_us), page->now_us, reason);

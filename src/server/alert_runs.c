@@ -117,7 +117,7 @@ ha_runs_watch(void)
 {
 	static BackgroundWorkerHandle *handle = NULL;
 	static HaUs started_us = 0;
-	static bool told = false;
+	static HaUs again_us = 0;
 	uint32 number = pg_atomic_read_u32(&ha_shmem->run_number);
 	HaUs now_us = ha_clock_boot_us();
 	uint32 next;
@@ -147,13 +147,17 @@ ha_runs_watch(void)
 		pg_atomic_write_u32(&ha_shmem->run_number, next);
 		handle = start(next);
 	}
-	if (handle == NULL && !told)
+	if (handle != NULL)
+		again_us = 0;
+	else if (now_us >= again_us)
+	{
+		again_us = now_us + HA_CLUSTER_EVENT_AGAIN_US;
 		(void) ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING,
 							HA_CLUSTER_EVENT_NO_RULES
 							": no background worker can be started for them; see "
 							"max_worker_processes, and end what keeps the processes \"pg_haops rules\" busy");
-	told = handle == NULL;
-	pg_atomic_write_u32(&ha_shmem->run_lacking, told);
+	}
+	pg_atomic_write_u32(&ha_shmem->run_lacking, handle == NULL);
 	return handle != NULL;
 }
 

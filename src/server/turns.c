@@ -12,6 +12,7 @@
 #include "catalog/pg_database.h"
 #include "io/clock.h"
 #include "postmaster/bgworker.h"
+#include "ops/cluster_event.h"
 #include "postmaster/interrupt.h"
 #include "server/guc_monitor.h"
 #include "server/shmem.h"
@@ -25,6 +26,7 @@
 #define ABSENT_MS 2000	/* between two checks whether the database exists */
 #define FAILED_MS 5000	/* after an error */
 #define FAILURES_TOLD 6 /* so many are an event, unless a calm lies between them: not every turn has work */
+#define FAILURES_AGAIN (HA_CLUSTER_EVENT_AGAIN_US / (FAILED_MS * HA_US_PER_MS))
 #define CALM_US (30000 * HA_US_PER_MS)
 
 static MemoryContext of_turn;
@@ -46,7 +48,7 @@ complain(const HaTurns *turns, const char *text)
 	else if (ha_clock_boot_us() - failed_us > CALM_US)
 		failures = 0;
 	counted_us = counts ? failed_us : counted_us;
-	if (counts && ++failures == FAILURES_TOLD)
+	if (counts && ++failures % FAILURES_AGAIN == FAILURES_TOLD && (turns->critical || failures == FAILURES_TOLD))
 		(void) ha_shmem_say(HA_EVENT_KIND_SERVER, turns->critical ? HA_SEVERITY_CRITICAL : HA_SEVERITY_WARNING,
 							psprintf("%s: %s", turns->trouble, text));
 	if (text == NULL)

@@ -121,17 +121,21 @@ publish_waiting(void)
 static bool
 is_blind(void)
 {
-	static bool told = false;
+	static HaUs again_us = 0;
 	char *why = ha_monitor_query("SELECT coalesce(e.why, '') FROM haops.alert_evaluation e"
 								 " JOIN haops.alert_rule r ON r.name = e.rule WHERE e.rule = 'rule_not_evaluated'"
 								 " AND r.enabled AND NOT e.known AND e.since < now() - greatest(3 * r.every, '15 s')",
 								 0, NULL, QUERY_LIMIT_MS);
 
-	if (why != NULL && !told)
+	if (why == NULL)
+		again_us = 0;
+	else if (ha_clock_boot_us() >= again_us)
+	{
+		again_us = ha_clock_boot_us() + HA_CLUSTER_EVENT_AGAIN_US;
 		(void) ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_CRITICAL,
 							psprintf(HA_CLUSTER_EVENT_NO_RULES ": see haops.alert_evaluation: %s", why));
-	told = why != NULL;
-	return told;
+	}
+	return why != NULL;
 }
 
 /* The round is told to the sender, and by it to who watches us, only while rules are evaluated. */

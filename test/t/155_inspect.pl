@@ -131,6 +131,10 @@ $session->do("SET min_parallel_table_scan_size = 0; SET parallel_setup_cost = 0;
 is($session->do("SELECT string_agg(\"check\" || ': ' || finding, ' ') FROM haops.inspect()
 	WHERE severity = 'not checked' AND \"check\" <> 'recovery_conflicts'"), '', 'plans that are parallel');
 
+is($server->sql('n1', 'CREATE ROLE lesser IN ROLE haops_operator; SET ROLE lesser;
+	SELECT DISTINCT finding FROM haops.inspect()'), 'not checked because this role lacks pg_monitor',
+	'who does not see other sessions is not told that all is well');
+
 $server->sql('n1', $_) for "CREATE UNLOGGED TABLE big (code varchar(50));
 	INSERT INTO big SELECT md5(i::text) FROM generate_series(1, 250000) i;
 	CREATE INDEX big_code ON big (code) WITH (fillfactor = 10); ALTER INDEX big_code RESET (fillfactor);

@@ -89,6 +89,11 @@ sql(q{CREATE TABLE booking (room text COLLATE "fr-x-icu", EXCLUDE (room WITH =))
 	UPDATE pg_collation SET collversion = '1' WHERE collname = 'fr-x-icu'});
 like(found('collation_versions', 'fr-x', 'fix, finding'), qr/^\|.*stops all who use the table/, 'no fix that locks');
 sql('ALTER COLLATION "fr-x-icu" REFRESH VERSION');
+sql(q{CREATE COLLATION "odd; one" (provider = icu, locale = 'de', version = '1');
+	CREATE TABLE odd (t text COLLATE "odd; one")});
+like(found('collation_versions', 'odd', 'finding'), qr/ALTER COLLATION \.\.\. REFRESH/,
+	'nor a hostile name in a finding');
+sql('DROP TABLE odd; DROP COLLATION "odd; one"');
 is(sql(qq{SELECT string_agg((haops_internal.printable(s) IS NOT NULL)::text, ' ') FROM (VALUES
 	('TABLE "$chinese"."; DROP ROLE a; --"'), ('TABLE "$chinese"."a"; TABLE "b";'), ('TABLE "a;b"')) v (s)}),
 	'false true false', 'no statement that psql could split in another encoding');

@@ -131,6 +131,27 @@ is(sql(q{BEGIN; DELETE FROM haops_internal.member_settings;
 like(($cluster->run(qw(pg_haops report --database app --data), $cluster->data('n2'), '--output', $file))[2],
 	qr/previous report is of the database "postgres"/, 'and is not compared with the first');
 
+sql("CREATE DATABASE western TEMPLATE template0 ENCODING 'WIN1252'");
+$cluster->run_ok(qw(psql -X -d western -c), 'CREATE EXTENSION pg_haops', '-h', $cluster->dir, '-p',
+	$cluster->node($cluster->leader)->{port});
+sql(qq{CREATE ROLE "\xe6\x9d\x8e" LOGIN SUPERUSER;
+	INSERT INTO haops.alert_rule (name, query, summary, every, pending_for)
+	VALUES ('eastern', 'SELECT 1 AS one', 'caf\xc3\xa9 \xe8\xae\xa2', '1 s', '0')});
+$cluster->until_true(sub { sql("SELECT count(fired_at) FROM haops.alerts WHERE rule = 'eastern'") }, 'it fires');
+like(report(qw(--format markdown --database western)), qr/caf\xc3\xa9 \?\?\?/,
+	'what an encoding lacks stops no report');
+sql("DELETE FROM haops.alert_rule WHERE name = 'eastern'");
+
+sql(join ';', map { "CREATE TABLE keyless$_ (i int)" } 11 .. 40);
+sql("CREATE TABLE last_one AS SELECT haops.report('markdown') AS r");
+my $later = sql("DROP TABLE keyless11, keyless12; SELECT haops.report('markdown', 'en', (TABLE last_one))");
+ok($later !~ /keyless.*, new\)/ && $later =~ /primary.?_key \| its list is cut/,
+	'a list that was cut makes nothing new');
+sql('CREATE TABLE filled AS SELECT i, NULL::text AS t FROM generate_series(1, 30000) i; ANALYZE filled');
+sql($_) for "UPDATE filled SET t = repeat('y', 300)", 'VACUUM filled',
+  "SELECT pg_stat_reset_single_table_counters('filled'::regclass)";
+unlike(sql("SELECT haops.report('markdown')"), qr/filled.*bloated/, 'rows that have grown are no bloat');
+
 like(sql("SELECT haops.report('markdown')"), qr/asks the other members/, 'the function says that it knows one server');
 $cluster->stop('n3');
 like(report(qw(--format markdown)), qr/^\| n3 \|  \| it gives no answer/m, 'a member that is down is a line in it');

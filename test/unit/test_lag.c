@@ -183,6 +183,25 @@ test_ring_grows_coarse_not_short(void **state)
 }
 
 /* Steady writing is straight between two samples; work by day and rest by night must come out right too. */
+/* Hours of little work, then replay stops and a batch writes far more than all of those. */
+static void
+test_a_burst_does_not_move_an_old_lag(void **state)
+{
+	HaLsn lsn = 1;
+	HaLsn replayed = 0;
+	bool exact;
+
+	(void) state;
+	ring = (HaLagRing){0};
+	for (int64_t tick = 0; tick <= 2 * (10000 + 3600); tick++)
+	{
+		replayed = tick <= 2 * 10000 ? lsn : replayed;
+		lsn += tick > 2 * 10300 && tick < 2 * 10600 ? 10000000 : 5000;
+		ha_lag_add(&ring, lsn, tick * S / 2);
+	}
+	assert_in_range(ha_lag_since(&ring, replayed, (10000 + 3600) * S, &exact), 3500 * S, 3700 * S);
+}
+
 static void
 test_thinning_keeps_rest_and_work_apart(void **state)
 {
@@ -350,6 +369,7 @@ main(void)
 		cmocka_unit_test_setup(test_before_the_history_is_no_number, start),
 		cmocka_unit_test_setup(test_failover_cuts_what_was_lost, start),
 		cmocka_unit_test_setup(test_ring_grows_coarse_not_short, start),
+		cmocka_unit_test_setup(test_a_burst_does_not_move_an_old_lag, start),
 		cmocka_unit_test_setup(test_thinning_keeps_rest_and_work_apart, start),
 		cmocka_unit_test_setup(test_fast_turns_do_not_fill_it, start),
 		cmocka_unit_test_setup(test_rate, start),
