@@ -39,10 +39,12 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'该{scope_zh}设有连接数上限。达到上限后新连接会被拒绝。',
 	'TABLE haops.connections;'),
 -- Clients with a timeout give up and come again, so their waits alone would begin and end it while the lock is held.
+-- A holder that comes to wait for another one has not let go: his alert is unknown, and that of the other one tells.
 (true, 'lock_wait', 'warning', '>', 60, 300, 15, 'seconds',
 	'0', '30 s', '15 s', 'leader', '{database, username}', '{prepared_transaction}', '{session}',
 	$$SELECT coalesce(b.database, '-') AS database, coalesce(u.username, b.username, '-') AS username,
-		coalesce(b.pid::text, CASE WHEN b.gid ~ '^[0-9]+$' THEN 'gid ' ELSE '' END || b.gid, '-') AS session,
+		coalesce(b.pid::text, CASE WHEN b.gid ~ '^[0-9]+$' THEN 'gid ' ELSE '' END || nullif(b.gid, ''), '-')
+			AS session,
 		b.blocked,
 		floor(extract(epoch FROM greatest(b.waits_total, CASE WHEN b.xact_age > '60 s' THEN '60 s' ELSE b.xact_age END,
 			(SELECT now() - a.state_change FROM pg_stat_activity a
@@ -50,7 +52,14 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 		now() - b.longest_wait AS since, coalesce(b.remedy, 'TABLE haops.blockers') AS remedy,
 		CASE WHEN b.gid IS NULL THEN 'session' ELSE 'prepared transaction' END AS kind,
 		CASE WHEN b.gid IS NULL THEN '会话' ELSE '预备事务' END AS kind_zh
-		FROM haops.blockers b LEFT JOIN haops_internal.alert_user u USING (pid)$$,
+		FROM haops.blockers b LEFT JOIN haops_internal.alert_user u USING (pid)
+		UNION ALL
+		SELECT DISTINCT coalesce(w.blocker_database, '-'), coalesce(u.username, '-'), NULL, NULL::bigint, NULL::int,
+			NULL::timestamptz, NULL, NULL, NULL
+		FROM haops.lock_waits w LEFT JOIN haops_internal.alert_user u ON u.pid = w.blocker_pid
+		WHERE w.blocker_pid <> coalesce(w.root_pid, 0) AND NOT w.blocker_waits_in_front
+			AND extract(epoch FROM w.wait_age) > (SELECT least(r.threshold, r.end_threshold) FROM haops.alert_rule r
+				WHERE r.name = 'lock_wait')$$,
 	'{node}: {kind} {session} holds a lock; sessions that wait: {blocked}',
 	'It is of user {username} in database {database}. The others wait until it lets go. haops.blockers '
 	'says what it does, and whether it can be ended without harm.',
@@ -83,7 +92,8 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	$$SELECT t.database, u.username, t.pid::text AS session, extract(epoch FROM t.xact_age)::int AS value, now() -
 		t.xact_age AS since FROM haops.long_transactions t JOIN haops_internal.alert_user u USING (pid)
 		WHERE t.pid NOT IN (SELECT l.pid FROM pg_catalog.pg_locks l JOIN pg_catalog.pg_stat_activity a USING (pid)
-			WHERE extract(epoch FROM l.waitstart - a.xact_start) < (SELECT least(r.threshold, r.end_threshold)
+			WHERE l.locktype <> 'advisory'
+				AND extract(epoch FROM l.waitstart - a.xact_start) < (SELECT least(r.threshold, r.end_threshold)
 				FROM haops.alert_rule r, haops.alert_rule w
 				WHERE r.name = 'long_transaction' AND w.name = 'lock_wait' AND w.enabled))$$,
 	'{node}: session {session} has had a transaction open for {value}',

@@ -362,7 +362,11 @@ put_sender(FunctionCallInfo fcinfo, const HaReplication *replication, const HaSe
 	line.facts.wal_missing = (!replication->recovery && removed_here(line.facts.flush_lsn, sender)) ||
 		(slot != NULL && slot->lost && sender->state != WALSNDSTATE_STREAMING);
 	if (sender->apply_lsn == 0 && sender->replied_at != 0)
+	{
+		/* pg_receivewal may answer only when it is asked, after half of the timeout; the time is by its own clock. */
+		line.facts.silent_us = Max(line.facts.silent_us - (HaUs) wal_sender_timeout * HA_US_PER_MS / 2, 0);
 		add_note(&line, "it receives WAL but does not replay it");
+	}
 	if (sender->apply_lsn != 0)
 		line.upstream_bytes = Max((int64) (replication->own_lsn - sender->apply_lsn), 0);
 	put_line(fcinfo, replication, &line);

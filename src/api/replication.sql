@@ -28,7 +28,8 @@ COMMENT ON COLUMN haops.replication_lag.flush_lag_bytes IS
 COMMENT ON COLUMN haops.replication_lag.upstream IS 'server from which the standby receives WAL';
 COMMENT ON COLUMN haops.replication_lag.upstream_lag_bytes IS
 'WAL of this server that the standby has not replayed, in bytes';
-COMMENT ON COLUMN haops.replication_lag.flush_lsn IS 'end of the WAL that the standby has flushed';
+COMMENT ON COLUMN haops.replication_lag.flush_lsn IS
+'end of the WAL that the standby has flushed; of pg_receivewal, that it has written';
 COMMENT ON COLUMN haops.replication_lag.replay_lsn IS
 'end of the WAL that the standby has replayed; NULL: it replays none';
 COMMENT ON COLUMN haops.replication_lag.primary_lsn IS 'end of the primary''s WAL';

@@ -17,7 +17,7 @@ typedef struct HaSender
 	int pid;
 	WalSndState state;
 	HaLsn sent_lsn;
-	HaLsn flush_lsn; /* as the receiver said, 0 = it did not */
+	HaLsn flush_lsn; /* as the receiver said, 0 = it did not; of one that does not replay: what it has written */
 	HaLsn apply_lsn;
 	int64 apply_lag_us;		/* as the sender measured it last, -1 = not known */
 	TimestampTz replied_at; /* 0 = never */

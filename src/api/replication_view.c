@@ -67,7 +67,7 @@ read_senders(HaReplication *replication)
 		sender->pid = (int) walsnd->pid;
 		sender->state = walsnd->state;
 		sender->sent_lsn = walsnd->sentPtr;
-		sender->flush_lsn = walsnd->flush;
+		sender->flush_lsn = walsnd->apply != 0 ? walsnd->flush : Max(walsnd->flush, walsnd->write);
 		sender->apply_lsn = walsnd->apply;
 		sender->apply_lag_us = walsnd->applyLag;
 		sender->replied_at = walsnd->replyTime;

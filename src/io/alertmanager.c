@@ -74,7 +74,8 @@ labels_of(const HaNotificationBatch *batch, const HaNotification *notification)
 		char name[LABEL_SIZE];
 
 		name_label(notification->label[i].name, notification->kind < HA_NOTIFICATION_EVENT, name);
-		json_object_set_new(labels, name, json_string(notification->label[i].value));
+		if (notification->label[i].value[0] != '\0')
+			json_object_set_new(labels, name, json_string(notification->label[i].value));
 	}
 	json_object_set_new(labels, "alertname", json_string(notification->rule));
 	json_object_set_new(labels, "cluster", json_string(batch->cluster));

@@ -10,6 +10,9 @@
 
 #include "io/clock.h"
 #include "ops/cluster_event.h"
+#include "access/xlogrecovery.h"
+#include "io/clock.h"
+#include "replication/walreceiver.h"
 #include "server/alert_eval.h"
 #include "server/alert_part.h"
 #include "server/alert_runs.h"
@@ -19,6 +22,8 @@
 
 #define TURN_MS 1000
 #define ABSENT_MS 10000 /* between two checks whether the extension exists */
+#define STILL_US (3000 * HA_US_PER_MS)
+#define REPLAY_US (300000 * HA_US_PER_MS)
 
 static HaAlertPart part = HA_ALERT_REST;
 static bool installed = false;
@@ -28,6 +33,28 @@ forget(void)
 {
 	ha_alert_forget_rules();
 	installed = false;
+}
+
+/*
+ * After a crash a standby answers from its last restartpoint on, with rows that it had seen changed since. It asks for
+ * more WAL when it has replayed its own. One that does not get there, as with a delay, is not waited for.
+ */
+static bool
+replays_again(void)
+{
+	static XLogRecPtr last_lsn = InvalidXLogRecPtr;
+	static HaUs first_us = 0;
+	static HaUs moved_us = 0;
+	static bool over = false;
+	XLogRecPtr lsn = GetXLogReplayRecPtr(NULL);
+	HaUs now_us = ha_clock_boot_us();
+
+	first_us = first_us != 0 ? first_us : now_us;
+	moved_us = lsn != last_lsn ? now_us : moved_us;
+	last_lsn = lsn;
+	over = over || GetWalRcvFlushRecPtr(NULL, NULL) != InvalidXLogRecPtr || now_us - moved_us > STILL_US ||
+		now_us - first_us > REPLAY_US;
+	return !over;
 }
 
 static int
@@ -45,7 +72,7 @@ turn(void)
 		forget();
 		ha_eval_all_due();
 	}
-	if (now == HA_ALERT_REST)
+	if (now == HA_ALERT_REST || (now == HA_ALERT_OBSERVE && replays_again()))
 		return TURN_MS;
 	if (!installed && !ha_alert_installed())
 		return ABSENT_MS;

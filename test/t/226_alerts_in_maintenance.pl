@@ -1,4 +1,4 @@
-# What maintenance must not hide: a delayed standby that takes no WAL from the next leader, and alerts that do not work.
+# What maintenance must not hide: a delayed standby that takes no WAL, a chain of locks, and alerts that do not work.
 # Rare: left to CI.
 use strict;
 use warnings;
@@ -21,6 +21,20 @@ program(qw(switchover --to n2 --timeout 60));
 $cluster->until_writable;
 $story->sql("SELECT pg_logical_emit_message(true, '', repeat('x', 5000000))");
 ok($story->until_taken('feishu:ops', qr/n3 is .* of WAL behind/), 'a delayed standby that has not joined lags');
+
+$story->sql("CREATE ROLE batch LOGIN SUPERUSER PASSWORD 'pw'; CREATE TABLE a (); CREATE TABLE b ();
+	UPDATE haops.alert_rule SET enabled = true, every = '1 s', keep_firing_for = '0', threshold = 1, end_threshold = 1
+	WHERE name = 'lock_wait'");
+my @psql = (qw(env PGPASSWORD=pw psql -X -U batch -d postgres -h 127.0.0.1 -p), $cluster->node('n2')->{port});
+my $holder = $cluster->session('n2');
+$holder->do('BEGIN; LOCK a');
+$cluster->spawn('head', @psql, '-c', 'BEGIN; LOCK b; SELECT pg_sleep(600)');
+$cluster->spawn('victim', @psql, '-c', 'TABLE a');
+$story->until_taken('feishu:ops', qr/holds a lock/);
+$holder->begin('TABLE b');
+ok($story->until_sql("SELECT string_agg(state, ' ' ORDER BY state) = 'firing unknown' FROM haops.alerts
+	WHERE rule = 'lock_wait'", 'a chain'), 'a holder that comes to wait is not called resolved');
+$story->sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'batch'");
 
 $story->sql(q{SELECT haops.silence('1 h', 'work', '{"node": "n2"}')});
 my $locker = $cluster->session('n2');
