@@ -8,10 +8,9 @@
 
 #include "server/workers.h"
 
-#include "io/clock.h"
-#include "ops/cluster_event.h"
 #include "access/xlogrecovery.h"
 #include "io/clock.h"
+#include "ops/cluster_event.h"
 #include "replication/walreceiver.h"
 #include "server/alert_eval.h"
 #include "server/alert_part.h"
