@@ -110,6 +110,8 @@ varies(Node *node, int depth[2])
 	if (IsA(node, Var) || IsA(node, Param) || IsA(node, SubLink) || IsA(node, Aggref) || IsA(node, WindowFunc) ||
 		IsA(node, GroupingFunc))
 		return true;
+	if (IsA(node, Const) && ((Const *) node)->location >= 0)
+		depth[1] = CALLS_NESTED_MAX + 1;
 	depth[0] += calls;
 	depth[1] = Max(depth[0], depth[1]);
 	if (expression_tree_walker(node, varies, depth))
@@ -120,13 +122,16 @@ varies(Node *node, int depth[2])
 
 /*
  * The planner computes it even in a branch that the statement has never taken, and many functions heed no time limit.
- * The text has no constants left, so it takes several calls to make a large one.
+ * It takes several calls to make a large value, or a constant that pg_stat_statements has left in the text.
  */
 static bool
 is_computed(Node *node)
 {
 	int depth[2] = {0, 0};
 
+	if (IsA(node, FuncExpr) && ((FuncExpr *) node)->funcformat == COERCE_IMPLICIT_CAST &&
+		IsA(linitial(((FuncExpr *) node)->args), Const))
+		return false;
 	return (IsA(node, FuncExpr) || IsA(node, OpExpr)) && !varies(node, depth) && depth[1] > CALLS_NESTED_MAX &&
 		!expression_returns_set(node) && !type_is_rowtype(exprType(node)) && !contain_volatile_functions(node);
 }

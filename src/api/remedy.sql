@@ -47,6 +47,8 @@ AS $$
 		(CASE WHEN idle >= '5 minutes' THEN EXISTS (SELECT FROM pg_stat_get_activity($2::integer) a
 			WHERE a.query ~* 'skip[[:space:]]+locked') END, NULL,
 			'it has taken a job from a queue, and may be at work on it: ask whose it is'),
+		(CASE WHEN idle >= '5 minutes' THEN EXISTS (SELECT FROM pg_stat_get_activity($2::integer) a
+			WHERE a.query ~* 'pg_backup_start') END, NULL, 'it keeps a base backup open, which would end with it'),
 		-- What it has locked in another database can't be looked up from here: a key, a sequence, a temporary table?
 		(CASE WHEN kind = 'client backend' AND idle >= '5 minutes' THEN (
 			SELECT a.backend_xmin IS NOT NULL OR EXISTS (SELECT FROM pg_lock_status() l

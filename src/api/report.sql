@@ -161,7 +161,7 @@ AS $$
 		UNION ALL
 		SELECT NULL, 'other_databases', left(haops_internal.readable(string_agg(datname, ', ' ORDER BY datname)), 1000)
 			|| ': their tables, indexes and sequences; pg_haops report --database NAME looks at one'
-		FROM pg_database WHERE datallowconn AND NOT datistemplate AND datname NOT IN (current_database(), 'postgres',
+		FROM pg_database WHERE datallowconn AND datname NOT IN (current_database(), 'postgres', 'template1',
 			coalesce(current_setting('pg_haops.database', true), ''), 'haops_bench') HAVING count(*) > 0)
 	SELECT json_build_object('cluster', current_setting('cluster_name'), 'database', current_database(),
 		'time', date_trunc('second', now())::text, 'last_report', previous ->> 'time',
@@ -290,6 +290,7 @@ COMMENT ON FUNCTION haops_internal.report_head(json, boolean, boolean) IS 'the v
 
 CREATE FUNCTION haops_internal.report_write(parts json, previous json, format text, language text) RETURNS text
 LANGUAGE plpgsql STABLE STRICT PARALLEL RESTRICTED
+SET jit = off
 SET search_path = pg_catalog, pg_temp
 SET standard_conforming_strings = on
 AS $$
@@ -336,6 +337,7 @@ COMMENT ON FUNCTION haops_internal.report_write(json, json, text, text) IS 'the 
 
 CREATE FUNCTION haops_internal.report_brief(parts json, previous json, language text) RETURNS json
 LANGUAGE sql STABLE STRICT PARALLEL RESTRICTED
+SET jit = off
 SET search_path = pg_catalog, pg_temp
 SET standard_conforming_strings = on
 AS $$

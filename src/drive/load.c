@@ -79,9 +79,12 @@ drop_database(HaLoad *load, HaFault *fault)
 static double
 wal_position(const HaLoad *load, HaFault *fault)
 {
-	const char *answer = ha_load_ask(load, fault, "SELECT pg_current_wal_lsn() - '0/0'");
+	char answer[32];
 
-	return answer != NULL ? strtod(answer, NULL) : -1;
+	return ha_pgconn_ask_on(load->conn, "SELECT pg_current_wal_lsn() - '0/0'", answer, sizeof(answer),
+							HA_LOAD_SILENT_US, fault) ?
+		strtod(answer, NULL) :
+		-1;
 }
 
 /* Returns false, with pgbench stopped, when the test must end. With a step it measures from `from_us` on. */
@@ -150,7 +153,7 @@ may_begin(HaLoad *load, long clients_max, json_t *about, HaFault *fault)
 	if (load->on_standby &&
 		(load->standby = ha_pgconn_open(ha_path(STANDBY "%s", load->conninfo).text, NULL, CONNECT_US, fault)) == NULL)
 		return ha_fault_prefix(fault, "no standby is among the hosts: ");
-	ha_load_begin_watch(load);
+	ha_load_watch_standbys(load);
 	room -= SPARE_CONNECTIONS;
 	if (clients_max > room)
 		return ha_fault(fault, "raise max_connections, or say --clients", "there is room for %ld clients, not for %ld",

@@ -47,9 +47,11 @@ typedef struct HaLoad
 	char own[2048];			 /* the conninfo of its database, on that very server */
 	struct pg_conn *standby; /* with on_standby */
 	HaLoadWatched watched[HA_LOAD_WATCHED_MAX];
-	char loaded[2048];	   /* as `own`, where the clients go */
-	long lost_slots;	   /* at the beginning */
-	long sessions[2];	   /* ever begun in the databases of others, by then: on `conn` and on `standby` */
+	char loaded[2048]; /* as `own`, where the clients go */
+	long lost_slots;   /* at the beginning */
+	long sessions;	   /* ever begun in the databases of others, at the last look */
+	int visits;		   /* looks that found more of them, each soon after the one before */
+	HaUs visit_us;
 	char history_file[16]; /* of this run; a new leader may have only that of an earlier one */
 	bool has_database;
 	char folder[PATH_MAX];
@@ -84,13 +86,14 @@ extern bool ha_load_end(HaLoad *load, HaFault *fault);
 
 /* ---- Of its parts (load_watch.c) ---- */
 
+#define HA_LOAD_SILENT_US (10 * HA_SECOND_US) /* then the leader is taken for gone */
 #define HA_LOAD_HISTORY_FILE "pg_relation_filenode('public.pgbench_history')"
 
 /* The answer is in a static buffer; NULL with a fault. */
 extern const char *ha_load_ask(const HaLoad *load, HaFault *fault, const char *sql);
 
-/* Notes what later looks compare with, and connects to the standbys among the hosts: their slots keep the same WAL. */
-extern void ha_load_begin_watch(HaLoad *load);
+/* Connects to the standbys among the hosts, whose own slots keep the same WAL. */
+extern void ha_load_watch_standbys(HaLoad *load);
 
 /* False when the test must end. `reserve_bytes` of WAL or data could be written before the next look. */
 extern bool ha_load_is_safe(HaLoad *load, double reserve_bytes, HaFault *fault);

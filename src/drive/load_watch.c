@@ -13,10 +13,11 @@
 #include "ops/retention.h"
 
 #define ASK_US (600 * HA_SECOND_US) /* a checkpoint may take long */
-#define LOOK_US (10 * HA_SECOND_US) /* then the leader is taken for gone */
 #define CONNECT_US (2 * HA_SECOND_US)
 #define GLANCES 200
 #define MISSES_MAX 3
+#define VISITS_MAX 6 /* a report logs in up to three times */
+#define VISIT_GAP_US (10 * HA_SECOND_US)
 #define DRAIN_US (60 * HA_SECOND_US)
 #define STILL_US (11 * HA_SECOND_US) /* a standby reports its replay every ten seconds */
 
@@ -66,34 +67,37 @@ finds_nothing(struct pg_conn *conn, const char *sql, HaFault *fault)
 {
 	char answer[512];
 
-	return ha_pgconn_ask_on(conn, sql, answer, sizeof(answer), LOOK_US, fault) &&
+	return ha_pgconn_ask_on(conn, sql, answer, sizeof(answer), HA_LOAD_SILENT_US, fault) &&
 		(answer[0] == '\0' || ha_fault(fault, NULL, "%s", answer));
 }
 
-/* A client that connects for each request is rarely seen. Members connect to each other, in the databases left out. */
-static const char sessions[] =
-	"SELECT coalesce(sum(sessions), 0) FROM pg_stat_database WHERE datname NOT IN ('" HA_LOAD_DATABASE "', 'postgres',"
-	" current_database(), coalesce(current_setting('pg_haops.database', true), ''))";
-
-static long
-sessions_on(struct pg_conn *conn)
+/*
+ * A client that connects for each request is rarely seen, but counted. So are the members, who do not say who they are
+ * there: they log in all the time to the databases left out and on standbys, and to the others now and then.
+ */
+static bool
+nobody_comes(HaLoad *load, HaFault *fault)
 {
+	static const char sessions[] =
+		"SELECT coalesce(sum(sessions), 0) FROM pg_stat_database WHERE datname NOT IN ('" HA_LOAD_DATABASE "',"
+		" 'postgres', current_database(), coalesce(current_setting('pg_haops.database', true), ''))";
+	HaUs now_us = ha_clock_now().mono_us;
 	char answer[32];
 
-	return ha_pgconn_ask_on(conn, sessions, answer, sizeof(answer), LOOK_US, &(HaFault){0}) ? atol(answer) : -1;
-}
-
-static bool
-nobody_works(struct pg_conn *conn, long sessions_before, HaFault *fault)
-{
-	if (!finds_nothing(conn, others, fault))
+	if (!ha_pgconn_ask_on(load->conn, sessions, answer, sizeof(answer), HA_LOAD_SILENT_US, fault))
 		return false;
-	return sessions_before < 0 || sessions_on(conn) <= sessions_before ||
-		ha_fault(fault, NULL, "a client has connected to another database: say --force if that does not matter");
+	if (atol(answer) > load->sessions)
+	{
+		load->visits = now_us - load->visit_us < VISIT_GAP_US ? load->visits + 1 : 0;
+		load->visit_us = now_us;
+	}
+	load->sessions = atol(answer);
+	return load->visits < VISITS_MAX ||
+		ha_fault(fault, NULL, "clients keep connecting to another database: say --force if that does not matter");
 }
 
 void
-ha_load_begin_watch(HaLoad *load)
+ha_load_watch_standbys(HaLoad *load)
 {
 	static const char slot[] =
 		"SELECT coalesce((SELECT slot_name FROM pg_stat_wal_receiver), current_setting('primary_slot_name'))";
@@ -103,8 +107,6 @@ ha_load_begin_watch(HaLoad *load)
 	char *more_ports = ports.text;
 	const char *port = "";
 
-	load->sessions[0] = sessions_on(load->conn);
-	load->sessions[1] = sessions_on(load->standby);
 	for (HaLoadWatched *one = load->watched; one < load->watched + HA_LOAD_WATCHED_MAX && more_hosts != NULL; one++)
 	{
 		HaPath conninfo = ha_path("target_session_attrs=standby application_name='pg_haops bench'%s", load->conninfo);
@@ -113,7 +115,7 @@ ha_load_begin_watch(HaLoad *load)
 		if (ha_pgconn_add(conninfo.text, sizeof(conninfo.text), "host", strsep(&more_hosts, ",")) &&
 			ha_pgconn_add(conninfo.text, sizeof(conninfo.text), "port", port))
 			one->conn = ha_pgconn_open(conninfo.text, NULL, 3 * CONNECT_US, &(HaFault){0});
-		if (ha_pgconn_ask_on(one->conn, slot, one->slot, sizeof(one->slot), LOOK_US, &(HaFault){0}))
+		if (ha_pgconn_ask_on(one->conn, slot, one->slot, sizeof(one->slot), HA_LOAD_SILENT_US, &(HaFault){0}))
 			one->conninfo = conninfo;
 	}
 }
@@ -141,7 +143,7 @@ standby_is_safe(const HaLoad *load, HaLoadWatched *standby, const char *sql, HaF
 	}
 	if (standby->conn == NULL)
 		standby->conn = ha_pgconn_open(standby->conninfo.text, NULL, CONNECT_US, &why);
-	if (standby->conn != NULL && ha_pgconn_ask_on(standby->conn, sql, answer, sizeof(answer), LOOK_US, &why))
+	if (standby->conn != NULL && ha_pgconn_ask_on(standby->conn, sql, answer, sizeof(answer), HA_LOAD_SILENT_US, &why))
 	{
 		standby->misses = 0;
 		return answer[0] == '\0' || ha_fault(fault, NULL, "%s", answer);
@@ -168,8 +170,8 @@ ha_load_is_safe(HaLoad *load, double reserve_bytes, HaFault *fault)
 			return false;
 	}
 	return load->force ||
-		(nobody_works(load->conn, load->sessions[0], fault) &&
-		 (load->standby == NULL || nobody_works(load->standby, load->sessions[1], fault)));
+		(finds_nothing(load->conn, others, fault) && nobody_comes(load, fault) &&
+		 (load->standby == NULL || finds_nothing(load->standby, others, fault)));
 }
 
 bool
@@ -199,12 +201,12 @@ bool
 ha_load_look(const HaLoad *load, HaLoadStep *step, HaFault *fault)
 {
 	char lags[4096];
-	bool answered = ha_pgconn_ask_on(load->conn, sight, lags, sizeof(lags), LOOK_US, fault);
+	bool answered = ha_pgconn_ask_on(load->conn, sight, lags, sizeof(lags), HA_LOAD_SILENT_US, fault);
 	json_t *seen = answered ? json_loads(lags, 0, NULL) : NULL;
 	char waiting[4096];
 	bool ok = answered &&
-		ha_pgconn_ask_on(load->standby != NULL ? load->standby : load->conn, waits, waiting, sizeof(waiting), LOOK_US,
-						 fault);
+		ha_pgconn_ask_on(load->standby != NULL ? load->standby : load->conn, waits, waiting, sizeof(waiting),
+						 HA_LOAD_SILENT_US, fault);
 	const char *name;
 	json_t *value;
 

@@ -76,8 +76,11 @@ explains(const HaAlertEntry *source, const HaAlertEntry *target, const HaRule *r
 	const char *equal[HA_LABELS_MAX];
 	uint32 equal_count = 0;
 
-	if (source == target || source->alert.state < HA_ALERT_FIRING || source->severity < target->severity ||
-		source->seen == HA_SEEN_UNKNOWN || (source->suppressed != NULL && !is_silence(source->suppressed)))
+	/* One that a new leader has only read from the table is as it was. */
+	bool unknown = source->seen == HA_SEEN_UNKNOWN && source->alert.unknown_since_us != 0;
+
+	if (source == target || source->alert.state < HA_ALERT_FIRING || source->severity < target->severity || unknown ||
+		(source->suppressed != NULL && !is_silence(source->suppressed)))
 		return false;
 	for (int i = 0; i < rule->equal_labels.count && equal_count < HA_LABELS_MAX; i++)
 	{

@@ -8,6 +8,8 @@
 #include "io/clock.h"
 #include "server/notifier.h"
 #include "server/sender_send.h"
+#include "server/gate.h"
+#include "server/preflight.h"
 #include "server/shmem.h"
 
 #define US_PER_S INT64CONST(1000000)
@@ -89,10 +91,17 @@ cover_others(HaSenderChannel *channel)
 	}
 }
 
-/* The message of the alerts worker that is ready for this channel; NULL = none. */
+/*
+ * The message of the alerts worker that is ready for this channel; NULL = none. It was claimed a moment ago, but this
+ * machine may have stood still since, and another leader have sent its end: so the lease is looked at now.
+ */
 static HaOutgoing *
 ready_outgoing(const HaSenderChannel *channel)
 {
+	HaGateView view;
+
+	if (ha_preflight_member && ha_gate_look(&view) != HA_GATE_OPEN)
+		return NULL;
 	for (int i = 0; i < HA_CHANNELS_MAX; i++)
 	{
 		HaOutgoing *outgoing = &ha_shmem->outgoing[i];

@@ -7,10 +7,17 @@ use HaAlerts;
 
 my $story = HaAlerts->new(nodes => 3, receiver => { no_limits => 1 }, channels => { ops => 'feishu' });
 my $cluster = $story->cluster;
+my $port = $cluster->node('n3')->{port};
 
 sub program { return $cluster->run_ok('pg_haops', @_, '--data', $cluster->data('n1')) }
 
 program(qw(status --wait 60));
+$story->rule('cause', query => "SELECT 95 AS value WHERE current_setting('port') = '$port'",
+	summary => 'the cause', evaluate_on => 'standbys');
+$story->rule('effect', summary => 'the effect', inhibited_by => '{cause}');
+$story->until_taken('feishu:ops', qr/the cause/);
+$story->wrong('effect', x => 95);
+$story->until_sql("SELECT count(*) FROM haops.alerts WHERE suppressed_by ~ 'cause'", 'it is inhibited');
 $story->sql("SELECT haops.set_priority('n3', 0)");
 $cluster->sql('n3', $_) for "ALTER SYSTEM SET recovery_min_apply_delay = '1h'", 'SELECT pg_reload_conf()';
 $story->sql("UPDATE haops.alert_rule SET enabled = true, every = '1 s', pending_for = '0', threshold = 2e6
@@ -21,6 +28,7 @@ program(qw(switchover --to n2 --timeout 60));
 $cluster->until_writable;
 $story->sql("SELECT pg_logical_emit_message(true, '', repeat('x', 5000000))");
 ok($story->until_taken('feishu:ops', qr/n3 is .* of WAL behind/), 'a delayed standby that has not joined lags');
+is(scalar $story->receiver->taken('feishu:ops', qr/the effect/), 0, 'an inhibition outlasts the leader');
 
 $story->sql("CREATE ROLE batch LOGIN SUPERUSER PASSWORD 'pw'; CREATE TABLE a (); CREATE TABLE b ();
 	UPDATE haops.alert_rule SET enabled = true, every = '1 s', keep_firing_for = '0', threshold = 1, end_threshold = 1
