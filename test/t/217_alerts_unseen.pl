@@ -106,10 +106,6 @@ my $waiter = $cluster->spawn('waiter', qw(psql -X -d postgres -h), $cluster->dir
 $story->until_taken('feishu:ops', qr/holds a lock/);
 $idler->do("BEGIN; INSERT INTO trouble VALUES ('none', 'x', 1)");
 ok($story->until_taken('feishu:ops', qr/idle in a transaction/), "a lock hides no other session of its holder's user");
-my $long = $story->sql("UPDATE haops.alert_rule SET threshold = 1 WHERE name = 'long_transaction';
-	SELECT query FROM haops.alert_rule WHERE name = 'long_transaction'");
-is($story->sql("SELECT count(*) FROM ($long) r JOIN haops.lock_waits w ON w.pid::text = r.session"), 0,
-	'who only waits for a lock is no long transaction');
 $_->close for $holder, $idler;
 waitpid $waiter, 0;
 

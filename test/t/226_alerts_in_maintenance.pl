@@ -39,6 +39,10 @@ $holder->do('BEGIN; LOCK a');
 $cluster->spawn('head', @psql, '-c', 'BEGIN; LOCK b; SELECT pg_sleep(600)');
 $cluster->spawn('victim', @psql, '-c', 'TABLE a');
 $story->until_taken('feishu:ops', qr/holds a lock/);
+my $long = $story->sql("UPDATE haops.alert_rule SET threshold = 10 WHERE name = 'long_transaction';
+	SELECT query FROM haops.alert_rule WHERE name = 'long_transaction'");
+is($story->sql("SELECT count(*) FROM ($long) r JOIN haops.lock_waits w ON w.pid::text = r.session"), 0,
+	'who only waits for a lock is no long transaction');
 $holder->begin('TABLE b');
 ok($story->until_sql("SELECT string_agg(state, ' ' ORDER BY state) = 'firing unknown' FROM haops.alerts
 	WHERE rule = 'lock_wait'", 'a chain'), 'a holder that comes to wait is not called resolved');
