@@ -29,10 +29,12 @@ GRANT EXECUTE ON FUNCTION haops_internal.attaching(text) TO pg_monitor, haops_op
 -- The constants of an expression are read with the rights of whoever runs the statement, and that runs the checks of
 -- domains: so it may have no type, function or operator that somebody else can change, and no type made of others.
 CREATE FUNCTION haops_internal.index_is_plain(indexes oid[], statements text) RETURNS boolean
-LANGUAGE sql STABLE STRICT PARALLEL SAFE
+LANGUAGE plpgsql STABLE STRICT PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp
+SET plan_cache_mode = force_generic_plan
 AS $$
-	SELECT strpos(statements, 'ROW(') = 0 -- its constants take the type of whatever stands beside it
+BEGIN
+	RETURN strpos(statements, 'ROW(') = 0 -- its constants take the type of whatever stands beside it
 		AND NOT EXISTS (SELECT FROM pg_depend d, LATERAL (
 			SELECT t.typowner, t.typnamespace, coalesce(e.typtype, t.typtype) IN ('b', 'e') FROM pg_type t
 				LEFT JOIN pg_type e ON e.typarray = t.oid AND e.oid = t.typelem
@@ -47,7 +49,8 @@ AS $$
 			SELECT oprowner, oprnamespace, oprname <> '=' OR statements !~ 'IS DISTINCT FROM|NULLIF[(]|CASE'
 				FROM pg_operator WHERE (tableoid, oid) = (d.refclassid, d.refobjid)) AS o (owner, namespace, plain)
 			WHERE d.classid = 'pg_class'::regclass AND d.objid = ANY (indexes)
-				AND NOT (o.plain AND haops_internal.is_trusted(o.owner, o.namespace)))
+				AND NOT (o.plain AND haops_internal.is_trusted(o.owner, o.namespace)));
+END
 $$;
 COMMENT ON FUNCTION haops_internal.index_is_plain(oid[], text) IS
 'whether the statements that create these indexes mean the same in any session, and run no code of others';
