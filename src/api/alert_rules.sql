@@ -89,7 +89,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 (true, 'slot_unread', 'warning', '>', 1073741824, NULL, 536870912, 'bytes',
 	'5 min', '2 min', '1 min', 'leader', '{slot}', '{slot_in_danger, slot_lost}', '{slot}',
 	$$SELECT s.slot, s.retained_bytes AS value FROM haops.replication_slots s WHERE s.slot !~
-		'^(pg_haops|local_|haops_backup$)' AND s.state <> 'unused'$$,
+		'^(pg_haops(_|$)|local_|haops_backup$)' AND s.state <> 'unused'$$,
 	'{node}: slot {slot} keeps {value} of unread WAL',
 	'The disk fills until it is read. Start its reader, or see why it is behind; a long transaction holds it back, '
 	'too. Drop the slot only if its reader is gone for good: it would have to copy everything again.',
@@ -101,7 +101,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'0', '2 min', '30 s', 'leader', '{slot}', '{slot_lost}', '{slot}',
 	$$SELECT s.slot, CASE s.state WHEN 'losing' THEN 100 WHEN 'near' THEN 100.0 * s.retained_bytes /
 		(s.retained_bytes + s.safe_bytes) END AS value FROM haops.replication_slots s WHERE s.slot !~
-		'^(pg_haops|local_|haops_backup$)' AND s.state IN ('near', 'losing', 'lost')$$,
+		'^(pg_haops(_|$)|local_|haops_backup$)' AND s.state IN ('near', 'losing', 'lost')$$,
 	'{node}: slot {slot} keeps {value} of the WAL that it may keep',
 	'At 100 % it is lost, and its reader must copy everything again. Let it read, or raise max_slot_wal_keep_size '
 	'if the disk has room.',
@@ -109,7 +109,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'达到 100 % 后该槽将失效，读取者需要重新全量同步。请让它尽快读取，或在磁盘允许时调大 max_slot_wal_keep_size。',
 	'TABLE haops.replication_slots;'),
 (true, 'slot_lost', 'critical', NULL, NULL, NULL, NULL, NULL, '0', '1 min', '30 s', 'leader', '{slot}', '{}', '{}',
-	$$SELECT s.slot FROM haops.replication_slots s WHERE s.slot !~ '^(pg_haops|local_|haops_backup$)' AND s.state =
+	$$SELECT s.slot FROM haops.replication_slots s WHERE s.slot !~ '^(pg_haops(_|$)|local_|haops_backup$)' AND s.state =
 		'lost'$$,
 	'{node}: slot {slot} is lost',
 	'Its reader must copy everything again with a new slot, unless it is a standby that finds the WAL in an archive.',
@@ -123,7 +123,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	$$SELECT s.slot, CASE WHEN s.slot ~ '^local_' OR pg_is_in_recovery() AND NOT haops_internal.slot_is_copied(s.slot)
 		OR s.retained_bytes <= (SELECT coalesce(r.end_threshold, r.threshold) FROM haops.alert_rule r
 			WHERE r.name = 'local_slot_unread') THEN s.retained_bytes END AS value FROM haops.replication_slots s
-		WHERE s.slot !~ '^(pg_haops|haops_backup$)' AND s.state <> 'unused'$$,
+		WHERE s.slot !~ '^(pg_haops(_|$)|haops_backup$)' AND s.state <> 'unused'$$,
 	'{node}: slot {slot} keeps {value} of unread WAL',
 	'The disk fills until it is read. Start its reader, or see why it is behind; a long transaction holds it back, '
 	'too. Drop the slot only if its reader is gone for good: it would have to copy everything again.',
@@ -135,7 +135,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'0', '1 min', '30 s', 'every node', '{slot}', '{}', '{}',
 	$$SELECT s.slot, CASE WHEN s.slot ~ '^local_' OR pg_is_in_recovery() AND NOT haops_internal.slot_is_copied(s.slot)
 		THEN 1 END AS value FROM haops.replication_slots s
-		WHERE s.slot !~ '^(pg_haops|haops_backup$)' AND s.state = 'lost'$$,
+		WHERE s.slot !~ '^(pg_haops(_|$)|haops_backup$)' AND s.state = 'lost'$$,
 	'{node}: slot {slot} is lost',
 	'Its reader must copy everything again with a new slot, unless it is a standby that finds the WAL in an archive.',
 	'{node}：复制槽 {slot} 已失效',
@@ -205,7 +205,8 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 (true, 'channel_failing', 'warning', '>', 0, NULL, NULL, NULL,
 	'1 min', '5 min', '15 s', 'leader', '{channel}', '{}', '{}',
 	$$SELECT (SELECT m.member FROM haops.cluster m WHERE m.this_server) AS leader,
-		c.name AS channel, coalesce(nullif(c.answer, ''), c.state) AS answer, CASE
+		c.name AS channel, coalesce(nullif(c.answer, ''), c.state) AS answer,
+		haops_internal.answer_zh(coalesce(nullif(c.answer, ''), c.state)) AS answer_zh, CASE
 		WHEN c.state = 'failing' AND c.waiting = 0 AND c.next_at IS NULL AND c.tried_at < now() - interval '30 s'
 		THEN NULL WHEN c.state IN ('failing', 'broken') OR c.state = 'held' AND c.oldest < now() - interval '1 min'
 			THEN 1
@@ -213,7 +214,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'{node}: channel {channel} gets no messages',
 	'It confirms nothing; what waits is sent again until it does. The cause: {answer}',
 	'{node}：消息无法发送到通道 {channel}',
-	'该通道没有确认任何消息；未确认的消息会一直重发。原始错误：{answer}',
+	'该通道没有确认任何消息；未确认的消息会一直重发。原因：{answer_zh}。',
 	'SELECT haops.test_alert(''{channel}'');'),
 (true, 'recipient_refused', 'warning', '>', 0, NULL, NULL, NULL,
 	'0', '5 min', '15 s', 'leader', '{channel}', '{}', '{}',
@@ -228,11 +229,13 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'TABLE haops.alert_notification;'),
 (true, 'channel_unusable', 'warning', NULL, NULL, NULL, NULL, NULL,
 	'1 min', '1 min', '15 s', 'every node', '{channel}', '{}', '{}',
-	$$SELECT c.name AS channel, c.answer FROM haops.alert_channel c WHERE c.state = 'unusable'$$,
+	$$SELECT c.name AS channel, c.answer, coalesce('第 ' || substring(c.answer FROM '^[^ ]*, line ([0-9]+)') ||
+		' 行有误，详', '') || '见 haops.alert_channel' AS answer_zh FROM haops.alert_channel c
+		WHERE c.state = 'unusable'$$,
 	'{node}: the file of channel {channel} has an error',
 	'This node can''t send to it, now or after a failover. The cause: {answer}',
 	'{node}：通道 {channel} 的配置文件有错误',
-	'该节点现在和切换之后都无法向它发送消息。原始错误：{answer}',
+	'该节点现在和切换之后都无法向它发送消息。原因：{answer_zh}。',
 	'TABLE haops.alert_channel;'),
 (true, 'samples_stale', 'warning', '>', 900, NULL, NULL, 'seconds',
 	'0', '1 min', '5 min', 'leader', '{database}', '{}', '{}',
@@ -258,6 +261,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'10 min', '1 min', '1 min', 'leader', '{node}', '{connections_refused}', '{node}',
 	$$SELECT nullif(e.node, 'leader') AS node, string_agg(e.rule, ', ' ORDER BY e.rule) FILTER (WHERE seen) AS names,
 		min(e.why) FILTER (WHERE seen) AS why, min(e.since) FILTER (WHERE seen AND NOT e.known) AS since,
+		haops_internal.error_zh(min(e.why) FILTER (WHERE seen), 'haops.alert_evaluation') AS why_zh,
 		max(1) FILTER (WHERE seen) AS value FROM haops.alert_evaluation e,
 		LATERAL (SELECT e.why <> 'the leader does not reach it'
 			AND e.node NOT IN (SELECT c.member FROM haops.cluster c WHERE c.last_seen > '10 s')) s (seen)
@@ -265,7 +269,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'{node}: rules can''t be evaluated: {names}',
 	'Their alerts may be missed, or not end. The cause: {why}',
 	'{node}：规则无法评估：{names}',
-	'这些规则的告警可能漏报或无法恢复。原始错误：{why}',
+	'这些规则的告警可能漏报或无法恢复。原因：{why_zh}。',
 	'TABLE haops.alert_evaluation;');
 
 -- An event of the cluster has told people already. This is for the views, and explains other alerts.

@@ -156,6 +156,12 @@ BEGIN
 		-- Superusers paste it.
 		IF NEW.remedy NOT IN ('', coalesce(OLD.remedy, '')) THEN
 			RAISE EXCEPTION 'only superusers can write the remedy of a rule' USING ERRCODE = 'insufficient_privilege';
+		ELSIF EXISTS (SELECT FROM unnest(ARRAY[NEW.summary, NEW.description, NEW.summary_zh, NEW.description_zh],
+				ARRAY[OLD.summary, OLD.description, OLD.summary_zh, OLD.description_zh]) AS t (words, before)
+			WHERE words IS DISTINCT FROM before AND words ~* '(^|[.!?。]) *(run|执行|to silence|静默)\s*(:|：)')
+		THEN
+			RAISE EXCEPTION 'this text would pass for the remedy, which only superusers can write'
+				USING ERRCODE = 'insufficient_privilege', HINT = 'Say it without "Run:" and "To silence:".';
 		ELSIF NEW.remedy ~ '\{' AND (NEW.query, NEW.labels) <> (OLD.query, OLD.labels) THEN
 			NEW.remedy := '';
 			RAISE NOTICE 'the remedy of this rule is removed: it is made of its labels; a superuser can write it again';

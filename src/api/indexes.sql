@@ -294,7 +294,11 @@ AS $$
 			SELECT FROM generate_series(2, length(part)) AS k, LATERAL (SELECT FROM pg_class
 				WHERE relname = left(part, k - 1)::name AND relnamespace = namespace AND relkind IN ('r',
 					'p') OFFSET 0) c
-			WHERE substr(part, k, 1) = '_' AND k > length(of_table) + 1)) AS a (ambiguous),
+			WHERE substr(part, k, 1) = '_' AND k > length(of_table) + 1)
+			OR EXISTS (SELECT FROM pg_class c JOIN pg_attribute a ON a.attrelid = c.oid -- a_b, beside a and b
+				WHERE c.relname = of_table AND c.relnamespace = namespace AND strpos(columns, a.attname::text) = 0
+					AND strpos(replace(replace(columns, ', ', '_'), '"', ''), a.attname::text) > 0))
+			AS a (ambiguous),
 		concat(part, CASE WHEN ambiguous THEN '_' || to_hex(hashtext(of_table || columns)) END, '_idx', nullif(i, 0))
 			AS n (name)
 	WHERE NOT EXISTS (SELECT FROM pg_class WHERE relname = n.name::name AND relnamespace = namespace OFFSET 0) LIMIT 1

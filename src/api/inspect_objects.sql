@@ -89,8 +89,10 @@ AS $checks$ VALUES
 		rows_estimated::numeric * (1 + referenced_changes) AS weight
 	FROM (SELECT *, lack IS NULL AND row_number() OVER (PARTITION BY create_statement) = 1
 			AND NOT EXISTS (SELECT FROM k AS wider WHERE (wider.schema, wider."table") = (k.schema, k."table")
-				AND wider.create_statement <> k.create_statement
-				AND wider.columns[:cardinality(k.columns)] = k.columns) AS offered
+				AND (cardinality(wider.columns), k.create_statement) > (cardinality(k.columns),
+					wider.create_statement)
+				AND wider.create_statement IS NOT NULL
+				AND wider.columns[:cardinality(k.columns)] @> k.columns) AS offered
 		FROM k, haops_internal.lack_of_space(haops_internal.index_bytes_to_come((
 			SELECT c.oid FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
 			WHERE (n.nspname, c.relname) = (k.schema, k."table")), columns)) AS l (lack)) AS f $q$),
@@ -135,6 +137,18 @@ AS $checks$ VALUES
 		'no replica identity: UPDATE or DELETE fails, because of publication ' || name AS finding,
 		NULL AS fix, NULL AS undo, relpages AS weight
 	FROM failing
+	UNION ALL
+	SELECT 'warning', format('%s.%I', c.relnamespace::regnamespace, c.relname),
+		'the columns or the WHERE that are published do not fit the replica identity: UPDATE or DELETE fails, '
+		'because of publication ' || min(quote_ident(u.pubname)), NULL, NULL, min(c.relpages)
+	FROM pg_publication_rel r JOIN pg_publication u ON u.oid = r.prpubid AND (u.pubupdate OR u.pubdelete)
+	JOIN pg_class c ON c.oid = r.prrelid AND c.relkind = 'r' AND NOT (c.relispartition AND u.pubviaroot)
+	LEFT JOIN pg_index i ON i.indrelid = c.oid AND (i.indisreplident OR c.relreplident = 'd' AND i.indisprimary)
+	WHERE c.oid NOT IN (SELECT oid FROM failing) AND CASE WHEN c.relreplident = 'f' THEN r.prattrs IS NOT NULL
+		ELSE NOT (i.indkey::smallint[])[0:i.indnkeyatts - 1] <@ r.prattrs::smallint[] OR EXISTS (
+			SELECT FROM regexp_matches(r.prqual::text, ':varattno ([0-9]+)', 'g') m
+			WHERE m[1]::smallint <> ALL ((i.indkey::smallint[])[0:i.indnkeyatts - 1])) END
+	GROUP BY 2
 	UNION ALL
 	SELECT 'info', format('%I.%I', n.nspname, c.relname),
 		'no primary key, and no unique one that could serve' || CASE WHEN c.relpages > 0

@@ -245,6 +245,7 @@ AS $clauses$ VALUES
 ('plan the change to bigint, which rewrites and locks the table', '请安排改为 bigint：这会重写并锁住该表'),
 ('UPDATE or DELETE fails, because of publication %s', '由于发布 %s，UPDATE 或 DELETE 会失败'),
 ('for the fix, run this on the primary', '修复语句请在主库上查询'),
+('the columns or the WHERE that are published do not fit the replica identity', '发布的列或行过滤条件与复制标识不符'),
 ('no replica identity', '没有复制标识'),
 ('the sequence ends before the column', '序列先于列用尽'),
 ('ALTER SEQUENCE can widen it', '可用 ALTER SEQUENCE 扩大其范围'),

@@ -125,10 +125,7 @@ begin_pgbench(const HaLoad *load, HaTask *task, const char *const *argv)
 }
 
 static const char identity[] =
-	"SELECT json_build_object('version', current_setting('server_version'), 'settings', (SELECT json_object_agg(name,"
-	" reset_val) FROM pg_settings WHERE source NOT IN ('default', 'override', 'client') AND vartype <> 'string'"
-	" AND (source <> 'session' OR reset_val <> boot_val)" /* what this connection has SET hides the server's */
-	" AND name !~ '^pg_haops' OR name = 'synchronous_standby_names'), 'lost_slots',"
+	"SELECT json_build_object('version', current_setting('server_version'), 'lost_slots',"
 	" (SELECT count(*) FROM pg_replication_slots WHERE wal_status = 'lost'), 'free_connections',"
 	" (SELECT \"limit\" - used FROM haops.connections WHERE scope = 'server'))"
 	" WHERE pg_has_role('pg_read_all_stats', 'USAGE') AND pg_has_role('pg_checkpoint', 'USAGE')";
@@ -159,6 +156,25 @@ may_begin(HaLoad *load, long clients_max, json_t *about, HaFault *fault)
 		return ha_fault(fault, "raise max_connections, or say --clients", "there is room for %ld clients, not for %ld",
 						(long) room, clients_max);
 	return ha_load_is_safe(load, (double) load->scale * BYTES_A_SCALE, fault) && ha_load_is_alone(load, fault);
+}
+
+/* As the clients have them: their database has no part in those of the one that the test connects to. */
+static bool
+note_settings(const HaLoad *load, json_t *about, HaFault *fault)
+{
+	static const char settings[] =
+		"SELECT json_object_agg(name, reset_val) FROM pg_settings"
+		" WHERE source NOT IN ('default', 'override', 'client') AND vartype <> 'string'"
+		" AND (source <> 'session' OR reset_val <> boot_val)" /* what this connection has SET hides the server's */
+		" AND name !~ '^pg_haops' OR name = 'synchronous_standby_names'";
+	char answer[32768];
+	struct pg_conn *own = ha_pgconn_open(load->own, NULL, CONNECT_US, fault);
+	bool ok = own != NULL && ha_pgconn_ask_on(own, settings, answer, sizeof(answer), LEADER_US, fault);
+
+	ha_pgconn_close(own);
+	if (ok)
+		json_object_set_new(about, "settings", json_loads(answer, 0, NULL));
+	return ok;
 }
 
 bool
@@ -195,7 +211,8 @@ ha_load_begin(HaLoad *load, long clients_max, json_t *about, HaFault *fault)
 		ha_load_sysbench_begin(load, load->own, 1, 0, -1, &task);
 	else
 		begin_pgbench(load, &task, argv);
-	return watch(load, &task, NULL, 0, fault) && ha_task_succeeded(&task, fault) && ha_load_choose_server(load, fault);
+	return watch(load, &task, NULL, 0, fault) && ha_task_succeeded(&task, fault) && note_settings(load, about, fault) &&
+		ha_load_choose_server(load, fault);
 }
 
 bool

@@ -261,4 +261,19 @@ sql('CREATE DATABASE source');
 like(($server->run(qw(psql -X -d source), @to,
 	'-c', 'CREATE PUBLICATION p FOR ALL TABLES', '-c', 'CREATE EXTENSION pg_haops'))[2],
 	qr/would take up the tables of pg_haops/, 'the extension stops no subscriber');
+
+sql(q{CREATE TABLE two_ids (a int, b int, PRIMARY KEY (a, b), UNIQUE (b, a)); CREATE TABLE one_id (i int PRIMARY KEY);
+	CREATE TABLE three_keys (a int, b int, a_b int REFERENCES one_id, FOREIGN KEY (a, b) REFERENCES two_ids,
+		FOREIGN KEY (b, a) REFERENCES two_ids (b, a));
+	INSERT INTO three_keys SELECT FROM generate_series(1, 20000); ANALYZE three_keys});
+my @fixes = grep { / ON public.three_keys / } split /\n/, found('unindexed_foreign_keys', 'fix');
+is(scalar(@fixes), 2, 'keys with the same columns in another order get one index');
+is(paste(join("\n", map { "$_;" } @fixes)), '', 'and a_b gets another name than a and b');
+
+my %published = (by_key => 'WHERE (i > 0)', by_other => 'WHERE (j > 0)', with_key => '(i)', without_key => '(j)');
+sql("CREATE TABLE $_ (i int PRIMARY KEY, j int); CREATE PUBLICATION $_ FOR TABLE $_ $published{$_}")
+  for keys %published;
+is(join(' ', sort map { /^public.(\w+).*do not fit/ } split /\n/, found('no_primary_key', 'object, finding')),
+	join(' ', sort grep { paste("UPDATE $_ SET j = 1") =~ /cannot update/ } keys %published),
+	'a publication of some rows or columns is found exactly where UPDATE fails');
 done_testing();

@@ -58,6 +58,8 @@ $story->channel(relay => 'webhook');
 $story->wrong('early', z => 95e6);
 comes(qr/channel relay gets no messages.*can't pass it on.*19021/s,
 	'2 a refusal inside HTTP 200 is told to the others');
+is($story->sql("SELECT haops_internal.answer_zh(answer) ~ '^[^a-z]{8,}HTTP 200[^a-z]+\$' FROM haops.alert_channel
+	WHERE name = 'relay'"), 't', '2 in Chinese, too');
 is(told(qr/abc-secret/), 0, '2 without what could be its address');
 $story->drop_channel($_) for qw(relay zh);
 $story->right('early', 'z');

@@ -47,6 +47,7 @@ sql('CREATE ROLE one; CREATE ROLE all_of; CREATE TABLE owned AS SELECT generate_
 	GRANT SELECT ON owned TO one, all_of; ALTER TABLE owned ENABLE ROW LEVEL SECURITY;
 	CREATE POLICY one ON owned TO one USING (i = 7); CREATE POLICY all_of ON owned TO all_of USING (true)');
 sql("SET ROLE $_; SELECT max(i) FROM owned") for qw(one all_of);
+like(report(qw(--format markdown)), qr/^> .*\n\n {4}\S.*cost=/m, 'in Markdown they keep their lines');
 my ($plans) = grep { $_->{title} eq 'Their plans' } @{ decode_json(report(qw(--format json)))->{sections} };
 is(join(' ', sort map { $_->{plan} =~ /i = 7/ ? 'one' : 'all' } grep { $_->{statement} =~ /FROM owned/ }
 	@{ $plans->{rows} }), 'all one', 'each role has its own');

@@ -43,8 +43,11 @@ is(left(), 0, 'nothing is left');
 HaBackup::write_file("$dir/slow.sql", 'SELECT pg_sleep(0.2)');
 {
 	local $ENV{PGOPTIONS} = '-c work_mem=5MB';
-	like(bench(@short, '--script', "$dir/slow.sql", '--baseline', "$dir/first.json"),
-		qr/^slower \(-[89].*^the script differs.*^PGOPTIONS differs/ms, 'a comparison');
+	sql('ALTER DATABASE postgres SET enable_nestloop = off');
+	$said = bench(@short, '--script', "$dir/slow.sql", '--baseline', "$dir/first.json");
+	sql('ALTER DATABASE postgres RESET enable_nestloop');
+	like($said, qr/^slower \(-[89].*^the script differs.*^PGOPTIONS differs/ms, 'a comparison');
+	unlike($said, qr/enable_nestloop/, 'not of settings that its clients do not have');
 }
 like(bench(qw(--clients 3 --baseline), "$dir/first.json"), qr/no result of a test with these steps/,
 	'of like with like');
