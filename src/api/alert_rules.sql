@@ -247,23 +247,28 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'{node}：数据库 {database} 已 {value} 没有采样',
 	'在此期间，基于速率的规则不起作用。',
 	'TABLE haops.monitor;'),
--- Superusers take the places that are kept for members, too. Then connections_used can't be asked there.
+-- Superusers take the places that are kept for members, too. Then connections_used can't be asked there:
+-- this one tells it, unless that one has.
 (true, 'connections_refused', 'critical', '>', 0, NULL, NULL, NULL,
-	'1 min', '2 min', '15 s', 'leader', '{node}', '{connections_used}', '{node}',
-	$$SELECT e.node, e.since, CASE WHEN e.why ~ 'too many clients' THEN 1 END AS value FROM haops.alert_evaluation e
-		WHERE e.rule = 'connections_used' AND NOT e.known$$,
+	'1 min', '2 min', '15 s', 'leader', '{node}', '{}', '{}',
+	$$SELECT e.node, e.since, CASE WHEN e.why ~ 'too many clients' AND NOT EXISTS (SELECT FROM haops.alerts a
+			WHERE a.rule = e.rule AND a.labels ->> 'node' = e.node AND a.severity = 'critical'
+				AND a.fired_at IS NOT NULL)
+		THEN 1 END AS value FROM haops.alert_evaluation e WHERE e.rule = 'connections_used' AND NOT e.known$$,
 	'{node}: all connections are used, clients are refused',
 	'Even the leader gets none, so no other alert of this node begins or ends. Look at who holds them.',
 	'{node}：连接已用尽，新连接被拒绝',
 	'主库也无法连接它，因此该节点的其他告警既不触发也不恢复。请检查是谁占用了连接。',
 	''),
 (true, 'rule_not_evaluated', 'warning', '>', 0, NULL, NULL, NULL,
-	'10 min', '1 min', '1 min', 'leader', '{node}', '{connections_refused}', '{node}',
+	'10 min', '1 min', '1 min', 'leader', '{node}', '{}', '{}',
 	$$SELECT nullif(e.node, 'leader') AS node, string_agg(e.rule, ', ' ORDER BY e.rule) FILTER (WHERE seen) AS names,
 		min(e.why) FILTER (WHERE seen) AS why, min(e.since) FILTER (WHERE seen AND NOT e.known) AS since,
 		haops_internal.error_zh(min(e.why) FILTER (WHERE seen), 'haops.alert_evaluation') AS why_zh,
 		max(1) FILTER (WHERE seen) AS value FROM haops.alert_evaluation e,
 		LATERAL (SELECT e.why <> 'the leader does not reach it'
+			AND NOT (e.why ~ 'too many clients' AND e.node <> 'leader' AND 2 = (SELECT count(*) FROM haops.alert_rule r
+				WHERE r.enabled AND r.name IN ('connections_used', 'connections_refused')))
 			AND e.node NOT IN (SELECT c.member FROM haops.cluster c WHERE c.last_seen > '10 s')) s (seen)
 		WHERE (NOT e.known OR e.why LIKE 'only the first %') AND e.rule <> 'rule_not_evaluated' GROUP BY e.node$$,
 	'{node}: rules can''t be evaluated: {names}',

@@ -87,13 +87,15 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'该会话属于数据库 {database} 的用户 {username}，应用为 {application}。它一直持有锁，并阻止清理死行。'
 	'结束它会回滚尚未提交的修改；并行导出也会这样等待，结束后导出会失败。',
 	'{remedy};'),
--- One that is long only because it waits for a lock is told by lock_wait, which names the cause.
+-- One that is long only because it waits for a lock is told by lock_wait, which names the cause. A VACUUM holds
+-- nothing back.
 (true, 'long_transaction', 'warning', '>', 1800, 7200, NULL, 'seconds',
 	'0', '1 min', '1 min', 'leader', '{database, username}',
 	'{lock_wait, idle_in_transaction}', '{session}',
 	$$SELECT t.database, u.username, t.pid::text AS session, extract(epoch FROM t.xact_age)::int AS value, now() -
 		t.xact_age AS since FROM haops.long_transactions t JOIN haops_internal.alert_user u USING (pid)
-		WHERE t.pid NOT IN (SELECT l.pid FROM pg_catalog.pg_locks l JOIN pg_catalog.pg_stat_activity a USING (pid)
+		WHERE t.pid NOT IN (SELECT haops_internal.horizon_ignores()) AND t.pid NOT IN (SELECT l.pid
+			FROM pg_catalog.pg_locks l JOIN pg_catalog.pg_stat_activity a USING (pid)
 			WHERE l.locktype <> 'advisory'
 				AND extract(epoch FROM l.waitstart - a.xact_start) < (SELECT least(r.threshold, r.end_threshold)
 				FROM haops.alert_rule r, haops.alert_rule w
@@ -106,7 +108,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'导出或报表被结束后需要重来。',
 	'TABLE haops.long_transactions;'),
 (true, 'prepared_transaction', 'warning', '>', 300, 3600, NULL, 'seconds',
-	'0', '1 min', '1 min', 'leader', '{session, database}', '{}', '{}',
+	'0', '1 min', '1 min', 'leader', '{session, database}', '{lock_wait}', '{session}',
 	$$SELECT CASE WHEN t.gid ~ '^[0-9]+$' THEN 'gid ' ELSE '' END || coalesce(nullif(t.gid, ''), '-') AS session,
 		t.database, extract(epoch FROM t.xact_age)::int AS value, now() - t.xact_age AS
 		since FROM haops.long_transactions t WHERE t.gid IS NOT NULL$$,

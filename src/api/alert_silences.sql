@@ -34,8 +34,9 @@ CREATE VIEW haops.silences AS
 	CROSS JOIN LATERAL (SELECT greatest(pg_catalog.floor(extract(epoch FROM n.now - s.starts_at)
 		/ extract(epoch FROM s.every)), 0)::integer) AS k (past)
 	CROSS JOIN LATERAL pg_catalog.generate_series(greatest(k.past - 26, 0), k.past + (s.every IS NOT NULL)::integer) i
-	CROSS JOIN LATERAL (SELECT s.starts_at + coalesce(i * s.every, '0'),
-		least(s.ends_at + coalesce(i * s.every, '0'), s.ended_at)) AS w (starts_at, ends_at)
+	CROSS JOIN LATERAL (SELECT t, least(CASE WHEN i = 0 THEN s.ends_at -- in seconds: a day may have 23 hours
+			ELSE t + extract(epoch FROM s.ends_at - s.starts_at) * interval '1 s' END, s.ended_at)
+		FROM (SELECT s.starts_at + coalesce(i * s.every, '0')) AS b (t)) AS w (starts_at, ends_at)
 	WHERE w.ends_at > greatest(w.starts_at, n.now - interval '1 day')
 	ORDER BY w.starts_at;
 COMMENT ON VIEW haops.silences IS 'the windows of the silences: those of the last day, the present and the next ones';
@@ -110,7 +111,9 @@ BEGIN
 	THEN
 		RAISE WARNING 'this silences nothing: the rule "%" is never %', matchers ->> 'rule', matchers ->> 'severity';
 	END IF;
-	IF everything THEN
+	IF matchers = '{"severity": "!info"}' THEN
+		RAISE NOTICE 'this silences all warnings and all that is critical, a failover too';
+	ELSIF everything THEN
 		RAISE NOTICE 'this silences all alerts and all events of the cluster, a failover too';
 	END IF;
 END

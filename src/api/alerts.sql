@@ -210,6 +210,10 @@ BEGIN
 	PERFORM haops_internal.alert_template_check(NEW.summary), haops_internal.alert_template_check(NEW.description),
 		haops_internal.alert_template_check(NEW.summary_zh), haops_internal.alert_template_check(NEW.description_zh),
 		haops_internal.alert_template_check(NEW.remedy);
+	IF TG_OP = 'INSERT' AND NOT restored AND NEW.summary = '{rule}: {value}' AND NEW.query !~* '\m(value|table)\M|[*]'
+	THEN
+		RAISE WARNING 'this rule has no value and no summary: its messages would say only its name';
+	END IF;
 	RETURN NEW;
 END
 $$;

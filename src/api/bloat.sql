@@ -103,13 +103,18 @@ CREATE VIEW haops.table_bloat AS
 		e.reclaimable_bytes,
 		round(1000 * e.reclaimable_bytes::double precision / nullif(e.bytes, 0)) / 10 AS reclaimable_percent,
 		e.toast_reclaimable_bytes, e.fillfactor_reserve_bytes, e.padding_bytes, e.columns_dropped AS dropped_columns,
-		CASE WHEN e.reclaimable_bytes > 0 THEN 'rewrite' END AS reclaimable_by,
-		CASE WHEN NOT e.known THEN NULL WHEN e.bytes < 1048576 THEN 'small'
+		CASE WHEN e.reclaimable_bytes > 0 OR in_toast THEN 'rewrite' END AS reclaimable_by,
+		CASE WHEN in_toast THEN 'bloated' ELSE own END AS verdict,
+		CASE WHEN e.known THEN 'estimate' ELSE 'not estimated' END AS method,
+		CASE WHEN in_toast THEN 'in its TOAST table: ' || pg_catalog.pg_size_pretty(e.toast_reclaimable_bytes)
+			ELSE e.note END AS note
+	FROM every e JOIN pg_catalog.pg_namespace n ON n.oid = e.relnamespace,
+		LATERAL (SELECT CASE WHEN NOT e.known THEN NULL WHEN e.bytes < 1048576 THEN 'small'
 			WHEN e.note LIKE 'old statistics%' THEN 'uncertain'
-			WHEN e.reclaimable_bytes * 10 >= e.bytes * 3 THEN 'bloated' ELSE 'ok' END AS verdict,
-		CASE WHEN e.known THEN 'estimate' ELSE 'not estimated' END AS method, e.note
-	FROM every e JOIN pg_catalog.pg_namespace n ON n.oid = e.relnamespace
-	ORDER BY e.reclaimable_bytes DESC NULLS LAST;
+			WHEN e.reclaimable_bytes * 10 >= e.bytes * 3 THEN 'bloated' ELSE 'ok' END) AS v (own),
+		LATERAL (SELECT own IN ('small', 'ok') AND e.toast_bytes >= 1048576
+			AND e.toast_reclaimable_bytes * 10 >= (e.bytes + e.toast_bytes) * 3) AS t (in_toast)
+	ORDER BY e.reclaimable_bytes + coalesce(e.toast_reclaimable_bytes, 0) DESC NULLS LAST;
 COMMENT ON VIEW haops.table_bloat IS
 'estimated bloat of each table and materialized view; haops.relation_bloat() measures one of them';
 COMMENT ON COLUMN haops.table_bloat.schema IS 'schema of the table';
@@ -131,9 +136,22 @@ COMMENT ON COLUMN haops.table_bloat.dropped_columns IS
 'number of dropped columns; older rows keep their values until a rewrite';
 COMMENT ON COLUMN haops.table_bloat.reclaimable_by IS 'rewrite; NULL: nothing to free';
 COMMENT ON COLUMN haops.table_bloat.verdict IS
-'small: below 1 MB; bloated: 30 % or more can be freed; uncertain: so by old statistics; ok; NULL: not estimated';
+'small: below 1 MB; bloated: 30 % or more can be freed, of the table or of it with its TOAST table;
+uncertain: so by old statistics; ok; NULL: not estimated';
 COMMENT ON COLUMN haops.table_bloat.method IS 'estimate or not estimated';
 COMMENT ON COLUMN haops.table_bloat.note IS 'why there is no estimate, or what makes it doubtful';
+
+CREATE VIEW haops_internal.bloat_by_part AS
+	SELECT b.schema, b."table", b.relation, b.method, p.*
+	FROM haops.table_bloat b, LATERAL (
+		SELECT 'table', b.bytes, b.reclaimable_bytes, b.reclaimable_percent, b.verdict
+		WHERE (b.note LIKE 'in its TOAST%') IS NOT true
+		UNION ALL
+		SELECT 'toast', b.toast_bytes, b.toast_reclaimable_bytes,
+			round(1000 * b.toast_reclaimable_bytes::double precision / b.toast_bytes) / 10, 'bloated'
+		WHERE b.toast_bytes >= 1048576 AND b.toast_reclaimable_bytes * 10 >= b.toast_bytes * 3
+			AND b.verdict = 'bloated') AS p (part, bytes, reclaimable_bytes, reclaimable_percent, verdict);
+COMMENT ON VIEW haops_internal.bloat_by_part IS 'haops.table_bloat, with a row of its own for a bloated TOAST table';
 
 CREATE VIEW haops.index_bloat AS
 	WITH base AS (
@@ -224,17 +242,18 @@ COMMENT ON COLUMN haops.index_bloat.verdict IS
 COMMENT ON COLUMN haops.index_bloat.method IS 'estimate or not estimated';
 COMMENT ON COLUMN haops.index_bloat.note IS 'why there is no estimate, or what makes it doubtful';
 
-CREATE FUNCTION haops_internal.is_measured_sound(of_table oid) RETURNS boolean
+CREATE FUNCTION haops_internal.is_measured_sound(of_table oid, of_part text) RETURNS boolean
 LANGUAGE sql VOLATILE STRICT PARALLEL UNSAFE COST 100000
 SET search_path = pg_catalog, pg_temp
 AS $$
 	SELECT CASE WHEN EXISTS (SELECT FROM pg_class WHERE oid = of_table AND relkind IN ('r', 'm'))
-		THEN EXISTS (SELECT FROM haops.relation_bloat(of_table) WHERE part = 'table' AND verdict = 'ok') ELSE false END
+		THEN EXISTS (SELECT FROM haops.relation_bloat(of_table) WHERE part = of_part AND verdict = 'ok')
+		ELSE false END
 $$;
-COMMENT ON FUNCTION haops_internal.is_measured_sound(oid) IS
+COMMENT ON FUNCTION haops_internal.is_measured_sound(oid, text) IS
 'whether a sample finds no bloat: rows may have grown wider than the statistics know; false for a partitioned table';
 
-GRANT EXECUTE ON FUNCTION haops_internal.is_measured_sound(oid) TO pg_monitor, haops_operator;
-GRANT SELECT ON haops.table_bloat, haops.index_bloat TO pg_monitor, haops_operator;
+GRANT EXECUTE ON FUNCTION haops_internal.is_measured_sound(oid, text) TO pg_monitor, haops_operator;
+GRANT SELECT ON haops.table_bloat, haops.index_bloat, haops_internal.bloat_by_part TO pg_monitor, haops_operator;
 GRANT EXECUTE ON FUNCTION haops.relation_bloat(regclass), haops_internal.row_widths(boolean)
 	TO pg_monitor, haops_operator;

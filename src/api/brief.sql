@@ -117,6 +117,11 @@ CREATE VIEW haops_brief.inspect WITH (security_invoker) AS
 	FROM haops.inspect();
 COMMENT ON VIEW haops_brief.inspect IS 'haops.inspect(), in short';
 
+CREATE VIEW haops_brief.inspect_summary WITH (security_invoker) AS
+	SELECT severity, findings, checks, haops_internal.short(array_to_string(checks_named, ', '), 120) AS checks_named
+	FROM haops.inspect_summary;
+COMMENT ON VIEW haops_brief.inspect_summary IS 'haops.inspect_summary, in short';
+
 CREATE VIEW haops_brief.invalid_indexes WITH (security_invoker) AS
 	SELECT haops_internal.short(schema, 14) AS schema, haops_internal.short(index, 32) AS index,
 		pg_size_pretty(bytes) AS size, state, haops_internal.short(why, 70) AS why

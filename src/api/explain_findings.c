@@ -52,6 +52,7 @@ typedef struct Walk
 	Findings *findings;
 	List *rtable;
 	double divisor; /* a parallel scan gives a process so much less than it reads */
+	int partitions; /* that the nodes above read side by side */
 	Plan *advised;	/* a scan for which the node above it has found an index */
 } Walk;
 
@@ -122,11 +123,13 @@ is_big_scan(const Walk *walk, const Plan *plan)
 {
 	double pages;
 	double tuples;
+	int parts;
 
 	if (!IsA(plan, SeqScan) || relation_of(walk, plan) < FirstNormalObjectId)
 		return false;
 	read_size(relation_of(walk, plan), &pages, &tuples);
-	return pages >= BIG_PAGES && tuples >= BIG_TUPLES;
+	parts = get_rel_relispartition(relation_of(walk, plan)) ? Max(walk->partitions, 1) : 1;
+	return pages * parts >= BIG_PAGES && tuples * parts >= BIG_TUPLES;
 }
 
 static void
@@ -183,6 +186,7 @@ look_at_scan(Walk *walk, Plan *scan)
 	double tuples;
 	HaFinding *finding;
 	HaFinding *index;
+	char *unproven;
 
 	read_size(relation, &pages, &tuples);
 	if (!is_big_scan(walk, scan) || scan == walk->advised || scan->qual == NIL || rows > tuples * SELECTIVE)
@@ -195,6 +199,11 @@ look_at_scan(Walk *walk, Plan *scan)
 	finding->advice = index != NULL ?
 		"see the missing index below" :
 		"no index was found for this filter; one in the order of the query, on an expression or a partial one may do";
+	if ((unproven = ha_explain_index_by_values((Scan *) scan, relation)) != NULL)
+	{
+		finding->severity = "not checked";
+		finding->advice = psprintf("only for unknown values: real ones may use %s; run EXPLAIN with them", unproven);
+	}
 	add(walk, finding);
 	if (index != NULL)
 	{
@@ -203,26 +212,18 @@ look_at_scan(Walk *walk, Plan *scan)
 	}
 }
 
-/* In whole MB, with a fifth to spare. */
-static char *
-more_work_mem(double bytes)
-{
-	double mb = ceil(bytes * 1.2 / (1024 * 1024));
-
-	return mb > 1024 ? NULL : psprintf("SET LOCAL work_mem = '%.0fMB'", mb);
-}
-
 static void
 add_spill(Walk *walk, const char *kind, const char *node, double rows, int width, double bytes, double limit)
 {
 	HaFinding *finding = new_finding(kind, bytes > 10 * limit ? "warning" : "info", pstrdup(node));
+	double mb = ceil(bytes * (work_mem * 1024.0 / limit) * 1.2 / (1024 * 1024)); /* with a fifth to spare */
 
 	finding->figure = psprintf("estimated: %.0f rows of %d bytes, %.0f kB, against %.0f kB", rows, width, bytes / 1024,
 							   limit / 1024);
 	finding->advice =
 		"it would write temporary files: read fewer rows, create an index in that order, or raise work_mem "
 		"for this statement alone";
-	finding->statement = more_work_mem(bytes * (work_mem * 1024.0 / limit));
+	finding->statement = mb > 1024 ? NULL : psprintf("SET LOCAL work_mem = '%.0fMB'", mb);
 	add(walk, finding);
 }
 
@@ -311,7 +312,7 @@ look_at_loop(Walk *walk, Plan *loop)
 static void
 look(Walk *walk, Plan *plan, const Limit *limit)
 {
-	double divisor = walk->divisor;
+	Walk above = *walk;
 	ListCell *cell;
 
 	switch (nodeTag(plan))
@@ -337,6 +338,10 @@ look(Walk *walk, Plan *plan, const Limit *limit)
 		case T_NestLoop:
 			look_at_loop(walk, plan);
 			break;
+		case T_Append:
+		case T_MergeAppend:
+			walk->partitions = list_length(ha_explain_children(plan));
+			break;
 		case T_Gather:
 		case T_GatherMerge:
 		{
@@ -354,7 +359,8 @@ look(Walk *walk, Plan *plan, const Limit *limit)
 			 IsA(plan, Limit)															 ? (Limit *) plan :
 				 IsA(plan, GatherMerge) || IsA(plan, LockRows) || IsA(plan, MergeAppend) ? limit :
 																						   NULL);
-	walk->divisor = divisor;
+	walk->divisor = above.divisor;
+	walk->partitions = above.partitions;
 }
 
 static void

@@ -19,7 +19,6 @@
 #include "catalog/pg_index.h"
 #include "commands/defrem.h"
 #include "lib/stringinfo.h"
-#include "nodes/nodeFuncs.h"
 #include "optimizer/cost.h"
 #include "optimizer/optimizer.h"
 #include "utils/builtins.h"
@@ -58,12 +57,6 @@ serves(const HaWanted *wanted, Relation index)
 	return true;
 }
 
-static bool
-has_parameter(Node *node, void *context)
-{
-	return node != NULL && (IsA(node, Param) || expression_tree_walker(node, has_parameter, context));
-}
-
 /* A plan for unknown values can't use a partial index that the real values may fit. */
 static bool
 may_fit(const HaWanted *wanted, Relation index)
@@ -79,7 +72,7 @@ may_fit(const HaWanted *wanted, Relation index)
 		if (!ha_wanted_is_equal(wanted, column) && (wanted->sorted_count == 0 || column != wanted->sorted[0]))
 			return false;
 	}
-	return has_parameter((Node *) wanted->scan->plan.qual, NULL);
+	return ha_explain_has_parameter((Node *) wanted->scan->plan.qual);
 }
 
 static bool
@@ -215,7 +208,8 @@ finding_of(HaWanted wanted, double found, double cost_now)
 	HaFinding *finding;
 	char *table;
 
-	if (cost_by_index(&wanted, found) > cost_now / 2 || is_there(&wanted))
+	if (cost_by_index(&wanted, found) > cost_now / 2 || is_there(&wanted) ||
+		ha_explain_index_by_values(wanted.scan, relation) != NULL)
 		return NULL;
 
 	table = ha_explain_name(partition ? llast_oid(get_partition_ancestors(relation)) : relation);

@@ -118,7 +118,11 @@ typedef struct HaFinding
  */
 extern HaFinding *ha_explain_index(Scan *scan, Oid relation, double rows);
 
-/* The same for the scan below a sort of which only the first `limit` rows are wanted. */
+/* An index that the scan may use for real values, though its plan for unknown ones can't; NULL = none. */
+extern char *ha_explain_index_by_values(Scan *scan, Oid relation);
+extern bool ha_explain_has_parameter(Node *node);
+
+/* As ha_explain_index(), for the scan below a sort of which only the first `limit` rows are wanted. */
 extern HaFinding *ha_explain_index_for_order(Sort *sort, Oid relation, double limit);
 
 /* The same for the scan whose rows are joined with those that were hashed. */

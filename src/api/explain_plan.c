@@ -331,7 +331,7 @@ guess_types(Attempt *attempt, const ErrorData *error)
 		case ERRCODE_UNDEFINED_FUNCTION:
 		case ERRCODE_DATATYPE_MISMATCH:
 			attempt->last = true;
-			return guess(attempt, TEXTOID, INT4OID);
+			return guess(attempt, TEXTOID, INT4OID) || guess(attempt, DATEOID, INT4OID); /* current_date - 7 */
 		case ERRCODE_GROUPING_ERROR:
 			if (attempt->regrouped)
 				return false;
@@ -392,6 +392,8 @@ ha_explain_plan_after(const HaStatement *statement, void (*before)(void *arg), v
 		reason = psprintf("%s: pg_stat_statements has made a parameter of a constant, so that two expressions "
 						  "differ; GROUP BY or ORDER BY the column's number or name would be planned",
 						  reason);
+	else if (error != NULL && error->sqlerrcode == ERRCODE_UNDEFINED_FUNCTION && attempt.count > 0)
+		reason = psprintf("%s: the type of a parameter that stands for a constant may be the cause", reason);
 	MemoryContextDelete(context);
 	return reason;
 }

@@ -205,9 +205,10 @@ CREATE VIEW haops.invalid_indexes AS
 		CASE j.state WHEN 'building' THEN 'CREATE INDEX or REINDEX is at work: ' || j.phase
 			WHEN 'in progress' THEN 'its table is locked, perhaps by CREATE or DROP INDEX CONCURRENTLY'
 			WHEN 'unknown' THEN 'being built or left over: only the primary knows'
-			WHEN 'incomplete' THEN pg_catalog.format(
+			WHEN 'incomplete' THEN pg_catalog.format(CASE WHEN j.lacking = 0
+				THEN 'all partitions have theirs: ALTER INDEX ... ATTACH PARTITION one of them once more' ELSE
 				'%s partitions have no valid index attached: it was created ON ONLY the parent; create them '
-				'CONCURRENTLY, and ALTER INDEX ... ATTACH PARTITION each', j.lacking)
+				'CONCURRENTLY, and ALTER INDEX ... ATTACH PARTITION each' END, j.lacking)
 			WHEN 'half dropped' THEN 'DROP INDEX CONCURRENTLY did not finish'
 			WHEN 'leftover' THEN pg_catalog.format(CASE j.suffix
 				WHEN 'ccnew' THEN 'REINDEX CONCURRENTLY failed while it built this; %I is as it was'
@@ -334,7 +335,7 @@ CREATE VIEW haops.unindexed_foreign_keys AS
 				AND haops_internal.index_serves_key(i.*, k.conkey, k.conpfeqop, false)) AS lacks,
 			EXISTS (SELECT FROM pg_catalog.pg_index i JOIN pg_catalog.pg_class c ON c.oid = i.indexrelid
 				WHERE i.indrelid = k.conrelid AND i.indkey::text = pg_catalog.array_to_string(k.conkey, ' ')
-					AND i.indisvalid AND NOT i.indisunique AND i.indpred IS NULL AND i.indoption::text !~ '[1-9]'
+					AND i.indisvalid AND NOT i.indisunique AND i.indpred IS NULL -- DESC is attached, too
 					AND c.relam = 403 AND (NOT c.relispartition OR (SELECT r.indisvalid FROM pg_catalog.pg_index r
 						WHERE r.indexrelid = pg_catalog.pg_partition_root(c.oid)))
 					AND NOT EXISTS (SELECT FROM pg_catalog.pg_opclass o

@@ -110,7 +110,7 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 			mxid_percent, xid_age, mxid_age,
 			CASE WHEN NOT allows_connections THEN '; allows no connections: autovacuum alone gets at it' ELSE '' END)
 			AS finding,
-		CASE WHEN database = current_database() THEN 'VACUUM (TRUNCATE false)' END AS fix, NULL AS undo,
+		CASE WHEN database = current_database() THEN haops_internal.vacuum_below(450000000) END AS fix, NULL AS undo,
 		greatest(xid_percent, mxid_percent) AS weight
 	FROM haops.wraparound WHERE greatest(xid_age, mxid_age) > 500000000 $q$),
 (210, 'old_tables', 'primary', 'Autovacuum does not freeze rows fast enough to prevent wraparound.', $q$
@@ -118,7 +118,9 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 		format('%s transactions old, %s percent of autovacuum_freeze_max_age%s', xid_age, forced_vacuum_percent,
 			CASE WHEN schema ~ '^pg_temp_' THEN '; only its own session can freeze it: end that one'
 				WHEN toast_is_older THEN ', in its TOAST table' ELSE '' END) AS finding,
-		CASE WHEN schema !~ '^pg_temp_' THEN format('VACUUM (TRUNCATE false) %I.%I', schema, "table") END AS fix,
+		CASE WHEN schema !~ '^pg_temp_' THEN format('%s %I.%I',
+			haops_internal.vacuum_below(current_setting('autovacuum_freeze_max_age')::bigint),
+			schema, "table") END AS fix,
 		NULL AS undo, xid_age AS weight
 	FROM haops.table_age WHERE forced_vacuum_percent > 125 $q$),
 (220, 'sequences', NULL, 'At the limit every INSERT fails.', $q$
@@ -143,7 +145,7 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 			least(percent, 100), active, idle, idle_in_transaction) AS finding, NULL AS fix, NULL AS undo, percent
 				AS weight
 	FROM haops.connections WHERE percent > 80 $q$),
-(250, 'checksum_failures', NULL, 'Data on the disk is damaged; further reads may fail.', $q$
+(250, 'checksum_failures', NULL, 'Where data on the disk is damaged, reads may fail.', $q$
 	SELECT CASE WHEN failures > 0 THEN 'critical' ELSE 'info' END AS severity,
 		coalesce('database ' || quote_ident(database), 'shared catalog') AS object,
 		CASE WHEN failures > 0 THEN format('%s reads found a wrong checksum, the last at %s', failures, last_failure)
@@ -225,12 +227,14 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 		CASE WHEN verdict = 'uncertain' OR verdict IS NULL
 			THEN 'its statistics are too old: haops.relation_bloat() measures it'
 			ELSE format('%s of %s could be given back (%s percent, estimated)', pg_size_pretty(reclaimable_bytes),
-				pg_size_pretty(bytes), reclaimable_percent) END AS finding,
+				pg_size_pretty(bytes), reclaimable_percent)
+				|| CASE part WHEN 'toast' THEN ', in its TOAST table' ELSE '' END END AS finding,
 		format('SELECT * FROM haops.relation_bloat(%L)', format('%I.%I', schema, "table")) AS fix, NULL AS undo,
 		coalesce(reclaimable_bytes, 0) AS weight
-	FROM (SELECT *, row_number() OVER (ORDER BY reclaimable_bytes DESC NULLS LAST) AS place FROM haops.table_bloat
+	FROM (SELECT *, row_number() OVER (ORDER BY reclaimable_bytes DESC NULLS LAST) AS place
+		FROM haops_internal.bloat_by_part
 		WHERE reclaimable_bytes > 2 ^ 30 AND reclaimable_percent > 30 OR verdict IS NULL AND bytes > 2 ^ 30) AS b
-	WHERE CASE WHEN verdict = 'bloated' AND place <= 20 THEN NOT haops_internal.is_measured_sound(relation)
+	WHERE CASE WHEN verdict = 'bloated' AND place <= 20 THEN NOT haops_internal.is_measured_sound(relation, part)
 		ELSE true END $q$),
 (430, 'index_bloat', NULL, 'Bloat makes the index slower and wastes cache.', $q$
 	-- The estimate chooses, a sample judges: statistics know too little of the keys.

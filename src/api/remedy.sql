@@ -144,6 +144,19 @@ COMMENT ON FUNCTION haops_internal.briefly(text) IS
 'the statement, giving up when it does not get its lock, or end, soon; one with CONCURRENTLY as it is';
 GRANT EXECUTE ON FUNCTION haops_internal.briefly(text) TO pg_monitor, haops_operator;
 
+-- FREEZE writes every page with a young row, too. But without it VACUUM leaves ages below its settings as they are.
+CREATE FUNCTION haops_internal.vacuum_below(age bigint) RETURNS text
+LANGUAGE sql STABLE STRICT PARALLEL SAFE
+SET search_path = pg_catalog, pg_temp
+AS $$
+	SELECT format('VACUUM (%sTRUNCATE false)', CASE WHEN age <= greatest(
+		current_setting('vacuum_freeze_table_age')::bigint, 2 * current_setting('vacuum_freeze_min_age')::bigint,
+		current_setting('vacuum_multixact_freeze_table_age')::bigint,
+		2 * current_setting('vacuum_multixact_freeze_min_age')::bigint) THEN 'FREEZE, ' END)
+$$;
+COMMENT ON FUNCTION haops_internal.vacuum_below(bigint) IS 'the VACUUM that brings all ages below this one';
+GRANT EXECUTE ON FUNCTION haops_internal.vacuum_below(bigint) TO pg_monitor, haops_operator;
+
 CREATE FUNCTION haops_internal.without_strings(statement text) RETURNS text
 LANGUAGE sql IMMUTABLE STRICT PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp

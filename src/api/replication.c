@@ -349,6 +349,18 @@ stranger(const HaReplication *replication, const char *name)
 	return name;
 }
 
+/* An alert knows a standby by its name, and all that have set none are walreceiver. */
+static const char *
+name_of_sender(const HaReplication *replication, const HaSender *sender)
+{
+	for (const HaSender *other = replication->sender; other < replication->sender + replication->sender_count; other++)
+	{
+		if (other != sender && !other->is_member && strcmp(other->name, sender->name) == 0)
+			return psprintf("%s pid %d", sender->name, sender->pid);
+	}
+	return stranger(replication, sender->name);
+}
+
 static void
 put_sender(FunctionCallInfo fcinfo, const HaReplication *replication, const HaSender *sender)
 {
@@ -356,7 +368,7 @@ put_sender(FunctionCallInfo fcinfo, const HaReplication *replication, const HaSe
 	Line line;
 
 	begin_line(&line, replication);
-	line.standby = stranger(replication, sender->name);
+	line.standby = name_of_sender(replication, sender);
 	line.slot = slot != NULL ? slot->name : NULL;
 	take_sender(&line, replication, sender);
 	line.facts.wal_missing = (!replication->recovery && removed_here(line.facts.flush_lsn, sender)) ||

@@ -106,12 +106,13 @@ AS $sections$ VALUES
 		total_bytes::numeric / nullif(sum(total_bytes) OVER (), 0) AS share
 	FROM haops.table_stats WHERE schema !~ '^haops' ORDER BY total_bytes DESC NULLS LAST LIMIT 10 $q$),
 (130, 'Bloat, estimated', '膨胀（估算）', false, $q$
-	SELECT format('%I.%I', schema, "table") AS name, pg_size_pretty(bytes) AS size,
+	SELECT format('%I.%I%s', schema, "table", CASE part WHEN 'toast' THEN ' (TOAST)' END) AS name,
+		pg_size_pretty(bytes) AS size,
 		pg_size_pretty(reclaimable_bytes) AS reclaimable, coalesce(verdict, method) AS state,
 		reclaimable_percent / 100 AS share
-	FROM (SELECT * FROM haops.table_bloat WHERE verdict IN ('bloated', 'uncertain') OR verdict IS NULL
+	FROM (SELECT * FROM haops_internal.bloat_by_part WHERE verdict IN ('bloated', 'uncertain') OR verdict IS NULL
 		AND bytes > 104857600 ORDER BY reclaimable_bytes DESC NULLS LAST LIMIT 10) AS b
-	WHERE CASE verdict WHEN 'bloated' THEN NOT haops_internal.is_measured_sound(relation) ELSE true END $q$),
+	WHERE CASE verdict WHEN 'bloated' THEN NOT haops_internal.is_measured_sound(relation, part) ELSE true END $q$),
 (140, 'Indexes that could go', '可删除的索引', false, $q$
 	SELECT format('%I.%I', schema, index) AS name, pg_size_pretty(bytes) AS size,
 		array_to_string(why || warnings, '; ') AS message FROM (
@@ -130,7 +131,7 @@ AS $sections$ VALUES
 (170, 'WAL', 'WAL', false, $q$
 	SELECT a.state AS archive, a.ready_files AS waiting, CASE WHEN c.restartpoints IS NOT NULL
 		OR pg_last_wal_receive_lsn() IS NULL THEN c.timed + c.requested END AS checkpoints,
-		c.by_wal_percent || ' %' AS early
+		CASE WHEN c.by_wal_percent > 0 THEN '<= ' ELSE '' END || c.by_wal_percent || ' %' AS early
 	FROM haops.wal_archiving a, haops.checkpoints c $q$),
 (180, 'Backups', '备份', false, $q$
 	SELECT date_trunc('second', started)::text AS "time", kind, state, pg_size_pretty(size_bytes) AS size,

@@ -64,7 +64,7 @@ COMMENT ON FUNCTION haops_internal.settings_take() IS
 'stores the settings of this server; the monitor then asks the other members';
 
 CREATE VIEW haops_internal.settings_not_compared AS
-	SELECT text 'the settings of the members have not been compared in the last hour: pg_haops config diff does it now'
+	SELECT text 'the settings of the members have not been compared in the last hour: pg_haops config diff shows them'
 		AS why
 	WHERE (SELECT pg_catalog.count(*) FROM haops_internal.data_members()) > 1 AND NOT EXISTS (
 		SELECT FROM haops_internal.member_settings WHERE taken_at > pg_catalog.now() - interval '1 h');

@@ -166,7 +166,7 @@ note_settings(const HaLoad *load, json_t *about, HaFault *fault)
 		"SELECT json_object_agg(name, reset_val) FROM pg_settings"
 		" WHERE source NOT IN ('default', 'override', 'client') AND vartype <> 'string'"
 		" AND (source <> 'session' OR reset_val <> boot_val)" /* what this connection has SET hides the server's */
-		" AND name !~ '^pg_haops' OR name = 'synchronous_standby_names'";
+		" AND name !~ '^pg_haops.*port$' OR name = 'synchronous_standby_names'";
 	char answer[32768];
 	struct pg_conn *own = ha_pgconn_open(load->own, NULL, CONNECT_US, fault);
 	bool ok = own != NULL && ha_pgconn_ask_on(own, settings, answer, sizeof(answer), LEADER_US, fault);

@@ -160,6 +160,18 @@ add_label(const HaRule *rule, HaFinding *finding, const char *name, const char *
 	finding->label[finding->label_count++] = (HaLabelText){name, value};
 }
 
+/* What tells alerts apart must not change with the time zone of the server. */
+static char *
+text_of(const HaRule *rule, HeapTuple tuple, TupleDesc form, int column)
+{
+	bool null;
+	Datum value = SPI_getbinval(tuple, form, column, &null);
+
+	if (null || SPI_gettypeid(form, column) != TIMESTAMPTZOID || !ha_finding_identifies(rule, SPI_fname(form, column)))
+		return SPI_getvalue(tuple, form, column);
+	return psprintf("%s UTC", DatumGetCString(DirectFunctionCall1(timestamp_out, value)));
+}
+
 /* False when the row does not say whose it is: a column that identifies it is NULL, or there is none. */
 static bool
 fill_in(const HaRule *rule, const Row *row, HaFinding *finding)
@@ -182,7 +194,7 @@ fill_in(const HaRule *rule, const Row *row, HaFinding *finding)
 		finding->since_us = time + EPOCH_US;
 	for (int i = 1; i <= form->natts; i++)
 	{
-		char *text = i == column || i == since ? NULL : SPI_getvalue(tuple, form, i);
+		char *text = i == column || i == since ? NULL : text_of(rule, tuple, form, i);
 
 		whole = whole &&
 			(text != NULL || i == column || i == since || !ha_finding_identifies(rule, SPI_fname(form, i)));

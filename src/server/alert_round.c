@@ -171,6 +171,8 @@ reason_of_end(const HaAlertEntry *entry, const HaRule *rule)
 		return HA_END_STANDBY_GONE;
 	if (strcmp(rule->name, "channel_failing") == 0 || strcmp(rule->name, "recipient_refused") == 0)
 		return HA_END_CHANNEL_GONE;
+	if (strcmp(rule->name, "disk_used") == 0 && strstr(ha_book_label(entry, "path"), "/pg_tblspc/") != NULL)
+		return HA_END_PATH_GONE;
 	return HA_END_RESOLVED;
 }
 
@@ -311,7 +313,18 @@ orphaned(const HaAlertEntry *entry, const HaRule *rule, const HaStatus *status)
 	return HA_END_NODE_GONE;
 }
 
-/* Those of the rules that no other one of them inhibits; all, if they form a circle. */
+static bool
+is_inhibited_by(const HaRule *rule, const HaRule *other)
+{
+	for (int i = 0; i < rule->inhibited_by.count; i++)
+	{
+		if (strcmp(other->name, rule->inhibited_by.word[i]) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* Those of the rules that no other one of them inhibits, unless both do; all, if they form a circle. */
 static List *
 first_of(List *rules)
 {
@@ -324,9 +337,8 @@ first_of(List *rules)
 		const HaRule *rule = lfirst(cell);
 		bool waits = false;
 
-		for (int i = 0; i < rule->inhibited_by.count; i++)
-			foreach (other, rules)
-				waits |= other != cell && strcmp(((HaRule *) lfirst(other))->name, rule->inhibited_by.word[i]) == 0;
+		foreach (other, rules)
+			waits |= is_inhibited_by(rule, lfirst(other)) && !is_inhibited_by(lfirst(other), rule);
 		if (!waits)
 			first = lappend(first, lfirst(cell));
 	}

@@ -14,6 +14,8 @@
 
 #define US_PER_S INT64CONST(1000000)
 #define REST_MS 5000
+#define LED_LONG_US (30000 * HA_US_PER_MS)
+#define LAST_WORDS_US (11000 * HA_US_PER_MS) /* less than two gaps of a narrow robot */
 
 /*
  * A heartbeat is sent only while rules are evaluated (at least once since the last heartbeat, and within some seconds)
@@ -301,14 +303,21 @@ give_back_late(HaNow now)
 /*
  * A receiver's limit counts the messages of all members. So a member that is not the leader keeps a longer gap, and a
  * new leader waits for one gap when the limit is narrow: the previous leader may have just sent a message.
+ * Who has led for long keeps the short gap until he has said that he is fenced: the limits have room for two more.
  */
 static void
 keep_distance(const HaStatus *status, HaNow now)
 {
 	static bool led = false;
+	static HaUs began_us = 0;
+	static HaUs last_words_us = 0;
 	bool leads = status->gate.open && status->lease_left_us > 0;
 	uint32_t others = status->has_config ? ha_set_count(ha_config_data(&status->config)) - 1 : 0;
 
+	if (leads && !led)
+		began_us = now.mono_us;
+	if (led && !leads && now.mono_us - began_us >= LED_LONG_US)
+		last_words_us = now.mono_us + LAST_WORDS_US;
 	for (int i = 0; i < HA_CHANNELS_MAX; i++)
 	{
 		HaSenderChannel *channel = &ha_sender_channel[i];
@@ -316,8 +325,8 @@ keep_distance(const HaStatus *status, HaNow now)
 		if (!channel->used || channel->queue.gap_us == 0)
 			continue;
 		ha_queue_set_gap(&channel->queue,
-						 leads ? ha_channel_gap_us(channel->view.type) :
-								 ha_channel_beside_us(channel->view.type, others));
+						 leads || now.mono_us < last_words_us ? ha_channel_gap_us(channel->view.type) :
+																ha_channel_beside_us(channel->view.type, others));
 		if (leads && !led && ha_channel_is_narrow(channel->view.type))
 			ha_queue_keep_distance(&channel->queue, now.mono_us);
 	}

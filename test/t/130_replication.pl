@@ -89,11 +89,11 @@ becomes('n1', "$lag_of 'n2'", qr/^streaming\|0\|00:00:00\|0$/, 'RP5 it has caugh
 mkdir "$servers->{dir}/$_" for qw(wal1 wal2);
 my @archivers = map { $servers->spawn($_, 'pg_receivewal', '-D', "$servers->{dir}/$_", '-h', $servers->{dir}, '-p',
 		$servers->node('n1')->{port}, '-U', 'postgres', '--no-loop', '-s', 1) } qw(wal1 wal2);
-becomes('n1', "SELECT count(*), count(replay_lsn), min(note) FROM haops.replication_lag
-	WHERE standby = 'pg_receivewal'", qr/^2\|0\|it receives WAL but does not replay it$/,
-	'RP15 two of one name are two rows');
+becomes('n1', "SELECT count(DISTINCT standby), count(replay_lsn), min(note) FROM haops.replication_lag
+	WHERE standby ~ '^pg_receivewal'", qr/^2\|0\|it receives WAL but does not replay it$/,
+	'RP15 two of one name are told apart');
 ask('n1', "SELECT pg_logical_emit_message(true, 'a', 'b')");
-becomes('n1', "SELECT DISTINCT state, flush_lag_bytes FROM haops.replication_lag WHERE standby = 'pg_receivewal'",
+becomes('n1', "SELECT DISTINCT state, flush_lag_bytes FROM haops.replication_lag WHERE standby ~ '^pg_receivewal'",
 	qr/^streaming\|0$/, 'which flush only whole segments, and are not behind for that');
 kill 'TERM', @archivers;
 my $backup = $servers->spawn('backup', 'pg_basebackup', '-D', "$servers->{dir}/backup", '-h', $servers->{dir}, '-p',

@@ -46,6 +46,20 @@ GRANT SELECT, UPDATE ON ALL TABLES IN SCHEMA public TO alice;
 ANALYZE;
 SQL
 
+sql(q{CREATE TABLE task (owner int, status text, data jsonb, tenant int);
+	INSERT INTO task SELECT i, CASE i % 100 WHEN 0 THEN 'open' ELSE 'done' END, jsonb_build_object('ref', i), i
+	FROM generate_series(1, 30000) i;
+	CREATE INDEX task_open ON task (owner) WHERE status <> 'done'; CREATE INDEX task_ref ON task ((data ->> 'ref'));
+	CREATE TABLE days (k int, v int) PARTITION BY HASH (k);} .
+	join('', map { "CREATE TABLE days_$_ PARTITION OF days FOR VALUES WITH (MODULUS 9, REMAINDER $_);" } 0 .. 8) .
+	'INSERT INTO days SELECT i, i FROM generate_series(1, 60000) i; GRANT SELECT ON task, days TO alice;
+	ANALYZE task, days');
+like(found("SELECT * FROM task WHERE $_", 'severity, advice'), qr/^not checked.*may use public.task_(open|ref).*\z/,
+	"no index beside one that the real values may use: $_")
+  for "owner = 5 AND status <> 'done'", "data ->> 'ref' = '77' AND tenant = 77";
+like(found('SELECT * FROM task WHERE tenant = 77'), qr/missing index/, 'but where none may');
+like(found('SELECT * FROM days WHERE v = 5'), qr/missing index\|public.days/, 'small partitions make a big table');
+unlike(found('SELECT count(*) FROM big WHERE day > current_date - 7'), qr/not planned/, 'days before a date');
 is(found("SELECT CASE WHEN false THEN ln(floor(sin(pi()))) END FROM small", 'count(*)'), 0,
 	'what a statement has never computed is not computed for its plan');
 

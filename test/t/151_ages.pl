@@ -44,4 +44,7 @@ is(sql("SELECT string_agg(\"check\" || ': ' || finding, ' ') FROM haops.inspect(
 		WHERE severity = 'not checked' AND \"check\" <> 'recovery_conflicts'"), '', 'VA12 ... every check is made');
 is(failures(sql("SELECT string_agg(replace(query, E'\\n', ' '), E'\\n') FROM haops.alert_rule")),
 	'', 'VA12 ... every rule, too');
+is(sql("SET vacuum_freeze_table_age = 2000000000;
+	SELECT fix FROM haops.inspect() WHERE \"check\" = 'wraparound' AND object = 'database postgres'"),
+	'VACUUM (FREEZE, TRUNCATE false)', 'where a plain VACUUM would leave the age as it is, the fix freezes');
 done_testing();

@@ -157,6 +157,10 @@ $story->sql(qq{SELECT haops.unsilence($silence), haops.silence('30 s', 'work', '
 comes(qr/warning: unknown now; last seen: page is at 95/,
 	'6 what has fired, and is unknown since, is told; it is not about the leader');
 
+is($story->sql("BEGIN; SET LOCAL timezone = 'Europe/Berlin'; INSERT INTO haops.alert_silence (starts_at, ends_at, every,
+	comment) VALUES ('2024-10-27 01:00', '2024-10-27 05:00', '1 day', 'autumn');
+	SELECT DISTINCT ends_at - starts_at FROM haops.silences WHERE comment = 'autumn'; ROLLBACK"), '05:00:00',
+	'6 every window is as long as the first, in which the clocks have changed');
 $silence = $story->sql("SELECT haops.silence('1 h', 'nightly',
 	starts_at => now() - interval '72 h 1 min', every => '24 h')");
 is($story->sql("SELECT count(*) FILTER (WHERE active), count(*) FILTER (WHERE starts_at > now())

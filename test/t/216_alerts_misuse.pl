@@ -20,6 +20,14 @@ ok($story->until_taken('feishu:ops', qr/unknown now; last seen: at 95/), 'a remi
 $story->wrong('quoted', 'x' x 130 => 96);
 unlike(($story->until_taken('feishu:ops', qr/at 96/))[0]{text}, qr/SELECT 'x/, 'none with a label that was cut');
 
+$story->rule('zoned', query => "SELECT timestamptz '2026-12-30 10:00+02' AS after, 1 AS value", threshold => 0,
+	summary => 'zoned');
+like($story->sql("SET timezone = 'Asia/Shanghai'; SELECT labels FROM haops.preview_alert('zoned')"), qr/08:00:00 UTC/,
+	'a time that identifies an alert has no zone of the server');
+$story->until_taken('feishu:ops', qr/zoned/);
+$story->sql("DELETE FROM haops.alert_rule WHERE name = 'zoned'");
+$story->until_taken('feishu:ops', qr/closed: zoned/);
+
 my $cluster = $story->cluster;
 $story->channel(ops => [ 'feishu', 'mistyped = 1' ]);
 $cluster->stop('n1');

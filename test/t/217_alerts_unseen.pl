@@ -88,9 +88,14 @@ $cluster->until_true(sub {
 pass('a standby that superusers have filled is told');
 $story->sql("UPDATE haops.alert_rule SET enabled = true, every = '1 s', pending_for = '0', keep_firing_for = '0'
 	WHERE name IN ('connections_refused', 'rule_not_evaluated')");
-my $of_n3 = "SELECT count(*) = 2 FROM haops.alerts WHERE rule IN ('connections_refused', 'rule_not_evaluated')
+my $of_n3 = "SELECT count(*) = 1 FROM haops.alerts WHERE rule IN ('connections_refused', 'rule_not_evaluated')
 	AND labels ->> 'node' = 'n3' AND state =";
 $story->until_sql("$of_n3 'firing'", 'no rule is evaluated there');
+my ($refused, $blind) = map { $story->sql("SELECT query FROM haops.alert_rule WHERE name = '$_'") }
+  qw(connections_refused rule_not_evaluated);
+is($story->sql("SELECT count(value) FROM ($blind) r WHERE node = 'n3'"), 0, 'which is not told besides');
+is($story->sql("BEGIN; UPDATE haops_internal.alert SET rule = 'connections_used' WHERE rule = 'connections_refused';
+	SELECT count(value) FROM ($refused) r; ROLLBACK"), 0, 'nor that it is full, when that was told as critical');
 $cluster->stop('n3');
 ok($story->until_sql("$of_n3 'unknown'", 'it is down'), 'which is not called resolved when it goes down');
 kill 'TERM', @fillers;

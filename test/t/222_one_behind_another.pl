@@ -29,8 +29,17 @@ $story->sql("BEGIN; LOCK b; PREPARE TRANSACTION 'left'");
 waits_for('b');
 $holder->do('COMMIT');
 comes(qr/still warning: n1: prepared transaction left holds a lock/, 'and the next holder of the same user');
+$story->sql("UPDATE haops.alert_rule SET enabled = true, every = '1 s', threshold = 1
+	WHERE name IN ('prepared_transaction', 'long_transaction'); CREATE TABLE c AS SELECT generate_series(1, 500000)");
+my $vacuum = $cluster->spawn('vacuum', qw(psql -X -d postgres -h), $cluster->dir, '-p', $cluster->node('n1')->{port},
+	'-c', 'SET vacuum_cost_delay = 100; SET vacuum_cost_limit = 1', '-c', 'VACUUM c');
 $cluster->pass_time(10);
 is(scalar $receiver->taken('feishu:ops', qr/holds a lock/), 2, 'once');
+is(scalar $receiver->taken('feishu:ops', qr/left in postgres is open/), 0, 'and not by the other rule, too');
+is($story->sql("SELECT count(*) || ' ' || count(a.rule) FROM pg_stat_progress_vacuum v LEFT JOIN haops.alerts a
+	ON a.labels ->> 'session' = v.pid::text WHERE relid = 'c'::regclass"), '1 0', 'a VACUUM is no long transaction');
+$story->sql('SELECT pg_cancel_backend(pid) FROM pg_stat_progress_vacuum');
+waitpid $vacuum, 0;
 $story->sql($_) for "ROLLBACK PREPARED 'left'", 'UPDATE haops.alert_rule SET enabled = false';
 comes(qr/closed|resolved/, 'it ends');
 

@@ -152,6 +152,11 @@ sql('CREATE TABLE filled AS SELECT i, NULL::text AS t FROM generate_series(1, 30
 sql($_) for "UPDATE filled SET t = repeat('y', 300)", 'VACUUM filled',
   "SELECT pg_stat_reset_single_table_counters('filled'::regclass)";
 unlike(sql("SELECT haops.report('markdown')"), qr/filled.*bloated/, 'rows that have grown are no bloat');
+sql($_) for "CREATE TABLE docs (i int, t text); ALTER TABLE docs ALTER t SET STORAGE EXTERNAL;
+	INSERT INTO docs SELECT i, repeat('x', 20000) FROM generate_series(1, 200) i; DELETE FROM docs WHERE i < 190";
+$cluster->until_true(sub { sql('VACUUM ANALYZE docs'); sql("SELECT verdict FROM haops.table_bloat
+	WHERE \"table\" = 'docs'") eq 'bloated' }, 'the view has it');
+like(sql("SELECT haops.report('markdown')"), qr/docs \(TOAST\).*bloated/, 'bloat in a TOAST table is');
 
 like(sql("SELECT haops.report('markdown')"), qr/asks the other members/, 'the function says that it knows one server');
 $cluster->stop('n3');
