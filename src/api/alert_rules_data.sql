@@ -1,17 +1,26 @@
 -- alert_rules_data.sql: the rules about sessions, transactions and tables; see alert_rules.sql.
 
--- A role can be renamed or dropped while its sessions last.
+-- A role can be renamed or dropped while its sessions last. A pid comes again: so only a name counts that no role has
+-- now, of a session that was there when its alert fired.
 CREATE VIEW haops_internal.alert_user AS
-	WITH session AS MATERIALIZED (SELECT pid, usesysid, usename FROM pg_catalog.pg_stat_activity)
+	WITH session AS MATERIALIZED (SELECT pid, usesysid, usename, backend_start FROM pg_catalog.pg_stat_activity)
 	SELECT s.pid, coalesce(told.username, s.usename::text, 'OID ' || s.usesysid) AS username
 	FROM session s LEFT JOIN (
 		SELECT o.usesysid, pg_catalog.min(a.labels ->> 'username') AS username
 		FROM haops_internal.alert a JOIN session o ON o.pid::text = a.labels ->> 'session'
 		WHERE a.ended_at IS NULL AND a.rule IN ('lock_wait', 'idle_in_transaction', 'long_transaction')
+			AND o.backend_start < coalesce(a.fired_at, a.since)
+			AND a.labels ->> 'username' NOT IN (SELECT rolname::text FROM pg_catalog.pg_roles)
 		GROUP BY 1) told USING (usesysid)
 	WHERE s.usesysid IS NOT NULL;
 COMMENT ON VIEW haops_internal.alert_user IS 'the user of each session, by the name that a present alert has for him';
-GRANT SELECT ON haops_internal.alert_user TO pg_monitor;
+
+CREATE VIEW haops_internal.stalled_commit AS
+	SELECT a.pid FROM pg_catalog.pg_stat_activity a
+	WHERE a.wait_event = 'SyncRep' AND EXISTS (SELECT FROM haops.readiness WHERE verdict = 'stalled')
+		AND EXISTS (SELECT FROM haops.alert_rule WHERE name = 'commits_wait' AND enabled);
+COMMENT ON VIEW haops_internal.stalled_commit IS 'sessions of which the rule commits_wait tells: no other rule does';
+GRANT SELECT ON haops_internal.alert_user, haops_internal.stalled_commit TO pg_monitor;
 
 INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold, critical_threshold, end_threshold,
 	unit, pending_for, keep_firing_for, every, evaluate_on, identified_by, inhibited_by, equal_labels, query,
@@ -48,9 +57,10 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 		coalesce(b.pid::text, CASE WHEN b.gid ~ '^[0-9]+$' THEN 'gid ' ELSE '' END || nullif(b.gid, ''), '-')
 			AS session,
 		b.blocked,
+		CASE WHEN b.pid IN (TABLE haops_internal.stalled_commit) THEN NULL ELSE
 		floor(extract(epoch FROM greatest(b.waits_total, CASE WHEN b.xact_age > '60 s' THEN '60 s' ELSE b.xact_age END,
 			(SELECT now() - a.state_change FROM pg_stat_activity a
-				WHERE a.pid = b.pid AND b.blocked >= 3 AND b.waits_total >= '3 s'))))::int AS value,
+				WHERE a.pid = b.pid AND b.blocked >= 3 AND b.waits_total >= '3 s'))))::int END AS value,
 		now() - b.longest_wait AS since, coalesce(b.remedy, 'TABLE haops.blockers') AS remedy,
 		CASE WHEN b.gid IS NULL THEN 'session' ELSE 'prepared transaction' END AS kind,
 		CASE WHEN b.gid IS NULL THEN '会话' ELSE '预备事务' END AS kind_zh
@@ -72,8 +82,8 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 (true, 'idle_in_transaction', 'warning', '>', 300, 900, NULL, 'seconds',
 	'0', '30 s', '30 s', 'leader', '{database, username}', '{lock_wait}', '{session}',
 	$$SELECT t.database, t.told AS username, t.pid::text AS session, extract(epoch FROM t.state_age)::int AS value,
-		coalesce(nullif(t.application, ''), '-') AS application, now()
-		- t.state_age AS since, coalesce(r.statement, 'TABLE haops.horizon') AS remedy
+		coalesce(nullif(translate(t.application, ':', ' '), ''), '-') AS application,
+		now() - t.state_age AS since, coalesce(r.statement, 'TABLE haops.horizon') AS remedy
 		FROM (SELECT *, row_number() OVER (ORDER BY state_age DESC) AS place FROM (
 			SELECT DISTINCT ON (database, told) l.*, u.username AS told
 			FROM haops.long_transactions l JOIN haops_internal.alert_user u USING (pid)
@@ -94,7 +104,8 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'{lock_wait, idle_in_transaction}', '{session}',
 	$$SELECT t.database, u.username, t.pid::text AS session, extract(epoch FROM t.xact_age)::int AS value, now() -
 		t.xact_age AS since FROM haops.long_transactions t JOIN haops_internal.alert_user u USING (pid)
-		WHERE t.pid NOT IN (SELECT haops_internal.horizon_ignores()) AND t.pid NOT IN (SELECT l.pid
+		WHERE t.pid NOT IN (SELECT haops_internal.horizon_ignores() UNION ALL TABLE haops_internal.stalled_commit)
+		AND t.pid NOT IN (SELECT l.pid
 			FROM pg_catalog.pg_locks l JOIN pg_catalog.pg_stat_activity a USING (pid)
 			WHERE l.locktype <> 'advisory'
 				AND extract(epoch FROM l.waitstart - a.xact_start) < (SELECT least(r.threshold, r.end_threshold)

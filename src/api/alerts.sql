@@ -181,6 +181,7 @@ BEGIN
 		NEW.end_threshold := CASE WHEN NEW.unit = 'percent' AND NEW.comparison LIKE '<%'
 			THEN 100 - (100 - OLD.end_threshold) * (100 - NEW.threshold) / nullif(100 - OLD.threshold, 0)
 			ELSE OLD.end_threshold * NEW.threshold / nullif(OLD.threshold, 0) END;
+		RAISE NOTICE 'end_threshold moves with it, to %', NEW.end_threshold;
 	END IF;
 	IF (NEW.threshold, NEW.critical_threshold) IS DISTINCT FROM (OLD.threshold, OLD.critical_threshold)
 		AND (NEW.comparison LIKE '>%' AND NEW.threshold >= NEW.critical_threshold

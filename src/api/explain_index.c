@@ -18,7 +18,9 @@
 #include "catalog/pg_am.h"
 #include "catalog/pg_index.h"
 #include "commands/defrem.h"
+#include "common/string.h"
 #include "lib/stringinfo.h"
+#include "mb/pg_wchar.h"
 #include "optimizer/cost.h"
 #include "optimizer/optimizer.h"
 #include "utils/builtins.h"
@@ -170,6 +172,10 @@ name_of(const HaWanted *wanted)
 static bool
 is_unsafe(const char *name)
 {
+	int encoding = pg_get_client_encoding();
+
+	if (encoding != PG_UTF8 && encoding != PG_SQL_ASCII && encoding != GetDatabaseEncoding() && !pg_is_ascii(name))
+		return true;
 	while ((unsigned char) *name >= ' ' && *name != 0x7f && *name != '\\' && *name != ';')
 		name++;
 	return *name != '\0';
@@ -182,7 +188,9 @@ advise(HaFinding *finding, const HaWanted *wanted)
 	const char *columns = columns_of(wanted);
 
 	if (is_unsafe(finding->object) || is_unsafe(columns))
-		finding->advice = "a name has a control character, a backslash or a semicolon, and is not safe to paste";
+		finding->advice =
+			"a name has a control character, a backslash or a semicolon, or needs the client_encoding UTF8: "
+			"it is not safe to paste";
 	else if (wanted->partition)
 		finding->advice =
 			psprintf("create an index on (%s) of each partition CONCURRENTLY: on the whole table it would "

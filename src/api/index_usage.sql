@@ -228,7 +228,8 @@ CREATE VIEW haops.unused_indexes AS
 		haops_internal.index_bytes(v.indexrelid) AS bytes,
 		NULLIF(pg_catalog.array_remove(ARRAY[
 			CASE WHEN v.on_expression THEN 'the statistics of its expressions are dropped with it' END,
-			CASE WHEN (v.on_expression OR v.partial) AND v.verdict = 'unused'
+			CASE WHEN v.verdict = 'unused' AND (v.on_expression OR v.partial
+					OR EXISTS (SELECT FROM pg_catalog.pg_description d WHERE d.objoid = v.indexrelid))
 				AND haops_internal.index_undo(v.indexrelid) IS NULL
 				THEN 'no statement to make it again is offered: keep its definition' END,
 			CASE WHEN v.of_parent THEN 'new children of its table may be made after it' END,

@@ -16,7 +16,7 @@ COMMENT ON FUNCTION haops_internal.index_create_statement(oid) IS
 
 -- The index of a partitioned table takes over an invalid one, too, which a step before it has left.
 CREATE FUNCTION haops_internal.attaching(statement text) RETURNS text
-LANGUAGE sql IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE sql STABLE STRICT PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp
 AS $$
 	SELECT haops_internal.briefly(statement || '; DO $a$BEGIN ASSERT NOT EXISTS (SELECT FROM pg_index '
@@ -84,10 +84,12 @@ AS $$
 		|| concat((SELECT string_agg(format(E';\nCOMMENT ON INDEX %s IS %L', d.objoid::regclass, d.description), '')
 				FROM pg_description d WHERE d.classoid = 'pg_class'::regclass AND d.objsubid = 0
 					AND d.objoid = ANY (index || ARRAY(SELECT id FROM leaf))),
-			(SELECT string_agg(format(E';\nALTER INDEX %s ALTER %s SET STATISTICS %s', index::regclass, attnum,
-				attstattarget), '') FROM pg_attribute WHERE attrelid = index AND attstattarget >= 0),
-			(SELECT format(E';\nALTER TABLE %s CLUSTER ON %I', i.indrelid::regclass, c.relname)
-				FROM pg_index i, pg_class c WHERE i.indexrelid = index AND i.indisclustered AND c.oid = index),
+			(SELECT string_agg(format(E';\nALTER INDEX %s ALTER %s SET STATISTICS %s', attrelid::regclass, attnum,
+				attstattarget), '' ORDER BY attrelid <> index) FROM pg_attribute
+				WHERE attrelid = ANY (family) AND attstattarget >= 0),
+			(SELECT string_agg(format(E';\nALTER TABLE %s CLUSTER ON %I', i.indrelid::regclass, c.relname), '')
+				FROM pg_index i, pg_class c WHERE i.indexrelid = ANY (family) AND i.indisclustered
+					AND c.oid = indexrelid),
 			CASE WHEN computes THEN E';\n' || format(copy, 'search_path', 'haops.path') END, statistics))
 	-- RESET would give the path of the database's owner to one who has set his own against it.
 	FROM whole, concat('SELECT pg_catalog.set_config(%L, pg_catalog.current_setting(%L, true), false)') AS copy,

@@ -170,7 +170,8 @@ AS $checks$ VALUES
 (530, 'disabled_triggers', NULL, 'A disabled trigger does not enforce its rule.', $q$
 	SELECT DISTINCT CASE WHEN g.tgisinternal THEN 'warning' ELSE 'info' END AS severity,
 		format('%I.%I', n.nspname, c.relname) AS object,
-		CASE WHEN g.tgisinternal THEN format('the trigger of foreign key %I is disabled', k.conname)
+		CASE WHEN k.contype <> 'f' AND g.tgisinternal THEN format('the trigger of constraint %I is disabled', k.conname)
+			WHEN g.tgisinternal THEN format('the trigger of foreign key %I is disabled', k.conname)
 			ELSE format('trigger %I is disabled', g.tgname) END
 			|| '; ask who disabled it, and why: when something else does its work now, it would be done twice'
 			AS finding, NULL AS fix, NULL AS undo, 0 AS weight

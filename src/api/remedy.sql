@@ -98,17 +98,21 @@ GRANT EXECUTE ON FUNCTION haops_internal.remedy(text, bigint, text, text, text, 
 -- Pasted into a terminal, a control character in a name would be a key that edits the line. And what a backslash means
 -- depends on settings, which the owner of a database can give to every session in it. So does
 -- client_encoding: by another one psql may take the quote after a wide letter for part of it, and a name for
--- statements, in this one or in any that follows it.
+-- statements, in this one or in any that follows it. On the way to such a client a letter may even become a backslash,
+-- as the sign of the yen does in SJIS, or have one as its second byte.
 CREATE FUNCTION haops_internal.printable(statement text) RETURNS text
-LANGUAGE sql IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE sql STABLE STRICT PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp
 AS $$
 	SELECT statement WHERE statement !~ E'[\x01-\x09\x0b-\x1f\x7f]' AND strpos(statement, chr(92)) = 0
+		AND (statement !~ E'[^\n -~]' OR current_setting('client_encoding') IN ('UTF8', 'SQL_ASCII', 'UNICODE')
+			OR current_setting('client_encoding') = getdatabaseencoding())
 		AND (getdatabaseencoding() <> 'UTF8' OR statement !~ E'[\\u0080-\\u009f\\u202a-\\u202e\\u2066-\\u2069]')
 		AND statement !~ E'^([^"'']|"[^"]*"|''[^'']*'')*("[^"]*|''[^'']*)[;\n]'
 $$;
 COMMENT ON FUNCTION haops_internal.printable(text) IS
-'the statement; NULL if it has a control character or a backslash, or a semicolon or a line''s end in quotes';
+'the statement; NULL if it has a control character or a backslash, a semicolon or a line''s end in quotes,
+or a letter that would be converted to another encoding than UTF8';
 GRANT EXECUTE ON FUNCTION haops_internal.printable(text) TO pg_monitor, haops_operator;
 
 -- A statement names objects, and is run later. Whoever owns one, or its schema, can put his code behind that name.
@@ -131,7 +135,7 @@ GRANT EXECUTE ON FUNCTION haops_internal.is_trusted(oid, oid) TO pg_monitor, hao
 
 -- While a statement waits for a strong lock, everybody waits behind it.
 CREATE FUNCTION haops_internal.briefly(statement text) RETURNS text
-LANGUAGE sql IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE sql STABLE STRICT PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp
 AS $$
 	SELECT CASE WHEN statement ~ '^[A-Z ]* INDEX CONCURRENTLY ' THEN statement ELSE

@@ -119,7 +119,8 @@ AS $$
 			coalesce(f.about, CASE WHEN "check" = 'activity'
 					THEN substring(finding FROM 'deadlocks|shared buffers|rolled back|temporary files')
 				WHEN "check" IN ('unindexed_foreign_keys', 'constraints_not_valid', 'disabled_triggers')
-					THEN substring(finding FROM '(?:key|^constraint|^trigger) ((?:"[^"]*")+|[^ :]+)') END) AS which
+					THEN substring(finding
+						FROM '(?:key|^constraint|of constraint|^trigger(?! of )) ((?:"[^"]*")+|[^ :]+)') END) AS which
 		FROM part, LATERAL (SELECT (p -> 'sections' ->> '35')::jsonb) AS kept (lines),
 			ROWS FROM (jsonb_to_recordset((p -> 'findings')::jsonb
 				|| CASE jsonb_typeof(lines) WHEN 'array' THEN lines ELSE '[]' END) AS ("check" text, severity text,
@@ -146,6 +147,9 @@ AS $$
 				'redundant_indexes', 'invalid_indexes', 'table_bloat', 'index_bloat', 'no_primary_key',
 				'constraints_not_valid', 'disabled_triggers')
 			OR NOT EXISTS (SELECT FROM part WHERE (p ->> 'leads')::boolean))
+			AND CASE WHEN "check" = 'alerts' THEN NOT EXISTS (SELECT FROM seen s
+				WHERE s."check" = haops_internal.report_check_of(substr(seen.object, length('alert ') + 1))
+					AND s.leads AND s.severity IN ('critical', seen.severity)) ELSE true END
 		ORDER BY "check", severity, object, nth, own, leads DESC, n),
 	section AS (
 		SELECT s.*, part.member, part.n, (p -> 'sections' ->> s.number::text)::json AS lines
@@ -187,6 +191,7 @@ AS $$
 					AND previous ->> 'leader' IN (SELECT member FROM part WHERE (p ->> 'leads')::boolean))
 				AND NOT EXISTS (SELECT FROM pg_class c WHERE o."check" = 'unused_indexes' AND c.relkind IN ('i', 'I')
 					AND format('%s.%I', c.relnamespace::regnamespace, c.relname) = o.object) -- it may be watched anew
+				AND NOT EXISTS (SELECT FROM seen s WHERE o."check" = 'alerts' AND s.object = o.object)
 				AND o."check" NOT IN ('checksum_failures', 'discarded') -- to forget them mends nothing
 				AND o.object IS NOT NULL AND NOT EXISTS (SELECT FROM unchecked u WHERE coalesce(u.name,
 					o."check") = o."check" OR u.name ~ '^Alerts,' AND o."check" IN ('alerts', 'backups'))),
@@ -377,7 +382,7 @@ COMMENT ON FUNCTION haops.report(text, text, text) IS
 previous one it says what has changed';
 
 GRANT EXECUTE ON FUNCTION haops.report(text, text, text), haops_internal.report_sections(),
-	haops_internal.report_rows(json, text),
+	haops_internal.report_rows(json, text), haops_internal.report_check_of(text),
 	haops_internal.report_part(json), haops_internal.report_text(text, boolean), haops_internal.report_word(text,
 		boolean),
 	haops_internal.report_curve(json, boolean), haops_internal.report_cell(text, text, boolean),

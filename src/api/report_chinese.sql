@@ -231,6 +231,7 @@ AS $clauses$ VALUES
 ('VALIDATE CONSTRAINT runs its code with your rights: log in as the owner for it',
 	'验证会以你的权限运行其代码：请以属主登录'),
 ('no primary key, and no unique one that could serve', '没有主键，也没有可以代替的唯一键'),
+('the trigger of constraint %s is disabled', '约束 %s 的触发器已禁用'),
 ('the trigger of foreign key %s is disabled', '外键 %s 的触发器已禁用'),
 ('trigger %s is disabled', '触发器 %s 已禁用'),
 ('ask who disabled it, and why: when something else does its work now, it would be done twice',

@@ -162,7 +162,7 @@ static bool
 keep(const json_t *result, const char *path)
 {
 	char *text = json_dumps(result, JSON_INDENT(1));
-	bool ok = text != NULL && ha_files_write(path, text, strlen(text), 0644);
+	bool ok = text != NULL && ha_files_write(path, text, strlen(text), 0600);
 
 	free(text);
 	return ok;

@@ -46,12 +46,13 @@ typedef struct HaAlertEntry
 	char *summary;			  /* in pg_haops.language */
 	char *description;
 	char *suppressed;
-	HaSeen seen;	/* at its last evaluation */
-	bool evaluated; /* in this round */
-	bool reread;	/* it was not evaluated since it was read from the table */
-	bool changed;	/* its row has to be written */
-	bool of_member; /* its label node has named a member */
-	bool displaced; /* nothing is known of it, and a new one needs its place */
+	HaSeen seen;	 /* at its last evaluation */
+	bool evaluated;	 /* in this round */
+	bool reread;	 /* it was not evaluated since it was read from the table */
+	bool unsilenced; /* its silence has ended, and that was not told yet */
+	bool changed;	 /* its row has to be written */
+	bool of_member;	 /* its label node has named a member */
+	bool displaced;	 /* nothing is known of it, and a new one needs its place */
 } HaAlertEntry;
 
 /* Forgets the memory; the next round reads the table. */

@@ -251,7 +251,7 @@ take_rows(const HaRule *rule, const Row *rows, HaOutcome *outcome)
 			outcome->partial = true;
 			outcome->why = psprintf("the query returned more than %d alerts; the worst are used, the rest is unknown",
 									HA_RULE_ROWS_MAX);
-			if (finding->level != HA_LEVEL_UNKNOWN)
+			if (finding->level != HA_LEVEL_UNKNOWN && finding->level != HA_LEVEL_LINGERS)
 				return;
 		}
 		else
@@ -321,15 +321,29 @@ ha_finding_words(const HaRule *rule, const HaFinding *finding, const char *node,
 	return bytes;
 }
 
+/* Would the remedy have something else than the query has said? */
+static bool
+is_spoiled(const HaRule *rule, const char *name, const char *value)
+{
+	char bytes[2 * HA_FINDING_SIZE(label[0].value)];
+	HaText shown = ha_text(bytes, sizeof(bytes));
+
+	if (value == NULL || strstr(rule->remedy, psprintf("{%s}", name)) == NULL)
+		return false;
+	ha_text_add_foreign(&shown, value, strlen(value));
+	return strlen(value) + MAX_MULTIBYTE_CHAR_LEN >= HA_FINDING_SIZE(label[0].value) || strcmp(bytes, value) != 0;
+}
+
 char *
 ha_finding_remedy(const HaRule *rule, const HaFinding *finding, const char *node)
 {
 	char *remedy = ha_finding_words(rule, finding, node, rule->remedy, HA_LANGUAGE_EN, 2 * HA_FINDING_SIZE(remedy));
 
+	if (is_spoiled(rule, VALUE_COLUMN, finding->value))
+		return "";
 	for (uint32 i = 0; i < finding->label_count; i++)
 	{
-		if (strlen(finding->label[i].value) + MAX_MULTIBYTE_CHAR_LEN >= HA_FINDING_SIZE(label[0].value) &&
-			strstr(rule->remedy, psprintf("{%s}", finding->label[i].name)) != NULL)
+		if (is_spoiled(rule, finding->label[i].name, finding->label[i].value))
 			return "";
 		/* There its owner may have made a schema of that name. */
 		if (strcmp(finding->label[i].name, "database") == 0 && strcmp(finding->label[i].value, ha_guc_database) != 0 &&

@@ -223,7 +223,7 @@ has_new_cause(const HaAlertEntry *entry, const HaRule *rule, int64 now_us)
  * Returns whether the alert has changed.
  */
 static bool
-tell(HaBookPage *page, HaAlertEntry *entry, const HaRule *rule, HaNotify notify, bool unsilenced)
+tell(HaBookPage *page, HaAlertEntry *entry, const HaRule *rule, HaNotify notify)
 {
 	uint32 audience = ha_book_page_audience(page, rule, entry->severity);
 	bool stands = entry->seen == HA_SEEN_UNKNOWN && entry->evaluated; /* its rule runs, and can't say that it is over */
@@ -239,7 +239,7 @@ tell(HaBookPage *page, HaAlertEntry *entry, const HaRule *rule, HaNotify notify,
 	if (entry->told_cause == 0)
 		entry->told_cause = cause_of(entry, rule);
 	if (notify == HA_NOTIFY_NONE &&
-		(kind != HA_NOTIFICATION_REPEAT || unsilenced ||
+		(kind != HA_NOTIFICATION_REPEAT || entry->unsilenced ||
 		 (stands ? is_due_again(entry, rule, page->now_us) :
 				   entry->evaluated && has_new_cause(entry, rule, page->now_us))))
 		notify = ha_alert_remind(&entry->alert, page->now_us);
@@ -251,6 +251,7 @@ tell(HaBookPage *page, HaAlertEntry *entry, const HaRule *rule, HaNotify notify,
 	if (notify != HA_NOTIFY_NONE || audience != entry->audience)
 		ha_book_page_notification(page, entry, rule, kind, notify == HA_NOTIFY_NONE);
 	entry->audience = audience;
+	entry->unsilenced = false;
 	entry->told_severity = entry->severity;
 	return notify != HA_NOTIFY_NONE;
 }
@@ -261,14 +262,13 @@ step(HaBookPage *page, HaAlertEntry *entry, const HaRule *rule)
 	HaAlert before = entry->alert;
 	HaSeverity severity = severity_of(entry, rule, page->now_us);
 	bool changed = entry->changed || severity != entry->severity;
-	bool unsilenced;
 	char *suppressed;
 	HaNotify notify;
 
 	entry->severity = severity;
 	entry->changed = false;
 	suppressed = suppressed_by(entry, rule, page);
-	unsilenced = suppressed == NULL && is_silence(entry->suppressed);
+	entry->unsilenced = suppressed == NULL && (entry->unsilenced || is_silence(entry->suppressed));
 	changed |= ha_book_replace(entry, &entry->suppressed, suppressed);
 	notify = ha_alert_step(&entry->alert, &rule->times, entry->seen, suppressed != NULL, page->now_us, &changed);
 	if (before.state == HA_ALERT_OK && entry->alert.state != HA_ALERT_OK)
@@ -281,7 +281,7 @@ step(HaBookPage *page, HaAlertEntry *entry, const HaRule *rule)
 	if (entry->alert.state == HA_ALERT_OK)
 		end(page, entry, rule, notify, before.state == HA_ALERT_RESOLVING ? before.since_us : page->now_us,
 			reason_of_end(entry, rule));
-	else if (tell(page, entry, rule, notify, unsilenced) || changed)
+	else if (tell(page, entry, rule, notify) || changed)
 		ha_book_page_alert(page, entry, 0, HA_END_RESOLVED);
 }
 

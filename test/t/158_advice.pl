@@ -276,4 +276,9 @@ sql("CREATE TABLE $_ (i int PRIMARY KEY, j int); CREATE PUBLICATION $_ FOR TABLE
 is(join(' ', sort map { /^public.(\w+).*do not fit/ } split /\n/, found('no_primary_key', 'object, finding')),
 	join(' ', sort grep { paste("UPDATE $_ SET j = 1") =~ /cannot update/ } keys %published),
 	'a publication of some rows or columns is found exactly where UPDATE fails');
+
+sql(q{CREATE TABLE yen (a int); CREATE INDEX ON yen (a); CREATE INDEX yen_twice ON yen (a);
+	COMMENT ON INDEX yen_twice IS U&'\00A5'});
+is(join(' ', map { sql("SET client_encoding = $_; SELECT count(create_statement) FROM haops.redundant_indexes
+	WHERE index = 'yen_twice'") } qw(UTF8 SJIS)), '1 0', 'no statement whose letter becomes a backslash on its way');
 done_testing();

@@ -72,6 +72,11 @@ until_firing('down n1', 'a standby is down');
 $story->until_taken('feishu:pager', qr/n1 is down.*Commits wait now/s);
 is($story->sql("SELECT count(*) FROM haops.preview_alert('commits_wait')"), 1, 'a rule sees that, whatever the cause');
 pass('which is critical when commits wait for it');
+$cluster->spawn("stalled$_", qw(psql -X -d postgres -h), $cluster->dir, '-p', $cluster->node($story->leader)->{port},
+	'-c', "SELECT pg_advisory_xact_lock(9), pg_logical_emit_message(true, 'a', 'b')") for 1, 2;
+$story->until_sql("SELECT count(*) FROM haops.blockers WHERE remedy_note ~ 'synchronous'", 'a commit keeps its lock');
+my $locks = $story->sql("SELECT query FROM haops.alert_rule WHERE name = 'lock_wait'");
+is($story->sql("SELECT count(value) FROM ($locks) r"), 0, 'which is no third alert');
 $cluster->pass_time(11);
 $story->channel(late => 'feishu');
 $story->until_taken('feishu:late', qr/n1 is down/);

@@ -20,6 +20,16 @@ ok($story->until_taken('feishu:ops', qr/unknown now; last seen: at 95/), 'a remi
 $story->wrong('quoted', 'x' x 130 => 96);
 unlike(($story->until_taken('feishu:ops', qr/at 96/))[0]{text}, qr/SELECT 'x/, 'none with a label that was cut');
 
+my %spoiled = (cut => "repeat('a', 130)", broken => 'chr(10)');
+for (sort keys %spoiled)
+{
+	$story->rule($_, query => "SELECT $spoiled{$_} AS value", comparison => undef, threshold => undef,
+		summary => "it is $_", remedy => "SELECT '{value}';");
+	$story->until_taken('feishu:ops', qr/it is $_/);
+	is($story->sql("SELECT count(*) FROM haops.alert_notification n WHERE n::text ~ 'SELECT ''[a\\\\]'"), 0,
+		"nor with a value that is $_");
+	$story->sql("DELETE FROM haops.alert_rule WHERE name = '$_'");
+}
 $story->rule('zoned', query => "SELECT timestamptz '2026-12-30 10:00+02' AS after, 1 AS value", threshold => 0,
 	summary => 'zoned');
 like($story->sql("SET timezone = 'Asia/Shanghai'; SELECT labels FROM haops.preview_alert('zoned')"), qr/08:00:00 UTC/,

@@ -25,6 +25,9 @@ my $session = $cluster->spawn('vault', qw(env PGPASSWORD=pw psql -X -U vault -d 
 	$cluster->node('n1')->{port}, '-c', 'SELECT pg_sleep(600)');
 enable('long_transaction', 'threshold = 1');
 comes(qr/transaction open.*user vault/s, 'a long transaction');
+is($story->sql("BEGIN; UPDATE haops_internal.alert SET labels = labels || jsonb_build_object('username', current_user);
+	SELECT count(*) FROM haops_internal.alert_user WHERE username = 'vault'; ROLLBACK"), 1,
+	'who gets the pid of an alert does not get its user');
 for my $change ('ALTER ROLE vault RENAME TO other', 'DROP ROLE other')
 {
 	$story->sql($change);

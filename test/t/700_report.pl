@@ -69,8 +69,14 @@ sql(q{INSERT INTO haops.alert_rule (name, severity, query, summary, every, pendi
 $cluster->until_true(sub { sql("SELECT count(fired_at) FROM haops.alerts WHERE rule = 'own'") }, 'a rule fires');
 like(report(qw(--format markdown)), qr/needs attention now.*critical\*\* alert own .*all is lost/s,
 	'an alert that fires is a finding');
-sql("DELETE FROM haops.alert_rule WHERE name = 'own'");
-$cluster->until_true(sub { !sql("SELECT count(*) FROM haops.alerts WHERE rule = 'own'") }, 'it has ended');
+sql("DELETE FROM haops.alert_rule WHERE name = 'own'; CREATE SEQUENCE spent AS int; SELECT setval('spent', 2100000000);
+	UPDATE haops.alert_rule SET every = '1 s' WHERE name = 'sequence_ends'");
+$cluster->until_true(sub { sql("SELECT count(fired_at) FROM haops.alerts WHERE rule = 'sequence_ends'") }, 'another');
+is(scalar(() = sql("SELECT haops.report('markdown')") =~ /critical\*\*.*spent/g), 1, 'but not beside the same finding');
+sql("DROP SEQUENCE spent");
+$cluster->until_true(sub { !sql("SELECT count(*) FROM haops.alerts WHERE rule IN ('own', 'sequence_ends')") },
+	'they have ended');
+sql("UPDATE haops.alert_rule SET every = '30 min' WHERE name = 'sequence_ends'");
 my $page = page();
 unlike($page, qr/<script|<link|<img|url\(|https?:/, 'the page runs nothing, and needs nothing');
 ok($page =~ /<h1>.*DROP INDEX.*CREATE INDEX.*<polyline/s, 'verdict, fix, undo and charts');
