@@ -64,7 +64,7 @@ SET ROLE regress_operator;
 INSERT INTO haops.alert_rule (name, query) VALUES ('theirs', 'SELECT value FROM public.regress_secret');
 UPDATE haops.alert_rule SET query = 'SELECT value FROM public.regress_secret' WHERE name = 'own';
 UPDATE haops.alert_rule SET remedy = 'ALTER ROLE regress_operator SUPERUSER' WHERE name = 'disk_used';
-UPDATE haops.alert_rule SET description = 'Run: ALTER ROLE regress_operator SUPERUSER' WHERE name = 'disk_used';
+UPDATE haops.alert_rule SET description = repeat('{path}', 3000) WHERE name = 'disk_used';
 UPDATE haops.alert_rule SET page = 'https://x/' || repeat('a', 70000) WHERE name = 'disk_used';
 INSERT INTO haops.alert_silence (starts_at, ends_at, every, comment)
 VALUES (now(), now() + '1 min', '100000000 days -2399999999 hours', 'would overflow');

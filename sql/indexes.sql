@@ -181,7 +181,7 @@ CREATE TABLE public.before AS
 SELECT index, verdict, drop_statement, create_statement FROM haops.redundant_indexes WHERE schema LIKE 'ix%';
 SELECT index FROM haops.redundant_indexes WHERE schema LIKE 'ix%'
 	AND pg_get_indexdef(index_relation) <>
-		replace(regexp_replace(create_statement, 'CONCURRENTLY |^.*TO pg_catalog;.|;.(DO|ANALYZE|SELECT|ALTER).*',
+		replace(regexp_replace(create_statement, 'CONCURRENTLY |^.*, pg_temp;.|;.(DO|ANALYZE|SELECT|ALTER).*',
 			'', 'g'),
 			'ON ix.ix19 ', 'ON ONLY ix.ix19 ');
 SELECT string_agg(replace(drop_statement, 'CONCURRENTLY ', ''), '; ') AS drops,

@@ -85,6 +85,7 @@ INSERT INTO regress_off SELECT generate_series(1, 1000);
 DELETE FROM regress_off;
 CREATE TABLE regress_parent (id int PRIMARY KEY) PARTITION BY RANGE (id);
 CREATE TABLE regress_part PARTITION OF regress_parent DEFAULT;
+ANALYZE regress_part;
 CREATE TABLE regress_keyless (i int);
 CREATE TABLE regress_broken (id int PRIMARY KEY, i int);
 INSERT INTO regress_broken VALUES (1, 1), (2, 1);

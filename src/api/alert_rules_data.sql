@@ -82,7 +82,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 (true, 'idle_in_transaction', 'warning', '>', 300, 900, NULL, 'seconds',
 	'0', '30 s', '30 s', 'leader', '{database, username}', '{lock_wait}', '{session}',
 	$$SELECT t.database, t.told AS username, t.pid::text AS session, extract(epoch FROM t.state_age)::int AS value,
-		coalesce(nullif(translate(t.application, ':', ' '), ''), '-') AS application,
+		coalesce(nullif(t.application, ''), '-') AS application,
 		now() - t.state_age AS since, coalesce(r.statement, 'TABLE haops.horizon') AS remedy
 		FROM (SELECT *, row_number() OVER (ORDER BY state_age DESC) AS place FROM (
 			SELECT DISTINCT ON (database, told) l.*, u.username AS told

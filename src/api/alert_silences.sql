@@ -108,6 +108,7 @@ BEGIN
 	IF EXISTS (SELECT FROM haops.alert_rule r WHERE r.name = matchers ->> 'rule' AND r.name <> 'member_down'
 		AND matchers ->> 'severity' IN ('info', 'warning', 'critical') AND matchers ->> 'severity' <> r.severity
 		AND (matchers ->> 'severity' <> 'critical' OR r.critical_threshold IS NULL))
+		OR matchers ->> 'rule' IN ('down', 'member_down', 'failover') AND matchers ->> 'severity' = 'info'
 	THEN
 		RAISE WARNING 'this silences nothing: the rule "%" is never %', matchers ->> 'rule', matchers ->> 'severity';
 	END IF;

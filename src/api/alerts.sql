@@ -34,6 +34,9 @@ CREATE TABLE haops.alert_rule (
 	owner_id oid,
 	is_default boolean NOT NULL DEFAULT false,
 	changed_at timestamptz CHECK (changed_at BETWEEN '1970-01-01' AND '9999-01-01'),
+	CONSTRAINT texts_and_lists_have_16_kb_in_all CHECK (octet_length(summary) + octet_length(description)
+		+ octet_length(remedy) + coalesce(octet_length(summary_zh), 0) + coalesce(octet_length(description_zh), 0)
+		+ octet_length(concat(labels, identified_by, channels, inhibited_by, equal_labels)) <= 16384),
 	CONSTRAINT only_an_order_has_more_thresholds CHECK (coalesce(critical_threshold, end_threshold) IS NULL
 		OR coalesce(comparison, '') IN ('>', '>=', '<', '<=')));
 COMMENT ON TABLE haops.alert_rule IS
@@ -156,12 +159,6 @@ BEGIN
 		-- Superusers paste it.
 		IF NEW.remedy NOT IN ('', coalesce(OLD.remedy, '')) THEN
 			RAISE EXCEPTION 'only superusers can write the remedy of a rule' USING ERRCODE = 'insufficient_privilege';
-		ELSIF EXISTS (SELECT FROM unnest(ARRAY[NEW.summary, NEW.description, NEW.summary_zh, NEW.description_zh],
-				ARRAY[OLD.summary, OLD.description, OLD.summary_zh, OLD.description_zh]) AS t (words, before)
-			WHERE words IS DISTINCT FROM before AND words ~* '(^|[.!?。]) *(run|执行|to silence|静默)\s*(:|：)')
-		THEN
-			RAISE EXCEPTION 'this text would pass for the remedy, which only superusers can write'
-				USING ERRCODE = 'insufficient_privilege', HINT = 'Say it without "Run:" and "To silence:".';
 		ELSIF NEW.remedy ~ '\{' AND (NEW.query, NEW.labels) <> (OLD.query, OLD.labels) THEN
 			NEW.remedy := '';
 			RAISE NOTICE 'the remedy of this rule is removed: it is made of its labels; a superuser can write it again';

@@ -9,13 +9,9 @@
 #include "api/explain_parts.h"
 #include "api/row.h"
 
-#include <math.h>
-
 #include "access/htup_details.h"
 #include "access/transam.h"
 #include "catalog/partition.h"
-#include "executor/nodeAgg.h"
-#include "executor/nodeHash.h"
 #include "funcapi.h"
 #include "nodes/nodeFuncs.h"
 #include "nodes/pg_list.h"
@@ -62,6 +58,8 @@ add(Walk *walk, HaFinding *finding)
 {
 	ListCell *cell;
 
+	if (finding == NULL)
+		return;
 	foreach (cell, walk->findings->list)
 	{
 		HaFinding *old = lfirst(cell);
@@ -166,15 +164,33 @@ look_at_order(Walk *walk, Plan *plan, const Limit *limit)
 		advise(walk, scan, ha_explain_index_for_index_order((IndexScan *) scan, relation_of(walk, scan), rows));
 }
 
-/* A big table is read whole for the few rows that were hashed. Not when all of its rows are wanted anyway. */
+/* These nodes pass columns on as they are. */
 static void
-look_at_join(Walk *walk, HashJoin *join)
+look_at_side(Walk *walk, Join *join, int side, Plan *plan)
 {
-	Plan *scan = outerPlan(join);
-	JoinType type = join->join.jointype;
+	int partitions = walk->partitions;
+	ListCell *cell;
 
-	if ((type == JOIN_INNER || type == JOIN_SEMI || type == JOIN_RIGHT) && is_big_scan(walk, scan))
-		advise(walk, scan, ha_explain_index_for_join(join, relation_of(walk, scan)));
+	if (IsA(plan, Append))
+		walk->partitions = list_length(ha_explain_children(plan));
+	if (is_big_scan(walk, plan))
+		advise(walk, plan, ha_explain_index_for_join(join, side, (Scan *) plan, relation_of(walk, plan)));
+	else if (IsA(plan, Append) || IsA(plan, Hash) || IsA(plan, Material))
+		foreach (cell, ha_explain_children(plan))
+			look_at_side(walk, join, side, lfirst(cell));
+	walk->partitions = partitions;
+}
+
+/* A big table is read whole for the few rows of the other side. Not when all of its rows are wanted anyway. */
+static void
+look_at_join(Walk *walk, Join *join)
+{
+	JoinType type = join->jointype;
+
+	if (type == JOIN_INNER || type == JOIN_SEMI || type == JOIN_RIGHT)
+		look_at_side(walk, join, OUTER_VAR, outerPlan(join));
+	if (type == JOIN_INNER || type == JOIN_SEMI || type == JOIN_LEFT || type == JOIN_ANTI)
+		look_at_side(walk, join, INNER_VAR, innerPlan(join));
 }
 
 static void
@@ -210,73 +226,6 @@ look_at_scan(Walk *walk, Plan *scan)
 		index->node = finding->node;
 		add(walk, index);
 	}
-}
-
-static void
-add_spill(Walk *walk, const char *kind, const char *node, double rows, int width, double bytes, double limit)
-{
-	HaFinding *finding = new_finding(kind, bytes > 10 * limit ? "warning" : "info", pstrdup(node));
-	double mb = ceil(bytes * (work_mem * 1024.0 / limit) * 1.2 / (1024 * 1024)); /* with a fifth to spare */
-
-	finding->figure = psprintf("estimated: %.0f rows of %d bytes, %.0f kB, against %.0f kB", rows, width, bytes / 1024,
-							   limit / 1024);
-	finding->advice =
-		"it would write temporary files: read fewer rows, create an index in that order, or raise work_mem "
-		"for this statement alone";
-	finding->statement = mb > 1024 ? NULL : psprintf("SET LOCAL work_mem = '%.0fMB'", mb);
-	add(walk, finding);
-}
-
-/* One that stops at a limit keeps no more rows than that; where the limit is a parameter, they are thought to fit. */
-static void
-look_at_sort(Walk *walk, Plan *sort, const Limit *limit)
-{
-	double rows = sort->plan_rows;
-	double bytes;
-
-	if (limit != NULL && limit->limitCount != NULL)
-	{
-		Const *count = (Const *) limit->limitCount;
-
-		if (!IsA(count, Const))
-			return;
-		if (!count->constisnull && limit->limitOffset == NULL)
-			rows = Min(rows, (double) DatumGetInt64(count->constvalue));
-	}
-	bytes = rows * (MAXALIGN(sort->plan_width) + MAXALIGN(SizeofHeapTupleHeader));
-	if (bytes > work_mem * 1024.0)
-		add_spill(walk, "spilling sort", "Sort", rows, sort->plan_width, bytes, work_mem * 1024.0);
-}
-
-/* By the executor's own arithmetic. */
-static void
-look_at_hash(Walk *walk, Plan *hash)
-{
-	double rows = hash->parallel_aware ? ((Hash *) hash)->rows_total : hash->plan_rows;
-	int workers = hash->parallel_aware ? (int) walk->divisor : 0;
-	size_t allowed;
-	int buckets;
-	int batches;
-	int skews;
-
-	ExecChooseHashTableSize(rows, hash->plan_width, false, hash->parallel_aware, workers, &allowed, &buckets, &batches,
-							&skews);
-	if (batches > 1)
-		add_spill(walk, "spilling hash", "Hash", rows, hash->plan_width,
-				  rows * (MAXALIGN(hash->plan_width) + 2 * MAXALIGN(SizeofMinimalTupleHeader)),
-				  (double) get_hash_memory_limit());
-}
-
-static void
-look_at_aggregate(Walk *walk, Agg *agg)
-{
-	int width = outerPlan(agg)->plan_width;
-	double entry = (double) hash_agg_entry_size(1, width, agg->transitionSpace);
-	double limit = (double) get_hash_memory_limit();
-
-	if ((agg->aggstrategy == AGG_HASHED || agg->aggstrategy == AGG_MIXED) && agg->numGroups * entry > limit)
-		add_spill(walk, "spilling hash", "HashAggregate", (double) agg->numGroups, width, agg->numGroups * entry,
-				  limit);
 }
 
 static void
@@ -321,22 +270,22 @@ look(Walk *walk, Plan *plan, const Limit *limit)
 			look_at_scan(walk, plan);
 			break;
 		case T_Sort:
-			look_at_sort(walk, plan, limit);
+			add(walk, ha_explain_sort(plan, limit));
 			/* FALLTHROUGH */
 		case T_IndexScan:
 			look_at_order(walk, plan, limit);
 			break;
-		case T_HashJoin:
-			look_at_join(walk, (HashJoin *) plan);
-			break;
-		case T_Hash:
-			look_at_hash(walk, plan);
-			break;
-		case T_Agg:
-			look_at_aggregate(walk, (Agg *) plan);
-			break;
 		case T_NestLoop:
 			look_at_loop(walk, plan);
+			/* FALLTHROUGH */
+		case T_HashJoin:
+			look_at_join(walk, (Join *) plan);
+			break;
+		case T_Hash:
+			add(walk, ha_explain_hash(plan, walk->divisor));
+			break;
+		case T_Agg:
+			add(walk, ha_explain_aggregate((Agg *) plan));
 			break;
 		case T_Append:
 		case T_MergeAppend:

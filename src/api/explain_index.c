@@ -184,7 +184,6 @@ is_unsafe(const char *name)
 static void
 advise(HaFinding *finding, const HaWanted *wanted)
 {
-	const char *method = ha_wanted_method(wanted);
 	const char *columns = columns_of(wanted);
 
 	if (is_unsafe(finding->object) || is_unsafe(columns))
@@ -196,15 +195,15 @@ advise(HaFinding *finding, const HaWanted *wanted)
 			psprintf("create an index on (%s) of each partition CONCURRENTLY: on the whole table it would "
 					 "block writers",
 					 columns);
-	else if (method == NULL)
+	else if (!ha_wanted_takes_all(wanted))
 		finding->advice = psprintf("if no value will ever exceed 2 kB, which it would refuse: "
 								   "CREATE INDEX CONCURRENTLY ON %s (%s)",
 								   finding->object, columns);
 	else
 	{
 		finding->advice = "an index slows down writes: check whether an existing one can be extended";
-		finding->statement = psprintf("CREATE INDEX CONCURRENTLY %s ON %s %s(%s)", name_of(wanted), finding->object,
-									  method, columns);
+		finding->statement = psprintf("CREATE INDEX CONCURRENTLY %s ON %s (%s)", name_of(wanted), finding->object,
+									  columns);
 	}
 }
 
@@ -265,11 +264,11 @@ ha_explain_index_for_index_order(IndexScan *scan, Oid relation, double limit)
 }
 
 HaFinding *
-ha_explain_index_for_join(HashJoin *join, Oid relation)
+ha_explain_index_for_join(Join *join, int side, Scan *scan, Oid relation)
 {
-	HaWanted wanted = ha_wanted_by_filter((Scan *) outerPlan(join), relation);
+	HaWanted wanted = ha_wanted_by_filter(scan, relation);
 
-	if (!ha_wanted_for_join(&wanted, join))
+	if (!ha_wanted_for_join(&wanted, join, side))
 		return NULL;
 	return finding_of(wanted, wanted.descents * wanted.tuples / Max(wanted.distinct[0], 1), cost_by_scan(&wanted));
 }

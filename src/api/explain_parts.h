@@ -118,6 +118,11 @@ typedef struct HaFinding
  */
 extern HaFinding *ha_explain_index(Scan *scan, Oid relation, double rows);
 
+/* A finding when the node would spill, else NULL. `limit` is right above the sort, or NULL. */
+extern HaFinding *ha_explain_sort(Plan *sort, const Limit *limit);
+extern HaFinding *ha_explain_hash(Plan *hash, double divisor); /* the processes that share a parallel one */
+extern HaFinding *ha_explain_aggregate(Agg *agg);
+
 /* An index that the scan may use for real values, though its plan for unknown ones can't; NULL = none. */
 extern char *ha_explain_index_by_values(Scan *scan, Oid relation);
 extern bool ha_explain_has_parameter(Node *node);
@@ -125,9 +130,9 @@ extern bool ha_explain_has_parameter(Node *node);
 /* As ha_explain_index(), for the scan below a sort of which only the first `limit` rows are wanted. */
 extern HaFinding *ha_explain_index_for_order(Sort *sort, Oid relation, double limit);
 
-/* The same for the scan whose rows are joined with those that were hashed. */
+/* The same for the scan on one side of a join, OUTER_VAR or INNER_VAR. */
 extern HaFinding *ha_explain_index_for_index_order(IndexScan *scan, Oid relation, double limit);
-extern HaFinding *ha_explain_index_for_join(HashJoin *join, Oid relation);
+extern HaFinding *ha_explain_index_for_join(Join *join, int side, Scan *scan, Oid relation);
 
 /* pg_stat_statements does not say in which schema a name was found. Takes the statement back where that is unsure. */
 extern void ha_explain_index_doubt(const HaStatement *statement, HaFinding *finding);

@@ -260,21 +260,47 @@ ha_wanted_for_order(HaWanted *wanted, const Sort *sort)
 	return range == 0 || range == wanted->sorted[0];
 }
 
-bool
-ha_wanted_for_join(HaWanted *wanted, const HashJoin *join)
+/* The column that one condition of a join compares for equality with the other side; else 0. */
+static AttrNumber
+column_joined(const HaWanted *wanted, const OpExpr *op, int side)
 {
-	Var *key = (Var *) bare(linitial(join->hashkeys));
-	int strategy = 0;
-	AttrNumber column = IsA(key, Var) ? column_compared(wanted, key->varattno, linitial_oid(join->hashoperators),
-														linitial_oid(join->hashcollations), &strategy) :
-										0;
+	for (int i = 0; IsA(op, OpExpr) && list_length(op->args) == 2 && i < 2; i++)
+	{
+		Var *key = (Var *) bare(list_nth(op->args, i));
+		Oid by = i == 0 ? op->opno : get_commutator(op->opno);
+		List *others = pull_var_clause(list_nth(op->args, 1 - i), PVC_RECURSE_AGGREGATES | PVC_RECURSE_WINDOWFUNCS);
+		bool apart = others != NIL && !contain_volatile_functions((Node *) op);
+		AttrNumber column;
+		int strategy;
+		ListCell *cell;
 
-	if (strategy != BTEqualStrategyNumber)
-		return false;
+		foreach (cell, others)
+			apart &= IsA(lfirst(cell), Var) && ((Var *) lfirst(cell))->varno != side;
+		if (!apart || !IsA(key, Var) || key->varno != side || !OidIsValid(by))
+			continue;
+		column = column_compared(wanted, key->varattno, by, op->inputcollid, &strategy);
+		return strategy == BTEqualStrategyNumber ? column : 0;
+	}
+	return 0;
+}
+
+/* Of several columns, the one with most distinct values. */
+bool
+ha_wanted_for_join(HaWanted *wanted, const Join *join, int side)
+{
+	ListCell *cell;
+
 	wanted->equal_count = wanted->sorted_count = 0;
-	wanted->descents = innerPlan(join)->plan_rows;
-	want_equal(wanted, column);
-	return true;
+	wanted->descents = (side == OUTER_VAR ? innerPlan(join) : outerPlan(join))->plan_rows;
+	foreach (cell, IsA(join, HashJoin) ? ((const HashJoin *) join)->hashclauses : join->joinqual)
+	{
+		AttrNumber column = column_joined(wanted, lfirst(cell), side);
+
+		if (column != 0)
+			want_equal(wanted, column);
+	}
+	wanted->equal_count = Min(wanted->equal_count, 1);
+	return wanted->equal_count > 0;
 }
 
 /* Would an index on the bare column sort as this key of an index does? */

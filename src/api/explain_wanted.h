@@ -36,7 +36,7 @@ extern HaWanted ha_wanted_by_filter(Scan *scan, Oid relation);
 
 /* These change what the filter wants, for the node right above the scan. False when no plain index would serve it. */
 extern bool ha_wanted_for_order(HaWanted *wanted, const Sort *sort);
-extern bool ha_wanted_for_join(HaWanted *wanted, const HashJoin *join);
+extern bool ha_wanted_for_join(HaWanted *wanted, const Join *join, int side); /* OUTER_VAR or INNER_VAR */
 
 /* The same for a scan that reads an index in its order, and filters: the columns of the filter, then that order. */
 extern bool ha_wanted_for_index_order(HaWanted *wanted);
@@ -46,7 +46,7 @@ extern bool ha_wanted_is_equal(const HaWanted *wanted, AttrNumber column);
 /* From 0 to 1: how far the rows of the table lie in the order of the index; 0 when that is unknown. */
 extern double ha_wanted_correlation(const HaWanted *wanted);
 
-/* For CREATE INDEX: "" for btree, "USING hash ", or NULL when both could harm (explain_method.c). */
-extern const char *ha_wanted_method(const HaWanted *wanted);
+/* False when a value could be too long for the index (explain_method.c). */
+extern bool ha_wanted_takes_all(const HaWanted *wanted);
 
 #endif

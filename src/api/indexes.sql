@@ -78,7 +78,7 @@ AS $$
 		SELECT id, haops_internal.index_create_statement(id) AS creates FROM part
 		WHERE (SELECT c.relkind FROM pg_class c WHERE c.oid = id) = 'i')
 	SELECT haops_internal.printable(CASE WHEN computes THEN format(copy, 'haops.path', 'search_path')
-			|| E';\nSET search_path TO pg_catalog;\n' ELSE '' END
+			|| E';\nSET search_path TO pg_catalog, pg_temp;\n' ELSE '' END
 		|| coalesce(l.creates, '')
 		|| CASE WHEN l.count = 0 THEN haops_internal.briefly(statement) ELSE haops_internal.attaching(statement) END
 		|| concat((SELECT string_agg(format(E';\nCOMMENT ON INDEX %s IS %L', d.objoid::regclass, d.description), '')

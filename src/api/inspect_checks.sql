@@ -110,7 +110,11 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 			mxid_percent, xid_age, mxid_age,
 			CASE WHEN NOT allows_connections THEN '; allows no connections: autovacuum alone gets at it' ELSE '' END)
 			AS finding,
-		CASE WHEN database = current_database() THEN haops_internal.vacuum_below(450000000) END AS fix, NULL AS undo,
+		CASE WHEN database = current_database() THEN haops_internal.vacuum_below(450000000) || CASE WHEN EXISTS (
+			SELECT FROM haops_internal.new_table n WHERE n.xid_age <= 450000000) THEN (
+			SELECT ' ' || string_agg(format('%I.%I', schema, "table"), ', ') FROM (SELECT * FROM haops.table_age a
+				WHERE greatest(a.xid_age, a.mxid_age) > 450000000 AND schema !~ '^pg_temp_'
+				ORDER BY greatest(a.xid_age, a.mxid_age) DESC LIMIT 1000) t) ELSE '' END END AS fix, NULL AS undo,
 		greatest(xid_percent, mxid_percent) AS weight
 	FROM haops.wraparound WHERE greatest(xid_age, mxid_age) > 500000000 $q$),
 (210, 'old_tables', 'primary', 'Autovacuum does not freeze rows fast enough to prevent wraparound.', $q$
@@ -202,21 +206,26 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 		format('%I.%I', schema, "table") AS object,
 		concat_ws(', ', 'due: ' || array_to_string(due, ', '),
 			dead_rows || ' dead rows, ' || dead_ratio || ' times the limit',
-			'last vacuum ' || date_trunc('second', last_vacuum), note) AS finding,
+			'last vacuum ' || date_trunc('second', last_vacuum), note,
+			CASE WHEN has_new THEN 'ANALYZE would make the planner take its new partitions for tiny' END) AS finding,
 		CASE WHEN NOT enabled AND note = 'autovacuum is off' AND current_setting('autovacuum')::boolean
 			THEN format('ALTER TABLE %I.%I RESET (autovacuum_enabled)', schema, "table")
+			WHEN has_new THEN NULL
 			WHEN due = '{"analyze by hand"}' THEN format('ANALYZE %I.%I', schema, "table")
 			ELSE format('VACUUM (ANALYZE, TRUNCATE false) %I.%I', schema, "table") END AS fix,
 		CASE WHEN NOT enabled AND note = 'autovacuum is off' AND current_setting('autovacuum')::boolean
 			THEN format('ALTER TABLE %I.%I SET (autovacuum_enabled = off)', schema, "table") END AS undo,
 		dead_rows AS weight
-	FROM haops.autovacuum_queue
+	FROM haops.autovacuum_queue, LATERAL (SELECT relation IN (SELECT pg_partition_ancestors(n.relation)
+		FROM haops_internal.new_table n WHERE n.relispartition)) AS p (has_new)
 	WHERE pid IS NULL AND due <> '{}' AND (NOT enabled OR 'analyze by hand' = ANY (due)
 		OR (dead_ratio >= 10 AND coalesce(last_vacuum, pg_postmaster_start_time()) < now() - interval '1 day')) $q$),
 (410, 'statistics_lost', 'primary', 'After a crash or a promotion the dead rows are not known.', $q$
 	SELECT 'info' AS severity, format('database %I', current_database()) AS object,
 		format('of %s tables it is unknown how many dead rows they have', count(*)) AS finding,
-		'ANALYZE' AS fix, NULL AS undo, count(*) AS weight
+		'ANALYZE' || CASE WHEN EXISTS (TABLE haops_internal.new_table) THEN ' ' || array_to_string((array_agg(
+			format('%I.%I', schema, "table")) FILTER (WHERE relation NOT IN (SELECT n.relation
+				FROM haops_internal.new_table n)))[:1000], ', ') ELSE '' END AS fix, NULL AS undo, count(*) AS weight
 	FROM haops.autovacuum_queue
 	WHERE note LIKE 'statistics were lost%' AND schema <> 'information_schema' AND schema !~ '^(pg_|haops)'
 		AND (SELECT c.relkind FROM pg_class c WHERE c.oid = relation) <> 't' -- ANALYZE leaves those out
@@ -268,7 +277,9 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 	SELECT 'warning' AS severity, 'max_wal_size' AS object,
 		format('up to %s percent of %s checkpoints came by the volume of WAL; max_wal_size is %s; '
 			'a change needs a reload', by_wal_percent,
-			timed + requested, current_setting('max_wal_size')) AS finding,
+			timed + requested, current_setting('max_wal_size'))
+			|| concat((SELECT '; in a cluster give the value to pg_haops config set' FROM haops.cluster
+				HAVING count(*) > 1)) AS finding,
 		CASE WHEN d.free_bytes > 4 * s.size AND s.in_file
 			THEN format('ALTER SYSTEM SET max_wal_size = %L', 2 * s.size / 1048576 || 'MB') END AS fix,
 		(SELECT CASE WHEN p.sourcefile LIKE '%/postgresql.auto.conf'
@@ -346,7 +357,8 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 				AND concat(h.address, h.netmask) !~ '^(127\.0\.0\.1255|::1ffff|localhost$)'
 			THEN 'critical' WHEN h.error IS NOT NULL THEN 'critical' ELSE 'warning' END AS severity,
 		'pg_hba.conf line ' || h.line_number AS object,
-		coalesce('the line is not valid: ' || h.error, concat_ws(' ', h.type, array_to_string(h.database, ','),
+		coalesce('the line is not valid: ' || regexp_replace(h.error, '[:"].*', '...'), -- that may be of a secret
+			concat_ws(' ', h.type, array_to_string(h.database, ','),
 			array_to_string(h.user_name, ','), h.address, h.netmask, h.auth_method,
 			substring(h.options::text FROM 'clientcert=[a-z-]+'))) AS finding,
 		NULL AS fix, NULL AS undo, 10000 - h.line_number AS weight

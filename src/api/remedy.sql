@@ -140,8 +140,8 @@ SET search_path = pg_catalog, pg_temp
 AS $$
 	SELECT CASE WHEN statement ~ '^[A-Z ]* INDEX CONCURRENTLY ' THEN statement ELSE
 		'BEGIN; SET LOCAL lock_timeout = ''2s''; SET LOCAL statement_timeout = ''10s''; '
-		|| CASE WHEN statement ~ '; DO ' THEN 'SET LOCAL search_path TO pg_catalog; ' ELSE '' END || statement
-		|| '; COMMIT;' END
+		|| CASE WHEN statement ~ '; DO ' THEN 'SET LOCAL search_path TO pg_catalog, pg_temp; ' ELSE '' END
+		|| statement || '; COMMIT;' END
 	WHERE haops_internal.printable(statement) IS NOT NULL
 $$;
 COMMENT ON FUNCTION haops_internal.briefly(text) IS
@@ -161,11 +161,23 @@ $$;
 COMMENT ON FUNCTION haops_internal.vacuum_below(bigint) IS 'the VACUUM that brings all ages below this one';
 GRANT EXECUTE ON FUNCTION haops_internal.vacuum_below(bigint) TO pg_monitor, haops_operator;
 
+-- The planner takes a table that was never vacuumed or analyzed to have ten pages. Once it has seen it empty, plans
+-- that are kept read all of it while it fills.
+CREATE VIEW haops_internal.new_table AS
+	SELECT c.oid AS relation, c.relispartition, pg_catalog.age(c.relfrozenxid) AS xid_age FROM pg_catalog.pg_class c
+	WHERE c.relkind = 'r' AND c.reltuples < 0 AND c.relpersistence <> 't' AND c.oid >= 16384
+		AND c.relnamespace::regnamespace::text !~ '^"?haops' AND pg_catalog.pg_stat_get_live_tuples(c.oid) = 0;
+COMMENT ON VIEW haops_internal.new_table IS 'tables that no advised VACUUM or ANALYZE may take along';
+GRANT SELECT ON haops_internal.new_table TO pg_monitor, haops_operator;
+
 CREATE FUNCTION haops_internal.without_strings(statement text) RETURNS text
 LANGUAGE sql IMMUTABLE STRICT PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp
 SET standard_conforming_strings = on
-AS $body$ SELECT regexp_replace(statement, '(''|\$([^$0-9\s][^$\s]*)?\$).*', '...') $body$;
+AS $body$
+	SELECT regexp_replace(regexp_replace(statement, '(''|\$([^$0-9\s][^$\s]*)?\$).*', '...'),
+		'^((?:\s*set|\s*alter\s+(?:system|role|user|database))\s[^"=]*[.][^"=\s]*\s*(?:=|\sto\s)).*', '\1...', 'i')
+$body$;
 COMMENT ON FUNCTION haops_internal.without_strings(text) IS
 'a statement up to its first string, which may be a password: for what is handed to others';
 GRANT EXECUTE ON FUNCTION haops_internal.without_strings(text) TO pg_monitor, haops_operator;

@@ -177,6 +177,7 @@ AS $clauses$ VALUES
 ('ask its transaction manager for the outcome, then run COMMIT PREPARED or ROLLBACK PREPARED in its database',
 	'请向事务管理器问清结果'),
 ('due', '待执行'),
+('ANALYZE would make the planner take its new partitions for tiny', 'ANALYZE 会使优化器把其中的新分区当作极小的表'),
 ('analyze by hand', '手工分析'),
 ('analyze', '分析'),
 ('it was filling at the last report, which is too new to measure again',

@@ -40,8 +40,9 @@ CREATE VIEW haops.sequences AS
 		JOIN pg_catalog.pg_attrdef ad ON ad.oid = d.objid
 		JOIN pg_catalog.pg_class t ON t.oid = ad.adrelid AND t.relpersistence <> 't' -- anybody can make one
 		WHERE d.classid = 'pg_catalog.pg_attrdef'::regclass AND d.refclassid = 'pg_catalog.pg_class'::regclass
-			AND d.refobjid = c.oid AND ad.adbin::text ~ ':funcid 1574 ' AND ad.adbin::text !~ 'OPEXPR' -- plain nextval
-			AND ad.adbin::text !~ ':funcid (?!1574 )[0-9]+ [^{]*:funcformat 0 ' -- and no call but casts
+			AND d.refobjid = c.oid AND CASE WHEN pg_catalog.pg_column_size(ad.adbin) < 8000 THEN
+				ad.adbin::text ~ ':funcid 1574 ' AND ad.adbin::text !~ 'OPEXPR' -- plain nextval
+				AND ad.adbin::text !~ ':funcid (?!1574 )[0-9]+ [^{]*:funcformat 0 ' END -- and no call but casts
 			AND NOT EXISTS (SELECT FROM pg_catalog.pg_inherits h		-- its parent stands for it
 				JOIN pg_catalog.pg_attrdef pd ON pd.adrelid = h.inhparent
 				WHERE h.inhrelid = ad.adrelid AND pg_catalog.strpos(pd.adbin::text, ':funcid 1574 ') > 0

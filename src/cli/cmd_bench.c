@@ -283,6 +283,7 @@ climb(json_t *result, HaFault *fault)
 	script = load.script != NULL ? ha_files_read(load.script, SCRIPT_BYTES_MAX, NULL) : NULL;
 	json_object_set_new(json_object_get(result, "settings"), "the script", json_string(script));
 	free(script);
+	json_object_set_new(json_object_get(result, "settings"), "the warm-up", json_integer(load.warm_s));
 	json_object_set_new(json_object_get(result, "settings"), "PGOPTIONS", json_string(getenv("PGOPTIONS")));
 	for (int run = 0; run < given.repeat * step_count; run++)
 	{

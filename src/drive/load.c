@@ -164,9 +164,8 @@ note_settings(const HaLoad *load, json_t *about, HaFault *fault)
 {
 	static const char settings[] =
 		"SELECT json_object_agg(name, reset_val) FROM pg_settings"
-		" WHERE source NOT IN ('default', 'override', 'client') AND vartype <> 'string'"
-		" AND (source <> 'session' OR reset_val <> boot_val)" /* what this connection has SET hides the server's */
-		" AND name !~ '^pg_haops.*port$' OR name = 'synchronous_standby_names'";
+		" WHERE vartype <> 'string' AND name !~ '^(transaction_|in_hot_standby$|(pg_haops[.].*)?port$)'"
+		" OR name IN ('synchronous_standby_names', 'server_version')";
 	char answer[32768];
 	struct pg_conn *own = ha_pgconn_open(load->own, NULL, CONNECT_US, fault);
 	bool ok = own != NULL && ha_pgconn_ask_on(own, settings, answer, sizeof(answer), LEADER_US, fault);

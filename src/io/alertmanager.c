@@ -334,7 +334,7 @@ add_body(HaText *text, const char *body)
 	while (*body != '\0')
 	{
 		bool of_address = body[-1] == '/' || body[-1] == '=';
-		size_t word = of_address ? strcspn(body, " ,<>{}[]/=&?") : strspn(body, WORD);
+		size_t word = of_address ? strcspn(body, " <>{}[]/=&?") : strspn(body, WORD);
 		size_t rest = strcspn(body + word, WORD);
 
 		if (word > WORD_MAX || (word > 0 && of_address))

@@ -35,7 +35,7 @@ fill_in(HaText *out, const char *place, const HaLabelText *labels, uint32_t coun
 void
 ha_template_expand(HaText *out, const char *pattern, const HaLabelText *labels, uint32_t count, const char *value)
 {
-	while (*pattern != '\0')
+	while (*pattern != '\0' && !out->cut)
 	{
 		size_t plain = strcspn(pattern, "{}");
 

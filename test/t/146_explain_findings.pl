@@ -59,6 +59,9 @@ like(found("SELECT * FROM task WHERE $_", 'severity, advice'), qr/^not checked.*
   for "owner = 5 AND status <> 'done'", "data ->> 'ref' = '77' AND tenant = 77";
 like(found('SELECT * FROM task WHERE tenant = 77'), qr/missing index/, 'but where none may');
 like(found('SELECT * FROM days WHERE v = 5'), qr/missing index\|public.days/, 'small partitions make a big table');
+like(found("SELECT * FROM small s $$_[0] s.id = 7"), qr/missing index\|public.$$_[1]/, "under a join: $$_[0]")
+  for [ 'JOIN big b ON b.few = s.x AND b.many = s.id + 1 WHERE', 'big.*\(many\)' ],
+  [ 'JOIN days d ON d.v = s.x WHERE', 'days' ], [ 'WHERE NOT EXISTS (SELECT FROM big WHERE many = s.x) AND', 'big' ];
 unlike(found('SELECT count(*) FROM big WHERE day > current_date - 7'), qr/not planned/, 'days before a date');
 is(found("SELECT CASE WHEN false THEN ln(floor(sin(pi()))) END FROM small", 'count(*)'), 0,
 	'what a statement has never computed is not computed for its plan');

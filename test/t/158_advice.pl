@@ -169,8 +169,7 @@ kill 'TERM', $load;
 # ---- Advice that would do harm ----
 
 is(found('unlogged_tables', 'count(*), count(fix)'), '1|0', 'no SET LOGGED: its readers would find the table empty');
-sql(q{CREATE TABLE note AS SELECT i::text AS t, to_jsonb(i) AS j, (i % 2)::text AS state, i::varchar(20) AS code,
-	greatest(i, 150000)::text AS token
+sql(q{CREATE TABLE note AS SELECT i::text AS t, to_jsonb(i) AS j, (i % 2)::text AS state, i::varchar(20) AS code
 	FROM generate_series(1, 200000) i; ANALYZE note});
 
 sub offered
@@ -182,10 +181,7 @@ sub offered
 is(offered('code = $1'), 'CREATE INDEX CONCURRENTLY note_code_idx ON public.note (code)',
 	'a btree index for short values');
 is(offered('t = $1 AND state = $2'), '-', 'none that could refuse a value');
-is(offered('token = $1'), '-', 'no hash index where many rows have one value');
-is(paste(offered('j = $1')) . offered('j = $1'), '', 'an index for long ones');
-is(sql("INSERT INTO note (j) SELECT jsonb_agg(md5(i::text)) FROM generate_series(1, 999) i RETURNING 1"), 1,
-	'takes them');
+is(offered('j = $1'), '-', 'nor a hash index: long values that look unique may be all the same');
 sql("CREATE INDEX ON note (t) WHERE state = '1'");
 is(offered('t = $1 AND state = $2'), '', 'and none where a partial one may fit');
 sql(q{DROP TABLE note; CREATE TABLE amount (n numeric PRIMARY KEY, t text UNIQUE);
@@ -281,4 +277,13 @@ sql(q{CREATE TABLE yen (a int); CREATE INDEX ON yen (a); CREATE INDEX yen_twice 
 	COMMENT ON INDEX yen_twice IS U&'\00A5'});
 is(join(' ', map { sql("SET client_encoding = $_; SELECT count(create_statement) FROM haops.redundant_indexes
 	WHERE index = 'yen_twice'") } qw(UTF8 SJIS)), '1 0', 'no statement whose letter becomes a backslash on its way');
+
+sql(q{CREATE TABLE years (i int) PARTITION BY RANGE (i);
+	CREATE TABLE past PARTITION OF years FOR VALUES FROM (0) TO (5000);
+	CREATE TABLE coming PARTITION OF years DEFAULT; INSERT INTO years SELECT generate_series(0, 4999); ANALYZE past;
+	SELECT pg_stat_force_next_flush()});
+like(found('autovacuum', 'object, finding, fix'), qr/^public.years.*for tiny\|$/m, 'no ANALYZE of a partition to come');
+sql("SELECT pg_stat_reset_single_table_counters('past'::regclass)");
+is(paste(found('statistics_lost', 'fix')) . sql("SELECT reltuples FROM pg_class WHERE relname = 'coming'"), -1,
+	'nor with the tables whose counters are lost');
 done_testing();

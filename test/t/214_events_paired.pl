@@ -66,6 +66,7 @@ $receiver->control({ clear => '*' });
 ok($story->until_taken('feishu:dead', qr/had no leader for a while/), 'a mended channel hears of the outage');
 
 program(qw(status --wait 60));
+$story->sql("UPDATE haops.alert_rule SET enabled = true, pending_for = '1 h' WHERE name = 'commits_wait'");
 program(qw(sync 2 --at-least 2));
 $cluster->kill_postmaster('n1');
 until_firing('down n1', 'a standby is down');

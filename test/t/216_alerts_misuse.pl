@@ -31,7 +31,8 @@ for (sort keys %spoiled)
 	$story->sql("DELETE FROM haops.alert_rule WHERE name = '$_'");
 }
 $story->rule('zoned', query => "SELECT timestamptz '2026-12-30 10:00+02' AS after, 1 AS value", threshold => 0,
-	summary => 'zoned');
+	summary => 'zoned', description => 'Run: it');
+is($story->sql("SELECT description FROM haops.preview_alert('zoned')"), 'Run, it', 'no text passes for the remedy');
 like($story->sql("SET timezone = 'Asia/Shanghai'; SELECT labels FROM haops.preview_alert('zoned')"), qr/08:00:00 UTC/,
 	'a time that identifies an alert has no zone of the server');
 $story->until_taken('feishu:ops', qr/zoned/);
@@ -45,7 +46,8 @@ $cluster->start('n1');
 $story->right('quoted', 'short');
 $story->until_sql("SELECT count(*) = 1 FROM haops.alerts", 'one has ended');
 $story->channel(ops => 'feishu');
-ok($story->until_taken('feishu:ops', qr/resolved.*at 95/s), 'a channel that was unusable at the start gets the end');
+ok($story->until_taken('feishu:ops', qr/resolved: [^\n]*at 95/),
+	'a channel that was unusable at the start gets the end');
 
 like(($cluster->run(qw(psql -d postgres -h), $cluster->dir, '-p', $cluster->node('n1')->{port}, '-c',
 	q{SELECT haops.silence('1 min', 'typo', '{"regoin": "!eu"}')}))[2], qr/every alert that has no label/,
