@@ -251,7 +251,8 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 -- this one tells it, unless that one has.
 (true, 'connections_refused', 'critical', '>', 0, NULL, NULL, NULL,
 	'1 min', '2 min', '15 s', 'leader', '{node}', '{}', '{}',
-	$$SELECT e.node, e.since, CASE WHEN e.why ~ 'too many clients' AND NOT EXISTS (SELECT FROM haops.alerts a
+	$$SELECT e.node, e.since, CASE WHEN e.why ~ '^[^:"]*too many clients' AND NOT EXISTS (
+			SELECT FROM haops.alerts a
 			WHERE a.rule = e.rule AND a.labels ->> 'node' = e.node AND a.severity = 'critical'
 				AND a.fired_at IS NOT NULL)
 		THEN 1 END AS value FROM haops.alert_evaluation e WHERE e.rule = 'connections_used' AND NOT e.known$$,
@@ -267,7 +268,8 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 		haops_internal.error_zh(min(e.why) FILTER (WHERE seen), 'haops.alert_evaluation') AS why_zh,
 		max(1) FILTER (WHERE seen) AS value FROM haops.alert_evaluation e,
 		LATERAL (SELECT e.why <> 'the leader does not reach it'
-			AND NOT (e.why ~ 'too many clients' AND e.node <> 'leader' AND 2 = (SELECT count(*) FROM haops.alert_rule r
+			AND NOT (e.why ~ '^[^:"]*too many clients' AND e.node <> 'leader' AND 2 = (
+				SELECT count(*) FROM haops.alert_rule r
 				WHERE r.enabled AND r.name IN ('connections_used', 'connections_refused')))
 			AND e.node NOT IN (SELECT c.member FROM haops.cluster c WHERE c.last_seen > '10 s')) s (seen)
 		WHERE (NOT e.known OR e.why LIKE 'only the first %') AND e.rule <> 'rule_not_evaluated' GROUP BY e.node$$,

@@ -22,7 +22,7 @@ CREATE TABLE haops.alert_rule (
 	summary_zh text,
 	description_zh text,
 	labels jsonb NOT NULL DEFAULT '{}' CHECK (jsonb_typeof(labels) = 'object'),
-	channels text[] CHECK (cardinality(channels) <= 64),
+	channels text[] CHECK (cardinality(channels) <= 64 AND channels::text !~ '[^{},]{34}'),
 	evaluate_on text NOT NULL DEFAULT 'leader' CHECK (evaluate_on IN ('leader', 'standbys', 'every node')),
 	expect_rows boolean NOT NULL DEFAULT false,
 	inhibited_by text[] NOT NULL DEFAULT '{}',

@@ -112,7 +112,9 @@ verdict(const HaBloat *bloat)
 {
 	if (bloat->total < SMALL_BYTES)
 		return "small";
-	return percent(bloat->lasting, bloat->total) >= BLOATED_PERCENT ? "bloated" : "ok";
+	if (percent(bloat->lasting, bloat->total) < BLOATED_PERCENT)
+		return "ok";
+	return percent(bloat->least, bloat->total) < 1 ? "uncertain" : "bloated"; /* a new one may be as large */
 }
 
 static void

@@ -208,7 +208,7 @@ CREATE VIEW haops.index_bloat AS
 			round(1000 * greatest(o.bytes - o.leaf_bytes / 0.7, 0) / o.bytes) / 10 END AS lasting_percent,
 		CASE WHEN o.bytes > o.expected_bytes THEN 'reindex' END AS reclaimable_by,
 		CASE WHEN NOT o.known THEN NULL WHEN o.bytes < 1048576 THEN 'small'
-			WHEN o.leaf_bytes > o.bytes * 0.49::double precision THEN 'ok'
+			WHEN o.leaf_bytes > o.bytes * 0.49::double precision OR o.expected_bytes > o.bytes * 0.7 THEN 'ok'
 			WHEN o.old OR o.doubtful THEN 'uncertain' ELSE 'bloated' END AS verdict,
 		CASE WHEN o.known THEN 'estimate' ELSE 'not estimated' END AS method,
 		CASE WHEN o.relam <> 403 THEN 'only a btree can be estimated: see haops.relation_bloat()'

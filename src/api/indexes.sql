@@ -182,7 +182,9 @@ CREATE VIEW haops.invalid_indexes AS
 					AND pg_catalog.starts_with(o.relname::text, b.origin)
 				ORDER BY o.relname LIMIT 1) END AS twin,
 			b.indexprs IS NULL AND b.indpred IS NULL AND EXISTS (SELECT FROM pg_catalog.pg_index i
-				WHERE i.indrelid = b.indrelid AND i.indisvalid AND i.indexprs IS NULL AND i.indpred IS NULL
+				WHERE i.indrelid = b.indrelid AND i.indexprs IS NULL AND i.indpred IS NULL
+					AND (i.indisvalid OR i.indislive AND i.indexrelid < b.indexrelid AND NOT b.relispartition -- retried
+						AND i.indexrelid::regclass::text !~ '_cc(new|old)')
 					AND i.indkey = b.indkey AND i.indclass = b.indclass AND i.indcollation = b.indcollation
 					AND i.indoption = b.indoption AND i.indisunique = b.indisunique
 					AND i.indnullsnotdistinct = b.indnullsnotdistinct) AS made_again,

@@ -71,13 +71,16 @@ AS $checks$ VALUES
 	SELECT 'not checked', NULL, 'not scanned, but not yet watched for long enough: ' || count(*),
 		NULL, NULL, 0
 	FROM u WHERE verdict IN ('insufficient history', 'unknown') HAVING count(*) > 0 $q$),
-(506, 'unindexed_foreign_keys', NULL, 'Each DELETE or UPDATE of a referenced row reads the whole table.', $q$
-	WITH k AS MATERIALIZED (SELECT * FROM haops.unindexed_foreign_keys WHERE rows_estimated > 10000)
-	SELECT CASE WHEN referenced_changes > 0 THEN 'warning' ELSE 'info' END AS severity,
+(506, 'unindexed_foreign_keys', NULL, 'Each DELETE or UPDATE of a referenced row may read the whole table.', $q$
+	WITH k AS MATERIALIZED (SELECT *, (partly_by NOT LIKE '% (invalid)') IS true AS partly
+		FROM haops.unindexed_foreign_keys WHERE rows_estimated > 10000)
+	SELECT CASE WHEN referenced_changes > 0 AND NOT partly THEN 'warning' ELSE 'info' END AS severity,
 		format('%I.%I', schema, "table") AS object,
-		concat_ws('; ', format('no index serves the foreign key %I: about %s rows, and %s deletions of referenced rows '
-				'so far', "constraint", rows_estimated, referenced_changes),
-			CASE WHEN create_statement IS NULL AND partly_by LIKE '% (invalid)'
+		concat_ws('; ', format('no index %s the foreign key %I: about %s rows, and %s deletions of referenced rows '
+				'so far', CASE WHEN partly THEN 'has all columns of' ELSE 'serves' END, "constraint", rows_estimated,
+				referenced_changes),
+			CASE WHEN partly THEN format('%I may be enough; haops.unindexed_foreign_keys has the statements', partly_by)
+				WHEN create_statement IS NULL AND partly_by LIKE '% (invalid)'
 				THEN 'one was begun: finish or drop it, see haops.invalid_indexes'
 				WHEN haops_internal.printable(format('%I.%I', schema, "table")) IS NULL THEN NULL
 				WHEN create_statement IS NULL THEN 'first give its columns the types of the referenced ones'
@@ -87,11 +90,11 @@ AS $checks$ VALUES
 		CASE WHEN offered THEN create_statement END AS fix,
 		CASE WHEN offered AND create_statement IS NOT NULL THEN drop_statement END AS undo,
 		rows_estimated::numeric * (1 + referenced_changes) AS weight
-	FROM (SELECT *, lack IS NULL AND row_number() OVER (PARTITION BY create_statement) = 1
+	FROM (SELECT *, lack IS NULL AND NOT partly AND row_number() OVER (PARTITION BY create_statement) = 1
 			AND NOT EXISTS (SELECT FROM k AS wider WHERE (wider.schema, wider."table") = (k.schema, k."table")
 				AND (cardinality(wider.columns), k.create_statement) > (cardinality(k.columns),
 					wider.create_statement)
-				AND wider.create_statement IS NOT NULL
+				AND wider.create_statement IS NOT NULL AND NOT wider.partly
 				AND wider.columns[:cardinality(k.columns)] @> k.columns) AS offered
 		FROM k, haops_internal.lack_of_space(haops_internal.index_bytes_to_come((
 			SELECT c.oid FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
@@ -110,6 +113,8 @@ AS $checks$ VALUES
 		AND NOT EXISTS (SELECT FROM pg_inherits h JOIN pg_class p ON p.oid = h.inhrelid
 			WHERE pg_partition_root(p.oid) IN (pg_partition_root(t.oid), pg_partition_root(r.oid))
 				AND NOT haops_internal.is_trusted(p.relowner, p.relnamespace))
+		AND haops_internal.index_is_plain(ARRAY(SELECT i.indexrelid FROM pg_index i WHERE i.indrelid IN (t.oid, r.oid)
+			AND (i.indexprs IS NOT NULL OR i.indpred IS NOT NULL)), '') -- the planner computes their constants
 		AND NOT EXISTS (SELECT FROM pg_attribute a WHERE a.atttypid >= 16384
 			AND (a.attrelid = t.oid AND a.attnum = ANY (c.conkey) OR a.attrelid = c.confrelid
 				AND a.attnum = ANY (c.confkey)))) AS k (plain)

@@ -121,16 +121,17 @@ CREATE FUNCTION haops_internal.is_trusted(owner oid, namespace oid) RETURNS bool
 LANGUAGE sql STABLE STRICT PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp
 AS $$
-	SELECT bool_and((r.rolsuper OR r.rolname = current_user) IS true)
+	SELECT bool_and((r.rolsuper OR r.rolname = current_user -- a database's owner can SET ROLE for all who log in
+		AND r.oid = (SELECT a.usesysid FROM pg_stat_get_activity(pg_backend_pid()) a)) IS true)
 	FROM pg_namespace n, pg_database d, LATERAL (
 		SELECT owner UNION SELECT n.nspowner
 		UNION SELECT a.grantee FROM aclexplode(n.nspacl) a WHERE a.privilege_type = 'CREATE') AS able (id)
-	LEFT JOIN LATERAL (SELECT rolsuper, rolname FROM pg_roles
+	LEFT JOIN LATERAL (SELECT oid, rolsuper, rolname FROM pg_roles
 		WHERE oid = CASE able.id WHEN 'pg_database_owner'::regrole THEN d.datdba ELSE able.id END) r ON true
 	WHERE n.oid = namespace AND d.datname = current_database()
 $$;
 COMMENT ON FUNCTION haops_internal.is_trusted(oid, oid) IS
-	'whether only superusers and the caller can replace an object';
+	'whether only superusers and the caller, as he has logged in, can replace an object';
 GRANT EXECUTE ON FUNCTION haops_internal.is_trusted(oid, oid) TO pg_monitor, haops_operator;
 
 -- While a statement waits for a strong lock, everybody waits behind it.

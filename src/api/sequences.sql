@@ -11,15 +11,16 @@ CREATE VIEW haops.sequences AS
 		CASE WHEN a.attnum IS NOT NULL THEN format('%I.%I.%I', tn.nspname, t.relname, a.attname) END AS "column",
 		v.last_value, l.largest AS "limit", s.seqincrement AS increment, s.seqcycle AS cycles,
 		CASE WHEN s.seqcycle AND l.largest = CASE WHEN s.seqincrement > 0 THEN s.seqmax ELSE s.seqmin END
-				OR v.last_value IS NULL THEN NULL
+				OR v.last_value IS NULL OR o.retired THEN NULL
 			ELSE round(100 * (v.last_value::numeric - l.start) / nullif(l.largest::numeric - l.start, 0), 2)
 		END AS percent,
 		CASE WHEN v.last_value IS NULL THEN v.reason
 			WHEN s.seqcycle AND l.largest = CASE WHEN s.seqincrement > 0 THEN s.seqmax ELSE s.seqmin END THEN 'cycles'
+			WHEN o.retired THEN 'its column takes its values from elsewhere now'
 			WHEN r.restarted THEN 'it was restarted below zero: the values from its start on may be taken'
 			WHEN l.largest <> CASE WHEN s.seqincrement > 0 THEN s.seqmax ELSE s.seqmin END
 				THEN 'the type of the column ends before the sequence'
-			WHEN a.atttypid = 20 AND s.seqtypid <> 20
+			WHEN a.atttypid = 20 AND (s.seqtypid <> 20 OR s.seqincrement > 0 AND s.seqmax < 9223372036854775807)
 				THEN 'the sequence ends before the column: ALTER SEQUENCE can widen it' END AS note
 	FROM pg_catalog.pg_sequence s
 	JOIN pg_catalog.pg_class c ON c.oid = s.seqrelid
@@ -80,6 +81,17 @@ CREATE VIEW haops.sequences AS
 		FROM pg_catalog.pg_type y, LATERAL (SELECT greatest(a.atttypmod, y.typtypmod) - 4) AS p (m)
 			WHERE y.oid = a.atttypid) AS w ON true
 	CROSS JOIN LATERAL haops_internal.sequence_value(c.oid) AS v
+	CROSS JOIN LATERAL ( -- OWNED BY is all that is left of it; a default that calls a function may still use it
+		SELECT CASE WHEN v.last_value IS NULL OR a.attnum IS NULL OR EXISTS (SELECT FROM pg_catalog.pg_depend d
+				WHERE (d.refclassid, d.refobjid) = (c.tableoid, c.oid)) THEN false
+			WHEN a.attidentity <> '' OR a.atttypid = 'pg_catalog.uuid'::regtype THEN NOT EXISTS (
+				SELECT FROM pg_catalog.pg_depend d WHERE (d.classid, d.objid) = (c.tableoid, c.oid)
+					AND (d.deptype = 'i' OR d.deptype = 'a' AND (d.refobjid, d.refobjsubid) <> (a.attrelid, a.attnum)))
+			ELSE EXISTS (SELECT FROM pg_catalog.pg_attrdef ad WHERE (ad.adrelid, ad.adnum) = (a.attrelid, a.attnum)
+				AND pg_catalog.strpos(ad.adbin::text, ':funcid 1574 ') > 0)
+				AND EXISTS (SELECT FROM pg_catalog.pg_depend d
+				WHERE (d.classid, d.objid, d.deptype, d.refobjid, d.refobjsubid)
+					= (c.tableoid, c.oid, 'a', a.attrelid, a.attnum)) END) AS o (retired)
 	CROSS JOIN LATERAL ( -- the usual first aid for one that is used up: it goes on from the most negative value
 		SELECT (s.seqincrement > 0 AND s.seqstart > 0 AND v.last_value < 0 AND NOT s.seqcycle) IS TRUE) AS r (restarted)
 	CROSS JOIN LATERAL (
@@ -105,7 +117,8 @@ COMMENT ON COLUMN haops.sequences."limit" IS 'last possible value of the sequenc
 COMMENT ON COLUMN haops.sequences.increment IS 'difference between two values';
 COMMENT ON COLUMN haops.sequences.cycles IS 'whether the sequence starts again at its end';
 COMMENT ON COLUMN haops.sequences.percent IS
-'percentage of the values used, from its start if it has a limit of its own; NULL: it cycles or was never used';
+'percentage of the values used, from its start if it has a limit of its own; NULL: it cycles, was never used,
+or is retired';
 COMMENT ON COLUMN haops.sequences.note IS 'additional information';
 
 GRANT SELECT ON haops.sequences TO pg_monitor, haops_operator;

@@ -25,6 +25,7 @@
 
 #define STEPS_MAX 16
 #define CLIENTS_MAX 10000
+#define STEP_PERCENT_MIN 5 /* by which one step must surely differ to count against the others */
 #define SCRIPT_BYTES_MAX (1 << 20)
 #define BAR_COLUMNS 14
 
@@ -123,6 +124,39 @@ add_differing(json_t *names, json_t *one, const json_t *other)
 	}
 }
 
+static HaRuns
+runs_of_step(const json_t *result, size_t step)
+{
+	const json_t *all = json_object_get(json_array_get(json_object_get(result, "steps"), step), "runs_tps");
+	HaRuns runs = {0};
+
+	for (; runs.count < HA_LADDER_RUNS_MAX && (size_t) runs.count < json_array_size(all); runs.count++)
+		runs.value[runs.count] = json_number_value(json_array_get(all, (size_t) runs.count));
+	return runs;
+}
+
+/* A gain at one step and a loss at another cancel in the sum. The bar is higher here: each step is one more chance. */
+static json_t *
+steps_against(const json_t *baseline, const json_t *result, HaLadderVerdict verdict)
+{
+	json_t *against = json_pack("[]");
+
+	for (int i = 0; i < step_count && verdict != HA_LADDER_TOO_FEW; i++)
+	{
+		HaRuns before = runs_of_step(baseline, (size_t) i);
+		HaRuns now = runs_of_step(result, (size_t) i);
+		HaDifference found = ha_ladder_compare(&before, &now);
+
+		if (found.verdict != verdict &&
+			((found.verdict == HA_LADDER_FASTER && found.low > STEP_PERCENT_MIN) ||
+			 (found.verdict == HA_LADDER_SLOWER && found.high < -STEP_PERCENT_MIN)))
+			json_array_append_new(against,
+								  json_pack("{sI sf}", "clients", (json_int_t) steps[i].clients, "percent",
+											found.mean));
+	}
+	return against;
+}
+
 static json_t *
 compare(const json_t *baseline, const json_t *result)
 {
@@ -133,11 +167,14 @@ compare(const json_t *baseline, const json_t *result)
 	HaRuns now = runs_of(result, baseline);
 	HaDifference found = ha_ladder_compare(&before, &now);
 	json_t *names = json_pack("{}");
+	json_t *against = steps_against(baseline, result, found.verdict);
 
 	add_differing(names, json_object_get(baseline, "settings"), json_object_get(result, "settings"));
 	add_differing(names, json_object_get(result, "settings"), json_object_get(baseline, "settings"));
-	return json_pack("{ss sf sf sf sf so}", "verdict", verdicts[found.verdict], "percent", found.mean, "low_percent",
-					 found.low, "high_percent", found.high, "noise_percent", found.noise, "settings_differ", names);
+	return json_pack("{ss so sf sf sf sf so}", "verdict",
+					 json_array_size(against) > 0 ? "it differs by step" : verdicts[found.verdict], "steps_against",
+					 against, "percent", found.mean, "low_percent", found.low, "high_percent", found.high,
+					 "noise_percent", found.noise, "settings_differ", names);
 }
 
 static bool
@@ -250,6 +287,8 @@ print_result(const json_t *result, double best, bool whole)
 			   number(comparison, "low_percent"), number(comparison, "high_percent"),
 			   number(comparison, "noise_percent"));
 	putchar('\n');
+	for (size_t i = 0; (value = json_array_get(json_object_get(comparison, "steps_against"), i)) != NULL; i++)
+		printf("with %.0f clients: %+.1f %%\n", number(value, "clients"), number(value, "percent"));
 	json_object_foreach(json_object_get(comparison, "settings_differ"), name, value) printf("%s differs\n", name);
 }
 

@@ -163,6 +163,15 @@ silence_allowed_ms(const HaStatus *status, HaEventLog log, HaId id)
 	return ms > status->election_timeout_ms ? ms : status->election_timeout_ms;
 }
 
+bool
+ha_members_is_back(const HaStatus *status, HaId id)
+{
+	const HaSummary *summary = ha_status_summary(status, id);
+
+	return id == status->id ||
+		(ha_role_leads(status->role) && summary != NULL && summary->seen_ms <= status->election_timeout_ms);
+}
+
 const HaMember *
 ha_members_untold(const HaStatus *status, HaEventLog log, bool *silent)
 {

@@ -46,6 +46,9 @@ extern const char *ha_members_name(const HaStatus *status, HaId id);
  */
 extern const HaMember *ha_members_untold(const HaStatus *status, HaEventLog log, bool *silent);
 
+/* True for this member, and on the leader for one that it hears now. */
+extern bool ha_members_is_back(const HaStatus *status, HaId id);
+
 /* How the events begin by which a member says why it does not come back; the cause follows. */
 #define HA_MEMBERS_CANT_REJOIN "can't rejoin: "
 #define HA_MEMBERS_NEEDS_CLONE "needs a clone: "

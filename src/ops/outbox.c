@@ -353,7 +353,8 @@ is_wanted(const HaOutbox *outbox, HaEventLog log, const HaClusterEvent *event, H
 	/* Only a member itself knows whether it still hears nobody. When nobody leads, each has a record of its own. */
 	if (event->kind == HA_CLUSTER_EVENT_NO_LEADER && event->record->key.origin != status->id)
 		return false;
-	if (event->kind == HA_CLUSTER_EVENT_DOWN && event->record->member == status->id) /* it has just come back */
+	/* It has just come back. The record of that follows a moment after an election. */
+	if (event->kind == HA_CLUSTER_EVENT_DOWN && ha_members_is_back(status, event->record->member))
 		return false;
 	/* "Running without it" would be untrue. */
 	if (event->kind == HA_CLUSTER_EVENT_DOWN && !ha_role_leads(status->role) && !is_led(status))

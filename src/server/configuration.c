@@ -129,6 +129,8 @@ tell(char *output)
 		cause = strstr(cause + 1, "LOG:  ");
 	cause = cause != NULL ? cause + strlen("LOG:  ") : output;
 	cause[strcspn(cause, "\n")] = '\0';
+	if (strstr(cause, ", near token") != NULL) /* it may be a password that has lost its quotes */
+		*strstr(cause, ", near token") = '\0';
 	ha_fault_clean(cause);
 	snprintf(text, sizeof(text), HA_MEMBERS_MISCONFIGURED "%.200s", cause);
 	ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING, text);

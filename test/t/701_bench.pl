@@ -49,6 +49,11 @@ HaBackup::write_file("$dir/slow.sql", 'SELECT pg_sleep(0.2)');
 	like($said, qr/^slower \(-[89].*^the script differs.*^PGOPTIONS differs/ms, 'a comparison');
 	unlike($said, qr/enable_nestloop/, 'not of settings that its clients do not have');
 }
+HaBackup::write_file("$dir/even.sql", 'SELECT pg_sleep(0.04)');
+HaBackup::write_file("$dir/uneven.sql", 'SELECT pg_sleep(CASE :client_id WHEN 0 THEN 0.025 ELSE 0.2 END)');
+bench(@short, '--script', "$dir/even.sql", '--output', "$dir/even.json");
+like(bench(@short, '--script', "$dir/uneven.sql", '--baseline', "$dir/even.json"),
+	qr/^it differs by step.*^with \d clients: [-+]\d\d/ms, 'a gain at one step hides no loss at another');
 like(bench(qw(--clients 3 --baseline), "$dir/first.json"), qr/no result of a test with these steps/,
 	'of like with like');
 HaBackup::write_file("$dir/bad.sql", 'SELECT 1 / 0');

@@ -249,6 +249,7 @@ test_down_is_critical_while_it_is_missed(void **state)
 	assert_true(ha_outbox_next(&outbox, log, HA_SEVERITY_CRITICAL, &status, HAPPENED_US, &event, &wait_us));
 	status.summary[0].seen_ms = 10; /* it has just voted, and has not joined yet */
 	assert_false(ha_outbox_next(&outbox, log, HA_SEVERITY_CRITICAL, &status, HAPPENED_US, &event, &wait_us));
+	assert_false(ha_outbox_next(&outbox, log, HA_SEVERITY_INFO, &status, HAPPENED_US, &event, &wait_us));
 }
 
 static void
