@@ -153,10 +153,10 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 			WHERE r.name = 'sequence_ends') GROUP BY 1, 2 ORDER BY 3 DESC NULLS LAST$$,
 	'{node}: sequence {schema}.{sequence} has used {value}',
 	'When it ends, or the column behind it, inserts fail. Raise a MAXVALUE of its own; else plan the change to bigint '
-	'in time: it rewrites the table, which nobody can use meanwhile. The sequence needs ALTER SEQUENCE ... AS bigint, '
-	'too.',
+	'in time, logged in as the owner: it rewrites the table, which nobody can use meanwhile. The sequence needs '
+	'ALTER SEQUENCE ... AS bigint, too.',
 	'{node}：序列 {schema}.{sequence} 已使用 {value}',
-	'用尽后插入会失败。若自设了 MAXVALUE 请调大它；否则请及时安排把列改为 bigint：这会重写并锁住整个表。序列本身也要改为 bigint。',
+	'用尽后插入会失败。若自设了 MAXVALUE 请调大它；否则请以属主身份及时把列改为 bigint：这会重写并锁住整个表。序列本身也要改为 bigint。',
 	'TABLE haops.sequences;'),
 (true, 'table_bloat', 'warning', '>', 30, NULL, 25, 'percent',
 	'6 h', '1 min', '1 h', 'leader', '{schema, table}', '{}', '{}',

@@ -87,6 +87,8 @@ BEGIN
 		CONTINUE WHEN m.fit > 0 OR haops_internal.silence_fits(m.value, '');
 		IF m.key IN ('rule', 'severity', 'node') THEN
 			RAISE WARNING 'this silences nothing: no % is named "%"', m.key, m.value;
+		ELSIF m.key IN ('value', 'since') THEN
+			RAISE WARNING 'this silences nothing: "%" is no label', m.key;
 		ELSIF (m.names = 0 OR matchers ? 'rule') AND NOT EXISTS (SELECT FROM haops.alert_rule r
 			WHERE haops_internal.silence_fits(coalesce(matchers ->> 'rule', '*'), r.name) AND (r.labels ? m.key
 				OR r.query ~* '(select|[,.])\s*[*]' AND NOT r.is_default OR m.key !~ '^\w+$'

@@ -171,7 +171,7 @@ BEGIN
 	NEW.owner_id := CASE WHEN TG_OP = 'UPDATE' AND NEW.owner = OLD.owner AND NEW.query = OLD.query THEN OLD.owner_id
 		ELSE (SELECT r.oid FROM pg_roles r WHERE r.rolname = NEW.owner) END;
 	IF NEW.channels IS DISTINCT FROM OLD.channels AND NEW.channels <> '{}' THEN
-		PERFORM haops_internal.alert_channels_check(NEW.channels, restored);
+		PERFORM haops_internal.alert_channels_check(NEW.channels, restored AND may_give);
 	END IF;
 	-- Who moves the threshold moves that for the end, or the alert would not end where he expects it.
 	IF NEW.end_threshold = OLD.end_threshold AND NEW.threshold <> OLD.threshold THEN

@@ -135,7 +135,10 @@ advise(Walk *walk, Plan *scan, HaFinding *index)
 {
 	if (index == NULL)
 		return;
-	index->node = psprintf("%s Scan on %s", IsA(scan, SeqScan) ? "Seq" : "Index",
+	index->node = psprintf("%s Scan on %s",
+						   IsA(scan, SeqScan)		? "Seq" :
+							   IsA(scan, IndexScan) ? "Index" :
+													  "Bitmap Heap",
 						   ha_explain_name(relation_of(walk, scan)));
 	add(walk, index);
 	walk->advised = scan;
@@ -157,10 +160,12 @@ look_at_order(Walk *walk, Plan *plan, const Limit *limit)
 {
 	Plan *scan = IsA(plan, Sort) ? outerPlan(plan) : plan;
 	double rows = rows_wanted(limit);
+	bool by_index = (IsA(scan, IndexScan) || IsA(scan, BitmapHeapScan)) &&
+		relation_of(walk, scan) >= FirstNormalObjectId;
 
-	if (rows > 0 && IsA(plan, Sort) && is_big_scan(walk, scan))
+	if (rows > 0 && IsA(plan, Sort) && (is_big_scan(walk, scan) || by_index))
 		advise(walk, scan, ha_explain_index_for_order((Sort *) plan, relation_of(walk, scan), rows));
-	else if (rows > 0 && IsA(plan, IndexScan) && relation_of(walk, scan) >= FirstNormalObjectId)
+	else if (rows > 0 && IsA(plan, IndexScan) && by_index)
 		advise(walk, scan, ha_explain_index_for_index_order((IndexScan *) scan, relation_of(walk, scan), rows));
 }
 

@@ -247,7 +247,13 @@ ha_explain_index_for_order(Sort *sort, Oid relation, double limit)
 {
 	HaWanted wanted = ha_wanted_by_filter((Scan *) outerPlan(sort), relation);
 
-	return ha_wanted_for_order(&wanted, sort) ? finding_of(wanted, limit, cost_by_scan(&wanted)) : NULL;
+	if (!ha_wanted_for_order(&wanted, sort))
+		return NULL;
+	if (IsA(outerPlan(sort), SeqScan))
+		return finding_of(wanted, limit, cost_by_scan(&wanted));
+	return sort->plan.total_cost >= NOTICEABLE_COST && sort->plan.plan_rows > 10 * limit ?
+		finding_of(wanted, limit, sort->plan.total_cost) :
+		NULL;
 }
 
 /* It stops at the limit, or reads all when fewer rows pass its filter. */

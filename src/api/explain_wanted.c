@@ -230,11 +230,18 @@ column_compared(const HaWanted *wanted, AttrNumber entry, Oid operator, Oid coll
 bool
 ha_wanted_for_order(HaWanted *wanted, const Sort *sort)
 {
-	AttrNumber range = wanted->sorted_count > 0 ? wanted->sorted[0] : 0;
+	Scan *scan = wanted->scan;
+	List *indexed = IsA(scan, BitmapHeapScan) ? ((BitmapHeapScan *) scan)->bitmapqualorig :
+		IsA(scan, IndexScan)				  ? ((IndexScan *) scan)->indexqualorig :
+												NIL;
+	AttrNumber range;
 	bool backwards = true;
 	ListCell *cell;
 
-	foreach (cell, wanted->scan->plan.qual)
+	foreach (cell, indexed)
+		want_clause(wanted, lfirst(cell));
+	range = wanted->sorted_count > 0 ? wanted->sorted[0] : 0;
+	foreach (cell, list_concat_copy(scan->plan.qual, indexed))
 	{
 		if (!IsA(lfirst(cell), OpExpr)) /* after IN the rows do not come in order */
 			return false;

@@ -188,7 +188,8 @@ CREATE VIEW haops.long_transactions AS
 			AND coalesce(a.leader_pid, a.pid) NOT IN (SELECT haops_internal.horizon_ignores()) AS holds_horizon,
 		haops_internal.readable(a.query) AS query
 	FROM pg_catalog.pg_stat_activity a
-	WHERE a.xact_start IS NOT NULL AND a.backend_type IN ('client backend', 'parallel worker', 'background worker')
+	WHERE a.xact_start IS NOT NULL AND a.usesysid IS NOT NULL -- a worker's type is a name of its own
+		AND a.backend_type !~ '^(walsender|autovacuum|pg_haops)'
 		AND a.pid <> pg_backend_pid() AND haops_internal.needs_monitor()
 	UNION ALL
 	SELECT NULL, haops_internal.readable(p.gid), p.database::text, p.owner::text,

@@ -212,7 +212,8 @@ CREATE VIEW haops.invalid_indexes AS
 			WHEN 'incomplete' THEN pg_catalog.format(CASE WHEN j.lacking = 0
 				THEN 'all partitions have theirs: ALTER INDEX ... ATTACH PARTITION one of them once more' ELSE
 				'%s partitions have no valid index attached: it was created ON ONLY the parent; create them '
-				'CONCURRENTLY, and ALTER INDEX ... ATTACH PARTITION each' END, j.lacking)
+				'CONCURRENTLY, and ALTER INDEX ... ATTACH PARTITION each' END
+				|| '; log in as the owner for it: his code may run', j.lacking)
 			WHEN 'half dropped' THEN 'DROP INDEX CONCURRENTLY did not finish'
 			WHEN 'leftover' THEN pg_catalog.format(CASE j.suffix
 				WHEN 'ccnew' THEN 'REINDEX CONCURRENTLY failed while it built this; %I is as it was'
@@ -316,7 +317,7 @@ SET search_path = pg_catalog, pg_temp
 AS $$
 	SELECT min(c.relname::text) || ' (invalid)' FROM pg_index i JOIN pg_class c ON c.oid = i.indexrelid
 	WHERE i.indrelid = of_table AND NOT i.indisvalid AND NOT i.indisunique AND i.indpred IS NULL AND c.relam = 403
-		AND (i.indkey::smallint[])[0:cardinality(key) - 1] @> key
+		AND arraycontains((i.indkey::smallint[])[0:cardinality(key) - 1], key)
 $$;
 COMMENT ON FUNCTION haops_internal.unfinished_index(oid, smallint[]) IS
 'an index on these columns that somebody has begun: beside it a new one would be a duplicate';

@@ -55,7 +55,8 @@ finds(Oid opclass, Oid operator)
 	method = ((Form_pg_opclass) GETSTRUCT(tuple))->opcmethod;
 	family = ((Form_pg_opclass) GETSTRUCT(tuple))->opcfamily;
 	ReleaseSysCache(tuple);
-	return (method == BTREE_AM_OID || method == HASH_AM_OID || method == GIST_AM_OID || method == SPGIST_AM_OID) &&
+	return (method == BTREE_AM_OID || method == HASH_AM_OID || method == GIST_AM_OID || method == SPGIST_AM_OID ||
+			method == GIN_AM_OID) &&
 		(op_in_opfamily(operator, family) || (OidIsValid(commutator) && op_in_opfamily(commutator, family)));
 }
 

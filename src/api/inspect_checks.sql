@@ -74,7 +74,7 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 		NULL AS fix, NULL AS undo, ready_files AS weight
 	FROM haops.wal_archiving WHERE severity <> 'ok' $q$),
 (160, 'recovery_conflicts', 'standby', 'Recovery cancels queries on this standby.', $q$
-	SELECT 'info' AS severity, format('database %I', database) AS object,
+	SELECT 'info' AS severity, format('database %I', haops_internal.readable(database)) AS object,
 		concat_ws(', ', format('%s queries canceled since %s', canceled,
 			coalesce(date_trunc('second', stats_reset)::text, 'the counters began')), note,
 			CASE WHEN by_snapshot > 0 AND NOT current_setting('hot_standby_feedback')::boolean
@@ -105,7 +105,7 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 -- A VACUUM that cuts a table short locks it, on standbys too: there its readers would wait, and be ended.
 (200, 'wraparound', NULL, 'At 100 percent the server refuses writes.', $q$
 	SELECT CASE WHEN greatest(xid_age, mxid_age) > 1200000000 THEN 'critical' ELSE 'warning' END AS severity,
-		format('database %I', database) AS object,
+		format('database %I', haops_internal.readable(database)) AS object,
 		format('%s percent of the transactions used up, %s of the multixacts (ages %s and %s)%s', xid_percent,
 			mxid_percent, xid_age, mxid_age,
 			CASE WHEN NOT allows_connections THEN '; allows no connections: autovacuum alone gets at it' ELSE '' END)
@@ -133,7 +133,8 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 		coalesce("column", format('%I.%I', schema, "sequence")) AS object,
 		concat_ws('; ', percent || ' percent used up: ' || last_value || ' of ' || "limit", note,
 			CASE WHEN percent > 75 AND "limit" IN (32767, 2147483647) AND coalesce(note, '') !~ 'ALTER'
-				THEN 'plan the change to bigint, which rewrites and locks the table' END) AS finding,
+				THEN 'plan the change to bigint, which rewrites and locks the table; log in as the owner for it: '
+					'his code may run' END) AS finding,
 		NULL AS fix, NULL AS undo, percent AS weight
 	FROM haops.sequences WHERE percent > 75 OR note LIKE 'locked%' $q$),
 (230, 'disk_space', NULL, 'The server stops when the disk with the WAL is full.', $q$
@@ -144,7 +145,8 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 	FROM haops.disk_space WHERE used_percent > 80 ORDER BY filesystem, place $q$),
 (240, 'connections', NULL, 'At the limit new connections are refused.', $q$
 	SELECT CASE WHEN percent > 95 THEN 'critical' ELSE 'warning' END AS severity,
-		CASE WHEN scope = 'server' THEN 'server' ELSE format('%s %I', scope, name) END AS object,
+		CASE WHEN scope = 'server' THEN 'server' ELSE format('%s %I', scope, haops_internal.readable(name)) END
+			AS object,
 		format('%s of %s used (%s percent): %s active, %s idle, %s idle in transaction', least(used, "limit"), "limit",
 			least(percent, 100), active, idle, idle_in_transaction) AS finding, NULL AS fix, NULL AS undo, percent
 				AS weight
@@ -275,9 +277,8 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 	FROM haops.temp_files WHERE bytes > 10737418240 $q$),
 (450, 'checkpoints', 'primary', 'Frequent checkpoints increase the volume of WAL.', $q$
 	SELECT 'warning' AS severity, 'max_wal_size' AS object,
-		format('up to %s percent of %s checkpoints came by the volume of WAL; max_wal_size is %s; '
-			'a change needs a reload', by_wal_percent,
-			timed + requested, current_setting('max_wal_size'))
+		format('up to %s percent of the checkpoints came by the volume of WAL; max_wal_size is %s; '
+			'a change needs a reload', by_wal_percent, current_setting('max_wal_size'))
 			|| concat((SELECT '; in a cluster give the value to pg_haops config set' FROM haops.cluster
 				HAVING count(*) > 1)) AS finding,
 		CASE WHEN d.free_bytes > 4 * s.size AND s.in_file

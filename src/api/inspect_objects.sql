@@ -83,7 +83,8 @@ AS $checks$ VALUES
 				WHEN create_statement IS NULL AND partly_by LIKE '% (invalid)'
 				THEN 'one was begun: finish or drop it, see haops.invalid_indexes'
 				WHEN haops_internal.printable(format('%I.%I', schema, "table")) IS NULL THEN NULL
-				WHEN create_statement IS NULL THEN 'first give its columns the types of the referenced ones'
+				WHEN create_statement IS NULL THEN 'first give its columns the types of the referenced ones; '
+					'log in as the owner for it: his code may run'
 				WHEN length(create_statement) > 600 THEN 'haops.unindexed_foreign_keys has the statements' END,
 			lack, CASE WHEN offered AND create_statement IS NOT NULL AND drop_statement IS NOT NULL
 				THEN 'before the undo, ' || haops_internal.standbys_wait() END) AS finding,
@@ -95,7 +96,7 @@ AS $checks$ VALUES
 				AND (cardinality(wider.columns), k.create_statement) > (cardinality(k.columns),
 					wider.create_statement)
 				AND wider.create_statement IS NOT NULL AND NOT wider.partly
-				AND wider.columns[:cardinality(k.columns)] @> k.columns) AS offered
+				AND arraycontains(wider.columns[:cardinality(k.columns)], k.columns)) AS offered
 		FROM k, haops_internal.lack_of_space(haops_internal.index_bytes_to_come((
 			SELECT c.oid FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
 			WHERE (n.nspname, c.relname) = (k.schema, k."table")), columns)) AS l (lack)) AS f $q$),
@@ -150,7 +151,7 @@ AS $checks$ VALUES
 	JOIN pg_class c ON c.oid = r.prrelid AND c.relkind = 'r' AND NOT (c.relispartition AND u.pubviaroot)
 	LEFT JOIN pg_index i ON i.indrelid = c.oid AND (i.indisreplident OR c.relreplident = 'd' AND i.indisprimary)
 	WHERE c.oid NOT IN (SELECT oid FROM failing) AND CASE WHEN c.relreplident = 'f' THEN r.prattrs IS NOT NULL
-		ELSE NOT (i.indkey::smallint[])[0:i.indnkeyatts - 1] <@ r.prattrs::smallint[] OR EXISTS (
+		ELSE NOT arraycontained((i.indkey::smallint[])[0:i.indnkeyatts - 1], r.prattrs::smallint[]) OR EXISTS (
 			SELECT FROM regexp_matches(r.prqual::text, ':varattno ([0-9]+)', 'g') m
 			WHERE m[1]::smallint <> ALL ((i.indkey::smallint[])[0:i.indnkeyatts - 1])) END
 	GROUP BY 2

@@ -191,8 +191,9 @@ BEGIN
 				RAISE EXCEPTION 'it is kept in the database %', home;
 			ELSIF NOT pg_has_role('pg_read_all_stats', 'USAGE') THEN
 				RAISE EXCEPTION 'this role lacks pg_monitor';
-			ELSIF section.query ~ 'settings_drift' AND EXISTS (TABLE haops_internal.settings_not_compared) THEN
-				RAISE EXCEPTION '%', (TABLE haops_internal.settings_not_compared);
+			ELSIF section.query ~ 'settings_drift' AND EXISTS (TABLE haops_internal.settings_not_compared)
+				AND NOT EXISTS (TABLE haops.settings_drift) THEN
+				RAISE EXCEPTION '%', (TABLE haops_internal.settings_not_compared LIMIT 1);
 			ELSIF section.query ~ 'slow_statements' AND NOT EXISTS (
 				SELECT FROM pg_extension WHERE extname = 'pg_stat_statements') THEN
 				RAISE EXCEPTION 'this database lacks the extension pg_stat_statements';
@@ -244,8 +245,10 @@ AS $$
 			SELECT DISTINCT 'disk_growth', 'warning', o.object,
 				'it was filling at the last report, which is too new to '
 				'measure again', 'The server stops when the disk with the WAL is full.', NULL, NULL
-			FROM json_to_recordset(previous -> 'findings') AS o ("check" text, object text)
-			WHERE o."check" = 'disk_growth' AND now() - (previous ->> 'time')::timestamptz < '1 h'
+			FROM json_to_recordset(previous -> 'findings') AS o ("check" text, object text, members text)
+			WHERE (SELECT m.member = ANY (string_to_array(o.members, ', ')) FROM haops_internal.data_members() m
+					WHERE m.this_server) IS NOT false
+				AND o."check" = 'disk_growth' AND now() - (previous ->> 'time')::timestamptz < '1 h'
 				AND o.object IN (SELECT path FROM haops.disk_space)) i))
 	FROM haops_internal.report_rows(previous, current_database()) AS r (sections)
 $$;

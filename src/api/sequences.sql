@@ -83,7 +83,10 @@ CREATE VIEW haops.sequences AS
 	CROSS JOIN LATERAL haops_internal.sequence_value(c.oid) AS v
 	CROSS JOIN LATERAL ( -- OWNED BY is all that is left of it; a default that calls a function may still use it
 		SELECT CASE WHEN v.last_value IS NULL OR a.attnum IS NULL OR EXISTS (SELECT FROM pg_catalog.pg_depend d
-				WHERE (d.refclassid, d.refobjid) = (c.tableoid, c.oid)) THEN false
+				WHERE (d.refclassid, d.refobjid) = (c.tableoid, c.oid) AND NOT EXISTS (
+					SELECT FROM pg_catalog.pg_attrdef x
+					JOIN pg_catalog.pg_class y ON y.oid = x.adrelid AND y.relpersistence = 't'
+					WHERE (x.tableoid, x.oid) = (d.classid, d.objid) OFFSET 0)) THEN false
 			WHEN a.attidentity <> '' OR a.atttypid = 'pg_catalog.uuid'::regtype THEN NOT EXISTS (
 				SELECT FROM pg_catalog.pg_depend d WHERE (d.classid, d.objid) = (c.tableoid, c.oid)
 					AND (d.deptype = 'i' OR d.deptype = 'a' AND (d.refobjid, d.refobjsubid) <> (a.attrelid, a.attnum)))

@@ -67,7 +67,11 @@ CREATE VIEW haops_internal.settings_not_compared AS
 	SELECT text 'the settings of the members have not been compared in the last hour: pg_haops config diff shows them'
 		AS why
 	WHERE (SELECT pg_catalog.count(*) FROM haops_internal.data_members()) > 1 AND NOT EXISTS (
-		SELECT FROM haops_internal.member_settings WHERE taken_at > pg_catalog.now() - interval '1 h');
+		SELECT FROM haops_internal.member_settings WHERE taken_at > pg_catalog.now() - interval '1 h')
+	UNION ALL
+	SELECT pg_catalog.string_agg(member, ' ') || ' gave no settings at the last sample: '
+		'pg_haops config diff compares them now'
+	FROM haops_internal.member_settings WHERE fault IS NOT NULL HAVING pg_catalog.count(*) > 0;
 COMMENT ON VIEW haops_internal.settings_not_compared IS 'has a row when an empty haops.settings_drift means nothing';
 COMMENT ON COLUMN haops_internal.settings_not_compared.why IS 'the reason, and what to do';
 GRANT SELECT ON haops_internal.settings_not_compared TO pg_monitor, haops_operator;

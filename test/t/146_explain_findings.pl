@@ -62,6 +62,10 @@ like(found('SELECT * FROM days WHERE v = 5'), qr/missing index\|public.days/, 's
 like(found("SELECT * FROM small s $$_[0] s.id = 7"), qr/missing index\|public.$$_[1]/, "under a join: $$_[0]")
   for [ 'JOIN big b ON b.few = s.x AND b.many = s.id + 1 WHERE', 'big.*\(many\)' ],
   [ 'JOIN days d ON d.v = s.x WHERE', 'days' ], [ 'WHERE NOT EXISTS (SELECT FROM big WHERE many = s.x) AND', 'big' ];
+sql('CREATE INDEX by_few ON big (few)');
+like(found('SELECT id FROM big WHERE few = 3 ORDER BY "Odd name" LIMIT 1'), qr/missing index.*\(few, "Odd name"\)/,
+	'an index for the order, where the filter has one');
+sql('DROP INDEX by_few');
 unlike(found('SELECT count(*) FROM big WHERE day > current_date - 7'), qr/not planned/, 'days before a date');
 is(found("SELECT CASE WHEN false THEN ln(floor(sin(pi()))) END FROM small", 'count(*)'), 0,
 	'what a statement has never computed is not computed for its plan');

@@ -306,4 +306,7 @@ is(sql(q{SET ROLE own; SELECT fix IS NULL FROM haops.inspect()
 sql('CREATE TABLE spots AS SELECT point(i, i) p FROM generate_series(1, 40000) i;
 	CREATE INDEX ON spots USING spgist (p)');
 isnt(sql("SELECT verdict FROM haops.relation_bloat('spots_p_idx')"), 'bloated', 'a new index of ordered keys is not');
+
+sql(q{CREATE EXTENSION btree_gin; CREATE TABLE by_gin (i int REFERENCES one_id); CREATE INDEX ON by_gin USING gin (i)});
+is(sql(q{SELECT count(*) FROM haops.unindexed_foreign_keys WHERE "table" = 'by_gin'}), 0, 'a GIN index serves a key');
 done_testing();

@@ -51,7 +51,9 @@ ok($story->until_taken('feishu:ops', qr/closed: n1: WAL archiving fails.*does no
 $story->sql("BEGIN; SELECT haops_internal.settings_take();
 	SELECT haops_internal.settings_store('n1', '{\"work_mem\": \"1\"}');
 	SELECT haops_internal.settings_missed('n1', 'down');
-	CREATE TABLE drift AS SELECT name FROM haops.settings_drift WHERE \"values\" ? 'n1'; COMMIT");
+	CREATE TABLE drift AS SELECT name FROM haops.settings_drift WHERE \"values\" ? 'n1';
+	CREATE TABLE missed AS TABLE haops_internal.settings_not_compared; COMMIT");
+like($story->sql('TABLE missed'), qr/n1.* gave no settings/, 'the inspection says who was not compared');
 is($story->sql('TABLE drift'), '', 'the old settings of a member that is down differ from nobody');
 
 $story->sql(q{UPDATE haops.alert_rule SET enabled = true, pending_for = '0', every = '1 s'

@@ -94,4 +94,9 @@ $receiver->control({ channel => 'feishu:ops', what => 'code', code => 19001, con
 $story->sql("INSERT INTO trouble VALUES ('r', 'harmless', 95)");
 ok($story->until_taken($_, qr/harmless is at 95/, 1, 150), 'a wrong address costs an alert no words')
   for 'webhook:relay', 'feishu:ops';
+
+$receiver->control({ channel => 'webhook:relay', what => 'answer', status => 200, body => '{"errcode":130101}',
+		containing => 'hasty', times => 3 });
+$story->sql("INSERT INTO trouble VALUES ('r', 'hasty', 95)");
+ok($story->until_taken('webhook:relay', qr/hasty is at 95/, 1, 150), 'nor does a rate limit behind a relay');
 done_testing();
