@@ -49,7 +49,7 @@ typedef struct Walk
 	List *rtable;
 	double divisor; /* a parallel scan gives a process so much less than it reads */
 	int partitions; /* that the nodes above read side by side */
-	Plan *advised;	/* a scan for which the node above it has found an index */
+	List *advised;	/* scans for which a node above them has found an index */
 } Walk;
 
 /* One for each kind, object and statement: partitions have many. */
@@ -141,7 +141,7 @@ advise(Walk *walk, Plan *scan, HaFinding *index)
 													  "Bitmap Heap",
 						   ha_explain_name(relation_of(walk, scan)));
 	add(walk, index);
-	walk->advised = scan;
+	walk->advised = lappend(walk->advised, scan);
 }
 
 /* 0: there is no limit. */
@@ -155,18 +155,38 @@ rows_wanted(const Limit *limit)
 	return count->constisnull ? 0 : (double) DatumGetInt64(count->constvalue);
 }
 
+static bool
+is_index_scan(const Walk *walk, const Plan *plan)
+{
+	return (IsA(plan, IndexScan) || IsA(plan, BitmapHeapScan)) && relation_of(walk, plan) >= FirstNormalObjectId;
+}
+
+static void
+look_below_sort(Walk *walk, Sort *sort, Plan *plan, double rows)
+{
+	int partitions = walk->partitions;
+	ListCell *cell;
+
+	if (is_big_scan(walk, plan) || is_index_scan(walk, plan))
+		advise(walk, plan, ha_explain_index_for_order(sort, (Scan *) plan, relation_of(walk, plan), rows));
+	else if (IsA(plan, Append))
+	{
+		walk->partitions = list_length(ha_explain_children(plan));
+		foreach (cell, ha_explain_children(plan))
+			look_below_sort(walk, sort, lfirst(cell), rows);
+	}
+	walk->partitions = partitions;
+}
+
 static void
 look_at_order(Walk *walk, Plan *plan, const Limit *limit)
 {
-	Plan *scan = IsA(plan, Sort) ? outerPlan(plan) : plan;
 	double rows = rows_wanted(limit);
-	bool by_index = (IsA(scan, IndexScan) || IsA(scan, BitmapHeapScan)) &&
-		relation_of(walk, scan) >= FirstNormalObjectId;
 
-	if (rows > 0 && IsA(plan, Sort) && (is_big_scan(walk, scan) || by_index))
-		advise(walk, scan, ha_explain_index_for_order((Sort *) plan, relation_of(walk, scan), rows));
-	else if (rows > 0 && IsA(plan, IndexScan) && by_index)
-		advise(walk, scan, ha_explain_index_for_index_order((IndexScan *) scan, relation_of(walk, scan), rows));
+	if (rows > 0 && IsA(plan, Sort))
+		look_below_sort(walk, (Sort *) plan, outerPlan(plan), rows);
+	else if (rows > 0 && is_index_scan(walk, plan))
+		advise(walk, plan, ha_explain_index_for_index_order((IndexScan *) plan, relation_of(walk, plan), rows));
 }
 
 /* These nodes pass columns on as they are. */
@@ -210,7 +230,8 @@ look_at_scan(Walk *walk, Plan *scan)
 	char *unproven;
 
 	read_size(relation, &pages, &tuples);
-	if (!is_big_scan(walk, scan) || scan == walk->advised || scan->qual == NIL || rows > tuples * SELECTIVE)
+	if (!is_big_scan(walk, scan) || list_member_ptr(walk->advised, scan) || scan->qual == NIL ||
+		rows > tuples * SELECTIVE)
 		return;
 	index = ha_explain_index((Scan *) scan, relation, rows);
 	finding = new_finding("sequential scan", pages >= 12800 ? "warning" : "info",
@@ -310,9 +331,9 @@ look(Walk *walk, Plan *plan, const Limit *limit)
 	}
 	foreach (cell, ha_explain_children(plan))
 		look(walk, lfirst(cell),
-			 IsA(plan, Limit)															 ? (Limit *) plan :
-				 IsA(plan, GatherMerge) || IsA(plan, LockRows) || IsA(plan, MergeAppend) ? limit :
-																						   NULL);
+			 IsA(plan, Limit) ? (Limit *) plan :
+				 IsA(plan, GatherMerge) || IsA(plan, LockRows) || IsA(plan, MergeAppend) || IsA(plan, Append) ? limit :
+																												NULL);
 	walk->divisor = above.divisor;
 	walk->partitions = above.partitions;
 }

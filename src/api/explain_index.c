@@ -91,7 +91,7 @@ is_there(const HaWanted *wanted)
 
 		if (index->rd_index->indisvalid && !heap_attisnull(index->rd_indextuple, Anum_pg_index_indpred, NULL))
 			found = found || may_fit(wanted, index);
-		else if (index->rd_index->indisvalid)
+		else if (heap_attisnull(index->rd_indextuple, Anum_pg_index_indpred, NULL)) /* or one that was begun */
 			found = found ||
 				((index->rd_rel->relam == BTREE_AM_OID ||
 				  (index->rd_rel->relam == HASH_AM_OID && wanted->sorted_count == 0)) &&
@@ -243,16 +243,16 @@ ha_explain_index(Scan *scan, Oid relation, double rows)
 }
 
 HaFinding *
-ha_explain_index_for_order(Sort *sort, Oid relation, double limit)
+ha_explain_index_for_order(Sort *sort, Scan *scan, Oid relation, double limit)
 {
-	HaWanted wanted = ha_wanted_by_filter((Scan *) outerPlan(sort), relation);
+	HaWanted wanted = ha_wanted_by_filter(scan, relation);
 
 	if (!ha_wanted_for_order(&wanted, sort))
 		return NULL;
-	if (IsA(outerPlan(sort), SeqScan))
+	if (IsA(scan, SeqScan))
 		return finding_of(wanted, limit, cost_by_scan(&wanted));
-	return sort->plan.total_cost >= NOTICEABLE_COST && sort->plan.plan_rows > 10 * limit ?
-		finding_of(wanted, limit, sort->plan.total_cost) :
+	return scan->plan.total_cost >= NOTICEABLE_COST && scan->plan.plan_rows > 10 * limit ?
+		finding_of(wanted, limit, scan->plan.total_cost) :
 		NULL;
 }
 

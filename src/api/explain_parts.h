@@ -128,7 +128,7 @@ extern char *ha_explain_index_by_values(Scan *scan, Oid relation);
 extern bool ha_explain_has_parameter(Node *node);
 
 /* As ha_explain_index(), for the scan below a sort of which only the first `limit` rows are wanted. */
-extern HaFinding *ha_explain_index_for_order(Sort *sort, Oid relation, double limit);
+extern HaFinding *ha_explain_index_for_order(Sort *sort, Scan *scan, Oid relation, double limit);
 
 /* The same for the scan on one side of a join, OUTER_VAR or INNER_VAR. */
 extern HaFinding *ha_explain_index_for_index_order(IndexScan *scan, Oid relation, double limit);

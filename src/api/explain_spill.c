@@ -15,7 +15,7 @@ static HaFinding *
 spill(const char *kind, const char *node, double rows, int width, double bytes, double limit)
 {
 	HaFinding *finding = palloc0(sizeof(HaFinding));
-	double mb = ceil(bytes * (work_mem * 1024.0 / limit) * 1.2 / (1024 * 1024)); /* with a fifth to spare */
+	double mb = ceil(bytes * (work_mem * 1024.0 / limit) * 2 / (1024 * 1024)); /* allocations are rounded up */
 
 	finding->finding = kind;
 	finding->severity = bytes > 10 * limit ? "warning" : "info";

@@ -156,9 +156,10 @@ CREATE VIEW haops.unused_indexes AS
 					ELSE pg_catalog.format('the last time: %s', m.fault) END), '; ' ORDER BY m.member)
 				FILTER (WHERE m.fault IS NOT NULL OR m.taken_at IS NULL OR m.counted_since IS NULL
 					OR m.taken_at < pg_catalog.clock_timestamp() - interval '1 hour') AS unheard,
-			coalesce((SELECT p.setting FROM pg_catalog.pg_settings p WHERE p.name = 'pg_haops.unused_index_after'
-				AND p.source <> 'database'), -- its owner is not to have others' indexes dropped
-				'2592000')::double precision * interval '1 second' AS needed
+			-- The owner of a database is not to have others' indexes dropped; and his value hides the server's.
+			coalesce((SELECT CASE p.source WHEN 'database' THEN greatest(p.setting::bigint, 366 * 86400)
+				ELSE p.setting::bigint END FROM pg_catalog.pg_settings p WHERE p.name = 'pg_haops.unused_index_after'),
+				2592000)::double precision * interval '1 second' AS needed
 		FROM haops_internal.index_usage_member m JOIN pg_catalog.pg_database d ON d.oid = m.in_database
 		WHERE d.datname = pg_catalog.current_database()),
 	judged AS (
@@ -232,6 +233,12 @@ CREATE VIEW haops.unused_indexes AS
 					OR EXISTS (SELECT FROM pg_catalog.pg_description d WHERE d.objoid = v.indexrelid))
 				AND haops_internal.index_undo(v.indexrelid) IS NULL
 				THEN 'no statement to make it again is offered: keep its definition' END,
+			CASE WHEN EXISTS (SELECT FROM pg_catalog.pg_stat_activity a WHERE a.datname = pg_catalog.current_database()
+					AND a.state <> 'idle' AND a.backend_type !~ '^(walsender|autovacuum|pg_haops)'
+					AND a.pid <> pg_catalog.pg_backend_pid()
+					AND (a.query_start < pg_catalog.now() - greatest(least(v.needed, '1 day'), '5 s')
+						OR a.query ~* 'and[[:space:]]+chain'))
+				THEN 'a session that is never idle has not reported its scans' END,
 			CASE WHEN v.of_parent THEN 'new children of its table may be made after it' END,
 			CASE WHEN v.indisclustered THEN 'CLUSTER sorts the table by it' END,
 			CASE WHEN EXISTS (SELECT FROM pg_catalog.pg_replication_slots s WHERE s.slot_type = 'physical'

@@ -229,7 +229,8 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 			format('%I.%I', schema, "table")) FILTER (WHERE relation NOT IN (SELECT n.relation
 				FROM haops_internal.new_table n)))[:1000], ', ') ELSE '' END AS fix, NULL AS undo, count(*) AS weight
 	FROM haops.autovacuum_queue
-	WHERE note LIKE 'statistics were lost%' AND schema <> 'information_schema' AND schema !~ '^(pg_|haops)'
+	WHERE note LIKE 'statistics were lost%' AND schema <> 'information_schema'
+		AND schema !~ '^(pg_|haops(_internal)?$)'
 		AND (SELECT c.relkind FROM pg_class c WHERE c.oid = relation) <> 't' -- ANALYZE leaves those out
 	HAVING count(*) > 0 $q$),
 (420, 'table_bloat', NULL, 'Bloat makes scans slower and wastes cache.', $q$

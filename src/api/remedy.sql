@@ -167,7 +167,8 @@ GRANT EXECUTE ON FUNCTION haops_internal.vacuum_below(bigint) TO pg_monitor, hao
 CREATE VIEW haops_internal.new_table AS
 	SELECT c.oid AS relation, c.relispartition, pg_catalog.age(c.relfrozenxid) AS xid_age FROM pg_catalog.pg_class c
 	WHERE c.relkind = 'r' AND c.reltuples < 0 AND c.relpersistence <> 't' AND c.oid >= 16384
-		AND c.relnamespace::regnamespace::text !~ '^"?haops' AND pg_catalog.pg_stat_get_live_tuples(c.oid) = 0;
+		AND c.relnamespace::regnamespace::text !~ '^"?haops(_internal)?"?$'
+		AND pg_catalog.pg_stat_get_live_tuples(c.oid) = 0;
 COMMENT ON VIEW haops_internal.new_table IS 'tables that no advised VACUUM or ANALYZE may take along';
 GRANT SELECT ON haops_internal.new_table TO pg_monitor, haops_operator;
 
@@ -177,7 +178,8 @@ SET search_path = pg_catalog, pg_temp
 SET standard_conforming_strings = on
 AS $body$
 	SELECT regexp_replace(regexp_replace(statement, '(''|\$([^$0-9\s][^$\s]*)?\$).*', '...'),
-		'^((?:\s*set|\s*alter\s+(?:system|role|user|database))\s[^"=]*[.][^"=\s]*\s*(?:=|\sto\s)).*', '\1...', 'i')
+		'^((?:\s|/[*][^*]*[*]/|--[^\n]*\n)*(?:set|alter\s+(?:system|role|user|database))\s[^=.]*[.][^=\s]*'
+		'\s*(?:=|\sto\s)).*', '\1...', 'i')
 $body$;
 COMMENT ON FUNCTION haops_internal.without_strings(text) IS
 'a statement up to its first string, which may be a password: for what is handed to others';

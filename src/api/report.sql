@@ -172,7 +172,9 @@ AS $$
 		FROM pg_database WHERE datallowconn AND datname NOT IN (current_database(), 'postgres', 'template1',
 			coalesce(current_setting('pg_haops.database', true), ''), 'haops_bench') HAVING count(*) > 0)
 	SELECT json_build_object('cluster', current_setting('cluster_name'), 'database', current_database(),
-		'time', date_trunc('second', now())::text, 'last_report', previous ->> 'time',
+		'time', CASE WHEN abs(extract(timezone FROM now())) <= 15 * 3600 THEN date_trunc('second', now())::text
+			ELSE date_trunc('second', now() AT TIME ZONE 'UTC') || '+00' END, -- the next report must be able to read it
+		'last_report', previous ->> 'time',
 		'leader', (SELECT min(member) FROM part WHERE (p ->> 'leads')::boolean),
 		'complete', NOT EXISTS (SELECT FROM unchecked WHERE name IS NULL OR name ~ '^([a-z]|Alerts,)'
 			AND name <> 'client_authentication') AND EXISTS (SELECT FROM part

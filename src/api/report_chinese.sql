@@ -184,6 +184,7 @@ AS $clauses$ VALUES
 ('his code may run', '可能会运行属主的代码'),
 ('%s gave no settings at the last sample', '上次采样时未取得 %s 的参数'),
 ('pg_haops config diff compares them now', '可用 pg_haops config diff 立即比较'),
+('a session that is never idle has not reported its scans', '有会话从未空闲，尚未上报其扫描次数'),
 ('analyze by hand', '手工分析'),
 ('analyze', '分析'),
 ('it was filling at the last report, which is too new to measure again',

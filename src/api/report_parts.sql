@@ -90,7 +90,7 @@ AS $sections$ VALUES
 		LATERAL (SELECT * FROM haops.explain(s.queryid) x -- another role may have another plan, and another text
 			WHERE s."user" IN (x."user", quote_ident(x."user")) AND x.database = s.database
 				AND (x.query <> haops_internal.without_strings(x.query)) IS NOT true
-				AND (x.plan ~ '(?n)^ *CTE .*["'']') IS NOT true -- EXPLAIN does not quote that name
+				AND (x.plan ~ '(?n)^ *(CTE |Conflict Arbiter).*["'']') IS NOT true -- names that are not quoted
 			ORDER BY plan IS NULL LIMIT 1) e
 	ORDER BY s.total_ms DESC $q$),
 (110, 'Disks', '磁盘', true, $q$
@@ -104,9 +104,11 @@ AS $sections$ VALUES
 (120, 'The largest tables', '最大的表', false, $q$
 	SELECT format('%I.%I', schema, "table") AS name, rows_estimated AS rows, pg_size_pretty(total_bytes) AS size,
 		total_bytes::numeric / nullif(sum(total_bytes) OVER (), 0) AS share
-	FROM haops.table_stats WHERE schema !~ '^haops' ORDER BY total_bytes DESC NULLS LAST LIMIT 10 $q$),
+	FROM haops.table_stats WHERE schema !~ '^haops(_internal)?$'
+	ORDER BY total_bytes DESC NULLS LAST LIMIT 10 $q$),
 (130, 'Bloat, estimated', '膨胀（估算）', false, $q$
-	SELECT format('%I.%I%s', schema, "table", CASE part WHEN 'toast' THEN ' (TOAST)' END) AS name,
+	SELECT format('%I.%I%s', schema, "table", CASE WHEN part = 'toast' THEN ' (TOAST)'
+			WHEN relation IN (SELECT partrelid FROM pg_partitioned_table) THEN ' (all partitions)' END) AS name,
 		pg_size_pretty(bytes) AS size,
 		pg_size_pretty(reclaimable_bytes) AS reclaimable, coalesce(verdict, method) AS state,
 		reclaimable_percent / 100 AS share

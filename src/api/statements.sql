@@ -17,6 +17,7 @@ CREATE FUNCTION haops_internal.statement_counters(texts boolean, OUT counters js
 RETURNS SETOF jsonb
 LANGUAGE plpgsql VOLATILE STRICT PARALLEL UNSAFE ROWS 5000
 SET search_path = pg_catalog, pg_temp
+SET extra_float_digits = 1
 AS $$
 BEGIN
 	RETURN QUERY SELECT * FROM haops_internal.statement_rows(texts);

@@ -56,8 +56,8 @@ static const char dangers_there[] =
 static const char others[] =
 	"SELECT format('%s works in the database %s: say --force if that does not matter', usename, datname)"
 	" FROM pg_stat_activity WHERE backend_type = 'client backend' AND datname <> '" HA_LOAD_DATABASE "'"
-	" AND usename !~ '^haops_(replicator(_2)?|backup)$'"
-	" AND (usename, application_name) <> (session_user, 'pg_haops bench')"
+	" AND coalesce(usename, '') !~ '^haops_(replicator(_2)?|backup)$'"
+	" AND (usename, application_name) IS DISTINCT FROM (session_user, 'pg_haops bench')"
 	" AND (state <> 'idle' OR state_change > now() - interval '2 s')"
 	" UNION ALL SELECT format('the subscription %s takes changes: say --force if that does not matter', s.subname)"
 	" FROM pg_stat_subscription s JOIN pg_stat_activity a USING (pid) WHERE a.xact_start IS NOT NULL LIMIT 1";

@@ -85,6 +85,12 @@ is(sql("SELECT count(*) FROM haops.unused_indexes WHERE index LIKE 'parted%'"), 
 is(verdict('parted_i'), 'unused', 'UN7 no partition was scanned');
 like(field('drop_statement', 'parted_i'), qr/lock_timeout.*; DROP INDEX public.parted_i;/,
 	'UN7 a parent is not dropped concurrently');
+my $worker = $cluster->spawn('worker', qw(psql -X -d postgres -h), $cluster->dir, '-p', $cluster->node('n1')->{port},
+	'-c', 'DO $$BEGIN LOOP PERFORM pg_sleep(0.1); COMMIT; END LOOP; END$$');
+ok($cluster->until_true(sub { field('warnings', 'parted_i') =~ /never idle/ }, 'it has run for long'),
+	'a procedure that loops may use any index');
+sql("SELECT pg_terminate_backend(pid, 30000) FROM pg_stat_activity WHERE query LIKE 'DO %'");
+waitpid $worker, 0;
 my $odd = "SET pg_haops.unused_index_after = 0; SELECT %s FROM haops.unused_indexes WHERE index LIKE 't\\_expr%%'";
 is(sql(sprintf($odd, 'warnings[1]')), 'the statistics of its expressions are dropped with it',
 	'what to think of first');

@@ -62,6 +62,7 @@ like(found('SELECT * FROM days WHERE v = 5'), qr/missing index\|public.days/, 's
 like(found("SELECT * FROM small s $$_[0] s.id = 7"), qr/missing index\|public.$$_[1]/, "under a join: $$_[0]")
   for [ 'JOIN big b ON b.few = s.x AND b.many = s.id + 1 WHERE', 'big.*\(many\)' ],
   [ 'JOIN days d ON d.v = s.x WHERE', 'days' ], [ 'WHERE NOT EXISTS (SELECT FROM big WHERE many = s.x) AND', 'big' ];
+like(found('SELECT * FROM parts ORDER BY v DESC LIMIT 3'), qr/^missing index\|public.parts\|$/, 'for an order, too');
 sql('CREATE INDEX by_few ON big (few)');
 like(found('SELECT id FROM big WHERE few = 3 ORDER BY "Odd name" LIMIT 1'), qr/missing index.*\(few, "Odd name"\)/,
 	'an index for the order, where the filter has one');

@@ -62,7 +62,10 @@ is(join(' ', sort map { $_->{name} } @{ $json->{not_checked} }), 'client_authent
 	'what is not checked is said')
   or diag(explain($json->{not_checked}));
 
-is(sql(q{SELECT haops_internal.without_strings('SET app.key TO "x"')}), 'SET app.key TO ...', 'so may a setting');
+is(sql(q{SELECT haops_internal.without_strings('/* a */ SET "app.key" TO "x"')}), '/* a */ SET "app.key" TO ...',
+	'so may a setting');
+like(sql(q{SET timezone = 'XXX-99'; SELECT haops.report('json')::json ->> 'time'}), qr/\+00$/,
+	'a time that can be read');
 is(sql(q{SELECT haops_internal.without_secret('archive_command', 'sshpass -p x')
 	|| haops_internal.without_secret('work_mem', '4MB')}), '...4MB', 'a command may hold a password');
 sql(q{INSERT INTO haops.alert_rule (name, severity, query, summary, every, pending_for, keep_firing_for)
