@@ -237,6 +237,13 @@ group_key(const HaNotificationBatch *batch, char *key, size_t size)
 	ha_text_add(&text, "\"}");
 }
 
+bool
+ha_alertmanager_splits(const HaChannel *channel)
+{
+	return channel->type == HA_CHANNEL_WEBHOOK && strstr(channel->url, "split=false") == NULL &&
+		(strstr(channel->url, "/prometheusalert") != NULL || strstr(channel->url, "/prometheus/") != NULL);
+}
+
 size_t
 ha_alertmanager_layout(HaLayout *layout)
 {

@@ -7,6 +7,12 @@
 
 #include "io/channel.h"
 
+/*
+ * Does the receiver make a message of each alert, and answer only for the last? PrometheusAlert does, unless its
+ * address says split=false (controllers/prometheusalert.go). It then gets one notification a request.
+ */
+extern bool ha_alertmanager_splits(const HaChannel *channel);
+
 extern size_t ha_alertmanager_layout(HaLayout *layout);
 extern HaVerdict ha_alertmanager_judge(const HaWebhookAnswer *answer, int64_t wall_s, char *reason, size_t size);
 

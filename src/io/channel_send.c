@@ -34,7 +34,7 @@ static const HaLayOut lay_out[HA_CHANNEL_TYPE_COUNT] = {
 static uint32_t
 fit(HaLayout *layout, size_t *length)
 {
-	layout->lines = layout->batch->count;
+	layout->lines = ha_alertmanager_splits(layout->channel) && layout->batch->more == 0 ? 1 : layout->batch->count;
 	while (layout->lines > 0)
 	{
 		layout->query[0] = '\0';

@@ -68,6 +68,14 @@ $story->rule('exact', query => 'SELECT 99 AS value', remedy => "SELECT 'keep.*';
 ok($story->until_taken('wecom:chat', qr/Run.*would be altered/), 'no statement is sent that would be altered');
 $story->drop_channel('chat');
 
+$story->channel(prometheusalert => 'webhook');
+$story->sql("INSERT INTO trouble SELECT 'quoted', 'split' || i, 98 FROM generate_series(1, 3) i");
+$story->until_taken('webhook:prometheusalert', qr/'split$_'/) for 1 .. 3;
+is(scalar $story->receiver->taken('webhook:prometheusalert', qr/split(\d).*split(?!\1)\d/s), 0,
+	'a relay that answers only for the last alert gets one at a time');
+$story->drop_channel('prometheusalert');
+$story->sql('TRUNCATE trouble');
+
 $story->sql($_) for 'DROP EXTENSION pg_haops', 'CREATE ROLE app',
   (map { "ALTER DEFAULT PRIVILEGES GRANT ALL ON $_ TO app" } qw(TABLES FUNCTIONS SCHEMAS)), 'CREATE EXTENSION pg_haops';
 is($story->sql("SELECT has_table_privilege('app', 'haops.alert_rule', 'TRIGGER, INSERT, UPDATE, DELETE'),
