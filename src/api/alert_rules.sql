@@ -6,6 +6,14 @@
 -- A rule that explains another one fires before it, and is named in its inhibited_by.
 -- Where something can't be seen the value is NULL, and the row stays: without it the alert would be resolved.
 
+CREATE VIEW haops_internal.alert_slot AS
+	SELECT a.rule, a.labels ->> 'slot' AS slot,
+		a.labels ->> 'node' IN (SELECT c.member FROM haops.cluster c WHERE c.this_server) AS here
+	FROM haops_internal.alert a
+	WHERE a.ended_at IS NULL AND a.fired_at IS NOT NULL AND a.rule IN ('local_slot_unread', 'local_slot_lost');
+COMMENT ON VIEW haops_internal.alert_slot IS 'slots that were told as those of one node: they stay with that rule';
+GRANT SELECT ON haops_internal.alert_slot TO pg_monitor;
+
 INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold, critical_threshold, end_threshold,
 	unit, pending_for, keep_firing_for, every, evaluate_on, identified_by, inhibited_by, equal_labels, query,
 	summary, description, summary_zh, description_zh, remedy) VALUES
@@ -89,7 +97,9 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 (true, 'slot_unread', 'warning', '>', 1073741824, NULL, 536870912, 'bytes',
 	'5 min', '2 min', '1 min', 'leader', '{slot}', '{slot_in_danger, slot_lost}', '{slot}',
 	$$SELECT s.slot, s.retained_bytes AS value FROM haops.replication_slots s WHERE s.slot !~
-		'^(pg_haops(_|$)|local_|haops_backup$)' AND s.state <> 'unused'$$,
+		'^(pg_haops(_|$)|local_|haops_backup$)' AND s.state <> 'unused' AND (s.slot NOT IN (
+			SELECT slot FROM haops_internal.alert_slot WHERE rule = 'local_slot_unread') OR s.slot IN (
+			SELECT labels ->> 'slot' FROM haops.alerts WHERE rule = 'slot_unread' AND fired_at IS NOT NULL))$$,
 	'{node}: slot {slot} keeps {value} of unread WAL',
 	'The disk fills until it is read. Start its reader, or see why it is behind; a long transaction holds it back, '
 	'too. Drop the slot only if its reader is gone for good: it would have to copy everything again.',
@@ -110,17 +120,19 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'TABLE haops.replication_slots;'),
 (true, 'slot_lost', 'critical', NULL, NULL, NULL, NULL, NULL, '0', '1 min', '30 s', 'leader', '{slot}', '{}', '{}',
 	$$SELECT s.slot FROM haops.replication_slots s WHERE s.slot !~ '^(pg_haops(_|$)|local_|haops_backup$)' AND s.state =
-		'lost'$$,
+		'lost' AND (s.slot NOT IN (SELECT slot FROM haops_internal.alert_slot WHERE rule = 'local_slot_lost')
+		OR s.slot IN (SELECT labels ->> 'slot' FROM haops.alerts WHERE rule = 'slot_lost' AND fired_at IS NOT NULL))$$,
 	'{node}: slot {slot} is lost',
 	'Its reader must copy everything again with a new slot, unless it is a standby that finds the WAL in an archive.',
 	'{node}：复制槽 {slot} 已失效',
 	'它的读取者需要用新的槽重新全量同步，除非它是能从归档取得所缺 WAL 的备库。',
 	'TABLE haops.replication_slots;'),
 -- These slots stay with their server when another one leads. One that a standby has brought into the lead is the
--- business of the rules above: here it only ends.
+-- business of the rules above, unless it was told here.
 (true, 'local_slot_unread', 'warning', '>', 1073741824, NULL, 536870912, 'bytes',
 	'5 min', '2 min', '1 min', 'every node', '{slot}', '{local_slot_lost}', '{node, slot}',
 	$$SELECT s.slot, CASE WHEN s.slot ~ '^local_' OR pg_is_in_recovery() AND NOT haops_internal.slot_is_copied(s.slot)
+		OR s.slot IN (SELECT slot FROM haops_internal.alert_slot WHERE rule = 'local_slot_unread' AND here)
 		OR s.retained_bytes <= (SELECT coalesce(r.end_threshold, r.threshold) FROM haops.alert_rule r
 			WHERE r.name = 'local_slot_unread') THEN s.retained_bytes END AS value FROM haops.replication_slots s
 		WHERE s.slot !~ '^(pg_haops(_|$)|haops_backup$)' AND s.state <> 'unused'$$,
@@ -134,6 +146,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 (true, 'local_slot_lost', 'critical', '>', 0, NULL, NULL, NULL,
 	'0', '1 min', '30 s', 'every node', '{slot}', '{}', '{}',
 	$$SELECT s.slot, CASE WHEN s.slot ~ '^local_' OR pg_is_in_recovery() AND NOT haops_internal.slot_is_copied(s.slot)
+		OR s.slot IN (SELECT slot FROM haops_internal.alert_slot WHERE rule = 'local_slot_lost' AND here)
 		THEN 1 END AS value FROM haops.replication_slots s
 		WHERE s.slot !~ '^(pg_haops(_|$)|haops_backup$)' AND s.state = 'lost'$$,
 	'{node}: slot {slot} is lost',

@@ -133,7 +133,8 @@ add_label(HaCard *card, const HaNotificationLabel *label)
 	HaText name = ha_text(bytes, sizeof(bytes));
 
 	ha_text_format(&name, "%s%s", plain ? "" : "label ", label->name);
-	ha_card_add_field(card, bytes, label->value);
+	if (strstr(label->value, "Run:") == NULL && strstr(label->value, "执行:") == NULL)
+		ha_card_add_field(card, bytes, label->value);
 }
 
 /* A label is shown when the words do not say it. */

@@ -70,6 +70,10 @@ unlike(heard(), qr/slot shared/, "the leader's slots are not told once more for 
 told(qw(status --wait 60));
 told(qw(switchover --to n3 --timeout 60));
 $cluster->until_writable;
+my ($own, $any) = map { $story->sql("SELECT query FROM haops.alert_rule WHERE name = '$_'") }
+  qw(local_slot_unread slot_unread);
+is($story->sql("SELECT (SELECT count(value) FROM ($own) r WHERE slot = 'dr_site'), count(*) FROM ($any) r
+	WHERE slot = 'dr_site'"), '1|0', 'it stays one alert when that one leads');
 $story->sql(q{SELECT pg_replication_slot_advance('dr_site', pg_current_wal_lsn())});
 ok($story->until_taken('feishu:ops', qr/resolved: .*n3: slot dr_site keeps/), 'it ends when that one leads, too');
 my $failing = $story->sql("SELECT query FROM haops.alert_rule WHERE name = 'channel_failing'");
