@@ -165,6 +165,8 @@ $cluster->start('n1');
 $cluster->run_ok(qw(pg_haops), @$_, '--data', $cluster->data('n2')) for [qw(status --wait 60)], [qw(sync 0)];
 $cluster->run_ok(qw(pg_haops status --wait 60 --data), $cluster->data('n2'));
 my $leader = $cluster->leader;
+# The rewind needs the WAL from the checkpoint before the fork, and the second run makes another one after it.
+sql($_) for "ALTER SYSTEM SET wal_keep_size = '128MB'", 'SELECT pg_reload_conf()';
 $pid = begin('behind', qw(--clients 2 --seconds 4 --repeat 2));
 my @senders = split /\n/, sql('SELECT pid FROM pg_stat_replication');
 $cluster->pass_time(3);
