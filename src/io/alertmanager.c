@@ -304,7 +304,7 @@ is_refusal(const json_t *said)
 	json_int_t code = json_integer_value(json_object_get(said, "code"));
 
 	return (errcode != 0 && errcode != 200) || code == 9499 || code / 1000 == 11 || code / 1000 == 19 ||
-		code == 99991400 || json_object_get(said, "punish") != NULL;
+		code / 1000 == 230 || code == 99991400 || json_object_get(said, "punish") != NULL;
 }
 
 /*

@@ -15,6 +15,7 @@
 #include "utils/timestamp.h"
 
 #define VALUE_COLUMN "value"
+#define EXPORTED_NODE "exported_node"
 #define SINCE_COLUMN "since"
 #define EPOCH_US ((int64) (POSTGRES_EPOCH_JDATE - UNIX_EPOCH_JDATE) * USECS_PER_DAY)
 
@@ -67,6 +68,15 @@ ha_finding_check(const HaRule *rule, TupleDesc form)
 		ereport(ERROR,
 				(errcode(ERRCODE_TOO_MANY_COLUMNS),
 				 errmsg("an alert can't have more than %d labels", HA_LABELS_MAX - 1)));
+	for (int i = 0; i < form->natts; i++)
+	{
+		const char *name = NameStr(TupleDescAttr(form, i)->attname);
+
+		if (column_of(form, name) != i + 1 && strcmp(name, "?column?") != 0)
+			ereport(ERROR,
+					(errcode(ERRCODE_DUPLICATE_COLUMN), errmsg("two columns are named \"%s\"", name),
+					 errhint("Give each label a name of its own, by AS.")));
+	}
 	for (int i = 0; i < rule->identified_by.count; i++)
 	{
 		int named = column_of(form, rule->identified_by.word[i]);
@@ -84,6 +94,8 @@ ha_finding_identifies(const HaRule *rule, const char *label)
 {
 	bool named = rule->identified_by.word == NULL || (rule->place != HA_RULE_LEADER && strcmp(label, "node") == 0);
 
+	if (rule->place != HA_RULE_LEADER && strcmp(label, EXPORTED_NODE) == 0)
+		label = "node";
 	for (int i = 0; i < rule->identified_by.count; i++)
 		named = named || strncmp(rule->identified_by.word[i], label, HA_FINDING_SIZE(label[0].name) - 1) == 0;
 	for (int i = 0; i < rule->label_count; i++)
@@ -146,12 +158,14 @@ compare_labels(const void *a, const void *b)
 	return strcmp(((const HaLabelText *) a)->name, ((const HaLabelText *) b)->name);
 }
 
-/* Where it was evaluated is the node, whatever the query says. */
+/* Where it was evaluated is the node: what the query calls so gets another name. */
 static void
 add_label(const HaRule *rule, HaFinding *finding, const char *name, const char *value)
 {
-	if (finding->label_count == HA_LABELS_MAX - 1 || (rule->place != HA_RULE_LEADER && strcmp(name, "node") == 0))
+	if (finding->label_count == HA_LABELS_MAX - 1)
 		return;
+	if (rule->place != HA_RULE_LEADER && strcmp(name, "node") == 0)
+		name = EXPORTED_NODE;
 	for (uint32 i = 0; i < finding->label_count; i++)
 	{
 		if (strcmp(finding->label[i].name, name) == 0)

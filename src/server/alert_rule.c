@@ -254,6 +254,23 @@ blindness_of(SPIPlanPtr plan)
 	return NULL;
 }
 
+/*
+ * First the locks, then the snapshot, as for a client's statement: a table that was rewritten while the rule waited is
+ * empty for an older one. To get a kept plan takes its locks (15 to 18; 216_alerts_misuse.pl).
+ */
+static void
+execute(SPIPlanPtr plan)
+{
+	CachedPlan *locked = SPI_plan_get_cached_plan(plan);
+
+	if (locked != NULL)
+		ReleaseCachedPlan(locked, CurrentResourceOwner);
+	PushActiveSnapshot(GetLatestSnapshot());
+	if (SPI_execute_plan(plan, NULL, NULL, true, HA_FINDING_ROWS_READ_MAX) != SPI_OK_SELECT)
+		elog(ERROR, "the rule's query is no SELECT");
+	PopActiveSnapshot();
+}
+
 /* Without an outcome the query is only planned. What is set here is undone with the subtransaction. */
 static void
 run(const HaRule *rule, SPIPlanPtr *plan, HaOutcome *outcome, MemoryContext caller)
@@ -281,8 +298,8 @@ run(const HaRule *rule, SPIPlanPtr *plan, HaOutcome *outcome, MemoryContext call
 		SPI_keepplan(fresh);
 		*plan = fresh;
 	}
-	if (outcome != NULL && SPI_execute_plan(*plan, NULL, NULL, true, HA_FINDING_ROWS_READ_MAX) != SPI_OK_SELECT)
-		elog(ERROR, "the rule's query is no SELECT");
+	if (outcome != NULL)
+		execute(*plan);
 	MemoryContextSwitchTo(caller);
 	if (outcome != NULL)
 		ha_finding_collect(rule, outcome);

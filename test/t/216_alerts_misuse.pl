@@ -68,6 +68,19 @@ $story->rule('exact', query => 'SELECT 99 AS value', remedy => "SELECT 'keep.*';
 ok($story->until_taken('wecom:chat', qr/Run.*would be altered/), 'no statement is sent that would be altered');
 $story->drop_channel('chat');
 
+$story->rule('webs', query => "SELECT * FROM (VALUES ('web1', 95), ('web2', 96)) a (node, value)",
+	identified_by => '{node}', evaluate_on => 'every node', summary => '{exported_node}', enabled => 'false');
+is($story->sql("SELECT summary FROM haops.preview_alert('webs') ORDER BY 1"), "web1\nweb2", 'a column node is kept');
+
+$story->sql('CREATE TABLE orders AS SELECT generate_series(1, 200); GRANT SELECT ON orders TO haops_alerts');
+$story->rule('empty', query => 'SELECT count(*) AS value FROM public.orders', comparison => '<', threshold => 1,
+	summary => 'no orders');
+$story->sql(q{DO $$BEGIN TRUNCATE orders; INSERT INTO orders SELECT generate_series(1, 200);
+	WHILE NOT EXISTS (SELECT FROM pg_locks WHERE relation = 'orders'::regclass AND NOT granted) LOOP END LOOP; END$$});
+$cluster->pass_time(3);
+is($story->sql("SELECT count(*) FROM haops.alert_history WHERE rule = 'empty'"), 0,
+	'a table that is filled anew while its rule waits is not empty');
+
 $story->channel(prometheusalert => 'webhook');
 $story->sql("INSERT INTO trouble SELECT 'quoted', 'split' || i, 98 FROM generate_series(1, 3) i");
 $story->until_taken('webhook:prometheusalert', qr/'split$_'/) for 1 .. 3;

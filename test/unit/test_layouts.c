@@ -330,6 +330,7 @@ test_answers(void **state)
 	judges(HA_CHANNEL_WEBHOOK, 200, "{\"a\":[{\"code\":11201}],\"b\":\",errcode:1 punish:\"}", HA_VERDICT_DELIVERED,
 		   "taken");
 	judges(HA_CHANNEL_WEBHOOK, 200, "at /p?token=v1.Zk81xQp0.9fQ2 ok", HA_VERDICT_DELIVERED, "token=... ok");
+	judges(HA_CHANNEL_WEBHOOK, 200, "\"{\\\"code\\\":230002}\"", HA_VERDICT_BROKEN, "pass it on");
 	judges(HA_CHANNEL_WEBHOOK, 429, "", HA_VERDICT_THROTTLE, "429");
 	judges(HA_CHANNEL_WEBHOOK, 408, "", HA_VERDICT_RETRY, "408");
 	judges(HA_CHANNEL_WEBHOOK, 503, "", HA_VERDICT_RETRY, "503");
