@@ -12,7 +12,26 @@ CREATE VIEW haops_internal.alert_slot AS
 	FROM haops_internal.alert a
 	WHERE a.ended_at IS NULL AND a.fired_at IS NOT NULL AND a.rule IN ('local_slot_unread', 'local_slot_lost');
 COMMENT ON VIEW haops_internal.alert_slot IS 'slots that were told as those of one node: they stay with that rule';
-GRANT SELECT ON haops_internal.alert_slot TO pg_monitor;
+
+CREATE VIEW haops_internal.told_damage AS
+	SELECT a.labels ->> 'datid' AS datid, pg_catalog.min(a.labels ->> 'database') AS database
+	FROM haops_internal.alert a WHERE a.ended_at IS NULL AND a.rule = 'checksum_failure' GROUP BY 1;
+COMMENT ON VIEW haops_internal.told_damage IS 'damaged databases by the name that was told: a new name repairs nothing';
+GRANT SELECT ON haops_internal.alert_slot, haops_internal.told_damage TO pg_monitor;
+
+-- Of WAL from before the primary's start only a least age is known. That can begin an alert, and lowers or ends none.
+CREATE FUNCTION haops_internal.lag_at_least(standby text, lag_note text) RETURNS interval
+LANGUAGE sql VOLATILE STRICT PARALLEL RESTRICTED
+SET search_path = pg_catalog, pg_temp
+AS $$
+	SELECT make_interval(secs => s) FROM haops.alert_rule r,
+		CAST(substring(lag_note FROM 'behind for longer than ([0-9]+) s') AS double precision) s
+	WHERE r.name = 'lag_seconds' AND s > greatest(r.threshold, (SELECT r.critical_threshold FROM haops.alerts a
+		WHERE a.rule = r.name AND a.labels ->> 'node' = standby AND a.severity = 'critical' LIMIT 1))
+$$;
+COMMENT ON FUNCTION haops_internal.lag_at_least(text, text) IS
+'the least lag in a note of haops.replication_lag; NULL: none, or too little to judge by';
+GRANT EXECUTE ON FUNCTION haops_internal.lag_at_least(text, text) TO pg_monitor, haops_operator;
 
 INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold, critical_threshold, end_threshold,
 	unit, pending_for, keep_firing_for, every, evaluate_on, identified_by, inhibited_by, equal_labels, query,
@@ -59,8 +78,8 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'2 min', '1 min', '15 s', 'leader', '{node}',
 	'{member_down, member_still_down, standby_needs_clone, standby_no_wal, replay_paused}', '{node}',
 	$$SELECT l.standby AS node, CASE WHEN l.state NOT IN ('unknown', 'joining') AND (l.pid IS NOT NULL OR
-		l.last_seen IS NOT NULL) THEN extract(epoch FROM l.lag)::int END AS value, now() - l.lag AS since
-		FROM haops.replication_lag l
+		l.last_seen IS NOT NULL) THEN extract(epoch FROM b.lag)::int END AS value, now() - b.lag AS since
+		FROM haops.replication_lag l, coalesce(l.lag, haops_internal.lag_at_least(l.standby, l.note)) b (lag)
 		WHERE (l.flush_lag_bytes <= 1048576) IS NOT true OR l.standby NOT IN (SELECT member FROM haops.cluster
 			WHERE state = 'delayed')$$,
 	'{node} is {value} behind',
@@ -178,10 +197,12 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'TABLE haops.disk_space;'),
 (true, 'checksum_failure', 'critical', '>', 0, NULL, NULL, NULL,
 	'0', '0', '1 min', 'every node', '{database}', '{}', '{}',
-	$$SELECT coalesce(c.datname::text, 'pg_global') AS database, CASE WHEN c.checksum_failures > 0 THEN 1
+	$$SELECT coalesce(told.database, c.datname::text, 'pg_global') AS database, c.datid,
+		CASE WHEN c.checksum_failures > 0 THEN 1
 		WHEN CASE WHEN c.datid IN (SELECT oid FROM pg_catalog.pg_database WHERE datallowconn) THEN c.stats_reset
 		ELSE max(c.stats_reset) OVER () END > pg_postmaster_start_time()
-		THEN 0 END AS value, c.checksum_last_failure AS since FROM pg_catalog.pg_stat_database c$$,
+		THEN 0 END AS value, c.checksum_last_failure AS since FROM pg_catalog.pg_stat_database c
+		LEFT JOIN haops_internal.told_damage told ON told.datid = c.datid::text$$,
 	'{node}: a damaged page was read in database {database}',
 	'Its disk or memory gave back what was not written; the log names the file. Check the machine. In a cluster: '
 	'switch over if it leads, and run pg_haops reinit {node}; else restore a backup. The alert stays until you run '

@@ -20,7 +20,20 @@ CREATE VIEW haops_internal.stalled_commit AS
 	WHERE a.wait_event = 'SyncRep' AND EXISTS (SELECT FROM haops.readiness WHERE verdict = 'stalled')
 		AND EXISTS (SELECT FROM haops.alert_rule WHERE name = 'commits_wait' AND enabled);
 COMMENT ON VIEW haops_internal.stalled_commit IS 'sessions of which the rule commits_wait tells: no other rule does';
-GRANT SELECT ON haops_internal.alert_user, haops_internal.stalled_commit TO pg_monitor;
+
+-- The lock graph gives each wait one blocker, and each chain one head. Who is neither need not have let go.
+CREATE VIEW haops_internal.told_holder AS
+	WITH locks AS MATERIALIZED (
+		SELECT pid, granted, (locktype, database, relation, page, tuple, virtualxid, transactionid, classid, objid,
+			objsubid)::text AS target
+		FROM pg_catalog.pg_locks WHERE NOT fastpath AND mode <> 'SIReadLock')
+	SELECT a.labels ->> 'database' AS database, a.labels ->> 'username' AS username
+	FROM haops_internal.alert a JOIN pg_catalog.pg_stat_activity s ON s.pid::text = a.labels ->> 'session'
+	WHERE a.rule = 'lock_wait' AND a.ended_at IS NULL
+		AND CASE WHEN s.xact_start < greatest(a.fired_at, now() - interval '15 s') THEN s.pid IN (
+			SELECT pid FROM locks WHERE granted AND target IN (SELECT target FROM locks WHERE NOT granted)) END;
+COMMENT ON VIEW haops_internal.told_holder IS 'alerts of lock_wait whose session still has a lock that is waited for';
+GRANT SELECT ON haops_internal.alert_user, haops_internal.stalled_commit, haops_internal.told_holder TO pg_monitor;
 
 INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold, critical_threshold, end_threshold,
 	unit, pending_for, keep_firing_for, every, evaluate_on, identified_by, inhibited_by, equal_labels, query,
@@ -43,7 +56,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 		CASE c.scope WHEN 'role' THEN c.name ELSE '' END AS username,
 		CASE c.scope WHEN 'role' THEN '' ELSE c.name END AS database,
 		c.name, c.used, c."limit", c.percent AS value FROM haops.connections c WHERE c.scope <> 'server' AND
-		c."limit" > 0$$,
+		c."limit" + c.used > 0$$,
 	'{node}: {scope} {name} uses {used} of its {limit} connections',
 	'This {scope} has a CONNECTION LIMIT. At the limit its clients are refused.',
 	'{node}：{scope_zh} {name} 的 {limit} 个连接已用 {used} 个',
@@ -71,7 +84,9 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 		FROM haops.lock_waits w LEFT JOIN haops_internal.alert_user u ON u.pid = w.blocker_pid
 		WHERE w.blocker_pid <> coalesce(w.root_pid, 0) AND NOT w.blocker_waits_in_front
 			AND extract(epoch FROM w.wait_age) > (SELECT least(r.threshold, r.end_threshold) FROM haops.alert_rule r
-				WHERE r.name = 'lock_wait')$$,
+				WHERE r.name = 'lock_wait')
+		UNION ALL
+		SELECT database, username, NULL, NULL, NULL, NULL, NULL, NULL, NULL FROM haops_internal.told_holder$$,
 	'{node}: {kind} {session} holds a lock; sessions that wait: {blocked}',
 	'It is of user {username} in database {database}. The others wait until it lets go. haops.blockers '
 	'says what it does, and whether it can be ended without harm.',
@@ -149,6 +164,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 (true, 'sequence_ends', 'warning', '>', 75, 90, NULL, 'percent',
 	'0', '0', '30 min', 'leader', '{schema, sequence}', '{}', '{}',
 	$$SELECT s.schema, s."sequence", max(s.percent) AS value FROM haops.sequences s WHERE s.note LIKE 'locked%'
+		OR s.note = 'cycles into a unique column'
 		OR s.percent >= (SELECT least(r.threshold, r.end_threshold, 50) FROM haops.alert_rule r
 			WHERE r.name = 'sequence_ends') GROUP BY 1, 2 ORDER BY 3 DESC NULLS LAST$$,
 	'{node}: sequence {schema}.{sequence} has used {value}',
@@ -180,8 +196,8 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'TABLE haops.invalid_indexes;'),
 (true, 'checkpoints_requested', 'warning', '>', 50, NULL, 40, 'percent',
 	'0', '1 min', '10 min', 'leader', '{leader}', '{}', '{}',
-	$$SELECT (SELECT m.member FROM haops.cluster m WHERE m.this_server) AS leader, c.by_wal_percent AS value
-		FROM haops.checkpoints c WHERE c.enough_to_judge$$,
+	$$SELECT (SELECT m.member FROM haops.cluster m WHERE m.this_server) AS leader,
+		CASE WHEN c.enough_to_judge THEN c.by_wal_percent END AS value FROM haops.checkpoints c$$,
 	'{node}: {value} of the checkpoints come before their time',
 	'WAL comes faster than max_wal_size allows, and each checkpoint makes more of it. Raise that if the disk has '
 	'room.',

@@ -40,6 +40,7 @@ typedef struct Request
 	BlockNumber pages_max;
 	bool silent;	/* only the sum is wanted */
 	bool dead_rows; /* the table at hand has many */
+	HaBloat last;	/* a TOAST table is read right after its table */
 	HaBloat sum;
 	MemoryContext context; /* of the relation at hand */
 } Request;
@@ -200,6 +201,8 @@ read_relation(Request *request, Relation rel, const char *part)
 	if (why == NULL)
 	{
 		ha_bloat_sample(rel, request->pages_max, &bloat);
+		if (rel->rd_rel->relkind == RELKIND_TOASTVALUE)
+			ha_bloat_drop_values(&bloat, &request->last);
 		note_dead_rows(request, rel, &bloat);
 		if (ha_bloat_method(rel) == NULL)
 			why = "the page format of this access method is not known";
@@ -210,6 +213,7 @@ read_relation(Request *request, Relation rel, const char *part)
 	if (why != NULL || bloat.pages_read == 0)
 		bloat.relations_skipped = bloat.pages > 0 || bloat.pages_damaged > 0 || why != NULL ? 1 : 0;
 	ha_bloat_add(&request->sum, &bloat);
+	request->last = bloat;
 	MemoryContextReset(request->context);
 }
 

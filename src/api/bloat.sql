@@ -75,6 +75,7 @@ CREATE VIEW haops.table_bloat AS
 				WHEN old AND expected < 0.7 * bytes AND reltuples * size >= 0.7 * bytes -- no row is larger than a page
 					THEN 'old statistics: all rows may have changed; ANALYZE or measure it'
 				WHEN columns_dropped > 0 THEN 'dropped columns that older rows still contain: ' || columns_dropped
+					|| CASE WHEN toast_bytes >= 1048576 THEN '; their part of TOAST is unknown: measure it' ELSE '' END
 				WHEN columns_added > 0 THEN 'added columns that older rows do not contain: ' || columns_added
 			END AS note
 		FROM estimate),

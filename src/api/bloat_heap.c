@@ -6,7 +6,9 @@
  */
 #include "server/compat.h"
 
+#include "access/detoast.h"
 #include "access/heapam.h"
+#include "access/heaptoast.h"
 #include "access/htup_details.h"
 #include "access/multixact.h"
 #include "access/transam.h"
@@ -15,6 +17,8 @@
 #include "access/xact.h"
 #include "api/bloat_parts.h"
 #include "storage/procarray.h"
+
+#define CHUNK_HEADER_BYTES 40 /* line pointer, header and keys of a row in a TOAST table */
 
 /* What is the same for all pages of a table. */
 typedef struct HeapState
@@ -144,7 +148,8 @@ typedef struct RowWalk
 	uint32 rewritten; /* the same in the new row */
 	uint32 padding;
 	uint32 dropped;
-	bool nulls; /* the new row has NULLs */
+	double in_toast; /* of dropped columns */
+	bool nulls;		 /* the new row has NULLs */
 } RowWalk;
 
 static bool
@@ -161,6 +166,11 @@ walk_column(RowWalk *walk, Form_pg_attribute column, const char *data, uint32 le
 		return false;
 	if (column->attisdropped)
 	{
+		Size outside = column->attlen == -1 && VARATT_IS_1B_E(data + start) ?
+			toast_datum_size(PointerGetDatum(data + start)) :
+			0;
+
+		walk->in_toast += outside + (outside + TOAST_MAX_CHUNK_SIZE - 1) / TOAST_MAX_CHUNK_SIZE * CHUNK_HEADER_BYTES;
 		walk->dropped += start + bytes - walk->offset;
 		walk->nulls = true;
 	}
@@ -228,6 +238,7 @@ live_row(const HeapState *state, TupleDesc desc, HeapTupleHeader row, uint32 len
 	walk.padding += MAXALIGN(length) - length;
 	b->padding += walk.padding;
 	b->dropped += walk.dropped;
+	b->in_toast += walk.in_toast;
 	b->live += ha_bloat_item_bytes(length) - walk.padding - walk.dropped;
 	if (!state->rewritten)
 		return ha_bloat_item_bytes(length);
@@ -286,6 +297,7 @@ heap_page(HaBloatSample *sample, Page page, BlockNumber block, HaBloatBytes *b)
 			ha_bloat_pack(&sample->pack, bytes);
 		kept += bytes;
 	}
+	ha_bloat_mean_add(&sample->in_toast, b->in_toast);
 	return kept;
 }
 

@@ -21,7 +21,7 @@
 #include "storage/itemid.h"
 #include "utils/rel.h"
 
-/* What a page holds, in bytes; together they are BLCKSZ, but for `kept`. */
+/* What a page holds, in bytes; together they are BLCKSZ, but for `in_toast`. */
 typedef struct HaBloatBytes
 {
 	double live;	/* rows or entries in use, line pointers, headers */
@@ -30,8 +30,9 @@ typedef struct HaBloatBytes
 	double dead;	/* nobody needs it any more */
 	double held;	/* deleted, but an old snapshot may still see it */
 	double free;
-	double reserve; /* free, but meant to be by the fillfactor */
-	double deleted; /* whole pages that hold nothing */
+	double reserve;	 /* free, but meant to be by the fillfactor */
+	double deleted;	 /* whole pages that hold nothing */
+	double in_toast; /* what its dropped columns take up in the TOAST table */
 } HaBloatBytes;
 
 typedef struct HaBloatSample HaBloatSample;
@@ -70,6 +71,7 @@ struct HaBloatSample
 	BlockNumber pages_damaged;
 	HaBloatBytes bytes; /* in the pages read */
 	HaBloatMean kept;
+	HaBloatMean in_toast;
 	double reserve;	   /* bytes of a page that the fillfactor keeps free */
 	HaBloatPack pack;  /* the rows, or an index's leaves */
 	HaBloatPack inner; /* an index's inner pages */
@@ -122,6 +124,7 @@ typedef struct HaBloat
 	double lasting;					  /* of that, what stays given back when the density is the usual one again */
 	double by[HA_BLOAT_REMEDY_COUNT]; /* of reclaimable, by what mostly */
 	double variance;				  /* of reclaimable */
+	double in_toast_variance;
 	int64 pages;
 	int64 pages_read;
 	int64 pages_damaged;
@@ -132,6 +135,9 @@ typedef struct HaBloat
 
 /* Reads at most `pages_max` pages. The caller holds a lock. */
 extern void ha_bloat_sample(Relation rel, BlockNumber pages_max, HaBloat *bloat);
+
+/* In a TOAST table the values of dropped columns look live. Its table knows how many bytes they are. */
+extern void ha_bloat_drop_values(HaBloat *toast, const HaBloat *table);
 
 /* 'vacuum', 'rewrite' or 'reindex'; NULL: there is less than a page to win. */
 extern const char *ha_bloat_remedy(const HaBloat *bloat);

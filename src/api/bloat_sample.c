@@ -192,6 +192,8 @@ conclude(HaBloatSample *sample, HaBloat *bloat)
 	bloat->bytes.free = sample->bytes.free * scale;
 	bloat->bytes.reserve = sample->bytes.reserve * scale;
 	bloat->bytes.deleted = sample->bytes.deleted * scale;
+	bloat->bytes.in_toast = ha_bloat_mean_total(&sample->in_toast, sample->pages);
+	bloat->in_toast_variance = ha_bloat_mean_variance(&sample->in_toast, sample->pages);
 	bloat->reclaimable = bloat->total - rebuilt;
 	bloat->least = bloat->most = bloat->lasting = bloat->reclaimable;
 	if (sample->pages_most > 0)
@@ -238,6 +240,21 @@ ha_bloat_sample(Relation rel, BlockNumber pages_max, HaBloat *bloat)
 		pfree(sample.block);
 	}
 	FreeAccessStrategy(sample.strategy);
+}
+
+void
+ha_bloat_drop_values(HaBloat *toast, const HaBloat *table)
+{
+	HaBloatBytes *b = &toast->bytes;
+	double dropped = Min(table->bytes.in_toast, b->live);
+	double per_kept = (toast->total - toast->reclaimable) / Max(b->live + b->held, 1);
+
+	b->live -= dropped;
+	b->dropped += dropped;
+	toast->by[HA_BLOAT_REWRITE] += dropped * per_kept;
+	toast->reclaimable += dropped * per_kept;
+	toast->least = toast->most = toast->lasting = toast->reclaimable;
+	toast->variance += table->in_toast_variance * per_kept * per_kept;
 }
 
 const char *

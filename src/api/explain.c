@@ -12,6 +12,7 @@
 
 #include "access/htup_details.h"
 #include "access/transam.h"
+#include "catalog/partition.h"
 #include "catalog/pg_aggregate.h"
 #include "catalog/pg_type.h"
 #include "commands/dbcommands.h"
@@ -136,6 +137,15 @@ ha_explain_name(Oid relation)
 
 	return name == NULL ? psprintf("%u", relation) :
 						  quote_qualified_identifier(get_namespace_name(get_rel_namespace(relation)), name);
+}
+
+char *
+ha_explain_whole_name(Oid relation)
+{
+	List *above = get_rel_relispartition(relation) ? get_partition_ancestors(relation) : NIL;
+
+	/* A partition that is being detached has no ancestors (15 to 19; 161_advice_corners.pl). */
+	return ha_explain_name(above != NIL ? llast_oid(above) : relation);
 }
 
 /* ---- The plan as text ---- */

@@ -11,7 +11,6 @@
 
 #include "access/htup_details.h"
 #include "access/transam.h"
-#include "catalog/partition.h"
 #include "funcapi.h"
 #include "nodes/nodeFuncs.h"
 #include "nodes/pg_list.h"
@@ -93,13 +92,6 @@ relation_of(const Walk *walk, const Plan *scan)
 	return rt_fetch(((const Scan *) scan)->scanrelid, walk->rtable)->relid;
 }
 
-/* The table as a whole, of which it may be a partition. */
-static char *
-whole_name(Oid relation)
-{
-	return ha_explain_name(get_rel_relispartition(relation) ? llast_oid(get_partition_ancestors(relation)) : relation);
-}
-
 static void
 read_size(Oid relation, double *pages, double *tuples)
 {
@@ -161,6 +153,24 @@ is_index_scan(const Walk *walk, const Plan *plan)
 	return (IsA(plan, IndexScan) || IsA(plan, BitmapHeapScan)) && relation_of(walk, plan) >= FirstNormalObjectId;
 }
 
+/* The sort in the columns of what lies below a Result, which "WHERE 1 = 1" becomes; NULL: it computes a key. */
+static Sort *
+sort_below(const Sort *sort, const Plan *result)
+{
+	Sort *below = memcpy(palloc(sizeof(Sort)), sort, sizeof(Sort));
+
+	below->sortColIdx = palloc(sizeof(AttrNumber) * sort->numCols);
+	for (int i = 0; i < sort->numCols; i++)
+	{
+		const TargetEntry *target = get_tle_by_resno(result->targetlist, sort->sortColIdx[i]);
+
+		if (target == NULL || !IsA(target->expr, Var))
+			return NULL;
+		below->sortColIdx[i] = ((const Var *) target->expr)->varattno;
+	}
+	return below;
+}
+
 static void
 look_below_sort(Walk *walk, Sort *sort, Plan *plan, double rows)
 {
@@ -175,6 +185,8 @@ look_below_sort(Walk *walk, Sort *sort, Plan *plan, double rows)
 		foreach (cell, ha_explain_children(plan))
 			look_below_sort(walk, sort, lfirst(cell), rows);
 	}
+	else if (IsA(plan, Result) && outerPlan(plan) != NULL && (sort = sort_below(sort, plan)) != NULL)
+		look_below_sort(walk, sort, outerPlan(plan), rows);
 	walk->partitions = partitions;
 }
 
@@ -236,7 +248,7 @@ look_at_scan(Walk *walk, Plan *scan)
 	index = ha_explain_index((Scan *) scan, relation, rows);
 	finding = new_finding("sequential scan", pages >= 12800 ? "warning" : "info",
 						  psprintf("Seq Scan on %s", ha_explain_name(relation)));
-	finding->object = whole_name(relation);
+	finding->object = ha_explain_whole_name(relation);
 	finding->figure = psprintf("estimated: %.0f rows of %.0f, from %.0f pages", rows, tuples, pages);
 	finding->advice = index != NULL ?
 		"see the missing index below" :
@@ -259,6 +271,7 @@ look_at_loop(Walk *walk, Plan *loop)
 {
 	double turns = outerPlan(loop)->plan_rows;
 	Plan *inner = innerPlan(loop);
+	bool rereads = IsA(inner, SeqScan); /* a Material keeps the rows that have passed the filter */
 	double each;
 	double pages;
 	HaFinding *finding;
@@ -268,7 +281,7 @@ look_at_loop(Walk *walk, Plan *loop)
 	if (inner == NULL || IsA(inner, Memoize))
 		return;
 	each = inner->plan_rows;
-	if (IsA(inner, SeqScan))
+	if (rereads)
 	{
 		read_size(relation_of(walk, inner), &pages, &each);
 		each = Max(each, inner->plan_rows);
@@ -276,9 +289,9 @@ look_at_loop(Walk *walk, Plan *loop)
 	if (turns < LOOP_TURNS && (turns < 2 || turns * each < LOOP_ROWS))
 		return;
 	finding = new_finding("nested loop", turns * each >= 100 * LOOP_ROWS ? "warning" : "info", pstrdup("Nested Loop"));
-	finding->object = IsA(inner, SeqScan) ? whole_name(relation_of(walk, inner)) : NULL;
+	finding->object = IsA(inner, SeqScan) ? ha_explain_whole_name(relation_of(walk, inner)) : NULL;
 	finding->figure = psprintf("estimated: %.0f loops over %.0f rows each", turns, each);
-	finding->advice = IsA(inner, SeqScan) ?
+	finding->advice = rereads ?
 		"each loop reads the whole table: create an index on the join column, or join by equality" :
 		"join by equality if possible, and run ANALYZE";
 	add(walk, finding);
@@ -288,6 +301,8 @@ static void
 look(Walk *walk, Plan *plan, const Limit *limit)
 {
 	Walk above = *walk;
+	bool passes_limit = IsA(plan, GatherMerge) || IsA(plan, LockRows) || IsA(plan, MergeAppend) || IsA(plan, Append) ||
+		IsA(plan, Result);
 	ListCell *cell;
 
 	switch (nodeTag(plan))
@@ -330,10 +345,7 @@ look(Walk *walk, Plan *plan, const Limit *limit)
 			break;
 	}
 	foreach (cell, ha_explain_children(plan))
-		look(walk, lfirst(cell),
-			 IsA(plan, Limit) ? (Limit *) plan :
-				 IsA(plan, GatherMerge) || IsA(plan, LockRows) || IsA(plan, MergeAppend) || IsA(plan, Append) ? limit :
-																												NULL);
+		look(walk, lfirst(cell), IsA(plan, Limit) ? (Limit *) plan : passes_limit ? limit : NULL);
 	walk->divisor = above.divisor;
 	walk->partitions = above.partitions;
 }

@@ -14,7 +14,6 @@
 #include "access/sysattr.h"
 #include "access/table.h"
 #include "access/transam.h"
-#include "catalog/partition.h"
 #include "catalog/pg_am.h"
 #include "catalog/pg_index.h"
 #include "commands/defrem.h"
@@ -201,7 +200,8 @@ advise(HaFinding *finding, const HaWanted *wanted)
 								   finding->object, columns);
 	else
 	{
-		finding->advice = "an index slows down writes: check whether an existing one can be extended";
+		finding->advice = "an index slows down writes: check whether an existing one can be extended; it serves "
+						  "no very common value, and no numeric one for an integer column";
 		finding->statement = psprintf("CREATE INDEX CONCURRENTLY %s ON %s (%s)", name_of(wanted), finding->object,
 									  columns);
 	}
@@ -211,19 +211,16 @@ static HaFinding *
 finding_of(HaWanted wanted, double found, double cost_now)
 {
 	Oid relation = wanted.relation;
-	bool partition = wanted.partition;
 	HaFinding *finding;
-	char *table;
 
 	if (cost_by_index(&wanted, found) > cost_now / 2 || is_there(&wanted) ||
 		ha_explain_index_by_values(wanted.scan, relation) != NULL)
 		return NULL;
 
-	table = ha_explain_name(partition ? llast_oid(get_partition_ancestors(relation)) : relation);
 	finding = palloc0(sizeof(HaFinding));
 	finding->finding = "missing index";
 	finding->severity = wanted.pages >= 12800 ? "warning" : "info";
-	finding->object = table;
+	finding->object = ha_explain_whole_name(relation);
 	finding->relation = relation;
 	finding->figure = psprintf("estimated cost: %.0f, with the index %.0f (%.0f rows of %.0f)", cost_now,
 							   cost_by_index(&wanted, found), found, wanted.tuples);
@@ -249,6 +246,8 @@ ha_explain_index_for_order(Sort *sort, Scan *scan, Oid relation, double limit)
 
 	if (!ha_wanted_for_order(&wanted, sort))
 		return NULL;
+	if (wanted.others > 0) /* it reads the rows, too, that its columns do not keep out */
+		limit = rows_found(&wanted, scan->plan.plan_rows) * Min(limit / Max(scan->plan.plan_rows, 1), 1);
 	if (IsA(scan, SeqScan))
 		return finding_of(wanted, limit, cost_by_scan(&wanted));
 	return scan->plan.total_cost >= NOTICEABLE_COST && scan->plan.plan_rows > 10 * limit ?

@@ -153,6 +153,9 @@ extern void ha_explain_guard_pass_command(PlannedStmt *command, const char *text
 /* schema.name, quoted where it has to be. */
 extern char *ha_explain_name(Oid relation);
 
+/* The same of the table as a whole, of which it may be a partition. */
+extern char *ha_explain_whole_name(Oid relation);
+
 /* ---- explain_statistics.c, for the guard ---- */
 
 extern void ha_explain_statistics_begin(Oid who_asks);

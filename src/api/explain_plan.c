@@ -344,6 +344,19 @@ guess_types(Attempt *attempt, const ErrorData *error)
 	}
 }
 
+/* The text does not say whether $1 was 5 or 5.0, and the plans of the two differ widely. */
+static void
+note_integers(Attempt *attempt)
+{
+	bool some = false;
+
+	for (int i = 0; i < attempt->count; i++)
+		some |= attempt->types[i] == INT2OID || attempt->types[i] == INT4OID || attempt->types[i] == INT8OID;
+	if (some)
+		appendStringInfo(&attempt->note, "%swhat is compared with an integer is taken as one: 5.0 would use no index",
+						 attempt->note.len > 0 ? "; " : "");
+}
+
 char *
 ha_explain_plan(const HaStatement *statement, void (*use)(HaPlans *plans, void *arg), void *arg, char **note)
 {
@@ -383,6 +396,7 @@ ha_explain_plan_after(const HaStatement *statement, void (*before)(void *arg), v
 		if (attempt.last || !guess_types(&attempt, error))
 			break;
 	}
+	note_integers(&attempt);
 	MemoryContextSwitchTo(result);
 	*note = pstrdup(attempt.note.data);
 	if (error != NULL)

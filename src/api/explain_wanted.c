@@ -126,7 +126,9 @@ want_clause(HaWanted *wanted, Node *clause)
 	AttrNumber column = 0;
 	int strategy = 0;
 
-	if (IsA(clause, OpExpr) && list_length(((OpExpr *) clause)->args) == 2)
+	if (wanted->secured && contain_leaked_vars(clause))
+		column = 0; /* it is checked after the policy, and so by no index */
+	else if (IsA(clause, OpExpr) && list_length(((OpExpr *) clause)->args) == 2)
 	{
 		OpExpr *op = (OpExpr *) clause;
 		Node *left = linitial(op->args);
@@ -173,22 +175,16 @@ ha_wanted_by_filter(Scan *scan, Oid relation)
 	HaWanted wanted = {.scan = scan, .relation = relation, .descents = 1};
 	HeapTuple tuple = SearchSysCache1(RELOID, ObjectIdGetDatum(relation));
 	ListCell *cell;
-	bool secured;
 
 	if (!HeapTupleIsValid(tuple))
 		return wanted;
-	secured = ((Form_pg_class) GETSTRUCT(tuple))->relrowsecurity;
+	wanted.secured = ((Form_pg_class) GETSTRUCT(tuple))->relrowsecurity;
 	wanted.pages = ((Form_pg_class) GETSTRUCT(tuple))->relpages;
 	wanted.tuples = ((Form_pg_class) GETSTRUCT(tuple))->reltuples;
 	wanted.partition = ((Form_pg_class) GETSTRUCT(tuple))->relispartition;
 	ReleaseSysCache(tuple);
 	foreach (cell, scan->plan.qual)
-	{
-		if (secured && contain_leaked_vars(lfirst(cell)))
-			wanted.others++; /* it is checked after the policy, and so by no index */
-		else
-			want_clause(&wanted, lfirst(cell));
-	}
+		want_clause(&wanted, lfirst(cell));
 	if (ha_wanted_is_equal(&wanted, wanted.sorted[0]))
 		wanted.sorted_count = 0;
 	return wanted;
@@ -227,6 +223,17 @@ column_compared(const HaWanted *wanted, AttrNumber entry, Oid operator, Oid coll
 	return *strategy != 0 ? column : 0;
 }
 
+/* As "deleted_at IS NULL" or "NOT archived": the statistics know how many rows pass, whatever the values are. */
+static bool
+is_flag(Node *clause)
+{
+	if (IsA(clause, NullTest))
+		return IsA(((NullTest *) clause)->arg, Var);
+	if (IsA(clause, BooleanTest))
+		return IsA(((BooleanTest *) clause)->arg, Var);
+	return IsA(is_notclause(clause) ? (Node *) get_notclausearg(clause) : clause, Var);
+}
+
 bool
 ha_wanted_for_order(HaWanted *wanted, const Sort *sort)
 {
@@ -235,19 +242,24 @@ ha_wanted_for_order(HaWanted *wanted, const Sort *sort)
 		IsA(scan, IndexScan)				  ? ((IndexScan *) scan)->indexqualorig :
 												NIL;
 	AttrNumber range;
+	int flags = 0;
 	bool backwards = true;
 	ListCell *cell;
 
-	foreach (cell, indexed)
-		want_clause(wanted, lfirst(cell));
-	range = wanted->sorted_count > 0 ? wanted->sorted[0] : 0;
+	wanted->equal_count = wanted->sorted_count = wanted->others = 0;
 	foreach (cell, list_concat_copy(scan->plan.qual, indexed))
 	{
-		if (!IsA(lfirst(cell), OpExpr)) /* after IN the rows do not come in order */
-			return false;
+		if (IsA(lfirst(cell), OpExpr))
+			want_clause(wanted, lfirst(cell));
+		else if (is_flag(lfirst(cell)))
+			flags++;
+		else
+			return false; /* after IN the rows do not come in order */
 	}
-	if (wanted->others > 0 || sort->numCols > HA_WANTED_MAX)
+	range = wanted->sorted_count > 0 && !ha_wanted_is_equal(wanted, wanted->sorted[0]) ? wanted->sorted[0] : 0;
+	if (wanted->others > 0 || sort->numCols > HA_WANTED_MAX || (flags > 0 && wanted->equal_count == 0))
 		return false;
+	wanted->others = flags;
 	for (int i = 0; i < sort->numCols; i++)
 	{
 		int strategy;

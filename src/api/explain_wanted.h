@@ -21,6 +21,7 @@ typedef struct HaWanted
 	double pages;
 	double tuples;
 	bool partition;
+	bool secured; /* by row security */
 	int equal_count;
 	AttrNumber equal[HA_WANTED_MAX];
 	double distinct[HA_WANTED_MAX];

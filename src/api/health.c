@@ -23,9 +23,11 @@
 #include "utils/builtins.h"
 #include "utils/rel.h"
 #include "utils/syscache.h"
+#include "utils/timestamp.h"
 
 PG_FUNCTION_INFO_V1(ha_api_sequence_value);
 PG_FUNCTION_INFO_V1(ha_api_filesystems);
+PG_FUNCTION_INFO_V1(ha_api_temp_files_in);
 PG_FUNCTION_INFO_V1(ha_api_setting_is_own);
 PG_FUNCTION_INFO_V1(ha_api_standby_samples);
 PG_FUNCTION_INFO_V1(ha_api_connections_taken);
@@ -197,6 +199,48 @@ ha_api_filesystems(PG_FUNCTION_ARGS)
 		put_place(fcinfo, "tablespace", name, path);
 	}
 	FreeDir(tablespaces);
+	return (Datum) 0;
+}
+
+/* Files that processes share lie one folder deeper (fileset.c, 15 to 19; 161_advice_corners.pl). All may vanish. */
+static void
+put_temp_files(FunctionCallInfo fcinfo, const char *folder, bool with_shared)
+{
+	DIR *files = AllocateDir(folder);
+	struct dirent *entry;
+
+	if (files == NULL && errno == ENOENT)
+		return;
+	while ((entry = ReadDir(files, folder)) != NULL)
+	{
+		char path[MAXPGPATH];
+		struct stat st;
+		HaRow row = {0};
+
+		CHECK_FOR_INTERRUPTS();
+		join_path_components(path, folder, entry->d_name);
+		if (entry->d_name[0] == '.' || lstat(path, &st) != 0)
+			continue;
+		if (S_ISDIR(st.st_mode) && with_shared)
+			put_temp_files(fcinfo, path, false);
+		if (!S_ISREG(st.st_mode))
+			continue;
+		ha_row_add_int8(&row, st.st_size);
+		ha_row_add(&row, TimestampTzGetDatum(time_t_to_timestamptz(st.st_mtime)));
+		ha_row_put(fcinfo, &row);
+	}
+	FreeDir(files);
+}
+
+/* haops_internal.temp_files_in(oid) */
+Datum
+ha_api_temp_files_in(PG_FUNCTION_ARGS)
+{
+	char folder[MAXPGPATH];
+
+	InitMaterializedSRF(fcinfo, 0);
+	TempTablespacePath(folder, PG_GETARG_OID(0));
+	put_temp_files(fcinfo, folder, true);
 	return (Datum) 0;
 }
 

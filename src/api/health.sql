@@ -113,7 +113,7 @@ COMMENT ON FUNCTION haops_internal.horizon_ignores() IS
 GRANT EXECUTE ON FUNCTION haops_internal.horizon_ignores() TO pg_monitor, haops_operator;
 
 -- A transaction that has written, in whatever database, enters every snapshot and the feedback of standbys. A WAL
--- sender that has a database serves no standby, and counts like a session.
+-- sender that has a database serves no standby, and counts like a session. A snapshot counts only in its database.
 CREATE VIEW haops.horizon AS
 	WITH passed AS MATERIALIZED (
 		SELECT backend_xmin AS xid FROM pg_catalog.pg_stat_activity WHERE pid <> pg_backend_pid()
@@ -128,18 +128,18 @@ CREATE VIEW haops.horizon AS
 		SELECT CASE WHEN a.backend_type = 'walsender' AND a.datid IS NULL THEN 'standby' ELSE 'session' END AS kind,
 			a.pid, NULL::text AS name, a.datname::text AS database, a.usename::text AS username,
 			a.application_name AS application,
-			host(a.client_addr) AS client, a.state,
-			CASE WHEN a.backend_xmin IS NULL OR age(a.backend_xid) > age(a.backend_xmin)
-				THEN a.backend_xid ELSE a.backend_xmin END AS xmin,
+			host(a.client_addr) AS client, a.state, x.xmin,
 			coalesce(a.xact_start, a.backend_start) AS since, a.backend_type AS holder, a.wait_event,
 			CASE WHEN a.state LIKE 'idle in%' AND a.backend_xid IS NOT NULL
 				AND row_number() OVER (ORDER BY a.state LIKE 'idle in%' DESC, age(a.backend_xid) DESC NULLS LAST) <= 20
-				THEN clock_timestamp() - a.state_change END AS idle,
-			CASE WHEN a.datname <> current_database()
-				AND (a.backend_xid IN (TABLE passed)) IS NOT TRUE THEN 'rows of another database'
-				ELSE 'rows' END AS keeps
-		FROM pg_catalog.pg_stat_activity a
-		WHERE (a.backend_xmin IS NOT NULL OR a.backend_xid IS NOT NULL) AND a.pid <> pg_backend_pid()
+				THEN clock_timestamp() - a.state_change END AS idle, x.keeps
+		FROM pg_catalog.pg_stat_activity a,
+			LATERAL (SELECT CASE WHEN a.backend_xmin IS NULL OR age(a.backend_xid) > age(a.backend_xmin)
+				THEN a.backend_xid ELSE a.backend_xmin END) AS o (oldest),
+			LATERAL (SELECT CASE WHEN (a.datname <> current_database()) IS NOT TRUE THEN oldest
+				WHEN a.backend_xid IN (TABLE passed) THEN a.backend_xid END) AS k (here),
+			LATERAL (VALUES (here, 'rows'), (nullif(oldest, here), 'rows of another database')) AS x (xmin, keeps)
+		WHERE x.xmin IS NOT NULL AND a.pid <> pg_backend_pid()
 			AND coalesce(a.leader_pid, a.pid) NOT IN (SELECT haops_internal.horizon_ignores())
 		UNION ALL
 		SELECT 'prepared transaction', NULL, haops_internal.readable(p.gid), p.database, p.owner,
@@ -189,7 +189,7 @@ CREATE VIEW haops.long_transactions AS
 		haops_internal.readable(a.query) AS query
 	FROM pg_catalog.pg_stat_activity a
 	WHERE a.xact_start IS NOT NULL AND a.usesysid IS NOT NULL -- a worker's type is a name of its own
-		AND a.backend_type !~ '^(walsender|autovacuum|pg_haops)'
+		AND a.backend_type !~ '^(walsender|autovacuum|parallel worker|pg_haops)'
 		AND a.pid <> pg_backend_pid() AND haops_internal.needs_monitor()
 	UNION ALL
 	SELECT NULL, haops_internal.readable(p.gid), p.database::text, p.owner::text,
@@ -304,13 +304,10 @@ COMMENT ON COLUMN haops.checkpoints.since IS 'time of the last reset of these co
 
 CREATE FUNCTION haops_internal.temp_files_in(tablespace oid, OUT bytes bigint, OUT written timestamptz)
 RETURNS SETOF record
-LANGUAGE sql VOLATILE STRICT PARALLEL SAFE SECURITY DEFINER
-SET search_path = pg_catalog, pg_temp
-AS $$
-	SELECT f.size, f.modification FROM pg_ls_tmpdir(tablespace) f
-$$;
+LANGUAGE C VOLATILE STRICT PARALLEL SAFE
+AS 'MODULE_PATHNAME', 'ha_api_temp_files_in';
 COMMENT ON FUNCTION haops_internal.temp_files_in(oid) IS
-'temporary files of a tablespace, for all who may read the view; PostgreSQL shows them to pg_monitor only';
+'temporary files of a tablespace, with those of parallel queries and index builds, which pg_ls_tmpdir() leaves out';
 
 CREATE VIEW haops.temp_files AS
 	SELECT t.spcname AS tablespace, count(f.bytes)::integer AS files, coalesce(sum(f.bytes), 0)::bigint AS bytes,

@@ -67,10 +67,7 @@ SET datestyle = 'ISO'
 SET intervalstyle = 'postgres'
 SET extra_float_digits = 3
 AS $$
-	WITH RECURSIVE whole AS MATERIALIZED (
-		SELECT haops_internal.index_create_statement(index) AS statement,
-			CASE WHEN i.indexprs IS NOT NULL THEN E';\nANALYZE ' || i.indrelid::regclass END AS statistics
-		FROM pg_index i WHERE i.indexrelid = index),
+	WITH RECURSIVE whole AS MATERIALIZED (SELECT haops_internal.index_create_statement(index) AS statement),
 	part (id) AS (
 		SELECT index FROM whole WHERE statement !~ '^[A-Z ]* INDEX CONCURRENTLY '
 		UNION ALL SELECT h.inhrelid FROM part JOIN pg_inherits h ON h.inhparent = part.id),
@@ -90,7 +87,10 @@ AS $$
 			(SELECT string_agg(format(E';\nALTER TABLE %s CLUSTER ON %I', i.indrelid::regclass, c.relname), '')
 				FROM pg_index i, pg_class c WHERE i.indexrelid = ANY (family) AND i.indisclustered
 					AND c.oid = indexrelid),
-			CASE WHEN computes THEN E';\n' || format(copy, 'search_path', 'haops.path') END, statistics))
+			CASE WHEN computes THEN E';\n' || format(copy, 'search_path', 'haops.path') END,
+			(SELECT string_agg(E';\nANALYZE ' || i.indrelid::regclass, '' ORDER BY i.indrelid) FROM pg_index i
+				WHERE i.indexrelid = ANY (family) AND i.indexprs IS NOT NULL -- only where there were statistics
+					AND (SELECT c.relkind <> 'p' AND c.reltuples > 0 FROM pg_class c WHERE c.oid = i.indrelid))))
 	-- RESET would give the path of the database's owner to one who has set his own against it.
 	FROM whole, concat('SELECT pg_catalog.set_config(%L, pg_catalog.current_setting(%L, true), false)') AS copy,
 		(SELECT count(*), string_agg(creates || E';\n', '' ORDER BY id) AS creates FROM leaf
@@ -331,7 +331,8 @@ CREATE VIEW haops.unindexed_foreign_keys AS
 			SELECT FROM pg_catalog.pg_index i WHERE i.indrelid = k.conrelid
 				AND haops_internal.index_serves_key(i.*, k.conkey, k.conpfeqop, false))
 		UNION ALL
-		SELECT p.root, k.oid FROM part p JOIN pg_catalog.pg_constraint k ON k.conparentid = p.oid),
+		SELECT p.root, k.oid FROM part p JOIN pg_catalog.pg_constraint k ON k.conparentid = p.oid
+		WHERE k.conrelid NOT IN (SELECT inhrelid FROM pg_catalog.pg_inherits WHERE inhdetachpending)),
 	-- The key needs an index if a partition has none. When each has the same plain one, that of the whole table only
 	-- attaches them; it would build what is missing while all writers wait.
 	leaf AS (

@@ -85,7 +85,8 @@ AS $sections$ VALUES
 			'"' || chr(1), '"'), chr(1), '''...'''), e.note), 4000) AS plan
 	FROM (SELECT * FROM haops.slow_statements WHERE "user" !~ '^haops_' AND database = current_database()
 			AND query = haops_internal.without_strings(query) -- its plan, or an error, would have the values after it
-			AND query ~* '^\s*(select|with|update|delete|merge)' ORDER BY total_ms
+			AND query ~* '^([\s(]|/[*].*[*]/|--[^\n]*\n)*(select|with|update|delete|merge|insert.*\mselect)\M'
+		ORDER BY total_ms
 			* CASE WHEN "user" IN (SELECT rolname FROM pg_roles WHERE rolsuper) THEN 1e-9 ELSE 1 END DESC LIMIT 5) s,
 		LATERAL (SELECT * FROM haops.explain(s.queryid) x -- another role may have another plan, and another text
 			WHERE s."user" IN (x."user", quote_ident(x."user")) AND x.database = s.database

@@ -16,6 +16,8 @@ CREATE VIEW haops.sequences AS
 		END AS percent,
 		CASE WHEN v.last_value IS NULL THEN v.reason
 			WHEN s.seqcycle AND l.largest = CASE WHEN s.seqincrement > 0 THEN s.seqmax ELSE s.seqmin END THEN 'cycles'
+				|| CASE WHEN EXISTS (SELECT FROM pg_catalog.pg_index i WHERE i.indrelid = a.attrelid AND i.indisunique
+					AND i.indnkeyatts = 1 AND i.indkey[0] = a.attnum) THEN ' into a unique column' ELSE '' END
 			WHEN o.retired THEN 'its column takes its values from elsewhere now'
 			WHEN r.restarted THEN 'it was restarted below zero: the values from its start on may be taken'
 			WHEN l.largest <> CASE WHEN s.seqincrement > 0 THEN s.seqmax ELSE s.seqmin END
@@ -26,7 +28,7 @@ CREATE VIEW haops.sequences AS
 	JOIN pg_catalog.pg_class c ON c.oid = s.seqrelid
 		AND (c.relpersistence <> 't' OR c.relnamespace = pg_catalog.pg_my_temp_schema())
 	JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
-	LEFT JOIN LATERAL (WITH feeds AS (
+	LEFT JOIN LATERAL (WITH RECURSIVE feeds AS (
 		SELECT d.refobjid AS relid, d.refobjsubid AS attnum
 		FROM pg_catalog.pg_depend d
 		WHERE d.classid = 'pg_catalog.pg_class'::regclass AND d.objid = c.oid AND d.deptype IN ('a', 'i')
@@ -58,18 +60,20 @@ CREATE VIEW haops.sequences AS
 			JOIN pg_catalog.pg_class t ON t.oid = u.objid AND t.relkind IN ('r', 'p') AND NOT t.relispartition
 				AND t.relpersistence <> 't'
 			JOIN pg_catalog.pg_attribute a ON (a.attrelid, a.attnum) = (u.objid, u.objsubid) AND NOT a.atthasdef
-			WHERE y.oid = d.objid AND y.typdefault ~ '^nextval[(][^(]*[)]$' OFFSET 0) u)
-		TABLE feeds
+			WHERE y.oid = d.objid AND y.typdefault ~ '^nextval[(][^(]*[)]$' OFFSET 0) u),
+		refers (relid, attnum, ends_first) AS ( -- a narrower column that references it, also by way of others
+		SELECT relid, attnum, true FROM feeds
 		UNION
-		SELECT k.conrelid, k.conkey[i] -- a narrower column that references it ends first
-		FROM feeds f
-		JOIN pg_catalog.pg_depend r ON (r.refclassid, r.refobjid, r.refobjsubid)
-			= ('pg_catalog.pg_class'::regclass, f.relid, f.attnum)
-		JOIN pg_catalog.pg_constraint k ON r.classid = 'pg_catalog.pg_constraint'::regclass AND k.oid = r.objid
-		CROSS JOIN pg_catalog.array_position(k.confkey, f.attnum::smallint) AS i
-		WHERE k.confrelid = f.relid AND k.conparentid = 0
-			AND (SELECT attlen FROM pg_catalog.pg_attribute WHERE attrelid = k.conrelid AND attnum = k.conkey[i])
-				< (SELECT attlen FROM pg_catalog.pg_attribute WHERE attrelid = k.confrelid AND attnum = k.confkey[i])
+		SELECT k.conrelid, k.conkey[i],
+			(SELECT attlen & 255 FROM pg_catalog.pg_attribute WHERE (attrelid, attnum) = (k.conrelid, k.conkey[i]))
+			< (SELECT attlen & 255 FROM pg_catalog.pg_attribute WHERE (attrelid, attnum) = (f.relid, k.confkey[i]))
+		FROM refers f, LATERAL ( -- the length -1 of numeric counts as the greatest
+			SELECT k.* FROM pg_catalog.pg_depend r
+			JOIN pg_catalog.pg_constraint k ON r.classid = 'pg_catalog.pg_constraint'::regclass AND k.oid = r.objid
+			WHERE (r.refclassid, r.refobjid, r.refobjsubid) = (c.tableoid, f.relid, f.attnum) OFFSET 0) k,
+			pg_catalog.array_position(k.confkey, f.attnum::smallint) AS i
+		WHERE k.confrelid = f.relid AND k.conparentid = 0 AND i IS NOT NULL)
+		SELECT relid, attnum FROM refers WHERE ends_first
 		) AS used ON true
 	LEFT JOIN pg_catalog.pg_attribute a ON a.attrelid = used.relid AND a.attnum = used.attnum AND NOT a.attisdropped
 	LEFT JOIN pg_catalog.pg_class t ON t.oid = a.attrelid
@@ -86,6 +90,9 @@ CREATE VIEW haops.sequences AS
 				WHERE (d.refclassid, d.refobjid) = (c.tableoid, c.oid) AND NOT EXISTS (
 					SELECT FROM pg_catalog.pg_attrdef x
 					JOIN pg_catalog.pg_class y ON y.oid = x.adrelid AND y.relpersistence = 't'
+					WHERE (x.tableoid, x.oid) = (d.classid, d.objid)
+					UNION ALL SELECT FROM pg_catalog.pg_rewrite x
+					JOIN pg_catalog.pg_class y ON y.oid = x.ev_class AND y.relpersistence = 't'
 					WHERE (x.tableoid, x.oid) = (d.classid, d.objid) OFFSET 0)) THEN false
 			WHEN a.attidentity <> '' OR a.atttypid = 'pg_catalog.uuid'::regtype THEN NOT EXISTS (
 				SELECT FROM pg_catalog.pg_depend d WHERE (d.classid, d.objid) = (c.tableoid, c.oid)

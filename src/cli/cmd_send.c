@@ -164,7 +164,7 @@ fill_in(HaNotificationBatch *batch, const HaNotifierRequest *request, const HaCa
 	memcpy(batch->channel, request->channel, sizeof(batch->channel));
 	memcpy(batch->cluster, request->cluster, sizeof(batch->cluster));
 	ha_card_member(context->config, context->sender, batch->sender, sizeof(batch->sender));
-	if (context->sender == 0)
+	if (context->sender == 0 || (context->config == NULL && batch->cluster[0] != '\0'))
 		memcpy(batch->sender, batch->cluster, sizeof(batch->sender));
 	return batch->count > 0;
 }

@@ -376,6 +376,25 @@ ha_rule_check(const char *query, bool compares, HaWords identified_by)
 		ereport(WARNING, errmsg("the rule may see too little: %s", blindness));
 }
 
+/* PostgreSQL makes constants of these words when it parses (15 to 19; 216_alerts_misuse.pl); not so of now(). */
+static bool
+may_name_present(const char *query)
+{
+	static const char *const words[] = {"now", "today", "tomorrow", "yesterday"};
+
+	for (size_t i = 0; i < lengthof(words); i++)
+	{
+		for (const char *at = query; (at = strcasestr(at, words[i])) != NULL; at++)
+		{
+			char next = at[strlen(words[i])];
+
+			if (next != '(' && !isalpha((unsigned char) next))
+				return true;
+		}
+	}
+	return false;
+}
+
 void
 ha_rule_evaluate(const HaRule *rule, SPIPlanPtr *plan, HaOutcome *outcome)
 {
@@ -383,6 +402,11 @@ ha_rule_evaluate(const HaRule *rule, SPIPlanPtr *plan, HaOutcome *outcome)
 	ErrorData *error;
 
 	memset(outcome, 0, sizeof(*outcome));
+	if (*plan != NULL && may_name_present(rule->query))
+	{
+		SPI_freeplan(*plan);
+		*plan = NULL;
+	}
 	error = run_apart(rule, plan, outcome);
 	if (error != NULL)
 	{

@@ -81,6 +81,11 @@ $cluster->pass_time(3);
 is($story->sql("SELECT count(*) FROM haops.alert_history WHERE rule = 'empty'"), 0,
 	'a table that is filled anew while its rule waits is not empty');
 
+$story->sql("CREATE TABLE job AS SELECT now() + '8 s' AS due; GRANT SELECT ON job TO haops_alerts");
+$story->rule('late', query => "SELECT 99 AS value FROM public.job WHERE due < 'now'", summary => 'late');
+ok($story->until_sql("SELECT count(*) FROM haops.alerts WHERE rule = 'late'", 'it fires', 25), "'now' moves on");
+$story->sql("DELETE FROM haops.alert_rule WHERE name = 'late'");
+
 $story->channel(prometheusalert => 'webhook');
 $story->sql("INSERT INTO trouble SELECT 'quoted', 'split' || i, 98 FROM generate_series(1, 3) i");
 $story->until_taken('webhook:prometheusalert', qr/'split$_'/) for 1 .. 3;

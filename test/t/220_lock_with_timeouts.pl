@@ -21,6 +21,13 @@ kill 'TERM', splice @clients, 1;
 $cluster->pass_time(15);
 is($story->sql("SELECT count(*), count(ended_at) FROM haops.alert_history WHERE rule = 'lock_wait'"), '1|0',
 	'and lasts while one of them still tries');
+
+$story->sql("CREATE ROLE eve LOGIN PASSWORD 'pw'; CREATE TABLE v (); GRANT ALL ON v TO eve");
+$cluster->spawn('eve', qw(env PGPASSWORD=pw psql -X -U eve -d postgres -h 127.0.0.1 -p), $cluster->node('n1')->{port},
+	'-c', 'BEGIN; LOCK v; SELECT pg_sleep(12); COMMIT');
+$story->until_sql("SELECT count(*) FROM pg_locks WHERE relation = 'v'::regclass", 'another user has a lock');
+$holder->do('LOCK v');
+is(scalar $story->receiver->taken('feishu:ops', qr/resolved/), 0, 'and while its holder waits for another one');
 $holder->do('COMMIT');
 ok($story->until_taken('feishu:ops', qr/resolved/), 'it ends with the lock');
 done_testing();

@@ -4,6 +4,7 @@ use strict;
 use warnings;
 use Test::More;
 use HaAlerts;
+use HaBackup;
 
 my $story = HaAlerts->new(nodes => 2, receiver => { no_limits => 1 }, channels => { ops => 'feishu' },
 	options => "autovacuum = off\n");
@@ -38,6 +39,19 @@ $story->sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE query 
 waitpid $session, 0;
 comes(qr/resolved: .*transaction open/, 'until it ends');
 $story->sql("UPDATE haops.alert_rule SET enabled = false");
+
+# ---- Databases ----
+
+$story->sql('CREATE DATABASE shop OID 99999 STRATEGY file_copy');
+HaBackup::flip_byte($cluster->data('n1') . '/base/99999/2609', 8000);
+$cluster->run(qw(psql -X -d shop -h), $cluster->dir, '-p', $cluster->node('n1')->{port}, '-c', 'TABLE pg_description');
+enable('checksum_failure', 'threshold = 0');
+comes(qr/damaged page was read in database shop/, 'a damaged page');
+$story->sql('ALTER DATABASE shop RENAME TO store');
+is($story->sql("SELECT labels ->> 'database' FROM haops.preview_alert('checksum_failure')
+	WHERE labels ->> 'datid' = '99999'"), 'shop', 'is not mended by a new name');
+$story->sql('DROP DATABASE store');
+comes(qr/resolved: .*damaged page/, 'but ends with its database');
 
 # ---- Statistics ----
 

@@ -1,0 +1,112 @@
+# Figures and advice where PostgreSQL keeps a thing in another place or state than usual. Each is held against what
+# PostgreSQL then does.
+use strict;
+use warnings;
+use HaOps;
+use Test::More;
+
+my $server = HaOps->plain(options => "shared_preload_libraries = 'pg_stat_statements'\nfsync = off\nautovacuum = off\n"
+	  . "wal_level = logical\nmax_parallel_workers_per_gather = 0");
+my @to = ('-h', $server->dir, '-p', $server->node('n1')->{port});
+
+sub sql { return $server->sql('n1', $_[0]) }
+sub until_sql { my ($query, $what) = @_; return $server->until_true(sub { sql($query) }, $what) }
+
+# Of a SELECT that is run first.
+sub findings
+{
+	my ($query, $columns, $function) = (@_, 'explain_findings');
+
+	sql($_) for 'SELECT pg_stat_statements_reset()', $query;
+	return sql("SELECT $columns FROM pg_stat_statements s, haops.$function(s.queryid) f
+		WHERE s.query !~ 'pg_stat_statements'");
+}
+
+sql($_) for 'CREATE EXTENSION pg_haops; CREATE EXTENSION pg_stat_statements', 'CREATE DATABASE other';
+my $session = $server->session('n1');
+
+# ---- Plans ----
+
+sql(q{CREATE TABLE task AS SELECT i AS id, i % 5 AS state, i * 7919 % 100000 AS due, i % 50 = 0 AS done,
+		NULL::date AS deleted FROM generate_series(1, 100000) i;
+	CREATE TABLE person AS SELECT generate_series(1, 2000) AS id; ALTER TABLE person ADD PRIMARY KEY (id); ANALYZE});
+is(findings("SELECT due, id FROM task WHERE $_ AND state = 1 ORDER BY due LIMIT 5", 'f.statement'),
+	'CREATE INDEX CONCURRENTLY task_state_due_idx ON public.task (state, due)', "an index for an order, with $_")
+  for '1 = 1', 'deleted IS NULL', 'NOT done';
+sql('CREATE TABLE heap AS TABLE person; CREATE TABLE few AS SELECT id, id / 20 AS k FROM task; ANALYZE heap, few');
+unlike(findings('SELECT count(*) FROM heap h, few f WHERE f.k = 5 AND h.id < f.id', 'f.finding'), qr/nested loop/,
+	'a table that is read once is not read in each loop');
+like(findings('SELECT FROM person WHERE id = 5.0', 'f.note', 'explain'), qr/5.0 would use no index/,
+	'a plan says that it does not know the type of a value');
+sql("/* Dao.find */ SELECT count(*) FROM few WHERE k = 1");
+ok(sql('SELECT haops.report()') =~ /Seq Scan on few/, 'the report has the plan of a text that begins with a comment');
+
+# ---- Space ----
+
+sql(q{CREATE TABLE doc (id int, kept text, body text);
+	ALTER TABLE doc ALTER kept SET STORAGE external, ALTER body SET STORAGE external;
+	INSERT INTO doc SELECT i, repeat('x', 3000), repeat('x', 9000) FROM generate_series(1, 1000) i;
+	ALTER TABLE doc DROP body});
+my $toast = "SELECT %s FROM haops.relation_bloat('doc') WHERE part = 'toast'";
+my ($before, $promised) = split /\|/, sql(sprintf $toast, 'bytes, reclaimable_bytes');
+sql('VACUUM FULL doc');
+cmp_ok(abs($before - sql(sprintf $toast, 'bytes') - $promised), '<', $before / 10, 'a dropped column in TOAST');
+sql("SELECT lo_from_bytea(0, 'x')");
+is(sql(q{SELECT "table" FROM haops.table_stats WHERE schema = 'pg_catalog'}), 'pg_largeobject', 'large objects count');
+
+$session->do("SET max_parallel_workers_per_gather = 1; SET parallel_setup_cost = 0; SET work_mem = '64kB';
+	SET min_parallel_table_scan_size = 0; SET enable_mergejoin = off");
+$session->begin('SELECT count(pg_sleep(600)) FROM task JOIN few USING (id)');
+until_sql("SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'", 'the join has spilled');
+is(sql('SELECT sum(bytes) > 100000, (SELECT count(*) FROM pg_ls_tmpdir()) FROM haops.temp_files'), 't|0',
+	'the files of a parallel query');
+is(sql('SELECT pid FROM haops.long_transactions'), $session->pid, 'which is one transaction');
+sql('SELECT pg_terminate_backend(' . $session->pid . ', 60000)');
+
+# ---- An old snapshot in another database, which then writes ----
+
+$session = $server->session('n1');
+$server->spawn('etl', 'psql', @to, '-d', 'other', '-c', q{BEGIN ISOLATION LEVEL REPEATABLE READ;
+	DO $$BEGIN WHILE NOT EXISTS (SELECT FROM pg_locks WHERE locktype = 'advisory') LOOP END LOOP; END$$;
+	SELECT txid_current(), pg_sleep(600)});
+until_sql("SELECT count(*) FROM pg_stat_activity WHERE datname = 'other' AND query ~ 'BEGIN' AND backend_xmin <> '0'",
+	'it has a snapshot');
+sql('SELECT txid_current()');
+$session->do('BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT');
+sql('SELECT txid_current()');
+$session->do('SELECT pg_advisory_xact_lock(1)');
+until_sql("SELECT count(backend_xid) FROM pg_stat_activity WHERE datname = 'other'", 'it has written');
+my $later = $server->session('n1');
+$later->do('BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT');
+is(sql('SELECT pid FROM haops.horizon WHERE is_oldest'), $session->pid, 'is not the oldest here');
+$_->do('COMMIT') for $session, $later;
+sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = 'other'");
+
+# ---- Keys ----
+
+sql(q{CREATE SEQUENCE far START 2140000000; SELECT nextval('far');
+	CREATE TABLE k1 (id numeric PRIMARY KEY DEFAULT nextval('far'));
+	CREATE TABLE k2 (id numeric PRIMARY KEY REFERENCES k1); CREATE TABLE k3 (id int REFERENCES k2);
+	ALTER TABLE k1 ADD FOREIGN KEY (id) REFERENCES k2});
+is(sql('SELECT "column" FROM haops.sequences WHERE percent > 99'), 'public.k3.id', 'a narrow column, two keys away');
+
+# ---- Partitions ----
+
+sql(q{CREATE TABLE log (id int PRIMARY KEY, who int REFERENCES person) PARTITION BY RANGE (id);
+	CREATE TABLE past PARTITION OF log FOR VALUES FROM (0) TO (100001);
+	CREATE TABLE coming PARTITION OF log FOR VALUES FROM (100001) TO (maxvalue);
+	INSERT INTO log SELECT id, id % 2000 + 1 FROM task LIMIT 40000; CREATE INDEX ON log (abs(id));
+	CREATE INDEX ON log (abs(id)); ANALYZE past;
+	CREATE PUBLICATION p FOR TABLE log WHERE (who = 1) WITH (publish_via_partition_root)});
+is(join(' ', sql('SELECT create_statement FROM haops.redundant_indexes') =~ /ANALYZE ([\w.]+)/g), 'public.past',
+	'no undo analyzes a partition to come');
+ok(!defined $server->sql_or_error('n1', 'UPDATE log SET who = 1')
+	  && sql("SELECT count(*) FROM haops.inspect() WHERE object = 'public.log' AND finding ~ 'do not fit'"),
+	'a filter on the whole table that makes UPDATE fail');
+
+$session->do('BEGIN; SELECT count(*) FROM log');
+$later->begin('ALTER TABLE log DETACH PARTITION past CONCURRENTLY');
+until_sql('SELECT count(*) FROM pg_inherits WHERE inhdetachpending', 'it is being detached');
+unlike(sql('SELECT create_statement FROM haops.unindexed_foreign_keys'), qr/past/, 'no index for one that leaves');
+is(findings('SELECT FROM past WHERE who = 5', 'DISTINCT f.object'), 'public.past', 'and it has findings of its own');
+done_testing();
