@@ -12,12 +12,7 @@ CREATE VIEW haops_internal.alert_slot AS
 	FROM haops_internal.alert a
 	WHERE a.ended_at IS NULL AND a.fired_at IS NOT NULL AND a.rule IN ('local_slot_unread', 'local_slot_lost');
 COMMENT ON VIEW haops_internal.alert_slot IS 'slots that were told as those of one node: they stay with that rule';
-
-CREATE VIEW haops_internal.told_damage AS
-	SELECT a.labels ->> 'datid' AS datid, pg_catalog.min(a.labels ->> 'database') AS database
-	FROM haops_internal.alert a WHERE a.ended_at IS NULL AND a.rule = 'checksum_failure' GROUP BY 1;
-COMMENT ON VIEW haops_internal.told_damage IS 'damaged databases by the name that was told: a new name repairs nothing';
-GRANT SELECT ON haops_internal.alert_slot, haops_internal.told_damage TO pg_monitor;
+GRANT SELECT ON haops_internal.alert_slot TO pg_monitor;
 
 -- Of WAL from before the primary's start only a least age is known. That can begin an alert, and lowers or ends none.
 CREATE FUNCTION haops_internal.lag_at_least(standby text, lag_note text) RETURNS interval
@@ -115,7 +110,8 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'TABLE haops.replication_lag;'),
 (true, 'slot_unread', 'warning', '>', 1073741824, NULL, 536870912, 'bytes',
 	'5 min', '2 min', '1 min', 'leader', '{slot}', '{slot_in_danger, slot_lost}', '{slot}',
-	$$SELECT s.slot, s.retained_bytes AS value FROM haops.replication_slots s WHERE s.slot !~
+	$$SELECT (SELECT c.member FROM haops.cluster c WHERE c.this_server) AS slot_on,
+		s.slot, s.retained_bytes AS value FROM haops.replication_slots s WHERE s.slot !~
 		'^(pg_haops(_|$)|local_|haops_backup$)' AND s.state <> 'unused' AND (s.slot NOT IN (
 			SELECT slot FROM haops_internal.alert_slot WHERE rule = 'local_slot_unread') OR s.slot IN (
 			SELECT labels ->> 'slot' FROM haops.alerts WHERE rule = 'slot_unread' AND fired_at IS NOT NULL))$$,
@@ -128,7 +124,8 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'TABLE haops.replication_slots;'),
 (true, 'slot_in_danger', 'warning', '>', 0, 95, NULL, 'percent',
 	'0', '2 min', '30 s', 'leader', '{slot}', '{slot_lost}', '{slot}',
-	$$SELECT s.slot, CASE s.state WHEN 'losing' THEN 100 WHEN 'near' THEN 100.0 * s.retained_bytes /
+	$$SELECT (SELECT c.member FROM haops.cluster c WHERE c.this_server) AS slot_on,
+		s.slot, CASE s.state WHEN 'losing' THEN 100 WHEN 'near' THEN 100.0 * s.retained_bytes /
 		(s.retained_bytes + s.safe_bytes) END AS value FROM haops.replication_slots s WHERE s.slot !~
 		'^(pg_haops(_|$)|local_|haops_backup$)' AND s.state IN ('near', 'losing', 'lost')$$,
 	'{node}: slot {slot} keeps {value} of the WAL that it may keep',
@@ -138,7 +135,8 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'达到 100 % 后该槽将失效，读取者需要重新全量同步。请让它尽快读取，或在磁盘允许时调大 max_slot_wal_keep_size。',
 	'TABLE haops.replication_slots;'),
 (true, 'slot_lost', 'critical', NULL, NULL, NULL, NULL, NULL, '0', '1 min', '30 s', 'leader', '{slot}', '{}', '{}',
-	$$SELECT s.slot FROM haops.replication_slots s WHERE s.slot !~ '^(pg_haops(_|$)|local_|haops_backup$)' AND s.state =
+	$$SELECT (SELECT c.member FROM haops.cluster c WHERE c.this_server) AS slot_on,
+		s.slot FROM haops.replication_slots s WHERE s.slot !~ '^(pg_haops(_|$)|local_|haops_backup$)' AND s.state =
 		'lost' AND (s.slot NOT IN (SELECT slot FROM haops_internal.alert_slot WHERE rule = 'local_slot_lost')
 		OR s.slot IN (SELECT labels ->> 'slot' FROM haops.alerts WHERE rule = 'slot_lost' AND fired_at IS NOT NULL))$$,
 	'{node}: slot {slot} is lost',
@@ -196,13 +194,12 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'写满后写入会失败，或 PostgreSQL 会停止。请检查保留 WAL 的复制槽和归档、临时文件以及增长的表。',
 	'TABLE haops.disk_space;'),
 (true, 'checksum_failure', 'critical', '>', 0, NULL, NULL, NULL,
-	'0', '0', '1 min', 'every node', '{database}', '{}', '{}',
-	$$SELECT coalesce(told.database, c.datname::text, 'pg_global') AS database, c.datid,
+	'0', '0', '1 min', 'every node', '{datid}', '{}', '{}',
+	$$SELECT coalesce(c.datname::text, 'pg_global') AS database, c.datid,
 		CASE WHEN c.checksum_failures > 0 THEN 1
-		WHEN CASE WHEN c.datid IN (SELECT oid FROM pg_catalog.pg_database WHERE datallowconn) THEN c.stats_reset
+		WHEN CASE WHEN c.datid IN (SELECT oid FROM pg_database WHERE datname <> 'template0') THEN c.stats_reset
 		ELSE max(c.stats_reset) OVER () END > pg_postmaster_start_time()
-		THEN 0 END AS value, c.checksum_last_failure AS since FROM pg_catalog.pg_stat_database c
-		LEFT JOIN haops_internal.told_damage told ON told.datid = c.datid::text$$,
+		THEN 0 END AS value, c.checksum_last_failure AS since FROM pg_catalog.pg_stat_database c$$,
 	'{node}: a damaged page was read in database {database}',
 	'Its disk or memory gave back what was not written; the log names the file. Check the machine. In a cluster: '
 	'switch over if it leads, and run pg_haops reinit {node}; else restore a backup. The alert stays until you run '

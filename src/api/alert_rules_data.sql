@@ -24,14 +24,18 @@ COMMENT ON VIEW haops_internal.stalled_commit IS 'sessions of which the rule com
 -- The lock graph gives each wait one blocker, and each chain one head. Who is neither need not have let go.
 CREATE VIEW haops_internal.told_holder AS
 	WITH locks AS MATERIALIZED (
-		SELECT pid, granted, (locktype, database, relation, page, tuple, virtualxid, transactionid, classid, objid,
-			objsubid)::text AS target
-		FROM pg_catalog.pg_locks WHERE NOT fastpath AND mode <> 'SIReadLock')
-	SELECT a.labels ->> 'database' AS database, a.labels ->> 'username' AS username
-	FROM haops_internal.alert a JOIN pg_catalog.pg_stat_activity s ON s.pid::text = a.labels ->> 'session'
-	WHERE a.rule = 'lock_wait' AND a.ended_at IS NULL
-		AND CASE WHEN s.xact_start < greatest(a.fired_at, now() - interval '15 s') THEN s.pid IN (
-			SELECT pid FROM locks WHERE granted AND target IN (SELECT target FROM locks WHERE NOT granted)) END;
+		SELECT pid, virtualtransaction, transactionid, granted, (locktype, database, relation, page, tuple, virtualxid,
+			transactionid, classid, objid, objsubid)::text AS target
+		FROM pg_catalog.pg_locks WHERE NOT fastpath AND mode <> 'SIReadLock'),
+	held AS (SELECT * FROM locks WHERE granted AND target IN (SELECT target FROM locks WHERE NOT granted))
+	SELECT a.labels ->> 'database' AS database, a.labels ->> 'username' AS username FROM haops_internal.alert a
+	WHERE a.rule = 'lock_wait' AND a.ended_at IS NULL AND a.labels ->> 'session' IN (
+		SELECT s.pid::text FROM pg_catalog.pg_stat_activity s
+		WHERE s.xact_start < greatest(a.fired_at, now() - interval '15 s') AND s.pid IN (SELECT pid FROM held)
+		UNION ALL
+		SELECT regexp_replace(haops_internal.readable(p.gid), '^(?=[0-9]+$)', 'gid ')
+		FROM pg_catalog.pg_prepared_xacts p JOIN locks l ON l.transactionid = p.transaction AND l.pid IS NULL
+		WHERE l.virtualtransaction IN (SELECT virtualtransaction FROM held WHERE pid IS NULL));
 COMMENT ON VIEW haops_internal.told_holder IS 'alerts of lock_wait whose session still has a lock that is waited for';
 GRANT SELECT ON haops_internal.alert_user, haops_internal.stalled_commit, haops_internal.told_holder TO pg_monitor;
 

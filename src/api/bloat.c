@@ -114,7 +114,7 @@ verdict(const HaBloat *bloat)
 	if (bloat->total < SMALL_BYTES)
 		return "small";
 	if (percent(bloat->lasting, bloat->total) < BLOATED_PERCENT)
-		return "ok";
+		return percent(bloat->lasting + bloat->unexplained, bloat->total) < BLOATED_PERCENT ? "ok" : "uncertain";
 	return percent(bloat->least, bloat->total) < 1 ? "uncertain" : "bloated"; /* a new one may be as large */
 }
 

@@ -148,8 +148,8 @@ typedef struct RowWalk
 	uint32 rewritten; /* the same in the new row */
 	uint32 padding;
 	uint32 dropped;
-	double in_toast; /* of dropped columns */
-	bool nulls;		 /* the new row has NULLs */
+	double *in_toast; /* as in HaBloatBytes */
+	bool nulls;		  /* the new row has NULLs */
 } RowWalk;
 
 static bool
@@ -164,13 +164,15 @@ walk_column(RowWalk *walk, Form_pg_attribute column, const char *data, uint32 le
 	bytes = start < length ? value_bytes(column->attlen, data + start, length - start) : 0;
 	if (bytes == 0)
 		return false;
+	if (column->attlen == -1 && VARATT_IS_1B_E(data + start))
+	{
+		Size outside = toast_datum_size(PointerGetDatum(data + start));
+
+		walk->in_toast[column->attisdropped] += outside +
+			(outside + TOAST_MAX_CHUNK_SIZE - 1) / TOAST_MAX_CHUNK_SIZE * CHUNK_HEADER_BYTES;
+	}
 	if (column->attisdropped)
 	{
-		Size outside = column->attlen == -1 && VARATT_IS_1B_E(data + start) ?
-			toast_datum_size(PointerGetDatum(data + start)) :
-			0;
-
-		walk->in_toast += outside + (outside + TOAST_MAX_CHUNK_SIZE - 1) / TOAST_MAX_CHUNK_SIZE * CHUNK_HEADER_BYTES;
 		walk->dropped += start + bytes - walk->offset;
 		walk->nulls = true;
 	}
@@ -229,7 +231,7 @@ walk_row(RowWalk *walk, TupleDesc desc, HeapTupleHeader row, uint32 length)
 static double
 live_row(const HeapState *state, TupleDesc desc, HeapTupleHeader row, uint32 length, HaBloatBytes *b)
 {
-	RowWalk walk = {0};
+	RowWalk walk = {.in_toast = b->in_toast};
 	uint32 header = SizeofHeapTupleHeader;
 
 	if (row->t_hoff < SizeofHeapTupleHeader || row->t_hoff > length || row->t_hoff != MAXALIGN(row->t_hoff) ||
@@ -238,7 +240,6 @@ live_row(const HeapState *state, TupleDesc desc, HeapTupleHeader row, uint32 len
 	walk.padding += MAXALIGN(length) - length;
 	b->padding += walk.padding;
 	b->dropped += walk.dropped;
-	b->in_toast += walk.in_toast;
 	b->live += ha_bloat_item_bytes(length) - walk.padding - walk.dropped;
 	if (!state->rewritten)
 		return ha_bloat_item_bytes(length);
@@ -297,7 +298,8 @@ heap_page(HaBloatSample *sample, Page page, BlockNumber block, HaBloatBytes *b)
 			ha_bloat_pack(&sample->pack, bytes);
 		kept += bytes;
 	}
-	ha_bloat_mean_add(&sample->in_toast, b->in_toast);
+	for (int i = 0; i < 2; i++)
+		ha_bloat_mean_add(&sample->in_toast[i], b->in_toast[i]);
 	return kept;
 }
 

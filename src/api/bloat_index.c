@@ -114,6 +114,15 @@ overflow_pages(double mean, double per_page)
 	return pages;
 }
 
+/* hashbuild() makes buckets for all rows of the table, also those that get no entry (15 to 19; story 161). */
+static double
+table_rows(Relation index)
+{
+	HeapTuple tuple = SearchSysCacheCopy1(RELOID, ObjectIdGetDatum(index->rd_index->indrelid));
+
+	return HeapTupleIsValid(tuple) ? ((Form_pg_class) GETSTRUCT(tuple))->reltuples : 0;
+}
+
 /*
  * As many buckets as PostgreSQL makes for so many entries. Those that are not split yet have twice as many entries as
  * the others. Where equal values fill one bucket they need overflow pages in any case: so many as they have now.
@@ -126,7 +135,8 @@ hash_rebuilt_pages(HaBloatSample *sample)
 	double filled = Max((uint32) (HashGetTargetPageUsage(sample->rel) / item), 10);
 	double per_page = floor((BLCKSZ - SizeOfPageHeaderData - sizeof(HashPageOpaqueData)) / item);
 	double entries = state->entries * ha_bloat_scale(sample);
-	double buckets = Min(entries / filled, 0x40000000);
+	double rows = table_rows(sample->rel);
+	double buckets = Min(Max(entries, rows) / filled, 0x40000000);
 	double total = buckets <= 2 ? 2 : _hash_get_totalbuckets(_hash_spareindex((uint32) buckets));
 	double whole = 2;
 	double unsplit;

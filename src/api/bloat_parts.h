@@ -30,9 +30,9 @@ typedef struct HaBloatBytes
 	double dead;	/* nobody needs it any more */
 	double held;	/* deleted, but an old snapshot may still see it */
 	double free;
-	double reserve;	 /* free, but meant to be by the fillfactor */
-	double deleted;	 /* whole pages that hold nothing */
-	double in_toast; /* what its dropped columns take up in the TOAST table */
+	double reserve;		/* free, but meant to be by the fillfactor */
+	double deleted;		/* whole pages that hold nothing */
+	double in_toast[2]; /* what its columns take up in the TOAST table; [true]: the dropped ones */
 } HaBloatBytes;
 
 typedef struct HaBloatSample HaBloatSample;
@@ -71,7 +71,7 @@ struct HaBloatSample
 	BlockNumber pages_damaged;
 	HaBloatBytes bytes; /* in the pages read */
 	HaBloatMean kept;
-	HaBloatMean in_toast;
+	HaBloatMean in_toast[2];
 	double reserve;	   /* bytes of a page that the fillfactor keeps free */
 	HaBloatPack pack;  /* the rows, or an index's leaves */
 	HaBloatPack inner; /* an index's inner pages */
@@ -124,7 +124,8 @@ typedef struct HaBloat
 	double lasting;					  /* of that, what stays given back when the density is the usual one again */
 	double by[HA_BLOAT_REMEDY_COUNT]; /* of reclaimable, by what mostly */
 	double variance;				  /* of reclaimable */
-	double in_toast_variance;
+	bool has_dropped;				  /* columns that may lie in TOAST */
+	double unexplained;				  /* of `most`: in TOAST, and of no column that the sample has met */
 	int64 pages;
 	int64 pages_read;
 	int64 pages_damaged;
@@ -136,7 +137,10 @@ typedef struct HaBloat
 /* Reads at most `pages_max` pages. The caller holds a lock. */
 extern void ha_bloat_sample(Relation rel, BlockNumber pages_max, HaBloat *bloat);
 
-/* In a TOAST table the values of dropped columns look live. Its table knows how many bytes they are. */
+/*
+ * In a TOAST table the values of dropped columns look live. Its table knows how many bytes they are at least, and the
+ * others; a few large values escape a sample.
+ */
 extern void ha_bloat_drop_values(HaBloat *toast, const HaBloat *table);
 
 /* 'vacuum', 'rewrite' or 'reindex'; NULL: there is less than a page to win. */

@@ -173,6 +173,12 @@ guard(HaBloatSample *sample, void (*run)(HaBloatSample *sample))
 	return well;
 }
 
+static double
+at_least(const HaBloatMean *mean, BlockNumber pages)
+{
+	return Max(mean->sum, ha_bloat_mean_total(mean, pages) - ha_bloat_margin(ha_bloat_mean_variance(mean, pages)));
+}
+
 /* What the sample says of the whole. */
 static void
 conclude(HaBloatSample *sample, HaBloat *bloat)
@@ -183,6 +189,7 @@ conclude(HaBloatSample *sample, HaBloat *bloat)
 	double natural = kept / NATURAL_DENSITY;
 	double per_kept = kept > 0 ? rebuilt / kept : 0;
 	HaBloatRemedy remedy = HA_BLOAT_REWRITE;
+	TupleDesc desc = RelationGetDescr(sample->rel);
 
 	bloat->bytes.live = sample->bytes.live * scale;
 	bloat->bytes.padding = sample->bytes.padding * scale;
@@ -192,8 +199,10 @@ conclude(HaBloatSample *sample, HaBloat *bloat)
 	bloat->bytes.free = sample->bytes.free * scale;
 	bloat->bytes.reserve = sample->bytes.reserve * scale;
 	bloat->bytes.deleted = sample->bytes.deleted * scale;
-	bloat->bytes.in_toast = ha_bloat_mean_total(&sample->in_toast, sample->pages);
-	bloat->in_toast_variance = ha_bloat_mean_variance(&sample->in_toast, sample->pages);
+	for (int i = 0; i < 2; i++)
+		bloat->bytes.in_toast[i] = at_least(&sample->in_toast[i], sample->pages);
+	for (int i = 0; i < desc->natts; i++)
+		bloat->has_dropped |= TupleDescAttr(desc, i)->attisdropped && TupleDescAttr(desc, i)->attlen == -1;
 	bloat->reclaimable = bloat->total - rebuilt;
 	bloat->least = bloat->most = bloat->lasting = bloat->reclaimable;
 	if (sample->pages_most > 0)
@@ -246,15 +255,20 @@ void
 ha_bloat_drop_values(HaBloat *toast, const HaBloat *table)
 {
 	HaBloatBytes *b = &toast->bytes;
-	double dropped = Min(table->bytes.in_toast, b->live);
+	double dropped = Min(table->bytes.in_toast[true], b->live);
 	double per_kept = (toast->total - toast->reclaimable) / Max(b->live + b->held, 1);
 
 	b->live -= dropped;
 	b->dropped += dropped;
 	toast->by[HA_BLOAT_REWRITE] += dropped * per_kept;
 	toast->reclaimable += dropped * per_kept;
-	toast->least = toast->most = toast->lasting = toast->reclaimable;
-	toast->variance += table->in_toast_variance * per_kept * per_kept;
+	if (table->has_dropped && table->pages_read < table->pages)
+		toast->unexplained = Max(b->live - table->bytes.in_toast[false], 0) * per_kept;
+	toast->least = toast->lasting = toast->reclaimable;
+	toast->most = toast->reclaimable + toast->unexplained;
+	if (toast->unexplained > toast->total / 10)
+		strlcpy(toast->note, "more may be of dropped columns: the sample has met too few of the values",
+				sizeof(toast->note));
 }
 
 const char *
@@ -284,6 +298,7 @@ ha_bloat_add(HaBloat *sum, const HaBloat *one)
 	sum->reclaimable += one->reclaimable;
 	sum->least += one->least;
 	sum->most += one->most;
+	sum->unexplained += one->unexplained;
 	sum->lasting += one->lasting;
 	for (int i = 0; i < HA_BLOAT_REMEDY_COUNT; i++)
 		sum->by[i] += one->by[i];

@@ -246,8 +246,6 @@ ha_explain_index_for_order(Sort *sort, Scan *scan, Oid relation, double limit)
 
 	if (!ha_wanted_for_order(&wanted, sort))
 		return NULL;
-	if (wanted.others > 0) /* it reads the rows, too, that its columns do not keep out */
-		limit = rows_found(&wanted, scan->plan.plan_rows) * Min(limit / Max(scan->plan.plan_rows, 1), 1);
 	if (IsA(scan, SeqScan))
 		return finding_of(wanted, limit, cost_by_scan(&wanted));
 	return scan->plan.total_cost >= NOTICEABLE_COST && scan->plan.plan_rows > 10 * limit ?

@@ -3,7 +3,7 @@
  *
  * A statement is planned with the rights of the role that ran it. But its names may by now be views, tables or
  * operators of the one who asks, and estimates and errors would tell him the values one by one. Numbers stay: distinct
- * values, nulls, widths, correlation. A plan for unknown parameters uses little else.
+ * values, nulls, widths, correlation, the share of a flag. A plan for unknown parameters uses little else.
  */
 #include "server/compat.h"
 
@@ -13,9 +13,12 @@
 #include "catalog/index.h"
 #include "catalog/pg_statistic.h"
 #include "utils/acl.h"
+#include "utils/lsyscache.h"
 #include "utils/rls.h"
 #include "utils/selfuncs.h"
 #include "utils/syscache.h"
+
+#define MANY_ROWS 10000
 
 static Oid asker;
 static get_relation_stats_hook_type saved_relation = NULL;
@@ -28,13 +31,25 @@ ha_explain_statistics_open(Oid table)
 		check_enable_rls(table, asker, true) != RLS_ENABLED;
 }
 
+/* "WHERE failed" has no parameter, and its plan depends on how often that is so. Of few rows that would be values. */
+static bool
+is_flag_of_many(Oid relation, AttrNumber column)
+{
+	HeapTuple tuple = get_atttype(relation, column) == BOOLOID ?
+		SearchSysCacheCopy1(RELOID, ObjectIdGetDatum(relation)) :
+		NULL;
+
+	return HeapTupleIsValid(tuple) && ((Form_pg_class) GETSTRUCT(tuple))->reltuples >= MANY_ROWS &&
+		((Form_pg_class) GETSTRUCT(tuple))->relkind != RELKIND_INDEX;
+}
+
 static bool
 give_numbers(Oid relation, AttrNumber column, bool inherited, VariableStatData *data)
 {
 	HeapTuple tuple = SearchSysCacheCopy3(STATRELATTINH, ObjectIdGetDatum(relation), Int16GetDatum(column),
 										  BoolGetDatum(inherited));
 
-	if (HeapTupleIsValid(tuple))
+	if (HeapTupleIsValid(tuple) && !is_flag_of_many(relation, column))
 	{
 		int16 *kind = (int16 *) ((char *) GETSTRUCT(tuple) + offsetof(FormData_pg_statistic, stakind1));
 

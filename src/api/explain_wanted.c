@@ -223,15 +223,28 @@ column_compared(const HaWanted *wanted, AttrNumber entry, Oid operator, Oid coll
 	return *strategy != 0 ? column : 0;
 }
 
-/* As "deleted_at IS NULL" or "NOT archived": the statistics know how many rows pass, whatever the values are. */
+/*
+ * Wants the columns of all conditions anew; false unless the rows then come in the order of a further column, which
+ * they do not after IN or IS NULL. No condition may be left out: the rows that it refuses, such as the jobs that are
+ * done, often come first in that order, and the index would make the statement slower.
+ */
 static bool
-is_flag(Node *clause)
+want_all(HaWanted *wanted, const List *indexed)
 {
-	if (IsA(clause, NullTest))
-		return IsA(((NullTest *) clause)->arg, Var);
-	if (IsA(clause, BooleanTest))
-		return IsA(((BooleanTest *) clause)->arg, Var);
-	return IsA(is_notclause(clause) ? (Node *) get_notclausearg(clause) : clause, Var);
+	ListCell *cell;
+
+	wanted->equal_count = wanted->sorted_count = wanted->others = 0;
+	foreach (cell, list_concat_copy(wanted->scan->plan.qual, indexed))
+	{
+		Node *clause = lfirst(cell);
+
+		if (IsA(clause, OpExpr))
+			want_clause(wanted, clause);
+		else /* a boolean column, or nothing */
+			want(wanted, column_of(wanted, is_notclause(clause) ? (Node *) get_notclausearg(clause) : clause),
+				 BTEqualStrategyNumber);
+	}
+	return wanted->others == 0;
 }
 
 bool
@@ -242,24 +255,11 @@ ha_wanted_for_order(HaWanted *wanted, const Sort *sort)
 		IsA(scan, IndexScan)				  ? ((IndexScan *) scan)->indexqualorig :
 												NIL;
 	AttrNumber range;
-	int flags = 0;
 	bool backwards = true;
-	ListCell *cell;
 
-	wanted->equal_count = wanted->sorted_count = wanted->others = 0;
-	foreach (cell, list_concat_copy(scan->plan.qual, indexed))
-	{
-		if (IsA(lfirst(cell), OpExpr))
-			want_clause(wanted, lfirst(cell));
-		else if (is_flag(lfirst(cell)))
-			flags++;
-		else
-			return false; /* after IN the rows do not come in order */
-	}
-	range = wanted->sorted_count > 0 && !ha_wanted_is_equal(wanted, wanted->sorted[0]) ? wanted->sorted[0] : 0;
-	if (wanted->others > 0 || sort->numCols > HA_WANTED_MAX || (flags > 0 && wanted->equal_count == 0))
+	if (!want_all(wanted, indexed) || sort->numCols > HA_WANTED_MAX)
 		return false;
-	wanted->others = flags;
+	range = wanted->sorted_count > 0 && !ha_wanted_is_equal(wanted, wanted->sorted[0]) ? wanted->sorted[0] : 0;
 	for (int i = 0; i < sort->numCols; i++)
 	{
 		int strategy;
@@ -344,15 +344,8 @@ ha_wanted_for_index_order(HaWanted *wanted)
 	IndexScan *scan = (IndexScan *) wanted->scan;
 	Relation index = index_open(scan->indexid, AccessShareLock);
 	bool plain = wanted->equal_count > 0 && RelationGetIndexPredicate(index) == NIL && scan->indexorderby == NIL;
-	ListCell *cell;
 
-	foreach (cell, scan->scan.plan.qual)
-		plain = plain && !IsA(lfirst(cell), ScalarArrayOpExpr); /* after IN the rows do not come in order */
-	foreach (cell, scan->indexqualorig)
-	{
-		if (IsA(lfirst(cell), OpExpr))
-			want_clause(wanted, lfirst(cell));
-	}
+	plain = plain && want_all(wanted, scan->indexqualorig);
 	wanted->sorted_count = 0;
 	for (int i = 0; plain && i < index->rd_index->indnkeyatts; i++)
 	{

@@ -136,7 +136,7 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 				THEN 'plan the change to bigint, which rewrites and locks the table; log in as the owner for it: '
 					'his code may run' END) AS finding,
 		NULL AS fix, NULL AS undo, percent AS weight
-	FROM haops.sequences WHERE percent > 75 OR note LIKE 'locked%' $q$),
+	FROM haops.sequences WHERE percent > 75 OR note LIKE 'locked%' OR note = 'cycles into a unique column' $q$),
 (230, 'disk_space', NULL, 'The server stops when the disk with the WAL is full.', $q$
 	SELECT DISTINCT ON (filesystem) CASE WHEN used_percent > 90 THEN 'critical' ELSE 'warning' END AS severity,
 		concat_ws(' ', place, name, path) AS object,

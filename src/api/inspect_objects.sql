@@ -149,8 +149,8 @@ AS $checks$ VALUES
 		'because of publication ' || min(quote_ident(u.pubname)), NULL, NULL, min(c.relpages)
 	FROM pg_publication_rel r JOIN pg_publication u ON u.oid = r.prpubid AND (u.pubupdate OR u.pubdelete)
 	JOIN pg_class c ON c.oid = r.prrelid AND NOT (c.relispartition AND u.pubviaroot)
-		AND (c.relkind = 'r' OR (SELECT bool_and(p.relreplident = c.relreplident) -- it stands for its partitions
-			FROM pg_class p WHERE p.relispartition AND p.relkind = 'r' AND pg_partition_root(p.oid) = c.oid))
+		AND (c.relkind = 'r' OR (c.oid, c.relreplident) IN ( -- it stands for the partitions that are like it
+			SELECT pg_partition_root(oid)::oid, relreplident FROM pg_class WHERE relispartition AND relkind = 'r'))
 	LEFT JOIN pg_index i ON i.indrelid = c.oid AND (i.indisreplident OR c.relreplident = 'd' AND i.indisprimary)
 	WHERE c.oid NOT IN (SELECT oid FROM failing) AND CASE WHEN c.relreplident = 'f' THEN r.prattrs IS NOT NULL
 		ELSE NOT arraycontained((i.indkey::smallint[])[0:i.indnkeyatts - 1], r.prattrs::smallint[]) OR EXISTS (

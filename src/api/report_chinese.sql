@@ -153,6 +153,7 @@ AS $clauses$ VALUES
 	'年龄 %s，为 autovacuum_freeze_max_age 的 %s%%'),
 ('in its TOAST table', '在其 TOAST 表中'),
 ('%s percent used up: %s of %s', '已用 %s%%：%s / %s'),
+('cycles into a unique column', '序列会循环，而该列要求唯一'),
 ('the type of the column ends before the sequence', '列的类型先于序列用尽'),
 ('%s percent used, %s of %s free', '已用 %s%%，剩余 %s，共 %s'),
 ('%s of %s used (%s percent): %s active, %s idle, %s idle in transaction',

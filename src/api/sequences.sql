@@ -61,10 +61,10 @@ CREATE VIEW haops.sequences AS
 				AND t.relpersistence <> 't'
 			JOIN pg_catalog.pg_attribute a ON (a.attrelid, a.attnum) = (u.objid, u.objsubid) AND NOT a.atthasdef
 			WHERE y.oid = d.objid AND y.typdefault ~ '^nextval[(][^(]*[)]$' OFFSET 0) u),
-		refers (relid, attnum, ends_first) AS ( -- a narrower column that references it, also by way of others
-		SELECT relid, attnum, true FROM feeds
+		refers (relid, attnum, keys, ends_first) AS ( -- a narrower column that references it, up to three keys away
+		SELECT relid, attnum, 0, true FROM feeds
 		UNION
-		SELECT k.conrelid, k.conkey[i],
+		SELECT k.conrelid, k.conkey[i], f.keys + 1,
 			(SELECT attlen & 255 FROM pg_catalog.pg_attribute WHERE (attrelid, attnum) = (k.conrelid, k.conkey[i]))
 			< (SELECT attlen & 255 FROM pg_catalog.pg_attribute WHERE (attrelid, attnum) = (f.relid, k.confkey[i]))
 		FROM refers f, LATERAL ( -- the length -1 of numeric counts as the greatest
@@ -72,8 +72,8 @@ CREATE VIEW haops.sequences AS
 			JOIN pg_catalog.pg_constraint k ON r.classid = 'pg_catalog.pg_constraint'::regclass AND k.oid = r.objid
 			WHERE (r.refclassid, r.refobjid, r.refobjsubid) = (c.tableoid, f.relid, f.attnum) OFFSET 0) k,
 			pg_catalog.array_position(k.confkey, f.attnum::smallint) AS i
-		WHERE k.confrelid = f.relid AND k.conparentid = 0 AND i IS NOT NULL)
-		SELECT relid, attnum FROM refers WHERE ends_first
+		WHERE k.confrelid = f.relid AND k.conparentid = 0 AND i IS NOT NULL AND f.keys < 3)
+		SELECT DISTINCT relid, attnum FROM refers WHERE ends_first
 		) AS used ON true
 	LEFT JOIN pg_catalog.pg_attribute a ON a.attrelid = used.relid AND a.attnum = used.attnum AND NOT a.attisdropped
 	LEFT JOIN pg_catalog.pg_class t ON t.oid = a.attrelid

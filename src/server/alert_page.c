@@ -23,6 +23,8 @@ static const char *const reasons[][HA_LANGUAGE_COUNT] = {
 	[HA_END_LEADER_GONE] = {"another member leads, and does not make up for it", "主库已更换，新主库不会补做"},
 	[HA_END_STANDBY_GONE] = {"that standby is not connected to the leader any more", "该备库已不再连接主库"},
 	[HA_END_CHANNEL_GONE] = {"the file of that channel is gone", "该通道的配置文件已不存在"},
+	[HA_END_SLOT_GONE] = {"the leader has changed: see whether the new one has this slot",
+						  "主库已更换：请确认新主库上是否还有该槽"},
 	[HA_END_PATH_GONE] = {"the tablespaces of that disk have changed", "该磁盘上的表空间已变更"},
 	[HA_END_DISPLACED] = {"its rule has too many alerts, and worse ones", "该规则的告警过多，已让位于更严重的"},
 };

@@ -159,11 +159,15 @@ end(HaBookPage *page, HaAlertEntry *entry, const HaRule *rule, HaNotify notify, 
 
 /*
  * A row that vanishes does not always say that all is well: a standby that is no member has one only while it is
- * connected, and a channel only while its file exists.
+ * connected, and a channel only while its file exists. A slot may not have come along to the next leader.
  */
 static HaEndReason
-reason_of_end(const HaAlertEntry *entry, const HaRule *rule)
+reason_of_end(const HaAlertEntry *entry, const HaRule *rule, const char *leader)
 {
+	const char *slot_on = ha_book_label(entry, "slot_on");
+
+	if (entry->value_now == NULL && slot_on[0] != '\0' && strcmp(slot_on, leader) != 0)
+		return HA_END_SLOT_GONE;
 	if (rule->comparison == NULL || entry->value_now != NULL)
 		return HA_END_RESOLVED;
 	if (!entry->of_member && ha_book_label(entry, "node")[0] != '\0' &&
@@ -280,7 +284,7 @@ step(HaBookPage *page, HaAlertEntry *entry, const HaRule *rule)
 		entry->fired_us = page->now_us;
 	if (entry->alert.state == HA_ALERT_OK)
 		end(page, entry, rule, notify, before.state == HA_ALERT_RESOLVING ? before.since_us : page->now_us,
-			reason_of_end(entry, rule));
+			reason_of_end(entry, rule, page->node));
 	else if (tell(page, entry, rule, notify) || changed)
 		ha_book_page_alert(page, entry, 0, HA_END_RESOLVED);
 }

@@ -13,6 +13,7 @@
 #include "mb/pg_wchar.h"
 #include "server/alert_rights.h"
 #include "server/limit.h"
+#include "server/workers.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
@@ -228,13 +229,17 @@ evaluator_of(const HaRule *rule)
 	return evaluator;
 }
 
-/* Some of PostgreSQL's views leave out what the role may not read, and raise no error. NULL: the query reads none. */
+/* Some of PostgreSQL's views show a rule less than its author, or other values, without an error. NULL: none here. */
 static char *
 blindness_of(SPIPlanPtr plan)
 {
 	const CachedPlanSource *source = linitial(SPI_plan_get_plan_sources(plan));
+	const char *query = source->query_string;
+	const char *own = strcasestr(query, "_setting") != NULL ? ha_workers_own_setting(query) : NULL;
 	ListCell *cell;
 
+	if (own != NULL && strcasestr(query, "reset_val") == NULL)
+		return psprintf("rules run with a %s of their own: that of the server is reset_val in pg_settings", own);
 	if (has_privs_of_role(get_role_oid(EVALUATOR, true), ROLE_PG_READ_ALL_DATA))
 		return NULL;
 	foreach (cell, source->relationOids)

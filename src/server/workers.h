@@ -29,6 +29,9 @@ extern void ha_workers_keep_encoding(void);
  */
 extern void ha_workers_begin_session(const char *name);
 
+/* A setting that the query names, and of which such a session has a value of its own; NULL: none. */
+extern const char *ha_workers_own_setting(const char *query);
+
 /* The path of the program pg_haops: it stands beside the server's own. */
 extern void ha_workers_program(char path[MAXPGPATH]);
 

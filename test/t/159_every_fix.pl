@@ -169,11 +169,12 @@ my ($holder, $waiter) = map { $server->session('n1', application_name => $long) 
 $holder->do("BEGIN; UPDATE held SET i = 2 WHERE '$long$long' > ''");
 $waiter->begin("UPDATE held SET i = 3 WHERE '$long$long' > ''");
 $waiter->until_waiting;
+my @brief = split /\n/, sql("SELECT viewname FROM pg_views WHERE schemaname = 'haops_brief'");
 my @wide = grep {
 	grep { length > 160 } split /\n/, $server->run_ok('psql', '-X', @to, '-d', 'postgres', '-c', "TABLE haops_brief.$_")
-} split /\n/, sql("SELECT viewname FROM pg_views WHERE schemaname = 'haops_brief'");
+} @brief;
 is(sql("SELECT length(haops_internal.short('$chinese', 20))"), 11, 'wide letters count twice');
-is("@wide", '', 'the brief views fit 160 columns');
+is(@brief ? "@wide" : 'there are none', '', 'the brief views fit 160 columns');
 
 my $lives = 'SELECT count(*) FROM pg_stat_activity WHERE pid = ' . $holder->pid;
 my @fixes = map { $tried{$_} = found($_, '\m' . $holder->pid . '\M', 'fix') } qw(blockers long_transactions horizon);

@@ -30,9 +30,12 @@ my $session = $server->session('n1');
 sql(q{CREATE TABLE task AS SELECT i AS id, i % 5 AS state, i * 7919 % 100000 AS due, i % 50 = 0 AS done,
 		NULL::date AS deleted FROM generate_series(1, 100000) i;
 	CREATE TABLE person AS SELECT generate_series(1, 2000) AS id; ALTER TABLE person ADD PRIMARY KEY (id); ANALYZE});
-is(findings("SELECT due, id FROM task WHERE $_ AND state = 1 ORDER BY due LIMIT 5", 'f.statement'),
-	'CREATE INDEX CONCURRENTLY task_state_due_idx ON public.task (state, due)', "an index for an order, with $_")
-  for '1 = 1', 'deleted IS NULL', 'NOT done';
+my %columns = ('1 = 1' => '(state, due)', 'NOT done' => '(state, done, due)', 'deleted IS NULL' => '');
+is(findings("SELECT due, id FROM task WHERE $_ AND state = 1 ORDER BY due LIMIT 5", 'f.statement') =~ s/.* \(/(/r,
+	$columns{$_}, "an index for an order leaves no condition out: $_") for sort keys %columns;
+sql('CREATE ROLE app; GRANT SELECT ON task TO app; SET ROLE app; SELECT FROM task WHERE done');
+like(sql("SET ROLE pg_monitor; SELECT e.plan FROM pg_stat_statements s, haops.explain(s.queryid) e
+	WHERE s.query = 'SELECT FROM task WHERE done'"), qr/rows=\d{4} /, 'a plan knows how rare a flag is');
 sql('CREATE TABLE heap AS TABLE person; CREATE TABLE few AS SELECT id, id / 20 AS k FROM task; ANALYZE heap, few');
 unlike(findings('SELECT count(*) FROM heap h, few f WHERE f.k = 5 AND h.id < f.id', 'f.finding'), qr/nested loop/,
 	'a table that is read once is not read in each loop');
@@ -51,6 +54,13 @@ my $toast = "SELECT %s FROM haops.relation_bloat('doc') WHERE part = 'toast'";
 my ($before, $promised) = split /\|/, sql(sprintf $toast, 'bytes, reclaimable_bytes');
 sql('VACUUM FULL doc');
 cmp_ok(abs($before - sql(sprintf $toast, 'bytes') - $promised), '<', $before / 10, 'a dropped column in TOAST');
+sql(q{CREATE TABLE mail (head char(900), file text) WITH (fillfactor = 10);
+	ALTER TABLE mail ALTER file SET STORAGE external; INSERT INTO mail SELECT '', NULL FROM generate_series(1, 4000);
+	INSERT INTO mail VALUES ('', repeat('x', 4000000)); ALTER TABLE mail DROP file;
+	CREATE INDEX sparse ON task USING hash (deleted)});
+is(sql("SELECT count(*) FROM generate_series(1, 10) i, haops.relation_bloat(rpad('mail', 4 + i)::regclass)
+	WHERE part = 'toast' AND verdict = 'ok'"), 0, 'a large value that the sample misses is not called sound');
+is(sql("SELECT verdict FROM haops.relation_bloat('sparse')"), 'ok', 'a new hash index with few entries is');
 sql("SELECT lo_from_bytea(0, 'x')");
 is(sql(q{SELECT "table" FROM haops.table_stats WHERE schema = 'pg_catalog'}), 'pg_largeobject', 'large objects count');
 

@@ -131,6 +131,8 @@ for my $view (qw(pg_catalog.pg_stats pg_catalog.pg_sequences information_schema.
 		qr/WARNING: .*$view shows it only/, "a rule on $view is warned of");
 	like($story->sql("SELECT note FROM haops.preview_alert('blind')"), qr/$view shows it only/, 'and says so');
 }
+like(said(q{UPDATE haops.alert_rule SET query = $$SELECT 99 AS value WHERE current_setting('synchronous_commit') > ''$$
+	WHERE name = 'blind'}), qr/WARNING: .*reset_val/, 'and so is one on a setting that the worker changes');
 $story->sql("DELETE FROM haops.alert_rule WHERE name = 'blind'");
 
 # ---- Silences ----

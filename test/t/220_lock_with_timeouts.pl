@@ -5,7 +5,8 @@ use warnings;
 use Test::More;
 use HaAlerts;
 
-my $story = HaAlerts->new(receiver => { no_limits => 1 }, channels => { ops => 'feishu' });
+my $story = HaAlerts->new(receiver => { no_limits => 1 }, channels => { ops => 'feishu' },
+	options => 'max_prepared_transactions = 2');
 my $cluster = $story->cluster;
 my $holder = $cluster->session('n1');
 
@@ -30,4 +31,12 @@ $holder->do('LOCK v');
 is(scalar $story->receiver->taken('feishu:ops', qr/resolved/), 0, 'and while its holder waits for another one');
 $holder->do('COMMIT');
 ok($story->until_taken('feishu:ops', qr/resolved/), 'it ends with the lock');
+
+$story->sql($_) for "BEGIN; INSERT INTO v SELECT; PREPARE TRANSACTION '42'",
+  "UPDATE haops.alert_rule SET threshold = 1 WHERE name = 'lock_wait'";
+$holder->begin('BEGIN; LOCK v IN SHARE MODE');
+$story->until_taken('feishu:ops', qr/gid 42 holds/);
+is($story->sql('SELECT count(*) FROM haops_internal.told_holder'), 1, 'a prepared holder is known to hold on, too');
+$story->sql("ROLLBACK PREPARED '42'");
+$holder->finish;
 done_testing();

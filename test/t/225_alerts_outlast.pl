@@ -48,8 +48,8 @@ $cluster->run(qw(psql -X -d shop -h), $cluster->dir, '-p', $cluster->node('n1')-
 enable('checksum_failure', 'threshold = 0');
 comes(qr/damaged page was read in database shop/, 'a damaged page');
 $story->sql('ALTER DATABASE shop RENAME TO store');
-is($story->sql("SELECT labels ->> 'database' FROM haops.preview_alert('checksum_failure')
-	WHERE labels ->> 'datid' = '99999'"), 'shop', 'is not mended by a new name');
+$story->until_sql("SELECT count(*) FROM haops.alerts WHERE summary ~ 'database store'", 'it has the new name');
+is($story->sql("SELECT count(*) FROM haops.alert_history WHERE rule = 'checksum_failure'"), 1, 'which mends nothing');
 $story->sql('DROP DATABASE store');
 comes(qr/resolved: .*damaged page/, 'but ends with its database');
 
@@ -102,7 +102,11 @@ comes(qr/channel pager gets no messages/, 'a channel fails');
 comes(qr/channel old gets no messages/, 'and another one');
 unlink "$story->{channels}/old.conf" or die $!;
 comes(qr/closed: .*channel old.*file of that channel is gone/s, 'which is not called mended when it is deleted');
+enable('slot_lost', "query = regexp_replace(query, 's.slot FROM.*',
+	\$\$'cdc' AS slot FROM haops.cluster WHERE this_server AND member = 'n1'\$\$)");
+comes(qr/slot cdc is lost/, 'a slot that only this leader finds');
 program(qw(switchover --to n2));
+comes(qr/closed: [^\n]*slot cdc/, 'is not called mended by the next one');
 comes(qr/closed: .*channel pager/, 'and is not called mended by a leader that lacks it');
 $cluster->until_streaming('n1', 'n2');
 is($cluster->sql('n1', "SELECT count(*) FROM haops.events WHERE message ~ 'has crashed as a primary'"), 1,
