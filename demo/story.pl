@@ -271,9 +271,9 @@ say_line(sprintf('http://127.0.0.1:%d/ shows it, too; from the receiver\'s log:'
 if (open(my $log, '<', "$place/work/receiver.log"))
 {
 	local $/ = '';				# a card is a paragraph
-	my @shown = grep { /failover/ } <$log>;
-	splice(@shown, 1);
-	print map { s/^/   /mgr } @shown;
+	my ($card) = grep { /took over/ } <$log>;
+	die "the receiver has no message of the failover\n" if !defined $card;
+	print $card =~ s/^/   /mgr;
 	close $log;
 }
 
