@@ -199,14 +199,16 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 		CASE WHEN c.checksum_failures > 0 THEN 1
 		WHEN CASE WHEN c.datid IN (SELECT oid FROM pg_database WHERE datname <> 'template0') THEN c.stats_reset
 		ELSE max(c.stats_reset) OVER () END > pg_postmaster_start_time()
-		THEN 0 END AS value, c.checksum_last_failure AS since FROM pg_catalog.pg_stat_database c$$,
+		THEN 0 END AS value, c.checksum_last_failure AS since FROM pg_catalog.pg_stat_database c
+		ORDER BY c.datid::text IN (SELECT labels ->> 'datid' FROM haops.alerts WHERE rule = 'checksum_failure') DESC,
+			c.checksum_failures DESC NULLS LAST, c.datid LIMIT 100$$,
 	'{node}: a damaged page was read in database {database}',
 	'Its disk or memory gave back what was not written; the log names the file. Check the machine. In a cluster: '
 	'switch over if it leads, and run pg_haops reinit {node}; else restore a backup. The alert stays until you run '
-	'pg_stat_reset() in that database there, after the repair.',
+	'pg_stat_reset() in that database (OID {datid}) there, after the repair.',
 	'{node}：数据库 {database} 读到了损坏的页面',
 	'磁盘或内存返回了错误的数据，文件名见日志。请检查主机。集群中：如果它是主库请先切换，再执行 pg_haops reinit {node}；'
-	'单机请从备份恢复。告警会一直保留，直到修复后在该节点的该数据库中执行 pg_stat_reset()。',
+	'单机请从备份恢复。告警会一直保留，直到修复后在该节点的该数据库（OID {datid}）中执行 pg_stat_reset()。',
 	'TABLE haops.checksum_failures;'),
 (true, 'setting_pending', 'info', NULL, NULL, NULL, NULL, NULL, '0', '0', '10 min', 'every node', '{}', '{}', '{}',
 	$$SELECT string_agg(p.name, ', ' ORDER BY p.name) AS names FROM haops.settings_pending p HAVING count(*) > 0$$,

@@ -21,19 +21,29 @@ CREATE VIEW haops_internal.stalled_commit AS
 		AND EXISTS (SELECT FROM haops.alert_rule WHERE name = 'commits_wait' AND enabled);
 COMMENT ON VIEW haops_internal.stalled_commit IS 'sessions of which the rule commits_wait tells: no other rule does';
 
+CREATE VIEW haops_internal.lasting_holder AS
+	SELECT g.blocker AS pid FROM haops_internal.lock_graph() g
+	WHERE g.waits AND g.lock_type IN ('relation', 'transactionid')
+		AND g.blocker NOT IN (SELECT haops_internal.horizon_ignores());
+COMMENT ON VIEW haops_internal.lasting_holder IS
+'who is waited for because of a table or a row, which he keeps to the end; a VACUUM lets go by itself';
+GRANT SELECT ON haops_internal.lasting_holder TO pg_monitor;
+
 -- The lock graph gives each wait one blocker, and each chain one head. Who is neither need not have let go.
 CREATE VIEW haops_internal.told_holder AS
 	WITH locks AS MATERIALIZED (
 		SELECT pid, virtualtransaction, transactionid, granted, (locktype, database, relation, page, tuple, virtualxid,
 			transactionid, classid, objid, objsubid)::text AS target
-		FROM pg_catalog.pg_locks WHERE NOT fastpath AND mode <> 'SIReadLock'),
+		FROM pg_catalog.pg_locks WHERE NOT fastpath AND mode <> 'SIReadLock'
+			AND (relation IS NULL OR relation IN (SELECT relation FROM pg_catalog.pg_locks WHERE NOT granted))),
 	held AS (SELECT * FROM locks WHERE granted AND target IN (SELECT target FROM locks WHERE NOT granted))
 	SELECT a.labels ->> 'database' AS database, a.labels ->> 'username' AS username FROM haops_internal.alert a
-	WHERE a.rule = 'lock_wait' AND a.ended_at IS NULL AND a.labels ->> 'session' IN (
+	WHERE a.rule = 'lock_wait' AND a.ended_at IS NULL AND left(a.labels ->> 'session', 24) IN ( -- it may be cut
 		SELECT s.pid::text FROM pg_catalog.pg_stat_activity s
 		WHERE s.xact_start < greatest(a.fired_at, now() - interval '15 s') AND s.pid IN (SELECT pid FROM held)
 		UNION ALL
-		SELECT regexp_replace(haops_internal.readable(p.gid), '^(?=[0-9]+$)', 'gid ')
+		SELECT left(regexp_replace(coalesce(nullif(haops_internal.readable(p.gid), ''), '-'), '^(?=[0-9]+$)', 'gid '),
+			24)
 		FROM pg_catalog.pg_prepared_xacts p JOIN locks l ON l.transactionid = p.transaction AND l.pid IS NULL
 		WHERE l.virtualtransaction IN (SELECT virtualtransaction FROM held WHERE pid IS NULL));
 COMMENT ON VIEW haops_internal.told_holder IS 'alerts of lock_wait whose session still has a lock that is waited for';
@@ -60,7 +70,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 		CASE c.scope WHEN 'role' THEN c.name ELSE '' END AS username,
 		CASE c.scope WHEN 'role' THEN '' ELSE c.name END AS database,
 		c.name, c.used, c."limit", c.percent AS value FROM haops.connections c WHERE c.scope <> 'server' AND
-		c."limit" + c.used > 0$$,
+		(c."limit" > 0 OR c."limit" = 0 AND c.used > 0)$$,
 	'{node}: {scope} {name} uses {used} of its {limit} connections',
 	'This {scope} has a CONNECTION LIMIT. At the limit its clients are refused.',
 	'{node}：{scope_zh} {name} 的 {limit} 个连接已用 {used} 个',
@@ -76,8 +86,10 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 		b.blocked,
 		CASE WHEN b.pid IN (TABLE haops_internal.stalled_commit) THEN NULL ELSE
 		floor(extract(epoch FROM greatest(b.waits_total, CASE WHEN b.xact_age > '60 s' THEN '60 s' ELSE b.xact_age END,
-			(SELECT now() - a.state_change FROM pg_stat_activity a
-				WHERE a.pid = b.pid AND b.blocked >= 3 AND b.waits_total >= '3 s'))))::int END AS value,
+			(SELECT now() - greatest(a.state_change, a.xact_start) FROM pg_stat_activity a
+				WHERE a.pid = b.pid AND b.blocked >= 3
+					AND (b.waits_total >= '3 s' OR a.pid IN (TABLE haops_internal.lasting_holder))))))::int
+		END AS value,
 		now() - b.longest_wait AS since, coalesce(b.remedy, 'TABLE haops.blockers') AS remedy,
 		CASE WHEN b.gid IS NULL THEN 'session' ELSE 'prepared transaction' END AS kind,
 		CASE WHEN b.gid IS NULL THEN '会话' ELSE '预备事务' END AS kind_zh

@@ -248,7 +248,8 @@ LANGUAGE sql VOLATILE STRICT PARALLEL UNSAFE COST 100000
 SET search_path = pg_catalog, pg_temp
 AS $$
 	SELECT CASE WHEN EXISTS (SELECT FROM pg_class WHERE oid = of_table AND relkind IN ('r', 'm'))
-		THEN EXISTS (SELECT FROM haops.relation_bloat(of_table) WHERE part = of_part AND verdict = 'ok')
+		THEN EXISTS (SELECT FROM haops.relation_bloat(of_table)
+			WHERE part = of_part AND verdict IN ('ok', 'uncertain') AND reclaimable_percent < 30)
 		ELSE false END
 $$;
 COMMENT ON FUNCTION haops_internal.is_measured_sound(oid, text) IS

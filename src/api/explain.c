@@ -35,12 +35,15 @@ PG_FUNCTION_INFO_V1(ha_api_explain);
 
 /* A role's own path for a database counts before its path for all, and both before the database's. */
 #define STATEMENTS \
-	"SELECT s.userid, s.dbid, a.rolname, d.datname, coalesce(p.path, '\"$user\", public'), s.query" \
-	" FROM (SELECT DISTINCT ON (r.dbid, r.userid) r.userid, r.dbid, r.query" \
+	"SELECT s.userid, s.dbid, a.rolname, d.datname, coalesce(p.path, '\"$user\", public'), s.query," \
+	" s.blocks, s.spilled FROM (SELECT DISTINCT ON (r.dbid, r.userid) r.userid, r.dbid, r.query," \
+	" pg_catalog.max(pg_catalog.float8div(pg_catalog.float8pl(r.shared_blks_hit, r.shared_blks_read)," \
+	" greatest(r.calls, 1))) OVER w AS blocks, pg_catalog.max(r.temp_blks_written) OVER w AS spilled" \
 	" FROM haops_internal.statement_counters(true) AS c(counters)" \
 	" CROSS JOIN LATERAL pg_catalog.jsonb_to_record(c.counters)" \
-	" AS r(userid oid, dbid oid, queryid bigint, query text)" \
-	" WHERE r.queryid = $1 ORDER BY r.dbid, r.userid, r.query) AS s" \
+	" AS r(userid oid, dbid oid, queryid bigint, query text, calls pg_catalog.float8," \
+	" shared_blks_hit pg_catalog.float8, shared_blks_read pg_catalog.float8, temp_blks_written bigint)" \
+	" WHERE r.queryid = $1 WINDOW w AS (PARTITION BY r.dbid, r.userid) ORDER BY r.dbid, r.userid, r.query) AS s" \
 	" LEFT JOIN pg_catalog.pg_roles AS a ON a.oid = s.userid" \
 	" LEFT JOIN pg_catalog.pg_database AS d ON d.oid = s.dbid" \
 	" LEFT JOIN LATERAL (SELECT pg_catalog.substr(l.line, 13) AS path" \
@@ -54,10 +57,10 @@ PG_FUNCTION_INFO_V1(ha_api_explain);
 static void
 fill(HaStatement *statement, HeapTuple tuple, TupleDesc tupdesc, MemoryContext context)
 {
-	char *value[6];
+	char *value[8];
 	bool isnull;
 
-	for (int i = 0; i < 6; i++)
+	for (int i = 0; i < 8; i++)
 	{
 		value[i] = SPI_getvalue(tuple, tupdesc, i + 1);
 		value[i] = value[i] != NULL ? MemoryContextStrdup(context, value[i]) : NULL;
@@ -68,6 +71,8 @@ fill(HaStatement *statement, HeapTuple tuple, TupleDesc tupdesc, MemoryContext c
 	statement->database = value[3];
 	statement->search_path = value[4];
 	statement->text = value[5];
+	statement->blocks = value[6] != NULL ? strtod(value[6], NULL) : 0;
+	statement->spilled = value[7] == NULL || strcmp(value[7], "0") != 0;
 }
 
 HaStatement *

@@ -249,6 +249,7 @@ look_at_scan(Walk *walk, Plan *scan)
 	finding = new_finding("sequential scan", pages >= 12800 ? "warning" : "info",
 						  psprintf("Seq Scan on %s", ha_explain_name(relation)));
 	finding->object = ha_explain_whole_name(relation);
+	finding->pages = pages;
 	finding->figure = psprintf("estimated: %.0f rows of %.0f, from %.0f pages", rows, tuples, pages);
 	finding->advice = index != NULL ?
 		"see the missing index below" :
@@ -425,6 +426,7 @@ ha_api_explain_findings(PG_FUNCTION_ARGS)
 				ha_explain_hypo(&statements[i], lfirst(cell));
 				ha_explain_index_doubt(&statements[i], lfirst(cell));
 			}
+			ha_explain_by_calls(&statements[i], lfirst(cell));
 			put_finding(fcinfo, &statements[i], lfirst(cell));
 		}
 	}

@@ -202,6 +202,9 @@ advise(HaFinding *finding, const HaWanted *wanted)
 	{
 		finding->advice = "an index slows down writes: check whether an existing one can be extended; it serves "
 						  "no very common value, and no numeric one for an integer column";
+		if (wanted->in_order)
+			finding->advice = psprintf("%s; compare the plans of statements with this order and other conditions",
+									   finding->advice);
 		finding->statement = psprintf("CREATE INDEX CONCURRENTLY %s ON %s (%s)", name_of(wanted), finding->object,
 									  columns);
 	}
@@ -222,6 +225,7 @@ finding_of(HaWanted wanted, double found, double cost_now)
 	finding->severity = wanted.pages >= 12800 ? "warning" : "info";
 	finding->object = ha_explain_whole_name(relation);
 	finding->relation = relation;
+	finding->pages = IsA(wanted.scan, SeqScan) ? wanted.pages : 0;
 	finding->figure = psprintf("estimated cost: %.0f, with the index %.0f (%.0f rows of %.0f)", cost_now,
 							   cost_by_index(&wanted, found), found, wanted.tuples);
 	advise(finding, &wanted);

@@ -29,6 +29,8 @@ typedef struct HaStatement
 	char *database;	   /* NULL: dropped */
 	char *search_path; /* which the role has in this database */
 	char *text;		   /* NULL: not to be had */
+	double blocks;	   /* that a call has read, on average; 0: not known */
+	bool spilled;	   /* it has written temporary files */
 } HaStatement;
 
 /* The plans of a statement, while its transaction lasts; more than one where rules made more of it. */
@@ -110,6 +112,7 @@ typedef struct HaFinding
 	char *hypothetical; /* the index of the statement, as HypoPG wants it; else NULL */
 	Oid relation;		/* of that index */
 	int more;			/* others of the same kind, on other partitions for example */
+	double pages;		/* that the plan reads for it, at least */
 } HaFinding;
 
 /*
@@ -126,6 +129,12 @@ extern HaFinding *ha_explain_aggregate(Agg *agg);
 /* An index that the scan may use for real values, though its plan for unknown ones can't; NULL = none. */
 extern char *ha_explain_index_by_values(Scan *scan, Oid relation);
 extern bool ha_explain_has_parameter(Node *node);
+
+/* Takes a finding back when the real calls have not done what the plan does. */
+extern void ha_explain_by_calls(const HaStatement *statement, HaFinding *finding);
+
+/* What the index of a scan is searched for, in the columns of the table. */
+extern List *ha_explain_index_conditions(const Scan *scan);
 
 /* As ha_explain_index(), for the scan below a sort of which only the first `limit` rows are wanted. */
 extern HaFinding *ha_explain_index_for_order(Sort *sort, Scan *scan, Oid relation, double limit);

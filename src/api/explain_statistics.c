@@ -33,13 +33,13 @@ ha_explain_statistics_open(Oid table)
 
 /* "WHERE failed" has no parameter, and its plan depends on how often that is so. Of few rows that would be values. */
 static bool
-is_flag_of_many(Oid relation, AttrNumber column)
+is_flag_of_many(Oid relation, AttrNumber column, double nulls)
 {
 	HeapTuple tuple = get_atttype(relation, column) == BOOLOID ?
 		SearchSysCacheCopy1(RELOID, ObjectIdGetDatum(relation)) :
 		NULL;
 
-	return HeapTupleIsValid(tuple) && ((Form_pg_class) GETSTRUCT(tuple))->reltuples >= MANY_ROWS &&
+	return HeapTupleIsValid(tuple) && ((Form_pg_class) GETSTRUCT(tuple))->reltuples * (1 - nulls) >= MANY_ROWS &&
 		((Form_pg_class) GETSTRUCT(tuple))->relkind != RELKIND_INDEX;
 }
 
@@ -49,7 +49,8 @@ give_numbers(Oid relation, AttrNumber column, bool inherited, VariableStatData *
 	HeapTuple tuple = SearchSysCacheCopy3(STATRELATTINH, ObjectIdGetDatum(relation), Int16GetDatum(column),
 										  BoolGetDatum(inherited));
 
-	if (HeapTupleIsValid(tuple) && !is_flag_of_many(relation, column))
+	if (HeapTupleIsValid(tuple) &&
+		!is_flag_of_many(relation, column, ((Form_pg_statistic) GETSTRUCT(tuple))->stanullfrac))
 	{
 		int16 *kind = (int16 *) ((char *) GETSTRUCT(tuple) + offsetof(FormData_pg_statistic, stakind1));
 

@@ -3,6 +3,7 @@
  */
 #include "server/compat.h"
 
+#include "api/explain_parts.h"
 #include "api/explain_wanted.h"
 
 #include <math.h>
@@ -223,18 +224,29 @@ column_compared(const HaWanted *wanted, AttrNumber entry, Oid operator, Oid coll
 	return *strategy != 0 ? column : 0;
 }
 
+/* The plan of such a scan leaves out the conditions that the predicate of its index implies. */
+static bool
+reads_partial(const Scan *scan)
+{
+	HeapTuple index = IsA(scan, IndexScan) ?
+		SearchSysCacheCopy1(INDEXRELID, ObjectIdGetDatum(((const IndexScan *) scan)->indexid)) :
+		NULL;
+
+	return HeapTupleIsValid(index) && !heap_attisnull(index, Anum_pg_index_indpred, NULL);
+}
+
 /*
  * Wants the columns of all conditions anew; false unless the rows then come in the order of a further column, which
  * they do not after IN or IS NULL. No condition may be left out: the rows that it refuses, such as the jobs that are
  * done, often come first in that order, and the index would make the statement slower.
  */
 static bool
-want_all(HaWanted *wanted, const List *indexed)
+want_all(HaWanted *wanted)
 {
 	ListCell *cell;
 
 	wanted->equal_count = wanted->sorted_count = wanted->others = 0;
-	foreach (cell, list_concat_copy(wanted->scan->plan.qual, indexed))
+	foreach (cell, list_concat_copy(wanted->scan->plan.qual, ha_explain_index_conditions(wanted->scan)))
 	{
 		Node *clause = lfirst(cell);
 
@@ -244,22 +256,25 @@ want_all(HaWanted *wanted, const List *indexed)
 			want(wanted, column_of(wanted, is_notclause(clause) ? (Node *) get_notclausearg(clause) : clause),
 				 BTEqualStrategyNumber);
 	}
-	return wanted->others == 0;
+	return wanted->others == 0 && !reads_partial(wanted->scan);
+}
+
+/* The column with a range, or 0. The index takes that condition only if the order begins with it. */
+static AttrNumber
+range_of(const HaWanted *wanted)
+{
+	return wanted->sorted_count > 0 && !ha_wanted_is_equal(wanted, wanted->sorted[0]) ? wanted->sorted[0] : 0;
 }
 
 bool
 ha_wanted_for_order(HaWanted *wanted, const Sort *sort)
 {
-	Scan *scan = wanted->scan;
-	List *indexed = IsA(scan, BitmapHeapScan) ? ((BitmapHeapScan *) scan)->bitmapqualorig :
-		IsA(scan, IndexScan)				  ? ((IndexScan *) scan)->indexqualorig :
-												NIL;
 	AttrNumber range;
 	bool backwards = true;
 
-	if (!want_all(wanted, indexed) || sort->numCols > HA_WANTED_MAX)
+	if (!want_all(wanted) || sort->numCols > HA_WANTED_MAX)
 		return false;
-	range = wanted->sorted_count > 0 && !ha_wanted_is_equal(wanted, wanted->sorted[0]) ? wanted->sorted[0] : 0;
+	range = range_of(wanted);
 	for (int i = 0; i < sort->numCols; i++)
 	{
 		int strategy;
@@ -343,9 +358,10 @@ ha_wanted_for_index_order(HaWanted *wanted)
 {
 	IndexScan *scan = (IndexScan *) wanted->scan;
 	Relation index = index_open(scan->indexid, AccessShareLock);
-	bool plain = wanted->equal_count > 0 && RelationGetIndexPredicate(index) == NIL && scan->indexorderby == NIL;
+	bool plain = scan->scan.plan.qual != NIL && scan->indexorderby == NIL && want_all(wanted) &&
+		wanted->equal_count > 0;
+	AttrNumber range = range_of(wanted);
 
-	plain = plain && want_all(wanted, scan->indexqualorig);
 	wanted->sorted_count = 0;
 	for (int i = 0; plain && i < index->rd_index->indnkeyatts; i++)
 	{
@@ -359,5 +375,5 @@ ha_wanted_for_index_order(HaWanted *wanted)
 	}
 	index_close(index, AccessShareLock);
 	wanted->in_order = true;
-	return plain && wanted->sorted_count > 0;
+	return plain && wanted->sorted_count > 0 && (range == 0 || range == wanted->sorted[0]);
 }

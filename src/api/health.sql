@@ -95,14 +95,17 @@ LANGUAGE plpgsql STABLE PARALLEL RESTRICTED
 SET search_path = pg_catalog, pg_temp
 AS $$
 BEGIN
-	IF NOT pg_has_role('pg_read_all_stats', 'USAGE') THEN
+	IF current_user = 'haops_alerts' AND NOT pg_has_role('pg_read_all_stats', 'USAGE') THEN
+		RAISE 'haops_alerts does not see the sessions of others: GRANT pg_read_all_stats TO pg_monitor';
+	ELSIF NOT pg_has_role('pg_read_all_stats', 'USAGE') THEN
 		RAISE WARNING 'this role does not see the sessions of others: the answer is incomplete'
 			USING HINT = 'GRANT pg_monitor to it.';
 	END IF;
 	RETURN true;
 END
 $$;
-COMMENT ON FUNCTION haops_internal.needs_monitor() IS 'true; warns if the caller sees only his own sessions';
+COMMENT ON FUNCTION haops_internal.needs_monitor() IS
+'true; warns if the caller sees only his own sessions, and fails a rule';
 GRANT EXECUTE ON FUNCTION haops_internal.needs_monitor() TO pg_monitor, haops_operator;
 
 CREATE FUNCTION haops_internal.horizon_ignores() RETURNS SETOF integer

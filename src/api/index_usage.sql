@@ -199,8 +199,8 @@ CREATE VIEW haops.unused_indexes AS
 			WHEN NOT j.sampled OR j.woken THEN 'insufficient history'
 			WHEN j.unheard IS NOT NULL THEN 'unknown'
 			WHEN j.counted_since > pg_catalog.clock_timestamp() - j.needed THEN 'insufficient history'
-			WHEN j.scans > 0 THEN 'hardly scanned'
 			WHEN j.serves IS NOT NULL THEN 'serves a foreign key'
+			WHEN j.scans > 0 THEN 'hardly scanned'
 			WHEN j.of_partition THEN 'of a partition'
 			WHEN j.indexrelid IN (SELECT coalesce(p.top, r.covering_relation) FROM haops.redundant_indexes r
 				LEFT JOIN up p ON p.leaf = r.covering_relation) THEN 'replaces another'

@@ -128,7 +128,8 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 		NULL AS undo, xid_age AS weight
 	FROM haops.table_age WHERE forced_vacuum_percent > 125 $q$),
 (220, 'sequences', NULL, 'At the limit every INSERT fails.', $q$
-	SELECT CASE WHEN percent IS NULL THEN 'not checked' WHEN percent > 90 THEN 'critical'
+	SELECT CASE WHEN note LIKE 'cycles%' THEN 'info' WHEN percent IS NULL THEN 'not checked'
+		WHEN percent > 90 THEN 'critical'
 		ELSE 'warning' END AS severity,
 		coalesce("column", format('%I.%I', schema, "sequence")) AS object,
 		concat_ws('; ', percent || ' percent used up: ' || last_value || ' of ' || "limit", note,

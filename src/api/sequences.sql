@@ -12,12 +12,14 @@ CREATE VIEW haops.sequences AS
 		v.last_value, l.largest AS "limit", s.seqincrement AS increment, s.seqcycle AS cycles,
 		CASE WHEN s.seqcycle AND l.largest = CASE WHEN s.seqincrement > 0 THEN s.seqmax ELSE s.seqmin END
 				OR v.last_value IS NULL OR o.retired THEN NULL
+			WHEN sign(l.largest::numeric - l.start) = -sign(s.seqincrement::numeric) THEN 100 -- it begins beyond it
 			ELSE round(100 * (v.last_value::numeric - l.start) / nullif(l.largest::numeric - l.start, 0), 2)
 		END AS percent,
 		CASE WHEN v.last_value IS NULL THEN v.reason
 			WHEN s.seqcycle AND l.largest = CASE WHEN s.seqincrement > 0 THEN s.seqmax ELSE s.seqmin END THEN 'cycles'
 				|| CASE WHEN EXISTS (SELECT FROM pg_catalog.pg_index i WHERE i.indrelid = a.attrelid AND i.indisunique
-					AND i.indnkeyatts = 1 AND i.indkey[0] = a.attnum) THEN ' into a unique column' ELSE '' END
+					AND i.indnkeyatts = 1 AND i.indkey[0] = a.attnum AND i.indpred IS NULL)
+					THEN ' into a unique column' ELSE '' END
 			WHEN o.retired THEN 'its column takes its values from elsewhere now'
 			WHEN r.restarted THEN 'it was restarted below zero: the values from its start on may be taken'
 			WHEN l.largest <> CASE WHEN s.seqincrement > 0 THEN s.seqmax ELSE s.seqmin END

@@ -311,7 +311,7 @@ ha_finding_amount(const HaRule *rule, const char *value, HaLanguage language)
 	/* Rounded, it would not be seen to pass a threshold like 0.2 s or 99.99 percent. */
 	if ((rule->threshold > floor(rule->threshold) || (number > 0 && number < 1) || (number > 99.9 && number < 100)) &&
 		(rule->unit == HA_UNIT_PERCENT || (rule->unit == HA_UNIT_SECONDS && fabs(number) < 60)))
-		return psprintf("%.5g %s", number,
+		return psprintf("%.*g %s", number > 99.99 ? 8 : 5, number,
 						rule->unit == HA_UNIT_PERCENT									   ? "%" :
 							language == HA_LANGUAGE_ZH && GetDatabaseEncoding() == PG_UTF8 ? "秒" :
 																							 "s");

@@ -82,6 +82,7 @@ round_of(List *rules, List *results)
 	StartTransactionCommand();
 	PushActiveSnapshot(GetTransactionSnapshot());
 	ha_monitor_enter_schema();
+	(void) ha_alert_part(&status); /* no older than the results: the row of a member that has left is not resolved */
 	(void) ha_book_round(rules, results, &status, steady_us());
 	ha_results_note(results, &status);
 	PopActiveSnapshot();

@@ -90,7 +90,7 @@ is(found('SELECT t FROM big WHERE many = few + 5 AND "Odd name" = few'), 'sequen
 	'ST16 nor a comparison of two columns');
 is(found("SELECT t FROM big WHERE day = '2001-01-01'", undef, 'SET enable_indexscan = off; SET enable_bitmapscan = off;
 	SET enable_indexonlyscan = off;'), 'sequential scan|public.big|', 'ST16 an index that is there is not missing');
-is(found('SELECT t FROM big WHERE many = 5 LIMIT 1', 'DISTINCT severity'), 'info',
+is(found('SELECT t FROM big WHERE many = 5', 'DISTINCT severity'), 'info',
 	'ST16 below 100 MB it is information');
 like(found('UPDATE big SET few = few WHERE many = -5'), qr/missing index\|public.big\|\Q$index\E \(many\)/,
 	'ST16 of an UPDATE');

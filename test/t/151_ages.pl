@@ -21,6 +21,7 @@ sub failures
 }
 
 sql('CREATE EXTENSION pg_haops; CREATE EXTENSION pg_stat_statements; CREATE TABLE t (i int)');
+sql('ALTER DATABASE postgres CONNECTION LIMIT 2147483647');
 $server->stop('n1');
 $server->run_ok('pg_resetwal', '-D', $server->data('n1'), '-x', XID, '-m', MULTIXACT . ',1',
 	'-l', '000000010000000500000001');

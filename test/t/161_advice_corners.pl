@@ -33,6 +33,20 @@ sql(q{CREATE TABLE task AS SELECT i AS id, i % 5 AS state, i * 7919 % 100000 AS 
 my %columns = ('1 = 1' => '(state, due)', 'NOT done' => '(state, done, due)', 'deleted IS NULL' => '');
 is(findings("SELECT due, id FROM task WHERE $_ AND state = 1 ORDER BY due LIMIT 5", 'f.statement') =~ s/.* \(/(/r,
 	$columns{$_}, "an index for an order leaves no condition out: $_") for sort keys %columns;
+sql(q{CREATE TABLE job AS SELECT id, state, due, id < 90000 AS done, repeat('x', 100) FROM task;
+	CREATE INDEX ON job (id) WHERE NOT done; ANALYZE job});
+is(findings('SELECT * FROM job WHERE NOT done ORDER BY due LIMIT 5', 'f.statement'), '', 'nor that of a partial index');
+for my $condition ('done = true', 'state = 1 AND done')
+{
+	sql("CREATE INDEX part ON job (due) WHERE $condition");
+	is(findings("SELECT * FROM job WHERE $condition AND due = 1", 'f.severity'), 'not checked', "one on $condition");
+	sql('DROP INDEX part');
+}
+sql('CREATE TABLE event AS SELECT id, id % 120 AS who, id AS at FROM task; CREATE INDEX ON event (who, at);
+	ALTER TABLE event ADD PRIMARY KEY (id); ANALYZE event');
+is(findings('SELECT * FROM event WHERE who = 3 AND at > 95000 ORDER BY id LIMIT 15',
+		'count(f.statement)'), 0, 'nor a range');
+is(findings('SELECT * FROM event WHERE id = coalesce(5, id)', 'f.severity'), 'not checked', 'a scan that no call made');
 sql('CREATE ROLE app; GRANT SELECT ON task TO app; SET ROLE app; SELECT FROM task WHERE done');
 like(sql("SET ROLE pg_monitor; SELECT e.plan FROM pg_stat_statements s, haops.explain(s.queryid) e
 	WHERE s.query = 'SELECT FROM task WHERE done'"), qr/rows=\d{4} /, 'a plan knows how rare a flag is');

@@ -4,6 +4,7 @@ use strict;
 use warnings;
 use Test::More;
 use HaAlerts;
+use HaBackup;
 
 my $story = HaAlerts->new(receiver => { no_limits => 1 }, channels => { ops => 'feishu' },
 	options => 'max_prepared_transactions = 2');
@@ -32,11 +33,23 @@ is(scalar $story->receiver->taken('feishu:ops', qr/resolved/), 0, 'and while its
 $holder->do('COMMIT');
 ok($story->until_taken('feishu:ops', qr/resolved/), 'it ends with the lock');
 
-$story->sql($_) for "BEGIN; INSERT INTO v SELECT; PREPARE TRANSACTION '42'",
+$holder->do('BEGIN; LOCK v');
+HaBackup::write_file($cluster->dir . '/tries.sql', "SET lock_timeout = 300;\n" . "TABLE v;\n" x 1000);
+my @hasty = map {
+	$cluster->spawn('hasty', qw(psql -X -d postgres -h), $cluster->dir, '-p', $cluster->node('n1')->{port}, '-f',
+		$cluster->dir . '/tries.sql')
+} 1 .. 5;
+my $query = $story->sql("SELECT replace(query, '60 s', '1 s') FROM haops.alert_rule WHERE name = 'lock_wait'");
+ok($story->until_sql("SELECT max(value) > 4 FROM ($query) r", 'it grows', 20), 'very short waits count, too');
+kill 'TERM', @hasty;
+$holder->do('COMMIT');
+
+my $gid = 42 x 90;
+$story->sql($_) for "BEGIN; INSERT INTO v SELECT; PREPARE TRANSACTION '$gid'",
   "UPDATE haops.alert_rule SET threshold = 1 WHERE name = 'lock_wait'";
 $holder->begin('BEGIN; LOCK v IN SHARE MODE');
-$story->until_taken('feishu:ops', qr/gid 42 holds/);
+$story->until_taken('feishu:ops', qr/gid 4242/);
 is($story->sql('SELECT count(*) FROM haops_internal.told_holder'), 1, 'a prepared holder is known to hold on, too');
-$story->sql("ROLLBACK PREPARED '42'");
+$story->sql("ROLLBACK PREPARED '$gid'");
 $holder->finish;
 done_testing();

@@ -50,8 +50,12 @@ comes(qr/damaged page was read in database shop/, 'a damaged page');
 $story->sql('ALTER DATABASE shop RENAME TO store');
 $story->until_sql("SELECT count(*) FROM haops.alerts WHERE summary ~ 'database store'", 'it has the new name');
 is($story->sql("SELECT count(*) FROM haops.alert_history WHERE rule = 'checksum_failure'"), 1, 'which mends nothing');
+$story->sql(q{UPDATE haops.alert_rule SET query = replace(query, 'pg_catalog.pg_stat_database c', '(
+	SELECT datid, datname, checksum_failures, checksum_last_failure, stats_reset FROM pg_stat_database
+	UNION ALL SELECT i, i::name, 0, NULL, NULL FROM generate_series(100, 300) i) c') WHERE name = 'checksum_failure'});
+$cluster->pass_time(8);    # the rules are read again
 $story->sql('DROP DATABASE store');
-comes(qr/resolved: .*damaged page/, 'but ends with its database');
+comes(qr/resolved: .*damaged page/, 'but ends with its database, among hundreds');
 
 # ---- Statistics ----
 
