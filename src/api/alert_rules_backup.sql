@@ -1,5 +1,12 @@
 -- alert_rules_backup.sql: the rules about the backup server; see alert_rules.sql. Without one they find nothing.
 
+CREATE VIEW haops_internal.backups_unseen AS
+	SELECT NULL::integer AS value FROM haops_internal.backup_server s
+	WHERE s.reason IS NOT NULL AND NOT EXISTS (TABLE haops_internal.backup);
+COMMENT ON VIEW haops_internal.backups_unseen IS
+'an unknown value while the backup server has trouble and lists nothing: its repository may be out of reach';
+GRANT SELECT ON haops_internal.backups_unseen TO pg_monitor;
+
 INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold, critical_threshold, end_threshold,
 	unit, pending_for, keep_firing_for, every, evaluate_on, identified_by, inhibited_by, equal_labels, query,
 	summary, description, summary_zh, description_zh, remedy) VALUES
@@ -30,21 +37,23 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'备份服务器没有保存 WAL',
 	'最新的提交暂时无法恢复。原因：{reason_zh}。',
 	'TABLE haops.backup_server;'),
-(true, 'backup_hole', 'critical', NULL, NULL, NULL, NULL, NULL, '0', '2 min', '1 min', 'leader', '{after}', '{}', '{}',
-	$$SELECT date_trunc('second', w.to_time) AS after, w.to_time AS since FROM haops.restore_windows w WHERE
+(true, 'backup_hole', 'critical', '>', 0, NULL, NULL, NULL, '0', '2 min', '1 min', 'leader', '{after}', '{}', '{}',
+	$$SELECT 1 AS value, date_trunc('second', w.to_time) AS after, w.to_time AS since FROM haops.restore_windows w WHERE
 		w.end_reason IS NOT NULL AND NOT EXISTS (SELECT FROM haops.restore_windows n WHERE n.from_lsn > w.to_lsn AND
-		n.from_time < now() - interval '1 day')$$,
+		n.from_time < now() - interval '1 day')
+		UNION ALL SELECT value, NULL, NULL FROM haops_internal.backups_unseen$$,
 	'the time after {after} can not be restored, up to the next backup',
 	'WAL is missing or damaged. A full backup is taken at once; this alert ends a day after it.',
 	'{after} 之后到下一次备份之间的时间点无法恢复',
 	'WAL 缺失或损坏。将立即执行全量备份，此告警在一天后结束。',
 	'TABLE haops.restore_windows;'),
-(true, 'backup_failing', 'warning', NULL, NULL, NULL, NULL, NULL,
+(true, 'backup_failing', 'warning', '>', 0, NULL, NULL, NULL,
 	'30 min', '2 min', '1 min', 'leader', '{}', '{backup_server_silent, backup_server_stalled}', '{}',
-	$$SELECT coalesce(b.reason, b.state) AS reason,
+	$$SELECT 1 AS value, coalesce(b.reason, b.state) AS reason,
 		haops_internal.error_zh(coalesce(b.reason, ''), 'haops.backups') AS reason_zh
 		FROM (SELECT * FROM haops.backups WHERE state NOT IN
-		('copying', 'waiting', 'checking') LIMIT 1) b WHERE b.state = 'failed'$$,
+		('copying', 'waiting', 'checking') LIMIT 1) b WHERE b.state = 'failed'
+		UNION ALL SELECT value, NULL, NULL FROM haops_internal.backups_unseen$$,
 	'backups fail',
 	'They are tried again, at least every ten minutes. The cause: {reason}',
 	'备份持续失败',
@@ -54,27 +63,30 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'1 h', '2 min', '1 min', 'leader', '{}', '{backup_server_silent}', '{}',
 	$$SELECT round(extract(epoch FROM now() - coalesce((SELECT max(b.started) FROM haops.backups b WHERE b.kind =
 		'full' AND b.state IN ('good', 'proven')), (SELECT min(b.started) FROM haops.backups b), s.since)) / 86400,
-		1) AS value FROM haops.backup_server s$$,
+		1) AS value FROM haops.backup_server s WHERE NOT EXISTS (TABLE haops_internal.backups_unseen)
+		UNION ALL TABLE haops_internal.backups_unseen$$,
 	'there has been no good full backup for {value} days',
 	'A restore would take long, or fail. The log of the backup server says why.',
 	'已 {value} 天没有可用的全量备份',
 	'恢复会很慢，甚至失败。原因见备份服务器的日志。',
 	'TABLE haops.backups;'),
-(true, 'drill_failed', 'critical', NULL, NULL, NULL, NULL, NULL, '0', '0', '1 min', 'leader', '{}', '{}', '{}',
+(true, 'drill_failed', 'critical', '>', 0, NULL, NULL, NULL, '0', '0', '1 min', 'leader', '{}', '{}', '{}',
 	$$WITH tried AS (SELECT * FROM haops.drills WHERE kind = 'restore' AND verdict <> 'not_tried') SELECT
-		d.backup, d.reason, haops_internal.error_zh(coalesce(d.reason, ''), 'haops.drills') AS reason_zh
+		1 AS value, d.backup, d.reason, haops_internal.error_zh(coalesce(d.reason, ''), 'haops.drills') AS reason_zh
 		FROM ((TABLE tried ORDER BY started DESC LIMIT 1) UNION (TABLE tried ORDER BY backup
-		DESC, started DESC LIMIT 1)) d WHERE d.verdict = 'failed' LIMIT 1$$,
+		DESC, started DESC LIMIT 1)) d WHERE d.verdict = 'failed'
+		UNION ALL SELECT NULL, NULL, NULL, NULL FROM haops.backup_server WHERE NOT EXISTS (TABLE tried)$$,
 	'a restore drill of backup {backup} has failed',
 	'The damage may be in the backup, or in the member that it was copied from. The cause: {reason}',
 	'备份 {backup} 的恢复演练失败',
 	'损坏可能在备份中，也可能在被备份的节点上。原因：{reason_zh}。',
 	'TABLE haops.drills;'),
-(true, 'drill_not_tried', 'warning', NULL, NULL, NULL, NULL, NULL,
+(true, 'drill_not_tried', 'warning', '>', 0, NULL, NULL, NULL,
 	'1 h', '2 min', '1 min', 'leader', '{}', '{backup_server_silent}', '{}',
-	$$SELECT coalesce(d.reason, d.verdict) AS reason,
+	$$SELECT 1 AS value, coalesce(d.reason, d.verdict) AS reason,
 		haops_internal.error_zh(coalesce(d.reason, ''), 'haops.drills') AS reason_zh
-		FROM (SELECT * FROM haops.drills WHERE kind = 'restore' LIMIT 1) d WHERE d.verdict = 'not_tried'$$,
+		FROM (SELECT * FROM haops.drills WHERE kind = 'restore' LIMIT 1) d WHERE d.verdict = 'not_tried'
+		UNION ALL SELECT value, NULL, NULL FROM haops_internal.backups_unseen$$,
 	'restore drills can not be run',
 	'Nobody knows whether the backups can be restored. The cause: {reason}',
 	'无法进行恢复演练',
@@ -83,7 +95,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 (true, 'drill_old', 'warning', '>', 8, NULL, NULL, NULL,
 	'1 h', '2 min', '1 min', 'leader', '{}', '{backup_server_silent, drill_failed, drill_not_tried}', '{}',
 	$$SELECT round(extract(epoch FROM now() - coalesce(max(b.proven), min(b.started))) / 86400, 1) AS value FROM
-		haops.backups b HAVING count(*) > 0$$,
+		haops.backups b HAVING count(*) > 0 UNION ALL TABLE haops_internal.backups_unseen$$,
 	'no restore drill has passed for {value} days',
 	'Nobody knows whether the backups can be restored.',
 	'已 {value} 天没有通过的恢复演练',
@@ -98,9 +110,9 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'备份服务器将在 {value} 小时后没有空间存放全量备份',
 	'请清理空间或缩短 --keep。',
 	'TABLE haops.backup_server;'),
-(true, 'archive_unreadable', 'critical', NULL, NULL, NULL, NULL, NULL,
+(true, 'archive_unreadable', 'critical', '>', 0, NULL, NULL, NULL,
 	'2 min', '2 min', '1 min', 'leader', '{}', '{backup_server_silent}', '{}',
-	$$SELECT s.archive_file AS file FROM haops.backup_server s WHERE s.archive_state <> 'readable'$$,
+	$$SELECT s.archive_file AS file, (s.archive_state <> 'readable')::int AS value FROM haops.backup_server s$$,
 	'what archive_command has confirmed is not in the archive',
 	'The archive is of no use for a restore: {file} can''t be read back, or differs.',
 	'archive_command 已确认的文件无法从归档中读回',

@@ -45,6 +45,7 @@ CREATE VIEW haops_internal.told_holder AS
 		SELECT left(regexp_replace(coalesce(nullif(haops_internal.readable(p.gid), ''), '-'), '^(?=[0-9]+$)', 'gid '),
 			24)
 		FROM pg_catalog.pg_prepared_xacts p JOIN locks l ON l.transactionid = p.transaction AND l.pid IS NULL
+			AND p.database = a.labels ->> 'database' AND p.owner = a.labels ->> 'username'
 		WHERE l.virtualtransaction IN (SELECT virtualtransaction FROM held WHERE pid IS NULL));
 COMMENT ON VIEW haops_internal.told_holder IS 'alerts of lock_wait whose session still has a lock that is waited for';
 GRANT SELECT ON haops_internal.alert_user, haops_internal.stalled_commit, haops_internal.told_holder TO pg_monitor;
@@ -86,14 +87,16 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 		b.blocked,
 		CASE WHEN b.pid IN (TABLE haops_internal.stalled_commit) THEN NULL ELSE
 		floor(extract(epoch FROM greatest(b.waits_total, CASE WHEN b.xact_age > '60 s' THEN '60 s' ELSE b.xact_age END,
-			(SELECT now() - greatest(a.state_change, a.xact_start) FROM pg_stat_activity a
-				WHERE a.pid = b.pid AND b.blocked >= 3
+			(SELECT now() - greatest(a.xact_start, least(a.state_change, CASE WHEN b.xact_age > '60 s' THEN (
+					SELECT least(now(), min(t.fired_at)) - interval '61 s' FROM haops.alerts t
+					WHERE t.rule = 'lock_wait' AND t.labels ->> 'session' = a.pid::text) END))
+				FROM pg_stat_activity a WHERE a.pid = b.pid AND b.blocked >= 3
 					AND (b.waits_total >= '3 s' OR a.pid IN (TABLE haops_internal.lasting_holder))))))::int
 		END AS value,
 		now() - b.longest_wait AS since, coalesce(b.remedy, 'TABLE haops.blockers') AS remedy,
 		CASE WHEN b.gid IS NULL THEN 'session' ELSE 'prepared transaction' END AS kind,
 		CASE WHEN b.gid IS NULL THEN '会话' ELSE '预备事务' END AS kind_zh
-		FROM haops.blockers b LEFT JOIN haops_internal.alert_user u USING (pid)
+		FROM haops.blockers b LEFT JOIN haops_internal.alert_user u USING (pid) WHERE haops_internal.needs_monitor()
 		UNION ALL
 		SELECT DISTINCT coalesce(w.blocker_database, '-'), coalesce(u.username, '-'), NULL, NULL::bigint, NULL::int,
 			NULL::timestamptz, NULL, NULL, NULL

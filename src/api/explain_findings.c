@@ -195,7 +195,7 @@ look_at_order(Walk *walk, Plan *plan, const Limit *limit)
 {
 	double rows = rows_wanted(limit);
 
-	if (rows > 0 && IsA(plan, Sort))
+	if (rows > 0 && (IsA(plan, Sort) || IsA(plan, IncrementalSort)))
 		look_below_sort(walk, (Sort *) plan, outerPlan(plan), rows);
 	else if (rows > 0 && is_index_scan(walk, plan))
 		advise(walk, plan, ha_explain_index_for_index_order((IndexScan *) plan, relation_of(walk, plan), rows));
@@ -314,11 +314,13 @@ look(Walk *walk, Plan *plan, const Limit *limit)
 		case T_Sort:
 			add(walk, ha_explain_sort(plan, limit));
 			/* FALLTHROUGH */
+		case T_IncrementalSort:
 		case T_IndexScan:
 			look_at_order(walk, plan, limit);
 			break;
 		case T_NestLoop:
-			look_at_loop(walk, plan);
+			if (rows_wanted(limit) == 0) /* else nobody knows how many loops it makes */
+				look_at_loop(walk, plan);
 			/* FALLTHROUGH */
 		case T_HashJoin:
 			look_at_join(walk, (Join *) plan);

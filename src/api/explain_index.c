@@ -58,24 +58,7 @@ serves(const HaWanted *wanted, Relation index)
 	return true;
 }
 
-/* A plan for unknown values can't use a partial index that the real values may fit. */
-static bool
-may_fit(const HaWanted *wanted, Relation index)
-{
-	Bitmapset *columns = NULL;
-	int member = -1;
-
-	pull_varattnos((Node *) RelationGetIndexPredicate(index), 1, &columns);
-	while ((member = bms_next_member(columns, member)) >= 0)
-	{
-		AttrNumber column = (AttrNumber) (member + FirstLowInvalidHeapAttributeNumber);
-
-		if (!ha_wanted_is_equal(wanted, column) && (wanted->sorted_count == 0 || column != wanted->sorted[0]))
-			return false;
-	}
-	return ha_explain_has_parameter((Node *) wanted->scan->plan.qual);
-}
-
+/* Also one that is partial, or was begun. */
 static bool
 is_there(const HaWanted *wanted)
 {
@@ -88,13 +71,10 @@ is_there(const HaWanted *wanted)
 	{
 		Relation index = index_open(lfirst_oid(cell), AccessShareLock);
 
-		if (index->rd_index->indisvalid && !heap_attisnull(index->rd_indextuple, Anum_pg_index_indpred, NULL))
-			found = found || may_fit(wanted, index);
-		else if (heap_attisnull(index->rd_indextuple, Anum_pg_index_indpred, NULL)) /* or one that was begun */
-			found = found ||
-				((index->rd_rel->relam == BTREE_AM_OID ||
-				  (index->rd_rel->relam == HASH_AM_OID && wanted->sorted_count == 0)) &&
-				 serves(wanted, index));
+		found = found ||
+			((index->rd_rel->relam == BTREE_AM_OID ||
+			  (index->rd_rel->relam == HASH_AM_OID && wanted->sorted_count == 0)) &&
+			 serves(wanted, index));
 		index_close(index, AccessShareLock);
 	}
 	table_close(table, AccessShareLock);
@@ -184,8 +164,16 @@ static void
 advise(HaFinding *finding, const HaWanted *wanted)
 {
 	const char *columns = columns_of(wanted);
+	const char *unproven = ha_explain_index_by_values(wanted->scan, wanted->relation);
 
-	if (is_unsafe(finding->object) || is_unsafe(columns))
+	if (unproven != NULL)
+	{
+		finding->severity = "not checked";
+		finding->advice =
+			psprintf("real values may use %s: run EXPLAIN with them; if not, an index on (%s) would serve", unproven,
+					 columns);
+	}
+	else if (is_unsafe(finding->object) || is_unsafe(columns))
 		finding->advice =
 			"a name has a control character, a backslash or a semicolon, or needs the client_encoding UTF8: "
 			"it is not safe to paste";
@@ -216,8 +204,7 @@ finding_of(HaWanted wanted, double found, double cost_now)
 	Oid relation = wanted.relation;
 	HaFinding *finding;
 
-	if (cost_by_index(&wanted, found) > cost_now / 2 || is_there(&wanted) ||
-		ha_explain_index_by_values(wanted.scan, relation) != NULL)
+	if (cost_by_index(&wanted, found) > cost_now / 2 || is_there(&wanted))
 		return NULL;
 
 	finding = palloc0(sizeof(HaFinding));
@@ -238,9 +225,21 @@ ha_explain_index(Scan *scan, Oid relation, double rows)
 {
 	HaWanted wanted = ha_wanted_by_filter(scan, relation);
 
-	if (wanted.equal_count == 0 && (wanted.sorted_count == 0 || wanted.others > 0))
+	if (wanted.others > 0)
+		wanted.sorted_count = 0; /* it would be read in that order, past all rows that the other conditions refuse */
+	if (wanted.equal_count + wanted.sorted_count == 0 || ha_explain_index_by_values(scan, relation) != NULL)
 		return NULL;
 	return finding_of(wanted, rows_found(&wanted, rows), cost_by_scan(&wanted));
+}
+
+/* The scan reads an index in its order. It stops at the limit, or reads all when fewer rows pass its filter. */
+static HaFinding *
+finding_in_order(HaWanted wanted, double limit)
+{
+	double rows = Max(wanted.scan->plan.plan_rows, 1);
+	double cost_now = wanted.scan->plan.total_cost * Min(limit / rows, 1);
+
+	return cost_now >= NOTICEABLE_COST ? finding_of(wanted, Min(limit, rows), cost_now) : NULL;
 }
 
 HaFinding *
@@ -250,6 +249,8 @@ ha_explain_index_for_order(Sort *sort, Scan *scan, Oid relation, double limit)
 
 	if (!ha_wanted_for_order(&wanted, sort))
 		return NULL;
+	if (IsA(sort, IncrementalSort))
+		return scan->plan.qual != NIL ? finding_in_order(wanted, limit) : NULL;
 	if (IsA(scan, SeqScan))
 		return finding_of(wanted, limit, cost_by_scan(&wanted));
 	return scan->plan.total_cost >= NOTICEABLE_COST && scan->plan.plan_rows > 10 * limit ?
@@ -257,17 +258,12 @@ ha_explain_index_for_order(Sort *sort, Scan *scan, Oid relation, double limit)
 		NULL;
 }
 
-/* It stops at the limit, or reads all when fewer rows pass its filter. */
 HaFinding *
 ha_explain_index_for_index_order(IndexScan *scan, Oid relation, double limit)
 {
 	HaWanted wanted = ha_wanted_by_filter(&scan->scan, relation);
-	double rows = Max(scan->scan.plan.plan_rows, 1);
-	double cost_now = scan->scan.plan.total_cost * Min(limit / rows, 1);
 
-	if (cost_now < NOTICEABLE_COST || !ha_wanted_for_index_order(&wanted))
-		return NULL;
-	return finding_of(wanted, Min(limit, rows), cost_now);
+	return ha_wanted_for_index_order(&wanted) ? finding_in_order(wanted, limit) : NULL;
 }
 
 HaFinding *

@@ -22,6 +22,7 @@
 #include "parser/analyze.h"
 #include "tcop/tcopprot.h"
 #include "utils/builtins.h"
+#include "utils/fmgroids.h"
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
@@ -176,6 +177,9 @@ stand_in(Node *node, Stand *stand)
 	if (!IsA(node, FuncExpr))
 		return node;
 	call = (FuncExpr *) node;
+	if ((call->funcid == F_CURRENT_SETTING_TEXT || call->funcid == F_CURRENT_SETTING_TEXT_BOOL) &&
+		has_constants_only(call->args))
+		return parameter_for(node, "a setting of the session", stand);
 	if (call->funcretset || type_is_rowtype(call->funcresulttype) || !has_constants_only(call->args) ||
 		!ha_explain_guard_is_foreign(call->funcid) || func_volatile(call->funcid) == PROVOLATILE_VOLATILE)
 		return node;

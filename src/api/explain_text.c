@@ -107,7 +107,7 @@ before_arguments(const Tokens *tokens, int i)
 	if (!is(tokens, i, ")"))
 		return i;
 	while (open >= 0 && !is(tokens, open, "("))
-		open--;
+		open = is(tokens, open - 1, ")") ? -1 : open - 1; /* those of a type are not nested */
 	return open - 1;
 }
 
@@ -207,7 +207,7 @@ is_alike(const Tokens *tokens, int a, int b)
 	int length = tokens->token[a].end - tokens->token[a].start;
 
 	if (is_parameter(tokens, b))
-		return is_constant(tokens, a);
+		return is_constant(tokens, a) || (is(tokens, a - 2, "extract") && is(tokens, a + 1, "from"));
 	return tokens->token[b].end - tokens->token[b].start == length &&
 		pg_strncasecmp(tokens->text + tokens->token[a].start, tokens->text + tokens->token[b].start, length) == 0;
 }
@@ -245,6 +245,8 @@ ha_explain_text_regrouped(const char *text)
 		{
 			end = item_end(&tokens, item);
 			share_constants(&tokens, item, end - item, written_as);
+			if (is(&tokens, item, "(") && is(&tokens, end - 1, ")"))
+				share_constants(&tokens, item + 1, end - item - 2, written_as);
 			more = is(&tokens, end, ",");
 		}
 	}

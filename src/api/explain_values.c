@@ -53,11 +53,18 @@ may_serve(Relation index, const Bitmapset *filtered, const Bitmapset *with_param
 {
 	AttrNumber first = index->rd_index->indkey.values[0];
 	Bitmapset *of_predicate = NULL;
+	Bitmapset *by_value = NULL;
+	ListCell *cell;
 
 	if (!index->rd_index->indisvalid)
 		return false;
-	pull_varattnos((Node *) RelationGetIndexPredicate(index), 1, &of_predicate);
-	if (bms_is_subset(of_predicate, filtered) && bms_overlap(of_predicate, with_parameter))
+	foreach (cell, RelationGetIndexPredicate(index))
+	{
+		pull_varattnos(lfirst(cell), 1, &of_predicate);
+		if (!IsA(lfirst(cell), NullTest)) /* that is proven without values */
+			pull_varattnos(lfirst(cell), 1, &by_value);
+	}
+	if (bms_is_subset(of_predicate, filtered) && bms_overlap(by_value, with_parameter))
 		return true;
 	if (first != 0)
 		return index->rd_rel->relam != HASH_AM_OID &&

@@ -66,24 +66,29 @@ strategy_of(Oid operator, Oid collation, Node *column)
 	return OidIsValid(type->btree_opf) ? get_op_opfamily_strategy(operator, type->btree_opf) : 0;
 }
 
+/* One of so many rows has one of `values` values; with 0, is NULL. Returns 0 when that is unknown. */
 static double
-distinct_values(const HaWanted *wanted, AttrNumber column)
+rarity(const HaWanted *wanted, AttrNumber column, int values)
 {
 	HeapTuple tuple = SearchSysCache3(STATRELATTINH, ObjectIdGetDatum(wanted->relation), Int16GetDatum(column),
 									  BoolGetDatum(false));
 	double distinct;
+	double nulls;
 
 	if (!HeapTupleIsValid(tuple))
 		return 0;
 	distinct = ((Form_pg_statistic) GETSTRUCT(tuple))->stadistinct;
+	nulls = ((Form_pg_statistic) GETSTRUCT(tuple))->stanullfrac;
 	ReleaseSysCache(tuple);
-	return distinct < 0 ? -distinct * wanted->tuples : distinct;
+	if (values == 0)
+		return nulls > 0 ? 1 / nulls : wanted->tuples;
+	return (distinct < 0 ? -distinct * wanted->tuples : distinct) / values;
 }
 
 static void
-want_equal(HaWanted *wanted, AttrNumber column)
+want_equal(HaWanted *wanted, AttrNumber column, int values)
 {
-	double distinct = distinct_values(wanted, column);
+	double distinct = rarity(wanted, column, values);
 	int place = wanted->equal_count;
 
 	for (int i = 0; i < wanted->equal_count; i++)
@@ -108,10 +113,10 @@ want_equal(HaWanted *wanted, AttrNumber column)
 
 /* Takes column and strategy of a comparison. */
 static void
-want(HaWanted *wanted, AttrNumber column, int strategy)
+want(HaWanted *wanted, AttrNumber column, int strategy, int values)
 {
 	if (column != 0 && strategy == BTEqualStrategyNumber)
-		want_equal(wanted, column);
+		want_equal(wanted, column, values);
 	else if (column != 0 && strategy != 0 && (wanted->sorted_count == 0 || wanted->sorted[0] == column))
 	{
 		wanted->sorted[0] = column;
@@ -126,6 +131,7 @@ want_clause(HaWanted *wanted, Node *clause)
 {
 	AttrNumber column = 0;
 	int strategy = 0;
+	int values = 1;
 
 	if (wanted->secured && contain_leaked_vars(clause))
 		column = 0; /* it is checked after the policy, and so by no index */
@@ -146,6 +152,8 @@ want_clause(HaWanted *wanted, Node *clause)
 
 		if ((column = column_of(wanted, linitial(op->args))) != 0 && is_steady(lsecond(op->args)))
 			strategy = strategy_of(op->opno, op->inputcollid, linitial(op->args));
+		values = IsA(lsecond(op->args), ArrayExpr) ? Max(list_length(lsecond_node(ArrayExpr, op->args)->elements), 1) :
+													 10; /* as the planner guesses */
 	}
 	else if (IsA(clause, NullTest) && ((NullTest *) clause)->nulltesttype == IS_NULL)
 	{
@@ -155,8 +163,9 @@ want_clause(HaWanted *wanted, Node *clause)
 		/* Its other values must fit into an index, too. */
 		column = type->typlen > 0 && OidIsValid(type->btree_opf) ? column_of(wanted, value) : 0;
 		strategy = BTEqualStrategyNumber;
+		values = 0;
 	}
-	want(wanted, column, strategy);
+	want(wanted, column, strategy, values);
 }
 
 bool
@@ -254,7 +263,7 @@ want_all(HaWanted *wanted)
 			want_clause(wanted, clause);
 		else /* a boolean column, or nothing */
 			want(wanted, column_of(wanted, is_notclause(clause) ? (Node *) get_notclausearg(clause) : clause),
-				 BTEqualStrategyNumber);
+				 BTEqualStrategyNumber, 1);
 	}
 	return wanted->others == 0 && !reads_partial(wanted->scan);
 }
@@ -330,8 +339,8 @@ ha_wanted_for_join(HaWanted *wanted, const Join *join, int side)
 	{
 		AttrNumber column = column_joined(wanted, lfirst(cell), side);
 
-		if (column != 0)
-			want_equal(wanted, column);
+		if (column != 0 && !(wanted->secured && contain_leaked_vars(lfirst(cell))))
+			want_equal(wanted, column, 1);
 	}
 	wanted->equal_count = Min(wanted->equal_count, 1);
 	return wanted->equal_count > 0;

@@ -2,7 +2,7 @@
  * explain_wanted.h: the columns of the index that would serve a sequential scan.
  *
  * They are those that the filter compares with a constant for the scan, by an operator of the default btree operator
- * class: first columns compared for equality, the one with most distinct values first, then one column with a range, or
+ * class: first columns compared for equality, the one that fewest rows pass first, then one column with a range, or
  * those by which the rows are ordered.
  */
 #ifndef HA_API_EXPLAIN_WANTED_H

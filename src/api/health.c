@@ -20,6 +20,7 @@
 #include "storage/fd.h"
 #include "storage/lmgr.h"
 #include "storage/proc.h"
+#include "storage/procarray.h"
 #include "utils/builtins.h"
 #include "utils/rel.h"
 #include "utils/syscache.h"
@@ -31,6 +32,7 @@ PG_FUNCTION_INFO_V1(ha_api_temp_files_in);
 PG_FUNCTION_INFO_V1(ha_api_setting_is_own);
 PG_FUNCTION_INFO_V1(ha_api_standby_samples);
 PG_FUNCTION_INFO_V1(ha_api_connections_taken);
+PG_FUNCTION_INFO_V1(ha_api_connections_of);
 PG_FUNCTION_INFO_V1(ha_api_horizon_ignores);
 
 /* ---- Connections ---- */
@@ -47,6 +49,13 @@ ha_api_connections_taken(PG_FUNCTION_ARGS)
 	for (int step = 1 << 18; step > 0; step /= 2)
 		free += free + step <= MaxConnections && ha_has_free_procs(free + step) ? step : 0;
 	PG_RETURN_INT32(MaxConnections - free);
+}
+
+/* haops_internal.connections_of(oid, boolean) */
+Datum
+ha_api_connections_of(PG_FUNCTION_ARGS)
+{
+	PG_RETURN_INT32(PG_GETARG_BOOL(1) ? CountUserBackends(PG_GETARG_OID(0)) : CountDBConnections(PG_GETARG_OID(0)));
 }
 
 /* As ComputeXidHorizons() does (15 to 19; 158_advice.pl). Without a lock: the answer is of a moment anyway. */

@@ -223,6 +223,13 @@ AS 'MODULE_PATHNAME', 'ha_api_connections_taken';
 COMMENT ON FUNCTION haops_internal.connections_taken() IS 'how many of max_connections are taken, by logins too';
 GRANT EXECUTE ON FUNCTION haops_internal.connections_taken() TO pg_monitor, haops_operator;
 
+CREATE FUNCTION haops_internal.connections_of(id oid, is_role boolean) RETURNS integer
+LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED
+AS 'MODULE_PATHNAME', 'ha_api_connections_of';
+COMMENT ON FUNCTION haops_internal.connections_of(oid, boolean) IS
+'what PostgreSQL counts against the CONNECTION LIMIT of a role or a database, logins too';
+GRANT EXECUTE ON FUNCTION haops_internal.connections_of(oid, boolean) TO pg_monitor, haops_operator;
+
 CREATE VIEW haops.connections AS
 	WITH kept AS (
 		SELECT current_setting('max_connections')::integer AS total,
@@ -243,19 +250,19 @@ CREATE VIEW haops.connections AS
 		greatest(u.taken - count(c.*), 0)::integer AS logging_in
 	FROM usable u LEFT JOIN client c ON true GROUP BY u.usable, u.taken
 	UNION ALL
-	SELECT 'database', d.datname, count(c.*)::integer, nullif(d.datconnlimit, -1),
-		round(100.0 * count(c.*) / nullif(nullif(d.datconnlimit, -1), 0), 1),
-		count(*) FILTER (WHERE c.state = 'active')::integer, count(*) FILTER (WHERE c.state = 'idle')::integer,
-		count(*) FILTER (WHERE c.state LIKE 'idle in transaction%')::integer, NULL
-	FROM pg_catalog.pg_database d LEFT JOIN client c ON c.datid = d.oid
-	GROUP BY d.oid, d.datname, d.datconnlimit HAVING count(c.*) > 0 OR d.datconnlimit >= 0
-	UNION ALL
-	SELECT 'role', r.rolname, count(c.*)::integer, r.most, round(100.0 * count(c.*) / nullif(r.most, 0), 1),
-		count(*) FILTER (WHERE c.state = 'active')::integer, count(*) FILTER (WHERE c.state = 'idle')::integer,
-		count(*) FILTER (WHERE c.state LIKE 'idle in transaction%')::integer, NULL
-	FROM (SELECT oid, rolname, CASE WHEN NOT rolsuper THEN nullif(rolconnlimit, -1) END AS most -- none holds for those
-		FROM pg_catalog.pg_roles) r LEFT JOIN client c ON c.usesysid = r.oid
-	GROUP BY r.oid, r.rolname, r.most HAVING count(c.*) > 0 OR r.most >= 0;
+	SELECT scope, name, used, most, round(100.0 * used / nullif(most, 0), 1), active, idle, in_transaction, NULL
+	FROM (
+		SELECT o.scope, o.name, o.most, CASE WHEN o.most IS NULL THEN count(c.id)::integer
+				ELSE haops_internal.connections_of(o.id, o.scope = 'role') END AS used,
+			count(*) FILTER (WHERE c.state = 'active')::integer AS active,
+			count(*) FILTER (WHERE c.state = 'idle')::integer AS idle,
+			count(*) FILTER (WHERE c.state LIKE 'idle in transaction%')::integer AS in_transaction
+		FROM (SELECT 'database', oid, datname, nullif(datconnlimit, -1) FROM pg_catalog.pg_database
+			UNION ALL SELECT 'role', oid, rolname, CASE WHEN NOT rolsuper THEN nullif(rolconnlimit, -1) END
+			FROM pg_catalog.pg_roles) AS o (scope, id, name, most) -- none holds for superusers
+		LEFT JOIN (SELECT 'database', datid, state FROM client UNION ALL SELECT 'role', usesysid, state FROM client)
+			AS c (scope, id, state) USING (scope, id)
+		GROUP BY o.scope, o.id, o.name, o.most HAVING count(c.id) > 0 OR o.most >= 0 ORDER BY o.scope, o.name) l;
 COMMENT ON VIEW haops.connections IS
 'client connections compared with the limits of the server, of each database and of each role';
 COMMENT ON COLUMN haops.connections.scope IS 'server, database or role';

@@ -6,7 +6,7 @@ CREATE FUNCTION haops_internal.index_bytes(index oid) RETURNS bigint
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED
 AS 'MODULE_PATHNAME', 'ha_api_index_bytes';
 COMMENT ON FUNCTION haops_internal.index_bytes(oid) IS
-'size of an index with its partitions, read without a lock; NULL: the index is gone';
+'size of an index with its partitions, or of a plain table, read without a lock; NULL: it is gone';
 
 CREATE FUNCTION haops_internal.index_create_statement(index oid) RETURNS text
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED

@@ -128,8 +128,7 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 		NULL AS undo, xid_age AS weight
 	FROM haops.table_age WHERE forced_vacuum_percent > 125 $q$),
 (220, 'sequences', NULL, 'At the limit every INSERT fails.', $q$
-	SELECT CASE WHEN note LIKE 'cycles%' THEN 'info' WHEN percent IS NULL THEN 'not checked'
-		WHEN percent > 90 THEN 'critical'
+	SELECT CASE WHEN percent IS NULL OR percent <= 75 THEN 'not checked' WHEN percent > 90 THEN 'critical'
 		ELSE 'warning' END AS severity,
 		coalesce("column", format('%I.%I', schema, "sequence")) AS object,
 		concat_ws('; ', percent || ' percent used up: ' || last_value || ' of ' || "limit", note,
@@ -137,7 +136,7 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 				THEN 'plan the change to bigint, which rewrites and locks the table; log in as the owner for it: '
 					'his code may run' END) AS finding,
 		NULL AS fix, NULL AS undo, percent AS weight
-	FROM haops.sequences WHERE percent > 75 OR note LIKE 'locked%' OR note = 'cycles into a unique column' $q$),
+	FROM haops.sequences WHERE percent > 75 OR note ~ '^(locked|cycles into|it nears zero)' $q$),
 (230, 'disk_space', NULL, 'The server stops when the disk with the WAL is full.', $q$
 	SELECT DISTINCT ON (filesystem) CASE WHEN used_percent > 90 THEN 'critical' ELSE 'warning' END AS severity,
 		concat_ws(' ', place, name, path) AS object,
@@ -233,7 +232,11 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 	WHERE note LIKE 'statistics were lost%' AND schema <> 'information_schema'
 		AND schema !~ '^(pg_|haops(_internal)?$)'
 		AND (SELECT c.relkind FROM pg_class c WHERE c.oid = relation) <> 't' -- ANALYZE leaves those out
-	HAVING count(*) > 0 $q$),
+	HAVING count(*) > 0
+	UNION ALL
+	SELECT 'warning', relation::regclass::text, 'it has rows but no statistics, and autovacuum does not know of them',
+		'ANALYZE ' || relation::regclass, NULL, 0
+	FROM haops_internal.unknown_table WHERE filled $q$),
 (420, 'table_bloat', NULL, 'Bloat makes scans slower and wastes cache.', $q$
 	SELECT CASE WHEN verdict = 'uncertain' OR verdict IS NULL THEN 'not checked' ELSE 'warning' END AS severity,
 		format('%I.%I', schema, "table") AS object,

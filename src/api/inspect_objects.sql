@@ -187,7 +187,8 @@ AS $checks$ VALUES
 	JOIN pg_class c ON c.oid = g.tgrelid
 	JOIN pg_namespace n ON n.oid = c.relnamespace
 	LEFT JOIN pg_constraint k ON k.oid = g.tgconstraint
-	WHERE g.tgenabled = 'D' AND c.relpersistence <> 't' AND (NOT g.tgisinternal OR k.conname IS NOT NULL)
+	WHERE (g.tgenabled = 'D' OR g.tgenabled = 'R' AND g.tgisinternal)
+		AND c.relpersistence <> 't' AND (NOT g.tgisinternal OR k.conname IS NOT NULL)
 		AND NOT EXISTS (SELECT FROM pg_trigger p WHERE p.oid = g.tgparentid AND p.tgenabled = 'D') $q$),
 (540, 'collation_versions', NULL, 'The sort order of text has changed: indexes may miss rows.', $q$
 	SELECT 'critical' AS severity, format('database %I', d.datname) AS object,

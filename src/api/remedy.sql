@@ -162,16 +162,6 @@ $$;
 COMMENT ON FUNCTION haops_internal.vacuum_below(bigint) IS 'the VACUUM that brings all ages below this one';
 GRANT EXECUTE ON FUNCTION haops_internal.vacuum_below(bigint) TO pg_monitor, haops_operator;
 
--- The planner takes a table that was never vacuumed or analyzed to have ten pages. Once it has seen it empty, plans
--- that are kept read all of it while it fills.
-CREATE VIEW haops_internal.new_table AS
-	SELECT c.oid AS relation, c.relispartition, pg_catalog.age(c.relfrozenxid) AS xid_age FROM pg_catalog.pg_class c
-	WHERE c.relkind = 'r' AND c.reltuples < 0 AND c.relpersistence <> 't' AND c.oid >= 16384
-		AND c.relnamespace::regnamespace::text !~ '^"?haops(_internal)?"?$'
-		AND pg_catalog.pg_stat_get_live_tuples(c.oid) = 0;
-COMMENT ON VIEW haops_internal.new_table IS 'tables that no advised VACUUM or ANALYZE may take along';
-GRANT SELECT ON haops_internal.new_table TO pg_monitor, haops_operator;
-
 CREATE FUNCTION haops_internal.without_strings(statement text) RETURNS text
 LANGUAGE sql IMMUTABLE STRICT PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp

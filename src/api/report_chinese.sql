@@ -153,6 +153,8 @@ AS $clauses$ VALUES
 	'年龄 %s，为 autovacuum_freeze_max_age 的 %s%%'),
 ('in its TOAST table', '在其 TOAST 表中'),
 ('%s percent used up: %s of %s', '已用 %s%%：%s / %s'),
+('it has rows but no statistics, and autovacuum does not know of them', '表中有数据但没有统计信息，自动清理也不会处理它'),
+('it nears zero: the values above may be taken', '即将到达零：更大的值可能已被占用'),
 ('cycles into a unique column', '序列会循环，而该列要求唯一'),
 ('the type of the column ends before the sequence', '列的类型先于序列用尽'),
 ('%s percent used, %s of %s free', '已用 %s%%，剩余 %s，共 %s'),

@@ -14,9 +14,12 @@ SET search_path = pg_catalog, pg_temp
 AS $$
 DECLARE
 	at timestamptz := clock_timestamp();
+	-- The crash of a backend loses the counters, too; the postmaster stays (15 to 19; 228_alerts_after_crash.pl).
+	started timestamptz := greatest(pg_postmaster_start_time(),
+		(SELECT max(backend_start) FROM pg_stat_get_activity(NULL) WHERE backend_type = 'checkpointer'));
 BEGIN
 	INSERT INTO haops_internal.health_sample
-	SELECT at, d.datid, pg_postmaster_start_time(), d.stats_reset, d.blks_hit, d.blks_read, d.temp_bytes,
+	SELECT at, d.datid, started, d.stats_reset, d.blks_hit, d.blks_read, d.temp_bytes,
 		d.temp_files, d.deadlocks, d.xact_commit, d.xact_rollback
 	FROM pg_stat_database d WHERE d.datid <> 0;
 	DELETE FROM haops_internal.health_sample s

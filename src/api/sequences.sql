@@ -22,6 +22,8 @@ CREATE VIEW haops.sequences AS
 					THEN ' into a unique column' ELSE '' END
 			WHEN o.retired THEN 'its column takes its values from elsewhere now'
 			WHEN r.restarted THEN 'it was restarted below zero: the values from its start on may be taken'
+			WHEN s.seqincrement > 0 AND s.seqstart < -30000 AND v.last_value BETWEEN s.seqstart / 4 AND 0
+				THEN 'it nears zero: the values above may be taken'
 			WHEN l.largest <> CASE WHEN s.seqincrement > 0 THEN s.seqmax ELSE s.seqmin END
 				THEN 'the type of the column ends before the sequence'
 			WHEN a.atttypid = 20 AND (s.seqtypid <> 20 OR s.seqincrement > 0 AND s.seqmax < 9223372036854775807)

@@ -153,13 +153,17 @@ remove_wal(const HaCatalog *catalog)
 	remove_entries(catalog->repository, "aside", is_older, &until_us);
 }
 
-/* A drill that passed is the proof of its backup, and stays as long as that does. */
+/*
+ * A drill that passed is the proof of its backup, and stays as long as that does. Without a backup, the first failure
+ * says since when there is none.
+ */
 void
 ha_backup_expire_notes(const HaCatalog *catalog)
 {
+	int first = ha_catalog_newest(catalog, true) == NULL ? 1 : 0;
 	int failed = 0;
 
-	for (int i = catalog->count - 1; i >= 0; i--)
+	for (int i = catalog->count - 1; i >= first; i--)
 	{
 		if (catalog->backup[i].state == HA_BACKUP_FAILED && ++failed > FAILED_KEPT)
 			remove_note(catalog, "", catalog->backup[i].id);

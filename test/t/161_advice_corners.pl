@@ -47,6 +47,24 @@ sql('CREATE TABLE event AS SELECT id, id % 120 AS who, id AS at FROM task; CREAT
 is(findings('SELECT * FROM event WHERE who = 3 AND at > 95000 ORDER BY id LIMIT 15',
 		'count(f.statement)'), 0, 'nor a range');
 is(findings('SELECT * FROM event WHERE id = coalesce(5, id)', 'f.severity'), 'not checked', 'a scan that no call made');
+sql(q{CREATE TABLE sale AS SELECT id, id / 500 AS who, due AS at, state, repeat('x', 100),
+		CASE WHEN done THEN id END AS gone FROM task;
+	CREATE INDEX ON sale (at); CREATE INDEX ON sale (id) WHERE gone IS NULL;
+	CREATE INDEX one ON sale (id) WHERE state = 1;
+	ANALYZE sale});
+for ([ 'gone IS NULL AND abs(id) = 5', '' ], [ 'gone IS NULL AND who = 5', '(who, gone)' ],
+	[ 'who = 199 AND id < 99999 AND id > state ORDER BY id LIMIT 1', '(who)' ],
+	[ 'who = 5 ORDER BY at, id LIMIT 400', '(who, at, id)' ])
+{
+	is(findings("SELECT * FROM sale WHERE $_->[0]", 'max(f.statement)') =~ s/.* \(/(/r, $_->[1], $_->[0]);
+}
+like(findings('SELECT * FROM sale WHERE state = 2 ORDER BY who LIMIT 5', 'f.severity, f.advice'),
+	qr/^not checked.*public.one.*\(state, who\)/, 'an index that may fit is named, for an order too');
+sql(q{CREATE VIEW mine AS SELECT * FROM sale WHERE state = current_setting('app.state', true)::int});
+like(findings('SELECT count(*) FROM mine', 'f.plan', 'explain'), qr/rows=20000 /, 'a setting is an unknown value');
+is(findings($_, 'f.state', 'explain'), 'planned', $_)
+  for 'SELECT extract(month FROM deleted) FROM task GROUP BY extract(month FROM deleted)',
+  'SELECT id / 9999 FROM task GROUP BY (id / 9999)', 'SELECT DISTINCT ON (abs(state)) 1 FROM task';
 sql('CREATE ROLE app; GRANT SELECT ON task TO app; SET ROLE app; SELECT FROM task WHERE done');
 like(sql("SET ROLE pg_monitor; SELECT e.plan FROM pg_stat_statements s, haops.explain(s.queryid) e
 	WHERE s.query = 'SELECT FROM task WHERE done'"), qr/rows=\d{4} /, 'a plan knows how rare a flag is');
@@ -105,6 +123,19 @@ $later->do('BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT');
 is(sql('SELECT pid FROM haops.horizon WHERE is_oldest'), $session->pid, 'is not the oldest here');
 $_->do('COMMIT') for $session, $later;
 sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = 'other'");
+
+# ---- Counters that were lost before the first ANALYZE ----
+
+sql($_) for 'CREATE TABLE loaded AS TABLE task; CREATE TABLE empty (i int); SELECT pg_stat_force_next_flush()',
+  "SELECT pg_stat_reset_single_table_counters('loaded'::regclass)";
+is(sql(q{SELECT fix FROM haops.inspect() WHERE finding ~ 'no statistics'}), 'ANALYZE public.loaded', 'its file tells');
+
+# ---- A login that has not ended ----
+
+sql('ALTER DATABASE other CONNECTION LIMIT 1');
+$server->spawn('slow', 'psql', @to, '-d', "dbname=other options='-c post_auth_delay=10'", '-c', '');
+ok(until_sql("SELECT count(*) FROM haops.connections WHERE name = 'other' AND percent = 100 AND active + idle = 0",
+		'it is counted'), 'counts against the limit of its database');
 
 # ---- Keys ----
 

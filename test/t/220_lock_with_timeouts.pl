@@ -40,7 +40,8 @@ my @hasty = map {
 		$cluster->dir . '/tries.sql')
 } 1 .. 5;
 my $query = $story->sql("SELECT replace(query, '60 s', '1 s') FROM haops.alert_rule WHERE name = 'lock_wait'");
-ok($story->until_sql("SELECT max(value) > 4 FROM ($query) r", 'it grows', 20), 'very short waits count, too');
+ok($cluster->until_true(sub { $holder->do('SELECT'); $story->sql("SELECT count(*) FROM ($query) r WHERE value > 6") },
+		'it grows', 30), 'very short waits count, too, behind a migration of short statements');
 kill 'TERM', @hasty;
 $holder->do('COMMIT');
 

@@ -6,7 +6,7 @@ use Test::More;
 use HaAlerts;
 
 my $story = HaAlerts->new(alone => 1, options => "shared_preload_libraries = 'pg_haops'\nfsync = off\n"
-	  . "min_wal_size = 32MB\nmax_wal_size = 32MB\nwal_keep_size = 64MB");
+	  . "min_wal_size = 32MB\nmax_wal_size = 32MB\nwal_keep_size = 64MB\nrestart_after_crash = on");
 my $server = $story->cluster;
 my ($dir, $port) = ($server->dir, $server->node('n1')->{port});
 
@@ -25,6 +25,27 @@ $story->sql("CREATE TABLE t (id serial PRIMARY KEY); SELECT setval('t_id_seq', 2
 becomes('sequence_ends', 'firing', 'a sequence ends');
 $story->sql('ALTER SEQUENCE t_id_seq CYCLE');
 becomes('sequence_ends', 'unknown', 'and is not cured by beginning again');
+
+# As a backup server reports: first of failures, then of a repository that it can't read.
+$story->sql(q{INSERT INTO haops_internal.backup_server (last_seen, since, archive_state)
+		VALUES (now(), now(), 'differs');
+	INSERT INTO haops_internal.backup (state, started) VALUES ('failed', '2020-01-01');
+	INSERT INTO haops_internal.drill (verdict, started) VALUES ('failed', '2020-01-01'), ('not_tried', now());
+	INSERT INTO haops_internal.restore_window (to_time, end_reason) VALUES (now(), 'a hole')});
+my @rules = qw(backup_hole backup_failing backup_old drill_failed drill_not_tried drill_old archive_unreadable);
+$story->sql("UPDATE haops.alert_rule SET enabled = true, every = '1 s', pending_for = '0', keep_firing_for = '0'
+	WHERE name = ANY (string_to_array('@rules', ' '))");
+becomes($_, 'firing', "$_ fires") for @rules;
+$story->sql("UPDATE haops_internal.backup_server SET reason = 'no such folder', archive_state = NULL;"
+	  . join '', map { "DELETE FROM haops_internal.$_;" } qw(backup drill restore_window));
+becomes($_, 'unknown', "$_ does not end with the repository") for @rules;
+
+$story->sql('SELECT haops_internal.health_take()');
+my $crashes = $server->session('n1');
+kill 'KILL', $crashes->pid;
+$server->until_logged('n1', qr/reinitializing.*ready to accept/s);
+$story->sql('SELECT haops_internal.health_take()') for 1, 2;
+is($story->sql('SELECT count(*) FROM haops.cache_hit WHERE database = current_database()'), 1, 'rates count anew');
 
 $story->sql("SELECT pg_logical_emit_message(true, '', repeat('x', 4000000)); CHECKPOINT") for 1 .. 12;
 becomes('checkpoints_requested', 'firing', 'many checkpoints');
