@@ -36,8 +36,8 @@ DRIVE = alike archived \
 	ladder load load_sysbench load_watch stamps verify view wal_first wal_folder waldump watermark web web_json witness
 # Floor 5: the server, and the program. Floor 6: what SQL sees, C and SQL; API_SQL is the order of
 # installation.
-SERVER = acknowledge admission alert_book alert_claim alert_eval alert_finding alert_grants alert_page alert_part \
-	alert_results alert_rights alert_round alert_rule alert_runs alert_silences \
+SERVER = acknowledge admission alert_book alert_claim alert_doubt alert_eval alert_finding alert_grants alert_page \
+	alert_part alert_results alert_rights alert_round alert_rule alert_runs alert_silences \
 	archive arguments backlog catalog_locks configuration consumers control demands \
 	event_spool extent facts fence fitness gate guard guc guc_monitor guc_sender holders hooks horizon identity init \
 	copy faults ledger_record logins logins_look restart trial_start \

@@ -10,8 +10,8 @@ GRANT SELECT ON haops_internal.backups_unseen TO pg_monitor;
 INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold, critical_threshold, end_threshold,
 	unit, pending_for, keep_firing_for, every, evaluate_on, identified_by, inhibited_by, equal_labels, query,
 	summary, description, summary_zh, description_zh, remedy) VALUES
-(true, 'backup_server_silent', 'critical', '>', 300, NULL, NULL, 'seconds',
-	'0', '0', '1 min', 'leader', '{}', '{}', '{}',
+(true, 'backup_server_silent', 'critical', '>', 240, NULL, NULL, 'seconds', -- after an outage it needs a moment
+	'1 min', '0', '1 min', 'leader', '{}', '{}', '{}',
 	$$SELECT extract(epoch FROM now() - s.last_seen)::int AS value, s.last_seen AS since FROM haops.backup_server
 		s$$,
 	'the backup server has not reported for {value}',
@@ -74,7 +74,8 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	$$WITH tried AS (SELECT * FROM haops.drills WHERE kind = 'restore' AND verdict <> 'not_tried') SELECT
 		1 AS value, d.backup, d.reason, haops_internal.error_zh(coalesce(d.reason, ''), 'haops.drills') AS reason_zh
 		FROM ((TABLE tried ORDER BY started DESC LIMIT 1) UNION (TABLE tried ORDER BY backup
-		DESC, started DESC LIMIT 1)) d WHERE d.verdict = 'failed'
+		DESC, started DESC LIMIT 1) UNION (SELECT * FROM tried WHERE target = 'latest'
+			AND backup = (SELECT max(backup) FROM tried) ORDER BY started DESC LIMIT 1)) d WHERE d.verdict = 'failed'
 		UNION ALL SELECT NULL, NULL, NULL, NULL FROM haops.backup_server WHERE NOT EXISTS (TABLE tried)$$,
 	'a restore drill of backup {backup} has failed',
 	'The damage may be in the backup, or in the member that it was copied from. The cause: {reason}',
@@ -104,7 +105,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 (true, 'backup_disk_full', 'warning', '<', 24, NULL, 36, NULL,
 	'10 min', '30 min', '1 min', 'leader', '{}', '{backup_server_silent}', '{}',
 	$$SELECT round(extract(epoch FROM s.full_in) / 3600, 1) AS value FROM haops.backup_server s WHERE s.full_in IS
-		NOT NULL$$,
+		NOT NULL AND NOT EXISTS (TABLE haops_internal.backups_unseen) UNION ALL TABLE haops_internal.backups_unseen$$,
 	'the backup server has no room for a full backup in {value} h',
 	'Make room there, or shorten its --keep.',
 	'备份服务器将在 {value} 小时后没有空间存放全量备份',

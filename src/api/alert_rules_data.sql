@@ -22,7 +22,7 @@ CREATE VIEW haops_internal.stalled_commit AS
 COMMENT ON VIEW haops_internal.stalled_commit IS 'sessions of which the rule commits_wait tells: no other rule does';
 
 CREATE VIEW haops_internal.lasting_holder AS
-	SELECT g.blocker AS pid FROM haops_internal.lock_graph() g
+	SELECT g.blocker AS pid, g.lock_type FROM haops_internal.lock_graph() g
 	WHERE g.waits AND g.lock_type IN ('relation', 'transactionid')
 		AND g.blocker NOT IN (SELECT haops_internal.horizon_ignores());
 COMMENT ON VIEW haops_internal.lasting_holder IS
@@ -87,11 +87,13 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 		b.blocked,
 		CASE WHEN b.pid IN (TABLE haops_internal.stalled_commit) THEN NULL ELSE
 		floor(extract(epoch FROM greatest(b.waits_total, CASE WHEN b.xact_age > '60 s' THEN '60 s' ELSE b.xact_age END,
-			(SELECT now() - greatest(a.xact_start, least(a.state_change, CASE WHEN b.xact_age > '60 s' THEN (
-					SELECT least(now(), min(t.fired_at)) - interval '61 s' FROM haops.alerts t
+			(SELECT now() - greatest(a.xact_start, least(a.state_change, CASE WHEN b.xact_age > '60 s'
+				AND (a.pid, 'relation') IN (TABLE haops_internal.lasting_holder) THEN (
+					SELECT least(now(), min(t.fired_at)) - interval '1 s' * (SELECT least(r.threshold, 1e6) + 1
+						FROM haops.alert_rule r WHERE r.name = 'lock_wait') FROM haops.alerts t
 					WHERE t.rule = 'lock_wait' AND t.labels ->> 'session' = a.pid::text) END))
 				FROM pg_stat_activity a WHERE a.pid = b.pid AND b.blocked >= 3
-					AND (b.waits_total >= '3 s' OR a.pid IN (TABLE haops_internal.lasting_holder))))))::int
+					AND (b.waits_total >= '3 s' OR a.pid IN (SELECT pid FROM haops_internal.lasting_holder))))))::int
 		END AS value,
 		now() - b.longest_wait AS since, coalesce(b.remedy, 'TABLE haops.blockers') AS remedy,
 		CASE WHEN b.gid IS NULL THEN 'session' ELSE 'prepared transaction' END AS kind,

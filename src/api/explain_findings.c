@@ -49,6 +49,8 @@ typedef struct Walk
 	double divisor; /* a parallel scan gives a process so much less than it reads */
 	int partitions; /* that the nodes above read side by side */
 	List *advised;	/* scans for which a node above them has found an index */
+	bool limited;	/* somewhere above */
+	bool joined;
 } Walk;
 
 /* One for each kind, object and statement: partitions have many. */
@@ -245,7 +247,7 @@ look_at_scan(Walk *walk, Plan *scan)
 	if (!is_big_scan(walk, scan) || list_member_ptr(walk->advised, scan) || scan->qual == NIL ||
 		rows > tuples * SELECTIVE)
 		return;
-	index = ha_explain_index((Scan *) scan, relation, rows);
+	index = ha_explain_index((Scan *) scan, relation, rows, walk->limited, walk->joined);
 	finding = new_finding("sequential scan", pages >= 12800 ? "warning" : "info",
 						  psprintf("Seq Scan on %s", ha_explain_name(relation)));
 	finding->object = ha_explain_whole_name(relation);
@@ -306,6 +308,8 @@ look(Walk *walk, Plan *plan, const Limit *limit)
 		IsA(plan, Result);
 	ListCell *cell;
 
+	walk->limited |= IsA(plan, Limit) || (IsA(plan, Agg) && ((Agg *) plan)->numCols == 0); /* as min() */
+	walk->joined |= innerPlan(plan) != NULL;
 	switch (nodeTag(plan))
 	{
 		case T_SeqScan:
@@ -349,8 +353,8 @@ look(Walk *walk, Plan *plan, const Limit *limit)
 	}
 	foreach (cell, ha_explain_children(plan))
 		look(walk, lfirst(cell), IsA(plan, Limit) ? (Limit *) plan : passes_limit ? limit : NULL);
-	walk->divisor = above.divisor;
-	walk->partitions = above.partitions;
+	above.advised = walk->advised;
+	*walk = above;
 }
 
 static void

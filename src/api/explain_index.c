@@ -58,7 +58,21 @@ serves(const HaWanted *wanted, Relation index)
 	return true;
 }
 
-/* Also one that is partial, or was begun. */
+/* A partial index is of no use to a statement that says nothing of a column of its predicate. */
+static bool
+may_fit(const HaWanted *wanted, Relation index)
+{
+	Bitmapset *of_predicate = NULL;
+	Bitmapset *compared = NULL;
+
+	pull_varattnos((Node *) RelationGetIndexPredicate(index), 1, &of_predicate);
+	pull_varattnos((Node *) wanted->scan->plan.qual, wanted->scan->scanrelid, &compared);
+	for (int i = 0; i < wanted->equal_count; i++)
+		compared = bms_add_member(compared, wanted->equal[i] - FirstLowInvalidHeapAttributeNumber);
+	return bms_is_subset(of_predicate, compared);
+}
+
+/* Also one that was begun. */
 static bool
 is_there(const HaWanted *wanted)
 {
@@ -74,7 +88,7 @@ is_there(const HaWanted *wanted)
 		found = found ||
 			((index->rd_rel->relam == BTREE_AM_OID ||
 			  (index->rd_rel->relam == HASH_AM_OID && wanted->sorted_count == 0)) &&
-			 serves(wanted, index));
+			 serves(wanted, index) && may_fit(wanted, index));
 		index_close(index, AccessShareLock);
 	}
 	table_close(table, AccessShareLock);
@@ -221,11 +235,11 @@ finding_of(HaWanted wanted, double found, double cost_now)
 }
 
 HaFinding *
-ha_explain_index(Scan *scan, Oid relation, double rows)
+ha_explain_index(Scan *scan, Oid relation, double rows, bool limited, bool joined)
 {
 	HaWanted wanted = ha_wanted_by_filter(scan, relation);
 
-	if (wanted.others > 0)
+	if ((limited && joined) || (wanted.others > 0 && (limited || wanted.equal_count == 0)))
 		wanted.sorted_count = 0; /* it would be read in that order, past all rows that the other conditions refuse */
 	if (wanted.equal_count + wanted.sorted_count == 0 || ha_explain_index_by_values(scan, relation) != NULL)
 		return NULL;

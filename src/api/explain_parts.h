@@ -117,9 +117,9 @@ typedef struct HaFinding
 
 /*
  * An index by which the filter of a sequential scan would find its rows, as far as own arithmetic tells; NULL when
- * there is none, or when it is there already and was not wanted.
+ * there is none, or when it is there already and was not wanted. Somewhere above the scan may be a limit, and a join.
  */
-extern HaFinding *ha_explain_index(Scan *scan, Oid relation, double rows);
+extern HaFinding *ha_explain_index(Scan *scan, Oid relation, double rows, bool limited, bool joined);
 
 /* A finding when the node would spill, else NULL. `limit` is right above the sort, or NULL. */
 extern HaFinding *ha_explain_sort(Plan *sort, const Limit *limit);

@@ -212,7 +212,8 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 			CASE WHEN has_new THEN 'ANALYZE would make the planner take its new partitions for tiny' END) AS finding,
 		CASE WHEN NOT enabled AND note = 'autovacuum is off' AND current_setting('autovacuum')::boolean
 			THEN format('ALTER TABLE %I.%I RESET (autovacuum_enabled)', schema, "table")
-			WHEN has_new THEN NULL
+			WHEN has_new THEN NULL -- nor for one that is empty for now: its pages would be taken to hold no rows
+			WHEN dead_rows > 0 AND pg_stat_get_live_tuples(relation) = 0 AND coalesce(note, '') !~ 'TOAST' THEN NULL
 			WHEN due = '{"analyze by hand"}' THEN format('ANALYZE %I.%I', schema, "table")
 			ELSE format('VACUUM (ANALYZE, TRUNCATE false) %I.%I', schema, "table") END AS fix,
 		CASE WHEN NOT enabled AND note = 'autovacuum is off' AND current_setting('autovacuum')::boolean
@@ -235,8 +236,8 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 	HAVING count(*) > 0
 	UNION ALL
 	SELECT 'warning', relation::regclass::text, 'it has rows but no statistics, and autovacuum does not know of them',
-		'ANALYZE ' || relation::regclass, NULL, 0
-	FROM haops_internal.unknown_table WHERE filled $q$),
+		'ANALYZE ' || relation::regclass, NULL, bytes
+	FROM haops_internal.uncounted_table $q$),
 (420, 'table_bloat', NULL, 'Bloat makes scans slower and wastes cache.', $q$
 	SELECT CASE WHEN verdict = 'uncertain' OR verdict IS NULL THEN 'not checked' ELSE 'warning' END AS severity,
 		format('%I.%I', schema, "table") AS object,

@@ -78,7 +78,7 @@ AS $sections$ VALUES
 	SELECT left(haops_internal.without_strings(query), 300) AS statement, database, calls,
 		round(mean_ms::numeric, 2) AS mean_ms, share_percent / 100 AS share
 	FROM haops.slow_statements WHERE "user" !~ '^haops_' AND database IS NOT NULL ORDER BY total_ms DESC LIMIT 10 $q$),
-(100, 'Their plans', '执行计划', false, $q$
+(100, 'Their plans for unknown values', '执行计划（按参数值未知估算）', false, $q$
 	SELECT left(haops_internal.without_strings(s.query), 300) AS statement,
 		left(coalesce(replace(replace( -- a name may have an apostrophe
 			regexp_replace(e.plan, '("[^"]*")|''(?:[^'']|'''')*''', chr(92) || '1' || chr(1), 'g'),

@@ -39,26 +39,27 @@ $$;
 COMMENT ON FUNCTION haops_internal.autovacuum_limits() IS
 'thresholds of autovacuum for each table, from the settings and the options of the table';
 
--- Counters are lost by pg_upgrade, a promotion and a crash: then only its file says that a table has rows. Those of a
--- load that is under way are not seen by ANALYZE yet.
-CREATE VIEW haops_internal.unknown_table AS
-	SELECT c.oid AS relation, c.relispartition, pg_catalog.age(c.relfrozenxid) AS xid_age,
-		haops_internal.index_bytes(c.oid) > 1048576 AND pg_catalog.pg_stat_get_dead_tuples(c.oid) <= 50
-		AND c.oid NOT IN (SELECT l.relation FROM pg_catalog.pg_locks l
-			WHERE l.locktype = 'relation' AND l.mode = 'RowExclusiveLock') AS filled
-	FROM pg_catalog.pg_class c
-	WHERE c.relkind = 'r' AND c.reltuples < 0 AND c.relpersistence <> 't' AND c.oid >= 16384
-		AND c.relnamespace::regnamespace::text !~ '^"?haops(_internal)?"?$'
-		AND pg_catalog.pg_stat_get_live_tuples(c.oid) <= 50;
-COMMENT ON VIEW haops_internal.unknown_table IS 'tables of whose rows neither the planner nor autovacuum knows';
-
 -- The planner takes a table that was never vacuumed or analyzed to have ten pages. Once it has seen it empty, plans
 -- that are kept read all of it while it fills.
 CREATE VIEW haops_internal.new_table AS
-	SELECT relation, relispartition, xid_age FROM haops_internal.unknown_table
-	WHERE NOT filled AND pg_catalog.pg_stat_get_live_tuples(relation) = 0;
+	SELECT c.oid AS relation, c.relispartition, pg_catalog.age(c.relfrozenxid) AS xid_age FROM pg_catalog.pg_class c
+	WHERE c.relkind = 'r' AND c.reltuples < 0 AND c.relpersistence <> 't' AND c.oid >= 16384
+		AND c.relnamespace::regnamespace::text !~ '^"?haops(_internal)?"?$'
+		AND pg_catalog.pg_stat_get_live_tuples(c.oid) <= CASE WHEN c.relispartition THEN 50 ELSE 0 END; -- early rows
 COMMENT ON VIEW haops_internal.new_table IS 'tables that no advised VACUUM or ANALYZE may take along';
-GRANT SELECT ON haops_internal.unknown_table, haops_internal.new_table TO pg_monitor, haops_operator;
+
+-- Counters are lost by pg_upgrade, a promotion and a crash. The rows in a file may be those of a load that has failed,
+-- or is under way.
+CREATE VIEW haops_internal.uncounted_table AS
+	SELECT relation, bytes FROM (
+		SELECT relation, haops_internal.index_bytes(relation) AS bytes FROM haops_internal.new_table
+		WHERE relation NOT IN (SELECT l.relation FROM pg_catalog.pg_locks l
+			WHERE l.locktype = 'relation' AND l.mode = 'RowExclusiveLock')
+		ORDER BY 2 DESC NULLS LAST LIMIT 20) t
+	WHERE CASE WHEN bytes > 1048576 THEN EXISTS (SELECT FROM haops.relation_bloat(t.relation) b
+		WHERE b.part = 'table' AND b.live_bytes > b.bytes / 10) END;
+COMMENT ON VIEW haops_internal.uncounted_table IS 'the largest tables that only look new: a sample finds rows in them';
+GRANT SELECT ON haops_internal.new_table, haops_internal.uncounted_table TO pg_monitor, haops_operator;
 
 CREATE VIEW haops.autovacuum_queue AS
 	SELECT q.schema, q."table", q.relation, q.due, q.enabled, q.dead_rows, q.dead_limit::bigint AS dead_limit,

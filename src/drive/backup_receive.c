@@ -207,7 +207,9 @@ look_after(Receiver *r, HaUs now_us)
 		r->failures = 0;
 		return;
 	}
-	if (leader->received_lsn != 0 && !r->has_received)
+	/* One that was started again, and hangs where the last one did, has mended nothing. */
+	if (leader->received_lsn != 0 && !r->has_received &&
+		(leader->received_lsn >= leader->lsn || leader->received_lsn > r->server->board->received_lsn))
 	{
 		ha_repository_say(&r->server->repository, "receiving timeline %u from %s port %u", (unsigned) leader->tli,
 						  leader->member.host, leader->member.port);

@@ -94,6 +94,7 @@ typedef enum HaEndReason
 	HA_END_LEADER_GONE,	 /* its label leader names a standby */
 	HA_END_STANDBY_GONE, /* one that is no member */
 	HA_END_CHANNEL_GONE,
+	HA_END_GAP_STAYS, /* in the WAL of an archive or a repository */
 	HA_END_SLOT_GONE, /* only a former leader has had a row for it */
 	HA_END_PATH_GONE, /* the tablespace that stood for its disk */
 	HA_END_DISPLACED

@@ -25,6 +25,8 @@ static const char *const reasons[][HA_LANGUAGE_COUNT] = {
 	[HA_END_CHANNEL_GONE] = {"the file of that channel is gone", "该通道的配置文件已不存在"},
 	[HA_END_SLOT_GONE] = {"the leader has changed: see whether the new one has this slot",
 						  "主库已更换：请确认新主库上是否还有该槽"},
+	[HA_END_GAP_STAYS] = {"missing WAL does not come back; see that there is a backup from after it",
+						  "缺失的 WAL 不会恢复，请确认在它之后已有备份"},
 	[HA_END_PATH_GONE] = {"the tablespaces of that disk have changed", "该磁盘上的表空间已变更"},
 	[HA_END_DISPLACED] = {"its rule has too many alerts, and worse ones", "该规则的告警过多，已让位于更严重的"},
 };

@@ -168,6 +168,8 @@ reason_of_end(const HaAlertEntry *entry, const HaRule *rule, const char *leader)
 
 	if (entry->value_now == NULL && slot_on[0] != '\0' && strcmp(slot_on, leader) != 0)
 		return HA_END_SLOT_GONE;
+	if (strcmp(rule->name, "backup_hole") == 0 || strcmp(rule->name, "archive_unreadable") == 0)
+		return HA_END_GAP_STAYS;
 	if (rule->comparison == NULL || entry->value_now != NULL)
 		return HA_END_RESOLVED;
 	if (!entry->of_member && ha_book_label(entry, "node")[0] != '\0' &&

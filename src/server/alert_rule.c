@@ -11,9 +11,9 @@
 #include "catalog/pg_type.h"
 #include "io/clock.h"
 #include "mb/pg_wchar.h"
+#include "server/alert_doubt.h"
 #include "server/alert_rights.h"
 #include "server/limit.h"
-#include "server/workers.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
@@ -23,7 +23,6 @@
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
 
-#define EVALUATOR "haops_alerts"
 #define WHY_MAX 500
 
 static const char *const severity_name[] = {
@@ -216,7 +215,7 @@ enter_guc_nest(void)
 static Oid
 evaluator_of(const HaRule *rule)
 {
-	Oid evaluator = get_role_oid(EVALUATOR, false);
+	Oid evaluator = get_role_oid(HA_RULE_EVALUATOR, false);
 	Oid owner = rule->owner != NULL ? get_role_oid(rule->owner, true) : InvalidOid;
 
 	if (!OidIsValid(owner))
@@ -225,38 +224,8 @@ evaluator_of(const HaRule *rule)
 	if (!has_privs_of_role(owner, evaluator))
 		ereport(ERROR,
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				 errmsg("its owner \"%s\" is not a member of " EVALUATOR, rule->owner)));
+				 errmsg("its owner \"%s\" is not a member of " HA_RULE_EVALUATOR, rule->owner)));
 	return evaluator;
-}
-
-/* Some of PostgreSQL's views show a rule less than its author, or other values, without an error. NULL: none here. */
-static char *
-blindness_of(SPIPlanPtr plan)
-{
-	const CachedPlanSource *source = linitial(SPI_plan_get_plan_sources(plan));
-	const char *query = source->query_string;
-	const char *own = strcasestr(query, "_setting") != NULL ? ha_workers_own_setting(query) : NULL;
-	ListCell *cell;
-
-	if (own != NULL && strcasestr(query, "reset_val") == NULL)
-		return psprintf("rules run with a %s of their own: that of the server is reset_val in pg_settings", own);
-	if (has_privs_of_role(get_role_oid(EVALUATOR, true), ROLE_PG_READ_ALL_DATA))
-		return NULL;
-	foreach (cell, source->relationOids)
-	{
-		Oid view = lfirst_oid(cell);
-		char *name = get_rel_relkind(view) == RELKIND_VIEW ? get_rel_name(view) : NULL;
-		char *schema = name != NULL ? get_namespace_name(get_rel_namespace(view)) : NULL;
-
-		if (schema != NULL &&
-			(strcmp(schema, "information_schema") == 0 ||
-			 (strcmp(schema, "pg_catalog") == 0 &&
-			  (strncmp(name, "pg_stats", strlen("pg_stats")) == 0 || strcmp(name, "pg_sequences") == 0))))
-			return psprintf("%s.%s shows it only what " EVALUATOR " may read: grant that role SELECT on what the rule "
-							"is to watch",
-							schema, name);
-	}
-	return NULL;
 }
 
 /*
@@ -290,7 +259,7 @@ run(const HaRule *rule, SPIPlanPtr *plan, HaOutcome *outcome, MemoryContext call
 	missing = ha_rights_missing(rule->query, evaluator);
 	if (missing != NULL)
 		ereport(ERROR, errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				errmsg(EVALUATOR " may not read all that the rule needs: %s", missing));
+				errmsg(HA_RULE_EVALUATOR " may not read all that the rule needs: %s", missing));
 	GetUserIdAndSecContext(&user, &context);
 	SetUserIdAndSecContext(evaluator, context | SECURITY_RESTRICTED_OPERATION);
 	enter_guc_nest();
@@ -309,7 +278,7 @@ run(const HaRule *rule, SPIPlanPtr *plan, HaOutcome *outcome, MemoryContext call
 	if (outcome != NULL)
 		ha_finding_collect(rule, outcome);
 	if (outcome != NULL && outcome->why == NULL)
-		outcome->why = blindness_of(*plan);
+		outcome->why = ha_alert_doubt(*plan);
 	SPI_finish();
 	SetUserIdAndSecContext(user, context);
 }
@@ -370,7 +339,7 @@ ha_rule_check(const char *query, bool compares, HaWords identified_by)
 	rule.owner = GetUserNameFromId(GetUserId(), false);
 	(void) evaluator_of(&rule);
 	error = run_apart(&rule, &plan, NULL);
-	blindness = plan != NULL ? blindness_of(plan) : NULL;
+	blindness = plan != NULL ? ha_alert_doubt(plan) : NULL;
 	if (plan != NULL)
 		SPI_freeplan(plan);
 	if (error != NULL && error->sqlerrcode != ERRCODE_INSUFFICIENT_PRIVILEGE)

@@ -51,7 +51,7 @@ sql(q{CREATE TABLE sale AS SELECT id, id / 500 AS who, due AS at, state, repeat(
 		CASE WHEN done THEN id END AS gone FROM task;
 	CREATE INDEX ON sale (at); CREATE INDEX ON sale (id) WHERE gone IS NULL;
 	CREATE INDEX one ON sale (id) WHERE state = 1;
-	ANALYZE sale});
+	CREATE INDEX ON sale (who, at, id) WHERE repeat IS NULL; ANALYZE sale});
 for ([ 'gone IS NULL AND abs(id) = 5', '' ], [ 'gone IS NULL AND who = 5', '(who, gone)' ],
 	[ 'who = 199 AND id < 99999 AND id > state ORDER BY id LIMIT 1', '(who)' ],
 	[ 'who = 5 ORDER BY at, id LIMIT 400', '(who, at, id)' ])
@@ -60,6 +60,9 @@ for ([ 'gone IS NULL AND abs(id) = 5', '' ], [ 'gone IS NULL AND who = 5', '(who
 }
 like(findings('SELECT * FROM sale WHERE state = 2 ORDER BY who LIMIT 5', 'f.severity, f.advice'),
 	qr/^not checked.*public.one.*\(state, who\)/, 'an index that may fit is named, for an order too');
+is(findings('SELECT s.* FROM sale s JOIN person p ON p.id = s.state WHERE s.id BETWEEN 1 AND 90000
+		ORDER BY s.id LIMIT 5',
+		"count(*) FILTER (WHERE f.statement ~ '[(]id')"), 0, 'no order in which a join may refuse most rows');
 sql(q{CREATE VIEW mine AS SELECT * FROM sale WHERE state = current_setting('app.state', true)::int});
 like(findings('SELECT count(*) FROM mine', 'f.plan', 'explain'), qr/rows=20000 /, 'a setting is an unknown value');
 is(findings($_, 'f.state', 'explain'), 'planned', $_)
@@ -126,8 +129,11 @@ sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = 'oth
 
 # ---- Counters that were lost before the first ANALYZE ----
 
-sql($_) for 'CREATE TABLE loaded AS TABLE task; CREATE TABLE empty (i int); SELECT pg_stat_force_next_flush()',
-  "SELECT pg_stat_reset_single_table_counters('loaded'::regclass)";
+sql("$_; SELECT pg_stat_force_next_flush()") for 'CREATE TABLE loaded AS TABLE task; CREATE TABLE failed (LIKE task)',
+  'BEGIN; INSERT INTO failed TABLE task; ROLLBACK';
+is(sql(q{SELECT count(*), count(fix) FROM haops.inspect() WHERE object = 'public.failed' AND "check" = 'autovacuum'}),
+	'1|0', 'no fix teaches the planner that pages hold no rows');
+sql("SELECT pg_stat_reset_single_table_counters('$_'::regclass)") for qw(loaded failed);
 is(sql(q{SELECT fix FROM haops.inspect() WHERE finding ~ 'no statistics'}), 'ANALYZE public.loaded', 'its file tells');
 
 # ---- A login that has not ended ----

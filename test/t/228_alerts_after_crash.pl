@@ -26,19 +26,33 @@ becomes('sequence_ends', 'firing', 'a sequence ends');
 $story->sql('ALTER SEQUENCE t_id_seq CYCLE');
 becomes('sequence_ends', 'unknown', 'and is not cured by beginning again');
 
+$story->sql("CREATE EXTENSION citext; CREATE TABLE job AS SELECT 'FAILED'::citext AS state;
+	GRANT SELECT ON job TO haops_alerts");
+for ([ plain => '=', qr/compares public.citext/ ], [ own => 'OPERATOR(public.=)', qr/^$/ ])
+{
+	$story->rule($_->[0], summary => 'failed',
+		query => "SELECT 99 AS value FROM public.job WHERE state $_->[1] 'failed'");
+	like($server->{error}, $_->[2], "a rule is warned only when it would use another operator: $_->[1]");
+}
+
 # As a backup server reports: first of failures, then of a repository that it can't read.
-$story->sql(q{INSERT INTO haops_internal.backup_server (last_seen, since, archive_state)
-		VALUES (now(), now(), 'differs');
+$story->sql(q{INSERT INTO haops_internal.backup_server (last_seen, since, archive_state, full_in_s)
+		VALUES (now(), now(), 'differs', 60);
 	INSERT INTO haops_internal.backup (state, started) VALUES ('failed', '2020-01-01');
-	INSERT INTO haops_internal.drill (verdict, started) VALUES ('failed', '2020-01-01'), ('not_tried', now());
+	INSERT INTO haops_internal.drill (backup, target, verdict, started) VALUES ('b', 'latest', 'failed', '2020-01-01'),
+		('b', 'before the damage', 'passed', '2020-01-02'), ('b', 'latest', 'not_tried', now());
 	INSERT INTO haops_internal.restore_window (to_time, end_reason) VALUES (now(), 'a hole')});
-my @rules = qw(backup_hole backup_failing backup_old drill_failed drill_not_tried drill_old archive_unreadable);
+my @rules = qw(backup_hole backup_failing backup_old drill_failed drill_not_tried drill_old archive_unreadable
+  backup_disk_full);
 $story->sql("UPDATE haops.alert_rule SET enabled = true, every = '1 s', pending_for = '0', keep_firing_for = '0'
 	WHERE name = ANY (string_to_array('@rules', ' '))");
 becomes($_, 'firing', "$_ fires") for @rules;
 $story->sql("UPDATE haops_internal.backup_server SET reason = 'no such folder', archive_state = NULL;"
 	  . join '', map { "DELETE FROM haops_internal.$_;" } qw(backup drill restore_window));
 becomes($_, 'unknown', "$_ does not end with the repository") for @rules;
+$story->sql("UPDATE haops_internal.backup_server SET reason = NULL, archive_state = 'readable'");
+ok($story->until_sql("SELECT count(*) = 2 FROM haops_internal.alert WHERE reason ~ 'missing WAL'", 'both end'),
+	'a gap is closed, not resolved');
 
 $story->sql('SELECT haops_internal.health_take()');
 my $crashes = $server->session('n1');

@@ -42,13 +42,14 @@ like(join('', map { $_->{message} } @{ $rows{'Changes of the leader, and trouble
 	'a change of the leader is listed');
 is($rows{'The largest tables'}[0]{size}, sql('SELECT pg_size_pretty(max(total_bytes)) FROM haops.table_stats'),
 	'a figure is that of the view');
-like(join('', map { $_->{plan} } @{ $rows{'Their plans'} }), qr/cost=/, 'statements have their plans');
+like(join('', map { $_->{plan} } @{ $rows{'Their plans for unknown values'} }), qr/cost=/,
+	'statements have their plans');
 sql('CREATE ROLE one; CREATE ROLE all_of; CREATE TABLE owned AS SELECT generate_series(1, 200000) AS i;
 	GRANT SELECT ON owned TO one, all_of; ALTER TABLE owned ENABLE ROW LEVEL SECURITY;
 	CREATE POLICY one ON owned TO one USING (i = 7); CREATE POLICY all_of ON owned TO all_of USING (true)');
 sql("SET ROLE $_; SELECT max(i) FROM owned") for qw(one all_of);
 like(report(qw(--format markdown)), qr/^> .*\n\n {4}\S.*cost=/m, 'in Markdown they keep their lines');
-my ($plans) = grep { $_->{title} eq 'Their plans' } @{ decode_json(report(qw(--format json)))->{sections} };
+my ($plans) = grep { $_->{title} =~ /^Their plans/ } @{ decode_json(report(qw(--format json)))->{sections} };
 is(join(' ', sort map { $_->{plan} =~ /i = 7/ ? 'one' : 'all' } grep { $_->{statement} =~ /FROM owned/ }
 	@{ $plans->{rows} }), 'all one', 'each role has its own');
 sql('DROP TABLE owned');
@@ -134,7 +135,7 @@ like(report(qw(--format markdown)), qr/Not checked.*other.?_databases \| app: /s
 	'another database is not called well');
 $json = decode_json(report(qw(--format json --database app)));
 is(join(', ', sort grep { /^(?!Settings)[A-Z]/ } map { $_->{name} // "" } @{ $json->{not_checked} }),
-	'Statements that take the most time, Their plans',
+	'Statements that take the most time, Their plans for unknown values',
 		'another database has the alerts and backups, and says what it lacks');
 is(sql(q{BEGIN; DELETE FROM haops_internal.member_settings;
 	SELECT severity FROM haops.inspect() WHERE "check" = 'settings_drift'; ROLLBACK}), 'not checked',
