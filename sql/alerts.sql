@@ -30,6 +30,7 @@ INSERT INTO haops.alert_rule (name, query) VALUES ('bad', 'SELEC 1');
 INSERT INTO haops.alert_rule (name, query) VALUES ('bad', 'SELECT x FROM haops.no_such_view');
 INSERT INTO haops.alert_rule (name, query) VALUES ('bad', 'SELECT 1; SELECT 2');
 INSERT INTO haops.alert_rule (name, query) VALUES ('bad', 'DELETE FROM haops.alert_rule');
+INSERT INTO haops.alert_rule (name, query) VALUES ('bad', 'SHOW work_mem');
 INSERT INTO haops.alert_rule (name, query) VALUES ('bad', '');
 INSERT INTO haops.alert_rule (name, query, comparison, threshold) VALUES ('bad', 'SELECT 1 AS x', '>', 0);
 INSERT INTO haops.alert_rule (name, query, comparison, threshold) VALUES ('bad', 'SELECT ''a'' AS value', '>', 0);

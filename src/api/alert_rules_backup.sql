@@ -7,6 +7,18 @@ COMMENT ON VIEW haops_internal.backups_unseen IS
 'an unknown value while the backup server has trouble and lists nothing: its repository may be out of reach';
 GRANT SELECT ON haops_internal.backups_unseen TO pg_monitor;
 
+CREATE FUNCTION haops_internal.days_without(rule text, last timestamptz) RETURNS numeric
+LANGUAGE sql STABLE PARALLEL RESTRICTED
+SET search_path = pg_catalog, pg_temp
+AS $$
+	SELECT days FROM round(extract(epoch FROM now() - coalesce(last, (SELECT min(started) FROM haops.backups),
+		(SELECT min(since) FROM haops.backup_server))) / 86400, 1) days
+	WHERE last IS NOT NULL OR days > (SELECT r.threshold FROM haops.alert_rule r WHERE r.name = rule)
+$$;
+COMMENT ON FUNCTION haops_internal.days_without(text, timestamptz) IS
+'days since the last success; without one only a least number is known, which begins an alert, and else is NULL';
+GRANT EXECUTE ON FUNCTION haops_internal.days_without(text, timestamptz) TO pg_monitor, haops_operator;
+
 INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold, critical_threshold, end_threshold,
 	unit, pending_for, keep_firing_for, every, evaluate_on, identified_by, inhibited_by, equal_labels, query,
 	summary, description, summary_zh, description_zh, remedy) VALUES
@@ -37,34 +49,51 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'备份服务器没有保存 WAL',
 	'最新的提交暂时无法恢复。原因：{reason_zh}。',
 	'TABLE haops.backup_server;'),
-(true, 'backup_hole', 'critical', '>', 0, NULL, NULL, NULL, '0', '2 min', '1 min', 'leader', '{after}', '{}', '{}',
+(true, 'backup_hole', 'critical', '>', 0, NULL, NULL, NULL, -- a repository that goes may be read in part
+	'1 min', '2 min', '1 min', 'leader', '{after}', '{}', '{}',
 	$$SELECT 1 AS value, date_trunc('second', w.to_time) AS after, w.to_time AS since FROM haops.restore_windows w WHERE
-		w.end_reason IS NOT NULL AND NOT EXISTS (SELECT FROM haops.restore_windows n WHERE n.from_lsn > w.to_lsn AND
-		n.from_time < now() - interval '1 day')
+		w.end_reason IS NOT NULL AND NOT EXISTS (SELECT FROM haops.restore_windows n, haops.alert_history told
+			WHERE n.from_lsn > w.to_lsn AND told.rule = 'backup_hole'
+				AND told.labels ->> 'after' = date_trunc('second', w.to_time AT TIME ZONE 'UTC') || ' UTC'
+				AND greatest(n.from_time, told.fired_at) < now() - interval '1 day')
 		UNION ALL SELECT value, NULL, NULL FROM haops_internal.backups_unseen$$,
 	'the time after {after} can not be restored, up to the next backup',
-	'WAL is missing or damaged. A full backup is taken at once; this alert ends a day after it.',
+	'WAL is missing or damaged. Unless a later backup exists, one is taken at once. This alert ends a day later.',
 	'{after} 之后到下一次备份之间的时间点无法恢复',
-	'WAL 缺失或损坏。将立即执行全量备份，此告警在一天后结束。',
+	'WAL 缺失或损坏。若之后还没有备份，将立即执行全量备份。此告警在一天后结束。',
+	'TABLE haops.restore_windows;'),
+(true, 'backup_damaged', 'warning', '>', 0, NULL, NULL, NULL, -- one that expires is without its folder for a moment
+	'2 min', '2 min', '1 min', 'leader', '{backup}', '{drill_failed}', '{backup}',
+	$$SELECT b.backup, b.reason, haops_internal.error_zh(coalesce(b.reason, ''), 'haops.backups') AS reason_zh,
+		CASE WHEN b.state IN ('good', 'proven') THEN 0 WHEN b.reason = 'its folder is gone'
+			OR b.state = 'damaged' AND coalesce(b.reason, '') <> 'the backup on which it builds is damaged'
+		THEN 1 END AS value FROM haops.backups b WHERE b.state IN ('damaged', 'unchecked')
+			OR b.reason = 'its folder is gone'
+			OR b.backup IN (SELECT labels ->> 'backup' FROM haops.alerts WHERE rule = 'backup_damaged')
+		UNION ALL SELECT NULL, NULL, NULL, value FROM haops_internal.backups_unseen$$,
+	'backup {backup} can not be restored',
+	'Nor can those that build on it. Check the disk of the backup server, and see which times can still be restored. '
+	'The cause: {reason}',
+	'备份 {backup} 无法用于恢复',
+	'基于它的增量备份同样不可用。请检查备份服务器的磁盘，并确认还能恢复到哪些时间点。原因：{reason_zh}。',
 	'TABLE haops.restore_windows;'),
 (true, 'backup_failing', 'warning', '>', 0, NULL, NULL, NULL,
 	'30 min', '2 min', '1 min', 'leader', '{}', '{backup_server_silent, backup_server_stalled}', '{}',
 	$$SELECT 1 AS value, coalesce(b.reason, b.state) AS reason,
 		haops_internal.error_zh(coalesce(b.reason, ''), 'haops.backups') AS reason_zh
 		FROM (SELECT * FROM haops.backups WHERE state NOT IN
-		('copying', 'waiting', 'checking') LIMIT 1) b WHERE b.state = 'failed'
+		('copying', 'waiting', 'checking') AND reason IS DISTINCT FROM 'its folder is gone' LIMIT 1) b
+		WHERE b.state = 'failed'
 		UNION ALL SELECT value, NULL, NULL FROM haops_internal.backups_unseen$$,
 	'backups fail',
-	'They are tried again, at least every ten minutes. The cause: {reason}',
+	'One that is due is tried again, at least every ten minutes. The cause: {reason}',
 	'备份持续失败',
-	'至少每十分钟重试一次。原因：{reason_zh}。',
+	'到期的备份至少每十分钟重试一次。原因：{reason_zh}。',
 	'TABLE haops.backups;'),
 (true, 'backup_old', 'critical', '>', 8, NULL, NULL, NULL,
 	'1 h', '2 min', '1 min', 'leader', '{}', '{backup_server_silent}', '{}',
-	$$SELECT round(extract(epoch FROM now() - coalesce((SELECT max(b.started) FROM haops.backups b WHERE b.kind =
-		'full' AND b.state IN ('good', 'proven')), (SELECT min(b.started) FROM haops.backups b), s.since)) / 86400,
-		1) AS value FROM haops.backup_server s WHERE NOT EXISTS (TABLE haops_internal.backups_unseen)
-		UNION ALL TABLE haops_internal.backups_unseen$$,
+	$$SELECT haops_internal.days_without('backup_old', (SELECT max(b.started) FROM haops.backups b
+		WHERE b.kind = 'full' AND b.state IN ('good', 'proven'))) AS value FROM haops.backup_server$$,
 	'there has been no good full backup for {value} days',
 	'A restore would take long, or fail. The log of the backup server says why.',
 	'已 {value} 天没有可用的全量备份',
@@ -95,8 +124,8 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'TABLE haops.drills;'),
 (true, 'drill_old', 'warning', '>', 8, NULL, NULL, NULL,
 	'1 h', '2 min', '1 min', 'leader', '{}', '{backup_server_silent, drill_failed, drill_not_tried}', '{}',
-	$$SELECT round(extract(epoch FROM now() - coalesce(max(b.proven), min(b.started))) / 86400, 1) AS value FROM
-		haops.backups b HAVING count(*) > 0 UNION ALL TABLE haops_internal.backups_unseen$$,
+	$$SELECT haops_internal.days_without('drill_old', (SELECT max(b.proven) FROM haops.backups b)) AS value
+		FROM haops.backup_server$$,
 	'no restore drill has passed for {value} days',
 	'Nobody knows whether the backups can be restored.',
 	'已 {value} 天没有通过的恢复演练',

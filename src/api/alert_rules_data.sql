@@ -22,12 +22,37 @@ CREATE VIEW haops_internal.stalled_commit AS
 COMMENT ON VIEW haops_internal.stalled_commit IS 'sessions of which the rule commits_wait tells: no other rule does';
 
 CREATE VIEW haops_internal.lasting_holder AS
-	SELECT g.blocker AS pid, g.lock_type FROM haops_internal.lock_graph() g
+	SELECT g.blocker AS pid FROM haops_internal.lock_graph() g
 	WHERE g.waits AND g.lock_type IN ('relation', 'transactionid')
 		AND g.blocker NOT IN (SELECT haops_internal.horizon_ignores());
 COMMENT ON VIEW haops_internal.lasting_holder IS
 'who is waited for because of a table or a row, which he keeps to the end; a VACUUM lets go by itself';
 GRANT SELECT ON haops_internal.lasting_holder TO pg_monitor;
+
+CREATE FUNCTION haops_internal.seen_blocking_s(transaction bigint, gap_s double precision) RETURNS double precision
+LANGUAGE C VOLATILE STRICT PARALLEL UNSAFE AS 'MODULE_PATHNAME', 'ha_api_seen_blocking_s';
+COMMENT ON FUNCTION haops_internal.seen_blocking_s(bigint, double precision) IS
+'for how long this process has called it with this number, without a longer gap';
+
+-- The lock of a table or a row stays, so a look or two may miss those who wait for it. What a worker has seen before
+-- its restart, and what a preview can't have seen, is in the alert.
+CREATE VIEW haops_internal.timed_blocker AS
+	SELECT b.*, CASE WHEN k.lasts OR b.waits_total >= '1 s' THEN greatest(
+			interval '1 s' * haops_internal.seen_blocking_s(pg_catalog.hashtextextended(
+				coalesce(a.xact_start || pg_catalog.format(' %s %s', a.pid, a.backend_xid), b.gid), 0),
+				2 + extract(epoch FROM r.every) * CASE WHEN k.lasts AND b.blocked >= 3 THEN 4.5 ELSE 1.5 END),
+			(SELECT now() - pg_catalog.min(t.starts_at) FROM haops_internal.alert t WHERE t.ended_at IS NULL
+				AND t.rule = r.name AND t.labels ->> 'session' = a.pid::text AND t.starts_at > a.xact_start))
+		END AS seen_for,
+		CASE WHEN a.state LIKE 'idle%' AND b.blocked >= 3 AND (k.lasts OR b.waits_total >= '3 s')
+			THEN now() - a.state_change END AS idle_for
+	FROM haops.blockers b LEFT JOIN pg_catalog.pg_stat_activity a USING (pid)
+	LEFT JOIN haops.alert_rule r ON r.name = 'lock_wait',
+	LATERAL (SELECT b.gid IS NOT NULL OR b.pid IN (TABLE haops_internal.lasting_holder)) AS k (lasts);
+COMMENT ON VIEW haops_internal.timed_blocker IS
+'haops.blockers, with the time for which each was seen to block, and for which one that blocks several has been idle';
+GRANT SELECT ON haops_internal.timed_blocker TO pg_monitor;
+GRANT EXECUTE ON FUNCTION haops_internal.seen_blocking_s(bigint, double precision) TO pg_monitor, haops_operator;
 
 -- The lock graph gives each wait one blocker, and each chain one head. Who is neither need not have let go.
 CREATE VIEW haops_internal.told_holder AS
@@ -87,18 +112,12 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 		b.blocked,
 		CASE WHEN b.pid IN (TABLE haops_internal.stalled_commit) THEN NULL ELSE
 		floor(extract(epoch FROM greatest(b.waits_total, CASE WHEN b.xact_age > '60 s' THEN '60 s' ELSE b.xact_age END,
-			(SELECT now() - greatest(a.xact_start, least(a.state_change, CASE WHEN b.xact_age > '60 s'
-				AND (a.pid, 'relation') IN (TABLE haops_internal.lasting_holder) THEN (
-					SELECT least(now(), min(t.fired_at)) - interval '1 s' * (SELECT least(r.threshold, 1e6) + 1
-						FROM haops.alert_rule r WHERE r.name = 'lock_wait') FROM haops.alerts t
-					WHERE t.rule = 'lock_wait' AND t.labels ->> 'session' = a.pid::text) END))
-				FROM pg_stat_activity a WHERE a.pid = b.pid AND b.blocked >= 3
-					AND (b.waits_total >= '3 s' OR a.pid IN (SELECT pid FROM haops_internal.lasting_holder))))))::int
-		END AS value,
-		now() - b.longest_wait AS since, coalesce(b.remedy, 'TABLE haops.blockers') AS remedy,
+			CASE WHEN b.seen_for > b.xact_age THEN b.xact_age ELSE b.seen_for END, b.idle_for)))::int END AS value,
+		now() - greatest(b.longest_wait, b.seen_for) AS since, coalesce(b.remedy, 'TABLE haops.blockers') AS remedy,
 		CASE WHEN b.gid IS NULL THEN 'session' ELSE 'prepared transaction' END AS kind,
 		CASE WHEN b.gid IS NULL THEN '会话' ELSE '预备事务' END AS kind_zh
-		FROM haops.blockers b LEFT JOIN haops_internal.alert_user u USING (pid) WHERE haops_internal.needs_monitor()
+		FROM haops_internal.timed_blocker b LEFT JOIN haops_internal.alert_user u USING (pid)
+		WHERE haops_internal.needs_monitor()
 		UNION ALL
 		SELECT DISTINCT coalesce(w.blocker_database, '-'), coalesce(u.username, '-'), NULL, NULL::bigint, NULL::int,
 			NULL::timestamptz, NULL, NULL, NULL
@@ -186,6 +205,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'0', '0', '30 min', 'leader', '{schema, sequence}', '{}', '{}',
 	$$SELECT s.schema, s."sequence", max(s.percent) AS value FROM haops.sequences s WHERE s.note LIKE 'locked%'
 		OR s.note = 'cycles into a unique column'
+			AND s."sequence" IN (SELECT labels ->> 'sequence' FROM haops.alerts WHERE rule = 'sequence_ends')
 		OR s.percent >= (SELECT least(r.threshold, r.end_threshold, 50) FROM haops.alert_rule r
 			WHERE r.name = 'sequence_ends') GROUP BY 1, 2 ORDER BY 3 DESC NULLS LAST$$,
 	'{node}: sequence {schema}.{sequence} has used {value}',

@@ -229,6 +229,24 @@ share_constants(const Tokens *tokens, int item, int length, int *written_as)
 	}
 }
 
+/* Of a list of GROUP BY, and of those within it: in parentheses, ROLLUP, CUBE or GROUPING SETS. */
+static void
+share_list(const Tokens *tokens, int item, int *written_as)
+{
+	check_stack_depth();
+	for (bool more = true; more;)
+	{
+		int end = item_end(tokens, item);
+		int open = item + is(tokens, item, "rollup") + is(tokens, item, "cube") + 2 * is(tokens, item + 1, "sets");
+
+		share_constants(tokens, item, end - item, written_as);
+		if (is(tokens, open, "(") && is(tokens, end - 1, ")"))
+			share_list(tokens, open + 1, written_as);
+		more = is(tokens, end, ",");
+		item = end + 1;
+	}
+}
+
 char *
 ha_explain_text_regrouped(const char *text)
 {
@@ -239,16 +257,8 @@ ha_explain_text_regrouped(const char *text)
 
 	for (int i = 1; i < tokens.count; i++)
 	{
-		bool more = is(&tokens, i - 1, "group") && is(&tokens, i, "by");
-
-		for (int item = i + 1, end; more; item = end + 1)
-		{
-			end = item_end(&tokens, item);
-			share_constants(&tokens, item, end - item, written_as);
-			if (is(&tokens, item, "(") && is(&tokens, end - 1, ")"))
-				share_constants(&tokens, item + 1, end - item - 2, written_as);
-			more = is(&tokens, end, ",");
-		}
+		if (is(&tokens, i - 1, "group") && is(&tokens, i, "by"))
+			share_list(&tokens, i + 1, written_as);
 	}
 	initStringInfo(&out);
 	for (int i = 0; i < tokens.count; i++)

@@ -15,6 +15,7 @@
 #include "common/relpath.h"
 #include "funcapi.h"
 #include "ops/conf.h"
+#include "replication/walsender.h"
 #include "server/samples.h"
 #include "storage/bufmgr.h"
 #include "storage/fd.h"
@@ -38,6 +39,24 @@ PG_FUNCTION_INFO_V1(ha_api_horizon_ignores);
 /* ---- Connections ---- */
 
 /*
+ * A socket that has sent nothing has a process, but no PGPROC, and only the kernel shows it (150_health.pl). The count
+ * includes the server's own processes, so it is true a few sockets early.
+ */
+static bool
+is_full_of_sockets(void)
+{
+	FILE *file = AllocateFile(psprintf("/proc/%d/task/%d/children", (int) PostmasterPid, (int) PostmasterPid), "r");
+	int children = 0;
+
+	if (file == NULL)
+		return false;
+	for (int c; (c = getc(file)) != EOF;)
+		children += c == ' ';
+	FreeFile(file);
+	return children >= ha_children_max() && children > MaxBackends;
+}
+
+/*
  * A backend takes one of max_connections PGPROCs before its login, and is in pg_stat_activity only after it
  * (InitProcess(), 15 to 19). PostgreSQL counts the free ones only up to a number. 150_health.pl watches it.
  */
@@ -46,6 +65,8 @@ ha_api_connections_taken(PG_FUNCTION_ARGS)
 {
 	int free = 0;
 
+	if (is_full_of_sockets())
+		PG_RETURN_INT32(MaxConnections);
 	for (int step = 1 << 18; step > 0; step /= 2)
 		free += free + step <= MaxConnections && ha_has_free_procs(free + step) ? step : 0;
 	PG_RETURN_INT32(MaxConnections - free);

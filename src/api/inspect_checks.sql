@@ -72,7 +72,11 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 			'the oldest since ' || date_trunc('second', oldest_ready_age),
 			'last failed ' || last_failed, nullif(gap_files, 0) || ' missing from ' || first_gap || ' on') AS finding,
 		NULL AS fix, NULL AS undo, ready_files AS weight
-	FROM haops.wal_archiving WHERE severity <> 'ok' $q$),
+	FROM haops.wal_archiving WHERE severity <> 'ok'
+	UNION ALL
+	SELECT 'info', 'archive_command', 'it reports success, and stores nothing', NULL, NULL, 0
+	WHERE current_setting('archive_command') ~ '^ *((/usr)?/bin/)?(true|:|exit 0|cd [.]) *$'
+		AND current_setting('archive_library') = '' $q$),
 (160, 'recovery_conflicts', 'standby', 'Recovery cancels queries on this standby.', $q$
 	SELECT 'info' AS severity, format('database %I', haops_internal.readable(database)) AS object,
 		concat_ws(', ', format('%s queries canceled since %s', canceled,
@@ -108,15 +112,16 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 		format('database %I', haops_internal.readable(database)) AS object,
 		format('%s percent of the transactions used up, %s of the multixacts (ages %s and %s)%s', xid_percent,
 			mxid_percent, xid_age, mxid_age,
-			CASE WHEN NOT allows_connections THEN '; allows no connections: autovacuum alone gets at it' ELSE '' END)
-			AS finding,
-		CASE WHEN database = current_database() THEN haops_internal.vacuum_below(450000000) || CASE WHEN EXISTS (
-			SELECT FROM haops_internal.new_table n WHERE n.xid_age <= 450000000) THEN (
-			SELECT ' ' || string_agg(format('%I.%I', schema, "table"), ', ') FROM (SELECT * FROM haops.table_age a
-				WHERE greatest(a.xid_age, a.mxid_age) > 450000000 AND schema !~ '^pg_temp_'
-				ORDER BY greatest(a.xid_age, a.mxid_age) DESC LIMIT 1000) t) ELSE '' END END AS fix, NULL AS undo,
+			CASE WHEN NOT allows_connections THEN '; allows no connections: autovacuum alone gets at it'
+				WHEN one_by_one THEN '; the fix takes the worst: look again after it' END) AS finding,
+		CASE WHEN database = current_database() THEN haops_internal.vacuum_below(450000000) || CASE WHEN one_by_one
+			THEN ' ' || haops_internal.names_that_fit(ARRAY(SELECT format('%I.%I', schema, "table")
+				FROM haops.table_age a WHERE greatest(a.xid_age, a.mxid_age) > 450000000 AND schema !~ '^pg_temp_'
+				ORDER BY greatest(a.xid_age, a.mxid_age) DESC LIMIT 100)) ELSE '' END END AS fix, NULL AS undo,
 		greatest(xid_percent, mxid_percent) AS weight
-	FROM haops.wraparound WHERE greatest(xid_age, mxid_age) > 500000000 $q$),
+	FROM haops.wraparound, LATERAL (SELECT database = current_database()
+		AND EXISTS (SELECT FROM haops_internal.new_table n WHERE n.xid_age <= 450000000)) AS o (one_by_one)
+	WHERE greatest(xid_age, mxid_age) > 500000000 $q$),
 (210, 'old_tables', 'primary', 'Autovacuum does not freeze rows fast enough to prevent wraparound.', $q$
 	SELECT 'warning' AS severity, format('%I.%I', schema, "table") AS object,
 		format('%s transactions old, %s percent of autovacuum_freeze_max_age%s', xid_age, forced_vacuum_percent,
@@ -224,16 +229,19 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 	WHERE pid IS NULL AND due <> '{}' AND (NOT enabled OR 'analyze by hand' = ANY (due)
 		OR (dead_ratio >= 10 AND coalesce(last_vacuum, pg_postmaster_start_time()) < now() - interval '1 day')) $q$),
 (410, 'statistics_lost', 'primary', 'After a crash or a promotion the dead rows are not known.', $q$
+	-- No counter says which are empty for now, and ANALYZE would have the planner believe it: a sample does.
+	WITH lost AS MATERIALIZED (
+		SELECT relation, c.relpages FROM haops.autovacuum_queue JOIN pg_class c ON c.oid = relation
+		WHERE note LIKE 'statistics were lost%' AND schema <> 'information_schema'
+			AND schema !~ '^(pg_|haops(_internal)?$)' AND c.relkind <> 't') -- ANALYZE leaves those out
 	SELECT 'info' AS severity, format('database %I', current_database()) AS object,
-		format('of %s tables it is unknown how many dead rows they have', count(*)) AS finding,
-		'ANALYZE' || CASE WHEN EXISTS (TABLE haops_internal.new_table) THEN ' ' || array_to_string((array_agg(
-			format('%I.%I', schema, "table")) FILTER (WHERE relation NOT IN (SELECT n.relation
-				FROM haops_internal.new_table n)))[:1000], ', ') ELSE '' END AS fix, NULL AS undo, count(*) AS weight
-	FROM haops.autovacuum_queue
-	WHERE note LIKE 'statistics were lost%' AND schema <> 'information_schema'
-		AND schema !~ '^(pg_|haops(_internal)?$)'
-		AND (SELECT c.relkind FROM pg_class c WHERE c.oid = relation) <> 't' -- ANALYZE leaves those out
-	HAVING count(*) > 0
+		format('of %s tables it is unknown how many dead rows they have', count(*))
+			|| CASE WHEN count(*) > 1 THEN '; the fix takes the worst: look again after it' ELSE '' END AS finding,
+		'ANALYZE ' || haops_internal.names_that_fit(ARRAY(SELECT relation::regclass::text
+			FROM (SELECT * FROM lost ORDER BY relpages DESC, relation LIMIT 100) l
+			WHERE EXISTS (SELECT FROM haops.relation_bloat(l.relation) b WHERE b.part = 'table'
+				AND b.live_bytes > (b.bytes - 8192) / 100) LIMIT 20)) AS fix, NULL AS undo, count(*) AS weight
+	FROM lost HAVING count(*) > 0
 	UNION ALL
 	SELECT 'warning', relation::regclass::text, 'it has rows but no statistics, and autovacuum does not know of them',
 		'ANALYZE ' || relation::regclass, NULL, bytes

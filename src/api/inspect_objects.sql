@@ -85,21 +85,24 @@ AS $checks$ VALUES
 				WHEN haops_internal.printable(format('%I.%I', schema, "table")) IS NULL THEN NULL
 				WHEN create_statement IS NULL THEN 'first give its columns the types of the referenced ones; '
 					'log in as the owner for it: his code may run'
+				WHEN emptied THEN 'it seems empty for now: make the index while it is filled'
 				WHEN length(create_statement) > 600 THEN 'haops.unindexed_foreign_keys has the statements' END,
 			lack, CASE WHEN offered AND create_statement IS NOT NULL AND drop_statement IS NOT NULL
 				THEN 'before the undo, ' || haops_internal.standbys_wait() END) AS finding,
 		CASE WHEN offered THEN create_statement END AS fix,
 		CASE WHEN offered AND create_statement IS NOT NULL THEN drop_statement END AS undo,
 		rows_estimated::numeric * (1 + referenced_changes) AS weight
-	FROM (SELECT *, lack IS NULL AND NOT partly AND row_number() OVER (PARTITION BY create_statement) = 1
+	FROM (SELECT *, lack IS NULL AND NOT (partly OR emptied) AND row_number() OVER (PARTITION BY create_statement) = 1
 			AND NOT EXISTS (SELECT FROM k AS wider WHERE (wider.schema, wider."table") = (k.schema, k."table")
 				AND (cardinality(wider.columns), k.create_statement) > (cardinality(k.columns),
 					wider.create_statement)
 				AND wider.create_statement IS NOT NULL AND NOT wider.partly
 				AND arraycontains(wider.columns[:cardinality(k.columns)], k.columns)) AS offered
-		FROM k, haops_internal.lack_of_space(haops_internal.index_bytes_to_come((
-			SELECT c.oid FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
-			WHERE (n.nspname, c.relname) = (k.schema, k."table")), columns)) AS l (lack)) AS f $q$),
+		FROM k, LATERAL (SELECT c.oid, pg_stat_get_live_tuples(c.oid) = 0
+				AND pg_stat_get_tuples_deleted(c.oid) > 0.9 * rows_estimated AS emptied
+			FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
+			WHERE (n.nspname, c.relname) = (k.schema, k."table")) AS t,
+		haops_internal.lack_of_space(haops_internal.index_bytes_to_come(t.oid, columns)) AS l (lack)) AS f $q$),
 (510, 'constraints_not_valid', NULL, 'Older rows may violate the constraint, and the planner does not use it.', $q$
 	SELECT 'info' AS severity, format('%I.%I', n.nspname, t.relname) AS object,
 		format('constraint %I was never validated%s', c.conname, CASE WHEN NOT k.plain

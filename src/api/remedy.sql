@@ -162,6 +162,19 @@ $$;
 COMMENT ON FUNCTION haops_internal.vacuum_below(bigint) IS 'the VACUUM that brings all ages below this one';
 GRANT EXECUTE ON FUNCTION haops_internal.vacuum_below(bigint) TO pg_monitor, haops_operator;
 
+CREATE FUNCTION haops_internal.names_that_fit(names text[]) RETURNS text
+LANGUAGE sql STABLE STRICT PARALLEL SAFE
+SET search_path = pg_catalog, pg_temp
+AS $$
+	SELECT string_agg(name, ', ' ORDER BY place)
+	FROM (SELECT *, sum(length(name) + 2) OVER (ORDER BY place) AS total
+		FROM unnest(names[:100]) WITH ORDINALITY AS n (name, place) WHERE haops_internal.printable(name) IS NOT NULL) l
+	WHERE total <= 560
+$$;
+COMMENT ON FUNCTION haops_internal.names_that_fit(text[]) IS
+'the first ones of these quoted names, as many as a fix of 600 characters holds; NULL: none';
+GRANT EXECUTE ON FUNCTION haops_internal.names_that_fit(text[]) TO pg_monitor, haops_operator;
+
 CREATE FUNCTION haops_internal.without_strings(statement text) RETURNS text
 LANGUAGE sql IMMUTABLE STRICT PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp

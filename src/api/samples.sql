@@ -42,7 +42,11 @@ COMMENT ON FUNCTION haops_internal.standby_samples() IS
 
 CREATE VIEW haops.cache_hit AS
 	WITH sample AS (
-		SELECT t.* FROM haops_internal.health_sample t WHERE NOT pg_is_in_recovery()
+		SELECT t.* FROM pg_catalog.pg_database d, LATERAL (
+			SELECT * FROM haops_internal.health_sample h WHERE h.datid = d.oid AND h.taken_at > (
+				SELECT max(n.taken_at) - interval '1 hour' FROM haops_internal.health_sample n WHERE n.datid = d.oid)
+			OFFSET 0) t -- by the index: the table has a week
+		WHERE NOT pg_is_in_recovery()
 		UNION ALL
 		SELECT h.taken_at, h.datid, pg_postmaster_start_time(), h.counted_since, h.blocks_hit, h.blocks_read,
 			h.temp_bytes, h.temp_files, h.deadlocks, h.commits, h.rollbacks

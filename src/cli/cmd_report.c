@@ -236,7 +236,7 @@ format_of(const char *file)
 {
 	const char *ending = file != NULL && strrchr(file, '.') != NULL ? strrchr(file, '.') : "";
 
-	return strcmp(ending, ".md") == 0 ? "markdown" : strcmp(ending, ".json") == 0 ? "json" : "html";
+	return strcasecmp(ending, ".md") == 0 ? "markdown" : strcasecmp(ending, ".json") == 0 ? "json" : "html";
 }
 
 int

@@ -21,6 +21,7 @@
 #define SEALS_AT_ONCE 16
 #define GIVE_AHEAD_SEGMENTS 8
 #define GIVE_AGAIN_US (5 * HA_SECOND_US)
+#define INSIST_US (900 * HA_SECOND_US)
 #define READ_US (60 * HA_SECOND_US)
 
 static HaWalFile
@@ -225,7 +226,7 @@ read_archived(const HaBackupServer *server, const HaWalFolder *wal, const char *
 
 /*
  * The file that was the last one at the report before: some archivers confirm a file before they have stored it. One
- * that can't be read is tried again, until a later one has been read.
+ * that can't be read is tried again, long enough for an alert: that a later one is there mends no gap.
  */
 void
 ha_backup_watch_archive(const HaBackupServer *server, const HaWalFolder *wal, json_t *row)
@@ -233,6 +234,7 @@ ha_backup_watch_archive(const HaBackupServer *server, const HaWalFolder *wal, js
 	static char waiting[HA_WAL_FILE_NAME_SIZE];
 	static char tried[HA_WAL_FILE_NAME_SIZE];
 	static const char *state = "";
+	static HaUs insist_us = 0; /* until when */
 	static HaFault fault;
 	HaFault ignored;
 	HaWalFile file;
@@ -243,11 +245,16 @@ ha_backup_watch_archive(const HaBackupServer *server, const HaWalFolder *wal, js
 	{
 		memset(&fault, 0, sizeof(fault));
 		state = read_archived(server, wal, waiting, file, &fault);
+		if (strcmp(state, "readable") == 0)
+			insist_us = 0;
+		else if (strcmp(waiting, tried) != 0)
+			insist_us = ha_clock_now().mono_us + INSIST_US;
 		memcpy(tried, waiting, sizeof(tried));
 	}
 	last = ha_backup_ask(server, server->board->leader, NULL, &ignored,
 						 "SELECT last_archived_wal FROM pg_stat_archiver");
-	if (last != NULL && ha_windows_parse_file(last, wal->files.segment_bytes, &file) && !file.partial)
+	if (last != NULL && ha_clock_now().mono_us >= insist_us &&
+		ha_windows_parse_file(last, wal->files.segment_bytes, &file) && !file.partial)
 		ha_windows_file_name(file, wal->files.segment_bytes, waiting);
 	ha_json_set_text(row, "archive_state", state);
 	ha_json_set_text(row, "archive_file", tried);

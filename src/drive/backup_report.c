@@ -53,16 +53,18 @@ full_in_us(const HaBackupServer *server, const HaCatalog *catalog, uint64_t free
 static json_t *
 describe_server(const HaBackupServer *server, const HaCatalog *catalog, const HaFault *trouble)
 {
+	static int64_t trouble_us = 0; /* since when */
 	const HaBackupBoard *board = server->board;
 	uint64_t free_bytes = ha_files_space(server->repository.directory);
 	json_t *row = json_pack("{ss sI}", "state", state_names[board->state], "free_bytes", (json_int_t) free_bytes);
 	char host[256] = "";
 	char text[1100];
 
+	trouble_us = trouble == NULL ? 0 : trouble_us != 0 ? trouble_us : ha_clock_wall_us();
 	gethostname(host, sizeof(host) - 1);
 	ha_json_set_text(row, "repository", ha_path("%s:%s", host, server->repository.directory).text);
 	ha_json_set_text(row, "reason", trouble != NULL ? trouble->text : board->reason);
-	ha_json_set_time(row, "since", board->since_us);
+	ha_json_set_time(row, "since", trouble != NULL ? trouble_us : board->since_us);
 	ha_json_set_lsn(row, "received_lsn", board->received_lsn);
 	ha_json_set_seconds(row, "full_in_s", full_in_us(server, catalog, free_bytes));
 	ha_json_set_time(row, "next_backup", board->next_backup_us);

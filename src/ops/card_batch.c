@@ -177,6 +177,12 @@ add_lines(HaCard *card, const HaNotificationBatch *batch, const HaCardContext *c
 		closed += ha_notification_is_over(alert) && alert->reason[0] != '\0';
 		text = ha_text(card->line[card->line_count++], HA_CARD_LINE_SIZE);
 		ha_card_add_headline(&text, alert, card->language);
+		for (const HaNotificationLabel *label = alert->label; label < alert->label + alert->label_count; label++)
+		{
+			if (alert->kind < HA_NOTIFICATION_EVENT && strcmp(label->name, "node") == 0 && is_plain(label->value) &&
+				strstr(alert->summary, label->value) == NULL)
+				ha_text_format(&text, ", %s", label->value);
+		}
 		since.text[strlen("2026-11-22 10:31:07")] = '\0';
 		if (ha_notification_is_over(alert))
 			ha_text_format(&text, labels[card->language].id_over, length_of(alert, alert->ends_us, card->language).text,

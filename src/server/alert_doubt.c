@@ -13,6 +13,7 @@
 #include "server/workers.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
+#include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 
 /* A type of an extension whose operators are not found is cast in silence: citext is compared as text. */
@@ -26,10 +27,12 @@ compares_as_other(Node *node, Oid *type)
 		return false;
 	if (IsA(node, Query))
 		return query_tree_walker((Query *) node, compares_as_other, type, 0);
-	if ((IsA(node, OpExpr) || IsA(node, DistinctExpr)) && exprType(node) == BOOLOID)
+	if (IsA(node, NullIfExpr) || ((IsA(node, OpExpr) || IsA(node, DistinctExpr)) && exprType(node) == BOOLOID))
 		sides = ((OpExpr *) node)->args;
 	else if (IsA(node, ScalarArrayOpExpr))
 		sides = ((ScalarArrayOpExpr *) node)->args;
+	else if (IsA(node, FuncExpr) && ((FuncExpr *) node)->funcid == F_STRPOS)
+		sides = ((FuncExpr *) node)->args;
 	foreach (cell, sides)
 	{
 		*type = getBaseType(exprType(strip_implicit_coercions(lfirst(cell))));

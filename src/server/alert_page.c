@@ -25,9 +25,12 @@ static const char *const reasons[][HA_LANGUAGE_COUNT] = {
 	[HA_END_CHANNEL_GONE] = {"the file of that channel is gone", "该通道的配置文件已不存在"},
 	[HA_END_SLOT_GONE] = {"the leader has changed: see whether the new one has this slot",
 						  "主库已更换：请确认新主库上是否还有该槽"},
-	[HA_END_GAP_STAYS] = {"missing WAL does not come back; see that there is a backup from after it",
-						  "缺失的 WAL 不会恢复，请确认在它之后已有备份"},
+	[HA_END_GAP_STAYS] = {"see that the missing WAL is back, or that there is a backup from after it",
+						  "请确认缺失的 WAL 已补回，或在它之后已有备份"},
 	[HA_END_PATH_GONE] = {"the tablespaces of that disk have changed", "该磁盘上的表空间已变更"},
+	[HA_END_BACKUP_GONE] = {"that backup is not in the repository any more", "该备份已不在备份库中"},
+	[HA_END_COUNT_RESET] = {"the count was reset; a page that is still damaged is told when it is read",
+							"计数已重置；若页面仍然损坏，再次读到时会重新告警"},
 	[HA_END_DISPLACED] = {"its rule has too many alerts, and worse ones", "该规则的告警过多，已让位于更严重的"},
 };
 

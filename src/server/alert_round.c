@@ -170,8 +170,12 @@ reason_of_end(const HaAlertEntry *entry, const HaRule *rule, const char *leader)
 		return HA_END_SLOT_GONE;
 	if (strcmp(rule->name, "backup_hole") == 0 || strcmp(rule->name, "archive_unreadable") == 0)
 		return HA_END_GAP_STAYS;
+	if (strcmp(rule->name, "checksum_failure") == 0)
+		return HA_END_COUNT_RESET;
 	if (rule->comparison == NULL || entry->value_now != NULL)
 		return HA_END_RESOLVED;
+	if (strcmp(rule->name, "backup_damaged") == 0)
+		return HA_END_BACKUP_GONE;
 	if (!entry->of_member && ha_book_label(entry, "node")[0] != '\0' &&
 		strstr(rule->query, "haops.replication_lag") != NULL)
 		return HA_END_STANDBY_GONE;

@@ -179,13 +179,12 @@ prepare(const HaRule *rule)
 		ereport(ERROR,
 				(errcode(ERRCODE_SYNTAX_ERROR),
 				 errmsg("the rule's query can't be planned: %s", SPI_result_code_string(SPI_result))));
-	if (list_length(SPI_plan_get_plan_sources(plan)) != 1 || !SPI_is_cursor_plan(plan))
+	source = SPI_is_cursor_plan(plan) ? linitial(SPI_plan_get_plan_sources(plan)) : NULL;
+	if (source == NULL || source->commandTag != CMDTAG_SELECT || list_length(source->query_list) != 1 ||
+		linitial_node(Query, source->query_list)->hasModifyingCTE)
 		ereport(ERROR,
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE), errmsg("a rule's query must be one SELECT"),
 				 errhint("Each of its rows is an alert; its columns, but for \"value\", are the alert's labels.")));
-	source = linitial(SPI_plan_get_plan_sources(plan));
-	if (!source->resultDesc)
-		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE), errmsg("a rule's query must return rows")));
 	ha_finding_check(rule, source->resultDesc);
 	return plan;
 }

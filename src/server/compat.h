@@ -65,6 +65,13 @@ ha_has_free_procs(int count)
 #define ha_has_free_procs(count) HaveNFreeProcs(count)
 #endif
 
+/* With so many processes for clients the postmaster refuses the next one; before 18 workers count, too. */
+#if PG_VERSION_NUM >= 180000
+#define ha_children_max() (2 * (MaxConnections + max_wal_senders))
+#else
+#define ha_children_max() (2 * MaxBackends)
+#endif
+
 /* The number of the file of a relation of this database that the relation map holds. */
 #if PG_VERSION_NUM >= 160000
 #define ha_mapped_filenode(relation) RelationMapOidToFilenumber((relation), false)

@@ -9,6 +9,8 @@
 #include "io/spool.h"
 #include "server/guc.h"
 #include "server/shmem.h"
+#include "storage/ipc.h"
+#include "storage/pmsignal.h"
 
 #define PAUSE_US (1000 * HA_US_PER_MS)
 #define REST_MS 60000
@@ -66,4 +68,18 @@ ha_event_spool_keep(void)
 	}
 	tell(&fault);
 	return (int) (PAUSE_US / HA_US_PER_MS);
+}
+
+static void
+keep_now(int code, Datum arg)
+{
+	kept_us = 0;
+	if (PostmasterIsAlive()) /* else the file may be another server's by now */
+		(void) ha_event_spool_keep();
+}
+
+void
+ha_event_spool_keep_at_exit(void)
+{
+	before_shmem_exit(keep_now, 0);
 }

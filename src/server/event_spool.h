@@ -18,4 +18,7 @@ extern void ha_event_spool_restore(void);
  */
 extern int ha_event_spool_keep(void);
 
+/* Has them written once more when this process ends, so that a clean stop forgets nothing that was told. */
+extern void ha_event_spool_keep_at_exit(void);
+
 #endif

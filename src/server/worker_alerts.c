@@ -224,5 +224,7 @@ ha_worker_alerts_main(Datum arg)
 						   .database_bad = &ha_shmem->alerts_database_bad};
 
 	ha_shmem_attach(&ha_shmem->alerts_proc);
+	if (ha_preflight_member)
+		ha_event_spool_keep_at_exit();
 	ha_turns_run(&turns);
 }

@@ -3,6 +3,7 @@
 use strict;
 use warnings;
 use HaOps;
+use IO::Socket::UNIX;
 use Test::More;
 
 my $server = HaOps->plain(options => "autovacuum = off\nfsync = off\nmax_replication_slots = 5\nwal_level = logical\n" .
@@ -86,6 +87,22 @@ $_->close for @three;
 	$owner->close;
 	<$_>, close $_ for @logins;
 	sql('DROP DATABASE renamed');
+}
+
+# Nor are sockets that send nothing; enough of them lock everybody out.
+{
+	my $inside = $server->session('n1');
+	my $path = $server->dir . '/.s.PGSQL.' . $server->node('n1')->{port};
+	my $full = "SELECT percent >= 100 FROM haops.connections WHERE scope = 'server'";
+	my @login = ('psql', '-Xh', $server->dir, '-p', $server->node('n1')->{port}, '-c', 'SELECT', 'postgres');
+	my @sockets;
+
+	is($inside->do($full), 'f', 'there is room');
+	push @sockets, map { IO::Socket::UNIX->new($path) // die $! } 1 .. 10 until ($server->run(@login))[0] != 0;
+	is($inside->do($full), 't', 'silent sockets that lock clients out are counted');
+	@sockets = ();
+	$server->until_true(sub { $inside->do($full) eq 'f' && ($server->run(@login))[0] == 0 }, 'they are gone');
+	$inside->close;
 }
 
 # ---- Nobody waits ----

@@ -109,7 +109,7 @@ for ([ 'SELECT * FROM item WHERE kind = 1 ORDER BY day DESC LIMIT 5', qr/ON publ
 	[ 'SELECT kind % 2, sum(day) FROM item WHERE owner = 7 GROUP BY id, kind % 2 ORDER BY kind % 2',
 		qr/item \(owner\)$/m,
 		'GROUP BY an expression with a constant' ],
-	[ 'SELECT day / 7 FROM item GROUP BY ROLLUP (day / 7)', qr/a parameter of a constant/, 'else it says why' ])
+	[ 'SELECT day / 7 FROM item GROUP BY item.day / 7', qr/a parameter of a constant/, 'else it says why' ])
 {
 	sql('SELECT pg_stat_statements_reset()');
 	sql($_->[0]);

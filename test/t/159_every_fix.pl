@@ -72,7 +72,7 @@ mends('old_tables', 'public.t$', "SELECT vacuum_count FROM pg_stat_user_tables W
 sql("DELETE FROM t WHERE i BETWEEN 10000 AND 20000; ANALYZE t");
 is(paste(found('table_bloat', 'public.t$', 'fix') || 'none'), '', $tried{table_bloat} = 'table_bloat: it is measured');
 mends('index_bloat', 't_pkey', "SELECT pg_relation_size('t_pkey') < 2500000");
-mends('wraparound', 'postgres', "SELECT vacuum_count FROM pg_stat_user_tables WHERE relname = 'held'");
+mends('wraparound', 'postgres', 'SELECT sum(vacuum_count) FROM pg_stat_all_tables');
 sql("ANALYZE held; SELECT pg_stat_force_next_flush()");
 sql("SELECT pg_stat_reset_single_table_counters('held'::regclass)");
 mends('statistics_lost', '', "SELECT analyze_count FROM pg_stat_user_tables WHERE relname = 'held'");

@@ -6,7 +6,7 @@ use HaOps;
 use Test::More;
 
 my $server = HaOps->plain(options => "shared_preload_libraries = 'pg_stat_statements'\nfsync = off\nautovacuum = off\n"
-	  . "wal_level = logical\nmax_parallel_workers_per_gather = 0");
+	  . "archive_mode = on\narchive_command = '/bin/true'\nwal_level = logical\nmax_parallel_workers_per_gather = 0");
 my @to = ('-h', $server->dir, '-p', $server->node('n1')->{port});
 
 sub sql { return $server->sql('n1', $_[0]) }
@@ -67,6 +67,8 @@ sql(q{CREATE VIEW mine AS SELECT * FROM sale WHERE state = current_setting('app.
 like(findings('SELECT count(*) FROM mine', 'f.plan', 'explain'), qr/rows=20000 /, 'a setting is an unknown value');
 is(findings($_, 'f.state', 'explain'), 'planned', $_)
   for 'SELECT extract(month FROM deleted) FROM task GROUP BY extract(month FROM deleted)',
+  'SELECT id / 9999, state FROM task GROUP BY ROLLUP (state, id / 9999)',
+  'SELECT id / 9999 FROM task GROUP BY GROUPING SETS ((state, id / 9999), ())',
   'SELECT id / 9999 FROM task GROUP BY (id / 9999)', 'SELECT DISTINCT ON (abs(state)) 1 FROM task';
 sql('CREATE ROLE app; GRANT SELECT ON task TO app; SET ROLE app; SELECT FROM task WHERE done');
 like(sql("SET ROLE pg_monitor; SELECT e.plan FROM pg_stat_statements s, haops.explain(s.queryid) e
@@ -135,6 +137,15 @@ is(sql(q{SELECT count(*), count(fix) FROM haops.inspect() WHERE object = 'public
 	'1|0', 'no fix teaches the planner that pages hold no rows');
 sql("SELECT pg_stat_reset_single_table_counters('$_'::regclass)") for qw(loaded failed);
 is(sql(q{SELECT fix FROM haops.inspect() WHERE finding ~ 'no statistics'}), 'ANALYZE public.loaded', 'its file tells');
+sql("$_; SELECT pg_stat_force_next_flush()") for 'CREATE TABLE staged (who int REFERENCES person)',
+  'INSERT INTO staged SELECT 1 FROM task LIMIT 20000', 'ANALYZE staged', 'DELETE FROM staged',
+  join ';', map { "CREATE TABLE one_of_many_with_a_long_name_$_ AS SELECT 1; ANALYZE one_of_many_with_a_long_name_$_" }
+  1 .. 30;
+is(sql("SELECT count(*), count(fix) FROM haops.inspect() WHERE finding ~ 'staged_who_fkey'"), '1|0',
+	'no index is built on a table between two loads');
+sql('SELECT pg_stat_reset()');
+like(sql("SELECT fix FROM haops.inspect() WHERE finding ~ 'unknown how many'"), qr/^ANALYZE (?!.*staged).*public.task/,
+	'nor is it analyzed with the others, of which the largest come first');
 
 # ---- A login that has not ended ----
 
@@ -170,4 +181,5 @@ $later->begin('ALTER TABLE log DETACH PARTITION past CONCURRENTLY');
 until_sql('SELECT count(*) FROM pg_inherits WHERE inhdetachpending', 'it is being detached');
 unlike(sql('SELECT create_statement FROM haops.unindexed_foreign_keys'), qr/past/, 'no index for one that leaves');
 is(findings('SELECT FROM past WHERE who = 5', 'DISTINCT f.object'), 'public.past', 'and it has findings of its own');
+is(sql("SELECT object FROM haops.inspect() WHERE finding ~ 'stores nothing'"), 'archive_command', 'no archive');
 done_testing();

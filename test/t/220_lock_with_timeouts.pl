@@ -33,17 +33,27 @@ is(scalar $story->receiver->taken('feishu:ops', qr/resolved/), 0, 'and while its
 $holder->do('COMMIT');
 ok($story->until_taken('feishu:ops', qr/resolved/), 'it ends with the lock');
 
-$holder->do('BEGIN; LOCK v');
-HaBackup::write_file($cluster->dir . '/tries.sql', "SET lock_timeout = 300;\n" . "TABLE v;\n" x 1000);
-my @hasty = map {
-	$cluster->spawn('hasty', qw(psql -X -d postgres -h), $cluster->dir, '-p', $cluster->node('n1')->{port}, '-f',
-		$cluster->dir . '/tries.sql')
-} 1 .. 5;
-my $query = $story->sql("SELECT replace(query, '60 s', '1 s') FROM haops.alert_rule WHERE name = 'lock_wait'");
-ok($cluster->until_true(sub { $holder->do('SELECT'); $story->sql("SELECT count(*) FROM ($query) r WHERE value > 6") },
-		'it grows', 30), 'very short waits count, too, behind a migration of short statements');
-kill 'TERM', @hasty;
-$holder->do('COMMIT');
+# Here the first minute, in which the age of a transaction counts, is a second.
+$story->sql("INSERT INTO v SELECT; UPDATE haops.alert_rule SET query = replace(query, '60 s', '1 s'), threshold = 6,
+	critical_threshold = 10, keep_firing_for = '2 s' WHERE name = 'lock_wait'");
+HaBackup::write_file($cluster->dir . '/tries.sql', "SET lock_timeout = 300;\n" . "TABLE v FOR UPDATE;\n" x 1000);
+for my $lock ('LOCK v', 'DELETE FROM v')
+{
+	$holder->do('BEGIN; SELECT pg_sleep(11)');
+	$holder->begin("$lock; DO \$\$BEGIN PERFORM pg_sleep(3); END\$\$");
+	my @hasty = map {
+		$cluster->spawn('hasty', qw(psql -X -d postgres -h), $cluster->dir, '-p', $cluster->node('n1')->{port}, '-f',
+			$cluster->dir . '/tries.sql')
+	} 1 .. 5;
+	$holder->finish;
+	ok( $cluster->until_true(
+			sub { $holder->do('SELECT'); $story->sql("SELECT count(*) FROM haops.alerts WHERE severity = 'critical'") },
+			'it grows', 40), "very short waits count, too, behind short statements: $lock");
+	is($story->sql("SELECT fired_at - starts_at > '5 s' FROM haops.alerts"), 't', 'from when they were first seen');
+	kill 'TERM', @hasty;
+	$holder->do('ROLLBACK');
+	$story->until_sql('SELECT count(*) = 0 FROM haops.alerts', 'it ends');
+}
 
 my $gid = 42 x 90;
 $story->sql($_) for "BEGIN; INSERT INTO v SELECT; PREPARE TRANSACTION '$gid'",

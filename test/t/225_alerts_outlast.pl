@@ -55,7 +55,7 @@ $story->sql(q{UPDATE haops.alert_rule SET query = replace(query, 'pg_catalog.pg_
 	UNION ALL SELECT i, i::name, 0, NULL, NULL FROM generate_series(100, 300) i) c') WHERE name = 'checksum_failure'});
 $cluster->pass_time(8);    # the rules are read again
 $story->sql('DROP DATABASE store');
-comes(qr/resolved: .*damaged page/, 'but ends with its database, among hundreds');
+comes(qr/closed: .*damaged page/, 'but ends with its database, among hundreds');
 
 # ---- Statistics ----
 

@@ -39,20 +39,30 @@ for ([ plain => '=', qr/compares public.citext/ ], [ own => 'OPERATOR(public.=)'
 $story->sql(q{INSERT INTO haops_internal.backup_server (last_seen, since, archive_state, full_in_s)
 		VALUES (now(), now(), 'differs', 60);
 	INSERT INTO haops_internal.backup (state, started) VALUES ('failed', '2020-01-01');
+	INSERT INTO haops_internal.backup (backup, state, started) VALUES ('a', 'damaged', '2019-01-01');
 	INSERT INTO haops_internal.drill (backup, target, verdict, started) VALUES ('b', 'latest', 'failed', '2020-01-01'),
 		('b', 'before the damage', 'passed', '2020-01-02'), ('b', 'latest', 'not_tried', now());
-	INSERT INTO haops_internal.restore_window (to_time, end_reason) VALUES (now(), 'a hole')});
+	INSERT INTO haops_internal.restore_window
+	VALUES ('2019-01-01', '2019-01-02', '0/1', '0/2', 'a', 'an old hole'),
+		('2019-02-01', now(), '0/3', '0/4', 'b', NULL)});
 my @rules = qw(backup_hole backup_failing backup_old drill_failed drill_not_tried drill_old archive_unreadable
-  backup_disk_full);
+  backup_disk_full backup_damaged);
 $story->sql("UPDATE haops.alert_rule SET enabled = true, every = '1 s', pending_for = '0', keep_firing_for = '0'
 	WHERE name = ANY (string_to_array('@rules', ' '))");
 becomes($_, 'firing', "$_ fires") for @rules;
+is( $story->sql("BEGIN; UPDATE haops_internal.alert SET fired_at = now() - interval '25 h';
+		SELECT count(*) FROM haops.preview_alert('backup_hole') WHERE fires; ROLLBACK"),
+	0, 'a hole is told for a day');
 $story->sql("UPDATE haops_internal.backup_server SET reason = 'no such folder', archive_state = NULL;"
 	  . join '', map { "DELETE FROM haops_internal.$_;" } qw(backup drill restore_window));
 becomes($_, 'unknown', "$_ does not end with the repository") for @rules;
 $story->sql("UPDATE haops_internal.backup_server SET reason = NULL, archive_state = 'readable'");
 ok($story->until_sql("SELECT count(*) = 2 FROM haops_internal.alert WHERE reason ~ 'missing WAL'", 'both end'),
 	'a gap is closed, not resolved');
+ok($story->until_sql("SELECT count(*) FROM haops_internal.alert WHERE reason ~ 'not in the repository'", 'it ends'),
+	'and so is a damaged backup that has expired');
+is($story->sql("SELECT count(*) FROM haops.alerts WHERE rule IN ('backup_old', 'drill_old')"), 2,
+	'an empty repository has no new backup, and no drill');
 
 $story->sql('SELECT haops_internal.health_take()');
 my $crashes = $server->session('n1');

@@ -18,7 +18,8 @@ my $backup = HaBackup->new($cluster);
 my ($dir, $repository) = ($cluster->dir, $backup->dir);
 
 $story->sql("UPDATE haops.alert_rule SET enabled = true, every = '1 s', pending_for = '0'
-	WHERE name ~ '^(backup|drill|archive_unreadable)'");
+	WHERE name ~ '^(backup|drill|archive_unreadable)';
+	UPDATE haops.alert_rule SET pending_for = '5 s' WHERE name = 'backup_damaged'");
 $backup->start_writer;
 $backup->start(qw(--full-every 7s --drill-every 7s --keep 7s --max-rate 200));
 $backup->until_sql("SELECT count(*) >= 4 FROM haops.drills WHERE verdict = 'passed'", 'four weeks have passed', 180);
@@ -66,6 +67,7 @@ my @segments = glob "$repository/wal/" . '?' x 24;
 rename("$repository/base/$oldest->{backup}", "$dir/away") or die $!;
 $backup->take;
 $cluster->until_logged('backup', qr/nothing expires/);
+ok($story->until_taken('feishu', qr/backup $oldest->{backup} can not be restored/), 'that is told');
 rename("$dir/away", "$repository/base/$oldest->{backup}") or die $!;
 is_deeply([ grep { !-e } @segments ], [], 'its WAL stays');
 
@@ -77,12 +79,23 @@ HaBackup::write_file("$dir/lie", '');
 my $lie = $backup->fill_segment;
 ok($story->until_taken('feishu', qr/is not in the archive/),
 	'an archive_command that stores nothing is told');
+$lie = $story->sql('SELECT archive_file FROM haops.backup_server');
+unlink "$dir/lie";
+my $next = $backup->fill_segment;
+$backup->until_sql("SELECT last_archived_wal >= '$next' AND last_seen > last_archived_time + '3 s'
+	FROM pg_stat_archiver, haops.backup_server", 'a later file is stored');
+is($story->sql('SELECT archive_state FROM haops.backup_server'), 'unreadable', 'which does not hide the gap');
 HaBackup::write_file("$dir/archived_$lie", 'x' x (16 << 20));
 $backup->until_sql("SELECT archive_state = 'differs' FROM haops.backup_server", 'and one that stores something else');
 
 HaBackup::write_file("$repository/questions/no.sql", 'SELECT false');
 $story->sql("SELECT haops.backup_now('drill')");
 ok($story->until_taken('feishu', qr/restore drill of backup \w+ has failed/), 'a drill that failed is told');
+my $before = $story->sql('SELECT now()');
+rename("$repository/base", "$dir/away") or die $!;
+$backup->until_sql('SELECT reason IS NOT NULL FROM haops.backup_server', 'the repository is gone');
+is($story->sql("SELECT since >= date_trunc('second', timestamptz '$before') FROM haops.backup_server"), 't',
+	'that dates from now');
 $backup->stop;
 $story->sql("UPDATE haops.alert_rule SET threshold = 2 WHERE name = 'backup_server_silent'");
 ok($story->until_taken('feishu', qr/backup server has not reported/), 'and a backup server that is silent');
