@@ -56,7 +56,7 @@ CLI = cmd_bench cmd_report report_send \
 API = alerts backup bloat bloat_btree bloat_gin bloat_heap bloat_index bloat_sample bloat_widths cluster explain \
 	explain_findings explain_guard explain_hypo explain_index \
 	explain_method explain_plan explain_spill explain_statistics explain_text explain_values explain_wanted \
-	extension \
+	emptied extension \
 	health indexes indexes_keys indexes_read indexes_scan indexes_text inspect locks locks_collect locks_seen \
 	locks_words monitor operate replication replication_view replication_wal row sizes statements tables
 API_SQL = 00_header 10_schema cluster operate monitor settings remedy locks bloat indexes index_usage replication \

@@ -42,18 +42,20 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'TABLE haops.backup_server;'),
 (true, 'backup_server_stalled', 'critical', NULL, NULL, NULL, NULL, NULL,
 	'5 min', '2 min', '1 min', 'leader', '{}', '{backup_server_silent}', '{}',
-	$$SELECT s.reason, haops_internal.error_zh(s.reason, 'haops.backup_server') AS reason_zh, s.since
+	$$SELECT s.reason, haops_internal.error_zh(s.reason, 'haops.backup_server') AS reason_zh, s.since,
+		CASE s.state WHEN 'receiving' THEN 'can not use its repository' ELSE 'stores no WAL' END AS fact,
+		CASE s.state WHEN 'receiving' THEN '无法使用备份库' ELSE '没有保存 WAL' END AS fact_zh
 		FROM haops.backup_server s WHERE s.reason IS NOT NULL$$,
-	'the backup server stores no WAL',
-	'The newest commits could not be restored. The cause: {reason}',
-	'备份服务器没有保存 WAL',
-	'最新的提交暂时无法恢复。原因：{reason_zh}。',
+	'the backup server {fact}',
+	'A restore may fail, or lack the newest commits. The cause: {reason}',
+	'备份服务器{fact_zh}',
+	'恢复可能失败，或缺少最新的提交。原因：{reason_zh}。',
 	'TABLE haops.backup_server;'),
 (true, 'backup_hole', 'critical', '>', 0, NULL, NULL, NULL, -- a repository that goes may be read in part
 	'1 min', '2 min', '1 min', 'leader', '{after}', '{}', '{}',
 	$$SELECT 1 AS value, date_trunc('second', w.to_time) AS after, w.to_time AS since FROM haops.restore_windows w WHERE
 		w.end_reason IS NOT NULL AND NOT EXISTS (SELECT FROM haops.restore_windows n, haops.alert_history told
-			WHERE n.from_lsn > w.to_lsn AND told.rule = 'backup_hole'
+			WHERE n.from_lsn > w.to_lsn AND told.rule = 'backup_hole' AND told.notifications > 0
 				AND told.labels ->> 'after' = date_trunc('second', w.to_time AT TIME ZONE 'UTC') || ' UTC'
 				AND greatest(n.from_time, told.fired_at) < now() - interval '1 day')
 		UNION ALL SELECT value, NULL, NULL FROM haops_internal.backups_unseen$$,
@@ -72,10 +74,11 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 			OR b.backup IN (SELECT labels ->> 'backup' FROM haops.alerts WHERE rule = 'backup_damaged')
 		UNION ALL SELECT NULL, NULL, NULL, value FROM haops_internal.backups_unseen$$,
 	'backup {backup} can not be restored',
-	'Nor can those that build on it. Check the disk of the backup server, and see which times can still be restored. '
-	'The cause: {reason}',
+	'Nor can those that build on it. After a repair run pg_haops backups --verify; to give it up, remove its folder '
+	'and notes/{backup}.json. The cause: {reason}',
 	'备份 {backup} 无法用于恢复',
-	'基于它的增量备份同样不可用。请检查备份服务器的磁盘，并确认还能恢复到哪些时间点。原因：{reason_zh}。',
+	'基于它的增量备份同样不可用。修复后请执行 pg_haops backups --verify；若放弃它，'
+	'请删除其目录以及 notes/{backup}.json。原因：{reason_zh}。',
 	'TABLE haops.restore_windows;'),
 (true, 'backup_failing', 'warning', '>', 0, NULL, NULL, NULL,
 	'30 min', '2 min', '1 min', 'leader', '{}', '{backup_server_silent, backup_server_stalled}', '{}',

@@ -34,30 +34,35 @@ LANGUAGE C VOLATILE STRICT PARALLEL UNSAFE AS 'MODULE_PATHNAME', 'ha_api_seen_bl
 COMMENT ON FUNCTION haops_internal.seen_blocking_s(bigint, double precision) IS
 'for how long this process has called it with this number, without a longer gap';
 
--- The lock of a table or a row stays, so a look or two may miss those who wait for it. What a worker has seen before
--- its restart, and what a preview can't have seen, is in the alert.
+-- The lock of a table or a row stays, so some looks may miss those who wait for it. That of a session has no
+-- transaction to be known by: sessions that take turns with it are not met sixteen times in a row. What was seen before
+-- this process began is in the alert.
 CREATE VIEW haops_internal.timed_blocker AS
-	SELECT b.*, CASE WHEN k.lasts OR b.waits_total >= '1 s' THEN greatest(
+	SELECT b.*, greatest(CASE WHEN b.xact_age IS NOT NULL AND (k.lasts OR b.waits_total >= '1 s') THEN least(b.xact_age,
 			interval '1 s' * haops_internal.seen_blocking_s(pg_catalog.hashtextextended(
-				coalesce(a.xact_start || pg_catalog.format(' %s %s', a.pid, a.backend_xid), b.gid), 0),
-				2 + extract(epoch FROM r.every) * CASE WHEN k.lasts AND b.blocked >= 3 THEN 4.5 ELSE 1.5 END),
+				pg_catalog.format('%s %s %s %s', a.pid, a.xact_start, a.backend_xid, b.gid), 0),
+				2 + r.every_s * CASE WHEN k.lasts THEN 10.5 ELSE 1.5 END)) END,
+			CASE WHEN NOT k.lasts OR b.waits_total >= '1 s' THEN (SELECT interval '1 s' * s
+				FROM haops_internal.seen_blocking_s(b.pid, 2 + 1.5 * r.every_s) s WHERE s > 15 * r.every_s) END,
 			(SELECT now() - pg_catalog.min(t.starts_at) FROM haops_internal.alert t WHERE t.ended_at IS NULL
-				AND t.rule = r.name AND t.labels ->> 'session' = a.pid::text AND t.starts_at > a.xact_start))
-		END AS seen_for,
+				AND t.rule = 'lock_wait' AND t.labels ->> 'session' = a.pid::text
+				AND t.starts_at > coalesce(a.xact_start, a.backend_start) AND t.starts_at < (SELECT backend_start
+					FROM pg_catalog.pg_stat_get_activity(pg_catalog.pg_backend_pid())))) AS seen_for,
 		CASE WHEN a.state LIKE 'idle%' AND b.blocked >= 3 AND (k.lasts OR b.waits_total >= '3 s')
 			THEN now() - a.state_change END AS idle_for
 	FROM haops.blockers b LEFT JOIN pg_catalog.pg_stat_activity a USING (pid)
-	LEFT JOIN haops.alert_rule r ON r.name = 'lock_wait',
+	LEFT JOIN (SELECT extract(epoch FROM every) FROM haops.alert_rule WHERE name = 'lock_wait') r (every_s) ON true,
 	LATERAL (SELECT b.gid IS NOT NULL OR b.pid IN (TABLE haops_internal.lasting_holder)) AS k (lasts);
 COMMENT ON VIEW haops_internal.timed_blocker IS
 'haops.blockers, with the time for which each was seen to block, and for which one that blocks several has been idle';
 GRANT SELECT ON haops_internal.timed_blocker TO pg_monitor;
 GRANT EXECUTE ON FUNCTION haops_internal.seen_blocking_s(bigint, double precision) TO pg_monitor, haops_operator;
 
--- The lock graph gives each wait one blocker, and each chain one head. Who is neither need not have let go.
+-- The lock graph gives each wait one blocker, and each chain one head. Who is neither need not have let go; nor has
+-- one whose victims have given up.
 CREATE VIEW haops_internal.told_holder AS
 	WITH locks AS MATERIALIZED (
-		SELECT pid, virtualtransaction, transactionid, granted, (locktype, database, relation, page, tuple, virtualxid,
+		SELECT pid, granted, (locktype, database, relation, page, tuple, virtualxid,
 			transactionid, classid, objid, objsubid)::text AS target
 		FROM pg_catalog.pg_locks WHERE NOT fastpath AND mode <> 'SIReadLock'
 			AND (relation IS NULL OR relation IN (SELECT relation FROM pg_catalog.pg_locks WHERE NOT granted))),
@@ -66,13 +71,16 @@ CREATE VIEW haops_internal.told_holder AS
 	WHERE a.rule = 'lock_wait' AND a.ended_at IS NULL AND left(a.labels ->> 'session', 24) IN ( -- it may be cut
 		SELECT s.pid::text FROM pg_catalog.pg_stat_activity s
 		WHERE s.xact_start < greatest(a.fired_at, now() - interval '15 s') AND s.pid IN (SELECT pid FROM held)
+			OR s.xact_start < greatest(a.fired_at, a.notified_at) AND s.pid NOT IN (
+				SELECT haops_internal.horizon_ignores())
+			OR s.backend_start < a.fired_at AND s.pid IN (SELECT pid FROM locks WHERE granted AND target ~ '^.advisory'
+				AND (s.state_change < a.fired_at OR target IN (SELECT target FROM held)))
 		UNION ALL
 		SELECT left(regexp_replace(coalesce(nullif(haops_internal.readable(p.gid), ''), '-'), '^(?=[0-9]+$)', 'gid '),
 			24)
-		FROM pg_catalog.pg_prepared_xacts p JOIN locks l ON l.transactionid = p.transaction AND l.pid IS NULL
-			AND p.database = a.labels ->> 'database' AND p.owner = a.labels ->> 'username'
-		WHERE l.virtualtransaction IN (SELECT virtualtransaction FROM held WHERE pid IS NULL));
-COMMENT ON VIEW haops_internal.told_holder IS 'alerts of lock_wait whose session still has a lock that is waited for';
+		FROM pg_catalog.pg_prepared_xacts p
+		WHERE p.database = a.labels ->> 'database' AND p.owner = a.labels ->> 'username');
+COMMENT ON VIEW haops_internal.told_holder IS 'alerts of lock_wait whose session may still have its lock';
 GRANT SELECT ON haops_internal.alert_user, haops_internal.stalled_commit, haops_internal.told_holder TO pg_monitor;
 
 INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold, critical_threshold, end_threshold,
@@ -112,7 +120,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 		b.blocked,
 		CASE WHEN b.pid IN (TABLE haops_internal.stalled_commit) THEN NULL ELSE
 		floor(extract(epoch FROM greatest(b.waits_total, CASE WHEN b.xact_age > '60 s' THEN '60 s' ELSE b.xact_age END,
-			CASE WHEN b.seen_for > b.xact_age THEN b.xact_age ELSE b.seen_for END, b.idle_for)))::int END AS value,
+			b.seen_for, b.idle_for)))::int END AS value,
 		now() - greatest(b.longest_wait, b.seen_for) AS since, coalesce(b.remedy, 'TABLE haops.blockers') AS remedy,
 		CASE WHEN b.gid IS NULL THEN 'session' ELSE 'prepared transaction' END AS kind,
 		CASE WHEN b.gid IS NULL THEN '会话' ELSE '预备事务' END AS kind_zh

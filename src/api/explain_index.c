@@ -7,6 +7,7 @@
 #include "server/compat.h"
 
 #include "api/explain_parts.h"
+#include "api/emptied.h"
 #include "api/explain_wanted.h"
 
 #include "access/genam.h"
@@ -191,6 +192,10 @@ advise(HaFinding *finding, const HaWanted *wanted)
 		finding->advice =
 			"a name has a control character, a backslash or a semicolon, or needs the client_encoding UTF8: "
 			"it is not safe to paste";
+	else if (ha_seems_emptied(wanted->relation))
+		finding->advice = psprintf("it seems empty for now, which the planner would learn: "
+								   "create an index on (%s) CONCURRENTLY while it is filled",
+								   columns);
 	else if (wanted->partition)
 		finding->advice =
 			psprintf("create an index on (%s) of each partition CONCURRENTLY: on the whole table it would "

@@ -258,7 +258,7 @@ ha_explain_text_regrouped(const char *text)
 	for (int i = 1; i < tokens.count; i++)
 	{
 		if (is(&tokens, i - 1, "group") && is(&tokens, i, "by"))
-			share_list(&tokens, i + 1, written_as);
+			share_list(&tokens, i + 1 + is(&tokens, i + 1, "distinct"), written_as);
 	}
 	initStringInfo(&out);
 	for (int i = 0; i < tokens.count; i++)

@@ -113,7 +113,8 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 		format('%s percent of the transactions used up, %s of the multixacts (ages %s and %s)%s', xid_percent,
 			mxid_percent, xid_age, mxid_age,
 			CASE WHEN NOT allows_connections THEN '; allows no connections: autovacuum alone gets at it'
-				WHEN one_by_one THEN '; the fix takes the worst: look again after it' END) AS finding,
+				WHEN one_by_one THEN '; the fix takes the worst: look again after it; for all at once: '
+					'vacuumdb --no-truncate --min-xid-age 450000000, or --min-mxid-age' END) AS finding,
 		CASE WHEN database = current_database() THEN haops_internal.vacuum_below(450000000) || CASE WHEN one_by_one
 			THEN ' ' || haops_internal.names_that_fit(ARRAY(SELECT format('%I.%I', schema, "table")
 				FROM haops.table_age a WHERE greatest(a.xid_age, a.mxid_age) > 450000000 AND schema !~ '^pg_temp_'
@@ -213,23 +214,24 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 		format('%I.%I', schema, "table") AS object,
 		concat_ws(', ', 'due: ' || array_to_string(due, ', '),
 			dead_rows || ' dead rows, ' || dead_ratio || ' times the limit',
-			'last vacuum ' || date_trunc('second', last_vacuum), note,
+			'last vacuum ' || date_trunc('second', last_vacuum), note, emptied,
 			CASE WHEN has_new THEN 'ANALYZE would make the planner take its new partitions for tiny' END) AS finding,
-		CASE WHEN NOT enabled AND note = 'autovacuum is off' AND current_setting('autovacuum')::boolean
+		CASE WHEN emptied IS NOT NULL THEN NULL
+			WHEN NOT enabled AND note = 'autovacuum is off' AND current_setting('autovacuum')::boolean
 			THEN format('ALTER TABLE %I.%I RESET (autovacuum_enabled)', schema, "table")
-			WHEN has_new THEN NULL -- nor for one that is empty for now: its pages would be taken to hold no rows
-			WHEN dead_rows > 0 AND pg_stat_get_live_tuples(relation) = 0 AND coalesce(note, '') !~ 'TOAST' THEN NULL
+			WHEN has_new THEN NULL
 			WHEN due = '{"analyze by hand"}' THEN format('ANALYZE %I.%I', schema, "table")
 			ELSE format('VACUUM (ANALYZE, TRUNCATE false) %I.%I', schema, "table") END AS fix,
-		CASE WHEN NOT enabled AND note = 'autovacuum is off' AND current_setting('autovacuum')::boolean
+		CASE WHEN emptied IS NOT NULL THEN NULL
+			WHEN NOT enabled AND note = 'autovacuum is off' AND current_setting('autovacuum')::boolean
 			THEN format('ALTER TABLE %I.%I SET (autovacuum_enabled = off)', schema, "table") END AS undo,
 		dead_rows AS weight
 	FROM haops.autovacuum_queue, LATERAL (SELECT relation IN (SELECT pg_partition_ancestors(n.relation)
-		FROM haops_internal.new_table n WHERE n.relispartition)) AS p (has_new)
+		FROM haops_internal.new_table n WHERE n.relispartition)) AS p (has_new),
+		haops_internal.emptied_note(relation) AS emptied
 	WHERE pid IS NULL AND due <> '{}' AND (NOT enabled OR 'analyze by hand' = ANY (due)
 		OR (dead_ratio >= 10 AND coalesce(last_vacuum, pg_postmaster_start_time()) < now() - interval '1 day')) $q$),
 (410, 'statistics_lost', 'primary', 'After a crash or a promotion the dead rows are not known.', $q$
-	-- No counter says which are empty for now, and ANALYZE would have the planner believe it: a sample does.
 	WITH lost AS MATERIALIZED (
 		SELECT relation, c.relpages FROM haops.autovacuum_queue JOIN pg_class c ON c.oid = relation
 		WHERE note LIKE 'statistics were lost%' AND schema <> 'information_schema'
@@ -239,8 +241,7 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 			|| CASE WHEN count(*) > 1 THEN '; the fix takes the worst: look again after it' ELSE '' END AS finding,
 		'ANALYZE ' || haops_internal.names_that_fit(ARRAY(SELECT relation::regclass::text
 			FROM (SELECT * FROM lost ORDER BY relpages DESC, relation LIMIT 100) l
-			WHERE EXISTS (SELECT FROM haops.relation_bloat(l.relation) b WHERE b.part = 'table'
-				AND b.live_bytes > (b.bytes - 8192) / 100) LIMIT 20)) AS fix, NULL AS undo, count(*) AS weight
+			WHERE NOT haops_internal.seems_emptied(relation))) AS fix, NULL AS undo, count(*) AS weight
 	FROM lost HAVING count(*) > 0
 	UNION ALL
 	SELECT 'warning', relation::regclass::text, 'it has rows but no statistics, and autovacuum does not know of them',
@@ -282,7 +283,8 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 				WHERE indexrelid = e.relation AND indexrelid >= 16384 AND NOT indisexclusion)
 			THEN format('REINDEX INDEX CONCURRENTLY %I.%I', schema, "index") END AS fix,
 		NULL AS undo, reclaimable_bytes AS weight
-	FROM e, haops.relation_bloat(e.relation), haops_internal.lack_of_space(bytes) AS l (lack)
+	FROM e, haops.relation_bloat(e.relation),
+		coalesce(haops_internal.lack_of_space(bytes), haops_internal.emptied_note(e.relation)) AS l (lack)
 	WHERE verdict = 'bloated' OR verdict IS NULL $q$),
 (440, 'temporary_files', NULL, 'Sorts and hashes do not fit into work_mem.', $q$
 	SELECT 'info' AS severity, format('tablespace %I', tablespace) AS object,
@@ -366,7 +368,12 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 			'new passwords get a weak hash; see whether all clients know scram-sha-256'))
 		AS u (name, bad, good, severity, because)
 	JOIN pg_settings s ON s.name = u.name AND s.reset_val = u.bad
-	CROSS JOIN LATERAL (SELECT s.source IN ('configuration file', 'default')) AS f (in_file) $q$),
+	CROSS JOIN LATERAL (SELECT s.source IN ('configuration file', 'default')) AS f (in_file)
+	UNION ALL
+	SELECT DISTINCT 'critical', split_part(line, '=', 1), 'it is on for a role or a database: see pg_db_role_setting',
+		NULL, NULL, 0
+	FROM pg_db_role_setting, unnest(CASE WHEN pg_column_size(setconfig) <= 8000 THEN setconfig END) AS line
+	WHERE line ~* '^(zero_damaged_pages|ignore_checksum_failure)=(on|[ty1])' $q$),
 (620, 'client_authentication', NULL, 'Logins are checked weakly, or not at all.', $q$
 	SELECT CASE WHEN h.auth_method = 'trust' AND h.type <> 'local'
 				AND concat(h.address, h.netmask) !~ '^(127\.0\.0\.1255|::1ffff|localhost$)'

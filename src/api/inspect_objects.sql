@@ -39,10 +39,11 @@ AS $checks$ VALUES
 				AND NOT indisready AND NOT EXISTS (SELECT FROM pg_attribute WHERE attrelid = indexrelid AND attlen < 0))
 			THEN repair_statement END AS fix, -- the others may fail again on the same rows, or were to be dropped
 		NULL AS undo, bytes AS weight
-	FROM haops.invalid_indexes CROSS JOIN LATERAL haops_internal.lack_of_space(greatest(bytes, (
+	FROM haops.invalid_indexes CROSS JOIN LATERAL coalesce(haops_internal.lack_of_space(greatest(bytes, (
 		SELECT haops_internal.index_bytes_to_come(i.indrelid, ARRAY(SELECT coalesce(a.attname, '')
 			FROM unnest(i.indkey) k LEFT JOIN pg_attribute a ON a.attrelid = i.indrelid AND a.attnum = k))
-		FROM pg_index i WHERE i.indexrelid = index_relation AND state = 'failed'))) AS l (lack)
+		FROM pg_index i WHERE i.indexrelid = index_relation AND state = 'failed'))),
+		haops_internal.emptied_note(index_relation)) AS l (lack)
 	WHERE state <> 'building' $q$),
 (502, 'redundant_indexes', NULL, 'A redundant index slows down writes, and another index does its work.', $q$
 	SELECT 'info' AS severity, format('%I.%I', schema, index) AS object,
@@ -85,24 +86,22 @@ AS $checks$ VALUES
 				WHEN haops_internal.printable(format('%I.%I', schema, "table")) IS NULL THEN NULL
 				WHEN create_statement IS NULL THEN 'first give its columns the types of the referenced ones; '
 					'log in as the owner for it: his code may run'
-				WHEN emptied THEN 'it seems empty for now: make the index while it is filled'
 				WHEN length(create_statement) > 600 THEN 'haops.unindexed_foreign_keys has the statements' END,
 			lack, CASE WHEN offered AND create_statement IS NOT NULL AND drop_statement IS NOT NULL
 				THEN 'before the undo, ' || haops_internal.standbys_wait() END) AS finding,
 		CASE WHEN offered THEN create_statement END AS fix,
 		CASE WHEN offered AND create_statement IS NOT NULL THEN drop_statement END AS undo,
 		rows_estimated::numeric * (1 + referenced_changes) AS weight
-	FROM (SELECT *, lack IS NULL AND NOT (partly OR emptied) AND row_number() OVER (PARTITION BY create_statement) = 1
+	FROM (SELECT *, lack IS NULL AND NOT partly AND row_number() OVER (PARTITION BY create_statement) = 1
 			AND NOT EXISTS (SELECT FROM k AS wider WHERE (wider.schema, wider."table") = (k.schema, k."table")
 				AND (cardinality(wider.columns), k.create_statement) > (cardinality(k.columns),
 					wider.create_statement)
 				AND wider.create_statement IS NOT NULL AND NOT wider.partly
 				AND arraycontains(wider.columns[:cardinality(k.columns)], k.columns)) AS offered
-		FROM k, LATERAL (SELECT c.oid, pg_stat_get_live_tuples(c.oid) = 0
-				AND pg_stat_get_tuples_deleted(c.oid) > 0.9 * rows_estimated AS emptied
-			FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
+		FROM k, LATERAL (SELECT c.oid FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
 			WHERE (n.nspname, c.relname) = (k.schema, k."table")) AS t,
-		haops_internal.lack_of_space(haops_internal.index_bytes_to_come(t.oid, columns)) AS l (lack)) AS f $q$),
+		coalesce(haops_internal.lack_of_space(haops_internal.index_bytes_to_come(t.oid, columns)),
+			haops_internal.emptied_note(t.oid)) AS l (lack)) AS f $q$),
 (510, 'constraints_not_valid', NULL, 'Older rows may violate the constraint, and the planner does not use it.', $q$
 	SELECT 'info' AS severity, format('%I.%I', n.nspname, t.relname) AS object,
 		format('constraint %I was never validated%s', c.conname, CASE WHEN NOT k.plain

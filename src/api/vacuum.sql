@@ -48,6 +48,22 @@ CREATE VIEW haops_internal.new_table AS
 		AND pg_catalog.pg_stat_get_live_tuples(c.oid) <= CASE WHEN c.relispartition THEN 50 ELSE 0 END; -- early rows
 COMMENT ON VIEW haops_internal.new_table IS 'tables that no advised VACUUM or ANALYZE may take along';
 
+CREATE FUNCTION haops_internal.seems_emptied(relation oid) RETURNS boolean
+LANGUAGE C STABLE STRICT PARALLEL RESTRICTED COST 1000 AS 'MODULE_PATHNAME', 'ha_api_seems_emptied';
+COMMENT ON FUNCTION haops_internal.seems_emptied(oid) IS
+'whether a sample of the table, or of one of its partitions, has pages but no committed row';
+
+CREATE FUNCTION haops_internal.emptied_note(relation oid) RETURNS text
+LANGUAGE sql STABLE STRICT PARALLEL RESTRICTED
+SET search_path = pg_catalog, pg_temp
+AS $$
+	SELECT 'it or a partition seems empty for now, which the planner would learn: if it is to be filled, wait for that'
+	WHERE haops_internal.seems_emptied(relation)
+$$;
+COMMENT ON FUNCTION haops_internal.emptied_note(oid) IS 'why a finding has no ANALYZE, VACUUM or index as its fix';
+GRANT EXECUTE ON FUNCTION haops_internal.seems_emptied(oid), haops_internal.emptied_note(oid)
+	TO pg_monitor, haops_operator;
+
 -- Counters are lost by pg_upgrade, a promotion and a crash. The rows in a file may be those of a load that has failed,
 -- or is under way.
 CREATE VIEW haops_internal.uncounted_table AS

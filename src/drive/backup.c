@@ -162,9 +162,11 @@ is_not_lost(const HaBackupServer *server, HaBackupMember join, HaFault *fault)
 	char host[256] = "";
 	HaFault ignored;
 	HaPath own;
-	char *known = ha_backup_ask(server, join, NULL, &ignored,
-								"SELECT repository FROM haops.backup_server"
-								" WHERE EXISTS (SELECT FROM haops.backups WHERE state IN ('good', 'proven'))");
+	char *known =
+		ha_backup_ask(server, join, NULL, &ignored,
+					  "SELECT repository FROM haops.backup_server"
+					  " WHERE EXISTS (SELECT FROM haops.backups WHERE state IN ('good', 'proven'))"
+					  " OR reason IS NOT NULL AND NOT EXISTS (TABLE haops.backups)"); /* it went while in use */
 
 	gethostname(host, sizeof(host) - 1);
 	own = ha_path("%s:%s", host, server->repository.directory);

@@ -1,6 +1,7 @@
 /*
  * backup_report.c: the backup server's reporter: writes a copy of the catalog to the leader, and takes its requests.
  */
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -57,9 +58,16 @@ describe_server(const HaBackupServer *server, const HaCatalog *catalog, const Ha
 	const HaBackupBoard *board = server->board;
 	uint64_t free_bytes = ha_files_space(server->repository.directory);
 	json_t *row = json_pack("{ss sI}", "state", state_names[board->state], "free_bytes", (json_int_t) free_bytes);
+	HaPath notes = ha_repository_path(&server->repository, "notes");
+	HaFault unwritable;
 	char host[256] = "";
 	char text[1100];
 
+	if (trouble == NULL && access(notes.text, W_OK) != 0 && errno != ENOENT)
+	{
+		ha_fault(&unwritable, NULL, "\"%s\" can't be written: %s", notes.text, strerror(errno));
+		trouble = &unwritable; /* no backup could say that it has failed */
+	}
 	trouble_us = trouble == NULL ? 0 : trouble_us != 0 ? trouble_us : ha_clock_wall_us();
 	gethostname(host, sizeof(host) - 1);
 	ha_json_set_text(row, "repository", ha_path("%s:%s", host, server->repository.directory).text);

@@ -207,6 +207,18 @@ drill(Scheduler *s, int64_t now_us)
 	return true;
 }
 
+/* What comes back under its name may be a part of it. */
+static void
+forget_check(const Scheduler *s, HaBackup away)
+{
+	HaFault ignored;
+
+	away.state = HA_BACKUP_UNCHECKED;
+	away.checked_us = 0;
+	away.reason[0] = '\0';
+	ha_backup_write_note(s->repository, &away, &ignored);
+}
+
 /* What a scheduler before this one has left, and what somebody has copied here. */
 static bool
 tidy_up(Scheduler *s)
@@ -216,6 +228,8 @@ tidy_up(Scheduler *s)
 		HaBackup *backup = &s->catalog.backup[i];
 		HaFault fault;
 
+		if (backup->away && backup->checked_us != 0)
+			forget_check(s, *backup);
 		if (backup->state >= HA_BACKUP_FAILED && backup->state != HA_BACKUP_UNCHECKED)
 			continue;
 		if (backup->state == HA_BACKUP_UNCHECKED && !ha_verify(s->repository, backup, &fault))

@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "drive/verify.h"
 #include "io/clock.h"
@@ -33,11 +34,14 @@ before_end(void *self, const HaWalRecord *record)
 static bool
 check_own_wal(const HaRepository *repository, const char *folder, HaFault *fault)
 {
+	HaPath path = ha_repository_path(repository, "base/%s/pg_wal", folder);
 	HaBackup backup = {0};
 	HaWalFolder own = {0};
 	HaScan scan = {.wal = &own, .visit = before_end, .self = &backup.end_lsn};
 	HaWalEnd end = HA_WAL_DAMAGED;
 
+	if (access(path.text, F_OK) != 0 && errno == ENOENT)
+		return ha_fault_lasting(fault, NULL, "\"%s\" is missing", path.text);
 	if (ha_backup_read(repository, folder, &backup, fault) &&
 		ha_wal_folder_open(&own, repository, ha_path("base/%s/pg_wal", folder).text, fault))
 		end = ha_scan_run(&scan, backup.start_lsn, fault);

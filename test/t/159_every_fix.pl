@@ -78,6 +78,8 @@ sql("SELECT pg_stat_reset_single_table_counters('held'::regclass)");
 mends('statistics_lost', '', "SELECT analyze_count FROM pg_stat_user_tables WHERE relname = 'held'");
 mends('checkpoints', '', in_files('max_wal_size'));
 mends('unsafe_settings', 'fsync', in_files('fsync'));
+sql('CREATE ROLE rescuer; ALTER ROLE rescuer SET zero_damaged_pages = on');
+is(found('unsafe_settings', 'zero_damaged', 'severity, fix'), 'critical|', "a role's setting is found, and left");
 sql("UPDATE pg_collation SET collversion = '1' WHERE collname = 'de-x-icu'");
 mends('collation_versions', 'de-x', "SELECT pg_relation_filenode('idle')");
 sql("CREATE INDEX early ON t (i) WHERE n < '2'");

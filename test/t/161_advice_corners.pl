@@ -138,14 +138,22 @@ is(sql(q{SELECT count(*), count(fix) FROM haops.inspect() WHERE object = 'public
 sql("SELECT pg_stat_reset_single_table_counters('$_'::regclass)") for qw(loaded failed);
 is(sql(q{SELECT fix FROM haops.inspect() WHERE finding ~ 'no statistics'}), 'ANALYZE public.loaded', 'its file tells');
 sql("$_; SELECT pg_stat_force_next_flush()") for 'CREATE TABLE staged (who int REFERENCES person)',
-  'INSERT INTO staged SELECT 1 FROM task LIMIT 20000', 'ANALYZE staged', 'DELETE FROM staged',
+  'INSERT INTO staged SELECT id % 2000 + 1 FROM task LIMIT 40000', 'ANALYZE staged', 'DELETE FROM staged',
   join ';', map { "CREATE TABLE one_of_many_with_a_long_name_$_ AS SELECT 1; ANALYZE one_of_many_with_a_long_name_$_" }
   1 .. 30;
 is(sql("SELECT count(*), count(fix) FROM haops.inspect() WHERE finding ~ 'staged_who_fkey'"), '1|0',
 	'no index is built on a table between two loads');
+is(findings('SELECT FROM staged WHERE who = 1', 'count(f.statement), count(*)'), '0|2', 'not for a statement either');
+sql("$_; SELECT pg_stat_force_next_flush()") for q{CREATE TABLE batch (body text) PARTITION BY LIST (body);
+	ALTER TABLE batch ALTER body SET STORAGE external; CREATE TABLE batch_1 PARTITION OF batch DEFAULT;
+	INSERT INTO batch SELECT repeat('x', 3000) FROM person}, 'ANALYZE batch_1', 'DELETE FROM batch';
+$session->do('BEGIN; INSERT INTO staged SELECT id FROM person; INSERT INTO batch SELECT id FROM person');
+is(sql(q{SELECT count(*), count(fix) FROM haops.inspect(rows_limit => 99) WHERE object ~ 'batch'
+	AND "check" = 'autovacuum'}), '3|0', 'a partition that is being loaded, its table and its TOAST table are spared');
 sql('SELECT pg_stat_reset()');
 like(sql("SELECT fix FROM haops.inspect() WHERE finding ~ 'unknown how many'"), qr/^ANALYZE (?!.*staged).*public.task/,
 	'nor is it analyzed with the others, of which the largest come first');
+$session->do('ROLLBACK');
 
 # ---- A login that has not ended ----
 

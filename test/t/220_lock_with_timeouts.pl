@@ -51,9 +51,27 @@ for my $lock ('LOCK v', 'DELETE FROM v')
 			'it grows', 40), "very short waits count, too, behind short statements: $lock");
 	is($story->sql("SELECT fired_at - starts_at > '5 s' FROM haops.alerts"), 't', 'from when they were first seen');
 	kill 'TERM', @hasty;
+	ok($story->until_sql("SELECT count(*) FROM haops.alerts WHERE state = 'unknown'", 'they have given up'),
+		'that nobody waits does not end it');
 	$holder->do('ROLLBACK');
 	$story->until_sql('SELECT count(*) = 0 FROM haops.alerts', 'it ends');
 }
+
+$holder->do('BEGIN; LOCK v');
+ok( $cluster->until_true(sub {
+			$cluster->sql_or_error('n1', "SET lock_timeout = '2 s'; TABLE v");
+			$cluster->pass_time(4);
+			$story->sql('SELECT count(*) FROM haops.alerts');
+		}, 'it is told', 60), 'one client that pauses between his tries');
+$holder->do('ROLLBACK; SELECT pg_advisory_lock(1)');
+$story->until_sql('SELECT count(*) = 0 FROM haops.alerts', 'it ends');
+ok( $cluster->until_true(sub {
+			$holder->do('SELECT');
+			$cluster->sql_or_error('n1', "SET lock_timeout = '3 s'; SELECT pg_advisory_lock(1)");
+			$story->sql('SELECT count(*) FROM haops.alerts');
+		}, 'it is told', 90), 'the lock that a session of a pool has forgotten');
+$holder->do('SELECT pg_advisory_unlock(1)');
+$story->until_sql('SELECT count(*) = 0 FROM haops.alerts', 'it ends');
 
 my $gid = 42 x 90;
 $story->sql($_) for "BEGIN; INSERT INTO v SELECT; PREPARE TRANSACTION '$gid'",

@@ -5,7 +5,8 @@ use warnings;
 use Test::More;
 use HaAlerts;
 
-my $story = HaAlerts->new(alone => 1, options => "shared_preload_libraries = 'pg_haops'\nfsync = off\n"
+my $story = HaAlerts->new(alone => 1, channels => { ops => 'webhook' },
+	options => "shared_preload_libraries = 'pg_haops'\nfsync = off\n"
 	  . "min_wal_size = 32MB\nmax_wal_size = 32MB\nwal_keep_size = 64MB\nrestart_after_crash = on");
 my $server = $story->cluster;
 my ($dir, $port) = ($server->dir, $server->node('n1')->{port});

@@ -19,7 +19,7 @@ my ($dir, $repository) = ($cluster->dir, $backup->dir);
 
 $story->sql("UPDATE haops.alert_rule SET enabled = true, every = '1 s', pending_for = '0'
 	WHERE name ~ '^(backup|drill|archive_unreadable)';
-	UPDATE haops.alert_rule SET pending_for = '5 s' WHERE name = 'backup_damaged'");
+	UPDATE haops.alert_rule SET pending_for = '5 s', keep_firing_for = '0' WHERE name = 'backup_damaged'");
 $backup->start_writer;
 $backup->start(qw(--full-every 7s --drill-every 7s --keep 7s --max-rate 200));
 $backup->until_sql("SELECT count(*) >= 4 FROM haops.drills WHERE verdict = 'passed'", 'four weeks have passed', 180);
@@ -68,7 +68,13 @@ rename("$repository/base/$oldest->{backup}", "$dir/away") or die $!;
 $backup->take;
 $cluster->until_logged('backup', qr/nothing expires/);
 ok($story->until_taken('feishu', qr/backup $oldest->{backup} can not be restored/), 'that is told');
+rename("$dir/away/pg_wal", "$dir/left") or die $!;
 rename("$dir/away", "$repository/base/$oldest->{backup}") or die $!;
+ok($story->until_sql("SELECT count(*) FROM haops.backups WHERE state = 'damaged'", 'it is checked'),
+	'a part of it that comes back is not good');
+rename("$dir/left", "$repository/base/$oldest->{backup}/pg_wal") or die $!;
+$backup->run('backups', '--verify');
+ok($story->until_taken('feishu', qr/resolved: backup $oldest->{backup}/), 'the whole is');
 is_deeply([ grep { !-e } @segments ], [], 'its WAL stays');
 
 # ---- Alerts ----
@@ -91,6 +97,10 @@ $backup->until_sql("SELECT archive_state = 'differs' FROM haops.backup_server", 
 HaBackup::write_file("$repository/questions/no.sql", 'SELECT false');
 $story->sql("SELECT haops.backup_now('drill')");
 ok($story->until_taken('feishu', qr/restore drill of backup \w+ has failed/), 'a drill that failed is told');
+chmod 0500, "$repository/notes";
+ok($story->until_taken('feishu', qr/can not use its repository/), 'a repository in which nothing can be noted');
+chmod 0700, "$repository/notes";
+$backup->until_sql('SELECT reason IS NULL FROM haops.backup_server', 'it can again');
 my $before = $story->sql('SELECT now()');
 rename("$repository/base", "$dir/away") or die $!;
 $backup->until_sql('SELECT reason IS NOT NULL FROM haops.backup_server', 'the repository is gone');
@@ -99,4 +109,7 @@ is($story->sql("SELECT since >= date_trunc('second', timestamptz '$before') FROM
 $backup->stop;
 $story->sql("UPDATE haops.alert_rule SET threshold = 2 WHERE name = 'backup_server_silent'");
 ok($story->until_taken('feishu', qr/backup server has not reported/), 'and a backup server that is silent');
+rename $repository, "$dir/unmounted" or die $!;
+like(join('', $cluster->run('timeout', 20, $backup->command)), qr/is empty, and the cluster knows of backups/,
+	'a repository that went while it was in use is not begun anew');
 done_testing();

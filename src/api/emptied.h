@@ -1,0 +1,20 @@
+/*
+ * emptied.h: is a table empty for now, as a staging table is between two loads, and to all others during one?
+ *
+ * ANALYZE, VACUUM and the build of an index would store that its pages hold no rows, and the load's joins would be
+ * planned for one row (table_block_relation_estimate_size(), 15 to 19; 161_advice_corners.pl). Counters can't tell:
+ * they are lost in a crash, and a partitioned table has none. So some pages are read.
+ */
+#ifndef HA_API_EMPTIED_H
+#define HA_API_EMPTIED_H
+
+#include "server/compat.h"
+
+/*
+ * True when the table, or one of its partitions or children, has pages, and a sample of them has no row that the
+ * transaction's snapshot sees. An index or a TOAST table stands for its table. Waits for no lock: false for what is
+ * locked.
+ */
+extern bool ha_seems_emptied(Oid relid);
+
+#endif
