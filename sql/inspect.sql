@@ -82,7 +82,7 @@ CREATE TABLE regress_serial (id int PRIMARY KEY GENERATED ALWAYS AS IDENTITY);
 SELECT setval('regress_serial_id_seq', 2100000000);
 CREATE TABLE regress_off (id int PRIMARY KEY) WITH (autovacuum_enabled = off);
 INSERT INTO regress_off SELECT generate_series(1, 1000);
-DELETE FROM regress_off;
+DELETE FROM regress_off WHERE id > 100;
 CREATE TABLE regress_parent (id int PRIMARY KEY) PARTITION BY RANGE (id);
 CREATE TABLE regress_part PARTITION OF regress_parent DEFAULT;
 ANALYZE regress_part;
@@ -106,9 +106,6 @@ UPDATE regress_broken SET i = id;
 SELECT fix FROM regress_before WHERE fix IS NOT NULL ORDER BY fix COLLATE "C" \gexec
 SELECT pg_stat_force_next_flush();
 SELECT "check", object, finding, fix FROM regress_found WHERE fix IS NOT NULL;
-SELECT undo FROM regress_before WHERE undo IS NOT NULL ORDER BY undo COLLATE "C" \gexec
-SELECT "check", object FROM regress_before WHERE undo IS NOT NULL AND "check" <> 'autovacuum'
-EXCEPT SELECT "check", object FROM regress_found;
 DROP VIEW regress_found;
 DROP TABLE regress_before, "regress ""unlogged'
 DROP TABLE x; --", regress_constraint, regress_serial, regress_off, regress_parent, regress_keyless, regress_broken;

@@ -2,9 +2,9 @@
 
 CREATE VIEW haops_internal.backups_unseen AS
 	SELECT NULL::integer AS value FROM haops_internal.backup_server s
-	WHERE s.reason IS NOT NULL AND NOT EXISTS (TABLE haops_internal.backup);
+	WHERE s.reason IS NOT NULL AND (s.state = 'receiving' OR NOT EXISTS (TABLE haops_internal.backup));
 COMMENT ON VIEW haops_internal.backups_unseen IS
-'an unknown value while the backup server has trouble and lists nothing: its repository may be out of reach';
+'an unknown value while the backup server has trouble with its repository: what it lists may not be all';
 GRANT SELECT ON haops_internal.backups_unseen TO pg_monitor;
 
 CREATE FUNCTION haops_internal.days_without(rule text, last timestamptz) RETURNS numeric

@@ -1,88 +1,5 @@
 -- alert_rules_data.sql: the rules about sessions, transactions and tables; see alert_rules.sql.
 
--- A role can be renamed or dropped while its sessions last. A pid comes again: so only a name counts that no role has
--- now, of a session that was there when its alert fired.
-CREATE VIEW haops_internal.alert_user AS
-	WITH session AS MATERIALIZED (SELECT pid, usesysid, usename, backend_start FROM pg_catalog.pg_stat_activity)
-	SELECT s.pid, coalesce(told.username, s.usename::text, 'OID ' || s.usesysid) AS username
-	FROM session s LEFT JOIN (
-		SELECT o.usesysid, pg_catalog.min(a.labels ->> 'username') AS username
-		FROM haops_internal.alert a JOIN session o ON o.pid::text = a.labels ->> 'session'
-		WHERE a.ended_at IS NULL AND a.rule IN ('lock_wait', 'idle_in_transaction', 'long_transaction')
-			AND o.backend_start < coalesce(a.fired_at, a.since)
-			AND a.labels ->> 'username' NOT IN (SELECT rolname::text FROM pg_catalog.pg_roles)
-		GROUP BY 1) told USING (usesysid)
-	WHERE s.usesysid IS NOT NULL;
-COMMENT ON VIEW haops_internal.alert_user IS 'the user of each session, by the name that a present alert has for him';
-
-CREATE VIEW haops_internal.stalled_commit AS
-	SELECT a.pid FROM pg_catalog.pg_stat_activity a
-	WHERE a.wait_event = 'SyncRep' AND EXISTS (SELECT FROM haops.readiness WHERE verdict = 'stalled')
-		AND EXISTS (SELECT FROM haops.alert_rule WHERE name = 'commits_wait' AND enabled);
-COMMENT ON VIEW haops_internal.stalled_commit IS 'sessions of which the rule commits_wait tells: no other rule does';
-
-CREATE VIEW haops_internal.lasting_holder AS
-	SELECT g.blocker AS pid FROM haops_internal.lock_graph() g
-	WHERE g.waits AND g.lock_type IN ('relation', 'transactionid')
-		AND g.blocker NOT IN (SELECT haops_internal.horizon_ignores());
-COMMENT ON VIEW haops_internal.lasting_holder IS
-'who is waited for because of a table or a row, which he keeps to the end; a VACUUM lets go by itself';
-GRANT SELECT ON haops_internal.lasting_holder TO pg_monitor;
-
-CREATE FUNCTION haops_internal.seen_blocking_s(transaction bigint, gap_s double precision) RETURNS double precision
-LANGUAGE C VOLATILE STRICT PARALLEL UNSAFE AS 'MODULE_PATHNAME', 'ha_api_seen_blocking_s';
-COMMENT ON FUNCTION haops_internal.seen_blocking_s(bigint, double precision) IS
-'for how long this process has called it with this number, without a longer gap';
-
--- The lock of a table or a row stays, so some looks may miss those who wait for it. That of a session has no
--- transaction to be known by: sessions that take turns with it are not met sixteen times in a row. What was seen before
--- this process began is in the alert.
-CREATE VIEW haops_internal.timed_blocker AS
-	SELECT b.*, greatest(CASE WHEN b.xact_age IS NOT NULL AND (k.lasts OR b.waits_total >= '1 s') THEN least(b.xact_age,
-			interval '1 s' * haops_internal.seen_blocking_s(pg_catalog.hashtextextended(
-				pg_catalog.format('%s %s %s %s', a.pid, a.xact_start, a.backend_xid, b.gid), 0),
-				2 + r.every_s * CASE WHEN k.lasts THEN 10.5 ELSE 1.5 END)) END,
-			CASE WHEN NOT k.lasts OR b.waits_total >= '1 s' THEN (SELECT interval '1 s' * s
-				FROM haops_internal.seen_blocking_s(b.pid, 2 + 1.5 * r.every_s) s WHERE s > 15 * r.every_s) END,
-			(SELECT now() - pg_catalog.min(t.starts_at) FROM haops_internal.alert t WHERE t.ended_at IS NULL
-				AND t.rule = 'lock_wait' AND t.labels ->> 'session' = a.pid::text
-				AND t.starts_at > coalesce(a.xact_start, a.backend_start) AND t.starts_at < (SELECT backend_start
-					FROM pg_catalog.pg_stat_get_activity(pg_catalog.pg_backend_pid())))) AS seen_for,
-		CASE WHEN a.state LIKE 'idle%' AND b.blocked >= 3 AND (k.lasts OR b.waits_total >= '3 s')
-			THEN now() - a.state_change END AS idle_for
-	FROM haops.blockers b LEFT JOIN pg_catalog.pg_stat_activity a USING (pid)
-	LEFT JOIN (SELECT extract(epoch FROM every) FROM haops.alert_rule WHERE name = 'lock_wait') r (every_s) ON true,
-	LATERAL (SELECT b.gid IS NOT NULL OR b.pid IN (TABLE haops_internal.lasting_holder)) AS k (lasts);
-COMMENT ON VIEW haops_internal.timed_blocker IS
-'haops.blockers, with the time for which each was seen to block, and for which one that blocks several has been idle';
-GRANT SELECT ON haops_internal.timed_blocker TO pg_monitor;
-GRANT EXECUTE ON FUNCTION haops_internal.seen_blocking_s(bigint, double precision) TO pg_monitor, haops_operator;
-
--- The lock graph gives each wait one blocker, and each chain one head. Who is neither need not have let go; nor has
--- one whose victims have given up.
-CREATE VIEW haops_internal.told_holder AS
-	WITH locks AS MATERIALIZED (
-		SELECT pid, granted, (locktype, database, relation, page, tuple, virtualxid,
-			transactionid, classid, objid, objsubid)::text AS target
-		FROM pg_catalog.pg_locks WHERE NOT fastpath AND mode <> 'SIReadLock'
-			AND (relation IS NULL OR relation IN (SELECT relation FROM pg_catalog.pg_locks WHERE NOT granted))),
-	held AS (SELECT * FROM locks WHERE granted AND target IN (SELECT target FROM locks WHERE NOT granted))
-	SELECT a.labels ->> 'database' AS database, a.labels ->> 'username' AS username FROM haops_internal.alert a
-	WHERE a.rule = 'lock_wait' AND a.ended_at IS NULL AND left(a.labels ->> 'session', 24) IN ( -- it may be cut
-		SELECT s.pid::text FROM pg_catalog.pg_stat_activity s
-		WHERE s.xact_start < greatest(a.fired_at, now() - interval '15 s') AND s.pid IN (SELECT pid FROM held)
-			OR s.xact_start < greatest(a.fired_at, a.notified_at) AND s.pid NOT IN (
-				SELECT haops_internal.horizon_ignores())
-			OR s.backend_start < a.fired_at AND s.pid IN (SELECT pid FROM locks WHERE granted AND target ~ '^.advisory'
-				AND (s.state_change < a.fired_at OR target IN (SELECT target FROM held)))
-		UNION ALL
-		SELECT left(regexp_replace(coalesce(nullif(haops_internal.readable(p.gid), ''), '-'), '^(?=[0-9]+$)', 'gid '),
-			24)
-		FROM pg_catalog.pg_prepared_xacts p
-		WHERE p.database = a.labels ->> 'database' AND p.owner = a.labels ->> 'username');
-COMMENT ON VIEW haops_internal.told_holder IS 'alerts of lock_wait whose session may still have its lock';
-GRANT SELECT ON haops_internal.alert_user, haops_internal.stalled_commit, haops_internal.told_holder TO pg_monitor;
-
 INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold, critical_threshold, end_threshold,
 	unit, pending_for, keep_firing_for, every, evaluate_on, identified_by, inhibited_by, equal_labels, query,
 	summary, description, summary_zh, description_zh, remedy) VALUES
@@ -114,18 +31,16 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 -- A holder that comes to wait for another one has not let go: his alert is unknown, and that of the other one tells.
 (true, 'lock_wait', 'warning', '>', 60, 300, 15, 'seconds',
 	'0', '30 s', '15 s', 'leader', '{database, username}', '{prepared_transaction}', '{session}',
-	$$SELECT coalesce(b.database, '-') AS database, coalesce(u.username, b.username, '-') AS username,
-		coalesce(b.pid::text, CASE WHEN b.gid ~ '^[0-9]+$' THEN 'gid ' ELSE '' END || nullif(b.gid, ''), '-')
-			AS session,
-		b.blocked,
-		CASE WHEN b.pid IN (TABLE haops_internal.stalled_commit) THEN NULL ELSE
-		floor(extract(epoch FROM greatest(b.waits_total, CASE WHEN b.xact_age > '60 s' THEN '60 s' ELSE b.xact_age END,
-			b.seen_for, b.idle_for)))::int END AS value,
-		now() - greatest(b.longest_wait, b.seen_for) AS since, coalesce(b.remedy, 'TABLE haops.blockers') AS remedy,
+	$$WITH told AS MATERIALIZED (TABLE haops_internal.told_holder)
+		SELECT b.database, b.username, b.session, b.blocked,
+		CASE WHEN b.pid IN (TABLE haops_internal.stalled_commit) THEN NULL ELSE v.seconds END AS value,
+		now() - greatest(b.longest_wait, b.seen_for) AS since, b.remedy,
 		CASE WHEN b.gid IS NULL THEN 'session' ELSE 'prepared transaction' END AS kind,
 		CASE WHEN b.gid IS NULL THEN '会话' ELSE '预备事务' END AS kind_zh
-		FROM haops_internal.timed_blocker b LEFT JOIN haops_internal.alert_user u USING (pid)
-		WHERE haops_internal.needs_monitor()
+		FROM haops_internal.timed_blocker b, CAST(floor(extract(epoch FROM greatest(b.waits_total, b.seen_for,
+			b.idle_for, CASE WHEN b.xact_age > '60 s' THEN '60 s' ELSE b.xact_age END))) AS integer) AS v (seconds)
+		WHERE haops_internal.needs_monitor() AND (b.is_named OR v.seconds > b.threshold -- else it is a bystander
+			OR (b.database, b.username) NOT IN (TABLE told))
 		UNION ALL
 		SELECT DISTINCT coalesce(w.blocker_database, '-'), coalesce(u.username, '-'), NULL, NULL::bigint, NULL::int,
 			NULL::timestamptz, NULL, NULL, NULL
@@ -134,7 +49,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 			AND extract(epoch FROM w.wait_age) > (SELECT least(r.threshold, r.end_threshold) FROM haops.alert_rule r
 				WHERE r.name = 'lock_wait')
 		UNION ALL
-		SELECT database, username, NULL, NULL, NULL, NULL, NULL, NULL, NULL FROM haops_internal.told_holder$$,
+		SELECT database, username, NULL, NULL, NULL, NULL, NULL, NULL, NULL FROM told$$,
 	'{node}: {kind} {session} holds a lock; sessions that wait: {blocked}',
 	'It is of user {username} in database {database}. The others wait until it lets go. haops.blockers '
 	'says what it does, and whether it can be ended without harm.',

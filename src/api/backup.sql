@@ -69,7 +69,7 @@ COMMENT ON COLUMN haops.backup_server.archive_reason IS 'why it could not be rea
 CREATE VIEW haops.backups AS
 	SELECT backup, kind, parent, state, reason, source, started, duration_s * interval '1 s' AS duration, size_bytes,
 		timeline, start_lsn, end_lsn, checked, proven
-	FROM haops_internal.backup ORDER BY started DESC;
+	FROM haops_internal.backup ORDER BY started DESC NULLS LAST;
 COMMENT ON VIEW haops.backups IS 'the backups in the repository and the last ones that failed, newest first';
 COMMENT ON COLUMN haops.backups.backup IS 'its name, which is that of its folder';
 COMMENT ON COLUMN haops.backups.kind IS 'full or incremental';

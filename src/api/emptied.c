@@ -19,6 +19,7 @@
 PG_FUNCTION_INFO_V1(ha_api_seems_emptied);
 
 #define SAMPLE_PAGES 100
+#define EARLY_PAGES 2
 
 static bool
 page_has_row(Relation rel, BlockNumber block)
@@ -43,24 +44,47 @@ page_has_row(Relation rel, BlockNumber block)
 	return found;
 }
 
-/* The first row ends the search. The pages at either end are the last to be chosen: a row or two may be left there. */
+/*
+ * The first row ends the search. Those of a queue are near an end. A table that the planner has never measured is taken
+ * for ten pages, which a few early rows would undo.
+ */
 static bool
-has_pages_only(Relation rel)
+has_pages_only(Relation rel, uint64 pages)
 {
-	uint64 pages, count;
+	uint64 count = Min(pages, SAMPLE_PAGES);
 
-	if (!RELKIND_HAS_STORAGE(rel->rd_rel->relkind) || rel->rd_rel->relam != HEAP_TABLE_AM_OID ||
-		RELATION_IS_OTHER_TEMP(rel) || (!RelationIsPermanent(rel) && RecoveryInProgress()))
-		return false;
-	pages = RelationGetNumberOfBlocks(rel);
-	count = Min(pages, SAMPLE_PAGES);
+	if (rel->rd_rel->reltuples < 0 && pages <= EARLY_PAGES)
+		return true;
 	for (uint64 i = 0; i < count; i++)
 	{
 		CHECK_FOR_INTERRUPTS();
 		if (page_has_row(rel, (2 * i + 1) * pages / (2 * count)))
 			return false;
 	}
-	return pages > 0;
+	return pages <= SAMPLE_PAGES || !(page_has_row(rel, 1) || page_has_row(rel, pages - 2));
+}
+
+/* Most tables with partitions have some without pages, of which the build of an index stores nothing. */
+static bool
+is_emptied(Oid table, bool alone)
+{
+	bool emptied = false;
+	Relation rel;
+
+	if (!ConditionalLockRelationOid(table, AccessShareLock))
+		return false;
+	rel = try_relation_open(table, NoLock);
+	if (rel != NULL && RELKIND_HAS_STORAGE(rel->rd_rel->relkind) && rel->rd_rel->relam == HEAP_TABLE_AM_OID &&
+		!RELATION_IS_OTHER_TEMP(rel) && (RelationIsPermanent(rel) || !RecoveryInProgress()))
+	{
+		BlockNumber pages = RelationGetNumberOfBlocks(rel);
+
+		emptied = pages == 0 ? alone : has_pages_only(rel, pages);
+	}
+	if (rel != NULL)
+		relation_close(rel, NoLock);
+	UnlockRelationOid(table, AccessShareLock);
+	return emptied;
 }
 
 static Oid
@@ -80,25 +104,18 @@ bool
 ha_seems_emptied(Oid relid)
 {
 	Oid table = table_of(relid);
-	List *children = NIL;
-	bool emptied = false;
-	Relation rel;
+	List *all = table >= FirstNormalObjectId ? list_make1_oid(table) : NIL;
 
-	check_stack_depth();
-	CHECK_FOR_INTERRUPTS();
-	if (table < FirstNormalObjectId || !ConditionalLockRelationOid(table, AccessShareLock))
-		return false;
-	rel = try_relation_open(table, NoLock);
-	if (rel != NULL)
+	/* Not by find_all_inheritors(): without locks it fails for a child that is dropped meanwhile. */
+	for (int i = 0; i < list_length(all); i++)
 	{
-		emptied = has_pages_only(rel);
-		children = find_inheritance_children(table, NoLock);
-		relation_close(rel, NoLock);
+		CHECK_FOR_INTERRUPTS();
+		if (get_rel_relkind(list_nth_oid(all, i)) != '\0')
+			all = list_concat_unique_oid(all, find_inheritance_children(list_nth_oid(all, i), NoLock));
+		if (is_emptied(list_nth_oid(all, i), list_length(all) == 1))
+			return true;
 	}
-	UnlockRelationOid(table, AccessShareLock);
-	for (int i = 0; !emptied && i < list_length(children); i++)
-		emptied = ha_seems_emptied(list_nth_oid(children, i));
-	return emptied;
+	return false;
 }
 
 /* haops_internal.seems_emptied(oid) */

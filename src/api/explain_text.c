@@ -156,7 +156,7 @@ ha_explain_text(const char *normalized)
 		const Token *here = &tokens.token[i];
 		int type = is_parameter(&tokens, i) ? type_start(&tokens, i) : -1;
 
-		if (type >= 0)
+		if (type >= 0 && tokens.token[type].start >= done)
 		{
 			const Token *first = &tokens.token[type];
 

@@ -119,17 +119,17 @@ CREATE VIEW haops.redundant_indexes AS
 		r.verdict, r.why, r.bytes, haops_internal.briefly(r.drop_statement) AS drop_statement,
 		haops_internal.index_undo(r.index_relation) AS create_statement,
 		nullif(pg_catalog.array_remove(r.warnings || ARRAY[
-			CASE WHEN haops_internal.index_bytes(r.covering_relation) > greatest(5 * r.bytes, 8388608)
-				THEN 'the other index is more than five times as large: queries will read more' END,
+			CASE WHEN haops_internal.index_bytes(r.covering_relation) > greatest(2 * r.bytes, 8388608)
+				THEN 'the other index is more than twice as large: queries will read more'
+				WHEN r.bytes > 1048576 AND pg_catalog.pg_stat_get_numscans(r.index_relation) > 0 AND 2 = (SELECT
+					count(DISTINCT indnkeyatts) FROM pg_index WHERE indexrelid IN (index_relation, covering_relation))
+				THEN 'queries use it, and the other one has its rows in another order: they may read more' END,
 			CASE WHEN (SELECT i.indisunique FROM pg_catalog.pg_index i WHERE i.indexrelid = r.index_relation)
 				THEN 'an INSERT with ON CONFLICT may fail at that moment' END,
 			CASE WHEN pg_catalog.pg_is_in_recovery() THEN 'this standby may be behind: ask the primary' END], NULL),
-				'{}') AS warnings,
-		r.index_relation,
-		r.covering_relation
+				'{}') AS warnings, r.index_relation, r.covering_relation
 	FROM haops_internal.find_redundant_indexes() r
-	JOIN pg_catalog.pg_namespace n ON n.oid = r.namespace
-	ORDER BY r.bytes DESC NULLS LAST;
+	JOIN pg_catalog.pg_namespace n ON n.oid = r.namespace ORDER BY r.bytes DESC NULLS LAST;
 COMMENT ON VIEW haops.redundant_indexes IS 'indexes that another index of the same table can replace';
 COMMENT ON COLUMN haops.redundant_indexes.schema IS 'schema of the table and its indexes';
 COMMENT ON COLUMN haops.redundant_indexes."table" IS 'name of the table';

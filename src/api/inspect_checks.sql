@@ -114,7 +114,7 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 			mxid_percent, xid_age, mxid_age,
 			CASE WHEN NOT allows_connections THEN '; allows no connections: autovacuum alone gets at it'
 				WHEN one_by_one THEN '; the fix takes the worst: look again after it; for all at once: '
-					'vacuumdb --no-truncate --min-xid-age 450000000, or --min-mxid-age' END) AS finding,
+					'vacuumdb --all --no-truncate --min-xid-age 450000000, or --min-mxid-age' END) AS finding,
 		CASE WHEN database = current_database() THEN haops_internal.vacuum_below(450000000) || CASE WHEN one_by_one
 			THEN ' ' || haops_internal.names_that_fit(ARRAY(SELECT format('%I.%I', schema, "table")
 				FROM haops.table_age a WHERE greatest(a.xid_age, a.mxid_age) > 450000000 AND schema !~ '^pg_temp_'
@@ -175,7 +175,8 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 		concat_ws('; ', format('blocks %s processes, the longest for %s', blocked, date_trunc('second', longest_wait)),
 			remedy_note) AS finding,
 		remedy AS fix, NULL AS undo, blocked AS weight
-	FROM haops.blockers WHERE longest_wait > interval '1 minute' OR blocked >= 10 $q$),
+	FROM haops.blockers WHERE longest_wait > interval '1 minute'
+		OR blocked >= 10 AND greatest(longest_wait, xact_age) > interval '3 seconds' $q$),
 (310, 'long_transactions', NULL, 'An open transaction keeps its locks, and keeps VACUUM from removing rows.', $q$
 	SELECT CASE WHEN NOT holds_horizon THEN 'info'
 			WHEN xact_age > interval '2 hours' OR (state LIKE 'idle%' AND state_age > interval '15 minutes')
@@ -214,18 +215,14 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 		format('%I.%I', schema, "table") AS object,
 		concat_ws(', ', 'due: ' || array_to_string(due, ', '),
 			dead_rows || ' dead rows, ' || dead_ratio || ' times the limit',
-			'last vacuum ' || date_trunc('second', last_vacuum), note, emptied,
+			'last vacuum ' || date_trunc('second', last_vacuum), note,
+			CASE WHEN note = 'autovacuum is off' AND current_setting('autovacuum')::boolean
+				THEN 'ask why, before RESET (autovacuum_enabled)' END, emptied,
 			CASE WHEN has_new THEN 'ANALYZE would make the planner take its new partitions for tiny' END) AS finding,
-		CASE WHEN emptied IS NOT NULL THEN NULL
-			WHEN NOT enabled AND note = 'autovacuum is off' AND current_setting('autovacuum')::boolean
-			THEN format('ALTER TABLE %I.%I RESET (autovacuum_enabled)', schema, "table")
-			WHEN has_new THEN NULL
+		CASE WHEN emptied IS NOT NULL OR has_new THEN NULL
 			WHEN due = '{"analyze by hand"}' THEN format('ANALYZE %I.%I', schema, "table")
 			ELSE format('VACUUM (ANALYZE, TRUNCATE false) %I.%I', schema, "table") END AS fix,
-		CASE WHEN emptied IS NOT NULL THEN NULL
-			WHEN NOT enabled AND note = 'autovacuum is off' AND current_setting('autovacuum')::boolean
-			THEN format('ALTER TABLE %I.%I SET (autovacuum_enabled = off)', schema, "table") END AS undo,
-		dead_rows AS weight
+		NULL AS undo, dead_rows AS weight
 	FROM haops.autovacuum_queue, LATERAL (SELECT relation IN (SELECT pg_partition_ancestors(n.relation)
 		FROM haops_internal.new_table n WHERE n.relispartition)) AS p (has_new),
 		haops_internal.emptied_note(relation) AS emptied

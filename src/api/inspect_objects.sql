@@ -86,7 +86,8 @@ AS $checks$ VALUES
 				WHEN haops_internal.printable(format('%I.%I', schema, "table")) IS NULL THEN NULL
 				WHEN create_statement IS NULL THEN 'first give its columns the types of the referenced ones; '
 					'log in as the owner for it: his code may run'
-				WHEN length(create_statement) > 600 THEN 'haops.unindexed_foreign_keys has the statements' END,
+				WHEN length(create_statement) > 600 OR lack IS NOT NULL
+				THEN 'haops.unindexed_foreign_keys has the statements' END,
 			lack, CASE WHEN offered AND create_statement IS NOT NULL AND drop_statement IS NOT NULL
 				THEN 'before the undo, ' || haops_internal.standbys_wait() END) AS finding,
 		CASE WHEN offered THEN create_statement END AS fix,

@@ -11,6 +11,7 @@
 #include "utils/builtins.h"
 
 PG_FUNCTION_INFO_V1(ha_api_seen_blocking_s);
+PG_FUNCTION_INFO_V1(ha_api_was_seen_blocking);
 
 #define SEEN_MAX 1024 /* beyond that the one gives way that was not seen for longest */
 
@@ -21,18 +22,34 @@ typedef struct Seen
 	HaUs last_us; /* 0: the place is free */
 } Seen;
 
-/* haops_internal.seen_blocking_s(bigint, double precision) */
-Datum
-ha_api_seen_blocking_s(PG_FUNCTION_ARGS)
+/* Its place, or else the one that would give way. */
+static Seen *
+place_of(int64 transaction)
 {
 	static Seen all[SEEN_MAX];
-	int64 transaction = PG_GETARG_INT64(0);
-	double gap_s = PG_GETARG_FLOAT8(1);
-	HaUs now_us = ha_clock_boot_us();
 	Seen *seen = all;
 
 	for (Seen *other = all; other < all + SEEN_MAX && seen->transaction != transaction; other++)
 		seen = other->transaction == transaction || other->last_us < seen->last_us ? other : seen;
+	return seen;
+}
+
+/* haops_internal.was_seen_blocking(bigint) */
+Datum
+ha_api_was_seen_blocking(PG_FUNCTION_ARGS)
+{
+	PG_RETURN_BOOL(place_of(PG_GETARG_INT64(0))->transaction == PG_GETARG_INT64(0));
+}
+
+/* haops_internal.seen_blocking_s(bigint, double precision) */
+Datum
+ha_api_seen_blocking_s(PG_FUNCTION_ARGS)
+{
+	int64 transaction = PG_GETARG_INT64(0);
+	double gap_s = PG_GETARG_FLOAT8(1);
+	HaUs now_us = ha_clock_boot_us();
+	Seen *seen = place_of(transaction);
+
 	if (seen->transaction != transaction || seen->last_us == 0 || (now_us - seen->last_us) / 1e6 > gap_s)
 		*seen = (Seen){.transaction = transaction, .first_us = now_us};
 	seen->last_us = now_us;

@@ -51,13 +51,13 @@ COMMENT ON VIEW haops_internal.new_table IS 'tables that no advised VACUUM or AN
 CREATE FUNCTION haops_internal.seems_emptied(relation oid) RETURNS boolean
 LANGUAGE C STABLE STRICT PARALLEL RESTRICTED COST 1000 AS 'MODULE_PATHNAME', 'ha_api_seems_emptied';
 COMMENT ON FUNCTION haops_internal.seems_emptied(oid) IS
-'whether a sample of the table, or of one of its partitions, has pages but no committed row';
+'whether the table, or one of its partitions, is empty or tiny for now, by a sample';
 
 CREATE FUNCTION haops_internal.emptied_note(relation oid) RETURNS text
 LANGUAGE sql STABLE STRICT PARALLEL RESTRICTED
 SET search_path = pg_catalog, pg_temp
 AS $$
-	SELECT 'it or a partition seems empty for now, which the planner would learn: if it is to be filled, wait for that'
+	SELECT 'it or a partition seems empty or tiny, which the planner would learn: if it is to be filled, wait for that'
 	WHERE haops_internal.seems_emptied(relation)
 $$;
 COMMENT ON FUNCTION haops_internal.emptied_note(oid) IS 'why a finding has no ANALYZE, VACUUM or index as its fix';

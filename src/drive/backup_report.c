@@ -63,7 +63,7 @@ describe_server(const HaBackupServer *server, const HaCatalog *catalog, const Ha
 	char host[256] = "";
 	char text[1100];
 
-	if (trouble == NULL && access(notes.text, W_OK) != 0 && errno != ENOENT)
+	if (trouble == NULL && access(notes.text, W_OK) != 0)
 	{
 		ha_fault(&unwritable, NULL, "\"%s\" can't be written: %s", notes.text, strerror(errno));
 		trouble = &unwritable; /* no backup could say that it has failed */

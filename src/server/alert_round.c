@@ -266,6 +266,14 @@ tell(HaBookPage *page, HaAlertEntry *entry, const HaRule *rule, HaNotify notify)
 	return notify != HA_NOTIFY_NONE;
 }
 
+/* That of a lock is unknown while nobody waits. Whoever has ended the waits must hear that there are new ones. */
+static bool
+is_relapse(const HaAlertEntry *entry, const HaRule *rule, int64 now_us)
+{
+	return strcmp(rule->name, "lock_wait") == 0 && entry->seen == HA_SEEN_TRUE && entry->alert.unknown_since_us != 0 &&
+		now_us - entry->alert.unknown_since_us > rule->times.keep_us + rule->every_us / 2;
+}
+
 static void
 step(HaBookPage *page, HaAlertEntry *entry, const HaRule *rule)
 {
@@ -275,6 +283,8 @@ step(HaBookPage *page, HaAlertEntry *entry, const HaRule *rule)
 	char *suppressed;
 	HaNotify notify;
 
+	if (is_relapse(entry, rule, page->now_us))
+		entry->told_cause = 2; /* no cause is even */
 	entry->severity = severity;
 	entry->changed = false;
 	suppressed = suppressed_by(entry, rule, page);

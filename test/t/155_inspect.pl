@@ -92,8 +92,9 @@ $holder->do('BEGIN; LOCK TABLE held IN ACCESS EXCLUSIVE MODE; ALTER SEQUENCE hel
 	LOCK TABLE pg_trigger IN ACCESS EXCLUSIVE MODE');
 is(sql("SELECT string_agg(\"check\" || ': ' || finding, ' ') FROM haops.inspect()
 	WHERE severity = 'not checked' AND \"check\" <> 'recovery_conflicts'"),
-	'disabled_triggers: not checked because canceling statement due to lock timeout',
-	'RT3 a catalog that is locked costs its own check only; a table that is, none');
+	join(' ', map { "$_: not checked because canceling statement due to lock timeout" }
+		qw(autovacuum disabled_triggers)),
+	'RT3 a catalog that is locked costs only the checks that read it; a table that is, none');
 $holder->do('ROLLBACK');
 
 # ---- RT4, RT5 ----

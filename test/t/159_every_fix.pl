@@ -66,7 +66,7 @@ HaBackup::write_file("$dir/load.sql", "\\set i random(1, 60000)\nUPDATE t SET k 
 my $load = $server->spawn('load', 'env', 'PGOPTIONS=-clock_timeout=2s', 'pgbench', @to, qw(-n -c 2 -R 50 -T 600 -f),
 	"$dir/load.sql", 'postgres');
 
-mends('autovacuum', 'public.t$', "SELECT reloptions FROM pg_class WHERE relname = 't'");
+mends('autovacuum', 'public.t$', "SELECT vacuum_count FROM pg_stat_user_tables WHERE relname = 't'");
 mends('autovacuum', 'parts', "SELECT reltuples FROM pg_class WHERE relname = 'parts'");
 mends('old_tables', 'public.t$', "SELECT vacuum_count FROM pg_stat_user_tables WHERE relname = 't'");
 sql("DELETE FROM t WHERE i BETWEEN 10000 AND 20000; ANALYZE t");

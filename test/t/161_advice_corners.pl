@@ -154,6 +154,15 @@ sql('SELECT pg_stat_reset()');
 like(sql("SELECT fix FROM haops.inspect() WHERE finding ~ 'unknown how many'"), qr/^ANALYZE (?!.*staged).*public.task/,
 	'nor is it analyzed with the others, of which the largest come first');
 $session->do('ROLLBACK');
+sql("$_; SELECT pg_stat_force_next_flush()") for 'INSERT INTO staged SELECT id FROM person', 'TRUNCATE staged',
+  'INSERT INTO batch SELECT id FROM person', 'TRUNCATE batch; INSERT INTO batch SELECT 1',
+  'CREATE TABLE queue AS TABLE task; DELETE FROM queue WHERE id < 99650';
+is(sql("SELECT string_agg(t, ' ') FROM unnest('{staged,batch,queue}'::text[]) t
+	WHERE haops_internal.seems_emptied(t::regclass)"), 'staged batch', 'TRUNCATE and an early row count; a queue not');
+sql("$_; SELECT pg_stat_force_next_flush()") for 'CREATE INDEX short ON few (id); CREATE INDEX ON few (id, k)',
+  'SET enable_seqscan = off; BEGIN; DROP INDEX few_id_k_idx; SELECT FROM few WHERE id = 1; ROLLBACK';
+is(sql("SELECT count(*), count(fix) FROM haops.inspect() WHERE object = 'public.short'"), '1|0',
+	'the shorter one of two indexes is not dropped blindly while it is used');
 
 # ---- A login that has not ended ----
 

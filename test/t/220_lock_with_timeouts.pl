@@ -57,12 +57,33 @@ for my $lock ('LOCK v', 'DELETE FROM v')
 	$story->until_sql('SELECT count(*) = 0 FROM haops.alerts', 'it ends');
 }
 
+$story->sql("UPDATE haops.alert_rule SET critical_threshold = NULL WHERE name = 'lock_wait'");
 $holder->do('BEGIN; LOCK v');
 ok( $cluster->until_true(sub {
 			$cluster->sql_or_error('n1', "SET lock_timeout = '2 s'; TABLE v");
 			$cluster->pass_time(4);
 			$story->sql('SELECT count(*) FROM haops.alerts');
 		}, 'it is told', 60), 'one client that pauses between his tries');
+my $told = $story->sql('SELECT max(transition) FROM haops_internal.alert WHERE ended_at IS NULL');
+$cluster->pass_time(4);
+$cluster->sql_or_error('n1', "SET lock_timeout = '4 s'; TABLE v");
+cmp_ok($story->sql('SELECT max(transition) FROM haops_internal.alert WHERE ended_at IS NULL'), '>', $told,
+	'new waits after a calm are told');
+my $other = $cluster->session('n1');
+$other->do('BEGIN; LOCK w');
+$cluster->sql_or_error('n1', "SET lock_timeout = '10 s'; TABLE w");
+$other->do('COMMIT');
+$cluster->pass_time(6);
+is($story->sql('SELECT state FROM haops.alerts'), 'unknown', 'a worse lock that comes and goes does not end it');
+ok( $cluster->until_true(sub {
+			$other->do('BEGIN; LOCK w');
+			$holder->begin('SAVEPOINT s; LOCK w; ROLLBACK TO s');
+			$cluster->sql_or_error('n1', "SET lock_timeout = '3 s'; TABLE v");
+			my $named = $story->sql("SELECT count(*) FROM haops.alerts WHERE labels ->> 'remedy' ~ 'lock_tree'");
+			$other->do('COMMIT');
+			$holder->finish;
+			return $named;
+		}, 'it is named', 60), 'nor does it hide behind short transactions for which it waits');
 $holder->do('ROLLBACK; SELECT pg_advisory_lock(1)');
 $story->until_sql('SELECT count(*) = 0 FROM haops.alerts', 'it ends');
 ok( $cluster->until_true(sub {

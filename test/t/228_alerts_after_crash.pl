@@ -39,7 +39,7 @@ for ([ plain => '=', qr/compares public.citext/ ], [ own => 'OPERATOR(public.=)'
 # As a backup server reports: first of failures, then of a repository that it can't read.
 $story->sql(q{INSERT INTO haops_internal.backup_server (last_seen, since, archive_state, full_in_s)
 		VALUES (now(), now(), 'differs', 60);
-	INSERT INTO haops_internal.backup (state, started) VALUES ('failed', '2020-01-01');
+	INSERT INTO haops_internal.backup (state, started) VALUES ('failed', '2020-01-01'), ('good', NULL);
 	INSERT INTO haops_internal.backup (backup, state, started) VALUES ('a', 'damaged', '2019-01-01');
 	INSERT INTO haops_internal.drill (backup, target, verdict, started) VALUES ('b', 'latest', 'failed', '2020-01-01'),
 		('b', 'before the damage', 'passed', '2020-01-02'), ('b', 'latest', 'not_tried', now());

@@ -1,0 +1,117 @@
+-- alert_sessions.sql: what the rules know of sessions: their users, who blocks since when, and who has not let go.
+
+-- A role can be renamed or dropped while its sessions last. A pid comes again: so only a name counts that no role has
+-- now, of a session that was there when its alert fired.
+CREATE VIEW haops_internal.alert_user AS
+	WITH session AS MATERIALIZED (SELECT pid, usesysid, usename, backend_start FROM pg_catalog.pg_stat_activity)
+	SELECT s.pid, coalesce(told.username, s.usename::text, 'OID ' || s.usesysid) AS username
+	FROM session s LEFT JOIN (
+		SELECT o.usesysid, pg_catalog.min(a.labels ->> 'username') AS username
+		FROM haops_internal.alert a JOIN session o ON o.pid::text = a.labels ->> 'session'
+		WHERE a.ended_at IS NULL AND a.rule IN ('lock_wait', 'idle_in_transaction', 'long_transaction')
+			AND o.backend_start < coalesce(a.fired_at, a.since)
+			AND a.labels ->> 'username' NOT IN (SELECT rolname::text FROM pg_catalog.pg_roles)
+		GROUP BY 1) told USING (usesysid)
+	WHERE s.usesysid IS NOT NULL;
+COMMENT ON VIEW haops_internal.alert_user IS 'the user of each session, by the name that a present alert has for him';
+
+CREATE VIEW haops_internal.stalled_commit AS
+	SELECT a.pid FROM pg_catalog.pg_stat_activity a
+	WHERE a.wait_event = 'SyncRep' AND EXISTS (SELECT FROM haops.readiness WHERE verdict = 'stalled')
+		AND EXISTS (SELECT FROM haops.alert_rule WHERE name = 'commits_wait' AND enabled);
+COMMENT ON VIEW haops_internal.stalled_commit IS 'sessions of which the rule commits_wait tells: no other rule does';
+
+CREATE VIEW haops_internal.lasting_holder AS
+	SELECT g.blocker AS pid FROM haops_internal.lock_graph() g
+	WHERE g.waits AND g.lock_type IN ('relation', 'transactionid')
+		AND g.blocker NOT IN (SELECT haops_internal.horizon_ignores());
+COMMENT ON VIEW haops_internal.lasting_holder IS
+'who is waited for because of a table or a row, which he keeps to the end; a VACUUM lets go by itself';
+GRANT SELECT ON haops_internal.lasting_holder TO pg_monitor;
+
+CREATE FUNCTION haops_internal.seen_blocking_s(transaction bigint, gap_s double precision) RETURNS double precision
+LANGUAGE C VOLATILE STRICT PARALLEL UNSAFE AS 'MODULE_PATHNAME', 'ha_api_seen_blocking_s';
+COMMENT ON FUNCTION haops_internal.seen_blocking_s(bigint, double precision) IS
+'for how long this process has called it with this number, without a longer gap';
+
+CREATE FUNCTION haops_internal.was_seen_blocking(transaction bigint) RETURNS boolean
+LANGUAGE C VOLATILE STRICT PARALLEL UNSAFE AS 'MODULE_PATHNAME', 'ha_api_was_seen_blocking';
+COMMENT ON FUNCTION haops_internal.was_seen_blocking(bigint) IS 'whether seen_blocking_s() knows this number';
+GRANT EXECUTE ON FUNCTION haops_internal.seen_blocking_s(bigint, double precision),
+	haops_internal.was_seen_blocking(bigint) TO pg_monitor, haops_operator;
+
+-- A label has 127 bytes, and a gid may have more. A procedure that commits keeps its xact_start, but not its id.
+CREATE VIEW haops_internal.lock_holder AS
+	SELECT h.*, pg_catalog.hashtextextended(pg_catalog.concat_ws(' ', h.pid, extract(epoch FROM h.began), h.xid), 0)
+			AS transaction, t.starts_at, t.fired_at, greatest(t.fired_at, t.notified_at) AS told_at,
+		(t.labels ->> 'session' = h.session OR pg_catalog.octet_length(t.labels ->> 'session') > 120
+			AND pg_catalog.starts_with(h.session, left(t.labels ->> 'session', -3))) IS true AS is_named
+	FROM (SELECT a.pid, NULL AS gid, a.pid::text AS session, coalesce(a.datname::text, '-') AS database,
+			coalesce(u.username, '-') AS username, a.xact_start AS began, a.backend_xid AS xid, a.backend_start,
+			CASE WHEN a.state LIKE 'idle%' THEN a.state_change END AS idle_since
+		FROM pg_catalog.pg_stat_activity a LEFT JOIN haops_internal.alert_user u USING (pid)
+		UNION ALL
+		SELECT NULL, name, pg_catalog.regexp_replace(coalesce(nullif(name, ''), '-'), '^(?=[0-9]+$)', 'gid '),
+			p.database, coalesce(p.owner::text, '-'), p.prepared, p.transaction, p.prepared, NULL
+		FROM pg_catalog.pg_prepared_xacts p, haops_internal.readable(p.gid) AS name) AS h
+	LEFT JOIN haops_internal.alert t ON t.rule = 'lock_wait' AND t.ended_at IS NULL
+		AND t.labels ->> 'database' = h.database AND t.labels ->> 'username' = h.username;
+COMMENT ON VIEW haops_internal.lock_holder IS
+'sessions and prepared transactions, each with the alert of lock_wait for its user and database, if there is one';
+
+-- The head of a chain is the cause; but not a short transaction for which a long one waits in passing.
+CREATE VIEW haops_internal.lock_cause AS
+	SELECT pid, gid, xact_age, blocked, longest_wait, waits_total, coalesce(remedy, 'TABLE haops.blockers') AS remedy
+	FROM haops.blockers
+	UNION ALL
+	SELECT w.blocker_pid, NULL, max(w.blocker_xact_age), count(*)::integer, max(w.wait_age), max(w.wait_age),
+		'TABLE haops.lock_tree'
+	FROM haops.lock_waits w JOIN pg_catalog.pg_stat_activity head ON head.pid = w.root_pid
+	WHERE w.blocker_pid <> w.root_pid AND NOT w.blocker_waits_in_front AND w.lock_type <> 'tuple'
+		AND w.blocker_xact_age > '30 s' AND head.xact_start > now() - interval '30 s' GROUP BY 1;
+COMMENT ON VIEW haops_internal.lock_cause IS 'whom lock_wait may name';
+
+-- The lock of a table or a row stays, so some looks may miss those who wait for it. That of a session has no
+-- transaction to be known by: sessions that take turns with it are not met sixteen times in a row. What was seen before
+-- this process began is in the alert.
+CREATE VIEW haops_internal.timed_blocker AS
+	WITH holder AS MATERIALIZED (TABLE haops_internal.lock_holder),
+	timed AS MATERIALIZED (
+		SELECT b.*, h.session, h.database, h.username, h.is_named, r.threshold, greatest(
+			CASE WHEN h.began IS NOT NULL AND (k.lasts OR b.waits_total >= '1 s') THEN interval '1 s' *
+				haops_internal.seen_blocking_s(h.transaction,
+					2 + r.every_s * CASE WHEN h.is_named THEN 1e9 WHEN k.lasts THEN 10.5 ELSE 1.5 END) END,
+			(SELECT CASE WHEN s > 15 * r.every_s AND (h.is_named OR b.waits_total >= '2 s') THEN interval '1 s' * s END
+				FROM haops_internal.seen_blocking_s(b.pid, 2 + 1.5 * r.every_s) s),
+			CASE WHEN h.is_named AND h.starts_at BETWEEN coalesce(h.began, h.backend_start) AND (
+				SELECT backend_start FROM holder WHERE pid = pg_catalog.pg_backend_pid()) THEN now() - h.starts_at END)
+			AS seen_for,
+			CASE WHEN b.blocked >= 3 AND (k.lasts OR b.waits_total >= '3 s') THEN now() - h.idle_since END AS idle_for
+		FROM haops_internal.lock_cause b
+		JOIN holder h ON coalesce(h.pid, 0) = coalesce(b.pid, 0) AND h.gid IS NOT DISTINCT FROM b.gid
+		LEFT JOIN (SELECT threshold, extract(epoch FROM every) AS every_s FROM haops.alert_rule
+			WHERE name = 'lock_wait') r ON true,
+		LATERAL (SELECT b.gid IS NOT NULL OR b.pid IN (TABLE haops_internal.lasting_holder)) AS k (lasts))
+	TABLE timed;
+COMMENT ON VIEW haops_internal.timed_blocker IS
+'the causes, with the time for which each was seen to block, and for which one that blocks several has been idle';
+
+-- The lock graph gives each wait one blocker, and each chain one head. Who is neither need not have let go; nor has
+-- one whose victims have given up, or whose place in the alert a worse one has taken.
+CREATE VIEW haops_internal.told_holder AS
+	WITH locks AS MATERIALIZED (
+		SELECT pid, granted, locktype, (locktype, database, relation, page, tuple, virtualxid,
+			transactionid, classid, objid, objsubid)::text AS target
+		FROM pg_catalog.pg_locks WHERE NOT fastpath AND mode <> 'SIReadLock'
+			AND (relation IS NULL OR relation IN (SELECT relation FROM pg_catalog.pg_locks WHERE NOT granted))),
+	held AS (SELECT * FROM locks WHERE granted AND target IN (SELECT target FROM locks WHERE NOT granted))
+	SELECT DISTINCT h.database, h.username FROM haops_internal.lock_holder h
+	WHERE h.began < h.told_at AND (h.is_named OR haops_internal.was_seen_blocking(h.transaction))
+			AND coalesce(h.pid, 0) NOT IN (SELECT haops_internal.horizon_ignores())
+		OR h.is_named AND (h.gid IS NOT NULL
+			OR h.began < greatest(h.fired_at, now() - interval '15 s') AND h.pid IN (SELECT pid FROM held)
+			OR h.backend_start < h.told_at AND h.pid IN (SELECT pid FROM held WHERE locktype = 'advisory')
+			OR h.idle_since < h.told_at AND h.pid IN (SELECT pid FROM locks WHERE locktype = 'advisory'));
+COMMENT ON VIEW haops_internal.told_holder IS 'alerts of lock_wait whose session may still have its lock';
+GRANT SELECT ON haops_internal.alert_user, haops_internal.stalled_commit, haops_internal.timed_blocker,
+	haops_internal.told_holder TO pg_monitor;
