@@ -175,8 +175,8 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'5 min', '2 min', '30 s', 'leader', '{leader}', '{}', '{}',
 	$$SELECT (SELECT c.member FROM haops.cluster c WHERE c.this_server) AS leader,
 		pg_size_pretty(a.ready_bytes) AS size, now() - a.oldest_ready_age AS since, CASE WHEN a.severity <>
-		'ok' OR a.oldest_ready_age > '5 min' THEN 1 WHEN a.state = 'off' OR a.last_archived_at IS NOT NULL OR
-		a.ready_files = 0 THEN 0 END AS value FROM haops.wal_archiving a$$,
+		'ok' OR a.oldest_ready_age > '5 min' THEN 1 WHEN a.last_archived_at IS NOT NULL OR
+		a.ready_files = 0 THEN 0 END AS value FROM haops.wal_archiving a WHERE a.state <> 'off'$$,
 	'{node}: WAL archiving fails, and {size} pile up',
 	'The archive can''t restore the present, and pg_wal grows. The archive command fails (see the log), hangs, is '
 	'too slow or is not set. If the leader changes first, the archive keeps a gap: then take a base backup.',

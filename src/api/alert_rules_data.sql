@@ -39,8 +39,9 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 		CASE WHEN b.gid IS NULL THEN '会话' ELSE '预备事务' END AS kind_zh
 		FROM haops_internal.timed_blocker b, CAST(floor(extract(epoch FROM greatest(b.waits_total, b.seen_for,
 			b.idle_for, CASE WHEN b.xact_age > '60 s' THEN '60 s' ELSE b.xact_age END))) AS integer) AS v (seconds)
-		WHERE haops_internal.needs_monitor() AND (b.is_named OR v.seconds > b.threshold -- else it is a bystander
-			OR (b.database, b.username) NOT IN (TABLE told))
+		WHERE haops_internal.needs_monitor() AND CASE WHEN v.seconds > b.threshold
+			THEN haops_internal.seen_blocking_s(~b.transaction, 0) >= 0
+			ELSE b.is_named OR (b.database, b.username) NOT IN (TABLE told) END -- no bystander takes the alert
 		UNION ALL
 		SELECT DISTINCT coalesce(w.blocker_database, '-'), coalesce(u.username, '-'), NULL, NULL::bigint, NULL::int,
 			NULL::timestamptz, NULL, NULL, NULL

@@ -61,28 +61,37 @@ COMMENT ON VIEW haops_internal.lock_holder IS
 
 -- The head of a chain is the cause; but not a short transaction for which a long one waits in passing.
 CREATE VIEW haops_internal.lock_cause AS
-	SELECT pid, gid, xact_age, blocked, longest_wait, waits_total, coalesce(remedy, 'TABLE haops.blockers') AS remedy
-	FROM haops.blockers
+	WITH graph AS MATERIALIZED (SELECT * FROM haops_internal.lock_graph()),
+	passing AS MATERIALIZED (
+		SELECT a.pid, g.root, now() - a.xact_start AS xact_age, g.blocked, below.*
+		FROM graph g JOIN pg_catalog.pg_stat_activity a ON a.pid = g.party
+		JOIN pg_catalog.pg_stat_activity head ON head.pid = g.root,
+		LATERAL (SELECT max(now() - w.wait_start) AS longest, sum(now() - w.wait_start) AS total FROM graph w
+			WHERE w."position" BETWEEN g."position" + 1 AND g."position" + g.blocked) AS below
+		WHERE now() - interval '30 s' BETWEEN a.xact_start AND least(head.xact_start, g.wait_start)
+			AND g.waits AND head.xact_start IS NOT NULL
+			AND g.party IN (SELECT blocker FROM graph WHERE NOT blocker_waits_in_front AND lock_type <> 'tuple'))
+	SELECT pid, gid, xact_age, blocked, longest_wait,
+		waits_total - coalesce((SELECT sum(p.total) FROM passing p WHERE p.root = b.pid), '0') AS waits_total,
+		coalesce(remedy, 'TABLE haops.blockers') AS remedy
+	FROM haops.blockers b
 	UNION ALL
-	SELECT w.blocker_pid, NULL, max(w.blocker_xact_age), count(*)::integer, max(w.wait_age), max(w.wait_age),
-		'TABLE haops.lock_tree'
-	FROM haops.lock_waits w JOIN pg_catalog.pg_stat_activity head ON head.pid = w.root_pid
-	WHERE w.blocker_pid <> w.root_pid AND NOT w.blocker_waits_in_front AND w.lock_type <> 'tuple'
-		AND w.blocker_xact_age > '30 s' AND head.xact_start > now() - interval '30 s' GROUP BY 1;
+	SELECT pid, NULL, xact_age, blocked, longest, total, 'TABLE haops.lock_tree' FROM passing;
 COMMENT ON VIEW haops_internal.lock_cause IS 'whom lock_wait may name';
 
 -- The lock of a table or a row stays, so some looks may miss those who wait for it. That of a session has no
--- transaction to be known by: sessions that take turns with it are not met sixteen times in a row. What was seen before
--- this process began is in the alert.
+-- transaction to be known by: sessions that take turns with it are not met sixteen times in a row, with waits that hurt
+-- again and again. What was seen before this process began is in the alert.
 CREATE VIEW haops_internal.timed_blocker AS
 	WITH holder AS MATERIALIZED (TABLE haops_internal.lock_holder),
 	timed AS MATERIALIZED (
-		SELECT b.*, h.session, h.database, h.username, h.is_named, r.threshold, greatest(
+		SELECT b.*, h.session, h.database, h.username, h.transaction, h.is_named, r.threshold, greatest(
 			CASE WHEN h.began IS NOT NULL AND (k.lasts OR b.waits_total >= '1 s') THEN interval '1 s' *
 				haops_internal.seen_blocking_s(h.transaction,
 					2 + r.every_s * CASE WHEN h.is_named THEN 1e9 WHEN k.lasts THEN 10.5 ELSE 1.5 END) END,
-			(SELECT CASE WHEN s > 15 * r.every_s AND (h.is_named OR b.waits_total >= '2 s') THEN interval '1 s' * s END
-				FROM haops_internal.seen_blocking_s(b.pid, 2 + 1.5 * r.every_s) s),
+			(SELECT CASE WHEN s > 15 * r.every_s THEN interval '1 s' * s END
+				FROM least(haops_internal.seen_blocking_s(b.pid, 2 + 1.5 * r.every_s), CASE WHEN b.waits_total >= '2 s'
+					THEN haops_internal.seen_blocking_s(-b.pid, 2 + 6.5 * r.every_s) ELSE 0 END) s),
 			CASE WHEN h.is_named AND h.starts_at BETWEEN coalesce(h.began, h.backend_start) AND (
 				SELECT backend_start FROM holder WHERE pid = pg_catalog.pg_backend_pid()) THEN now() - h.starts_at END)
 			AS seen_for,
@@ -97,7 +106,8 @@ COMMENT ON VIEW haops_internal.timed_blocker IS
 'the causes, with the time for which each was seen to block, and for which one that blocks several has been idle';
 
 -- The lock graph gives each wait one blocker, and each chain one head. Who is neither need not have let go; nor has
--- one whose victims have given up, or whose place in the alert a worse one has taken.
+-- one whose victims have given up, or whose place in the alert a worse one has taken. The rule notes each transaction
+-- that passes its threshold, under the complement of its number.
 CREATE VIEW haops_internal.told_holder AS
 	WITH locks AS MATERIALIZED (
 		SELECT pid, granted, locktype, (locktype, database, relation, page, tuple, virtualxid,
@@ -106,7 +116,8 @@ CREATE VIEW haops_internal.told_holder AS
 			AND (relation IS NULL OR relation IN (SELECT relation FROM pg_catalog.pg_locks WHERE NOT granted))),
 	held AS (SELECT * FROM locks WHERE granted AND target IN (SELECT target FROM locks WHERE NOT granted))
 	SELECT DISTINCT h.database, h.username FROM haops_internal.lock_holder h
-	WHERE h.began < h.told_at AND (h.is_named OR haops_internal.was_seen_blocking(h.transaction))
+	WHERE (h.is_named AND h.began < h.told_at
+				OR h.began IS NOT NULL AND h.told_at IS NOT NULL AND haops_internal.was_seen_blocking(~h.transaction))
 			AND coalesce(h.pid, 0) NOT IN (SELECT haops_internal.horizon_ignores())
 		OR h.is_named AND (h.gid IS NOT NULL
 			OR h.began < greatest(h.fired_at, now() - interval '15 s') AND h.pid IN (SELECT pid FROM held)

@@ -19,17 +19,17 @@
 PG_FUNCTION_INFO_V1(ha_api_seems_emptied);
 
 #define SAMPLE_PAGES 100
-#define EARLY_PAGES 2
+#define FEW_ROWS 50 /* autovacuum leaves a new table with so many alone, too */
 
-static bool
-page_has_row(Relation rel, BlockNumber block)
+static int
+rows_on(Relation rel, BlockNumber block)
 {
 	Buffer buffer = ReadBuffer(rel, block);
 	Page page = BufferGetPage(buffer);
-	bool found = false;
+	int rows = 0;
 
 	LockBuffer(buffer, BUFFER_LOCK_SHARE);
-	for (OffsetNumber at = FirstOffsetNumber; !found && at <= PageGetMaxOffsetNumber(page); at++)
+	for (OffsetNumber at = FirstOffsetNumber; at <= PageGetMaxOffsetNumber(page); at++)
 	{
 		ItemId item = PageGetItemId(page, at);
 		HeapTupleData tuple = {.t_len = ItemIdGetLength(item), .t_tableOid = RelationGetRelid(rel)};
@@ -38,30 +38,26 @@ page_has_row(Relation rel, BlockNumber block)
 			continue;
 		tuple.t_data = (HeapTupleHeader) PageGetItem(page, item);
 		ItemPointerSet(&tuple.t_self, block, at);
-		found = HeapTupleSatisfiesVisibility(&tuple, GetActiveSnapshot(), buffer);
+		rows += HeapTupleSatisfiesVisibility(&tuple, GetActiveSnapshot(), buffer);
 	}
 	UnlockReleaseBuffer(buffer);
-	return found;
+	return rows;
 }
 
-/*
- * The first row ends the search. Those of a queue are near an end. A table that the planner has never measured is taken
- * for ten pages, which a few early rows would undo.
- */
+/* A few rows may be left over, or have come early. Those of a queue are near an end. */
 static bool
-has_pages_only(Relation rel, uint64 pages)
+has_few_rows(Relation rel, uint64 pages)
 {
 	uint64 count = Min(pages, SAMPLE_PAGES);
+	double few = rel->rd_rel->reltuples < 0 ? FEW_ROWS : Min(rel->rd_rel->reltuples / 10, FEW_ROWS);
+	int rows = pages > 4 * SAMPLE_PAGES ? rows_on(rel, 1) + rows_on(rel, pages - 2) : 0;
 
-	if (rel->rd_rel->reltuples < 0 && pages <= EARLY_PAGES)
-		return true;
-	for (uint64 i = 0; i < count; i++)
+	for (uint64 i = 0; i < count && rows <= few; i++)
 	{
 		CHECK_FOR_INTERRUPTS();
-		if (page_has_row(rel, (2 * i + 1) * pages / (2 * count)))
-			return false;
+		rows += rows_on(rel, (2 * i + 1) * pages / (2 * count));
 	}
-	return pages <= SAMPLE_PAGES || !(page_has_row(rel, 1) || page_has_row(rel, pages - 2));
+	return rows <= few;
 }
 
 /* Most tables with partitions have some without pages, of which the build of an index stores nothing. */
@@ -72,14 +68,14 @@ is_emptied(Oid table, bool alone)
 	Relation rel;
 
 	if (!ConditionalLockRelationOid(table, AccessShareLock))
-		return false;
+		return true;
 	rel = try_relation_open(table, NoLock);
 	if (rel != NULL && RELKIND_HAS_STORAGE(rel->rd_rel->relkind) && rel->rd_rel->relam == HEAP_TABLE_AM_OID &&
 		!RELATION_IS_OTHER_TEMP(rel) && (RelationIsPermanent(rel) || !RecoveryInProgress()))
 	{
 		BlockNumber pages = RelationGetNumberOfBlocks(rel);
 
-		emptied = pages == 0 ? alone : has_pages_only(rel, pages);
+		emptied = pages == 0 ? alone : has_few_rows(rel, pages);
 	}
 	if (rel != NULL)
 		relation_close(rel, NoLock);

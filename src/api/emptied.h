@@ -11,9 +11,9 @@
 #include "server/compat.h"
 
 /*
- * True when the table has no pages; or when it, a partition or a child has pages, and is new and tiny, or a sample of
- * them has no row that the snapshot sees. An index or a TOAST table stands for its table. Waits for no lock: false for
- * what is locked.
+ * True when the table has no pages; or when it, a partition or a child has pages, and the snapshot sees only a few rows
+ * in a sample of them, far fewer than the planner expects. An index or a TOAST table stands for its table. Waits for no
+ * lock: true for what is locked.
  */
 extern bool ha_seems_emptied(Oid relid);
 

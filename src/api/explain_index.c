@@ -193,7 +193,7 @@ advise(HaFinding *finding, const HaWanted *wanted)
 			"a name has a control character, a backslash or a semicolon, or needs the client_encoding UTF8: "
 			"it is not safe to paste";
 	else if (ha_seems_emptied(wanted->relation))
-		finding->advice = psprintf("it seems empty for now, which the planner would learn: "
+		finding->advice = psprintf("it seems tiny for now, which the planner would learn: "
 								   "create an index on (%s) CONCURRENTLY while it is filled",
 								   columns);
 	else if (wanted->partition)

@@ -121,9 +121,9 @@ CREATE VIEW haops.redundant_indexes AS
 		nullif(pg_catalog.array_remove(r.warnings || ARRAY[
 			CASE WHEN haops_internal.index_bytes(r.covering_relation) > greatest(2 * r.bytes, 8388608)
 				THEN 'the other index is more than twice as large: queries will read more'
-				WHEN r.bytes > 1048576 AND pg_catalog.pg_stat_get_numscans(r.index_relation) > 0 AND 2 = (SELECT
-					count(DISTINCT indnkeyatts) FROM pg_index WHERE indexrelid IN (index_relation, covering_relation))
-				THEN 'queries use it, and the other one has its rows in another order: they may read more' END,
+				WHEN r.bytes > 1048576 AND 2 = (SELECT count(DISTINCT indnkeyatts)
+					FROM pg_catalog.pg_index WHERE indexrelid IN (index_relation, covering_relation))
+				THEN 'the other one has its rows in another order: queries that use this one may read more' END,
 			CASE WHEN (SELECT i.indisunique FROM pg_catalog.pg_index i WHERE i.indexrelid = r.index_relation)
 				THEN 'an INSERT with ON CONFLICT may fail at that moment' END,
 			CASE WHEN pg_catalog.pg_is_in_recovery() THEN 'this standby may be behind: ask the primary' END], NULL),

@@ -176,7 +176,7 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 			remedy_note) AS finding,
 		remedy AS fix, NULL AS undo, blocked AS weight
 	FROM haops.blockers WHERE longest_wait > interval '1 minute'
-		OR blocked >= 10 AND greatest(longest_wait, xact_age) > interval '3 seconds' $q$),
+		OR blocked >= 10 AND (longest_wait > interval '3 seconds' OR xact_age > interval '1 minute') $q$),
 (310, 'long_transactions', NULL, 'An open transaction keeps its locks, and keeps VACUUM from removing rows.', $q$
 	SELECT CASE WHEN NOT holds_horizon THEN 'info'
 			WHEN xact_age > interval '2 hours' OR (state LIKE 'idle%' AND state_age > interval '15 minutes')
@@ -219,7 +219,7 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 			CASE WHEN note = 'autovacuum is off' AND current_setting('autovacuum')::boolean
 				THEN 'ask why, before RESET (autovacuum_enabled)' END, emptied,
 			CASE WHEN has_new THEN 'ANALYZE would make the planner take its new partitions for tiny' END) AS finding,
-		CASE WHEN emptied IS NOT NULL OR has_new THEN NULL
+		CASE WHEN emptied IS NOT NULL OR has_new OR NOT enabled AND current_setting('autovacuum')::boolean THEN NULL
 			WHEN due = '{"analyze by hand"}' THEN format('ANALYZE %I.%I', schema, "table")
 			ELSE format('VACUUM (ANALYZE, TRUNCATE false) %I.%I', schema, "table") END AS fix,
 		NULL AS undo, dead_rows AS weight
@@ -230,14 +230,15 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 		OR (dead_ratio >= 10 AND coalesce(last_vacuum, pg_postmaster_start_time()) < now() - interval '1 day')) $q$),
 (410, 'statistics_lost', 'primary', 'After a crash or a promotion the dead rows are not known.', $q$
 	WITH lost AS MATERIALIZED (
-		SELECT relation, c.relpages FROM haops.autovacuum_queue JOIN pg_class c ON c.oid = relation
+		SELECT relation, c.relpages, enabled FROM haops.autovacuum_queue JOIN pg_class c ON c.oid = relation
 		WHERE note LIKE 'statistics were lost%' AND schema <> 'information_schema'
 			AND schema !~ '^(pg_|haops(_internal)?$)' AND c.relkind <> 't') -- ANALYZE leaves those out
 	SELECT 'info' AS severity, format('database %I', current_database()) AS object,
 		format('of %s tables it is unknown how many dead rows they have', count(*))
 			|| CASE WHEN count(*) > 1 THEN '; the fix takes the worst: look again after it' ELSE '' END AS finding,
 		'ANALYZE ' || haops_internal.names_that_fit(ARRAY(SELECT relation::regclass::text
-			FROM (SELECT * FROM lost ORDER BY relpages DESC, relation LIMIT 100) l
+			FROM (SELECT * FROM lost WHERE enabled OR NOT current_setting('autovacuum')::boolean
+				ORDER BY relpages DESC, relation LIMIT 100) l
 			WHERE NOT haops_internal.seems_emptied(relation))) AS fix, NULL AS undo, count(*) AS weight
 	FROM lost HAVING count(*) > 0
 	UNION ALL

@@ -57,7 +57,7 @@ CREATE FUNCTION haops_internal.emptied_note(relation oid) RETURNS text
 LANGUAGE sql STABLE STRICT PARALLEL RESTRICTED
 SET search_path = pg_catalog, pg_temp
 AS $$
-	SELECT 'it or a partition seems empty or tiny, which the planner would learn: if it is to be filled, wait for that'
+	SELECT 'it or a partition is locked, or seems tiny, which the planner would learn: wait if it is to be filled'
 	WHERE haops_internal.seems_emptied(relation)
 $$;
 COMMENT ON FUNCTION haops_internal.emptied_note(oid) IS 'why a finding has no ANALYZE, VACUUM or index as its fix';

@@ -174,6 +174,8 @@ reason_of_end(const HaAlertEntry *entry, const HaRule *rule, const char *leader)
 		return HA_END_COUNT_RESET;
 	if (rule->comparison == NULL || entry->value_now != NULL)
 		return HA_END_RESOLVED;
+	if (strcmp(rule->name, "archive_failing") == 0)
+		return HA_END_GAP_STAYS;
 	if (strcmp(rule->name, "backup_damaged") == 0)
 		return HA_END_BACKUP_GONE;
 	if (!entry->of_member && ha_book_label(entry, "node")[0] != '\0' &&
@@ -284,7 +286,10 @@ step(HaBookPage *page, HaAlertEntry *entry, const HaRule *rule)
 	HaNotify notify;
 
 	if (is_relapse(entry, rule, page->now_us))
-		entry->told_cause = 2; /* no cause is even */
+	{
+		entry->causes = (entry->told_cause | 1) == cause_of(entry, rule) ? entry->causes : 0;
+		entry->told_cause &= ~1u; /* no cause is even */
+	}
 	entry->severity = severity;
 	entry->changed = false;
 	suppressed = suppressed_by(entry, rule, page);

@@ -34,6 +34,7 @@ sub found
 
 	$query =~ s/interval '[^']+'/interval '0'/g;
 	$query =~ s/> (?:2 \^ 30|104857600|450000000|500000000|10000000|125)\b/>= 0/g;
+	$query =~ s/current_setting\('autovacuum'\)::boolean/false/g;
 	$query =~ s/enough_to_judge AND by_wal_percent > 50/true/;
 	return sql("SET search_path = pg_catalog; SELECT $column FROM ($query) f WHERE object ~ '$object' LIMIT 1");
 }

@@ -159,10 +159,13 @@ sql("$_; SELECT pg_stat_force_next_flush()") for 'INSERT INTO staged SELECT id F
   'CREATE TABLE queue AS TABLE task; DELETE FROM queue WHERE id < 99650';
 is(sql("SELECT string_agg(t, ' ') FROM unnest('{staged,batch,queue}'::text[]) t
 	WHERE haops_internal.seems_emptied(t::regclass)"), 'staged batch', 'TRUNCATE and an early row count; a queue not');
-sql("$_; SELECT pg_stat_force_next_flush()") for 'CREATE INDEX short ON few (id); CREATE INDEX ON few (id, k)',
-  'SET enable_seqscan = off; BEGIN; DROP INDEX few_id_k_idx; SELECT FROM few WHERE id = 1; ROLLBACK';
+sql('DELETE FROM heap WHERE id > 1');
+$session->do('BEGIN; LOCK queue');
+is(sql("SELECT haops_internal.seems_emptied('$_'::regclass)"), 't', "one row left, or a lock: $_") for qw(heap queue);
+$session->do('ROLLBACK');
+sql('CREATE INDEX short ON few (id); CREATE INDEX ON few (id, k)');
 is(sql("SELECT count(*), count(fix) FROM haops.inspect() WHERE object = 'public.short'"), '1|0',
-	'the shorter one of two indexes is not dropped blindly while it is used');
+	'the shorter one of two indexes is not dropped blindly');
 
 # ---- A login that has not ended ----
 

@@ -84,11 +84,21 @@ ok( $cluster->until_true(sub {
 			$holder->finish;
 			return $named;
 		}, 'it is named', 60), 'nor does it hide behind short transactions for which it waits');
+my $victim = $cluster->session('n1');
+$victim->begin('TABLE v');
+$cluster->pass_time(8);
+$other->do('BEGIN; LOCK w');
+$holder->begin('LOCK w');
+$holder->until_waiting('relation');
+is($story->sql("SELECT pid FROM haops_internal.lock_cause WHERE waits_total > '7 s'"), $holder->pid,
+	'who are not blamed for its victims');
+$other->do('COMMIT');
+$holder->finish;
 $holder->do('ROLLBACK; SELECT pg_advisory_lock(1)');
 $story->until_sql('SELECT count(*) = 0 FROM haops.alerts', 'it ends');
 ok( $cluster->until_true(sub {
 			$holder->do('SELECT');
-			$cluster->sql_or_error('n1', "SET lock_timeout = '3 s'; SELECT pg_advisory_lock(1)");
+			$cluster->sql_or_error('n1', "SET lock_timeout = '5 s'; SELECT pg_advisory_lock(1)");
 			$story->sql('SELECT count(*) FROM haops.alerts');
 		}, 'it is told', 90), 'the lock that a session of a pool has forgotten');
 $holder->do('SELECT pg_advisory_unlock(1)');

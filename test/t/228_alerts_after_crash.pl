@@ -36,6 +36,10 @@ for ([ plain => '=', qr/compares public.citext/ ], [ own => 'OPERATOR(public.=)'
 	like($server->{error}, $_->[2], "a rule is warned only when it would use another operator: $_->[1]");
 }
 
+my $ready = $server->data('n1') . '/pg_wal/archive_status/00000002.history.ready';
+$server->run_ok('touch', '-d', 'yesterday', $ready);
+is($story->sql("SELECT fires FROM haops.preview_alert('archive_failing')"), 'f', 'no archive fails that is off');
+
 # As a backup server reports: first of failures, then of a repository that it can't read.
 $story->sql(q{INSERT INTO haops_internal.backup_server (last_seen, since, archive_state, full_in_s)
 		VALUES (now(), now(), 'differs', 60);
