@@ -66,7 +66,7 @@ add(Walk *walk, HaFinding *finding)
 		HaFinding *old = lfirst(cell);
 
 		if (strcmp(old->finding, finding->finding) == 0 && old->object != NULL && finding->object != NULL &&
-			strcmp(old->object, finding->object) == 0 &&
+			strcmp(old->object, finding->object) == 0 && old->if_uneven == finding->if_uneven &&
 			strcmp(old->statement != NULL ? old->statement : "",
 				   finding->statement != NULL ? finding->statement : "") == 0)
 		{
@@ -427,6 +427,8 @@ ha_api_explain_findings(PG_FUNCTION_ARGS)
 		{
 			if (foreach_current_index(cell) >= FINDINGS_MAX)
 				break;
+			if (((HaFinding *) lfirst(cell))->if_uneven && statements[i].blocks < ((HaFinding *) lfirst(cell))->pages)
+				continue;
 			if (((HaFinding *) lfirst(cell))->hypothetical != NULL)
 			{
 				ha_explain_hypo(&statements[i], lfirst(cell));

@@ -257,8 +257,24 @@ finding_in_order(HaWanted wanted, double limit)
 {
 	double rows = Max(wanted.scan->plan.plan_rows, 1);
 	double cost_now = wanted.scan->plan.total_cost * Min(limit / rows, 1);
+	HaFinding *finding = cost_now >= NOTICEABLE_COST ? finding_of(wanted, Min(limit, rows), cost_now) : NULL;
 
-	return cost_now >= NOTICEABLE_COST ? finding_of(wanted, Min(limit, rows), cost_now) : NULL;
+	if (finding != NULL || wanted.scan->plan.qual == NIL)
+		return finding;
+
+	/* The planner takes the rows of a value to be spread evenly. Those of an old tenant are all at the far end. */
+	finding = finding_of(wanted, Min(limit, rows), wanted.scan->plan.total_cost);
+	if (finding != NULL)
+	{
+		finding->if_uneven = true;
+		finding->pages = Max(2 * NOTICEABLE_COST, 5 * limit);
+		finding->severity = "not checked";
+		finding->figure = "the calls read much, though the plan expects this scan to stop early";
+		finding->advice = psprintf("run EXPLAIN ANALYZE with real values; if the filter removes many rows: %s",
+								   finding->statement != NULL ? finding->statement : finding->advice);
+		finding->statement = finding->hypothetical = NULL;
+	}
+	return finding;
 }
 
 HaFinding *

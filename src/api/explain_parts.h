@@ -113,6 +113,7 @@ typedef struct HaFinding
 	Oid relation;		/* of that index */
 	int more;			/* others of the same kind, on other partitions for example */
 	double pages;		/* that the plan reads for it, at least */
+	bool if_uneven;		/* it holds only if the rows are spread unevenly: shown when the calls have read `pages` */
 } HaFinding;
 
 /*

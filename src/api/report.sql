@@ -239,7 +239,7 @@ AS $$
 		haops_internal.report_text(haops_internal.report_finding(finding, zh), html),
 		haops_internal.report_text(haops_internal.report_finding(why, zh), html),
 		(SELECT string_agg(format(CASE WHEN html THEN '<code>-- %s&#10;%s;</code>'
-				ELSE E'\n\n      -- %s\n      %s;' END, haops_internal.report_word(w, zh),
+				ELSE E'\n\n  %s:\n\n      %s;' END, haops_internal.report_word(w, zh),
 			CASE WHEN html THEN haops_internal.report_text(rtrim(s, ';'), true)
 				ELSE replace(rtrim(s, ';'), E'\n', E'\n      ') END), '')
 			FROM (VALUES ('fix', fix), ('undo', undo)) AS v (w, s) WHERE s IS NOT NULL AND fix IS NOT NULL

@@ -146,7 +146,8 @@ AS $sections$ VALUES
 		date_trunc('milliseconds', coalesce(outage, duration))::text AS duration, reason AS message
 	FROM haops.drills ORDER BY started DESC LIMIT 10 $q$),
 (200, 'Settings that differ', '不一致的参数', false, $q$
-	SELECT name, (SELECT jsonb_object_agg(key, haops_internal.without_secret(name, value))::text
+	SELECT name || coalesce(' (' || unit || ')', '') AS name,
+		(SELECT jsonb_object_agg(key, haops_internal.without_secret(name, value))::text
 		FROM jsonb_each_text("values")) AS message FROM haops.settings_drift ORDER BY name $q$)
 $sections$;
 COMMENT ON FUNCTION haops_internal.report_sections() IS 'the sections of the report';

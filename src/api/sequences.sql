@@ -26,7 +26,8 @@ CREATE VIEW haops.sequences AS
 				THEN 'it nears zero: the values above may be taken'
 			WHEN l.largest <> CASE WHEN s.seqincrement > 0 THEN s.seqmax ELSE s.seqmin END
 				THEN 'the type of the column ends before the sequence'
-			WHEN a.atttypid = 20 AND (s.seqtypid <> 20 OR s.seqincrement > 0 AND s.seqmax < 9223372036854775807)
+			WHEN 20 IN (a.atttypid, (SELECT t.typbasetype FROM pg_catalog.pg_type t WHERE t.oid = a.atttypid))
+				AND (s.seqtypid <> 20 OR s.seqincrement > 0 AND s.seqmax < 9223372036854775807)
 				THEN 'the sequence ends before the column: ALTER SEQUENCE can widen it' END AS note
 	FROM pg_catalog.pg_sequence s
 	JOIN pg_catalog.pg_class c ON c.oid = s.seqrelid

@@ -63,6 +63,9 @@ like(findings('SELECT * FROM sale WHERE state = 2 ORDER BY who LIMIT 5', 'f.seve
 is(findings('SELECT s.* FROM sale s JOIN person p ON p.id = s.state WHERE s.id BETWEEN 1 AND 90000
 		ORDER BY s.id LIMIT 5',
 		"count(*) FILTER (WHERE f.statement ~ '[(]id')"), 0, 'no order in which a join may refuse most rows');
+sql('CREATE TABLE post AS SELECT id, id / 5000 AS who FROM task; CREATE INDEX ON post (id); ANALYZE post');
+like(findings("SELECT * FROM post WHERE who = $_->[0] ORDER BY id DESC LIMIT 20", 'f.advice'), $_->[1], $_->[2])
+  for [ 1, qr/post \(who, id/, 'rows at the far end of an index' ], [ 19, qr/^$/, 'and at the near one' ];
 sql(q{CREATE VIEW mine AS SELECT * FROM sale WHERE state = current_setting('app.state', true)::int});
 like(findings('SELECT count(*) FROM mine', 'f.plan', 'explain'), qr/rows=20000 /, 'a setting is an unknown value');
 is(findings($_, 'f.state', 'explain'), 'planned', $_)
