@@ -34,15 +34,16 @@ LANGUAGE C VOLATILE STRICT PARALLEL UNSAFE AS 'MODULE_PATHNAME', 'ha_api_seen_bl
 COMMENT ON FUNCTION haops_internal.seen_blocking_s(bigint, double precision) IS
 'for how long this process has called it with this number, without a longer gap';
 
-CREATE FUNCTION haops_internal.was_seen_blocking(transaction bigint) RETURNS boolean
-LANGUAGE C VOLATILE STRICT PARALLEL UNSAFE AS 'MODULE_PATHNAME', 'ha_api_was_seen_blocking';
-COMMENT ON FUNCTION haops_internal.was_seen_blocking(bigint) IS 'whether seen_blocking_s() knows this number';
+CREATE FUNCTION haops_internal.known_blocking_s(transaction bigint, gap_s double precision) RETURNS double precision
+LANGUAGE C VOLATILE STRICT PARALLEL UNSAFE AS 'MODULE_PATHNAME', 'ha_api_known_blocking_s';
+COMMENT ON FUNCTION haops_internal.known_blocking_s(bigint, double precision) IS
+'what seen_blocking_s() has last said of this number; NULL: nothing within the gap';
 GRANT EXECUTE ON FUNCTION haops_internal.seen_blocking_s(bigint, double precision),
-	haops_internal.was_seen_blocking(bigint) TO pg_monitor, haops_operator;
+	haops_internal.known_blocking_s(bigint, double precision) TO pg_monitor, haops_operator;
 
--- A label has 127 bytes, and a gid may have more. A procedure that commits keeps its xact_start, but not its id.
+-- A label has 127 bytes, and a gid may have more.
 CREATE VIEW haops_internal.lock_holder AS
-	SELECT h.*, pg_catalog.hashtextextended(pg_catalog.concat_ws(' ', h.pid, extract(epoch FROM h.began), h.xid), 0)
+	SELECT h.*, pg_catalog.hashtextextended(pg_catalog.concat_ws(' ', h.pid, extract(epoch FROM h.began)), 0)
 			AS transaction, t.starts_at, t.fired_at, greatest(t.fired_at, t.notified_at) AS told_at,
 		(t.labels ->> 'session' = h.session OR pg_catalog.octet_length(t.labels ->> 'session') > 120
 			AND pg_catalog.starts_with(h.session, left(t.labels ->> 'session', -3))) IS true AS is_named
@@ -63,16 +64,16 @@ COMMENT ON VIEW haops_internal.lock_holder IS
 CREATE VIEW haops_internal.lock_cause AS
 	WITH graph AS MATERIALIZED (SELECT * FROM haops_internal.lock_graph()),
 	passing AS MATERIALIZED (
-		SELECT a.pid, g.root, now() - a.xact_start AS xact_age, g.blocked, below.*
+		SELECT a.pid, g.root, head.gid AS root_gid, now() - a.xact_start AS xact_age, g.blocked, below.*
 		FROM graph g JOIN pg_catalog.pg_stat_activity a ON a.pid = g.party
-		JOIN pg_catalog.pg_stat_activity head ON head.pid = g.root,
+		JOIN haops_internal.lock_parties() head ON head.party = g.root,
 		LATERAL (SELECT max(now() - w.wait_start) AS longest, sum(now() - w.wait_start) AS total FROM graph w
 			WHERE w."position" BETWEEN g."position" + 1 AND g."position" + g.blocked) AS below
-		WHERE now() - interval '30 s' BETWEEN a.xact_start AND least(head.xact_start, g.wait_start)
-			AND g.waits AND head.xact_start IS NOT NULL
+		WHERE now() - interval '30 s' BETWEEN a.xact_start AND least(head.xact_start, g.wait_start) AND g.waits
 			AND g.party IN (SELECT blocker FROM graph WHERE NOT blocker_waits_in_front AND lock_type <> 'tuple'))
 	SELECT pid, gid, xact_age, blocked, longest_wait,
-		waits_total - coalesce((SELECT sum(p.total) FROM passing p WHERE p.root = b.pid), '0') AS waits_total,
+		greatest('0', waits_total - (SELECT coalesce(sum(p.total), '0') FROM passing p
+			WHERE p.root = b.pid OR p.root_gid = b.gid)) AS waits_total,
 		coalesce(remedy, 'TABLE haops.blockers') AS remedy
 	FROM haops.blockers b
 	UNION ALL
@@ -81,17 +82,19 @@ COMMENT ON VIEW haops_internal.lock_cause IS 'whom lock_wait may name';
 
 -- The lock of a table or a row stays, so some looks may miss those who wait for it. That of a session has no
 -- transaction to be known by: sessions that take turns with it are not met sixteen times in a row, with waits that hurt
--- again and again. What was seen before this process began is in the alert.
+-- again and again. What was seen before this process began is in the alert. A procedure that commits keeps its
+-- xact_start, but not its id.
 CREATE VIEW haops_internal.timed_blocker AS
 	WITH holder AS MATERIALIZED (TABLE haops_internal.lock_holder),
 	timed AS MATERIALIZED (
 		SELECT b.*, h.session, h.database, h.username, h.transaction, h.is_named, r.threshold, greatest(
 			CASE WHEN h.began IS NOT NULL AND (k.lasts OR b.waits_total >= '1 s') THEN interval '1 s' *
-				haops_internal.seen_blocking_s(h.transaction,
+				haops_internal.seen_blocking_s(h.transaction # coalesce(h.xid::text::bigint, 0),
 					2 + r.every_s * CASE WHEN h.is_named THEN 1e9 WHEN k.lasts THEN 10.5 ELSE 1.5 END) END,
 			(SELECT CASE WHEN s > 15 * r.every_s THEN interval '1 s' * s END
 				FROM least(haops_internal.seen_blocking_s(b.pid, 2 + 1.5 * r.every_s), CASE WHEN b.waits_total >= '2 s'
-					THEN haops_internal.seen_blocking_s(-b.pid, 2 + 6.5 * r.every_s) ELSE 0 END) s),
+					THEN haops_internal.seen_blocking_s(-b.pid, 2 + 6.5 * r.every_s)
+					ELSE coalesce(haops_internal.known_blocking_s(-b.pid, 2 + 6.5 * r.every_s), 0) END) s),
 			CASE WHEN h.is_named AND h.starts_at BETWEEN coalesce(h.began, h.backend_start) AND (
 				SELECT backend_start FROM holder WHERE pid = pg_catalog.pg_backend_pid()) THEN now() - h.starts_at END)
 			AS seen_for,
@@ -117,7 +120,8 @@ CREATE VIEW haops_internal.told_holder AS
 	held AS (SELECT * FROM locks WHERE granted AND target IN (SELECT target FROM locks WHERE NOT granted))
 	SELECT DISTINCT h.database, h.username FROM haops_internal.lock_holder h
 	WHERE (h.is_named AND h.began < h.told_at
-				OR h.began IS NOT NULL AND h.told_at IS NOT NULL AND haops_internal.was_seen_blocking(~h.transaction))
+				OR h.began IS NOT NULL AND h.told_at IS NOT NULL
+					AND haops_internal.known_blocking_s(~h.transaction, 1e9) >= 0)
 			AND coalesce(h.pid, 0) NOT IN (SELECT haops_internal.horizon_ignores())
 		OR h.is_named AND (h.gid IS NOT NULL
 			OR h.began < greatest(h.fired_at, now() - interval '15 s') AND h.pid IN (SELECT pid FROM held)

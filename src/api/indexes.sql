@@ -57,7 +57,6 @@ COMMENT ON FUNCTION haops_internal.index_is_plain(oid[], text) IS
 GRANT EXECUTE ON FUNCTION haops_internal.index_is_plain(oid[], text) TO pg_monitor, haops_operator;
 
 -- A partitioned index can't be built concurrently, but it takes over those that its partitions have.
---
 -- The text of an expression must mean the same in any session. That of a partition's index can be another than its
 -- parent's: they are compared after constants are folded.
 CREATE FUNCTION haops_internal.index_undo(index oid) RETURNS text
@@ -97,7 +96,8 @@ AS $$
 		HAVING count(*) = count(creates)) l,
 		(SELECT array_agg(indexrelid), bool_or(indexprs IS NOT NULL OR indpred IS NOT NULL) FROM pg_index
 			WHERE indexrelid = ANY (index || ARRAY(SELECT id FROM leaf))) AS f (family, computes)
-	WHERE CASE WHEN computes THEN haops_internal.index_is_plain(family, concat(statement, l.creates)) ELSE true END
+	WHERE index = ANY (family) -- its text comes from the newest catalog; of what the snapshot lacks nothing is known
+		AND CASE WHEN computes THEN haops_internal.index_is_plain(family, concat(statement, l.creates)) ELSE true END
 $$;
 COMMENT ON FUNCTION haops_internal.index_undo(oid) IS
 'the statements that create an index again without holding up writers, given its own; NULL: a table is locked';
@@ -152,7 +152,7 @@ COMMENT ON COLUMN haops.redundant_indexes.covering_relation IS 'OID of the index
 -- REINDEX CONCURRENTLY leaves an index with a special name beside the original one.
 CREATE VIEW haops.invalid_indexes AS
 	WITH broken AS (
-		SELECT i.*, c.relname, c.relkind, c.relnamespace, c.relispartition,
+		SELECT i.*, c.relname, c.relkind, c.relnamespace, c.relispartition, i.indisunique AND i.indisready AS enforces,
 			pg_catalog.substring(c.relname::text, '^(.*)_cc(?:new|old)\d*$') AS origin,
 			pg_catalog.substring(c.relname::text, '_(cc(?:new|old))\d*$') AS suffix
 		FROM pg_catalog.pg_index i
@@ -175,7 +175,7 @@ CREATE VIEW haops.invalid_indexes AS
 				SELECT o.relname FROM pg_catalog.pg_index i JOIN pg_catalog.pg_class o ON o.oid = i.indexrelid
 				WHERE i.indrelid = b.indrelid AND i.indexrelid <> b.indexrelid
 					AND (i.indisvalid AND i.indisready AND i.indislive
-						OR b.suffix = 'ccnew' AND o.relname !~ '_cc(new|old)\d*$')
+						OR b.suffix = 'ccnew' AND i.indisready >= b.enforces AND o.relname !~ '_cc(new|old)\d*$')
 					AND i.indkey = b.indkey AND i.indclass = b.indclass AND i.indcollation = b.indcollation
 					AND i.indoption = b.indoption AND i.indisunique = b.indisunique
 					AND (i.indexprs IS NULL) = (b.indexprs IS NULL) AND (i.indpred IS NULL) = (b.indpred IS NULL)
@@ -184,7 +184,7 @@ CREATE VIEW haops.invalid_indexes AS
 			b.indexprs IS NULL AND b.indpred IS NULL AND EXISTS (SELECT FROM pg_catalog.pg_index i
 				WHERE i.indrelid = b.indrelid AND i.indexprs IS NULL AND i.indpred IS NULL
 					AND (i.indisvalid OR i.indislive AND i.indexrelid < b.indexrelid AND NOT b.relispartition -- retried
-						AND i.indexrelid::regclass::text !~ '_cc(new|old)')
+						AND i.indisready >= b.enforces AND i.indexrelid::regclass::text !~ '_cc(new|old)')
 					AND i.indkey = b.indkey AND i.indclass = b.indclass AND i.indcollation = b.indcollation
 					AND i.indoption = b.indoption AND i.indisunique = b.indisunique
 					AND i.indnullsnotdistinct = b.indnullsnotdistinct) AS made_again,

@@ -219,7 +219,7 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 			CASE WHEN note = 'autovacuum is off' AND current_setting('autovacuum')::boolean
 				THEN 'ask why, before RESET (autovacuum_enabled)' END, emptied,
 			CASE WHEN has_new THEN 'ANALYZE would make the planner take its new partitions for tiny' END) AS finding,
-		CASE WHEN emptied IS NOT NULL OR has_new OR NOT enabled AND current_setting('autovacuum')::boolean THEN NULL
+		CASE WHEN emptied IS NOT NULL OR has_new OR relation IN (TABLE haops_internal.table_left_alone) THEN NULL
 			WHEN due = '{"analyze by hand"}' THEN format('ANALYZE %I.%I', schema, "table")
 			ELSE format('VACUUM (ANALYZE, TRUNCATE false) %I.%I', schema, "table") END AS fix,
 		NULL AS undo, dead_rows AS weight
@@ -230,20 +230,21 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 		OR (dead_ratio >= 10 AND coalesce(last_vacuum, pg_postmaster_start_time()) < now() - interval '1 day')) $q$),
 (410, 'statistics_lost', 'primary', 'After a crash or a promotion the dead rows are not known.', $q$
 	WITH lost AS MATERIALIZED (
-		SELECT relation, c.relpages, enabled FROM haops.autovacuum_queue JOIN pg_class c ON c.oid = relation
+		SELECT relation, c.relpages FROM haops.autovacuum_queue JOIN pg_class c ON c.oid = relation
 		WHERE note LIKE 'statistics were lost%' AND schema <> 'information_schema'
 			AND schema !~ '^(pg_|haops(_internal)?$)' AND c.relkind <> 't') -- ANALYZE leaves those out
 	SELECT 'info' AS severity, format('database %I', current_database()) AS object,
 		format('of %s tables it is unknown how many dead rows they have', count(*))
 			|| CASE WHEN count(*) > 1 THEN '; the fix takes the worst: look again after it' ELSE '' END AS finding,
 		'ANALYZE ' || haops_internal.names_that_fit(ARRAY(SELECT relation::regclass::text
-			FROM (SELECT * FROM lost WHERE enabled OR NOT current_setting('autovacuum')::boolean
+			FROM (SELECT * FROM lost WHERE relation NOT IN (TABLE haops_internal.table_left_alone)
 				ORDER BY relpages DESC, relation LIMIT 100) l
 			WHERE NOT haops_internal.seems_emptied(relation))) AS fix, NULL AS undo, count(*) AS weight
 	FROM lost HAVING count(*) > 0
 	UNION ALL
 	SELECT 'warning', relation::regclass::text, 'it has rows but no statistics, and autovacuum does not know of them',
-		'ANALYZE ' || relation::regclass, NULL, bytes
+		CASE WHEN relation NOT IN (TABLE haops_internal.table_left_alone) THEN 'ANALYZE ' || relation::regclass END,
+		NULL, bytes
 	FROM haops_internal.uncounted_table $q$),
 (420, 'table_bloat', NULL, 'Bloat makes scans slower and wastes cache.', $q$
 	SELECT CASE WHEN verdict = 'uncertain' OR verdict IS NULL THEN 'not checked' ELSE 'warning' END AS severity,

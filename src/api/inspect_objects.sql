@@ -103,25 +103,13 @@ AS $checks$ VALUES
 			WHERE (n.nspname, c.relname) = (k.schema, k."table")) AS t,
 		coalesce(haops_internal.lack_of_space(haops_internal.index_bytes_to_come(t.oid, columns)),
 			haops_internal.emptied_note(t.oid)) AS l (lack)) AS f $q$),
+-- Even for a foreign key the planner computes the expressions of checks, indexes and statistics of both tables.
 (510, 'constraints_not_valid', NULL, 'Older rows may violate the constraint, and the planner does not use it.', $q$
 	SELECT 'info' AS severity, format('%I.%I', n.nspname, t.relname) AS object,
-		format('constraint %I was never validated%s', c.conname, CASE WHEN NOT k.plain
-			THEN '; VALIDATE CONSTRAINT runs its code with your rights: log in as the owner for it' END) AS finding,
-		CASE WHEN k.plain THEN format('ALTER TABLE %I.%I VALIDATE CONSTRAINT %I', n.nspname, t.relname, c.conname) END
-			AS fix, NULL AS undo, t.relpages AS weight
+		format('constraint %I was never validated; VALIDATE CONSTRAINT runs its code with your rights: '
+			'log in as the owner for it', c.conname) AS finding, NULL AS fix, NULL AS undo, t.relpages AS weight
 	FROM pg_constraint c JOIN pg_class t ON t.oid = c.conrelid
 	JOIN pg_namespace n ON n.oid = t.relnamespace
-	LEFT JOIN pg_class r ON r.oid = c.confrelid
-	CROSS JOIN LATERAL (SELECT c.contype <> 'c' AND haops_internal.is_trusted(t.relowner, t.relnamespace)
-		AND haops_internal.is_trusted(r.relowner, r.relnamespace) IS NOT false
-		AND NOT EXISTS (SELECT FROM pg_inherits h JOIN pg_class p ON p.oid = h.inhrelid
-			WHERE pg_partition_root(p.oid) IN (pg_partition_root(t.oid), pg_partition_root(r.oid))
-				AND NOT haops_internal.is_trusted(p.relowner, p.relnamespace))
-		AND haops_internal.index_is_plain(ARRAY(SELECT i.indexrelid FROM pg_index i WHERE i.indrelid IN (t.oid, r.oid)
-			AND (i.indexprs IS NOT NULL OR i.indpred IS NOT NULL)), '') -- the planner computes their constants
-		AND NOT EXISTS (SELECT FROM pg_attribute a WHERE a.atttypid >= 16384
-			AND (a.attrelid = t.oid AND a.attnum = ANY (c.conkey) OR a.attrelid = c.confrelid
-				AND a.attnum = ANY (c.confkey)))) AS k (plain)
 	WHERE NOT c.convalidated AND c.conparentid = 0 AND c.contype IN ('c', 'f', 'n') AND t.relpersistence <> 't'
 		AND c.coninhcount = 0
 		AND coalesce((to_jsonb(c) ->> 'conenforced')::boolean, true) $q$),

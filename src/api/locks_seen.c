@@ -11,7 +11,7 @@
 #include "utils/builtins.h"
 
 PG_FUNCTION_INFO_V1(ha_api_seen_blocking_s);
-PG_FUNCTION_INFO_V1(ha_api_was_seen_blocking);
+PG_FUNCTION_INFO_V1(ha_api_known_blocking_s);
 
 #define SEEN_MAX 1024 /* beyond that the one gives way that was not seen for longest */
 
@@ -34,11 +34,22 @@ place_of(int64 transaction)
 	return seen;
 }
 
-/* haops_internal.was_seen_blocking(bigint) */
-Datum
-ha_api_was_seen_blocking(PG_FUNCTION_ARGS)
+static bool
+is_recent(const Seen *seen, int64 transaction, double gap_s)
 {
-	PG_RETURN_BOOL(place_of(PG_GETARG_INT64(0))->transaction == PG_GETARG_INT64(0));
+	return seen->transaction == transaction && seen->last_us != 0 &&
+		(ha_clock_boot_us() - seen->last_us) / 1e6 <= gap_s;
+}
+
+/* haops_internal.known_blocking_s(bigint, double precision) */
+Datum
+ha_api_known_blocking_s(PG_FUNCTION_ARGS)
+{
+	const Seen *seen = place_of(PG_GETARG_INT64(0));
+
+	if (!is_recent(seen, PG_GETARG_INT64(0), PG_GETARG_FLOAT8(1)))
+		PG_RETURN_NULL();
+	PG_RETURN_FLOAT8((seen->last_us - seen->first_us) / 1e6);
 }
 
 /* haops_internal.seen_blocking_s(bigint, double precision) */
@@ -50,7 +61,7 @@ ha_api_seen_blocking_s(PG_FUNCTION_ARGS)
 	HaUs now_us = ha_clock_boot_us();
 	Seen *seen = place_of(transaction);
 
-	if (seen->transaction != transaction || seen->last_us == 0 || (now_us - seen->last_us) / 1e6 > gap_s)
+	if (!is_recent(seen, transaction, gap_s))
 		*seen = (Seen){.transaction = transaction, .first_us = now_us};
 	seen->last_us = now_us;
 	PG_RETURN_FLOAT8((now_us - seen->first_us) / 1e6);

@@ -103,7 +103,8 @@ CREATE VIEW haops.sequences AS
 				SELECT FROM pg_catalog.pg_depend d WHERE (d.classid, d.objid) = (c.tableoid, c.oid)
 					AND (d.deptype = 'i' OR d.deptype = 'a' AND (d.refobjid, d.refobjsubid) <> (a.attrelid, a.attnum)))
 			ELSE EXISTS (SELECT FROM pg_catalog.pg_attrdef ad WHERE (ad.adrelid, ad.adnum) = (a.attrelid, a.attnum)
-				AND pg_catalog.strpos(ad.adbin::text, ':funcid 1574 ') > 0)
+				AND pg_catalog.strpos(ad.adbin::text, ':funcid 1574 ') > 0 -- by a name in a text it may be this one
+				AND ad.adbin::text !~ ':funcid 1574 [^{]*[{](?!CONST)')
 				AND EXISTS (SELECT FROM pg_catalog.pg_depend d
 				WHERE (d.classid, d.objid, d.deptype, d.refobjid, d.refobjsubid)
 					= (c.tableoid, c.oid, 'a', a.attrelid, a.attnum)) END) AS o (retired)

@@ -48,6 +48,14 @@ CREATE VIEW haops_internal.new_table AS
 		AND pg_catalog.pg_stat_get_live_tuples(c.oid) <= CASE WHEN c.relispartition THEN 50 ELSE 0 END; -- early rows
 COMMENT ON VIEW haops_internal.new_table IS 'tables that no advised VACUUM or ANALYZE may take along';
 
+CREATE VIEW haops_internal.table_left_alone AS
+	SELECT r.relation FROM pg_catalog.pg_class c, LATERAL (VALUES (c.oid), (c.reltoastrelid)
+		UNION SELECT pg_catalog.pg_partition_ancestors(c.oid)) AS r (relation)
+	WHERE c.reloptions::text ~* 'autovacuum_enabled=(of|[fn0])';
+COMMENT ON VIEW haops_internal.table_left_alone IS
+'tables whose own option turns autovacuum off, perhaps for their plans, and those whose fix would take them along';
+GRANT SELECT ON haops_internal.table_left_alone TO pg_monitor, haops_operator;
+
 CREATE FUNCTION haops_internal.seems_emptied(relation oid) RETURNS boolean
 LANGUAGE C STABLE STRICT PARALLEL RESTRICTED COST 1000 AS 'MODULE_PATHNAME', 'ha_api_seems_emptied';
 COMMENT ON FUNCTION haops_internal.seems_emptied(oid) IS

@@ -421,8 +421,8 @@ ha_cmd_bench(int argc, char **argv)
 		if (!ha_pgconn_add(load.conninfo, sizeof(load.conninfo), names[i], given.libpq[i]))
 			return ha_command_misuse(&command, "the %s is too long", names[i]);
 	}
-	load.hosts = given.libpq[0];
-	load.ports = given.libpq[1];
+	load.hosts = given.libpq[0] != NULL ? given.libpq[0] : getenv("PGHOST");
+	load.ports = given.libpq[1] != NULL ? given.libpq[1] : getenv("PGPORT");
 	ha_process_catch_signals();
 	signal(SIGTSTP, SIG_IGN); /* Ctrl-Z would stop the guards, and not the load */
 	baseline = given.baseline != NULL ? json_load_file(given.baseline, 0, NULL) : NULL;

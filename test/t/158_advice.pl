@@ -155,7 +155,7 @@ like(paste(sql("SELECT drop_statement FROM haops.redundant_indexes WHERE index =
 	qr/lock timeout/, 'a fix gives way to a long transaction');
 cmp_ok(time - $began, '<', 10, 'soon');
 $reader->do('DROP TABLE split; COMMIT');
-for my $check (qw(invalid_indexes redundant_indexes unindexed_foreign_keys constraints_not_valid))
+for my $check (qw(invalid_indexes redundant_indexes unindexed_foreign_keys))
 {
 	my ($fix, $undo) = map { found($check, $_) } qw(fix undo);
 
@@ -212,15 +212,11 @@ is(sql(q{SELECT haops_internal.without_strings(s) FROM (VALUES ($$ALTER ROLE a P
 
 sql(q{ALTER TABLE item ADD CHECK (query_to_xml('SELECT 1', true, true, '') IS NOT NULL) NOT VALID;
 	CREATE TABLE U&"\0015\005C! touch x" (i int); CREATE SEQUENCE ending MAXVALUE 100});
-is(found('constraints_not_valid', 'count(*), count(fix)'), '1|0', 'no fix runs the code of a CHECK');
+is(found('constraints_not_valid', 'count(*), count(fix)'), '2|0', 'no fix runs the code of a constraint');
 sql(q{ALTER TABLE U&"\0015\005C! touch x" ADD FOREIGN KEY (i) REFERENCES customer NOT VALID});
-is(found('constraints_not_valid', "max(coalesce(fix, '-')) FILTER (WHERE object ~ 'touch')"), '-',
-	 'nor for a name that edits the line');
 sql(q{CREATE ROLE eve; CREATE SCHEMA AUTHORIZATION eve; SET ROLE eve; CREATE DOMAIN eve.d AS int;
 	CREATE TABLE eve.t (i int PRIMARY KEY, z eve.d[]); ALTER TABLE eve.t ADD FOREIGN KEY (i) REFERENCES eve.t NOT VALID;
 	CREATE INDEX e1 ON eve.t (i) WHERE z <> '{1}'; CREATE INDEX e2 ON eve.t (i) WHERE z <> '{1}'});
-is(found('constraints_not_valid', "max(coalesce(fix, '-')) FILTER (WHERE object = 'eve.t')"), '-',
-	"nor for another role's table, whose indexes the planner would run");
 is(sql(q{SELECT count(*), count(create_statement) FROM haops.redundant_indexes WHERE schema = 'eve'}), '1|0',
 	'no undo reads a constant of his type');
 is(sql(q{SELECT count(*), count(create_statement) FROM haops.unindexed_foreign_keys WHERE "table" ~ 'touch'}), '1|0',
@@ -297,12 +293,12 @@ sql(q{ALTER TABLE cured ALTER id DROP DEFAULT, ALTER id TYPE bigint;
 	ALTER TABLE shifted ALTER id TYPE bigint, ALTER id SET DEFAULT nextval('anew');
 	ALTER TABLE kept_on ALTER id DROP DEFAULT});
 is(join(' ', found('sequences', 'object') =~ /\b(cured|shifted|kept)/g), 'kept', 'a retired sequence ends nothing');
+sql("ALTER TABLE kept_on ALTER id SET DEFAULT nextval('kept_on_id_seq'::text)");
+like(found('sequences', 'object'), qr/kept_on/, 'one that is named by a text is not retired');
 
-sql(q{CREATE ROLE own IN ROLE pg_monitor; CREATE SCHEMA his AUTHORIZATION own; SET ROLE own;
-	CREATE TABLE his.p (i int PRIMARY KEY); CREATE TABLE his.c (i int);
-	ALTER TABLE his.c ADD FOREIGN KEY (i) REFERENCES his.p NOT VALID});
-is(sql(q{SET ROLE own; SELECT fix IS NULL FROM haops.inspect()
-	WHERE "check" = 'constraints_not_valid' AND object = 'his.c'}), 't', 'a role that was only set is not trusted');
+sql(q{CREATE ROLE own IN ROLE pg_monitor; CREATE SCHEMA his AUTHORIZATION own});
+is(sql(q{SET ROLE own; SELECT haops_internal.is_trusted('own'::regrole, 'his'::regnamespace)}), 'f',
+	'a role that was only set is not trusted');
 sql('CREATE TABLE spots AS SELECT point(i, i) p FROM generate_series(1, 40000) i;
 	CREATE INDEX ON spots USING spgist (p)');
 isnt(sql("SELECT verdict FROM haops.relation_bloat('spots_p_idx')"), 'bloated', 'a new index of ordered keys is not');

@@ -13,8 +13,7 @@ my $dir = $server->dir;
 my @to = ('-h', $dir, '-p', $server->node('n1')->{port});
 my $long = 'long_name_' x 6;
 my $chinese = "\xe5\xae\xbd" x 99;
-my %tried = map { $_ => 1 } qw(invalid_indexes redundant_indexes unindexed_foreign_keys
-  constraints_not_valid);
+my %tried = map { $_ => 1 } qw(invalid_indexes redundant_indexes unindexed_foreign_keys);
 $tried{prepared_transactions} = 'its remedy is never a statement: 157_remedies.pl';
 
 sub sql { return $server->sql('n1', $_[0]) }
@@ -34,7 +33,7 @@ sub found
 
 	$query =~ s/interval '[^']+'/interval '0'/g;
 	$query =~ s/> (?:2 \^ 30|104857600|450000000|500000000|10000000|125)\b/>= 0/g;
-	$query =~ s/current_setting\('autovacuum'\)::boolean/false/g;
+	$query =~ s/TABLE haops_internal.table_left_alone/0/g;
 	$query =~ s/enough_to_judge AND by_wal_percent > 50/true/;
 	return sql("SET search_path = pg_catalog; SELECT $column FROM ($query) f WHERE object ~ '$object' LIMIT 1");
 }

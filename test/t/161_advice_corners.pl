@@ -170,6 +170,34 @@ sql('CREATE INDEX short ON few (id); CREATE INDEX ON few (id, k)');
 is(sql("SELECT count(*), count(fix) FROM haops.inspect() WHERE object = 'public.short'"), '1|0',
 	'the shorter one of two indexes is not dropped blindly');
 
+sql(q{CREATE TABLE held (i int) PARTITION BY LIST (i);
+	CREATE TABLE held_1 PARTITION OF held DEFAULT WITH (autovacuum_enabled = off);
+	INSERT INTO held SELECT id FROM task; SELECT pg_stat_force_next_flush()});
+is(sql(q{SELECT count(*), count(fix) FROM haops.inspect(rows_limit => 99) WHERE object ~ 'held'
+	AND "check" = 'autovacuum'}), '2|0', 'no ANALYZE reaches a partition that is kept from autovacuum');
+
+# ---- Two unique indexes that have failed, of which the second refuses duplicates ----
+
+sql(q{CREATE TABLE once (i int); CREATE UNIQUE INDEX try_1 ON once (i); CREATE UNIQUE INDEX try_2 ON once (i);
+	CREATE UNIQUE INDEX try_1_ccnew ON once (i);
+	UPDATE pg_index SET indisvalid = false, indisready = indexrelid <> 'try_1'::regclass
+	WHERE indrelid = 'once'::regclass});
+for my $index (qw(try_2 try_1_ccnew))
+{
+	is(sql("SELECT count(*), count(fix) FROM haops.inspect() WHERE object = 'public.$index'"), '1|0', "$index stays");
+	sql("DROP INDEX $index");
+}
+
+# ---- An index that is newer than the snapshot ----
+
+my $twin = "CREATE INDEX ON his (i) WHERE a IS DISTINCT FROM '{1}'::checked[]";
+sql("CREATE DOMAIN checked AS int; ALTER DOMAIN checked OWNER TO app; CREATE TABLE his (i int, a checked[]); $twin");
+$session->do('BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT');
+sql($twin);
+is($session->do(q{SELECT count(*), count(create_statement) FROM haops.redundant_indexes WHERE "table" = 'his'}), '1|0',
+	"has no statement that would run its owner's code");
+$session->do('ROLLBACK; DROP TABLE his');
+
 # ---- A login that has not ended ----
 
 sql('ALTER DATABASE other CONNECTION LIMIT 1');

@@ -87,12 +87,12 @@ ok( $cluster->until_true(sub {
 my $victim = $cluster->session('n1');
 $victim->begin('TABLE v');
 $cluster->pass_time(8);
-$other->do('BEGIN; LOCK w');
+$other->do("BEGIN; LOCK w; PREPARE TRANSACTION 'short'");
 $holder->begin('LOCK w');
 $holder->until_waiting('relation');
 is($story->sql("SELECT pid FROM haops_internal.lock_cause WHERE waits_total > '7 s'"), $holder->pid,
 	'who are not blamed for its victims');
-$other->do('COMMIT');
+$other->do("COMMIT PREPARED 'short'");
 $holder->finish;
 $holder->do('ROLLBACK; SELECT pg_advisory_lock(1)');
 $story->until_sql('SELECT count(*) = 0 FROM haops.alerts', 'it ends');
@@ -101,6 +101,8 @@ ok( $cluster->until_true(sub {
 			$cluster->sql_or_error('n1', "SET lock_timeout = '5 s'; SELECT pg_advisory_lock(1)");
 			$story->sql('SELECT count(*) FROM haops.alerts');
 		}, 'it is told', 90), 'the lock that a session of a pool has forgotten');
+is( $story->sql("SELECT haops_internal.seen_blocking_s(1, 9), haops_internal.known_blocking_s(1, 9),
+	pg_sleep(0.1), haops_internal.known_blocking_s(1, 0.05)"), '0|0||', 'a look at what was seen prolongs nothing');
 $holder->do('SELECT pg_advisory_unlock(1)');
 $story->until_sql('SELECT count(*) = 0 FROM haops.alerts', 'it ends');
 

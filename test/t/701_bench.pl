@@ -127,7 +127,8 @@ isnt(sql("SELECT wal_status FROM pg_replication_slots WHERE slot_name = 'local_u
 sql("SELECT pg_drop_replication_slot('local_unread')");
 $cluster->sql('n2', $_) for "SELECT pg_create_physical_replication_slot('local_dr', true)",
   "ALTER SYSTEM SET max_slot_wal_keep_size = '256MB'", "ALTER SYSTEM SET wal_keep_size = 0", 'SELECT pg_reload_conf()';
-like(bench(@long, '--script', "$dir/wal.sql"), qr/slot local_dr on a standby would lose/, 'and for one of a standby');
+like(join('', $cluster->run('env', "PGHOST=$bench[-3]", "PGPORT=$bench[-1]", @bench[ 0 .. 5 ], @long, '--script',
+	"$dir/wal.sql")), qr/slot local_dr on a standby would lose/, 'and for one of a standby, named as for psql');
 $cluster->sql('n2', "SELECT pg_drop_replication_slot('local_dr'); CHECKPOINT");
 $cluster->sql('n2', "SELECT pg_create_physical_replication_slot('local_dr', true)");
 $pid = begin('again', @long, '--script', "$dir/wal.sql");
@@ -142,14 +143,12 @@ sql("SELECT pg_drop_replication_slot('keeps_nothing')");
 $cluster->run_ok(qw(pg_haops status --wait 60 --data), $cluster->data('n2'));
 
 my $archiving = HaOps->new(nodes => 1,
-	options => "archive_mode = on\narchive_command = 'cat ../pipe'");
-$archiving->run_ok('mkfifo', $archiving->data('n1') . '/../pipe');
+	options => "archive_mode = on\narchive_command = 'tail -f /dev/null --pid=`head -1 postmaster.pid`'");
 $archiving->sql('n1', $_) for 'CREATE EXTENSION pg_haops', 'SELECT pg_switch_wal()';
 utime 1e9, 1e9, glob($archiving->data('n1') . '/pg_wal/archive_status/*.ready');
 like(join('', $archiving->run(@bench[ 0 .. 6 ], $archiving->dir, '--port', $archiving->node('n1')->{port}, @once)),
 	qr/error: the archive fails or hangs/, 'an archive that hangs');
 $archiving->kill_postmaster('n1');
-HaBackup::write_file($archiving->data('n1') . '/../pipe', '');
 
 $cluster->run_ok(qw(pg_haops sync 1 --data), $cluster->data('n2'));
 $pid = begin('failover', @long);
