@@ -39,7 +39,7 @@ $cluster->sql('n3', 'SELECT pg_reload_conf()');
 
 edit('n2', 'pg_hba', '/replication/d');
 $cluster->sql('n2', 'SELECT pg_reload_conf()');
-until_status(qr/n2.*pg_hba.conf lets no member stream/);
+until_status(qr/n2: [^>]*pg_hba.conf (?:lets|would let) no member/);    # two checks find it; the later one is shown
 $cluster->stop('n1');
 is($cluster->until_writable(15, qw(n2 n3)), 'n3', 'a standby that nobody could follow is not elected');
 
