@@ -114,15 +114,6 @@ BEGIN
 	THEN
 		RAISE WARNING 'this silences nothing: the rule "%" is never %', matchers ->> 'rule', matchers ->> 'severity';
 	END IF;
-	FOR m IN SELECT key, string_agg(r.name, ', ' ORDER BY r.name) AS rules
-		FROM jsonb_object_keys(matchers - '{rule,severity,node,value}'::text[]) key, haops.alert_rule r
-		WHERE r.enabled AND haops_internal.silence_fits(coalesce(matchers ->> 'rule', '*'), r.name)
-			AND key <> ALL (r.identified_by) AND NOT r.labels ? key AND r.name <> 'checksum_failure' -- by its OID
-			AND strpos(concat(r.summary, r.description), '{' || key || '}') > 0 GROUP BY 1 ORDER BY 1
-	LOOP
-		RAISE WARNING 'an alert of % has the % of its worst row: while that matches, the other rows are silenced, too',
-			m.rules, m.key;
-	END LOOP;
 	IF matchers = '{"severity": "!info"}' THEN
 		RAISE NOTICE 'this silences all warnings and all that is critical, a failover too';
 	ELSIF everything THEN
