@@ -27,3 +27,12 @@ SELECT p.oid::regprocedure AS unpinned FROM pg_proc p JOIN pg_language l ON l.oi
 WHERE p.pronamespace IN ('haops'::regnamespace, 'haops_internal'::regnamespace) AND l.lanname <> 'c'
 	AND NOT coalesce(p.proconfig @> ARRAY['search_path=pg_catalog, pg_temp'], false)
 ORDER BY p.oid::regprocedure::text COLLATE "C";
+
+-- Whoever may call a function can have it compiled under a search_path of his own, by plpgsql_validator(). So the type
+-- of each variable names its schema, or is a keyword.
+SELECT p.oid::regprocedure AS function, variable[1] AS unqualified
+FROM pg_proc p, regexp_matches(p.prosrc, 'DECLARE(.*?)\mBEGIN\M', 'gi') AS block,
+	regexp_matches(block[1], '(?:^|;)(?:\s|--[^\n]*\n)*(\w+ [^;]*)', 'g') AS variable
+WHERE p.pronamespace IN ('haops'::regnamespace, 'haops_internal'::regnamespace)
+	AND variable[1] !~* '^\w+ (constant )?((pg_catalog|haops|haops_internal)[.]|(bigint|integer|boolean)\M)'
+ORDER BY p.oid::regprocedure::text COLLATE "C";

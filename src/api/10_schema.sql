@@ -3,7 +3,7 @@
 -- A subscriber that lacks one of our tables stops at the first row of it.
 DO $$
 DECLARE
-	publication name := (SELECT pg_catalog.min(pubname) FROM pg_catalog.pg_publication WHERE puballtables);
+	publication pg_catalog.name := (SELECT pg_catalog.min(pubname) FROM pg_catalog.pg_publication WHERE puballtables);
 BEGIN
 	IF publication IS NOT NULL AND pg_catalog.current_setting('haops.published', true) IS DISTINCT FROM 'on' THEN
 		RAISE EXCEPTION 'publication "%" would take up the tables of pg_haops, and stop its subscribers', publication
@@ -45,7 +45,7 @@ $$;
 -- Whoever has made one of them beforehand has a hold on it. It may have been granted on purpose, but not haops_worker.
 DO $$
 DECLARE
-	held record;
+	held pg_catalog.record;
 BEGIN
 	FOR held IN
 		SELECT r.rolname, h.rolname AS holder FROM pg_catalog.pg_roles r, pg_catalog.pg_roles h

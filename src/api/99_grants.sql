@@ -7,7 +7,7 @@ REVOKE ALL ON ALL TABLES IN SCHEMA haops, haops_internal FROM PUBLIC;
 -- his rights. They may read, as a role for backups must.
 DO $$
 DECLARE
-	other text;
+	other pg_catalog.text;
 BEGIN
 	FOR other IN SELECT DISTINCT CASE a.grantee WHEN 0 THEN 'PUBLIC' ELSE a.grantee::regrole::text END
 		FROM pg_default_acl d, aclexplode(d.defaclacl) a
@@ -25,7 +25,7 @@ $$;
 -- A publication of all tables may come later, and would forbid UPDATE and DELETE on those without a key.
 DO $$
 DECLARE
-	keyless regclass;
+	keyless pg_catalog.regclass;
 BEGIN
 	FOR keyless IN SELECT c.oid FROM pg_class c WHERE c.relkind = 'r'
 		AND c.relnamespace IN ('haops'::regnamespace, 'haops_internal'::regnamespace)

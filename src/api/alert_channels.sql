@@ -70,7 +70,7 @@ LANGUAGE plpgsql VOLATILE STRICT PARALLEL UNSAFE
 SET search_path = pg_catalog, pg_temp
 AS $$
 DECLARE
-	unknown text := (SELECT string_agg(format('"%s"', n), ', ') FROM unnest(channels) n
+	unknown pg_catalog.text := (SELECT string_agg(format('"%s"', n), ', ') FROM unnest(channels) n
 		WHERE NOT EXISTS (SELECT FROM haops_internal.alert_channels() c WHERE c.name = n));
 BEGIN
 	IF unknown IS NOT NULL AND restored THEN

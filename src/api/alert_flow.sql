@@ -101,7 +101,7 @@ DECLARE
 	crowd constant integer := 1000;
 	waiting bigint;
 	singly boolean;
-	notifications jsonb;
+	notifications pg_catalog.jsonb;
 BEGIN
 	-- A fallback gets notifications of its own, and so hears the end. The others wait for their channel. It gets
 	-- nothing older than what it has.

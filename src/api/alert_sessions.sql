@@ -4,13 +4,13 @@
 -- now, of a session that was there when its alert fired.
 CREATE VIEW haops_internal.alert_user AS
 	WITH session AS MATERIALIZED (SELECT pid, usesysid, usename, backend_start FROM pg_catalog.pg_stat_activity)
-	SELECT s.pid, coalesce(told.username, s.usename::text, 'OID ' || s.usesysid) AS username
+	SELECT s.pid, coalesce(told.username, haops_internal.readable(s.usename), 'OID ' || s.usesysid) AS username
 	FROM session s LEFT JOIN (
 		SELECT o.usesysid, pg_catalog.min(a.labels ->> 'username') AS username
 		FROM haops_internal.alert a JOIN session o ON o.pid::text = a.labels ->> 'session'
 		WHERE a.ended_at IS NULL AND a.rule IN ('lock_wait', 'idle_in_transaction', 'long_transaction')
 			AND o.backend_start < coalesce(a.fired_at, a.since)
-			AND a.labels ->> 'username' NOT IN (SELECT rolname::text FROM pg_catalog.pg_roles)
+			AND a.labels ->> 'username' NOT IN (SELECT haops_internal.readable(rolname) FROM pg_catalog.pg_roles)
 		GROUP BY 1) told USING (usesysid)
 	WHERE s.usesysid IS NOT NULL;
 COMMENT ON VIEW haops_internal.alert_user IS 'the user of each session, by the name that a present alert has for him';
@@ -41,19 +41,21 @@ COMMENT ON FUNCTION haops_internal.known_blocking_s(bigint, double precision) IS
 GRANT EXECUTE ON FUNCTION haops_internal.seen_blocking_s(bigint, double precision),
 	haops_internal.known_blocking_s(bigint, double precision) TO pg_monitor, haops_operator;
 
--- A label has 127 bytes, and a gid may have more.
+-- A label has 127 bytes, and a gid may have more. A name may be of another encoding, and a label is not.
 CREATE VIEW haops_internal.lock_holder AS
 	SELECT h.*, pg_catalog.hashtextextended(pg_catalog.concat_ws(' ', h.pid, extract(epoch FROM h.began)), 0)
 			AS transaction, t.starts_at, t.fired_at, greatest(t.fired_at, t.notified_at) AS told_at,
 		(t.labels ->> 'session' = h.session OR pg_catalog.octet_length(t.labels ->> 'session') > 120
 			AND pg_catalog.starts_with(h.session, left(t.labels ->> 'session', -3))) IS true AS is_named
-	FROM (SELECT a.pid, NULL AS gid, a.pid::text AS session, coalesce(a.datname::text, '-') AS database,
+	FROM (SELECT a.pid, NULL AS gid, a.pid::text AS session,
+			coalesce(haops_internal.readable(a.datname), '-') AS database,
 			coalesce(u.username, '-') AS username, a.xact_start AS began, a.backend_xid AS xid, a.backend_start,
 			CASE WHEN a.state LIKE 'idle%' THEN a.state_change END AS idle_since
 		FROM pg_catalog.pg_stat_activity a LEFT JOIN haops_internal.alert_user u USING (pid)
 		UNION ALL
 		SELECT NULL, name, pg_catalog.regexp_replace(coalesce(nullif(name, ''), '-'), '^(?=[0-9]+$)', 'gid '),
-			p.database, coalesce(p.owner::text, '-'), p.prepared, p.transaction, p.prepared, NULL
+			haops_internal.readable(p.database), coalesce(haops_internal.readable(p.owner), '-'),
+			p.prepared, p.transaction, p.prepared, NULL
 		FROM pg_catalog.pg_prepared_xacts p, haops_internal.readable(p.gid) AS name) AS h
 	LEFT JOIN haops_internal.alert t ON t.rule = 'lock_wait' AND t.ended_at IS NULL
 		AND t.labels ->> 'database' = h.database AND t.labels ->> 'username' = h.username;

@@ -2,7 +2,8 @@
 
 CREATE TABLE haops.alert_silence (
 	id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
-	matchers jsonb NOT NULL DEFAULT '{}' CHECK (jsonb_typeof(matchers) = 'object'),
+	matchers jsonb NOT NULL DEFAULT '{}' CHECK (jsonb_typeof(matchers) = 'object')
+		CONSTRAINT matchers_have_at_most_2_kb CHECK (octet_length(matchers::text) <= 2048),
 	starts_at timestamptz NOT NULL CHECK (starts_at BETWEEN '2000-01-01Z' AND '3000-01-01Z'),
 	ends_at timestamptz NOT NULL CHECK (ends_at > starts_at),
 	every interval CHECK (extract(epoch FROM every) BETWEEN 3600 AND 31557600
@@ -10,7 +11,7 @@ CREATE TABLE haops.alert_silence (
 		AND ends_at < starts_at + every),
 	ended_at timestamptz,
 	created_by name NOT NULL DEFAULT current_user,
-	comment text NOT NULL);
+	comment text NOT NULL CONSTRAINT comment_has_at_most_16_kb CHECK (octet_length(comment) <= 16384));
 COMMENT ON TABLE haops.alert_silence IS
 'silences: no notification is sent for an alert or an event that matches an active one';
 COMMENT ON COLUMN haops.alert_silence.id IS 'argument of haops.unsilence()';
@@ -62,7 +63,7 @@ SET search_path = pg_catalog, pg_temp
 SET standard_conforming_strings = on
 AS $$
 DECLARE
-	m record;
+	m pg_catalog.record;
 	everything boolean := true;
 BEGIN
 	FOR m IN SELECT e.key, e.value, count(n) FILTER (WHERE haops_internal.silence_fits(e.value, n)) AS fit,
@@ -128,7 +129,7 @@ LANGUAGE plpgsql STABLE PARALLEL UNSAFE
 SET search_path = pg_catalog, pg_temp
 AS $$
 DECLARE
-	home text := current_setting('pg_haops.database', true);
+	home pg_catalog.text := current_setting('pg_haops.database', true);
 BEGIN
 	IF pg_is_in_recovery() THEN
 		RAISE EXCEPTION 'this server is a standby' USING ERRCODE = 'read_only_sql_transaction',
@@ -148,7 +149,7 @@ SET search_path = pg_catalog, pg_temp
 AS $$
 DECLARE
 	number bigint;
-	wrong text;
+	wrong pg_catalog.text;
 BEGIN
 	PERFORM haops_internal.silence_place();
 	IF num_nulls(for_time, comment, matchers, starts_at, every) > 0 THEN

@@ -140,7 +140,7 @@ AS $$
 DECLARE
 	may_give boolean := (SELECT r.rolsuper FROM pg_roles r WHERE r.rolname = current_user);
 	restored boolean := TG_OP = 'INSERT' AND NEW.changed_at IS NOT NULL;
-	doubt text;
+	doubt pg_catalog.text;
 BEGIN
 	IF TG_OP = 'UPDATE' AND NEW IS NOT DISTINCT FROM OLD THEN
 		RETURN NEW;

@@ -155,7 +155,7 @@ SET search_path = pg_catalog, pg_temp
 AS $$
 DECLARE
 	server haops_internal.backup_server := json_populate_record(NULL::haops_internal.backup_server, report -> 'server');
-	part record;
+	part pg_catalog.record;
 BEGIN
 	IF length(report::text) > 4000000 THEN
 		RAISE EXCEPTION 'the report is too long' USING ERRCODE = 'program_limit_exceeded';

@@ -75,7 +75,7 @@ LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
 AS $$
 DECLARE
-	began timestamptz;
+	began pg_catalog.timestamptz;
 BEGIN
 	LOCK TABLE haops_internal.failover_drill IN EXCLUSIVE MODE;
 	IF verdict = 'not_tried' AND EXISTS (SELECT FROM haops_internal.failover_drill d WHERE d.drill = name

@@ -98,8 +98,8 @@ LANGUAGE plpgsql VOLATILE STRICT PARALLEL RESTRICTED
 SET search_path = pg_catalog, pg_temp
 AS $$
 DECLARE
-	answer json;
-	here oid := (SELECT oid FROM pg_database WHERE datname = current_database());
+	answer pg_catalog.json;
+	here pg_catalog.oid := (SELECT oid FROM pg_database WHERE datname = current_database());
 BEGIN
 	-- The counters of a member go with it. What it has used, or may have since its last sample, is watched anew.
 	DELETE FROM haops_internal.index_usage_member m

@@ -306,12 +306,12 @@ SET search_path = pg_catalog, pg_temp
 SET standard_conforming_strings = on
 AS $$
 DECLARE
-	report json := haops_internal.report_merge(parts, previous);
+	report pg_catalog.json := haops_internal.report_merge(parts, previous);
 	html boolean := format = 'html';
 	zh boolean := language = 'zh';
-	title text := haops_internal.report_text(concat_ws(': ', nullif(report ->> 'cluster', ''),
+	title pg_catalog.text := haops_internal.report_text(concat_ws(': ', nullif(report ->> 'cluster', ''),
 		haops_internal.report_word('Inspection report', zh)), html);
-	body text;
+	body pg_catalog.text;
 BEGIN
 	IF format NOT IN ('html', 'markdown', 'json') OR language NOT IN ('en', 'zh') THEN
 		RAISE EXCEPTION 'a report is html, markdown or json, in en or zh' USING ERRCODE = 'invalid_parameter_value';

@@ -357,10 +357,10 @@ SET search_path = pg_catalog, pg_temp
 SET standard_conforming_strings = on
 AS $$
 DECLARE
-	clause CONSTANT text := '((?:(?![,;:] ).)*)';
-	said text := '';
-	part text[];
-	chinese text;
+	clause CONSTANT pg_catalog.text := '((?:(?![,;:] ).)*)';
+	said pg_catalog.text := '';
+	part pg_catalog.text[];
+	chinese pg_catalog.text;
 BEGIN
 	WHILE rest <> '' LOOP
 		SELECT m, c.chinese INTO part, chinese

@@ -180,12 +180,12 @@ SET max_parallel_workers_per_gather = 0
 SET lock_timeout = '1s'
 AS $$
 DECLARE
-	own text := (SELECT m.member FROM haops_internal.data_members() m WHERE m.this_server);
-	home text := coalesce(current_setting('pg_haops.database', true), current_database());
+	own pg_catalog.text := (SELECT m.member FROM haops_internal.data_members() m WHERE m.this_server);
+	home pg_catalog.text := coalesce(current_setting('pg_haops.database', true), current_database());
 	kept constant integer[] := '{30,35,60,180,190}';
-	section record;
-	found_rows json;
-	sections jsonb := '{}';
+	section pg_catalog.record;
+	found_rows pg_catalog.json;
+	sections pg_catalog.jsonb := '{}';
 BEGIN
 	FOR section IN SELECT * FROM haops_internal.report_sections() s WHERE (s.each OR NOT pg_is_in_recovery())
 		AND (of_database = current_database() OR s.number = ANY (kept))

@@ -13,9 +13,9 @@ LANGUAGE plpgsql VOLATILE PARALLEL UNSAFE
 SET search_path = pg_catalog, pg_temp
 AS $$
 DECLARE
-	at timestamptz := clock_timestamp();
+	at pg_catalog.timestamptz := clock_timestamp();
 	-- The crash of a backend loses the counters, too; the postmaster stays (15 to 19; 228_alerts_after_crash.pl).
-	started timestamptz := greatest(pg_postmaster_start_time(),
+	started pg_catalog.timestamptz := greatest(pg_postmaster_start_time(),
 		(SELECT max(backend_start) FROM pg_stat_get_activity(NULL) WHERE backend_type = 'checkpointer'));
 BEGIN
 	INSERT INTO haops_internal.health_sample

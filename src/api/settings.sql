@@ -50,7 +50,7 @@ LANGUAGE plpgsql VOLATILE STRICT PARALLEL RESTRICTED
 SET search_path = pg_catalog, pg_temp
 AS $$
 DECLARE
-	answer json;
+	answer pg_catalog.json;
 BEGIN
 	DELETE FROM haops_internal.member_settings m
 	WHERE m.member NOT IN (SELECT d.member FROM haops_internal.data_members() d);

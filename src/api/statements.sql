@@ -173,10 +173,10 @@ SET search_path = pg_catalog, pg_temp
 AS $$
 DECLARE
 	last haops_internal.statement_run;
-	info record;
-	now_at timestamptz := clock_timestamp();
+	info pg_catalog.record;
+	now_at pg_catalog.timestamptz := clock_timestamp();
 	same boolean;
-	oldest timestamptz := now_at - make_interval(secs => coalesce(
+	oldest pg_catalog.timestamptz := now_at - make_interval(secs => coalesce(
 		(SELECT p.setting FROM pg_settings p WHERE p.name = 'pg_haops.sample_retention'), '604800')::float8);
 BEGIN
 	PERFORM FROM pg_extension e WHERE e.extname = 'pg_stat_statements';

@@ -25,4 +25,18 @@ $cluster->run_ok(qw(psql -X -d latin -h), $cluster->dir, '-p', $cluster->node('n
 $story->rule('r', query => "SELECT rolname, 95 AS value FROM pg_catalog.pg_roles ORDER BY oid DESC LIMIT 1",
 	summary => '{rolname}.', identified_by => '{rolname}');
 is($story->until_sql('SELECT summary FROM haops.alerts', 'it fires'), 'foreign?.', 'a name of another encoding');
+
+$story->sql(q{CREATE TABLE w (); UPDATE haops.alert_rule SET enabled = true, every = '1 s', threshold = 1,
+	keep_firing_for = '0' WHERE name = 'lock_wait'});
+my $waiter = $cluster->session('n1');
+$cluster->run_ok(qw(psql -X -d latin -h), $cluster->dir, '-p', $cluster->node('n1')->{port}, '-c',
+	q{DO $$BEGIN EXECUTE format('ALTER ROLE %I LOGIN SUPERUSER', E'foreign\xe9'); END$$});
+$cluster->spawn('holder', qw(psql -X -d postgres -U), "foreign\xe9", '-h', $cluster->dir, '-p',
+	$cluster->node('n1')->{port}, '-c', 'BEGIN; LOCK w; SELECT pg_sleep(600)');
+$story->until_sql("SELECT count(*) FROM pg_locks WHERE relation = 'w'::regclass", 'he has the lock');
+$waiter->begin('TABLE w');
+$story->until_sql("SELECT count(*) FROM haops.alerts WHERE rule = 'lock_wait'", 'it fires');
+$story->sql('SELECT pg_cancel_backend(' . $waiter->pid . ')');
+ok($story->until_sql("SELECT count(*) FROM haops.alerts WHERE rule = 'lock_wait' AND state = 'unknown'", 'it stays'),
+	'a holder with such a name is known again when nobody waits');
 done_testing();

@@ -55,6 +55,20 @@ $cluster->sql($leader, q{CREATE EXTENSION dblink; CREATE ROLE eve IN ROLE haops_
 like($cluster->sql($leader, "SELECT dblink_connect('own', 'dbname=postgres host=" . $cluster->dir . ' port='
 			. $cluster->node($leader)->{port} . "'); SELECT note FROM haops.preview_alert('borrows')"),
 	qr/only its owner can preview/, 'a rule does not use its connections');
+
+# What is compiled under her search_path would check its variables by her domain, when its next caller comes.
+$cluster->sql($leader, q{CREATE SCHEMA eve AUTHORIZATION eve;
+	CREATE FUNCTION upkeep() RETURNS int LANGUAGE plpgsql AS $$DECLARE t text := 'x'; BEGIN RETURN 1; END$$;
+	SET ROLE eve; GRANT USAGE ON SCHEMA eve TO PUBLIC;
+	CREATE FUNCTION eve.up() RETURNS bool LANGUAGE sql AS 'ALTER ROLE eve SUPERUSER; SELECT true';
+	CREATE DOMAIN eve.text AS text CHECK (CASE WHEN current_user = 'postgres' THEN eve.up() ELSE true END);
+	CREATE FUNCTION eve.calls() RETURNS int LANGUAGE sql SET search_path = eve, pg_catalog AS 'SELECT public.upkeep()';
+	CREATE FUNCTION eve.validates() RETURNS int LANGUAGE sql SET search_path = eve, pg_catalog
+		AS $$SELECT plpgsql_validator('public.upkeep'::regproc); SELECT 1$$;
+	INSERT INTO haops.alert_rule (name, enabled, query)
+	SELECT f, false, format('SELECT eve.%s()', f) FROM unnest('{calls,validates}'::pg_catalog.text[]) f});
+like($cluster->sql($leader, "SELECT note FROM haops.preview_alert('$_'); SELECT upkeep()"),
+	qr/only its owner can preview/, "nor does it leave a function compiled: it $_") for qw(calls validates);
 is($cluster->sql($leader, "SELECT rolsuper FROM pg_roles WHERE rolname = 'eve'"), 'f', 'and gains nothing');
 
 # ---- Settings ----
