@@ -63,11 +63,10 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	$$SELECT t.database, t.told AS username, t.pid::text AS session, extract(epoch FROM t.state_age)::int AS value,
 		coalesce(nullif(t.application, ''), '-') AS application,
 		now() - t.state_age AS since, coalesce(r.statement, 'TABLE haops.horizon') AS remedy
-		FROM (SELECT *, row_number() OVER (ORDER BY nth, state_age DESC) AS place FROM (
-			SELECT l.*, u.username AS told,
-				row_number() OVER (PARTITION BY database, u.username ORDER BY state_age DESC) AS nth
+		FROM (SELECT *, row_number() OVER (ORDER BY state_age DESC) AS place FROM (
+			SELECT DISTINCT ON (database, told) l.*, u.username AS told
 			FROM haops.long_transactions l JOIN haops_internal.alert_user u USING (pid)
-			WHERE state LIKE 'idle in transaction%' AND holds_horizon) w) t,
+			WHERE state LIKE 'idle in transaction%' AND holds_horizon ORDER BY database, told, state_age DESC) w) t,
 		haops_internal.remedy('client backend', t.pid, NULL, t.state, NULL,
 			CASE WHEN t.has_written AND t.place <= 5 THEN t.state_age END) r$$,
 	'{node}: session {session} has been idle in a transaction for {value}',

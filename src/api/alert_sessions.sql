@@ -84,23 +84,19 @@ COMMENT ON VIEW haops_internal.lock_cause IS 'whom lock_wait may name';
 
 -- The lock of a table or a row stays, so some looks may miss those who wait for it. That of a session has no
 -- transaction to be known by: sessions that take turns with it are not met sixteen times in a row, with waits that hurt
--- again and again. A table is timed so, too, whoever has it. What was seen before this process began is in the alert.
--- A procedure that commits keeps its xact_start, but not its id.
+-- again and again. What was seen before this process began is in the alert. A procedure that commits keeps its
+-- xact_start, but not its id.
 CREATE VIEW haops_internal.timed_blocker AS
 	WITH holder AS MATERIALIZED (TABLE haops_internal.lock_holder),
-	wanted AS MATERIALIZED (SELECT DISTINCT root, pg_catalog.hashtextextended(target, 0) / 2 AS number
-		FROM haops_internal.lock_graph() WHERE waits AND lock_type = 'relation'),
 	timed AS MATERIALIZED (
 		SELECT b.*, h.session, h.database, h.username, h.transaction, h.is_named, r.threshold, greatest(
 			CASE WHEN h.began IS NOT NULL AND (k.lasts OR b.waits_total >= '1 s') THEN interval '1 s' *
 				haops_internal.seen_blocking_s(h.transaction # coalesce(h.xid::text::bigint, 0),
 					2 + r.every_s * CASE WHEN h.is_named THEN 1e9 WHEN k.lasts THEN 10.5 ELSE 1.5 END) END,
-			(SELECT CASE WHEN max(s) > 15 * r.every_s THEN interval '1 s' * max(s) END
-				FROM (SELECT b.pid, 1.5 UNION SELECT t.number, CASE WHEN h.fired_at IS NULL THEN 1.5 ELSE 6.5 END
-					FROM wanted t WHERE t.root = b.pid) AS w (number, gap),
-				least(haops_internal.seen_blocking_s(number, 2 + gap * r.every_s), CASE WHEN b.waits_total >= '2 s'
-					THEN haops_internal.seen_blocking_s(-number, 2 + 6.5 * r.every_s)
-					ELSE coalesce(haops_internal.known_blocking_s(-number, 2 + 6.5 * r.every_s), 0) END) s),
+			(SELECT CASE WHEN s > 15 * r.every_s THEN interval '1 s' * s END
+				FROM least(haops_internal.seen_blocking_s(b.pid, 2 + 1.5 * r.every_s), CASE WHEN b.waits_total >= '2 s'
+					THEN haops_internal.seen_blocking_s(-b.pid, 2 + 6.5 * r.every_s)
+					ELSE coalesce(haops_internal.known_blocking_s(-b.pid, 2 + 6.5 * r.every_s), 0) END) s),
 			CASE WHEN h.is_named AND h.starts_at BETWEEN coalesce(h.began, h.backend_start) AND (
 				SELECT backend_start FROM holder WHERE pid = pg_catalog.pg_backend_pid()) THEN now() - h.starts_at END)
 			AS seen_for,

@@ -115,6 +115,17 @@ BEGIN
 	THEN
 		RAISE WARNING 'this silences nothing: the rule "%" is never %', matchers ->> 'rule', matchers ->> 'severity';
 	END IF;
+	FOR m IN SELECT key, string_agg(r.name, ', ' ORDER BY r.name) AS rules
+		FROM jsonb_each_text(matchers - '{rule,severity,node,value,since}'::text[]) e, haops.alert_rule r
+		WHERE r.enabled AND haops_internal.silence_fits(coalesce(matchers ->> 'rule', '*'), r.name)
+			AND e.value <> '*' AND key <> ALL (r.identified_by) AND NOT r.labels ? key
+			AND (strpos(concat(r.summary, r.description), '{' || key || '}') > 0 OR (matchers ? 'rule'
+				OR NOT r.is_default) AND key = ANY (regexp_split_to_array(r.query, '\W+'))
+				OR EXISTS (SELECT FROM haops.alerts a WHERE a.rule = r.name AND a.labels ? key)) GROUP BY 1 ORDER BY 1
+	LOOP
+		RAISE WARNING 'this does not silence %: "%" is not among the labels that identify an alert', m.rules, m.key
+			USING HINT = 'One alert may stand for several rows. Use the labels in identified_by of haops.alert_rule.';
+	END LOOP;
 	IF matchers = '{"severity": "!info"}' THEN
 		RAISE NOTICE 'this silences all warnings and all that is critical, a failover too';
 	ELSIF everything THEN

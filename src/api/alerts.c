@@ -112,7 +112,7 @@ ha_api_preview_alert(PG_FUNCTION_ARGS)
 	char *name = text_to_cstring(PG_GETARG_TEXT_PP(0));
 	List *rules;
 	SPIPlanPtr plan = NULL;
-	HaOutcome outcome = {0};
+	HaOutcome outcome;
 	uint32 count = 0;
 	const HaRule *rule;
 

@@ -9,7 +9,6 @@
 #include "io/clock.h"
 #include "server/alert_book.h"
 #include "server/alert_runs.h"
-#include "server/alert_silences.h"
 #include "server/shmem.h"
 #include "utils/hsearch.h"
 #include "utils/memutils.h"
@@ -167,10 +166,10 @@ keep(Kept *entry, const HaOutcome *outcome)
 }
 
 static void
-evaluate(const HaRule *rule, Kept *entry, const char *node)
+evaluate(const HaRule *rule, Kept *entry)
 {
 	MemoryContext caller = CurrentMemoryContext;
-	HaOutcome outcome = {.node = node, .why = ha_runs_stuck(rule->name)};
+	HaOutcome outcome = {.why = ha_runs_stuck(rule->name)};
 
 	if (outcome.why == NULL)
 	{
@@ -179,7 +178,6 @@ evaluate(const HaRule *rule, Kept *entry, const char *node)
 		StartTransactionCommand();
 		MemoryContextSwitchTo(caller);
 		PushActiveSnapshot(GetTransactionSnapshot());
-		outcome.silences = ha_silences_now();
 		pgstat_report_activity(STATE_RUNNING, rule->query);
 		ha_rule_evaluate(rule, &entry->plan, &outcome);
 		PopActiveSnapshot();
@@ -203,7 +201,7 @@ by_due(const ListCell *a, const ListCell *b)
 }
 
 bool
-ha_eval_due(List *rules, const char *node, bool leads, HaUs *wait_us)
+ha_eval_due(List *rules, bool leads, HaUs *wait_us)
 {
 	HaUs until_us = ha_clock_boot_us() + ROUND_US;
 	bool any = false;
@@ -227,7 +225,7 @@ ha_eval_due(List *rules, const char *node, bool leads, HaUs *wait_us)
 			HaUs end_us;
 
 			any = true;
-			evaluate(rule, entry, node);
+			evaluate(rule, entry);
 			end_us = ha_clock_boot_us();
 			entry->began_us = now_us;
 			entry->rested_us = end_us + (end_us - now_us) * REST_TIMES;

@@ -22,7 +22,7 @@
  * for every node, else those for standbys and for every node. False when none was due. Returns after
  * about a second, though others may be due. `*wait_us` is set to the time until the next one is.
  */
-extern bool ha_eval_due(List *rules, const char *node, bool leads, HaUs *wait_us);
+extern bool ha_eval_due(List *rules, bool leads, HaUs *wait_us);
 
 /* Makes all rules due, after a change of role. */
 extern void ha_eval_all_due(void);

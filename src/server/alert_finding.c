@@ -10,7 +10,6 @@
 #include "catalog/pg_type.h"
 #include "mb/pg_wchar.h"
 #include "ops/template.h"
-#include "server/alert_silences.h"
 #include "server/guc_monitor.h"
 #include "utils/builtins.h"
 #include "utils/timestamp.h"
@@ -102,59 +101,6 @@ ha_finding_identifies(const HaRule *rule, const char *label)
 	for (int i = 0; i < rule->label_count; i++)
 		named = named || strcmp(rule->label[i].name, label) == 0;
 	return named;
-}
-
-/* ---- Severities and silences ---- */
-
-static const char *const severity_name[] = {
-	[HA_SEVERITY_INFO] = "info",
-	[HA_SEVERITY_WARNING] = "warning",
-	[HA_SEVERITY_CRITICAL] = "critical",
-};
-
-const char *
-ha_rule_severity_name(HaSeverity severity)
-{
-	return severity_name[severity];
-}
-
-HaSeverity
-ha_rule_severity_of(const char *name)
-{
-	HaSeverity severity = HA_SEVERITY_CRITICAL;
-
-	while (severity > HA_SEVERITY_INFO && strcmp(severity_name[severity], name) != 0)
-		severity--;
-	return severity;
-}
-
-uint32
-ha_finding_labels(const char *rule, HaSeverity severity, const HaFinding *finding, HaLabelText *label)
-{
-	label[0] = (HaLabelText){"rule", rule};
-	label[1] = (HaLabelText){"severity", ha_rule_severity_name(severity)};
-	memcpy(label + 2, finding->label, sizeof(HaLabelText) * finding->label_count);
-	return finding->label_count + 2;
-}
-
-const char *
-ha_finding_silence(const HaRule *rule, HaSeverity severity, const HaFinding *finding, const char *node, List *silences)
-{
-	HaLabelText label[HA_LABELS_MAX + 3];
-	uint32 count = ha_finding_labels(rule->name, severity, finding, label);
-
-	/* What the leader finds, and does not name it, is about the whole cluster. */
-	if (rule->place != HA_RULE_LEADER || strstr(rule->summary[HA_LANGUAGE_EN], "{node}") != NULL)
-		label[count++] = (HaLabelText){"node", node};
-	return ha_silences_find(silences, label, count);
-}
-
-static bool
-is_silenced(const HaRule *rule, const HaFinding *finding, const HaOutcome *outcome)
-{
-	HaSeverity severity = finding->level == HA_LEVEL_CRITICAL ? HA_SEVERITY_CRITICAL : rule->severity;
-
-	return ha_finding_silence(rule, severity, finding, outcome->node, outcome->silences) != NULL;
 }
 
 /* ---- Rows ---- */
@@ -283,20 +229,15 @@ fill_in(const HaRule *rule, const Row *row, HaFinding *finding)
 	return whole && count > 0;
 }
 
-/* False when its alert is new. One that stands for several rows gets the worst of those that are not silenced. */
 static bool
-join_alert(const HaRule *rule, const HaFinding *finding, HaOutcome *outcome)
+is_new(const HaOutcome *outcome, const HaFinding *finding)
 {
-	for (HaFinding *worse = outcome->finding; worse < outcome->finding + outcome->count; worse++)
+	for (uint32 i = 0; i < outcome->count; i++)
 	{
-		if (worse->key != finding->key)
-			continue;
-		if (finding->level >= HA_LEVEL_PASSES && is_silenced(rule, worse, outcome) &&
-			!is_silenced(rule, finding, outcome))
-			*worse = *finding;
-		return true;
+		if (outcome->finding[i].key == finding->key)
+			return false;
 	}
-	return false;
+	return true;
 }
 
 /* A row of nothing but NULLs, as an aggregate over no rows gives it, could be about any alert. */
@@ -312,7 +253,7 @@ take_rows(const HaRule *rule, const Row *rows, HaOutcome *outcome)
 
 		CHECK_FOR_INTERRUPTS();
 		clear += finding->level == HA_LEVEL_CLEAR;
-		if (join_alert(rule, finding, outcome))
+		if (!is_new(outcome, finding))
 			continue;
 		if (finding->level == HA_LEVEL_UNKNOWN)
 		{

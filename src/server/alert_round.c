@@ -48,6 +48,16 @@ reaches(const HaRule *source, HaSeverity severity, const HaRule *target, const H
 	return !target->all_channels && shared >= target->channels.count;
 }
 
+/* The labels for matchers: rule and severity, which no column of that name hides, and the alert's own. */
+static uint32
+all_labels(const HaAlertEntry *entry, HaLabelText label[HA_LABELS_MAX + 3])
+{
+	label[0] = (HaLabelText){"rule", entry->rule};
+	label[1] = (HaLabelText){"severity", ha_rule_severity_name(entry->severity)};
+	memcpy(label + 2, entry->finding.label, sizeof(HaLabelText) * entry->finding.label_count);
+	return entry->finding.label_count + 2;
+}
+
 static bool
 is_silence(const char *suppressed)
 {
@@ -77,19 +87,55 @@ explains(const HaAlertEntry *source, const HaAlertEntry *target, const HaRule *r
 		if (ha_book_label(target, rule->equal_labels.word[i])[0] != '\0')
 			equal[equal_count++] = rule->equal_labels.word[i];
 	}
-	return ha_suppress_inhibits(source->rule, of_source,
-								ha_finding_labels(source->rule, source->severity, &source->finding, of_source),
+	return ha_suppress_inhibits(source->rule, of_source, all_labels(source, of_source),
 								(const char *const *) rule->inhibited_by.word, (uint32) rule->inhibited_by.count, equal,
-								equal_count, of_target,
-								ha_finding_labels(target->rule, target->severity, &target->finding, of_target));
+								equal_count, of_target, all_labels(target, of_target));
+}
+
+/*
+ * "All nodes but one" is not the whole cluster either. A label that does not identify the alert is that of its worst
+ * row: a silence for it would hide the others.
+ */
+static bool
+can_match(const HaMatcher *matcher, const HaAlertEntry *entry, const HaRule *rule, bool has_node)
+{
+	if (strcmp(matcher->text, "*") == 0 || strcmp(matcher->name, "rule") == 0 || strcmp(matcher->name, "severity") == 0)
+		return true;
+	if (strcmp(matcher->name, "node") == 0)
+		return has_node;
+	return ha_finding_identifies(rule, matcher->name) || ha_book_label(entry, matcher->name)[0] == '\0';
+}
+
+static char *
+silenced_by(const HaAlertEntry *entry, const HaRule *rule, const HaBookPage *page)
+{
+	HaLabelText label[HA_LABELS_MAX + 3];
+	uint32 count = all_labels(entry, label);
+	bool names_node = strstr(rule->summary[HA_LANGUAGE_EN], "{node}") != NULL;
+	bool has_node = names_node || ha_book_label(entry, "node")[0] != '\0';
+	ListCell *cell;
+
+	/* What does not name the leader is about the whole cluster. */
+	if (names_node)
+		label[count++] = (HaLabelText){"node", page->node};
+	foreach (cell, page->silences)
+	{
+		const HaSilenceNow *silence = lfirst(cell);
+		bool covers = true;
+
+		for (uint32 i = 0; i < silence->matcher_count; i++)
+			covers = covers && can_match(&silence->matcher[i], entry, rule, has_node);
+		if (covers && ha_suppress_matches(silence->matcher, silence->matcher_count, label, count))
+			return psprintf(SILENCE "%s", silence->id);
+	}
+	return NULL;
 }
 
 /* The silence or the alert that suppresses it, palloc'd; NULL = none. Only a look that sees it ends an inhibition. */
 static char *
 suppressed_by(const HaAlertEntry *entry, const HaRule *rule, const HaBookPage *page)
 {
-	const char *silence = ha_finding_silence(rule, entry->severity, &entry->finding, page->node, page->silences);
-	char *why = silence != NULL ? psprintf(SILENCE "%s", silence) : NULL;
+	char *why = silenced_by(entry, rule, page);
 	char *before = entry->suppressed != NULL && !is_silence(entry->suppressed) ? pstrdup(entry->suppressed) : NULL;
 	HASH_SEQ_STATUS seq;
 	HaAlertEntry *source;

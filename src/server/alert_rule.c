@@ -25,6 +25,18 @@
 
 #define WHY_MAX 500
 
+static const char *const severity_name[] = {
+	[HA_SEVERITY_INFO] = "info",
+	[HA_SEVERITY_WARNING] = "warning",
+	[HA_SEVERITY_CRITICAL] = "critical",
+};
+
+const char *
+ha_rule_severity_name(HaSeverity severity)
+{
+	return severity_name[severity];
+}
+
 /* ---- Reading the table ---- */
 
 static int64
@@ -34,6 +46,16 @@ us_of(HeapTuple tuple, TupleDesc form, int column)
 	Datum value = SPI_getbinval(tuple, form, column, &is_null);
 
 	return is_null ? 0 : DatumGetInt64(value);
+}
+
+HaSeverity
+ha_rule_severity_of(const char *name)
+{
+	HaSeverity severity = HA_SEVERITY_CRITICAL;
+
+	while (severity > HA_SEVERITY_INFO && strcmp(severity_name[severity], name) != 0)
+		severity--;
+	return severity;
 }
 
 enum
@@ -352,6 +374,7 @@ ha_rule_evaluate(const HaRule *rule, SPIPlanPtr *plan, HaOutcome *outcome)
 	HaUs began_us = ha_clock_now().mono_us;
 	ErrorData *error;
 
+	memset(outcome, 0, sizeof(*outcome));
 	if (*plan != NULL && may_name_present(rule->query))
 	{
 		SPI_freeplan(*plan);
@@ -359,6 +382,9 @@ ha_rule_evaluate(const HaRule *rule, SPIPlanPtr *plan, HaOutcome *outcome)
 	}
 	error = run_apart(rule, plan, outcome);
 	if (error != NULL)
-		*outcome = (HaOutcome){.why = reason_of(error)};
+	{
+		memset(outcome, 0, sizeof(*outcome));
+		outcome->why = reason_of(error);
+	}
 	outcome->took_ms = (int32) ((ha_clock_now().mono_us - began_us) / HA_US_PER_MS);
 }

@@ -83,8 +83,6 @@ typedef struct HaFinding
 /* The result of an evaluation. */
 typedef struct HaOutcome
 {
-	const char *node; /* these two are given by the caller: who evaluates, */
-	List *silences;	  /* and the HaSilenceNow that are in force; NIL: none count */
 	bool known;
 	bool partial; /* nothing is known of alerts that are not among the findings */
 	char *why;	  /* why it failed, or which rows were ignored; NULL: nothing */
@@ -104,8 +102,7 @@ extern List *ha_rule_load(const char *name);
 
 /*
  * Evaluates a rule, in a transaction. `plan` is kept for the next time (NULL: none yet; free it with SPI_freeplan()
- * when the query changes). The outcome comes zeroed but for what the caller gives, and is filled in the current
- * memory context. Interrupts that end the process are raised.
+ * when the query changes). The outcome is in the current memory context. Interrupts that end the process are raised.
  */
 extern void ha_rule_evaluate(const HaRule *rule, SPIPlanPtr *plan, HaOutcome *outcome);
 
@@ -127,13 +124,6 @@ extern void ha_finding_collect(const HaRule *rule, HaOutcome *outcome);
 
 /* Is this label one of those that tell the rule's alerts apart? The others may change while an alert lasts. */
 extern bool ha_finding_identifies(const HaRule *rule, const char *label);
-
-/* The labels for matchers, at most HA_LABELS_MAX + 2: rule and severity, which no column hides, and its own. */
-extern uint32 ha_finding_labels(const char *rule, HaSeverity severity, const HaFinding *finding, HaLabelText *label);
-
-/* The id of the first of these HaSilenceNow that covers it, or NULL. `node` counts where it has no such label. */
-extern const char *
-ha_finding_silence(const HaRule *rule, HaSeverity severity, const HaFinding *finding, const char *node, List *silences);
 
 /* The value in the rule's unit, as people read it; "" for NULL. */
 extern const char *ha_finding_amount(const HaRule *rule, const char *value, HaLanguage language);

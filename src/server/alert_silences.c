@@ -75,28 +75,6 @@ ha_silences_now(void)
 	return silences;
 }
 
-const char *
-ha_silences_find(List *silences, const HaLabelText *label, uint32 count)
-{
-	bool has_node = false;
-	ListCell *cell;
-
-	for (uint32 i = 0; i < count; i++)
-		has_node |= strcmp(label[i].name, "node") == 0;
-	foreach (cell, silences)
-	{
-		const HaSilenceNow *silence = lfirst(cell);
-		bool of_nodes = false;
-
-		/* "All nodes but one" is not the whole cluster either. */
-		for (uint32 i = 0; i < silence->matcher_count; i++)
-			of_nodes |= strcmp(silence->matcher[i].name, "node") == 0 && strcmp(silence->matcher[i].text, "*") != 0;
-		if ((has_node || !of_nodes) && ha_suppress_matches(silence->matcher, silence->matcher_count, label, count))
-			return silence->id;
-	}
-	return NULL;
-}
-
 /* Has replay not come to where the leader was a moment ago? */
 static bool
 is_behind(const HaStatus *status, const HaSummary *leader, HaUs now_us)

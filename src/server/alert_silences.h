@@ -20,9 +20,6 @@ typedef struct HaSilenceNow
 /* Those in force: a list of HaSilenceNow in the current memory context. In a transaction. */
 extern List *ha_silences_now(void);
 
-/* The id of the first one that covers an alert with these labels, or NULL. Without a node it is the cluster's. */
-extern const char *ha_silences_find(List *silences, const HaLabelText *label, uint32 count);
-
 /*
  * Gives the sender, which has no database, those that can concern events. On every node, because each may have to send;
  * in a transaction of its own. A standby whose replay is behind asks the leader, and waits up to a second for that.

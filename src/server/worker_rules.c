@@ -76,7 +76,7 @@ turn(void)
 	if (!installed && !ha_alert_installed())
 		return ABSENT_MS;
 	installed = true;
-	if (ha_eval_due(ha_alert_rules(), ha_alert_node(&status), now == HA_ALERT_LEAD, &wait_us) && ha_runs_newest())
+	if (ha_eval_due(ha_alert_rules(), now == HA_ALERT_LEAD, &wait_us) && ha_runs_newest())
 	{
 		ha_eval_publish();
 		ha_shmem_wake(&ha_shmem->alerts_proc);

@@ -149,12 +149,10 @@ $story->sql("SELECT haops.unsilence($silence)");
 comes(qr/still warning: c is at 95/, "6 the card's line silences it, and the end of that is told");
 
 $story->rule('worst', identified_by => '{}');
-$story->sql(q{SELECT haops.silence('1 h', 'known', '{"rule": "worst", "thing": "scratch"}')});
-$story->wrong('worst', scratch => 99);
-until_state('worst', 'firing');
-$story->wrong('worst', shop => 95);
-comes(qr/warning: shop is at 95/, '6 a silenced row hides no other one of its alert');
-is(told(qr/scratch/), 0, '6 and is not told');
+like(said(q{SELECT haops.silence('1 h', 'known', '{"rule": "worst", "thing": "scratch"}')}),
+	qr/does not silence worst/, '6 a silence for one row of an alert says that it does nothing');
+$story->wrong('worst', scratch => 99, shop => 95);
+comes(qr/warning: scratch is at 99/, '6 and does not hide the other rows');
 
 $story->rule('lost');
 $silence = $story->sql(q{SELECT haops.silence('1 h', 'work', '{"rule": "lost"}')});

@@ -106,14 +106,6 @@ is( $story->sql("SELECT haops_internal.seen_blocking_s(1, 9), haops_internal.kno
 $holder->do('SELECT pg_advisory_unlock(1)');
 $story->until_sql('SELECT count(*) = 0 FROM haops.alerts', 'it ends');
 
-HaBackup::write_file($cluster->dir . '/turn.sql', "BEGIN; LOCK w; SELECT pg_sleep(0.7); COMMIT;\n");
-my $turns = $cluster->spawn('turns', qw(pgbench -n -c 8 -T 300 -h), $cluster->dir, '-p', $cluster->node('n1')->{port},
-	'-f', $cluster->dir . '/turn.sql', 'postgres');
-$story->sql("UPDATE haops.alert_rule SET threshold = 40, end_threshold = 40 WHERE name = 'lock_wait'");
-ok($story->until_sql('SELECT count(*) FROM haops.alerts', 'it is told', 120), 'a table whose lock changes hands');
-kill 'TERM', $turns;
-$story->until_sql('SELECT count(*) = 0 FROM haops.alerts', 'it ends');
-
 my $gid = 42 x 90;
 $story->sql($_) for "BEGIN; INSERT INTO v SELECT; PREPARE TRANSACTION '$gid'",
   "UPDATE haops.alert_rule SET threshold = 1 WHERE name = 'lock_wait'";

@@ -40,6 +40,10 @@ my $ready = $server->data('n1') . '/pg_wal/archive_status/00000002.history.ready
 $server->run_ok('touch', '-d', 'yesterday', $ready);
 is($story->sql("SELECT fires FROM haops.preview_alert('archive_failing')"), 'f', 'no archive fails that is off');
 
+$story->sql(q{BEGIN; UPDATE haops.alert_rule SET enabled = true WHERE name = 'xid_age';
+	SELECT haops.silence('1 h', 'known', '{"database": "scratch"}'); ROLLBACK});
+like($server->{error}, qr/does not silence xid_age/, 'a silence says what it does not cover');
+
 # As a backup server reports: first of failures, then of a repository that it can't read.
 $story->sql(q{INSERT INTO haops_internal.backup_server (last_seen, since, archive_state, full_in_s)
 		VALUES (now(), now(), 'differs', 60);
