@@ -43,7 +43,9 @@ PG_FUNCTION_INFO_V1(ha_api_silence_names);
 Datum
 ha_api_alert_rule_check(PG_FUNCTION_ARGS)
 {
-	ha_rule_check(text_to_cstring(PG_GETARG_TEXT_PP(0)), PG_GETARG_BOOL(1), ha_words_of_array(PG_GETARG_DATUM(2)));
+	if (!PG_ARGISNULL(0) && !PG_ARGISNULL(1))
+		ha_rule_check(text_to_cstring(PG_GETARG_TEXT_PP(0)), PG_GETARG_BOOL(1),
+					  PG_ARGISNULL(2) ? (HaWords){0} : ha_words_of_array(PG_GETARG_DATUM(2)));
 	PG_RETURN_VOID();
 }
 

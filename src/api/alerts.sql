@@ -90,7 +90,7 @@ COMMENT ON COLUMN haops.alert_rule.is_default IS 'true: the rule came with pg_ha
 COMMENT ON COLUMN haops.alert_rule.changed_at IS 'when a user changed it last; NULL: never';
 
 CREATE FUNCTION haops_internal.alert_rule_check(query text, has_threshold boolean, identified_by text[]) RETURNS void
-LANGUAGE c VOLATILE STRICT PARALLEL UNSAFE
+LANGUAGE c VOLATILE PARALLEL UNSAFE
 SET search_path = pg_catalog, pg_temp
 AS 'MODULE_PATHNAME', 'ha_api_alert_rule_check';
 COMMENT ON FUNCTION haops_internal.alert_rule_check(text, boolean, text[]) IS
@@ -196,8 +196,7 @@ BEGIN
 		OR NEW.identified_by IS DISTINCT FROM OLD.identified_by AND pg_has_role('haops_alerts', 'USAGE')
 	THEN
 		BEGIN
-			PERFORM haops_internal.alert_rule_check(NEW.query, NEW.comparison IS NOT NULL,
-				coalesce(NEW.identified_by, '{}'));
+			PERFORM haops_internal.alert_rule_check(NEW.query, NEW.comparison IS NOT NULL, NEW.identified_by);
 		EXCEPTION WHEN OTHERS THEN -- one rule whose table is gone must not cost a restore all the others
 			IF NOT (may_give AND restored) THEN
 				RAISE;

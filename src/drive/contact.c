@@ -180,10 +180,9 @@ ha_contact_tell_opening(const HaStatus *status, HaFault *fault)
 
 		if (standby->blocks != HA_BLOCK_NO_WAL || standby->seen_ms > status->election_timeout_ms)
 			continue;
-		snprintf(
-			hint, sizeof(hint),
-			"pg_haops doctor tells why; if the cause lies with %s, stop its server, so that another member can lead",
-			leader->name);
+		snprintf(hint, sizeof(hint),
+				 "pg_haops doctor tells why; if the cause lies with %s, and the others are a majority, stop its server",
+				 leader->name);
 		return ha_fault(fault, hint,
 						"%s takes no writes: it waits for synchronous standbys, and %s gets no WAL from it",
 						leader->name, ha_members_name(status, standby->id));

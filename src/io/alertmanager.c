@@ -158,9 +158,19 @@ put(json_t *alerts, json_t *alert)
 	json_array_append_new(alerts, alert);
 }
 
+static void
+say_followed(HaNotification *end, const HaNotification *next, HaLanguage language)
+{
+	HaText text = ha_text(end->summary, sizeof(end->summary));
+
+	ha_text_format(&text, language == HA_LANGUAGE_ZH ? "%s 已结束，随后发生了 %s" : "%s has ended, and %s follows it",
+				   end->rule, next->rule);
+	end->description[0] = '\0';
+}
+
 /* Receivers pair an end with its beginning by their labels. So an event resolves each trouble under that one's name. */
 static void
-add_alerts(json_t *alerts, const HaNotificationBatch *batch, const HaNotification *notification)
+add_alerts(json_t *alerts, const HaNotificationBatch *batch, const HaNotification *notification, HaLanguage language)
 {
 	if (notification->ended_count == 0 || !notification->mended)
 		put(alerts, alert_of(batch, notification));
@@ -171,6 +181,8 @@ add_alerts(json_t *alerts, const HaNotificationBatch *batch, const HaNotificatio
 
 		snprintf(end.rule, sizeof(end.rule), "%s", ha_cluster_event_name(trouble->kind));
 		snprintf(end.label[0].value, sizeof(end.label[0].value), "%s", trouble->name);
+		if (!notification->mended) /* its own words are of a trouble that begins */
+			say_followed(&end, notification, language);
 		end.remedy[0] = '\0';
 		end.severity = trouble->severity;
 		end.mended = true;
@@ -256,7 +268,7 @@ ha_alertmanager_layout(HaLayout *layout)
 	size_t length;
 
 	for (uint32_t i = 0; i < batch->count && i < layout->lines; i++)
-		add_alerts(alerts, batch, &batch->notification[i]);
+		add_alerts(alerts, batch, &batch->notification[i], layout->card->language);
 	for (size_t i = 0; i < json_array_size(alerts); i++)
 		if (fires(json_array_get(alerts, i)))
 			status = "firing";

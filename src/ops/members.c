@@ -256,7 +256,7 @@ ha_members_remedy(uint32_t blocks)
 		return "it catches up when another member leads; if none is elected, run pg_haops failover --force on the "
 			   "member with the most WAL";
 	if (blocks & HA_BLOCK_MISCONFIGURED)
-		return "mend that there, and reload; restart it for a setting that needs that";
+		return "mend that there; reload for a changed file, and restart it for a setting that needs that";
 	if (blocks & HA_BLOCK_NO_FOLLOWERS)
 		return "copy the lines of pg_haops from another member's, and reload";
 	if (blocks & HA_BLOCK_PAUSED_REPLAY)

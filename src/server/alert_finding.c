@@ -59,7 +59,9 @@ ha_finding_check(const HaRule *rule, TupleDesc form)
 		ereport(ERROR,
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				 errmsg("a rule with a threshold needs a column \"%s\" that is a number", VALUE_COLUMN),
-				 errhint("Name it so: SELECT count(*) AS value, ...")));
+				 column > 0 ?
+					 errhint("It is of type %s: cast it, or use extract(epoch FROM ...).", format_type_be(type)) :
+					 errhint("Name it so: SELECT count(*) AS value, ...")));
 	if (column_of(form, SINCE_COLUMN) > 0 && SPI_gettypeid(form, column_of(form, SINCE_COLUMN)) == TIMESTAMPOID)
 		ereport(ERROR,
 				(errcode(ERRCODE_DATATYPE_MISMATCH), errmsg("the column \"%s\" has no time zone", SINCE_COLUMN),
@@ -87,6 +89,20 @@ ha_finding_check(const HaRule *rule, TupleDesc form)
 					 errmsg("identified_by names \"%s\", which is no label of the query",
 							rule->identified_by.word[i])));
 	}
+}
+
+const char *
+ha_finding_unsteady(TupleDesc form)
+{
+	for (int i = 1; i <= form->natts; i++)
+	{
+		Oid type = SPI_gettypeid(form, i);
+
+		if (i != column_of(form, VALUE_COLUMN) && i != since_column(form) &&
+			(type == INTERVALOID || type == TIMESTAMPTZOID || type == FLOAT8OID || type == NUMERICOID))
+			return SPI_fname(form, i);
+	}
+	return NULL;
 }
 
 bool

@@ -334,11 +334,14 @@ ha_rule_check(const char *query, bool compares, HaWords identified_by)
 	SPIPlanPtr plan = NULL;
 	ErrorData *error;
 	char *blindness;
+	const char *unsteady = NULL;
 
 	rule.owner = GetUserNameFromId(GetUserId(), false);
 	(void) evaluator_of(&rule);
 	error = run_apart(&rule, &plan, NULL);
 	blindness = plan != NULL ? ha_alert_doubt(plan) : NULL;
+	if (plan != NULL && identified_by.word == NULL)
+		unsteady = ha_finding_unsteady(((CachedPlanSource *) linitial(SPI_plan_get_plan_sources(plan)))->resultDesc);
 	if (plan != NULL)
 		SPI_freeplan(plan);
 	if (error != NULL && error->sqlerrcode != ERRCODE_INSUFFICIENT_PRIVILEGE)
@@ -347,6 +350,9 @@ ha_rule_check(const char *query, bool compares, HaWords identified_by)
 		ereport(WARNING, errmsg("the rule can't be evaluated yet: %s", reason_of(error)));
 	if (blindness != NULL)
 		ereport(WARNING, errmsg("the rule may see too little: %s", blindness));
+	if (unsteady != NULL)
+		ereport(WARNING, errmsg("each change of \"%s\" will end an alert, and begin another one", unsteady),
+				errhint("Name the columns that tell the alerts apart in identified_by."));
 }
 
 /* PostgreSQL makes constants of these words when it parses (15 to 19; 216_alerts_misuse.pl); not so of now(). */

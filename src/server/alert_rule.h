@@ -122,6 +122,9 @@ extern void ha_finding_check(const HaRule *rule, TupleDesc form);
 /* Fills in the outcome from the rows of SPI, in the current memory context. */
 extern void ha_finding_collect(const HaRule *rule, HaOutcome *outcome);
 
+/* The name of a label that is likely to change while an alert lasts, palloc'd: a time or a fraction. NULL: none. */
+extern const char *ha_finding_unsteady(TupleDesc form);
+
 /* Is this label one of those that tell the rule's alerts apart? The others may change while an alert lasts. */
 extern bool ha_finding_identifies(const HaRule *rule, const char *label);
 

@@ -110,6 +110,8 @@ $story->wrong('ticking', c => 95);
 comes(qr/c is at 95.*for 3 h/s, '5 a label that changes does not hold it back; it is told since when the trouble is');
 like(said("BEGIN; UPDATE haops.alert_rule SET identified_by = NULL WHERE name = 'ticking';
 	SELECT haops.preview_alert('ticking'); ROLLBACK"), qr/WARNING: .*identify its alerts/, '5 the preview warns');
+like(said("BEGIN; INSERT INTO haops.alert_rule (name, query) VALUES ('x', 'SELECT now() AS seen'); ROLLBACK"),
+	qr/WARNING: +each change of "seen"/, '5 and so does writing a rule with a time among its labels');
 like(said("UPDATE haops.alert_rule SET identified_by = '{think}' WHERE name = 'ticking'"), qr/names "think"/,
 	'5 a column that there is not is refused');
 

@@ -276,6 +276,19 @@ test_webhook_of_version_4(void **state)
 	assert_string_equal(json_string_value(json_object_get(alert, "fingerprint")), "0000000000abc001");
 	assert_string_equal(json_string_value(part_of(alert, "labels", "alertname")), "disk_used");
 	json_decref(root);
+
+	/* The end of one trouble does not get the words of the next. */
+	begin(HA_CHANNEL_WEBHOOK, 1, "a");
+	batch.notification[0].kind = HA_NOTIFICATION_EVENT;
+	snprintf(batch.notification[0].rule, sizeof(batch.notification[0].rule), "failover");
+	batch.notification[0].ended_count = 1;
+	batch.notification[0].ended[0] = (HaClusterTrouble){.kind = HA_CLUSTER_EVENT_NO_LEADER, .since_us = NOW_US};
+	fit();
+	root = json_loads(body, JSON_REJECT_DUPLICATES, NULL);
+	alert = json_array_get(json_object_get(root, "alerts"), 1);
+	assert_string_equal(json_string_value(part_of(alert, "annotations", "summary")),
+						"no-leader has ended, and failover follows it");
+	json_decref(root);
 }
 
 /* ---- Answers ---- */
