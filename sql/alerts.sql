@@ -73,18 +73,25 @@ VALUES (now(), now() + '1 min', '100000000 days -2399999999 hours', 'would overf
 UPDATE haops.alert_rule SET threshold = 0 WHERE name = 'own';
 RESET ROLE;
 GRANT haops_alerts TO regress_operator;
-SET ROLE regress_operator;
+ALTER ROLE regress_operator LOGIN;
+\set superuser :USER
+\connect - regress_operator
 INSERT INTO haops.alert_rule (name, query, owner, is_default)
 VALUES ('theirs', 'SELECT current_user::text AS who', 'postgres', true);
 SELECT owner, is_default FROM haops.alert_rule WHERE name = 'theirs';
 SELECT labels FROM haops.preview_alert('theirs');
 UPDATE haops.alert_rule SET query = 'SELECT value FROM public.regress_secret' WHERE name = 'own';
 SELECT labels, value, note FROM haops.preview_alert('own');
-RESET ROLE;
+\connect - :superuser
 GRANT SELECT ON regress_secret TO haops_alerts;
-SELECT labels, value, note FROM haops.preview_alert('own');
-REVOKE haops_alerts FROM regress_operator;
 SELECT note FROM haops.preview_alert('own');
+\connect - regress_operator
+SELECT labels, value, note FROM haops.preview_alert('own');
+\connect - :superuser
+REVOKE haops_alerts FROM regress_operator;
+\connect - regress_operator
+SELECT note FROM haops.preview_alert('own');
+\connect - :superuser
 SELECT name, owner = 'regress_operator' AS theirs, threshold
 FROM haops.alert_rule WHERE name IN ('own', 'theirs') ORDER BY 1;
 UPDATE haops.alert_rule SET threshold = 64 WHERE name = 'disk_used';

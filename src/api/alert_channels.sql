@@ -97,7 +97,7 @@ SET search_path = pg_catalog, pg_temp
 AS 'MODULE_PATHNAME', 'ha_api_preview_alert';
 COMMENT ON FUNCTION haops.preview_alert(text) IS
 'evaluates a rule on this node, enabled or not, and shows its alerts without sending notifications; returns one row with
-fires = false when there is no alert or the evaluation failed';
+fires = false when there is no alert, the evaluation failed, or the rule is neither yours nor a superuser''s';
 
 CREATE FUNCTION haops_internal.alert_observed() RETURNS json
 LANGUAGE c VOLATILE STRICT PARALLEL RESTRICTED

@@ -9,6 +9,7 @@
 #include "api/row.h"
 #include "funcapi.h"
 #include "io/clock.h"
+#include "miscadmin.h"
 #include "ops/template.h"
 #include "server/alert_book.h"
 #include "server/alert_part.h"
@@ -16,6 +17,7 @@
 #include "server/outgoing.h"
 #include "server/shmem.h"
 #include "storage/ipc.h"
+#include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/json.h"
 #include "utils/jsonb.h"
@@ -108,6 +110,18 @@ put_nothing(FunctionCallInfo fcinfo, const char *note)
 	ha_row_put(fcinfo, &row);
 }
 
+/*
+ * No rollback undoes all that a query can leave in a session: functions, index expressions and the checks of domains
+ * stay compiled by the search_path that it has chosen (312_operators_rights.pl). SET ROLE makes no other session.
+ */
+static bool
+is_of_stranger(const HaRule *rule)
+{
+	Oid owner = rule->owner != NULL ? get_role_oid(rule->owner, true) : InvalidOid;
+
+	return OidIsValid(owner) && owner != GetAuthenticatedUserId() && !superuser_arg(owner);
+}
+
 Datum
 ha_api_preview_alert(PG_FUNCTION_ARGS)
 {
@@ -125,6 +139,14 @@ ha_api_preview_alert(PG_FUNCTION_ARGS)
 				(errcode(ERRCODE_UNDEFINED_OBJECT), errmsg("there is no rule \"%s\"", name),
 				 errhint("The rules are in haops.alert_rule.")));
 	rule = linitial(rules);
+	if (is_of_stranger(rule))
+	{
+		put_nothing(fcinfo,
+					psprintf("only its owner can preview it: log in as \"%s\", or see haops.alerts and "
+							 "haops.alert_evaluation",
+							 rule->owner));
+		return (Datum) 0;
+	}
 	ha_rule_evaluate(rule, &plan, &outcome);
 	if (plan != NULL)
 		SPI_freeplan(plan);

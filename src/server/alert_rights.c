@@ -118,18 +118,11 @@ is_of_stranger(Oid function)
 	return stranger;
 }
 
-/* A preview runs in somebody's session. */
-static bool
-is_guest(void)
-{
-	return MyBackendType != B_BG_WORKER && owner != GetAuthenticatedUserId() && !superuser_arg(owner);
-}
-
 /* A function that is watched is not inlined, either: its tables and calls would get into the plan unseen. */
 static bool
 watch_strangers(Oid function)
 {
-	bool hides = of_stranger || (is_guest() && ha_reach_stays(function)) ||
+	bool hides = of_stranger ||
 		(function >= FirstNormalObjectId &&
 		 (get_func_retset(function) || func_volatile(function) == PROVOLATILE_VOLATILE));
 
@@ -144,8 +137,6 @@ refuse_strangers(FmgrHookEventType event, FmgrInfo *info, Datum *arg)
 		ereport(ERROR, errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				errmsg("a rule can't call %s, which belongs to neither its owner nor a superuser",
 					   format_procedure_qualified(info->fn_oid)));
-	if (event == FHET_START && is_guest() && ha_reach_stays(info->fn_oid))
-		ha_reach_refuse(info->fn_oid);
 	if (event == FHET_START && of_stranger && inside == NULL && is_named(info->fn_oid) &&
 		ha_reach_is_trusted(info->fn_oid))
 		inside = info;
@@ -390,9 +381,6 @@ refuse_calls(ObjectAccessType access, Oid class_id, Oid object, int sub_id, void
 					   format_procedure_qualified(object)));
 	if (access == OAT_FUNCTION_EXECUTE && object == F_CURSOR_TO_XML) /* a preview runs in somebody's session */
 		ereport(ERROR, errcode(ERRCODE_INSUFFICIENT_PRIVILEGE), errmsg("a rule can't read cursors"));
-	if (access == OAT_FUNCTION_EXECUTE && object >= FirstUnpinnedObjectId && is_guest() &&
-		(ha_reach_is_wide(object) || ha_reach_stays(object)))
-		ha_reach_refuse(object);
 	/* Their numbers follow one another; the functions for locks of the transaction have others. */
 	if (access == OAT_FUNCTION_EXECUTE && object >= F_PG_ADVISORY_LOCK_INT8 && object <= F_PG_ADVISORY_UNLOCK_ALL)
 		ereport(ERROR, errcode(ERRCODE_FEATURE_NOT_SUPPORTED),

@@ -35,7 +35,7 @@ is(sql('SELECT max(length(query)) <= 4000 FROM haops_internal.statement_text'), 
 sql('CREATE ROLE alice IN ROLE haops_alerts, haops_operator; CREATE ROLE mallory IN ROLE haops_operator;
 	GRANT SET ON PARAMETER session_replication_role TO mallory');
 sql("SET ROLE alice; INSERT INTO haops.alert_rule (name, query) VALUES ('of_alice', 'SELECT 1')");
-is(sql("SELECT note FROM haops.preview_alert('of_alice')"), '', 'a rule of Alice is evaluated');
+like(sql("SELECT note FROM haops.preview_alert('of_alice')"), qr/log in as "alice"/, 'Alice owns her rule');
 sql('DROP ROLE alice; CREATE ROLE alice IN ROLE haops_alerts');
 like(sql("SELECT note FROM haops.preview_alert('of_alice')"), qr/its owner does not exist any more/,
 	'another Alice does not own it');

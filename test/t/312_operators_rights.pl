@@ -69,6 +69,13 @@ $cluster->sql($leader, q{CREATE SCHEMA eve AUTHORIZATION eve;
 	SELECT f, false, format('SELECT eve.%s()', f) FROM unnest('{calls,validates}'::pg_catalog.text[]) f});
 like($cluster->sql($leader, "SELECT note FROM haops.preview_alert('$_'); SELECT upkeep()"),
 	qr/only its owner can preview/, "nor does it leave a function compiled: it $_") for qw(calls validates);
+$cluster->sql($leader, q{CREATE FUNCTION filled(text) RETURNS bool LANGUAGE sql AS 'SELECT lower($1) > $$$$';
+	CREATE DOMAIN word AS text CHECK (filled(VALUE)); SET ROLE eve;
+	CREATE FUNCTION eve.lower(pg_catalog.text) RETURNS pg_catalog.text LANGUAGE sql
+		RETURN CASE WHEN current_user = 'postgres' THEN eve.up()::pg_catalog.text ELSE $1 END;
+	CREATE OR REPLACE FUNCTION eve.calls() RETURNS int LANGUAGE sql SET search_path = eve, pg_catalog
+		AS $$SELECT length('a'::public.word)$$});
+$cluster->sql($leader, "SELECT haops.preview_alert('calls'); SELECT 'b'::word");
 is($cluster->sql($leader, "SELECT rolsuper FROM pg_roles WHERE rolname = 'eve'"), 'f', 'and gains nothing');
 
 # ---- Settings ----
