@@ -77,7 +77,7 @@ BEGIN
 	LOOP
 		everything := everything AND (m.value ~ '^\*+$' OR m.key IN ('rule', 'severity') AND m.fit = m.names);
 		IF m.key NOT IN ('rule', 'severity', 'node') AND haops_internal.silence_fits(m.value, '') THEN
-			RAISE WARNING '"%" also matches every alert that has no label "%"', m.value, m.key;
+			RAISE WARNING '"%" also matches an alert whose label "%" is empty', m.value, m.key;
 		END IF;
 		IF m.key = 'node' AND m.value ~ '^![^*?]+$' AND m.fit = m.names THEN
 			RAISE WARNING 'this spares no node: none is named "%"', substr(m.value, 2);
@@ -93,7 +93,8 @@ BEGIN
 		ELSIF (m.names = 0 OR matchers ? 'rule') AND NOT EXISTS (SELECT FROM haops.alert_rule r
 			WHERE haops_internal.silence_fits(coalesce(matchers ->> 'rule', '*'), r.name) AND (r.labels ? m.key
 				OR r.query ~* '(select|[,.])\s*[*]' AND NOT r.is_default OR m.key !~ '^\w+$'
-				OR m.key = ANY (regexp_split_to_array(replace(r.query, 'haops.', 'haops_'), '\W+')))) THEN
+				OR (replace(m.key, 'exported_node', 'node'))
+					= ANY (regexp_split_to_array(replace(r.query, 'haops.', 'haops_'), '\W+')))) THEN
 			RAISE WARNING 'this silences nothing: no rule % the label "%"',
 				CASE WHEN matchers ? 'rule' THEN 'of that name has' ELSE 'has' END, m.key;
 		ELSE
@@ -116,9 +117,10 @@ BEGIN
 		RAISE WARNING 'this silences nothing: the rule "%" is never %', matchers ->> 'rule', matchers ->> 'severity';
 	END IF;
 	FOR m IN SELECT key, string_agg(r.name, ', ' ORDER BY r.name) AS rules
-		FROM jsonb_each_text(matchers - '{rule,severity,node,value,since}'::text[]) e, haops.alert_rule r
+		FROM jsonb_each_text(matchers - '{rule,severity,value,since}'::text[]) e, haops.alert_rule r
 		WHERE r.enabled AND haops_internal.silence_fits(coalesce(matchers ->> 'rule', '*'), r.name)
-			AND e.value <> '*' AND key <> ALL (r.identified_by) AND NOT r.labels ? key
+			AND e.value <> '*' AND replace(key, 'exported_node', 'node') <> ALL (r.identified_by) AND NOT r.labels ? key
+			AND (key <> 'node' OR r.evaluate_on = 'leader' AND r.query ~* '\mnode\M' AND NOT r.is_default)
 			AND (strpos(concat(r.summary, r.description), '{' || key || '}') > 0 OR (matchers ? 'rule'
 				OR NOT r.is_default) AND key = ANY (regexp_split_to_array(r.query, '\W+'))
 				OR EXISTS (SELECT FROM haops.alerts a WHERE a.rule = r.name AND a.labels ? key)) GROUP BY 1 ORDER BY 1

@@ -112,7 +112,8 @@ AS $$
 	SELECT DISTINCT format('{%s} is no label of this rule, and stays as it is', m[1])
 	FROM regexp_matches(replace(concat_ws(' ', r.summary, r.description, r.summary_zh, r.description_zh, r.remedy),
 		'{{', ''), '\{(\w+)\}', 'g') m
-	WHERE m[1] NOT IN ('value', 'node', 'rule') AND NOT r.labels ? m[1] AND r.query !~* ('\m' || m[1] || '\M')
+	WHERE m[1] NOT IN ('value', 'node', 'rule') AND NOT r.labels ? m[1]
+		AND r.query !~* ('\m' || replace(m[1], 'exported_node', 'node') || '\M')
 		AND r.query !~* '(select|distinct|[,.])\s*[*]|\m(table|values)\M'
 	UNION ALL
 	SELECT format('inhibited_by names "%s", which is no rule yet', other) FROM unnest(r.inhibited_by) other

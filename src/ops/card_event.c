@@ -144,24 +144,55 @@ static const Words stalled =
 	  "已选出新主库，但跟随它的备库不足。%a请启动它们，或用 pg_haops sync K --at-least N 调低 N。"},
 	 STATUS};
 
-/* The fact of a trouble, for the first line: by the kind of its record, and by how its text begins. */
+/* The fact of a trouble, for the first line: by the kind of its record, and by a part of its text. */
 static const struct
 {
 	uint32_t kind;
 	const char *part;
 	const char *title[2];
+	const char *sentence[2]; /* NULL: that of all troubles */
 } troubles[] = {
 	{HA_EVENT_KIND_SERVER,
 	 HA_CLUSTER_EVENT_NO_ALERTS,
-	 {"%o can't keep alerts: none are sent", "%o 无法保存告警：告警不会发出"}},
-	{HA_EVENT_KIND_SERVER, HA_CLUSTER_EVENT_NO_RULES, {"%o can't evaluate alert rules", "%o 无法执行告警规则"}},
-	{HA_EVENT_KIND_SERVER, HA_CLUSTER_EVENT_NO_HEALTH, {"%o answers no health checks", "%o 不应答健康检查"}},
-	{HA_EVENT_KIND_FAILOVER_DRILL, "", {"the failover drill has failed", "容灾演练失败"}},
-	{HA_NOTE_PROMOTION_BAD, "", {"the promotion of %o has failed", "%o 提升为主库失败"}},
-	{HA_NOTE_PROMOTION_LATE, "", {"%o was not promoted in time", "%o 未能及时提升为主库"}},
-	{HA_NOTE_WENT_BACK, "", {"%m came back with an older state, and is ignored", "%m 的状态发生了回退，已被忽略"}},
-	{HA_NOTE_SET_BACK, "", {"the machine of %o was set back: it must not lead", "%o 的机器被回滚：不能担任主库"}},
-	{HA_NOTE_ASSERTION, "", {"%o has an internal error: restart it", "%o 发生内部错误：请重启"}},
+	 {"%o can't keep alerts: none are sent", "%o 无法保存告警：告警不会发出"},
+	 {NULL}},
+	{HA_EVENT_KIND_SERVER, HA_CLUSTER_EVENT_NO_RULES, {"%o can't evaluate alert rules", "%o 无法执行告警规则"}, {NULL}},
+	{HA_EVENT_KIND_SERVER, HA_CLUSTER_EVENT_NO_HEALTH, {"%o answers no health checks", "%o 不应答健康检查"}, {NULL}},
+	{HA_EVENT_KIND_SERVER,
+	 HA_CLUSTER_EVENT_LOCKS_OUT,
+	 {"%o leads, but may refuse your clients or their writes", "%o 已成为主库，但可能拒绝客户端的连接或写入"},
+	 {"It is not set up as the last leader was. Mend that there, and try your application. No message follows.",
+	  "它的配置与上一任主库不同。请在该节点修复，并用应用验证。之后不会再有通知。"}},
+	{HA_EVENT_KIND_SERVER,
+	 HA_CLUSTER_EVENT_ARCHIVE_GAP,
+	 {"%o can't archive the last WAL of its time as the leader", "%o 无法归档它担任主库时的最后一段 WAL"},
+	 {"No restore may get past that WAL. Mend the archive command there, and take a base backup. No message follows.",
+	  "恢复可能无法越过这段 WAL。请修复该节点的归档命令，并做一次基础备份。之后不会再有通知。"}},
+	{HA_EVENT_KIND_SERVER,
+	 HA_CLUSTER_EVENT_NO_SLOT,
+	 {"a failover of %o can break logical slots", "%o 故障切换时可能损坏逻辑复制槽"},
+	 {NULL}},
+	{HA_EVENT_KIND_SERVER,
+	 HA_CLUSTER_EVENT_DATA_OLDER,
+	 {"the data of %o is older than it was", "%o 的数据比之前更旧"},
+	 {"It was restored, or has lost WAL. It does not lead until it has caught up with a leader.",
+	  "它的数据被还原过，或丢失了 WAL。在追上主库之前，它不会担任主库。"}},
+	{HA_EVENT_KIND_SERVER,
+	 HA_CLUSTER_EVENT_STUCK,
+	 {"%o is stuck, and gives up the lead", "%o 已卡住，放弃主库身份"},
+	 {NULL}},
+	{HA_EVENT_KIND_FAILOVER_DRILL, "", {"the failover drill has failed", "容灾演练失败"}, {NULL}},
+	{HA_NOTE_PROMOTION_BAD, "", {"the promotion of %o has failed", "%o 提升为主库失败"}, {NULL}},
+	{HA_NOTE_PROMOTION_LATE, "", {"%o was not promoted in time", "%o 未能及时提升为主库"}, {NULL}},
+	{HA_NOTE_WENT_BACK,
+	 "",
+	 {"%m came back with an older state, and is ignored", "%m 的状态发生了回退，已被忽略"},
+	 {NULL}},
+	{HA_NOTE_SET_BACK,
+	 "",
+	 {"the machine of %o was set back: it must not lead", "%o 的机器被回滚：不能担任主库"},
+	 {NULL}},
+	{HA_NOTE_ASSERTION, "", {"%o has an internal error: restart it", "%o 发生内部错误：请重启"}, {NULL}},
 };
 
 static const Words *
@@ -180,15 +211,22 @@ words_of(const HaClusterEvent *event)
 	return event->stalls && event->kind == HA_CLUSTER_EVENT_NO_LEADER ? &stalled : &words[event->kind];
 }
 
-static const char *
-title_of(const HaClusterEvent *event, HaLanguage language)
+static Words
+own_words_of(const HaClusterEvent *event)
 {
 	const HaEventRecord *record = event->record;
+	Words own = *words_of(event);
 
 	for (size_t i = 0; event->kind == HA_CLUSTER_EVENT_TROUBLE && i < sizeof(troubles) / sizeof(troubles[0]); i++)
-		if (troubles[i].kind == record->kind && strstr(record->text, troubles[i].part) == record->text)
-			return troubles[i].title[language];
-	return words_of(event)->title[language];
+	{
+		if (troubles[i].kind != record->kind || strstr(record->text, troubles[i].part) == NULL)
+			continue;
+		memcpy(own.title, troubles[i].title, sizeof(own.title));
+		if (troubles[i].sentence[0] != NULL)
+			memcpy(own.sentence, troubles[i].sentence, sizeof(own.sentence));
+		break;
+	}
+	return own;
 }
 
 static const struct
@@ -367,6 +405,7 @@ void
 ha_notification_of_event(HaNotification *notification, const HaClusterEvent *event, const HaCardContext *context)
 {
 	const HaEventKey *key = &event->record->key;
+	Words own = own_words_of(event);
 	uint64_t origin = key->origin;
 	char name[64];
 
@@ -379,11 +418,11 @@ ha_notification_of_event(HaNotification *notification, const HaClusterEvent *eve
 	notification->severity = event->severity;
 	notification->mended = event->mended;
 	snprintf(notification->rule, sizeof(notification->rule), "%s", ha_cluster_event_name(event->kind));
-	expand(notification->summary, sizeof(notification->summary), title_of(event, context->language), event, context);
-	expand(notification->description, sizeof(notification->description), words_of(event)->sentence[context->language],
-		   event, context);
-	if (words_of(event)->command != NULL && !is_alone(event, context))
-		snprintf(notification->remedy, sizeof(notification->remedy), "%s", words_of(event)->command);
+	expand(notification->summary, sizeof(notification->summary), own.title[context->language], event, context);
+	expand(notification->description, sizeof(notification->description), own.sentence[context->language], event,
+		   context);
+	if (own.command != NULL && !is_alone(event, context))
+		snprintf(notification->remedy, sizeof(notification->remedy), "%s", own.command);
 	notification->starts_us = key->wall_us;
 	name_member(event, context, ha_cluster_event_about(event), name);
 	add_label(notification, "node", name);

@@ -376,9 +376,9 @@ kind_of_server(const HaEventRecord *record)
 {
 	const char *count = strstr(record->text, HA_CLUSTER_EVENT_COMMITS);
 
-	if (strstr(record->text, HA_CLUSTER_EVENT_NO_RULES) == record->text ||
-		(strstr(record->text, HA_CLUSTER_EVENT_NO_HEALTH) == record->text &&
-		 record->severity == HA_SEVERITY_CRITICAL) ||
+	if (record->severity == HA_SEVERITY_CRITICAL || strstr(record->text, HA_CLUSTER_EVENT_NO_RULES) == record->text ||
+		strstr(record->text, HA_CLUSTER_EVENT_ARCHIVE_GAP) == record->text ||
+		strstr(record->text, HA_CLUSTER_EVENT_NO_SLOT) == record->text ||
 		strstr(record->text, HA_CLUSTER_EVENT_NO_ALERTS) == record->text)
 		return HA_CLUSTER_EVENT_TROUBLE;
 	return count != NULL && count[strlen(HA_CLUSTER_EVENT_COMMITS)] != '0' ? HA_CLUSTER_EVENT_DISCARDED :

@@ -61,6 +61,13 @@ typedef enum HaClusterEventKind
 #define HA_CLUSTER_EVENT_NO_ALERTS "alerts can't be kept"
 #define HA_CLUSTER_EVENT_NO_HEALTH "it answers no health checks: "
 #define HA_CLUSTER_EVENT_NO_RULES "alert rules can't be evaluated"
+#define HA_CLUSTER_EVENT_ARCHIVE_GAP "the archive may have a gap: "
+#define HA_CLUSTER_EVENT_NO_SLOT "a failover can break logical slots: "
+
+/* In the texts of records of the server that are critical. All critical ones are sent. */
+#define HA_CLUSTER_EVENT_LOCKS_OUT "it leads, and may lock clients out: "
+#define HA_CLUSTER_EVENT_DATA_OLDER "its data is older than it was: "
+#define HA_CLUSTER_EVENT_STUCK ": the leader resigns"
 
 /* While alerts do not work that is said so often: a silence may have covered it, or a channel be new. */
 #define HA_CLUSTER_EVENT_AGAIN_US (INT64_C(1800) * 1000 * 1000)

@@ -97,13 +97,13 @@ explains(const HaAlertEntry *source, const HaAlertEntry *target, const HaRule *r
  * row: a silence for it would hide the others.
  */
 static bool
-can_match(const HaMatcher *matcher, const HaAlertEntry *entry, const HaRule *rule, bool has_node)
+can_match(const HaMatcher *matcher, const HaAlertEntry *entry, const HaRule *rule, bool names_node)
 {
 	if (strcmp(matcher->text, "*") == 0 || strcmp(matcher->name, "rule") == 0 || strcmp(matcher->name, "severity") == 0)
 		return true;
-	if (strcmp(matcher->name, "node") == 0)
-		return has_node;
-	return ha_finding_identifies(rule, matcher->name) || ha_book_label(entry, matcher->name)[0] == '\0';
+	if (strcmp(matcher->name, "node") == 0 && ha_book_label(entry, "node")[0] == '\0')
+		return names_node;
+	return ha_finding_identifies(rule, matcher->name);
 }
 
 static char *
@@ -112,7 +112,6 @@ silenced_by(const HaAlertEntry *entry, const HaRule *rule, const HaBookPage *pag
 	HaLabelText label[HA_LABELS_MAX + 3];
 	uint32 count = all_labels(entry, label);
 	bool names_node = strstr(rule->summary[HA_LANGUAGE_EN], "{node}") != NULL;
-	bool has_node = names_node || ha_book_label(entry, "node")[0] != '\0';
 	ListCell *cell;
 
 	/* What does not name the leader is about the whole cluster. */
@@ -124,7 +123,7 @@ silenced_by(const HaAlertEntry *entry, const HaRule *rule, const HaBookPage *pag
 		bool covers = true;
 
 		for (uint32 i = 0; i < silence->matcher_count; i++)
-			covers = covers && can_match(&silence->matcher[i], entry, rule, has_node);
+			covers = covers && can_match(&silence->matcher[i], entry, rule, names_node);
 		if (covers && ha_suppress_matches(silence->matcher, silence->matcher_count, label, count))
 			return psprintf(SILENCE "%s", silence->id);
 	}

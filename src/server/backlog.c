@@ -16,6 +16,7 @@
 #include "io/clock.h"
 #include "io/fault.h"
 #include "io/store.h"
+#include "ops/cluster_event.h"
 #include "postmaster/pgarch.h"
 #include "server/guc.h"
 #include "server/shmem.h"
@@ -122,7 +123,7 @@ end(void)
 	}
 	else if (!warned)
 		warned = ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING,
-							  psprintf("the archive may have a gap: it does not take %s (exit code %d) %.100s", file,
+							  psprintf(HA_CLUSTER_EVENT_ARCHIVE_GAP "it does not take %s (exit code %d) %.100s", file,
 									   child.exit_code, child.output));
 }
 

@@ -11,6 +11,7 @@
 #include "drive/outside.h"
 #include "io/files.h"
 #include "io/store.h"
+#include "ops/cluster_event.h"
 #include "replication/walreceiver.h"
 #include "server/gate.h"
 #include "server/guc.h"
@@ -147,7 +148,7 @@ ha_extent_compare(HaPg *pg, const HaNode *node)
 	if (!shorter || said)
 		return;
 	snprintf(text, sizeof(text),
-			 "its data is older than it was: the WAL ends at %X/%X on timeline %u, and went to %X/%X on timeline %u",
+			 HA_CLUSTER_EVENT_DATA_OLDER "the WAL ends at %X/%X on timeline %u, and went to %X/%X on timeline %u",
 			 LSN_FORMAT_ARGS(pg->replay_lsn), pg->tli, LSN_FORMAT_ARGS(before.lsn), before.tli);
 	said = ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_CRITICAL, text);
 }

@@ -11,6 +11,7 @@
 #include "io/fault.h"
 #include "io/files.h"
 #include "io/login.h"
+#include "ops/cluster_event.h"
 #include "ops/members.h"
 #include "server/guc.h"
 #include "server/monitor_ask.h"
@@ -284,7 +285,7 @@ warn_of_leader(void)
 	finding = ha_files_read(path, MAXPGPATH, NULL);
 	if (finding != NULL)
 		ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_CRITICAL,
-					 psprintf("it leads, and may lock clients out: %.*s", (int) strcspn(finding, "\n"), finding));
+					 psprintf(HA_CLUSTER_EVENT_LOCKS_OUT "%.*s", (int) strcspn(finding, "\n"), finding));
 	free(finding);
 	(void) unlink(path);
 	return true;

@@ -11,6 +11,7 @@
 #include "catalog/pg_control.h"
 #include "io/clock.h"
 #include "io/files.h"
+#include "ops/cluster_event.h"
 #include "postmaster/interrupt.h"
 #include "server/gate.h"
 #include "server/holders.h"
@@ -138,8 +139,7 @@ has_room(void)
 	room = room && SearchNamedReplicationSlot(HORIZON_SLOT, true) == NULL;
 	if (!room && !complained)
 		ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING,
-					 "a failover can break logical slots: the slot " HORIZON_SLOT
-					 " can't be made; raise max_replication_slots");
+					 HA_CLUSTER_EVENT_NO_SLOT "the slot " HORIZON_SLOT " can't be made; raise max_replication_slots");
 	complained = !room;
 	return room;
 }

@@ -8,6 +8,7 @@
 #include "access/xlogrecovery.h"
 #include "io/clock.h"
 #include "io/login.h"
+#include "ops/cluster_event.h"
 #include "ops/readiness.h"
 #include "server/configuration.h"
 #include "server/control.h"
@@ -307,7 +308,7 @@ check_watchdog(HaEngine *engine)
 	seen_us = now_us;
 	if (again && !replaceable(engine))
 		return;
-	snprintf(text, sizeof(text), "%s: the leader resigns", trouble);
+	snprintf(text, sizeof(text), "%s" HA_CLUSTER_EVENT_STUCK, trouble);
 	ha_engine_say(engine, 0, HA_EVENT_KIND_SERVER, HA_SEVERITY_CRITICAL, text);
 	ha_engine_resign(engine, HA_RESIGN_WAL_BROKEN);
 }

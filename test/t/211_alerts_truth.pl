@@ -156,6 +156,14 @@ like(said(q{SELECT haops.silence('1 h', 'known', '{"rule": "worst", "thing": "sc
 $story->wrong('worst', scratch => 99, shop => 95);
 comes(qr/warning: scratch is at 99/, '6 and does not hide the other rows');
 
+$story->rule('nodes', identified_by => '{}', summary => 'worst is {node}',
+	query => "SELECT thing AS node, value FROM public.trouble WHERE rule = 'nodes'");
+like(said(q{SELECT haops.silence('1 h', 'work', '{"rule": "nodes", "node": "n3"}')}), qr/does not silence nodes/,
+	'6 nor does one for a node that is only a row');
+$story->wrong('nodes', n3 => 99, n2 => 95);
+comes(qr/warning: worst is n3/, '6 or it would hide the other nodes');
+$story->sql("DELETE FROM haops.alert_rule WHERE name IN ('worst', 'nodes')");
+
 $story->rule('lost');
 $silence = $story->sql(q{SELECT haops.silence('1 h', 'work', '{"rule": "lost"}')});
 $cluster->pass_time(2);

@@ -394,10 +394,39 @@ test_marks(void **state)
 	assert_false(ha_cluster_event_mark_key(r, NULL, &key));
 }
 
+static void
+test_what_no_rule_tells(void **state)
+{
+	static const struct
+	{
+		HaSeverity severity;
+		const char *text;
+		bool sent;
+	} all[] = {
+		{HA_SEVERITY_CRITICAL, HA_CLUSTER_EVENT_LOCKS_OUT "x", true},
+		{HA_SEVERITY_CRITICAL, "whatever is critical", true},
+		{HA_SEVERITY_WARNING, HA_CLUSTER_EVENT_ARCHIVE_GAP "x", true},
+		{HA_SEVERITY_WARNING, HA_CLUSTER_EVENT_NO_SLOT "x", true},
+		{HA_SEVERITY_WARNING, HA_CLUSTER_EVENT_NO_HEALTH "x", false},
+	};
+
+	(void) state;
+	for (uint32_t i = 0; i < sizeof(all) / sizeof(all[0]); i++)
+	{
+		HaEventRecord *r = say(1, 1, HA_EVENT_KIND_SERVER, 1);
+		HaClusterEvent event;
+
+		r->severity = all[i].severity;
+		snprintf(r->text, sizeof(r->text), "%s", all[i].text);
+		assert_int_equal(ha_cluster_event_of(log, i, &event), all[i].sent);
+	}
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup(test_what_no_rule_tells, start),
 		cmocka_unit_test_setup(test_failover, start),
 		cmocka_unit_test_setup(test_switchover, start),
 		cmocka_unit_test_setup(test_opening_before_is_forgotten, start),
