@@ -81,9 +81,11 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 (true, 'long_transaction', 'warning', '>', 1800, 7200, NULL, 'seconds',
 	'0', '1 min', '1 min', 'leader', '{database, username}',
 	'{lock_wait, idle_in_transaction}', '{session}',
-	$$SELECT t.database, u.username, t.pid::text AS session, extract(epoch FROM t.xact_age)::int AS value, now() -
-		t.xact_age AS since FROM haops.long_transactions t JOIN haops_internal.alert_user u USING (pid)
-		WHERE t.pid NOT IN (SELECT haops_internal.horizon_ignores() UNION ALL TABLE haops_internal.stalled_commit)
+	$$SELECT t.database, u.username, t.pid::text AS session, now() - t.xact_age AS since,
+		CASE WHEN t.pid NOT IN (TABLE haops_internal.stalled_commit) THEN extract(epoch FROM t.xact_age)::int
+		END AS value
+		FROM haops.long_transactions t JOIN haops_internal.alert_user u USING (pid)
+		WHERE t.pid NOT IN (SELECT haops_internal.horizon_ignores())
 		AND t.pid NOT IN (SELECT l.pid
 			FROM pg_catalog.pg_locks l JOIN pg_catalog.pg_stat_activity a USING (pid)
 			WHERE l.locktype <> 'advisory'

@@ -12,6 +12,7 @@
 #include "miscadmin.h"
 #include "ops/template.h"
 #include "server/alert_book.h"
+#include "server/alert_doubt.h"
 #include "server/alert_part.h"
 #include "server/guc_sender.h"
 #include "server/outgoing.h"
@@ -133,6 +134,11 @@ ha_api_preview_alert(PG_FUNCTION_ARGS)
 	const HaRule *rule;
 
 	InitMaterializedSRF(fcinfo, 0);
+	/* Nor is a rule safe from what the session has left there: that would run with the rights of the evaluator. */
+	if (!has_privs_of_role(GetUserId(), get_role_oid(HA_RULE_EVALUATOR, false)))
+		ereport(ERROR, errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errmsg("only members of " HA_RULE_EVALUATOR " can preview a rule"),
+				errhint("haops.alerts and haops.alert_evaluation show what the rules find."));
 	rules = ha_rule_load(name);
 	if (rules == NIL)
 		ereport(ERROR,

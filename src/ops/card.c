@@ -205,3 +205,13 @@ ha_card_text(const HaCard *card, uint32_t lines, char *bytes, size_t size)
 	add_line(&text, card->link);
 	add_line(&text, card->note);
 }
+
+void
+ha_card_blunt(char *words)
+{
+	for (char *at = words; (at = strchr(at, ':')) != NULL; at++)
+	{
+		if ((at - words >= 3 && strncmp(at - 3, "Run", 3) == 0) || (at - words >= 6 && strncmp(at - 6, "执行", 6) == 0))
+			*at = ',';
+	}
+}

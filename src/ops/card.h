@@ -105,4 +105,7 @@ extern void ha_card_add_remedy(HaCard *card, const char *remedy);
 /* A statement is given exactly or not at all: takes it out if it has one of these characters, or a link's "](". */
 extern void ha_card_keep_exact(HaCard *card, const char *altered);
 
+/* Anybody names a transaction or a database: changes the words so that none pass for the line with what to run. */
+extern void ha_card_blunt(char *words);
+
 #endif

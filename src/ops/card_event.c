@@ -103,7 +103,7 @@ static const Words words[HA_CLUSTER_EVENT_COUNT] = {
 	[HA_CLUSTER_EVENT_HOOK_FAILED] = {{"a hook of %o failed", "%o 的钩子命令失败"},
 									  {"A command that %o runs at a change of its role did not end well.",
 									   "%o 在角色变化时执行的命令没有正常结束。"},
-									  NULL},
+									  "pg_haops events"},
 	[HA_CLUSTER_EVENT_DRILL] = {{"the restore drill has passed", "恢复演练通过"},
 								{"A backup was restored, started and checked.", "备份已成功恢复、启动并通过检查。"},
 								NULL},
@@ -138,13 +138,20 @@ static const Words crashed =
 	  "It takes writes again. Its log says why.",
 	  "%o 的进程或主机发生故障或被终止，所有会话均已断开。现已重新接受写入。原因见其日志。"},
 	 NULL};
+static const Words still_stuck =
+	{{"%o leads again, but may still be stuck", "%o 重新担任主库，但可能仍然卡住"},
+	 {"Nobody has taken over. Try a write; if it hangs, mend that machine, or let another member lead. "
+	  "No message says when it works again.",
+	  "没有其他节点接管。请尝试写入；如果卡住，请修复该主机，或让其他成员担任主库。恢复时不会再有通知。"},
+	 STATUS};
 static const Words stalled =
 	{{"no writes: the new leader lacks a synchronous standby", "集群暂不可写：新主库缺少同步备库"},
 	 {"A leader was elected, but too few standbys follow it.%a Start them, or lower N by pg_haops sync K --at-least N.",
 	  "已选出新主库，但跟随它的备库不足。%a请启动它们，或用 pg_haops sync K --at-least N 调低 N。"},
 	 STATUS};
 
-/* The fact of a trouble, for the first line: by the kind of its record, and by a part of its text. */
+/* The fact of a trouble, for the first line: by the kind of its record, and by how its text begins or, from a colon on,
+ * ends. */
 static const struct
 {
 	uint32_t kind;
@@ -161,8 +168,8 @@ static const struct
 	{HA_EVENT_KIND_SERVER,
 	 HA_CLUSTER_EVENT_LOCKS_OUT,
 	 {"%o leads, but may refuse your clients or their writes", "%o 已成为主库，但可能拒绝客户端的连接或写入"},
-	 {"It is not set up as the last leader was. Mend that there, and try your application. No message follows.",
-	  "它的配置与上一任主库不同。请在该节点修复，并用应用验证。之后不会再有通知。"}},
+	 {"As a standby it differed from the leader. Try your application, and mend that there. No message follows.",
+	  "它作为备库时的配置与主库不同。请用应用验证，并在该节点修复。之后不会再有通知。"}},
 	{HA_EVENT_KIND_SERVER,
 	 HA_CLUSTER_EVENT_ARCHIVE_GAP,
 	 {"%o can't archive the last WAL of its time as the leader", "%o 无法归档它担任主库时的最后一段 WAL"},
@@ -207,7 +214,7 @@ words_of(const HaClusterEvent *event)
 	if (event->over && event->kind == HA_CLUSTER_EVENT_FIRST_LEADER)
 		return &outage_over;
 	if (!event->mended && event->kind == HA_CLUSTER_EVENT_FIRST_LEADER)
-		return &crashed;
+		return event->severity == HA_SEVERITY_CRITICAL ? &still_stuck : &crashed;
 	return event->stalls && event->kind == HA_CLUSTER_EVENT_NO_LEADER ? &stalled : &words[event->kind];
 }
 
@@ -219,7 +226,9 @@ own_words_of(const HaClusterEvent *event)
 
 	for (size_t i = 0; event->kind == HA_CLUSTER_EVENT_TROUBLE && i < sizeof(troubles) / sizeof(troubles[0]); i++)
 	{
-		if (troubles[i].kind != record->kind || strstr(record->text, troubles[i].part) == NULL)
+		const char *found = strstr(record->text, troubles[i].part);
+
+		if (troubles[i].kind != record->kind || found == NULL || (found != record->text && *found != ':'))
 			continue;
 		memcpy(own.title, troubles[i].title, sizeof(own.title));
 		if (troubles[i].sentence[0] != NULL)
@@ -316,7 +325,7 @@ expand(char *bytes, size_t size, const char *pattern, const HaClusterEvent *even
 	ha_text_add(&text, pattern);
 }
 
-/* Adds the event's own text where the sentence does not contain it. */
+/* Adds the event's own text where the sentence does not contain it; not a hook's output, which may have a secret. */
 static void
 add_detail(HaCard *card, const HaClusterEvent *event)
 {
@@ -329,7 +338,9 @@ add_detail(HaCard *card, const HaClusterEvent *event)
 			 event->kind == HA_CLUSTER_EVENT_MUST_CLONE)
 	{
 		ha_text_add(&text, labels[card->language].quote);
-		ha_text_add_foreign(&text, event->record->text, strlen(event->record->text));
+		ha_text_add_foreign(&text, event->record->text,
+							strcspn(event->record->text, event->kind == HA_CLUSTER_EVENT_HOOK_FAILED ? ":" : ""));
+		ha_card_blunt(card->detail);
 	}
 }
 

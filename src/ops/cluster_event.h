@@ -127,6 +127,15 @@ extern bool ha_cluster_event_of(HaEventLog log, uint32_t index, HaClusterEvent *
 /* Does the record say that its member has no leader: that it is silent, has resigned or was never heard? */
 extern bool ha_cluster_event_misses_leader(const HaEventRecord *record);
 
+/* Is it a trouble whose text begins so? */
+extern bool ha_cluster_event_says(const HaClusterEvent *event, const char *beginning);
+
+/* Is it a trouble that stays until somebody acts, and is said only once? A silence just puts it off. */
+extern bool ha_cluster_event_stays(const HaClusterEvent *event);
+
+/* Has the member of this opening given up its last term because it was stuck, and not been restarted since? */
+extern bool ha_cluster_event_follows_stall(HaEventLog log, const HaEventRecord *opening);
+
 /* Was the member's last word about the leader of `term` that it is gone? Then that one has not handed over to it. */
 extern bool ha_cluster_event_lost_leader(HaEventLog log, HaTerm term, HaId member);
 

@@ -1,5 +1,5 @@
 /*
- * cluster_mark.c: of cluster_event.h, the marks of what was sent.
+ * cluster_mark.c: of cluster_event.h, the marks of what was sent, and what else is read from the texts of records.
  */
 #include <string.h>
 
@@ -100,4 +100,31 @@ ha_cluster_event_marked(HaEventLog log, uint32_t index)
 				return true;
 	}
 	return false;
+}
+
+bool
+ha_cluster_event_says(const HaClusterEvent *event, const char *beginning)
+{
+	return event->kind == HA_CLUSTER_EVENT_TROUBLE && strncmp(event->record->text, beginning, strlen(beginning)) == 0;
+}
+
+bool
+ha_cluster_event_stays(const HaClusterEvent *event)
+{
+	return ha_cluster_event_says(event, HA_CLUSTER_EVENT_LOCKS_OUT) ||
+		ha_cluster_event_says(event, HA_CLUSTER_EVENT_ARCHIVE_GAP) ||
+		ha_cluster_event_says(event, HA_CLUSTER_EVENT_NO_SLOT);
+}
+
+bool
+ha_cluster_event_follows_stall(HaEventLog log, const HaEventRecord *opening)
+{
+	bool stuck = false;
+
+	for (const HaEventRecord *record = log.record; record < opening; record++)
+		if (record->key.origin == opening->key.origin && record->key.run == opening->key.run)
+			stuck = (record->severity == HA_SEVERITY_CRITICAL &&
+					 strstr(record->text, HA_CLUSTER_EVENT_STUCK) != NULL) ||
+				(stuck && record->kind != HA_NOTE_OPENED);
+	return stuck;
 }

@@ -146,23 +146,16 @@ is_present(const HaClusterEvent *event, const HaStatus *status)
 }
 
 static bool
-says_alerts_fail(const HaClusterEvent *event)
-{
-	const char *text = event->record->text;
-
-	return event->kind == HA_CLUSTER_EVENT_TROUBLE &&
-		(strstr(text, HA_CLUSTER_EVENT_NO_ALERTS) == text || strstr(text, HA_CLUSTER_EVENT_NO_RULES) == text);
-}
-
-static bool
 is_silenced(const HaOutboxSilences *all, const HaClusterEvent *event, const HaStatus *status, int64_t wall_us)
 {
 	static const char *const severities[] = {"info", "warning", "critical"};
 	bool of_all = (ha_cluster_event_lasts(event) && event->kind != HA_CLUSTER_EVENT_DOWN) ||
 		event->kind == HA_CLUSTER_EVENT_PAUSED || event->kind == HA_CLUSTER_EVENT_FAILOVER || event->stalls ||
-		event->kind == HA_CLUSTER_EVENT_DISCARDED || event->kind == HA_CLUSTER_EVENT_FORCED || says_alerts_fail(event);
+		event->kind == HA_CLUSTER_EVENT_DISCARDED || event->kind == HA_CLUSTER_EVENT_FORCED ||
+		(event->kind == HA_CLUSTER_EVENT_TROUBLE && !ha_cluster_event_says(event, HA_CLUSTER_EVENT_NO_HEALTH) &&
+		 !ha_cluster_event_says(event, HA_CLUSTER_EVENT_DATA_OLDER));
 	const char *node = of_all ? NULL : ha_members_name(status, ha_cluster_event_about(event));
-	int64_t at_us = is_present(event, status) ? wall_us : event->record->key.wall_us;
+	int64_t at_us = is_present(event, status) || ha_cluster_event_stays(event) ? wall_us : event->record->key.wall_us;
 
 	for (uint32_t i = 0; all != NULL && i < all->count; i++)
 	{
@@ -289,6 +282,11 @@ describe(HaEventLog log, uint32_t index, const HaStatus *status, HaClusterEvent 
 	{
 		event->severity = HA_SEVERITY_WARNING;
 		event->mended = false;
+	}
+	if (event->kind == HA_CLUSTER_EVENT_FIRST_LEADER && ha_cluster_event_follows_stall(log, event->record))
+	{
+		event->severity = HA_SEVERITY_CRITICAL;
+		event->mended = event->over = false;
 	}
 	if (event->kind == HA_CLUSTER_EVENT_PAUSED)
 		event->over = next_of(log, event->record, HA_NOTE_RESUMED, 0, 0) != NULL;

@@ -9,6 +9,7 @@
 
 #include "catalog/pg_type.h"
 #include "mb/pg_wchar.h"
+#include "ops/card.h"
 #include "ops/template.h"
 #include "server/guc_monitor.h"
 #include "utils/builtins.h"
@@ -335,17 +336,6 @@ ha_finding_amount(const HaRule *rule, const char *value, HaLanguage language)
 	return pstrdup(bytes);
 }
 
-/* Anybody names a transaction or an application: no words may pass for the line with the statement to run. */
-static void
-blunt(char *words)
-{
-	for (char *at = words; (at = strchr(at, ':')) != NULL; at++)
-	{
-		if ((at - words >= 3 && strncmp(at - 3, "Run", 3) == 0) || (at - words >= 6 && strncmp(at - 6, "执行", 6) == 0))
-			*at = ',';
-	}
-}
-
 char *
 ha_finding_words(const HaRule *rule, const HaFinding *finding, const char *node, const char *pattern,
 				 HaLanguage language, size_t size)
@@ -360,7 +350,7 @@ ha_finding_words(const HaRule *rule, const HaFinding *finding, const char *node,
 	label[count++] = (HaLabelText){"rule", rule->name};
 	ha_template_expand(&text, pattern, label, count, ha_finding_amount(rule, finding->value, language));
 	if (pattern != rule->remedy)
-		blunt(bytes);
+		ha_card_blunt(bytes);
 	return bytes;
 }
 

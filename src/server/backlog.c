@@ -122,9 +122,13 @@ end(void)
 		ereport(LOG, errmsg("pg_haops: \"%s\" was left from its time as the leader, and is archived now", file));
 	}
 	else if (!warned)
+	{
+		/* The event goes to the channels, and the output may have a secret. */
+		ereport(WARNING, errmsg("pg_haops: the archive command has failed for \"%s\": %s", file, child.output));
 		warned = ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING,
-							  psprintf(HA_CLUSTER_EVENT_ARCHIVE_GAP "it does not take %s (exit code %d) %.100s", file,
-									   child.exit_code, child.output));
+							  psprintf(HA_CLUSTER_EVENT_ARCHIVE_GAP "it does not take %s (exit code %d); see the log",
+									   file, child.exit_code));
+	}
 }
 
 void

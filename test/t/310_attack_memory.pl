@@ -36,6 +36,11 @@ sql('CREATE ROLE alice IN ROLE haops_alerts, haops_operator; CREATE ROLE mallory
 	GRANT SET ON PARAMETER session_replication_role TO mallory');
 sql("SET ROLE alice; INSERT INTO haops.alert_rule (name, query) VALUES ('of_alice', 'SELECT 1')");
 like(sql("SELECT note FROM haops.preview_alert('of_alice')"), qr/log in as "alice"/, 'Alice owns her rule');
+sub evaluated { return sql("SELECT count(*) FROM haops.alert_evaluation WHERE rule = 'of_alice' AND $_[0]") }
+sql("UPDATE haops.alert_rule SET every = '1 s' WHERE name = 'of_alice'");
+ok($cluster->until_true(sub { evaluated('known') }, 'it is evaluated'), 'a rule of Alice is evaluated');
+sql('REVOKE haops_alerts FROM alice');
+ok($cluster->until_true(sub { evaluated("why ~ 'not a member'") }, 'it is refused'), 'but only while she is a member');
 sql('DROP ROLE alice; CREATE ROLE alice IN ROLE haops_alerts');
 like(sql("SELECT note FROM haops.preview_alert('of_alice')"), qr/its owner does not exist any more/,
 	'another Alice does not own it');

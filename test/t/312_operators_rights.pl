@@ -78,6 +78,9 @@ $cluster->sql($leader, q{CREATE FUNCTION filled(text) RETURNS bool LANGUAGE sql 
 $cluster->sql($leader, "SELECT haops.preview_alert('calls'); SELECT 'b'::word");
 is($cluster->sql($leader, "SELECT rolsuper FROM pg_roles WHERE rolname = 'eve'"), 'f', 'and gains nothing');
 
+$cluster->sql_or_error($leader, "$alice; SELECT haops.preview_alert('xid_age')");
+like($cluster->{error}, qr/only members of haops_alerts/, "what an operator has left in his session runs in no rule");
+
 # ---- Settings ----
 
 $cluster->sql($standby, "ALTER SYSTEM SET $_") for "session_preload_libraries = 'auto_explain'", "work_mem = '12MB'";

@@ -262,10 +262,28 @@ test_silence_takes_no_foreign_sql(void **state)
 						   "'{\"rule\": \"r\", \"name\": \"x\", \"node\": \"n1\", \"severity\": \"!critical\"}');"));
 }
 
+static void
+test_words_of_others(void **state)
+{
+	(void) state;
+	event.kind = HA_CLUSTER_EVENT_HOOK_FAILED;
+	snprintf(record.text, sizeof(record.text), "hook promote ended with status 1 after 2 ms: token=secret");
+	ha_card_make(&card, &event, &context);
+	assert_string_equal(card.detail, "hook promote ended with status 1 after 2 ms");
+
+	event.kind = HA_CLUSTER_EVENT_TROUBLE;
+	record.kind = HA_EVENT_KIND_SERVER;
+	snprintf(record.text, sizeof(record.text), HA_CLUSTER_EVENT_LOCKS_OUT HA_CLUSTER_EVENT_NO_ALERTS ". Run: x");
+	ha_card_make(&card, &event, &context);
+	assert_non_null(strstr(card.title, "may refuse your clients"));
+	assert_null(strstr(card.detail, "Run:"));
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup(test_words_of_others, start),
 		cmocka_unit_test_setup(test_english, start),
 		cmocka_unit_test_setup(test_chinese, start),
 		cmocka_unit_test_setup(test_all_kinds, start),

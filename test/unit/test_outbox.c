@@ -87,6 +87,48 @@ test_old_event_waits_for_the_silences(void **state)
 }
 
 static void
+test_silence_only_puts_off_what_stays(void **state)
+{
+	static HaOutboxSilences silences = {.count = 1,
+										.silence = {
+											{.ends_us = HAPPENED_US + 60 * SECOND_US, .pattern = {"*", "n2", "*"}}}};
+	HaClusterEvent event;
+	HaUs wait_us;
+
+	(void) state;
+	lead();
+	outbox.silences = &silences;
+	record[0].kind = HA_EVENT_KIND_SERVER;
+	record[0].severity = HA_SEVERITY_CRITICAL;
+	snprintf(record[0].text, sizeof(record[0].text), HA_CLUSTER_EVENT_LOCKS_OUT "x");
+	assert_int_equal(posts_after_s(), 0);
+	snprintf(silences.silence[0].pattern[1], sizeof(silences.silence[0].pattern[1]), "*");
+	assert_false(ha_outbox_next(&outbox, log, HA_SEVERITY_INFO, &status, HAPPENED_US + SECOND_US, &event, &wait_us));
+	assert_true(
+		ha_outbox_next(&outbox, log, HA_SEVERITY_INFO, &status, HAPPENED_US + 61 * SECOND_US, &event, &wait_us));
+}
+
+static void
+test_stuck_leader_is_no_good_news(void **state)
+{
+	HaClusterEvent event;
+	HaUs wait_us;
+
+	(void) state;
+	lead();
+	record[1] = record[0];
+	record[1].key.number = 2;
+	record[0].key.wall_us -= 2 * HA_CLUSTER_EVENT_AGE_MAX_US; /* so that only the opening is due */
+	record[0].kind = HA_EVENT_KIND_SERVER;
+	record[0].severity = HA_SEVERITY_CRITICAL;
+	snprintf(record[0].text, sizeof(record[0].text), "the postmaster is stopped" HA_CLUSTER_EVENT_STUCK);
+	log.count = 2;
+	assert_true(ha_outbox_next(&outbox, log, HA_SEVERITY_CRITICAL, &status, HAPPENED_US, &event, &wait_us));
+	assert_int_equal(event.kind, HA_CLUSTER_EVENT_FIRST_LEADER);
+	assert_false(event.mended);
+}
+
+static void
 test_leader_posts_at_once(void **state)
 {
 	(void) state;
@@ -318,6 +360,8 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup(test_silence_only_puts_off_what_stays, start),
+		cmocka_unit_test_setup(test_stuck_leader_is_no_good_news, start),
 		cmocka_unit_test_setup(test_leader_posts_at_once, start),
 		cmocka_unit_test_setup(test_old_event_waits_for_the_silences, start),
 		cmocka_unit_test_setup(test_ranks_without_a_leader, start),
