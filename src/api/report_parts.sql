@@ -39,7 +39,7 @@ AS $sections$ VALUES
 	UNION ALL
 	SELECT 'discarded', 'warning', format('member %I', member), date_trunc('second', "time") || ': ' || message,
 		'In asynchronous mode clients may have been told that these commits had succeeded.'
-	FROM haops.events WHERE kind = 'server' AND message ~ ' was discarded, with [^0]'
+	FROM haops.events WHERE kind = 'server' AND message ~ '^WAL from .* was discarded, with [^0]'
 		AND "time" > least($1, now() - interval '7 days')
 	UNION ALL
 	SELECT 'backups', f.*, 'What cannot be restored is lost with the servers.' FROM (

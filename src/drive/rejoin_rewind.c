@@ -378,7 +378,7 @@ keep_diverged(HaRejoin *r, const HaDivergence *d)
 	ha_lost_count(&lost, r->local->data);
 	if (lost.commits >= 0)
 		snprintf(commits, sizeof(commits), "%ld commit%s", lost.commits, lost.commits == 1 ? "" : "s");
-	snprintf(text, sizeof(text), "WAL from %X/%X to %X/%X on timeline %u" HA_CLUSTER_EVENT_COMMITS "%s%s%s",
+	snprintf(text, sizeof(text), HA_CLUSTER_EVENT_WAL "%X/%X to %X/%X on timeline %u" HA_CLUSTER_EVENT_COMMITS "%s%s%s",
 			 (unsigned) (d->fork >> 32), (unsigned) d->fork, (unsigned) (lost.end >> 32), (unsigned) lost.end, lost.tli,
 			 commits, lost.name[0] != '\0' ? "; it is kept in lost/" : "; there was no room to keep it", lost.name);
 	ha_rejoin_tell(r, "%s", text);

@@ -150,8 +150,7 @@ static const Words stalled =
 	  "已选出新主库，但跟随它的备库不足。%a请启动它们，或用 pg_haops sync K --at-least N 调低 N。"},
 	 STATUS};
 
-/* The fact of a trouble, for the first line: by the kind of its record, and by how its text begins or, from a colon on,
- * ends. */
+/* The fact of a trouble, for the first line: by the kind of its record, and by how its text begins. */
 static const struct
 {
 	uint32_t kind;
@@ -226,9 +225,7 @@ own_words_of(const HaClusterEvent *event)
 
 	for (size_t i = 0; event->kind == HA_CLUSTER_EVENT_TROUBLE && i < sizeof(troubles) / sizeof(troubles[0]); i++)
 	{
-		const char *found = strstr(record->text, troubles[i].part);
-
-		if (troubles[i].kind != record->kind || found == NULL || (found != record->text && *found != ':'))
+		if (troubles[i].kind != record->kind || strstr(record->text, troubles[i].part) != record->text)
 			continue;
 		memcpy(own.title, troubles[i].title, sizeof(own.title));
 		if (troubles[i].sentence[0] != NULL)

@@ -61,13 +61,6 @@ ha_cluster_event_only_ends(const HaClusterEvent *event)
 		event->kind < HA_CLUSTER_EVENT_DRILL;
 }
 
-bool
-ha_cluster_event_lasts(const HaClusterEvent *event)
-{
-	return event->kind == HA_CLUSTER_EVENT_FENCED || event->kind == HA_CLUSTER_EVENT_NO_LEADER ||
-		event->kind == HA_CLUSTER_EVENT_DOWN || event->kind == HA_CLUSTER_EVENT_UNREADY;
-}
-
 /* Of one member: true when b happened there after a. */
 static bool
 later(const HaEventKey *a, const HaEventKey *b)
@@ -376,13 +369,15 @@ kind_of_server(const HaEventRecord *record)
 {
 	const char *count = strstr(record->text, HA_CLUSTER_EVENT_COMMITS);
 
-	if (record->severity == HA_SEVERITY_CRITICAL || strstr(record->text, HA_CLUSTER_EVENT_NO_RULES) == record->text ||
-		strstr(record->text, HA_CLUSTER_EVENT_ARCHIVE_GAP) == record->text ||
-		strstr(record->text, HA_CLUSTER_EVENT_NO_SLOT) == record->text ||
-		strstr(record->text, HA_CLUSTER_EVENT_NO_ALERTS) == record->text)
+	if (record->severity == HA_SEVERITY_CRITICAL || ha_cluster_event_begins(record, HA_CLUSTER_EVENT_NO_RULES) ||
+		ha_cluster_event_begins(record, HA_CLUSTER_EVENT_NO_ALERTS) ||
+		ha_cluster_event_begins(record, HA_CLUSTER_EVENT_ARCHIVE_GAP) ||
+		ha_cluster_event_begins(record, HA_CLUSTER_EVENT_NO_SLOT))
 		return HA_CLUSTER_EVENT_TROUBLE;
-	return count != NULL && count[strlen(HA_CLUSTER_EVENT_COMMITS)] != '0' ? HA_CLUSTER_EVENT_DISCARDED :
-																			 HA_CLUSTER_EVENT_COUNT;
+	if (ha_cluster_event_begins(record, HA_CLUSTER_EVENT_WAL) && count != NULL &&
+		count[strlen(HA_CLUSTER_EVENT_COMMITS)] != '0')
+		return HA_CLUSTER_EVENT_DISCARDED;
+	return HA_CLUSTER_EVENT_COUNT;
 }
 
 /* The kind of event that a record makes by what the log holds, HA_CLUSTER_EVENT_COUNT = none. */

@@ -54,7 +54,8 @@ typedef enum HaClusterEventKind
 /* The text of a record of the server, for a member that has never had a leader to lose. */
 #define HA_CLUSTER_EVENT_LEADERLESS "this member has heard no leader since its start"
 
-/* In the text of a record of the server, before the number of commits that a rewind has discarded. */
+/* How the record of a rewind begins, and what stands before the number of commits that it has discarded. */
+#define HA_CLUSTER_EVENT_WAL "WAL from "
 #define HA_CLUSTER_EVENT_COMMITS " was discarded, with "
 
 /* How the text of a record of the server begins, when no rule can tell of it. */
@@ -64,10 +65,14 @@ typedef enum HaClusterEventKind
 #define HA_CLUSTER_EVENT_ARCHIVE_GAP "the archive may have a gap: "
 #define HA_CLUSTER_EVENT_NO_SLOT "a failover can break logical slots: "
 
-/* In the texts of records of the server that are critical. All critical ones are sent. */
+/* And of some that are critical; all critical ones are sent. Only a beginning counts: others' names may follow it. */
 #define HA_CLUSTER_EVENT_LOCKS_OUT "it leads, and may lock clients out: "
 #define HA_CLUSTER_EVENT_DATA_OLDER "its data is older than it was: "
-#define HA_CLUSTER_EVENT_STUCK ": the leader resigns"
+#define HA_CLUSTER_EVENT_STUCK "the leader resigns: "
+
+/* The texts by which it says that one of those is over. They are not sent. */
+#define HA_CLUSTER_EVENT_ARCHIVED "the archive has taken the WAL that it had refused"
+#define HA_CLUSTER_EVENT_UNSTUCK "the leader is not stuck any more"
 
 /* While alerts do not work that is said so often: a silence may have covered it, or a channel be new. */
 #define HA_CLUSTER_EVENT_AGAIN_US (INT64_C(1800) * 1000 * 1000)
@@ -127,11 +132,14 @@ extern bool ha_cluster_event_of(HaEventLog log, uint32_t index, HaClusterEvent *
 /* Does the record say that its member has no leader: that it is silent, has resigned or was never heard? */
 extern bool ha_cluster_event_misses_leader(const HaEventRecord *record);
 
-/* Is it a trouble whose text begins so? */
-extern bool ha_cluster_event_says(const HaClusterEvent *event, const char *beginning);
+/* Is it a record of the server whose text begins so? */
+extern bool ha_cluster_event_begins(const HaEventRecord *record, const char *beginning);
 
-/* Is it a trouble that stays until somebody acts, and is said only once? A silence just puts it off. */
-extern bool ha_cluster_event_stays(const HaClusterEvent *event);
+/* Is it a trouble that is said only once, and is not over by what the log says? A silence just puts it off. */
+extern bool ha_cluster_event_stays(HaEventLog log, const HaClusterEvent *event);
+
+/* Does it concern more than the member that it is about? The silence of a node does not cover it then. */
+extern bool ha_cluster_event_concerns_all(const HaClusterEvent *event);
 
 /* Has the member of this opening given up its last term because it was stuck, and not been restarted since? */
 extern bool ha_cluster_event_follows_stall(HaEventLog log, const HaEventRecord *opening);

@@ -103,17 +103,55 @@ ha_cluster_event_marked(HaEventLog log, uint32_t index)
 }
 
 bool
-ha_cluster_event_says(const HaClusterEvent *event, const char *beginning)
+ha_cluster_event_begins(const HaEventRecord *record, const char *beginning)
 {
-	return event->kind == HA_CLUSTER_EVENT_TROUBLE && strncmp(event->record->text, beginning, strlen(beginning)) == 0;
+	return record->kind == HA_EVENT_KIND_SERVER && strncmp(record->text, beginning, strlen(beginning)) == 0;
 }
 
 bool
-ha_cluster_event_stays(const HaClusterEvent *event)
+ha_cluster_event_lasts(const HaClusterEvent *event)
 {
-	return ha_cluster_event_says(event, HA_CLUSTER_EVENT_LOCKS_OUT) ||
-		ha_cluster_event_says(event, HA_CLUSTER_EVENT_ARCHIVE_GAP) ||
-		ha_cluster_event_says(event, HA_CLUSTER_EVENT_NO_SLOT);
+	return event->kind == HA_CLUSTER_EVENT_FENCED || event->kind == HA_CLUSTER_EVENT_NO_LEADER ||
+		event->kind == HA_CLUSTER_EVENT_DOWN || event->kind == HA_CLUSTER_EVENT_UNREADY;
+}
+
+static bool
+is_still_stuck(const HaClusterEvent *event)
+{
+	return event->kind == HA_CLUSTER_EVENT_FIRST_LEADER && event->severity == HA_SEVERITY_CRITICAL;
+}
+
+bool
+ha_cluster_event_stays(HaEventLog log, const HaClusterEvent *event)
+{
+	const HaEventRecord *record = event->record;
+	bool gap = ha_cluster_event_begins(record, HA_CLUSTER_EVENT_ARCHIVE_GAP);
+	bool locks_out = ha_cluster_event_begins(record, HA_CLUSTER_EVENT_LOCKS_OUT);
+	bool stays = gap || locks_out || is_still_stuck(event) || ha_cluster_event_begins(record, HA_CLUSTER_EVENT_NO_SLOT);
+
+	/* All but a gap are troubles of a leader. One that locks clients out does not say so again in its next term. */
+	for (const HaEventRecord *next = log.record; stays && next < log.record + log.count; next++)
+	{
+		bool own = next->key.origin == record->key.origin;
+
+		if (next->kind == HA_NOTE_OPENED && next->term > record->term)
+			stays = gap || (locks_out && own);
+		else if (own && next > record && (gap || is_still_stuck(event)))
+			stays = !ha_cluster_event_begins(next, gap ? HA_CLUSTER_EVENT_ARCHIVED : HA_CLUSTER_EVENT_UNSTUCK);
+	}
+	return stays;
+}
+
+bool
+ha_cluster_event_concerns_all(const HaClusterEvent *event)
+{
+	if (event->kind == HA_CLUSTER_EVENT_TROUBLE)
+		return !ha_cluster_event_begins(event->record, HA_CLUSTER_EVENT_NO_HEALTH) &&
+			!ha_cluster_event_begins(event->record, HA_CLUSTER_EVENT_DATA_OLDER);
+	return (ha_cluster_event_lasts(event) && event->kind != HA_CLUSTER_EVENT_DOWN) || event->stalls ||
+		event->kind == HA_CLUSTER_EVENT_PAUSED || event->kind == HA_CLUSTER_EVENT_FAILOVER ||
+		event->kind == HA_CLUSTER_EVENT_DISCARDED || event->kind == HA_CLUSTER_EVENT_FORCED ||
+		event->kind == HA_CLUSTER_EVENT_HOOK_FAILED || is_still_stuck(event);
 }
 
 bool
@@ -123,8 +161,7 @@ ha_cluster_event_follows_stall(HaEventLog log, const HaEventRecord *opening)
 
 	for (const HaEventRecord *record = log.record; record < opening; record++)
 		if (record->key.origin == opening->key.origin && record->key.run == opening->key.run)
-			stuck = (record->severity == HA_SEVERITY_CRITICAL &&
-					 strstr(record->text, HA_CLUSTER_EVENT_STUCK) != NULL) ||
+			stuck = ha_cluster_event_begins(record, HA_CLUSTER_EVENT_STUCK) ||
 				(stuck && record->kind != HA_NOTE_OPENED);
 	return stuck;
 }

@@ -146,16 +146,14 @@ is_present(const HaClusterEvent *event, const HaStatus *status)
 }
 
 static bool
-is_silenced(const HaOutboxSilences *all, const HaClusterEvent *event, const HaStatus *status, int64_t wall_us)
+is_silenced(const HaOutboxSilences *all, HaEventLog log, const HaClusterEvent *event, const HaStatus *status,
+			int64_t wall_us)
 {
 	static const char *const severities[] = {"info", "warning", "critical"};
-	bool of_all = (ha_cluster_event_lasts(event) && event->kind != HA_CLUSTER_EVENT_DOWN) ||
-		event->kind == HA_CLUSTER_EVENT_PAUSED || event->kind == HA_CLUSTER_EVENT_FAILOVER || event->stalls ||
-		event->kind == HA_CLUSTER_EVENT_DISCARDED || event->kind == HA_CLUSTER_EVENT_FORCED ||
-		(event->kind == HA_CLUSTER_EVENT_TROUBLE && !ha_cluster_event_says(event, HA_CLUSTER_EVENT_NO_HEALTH) &&
-		 !ha_cluster_event_says(event, HA_CLUSTER_EVENT_DATA_OLDER));
+	bool of_all = ha_cluster_event_concerns_all(event);
 	const char *node = of_all ? NULL : ha_members_name(status, ha_cluster_event_about(event));
-	int64_t at_us = is_present(event, status) || ha_cluster_event_stays(event) ? wall_us : event->record->key.wall_us;
+	int64_t at_us = is_present(event, status) || ha_cluster_event_stays(log, event) ? wall_us :
+																					  event->record->key.wall_us;
 
 	for (uint32_t i = 0; all != NULL && i < all->count; i++)
 	{
@@ -368,7 +366,7 @@ is_wanted(const HaOutbox *outbox, HaEventLog log, const HaClusterEvent *event, H
 		(event->record->key.wall_us < outbox->since_us && !is_present(event, status)))
 		return false;
 	return (!below(event, least) || (least == HA_SEVERITY_CRITICAL && tells_missed_outage(log, event))) &&
-		!is_silenced(outbox->silences, event, status, wall_us) &&
+		!is_silenced(outbox->silences, log, event, status, wall_us) &&
 		!may_be_silenced(outbox->silences, event, status, wall_us);
 }
 

@@ -112,7 +112,7 @@ begin(const char *command)
 static void
 end(void)
 {
-	static bool warned = false;
+	static char refused[MAXFNAMELEN]; /* the file of which an event has told; empty = none */
 
 	child.output[Min(child.output_bytes, sizeof(child.output) - 1)] = '\0';
 	ha_fault_clean(child.output);
@@ -120,14 +120,18 @@ end(void)
 	{
 		XLogArchiveForceDone(file);
 		ereport(LOG, errmsg("pg_haops: \"%s\" was left from its time as the leader, and is archived now", file));
+		if (strcmp(file, refused) == 0 &&
+			ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_INFO, HA_CLUSTER_EVENT_ARCHIVED))
+			refused[0] = '\0';
 	}
-	else if (!warned)
+	else if (refused[0] == '\0')
 	{
 		/* The event goes to the channels, and the output may have a secret. */
 		ereport(WARNING, errmsg("pg_haops: the archive command has failed for \"%s\": %s", file, child.output));
-		warned = ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING,
-							  psprintf(HA_CLUSTER_EVENT_ARCHIVE_GAP "it does not take %s (exit code %d); see the log",
-									   file, child.exit_code));
+		if (ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING,
+						 psprintf(HA_CLUSTER_EVENT_ARCHIVE_GAP "it does not take %s (exit code %d); see the log", file,
+								  child.exit_code)))
+			strlcpy(refused, file, sizeof(refused));
 	}
 }
 

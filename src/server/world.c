@@ -301,14 +301,19 @@ check_watchdog(HaEngine *engine)
 	if (role != HA_ROLE_LEADER && role != HA_ROLE_OPENING)
 		return;
 	trouble = ha_watchdog_trouble(now_us, limit_ms);
-	if (trouble == NULL)
-		return;
 	/* It is not looked for during a resignation, which takes two election timeouts, and must last anew then. */
 	again = seen_us != 0 && now_us - seen_us < same_us;
+	if (trouble == NULL && seen_us != 0 && now_us - seen_us > 2 * same_us)
+	{
+		ha_engine_say(engine, 0, HA_EVENT_KIND_SERVER, HA_SEVERITY_INFO, HA_CLUSTER_EVENT_UNSTUCK);
+		seen_us = 0;
+	}
+	if (trouble == NULL)
+		return;
 	seen_us = now_us;
 	if (again && !replaceable(engine))
 		return;
-	snprintf(text, sizeof(text), "%s" HA_CLUSTER_EVENT_STUCK, trouble);
+	snprintf(text, sizeof(text), HA_CLUSTER_EVENT_STUCK "%s", trouble);
 	ha_engine_say(engine, 0, HA_EVENT_KIND_SERVER, HA_SEVERITY_CRITICAL, text);
 	ha_engine_resign(engine, HA_RESIGN_WAL_BROKEN);
 }

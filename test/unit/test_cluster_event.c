@@ -408,6 +408,8 @@ test_what_no_rule_tells(void **state)
 		{HA_SEVERITY_WARNING, HA_CLUSTER_EVENT_ARCHIVE_GAP "x", true},
 		{HA_SEVERITY_WARNING, HA_CLUSTER_EVENT_NO_SLOT "x", true},
 		{HA_SEVERITY_WARNING, HA_CLUSTER_EVENT_NO_HEALTH "x", false},
+		{HA_SEVERITY_WARNING, HA_CLUSTER_EVENT_WAL "x" HA_CLUSTER_EVENT_COMMITS "3 commits", true},
+		{HA_SEVERITY_WARNING, "a database named x" HA_CLUSTER_EVENT_COMMITS "3 commits", false},
 	};
 
 	(void) state;

@@ -106,6 +106,12 @@ test_silence_only_puts_off_what_stays(void **state)
 	assert_false(ha_outbox_next(&outbox, log, HA_SEVERITY_INFO, &status, HAPPENED_US + SECOND_US, &event, &wait_us));
 	assert_true(
 		ha_outbox_next(&outbox, log, HA_SEVERITY_INFO, &status, HAPPENED_US + 61 * SECOND_US, &event, &wait_us));
+
+	/* Unless another member has come to lead meanwhile. */
+	record[1] = (HaEventRecord){.key = {1, 1, 1, HAPPENED_US + SECOND_US}, .kind = HA_NOTE_OPENED, .term = 9};
+	log.count = 2;
+	assert_false(
+		ha_outbox_next(&outbox, log, HA_SEVERITY_INFO, &status, HAPPENED_US + 61 * SECOND_US, &event, &wait_us));
 }
 
 static void
@@ -121,11 +127,18 @@ test_stuck_leader_is_no_good_news(void **state)
 	record[0].key.wall_us -= 2 * HA_CLUSTER_EVENT_AGE_MAX_US; /* so that only the opening is due */
 	record[0].kind = HA_EVENT_KIND_SERVER;
 	record[0].severity = HA_SEVERITY_CRITICAL;
-	snprintf(record[0].text, sizeof(record[0].text), "the postmaster is stopped" HA_CLUSTER_EVENT_STUCK);
+	snprintf(record[0].text, sizeof(record[0].text), HA_CLUSTER_EVENT_STUCK "the postmaster is stopped");
 	log.count = 2;
 	assert_true(ha_outbox_next(&outbox, log, HA_SEVERITY_CRITICAL, &status, HAPPENED_US, &event, &wait_us));
 	assert_int_equal(event.kind, HA_CLUSTER_EVENT_FIRST_LEADER);
 	assert_false(event.mended);
+	assert_true(ha_cluster_event_concerns_all(&event));
+	assert_true(ha_cluster_event_stays(log, &event));
+	record[2] = (HaEventRecord){.key = {2, 1, 3, HAPPENED_US},
+								.kind = HA_EVENT_KIND_SERVER,
+								.text = HA_CLUSTER_EVENT_UNSTUCK};
+	log.count = 3;
+	assert_false(ha_cluster_event_stays(log, &event));
 }
 
 static void
