@@ -8,7 +8,7 @@ CREATE TABLE haops.alert_silence (
 	ends_at timestamptz NOT NULL CHECK (ends_at > starts_at),
 	every interval CHECK (extract(epoch FROM every) BETWEEN 3600 AND 31557600
 		AND extract(year FROM every) = 0 AND extract(month FROM every) = 0 AND extract(day FROM every) BETWEEN 0 AND 366
-		AND ends_at < starts_at + every),
+		AND extract(epoch FROM ends_at) - extract(epoch FROM starts_at) < extract(epoch FROM every)),
 	ended_at timestamptz,
 	created_by name NOT NULL DEFAULT current_user,
 	comment text NOT NULL CONSTRAINT comment_has_at_most_16_kb CHECK (octet_length(comment) <= 16384));

@@ -143,7 +143,7 @@ static const Words still_stuck =
 	 {"Nobody has taken over. Try a write; if it hangs, mend that machine, or let another member lead. "
 	  "No message says when it works again.",
 	  "没有其他节点接管。请尝试写入；如果卡住，请修复该主机，或让其他成员担任主库。恢复时不会再有通知。"},
-	 STATUS};
+	 "pg_haops events"};
 static const Words stalled =
 	{{"no writes: the new leader lacks a synchronous standby", "集群暂不可写：新主库缺少同步备库"},
 	 {"A leader was elected, but too few standbys follow it.%a Start them, or lower N by pg_haops sync K --at-least N.",
@@ -166,14 +166,14 @@ static const struct
 	{HA_EVENT_KIND_SERVER, HA_CLUSTER_EVENT_NO_HEALTH, {"%o answers no health checks", "%o 不应答健康检查"}, {NULL}},
 	{HA_EVENT_KIND_SERVER,
 	 HA_CLUSTER_EVENT_LOCKS_OUT,
-	 {"%o leads, but may refuse your clients or their writes", "%o 已成为主库，但可能拒绝客户端的连接或写入"},
-	 {"As a standby it differed from the leader. Try your application, and mend that there. No message follows.",
-	  "它作为备库时的配置与主库不同。请用应用验证，并在该节点修复。之后不会再有通知。"}},
+	 {"since %o took over, your clients or their writes may be refused", "%o 接管之后，客户端的连接或写入可能被拒绝"},
+	 {"As a standby it differed from the leader. Try your application, and mend all members. No message follows.",
+	  "它作为备库时的配置与主库不同。请用应用验证，并在所有成员上修复。之后不会再有通知。"}},
 	{HA_EVENT_KIND_SERVER,
 	 HA_CLUSTER_EVENT_ARCHIVE_GAP,
-	 {"%o can't archive the last WAL of its time as the leader", "%o 无法归档它担任主库时的最后一段 WAL"},
-	 {"No restore may get past that WAL. Mend the archive command there, and take a base backup. No message follows.",
-	  "恢复可能无法越过这段 WAL。请修复该节点的归档命令，并做一次基础备份。之后不会再有通知。"}},
+	 {"%o could not archive the last WAL of its time as the leader", "%o 未能归档它担任主库时的最后一段 WAL"},
+	 {"If the archive still lacks that file, mend the command there, and take a base backup. No message follows.",
+	  "如果归档中仍缺少该文件，请修复该节点的归档命令，并做一次基础备份。之后不会再有通知。"}},
 	{HA_EVENT_KIND_SERVER,
 	 HA_CLUSTER_EVENT_NO_SLOT,
 	 {"a failover of %o can break logical slots", "%o 故障切换时可能损坏逻辑复制槽"},

@@ -121,6 +121,18 @@ is_still_stuck(const HaClusterEvent *event)
 	return event->kind == HA_CLUSTER_EVENT_FIRST_LEADER && event->severity == HA_SEVERITY_CRITICAL;
 }
 
+/* Who led before the record's member came to; 0 = the log does not say. */
+static HaId
+led_before(HaEventLog log, const HaEventRecord *record)
+{
+	HaId member = 0;
+
+	for (const HaEventRecord *other = log.record; other < record; other++)
+		if (other->kind == HA_NOTE_OPENED && other->key.origin != record->key.origin)
+			member = other->key.origin;
+	return member;
+}
+
 bool
 ha_cluster_event_stays(HaEventLog log, const HaClusterEvent *event)
 {
@@ -129,13 +141,14 @@ ha_cluster_event_stays(HaEventLog log, const HaClusterEvent *event)
 	bool locks_out = ha_cluster_event_begins(record, HA_CLUSTER_EVENT_LOCKS_OUT);
 	bool stays = gap || locks_out || is_still_stuck(event) || ha_cluster_event_begins(record, HA_CLUSTER_EVENT_NO_SLOT);
 
-	/* All but a gap are troubles of a leader. One that locks clients out does not say so again in its next term. */
+	/* All but a gap are troubles of a leader. One that locks clients out becomes the measure for the others, and
+	 * neither it nor they say it again: only the leader before it is known to admit the clients. */
 	for (const HaEventRecord *next = log.record; stays && next < log.record + log.count; next++)
 	{
 		bool own = next->key.origin == record->key.origin;
 
 		if (next->kind == HA_NOTE_OPENED && next->term > record->term)
-			stays = gap || (locks_out && own);
+			stays = gap || (locks_out && next->key.origin != led_before(log, record));
 		else if (own && next > record && (gap || is_still_stuck(event)))
 			stays = !ha_cluster_event_begins(next, gap ? HA_CLUSTER_EVENT_ARCHIVED : HA_CLUSTER_EVENT_UNSTUCK);
 	}

@@ -179,6 +179,11 @@ is($story->sql("BEGIN; SET LOCAL timezone = 'Europe/Berlin'; INSERT INTO haops.a
 	comment) VALUES ('2024-10-27 01:00', '2024-10-27 05:00', '1 day', 'autumn');
 	SELECT DISTINCT ends_at - starts_at FROM haops.silences WHERE comment = 'autumn'; ROLLBACK"), '05:00:00',
 	'6 every window is as long as the first, in which the clocks have changed');
+is($story->sql("BEGIN; SET LOCAL timezone = 'UTC';
+	SELECT FROM haops.silence('23 h 30 min', 'spring', '{}', '2025-03-29 12:00Z', '1 day');
+	SET LOCAL timezone = 'Europe/Berlin';
+	SELECT haops.unsilence(id) FROM haops.alert_silence WHERE comment = 'spring'; ROLLBACK") =~ s/^\s+//r, 't',
+	'6 and it can be ended from any time zone');
 $silence = $story->sql("SELECT haops.silence('1 h', 'nightly',
 	starts_at => now() - interval '72 h 1 min', every => '24 h')");
 is($story->sql("SELECT count(*) FILTER (WHERE active), count(*) FILTER (WHERE starts_at > now())

@@ -275,7 +275,7 @@ test_words_of_others(void **state)
 	record.kind = HA_EVENT_KIND_SERVER;
 	snprintf(record.text, sizeof(record.text), HA_CLUSTER_EVENT_LOCKS_OUT HA_CLUSTER_EVENT_NO_ALERTS ". Run: x");
 	ha_card_make(&card, &event, &context);
-	assert_non_null(strstr(card.title, "may refuse your clients"));
+	assert_non_null(strstr(card.title, "may be refused"));
 	assert_null(strstr(card.detail, "Run:"));
 }
 

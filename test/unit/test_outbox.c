@@ -107,11 +107,14 @@ test_silence_only_puts_off_what_stays(void **state)
 	assert_true(
 		ha_outbox_next(&outbox, log, HA_SEVERITY_INFO, &status, HAPPENED_US + 61 * SECOND_US, &event, &wait_us));
 
-	/* Unless another member has come to lead meanwhile. */
-	record[1] = (HaEventRecord){.key = {1, 1, 1, HAPPENED_US + SECOND_US}, .kind = HA_NOTE_OPENED, .term = 9};
-	log.count = 2;
-	assert_false(
-		ha_outbox_next(&outbox, log, HA_SEVERITY_INFO, &status, HAPPENED_US + 61 * SECOND_US, &event, &wait_us));
+	/* The next leader may be like it, and says nothing. The one before was not. */
+	record[1] = record[0];
+	record[0] = (HaEventRecord){.key = {1, 1, 1, HAPPENED_US - SECOND_US}, .kind = HA_NOTE_OPENED, .term = 7};
+	record[2] = (HaEventRecord){.key = {3, 1, 1, HAPPENED_US + SECOND_US}, .kind = HA_NOTE_OPENED, .term = 9};
+	log.count = 3;
+	assert_true(ha_cluster_event_of(log, 1, &event) && ha_cluster_event_stays(log, &event));
+	record[2].key.origin = 1;
+	assert_false(ha_cluster_event_stays(log, &event));
 }
 
 static void
