@@ -15,9 +15,21 @@ CREATE VIEW haops_internal.alert_user AS
 	WHERE s.usesysid IS NOT NULL;
 COMMENT ON VIEW haops_internal.alert_user IS 'the user of each session, by the name that a present alert has for him';
 
+-- The verdict knows only the rule that pg_haops has set; that one stands in its file server.conf.
+CREATE VIEW haops_internal.stall AS
+	SELECT 1 AS value FROM haops.readiness WHERE verdict = 'stalled'
+	UNION
+	SELECT 1 FROM pg_catalog.pg_settings n, pg_catalog.pg_settings c
+	WHERE n.name = 'synchronous_standby_names' AND n.setting <> '' AND coalesce(n.sourcefile, '') !~ '/server[.]conf$'
+		AND c.name = 'synchronous_commit' AND c.reset_val NOT IN ('off', 'local')
+		AND (SELECT count(*) FROM pg_catalog.pg_stat_replication WHERE sync_state IN ('sync', 'quorum'))
+			< coalesce(substring(n.setting FROM '([0-9]+) *[(]')::numeric, 1);
+COMMENT ON VIEW haops_internal.stall IS 'has a row while commits wait for standbys that are not there';
+GRANT SELECT ON haops_internal.stall TO pg_monitor;
+
 CREATE VIEW haops_internal.stalled_commit AS
 	SELECT a.pid FROM pg_catalog.pg_stat_activity a
-	WHERE a.wait_event = 'SyncRep' AND EXISTS (SELECT FROM haops.readiness WHERE verdict = 'stalled')
+	WHERE a.wait_event = 'SyncRep' AND EXISTS (TABLE haops_internal.stall)
 		AND EXISTS (SELECT FROM haops.alert_rule WHERE name = 'commits_wait' AND enabled);
 COMMENT ON VIEW haops_internal.stalled_commit IS 'sessions of which the rule commits_wait tells: no other rule does';
 

@@ -3,6 +3,8 @@
 CREATE TABLE haops.alert_silence (
 	id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
 	matchers jsonb NOT NULL DEFAULT '{}' CHECK (jsonb_typeof(matchers) = 'object')
+		CONSTRAINT patterns_are_strings CHECK (NOT jsonb_path_exists(matchers, 'strict $.* ? (@.type() != "string")',
+			'{}', true))
 		CONSTRAINT matchers_have_at_most_2_kb CHECK (octet_length(matchers::text) <= 2048),
 	starts_at timestamptz NOT NULL CHECK (starts_at BETWEEN '2000-01-01Z' AND '3000-01-01Z'),
 	ends_at timestamptz NOT NULL CHECK (ends_at > starts_at),

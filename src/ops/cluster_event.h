@@ -80,7 +80,7 @@ typedef enum HaClusterEventKind
 /* The text of a record of a server that was a primary when it ended without a shutdown. */
 #define HA_CLUSTER_EVENT_CRASHED "it has crashed as a primary, and was started again"
 
-/* Older events are not sent; haops.events still shows them. */
+/* Older events are not sent, unless their trouble lasts; haops.events still shows them. */
 #define HA_CLUSTER_EVENT_AGE_MAX_US (INT64_C(86400) * 1000 * 1000)
 
 typedef struct HaEventLog
@@ -143,6 +143,13 @@ extern bool ha_cluster_event_concerns_all(const HaClusterEvent *event);
 
 /* Has the member of this opening given up its last term because it was stuck, and not been restarted since? */
 extern bool ha_cluster_event_follows_stall(HaEventLog log, const HaEventRecord *opening);
+
+/*
+ * Was no commit acknowledged before another member had it, when the discarded WAL was written? Then the rewind has cost
+ * no client anything. The mode may have been changed since: the changes on both sides of the election say what it was.
+ * `config` is the present one, NULL = none.
+ */
+extern bool ha_cluster_event_was_synchronous(HaEventLog log, const HaConfig *config, const HaEventRecord *rewind);
 
 /* Was the member's last word about the leader of `term` that it is gone? Then that one has not handed over to it. */
 extern bool ha_cluster_event_lost_leader(HaEventLog log, HaTerm term, HaId member);

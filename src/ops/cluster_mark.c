@@ -121,18 +121,6 @@ is_still_stuck(const HaClusterEvent *event)
 	return event->kind == HA_CLUSTER_EVENT_FIRST_LEADER && event->severity == HA_SEVERITY_CRITICAL;
 }
 
-/* Who led before the record's member came to; 0 = the log does not say. */
-static HaId
-led_before(HaEventLog log, const HaEventRecord *record)
-{
-	HaId member = 0;
-
-	for (const HaEventRecord *other = log.record; other < record; other++)
-		if (other->kind == HA_NOTE_OPENED && other->key.origin != record->key.origin)
-			member = other->key.origin;
-	return member;
-}
-
 bool
 ha_cluster_event_stays(HaEventLog log, const HaClusterEvent *event)
 {
@@ -142,13 +130,14 @@ ha_cluster_event_stays(HaEventLog log, const HaClusterEvent *event)
 	bool stays = gap || locks_out || is_still_stuck(event) || ha_cluster_event_begins(record, HA_CLUSTER_EVENT_NO_SLOT);
 
 	/* All but a gap are troubles of a leader. One that locks clients out becomes the measure for the others, and
-	 * neither it nor they say it again: only the leader before it is known to admit the clients. */
+	 * neither it nor they say it again: only the leader before it, the record's member, is known to admit the clients.
+	 */
 	for (const HaEventRecord *next = log.record; stays && next < log.record + log.count; next++)
 	{
 		bool own = next->key.origin == record->key.origin;
 
 		if (next->kind == HA_NOTE_OPENED && next->term > record->term)
-			stays = gap || (locks_out && next->key.origin != led_before(log, record));
+			stays = gap || (locks_out && next->key.origin != record->member);
 		else if (own && next > record && (gap || is_still_stuck(event)))
 			stays = !ha_cluster_event_begins(next, gap ? HA_CLUSTER_EVENT_ARCHIVED : HA_CLUSTER_EVENT_UNSTUCK);
 	}
@@ -177,4 +166,31 @@ ha_cluster_event_follows_stall(HaEventLog log, const HaEventRecord *opening)
 			stuck = ha_cluster_event_begins(record, HA_CLUSTER_EVENT_STUCK) ||
 				(stuck && record->kind != HA_NOTE_OPENED);
 	return stuck;
+}
+
+bool
+ha_cluster_event_was_synchronous(HaEventLog log, const HaConfig *config, const HaEventRecord *rewind)
+{
+	const HaEventRecord *before = NULL;
+	const HaEventRecord *after = NULL;
+	HaTerm elected = 0;
+
+	for (const HaEventRecord *record = log.record; record < rewind; record++)
+		if ((record->kind == HA_NOTE_ELECTED || record->kind == HA_NOTE_OPENED) &&
+			record->key.origin != rewind->key.origin)
+			elected = record->term;
+	for (const HaEventRecord *record = log.record; record < log.record + log.count; record++)
+	{
+		if (record->kind != HA_NOTE_SYNC_CHANGED && record->kind != HA_NOTE_SYNC_DEGRADED)
+			continue;
+		if (elected != 0 ? record->term < elected : record < rewind)
+			before = record;
+		else if (after == NULL)
+			after = record;
+	}
+	if (after != NULL && (after->kind == HA_NOTE_SYNC_DEGRADED || after->value == 0))
+		return true;
+	if (before != NULL) /* the same number twice: the log lacks a change between them */
+		return before->value > 0 && (after == NULL || after->value != before->value);
+	return after == NULL && config != NULL && config->k_wanted > 0;
 }

@@ -97,7 +97,7 @@ leader_spoke_us(HaEventLog log, const HaStatus *status)
  * senders would exceed the receiver's limit.
  */
 static HaUs
-time_to_wait(const HaClusterEvent *event, const HaStatus *status, int64_t spoke_us, int64_t wall_us)
+time_to_wait(const HaClusterEvent *event, const HaStatus *status, int64_t spoke_us, int64_t free_us, int64_t wall_us)
 {
 	int64_t stood_us = wall_us - event->record->key.wall_us;
 	int64_t wanted_us = ha_cluster_event_from_us(event) - event->record->key.wall_us;
@@ -105,9 +105,12 @@ time_to_wait(const HaClusterEvent *event, const HaStatus *status, int64_t spoke_
 	/* The members' clocks differ: an event in the future counts as new. */
 	if (stood_us < 0)
 		stood_us = 0;
+	if (free_us - event->record->key.wall_us > wanted_us) /* a silence has put it off until then */
+		wanted_us = free_us - event->record->key.wall_us;
 	wanted_us += patience(status, event);
-	if (is_led(status) && spoke_us > event->record->key.wall_us)
-		wanted_us += spoke_us - event->record->key.wall_us;
+	free_us = free_us > event->record->key.wall_us ? free_us : event->record->key.wall_us;
+	if (is_led(status) && spoke_us > free_us)
+		wanted_us += spoke_us - free_us;
 	return wanted_us > stood_us ? wanted_us - stood_us : 0;
 }
 
@@ -164,6 +167,20 @@ is_silenced(const HaOutboxSilences *all, HaEventLog log, const HaClusterEvent *e
 			return true;
 	}
 	return false;
+}
+
+/* When the last silence has ended that had covered it; 0 = there was none. */
+static int64_t
+silenced_until_us(const HaOutboxSilences *all, HaEventLog log, const HaClusterEvent *event, const HaStatus *status,
+				  int64_t wall_us)
+{
+	int64_t until_us = 0;
+
+	for (uint32_t i = 0; all != NULL && i < all->count; i++)
+		if (all->silence[i].ends_us <= wall_us && all->silence[i].ends_us > until_us &&
+			is_silenced(all, log, event, status, all->silence[i].ends_us - 1))
+			until_us = all->silence[i].ends_us;
+	return until_us;
 }
 
 /*
@@ -307,37 +324,6 @@ has_left_since(HaEventLog log, const HaClusterEvent *event)
 	return false;
 }
 
-/*
- * Was no commit acknowledged before another member had it, when the discarded WAL was written? Then the rewind has cost
- * no client anything. The mode may have been changed since: the changes on both sides of the election say what it was.
- */
-static bool
-was_synchronous(HaEventLog log, const HaStatus *status, const HaEventRecord *rewind)
-{
-	const HaEventRecord *before = NULL;
-	const HaEventRecord *after = NULL;
-	HaTerm elected = 0;
-
-	for (const HaEventRecord *record = log.record; record < rewind; record++)
-		if ((record->kind == HA_NOTE_ELECTED || record->kind == HA_NOTE_OPENED) &&
-			record->key.origin != rewind->key.origin)
-			elected = record->term;
-	for (const HaEventRecord *record = log.record; record < log.record + log.count; record++)
-	{
-		if (record->kind != HA_NOTE_SYNC_CHANGED && record->kind != HA_NOTE_SYNC_DEGRADED)
-			continue;
-		if (elected != 0 ? record->term < elected : record < rewind)
-			before = record;
-		else if (after == NULL)
-			after = record;
-	}
-	if (after != NULL && (after->kind == HA_NOTE_SYNC_DEGRADED || after->value == 0))
-		return true;
-	if (before != NULL) /* the same number twice: the log lacks a change between them */
-		return before->value > 0 && (after == NULL || after->value != before->value);
-	return after == NULL && status->has_config && status->config.k_wanted > 0;
-}
-
 /* Who was told of a trouble is told of its end. Of a member that has left nothing else is said. */
 static bool
 is_wanted(const HaOutbox *outbox, HaEventLog log, const HaClusterEvent *event, HaSeverity least, const HaStatus *status,
@@ -355,15 +341,19 @@ is_wanted(const HaOutbox *outbox, HaEventLog log, const HaClusterEvent *event, H
 	/* "Running without it" would be untrue. */
 	if (event->kind == HA_CLUSTER_EVENT_DOWN && !ha_role_leads(status->role) && !is_led(status))
 		return false;
-	if (event->kind == HA_CLUSTER_EVENT_DISCARDED && was_synchronous(log, status, event->record))
+	if (event->kind == HA_CLUSTER_EVENT_DISCARDED &&
+		ha_cluster_event_was_synchronous(log, status->has_config ? &status->config : NULL, event->record))
 		return false;
 	/* It has come back and gone again, and the channel has heard of neither. */
 	if (event->kind == HA_CLUSTER_EVENT_DOWN && !outbox->no_ends && ha_cluster_event_is_open(log, event))
 		return false;
 	if (event->ended_count > 0 && !outbox->no_ends)
 		return true;
-	if ((status->has_config && event->name[0] == '\0') || has_left_since(log, event) ||
-		(event->record->key.wall_us < outbox->since_us && !is_present(event, status)))
+	/* What it has left behind stays the cluster's trouble. */
+	if (((status->has_config && event->name[0] == '\0') || has_left_since(log, event)) &&
+		!ha_cluster_event_stays(log, event) && event->kind != HA_CLUSTER_EVENT_DISCARDED)
+		return false;
+	if (event->record->key.wall_us < outbox->since_us && !is_present(event, status))
 		return false;
 	return (!below(event, least) || (least == HA_SEVERITY_CRITICAL && tells_missed_outage(log, event))) &&
 		!is_silenced(outbox->silences, log, event, status, wall_us) &&
@@ -392,9 +382,10 @@ is_due(const HaOutbox *outbox, HaEventLog log, uint32_t index, HaSeverity least,
 {
 	HaClusterEvent other;
 
-	if ((log.record[index].key.wall_us < wall_us - HA_CLUSTER_EVENT_AGE_MAX_US &&
-		 !(log.record[index].kind == HA_NOTE_PAUSED && status->has_config && status->config.paused)) ||
-		is_done(outbox, &log.record[index].key))
+	if (is_done(outbox, &log.record[index].key) ||
+		(log.record[index].key.wall_us < wall_us - HA_CLUSTER_EVENT_AGE_MAX_US &&
+		 !(ha_cluster_event_of(log, index, event) &&
+		   (is_present(event, status) || ha_cluster_event_stays(log, event)))))
 		return false;
 	if (!describe(log, index, status, event))
 		return is_covered(outbox, log, index, status, wall_us, event) && event->mended &&
@@ -425,7 +416,8 @@ ha_outbox_next(const HaOutbox *outbox, HaEventLog log, HaSeverity least, const H
 		if (next.kind == HA_CLUSTER_EVENT_REJOINED && opening != NULL && opening->term == next.record->term &&
 			is_due(outbox, log, (uint32_t) (opening - log.record), least, status, wall_us, &first))
 			next = first;
-		wait = time_to_wait(&next, status, spoke_us, wall_us);
+		wait = time_to_wait(&next, status, spoke_us, silenced_until_us(outbox->silences, log, &next, status, wall_us),
+							wall_us);
 		if (wait == 0)
 		{
 			*event = next;

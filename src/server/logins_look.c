@@ -276,7 +276,7 @@ ha_logins_restore(void)
 
 /* It was elected for want of a better one, and the others now compare themselves with it. */
 static bool
-warn_of_leader(void)
+warn_of_leader(HaId before)
 {
 	char path[MAXPGPATH];
 	char *finding;
@@ -284,8 +284,8 @@ warn_of_leader(void)
 	ha_guc_state_path(FINDING_FILE, path);
 	finding = ha_files_read(path, MAXPGPATH, NULL);
 	if (finding != NULL)
-		ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_CRITICAL,
-					 psprintf(HA_CLUSTER_EVENT_LOCKS_OUT "%.*s", (int) strcspn(finding, "\n"), finding));
+		ha_shmem_say_of(before, HA_EVENT_KIND_SERVER, HA_SEVERITY_CRITICAL,
+						psprintf(HA_CLUSTER_EVENT_LOCKS_OUT "%.*s", (int) strcspn(finding, "\n"), finding));
 	free(finding);
 	(void) unlink(path);
 	return true;
@@ -298,12 +298,13 @@ ha_logins_look(void)
 	static HaStatus status;
 	static HaUs due_us = 0;
 	static bool warned = false;
+	static HaId compared_with = 0;
 	static TimestampTz reloaded_at = 0;
 	HaUs now_us = ha_clock_boot_us();
 	char *text;
 
 	if (!RecoveryInProgress() && !warned && pg_atomic_read_u32(&ha_shmem->locks_out) != 0)
-		warned = warn_of_leader();
+		warned = warn_of_leader(compared_with);
 	due_us = due_us != 0 ? due_us : now_us + FIRST_US;
 	if ((now_us < due_us && (reloaded_at == 0 || reloaded_at == PgReloadTime)) || !ha_shmem_status(&status) ||
 		!status.has_config || status.role != HA_ROLE_FOLLOWER || status.leader == 0 ||
@@ -311,6 +312,7 @@ ha_logins_look(void)
 		return;
 	due_us = now_us + AGAIN_US;
 	reloaded_at = PgReloadTime;
+	compared_with = status.leader;
 	text = find_refusal(&status);
 	if (text != NULL)
 		tell(text);

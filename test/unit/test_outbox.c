@@ -107,14 +107,28 @@ test_silence_only_puts_off_what_stays(void **state)
 	assert_true(
 		ha_outbox_next(&outbox, log, HA_SEVERITY_INFO, &status, HAPPENED_US + 61 * SECOND_US, &event, &wait_us));
 
+	/* Neither a day nor the removal of its member ends it. */
+	record[0].key.origin = 9;
+	assert_true(
+		ha_outbox_next(&outbox, log, HA_SEVERITY_INFO, &status, HAPPENED_US + 200000 * SECOND_US, &event, &wait_us));
+
 	/* The next leader may be like it, and says nothing. The one before was not. */
-	record[1] = record[0];
-	record[0] = (HaEventRecord){.key = {1, 1, 1, HAPPENED_US - SECOND_US}, .kind = HA_NOTE_OPENED, .term = 7};
-	record[2] = (HaEventRecord){.key = {3, 1, 1, HAPPENED_US + SECOND_US}, .kind = HA_NOTE_OPENED, .term = 9};
-	log.count = 3;
-	assert_true(ha_cluster_event_of(log, 1, &event) && ha_cluster_event_stays(log, &event));
-	record[2].key.origin = 1;
+	record[0].member = 1;
+	record[1] = (HaEventRecord){.key = {3, 1, 1, HAPPENED_US + SECOND_US}, .kind = HA_NOTE_OPENED, .term = 9};
+	log.count = 2;
+	assert_true(ha_cluster_event_stays(log, &event));
+	record[1].key.origin = 1;
 	assert_false(ha_cluster_event_stays(log, &event));
+
+	/* A standby leaves the first word to the leader, from the end of the silence on. */
+	log.count = 1;
+	status.role = HA_ROLE_FOLLOWER;
+	status.leader = 1;
+	status.timeout_left_us = SECOND_US;
+	silences.silence[0].ends_us = HAPPENED_US + 600 * SECOND_US;
+	assert_false(
+		ha_outbox_next(&outbox, log, HA_SEVERITY_INFO, &status, HAPPENED_US + 601 * SECOND_US, &event, &wait_us));
+	assert_true(wait_us >= HA_OUTBOX_STEP_IN_US - SECOND_US);
 }
 
 static void
