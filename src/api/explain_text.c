@@ -179,6 +179,26 @@ ha_explain_text(const char *normalized)
 
 /* ---- GROUP BY ---- */
 
+typedef struct Sharing
+{
+	Token *written_as; /* for each token, the piece of the text to write instead; empty: itself */
+	int where;		   /* the tokens from here up to "group" are a WHERE, whose constants are its own */
+	int group;
+} Sharing;
+
+/* The WHERE that belongs to the GROUP BY at this token; that token when it has none. */
+static int
+where_before(const Tokens *tokens, int group)
+{
+	for (int i = group, depth = 0; i >= 0 && (depth > 0 || !is(tokens, i, "select")); i--)
+	{
+		if (depth == 0 && is(tokens, i, "where"))
+			return i;
+		depth += is(tokens, i, ")") - is(tokens, i, "(");
+	}
+	return group;
+}
+
 /* The token after the item of GROUP BY that begins at i. */
 static int
 item_end(const Tokens *tokens, int i)
@@ -196,8 +216,10 @@ is_constant(const Tokens *tokens, int i)
 {
 	static const char *const words[] = {"true", "false", "null", NULL};
 	char first = first_of(tokens, i);
+	char second = first == '\0' ? '\0' : tokens->text[tokens->token[i].start + 1];
 
-	return isdigit((unsigned char) first) || first == '\'' || first == '$' || is_one_of(tokens, i, words);
+	return isdigit((unsigned char) (first == '.' ? second : first)) || first == '\'' || first == '$' ||
+		(isalpha((unsigned char) first) && second == '\'') || is_one_of(tokens, i, words);
 }
 
 /* Is token b the same as a, or a parameter that may stand for it? */
@@ -212,26 +234,38 @@ is_alike(const Tokens *tokens, int a, int b)
 		pg_strncasecmp(tokens->text + tokens->token[a].start, tokens->text + tokens->token[b].start, length) == 0;
 }
 
-/* Wherever the tokens of the item stand, parameters are to be written as its own constants are. */
-static void
-share_constants(const Tokens *tokens, int item, int length, int *written_as)
+/* Does the item, which lies before the token end, stand at b, too? With written_as, gives it the item's constants. */
+static bool
+repeats(const Tokens *tokens, int item, int end, int b, Token *written_as)
 {
-	for (int at = 0; length > 1 && at + length <= tokens->count; at++)
+	for (int a = item; a < end; a++, b++)
 	{
-		int same = 0;
+		int start = tokens->token[a].start;
 
+		if (is_parameter(tokens, b) && is(tokens, a, "-") && a + 1 < end)
+			a++; /* a parameter includes the sign */
+		if (b >= tokens->count || !is_alike(tokens, a, b))
+			return false;
+		if (written_as != NULL && is_parameter(tokens, b) && written_as[b].end == 0)
+			written_as[b] = (Token){start, tokens->token[a].end};
+	}
+	return true;
+}
+
+static void
+share_constants(const Tokens *tokens, int item, int end, const Sharing *sharing)
+{
+	for (int at = 0; end - item > 1 + is(tokens, item, "-") && at < tokens->count; at++)
+	{
 		CHECK_FOR_INTERRUPTS();
-		while (same < length && is_alike(tokens, item + same, at + same))
-			same++;
-		for (int i = 0; same == length && i < length; i++)
-			written_as[at + i] = is_parameter(tokens, at + i) && written_as[at + i] == 0 ? item + i :
-																						   written_as[at + i];
+		if ((at < sharing->where || at >= sharing->group) && repeats(tokens, item, end, at, NULL))
+			repeats(tokens, item, end, at, sharing->written_as);
 	}
 }
 
 /* Of a list of GROUP BY, and of those within it: in parentheses, ROLLUP, CUBE or GROUPING SETS. */
 static void
-share_list(const Tokens *tokens, int item, int *written_as)
+share_list(const Tokens *tokens, int item, const Sharing *sharing)
 {
 	check_stack_depth();
 	for (bool more = true; more;)
@@ -239,9 +273,9 @@ share_list(const Tokens *tokens, int item, int *written_as)
 		int end = item_end(tokens, item);
 		int open = item + is(tokens, item, "rollup") + is(tokens, item, "cube") + 2 * is(tokens, item + 1, "sets");
 
-		share_constants(tokens, item, end - item, written_as);
+		share_constants(tokens, item, end, sharing);
 		if (is(tokens, open, "(") && is(tokens, end - 1, ")"))
-			share_list(tokens, open + 1, written_as);
+			share_list(tokens, open + 1, sharing);
 		more = is(tokens, end, ",");
 		item = end + 1;
 	}
@@ -251,23 +285,25 @@ char *
 ha_explain_text_regrouped(const char *text)
 {
 	Tokens tokens = scan(text);
-	int *written_as = palloc0(sizeof(int) * (tokens.count + 1)); /* 0: as it is */
+	Token *written_as = palloc0(sizeof(Token) * (tokens.count + 1));
 	StringInfoData out;
 	int done = 0;
 
 	for (int i = 1; i < tokens.count; i++)
 	{
 		if (is(&tokens, i - 1, "group") && is(&tokens, i, "by"))
-			share_list(&tokens, i + 1 + is(&tokens, i + 1, "distinct"), written_as);
+			share_list(&tokens, i + 1 + is(&tokens, i + 1, "distinct"),
+					   &(Sharing){written_as, where_before(&tokens, i), i});
 	}
 	initStringInfo(&out);
 	for (int i = 0; i < tokens.count; i++)
 	{
-		const Token *other = &tokens.token[written_as[i]];
+		const Token *other = &written_as[i];
 
-		if (written_as[i] == 0)
+		if (other->end == 0)
 			continue;
 		appendBinaryStringInfo(&out, text + done, tokens.token[i].start - done);
+		appendStringInfoChar(&out, ' '); /* or a sign would join the operator before it */
 		appendBinaryStringInfo(&out, text + other->start, other->end - other->start);
 		done = tokens.token[i].end;
 	}

@@ -72,7 +72,10 @@ is(findings($_, 'f.state', 'explain'), 'planned', $_)
   for 'SELECT extract(month FROM deleted) FROM task GROUP BY extract(month FROM deleted)',
   'SELECT id / 9999, state FROM task GROUP BY ROLLUP (state, id / 9999)',
   'SELECT id / 9999 FROM task GROUP BY GROUPING SETS ((state, id / 9999), ())',
-  'SELECT id / 9999 FROM task GROUP BY (id / 9999)', 'SELECT DISTINCT ON (abs(state)) 1 FROM task';
+  'SELECT id / 9999 FROM task GROUP BY (id / 9999)', 'SELECT DISTINCT ON (abs(state)) 1 FROM task',
+  map { "SELECT $_ FROM task GROUP BY $_" } 'coalesce(state, -1)', 'state * .5', "state || E'\\t'";
+like(findings('SELECT due > 9, count(*) FROM task WHERE due > 99990 GROUP BY due > 9', 'f.plan', 'explain'),
+	qr/Filter: \((task.)?due > \$/, 'a WHERE does not get the constants of GROUP BY');
 sql('CREATE ROLE app; GRANT SELECT ON task TO app; SET ROLE app; SELECT FROM task WHERE done');
 like(sql("SET ROLE pg_monitor; SELECT e.plan FROM pg_stat_statements s, haops.explain(s.queryid) e
 	WHERE s.query = 'SELECT FROM task WHERE done'"), qr/rows=\d{4} /, 'a plan knows how rare a flag is');
