@@ -13,6 +13,7 @@ CREATE VIEW haops.sequences AS
 		CASE WHEN s.seqcycle AND l.largest = CASE WHEN s.seqincrement > 0 THEN s.seqmax ELSE s.seqmin END
 				OR v.last_value IS NULL OR o.retired THEN NULL
 			WHEN sign(l.largest::numeric - l.start) = -sign(s.seqincrement::numeric) THEN 100 -- it begins beyond it
+			WHEN r.restarted AND v.last_value < l.start THEN 100 -- below what its column takes
 			ELSE round(100 * (v.last_value::numeric - l.start) / nullif(l.largest::numeric - l.start, 0), 2)
 		END AS percent,
 		CASE WHEN v.last_value IS NULL THEN v.reason

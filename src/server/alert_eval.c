@@ -21,6 +21,9 @@
 /* A rule rests for so many times as long as it took: it can't keep the others waiting for most of the time. */
 #define REST_TIMES 9
 
+/* A rule that has failed, perhaps at a passing lock, is tried again after so long, then ever less often. */
+#define RETRY_US (15000 * HA_US_PER_MS)
+
 /* The state of a rule between two rounds. */
 typedef struct Kept
 {
@@ -31,6 +34,7 @@ typedef struct Kept
 	HaUs due_us;	/* 0 = now */
 	HaUs began_us;	/* of its last evaluation */
 	HaUs rested_us; /* when it has rested enough after that */
+	HaUs retry_us;	/* time to the next try; 0 = it has not failed */
 	HaUs at_us;		/* when its result was published; 0 = not yet */
 	char *observed; /* its result as JSON; NULL = none is kept */
 	uint32 seen;	/* last turn in which the rule existed */
@@ -76,16 +80,22 @@ drop_plan(Kept *entry)
 	drop_text(&entry->definition);
 }
 
+static HaUs
+next_due_us(const Kept *entry, const HaRule *rule)
+{
+	return Max(entry->began_us + (entry->retry_us != 0 ? entry->retry_us : rule->every_us), entry->rested_us);
+}
+
 /* A changed rule is evaluated at once, with a new plan. */
 static void
 fit(Kept *entry, const HaRule *rule)
 {
 	entry->seen = turn_number;
 	if (entry->due_us != 0)
-		entry->due_us = Max(entry->began_us + rule->every_us, entry->rested_us);
+		entry->due_us = next_due_us(entry, rule);
 	/* It may have been disabled for a moment: not here, but for the alerts worker, which has then closed its alerts. */
 	if (entry->changed_us != rule->changed_us)
-		entry->rested_us = entry->began_us = entry->due_us = 0;
+		entry->retry_us = entry->rested_us = entry->began_us = entry->due_us = 0;
 	entry->changed_us = rule->changed_us;
 	if (entry->definition != NULL && strcmp(entry->definition, rule->definition) == 0)
 		return;
@@ -187,6 +197,7 @@ evaluate(const HaRule *rule, Kept *entry)
 		pgstat_report_activity(STATE_IDLE, NULL);
 		ha_runs_end();
 	}
+	entry->retry_us = outcome.known ? 0 : Min(Max(2 * entry->retry_us, RETRY_US), rule->every_us);
 	keep(entry, &outcome);
 }
 
@@ -229,7 +240,7 @@ ha_eval_due(List *rules, bool leads, HaUs *wait_us)
 			end_us = ha_clock_boot_us();
 			entry->began_us = now_us;
 			entry->rested_us = end_us + (end_us - now_us) * REST_TIMES;
-			entry->due_us = Max(now_us + rule->every_us, entry->rested_us);
+			entry->due_us = next_due_us(entry, rule);
 		}
 		*wait_us = Min(*wait_us, Max(entry->due_us - ha_clock_boot_us(), 0));
 	}

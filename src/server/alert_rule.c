@@ -86,7 +86,8 @@ enum
 	PAGE,
 	OWNER,
 	DEFINITION,
-	CHANGED
+	CHANGED,
+	KEEPS_PLAN
 };
 
 static const char rules_query[] =
@@ -102,7 +103,9 @@ static const char rules_query[] =
 	" nullif(pg_get_userbyid(r.owner_id)::text, 'unknown (OID=' || r.owner_id || ')')," /* anybody can lock pg_roles */
 	" md5(concat_ws(E'\\x01', r.query, coalesce(r.comparison, '-'), coalesce(r.threshold::text, '-'), r.labels::text,"
 	" r.evaluate_on, ROW(r.critical_threshold, r.end_threshold, r.identified_by))),"
-	" (extract(epoch FROM r.changed_at) * 1000000)::bigint"
+	" (extract(epoch FROM r.changed_at) * 1000000)::bigint,"
+	" r.is_default AND (r.changed_at IS NULL"
+	" OR r.query !~* '[[:<:]](now(?![(])|today|tomorrow|yesterday|reg(?!exp))')"
 	" FROM haops.alert_rule r WHERE CASE WHEN $1 IS NULL THEN r.enabled ELSE r.name = $1 END ORDER BY r.name";
 
 static HaRule *
@@ -145,6 +148,7 @@ rule_of(HeapTuple tuple, TupleDesc form)
 	rule->owner = SPI_getvalue(tuple, form, OWNER);
 	rule->definition = SPI_getvalue(tuple, form, DEFINITION);
 	rule->changed_us = us_of(tuple, form, CHANGED);
+	rule->keeps_plan = DatumGetBool(SPI_getbinval(tuple, form, KEEPS_PLAN, &is_null));
 	return rule;
 }
 
@@ -355,25 +359,6 @@ ha_rule_check(const char *query, bool compares, HaWords identified_by)
 				errhint("Name the columns that tell the alerts apart in identified_by."));
 }
 
-/* PostgreSQL makes constants of these words when it parses (15 to 19; 216_alerts_misuse.pl); not so of now(). */
-static bool
-may_name_present(const char *query)
-{
-	static const char *const words[] = {"now", "today", "tomorrow", "yesterday"};
-
-	for (size_t i = 0; i < lengthof(words); i++)
-	{
-		for (const char *at = query; (at = strcasestr(at, words[i])) != NULL; at++)
-		{
-			char next = at[strlen(words[i])];
-
-			if (next != '(' && !isalpha((unsigned char) next))
-				return true;
-		}
-	}
-	return false;
-}
-
 void
 ha_rule_evaluate(const HaRule *rule, SPIPlanPtr *plan, HaOutcome *outcome)
 {
@@ -381,7 +366,7 @@ ha_rule_evaluate(const HaRule *rule, SPIPlanPtr *plan, HaOutcome *outcome)
 	ErrorData *error;
 
 	memset(outcome, 0, sizeof(*outcome));
-	if (*plan != NULL && may_name_present(rule->query))
+	if (*plan != NULL && !rule->keeps_plan)
 	{
 		SPI_freeplan(*plan);
 		*plan = NULL;

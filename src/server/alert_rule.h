@@ -58,6 +58,12 @@ typedef struct HaRule
 	char *owner;	  /* who wrote the query; NULL: the role was dropped */
 	char *definition; /* hash of what decides which alerts there are */
 	int64 changed_us; /* when a user changed any of it; 0 = never */
+
+	/*
+	 * PostgreSQL makes constants of 'now' and of names such as 'app'::regrole when it parses, and a kept plan does not
+	 * follow them (15 to 19; 216_alerts_misuse.pl). So only default rules, which are dear to plan, keep theirs.
+	 */
+	bool keeps_plan;
 } HaRule;
 
 typedef enum HaLevel

@@ -86,6 +86,20 @@ $story->rule('late', query => "SELECT 99 AS value FROM public.job WHERE due < 'n
 ok($story->until_sql("SELECT count(*) FROM haops.alerts WHERE rule = 'late'", 'it fires', 25), "'now' moves on");
 $story->sql("DELETE FROM haops.alert_rule WHERE name = 'late'");
 
+$story->rule('named', summary => 'named',
+	query => "SELECT 99 AS value FROM pg_class WHERE oid = ANY ('{public.job}'::regclass[]) AND relnatts = 2");
+$cluster->pass_time(7);
+$story->sql('DROP TABLE job; CREATE TABLE job (a int, b int)');
+ok($story->until_taken('feishu:ops', qr/named/), 'a name in a constant follows the object that is made anew');
+
+$story->sql('CREATE TABLE divisor AS SELECT 0 AS d; GRANT SELECT ON divisor TO haops_alerts');
+$story->rule('rare', query => 'SELECT 99 / d AS value FROM public.divisor', every => '1 h', summary => 'rare');
+$cluster->pass_time(7);
+$story->sql('UPDATE divisor SET d = 1');
+ok($story->until_sql("SELECT count(*) FROM haops.alerts WHERE rule = 'rare'", 'it fires', 60),
+	'an evaluation that has failed is tried again before the hour is over');
+$story->sql("DELETE FROM haops.alert_rule WHERE name IN ('named', 'rare')");
+
 $story->channel(prometheusalert => 'webhook');
 $story->sql("INSERT INTO trouble SELECT 'quoted', 'split' || i, 98 FROM generate_series(1, 3) i");
 $story->until_taken('webhook:prometheusalert', qr/'split$_'/) for 1 .. 3;
@@ -127,6 +141,9 @@ is($story->sql("SET statement_timeout = '5 s';
 is($story->sql("CREATE SEQUENCE wide AS int START 100000; SELECT nextval('wide') WHERE nextval('wide') < 0;
 	CREATE DOMAIN pg_temp.d AS smallint DEFAULT nextval('wide'); CREATE TEMP TABLE narrow (a pg_temp.d);
 	SELECT max(percent) < 1 FROM haops.sequences WHERE sequence = 'wide'"), 't', 'a temporary table ends no sequence');
+is($story->sql("ALTER SEQUENCE wide MINVALUE -2147483648 RESTART -100000; SELECT WHERE nextval('wide') > 0;
+	CREATE TABLE small (a smallint DEFAULT nextval('wide'));
+	SELECT percent FROM haops.sequences WHERE sequence = 'wide'"), 100, 'a value below the range of its column');
 $story->sql("UPDATE haops.alert_rule SET owner = current_user, pending_for = '0', enabled = true
 	WHERE name = 'rule_not_evaluated'");
 $story->sql("INSERT INTO haops.alert_rule (name, query, identified_by, comparison, threshold, summary)
