@@ -117,12 +117,13 @@ GRANT EXECUTE ON FUNCTION haops_internal.horizon_ignores() TO pg_monitor, haops_
 
 -- A transaction that has written, in whatever database, enters every snapshot and the feedback of standbys. A WAL
 -- sender that has a database serves no standby, and counts like a session. A snapshot counts only in its database.
+-- A lost slot still shows its xmin, which counts no more (157_remedies.pl).
 CREATE VIEW haops.horizon AS
 	WITH passed AS MATERIALIZED (
 		SELECT backend_xmin AS xid FROM pg_catalog.pg_stat_activity WHERE pid <> pg_backend_pid()
 			AND (datname = current_database() OR backend_type = 'walsender' AND datid IS NULL)
 			AND pid NOT IN (SELECT haops_internal.horizon_ignores())
-		UNION ALL SELECT xmin FROM pg_catalog.pg_replication_slots)
+		UNION ALL SELECT xmin FROM pg_catalog.pg_replication_slots WHERE wal_status IS DISTINCT FROM 'lost')
 	SELECT h.kind, h.pid, h.name, h.database, h.username, h.application, h.client, h.state, h.xmin,
 		age(h.xmin) AS xid_age, h.since, h.keeps,
 		h.keeps = 'rows' AND age(h.xmin) = max(age(h.xmin)) OVER (PARTITION BY h.keeps) AS is_oldest,
@@ -154,11 +155,10 @@ CREATE VIEW haops.horizon AS
 		UNION ALL
 		SELECT 'slot', s.active_pid, s.slot_name, s.database, NULL, NULL, NULL,
 			CASE WHEN s.active THEN 'active' ELSE 'inactive' END, x.xmin, NULL,
-			CASE WHEN s.slot_name = 'pg_haops' THEN 'own ' WHEN s.wal_status = 'lost' THEN 'lost ' ELSE '' END
-				|| s.slot_type || ' slot', NULL, NULL, x.keeps
+			CASE WHEN s.slot_name = 'pg_haops' THEN 'own ' ELSE '' END || s.slot_type || ' slot', NULL, NULL, x.keeps
 		FROM pg_catalog.pg_replication_slots s,
 			LATERAL (VALUES (s.xmin, 'rows'), (s.catalog_xmin, 'catalogs')) AS x (xmin, keeps)
-		WHERE x.xmin IS NOT NULL) AS h
+		WHERE x.xmin IS NOT NULL AND s.wal_status IS DISTINCT FROM 'lost') AS h
 	CROSS JOIN LATERAL haops_internal.remedy(h.holder, h.pid, h.name, h.state, h.wait_event, h.idle) AS r
 	WHERE haops_internal.needs_monitor()
 	ORDER BY h.keeps <> 'rows', age(h.xmin) DESC, h.since;

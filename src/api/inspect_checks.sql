@@ -60,7 +60,8 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 	SELECT severity, format('slot %I', slot) AS object,
 		concat_ws(', ', state, 'keeps ' || pg_size_pretty(retained_bytes),
 			pg_size_pretty(safe_bytes) || ' until it loses WAL',
-			'loses WAL in ' || nullif(date_trunc('second', time_to_loss), '0'), s.note, r.note) AS finding,
+			'loses WAL in ' || nullif(date_trunc('second', time_to_loss), '0'),
+			split_part(s.note, ';', 1), r.note) AS finding,
 		NULL AS fix, NULL AS undo, retained_bytes AS weight
 	FROM haops.replication_slots s
 	CROSS JOIN LATERAL haops_internal.remedy(CASE state WHEN 'lost' THEN 'lost ' ELSE '' END || kind || ' slot',
@@ -102,7 +103,15 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 			WHERE prrelid = relid)) p (name)
 	CROSS JOIN LATERAL (SELECT min(r.oid::regclass::text) FROM pg_constraint f JOIN pg_class r ON r.oid = f.confrelid
 		WHERE f.conrelid = c.oid AND r.oid <> c.oid AND r.relpersistence = 'u') k (other)
-	WHERE c.relkind = 'r' AND c.relpersistence = 'u' $q$),
+	WHERE c.relkind = 'r' AND c.relpersistence = 'u'
+	UNION ALL
+	SELECT 'warning', c.oid::regclass::text,
+		'an unlogged sequence of a logged table gives the same values again after a crash or a failover', NULL, NULL, 0
+	FROM pg_class c WHERE c.relkind = 'S' AND c.relpersistence = 'u' AND EXISTS (
+		SELECT FROM pg_class t WHERE t.relpersistence = 'p' AND t.relkind IN ('r', 'p') AND t.oid = ANY (ARRAY(
+			SELECT a.adrelid FROM pg_depend d JOIN pg_attrdef a ON (a.tableoid, a.oid) = (d.classid, d.objid)
+			WHERE (d.refclassid, d.refobjid) = (c.tableoid, c.oid)
+			UNION ALL SELECT refobjid FROM pg_depend WHERE (classid, objid, deptype) = (c.tableoid, c.oid, 'i')))) $q$),
 
 -- ---- Limits that stop the server ----
 

@@ -181,7 +181,7 @@ SET search_path = pg_catalog, pg_temp
 SET standard_conforming_strings = on
 AS $body$
 	SELECT regexp_replace(regexp_replace(statement, '(''|\$([^$0-9\s][^$\s]*)?\$).*', '...'),
-		'^((?:\s|/[*](?:[^*]|[*]+[^*/])*[*]+/|--[^\n]*\n)*(?:set|alter\s+(?:system|role|user|database))\s'
+		'((?:^|;)(?:\s|/[*](?:[^*]|[*]+[^*/])*[*]+/|--[^\n]*\n)*(?:set|alter\s+(?:system|role|user|database))\s'
 		'[^=.]*[.][^=\s]*\s*(?:=|\sto\s)).*', '\1...', 'i')
 $body$;
 COMMENT ON FUNCTION haops_internal.without_strings(text) IS

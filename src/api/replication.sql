@@ -98,7 +98,8 @@ CREATE VIEW haops.replication_slots AS
 		confirmed_flush_lsn AS confirmed_lsn,
 		CASE WHEN confirmed_flush_lsn <= lsn THEN pg_catalog.pg_wal_lsn_diff(lsn, confirmed_flush_lsn)::bigint
 			WHEN confirmed_flush_lsn > lsn THEN 0 END AS confirmed_lag_bytes,
-		restart_lsn, pg_catalog.age(xmin) AS xmin_age, pg_catalog.age(catalog_xmin) AS catalog_xmin_age,
+		restart_lsn, CASE WHEN verdict <> 'lost' THEN pg_catalog.age(xmin) END AS xmin_age,
+		CASE WHEN verdict <> 'lost' THEN pg_catalog.age(catalog_xmin) END AS catalog_xmin_age,
 		(j ->> 'inactive_since')::timestamptz AS inactive_since, temporary,
 		CASE
 			WHEN verdict = 'lost' THEN coalesce('invalidated: ' || (j ->> 'invalidation_reason'),

@@ -121,6 +121,8 @@ AS $clauses$ VALUES
 ('loses WAL in %s', '将在 %s 后丢失 WAL'),
 ('the WAL that it needs was removed', '所需的 WAL 已被删除'),
 ('its standby or subscription must be created again', '必须重建它的备库或订阅'),
+('an unlogged sequence of a logged table gives the same values again after a crash or a failover',
+	'普通表使用了不记日志的序列：崩溃或故障切换后会再次给出相同的值'),
 ('the next checkpoint may remove WAL that it needs', '下一个检查点可能删除它所需的 WAL'),
 ('max_slot_wal_keep_size sets no limit: the slot keeps WAL until the disk is full',
 	'没有上限：它会保留 WAL 直到磁盘写满'),

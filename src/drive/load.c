@@ -42,7 +42,9 @@ lock(HaLoad *load, HaFault *fault)
 	load->conn = ha_pgconn_open(ha_path(LEADER "%s", load->conninfo).text, NULL, CONNECT_US, fault);
 	answer = ha_load_ask(load, fault,
 						 "SELECT pg_try_advisory_lock(" LOCK "), current_database() = current_setting("
-						 "'pg_haops.database', true) IS NOT FALSE");
+						 "'pg_haops.database', true) IS NOT FALSE," /* our looks are not among a report's statements */
+						 " (SELECT set_config(name, 'none', false) FROM pg_settings"
+						 " WHERE name = 'pg_stat_statements.track' AND has_parameter_privilege(name, 'SET'))");
 	if (answer != NULL && answer[0] != 't')
 		return ha_fault_lasting(fault, "pg_locks shows the session that holds the advisory lock " LOCK,
 								"another load test runs");

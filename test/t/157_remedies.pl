@@ -89,6 +89,10 @@ sql('CHECKPOINT');
 is(sql("SELECT state FROM haops.replication_slots WHERE slot = 'feed'"), 'lost', 'a slot that has lost its WAL');
 like(found('replication_slots', "concat(fix, '|', finding)"), qr/^\|.*has missed changes/,
 	'RM3 ... is not dropped: its consumer would make it anew, and go on with a gap');
+is(sql("SELECT count(*) FROM haops.horizon WHERE name = 'feed'"), 0, 'RM3 ... and keeps no rows any more');
+sql($_) for 'CREATE TABLE passing ()', 'DROP TABLE passing', 'VACUUM FREEZE pg_class';
+is(sql("SELECT age(relfrozenxid) < age(catalog_xmin) FROM pg_class, pg_replication_slots
+	WHERE relname = 'pg_class' AND slot_name = 'feed'"), 't', 'RM3 ... as VACUUM shows');
 
 # ---- RM4: text that sorts otherwise ----
 

@@ -236,4 +236,10 @@ until_sql('SELECT count(*) FROM pg_inherits WHERE inhdetachpending', 'it is bein
 unlike(sql('SELECT create_statement FROM haops.unindexed_foreign_keys'), qr/past/, 'no index for one that leaves');
 is(findings('SELECT FROM past WHERE who = 5', 'DISTINCT f.object'), 'public.past', 'and it has findings of its own');
 is(sql("SELECT object FROM haops.inspect() WHERE finding ~ 'stores nothing'"), 'archive_command', 'no archive');
+
+sql("CREATE UNLOGGED SEQUENCE fleeting; CREATE TABLE lasting (id int DEFAULT nextval('fleeting'))");
+is(sql("SELECT object FROM haops.inspect() WHERE finding ~ 'same values again'"), 'public.fleeting',
+	'an unlogged sequence of a logged table');
+is(sql("SELECT haops_internal.without_strings('begin; set local a.b = secret')"), 'begin; set local a.b =...',
+	'a setting in a later statement');
 done_testing();
