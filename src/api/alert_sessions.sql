@@ -53,6 +53,16 @@ COMMENT ON FUNCTION haops_internal.known_blocking_s(bigint, double precision) IS
 GRANT EXECUTE ON FUNCTION haops_internal.seen_blocking_s(bigint, double precision),
 	haops_internal.known_blocking_s(bigint, double precision) TO pg_monitor, haops_operator;
 
+-- PostgreSQL does not say since when a commit waits, and its statement may be a long one with many commits.
+CREATE VIEW haops_internal.commit_wait AS
+	SELECT coalesce(max(haops_internal.seen_blocking_s(w.commit, 86400)), 0)::int AS seconds
+	FROM (SELECT pg_catalog.hashtextextended(concat_ws(' ', pid, backend_xid, extract(epoch FROM xact_start)), 1)
+		FROM pg_catalog.pg_stat_activity WHERE wait_event = 'SyncRep' AND haops_internal.needs_monitor()
+			AND (backend_xid IS NOT NULL OR xact_start IS NOT NULL)
+		ORDER BY query_start, pid LIMIT 10) AS w (commit);
+COMMENT ON VIEW haops_internal.commit_wait IS 'for how long this process has seen one commit wait for standbys';
+GRANT SELECT ON haops_internal.commit_wait TO pg_monitor;
+
 -- A label has 127 bytes, and a gid may have more. A name may be of another encoding, and a label is not.
 CREATE VIEW haops_internal.lock_holder AS
 	SELECT h.*, pg_catalog.hashtextextended(pg_catalog.concat_ws(' ', h.pid, extract(epoch FROM h.began)), 0)

@@ -167,14 +167,14 @@ CREATE VIEW haops.wal_archiving AS
 			WHEN fails THEN 'failing'
 			WHEN no_way AND ready > 0 THEN 'no command'
 			WHEN unmarked > 0 THEN 'gap'
-			WHEN oldest_ready_age > interval '15 minutes' THEN 'stuck'
+			WHEN oldest_ready_age > interval '10 minutes' THEN 'stuck'
 			WHEN ready > 0 THEN 'waiting'
 			ELSE 'done'
 		END AS state,
 		CASE
 			WHEN mode = 'off' OR (standby AND mode <> 'always') THEN 'ok'
 			WHEN fails OR unmarked > 0 THEN 'critical'
-			WHEN (no_way AND ready > 0) OR oldest_ready_age > interval '15 minutes' THEN 'warning'
+			WHEN (no_way AND ready > 0) OR oldest_ready_age > interval '10 minutes' THEN 'warning'
 			ELSE 'ok'
 		END AS severity,
 		ready AS ready_files,
@@ -186,7 +186,7 @@ CREATE VIEW haops.wal_archiving AS
 COMMENT ON VIEW haops.wal_archiving IS 'whether WAL archiving works, and how many files wait';
 COMMENT ON COLUMN haops.wal_archiving.state IS
 'off; standby: archives after a promotion; failing: the last attempt failed; no command; gap: a file is missing in the
-archive; stuck: a file waits for more than 15 minutes; waiting; done';
+archive; stuck: a file waits for more than 10 minutes; waiting; done';
 COMMENT ON COLUMN haops.wal_archiving.severity IS 'critical: failing or gap; warning: stuck or no command; ok';
 COMMENT ON COLUMN haops.wal_archiving.ready_files IS 'number of files that wait';
 COMMENT ON COLUMN haops.wal_archiving.ready_bytes IS 'size of the WAL segments that wait';

@@ -105,7 +105,8 @@ add_silence(HaCard *card, const HaNotification *alert)
 	char bytes[sizeof(card->field[0].value)];
 	HaText text = ha_text(bytes, sizeof(bytes));
 
-	if (!is_plain(alert->rule) || strcmp(alert->rule, "commits_wait") == 0) /* its commit would wait, too */
+	/* For these two the commit of the silence would wait, too. */
+	if (!is_plain(alert->rule) || strcmp(alert->rule, "commits_wait") == 0 || strcmp(alert->rule, "commit_hangs") == 0)
 		return;
 	ha_text_format(&text, "SELECT haops.silence('2 h', '%s', '{\"rule\": \"%s\"", labels[card->language].why,
 				   alert->rule);

@@ -24,4 +24,15 @@ for my $names ('old_dr', 'FIRST 2 (n2, old_dr)')
 	edit('/old_dr/d');
 	ok($story->until_taken('feishu:ops', qr/resolved: no writes/, $before + 1), 'and ends when that is taken back');
 }
+
+edit("\$a synchronous_standby_names = 'n2'");
+$story->until_sql("SELECT count(*) FROM pg_stat_replication WHERE sync_state = 'sync'", 'n2 is synchronous');
+$story->sql("UPDATE haops.alert_rule SET enabled = true, every = '1 s', threshold = 3, keep_firing_for = '0'
+	WHERE name = 'commit_hangs'");
+$story->cluster->sql('n2', 'SELECT pg_wal_replay_pause()');
+my $writer = $story->cluster->session('n1');
+$writer->begin('SET synchronous_commit = remote_apply; CREATE TABLE applied ()');
+ok($story->until_taken('feishu:ops', qr/critical: a commit has waited \d+ s/), 'a commit that waits for replay');
+$story->cluster->sql('n2', 'SELECT pg_wal_replay_resume()');
+ok($story->until_taken('feishu:ops', qr/resolved: a commit has waited/), 'and its end');
 done_testing();
