@@ -59,8 +59,9 @@ API = alerts backup bloat bloat_btree bloat_gin bloat_heap bloat_index bloat_sam
 	emptied extension \
 	health indexes indexes_keys indexes_read indexes_scan indexes_text inspect locks locks_collect locks_seen \
 	locks_words monitor operate replication replication_view replication_wal row sizes statements tables
-API_SQL = 00_header 10_schema cluster operate monitor settings remedy locks bloat indexes index_usage replication \
-	statements explain tables health sequences samples vacuum inspect_objects inspect_checks inspect backup drills \
+API_SQL = 00_header 10_schema cluster operate monitor settings remedy locks bloat indexes foreign_keys index_usage \
+	replication statements explain tables health sequences samples vacuum inspect_objects inspect_checks inspect \
+	backup drills \
 	alerts alert_silences alert_flow alert_channels alert_sessions alert_rules alert_rules_data alert_rules_backup \
 	report_parts report_chinese report brief 99_grants
 # Regression tests (sql/, expected/), in the order in which they run, one after the other.

@@ -227,7 +227,7 @@ CREATE VIEW haops.unused_indexes AS
 				pg_catalog.date_trunc('second', v.counted_since)) END AS why,
 		v.scans, v.tuples_read, v.last_scan, v.scans_by_member, v.counted_since,
 		haops_internal.index_bytes(v.indexrelid) AS bytes,
-		NULLIF(pg_catalog.array_remove(ARRAY[
+		NULLIF(pg_catalog.array_remove(ARRAY[(SELECT haops_internal.collation_warning()),
 			CASE WHEN v.on_expression THEN 'the statistics of its expressions are dropped with it' END,
 			CASE WHEN v.verdict = 'unused' AND (v.on_expression OR v.partial
 					OR EXISTS (SELECT FROM pg_catalog.pg_description d WHERE d.objoid = v.indexrelid))

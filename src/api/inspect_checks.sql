@@ -23,7 +23,7 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 			ELSE 'warning' END AS severity,
 		format('member %I', member) AS object,
 		concat_ws(', ', state, 'last seen ' || date_trunc('second', last_seen) || ' ago',
-			'blocked: ' || array_to_string(blocks, ', ')) AS finding,
+			'blocked: ' || array_to_string(blocks, ', ') || '; pg_haops doctor says more') AS finding,
 		NULL AS fix, NULL AS undo, extract(epoch FROM last_seen) AS weight
 	FROM haops.cluster
 	WHERE state IN ('fenced', 'deposed primary', 'silent', 'unknown', 'running', 'joining', 'blocked')

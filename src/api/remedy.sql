@@ -16,11 +16,13 @@ AS $$
 	SELECT CASE WHEN NOT p.misleads THEN r.statement END, r.note || CASE WHEN p.misleads AND r.statement IS NOT NULL
 		THEN '; a database has a search_path that hides pg_catalog' ELSE '' END
 	FROM (SELECT EXISTS (SELECT FROM pg_db_role_setting s, -- what is too long to be read counts as bad
-		unnest(CASE WHEN pg_column_size(s.setconfig) > 8000 THEN '{-}' ELSE s.setconfig END) AS c (line)
-		WHERE s.setrole = 0 AND c.line ~* '^-$|^search_path=.*,.*pg_catalog')) AS p (misleads), (VALUES
+		unnest(CASE WHEN pg_column_size(s.setconfig) > 8000 OR pg_column_compression(s.setconfig) IS NOT NULL
+			THEN '{-}' ELSE s.setconfig END) AS c (line)
+		WHERE idle >= '5 minutes' AND s.setrole = 0
+			AND c.line ~* '^-$|^search_path=.*,.*pg_catalog')) AS p (misleads), (VALUES
 		(kind = 'deadlock', NULL, 'a deadlock: PostgreSQL ends one of them after deadlock_timeout'),
-		(wait_event = 'SyncRep', NULL, 'its COMMIT waits for a synchronous standby: bring one back; to end the wait '
-			'would acknowledge a commit that no standby has'),
+		(wait_event = 'SyncRep', NULL, 'its COMMIT waits for a synchronous standby: bring one back; '
+			'with remote_apply it must replay, too; to end the wait would acknowledge a commit that no standby has'),
 		(kind = 'prepared transaction', NULL, 'ask its transaction manager for the outcome, then run COMMIT PREPARED '
 			'or ROLLBACK PREPARED in its database'),
 		(kind = 'startup', NULL, 'it replays a lock of the primary and goes on by itself, unless replay is paused: ask '
@@ -182,7 +184,7 @@ SET standard_conforming_strings = on
 AS $body$
 	SELECT regexp_replace(regexp_replace(statement, '(''|\$([^$0-9\s][^$\s]*)?\$).*', '...'),
 		'((?:^|;)(?:\s|/[*](?:[^*]|[*]+[^*/])*[*]+/|--[^\n]*\n)*(?:set|alter\s+(?:system|role|user|database))\s'
-		'[^=.]*[.][^=\s]*\s*(?:=|\sto\s)).*', '\1...', 'i')
+		'[^=.]*[.][^=\s]*\s*(?:=|\mto\M\s?)).*', '\1...', 'i')
 $body$;
 COMMENT ON FUNCTION haops_internal.without_strings(text) IS
 'a statement up to its first string, which may be a password: for what is handed to others';

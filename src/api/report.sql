@@ -175,6 +175,9 @@ AS $$
 		'time', CASE WHEN abs(extract(timezone FROM now())) <= 15 * 3600 THEN date_trunc('second', now())::text
 			ELSE date_trunc('second', now() AT TIME ZONE 'UTC') || '+00' END, -- the next report must be able to read it
 		'last_report', previous ->> 'time',
+		'unread_since', (SELECT coalesce(previous ->> 'unread_since', previous ->> 'time', -- left to the next report
+				to_char(now() AT TIME ZONE 'UTC' - interval '7 days', 'YYYY-MM-DD HH24:MI:SS+00'))
+			FROM section WHERE number IN (20, 30) AND json_typeof(lines) = 'array' HAVING count(*) < 2),
 		'leader', (SELECT min(member) FROM part WHERE (p ->> 'leads')::boolean),
 		'complete', NOT EXISTS (SELECT FROM unchecked WHERE name IS NULL OR name ~ '^([a-z]|Alerts,)'
 			AND name <> 'client_authentication') AND EXISTS (SELECT FROM part
@@ -193,6 +196,8 @@ AS $$
 					AND previous ->> 'leader' IN (SELECT member FROM part WHERE (p ->> 'leads')::boolean))
 				AND NOT EXISTS (SELECT FROM pg_class c WHERE o."check" = 'unused_indexes' AND c.relkind IN ('i', 'I')
 					AND format('%s.%I', c.relnamespace::regnamespace, c.relname) = o.object) -- it may be watched anew
+				AND NOT EXISTS (SELECT FROM pg_class c WHERE o."check" = 'unindexed_foreign_keys' AND c.relkind = 'r'
+					AND format('%s.%I', c.relnamespace::regnamespace, c.relname) = o.object AND c.reltuples < 0)
 				AND NOT EXISTS (SELECT FROM seen s WHERE o."check" = 'alerts' AND s.object = o.object)
 				AND o."check" NOT IN ('checksum_failures', 'discarded') -- to forget them mends nothing
 				AND o.object IS NOT NULL AND NOT EXISTS (SELECT FROM unchecked u WHERE coalesce(u.name,
@@ -337,6 +342,7 @@ BEGIN
 	RETURN CASE WHEN html THEN haops_internal.report_frame(title, body, zh) ELSE '# ' || title || E'\n\n' || body END
 		|| E'\n<!-- pg_haops ' || replace(replace(replace(json_build_object('time', report -> 'time', 'free',
 			report -> 'free', 'database', report -> 'database', 'leader', report -> 'leader',
+			'unread_since', report -> 'unread_since',
 			'findings', (SELECT coalesce(json_agg(json_build_object('check', f -> 'check', 'object', f -> 'object',
 				'about', f -> 'about', 'members', f -> 'members')), '[]')
 				FROM json_array_elements(report -> 'findings') f))::jsonb::text, '<', '\u003c'), '>', '\u003e'), '--',

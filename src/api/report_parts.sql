@@ -2,7 +2,8 @@
 --
 -- A section has a title in both languages, and a query. `each`: every member is asked, else the leader alone. Some
 -- names of columns are drawn: share (0 to 1) as a bar, curve (the only one beside time) as a line, plan as it is. The
--- rows of section 35 become findings.
+-- rows of section 35 become findings. $1: time of the last report; $2: free bytes then; $3: the inspected database;
+-- $4: time up to which a report has told events and alerts.
 
 CREATE FUNCTION haops_internal.report_sections(
 	OUT number integer, OUT title text, OUT title_zh text, OUT each boolean, OUT query text)
@@ -21,14 +22,14 @@ AS $sections$ VALUES
 			ELSE message END AS message, "time" AS at
 	FROM haops.events WHERE kind IN ('open', 'switchover', 'switchover-aborted', 'member', 'readiness')
 		OR severity = 'critical' OR severity = 'warning' AND kind IN ('server', 'hook')
-	WINDOW w AS (PARTITION BY kind ~ '^(open|switchover)' ORDER BY events."time") ORDER BY at DESC) e WHERE at > $1
+	WINDOW w AS (PARTITION BY kind ~ '^(open|switchover)' ORDER BY events."time") ORDER BY at DESC) e WHERE at > $4
 	UNION ALL		-- HA_EVENTS_KEPT
 	SELECT date_trunc('second', min("time"))::text, NULL, 'older events are not kept: see the logs of the members'
-	FROM haops.events HAVING count(*) >= 256 AND min("time") > $1 $q$),
+	FROM haops.events HAVING count(*) >= 256 AND min("time") > $4 $q$),
 (30, 'Alerts that fired', '已触发的告警', false, $q$
 	SELECT date_trunc('second', starts_at)::text AS "time", severity, summary AS message,
 		date_trunc('second', lasted)::text AS duration
-	FROM haops.alert_history WHERE coalesce(ended_at, now()) > $1 ORDER BY starts_at DESC $q$),
+	FROM haops.alert_history WHERE coalesce(ended_at, now()) > $4 ORDER BY starts_at DESC $q$),
 (35, 'Alerts, backups and drills', '告警、备份与演练', false, $q$
 	SELECT 'alerts' AS "check", severity, 'alert ' || rule AS object, summary AS finding,
 		'This alert fires now.' AS why, alert_id::text AS about
@@ -40,7 +41,7 @@ AS $sections$ VALUES
 	SELECT 'discarded', 'warning', format('member %I', member), date_trunc('second', "time") || ': ' || message,
 		'In asynchronous mode clients may have been told that these commits had succeeded.'
 	FROM haops.events WHERE kind = 'server' AND message ~ '^WAL from .* was discarded, with [^0]'
-		AND "time" > least($1, now() - interval '7 days')
+		AND "time" > least($4, now() - interval '7 days')
 	UNION ALL
 	SELECT 'backups', f.*, 'What cannot be restored is lost with the servers.' FROM (
 		SELECT 'critical', 'backups', concat_ws(': ', 'the last backup is ' || state, reason)
@@ -211,7 +212,9 @@ BEGIN
 			EXECUTE format('SELECT coalesce(json_agg(r), ''[]'') FROM (SELECT * FROM (%s) q LIMIT 200) r',
 				section.query)
 			INTO found_rows USING coalesce((previous ->> 'time')::timestamptz, now() - interval '7 days'),
-				previous -> 'free' -> own, of_database;
+				previous -> 'free' -> own, of_database,
+				coalesce(coalesce(previous ->> 'unread_since', previous ->> 'time')::timestamptz,
+					now() - interval '7 days');
 		EXCEPTION WHEN OTHERS THEN
 			found_rows := to_json(left(SQLERRM, 300));
 		END;

@@ -87,7 +87,8 @@ GRANT SELECT ON haops_internal.new_table, haops_internal.uncounted_table TO pg_m
 
 CREATE VIEW haops.autovacuum_queue AS
 	SELECT q.schema, q."table", q.relation, q.due, q.enabled, q.dead_rows, q.dead_limit::bigint AS dead_limit,
-		round(q.dead_rows / nullif(q.dead_limit, 0)::numeric, 2) AS dead_ratio, q.last_vacuum, q.last_analyze,
+		round(q.dead_rows / nullif(round(q.dead_limit::numeric, 2), 0), 2) AS dead_ratio,
+		q.last_vacuum, q.last_analyze,
 		p.pid, p.phase, round(100.0 * p.heap_blks_scanned / nullif(p.heap_blks_total, 0), 1) AS scanned_percent, q.note
 	FROM (
 		SELECT n.nspname AS schema, coalesce(m.relname, c.relname) AS "table", c.oid AS relation, l.enabled,

@@ -154,7 +154,7 @@ ask_parts(const HaStatus *status, json_t *previous, json_t *parts, HaFault *faul
 	}
 	if (writer == NULL)
 		ha_fault(fault,
-				 "the lines above say why; the database needs CREATE EXTENSION pg_haops, and CONNECT for pg_monitor",
+				 "the lines above say why; a first report needs CREATE EXTENSION pg_haops, and CONNECT for pg_monitor",
 				 "no member has answered in \"%s\"", database);
 	return writer;
 }

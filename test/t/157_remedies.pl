@@ -100,6 +100,8 @@ sql("UPDATE pg_collation SET collversion = '1' WHERE collname = 'de-x-icu'");
 sql("UPDATE pg_database SET datcollversion = '1' WHERE datname = 'postgres'");
 is(found('collation_versions', "string_agg(fix, ' ' ORDER BY object)"),
 	'REINDEX INDEX CONCURRENTLY public.t_n_key REINDEX DATABASE CONCURRENTLY postgres', 'RM4 first the indexes');
+is(sql("BEGIN; CREATE INDEX sound ON t (n); SELECT warnings::text ~ 'only sound index' FROM haops.redundant_indexes
+	WHERE index = 'sound'; ROLLBACK"), 't', 'RM4 ... and none is dropped for one that may be damaged');
 my @then = found('collation_versions', "string_agg(finding, ' ' ORDER BY object)") =~ /then (ALTER .*? VERSION)\b/g;
 is("@then", 'ALTER COLLATION pg_catalog."de-x-icu" REFRESH VERSION ALTER DATABASE postgres REFRESH COLLATION VERSION',
 	'RM4 ... then the version');

@@ -63,6 +63,9 @@ is(join(' ', sort map { $_->{name} } @{ $json->{not_checked} }), 'client_authent
 	'what is not checked is said')
   or diag(explain($json->{not_checked}));
 
+like(sql(q{SELECT haops.report('markdown', 'en', haops_internal.report_write('[{"member": "n2", "error": "none"}]',
+	'{"time": "2020-01-01", "findings": []}', 'markdown', 'en'))}), qr/switchover: /,
+	'events that a report could not read are in the next one');
 is(sql(q{SELECT haops_internal.without_strings('/* a */ SET "app.key" TO "x"')}), '/* a */ SET "app.key" TO ...',
 	'so may a setting');
 like(sql(q{SET timezone = 'XXX-99'; SELECT haops.report('json')::json ->> 'time'}), qr/\+00$/,
