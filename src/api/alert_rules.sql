@@ -239,12 +239,12 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 (true, 'commit_hangs', 'critical', '>', 30, NULL, 10, 'seconds',
 	'0', '1 min', '5 s', 'leader', '{}', '{commits_wait}', '{}',
 	$$SELECT seconds AS value, now() - seconds * interval '1 s' AS since FROM haops_internal.commit_wait$$,
-	'a commit has waited {value} for standbys',
-	'A synchronous standby does not confirm it. With synchronous_commit = remote_apply, a long query or a paused '
-	'replay there holds up commits: end that. Do not cancel the commit: it would be acknowledged without the standby.',
-	'有提交已等待备库 {value}',
-	'同步备库未确认该提交。若 synchronous_commit = remote_apply，备库上的长查询或暂停的回放会阻塞提交，请将其结束。'
-	'请勿取消提交：否则它会在备库未确认时返回成功。',
+	'standbys have held up commits for {value}',
+	'A synchronous standby does not confirm them. With synchronous_commit = remote_apply, a long query or a paused '
+	'replay there holds up commits: end that. To cancel a commit does not take it back.',
+	'提交被备库阻塞已有 {value}',
+	'同步备库未确认这些提交。若 synchronous_commit = remote_apply，备库上的长查询或暂停的回放会阻塞提交，请将其结束。'
+	'取消提交并不会将其撤销。',
 	'TABLE haops.replication_lag;'),
 (true, 'channel_failing', 'warning', '>', 0, NULL, NULL, NULL,
 	'1 min', '5 min', '15 s', 'leader', '{channel}', '{}', '{}',

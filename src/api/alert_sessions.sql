@@ -54,13 +54,18 @@ GRANT EXECUTE ON FUNCTION haops_internal.seen_blocking_s(bigint, double precisio
 	haops_internal.known_blocking_s(bigint, double precision) TO pg_monitor, haops_operator;
 
 -- PostgreSQL does not say since when a commit waits, and its statement may be a long one with many commits.
+-- So one is slow when it is seen twice. Clients may cancel theirs: what is timed is the series of slow ones.
 CREATE VIEW haops_internal.commit_wait AS
-	SELECT coalesce(max(haops_internal.seen_blocking_s(w.commit, 86400)), 0)::int AS seconds
-	FROM (SELECT pg_catalog.hashtextextended(concat_ws(' ', pid, backend_xid, extract(epoch FROM xact_start)), 1)
-		FROM pg_catalog.pg_stat_activity WHERE wait_event = 'SyncRep' AND haops_internal.needs_monitor()
-			AND (backend_xid IS NOT NULL OR xact_start IS NOT NULL)
-		ORDER BY query_start, pid LIMIT 10) AS w (commit);
-COMMENT ON VIEW haops_internal.commit_wait IS 'for how long this process has seen one commit wait for standbys';
+	SELECT CASE WHEN EXISTS (TABLE haops_internal.stalled_commit) THEN NULL
+		WHEN longest_s > 0 THEN greatest(longest_s, haops_internal.seen_blocking_s(1, gap_s))::int ELSE 0 END AS seconds
+	FROM (SELECT 3.5 * extract(epoch FROM max(every)) FROM haops.alert_rule WHERE name = 'commit_hangs') AS r (gap_s),
+		(SELECT max(haops_internal.seen_blocking_s(w.commit, 86400)) FROM (
+			SELECT pg_catalog.hashtextextended(concat_ws(' ', pid, backend_xid, extract(epoch FROM xact_start)), 1)
+			FROM pg_catalog.pg_stat_activity WHERE wait_event = 'SyncRep' AND haops_internal.needs_monitor()
+				AND coalesce(xact_start < now() - interval '0.1 s', backend_xid IS NOT NULL)
+			ORDER BY query_start, pid LIMIT 100) AS w (commit)) AS c (longest_s);
+COMMENT ON VIEW haops_internal.commit_wait IS
+'for how long this process has seen slow commits wait for standbys; NULL: the rule commits_wait tells of them';
 GRANT SELECT ON haops_internal.commit_wait TO pg_monitor;
 
 -- A label has 127 bytes, and a gid may have more. A name may be of another encoding, and a label is not.

@@ -77,9 +77,10 @@ BEGIN
 			UNION SELECT a.labels ->> e.key FROM haops.alerts a) AS known (n) ON true
 		GROUP BY 1, 2
 	LOOP
-		everything := everything AND (m.value ~ '^\*+$' OR m.key IN ('rule', 'severity') AND m.fit = m.names);
-		IF m.key NOT IN ('rule', 'severity', 'node') AND haops_internal.silence_fits(m.value, '') THEN
-			RAISE WARNING '"%" also matches an alert whose label "%" is empty', m.value, m.key;
+		everything := everything AND (m.key = 'node' AND m.value = '*'
+			OR m.key IN ('rule', 'severity') AND m.fit = m.names);
+		IF m.key NOT IN ('rule', 'severity', 'node') AND m.value = '' THEN
+			RAISE WARNING 'this also matches an alert that has no label "%"', m.key;
 		END IF;
 		IF m.key = 'node' AND m.value ~ '^![^*?]+$' AND m.fit = m.names THEN
 			RAISE WARNING 'this spares no node: none is named "%"', substr(m.value, 2);
@@ -87,7 +88,8 @@ BEGIN
 		IF m.key IN ('rule', 'severity', 'node') AND m.value = '' THEN
 			RAISE WARNING 'the pattern for % is empty, and matches no name', m.key;
 		END IF;
-		CONTINUE WHEN m.fit > 0 OR haops_internal.silence_fits(m.value, '');
+		CONTINUE WHEN m.fit > 0 OR m.value = ''
+			OR m.key IN ('rule', 'severity', 'node') AND haops_internal.silence_fits(m.value, '');
 		IF m.key IN ('rule', 'severity', 'node') THEN
 			RAISE WARNING 'this silences nothing: no % is named "%"', m.key, m.value;
 		ELSIF m.key IN ('value', 'since') THEN
@@ -134,6 +136,11 @@ BEGIN
 		RAISE NOTICE 'this silences all warnings and all that is critical, a failover too';
 	ELSIF everything THEN
 		RAISE NOTICE 'this silences all alerts and all events of the cluster, a failover too';
+	ELSIF matchers - '{rule,severity,node}'::text[] = '{}' AND coalesce(matchers ->> 'node', '*') = '*'
+		AND haops_internal.silence_fits(coalesce(matchers ->> 'rule', '*'), 'failover')
+		AND (haops_internal.silence_fits(coalesce(matchers ->> 'severity', '*'), 'warning')
+			OR haops_internal.silence_fits(matchers ->> 'severity', 'critical')) THEN
+		RAISE NOTICE 'this can silence a failover too';
 	END IF;
 END
 $$;

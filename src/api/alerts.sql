@@ -122,6 +122,12 @@ AS $$
 	SELECT 'with channels = ''{}'' this rule notifies nobody; NULL is for all' WHERE r.channels = '{}'
 		AND NOT r.is_default
 	UNION ALL
+	SELECT format('equal_labels names "%s", which is no label of this rule, and does not narrow the inhibition', label)
+	FROM unnest(r.equal_labels) label WHERE label NOT IN ('node', 'severity') AND NOT r.labels ? label
+		AND strpos(lower(r.query), lower(label)) = 0 AND r.query !~* '(select|distinct|[,.])\s*[*]|\mtable\M'
+	UNION ALL
+	SELECT 'no value passes the threshold NaN' WHERE r.threshold = 'NaN'
+	UNION ALL
 	SELECT 'end_threshold lies beyond threshold, and does nothing'
 	WHERE CASE left(r.comparison, 1) WHEN '>' THEN r.end_threshold > r.threshold ELSE r.end_threshold < r.threshold END
 	UNION ALL

@@ -13,13 +13,14 @@
 PG_FUNCTION_INFO_V1(ha_api_seen_blocking_s);
 PG_FUNCTION_INFO_V1(ha_api_known_blocking_s);
 
-#define SEEN_MAX 1024 /* beyond that the one gives way that was not seen for longest */
+#define SEEN_MAX 1024 /* beyond that the least recently used one gives way */
 
 typedef struct Seen
 {
 	int64 transaction;
 	HaUs first_us;
 	HaUs last_us; /* 0: the place is free */
+	HaUs asked_us;
 } Seen;
 
 /* Its place, or else the one that would give way. */
@@ -30,7 +31,7 @@ place_of(int64 transaction)
 	Seen *seen = all;
 
 	for (Seen *other = all; other < all + SEEN_MAX && seen->transaction != transaction; other++)
-		seen = other->transaction == transaction || other->last_us < seen->last_us ? other : seen;
+		seen = other->transaction == transaction || other->asked_us < seen->asked_us ? other : seen;
 	return seen;
 }
 
@@ -45,10 +46,11 @@ is_recent(const Seen *seen, int64 transaction, double gap_s)
 Datum
 ha_api_known_blocking_s(PG_FUNCTION_ARGS)
 {
-	const Seen *seen = place_of(PG_GETARG_INT64(0));
+	Seen *seen = place_of(PG_GETARG_INT64(0));
 
 	if (!is_recent(seen, PG_GETARG_INT64(0), PG_GETARG_FLOAT8(1)))
 		PG_RETURN_NULL();
+	seen->asked_us = ha_clock_boot_us();
 	PG_RETURN_FLOAT8((seen->last_us - seen->first_us) / 1e6);
 }
 
@@ -63,6 +65,6 @@ ha_api_seen_blocking_s(PG_FUNCTION_ARGS)
 
 	if (!is_recent(seen, transaction, gap_s))
 		*seen = (Seen){.transaction = transaction, .first_us = now_us};
-	seen->last_us = now_us;
+	seen->asked_us = seen->last_us = now_us;
 	PG_RETURN_FLOAT8((now_us - seen->first_us) / 1e6);
 }

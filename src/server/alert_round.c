@@ -94,16 +94,19 @@ explains(const HaAlertEntry *source, const HaAlertEntry *target, const HaRule *r
 
 /*
  * "All nodes but one" is not the whole cluster either. A label that does not identify the alert is that of its worst
- * row: a silence for it would hide the others.
+ * row: a silence for it would hide the others. "All slots" is nothing that has no slot.
  */
 static bool
 can_match(const HaMatcher *matcher, const HaAlertEntry *entry, const HaRule *rule, bool names_node)
 {
-	if (strcmp(matcher->text, "*") == 0 || strcmp(matcher->name, "rule") == 0 || strcmp(matcher->name, "severity") == 0)
+	bool any = strcmp(matcher->text, "*") == 0;
+	bool lacks = ha_book_label(entry, matcher->name)[0] == '\0';
+
+	if (strcmp(matcher->name, "rule") == 0 || strcmp(matcher->name, "severity") == 0)
 		return true;
-	if (strcmp(matcher->name, "node") == 0 && ha_book_label(entry, "node")[0] == '\0')
-		return names_node;
-	return ha_finding_identifies(rule, matcher->name);
+	if (lacks && strcmp(matcher->name, "node") == 0)
+		return any || names_node;
+	return (!lacks || matcher->text[0] == '\0') && (any || ha_finding_identifies(rule, matcher->name));
 }
 
 static char *

@@ -150,6 +150,11 @@ $story->until_sql("SELECT suppressed_by FROM haops.alerts WHERE rule = 'ticking'
 $story->sql("SELECT haops.unsilence($silence)");
 comes(qr/still warning: c is at 95/, "6 the card's line silences it, and the end of that is told");
 
+unlike(said(qq{SELECT haops.silence('1 h', 'slots', '{"slot": "$_"}')}), qr/failover/, "6 slots $_") for '*', '!a';
+$story->rule('slotless');
+$story->wrong('slotless', bystander => 97);
+comes(qr/warning: bystander is at 97/, '6 a silence for all slots hides nothing that has no slot');
+
 $story->rule('worst', identified_by => '{}');
 like(said(q{SELECT haops.silence('1 h', 'known', '{"rule": "worst", "thing": "scratch"}')}),
 	qr/does not silence worst/, '6 a silence for one row of an alert says that it does nothing');

@@ -50,7 +50,7 @@ ok($story->until_taken('feishu:ops', qr/resolved: [^\n]*at 95/),
 	'a channel that was unusable at the start gets the end');
 
 like(($cluster->run(qw(psql -d postgres -h), $cluster->dir, '-p', $cluster->node('n1')->{port}, '-c',
-	q{SELECT haops.silence('1 min', 'typo', '{"regoin": "!eu"}')}))[2], qr/also matches an alert whose label/,
+	q{SELECT haops.silence('1 min', 'typo', '{"regoin": "!eu"}')}))[2], qr/no rule has the label/,
 		'a negation');
 
 $story->sql('SELECT haops.unsilence(id) FROM haops.alert_silence');

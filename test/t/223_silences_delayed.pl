@@ -9,6 +9,7 @@ use HaAlerts;
 my $story = HaAlerts->new(nodes => 3, receiver => { no_limits => 1 }, channels => { ops => 'feishu' });
 my $cluster = $story->cluster;
 
+$story->sql(q{SELECT haops.silence('1 h', 'hides no event', '{"slot": "*"}')});
 my $but = $story->sql(q{SELECT haops.silence('1 h', 'batch', '{"rule": "!member_down"}')});
 $cluster->pass_time(2);
 $cluster->kill_postmaster('n3');

@@ -32,7 +32,7 @@ $story->sql("UPDATE haops.alert_rule SET enabled = true, every = '1 s', threshol
 $story->cluster->sql('n2', 'SELECT pg_wal_replay_pause()');
 my $writer = $story->cluster->session('n1');
 $writer->begin('SET synchronous_commit = remote_apply; CREATE TABLE applied ()');
-ok($story->until_taken('feishu:ops', qr/critical: a commit has waited \d+ s/), 'a commit that waits for replay');
+ok($story->until_taken('feishu:ops', qr/critical: standbys have held up commits/), 'a commit that waits for replay');
 $story->cluster->sql('n2', 'SELECT pg_wal_replay_resume()');
-ok($story->until_taken('feishu:ops', qr/resolved: a commit has waited/), 'and its end');
+ok($story->until_taken('feishu:ops', qr/resolved: standbys have held up commits/), 'and its end');
 done_testing();
