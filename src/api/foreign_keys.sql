@@ -101,7 +101,7 @@ CREATE VIEW haops.unindexed_foreign_keys AS
 						WHERE o.oid = ANY (i.indclass) AND NOT o.opcdefault)
 					AND haops_internal.index_serves_key(i.*, k.conkey, k.conpfeqop, false)) AS has_plain,
 			EXISTS (SELECT FROM pg_catalog.pg_index i WHERE i.indrelid = k.conrelid
-				AND i.indkey::text = pg_catalog.array_to_string(k.conkey, ' ')) AS has_alike,
+				AND i.indkey::text = pg_catalog.array_to_string(k.conkey, ' ') AND i.indpred IS NULL) AS has_alike,
 			haops_internal.unfinished_index(k.conrelid, k.conkey) AS unfinished
 		FROM part p
 		JOIN pg_catalog.pg_constraint k ON k.oid = p.oid

@@ -139,6 +139,9 @@ CREATE VIEW haops.redundant_indexes AS
 				WHEN r.bytes > 1048576 AND 2 = (SELECT count(DISTINCT indnkeyatts)
 					FROM pg_catalog.pg_index WHERE indexrelid IN (index_relation, covering_relation))
 				THEN 'the other one has its rows in another order: queries that use this one may read more' END,
+			CASE WHEN (SELECT c.relam IN (783, 3580, 4000) FROM pg_catalog.pg_class c -- GiST, BRIN, SP-GiST
+					WHERE c.oid = r.covering_relation)
+				THEN 'the other index is of a kind that may have worn out: rebuild it first' END,
 			CASE WHEN (SELECT i.indisunique FROM pg_catalog.pg_index i WHERE i.indexrelid = r.index_relation)
 				THEN 'an INSERT with ON CONFLICT may fail at that moment' END,
 			CASE WHEN pg_catalog.pg_is_in_recovery() THEN 'this standby may be behind: ask the primary' END], NULL),

@@ -151,7 +151,7 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 				THEN 'plan the change to bigint, which rewrites and locks the table; log in as the owner for it: '
 					'his code may run' END) AS finding,
 		NULL AS fix, NULL AS undo, percent AS weight
-	FROM haops.sequences WHERE percent > 75 OR note ~ '^(locked|cycles into|it nears zero)' $q$),
+	FROM haops.sequences WHERE percent > 75 OR note ~ '^(locked|cycles into|it nears zero|its column is not)' $q$),
 (230, 'disk_space', NULL, 'The server stops when the disk with the WAL is full.', $q$
 	SELECT DISTINCT ON (filesystem) CASE WHEN used_percent > 90 THEN 'critical' ELSE 'warning' END AS severity,
 		concat_ws(' ', place, name, path) AS object,
@@ -244,7 +244,8 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 			AND schema !~ '^(pg_|haops(_internal)?$)' AND c.relkind <> 't') -- ANALYZE leaves those out
 	SELECT 'info' AS severity, format('database %I', current_database()) AS object,
 		format('of %s tables it is unknown how many dead rows they have', count(*))
-			|| CASE WHEN count(*) > 1 THEN '; the fix takes the worst: look again after it' ELSE '' END AS finding,
+			|| CASE WHEN count(*) > 1 THEN '; the fix takes the worst: look again after it' ELSE '' END
+			|| '; haops.autovacuum_queue names them' AS finding,
 		'ANALYZE ' || haops_internal.names_that_fit(ARRAY(SELECT relation::regclass::text
 			FROM (SELECT * FROM lost WHERE relation NOT IN (TABLE haops_internal.table_left_alone)
 				ORDER BY relpages DESC, relation LIMIT 100) l

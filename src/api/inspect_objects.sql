@@ -187,6 +187,7 @@ AS $checks$ VALUES
 			'REINDEX in it, and only then ALTER DATABASE %s REFRESH COLLATION VERSION',
 			regexp_replace(d.datcollversion, '[^0-9.]', '?', 'g'), v.actual,
 			coalesce(haops_internal.printable(quote_ident(d.datname)), '...')),
+			'if it fails on duplicates, find them with index scans off, and run it again',
 			'CONCURRENTLY leaves out the indexes of exclusion constraints: rebuild those without it',
 			haops_internal.rebuild_locks(),
 			'no REINDEX moves the rows of a table that is partitioned by a range of text: copy it anew',

@@ -22,7 +22,7 @@ AS $$
 			AND c.line ~* '^-$|^search_path=.*,.*pg_catalog')) AS p (misleads), (VALUES
 		(kind = 'deadlock', NULL, 'a deadlock: PostgreSQL ends one of them after deadlock_timeout'),
 		(wait_event = 'SyncRep', NULL, 'its COMMIT waits for a synchronous standby: bring one back; '
-			'with remote_apply it must replay, too; to end the wait would acknowledge a commit that no standby has'),
+			'with remote_apply it must replay, too; to end the session does not take the commit back'),
 		(kind = 'prepared transaction', NULL, 'ask its transaction manager for the outcome, then run COMMIT PREPARED '
 			'or ROLLBACK PREPARED in its database'),
 		(kind = 'startup', NULL, 'it replays a lock of the primary and goes on by itself, unless replay is paused: ask '

@@ -196,8 +196,11 @@ AS $$
 					AND previous ->> 'leader' IN (SELECT member FROM part WHERE (p ->> 'leads')::boolean))
 				AND NOT EXISTS (SELECT FROM pg_class c WHERE o."check" = 'unused_indexes' AND c.relkind IN ('i', 'I')
 					AND format('%s.%I', c.relnamespace::regnamespace, c.relname) = o.object) -- it may be watched anew
-				AND NOT EXISTS (SELECT FROM pg_class c WHERE o."check" = 'unindexed_foreign_keys' AND c.relkind = 'r'
-					AND format('%s.%I', c.relnamespace::regnamespace, c.relname) = o.object AND c.reltuples < 0)
+				AND CASE o."check" WHEN 'unindexed_foreign_keys' THEN (o.object, coalesce(o.about, '')) NOT IN (
+						SELECT format('%I.%I', schema, "table"), quote_ident("constraint") -- it may be small for now
+						FROM haops.unindexed_foreign_keys)
+					WHEN 'replication_lag' THEN o.object !~ '^standby ' -- one that has left is no less behind
+						OR o.object IN (SELECT format('standby %I', standby) FROM haops.replication_lag) ELSE true END
 				AND NOT EXISTS (SELECT FROM seen s WHERE o."check" = 'alerts' AND s.object = o.object)
 				AND o."check" NOT IN ('checksum_failures', 'discarded') -- to forget them mends nothing
 				AND o.object IS NOT NULL AND NOT EXISTS (SELECT FROM unchecked u WHERE coalesce(u.name,

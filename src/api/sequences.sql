@@ -22,6 +22,9 @@ CREATE VIEW haops.sequences AS
 					AND i.indnkeyatts = 1 AND i.indkey[0] = a.attnum AND i.indpred IS NULL)
 					THEN ' into a unique column' ELSE '' END
 			WHEN o.retired THEN 'its column takes its values from elsewhere now'
+			WHEN a.attnum IS NULL AND s.seqmax > 2147483647 AND s.seqincrement > 0
+				AND v.last_value BETWEEN 1610612736 AND 2200000000
+				THEN 'its column is not known: if that is an integer, it ends at 2147483647'
 			WHEN r.restarted THEN 'it was restarted below zero: the values from its start on may be taken'
 			WHEN s.seqincrement > 0 AND s.seqstart < -30000 AND v.last_value BETWEEN s.seqstart / 4 AND 0
 				THEN 'it nears zero: the values above may be taken'

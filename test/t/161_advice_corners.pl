@@ -242,4 +242,16 @@ is(sql("SELECT object FROM haops.inspect() WHERE finding ~ 'same values again'")
 	'an unlogged sequence of a logged table');
 is(sql("SELECT haops_internal.without_strings('begin; set local a.b = secret')"), 'begin; set local a.b =...',
 	'a setting in a later statement');
+
+sql("CREATE SEQUENCE own_hand; SELECT setval('own_hand', 2000000000)");
+is(sql("SELECT severity FROM haops.inspect() WHERE object = 'public.own_hand'"), 'not checked',
+	'a sequence without a column near the end of integer');
+sql('CREATE INDEX ON lasting USING brin (id)') for 1, 2;
+like(sql(q{SELECT warnings FROM haops.redundant_indexes WHERE "table" = 'lasting'}), qr/worn out/, 'twins of BRIN');
+sql('CREATE TABLE kept (id int PRIMARY KEY);
+	CREATE TABLE emptied (who int CONSTRAINT k REFERENCES kept); ANALYZE emptied');
+my $gone = q{SELECT json_array_length(haops_internal.report_merge(
+	'[{"member": "n1", "leads": true, "findings": []}]', '{"findings":
+	[{"check": "unindexed_foreign_keys", "object": "public.emptied", "about": "k"}]}') -> 'gone')};
+is(sql("$gone; CREATE INDEX ON emptied (who); $gone"), "0\n1", 'a finding is gone with its index, not with its rows');
 done_testing();
