@@ -69,6 +69,16 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'{node} 在运行，但没有接收 WAL',
 	'它的数据正在落后，切换到它会丢失缺少的部分。原因见其日志。',
 	'pg_haops status'),
+(true, 'volume_lost', 'critical', '>', 0, NULL, NULL, NULL,
+	'15 s', '1 min', '15 s', 'leader', '{node}', '{member_down}', '{node}',
+	$$SELECT c.member AS node, CASE WHEN 'the volume of a tablespace is blank or old' = ANY (c.blocks) THEN 1
+		WHEN c.this_server OR c.last_seen < '10 s' AND c.state <> 'unknown' THEN 0 END AS value FROM haops.cluster c$$,
+	'{node}: the volume of a tablespace is blank or old',
+	'Queries of its tables fail there, or get old rows. If it leads, run pg_haops switchover. Then mount the right '
+	'volume, or copy the member anew.',
+	'{node}：某个表空间的存储卷为空或已过时',
+	'在该节点上查询其中的表会失败或读到旧数据。若它是主库，请执行 pg_haops switchover。然后挂载正确的卷，或重新克隆该成员。',
+	'pg_haops doctor'),
 (true, 'lag_seconds', 'warning', '>', 30, 300, 10, 'seconds',
 	'2 min', '1 min', '15 s', 'leader', '{node}',
 	'{member_down, member_still_down, standby_needs_clone, standby_no_wal, replay_paused}', '{node}',
@@ -299,7 +309,9 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 			SELECT FROM haops.alerts a
 			WHERE a.rule = e.rule AND a.labels ->> 'node' = e.node AND a.severity = 'critical'
 				AND a.fired_at IS NOT NULL)
-		THEN 1 END AS value FROM haops.alert_evaluation e WHERE e.rule = 'connections_used' AND NOT e.known$$,
+		THEN 1 END AS value FROM haops.alert_evaluation e WHERE e.rule = 'connections_used'
+			AND (NOT e.known OR e.node IN (SELECT a.labels ->> 'node' FROM haops.alerts a -- only the leader gets in
+				WHERE a.rule = e.rule AND a.severity = 'critical' AND a.state <> 'resolving'))$$,
 	'{node}: all connections are used, clients are refused',
 	'Even the leader gets none, so no other alert of this node begins or ends. Look at who holds them.',
 	'{node}：连接已用尽，新连接被拒绝',

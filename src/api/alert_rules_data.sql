@@ -137,9 +137,10 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'{node}: sequence {schema}.{sequence} has used {value}',
 	'When it ends, or the column behind it, inserts fail. Raise a MAXVALUE of its own; else plan the change to bigint '
 	'in time, logged in as the owner: it rewrites the table, which nobody can use meanwhile. The sequence needs '
-	'ALTER SEQUENCE ... AS bigint, too.',
+	'ALTER SEQUENCE ... AS bigint, too. An old copy of the table counts until you DROP DEFAULT there.',
 	'{node}：序列 {schema}.{sequence} 已使用 {value}',
-	'用尽后插入会失败。若自设了 MAXVALUE 请调大它；否则请以属主身份及时把列改为 bigint：这会重写并锁住整个表。序列本身也要改为 bigint。',
+	'用尽后插入会失败。若自设了 MAXVALUE 请调大它；否则请以属主身份及时把列改为 bigint：这会重写并锁住整个表。序列本身也要改为 bigint。'
+	'旧表副本在 DROP DEFAULT 之前也会计入。',
 	'TABLE haops.sequences;'),
 (true, 'table_bloat', 'warning', '>', 30, NULL, 25, 'percent',
 	'6 h', '1 min', '1 h', 'leader', '{schema, table}', '{}', '{}',

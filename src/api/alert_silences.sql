@@ -177,6 +177,10 @@ BEGIN
 	IF num_nulls(for_time, comment, matchers, starts_at, every) > 0 THEN
 		RAISE EXCEPTION 'no argument of a silence may be NULL' USING ERRCODE = 'null_value_not_allowed';
 	END IF;
+	IF matchers = '{}' AND comment ~ '^ *[{] *"' THEN
+		RAISE EXCEPTION 'the comment is missing, and this would silence everything'
+			USING ERRCODE = 'invalid_parameter_value', HINT = 'The arguments are: duration, comment, matchers.';
+	END IF;
 	IF for_time <= interval '0' THEN
 		RAISE EXCEPTION 'the duration of a silence must be positive' USING ERRCODE = 'invalid_parameter_value';
 	END IF;

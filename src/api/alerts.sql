@@ -126,6 +126,8 @@ AS $$
 	FROM unnest(r.equal_labels) label WHERE label NOT IN ('node', 'severity') AND NOT r.labels ? label
 		AND strpos(lower(r.query), lower(label)) = 0 AND r.query !~* '(select|distinct|[,.])\s*[*]|\mtable\M'
 	UNION ALL
+	SELECT 'a label does not set the severity: the column severity does' WHERE r.labels ? 'severity'
+	UNION ALL
 	SELECT 'no value passes the threshold NaN' WHERE r.threshold = 'NaN'
 	UNION ALL
 	SELECT 'end_threshold lies beyond threshold, and does nothing'

@@ -237,7 +237,7 @@ check_channels(const HaConfig *config, char all[][CHANNELS_SIZE], HaSet asked, H
 								"the channel %s of %s is %s", name, config->member[i].name, state);
 			while (strstr(all[first], word.text) == NULL && first < i)
 				first++;
-			for (uint32_t j = 0; first == i && j < config->member_count; j++)
+			for (uint32_t j = 0; first == i && strcmp(state, "unusable") != 0 && j < config->member_count; j++)
 			{
 				if (ha_set_has(asked, config->member[j].id) && strstr(all[j], word.text) == NULL)
 					ha_findings_add(findings, HA_FINDING_WARN, "copy its file there: the leader sends the alerts",

@@ -33,6 +33,12 @@ $cluster->until_true(sub {
 pass('a standby that refuses clients is known by the code of its error');
 kill 'TERM', @fillers;
 waitpid $_, 0 for @fillers;
+$cluster->sql('n1', "UPDATE haops.alert_rule SET threshold = -2, critical_threshold = -1, end_threshold = -3
+	WHERE name = 'connections_used'");
+my $refused = $cluster->sql('n1', "SELECT query FROM haops.alert_rule WHERE name = 'connections_refused'");
+ok($cluster->until_true(sub { $cluster->sql('n1', "SELECT count(*) FROM ($refused) r JOIN haops.alert_evaluation e
+	USING (node) WHERE node = 'n2' AND e.rule = 'connections_used' AND e.known AND r.value IS NULL") }, 'it has a row'),
+	'that the leader gets in does not end it while the use is critical');
 
 # The port is taken: the reason is in the server's log, in its language.
 my $port = $cluster->node('n1')->{port};
