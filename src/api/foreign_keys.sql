@@ -11,7 +11,8 @@ CREATE FUNCTION haops_internal.rows_estimated(t pg_catalog.pg_class) RETURNS big
 LANGUAGE sql STABLE STRICT PARALLEL RESTRICTED
 SET search_path = pg_catalog, pg_temp
 AS $$
-	SELECT CASE WHEN t.reltuples > 0 THEN t.reltuples::bigint WHEN t.reltuples = 0 OR live > 0 THEN live END
+	SELECT CASE WHEN t.reltuples > 0 THEN t.reltuples::bigint WHEN t.reltuples = 0 THEN live WHEN live = 0 THEN NULL
+		WHEN live * 8192 >= haops_internal.index_bytes(t.oid) THEN live END -- else the counters have begun anew
 	FROM pg_stat_get_live_tuples(t.oid) AS live
 $$;
 COMMENT ON FUNCTION haops_internal.rows_estimated(pg_catalog.pg_class) IS 'by ANALYZE, or else by the counters';

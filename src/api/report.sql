@@ -199,6 +199,8 @@ AS $$
 				AND CASE o."check" WHEN 'unindexed_foreign_keys' THEN (o.object, coalesce(o.about, '')) NOT IN (
 						SELECT format('%I.%I', schema, "table"), quote_ident("constraint") -- it may be small for now
 						FROM haops.unindexed_foreign_keys)
+					WHEN 'statistics_lost' THEN o.object NOT IN (SELECT oid::regclass::text FROM pg_class
+						WHERE relkind = 'r' AND reltuples < 0) -- it is not sampled while somebody writes
 					WHEN 'replication_lag' THEN o.object !~ '^standby ' -- one that has left is no less behind
 						OR o.object IN (SELECT format('standby %I', standby) FROM haops.replication_lag) ELSE true END
 				AND NOT EXISTS (SELECT FROM seen s WHERE o."check" = 'alerts' AND s.object = o.object)

@@ -165,6 +165,8 @@ AS $clauses$ VALUES
 	'若因重复值而失败，请关闭索引扫描找出它们，然后重新执行'),
 ('haops.autovacuum_queue names them',
 	'表名见 haops.autovacuum_queue'),
+('the sequence belongs to another table: if nobody inserts into this one, DROP DEFAULT',
+	'该序列属于另一张表：若已无人向本表插入，请 DROP DEFAULT'),
 ('it nears zero: the values above may be taken', '即将到达零：更大的值可能已被占用'),
 ('cycles into a unique column', '序列会循环，而该列要求唯一'),
 ('the type of the column ends before the sequence', '列的类型先于序列用尽'),

@@ -78,13 +78,16 @@ AS $sections$ VALUES
 (90, 'Statements that take the most time', '耗时最多的语句', false, $q$
 	SELECT left(haops_internal.without_strings(query), 300) AS statement, database, calls,
 		round(mean_ms::numeric, 2) AS mean_ms, share_percent / 100 AS share
-	FROM haops.slow_statements WHERE "user" !~ '^haops_' AND database IS NOT NULL ORDER BY total_ms DESC LIMIT 10 $q$),
+	FROM haops.slow_statements WHERE "user" !~ '^haops_(alerts|worker|replicator|backup)$'
+		AND database IS NOT NULL ORDER BY total_ms DESC LIMIT 10 $q$),
 (100, 'Their plans for unknown values', '执行计划（按参数值未知估算）', false, $q$
 	SELECT left(haops_internal.without_strings(s.query), 300) AS statement,
 		left(coalesce(replace(replace( -- a name may have an apostrophe
 			regexp_replace(e.plan, '("[^"]*")|''(?:[^'']|'''')*''', chr(92) || '1' || chr(1), 'g'),
-			'"' || chr(1), '"'), chr(1), '''...'''), e.note), 4000) AS plan
-	FROM (SELECT * FROM haops.slow_statements WHERE "user" !~ '^haops_' AND database = current_database()
+			'"' || chr(1), '"'), chr(1), '''...'''),
+			regexp_replace(e.note, '(: |value )".*', chr(92) || '1...')), 4000) AS plan
+	FROM (SELECT * FROM haops.slow_statements WHERE "user" !~ '^haops_(alerts|worker|replicator|backup)$'
+			AND database = current_database()
 			AND query = haops_internal.without_strings(query) -- its plan, or an error, would have the values after it
 			AND query ~* '^([\s(]|/[*].*[*]/|--[^\n]*\n)*(select|with|update|delete|merge|insert.*\mselect)\M'
 		ORDER BY total_ms

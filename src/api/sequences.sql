@@ -29,7 +29,11 @@ CREATE VIEW haops.sequences AS
 			WHEN s.seqincrement > 0 AND s.seqstart < -30000 AND v.last_value BETWEEN s.seqstart / 4 AND 0
 				THEN 'it nears zero: the values above may be taken'
 			WHEN l.largest <> CASE WHEN s.seqincrement > 0 THEN s.seqmax ELSE s.seqmin END
-				THEN 'the type of the column ends before the sequence'
+				THEN 'the type of the column ends before the sequence' || CASE WHEN a.atthasdef AND used.fed
+					AND a.attrelid <> (SELECT min(d.refobjid) FROM pg_catalog.pg_depend d
+						WHERE (d.classid, d.objid, d.refclassid, d.deptype) = (c.tableoid, c.oid, c.tableoid, 'a'))
+					THEN '; the sequence belongs to another table: if nobody inserts into this one, DROP DEFAULT'
+					ELSE '' END
 			WHEN 20 IN (a.atttypid, (SELECT t.typbasetype FROM pg_catalog.pg_type t WHERE t.oid = a.atttypid))
 				AND (s.seqtypid <> 20 OR s.seqincrement > 0 AND s.seqmax < 9223372036854775807)
 				THEN 'the sequence ends before the column: ALTER SEQUENCE can widen it' END AS note
@@ -82,7 +86,7 @@ CREATE VIEW haops.sequences AS
 			WHERE (r.refclassid, r.refobjid, r.refobjsubid) = (c.tableoid, f.relid, f.attnum) OFFSET 0) k,
 			pg_catalog.array_position(k.confkey, f.attnum::smallint) AS i
 		WHERE k.confrelid = f.relid AND k.conparentid = 0 AND i IS NOT NULL AND f.keys < 3)
-		SELECT DISTINCT relid, attnum FROM refers WHERE ends_first
+		SELECT relid, attnum, min(keys) = 0 AS fed FROM refers WHERE ends_first GROUP BY 1, 2
 		) AS used ON true
 	LEFT JOIN pg_catalog.pg_attribute a ON a.attrelid = used.relid AND a.attnum = used.attnum AND NOT a.attisdropped
 	LEFT JOIN pg_catalog.pg_class t ON t.oid = a.attrelid

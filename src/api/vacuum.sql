@@ -76,11 +76,15 @@ GRANT EXECUTE ON FUNCTION haops_internal.seems_emptied(oid), haops_internal.empt
 -- or is under way.
 CREATE VIEW haops_internal.uncounted_table AS
 	SELECT relation, bytes FROM (
-		SELECT relation, haops_internal.index_bytes(relation) AS bytes FROM haops_internal.new_table
-		WHERE relation NOT IN (SELECT l.relation FROM pg_catalog.pg_locks l
+		SELECT c.oid AS relation, haops_internal.index_bytes(c.oid) AS bytes FROM pg_catalog.pg_class c
+		WHERE c.relkind = 'r' AND c.reltuples < 0 AND c.relpersistence <> 't' AND c.oid >= 16384
+			AND c.relnamespace::regnamespace::text !~ '^"?haops(_internal)?"?$'
+			AND pg_catalog.pg_stat_get_live_tuples(c.oid) <= current_setting('autovacuum_analyze_threshold')::int
+			AND c.oid NOT IN (SELECT l.relation FROM pg_catalog.pg_locks l
 			WHERE l.locktype = 'relation' AND l.mode = 'RowExclusiveLock')
 		ORDER BY 2 DESC NULLS LAST LIMIT 20) t
-	WHERE CASE WHEN bytes > 1048576 THEN EXISTS (SELECT FROM haops.relation_bloat(t.relation) b
+	WHERE CASE WHEN bytes > greatest(1048576, 8192 * pg_catalog.pg_stat_get_live_tuples(relation))
+		THEN EXISTS (SELECT FROM haops.relation_bloat(t.relation) b
 		WHERE b.part = 'table' AND b.live_bytes > b.bytes / 10) END;
 COMMENT ON VIEW haops_internal.uncounted_table IS 'the largest tables that only look new: a sample finds rows in them';
 GRANT SELECT ON haops_internal.new_table, haops_internal.uncounted_table TO pg_monitor, haops_operator;

@@ -142,6 +142,7 @@ sql("$_; SELECT pg_stat_force_next_flush()") for 'CREATE TABLE loaded AS TABLE t
 is(sql(q{SELECT count(*), count(fix) FROM haops.inspect() WHERE object = 'public.failed' AND "check" = 'autovacuum'}),
 	'1|0', 'no fix teaches the planner that pages hold no rows');
 sql("SELECT pg_stat_reset_single_table_counters('$_'::regclass)") for qw(loaded failed);
+sql('INSERT INTO loaded TABLE task LIMIT 1; SELECT pg_stat_force_next_flush()');
 is(sql(q{SELECT fix FROM haops.inspect() WHERE finding ~ 'no statistics'}), 'ANALYZE public.loaded', 'its file tells');
 sql("$_; SELECT pg_stat_force_next_flush()") for 'CREATE TABLE staged (who int REFERENCES person)',
   'INSERT INTO staged SELECT id % 2000 + 1 FROM task LIMIT 40000', 'ANALYZE staged', 'DELETE FROM staged',
@@ -254,4 +255,7 @@ my $gone = q{SELECT json_array_length(haops_internal.report_merge(
 	'[{"member": "n1", "leads": true, "findings": []}]', '{"findings":
 	[{"check": "unindexed_foreign_keys", "object": "public.emptied", "about": "k"}]}') -> 'gone')};
 is(sql("$gone; CREATE INDEX ON emptied (who); $gone"), "0\n1", 'a finding is gone with its index, not with its rows');
+sql("CREATE TABLE old_copy (id serial); CREATE TABLE wider (id bigint DEFAULT nextval('old_copy_id_seq'));
+	ALTER SEQUENCE old_copy_id_seq AS bigint OWNED BY wider.id; SELECT setval('old_copy_id_seq', 3000000000)");
+like(sql("SELECT finding FROM haops.inspect() WHERE object = 'public.old_copy.id'"), qr/DROP DEFAULT/, 'an old copy');
 done_testing();
