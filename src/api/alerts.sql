@@ -168,7 +168,8 @@ BEGIN
 		-- Superusers paste it.
 		IF NEW.remedy NOT IN ('', coalesce(OLD.remedy, '')) THEN
 			RAISE EXCEPTION 'only superusers can write the remedy of a rule' USING ERRCODE = 'insufficient_privilege';
-		ELSIF NEW.remedy ~ '\{' AND (NEW.query, NEW.labels) <> (OLD.query, OLD.labels) THEN
+		ELSIF NEW.remedy ~ '\{' AND (NEW.query, NEW.labels, NEW.evaluate_on)
+			<> (OLD.query, OLD.labels, OLD.evaluate_on) THEN
 			NEW.remedy := '';
 			RAISE NOTICE 'the remedy of this rule is removed: it is made of its labels; a superuser can write it again';
 		END IF;

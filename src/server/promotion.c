@@ -97,7 +97,8 @@ ha_promotion_end(void)
 void
 ha_promotion_look(void)
 {
-	if (pg_atomic_exchange_u32(&ha_shmem->promotion_refused, 0) == 0)
+	/* After the end of recovery it was a late signal of our own. */
+	if (pg_atomic_exchange_u32(&ha_shmem->promotion_refused, 0) == 0 || !RecoveryInProgress())
 		return;
 	ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING, "a promotion by hand was passed over");
 	ereport(WARNING,
