@@ -77,6 +77,10 @@ CREATE VIEW haops.table_bloat AS
 				WHEN columns_dropped > 0 THEN 'dropped columns that older rows still contain: ' || columns_dropped
 					|| CASE WHEN toast_bytes >= 1048576 THEN '; their part of TOAST is unknown: measure it' ELSE '' END
 				WHEN columns_added > 0 THEN 'added columns that older rows do not contain: ' || columns_added
+				WHEN expected < 0.7 * bytes AND pg_catalog.pg_stat_get_mod_since_analyze(oid) > 0
+					AND pg_catalog.pg_stat_get_tuples_inserted(oid) BETWEEN 0.9 * reltuples AND 1.1 * reltuples
+					AND pg_catalog.pg_stat_get_tuples_updated(oid) + pg_catalog.pg_stat_get_tuples_deleted(oid) = 0
+					THEN 'old statistics: rows were only added, perhaps wider ones; ANALYZE or measure it'
 			END AS note
 		FROM estimate),
 	part AS (
@@ -247,13 +251,17 @@ CREATE FUNCTION haops_internal.is_measured_sound(of_table oid, of_part text) RET
 LANGUAGE sql VOLATILE STRICT PARALLEL UNSAFE COST 100000
 SET search_path = pg_catalog, pg_temp
 AS $$
-	SELECT CASE WHEN EXISTS (SELECT FROM pg_class WHERE oid = of_table AND relkind IN ('r', 'm'))
-		THEN EXISTS (SELECT FROM haops.relation_bloat(of_table)
-			WHERE part = of_part AND verdict IN ('ok', 'uncertain') AND reclaimable_percent < 30)
-		ELSE false END
+	WITH RECURSIVE tree (oid) AS (
+		SELECT of_table UNION ALL
+		SELECT h.inhrelid FROM tree t JOIN pg_class c ON c.oid = t.oid AND c.relkind = 'p'
+		JOIN pg_inherits h ON h.inhparent = t.oid)
+	SELECT (sum(b.reclaimable_percent * b.bytes) < 30 * sum(b.bytes)) IS true
+	FROM (SELECT oid FROM pg_class WHERE oid = ANY (ARRAY(TABLE tree)) AND relkind IN ('r', 'm')
+		ORDER BY relpages DESC LIMIT 5) c, haops.relation_bloat(c.oid) b
+	WHERE b.part = of_part AND b.verdict IN ('ok', 'uncertain', 'bloated')
 $$;
 COMMENT ON FUNCTION haops_internal.is_measured_sound(oid, text) IS
-'whether a sample finds no bloat: rows may have grown wider than the statistics know; false for a partitioned table';
+'whether a sample finds no bloat: rows may have grown wider than the statistics know; of partitions the five largest';
 
 GRANT EXECUTE ON FUNCTION haops_internal.is_measured_sound(oid, text) TO pg_monitor, haops_operator;
 GRANT SELECT ON haops.table_bloat, haops.index_bloat, haops_internal.bloat_by_part TO pg_monitor, haops_operator;

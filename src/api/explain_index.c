@@ -17,6 +17,7 @@
 #include "access/transam.h"
 #include "catalog/pg_am.h"
 #include "catalog/pg_index.h"
+#include "catalog/pg_opfamily.h"
 #include "commands/defrem.h"
 #include "common/string.h"
 #include "lib/stringinfo.h"
@@ -52,8 +53,11 @@ serves(const HaWanted *wanted, Relation index)
 		0;
 	for (int i = 0; i < wanted->sorted_count; i++)
 	{
+		Oid family = index->rd_opfamily[first + i];
+		bool by_bytes = family == TEXT_PATTERN_BTREE_FAM_OID || family == BPCHAR_PATTERN_BTREE_FAM_OID;
+
 		if (key[first + i] != wanted->sorted[i] ||
-			(wanted->in_order && (index->rd_indoption[first + i] ^ turn) != wanted->option[i]))
+			(wanted->in_order && (by_bytes || (index->rd_indoption[first + i] ^ turn) != wanted->option[i])))
 			return false;
 	}
 	return true;

@@ -18,7 +18,7 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 
 -- ---- Availability ----
 
-(100, 'cluster_members', NULL, 'A missing member means that the next failure may stop the cluster.', $q$
+(100, 'cluster_members', NULL, 'With a member that is missing or blocked, the next failure may stop the cluster.', $q$
 	SELECT CASE WHEN state IN ('fenced', 'deposed primary') OR last_seen > interval '10 minutes' THEN 'critical'
 			ELSE 'warning' END AS severity,
 		format('member %I', member) AS object,

@@ -201,6 +201,10 @@ AS $$
 						FROM haops.unindexed_foreign_keys)
 					WHEN 'statistics_lost' THEN o.object NOT IN (SELECT oid::regclass::text FROM pg_class
 						WHERE relkind = 'r' AND reltuples < 0) -- it is not sampled while somebody writes
+					WHEN 'autovacuum' THEN o.object NOT IN (SELECT format('%I.%I', schema, "table")
+						FROM haops.autovacuum_queue WHERE pid IS NOT NULL) -- that VACUUM may yet be canceled
+					WHEN 'checkpoints' THEN ((haops_internal.checkpoint_counters()).since
+						> (previous ->> 'time')::timestamptz) IS NOT true
 					WHEN 'replication_lag' THEN o.object !~ '^standby ' -- one that has left is no less behind
 						OR o.object IN (SELECT format('standby %I', standby) FROM haops.replication_lag) ELSE true END
 				AND NOT EXISTS (SELECT FROM seen s WHERE o."check" = 'alerts' AND s.object = o.object)

@@ -7,8 +7,8 @@ CREATE FUNCTION haops_internal.report_clauses(OUT english text, OUT chinese text
 LANGUAGE sql IMMUTABLE PARALLEL SAFE ROWS 200
 SET search_path = pg_catalog, pg_temp
 AS $clauses$ VALUES
-('A missing member means that the next failure may stop the cluster.',
-	'缺少成员时，下一次故障可能使集群停止。'),
+('With a member that is missing or blocked, the next failure may stop the cluster.',
+	'有成员缺失或受阻时，下一次故障可能使集群停止。'),
 ('Applications cannot write.', '应用无法写入。'),
 ('If the primary failed now, no standby would take over.', '如果主库现在故障，没有备库能够接管。'),
 ('The server refuses commits that the cluster does not confirm.',
@@ -167,6 +167,8 @@ AS $clauses$ VALUES
 	'表名见 haops.autovacuum_queue'),
 ('the sequence belongs to another table: if nobody inserts into this one, DROP DEFAULT',
 	'该序列属于另一张表：若已无人向本表插入，请 DROP DEFAULT'),
+('This alert is about to end.',
+	'该告警即将恢复。'),
 ('it nears zero: the values above may be taken', '即将到达零：更大的值可能已被占用'),
 ('cycles into a unique column', '序列会循环，而该列要求唯一'),
 ('the type of the column ends before the sequence', '列的类型先于序列用尽'),

@@ -32,7 +32,8 @@ AS $sections$ VALUES
 	FROM haops.alert_history WHERE coalesce(ended_at, now()) > $4 ORDER BY starts_at DESC $q$),
 (35, 'Alerts, backups and drills', '告警、备份与演练', false, $q$
 	SELECT 'alerts' AS "check", severity, 'alert ' || rule AS object, summary AS finding,
-		'This alert fires now.' AS why, alert_id::text AS about
+		CASE state WHEN 'resolving' THEN 'This alert is about to end.' ELSE 'This alert fires now.' END AS why,
+		alert_id::text AS about
 	FROM haops.alerts WHERE fired_at IS NOT NULL
 	UNION ALL SELECT *, NULL FROM (
 	SELECT 'alerts', 'warning', 'pg_haops.monitor', 'no rule is evaluated', 'Trouble is told to nobody.'

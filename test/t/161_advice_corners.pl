@@ -258,4 +258,15 @@ is(sql("$gone; CREATE INDEX ON emptied (who); $gone"), "0\n1", 'a finding is gon
 sql("CREATE TABLE old_copy (id serial); CREATE TABLE wider (id bigint DEFAULT nextval('old_copy_id_seq'));
 	ALTER SEQUENCE old_copy_id_seq AS bigint OWNED BY wider.id; SELECT setval('old_copy_id_seq', 3000000000)");
 like(sql("SELECT finding FROM haops.inspect() WHERE object = 'public.old_copy.id'"), qr/DROP DEFAULT/, 'an old copy');
+
+sql("$_; SELECT pg_stat_force_next_flush()") for 'CREATE TABLE grows (a text) PARTITION BY LIST (a);
+	CREATE TABLE grown PARTITION OF grows DEFAULT; INSERT INTO grows SELECT 1 FROM generate_series(1, 50000)',
+  'ANALYZE grows', "INSERT INTO grows SELECT repeat('x', 1500) FROM generate_series(1, 4000)";
+sql('VACUUM grows');
+is(sql(q{SELECT verdict, haops_internal.is_measured_sound(relation, 'table') FROM haops.table_bloat
+	WHERE "table" = 'grows'}), 'uncertain|t', 'wider rows in a partition are no bloat');
+sql('CREATE TABLE named AS SELECT i % 10 AS a, md5(i::text) AS s FROM generate_series(1, 200000) i;
+	CREATE INDEX ON named (a, s text_pattern_ops); ANALYZE named');
+like(findings('SELECT * FROM named WHERE a = 5 ORDER BY s LIMIT 10', 'f'), qr/missing index/,
+	'an index for patterns gives no order');
 done_testing();
