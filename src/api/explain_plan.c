@@ -51,6 +51,7 @@ typedef struct Attempt
 	bool last; /* nothing more is guessed */
 	bool regrouped;
 	StringInfoData note;
+	const char *text; /* of the statement */
 } Attempt;
 
 /* ---- Settings ---- */
@@ -301,13 +302,28 @@ attempt_once(HaPlans *plans, Attempt *attempt, void (*before)(void *arg), void (
 /* ---- Types of parameters that the text does not tell ---- */
 
 static bool
-guess(Attempt *attempt, Oid known_as, Oid type)
+stands_after(const char *text, const char *word, int number)
+{
+	for (const char *at = text; (at = strcasestr(at, word)) != NULL;)
+	{
+		at += strlen(word);
+		at += strspn(at, " \t\r\n");
+		if (at[0] == '$' && strtol(at + 1, NULL, 10) == number)
+			return true;
+	}
+	return false;
+}
+
+/* Of the parameters of that type, those that follow the word `after`; NULL: all. */
+static bool
+guess(Attempt *attempt, Oid known_as, const char *after, Oid type)
 {
 	bool guessed = false;
 
 	for (int i = 0; i < attempt->count; i++)
 	{
-		if (attempt->types[i] == known_as)
+		CHECK_FOR_INTERRUPTS();
+		if (attempt->types[i] == known_as && (after == NULL || stands_after(attempt->text, after, i + 1)))
 		{
 			attempt->types[i] = type;
 			appendStringInfo(&attempt->note, "%s$%d is taken as %s", attempt->note.len > 0 ? "; " : "", i + 1,
@@ -316,6 +332,17 @@ guess(Attempt *attempt, Oid known_as, Oid type)
 		}
 	}
 	return guessed;
+}
+
+/* sum(CASE ... THEN 1 ELSE 0 END) and current_date - 7, beside real strings and dates. */
+static bool
+guess_numbers(Attempt *attempt, const ErrorData *error)
+{
+	if (error->message == NULL || strlen(attempt->text) > 20000) /* it is read once for each parameter */
+		return false;
+	if (strstr(error->message, "(text)") != NULL)
+		return guess(attempt, TEXTOID, "then", INT4OID) + guess(attempt, TEXTOID, "else", INT4OID) > 0;
+	return strstr(error->message, "text") == NULL && guess(attempt, DATEOID, "-", INT4OID);
 }
 
 /*
@@ -329,13 +356,15 @@ guess_types(Attempt *attempt, const ErrorData *error)
 	switch (error->sqlerrcode)
 	{
 		case ERRCODE_AMBIGUOUS_FUNCTION:
-			return guess(attempt, UNKNOWNOID, INT4OID);
+			return guess(attempt, UNKNOWNOID, NULL, INT4OID);
 		case ERRCODE_INDETERMINATE_DATATYPE:
-			return guess(attempt, UNKNOWNOID, TEXTOID);
+			return guess(attempt, UNKNOWNOID, NULL, TEXTOID);
 		case ERRCODE_UNDEFINED_FUNCTION:
 		case ERRCODE_DATATYPE_MISMATCH:
+			if (guess_numbers(attempt, error))
+				return true;
 			attempt->last = true;
-			return guess(attempt, TEXTOID, INT4OID) || guess(attempt, DATEOID, INT4OID); /* current_date - 7 */
+			return guess(attempt, TEXTOID, NULL, INT4OID) || guess(attempt, DATEOID, NULL, INT4OID);
 		case ERRCODE_GROUPING_ERROR:
 			if (attempt->regrouped)
 				return false;
@@ -373,7 +402,7 @@ ha_explain_plan_after(const HaStatement *statement, void (*before)(void *arg), v
 {
 	MemoryContext result = CurrentMemoryContext;
 	MemoryContext context = AllocSetContextCreate(result, "plans of one statement", ALLOCSET_DEFAULT_SIZES);
-	Attempt attempt = {0};
+	Attempt attempt = {.text = statement->text};
 	ErrorData *error = NULL;
 	ErrorData *first = NULL;
 	char *reason = NULL;

@@ -182,8 +182,8 @@ LANGUAGE sql IMMUTABLE STRICT PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp
 SET standard_conforming_strings = on
 AS $body$
-	SELECT regexp_replace(regexp_replace(statement, '(''|\$([^$0-9\s][^$\s]*)?\$).*', '...'),
-		'((?:^|;)(?:\s|/[*](?:[^*]|[*]+[^*/])*[*]+/|--[^\n]*\n)*(?:set|alter\s+(?:system|role|user|database))\s'
+	SELECT regexp_replace(regexp_replace(statement, '(''|\$([^$0-9\s][^$\s]*)?\$|;\s*set\s).*', '...', 'i'),
+		'^((?:\s|/[*](?:[^*]|[*]+[^*/])*[*]+/|--[^\n]*\n)*(?:set|alter\s+(?:system|role|user|database))\s'
 		'[^=.]*[.][^=\s]*\s*(?:=|\mto\M\s?)).*', '\1...', 'i')
 $body$;
 COMMENT ON FUNCTION haops_internal.without_strings(text) IS

@@ -191,6 +191,8 @@ AS $$
 					AND (f.object = o.object AND (f.about <> o.about) IS NOT true OR f.object IS NULL))
 				AND (o."check" NOT IN ('autovacuum', 'unused_indexes', 'checkpoints') -- its counters may be new
 					OR pg_postmaster_start_time() < (previous ->> 'time')::timestamptz
+					AND ((SELECT since FROM haops_internal.checkpoint_counters()) -- the crash of a backend, too
+						> (previous ->> 'time')::timestamptz) IS NOT true
 					AND (pg_stat_get_db_stat_reset_time((SELECT oid FROM pg_database
 						WHERE datname = current_database())) > (previous ->> 'time')::timestamptz) IS NOT true
 					AND previous ->> 'leader' IN (SELECT member FROM part WHERE (p ->> 'leads')::boolean))
@@ -203,8 +205,6 @@ AS $$
 						WHERE relkind = 'r' AND reltuples < 0) -- it is not sampled while somebody writes
 					WHEN 'autovacuum' THEN o.object NOT IN (SELECT format('%I.%I', schema, "table")
 						FROM haops.autovacuum_queue WHERE pid IS NOT NULL) -- that VACUUM may yet be canceled
-					WHEN 'checkpoints' THEN ((haops_internal.checkpoint_counters()).since
-						> (previous ->> 'time')::timestamptz) IS NOT true
 					WHEN 'replication_lag' THEN o.object !~ '^standby ' -- one that has left is no less behind
 						OR o.object IN (SELECT format('standby %I', standby) FROM haops.replication_lag) ELSE true END
 				AND NOT EXISTS (SELECT FROM seen s WHERE o."check" = 'alerts' AND s.object = o.object)

@@ -6,6 +6,25 @@ AS 'MODULE_PATHNAME', 'ha_api_sequence_value';
 COMMENT ON FUNCTION haops_internal.sequence_value(oid) IS
 'last value of a sequence; NULL with the reason if there is none, or if the sequence is locked';
 
+CREATE FUNCTION haops_internal.column_in_children(parent oid, parent_attnum integer,
+	OUT child oid, OUT child_attnum integer)
+RETURNS SETOF record
+LANGUAGE sql STABLE STRICT PARALLEL SAFE ROWS 1 COST 1
+SET search_path = pg_catalog, pg_temp
+SET jit = off
+AS $$
+	WITH RECURSIVE tree (oid) AS (
+		SELECT inhrelid FROM pg_inherits WHERE inhparent = parent
+		UNION SELECT unnest(ARRAY(SELECT inhrelid FROM pg_inherits WHERE inhparent = t.oid)) FROM tree t
+		WHERE (SELECT c.relhassubclass FROM pg_class c WHERE c.oid = t.oid))
+	SELECT t.oid, (SELECT attnum FROM pg_attribute WHERE attrelid = t.oid
+		AND attname = (SELECT attname FROM pg_attribute WHERE (attrelid, attnum) = (parent, parent_attnum)))
+	FROM tree t WHERE (SELECT c.relhastriggers AND c.relpersistence <> 't' FROM pg_class c WHERE c.oid = t.oid)
+$$;
+COMMENT ON FUNCTION haops_internal.column_in_children(oid, integer) IS
+'a column in those partitions and children of its table that a foreign key may reference';
+GRANT EXECUTE ON FUNCTION haops_internal.column_in_children(oid, integer) TO pg_monitor, haops_operator;
+
 CREATE VIEW haops.sequences AS
 	SELECT n.nspname AS schema, c.relname AS "sequence", c.oid AS relation,
 		CASE WHEN a.attnum IS NOT NULL THEN format('%I.%I.%I', tn.nspname, t.relname, a.attname) END AS "column",
@@ -76,6 +95,9 @@ CREATE VIEW haops.sequences AS
 			WHERE y.oid = d.objid AND y.typdefault ~ '^nextval[(][^(]*[)]$' OFFSET 0) u),
 		refers (relid, attnum, keys, ends_first) AS ( -- a narrower column that references it, up to three keys away
 		SELECT relid, attnum, 0, true FROM feeds
+		UNION ALL
+		SELECT child, child_attnum, 0, false FROM feeds, haops_internal.column_in_children(
+			(SELECT oid FROM pg_catalog.pg_class WHERE oid = relid AND relhassubclass), attnum)
 		UNION
 		SELECT k.conrelid, k.conkey[i], f.keys + 1,
 			(SELECT attlen & 255 FROM pg_catalog.pg_attribute WHERE (attrelid, attnum) = (k.conrelid, k.conkey[i]))

@@ -60,7 +60,7 @@ drop_database(HaLoad *load, HaFault *fault)
 {
 	const char *answer = ha_load_ask(load, fault,
 									 "SELECT (shobj_description(oid, 'pg_database') = '" MARK
-									 "' OR datconnlimit = 734651) IS TRUE"
+									 "' OR datconnlimit = 734651) IS TRUE AND NOT datistemplate"
 									 " FROM pg_database WHERE datname = '" HA_LOAD_DATABASE "'");
 
 	if (answer == NULL || answer[0] == '\0')

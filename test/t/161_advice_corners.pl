@@ -70,6 +70,9 @@ sql(q{CREATE VIEW mine AS SELECT * FROM sale WHERE state = current_setting('app.
 like(findings('SELECT count(*) FROM mine', 'f.plan', 'explain'), qr/rows=20000 /, 'a setting is an unknown value');
 is(findings($_, 'f.state', 'explain'), 'planned', $_)
   for 'SELECT extract(month FROM deleted) FROM task GROUP BY extract(month FROM deleted)',
+  "SELECT FROM task WHERE id::text = 'a' AND deleted::date > current_date - 7",
+  "SELECT id / 9999, sum(CASE WHEN id::text = 'a' THEN 1 ELSE 0 END), avg(CASE WHEN done THEN 1 END) FROM task
+	GROUP BY id / 9999",
   'SELECT id / 9999, state FROM task GROUP BY ROLLUP (state, id / 9999)',
   'SELECT id / 9999 FROM task GROUP BY GROUPING SETS ((state, id / 9999), ())',
   'SELECT id / 9999 FROM task GROUP BY (id / 9999)', 'SELECT DISTINCT ON (abs(state)) 1 FROM task',
@@ -241,8 +244,10 @@ is(sql("SELECT object FROM haops.inspect() WHERE finding ~ 'stores nothing'"), '
 sql("CREATE UNLOGGED SEQUENCE fleeting; CREATE TABLE lasting (id int DEFAULT nextval('fleeting'))");
 is(sql("SELECT object FROM haops.inspect() WHERE finding ~ 'same values again'"), 'public.fleeting',
 	'an unlogged sequence of a logged table');
-is(sql("SELECT haops_internal.without_strings('begin; set local a.b = secret')"), 'begin; set local a.b =...',
+is(sql("SELECT haops_internal.without_strings('begin; set local a.b = secret')"), 'begin...',
 	'a setting in a later statement');
+is(sql("SET statement_timeout = '20 s'; SELECT haops_internal.without_strings(repeat('$_', 300000) || E'\\nset a.b=1')
+	> ''"), 't', "a long text of '$_' takes no long time") for ';--', '; ', ' ';
 
 sql("CREATE SEQUENCE own_hand; SELECT setval('own_hand', 2000000000)");
 is(sql("SELECT severity FROM haops.inspect() WHERE object = 'public.own_hand'"), 'not checked',
@@ -269,4 +274,8 @@ sql('CREATE TABLE named AS SELECT i % 10 AS a, md5(i::text) AS s FROM generate_s
 	CREATE INDEX ON named (a, s text_pattern_ops); ANALYZE named');
 like(findings('SELECT * FROM named WHERE a = 5 ORDER BY s LIMIT 10', 'f'), qr/missing index/,
 	'an index for patterns gives no order');
+sql("CREATE TABLE q (id bigserial PRIMARY KEY) PARTITION BY RANGE (id); CREATE TABLE q1 PARTITION OF q DEFAULT;
+	CREATE TABLE of_q1 (x int REFERENCES q1); SELECT setval('q_id_seq', 2147483647)");
+is(sql(q{SELECT "column", round(percent) FROM haops.sequences WHERE sequence = 'q_id_seq'}),
+	"public.of_q1.x|100\npublic.q.id|0", 'a narrow key to a partition');
 done_testing();
