@@ -182,7 +182,7 @@ AS $checks$ SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 			AS severity,
 		coalesce('process ' || pid, format('prepared transaction %L', gid)) AS object,
 		concat_ws('; ', format('blocks %s processes, the longest for %s', blocked, date_trunc('second', longest_wait)),
-			remedy_note) AS finding,
+			'application ' || quote_ident(nullif(application, '')), remedy_note) AS finding,
 		remedy AS fix, NULL AS undo, blocked AS weight
 	FROM haops.blockers WHERE longest_wait > interval '1 minute'
 		OR blocked >= 10 AND (longest_wait > interval '3 seconds' OR xact_age > interval '1 minute') $q$),

@@ -363,6 +363,7 @@ AS $clauses$ VALUES
 ('schema %s', '模式 %s'),
 ('setting %s', '参数 %s'),
 ('extension %s', '扩展 %s'),
+('application %s', '应用 %s'),
 ('process %s of %s in %s', '进程 %s（用户 %s，数据库 %s）'),
 ('process %s', '进程 %s')
 $clauses$;
