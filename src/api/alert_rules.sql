@@ -303,6 +303,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'TABLE haops.monitor;'),
 -- Superusers take the places that are kept for members, too. Then connections_used can't be asked there:
 -- this one tells it, unless that one has.
+-- That the leader gets in again does not say that clients do.
 (true, 'connections_refused', 'critical', '>', 0, NULL, NULL, NULL,
 	'1 min', '2 min', '15 s', 'leader', '{node}', '{}', '{}',
 	$$SELECT e.node, e.since, CASE WHEN e.why ~ '^[^:"]*too many clients' AND NOT EXISTS (
@@ -310,7 +311,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 			WHERE a.rule = e.rule AND a.labels ->> 'node' = e.node AND a.severity = 'critical'
 				AND a.fired_at IS NOT NULL)
 		THEN 1 END AS value FROM haops.alert_evaluation e WHERE e.rule = 'connections_used'
-			AND (NOT e.known OR e.node IN (SELECT a.labels ->> 'node' FROM haops.alerts a -- only the leader gets in
+			AND (NOT e.known OR e.node IN (SELECT a.labels ->> 'node' FROM haops.alerts a
 				WHERE a.rule = e.rule AND a.severity = 'critical' AND a.state <> 'resolving'))$$,
 	'{node}: all connections are used, clients are refused',
 	'Even the leader gets none, so no other alert of this node begins or ends. Look at who holds them.',
