@@ -29,6 +29,18 @@ ha_note_severity(HaNoteKind kind)
 	return (unsigned) kind < HA_NOTE_COUNT ? notes[kind].severity : HA_SEVERITY_WARNING;
 }
 
+/* Rounds down, so that "at least" stays true. */
+static void
+format_size(int64_t amount, char *word, size_t size)
+{
+	static const char *const units[] = {"B", "kB", "MB", "GB", "TB"};
+	size_t unit = 0;
+
+	for (; amount >= 10 * 1024 && unit + 1 < sizeof(units) / sizeof(units[0]); unit++)
+		amount /= 1024;
+	snprintf(word, size, "%" PRId64 " %s", amount, units[unit]);
+}
+
 /* Writes what replaces one %-letter of a note's sentence into `word`. */
 static void
 expand(const HaNote *note, char letter, const char *member_name, char *word, size_t size)
@@ -49,6 +61,9 @@ expand(const HaNote *note, char letter, const char *member_name, char *word, siz
 			break;
 		case 'v':
 			snprintf(word, size, "%" PRId64, note->value);
+			break;
+		case 'b':
+			format_size(note->value, word, size);
 			break;
 		default:
 			snprintf(word, size, "%s", note->sentence != NULL ? note->sentence : "");

@@ -16,7 +16,10 @@ typedef enum HaSeverity
 	HA_SEVERITY_CRITICAL
 } HaSeverity;
 
-/* kind, short name (for haops.events and hooks), severity, sentence with %m member %t term %l position %v value */
+/*
+ * kind, short name (for haops.events and hooks), severity, sentence with %m member %t term %l position %v value
+ * %b value as a size
+ */
 #define HA_NOTE_LIST(X) \
 	X(ROLE, "role", INFO, "%r") \
 	X(LEADER_FOUND, "leader-change", INFO, "member %m leads in term %t") \
@@ -61,7 +64,11 @@ typedef enum HaSeverity
 	X(STRAYED, "strayed", WARNING, \
 	  "this standby has replayed WAL up to %l that is not part of the cluster's history: it is compared again") \
 	X(SET_BACK, "set-back", CRITICAL, \
-	  "%m holds WAL up to %l that this member wrote and no longer has: its machine was set back, and it must not lead")
+	  "%m holds WAL up to %l that this member wrote and no longer has: its machine was set back, " \
+	  "and it must not lead") \
+	X(FAILOVER_BLOCKED, "failover-blocked", CRITICAL, \
+	  "no automatic failover: this member lacks commits of the last leader %m; start that server, or run " \
+	  "\"pg_haops failover --force\", which loses at least %b of WAL")
 
 typedef enum HaNoteKind
 {

@@ -16,7 +16,8 @@
 
 /*
  * Placeholders: %o the member where it happened, %m the member that it is about, %p the previous leader, %n what the
- * cluster lacks without the member that is away, %z that failover is paused, if it is, %a who does not answer.
+ * cluster lacks without the member that is away, %z that failover is paused, if it is, %a who does not answer,
+ * %b the record's value as a size.
  */
 typedef struct Words
 {
@@ -149,6 +150,13 @@ static const Words stalled =
 	 {"A leader was elected, but too few standbys follow it.%a Start them, or lower N by pg_haops sync K --at-least N.",
 	  "已选出新主库，但跟随它的备库不足。%a请启动它们，或用 pg_haops sync K --at-least N 调低 N。"},
 	 STATUS};
+static const Words failover_blocked =
+	{{"no leader: a failover would lose commits of %m", "没有主库：切换会丢失 %m 的提交"},
+	 {"The cluster takes no writes: %o lacks commits of the last leader. Start %m, which loses nothing, or run "
+	  "pg_haops failover --force on %o, which loses at least %b of WAL.",
+	  "集群暂不可写：%o 缺少上一任主库的提交。请启动 %m（不丢失数据），"
+	  "或在 %o 上运行 pg_haops failover --force（至少丢失 %b 的 WAL）。"},
+	 STATUS};
 
 /* The fact of a trouble, for the first line: by the kind of its record, and by how its text begins. */
 static const struct
@@ -204,6 +212,8 @@ static const struct
 static const Words *
 words_of(const HaClusterEvent *event)
 {
+	if (event->record->kind == HA_NOTE_FAILOVER_BLOCKED)
+		return &failover_blocked;
 	if (event->drilled)
 		return &failover_drilled;
 	if (event->over && event->kind == HA_CLUSTER_EVENT_FAILOVER)
@@ -300,7 +310,7 @@ expand(char *bytes, size_t size, const char *pattern, const HaClusterEvent *even
 	{
 		char name[64];
 
-		assert(mark[1] != '\0' && strchr("ompnza", mark[1]) != NULL);
+		assert(mark[1] != '\0' && strchr("ompnzab", mark[1]) != NULL);
 		ha_text_add_foreign(&text, pattern, (size_t) (mark - pattern));
 		name_member(event, context,
 					mark[1] == 'o'	   ? event->record->key.origin :
@@ -309,6 +319,8 @@ expand(char *bytes, size_t size, const char *pattern, const HaClusterEvent *even
 					name);
 		if (mark[1] == 'a')
 			add_unheard(&text, event, context);
+		else if (mark[1] == 'b')
+			ha_amount_add(&text, (double) event->record->value, HA_UNIT_BYTES, context->language);
 		else if (mark[1] == 'z')
 			ha_text_add(&text,
 						context->config != NULL && context->config->paused ? labels[context->language].paused : "");

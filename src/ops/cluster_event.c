@@ -145,8 +145,37 @@ is_found_again(HaEventLog log, uint32_t index)
 	const HaEventRecord *record = &log.record[index];
 
 	while (index-- > 0)
-		if (ha_cluster_event_misses_leader(&log.record[index]) && log.record[index].key.origin == record->key.origin)
-			return log.record[index].term == record->term && ha_cluster_event_marked(log, index);
+	{
+		const HaEventRecord *before = &log.record[index];
+
+		if (before->key.origin != record->key.origin)
+			continue;
+		if (ha_cluster_event_misses_leader(before) ||
+			(before->kind == HA_NOTE_FAILOVER_BLOCKED && ha_cluster_event_marked(log, index)))
+			return before->term == record->term && ha_cluster_event_marked(log, index);
+	}
+	return false;
+}
+
+/* A stale standby may be terms behind, so only an opening later in the log ends its blocked failover. */
+static bool
+is_still_blocked(HaEventLog log, uint32_t index)
+{
+	const HaEventRecord *record = &log.record[index];
+	HaEventLog rest = {.count = log.count - index, .record = record};
+
+	return !said_after(log, record, HA_NOTE_LEADER_FOUND) && !said_after(log, record, HA_NOTE_ELECTED) &&
+		!opened_after(rest, record) && !has_restarted(log, record);
+}
+
+/* Then that record is sent instead of the member's plain "no leader". */
+static bool
+reports_blocked_failover(HaEventLog log, HaId member)
+{
+	for (uint32_t i = 0; i < log.count; i++)
+		if (log.record[i].kind == HA_NOTE_FAILOVER_BLOCKED && log.record[i].key.origin == member &&
+			is_still_blocked(log, i))
+			return true;
 	return false;
 }
 
@@ -400,9 +429,11 @@ kind_of(HaEventLog log, uint32_t index, HaClusterEvent *event)
 		case HA_NOTE_LEADER_LOST:
 			event->severity = HA_SEVERITY_CRITICAL;
 			if (said_after(log, record, HA_NOTE_LEADER_FOUND) || opened_after(log, record) ||
-				has_restarted(log, record))
+				has_restarted(log, record) || reports_blocked_failover(log, record->key.origin))
 				return HA_CLUSTER_EVENT_COUNT;
 			return HA_CLUSTER_EVENT_NO_LEADER;
+		case HA_NOTE_FAILOVER_BLOCKED:
+			return is_still_blocked(log, index) ? HA_CLUSTER_EVENT_NO_LEADER : HA_CLUSTER_EVENT_COUNT;
 		case HA_NOTE_LEADER_FOUND:
 			return is_found_again(log, index) ? HA_CLUSTER_EVENT_LEADER_BACK : HA_CLUSTER_EVENT_COUNT;
 		case HA_NOTE_JOINED:

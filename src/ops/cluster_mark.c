@@ -86,6 +86,19 @@ same_story(HaEventLog log, uint32_t a, uint32_t b)
 		 times_found(log, first, last) == 0);
 }
 
+/* A blocked failover that was sent covers all reports of the same outage. A plain "no leader" does not cover it. */
+static bool
+covers_outage(HaEventLog log, uint32_t sent, uint32_t index)
+{
+	if (log.record[sent].kind != HA_NOTE_FAILOVER_BLOCKED ||
+		(log.record[index].kind != HA_NOTE_FAILOVER_BLOCKED && !ha_cluster_event_misses_leader(&log.record[index])))
+		return false;
+	for (uint32_t i = sent < index ? sent : index; i < sent || i < index; i++)
+		if (log.record[i].kind == HA_NOTE_OPENED || log.record[i].kind == HA_NOTE_LEADER_FOUND)
+			return false;
+	return true;
+}
+
 bool
 ha_cluster_event_marked(HaEventLog log, uint32_t index)
 {
@@ -96,7 +109,7 @@ ha_cluster_event_marked(HaEventLog log, uint32_t index)
 		if (!ha_cluster_event_mark_key(&log.record[i], log.channel, &key))
 			continue;
 		for (uint32_t j = 0; j < log.count; j++)
-			if (same_event(&log.record[j].key, &key) && same_story(log, j, index))
+			if (same_event(&log.record[j].key, &key) && (same_story(log, j, index) || covers_outage(log, j, index)))
 				return true;
 	}
 	return false;

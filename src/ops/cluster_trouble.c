@@ -117,6 +117,8 @@ precedes(const HaEventRecord *trouble, const HaEventRecord *end)
 {
 	if (trouble == NULL || end == NULL)
 		return trouble == NULL;
+	if (trouble->kind == HA_NOTE_FAILOVER_BLOCKED) /* a stale standby may be terms behind the last opening */
+		return trouble < end && trouble->term <= end->term;
 	if (trouble->term != end->term)
 		return trouble->term < end->term;
 	return trouble < end || (trouble->kind == HA_NOTE_OPENED && end->kind != HA_NOTE_OPENED);

@@ -96,6 +96,24 @@ test_all_kinds(void **state)
 }
 
 static void
+test_blocked_failover(void **state)
+{
+	(void) state;
+	event.kind = HA_CLUSTER_EVENT_NO_LEADER;
+	record.kind = HA_NOTE_FAILOVER_BLOCKED;
+	record.member = 1;
+	record.value = 86 << 20;
+	for (int language = 0; language < 2; language++)
+	{
+		context.language = (HaLanguage) language;
+		ha_card_make(&card, &event, &context);
+		assert_non_null(strstr(card.sentence, language == HA_LANGUAGE_ZH ? "请启动 n1" : "Start n1"));
+		assert_non_null(strstr(card.sentence, "pg_haops failover --force"));
+		assert_non_null(strstr(card.sentence, "86 MB"));
+	}
+}
+
+static void
 test_colours(void **state)
 {
 	(void) state;
@@ -287,6 +305,7 @@ main(void)
 		cmocka_unit_test_setup(test_english, start),
 		cmocka_unit_test_setup(test_chinese, start),
 		cmocka_unit_test_setup(test_all_kinds, start),
+		cmocka_unit_test_setup(test_blocked_failover, start),
 		cmocka_unit_test_setup(test_colours, start),
 		cmocka_unit_test_setup(test_reason_in_chinese, start),
 		cmocka_unit_test_setup(test_late, start),

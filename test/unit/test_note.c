@@ -61,6 +61,9 @@ test_values(void **state)
 	note = (HaNote){.kind = HA_NOTE_SYNC_CHANGED, .value = 2};
 	ha_note_text(&note, NULL, text, sizeof(text));
 	assert_string_equal(text, "commits wait for 2 members from now on");
+	note = (HaNote){.kind = HA_NOTE_FAILOVER_BLOCKED, .value = (87 << 20) - 1};
+	ha_note_text(&note, "n1", text, sizeof(text));
+	assert_non_null(strstr(text, "at least 86 MB of WAL"));
 	note = (HaNote){.kind = HA_NOTE_ROLE};
 	ha_note_text(&note, NULL, text, sizeof(text));
 	assert_string_equal(text, "");

@@ -17,7 +17,7 @@
 
 static HaOutbox outbox;
 static HaStatus status;
-static HaEventRecord record[8];
+static HaEventRecord record[16];
 static HaEventLog log;
 
 /* n2 of the sample's members; n1 led and has gone. */
@@ -362,6 +362,70 @@ test_who_heard_of_no_leader_hears_of_the_next(void **state)
 	assert_int_equal(event.kind, HA_CLUSTER_EVENT_FAILOVER);
 }
 
+static HaEventRecord *
+append(HaId origin, uint32_t kind, HaTerm term)
+{
+	record[log.count] = (HaEventRecord){.key = {origin, 1, log.count + 1, HAPPENED_US + log.count},
+										.kind = kind,
+										.term = term,
+										.member = 1,
+										.severity = kind < HA_NOTE_COUNT ? ha_note_severity(kind) : HA_SEVERITY_INFO};
+	return &record[log.count++];
+}
+
+/* Sends and marks the member's next event for a critical channel. Its record is NULL when there is none. */
+static HaClusterEvent
+send_next(HaId member)
+{
+	HaClusterEvent event;
+	HaUs wait_us;
+
+	status.id = member;
+	if (!ha_outbox_next(&outbox, log, HA_SEVERITY_CRITICAL, &status, HAPPENED_US + 50 * SECOND_US, &event, &wait_us))
+		return (HaClusterEvent){0};
+	ha_cluster_event_mark_text(&event, log.channel, append(member, HA_EVENT_KIND_ALERT, 8)->text);
+	return event;
+}
+
+static void
+test_blocked_failover_is_sent_once_and_ends(void **state)
+{
+	const HaEventRecord *blocked;
+
+	(void) state;
+	record[0].key.origin = 1;
+	append(2, HA_NOTE_LEADER_LOST, 8);
+	append(3, HA_NOTE_LEADER_LOST, 8);
+	blocked = append(2, HA_NOTE_FAILOVER_BLOCKED, 7); /* a stale term */
+	assert_ptr_equal(send_next(2).record, blocked);
+	assert_null(send_next(2).record);
+	assert_null(send_next(3).record);
+	append(3, HA_NOTE_FAILOVER_BLOCKED, 8);
+	assert_null(send_next(3).record);
+	append(1, HA_NOTE_OPENED, 9);
+	assert_int_equal(send_next(1).ended_count, 1);
+	assert_null(send_next(2).record);
+
+	/* In the next outage the reason is found late, and the leader returns in its term. */
+	append(2, HA_NOTE_LEADER_LOST, 9);
+	assert_non_null(send_next(2).record);
+	blocked = append(2, HA_NOTE_FAILOVER_BLOCKED, 9);
+	assert_ptr_equal(send_next(2).record, blocked);
+	append(2, HA_NOTE_LEADER_FOUND, 9);
+	assert_int_equal(send_next(2).ended_count, 1);
+}
+
+static void
+test_blocked_standby_is_no_alarm_when_another_is_elected(void **state)
+{
+	(void) state;
+	log.count = 0;
+	append(2, HA_NOTE_FAILOVER_BLOCKED, 8);
+	assert_true(posts_after_s() >= 10);
+	append(3, HA_NOTE_OPENED, 9);
+	assert_null(send_next(2).record);
+}
+
 /* Its receiver failed while nobody led. It makes no difference whether the old leader or another one leads then. */
 static void
 test_critical_channel_hears_of_a_missed_outage(void **state)
@@ -404,6 +468,8 @@ main(void)
 		cmocka_unit_test_setup(test_delivered_once, start),
 		cmocka_unit_test_setup(test_each_channel_has_its_own_marks, start),
 		cmocka_unit_test_setup(test_down_is_critical_while_it_is_missed, start),
+		cmocka_unit_test_setup(test_blocked_failover_is_sent_once_and_ends, start),
+		cmocka_unit_test_setup(test_blocked_standby_is_no_alarm_when_another_is_elected, start),
 		cmocka_unit_test_setup(test_least_severity, start),
 		cmocka_unit_test_setup(test_critical_channel_hears_of_a_missed_outage, start),
 		cmocka_unit_test_setup(test_who_heard_of_no_leader_hears_of_the_next, start),
