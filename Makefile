@@ -12,15 +12,16 @@
 # Every source file is named here, by its base name, so that a dead one is seen (make tidy).
 
 # Floor 1: pure consensus. Floor 2: structs to bytes and back; pure decisions of operations.
-CORE = candidate change config follower history invariant leader leadership lease lineage node note quorum roles round \
-	shift step transfer voter
+CORE = candidate change config follower history invariant leader leadership lease lineage loss_bound node note \
+	quorum roles round shift step transfer voter
 WIRE = checksum codec event frame receiver record status
 OPS = alert amount argv bloat card card_batch card_event channel_type cluster_event cluster_mark conf health hook \
 	lag ledger members metric outbox past queue readiness redundant retention sampling sampling_table sheet \
 	cluster_trouble sheet_metric \
 	suppress template text trend verdict waits wal_reader windows
 # Floor 3: the outside world without the server. Floor 4: joins decisions to the world.
-IO = address alertmanager binding board cell certificate channel channel_send child clock conffile dingtalk fault \
+IO = address alertmanager binding board bound_file cell certificate channel channel_send child clock conffile \
+	dingtalk fault \
 	feishu files helper httpd key link login mac mail message moment notifier operator passwords peer peer_greet \
 	peer_link peer_listen peer_send pgconn pgconn_fault pgconn_words pgdata private process process_alive secret \
 	session slack socket spool \
@@ -45,6 +46,7 @@ SERVER = acknowledge admission alert_book alert_claim alert_doubt alert_eval ale
 	publisher ranges reach receiver refusal replay requests retry rewindable samples \
 	entry seen_logins sender sender_channels sender_send \
 	sessions shmem shown slot_record slot_replay slots source standby stops tablespace tail timelines turns views \
+	walsender_drain \
 	volumes watchdog web web_board words worker_alerts worker_ha worker_login worker_maintenance worker_monitor \
 	worker_rules worker_sampler worker_sender worker_volumes workers world writes
 CLI = cmd_bench cmd_report report_send \
@@ -84,7 +86,7 @@ PG_SERVER_INCLUDE := $(shell $(PG_CONFIG) --includedir-server 2>/dev/null)
 
 WERROR ?= -Werror
 CLANG_FUZZ ?= clang
-SERVER_LIBS = -lpq -lssl -lcrypto
+SERVER_LIBS = -lpq -lssl -lcrypto -lrt
 HAOPS_LIBS = -lmicrohttpd -lz -lcrypt -lcurl -ljansson -lm $(SERVER_LIBS)
 
 # Floors 1 and 2 have nothing but C11. Floor 3 and above see Linux and libpq, but not the server.

@@ -13,7 +13,7 @@ function verdict(stale) {
 	const forecast = () => [W.leads(next), now.next.ready ? W.next(next) : W.nextNone(next)];
 	const text = {
 		failover: W.failoverText,
-		no_leader: W.noLeaderText,
+		no_leader: v.force_member ? W.failoverBlockedText : W.noLeaderText,
 		no_majority: W.noMajorityText,
 		fenced: W.fencedText,
 		stalled: W.stalledText,

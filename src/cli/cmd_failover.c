@@ -11,6 +11,7 @@
 
 #include "cli/commands.h"
 #include "cli/reach.h"
+#include "cli/status_view.h"
 #include "io/clock.h"
 #include "io/process.h"
 #include "ops/members.h"
@@ -46,6 +47,9 @@ static const HaCommand command =
 static void
 show_loss(const HaStatus *self)
 {
+	const HaSummary *barred = ha_readiness_least_loss(self, ha_set_of(self->id));
+	char amount[32];
+
 	printf("This member, %s, holds WAL up to %X/%X of term %" PRIu64 ".\n", ha_members_name(self, self->id),
 		   (unsigned) (self->position.lsn >> 32), (unsigned) self->position.lsn, self->position.wal_term);
 	for (uint32_t i = 0; i < self->config.member_count; i++)
@@ -71,6 +75,11 @@ show_loss(const HaStatus *self)
 			   self->config.rule.k);
 	else
 		printf("Commits waited for no standby: what this one has not received may have been acknowledged.\n");
+	if (barred != NULL)
+	{
+		ha_status_bytes_text((int64_t) barred->missing_bytes, amount);
+		printf("At least %s of WAL with acknowledged commits will be lost.\n", amount);
+	}
 	if (self->config.k_min > 0)
 		printf("It will take writes without a standby; afterwards, SELECT haops.set_sync(%u, %u) forbids that again.\n",
 			   self->config.k_wanted, self->config.k_min);
@@ -182,6 +191,10 @@ check_majority(HaReach *reach, const HaStatus *self, HaSet answered, HaFault *fa
 {
 	HaId leader = self->config.leader;
 
+	/* No election can succeed while the only voter with data is barred by pg_haops.max_failover_loss. */
+	if ((answered & ha_config_data_voters(&self->config)) == ha_set_of(self->id) &&
+		ha_readiness_least_loss(self, answered) != NULL)
+		return true;
 	if (!self->config.paused)
 		return check_futile(reach, self, fault);
 	if (may_lead_again(reach, self, answered))

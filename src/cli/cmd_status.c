@@ -197,12 +197,41 @@ show_unreached_leader(const HaConfig *config, const HaMember *leader)
 		ha_command_print(4, "  it may take writes meanwhile, which no other member has\n");
 }
 
+static void
+show_blocked_failover(const HaStatus *told, const HaSummary *best, const char *last)
+{
+	char amount[32];
+
+	ha_status_bytes_text((int64_t) best->missing_bytes, amount);
+	ha_command_print(4,
+					 "no automatic failover: it would lose more than pg_haops.max_failover_loss allows\n"
+					 "  -> start %s, which led last: then nothing is lost\n"
+					 "  -> if it is lost for good: pg_haops failover --force on %s loses at least %s of WAL\n",
+					 last, ha_members_name(told, best->id), amount);
+}
+
+/* Each pair once. */
+static void
+show_disconnected(const HaStatus *told)
+{
+	for (const HaSummary *a = told->summary; a < told->summary + told->summary_count; a++)
+	{
+		for (const HaSummary *b = a + 1; b < told->summary + told->summary_count; b++)
+		{
+			if (ha_set_has(a->unreachable, b->id) || ha_set_has(b->unreachable, a->id))
+				ha_command_print(4, "  -> open the peer ports between %s and %s\n", ha_members_name(told, a->id),
+								 ha_members_name(told, b->id));
+		}
+	}
+}
+
 /* Why nobody takes writes, where that may last, and the way out. */
 static void
 show_stuck_leader(const HaStatusView *view)
 {
 	const HaConfig *config = &view->told.config;
 	const char *last = ha_members_name(&view->told, config->leader);
+	const HaSummary *least_loss = ha_readiness_least_loss(&view->told, view->heard);
 	HaFault why = {.text = ""};
 
 	if (ha_contact_opens(&view->told) || (view->has_leader && ha_verdict_lacks_standbys(&view->told)))
@@ -210,6 +239,8 @@ show_stuck_leader(const HaStatusView *view)
 		ha_contact_tell_opening(&view->told, &why);
 		ha_command_print(4, "%s\n  -> %s\n", why.text, why.hint);
 	}
+	else if (least_loss != NULL && last != NULL && !ha_set_has(view->heard, config->leader))
+		show_blocked_failover(&view->told, least_loss, last);
 	else if (view->told.lag_limited)
 		ha_command_print(4,
 						 "%s takes no writes: no standby is within pg_haops.async_lag_limit\n"
@@ -302,6 +333,8 @@ show_table(const HaStatusView *view)
 			"  -> one of two is no majority, so the loss of either stops the writes: add a witness, or a third node\n");
 	if (view->readiness == HA_READINESS_NO_DATA_QUORUM && ha_config_never_sync(&view->told.config) != 0)
 		ha_command_print(4, "  -> never-synchronous ones do not count: pg_haops tag NAME none, or sync 0\n");
+	if (view->readiness == HA_READINESS_DISCONNECTED)
+		show_disconnected(&view->told);
 	show_stuck_leader(view);
 	show_pause(view);
 	show_raised(&view->told);

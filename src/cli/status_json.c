@@ -66,6 +66,9 @@ member_json(const HaStatusView *view, const HaMember *member)
 	json_object_set_new(object, "lsn", lsn_or_null(row.lsn));
 	json_object_set_new(object, "replay_lsn", lsn_or_null(row.lsn != 0 ? row.summary->replay_lsn : 0));
 	json_object_set_new(object, "lag_bytes", number_or_null(row.lag_bytes, row.lag_bytes >= 0));
+	json_object_set_new(object, "replay_lag_bytes", number_or_null(row.replay_lag_bytes, row.replay_lag_bytes >= 0));
+	json_object_set_new(object, "missing_bytes",
+						number_or_null(row.lsn != 0 ? (int64_t) row.summary->missing_bytes : 0, row.lsn != 0));
 	json_object_set_new(object, "seen_ms", number_or_null(row.seen_ms, row.seen_ms >= 0));
 	json_object_set_new(object, "blocks", blocks_json(row.summary != NULL ? row.summary->blocks : 0));
 	json_object_set_new(object, "reason", text_or_null(ha_status_reason(view, member, &row)));

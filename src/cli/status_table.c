@@ -19,6 +19,7 @@ typedef enum Column
 	TIMELINE,
 	LSN,
 	LAG,
+	REPLAY,
 	SYNC,
 	PRIORITY,
 	TAGS,
@@ -33,10 +34,11 @@ static const struct
 	const char *title;
 	bool right; /* aligned so */
 	bool wide;	/* only with --wide */
-} columns[COLUMNS] = {{"member", false, false}, {"role", false, false},	   {"state", false, false},
-					  {"timeline", true, true}, {"lsn", false, true},	   {"lag", true, false},
-					  {"sync", false, false},	{"priority", true, true},  {"tags", false, true},
-					  {"seen", true, false},	{"address", false, false}, {"peer", false, true}};
+} columns[COLUMNS] = {{"member", false, false}, {"role", false, false}, {"state", false, false},
+					  {"timeline", true, true}, {"lsn", false, true},	{"lag", true, false},
+					  {"replay", true, false},	{"sync", false, false}, {"priority", true, true},
+					  {"tags", false, true},	{"seen", true, false},	{"address", false, false},
+					  {"peer", false, true}};
 
 const char *
 ha_status_colour(HaStatusColour colour)
@@ -49,8 +51,8 @@ ha_status_colour(HaStatusColour colour)
 		"";
 }
 
-static void
-bytes_text(int64_t bytes, char text[32])
+void
+ha_status_bytes_text(int64_t bytes, char text[32])
 {
 	if (bytes < 0)
 		snprintf(text, 32, "-");
@@ -112,7 +114,8 @@ fill_row(const HaStatusView *view, const HaMember *member, char cell[COLUMNS][CE
 	snprintf(cell[STATE], CELL_SIZE, "%s", row.state);
 	snprintf(cell[TIMELINE], CELL_SIZE, row.tli != 0 ? "%u" : "-", row.tli);
 	ha_status_lsn_text(row.lsn, cell[LSN]);
-	bytes_text(member->id == view->told.leader ? -1 : row.lag_bytes, cell[LAG]);
+	ha_status_bytes_text(member->id == view->told.leader ? -1 : row.lag_bytes, cell[LAG]);
+	ha_status_bytes_text(member->id == view->told.leader ? -1 : row.replay_lag_bytes, cell[REPLAY]);
 	snprintf(cell[SYNC], CELL_SIZE, "%s",
 			 row.sync == NULL															  ? "-" :
 				 (member->flags & HA_MEMBER_NEVER_SYNC) && strcmp(row.sync, "async") == 0 ? "never" :

@@ -29,6 +29,7 @@ extern const char *ha_status_reason(const HaStatusView *view, const HaMember *me
 
 /* "-" for what is not known. */
 extern void ha_status_lsn_text(HaLsn lsn, char text[32]);
+extern void ha_status_bytes_text(int64_t bytes, char text[32]);
 extern void ha_status_address_text(const char *host, uint16_t port, char text[96]);
 
 /* Prints one object; with `events`, what happened, too. */

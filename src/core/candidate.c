@@ -5,6 +5,7 @@
 
 #include "core/leadership.h"
 #include "core/lineage.h"
+#include "core/loss_bound.h"
 #include "core/round.h"
 
 /* For so long a member with priority 0 leaves the campaigns to others, although none of them can win. */
@@ -145,6 +146,7 @@ ask(HaNode *node, HaEffects *fx)
 	m->position = vote ? node->claimed : ha_node_position(node);
 	m->priority = self != NULL ? self->priority : 0;
 	m->token = node->token;
+	m->received_lsn = ha_node_received(node).lsn;
 	node->ask_us = node->now.boot_us + ha_node_heartbeat_us(node) / 10;
 }
 
@@ -200,6 +202,8 @@ won(const HaNode *node)
 {
 	const HaConfig *config = &node->hard.config;
 
+	if (!ha_loss_accepts_self(node))
+		return false;
 	return ha_majority_joint(node->granted, config->voters, config->voters_previous) &&
 		has_data_quorum(node, !ha_lineage_lacks_shown(node));
 }
@@ -387,6 +391,8 @@ ha_candidate_prevote_r(HaNode *node, HaEffects *fx, const HaMessage *m)
 	if (node->role != HA_ROLE_CANDIDATE || (node->phase != HA_PHASE_PREVOTE && !newer))
 		return;
 	count_answer(node, m);
+	if (m->refusal == HA_REFUSAL_BEHIND && m->bound.term >= node->wait.refused_by.term)
+		node->wait.refused_by = m->bound;
 	if (m->refusal == HA_REFUSAL_NONE && m->term == node->proposed)
 		count_grant(node, m);
 	else if (learned)

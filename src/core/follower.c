@@ -6,6 +6,7 @@
 #include "core/candidate.h"
 #include "core/leadership.h"
 #include "core/lineage.h"
+#include "core/loss_bound.h"
 #include "core/round.h"
 
 /* How long this member waits for the last WAL of a stopping leader before it campaigns without it. */
@@ -150,6 +151,7 @@ ha_follower_heartbeat(HaNode *node, HaEffects *fx, const HaMessage *m)
 		ha_lineage_compare_with_leader(node);
 		ha_round_take_seen(node, m);
 	}
+	ha_loss_heartbeat(node, m);
 	tell_leader(node, fx, m->election_timeout_ms);
 	node->attempts = 0;
 	node->campaign_us = HA_US_NEVER;
@@ -170,6 +172,7 @@ ha_follower_resign(HaNode *node, HaEffects *fx, const HaMessage *m)
 	node->peer[m->from].gone = true;
 	if (ha_role_leads(node->role))
 		return;
+	ha_loss_resigned(node, m);
 	if (node->leader_told == m->from)
 		ha_node_note(node, fx, HA_NOTE_RESIGNED, m->from)->lsn = m->position.lsn;
 	node->leader_told = 0;
@@ -350,6 +353,7 @@ resign_own_term(HaNode *node, HaEffects *fx)
 		m = ha_node_send(node, fx, ha_config_members(&node->hard.config), HA_MESSAGE_RESIGN);
 		m->round_us = node->now.boot_us;
 		m->position = ha_node_held(node);
+		m->awaited = ha_loss_resignation(node);
 		node->next_heartbeat_us = node->now.boot_us + ha_node_heartbeat_us(node);
 	}
 	ha_node_wake(node, node->next_heartbeat_us);
@@ -382,7 +386,7 @@ ask_around(HaNode *node, HaEffects *fx)
 static void
 consider_campaign(HaNode *node, HaEffects *fx)
 {
-	if (!ha_candidate_eligible(node))
+	if (!ha_candidate_eligible(node) || ha_loss_awaits_wal(node))
 		return;
 	if (!ha_until_over(node->lockout_until, node->now) || !ha_until_over(node->timeout_until, node->now))
 	{

@@ -5,6 +5,7 @@
 
 #include "core/change.h"
 #include "core/leadership.h"
+#include "core/loss_bound.h"
 #include "core/round.h"
 #include "core/shift.h"
 #include "core/transfer.h"
@@ -306,6 +307,8 @@ ha_leader_progress(HaNode *node, HaEffects *fx)
 		ha_leadership_end(node, fx, HA_TRIGGER_DEPOSED);
 		return;
 	}
+	if (node->pg.state == HA_PG_PRIMARY && (node->role == HA_ROLE_LEADER || node->ages.old_lsn != 0))
+		ha_loss_advance(node);
 	/* After the switchover's target has the token, no round may bind the voters again (R23). */
 	if (node->lull_us == 0 && !(node->role == HA_ROLE_TRANSFERRING && node->transfer_sent))
 	{

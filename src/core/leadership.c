@@ -17,6 +17,7 @@ ha_leadership_begin(HaNode *node, HaEffects *fx)
 		peer->stored = (HaVersion){0, 0};
 		peer->joined_term = 0;
 		peer->position = (HaPosition){0, 0};
+		peer->required_lsn = peer->missing_bytes = 0;
 	}
 	node->leader = node->leader_told = node->hard.id;
 	node->term_told = node->hard.term;
@@ -42,6 +43,8 @@ ha_leadership_begin(HaNode *node, HaEffects *fx)
 	node->target = 0;
 	node->fenced = false;
 	node->open_lsn = 0;
+	node->ages.old_lsn = 0;
+	node->wait = (HaLossWait){0};
 	/* R17: whatever becomes of this term, no later leader takes the number of its timeline. */
 	if (node->role == HA_ROLE_ELECTED)
 		node->hard.config.tli_max++;

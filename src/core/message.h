@@ -37,7 +37,7 @@ typedef enum HaRefusal
 	HA_REFUSAL_LEADER_HEARD, /* the voter has heard a leader within the election timeout */
 	HA_REFUSAL_CONFIG,		 /* the candidate's configuration is older than the voter's */
 	HA_REFUSAL_INELIGIBLE,	 /* the candidate is a witness, or has priority 0 */
-	HA_REFUSAL_BEHIND,		 /* the candidate holds less WAL than the voter */
+	HA_REFUSAL_BEHIND,		 /* the candidate holds less WAL than the voter, or than it requires (R45, R46) */
 	HA_REFUSAL_BETTER,		 /* pre-vote only: the voter is the better candidate, and campaigns itself */
 	HA_REFUSAL_COUNT
 } HaRefusal;
@@ -101,6 +101,14 @@ typedef struct HaToken
 /* These end with a clone only. */
 #define HA_BLOCKS_CLONE (HA_BLOCK_WAL_REMOVED | HA_BLOCK_NEEDS_CLONE)
 
+/* What a leader demands of its successor (R45). Both positions are zero when it demands nothing. */
+typedef struct HaLossBound
+{
+	HaTerm term;			 /* of the leader that set it; 0 = none was heard of */
+	HaPosition required;	 /* a candidate must hold the WAL up to here */
+	HaPosition acknowledged; /* end of the users' commits */
+} HaLossBound;
+
 /* What the leader knows of one member. Heartbeats tell it to all, for the views and for the order of campaigns. */
 typedef struct HaSummary
 {
@@ -111,6 +119,10 @@ typedef struct HaSummary
 	HaLsn replay_lsn;
 	uint32_t blocks;
 	bool primary; /* its PostgreSQL is out of recovery */
+
+	/* From protocol 3 on. */
+	uint64_t missing_bytes; /* acknowledged WAL that it lacks, if that bars it from an election (R45); else 0 */
+	HaSet unreachable;		/* members to which it has no connection */
 } HaSummary;
 
 typedef struct HaMessage
@@ -137,6 +149,19 @@ typedef struct HaMessage
 	const HaConfig *config;	  /* NULL, or valid until the next step of the sender's (or receiver's) node */
 	uint32_t summary_count;	  /* <= HA_MEMBERS_MAX */
 	const HaSummary *summary; /* as config */
+
+	/* From protocol 3 on. */
+	HaLossBound bound;	/* the sender's */
+	HaPosition awaited; /* of a resignation: what the others wait for (R46) */
+	HaLsn received_lsn; /* of a candidate: ha_node_received() */
+	HaSet unreachable;	/* members to which the sender has no connection; filled in when it is sent */
 } HaMessage;
+
+/* A candidate's position, with the incomplete record at its end. */
+static inline HaPosition
+ha_message_received(const HaMessage *m)
+{
+	return (HaPosition){m->position.wal_term, m->received_lsn > m->position.lsn ? m->received_lsn : m->position.lsn};
+}
 
 #endif

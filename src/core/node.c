@@ -13,9 +13,8 @@ ha_node_is_data(const HaNode *node)
 	return self != NULL && (self->flags & HA_MEMBER_DATA);
 }
 
-/* The position of an LSN. WAL that was written after a promotion by hand does not count. */
-static HaPosition
-position_at(const HaNode *node, HaLsn lsn)
+HaPosition
+ha_node_position_at(const HaNode *node, HaLsn lsn)
 {
 	const HaHistoryEntry *entry;
 
@@ -42,7 +41,7 @@ held_lsn(const HaPg *pg)
 HaPosition
 ha_node_held(const HaNode *node)
 {
-	return position_at(node, held_lsn(&node->pg));
+	return ha_node_position_at(node, held_lsn(&node->pg));
 }
 
 /*
@@ -55,7 +54,16 @@ ha_node_position(const HaNode *node)
 {
 	bool whole = node->pg.state != HA_PG_PRIMARY && node->pg.settled;
 
-	return position_at(node, whole ? node->pg.replay_lsn : held_lsn(&node->pg));
+	return ha_node_position_at(node, whole ? node->pg.replay_lsn : held_lsn(&node->pg));
+}
+
+HaPosition
+ha_node_received(const HaNode *node)
+{
+	HaPosition whole = ha_node_position(node);
+	HaPosition bytes = ha_node_position_at(node, node->pg.flush_lsn);
+
+	return bytes.wal_term == whole.wal_term && bytes.lsn > whole.lsn ? bytes : whole;
 }
 
 HaPosition
@@ -67,7 +75,7 @@ ha_node_binding_position(const HaNode *node)
 	bool opened = last == NULL || last->term == 0 || last->term != hard->led_term ||
 		ha_history_has_term(&hard->config.history, last->term);
 
-	return opened || position.lsn <= last->start ? position : position_at(node, last->start);
+	return opened || position.lsn <= last->start ? position : ha_node_position_at(node, last->start);
 }
 
 bool
@@ -138,6 +146,7 @@ ha_node_send(const HaNode *node, HaEffects *fx, HaSet to, HaMessageType type)
 	m->run = node->hard.run;
 	m->term = node->hard.term;
 	m->version = node->hard.config.version;
+	m->bound = node->bound;
 	return m;
 }
 

@@ -51,6 +51,7 @@ typedef struct HaPg
 							* the start; primary: flushed */
 	HaLsn replay_lsn;	   /* standby: end of the last record replayed; primary: end of its recovery */
 	HaLsn whole_lsn;	   /* standby: end of a record that is flushed, replayed or not; 0 = none is known */
+	HaLsn commit_lsn;	   /* primary: end of the last commit that was acknowledged to a user; 0 = none */
 	HaTli tli;			   /* standby: of the last record replayed; primary: of the WAL it writes */
 	HaLsn tli_start;	   /* where that timeline began, 0 = not known */
 	HaTli target_tli;	   /* a standby that wants WAL and gets none: the timeline that its recovery aims at, else 0 */
@@ -68,11 +69,16 @@ typedef struct HaPg
 /* What a deputy knows, which answers for a member while that is rewound or cloned (R38). */
 #define HA_PG_OF_DEPUTY ((HaPg){.settled = true, .blocks = HA_BLOCK_INCONSISTENT | HA_BLOCK_BEING_COPIED})
 
+/* With more WAL than this left to replay, a member lets others with the same WAL go first. */
+#define HA_BACKLOG_BYTES ((HaLsn) 4 * 1024 * 1024)
+
 /* Settings that shape a running member; may be changed between two steps. */
 typedef struct HaTimes
 {
 	uint32_t election_timeout_ms; /* HA_ELECTION_TIMEOUT_MS_MIN..MAX, at least three heartbeats */
 	uint32_t heartbeat_interval_ms;
+	bool loss_bounded; /* false: pg_haops.max_failover_loss is -1 */
+	uint32_t max_failover_loss_ms;
 } HaTimes;
 
 /* After so many messages in a row from an older run, the sender's state went back; its messages are not just late. */
@@ -94,7 +100,41 @@ typedef struct HaPeer
 	HaUs spoke_us;		  /* last message of any kind, in any term of this run; 0 = never. As heard_us below */
 	bool gone;			  /* it resigned and has not spoken since */
 	uint32_t stale_count; /* messages in a row from an older run */
+	HaSet unreachable;	  /* these two as in HaSummary */
+	uint64_t missing_bytes;
+	HaLsn required_lsn; /* of this term's bound, as it has confirmed */
 } HaPeer;
+
+/* How old the leader's commits are (loss_bound.h). */
+#define HA_COMMIT_BATCHES 10
+
+typedef struct HaCommitBatch
+{
+	HaUs after_us; /* none of its commits was acknowledged earlier */
+	HaLsn lsn;	   /* end of its last commit */
+} HaCommitBatch;
+
+typedef struct HaCommitAges
+{
+	HaLsn old_lsn; /* end of the commits before the first batch; 0 = this leader has not opened */
+	HaUs read_us;  /* when new commits were last looked for */
+	uint32_t count;
+	HaCommitBatch batch[HA_COMMIT_BATCHES]; /* oldest first */
+} HaCommitAges;
+
+/* The wait for a candidate that holds enough WAL (loss_bound.h). Every heartbeat resets it. */
+typedef struct HaLossWait
+{
+	bool unfit;				/* this member has told the last leader a reason why it should not lead */
+	HaPosition awaited;		/* the lowest that a resignation has named (R46) */
+	HaUs since_us;			/* of the first resignation; 0 = none */
+	HaUs progress_us;		/* when one of the next two last moved */
+	HaLsn leader_lsn;		/* how far the old leader has recovered */
+	HaLsn own_lsn;			/* how far this member has received */
+	HaLossBound refused_by; /* a refusing voter's; only for reports, because a witness is not trusted */
+	HaUs blocked_us;		/* since when R45 bars this member, and no better one is heard */
+	bool reported;
+} HaLossWait;
 
 /* The phases of a campaign (candidate.h). */
 typedef enum HaPhase
@@ -122,6 +162,11 @@ typedef struct HaNode
 	HaNow now;
 	HaPrng prng;
 	HaUs wake_us; /* BOOTTIME at which a TICK is wanted at the latest */
+
+	/* The caller stores the bound in the background when it changes, and sets it after ha_node_start() (R45). */
+	HaLossBound bound;
+	HaLossWait wait;
+	HaCommitAges ages;
 
 	/* As a follower */
 	HaId leader;		   /* of hard.term, 0 = unknown */

@@ -47,6 +47,12 @@ extern void ha_node_adopt_config(HaNode *node, HaEffects *fx, const HaConfig *co
 
 /* ---- Questions ---- */
 
+/* The position of an LSN. WAL that was written after a promotion by hand does not count. */
+extern HaPosition ha_node_position_at(const HaNode *node, HaLsn lsn);
+
+/* ha_node_position(), with the incomplete record that the same leader sent after it. */
+extern HaPosition ha_node_received(const HaNode *node);
+
 /* All bytes that are held, whole records or not: what a heartbeat's answer says. */
 extern HaPosition ha_node_held(const HaNode *node);
 

@@ -4,6 +4,7 @@
 #include "core/round.h"
 
 #include "core/leadership.h"
+#include "core/loss_bound.h"
 
 /* ---- Lease ---- */
 
@@ -142,6 +143,8 @@ summarize(HaNode *node)
 			.replay_lsn = peer->replay_lsn,
 			.blocks = blocks_of(node, id),
 			.primary = peer->primary,
+			.missing_bytes = peer->missing_bytes,
+			.unreachable = peer->unreachable,
 		};
 		if (id != node->hard.id)
 			continue;
@@ -231,4 +234,8 @@ ha_round_answer(HaNode *node, HaEffects *fx, const HaMessage *m)
 	peer->replay_lsn = m->replay_lsn;
 	peer->blocks = m->blocks;
 	peer->primary = m->primary;
+	peer->unreachable = m->unreachable;
+	peer->missing_bytes = m->position.lsn != 0 ? ha_loss_missing_bytes(node, m->position) : 0;
+	if (m->bound.term == 0 || m->bound.term == node->hard.term)
+		peer->required_lsn = m->bound.term == 0 ? HA_LSN_MAX : m->bound.required.lsn;
 }

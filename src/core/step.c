@@ -9,6 +9,7 @@
 #include "core/invariant.h"
 #include "core/leader.h"
 #include "core/lineage.h"
+#include "core/loss_bound.h"
 #include "core/node_parts.h"
 #include "core/round.h"
 #include "core/shift.h"
@@ -216,6 +217,7 @@ ha_step(HaNode *node, const HaEvent *event, HaEffects *fx)
 
 	if (node->role != HA_ROLE_HELD)
 	{
+		ha_loss_progress(node, fx);
 		ha_voter_progress(node, fx);
 		ha_candidate_progress(node, fx);
 		ha_leader_progress(node, fx);

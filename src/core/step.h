@@ -12,6 +12,7 @@
  *	shift, transfer	synchronous rule; switchover, resignation	candidate	campaigns
  *	round			heartbeat rounds, and the lease that their answers give
  *	leadership		begins and ends a leadership, writes the configuration
+ *	loss_bound		how much WAL a successor must hold in asynchronous mode
  *	node			what all parts share: positions, notes, messages, terms, roles
  *
  * A handler records what an event says. The *_progress functions, called once after each event, act on what is known

@@ -4,6 +4,7 @@
 #include "core/transfer.h"
 
 #include "core/leadership.h"
+#include "core/loss_bound.h"
 
 #define TRANSFER_TIMEOUT_US (1000 * HA_US_PER_MS)
 #define TRANSFER_SENT_TIMEOUT_US (500 * HA_US_PER_MS)
@@ -99,6 +100,7 @@ send_resignation(HaNode *node, HaEffects *fx, HaLsn lsn)
 	m->round_us = node->round_us;
 	m->position = (HaPosition){node->hard.term, lsn};
 	m->stopping = node->stopping;
+	m->awaited = ha_loss_resignation(node);
 }
 
 void

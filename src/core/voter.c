@@ -6,6 +6,7 @@
 #include "core/candidate.h"
 #include "core/leadership.h"
 #include "core/lineage.h"
+#include "core/loss_bound.h"
 #include "core/round.h"
 
 /* Is it too early to vote: during the vote lockout, its own lease, or the election timeout after a heartbeat? */
@@ -66,8 +67,10 @@ gives_way(const HaNode *node, const HaMessage *m)
 	const HaConfig *config = &node->hard.config;
 	bool needed = config->rule.sync &&
 		(config->leader == node->hard.id || ha_set_has(config->rule.sync_set, node->hard.id));
+	bool slow = node->pg.state == HA_PG_STANDBY && node->tail_seen && !node->pg.settled &&
+		node->bound.required.lsn != 0;
 
-	return node->pg.blocks != 0 && !needed && ha_version_compare(m->version, config->version) == 0 &&
+	return (node->pg.blocks != 0 || slow) && !needed && ha_version_compare(m->version, config->version) == 0 &&
 		node->refused_us != 0 && node->now.boot_us - node->refused_us >= GIVE_WAY_TIMEOUTS * ha_node_timeout_us(node);
 }
 
@@ -100,12 +103,23 @@ told_position(const HaNode *node, const HaMessage *m, HaRefusal why)
 	return ha_position_compare(m->position, ha_lineage_bound(node)) >= 0 ? m->position : (HaPosition){0, 0};
 }
 
+/*
+ * R14: until its replay ends this member cannot tell whether its last bytes are a whole record. A candidate that has
+ * received the same bytes, and replayed them, can.
+ */
+static bool
+same_tail(const HaNode *node, const HaMessage *m)
+{
+	return node->pg.state == HA_PG_STANDBY && !node->pg.settled && node->pg.whole_lsn <= m->position.lsn &&
+		ha_position_compare(ha_message_received(m), ha_node_position(node)) >= 0;
+}
+
 /* Does the candidate hold less WAL than this member (R12)? A witness has none to compare. */
 static bool
 behind(const HaNode *node, const HaMessage *m)
 {
 	return ha_node_is_data(node) && ha_position_compare(m->position, ha_node_binding_position(node)) < 0 &&
-		!incomplete(node) && !gives_way(node, m);
+		!incomplete(node) && !gives_way(node, m) && !same_tail(node, m);
 }
 
 /*
@@ -119,6 +133,8 @@ comes_before(const HaNode *node, const HaMessage *m)
 	int ahead = ha_position_compare(ha_node_position(node), m->position);
 
 	if (m->token.term != 0 || node->attempts >= 3 || !ha_candidate_eligible(node) || self == NULL)
+		return false;
+	if (!behind(node, m) && (ahead > 0 || node->pg.flush_lsn > node->pg.replay_lsn + HA_BACKLOG_BYTES))
 		return false;
 	if (ahead != 0)
 		return ahead > 0;
@@ -159,7 +175,7 @@ ha_voter_prevote(HaNode *node, HaEffects *fx, const HaMessage *m)
 		why = HA_REFUSAL_BEHIND;
 
 	/* R13: its lead may be only the beginning of a record. It measures, because it may never campaign itself. */
-	if (why == HA_REFUSAL_BEHIND)
+	if (why == HA_REFUSAL_BEHIND && !ha_loss_awaits_wal(node))
 		node->upstream = 0;
 	if (node->refused_us == 0 && (why == HA_REFUSAL_BEHIND || only_asks(node, m)))
 		node->refused_us = node->now.boot_us;
@@ -169,6 +185,8 @@ ha_voter_prevote(HaNode *node, HaEffects *fx, const HaMessage *m)
 		if (node->role == HA_ROLE_FOLLOWER && node->now.boot_us < node->campaign_us)
 			node->campaign_us = node->now.boot_us;
 	}
+	if (why == HA_REFUSAL_NONE && !ha_loss_accepts(node, m))
+		why = HA_REFUSAL_BEHIND;
 	answer(node, fx, m, HA_MESSAGE_PREVOTE_R, why)->term = why == HA_REFUSAL_TERM ? node->hard.term : m->term;
 }
 
@@ -230,6 +248,8 @@ decide(HaNode *node, HaEffects *fx, const HaMessage *m)
 
 	node->vote_pending = false;
 	if (why == HA_REFUSAL_NONE && behind(node, m))
+		why = HA_REFUSAL_BEHIND;
+	if (why == HA_REFUSAL_NONE && !ha_loss_accepts(node, m))
 		why = HA_REFUSAL_BEHIND;
 	if (why == HA_REFUSAL_NONE)
 		grant(node, fx, m);

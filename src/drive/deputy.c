@@ -78,7 +78,10 @@ run(const HaLocal *local, HaStore *store, const HaInterim *interim)
 {
 	HaTeller teller = interim->teller;
 	const HaWorld world = {.self = &teller, .event = on_event, .fatal = on_fatal, .take_key = on_key};
-	HaEngineOptions options = {.store = store, .moved = ha_moved_read(local->state), .software = HA_VERSION};
+	HaEngineOptions options = {.store = store,
+							   .state_directory = local->state,
+							   .moved = ha_moved_read(local->state),
+							   .software = HA_VERSION};
 	HaFault fault = {.text = ""};
 	HaEngine *engine = read_options(local, &options, &fault) ? ha_alone_open(&options, &world, &fault) : NULL;
 	HaPg pg = HA_PG_OF_DEPUTY;

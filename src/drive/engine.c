@@ -107,6 +107,8 @@ ha_engine_open(const HaEngineOptions *options, const HaWorld *world, char *error
 		free(engine);
 		return NULL;
 	}
+	ha_bound_file_open(&engine->bound_file, options->state_directory, &engine->node.hard.incarnation);
+	engine->node.bound = engine->bound_file.slot.bound;
 	return engine;
 }
 
@@ -115,7 +117,8 @@ ha_engine_close(HaEngine *engine)
 {
 	ha_peers_close(engine->peers);
 	ha_keyring_wipe(&engine->keyring);
-	free(engine);
+	if (ha_bound_file_close(&engine->bound_file))
+		free(engine);
 }
 
 /* ---- Turns ---- */
@@ -152,6 +155,23 @@ serve_gossip(HaEngine *engine, HaUs now_us)
 	}
 }
 
+static void
+store_bound(HaEngine *engine)
+{
+	char text[HA_EVENT_TEXT_SIZE];
+
+	ha_bound_file_update(&engine->bound_file, &engine->node.bound);
+	if (engine->bound_file.error == engine->bound_error)
+		return;
+	engine->bound_error = engine->bound_file.error;
+	if (engine->bound_error == 0)
+		return;
+	snprintf(text, sizeof(text),
+			 "could not write \"%s\" in the state directory: %s; after a restart this member may elect a stale standby",
+			 HA_BOUND_FILE, strerror(engine->bound_error));
+	ha_engine_say(engine, 0, HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING, text);
+}
+
 void
 ha_engine_serve(HaEngine *engine)
 {
@@ -162,6 +182,7 @@ ha_engine_serve(HaEngine *engine)
 	now_us = ha_clock_now().boot_us;
 	if (now_us >= engine->node.wake_us)
 		ha_effects_step(engine, &tick);
+	store_bound(engine);
 	serve_gossip(engine, now_us);
 }
 

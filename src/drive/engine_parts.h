@@ -18,6 +18,7 @@
 #include "drive/engine.h"
 #include "drive/gossip.h"
 #include "drive/seal.h"
+#include "io/bound_file.h"
 #include "io/peer.h"
 
 /* Requests that wait for an answer; more than that can't: the core takes one at a time. */
@@ -35,6 +36,8 @@ struct HaEngine
 {
 	HaNode node;
 	HaStore *store;
+	HaBoundFile bound_file;
+	int bound_error; /* of that file, as last reported */
 	HaWorld world;
 	HaPeers *peers;	   /* NULL during the start: nothing is said then */
 	HaEffects effects; /* of the step under way */

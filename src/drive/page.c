@@ -55,8 +55,9 @@ of_verdict(const HaPage *page, const HaClusterVerdict *verdict)
 	HaSet gone = ha_config_members(&status->config) & ~verdict->heard;
 	uint32_t critical = ha_page_alerts(page, "critical");
 	HaUs for_us = page->snapshot.now_us - (page->led_us != 0 ? page->led_us : page->began_us);
+	const HaSummary *barred = ha_readiness_least_loss(status, verdict->heard);
 
-	return json_pack("{ss ss so so so si si si sI si si si}", "code", ha_verdict_word(verdict->code), "level",
+	return json_pack("{ss ss so so so si si si sI si si si so sI}", "code", ha_verdict_word(verdict->code), "level",
 					 critical > 0 && verdict->code >= HA_VERDICT_GONE ? "critical" : ha_verdict_level(verdict->code),
 					 "member",
 					 ha_page_name(page, verdict->code == HA_VERDICT_FAILOVER ? page->led : status->config.leader),
@@ -64,7 +65,9 @@ of_verdict(const HaPage *page, const HaClusterVerdict *verdict)
 					 names(page, gone & voters), "heard", ha_set_count(verdict->heard & voters), "voters",
 					 ha_set_count(voters), "needed", ha_majority_of(ha_set_count(voters)), "for_ms",
 					 (json_int_t) (for_us / 1000), "normal_ms", (int) status->election_timeout_ms, "critical",
-					 (int) critical, "count", (int) (critical + ha_page_alerts(page, "warning")));
+					 (int) critical, "count", (int) (critical + ha_page_alerts(page, "warning")), "force_member",
+					 ha_page_name(page, barred != NULL ? barred->id : 0), "force_loss_bytes",
+					 (json_int_t) (barred != NULL ? barred->missing_bytes : 0));
 }
 
 static json_t *

@@ -3,6 +3,7 @@
  */
 #include "drive/engine_parts.h"
 
+#include "core/loss_bound.h"
 #include "io/clock.h"
 
 /* How long until both clocks say that it is over. */
@@ -32,6 +33,9 @@ tell_own_blocks(const HaNode *node, HaStatus *status)
 		status->summary[status->summary_count++] = (HaSummary){.id = node->hard.id};
 	status->summary[own].position = status->position;
 	status->summary[own].blocks |= node->pg.blocks;
+	status->summary[own].replay_lsn = node->pg.replay_lsn;
+	if (node->leader == 0)
+		status->summary[own].missing_bytes = ha_loss_own_missing_bytes(node);
 }
 
 void

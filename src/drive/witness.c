@@ -358,7 +358,10 @@ ha_witness_run(const char *state, const char *listen_host, uint16_t listen_port,
 {
 	Witness self = {.log = log};
 	HaWorld world = {.self = &self, .event = on_event, .log = on_log, .fatal = on_fatal, .take_key = on_key};
-	HaEngineOptions options = {.listen_port = listen_port, .has_own_key = true, .software = HA_VERSION};
+	HaEngineOptions options = {.state_directory = state,
+							   .listen_port = listen_port,
+							   .has_own_key = true,
+							   .software = HA_VERSION};
 	HaStore store;
 	HaStoreError error = ha_store_open(&store, state, NULL);
 	HaEngine *engine;

@@ -79,7 +79,7 @@ ha_members_row(const HaStatus *status, const HaMember *member)
 	bool data = (member->flags & HA_MEMBER_DATA) != 0;
 	const HaSyncRule *rule = &status->config.rule;
 	const HaSummary *leader = ha_status_summary(status, status->leader);
-	HaMemberRow row = {.member = member, .lag_bytes = -1, .seen_ms = -1, .lease_ms = -1};
+	HaMemberRow row = {.member = member, .lag_bytes = -1, .seen_ms = -1, .lease_ms = -1, .replay_lag_bytes = -1};
 	const HaHistoryEntry *entry;
 
 	row.summary = ha_status_summary(status, member->id);
@@ -105,6 +105,9 @@ ha_members_row(const HaStatus *status, const HaMember *member)
 		row.tli = entry->tli;
 	if (leader != NULL && leader->position.lsn != 0)
 		row.lag_bytes = leader->position.lsn > row.lsn ? (int64_t) (leader->position.lsn - row.lsn) : 0;
+	row.replay_lag_bytes = row.lag_bytes;
+	if (row.lag_bytes >= 0 && !row.summary->primary && leader->position.lsn > row.summary->replay_lsn)
+		row.replay_lag_bytes = (int64_t) (leader->position.lsn - row.summary->replay_lsn);
 	return row;
 }
 

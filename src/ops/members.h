@@ -25,6 +25,8 @@ typedef struct HaMemberRow
 	int64_t lag_bytes; /* behind the leader; -1 = unknown */
 	int64_t seen_ms;   /* since the leader heard it, at the least; -1 = nobody leads */
 	int64_t lease_ms;  /* of the leader, by its own word; -1 = unknown, or another member */
+
+	int64_t replay_lag_bytes; /* as lag_bytes, of what it has replayed */
 } HaMemberRow;
 
 /* The row points into the status. */

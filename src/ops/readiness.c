@@ -64,14 +64,31 @@ could_lead(const HaStatus *status, const HaSummary *member)
 		member->blocks == 0 && !member->primary;
 }
 
+/* Would the members that it can reach elect it? */
+static bool
+would_win(const HaStatus *status, const HaSummary *member)
+{
+	const HaConfig *config = &status->config;
+	HaSet voters = alive(status) & ~member->unreachable;
+
+	return member->missing_bytes == 0 && ha_majority_joint(voters, config->voters, config->voters_previous) &&
+		ha_data_quorum(&config->rule, status->id, voters & ha_config_data_voters(config));
+}
+
 HaSet
 ha_readiness_heirs(const HaStatus *status)
 {
 	HaSet heirs = 0;
 
-	for (uint32_t i = 0; i < status->summary_count; i++)
-		heirs |= could_lead(status, &status->summary[i]) ? ha_set_of(status->summary[i].id) : 0;
+	for (const HaSummary *member = status->summary; member < status->summary + status->summary_count; member++)
+		heirs |= could_lead(status, member) && member->missing_bytes == 0 ? ha_set_of(member->id) : 0;
 	return heirs & alive(status);
+}
+
+static bool
+has_backlog(const HaSummary *member)
+{
+	return member->position.lsn > member->replay_lsn + HA_BACKLOG_BYTES;
 }
 
 /* Of two that could lead, which one would win? */
@@ -82,8 +99,12 @@ comes_first(const HaStatus *status, const HaSummary *a, const HaSummary *b)
 	const HaMember *member_a = ha_config_member(&status->config, a->id);
 	const HaMember *member_b = ha_config_member(&status->config, b->id);
 
+	if (would_win(status, a) != would_win(status, b))
+		return would_win(status, a);
 	if (order != 0)
 		return order > 0;
+	if (has_backlog(a) != has_backlog(b))
+		return has_backlog(b);
 	if (member_a->priority != member_b->priority)
 		return member_a->priority > member_b->priority;
 	return a->id < b->id;
@@ -124,7 +145,26 @@ ha_readiness(const HaStatus *status, HaId *best)
 		return HA_READINESS_NONE_READY;
 	if (!ha_data_quorum(&config->rule, status->id, left & ha_config_data_voters(config)))
 		return HA_READINESS_NO_DATA_QUORUM;
+	if (!would_win(status, first))
+		return first->missing_bytes != 0 ? HA_READINESS_LAGGING : HA_READINESS_DISCONNECTED;
 	return HA_READINESS_READY;
+}
+
+const HaSummary *
+ha_readiness_least_loss(const HaStatus *status, HaSet heard)
+{
+	const HaSummary *best = NULL;
+
+	for (const HaSummary *member = status->summary; member < status->summary + status->summary_count; member++)
+	{
+		if (!ha_set_has(heard & ha_config_data_voters(&status->config), member->id))
+			continue;
+		if (member->missing_bytes == 0 && (member->blocks == 0 || member->id == status->config.leader))
+			return NULL;
+		if (member->missing_bytes != 0 && (best == NULL || ha_position_compare(member->position, best->position) > 0))
+			best = member;
+	}
+	return status->leader == 0 ? best : NULL;
 }
 
 /* One that is never synchronous is mostly far away, so it is the second choice among equals. */

@@ -20,7 +20,11 @@
 	X(NONE_READY, "no standby that answers is fit to take over: each is behind, blocked or not joined yet", \
 	  "在线的备库都不适合接管：落后、受阻或尚未加入") \
 	X(NO_DATA_QUORUM, "too few synchronous standbys answer: one that holds every commit might be missing", \
-	  "在线的同步备库不足：可能缺少持有全部已提交事务的节点")
+	  "在线的同步备库不足：可能缺少持有全部已提交事务的节点") \
+	X(LAGGING, "every standby that could take over lacks commits older than pg_haops.max_failover_loss", \
+	  "所有可接管的备库都缺少早于 pg_haops.max_failover_loss 的已提交事务") \
+	X(DISCONNECTED, "the other members cannot reach each other: without the leader there would be no majority", \
+	  "其他成员之间无法互相连接：失去主库后将没有多数派")
 
 typedef enum HaReadiness
 {
@@ -41,6 +45,12 @@ extern HaId ha_readiness_successor(const HaStatus *status);
 
 /* Of a leader's status: all that answer, and could be promoted now. */
 extern HaSet ha_readiness_heirs(const HaStatus *status);
+
+/*
+ * Without a leader: of the members in `heard`, the one on which a forced failover would lose least, when
+ * pg_haops.max_failover_loss bars all of them. Otherwise NULL.
+ */
+extern const HaSummary *ha_readiness_least_loss(const HaStatus *status, HaSet heard);
 
 /* One sentence, without a stop at the end. */
 extern const char *ha_readiness_text(HaReadiness readiness, bool chinese);

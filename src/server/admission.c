@@ -25,6 +25,7 @@
 #include "server/sessions.h"
 #include "server/shmem.h"
 #include "server/volumes.h"
+#include "server/walsender_drain.h"
 #include "server/workers.h"
 #include "utils/acl.h"
 #include "utils/guc.h"
@@ -90,6 +91,8 @@ refuse_unless_joined(const char *options)
 		ereport(FATAL,
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE), errmsg("this is no member of the cluster, or not any more"),
 				 errhint("\"pg_haops join\" makes it one.")));
+	if (!receiver.copies)
+		ha_walsender_drain_install();
 }
 
 /* What is decoded here may be no part of the cluster's history, and the subscriber could never give it back (R39). */

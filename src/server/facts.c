@@ -15,6 +15,7 @@
 #include "server/replay.h"
 #include "server/facts.h"
 #include "server/fitness.h"
+#include "server/gate.h"
 #include "server/holders.h"
 #include "server/shmem.h"
 #include "server/source.h"
@@ -381,6 +382,7 @@ read_standby(HaPg *pg, const HaOrders *orders, const HaNode *node)
 static void
 read_primary(HaPg *pg, const HaNode *node)
 {
+	pg->commit_lsn = ha_gate_commit_lsn();
 	pg->flush_lsn = GetFlushRecPtr(&pg->tli);
 	pg->replay_lsn = GetXLogReplayRecPtr(NULL);
 	pg->tli_start = pg->replay_lsn;

@@ -23,6 +23,7 @@
 #include "access/xact.h"
 #include "executor/spi.h"
 #include "io/clock.h"
+#include "io/login.h"
 #include "libpq/libpq-be.h"
 #include "nodes/parsenodes.h"
 #include "postmaster/interrupt.h"
@@ -284,6 +285,19 @@ end_of_wal(bool prepared, bool moved)
 	return lsn;
 }
 
+/* R45 protects users' commits. No failover waits for automatic ANALYZE, or for the records that pg_haops keeps. */
+static bool
+is_users_commit(void)
+{
+	static int backup_server = -1;
+
+	if (backup_server < 0)
+		backup_server = MyProcPort != NULL && strcmp(MyProcPort->user_name, HA_LOGIN_BACKUP) == 0;
+	return !keeps_records && !backup_server && MyBackendType != B_AUTOVAC_WORKER &&
+		(current.finishes || current.irrevocable ||
+		 (current.wrote && TransactionIdIsValid(GetTopTransactionIdIfAny())));
+}
+
 static void
 after_commit(bool prepared)
 {
@@ -301,6 +315,10 @@ after_commit(bool prepared)
 		XLogFlush(XactLastCommitEnd);
 	}
 	acknowledge = ha_acknowledge_judge(&current.permit, end_of_wal(prepared, moved));
+
+	/* Of a PREPARE record only the start is still known; candidates count whole records, so one byte stands for it. */
+	if (acknowledge && moved && is_users_commit())
+		ha_gate_record_commit(prepared ? ProcLastRecPtr + 1 : XactLastCommitEnd);
 
 	/* PostgreSQL's own wait was cut by a SIGTERM: it has told the client, but would still let the answer out. */
 	if (client && whereToSendOutput == DestNone)

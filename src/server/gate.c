@@ -221,6 +221,30 @@ ha_gate_leave(void)
 		ha_shmem_wake(&ha_shmem->ha_proc);
 }
 
+void
+ha_gate_record_commit(HaLsn lsn)
+{
+	HaInFlight *in_flight = my_in_flight();
+
+	if (in_flight != NULL)
+		pg_atomic_write_u64(&in_flight->commit_lsn, lsn);
+}
+
+HaLsn
+ha_gate_commit_lsn(void)
+{
+	HaLsn newest = 0;
+
+	pg_read_barrier();
+	for (uint32 i = 0; i < ha_shmem->in_flight_count; i++)
+	{
+		HaLsn lsn = pg_atomic_read_u64(&ha_shmem->in_flight[i].commit_lsn);
+
+		newest = Max(newest, lsn);
+	}
+	return newest;
+}
+
 bool
 ha_gate_sleep(long timeout_ms)
 {

@@ -106,4 +106,11 @@ extern bool ha_gate_waits(const HaGate *gate);
 /* The name of a member's slot: pg_haops_<name in lower case, '-' as '_'>. */
 extern void ha_gate_slot_name(const char *member, char name[NAMEDATALEN]);
 
+/* Records a user's commit while it is still in flight. Each process has its own word, so commits share no cache line.
+ */
+extern void ha_gate_record_commit(HaLsn lsn);
+
+/* The highest LSN recorded since the server's start (HaPg.commit_lsn). Safe in a signal handler. */
+extern HaLsn ha_gate_commit_lsn(void);
+
 #endif

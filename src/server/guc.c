@@ -18,6 +18,7 @@ int ha_guc_election_timeout_ms = 3000;
 int ha_guc_heartbeat_interval_ms = 500;
 int ha_guc_fence_wait_ms = 1000;
 int ha_guc_stall_limit_ms = 10000;
+int ha_guc_max_failover_loss_ms = 5000;
 int ha_guc_async_lag_limit_kb = 0;
 int ha_guc_pause_limit_s = 8 * 3600;
 bool ha_guc_auto_clone = false;
@@ -88,6 +89,8 @@ ha_guc_times(HaTimes *times)
 {
 	times->election_timeout_ms = (uint32_t) ha_guc_election_timeout_ms;
 	times->heartbeat_interval_ms = (uint32_t) Min(ha_guc_heartbeat_interval_ms, ha_guc_election_timeout_ms / 3);
+	times->loss_bounded = ha_guc_max_failover_loss_ms >= 0;
+	times->max_failover_loss_ms = (uint32_t) Max(ha_guc_max_failover_loss_ms, 0);
 	return times->heartbeat_interval_ms == (uint32_t) ha_guc_heartbeat_interval_ms;
 }
 
@@ -151,6 +154,10 @@ define_times(void)
 	DefineCustomIntVariable("pg_haops.fence_wait", "For how long a commit waits for the lease before it is refused.",
 							"Zero refuses at once.", &ha_guc_fence_wait_ms, 1000, 0, 60000, PGC_SIGHUP, GUC_UNIT_MS,
 							NULL, NULL, NULL);
+	DefineCustomIntVariable("pg_haops.max_failover_loss",
+							"A standby that lacks commits older than this is not elected automatically.",
+							"The leader's value counts. -1 allows any loss.", &ha_guc_max_failover_loss_ms, 5000, -1,
+							INT_MAX, PGC_SIGHUP, GUC_UNIT_MS, NULL, NULL, NULL);
 	DefineCustomIntVariable("pg_haops.stall_limit",
 							"The leader resigns when its WAL or its postmaster has stood still for this long.",
 							"Zero turns this off.", &ha_guc_stall_limit_ms, 10000, 0, 3600000, PGC_SIGHUP, GUC_UNIT_MS,

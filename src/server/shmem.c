@@ -127,6 +127,7 @@ init_arrays(void)
 	for (uint32 i = 0; i < s->in_flight_count; i++)
 	{
 		pg_atomic_init_u64(&s->in_flight[i].word, 0);
+		pg_atomic_init_u64(&s->in_flight[i].commit_lsn, 0);
 		pg_atomic_init_u32(&s->in_flight[i].session, 0);
 		pg_atomic_init_u32(&s->in_flight[i].asleep, 0);
 	}
@@ -148,8 +149,9 @@ init_wide(HaShmem *s)
 		&s->channels_box.version, &s->silences_box.version,
 		&s->observed_box.version, &s->permits_from,
 		&s->startup_tail,		  &s->startup_damaged,
-		&s->flush_wanted,		  &s->alerts_round_us,
-		&s->alerts_waiting_us,	  &s->no_readers_until_us,
+		&s->flush_wanted,		  &s->required_lsn,
+		&s->alerts_round_us,	  &s->alerts_waiting_us,
+		&s->no_readers_until_us,
 	};
 
 	for (size_t i = 0; i < lengthof(wide); i++)
@@ -175,6 +177,7 @@ init_narrow(HaShmem *s)
 		&s->startup_target,
 		&s->election_timeout_ms,
 		&s->heartbeat_interval_ms,
+		&s->max_failover_loss_ms,
 		&s->stall_limit_ms,
 		&s->auto_clone,
 		&s->has_lag_limit,

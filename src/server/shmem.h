@@ -139,6 +139,9 @@ typedef union HaInFlight
 		pg_atomic_uint64 word;
 		pg_atomic_uint32 session; /* of the process, while it can be ended from outside (sessions.c) */
 		pg_atomic_uint32 asleep;  /* 1 = its commit waits for the lease or for a standby */
+
+		/* End of the last user's commit that a process in this place has acknowledged. */
+		pg_atomic_uint64 commit_lsn;
 	};
 	char pad[PG_CACHE_LINE_SIZE];
 } HaInFlight;
@@ -167,6 +170,7 @@ typedef struct HaShmem
 	pg_atomic_uint32 login_done;		/* 1: the role's password is the key's (worker_login.c) */
 	pg_atomic_uint64 flush_wanted;		/* the ha worker waits for WAL up to here to reach a standby */
 	pg_atomic_uint64 majority_until_us; /* BOOTTIME: as the lease, but from the election on (sessions.c) */
+	pg_atomic_uint64 required_lsn;		/* ha_loss_required_lsn() */
 	pg_atomic_uint32 checkpoint_asked;	/* grows; the maintenance worker asks for a checkpoint */
 
 	/* Of before this start, by the postmaster; and 1 when the ha worker has seen the WAL reach it. */
@@ -198,6 +202,7 @@ typedef struct HaShmem
 	/* Written by the maintenance worker: what it read in the configuration and in the control file. */
 	pg_atomic_uint32 election_timeout_ms;
 	pg_atomic_uint32 heartbeat_interval_ms;
+	pg_atomic_uint32 max_failover_loss_ms; /* an int32; valid once election_timeout_ms is set */
 	pg_atomic_uint32 stall_limit_ms;
 	pg_atomic_uint32 has_lag_limit;
 	pg_atomic_uint64 no_readers_until_us;	/* BOOTTIME (replay.h) */

@@ -124,6 +124,7 @@ open_engine(void)
 	ha_orders_log_in(&options.keys);
 	ha_guc_state_path(NULL, path);
 	options.moved = ha_moved_read(path);
+	options.state_directory = path;
 	ha_guc_times(&options.times);
 	ha_guc_listen(options.listen_host, &options.listen_port);
 	strlcpy(options.software, HA_VERSION, sizeof(options.software));

@@ -73,6 +73,7 @@ publish_settings(void)
 	bool fits;
 
 	fits = ha_guc_times(&times);
+	pg_atomic_exchange_u32(&ha_shmem->max_failover_loss_ms, (uint32) ha_guc_max_failover_loss_ms);
 	pg_atomic_write_u32(&ha_shmem->election_timeout_ms, times.election_timeout_ms);
 	pg_atomic_write_u32(&ha_shmem->heartbeat_interval_ms, times.heartbeat_interval_ms);
 	if (!fits && !said)

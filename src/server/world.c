@@ -6,6 +6,7 @@
 #include "server/world.h"
 
 #include "access/xlogrecovery.h"
+#include "core/loss_bound.h"
 #include "io/clock.h"
 #include "io/login.h"
 #include "ops/cluster_event.h"
@@ -237,6 +238,20 @@ end_of_wal(const HaNode *node)
 	return ha_role_leads(node->role) ? ha_control_flush() : ha_gate_wal_end();
 }
 
+/* R46: a resignation must name the commits that ended after this turn's facts were read, too. */
+static void
+read_last_commits(HaEngine *engine)
+{
+	HaPg pg = ha_engine_node(engine)->pg;
+
+	if (ha_engine_node(engine)->role != HA_ROLE_RESIGNING || pg.state != HA_PG_PRIMARY)
+		return;
+	pg.commit_lsn = ha_gate_commit_lsn();
+	if (pg.commit_lsn > pg.flush_lsn)
+		pg.flush_lsn = GetFlushRecPtr(NULL);
+	ha_engine_facts(engine, &pg);
+}
+
 static void
 look_at_commits_in_flight(HaEngine *engine)
 {
@@ -252,6 +267,7 @@ look_at_commits_in_flight(HaEngine *engine)
 		return;
 	world.draining = false;
 	pg_atomic_write_u32(&ha_shmem->drain_wanted, 0);
+	read_last_commits(engine);
 	ha_engine_drained(engine, world.gate_generation, world.drained_lsn);
 }
 
@@ -267,6 +283,7 @@ ha_world_resign_in_crash(HaEngine *engine, HaUs limit_us)
 		if (ha_clock_now().boot_us >= until_us)
 			return; /* a commit may still be acknowledged: the others wait for the election timeout */
 	}
+	read_last_commits(engine);
 	ha_engine_drained(engine, world.gate_generation, ha_engine_node(engine)->pg.flush_lsn);
 }
 
@@ -323,12 +340,19 @@ take_times(HaEngine *engine)
 {
 	const HaNode *node = ha_engine_node(engine);
 	HaTimes times;
+	int32 loss_ms;
 
 	times.election_timeout_ms = pg_atomic_read_u32(&ha_shmem->election_timeout_ms);
 	times.heartbeat_interval_ms = pg_atomic_read_u32(&ha_shmem->heartbeat_interval_ms);
+	pg_read_barrier();
+	loss_ms = (int32) pg_atomic_read_u32(&ha_shmem->max_failover_loss_ms);
+	times.loss_bounded = loss_ms >= 0;
+	times.max_failover_loss_ms = (uint32_t) Max(loss_ms, 0);
 	if (times.election_timeout_ms != 0 && times.heartbeat_interval_ms != 0 &&
 		(times.election_timeout_ms != node->times.election_timeout_ms ||
-		 times.heartbeat_interval_ms != node->times.heartbeat_interval_ms))
+		 times.heartbeat_interval_ms != node->times.heartbeat_interval_ms ||
+		 times.loss_bounded != node->times.loss_bounded ||
+		 times.max_failover_loss_ms != node->times.max_failover_loss_ms))
 		ha_engine_set_times(engine, times);
 }
 
@@ -411,6 +435,7 @@ ha_world_turn(HaEngine *engine)
 	world.control_us = ha_control_progress(ha_engine_node(engine), ha_clock_now().boot_us);
 	ha_replay_want(waits_for_replay(ha_engine_node(engine)) || ha_facts_missed(ha_engine_node(engine)));
 	ha_holders_publish_blocked(ha_engine_node(engine));
+	pg_atomic_write_u64(&ha_shmem->required_lsn, ha_loss_required_lsn(ha_engine_node(engine)));
 	ha_views_publish(engine, world.events_new);
 	world.events_new = false;
 	ha_lagring_follow(ha_engine_node(engine));
@@ -423,7 +448,7 @@ poll_us(const HaNode *node)
 {
 	bool joining = node->role == HA_ROLE_FOLLOWER && node->leader != 0 && node->hard.joined_term != node->hard.term;
 
-	if (waits_for_replay(node) || node->role == HA_ROLE_PROMOTING || world.draining)
+	if (waits_for_replay(node) || node->role == HA_ROLE_PROMOTING || world.draining || ha_loss_awaits_wal(node))
 		return POLL_FAST_US;
 	return joining ? POLL_JOINING_US : HA_US_NEVER;
 }

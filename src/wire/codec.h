@@ -24,6 +24,7 @@ typedef struct HaWriter
 	size_t size;
 	size_t used; /* bytes written, <= size */
 	bool bad;
+	uint16_t version; /* of the protocol, in a frame; 0 = the newest */
 } HaWriter;
 
 typedef struct HaReader
@@ -32,18 +33,19 @@ typedef struct HaReader
 	size_t size;
 	size_t used; /* bytes read, <= size */
 	bool bad;
+	uint16_t version; /* as in HaWriter */
 } HaReader;
 
 static inline HaWriter
 ha_writer(void *data, size_t size)
 {
-	return (HaWriter){data, size, 0, false};
+	return (HaWriter){.data = data, .size = size};
 }
 
 static inline HaReader
 ha_reader(const void *data, size_t size)
 {
-	return (HaReader){data, size, 0, false};
+	return (HaReader){.data = data, .size = size};
 }
 
 /* True when nothing was wrong and every byte was read: the end of every decoding of something whole. */

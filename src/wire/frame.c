@@ -156,6 +156,7 @@ void
 ha_frame_begin(HaWriter *writer, const HaFrameHead *head)
 {
 	assert(writer->used == 0);
+	writer->version = head->version;
 	ha_put_u32(writer, 0);
 	ha_put_u32(writer, HA_FRAME_MAGIC);
 	ha_put_u16(writer, head->version);
@@ -211,6 +212,7 @@ ha_frame_open(const uint8_t *bytes, size_t length, HaFrameHead *head, HaReader *
 	if (head->type < HA_FRAME_HELLO || head->type > HA_FRAME_TYPE_MAX)
 		return HA_FRAME_BAD_TYPE;
 	*body = ha_reader(bytes + HA_FRAME_HEAD_BYTES, length - HA_FRAME_HEAD_BYTES);
+	body->version = head->version;
 	return HA_FRAME_OK;
 }
 
@@ -249,6 +251,13 @@ ha_get_hello_reply(HaReader *reader, HaHelloReply *reply)
 
 /* ---- Messages of the core ---- */
 
+/* Protocol 3 appends fields to summaries and messages. */
+static bool
+before_protocol_3(uint16_t version)
+{
+	return version != 0 && version < 3;
+}
+
 /* A moment or a length by some clock: never negative. */
 static void
 put_us(HaWriter *writer, HaUs us)
@@ -269,6 +278,22 @@ get_us(HaReader *reader)
 }
 
 void
+ha_put_loss_bound(HaWriter *writer, const HaLossBound *bound)
+{
+	ha_put_term(writer, bound->term);
+	ha_put_position(writer, bound->required);
+	ha_put_position(writer, bound->acknowledged);
+}
+
+void
+ha_get_loss_bound(HaReader *reader, HaLossBound *bound)
+{
+	bound->term = ha_get_term(reader);
+	bound->required = ha_get_position(reader);
+	bound->acknowledged = ha_get_position(reader);
+}
+
+void
 ha_put_summary(HaWriter *writer, const HaSummary *summary)
 {
 	writer->bad |= summary->id == 0;
@@ -279,6 +304,10 @@ ha_put_summary(HaWriter *writer, const HaSummary *summary)
 	ha_put_u64(writer, summary->replay_lsn);
 	ha_put_u32(writer, summary->blocks);
 	ha_put_bool(writer, summary->primary);
+	if (before_protocol_3(writer->version))
+		return;
+	ha_put_u64(writer, summary->missing_bytes);
+	ha_put_u32(writer, summary->unreachable);
 }
 
 void
@@ -293,6 +322,10 @@ ha_get_summary(HaReader *reader, HaSummary *summary)
 	summary->blocks = ha_get_u32(reader);
 	summary->primary = ha_get_bool(reader);
 	reader->bad |= summary->id == 0;
+	if (before_protocol_3(reader->version))
+		return;
+	summary->missing_bytes = ha_get_u64(reader);
+	summary->unreachable = ha_get_u32(reader);
 }
 
 void
@@ -330,6 +363,12 @@ ha_put_message(HaWriter *writer, const HaMessage *message)
 	ha_put_u32(writer, message->summary_count);
 	for (uint32_t i = 0; i < message->summary_count; i++)
 		ha_put_summary(writer, &message->summary[i]);
+	if (before_protocol_3(writer->version))
+		return;
+	ha_put_loss_bound(writer, &message->bound);
+	ha_put_position(writer, message->awaited);
+	ha_put_u64(writer, message->received_lsn);
+	ha_put_u32(writer, message->unreachable);
 }
 
 void
@@ -370,6 +409,12 @@ ha_get_message(HaReader *reader, const HaFrameHead *head, HaMessageBox *box)
 	for (uint32_t i = 0; i < message->summary_count; i++)
 		ha_get_summary(reader, &box->summary[i]);
 	message->summary = message->summary_count > 0 ? box->summary : NULL;
+	if (before_protocol_3(reader->version))
+		return;
+	ha_get_loss_bound(reader, &message->bound);
+	message->awaited = ha_get_position(reader);
+	message->received_lsn = ha_get_u64(reader);
+	message->unreachable = ha_get_u32(reader);
 }
 
 /* ---- Requests ---- */

@@ -32,7 +32,7 @@
 /* Versions of the protocol that this code speaks. The handshake itself is always HA_FRAME_VERSION_HELLO. */
 #define HA_FRAME_VERSION_HELLO 0
 #define HA_FRAME_VERSION_MIN 2
-#define HA_FRAME_VERSION_MAX 2
+#define HA_FRAME_VERSION_MAX 3
 
 /* Who may send it: i = the side that connected, a = the side that accepted, m = members only, o = the operator too. */
 typedef enum HaFrameType
@@ -149,6 +149,9 @@ typedef struct HaMessageBox
 
 extern void ha_put_message(HaWriter *writer, const HaMessage *message);
 extern void ha_get_message(HaReader *reader, const HaFrameHead *head, HaMessageBox *box);
+
+extern void ha_put_loss_bound(HaWriter *writer, const HaLossBound *bound);
+extern void ha_get_loss_bound(HaReader *reader, HaLossBound *bound);
 
 extern void ha_put_summary(HaWriter *writer, const HaSummary *summary);
 extern void ha_get_summary(HaReader *reader, HaSummary *summary);

@@ -38,6 +38,29 @@ typedef struct SimWritten
 	HaConfig value;
 } SimWritten;
 
+/* A commit that every leader after `term` must hold; record 0 is in everybody's WAL. */
+typedef struct SimOwed
+{
+	HaTerm term;
+	int record;
+} SimOwed;
+
+/* check_loss.c */
+typedef struct SimLossCheck
+{
+	SimOwed owed;  /* R45: by the newest round that a majority has heard */
+	SimOwed round; /* by the last round that was sent */
+	HaUs round_us;
+	HaSet heard;
+	HaSet voters;
+	struct
+	{
+		SimOwed owed; /* R46: by the first resignation that this run of the host's worker has heard */
+		uint32_t run;
+		HaUs until;
+	} resigned[SIM_HOSTS_MAX];
+} SimLossCheck;
+
 typedef struct SimCheck
 {
 	const char *failed; /* name of the checker, NULL = all well */
@@ -58,6 +81,7 @@ typedef struct SimCheck
 	bool forced;	/* somebody was: who has not heard of it may still elect by the old lists (R42) */
 	SimUs acked_at; /* last acknowledgement */
 	SimUs led_at;	/* when a leader was open again after the calm began, SIM_NEVER = not yet */
+	SimLossCheck loss;
 } SimCheck;
 
 /* What a step may have changed. */
@@ -110,6 +134,13 @@ extern bool sim_check_electable(struct SimWorld *w, const struct SimHost *x, boo
 extern void sim_check_promotion_asked(struct SimWorld *w, const struct SimHost *h);
 extern void sim_check_promoted(struct SimWorld *w, const struct SimHost *h, HaTerm term, int record);
 extern void sim_check_received(struct SimWorld *w, const struct SimHost *h, const struct SimHost *from);
+
+/* ---- check_loss.c: what an asynchronous failover may lose ---- */
+extern void sim_check_loss_step(struct SimWorld *w, const struct SimHost *h, const HaEvent *event, const HaEffects *fx);
+extern void sim_check_loss_voted(struct SimWorld *w, const struct SimHost *h, const struct SimHost *candidate);
+extern void sim_check_loss_promoted(struct SimWorld *w, const struct SimHost *h, HaTerm term, int record);
+/* Does the bound that the voter has stored bar the candidate for good? */
+extern bool sim_check_loss_bars(const struct SimWorld *w, const struct SimHost *voter, const struct SimHost *candidate);
 
 /* ---- check_live.c ---- */
 /* In the calm: can nobody be elected any more, whatever the members do? */

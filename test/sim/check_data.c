@@ -146,6 +146,7 @@ sim_check_promoted(SimWorld *w, const SimHost *h, HaTerm led, int record)
 	if (w->plan.tainted)
 		return;
 	t->promoted = record;
+	sim_check_loss_promoted(w, h, led, record);
 	for (HaTerm term = 0; term < led; term++)
 	{
 		int acked = w->check.term[term].acked;
@@ -193,6 +194,8 @@ would_grant(SimWorld *w, const SimHost *x, bool now, HaSet *incomplete)
 		const SimHost *v = sim_host_of(w, config, ha_set_first(s));
 
 		if (v == NULL || v->out || ha_version_compare(v->durable.config.version, config->version) > 0)
+			continue;
+		if (now && sim_check_loss_bars(w, v, x))
 			continue;
 		if (v->pg.half_done || v->pg.consistent_at >= 0)
 		{

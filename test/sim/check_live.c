@@ -66,7 +66,8 @@ could_lead(SimWorld *w, const SimHost *h)
 	bool named = ha_history_names(&h->durable.history, end->tli, end->tli_start) || config->leader == h->id;
 
 	/* A tail from a promotion that no configuration knows can only be rewound, and that needs a leader. */
-	return named && (!config->paused || config->leader == h->id) && sim_check_electable(w, h, true);
+	return named && !sim_check_loss_bars(w, h, h) && (!config->paused || config->leader == h->id) &&
+		sim_check_electable(w, h, true);
 }
 
 /* Has the operator forbidden writes to all that are left? */

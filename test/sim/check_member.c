@@ -43,6 +43,7 @@ sim_check_begin(SimWorld *w, const HaConfig *first)
 	c->written[0] = (SimWritten){first->version, {0, 0}, *first};
 	c->committed = first->version;
 	c->forced = false;
+	c->loss = (SimLossCheck){0};
 	c->acked_at = 0;
 	c->led_at = SIM_NEVER;
 	for (int i = 0; i < SIM_HOSTS_MAX; i++)
@@ -239,6 +240,8 @@ elected(SimWorld *w, const SimHost *h, const SimBefore *before)
 	removed_member_never_wins(w, h, before);
 	elected_by_majority(w, h);
 	elected_by_data_quorum(w, h, before);
+	if (before->leader != h->id)
+		sim_check_loss_voted(w, h, h);
 }
 
 static void
@@ -258,6 +261,7 @@ sim_check_step(SimWorld *w, SimHost *h, const HaEvent *event, const HaEffects *f
 	if (w->plan.tainted)
 		return;
 	learned(h, event, before);
+	sim_check_loss_step(w, h, event, fx);
 	if (node->hard.term < before->term || ha_version_compare(node->hard.config.version, before->version) < 0)
 		sim_fail(w, h, "nothing_goes_back", "term or configuration went back in a running member");
 	if (!fx->persist && !same_hard(&node->hard, &h->durable))

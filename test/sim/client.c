@@ -45,6 +45,7 @@ sim_fence_reset(SimWorld *w, SimHost *h)
 	}
 	h->fence.lease_until_us = 0;
 	h->fence.stall_until = 0;
+	h->fence.commit_lsn = 0;
 	h->fence.gate = (HaGate){0};
 	h->fence.seq++;
 	sim_timer_set(h, SIM_TIMER_COMMIT, SIM_NEVER);
@@ -95,6 +96,9 @@ finish(SimWorld *w, SimHost *h, SimCommit *c)
 	if (ours && sim_fence_lease_valid(w, h))
 	{
 		w->counts.acked++;
+		w->wal.record[c->record].acked_at = w->now;
+		if (h->fence.commit_lsn < w->wal.record[c->record].end)
+			h->fence.commit_lsn = w->wal.record[c->record].end;
 		sim_check_ack(w, h, c);
 	}
 	else

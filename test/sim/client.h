@@ -38,6 +38,7 @@ typedef struct SimFence
 {
 	HaUs lease_until_us;
 	HaGate gate;
+	HaLsn commit_lsn;
 	uint64_t seq;	   /* counts what was published */
 	SimUs stall_until; /* backends stand still (swap, SIGSTOP) */
 	SimCommit commit[SIM_COMMITS_MAX];

@@ -91,6 +91,16 @@ sim_fault_plan(SimWorld *w)
 							  .astray = sim_chance(w, 500) ? 200 : 30};
 }
 
+/* One schedule in six has no bound on the loss; the others have up to two election timeouts. */
+HaTimes
+sim_fault_times(const SimWorld *w)
+{
+	uint32_t halves = (uint32_t) (w->plan.every % 6);
+
+	return (HaTimes){w->plan.election_timeout_ms, w->plan.heartbeat_interval_ms, halves < 5,
+					 halves * w->plan.election_timeout_ms / 2};
+}
+
 /* ---- Choosing ---- */
 
 static SimHost *
@@ -465,7 +475,7 @@ release(SimWorld *w, SimHost *h)
 	h->pg.paused_until = 0;
 	if (h->pg.settle_at > w->now && h->pg.settle_at != SIM_NEVER)
 		h->pg.settle_at = w->now;
-	h->times = (HaTimes){w->plan.election_timeout_ms, w->plan.heartbeat_interval_ms};
+	h->times = sim_fault_times(w);
 	h->node.times = h->times;
 	if (h->running && !h->pending)
 		sim_timer_set(h, SIM_TIMER_TURN, w->now + 1);

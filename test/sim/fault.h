@@ -7,6 +7,7 @@
 #ifndef HA_SIM_FAULT_H
 #define HA_SIM_FAULT_H
 
+#include "core/node.h"
 #include "test/sim/sim.h"
 
 #define SIM_FAULT_LIST(X) \
@@ -75,5 +76,8 @@ extern void sim_fault_plan(struct SimWorld *w);
 extern void sim_fault_strike(struct SimWorld *w);
 /* All faults end: links whole, disks quick, everything runs or will soon. */
 extern void sim_fault_calm(struct SimWorld *w);
+
+/* The settings of all members in this schedule. */
+extern HaTimes sim_fault_times(const struct SimWorld *w);
 
 #endif

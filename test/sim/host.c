@@ -139,7 +139,8 @@ host_begin(SimWorld *w, SimHost *h, uint32_t index, bool witness, bool spare)
 	h->latch_at = SIM_NEVER;
 	h->runs = 0;
 	h->saved_ok = false;
-	h->times = (HaTimes){w->plan.election_timeout_ms, w->plan.heartbeat_interval_ms};
+	h->times = sim_fault_times(w);
+	h->bound = (HaLossBound){0};
 	h->next_due = h->rest_due = SIM_NEVER;
 	for (int i = 0; i < SIM_TIMER_COUNT; i++)
 		h->timer[i] = SIM_NEVER;

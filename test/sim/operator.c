@@ -148,6 +148,7 @@ start_joined(SimWorld *w, SimHost *h, SimHost *leader)
 	HaHard *hard = &h->durable;
 
 	memset(hard, 0, sizeof(*hard));
+	h->bound = (HaLossBound){0};
 	hard->cluster.byte[0] = 1;
 	hard->system_id = 1;
 	hard->id = h->id = w->operator.join_id;

@@ -65,6 +65,7 @@ sim_pg_facts(const SimWorld *w, SimHost *h)
 	if (primary)
 	{
 		facts.flush_lsn = end->end;
+		facts.commit_lsn = h->fence.commit_lsn;
 		facts.replay_lsn = w->wal.record[pg->end_of_recovery].end;
 		facts.tli = pg->tli;
 		facts.tli_start = facts.replay_lsn;

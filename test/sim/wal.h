@@ -22,6 +22,7 @@ typedef struct SimRecord
 	HaLsn tli_start; /* where that timeline began */
 	HaLsn start;
 	HaLsn end;
+	int64_t acked_at; /* when it was acknowledged to a client; 0 = never */
 	bool rogue;
 	bool unflushed; /* by its writer: it is in no archive */
 } SimRecord;

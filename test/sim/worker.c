@@ -148,6 +148,7 @@ step(SimWorld *w, SimHost *h, const HaEvent *event)
 
 	w->counts.steps++;
 	ha_step(&h->node, event, &h->fx);
+	h->bound = h->node.bound;
 	sim_check_step(w, h, event, &h->fx, &before);
 	carry_out(w, h);
 }
@@ -168,7 +169,8 @@ static bool
 facts_equal(const HaPg *a, const HaPg *b)
 {
 	return fact_bits(a) == fact_bits(b) && a->flush_lsn == b->flush_lsn && a->replay_lsn == b->replay_lsn &&
-		a->tli == b->tli && a->tli_start == b->tli_start && a->target_tli == b->target_tli && a->blocks == b->blocks;
+		a->tli == b->tli && a->tli_start == b->tli_start && a->target_tli == b->target_tli && a->blocks == b->blocks &&
+		a->commit_lsn == b->commit_lsn;
 }
 
 /* A real worker reads the facts in every turn; here only when that can matter. On promotions by hand see README.md. */
@@ -178,7 +180,7 @@ is_told(const SimWorld *w, const SimHost *h, const HaPg *facts, HaNow now)
 	bool by_hand = (facts->promoting || facts->state == HA_PG_PRIMARY) && h->node.pg.state != HA_PG_PRIMARY &&
 		!ha_role_leads(h->node.role);
 
-	if (w->now < h->facts_at && !by_hand)
+	if (w->now < h->facts_at && !by_hand && h->node.role != HA_ROLE_RESIGNING)
 		return false;
 	return !facts_equal(facts, &h->node.pg) || (h->node.outrun && !ha_node_lease_valid(&h->node, now));
 }
@@ -212,7 +214,8 @@ sim_worker_turn(SimWorld *w, SimHost *h, HaEvent *event)
 		step(w, h, event);
 		told = true;
 	}
-	if (h->drain_asked && sim_worker_awake(w, h) && h->runs == runs && sim_fence_drained(h, h->drain_seq))
+	if (h->drain_asked && sim_worker_awake(w, h) && h->runs == runs && sim_fence_drained(h, h->drain_seq) &&
+		(h->node.role != HA_ROLE_RESIGNING || h->node.pg.commit_lsn == h->fence.commit_lsn))
 	{
 		h->drain_asked = false;
 		own.kind = HA_EVENT_DRAINED;
@@ -247,6 +250,7 @@ sim_worker_start(SimWorld *w, SimHost *h)
 	h->told = (HaPg){0};
 	h->facts_at = 0;
 	ha_node_start(&h->node, &h->durable, h->times, sim_clock_now(h, w->now), ha_prng_next(&w->prng), &h->fx);
+	h->node.bound = h->bound;
 	sim_say(w, h, "the ha worker starts, run %llu", (unsigned long long) h->node.hard.run);
 	sim_check_started(w, h);
 	carry_out(w, h);

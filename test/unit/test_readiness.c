@@ -65,6 +65,19 @@ test_only_the_leader_knows(void **state)
 }
 
 static void
+test_lagging_or_disconnected(void **state)
+{
+	(void) state;
+	n2->unreachable = ha_set_of(3);
+	expect(HA_READINESS_DISCONNECTED, 2);
+	n2->unreachable = 0;
+	n2->missing_bytes = 1000;
+	expect(HA_READINESS_LAGGING, 2);
+	assert_ptr_equal(ha_readiness_least_loss(&status, ha_set_of(2) | ha_set_of(3)), n2);
+	assert_null(ha_readiness_least_loss(&status, ha_set_of(1) | ha_set_of(2)));
+}
+
+static void
 test_paused(void **state)
 {
 	(void) state;
@@ -172,6 +185,7 @@ main(void)
 		cmocka_unit_test_setup(test_blocked_standby, start),
 		cmocka_unit_test_setup(test_data_quorum, start),
 		cmocka_unit_test_setup(test_the_furthest_wins, start),
+		cmocka_unit_test_setup(test_lagging_or_disconnected, start),
 		cmocka_unit_test(test_texts),
 	};
 

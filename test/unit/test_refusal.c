@@ -6,6 +6,7 @@
 #include <setjmp.h>
 #include <cmocka.h>
 
+#include "core/loss_bound.h"
 #include "core/step.h"
 #include "test/unit/support/sample.h"
 
@@ -39,7 +40,7 @@ start_voter(void)
 {
 	HaEffects fx;
 
-	ha_node_start(&voter, &hard, (HaTimes){3000, 500}, now, 1, &fx);
+	ha_node_start(&voter, &hard, (HaTimes){3000, 500, true, 5000}, now, 1, &fx);
 	(void) step(&voter, (HaEvent){.kind = HA_EVENT_PG, .pg = &pg});
 }
 
@@ -295,6 +296,63 @@ behind_when_the_candidate_has_less_wal(void **state)
 }
 
 static void
+behind_when_the_candidate_is_below_the_bound(void **state)
+{
+	(void) state;
+	voter.bound = (HaLossBound){7, {7, END_LSN + 100}, {7, END_LSN + 900}};
+	assert_both(HA_REFUSAL_BEHIND);
+	question.position.lsn += 100;
+	assert_both(HA_REFUSAL_NONE);
+}
+
+static void
+behind_until_the_wait_for_a_resigned_leader_ends(void **state)
+{
+	HaMessage resignation = {.type = HA_MESSAGE_RESIGN,
+							 .from = 1,
+							 .incarnation = sample_uuid(1),
+							 .run = 1,
+							 .term = 7,
+							 .awaited = {7, END_LSN + 100}};
+
+	(void) state;
+	(void) step(&voter, (HaEvent){.kind = HA_EVENT_MESSAGE, .message = &resignation});
+	now = (HaNow){124 * SECOND_US, 124 * SECOND_US};
+	assert_both(HA_REFUSAL_BEHIND);
+	now = (HaNow){125 * SECOND_US, 125 * SECOND_US};
+	assert_both(HA_REFUSAL_NONE);
+}
+
+static void
+a_slow_replay_does_not_count_an_incomplete_record(void **state)
+{
+	(void) state;
+	pg.blocks = 0;
+	pg.settled = false;
+	pg.replay_lsn = pg.whole_lsn = END_LSN - 0x800000;
+	pg.flush_lsn = END_LSN + 500;
+	(void) step(&voter, (HaEvent){.kind = HA_EVENT_PG, .pg = &pg});
+	question.received_lsn = pg.flush_lsn - 1;
+	assert_int_equal(answer(HA_MESSAGE_PREVOTE), HA_REFUSAL_BEHIND);
+	question.received_lsn = pg.flush_lsn;
+	assert_int_equal(answer(HA_MESSAGE_PREVOTE), HA_REFUSAL_NONE);
+}
+
+static void
+an_unfit_member_does_not_elect_itself_with_a_loss(void **state)
+{
+	HaMessage heartbeat = {.bound = {7, {7, END_LSN}, {7, END_LSN + 900}}};
+
+	(void) state;
+	ha_loss_heartbeat(&voter, &heartbeat);
+	assert_true(ha_loss_accepts_self(&voter));
+	voter.pg.told_blocks = HA_BLOCK_MISCONFIGURED;
+	ha_loss_heartbeat(&voter, &heartbeat);
+	assert_false(ha_loss_accepts_self(&voter));
+	assert_int_equal(ha_loss_own_missing_bytes(&voter), 900);
+}
+
+static void
 better_when_it_would_rather_campaign_itself(void **state)
 {
 	(void) state;
@@ -333,6 +391,10 @@ main(void)
 		cmocka_unit_test_setup(ineligible_when_the_candidate_may_not_lead, setup),
 		cmocka_unit_test_setup(a_witness_leads_nobody, setup),
 		cmocka_unit_test_setup(behind_when_the_candidate_has_less_wal, setup),
+		cmocka_unit_test_setup(behind_when_the_candidate_is_below_the_bound, setup),
+		cmocka_unit_test_setup(behind_until_the_wait_for_a_resigned_leader_ends, setup),
+		cmocka_unit_test_setup(a_slow_replay_does_not_count_an_incomplete_record, setup),
+		cmocka_unit_test_setup(an_unfit_member_does_not_elect_itself_with_a_loss, setup),
 		cmocka_unit_test_setup(better_when_it_would_rather_campaign_itself, setup),
 		cmocka_unit_test(no_reason_is_missing),
 	};

@@ -193,6 +193,7 @@ crew_start(HaId id)
 					 .log = on_log,
 					 .fatal = on_fatal};
 	HaEngineOptions options = {.store = &hand->store,
+							   .state_directory = hand->folder.path,
 							   .keys = {.key = *crew_key()},
 							   .times = {.election_timeout_ms = CREW_ELECTION_TIMEOUT_MS,
 										 .heartbeat_interval_ms = CREW_HEARTBEAT_MS},

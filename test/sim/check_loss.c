@@ -1,0 +1,120 @@
+/*
+ * check_loss.c: what an asynchronous failover may lose (R45, R46), by when clients really got their answers; see
+ * check.h.
+ */
+#include "test/sim/world.h"
+
+/* The last commit in the host's WAL, of whatever term, that was acknowledged before that time. */
+static int
+acknowledged_before(const SimWorld *w, const SimHost *h, SimUs when)
+{
+	int r = h->pg.tip;
+
+	while (r > 0 && (w->wal.record[r].acked_at == 0 || w->wal.record[r].acked_at >= when))
+		r = w->wal.record[r].parent;
+	return r;
+}
+
+static bool
+bounded(const SimHost *h)
+{
+	return h->times.loss_bounded && !h->node.hard.config.rule.sync;
+}
+
+/* A leader whose clock stood still, or whose worker acts on old facts, cannot know the age of its commits. */
+static void
+round_sent(SimWorld *w, const SimHost *h, const HaMessage *m)
+{
+	SimLossCheck *c = &w->check.loss;
+
+	if (m->bound.term == m->term && m->bound.required.lsn > w->wal.record[h->pg.tip].end)
+		sim_fail(w, h, "leader_meets_its_bound", "requires WAL that it has not flushed (R45)");
+	if (!bounded(h) || h->node.role != HA_ROLE_LEADER || h->still_boot_us >= 0 || h->facts_at != 0)
+		return;
+	c->round = (SimOwed){m->term, acknowledged_before(w, h, w->now - (SimUs) h->times.max_failover_loss_ms * SIM_MS)};
+	c->round_us = m->round_us;
+	c->heard = ha_set_of(h->id);
+	c->voters = h->node.hard.config.voters_previous == 0 ? h->node.hard.config.voters : 0;
+}
+
+static void
+round_heard(SimLossCheck *c, const SimHost *h, const HaMessage *m)
+{
+	c->resigned[h->index].owed = (SimOwed){0};
+	if (m->term != c->round.term || m->round_us != c->round_us)
+		return;
+	c->heard |= ha_set_of(h->id);
+	if (2 * ha_set_count(c->heard & c->voters) > ha_set_count(c->voters) && c->round.term >= c->owed.term)
+		c->owed = c->round;
+}
+
+/* The wait lasts five election timeouts; a fault may halve that setting, and a clock may run fast. */
+static void
+resignation_heard(SimWorld *w, const SimHost *h, const HaMessage *m)
+{
+	SimLossCheck *c = &w->check.loss;
+	const SimHost *leader = sim_host_by_incarnation(w, &m->incarnation);
+
+	if (leader == NULL || leader->out || !bounded(leader) || leader->node.hard.term != m->term ||
+		h->node.wait.since_us != h->node.now.boot_us)
+		return;
+	c->resigned[h->index].owed = (SimOwed){m->term, acknowledged_before(w, leader, SIM_NEVER)};
+	c->resigned[h->index].run = h->runs;
+	c->resigned[h->index].until = h->node.now.boot_us + 2 * (SimUs) w->plan.election_timeout_ms * SIM_MS;
+}
+
+void
+sim_check_loss_step(SimWorld *w, const SimHost *h, const HaEvent *event, const HaEffects *fx)
+{
+	if (event->kind == HA_EVENT_MESSAGE && event->message->type == HA_MESSAGE_RESIGN)
+		resignation_heard(w, h, event->message);
+	for (const HaSend *send = fx->send; send < fx->send + fx->send_count; send++)
+	{
+		const HaMessage *m = &send->message;
+
+		if (m->type == HA_MESSAGE_HEARTBEAT)
+			round_sent(w, h, m);
+		else if (m->type == HA_MESSAGE_HEARTBEAT_R)
+			round_heard(&w->check.loss, h, m);
+		else if (m->type == HA_MESSAGE_VOTE_R && m->refusal == HA_REFUSAL_NONE &&
+				 !ha_set_has(send->to, h->node.hard.config.leader))
+			sim_check_loss_voted(w, h, sim_host_at(w, &h->node.hard.config, ha_set_first(send->to)));
+	}
+}
+
+void
+sim_check_loss_voted(SimWorld *w, const SimHost *h, const SimHost *candidate)
+{
+	const SimLossCheck *c = &w->check.loss;
+	SimOwed owed = c->resigned[h->index].owed;
+
+	if (candidate == NULL || candidate->node.role == HA_ROLE_FOLLOWER || c->resigned[h->index].run != h->runs ||
+		h->node.now.boot_us >= c->resigned[h->index].until || w->wal.record[candidate->pg.tip].term > owed.term)
+		return;
+	if (!sim_wal_holds(&w->wal, candidate->pg.tip, owed.record))
+		sim_fail(w, h, "waits_for_resigned_leader", "elects h%u, which lacks the acknowledged entry %d (R46)",
+				 candidate->index, owed.record);
+}
+
+void
+sim_check_loss_promoted(SimWorld *w, const SimHost *h, HaTerm term, int record)
+{
+	SimOwed owed = w->check.loss.owed;
+
+	if (!w->check.forced && term > owed.term && !sim_wal_holds(&w->wal, record, owed.record))
+		sim_fail(w, h, "loss_is_bounded", "leads term %llu without entry %d, which is older than the bound (R45)",
+				 (unsigned long long) term, owed.record);
+}
+
+bool
+sim_check_loss_bars(const SimWorld *w, const SimHost *voter, const SimHost *candidate)
+{
+	HaPosition wanted = voter == candidate && voter->node.wait.unfit ? voter->bound.acknowledged :
+																	   voter->bound.required;
+	HaPosition held = sim_wal_position(&w->wal, candidate->pg.tip);
+	const HaHistory *history = &voter->durable.config.history;
+
+	if (wanted.lsn != 0 && held.wal_term > wanted.wal_term)
+		return held.wal_term < ha_history_last(history)->term && !ha_history_has_term(history, held.wal_term);
+	return ha_position_compare(held, wanted) < 0;
+}
