@@ -4,6 +4,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -11,10 +12,12 @@
 #include "drive/lost.h"
 #include "drive/waldump.h"
 #include "io/files.h"
+#include "ops/wal_reader.h"
 
 #define FOLDER "lost"
 #define KEPT_MAX 2
 #define FOLDERS_MAX 64
+#define INTERNAL_XIDS_MAX 64 /* internal transactions that commit at the same time */
 #define KEEP_BYTES_MAX ((uint64_t) 2 * 1024 * 1024 * 1024)
 #define SPARE_BYTES ((uint64_t) 256 * 1024 * 1024) /* that stay free on the disk */
 
@@ -179,22 +182,76 @@ ha_lost_redo(const HaLost *lost, const char *data, HaTli tli)
 
 /* ---- Counting ---- */
 
-static void
-count_commit(void *self, const char *line)
+typedef struct CommitCount
 {
-	if (strstr(line, "desc: COMMIT") != NULL)
-		(*(long *) self)++;
+	HaLsn fork;
+	HaLsn end; /* of the last record after the fork */
+	long commits;
+	uint32_t internal_xid[INTERNAL_XIDS_MAX]; /* a ring */
+	unsigned internal_count;
+} CommitCount;
+
+static bool
+is_internal(const CommitCount *count, uint32_t xid)
+{
+	for (unsigned i = 0; i < count->internal_count && i < INTERNAL_XIDS_MAX; i++)
+		if (count->internal_xid[i] == xid)
+			return true;
+	return false;
+}
+
+static bool
+count_record(void *self, const HaWalRecord *record)
+{
+	CommitCount *count = self;
+
+	if (record->kind == HA_WAL_INTERNAL)
+		count->internal_xid[count->internal_count++ % INTERNAL_XIDS_MAX] = record->xid;
+	if (record->end > count->fork)
+	{
+		count->end = record->end;
+		count->commits += record->kind == HA_WAL_COMMIT && !is_internal(count, record->xid);
+	}
+	return true;
+}
+
+/* The segment that contains `lsn`, from the newest timeline that has it, as in recovery. To be freed; NULL = none. */
+static char *
+read_segment(const HaLost *lost, const char *data, HaLsn lsn)
+{
+	for (HaTli tli = lost->tli; tli > 0; tli--)
+	{
+		char name[sizeof("pg_wal/") + HA_WALDUMP_NAME_SIZE] = "pg_wal/";
+		char path[PATH_MAX];
+		size_t size;
+		char *bytes;
+
+		ha_waldump_name(tli, lsn, lost->segment_bytes, name + strlen(name));
+		bytes = ha_files_path(path, data, name) ? ha_files_read(path, lost->segment_bytes, &size) : NULL;
+		if (bytes != NULL && size == lost->segment_bytes)
+			return bytes;
+		free(bytes);
+	}
+	return NULL;
 }
 
 void
 ha_lost_count(HaLost *lost, const char *data)
 {
-	const HaWaldump dump = {lost->programs, data, lost->segment_bytes, count_commit, &lost->commits};
-	HaFault ignored;
+	CommitCount count = {.fork = lost->fork, .end = lost->fork};
+	HaWalEnd state = HA_WAL_MORE;
+	HaWalReader reader;
+	char *bytes;
 
-	lost->commits = 0;
-	if (!ha_waldump_read(&dump, lost->tli, lost->fork, "--rmgr=Transaction", &ignored))
-		lost->commits = -1;
+	ha_wal_reader_begin(&reader, lost->segment_bytes, lost->system_id, lost->fork - lost->fork % lost->segment_bytes);
+	while (state == HA_WAL_MORE && (bytes = read_segment(lost, data, reader.position)) != NULL)
+	{
+		state = ha_wal_reader_read(&reader, (const uint8_t *) bytes, false, count_record, &count);
+		free(bytes);
+	}
+	lost->commits = count.end >= lost->end ? count.commits : -1;
+	if (count.end > lost->end)
+		lost->end = count.end;
 }
 
 /* ---- Bounding ---- */

@@ -1,5 +1,5 @@
 /*
- * lost.h: keeps the WAL that a rewind is about to discard (S47).
+ * lost.h: keeps the WAL that a rewind or a clone is about to discard (S47).
  *
  * The segments from the last common checkpoint to the end, and the history files, go to lost/<timeline>-<lsn>/ in the
  * state directory. pg_waldump can read afterwards what was lost. An interrupted rewind also needs them to start again
@@ -17,6 +17,7 @@ typedef struct HaLost
 {
 	const char *programs;
 	const char *state; /* directory */
+	uint64_t system_id;
 	uint32_t segment_bytes;
 	HaTli tli;					  /* on which the diverged WAL lies */
 	HaLsn checkpoint;			  /* the last common one: what is kept begins in its segment */
@@ -40,7 +41,10 @@ extern bool ha_lost_restore(const char *state, const char *name, const char *dir
 extern HaLsn ha_lost_redo(const HaLost *lost, const char *data, HaTli tli);
 extern bool ha_lost_complete(const HaLost *lost, const char *directory, HaFault *fault);
 
-/* Counts the commits between fork and end. */
+/*
+ * Counts the commits after the fork, except those of pg_haops and autovacuum, and raises `end` to the end of the WAL.
+ * The number is unknown when the WAL can't be read as far as `end`.
+ */
 extern void ha_lost_count(HaLost *lost, const char *data);
 
 /* Removes all but the two newest and `name`. */

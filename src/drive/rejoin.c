@@ -25,7 +25,9 @@
 #include "drive/watermark.h"
 #include "io/files.h"
 #include "io/process.h"
+#include "ops/cluster_event.h"
 #include "ops/members.h"
+#include "ops/text.h"
 
 #define DECISIONS_MAX 3
 
@@ -102,6 +104,98 @@ ha_rejoin_mark(HaRejoin *r, HaMarkerMethod method, HaMarkerPhase phase)
 	return true;
 }
 
+/* ---- Discarded WAL ---- */
+
+HaLost
+ha_rejoin_count_lost(const HaRejoin *r, HaTli tli, HaLsn fork)
+{
+	HaWatermark watermark = ha_watermark_read(r->local->state);
+	HaLost lost = {
+		.programs = r->local->programs,
+		.state = r->local->state,
+		.system_id = r->control.system_id,
+		.segment_bytes = r->control.segment_bytes,
+		.tli = tli,
+		.checkpoint = fork,
+		.fork = fork,
+		.end = r->control.checkpoint > r->control.min_recovery ? r->control.checkpoint : r->control.min_recovery,
+	};
+
+	if (watermark.tli == tli && watermark.lsn > lost.end)
+		lost.end = watermark.lsn;
+	ha_lost_count(&lost, r->local->data);
+	return lost;
+}
+
+void
+ha_rejoin_report_lost(HaRejoin *r, const HaLost *lost)
+{
+	char text[HA_EVENT_TEXT_SIZE];
+	char commits[32] = "an unknown number of commits";
+	char state[PATH_MAX];
+	HaText line = ha_text(text, sizeof(text));
+
+	if (lost->commits >= 0)
+		snprintf(commits, sizeof(commits), "%ld commit%s", lost->commits, lost->commits == 1 ? "" : "s");
+	ha_text_format(&line, HA_CLUSTER_EVENT_WAL "%X/%X to %X/%X on timeline %u" HA_CLUSTER_EVENT_COMMITS "%s; %s",
+				   (unsigned) (lost->fork >> 32), (unsigned) lost->fork, (unsigned) (lost->end >> 32),
+				   (unsigned) lost->end, lost->tli, commits,
+				   lost->name[0] != '\0' ? "it is kept in " : "there was no room to keep it");
+	if (lost->name[0] != '\0')
+	{
+		if (realpath(lost->state, state) != NULL &&
+			strlen(text) + strlen(state) + strlen("/lost/") + strlen(lost->name) < sizeof(text))
+			ha_text_format(&line, "%s/lost/%s", state, lost->name);
+		else
+			ha_text_format(&line, "lost/%s of the state directory", lost->name);
+	}
+	ha_rejoin_tell(r, "%s", text);
+	ha_files_write_line(r->local->state, HA_LOCAL_REJOINED, text);
+	memcpy(r->marker.lost, lost->name, sizeof(lost->name));
+}
+
+/* Where the first of the two histories leaves their last common timeline; UINT64_MAX = nowhere, or none is common. */
+static HaLsn
+find_fork(const HaHistory *own, const HaHistory *leader)
+{
+	for (uint32_t i = own->count; i-- > 0;)
+	{
+		for (uint32_t j = 0; j < leader->count; j++)
+		{
+			HaLsn own_end = i + 1 < own->count ? own->entry[i + 1].start : UINT64_MAX;
+			HaLsn leader_end = j + 1 < leader->count ? leader->entry[j + 1].start : UINT64_MAX;
+
+			if (own->entry[i].term == leader->entry[j].term && own->entry[i].tli == leader->entry[j].tli &&
+				own->entry[i].start == leader->entry[j].start)
+				return own_end < leader_end ? own_end : leader_end;
+		}
+	}
+	return UINT64_MAX;
+}
+
+/* A clone is the way out of any damage, so no failure here stops it. */
+static void
+keep_lost_before_clone(HaRejoin *r)
+{
+	const HaHistory *own = &r->store.hard.history;
+	HaLsn fork = find_fork(own, &r->leader.config.history);
+	HaFault fault;
+	HaLost lost;
+
+	if (r->marked && r->marker.phase != HA_MARKER_ALTERED)
+		return;											 /* the interrupted rewind or clone has done it */
+	ha_files_remove(r->local->state, HA_LOCAL_REJOINED); /* why it needed a clone is no news any more */
+	if (fork == UINT64_MAX || !ha_pgdata_control(r->local->programs, r->local->data, &r->control, &fault) ||
+		ha_pgdata_control_tli(&r->control) > ha_history_last(own)->tli) /* the history does not describe this data */
+		return;
+	lost = ha_rejoin_count_lost(r, ha_history_last(own)->tli, fork);
+	if (lost.commits == 0)
+		return;
+	if (!ha_lost_keep(&lost, r->local->data, &fault))
+		ha_rejoin_tell(r, "%s", fault.text);
+	ha_rejoin_report_lost(r, &lost);
+}
+
 /* ---- The end: what is new comes in ---- */
 
 /* What a copy or an exchange has left in the places of the data directory, wherever the links to them are. */
@@ -147,8 +241,6 @@ ha_rejoin_come_in(HaRejoin *r)
 	if (!ha_rejoin_mark(r, r->marker.method, HA_MARKER_DONE) || !clear(r))
 		return HA_REJOIN_FAILED;
 	ha_files_remove(r->local->state, HA_LENGTHS_FILE);
-	if (r->marker.method == HA_MARKER_CLONE && r->marker.lost[0] == '\0')
-		ha_files_remove(r->local->state, HA_LOCAL_REJOINED); /* why it needed a clone is no news any more */
 	ha_lost_prune(r->local->state, r->marker.lost);
 	ha_rejoin_tell(r, "the data directory is a standby's of member %u, term %llu", (unsigned) r->marker.leader,
 				   (unsigned long long) r->marker.term);
@@ -219,6 +311,7 @@ clone(HaRejoin *r)
 		r->again = !r->marked && !ha_process_interrupted() && !ha_rejoin_leader_stays(r);
 		return r->marked ? HA_REJOIN_FAILED : HA_REJOIN_START;
 	}
+	keep_lost_before_clone(r);
 	if (!ha_rejoin_mark(r, HA_MARKER_CLONE, HA_MARKER_COPIED) || !ha_rejoin_save(r) ||
 		!ha_rejoin_mark(r, HA_MARKER_CLONE, HA_MARKER_WORK))
 		return HA_REJOIN_FAILED;

@@ -52,6 +52,12 @@ extern bool ha_rejoin_save(HaRejoin *r);
 
 extern bool ha_rejoin_mark(HaRejoin *r, HaMarkerMethod method, HaMarkerPhase phase);
 
+/* Counts what the data directory holds after `fork`, on timelines up to `tli`. Needs r->control. */
+extern HaLost ha_rejoin_count_lost(const HaRejoin *r, HaTli tli, HaLsn fork);
+
+/* Logs what is discarded and where it is kept, and leaves that for the server to record as an event. */
+extern void ha_rejoin_report_lost(HaRejoin *r, const HaLost *lost);
+
 /* The end: what is new comes in. */
 extern HaRejoinResult ha_rejoin_come_in(HaRejoin *r);
 

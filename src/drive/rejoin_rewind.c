@@ -24,7 +24,6 @@
 #include "io/clock.h"
 #include "io/files.h"
 #include "io/process.h"
-#include "ops/cluster_event.h"
 
 #define TRIES_MAX 3 /* after so many it is cloned, when that is allowed */
 
@@ -356,34 +355,17 @@ complete_pages(HaRejoin *r, const HaDivergence *divergence)
 static bool
 keep_diverged(HaRejoin *r, const HaDivergence *d)
 {
-	HaLost lost = {
-		.programs = r->local->programs,
-		.state = r->local->state,
-		.segment_bytes = r->control.segment_bytes,
-		.tli = ha_pgdata_control_tli(&r->control),
-		.checkpoint = d->checkpoint,
-		.fork = d->fork,
-		.end = r->control.checkpoint > r->control.min_recovery ? r->control.checkpoint : r->control.min_recovery,
-	};
-	char text[512];
-	char commits[64] = "an unknown number of commits";
+	HaLost lost = ha_rejoin_count_lost(r, ha_pgdata_control_tli(&r->control), d->fork);
 	const HaHistoryEntry *entry = ha_history_at(&r->store.hard.history, d->checkpoint + 1);
 
+	lost.checkpoint = d->checkpoint;
 	lost.checkpoint = ha_lost_redo(&lost, r->local->data, entry != NULL ? entry->tli : d->tli);
 	if (!ha_lost_keep(&lost, r->local->data, r->fault))
 		return false;
 	lost.checkpoint = d->checkpoint; /* less, when there is no room for all */
 	if (lost.name[0] == '\0' && !ha_lost_keep(&lost, r->local->data, r->fault))
 		return false;
-	ha_lost_count(&lost, r->local->data);
-	if (lost.commits >= 0)
-		snprintf(commits, sizeof(commits), "%ld commit%s", lost.commits, lost.commits == 1 ? "" : "s");
-	snprintf(text, sizeof(text), HA_CLUSTER_EVENT_WAL "%X/%X to %X/%X on timeline %u" HA_CLUSTER_EVENT_COMMITS "%s%s%s",
-			 (unsigned) (d->fork >> 32), (unsigned) d->fork, (unsigned) (lost.end >> 32), (unsigned) lost.end, lost.tli,
-			 commits, lost.name[0] != '\0' ? "; it is kept in lost/" : "; there was no room to keep it", lost.name);
-	ha_rejoin_tell(r, "%s", text);
-	ha_files_write_line(r->local->state, HA_LOCAL_REJOINED, text);
-	memcpy(r->marker.lost, lost.name, sizeof(lost.name));
+	ha_rejoin_report_lost(r, &lost);
 	r->marker.checkpoint = d->checkpoint;
 	return ha_lengths_keep(r->local->state, r->local->data, r->fault);
 }

@@ -17,7 +17,7 @@
 /*
  * Placeholders: %o the member where it happened, %m the member that it is about, %p the previous leader, %n what the
  * cluster lacks without the member that is away, %z that failover is paused, if it is, %a who does not answer,
- * %b the record's value as a size.
+ * %b the record's value as a size, %c the number of discarded commits.
  */
 typedef struct Words
 {
@@ -92,10 +92,10 @@ static const Words words[HA_CLUSTER_EVENT_COUNT] = {
 								  "操作员在没有多数派的情况下强制 %o 成为主库，可能丢失已提交的事务。"},
 								 NULL},
 	[HA_CLUSTER_EVENT_DISCARDED] =
-		{{"commits that only %o had are discarded", "仅存在于 %o 的提交已被丢弃"},
-		 {"%o was rewound to follow the leader. In asynchronous mode clients may have been told that they had "
-		  "succeeded. The events say how many they are, and where their WAL is kept.",
-		  "%o 已回退以跟随主库。在异步模式下，客户端可能已收到这些提交成功的应答。数量及其 WAL 的保存位置见事件记录。"},
+		{{"a failover discarded %c of %o", "故障切换丢弃了 %o 的 %c"},
+		 {"The new leader never received that WAL, and clients may have seen those commits succeed. "
+		  "Copy the kept WAL from %o, and read it with pg_waldump.",
+		  "新主库没有收到这段 WAL，而客户端可能已收到提交成功的应答。请从 %o 复制保留的 WAL，并用 pg_waldump 查看。"},
 		 "pg_haops events"},
 	[HA_CLUSTER_EVENT_TROUBLE] = {{"%o needs attention", "%o 需要人工处理"},
 								  {"Something happened on %o that it can't mend by itself.",
@@ -302,6 +302,17 @@ add_unheard(HaText *text, const HaClusterEvent *event, const HaCardContext *cont
 }
 
 static void
+add_commits(HaText *text, long commits, HaLanguage language)
+{
+	if (commits <= 0)
+		ha_text_add(text, language == HA_LANGUAGE_ZH ? "WAL，提交数量未知" : "an unknown number of commits");
+	else if (language == HA_LANGUAGE_ZH)
+		ha_text_format(text, "%ld 个提交", commits);
+	else
+		ha_text_format(text, "%ld commit%s", commits, commits == 1 ? "" : "s");
+}
+
+static void
 expand(char *bytes, size_t size, const char *pattern, const HaClusterEvent *event, const HaCardContext *context)
 {
 	HaText text = ha_text(bytes, size);
@@ -310,7 +321,7 @@ expand(char *bytes, size_t size, const char *pattern, const HaClusterEvent *even
 	{
 		char name[64];
 
-		assert(mark[1] != '\0' && strchr("ompnzab", mark[1]) != NULL);
+		assert(mark[1] != '\0' && strchr("ompnzabc", mark[1]) != NULL);
 		ha_text_add_foreign(&text, pattern, (size_t) (mark - pattern));
 		name_member(event, context,
 					mark[1] == 'o'	   ? event->record->key.origin :
@@ -321,6 +332,8 @@ expand(char *bytes, size_t size, const char *pattern, const HaClusterEvent *even
 			add_unheard(&text, event, context);
 		else if (mark[1] == 'b')
 			ha_amount_add(&text, (double) event->record->value, HA_UNIT_BYTES, context->language);
+		else if (mark[1] == 'c')
+			add_commits(&text, ha_cluster_event_discarded_commits(event->record), context->language);
 		else if (mark[1] == 'z')
 			ha_text_add(&text,
 						context->config != NULL && context->config->paused ? labels[context->language].paused : "");
@@ -344,7 +357,7 @@ add_detail(HaCard *card, const HaClusterEvent *event)
 	if (event->kind == HA_CLUSTER_EVENT_UNREADY && reason != HA_READINESS_COUNT)
 		ha_text_add(&text, ha_readiness_text(reason, card->language == HA_LANGUAGE_ZH));
 	else if (event->kind == HA_CLUSTER_EVENT_UNREADY || event->kind >= HA_CLUSTER_EVENT_TROUBLE ||
-			 event->kind == HA_CLUSTER_EVENT_MUST_CLONE)
+			 event->kind == HA_CLUSTER_EVENT_MUST_CLONE || event->kind == HA_CLUSTER_EVENT_DISCARDED)
 	{
 		ha_text_add(&text, labels[card->language].quote);
 		ha_text_add_foreign(&text, event->record->text,
@@ -397,6 +410,8 @@ ha_card_make(HaCard *card, const HaClusterEvent *event, const HaCardContext *con
 	card->calls = event->severity == HA_SEVERITY_CRITICAL;
 	ha_card_set_title(card, &notification, context->cluster, 0);
 	text = ha_text(card->sentence, sizeof(card->sentence));
+	/* A second line is the record's text, which a card has as its detail. */
+	notification.description[strcspn(notification.description, "\n")] = '\0';
 	ha_text_add(&text, notification.description);
 	add_length(&text, event, card->language);
 	add_detail(card, event);
@@ -441,6 +456,13 @@ ha_notification_of_event(HaNotification *notification, const HaClusterEvent *eve
 	expand(notification->summary, sizeof(notification->summary), own.title[context->language], event, context);
 	expand(notification->description, sizeof(notification->description), own.sentence[context->language], event,
 		   context);
+	if (event->kind == HA_CLUSTER_EVENT_DISCARDED) /* only the record has the path of the WAL */
+	{
+		size_t used = strlen(notification->description);
+
+		snprintf(notification->description + used, sizeof(notification->description) - used, "\n%s",
+				 event->record->text);
+	}
 	if (own.command != NULL && !is_alone(event, context))
 		snprintf(notification->remedy, sizeof(notification->remedy), "%s", own.command);
 	notification->starts_us = key->wall_us;

@@ -396,15 +396,12 @@ kind_of_unfenced(HaEventLog log, HaClusterEvent *event)
 static HaClusterEventKind
 kind_of_server(const HaEventRecord *record)
 {
-	const char *count = strstr(record->text, HA_CLUSTER_EVENT_COMMITS);
-
 	if (record->severity == HA_SEVERITY_CRITICAL || ha_cluster_event_begins(record, HA_CLUSTER_EVENT_NO_RULES) ||
 		ha_cluster_event_begins(record, HA_CLUSTER_EVENT_NO_ALERTS) ||
 		ha_cluster_event_begins(record, HA_CLUSTER_EVENT_ARCHIVE_GAP) ||
 		ha_cluster_event_begins(record, HA_CLUSTER_EVENT_NO_SLOT))
 		return HA_CLUSTER_EVENT_TROUBLE;
-	if (ha_cluster_event_begins(record, HA_CLUSTER_EVENT_WAL) && count != NULL &&
-		count[strlen(HA_CLUSTER_EVENT_COMMITS)] != '0')
+	if (ha_cluster_event_discarded_commits(record) != 0)
 		return HA_CLUSTER_EVENT_DISCARDED;
 	return HA_CLUSTER_EVENT_COUNT;
 }
@@ -472,5 +469,7 @@ ha_cluster_event_of(HaEventLog log, uint32_t index, HaClusterEvent *event)
 		return false;
 	event->mended = kinds[event->kind].mended;
 	event->severity = event->kind == HA_CLUSTER_EVENT_LEFT ? HA_SEVERITY_INFO : event->severity;
+	if (event->kind == HA_CLUSTER_EVENT_DISCARDED)
+		event->severity = HA_SEVERITY_CRITICAL;
 	return true;
 }

@@ -135,6 +135,9 @@ extern bool ha_cluster_event_misses_leader(const HaEventRecord *record);
 /* Is it a record of the server whose text begins so? */
 extern bool ha_cluster_event_begins(const HaEventRecord *record, const char *beginning);
 
+/* How many commits the record says were discarded: 0 = none, or it is not about that; -1 = an unknown number. */
+extern long ha_cluster_event_discarded_commits(const HaEventRecord *record);
+
 /* Is it a trouble that is said only once, and is not over by what the log says? A silence just puts it off. */
 extern bool ha_cluster_event_stays(HaEventLog log, const HaClusterEvent *event);
 

@@ -121,6 +121,18 @@ ha_cluster_event_begins(const HaEventRecord *record, const char *beginning)
 	return record->kind == HA_EVENT_KIND_SERVER && strncmp(record->text, beginning, strlen(beginning)) == 0;
 }
 
+long
+ha_cluster_event_discarded_commits(const HaEventRecord *record)
+{
+	const char *count = strstr(record->text, HA_CLUSTER_EVENT_COMMITS);
+	uint64_t commits;
+
+	if (!ha_cluster_event_begins(record, HA_CLUSTER_EVENT_WAL) || count == NULL)
+		return 0;
+	count += strlen(HA_CLUSTER_EVENT_COMMITS);
+	return read_number(&count, ' ', &commits) ? (long) commits : -1;
+}
+
 bool
 ha_cluster_event_lasts(const HaClusterEvent *event)
 {
@@ -181,6 +193,25 @@ ha_cluster_event_follows_stall(HaEventLog log, const HaEventRecord *opening)
 	return stuck;
 }
 
+/* Was a leader forced since the rewound member last led or followed? That loses synchronous commits, too. */
+static bool
+follows_forced_failover(HaEventLog log, const HaEventRecord *rewind)
+{
+	HaTerm forced = 0;
+	HaTerm joined = 0;
+
+	for (const HaEventRecord *record = log.record; record < log.record + log.count; record++)
+	{
+		if (record->kind == HA_NOTE_FORCED && record->term <= rewind->term && record->term > forced)
+			forced = record->term;
+		if ((record->kind == HA_NOTE_JOINED || record->kind == HA_NOTE_OPENED) &&
+			record->key.origin == rewind->key.origin && record->key.run < rewind->key.run &&
+			record->term < rewind->term)
+			joined = record->term;
+	}
+	return forced > joined;
+}
+
 bool
 ha_cluster_event_was_synchronous(HaEventLog log, const HaConfig *config, const HaEventRecord *rewind)
 {
@@ -188,6 +219,8 @@ ha_cluster_event_was_synchronous(HaEventLog log, const HaConfig *config, const H
 	const HaEventRecord *after = NULL;
 	HaTerm elected = 0;
 
+	if (follows_forced_failover(log, rewind))
+		return false;
 	for (const HaEventRecord *record = log.record; record < rewind; record++)
 		if ((record->kind == HA_NOTE_ELECTED || record->kind == HA_NOTE_OPENED) &&
 			record->key.origin != rewind->key.origin)

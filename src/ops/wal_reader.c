@@ -43,6 +43,7 @@ typedef struct Header
 #define MANAGER_HEAP 10
 #define INFO_DATABASE_DROP 0x20
 #define INFO_IN_PLACE 0x70
+#define INFO_NOOP 0x20
 #define INFO_SWITCH 0x40
 #define INFO_RESTORE_POINT 0x70
 #define INFO_COMMIT_PREPARED 0x30
@@ -135,6 +136,9 @@ describe(HaWalReader *reader, const Header *header, HaWalRecord *record)
 		record->wall_us = wall_time(main_data(reader));
 		record->name = (const char *) main_data(reader) + sizeof(int64_t);
 	}
+	else if (header->manager == MANAGER_XLOG && info == INFO_NOOP &&
+			 strcmp((const char *) main_data(reader), HA_WAL_INTERNAL_TEXT) == 0)
+		record->kind = HA_WAL_INTERNAL;
 	else if (header->manager == MANAGER_TABLESPACE && info == 0)
 	{
 		record->kind = HA_WAL_TABLESPACE;

@@ -15,10 +15,14 @@
 
 #define HA_WAL_NAME_SIZE 1024
 
+/* The content of an XLOG_NOOP record that precedes a commit which no client asked for, in the same transaction. */
+#define HA_WAL_INTERNAL_TEXT "pg_haops internal"
+
 typedef enum HaWalKind
 {
 	HA_WAL_OTHER,
 	HA_WAL_COMMIT,
+	HA_WAL_INTERNAL, /* see HA_WAL_INTERNAL_TEXT */
 	HA_WAL_RESTORE_POINT,
 	HA_WAL_TABLESPACE,
 	HA_WAL_DATABASE_MARK, /* a shared catalog is changed in place: DROP DATABASE begins so, outside of its transaction

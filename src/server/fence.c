@@ -21,11 +21,14 @@
 #include <signal.h>
 
 #include "access/xact.h"
+#include "access/xloginsert.h"
+#include "catalog/pg_control.h"
 #include "executor/spi.h"
 #include "io/clock.h"
 #include "io/login.h"
 #include "libpq/libpq-be.h"
 #include "nodes/parsenodes.h"
+#include "ops/wal_reader.h"
 #include "postmaster/interrupt.h"
 #include "replication/logicalworker.h"
 #include "server/acknowledge.h"
@@ -243,6 +246,16 @@ writes(void)
 		TransactionIdIsValid(GetTopTransactionIdIfAny());
 }
 
+/* So that a rejoin does not report this commit as lost data (drive/lost.h). */
+static void
+mark_internal_commit(void)
+{
+	XLogBeginInsert();
+	XLogRegisterData(HA_WAL_INTERNAL_TEXT, sizeof(HA_WAL_INTERNAL_TEXT));
+	XLogSetRecordFlags(XLOG_MARK_UNIMPORTANT);
+	(void) XLogInsert(RM_XLOG_ID, XLOG_NOOP);
+}
+
 static void
 before_commit(void)
 {
@@ -257,6 +270,8 @@ before_commit(void)
 		before_commit_of_applier();
 	if (writes())
 		admit();
+	if ((keeps_records || MyBackendType == B_AUTOVAC_WORKER) && TransactionIdIsValid(GetTopTransactionIdIfAny()))
+		mark_internal_commit();
 }
 
 /* ---- After the record is flushed: nothing may be thrown from here on ---- */

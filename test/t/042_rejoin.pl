@@ -138,7 +138,7 @@ ok(!-e $cluster->data($old) . '/only_theirs', 'S46: and nothing of the other one
 is($cluster->sql($old, 'SHOW port'), $cluster->node($old)->{port}, 'S46: on its own port');
 # Three are this story's; autovacuum may have added some.
 like(slurp("$dir/$old.log"),
-	qr/WAL from \S+ to \S+ on timeline \d+ was discarded, with [3-9] commits; it is kept in lost/,
+	qr/WAL from \S+ to \S+ on timeline \d+ was discarded, with [3-9] commits; it is kept in \S*lost/,
 	'S47: says what was lost');
 $cluster->until_true(
 	sub {

@@ -114,6 +114,28 @@ test_blocked_failover(void **state)
 }
 
 static void
+test_discarded_commits(void **state)
+{
+	HaNotification notification;
+
+	(void) state;
+	record.kind = HA_EVENT_KIND_SERVER;
+	ha_event_set_text(&record,
+					  HA_CLUSTER_EVENT_WAL "x" HA_CLUSTER_EVENT_COMMITS "19124 commits; it is kept in /a/lost/1");
+	assert_true(ha_cluster_event_of((HaEventLog){1, &record, NULL}, 0, &event));
+	for (int language = 0; language < 2; language++)
+	{
+		context.language = (HaLanguage) language;
+		ha_card_make(&card, &event, &context);
+		assert_int_equal(card.colour, HA_CARD_RED);
+		assert_non_null(strstr(card.title, language == HA_LANGUAGE_ZH ? "n2 的 19124 个提交" : "19124 commits of n2"));
+		assert_non_null(strstr(card.detail, "/a/lost/1"));
+		ha_notification_of_event(&notification, &event, &context);
+		assert_non_null(strstr(notification.description, "/a/lost/1"));
+	}
+}
+
+static void
 test_colours(void **state)
 {
 	(void) state;
@@ -306,6 +328,7 @@ main(void)
 		cmocka_unit_test_setup(test_chinese, start),
 		cmocka_unit_test_setup(test_all_kinds, start),
 		cmocka_unit_test_setup(test_blocked_failover, start),
+		cmocka_unit_test_setup(test_discarded_commits, start),
 		cmocka_unit_test_setup(test_colours, start),
 		cmocka_unit_test_setup(test_reason_in_chinese, start),
 		cmocka_unit_test_setup(test_late, start),
