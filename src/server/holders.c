@@ -267,6 +267,14 @@ ha_holders_keep(const HaGateView *view, HaLsn lsn)
 }
 
 bool
+ha_holders_all_successors(const HaGateView *view, HaLsn lsn)
+{
+	HaSet heirs = heirs_of(view);
+
+	return holders(heirs & view->gate.joined, lsn) == heirs;
+}
+
+bool
 ha_holders_within_lag(const HaGateView *view, HaLsn lsn)
 {
 	uint64 limit = (uint64) ha_guc_async_lag_limit_kb * 1024;

@@ -34,6 +34,9 @@ extern bool ha_holders_within_lag(const HaGateView *view, HaLsn lsn);
  */
 extern bool ha_holders_keep(const HaGateView *view, HaLsn lsn);
 
+/* Has every other member that may lead flushed the WAL up to lsn? One that is down or cut off has not. */
+extern bool ha_holders_all_successors(const HaGateView *view, HaLsn lsn);
+
 /* The members with data, this one too; 0 = not known yet. */
 extern int ha_holders_count(void);
 

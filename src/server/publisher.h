@@ -5,6 +5,10 @@
  * were committed, when another member may lead that does not have them, and would not get them any more. So it is said
  * only under the lease (R22). What is held back is no loss: the worker says it again and again.
  *
+ * In asynchronous mode the flush position is also held back until any successor has the local WAL that applied it:
+ * all of them have flushed it, or the election requires it. Applying never waits. After a minute more than
+ * pg_haops.max_failover_loss it is confirmed anyway, so that a lost standby does not fill the publisher's disk.
+ *
  * E44: a parallel apply worker whose commit is refused tells its leader that it is done before it ends
  * (apply_handle_stream_commit(), 16 to 19). So after any refusal nothing is said until the standbys have that WAL.
  * 082_parallel_apply.pl watches it.
