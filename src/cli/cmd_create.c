@@ -14,6 +14,7 @@
 #include "cli/launch.h"
 #include "cli/machine.h"
 #include "cli/reach.h"
+#include "cli/unlogged_warning.h"
 #include "drive/archived.h"
 #include "drive/bring.h"
 #include "drive/repository.h"
@@ -67,7 +68,7 @@ static const HaOption options[] =
 	 {"network", HA_OPTION_TEXT, &given.network, "CIDR", "networks of the members, with commas (all)", 0, 0},
 	 {"key", HA_OPTION_TEXT, &given.places.key, "FILE", "use this key instead of a new one", 0, 0},
 	 {"lose-unlogged", HA_OPTION_FLAG, &given.lose_unlogged, NULL,
-	  "go on although unlogged tables have rows:\nevery start of a member empties them", 0, 0},
+	  "go on although unlogged tables have rows:\nevery change of leader empties them", 0, 0},
 	 {"dry-run", HA_OPTION_FLAG, &given.dry_run, NULL, "say what changes or is in the way; the server may run", 0, 0},
 	 {"start", HA_OPTION_FLAG, &given.start, NULL, "start the server, and wait until it leads", 0, 0},
 	 {"log", HA_OPTION_TEXT, &given.log, "FILE", "with --start: log file of the server", 0, 0},
@@ -175,7 +176,7 @@ run_initdb(const HaLocal *local, HaFault *fault)
 
 /* A table's init fork is empty; that of an index or a sequence is not. */
 static int
-count_unlogged_with_rows(const char *data)
+count_unlogged(const char *data, bool with_rows)
 {
 	glob_t found = {0};
 	int count = 0;
@@ -187,8 +188,10 @@ count_unlogged_with_rows(const char *data)
 		const char *init = found.gl_pathv[i];
 		struct stat about;
 
-		count += stat(init, &about) == 0 && about.st_size == 0 &&
-			stat(ha_path("%.*s", (int) (strlen(init) - strlen("_init")), init).text, &about) == 0 && about.st_size > 0;
+		count += !with_rows ||
+			(stat(init, &about) == 0 && about.st_size == 0 &&
+			 stat(ha_path("%.*s", (int) (strlen(init) - strlen("_init")), init).text, &about) == 0 &&
+			 about.st_size > 0);
 	}
 	globfree(&found);
 	return count;
@@ -212,9 +215,9 @@ check_losses(Plan *plan, HaFault *fault)
 		return ha_fault(
 			fault, "take it out of the configuration",
 			"it has an archive_cleanup_command: a primary ignores that, but every standby would empty the archive");
-	if (!given.lose_unlogged && count_unlogged_with_rows(local->data) > 0)
+	if (!given.lose_unlogged && count_unlogged(local->data, true) > 0)
 		return ha_fault(fault, "make them LOGGED or dump them (pg_class.relpersistence = 'u'), or give --lose-unlogged",
-						"it has unlogged tables with rows, and every start of a member empties those");
+						"it has unlogged tables with rows; " HA_UNLOGGED_WARNING);
 	if (!ha_pgdata_setting(local->programs, local->config, "max_slot_wal_keep_size", value, fault))
 		return false;
 	plan->slots_unlimited = !given.initdb && strcmp(value, "-1") == 0;
@@ -393,6 +396,8 @@ tell_settings(const Plan *plan)
 					   "(archive_command or pg_haops.archive_command, and restore_command), and only then turn it on");
 	if (altered != NULL && strstr(altered, HA_SETTINGS_NO_SUBSCRIBER) != NULL)
 		ha_command_say("ALTER SYSTEM has max_logical_replication_workers 0: no subscription runs until you reset that");
+	if (count_unlogged(local->data, false) > 0)
+		ha_command_say(HA_UNLOGGED_WARNING);
 	free(altered);
 }
 

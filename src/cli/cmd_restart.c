@@ -13,6 +13,7 @@
 #include "cli/switchover.h"
 #include "cli/switchover_check.h"
 #include "cli/turn.h"
+#include "cli/unlogged_warning.h"
 #include "drive/bring.h"
 #include "drive/clone_source.h"
 #include "io/clock.h"
@@ -360,6 +361,11 @@ roll(HaFault *fault)
 		!(ha_reach_would_start(&reach, ha_config_member(&config, first), fault) &&
 		  ha_switchover_check_archive(&reach, &leader, fault)))
 		return ha_fault_prefix(fault, "no member is stopped: ");
+	if (due &&
+		ha_bring_ask(&reach.contact.key, ha_config_member(&config, first), HA_UNLOGGED_DATABASES_SQL, names,
+					 sizeof(names), &ignored) &&
+		names[0] != '\0')
+		ha_command_say("warning: the leader will change, and " HA_UNLOGGED_WARNING);
 	if (!restart_standbys(&config, false, &count, fault))
 		return false;
 	if (leader.id != first)

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "cli/findings.h"
+#include "cli/unlogged_warning.h"
 #include "drive/bring.h"
 #include "io/login.h"
 #include "io/mac.h"
@@ -46,6 +47,8 @@ static const struct
 	 "leads, but refuses the writes of clients, by", "turn it off, unless the cluster is meant to be read only"},
 	{IDLE_SLOTS_SQL, "keeps WAL, as all members do, for slots that nobody reads now:",
 	 "if one is left from repmgr, Patroni or a server that is gone: pg_drop_replication_slot() on the leader"},
+	{HA_UNLOGGED_DATABASES_SQL, "has unlogged tables or sequences in the database",
+	 "make those LOGGED that must last: " HA_UNLOGGED_WARNING},
 };
 
 static void

@@ -387,6 +387,14 @@ ha_setting(const char *name)
 #define ha_tablespace_of(holder) ((holder)->rnode.spcNode)
 #endif
 
+/* A relation that is not temporary, by the numbers of its file. */
+#if PG_VERSION_NUM >= 160000
+#define ha_smgr_open(tablespace, database, file) smgropen((RelFileLocator){(tablespace), (database), (file)}, -1)
+#else
+#define ha_smgr_open(tablespace, database, file) smgropen((RelFileNode){(tablespace), (database), (file)}, -1)
+#define DropRelationsAllBuffers DropRelFileNodesAllBuffers
+#endif
+
 /* pg_hba.conf or pg_ident.conf as lines of words, with all that it includes. False with errno. */
 typedef struct HaAuthFile
 {

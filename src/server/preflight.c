@@ -29,6 +29,7 @@
 #include "server/replay.h"
 #include "server/stops.h"
 #include "server/timelines.h"
+#include "server/unlogged.h"
 #include "server/volumes.h"
 #include "server/web_board.h"
 #include "server/workers.h"
@@ -410,5 +411,6 @@ ha_preflight_before_recovery(void)
 	ha_web_board_begin();
 	sync_at_once();
 	ha_timelines_tidy();
+	ha_unlogged_preserve();
 	let_old_collector_go();
 }

@@ -11,6 +11,7 @@
 #include "server/demands.h"
 #include "server/orders.h"
 #include "server/promotion.h"
+#include "server/unlogged.h"
 #include "storage/pmsignal.h"
 #include "storage/spin.h"
 
@@ -127,6 +128,7 @@ emit_log(ErrorData *error)
 		ask_for_workers();
 		ha_promotion_guard();
 		ha_demands_note(error);
+		ha_unlogged_on_log(error);
 		if (begins_to_wait(error) && pg_atomic_read_u32(&ha_shmem->misconfigured) != 0)
 			ha_orders_obey();
 	}
