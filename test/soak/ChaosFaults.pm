@@ -4,6 +4,7 @@
 # Each kind of fault is begun by a function of (cluster, victim, leader, seconds), which returns the function that
 # undoes it, or nothing when it is over at once. Which members it may hinder is said beside it: the victim, nobody
 # (`harmless`), or all of them (`all`), until it is undone; a leader is asked for only from the others.
+# `restarts`: the server ends and its machine survives. `silent`: a leader has no chance to resign.
 #
 package ChaosFaults;
 
@@ -31,7 +32,7 @@ sub draw
 	};
 }
 
-# Begins it. Returns { what, hinders => [names], undo }.
+# Begins it. Returns { what, victim, hinders => [names], undo, restarts, silent }.
 sub begin
 {
 	my ($cluster, $fault, $leader) = @_;
@@ -39,10 +40,12 @@ sub begin
 	my @standbys = $cluster->others($leader);
 	my $victim = $kind->{leader} || !$kind->{standby} && $fault->{whom} < 0.5 ? $leader
 	  : $standbys[ $fault->{whom} * 1000 % 2 ];
+	$victim = $fault->{victim} // $victim;
 	my $undo = $kind->{begin}->($cluster, $victim, $leader, $fault->{seconds});
 	my @hinders = $kind->{harmless} ? () : $kind->{all} ? $cluster->names : ($victim);
 
-	return { what => "$fault->{kind} $victim", hinders => \@hinders, undo => $undo };
+	return { what => "$fault->{kind} $victim", victim => $victim, hinders => \@hinders, undo => $undo,
+		%$kind{qw(restarts silent)} };
 }
 
 # ---- Processes ----
@@ -153,6 +156,9 @@ $kind{'cut off'} = { begin => cut(qw(in out)), network => 1 };
 $kind{'hears nobody'} = { begin => cut('in'), network => 1 };
 $kind{'is not heard'} = { begin => cut('out'), network => 1 };
 $kind{'restore_command hangs'} = { begin => \&hang_archive, standby => 1 };
+
+$kind{$_}{restarts} = 1 for 'kill postmaster', 'crash backend', 'stop', 'restart';
+$kind{$_}{silent} = 1 for 'power off', 'freeze', 'cut off', 'is not heard';
 
 # ---- Sessions ----
 

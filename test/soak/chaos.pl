@@ -5,15 +5,18 @@ use strict;
 use warnings;
 use ChaosCluster;
 use ChaosFaults;
+use ChaosLoss;
 use File::Copy ();
 use File::Path ();
 use Getopt::Long;
 use JSON::PP;
+use List::Util qw(shuffle);
 use POSIX ();
 use Prober;
 use Time::HiRes ();
 
 use constant LEADER_S => 9;					# a leader is there again after three default election timeouts at most
+use constant RECOVERY_S => 15;				# plus this, while the others wait for a resigned leader to recover
 use constant BACK_S => 120;					# all members stream again after so long at most
 
 # One process reads all answers, each with the time at which it reads it: two that came while it waited for a processor
@@ -82,10 +85,12 @@ sub build
 
 	# Each leader writes on a timeline of its own: it tells whose acknowledgement a row has.
 	my $prober = Prober->new(log => "$cluster->{dir}/prober.log", command => [ "$ENV{PLACE}/prober",
-		'--interval-ms', 10, '--returning', 'left(pg_walfile_name(pg_current_wal_insert_lsn()), 8)',
+		'--interval-ms', 10, '--returning', q{left(pg_walfile_name(pg_current_wal_insert_lsn()), 8) || ' ' || }
+		  . q{(SELECT coalesce(max(seq), -1) FROM haops_bench WHERE client = 'any')},
 		map { "$_=host=$cluster->{dir} port=" . $cluster->node($_)->{port} . ' dbname=postgres' } $cluster->names ]);
 	return { mode => $mode, cluster => $cluster, prober => $prober, leader => $leader, held => {}, refused => {},
-		first => {}, hindered => [], last => now() };
+		first => {}, hindered => [], faults => [], last => now(),
+		loss => ChaosLoss->new($option{'election-timeout'}) };
 }
 
 # A member that an operator has stopped to copy it anew is not up until his command has ended.
@@ -133,6 +138,7 @@ sub keep_logs
 sub begin_fault
 {
 	my ($run, $fault) = @_;
+	my $from = now();
 	my $begun = ChaosFaults::begin($run->{cluster}, $fault, $run->{leader});
 	my @hindrances = map { { name => $_, from => now(), to => now() } } @{ $begun->{hinders} };
 
@@ -140,9 +146,11 @@ sub begin_fault
 		$begun->{undo} ? sprintf(', %.1f s', $fault->{seconds}) : '');
 	$drawn{ $fault->{kind} }++;
 	push @{ $run->{hindered} }, @hindrances;
+	my $record = { %$begun{qw(what victim restarts silent)}, %$fault{only_lag}, from => $from, to => now() };
+	push @{ $run->{faults} }, $record if @hindrances;
 	return if !$begun->{undo};
 	delete $_->{to} for @hindrances;
-	return { undo => $begun->{undo}, until => now() + $fault->{seconds}, hindrances => \@hindrances };
+	return { undo => $begun->{undo}, until => now() + $fault->{seconds}, hindrances => [ @hindrances, $record ] };
 }
 
 sub end_fault
@@ -176,6 +184,88 @@ sub disturb
 	}
 	end_fault($_) for @active;
 	return;
+}
+
+#
+# Sequences that random faults almost never produce. Each begins with a healthy cluster.
+#
+
+sub begin_on
+{
+	my ($run, $victim, $kind, $seconds, @more) = @_;
+	return begin_fault($run, { kind => $kind, victim => $victim, whom => 0, seconds => $seconds, @more });
+}
+
+# Standbys go on voting and receive no WAL. Returns the fault, which is still active.
+sub stall_replication
+{
+	my ($run, $seconds) = @_;
+	my $stall = begin_on($run, $run->{leader}, 'freeze WAL senders', $seconds, only_lag => 1);
+
+	pump($run, $seconds);
+	return $stall;
+}
+
+# Long enough for a loss to exceed the bound, whatever the lease adds.
+sub stale_seconds { return ChaosLoss::MAX_LOSS_S + $option{'election-timeout'} + 1 + rand 3 }
+
+# One standby has been off, the other one may be stale too; then all lose power and boot in a random order.
+sub cluster_power_loss
+{
+	my ($run) = @_;
+	my $cluster = $run->{cluster};
+	my ($absent) = shuffle($cluster->others($run->{leader}));
+	my %off = ($absent => begin_on($run, $absent, 'power off', BACK_S));
+	my $stall = rand() < 0.7 ? stall_replication($run, stale_seconds()) : pump($run, stale_seconds());
+
+	$off{$_} //= begin_on($run, $_, 'power off', BACK_S) for $cluster->names;
+	end_fault($stall) if $stall;
+	for my $name (shuffle($cluster->names))
+	{
+		pump($run, keys %off > 1 ? rand 2 : 2 + rand 10);
+		report('%s boots', $name);
+		end_fault(delete $off{$name});
+	}
+	return;
+}
+
+# The leader fails in one of these ways while all standbys lag.
+sub fail_ahead_of_standbys
+{
+	my ($run, $lag_s, $away_s, @kinds) = @_;
+	my $kind = $kinds[ rand @kinds ];
+	my $leader = $run->{leader};
+	my @senders = $run->{cluster}->titled($leader, qr/walsender/);
+	my $stall = stall_replication($run, $lag_s);
+	my $failure = begin_on($run, $leader, $kind, $away_s);
+
+	kill 'KILL', @senders if !$failure;		# after a crash they must not deliver the rest
+	end_fault($stall);
+	pump($run, $failure ? $away_s : 1);
+	end_fault($failure) if $failure;
+	return;
+}
+
+# Returns what is wrong if the cluster does not heal in between.
+sub run_sequences
+{
+	my ($run, $number) = @_;
+
+	my @ill = await_health($run);
+	return @ill if @ill;
+	if ($number % 2 == 0)
+	{
+		cluster_power_loss($run);
+	}
+	elsif ($run->{mode} eq 'async')
+	{
+		fail_ahead_of_standbys($run, stale_seconds(), 6 + rand 6, 'power off', $run->{cluster}->net ? 'cut off' : ());
+	}
+	@ill = await_health($run);
+	return @ill if @ill || $run->{mode} ne 'async';
+	pump($run, $option{'election-timeout'});	# so that the next fault is judged alone
+	fail_ahead_of_standbys($run, 0.5 + rand 3, rand 8, 'crash backend', 'kill postmaster', 'stop');
+	return await_health($run);
 }
 
 #
@@ -253,7 +343,8 @@ sub hindered
 }
 
 # No acknowledgement between two moments, although two members were left alone for $limit_s within. In synchronous mode
-# the last leader may have gone on without a standby that was away: then nobody can replace it.
+# the last leader may have gone on without a standby that was away: then nobody can replace it. In asynchronous mode
+# that holds when both standbys may be stale, and for a limited time when the leader may have resigned.
 sub without_leader
 {
 	my ($run, $from, $to, $last, $limit_s) = @_;
@@ -264,8 +355,15 @@ sub without_leader
 		next if $end > $to;
 		my @well = grep { !hindered($run, $_, $start + 0.001, $end) } $run->{cluster}->names;
 		next if @well < 2;
-		next if $run->{mode} ne 'async' && !(grep { $_ eq $last } @well)
-		  && grep { $_ ne $last && hindered($run, $_, $from - LEADER_S, $end) } @well;
+		if (!grep { $_ eq $last } @well)
+		{
+			my $stale = grep { hindered($run, $_, $from - LEADER_S, $end) } @well;
+			my $resigned =
+			  grep { $_->{victim} eq $last && !$_->{silent} && $_->{from} <= $end && $_->{to} >= $from - 1 }
+			  @{ $run->{faults} };
+
+			next if $run->{mode} ne 'async' ? $stale : $stale == @well || $resigned && $to < $end + RECOVERY_S;
+		}
 		return sprintf('no commit was acknowledged for %.1f s, though %s were well', $to - $from, join(' and ', @well));
 	}
 	return;
@@ -311,7 +409,8 @@ sub judge_rows
 	my ($run) = @_;
 	my ($cluster, $held, $refused) = @$run{qw(cluster held refused)};
 
-	$held->{"$_->[1] $_->[3]"} = $_->[5] for @{ $run->{prober}{acks} };
+	$held->{"$_->[1] $_->[3]"} = $_ for @{ $run->{prober}{acks} };
+	$run->{loss}->record($_) for @{ $run->{prober}{acks} };
 	for my $row (@{ $run->{prober}{refused} })
 	{
 		$refused->{"$row->[1] $row->[3]"} = $row->[4] if $row->[4] !~ /^(?:00000|08|57P)/;
@@ -320,13 +419,14 @@ sub judge_rows
 			"SELECT client || ' ' || seq FROM haops_bench"));
 	my @missing = sort grep { !$there{$_} } keys %$held;
 	my @undead = sort grep { $there{$_} } keys %$refused;
-	my %timelines = map { $held->{$_} => 1 } @missing;
+	my %timelines = map { $held->{$_}[5] => 1 } @missing;
+	my @excess = $run->{mode} eq 'async' ? $run->{loss}->violations({ %$held{@missing} }, $run->{faults}) : ();
 
 	delete @$held{@missing};
 	delete @$refused{@undead};
 	my $some = join(', ', splice(@{ [@missing] }, 0, 10));
 	return (scalar @missing, "$some (timelines " . join(', ', sort keys %timelines) . ')',
-		map { "$_ was refused, and is there" } @undead);
+		@excess, map { "$_ was refused, and is there" } @undead);
 }
 
 # The standbys have the rows that the leader has, and no others.
@@ -375,6 +475,7 @@ sub round
 	my ($cluster, $prober) = @$run{qw(cluster prober)};
 
 	srand($option{seed} * 1000 + $number);
+	judge(run_sequences($run, $number)) if !$option{breach};
 	disturb($run, $option{breach} ? 1 : 45 + rand 25);
 	if ($option{breach})
 	{
@@ -400,7 +501,7 @@ sub round
 		$number, $run->{mode}, $run->{leader}, $acknowledged, $lost, $longest, $healed);
 	$figure{"acknowledged_$run->{mode}"} += $acknowledged;
 	$figure{"lost_$run->{mode}"} += $lost;
-	@{ $run->{hindered} } = ();
+	@$run{qw(hindered faults)} = ([], []);
 	return !@ill;
 }
 
