@@ -89,6 +89,11 @@ typedef struct HaToken
 #define HA_BLOCK_UNTRIED 0x400000	  /* the leader's logins have not been tried on it yet */
 #define HA_BLOCKS_UNPROVEN (HA_BLOCK_UNCONNECTED | HA_BLOCK_UNTRIED)
 
+/* Clients can't use its server (server/usability.h). A leader switches over to a healthy standby. */
+#define HA_BLOCK_LOGINS_FAIL 0x800000
+#define HA_BLOCK_DISK_FULL 0x1000000
+#define HA_BLOCKS_UNUSABLE (HA_BLOCK_LOGINS_FAIL | HA_BLOCK_DISK_FULL)
+
 /* In the answer to a pre-vote only: it has not reached the end of its WAL since its start. */
 #define HA_BLOCK_RECOVERING 0x400
 
@@ -96,7 +101,8 @@ typedef struct HaToken
 #define HA_BLOCKS_SYNC (HA_BLOCK_INCONSISTENT | HA_BLOCK_NO_WAL | HA_BLOCK_WAL_REMOVED | HA_BLOCK_APPLY_DELAY)
 
 /* These make a member the last choice only: it leads when no other one can. */
-#define HA_BLOCKS_DRAWBACK (HA_BLOCK_LACKS_SLOT | HA_BLOCK_SLOTS_FULL | HA_BLOCK_MISCONFIGURED | HA_BLOCK_CLOSED)
+#define HA_BLOCKS_DRAWBACK \
+	(HA_BLOCK_LACKS_SLOT | HA_BLOCK_SLOTS_FULL | HA_BLOCK_MISCONFIGURED | HA_BLOCK_CLOSED | HA_BLOCKS_UNUSABLE)
 
 /* These end with a clone only. */
 #define HA_BLOCKS_CLONE (HA_BLOCK_WAL_REMOVED | HA_BLOCK_NEEDS_CLONE)

@@ -68,7 +68,7 @@ is_well(const HaMemberRow *row)
 		(row->summary == NULL ||
 		 !(row->summary->blocks &
 		   (HA_BLOCK_MISCONFIGURED | HA_BLOCK_NOT_IN_CHARGE | HA_BLOCK_BLANK_TABLESPACE | HA_BLOCK_SLOTS_FULL |
-			HA_BLOCK_NO_FOLLOWERS))) &&
+			HA_BLOCK_NO_FOLLOWERS | HA_BLOCKS_UNUSABLE))) &&
 		(strcmp(row->state, "leader") == 0 || strcmp(row->state, "voting") == 0 ||
 		 strcmp(row->state, "following") == 0 || row->delayed);
 }
@@ -211,6 +211,8 @@ ha_members_reason(const HaSummary *summary, HaEventLog log)
 	bool told = (summary->blocks & (HA_BLOCK_NEEDS_CLONE | HA_BLOCK_REJOIN_FAILED | HA_BLOCK_MISCONFIGURED)) != 0;
 	int bit = 0;
 
+	if (summary->blocks & HA_BLOCK_DISK_FULL) /* the likely cause of its other blocks */
+		return ha_members_next_block(HA_BLOCK_DISK_FULL, &bit);
 	for (uint32_t i = log.count; told && i-- > 0;)
 	{
 		const HaEventRecord *event = &log.record[i];
@@ -232,6 +234,8 @@ ha_members_reason(const HaSummary *summary, HaEventLog log)
 const char *
 ha_members_remedy(uint32_t blocks)
 {
+	if (blocks & HA_BLOCK_DISK_FULL)
+		return "free or add space for its data directory and pg_wal; never delete WAL files by hand";
 	if (blocks & HA_BLOCK_WENT_BACK)
 		return "remove it with pg_haops leave, and join it anew";
 	if (blocks & HA_BLOCK_NO_RELOAD)
@@ -260,6 +264,8 @@ ha_members_remedy(uint32_t blocks)
 			   "member with the most WAL";
 	if (blocks & HA_BLOCK_MISCONFIGURED)
 		return "mend that there; reload for a changed file, and restart it for a setting that needs that";
+	if (blocks & HA_BLOCK_LOGINS_FAIL)
+		return "its log has the error; if shared memory is missing, set RemoveIPC=no in logind.conf and restart it";
 	if (blocks & HA_BLOCK_NO_FOLLOWERS)
 		return "copy the lines of pg_haops from another member's, and reload";
 	if (blocks & HA_BLOCK_PAUSED_REPLAY)
@@ -333,13 +339,17 @@ ha_members_next_block(uint32_t blocks, int *bit)
 									   "hot_standby is off, so logins can't be tried",
 									   "its postmaster passes no reload on",
 									   "a query holds up its replay, so no WAL comes",
-									   "its pg_hba.conf lets no standby connect again"};
+									   "its pg_hba.conf lets no standby connect again",
+									   NULL, /* HA_BLOCKS_UNPROVEN are not shown */
+									   NULL,
+									   "logins fail with a server error",
+									   "its disk is full"};
 
 	blocks &= blocks & HA_BLOCK_NO_RELOAD ? ~(uint32_t) HA_BLOCK_NOT_IN_CHARGE : blocks;
 	blocks &= blocks & HA_BLOCK_HELD_UP ? ~(uint32_t) HA_BLOCK_NO_WAL : blocks;
 	for (; *bit < (int) (sizeof(name) / sizeof(name[0])); (*bit)++)
 	{
-		if ((blocks & (UINT32_C(1) << *bit)) != 0)
+		if ((blocks & (UINT32_C(1) << *bit)) != 0 && name[*bit] != NULL)
 			return name[(*bit)++];
 	}
 	return NULL;

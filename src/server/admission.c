@@ -24,6 +24,7 @@
 #include "server/logins.h"
 #include "server/sessions.h"
 #include "server/shmem.h"
+#include "server/usability.h"
 #include "server/volumes.h"
 #include "server/walsender_drain.h"
 #include "server/workers.h"
@@ -386,4 +387,5 @@ ha_admission_install(void)
 {
 	prev_authentication = ClientAuthentication_hook;
 	ClientAuthentication_hook = authenticated;
+	ha_usability_install();
 }

@@ -280,7 +280,7 @@ read_drawbacks(HaPg *pg, const HaNode *node)
 {
 	static HaUs heard_us = 0;
 	HaUs now_us = ha_clock_boot_us();
-	uint32_t drawbacks = 0;
+	uint32_t drawbacks = pg_atomic_read_u32(&ha_shmem->unusable_blocks);
 
 	if (!ha_until_over(ha_until_later(node->timeout_until, node->lockout_until), node->now))
 		heard_us = now_us;
@@ -391,6 +391,7 @@ read_primary(HaPg *pg, const HaNode *node)
 	pg->copies = ha_holders_copies();
 	pg->told_blocks = pg_atomic_read_u32(&ha_shmem->config_blocks) & (HA_BLOCK_NOT_IN_CHARGE | HA_BLOCK_NO_RELOAD);
 	pg->told_blocks |= pg_atomic_read_u32(&ha_shmem->tablespace_blocks);
+	pg->told_blocks |= pg_atomic_read_u32(&ha_shmem->unusable_blocks);
 	pg->told_blocks |= pg_atomic_read_u32(&ha_shmem->slots_full) != 0 ? HA_BLOCK_SLOTS_FULL : 0;
 	if ((pg_atomic_read_u32(&ha_shmem->unfit) & HA_UNFIT_TO_FEED) &&
 		ha_set_count(ha_config_data(&node->hard.config)) > 1)

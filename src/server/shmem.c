@@ -159,12 +159,22 @@ init_wide(HaShmem *s)
 }
 
 static void
+init_logins(HaShmem *s)
+{
+	pg_atomic_init_u32(&s->login_asked, 0);
+	pg_atomic_init_u32(&s->login_done, 0);
+	pg_atomic_init_u32(&s->login_roles, 0);
+	pg_atomic_init_u32(&s->logins_tried, 0);
+	pg_atomic_init_u32(&s->login_failed, 0);
+	pg_atomic_init_u32(&s->login_succeeded, 0);
+	pg_atomic_init_u32(&s->login_test_token, 0);
+}
+
+static void
 init_narrow(HaShmem *s)
 {
 	pg_atomic_uint32 *narrow[] = {
 		&s->drain_wanted,
-		&s->login_asked,
-		&s->login_done,
 		&s->checkpoint_asked,
 		&s->stopped_with_lease,
 		&s->log_head,
@@ -194,8 +204,8 @@ init_narrow(HaShmem *s)
 		&s->configuration_wishes,
 		&s->configuration_answers,
 		&s->misconfigured,
-		&s->logins_tried,
 		&s->unfit,
+		&s->unusable_blocks,
 		&s->locks_out,
 		&s->web_fails,
 		&s->promotion_asked,
@@ -218,7 +228,6 @@ init_narrow(HaShmem *s)
 		&s->consistent,
 		&s->blocked,
 		&s->silent,
-		&s->login_roles,
 		&s->lag_limited,
 		&s->pause_left_s,
 		&s->last_slot_record,
@@ -249,6 +258,7 @@ start_shmem(void)
 		memset(ha_shmem, 0, shmem_size());
 		SpinLockInit(&ha_shmem->logins.lock);
 		ha_shmem->in_flight_count = in_flight_count();
+		init_logins(ha_shmem);
 		init_narrow(ha_shmem);
 		init_wide(ha_shmem);
 		init_arrays();

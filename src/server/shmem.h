@@ -230,6 +230,12 @@ typedef struct HaShmem
 	pg_atomic_uint64 history_start;		 /* where the timeline history_tli began; written before it */
 	pg_atomic_uint32 history_tli;
 
+	/* See usability.h. Backends set the two flags, and the maintenance worker clears them. */
+	pg_atomic_uint32 login_failed;
+	pg_atomic_uint32 login_succeeded;
+	pg_atomic_uint32 login_test_token; /* identifies the test login, whose backend zeroes it if it fails */
+	pg_atomic_uint32 unusable_blocks;  /* of HA_BLOCKS_UNUSABLE; by the maintenance worker */
+
 	/* Slots that follow the leader (slot_record.h). */
 	pg_atomic_uint32 last_slot_record;
 	pg_atomic_uint32 leaders_slots;		/* how many that are not lost; by the startup process */

@@ -47,6 +47,7 @@
 #include "server/slots.h"
 #include "server/standby.h"
 #include "server/timelines.h"
+#include "server/usability.h"
 #include "storage/fd.h"
 #include "storage/ipc.h"
 #include "utils/guc.h"
@@ -387,7 +388,8 @@ ha_worker_maintenance_main(Datum arg)
 		ha_configuration_look(reload);
 		publish_settings();
 		wake_commits();
-		hurry = look_at_checkpoints();
+		hurry = ha_usability_check();
+		hurry = look_at_checkpoints() || hurry;
 		look_at_history();
 		look_at_lag();
 		ha_catalog_locks_look();

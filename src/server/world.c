@@ -11,6 +11,7 @@
 #include "io/login.h"
 #include "ops/cluster_event.h"
 #include "ops/readiness.h"
+#include "server/auto_switchover.h"
 #include "server/configuration.h"
 #include "server/control.h"
 #include "server/facts.h"
@@ -426,6 +427,7 @@ ha_world_turn(HaEngine *engine)
 	pg.unreached = pg.state == HA_PG_STANDBY && ha_watchdog_log_hangs(ha_clock_now().boot_us);
 	pg.held_shut = held_shut(ha_engine_node(engine), &pg);
 	ha_engine_facts(engine, &pg);
+	ha_auto_switchover_check(engine, &pg);
 	take_restored(engine);
 	ha_engine_serve(engine);
 	take_from_others(engine);
