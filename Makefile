@@ -46,7 +46,7 @@ SERVER = acknowledge admission alert_book alert_claim alert_doubt alert_eval ale
 	publisher ranges reach receiver refusal replay requests retry rewindable samples \
 	entry seen_logins sender sender_channels sender_send \
 	sessions shmem shown slot_record slot_replay slots source standby stops tablespace tail timelines turns views \
-	walsender_drain \
+	auto_switchover unlogged usability walsender_drain \
 	volumes watchdog web web_board words worker_alerts worker_ha worker_login worker_maintenance worker_monitor \
 	worker_rules worker_sampler worker_sender worker_volumes workers world writes
 CLI = cmd_bench cmd_report report_send \

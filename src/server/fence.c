@@ -246,6 +246,17 @@ writes(void)
 		TransactionIdIsValid(GetTopTransactionIdIfAny());
 }
 
+/* Automatic ANALYZE and the records that pg_haops keeps are nobody's data. */
+static bool
+is_internal(void)
+{
+	static int backup_server = -1;
+
+	if (backup_server < 0)
+		backup_server = MyProcPort != NULL && strcmp(MyProcPort->user_name, HA_LOGIN_BACKUP) == 0;
+	return keeps_records || backup_server || MyBackendType == B_AUTOVAC_WORKER;
+}
+
 /* So that a rejoin does not report this commit as lost data (drive/lost.h). */
 static void
 mark_internal_commit(void)
@@ -270,7 +281,7 @@ before_commit(void)
 		before_commit_of_applier();
 	if (writes())
 		admit();
-	if ((keeps_records || MyBackendType == B_AUTOVAC_WORKER) && TransactionIdIsValid(GetTopTransactionIdIfAny()))
+	if (is_internal() && TransactionIdIsValid(GetTopTransactionIdIfAny()))
 		mark_internal_commit();
 }
 
@@ -300,15 +311,11 @@ end_of_wal(bool prepared, bool moved)
 	return lsn;
 }
 
-/* R45 protects users' commits. No failover waits for automatic ANALYZE, or for the records that pg_haops keeps. */
+/* R45 protects these. A commit of temporary tables alone has no WAL that a standby needs. */
 static bool
 is_users_commit(void)
 {
-	static int backup_server = -1;
-
-	if (backup_server < 0)
-		backup_server = MyProcPort != NULL && strcmp(MyProcPort->user_name, HA_LOGIN_BACKUP) == 0;
-	return !keeps_records && !backup_server && MyBackendType != B_AUTOVAC_WORKER &&
+	return !is_internal() &&
 		(current.finishes || current.irrevocable ||
 		 (current.wrote && TransactionIdIsValid(GetTopTransactionIdIfAny())));
 }
