@@ -38,7 +38,8 @@ static const HaOption options[] =
 static const HaCommand command =
 	{"failover", "--force --data DIR [OPTION]...",
 	 "Makes the member on this machine the leader without a majority, because the others are lost for good; or\n"
-	 "during a pause, because the leader is. Commits that they acknowledged and this member did not receive are\n"
+	 "because the leader is, during a pause or when pg_haops.max_failover_loss blocks the failover.\n"
+	 "Commits that they acknowledged and this member did not receive are\n"
 	 "lost. If one of them still runs and is only cut off, both accept writes until it hears of this. Until the\n"
 	 "others have rejoined, do not start them while this member is down or cut off: what they commit then is lost.",
 	 options, false};
@@ -78,8 +79,10 @@ show_loss(const HaStatus *self)
 	if (barred != NULL)
 	{
 		ha_status_bytes_text((int64_t) barred->missing_bytes, amount);
-		printf("At least %s of WAL with acknowledged commits will be lost.\n", amount);
+		printf("At least %s of WAL with acknowledged commits will be lost; starting the last leader would lose none.\n",
+			   amount);
 	}
+	printf("A publisher does not send lost rows again: if this cluster has subscriptions, copy their tables again.\n");
 	if (self->config.k_min > 0)
 		printf("It will take writes without a standby; afterwards, SELECT haops.set_sync(%u, %u) forbids that again.\n",
 			   self->config.k_wanted, self->config.k_min);
@@ -393,8 +396,8 @@ ha_cmd_failover(int argc, char **argv)
 		return code;
 	if (!given.force)
 		return ha_command_misuse(&command,
-								 "with a majority a failover happens by itself, and pg_haops switchover hands "
-								 "over; without one it needs --force");
+								 "a safe failover happens by itself, and pg_haops switchover hands "
+								 "over; one that may lose commits needs --force");
 	if (!ha_reach_open(&given.reach, &command, &code))
 		return code;
 	/* The programs, for the cluster's name. */

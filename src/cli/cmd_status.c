@@ -210,6 +210,26 @@ show_blocked_failover(const HaStatus *told, const HaSummary *best, const char *l
 					 last, ha_members_name(told, best->id), amount);
 }
 
+/* A member that may not lead, such as a delayed standby, can hold the commits that bar the others. */
+static void
+show_blocked_holder(const HaStatusView *view)
+{
+	const HaStatus *told = &view->told;
+
+	for (const HaSummary *holder = told->summary; holder < told->summary + told->summary_count; holder++)
+	{
+		const HaSummary *barred = ha_readiness_least_loss(told, view->heard & ~ha_set_of(holder->id));
+
+		if (barred != NULL && ha_set_has(view->heard, holder->id) && holder->blocks != 0 &&
+			ha_position_compare(holder->position, barred->position) > 0)
+			ha_command_print(4, "%s holds commits that %s lacks, but cannot be elected\n  -> %s\n",
+							 ha_members_name(told, holder->id), ha_members_name(told, barred->id),
+							 holder->blocks & HA_BLOCK_APPLY_DELAY ?
+								 "to keep them, set recovery_min_apply_delay = 0 there and reload" :
+								 "to keep them, fix the cause shown above, or wait for its recovery");
+	}
+}
+
 /* Each pair once. */
 static void
 show_disconnected(const HaStatus *told)
@@ -326,7 +346,8 @@ show_table(const HaStatusView *view)
 						 ha_members_name(&view->told, view->candidate), view->well ? "" : "; not all members are well");
 	else
 		ha_command_print(4, "%sNOT ready%s: %s\n", ha_status_colour(HA_STATUS_BAD), ha_status_colour(HA_STATUS_PLAIN),
-						 ha_readiness_text(view->readiness, false));
+						 view->readiness == HA_READINESS_UNKNOWN ? "no leader answers" :
+																   ha_readiness_text(view->readiness, false));
 	if (view->readiness == HA_READINESS_NO_MAJORITY && view->told.config.member_count == 2)
 		ha_command_print(
 			4,
@@ -335,6 +356,7 @@ show_table(const HaStatusView *view)
 		ha_command_print(4, "  -> never-synchronous ones do not count: pg_haops tag NAME none, or sync 0\n");
 	if (view->readiness == HA_READINESS_DISCONNECTED)
 		show_disconnected(&view->told);
+	show_blocked_holder(view);
 	show_stuck_leader(view);
 	show_pause(view);
 	show_raised(&view->told);

@@ -112,6 +112,8 @@ ha_loss_resignation(const HaNode *node)
 {
 	if (!applies(node))
 		return (HaPosition){0, 0};
+	if (node->pg.state == HA_PG_PRIMARY && node->stopping)
+		return ha_node_position_at(node, commit_lsn(&node->pg)); /* a clean stop flushes all commits */
 	if (node->pg.state == HA_PG_PRIMARY)
 		return acknowledged(node);
 
@@ -166,12 +168,13 @@ ha_loss_resigned(HaNode *node, const HaMessage *m)
 	HaLossWait *wait = &node->wait;
 
 	adopt(&node->bound, &m->bound);
-	if (wait->since_us == 0 || m->position.lsn != wait->leader_lsn)
+	if (!wait->resigned || m->position.lsn != wait->leader_lsn)
 		wait->progress_us = node->now.boot_us;
-	if (wait->since_us == 0 || ha_position_compare(m->awaited, wait->awaited) < 0)
+	if (!wait->resigned || ha_position_compare(m->awaited, wait->awaited) < 0)
 		wait->awaited = m->awaited;
-	if (wait->since_us == 0)
+	if (!wait->resigned)
 		wait->since_us = node->now.boot_us;
+	wait->resigned = true;
 	wait->leader_lsn = m->position.lsn;
 }
 
@@ -234,12 +237,17 @@ ha_loss_own_missing_bytes(const HaNode *node)
 }
 
 void
-ha_loss_progress(HaNode *node, HaEffects *fx)
+ha_loss_progress(HaNode *node, HaEffects *fx, HaSet stopped)
 {
 	HaLossWait *wait = &node->wait;
 	HaId last = node->hard.config.leader;
 	uint64_t missing;
 
+	if (wait->since_us == 0 && ha_set_has(stopped, last))
+	{
+		wait->awaited = node->bound.acknowledged;
+		wait->since_us = wait->progress_us = node->now.boot_us;
+	}
 	if (node->leader != 0)
 		return;
 	if (node->pg.flush_lsn > wait->own_lsn)

@@ -4,7 +4,8 @@
  *	R45	Heartbeats name the end of the commits that are nearly pg_haops.max_failover_loss old. Every member stores it,
  *		and no candidate below it gets a vote, not even its own.
  *	R46	A resignation names the end of all acknowledged commits. A candidate below it gets no vote while that WAL may
- *		still arrive or the old leader may recover.
+ *		still arrive or the old leader may recover. If its server has ended without one,
+ *		the last heartbeat stands in.
  */
 #ifndef HA_CORE_LOSS_BOUND_H
 #define HA_CORE_LOSS_BOUND_H
@@ -30,8 +31,8 @@ extern HaLsn ha_loss_required_lsn(const HaNode *node);
 extern void ha_loss_heartbeat(HaNode *node, const HaMessage *m);
 extern void ha_loss_resigned(HaNode *node, const HaMessage *m);
 
-/* Follows the wait of R46, and reports a failover that R45 blocks; called in every step. */
-extern void ha_loss_progress(HaNode *node, HaEffects *fx);
+/* Follows the wait of R46, and reports a failover that R45 blocks; called in every step, with HaEvent.stopped. */
+extern void ha_loss_progress(HaNode *node, HaEffects *fx, HaSet stopped);
 
 /* May this voter elect the sender of a pre-vote or vote? */
 extern bool ha_loss_accepts(const HaNode *node, const HaMessage *m);

@@ -127,7 +127,8 @@ typedef struct HaLossWait
 {
 	bool unfit;				/* this member has told the last leader a reason why it should not lead */
 	HaPosition awaited;		/* the lowest that a resignation has named (R46) */
-	HaUs since_us;			/* of the first resignation; 0 = none */
+	bool resigned;			/* false: `awaited` is from the last heartbeat */
+	HaUs since_us;			/* start of that wait; 0 = none */
 	HaUs progress_us;		/* when one of the next two last moved */
 	HaLsn leader_lsn;		/* how far the old leader has recovered */
 	HaLsn own_lsn;			/* how far this member has received */

@@ -217,7 +217,7 @@ ha_step(HaNode *node, const HaEvent *event, HaEffects *fx)
 
 	if (node->role != HA_ROLE_HELD)
 	{
-		ha_loss_progress(node, fx);
+		ha_loss_progress(node, fx, event->stopped);
 		ha_voter_progress(node, fx);
 		ha_candidate_progress(node, fx);
 		ha_leader_progress(node, fx);

@@ -43,6 +43,7 @@ typedef struct HaEvent
 	uint64_t generation;
 	HaLsn lsn;
 	HaResignReason reason;
+	HaSet stopped; /* with every event: members whose machine is known to run without their worker */
 } HaEvent;
 
 /* One event, to its end. `effects` need not be initialized. event->now must not go back between two steps. */

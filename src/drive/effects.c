@@ -221,6 +221,7 @@ ha_effects_step(HaEngine *engine, HaEvent *event)
 	assert(!engine->stepping);
 	engine->stepping = true;
 	event->now = ha_clock_now();
+	event->stopped = ha_peers_stopped(engine->peers);
 	ha_step(&engine->node, event, &engine->effects);
 	ha_effects_run(engine);
 	engine->stepping = false;

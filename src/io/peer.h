@@ -107,6 +107,9 @@ extern void ha_peers_flush(HaPeers *peers, HaUs limit_us);
 extern HaSet ha_peers_reaches(const HaPeers *peers);
 extern HaSet ha_peers_reached_by(const HaPeers *peers);
 
+/* Members without a connection whose machine answers, but has nothing listening on their port. */
+extern HaSet ha_peers_stopped(const HaPeers *peers);
+
 /* Members of the configuration with which every working connection is by the second key: to forget it would cut them
  * off. */
 extern HaSet ha_peers_only_by_second_key(const HaPeers *peers);

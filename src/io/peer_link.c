@@ -301,6 +301,8 @@ begin_session(HaPeers *peers, HaLinkData *link)
 	int error = ha_socket_error(link->fd);
 	uint32_t patience_ms = peers->heartbeat_interval_ms * 2;
 
+	if (link->outgoing)
+		peers->target[link->member].port_closed = error == ECONNREFUSED;
 	if (error == 0 &&
 		!(link->outgoing ? ha_session_call(&link->session, &peers->self, link->fd, link->member) :
 						   ha_session_answer(&link->session, &peers->self, link->fd)))

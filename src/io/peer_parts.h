@@ -54,6 +54,7 @@ typedef struct HaPeerTarget
 	HaUs back_off_us;
 	bool complained;	  /* that it can't be reached */
 	HaFrameError refused; /* the refusal that was complained of, since it could be reached last */
+	bool port_closed;	  /* its machine refused the last connection */
 } HaPeerTarget;
 
 struct HaPeers

@@ -146,6 +146,16 @@ ha_peers_reached_by(const HaPeers *peers)
 }
 
 HaSet
+ha_peers_stopped(const HaPeers *peers)
+{
+	HaSet stopped = 0;
+
+	for (HaId id = 1; id <= HA_ID_MAX; id++)
+		stopped |= peers->target[id].port_closed ? ha_set_of(id) : 0;
+	return stopped & ~connected(peers, false);
+}
+
+HaSet
 ha_peers_only_by_second_key(const HaPeers *peers)
 {
 	HaUs idle_us = 2 * (HaUs) peers->election_timeout_ms * HA_US_PER_MS; /* no lease rests on such a one */

@@ -87,10 +87,11 @@ static const Words words[HA_CLUSTER_EVENT_COUNT] = {
 								{"PostgreSQL of %o was promoted without an election; it is stopped and rewound.",
 								 "%o 未经选举被提升为主库，正在停止并回退。"},
 								NULL},
-	[HA_CLUSTER_EVENT_FORCED] = {{"%o was forced into the lead", "%o 被强制成为主库"},
-								 {"%o was forced to lead without a majority: commits may have been lost.",
-								  "操作员在没有多数派的情况下强制 %o 成为主库，可能丢失已提交的事务。"},
-								 NULL},
+	[HA_CLUSTER_EVENT_FORCED] =
+		{{"%o was forced into the lead", "%o 被强制成为主库"},
+		 {"%o was forced to lead without an election: commits may have been lost. If it subscribes to a publisher, copy the subscribed tables again.",
+		  "操作员未经选举强制 %o 成为主库，可能丢失已提交的事务。如果它有逻辑订阅，请重新复制所订阅的表。"},
+		 NULL},
 	[HA_CLUSTER_EVENT_DISCARDED] =
 		{{"a failover discarded %c of %o", "故障切换丢弃了 %o 的 %c"},
 		 {"The new leader never received that WAL, and clients may have seen those commits succeed. "
@@ -349,20 +350,19 @@ expand(char *bytes, size_t size, const char *pattern, const HaClusterEvent *even
 
 /* Adds the event's own text where the sentence does not contain it; not a hook's output, which may have a secret. */
 static void
-add_detail(HaCard *card, const HaClusterEvent *event)
+write_detail(char *detail, size_t size, const HaClusterEvent *event, HaLanguage language)
 {
-	HaText text = ha_text(card->detail, sizeof(card->detail));
+	HaText text = ha_text(detail, size);
 	HaReadiness reason = ha_readiness_of_text(event->record->text);
 
 	if (event->kind == HA_CLUSTER_EVENT_UNREADY && reason != HA_READINESS_COUNT)
-		ha_text_add(&text, ha_readiness_text(reason, card->language == HA_LANGUAGE_ZH));
+		ha_text_add(&text, ha_readiness_text(reason, language == HA_LANGUAGE_ZH));
 	else if (event->kind == HA_CLUSTER_EVENT_UNREADY || event->kind >= HA_CLUSTER_EVENT_TROUBLE ||
 			 event->kind == HA_CLUSTER_EVENT_MUST_CLONE || event->kind == HA_CLUSTER_EVENT_DISCARDED)
 	{
-		ha_text_add(&text, labels[card->language].quote);
+		ha_text_add(&text, labels[language].quote);
 		ha_text_add_foreign(&text, event->record->text,
 							strcspn(event->record->text, event->kind == HA_CLUSTER_EVENT_HOOK_FAILED ? ":" : ""));
-		ha_card_blunt(card->detail);
 	}
 }
 
@@ -410,11 +410,12 @@ ha_card_make(HaCard *card, const HaClusterEvent *event, const HaCardContext *con
 	card->calls = event->severity == HA_SEVERITY_CRITICAL;
 	ha_card_set_title(card, &notification, context->cluster, 0);
 	text = ha_text(card->sentence, sizeof(card->sentence));
-	/* A second line is the record's text, which a card has as its detail. */
+	/* The second line is the detail, which has its own place on a card. */
 	notification.description[strcspn(notification.description, "\n")] = '\0';
 	ha_text_add(&text, notification.description);
 	add_length(&text, event, card->language);
-	add_detail(card, event);
+	write_detail(card->detail, sizeof(card->detail), event, card->language);
+	ha_card_blunt(card->detail);
 	add_time(card, key->wall_us, context);
 	ha_card_add_remedy(card, notification.remedy);
 	snprintf(number, sizeof(number), "%" PRIu32 "/%" PRIu64 "/%" PRIu64, key->origin, key->run, key->number);
@@ -442,6 +443,7 @@ ha_notification_of_event(HaNotification *notification, const HaClusterEvent *eve
 	const HaEventKey *key = &event->record->key;
 	Words own = own_words_of(event);
 	uint64_t origin = key->origin;
+	char detail[HA_EVENT_TEXT_SIZE + 32];
 	char name[64];
 
 	for (const char *c = context->cluster; *c != '\0'; c++) /* clusters may share a receiver */
@@ -456,12 +458,12 @@ ha_notification_of_event(HaNotification *notification, const HaClusterEvent *eve
 	expand(notification->summary, sizeof(notification->summary), own.title[context->language], event, context);
 	expand(notification->description, sizeof(notification->description), own.sentence[context->language], event,
 		   context);
-	if (event->kind == HA_CLUSTER_EVENT_DISCARDED) /* only the record has the path of the WAL */
+	write_detail(detail, sizeof(detail), event, context->language);
+	if (detail[0] != '\0')
 	{
 		size_t used = strlen(notification->description);
 
-		snprintf(notification->description + used, sizeof(notification->description) - used, "\n%s",
-				 event->record->text);
+		snprintf(notification->description + used, sizeof(notification->description) - used, "\n%s", detail);
 	}
 	if (own.command != NULL && !is_alone(event, context))
 		snprintf(notification->remedy, sizeof(notification->remedy), "%s", own.command);

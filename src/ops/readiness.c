@@ -161,10 +161,10 @@ ha_readiness_least_loss(const HaStatus *status, HaSet heard)
 			continue;
 		if (member->missing_bytes == 0 && (member->blocks == 0 || member->id == status->config.leader))
 			return NULL;
-		if (member->missing_bytes != 0 && (best == NULL || ha_position_compare(member->position, best->position) > 0))
+		if (best == NULL || ha_position_compare(member->position, best->position) > 0)
 			best = member;
 	}
-	return status->leader == 0 ? best : NULL;
+	return status->leader == 0 && best != NULL && best->missing_bytes != 0 ? best : NULL;
 }
 
 /* One that is never synchronous is mostly far away, so it is the second choice among equals. */

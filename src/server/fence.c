@@ -320,6 +320,15 @@ is_users_commit(void)
 		 (current.wrote && TransactionIdIsValid(GetTopTransactionIdIfAny())));
 }
 
+/* PostgreSQL has forgotten where the record ends. A flush ends with a record, unless it ends with a page. */
+static HaLsn
+end_of_prepare(void)
+{
+	HaLsn flushed = GetFlushRecPtr(NULL);
+
+	return flushed % XLOG_BLCKSZ != 0 ? flushed : ha_gate_wal_end();
+}
+
 static void
 after_commit(bool prepared)
 {
@@ -337,10 +346,8 @@ after_commit(bool prepared)
 		XLogFlush(XactLastCommitEnd);
 	}
 	acknowledge = ha_acknowledge_judge(&current.permit, end_of_wal(prepared, moved));
-
-	/* Of a PREPARE record only the start is still known; candidates count whole records, so one byte stands for it. */
 	if (acknowledge && moved && is_users_commit())
-		ha_gate_record_commit(prepared ? ProcLastRecPtr + 1 : XactLastCommitEnd);
+		ha_gate_record_commit(prepared ? end_of_prepare() : XactLastCommitEnd);
 
 	/* PostgreSQL's own wait was cut by a SIGTERM: it has told the client, but would still let the answer out. */
 	if (client && whereToSendOutput == DestNone)

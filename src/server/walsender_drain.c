@@ -17,6 +17,7 @@
 
 /* The server cannot restart meanwhile. A standby that needs longer waits for the leader's recovery instead. */
 #define DRAIN_US (1000 * HA_US_PER_MS)
+#define BACKENDS_END_US (100 * HA_US_PER_MS) /* after a crash; the ha worker may be the process that crashed */
 #define POLL_NS (2L * 1000 * 1000)
 
 static struct sigaction quickdie_action; /* PostgreSQL's own handlers */
@@ -31,6 +32,7 @@ static bool
 has_commits_to_send(void)
 {
 	const volatile WalSnd *self = MyWalSnd;
+	bool backends_ended = crashed && ha_clock_boot_us() >= deadline_us - DRAIN_US + BACKENDS_END_US;
 	HaGateView view;
 
 	if (self == NULL || self->state == WALSNDSTATE_STARTUP || !ha_gate_read(&view) || ha_gate_waits(&view.gate) ||
@@ -38,7 +40,7 @@ has_commits_to_send(void)
 		return false;
 
 	/* Until the ha worker has closed and drained the gate, more commits can be acknowledged. */
-	if (view.gate.open || pg_atomic_read_u64(&ha_shmem->permits_from) < view.generation)
+	if (!backends_ended && (view.gate.open || pg_atomic_read_u64(&ha_shmem->permits_from) < view.generation))
 		return true;
 	return self->flush < ha_gate_commit_lsn();
 }

@@ -222,6 +222,11 @@ end(HaResignReason reason)
 	if (engine != NULL)
 	{
 		make_resignation(reason);
+
+		/* The successor waits for commits with synchronous_commit = off; the shutdown checkpoint may come much later.
+		 */
+		if (reason == HA_RESIGN_STOPPING && !RecoveryInProgress() && pg_atomic_read_u32(&ha_shmem->rejoin_asked) == 0)
+			XLogFlush(ha_gate_commit_lsn());
 		if (reason == HA_RESIGN_STOPPING)
 			see_the_others_off();
 	}

@@ -302,7 +302,11 @@ ha_put_summary(HaWriter *writer, const HaSummary *summary)
 	ha_put_term(writer, summary->joined_term);
 	ha_put_position(writer, summary->position);
 	ha_put_u64(writer, summary->replay_lsn);
-	ha_put_u32(writer, summary->blocks);
+
+	/* An older reader computes readiness from the blocks alone. */
+	ha_put_u32(writer,
+			   summary->blocks |
+				   (before_protocol_3(writer->version) && summary->missing_bytes != 0 ? HA_BLOCK_NO_WAL : 0));
 	ha_put_bool(writer, summary->primary);
 	if (before_protocol_3(writer->version))
 		return;

@@ -56,7 +56,7 @@ resignation_heard(SimWorld *w, const SimHost *h, const HaMessage *m)
 	const SimHost *leader = sim_host_by_incarnation(w, &m->incarnation);
 
 	if (leader == NULL || leader->out || !bounded(leader) || leader->node.hard.term != m->term ||
-		h->node.wait.since_us != h->node.now.boot_us)
+		!h->node.wait.resigned || h->node.wait.since_us != h->node.now.boot_us)
 		return;
 	c->resigned[h->index].owed = (SimOwed){m->term, acknowledged_before(w, leader, SIM_NEVER)};
 	c->resigned[h->index].run = h->runs;

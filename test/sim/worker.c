@@ -141,12 +141,25 @@ carry_out(SimWorld *w, SimHost *h)
 
 /* ---- Turns ---- */
 
+/* The last leader, if its machine would refuse a connection. */
+static HaSet
+stopped_leader(SimWorld *w, const SimHost *h)
+{
+	const HaConfig *config = &h->node.hard.config;
+	const SimHost *last = h->node.bound.required.lsn != 0 ? sim_host_at(w, config, config->leader) : NULL;
+
+	return last != NULL && last->powered && !last->running && !w->net.cut[h->index][last->index] ?
+		ha_set_of(config->leader) :
+		0;
+}
+
 static void
-step(SimWorld *w, SimHost *h, const HaEvent *event)
+step(SimWorld *w, SimHost *h, HaEvent *event)
 {
 	SimBefore before = sim_check_before(h);
 
 	w->counts.steps++;
+	event->stopped = stopped_leader(w, h);
 	ha_step(&h->node, event, &h->fx);
 	h->bound = h->node.bound;
 	sim_check_step(w, h, event, &h->fx, &before);

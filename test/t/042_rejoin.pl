@@ -7,7 +7,7 @@ use Test::More;
 use HaOps;
 
 # With two witnesses one node of three can lead.
-my $cluster = HaOps->new(nodes => 3, witnesses => 2);
+my $cluster = HaOps->new(lossy => 1, nodes => 3, witnesses => 2);
 my $dir = $cluster->dir;
 my $round = 0;
 

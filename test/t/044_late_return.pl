@@ -9,7 +9,7 @@ use HaOps;
 
 for my $archive (0, 1)
 {
-	my $cluster = HaOps->new(nodes => 3, witnesses => 2,
+	my $cluster = HaOps->new(lossy => 1, nodes => 3, witnesses => 2,
 		options => "pg_haops.election_timeout = 1s\npg_haops.heartbeat_interval = 100ms\nautovacuum = off\n"
 		  . "pg_haops.auto_clone = $archive");
 	my $old = $cluster->until_writable;

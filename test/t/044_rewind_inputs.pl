@@ -6,7 +6,7 @@ use warnings;
 use Test::More;
 use HaOps;
 
-my $cluster = HaOps->new(nodes => 3, witnesses => 2, options => "pg_haops.election_timeout = 1s\n"
+my $cluster = HaOps->new(lossy => 1, nodes => 3, witnesses => 2, options => "pg_haops.election_timeout = 1s\n"
 	  . "pg_haops.heartbeat_interval = 100ms\nautovacuum = off\nwal_keep_size = 0");
 my $tries = $cluster->dir . '/tries';
 my $old = $cluster->until_writable;

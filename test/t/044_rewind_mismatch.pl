@@ -5,7 +5,7 @@ use warnings;
 use HaOps;
 use Test::More;
 
-my $cluster = HaOps->new(nodes => 2, witnesses => 1,
+my $cluster = HaOps->new(lossy => 1, nodes => 2, witnesses => 1,
 	options => "pg_haops.election_timeout = 1s\npg_haops.heartbeat_interval = 100ms");
 my ($old, $new) = ('n1', 'n2');
 

@@ -6,7 +6,7 @@ use warnings;
 use HaOps;
 use Test::More;
 
-my $cluster = HaOps->new(nodes => 2, witnesses => 1, options => 'wal_level = logical');
+my $cluster = HaOps->new(lossy => 1, nodes => 2, witnesses => 1, options => 'wal_level = logical');
 my $dir = $cluster->dir;
 
 sub said { return ($cluster->run('pg_haops', $_[0], '--data', $cluster->data($_[1])))[1] }

@@ -7,7 +7,7 @@ use warnings;
 use Test::More;
 use HaOps;
 
-my $cluster = HaOps->new(nodes => 3, witnesses => 2,
+my $cluster = HaOps->new(lossy => 1, nodes => 3, witnesses => 2,
 	options => "pg_haops.election_timeout = 1s\npg_haops.heartbeat_interval = 100ms\npg_haops.fence_wait = 100ms");
 
 sub child

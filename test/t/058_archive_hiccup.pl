@@ -8,7 +8,7 @@ use Test::More;
 use HaOps;
 
 my $archive = File::Temp::tempdir(CLEANUP => 1);
-my $cluster = HaOps->new(nodes => 3, witnesses => 2, options => <<"END");
+my $cluster = HaOps->new(lossy => 1, nodes => 3, witnesses => 2, options => <<"END");
 pg_haops.election_timeout = 1s
 pg_haops.heartbeat_interval = 100ms
 pg_haops.auto_clone = on

@@ -6,7 +6,7 @@ use warnings;
 use Test::More;
 use HaOps;
 
-my $cluster = HaOps->new(nodes => 2);
+my $cluster = HaOps->new(lossy => 1, nodes => 2);
 my $leader = $cluster->until_writable;
 my ($standby) = $cluster->others($leader);
 $cluster->until_streaming($standby, $leader);

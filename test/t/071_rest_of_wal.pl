@@ -6,7 +6,7 @@ use warnings;
 use Test::More;
 use HaOps;
 
-my $cluster = HaOps->new(nodes => 2, witnesses => 1, options => <<'CONF');
+my $cluster = HaOps->new(lossy => 1, nodes => 2, witnesses => 1, options => <<'CONF');
 pg_haops.election_timeout = 1s
 pg_haops.heartbeat_interval = 100ms
 pg_haops.auto_clone = on

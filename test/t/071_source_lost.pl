@@ -9,7 +9,7 @@ use File::Copy qw(copy);
 use HaOps;
 
 # With two witnesses one node of three can lead.
-my $cluster = HaOps->new(nodes => 3, witnesses => 2);
+my $cluster = HaOps->new(lossy => 1, nodes => 3, witnesses => 2);
 
 # Rows that no standby gets, and the end of the leader.
 sub freeze_senders

@@ -6,7 +6,7 @@ use warnings;
 use Test::More;
 use HaOps;
 
-my $cluster = HaOps->new(nodes => 2, witnesses => 1,
+my $cluster = HaOps->new(lossy => 1, nodes => 2, witnesses => 1,
 	options => "pg_haops.election_timeout = 1s\npg_haops.heartbeat_interval = 100ms\npg_haops.auto_clone = on\n"
 	  . "archive_mode = on\narchive_library = 'pg_haops'\npg_haops.archive_command = 'true'");
 my $old = $cluster->until_writable;

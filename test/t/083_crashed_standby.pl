@@ -6,7 +6,8 @@ use warnings;
 use Test::More;
 use HaOps;
 
-my $cluster = HaOps->new(nodes => 3, witnesses => 2, sync => 2, options => "pg_haops.election_timeout = 1s\n"
+my $cluster = HaOps->new(lossy => 1,
+	nodes => 3, witnesses => 2, sync => 2, options => "pg_haops.election_timeout = 1s\n"
 	  . "pg_haops.heartbeat_interval = 100ms\npg_haops.fence_wait = 100ms\nwal_sender_timeout = 0\nautovacuum = off");
 my $old = $cluster->until_writable;
 my ($ahead, $new) = $cluster->others($old);

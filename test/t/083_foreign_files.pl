@@ -7,7 +7,7 @@ use File::Path qw(make_path);
 use Test::More;
 use HaOps;
 
-my $cluster = HaOps->new(nodes => 2, witnesses => 1,
+my $cluster = HaOps->new(lossy => 1, nodes => 2, witnesses => 1,
 	options => "pg_haops.election_timeout = 1s\npg_haops.heartbeat_interval = 100ms\nautovacuum = off");
 my $new = $cluster->until_writable;
 my ($old) = $cluster->others($new);

@@ -9,7 +9,7 @@ use HaOps;
 
 for my $hints (0, 1)
 {
-	my $cluster = HaOps->new(nodes => 3, witnesses => 2, options => "pg_haops.election_timeout = 1s\n"
+	my $cluster = HaOps->new(lossy => 1, nodes => 3, witnesses => 2, options => "pg_haops.election_timeout = 1s\n"
 		  . "pg_haops.heartbeat_interval = 100ms\nautovacuum = off\npg_haops.auto_clone = on");
 	my $old = $cluster->until_writable;
 	my ($new, $ahead) = $cluster->others($old);

@@ -6,7 +6,7 @@ use warnings;
 use Test::More;
 use HaOps;
 
-my $cluster = HaOps->new(nodes => 2, witnesses => 1);
+my $cluster = HaOps->new(lossy => 1, nodes => 2, witnesses => 1);
 my $old = $cluster->until_writable;
 
 $cluster->sql($_, 'ALTER SYSTEM SET max_worker_processes = 2') for $cluster->names;

@@ -7,7 +7,8 @@ use warnings;
 use Test::More;
 use HaOps;
 
-my $cluster = HaOps->new(nodes => 3, options => "pg_haops.election_timeout = 1s\npg_haops.heartbeat_interval = 100ms\n"
+my $cluster = HaOps->new(lossy => 1,
+	nodes => 3, options => "pg_haops.election_timeout = 1s\npg_haops.heartbeat_interval = 100ms\n"
 	  . "pg_haops.fence_wait = 100ms\nwal_sender_timeout = 0\n");
 my $leader = $cluster->until_writable;
 

@@ -6,7 +6,8 @@ use warnings;
 use Test::More;
 use HaOps;
 
-my $cluster = HaOps->new(nodes => 3, options => "pg_haops.election_timeout = 2s\npg_haops.heartbeat_interval = 100ms");
+my $cluster = HaOps->new(lossy => 1,
+	nodes => 3, options => "pg_haops.election_timeout = 2s\npg_haops.heartbeat_interval = 100ms");
 my $signal = $cluster->data('n2') . '/standby.signal';
 
 $cluster->until_streaming($_, 'n1') for qw(n2 n3);

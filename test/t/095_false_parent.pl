@@ -7,7 +7,7 @@ use Test::More;
 use File::Copy qw(copy);
 use HaOps;
 
-my $cluster = HaOps->new(nodes => 3, witnesses => 2,
+my $cluster = HaOps->new(lossy => 1, nodes => 3, witnesses => 2,
 	options => "pg_haops.election_timeout = 1s\npg_haops.heartbeat_interval = 100ms\nautovacuum = off");
 my $first = $cluster->until_writable;
 my ($second, $behind) = $cluster->others($first);

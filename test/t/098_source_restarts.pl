@@ -6,7 +6,7 @@ use warnings;
 use Test::More;
 use HaOps;
 
-my $cluster = HaOps->new(nodes => 3,
+my $cluster = HaOps->new(lossy => 1, nodes => 3,
 	options => "pg_haops.election_timeout = 1s\npg_haops.heartbeat_interval = 100ms\nautovacuum = off");
 my $old = $cluster->until_writable;
 

@@ -69,6 +69,7 @@ sub free_port
 }
 
 # HaOps->new(nodes => 3, witnesses => 0, sync => 0, options => 'lines for postgresql.conf')
+# lossy => 1: the test elects a standby that lacks commits on purpose, for instance to cause a rewind.
 sub new
 {
 	my ($class, %args) = @_;
@@ -79,6 +80,7 @@ sub new
 	push @alive, $self;
 	Scalar::Util::weaken($alive[-1]);
 
+	$self->{options} .= "\npg_haops.max_failover_loss = -1" if $args{lossy};
 	$ENV{HAOPS_STAND_INS} = $self->{dir};
 	$self->create($args{sync} // 0);
 	$self->join_node("n$_") for 2 .. ($args{nodes} // 3);

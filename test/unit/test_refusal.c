@@ -324,6 +324,29 @@ behind_until_the_wait_for_a_resigned_leader_ends(void **state)
 }
 
 static void
+behind_while_a_killed_leader_may_restart(void **state)
+{
+	(void) state;
+	voter.bound = (HaLossBound){7, {7, END_LSN}, {7, END_LSN + 900}};
+	assert_both(HA_REFUSAL_NONE);
+	(void) step(&voter, (HaEvent){.kind = HA_EVENT_TICK, .stopped = ha_set_of(1)});
+	assert_both(HA_REFUSAL_BEHIND);
+}
+
+static void
+a_clean_stop_names_unflushed_commits(void **state)
+{
+	(void) state;
+	voter.hard.config.rule.sync = false;
+	voter.pg.state = HA_PG_PRIMARY;
+	voter.pg.flush_lsn = END_LSN + 100;
+	voter.pg.commit_lsn = END_LSN + 900;
+	assert_int_equal(ha_loss_resignation(&voter).lsn, END_LSN + 100);
+	voter.stopping = true;
+	assert_int_equal(ha_loss_resignation(&voter).lsn, END_LSN + 900);
+}
+
+static void
 a_slow_replay_does_not_count_an_incomplete_record(void **state)
 {
 	(void) state;
@@ -393,6 +416,8 @@ main(void)
 		cmocka_unit_test_setup(behind_when_the_candidate_has_less_wal, setup),
 		cmocka_unit_test_setup(behind_when_the_candidate_is_below_the_bound, setup),
 		cmocka_unit_test_setup(behind_until_the_wait_for_a_resigned_leader_ends, setup),
+		cmocka_unit_test_setup(behind_while_a_killed_leader_may_restart, setup),
+		cmocka_unit_test_setup(a_clean_stop_names_unflushed_commits, setup),
 		cmocka_unit_test_setup(a_slow_replay_does_not_count_an_incomplete_record, setup),
 		cmocka_unit_test_setup(an_unfit_member_does_not_elect_itself_with_a_loss, setup),
 		cmocka_unit_test_setup(better_when_it_would_rather_campaign_itself, setup),
