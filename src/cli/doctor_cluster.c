@@ -324,8 +324,7 @@ check_readiness(const Answers *answers, const HaFault *no_leader, HaFindings *fi
 						"run pg_haops status there; if this member was removed, stop it, and run pg_haops uninstall",
 						"others hold another key, and may be well without this member");
 	else if (ha_readiness_least_loss(&answers->cluster, answers->answered) != NULL)
-		ha_findings_add(findings, HA_FINDING_BAD,
-						"start the last leader; pg_haops status shows what a forced failover loses",
+		ha_findings_add(findings, HA_FINDING_BAD, "start the last leader; pg_haops status shows the other ways out",
 						"no member leads: a failover would lose more than pg_haops.max_failover_loss allows");
 	else if (!ha_contact_leads(&answers->cluster))
 		ha_findings_add(findings, HA_FINDING_BAD,

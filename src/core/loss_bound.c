@@ -101,6 +101,10 @@ ha_loss_advance(HaNode *node)
 		ages->count--;
 		memmove(&ages->batch[0], &ages->batch[1], ages->count * sizeof(ages->batch[0]));
 	}
+
+	/* A large commit takes long to stream. The others should know of it even if this server is killed meanwhile. */
+	if (applies(node) && acknowledged(node).lsn > node->bound.acknowledged.lsn + HA_BACKLOG_BYTES)
+		node->next_heartbeat_us = node->now.boot_us;
 	if (applies(node))
 		node->bound = (HaLossBound){node->hard.term, ha_node_position_at(node, ages->old_lsn), acknowledged(node)};
 	else if (node->bound.required.lsn != 0 ? !node->write_pending : node->bound.term != node->hard.term)

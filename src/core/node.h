@@ -69,7 +69,7 @@ typedef struct HaPg
 /* What a deputy knows, which answers for a member while that is rewound or cloned (R38). */
 #define HA_PG_OF_DEPUTY ((HaPg){.settled = true, .blocks = HA_BLOCK_INCONSISTENT | HA_BLOCK_BEING_COPIED})
 
-/* With more WAL than this left to replay, a member lets others with the same WAL go first. */
+/* More WAL than this takes a noticeable time to stream or to replay. */
 #define HA_BACKLOG_BYTES ((HaLsn) 4 * 1024 * 1024)
 
 /* Settings that shape a running member; may be changed between two steps. */

@@ -204,30 +204,31 @@ ha_login_add_receiver(const HaReceiver *receiver, char conninfo[HA_LOGIN_CONNINF
 void
 ha_login_hint(const char *said, uint16_t port, char *hint, size_t size)
 {
-	static const char *const known[][2] = {
-		{"password authentication failed",
-		 "its password has expired or was changed: the leader mends that within ten minutes, and when it restarts; "
-		 "a delayed standby learns of it after its delay"},
-		{"database \"" HA_LOGIN_DATABASE "\" does not exist",
-		 "run CREATE DATABASE " HA_LOGIN_DATABASE " on the leader: members connect to it"},
-		{"database \"" HA_LOGIN_DATABASE "\" is not currently accepting",
-		 "run ALTER DATABASE " HA_LOGIN_DATABASE " ALLOW_CONNECTIONS true on the leader: members connect to it"},
-		{"permission denied for function",
-		 "the database " HA_LOGIN_DATABASE " was made anew: the leader renews the rights within ten minutes"},
-		{"does not support SSL", "set ssl = on in that server's postgresql.conf, and reload it"},
-		{"certificate verify failed",
-		 "what listens there is not that member, has another key, or runs without pg_haops"},
-		{"handshake failure", "that server must allow TLS 1.3, or have ECDSA among its ssl_ciphers"},
-		{"pg_hba.conf", "pg_hba.conf of that server must let " HA_LOGIN_ROLE " and " HA_LOGIN_ROLE_2 " in from here"},
-		{"is not permitted to log in",
-		 "that role was changed: the leader mends that within ten minutes, and when it restarts"},
-		{"not accepting connections", "it runs with hot_standby = off: set it on, and restart it"},
-		{HA_PGCONN_BROKEN,
-		 "if its disk is full, free space; else restart that server; if its log speaks of damaged data, run pg_haops reinit for it"},
-		{"too many connections for database",
-		 "run ALTER DATABASE " HA_LOGIN_DATABASE " CONNECTION LIMIT -1 on the leader"},
-		{"too many c", "end sessions there, or raise max_connections"},
-		{"connection slots are reserved", "end sessions there, or raise max_connections"}};
+	static const char *const known[][2] =
+		{{"password authentication failed",
+		  "its password has expired or was changed: the leader mends that within ten minutes, and when it restarts; "
+		  "a delayed standby learns of it after its delay"},
+		 {"database \"" HA_LOGIN_DATABASE "\" does not exist",
+		  "run CREATE DATABASE " HA_LOGIN_DATABASE " on the leader: members connect to it"},
+		 {"database \"" HA_LOGIN_DATABASE "\" is not currently accepting",
+		  "run ALTER DATABASE " HA_LOGIN_DATABASE " ALLOW_CONNECTIONS true on the leader: members connect to it"},
+		 {"permission denied for function",
+		  "the database " HA_LOGIN_DATABASE " was made anew: the leader renews the rights within ten minutes"},
+		 {"does not support SSL", "set ssl = on in that server's postgresql.conf, and reload it"},
+		 {"certificate verify failed",
+		  "what listens there is not that member, has another key, or runs without pg_haops"},
+		 {"handshake failure", "that server must allow TLS 1.3, or have ECDSA among its ssl_ciphers"},
+		 {"pg_hba.conf", "pg_hba.conf of that server must let " HA_LOGIN_ROLE " and " HA_LOGIN_ROLE_2 " in from here"},
+		 {"is not permitted to log in",
+		  "that role was changed: the leader mends that within ten minutes, and when it restarts"},
+		 {"not accepting connections", "it runs with hot_standby = off: set it on, and restart it"},
+		 {HA_PGCONN_BROKEN,
+		  "if its disk is full, free space; else restart that server; "
+		  "if its log speaks of damaged data, run pg_haops reinit for it"},
+		 {"too many connections for database",
+		  "run ALTER DATABASE " HA_LOGIN_DATABASE " CONNECTION LIMIT -1 on the leader"},
+		 {"too many c", "end sessions there, or raise max_connections"},
+		 {"connection slots are reserved", "end sessions there, or raise max_connections"}};
 
 	for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++)
 	{

@@ -89,7 +89,8 @@ static const Words words[HA_CLUSTER_EVENT_COUNT] = {
 								NULL},
 	[HA_CLUSTER_EVENT_FORCED] =
 		{{"%o was forced into the lead", "%o 被强制成为主库"},
-		 {"%o was forced to lead without an election: commits may have been lost. If it subscribes to a publisher, copy the subscribed tables again.",
+		 {"%o was forced to lead without an election: commits may have been lost. "
+		  "If it subscribes to a publisher, copy the subscribed tables again.",
 		  "操作员未经选举强制 %o 成为主库，可能丢失已提交的事务。如果它有逻辑订阅，请重新复制所订阅的表。"},
 		 NULL},
 	[HA_CLUSTER_EVENT_DISCARDED] =

@@ -383,6 +383,7 @@ static void
 read_primary(HaPg *pg, const HaNode *node)
 {
 	pg->commit_lsn = ha_gate_commit_lsn();
+	pg_atomic_write_u64(&ha_shmem->seen_commit_lsn, pg->commit_lsn);
 	pg->flush_lsn = GetFlushRecPtr(&pg->tli);
 	pg->replay_lsn = GetXLogReplayRecPtr(NULL);
 	pg->tli_start = pg->replay_lsn;

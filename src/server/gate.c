@@ -228,6 +228,8 @@ ha_gate_record_commit(HaLsn lsn)
 
 	if (in_flight != NULL)
 		pg_atomic_write_u64(&in_flight->commit_lsn, lsn);
+	if (lsn > pg_atomic_read_u64(&ha_shmem->seen_commit_lsn) + HA_BACKLOG_BYTES)
+		ha_shmem_wake(&ha_shmem->ha_proc); /* for an early heartbeat */
 }
 
 HaLsn

@@ -150,8 +150,8 @@ init_wide(HaShmem *s)
 		&s->observed_box.version, &s->permits_from,
 		&s->startup_tail,		  &s->startup_damaged,
 		&s->flush_wanted,		  &s->required_lsn,
-		&s->alerts_round_us,	  &s->alerts_waiting_us,
-		&s->no_readers_until_us,
+		&s->seen_commit_lsn,	  &s->alerts_round_us,
+		&s->alerts_waiting_us,	  &s->no_readers_until_us,
 	};
 
 	for (size_t i = 0; i < lengthof(wide); i++)

@@ -326,6 +326,7 @@ typedef struct HaShmem
 	pg_atomic_uint64 generation;   /* the gate's, see HaGateView */
 	pg_atomic_uint32 drain_wanted; /* the ha worker waits for commits in flight to end: set its latch */
 	pg_atomic_uint64 permits_from; /* generation: permits of an older one are revoked (gate.h) */
+	pg_atomic_uint64 seen_commit_lsn; /* HaPg.commit_lsn, as last read */
 	HaBox gate_box;
 	HaGateView gate[2];
 	uint32_t in_flight_count;

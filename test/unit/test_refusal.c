@@ -347,6 +347,22 @@ a_clean_stop_names_unflushed_commits(void **state)
 }
 
 static void
+a_large_commit_is_announced_at_once(void **state)
+{
+	(void) state;
+	voter.hard.config.rule.sync = false;
+	voter.pg.flush_lsn = END_LSN;
+	ha_loss_advance(&voter);
+	voter.next_heartbeat_us = HA_US_NEVER;
+	voter.pg.commit_lsn = voter.pg.flush_lsn += 100;
+	ha_loss_advance(&voter);
+	assert_int_equal(voter.next_heartbeat_us, HA_US_NEVER);
+	voter.pg.commit_lsn = voter.pg.flush_lsn += 2 * HA_BACKLOG_BYTES;
+	ha_loss_advance(&voter);
+	assert_int_equal(voter.next_heartbeat_us, voter.now.boot_us);
+}
+
+static void
 a_slow_replay_does_not_count_an_incomplete_record(void **state)
 {
 	(void) state;
@@ -418,6 +434,7 @@ main(void)
 		cmocka_unit_test_setup(behind_until_the_wait_for_a_resigned_leader_ends, setup),
 		cmocka_unit_test_setup(behind_while_a_killed_leader_may_restart, setup),
 		cmocka_unit_test_setup(a_clean_stop_names_unflushed_commits, setup),
+		cmocka_unit_test_setup(a_large_commit_is_announced_at_once, setup),
 		cmocka_unit_test_setup(a_slow_replay_does_not_count_an_incomplete_record, setup),
 		cmocka_unit_test_setup(an_unfit_member_does_not_elect_itself_with_a_loss, setup),
 		cmocka_unit_test_setup(better_when_it_would_rather_campaign_itself, setup),
