@@ -6,7 +6,7 @@ use warnings;
 use Test::More;
 use HaOps;
 
-my $cluster = HaOps->new(nodes => 3, witnesses => 2,
+my $cluster = HaOps->new(lossy => 1, nodes => 3, witnesses => 2,
 	options => "pg_haops.election_timeout = 1s\npg_haops.heartbeat_interval = 100ms");
 my $hba = $cluster->data('n1') . '/pg_hba.conf';
 

@@ -40,7 +40,7 @@ $cluster->until_streaming($next, $source);
 # It writes all the time that the rewind takes, and nobody else gets any of it.
 @senders = freeze_senders($source);
 my $load = $cluster->client($source,
-	'DO $$ BEGIN LOOP INSERT INTO t SELECT generate_series(1, 100); COMMIT; END LOOP; END $$');
+	'DO $$ BEGIN LOOP INSERT INTO t SELECT generate_series(1, 100); COMMIT; PERFORM pg_sleep(0.01); END LOOP; END $$');
 $cluster->until_true(sub { $cluster->sql($source, 'SELECT count(*) > 1000 FROM t') eq 't' }, 'it writes');
 my ($status, $out, $err) = $cluster->run('pg_haops', 'rejoin', '--data', $cluster->data('n1'));
 like($err, qr/the data directory is a standby's of/, 'a member is rewound') or diag $out;
