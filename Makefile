@@ -401,7 +401,7 @@ help:
 	@echo 'make demo, make demo-stop  a cluster on this machine that fails over before your eyes; remove it'
 	@echo 'make deb                   Debian packages, in a folder that apt can use'
 	@echo 'make test                  all tests, with their own set-up'
-	@echo 'make test-long             large amounts, long runs, other releases; 50 minutes'
+	@echo 'make test-long             large amounts, long runs, other releases; about an hour'
 	@echo 'make check-unit            unit tests, under ASan and UBSan'
 	@echo 'make check-sim SEEDS=n     the simulator, n schedules a topology, and the seeded bugs'
 	@echo 'make check-model           the Spin models'

@@ -1,6 +1,6 @@
 # R42: a site is lost, the survivor is forced, and the lost members are removed. When they come back they are a majority
 # of the configuration that they know.
-# Rare: left to CI.
+# Long: left to make test-long.
 use strict;
 use warnings;
 use Test::More;

@@ -1,7 +1,7 @@
 # E27, S49: members return to a leader that was cloned meanwhile, had no room for their next WAL, and lacks the history
 # files between. An archive does not help the old leader, and it replays nothing of what it has discarded: it is cloned,
 # or says that it needs a clone, stays whole, and can lead when nobody else does.
-# Rare: left to CI.
+# Long: left to make test-long.
 use strict;
 use warnings;
 use Test::More;

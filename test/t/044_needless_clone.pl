@@ -1,5 +1,5 @@
 # A member lacks WAL, and its clones fail. The archive comes back during a pause: no clone is wanted any more.
-# Rare: left to CI.
+# Long: left to make test-long.
 use strict;
 use warnings;
 use Test::More;

@@ -1,5 +1,5 @@
 # E31, E39: what would break a rewound member costs it a clone instead.
-# Rare: left to CI.
+# Long: left to make test-long.
 use strict;
 use warnings;
 use HaOps;

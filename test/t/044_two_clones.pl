@@ -1,6 +1,6 @@
 # Two standbys come back together, and both need a clone. They copy the leader one after the other, also when
 # the first try has failed.
-# Rare: left to CI.
+# Long: left to make test-long.
 use strict;
 use warnings;
 use Test::More;

@@ -1,6 +1,6 @@
 # S49: auto_clone makes no copy while the WAL can still come: when the leader can't read it for a while, and when the
 # archive is slow or fails. An archive that goes on failing is given up.
-# Rare: left to CI.
+# Long: left to make test-long.
 use strict;
 use warnings;
 use Test::More;

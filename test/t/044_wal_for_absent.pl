@@ -1,6 +1,6 @@
 # S92: a member that was rewound, cloned or joined has no slots, and a copy has no old WAL. When it leads, a member that
 # has been away all the time must follow it without a clone.
-# Rare: left to CI.
+# Long: left to make test-long.
 use strict;
 use warnings;
 use Test::More;

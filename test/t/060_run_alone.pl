@@ -1,6 +1,6 @@
 # S96: a standby is run as a primary without the library, in single-user mode or as a server. It has WAL of its own on
 # the leader's timeline then, with which it would confirm commits that it lacks. It does not start before a clone.
-# Rare: left to CI.
+# Long: left to make test-long.
 use strict;
 use warnings;
 use Test::More;

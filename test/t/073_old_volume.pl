@@ -1,6 +1,6 @@
 # S91, E42: a tablespace's volume with old content looks whole to PostgreSQL. Such a member would be elected without
 # acknowledged rows, and rewinds would copy the loss. What is right must not be taken for it.
-# Rare: left to CI.
+# Long: left to make test-long.
 use strict;
 use warnings;
 use Test::More;

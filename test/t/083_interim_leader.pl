@@ -1,6 +1,6 @@
 # E29, E30: all that an interim leader wrote is discarded. What readers have marked on pages meanwhile, without WAL,
 # does not outlast the rejoin.
-# Rare: left to CI.
+# Long: left to make test-long.
 use strict;
 use warnings;
 use Test::More;

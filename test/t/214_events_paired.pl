@@ -118,7 +118,7 @@ $cluster->kill_postmaster('n1');
 until_firing('failover n1', 'a leader fails with WAL of its own');
 $cluster->start('n1');
 until_firing('', 'and its return is told after the rewind');
-ok($story->until_taken('feishu:ops', qr/commits that only n1 had are discarded/),
+ok($story->until_taken('feishu:ops', qr/a failover discarded 1 commit of n1/),
 	'with what that has cost');
 program(qw(status --wait 60));
 $leader = $story->leader;

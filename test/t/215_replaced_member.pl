@@ -1,6 +1,6 @@
 # A member is replaced under its name, beside a delayed standby. The old one, started again, reports no outage; the new
 # one is not taken for the old one that was down.
-# Rare: left to CI.
+# Long: left to make test-long.
 use strict;
 use warnings;
 use Test::More;

@@ -1,5 +1,5 @@
 # No trouble hides behind another: not the next session of a pool, nor an alert beside one that the receiver refuses.
-# Rare: left to CI.
+# Long: left to make test-long.
 use strict;
 use warnings;
 use Test::More;

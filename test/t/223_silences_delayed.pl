@@ -1,6 +1,6 @@
 # A delayed standby has to send when nobody else can. It goes by the leader's silences, not by its own old table. And a
 # member that joins gets a channel that was written a moment ago.
-# Rare: left to CI.
+# Long: left to make test-long.
 use strict;
 use warnings;
 use Test::More;

@@ -1,6 +1,6 @@
 # A change of the key between members that are far apart: to make a connection takes longer than the lease lasts, so
 # the new ones must be there before the old ones end.
-# Rare: left to CI.
+# Long: left to make test-long.
 use strict;
 use warnings;
 use HaOps;

@@ -1,6 +1,6 @@
 # The backup server, or one of its processes, is killed at random moments of backups, drills and removals; its disk is
 # full, then read-only. No good backup is lost, no bad one is called good, and the leader goes on.
-# Rare: left to CI.
+# Long: left to make test-long.
 use strict;
 use warnings;
 use Test::More;

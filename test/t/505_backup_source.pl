@@ -1,6 +1,6 @@
 # The standby that is being copied becomes the leader: that backup is given up, and another member is copied. A backup
 # server that is frozen holds up no switchover.
-# Rare: left to CI.
+# Long: left to make test-long.
 use strict;
 use warnings;
 use Test::More;
