@@ -225,6 +225,7 @@ sub cluster_power_loss
 		pump($run, keys %off > 1 ? rand 2 : 2 + rand 10);
 		report('%s boots', $name);
 		end_fault(delete $off{$name});
+		$cluster->supervise;    # it counts as up from now on, and the next status call may block for seconds
 	}
 	return;
 }

@@ -6,7 +6,7 @@ use HaBackup;
 use JSON::PP;
 use Test::More;
 
-my $cluster = HaOps->new(nodes => 3);
+my $cluster = HaOps->new(lossy => 1, nodes => 3);
 my $dir = $cluster->dir;
 my @bench = (qw(pg_haops bench --scale 1 --warm-up 1 --host), join(',', ($dir) x 3), '--port',
 	join(',', map { $cluster->node("n$_")->{port} } 3, 2, 1));
