@@ -23,8 +23,8 @@ OPS = alert amount argv bloat card card_batch card_event channel_type cluster_ev
 IO = address alertmanager binding board bound_file cell certificate channel channel_send child clock conffile \
 	dingtalk fault \
 	feishu files helper httpd key link login mac mail message moment notifier operator passwords peer peer_greet \
-	peer_link peer_listen peer_send pgconn pgconn_fault pgconn_words pgdata private process process_alive secret \
-	session slack socket spool \
+	peer_link peer_listen peer_send pgconn pgconn_fault pgconn_pool pgconn_words pgdata private process \
+	process_alive secret session slack socket spool \
 	statedir store task tls usage web_settings webhook webhook_mail webhook_request wecom
 DRIVE = alike archived \
 	alone answer aside ask backup backup_cluster backup_expire backup_give backup_partial backup_receive \
@@ -121,7 +121,7 @@ UNIT_SUPPORT = $(wildcard test/unit/support/*.c)
 SIM_SOURCES = $(wildcard test/sim/*.c)
 SOAK_TESTS = $(wildcard test/soak/*.c)
 FUZZ_TESTS = $(wildcard test/fuzz/fuzz_*.c)
-TAP_TESTS_FOUND = $(wildcard test/t/*.pl)
+TAP_TESTS_FOUND = $(wildcard test/t/*/*.pl)
 PGTAP_TESTS = $(wildcard test/tap/*.sql)
 
 # --------------------------------------------------------------------------------------------------

@@ -8,6 +8,7 @@
 
 #include "cli/commands.h"
 #include "cli/findings.h"
+#include "io/pgconn_pool.h"
 
 static struct
 {
@@ -80,7 +81,9 @@ ha_cmd_doctor(int argc, char **argv)
 		return code;
 	if (given.reach.is_local)
 		ha_doctor_local(&given.reach, &findings);
+	ha_pgconn_pool_begin();
 	ha_doctor_cluster(&given.reach, &findings);
+	ha_pgconn_pool_end();
 	ha_reach_close(&given.reach);
 	if (given.json)
 		show_json(&findings);

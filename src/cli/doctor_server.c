@@ -73,7 +73,7 @@ ha_doctor_server(HaReach *reach, const HaMember *member, bool answered, HaFindin
 	char password[HA_LOGIN_PASSWORD_SIZE] = "";
 	char text[256];
 	HaFault fault = {.text = ""};
-	bool ok = ha_login_conninfo(&reach->contact.key, member, "pg_haops doctor", conninfo) &&
+	bool ok = ha_login_conninfo(&reach->contact.key, member, "pg_haops", conninfo) &&
 		ha_login_password(&reach->contact.key, password) &&
 		ha_pgconn_ask(conninfo, password, "SHOW server_version", text, sizeof(text), SQL_LIMIT_US, &fault);
 

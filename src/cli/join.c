@@ -17,6 +17,7 @@
 #include "drive/waldump.h"
 #include "io/files.h"
 #include "io/mac.h"
+#include "io/pgconn_pool.h"
 #include "io/process.h"
 
 #define CLUSTER_US (30 * 1000 * HA_US_PER_MS)
@@ -176,11 +177,15 @@ copy_leader(HaJoin *join, HaFault *fault)
 {
 	HaClone clone = clone_job(join);
 	HaStatus after;
+	bool ready;
 
 	ha_command_say("copying %s, which leads", clone.leader->name);
 	join->existed = ha_files_exists(join->local.data);
-	if (!ha_clone_await_slot(&clone, SLOT_US, fault) || !ha_clone_list_tablespaces(&clone, fault) ||
-		!ha_clone_check(&clone, fault))
+	ha_pgconn_pool_begin();
+	ready = ha_clone_await_slot(&clone, SLOT_US, fault) && ha_clone_list_tablespaces(&clone, fault) &&
+		ha_clone_check(&clone, fault);
+	ha_pgconn_pool_end();
+	if (!ready)
 		return false;
 	join->copy = clone;
 	join->copied = ha_clone_source_run(&clone, fault);
@@ -282,11 +287,23 @@ write_all(HaJoin *join, HaFault *fault)
 	return ok;
 }
 
+/* Not around the copy: a firewall may drop a connection that is idle for hours. */
+static bool
+with_pool(bool (*step)(HaJoin *, HaFault *), HaJoin *join, HaFault *fault)
+{
+	bool ok;
+
+	ha_pgconn_pool_begin();
+	ok = step(join, fault);
+	ha_pgconn_pool_end();
+	return ok;
+}
+
 bool
 ha_join_make(HaJoin *join, HaFault *fault)
 {
-	if (look(join, fault) && ask_to_add(join, fault) && (join->given->adopt || copy_leader(join, fault)) &&
-		write_all(join, fault))
+	if (with_pool(look, join, fault) && ask_to_add(join, fault) && (join->given->adopt || copy_leader(join, fault)) &&
+		with_pool(write_all, join, fault))
 		return true;
 	if (join->copied)
 		ha_clone_remove(&join->copy, join->existed);

@@ -241,14 +241,13 @@ ha_reach_wal_refused(const HaReach *reach, const HaMember *member, bool logs_in,
 	char login[HA_LOGIN_CONNINFO_SIZE];
 	char conninfo[HA_LOGIN_CONNINFO_SIZE + 32];
 	char password[HA_LOGIN_PASSWORD_SIZE] = "";
-	char text[16];
 	HaFault said = {.text = ""};
 
 	if (ha_login_conninfo(&reach->contact.key, member, "pg_haops", login) &&
 		ha_login_password(&reach->contact.key, password))
 	{
 		snprintf(conninfo, sizeof(conninfo), "%s replication=true", login);
-		(void) ha_pgconn_ask(conninfo, password, "", text, sizeof(text), HA_CONTACT_ONE_US, &said);
+		ha_pgconn_close(ha_pgconn_open(conninfo, password, HA_CONTACT_ONE_US, &said));
 	}
 	ha_mac_wipe(password, sizeof(password));
 	for (size_t i = 0; i < sizeof(harmless) / sizeof(harmless[0]); i++)

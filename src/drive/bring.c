@@ -16,6 +16,7 @@
 #include "io/login.h"
 #include "io/mac.h"
 #include "io/pgconn.h"
+#include "io/pgconn_pool.h"
 #include "ops/ledger.h"
 
 #define TEXT_BYTES ((size_t) 4 * 1024 * 1024)
@@ -51,10 +52,14 @@ ha_bring_open(const HaKey *key, const HaMember *member, HaFault *fault)
 bool
 ha_bring_ask(const HaKey *key, const HaMember *member, const char *sql, char *text, size_t size, HaFault *fault)
 {
-	struct pg_conn *conn = ha_bring_open(key, member, fault);
-	bool ok = ha_pgconn_ask_on(conn, sql, text, size, ASK_US, fault);
+	char conninfo[HA_LOGIN_CONNINFO_SIZE];
+	char password[HA_LOGIN_PASSWORD_SIZE];
+	bool ok;
 
-	ha_pgconn_close(conn);
+	text[0] = '\0';
+	ok = ha_login_conninfo(key, member, "pg_haops", conninfo) && ha_login_password(key, password) &&
+		ha_pgconn_ask(conninfo, password, sql, text, size, ASK_US, fault);
+	ha_mac_wipe(password, sizeof(password));
 	return ok || ha_fault_prefix(fault, "the PostgreSQL of %s at %s: ", member->name, member->sql_host);
 }
 
@@ -80,8 +85,8 @@ tidy(HaShown *shown, HaShownFile file)
 	*to = '\0';
 }
 
-bool
-ha_bring_read(const HaKey *key, const HaMember *member, bool altered, HaShown *shown, HaFault *fault)
+static bool
+read_shown(const HaKey *key, const HaMember *member, bool altered, HaShown *shown, HaFault *fault)
 {
 	static const char *const setting[HA_SHOWN_COUNT] = {"settings", "hba", "ident"};
 
@@ -103,6 +108,17 @@ ha_bring_read(const HaKey *key, const HaMember *member, bool altered, HaShown *s
 	}
 	return ha_bring_ask(key, member, "SHOW pg_haops.shown_places", shown->places, sizeof(shown->places), fault) &&
 		ha_bring_ask(key, member, "SHOW pg_haops.shown_issuer", shown->issuer, sizeof(shown->issuer), fault);
+}
+
+bool
+ha_bring_read(const HaKey *key, const HaMember *member, bool altered, HaShown *shown, HaFault *fault)
+{
+	bool ok;
+
+	ha_pgconn_pool_begin();
+	ok = read_shown(key, member, altered, shown, fault);
+	ha_pgconn_pool_end();
+	return ok;
 }
 
 void

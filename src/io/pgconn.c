@@ -9,6 +9,7 @@
 #include "io/clock.h"
 #include "io/pgconn.h"
 #include "io/pgconn_fault.h"
+#include "io/pgconn_pool.h"
 #include "io/process.h"
 
 /*
@@ -181,10 +182,11 @@ ha_pgconn_ask(const char *conninfo, const char *password, const char *sql, char 
 			  HaFault *fault)
 {
 	HaUs until_us = ha_clock_now().mono_us + limit_us;
-	PGconn *conn = ha_pgconn_open(conninfo, password, limit_us, fault);
+	PGconn *kept = ha_pgconn_pool_take(conninfo);
+	PGconn *conn = kept != NULL ? kept : ha_pgconn_open(conninfo, password, limit_us, fault);
 	bool ok = ha_pgconn_ask_on(conn, sql, text, size, until_us - ha_clock_now().mono_us, fault);
 
-	PQfinish(conn);
+	ha_pgconn_pool_release(conninfo, conn);
 	return ok;
 }
 

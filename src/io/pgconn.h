@@ -19,7 +19,7 @@ extern bool (*ha_pgconn_interrupted)(void);
 
 /*
  * All rows, one line each and a tab between two columns, into text[size]; false when they do not fit. `password` may be
- * NULL.
+ * NULL. See pgconn_pool.h for many in a row.
  */
 extern bool ha_pgconn_ask(const char *conninfo, const char *password, const char *sql, char *text, size_t size,
 						  HaUs limit_us, HaFault *fault);
