@@ -1,5 +1,5 @@
 -- Bloat: what is known for certain of small relations, whose pages are all read. The truth on larger ones and what
--- takes several sessions stand in test/t/110_bloat.pl.
+-- takes several sessions stand in test/t/inspect/110_bloat.pl.
 CREATE FUNCTION regress_bloat(relation regclass, of_part text)
 RETURNS TABLE (reclaimable double precision, by text, verdict text, method text, dead bigint, dropped bigint,
 	reserve bigint, deleted bigint, note text) LANGUAGE sql AS $$

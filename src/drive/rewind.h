@@ -56,7 +56,7 @@ extern const char *ha_rewind_cause(const char *said);
  *
  * stop_standby: a standby that crashed is started with nobody to follow, and stopped before it has replayed much. It
  * writes no WAL: the rewind may be given up, and the leader whose WAL this is come back. Its pages are complete
- * only up to its last restartpoint (E28; test/t/083_crashed_standby.pl, 083_standby_pages.pl).
+ * only up to its last restartpoint (E28; test/t/rejoin/083_crashed_standby.pl, 083_standby_pages.pl).
  */
 extern bool ha_rewind_recover(const HaLocal *local, HaFault *fault);
 extern bool ha_rewind_stop_standby(const HaLocal *local, HaTli tli, HaFault *fault);

@@ -4,7 +4,7 @@
  * A member acknowledges what it has flushed. So fsync and full_page_writes are always on; and wal_sync_method stays as
  * it is until the next start. PostgreSQL lets a reload change it, and its WAL receiver then goes on with a file that it
  * opened for the old method, and flushes nothing until the next one (XLogWalRcvFlush(), 15 to 19;
- * test/t/085_configuration.pl).
+ * test/t/settings/085_configuration.pl).
  *
  * PostgreSQL starts no standby whose max_connections, or one of its four relatives, is lower than on the primary that
  * wrote its WAL; and every member of a cluster starts as a standby. If an operator lowered one of them on all members,

@@ -1,7 +1,0 @@
-# E24 again, with a new leader that has not written as far as the old one asks for: its receiver would wait for that.
-# Rare: left to CI.
-use strict;
-use warnings;
-
-local $ENV{HAOPS_QUIET_LEADER} = 1;
-exec($^X, $0 =~ s/_quiet//r) or die $!;

@@ -1,0 +1,56 @@
+# A switchover leaves no gap in the archive, and does not stake the majority on an untried setting.
+use strict;
+use warnings;
+use Test::More;
+use File::Temp;
+use HaOps;
+
+my $archive = File::Temp::tempdir('haops_archive_XXXXXX', TMPDIR => 1, CLEANUP => 1);
+my $cluster = HaOps->new(nodes => 3, options => "archive_mode = on\narchive_command = 'test ! -f $archive/%f && "
+	  . "head -c 9 %p >$archive/%f && while test -e $archive/hold; do timeout 0.1 tail -f /dev/null || :; done && "
+	  . "cp %p $archive/%f'");
+$cluster->until_writable;
+$HaOps::RACES = 1;    # an archive command that is held is cut off after 10 s
+
+sub told { return join ' ', $cluster->run('pg_haops', @_, '--data', $cluster->data('n1')) }
+sub hold { $cluster->run_ok('touch', "$archive/hold") }
+
+sub segment
+{
+	$cluster->sql($_[0], 'CREATE TABLE t (); DROP TABLE t');
+	return $cluster->sql($_[0], 'SELECT pg_walfile_name(pg_switch_wal())');
+}
+
+sub all_archived
+{
+	my @files = @_;
+	unlink "$archive/hold";
+	return $cluster->until_true(sub { !grep { (-s "$archive/$_" // 0) < 1e6 } @files }, 'all is archived');
+}
+
+for my $name (qw(n2 n3))
+{
+	my $wal = $cluster->data($name) . '/pg_wal';
+	my ($first) = map { m{(\w{24})$} } glob "$wal/0*";
+	ok(-e "$wal/archive_status/$first.done", "$name will not archive the WAL of its copy again");
+}
+told(qw(status --wait 60));
+hold();
+my @files = map { segment('n1') } 1, 2;
+like(told(qw(switchover --to n2)), qr/^0/, 'one file is under way, and one waits');
+ok(all_archived(@files), 'the old leader makes up for both');
+
+told(qw(status --wait 60));
+hold();
+@files = map { segment('n2') } 1 .. 4;
+like(told(qw(switchover --timeout 2), @$_), qr/^1 .*gap.*--skip-archive/s, "not with more: @$_") for [], ['--dry-run'];
+like(told(qw(restart --rolling --timeout 2)), qr/^1 .*no member is stopped: .*gap/s, 'a rolling restart asks first');
+like(told(qw(switchover --to n1 --skip-archive)), qr/^0/, 'unless that is meant');
+ok(all_archived(@files), 'and they come later, too');
+
+told(qw(status --wait 60));
+told(qw(config set max_files_per_process=900));
+$cluster->stop('n3');
+ok($cluster->until_true(sub { told(qw(switchover --dry-run)) =~ /no majority without n1.*max_files/ }, 'it refuses'),
+	'a setting that may keep the old leader down');
+done_testing();

@@ -1,0 +1,21 @@
+# An old leader that is back and can't be rewound is an alert.
+use strict;
+use warnings;
+use Test::More;
+use HaAlerts;
+
+my $story = HaAlerts->new(nodes => 3, receiver => { no_limits => 1 }, channels => { ops => 'feishu' });
+my $cluster = $story->cluster;
+
+$story->sql("UPDATE haops.alert_rule SET enabled = true, pending_for = '2 s', every = '1 s'
+	WHERE name = 'standby_needs_clone'");
+$story->sql($_) for 'ALTER SYSTEM SET wal_keep_size = 0', 'SELECT pg_reload_conf()';
+$story->sql("CREATE TABLE t$_ (); SELECT pg_switch_wal()") for 1, 2;
+$story->sql('CREATE TABLE last ()');
+$cluster->until_true(sub { $cluster->sql($_, "SELECT to_regclass('last')") }, 'all have it') for qw(n2 n3);
+$cluster->stop($_) for qw(n2 n3 n1);
+$cluster->start($_) for qw(n2 n3);
+$cluster->until_writable(undef, qw(n2 n3));
+$cluster->begin_start('n1');
+ok($story->until_taken('feishu:ops', qr/n1 can't follow, and needs a new copy/), 'it is told');
+done_testing();

@@ -1,0 +1,17 @@
+# A leader that is restarted leads again when its only standby would lock clients out.
+use strict;
+use warnings;
+use Test::More;
+use HaOps;
+
+my $cluster = HaOps->new(nodes => 2, witnesses => 1);
+
+is($cluster->until_writable, 'n1', 'n1 leads');
+$cluster->sql('n2', $_) for 'ALTER SYSTEM SET default_transaction_read_only = on', 'SELECT pg_reload_conf()';
+$cluster->until_logged('n2', qr/it would not serve as the leader does/);
+$cluster->stop('n1');
+$cluster->pass_time(3);
+$cluster->start('n1');
+is($cluster->until_writable, 'n1', 'and again after a restart');
+unlike($cluster->log_of('n2'), qr/may lock clients out/, 'the other one has never led');
+done_testing();

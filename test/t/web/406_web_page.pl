@@ -1,0 +1,84 @@
+# The page in Chromium: of a cluster that is well, with alerts and hostile names, in a failover, with a member gone.
+use strict;
+use warnings;
+use HaWeb;
+use JSON::PP;
+use Test::More;
+
+plan skip_all => 'no Playwright: test/setup monitoring' if !-d 'node_modules/playwright-core';
+my $pictures = $ENV{PG_HAOPS_PICTURES};
+my $cluster = HaWeb->new(nodes => 3, sync => 1, options => "cluster_name = 'shop'\npg_haops.hook_timeout = 60s\n"
+	  . "shared_preload_libraries = 'pg_haops, pg_stat_statements'");
+my $dir = $cluster->dir;
+local $ENV{HOME} = $dir;
+$HaOps::DEADLINE = 60;
+
+sub look
+{
+	my ($name, $what, $pattern, $query, $width) = @_;
+	my ($status, $out, $error) = $cluster->run('node', 'test/page/look.js',
+		'http://' . $cluster->web($name) . '/' . ($query // ''), $pattern,
+		$pictures && $what !~ / / ? "$pictures/$what.png" : '', $width // ());
+	my $seen = eval { decode_json($out) } // die "no answer from the browser: $error";
+
+	like($seen->{text}, qr/$pattern/s, "$what: it says so");
+	is("@{ $seen->{errors} }", '', "$what: nothing in the console");
+	ok(!$seen->{too_wide} && $seen->{bytes} <= 100_000,
+		"$what: it fits, has $seen->{bytes} bytes, is first painted after $seen->{first_paint_ms} ms, "
+		  . "with its figures after $seen->{drawn_ms} ms");
+	return $seen;
+}
+
+sub put { open(my $file, '>', $_[0]) or die $!; print $file $_[1]; chmod 0700, $_[0]; return }
+
+put("$dir/passwords", 'anna:' . crypt('secret', '$6$salt$') . "\n");
+chmod 0600, "$dir/passwords";
+put("$dir/opening", "#!/bin/sh\nexec flock $dir/held true\n");
+$cluster->set($_, "pg_haops.web_password_file = '$dir/passwords'\npg_haops.on_opening = '$dir/opening'")
+  for $cluster->names;
+$cluster->until_code($_, '/now.json', 401) for $cluster->names;
+$cluster->sql('n1', 'CREATE EXTENSION pg_haops; CREATE EXTENSION pg_stat_statements;
+	UPDATE haops.alert_rule SET enabled = false; CREATE TABLE orders (i int)');
+$cluster->run_ok('pg_haops', 'switchover', '--to', 'n2', '--data', $cluster->data('n1'));
+if ($pictures)
+{
+	my @at = ('-h', $dir, '-p', $cluster->node('n2')->{port}, 'postgres');
+	$cluster->run_ok(qw(pgbench -i -s 2), @at);
+	$cluster->spawn('pgbench', qw(pgbench -N -c 8 -R 300 -T 600), @at);
+	$cluster->pass_time(50) for 1 .. 2;
+}
+look('n2', 'well', 'All is well.*n1 or n3 would take over and lose nothing.*Transactions.*Switchover from n1 to n2');
+look('n3', 'on a phone, in Chinese', 'n2.*n1.*n3', '?lang=zh&theme=dark', 390);
+
+my @session = map { $cluster->session('n2') } 1 .. 3;
+$session[0]->do("SET application_name = 'nightly-export'; BEGIN; SELECT FROM orders");
+$session[1]->do("SET application_name = 'migration'");
+$session[1]->begin('ALTER TABLE orders ADD note text');
+$cluster->sql('n2', q{INSERT INTO haops.alert_rule (name, query, severity, summary, description, pending_for)
+	VALUES ('orders', 'SELECT 1 AS value', 'warning', 'Orders wait for their payment for more than an hour',
+		'The payment provider does not answer. Look at its status first.', '0')});
+look('n2', 'alerts', 'Running, with.*Orders wait.*nightly-export.*migration.*orders');
+$session[2]->do("SET application_name = '<img src=x onerror=alert(1)>'");
+$session[2]->begin('SELECT FROM orders');
+$cluster->sql('n2', q{INSERT INTO haops.alert_rule (name, query, severity, summary, pending_for)
+	VALUES ('hostile', 'SELECT 1 AS value', 'warning',
+		E'<script>alert(1)</script>\xE2\x80\xAE' || repeat('W', 150), '0')});
+unlike(look('n2', 'hostile names', '<script>alert.*<img src', '', 390)->{text}, qr/\x{202E}/, 'they turn nothing');
+$session[0]->do('ROLLBACK');
+$cluster->sql('n2', "DELETE FROM haops.alert_rule WHERE enabled");
+
+$cluster->until_true(sub { $cluster->sql($_, 'SELECT count(*) FROM haops.alerts') eq '0' }, 'no alerts') for qw(n1 n3);
+$cluster->pass_time(15) if $pictures;
+
+# A hook keeps the next leader from taking writes, for as long as the browser needs.
+open(my $held, '>', "$dir/held") or die $!;
+flock($held, 2);
+$cluster->power_off('n2');
+my $next = $cluster->until_true(sub { (grep { $cluster->sql($_, 'SELECT pg_is_in_recovery()') eq 'f' } qw(n1 n3))[0] },
+	'a promotion');
+look($next, 'failover', '(Failover under way.*n2 no longer leads|No leader).*taking over');
+close $held;
+look($next, 'gone', "Running without n2.*writes would stop.*$next took over from n2, which fell silent", '?theme=dark');
+
+undef $cluster;
+done_testing();
