@@ -128,6 +128,9 @@ PGTAP_TESTS = $(wildcard test/tap/*.sql)
 # The extension, through PGXS
 # --------------------------------------------------------------------------------------------------
 
+# Searching the built-in rules for every header takes a second.
+MAKEFLAGS += --no-builtin-rules
+
 .PHONY: all
 all:
 
@@ -362,7 +365,7 @@ installcheck: all
 	@PG_CONFIG='$(PG_CONFIG)' test/installcheck $(REGRESS)
 
 check-tap: all
-	@PG_CONFIG='$(PG_CONFIG)' test/check-tap $(or $(TESTS),$(TAP_TESTS_FOUND))
+	@PG_CONFIG='$(PG_CONFIG)' test/check-tap $(TESTS)
 
 test:
 	@test/run

@@ -36,6 +36,18 @@ as_server_user()
 	fi
 }
 
+# The servers' files lie in memory when there is room for them: what waits for disks is no part of the tests.
+prefer_memory()
+{
+	local probe=/dev/shm/pg_haops-$$
+
+	[ -z "${TMPDIR:-}" ] || return 0
+	[ "$(df --output=avail -k /dev/shm 2>/dev/null | tail -n 1)" -gt $((10 * 1024 * 1024)) ] 2>/dev/null || return 0
+	[ "$(awk '/^MemAvailable/ { print $2 }' /proc/meminfo)" -gt $((12 * 1024 * 1024)) ] || return 0
+	printf '#!/bin/sh\n' >"$probe" && chmod +x "$probe" && "$probe" 2>/dev/null && export TMPDIR=/dev/shm
+	rm -f "$probe"
+}
+
 # Makes the place and sets place, bin (PostgreSQL's programs in it) and pgxs_src (PGXS's test drivers).
 place_make()
 {
@@ -47,7 +59,7 @@ place_make()
 	trap place_remove EXIT
 	trap 'exit 130' INT TERM
 	mkdir "$place/tree" "$place/work"
-	tar -c --exclude=./.git --exclude=./build . | tar -x -C "$place/tree"
+	tar -c --exclude=./.git --exclude=./build --exclude=./test/fuzz/corpus . | tar -x -C "$place/tree"
 	test/private-install "$place/pg" >/dev/null
 	bin=$place/pg$("$PG_CONFIG" --bindir)
 	if [ "$(id -u)" -eq 0 ]; then

@@ -42,7 +42,8 @@ sub new
 sub cluster { return $_[0]{cluster} }
 sub receiver { return $_[0]{receiver} }
 sub leader { my ($self) = @_; return $self->{alone} ? 'n1' : $self->{cluster}->leader }
-sub sql { my ($self, @queries) = @_; return $self->{cluster}->sql($self->leader, @queries) }
+sub sql_node { my ($self) = @_; return $self->{alone} ? 'n1' : $self->{cluster}->likely_leader }
+sub sql { my ($self, @queries) = @_; return $self->{cluster}->sql($self->sql_node, @queries) }
 
 # Writes a channel's file anew; further lines may say what else it has.
 sub channel

@@ -32,7 +32,7 @@ sub new
 }
 
 sub dir { return $_[0]{dir} }
-sub sql { my ($self, $query) = @_; return $self->{cluster}->sql($self->leader, $query) }
+sub sql { return $_[0]{cluster}->sql($_[0]{cluster}->likely_leader || $_[0]->leader, $_[1]) }
 sub log { return $_[0]{cluster}->log_of('backup') }
 sub now { return $_[0]->sql('SELECT clock_timestamp()') }
 

@@ -15,6 +15,8 @@ use File::Temp ();
 use IO::Socket::INET;
 use IPC::Run ();
 use JSON::PP ();
+use JSON::XS ();
+use List::Util ();
 use POSIX ();
 use Scalar::Util ();
 use Time::HiRes ();
@@ -40,6 +42,24 @@ my @alive;									# every cluster of this program, to be ended with it
 
 # How much of something: a little in `make test`, all in `make test-long`, which runs the stories that ask for it again.
 sub amount { my ($short, $long) = @_; return $ENV{PG_HAOPS_LONG} ? $long : $short }
+
+# Where a test spends its time: for test/runner/queue, and for VERBOSE=1.
+sub note_time
+{
+	my ($what, $began) = @_;
+
+	Test::Builder->new->note(sprintf('%s: %.1f s', $what, Time::HiRes::time() - $began)) if $INC{'Test/Builder.pm'};
+	return;
+}
+
+# A speed target. Only bench/time-limits checks it, on an idle machine.
+sub time_limit
+{
+	my ($seconds, $limit, $name) = @_;
+
+	return Test::Builder->new->note("$name: $seconds s") if !$ENV{PG_HAOPS_TIME_LIMITS};
+	return Test::Builder->new->cmp_ok($seconds, '<=', $limit, "$name: $seconds s");
+}
 
 # Ports lie below 32768, where the kernel takes none for an outgoing connection: a server that was stopped finds its
 # port free again. Each story has a hundred of them, and keeps others out by holding the first.
@@ -82,11 +102,14 @@ sub new
 
 	$self->{options} .= "\npg_haops.max_failover_loss = -1" if $args{lossy};
 	$ENV{HAOPS_STAND_INS} = $self->{dir};
+	my $began = Time::HiRes::time();
+	local $self->{programs} = [ $ENV{HAOPS_BIN} ? ('--programs', "$ENV{HAOPS_BIN}-setup") : () ];
 	$self->create($args{sync} // 0);
 	$self->join_node("n$_") for 2 .. ($args{nodes} // 3);
 	$self->join_witness("w$_") for 1 .. ($args{witnesses} // 0);
 	$self->until_synchronous($self->others($self->until_true(sub { $self->leader }, 'somebody leads')))
 	  if $args{sync};
+	note_time('set-up', $began);
 	return $self;
 }
 
@@ -100,12 +123,14 @@ sub plain
 	}, $class;
 	push @alive, $self;
 	Scalar::Util::weaken($alive[-1]);
+	my $began = Time::HiRes::time();
 	my $node = $self->add_node('n1');
 
 	$self->run_ok('initdb', '-D', $self->data('n1'), '-A', 'trust', '-U', 'postgres', '--no-sync', '--no-locale',
 		'-E', 'UTF8', @{ $args{initdb} // [] });
 	$self->settle_conf($node);
 	$self->start('n1');
+	note_time('set-up', $began);
 	return $self;
 }
 
@@ -163,7 +188,7 @@ sub run
 	eval { IPC::Run::run(\@command, '<', \undef, '>', \$out, '2>', \$err, IPC::Run::timeout($DEADLINE)); 1 }
 	  or return (-1, $out, "$err$@");
 	my $status = $? >> 8;
-	$self->require_one_verdict if $status == 0 && ref $self && is_step(@command);
+	$self->require_one_verdict if $status == 0 && ref $self && !$self->{programs} && is_step(@command);
 	return ($status, $out, $err);
 }
 
@@ -220,7 +245,7 @@ sub create
 
 	$self->run_ok('pg_haops', 'create', '--data', $self->data('n1'), '--name', 'n1', '--cluster', 'story',
 		'--address', $self->place('n1', 'port'), '--peer', $self->place('n1', 'peer'), '--initdb',
-		($sync ? ('--sync', $sync) : ()));
+		($sync ? ('--sync', $sync) : ()), @{ $self->{programs} // [] });
 	$self->settle_conf($node);
 	$self->start('n1');
 	$self->until_true(sub { $self->leader eq 'n1' }, 'n1 leads');
@@ -234,7 +259,7 @@ sub join_node
 
 	$self->run_ok('pg_haops', 'join', '--data', $self->data($name), '--name', $name, '--key', $self->key,
 		'--through', $self->place($through // 'n1', 'peer'),
-		'--address', $self->place($name, 'port'), '--peer', $self->place($name, 'peer'));
+		'--address', $self->place($name, 'port'), '--peer', $self->place($name, 'peer'), @{ $self->{programs} // [] });
 	$self->settle_conf($node);
 	$self->start($name);
 	$self->until_true(sub { $self->member($name)->{voter} }, "$name votes");
@@ -305,15 +330,38 @@ sub sql
 	return $self->sql_or_error($name, $query) // croak "$name: $self->{error}" . $self->logs;
 }
 
+# The sessions of the innermost until_true(), and the queries that have succeeded in it.
+our $POLL;
+
+# A query that until_true() repeats goes over an open session. "SELECT 1" and SHOW do not: they test a new login.
+sub poll_sql
+{
+	my ($self, $name, $query) = @_;
+
+	return if !$POLL || !$POLL->{succeeded}{"$self $name $query"};
+	return if $query !~ /^\s*SELECT\b[^;]*\bFROM\b[^;]*\z/ || $query =~ /--/;
+	local $SIG{PIPE} = 'IGNORE';
+	my $session = eval { $POLL->{sessions}{"$self $name"} //= $self->session($name) };
+	my $answer = eval { $session->begin($query); $session->answer };
+	return $answer if defined $answer && $session->{error} eq '';
+	delete $POLL->{sessions}{"$self $name"};
+	return;
+}
+
 # The answer, or undef and the reason in {error}.
 sub sql_or_error
 {
 	my ($self, $name, $query) = @_;
+	my $polled = $self->poll_sql($name, $query);
+
+	$self->{error} = '';
+	return $polled if defined $polled;
 	my ($status, $out, $err) = $self->run('psql', '-XAtq', '-v', 'ON_ERROR_STOP=1', '-h', $self->{dir},
 		'-p', $self->node($name)->{port}, '-d', 'postgres', '-c', $query);
 
 	chomp $out;
 	$self->{error} = $err;
+	$POLL->{succeeded}{"$self $name $query"} = $status == 0 if $POLL;
 	return $status == 0 ? $out : undef;
 }
 
@@ -351,7 +399,30 @@ sub status
 	my ($self, $name) = @_;
 	my ($status, $out) = $self->run('pg_haops', 'status', '--json', '--data', $self->data($name));
 
-	return eval { JSON::PP::decode_json($out) };
+	return eval { JSON::XS::decode_json($out) };
+}
+
+# The role in the title of a node's ha worker, which is read without starting a program; '' when it has none.
+sub titled_role
+{
+	my ($self, $name) = @_;
+	my $read = sub
+	{
+		open(my $file, '<', "/proc/$self->{ha_pid}{$name}/cmdline") or return;
+		return ((<$file> // '') =~ /pg_haops ha ([\w -]+), term/)[0];
+	};
+
+	$self->{ha_pid}{$name} //= 0;
+	return $read->() // do { $self->{ha_pid}{$name} = $self->ha_worker($name); $read->() } // '';
+}
+
+# Where to send a test's SQL: as leader(), but without asking if only one title says so.
+sub likely_leader
+{
+	my ($self) = @_;
+	my @names = grep { !$self->{frozen}{$_} && $self->titled_role($_) eq 'leader' } $self->names;
+
+	return @names == 1 ? $names[0] : $self->leader;
 }
 
 # The name of the member that says of itself that it leads and is open; '' when there is none.
@@ -361,6 +432,7 @@ sub leader
 
 	for my $node (@{ $self->{nodes} })
 	{
+		next if $self->titled_role($node->{name}) !~ /^(leader|)$/;
 		my $status = $self->status($node->{name}) // next;
 
 		return $node->{name} if ($status->{role} // '') eq 'leader';
@@ -388,15 +460,17 @@ sub member
 sub until_true
 {
 	my ($self, $condition, $what, $limit) = @_;
-	my $now = Time::HiRes::time();
+	my $began = my $now = Time::HiRes::time();
 	my $end = $now + ($limit // $DEADLINE);
+	local $POLL = {};
 
 	while ($now < $end)
 	{
 		my $answer = $condition->();
+		note_time("waited until $what", $began) if $answer && $now - $began > 4;
 		return $answer if $answer;
-		my $pause = 8 * (Time::HiRes::time() - $now);
-		select(undef, undef, undef, $pause < 0.02 ? 0.02 : $pause > 0.25 ? 0.25 : $pause);
+		my $pause = List::Util::max(0.02, 8 * (Time::HiRes::time() - $now));
+		select(undef, undef, undef, List::Util::min($pause, 1, List::Util::max(0.25, ($now - $began) / 8)));
 		$now = Time::HiRes::time();
 	}
 	croak "timed out waiting until $what" . $self->logs;
@@ -444,6 +518,28 @@ sub until_streaming
 			return ($streams // 0) eq '1' && defined $self->sql_or_error($name, 'SELECT 1');
 		}, "$name streams from $from", $limit);
 	return;
+}
+
+# Until these standbys have replayed all that `from` has flushed so far.
+sub until_replayed
+{
+	my ($self, $from, @names) = @_;
+	my $lsn = $self->sql($from, 'SELECT pg_current_wal_flush_lsn()');
+
+	for my $name (@names)
+	{
+		$self->until_true(sub { ($self->sql_or_error($name, "SELECT pg_last_wal_replay_lsn() >= '$lsn'") // '') eq 't' },
+			"$name has replayed $lsn");
+	}
+	return;
+}
+
+# Until `name` reports that a failover would succeed.
+sub until_ready
+{
+	my ($self, $name) = @_;
+
+	return $self->run_ok('pg_haops', 'status', '--data', $self->data($name), '--wait', $DEADLINE - 5);
 }
 
 # Until all these standbys are in the synchronous set, and know it: only then one of them can replace the leader.

@@ -17,6 +17,7 @@ use File::Temp ();
 use HTTP::Tiny ();
 use IO::Socket::INET;
 use JSON::PP ();
+use JSON::XS ();
 use POSIX ();
 use Time::HiRes ();
 
@@ -147,7 +148,7 @@ sub ask
 	my $answer = $self->{http}->request($method, "http://$self->{host}:$self->{ready}{http}$target", \%body);
 
 	croak "$method $target: $answer->{status} $answer->{content}" . $self->log if !$answer->{success};
-	return JSON::PP::decode_json($answer->{content});
+	return JSON::XS::decode_json($answer->{content});
 }
 
 # Wishes: faults, settings; see test/receiver/README.md.
@@ -184,7 +185,7 @@ sub wait_for
 		my $answer = $condition->();
 		return $answer if $answer;
 		my $pause = 4 * (Time::HiRes::time() - $now);
-		select(undef, undef, undef, $pause < 0.02 ? 0.02 : $pause > 0.2 ? 0.2 : $pause);
+		select(undef, undef, undef, $pause < 0.1 ? 0.1 : $pause > 0.2 ? 0.2 : $pause);
 		$now = Time::HiRes::time();
 	}
 	croak "timed out waiting until $what" . ($self->{pid} ? $self->log : '');

@@ -52,7 +52,7 @@ sub fault
 	my $broken = time;
 	until_messages($before{en} + 1, "$name is told");
 	my $took = (taken('en'))[ $before{en} ]{wall_s} - $broken;
-	cmp_ok($took, '<', $within, sprintf('%s: told after %.1f s', $name, $took < 0 ? 0 : $took));
+	HaOps::time_limit(sprintf('%.1f', $took), $within, "$name is told");
 	$cluster->pass_time(3);
 	$mend->() if $mend;
 	until_messages($before{en} + ($mend ? 2 : 1), "the end of $name is told");

@@ -30,8 +30,9 @@ for my $round (1 .. HaOps::amount(4, 20))
 	$cluster->until_logged('backup', qr/receiving timeline/, $logged);
 	$fault eq 'freeze' ? $cluster->thaw($old) : $cluster->start($old);
 	my ($at) = substr($backup->log, $logged) =~ /^(\S+ \S+ UTC) .*receiving timeline/m;
-	push @again_s, $backup->sql("SELECT round(extract(epoch FROM '$at' - max(time)), 3) FROM haops.events
-		WHERE kind = 'open' AND time < '$at'::timestamptz + interval '0.1 s'");
+	# Negative when WAL came before the new leader took writes.
+	push @again_s, $cluster->sql($cluster->until_writable,
+		"SELECT round(extract(epoch FROM '$at' - max(time)), 3) FROM haops.events WHERE kind = 'open'");
 }
 $backup->stop_writer;
 my $until = $backup->now;
@@ -39,7 +40,7 @@ $backup->until_received;
 @again_s = sort { $a <=> $b } @again_s;
 note(sprintf('WAL was received again %.3f s (median) and %.3f s (worst) after a leader took writes, in %d changes',
 	$again_s[ @again_s / 2 ], $again_s[-1], scalar @again_s));
-cmp_ok($again_s[ @again_s / 2 ], '<', HaOps::amount(2, 0.4), 'WAL is received again at once');
+HaOps::time_limit($again_s[ @again_s / 2 ], HaOps::amount(2, 0.4), 'WAL is received again at once');
 is_deeply([ map { $_->{end_reason} } @{ $backup->catalog('--verify')->{restore_windows} } ], [undef],
 	'there is no hole');
 is(scalar $backup->good, 1, 'and no backup was needed');

@@ -22,7 +22,7 @@ ok($at, 'the log says why');
 my $late_s = $backup->sql("SELECT round(extract(epoch FROM '$at' - max(time)), 3)
 	FROM haops.events WHERE kind = 'open'");
 note("it was given up $late_s s after its source took writes");
-cmp_ok($late_s, '<=', 2, 'within two seconds');
+HaOps::time_limit($late_s, 2, 'within two seconds');
 is($backup->drill->{verdict}, 'passed', 'and that backup can be restored');
 
 $cluster->until_streaming($_, 'n2') for qw(n1 n3);

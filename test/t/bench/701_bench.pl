@@ -5,13 +5,14 @@ use HaBackup;
 use JSON::PP;
 use Test::More;
 
+$HaOps::DEADLINE *= 3;    # one command runs many steps of load
 my $cluster = HaOps->new(lossy => 1, nodes => 3);
 my $dir = $cluster->dir;
 my @bench = (qw(pg_haops bench --scale 1 --warm-up 1 --host), join(',', ($dir) x 3), '--port',
 	join(',', map { $cluster->node("n$_")->{port} } 3, 2, 1));
 my @long = qw(--clients 2 --seconds 600 --repeat 1);
 
-sub sql { return $cluster->sql($cluster->leader, $_[0]) }
+sub sql { return $cluster->sql($cluster->likely_leader, $_[0]) }
 sub bench { return join '', ($cluster->run(@bench, @_))[ 1, 2 ] }
 sub left { return sql("SELECT count(*) FROM pg_database WHERE datname = 'haops_bench'") }
 

@@ -13,6 +13,8 @@ my $from = { map { $_ => length $cluster->log_of($_) } $cluster->names };
 for my $round (1 .. HaOps::amount(2, 4))
 {
 	my ($target) = $cluster->others($leader);
+	$cluster->until_replayed($leader, $cluster->others($leader));
+	$cluster->until_ready($leader);
 	my @load = map { IPC::Run::start(['pgbench', '-h', $cluster->dir, '-p', $cluster->node($leader)->{port},
 				'-n', '-c', 2, '-T', 60, @$_, 'postgres'], '<', \undef, '>', \my $out, '2>', \my $err) } ['-N'], ['-S'];
 	$cluster->pass_time(2);

@@ -18,6 +18,7 @@ my $insert = "INSERT INTO t SELECT coalesce(max(i), 0) + 1, repeat('x', 1000) FR
 
 sub freeze_receivers
 {
+	$cluster->until_replayed($leader, @standbys);
 	my $postmasters = join(',', map { $cluster->postmaster($_) } @standbys);
 	my @pids = map { /(\d+)/ } grep { /walreceiver/ } `ps -o pid=,args= --ppid $postmasters`;
 
@@ -29,6 +30,7 @@ $cluster->until_streaming($_, $leader) for @standbys;
 # That is more WAL than the limit: a busy machine refuses it.
 $cluster->until_true(sub { defined $cluster->sql_or_error($leader, 'CREATE EXTENSION IF NOT EXISTS pg_haops') },
 	'it is made');
+$cluster->until_replayed($leader, @standbys);
 $cluster->sql($leader, 'CREATE TABLE t (i int, filler text)');
 
 # ---- Refused beyond the bound, and only there ----

@@ -16,6 +16,8 @@ $cluster->sql($leader, "SELECT pg_replication_origin_create('o')");
 
 # ---- The standby gets nothing ----
 
+# Otherwise the leader goes on alone after a few seconds.
+$cluster->run_ok(qw(pg_haops sync 1 --at-least 1 --data), $cluster->data($leader));
 my ($taker, $other, $first, $retry, $temporary) = map { $cluster->session($leader) } 1 .. 5;
 my $persistence = $cluster->sql($leader, 'SHOW server_version_num') < 180000 ? 'UNLOGGED' : '';
 $temporary->do("CREATE TEMPORARY TABLE own (); CREATE $persistence TABLE parent (i int) PARTITION BY LIST (i)");
@@ -67,6 +69,7 @@ like($procedure->error, qr/canceling statement/, 'a cancel during the COMMIT of 
 
 # ---- All is well ----
 
+$cluster->run_ok(qw(pg_haops sync 1 --at-least 0 --data), $cluster->data($leader));
 my $began = time;
 $retry->do($_) for ('NOTIFY x', 'INSERT INTO u DEFAULT VALUES') x 3;
 cmp_ok(time - $began, '<', 10, 'nothing waits for the WAL writer');

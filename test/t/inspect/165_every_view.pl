@@ -95,6 +95,7 @@ every_view('n1', 'postgres', 'primary, superuser, without pg_stat_statements');
 sql('CREATE EXTENSION pg_stat_statements');
 every_view('n1', 'postgres', 'primary, superuser');
 every_view('n1', 'watcher', 'primary, pg_monitor');
+$server->until_replayed('n1', 'n2');    # replay of a lock would cancel a query there
 every_view('n2', 'postgres', 'standby, superuser');
 every_view('n2', 'watcher', 'standby, pg_monitor');
 

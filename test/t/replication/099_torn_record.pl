@@ -54,6 +54,7 @@ $cluster->until_streaming($old, $new);
 $cluster->until_true(sub {
 		($cluster->run('pg_haops', 'status', '--data', $cluster->data($new)))[1] =~ /commits wait for 1 of 1/ },
 	'it counts');
+$cluster->until_synchronous($old);
 $cluster->sql($new, 'INSERT INTO t VALUES (6)');
 kill 'KILL', $cluster->pids($new);
 is($cluster->until_writable(undef, $old), $old, "$old leads when that one is lost");

@@ -11,7 +11,7 @@ my $cluster = HaOps->new(nodes => 3, options => "shared_preload_libraries = 'pg_
 	  . "pg_haops.health_interval = 1s\ncluster_name = 'prod'");
 my $file = $cluster->dir . '/report.html';
 
-sub sql { return $cluster->sql($cluster->leader, $_[0]) }
+sub sql { return $cluster->sql($cluster->likely_leader, $_[0]) }
 sub report { return $cluster->run_ok(qw(pg_haops report --data), $cluster->data('n2'), @_) }
 
 sub page

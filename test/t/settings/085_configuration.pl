@@ -38,6 +38,7 @@ $cluster->until_true(sub { $status->() =~ /^$third: its configuration files have
 is($code, 1, 'nor to such a standby') or diag $out;
 mend($third);
 $cluster->until_true(sub { $status->() !~ /configuration files/ }, 'mended');
+$cluster->until_ready($leader);    # the leader learns it by another message than $other
 ($code, $out, $err) = $cluster->run('pg_haops', 'switchover', '--to', $third, '--data', $cluster->data($leader));
 is($code, 0, 'when they are mended it does') or diag $err;
 

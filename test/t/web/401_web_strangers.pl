@@ -56,7 +56,7 @@ for my $i (1 .. 10000)
 	$cluster->code($name, '/primary') == 200 or $worst_s = 99;
 	$worst_s = Time::HiRes::time() - $began if Time::HiRes::time() - $began > $worst_s;
 }
-cmp_ok($worst_s, '<', 3, 'health checks pass 10,000 half requests');
+HaOps::time_limit($worst_s, 3, 'health checks pass 10,000 half requests');
 cmp_ok(`ps -o rss= -p $process`, '<', 50000, 'in bounded memory, by the same process');
 unlike($cluster->log_of($name), qr/lease has expired/, 'and the lease holds');
 @slow = ();

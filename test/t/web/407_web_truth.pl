@@ -53,10 +53,10 @@ for my $round (1 .. 2)
 	if ($round == 1) { kill 'KILL', $cluster->session($old)->pid, $cluster->ha_worker($old) }
 	else
 	{
-		$cluster->freeze($_) for $cluster->others($old);
+		# The others keep confirming its lease, however long the write takes.
+		kill 'STOP', split /\n/, $cluster->sql($old, 'SELECT pid FROM pg_stat_replication');
 		$cluster->sql($old, "SELECT pg_logical_emit_message(false, '', repeat('x', 20000000)), pg_switch_wal()");
 		$cluster->power_off($old);
-		$cluster->thaw($_) for $cluster->others($old);
 		$cluster->until_writable(20, $cluster->others($old));
 		$cluster->start($old);
 	}
