@@ -19,16 +19,20 @@
 #include "server/guc.h"
 #include "server/shmem.h"
 #include "server/trial_start.h"
+#include "tcop/tcopprot.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
 
 #define FINE "ok\n"
 #define FAULTY "error"
 
+/* PostgreSQL 15 calls the show hooks of hidden settings for every read of pg_settings, and discards the results. */
 static bool
-asker_is_member(void)
+member_asks_for(const char *name)
 {
-	return MyProcPort != NULL && MyProcPort->user_name != NULL && ha_login_is_role(MyProcPort->user_name);
+	return MyProcPort != NULL && MyProcPort->user_name != NULL && ha_login_is_role(MyProcPort->user_name) &&
+		debug_query_string != NULL &&
+		(strcasestr(debug_query_string, name) != NULL || strstr(debug_query_string, "pg_settings") == NULL);
 }
 
 static bool
@@ -71,13 +75,13 @@ typedef enum Part
 } Part;
 
 static const char *
-show_part(Part part)
+show_part(const char *name, Part part)
 {
 	ConfigVariable *head;
 	StringInfoData text;
 	bool later = false;
 
-	if (!asker_is_member())
+	if (!member_asks_for(name))
 		return "";
 	if (!read_settings(part != OWN_FILES, &head))
 		return FAULTY;
@@ -101,19 +105,19 @@ show_part(Part part)
 static const char *
 show_settings(void)
 {
-	return show_part(OWN_FILES);
+	return show_part("shown_settings", OWN_FILES);
 }
 
 static const char *
 show_all(void)
 {
-	return show_part(ALL_FILES);
+	return show_part("shown_all", ALL_FILES);
 }
 
 static const char *
 show_later(void)
 {
-	return show_part(LATER_PLACES);
+	return show_part("shown_later", LATER_PLACES);
 }
 
 /* A word means something else when it begins with a quote: "all" is a name. So other quotes begin later. */
@@ -152,13 +156,13 @@ add_rule(StringInfo text, const TokenizedAuthLine *line)
 }
 
 static const char *
-show_rules(const char *path)
+show_rules(const char *name, const char *path)
 {
 	HaAuthFile file = {0};
 	StringInfoData text;
 	bool ok = true;
 
-	if (!asker_is_member())
+	if (!member_asks_for(name))
 		return "";
 	if (!ha_auth_file_read(path, &file))
 		return errno == ENOENT ? FINE : FAULTY;
@@ -173,13 +177,13 @@ show_rules(const char *path)
 static const char *
 show_hba(void)
 {
-	return show_rules(HbaFileName);
+	return show_rules("shown_hba", HbaFileName);
 }
 
 static const char *
 show_ident(void)
 {
-	return show_rules(IdentFileName);
+	return show_rules("shown_ident", IdentFileName);
 }
 
 static const char *
@@ -187,7 +191,7 @@ show_issuer(void)
 {
 	static char issuer[128];
 
-	if (!asker_is_member())
+	if (!member_asks_for("shown_issuer"))
 		return "";
 	ha_certificate_issuer(GetConfigOption("ssl_cert_file", false, false), issuer, sizeof(issuer));
 	return issuer;
@@ -242,7 +246,7 @@ show_places(void)
 	bool private = false;
 	bool outside = false;
 
-	if (!asker_is_member() || !read_settings(false, &head))
+	if (!member_asks_for("shown_places") || !read_settings(false, &head))
 		return "";
 	for (size_t i = 0; i < lengthof(name); i++)
 	{
@@ -284,7 +288,7 @@ show_start(void)
 {
 	const char *cause;
 
-	if (!asker_is_member() || ha_shmem == NULL)
+	if (!member_asks_for("shown_start") || ha_shmem == NULL)
 		return "";
 	ha_configuration_refresh();
 	if (ha_configuration_prevents_start())
@@ -300,7 +304,7 @@ show_channels(void)
 	HaChannelViews *views = palloc0(sizeof(HaChannelViews));
 	char *text = "";
 
-	if (!asker_is_member() || ha_shmem == NULL ||
+	if (!member_asks_for("shown_channels") || ha_shmem == NULL ||
 		!ha_box_read(&ha_shmem->channels_box, ha_shmem->channels, views, sizeof(*views)))
 		return "";
 	for (const HaChannelView *channel = views->channel; channel < views->channel + views->count; channel++)
