@@ -46,7 +46,7 @@ SERVER = acknowledge admission alert_book alert_claim alert_doubt alert_eval ale
 	publisher ranges reach receiver refusal replay requests retry rewindable samples \
 	entry seen_logins sender sender_channels sender_send \
 	sessions shmem shown slot_record slot_replay slots source standby stops tablespace tail timelines turns views \
-	auto_switchover unlogged usability walsender_drain \
+	auto_switchover intervals unlogged usability walsender_drain \
 	volumes watchdog web web_board words worker_alerts worker_ha worker_login worker_maintenance worker_monitor \
 	worker_rules worker_sampler worker_sender worker_volumes workers world writes
 CLI = cmd_bench cmd_report report_send \
@@ -102,16 +102,17 @@ FLAGS_cli = $(WORLD_FLAGS) -Wno-missing-field-initializers
 
 # What tells the builds of the same sources apart: VARIANT_x, and the compiler CC_x where it is another one.
 VARIANT_lib = -O2 -fno-plt -fstack-protector-strong -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2
-VARIANT_asan = -O1 -fsanitize=address,undefined -fno-sanitize-recover=all
+# Unit and fuzz tests share a build. Optimizing it takes longer than they run; long fuzzing wants ASAN_OPTIMIZE=-O1.
+ASAN_OPTIMIZE ?= -O0
+SANITIZE = -fsanitize=address,undefined -fno-sanitize-recover=all
+VARIANT_asan = $(ASAN_OPTIMIZE) -gline-tables-only $(SANITIZE) -fsanitize=fuzzer-no-link \
+	-fno-sanitize-coverage=stack-depth
 VARIANT_mutant = -O2 -DHA_MUTANTS -Ibuild/mutant
-VARIANT_fuzz = -O1 -fsanitize=fuzzer-no-link,address,undefined -fno-sanitize-recover=all
 CC_lib = $(CC)
-CC_asan = $(CC)
-CC_mutant = $(CC)
-CC_fuzz = $(CLANG_FUZZ)
+CC_asan = $(CLANG_FUZZ)
 
 FLOORS = core wire ops io drive
-VARIANTS = lib asan mutant fuzz
+VARIANTS = lib asan
 LIB_UNITS = $(CORE:%=core/%) $(WIRE:%=wire/%) $(OPS:%=ops/%) $(IO:%=io/%) $(DRIVE:%=drive/%)
 LIBHAOPS = build/libhaops.a
 
@@ -231,7 +232,9 @@ $(LIBHAOPS): $(LIB_UNITS:%=build/lib/%.o) Makefile
 build/%/libhaops.a: Makefile
 	@mkdir -p $(@D)
 	$(archive)
-$(foreach v,asan mutant fuzz,$(eval build/$(v)/libhaops.a: $(LIB_UNITS:%=build/$(v)/%.o)))
+build/asan/libhaops.a: $(LIB_UNITS:%=build/asan/%.o)
+build/mutant/libhaops.a: $(MUTATED:%.c=build/mutant/%.o) \
+	$(patsubst %,build/lib/%.o,$(filter-out $(MUTATED:.c=),$(LIB_UNITS)))
 
 PROGRAM_LINK = $(if $(CLI),pg_haops)
 all: $(LIBHAOPS) $(PROGRAM_LINK)
@@ -258,21 +261,25 @@ endif
 # Tests that need no server
 # --------------------------------------------------------------------------------------------------
 
-.PHONY: check-unit check-sim check-model check-fuzz check-receiver check-setup tidy
+.PHONY: check-unit check-sim check-model check-fuzz check-receiver check-setup check-lint lint tidy
 .PHONY: unit-programs sim-programs fuzz-programs soak-programs
 .SECONDARY:
 
 TEST_FLAGS = $(COMMON_FLAGS) $(WORLD_FLAGS) -I.
+ASAN_TEST_FLAGS = -gline-tables-only -Wno-string-concatenation $(SANITIZE)
+
+# ASan has a crypt_r() of its own, which calls the real one: the linker does not see that libcrypt is needed.
+ASAN_LINK = $(CC_asan) $(SANITIZE) -fuse-ld=lld -o $@ $^ -Wl,--no-as-needed -lcrypt -Wl,--as-needed $(HAOPS_LIBS)
 
 UNIT_PROGRAMS = $(UNIT_TESTS:test/unit/%.c=build/asan/unit/%)
 UNIT_SUPPORT_OBJS = $(UNIT_SUPPORT:test/unit/%.c=build/asan/unit/%.o)
 
 build/asan/unit/%.o: test/unit/%.c
 	@mkdir -p $(@D)
-	$(CC) $(TEST_FLAGS) $(VARIANT_asan) -MMD -MP -c $< -o $@
+	$(CC_asan) $(TEST_FLAGS) $(ASAN_TEST_FLAGS) -MMD -MP -c $< -o $@
 
 $(UNIT_PROGRAMS): %: %.o $(UNIT_SUPPORT_OBJS) build/asan/libhaops.a
-	$(CC) $(VARIANT_asan) -o $@ $^ -Wl,--as-needed -lcmocka $(HAOPS_LIBS)
+	$(ASAN_LINK) -lcmocka
 
 unit-programs: $(UNIT_PROGRAMS)
 check-unit: unit-programs
@@ -281,11 +288,11 @@ check-unit: unit-programs
 # Long runs of whole members (test/soak/elections), from the same parts as the unit tests.
 build/asan/soak/%.o: test/soak/%.c
 	@mkdir -p $(@D)
-	$(CC) $(TEST_FLAGS) $(VARIANT_asan) -MMD -MP -c $< -o $@
+	$(CC_asan) $(TEST_FLAGS) $(ASAN_TEST_FLAGS) -MMD -MP -c $< -o $@
 
 SOAK_PROGRAMS = $(SOAK_TESTS:test/soak/%.c=build/asan/soak/%)
 $(SOAK_PROGRAMS): %: %.o $(UNIT_SUPPORT_OBJS) build/asan/libhaops.a
-	$(CC) $(VARIANT_asan) -o $@ $^ -Wl,--as-needed -lcmocka $(HAOPS_LIBS)
+	$(ASAN_LINK) -lcmocka
 
 soak-programs: $(SOAK_PROGRAMS)
 
@@ -315,9 +322,10 @@ build/mutant/sim/sim: $(SIM_SOURCES:test/sim/%.c=build/mutant/sim/%.o) build/mut
 sim-programs: build/lib/sim/sim build/mutant/sim/sim
 # Unit tests of the core over the objects with the seeded bugs.
 MUTANT_UNIT = $(addprefix build/mutant/unit/test_,leader refusal lease scenarios failed_promotion set_back golden)
-$(MUTANT_UNIT): build/mutant/unit/%: test/unit/%.c test/sim/unit/alive.c $(UNIT_SUPPORT) build/mutant/libhaops.a
+$(MUTANT_UNIT): build/mutant/unit/%: build/asan/unit/%.o test/sim/unit/alive.c $(UNIT_SUPPORT_OBJS) \
+	build/mutant/libhaops.a
 	@mkdir -p $(@D)
-	$(CC) $(TEST_FLAGS) $(VARIANT_mutant) -o $@ $^ -Wl,--as-needed -lcmocka $(HAOPS_LIBS)
+	$(ASAN_LINK) $(TEST_FLAGS) $(VARIANT_mutant) -lcmocka
 
 check-sim: sim-programs $(MUTANT_UNIT)
 	@test/sim/check-unit $(MUTANT_UNIT)
@@ -330,11 +338,10 @@ FUZZ_PROGRAMS = $(FUZZ_TESTS:test/fuzz/%.c=build/fuzz/%)
 
 build/fuzz/%.o: test/fuzz/%.c
 	@mkdir -p $(@D)
-	$(CLANG_FUZZ) $(TEST_FLAGS) -Wno-missing-prototypes $(VARIANT_fuzz) -MMD -MP -c $< -o $@
+	$(CC_asan) $(TEST_FLAGS) -Wno-missing-prototypes $(VARIANT_asan) -MMD -MP -c $< -o $@
 
-# ASan has a crypt_r() of its own, which calls the real one: the linker does not see that libcrypt is needed.
-$(FUZZ_PROGRAMS): %: %.o build/fuzz/libhaops.a
-	$(CLANG_FUZZ) $(VARIANT_fuzz) -fsanitize=fuzzer -o $@ $^ -Wl,--no-as-needed -lcrypt -Wl,--as-needed $(HAOPS_LIBS)
+$(FUZZ_PROGRAMS): %: %.o build/asan/libhaops.a
+	$(ASAN_LINK) -fsanitize=fuzzer
 
 fuzz-programs: $(FUZZ_PROGRAMS)
 check-fuzz: fuzz-programs
@@ -347,6 +354,13 @@ check-receiver:
 # test/setup, while others hold the package manager's locks.
 check-setup:
 	@test/check-setup
+
+lint:
+	@test/setup lint
+	@PG_CONFIG='$(PG_CONFIG)' test/lint/run
+
+check-lint:
+	@test/lint/selftest
 
 tidy:
 	@test/tidy/selftest
@@ -376,7 +390,7 @@ test-long:
 demo:
 	@demo/run check
 	@test/setup build
-	@$(MAKE) --no-print-directory -s all
+	@PG_CONFIG='$(PG_CONFIG)' demo/build
 	@PG_CONFIG='$(PG_CONFIG)' demo/run
 
 deb:
@@ -403,8 +417,8 @@ help:
 	@echo 'make install               into the PostgreSQL that PG_CONFIG names (DESTDIR= works)'
 	@echo 'make demo, make demo-stop  a cluster on this machine that fails over before your eyes; remove it'
 	@echo 'make deb                   Debian packages, in a folder that apt can use'
-	@echo 'make test                  all tests, with their own set-up'
-	@echo 'make test-long             large amounts, long runs, other releases; about an hour'
+	@echo 'make test                  every feature, with its own set-up; .ci/run adds more'
+	@echo 'make test-long             rare faults, large amounts, long runs, PostgreSQL 15 to 19; hours'
 	@echo 'make check-unit            unit tests, under ASan and UBSan'
 	@echo 'make check-sim SEEDS=n     the simulator, n schedules a topology, and the seeded bugs'
 	@echo 'make check-model           the Spin models'
@@ -412,8 +426,9 @@ help:
 	@echo 'make check-receiver        the strict receiver of alerts that the stories use'
 	@echo 'make check-setup           the installation of packages, while others install some'
 	@echo 'make installcheck          regression tests on a server of their own'
-	@echo 'make check-tap TESTS=...   stories on real servers (test/t/*.pl, or those named)'
+	@echo 'make check-tap TESTS=...   tests on real servers: a domain, a tier, a name or a number'
 	@echo 'make tidy                  the rules of the house'
+	@echo 'make lint                  clang-format, clang-tidy, shellcheck and perlcritic on new files'
 	@echo 'make format                clang-format'
 	@echo 'make clean'
 

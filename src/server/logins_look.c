@@ -14,6 +14,7 @@
 #include "ops/cluster_event.h"
 #include "ops/members.h"
 #include "server/guc.h"
+#include "server/intervals.h"
 #include "server/monitor_ask.h"
 #include "server/shmem.h"
 #include "server/shown.h"
@@ -21,7 +22,7 @@
 #include "utils/timestamp.h"
 #include "utils/varlena.h"
 
-#define AGAIN_US (15000 * HA_US_PER_MS)
+#define FAILING_US (15000 * HA_US_PER_MS)
 #define SILENT_US (40000 * HA_US_PER_MS) /* four looks in a row */
 #define FIRST_US (3000 * HA_US_PER_MS)
 #define ASK_LIMIT_MS 3000
@@ -260,7 +261,7 @@ find_refusal(const HaStatus *status)
 	if (text == NULL && strstr(why, strerror(ECONNREFUSED)) != NULL)
 		return psprintf("listen_addresses or port lacks its address %s: add it, and restart",
 						ha_config_member(&status->config, status->id)->sql_host);
-	if (text == NULL && ha_clock_boot_us() - failing_us >= AGAIN_US)
+	if (text == NULL && ha_clock_boot_us() - failing_us >= FAILING_US)
 		return psprintf("logins can't be tried there: %s", why);
 	return text;
 }
@@ -310,7 +311,7 @@ ha_logins_look(void)
 		!status.has_config || status.role != HA_ROLE_FOLLOWER || status.leader == 0 ||
 		status.joined_term != status.term)
 		return;
-	due_us = now_us + AGAIN_US;
+	due_us = now_us + ha_interval_us(HA_INTERVAL_LOGIN_CHECK);
 	reloaded_at = PgReloadTime;
 	compared_with = status.leader;
 	text = find_refusal(&status);

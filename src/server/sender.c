@@ -6,6 +6,7 @@
 #include "server/sender.h"
 
 #include "io/clock.h"
+#include "server/intervals.h"
 #include "server/notifier.h"
 #include "server/sender_send.h"
 #include "server/gate.h"
@@ -14,7 +15,6 @@
 
 #define US_PER_S INT64CONST(1000000)
 #define REST_MS 5000
-#define LED_LONG_US (30000 * HA_US_PER_MS)
 #define LAST_WORDS_US (11000 * HA_US_PER_MS) /* less than two gaps of a narrow robot */
 
 /*
@@ -316,7 +316,7 @@ keep_distance(const HaStatus *status, HaNow now)
 
 	if (leads && !led)
 		began_us = now.mono_us;
-	if (led && !leads && now.mono_us - began_us >= LED_LONG_US)
+	if (led && !leads && now.mono_us - began_us >= ha_interval_us(HA_INTERVAL_STABLE_LEADER))
 		last_words_us = now.mono_us + LAST_WORDS_US;
 	for (int i = 0; i < HA_CHANNELS_MAX; i++)
 	{

@@ -6,10 +6,10 @@
 #include "server/sender_channels.h"
 
 #include "io/clock.h"
+#include "server/intervals.h"
 #include "server/notifier.h"
 #include "server/shmem.h"
 
-#define LOOK_US (5000 * HA_US_PER_MS) /* between two looks at the directory */
 #define LOOK_LIMIT_MS 10000
 #define JUST_BEFORE_US (INT64CONST(10) * 1000 * 1000) /* events that a new channel still gets */
 
@@ -126,7 +126,7 @@ ha_sender_channels_look(HaNow now, bool at_once)
 {
 	static HaNotifierRequest request = {.work = HA_NOTIFIER_LIST};
 
-	if (!at_once && looked_us != 0 && now.mono_us - looked_us < LOOK_US)
+	if (!at_once && looked_us != 0 && now.mono_us - looked_us < ha_interval_us(HA_INTERVAL_CHANNEL_SCAN))
 		return;
 	list_number = ha_notifier_ask(&request, LOOK_LIMIT_MS, now);
 	looked_us = list_number != 0 ? now.mono_us : 0;

@@ -20,6 +20,7 @@
 #include "server/alert_runs.h"
 #include "server/event_spool.h"
 #include "server/guc_monitor.h"
+#include "server/intervals.h"
 #include "server/monitor_query.h"
 #include "server/preflight.h"
 #include "server/guc.h"
@@ -28,7 +29,6 @@
 #include "utils/snapmgr.h"
 
 #define TURN_MS 1000
-#define ABSENT_MS 10000				  /* between two checks whether the extension exists */
 #define ASK_US (15000 * HA_US_PER_MS) /* interval of questions to the other members */
 #define EXPIRE_US ((HaUs) 3600 * 1000 * HA_US_PER_MS)
 #define QUERY_LIMIT_MS 5000
@@ -202,7 +202,7 @@ turn(void)
 	if (!installed && !ha_alert_installed())
 	{
 		ha_silences_withdraw();
-		return ABSENT_MS;
+		return ha_interval_us(HA_INTERVAL_EXTENSION_SCAN) / HA_US_PER_MS;
 	}
 	if (now != part)
 		change_part(now);

@@ -21,6 +21,7 @@
 #include "server/archive.h"
 #include "server/gate.h"
 #include "server/guc_monitor.h"
+#include "server/intervals.h"
 #include "server/lagring.h"
 #include "server/logins.h"
 #include "server/preflight.h"
@@ -34,7 +35,6 @@
 #include "utils/snapmgr.h"
 
 #define TURN_MS 1000
-#define LIST_US (10 * 1000 * HA_US_PER_MS)		 /* between two looks at the list of databases */
 #define FIRST_LOOK_US (2000 * HA_US_PER_MS)		 /* after the start of the worker */
 #define ABSENT_US (60 * 1000 * HA_US_PER_MS)	 /* until a database is asked again whether it has the extension */
 #define ABSENT_EACH_US (1000 * HA_US_PER_MS)	 /* and so much more for each database: one look a second at the most */
@@ -259,7 +259,7 @@ serve_all(void)
 	HASH_SEQ_STATUS seq;
 	Place *place;
 
-	if (looked_us == 0 || now_us - looked_us > LIST_US)
+	if (looked_us == 0 || now_us - looked_us > ha_interval_us(HA_INTERVAL_DATABASE_SCAN))
 	{
 		looked_us = now_us;
 		look_at_databases(now_us);

@@ -15,12 +15,12 @@
 #include "server/alert_eval.h"
 #include "server/alert_part.h"
 #include "server/alert_runs.h"
+#include "server/intervals.h"
 #include "server/shmem.h"
 #include "server/turns.h"
 #include "storage/ipc.h"
 
 #define TURN_MS 1000
-#define ABSENT_MS 10000 /* between two checks whether the extension exists */
 #define STILL_US (3000 * HA_US_PER_MS)
 #define REPLAY_US (300000 * HA_US_PER_MS)
 
@@ -74,7 +74,7 @@ turn(void)
 	if (now == HA_ALERT_REST || (now == HA_ALERT_OBSERVE && replays_again()))
 		return TURN_MS;
 	if (!installed && !ha_alert_installed())
-		return ABSENT_MS;
+		return ha_interval_us(HA_INTERVAL_EXTENSION_SCAN) / HA_US_PER_MS;
 	installed = true;
 	if (ha_eval_due(ha_alert_rules(), now == HA_ALERT_LEAD, &wait_us) && ha_runs_newest())
 	{

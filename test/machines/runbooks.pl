@@ -92,7 +92,9 @@ my $builder = overlay('builder', $base);
 must("mkdir -p $builder/srv/tree
 	git ls-files -co --exclude-standard | grep -v corpus | tar -c -T - | tar -x -C $builder/srv/tree");
 boot('builder', $builder);
-types(builder => 'cd /srv/tree && make -s deb');
+my $reuse = $base eq '/' && -e 'pg_haops.so' ? 1 : '';
+must("cp -a --parents build/lib/[!s]* build/server build/api $builder/srv/tree") if $reuse;
+types(builder => "cd /srv/tree && PG_HAOPS_REUSE_BUILD=$reuse make -s deb");
 is(on(builder => 'lintian --allow-root --fail-on error,warning /srv/tree/build/packages/*.deb'), '',
 	'lintian accepts them');
 ($major) = on(builder => 'ls /srv/tree/build/packages') =~ /postgresql-(\d+)-/;

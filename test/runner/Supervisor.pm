@@ -30,6 +30,7 @@ sub supervise
 	my ($script) = @_;
 
 	syscall(SYS_prctl(), $PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) == 0 or die "prctl: $!\n";
+	local @SIG{qw(INT QUIT)} = qw(DEFAULT DEFAULT);    # a shell's background job ignores them
 	my $test = fork // die "fork: $!\n";
 	exec($^X, $script) or POSIX::_exit(127) if $test == 0;
 

@@ -40,6 +40,11 @@ $ENV{PG_CLUSTER_CONF_ROOT} = '/nonexistent';	# this machine's own servers are no
 our $DEADLINE = $ENV{PG_TEST_TIMEOUT_DEFAULT} // 60;
 my @alive;									# every cluster of this program, to be ended with it
 
+my @CACHED = $ENV{HAOPS_BIN} ? ('--programs', "$ENV{HAOPS_BIN}-setup") : ();    # see test/runner/postgres
+
+# For the servers that start from now on: NAME => milliseconds, of src/server/intervals.h.
+sub shorten { my (%ms) = @_; $ENV{"PG_HAOPS_TEST_${_}_MS"} = $ms{$_} for keys %ms; return }
+
 # How much of something: a little in `make test`, all in `make test-long`, which runs the stories that ask for it again.
 sub amount { my ($short, $long) = @_; return $ENV{PG_HAOPS_LONG} ? $long : $short }
 
@@ -103,7 +108,7 @@ sub new
 	$self->{options} .= "\npg_haops.max_failover_loss = -1" if $args{lossy};
 	$ENV{HAOPS_STAND_INS} = $self->{dir};
 	my $began = Time::HiRes::time();
-	local $self->{programs} = [ $ENV{HAOPS_BIN} ? ('--programs', "$ENV{HAOPS_BIN}-setup") : () ];
+	local $self->{setting_up} = 1;
 	$self->create($args{sync} // 0);
 	$self->join_node("n$_") for 2 .. ($args{nodes} // 3);
 	$self->join_witness("w$_") for 1 .. ($args{witnesses} // 0);
@@ -188,7 +193,7 @@ sub run
 	eval { IPC::Run::run(\@command, '<', \undef, '>', \$out, '2>', \$err, IPC::Run::timeout($DEADLINE)); 1 }
 	  or return (-1, $out, "$err$@");
 	my $status = $? >> 8;
-	$self->require_one_verdict if $status == 0 && ref $self && !$self->{programs} && is_step(@command);
+	$self->require_one_verdict if $status == 0 && ref $self && !$self->{setting_up} && is_step(@command);
 	return ($status, $out, $err);
 }
 
@@ -245,7 +250,7 @@ sub create
 
 	$self->run_ok('pg_haops', 'create', '--data', $self->data('n1'), '--name', 'n1', '--cluster', 'story',
 		'--address', $self->place('n1', 'port'), '--peer', $self->place('n1', 'peer'), '--initdb',
-		($sync ? ('--sync', $sync) : ()), @{ $self->{programs} // [] });
+		($sync ? ('--sync', $sync) : ()), @CACHED);
 	$self->settle_conf($node);
 	$self->start('n1');
 	$self->until_true(sub { $self->leader eq 'n1' }, 'n1 leads');
@@ -259,7 +264,8 @@ sub join_node
 
 	$self->run_ok('pg_haops', 'join', '--data', $self->data($name), '--name', $name, '--key', $self->key,
 		'--through', $self->place($through // 'n1', 'peer'),
-		'--address', $self->place($name, 'port'), '--peer', $self->place($name, 'peer'), @{ $self->{programs} // [] });
+		'--address', $self->place($name, 'port'), '--peer', $self->place($name, 'peer'),
+		$self->{setting_up} ? @CACHED : ());
 	$self->settle_conf($node);
 	$self->start($name);
 	$self->until_true(sub { $self->member($name)->{voter} }, "$name votes");
@@ -696,7 +702,7 @@ sub verdicts
 	for my $command (qw(status doctor))
 	{
 		my ($code, $out) = $self->run($self->inside($name, 'pg_haops', $command, qw(--json --timeout 1 --data),
-			$self->data($name)));
+			$self->data($name), @CACHED));
 		my ($verdict) = $out =~ /^  "verdict": "(\w+)"/m;
 
 		return if !$verdict || ($command eq 'status' && $out =~ /^  "leader": null/m);

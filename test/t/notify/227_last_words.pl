@@ -6,10 +6,11 @@ use Test::More;
 use HaAlerts;
 use Time::HiRes qw(time);
 
+HaOps::shorten(STABLE_LEADER => 12_000);
 my $story = HaAlerts->new(nodes => 3, channels => { ops => 'dingtalk' });
 my $cluster = $story->cluster;
 
-$cluster->pass_time(30);    # it has led for long
+$cluster->pass_time(12);    # it has led for long
 my $leader = $story->leader;
 my @others = grep { $_ ne $leader } qw(n1 n2 n3);
 $cluster->kill_postmaster($others[0]);

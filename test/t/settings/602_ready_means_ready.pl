@@ -5,6 +5,7 @@ use warnings;
 use Test::More;
 use HaBackup;
 
+HaOps::shorten(LOGIN_CHECK => 4000);
 my $cluster = HaOps->new(nodes => 2, witnesses => 1, options => $HaBackup::QUICK);
 my $hba = $cluster->data('n2') . '/pg_hba.conf';
 my $usual = HaBackup::read_file($hba);

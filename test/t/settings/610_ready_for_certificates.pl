@@ -4,6 +4,7 @@ use warnings;
 use Test::More;
 use HaBackup;
 
+HaOps::shorten(LOGIN_CHECK => 4000);
 my $cluster = HaOps->new(nodes => 2, witnesses => 1, options => $HaBackup::QUICK);
 my $dir = $cluster->dir;
 

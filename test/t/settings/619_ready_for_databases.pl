@@ -4,6 +4,7 @@ use warnings;
 use Test::More;
 use HaOps;
 
+HaOps::shorten(LOGIN_CHECK => 4000);
 my $cluster = HaOps->new(nodes => 2, witnesses => 1);
 $cluster->until_writable;
 

@@ -1,0 +1,67 @@
+# The ordinary use of commands whose own tests are too slow for `make test`, on one cluster with default settings.
+use strict;
+use warnings;
+use HaBackup;
+use Test::More;
+
+my $cluster = HaOps->new(nodes => 2, witnesses => 1);
+my $dir = $cluster->dir;
+
+sub command
+{
+	my (@words) = @_;
+	return $cluster->run_ok('pg_haops', @words, '--data', $cluster->data('n1'));
+}
+
+$cluster->sql('n1', 'CREATE EXTENSION pg_haops; CREATE TABLE orders (id int PRIMARY KEY); CREATE INDEX ON orders (id)');
+$cluster->until_ready('n1');
+
+subtest 'config and restart' => sub {
+	command(qw(config set max_connections=120 log_connections=on));
+	command(qw(restart --rolling));
+	is($cluster->sql($_, 'SHOW max_connections'), 120, "$_ has the setting") for $cluster->names;
+	$cluster->until_ready('n1');
+};
+
+subtest doctor => sub {
+	my $trials = $cluster->data('n2') . '/base/pgsql_tmp';
+	my $logged = length $cluster->log_of('n2');
+
+	ok(rmdir($trials), 'the restart has tried a start of the server');
+	like(command('doctor'), qr/has the settings and the login rules of/, 'it compares the members');
+	ok(!-e $trials, 'reading pg_settings tries no start');
+	my $logins = () = substr($cluster->log_of('n2'), $logged) =~ /database=postgres application_name=pg_haops SSL/g;
+	is($logins, 1, 'it logs in once');
+};
+
+subtest report => sub {
+	command('report', '--output', "$dir/report.html");
+	like(HaBackup::read_file("$dir/report.html"), qr/orders_id_idx/, 'it names the redundant index');
+};
+
+subtest 'rotate-key' => sub {
+	my $old = HaBackup::read_file($cluster->key);
+
+	command('rotate-key');
+	isnt(HaBackup::read_file($cluster->key), $old, 'the key is new');
+	is(HaBackup::read_file($cluster->state_file('n2', 'key')), HaBackup::read_file($cluster->key), 'on both nodes');
+	$cluster->until_ready('n1');
+};
+
+subtest 'failover drill' => sub {
+	my $old = $cluster->until_writable;
+
+	command(qw(drill --failover --yes));
+	isnt($cluster->until_writable, $old, 'the other node leads');
+};
+
+subtest bench => sub {
+	my $leader = $cluster->until_writable;
+
+	$cluster->run_ok(qw(pg_haops bench --scale 1 --warm-up 1 --clients 1 --seconds 1 --repeat 1 --force --host),
+		$dir, '--port', $cluster->node($leader)->{port}, '--output', "$dir/bench.json");
+	cmp_ok(JSON::XS::decode_json(HaBackup::read_file("$dir/bench.json"))->{steps}[0]{tps}, '>', 0, 'it measures');
+	is($cluster->sql($leader, q{SELECT count(*) FROM pg_database WHERE datname = 'haops_bench'}), 0, 'and cleans up');
+};
+
+done_testing();
