@@ -26,6 +26,7 @@
 #define SETTLE_TRIES 10
 #define HAS_TRANSACTION_TIMEOUT 170000
 
+#define CONNINFO_SIZE 8192
 #define TURN_MS 200
 #define XLOG_DATA_HEAD_BYTES 25 /* 'w', two positions, a time */
 
@@ -151,17 +152,28 @@ begin_connection(const char *conninfo, const char *name, const char *value)
 	return conn;
 }
 
+/* Without blocking, libpq never gives up on a silent host. So each host of a list gets its share of the time. */
 PGconn *
 ha_pgconn_open(const char *conninfo, const char *password, HaUs limit_us, HaFault *fault)
 {
 	HaUs until_us = ha_clock_now().mono_us + limit_us;
-	PGconn *conn = begin_connection(conninfo, password != NULL ? "password" : NULL, password);
+	char rest[CONNINFO_SIZE];
 	char text[1] = "";
 
-	if (connect_until(conn, until_us, fault) && settle(conn, text, sizeof(text), until_us, fault))
-		return conn;
-	PQfinish(conn);
-	return NULL;
+	for (;;)
+	{
+		PGconn *conn = begin_connection(conninfo, password != NULL ? "password" : NULL, password);
+		int more = ha_pgconn_later_hosts(conn, rest, sizeof(rest));
+		HaUs now_us = ha_clock_now().mono_us;
+		HaUs share_until_us = now_us + (until_us - now_us) / (more + 1);
+
+		if (connect_until(conn, share_until_us, fault) && settle(conn, text, sizeof(text), until_us, fault))
+			return conn;
+		PQfinish(conn);
+		if (more == 0 || ha_clock_now().mono_us < share_until_us)
+			return NULL;
+		conninfo = rest;
+	}
 }
 
 bool

@@ -36,6 +36,9 @@ extern bool ha_pgconn_add(char *conninfo, size_t size, const char *name, const c
 /* Adds the one server that this connection has reached, and its role. */
 extern bool ha_pgconn_add_server(char *conninfo, size_t size, const struct pg_conn *conn);
 
+/* How many hosts its list has after the first one. If any, `conninfo` gets its options without that first host. */
+extern int ha_pgconn_later_hosts(struct pg_conn *conn, char *conninfo, size_t size);
+
 /*
  * The same with `count` parameters in their binary form, which for a text is the text.
  */

@@ -51,15 +51,17 @@ subtest 'rotate-key' => sub {
 subtest 'failover drill' => sub {
 	my $old = $cluster->until_writable;
 
-	command(qw(drill --failover --yes));
+	command(qw(drill --fault switchover));
 	isnt($cluster->until_writable, $old, 'the other node leads');
 };
 
-subtest bench => sub {
+subtest 'bench, with a first host that never answers' => sub {
 	my $leader = $cluster->until_writable;
+	my $silent = HaOps::bound(HaOps::free_port());
+	my $ports = join ',', $silent->sockport, $cluster->node($leader)->{port};
 
 	$cluster->run_ok(qw(pg_haops bench --scale 1 --warm-up 1 --clients 1 --seconds 1 --repeat 1 --force --host),
-		$dir, '--port', $cluster->node($leader)->{port}, '--output', "$dir/bench.json");
+		"127.0.0.1,$dir", '--port', $ports, '--output', "$dir/bench.json");
 	cmp_ok(JSON::XS::decode_json(HaBackup::read_file("$dir/bench.json"))->{steps}[0]{tps}, '>', 0, 'it measures');
 	is($cluster->sql($leader, q{SELECT count(*) FROM pg_database WHERE datname = 'haops_bench'}), 0, 'and cleans up');
 };
