@@ -102,17 +102,20 @@ FLAGS_cli = $(WORLD_FLAGS) -Wno-missing-field-initializers
 
 # What tells the builds of the same sources apart: VARIANT_x, and the compiler CC_x where it is another one.
 VARIANT_lib = -O2 -fno-plt -fstack-protector-strong -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2
-# Unit and fuzz tests share a build. Optimizing it takes longer than they run; long fuzzing wants ASAN_OPTIMIZE=-O1.
-ASAN_OPTIMIZE ?= -O0
-SANITIZE = -fsanitize=address,undefined -fno-sanitize-recover=all
-VARIANT_asan = $(ASAN_OPTIMIZE) -gline-tables-only $(SANITIZE) -fsanitize=fuzzer-no-link \
-	-fno-sanitize-coverage=stack-depth
+# In `make test` the fuzz targets share the unit tests' build; longer fuzzing has its own, which traces comparisons.
+# With sanitizers only the pure floors are optimized: for the others that takes longer than their tests run.
+SANITIZE = -gline-tables-only -fsanitize=address,undefined -fno-sanitize-recover=all
+VARIANT_asan = $(if $(filter core wire ops,$(notdir $(@D))),-O1) $(SANITIZE) \
+	-fsanitize-coverage=inline-8bit-counters,pc-table
+VARIANT_fuzz = -O1 $(SANITIZE) -fsanitize=fuzzer-no-link
 VARIANT_mutant = -O2 -DHA_MUTANTS -Ibuild/mutant
 CC_lib = $(CC)
 CC_asan = $(CLANG_FUZZ)
+CC_fuzz = $(CLANG_FUZZ)
+FUZZ_VARIANT ?= fuzz
 
 FLOORS = core wire ops io drive
-VARIANTS = lib asan
+VARIANTS = lib asan fuzz
 LIB_UNITS = $(CORE:%=core/%) $(WIRE:%=wire/%) $(OPS:%=ops/%) $(IO:%=io/%) $(DRIVE:%=drive/%)
 LIBHAOPS = build/libhaops.a
 
@@ -233,6 +236,7 @@ build/%/libhaops.a: Makefile
 	@mkdir -p $(@D)
 	$(archive)
 build/asan/libhaops.a: $(LIB_UNITS:%=build/asan/%.o)
+build/fuzz/libhaops.a: $(LIB_UNITS:%=build/fuzz/%.o)
 build/mutant/libhaops.a: $(MUTATED:%.c=build/mutant/%.o) \
 	$(patsubst %,build/lib/%.o,$(filter-out $(MUTATED:.c=),$(LIB_UNITS)))
 
@@ -266,7 +270,7 @@ endif
 .SECONDARY:
 
 TEST_FLAGS = $(COMMON_FLAGS) $(WORLD_FLAGS) -I.
-ASAN_TEST_FLAGS = -gline-tables-only -Wno-string-concatenation $(SANITIZE)
+ASAN_TEST_FLAGS = $(if $(filter %/support,$(@D)),-O1) -Wno-string-concatenation $(SANITIZE)
 
 # ASan has a crypt_r() of its own, which calls the real one: the linker does not see that libcrypt is needed.
 ASAN_LINK = $(CC_asan) $(SANITIZE) -fuse-ld=lld -o $@ $^ -Wl,--no-as-needed -lcrypt -Wl,--as-needed $(HAOPS_LIBS)
@@ -334,13 +338,13 @@ check-sim: sim-programs $(MUTANT_UNIT)
 check-model:
 	@test/model/check
 
-FUZZ_PROGRAMS = $(FUZZ_TESTS:test/fuzz/%.c=build/fuzz/%)
+FUZZ_PROGRAMS = $(FUZZ_TESTS:test/fuzz/%.c=build/$(FUZZ_VARIANT)/%)
 
-build/fuzz/%.o: test/fuzz/%.c
+build/$(FUZZ_VARIANT)/%.o: test/fuzz/%.c
 	@mkdir -p $(@D)
-	$(CC_asan) $(TEST_FLAGS) -Wno-missing-prototypes $(VARIANT_asan) -MMD -MP -c $< -o $@
+	$(CC_asan) $(TEST_FLAGS) -Wno-missing-prototypes $(VARIANT_$(FUZZ_VARIANT)) -MMD -MP -c $< -o $@
 
-$(FUZZ_PROGRAMS): %: %.o build/asan/libhaops.a
+$(FUZZ_PROGRAMS): %: %.o build/$(FUZZ_VARIANT)/libhaops.a
 	$(ASAN_LINK) -fsanitize=fuzzer
 
 fuzz-programs: $(FUZZ_PROGRAMS)

@@ -19,7 +19,7 @@ take_room(HaWriter *writer, size_t count)
 		writer->bad = true;
 		return NULL;
 	}
-	room = writer->data + writer->used;
+	room = writer->data != NULL ? writer->data + writer->used : NULL;
 	writer->used += count;
 	return room;
 }
@@ -36,7 +36,7 @@ take_bytes(HaReader *reader, size_t count)
 		reader->bad = true;
 		return NULL;
 	}
-	bytes = reader->data + reader->used;
+	bytes = reader->data != NULL ? reader->data + reader->used : NULL;
 	reader->used += count;
 	return bytes;
 }

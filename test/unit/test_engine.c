@@ -442,7 +442,15 @@ test_a_witness_pushes_no_events_out(void **state)
 	run[0] = call_as_thief(1, 98);
 	run[1] = call_as_thief(1, 99);
 	for (int i = 0; i < 60 * 50; i++)
-		say(&run[i % 60 == 0], (HaMessage){.type = HA_MESSAGE_PREVOTE});
+	{
+		Caller *thief = &run[i % 60 == 0];
+
+		say(thief, (HaMessage){.type = HA_MESSAGE_PREVOTE});
+
+		/* A member cuts a connection on which its answers have been stuck for 300 ms. */
+		while (ha_tls_receive(thief->session.tls, thief->bytes, sizeof(thief->bytes)) > 0)
+			continue;
+	}
 	assert_in_range(ha_engine_event_count(crew[1].engine), before + 1, before + 25);
 	hang_up(&run[0]);
 	hang_up(&run[1]);

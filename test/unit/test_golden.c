@@ -101,8 +101,10 @@ election(void **state)
 static void
 leader_killed(void **state)
 {
+	HaId leader = settle(2, 1, 1);
+
 	(void) state;
-	town_kill(town, settle(2, 1, 1), true);
+	town_kill(town, leader, true);
 	assert_int_not_equal(town_until_leader(town, 300), 0);
 	town_run(town, 600);
 	finish("leader_killed");
