@@ -22,8 +22,8 @@ die "usage: see bench/loss\n" if @ARGV || !@faults || $option{runs} < 1 || $opti
 my $cluster = Bench->new(mode => 'async', %option{qw(topology port)});
 my ($work, $pgbench) = ($cluster->{work}, "$ENV{BIN}/pgbench");
 my $prober;
-END { my $status = $?; $cluster->remove if $cluster; $? = $status }
-$SIG{INT} = $SIG{TERM} = sub { exit 130 };
+END { local $? = 0; $cluster->remove if $cluster }
+local $SIG{INT} = local $SIG{TERM} = sub { exit 130 };
 STDOUT->autoflush(1);
 
 sub pump { return $prober->pump($_[0] // 0.01, sub { $cluster->supervise }) }

@@ -5,8 +5,8 @@
  * primary. It would be fenced, stopped and rewound; and if the leader is lost at that moment, nobody else may hold the
  * last commits. So the startup process passes over a request that does not come from the ha worker.
  *
- * It learns of one by a signal (StartupProcTriggerHandler(), 15 to 19; test/t/cluster/022_standstill.pl), whose handler is
- * replaced as soon as our code runs there: when it logs something, or reads its first orders.
+ * It learns of one by a signal (StartupProcTriggerHandler(), 15 to 19; test/t/cluster/022_standstill.pl), whose
+ * handler is replaced as soon as our code runs there: when it logs something, or reads its first orders.
  */
 #ifndef HA_SERVER_PROMOTION_H
 #define HA_SERVER_PROMOTION_H

@@ -1,6 +1,6 @@
 # Supervisor.pm: runs one test with a deadline, and ends every process that it leaves.
 #
-# The supervisor adopts the test's orphans, such as the backends of a killed postmaster. So its CPU time includes theirs.
+# The supervisor adopts the test's orphans, such as the backends of a killed postmaster. So their CPU time is counted.
 package Supervisor;
 
 use strict;
@@ -60,7 +60,7 @@ sub start
 	open(STDIN, '<', '/dev/null') or die "/dev/null: $!\n";
 	open(STDOUT, '>', "$log.tap") or die "$log.tap: $!\n";
 	open(STDERR, '>', "$log.err") or die "$log.err: $!\n";
-	POSIX::_exit(supervise($script));
+	return POSIX::_exit(supervise($script));
 }
 
 1;

@@ -534,7 +534,8 @@ sub until_replayed
 
 	for my $name (@names)
 	{
-		$self->until_true(sub { ($self->sql_or_error($name, "SELECT pg_last_wal_replay_lsn() >= '$lsn'") // '') eq 't' },
+		$self->until_true(
+			sub { ($self->sql_or_error($name, "SELECT pg_last_wal_replay_lsn() >= '$lsn'") // '') eq 't' },
 			"$name has replayed $lsn");
 	}
 	return;

@@ -73,7 +73,7 @@ sub complaints
 	for my $word (@replaced)
 	{
 		my ($old, $new) = @$word;
-		push @found, "\"$1\" is written: $new" if $line =~ /($old)/;
+		push @found, "\"$&\" is written: $new" if $line =~ $old;
 	}
 	return @found;
 }

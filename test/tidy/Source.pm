@@ -15,6 +15,7 @@ sub new
 	my $text = do { local $/; <$handle> };
 	close($handle);
 	$text = '' unless defined $text;
+	utf8::downgrade($text) if $text !~ /[^\x00-\x7F]/;    # patterns are several times faster then
 	my $self = bless { path => $path, text => $text, lines => [ split(/\n/, $text, -1) ] }, $class;
 	pop @{ $self->{lines} } if @{ $self->{lines} } && $self->{lines}[-1] eq '';
 	$self->{kind} = kind_of($path, $self->{lines}[0] // '');
