@@ -162,7 +162,7 @@ move_slot(const Found *found, XLogRecPtr to)
 
 /*
  * E32: a slot keeps the xmin of its last hot_standby_feedback, and a standby sends those of its slots on. What was left
- * when this member led would hold up VACUUM on every later leader. 069_temporary_tables.pl watches it.
+ * when this member led would hold up VACUUM on every later leader. 069_feedback.pl watches it.
  */
 static void
 forget_feedback(const Found *found)

@@ -13,7 +13,7 @@ sub read_lines
 {
 	my ($path) = @_;
 	open(my $file, '<', $path);
-	my @lines = <$file>;
+	my @lines = map { split /^/, s/\r\n?/\n/gr } <$file>;
 	close($file);
 	return @lines;
 }

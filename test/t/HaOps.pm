@@ -114,6 +114,7 @@ sub new
 	$self->join_witness("w$_") for 1 .. ($args{witnesses} // 0);
 	$self->until_synchronous($self->others($self->until_true(sub { $self->leader }, 'somebody leads')))
 	  if $args{sync};
+	$self->require_one_verdict if is_step('pg_haops', 'join');
 	note_time('set-up', $began);
 	return $self;
 }

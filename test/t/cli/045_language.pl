@@ -23,10 +23,13 @@ $cluster->sql('n1', $_)
 $cluster->until_true(sub { $cluster->sql('n1', "SELECT reason FROM haops.settings_pending") eq 'needs a restart' },
 	'the views know a setting that waits for a restart');
 $cluster->sql('n1', "UPDATE haops.alert_rule SET pending_for = '0', every = '1 s' WHERE name ~ '^connections_[ru]'");
+# If the leader saw the connections run out, that alert would stand in for the one under test.
+$cluster->sql('n1', "UPDATE haops.alert_rule SET critical_threshold = 1000 WHERE name = 'connections_used'");
 my @fillers;
 $cluster->until_true(sub {
 		push @fillers, map { $cluster->spawn("filler$_", qw(psql -X -d postgres -h), $cluster->dir,
-			'-p', $cluster->node('n2')->{port}, '-c', '\\! exec tail -f /dev/null --pid $PPID') } 1 .. 10;
+			'-p', $cluster->node('n2')->{port}, '-c', '\\! exec tail -f /dev/null --pid $PPID') } 1 .. 10
+		  if defined $cluster->sql_or_error('n2', 'SELECT 1');
 		$cluster->sql('n1', "SELECT count(*) FROM haops.alerts WHERE rule = 'connections_refused'");
 	}, 'n2 is full');
 pass('a standby that refuses clients is known by the code of its error');

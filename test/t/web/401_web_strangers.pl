@@ -46,6 +46,7 @@ unlike(raw("\x16\x03\x01\x02\x00\x01\r\n\r\n"), qr/^2/, 'TLS where there is none
 
 my @slow;
 my $worst_s = 0;
+my $unanswered = 0;
 for my $i (1 .. 10000)
 {
 	push @slow, IO::Socket::INET->new($cluster->web($name)) // die $!;
@@ -53,10 +54,11 @@ for my $i (1 .. 10000)
 	shift @slow if @slow > 800;
 	next if $i % 500;
 	my $began = Time::HiRes::time();
-	$cluster->code($name, '/primary') == 200 or $worst_s = 99;
+	$cluster->code($name, '/primary') == 200 or $unanswered++;
 	$worst_s = Time::HiRes::time() - $began if Time::HiRes::time() - $began > $worst_s;
 }
-HaOps::time_limit($worst_s, 3, 'health checks pass 10,000 half requests');
+is($unanswered, 0, 'health checks pass 10,000 half requests');
+HaOps::time_limit($worst_s, 3, 'the slowest health check');
 cmp_ok(`ps -o rss= -p $process`, '<', 50000, 'in bounded memory, by the same process');
 unlike($cluster->log_of($name), qr/lease has expired/, 'and the lease holds');
 @slow = ();
