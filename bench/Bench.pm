@@ -333,7 +333,7 @@ sub processes
 sub kill_postmaster
 {
 	my ($self, $node) = @_;
-	kill('KILL', $self->postmaster($node)) or die "bench: $node->{name} has no postmaster\n";
+	kill('KILL', $self->postmaster($node) || ()) or die "bench: $node->{name} has no postmaster\n";
 	return;
 }
 

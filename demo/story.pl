@@ -80,18 +80,20 @@ sub pump
 
 sub idle { return pump(0.01) }
 
-sub primary
+sub writing_primary
 {
 	my ($name) = grep { $state{$_} eq 'primary' } keys %state;
 	return $name && @acks && $acks[-1][2] eq $name && $acks[-1][0] > now() - 0.5 ? $name : undef;
 }
+
+sub primary { return wait_for('a primary that takes writes', 60, \&writing_primary, \&idle) }
 
 sub until_whole
 {
 	my ($seconds) = @_;
 
 	return wait_for('all nodes to follow one primary', $seconds, sub {
-		my $name = primary() or return;
+		my $name = writing_primary() or return;
 		return if grep { $_->{name} ne $name && !$streams{$name}{ $_->{name} } } $cluster->nodes;
 		return $name;
 	}, \&idle);
@@ -220,7 +222,7 @@ $old = primary();
 ($at, $wall) = (now(), Time::HiRes::time());
 $cluster->freeze($cluster->member($old));
 $first = wait_for('another primary', 60, sub { first_by_another($old, $at) }, \&idle);
-say_line(sprintf('%s took over: first acknowledged row after %.2f s (at most 3.5 s by the election timeout)',
+say_line(sprintf('%s took over: first acknowledged row after %.2f s (the election timeout is 3 s)',
 	$first->[2], $first->[0] - $at));
 pump(2);
 $cluster->thaw($cluster->member($old));

@@ -73,17 +73,24 @@ place_make()
 # Again until none is left: one may have made another while the others were looked at.
 place_end_processes()
 {
-	local link cwd pid found=yes
+	local cwd process memory id path found=yes
 
 	while [ -n "$found" ]; do
 		found=
-		for link in /proc/[0-9]*/cwd; do
-			cwd=$(readlink "$link" 2>/dev/null) || continue
-			if [ "${cwd#"$place"/}" != "$cwd" ]; then
-				pid=${link#/proc/}
-				kill -KILL "${pid%/cwd}" 2>/dev/null && found=yes
-			fi
-		done
+		while read -r process cwd; do
+			[[ $cwd == "$place"/* ]] || continue
+
+			# A killed server does not free its shared memory.
+			memory=$(grep -sE ' (/SYSV|/dev/shm/PostgreSQL[.])' "$process/maps") || true
+			kill -KILL "${process#/proc/}" 2>/dev/null || continue
+			found=yes
+			while read -r _ _ _ _ id path _; do
+				case $path in
+					/SYSV*) ipcrm -m "$id" 2>/dev/null || true ;;
+					/dev/shm/*) rm -f "$path" ;;
+				esac
+			done <<<"$memory"
+		done < <(find /proc/[0-9]*/cwd -maxdepth 0 -printf '%h %l\n' 2>/dev/null)
 	done
 }
 

@@ -28,7 +28,7 @@ sub read_rows
 		my %row = (wall => 0, cpu => 0, setup => 0, checks => 0);
 		my ($name, $tier, @figures) = split ' ', $line =~ s/#.*//sr;
 
-		die "$path: there is no test test/t/$name.pl\n" if !-e "test/t/$name.pl";
+		die "$path: there is no test test/t/$name.pl; delete its line\n" if !-e "test/t/$name.pl";
 		die "$path: $name is listed twice\n" if $rows{$name};
 		die "$path: the tier of $name must be one of: @TIERS\n" if !grep { $_ eq ($tier // '') } @TIERS;
 		die "$path: up to four numbers may follow the tier of $name\n"
@@ -86,9 +86,9 @@ sub select_tests
 sub update
 {
 	my ($path) = @_;
-	my $measured = read_rows($path);
+	my %rows = (%{ read_rows($FILE) }, %{ read_rows($path) });
 
-	return write_rows($FILE, map { +{ %{ $measured->{ $_->{name} } // $_ }, tier => $_->{tier} } } all_tests());
+	return write_rows($FILE, values %rows);
 }
 
 1;

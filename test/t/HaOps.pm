@@ -14,12 +14,37 @@ use File::Path ();
 use File::Temp ();
 use IO::Socket::INET;
 use IPC::Run ();
+use IPC::SysV ();
 use JSON::PP ();
 use JSON::XS ();
 use List::Util ();
 use POSIX ();
 use Scalar::Util ();
 use Time::HiRes ();
+
+# A killed server that does not start again leaves its shared memory, until the machine has no segments left.
+my (%segments, %memory_files);
+my $main_pid = $$;
+
+sub remember_shared_memory
+{
+	for my $pid (@_)
+	{
+		open(my $maps, '<', "/proc/$pid/maps") or next;
+		my $text = do { local $/ = undef; <$maps> } // '';
+		$segments{$_} = 1 for $text =~ m{ (\d+) +/SYSV}g;
+		$memory_files{$_} = 1 for $text =~ m{(/dev/shm/PostgreSQL[.]\d+)$}mg;
+	}
+	return;
+}
+
+# After the END block below, which stops the servers.
+END
+{
+	return if $$ != ($main_pid // 0);
+	shmctl($_, IPC::SysV::IPC_RMID(), 0) for keys %segments;
+	unlink keys %memory_files;
+}
 
 # A process that was not found must not turn into "everybody in this process group", the test run itself.
 BEGIN
@@ -30,6 +55,7 @@ BEGIN
 
 		Carp::croak("no process to send SIG$signal to") if grep { !$_ || $_ !~ /^-?\d+$/ || $_ == -1 } @pids;
 		CORE::kill('STOP', @pids) if $signal eq 'KILL' && @pids > 1;    # at one moment: none sees another one end
+		remember_shared_memory(@pids) if $signal eq 'KILL';
 		return CORE::kill($signal, @pids);
 	};
 }

@@ -49,10 +49,9 @@ subtest 'rotate-key' => sub {
 };
 
 subtest 'failover drill' => sub {
-	my $old = $cluster->until_writable;
-
 	command(qw(drill --fault switchover));
-	isnt($cluster->until_writable, $old, 'the other node leads');
+	is($cluster->sql($cluster->until_writable, 'SELECT kind, verdict, lost_commits FROM haops.drills'),
+		'switchover|passed|0', 'it passes, and is recorded');
 };
 
 subtest 'bench, with a first host that never answers' => sub {
