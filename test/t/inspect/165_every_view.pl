@@ -1,13 +1,13 @@
 # Every view of the schema, whatever stands in the catalog: it answers, for a superuser and for a member of pg_monitor
 # alone, on a primary and on its standby, without waiting for anybody's lock (lock_timeout is a millisecond here): with
-# odd names, 1,600 columns, up to 10,000 partitions, foreign tables, others' temporary tables, a table that somebody
+# odd names, 1,600 columns, thousands of partitions, foreign tables, others' temporary tables, a table that somebody
 # holds exclusively, and while tables come and go.
 use strict;
 use warnings;
 use HaOps;
 use Test::More;
 
-use constant PARTITIONS => HaOps::amount(500, 10_000);
+use constant PARTITIONS => HaOps::amount(2_000, 10_000);
 
 my $server = HaOps->plain(options => "shared_preload_libraries = 'pg_haops, pg_stat_statements'\n" .
 	"fsync = off\nmax_locks_per_transaction = 512\nautovacuum = off\npg_haops.monitor = off\n");

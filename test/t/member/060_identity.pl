@@ -161,10 +161,11 @@ for my $time (1 .. 10)
 {
 	my ($pid, $in, $out) = tls('s_client', '-connect', '127.0.0.1:' . $cluster->node($leader)->{peer});
 
-	syswrite $out, frame(HELLO, "\0" x 16, 0, $nobody, 0, pack('vv', 3, 9));
+	syswrite $out, frame(HELLO, "\0" x 16, 0, $nobody, 0, pack('vv', 98, 99));
 	my ($type, $refusal, $version) = (unpack(HEAD . 'Cv', read_frame($in)))[ 3, -2, -1 ];
+	die 'the newer member was not refused' if !$refusal;    # its connection would stay open
 	waitpid $pid, 0;
-	is("$type $refusal $version", HELLO_R . ' 1 2', 'S58: a newer member is refused, and told which version is spoken')
+	is("$type $refusal $version", HELLO_R . ' 1 3', 'S58: a newer member is refused, and told which version is spoken')
 	  if $time == 1;
 }
 $cluster->until_logged($leader,
@@ -186,7 +187,7 @@ is(refusals($leader), 1, 'S58: in one line of the log, however often it comes');
 	{
 		my ($cluster_id, $id, $to) = (unpack(HEAD, read_frame($in)))[ 4, 6, 9 ];
 
-		syswrite $out, frame(HELLO_R, $cluster_id, 0, [ $to, 'w' x 16, 1 ], $id, pack('Cv', 1, 3));
+		syswrite $out, frame(HELLO_R, $cluster_id, 0, [ $to, 'w' x 16, 1 ], $id, pack('Cv', 1, 99));
 	}
 	$cluster->until_logged($leader,
 		qr/member w1 can not be reached at \S+: the two ends have no version of the protocol/, $from);
