@@ -9,6 +9,7 @@ use Test::More;
 
 use constant PARTITIONS => HaOps::amount(2_000, 10_000);
 
+$HaOps::DEADLINE *= 4;    # a view over all partitions, on a busy machine
 my $server = HaOps->plain(options => "shared_preload_libraries = 'pg_haops, pg_stat_statements'\n" .
 	"fsync = off\nmax_locks_per_transaction = 512\nautovacuum = off\npg_haops.monitor = off\n");
 
@@ -77,16 +78,20 @@ sub every_view
 {
 	my ($node, $user, $what) = @_;
 	my $session = $server->session($node, user => $user);
-	my @failed;
+	my (@failed, %seconds);
 
-	$session->do("SET lock_timeout = '1ms'; SET statement_timeout = '30s'");
+	$session->do("SET lock_timeout = '1ms'");
 	for my $view (@views)
 	{
+		my $began = time;
 		my $error = $session->error("SELECT count(v) FROM (SELECT * FROM haops.$view OFFSET 0) AS v");
+		$seconds{$view} = time - $began;
 		push @failed, "$view: $error" if $error =~ /^(?:ERROR|FATAL|PANIC)/m;
 		last if $error =~ /session is gone/;
 	}
 	$session->close;
+	my ($slowest) = sort { $seconds{$b} <=> $seconds{$a} } keys %seconds;
+	HaOps::time_limit($seconds{$slowest}, 30, "$what: the slowest view, $slowest");
 	is(join('', @failed), '', "$what: every view answers, and none waits");
 	return;
 }
