@@ -73,10 +73,13 @@ ha_doctor_server(HaReach *reach, const HaMember *member, bool answered, HaFindin
 	char password[HA_LOGIN_PASSWORD_SIZE] = "";
 	char text[256];
 	HaFault fault = {.text = ""};
-	bool ok = ha_login_conninfo(&reach->contact.key, member, "pg_haops", conninfo) &&
+	struct pg_conn *conn = NULL; /* not from the pool: this checks a new login */
+	bool ok = ha_login_conninfo(&reach->contact.key, member, "pg_haops doctor", conninfo) &&
 		ha_login_password(&reach->contact.key, password) &&
-		ha_pgconn_ask(conninfo, password, "SHOW server_version", text, sizeof(text), SQL_LIMIT_US, &fault);
+		(conn = ha_pgconn_open(conninfo, password, SQL_LIMIT_US, &fault)) != NULL &&
+		ha_pgconn_ask_on(conn, "SHOW server_version", text, sizeof(text), SQL_LIMIT_US, &fault);
 
+	ha_pgconn_close(conn);
 	ha_mac_wipe(password, sizeof(password));
 	if (!answered)
 	{

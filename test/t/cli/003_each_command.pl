@@ -31,7 +31,8 @@ subtest doctor => sub {
 	like(command('doctor'), qr/has the settings and the login rules of/, 'it compares the members');
 	ok(!-e $trials, 'reading pg_settings tries no start');
 	my $logins = () = substr($cluster->log_of('n2'), $logged) =~ /database=postgres application_name=pg_haops SSL/g;
-	is($logins, 1, 'it logs in once');
+	is($logins, 1, 'its queries share one login');
+	like(substr($cluster->log_of('n2'), $logged), qr/application_name=pg_haops doctor/, 'its login check has a name');
 };
 
 subtest report => sub {
