@@ -1,5 +1,7 @@
 -- Bloat: what is known for certain of small relations, whose pages are all read. The truth on larger ones and what
 -- takes several sessions stand in test/t/inspect/110_bloat.pl.
+-- Changes that reach the counters only after an ANALYZE would make its statistics look old.
+\set flush 'DO $$ BEGIN PERFORM pg_stat_force_next_flush(); END $$'
 CREATE FUNCTION regress_bloat(relation regclass, of_part text)
 RETURNS TABLE (reclaimable double precision, by text, verdict text, method text, dead bigint, dropped bigint,
 	reserve bigint, deleted bigint, note text) LANGUAGE sql AS $$
@@ -11,7 +13,7 @@ $$;
 -- BL1 alignment between columns is no bloat
 CREATE TABLE regress_padded (a bool, b bigint, c bool, d bigint, e bool, f bigint) WITH (autovacuum_enabled = off);
 INSERT INTO regress_padded SELECT true, g, false, g, true, g FROM generate_series(1, 50000) AS g;
-VACUUM ANALYZE regress_padded;
+:flush; VACUUM ANALYZE regress_padded;
 SELECT reclaimable < 2 AS none, by, verdict, method FROM regress_bloat('regress_padded', 'table');
 SELECT reclaimable_percent < 2 AS none, verdict, padding_bytes = 50000 * 21 AS padding, method
 FROM haops.table_bloat WHERE relation = 'regress_padded'::regclass;
@@ -21,7 +23,7 @@ SELECT padding_bytes = 50000 * 21 AS padding FROM haops.relation_bloat('regress_
 CREATE TABLE regress_dropped (id int, t text, n int) WITH (autovacuum_enabled = off);
 INSERT INTO regress_dropped SELECT g, md5(g::text), g FROM generate_series(1, 30000) AS g;
 ALTER TABLE regress_dropped DROP t;
-VACUUM ANALYZE regress_dropped;
+:flush; VACUUM ANALYZE regress_dropped;
 SELECT reclaimable > 45 AS much, by, verdict, dead, dropped > 30000 * 32 AS dropped
 FROM regress_bloat('regress_dropped', 'table');
 SELECT dropped_columns, reclaimable_by, note FROM haops.table_bloat WHERE relation = 'regress_dropped'::regclass;
@@ -31,7 +33,7 @@ SELECT reclaimable, dropped FROM regress_bloat('regress_dropped', 'table');
 -- BL3 the reserve of the fillfactor is no bloat
 CREATE TABLE regress_filled (id int, t text) WITH (fillfactor = 50, autovacuum_enabled = off);
 INSERT INTO regress_filled SELECT g, md5(g::text) FROM generate_series(1, 30000) AS g;
-VACUUM ANALYZE regress_filled;
+:flush; VACUUM ANALYZE regress_filled;
 SELECT reclaimable < 1 AS none, by, verdict, reserve > 1500000 AS reserve FROM regress_bloat('regress_filled', 'table');
 SELECT reclaimable_percent < 1 AS none, verdict FROM haops.table_bloat WHERE relation = 'regress_filled'::regclass;
 
@@ -43,7 +45,7 @@ FROM haops.table_bloat WHERE relation = 'regress_new'::regclass;
 SELECT reclaimable, verdict, method FROM regress_bloat('regress_new', 'table');
 -- and neither is one with a column without statistics
 ALTER TABLE regress_new ALTER t SET STATISTICS 0;
-ANALYZE regress_new;
+:flush; ANALYZE regress_new;
 SELECT reclaimable_percent, verdict, method, note FROM haops.table_bloat WHERE relation = 'regress_new'::regclass;
 
 -- BL5 duplicates are merged in a fresh index, and again when it is rebuilt
@@ -51,12 +53,11 @@ CREATE TABLE regress_dedup (id int, d int) WITH (autovacuum_enabled = off);
 INSERT INTO regress_dedup SELECT g, g % 10 FROM generate_series(1, 200000) AS g;
 CREATE INDEX regress_dedup_d ON regress_dedup (d);
 CREATE INDEX regress_dedup_id ON regress_dedup (id);
-VACUUM ANALYZE regress_dedup;
+:flush; VACUUM ANALYZE regress_dedup;
 SELECT reclaimable, verdict FROM regress_bloat('regress_dedup_d', 'index');
 SELECT reclaimable_percent BETWEEN 0 AND 2 AS none FROM haops.index_bloat WHERE relation = 'regress_dedup_d'::regclass;
 DELETE FROM regress_dedup WHERE id % 5 <> 0;
-DO $$ BEGIN PERFORM pg_stat_force_next_flush(); END $$; -- else the changes may be counted after ANALYZE
-VACUUM ANALYZE regress_dedup;
+:flush; VACUUM ANALYZE regress_dedup;
 SELECT reclaimable BETWEEN 76 AND 82 AS right, by, verdict FROM regress_bloat('regress_dedup_d', 'index');
 SELECT reclaimable_percent BETWEEN 60 AND 85 AS right, verdict
 FROM haops.index_bloat WHERE relation = 'regress_dedup_d'::regclass;
@@ -93,11 +94,11 @@ SELECT CASE WHEN part !~ 'toast' THEN relation END AS relation, part, access_met
 	reclaimable_percent IS NOT NULL AS known, method
 FROM haops.relation_bloat('regress_kinds') ORDER BY part, relation::text COLLATE "C";
 SELECT index, method, note FROM haops.index_bloat WHERE "table" = 'regress_kinds' ORDER BY index COLLATE "C";
-VACUUM ANALYZE regress_kinds;
+:flush; VACUUM ANALYZE regress_kinds;
 SELECT index, reclaimable_percent < 5 AS none, method, note FROM haops.index_bloat
 WHERE "table" = 'regress_kinds' ORDER BY index COLLATE "C";
 INSERT INTO regress_kinds SELECT g, ARRAY[g, g % 10], point(g, g), 'n' || g FROM generate_series(1, 30000) AS g;
-ANALYZE regress_kinds;
+:flush; ANALYZE regress_kinds;
 SELECT relation, note ~ '^about \d+ (bytes wait in the pending list|of \d+ ranges are not summarized)$' AS note
 FROM haops.relation_bloat('regress_kinds') WHERE note IS NOT NULL ORDER BY relation::text COLLATE "C";
 
@@ -107,7 +108,7 @@ ALTER TABLE regress_toast ALTER v SET STORAGE external;
 INSERT INTO regress_toast SELECT g, repeat(md5(g::text), 70) FROM generate_series(1, 2000) AS g;
 SELECT reclaimable < 1 AS none FROM regress_bloat('regress_toast', 'toast');
 DELETE FROM regress_toast WHERE id % 2 = 0;
-VACUUM ANALYZE regress_toast;
+:flush; VACUUM ANALYZE regress_toast;
 SELECT part, reclaimable_percent BETWEEN 45 AND 52 AS right, verdict
 FROM haops.relation_bloat('regress_toast') WHERE part <> 'toast index' ORDER BY part;
 SELECT (SELECT sum(bytes) FROM haops.relation_bloat('regress_toast') WHERE part <> 'total')
@@ -123,7 +124,7 @@ WITH (autovacuum_enabled = off);
 CREATE INDEX regress_parts_id ON regress_parts (id);
 INSERT INTO regress_parts SELECT g, md5(g::text) FROM generate_series(1, 20000) AS g;
 DELETE FROM regress_parts WHERE id % 2 = 0;
-VACUUM ANALYZE regress_parts;
+:flush; VACUUM ANALYZE regress_parts;
 SELECT part, method, verdict, reclaimable_percent BETWEEN 45 AND 52 AS right, note
 FROM haops.relation_bloat('regress_parts');
 SELECT (SELECT bytes FROM haops.relation_bloat('regress_parts')) =
@@ -137,7 +138,7 @@ ORDER BY "table" COLLATE "C";
 CREATE TABLE regress_small (id int) WITH (autovacuum_enabled = off);
 INSERT INTO regress_small SELECT g FROM generate_series(1, 20000) AS g;
 DELETE FROM regress_small WHERE id < 19990;
-VACUUM ANALYZE regress_small;
+:flush; VACUUM ANALYZE regress_small;
 SELECT reclaimable > 90 AS much, verdict FROM regress_bloat('regress_small', 'table');
 SELECT reclaimable_percent > 90 AS much, verdict FROM haops.table_bloat WHERE relation = 'regress_small'::regclass;
 
@@ -187,7 +188,7 @@ SELECT part, method FROM haops.relation_bloat('regress_temp');
 DO $$ BEGIN EXECUTE 'CREATE TABLE regress_wide (' ||
 	(SELECT string_agg(format('c%s int', g), ', ') FROM generate_series(1, 1600) AS g) || ')'; END $$;
 INSERT INTO regress_wide (c1, c1600) SELECT g, g FROM generate_series(1, 100) AS g;
-ANALYZE regress_wide;
+:flush; ANALYZE regress_wide;
 SELECT method, reclaimable_percent < 10 AS none FROM haops.table_bloat WHERE "table" = 'regress_wide';
 SELECT part, method, reclaimable_percent FROM haops.relation_bloat('regress_wide');
 

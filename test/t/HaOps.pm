@@ -426,6 +426,17 @@ sub log_of
 	return <$in> // '';
 }
 
+# Was it rewound, behind byte `from` of its log, for more than the record of running transactions? PostgreSQL writes
+# that one every 15 s, also during a switchover.
+sub rewound_for_writes
+{
+	my ($self, $name, $from) = @_;
+	my $log = substr($self->log_of($name), $from);
+	my ($start, $end) = $log =~ m{WAL from 0/(\w+) to 0/(\w+) [^\n]* with 0 commits};
+
+	return $log =~ /rewinding/ && !(defined $start && hex($end) - hex($start) <= 256);
+}
+
 # What the member itself says, as decoded JSON; undef when it does not answer.
 sub status
 {

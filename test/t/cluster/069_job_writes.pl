@@ -31,7 +31,7 @@ my $from = length $cluster->log_of($old);
 $cluster->run_ok('pg_haops', 'switchover', '--data', $cluster->data($old));
 $cluster->until_streaming($old, $new);
 like(substr($cluster->log_of($old), $from), qr/canceling statement/, 'the job is cancelled');
-unlike(substr($cluster->log_of($old), $from), qr/rewinding/, 'and the old leader is not rewound');
+ok(!$cluster->rewound_for_writes($old, $from), 'and the old leader is not rewound');
 
 undef $cluster;
 done_testing();

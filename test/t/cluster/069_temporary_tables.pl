@@ -19,7 +19,7 @@ $cluster->run_ok('pg_haops', 'switchover', '--data', $cluster->data($old));
 $cluster->until_streaming($old, $new);
 my @left = substr($cluster->log_of($old), $from) =~ /temporary objects are left/g;
 is(scalar @left, 2, 'the sessions do not remove their tables');
-unlike(substr($cluster->log_of($old), $from), qr/rewinding/, 'the old leader is not rewound');
+ok(!$cluster->rewound_for_writes($old, $from), 'the old leader is not rewound');
 is($cluster->sql($new, 'CREATE TEMP TABLE t1 (a text); SELECT count(*) FROM t1'), 0, 'what is left hinders nobody');
 
 undef $cluster;

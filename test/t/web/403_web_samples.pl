@@ -74,7 +74,7 @@ ok(until_metric($leader, qr/^pg_exporter_last_scrape_error 0$/m), 'and passes');
 my $from = length $cluster->log_of($leader);
 $cluster->run_ok('pg_haops', 'switchover', '--data', $cluster->data($leader));
 $cluster->until_streaming($leader, $standby);
-unlike(substr($cluster->log_of($leader), $from), qr/rewinding/, 'the sampler costs a switchover no rewind');
+ok(!$cluster->rewound_for_writes($leader, $from), 'the sampler costs a switchover no rewind');
 ok(until_metric($standby, qr/^pg_replication_is_replica 0$/m), 'and goes on after the promotion');
 
 undef $cluster;
