@@ -22,7 +22,7 @@ OPS = alert amount argv bloat card card_batch card_event channel_type cluster_ev
 # Floor 3: the outside world without the server. Floor 4: joins decisions to the world.
 IO = address alertmanager binding board bound_file cell certificate channel channel_send child clock conffile \
 	dingtalk fault \
-	feishu files helper httpd key link login mac mail message moment notifier operator passwords peer peer_greet \
+	feishu files helper httpd key link login mac mail message moment notifier operator passwords path peer peer_greet \
 	peer_link peer_listen peer_send pgconn pgconn_fault pgconn_pool pgconn_words pgdata private process \
 	process_alive secret session slack socket spool \
 	statedir store task tls usage web_settings webhook webhook_mail webhook_request wecom

@@ -10,6 +10,7 @@
 
 #include "drive/archived.h"
 #include "io/files.h"
+#include "io/path.h"
 #include "io/process.h"
 
 #define SEGMENT_NAME_LENGTH 24
@@ -41,6 +42,42 @@ ha_archived_mark(const char *data, const char *below, HaFault *fault)
 	if (dir != NULL)
 		closedir(dir);
 	return ok || ha_fault(fault, NULL, "\"%s/archive_status\" can't be written: %s", wal, strerror(errno));
+}
+
+void
+ha_archived_list_ready(const char *data, glob_t *ready)
+{
+	*ready = (glob_t){0};
+	(void) glob(ha_path("%s/pg_wal/archive_status/????????????????????????.ready", data).text, 0, NULL, ready);
+}
+
+static bool
+ends_before_next_timeline(const char *name, const HaHistory *history, uint32_t segment_bytes)
+{
+	unsigned tli, high, low;
+
+	if (sscanf(name, "%8X%8X%8X", &tli, &high, &low) != 3)
+		return false;
+	for (uint32_t i = 0; i + 1 < history->count; i++)
+	{
+		if (history->entry[i].tli == tli)
+			return ((HaLsn) high << 32) + ((HaLsn) low + 1) * segment_bytes <= history->entry[i + 1].start;
+	}
+	return false;
+}
+
+void
+ha_archived_restore_ready(const glob_t *ready, const HaHistory *history, uint32_t segment_bytes)
+{
+	for (size_t i = 0; i < ready->gl_pathc; i++)
+	{
+		const char *path = ready->gl_pathv[i];
+		const char *name = strrchr(path, '/') + 1;
+
+		/* Each segment that is still there is marked as done now. */
+		if (ends_before_next_timeline(name, history, segment_bytes))
+			(void) rename(ha_path("%.*s.done", (int) (name - path) + SEGMENT_NAME_LENGTH, path).text, path);
+	}
 }
 
 void

@@ -6,6 +6,8 @@
 #ifndef HA_DRIVE_ARCHIVED_H
 #define HA_DRIVE_ARCHIVED_H
 
+#include <glob.h>
+
 #include "drive/local.h"
 
 /*
@@ -14,6 +16,14 @@
  * last one so.
  */
 extern bool ha_archived_mark(const char *data, const char *below, HaFault *fault);
+
+/*
+ * A rewind replaces the archive status by that of its source, which never archives what it received as a standby. So
+ * the segments that wait are listed before it, and those that lie whole in `history` are marked as ready again after it
+ * (server/backlog.h). The caller frees the list.
+ */
+extern void ha_archived_list_ready(const char *data, glob_t *ready);
+extern void ha_archived_restore_ready(const glob_t *ready, const HaHistory *history, uint32_t segment_bytes);
 
 /*
  * Of a restored copy: it was promoted with archiving off (server/copy.h), so the history file of its timeline waits for

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "drive/archived.h"
 #include "drive/aside.h"
 #include "drive/common_wal.h"
 #include "drive/fetch.h"
@@ -259,11 +260,9 @@ rewind_once(HaRejoin *r)
 		empty_new_files(r, &divergence, from) && ha_stamps_keep(r->work, r->local->major, HA_STAMPS_FILL, r->fault);
 }
 
-HaRejoinResult
-ha_rejoin_rewind_on(HaRejoin *r)
+static HaRejoinResult
+rewind_until_done(HaRejoin *r, const glob_t *unarchived)
 {
-	if (!ha_aside_out(r->local->data, r->work, r->fault))
-		return HA_REJOIN_FAILED;
 	for (unsigned failures = 1; !rewind_once(r); failures++)
 	{
 		ha_rejoin_tell(r, "%s", r->fault->text);
@@ -277,9 +276,24 @@ ha_rejoin_rewind_on(HaRejoin *r)
 		if ((ha_rejoin_leader_stays(r) && !ha_rejoin_pause(r, failures)) || !ha_rejoin_await_leader(r))
 			return HA_REJOIN_FAILED;
 	}
+	ha_archived_restore_ready(unarchived, &r->leader.config.history, r->control.segment_bytes);
 	if (!ha_rejoin_save(r) || !ha_rejoin_mark(r, HA_MARKER_REWIND, HA_MARKER_IN))
 		return HA_REJOIN_FAILED;
 	return ha_rejoin_come_in(r);
+}
+
+HaRejoinResult
+ha_rejoin_rewind_on(HaRejoin *r)
+{
+	HaRejoinResult result;
+	glob_t unarchived;
+
+	if (!ha_aside_out(r->local->data, r->work, r->fault))
+		return HA_REJOIN_FAILED;
+	ha_archived_list_ready(r->work, &unarchived);
+	result = rewind_until_done(r, &unarchived);
+	globfree(&unarchived);
+	return result;
 }
 
 /*

@@ -31,19 +31,6 @@ static const char restore_wal[] = "#!/bin/sh\n"
 								  "\tcp \"$wal/$1\" \"$2\" 2>/dev/null\n";
 
 HaPath
-ha_path(const char *format, ...)
-{
-	HaPath path;
-	va_list args;
-
-	va_start(args, format);
-	if (vsnprintf(path.text, sizeof(path.text), format, args) >= (int) sizeof(path.text))
-		path.text[0] = '\0';
-	va_end(args);
-	return path;
-}
-
-HaPath
 ha_repository_path(const HaRepository *repository, const char *format, ...)
 {
 	char below[PATH_MAX / 2];

@@ -13,12 +13,7 @@
 #include <jansson.h>
 
 #include "drive/clone.h"
-
-/* Returned by value, so that it can be an argument. */
-typedef struct HaPath
-{
-	char text[PATH_MAX];
-} HaPath;
+#include "io/path.h"
 
 typedef struct HaRepository
 {
@@ -43,8 +38,6 @@ typedef enum HaRepositoryLock
 	HA_LOCK_READ,	/* restores and drills, together */
 	HA_LOCK_REMOVE	/* retention, while nobody reads */
 } HaRepositoryLock;
-
-extern HaPath ha_path(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
 /* A path below the repository. */
 extern HaPath

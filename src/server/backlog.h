@@ -4,7 +4,7 @@
  * It ends by an immediate shutdown, and as a standby PostgreSQL runs no archiver; the next leader counts all that it
  * has received as archived. So the files that were waiting would be a gap in the archive. Only whole segments from
  * before the next timeline are archived, and the history file of its own: they are part of the cluster's history (R39).
- * It works with archive_command and pg_haops.archive_command, until a restartpoint or a rewind removes the files.
+ * It works with archive_command and pg_haops.archive_command, until a restartpoint or a clone removes the files.
  */
 #ifndef HA_SERVER_BACKLOG_H
 #define HA_SERVER_BACKLOG_H

@@ -6,7 +6,8 @@ use File::Temp;
 use HaOps;
 
 my $archive = File::Temp::tempdir('haops_archive_XXXXXX', TMPDIR => 1, CLEANUP => 1);
-my $cluster = HaOps->new(nodes => 3, options => "archive_mode = on\narchive_command = 'test ! -f $archive/%f && "
+my $cluster = HaOps->new(nodes => 3, lossy => 1,
+	options => "archive_mode = on\narchive_command = 'test ! -f $archive/%f && "
 	  . "head -c 9 %p >$archive/%f && while test -e $archive/hold; do timeout 0.1 tail -f /dev/null || :; done && "
 	  . "cp %p $archive/%f'");
 $cluster->until_writable;
@@ -49,8 +50,22 @@ like(told(qw(switchover --to n1 --skip-archive)), qr/^0/, 'unless that is meant'
 ok(all_archived(@files), 'and they come later, too');
 
 told(qw(status --wait 60));
+hold();
+@files = map { segment('n1') } 1, 2;
+$cluster->until_replayed('n1', qw(n2 n3));
+kill 'STOP', split /\n/, $cluster->sql('n1', 'SELECT pid FROM pg_stat_replication');
+$cluster->sql('n1', 'CREATE TABLE lost ()');
+my $archiver = $cluster->sql('n1', "SELECT pid FROM pg_stat_activity WHERE backend_type = 'archiver'");
+kill 'KILL', $cluster->pids('n1'), -$archiver;
+unlink "$archive/hold", grep { -s == 9 } glob "$archive/*";
+my $leader = $cluster->until_writable;
+$cluster->start('n1');
+ok(all_archived(@files), 'a rewind keeps what waits for the archive');
+
+told(qw(status --wait 60));
 told(qw(config set max_files_per_process=900));
-$cluster->stop('n3');
-ok($cluster->until_true(sub { told(qw(switchover --dry-run)) =~ /no majority without n1.*max_files/ }, 'it refuses'),
+$cluster->stop($leader eq 'n2' ? 'n3' : 'n2');
+ok($cluster->until_true(sub { told(qw(switchover --dry-run)) =~ /no majority without $leader.*max_files/ },
+		'it refuses'),
 	'a setting that may keep the old leader down');
 done_testing();
