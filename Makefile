@@ -4,7 +4,7 @@
 #     build/libhaops.a   floors 1 to 4, compiled without the server's include path
 #     pg_haops.so        the extension: floors 5 and 6, linked with libhaops.a
 #     pg_haops           the program: src/cli, linked with libhaops.a
-#     pg_haops--1.0.sql  the install script, from its parts in src/api
+#     pg_haops--*.sql    the install and update scripts, from their parts in src/api
 #
 # `make help` lists the targets. PG_CONFIG chooses the PostgreSQL to build against, WERROR= turns errors back
 # into warnings.
@@ -21,12 +21,12 @@ OPS = alert amount argv bloat card card_batch card_event channel_type cluster_ev
 	suppress template text trend verdict waits wal_reader windows
 # Floor 3: the outside world without the server. Floor 4: joins decisions to the world.
 IO = address alertmanager binding board bound_file cell certificate channel channel_send child clock conffile \
-	dingtalk fault \
+	dingtalk fault format legacy_peer \
 	feishu files helper httpd key link login mac mail message moment notifier operator passwords path peer peer_greet \
 	peer_link peer_listen peer_send pgconn pgconn_fault pgconn_pool pgconn_words pgdata private process \
 	process_alive secret session slack socket spool \
 	statedir store task tls usage web_settings webhook webhook_mail webhook_request wecom
-DRIVE = alike archived \
+DRIVE = alike archived legacy_files \
 	alone answer aside ask backup backup_cluster backup_expire backup_give backup_partial backup_receive \
 	backup_report backup_schedule backup_source backup_take backup_wal bring catalog catalog_windows clone \
 	clone_progress clone_source \
@@ -46,10 +46,10 @@ SERVER = acknowledge admission alert_book alert_claim alert_doubt alert_eval ale
 	publisher ranges reach receiver refusal replay requests retry rewindable samples \
 	entry seen_logins sender sender_channels sender_send \
 	sessions shmem shown slot_record slot_replay slots source standby stops tablespace tail timelines turns views \
-	auto_switchover intervals unlogged usability walsender_drain \
+	auto_switchover intervals catalog_version extension_update legacy wal_format unlogged usability walsender_drain \
 	volumes watchdog web web_board words worker_alerts worker_ha worker_login worker_maintenance worker_monitor \
 	worker_rules worker_sampler worker_sender worker_volumes workers world writes
-CLI = cmd_bench cmd_report report_send \
+CLI = cmd_bench cmd_upgrade versions cmd_report report_send \
 	cmd_address cmd_backup_server cmd_backups cmd_config cmd_create cmd_doctor cmd_events cmd_failover cmd_join \
 	cmd_leave cmd_rejoin cmd_relocate cmd_restore cmd_rotate_key cmd_rules cmd_send cmd_serve cmd_status \
 	cmd_switchover cmd_uninstall cmd_witness command compare doctor_cluster doctor_local findings launch machine main \
@@ -65,10 +65,13 @@ API_SQL = 00_header 10_schema cluster operate monitor settings remedy locks bloa
 	replication statements explain tables health sequences samples vacuum inspect_objects inspect_checks inspect \
 	backup drills \
 	alerts alert_silences alert_flow alert_channels alert_sessions alert_rules alert_rules_data alert_rules_backup \
-	report_parts report_chinese report brief 99_grants
+	report_parts report_chinese report brief legacy_views legacy_rules 99_grants
+# The update script has these around the parts of the install script.
+UPDATE_BEFORE = update_begin legacy_detach update_changes
+UPDATE_AFTER = update_rules legacy_migrate update_end
 # Regression tests (sql/, expected/), in the order in which they run, one after the other.
 REGRESS = roles settings cluster locks bloat indexes replication statements tables health inspect \
-	alerts privileges objects
+	alerts legacy privileges objects
 
 # How long the tests take: make check-sim SEEDS=1000000, make check-fuzz SECONDS=600.
 SEEDS ?= 20000
@@ -84,6 +87,10 @@ PG_VERSION := $(shell $(PG_CONFIG) --version 2>/dev/null)
 PG_CLIENT_INCLUDE := $(shell $(PG_CONFIG) --includedir 2>/dev/null)
 PG_SERVER_INCLUDE := $(shell $(PG_CONFIG) --includedir-server 2>/dev/null)
 
+# The one place that defines the version is the control file.
+HA_VERSION := $(shell sed -n "s/^default_version = '\(.*\)'/\1/p" pg_haops.control)
+VERSION_FLAG = -DHA_VERSION='"$(HA_VERSION)"'
+
 WERROR ?= -Werror
 CLANG_FUZZ ?= clang
 SERVER_LIBS = -lpq -lssl -lcrypto -lrt
@@ -92,7 +99,7 @@ HAOPS_LIBS = -lmicrohttpd -lz -lcrypt -lcurl -ljansson -lm $(SERVER_LIBS)
 # Floors 1 and 2 have nothing but C11. Floor 3 and above see Linux and libpq, but not the server.
 WARNINGS = -Wall -Wextra -Wmissing-prototypes -Wstrict-prototypes -Wpointer-arith -Wvla $(WERROR)
 COMMON_FLAGS = -std=c11 -Isrc -g -fPIC -fvisibility=hidden -fno-omit-frame-pointer $(WARNINGS)
-WORLD_FLAGS = -D_GNU_SOURCE -I$(PG_CLIENT_INCLUDE)
+WORLD_FLAGS = -D_GNU_SOURCE $(VERSION_FLAG) -I$(PG_CLIENT_INCLUDE)
 FLAGS_core =
 FLAGS_wire =
 FLAGS_ops =
@@ -143,7 +150,7 @@ MODULE_big = pg_haops
 # What each commit runs lies together, and calls itself directly: its time is that of the cache misses.
 COMMIT = sessions writes fence acknowledge gate holders shmem
 OBJS = $(patsubst %,build/server/%.o,$(COMMIT) $(filter-out $(COMMIT),$(SERVER))) $(API:%=build/api/%.o)
-DATA_built = pg_haops--1.0.sql
+DATA_built = pg_haops--$(HA_VERSION).sql pg_haops--1.0--$(HA_VERSION).sql
 DOCS = systemd/pg_haops.conf systemd/pg_haops-notify.service systemd/pg_haops-witness.service \
 	systemd/pg_haops-backup.service
 EXTRA_CLEAN = build pg_haops
@@ -153,7 +160,7 @@ SHLIB_LINK = -Wl,-Bsymbolic $(LIBHAOPS) $(SERVER_LIBS)
 # The server's headers are system headers here, so that -Wextra speaks of our code only. Floors 5 and 6 are
 # not compiled with hidden visibility: in PostgreSQL 15 PGDLLEXPORT is empty, and even the magic block would
 # be gone. There is no bitcode: nothing in this library is worth inlining into a query.
-PG_CPPFLAGS = -Isrc -isystem $(PG_SERVER_INCLUDE) -isystem $(PG_CLIENT_INCLUDE)
+PG_CPPFLAGS = -Isrc $(VERSION_FLAG) -isystem $(PG_SERVER_INCLUDE) -isystem $(PG_CLIENT_INCLUDE)
 PG_CFLAGS = -Wextra -Wno-unused-parameter -Wno-missing-field-initializers $(WERROR) \
 	-fno-plt -fno-semantic-interposition
 override with_llvm := no
@@ -183,20 +190,26 @@ build/api/%.o: src/api/%.c build/server/version
 # Changes when another PostgreSQL is built against, and has floors 5 and 6 compiled anew.
 build/server/version: FORCE
 	@mkdir -p $(@D)
-	@echo '$(PG_VERSION)' | cmp -s - $@ || echo '$(PG_VERSION)' >$@
+	@echo '$(PG_VERSION) $(HA_VERSION)' | cmp -s - $@ || echo '$(PG_VERSION) $(HA_VERSION)' >$@
 
-pg_haops--1.0.sql: $(API_SQL:%=src/api/%.sql) web/style.css web/report.css Makefile
-	@if grep -n -i -E 'OR[[:space:]]+REPLACE|IF[[:space:]]+NOT[[:space:]]+EXISTS' \
-		/dev/null $(filter %.sql,$^); \
-	then echo "pg_haops: an install script creates; it never replaces or skips" >&2; exit 1; fi
-	sed -e '/^@STYLE@$$/{r web/style.css' -e 'r web/report.css' -e 'd}' /dev/null $(filter %.sql,$^) >$@
+sql_parts = $(1:%=src/api/%.sql)
+SQL_INPUTS = $(call sql_parts,$(API_SQL)) web/style.css web/report.css Makefile
+EXPAND_SQL = sed -E -e 's/@VERSION@/$(HA_VERSION)/' -e '/^@STYLE@$$/{r web/style.css' -e 'r web/report.css' -e 'd}'
+
+pg_haops--$(HA_VERSION).sql: $(SQL_INPUTS)
+	$(EXPAND_SQL) $(call sql_parts,$(API_SQL)) >$@
+
+pg_haops--1.0--$(HA_VERSION).sql: $(SQL_INPUTS) $(call sql_parts,$(UPDATE_BEFORE) $(UPDATE_AFTER)) src/api/update.sed
+	$(EXPAND_SQL) $(call sql_parts,$(firstword $(API_SQL)) $(UPDATE_BEFORE)) >$@
+	$(EXPAND_SQL) -f src/api/update.sed $(call sql_parts,$(filter-out $(firstword $(API_SQL)),$(API_SQL))) >>$@
+	$(EXPAND_SQL) $(call sql_parts,$(UPDATE_AFTER)) >>$@
 
 # --------------------------------------------------------------------------------------------------
 # The library and the program
 # --------------------------------------------------------------------------------------------------
 
 define floor_rule
-build/$(1)/$(2)/%.o: src/$(2)/%.c
+build/$(1)/$(2)/%.o: src/$(2)/%.c pg_haops.control
 	@mkdir -p $$(@D)
 	$$(CC_$(1)) $$(COMMON_FLAGS) $$(FLAGS_$(2)) $$(VARIANT_$(1)) -MMD -MP -c $$< -o $$@
 endef
@@ -375,7 +388,7 @@ tidy:
 # Tests on real servers, and the rest
 # --------------------------------------------------------------------------------------------------
 
-.PHONY: installcheck check-tap test test-long deb demo demo-stop format help list-sources list-tests FORCE
+.PHONY: installcheck check-tap test test-long deb demo demo-stop format help list-sources list-tests version FORCE
 FORCE:
 
 # Both install into a private copy of PostgreSQL and touch nothing of the system's.
@@ -407,10 +420,13 @@ demo-stop:
 format:
 	clang-format -i $(wildcard $(addsuffix /*.[ch],src/* test/unit test/unit/support test/sim test/fuzz test/soak))
 
+version:
+	@echo $(HA_VERSION)
+
 # What tidy holds against the files that it finds.
 list-sources:
 	@printf '%s\n' $(LIB_UNITS:%=src/%.c) $(SERVER:%=src/server/%.c) $(CLI:%=src/cli/%.c) \
-		$(API:%=src/api/%.c) $(API_SQL:%=src/api/%.sql)
+		$(API:%=src/api/%.c) $(call sql_parts,$(API_SQL) $(UPDATE_BEFORE) $(UPDATE_AFTER))
 
 list-tests:
 	@printf '%s\n' $(UNIT_TESTS) $(UNIT_SUPPORT) $(SIM_SOURCES) test/sim/unit/alive.c $(FUZZ_TESTS) $(SOAK_TESTS) \
@@ -421,7 +437,7 @@ help:
 	@echo 'make install               into the PostgreSQL that PG_CONFIG names (DESTDIR= works)'
 	@echo 'make demo, make demo-stop  a cluster on this machine that fails over before your eyes; remove it'
 	@echo 'make deb                   Debian packages, in a folder that apt can use'
-	@echo 'make test                  every feature, with its own set-up; .ci/run adds more'
+	@echo 'make test                  the main features, with their own set-up; .ci/run adds more'
 	@echo 'make test-long             rare faults, large amounts, long runs, PostgreSQL 15 to 19; hours'
 	@echo 'make check-unit            unit tests, under ASan and UBSan'
 	@echo 'make check-sim SEEDS=n     the simulator, n schedules a topology, and the seeded bugs'

@@ -7,6 +7,7 @@
 
 #include "access/htup_details.h"
 #include "api/row.h"
+#include "commands/extension.h"
 #include "funcapi.h"
 #include "io/clock.h"
 #include "miscadmin.h"
@@ -14,6 +15,7 @@
 #include "server/alert_book.h"
 #include "server/alert_doubt.h"
 #include "server/alert_part.h"
+#include "server/catalog_version.h"
 #include "server/guc_sender.h"
 #include "server/outgoing.h"
 #include "server/shmem.h"
@@ -46,7 +48,10 @@ PG_FUNCTION_INFO_V1(ha_api_silence_names);
 Datum
 ha_api_alert_rule_check(PG_FUNCTION_ARGS)
 {
-	if (!PG_ARGISNULL(0) && !PG_ARGISNULL(1))
+	if (!creating_extension)
+		ha_catalog_require_supported();
+	/* The first 1.0 catalog passes two arguments. */
+	if (PG_NARGS() == 3 && !PG_ARGISNULL(0) && !PG_ARGISNULL(1))
 		ha_rule_check(text_to_cstring(PG_GETARG_TEXT_PP(0)), PG_GETARG_BOOL(1),
 					  PG_ARGISNULL(2) ? (HaWords){0} : ha_words_of_array(PG_GETARG_DATUM(2)));
 	PG_RETURN_VOID();
@@ -134,6 +139,7 @@ ha_api_preview_alert(PG_FUNCTION_ARGS)
 	const HaRule *rule;
 
 	InitMaterializedSRF(fcinfo, 0);
+	ha_catalog_require_supported();
 	/* Nor is a rule safe from what the session has left there: that would run with the rights of the evaluator. */
 	if (!has_privs_of_role(GetUserId(), get_role_oid(HA_RULE_EVALUATOR, false)))
 		ereport(ERROR, errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),

@@ -154,9 +154,8 @@ BEGIN
 	IF TG_OP = 'UPDATE' AND NEW IS NOT DISTINCT FROM OLD THEN
 		RETURN NEW;
 	END IF;
-	IF TG_OP = 'INSERT' THEN
-		DELETE FROM haops.alert_rule r WHERE r.name = NEW.name AND r.is_default AND r.changed_at IS NULL
-			AND restored;
+	IF restored THEN
+		DELETE FROM ONLY haops.alert_rule r WHERE r.name = NEW.name AND r.is_default AND r.changed_at IS NULL;
 	END IF;
 	IF NOT may_give THEN
 		NEW.is_default := TG_OP = 'UPDATE' AND OLD.is_default;

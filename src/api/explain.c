@@ -22,6 +22,7 @@
 #include "miscadmin.h"
 #include "nodes/nodeFuncs.h"
 #include "nodes/pg_list.h"
+#include "server/catalog_version.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 #include "utils/regproc.h"
@@ -83,6 +84,7 @@ ha_explain_read(int64 queryid, int *count)
 	Oid type = INT8OID;
 	Datum value = Int64GetDatum(queryid);
 
+	ha_catalog_require_supported();
 	SPI_connect();
 	if (SPI_execute(INSTALLED, true, 1) != SPI_OK_SELECT || SPI_processed == 0)
 		ereport(ERROR, errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),

@@ -19,6 +19,7 @@
 #include "executor/spi.h"
 #include "funcapi.h"
 #include "io/clock.h"
+#include "server/catalog_version.h"
 #include "server/words.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
@@ -230,6 +231,7 @@ ha_api_inspect_rows(PG_FUNCTION_ARGS)
 	Check *checks;
 	uint64 count;
 
+	ha_catalog_require_supported();
 	InitMaterializedSRF(fcinfo, 0);
 	SPI_connect();
 	checks = read_checks(&count);

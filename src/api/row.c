@@ -6,6 +6,7 @@
 #include "api/row.h"
 
 #include "funcapi.h"
+#include "server/catalog_version.h"
 #include "utils/builtins.h"
 #include "utils/pg_lsn.h"
 #include "utils/timestamp.h"
@@ -85,6 +86,9 @@ ha_row_put(FunctionCallInfo fcinfo, HaRow *row)
 	ReturnSetInfo *result = (ReturnSetInfo *) fcinfo->resultinfo;
 
 	if (row->count != result->setDesc->natts)
+	{
+		ha_catalog_require_supported();
 		elog(ERROR, "a row of %d columns for a result of %d", row->count, result->setDesc->natts);
+	}
 	tuplestore_putvalues(result->setResult, result->setDesc, row->value, row->null);
 }

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "cli/commands.h"
+#include "cli/restart.h"
 #include "cli/switchover.h"
 #include "cli/switchover_check.h"
 #include "cli/turn.h"
@@ -32,6 +33,8 @@ static const char *only;
 static bool rolling;
 static bool pending;
 static long wait_s = 600;
+static HaSet chosen; /* by another command; 0 = by the options */
+static bool only_check;
 static HaStatus leader; /* its last word */
 
 #define WAIT_OPTION(usual) \
@@ -128,10 +131,12 @@ await_well(const HaMember *member, HaUs limit_us, HaFault *fault)
 							"automatic failover is paused, so no %smember is stopped",
 							member != NULL ? "further " : "");
 		if (ha_clock_now().mono_us >= until_us)
-			return ha_fault(
-				fault,
-				"mend what pg_haops status names; or use --member; or pause, restart the servers yourself, and resume",
-				"the cluster is not ready, so no %smember is stopped", member != NULL ? "further " : "");
+			return ha_fault(fault,
+							chosen != 0 ?
+								"fix what pg_haops status names, or restart the servers yourself; then run this again" :
+								"mend what pg_haops status names; or use --member; or pause, "
+								"restart the servers yourself, and resume",
+							"the cluster is not ready, so no %smember is stopped", member != NULL ? "further " : "");
 	}
 	return false;
 }
@@ -267,6 +272,8 @@ is_due(const HaMember *member)
 	char names[256];
 	HaFault ignored;
 
+	if (chosen != 0)
+		return ha_set_has(chosen, member->id);
 	if (!pending || raised(member)[0] != '\0')
 		return true;
 	if (ha_bring_ask(&reach.contact.key, member, HA_BRING_PENDING_SQL, names, sizeof(names), &ignored))
@@ -366,12 +373,16 @@ roll(HaFault *fault)
 					 sizeof(names), &ignored) &&
 		names[0] != '\0')
 		ha_command_say("warning: the leader will change, and " HA_UNLOGGED_WARNING);
+	if (only_check)
+		return true;
 	if (!restart_standbys(&config, false, &count, fault))
 		return false;
 	if (leader.id != first)
 		return ha_fault(fault, "run this again", "the leadership has changed meanwhile");
 	if (due && (!hand_over(&config, fault) || !restart_standbys(&config, true, &count, fault)))
 		return false;
+	if (chosen != 0)
+		return true;
 	for (uint32_t i = 0; i < config.member_count; i++)
 	{
 		if (raised(&config.member[i])[0] != '\0')
@@ -389,6 +400,20 @@ roll(HaFault *fault)
 	printf(due || count > 0 ? "done; %s leads\n" : "no setting waits for a restart\n",
 		   ha_members_name(&leader, leader.id));
 	return true;
+}
+
+bool
+ha_restart_members(const HaReach *opened, HaSet members, long limit_s, bool dry_run, HaFault *fault)
+{
+	bool ok;
+
+	reach = *opened;
+	chosen = members;
+	wait_s = limit_s;
+	only_check = dry_run;
+	ok = roll(fault);
+	ha_reach_close(&reach);
+	return ok;
 }
 
 static bool

@@ -45,7 +45,8 @@ ha_cmd_serve(int argc, char **argv)
 	}
 	board = ha_board_open(STDIN_FILENO);
 	if (board == NULL)
-		return ha_command_misuse(&command, "only a server with the same build of pg_haops can start it");
+		return ha_command_misuse(&command,
+								 "only a server with the same build of pg_haops can start it; run pg_haops upgrade");
 	signal(SIGPIPE, SIG_IGN);
 	ha_web_run(board, &fault);
 	fprintf(stderr, "%s\n", fault.text);

@@ -129,6 +129,16 @@ ask(HaReach *reach, HaStatusView *view, HaFault *fault)
 	return true;
 }
 
+/* A member that the leader does not hear gets little time: it may only speak another protocol. */
+static void
+ask_versions(HaReach *reach, HaStatusView *view)
+{
+	HaSet all = ha_config_members(&view->told.config);
+	bool unheard = view->has_leader && (all & ~ha_verdict(&view->told, (HaVerdictFacts){0}).heard) != 0;
+
+	ha_versions_ask(reach, &view->told, all, unheard ? ONE_OF_ALL_US / 5 : ONE_OF_ALL_US, &view->versions);
+}
+
 /* ---- As a table ---- */
 
 static void
@@ -335,12 +345,32 @@ show_raised(const HaStatus *status)
 }
 
 static void
+show_versions(const HaStatusView *view)
+{
+	char list[1024];
+
+	for (HaSet rest = view->versions.incompatible; rest != 0; rest &= rest - 1)
+		ha_command_print(4, "%s runs a version of pg_haops with an incompatible peer protocol\n",
+						 ha_members_name(&view->told, ha_set_first(rest)));
+	if (view->versions.incompatible != 0)
+		ha_command_print(4, "  -> " HA_OPERATOR_PROTOCOL_HINT "\n");
+	if (ha_versions_are_mixed(&view->versions, &view->told.config, list, sizeof(list)))
+		ha_command_print(4, "mixed versions of pg_haops: %s\n  -> " HA_VERSIONS_MIXED_HINT "\n", list);
+	if (view->told.outdated_databases > 0)
+		ha_command_print(4, "the extension is outdated in %u database%s\n  -> pg_haops upgrade\n",
+						 view->told.outdated_databases, view->told.outdated_databases > 1 ? "s" : "");
+}
+
+static void
 show_table(const HaStatusView *view)
 {
 	ha_status_show_members(view, given.wide);
 	for (uint32_t i = 0; i < view->told.config.member_count; i++)
 		show_reason(view, &view->told.config.member[i]);
-	if (view->readiness == HA_READINESS_READY)
+	if (!view->has_leader && view->versions.incompatible != 0)
+		ha_command_print(4, "%sNOT ready%s: members cannot talk to each other; the others may have a leader\n",
+						 ha_status_colour(HA_STATUS_BAD), ha_status_colour(HA_STATUS_PLAIN));
+	else if (view->readiness == HA_READINESS_READY)
 		ha_command_print(4, "%sready%s: %s, to %s%s\n", ha_status_colour(HA_STATUS_GOOD),
 						 ha_status_colour(HA_STATUS_PLAIN), ha_readiness_text(view->readiness, false),
 						 ha_members_name(&view->told, view->candidate), view->well ? "" : "; not all members are well");
@@ -357,7 +387,9 @@ show_table(const HaStatusView *view)
 	if (view->readiness == HA_READINESS_DISCONNECTED)
 		show_disconnected(&view->told);
 	show_blocked_holder(view);
-	show_stuck_leader(view);
+	if (view->has_leader || view->versions.incompatible == 0)
+		show_stuck_leader(view);
+	show_versions(view);
 	show_pause(view);
 	show_raised(&view->told);
 	if (view->asked_answers && view->asked.id != view->told.id)
@@ -409,6 +441,8 @@ ha_cmd_status(int argc, char **argv)
 			answered = ask(&given.reach, &view, &fault);
 		while (ha_clock_now().mono_us < until_us &&
 			   !(answered && view.well && ha_reach_all_proven(&given.reach, &view.told)) && ha_process_pause(AGAIN_US));
+		if (answered)
+			ask_versions(&given.reach, &view);
 		code = show(&view, answered, &fault);
 	} while (given.watch && !ferror(stdout) && ha_process_pause(WATCH_US));
 	ha_reach_close(&given.reach);

@@ -7,6 +7,7 @@
 
 #include "cli/compare.h"
 #include "cli/findings.h"
+#include "cli/versions.h"
 #include "drive/bring.h"
 #include "drive/repository.h"
 #include "io/clock.h"
@@ -21,6 +22,7 @@ typedef struct Answers
 	HaStatus cluster; /* the configuration that all is compared with */
 	HaSet answered;
 	HaSet other_key;
+	HaVersions versions;
 	HaStatus of[HA_ID_MAX + 1];
 	int64_t clock_us[HA_ID_MAX + 1]; /* ahead of ours */
 } Answers;
@@ -43,6 +45,8 @@ ask_member(HaReach *reach, Answers *answers, const HaMember *member, HaFindings 
 	if (!ha_contact_member(&reach->contact, member, status, HA_CONTACT_ONE_US, &fault))
 	{
 		ha_fault_prefix(&fault, "%s: ", member->name);
+		if (fault.code == HA_FAULT_PEER_PROTOCOL)
+			answers->versions.incompatible |= ha_set_of(member->id);
 		if (strstr(fault.hint, "key file") != NULL)
 		{
 			answers->other_key |= ha_set_of(member->id);
@@ -55,6 +59,7 @@ ask_member(HaReach *reach, Answers *answers, const HaMember *member, HaFindings 
 		return;
 	}
 	answers->answered |= ha_set_of(member->id);
+	memcpy(answers->versions.of[member->id], status->software, sizeof(status->software));
 	answers->clock_us[member->id] = status->wall_us - (before_us + ha_clock_wall_us()) / 2;
 }
 
@@ -94,24 +99,27 @@ check_times(const Answers *answers, HaFindings *findings)
 static void
 check_versions(const Answers *answers, HaFindings *findings)
 {
-	HaId first = ha_set_first(answers->answered);
-	bool same = true;
+	char list[400];
 
-	for (HaSet s = answers->answered; s != 0; s &= s - 1)
-	{
-		const HaStatus *status = &answers->of[ha_set_first(s)];
+	if (ha_versions_are_mixed(&answers->versions, &answers->cluster.config, list, sizeof(list)))
+		ha_findings_add(findings, HA_FINDING_WARN, HA_VERSIONS_MIXED_HINT, "mixed versions of pg_haops: %s", list);
+	else if (strverscmp(answers->cluster.software, HA_VERSION) < 0)
+		ha_findings_add(findings, HA_FINDING_WARN, HA_VERSIONS_MIXED_HINT,
+						"this program is pg_haops " HA_VERSION ", but the members run %s", answers->cluster.software);
+	else if (answers->versions.incompatible == 0)
+		ha_findings_add(findings, HA_FINDING_GOOD, NULL, "all that answer run pg_haops %s", answers->cluster.software);
+}
 
-		if (strcmp(status->software, answers->of[first].software) != 0)
-		{
-			same = false;
-			ha_findings_add(findings, HA_FINDING_WARN, "bring all members to one version",
-							"%s runs pg_haops %s, %s runs %s", name_of(answers, status->id), status->software,
-							name_of(answers, first), answers->of[first].software);
-		}
-	}
-	if (same && first != 0)
-		ha_findings_add(findings, HA_FINDING_GOOD, NULL, "all that answer run pg_haops %s",
-						answers->of[first].software);
+static void
+add_outdated_database(void *self, const char *database, const char *version, const HaFault *fault)
+{
+	HaFindings *findings = self;
+	HaPath name = ha_path("%s", database);
+
+	ha_fault_clean(name.text);
+	if (fault == NULL && findings->count < HA_FINDINGS_MAX / 2)
+		ha_findings_add(findings, HA_FINDING_WARN, "run pg_haops upgrade",
+						"the extension is outdated in database %s: it has version %s", name.text, version);
 }
 
 static void
@@ -317,6 +325,9 @@ check_readiness(const Answers *answers, const HaFault *no_leader, HaFindings *fi
 
 	if (ha_contact_opens(&answers->cluster) && !ha_contact_tell_opening(&answers->cluster, &why))
 		ha_findings_add_fault(findings, HA_FINDING_BAD, &why);
+	else if (!ha_contact_leads(&answers->cluster) && answers->versions.incompatible != 0)
+		ha_findings_add(findings, HA_FINDING_BAD, HA_OPERATOR_PROTOCOL_HINT,
+						"members with an incompatible peer protocol may have a leader");
 	else if (!ha_contact_leads(&answers->cluster) && answers->cluster.config.paused)
 		ha_findings_add_fault(findings, HA_FINDING_BAD, no_leader);
 	else if (!ha_contact_leads(&answers->cluster) && answers->other_key != 0)
@@ -385,7 +396,7 @@ ha_doctor_cluster(HaReach *reach, HaFindings *findings)
 		const HaMember *member = &config->member[i];
 		bool answered = ha_set_has(answers.answered, member->id);
 
-		if (ha_set_has(answers.other_key, member->id))
+		if (ha_set_has(answers.other_key | answers.versions.incompatible, member->id))
 			continue;
 		if (answered && is_closed_for_restart(&answers, member->id))
 			ha_findings_add(findings, HA_FINDING_WARN, "it opens when it leads, or by itself within a minute",
@@ -400,6 +411,8 @@ ha_doctor_cluster(HaReach *reach, HaFindings *findings)
 		ask_channels(reach, &answers, findings);
 		ha_doctor_health_checks(reach, config, answers.answered, findings);
 		check_members(reach, &answers, findings);
+		if (answers.cluster.outdated_databases > 0)
+			(void) ha_versions_visit_databases(reach, &answers.cluster, false, add_outdated_database, findings, &fault);
 	}
 	check_readiness(&answers, &no_leader, findings);
 }

@@ -23,6 +23,7 @@ static const struct
 	{"events", ha_cmd_events, "show what has happened"},
 	{"config", ha_cmd_config, "show and change settings, on all members"},
 	{"restart", ha_cmd_restart, "restart all members in turns, or one"},
+	{"upgrade", ha_cmd_upgrade, "put a newly installed version of pg_haops into use"},
 	{"reinit", ha_cmd_reinit, "replace a standby's data by a new copy"},
 	{"sync", ha_cmd_sync, "set for how many standbys commits wait"},
 	{"priority", ha_cmd_priority, "set who is preferred as the leader"},

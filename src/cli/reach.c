@@ -16,6 +16,7 @@
 #include "drive/witness.h"
 #include "io/address.h"
 #include "io/files.h"
+#include "io/format.h"
 #include "io/login.h"
 #include "io/mac.h"
 #include "io/pgconn.h"
@@ -69,7 +70,7 @@ open_witness(HaReach *reach, HaFault *fault)
 	else if (!ha_files_path(local->key_file, local->state, HA_WITNESS_KEY))
 		return ha_fault(fault, NULL, "the path is too long");
 	local->state_inside = false;
-	if (!read_state(reach, fault))
+	if (!ha_format_check_member(local->state, fault) || !read_state(reach, fault))
 		return false;
 	if (reach->places.key == NULL && reach->needs_sql)
 		return ha_fault(fault, "run this on a member with data, or give the cluster's key by --key",

@@ -44,6 +44,7 @@ static json_t *
 member_json(const HaStatusView *view, const HaMember *member)
 {
 	HaMemberRow row = ha_members_row(&view->told, member);
+	const char *software = view->versions.of[member->id];
 	bool data = (member->flags & HA_MEMBER_DATA) != 0;
 	json_t *object = json_pack("{}");
 	char text[96];
@@ -76,6 +77,8 @@ member_json(const HaStatusView *view, const HaMember *member)
 	json_object_set_new(object, "address", data ? json_string(text) : json_null());
 	ha_status_address_text(member->peer_host, member->peer_port, text);
 	json_object_set_new(object, "peer", json_string(text));
+	json_object_set_new(object, "software", text_or_null(software[0] != '\0' ? software : NULL));
+	json_object_set_new(object, "incompatible", json_boolean(ha_set_has(view->versions.incompatible, member->id)));
 	return object;
 }
 
@@ -136,6 +139,7 @@ ha_status_show_json(const HaStatusView *view, const HaReach *reach, bool events)
 	json_object_set_new(object, "ready", json_boolean(view->readiness == HA_READINESS_READY));
 	json_object_set_new(object, "candidate", text_or_null(ha_members_name(&view->told, view->candidate)));
 	json_object_set_new(object, "readiness", json_string(ha_readiness_text(view->readiness, false)));
+	json_object_set_new(object, "outdated_databases", json_integer(view->told.outdated_databases));
 	json_object_set_new(object, "paused", json_boolean(config->paused));
 	json_object_set_new(object, "sync", json_boolean(config->rule.sync));
 	json_object_set_new(object, "k", json_integer(config->rule.k));

@@ -87,7 +87,9 @@ show_head(const HaStatusView *view)
 		printf("%02x", view->told.cluster.byte[i]);
 	printf("%s", ha_name_valid(view->told.cluster_name) ? view->told.cluster_name : "");
 	ms_text(view->told.lease_left_us / HA_US_PER_MS, lease);
-	if (!view->has_leader && config->paused)
+	if (!view->has_leader && view->versions.incompatible != 0)
+		printf(", term %" PRIu64 ": INCOMPATIBLE VERSIONS, the leader is unknown", view->told.term);
+	else if (!view->has_leader && config->paused)
 		printf(", term %" PRIu64 ": NO LEADER takes writes; automatic failover is PAUSED, only %s may lead",
 			   view->told.term, ha_members_name(&view->told, config->leader));
 	else if (!view->has_leader)

@@ -6,6 +6,7 @@
 #define HA_CLI_STATUS_VIEW_H
 
 #include "cli/reach.h"
+#include "cli/versions.h"
 #include "ops/members.h"
 #include "ops/verdict.h"
 
@@ -20,6 +21,7 @@ typedef struct HaStatusView
 	HaId candidate;
 	HaVerdictCode verdict;
 	bool well;
+	HaVersions versions;
 	uint32_t event_count;
 	HaEventRecord event[HA_EVENTS_KEPT];
 } HaStatusView;

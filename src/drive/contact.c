@@ -129,7 +129,7 @@ ha_contact_any(HaContact *contact, HaStatus *status, HaUs limit_us, HaFault *fau
 			learn_members(contact, i, status);
 			return true;
 		}
-		if (i == 0)
+		if (i == 0 || fault->code == HA_FAULT_PEER_PROTOCOL)
 			first = *fault;
 	}
 	*fault = first;
@@ -267,7 +267,8 @@ look_once(HaContact *contact, HaStatus *status, HaOperator **op, HaUs until_us, 
 		if (!ask_one(&all, &all.address[next], status, op, each_us, &why))
 		{
 			lasting = lasting && why.lasting;
-			if (answers.answered == 0 && why.text[0] != '\0')
+			if (found.code != HA_FAULT_PEER_PROTOCOL &&
+				(why.code == HA_FAULT_PEER_PROTOCOL || (answers.answered == 0 && why.text[0] != '\0')))
 				found = why;
 			next = 0;
 			continue;
@@ -289,7 +290,7 @@ look_once(HaContact *contact, HaStatus *status, HaOperator **op, HaUs until_us, 
 			next = 0;
 	}
 	ha_contact_end(&all);
-	if (answers.answered != 0)
+	if (answers.answered != 0 && found.code != HA_FAULT_PEER_PROTOCOL)
 		tell_nobody_leads(&answers, &found);
 	if (found.text[0] == '\0')
 		ha_fault(&found, NULL, "no member has answered in time");

@@ -16,6 +16,7 @@
 #include "io/clock.h"
 #include "io/conffile.h"
 #include "io/files.h"
+#include "io/format.h"
 #include "io/operator.h"
 #include "io/private.h"
 #include "ops/ledger.h"
@@ -187,7 +188,8 @@ ha_local_settle(HaLocal *local, const HaLocalPlaces *places, HaFault *fault)
 		place_config(local);
 	else if (!absolute(places->config, local->config, fault))
 		return false;
-	return has_configuration(local, fault) && place_state(local, places, fault) && place_key(local, places, fault);
+	return has_configuration(local, fault) && place_state(local, places, fault) &&
+		ha_format_check_member(local->state, fault) && place_key(local, places, fault);
 }
 
 /* A copy has no configuration of its own where that lies outside, and the one at hand is its origin's. */
@@ -233,7 +235,7 @@ ha_local_look(HaLocal *local, const HaLocalPlaces *places, HaFault *fault)
 			!absolute(places->key != NULL ? places->key : key, local->key_file, fault))
 			return false;
 		local->state_inside = true;
-		return not_root(fault) && owned_by_us(local->data, fault);
+		return not_root(fault) && owned_by_us(local->data, fault) && ha_format_check_member(local->state, fault);
 	}
 	return ha_local_open(local, places, fault);
 }

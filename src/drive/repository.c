@@ -15,6 +15,7 @@
 #include "drive/repository.h"
 #include "io/clock.h"
 #include "io/files.h"
+#include "io/format.h"
 #include "io/moment.h"
 #include "io/private.h"
 #include "io/process.h"
@@ -59,6 +60,8 @@ read_cluster(HaRepository *repository, HaFault *fault)
 {
 	HaPath path = ha_repository_path(repository, "cluster");
 	json_t *file = json_load_file(path.text, 0, NULL);
+	const json_t *marker = json_object_get(file, "format");
+	json_int_t format = marker != NULL ? json_integer_value(marker) : 1;
 	json_int_t bytes = json_integer_value(json_object_get(file, "segment_bytes"));
 
 	repository->system_id = strtoull(ha_json_text(file, "system_identifier"), NULL, 10);
@@ -71,6 +74,8 @@ read_cluster(HaRepository *repository, HaFault *fault)
 		return ha_fault(fault, "name the directory of a backup server, as its user; a new one must be empty",
 						"\"%s\" is no repository of backups: its file cluster: %s", repository->directory,
 						strerror(errno));
+	if (!ha_format_check("backup repository", repository->directory, format, HA_FORMAT_REPOSITORY, fault))
+		return false;
 	if (repository->system_id == 0 || bytes < 1 << 20 || bytes > 1 << 30 || (bytes & (bytes - 1)) != 0)
 		return ha_fault(fault, "docs/backup.md says what it contains", "\"%s\" is damaged", path.text);
 	return true;
@@ -124,9 +129,9 @@ ha_repository_begin(const HaRepository *repository, HaFault *fault)
 
 	snprintf(text, sizeof(text),
 			 "{\n  \"name\": \"%s\",\n  \"system_identifier\": \"%" PRIu64 "\",\n  \"major_version\": %d,\n"
-			 "  \"segment_bytes\": %u,\n  \"cluster_id\": \"%s\"\n}\n",
+			 "  \"segment_bytes\": %u,\n  \"cluster_id\": \"%s\",\n  \"format\": %d\n}\n",
 			 repository->name, repository->system_id, repository->major, (unsigned) repository->segment_bytes,
-			 repository->cluster_id);
+			 repository->cluster_id, HA_FORMAT_REPOSITORY);
 	ok = ha_files_exists(path.text) || ha_files_write(path.text, text, strlen(text), 0600);
 	for (size_t i = 0; ok && i < sizeof(folders) / sizeof(folders[0]); i++)
 	{

@@ -6,17 +6,17 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "drive/repository.h"
 #include "drive/settings.h"
 #include "io/certificate.h"
 #include "io/conffile.h"
 #include "io/files.h"
 #include "io/login.h"
+#include "io/path.h"
 #include "ops/ledger.h"
 
 #define CONF_BYTES_MAX ((size_t) 4 * 1024 * 1024)
 #define WEB_ADDRESS "pg_haops.web_address"
-#define BLOCK_SIZE 8192
+#define BLOCK_SIZE HA_SETTINGS_BLOCK_SIZE
 
 /* What a member needs at least, and what its copies of WAL are bounded by. */
 #define SENDERS_MIN 20
@@ -197,14 +197,21 @@ add_wishes(const HaSettingsWishes *wishes, char *block)
 
 /* Every process would log a missing file at every reload. */
 static bool
-add_include(const HaLocal *local, char *block)
+add_cluster_settings(const HaLocal *local, char *block)
 {
 	char path[PATH_MAX];
 
 	return ha_files_path(path, local->data, HA_LEDGER_FILE) &&
 		(ha_files_exists(path) || ha_files_write(path, "", 0, 0600)) &&
-		put(block, "include_if_exists", ha_settings_path(local->config, path)) &&
-		ha_files_path(path, local->state, HA_LOCAL_SERVER_CONF) &&
+		put(block, "include_if_exists", ha_settings_path(local->config, path));
+}
+
+static bool
+add_include(const HaLocal *local, char *block)
+{
+	char path[PATH_MAX];
+
+	return add_cluster_settings(local, block) && ha_files_path(path, local->state, HA_LOCAL_SERVER_CONF) &&
 		ha_conffile_add(block, BLOCK_SIZE, "include_if_exists", ha_settings_path(local->config, path));
 }
 
@@ -220,6 +227,15 @@ add_needs(const HaLocal *local, const HaControl *control, const char *host, char
 		add_if(local, "max_slot_wal_keep_size", "-1", SLOT_KEEP, block, fault) &&
 		(control->checksums || add_if(local, "wal_log_hints", "off", "on", block, fault)) &&
 		add_listen(local, host, block, fault);
+}
+
+bool
+ha_settings_lines_since_first_release(const HaLocal *local, char lines[HA_SETTINGS_BLOCK_SIZE], HaFault *fault)
+{
+	return add_at_least(local, "max_worker_processes", HA_SETTINGS_WORKERS_MIN, "", lines, fault) &&
+		add_tls(local, lines, fault) &&
+		(add_cluster_settings(local, lines) ||
+		 ha_fault(fault, NULL, "could not create \"%s/" HA_LEDGER_FILE "\": %s", local->data, strerror(errno)));
 }
 
 void

@@ -10,6 +10,7 @@
 #include "drive/clone_progress.h"
 #include "drive/local.h"
 
+#define HA_SETTINGS_BLOCK_SIZE 8192
 #define HA_SETTINGS_GIVEN_MAX 32
 #define HA_SETTINGS_WORKERS_MIN 21 /* ours, the default of max_parallel_workers, and some for subscriptions */
 
@@ -86,6 +87,10 @@ extern void ha_settings_tell_overridden(const HaLocal *local, const HaSettingsWi
 /* The block in postgresql.conf. `control`: does it need wal_log_hints? */
 extern bool
 ha_settings_write(const HaLocal *local, const HaControl *control, const HaSettingsWishes *wishes, HaFault *fault);
+
+/* What a block of the first 1.0 release lacks (legacy_files.h). Creates the files that these lines name. */
+extern bool
+ha_settings_lines_since_first_release(const HaLocal *local, char lines[HA_SETTINGS_BLOCK_SIZE], HaFault *fault);
 
 /* Names the values that ha_settings_write() is going to change on a server that is no member yet. */
 extern void

@@ -11,6 +11,7 @@
 #include "drive/setup.h"
 #include "drive/watermark.h"
 #include "io/files.h"
+#include "io/format.h"
 #include "io/login.h"
 #include "io/mac.h"
 #include "io/pgconn.h"
@@ -20,7 +21,8 @@
 #define SINGLE_LIMIT_US (600 * 1000 * HA_US_PER_MS)
 
 /* What is put into the state directory, which may be one of the user's own. */
-static const char *const ours[] = {HA_STORE_FILE, HA_LOCAL_KEY, HA_LOGIN_PASSFILE, HA_LOCAL_SERVER_CONF, NULL};
+static const char *const ours[] = {HA_STORE_FILE,		 HA_LOCAL_KEY,			HA_LOGIN_PASSFILE,
+								   HA_LOCAL_SERVER_CONF, HA_FORMAT_MEMBER_FILE, NULL};
 
 /* ---- Remember and restore ---- */
 
@@ -252,8 +254,8 @@ ha_setup_secrets(const HaLocal *local, const HaKey *key, HaFault *fault)
 								"primary_conninfo = ''\n";
 	char conf[PATH_MAX];
 
-	if (!ha_local_make_state(local, fault) || !copy_key(local, key, fault) ||
-		!ha_keyring_remove_second(local->key_file, fault) ||
+	if (!ha_local_make_state(local, fault) || !ha_format_mark_member(local->state, fault) ||
+		!copy_key(local, key, fault) || !ha_keyring_remove_second(local->key_file, fault) ||
 		!ha_login_write_authority(local->state, key, NULL, fault) ||
 		!ha_login_write_passfile(local->state, key, NULL, fault))
 		return false;

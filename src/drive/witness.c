@@ -13,6 +13,7 @@
 #include "drive/local.h"
 #include "io/clock.h"
 #include "io/files.h"
+#include "io/format.h"
 #include "io/private.h"
 #include "io/mac.h"
 #include "io/operator.h"
@@ -238,7 +239,7 @@ write_state(const char *state, const HaHard *hard, HaFault *fault)
 	if (error != HA_STORE_OK)
 		return store_fault(error, state, fault);
 	ha_store_close(&store);
-	if (!file_path(path, state, JOINING_FILE, fault))
+	if (!ha_format_mark_member(state, fault) || !file_path(path, state, JOINING_FILE, fault))
 		return false;
 	(void) unlink(path);
 	return true;
@@ -363,9 +364,12 @@ ha_witness_run(const char *state, const char *listen_host, uint16_t listen_port,
 							   .has_own_key = true,
 							   .software = HA_VERSION};
 	HaStore store;
-	HaStoreError error = ha_store_open(&store, state, NULL);
+	HaStoreError error;
 	HaEngine *engine;
 
+	if (!ha_format_check_member(state, fault))
+		return false;
+	error = ha_store_open(&store, state, NULL);
 	if (error != HA_STORE_OK)
 		return store_fault(error, state, fault);
 	if (!read_own_key(state, &store.hard.incarnation, &options.keys, fault) ||

@@ -35,6 +35,7 @@ typedef char Progress[HA_BOARD_PROGRESS_SIZE];
 
 struct HaBoard
 {
+	char software[HA_STATUS_SOFTWARE_SIZE]; /* stays first */
 	_Atomic HaUs lease_until_us;
 	HaWebSettings settings;
 	BOX(HaSnapshot) snapshot;
@@ -87,6 +88,7 @@ ha_board_make(int *fd)
 		errno = ENOMEM;
 		return NULL;
 	}
+	snprintf(board->software, sizeof(board->software), "%s", HA_VERSION);
 	(void) fcntl(*fd, F_ADD_SEALS, F_SEAL_SHRINK | F_SEAL_GROW);
 	(void) fcntl(*fd, F_ADD_SEALS, F_SEAL_FUTURE_WRITE);
 	return board;
@@ -107,7 +109,7 @@ ha_board_open(int fd)
 
 	if (fstat(fd, &about) == 0 && about.st_size == sizeof(*board))
 		board = mmap(NULL, sizeof(*board), PROT_READ, MAP_SHARED, fd, 0);
-	return board != MAP_FAILED ? board : NULL;
+	return board != MAP_FAILED && strncmp(board->software, HA_VERSION, sizeof(board->software)) == 0 ? board : NULL;
 }
 
 void

@@ -10,6 +10,7 @@
 static void
 fill(HaFault *fault, const char *hint, const char *format, va_list args)
 {
+	fault->code = HA_FAULT_OTHER;
 	vsnprintf(fault->text, sizeof(fault->text), format, args);
 	snprintf(fault->hint, sizeof(fault->hint), "%s", hint != NULL ? hint : "");
 }

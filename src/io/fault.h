@@ -9,11 +9,19 @@
 
 #include <stdbool.h>
 
+/* For callers that act on the cause. */
+typedef enum HaFaultCode
+{
+	HA_FAULT_OTHER,
+	HA_FAULT_PEER_PROTOCOL /* no version of it in common */
+} HaFaultCode;
+
 typedef struct HaFault
 {
 	char text[1024]; /* empty = nothing went wrong */
 	char hint[512];	 /* empty = none */
 	bool lasting;	 /* trying again changes nothing */
+	HaFaultCode code;
 } HaFault;
 
 /* Sets both (hint may be NULL) and returns false, so that `return ha_fault(...)` reads as "fail". */

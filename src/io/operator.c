@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "io/clock.h"
+#include "io/legacy_peer.h"
 #include "io/operator.h"
 #include "io/process.h"
 #include "io/socket.h"
@@ -21,6 +22,7 @@ struct HaOperator
 	int fd;
 	HaSelf self;
 	HaSession session;
+	HaSocketAddress peer;
 	char address[HA_SOCKET_TEXT_SIZE];
 	HaUs deadline_us; /* of the call under way, monotonic */
 	uint64_t number;  /* of the last request */
@@ -129,6 +131,15 @@ consume(HaOperator *op, size_t length)
 /* ---- Connecting ---- */
 
 static bool
+incompatible(const HaOperator *op, unsigned version, HaFault *fault)
+{
+	ha_fault_lasting(fault, HA_OPERATOR_PROTOCOL_HINT, "%s speaks peer protocol %u, but pg_haops %s speaks %d to %d",
+					 op->address, version, HA_VERSION, HA_FRAME_VERSION_MIN, HA_FRAME_VERSION_MAX);
+	fault->code = HA_FAULT_PEER_PROTOCOL;
+	return false;
+}
+
+static bool
 greet(HaOperator *op, HaFault *fault)
 {
 	size_t length;
@@ -139,13 +150,17 @@ greet(HaOperator *op, HaFault *fault)
 		return ha_fault(fault, NULL, "OpenSSL can't begin TLS 1.3 with this key");
 	while ((result = ha_tls_handshake(op->session.tls)) <= 0)
 	{
+		bool dropped = result == 0 || errno == ECONNRESET;
+
 		if (!again(op, result, POLLIN, fault))
-			return false;
+			return dropped && ha_legacy_peer_answers(&op->peer, &op->self.key) && incompatible(op, 1, fault);
 	}
 	if (!send_bytes(op, ha_session_hello(&op->session, op->out), fault) || !receive_frame(op, &length, fault))
 		return false;
 	error = ha_session_confirm(&op->session, &op->self, op->in, length);
 	consume(op, length);
+	if (error == HA_FRAME_REFUSED_VERSION)
+		return incompatible(op, op->session.offered_version, fault);
 	return error == HA_FRAME_OK ||
 		ha_fault_lasting(fault, NULL, "%s turns the program away: %s", op->address, ha_frame_error_text(error));
 }
@@ -158,6 +173,7 @@ connect_to(HaOperator *op, const HaPlace *place, HaFault *fault)
 
 	if (!ha_socket_address(place->host, place->port, &address))
 		return ha_fault(fault, NULL, "\"%s\" is no numeric address", place->host);
+	op->peer = address;
 	ha_socket_text(&address, op->address);
 	op->fd = ha_socket_connect(&address);
 	if (op->fd < 0)

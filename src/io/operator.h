@@ -12,6 +12,9 @@
 #include "wire/event.h"
 #include "wire/status.h"
 
+#define HA_OPERATOR_PROTOCOL_HINT \
+	"stop all members, install one version of pg_haops, and start them; see docs/upgrade.md"
+
 typedef struct HaOperator HaOperator;
 
 /* Whom to ask. */

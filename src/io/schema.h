@@ -15,6 +15,8 @@
 /* The search_path is pg_catalog, pg_temp. */
 #define HA_SCHEMA_ENTER \
 	"DO $$ BEGIN" \
+	" IF to_regclass('haops.alert_episode') IS NOT NULL AND to_regnamespace('haops_internal') IS NULL THEN" \
+	" RAISE 'extension pg_haops is outdated: run ALTER EXTENSION pg_haops UPDATE'; END IF;" \
 	" LOCK TABLE haops_internal.statement_run IN ACCESS SHARE MODE;" \
 	" PERFORM FROM pg_extension e JOIN pg_roles o ON o.oid = e.extowner AND o.rolsuper" \
 	" JOIN pg_namespace n ON n.nspname IN ('haops', 'haops_internal') AND n.nspowner = e.extowner" \
@@ -23,6 +25,16 @@
 	" WHERE e.extname = 'pg_haops' HAVING count(*) = 2;" \
 	" IF NOT FOUND THEN RAISE EXCEPTION 'schema haops does not belong to the extension pg_haops'; END IF;" \
 	" END $$"
+
+/*
+ * As the members' role: DO LANGUAGE (one of these two) 'OID of a database' (server/extension_update.h). The setting
+ * then has the extension's former version, and a line for each warning.
+ */
+#define HA_SCHEMA_CHECK "pg_haops_check_extension"
+#define HA_SCHEMA_UPDATE "pg_haops_update_extension"
+#define HA_SCHEMA_RESULT "haops_update.result"
+#define HA_SCHEMA_RESULT_SIZE 65536
+#define HA_SCHEMA_UPDATE_LIMIT_MS 600000
 
 /* True when the query names an object in one of them. The settings pg_haops.* need no extension. */
 static inline bool

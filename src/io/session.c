@@ -156,6 +156,7 @@ ha_session_confirm(HaSession *session, const HaSelf *self, const uint8_t *bytes,
 	ha_get_hello_reply(&body, &reply);
 	if (!ha_reader_done(&body))
 		return HA_FRAME_BAD_BODY;
+	session->offered_version = reply.version;
 	error = reply.refusal != HA_FRAME_OK ? reply.refusal : check_reply_head(session, self, &head);
 	if (error != HA_FRAME_OK)
 		return error;

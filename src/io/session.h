@@ -41,6 +41,7 @@ typedef struct HaSession
 	HaIdentity self;
 	HaIdentity other;
 	uint64_t self_system_id;
+	uint16_t offered_version; /* in the other end's HELLO_R, also with a refusal */
 } HaSession;
 
 /*

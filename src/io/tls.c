@@ -11,6 +11,7 @@
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 
+#include "io/legacy_peer.h"
 #include "io/mac.h"
 
 #define NAME_SIZE (HA_MAC_BYTES + 1)
@@ -52,6 +53,15 @@ transferred(BIO *bio, ssize_t count, int direction)
 	return (int) count;
 }
 
+static bool
+begins_without_tls(int fd)
+{
+	char first[8];
+
+	return recv(fd, first, sizeof(first), MSG_DONTWAIT | MSG_PEEK) == sizeof(first) &&
+		ha_legacy_peer_is_frame(first, sizeof(first));
+}
+
 /* OpenSSL goes on for as long as it gets records that it can pass over. The other end must not decide how long that is.
  */
 static int
@@ -64,6 +74,8 @@ socket_read(BIO *bio, char *bytes, int size)
 		errno = EPROTO;
 	else if (++tls->reads > READS_MAX)
 		errno = EAGAIN;
+	else if (tls->received_bytes == 0 && begins_without_tls(tls->fd))
+		errno = EPROTONOSUPPORT;
 	else
 		count = recv(tls->fd, bytes, (size_t) size, MSG_DONTWAIT);
 	tls->received_bytes += count > 0 ? (size_t) count : 0;
@@ -304,5 +316,7 @@ ha_tls_uses(const HaTls *tls, const HaKey *key)
 const char *
 ha_tls_error_text(int error)
 {
+	if (error == EPROTONOSUPPORT)
+		return "it speaks peer protocol 1 of an older pg_haops; stop all members to upgrade";
 	return error == EPROTO ? "it does not speak this protocol" : strerror(error);
 }

@@ -153,7 +153,7 @@ set_callbacks(HaWebhook *hook)
 	SET(WRITEDATA, hook);
 	SET(HEADERFUNCTION, hear_line);
 	SET(HEADERDATA, hook);
-	SET(USERAGENT, "pg_haops/1.0");
+	SET(USERAGENT, "pg_haops/" HA_VERSION);
 	SET(URL, hook->url);
 	return NULL;
 }

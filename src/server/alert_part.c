@@ -77,8 +77,7 @@ ha_alert_is_standby(const HaStatus *status, const char *node)
 bool
 ha_alert_installed(void)
 {
-	return ha_monitor_query("SELECT 1 FROM pg_extension WHERE extname = 'pg_haops' AND extversion = $1", 1,
-							(const char *const[]){HA_VERSION}, QUERY_LIMIT_MS) != NULL;
+	return ha_monitor_query("SELECT 1 FROM pg_extension WHERE extname = 'pg_haops'", 0, NULL, QUERY_LIMIT_MS) != NULL;
 }
 
 void

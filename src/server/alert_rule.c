@@ -106,7 +106,8 @@ static const char rules_query[] =
 	" (extract(epoch FROM r.changed_at) * 1000000)::bigint,"
 	" r.is_default AND (r.changed_at IS NULL"
 	" OR r.query !~* '[[:<:]](now(?![(])|today|tomorrow|yesterday|reg(?!exp))')"
-	" FROM haops.alert_rule r WHERE CASE WHEN $1 IS NULL THEN r.enabled ELSE r.name = $1 END ORDER BY r.name";
+	" FROM haops.alert_rule r WHERE CASE WHEN $1 IS NULL THEN r.enabled AND r.tableoid = 'haops.alert_rule'::regclass"
+	" ELSE r.name = $1 END ORDER BY r.name";
 
 static HaRule *
 rule_of(HeapTuple tuple, TupleDesc form)

@@ -438,6 +438,7 @@ ha_facts_describe(void *self, HaStatus *status)
 		status->pg.blocks |= HA_BLOCK_UNCONNECTED;
 	if (status->pg.state == HA_PG_STANDBY && ha_clock_boot_us() < untried_until_us && EnableHotStandby)
 		status->pg.blocks |= HA_BLOCK_UNTRIED;
+	status->outdated_databases = pg_atomic_read_u32(&ha_shmem->outdated_databases);
 	status->pause_left_s = pg_atomic_read_u32(&ha_shmem->pause_left_s);
 	strlcpy(status->raised, ha_demands_raised(), sizeof(status->raised));
 	strlcpy(status->cluster_name, cluster_name, sizeof(status->cluster_name));

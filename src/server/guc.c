@@ -14,8 +14,8 @@
 #define LAG_LIMIT_KB_MIN 16
 #define STATE_SUBDIRECTORY "pg_haops/pgsql_tmp"
 
-int ha_guc_election_timeout_ms = 3000;
-int ha_guc_heartbeat_interval_ms = 500;
+int ha_guc_election_timeout_ms = HA_GUC_ELECTION_TIMEOUT_MS;
+int ha_guc_heartbeat_interval_ms = HA_GUC_HEARTBEAT_INTERVAL_MS;
 int ha_guc_fence_wait_ms = 1000;
 int ha_guc_stall_limit_ms = 10000;
 int ha_guc_max_failover_loss_ms = 5000;
@@ -146,11 +146,11 @@ define_times(void)
 	DefineCustomIntVariable("pg_haops.election_timeout",
 							"How long the members wait for a silent leader before they elect another one.",
 							"The leader's lease is 0.8 of it. At least three times pg_haops.heartbeat_interval.",
-							&ha_guc_election_timeout_ms, 3000, HA_ELECTION_TIMEOUT_MS_MIN, HA_ELECTION_TIMEOUT_MS_MAX,
-							PGC_SIGHUP, GUC_UNIT_MS, NULL, NULL, NULL);
+							&ha_guc_election_timeout_ms, HA_GUC_ELECTION_TIMEOUT_MS, HA_ELECTION_TIMEOUT_MS_MIN,
+							HA_ELECTION_TIMEOUT_MS_MAX, PGC_SIGHUP, GUC_UNIT_MS, NULL, NULL, NULL);
 	DefineCustomIntVariable("pg_haops.heartbeat_interval", "Time between two heartbeats of the leader.", NULL,
-							&ha_guc_heartbeat_interval_ms, 500, 20, HA_ELECTION_TIMEOUT_MS_MAX / 3, PGC_SIGHUP,
-							GUC_UNIT_MS, NULL, NULL, NULL);
+							&ha_guc_heartbeat_interval_ms, HA_GUC_HEARTBEAT_INTERVAL_MS, 20,
+							HA_ELECTION_TIMEOUT_MS_MAX / 3, PGC_SIGHUP, GUC_UNIT_MS, NULL, NULL, NULL);
 	DefineCustomIntVariable("pg_haops.fence_wait", "For how long a commit waits for the lease before it is refused.",
 							"Zero refuses at once.", &ha_guc_fence_wait_ms, 1000, 0, 60000, PGC_SIGHUP, GUC_UNIT_MS,
 							NULL, NULL, NULL);
@@ -217,11 +217,14 @@ ha_guc_define(void)
 {
 	static char *receiver; /* admission.c reads it, before it is a setting */
 	static char *common_wal;
+	static char *version;
 	const int hidden = GUC_NO_SHOW_ALL | GUC_NOT_IN_SAMPLE | GUC_DISALLOW_IN_FILE;
 
 	define_times();
 	define_limits();
 	define_places();
+	DefineCustomStringVariable("pg_haops.version", "Shows the version of pg_haops that this server runs.", NULL,
+							   &version, HA_VERSION, PGC_INTERNAL, hidden, NULL, NULL, NULL);
 	DefineCustomStringVariable(HA_RECEIVER_SETTING, "Which member asks for WAL; not to be set by people.", NULL,
 							   &receiver, "", PGC_BACKEND, hidden, NULL, NULL, NULL);
 	DefineCustomStringVariable(HA_RECEIVER_WAL_SETTING, "The WAL that a rewind has; not to be set by people.", NULL,

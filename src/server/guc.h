@@ -11,6 +11,9 @@
 #include "datatype/timestamp.h"
 #include "utils/guc.h"
 
+#define HA_GUC_ELECTION_TIMEOUT_MS 3000
+#define HA_GUC_HEARTBEAT_INTERVAL_MS 500
+
 extern int ha_guc_election_timeout_ms;	 /* pg_haops.election_timeout */
 extern int ha_guc_heartbeat_interval_ms; /* pg_haops.heartbeat_interval */
 extern int ha_guc_fence_wait_ms;		 /* pg_haops.fence_wait */

@@ -18,6 +18,7 @@
 #include "server/copy.h"
 #include "server/demands.h"
 #include "server/event_spool.h"
+#include "server/extension_update.h"
 #include "server/fence.h"
 #include "server/guard.h"
 #include "server/guc.h"
@@ -25,6 +26,7 @@
 #include "server/guc_monitor.h"
 #include "server/guc_sender.h"
 #include "server/ledger_record.h"
+#include "server/legacy.h"
 #include "server/logins.h"
 #include "server/orders.h"
 #include "server/preflight.h"
@@ -79,6 +81,7 @@ _PG_init(void)
 		return;
 
 	ha_guc_define();
+	ha_legacy_define_settings();
 	ha_guc_sender_define();
 	ha_guc_monitor_define();
 	ha_identity_define();
@@ -102,6 +105,7 @@ _PG_init(void)
 	ha_workers_register(true); /* now there is room for them */
 	ha_guard_install();
 	ha_ledger_install();
+	ha_extension_update_install();
 	ha_tablespace_install();
 	ha_volumes_install(); /* before the fence, which is asked first then */
 	ha_fence_install(others);

@@ -27,6 +27,7 @@
 #include "server/guc.h"
 #include "server/shmem.h"
 #include "server/trial_start.h"
+#include "server/wal_format.h"
 #include "tcop/utility.h"
 #include "utils/backend_status.h"
 #include "utils/builtins.h"
@@ -338,12 +339,12 @@ ha_ledger_repeat(void)
 static void
 redo(XLogReaderState *record)
 {
+	static bool reported;
 	const char *data = XLogRecGetData(record);
 	size_t bytes = XLogRecGetDataLen(record);
 
 	redo_usually(record);
-	if ((XLogRecGetInfo(record) & ~XLR_INFO_MASK) == XLOG_NOOP && bytes > sizeof(RECORD_HEAD) &&
-		memcmp(data, RECORD_HEAD, sizeof(RECORD_HEAD)) == 0 && data[bytes - 1] == '\0')
+	if (ha_wal_format_matches(record, RECORD_HEAD, &reported) && bytes > sizeof(RECORD_HEAD) && data[bytes - 1] == '\0')
 		write_file(data + sizeof(RECORD_HEAD), WARNING);
 }
 

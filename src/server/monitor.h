@@ -34,7 +34,7 @@ typedef enum HaDutyOutcome
 {
 	HA_DUTY_DONE,
 	HA_DUTY_FAILED, /* an error, a time-out, or no worker to be had: see the text */
-	HA_DUTY_ABSENT, /* the extension is not in that database, or is another version */
+	HA_DUTY_ABSENT, /* the extension is not in that database */
 } HaDutyOutcome;
 
 #define HA_DUTY_TEXT_SIZE 128
@@ -64,6 +64,7 @@ typedef struct HaJob
 	Oid database;
 	int32 limit_ms; /* of each duty */
 	bool due[HA_DUTY_COUNT];
+	bool outdated; /* the extension there is older than the library */
 	bool reported[HA_DUTY_COUNT];
 	HaDutyRun report[HA_DUTY_COUNT];
 } HaJob;

@@ -12,6 +12,7 @@
 #include "io/clock.h"
 #include "postmaster/bgworker.h"
 #include "server/alert_rights.h"
+#include "server/catalog_version.h"
 #include "server/monitor_collect.h"
 #include "server/monitor_query.h"
 #include "server/shmem.h"
@@ -41,7 +42,7 @@ static const bool collects[HA_DUTY_COUNT] = {
 #undef COLLECTS
 };
 
-/* Is our extension here, in our version, and does it have this function? */
+/* Is our extension here, and does it have this function? */
 static bool
 is_here(const char *function, int32 limit_ms)
 {
@@ -50,8 +51,8 @@ is_here(const char *function, int32 limit_ms)
 							" JOIN pg_catalog.pg_proc p ON p.oid = d.objid"
 							" AND d.classid = 'pg_catalog.pg_proc'::pg_catalog.regclass"
 							" WHERE d.refclassid = 'pg_catalog.pg_extension'::pg_catalog.regclass AND d.deptype = 'e'"
-							" AND e.extname = 'pg_haops' AND e.extversion = $1 AND p.proname = $2 AND p.pronargs = 0",
-							2, (const char *const[]){HA_VERSION, function}, limit_ms) != NULL;
+							" AND e.extname = 'pg_haops' AND p.proname = $1 AND p.pronargs = 0",
+							1, &function, limit_ms) != NULL;
 }
 
 static HaDutyOutcome
@@ -114,6 +115,9 @@ ha_worker_job_main(Datum arg)
 	BackgroundWorkerUnblockSignals();
 	ha_workers_connect(NULL, job->database);
 	ha_workers_begin_session("pg_haops monitor");
+	StartTransactionCommand();
+	job->outdated = ha_catalog_is_outdated();
+	CommitTransactionCommand();
 	ha_rights_begin(InvalidOid, NULL); /* no code but that of superusers, until the process ends */
 	for (HaDuty duty = 0; duty < HA_DUTY_COUNT; duty++)
 	{

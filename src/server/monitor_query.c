@@ -10,6 +10,7 @@
 #include "executor/spi.h"
 #include "io/schema.h"
 #include "pgstat.h"
+#include "server/catalog_version.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/memutils.h"
@@ -34,6 +35,7 @@ ha_monitor_enter_schema(void)
 	if (!registered)
 		RegisterXactCallback(leave_role, NULL);
 	registered = true;
+	ha_catalog_require_supported();
 	SetUserIdAndSecContext(get_role_oid("haops_worker", false),
 						   SECURITY_LOCAL_USERID_CHANGE | SECURITY_RESTRICTED_OPERATION);
 	SPI_connect();

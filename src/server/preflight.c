@@ -15,6 +15,7 @@
 #include "drive/durable.h"
 #include "drive/local.h"
 #include "drive/watermark.h"
+#include "io/format.h"
 #include "io/process.h"
 #include "postmaster/syslogger.h"
 #include "server/control.h"
@@ -22,6 +23,7 @@
 #include "server/demands.h"
 #include "server/extent.h"
 #include "server/guc.h"
+#include "server/legacy.h"
 #include "server/retry.h"
 #include "server/preflight.h"
 #include "server/arguments.h"
@@ -309,6 +311,17 @@ refuse_two_keys(void)
 				 errhint("Remove the second one, or the setting pg_haops.key_file.")));
 }
 
+static void
+refuse_newer_format(void)
+{
+	char directory[MAXPGPATH];
+	HaFault fault;
+
+	ha_guc_state_path(NULL, directory);
+	if (!ha_format_check_member(directory, &fault))
+		ereport(FATAL, errmsg("pg_haops: %s", fault.text), errhint("%s", fault.hint));
+}
+
 void
 ha_preflight_install(void)
 {
@@ -320,6 +333,7 @@ ha_preflight_install(void)
 	argument_count = ha_arguments_load(arguments, config_directory);
 	if (only_shows_a_setting())
 		return;
+	refuse_newer_format();
 	ha_copy_release();
 	ha_preflight_member = ha_local_is_of_member(DataDir, ConfigFileName);
 	if (ha_preflight_member)
@@ -329,6 +343,7 @@ ha_preflight_install(void)
 		refuse_in_backups(ha_guc_state_directory);
 		refuse_two_keys();
 		refuse_second();
+		ha_legacy_renew_files(arguments, config_directory);
 		finish_what_was_begun();
 		ha_extent_refuse_own_wal();
 	}

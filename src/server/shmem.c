@@ -229,6 +229,8 @@ init_narrow(HaShmem *s)
 		&s->blocked,
 		&s->silent,
 		&s->lag_limited,
+		&s->outdated_databases,
+		&s->extension_updates,
 		&s->pause_left_s,
 		&s->last_slot_record,
 		&s->leaders_slots,

@@ -278,6 +278,8 @@ typedef struct HaShmem
 	HaBox samples_box;
 	HaSamples samples[2];
 	HaJob job;
+	pg_atomic_uint32 outdated_databases; /* as the monitor has found them */
+	pg_atomic_uint32 extension_updates;	 /* counts committed ALTER EXTENSION statements */
 
 	/*
 	 * Alerts (outgoing.h). The sender writes the list of channels. Messages go to the sender, and their answers back;

@@ -18,6 +18,7 @@
 #include "server/holders.h"
 #include "server/shmem.h"
 #include "server/slots.h"
+#include "server/wal_format.h"
 #include "storage/fd.h"
 #include "utils/memutils.h"
 
@@ -261,11 +262,11 @@ redo(XLogReaderState *record)
 {
 	const char *data = XLogRecGetData(record);
 	size_t bytes = XLogRecGetDataLen(record);
+	static bool reported;
 	MemoryContext before;
 
 	redo_usually(record);
-	if ((XLogRecGetInfo(record) & ~XLR_INFO_MASK) != XLOG_NOOP || bytes < sizeof(HA_SLOT_RECORD_HEAD) ||
-		memcmp(data, HA_SLOT_RECORD_HEAD, sizeof(HA_SLOT_RECORD_HEAD)) != 0 || max_replication_slots == 0)
+	if (!ha_wal_format_matches(record, HA_SLOT_RECORD_HEAD, &reported) || max_replication_slots == 0)
 		return;
 	before = MemoryContextSwitchTo(AllocSetContextCreate(TopMemoryContext, "pg_haops slots", ALLOCSET_SMALL_SIZES));
 	replay(data + sizeof(HA_SLOT_RECORD_HEAD), data + bytes);

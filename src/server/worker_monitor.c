@@ -51,6 +51,7 @@ typedef struct Place
 	HaUs due_us[HA_DUTY_COUNT];
 	int interval_s[HA_DUTY_COUNT]; /* by which that was set */
 	uint32 failures[HA_DUTY_COUNT];
+	bool outdated;
 } Place;
 
 static HTAB *places;
@@ -92,6 +93,7 @@ look_at_databases(HaUs now_us)
 			continue;
 		place = hash_search(places, &database->oid, HASH_ENTER, &found);
 		place->round = round_number;
+		place->outdated = found && place->outdated;
 		for (HaDuty duty = 0; !found && duty < HA_DUTY_COUNT; duty++)
 		{
 			place->due_us[duty] = now_us + FIRST_LOOK_US;
@@ -226,6 +228,7 @@ serve(Place *place)
 	if (!any)
 		return;
 	ran = let_work(place->database);
+	place->outdated = job->outdated;
 	for (HaDuty duty = 0; duty < HA_DUTY_COUNT; duty++)
 	{
 		HaDutyRun *report = &job->report[duty];
@@ -255,6 +258,9 @@ static void
 serve_all(void)
 {
 	static HaUs looked_us = 0;
+	static uint32 updates_seen = 0;
+	uint32 updates = pg_atomic_read_u32(&ha_shmem->extension_updates);
+	uint32 outdated = 0;
 	HaUs now_us = ha_clock_now().boot_us;
 	HASH_SEQ_STATUS seq;
 	Place *place;
@@ -267,9 +273,14 @@ serve_all(void)
 	hash_seq_init(&seq, places);
 	while ((place = hash_seq_search(&seq)) != NULL)
 	{
+		if (place->outdated && updates != updates_seen)
+			memset(place->due_us, 0, sizeof(place->due_us));
 		if (!ShutdownRequestPending && may_write())
 			serve(place);
+		outdated += place->outdated;
 	}
+	updates_seen = updates;
+	pg_atomic_write_u32(&ha_shmem->outdated_databases, outdated);
 }
 
 /* What a standby can do: no tables, no jobs. */
@@ -318,6 +329,8 @@ ha_worker_monitor_main(Datum arg)
 			sample_standby();
 		else if (may_write())
 			serve_all();
+		else if (!ha_guc_monitor)
+			pg_atomic_write_u32(&ha_shmem->outdated_databases, 0);
 		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, TURN_MS, PG_WAIT_EXTENSION);
 		ResetLatch(MyLatch);
 	}

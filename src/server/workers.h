@@ -6,8 +6,6 @@
 
 #include "server/compat.h"
 
-#define HA_VERSION "1.0"
-
 /* Seven that always run; rules, login, a job of the monitor; logical replication's launcher. */
 #define HA_WORKERS_KEPT 11
 

@@ -36,6 +36,13 @@ typedef struct HaReader
 	uint16_t version; /* as in HaWriter */
 } HaReader;
 
+/* Protocol 3 appends fields to summaries, messages and the status. */
+static inline bool
+ha_before_protocol_3(uint16_t version)
+{
+	return version != 0 && version < 3;
+}
+
 static inline HaWriter
 ha_writer(void *data, size_t size)
 {

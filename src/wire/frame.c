@@ -251,13 +251,6 @@ ha_get_hello_reply(HaReader *reader, HaHelloReply *reply)
 
 /* ---- Messages of the core ---- */
 
-/* Protocol 3 appends fields to summaries and messages. */
-static bool
-before_protocol_3(uint16_t version)
-{
-	return version != 0 && version < 3;
-}
-
 /* A moment or a length by some clock: never negative. */
 static void
 put_us(HaWriter *writer, HaUs us)
@@ -306,9 +299,9 @@ ha_put_summary(HaWriter *writer, const HaSummary *summary)
 	/* An older reader computes readiness from the blocks alone. */
 	ha_put_u32(writer,
 			   summary->blocks |
-				   (before_protocol_3(writer->version) && summary->missing_bytes != 0 ? HA_BLOCK_NO_WAL : 0));
+				   (ha_before_protocol_3(writer->version) && summary->missing_bytes != 0 ? HA_BLOCK_NO_WAL : 0));
 	ha_put_bool(writer, summary->primary);
-	if (before_protocol_3(writer->version))
+	if (ha_before_protocol_3(writer->version))
 		return;
 	ha_put_u64(writer, summary->missing_bytes);
 	ha_put_u32(writer, summary->unreachable);
@@ -326,7 +319,7 @@ ha_get_summary(HaReader *reader, HaSummary *summary)
 	summary->blocks = ha_get_u32(reader);
 	summary->primary = ha_get_bool(reader);
 	reader->bad |= summary->id == 0;
-	if (before_protocol_3(reader->version))
+	if (ha_before_protocol_3(reader->version))
 		return;
 	summary->missing_bytes = ha_get_u64(reader);
 	summary->unreachable = ha_get_u32(reader);
@@ -367,7 +360,7 @@ ha_put_message(HaWriter *writer, const HaMessage *message)
 	ha_put_u32(writer, message->summary_count);
 	for (uint32_t i = 0; i < message->summary_count; i++)
 		ha_put_summary(writer, &message->summary[i]);
-	if (before_protocol_3(writer->version))
+	if (ha_before_protocol_3(writer->version))
 		return;
 	ha_put_loss_bound(writer, &message->bound);
 	ha_put_position(writer, message->awaited);
@@ -413,7 +406,7 @@ ha_get_message(HaReader *reader, const HaFrameHead *head, HaMessageBox *box)
 	for (uint32_t i = 0; i < message->summary_count; i++)
 		ha_get_summary(reader, &box->summary[i]);
 	message->summary = message->summary_count > 0 ? box->summary : NULL;
-	if (before_protocol_3(reader->version))
+	if (ha_before_protocol_3(reader->version))
 		return;
 	ha_get_loss_bound(reader, &message->bound);
 	message->awaited = ha_get_position(reader);

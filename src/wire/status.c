@@ -135,6 +135,8 @@ ha_put_status(HaWriter *writer, const HaStatus *status)
 	if (status->has_config)
 		ha_put_config(writer, &status->config);
 	ha_put_history(writer, &status->history);
+	if (!ha_before_protocol_3(writer->version))
+		ha_put_u32(writer, status->outdated_databases);
 }
 
 void
@@ -180,6 +182,8 @@ ha_get_status(HaReader *reader, HaStatus *status)
 	if (status->has_config)
 		ha_get_config(reader, &status->config);
 	ha_get_history(reader, &status->history);
+	if (!ha_before_protocol_3(reader->version))
+		status->outdated_databases = ha_get_u32(reader);
 	reader->bad |= !status_valid(status);
 	if (reader->bad)
 		memset(status, 0, sizeof(*status));

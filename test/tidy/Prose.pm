@@ -14,9 +14,8 @@ my @citation = (
 
 # Word as it must not be written any more => what is written instead.
 my @replaced = (
-	[ qr/\bpg_haops\.(?:promise|beat)\b/, 'pg_haops.election_timeout, pg_haops.heartbeat_interval' ],
 	[ qr/\b(?:the|a|one|his|its|own|longest|longer|whole) promises?\b/, 'election timeout' ],
-	[ qr/(?<![\w-])(?<!heart )beats?\b(?! (?:the|it)\b)/, 'heartbeat' ],
+	[ qr/(?<![\w.-])(?<!heart )beats?\b(?! (?:the|it)\b)/, 'heartbeat' ],
 	[ qr/\bcandidac(?:y|ies)\b/i, 'campaign' ],
 	[ qr/\bhand-?over(?:s)?\b/i, 'switchover; in the core: transfer' ],
 	[ qr/\blast[ _]will\b/i, 'resignation' ],

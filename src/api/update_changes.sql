@@ -1,0 +1,4 @@
+-- update_changes.sql: changes since 1.0 that running the install script again cannot make; see update_begin.sql.
+--
+-- They run before it, on the second 1.0 catalog. The objects of the first one are out of the way by then, so write
+-- ALTER TABLE IF EXISTS and DROP ... IF EXISTS.

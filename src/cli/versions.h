@@ -1,0 +1,30 @@
+/*
+ * versions.h: which versions of pg_haops the members run, and which ones the databases have.
+ */
+#ifndef HA_CLI_VERSIONS_H
+#define HA_CLI_VERSIONS_H
+
+#include "cli/reach.h"
+
+#define HA_VERSIONS_MIXED_HINT "install the newest one on all machines, then run pg_haops upgrade"
+
+typedef struct HaVersions
+{
+	char of[HA_ID_MAX + 1][HA_STATUS_SOFTWARE_SIZE]; /* empty = the member has not answered */
+	HaSet incompatible;								 /* members that have no peer protocol in common with us */
+} HaVersions;
+
+/* Asks the members in `which`, other than the one that has given this status. */
+extern void ha_versions_ask(HaReach *reach, const HaStatus *status, HaSet which, HaUs limit_us, HaVersions *versions);
+
+/* True if they differ; `text` is then like "n1 runs 1.0, n2 runs 1.1". */
+extern bool ha_versions_are_mixed(const HaVersions *versions, const HaConfig *config, char *text, size_t size);
+
+/* For a database with an outdated extension; or, with `fault`, for one that could not be checked or updated. */
+typedef void (*HaOutdatedDatabase)(void *self, const char *database, const char *version, const HaFault *fault);
+
+/* Goes through the databases of a leader that runs 1.1 or later. False if they cannot be listed. */
+extern bool ha_versions_visit_databases(HaReach *reach, const HaStatus *leader, bool update, HaOutdatedDatabase visit,
+										void *self, HaFault *fault);
+
+#endif

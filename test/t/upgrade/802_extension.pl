@@ -1,0 +1,118 @@
+# Both 1.0 catalogs under this library, and their update: it gives what a fresh install has, and keeps the DBA's work.
+# Needs the script of 8d271808
+# Needs the script of eb54adda
+use strict;
+use warnings;
+use HaRelease;
+use Test::More;
+
+my $server = HaRelease->plain(options => "shared_preload_libraries = 'pg_haops, pg_stat_statements'\n"
+	  . "pg_haops.monitor = off\njit = off");
+my $update = 'ALTER EXTENSION pg_haops UPDATE';
+
+sub database
+{
+	my ($name, $version) = @_;
+
+	$server->sql('n1', "CREATE DATABASE $name");
+	my $session = $server->session('n1', dbname => $name);
+	$session->do("SET client_min_messages = error; CREATE EXTENSION pg_haops $version");
+	return $session;
+}
+
+sub dump_of
+{
+	my ($name, @options) = @_;
+
+	return $server->run_ok('pg_dump', '-h', $server->dir, '-p', $server->node('n1')->{port}, @options, $name);
+}
+
+# With --binary-upgrade pg_dump writes each object of an extension, with its owner, comment and initial privileges.
+sub catalog
+{
+	my ($name, $session) = @_;
+	my $dump = dump_of($name, qw(--schema-only --binary-upgrade));
+
+	$dump =~ s/^(?:--|\\|SET relfrozenxid|WHERE oid|SELECT pg_catalog.binary_upgrade_(?:set_next|create)).*\n//mg;
+	return [ sort(map { /^(?:GRANT|REVOKE)/m ? split /\n/ : $_ } split /\n\n+/, $dump), split /\n/, $session->do(q{
+		SELECT unnest(extconfig)::regclass, unnest(extcondition), extversion FROM pg_extension ORDER BY 2, 1;
+		SELECT tableoid::regclass, * FROM haops.alert_rule ORDER BY name}) ];
+}
+
+# The errors of each view, and of each function in C or of the manual.
+sub errors
+{
+	my ($session) = @_;
+	my @views = split /\n/, $session->do("SELECT 'TABLE haops.' || viewname FROM pg_views WHERE schemaname = 'haops'");
+
+	return grep { /ERROR|FATAL|connection/ && !/not a member|no member|no statement|no channel/ }
+	  map { $session->error($_) } @views, 'UPDATE haops.alert_rule SET threshold = 3 WHERE name = \'cache_hit\'',
+	  map { "SELECT * FROM haops.$_" } 'inspect()', "preview_alert('cache_hit')", 'explain(1)', 'explain_findings(1)',
+	  "relation_bloat('pg_class')", "statement_activity('1 h')";
+}
+
+$server->sql('n1', 'CREATE ROLE other SUPERUSER; CREATE ROLE app; CREATE ROLE guest');
+my $fresh = catalog('fresh', database('fresh', ''));
+cmp_ok(scalar @$fresh, '>', 2000, 'the description of a catalog is complete');
+
+for my $release ([ first => '8d271808' ], [ second => 'eb54adda' ])
+{
+	my ($name, $commit) = @$release;
+	my $first = $name eq 'first';
+	my $internal = $first ? 'haops' : 'haops_internal';
+
+	$server->offer_script('n1', $commit);
+	my $db = database($name, "VERSION '1.0'");
+	is($db->do("SET ROLE other; BEGIN; $update; SELECT current_user; COMMIT"), 'other',
+		"$name: any superuser updates it");
+	is_deeply(catalog($name, $db), $fresh, 'to what a fresh install has');
+
+	$db = database("${name}_used", "VERSION '1.0'");
+	$db->do('CREATE EXTENSION pg_stat_statements; CREATE TABLE t (i int UNIQUE); CREATE INDEX ON t (i)');
+	is_deeply([ grep { !$first || !/$update/ } errors($db) ], [], 'before, all works or names the update');
+
+	# The old trigger needs the old library.
+	$db->do('ALTER TABLE haops.alert_rule DISABLE TRIGGER written') if $first;
+	$db->do("UPDATE haops.alert_rule SET changed_at = now(), $_") for "threshold = 3 WHERE name = 'cache_hit'",
+	  "threshold = 85 WHERE name IN ('disk_used', 'disk_used_warning')", "channels = '{}' WHERE name ~ '^xid_age'",
+	  $first ? "channels = '{}' WHERE name = 'lag_bytes_warning'" : ();
+	$db->do(qq{DELETE FROM haops.alert_rule WHERE name = 'rollbacks';
+		INSERT INTO haops.alert_rule (name, query, changed_at) VALUES ('mine', 'SELECT 5 AS value', now());
+		SELECT haops.silence('1 h', 'why', '{"rule": "disk_used@{[ $first ? '_warning' : '' ]}"}');
+		SELECT $internal.health_take(), $internal.index_usage_take(), $internal.statement_take();
+		INSERT INTO $internal.@{[ $first ? 'alert_episode' : 'alert' ]}
+			VALUES ('a', 'f', 'mine', '{}', 'info', 'resolved', now(), now(), now(), now(), now(), NULL, 2);
+		GRANT USAGE ON SCHEMA haops TO app; GRANT SELECT ON haops.alerts TO app WITH GRANT OPTION;
+		SET ROLE app; GRANT SELECT ON haops.alerts TO guest; RESET ROLE;
+		GRANT SELECT (name) ON haops.alert_rule TO guest; GRANT EXECUTE ON FUNCTION haops.silence TO PUBLIC;
+		REVOKE SELECT ON haops.slow_statements FROM pg_monitor;
+		CREATE VIEW my_history AS TABLE haops.alert_history; CREATE MATERIALIZED VIEW frozen AS TABLE haops.alerts});
+	my $privileges = sub
+	{
+		return [ sort map { s/[(]for_time.*[)]//r } grep { !/haops_internal/ }
+			  dump_of("${name}_used", '-s') =~ /^((?:GRANT|REVOKE|SET SESSION) .*)/mg ];
+	};
+	my $dumped = $privileges->();
+	my $samples = $db->do("TABLE $internal.health_sample");
+	if ($first)
+	{
+		like($db->error($update), qr/materialized view public.frozen depends/, 'what cannot be kept is named');
+		$db->do('DROP MATERIALIZED VIEW frozen');
+	}
+	$db->do($update);
+	is($db->do(q{SELECT name, severity, threshold, critical_threshold, channels FROM haops.alert_rule
+			WHERE changed_at IS NOT NULL OR name = 'rollbacks' ORDER BY 1}),
+		join("\n", 'cache_hit|info|3||', 'disk_used|warning|85|90|',
+			$first ? ('lag_bytes|critical|1073741824||', 'lag_bytes_warning|warning|67108864||{}') : (),
+			'mine|warning|||', 'xid_age|warning|500000000|1200000000|{}'), 'own, changed and deleted rules are kept');
+	is($db->do("SELECT id, matchers ->> 'rule', haops.silence('1 h', 'next') FROM haops.silences"), '1|disk_used|2',
+		'and silences');
+	is($db->do('TABLE haops_internal.health_sample'), $samples || 'some', 'and samples');
+	is($db->do('SELECT rule FROM my_history'), 'mine', 'and the history, behind a view of the DBA');
+	is(scalar @$dumped, 7, 'pg_dump had the grants');
+	is_deeply($privileges->(), $dumped, 'and still has them');
+	is_deeply([ errors($db) ], [], 'all works');
+	$db->do("UPDATE pg_extension SET extversion = '9.0' WHERE extname = 'pg_haops'");
+	like($db->error('SELECT haops.inspect()'), qr/has version 9.0, but this server runs/, 'a newer catalog is named');
+}
+done_testing();
