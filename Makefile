@@ -1,74 +1,38 @@
 #
 # pg_haops is built with PostgreSQL's own extension makefiles (PGXS):
 #
-#     build/libhaops.a   floors 1 to 4, compiled without the server's include path
-#     pg_haops.so        the extension: floors 5 and 6, linked with libhaops.a
+#     build/libhaops.a   pure and frontend code, compiled without the server's include path
+#     pg_haops.so        the extension: the folders named server, linked with libhaops.a
 #     pg_haops           the program: src/cli, linked with libhaops.a
-#     pg_haops--*.sql    the install and update scripts, from their parts in src/api
+#     pg_haops--*.sql    the install and update scripts, from their parts
 #
 # `make help` lists the targets. PG_CONFIG chooses the PostgreSQL to build against, WERROR= turns errors back
 # into warnings.
-#
-# Every source file is named here, by its base name, so that a dead one is seen (make tidy).
 
-# Floor 1: pure consensus. Floor 2: structs to bytes and back; pure decisions of operations.
-CORE = candidate change config follower history invariant leader leadership lease lineage loss_bound node note \
-	quorum roles round shift step transfer voter
-WIRE = checksum codec event frame receiver record status
-OPS = alert amount argv bloat card card_batch card_event channel_type cluster_event cluster_mark conf health hook \
-	lag ledger members metric outbox past queue readiness redundant retention sampling sampling_table sheet \
-	cluster_trouble sheet_metric \
-	suppress template text trend verdict waits wal_reader windows
-# Floor 3: the outside world without the server. Floor 4: joins decisions to the world.
-IO = address alertmanager binding board bound_file cell certificate channel channel_send child clock conffile \
-	dingtalk fault format legacy_peer \
-	feishu files helper httpd key link login mac mail message moment notifier operator passwords path peer peer_greet \
-	peer_link peer_listen peer_send pgconn pgconn_fault pgconn_pool pgconn_words pgdata private process \
-	process_alive secret session slack socket spool \
-	statedir store task tls usage web_settings webhook webhook_mail webhook_request wecom
-DRIVE = alike archived legacy_files \
-	alone answer aside ask backup backup_cluster backup_expire backup_give backup_partial backup_receive \
-	backup_report backup_schedule backup_source backup_take backup_wal bring catalog catalog_windows clone \
-	clone_progress clone_source \
-	common_wal contact deputy distrust drill drill_ask durable effects engine fetch frames gap gossip hints \
-	interim keyring lengths local lost marker mismatch moved outside page page_past page_samples places plan \
-	rejoin rejoin_rewind rejoin_source repository restore restore_finish restore_server restore_table rewind room \
-	seal settings settings_check settings_copy settings_move settings_remove settings_start setup suitable \
-	ladder load load_sysbench load_watch stamps verify view wal_first wal_folder waldump watermark web web_json witness
-# Floor 5: the server, and the program. Floor 6: what SQL sees, C and SQL; API_SQL is the order of
-# installation.
-SERVER = acknowledge admission alert_book alert_claim alert_doubt alert_eval alert_finding alert_grants alert_page \
-	alert_part alert_results alert_rights alert_round alert_rule alert_runs alert_silences \
-	archive arguments backlog catalog_locks configuration consumers control demands \
-	event_spool extent facts fence fitness gate guard guc guc_monitor guc_sender holders hooks horizon identity init \
-	copy faults ledger_record logins logins_look restart trial_start \
-	lagring limit listing monitor_ask monitor_collect monitor_job monitor_query notifier orders preflight promotion \
-	publisher ranges reach receiver refusal replay requests retry rewindable samples \
-	entry seen_logins sender sender_channels sender_send \
-	sessions shmem shown slot_record slot_replay slots source standby stops tablespace tail timelines turns views \
-	auto_switchover intervals catalog_version extension_update legacy wal_format unlogged usability walsender_drain \
-	volumes watchdog web web_board words worker_alerts worker_ha worker_login worker_maintenance worker_monitor \
-	worker_rules worker_sampler worker_sender worker_volumes workers world writes
-CLI = cmd_bench cmd_upgrade versions cmd_report report_send \
-	cmd_address cmd_backup_server cmd_backups cmd_config cmd_create cmd_doctor cmd_events cmd_failover cmd_join \
-	cmd_leave cmd_rejoin cmd_relocate cmd_restore cmd_rotate_key cmd_rules cmd_send cmd_serve cmd_status \
-	cmd_switchover cmd_uninstall cmd_witness command compare doctor_cluster doctor_local findings launch machine main \
-	doctor_server switchover_check join newcomer change cmd_failover_drill cmd_restart \
-	reach status_json status_table status_view turn vacate
-API = alerts backup bloat bloat_btree bloat_gin bloat_heap bloat_index bloat_sample bloat_widths cluster explain \
-	explain_findings explain_guard explain_hypo explain_index \
-	explain_method explain_plan explain_spill explain_statistics explain_text explain_values explain_wanted \
-	emptied extension \
-	health indexes indexes_keys indexes_read indexes_scan indexes_text inspect locks locks_collect locks_seen \
-	locks_words monitor operate replication replication_view replication_wal row sizes statements tables
-API_SQL = 00_header 10_schema cluster operate monitor settings remedy locks bloat indexes foreign_keys index_usage \
-	replication statements explain tables health sequences samples vacuum inspect_objects inspect_checks inspect \
-	backup drills \
-	alerts alert_silences alert_flow alert_channels alert_sessions alert_rules alert_rules_data alert_rules_backup \
-	report_parts report_chinese report brief legacy_views legacy_rules 99_grants
+# The folders of src. Each may use those before it (docs/architecture.md).
+DOMAINS = common consensus peer pgtools status member runtime fence replication settings web rejoin cluster notify \
+	inspect backup alerts report bench upgrade extension cli
+
+units = $(sort $(patsubst src/%.c,%,$(wildcard $(1:%=src/%/*.c) $(1:%=src/%/*/*.c))))
+SERVER_UNITS := $(call units,$(DOMAINS:%=%/server))
+CLI_UNITS := $(call units,cli)
+LIB_UNITS := $(filter-out $(SERVER_UNITS) $(CLI_UNITS),$(call units,$(DOMAINS)))
+
+# The parts of the install script, in the order of installation.
+API_SQL = runtime/server/00_header runtime/server/10_schema cluster/server/cluster cluster/server/operate \
+	inspect/server/monitor/monitor inspect/server/settings inspect/server/remedy inspect/server/locks/locks \
+	inspect/server/bloat/bloat inspect/server/indexes/indexes inspect/server/indexes/foreign_keys \
+	inspect/server/indexes/index_usage inspect/server/replication inspect/server/statements \
+	inspect/server/explain/explain inspect/server/tables inspect/server/health inspect/server/sequences \
+	inspect/server/monitor/samples inspect/server/vacuum inspect/server/inspect_objects \
+	inspect/server/inspect_checks inspect/server/inspect backup/server/backup backup/server/drills \
+	alerts/server/alerts alerts/server/silences alerts/server/flow alerts/server/channels \
+	alerts/server/sessions alerts/server/rules alerts/server/rules_data alerts/server/rules_backup \
+	report/server/report_parts report/server/report_chinese report/server/report report/server/brief \
+	upgrade/server/legacy_views upgrade/server/legacy_rules extension/server/99_grants
 # The update script has these around the parts of the install script.
-UPDATE_BEFORE = update_begin legacy_detach update_changes
-UPDATE_AFTER = update_rules legacy_migrate update_end
+UPDATE_BEFORE = $(addprefix upgrade/server/,update_begin legacy_detach update_changes)
+UPDATE_AFTER = $(addprefix upgrade/server/,update_rules legacy_migrate update_end)
 # Regression tests (sql/, expected/), in the order in which they run, one after the other.
 REGRESS = roles settings cluster locks bloat indexes replication statements tables health inspect \
 	alerts legacy privileges objects
@@ -96,23 +60,19 @@ CLANG_FUZZ ?= clang
 SERVER_LIBS = -lpq -lssl -lcrypto -lrt
 HAOPS_LIBS = -lmicrohttpd -lz -lcrypt -lcurl -ljansson -lm $(SERVER_LIBS)
 
-# Floors 1 and 2 have nothing but C11. Floor 3 and above see Linux and libpq, but not the server.
+# Pure code has nothing but C11. Frontend code sees Linux and libpq, but not the server.
 WARNINGS = -Wall -Wextra -Wmissing-prototypes -Wstrict-prototypes -Wpointer-arith -Wvla $(WERROR)
 COMMON_FLAGS = -std=c11 -Isrc -g -fPIC -fvisibility=hidden -fno-omit-frame-pointer $(WARNINGS)
 WORLD_FLAGS = -D_GNU_SOURCE $(VERSION_FLAG) -I$(PG_CLIENT_INCLUDE)
-FLAGS_core =
-FLAGS_wire =
-FLAGS_ops =
-FLAGS_io = $(WORLD_FLAGS)
-FLAGS_drive = $(WORLD_FLAGS)
-FLAGS_cli = $(WORLD_FLAGS) -Wno-missing-field-initializers
+is_pure = $(filter %/pure,$(@D))
+KIND_FLAGS = $(if $(is_pure),,$(WORLD_FLAGS)) $(if $(filter src/cli/%,$<),-Wno-missing-field-initializers)
 
 # What tells the builds of the same sources apart: VARIANT_x, and the compiler CC_x where it is another one.
 VARIANT_lib = -O2 -fno-plt -fstack-protector-strong -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2
 # In `make test` the fuzz targets share the unit tests' build; longer fuzzing has its own, which traces comparisons.
-# With sanitizers only the pure floors are optimized: for the others that takes longer than their tests run.
+# With sanitizers only pure code is optimized: for the rest that takes longer than its tests run.
 SANITIZE = -gline-tables-only -fsanitize=address,undefined -fno-sanitize-recover=all
-VARIANT_asan = $(if $(filter core wire ops,$(notdir $(@D))),-O1) $(SANITIZE) \
+VARIANT_asan = $(if $(is_pure),-O1) $(SANITIZE) \
 	-fsanitize-coverage=inline-8bit-counters,pc-table
 VARIANT_fuzz = -O1 $(SANITIZE) -fsanitize=fuzzer-no-link
 VARIANT_mutant = -O2 -DHA_MUTANTS -Ibuild/mutant
@@ -121,13 +81,11 @@ CC_asan = $(CLANG_FUZZ)
 CC_fuzz = $(CLANG_FUZZ)
 FUZZ_VARIANT ?= fuzz
 
-FLOORS = core wire ops io drive
 VARIANTS = lib asan fuzz
-LIB_UNITS = $(CORE:%=core/%) $(WIRE:%=wire/%) $(OPS:%=ops/%) $(IO:%=io/%) $(DRIVE:%=drive/%)
 LIBHAOPS = build/libhaops.a
 
 # Test programs are found by their names; tidy holds that nothing else lies in these folders.
-UNIT_TESTS = $(wildcard test/unit/test_*.c)
+UNIT_TESTS = $(wildcard test/unit/*/test_*.c)
 UNIT_SUPPORT = $(wildcard test/unit/support/*.c)
 SIM_SOURCES = $(wildcard test/sim/*.c)
 SOAK_TESTS = $(wildcard test/soak/*.c)
@@ -148,8 +106,8 @@ all:
 EXTENSION = pg_haops
 MODULE_big = pg_haops
 # What each commit runs lies together, and calls itself directly: its time is that of the cache misses.
-COMMIT = sessions writes fence acknowledge gate holders shmem
-OBJS = $(patsubst %,build/server/%.o,$(COMMIT) $(filter-out $(COMMIT),$(SERVER))) $(API:%=build/api/%.o)
+COMMIT = $(addprefix fence/server/,sessions writes fence acknowledge gate holders) runtime/server/shmem
+OBJS = $(patsubst %,build/server/%.o,$(COMMIT) $(filter-out $(COMMIT),$(SERVER_UNITS)))
 DATA_built = pg_haops--$(HA_VERSION).sql pg_haops--1.0--$(HA_VERSION).sql
 DOCS = systemd/pg_haops.conf systemd/pg_haops-notify.service systemd/pg_haops-witness.service \
 	systemd/pg_haops-backup.service
@@ -157,7 +115,7 @@ EXTRA_CLEAN = build pg_haops
 NO_INSTALLCHECK = 1
 SHLIB_LINK = -Wl,-Bsymbolic $(LIBHAOPS) $(SERVER_LIBS)
 
-# The server's headers are system headers here, so that -Wextra speaks of our code only. Floors 5 and 6 are
+# The server's headers are system headers here, so that -Wextra speaks of our code only. Server code is
 # not compiled with hidden visibility: in PostgreSQL 15 PGDLLEXPORT is empty, and even the magic block would
 # be gone. There is no bitcode: nothing in this library is worth inlining into a query.
 PG_CPPFLAGS = -Isrc $(VERSION_FLAG) -isystem $(PG_SERVER_INCLUDE) -isystem $(PG_CLIENT_INCLUDE)
@@ -179,44 +137,42 @@ clean:
 	rm -rf $(EXTRA_CLEAN) $(DATA_built) pg_haops.so
 endif
 
-build/server/%.o: src/server/%.c build/server/version
+build/server/%.o: src/%.c build/server/version
 	@mkdir -p $(@D)
 	$(CC) $(CFLAGS) $(CFLAGS_SL) $(CFLAGS_SL_MODULE) $(CPPFLAGS) -MMD -MP -c $< -o $@
 
-build/api/%.o: src/api/%.c build/server/version
-	@mkdir -p $(@D)
-	$(CC) $(CFLAGS) $(CFLAGS_SL) $(CFLAGS_SL_MODULE) $(CPPFLAGS) -MMD -MP -c $< -o $@
-
-# Changes when another PostgreSQL is built against, and has floors 5 and 6 compiled anew.
+# Changes when another PostgreSQL is built against, and has the server code compiled anew.
 build/server/version: FORCE
 	@mkdir -p $(@D)
 	@echo '$(PG_VERSION) $(HA_VERSION)' | cmp -s - $@ || echo '$(PG_VERSION) $(HA_VERSION)' >$@
 
-sql_parts = $(1:%=src/api/%.sql)
+sql_parts = $(1:%=src/%.sql)
 SQL_INPUTS = $(call sql_parts,$(API_SQL)) web/style.css web/report.css Makefile
 EXPAND_SQL = sed -E -e 's/@VERSION@/$(HA_VERSION)/' -e '/^@STYLE@$$/{r web/style.css' -e 'r web/report.css' -e 'd}'
 
 pg_haops--$(HA_VERSION).sql: $(SQL_INPUTS)
 	$(EXPAND_SQL) $(call sql_parts,$(API_SQL)) >$@
 
-pg_haops--1.0--$(HA_VERSION).sql: $(SQL_INPUTS) $(call sql_parts,$(UPDATE_BEFORE) $(UPDATE_AFTER)) src/api/update.sed
+pg_haops--1.0--$(HA_VERSION).sql: $(SQL_INPUTS) $(call sql_parts,$(UPDATE_BEFORE) $(UPDATE_AFTER)) \
+	src/upgrade/server/update.sed
 	$(EXPAND_SQL) $(call sql_parts,$(firstword $(API_SQL)) $(UPDATE_BEFORE)) >$@
-	$(EXPAND_SQL) -f src/api/update.sed $(call sql_parts,$(filter-out $(firstword $(API_SQL)),$(API_SQL))) >>$@
+	$(EXPAND_SQL) -f src/upgrade/server/update.sed \
+		$(call sql_parts,$(filter-out $(firstword $(API_SQL)),$(API_SQL))) >>$@
 	$(EXPAND_SQL) $(call sql_parts,$(UPDATE_AFTER)) >>$@
 
 # --------------------------------------------------------------------------------------------------
 # The library and the program
 # --------------------------------------------------------------------------------------------------
 
-define floor_rule
-build/$(1)/$(2)/%.o: src/$(2)/%.c pg_haops.control
+define variant_rule
+build/$(1)/%.o: src/%.c pg_haops.control
 	@mkdir -p $$(@D)
-	$$(CC_$(1)) $$(COMMON_FLAGS) $$(FLAGS_$(2)) $$(VARIANT_$(1)) -MMD -MP -c $$< -o $$@
+	$$(CC_$(1)) $$(COMMON_FLAGS) $$(KIND_FLAGS) $$(VARIANT_$(1)) -MMD -MP -c $$< -o $$@
 endef
-$(foreach v,$(VARIANTS),$(foreach f,$(FLOORS) cli,$(eval $(call floor_rule,$(v),$(f)))))
+$(foreach v,$(VARIANTS),$(eval $(call variant_rule,$(v))))
 
 # The files of the page are built into the program.
-$(VARIANTS:%=build/%/drive/page.o): $(wildcard web/*)
+$(VARIANTS:%=build/%/web/page.o): $(wildcard web/*)
 
 # Seeded bugs: the mutant build compiles changed copies of the sources that these lists name, and has the list of bugs
 # from them, too.
@@ -238,8 +194,8 @@ $(MUTATED:%.c=build/mutant/%.o): build/mutant/%.o: build/mutant/src/%.c
 $(MUTATED:%.c=build/mutant/%.o) $(SIM_SOURCES:test/sim/%.c=build/mutant/sim/%.o): \
 	$(MUTANTS:test/sim/%.txt=build/mutant/%.inc)
 
-# The archive is made anew, so that a source that left the lists leaves the archive too.
-archive = rm -f $@ && ar crs $@ $(filter %.o,$^)
+# The archive is made anew, so that a deleted source leaves it. Objects may share a base name.
+archive = rm -f $@ && ar qcs $@ $(filter %.o,$^)
 
 $(LIBHAOPS): $(LIB_UNITS:%=build/lib/%.o) Makefile
 	@mkdir -p $(@D)
@@ -253,20 +209,17 @@ build/fuzz/libhaops.a: $(LIB_UNITS:%=build/fuzz/%.o)
 build/mutant/libhaops.a: $(MUTATED:%.c=build/mutant/%.o) \
 	$(patsubst %,build/lib/%.o,$(filter-out $(MUTATED:.c=),$(LIB_UNITS)))
 
-PROGRAM_LINK = $(if $(CLI),pg_haops)
-all: $(LIBHAOPS) $(PROGRAM_LINK)
+all: $(LIBHAOPS) pg_haops
 
-pg_haops: $(CLI:%=build/lib/cli/%.o) $(LIBHAOPS)
+pg_haops: $(CLI_UNITS:%=build/lib/%.o) $(LIBHAOPS)
 	$(CC) $(LDFLAGS) -Wl,--as-needed -o $@ $(filter %.o,$^) $(LIBHAOPS) $(HAOPS_LIBS)
 
 ifneq ($(PGXS),)
 .PHONY: install-program uninstall-program
 install: install-program
 install-program: all
-ifneq ($(PROGRAM_LINK),)
 	$(MKDIR_P) '$(DESTDIR)$(bindir)'
 	$(INSTALL_PROGRAM) pg_haops '$(DESTDIR)$(bindir)/pg_haops'
-endif
 
 uninstall: uninstall-program
 uninstall-program:
@@ -339,8 +292,8 @@ build/mutant/sim/sim: $(SIM_SOURCES:test/sim/%.c=build/mutant/sim/%.o) build/mut
 sim-programs: build/lib/sim/sim build/mutant/sim/sim
 # Unit tests of the core over the objects with the seeded bugs.
 MUTANT_UNIT = $(addprefix build/mutant/unit/test_,leader refusal lease scenarios failed_promotion set_back golden)
-$(MUTANT_UNIT): build/mutant/unit/%: build/asan/unit/%.o test/sim/unit/alive.c $(UNIT_SUPPORT_OBJS) \
-	build/mutant/libhaops.a
+$(MUTANT_UNIT): build/mutant/unit/%: build/asan/unit/consensus/%.o test/sim/unit/alive.c \
+	$(UNIT_SUPPORT_OBJS) build/mutant/libhaops.a
 	@mkdir -p $(@D)
 	$(ASAN_LINK) $(TEST_FLAGS) $(VARIANT_mutant) -lcmocka
 
@@ -388,7 +341,7 @@ tidy:
 # Tests on real servers, and the rest
 # --------------------------------------------------------------------------------------------------
 
-.PHONY: installcheck check-tap test test-long deb demo demo-stop format help list-sources list-tests version FORCE
+.PHONY: installcheck check-tap test test-long deb demo demo-stop format help list-domains list-sources list-tests version FORCE
 FORCE:
 
 # Both install into a private copy of PostgreSQL and touch nothing of the system's.
@@ -418,15 +371,18 @@ demo-stop:
 	@demo/run stop
 
 format:
-	clang-format -i $(wildcard $(addsuffix /*.[ch],src/* test/unit test/unit/support test/sim test/fuzz test/soak))
+	clang-format -i $$(find src test/unit test/sim test/fuzz test/soak -name '*.[ch]')
 
 version:
 	@echo $(HA_VERSION)
 
 # What tidy holds against the files that it finds.
+list-domains:
+	@printf '%s\n' $(DOMAINS)
+
 list-sources:
-	@printf '%s\n' $(LIB_UNITS:%=src/%.c) $(SERVER:%=src/server/%.c) $(CLI:%=src/cli/%.c) \
-		$(API:%=src/api/%.c) $(call sql_parts,$(API_SQL) $(UPDATE_BEFORE) $(UPDATE_AFTER))
+	@printf '%s\n' $(patsubst %,src/%.c,$(LIB_UNITS) $(SERVER_UNITS) $(CLI_UNITS)) \
+		$(call sql_parts,$(API_SQL) $(UPDATE_BEFORE) $(UPDATE_AFTER))
 
 list-tests:
 	@printf '%s\n' $(UNIT_TESTS) $(UNIT_SUPPORT) $(SIM_SOURCES) test/sim/unit/alive.c $(FUZZ_TESTS) $(SOAK_TESTS) \
@@ -453,4 +409,4 @@ help:
 	@echo 'make clean'
 
 .DELETE_ON_ERROR:
--include $(wildcard build/*/*.d build/*/*/*.d build/*/*/*/*.d)
+-include $(wildcard $(foreach v,$(VARIANTS) server mutant,$(addprefix build/$(v)/,*.d */*.d */*/*.d */*/*/*.d)))

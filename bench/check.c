@@ -8,7 +8,7 @@
 
 #include "fmgr.h"
 #include "portability/instr_time.h"
-#include "server/gate.h"
+#include "fence/server/gate.h"
 
 PG_MODULE_MAGIC;
 

@@ -28,7 +28,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "io/clock.h"
+#include "common/clock.h"
 
 #define NODES_MAX 8
 #define CLIENTS_MAX (2 * NODES_MAX + 1)

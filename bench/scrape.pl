@@ -167,7 +167,7 @@ sub measure_cpu
 		$cluster->pass_time(INTERVAL_S);
 	}
 
-	# The three samples that come too rarely for this run, at the most that they may take (ops/sampling.h).
+	# The three samples that come too rarely for this run, at the most that they may take (web/pure/sampling.h).
 	$our_s = ($our_s + cpu(@pids)) / $count + INTERVAL_S * ($first_s / 3600 + 3 / 10_000);
 	$figure{cpu_ms} = 1000 * $our_s;
 	for my $prefix ('bare_', '')

@@ -11,7 +11,7 @@
 #include <poll.h>
 #include <stdio.h>
 
-#include "io/clock.h"
+#include "common/clock.h"
 
 #define WRITE_LIMIT_MS 1500
 #define PAUSE_MS 10

@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "cli/command.h"
-#include "io/clock.h"
+#include "common/clock.h"
 
 #define OPTIONS_MAX 40
 #define HELP_CODE 1000

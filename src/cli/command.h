@@ -9,8 +9,8 @@
 
 #include <stdbool.h>
 
-#include "drive/clone.h"
-#include "io/fault.h"
+#include "rejoin/clone/clone.h"
+#include "common/fault.h"
 
 /* Exit codes of every command. */
 typedef enum HaExit

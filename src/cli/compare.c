@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "cli/compare.h"
-#include "drive/repository.h"
-#include "ops/conf.h"
+#include "backup/repository.h"
+#include "pgtools/pure/conf.h"
 
 #define WORDS_SIZE 180
 

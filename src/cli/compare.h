@@ -5,7 +5,7 @@
 #define HA_CLI_COMPARE_H
 
 #include "cli/reach.h"
-#include "drive/bring.h"
+#include "settings/bring.h"
 
 typedef void (*HaCompareTell)(void *self, HaShownFile file, const char *sentence);
 

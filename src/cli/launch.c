@@ -9,10 +9,10 @@
 
 #include "cli/launch.h"
 #include "cli/machine.h"
-#include "io/clock.h"
-#include "io/files.h"
-#include "io/process.h"
-#include "ops/text.h"
+#include "common/clock.h"
+#include "common/files.h"
+#include "common/process.h"
+#include "common/pure/text.h"
 
 #define START_LIMIT_US (60 * 1000 * HA_US_PER_MS)
 #define ASK_US (100 * HA_US_PER_MS)

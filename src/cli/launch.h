@@ -4,8 +4,8 @@
 #ifndef HA_CLI_LAUNCH_H
 #define HA_CLI_LAUNCH_H
 
-#include "drive/contact.h"
-#include "drive/local.h"
+#include "member/contact.h"
+#include "member/local.h"
 
 /* By pg_ctl, in the background, its output in `log` (NULL: server.log in the state directory). Does not wait. One that
  * pg_lsclusters shows is started by pg_ctlcluster, unless `log` is given. */

@@ -17,10 +17,10 @@
 #include <unistd.h>
 
 #include "cli/machine.h"
-#include "drive/repository.h"
-#include "io/clock.h"
-#include "io/files.h"
-#include "io/process.h"
+#include "backup/repository.h"
+#include "common/clock.h"
+#include "common/files.h"
+#include "common/process.h"
 
 #define LIST_US (30 * 1000 * HA_US_PER_MS)
 #define CONTROL_US (600 * 1000 * HA_US_PER_MS)

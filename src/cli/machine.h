@@ -8,7 +8,7 @@
 #ifndef HA_CLI_MACHINE_H
 #define HA_CLI_MACHINE_H
 
-#include "drive/local.h"
+#include "member/local.h"
 
 /*
  * Fills in what `places` leaves open: the data directory by PGDATA, or as the only listed one, or the only member among

@@ -4,10 +4,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cli/cmd_witness.h"
+#include "cli/setup/cmd_witness.h"
 #include "cli/command.h"
 #include "cli/commands.h"
-#include "wire/status.h"
+#include "peer/pure/status.h"
 
 static const struct
 {

@@ -5,9 +5,9 @@
 #define HA_CLI_REACH_H
 
 #include "cli/command.h"
-#include "drive/contact.h"
-#include "drive/local.h"
-#include "drive/settings.h"
+#include "member/contact.h"
+#include "member/local.h"
+#include "settings/settings.h"
 
 typedef struct HaReach
 {
@@ -76,7 +76,8 @@ extern bool ha_reach_all_proven(HaReach *reach, const HaStatus *leader);
 
 /*
  * Does the member's pg_hba.conf keep this machine from its WAL? True with a fault. `logs_in`: an ordinary login works.
- * A connection that has passed is refused by pg_haops (server/admission.c), which is a line in that server's log.
+ * A connection that has passed is refused by pg_haops (cluster/server/admission.c), which is a line in that server's
+ * log.
  */
 extern bool ha_reach_wal_refused(const HaReach *reach, const HaMember *member, bool logs_in, HaFault *fault);
 

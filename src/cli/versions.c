@@ -7,12 +7,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "drive/bring.h"
-#include "io/path.h"
-#include "io/pgconn.h"
-#include "io/process.h"
-#include "io/schema.h"
-#include "ops/text.h"
+#include "settings/bring.h"
+#include "common/path.h"
+#include "pgtools/pgconn.h"
+#include "common/process.h"
+#include "pgtools/schema.h"
+#include "common/pure/text.h"
 
 /* Names may be in any encoding, and may have line ends. A limit of -2 marks an interrupted DROP DATABASE. */
 #define DATABASES_SQL \

@@ -7,11 +7,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "drive/marker.h"
-#include "drive/rewind.h"
-#include "io/feishu.h"
-#include "io/pgdata.h"
-#include "ops/text.h"
+#include "rejoin/marker.h"
+#include "rejoin/rewind/rewind.h"
+#include "notify/feishu.h"
+#include "pgtools/pgdata.h"
+#include "common/pure/text.h"
 
 #define CHECK(claim) ((claim) ? (void) 0 : abort())
 

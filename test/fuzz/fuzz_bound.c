@@ -3,9 +3,9 @@
  */
 #include <stdlib.h>
 
-#include "io/bound_file.h"
-#include "wire/checksum.h"
-#include "wire/codec.h"
+#include "member/bound_file.h"
+#include "common/pure/checksum.h"
+#include "peer/pure/codec.h"
 
 #define HEAD_BYTES 12 /* magic and format */
 #define FIELD_BYTES 64

@@ -4,7 +4,7 @@
  */
 #include <stdlib.h>
 
-#include "wire/codec.h"
+#include "peer/pure/codec.h"
 
 #define CHECK(claim) ((claim) ? (void) 0 : abort())
 

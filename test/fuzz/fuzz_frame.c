@@ -4,10 +4,10 @@
  */
 #include <stdlib.h>
 
-#include "io/key.h"
-#include "wire/event.h"
-#include "wire/frame.h"
-#include "wire/status.h"
+#include "peer/key.h"
+#include "peer/pure/event.h"
+#include "peer/pure/frame.h"
+#include "peer/pure/status.h"
 
 extern int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -27,7 +27,7 @@ static union
 		uint8_t key[HA_KEY_SIZE];
 		char asker[HA_ASKER_SIZE];
 		char refusal[HA_KEY_REFUSAL_SIZE];
-	} change; /* of the key: drive/frames.c */
+	} change; /* of the key: member/engine/frames.c */
 } value;
 
 /* Decodes the body by its type and encodes it again. False when it is bad; true with `again` written otherwise. */

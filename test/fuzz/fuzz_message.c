@@ -8,14 +8,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "io/alertmanager.h"
-#include "io/channel.h"
-#include "io/dingtalk.h"
-#include "io/feishu.h"
-#include "io/mail.h"
-#include "io/message.h"
-#include "io/slack.h"
-#include "io/wecom.h"
+#include "notify/alertmanager.h"
+#include "notify/channel.h"
+#include "notify/dingtalk.h"
+#include "notify/feishu.h"
+#include "notify/mail.h"
+#include "notify/message.h"
+#include "notify/slack.h"
+#include "notify/wecom.h"
 
 #define CHECK(claim) ((claim) ? (void) 0 : abort())
 

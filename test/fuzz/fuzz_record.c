@@ -10,9 +10,9 @@
  */
 #include <stdlib.h>
 
-#include "wire/checksum.h"
-#include "wire/codec.h"
-#include "wire/record.h"
+#include "common/pure/checksum.h"
+#include "peer/pure/codec.h"
+#include "member/pure/record.h"
 
 #define CHECK(claim) ((claim) ? (void) 0 : abort())
 

@@ -8,10 +8,10 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "io/httpd.h"
-#include "io/passwords.h"
-#include "ops/health.h"
-#include "ops/metric.h"
+#include "web/httpd.h"
+#include "web/passwords.h"
+#include "web/pure/health.h"
+#include "web/pure/metric.h"
 
 #define CHECK(claim) ((claim) ? (void) 0 : abort())
 

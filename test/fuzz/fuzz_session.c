@@ -6,7 +6,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "io/session.h"
+#include "peer/session.h"
 
 extern int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -7,14 +7,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "drive/settings.h"
-#include "io/address.h"
-#include "io/conffile.h"
-#include "io/key.h"
-#include "io/secret.h"
-#include "io/socket.h"
-#include "io/webhook.h"
-#include "ops/argv.h"
+#include "settings/settings.h"
+#include "peer/address.h"
+#include "pgtools/conffile.h"
+#include "peer/key.h"
+#include "common/secret.h"
+#include "common/socket.h"
+#include "notify/webhook.h"
+#include "common/pure/argv.h"
 
 #define CHECK(claim) ((claim) ? (void) 0 : abort())
 

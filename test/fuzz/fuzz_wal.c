@@ -3,8 +3,8 @@
  */
 #include <stdlib.h>
 
-#include "ops/wal_reader.h"
-#include "ops/windows.h"
+#include "pgtools/pure/wal_reader.h"
+#include "backup/pure/windows.h"
 
 #define CHECK(claim) ((claim) ? (void) 0 : abort())
 #define SEGMENT 4096 /* small, for speed: the reader needs no more than pages that fit */

@@ -93,7 +93,7 @@ must("mkdir -p $builder/srv/tree
 	git ls-files -co --exclude-standard | grep -v corpus | tar -c -T - | tar -x -C $builder/srv/tree");
 boot('builder', $builder);
 my $reuse = $base eq '/' && -e 'pg_haops.so' ? 1 : '';
-must("cp -a --parents build/lib/[!s]* build/server build/api $builder/srv/tree") if $reuse;
+must("cp -a --parents build/lib/[!s]* build/lib/s[!i]* build/server $builder/srv/tree") if $reuse;
 types(builder => "cd /srv/tree && PG_HAOPS_REUSE_BUILD=$reuse make -s deb");
 is(on(builder => 'lintian --allow-root --fail-on error,warning /srv/tree/build/packages/*.deb'), '',
 	'lintian accepts them');

@@ -6,7 +6,7 @@
  * Modelled (with common.pml): a leader closes its lease, then gives the token of its term to a target.
  * Whoever carries the token may stand before its own election timeout is over, and asks with it; a voter passes over
  * its election timeout for it. The leader may give up the switchover at any time and take its lease back, while the
- * token may still come to the target arbitrarily late. Therefore, as in core/message.h, a token is bound to
+ * token may still come to the target arbitrarily late. Therefore, as in consensus/pure/message.h, a token is bound to
  * a round: who has answered a round of this leader that was sent after the token refuses it
  * (BUG_LATE_TOKEN), and so does who has gone on to a higher term, when a candidate stands a second time
  * (BUG_OLD_TOKEN). The lockout after a restart is not passed over: the member has forgotten what it

@@ -7,8 +7,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "io/channel.h"
-#include "ops/suppress.h"
+#include "notify/channel.h"
+#include "notify/pure/suppress.h"
 
 #define TICKS 700
 #define ROUND_US (5 * ALERTS_S)

@@ -3,7 +3,7 @@
  * receivers.
  *
  * The decisions are those of the server (ops/alert, ops/suppress, ops/queue). The tables, the worker that evaluates and
- * the sender are stand-ins that do what src/api/alert_flow.sql, src/server/alert_book.c and alert_claim.c do: a round
+ * the sender are stand-ins that do what src/alerts/server/flow.sql, src/alerts/server/book.c and claim.c do: a round
  * is one transaction that stores states and notifications together; notifications are claimed, sent without a
  * transaction, and then recorded. One schedule is one seed. The truth's side knows what each round saw, and what the
  * receiver took.
@@ -12,9 +12,9 @@
 #define HA_SIM_ALERTS_H
 
 #include "test/sim/mutant.h"
-#include "core/prng.h"
-#include "ops/alert.h"
-#include "ops/queue.h"
+#include "common/pure/prng.h"
+#include "notify/pure/alert.h"
+#include "notify/pure/queue.h"
 
 #define ALERTS 4
 #define ALERTS_MEMBERS 3

@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "io/channel.h"
+#include "notify/channel.h"
 
 #define WINDOW_US (60 * ALERTS_S)
 #define PASSED_MAX 3

@@ -9,7 +9,7 @@
 #include <stddef.h>
 #include <string.h>
 
-#include "io/channel.h"
+#include "notify/channel.h"
 
 #define FALLBACK_US (120 * ALERTS_S)
 #define TIMEOUT_US (10 * ALERTS_S)

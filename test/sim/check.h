@@ -8,7 +8,7 @@
 #ifndef HA_SIM_CHECK_H
 #define HA_SIM_CHECK_H
 
-#include "core/node.h"
+#include "consensus/pure/node.h"
 #include "test/sim/client.h"
 #include "test/sim/sim.h"
 

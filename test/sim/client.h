@@ -8,7 +8,7 @@
 #ifndef HA_SIM_CLIENT_H
 #define HA_SIM_CLIENT_H
 
-#include "core/node.h"
+#include "consensus/pure/node.h"
 #include "test/sim/sim.h"
 
 #define SIM_COMMITS_MAX 8

@@ -7,7 +7,7 @@
 #ifndef HA_SIM_COPY_H
 #define HA_SIM_COPY_H
 
-#include "core/node.h"
+#include "consensus/pure/node.h"
 
 /* The bytes from one offset up to another. */
 static inline void

@@ -7,7 +7,7 @@
 #ifndef HA_SIM_FAULT_H
 #define HA_SIM_FAULT_H
 
-#include "core/node.h"
+#include "consensus/pure/node.h"
 #include "test/sim/sim.h"
 
 #define SIM_FAULT_LIST(X) \

@@ -7,7 +7,7 @@
 #ifndef HA_SIM_NET_H
 #define HA_SIM_NET_H
 
-#include "core/message.h"
+#include "consensus/pure/message.h"
 #include "test/sim/sim.h"
 
 #define SIM_PACKETS_MAX 512

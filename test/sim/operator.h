@@ -7,7 +7,7 @@
 #ifndef HA_SIM_OPERATOR_H
 #define HA_SIM_OPERATOR_H
 
-#include "core/node.h"
+#include "consensus/pure/node.h"
 #include "test/sim/sim.h"
 
 typedef enum SimJoinStep

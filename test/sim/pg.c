@@ -27,7 +27,7 @@ sim_pg_set_tip(SimWorld *w, SimHost *h, int tip)
 
 /* ---- What the ha worker reads ---- */
 
-/* As src/server/facts.c judges it, which knows the wanted upstream, and not whether that still lives. */
+/* As src/cluster/server/facts.c judges it, which knows the wanted upstream, and not whether that still lives. */
 static SimUs
 without_wal(const SimWorld *w, SimPg *pg)
 {

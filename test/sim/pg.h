@@ -9,7 +9,7 @@
 #ifndef HA_SIM_PG_H
 #define HA_SIM_PG_H
 
-#include "core/node.h"
+#include "consensus/pure/node.h"
 #include "test/sim/sim.h"
 
 typedef enum SimPgState

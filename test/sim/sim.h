@@ -4,7 +4,7 @@
 #ifndef HA_SIM_SIM_H
 #define HA_SIM_SIM_H
 
-#include "core/step.h"
+#include "consensus/pure/step.h"
 
 #define SIM_HOSTS_MAX 8
 #define SIM_NEVER INT64_MAX

@@ -9,7 +9,7 @@
 #ifndef HA_SIM_WAL_H
 #define HA_SIM_WAL_H
 
-#include "core/types.h"
+#include "common/pure/types.h"
 
 #define SIM_RECORDS_MAX 4096
 

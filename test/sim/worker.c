@@ -124,7 +124,7 @@ sim_worker_effects_rest(SimWorld *w, SimHost *h, const HaEffects *fx)
 	}
 }
 
-/* The one order (core/effects.h): close, persist, send, act. */
+/* The one order (consensus/pure/effects.h): close, persist, send, act. */
 static void
 carry_out(SimWorld *w, SimHost *h)
 {

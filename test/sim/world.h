@@ -12,7 +12,7 @@
 #define HA_SIM_WORLD_H
 
 #include "test/sim/mutant.h"
-#include "core/node.h"
+#include "consensus/pure/node.h"
 #include "test/sim/check.h"
 #include "test/sim/client.h"
 #include "test/sim/disk.h"

@@ -14,8 +14,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "io/channel.h"
-#include "io/clock.h"
+#include "notify/channel.h"
+#include "common/clock.h"
 
 typedef struct Queue
 {

@@ -68,7 +68,7 @@ my @alive;									# every cluster of this program, to be ended with it
 
 my @CACHED = $ENV{HAOPS_BIN} ? ('--programs', "$ENV{HAOPS_BIN}-setup") : ();    # see test/runner/postgres
 
-# For the servers that start from now on: NAME => milliseconds, of src/server/intervals.h.
+# For the servers that start from now on: NAME => milliseconds, of src/runtime/server/intervals.h.
 sub shorten { my (%ms) = @_; $ENV{"PG_HAOPS_TEST_${_}_MS"} = $ms{$_} for keys %ms; return }
 
 # How much of something: a little in `make test`, all in `make test-long`, which runs the stories that ask for it again.

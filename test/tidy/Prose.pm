@@ -65,7 +65,7 @@ sub complaints
 	while ($line =~ /$path_named/g)
 	{
 		my $path = $1;
-		my @found_there = glob("$root/$path $root/$path.*");
+		my @found_there = glob("$root/$path $root/$path.* $root/src/$path");
 		push @found, "there is no $path" unless $path =~ /NAME|FLOOR|DOMAIN/ || grep { -e } @found_there;
 	}
 	push @found, "design documents are not part of this repository" if $line =~ /\(design \d/;

@@ -6,7 +6,7 @@ use warnings;
 use Test::More;
 use HaOps;
 
-use constant NO_WAL_S => 15;				# as in src/server/facts.c
+use constant NO_WAL_S => 15;				# as in src/cluster/server/facts.c
 
 my $options = "pg_haops.election_timeout = 1s\npg_haops.heartbeat_interval = 100ms\npg_haops.fence_wait = 100ms";
 

@@ -118,7 +118,7 @@ use constant { HEAD => 'VVvva16Q<Va16Q<V', MAGIC => 0x46414850, HELLO => 1, HELL
 
 my $key = pack('H64', slurp($cluster->key));
 
-# OpenSSL's own program as the other end (src/io/tls.h): its pid, what it receives, what it sends.
+# OpenSSL's own program as the other end (src/peer/tls.h): its pid, what it receives, what it sends.
 sub tls
 {
 	my $pid = open2(my $in, my $out, 'sh', '-c', 'exec openssl "$@" 2>/dev/null', '-', @_, '-quiet',

@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "io/socket.h"
+#include "common/socket.h"
 #include "test/unit/support/sample.h"
 
 #define WAL_BEGIN 1000

@@ -5,8 +5,8 @@
 #ifndef HA_TEST_UNIT_SUPPORT_CREW_H
 #define HA_TEST_UNIT_SUPPORT_CREW_H
 
-#include "drive/engine.h"
-#include "io/clock.h"
+#include "member/engine/engine.h"
+#include "common/clock.h"
 #include "test/unit/support/folder.h"
 
 #define CREW_MAX 3

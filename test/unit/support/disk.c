@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "core/prng.h"
+#include "common/pure/prng.h"
 
 #define SECTOR 512
 #define SECTORS (HA_STORE_SIZE / SECTOR)

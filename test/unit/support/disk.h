@@ -9,7 +9,7 @@
 #ifndef HA_TEST_UNIT_SUPPORT_DISK_H
 #define HA_TEST_UNIT_SUPPORT_DISK_H
 
-#include "io/store.h"
+#include "member/store.h"
 
 /* What happens at the call that was chosen for it. */
 typedef enum DiskAccident

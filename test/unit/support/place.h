@@ -4,9 +4,9 @@
 #ifndef HA_TEST_UNIT_SUPPORT_PLACE_H
 #define HA_TEST_UNIT_SUPPORT_PLACE_H
 
-#include "io/clock.h"
-#include "io/peer.h"
-#include "io/socket.h"
+#include "common/clock.h"
+#include "peer/peer.h"
+#include "common/socket.h"
 
 #define PLACES_MAX 4
 #define PLACE_LIMIT_US (20 * 1000 * HA_US_PER_MS)

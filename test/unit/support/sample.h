@@ -4,7 +4,7 @@
 #ifndef HA_TEST_UNIT_SUPPORT_SAMPLE_H
 #define HA_TEST_UNIT_SUPPORT_SAMPLE_H
 
-#include "core/node.h"
+#include "consensus/pure/node.h"
 
 /* Two data nodes n1, n2 and a witness w3; n1 leads term 7, commits wait for one of n1, n2. */
 extern void sample_config(HaConfig *config);

@@ -15,7 +15,7 @@
 #define LETTER_US 300
 #define PROMOTION_US 40000
 #define RESTART_US 200000
-#define NO_WAL_US 15000000 /* as in src/server/facts.c */
+#define NO_WAL_US 15000000 /* as in src/cluster/server/facts.c */
 #define START_LSN 1000
 
 static const HaTimes times = {.election_timeout_ms = 3000, .heartbeat_interval_ms = 500};

@@ -10,7 +10,7 @@
 
 #include <stdio.h>
 
-#include "core/step.h"
+#include "consensus/pure/step.h"
 
 #define TOWN_MAX 5
 #define TOWN_WAL_MAX 4000

@@ -6,7 +6,7 @@
 
 #include <stdio.h>
 
-#include "core/node.h"
+#include "consensus/pure/node.h"
 
 /* Writes all effects of a step in the order in which they are carried out; nothing when there are none. */
 extern void trace_effects(FILE *out, HaUs now_us, const HaNode *node, const HaEffects *fx);

@@ -1,0 +1,363 @@
+/*
+ * alerts.c: SQL functions about channels and rules, and the tests of both.
+ *
+ * A test message is sent by the sender worker; the backend waits for the answer.
+ */
+#include "runtime/server/compat.h"
+
+#include "access/htup_details.h"
+#include "runtime/server/row.h"
+#include "commands/extension.h"
+#include "funcapi.h"
+#include "common/clock.h"
+#include "miscadmin.h"
+#include "alerts/pure/template.h"
+#include "alerts/server/book.h"
+#include "alerts/server/doubt.h"
+#include "alerts/server/part.h"
+#include "runtime/server/catalog_version.h"
+#include "notify/server/guc_sender.h"
+#include "notify/server/outgoing.h"
+#include "runtime/server/shmem.h"
+#include "storage/ipc.h"
+#include "utils/acl.h"
+#include "utils/builtins.h"
+#include "utils/json.h"
+#include "utils/jsonb.h"
+#include "utils/snapmgr.h"
+#include "utils/timestamp.h"
+#include "commands/dbcommands.h"
+#include "runtime/server/guc_monitor.h"
+
+PG_FUNCTION_INFO_V1(ha_api_alert_rule_check);
+PG_FUNCTION_INFO_V1(ha_api_alert_template_check);
+PG_FUNCTION_INFO_V1(ha_api_alert_channels);
+PG_FUNCTION_INFO_V1(ha_api_alert_observed);
+PG_FUNCTION_INFO_V1(ha_api_test_alert);
+PG_FUNCTION_INFO_V1(ha_api_preview_alert);
+PG_FUNCTION_INFO_V1(ha_api_silence_fits);
+PG_FUNCTION_INFO_V1(ha_api_silence_names);
+
+#define TEST_LIMIT_MS 20000
+#define TEST_POLL_MS 200
+#define LABEL_BYTES_MAX \
+	1024 /* more than any label has; a match takes up to the square of it, and can't be interrupted */
+
+/* ---- Rules ---- */
+
+Datum
+ha_api_alert_rule_check(PG_FUNCTION_ARGS)
+{
+	if (!creating_extension)
+		ha_catalog_require_supported();
+	/* The first 1.0 catalog passes two arguments. */
+	if (PG_NARGS() == 3 && !PG_ARGISNULL(0) && !PG_ARGISNULL(1))
+		ha_rule_check(text_to_cstring(PG_GETARG_TEXT_PP(0)), PG_GETARG_BOOL(1),
+					  PG_ARGISNULL(2) ? (HaWords){0} : ha_words_of_array(PG_GETARG_DATUM(2)));
+	PG_RETURN_VOID();
+}
+
+Datum
+ha_api_alert_template_check(PG_FUNCTION_ARGS)
+{
+	const char *wrong = ha_template_check(text_to_cstring(PG_GETARG_TEXT_PP(0)));
+
+	if (wrong != NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE), errmsg("invalid text of a rule: %s", wrong),
+				 errhint("{name} is replaced by a label, {value} by the value; {{ and }} are braces.")));
+	PG_RETURN_VOID();
+}
+
+static const HaStatus *
+own_status(void)
+{
+	static HaStatus status;
+
+	if (ha_shmem == NULL || !ha_shmem_status(&status))
+		memset(&status, 0, sizeof(status));
+	return &status;
+}
+
+static void
+put_finding(FunctionCallInfo fcinfo, const HaRule *rule, const HaFinding *finding, const char *note)
+{
+	HaRow row = {0};
+	HaLanguage language = (HaLanguage) ha_guc_language;
+	const char *node = ha_alert_node(own_status());
+	StringInfoData json;
+
+	initStringInfo(&json);
+	appendStringInfoChar(&json, '{');
+	for (uint32 i = 0; i < finding->label_count; i++)
+		ha_book_json(&json, finding->label[i].name, finding->label[i].value);
+	appendStringInfoChar(&json, '}');
+	ha_row_add_bool(&row, true);
+	ha_row_add(&row, DirectFunctionCall1(jsonb_in, CStringGetDatum(json.data)));
+	ha_row_add_text(&row, finding->value);
+	ha_row_add_text(&row,
+					ha_finding_words(rule, finding, node, rule->summary[language], language, HA_FINDING_SIZE(summary)));
+	ha_row_add_text(&row,
+					ha_finding_words(rule, finding, node, rule->description[language], language,
+									 HA_FINDING_SIZE(description)));
+	ha_row_add_text(&row, note);
+	ha_row_put(fcinfo, &row);
+}
+
+static void
+put_nothing(FunctionCallInfo fcinfo, const char *note)
+{
+	HaRow row = {0};
+
+	ha_row_add_bool(&row, false);
+	for (int i = 0; i < 4; i++)
+		ha_row_add_null(&row);
+	ha_row_add_text(&row, note);
+	ha_row_put(fcinfo, &row);
+}
+
+/*
+ * No rollback undoes all that a query can leave in a session: functions, index expressions and the checks of domains
+ * stay compiled by the search_path that it has chosen (312_operators_rights.pl). SET ROLE makes no other session.
+ */
+static bool
+is_of_stranger(const HaRule *rule)
+{
+	Oid owner = rule->owner != NULL ? get_role_oid(rule->owner, true) : InvalidOid;
+
+	return OidIsValid(owner) && owner != GetAuthenticatedUserId() && !superuser_arg(owner);
+}
+
+Datum
+ha_api_preview_alert(PG_FUNCTION_ARGS)
+{
+	char *name = text_to_cstring(PG_GETARG_TEXT_PP(0));
+	List *rules;
+	SPIPlanPtr plan = NULL;
+	HaOutcome outcome;
+	uint32 count = 0;
+	const HaRule *rule;
+
+	InitMaterializedSRF(fcinfo, 0);
+	ha_catalog_require_supported();
+	/* Nor is a rule safe from what the session has left there: that would run with the rights of the evaluator. */
+	if (!has_privs_of_role(GetUserId(), get_role_oid(HA_RULE_EVALUATOR, false)))
+		ereport(ERROR, errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errmsg("only members of " HA_RULE_EVALUATOR " can preview a rule"),
+				errhint("haops.alerts and haops.alert_evaluation show what the rules find."));
+	rules = ha_rule_load(name);
+	if (rules == NIL)
+		ereport(ERROR,
+				(errcode(ERRCODE_UNDEFINED_OBJECT), errmsg("there is no rule \"%s\"", name),
+				 errhint("The rules are in haops.alert_rule.")));
+	rule = linitial(rules);
+	if (is_of_stranger(rule))
+	{
+		put_nothing(fcinfo,
+					psprintf("only its owner can preview it: log in as \"%s\", or see haops.alerts and "
+							 "haops.alert_evaluation",
+							 rule->owner));
+		return (Datum) 0;
+	}
+	ha_rule_evaluate(rule, &plan, &outcome);
+	if (plan != NULL)
+		SPI_freeplan(plan);
+	for (; count < outcome.count && outcome.finding[count].level >= HA_LEVEL_PASSES; count++)
+		put_finding(fcinfo, rule, &outcome.finding[count], outcome.why);
+	if (count == 0)
+		put_nothing(fcinfo,
+					!outcome.known			? psprintf("it could not be evaluated: %s", outcome.why) :
+						outcome.why != NULL ? psprintf("it finds nothing; %s", outcome.why) :
+											  "it finds nothing");
+	if (rule->identified_by.word == NULL && outcome.count > 0 &&
+		outcome.finding[0].label_count > (uint32) rule->label_count)
+		ereport(WARNING,
+				(errmsg("all columns of \"%s\" identify its alerts: one whose text changes begins another alert", name),
+				 errhint("Name the lasting ones in identified_by.")));
+	return (Datum) 0;
+}
+
+/* ---- Silences ---- */
+
+Datum
+ha_api_silence_fits(PG_FUNCTION_ARGS)
+{
+	char *label = pnstrdup(text_to_cstring(PG_GETARG_TEXT_PP(1)), LABEL_BYTES_MAX);
+
+	PG_RETURN_BOOL(ha_suppress_fits(text_to_cstring(PG_GETARG_TEXT_PP(0)), label));
+}
+
+static void
+put_name(FunctionCallInfo fcinfo, const char *name)
+{
+	HaRow row = {0};
+
+	ha_row_add_text(&row, name);
+	ha_row_put(fcinfo, &row);
+}
+
+Datum
+ha_api_silence_names(PG_FUNCTION_ARGS)
+{
+	const char *label = text_to_cstring(PG_GETARG_TEXT_PP(0));
+	const HaStatus *status = own_status();
+
+	InitMaterializedSRF(fcinfo, MAT_SRF_USE_EXPECTED_DESC);
+	for (int kind = 0; strcmp(label, "rule") == 0 && kind < HA_CLUSTER_EVENT_COUNT; kind++)
+		put_name(fcinfo, ha_cluster_event_name((HaClusterEventKind) kind));
+	for (uint32 i = 0; strcmp(label, "node") == 0 && i < Max(status->config.member_count, 1); i++)
+		put_name(fcinfo, status->has_config ? status->config.member[i].name : ha_alert_node(status));
+	return (Datum) 0;
+}
+
+/* ---- Channels ---- */
+
+static void
+add_wall_time(HaRow *row, int64 wall_us)
+{
+	if (wall_us == 0)
+		ha_row_add_null(row);
+	else
+		ha_row_add(row,
+				   TimestampTzGetDatum(wall_us - (int64) (POSTGRES_EPOCH_JDATE - UNIX_EPOCH_JDATE) * USECS_PER_DAY));
+}
+
+static void
+put_channel(FunctionCallInfo fcinfo, const HaChannelView *channel)
+{
+	HaRow row = {0};
+	HaUs left_us = channel->not_before_us - ha_clock_now().boot_us;
+
+	ha_row_add_text(&row, channel->name);
+	ha_row_add_text(&row, channel->usable ? ha_channel_type_name(channel->type) : NULL);
+	ha_row_add_text(&row, channel->usable ? ha_rule_severity_name(channel->severity) : NULL);
+	ha_row_add_bool(&row, channel->events);
+	ha_row_add_bool(&row, channel->resolved);
+	ha_row_add_text(&row, channel->fallback);
+	ha_row_add_text(&row, channel->usable ? ha_queue_state_name(channel->state) : "unusable");
+	ha_row_add(&row, Int32GetDatum((int32) channel->failures));
+	add_wall_time(&row, left_us > 0 ? ha_clock_wall_us() + left_us : 0);
+	add_wall_time(&row, channel->tried_us);
+	ha_row_add_text(&row, channel->answer);
+	ha_row_put(fcinfo, &row);
+}
+
+static void
+warn_of_dead_rules(void)
+{
+	if (ha_shmem != NULL && ha_guc_monitor && get_database_oid(ha_guc_database, true) != MyDatabaseId)
+		ereport(WARNING, errmsg("the rules of this database are not evaluated: those of \"%s\" are", ha_guc_database),
+				errhint("Create the extension there, or change pg_haops.database."));
+	if (ha_shmem != NULL && ha_guc_monitor && !RecoveryInProgress() && pg_atomic_read_u32(&ha_shmem->run_lacking) != 0)
+		ereport(WARNING, errmsg("no alert rule is evaluated: no background worker is free for them"),
+				errhint("Add 6 to max_worker_processes, and restart the server."));
+}
+
+Datum
+ha_api_alert_channels(PG_FUNCTION_ARGS)
+{
+	HaChannelViews *views = palloc0(sizeof(HaChannelViews));
+
+	InitMaterializedSRF(fcinfo, 0);
+	if (ha_shmem == NULL)
+		ereport(WARNING,
+				(errmsg("pg_haops is not loaded: no alerts are sent"),
+				 errhint("Add \"pg_haops\" to shared_preload_libraries and 6 to max_worker_processes, and restart.")));
+	warn_of_dead_rules();
+	if (ha_shmem == NULL || !ha_box_read(&ha_shmem->channels_box, ha_shmem->channels, views, sizeof(*views)))
+		return (Datum) 0;
+	for (uint32 i = 0; i < views->count; i++)
+		put_channel(fcinfo, &views->channel[i]);
+	return (Datum) 0;
+}
+
+/* With what this node's clock says now, by which the reader knows how old each result is. */
+Datum
+ha_api_alert_observed(PG_FUNCTION_ARGS)
+{
+	HaObserved *observed = palloc0(sizeof(HaObserved));
+	bool any = ha_shmem != NULL &&
+		ha_box_read(&ha_shmem->observed_box, ha_shmem->observed, observed, sizeof(*observed));
+
+	PG_RETURN_TEXT_P(cstring_to_text(
+		psprintf("{\"now_us\":" INT64_FORMAT ",\"results\":%s}", ha_clock_boot_us(), any ? observed->json : "[]")));
+}
+
+/* ---- A test ---- */
+
+/* Frees the test's place in shared memory, also after an error. */
+static void
+end_test(int code, Datum arg)
+{
+	pg_atomic_write_u32(&ha_shmem->test_asker, 0);
+	pg_atomic_write_u32(&ha_shmem->test.state, HA_OUTGOING_FREE);
+}
+
+static void
+begin_test(const char *channel)
+{
+	uint32 expected = HA_OUTGOING_FREE;
+
+	if (!pg_atomic_compare_exchange_u32(&ha_shmem->test.state, &expected, HA_OUTGOING_FILLING))
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_IN_USE), errmsg("another channel is being tested"),
+				 errhint("Try again in a few seconds.")));
+	pg_atomic_write_u32(&ha_shmem->test_asker, (uint32) ha_my_proc_number() + 1);
+	strlcpy(ha_shmem->test.channel, channel, sizeof(ha_shmem->test.channel));
+	ha_shmem->test.number = GetCurrentTimestamp();
+	ha_shmem->test.length = 0;
+	ha_shmem->test.answer[0] = '\0';
+	pg_write_barrier();
+	pg_atomic_write_u32(&ha_shmem->test.state, HA_OUTGOING_READY);
+	ha_shmem_wake(&ha_shmem->sender_proc);
+}
+
+/* False when there was no answer in time. */
+static bool
+wait_for_test(void)
+{
+	HaUs limit_us = ha_clock_now().boot_us + (HaUs) TEST_LIMIT_MS * HA_US_PER_MS;
+
+	while (pg_atomic_read_u32(&ha_shmem->test.state) != HA_OUTGOING_DONE)
+	{
+		if (ha_clock_now().boot_us > limit_us)
+			return false;
+		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, TEST_POLL_MS, PG_WAIT_EXTENSION);
+		ResetLatch(MyLatch);
+		CHECK_FOR_INTERRUPTS();
+	}
+	pg_read_barrier();
+	return true;
+}
+
+Datum
+ha_api_test_alert(PG_FUNCTION_ARGS)
+{
+	char *channel = text_to_cstring(PG_GETARG_TEXT_PP(0));
+	HaUs began_us = ha_clock_now().boot_us;
+	TupleDesc form;
+	Datum value[3];
+	bool null[3] = {false, false, false};
+	bool answered = false;
+
+	ha_shmem_require();
+	if (get_call_result_type(fcinfo, NULL, &form) != TYPEFUNC_COMPOSITE)
+		elog(ERROR, "the function returns no row");
+	if (strlen(channel) >= HA_CHANNEL_NAME_SIZE)
+		ereport(ERROR, (errcode(ERRCODE_UNDEFINED_OBJECT), errmsg("there is no channel of that name")));
+	warn_of_dead_rules();
+	begin_test(channel);
+	PG_ENSURE_ERROR_CLEANUP(end_test, (Datum) 0);
+	{
+		answered = wait_for_test();
+		value[0] = BoolGetDatum(answered && ha_shmem->test.verdict == HA_VERDICT_DELIVERED);
+		value[1] = CStringGetTextDatum(answered ? pnstrdup(ha_shmem->test.answer, HA_OUTGOING_ANSWER_SIZE) :
+												  "the sender did not answer in time");
+	}
+	PG_END_ENSURE_ERROR_CLEANUP(end_test, (Datum) 0);
+	end_test(0, (Datum) 0);
+	value[2] = DirectFunctionCall7(make_interval, Int32GetDatum(0), Int32GetDatum(0), Int32GetDatum(0),
+								   Int32GetDatum(0), Int32GetDatum(0), Int32GetDatum(0),
+								   Float8GetDatum((double) (ha_clock_now().boot_us - began_us) / 1e6));
+	PG_RETURN_DATUM(HeapTupleGetDatum(heap_form_tuple(BlessTupleDesc(form), value, null)));
+}

@@ -1,0 +1,316 @@
+/*
+ * eval.c: see eval.h.
+ */
+#include "runtime/server/compat.h"
+
+#include "alerts/server/eval.h"
+
+#include "access/xact.h"
+#include "common/clock.h"
+#include "alerts/server/book.h"
+#include "alerts/server/runs.h"
+#include "runtime/server/shmem.h"
+#include "utils/hsearch.h"
+#include "utils/memutils.h"
+#include "utils/snapmgr.h"
+
+/* After so long what was found is published, before the other rules that are due follow. */
+#define ALONG_US (250 * HA_US_PER_MS)
+#define ROUND_US (1000 * HA_US_PER_MS)
+
+/* A rule rests for so many times as long as it took: it can't keep the others waiting for most of the time. */
+#define REST_TIMES 9
+
+/* A rule that has failed, perhaps at a passing lock, is tried again after so long, then ever less often. */
+#define RETRY_US (15000 * HA_US_PER_MS)
+
+/* The state of a rule between two rounds. */
+typedef struct Kept
+{
+	char name[NAMEDATALEN]; /* the key */
+	char *definition;		/* of the plan */
+	int64 changed_us;		/* of the rule that was seen last */
+	SPIPlanPtr plan;
+	HaUs due_us;	/* 0 = now */
+	HaUs began_us;	/* of its last evaluation */
+	HaUs rested_us; /* when it has rested enough after that */
+	HaUs retry_us;	/* time to the next try; 0 = it has not failed */
+	HaUs at_us;		/* when its result was published; 0 = not yet */
+	char *observed; /* its result as JSON; NULL = none is kept */
+	uint32 seen;	/* last turn in which the rule existed */
+} Kept;
+
+static HTAB *kept = NULL;
+static uint32 turn_number = 0;
+
+static Kept *
+kept_of(const char *name)
+{
+	char key[NAMEDATALEN] = {0};
+	bool found;
+	Kept *entry;
+
+	if (kept == NULL)
+	{
+		HASHCTL control = {.keysize = NAMEDATALEN, .entrysize = sizeof(Kept)};
+
+		kept = hash_create("pg_haops rules", 64, &control, HASH_ELEM | HASH_STRINGS);
+	}
+	strlcpy(key, name, sizeof(key));
+	entry = hash_search(kept, key, HASH_ENTER, &found);
+	if (!found)
+		memset((char *) entry + NAMEDATALEN, 0, sizeof(Kept) - NAMEDATALEN);
+	return entry;
+}
+
+static void
+drop_text(char **text)
+{
+	if (*text != NULL)
+		pfree(*text);
+	*text = NULL;
+}
+
+static void
+drop_plan(Kept *entry)
+{
+	if (entry->plan != NULL)
+		SPI_freeplan(entry->plan);
+	entry->plan = NULL;
+	drop_text(&entry->definition);
+}
+
+static HaUs
+next_due_us(const Kept *entry, const HaRule *rule)
+{
+	return Max(entry->began_us + (entry->retry_us != 0 ? entry->retry_us : rule->every_us), entry->rested_us);
+}
+
+/* A changed rule is evaluated at once, with a new plan. */
+static void
+fit(Kept *entry, const HaRule *rule)
+{
+	entry->seen = turn_number;
+	if (entry->due_us != 0)
+		entry->due_us = next_due_us(entry, rule);
+	/* It may have been disabled for a moment: not here, but for the alerts worker, which has then closed its alerts. */
+	if (entry->changed_us != rule->changed_us)
+		entry->retry_us = entry->rested_us = entry->began_us = entry->due_us = 0;
+	entry->changed_us = rule->changed_us;
+	if (entry->definition != NULL && strcmp(entry->definition, rule->definition) == 0)
+		return;
+	drop_plan(entry);
+	drop_text(&entry->observed);
+	entry->definition = MemoryContextStrdup(TopMemoryContext, rule->definition);
+	entry->due_us = 0;
+}
+
+/* Forgets rules that do not exist any more. */
+static void
+sweep(void)
+{
+	HASH_SEQ_STATUS seq;
+	Kept *entry;
+
+	if (kept == NULL)
+		return;
+	hash_seq_init(&seq, kept);
+	while ((entry = hash_seq_search(&seq)) != NULL)
+	{
+		if (entry->seen == turn_number)
+			continue;
+		drop_plan(entry);
+		drop_text(&entry->observed);
+		(void) hash_search(kept, entry->name, HASH_REMOVE, NULL);
+	}
+}
+
+void
+ha_eval_all_due(void)
+{
+	HASH_SEQ_STATUS seq;
+	Kept *entry;
+
+	if (kept == NULL)
+		return;
+	hash_seq_init(&seq, kept);
+	while ((entry = hash_seq_search(&seq)) != NULL)
+	{
+		entry->due_us = 0;
+		drop_text(&entry->observed);
+	}
+}
+
+/* ---- Evaluating ---- */
+
+/* The labels of a row that is no alert are nobody's business. */
+static void
+add_row(StringInfo json, const HaFinding *finding)
+{
+	appendStringInfoString(json, json->data[json->len - 1] == '[' ? "{" : ",{");
+	ha_book_json(json, "value", finding->value);
+	appendStringInfo(json, ",\"key\":" INT64_FORMAT ",\"level\":%d,\"since_us\":" INT64_FORMAT ",\"labels\":{",
+					 (int64) finding->key, (int) finding->level, finding->since_us);
+	for (uint32 i = 0; finding->level >= HA_LEVEL_LINGERS && i < finding->label_count; i++)
+		ha_book_json(json, finding->label[i].name, finding->label[i].value);
+	appendStringInfoString(json, "}}");
+}
+
+static void
+keep(Kept *entry, const HaOutcome *outcome)
+{
+	StringInfoData json;
+
+	initStringInfo(&json);
+	appendStringInfoString(&json, ",\"rows\":[");
+	for (uint32 i = 0; i < outcome->count; i++)
+		add_row(&json, &outcome->finding[i]);
+	appendStringInfo(&json, "],\"known\":%s,\"partial\":%s", outcome->known ? "true" : "false",
+					 outcome->partial ? "true" : "false");
+	ha_book_json(&json, "why", outcome->why);
+	ha_book_json(&json, "definition", entry->definition);
+	drop_text(&entry->observed);
+	entry->observed = MemoryContextStrdup(TopMemoryContext, json.data);
+	entry->at_us = 0;
+	pfree(json.data);
+}
+
+static void
+evaluate(const HaRule *rule, Kept *entry)
+{
+	MemoryContext caller = CurrentMemoryContext;
+	HaOutcome outcome = {.why = ha_runs_stuck(rule->name)};
+
+	if (outcome.why == NULL)
+	{
+		ha_runs_begin(rule->name);
+		SetCurrentStatementStartTimestamp();
+		StartTransactionCommand();
+		MemoryContextSwitchTo(caller);
+		PushActiveSnapshot(GetTransactionSnapshot());
+		pgstat_report_activity(STATE_RUNNING, rule->query);
+		ha_rule_evaluate(rule, &entry->plan, &outcome);
+		PopActiveSnapshot();
+		CommitTransactionCommand();
+		LockReleaseAll(USER_LOCKMETHOD, true); /* advisory locks, which outlive a transaction */
+		MemoryContextSwitchTo(caller);
+		pgstat_report_activity(STATE_IDLE, NULL);
+		ha_runs_end();
+	}
+	entry->retry_us = outcome.known ? 0 : Min(Max(2 * entry->retry_us, RETRY_US), rule->every_us);
+	keep(entry, &outcome);
+}
+
+/* Who has been due for longest comes first, so that slow rules don't keep the others out. */
+static int
+by_due(const ListCell *a, const ListCell *b)
+{
+	HaUs due_a = kept_of(((const HaRule *) lfirst(a))->name)->due_us;
+	HaUs due_b = kept_of(((const HaRule *) lfirst(b))->name)->due_us;
+
+	return (due_a > due_b) - (due_a < due_b);
+}
+
+bool
+ha_eval_due(List *rules, bool leads, HaUs *wait_us)
+{
+	HaUs until_us = ha_clock_boot_us() + ROUND_US;
+	bool any = false;
+	ListCell *cell;
+
+	turn_number++;
+	list_sort(rules, by_due);
+	*wait_us = HA_US_NEVER;
+	foreach (cell, rules)
+	{
+		const HaRule *rule = lfirst(cell);
+		Kept *entry = kept_of(rule->name);
+		HaUs now_us = ha_clock_boot_us();
+
+		fit(entry, rule);
+		if (leads ? rule->place == HA_RULE_STANDBYS : rule->place == HA_RULE_LEADER)
+			continue;
+		/* Who is nearly due comes along: a cause must not be seen a moment after what it explains. */
+		if (entry->due_us <= now_us + (any && entry->rested_us <= now_us ? ALONG_US : 0) && now_us < until_us)
+		{
+			HaUs end_us;
+
+			any = true;
+			evaluate(rule, entry);
+			end_us = ha_clock_boot_us();
+			entry->began_us = now_us;
+			entry->rested_us = end_us + (end_us - now_us) * REST_TIMES;
+			entry->due_us = next_due_us(entry, rule);
+		}
+		*wait_us = Min(*wait_us, Max(entry->due_us - ha_clock_boot_us(), 0));
+	}
+	sweep();
+	return any;
+}
+
+/* ---- For the leader ---- */
+
+/* Those with a result, the shortest first. */
+static int
+by_length(const void *a, const void *b)
+{
+	size_t length_a = strlen((*(Kept *const *) a)->observed);
+	size_t length_b = strlen((*(Kept *const *) b)->observed);
+
+	return (length_a > length_b) - (length_a < length_b);
+}
+
+static void
+add_entry(StringInfo json, const Kept *entry, size_t room)
+{
+	int start = json->len;
+
+	appendStringInfoString(json, json->len > 1 ? ",{" : "{");
+	ha_book_json(json, "rule", entry->name);
+	appendStringInfo(json, ",\"at_us\":" INT64_FORMAT, entry->at_us);
+	if (json->len - start + strlen(entry->observed) < room)
+		appendStringInfoString(json, entry->observed);
+	else
+	{
+		appendStringInfoString(json, ",\"rows\":[],\"known\":false");
+		ha_book_json(json, "why",
+					 psprintf("its result has %zu kB, and there is room for %zu: return fewer or shorter rows",
+							  strlen(entry->observed) / 1024, room / 1024));
+	}
+	appendStringInfoChar(json, '}');
+}
+
+void
+ha_eval_publish(void)
+{
+	HaObserved *observed = palloc0(sizeof(HaObserved));
+	HaUs now_us = ha_clock_now().boot_us;
+	Kept **entries = palloc(sizeof(Kept *) * (hash_get_num_entries(kept) + 1));
+	size_t count = 0;
+	StringInfoData json;
+	HASH_SEQ_STATUS seq;
+	Kept *entry;
+
+	hash_seq_init(&seq, kept);
+	while ((entry = hash_seq_search(&seq)) != NULL)
+	{
+		if (entry->observed == NULL)
+			continue;
+		if (entry->at_us == 0)
+			entry->at_us = now_us;
+		entries[count++] = entry;
+	}
+	qsort(entries, count, sizeof(Kept *), by_length);
+	initStringInfo(&json);
+	appendStringInfoChar(&json, '[');
+	for (size_t i = 0; i < count; i++)
+		add_entry(&json, entries[i], (sizeof(observed->json) - 2 - json.len) / (count - i));
+	appendStringInfoChar(&json, ']');
+	if ((size_t) json.len >= sizeof(observed->json))
+		elog(ERROR, "there are too many rules");
+	observed->length = (uint32) strlcpy(observed->json, json.data, sizeof(observed->json));
+	ha_box_write(&ha_shmem->observed_box, ha_shmem->observed, observed, sizeof(*observed));
+	pfree(json.data);
+	pfree(entries);
+	pfree(observed);
+}

@@ -1,0 +1,112 @@
+/*
+ * part.c: see part.h.
+ */
+#include "runtime/server/compat.h"
+
+#include "alerts/server/part.h"
+
+#include <unistd.h>
+
+#include "access/xact.h"
+#include "common/clock.h"
+#include "alerts/server/rule.h"
+#include "fence/server/gate.h"
+#include "runtime/server/guc_monitor.h"
+#include "runtime/server/monitor_query.h"
+#include "cluster/server/preflight.h"
+#include "runtime/server/shmem.h"
+#include "runtime/server/workers.h"
+#include "utils/guc.h"
+#include "utils/memutils.h"
+#include "utils/snapmgr.h"
+
+#define LOAD_US (5000 * HA_US_PER_MS) /* the rules are read again after this time */
+#define QUERY_LIMIT_MS 5000
+
+static List *rules = NIL;
+static HaUs loaded_us = 0; /* 0 = they have to be read */
+
+HaAlertPart
+ha_alert_part(HaStatus *status)
+{
+	HaGateView view;
+
+	if (ha_guc_monitor && !ha_preflight_member)
+		return RecoveryInProgress() ? HA_ALERT_REST : HA_ALERT_LEAD;
+	if (!ha_guc_monitor || !ha_shmem_status(status) || !status->has_config || status->role == HA_ROLE_HELD)
+		return HA_ALERT_REST;
+	if (RecoveryInProgress())
+		return HA_ALERT_OBSERVE;
+	return ha_gate_look(&view) == HA_GATE_OPEN ? HA_ALERT_LEAD : HA_ALERT_REST;
+}
+
+const char *
+ha_alert_node(const HaStatus *status)
+{
+	static char host[256];
+
+	for (uint32 i = 0; i < status->config.member_count; i++)
+	{
+		if (status->config.member[i].id == status->id)
+			return status->config.member[i].name;
+	}
+	if (host[0] == '\0' && gethostname(host, sizeof(host) - 1) == 0)
+		host[Min(strcspn(host, "."), HA_NAME_SIZE - 1)] = '\0';
+	return cluster_name[0] != '\0' ? cluster_name : host[0] != '\0' ? host : "localhost";
+}
+
+const HaMember *
+ha_alert_member(const HaStatus *status, const char *node)
+{
+	for (uint32 i = 0; i < status->config.member_count; i++)
+	{
+		if (strcmp(status->config.member[i].name, node) == 0)
+			return &status->config.member[i];
+	}
+	return NULL;
+}
+
+bool
+ha_alert_is_standby(const HaStatus *status, const char *node)
+{
+	const HaMember *member = ha_alert_member(status, node);
+
+	return member != NULL && member->id != status->id && (member->flags & HA_MEMBER_DATA) != 0;
+}
+
+bool
+ha_alert_installed(void)
+{
+	return ha_monitor_query("SELECT 1 FROM pg_extension WHERE extname = 'pg_haops'", 0, NULL, QUERY_LIMIT_MS) != NULL;
+}
+
+void
+ha_alert_forget_rules(void)
+{
+	loaded_us = 0;
+}
+
+List *
+ha_alert_rules(void)
+{
+	static MemoryContext context = NULL;
+	MemoryContext caller = CurrentMemoryContext;
+	HaUs now_us = ha_clock_now().boot_us;
+
+	if (loaded_us != 0 && now_us - loaded_us <= LOAD_US)
+		return rules;
+	if (context == NULL)
+		context = AllocSetContextCreate(TopMemoryContext, "pg_haops rules", ALLOCSET_DEFAULT_SIZES);
+	rules = NIL;
+	MemoryContextReset(context);
+	StartTransactionCommand();
+	PushActiveSnapshot(GetTransactionSnapshot());
+	ha_monitor_enter_schema();
+	MemoryContextSwitchTo(context);
+	rules = ha_rule_load(NULL);
+	PopActiveSnapshot();
+	CommitTransactionCommand();
+	MemoryContextSwitchTo(caller);
+	loaded_us = now_us;
+	return rules;
+}

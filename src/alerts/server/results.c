@@ -1,0 +1,313 @@
+/*
+ * results.c: see results.h.
+ */
+#include "runtime/server/compat.h"
+
+#include "alerts/server/results.h"
+
+#include "access/xact.h"
+#include "catalog/pg_type_d.h"
+#include "alerts/server/book.h"
+#include "alerts/server/part.h"
+#include "runtime/server/monitor_ask.h"
+#include "runtime/server/monitor_query.h"
+#include "runtime/server/shmem.h"
+#include "utils/builtins.h"
+#include "utils/snapmgr.h"
+
+#define ASK "SELECT haops_internal.alert_observed()"
+#define ASK_LIMIT_MS 2000
+#define WHY_SIZE 256
+#define NO_WORKER "no background worker is free for the rules: raise max_worker_processes"
+#define NOT_YET "it has not been evaluated there yet"
+
+/* A result is valid for three intervals of its rule, and for at least a minute. */
+#define FRESH_INTERVALS 3
+#define FRESH_MIN_US (INT64CONST(60) * 1000000)
+
+static uint64 own_version = 0;			   /* of the results that were read last */
+static int64 seen_us[HA_ID_MAX + 1] = {0}; /* the newest result of each member, by its clock */
+
+static const char rows_query[] =
+	"SELECT o ->> 'rule', (o ->> 'known')::boolean, o ->> 'why',"
+	" ($1 ->> 'now_us')::bigint - (o ->> 'at_us')::bigint,"
+	" r.row ->> 'value', ARRAY(SELECT l.key FROM jsonb_each_text(r.row -> 'labels') l ORDER BY l.key),"
+	" ARRAY(SELECT coalesce(l.value, '') FROM jsonb_each_text(r.row -> 'labels') l ORDER BY l.key), r.row IS NOT NULL,"
+	" (o ->> 'at_us')::bigint, (o ->> 'partial')::boolean, (r.row ->> 'key')::bigint, (r.row ->> 'level')::bigint,"
+	" (r.row ->> 'since_us')::bigint, o ->> 'definition'"
+	" FROM jsonb_array_elements($1 -> 'results') o"
+	" LEFT JOIN LATERAL jsonb_array_elements(o -> 'rows') AS r (row) ON true"
+	" ORDER BY 9 DESC, 1 LIMIT 20000";
+
+/* ---- An answer ---- */
+
+/* Each worker reads the rules by itself, so the row may be of another version of its rule. */
+static bool
+is_of(const HaRule *rule, HeapTuple tuple, TupleDesc form)
+{
+	const char *definition = SPI_getvalue(tuple, form, 14);
+
+	return definition == NULL || strcmp(definition, rule->definition) == 0;
+}
+
+/* A rule that is newer than our list of them: the results are read again with a new list. */
+static bool
+is_new(List *rules, HeapTuple tuple, TupleDesc form)
+{
+	const char *name = SPI_getvalue(tuple, form, 1);
+	ListCell *cell;
+
+	foreach (cell, rules)
+	{
+		if (strcmp(((HaRule *) lfirst(cell))->name, name) == 0)
+			return !is_of(lfirst(cell), tuple, form);
+	}
+	return true;
+}
+
+static HaResult *
+result_of(List *results, const char *rule)
+{
+	ListCell *cell;
+
+	foreach (cell, results)
+	{
+		if (strcmp(((HaResult *) lfirst(cell))->rule->name, rule) == 0)
+			return lfirst(cell);
+	}
+	return NULL;
+}
+
+static int64
+number_of(HeapTuple tuple, TupleDesc form, int column)
+{
+	bool null;
+
+	return DatumGetInt64(SPI_getbinval(tuple, form, column, &null));
+}
+
+static bool
+truth_of(HeapTuple tuple, TupleDesc form, int column)
+{
+	bool null;
+	Datum value = SPI_getbinval(tuple, form, column, &null);
+
+	return !null && DatumGetBool(value);
+}
+
+static void
+add_finding(HaOutcome *outcome, HeapTuple tuple, TupleDesc form)
+{
+	HaFinding *finding;
+
+	if (outcome->count == HA_RULE_FINDINGS_MAX)
+		return;
+	if (outcome->finding == NULL)
+		outcome->finding = palloc0(sizeof(HaFinding) * HA_RULE_FINDINGS_MAX);
+	finding = &outcome->finding[outcome->count++];
+	finding->value = SPI_getvalue(tuple, form, 5);
+	finding->label_count = ha_words_labels(tuple, form, 6, 7, finding->label, HA_LABELS_MAX - 1);
+	finding->key = (uint64) number_of(tuple, form, 11);
+	finding->level = (HaLevel) number_of(tuple, form, 12);
+	finding->since_us = number_of(tuple, form, 13);
+}
+
+/* One row of an answer: an alert, or a rule without alerts. Drops the result when it was given before. */
+static List *
+take_row(List *results, HeapTuple tuple, TupleDesc form, int64 after_us)
+{
+	char *name = SPI_getvalue(tuple, form, 1);
+	HaResult *result = name != NULL ? result_of(results, name) : NULL;
+
+	if (result == NULL || !is_of(result->rule, tuple, form))
+		return results;
+	if (number_of(tuple, form, 4) > Max(result->rule->every_us * FRESH_INTERVALS, FRESH_MIN_US))
+	{
+		result->outcome.why = pstrdup("it was not evaluated there for a while");
+		return results;
+	}
+	if (number_of(tuple, form, 9) <= after_us)
+		return list_delete_ptr(results, result);
+	result->outcome.known = truth_of(tuple, form, 2);
+	result->outcome.partial = truth_of(tuple, form, 10);
+	result->outcome.why = SPI_getvalue(tuple, form, 3);
+	if (truth_of(tuple, form, 8))
+		add_finding(&result->outcome, tuple, form);
+	return results;
+}
+
+/* The newest result comes first. When it is older than what was seen, the member's clock began anew. */
+static List *
+take_answer(List *rules, List *results, const char *answer, int64 *seen)
+{
+	bool new = false;
+	MemoryContext caller = CurrentMemoryContext;
+	Oid type = JSONBOID;
+	int64 newest_us = 0;
+	Datum value;
+
+	StartTransactionCommand();
+	PushActiveSnapshot(GetTransactionSnapshot());
+	value = DirectFunctionCall1(jsonb_in, CStringGetDatum(answer));
+	SPI_connect();
+	if (SPI_execute_with_args(rows_query, 1, &type, &value, NULL, true, 0) != SPI_OK_SELECT)
+		elog(ERROR, "a member's answer can't be read");
+	MemoryContextSwitchTo(caller);
+	if (SPI_processed > 0)
+		newest_us = number_of(SPI_tuptable->vals[0], SPI_tuptable->tupdesc, 9);
+	for (uint64 i = 0; i < SPI_processed; i++)
+		new = new || is_new(rules, SPI_tuptable->vals[i], SPI_tuptable->tupdesc);
+	for (uint64 i = 0; i < SPI_processed; i++)
+		results = take_row(results, SPI_tuptable->vals[i], SPI_tuptable->tupdesc, newest_us < *seen ? 0 : *seen);
+	SPI_finish();
+	PopActiveSnapshot();
+	CommitTransactionCommand();
+	MemoryContextSwitchTo(caller);
+	if (new)
+	{
+		ha_alert_forget_rules();
+		own_version = 0;
+	}
+	else
+		*seen = newest_us;
+	return results;
+}
+
+/* ---- The nodes ---- */
+
+/* Of the rules that a node evaluates, before it has answered: unknown. */
+static List *
+expected_of(List *rules, const char *node, bool leads, const char *why)
+{
+	List *results = NIL;
+	ListCell *cell;
+
+	foreach (cell, rules)
+	{
+		const HaRule *rule = lfirst(cell);
+		HaResult *result;
+
+		if (rule->place == (leads ? HA_RULE_STANDBYS : HA_RULE_LEADER))
+			continue;
+		result = palloc0(sizeof(HaResult));
+		result->rule = rule;
+		result->node = rule->place == HA_RULE_LEADER ? NULL : node;
+		result->outcome.why = pstrdup(why);
+		results = lappend(results, result);
+	}
+	return results;
+}
+
+/* Of those the ones for which something has come. */
+static List *
+answered_of(List *results)
+{
+	ListCell *cell;
+
+	foreach (cell, results)
+	{
+		const HaResult *result = lfirst(cell);
+
+		if (!result->outcome.known && result->outcome.why != NULL && strcmp(result->outcome.why, NOT_YET) == 0)
+			results = foreach_delete_current(results, cell);
+	}
+	return results;
+}
+
+List *
+ha_results_own(List *rules, const HaStatus *status, bool complete)
+{
+	uint64 version = pg_atomic_read_u64(&ha_shmem->observed_box.version);
+	List *results;
+
+	if (version == own_version && !complete)
+		return NIL;
+	results = expected_of(rules, ha_alert_node(status), true,
+						  complete && pg_atomic_read_u32(&ha_shmem->run_lacking) != 0 ? NO_WORKER : NOT_YET);
+	own_version = version;
+	results = take_answer(rules, results, ha_monitor_query(ASK, 0, NULL, ASK_LIMIT_MS), &seen_us[status->id]);
+	return complete ? results : answered_of(results);
+}
+
+static List *
+ask(List *rules, const HaMember *member, bool reached, const char *database)
+{
+	char *node = pstrdup(member->name);
+	char why[WHY_SIZE] = "the leader does not reach it";
+	char *answer = NULL;
+	List *results;
+
+	if (reached)
+		answer = ha_monitor_ask(member, database, ASK, ASK_LIMIT_MS, why, sizeof(why));
+	if (answer == NULL)
+		seen_us[member->id] = 0; /* all are unknown now, so its last results will be news again */
+	results = expected_of(rules, node, false, answer != NULL ? NOT_YET : why);
+	return answer != NULL ? take_answer(rules, results, answer, &seen_us[member->id]) : results;
+}
+
+List *
+ha_results_ask(List *rules, const HaStatus *status, const char *database)
+{
+	List *results = NIL;
+	ListCell *cell;
+	bool any = false;
+
+	foreach (cell, rules)
+		any = any || ((HaRule *) lfirst(cell))->place != HA_RULE_LEADER;
+	for (uint32 i = 0; any && status->has_config && i < status->config.member_count; i++)
+	{
+		const HaMember *member = &status->config.member[i];
+
+		if ((member->flags & HA_MEMBER_DATA) && member->id != status->id)
+			results = list_concat(results, ask(rules, member, ha_set_has(status->reaches, member->id), database));
+	}
+	return results;
+}
+
+void
+ha_results_forget(void)
+{
+	memset(seen_us, 0, sizeof(seen_us));
+	own_version = 0;
+}
+
+/* ---- Which rules work ---- */
+
+void
+ha_results_note(List *results, const HaStatus *status)
+{
+	StringInfoData json;
+	Oid type = TEXTOID;
+	Datum value;
+	ListCell *cell;
+
+	if (results == NIL)
+		return;
+	initStringInfo(&json);
+	appendStringInfoChar(&json, '{');
+	ha_book_json(&json, "leader", ha_alert_node(status));
+	appendStringInfoString(&json, ",\"standbys\":[");
+	for (uint32 i = 0; i < status->config.member_count; i++)
+	{
+		if (ha_alert_is_standby(status, status->config.member[i].name))
+			ha_book_json(&json, NULL, status->config.member[i].name);
+	}
+	appendStringInfoString(&json, "],\"rules\":[");
+	foreach (cell, results)
+	{
+		const HaResult *result = lfirst(cell);
+
+		appendStringInfoString(&json, cell != list_head(results) ? ",{" : "{");
+		ha_book_json(&json, "rule", result->rule->name);
+		ha_book_json(&json, "node", result->node != NULL ? result->node : "leader");
+		ha_book_json(&json, "why", result->outcome.why);
+		appendStringInfo(&json, ",\"known\":%s}", result->outcome.known ? "true" : "false");
+	}
+	appendStringInfoString(&json, "]}");
+	value = CStringGetTextDatum(json.data);
+	SPI_connect();
+	if (SPI_execute_with_args("SELECT haops_internal.alert_evaluated($1::jsonb)", 1, &type, &value, NULL, false, 1) !=
+		SPI_OK_SELECT)
+		elog(ERROR, "the state of the rules can't be stored");
+	SPI_finish();
+}

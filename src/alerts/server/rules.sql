@@ -1,0 +1,354 @@
+-- rules.sql: the rules about members, WAL, disks and pg_haops itself. Thresholds are where most people want to
+-- know; each can be changed or switched off by an UPDATE, which is kept by pg_dump.
+--
+-- A summary says who and what; a description what that means and what to do. A remedy has none of * < > @ #, which the
+-- robots would take for markup, and no name that others choose.
+-- A rule that explains another one fires before it, and is named in its inhibited_by.
+-- Where something can't be seen the value is NULL, and the row stays: without it the alert would be resolved.
+
+CREATE VIEW haops_internal.alert_slot AS
+	SELECT a.rule, a.labels ->> 'slot' AS slot,
+		a.labels ->> 'node' IN (SELECT c.member FROM haops.cluster c WHERE c.this_server) AS here
+	FROM haops_internal.alert a
+	WHERE a.ended_at IS NULL AND a.fired_at IS NOT NULL AND a.rule IN ('local_slot_unread', 'local_slot_lost');
+COMMENT ON VIEW haops_internal.alert_slot IS 'slots that were told as those of one node: they stay with that rule';
+GRANT SELECT ON haops_internal.alert_slot TO pg_monitor;
+
+-- Of WAL from before the primary's start only a least age is known. That can begin an alert, and lowers or ends none.
+CREATE FUNCTION haops_internal.lag_at_least(standby text, lag_note text) RETURNS interval
+LANGUAGE sql VOLATILE STRICT PARALLEL RESTRICTED
+SET search_path = pg_catalog, pg_temp
+AS $$
+	SELECT make_interval(secs => s) FROM haops.alert_rule r,
+		CAST(substring(lag_note FROM 'behind for longer than ([0-9]+) s') AS double precision) s
+	WHERE r.name = 'lag_seconds' AND s > greatest(r.threshold, (SELECT r.critical_threshold FROM haops.alerts a
+		WHERE a.rule = r.name AND a.labels ->> 'node' = standby AND a.severity = 'critical' LIMIT 1))
+$$;
+COMMENT ON FUNCTION haops_internal.lag_at_least(text, text) IS
+'the least lag in a note of haops.replication_lag; NULL: none, or too little to judge by';
+GRANT EXECUTE ON FUNCTION haops_internal.lag_at_least(text, text) TO pg_monitor, haops_operator;
+
+INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold, critical_threshold, end_threshold,
+	unit, pending_for, keep_firing_for, every, evaluate_on, identified_by, inhibited_by, equal_labels, query,
+	summary, description, summary_zh, description_zh, remedy) VALUES
+(true, 'member_still_down', 'critical', '>', 600, NULL, NULL, 'seconds',
+	'0', '0', '15 s', 'leader', '{node}', '{}', '{}',
+	$$SELECT c.member AS node, extract(epoch FROM now() - s.since)::int AS value, s.since FROM haops.cluster c,
+		LATERAL (SELECT least(now() - c.last_seen, (SELECT CASE WHEN e.severity <> 'info'
+			AND (c.state IN ('silent', 'unknown') OR c.last_seen > '2 s') THEN e.time - '3.5 s'::interval
+		END FROM haops.events e WHERE e.kind IN ('member', 'member-added') AND e.about = c.member LIMIT 1))) s (since)
+		WHERE NOT c.this_server$$,
+	'{node} has been down for {value}',
+	'The cluster runs without it. Start it again, or remove it with pg_haops leave.',
+	'{node} 已持续宕机 {value}',
+	'集群在缺少它的情况下运行。请重新启动它，或用 pg_haops leave 将其移除。',
+	'pg_haops status'),
+(true, 'standby_needs_clone', 'critical', '>', 0, NULL, NULL, NULL,
+	'30 s', '1 min', '15 s', 'leader', '{node}', '{}', '{}',
+	$$SELECT l.standby AS node, CASE WHEN l.standby IN (SELECT c.member FROM haops.cluster c
+		WHERE c.state = 'needs a clone') THEN 1 WHEN l.state NOT IN ('unknown', 'joining') AND (l.pid IS NOT NULL OR
+		l.last_seen IS NOT NULL) THEN (l.state = 'wal_missing')::int END AS value,
+		coalesce((SELECT 'pg_haops reinit ' || c.member FROM haops.cluster c WHERE c.member = l.standby),
+			'TABLE haops.replication_lag;') AS remedy FROM haops.replication_lag l$$,
+	'{node} can''t follow, and needs a new copy',
+	'It can''t take over, and its readers see old data. Copy the leader to it anew.',
+	'{node} 无法跟随，需要重新克隆',
+	'它无法接管，查询看到的是旧数据。请从主库重新克隆。',
+	'{remedy}'),
+(true, 'standby_no_wal', 'critical', '>', 0, NULL, NULL, NULL,
+	'1 min', '1 min', '15 s', 'leader', '{node}', '{member_down, standby_needs_clone}', '{node}',
+	$$SELECT l.standby AS node, CASE WHEN l.state NOT IN ('unknown', 'joining') AND (l.pid IS NOT NULL OR
+		l.last_seen IS NOT NULL) THEN CASE WHEN l.state <> 'paused' OR l.pid IS NULL
+			THEN (l.state IN ('no_receiver', 'stalled', 'wal_missing', 'paused'))::int END
+		WHEN l.standby IN (SELECT c.member FROM haops.cluster c WHERE c.state IN ('can''t rejoin', 'deposed primary')
+			OR c.state = 'joining' AND c.blocks <> '{}' AND NOT c.blocks && '{being copied, not consistent}')
+		THEN 1 END AS value
+		FROM haops.replication_lag l$$,
+	'{node} runs, but takes no WAL',
+	'It falls behind, and a failover to it would lose what it lacks. Its log says why.',
+	'{node} 在运行，但没有接收 WAL',
+	'它的数据正在落后，切换到它会丢失缺少的部分。原因见其日志。',
+	'pg_haops status'),
+(true, 'volume_lost', 'critical', '>', 0, NULL, NULL, NULL,
+	'15 s', '1 min', '15 s', 'leader', '{node}', '{member_down}', '{node}',
+	$$SELECT c.member AS node, CASE WHEN 'the volume of a tablespace is blank or old' = ANY (c.blocks) THEN 1
+		WHEN c.this_server OR c.last_seen < '10 s' AND c.state <> 'unknown' THEN 0 END AS value FROM haops.cluster c$$,
+	'{node}: the volume of a tablespace is blank or old',
+	'Queries of its tables fail there, or get old rows. If it leads, run pg_haops switchover. Then mount the right '
+	'volume, or copy the member anew.',
+	'{node}：某个表空间的存储卷为空或已过时',
+	'在该节点上查询其中的表会失败或读到旧数据。若它是主库，请执行 pg_haops switchover。然后挂载正确的卷，或重新克隆该成员。',
+	'pg_haops doctor'),
+(true, 'lag_seconds', 'warning', '>', 30, 300, 10, 'seconds',
+	'2 min', '1 min', '15 s', 'leader', '{node}',
+	'{member_down, member_still_down, standby_needs_clone, standby_no_wal, replay_paused}', '{node}',
+	$$SELECT l.standby AS node, CASE WHEN l.state NOT IN ('unknown', 'joining') AND (l.pid IS NOT NULL OR
+		l.last_seen IS NOT NULL) THEN extract(epoch FROM b.lag)::int END AS value, now() - b.lag AS since
+		FROM haops.replication_lag l, coalesce(l.lag, haops_internal.lag_at_least(l.standby, l.note)) b (lag)
+		WHERE (l.flush_lag_bytes <= 1048576) IS NOT true OR l.standby NOT IN (SELECT member FROM haops.cluster
+			WHERE state = 'delayed')$$,
+	'{node} is {value} behind',
+	'Its readers see data that is so old, and a failover to it takes longer. Look at its disk, its long queries and '
+	'the network.',
+	'{node} 落后 {value}',
+	'备库查询看到旧数据，切换到它会更慢。请检查其磁盘、长查询和网络。',
+	'TABLE haops.replication_lag;'),
+(true, 'lag_bytes', 'warning', '>', 67108864, 1073741824, 33554432, 'bytes',
+	'3 min', '1 min', '15 s', 'leader', '{node}',
+	'{member_down, member_still_down, standby_needs_clone, standby_no_wal, replay_paused, lag_seconds}', '{node}',
+	$$SELECT l.standby AS node, CASE WHEN l.state NOT IN ('unknown', 'joining') AND (l.pid IS NOT NULL OR
+		l.last_seen IS NOT NULL) THEN l.lag_bytes
+		WHEN l.state = 'joining' AND l.standby IN (SELECT member FROM haops.cluster WHERE state = 'delayed')
+		THEN greatest(l.primary_lsn - l.flush_lsn, 0) END AS value FROM haops.replication_lag l
+		WHERE (l.flush_lag_bytes <= 1048576) IS NOT true OR l.standby NOT IN (SELECT member FROM haops.cluster
+			WHERE state = 'delayed')$$,
+	'{node} is {value} of WAL behind',
+	'Its readers see old data, and a failover to it takes longer. Look at its disk, its long queries and the '
+	'network.',
+	'{node} 落后 {value} 的 WAL',
+	'备库查询看到旧数据，切换到它会更慢。请检查其磁盘、长查询和网络。',
+	'TABLE haops.replication_lag;'),
+(true, 'replay_paused', 'warning', '>', 0, NULL, NULL, NULL, '1 min', '1 min', '15 s', 'leader', '{node}', '{}', '{}',
+	$$SELECT l.standby AS node, CASE WHEN l.state NOT IN ('unknown', 'joining', 'wal_missing') AND (l.pid IS NOT NULL OR
+		l.last_seen IS NOT NULL) THEN (l.state = 'paused')::int END AS value FROM haops.replication_lag l$$,
+	'{node}: replay is paused',
+	'Somebody called pg_wal_replay_pause(), perhaps to save what the leader has lost; or a setting is too low (see '
+	'the log there). Ask before pg_wal_replay_resume().',
+	'{node}：回放已暂停',
+	'有人调用了 pg_wal_replay_pause()（可能为了找回主库丢失的数据），或参数过小（见该节点日志）。执行 '
+	'pg_wal_replay_resume() 之前请先确认原因。',
+	'TABLE haops.replication_lag;'),
+(true, 'slot_unread', 'warning', '>', 1073741824, NULL, 536870912, 'bytes',
+	'5 min', '2 min', '1 min', 'leader', '{slot}', '{slot_in_danger, slot_lost}', '{slot}',
+	$$SELECT (SELECT c.member FROM haops.cluster c WHERE c.this_server) AS slot_on,
+		s.slot, s.retained_bytes AS value FROM haops.replication_slots s WHERE s.slot !~
+		'^(pg_haops(_|$)|local_|haops_backup$)' AND s.state <> 'unused' AND (s.slot NOT IN (
+			SELECT slot FROM haops_internal.alert_slot WHERE rule = 'local_slot_unread') OR s.slot IN (
+			SELECT labels ->> 'slot' FROM haops.alerts WHERE rule = 'slot_unread' AND fired_at IS NOT NULL))$$,
+	'{node}: slot {slot} keeps {value} of unread WAL',
+	'The disk fills until it is read. Start its reader, or see why it is behind; a long transaction holds it back, '
+	'too. Drop the slot only if its reader is gone for good: it would have to copy everything again.',
+	'{node}：复制槽 {slot} 保留了 {value} 未读取的 WAL',
+	'在它被读取之前，磁盘会持续增长。请启动它的读取者，或检查其落后的原因；长事务也会拖住它。'
+	'只有确认不再使用时才能删除该槽，否则读取者需要重新全量同步。',
+	'TABLE haops.replication_slots;'),
+(true, 'slot_in_danger', 'warning', '>', 0, 95, NULL, 'percent',
+	'0', '2 min', '30 s', 'leader', '{slot}', '{slot_lost}', '{slot}',
+	$$SELECT (SELECT c.member FROM haops.cluster c WHERE c.this_server) AS slot_on,
+		s.slot, CASE s.state WHEN 'losing' THEN 100 WHEN 'near' THEN 100.0 * s.retained_bytes /
+		(s.retained_bytes + s.safe_bytes) END AS value FROM haops.replication_slots s WHERE s.slot !~
+		'^(pg_haops(_|$)|local_|haops_backup$)' AND s.state IN ('near', 'losing', 'lost')$$,
+	'{node}: slot {slot} keeps {value} of the WAL that it may keep',
+	'At 100 % it is lost, and its reader must copy everything again. Let it read, or raise max_slot_wal_keep_size '
+	'if the disk has room.',
+	'{node}：复制槽 {slot} 保留的 WAL 已达上限的 {value}',
+	'达到 100 % 后该槽将失效，读取者需要重新全量同步。请让它尽快读取，或在磁盘允许时调大 max_slot_wal_keep_size。',
+	'TABLE haops.replication_slots;'),
+(true, 'slot_lost', 'critical', NULL, NULL, NULL, NULL, NULL, '0', '1 min', '30 s', 'leader', '{slot}', '{}', '{}',
+	$$SELECT (SELECT c.member FROM haops.cluster c WHERE c.this_server) AS slot_on,
+		s.slot FROM haops.replication_slots s WHERE s.slot !~ '^(pg_haops(_|$)|local_|haops_backup$)' AND s.state =
+		'lost' AND (s.slot NOT IN (SELECT slot FROM haops_internal.alert_slot WHERE rule = 'local_slot_lost')
+		OR s.slot IN (SELECT labels ->> 'slot' FROM haops.alerts WHERE rule = 'slot_lost' AND fired_at IS NOT NULL))$$,
+	'{node}: slot {slot} is lost',
+	'Its reader must copy everything again with a new slot, unless it is a standby that finds the WAL in an archive.',
+	'{node}：复制槽 {slot} 已失效',
+	'它的读取者需要用新的槽重新全量同步，除非它是能从归档取得所缺 WAL 的备库。',
+	'TABLE haops.replication_slots;'),
+-- These slots stay with their server when another one leads. One that a standby has brought into the lead is the
+-- business of the rules above, unless it was told here.
+(true, 'local_slot_unread', 'warning', '>', 1073741824, NULL, 536870912, 'bytes',
+	'5 min', '2 min', '1 min', 'every node', '{slot}', '{local_slot_lost}', '{node, slot}',
+	$$SELECT s.slot, CASE WHEN s.slot ~ '^local_' OR pg_is_in_recovery() AND NOT haops_internal.slot_is_copied(s.slot)
+		OR s.slot IN (SELECT slot FROM haops_internal.alert_slot WHERE rule = 'local_slot_unread' AND here)
+		OR s.retained_bytes <= (SELECT coalesce(r.end_threshold, r.threshold) FROM haops.alert_rule r
+			WHERE r.name = 'local_slot_unread') THEN s.retained_bytes END AS value FROM haops.replication_slots s
+		WHERE s.slot !~ '^(pg_haops(_|$)|haops_backup$)' AND s.state <> 'unused'$$,
+	'{node}: slot {slot} keeps {value} of unread WAL',
+	'The disk fills until it is read. Start its reader, or see why it is behind; a long transaction holds it back, '
+	'too. Drop the slot only if its reader is gone for good: it would have to copy everything again.',
+	'{node}：复制槽 {slot} 保留了 {value} 未读取的 WAL',
+	'在它被读取之前，磁盘会持续增长。请启动它的读取者，或检查其落后的原因；长事务也会拖住它。'
+	'只有确认不再使用时才能删除该槽，否则读取者需要重新全量同步。',
+	'TABLE haops.replication_slots;'),
+(true, 'local_slot_lost', 'critical', '>', 0, NULL, NULL, NULL,
+	'0', '1 min', '30 s', 'every node', '{slot}', '{}', '{}',
+	$$SELECT s.slot, CASE WHEN s.slot ~ '^local_' OR pg_is_in_recovery() AND NOT haops_internal.slot_is_copied(s.slot)
+		OR s.slot IN (SELECT slot FROM haops_internal.alert_slot WHERE rule = 'local_slot_lost' AND here)
+		THEN 1 END AS value FROM haops.replication_slots s
+		WHERE s.slot !~ '^(pg_haops(_|$)|haops_backup$)' AND s.state = 'lost'$$,
+	'{node}: slot {slot} is lost',
+	'Its reader must copy everything again with a new slot, unless it is a standby that finds the WAL in an archive.',
+	'{node}：复制槽 {slot} 已失效',
+	'它的读取者需要用新的槽重新全量同步，除非它是能从归档取得所缺 WAL 的备库。',
+	'TABLE haops.replication_slots;'),
+(true, 'archive_failing', 'critical', '>', 0, NULL, NULL, NULL,
+	'5 min', '2 min', '30 s', 'leader', '{leader}', '{}', '{}',
+	$$SELECT (SELECT c.member FROM haops.cluster c WHERE c.this_server) AS leader,
+		pg_size_pretty(a.ready_bytes) AS size, now() - a.oldest_ready_age AS since, CASE WHEN a.severity <>
+		'ok' OR a.oldest_ready_age > '5 min' THEN 1 WHEN a.last_archived_at IS NOT NULL OR
+		a.ready_files = 0 THEN 0 END AS value FROM haops.wal_archiving a WHERE a.state <> 'off'$$,
+	'{node}: WAL archiving fails, and {size} pile up',
+	'The archive can''t restore the present, and pg_wal grows. The archive command fails (see the log), hangs, is '
+	'too slow or is not set. If the leader changes first, the archive keeps a gap: then take a base backup.',
+	'{node}：WAL 归档失败，{size} 等待归档',
+	'无法用归档恢复到当前时间点，pg_wal 会持续增长。归档命令失败（见日志）、卡住、太慢或没有设置。'
+	'如果在恢复之前主库发生切换，归档会留下缺口：届时请做一次基础备份。',
+	'TABLE haops.wal_archiving;'),
+(true, 'disk_used', 'warning', '>', 80, 90, 75, 'percent', '0', '5 min', '1 min', 'every node', '{path}', '{}', '{}',
+	$$SELECT DISTINCT ON (d.filesystem) d.path, pg_size_pretty(d.free_bytes) AS free, d.used_percent AS value FROM
+		haops.disk_space d ORDER BY d.filesystem, d.place = 'tablespace', d.place, length(d.path), d.path$$,
+	'{node}: the disk of {path} is {value} full, {free} left',
+	'When it is full, writes fail or PostgreSQL stops. Look for slots and archiving that keep WAL, for temporary '
+	'files and for tables that grow.',
+	'{node}：{path} 所在磁盘已用 {value}，剩余 {free}',
+	'写满后写入会失败，或 PostgreSQL 会停止。请检查保留 WAL 的复制槽和归档、临时文件以及增长的表。',
+	'TABLE haops.disk_space;'),
+(true, 'checksum_failure', 'critical', '>', 0, NULL, NULL, NULL,
+	'0', '0', '1 min', 'every node', '{datid}', '{}', '{}',
+	$$SELECT coalesce(c.datname::text, 'pg_global') AS database, c.datid,
+		CASE WHEN c.checksum_failures > 0 THEN 1
+		WHEN CASE WHEN c.datid IN (SELECT oid FROM pg_database WHERE datname <> 'template0') THEN c.stats_reset
+		ELSE max(c.stats_reset) OVER () END > pg_postmaster_start_time()
+		THEN 0 END AS value, c.checksum_last_failure AS since FROM pg_catalog.pg_stat_database c
+		ORDER BY c.datid::text IN (SELECT labels ->> 'datid' FROM haops.alerts WHERE rule = 'checksum_failure') DESC,
+			c.checksum_failures DESC NULLS LAST, c.datid LIMIT 100$$,
+	'{node}: a damaged page was read in database {database}',
+	'Its disk or memory gave back what was not written; the log names the file. Check the machine. In a cluster: '
+	'switch over if it leads, and run pg_haops reinit {node}; else restore a backup. The alert stays until you run '
+	'pg_stat_reset() in that database (OID {datid}) there, after the repair.',
+	'{node}：数据库 {database} 读到了损坏的页面',
+	'磁盘或内存返回了错误的数据，文件名见日志。请检查主机。集群中：如果它是主库请先切换，再执行 pg_haops reinit {node}；'
+	'单机请从备份恢复。告警会一直保留，直到修复后在该节点的该数据库（OID {datid}）中执行 pg_stat_reset()。',
+	'TABLE haops.checksum_failures;'),
+(true, 'setting_pending', 'info', NULL, NULL, NULL, NULL, NULL, '0', '0', '10 min', 'every node', '{}', '{}', '{}',
+	$$SELECT string_agg(p.name, ', ' ORDER BY p.name) AS names FROM haops.settings_pending p HAVING count(*) > 0$$,
+	'{node}: {names} would change with a restart',
+	'The files say something else than the server does. In a cluster run pg_haops restart --rolling --pending.',
+	'{node}：{names} 等待重启生效',
+	'配置文件与运行值不一致。集群中请执行 pg_haops restart --rolling --pending。',
+	'TABLE haops.settings_pending;'),
+(true, 'settings_drift', 'warning', '>', 0, NULL, NULL, NULL,
+	'10 min', '1 min', '10 min', 'leader', '{}', '{}', '{}',
+	$$SELECT string_agg(DISTINCT d.name, ', ') AS names, CASE WHEN count(*) > 0 THEN 1 WHEN NOT EXISTS (
+		SELECT FROM haops_internal.member_settings m WHERE m.fault IS NOT NULL) THEN 0 END AS value
+		FROM haops.settings_drift d$$,
+	'the members differ in {names}',
+	'A failover would change that for all clients.',
+	'成员之间的参数不一致：{names}',
+	'切换后会改变所有客户端的行为。',
+	'pg_haops config diff'),
+(true, 'commits_wait', 'critical', NULL, NULL, NULL, NULL, NULL,
+	'15 s', '15 s', '5 s', 'leader', '{}', '{}', '{}',
+	$$SELECT value FROM haops_internal.stall$$,
+	'no writes: commits wait for standbys',
+	'Too few standbys follow the leader. Bring one back, or lower N by pg_haops sync K --at-least N. '
+	'If synchronous_standby_names was set by hand, take that back.',
+	'集群暂不可写：提交正在等待备库',
+	'跟随主库的备库不足。请恢复备库，或用 pg_haops sync K --at-least N 调低 N。如果手工设置了 synchronous_standby_names，请撤销。',
+	'pg_haops status'),
+(true, 'commit_hangs', 'critical', '>', 30, NULL, 10, 'seconds',
+	'0', '1 min', '5 s', 'leader', '{}', '{commits_wait}', '{}',
+	$$SELECT seconds AS value, now() - seconds * interval '1 s' AS since FROM haops_internal.commit_wait$$,
+	'standbys have held up commits for {value}',
+	'A synchronous standby does not confirm them. With synchronous_commit = remote_apply, a long query or a paused '
+	'replay there holds up commits: end that. To cancel a commit does not take it back.',
+	'提交被备库阻塞已有 {value}',
+	'同步备库未确认这些提交。若 synchronous_commit = remote_apply，备库上的长查询或暂停的回放会阻塞提交，请将其结束。'
+	'取消提交并不会将其撤销。',
+	'TABLE haops.replication_lag;'),
+(true, 'channel_failing', 'warning', '>', 0, NULL, NULL, NULL,
+	'1 min', '5 min', '15 s', 'leader', '{channel}', '{}', '{}',
+	$$SELECT (SELECT m.member FROM haops.cluster m WHERE m.this_server) AS leader,
+		c.name AS channel, coalesce(nullif(c.answer, ''), c.state) AS answer,
+		haops_internal.answer_zh(coalesce(nullif(c.answer, ''), c.state)) AS answer_zh, CASE
+		WHEN c.state = 'failing' AND c.waiting = 0 AND c.next_at IS NULL AND c.tried_at < now() - interval '30 s'
+		THEN NULL WHEN c.state IN ('failing', 'broken') OR c.state = 'held' AND c.oldest < now() - interval '1 min'
+			THEN 1
+		WHEN c.tried_at IS NOT NULL AND c.state <> 'unusable' THEN 0 END AS value FROM haops.alert_channel c$$,
+	'{node}: channel {channel} gets no messages',
+	'It confirms nothing; what waits is sent again until it does. The cause: {answer}',
+	'{node}：消息无法发送到通道 {channel}',
+	'该通道没有确认任何消息；未确认的消息会一直重发。原因：{answer_zh}。',
+	'SELECT haops.test_alert(''{channel}'');'),
+(true, 'recipient_refused', 'warning', '>', 0, NULL, NULL, NULL,
+	'0', '5 min', '15 s', 'leader', '{channel}', '{}', '{}',
+	$$SELECT (SELECT m.member FROM haops.cluster m WHERE m.this_server) AS leader, c.name AS channel,
+		CASE WHEN c.answer LIKE 'taken, but %' OR EXISTS (SELECT FROM haops.alert_notification n
+			WHERE n.channel = c.name AND n.tried_at > now() - interval '30 s' AND n.answer LIKE 'taken, but %') THEN 1
+		WHEN c.answer LIKE 'taken %' THEN 0 END AS value FROM haops.alert_channel c WHERE c.type = 'mail'$$,
+	'{node}: channel {channel} has not reached all its recipients',
+	'The mail server has taken a mail for the others, so it is not sent again. Its log names who was refused.',
+	'{node}：通道 {channel} 的邮件未送达所有收件人',
+	'邮件服务器已为其他收件人接收了邮件，因此不会重发。被拒绝的收件人见邮件服务器的日志。',
+	'TABLE haops.alert_notification;'),
+(true, 'channel_unusable', 'warning', NULL, NULL, NULL, NULL, NULL,
+	'1 min', '1 min', '15 s', 'every node', '{channel}', '{}', '{}',
+	$$SELECT c.name AS channel, c.answer, coalesce('第 ' || substring(c.answer FROM '^[^ ]*, line ([0-9]+)') ||
+		' 行有误，详', '') || '见 haops.alert_channel' AS answer_zh FROM haops.alert_channel c
+		WHERE c.state = 'unusable'$$,
+	'{node}: the file of channel {channel} has an error',
+	'This node can''t send to it, now or after a failover. The cause: {answer}',
+	'{node}：通道 {channel} 的配置文件有错误',
+	'该节点现在和切换之后都无法向它发送消息。原因：{answer_zh}。',
+	'TABLE haops.alert_channel;'),
+(true, 'samples_stale', 'warning', '>', 900, NULL, NULL, 'seconds',
+	'0', '1 min', '5 min', 'leader', '{database}', '{}', '{}',
+	$$SELECT m.database, extract(epoch FROM clock_timestamp() - m.started_at)::int AS value, m.started_at AS since
+		FROM haops.monitor m WHERE m.sample IN ('health', 'statements') AND m.outcome <> 'no extension' AND
+		m.started_at IS NOT NULL$$,
+	'{node}: no sample of database {database} for {value}',
+	'Rules over rates say nothing as long as this lasts.',
+	'{node}：数据库 {database} 已 {value} 没有采样',
+	'在此期间，基于速率的规则不起作用。',
+	'TABLE haops.monitor;'),
+-- Superusers take the places that are kept for members, too. Then connections_used can't be asked there:
+-- this one tells it, unless that one has.
+-- That the leader gets in again does not say that clients do.
+(true, 'connections_refused', 'critical', '>', 0, NULL, NULL, NULL,
+	'1 min', '2 min', '15 s', 'leader', '{node}', '{}', '{}',
+	$$SELECT e.node, e.since, CASE WHEN e.why ~ '^[^:"]*too many clients' AND NOT EXISTS (
+			SELECT FROM haops.alerts a
+			WHERE a.rule = e.rule AND a.labels ->> 'node' = e.node AND a.severity = 'critical'
+				AND a.fired_at IS NOT NULL)
+		THEN 1 END AS value FROM haops.alert_evaluation e WHERE e.rule = 'connections_used'
+			AND (NOT e.known OR e.node IN (SELECT a.labels ->> 'node' FROM haops.alerts a
+				WHERE a.rule = e.rule AND a.severity = 'critical' AND a.state <> 'resolving'))$$,
+	'{node}: all connections are used, clients are refused',
+	'Even the leader gets none, so no other alert of this node begins or ends. Look at who holds them.',
+	'{node}：连接已用尽，新连接被拒绝',
+	'主库也无法连接它，因此该节点的其他告警既不触发也不恢复。请检查是谁占用了连接。',
+	''),
+(true, 'rule_not_evaluated', 'warning', '>', 0, NULL, NULL, NULL,
+	'10 min', '1 min', '1 min', 'leader', '{node}', '{}', '{}',
+	$$SELECT nullif(e.node, 'leader') AS node, string_agg(e.rule, ', ' ORDER BY e.rule) FILTER (WHERE seen) AS names,
+		min(e.why) FILTER (WHERE seen) AS why, min(e.since) FILTER (WHERE seen AND NOT e.known) AS since,
+		haops_internal.error_zh(min(e.why) FILTER (WHERE seen), 'haops.alert_evaluation') AS why_zh,
+		max(1) FILTER (WHERE seen) AS value FROM haops.alert_evaluation e,
+		LATERAL (SELECT e.why <> 'the leader does not reach it'
+			AND NOT (e.why ~ '^[^:"]*too many clients' AND e.node <> 'leader' AND 2 = (
+				SELECT count(*) FROM haops.alert_rule r
+				WHERE r.enabled AND r.name IN ('connections_used', 'connections_refused')))
+			AND e.node NOT IN (SELECT c.member FROM haops.cluster c WHERE c.last_seen > '10 s')) s (seen)
+		WHERE (NOT e.known OR e.why LIKE 'only the first %') AND e.rule <> 'rule_not_evaluated' GROUP BY e.node$$,
+	'{node}: rules can''t be evaluated: {names}',
+	'Their alerts may be missed, or not end. The cause: {why}',
+	'{node}：规则无法评估：{names}',
+	'这些规则的告警可能漏报或无法恢复。原因：{why_zh}。',
+	'TABLE haops.alert_evaluation;');
+
+-- An event of the cluster has told people already. This is for the views, and explains other alerts.
+INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold, critical_threshold, end_threshold,
+	unit, pending_for, keep_firing_for, every, evaluate_on, identified_by, inhibited_by, equal_labels, query,
+	summary, description, summary_zh, description_zh, remedy, channels) VALUES
+(true, 'member_down', 'warning', '>', 20, NULL, NULL, 'seconds',
+	'0', '0', '5 s', 'leader', '{node}', '{member_still_down}', '{node}',
+	$$SELECT c.member AS node, extract(epoch FROM now() - s.since)::int AS value, s.since FROM haops.cluster c,
+		LATERAL (SELECT least(now() - c.last_seen, (SELECT CASE WHEN e.severity <> 'info'
+			AND (c.state IN ('silent', 'unknown') OR c.last_seen > '2 s') THEN e.time - '3.5 s'::interval
+		END FROM haops.events e WHERE e.kind IN ('member', 'member-added') AND e.about = c.member LIMIT 1))) s (since)
+		WHERE NOT c.this_server$$,
+	'{node} is down, for {value}',
+	'It has failed, was stopped or is cut off. Start it again: it rejoins by itself.',
+	'{node} 已宕机 {value}',
+	'它故障、被停止或失联。重新启动后，它会自动重新加入。',
+	'pg_haops status', '{}');

@@ -1,0 +1,153 @@
+-- rules_backup.sql: the rules about the backup server; see rules.sql. Without one they find nothing.
+
+CREATE VIEW haops_internal.backups_unseen AS
+	SELECT NULL::integer AS value FROM haops_internal.backup_server s
+	WHERE s.reason IS NOT NULL AND (s.state = 'receiving' OR NOT EXISTS (TABLE haops_internal.backup));
+COMMENT ON VIEW haops_internal.backups_unseen IS
+'an unknown value while the backup server has trouble with its repository: what it lists may not be all';
+GRANT SELECT ON haops_internal.backups_unseen TO pg_monitor;
+
+CREATE FUNCTION haops_internal.days_without(rule text, last timestamptz) RETURNS numeric
+LANGUAGE sql STABLE PARALLEL RESTRICTED
+SET search_path = pg_catalog, pg_temp
+AS $$
+	SELECT days FROM round(extract(epoch FROM now() - coalesce(last, (SELECT min(started) FROM haops.backups),
+		(SELECT min(since) FROM haops.backup_server))) / 86400, 1) days
+	WHERE last IS NOT NULL OR days > (SELECT r.threshold FROM haops.alert_rule r WHERE r.name = rule)
+$$;
+COMMENT ON FUNCTION haops_internal.days_without(text, timestamptz) IS
+'days since the last success; without one only a least number is known, which begins an alert, and else is NULL';
+GRANT EXECUTE ON FUNCTION haops_internal.days_without(text, timestamptz) TO pg_monitor, haops_operator;
+
+INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold, critical_threshold, end_threshold,
+	unit, pending_for, keep_firing_for, every, evaluate_on, identified_by, inhibited_by, equal_labels, query,
+	summary, description, summary_zh, description_zh, remedy) VALUES
+(true, 'backup_server_silent', 'critical', '>', 240, NULL, NULL, 'seconds', -- after an outage it needs a moment
+	'1 min', '0', '1 min', 'leader', '{}', '{}', '{}',
+	$$SELECT extract(epoch FROM now() - s.last_seen)::int AS value, s.last_seen AS since FROM haops.backup_server
+		s$$,
+	'the backup server has not reported for {value}',
+	'No backups are taken, and WAL may pile up on the members. Look at its machine and its log; after pg_haops '
+	'rotate-key it needs a new key. If it is gone for good: SELECT haops.forget_backup_server().',
+	'备份服务器已 {value} 没有报告',
+	'备份已停止，WAL 可能在各节点堆积。请检查其主机和日志；执行 pg_haops rotate-key 后它需要新的密钥。',
+	'TABLE haops.backup_server;'),
+(true, 'backup_server_behind', 'warning', '>', 67108864, NULL, 33554432, 'bytes',
+	'6 min', '2 min', '1 min', 'leader', '{}', '{backup_server_silent, backup_server_stalled}', '{}',
+	$$SELECT s.behind_bytes AS value FROM haops.backup_server s$$,
+	'the backup server is {value} of WAL behind',
+	'The newest commits could not be restored.',
+	'备份服务器落后 {value} 的 WAL',
+	'最新的提交暂时无法恢复。',
+	'TABLE haops.backup_server;'),
+(true, 'backup_server_stalled', 'critical', NULL, NULL, NULL, NULL, NULL,
+	'5 min', '2 min', '1 min', 'leader', '{}', '{backup_server_silent}', '{}',
+	$$SELECT s.reason, haops_internal.error_zh(s.reason, 'haops.backup_server') AS reason_zh, s.since,
+		CASE s.state WHEN 'receiving' THEN 'can not use its repository' ELSE 'stores no WAL' END AS fact,
+		CASE s.state WHEN 'receiving' THEN '无法使用备份库' ELSE '没有保存 WAL' END AS fact_zh
+		FROM haops.backup_server s WHERE s.reason IS NOT NULL$$,
+	'the backup server {fact}',
+	'A restore may fail, or lack the newest commits. The cause: {reason}',
+	'备份服务器{fact_zh}',
+	'恢复可能失败，或缺少最新的提交。原因：{reason_zh}。',
+	'TABLE haops.backup_server;'),
+(true, 'backup_hole', 'critical', '>', 0, NULL, NULL, NULL, -- a repository that goes may be read in part
+	'1 min', '2 min', '1 min', 'leader', '{after}', '{}', '{}',
+	$$SELECT 1 AS value, date_trunc('second', w.to_time) AS after, w.to_time AS since FROM haops.restore_windows w WHERE
+		w.end_reason IS NOT NULL AND NOT EXISTS (SELECT FROM haops.restore_windows n, haops.alert_history told
+			WHERE n.from_lsn > w.to_lsn AND told.rule = 'backup_hole' AND told.notifications > 0
+				AND told.labels ->> 'after' = date_trunc('second', w.to_time AT TIME ZONE 'UTC') || ' UTC'
+				AND greatest(n.from_time, told.fired_at) < now() - interval '1 day')
+		UNION ALL SELECT value, NULL, NULL FROM haops_internal.backups_unseen$$,
+	'the time after {after} can not be restored, up to the next backup',
+	'WAL is missing or damaged. Unless a later backup exists, one is taken at once. This alert ends a day later.',
+	'{after} 之后到下一次备份之间的时间点无法恢复',
+	'WAL 缺失或损坏。若之后还没有备份，将立即执行全量备份。此告警在一天后结束。',
+	'TABLE haops.restore_windows;'),
+(true, 'backup_damaged', 'warning', '>', 0, NULL, NULL, NULL, -- one that expires is without its folder for a moment
+	'2 min', '2 min', '1 min', 'leader', '{backup}', '{drill_failed}', '{backup}',
+	$$SELECT b.backup, b.reason, haops_internal.error_zh(coalesce(b.reason, ''), 'haops.backups') AS reason_zh,
+		CASE WHEN b.state IN ('good', 'proven') THEN 0 WHEN b.reason = 'its folder is gone'
+			OR b.state = 'damaged' AND coalesce(b.reason, '') <> 'the backup on which it builds is damaged'
+		THEN 1 END AS value FROM haops.backups b WHERE b.state IN ('damaged', 'unchecked')
+			OR b.reason = 'its folder is gone'
+			OR b.backup IN (SELECT labels ->> 'backup' FROM haops.alerts WHERE rule = 'backup_damaged')
+		UNION ALL SELECT NULL, NULL, NULL, value FROM haops_internal.backups_unseen$$,
+	'backup {backup} can not be restored',
+	'Nor can those that build on it. After a repair run pg_haops backups --verify; to give it up, remove its folder '
+	'and notes/{backup}.json. The cause: {reason}',
+	'备份 {backup} 无法用于恢复',
+	'基于它的增量备份同样不可用。修复后请执行 pg_haops backups --verify；若放弃它，'
+	'请删除其目录以及 notes/{backup}.json。原因：{reason_zh}。',
+	'TABLE haops.restore_windows;'),
+(true, 'backup_failing', 'warning', '>', 0, NULL, NULL, NULL,
+	'30 min', '2 min', '1 min', 'leader', '{}', '{backup_server_silent, backup_server_stalled}', '{}',
+	$$SELECT 1 AS value, coalesce(b.reason, b.state) AS reason,
+		haops_internal.error_zh(coalesce(b.reason, ''), 'haops.backups') AS reason_zh
+		FROM (SELECT * FROM haops.backups WHERE state NOT IN
+		('copying', 'waiting', 'checking') AND reason IS DISTINCT FROM 'its folder is gone' LIMIT 1) b
+		WHERE b.state = 'failed'
+		UNION ALL SELECT value, NULL, NULL FROM haops_internal.backups_unseen$$,
+	'backups fail',
+	'One that is due is tried again, at least every ten minutes. The cause: {reason}',
+	'备份持续失败',
+	'到期的备份至少每十分钟重试一次。原因：{reason_zh}。',
+	'TABLE haops.backups;'),
+(true, 'backup_old', 'critical', '>', 8, NULL, NULL, NULL,
+	'1 h', '2 min', '1 min', 'leader', '{}', '{backup_server_silent}', '{}',
+	$$SELECT haops_internal.days_without('backup_old', (SELECT max(b.started) FROM haops.backups b
+		WHERE b.kind = 'full' AND b.state IN ('good', 'proven'))) AS value FROM haops.backup_server$$,
+	'there has been no good full backup for {value} days',
+	'A restore would take long, or fail. The log of the backup server says why.',
+	'已 {value} 天没有可用的全量备份',
+	'恢复会很慢，甚至失败。原因见备份服务器的日志。',
+	'TABLE haops.backups;'),
+(true, 'drill_failed', 'critical', '>', 0, NULL, NULL, NULL, '0', '0', '1 min', 'leader', '{}', '{}', '{}',
+	$$WITH tried AS (SELECT * FROM haops.drills WHERE kind = 'restore' AND verdict <> 'not_tried') SELECT
+		1 AS value, d.backup, d.reason, haops_internal.error_zh(coalesce(d.reason, ''), 'haops.drills') AS reason_zh
+		FROM ((TABLE tried ORDER BY started DESC LIMIT 1) UNION (TABLE tried ORDER BY backup
+		DESC, started DESC LIMIT 1) UNION (SELECT * FROM tried WHERE target = 'latest'
+			AND backup = (SELECT max(backup) FROM tried) ORDER BY started DESC LIMIT 1)) d WHERE d.verdict = 'failed'
+		UNION ALL SELECT NULL, NULL, NULL, NULL FROM haops.backup_server WHERE NOT EXISTS (TABLE tried)$$,
+	'a restore drill of backup {backup} has failed',
+	'The damage may be in the backup, or in the member that it was copied from. The cause: {reason}',
+	'备份 {backup} 的恢复演练失败',
+	'损坏可能在备份中，也可能在被备份的节点上。原因：{reason_zh}。',
+	'TABLE haops.drills;'),
+(true, 'drill_not_tried', 'warning', '>', 0, NULL, NULL, NULL,
+	'1 h', '2 min', '1 min', 'leader', '{}', '{backup_server_silent}', '{}',
+	$$SELECT 1 AS value, coalesce(d.reason, d.verdict) AS reason,
+		haops_internal.error_zh(coalesce(d.reason, ''), 'haops.drills') AS reason_zh
+		FROM (SELECT * FROM haops.drills WHERE kind = 'restore' LIMIT 1) d WHERE d.verdict = 'not_tried'
+		UNION ALL SELECT value, NULL, NULL FROM haops_internal.backups_unseen$$,
+	'restore drills can not be run',
+	'Nobody knows whether the backups can be restored. The cause: {reason}',
+	'无法进行恢复演练',
+	'目前无法确认备份能否恢复。原因：{reason_zh}。',
+	'TABLE haops.drills;'),
+(true, 'drill_old', 'warning', '>', 8, NULL, NULL, NULL,
+	'1 h', '2 min', '1 min', 'leader', '{}', '{backup_server_silent, drill_failed, drill_not_tried}', '{}',
+	$$SELECT haops_internal.days_without('drill_old', (SELECT max(b.proven) FROM haops.backups b)) AS value
+		FROM haops.backup_server$$,
+	'no restore drill has passed for {value} days',
+	'Nobody knows whether the backups can be restored.',
+	'已 {value} 天没有通过的恢复演练',
+	'目前无法确认备份能否恢复。',
+	'SELECT haops.backup_now(''drill'');'),
+(true, 'backup_disk_full', 'warning', '<', 24, NULL, 36, NULL,
+	'10 min', '30 min', '1 min', 'leader', '{}', '{backup_server_silent}', '{}',
+	$$SELECT round(extract(epoch FROM s.full_in) / 3600, 1) AS value FROM haops.backup_server s WHERE s.full_in IS
+		NOT NULL AND NOT EXISTS (TABLE haops_internal.backups_unseen) UNION ALL TABLE haops_internal.backups_unseen$$,
+	'the backup server has no room for a full backup in {value} h',
+	'Make room there, or shorten its --keep.',
+	'备份服务器将在 {value} 小时后没有空间存放全量备份',
+	'请清理空间或缩短 --keep。',
+	'TABLE haops.backup_server;'),
+(true, 'archive_unreadable', 'critical', '>', 0, NULL, NULL, NULL,
+	'2 min', '2 min', '1 min', 'leader', '{}', '{backup_server_silent}', '{}',
+	$$SELECT s.archive_file AS file, (s.archive_state <> 'readable')::int AS value FROM haops.backup_server s$$,
+	'what archive_command has confirmed is not in the archive',
+	'The archive is of no use for a restore: {file} can''t be read back, or differs.',
+	'archive_command 已确认的文件无法从归档中读回',
+	'该归档无法用于恢复：{file} 无法读回，或内容不一致。',
+	'TABLE haops.backup_server;');

@@ -1,0 +1,219 @@
+-- rules_data.sql: the rules about sessions, transactions and tables; see rules.sql.
+
+INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold, critical_threshold, end_threshold,
+	unit, pending_for, keep_firing_for, every, evaluate_on, identified_by, inhibited_by, equal_labels, query,
+	summary, description, summary_zh, description_zh, remedy) VALUES
+(true, 'connections_used', 'warning', '>', 80, 95, 70, 'percent',
+	'1 min', '2 min', '15 s', 'every node', '{}', '{}', '{}',
+	$$SELECT least(c.used, c."limit") AS used, c."limit", least(c.percent, 100) AS value,
+		CASE WHEN c.used >= c."limit" THEN 'clients are refused' ELSE
+		(c."limit" - c.used) || ' left' END AS rest, CASE WHEN c.used >= c."limit" THEN '新连接被拒绝' ELSE '剩余 ' ||
+		(c."limit" - c.used) END AS rest_zh FROM haops.connections c WHERE c.scope = 'server'$$,
+	'{node}: {used} of {limit} connections used, {rest}',
+	'Look at who holds them: idle ones are a pool that is too large, active ones may wait for a lock, '
+	'and logins for their client or for LDAP.',
+	'{node}：{limit} 个连接已用 {used} 个，{rest_zh}',
+	'请查看是谁占用了连接：空闲的多说明连接池过大，活动的多则可能在等锁，登录中的多则是在等客户端或 LDAP。',
+	'TABLE haops.connections;'),
+(true, 'connection_limit', 'warning', '>', 80, 95, 70, 'percent',
+	'1 min', '2 min', '15 s', 'leader', '{username, database}', '{}', '{}',
+	$$SELECT c.scope, CASE c.scope WHEN 'role' THEN '角色' ELSE '数据库' END AS scope_zh,
+		CASE c.scope WHEN 'role' THEN c.name ELSE '' END AS username,
+		CASE c.scope WHEN 'role' THEN '' ELSE c.name END AS database,
+		c.name, c.used, c."limit", c.percent AS value FROM haops.connections c WHERE c.scope <> 'server' AND
+		(c."limit" > 0 OR c."limit" = 0 AND c.used > 0)$$,
+	'{node}: {scope} {name} uses {used} of its {limit} connections',
+	'This {scope} has a CONNECTION LIMIT. At the limit its clients are refused.',
+	'{node}：{scope_zh} {name} 的 {limit} 个连接已用 {used} 个',
+	'该{scope_zh}设有连接数上限。达到上限后新连接会被拒绝。',
+	'TABLE haops.connections;'),
+-- Clients with a timeout give up and come again, so their waits alone would begin and end it while the lock is held.
+-- A holder that comes to wait for another one has not let go: his alert is unknown, and that of the other one tells.
+(true, 'lock_wait', 'warning', '>', 60, 300, 15, 'seconds',
+	'0', '30 s', '15 s', 'leader', '{database, username}', '{prepared_transaction}', '{session}',
+	$$WITH told AS MATERIALIZED (TABLE haops_internal.told_holder)
+		SELECT b.database, b.username, b.session, b.blocked,
+		CASE WHEN b.pid IN (TABLE haops_internal.stalled_commit) THEN NULL ELSE v.seconds END AS value,
+		now() - greatest(b.longest_wait, b.seen_for) AS since, b.remedy,
+		CASE WHEN b.gid IS NULL THEN 'session' ELSE 'prepared transaction' END AS kind,
+		CASE WHEN b.gid IS NULL THEN '会话' ELSE '预备事务' END AS kind_zh
+		FROM haops_internal.timed_blocker b, CAST(floor(extract(epoch FROM greatest(b.waits_total, b.seen_for,
+			b.idle_for, CASE WHEN b.xact_age > '60 s' THEN '60 s' ELSE b.xact_age END))) AS integer) AS v (seconds)
+		WHERE haops_internal.needs_monitor() AND CASE WHEN v.seconds > b.threshold
+			THEN haops_internal.seen_blocking_s(~b.transaction, 0) >= 0
+			ELSE b.is_named OR (b.database, b.username) NOT IN (TABLE told) END -- no bystander takes the alert
+		UNION ALL
+		SELECT DISTINCT coalesce(w.blocker_database, '-'), coalesce(u.username, '-'), NULL, NULL::bigint, NULL::int,
+			NULL::timestamptz, NULL, NULL, NULL
+		FROM haops.lock_waits w LEFT JOIN haops_internal.alert_user u ON u.pid = w.blocker_pid
+		WHERE w.blocker_pid <> coalesce(w.root_pid, 0) AND NOT w.blocker_waits_in_front
+			AND extract(epoch FROM w.wait_age) > (SELECT least(r.threshold, r.end_threshold) FROM haops.alert_rule r
+				WHERE r.name = 'lock_wait')
+		UNION ALL
+		SELECT database, username, NULL, NULL, NULL, NULL, NULL, NULL, NULL FROM told$$,
+	'{node}: {kind} {session} holds a lock; sessions that wait: {blocked}',
+	'It is of user {username} in database {database}. The others wait until it lets go. haops.blockers '
+	'says what it does, and whether it can be ended without harm.',
+	'{node}：{kind_zh} {session} 持有锁，阻塞了 {blocked} 个会话',
+	'该{kind_zh}属于数据库 {database} 的用户 {username}。其他会话要等到它释放该锁。haops.blockers 显示它在做什么，'
+	'以及能否安全地结束它。',
+	'{remedy};'),
+(true, 'idle_in_transaction', 'warning', '>', 300, 900, NULL, 'seconds',
+	'0', '30 s', '30 s', 'leader', '{database, username}', '{lock_wait}', '{session}',
+	$$SELECT t.database, t.told AS username, t.pid::text AS session, extract(epoch FROM t.state_age)::int AS value,
+		coalesce(nullif(t.application, ''), '-') AS application,
+		now() - t.state_age AS since, coalesce(r.statement, 'TABLE haops.horizon') AS remedy
+		FROM (SELECT *, row_number() OVER (ORDER BY state_age DESC) AS place FROM (
+			SELECT DISTINCT ON (database, told) l.*, u.username AS told
+			FROM haops.long_transactions l JOIN haops_internal.alert_user u USING (pid)
+			WHERE state LIKE 'idle in transaction%' AND holds_horizon ORDER BY database, told, state_age DESC) w) t,
+		haops_internal.remedy('client backend', t.pid, NULL, t.state, NULL,
+			CASE WHEN t.has_written AND t.place <= 5 THEN t.state_age END) r$$,
+	'{node}: session {session} has been idle in a transaction for {value}',
+	'It is of user {username} in database {database}, application {application}. It keeps its locks, and keeps VACUUM '
+	'from removing dead rows. Ending it rolls back what it has not committed; a parallel dump, which waits so, fails.',
+	'{node}：会话 {session} 在事务中空闲了 {value}',
+	'该会话属于数据库 {database} 的用户 {username}，应用为 {application}。它一直持有锁，并阻止清理死行。'
+	'结束它会回滚尚未提交的修改；并行导出也会这样等待，结束后导出会失败。',
+	'{remedy};'),
+-- One that is long only because it waits for a lock is told by lock_wait, which names the cause. A VACUUM holds
+-- nothing back.
+(true, 'long_transaction', 'warning', '>', 1800, 7200, NULL, 'seconds',
+	'0', '1 min', '1 min', 'leader', '{database, username}',
+	'{lock_wait, idle_in_transaction}', '{session}',
+	$$SELECT t.database, u.username, t.pid::text AS session, now() - t.xact_age AS since,
+		CASE WHEN t.pid NOT IN (TABLE haops_internal.stalled_commit) THEN extract(epoch FROM t.xact_age)::int
+		END AS value
+		FROM haops.long_transactions t JOIN haops_internal.alert_user u USING (pid)
+		WHERE t.pid NOT IN (SELECT haops_internal.horizon_ignores())
+		AND t.pid NOT IN (SELECT l.pid
+			FROM pg_catalog.pg_locks l JOIN pg_catalog.pg_stat_activity a USING (pid)
+			WHERE l.locktype <> 'advisory'
+				AND extract(epoch FROM l.waitstart - a.xact_start) < (SELECT least(r.threshold, r.end_threshold)
+				FROM haops.alert_rule r, haops.alert_rule w
+				WHERE r.name = 'long_transaction' AND w.name = 'lock_wait' AND w.enabled))$$,
+	'{node}: session {session} has had a transaction open for {value}',
+	'It is of user {username} in database {database}. It may keep locks, and keep VACUUM from removing dead rows. '
+	'Ask whose it is: a dump or a report would have to begin anew.',
+	'{node}：会话 {session} 的事务已持续 {value}',
+	'该会话属于数据库 {database} 的用户 {username}。它可能持有锁并阻止清理死行。请先确认是谁的：'
+	'导出或报表被结束后需要重来。',
+	'TABLE haops.long_transactions;'),
+(true, 'prepared_transaction', 'warning', '>', 300, 3600, NULL, 'seconds',
+	'0', '1 min', '1 min', 'leader', '{session, database}', '{lock_wait}', '{session}',
+	$$SELECT CASE WHEN t.gid ~ '^[0-9]+$' THEN 'gid ' ELSE '' END || coalesce(nullif(t.gid, ''), '-') AS session,
+		t.database, extract(epoch FROM t.xact_age)::int AS value, now() - t.xact_age AS
+		since FROM haops.long_transactions t WHERE t.gid IS NOT NULL$$,
+	'{node}: prepared transaction {session} in {database} is open, for {value}',
+	'It keeps its locks and dead rows until COMMIT PREPARED or ROLLBACK PREPARED, over restarts too. Ask its '
+	'transaction manager which of the two.',
+	'{node}：{database} 中的预备事务 {session} 已持续 {value}',
+	'提交或回滚之前，它一直持有锁并阻止清理，重启也不会释放。请向事务管理器确认应提交还是回滚。',
+	'TABLE haops.long_transactions;'),
+(true, 'xid_age', 'warning', '>', 500000000, 1200000000, 450000000, 'count',
+	'0', '0', '10 min', 'leader', '{}', '{}', '{}',
+	$$SELECT w.database, greatest(w.xid_age, w.mxid_age) AS value FROM haops.wraparound w$$,
+	'{node}: database {database} is {value} transactions old; at 2.1 billion writes stop',
+	'VACUUM has not frozen its oldest rows. End what holds the horizon, then VACUUM the oldest tables of '
+	'haops.table_age. Other databases may be as old.',
+	'{node}：数据库 {database} 的事务年龄已达 {value}，到 21 亿时将停止写入',
+	'最老的行还没有被冻结。请先结束阻止清理的事务或复制槽，再清理 haops.table_age 中最老的表。其他数据库可能同样老。',
+	'TABLE haops.horizon;'),
+(true, 'forced_vacuum', 'warning', '>', 125, NULL, 100, 'percent',
+	'0', '0', '10 min', 'leader', '{}', '{xid_age}', '{}',
+	$$SELECT w.database, w.forced_vacuum_percent AS value FROM haops.wraparound w$$,
+	'{node}: the vacuum against wraparound is overdue in database {database}',
+	'Its age is {value} of that at which it begins. Autovacuum can''t keep up, or something holds the horizon.',
+	'{node}：数据库 {database} 的防回卷清理已逾期',
+	'事务年龄已达触发值的 {value}。自动清理跟不上，或有事务、复制槽阻止清理。',
+	'TABLE haops.horizon;'),
+(true, 'sequence_ends', 'warning', '>', 75, 90, NULL, 'percent',
+	'0', '0', '30 min', 'leader', '{schema, sequence}', '{}', '{}',
+	$$SELECT s.schema, s."sequence", max(s.percent) AS value FROM haops.sequences s WHERE s.note LIKE 'locked%'
+		OR s.note = 'cycles into a unique column'
+			AND s."sequence" IN (SELECT labels ->> 'sequence' FROM haops.alerts WHERE rule = 'sequence_ends')
+		OR s.percent >= (SELECT least(r.threshold, r.end_threshold, 50) FROM haops.alert_rule r
+			WHERE r.name = 'sequence_ends') GROUP BY 1, 2 ORDER BY 3 DESC NULLS LAST$$,
+	'{node}: sequence {schema}.{sequence} has used {value}',
+	'When it ends, or the column behind it, inserts fail. Raise a MAXVALUE of its own; else plan the change to bigint '
+	'in time, logged in as the owner: it rewrites the table, which nobody can use meanwhile. The sequence needs '
+	'ALTER SEQUENCE ... AS bigint, too. An old copy of the table counts until you DROP DEFAULT there.',
+	'{node}：序列 {schema}.{sequence} 已使用 {value}',
+	'用尽后插入会失败。若自设了 MAXVALUE 请调大它；否则请以属主身份及时把列改为 bigint：这会重写并锁住整个表。序列本身也要改为 bigint。'
+	'旧表副本在 DROP DEFAULT 之前也会计入。',
+	'TABLE haops.sequences;'),
+(true, 'table_bloat', 'warning', '>', 30, NULL, 25, 'percent',
+	'6 h', '1 min', '1 h', 'leader', '{schema, table}', '{}', '{}',
+	$$SELECT b.schema, b."table", pg_size_pretty(b.reclaimable_bytes) AS size,
+		CASE WHEN b.verdict <> 'uncertain' AND b.reclaimable_bytes > 1073741824 THEN b.reclaimable_percent END AS value
+		FROM haops.table_bloat b WHERE b.reclaimable_bytes > 1073741824
+			OR b.bytes > 1073741824 AND (b.verdict IS NULL OR b.note LIKE '%not estimated')$$,
+	'{node}: {value} of table {schema}.{table} is bloat, {size}',
+	'That is an estimate; haops.relation_bloat() measures it.',
+	'{node}：表 {schema}.{table} 膨胀 {value}，约 {size}',
+	'这是估算值；haops.relation_bloat() 可以实测。',
+	'TABLE haops.table_bloat;'),
+(true, 'invalid_index', 'warning', '>', 0, NULL, NULL, NULL,
+	'1 h', '1 min', '10 min', 'leader', '{schema, index}', '{}', '{}',
+	$$SELECT i.schema, i.index, CASE WHEN i.state NOT IN ('building', 'in progress') THEN 1 END AS value
+		FROM haops.invalid_indexes i$$,
+	'{node}: index {schema}.{index} is not valid',
+	'No query uses it, and it may cost writes. The view has the statement that mends or drops it.',
+	'{node}：索引 {schema}.{index} 无效',
+	'查询不会使用它，却可能增加写入成本。视图中有修复或删除它的语句。',
+	'TABLE haops.invalid_indexes;'),
+(true, 'checkpoints_requested', 'warning', '>', 50, NULL, 40, 'percent',
+	'0', '1 min', '10 min', 'leader', '{leader}', '{}', '{}',
+	$$SELECT (SELECT m.member FROM haops.cluster m WHERE m.this_server) AS leader,
+		CASE WHEN c.enough_to_judge THEN c.by_wal_percent END AS value FROM haops.checkpoints c$$,
+	'{node}: {value} of the checkpoints come before their time',
+	'WAL comes faster than max_wal_size allows, and each checkpoint makes more of it. Raise that if the disk has '
+	'room.',
+	'{node}：{value} 的检查点提前触发',
+	'WAL 的产生速度超过了上限，而每次检查点又会产生更多 WAL。请在磁盘允许时调大 max_wal_size。',
+	'TABLE haops.checkpoints;'),
+(true, 'cache_hit', 'info', '<', 95, NULL, 97, 'percent',
+	'15 min', '15 min', '5 min', 'leader', '{database}', '{}', '{}',
+	$$SELECT c.database, c.hit_percent AS value FROM haops.cache_hit c WHERE c.blocks_hit + c.blocks_read > 100000$$,
+	'{node}: database {database} found {value} of its blocks in memory',
+	'Over the last hour. After a bulk load or a dump that is no trouble; else a new query reads much, or memory is '
+	'short.',
+	'{node}：数据库 {database} 的缓存命中率为 {value}',
+	'统计范围为最近一小时。批量导入或导出之后属于正常；否则可能有新的查询大量读取，或内存不足。',
+	'TABLE haops.slow_statements;'),
+(true, 'rollbacks', 'warning', '>', 10, NULL, 7, 'percent',
+	'10 min', '10 min', '1 min', 'leader', '{database}', '{}', '{}',
+	$$SELECT c.database, 100.0 * c.rollbacks / (c.commits + c.rollbacks) AS value FROM haops.cache_hit c WHERE
+		c.commits + c.rollbacks > 10 * extract(epoch FROM c.over) AND c.rollbacks > 0$$,
+	'{node}: database {database} rolls {value} of its transactions back',
+	'Over the last hour. Look for errors in the log.',
+	'{node}：数据库 {database} 的回滚率为 {value}',
+	'统计范围为最近一小时。请查看日志中的错误。',
+	''),
+(true, 'deadlocks', 'warning', '>', 5, NULL, 2, NULL, '0', '10 min', '5 min', 'leader', '{database}', '{}', '{}',
+	$$SELECT c.database, c.deadlocks AS value FROM haops.cache_hit c$$,
+	'{node}: database {database} had {value} deadlocks in an hour',
+	'The log says which statements waited for each other; take locks in the same order.',
+	'{node}：数据库 {database} 一小时内发生 {value} 次死锁',
+	'日志记录了互相等待的语句；应按相同的顺序加锁。',
+	''),
+(true, 'temp_bytes', 'info', '>', 10737418240, NULL, 5368709120, 'bytes',
+	'0', '10 min', '5 min', 'leader', '{database}', '{}', '{}',
+	$$SELECT c.database, c.temp_bytes AS value FROM haops.cache_hit c$$,
+	'{node}: database {database} wrote {value} of temporary files in an hour',
+	'Sorts and hashes do not fit into work_mem.',
+	'{node}：数据库 {database} 一小时内写了 {value} 临时文件',
+	'排序或哈希超出了 work_mem。',
+	'TABLE haops.slow_statements;');
+
+INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold, critical_threshold, end_threshold,
+	unit, pending_for, keep_firing_for, every, evaluate_on, identified_by, inhibited_by, equal_labels, query,
+	summary, description, summary_zh, description_zh, remedy, enabled, expect_rows) VALUES
+(true, 'connections_over_200', 'warning', '>', 200, NULL, 180, NULL,
+	'1 min', '1 min', '15 s', 'leader', '{}', '{}', '{}',
+	$$SELECT count(*) AS value FROM pg_catalog.pg_stat_activity a WHERE a.backend_type = 'client backend'$$,
+	'{node}: {value} client connections',
+	'An example of a rule of your own: change its threshold, and enable it.',
+	'{node}：{value} 个客户端连接',
+	'自定义规则示例：修改阈值后启用。',
+	'TABLE haops.connections;', false, true);

@@ -1,0 +1,254 @@
+/*
+ * backup.c: see backup.h. How it begins, and keeps its processes running.
+ */
+#include <errno.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "backup/daemon/parts.h"
+#include "common/clock.h"
+#include "common/files.h"
+#include "common/private.h"
+#include "common/process.h"
+
+#define LOCK_US (15 * HA_SECOND_US) /* the processes of one that was killed end their programs first */
+#define AGAIN_US (2 * HA_SECOND_US)
+#define END_US (20 * HA_SECOND_US)
+#define KEY_HINT "pg_haops backup-key prints it on a member; the file must have mode 0600"
+
+static struct
+{
+	void (*run)(const HaBackupServer *server);
+	const char *name;
+	pid_t pid;
+	HaUs again_us;
+} parts[] = {{ha_backup_schedule, "scheduler", 0, 0}, {ha_backup_report, "reporter", 0, 0}};
+
+#define PART_COUNT (sizeof(parts) / sizeof(parts[0]))
+
+static void
+keep_parts(const HaBackupServer *server)
+{
+	pid_t self = getpid();
+
+	for (size_t i = 0; i < PART_COUNT; i++)
+	{
+		if (parts[i].pid > 0 && waitpid(parts[i].pid, NULL, WNOHANG) != 0)
+		{
+			if (!ha_process_interrupted())
+				ha_repository_say(&server->repository, "the %s has ended, and is started again", parts[i].name);
+			parts[i].pid = 0;
+		}
+		if (parts[i].pid > 0 || ha_clock_now().mono_us < parts[i].again_us || ha_process_interrupted())
+			continue;
+		parts[i].again_us = ha_clock_now().mono_us + AGAIN_US;
+		fflush(NULL);
+		parts[i].pid = fork();
+		if (parts[i].pid != 0)
+			continue;
+		if (prctl(PR_SET_PDEATHSIG, SIGTERM) == 0 && getppid() == self && prctl(PR_SET_NAME, parts[i].name) == 0)
+			parts[i].run(server);
+		_exit(0);
+	}
+}
+
+static void
+end_parts(void)
+{
+	HaUs until_us = ha_clock_now().mono_us + END_US;
+
+	for (size_t i = 0; i < PART_COUNT; i++)
+	{
+		while (parts[i].pid > 0 && waitpid(parts[i].pid, NULL, WNOHANG) == 0)
+		{
+			kill(parts[i].pid, ha_clock_now().mono_us < until_us ? SIGTERM : SIGKILL);
+			ha_process_clear_interrupt();
+			ha_process_pause(20 * HA_US_PER_MS);
+		}
+	}
+}
+
+/* ---- Beginning ---- */
+
+static bool
+find_key(HaBackupServer *server, HaFault *fault)
+{
+	const char *given = server->order->key_file;
+	char here[PATH_MAX] = "";
+	char *text = ha_files_read(given, HA_LOGIN_BACKUP_KEY_SIZE, NULL);
+	bool fits = text != NULL && strncmp(text, "*:*:*:" HA_LOGIN_BACKUP ":", strlen(HA_LOGIN_BACKUP) + 7) == 0;
+	int error = text == NULL ? errno : 0;
+	struct stat about;
+
+	free(text);
+	if (error != 0 && error != EFBIG)
+		return ha_fault(fault, KEY_HINT, "the key file \"%s\" can't be read: %s", given, strerror(error));
+	if (!fits)
+		return ha_fault(fault, KEY_HINT, "\"%s\" is no key for a backup server; the cluster's own must not lie here",
+						given);
+	if (stat(given, &about) != 0 || (about.st_mode & 077) != 0)
+		return ha_fault(fault, KEY_HINT, "others may read or write the key file \"%s\"", given);
+	server->key_file = ha_path("%s/%s", given[0] == '/' || getcwd(here, sizeof(here)) == NULL ? "" : here, given);
+	return true;
+}
+
+static bool
+identify(HaBackupServer *server, HaBackupMember join, HaFault *fault)
+{
+	HaRepository *repository = &server->repository;
+	char *rest;
+
+	if (join.port == 0)
+		return ha_fault(fault, "name a member with --join", "\"%s\" is new", repository->directory);
+	rest = ha_backup_ask(server, join, HA_LOGIN_DATABASE, fault,
+						 "SELECT " HA_BACKUP_IDENTITY_SQL ", current_setting('server_version_num')::int / 10000,"
+						 " pg_size_bytes(current_setting('wal_segment_size')),"
+						 " regexp_replace(current_setting('cluster_name'), '[^a-zA-Z0-9_-]', '_', 'g')"
+						 " FROM pg_control_system()");
+	if (rest == NULL)
+	{
+		snprintf(fault->hint, sizeof(fault->hint),
+				 "--join is the address of a member's PostgreSQL, whose pg_hba.conf "
+				 "must let " HA_LOGIN_BACKUP " in from here; the key must be of the cluster's present one");
+		return false;
+	}
+	repository->system_id = (uint64_t) strtoll(ha_backup_next(&rest), NULL, 10);
+	snprintf(repository->cluster_id, sizeof(repository->cluster_id), "%s", ha_backup_next(&rest));
+	repository->cluster_id[strspn(repository->cluster_id, "0123456789abcdef")] = '\0';
+	repository->major = atoi(ha_backup_next(&rest));
+	repository->segment_bytes = (uint32_t) atoi(ha_backup_next(&rest));
+	snprintf(repository->name, sizeof(repository->name), "%s", ha_backup_next(&rest));
+	return (repository->segment_bytes >= 1 << 20 &&
+			(repository->segment_bytes & (repository->segment_bytes - 1)) == 0) ||
+		ha_fault(fault, NULL, "the server's answer is not understood");
+}
+
+/* They would take the slot from each other. A cluster that can't be asked now is no reason not to begin. */
+static bool
+is_the_only_one(const HaBackupServer *server, HaFault *fault)
+{
+	char host[256] = "";
+
+	gethostname(host, sizeof(host) - 1);
+	for (int i = 0; i < HA_MEMBERS_MAX; i++)
+	{
+		HaPath own = ha_path("%s:%s", host, server->repository.directory);
+		HaFault ignored;
+		char *other =
+			ha_backup_ask(server, server->board->member[i], NULL, &ignored,
+						  "SELECT repository FROM haops.backup_server WHERE last_seen > now() - interval '1 min'"
+						  " AND (pg_is_in_recovery() OR EXISTS (SELECT FROM pg_replication_slots"
+						  " WHERE slot_name = '" HA_LOGIN_BACKUP "' AND active))");
+
+		ha_fault_clean(own.text);
+		if (other != NULL)
+			return other[0] == '\0' || strcmp(other, own.text) == 0 ||
+				ha_fault(fault, "a cluster has one: stop that one, and wait for a minute",
+						 "the backup server in %.300s serves this cluster", other);
+	}
+	return true;
+}
+
+/* A mount point without its disk looks like a new repository, and the cluster would forget the real one. */
+static bool
+is_not_lost(const HaBackupServer *server, HaBackupMember join, HaFault *fault)
+{
+	char host[256] = "";
+	HaFault ignored;
+	HaPath own;
+	char *known =
+		ha_backup_ask(server, join, NULL, &ignored,
+					  "SELECT repository FROM haops.backup_server"
+					  " WHERE EXISTS (SELECT FROM haops.backups WHERE state IN ('good', 'proven'))"
+					  " OR reason IS NOT NULL AND NOT EXISTS (TABLE haops.backups)"); /* it went while in use */
+
+	gethostname(host, sizeof(host) - 1);
+	own = ha_path("%s:%s", host, server->repository.directory);
+	ha_fault_clean(own.text);
+	return known == NULL || strcmp(known, own.text) != 0 ||
+		ha_fault(fault, "is its disk mounted? If they are gone for good, run SELECT haops.forget_backup_server()",
+				 "\"%s\" is empty, and the cluster knows of backups in it", server->repository.directory);
+}
+
+static bool
+open_server(HaBackupServer *server, const HaBackupOrder *order, bool may_be_new, HaTeller teller, HaFault *fault)
+{
+	HaBackupMember join = {.port = order->join_host[0] != '\0' ? order->join_port : 0};
+	HaRepository *repository = &server->repository;
+	HaFault why = {.text = ""};
+	bool is_new;
+
+	memcpy(join.host, order->join_host, sizeof(join.host));
+	server->order = order;
+	server->board = mmap(NULL, sizeof(HaBackupBoard), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	if (server->board == MAP_FAILED)
+		return ha_fault(fault, NULL, "there is no memory");
+	if (geteuid() == 0)
+		return ha_fault(fault, "run it as a user of its own", "root can't run PostgreSQL's programs");
+	if (!find_key(server, fault) || !ha_repository_open(repository, order->directory, may_be_new, teller, fault))
+		return false;
+	if (ha_repository_lock(repository, HA_LOCK_SERVER, LOCK_US) < 0)
+		return ha_fault(fault, "stop it first", "another backup server works in \"%s\"", repository->directory);
+	is_new = repository->system_id == 0;
+	if ((is_new && !identify(server, join, fault)) || !ha_repository_find_programs(repository, order->programs, fault))
+		return false;
+	ha_backup_recall(server);
+	if (join.port != 0 && !ha_backup_learn(server, join, &why))
+	{
+		*fault = why;
+		if (is_new || why.lasting)
+			return false;
+		server->board->member[HA_MEMBERS_MAX - 1] = join;
+	}
+	if (is_new && !is_not_lost(server, join, fault))
+		return false;
+	return server->board->member[0].port != 0 || join.port != 0 ||
+		ha_fault(fault, "name one with --join", "no member of the cluster is known");
+}
+
+bool
+ha_backup_run(const HaBackupOrder *order, HaTeller teller, HaFault *fault)
+{
+	static HaBackupServer server;
+
+	umask(077);
+	if (!open_server(&server, order, true, teller, fault) || !is_the_only_one(&server, fault) ||
+		!ha_repository_begin(&server.repository, fault))
+		return false;
+	ha_backup_note_cluster(&server);
+	server.board->since_us = ha_clock_wall_us();
+	ha_repository_say(&server.repository, "keeping the backups of the cluster %s in \"%s\"", server.repository.name,
+					  server.repository.directory);
+	if (!ha_cell_possible())
+		ha_repository_say(&server.repository,
+						  "this kernel gives no namespaces to this user: a superuser of the cluster "
+						  "could run code in a drill, with all rights on the backups");
+	ha_backup_receive(&server, keep_parts);
+	end_parts();
+	return true;
+}
+
+bool
+ha_backup_remove(const HaBackupOrder *order, HaTeller teller, HaFault *fault)
+{
+	static HaBackupServer server;
+
+	if (!open_server(&server, order, false, teller, fault))
+		return false;
+	for (int i = 0; i < HA_MEMBERS_MAX; i++)
+	{
+		const char *leads = ha_backup_ask(&server, server.board->member[i], NULL, fault,
+										  "SELECT open FROM haops.fence");
+
+		if (leads != NULL && strcmp(leads, "t") == 0)
+			return ha_backup_ask(&server, server.board->member[i], NULL, fault,
+								 "SELECT haops.forget_backup_server()") != NULL;
+	}
+	return ha_fault(fault, "run SELECT haops.forget_backup_server() on it", "the leader can't be reached");
+}

@@ -1,0 +1,210 @@
+/*
+ * expire.c: of parts.h, the only place that removes backups and WAL. backup/pure/retention.h chooses.
+ */
+#include <dirent.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "backup/daemon/parts.h"
+#include "common/clock.h"
+#include "common/files.h"
+
+#define FAILED_KEPT 20
+#define DRILLS_KEPT 100
+
+static void
+remove_entries(const HaRepository *repository, const char *folder,
+			   bool (*goes)(const char *name, const char *path, const void *by), const void *by)
+{
+	HaPath path = ha_repository_path(repository, "%s", folder);
+	DIR *dir = opendir(path.text);
+	const struct dirent *entry;
+
+	while (dir != NULL && (entry = readdir(dir)) != NULL)
+	{
+		HaPath below = ha_path("%s/%s", path.text, entry->d_name);
+
+		if (entry->d_name[0] != '.' && goes(entry->d_name, below.text, by))
+			ha_files_remove_tree(below.text);
+	}
+	if (dir != NULL)
+		closedir(dir);
+}
+
+static bool
+is_left_over(const char *name, const char *path, const void *by)
+{
+	(void) path;
+	(void) by;
+	return strlen(name) == 20 && (strcmp(name + 15, "Z.new") == 0 || strcmp(name + 15, "Z.old") == 0);
+}
+
+typedef struct Oldest
+{
+	HaLsn start;
+	uint32_t segment_bytes;
+} Oldest;
+
+static bool
+is_old_wal(const char *name, const char *path, const void *by)
+{
+	const Oldest *first = by;
+	HaWalFile file;
+
+	(void) path;
+	if (strncmp(name, "lost-", 5) == 0 || strncmp(name, "damaged-", 8) == 0)
+		return strtoull(strchr(name, '-') + 1, NULL, 16) < first->start;
+	return ha_windows_parse_file(name, first->segment_bytes, &file) && file.start < first->start;
+}
+
+static bool
+is_older(const char *name, const char *path, const void *by)
+{
+	struct stat about;
+
+	(void) name;
+	return lstat(path, &about) == 0 && about.st_mtime * HA_SECOND_US < *(const int64_t *) by;
+}
+
+static int
+root_of(const HaCatalog *catalog, int index)
+{
+	while (catalog->backup[index].parent >= 0)
+		index = catalog->backup[index].parent;
+	return index;
+}
+
+static void
+remove_note(const HaCatalog *catalog, const char *kind, const char *id)
+{
+	unlink(ha_repository_path(catalog->repository, "notes/%s%s.json", kind, id).text);
+}
+
+/* The newest of its backups first, and each one by a rename: what is left at any moment is whole. */
+static void
+remove_chain(HaCatalog *catalog, int root)
+{
+	for (int i = catalog->count - 1; i >= root; i--)
+	{
+		HaBackup *backup = &catalog->backup[i];
+		HaPath old = ha_repository_path(catalog->repository, "base/%s.old", backup->id);
+
+		if (root_of(catalog, i) != root)
+			continue;
+		if (rename(ha_repository_path(catalog->repository, "base/%s", backup->id).text, old.text) != 0)
+			return;
+		remove_note(catalog, "", backup->id);
+		unlink(ha_repository_path(catalog->repository, "notes/%s.discarded", backup->id).text);
+		ha_repository_say(catalog->repository, "backup %s has expired, %s", backup->id,
+						  ha_files_remove_tree(old.text) ? "and is removed" : "but its folder can't be removed");
+		backup->state = HA_BACKUP_FAILED;
+	}
+}
+
+static void
+remove_one_chain(HaCatalog *catalog, HaUs keep_us)
+{
+	HaBackupChain *chain = calloc((size_t) catalog->count + 1, sizeof(HaBackupChain));
+	int *root = calloc((size_t) catalog->count + 1, sizeof(int));
+	int count = 0;
+	int chosen;
+
+	for (int i = 0; chain != NULL && root != NULL && i < catalog->count; i++)
+	{
+		const HaBackup *backup = &catalog->backup[i];
+
+		if (backup->state <= HA_BACKUP_FAILED || backup->state == HA_BACKUP_UNCHECKED || backup->parent >= 0)
+			continue;
+		root[count] = i;
+		chain[count++] = (HaBackupChain){backup->started_us != 0 ? backup->started_us : backup->checked_us,
+										 backup->ended_us, backup->state == HA_BACKUP_GOOD,
+										 backup->state == HA_BACKUP_BEHIND_FORK, backup->proven_us != 0};
+	}
+	chosen = ha_retention_choose(chain, count, keep_us, ha_clock_wall_us());
+	if (chosen >= 0)
+		remove_chain(catalog, root[chosen]);
+	free(chain);
+	free(root);
+}
+
+/* A backup whose manifest is damaged does not say what it needs: all WAL stays as long as it does. */
+static void
+remove_wal(const HaCatalog *catalog)
+{
+	const HaBackup *newest = ha_catalog_newest(catalog, true);
+	Oldest first = {newest != NULL ? newest->start_lsn : 0, catalog->repository->segment_bytes};
+	int64_t now_us = ha_clock_wall_us();
+	int64_t until_us = (newest == NULL				  ? 0 :
+							newest->ended_us < now_us ? newest->ended_us :
+														now_us) -
+		HA_RETENTION_ASIDE_US;
+
+	for (int i = 0; i < catalog->count; i++)
+	{
+		if (catalog->backup[i].state > HA_BACKUP_FAILED && catalog->backup[i].start_lsn < first.start)
+			first.start = catalog->backup[i].start_lsn;
+	}
+	first.start -= first.start % catalog->repository->segment_bytes;
+	remove_entries(catalog->repository, "wal", is_old_wal, &first);
+	remove_entries(catalog->repository, "notes", is_old_wal, &first);
+	remove_entries(catalog->repository, "notes/seals", is_old_wal, &first);
+	remove_entries(catalog->repository, "aside", is_older, &until_us);
+}
+
+/*
+ * A drill that passed is the proof of its backup, and stays as long as that does. Without a backup, the first failure
+ * says since when there is none.
+ */
+void
+ha_backup_expire_notes(const HaCatalog *catalog)
+{
+	int first = ha_catalog_newest(catalog, true) == NULL ? 1 : 0;
+	int failed = 0;
+
+	for (int i = catalog->count - 1; i >= first; i--)
+	{
+		if (catalog->backup[i].state == HA_BACKUP_FAILED && ++failed > FAILED_KEPT)
+			remove_note(catalog, "", catalog->backup[i].id);
+	}
+	for (size_t i = 0; i + DRILLS_KEPT < json_array_size(catalog->drills); i++)
+	{
+		const json_t *drill = json_array_get(catalog->drills, i);
+
+		if (strcmp(ha_json_text(drill, "verdict"), "passed") != 0 ||
+			!ha_files_exists(ha_repository_path(catalog->repository, "base/%s", ha_json_text(drill, "backup")).text))
+			remove_note(catalog, "drill-", ha_json_text(drill, "drill"));
+	}
+}
+
+/* It may come back, as when disks are changed, and need its WAL. */
+static bool
+is_one_away(const HaCatalog *catalog, HaUs keep_us)
+{
+	for (const HaBackup *backup = catalog->backup; backup < catalog->backup + catalog->count; backup++)
+	{
+		if (!backup->away || ha_clock_wall_us() - backup->started_us >= keep_us)
+			continue;
+		ha_repository_say(catalog->repository,
+						  "nothing expires: the folder of backup %s is gone; if for good, remove notes/%s.json",
+						  backup->id, backup->id);
+		return true;
+	}
+	return false;
+}
+
+void
+ha_backup_expire(HaCatalog *catalog, HaUs keep_us)
+{
+	if (is_one_away(catalog, keep_us))
+		return;
+	remove_one_chain(catalog, keep_us);
+	remove_wal(catalog);
+}
+
+void
+ha_backup_remove_leftovers(const HaRepository *repository)
+{
+	remove_entries(repository, "base", is_left_over, NULL);
+}

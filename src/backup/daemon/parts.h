@@ -1,0 +1,167 @@
+/*
+ * parts.h: what the processes of the backup server share; for nobody else.
+ */
+#ifndef HA_BACKUP_DAEMON_PARTS_H
+#define HA_BACKUP_DAEMON_PARTS_H
+
+#include <stdatomic.h>
+
+#include "backup/daemon/backup.h"
+#include "backup/catalog.h"
+#include "pgtools/login.h"
+#include "backup/pure/retention.h"
+
+#define HA_BACKUP_ASK_US (10 * HA_SECOND_US)
+#define HA_BACKUP_DIGEST_SQL \
+	"(SELECT md5(string_agg(oid || pg_tablespace_location(oid), '' ORDER BY oid)) FROM pg_tablespace)"
+
+#define HA_BACKUP_IDENTITY_SQL "system_identifier, current_setting('pg_haops.cluster_id', true)"
+
+typedef struct HaBackupMember
+{
+	char host[HA_HOST_SIZE];
+	uint16_t port; /* 0 = nobody */
+} HaBackupMember;
+
+typedef enum HaReceiverState
+{
+	HA_RECEIVER_ASKING,
+	HA_RECEIVER_RECEIVING,
+	HA_RECEIVER_FULL,
+	HA_RECEIVER_FOREIGN
+} HaReceiverState;
+
+/* What haops.backup_now() can ask for. */
+#define HA_REQUEST_FULL 1u
+#define HA_REQUEST_INCREMENTAL 2u
+#define HA_REQUEST_DRILL 4u
+
+/* In shared memory. Each part has one writer, and no lock: what is read half written fails once, or is shown once. */
+typedef struct HaBackupBoard
+{
+	/* By the receiver */
+	HaReceiverState state;
+	int64_t since_us;
+	char reason[1024];
+	HaBackupMember leader;
+	HaTli leader_tli;
+	HaLsn leader_lsn;
+	HaLsn received_lsn;
+
+	/* By the reporter */
+	HaBackupMember member[HA_MEMBERS_MAX];
+	char database[64]; /* that has the extension */
+	char tablespaces[40];
+	bool summarizes;
+	atomic_uint requests; /* the scheduler takes them */
+
+	/* By the scheduler */
+	int64_t next_backup_us;
+	int64_t next_drill_us;
+
+	atomic_uint changes; /* goes up when something is worth a report */
+} HaBackupBoard;
+
+typedef struct HaBackupServer
+{
+	const HaBackupOrder *order;
+	HaRepository repository;
+	HaPath key_file;
+	HaBackupBoard *board;
+} HaBackupServer;
+
+typedef struct HaConninfo
+{
+	char text[HA_LOGIN_CONNINFO_SIZE];
+} HaConninfo;
+
+/* ---- cluster.c ---- */
+
+/* `database` NULL: the one that has the extension. */
+extern HaConninfo ha_backup_conninfo(const HaBackupServer *server, HaBackupMember member, const char *database);
+
+/* One question to a member. The answer is valid until the next call, and may be cut up; NULL with a fault. */
+extern char *ha_backup_ask(const HaBackupServer *server, HaBackupMember member, const char *database, HaFault *fault,
+						   const char *format, ...) __attribute__((format(printf, 5, 6)));
+
+/* Cuts the next column or row off an answer; "" at its end. */
+extern const char *ha_backup_next(char **rest);
+extern HaLsn ha_backup_next_lsn(char **rest);
+extern HaBackupMember ha_backup_next_member(char **rest);
+
+/* Takes HA_BACKUP_IDENTITY_SQL off. A cluster that was restored from these backups is another one. */
+extern bool ha_backup_next_is_ours(const HaBackupServer *server, char **rest);
+
+/* Asks a member for the members and what else the board knows of the cluster, and notes them in the repository. */
+extern bool ha_backup_learn(const HaBackupServer *server, HaBackupMember member, HaFault *fault);
+
+/* Notes that, and where the key is, which no drill may read; puts what was noted on the board. */
+extern void ha_backup_note_cluster(const HaBackupServer *server);
+extern void ha_backup_recall(const HaBackupServer *server);
+
+/* Logs a fault, unless it is the one in `last`; NULL forgets that. */
+extern void ha_backup_complain(const HaBackupServer *server, HaFault *last, const HaFault *fault);
+
+/* ---- wal.c ---- */
+
+/* Makes wal/ fit the history of the leader's timeline, and stores that. No receiver may run. */
+extern bool ha_backup_follow_line(const HaBackupServer *server, HaBackupMember leader, HaTli tli, HaFault *fault);
+
+/* Removes what can keep a receiver from beginning: a slot that is missing, lost or held; WAL that is gone. */
+extern bool ha_backup_mend(const HaBackupServer *server, HaBackupMember leader, HaFault *fault);
+
+/* ---- partial.c ---- */
+
+/* Before a receiver begins. Returns where the WAL ends that was saved; 0 = none was. */
+extern HaLsn ha_backup_save_partial(const HaRepository *repository);
+
+/* When the receiver has passed that position, or has ended. */
+extern void ha_backup_check_partial(const HaRepository *repository);
+
+/* ---- backup_source.c ---- */
+
+typedef struct HaBackupSource
+{
+	char name[HA_NAME_SIZE];
+	HaBackupMember member;
+	bool leads;
+	char tried[HA_MEMBERS_MAX * (HA_NAME_SIZE + 1) + 2]; /* by the caller: ",n1,n2," */
+} HaBackupSource;
+
+extern bool ha_backup_choose_source(const HaBackupServer *server, HaBackupSource *source, HaFault *fault);
+
+/* Until it has replayed what the leader has now; if `fresh`, with a new checkpoint. */
+extern bool
+ha_backup_await_source(const HaBackupServer *server, const HaBackupSource *source, bool fresh, HaFault *fault);
+
+/* ---- expire.c ---- */
+
+/* At most one chain, and the WAL that no backup needs. The caller holds HA_LOCK_REMOVE. */
+extern void ha_backup_expire(HaCatalog *catalog, HaUs keep_us);
+
+/* Old notes of drills, and of backups that failed. */
+extern void ha_backup_expire_notes(const HaCatalog *catalog);
+
+/* Folders of backups that were being made or removed. Of the scheduler. */
+extern void ha_backup_remove_leftovers(const HaRepository *repository);
+
+/* ---- The processes, and their parts ---- */
+
+/* Calls `turn` now and then. */
+extern void ha_backup_receive(const HaBackupServer *server, void (*turn)(const HaBackupServer *server));
+extern void ha_backup_schedule(const HaBackupServer *server);
+extern void ha_backup_report(const HaBackupServer *server);
+
+/*
+ * A full backup, or one that builds on `parent` if that can be done. `fresh`: it needs no WAL from before now, at the
+ * price of a checkpoint on the leader. Notes and logs how it went.
+ */
+extern bool ha_backup_take(const HaBackupServer *server, const HaBackup *parent, bool fresh);
+
+/* Has WAL sealed that a standby may come to lack, and gives it to those that do. Returns how soon to do so again. */
+extern HaUs ha_backup_give(const HaBackupServer *server);
+
+/* Reads a file of the cluster's own archive, and adds what came of it to the report. */
+extern void ha_backup_watch_archive(const HaBackupServer *server, const HaWalFolder *wal, json_t *row);
+
+#endif

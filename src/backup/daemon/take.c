@@ -1,0 +1,448 @@
+/*
+ * take.c: one backup: copying -> waiting -> checking -> good. It gets its name only then.
+ *
+ * The source is a standby if there is one. It is watched meanwhile: pg_basebackup would go on to its end with a standby
+ * that was promoted, and fail only then.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <ftw.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "backup/daemon/parts.h"
+#include "backup/verify.h"
+#include "common/clock.h"
+#include "common/files.h"
+#include "common/moment.h"
+#include "pgtools/pgconn.h"
+
+#define TRIES 3
+#define TURN_US (50 * HA_US_PER_MS)
+#define WATCH_EVERY_US (500 * HA_US_PER_MS)
+#define SILENT_US (60 * HA_SECOND_US)
+#define STUCK_US (3600 * HA_SECOND_US) /* its checkpoint comes before the first byte */
+#define WAL_US (600 * HA_SECOND_US)
+#define LAG_BYTES_MAX (UINT64_C(1) << 30)
+#define LEADER_RATE_MB 32
+#define RATE_MB_MAX 1024 /* pg_basebackup's */
+#define ARRIVALS "pgsql_tmp.tablespaces"
+
+typedef struct Take
+{
+	const HaBackupServer *server;
+	const HaRepository *repository;
+	const HaBackup *parent;
+	bool fresh; /* it is to begin after a new checkpoint */
+	bool plain; /* not compressed on its way: the source can't, or a try has failed */
+	HaBackup backup;
+	char folder[HA_BACKUP_ID_SIZE + 8];
+	HaPath path;
+
+	HaBackupSource source;
+	int tablespace_count;
+	char oid[HA_CLONE_TABLESPACES_MAX][12];
+	HaPath mapping[HA_CLONE_TABLESPACES_MAX];
+} Take;
+
+static bool
+cant_write(const Take *take, HaFault *fault)
+{
+	return ha_fault(fault, NULL, "\"%s\" can't be written: %s", take->path.text, strerror(errno));
+}
+
+static bool
+enter(Take *take, HaBackupState state, HaFault *fault)
+{
+	bool ok;
+
+	take->backup.state = state;
+	ok = ha_backup_write_note(take->repository, &take->backup, fault);
+	take->server->board->changes++;
+	return ok;
+}
+
+/* ---- Before ---- */
+
+static bool
+name_source(Take *take, HaFault *fault)
+{
+	bool ok = ha_backup_choose_source(take->server, &take->source, fault);
+
+	snprintf(take->backup.source, sizeof(take->backup.source), "%s", ok ? take->source.name : "");
+	return ok;
+}
+
+/* Tablespaces are put into the backup's folder, and never where the server says. */
+static bool
+look_at_source(Take *take, HaFault *fault)
+{
+	uint64_t space = ha_files_space(take->repository->directory);
+	uint64_t needed;
+	char *rest = ha_backup_ask(take->server, take->source.member, HA_LOGIN_DATABASE, fault,
+							   "SELECT sum(pg_tablespace_size(oid)), " HA_BACKUP_DIGEST_SQL " FROM pg_tablespace;"
+							   " SELECT 'zstd' = ANY (enumvals) FROM pg_settings WHERE name = 'wal_compression';"
+							   " SELECT oid, replace(pg_tablespace_location(oid), '=', '\\=') FROM pg_tablespace"
+							   " WHERE pg_tablespace_location(oid) LIKE '/%%' LIMIT %d",
+							   HA_CLONE_TABLESPACES_MAX);
+
+	if (rest == NULL)
+		return false;
+	needed = strtoull(ha_backup_next(&rest), NULL, 10) / (take->parent != NULL ? 100 : 10) * 11 +
+		ha_repository_reserve(take->repository->directory);
+	snprintf(take->backup.tablespaces, sizeof(take->backup.tablespaces), "%s", ha_backup_next(&rest));
+	take->plain = strcmp(ha_backup_next(&rest), "t") != 0 || take->plain;
+	for (take->tablespace_count = 0; rest != NULL && take->tablespace_count < HA_CLONE_TABLESPACES_MAX;)
+	{
+		char *oid = take->oid[take->tablespace_count];
+
+		snprintf(oid, sizeof(take->oid[0]), "%u", (unsigned) strtoul(ha_backup_next(&rest), NULL, 10));
+		take->mapping[take->tablespace_count++] = ha_path("--tablespace-mapping=%s=%s/" ARRIVALS "/%s",
+														  ha_backup_next(&rest), take->path.text, oid);
+	}
+	return space >= needed || ha_repository_reserve(take->repository->directory) == 0 ||
+		ha_fault_lasting(fault, NULL, "%s are needed in the repository, and %s are free", ha_moment_size(needed).text,
+						 ha_moment_size(space).text);
+}
+
+/* ---- Copying ---- */
+
+static bool
+source_is_well(const Take *take, const HaPgWatch *watch, HaUs quiet_us, HaFault *fault)
+{
+	const char *name = take->backup.source;
+	HaLsn replayed = 0;
+
+	if (ha_process_interrupted())
+		return ha_fault_lasting(fault, NULL, "the backup server was stopped");
+	if (ha_files_space(take->path.text) < ha_repository_reserve(take->path.text))
+		return ha_fault_lasting(fault, NULL, "the repository has become full");
+	if (quiet_us > (watch->answer_us == 0 ? SILENT_US : STUCK_US))
+		return ha_fault(fault, NULL, "nothing has come from %s for %s", name, ha_moment_length(quiet_us).text);
+	if (watch->answer_us == 0 || take->source.leads)
+		return true;
+	if (!ha_pgdata_lsn(watch->answer, &replayed))
+		return ha_fault(fault, NULL, "%s leads now", name);
+	return take->server->board->leader_lsn < replayed + LAG_BYTES_MAX ||
+		ha_fault(fault, NULL, "%s has fallen more than %s behind", name, ha_moment_size(LAG_BYTES_MAX).text);
+}
+
+/* pg_basebackup does not always say so. Returns false. */
+static bool
+name_promotion(const Take *take, HaFault *fault)
+{
+	HaFault ignored;
+	char *answer = take->source.leads ?
+		NULL :
+		ha_backup_ask(take->server, take->source.member, HA_LOGIN_DATABASE, &ignored, "SELECT pg_is_in_recovery()");
+
+	return answer != NULL && answer[0] == 'f' && ha_fault(fault, NULL, "%s leads now", take->backup.source);
+}
+
+/* What the source has warned of, in whatever language: a configuration file that is a link is left out, for one. */
+static void
+tell_warnings(const Take *take, FILE *output)
+{
+	char line[512];
+	char told[4096] = ""; /* each comes twice: the files are counted first */
+
+	rewind(output);
+	while (strlen(told) + sizeof(line) < sizeof(told) && fgets(line, sizeof(line), output) != NULL)
+	{
+		line[strcspn(line, "\r\n")] = '\0';
+		if (strchr(" 0123456789", line[0]) != NULL || strcmp(line, "waiting for checkpoint") == 0 ||
+			strstr(told, line) != NULL)
+			continue;
+		ha_repository_say(take->repository, "backup %s: %s says: %s", take->backup.id, take->backup.source, line);
+		memcpy(told + strlen(told), line, strlen(line) + 1);
+	}
+}
+
+static bool
+watch_copy(const Take *take, HaTask *task, const HaConninfo *conninfo, HaFault *fault)
+{
+	HaPgWatch watch = {0};
+	HaUs heard_us = task->began_us;
+	FILE *output = task->pid != 0 ? fdopen(fcntl(task->output, F_DUPFD_CLOEXEC, 0), "r") : NULL;
+	uint64_t said = 0;
+	bool ok = true;
+
+	while (ok && ha_task_runs(task, TURN_US))
+	{
+		uint64_t says = ha_task_listen(task);
+
+		heard_us = says != said ? ha_clock_now().mono_us : heard_us;
+		said = says;
+		ha_pgconn_watch(&watch, conninfo->text,
+						"SELECT CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() END", WATCH_EVERY_US,
+						HA_BACKUP_ASK_US);
+		ok = source_is_well(take, &watch, ha_clock_now().mono_us - heard_us, fault);
+	}
+	ha_pgconn_unwatch(&watch);
+	ha_task_stop(task, SIGKILL, 0);
+	if (output != NULL && task->end.exit_code == 0)
+		tell_warnings(take, output);
+	if (output != NULL)
+		fclose(output);
+	if (strstr(task->end.tail, "pg_basebackup: ") != NULL) /* without its lines of progress */
+		memmove(task->end.tail, strstr(task->end.tail, "pg_basebackup: "),
+				strlen(strstr(task->end.tail, "pg_basebackup: ")) + 1);
+	return ok && (ha_task_succeeded(task, fault) || name_promotion(take, fault));
+}
+
+static bool
+copy(Take *take, HaFault *fault)
+{
+	HaConninfo conninfo = ha_backup_conninfo(take->server, take->source.member, HA_LOGIN_DATABASE);
+	long rate_mb = take->server->order->max_rate_mb;
+	HaPath rate = ha_path("--max-rate=%ldM", rate_mb != 0 ? rate_mb : LEADER_RATE_MB);
+	HaPath manifest = ha_path("--incremental=%s/base/%s/backup_manifest", take->repository->directory,
+							  take->parent != NULL ? take->parent->id : "");
+	const char *argv[HA_CLONE_TABLESPACES_MAX + 16] =
+		{"pg_basebackup", "-D", take->path.text, "-d", conninfo.text, "--checkpoint=fast", "--wal-method=stream",
+		 "--no-sync",	  "-wP"};
+	HaCell cell = {.network = true, .writable = {take->path.text}};
+	int used = 9;
+	HaTask task;
+
+	/* A rate is to spare the source's disk, and would count the compressed bytes. */
+	if (rate_mb != 0 ? rate_mb < RATE_MB_MAX : take->source.leads)
+		argv[used++] = rate.text;
+	else if (!take->plain)
+		argv[used++] = "--compress=server-zstd:1";
+	if (take->parent != NULL)
+		argv[used++] = manifest.text;
+	for (int i = 0; i < take->tablespace_count; i++)
+		argv[used++] = take->mapping[i].text;
+	if (!ha_files_remove_tree(take->path.text) || mkdir(take->path.text, 0700) != 0)
+		return cant_write(take, fault);
+	ha_task_begin(&task, take->repository->programs,
+				  &(HaProcessJob){.argv = argv, .cell = ha_cell_possible() ? &cell : NULL}, -1);
+	return watch_copy(take, &task, &conninfo, fault);
+}
+
+static uint64_t counted_bytes;
+
+static int
+count_file(const char *path, const struct stat *about, int kind, struct FTW *where)
+{
+	(void) path;
+	(void) where;
+	counted_bytes += kind == FTW_F ? (uint64_t) about->st_size : 0;
+	return kind == FTW_SL;
+}
+
+/* Without links a backup can be moved, and copied by anything. And nothing of ours can be led out of it. */
+static bool
+gather(Take *take, HaFault *fault)
+{
+	const char *path = take->path.text;
+	bool ok = !ha_files_is_apart(ha_path("%s/pg_tblspc", path).text) &&
+		!ha_files_is_apart(ha_path("%s/" ARRIVALS, path).text);
+
+	for (int i = 0; ok && i < take->tablespace_count; i++)
+	{
+		HaPath link = ha_path("%s/pg_tblspc/%s", path, take->oid[i]);
+
+		if (unlink(link.text) == 0 && rename(ha_path("%s/" ARRIVALS "/%s", path, take->oid[i]).text, link.text) != 0)
+			return cant_write(take, fault);
+	}
+	counted_bytes = 0;
+	ok = ok && ha_files_remove_tree(ha_path("%s/" ARRIVALS, path).text) && nftw(path, count_file, 16, FTW_PHYS) == 0;
+	take->backup.size_bytes = counted_bytes;
+	return ok || ha_fault(fault, NULL, "the copy has a link that leads out of it: was a tablespace created meanwhile?");
+}
+
+/* By the clock that dates the commits. Ours will do when that server is gone. */
+static void
+note_end(Take *take)
+{
+	HaFault ignored;
+	const char *now = ha_backup_ask(take->server, take->source.member, HA_LOGIN_DATABASE, &ignored,
+									"SELECT (extract(epoch FROM clock_timestamp()) * 1e6)::bigint");
+
+	take->backup.ended_us = now != NULL ? strtoll(now, NULL, 10) : ha_clock_wall_us();
+}
+
+/* ---- Waiting and checking ---- */
+
+static bool
+before_end(void *self, const HaWalRecord *record)
+{
+	return record->end < *(const HaLsn *) self;
+}
+
+/* False with a fault when it will never be there. */
+static bool
+look_for_wal(Take *take, bool *there, HaFault *fault)
+{
+	HaBackup *backup = &take->backup;
+	HaWalFolder wal;
+	HaWalFolder own = {0};
+	uint32_t size = take->repository->segment_bytes;
+	HaScan scan = {.wal = &wal,
+				   .own = &own,
+				   .own_end = backup->end_lsn - 1 - (backup->end_lsn - 1) % size,
+				   .visit = before_end,
+				   .self = &backup->end_lsn};
+	HaWalEnd end = HA_WAL_END;
+	bool ok = ha_wal_folder_open(&wal, take->repository, "wal", fault) &&
+		ha_wal_folder_list(&own, take->repository, ha_path("base/%s/pg_wal", take->folder).text, fault);
+
+	if (ok && backup->tli <= wal.line->tli[wal.line->count - 1])
+	{
+		ok = ha_backup_is_on(take->repository, take->folder, backup, &wal) ||
+			ha_fault(fault, NULL, "it ends in WAL that a failover has discarded");
+		end = ok ? ha_scan_run(&scan, backup->start_lsn, fault) : HA_WAL_DAMAGED;
+	}
+	*there = end == HA_WAL_STOPPED;
+	if (*there)
+	{
+		/* Its source's clock may be behind the leader's. */
+		int64_t commit_us = ha_catalog_commit_before(&wal, backup->end_lsn);
+		HaFirstRecord first = ha_wal_folder_first_record(&wal, backup->tli);
+
+		backup->ended_us = commit_us > backup->ended_us ? commit_us : backup->ended_us;
+		ok = ha_files_write(ha_path("%s/" HA_BACKUP_FIRST_RECORD, take->path.text).text, first.byte, first.count,
+							0600) ||
+			cant_write(take, fault);
+		*there = ok;
+	}
+	ha_wal_folder_close(&wal);
+	ha_wal_folder_close(&own);
+	return ok && (end != HA_WAL_DAMAGED || ha_fault_prefix(fault, "the received WAL does not go on from its end: "));
+}
+
+/*
+ * A standby may have WAL that the next leader has not. What the slot gives, that one has
+ * (replication/server/consumers.h).
+ */
+static bool
+await_wal(Take *take, HaFault *fault)
+{
+	HaUs began_us = ha_clock_now().mono_us;
+	bool there = false;
+
+	while (look_for_wal(take, &there, fault) && !there)
+	{
+		HaUs waited_us = ha_clock_now().mono_us - began_us;
+
+		if (waited_us > WAL_US)
+			return ha_fault(fault, NULL, "the WAL up to its end was not received in %s", ha_moment_length(WAL_US).text);
+		if (!ha_process_pause(TURN_US + waited_us / 4))
+			return ha_fault_lasting(fault, NULL, "the backup server was stopped");
+	}
+	return there;
+}
+
+/* The disk writes while the processor checks. */
+static bool
+check(Take *take, HaFault *fault)
+{
+	int fd = open(take->path.text, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	HaTask task;
+	bool ok;
+
+	ha_verify_begin(take->repository, take->folder, &task);
+	ok = (fd >= 0 && syncfs(fd) == 0) || cant_write(take, fault);
+	ok = ok && ha_verify_end(take->repository, take->folder, &task, fault);
+	ha_task_stop(&task, SIGKILL, 0);
+	close(fd);
+	fault->lasting = false;
+	return ok;
+}
+
+/* ---- All of it ---- */
+
+/* A lasting fault: another source would not help. */
+static bool
+try_source(Take *take, HaFault *fault)
+{
+	bool ok;
+
+	take->backup.incremental = take->parent != NULL;
+	if (!name_source(take, fault) || !enter(take, HA_BACKUP_COPYING, fault) ||
+		!ha_backup_await_source(take->server, &take->source, take->fresh, fault) || !look_at_source(take, fault))
+		return false;
+	ha_repository_say(take->repository, "backup %s: copying %s from %s", take->backup.id,
+					  take->parent != NULL ? "what has changed" : "all", take->backup.source);
+	if (!copy(take, fault))
+	{
+		take->plain = true;
+		return false;
+	}
+	note_end(take);
+	ok = gather(take, fault) && ha_backup_read(take->repository, take->folder, &take->backup, fault) &&
+		enter(take, HA_BACKUP_WAITING, fault) && await_wal(take, fault) && enter(take, HA_BACKUP_CHECKING, fault) &&
+		check(take, fault);
+	fault->lasting = ha_process_interrupted();
+	if (ok && take->parent != NULL && take->backup.tli != take->parent->tli)
+		return ha_fault(fault, NULL, "the timeline has changed");
+	return ok;
+}
+
+static bool
+try_sources(Take *take, HaFault *fault)
+{
+	bool leader_tried = false;
+
+	for (int tries = 1; take->parent != NULL; tries++)
+	{
+		if (try_source(take, fault) || fault->lasting)
+			return !fault->lasting;
+		ha_repository_say(take->repository, "backup %s: %s: %s", take->backup.id,
+						  tries == 1 ? "tried again after a checkpoint" : "it will be a full one", fault->text);
+		take->fresh = true; /* a standby refuses when it has had no restartpoint since the parent */
+		take->parent = tries == 1 ? take->parent : NULL;
+	}
+	for (int tries = 1; !try_source(take, fault); tries++)
+	{
+		leader_tried = leader_tried || take->source.leads;
+		if (fault->lasting || tries == HA_MEMBERS_MAX || (tries >= TRIES && leader_tried) ||
+			take->backup.source[0] == '\0')
+			return false;
+		ha_repository_say(take->repository, "the backup from %s was given up: %s", take->backup.source, fault->text);
+		snprintf(take->source.tried + strlen(take->source.tried),
+				 sizeof(take->source.tried) - strlen(take->source.tried), "%s,", take->backup.source);
+	}
+	return true;
+}
+
+bool
+ha_backup_take(const HaBackupServer *server, const HaBackup *parent, bool fresh)
+{
+	static Take take;
+	const HaRepository *repository = &server->repository;
+	HaBackup *backup = &take.backup;
+	HaUs began_us = ha_clock_now().mono_us;
+	HaFault fault = {.text = ""};
+	int64_t named_us;
+	bool ok;
+
+	take = (Take){.server = server, .repository = repository, .parent = parent, .fresh = fresh, .source.tried = ","};
+	named_us = backup->started_us = ha_clock_wall_us();
+	while (ha_files_exists(ha_repository_path(repository, "notes/%s.json", ha_moment_id(named_us).text).text) ||
+		   ha_files_exists(ha_repository_path(repository, "base/%s", ha_moment_id(named_us).text).text))
+		named_us += HA_SECOND_US;
+	snprintf(backup->id, sizeof(backup->id), "%.16s", ha_moment_id(named_us).text);
+	snprintf(take.folder, sizeof(take.folder), "%s.new", backup->id);
+	take.path = ha_repository_path(repository, "base/%s", take.folder);
+	ok = try_sources(&take, &fault) &&
+		((rename(take.path.text, ha_repository_path(repository, "base/%s", backup->id).text) == 0 &&
+		  ha_files_sync_directory(ha_repository_path(repository, "base").text)) ||
+		 cant_write(&take, &fault));
+	backup->took_us = ha_clock_now().mono_us - began_us;
+	backup->checked_us = ok ? ha_clock_wall_us() : 0;
+	snprintf(backup->reason, sizeof(backup->reason), "%s", ok ? "" : fault.text);
+	ha_files_remove_tree(take.path.text);
+	enter(&take, ok ? HA_BACKUP_GOOD : HA_BACKUP_FAILED, &fault);
+	if (ok)
+		ha_repository_say(repository, "backup %s is good: %s in %s", backup->id,
+						  ha_moment_size(backup->size_bytes).text, ha_moment_length(backup->took_us).text);
+	else
+		ha_repository_say(repository, "backup %s has failed: %s", backup->id, backup->reason);
+	return ok;
+}

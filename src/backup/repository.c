@@ -1,0 +1,265 @@
+/*
+ * repository.c: see repository.h.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include "backup/repository.h"
+#include "common/clock.h"
+#include "common/files.h"
+#include "common/format.h"
+#include "common/moment.h"
+#include "common/private.h"
+#include "common/process.h"
+#include "backup/pure/windows.h"
+
+#define RESERVE_MAX (UINT64_C(2) << 30)
+#define LOCK_AGAIN_US (50 * HA_US_PER_MS)
+
+/* pg_receivewal may give the partial file its name between the tries. */
+static const char restore_wal[] = "#!/bin/sh\n"
+								  "# For a restore by hand: restore_command = 'sh THIS_FILE %f %p'\n"
+								  "wal=$(dirname \"$0\")/wal\n"
+								  "cp \"$wal/$1\" \"$2\" 2>/dev/null || cp \"$wal/$1.partial\" \"$2\" 2>/dev/null ||\n"
+								  "\tcp \"$wal/$1\" \"$2\" 2>/dev/null\n";
+
+HaPath
+ha_repository_path(const HaRepository *repository, const char *format, ...)
+{
+	char below[PATH_MAX / 2];
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(below, sizeof(below), format, args);
+	va_end(args);
+	return ha_path("%s/%s", repository->directory, below);
+}
+
+void
+ha_repository_say(const HaRepository *repository, const char *format, ...)
+{
+	char text[2048];
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(text, sizeof(text), format, args);
+	va_end(args);
+	repository->teller.tell(repository->teller.self, text);
+}
+
+static bool
+read_cluster(HaRepository *repository, HaFault *fault)
+{
+	HaPath path = ha_repository_path(repository, "cluster");
+	json_t *file = json_load_file(path.text, 0, NULL);
+	const json_t *marker = json_object_get(file, "format");
+	json_int_t format = marker != NULL ? json_integer_value(marker) : 1;
+	json_int_t bytes = json_integer_value(json_object_get(file, "segment_bytes"));
+
+	repository->system_id = strtoull(ha_json_text(file, "system_identifier"), NULL, 10);
+	repository->major = (int) json_integer_value(json_object_get(file, "major_version"));
+	repository->segment_bytes = (uint32_t) bytes;
+	snprintf(repository->name, sizeof(repository->name), "%s", ha_json_text(file, "name"));
+	snprintf(repository->cluster_id, sizeof(repository->cluster_id), "%s", ha_json_text(file, "cluster_id"));
+	json_decref(file);
+	if (access(path.text, R_OK) != 0)
+		return ha_fault(fault, "name the directory of a backup server, as its user; a new one must be empty",
+						"\"%s\" is no repository of backups: its file cluster: %s", repository->directory,
+						strerror(errno));
+	if (!ha_format_check("backup repository", repository->directory, format, HA_FORMAT_REPOSITORY, fault))
+		return false;
+	if (repository->system_id == 0 || bytes < 1 << 20 || bytes > 1 << 30 || (bytes & (bytes - 1)) != 0)
+		return ha_fault(fault, "docs/backup.md says what it contains", "\"%s\" is damaged", path.text);
+	return true;
+}
+
+/* But for what a new file system has, and what an earlier try has left. */
+static bool
+is_new(const HaRepository *repository)
+{
+	static const char *const signs[] = {"cluster", "wal", "base", "notes", "drill", "aside", "PG_VERSION"};
+
+	for (size_t i = 0; i < sizeof(signs) / sizeof(signs[0]); i++)
+	{
+		if (ha_files_exists(ha_repository_path(repository, "%s", signs[i]).text))
+			return false;
+	}
+	return true;
+}
+
+bool
+ha_repository_open(HaRepository *repository, const char *directory, bool may_be_new, HaTeller teller, HaFault *fault)
+{
+	char real[PATH_MAX];
+
+	*repository = (HaRepository){.teller = teller};
+	if (may_be_new && !ha_files_exists(directory) && !ha_private_claim(directory, fault))
+		return false;
+	if (realpath(directory, real) == NULL)
+		return ha_fault(fault, NULL, "\"%s\" can't be opened: %s", directory, strerror(errno));
+	if (snprintf(repository->directory, sizeof(repository->directory), "%s", real) >= (int) sizeof(real) / 2)
+		return ha_fault(fault, NULL, "the path \"%.100s...\" is too long", real);
+	return may_be_new && is_new(repository) ? ha_private_claim(real, fault) : read_cluster(repository, fault);
+}
+
+bool
+ha_repository_look_aside(HaRepository *repository, const char *name, HaFault *fault)
+{
+	repository->aside = name;
+	return name == NULL ||
+		(strlen(name) == 16 && ha_files_is_directory(ha_repository_path(repository, "aside/%s", name).text)) ||
+		ha_fault(fault, NULL, "there is no \"%.40s\" in \"%s/aside\"", name, repository->directory);
+}
+
+bool
+ha_repository_begin(const HaRepository *repository, HaFault *fault)
+{
+	static const char *const folders[] = {"wal", "base", "notes", "notes/seals", "aside", "questions"};
+	HaPath path = ha_repository_path(repository, "cluster");
+	char text[512];
+	bool ok;
+
+	snprintf(text, sizeof(text),
+			 "{\n  \"name\": \"%s\",\n  \"system_identifier\": \"%" PRIu64 "\",\n  \"major_version\": %d,\n"
+			 "  \"segment_bytes\": %u,\n  \"cluster_id\": \"%s\",\n  \"format\": %d\n}\n",
+			 repository->name, repository->system_id, repository->major, (unsigned) repository->segment_bytes,
+			 repository->cluster_id, HA_FORMAT_REPOSITORY);
+	ok = ha_files_exists(path.text) || ha_files_write(path.text, text, strlen(text), 0600);
+	for (size_t i = 0; ok && i < sizeof(folders) / sizeof(folders[0]); i++)
+	{
+		path = ha_repository_path(repository, "%s", folders[i]);
+		ok = ha_files_make_directory(path.text, 0700);
+	}
+	if (ok)
+		path = ha_repository_path(repository, "restore-wal");
+	ok = ok && (ha_files_exists(path.text) || ha_files_write(path.text, restore_wal, strlen(restore_wal), 0700));
+	return ok || ha_fault(fault, NULL, "\"%s\" can't be written: %s", path.text, strerror(errno));
+}
+
+bool
+ha_repository_find_programs(HaRepository *repository, const char *wanted, HaFault *fault)
+{
+	int major;
+
+	if (geteuid() == 0)
+		return ha_fault(fault, "run it as the user who owns the backups", "root can't run PostgreSQL's programs");
+	if (!ha_pgdata_find_programs(wanted, repository->programs, fault) ||
+		!ha_pgdata_programs_major(repository->programs, &major, fault))
+		return false;
+	return major == repository->major ||
+		ha_fault(fault, "name the right ones with --programs",
+				 "the programs in \"%s\" are of PostgreSQL %d, the cluster is of %d", repository->programs, major,
+				 repository->major);
+}
+
+int
+ha_repository_lock(const HaRepository *repository, HaRepositoryLock lock, HaUs limit_us)
+{
+	const char *folder = lock == HA_LOCK_SERVER ? "." : lock == HA_LOCK_DRILL ? "notes" : "base";
+	HaUs until_us = ha_clock_now().mono_us + limit_us;
+	int fd;
+
+	if (lock == HA_LOCK_DRILL)
+		(void) mkdir(ha_repository_path(repository, "%s", folder).text, 0700); /* a copy may lack it */
+	fd = open(ha_repository_path(repository, "%s", folder).text, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+	/* Where a file system has no locks, one does without. */
+	while (fd >= 0 && flock(fd, (lock == HA_LOCK_READ ? LOCK_SH : LOCK_EX) | LOCK_NB) != 0 && errno == EWOULDBLOCK)
+	{
+		if (ha_clock_now().mono_us >= until_us || !ha_process_pause(LOCK_AGAIN_US))
+		{
+			close(fd);
+			return -1;
+		}
+	}
+	return fd;
+}
+
+uint64_t
+ha_repository_reserve(const char *path)
+{
+	struct statvfs about;
+	uint64_t part = statvfs(path, &about) == 0 ? (uint64_t) about.f_blocks * about.f_frsize / 20 : 0;
+
+	return part < RESERVE_MAX ? part : RESERVE_MAX;
+}
+
+/* ---- Notes ---- */
+
+json_t *
+ha_repository_note(const HaRepository *repository, const char *name)
+{
+	json_t *note = json_load_file(ha_repository_path(repository, "notes/%s.json", name).text, 0, NULL);
+
+	if (json_is_object(note))
+		return note;
+	json_decref(note);
+	return json_pack("{}");
+}
+
+bool
+ha_repository_write_note(const HaRepository *repository, const char *name, json_t *note, HaFault *fault)
+{
+	HaPath path = ha_repository_path(repository, "notes/%s.json", name);
+	char *text = json_dumps(note, JSON_INDENT(2) | JSON_REAL_PRECISION(12));
+	bool ok = text != NULL && ha_files_write(path.text, text, strlen(text), 0600);
+
+	if (!ok)
+		ha_fault(fault, NULL, "\"%s\" can't be written: %s", path.text, strerror(errno));
+	free(text);
+	return ok;
+}
+
+const char *
+ha_json_text(const json_t *note, const char *name)
+{
+	const char *text = json_string_value(json_object_get(note, name));
+
+	return text != NULL ? text : "";
+}
+
+int64_t
+ha_json_time(const json_t *note, const char *name)
+{
+	int64_t wall_us = 0;
+	HaFault ignored;
+
+	ha_moment_parse(ha_json_text(note, name), &wall_us, &ignored);
+	return wall_us;
+}
+
+void
+ha_json_set_text(json_t *note, const char *name, const char *text)
+{
+	char clean[1024];
+
+	snprintf(clean, sizeof(clean), "%s", text);
+	ha_fault_clean(clean);
+	json_object_set_new(note, name, clean[0] != '\0' ? json_string(clean) : json_null());
+}
+
+void
+ha_json_set_time(json_t *note, const char *name, int64_t wall_us)
+{
+	json_object_set_new(note, name, wall_us != 0 ? json_string(ha_moment_exact(wall_us).text) : json_null());
+}
+
+void
+ha_json_set_lsn(json_t *note, const char *name, HaLsn lsn)
+{
+	json_object_set_new(note, name, lsn != 0 ? json_sprintf(HA_LSN_FORMAT, HA_LSN_ARGS(lsn)) : json_null());
+}
+
+void
+ha_json_set_seconds(json_t *note, const char *name, HaUs us)
+{
+	json_object_set_new(note, name, us != 0 ? json_real((double) (us / 1000) / 1000) : json_null());
+}

@@ -1,0 +1,351 @@
+/*
+ * restore.c: see restore.h. What happens to the files until they are recovered; restore_server.c runs the server.
+ */
+#include <dirent.h>
+#include <errno.h>
+#include <ftw.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "member/local.h"
+#include "backup/restore.h"
+#include "backup/verify.h"
+#include "common/clock.h"
+#include "common/files.h"
+#include "common/moment.h"
+
+#define CHAIN_MAX 1000
+#define TURN_US (200 * HA_US_PER_MS)
+#define TELL_EVERY_US (5000 * HA_US_PER_MS)
+
+static bool
+cant_write(const char *path, HaFault *fault)
+{
+	return ha_fault(fault, NULL, "\"%s\" can't be written: %s", path, strerror(errno));
+}
+
+/* ---- Copying ---- */
+
+static void
+begin_copy(const HaRestore *restore, HaTask *task)
+{
+	const HaCatalog *catalog = restore->plan->catalog;
+	static char folder[CHAIN_MAX][PATH_MAX / 2 + 32];
+	const char *argv[CHAIN_MAX + 8] = {"pg_combinebackup", "--no-sync", "--no-manifest", "-o", restore->data.text};
+	int count = 0;
+	int used = 5;
+	HaCell cell = {.writable = {restore->data.text}};
+	bool confined = restore->confined && restore->plan->backup->incremental;
+
+	for (int i = (int) (restore->plan->backup - catalog->backup); i >= 0 && count < CHAIN_MAX; count++)
+	{
+		snprintf(folder[count], sizeof(folder[0]), "%s/base/%s/", catalog->repository->directory,
+				 catalog->backup[i].id);
+		i = catalog->backup[i].parent;
+	}
+	if (count == 1)
+	{
+		const char *const copy[] = {"/bin/cp",			"-RT", "--preserve=mode", "--reflink=auto", folder[0],
+									restore->data.text, NULL};
+
+		memcpy(argv, copy, sizeof(copy));
+	}
+	else
+	{
+		while (count > 0)
+			argv[used++] = folder[--count];
+	}
+	ha_task_begin(task, catalog->repository->programs, &(HaProcessJob){.argv = argv, .cell = confined ? &cell : NULL},
+				  -1);
+}
+
+/* Until the copy has ended. How far it is shows in the space that it takes. */
+static void
+attend_copy(const HaRestore *restore, HaTask *copy, uint64_t space_before)
+{
+	uint64_t total = ha_plan_bytes(restore->plan);
+	HaTask flush = {.began_us = copy->began_us};
+	HaUs told_us = copy->began_us;
+
+	while (!restore->quiet && ha_task_runs(copy, TURN_US) && !ha_process_interrupted())
+	{
+		uint64_t space = ha_files_space(restore->data.text);
+		uint64_t done = space < space_before ? space_before - space : 0;
+
+		ha_task_flush(&flush, restore->data.text);
+		if (ha_clock_now().mono_us - told_us < TELL_EVERY_US)
+			continue;
+		told_us = ha_clock_now().mono_us;
+		ha_repository_say(restore->plan->catalog->repository, "copying: about %s of %s",
+						  ha_moment_size(done < total ? done : total).text, ha_moment_size(total).text);
+	}
+	ha_task_stop(&flush, SIGKILL, 0);
+}
+
+/* Both read the same files at about the same time, so the disk delivers them once. */
+static bool
+copy_and_verify(HaRestore *restore, HaFault *fault)
+{
+	const HaCatalog *catalog = restore->plan->catalog;
+	uint64_t space = ha_files_space(restore->data.text);
+	HaUs began_us = ha_clock_now().mono_us;
+	HaFault why = {.text = ""};
+	bool copied = true;
+	bool ok = true;
+	HaTask copy;
+
+	begin_copy(restore, &copy);
+	for (int i = (int) (restore->plan->backup - catalog->backup); ok && i >= 0; i = catalog->backup[i].parent)
+	{
+		HaTask verify;
+
+		ha_verify_begin(catalog->repository, catalog->backup[i].id, &verify);
+		attend_copy(restore, &copy, space);
+		ok = ha_restore_await(restore, &verify, began_us, fault) &&
+			ha_verify_end_noted(catalog->repository, &catalog->backup[i], &verify, fault);
+		restore->verify_us += verify.took_us;
+		restore->plan->damaged = !ok && fault->lasting ? &catalog->backup[i] : NULL;
+	}
+	if (ok)
+		copied = ha_restore_await(restore, &copy, began_us, &why) && ha_task_succeeded(&copy, &why);
+	ha_task_stop(&copy, SIGTERM, TURN_US);
+	restore->copy_us = ha_clock_now().mono_us - began_us;
+	return ok && (copied || ha_fault(fault, NULL, "the backup can't be copied: %s", why.text));
+}
+
+/* ---- Making it ready for recovery ---- */
+
+/* In the repository they lie in pg_tblspc itself, which PostgreSQL refuses in recovery. */
+static bool
+move_tablespaces(const HaRestore *restore, HaFault *fault)
+{
+	HaPath links = ha_path("%s/pg_tblspc", restore->data.text);
+	struct dirent **names;
+	int count = scandir(links.text, &names, NULL, alphasort);
+	bool ok = count >= 0 || cant_write(links.text, fault);
+
+	for (int i = 0; i < count; i++)
+	{
+		HaPath from = ha_path("%s/%s", links.text, names[i]->d_name);
+		HaPath to = ha_path("%s/%s", restore->tablespaces.text, names[i]->d_name);
+		const char *const argv[] = {"/bin/mv", "-T", from.text, to.text, NULL};
+		struct stat about;
+		HaTask task;
+
+		/* The restored server would write into the backup. */
+		if (ok && lstat(from.text, &about) == 0 && S_ISLNK(about.st_mode))
+			ok = ha_fault(fault, "put the folder itself there, or mount it",
+						  "the tablespace %s of the backup is a symbolic link", names[i]->d_name);
+		if (ok && names[i]->d_name[0] != '.')
+		{
+			ok = ha_files_make_directory(restore->tablespaces.text, 0700) ||
+				cant_write(restore->tablespaces.text, fault);
+			if (ok)
+				ha_task_begin(&task, NULL, &(HaProcessJob){.argv = argv}, -1);
+			ok = ok && ha_task_await(&task, fault) &&
+				(symlink(to.text, from.text) == 0 || cant_write(from.text, fault));
+		}
+		free(names[i]);
+	}
+	if (count >= 0)
+		free(names);
+	return ok;
+}
+
+/* Exactly the files that the plan has read, under the names by which a recovery to its last timeline asks for them. */
+static bool
+lay_out_wal(const HaRestore *restore, const char *work, HaFault *fault)
+{
+	const HaPlan *plan = restore->plan;
+	const HaWalFolder *wal = &plan->catalog->wal;
+	uint32_t size = wal->files.segment_bytes;
+	HaScan scan = ha_plan_scan(plan);
+	uint8_t *bytes = malloc(size);
+	bool ok = bytes != NULL || ha_fault(fault, NULL, "there is no memory");
+
+	for (HaLsn start = scan.own_end - scan.own_end % size; ok && start < plan->expected_lsn; start += size)
+	{
+		HaLsn last = start + size - 1;
+		HaWalFile file = {start, ha_windows_tli_at(wal->line, last < plan->last_lsn ? last : plan->last_lsn), false, 0};
+		char name[HA_WAL_FILE_NAME_SIZE];
+		HaPath to;
+
+		ha_windows_file_name(file, size, name);
+		to = ha_path("%s/%s", work, name);
+		file.tli = ha_windows_tli_at(wal->line, last);
+		if (!plan->own_only && ha_windows_is_whole(&wal->files, wal->line, start))
+			ok = symlink(ha_wal_folder_path(wal, file).text, to.text) == 0 || cant_write(to.text, fault);
+		else
+			ok = ha_scan_load(&scan, start, bytes, &file, fault) &&
+				(ha_files_write(to.text, bytes, size, 0600) || cant_write(to.text, fault));
+	}
+	free(bytes);
+	return ok;
+}
+
+/* The line is cut from the newest history file: the repository need not have the others. */
+static bool
+lay_out_histories(const HaRestore *restore, const char *work, HaFault *fault)
+{
+	const HaLine *line = restore->plan->catalog->wal.line;
+	HaTli target = ha_windows_tli_at(line, restore->plan->last_lsn);
+	HaPath path = ha_path("%s/%08X.history", work, (unsigned) target);
+	FILE *file = target > 1 ? fopen(path.text, "we") : NULL;
+	bool ok = target == 1 || file != NULL;
+
+	for (uint32_t i = 0; file != NULL && line->tli[i] != target; i++)
+		fprintf(file, "%u\t" HA_LSN_FORMAT "\tno recovery target specified\n", (unsigned) line->tli[i],
+				HA_LSN_ARGS(line->begin[i + 1]));
+	ok = ok && (file == NULL || fclose(file) == 0);
+
+	/* The new timeline gets the first number for which there is no file. */
+	for (HaTli tli = target + 1; ok && tli <= line->tli[line->count - 1] && tli - target < HA_LINE_TIMELINES_MAX; tli++)
+	{
+		path = ha_path("%s/%08X.history", work, (unsigned) tli);
+		ok = mknod(path.text, S_IFREG | 0600, 0) == 0;
+	}
+	return ok || cant_write(path.text, fault);
+}
+
+/* No manifest lists them, and many ways to copy a repository lose the empty ones. */
+static bool
+make_folders(const char *data)
+{
+	static const char *const names[] =
+		{"pg_commit_ts", "pg_dynshmem",			 "pg_logical/mappings", "pg_logical/snapshots",
+		 "pg_notify",	 "pg_replslot",			 "pg_serial",			"pg_snapshots",
+		 "pg_stat",		 "pg_stat_tmp",			 "pg_subtrans",			"pg_tblspc",
+		 "pg_twophase",	 "pg_wal/archive_status"};
+
+	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+	{
+		if (!ha_files_make_directory(ha_path("%s/%s", data, names[i]).text, 0700))
+			return false;
+	}
+	return true;
+}
+
+/* The repository may be write-protected. */
+static int
+make_writable(const char *path, const struct stat *about, int kind, struct FTW *place)
+{
+	(void) place;
+	return kind == FTW_SL || (about->st_mode & S_IWUSR) ? 0 : chmod(path, (about->st_mode & 0777) | S_IWUSR);
+}
+
+/* The member's own settings are put away for the time of the recovery: PostgreSQL reads that file in any case. */
+static bool
+prepare(const HaRestore *restore, HaFault *fault)
+{
+	const char *data = restore->data.text;
+	HaPath work = ha_path("%s/" HA_RESTORE_WORK, data);
+
+	if (chmod(data, 0700) != 0 || nftw(data, make_writable, 16, FTW_PHYS) != 0 || !make_folders(data) ||
+		!ha_files_remove_tree(ha_path("%s/" HA_LOCAL_FOLDER, data).text) ||
+		!ha_files_remove(data, HA_PGDATA_SIGNAL_STANDBY) || !ha_files_remove(data, "backup_manifest") ||
+		!ha_files_remove(data, "tablespace_map") || !ha_files_remove(data, HA_BACKUP_FIRST_RECORD) ||
+		!ha_files_remove(data, "postmaster.pid") || !ha_files_remove_tree(work.text) || mkdir(work.text, 0700) != 0 ||
+		(rename(ha_path("%s/" HA_RESTORE_AUTO_CONF, data).text, ha_path("%s/" HA_RESTORE_AUTO_CONF, work.text).text) !=
+			 0 &&
+		 errno != ENOENT) ||
+		!ha_files_write_line(data, HA_PGDATA_SIGNAL_RECOVERY, ""))
+		return cant_write(data, fault);
+	return move_tablespaces(restore, fault) && lay_out_wal(restore, work.text, fault) &&
+		lay_out_histories(restore, work.text, fault);
+}
+
+/* Replay links a new tablespace to the place that the WAL names, and writes there. The operator must have named it. */
+static bool
+check_new_tablespaces(const HaRestore *restore, HaFault *fault)
+{
+	const HaPlan *plan = restore->plan;
+
+	if (plan->tablespace_count > HA_PLAN_TABLESPACES_MAX)
+		return ha_fault(fault, "choose a target before that, or after the next backup",
+						"more than %d tablespaces are created between the backup and the target",
+						HA_PLAN_TABLESPACES_MAX);
+	for (int i = 0; i < plan->tablespace_count; i++)
+	{
+		const char *location = plan->tablespace[i];
+		bool named = false;
+
+		for (const char *const *given = restore->locations; given != NULL && *given != NULL; given++)
+			named = named || strcmp(*given, location) == 0;
+		if (!named || !ha_files_is_directory(location) || !ha_files_is_empty(location) || access(location, W_OK) != 0)
+			return ha_fault(fault,
+							"make that directory, empty and yours, and name it with --location; or choose a "
+							"target after the next backup",
+							"a tablespace in \"%.300s\" is created between the backup and the target", location);
+	}
+	return true;
+}
+
+static size_t data_length;
+
+static int
+is_planted_link(const char *path, const struct stat *about, int kind, struct FTW *where)
+{
+	const char *below = path + data_length;
+
+	(void) about;
+	return kind == FTW_DNR ||
+		(kind == FTW_SL &&
+		 (where->level != 2 ||
+		  (strncmp(below, "/pg_tblspc/", 11) != 0 &&
+		   (strncmp(below, "/" HA_RESTORE_WORK "/", sizeof(HA_RESTORE_WORK) + 1) != 0 || path[where->base] != '0'))));
+}
+
+/* No process of the cell lives any more. From here on we work in the directory, and must not be led out of it. */
+static bool
+check_links(const HaRestore *restore, HaFault *fault)
+{
+	data_length = strlen(restore->data.text);
+	return nftw(restore->data.text, is_planted_link, 16, FTW_PHYS) == 0 ||
+		ha_fault_lasting(fault, NULL, "the recovery has left a symbolic link where PostgreSQL has none");
+}
+
+/* ---- Comparing ---- */
+
+/* Where the recovery has ended, the new timeline begins. */
+static bool
+compare(HaRestore *restore, HaFault *fault)
+{
+	const HaPlan *plan = restore->plan;
+	const HaWalFolder *wal = &plan->catalog->wal;
+	static HaLine line;
+	HaControl control;
+	HaWalFile file;
+
+	if (!ha_pgdata_control(plan->catalog->repository->programs, restore->data.text, &control, fault))
+		return false;
+	if (control.state != HA_CONTROL_SHUT_DOWN ||
+		!ha_wal_folder_read_line(ha_path("%s/pg_wal", restore->data.text).text, control.tli, &line))
+		return ha_fault(fault, NULL, "the restored server has not stopped cleanly");
+	restore->reached_lsn = line.begin[line.count - 1];
+	if (restore->reached_lsn == plan->expected_lsn)
+		return true;
+	file = (HaWalFile){restore->reached_lsn, ha_windows_tli_at(wal->line, restore->reached_lsn), false, 0};
+	return ha_fault_lasting(fault, NULL,
+							"recovery ended at " HA_LSN_FORMAT ", expected " HA_LSN_FORMAT
+							": \"%s\" is damaged or missing",
+							HA_LSN_ARGS(restore->reached_lsn), HA_LSN_ARGS(plan->expected_lsn),
+							ha_wal_folder_path(wal, file).text);
+}
+
+bool
+ha_restore_run(HaRestore *restore, HaFault *fault)
+{
+	const HaPlan *plan = restore->plan;
+	uint64_t needed = ha_plan_bytes(plan) + ha_plan_bytes(plan) / 10;
+	uint64_t space = ha_files_space(restore->data.text);
+
+	restore->confined = ha_cell_possible();
+	if (space < needed && errno != ENOTSUP)
+		return ha_fault(fault, NULL, "%s are needed in \"%s\", and %s are free", ha_moment_size(needed).text,
+						restore->data.text, ha_moment_size(space).text);
+	return check_new_tablespaces(restore, fault) && copy_and_verify(restore, fault) && prepare(restore, fault) &&
+		ha_restore_recover(restore, fault) && check_links(restore, fault) && compare(restore, fault);
+}

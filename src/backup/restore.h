@@ -1,0 +1,80 @@
+/*
+ * restore.h: makes a data directory by a plan: copies, verifies, recovers, and compares where the recovery has ended.
+ *
+ * What is restored is whatever the cluster's superusers have made of it. So its server runs in a cell (common/cell.h),
+ * under a configuration of its own: it loads no library, reaches nobody, and can't write to the repository.
+ */
+#ifndef HA_BACKUP_RESTORE_H
+#define HA_BACKUP_RESTORE_H
+
+#include "backup/plan.h"
+#include "common/task.h"
+
+#define HA_RESTORE_WORK "pgsql_tmp.restore" /* in the data directory, until it is ready */
+#define HA_RESTORE_AUTO_CONF "postgresql.auto.conf"
+
+typedef struct HaRestore
+{
+	HaPlan *plan;
+	HaPath data;				  /* absolute; empty, and ours */
+	HaPath tablespaces;			  /* absolute; missing or empty. Each one gets a folder in it */
+	const char *preload;		  /* libraries that have WAL of their own; may be NULL */
+	const char *const *locations; /* where replay may create tablespaces; ends with NULL */
+	bool quiet;					  /* no progress is told */
+	HaUs limit_us;				  /* for each phase; 0 = none */
+
+	bool confined;
+	HaPath key_file; /* the backup server's, if it is known */
+	HaUs copy_us;	 /* verifying goes on beside it */
+	HaUs verify_us;
+	HaUs recover_us;
+	HaLsn reached_lsn;
+	int questions; /* of the operator's own, that a drill has asked */
+
+	HaTask server;
+	uint64_t role;		  /* ends the names of our roles in it */
+	int client_exit_code; /* of the last one */
+} HaRestore;
+
+/* A lasting fault: the backup or its WAL does not give what the plan says. The caller removes what is left. */
+extern bool ha_restore_run(HaRestore *restore, HaFault *fault);
+
+/* After that: makes it a directory in which a server of its own can be started. */
+extern bool ha_restore_finish(HaRestore *restore, HaFault *fault);
+
+/* ---- Or, of a copy that will be thrown away: asking it ---- */
+
+/* Starts its server, with a superuser of ours. To be closed in either case. */
+extern bool ha_restore_open(HaRestore *restore, HaFault *fault);
+extern void ha_restore_close(HaRestore *restore);
+
+typedef struct HaQuestion
+{
+	const char *database;
+	bool by_reader; /* who can read all tables, and nothing else: it may run code of anybody who owns one */
+	bool read_only;
+	bool users_path;		 /* the search_path is the database's, and not pg_catalog alone */
+	bool users_formats;		 /* so are DateStyle and IntervalStyle, in which output may be ambiguous */
+	const char *const *argv; /* a client program of PostgreSQL's; NULL = psql */
+	const char *script;		 /* for psql */
+	const char *variable;	 /* NAME=VALUE, for psql; may be NULL */
+} HaQuestion;
+
+/* `output` as for ha_task_begin(). A lasting fault: the program has run, and failed. */
+extern bool ha_restore_client(HaRestore *restore, const HaQuestion *question, int output, HaFault *fault);
+
+/* Its output, without the last line's end; to be freed. NULL with a fault. */
+extern char *ha_restore_ask(HaRestore *restore, const HaQuestion *question, HaFault *fault);
+
+/* restore_table.c: opens it, and prints SQL that makes TABLE_restored. `database` NULL: the one that has the table. */
+extern bool ha_restore_print_table(HaRestore *restore, const char *table, const char *database, HaFault *fault);
+
+/* ---- Shared by restore.c and restore_server.c ---- */
+
+/* Waits for a task, within the limit of a phase that began at began_us. False with a passing fault: it was stopped. */
+extern bool ha_restore_await(const HaRestore *restore, HaTask *task, HaUs began_us, HaFault *fault);
+
+/* Starts the server, waits until it has ended its recovery, and stops it. */
+extern bool ha_restore_recover(HaRestore *restore, HaFault *fault);
+
+#endif

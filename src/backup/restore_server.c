@@ -1,0 +1,332 @@
+/*
+ * restore_server.c: of restore.h, the server of a restored directory, and its clients.
+ */
+#include <errno.h>
+#include <inttypes.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include "backup/restore.h"
+#include "common/clock.h"
+#include "pgtools/conffile.h"
+#include "common/files.h"
+#include "pgtools/login.h"
+#include "common/mac.h"
+#include "common/moment.h"
+
+#define TURN_US (20 * HA_US_PER_MS)
+#define TELL_EVERY_US (5000 * HA_US_PER_MS)
+#define DYING_US (500 * HA_US_PER_MS) /* from the end of one of its processes to its own */
+#define GRACE_US (5000 * HA_US_PER_MS)
+#define OUTPUT_BYTES_MAX ((size_t) 1 << 20)
+#define PREPARED_MIN 500
+#define LOCKS_MIN 64
+#define CONF_SIZE 4096
+
+/* Its socket lies in a relative directory, whose real path may be too long for one. */
+static const char settings[] = "listen_addresses = ''\n"
+							   "unix_socket_directories = '" HA_RESTORE_WORK "'\n"
+							   "hot_standby = off\n"
+							   "autovacuum = off\n"
+							   "restart_after_crash = off\n"
+							   "log_error_verbosity = terse\n"
+							   "log_min_error_statement = panic\n"
+							   "session_replication_role = replica\n"
+							   "client_min_messages = error\n"
+							   "max_logical_replication_workers = 0\n"
+							   "max_replication_slots = 500\n"
+							   "dynamic_shared_memory_type = sysv\n"
+							   "allow_in_place_tablespaces = on\n"
+							   "lc_messages = C\n"
+							   "log_line_prefix = ''\n"
+							   "log_checkpoints = off\n"
+							   "log_min_messages = log\n"
+							   "recovery_target_action = promote\n"
+							   "restore_command = 'cp " HA_RESTORE_WORK "/%f %p 2>/dev/null && "
+							   "echo %f >" HA_RESTORE_WORK "/last'\n";
+
+/*
+ * Nobody knows the name of a superuser who may log in, and single-user mode needs none. What was set for databases and
+ * roles must neither stop a question nor run code before it. A name that is not printable UTF-8 could not be listed,
+ * and is replaced.
+ */
+static const char opening[] =
+	"SET search_path = pg_catalog, pg_temp\n"
+	"UPDATE pg_db_role_setting SET setconfig = ARRAY(SELECT s FROM unnest(setconfig) s"
+	" WHERE s LIKE 'search\\_path=%' OR "
+	" split_part(s, '=', 1) IN ('TimeZone', 'DateStyle', 'IntervalStyle', 'default_text_search_config'))\n"
+	"DELETE FROM pg_db_role_setting WHERE setconfig = '{}' OR setrole <> 0\n"
+	"UPDATE pg_database SET datallowconn = true, datconnlimit = -1, datacl = NULL"
+	" WHERE datname <> 'template0' AND datconnlimit <> -2\n"
+	"UPDATE pg_database SET datname = 'database_' || oid || '_' || left(gen_random_uuid()::text, 8)"
+	" WHERE encode(namesend(datname), 'hex') !~ '^([2-7].|(c[2-9a-f]|d.|e0[ab].|ed[89].|(e[1-9abcef]|"
+	"f0[9ab].|f48.|f[1-3][89ab].)[89ab].)[89ab].)*$'\n";
+
+static bool
+is_over(const HaRestore *restore, HaUs began_us, HaFault *fault)
+{
+	if (ha_process_interrupted())
+		return !ha_fault(fault, NULL, "interrupted");
+	if (restore->limit_us != 0 && ha_files_space(restore->data.text) < ha_repository_reserve(restore->data.text))
+		return !ha_fault(fault, NULL, "its disk has become full"); /* WAL may be received to the same one */
+	if (restore->limit_us != 0 && ha_clock_now().mono_us - began_us > restore->limit_us)
+		return !ha_fault(fault, NULL, "a phase took more than %s", ha_moment_length(restore->limit_us).text);
+	return false;
+}
+
+bool
+ha_restore_await(const HaRestore *restore, HaTask *task, HaUs began_us, HaFault *fault)
+{
+	while (ha_task_runs(task, TURN_US))
+	{
+		if (is_over(restore, began_us, fault))
+		{
+			ha_task_stop(task, SIGQUIT, GRACE_US);
+			return false;
+		}
+	}
+	return true;
+}
+
+/* ---- The server ---- */
+
+static bool
+write_settings(const HaRestore *restore, HaFault *fault)
+{
+	const HaPlan *plan = restore->plan;
+	const HaRepository *repository = plan->catalog->repository;
+	HaPath work = ha_path("%s/" HA_RESTORE_WORK, restore->data.text);
+	char text[CONF_SIZE + PATH_MAX];
+	HaControl control;
+
+	if (!ha_pgdata_control(repository->programs, restore->data.text, &control, fault))
+		return false;
+	snprintf(text, sizeof(text),
+			 "%s%s%srecovery_target_lsn = '" HA_LSN_FORMAT "'\nrecovery_target_timeline = %u\n"
+			 "max_locks_per_transaction = %u\nmax_prepared_transactions = %u\ntrack_commit_timestamp = %s\n",
+			 settings, repository->major >= 17 ? "event_triggers = off\n" : "",
+			 repository->major >= 18 ? "max_active_replication_origins = 500\n" : "", HA_LSN_ARGS(plan->last_lsn),
+			 (unsigned) ha_windows_tli_at(plan->catalog->wal.line, plan->last_lsn),
+			 control.max_locks > LOCKS_MIN ? (unsigned) control.max_locks : LOCKS_MIN,
+			 control.max_prepared > PREPARED_MIN ? (unsigned) control.max_prepared : PREPARED_MIN,
+			 control.commit_timestamps ? "on" : "off");
+	if (!ha_conffile_add(text, sizeof(text), "shared_preload_libraries", restore->preload ? restore->preload : "") ||
+		!ha_conffile_add(text, sizeof(text), "data_directory", restore->data.text))
+		return ha_fault(fault, NULL, "the path or the list of libraries is too long, or has a line end");
+	return (ha_files_write_line(work.text, "postgresql.conf", text) &&
+			ha_files_write_line(work.text, "pg_ident.conf", "") &&
+			ha_files_write_line(work.text, "pg_hba.conf", "local all all trust")) ||
+		ha_fault(fault, NULL, "\"%s\" can't be written: %s", work.text, strerror(errno));
+}
+
+static HaCell
+cell_of(const HaRestore *restore)
+{
+	HaCell cell = {.hidden = restore->key_file.text[0] != '\0' ? restore->key_file.text : NULL,
+				   .writable = {restore->data.text}};
+	int count = 1;
+
+	if (ha_files_exists(restore->tablespaces.text))
+		cell.writable[count++] = restore->tablespaces.text;
+	for (int i = 0; i < restore->plan->tablespace_count; i++)
+		cell.writable[count++] = restore->plan->tablespace[i];
+	return cell;
+}
+
+static void
+tell_recovery(const HaRestore *restore)
+{
+	const HaPlan *plan = restore->plan;
+	char *name = ha_files_read(ha_path("%s/" HA_RESTORE_WORK "/last", restore->data.text).text, 64, NULL);
+	HaWalFile file;
+
+	if (name != NULL)
+		name[strcspn(name, "\n")] = '\0';
+	if (name == NULL || !ha_windows_parse_file(name, plan->catalog->repository->segment_bytes, &file) ||
+		file.start < plan->backup->start_lsn)
+		file.start = plan->backup->start_lsn;
+	ha_repository_say(plan->catalog->repository, "recovering: %s of %s of WAL",
+					  ha_moment_size(file.start - plan->backup->start_lsn).text,
+					  ha_moment_size(plan->expected_lsn - plan->backup->start_lsn).text);
+	free(name);
+}
+
+static bool
+has_room(const HaRestore *restore)
+{
+	return ha_files_space(restore->data.text) >= (uint64_t) 64 << 20;
+}
+
+/* By an operator, or for lack of memory. Its messages are not translated. */
+static bool
+was_killed(const HaTask *task)
+{
+	return task->end.exit_code != 1 || strstr(task->end.tail, "terminated by signal 9") != NULL;
+}
+
+/* A server that had no room, or was killed, says nothing about the backup. */
+static bool
+blame_end(const HaRestore *restore, const HaTask *task, HaFault *fault)
+{
+	const char *fatal = strstr(task->end.tail, "FATAL:  ");
+
+	if (was_killed(task) || !has_room(restore))
+		return ha_task_succeeded(task, fault) ? ha_fault(fault, NULL, "the restored server was stopped") : false;
+	return ha_fault_lasting(fault,
+							strstr(task->end.tail, "resource manager") != NULL ?
+								"a library that has WAL of its own is named with --preload" :
+								NULL,
+							"the restored server has ended: %s", fatal != NULL ? fatal : task->end.tail);
+}
+
+/* pg_ctl would report success as soon as the recovery has begun. The status "ready" comes after its end. */
+static bool
+start(HaRestore *restore, HaUs began_us, HaFault *fault)
+{
+	HaPath work = ha_path("%s/" HA_RESTORE_WORK, restore->data.text);
+	const char *const argv[] = {"postgres", "-D", work.text, NULL};
+	HaCell cell = cell_of(restore);
+	HaUs told_us = began_us;
+	HaPostmaster postmaster;
+
+	ha_task_begin(&restore->server, restore->plan->catalog->repository->programs,
+				  &(HaProcessJob){.argv = argv, .cell = restore->confined ? &cell : NULL}, -1);
+	while (ha_task_runs(&restore->server, TURN_US))
+	{
+		ha_pgdata_postmaster(restore->data.text, &postmaster);
+		if (strcmp(postmaster.status, "ready") == 0)
+			return true;
+		if (is_over(restore, began_us, fault))
+		{
+			ha_task_stop(&restore->server, SIGQUIT, GRACE_US);
+			return false;
+		}
+		if (!restore->quiet && ha_clock_now().mono_us - told_us >= TELL_EVERY_US)
+		{
+			told_us = ha_clock_now().mono_us;
+			tell_recovery(restore);
+		}
+	}
+	return blame_end(restore, &restore->server, fault);
+}
+
+bool
+ha_restore_recover(HaRestore *restore, HaFault *fault)
+{
+	HaUs began_us = ha_clock_now().mono_us;
+	json_t *cluster = ha_repository_note(restore->plan->catalog->repository, "cluster");
+	bool ok;
+
+	restore->key_file = ha_path("%s", ha_json_text(cluster, "key"));
+	json_decref(cluster);
+	ok = write_settings(restore, fault) && start(restore, began_us, fault) && kill(restore->server.pid, SIGINT) == 0 &&
+		ha_restore_await(restore, &restore->server, began_us, fault) && ha_task_succeeded(&restore->server, fault);
+
+	restore->recover_us = ha_clock_now().mono_us - began_us;
+	return ok;
+}
+
+static HaPath
+role_of(const HaRestore *restore, bool reader)
+{
+	return ha_path("haops_%s_%016" PRIx64, reader ? "reader" : "restore", restore->role);
+}
+
+/* Prepared transactions would keep their locks for ever; without their files they count as aborted. */
+bool
+ha_restore_open(HaRestore *restore, HaFault *fault)
+{
+	HaPath work = ha_path("%s/" HA_RESTORE_WORK, restore->data.text);
+	HaPath program = ha_path("%s/postgres", restore->plan->catalog->repository->programs);
+	const char *const argv[] =
+		{program.text,		 "--single", "-D",		  work.text, "-c",
+		 "exit_on_error=on", "-c",		 "fsync=off", "-c",		 "default_transaction_read_only=off",
+		 HA_LOGIN_DATABASE,	 NULL};
+	HaCell cell = cell_of(restore);
+	char input[sizeof(opening) + 256];
+	HaProcessJob job = {.argv = argv,
+						.input = input,
+						.cell = restore->confined ? &cell : NULL,
+						.limit_us = 600 * 1000 * HA_US_PER_MS};
+	HaTask single = {.name = "postgres"};
+
+	/* Nobody in the cluster can have made roles of these names, and given them code to run. */
+	if (!ha_mac_random(&restore->role, sizeof(restore->role)))
+		return ha_fault(fault, NULL, "the operating system gave no random numbers");
+	snprintf(input, sizeof(input),
+			 "%sCREATE ROLE %.63s SUPERUSER LOGIN\nCREATE ROLE %.63s BYPASSRLS LOGIN IN ROLE pg_read_all_data\n",
+			 opening, role_of(restore, false).text, role_of(restore, true).text);
+	ha_files_empty(ha_path("%s/pg_twophase", restore->data.text).text);
+	if (!ha_process_run(&job, &single.end))
+		return blame_end(restore, &single, fault);
+	return start(restore, ha_clock_now().mono_us, fault);
+}
+
+void
+ha_restore_close(HaRestore *restore)
+{
+	ha_task_stop(&restore->server, SIGQUIT, GRACE_US);
+}
+
+/* ---- Clients ---- */
+
+/* The server is not trusted, so its clients are confined as well. They find its socket in the directory they begin in.
+ */
+bool
+ha_restore_client(HaRestore *restore, const HaQuestion *question, int output, HaFault *fault)
+{
+	HaPath work = ha_path("%s/" HA_RESTORE_WORK, restore->data.text);
+	HaPath user = ha_path("PGUSER=%s", role_of(restore, question->by_reader).text);
+	HaPath name = ha_path("PGDATABASE=%s", question->database);
+	HaPath options = ha_path("PGOPTIONS=%s%s%s", question->users_path ? "" : "-csearch_path=pg_catalog,pg_temp",
+							 question->users_formats ? "" : " -cDateStyle=ISO,MDY -cIntervalStyle=postgres",
+							 question->read_only ? " -cdefault_transaction_read_only=on" : "");
+	const char *const environment[] =
+		{"PGHOST=/proc/self/cwd", name.text, "PGCLIENTENCODING=UTF8", user.text, options.text, NULL};
+	const char *const psql[] = {"psql",
+								"-XAtq",
+								"-v",
+								"ON_ERROR_STOP=1",
+								"-f",
+								"-",
+								question->variable != NULL ? "-v" : NULL,
+								question->variable,
+								NULL};
+	HaCell cell = {.hidden = cell_of(restore).hidden};
+	HaProcessJob job = {.argv = question->argv != NULL ? question->argv : psql,
+						.environment = environment,
+						.input = question->script,
+						.directory = work.text,
+						.cell = restore->confined ? &cell : NULL};
+	HaTask task;
+	bool ended;
+
+	ha_task_begin(&task, restore->plan->catalog->repository->programs, &job, output);
+	ended = ha_restore_await(restore, &task, task.began_us, fault);
+	restore->client_exit_code = task.end.exit_code;
+	if (!ended || ha_task_succeeded(&task, fault))
+		return ended;
+	if (!ha_task_runs(&restore->server, DYING_US))
+		return blame_end(restore, &restore->server, fault);
+	fault->lasting = task.end.exit_code > 0 && task.end.exit_code != 127 && has_room(restore);
+	return false;
+}
+
+char *
+ha_restore_ask(HaRestore *restore, const HaQuestion *question, HaFault *fault)
+{
+	int output = memfd_create("rows", MFD_CLOEXEC);
+	char *text = NULL;
+	size_t length = 0;
+
+	if (ha_restore_client(restore, question, output, fault) &&
+		(text = ha_files_read(ha_path("/proc/self/fd/%d", output).text, OUTPUT_BYTES_MAX, &length)) == NULL)
+		ha_fault(fault, NULL, "the answer can't be read: %s", strerror(errno));
+	if (length > 0 && text != NULL && text[length - 1] == '\n')
+		text[length - 1] = '\0';
+	close(output);
+	return text;
+}

@@ -1,0 +1,384 @@
+/*
+ * wal_folder.c: see wal_folder.h.
+ */
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "backup/wal_folder.h"
+#include "common/files.h"
+#include "common/process.h"
+
+#define HISTORY_BYTES_MAX ((size_t) 4 << 20)
+#define LOAD_TRIES 5
+
+/* ---- What is there ---- */
+
+static bool
+add_file(HaWalFiles *files, HaWalFile file)
+{
+	if (files->count % 1024 == 0)
+	{
+		HaWalFile *more = realloc(files->file, (files->count + 1024) * sizeof(file));
+
+		if (more == NULL)
+			return false;
+		files->file = more;
+	}
+	files->file[files->count++] = file;
+	return true;
+}
+
+static HaPath
+path_of(const HaWalFolder *folder, uint16_t number)
+{
+	return number == 0 ? folder->path :
+						 ha_repository_path(folder->repository, "aside/%s", folder->aside[number - 1]->d_name);
+}
+
+static bool
+add_names(HaWalFolder *folder, uint16_t number, HaTli *newest_history)
+{
+	DIR *dir = opendir(path_of(folder, number).text);
+	const struct dirent *entry;
+	bool ok = dir != NULL;
+
+	for (errno = ok ? 0 : errno; ok && (entry = readdir(dir)) != NULL; errno = ok ? 0 : errno)
+	{
+		HaWalFile file = {.folder = number};
+		char *rest;
+		HaTli tli = (HaTli) strtoul(entry->d_name, &rest, 16);
+
+		if (ha_windows_parse_file(entry->d_name, folder->files.segment_bytes, &file))
+			ok = add_file(&folder->files, file);
+		else if (strcmp(rest, ".history") == 0 && tli > *newest_history)
+			*newest_history = tli;
+	}
+	ok = ok && errno == 0;
+	if (dir != NULL)
+		closedir(dir);
+	return ok;
+}
+
+/* The history that counts is the one that was put there first. */
+static bool
+add_aside(HaWalFolder *folder, HaTli *tli, uint16_t *first)
+{
+	const HaRepository *repository = folder->repository;
+	bool ok;
+
+	folder->aside_count = scandir(ha_repository_path(repository, "aside").text, &folder->aside, NULL, alphasort);
+	ok = folder->aside_count >= 0;
+	for (int i = 0; ok && i < folder->aside_count && i < UINT16_MAX; i++)
+	{
+		int order = strcmp(folder->aside[i]->d_name, repository->aside);
+		HaTli newest = 1;
+
+		ok = order < 0 || add_names(folder, (uint16_t) (i + 1), &newest);
+		*tli = order == 0 ? newest : *tli;
+		*first = order == 0 ? (uint16_t) (i + 1) : *first;
+	}
+	return ok;
+}
+
+/* Twice: a file that is renamed meanwhile may be seen under neither name. Of two with one name the older one counts. */
+static bool
+list(HaWalFolder *folder, const HaRepository *repository, const char *below, HaTli *tli, uint16_t *of, HaFault *fault)
+{
+	HaWalFiles *files = &folder->files;
+	size_t kept = 0;
+
+	*folder = (HaWalFolder){.repository = repository, .path = ha_repository_path(repository, "%s", below)};
+	files->segment_bytes = repository->segment_bytes;
+	if (!add_names(folder, 0, tli) || !add_names(folder, 0, tli) ||
+		(repository->aside != NULL && strcmp(below, "wal") == 0 && !add_aside(folder, tli, of)))
+		return ha_fault(fault, NULL, "\"%s\" can't be read: %s", folder->path.text, strerror(errno));
+	if (files->count > 0)
+		qsort(files->file, files->count, sizeof(HaWalFile), ha_windows_compare);
+	for (size_t i = 0; i < files->count; i++)
+	{
+		if (kept == 0 || ha_windows_compare(&files->file[kept - 1], &files->file[i]) != 0)
+			files->file[kept++] = files->file[i];
+		else if ((uint16_t) (files->file[i].folder - 1) < (uint16_t) (files->file[kept - 1].folder - 1))
+			files->file[kept - 1] = files->file[i];
+	}
+	files->count = kept;
+	return true;
+}
+
+bool
+ha_wal_folder_list(HaWalFolder *folder, const HaRepository *repository, const char *below, HaFault *fault)
+{
+	return list(folder, repository, below, &(HaTli){0}, &(uint16_t){0}, fault);
+}
+
+bool
+ha_wal_folder_read_line(const char *folder, HaTli tli, HaLine *line)
+{
+	char *text = ha_files_read(ha_path("%s/%08X.history", folder, (unsigned) tli).text, HISTORY_BYTES_MAX, NULL);
+	bool ok = tli == 1 ? ha_windows_parse_line("", tli, line) :
+						 text != NULL && ha_windows_parse_line(text, tli, line) && line->count > 1;
+
+	free(text);
+	return ok;
+}
+
+/* It is not made durable, as the WAL of which it speaks is not; and renamed, so that it is never read in part. */
+void
+ha_wal_folder_note_received(const HaRepository *repository, HaTli tli, HaLsn lsn)
+{
+	HaPath path = ha_repository_path(repository, "notes/received");
+	HaPath next = ha_path("%s.new", path.text);
+	FILE *file = lsn != 0 ? fopen(next.text, "we") : NULL;
+
+	if (file == NULL ||
+		(fprintf(file, "%u " HA_LSN_FORMAT "\n", (unsigned) tli, HA_LSN_ARGS(lsn)) < 0) + (fclose(file) != 0) > 0 ||
+		rename(next.text, path.text) != 0)
+		unlink(path.text);
+}
+
+bool
+ha_wal_folder_open(HaWalFolder *folder, const HaRepository *repository, const char *below, HaFault *fault)
+{
+	char *received = ha_files_read(ha_repository_path(repository, "notes/received").text, 64, NULL);
+	unsigned noted[3] = {0};
+	uint16_t of = 0;
+	HaTli tli = 1;
+
+	if (received != NULL && strcmp(below, "wal") == 0 && repository->aside == NULL &&
+		sscanf(received, "%9u %8X/%8X", &noted[0], &noted[1], &noted[2]) != 3)
+		noted[0] = 0;
+	free(received);
+	if (!list(folder, repository, below, &tli, &of, fault))
+		return false;
+	for (size_t i = 0; of == 0 && i < folder->files.count; i++)
+		tli = folder->files.file[i].tli > tli ? folder->files.file[i].tli : tli;
+	tli = noted[0] > tli ? noted[0] : tli;
+	folder->line = malloc(sizeof(HaLine));
+	if (folder->line == NULL || !ha_wal_folder_read_line(path_of(folder, of).text, tli, folder->line))
+		return ha_fault_lasting(fault, "restart the backup server, or copy that file from the repository's notes",
+								"\"%s/%08X.history\" is missing or damaged", path_of(folder, of).text, (unsigned) tli);
+	folder->received = (HaLsn) noted[1] << 32 | noted[2];
+	if (folder->received > ha_windows_end_of(folder->line, noted[0]))
+		folder->received = ha_windows_end_of(folder->line, noted[0]);
+	return true;
+}
+
+void
+ha_wal_folder_close(HaWalFolder *folder)
+{
+	while (folder->aside_count > 0)
+		free(folder->aside[--folder->aside_count]);
+	free(folder->aside);
+	free(folder->files.file);
+	free(folder->line);
+	folder->files = (HaWalFiles){0};
+	folder->line = NULL;
+	folder->aside = NULL;
+}
+
+HaPath
+ha_wal_folder_path(const HaWalFolder *folder, HaWalFile file)
+{
+	const HaWalFiles *files = &folder->files;
+	char name[HA_WAL_FILE_NAME_SIZE];
+
+	file.folder = 0;
+	for (size_t i = ha_windows_find(files, file.start); i < files->count && files->file[i].start == file.start; i++)
+		file.folder = ha_windows_compare(&files->file[i], &file) == 0 ? files->file[i].folder : file.folder;
+	ha_windows_file_name(file, files->segment_bytes, name);
+	return ha_path("%s/%s", path_of(folder, file.folder).text, name);
+}
+
+/* What is missing at the end of a file reads as zeros, which the reader takes for damage in a whole one. */
+bool
+ha_wal_folder_read(const HaWalFolder *folder, HaWalFile *file, uint8_t *bytes)
+{
+	int fd = open(ha_wal_folder_path(folder, *file).text, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	size_t used = 0;
+	ssize_t got = 0;
+
+	if (fd < 0 && errno == ENOENT && file->partial)
+	{
+		file->partial = false;
+		return ha_wal_folder_read(folder, file, bytes);
+	}
+	if (fd < 0)
+		return false;
+	while (used < folder->files.segment_bytes && (got = read(fd, bytes + used, folder->files.segment_bytes - used)) > 0)
+		used += (size_t) got;
+	close(fd);
+	memset(bytes + used, 0, folder->files.segment_bytes - used);
+	return got >= 0;
+}
+
+/* ---- Reading through ---- */
+
+typedef struct Best
+{
+	uint8_t *bytes;
+	uint8_t *other;
+	uint32_t written;
+	HaWalFile file;
+	bool own;
+} Best;
+
+/* Takes the file if it has more than the best so far, and no byte from `end` on. */
+static bool
+try_file(const HaWalFolder *folder, HaWalFile file, HaLsn end, Best *best, HaFault *fault)
+{
+	uint32_t size = folder->files.segment_bytes;
+	uint8_t *bytes = best->written == 0 ? best->bytes : best->other;
+	uint32_t written = size;
+
+	if (end <= file.start || (best->written > 0 && !best->file.partial))
+		return true;
+	if (!ha_wal_folder_read(folder, &file, bytes))
+	{
+		int error = errno;
+
+		memset(bytes, 0, size);
+		return error == ENOENT ||
+			ha_fault(fault, NULL, "\"%s\" can't be read: %s", ha_wal_folder_path(folder, file).text, strerror(error));
+	}
+	if (end - file.start < size)
+	{
+		memset(bytes + (end - file.start), 0, size - (end - file.start));
+		file.partial = true;
+	}
+	if (file.partial)
+		written = ha_wal_reader_written(bytes, size);
+	if (written <= best->written)
+		return true;
+	if (bytes != best->bytes)
+		memcpy(best->bytes, bytes, size);
+	best->written = written;
+	best->file = file;
+	return true;
+}
+
+static bool
+try_folder(const HaWalFolder *folder, const HaLine *line, HaLsn start, HaLsn limit, Best *best, HaFault *fault)
+{
+	const HaWalFiles *files = &folder->files;
+
+	for (size_t i = ha_windows_find(files, start + 1); i-- > 0 && files->file[i].start == start;)
+	{
+		HaLsn end = ha_windows_end_of(line, files->file[i].tli);
+
+		if (!try_file(folder, files->file[i], end < limit ? end : limit, best, fault))
+			return false;
+	}
+	return true;
+}
+
+static bool
+load(const HaScan *scan, HaLsn start, Best *best, HaFault *fault)
+{
+	const HaLine *line = scan->wal->line;
+	uint32_t size = scan->wal->files.segment_bytes;
+	uint32_t written;
+	bool ok;
+
+	best->other = malloc(size);
+	best->written = 0;
+	best->file = (HaWalFile){start, ha_windows_tli_at(line, start + size - 1), true, 0};
+	ok = best->other != NULL || ha_fault(fault, NULL, "there is no memory");
+	if (scan->own == NULL || (start + size > scan->own_end && !scan->own_only))
+		ok = ok && try_folder(scan->wal, line, start, UINT64_MAX, best, fault);
+	written = best->written;
+	if (scan->own != NULL)
+		ok = ok && try_folder(scan->own, line, start, scan->own_end, best, fault);
+	best->own = best->written > written;
+	if (best->written == 0)
+		memset(best->bytes, 0, size);
+	free(best->other);
+	return ok;
+}
+
+bool
+ha_scan_load(const HaScan *scan, HaLsn start, uint8_t *bytes, HaWalFile *file, HaFault *fault)
+{
+	Best best = {.bytes = bytes};
+	bool ok = load(scan, start, &best, fault);
+
+	*file = best.file;
+	return ok;
+}
+
+/* A file that is being written can be read in the midst of a write. That passes; damage does not. */
+static bool
+load_steady(const HaScan *scan, const HaWalReader *reader, Best *best, HaFault *fault)
+{
+	for (int tries = 1; load(scan, scan->segment, best, fault); tries++)
+	{
+		HaWalReader trial = *reader;
+
+		if (!best->file.partial || tries == LOAD_TRIES ||
+			ha_wal_reader_read(&trial, best->bytes, true, NULL, NULL) != HA_WAL_DAMAGED)
+			return true;
+		ha_process_pause(10 * HA_US_PER_MS);
+	}
+	return false;
+}
+
+/* The WAL ends in this segment. Is that the present? */
+static HaWalEnd
+judge_end(const HaScan *scan, HaLsn position, HaFault *fault)
+{
+	const HaWalFolder *wal = scan->wal;
+	HaLsn next = ha_windows_next(&wal->files, wal->line, scan->segment);
+	HaWalFile file = {scan->segment, ha_windows_tli_at(wal->line, scan->segment + wal->files.segment_bytes - 1), false,
+					  0};
+	bool own = scan->own != NULL && position < scan->own_end;
+
+	if (own)
+		ha_fault_lasting(fault, NULL, "\"%s\" is missing or damaged", ha_wal_folder_path(scan->own, file).text);
+	else if (next == 0 && position < wal->received)
+		ha_fault_lasting(fault, NULL, "WAL up to " HA_LSN_FORMAT " was received, but \"%s\" is missing or cut off",
+						 HA_LSN_ARGS(wal->received), ha_wal_folder_path(wal, file).text);
+	else if (next == 0)
+		return HA_WAL_END;
+	else if (ha_files_exists(ha_repository_path(wal->repository, "notes/lost-%016" PRIX64, next).text))
+		ha_fault_lasting(fault, NULL,
+						 "there is a hole from " HA_LSN_FORMAT " to " HA_LSN_FORMAT
+						 ": the cluster removed that WAL before it was received",
+						 HA_LSN_ARGS(position), HA_LSN_ARGS(next));
+	else
+		ha_fault_lasting(fault, NULL, "there is a hole from " HA_LSN_FORMAT " to " HA_LSN_FORMAT ": \"%s\" is missing",
+						 HA_LSN_ARGS(position), HA_LSN_ARGS(next), ha_wal_folder_path(wal, file).text);
+	return HA_WAL_DAMAGED;
+}
+
+HaWalEnd
+ha_scan_run(HaScan *scan, HaLsn from, HaFault *fault)
+{
+	const HaRepository *repository = scan->wal->repository;
+	Best best = {.bytes = malloc(repository->segment_bytes)};
+	HaWalEnd end = HA_WAL_MORE;
+	HaWalReader reader;
+
+	ha_wal_reader_begin(&reader, repository->segment_bytes, repository->system_id, from);
+	while (end == HA_WAL_MORE)
+	{
+		scan->segment = reader.position - reader.position % repository->segment_bytes;
+		end = HA_WAL_DAMAGED;
+		if (best.bytes == NULL || ha_process_interrupted())
+			ha_fault(fault, NULL, best.bytes == NULL ? "there is no memory" : "interrupted");
+		else if (!load_steady(scan, &reader, &best, fault))
+			break;
+		else if ((end = ha_wal_reader_read(&reader, best.bytes, best.file.partial, scan->visit, scan->self)) ==
+				 HA_WAL_END)
+			end = judge_end(scan, reader.position, fault);
+		else if (end == HA_WAL_DAMAGED)
+			ha_fault_lasting(fault, NULL, "\"%s\" is damaged near " HA_LSN_FORMAT,
+							 ha_wal_folder_path(best.own ? scan->own : scan->wal, best.file).text,
+							 HA_LSN_ARGS(reader.position));
+	}
+	free(best.bytes);
+	return end;
+}

@@ -1,0 +1,387 @@
+/*
+ * change.c: see change.h.
+ */
+#include <errno.h>
+#include <spawn.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "cli/operate/change.h"
+#include "settings/bring.h"
+#include "backup/repository.h"
+#include "common/clock.h"
+#include "common/files.h"
+#include "common/moment.h"
+#include "pgtools/pgconn.h"
+#include "common/process.h"
+#include "status/pure/members.h"
+
+#define AGAIN_US (50 * HA_US_PER_MS)
+#define WORDS_SIZE 200
+
+static bool
+ask(const HaChange *change, const HaMember *member, const char *sql, char *text, size_t size, HaFault *fault)
+{
+	return ha_bring_ask(&change->reach->contact.key, member, sql, text, size, fault);
+}
+
+static const HaMember *
+leader_of(const HaChange *change)
+{
+	return ha_config_member(&change->leader->config, change->leader->id);
+}
+
+bool
+ha_change_read(HaChange *change, HaFault *fault)
+{
+	return ask(change, leader_of(change),
+			   "SELECT convert_from(coalesce(pg_read_binary_file('" HA_LEDGER_FILE
+			   "', 0, 1000000, true), ''), 'SQL_ASCII')",
+			   change->ledger, HA_LEDGER_SIZE, fault);
+}
+
+/* ---- Storing ---- */
+
+static const char *
+statement(const char *what, const char *text)
+{
+	static char sql[2 * HA_LEDGER_SIZE + 64];
+	char *to = sql + snprintf(sql, sizeof(sql), "DO LANGUAGE pg_haops_%s E'", what);
+
+	for (; *text != '\0'; text++)
+	{
+		if (*text == '\'' || *text == '\\')
+			*to++ = *text;
+		*to++ = *text;
+	}
+	memcpy(to, "'; SELECT 1", sizeof("'; SELECT 1"));
+	return sql;
+}
+
+/* *asked: those that have answered. */
+static bool
+try_everywhere(const HaChange *change, const char *text, HaSet *asked, HaFault *fault)
+{
+	const HaConfig *config = &change->leader->config;
+
+	for (uint32_t i = 0; i < config->member_count; i++)
+	{
+		const HaMember *member = &config->member[i];
+		char answer[16];
+
+		if ((member->flags & HA_MEMBER_DATA) == 0)
+			continue;
+		if (ask(change, member, "SELECT 1", answer, sizeof(answer), fault))
+			*asked |= ha_set_of(member->id);
+		else if (!change->force)
+			return ha_fault(fault, "with --force it gets the change untried, when it is back",
+							"%s can't try the change: its PostgreSQL does not answer, or refuses the login",
+							member->name);
+		if (ha_set_has(*asked, member->id) &&
+			!ask(change, member, statement("try", text), answer, sizeof(answer), fault))
+			return false;
+	}
+	return true;
+}
+
+static bool
+await_version(const HaChange *change, const HaMember *member, int version, HaFault *fault)
+{
+	HaUs until_us = ha_clock_now().mono_us + change->reach->limit_us;
+	char answer[16];
+
+	while (!ask(change, member, "SHOW " HA_LEDGER_VERSION, answer, sizeof(answer), fault) || atoi(answer) < version)
+	{
+		if (ha_clock_now().mono_us >= until_us || !ha_process_pause(AGAIN_US))
+			return ha_fault(
+				fault,
+				"its replay may be behind (haops.replication_lag), or postgresql.conf may not include " HA_LEDGER_FILE,
+				"the leader has stored version %d, but it is not in force on %s yet", version, member->name);
+	}
+	return true;
+}
+
+static bool
+archives_by_library(const HaChange *change, const HaMember *member)
+{
+	char library[64];
+
+	return ask(change, member, "SHOW archive_library", library, sizeof(library), &(HaFault){0}) && library[0] != '\0' &&
+		printf("%s ignores archive_command, for its archive_library is %s%s\n", member->name, library,
+			   strcmp(library, "pg_haops") == 0 ? ": change pg_haops.archive_command in its postgresql.conf" : "") > 0;
+}
+
+/* What keeps the change from having its effect there; *kept gets the member then. Returns whether a restart is due. */
+static bool
+tell_hindrances(const HaChange *change, const HaMember *member, const char *changes, HaSet *kept)
+{
+	static char text[HA_LEDGER_SIZE];
+	HaFault ignored;
+	bool read = ask(change, member, "SHOW pg_haops.shown_later", text, sizeof(text), &ignored);
+
+	for (HaSpan line; read && ha_ledger_next_setting(&changes, &line);)
+	{
+		HaSpan own = ha_conf_find(text, ha_conf_name(line));
+		bool altered = own.length > 0 && memmem(own.at, (size_t) own.length, ".auto.conf", 10) != NULL;
+
+		if (ha_conf_is(ha_conf_name(line), "archive_command") && ha_conf_name(line).length < line.length &&
+			archives_by_library(change, member))
+			*kept |= ha_set_of(member->id);
+		*kept |= own.length > 0 && ha_conf_name(line).length < line.length ? ha_set_of(member->id) : 0;
+		if (altered)
+			printf("%s keeps its own %.*s: run ALTER SYSTEM RESET there, and reload%s\n", member->name,
+				   ha_conf_name(line).length, line.at,
+				   ha_conf_is(ha_conf_name(line), "archive_mode") ?
+					   "; but a restored copy first needs an archive of its own" :
+					   "");
+		else if (own.length > 0)
+			printf("%s keeps its own %.*s: remove it there\n", member->name, own.length, own.at);
+	}
+	return ask(change, member, HA_BRING_PENDING_SQL, text, sizeof(text), &ignored) && text[0] != '\0' &&
+		printf("%s needs a restart for %s\n", member->name, text) > 0;
+}
+
+static bool
+add_line(char *changes, HaSpan line)
+{
+	size_t used = strlen(changes);
+	bool fits = snprintf(changes + used, HA_LEDGER_SIZE - used, "%.*s\n", line.length, line.at) <
+		(int) (HA_LEDGER_SIZE - used);
+
+	for (char *c = changes + used; *c != '\0'; c++)
+		*c = *c == '\t' || *c == '\r' ? ' ' : *c;
+	return fits;
+}
+
+static void
+find_undoing(const char *ledger, int version, char changes[HA_LEDGER_SIZE])
+{
+	for (HaLedgerEntry entry; ha_ledger_next_entry(&ledger, &entry);)
+	{
+		if (entry.version == version)
+			(void) add_line(changes, entry.before); /* it has come out of a text of that size */
+	}
+}
+
+/* A change that lets no member in any more could never be undone. So the session that has stored it stays for that. */
+static bool
+store_or_take_back(const HaChange *change, struct pg_conn *session, const char *next, HaFault *fault)
+{
+	static char changes[HA_LEDGER_SIZE];
+	static char back[HA_LEDGER_SIZE];
+	HaUs limit_us = change->reach->limit_us;
+	char answer[16];
+	HaFault why;
+	bool has_room = ask(change, leader_of(change), "SELECT 1", answer, sizeof(answer), &why); /* for a second session */
+
+	if (!ha_pgconn_ask_on(session, statement("store", next), answer, sizeof(answer), limit_us, fault))
+		return ha_fault_prefix(fault, "look at pg_haops config history: ");
+	if (!has_room || await_version(change, leader_of(change), ha_ledger_version(next), fault))
+		return true;
+	ha_process_clear_interrupt();
+	if (ask(change, leader_of(change), "SELECT 1", answer, sizeof(answer), &why))
+		return false;
+	find_undoing(next, ha_ledger_version(next), changes);
+	if (ha_ledger_change(next, changes, "taken back by pg_haops", back) <= 0 ||
+		!ha_pgconn_ask_on(session, statement("store", back), answer, sizeof(answer), limit_us, fault))
+		return false;
+	(void) await_version(change, leader_of(change), ha_ledger_version(back), fault);
+	return ha_fault(fault, NULL, "the change was taken back, for members could not log in with it: %s", why.text);
+}
+
+static bool
+store(HaChange *change, const char *next, HaSet asked, HaFault *fault)
+{
+	const HaConfig *config = &change->leader->config;
+	struct pg_conn *session = ha_bring_open(&change->reach->contact.key, leader_of(change), fault);
+	bool ok = session != NULL && store_or_take_back(change, session, next, fault);
+
+	ha_pgconn_close(session);
+	if (!ok)
+		return false;
+	memcpy(change->ledger, next, HA_LEDGER_SIZE);
+	for (uint32_t i = 0; i < config->member_count; i++)
+	{
+		if (ha_set_has(asked, config->member[i].id) && !ha_members_row(change->leader, &config->member[i]).delayed &&
+			!await_version(change, &config->member[i], ha_ledger_version(next), fault))
+			return false;
+	}
+	return true;
+}
+
+/* A leader that has lost its file would wipe the others'. */
+static bool
+nobody_has_settings(const HaChange *change, HaFault *fault)
+{
+	const HaConfig *config = &change->leader->config;
+
+	for (const HaMember *member = config->member; member < config->member + config->member_count; member++)
+	{
+		char version[16];
+		HaFault ignored;
+
+		if ((member->flags & HA_MEMBER_DATA) != 0 && member->id != change->leader->id &&
+			ask(change, member, "SHOW " HA_LEDGER_VERSION, version, sizeof(version), &ignored) && atoi(version) > 0)
+			return ha_fault(fault,
+							"copy " HA_LEDGER_FILE " from that member's data directory to the leader's, and reload",
+							"%s has version %d of the cluster's settings, and the leader none", member->name,
+							atoi(version));
+	}
+	return true;
+}
+
+/* A script must not take a value that every member overrides for one that is in force. */
+static bool
+tell_effect(const HaChange *change, const char *changes, HaSet asked, HaFault *fault)
+{
+	const HaConfig *config = &change->leader->config;
+	bool restart = false;
+	HaSet kept = 0;
+
+	for (const HaMember *member = config->member; member < config->member + config->member_count; member++)
+		restart |= ha_set_has(asked, member->id) && tell_hindrances(change, member, changes, &kept);
+	if (restart)
+		printf(ha_set_count(ha_config_data(config)) > 1 ? "  -> pg_haops restart --rolling --pending\n" :
+														  "  -> restart its server\n");
+	fflush(stdout);
+	return kept != asked ||
+		ha_fault(fault, "the change is stored all the same; what is not named above is in force",
+				 "every member keeps a value of its own");
+}
+
+/* Version 0 is empty. When all have it, whoever leads has a file, and so ends a change that a failover has lost. */
+bool
+ha_change_apply(HaChange *change, const char *changes, HaFault *fault)
+{
+	static char next[HA_LEDGER_SIZE];
+	static char first[HA_LEDGER_SIZE];
+	const HaConfig *config = &change->leader->config;
+	bool is_first = ha_ledger_version(change->ledger) < 0;
+	char account[HA_ASKER_SIZE];
+	HaSet asked = 0;
+	HaPath stamp;
+	int count;
+
+	ha_operator_account(account);
+	stamp = ha_path("%s, %s", ha_moment_text(ha_clock_wall_us()).text, account);
+	ha_fault_clean(stamp.text);
+	(void) ha_ledger_change("", "", "", first);
+	count = ha_ledger_change(is_first ? first : change->ledger, changes, stamp.text, next);
+	if (count < 0)
+		return ha_fault(fault, NULL, "the settings are too long");
+	if (count == 0)
+	{
+		puts("that changes nothing");
+		return tell_effect(change, changes, ha_config_data(config), fault);
+	}
+	if ((is_first && !nobody_has_settings(change, fault)) || !try_everywhere(change, next, &asked, fault))
+		return ha_fault_prefix(fault, "nothing was changed: ");
+	if ((is_first && !store(change, first, asked, fault)) || !store(change, next, asked, fault))
+		return false;
+	printf("version %d of the cluster's settings is on %s\n", ha_ledger_version(next),
+		   asked == ha_config_data(config) ? "every member" : "the members that answer");
+	for (const HaMember *member = config->member; member < config->member + config->member_count; member++)
+	{
+		if (ha_members_row(change->leader, member).delayed)
+			printf("but %s gets it only after its delay\n", member->name);
+	}
+	return tell_effect(change, changes, asked, fault);
+}
+
+/* ---- Where changes come from ---- */
+
+/* Not by common/process: it needs the terminal, and takes as long as its user does. */
+static bool
+run_editor(const char *path)
+{
+	const char *const argv[] = {"sh", "-c", "${VISUAL:-${EDITOR:-vi}} \"$0\"", path, NULL};
+	int status;
+	pid_t pid;
+
+	return posix_spawn(&pid, "/bin/sh", NULL, NULL, (char *const *) argv, environ) == 0 &&
+		waitpid(pid, &status, 0) == pid && status == 0;
+}
+
+/* Every old setting goes, unless a later line names it. */
+bool
+ha_change_edit(HaChange *change, char changes[HA_LEDGER_SIZE], HaFault *fault)
+{
+	char path[] = "/tmp/pg_haops.XXXXXX.conf";
+	int fd = mkstemps(path, strlen(".conf"));
+	const char *rest = change->ledger;
+	char *text = NULL;
+	bool ok = fd >= 0 && dprintf(fd, "# The settings of the cluster, written as in postgresql.conf.\n") > 0;
+
+	for (HaSpan line; ok && ha_ledger_next_setting(&rest, &line);)
+		ok = dprintf(fd, "%.*s\n", line.length, line.at) > 0 && add_line(changes, ha_conf_name(line));
+	if (!ok)
+		return ha_fault(fault, NULL, "\"%s\" can't be written: %s", path, strerror(errno));
+	close(fd);
+	if (run_editor(path))
+		text = ha_files_read(path, HA_LEDGER_SIZE, NULL);
+	rest = text;
+	ok = text != NULL || ha_fault(fault, "set EDITOR", "the editor has failed; nothing was changed");
+	for (HaSpan line; ok && ha_ledger_next_setting(&rest, &line);)
+		ok = add_line(changes, line) || ha_fault(fault, NULL, "the settings are too long");
+	ok = ok && ha_change_apply(change, changes, fault);
+	if (ok || text == NULL)
+		unlink(path);
+	else
+		ha_command_say("what you wrote is kept in \"%s\"", path);
+	free(text);
+	return ok;
+}
+
+bool
+ha_change_undo(const HaChange *change, int version, char changes[HA_LEDGER_SIZE], HaFault *fault)
+{
+	const char *rest = change->ledger;
+
+	find_undoing(change->ledger, version != 0 ? version : ha_ledger_version(change->ledger), changes);
+	for (HaLedgerEntry later; version != 0 && ha_ledger_next_entry(&rest, &later) && later.version > version;)
+	{
+		HaSpan name = ha_conf_name(later.after);
+
+		if (ha_conf_find(changes, name).length > 0)
+			return ha_fault(fault, "give the value that you want to pg_haops config set",
+							"version %d has changed %.*s again", later.version, name.length, name.at);
+	}
+	rest = changes;
+	for (HaSpan line; ha_conf_next(&rest, &line);)
+	{
+		char words[WORDS_SIZE];
+
+		ha_bring_words(line.at, line.length, words, sizeof(words));
+		ha_command_say("going back to: %s%s", words,
+					   ha_conf_name(line).length == line.length ? " as each member's files have it" : "");
+	}
+	return changes[0] != '\0' || ha_fault(fault, "pg_haops config history shows them", "there is no such change");
+}
+
+void
+ha_change_show_history(const HaChange *change)
+{
+	const char *rest = change->ledger;
+	int version = 0;
+
+	for (HaLedgerEntry entry; ha_ledger_next_entry(&rest, &entry); version = entry.version)
+	{
+		const HaSpan side[] = {entry.before, entry.after};
+
+		if (entry.version != version)
+			printf("version %d: %.*s\n", entry.version, entry.stamp.length, entry.stamp.at);
+		for (int i = 0; i < 2; i++)
+		{
+			char words[WORDS_SIZE];
+
+			ha_bring_words(side[i].at, side[i].length, words, sizeof(words));
+			if (ha_conf_name(side[i]).length != side[i].length)
+				printf("  %c %s\n", "-+"[i], words);
+		}
+	}
+	if (version == 0)
+		puts("the cluster has no settings of its own yet");
+}

@@ -1,0 +1,32 @@
+/*
+ * change.h: changes the cluster's settings (pgtools/pure/ledger.h): every member tries them, the leader stores them,
+ * and every member is seen to have them.
+ */
+#ifndef HA_CLI_OPERATE_CHANGE_H
+#define HA_CLI_OPERATE_CHANGE_H
+
+#include "cli/reach.h"
+#include "pgtools/pure/ledger.h"
+
+typedef struct HaChange
+{
+	HaReach *reach;
+	const HaStatus *leader;
+	bool force;					 /* members that do not answer are passed over */
+	char ledger[HA_LEDGER_SIZE]; /* as the leader has it */
+} HaChange;
+
+extern bool ha_change_read(HaChange *change, HaFault *fault);
+
+/* Says what it has done. A fault says whether the change was stored. */
+extern bool ha_change_apply(HaChange *change, const char *changes, HaFault *fault);
+
+/* Lets the user's editor change the settings, and applies what it has left. A refused text is kept. */
+extern bool ha_change_edit(HaChange *change, char changes[HA_LEDGER_SIZE], HaFault *fault);
+
+/* The changes that take one version back; 0: the newest. */
+extern bool ha_change_undo(const HaChange *change, int version, char changes[HA_LEDGER_SIZE], HaFault *fault);
+
+extern void ha_change_show_history(const HaChange *change);
+
+#endif

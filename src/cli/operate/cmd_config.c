@@ -1,0 +1,184 @@
+/*
+ * cmd_config.c: `pg_haops config`: what the members' files say, where they differ, and the cluster's own settings.
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "cli/operate/change.h"
+#include "cli/commands.h"
+#include "cli/compare.h"
+#include "pgtools/conffile.h"
+
+static HaReach reach = {.timeout_s = HA_REACH_TIMEOUT_S, .needs_sql = true};
+static const char *of_member;
+static HaChange change = {.reach = &reach};
+static char changes[HA_LEDGER_SIZE];
+static long undone;
+
+static const HaOption options[] = {HA_REACH_OPTIONS(reach),
+								   {"member", HA_OPTION_TEXT, &of_member, "NAME", "show, diff: only this member", 0, 0},
+								   {"force", HA_OPTION_FLAG, &change.force, NULL,
+									"change although a member does not answer", 0, 0},
+								   {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
+
+static const HaCommand command = {"config",
+								  "WHAT [OPTION]...",
+								  "  set NAME=VALUE...  gives every member these settings, if each accepts them\n"
+								  "  reset NAME...      takes them out: each member's own files count again\n"
+								  "  edit               both, in your editor\n"
+								  "  history            the changes, and who made them\n"
+								  "  undo [VERSION]     takes a change back; by default the last one\n"
+								  "  show               what the leader's files say; ... for what may be secret\n"
+								  "  diff               where others differ from it; exit code 3 if one does",
+								  options,
+								  true,
+								  1};
+
+static bool
+show(const HaMember *member, HaFault *fault)
+{
+	HaShown shown;
+	bool ok = ha_bring_read(&reach.contact.key, member, true, &shown, fault);
+
+	for (int file = 0; ok && file < HA_SHOWN_COUNT; file++)
+	{
+		const char *rest = shown.text[file];
+		char words[1024];
+
+		printf("%s# %s of %s\n", file > 0 ? "\n" : "", ha_shown_names[file], member->name);
+		for (HaSpan line; ha_conf_next(&rest, &line);)
+		{
+			ha_bring_words(line.at, line.length, words, sizeof(words));
+			if (file != HA_SHOWN_SETTINGS || ha_conf_find(rest, ha_conf_name(line)).length == 0)
+				puts(words);
+		}
+	}
+	ha_bring_free(&shown);
+	return ok;
+}
+
+static void
+print_difference(void *self, HaShownFile file, const char *sentence)
+{
+	(void) self;
+	printf("%s: %s\n", ha_shown_names[file], sentence);
+}
+
+static HaExit
+diff(const HaConfig *config, const HaMember *leader, const HaMember *only)
+{
+	HaExit code = HA_EXIT_OK;
+	int differences = 0;
+
+	for (uint32_t i = 0; i < config->member_count; i++)
+	{
+		const HaMember *member = &config->member[i];
+		HaFault fault = {.text = ""};
+		int count;
+
+		if (member == leader || (member->flags & HA_MEMBER_DATA) == 0 || (only != NULL && member != only))
+			continue;
+		if (ha_compare(&reach.contact.key, leader, member, print_difference, NULL, &count, &fault))
+			differences += count;
+		else
+			code = ha_command_fail(&command, &fault);
+	}
+	if (code == HA_EXIT_OK && differences == 0)
+		printf("no difference from %s, which leads\n", leader->name);
+	return code == HA_EXIT_OK && differences > 0 ? HA_EXIT_UNHEALTHY : code;
+}
+
+static bool
+work_on_ledger(const char *verb, HaFault *fault)
+{
+	if (!ha_change_read(&change, fault))
+		return false;
+	if (strcmp(verb, "edit") == 0)
+		return ha_change_edit(&change, changes, fault);
+	if (strcmp(verb, "history") != 0)
+		return (strcmp(verb, "undo") != 0 || ha_change_undo(&change, (int) undone, changes, fault)) &&
+			ha_change_apply(&change, changes, fault);
+	ha_change_show_history(&change);
+	return true;
+}
+
+static HaExit
+run(const char *verb)
+{
+	static HaStatus status;
+	const HaMember *named = NULL;
+	const HaMember *leader;
+	HaFault fault = {.text = ""};
+
+	if (!ha_contact_leader(&reach.contact, &status, NULL, reach.limit_us, &fault) ||
+		(of_member != NULL && (named = ha_reach_named(&status.config, of_member, &fault)) == NULL))
+		return ha_command_fail(&command, &fault);
+	leader = ha_config_member(&status.config, status.id);
+	if (leader == NULL || (named != NULL && (named->flags & HA_MEMBER_DATA) == 0))
+	{
+		ha_fault(&fault, NULL, leader == NULL ? "the leader is just leaving" : "a witness has no such files");
+		return ha_command_fail(&command, &fault);
+	}
+	change.leader = &status;
+	if (strcmp(verb, "diff") == 0)
+		return diff(&status.config, leader, named);
+	if (strcmp(verb, "show") != 0)
+		return work_on_ledger(verb, &fault) ? HA_EXIT_OK : ha_command_fail(&command, &fault);
+	return show(named != NULL ? named : leader, &fault) ? HA_EXIT_OK : ha_command_fail(&command, &fault);
+}
+
+static bool
+read_change(const char *word, bool sets)
+{
+	size_t length = strcspn(word, "=");
+	size_t used = strlen(changes);
+	char name[64];
+
+	snprintf(name, sizeof(name), "%.*s", (int) length, word);
+	if (length >= sizeof(name) || !ha_conffile_name_valid(name, length) || (word[length] == '=') != sets ||
+		strpbrk(word, "\t\r") != NULL)
+		return false;
+	if (sets && (word[length + 1] != '\'' || word[strlen(word) - 1] != '\'' || strchr(word, '\n') != NULL))
+		return ha_conffile_add(changes, sizeof(changes), name, word + length + 1);
+	/* A value in quotes is written as in postgresql.conf. */
+	return snprintf(changes + used, sizeof(changes) - used, "%s%s%s\n", name, sets ? " = " : "", word + length + sets) <
+		(int) (sizeof(changes) - used);
+}
+
+static HaExit
+read_words(const char *verb, int count, char **word)
+{
+	bool sets = strcmp(verb, "set") == 0;
+	bool looks = strcmp(verb, "show") == 0 || strcmp(verb, "diff") == 0;
+	bool ok = count > 0;
+
+	if (of_member != NULL && !looks)
+		return ha_command_misuse(&command, "--member goes with show and diff: a change is one for all members");
+	if (sets || strcmp(verb, "reset") == 0)
+	{
+		for (int i = 0; ok && i < count; i++)
+			ok = read_change(word[i], sets);
+		return ok ? HA_EXIT_OK : ha_command_misuse(&command, sets ? "set takes NAME=VALUE" : "reset takes names");
+	}
+	if (strcmp(verb, "undo") == 0 && count == 1)
+		return ha_command_number(&command, "VERSION", word[0], 1, 999999999, &undone) ? HA_EXIT_OK : HA_EXIT_USAGE;
+	if (count == 0 && (looks || strcmp(verb, "edit") == 0 || strcmp(verb, "history") == 0 || strcmp(verb, "undo") == 0))
+		return HA_EXIT_OK;
+	return ha_command_misuse(&command, "say set, reset, edit, history, undo, show or diff");
+}
+
+int
+ha_cmd_config(int argc, char **argv)
+{
+	HaExit code;
+	int operand;
+
+	if (!ha_command_read(&command, argc, argv, &operand, &code))
+		return code;
+	code = read_words(argv[operand], argc - operand - 1, argv + operand + 1);
+	if (code != HA_EXIT_OK || !ha_reach_open(&reach, &command, &code))
+		return code;
+	code = run(argv[operand]);
+	ha_reach_close(&reach);
+	return code;
+}

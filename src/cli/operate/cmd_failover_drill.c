@@ -1,0 +1,440 @@
+/*
+ * cmd_failover_drill.c: `pg_haops drill --fault`: breaks the leader on purpose, and measures what clients would see.
+ *
+ * A client on each data member counts a number up, a commit each time (haops_internal.drill_commit()). The longest time
+ * without an acknowledged commit is the outage. What the new leader counts again was lost. And a commit that the old
+ * leader acknowledges, though it was sent after the new one's first, shows two leaders.
+ */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cli/commands.h"
+#include "cli/operate/switchover.h"
+#include "cli/operate/switchover_check.h"
+#include "settings/bring.h"
+#include "backup/repository.h"
+#include "common/clock.h"
+#include "pgtools/login.h"
+#include "common/mac.h"
+#include "common/moment.h"
+#include "pgtools/pgconn.h"
+#include "common/process.h"
+#include "pgtools/schema.h"
+#include "status/pure/members.h"
+#include "backup/pure/retention.h"
+#include "status/pure/verdict.h"
+
+#define COMMIT_US (10 * HA_US_PER_MS)
+#define REFUSED_US (200 * HA_US_PER_MS) /* a client that has lost its connection waits so long */
+#define LOOK_US (500 * HA_US_PER_MS)
+#define TURN_US HA_US_PER_MS
+#define ASK_US (10 * HA_SECOND_US)
+#define TAKEOVER_US (60 * HA_SECOND_US) /* beyond four election timeouts */
+#define STALL_US (2 * HA_SECOND_US)
+#define COMMITS_BEFORE 10
+#define DATABASE_SIZE 64
+#define UNDER_WAY "another drill is under way, or was a moment ago" /* backup/server/drills.sql */
+
+static const struct
+{
+	const char *name;
+	HaRequestKind kind;
+} faults[] = {{"switchover", HA_REQUEST_TRANSFER},
+			  {"kill", HA_REQUEST_KILL},
+			  {"freeze", HA_REQUEST_FREEZE},
+			  {"partition", HA_REQUEST_PARTITION},
+			  {NULL, 0}};
+
+static struct
+{
+	HaReach reach;
+	const char *fault;
+	const char *at;
+	bool accept_loss;
+	bool stay;
+	long wait_s;
+} given = {.reach = {.timeout_s = HA_REACH_TIMEOUT_S, .needs_sql = true}, .wait_s = 600};
+
+static const HaOption options[] =
+	{{"fault", HA_OPTION_TEXT, &given.fault, "WHAT", "switchover, kill, freeze or partition", 0, 0},
+	 {"at", HA_OPTION_TEXT, &given.at, "TIME", "wait until then: '2026-12-24 02:00'", 0, 0},
+	 {"accept-loss", HA_OPTION_FLAG, &given.accept_loss, NULL, "also where commits are asynchronous", 0, 0},
+	 {"stay", HA_OPTION_FLAG, &given.stay, NULL, "leave the lead with the new leader", 0, 0},
+	 {"wait", HA_OPTION_NUMBER, &given.wait_s, "SECONDS", "how long the old one may take to be back (600)", 1, 864000},
+	 HA_REACH_OPTIONS(given.reach),
+	 {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
+
+static const HaCommand command = {"drill", "--fault WHAT [OPTION]...",
+								  "Breaks the leader on purpose, measures the outage, and brings all back. Your\n"
+								  "clients lose their connections. Exit code 0: passed, 1: not tried, 3: failed.",
+								  options, false};
+
+typedef struct Client
+{
+	HaPgWatch watch;
+	char conninfo[HA_LOGIN_CONNINFO_SIZE + HA_LOGIN_PASSWORD_SIZE + 32];
+	HaUs heard_us; /* of the last answer that was looked at */
+} Client;
+
+static struct
+{
+	HaRequestKind kind;
+	HaStatus before;
+	char database[DATABASE_SIZE];
+	HaWords name;
+	Client client[HA_MEMBERS_MAX]; /* in the order of before.config */
+
+	HaId heir; /* the first other member that has acknowledged a commit */
+	HaUs heir_us;
+	int64_t heir_first;
+	int64_t old_last;
+	int commits;
+	HaUs commit_us;
+	HaUs outage_us;
+	bool two_leaders;
+	HaUs old_asked_us; /* of the old leader's last commit */
+	bool stalled;	   /* this program has, during the outage */
+} drill;
+
+static const char *
+name_of(HaId id)
+{
+	return ha_members_name(&drill.before, id);
+}
+
+/* ---- SQL ---- */
+
+/* The members' role writes nothing. That of backups is the one that reports drills. */
+static bool
+log_in(const HaMember *member, char conninfo[sizeof(drill.client[0].conninfo)])
+{
+	char password[HA_LOGIN_PASSWORD_SIZE];
+	bool ok = ha_login_conninfo(&given.reach.contact.key, member, "pg_haops drill", conninfo) &&
+		ha_login_set_database(drill.database, conninfo) && ha_login_backup_password(&given.reach.contact.key, password);
+
+	if (ok)
+		snprintf(conninfo + strlen(conninfo), sizeof(password) + 32, " user=" HA_LOGIN_BACKUP " password=%s", password);
+	ha_mac_wipe(password, sizeof(password));
+	return ok;
+}
+
+static bool
+ask_leader(const char *sql, char *text, size_t size, HaFault *fault)
+{
+	static HaStatus now;
+	Client client;
+
+	return ha_contact_leader(&given.reach.contact, &now, NULL, given.reach.limit_us, fault) &&
+		(log_in(ha_config_member(&now.config, now.id), client.conninfo) || ha_fault(fault, NULL, "OpenSSL fails")) &&
+		ha_pgconn_ask(client.conninfo, NULL, sql, text, size, ASK_US, fault);
+}
+
+/* The row is there before the fault: a drill whose command is ended stays "not_tried". */
+static bool
+record(const char *verdict, const char *reason, const char *figures, HaFault *fault)
+{
+	char sql[sizeof(HA_SCHEMA_ENTER) + 2 * sizeof(HaPath)];
+	char quoted[sizeof(fault->text)];
+	char answer[64];
+
+	snprintf(quoted, sizeof(quoted), "%s", reason);
+	for (char *c = quoted; *c != '\0'; c++)
+		*c = *c == '\'' ? '`' : *c;
+	snprintf(sql, sizeof(sql), HA_SCHEMA_ENTER "; SELECT haops_internal.drill_record('%s', '%s', '%s', '%s', %s)",
+			 drill.name.text, given.fault, verdict, quoted, figures);
+	if (ask_leader(sql, answer, sizeof(answer), fault))
+		return true;
+	return strstr(fault->text, UNDER_WAY) != NULL && ha_fault(fault, "try again in ten seconds", UNDER_WAY);
+}
+
+/* ---- The clients ---- */
+
+static void
+count_commit(HaId id, const HaPgWatch *watch)
+{
+	int64_t number = strtoll(watch->answer, NULL, 10);
+
+	if ((drill.commits++ > 0 || id != drill.before.id) && watch->answer_us - drill.commit_us > drill.outage_us &&
+		drill.heir == 0)
+		drill.outage_us = watch->answer_us - drill.commit_us;
+	drill.commit_us = watch->answer_us;
+	if (id == drill.before.id)
+	{
+		drill.old_last = number;
+		drill.old_asked_us = watch->asked_us;
+		drill.two_leaders |= drill.heir != 0 && watch->asked_us > drill.heir_us;
+	}
+	else if (drill.heir == 0)
+	{
+		drill.heir = id;
+		drill.heir_us = watch->answer_us;
+		drill.heir_first = number;
+	}
+}
+
+/* An answer counts when its statement has ended well. A standby's is empty. */
+static bool
+serve_clients(void)
+{
+	char sql[sizeof(HA_SCHEMA_ENTER) + 128];
+
+	snprintf(sql, sizeof(sql), HA_SCHEMA_ENTER "; SELECT haops_internal.drill_commit('%s')", drill.name.text);
+	for (uint32_t i = 0; i < drill.before.config.member_count; i++)
+	{
+		Client *client = &drill.client[i];
+
+		if (client->conninfo[0] == '\0')
+			continue;
+		ha_pgconn_watch(&client->watch, client->conninfo, sql, client->watch.conn != NULL ? COMMIT_US : REFUSED_US,
+						ASK_US);
+		if (client->watch.answer_us > client->heard_us && client->watch.answer[0] != '\0')
+			count_commit(drill.before.config.member[i].id, &client->watch);
+		client->heard_us = client->watch.answer_us;
+	}
+	return ha_process_pause(TURN_US);
+}
+
+static bool
+begin_clients(HaFault *fault)
+{
+	const HaConfig *config = &drill.before.config;
+	HaUs until_us = ha_clock_now().mono_us + ASK_US;
+	int silent = 0;
+
+	for (uint32_t i = 0; i < config->member_count; i++)
+	{
+		if ((config->member[i].flags & HA_MEMBER_DATA) && !log_in(&config->member[i], drill.client[i].conninfo))
+			return ha_fault(fault, NULL, "OpenSSL fails");
+	}
+	while (serve_clients() && ha_clock_now().mono_us < until_us)
+	{
+		silent = -1;
+		for (int i = 0; i < (int) config->member_count; i++)
+			silent = ha_config_may_lead(config, config->member[i].id) && drill.client[i].heard_us == 0 ? i : silent;
+		if (silent < 0 && drill.commits >= COMMITS_BEFORE)
+			return true;
+	}
+	if (silent < 0)
+		return ha_fault(fault, NULL, "the leader does not take the drill's commits");
+	return ha_fault(fault, NULL, "the drill's client gets no answer from %s: %s", config->member[silent].name,
+					drill.client[silent].watch.fault.text[0] != '\0' ? drill.client[silent].watch.fault.text :
+																	   "it is silent");
+}
+
+/* ---- The drill ---- */
+
+/* The leader counts a member for an election timeout after its end. So each is asked, too. */
+static bool
+is_ready(HaStatus *leader, HaFault *fault)
+{
+	static HaStatus own;
+	HaClusterVerdict verdict;
+
+	if (!ha_contact_leader(&given.reach.contact, leader, NULL, given.reach.limit_us, fault))
+		return false;
+	verdict = ha_verdict(leader, (HaVerdictFacts){0});
+	if (verdict.code != HA_VERDICT_WELL)
+		return ha_fault(fault, "pg_haops status says why", "the cluster is not ready for a failover (%s)",
+						ha_verdict_word(verdict.code));
+	for (uint32_t i = 0; i < leader->config.member_count; i++)
+	{
+		if (!ha_contact_member(&given.reach.contact, &leader->config.member[i], &own, HA_CONTACT_ONE_US, fault))
+			return ha_fault_prefix(fault, "%s does not answer: ", leader->config.member[i].name);
+	}
+	if (!ha_config_may_lead(&leader->config, leader->id))
+		return ha_fault(fault, "run pg_haops switchover first", "the leader has priority 0, and could not lead again");
+	return drill.kind == HA_REQUEST_TRANSFER || verdict.lossless || given.accept_loss ||
+		ha_fault(fault, "run pg_haops sync 1 first, or say --accept-loss",
+				 "commits are asynchronous: this fault can lose the last ones of your applications");
+}
+
+static bool
+may_begin(HaFault *fault)
+{
+	const HaKey *key = &given.reach.contact.key;
+	const HaMember *leader;
+	char answer[16];
+
+	if (!is_ready(&drill.before, fault) || !ha_switchover_check_heir(&given.reach, &drill.before, fault) ||
+		!ha_switchover_check_majority(&given.reach, &drill.before, fault))
+		return false;
+	for (uint32_t i = 0; i < drill.before.config.member_count; i++)
+	{
+		if (!ha_reach_would_start(&given.reach, &drill.before.config.member[i], fault))
+			return false;
+	}
+	leader = ha_config_member(&drill.before.config, drill.before.id);
+	return ha_bring_ask(key, leader, "SHOW pg_haops.database", drill.database, sizeof(drill.database), fault) &&
+		ha_bring_ask(key, leader,
+					 "SELECT has_database_privilege('" HA_LOGIN_BACKUP
+					 "', current_setting('pg_haops.database'), 'CONNECT')",
+					 answer, sizeof(answer), fault) &&
+		(answer[0] == 't' ||
+		 ha_fault(fault, "GRANT CONNECT on it TO " HA_LOGIN_BACKUP,
+				  "the drill's clients may not connect to the database %s", drill.database)) &&
+		ask_leader("SELECT 1 FROM pg_extension WHERE extname = 'pg_haops'", answer, sizeof(answer), fault) &&
+		(answer[0] != '\0' ||
+		 ha_fault(fault, "run CREATE EXTENSION pg_haops there", "the database %s has no table for drills",
+				  drill.database));
+}
+
+static bool
+break_leader(HaFault *fault)
+{
+	HaRequest request = {.kind = drill.kind, .member.id = drill.before.id};
+	static HaStatus now;
+	HaReply reply;
+
+	if (!is_ready(&now, fault))
+		return false;
+	if (now.term != drill.before.term || ha_version_compare(now.config.version, drill.before.config.version) != 0)
+		return ha_fault(fault, "run this again", "the cluster has changed meanwhile");
+	if (drill.kind == HA_REQUEST_TRANSFER)
+		request.member.id = ha_readiness_successor(&now);
+	ha_command_say("%s of %s, which leads", given.fault, name_of(drill.before.id));
+	drill.outage_us = 0;
+	drill.commits = 0; /* no client was served meanwhile */
+	return ha_contact_request(&given.reach.contact, drill.before.term, &request, &reply, given.reach.limit_us, fault);
+}
+
+/* The old leader's client goes on until that member follows. */
+static bool
+await_recovery(HaFault *fault)
+{
+	static HaStatus now;
+	HaUs began_us = ha_clock_now().mono_us;
+	HaUs over_us = began_us + 3 * HA_US_PER_MS * drill.before.election_timeout_ms + LOOK_US; /* faults.c */
+	HaUs look_us = 0;
+	HaFault ignored;
+
+	for (HaUs last_us = began_us, now_us; serve_clients(); last_us = now_us)
+	{
+		now_us = ha_clock_now().mono_us;
+		drill.stalled |= now_us - last_us > STALL_US && (drill.heir == 0 || drill.heir_us > last_us);
+		if (drill.heir == 0 && drill.kind != HA_REQUEST_TRANSFER && drill.old_asked_us > over_us)
+			return ha_fault(fault, "pg_haops events says what has happened",
+							"no other member has taken over: %s leads on", name_of(drill.before.id));
+		if (drill.heir == 0 && now_us - began_us > TAKEOVER_US + 4 * HA_US_PER_MS * drill.before.election_timeout_ms)
+			return ha_fault(fault, "pg_haops events says what has happened", "no other member has taken over");
+		if (drill.heir == 0 || now_us < look_us)
+			continue;
+		if (ha_contact_member(&given.reach.contact, ha_config_member(&drill.before.config, drill.heir), &now, LOOK_US,
+							  &ignored) &&
+			ha_verdict(&now, (HaVerdictFacts){0}).code == HA_VERDICT_WELL)
+			return true;
+		if (now_us - drill.heir_us > given.wait_s * HA_SECOND_US)
+			return ha_fault(fault, "pg_haops status says why", "%s has taken over, but not all members are well again",
+							name_of(drill.heir));
+		look_us = ha_clock_now().mono_us + LOOK_US;
+	}
+	return ha_fault(fault, "the cluster goes on by itself: see pg_haops status", "interrupted");
+}
+
+static bool
+judge(int64_t lost, HaFault *fault)
+{
+	if (drill.two_leaders)
+		return ha_fault(fault, "please report this", "two members have acknowledged commits at the same time");
+	return lost == 0 ||
+		(drill.kind != HA_REQUEST_TRANSFER && !ha_verdict(&drill.before, (HaVerdictFacts){0}).lossless) ||
+		ha_fault(fault, "please report this", "%" PRId64 " acknowledged commits were lost", lost);
+}
+
+/* That restarts the member which has led meanwhile. */
+static bool
+give_back(HaFault *fault)
+{
+	static HaStatus now;
+	HaUs until_us = ha_clock_now().mono_us + given.wait_s * HA_SECOND_US;
+
+	if (!ha_switchover_to(&given.reach, name_of(drill.before.id), fault))
+		return ha_fault_prefix(fault, "the lead could not be given back: ");
+	while (!ha_contact_leader(&given.reach.contact, &now, NULL, given.reach.limit_us, fault) ||
+		   ha_verdict(&now, (HaVerdictFacts){0}).code != HA_VERDICT_WELL)
+	{
+		if (ha_clock_now().mono_us >= until_us || !ha_process_pause(REFUSED_US))
+			return ha_fault(fault, "pg_haops status says why", "the lead is back, but not all members are well again");
+	}
+	return true;
+}
+
+static HaExit
+finish(bool recovered, HaFault *fault)
+{
+	int64_t lost = drill.heir != 0 && drill.old_last >= drill.heir_first ? drill.old_last - drill.heir_first + 1 : 0;
+	bool passed = judge(lost, fault) && recovered;
+	HaPath figures = ha_path("'%s', NULL, NULL, NULL", name_of(drill.before.id));
+	HaFault later = {.text = ""};
+
+	if (drill.heir != 0)
+	{
+		printf("%s took over: no writes for %" PRId64 " ms, %" PRId64 " of the drill's commits lost\n",
+			   name_of(drill.heir), drill.outage_us / HA_US_PER_MS, lost);
+		figures = ha_path("'%s', '%s', %" PRId64 ", %" PRId64, name_of(drill.before.id), name_of(drill.heir),
+						  drill.outage_us / HA_US_PER_MS, lost);
+	}
+	if (passed && !given.stay)
+		passed = give_back(fault);
+	if (ha_process_interrupted() || (passed && drill.stalled))
+	{
+		ha_fault(fault, "pg_haops status says who leads",
+				 ha_process_interrupted() ? "interrupted" : "this program stood still, so the outage is not known");
+		return ha_command_fail(&command, fault);
+	}
+	if (!record(passed ? "passed" : "failed", passed ? "" : fault->text, figures.text, &later))
+	{
+		ha_fault_prefix(&later, "the result is not in haops.drills: ");
+		ha_command_warn(&later);
+	}
+	printf("the drill has %s\n", passed ? "passed" : "FAILED");
+	if (!passed)
+		(void) ha_command_fail(&command, fault);
+	return passed ? HA_EXIT_OK : HA_EXIT_UNHEALTHY;
+}
+
+static HaExit
+run(void)
+{
+	HaFault fault = {.text = ""};
+	int64_t at_us = 0;
+	bool begun;
+	bool recovered;
+
+	given.reach.contact.writable = true;
+	if ((given.at != NULL &&
+		 !(ha_switchover_read_time(given.at, &at_us, &fault) && may_begin(&fault) &&
+		   ha_switchover_await_time(&given.reach, at_us, &fault))) ||
+		!may_begin(&fault))
+		return ha_command_fail(&command, &fault);
+	ha_switchover_await_voices(&given.reach, &drill.before.config);
+	drill.name = ha_moment_id(ha_clock_wall_us());
+	begun = record("not_tried", "it has not come to its end",
+				   ha_path("'%s', NULL, NULL, NULL", name_of(drill.before.id)).text, &fault) &&
+		begin_clients(&fault) && break_leader(&fault);
+	recovered = begun && await_recovery(&fault);
+	for (int i = 0; i < HA_MEMBERS_MAX; i++)
+		ha_pgconn_unwatch(&drill.client[i].watch);
+	return begun && !ha_process_interrupted() ? finish(recovered, &fault) : ha_command_fail(&command, &fault);
+}
+
+int
+ha_cmd_failover_drill(int argc, char **argv)
+{
+	HaExit code;
+	int operand;
+
+	if (!ha_command_read(&command, argc, argv, &operand, &code))
+		return code;
+	for (int i = 0; faults[i].name != NULL && given.fault != NULL; i++)
+		drill.kind = strcmp(faults[i].name, given.fault) == 0 ? faults[i].kind : drill.kind;
+	if (drill.kind == 0)
+		return ha_command_misuse(&command, "--fault is switchover, kill, freeze or partition");
+	if (!ha_reach_open(&given.reach, &command, &code))
+		return code;
+	setvbuf(stdout, NULL, _IOLBF, 0);
+	code = run();
+	ha_reach_close(&given.reach);
+	return code;
+}

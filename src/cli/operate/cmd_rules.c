@@ -1,0 +1,226 @@
+/*
+ * cmd_rules.c: `pg_haops sync`, `tag` and `priority`: for whom commits wait, and who is preferred as the leader.
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "cli/commands.h"
+#include "cli/reach.h"
+#include "common/clock.h"
+#include "common/process.h"
+#include "status/pure/members.h"
+
+#define AGAIN_US (50 * HA_US_PER_MS)
+#define PRIORITY_MAX 1000
+
+static HaReach reach = {.timeout_s = HA_REACH_TIMEOUT_S};
+static long least;
+
+static const HaOption sync_options[] = {HA_REACH_OPTIONS(reach),
+										{"at-least", HA_OPTION_NUMBER, &least, "N",
+										 "take no writes with fewer standbys than this (0)", 0, HA_MEMBERS_MAX - 1},
+										{NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
+
+static const HaOption priority_options[] = {HA_REACH_OPTIONS(reach), {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
+
+static const HaCommand sync_command =
+	{"sync",
+	 "K [--at-least N] [OPTION]...",
+	 "Lets commits wait for K standbys, or for as many as there are. 0: asynchronous.",
+	 sync_options,
+	 false,
+	 1};
+
+static const HaCommand priority_command =
+	{"priority",
+	 "MEMBER N [OPTION]...",
+	 "Of equally complete standbys the one with the highest priority is elected.\n"
+	 "New members have 100; one with 0 never leads.",
+	 priority_options,
+	 false,
+	 2};
+
+static const HaCommand tag_command = {"tag",
+									  "MEMBER never-synchronous|clone-from|none [OPTION]...",
+									  "never-synchronous: commits do not wait for it, unless --at-least of pg_haops\n"
+									  "sync would stop the writes otherwise. clone-from: join and reinit copy this\n"
+									  "standby, and spare the leader. none takes both off.",
+									  priority_options,
+									  false,
+									  2};
+
+/* The rule that follows from the numbers is a change of its own. Until then a failover goes by the old one. */
+static bool
+await_rule(const HaRequest *request, HaStatus *status, HaFault *fault)
+{
+	HaUs until_us = ha_clock_now().mono_us + reach.limit_us;
+
+	while (ha_contact_leader(&reach.contact, status, NULL, reach.limit_us, fault))
+	{
+		if (ha_status_has_rule(status, request->k_wanted, request->k_min))
+			return true;
+		if (ha_clock_now().mono_us >= until_us || !ha_process_pause(AGAIN_US))
+			return ha_fault(fault,
+							"until it is, writes may wait, and a failover goes by the old rule; lower numbers end that",
+							"the new rule is stored, but not in force yet: too few members hold the present WAL");
+	}
+	return false;
+}
+
+static bool
+has_enough(long wanted, HaStatus *status, HaFault *fault)
+{
+	HaSet tagged;
+	int standbys = 0;
+
+	if (wanted == 0)
+		return true;
+	if (!ha_contact_leader(&reach.contact, status, NULL, reach.limit_us, fault))
+		return false;
+	for (const HaMember *member = status->config.member; member < status->config.member + status->config.member_count;
+		 member++)
+		standbys += member->id != status->id && (member->flags & HA_MEMBER_DATA) &&
+			!ha_members_row(status, member).delayed;
+	if (least > standbys)
+		return ha_fault(fault, "the leader does not count, nor does a delayed standby",
+						"there are fewer than %ld standbys: all writes would stop", least);
+	tagged = ha_config_never_sync(&status->config);
+	return tagged == 0 || least > 0 ||
+		ha_set_count(ha_config_data(&status->config) & ~tagged & ~ha_set_of(status->id)) > 0 ||
+		ha_fault(fault, "pg_haops tag NAME none takes the tag away",
+				 "all standbys are never-synchronous: none could take over");
+}
+
+int
+ha_cmd_sync(int argc, char **argv)
+{
+	static HaStatus status;
+	HaRequest request = {.kind = HA_REQUEST_SET_SYNC};
+	HaFault fault = {.text = ""};
+	HaReply reply;
+	HaExit code;
+	long wanted;
+	int operand;
+	bool ok;
+
+	if (!ha_command_read(&sync_command, argc, argv, &operand, &code))
+		return code;
+	if (!ha_command_number(&sync_command, "K", argv[operand], 0, HA_MEMBERS_MAX - 1, &wanted))
+		return HA_EXIT_USAGE;
+	if (least > wanted)
+		return ha_command_misuse(&sync_command, "--at-least is more than K");
+	if (!ha_reach_open(&reach, &sync_command, &code))
+		return code;
+	request.k_wanted = (uint32_t) wanted;
+	request.k_min = (uint32_t) least;
+	ok = has_enough(wanted, &status, &fault) &&
+		ha_contact_request(&reach.contact, 0, &request, &reply, reach.limit_us, &fault) &&
+		await_rule(&request, &status, &fault);
+	ha_reach_close(&reach);
+	if (!ok)
+		return ha_command_fail(&sync_command, &fault);
+	if (wanted == 0)
+		printf("commits wait for no standby\n");
+	else if (least == 0)
+		printf("commits wait for %ld of the standbys, or for as many as there are\n", wanted);
+	else
+		printf("commits wait for %ld of the standbys; with fewer than %ld no writes are taken\n", wanted, least);
+	if (wanted > least && ha_config_never_sync(&status.config) != 0)
+		printf("those with the tag never-synchronous are not counted\n");
+	return HA_EXIT_OK;
+}
+
+static bool
+set_priority(const char *name, long priority, HaFault *fault)
+{
+	static HaStatus status;
+	HaRequest request = {.kind = HA_REQUEST_SET_PRIORITY, .member.priority = (uint32_t) priority};
+	const HaMember *member;
+	HaReply reply;
+
+	if (!ha_contact_leader(&reach.contact, &status, NULL, reach.limit_us, fault) ||
+		(member = ha_reach_named(&status.config, name, fault)) == NULL)
+		return false;
+	if ((member->flags & HA_MEMBER_DATA) == 0)
+		return ha_fault(fault, NULL, "%s is a witness, and never leads", name);
+	request.member.id = member->id;
+	if (!ha_contact_request(&reach.contact, 0, &request, &reply, reach.limit_us, fault))
+		return false;
+	printf("%s has priority %ld%s\n", name, priority,
+		   priority > 0				   ? "" :
+			   member->id == status.id ? ", and leads until the next switchover" :
+										 ", and never leads");
+	return true;
+}
+
+int
+ha_cmd_priority(int argc, char **argv)
+{
+	HaFault fault = {.text = ""};
+	HaExit code;
+	long priority;
+	int operand;
+
+	if (!ha_command_read(&priority_command, argc, argv, &operand, &code))
+		return code;
+	if (!ha_command_number(&priority_command, "N", argv[operand + 1], 0, PRIORITY_MAX, &priority))
+		return HA_EXIT_USAGE;
+	if (!ha_reach_open(&reach, &priority_command, &code))
+		return code;
+	code = set_priority(argv[operand], priority, &fault) ? HA_EXIT_OK : ha_command_fail(&priority_command, &fault);
+	ha_reach_close(&reach);
+	return code;
+}
+
+static bool
+set_tag(const char *name, uint32_t tags, HaFault *fault)
+{
+	static HaStatus status;
+	HaRequest request = {.kind = HA_REQUEST_SET_TAGS};
+	const HaConfig *config = &status.config;
+	const HaMember *member;
+	HaReply reply;
+
+	if (!ha_contact_leader(&reach.contact, &status, NULL, reach.limit_us, fault) ||
+		(member = ha_reach_named(config, name, fault)) == NULL)
+		return false;
+	if ((member->flags & HA_MEMBER_DATA) == 0)
+		return ha_fault(fault, NULL, "%s is a witness: no commit waits for it, and it has nothing to copy", name);
+	if (tags == HA_MEMBER_NEVER_SYNC && config->k_wanted > 0 &&
+		ha_set_count(ha_config_data_voters(config) & ~ha_config_never_sync(config) & ~ha_set_of(member->id)) <=
+			(int) config->k_wanted)
+		return ha_fault(fault, "lower the number with pg_haops sync first",
+						"commits are to wait for %u of the standbys, and too few would be left", config->k_wanted);
+	request.member.id = member->id;
+	request.member.flags = tags != 0 ? tags | (member->flags & HA_MEMBER_TAGS) : 0;
+	if (!ha_contact_request(&reach.contact, 0, &request, &reply, reach.limit_us, fault))
+		return false;
+	printf(tags == HA_MEMBER_NEVER_SYNC ? "commits do not wait for %s\n" :
+			   tags != 0				? "copies come from %s while it is a standby\n" :
+										  "%s has no tag\n",
+		   name);
+	return true;
+}
+
+int
+ha_cmd_tag(int argc, char **argv)
+{
+	HaFault fault = {.text = ""};
+	HaExit code;
+	int operand;
+	uint32_t tag;
+
+	if (!ha_command_read(&tag_command, argc, argv, &operand, &code))
+		return code;
+	tag = strcmp(argv[operand + 1], "never-synchronous") == 0 ? HA_MEMBER_NEVER_SYNC :
+		strcmp(argv[operand + 1], "clone-from") == 0		  ? HA_MEMBER_CLONE_FROM :
+																0;
+	if (tag == 0 && strcmp(argv[operand + 1], "none") != 0)
+		return ha_command_misuse(&tag_command,
+								 "say never-synchronous, clone-from or none; one with priority 0 never leads");
+	if (!ha_reach_open(&reach, &tag_command, &code))
+		return code;
+	code = set_tag(argv[operand], tag, &fault) ? HA_EXIT_OK : ha_command_fail(&tag_command, &fault);
+	ha_reach_close(&reach);
+	return code;
+}

@@ -1,0 +1,229 @@
+/*
+ * cmd_upgrade.c: `pg_haops upgrade` puts an installed version into use. It keeps no state: a second run does the rest.
+ */
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "cli/commands.h"
+#include "cli/machine.h"
+#include "cli/operate/restart.h"
+#include "cli/versions.h"
+#include "settings/bring.h"
+#include "upgrade/legacy_files.h"
+#include "pgtools/login.h"
+#include "common/process.h"
+
+#define INSTALLED_SQL "SELECT default_version FROM pg_available_extensions WHERE name = 'pg_haops'"
+#define POLL_US (100 * HA_US_PER_MS)
+#define POLLS_MAX 50
+
+static HaReach reach = {.timeout_s = HA_REACH_TIMEOUT_S, .needs_sql = true};
+static bool dry_run;
+static bool files_only;
+static long wait_s = 600;
+static HaStatus leader;
+static HaVersions versions;
+
+static const HaOption options[] =
+	{HA_REACH_OPTIONS(reach),
+	 {"dry-run", HA_OPTION_FLAG, &dry_run, NULL, "only check, and show what would be done", 0, 0},
+	 {"files", HA_OPTION_FLAG, &files_only, NULL, "only renew this stopped member's files", 0, 0},
+	 {"skip-archive", HA_OPTION_FLAG, &reach.skips_archive, NULL, "also when the archive lacks WAL files", 0, 0},
+	 {"wait", HA_OPTION_NUMBER, &wait_s, "SECONDS", "how long a member may take to come back (600)", 1, 864000},
+	 {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
+
+static const HaCommand command = {"upgrade",
+								  "[--dry-run] [OPTION]...",
+								  "Run it once, after installing a new version of pg_haops on all machines. It\n"
+								  "restarts the nodes that run an older one, the leader last and by a switchover.\n"
+								  "Then it updates the extension in every database that has it.",
+								  options,
+								  false,
+								  0};
+
+static bool
+renew_files(HaFault *fault)
+{
+	HaLocal local;
+	HaPostmaster postmaster;
+	HaHard hard;
+
+	if (!ha_machine_become_owner(&reach.places, false, fault) || !ha_local_open(&local, &reach.places, fault))
+		return false;
+	if (!ha_legacy_files_are_old(local.config))
+		return puts("this member's files are up to date") >= 0;
+	ha_pgdata_postmaster(local.data, &postmaster);
+	if (postmaster.alive && postmaster.pid != getppid())
+		return ha_fault(fault, "stop all members first", "the server in \"%s\" is running", local.data);
+	if (!dry_run && !ha_legacy_files_renew(&local, fault))
+		return false;
+	printf("%s the certificate, the passfile and the marked blocks of pg_haops 1.0\n"
+		   "when all members run pg_haops " HA_VERSION ", run \"pg_haops upgrade\" to update the extension\n",
+		   dry_run ? "would renew" : "renewed");
+	if (ha_store_peek(local.state, &hard) == HA_STORE_OK && hard.config.k_min > 0)
+		printf("standbys may need a new role, which the leader cannot create while it waits for them: if they do not "
+			   "connect, run \"pg_haops sync %u --at-least 0\", and then \"pg_haops sync %u --at-least %u\"\n",
+			   hard.config.k_wanted, hard.config.k_wanted, hard.config.k_min);
+	return true;
+}
+
+/* ---- Members ---- */
+
+static bool
+check_installed(const HaMember *member, HaFault *fault)
+{
+	char installed[HA_STATUS_SOFTWARE_SIZE];
+
+	if (!ha_bring_ask(&reach.contact.key, member, INSTALLED_SQL, installed, sizeof(installed), fault))
+		return false;
+	ha_fault_clean(installed);
+	return strcmp(installed, HA_VERSION) == 0 ||
+		ha_fault(fault, "install the same version on all machines, then run this again",
+				 "%s has pg_haops %s installed, not " HA_VERSION, member->name, installed);
+}
+
+/* A node that does not answer may run an old library, which evaluates no alert rules over the new extension. */
+static bool
+find_outdated_nodes(HaSet *outdated, HaFault *fault)
+{
+	*outdated = 0;
+	if (!ha_contact_leader(&reach.contact, &leader, NULL, reach.limit_us, fault))
+		return false;
+	ha_versions_ask(&reach, &leader, ha_config_members(&leader.config), HA_CONTACT_ONE_US, &versions);
+	for (uint32_t i = 0; i < leader.config.member_count; i++)
+	{
+		const HaMember *member = &leader.config.member[i];
+		const char *version = versions.of[member->id];
+
+		if (ha_set_has(versions.incompatible, member->id))
+			return ha_fault(fault, HA_OPERATOR_PROTOCOL_HINT, "%s speaks an incompatible peer protocol", member->name);
+		if (strverscmp(version, HA_VERSION) > 0)
+			return ha_fault(fault, "run the newer program", "%s runs pg_haops %s, but this program is " HA_VERSION,
+							member->name, version);
+		if ((member->flags & HA_MEMBER_DATA) == 0 || strcmp(version, HA_VERSION) == 0)
+			continue;
+		if (version[0] == '\0')
+			return ha_fault(fault, "start it, or remove it with pg_haops leave --member", "%s does not answer",
+							member->name);
+		if (!check_installed(member, fault))
+			return false;
+		*outdated |= ha_set_of(member->id);
+	}
+	return true;
+}
+
+static void
+show_plan(HaSet outdated)
+{
+	for (HaSet rest = outdated; rest != 0; rest &= rest - 1)
+	{
+		HaId id = ha_set_first(rest);
+
+		printf("%s runs %s and %s be restarted%s\n", ha_config_member(&leader.config, id)->name, versions.of[id],
+			   dry_run ? "would" : "will", id == leader.id ? " last, by a switchover" : "");
+	}
+}
+
+static bool
+restart_nodes(HaSet outdated, HaFault *fault)
+{
+	if (ha_set_count(leader.config.voters) < 3 || ha_set_count(ha_config_data(&leader.config)) < 2)
+		return ha_fault(fault, "restart the servers yourself, the leader last, then run this again",
+						"a rolling upgrade needs at least two nodes and a witness");
+	show_plan(outdated);
+	if (!ha_restart_members(&reach, outdated, wait_s, dry_run, fault))
+		return false;
+	return dry_run ||
+		(find_outdated_nodes(&outdated, fault) &&
+		 (outdated == 0 ||
+		  ha_fault(fault, "check which pg_haops.so its server loads, then run this again",
+				   "%s still runs an older version", ha_config_member(&leader.config, ha_set_first(outdated))->name)));
+}
+
+/* Witnesses and the backup server are restarted on their own machines. */
+static void
+show_other_services(void)
+{
+	char slot[8];
+
+	for (uint32_t i = 0; i < leader.config.member_count; i++)
+	{
+		const HaMember *member = &leader.config.member[i];
+		const char *version = versions.of[member->id];
+
+		if ((member->flags & HA_MEMBER_DATA) == 0 && strcmp(version, HA_VERSION) != 0)
+			printf("witness %s %s%s: install " HA_VERSION " there and restart it\n", member->name,
+				   version[0] != '\0' ? "still runs " : "does not answer", version);
+	}
+	if (ha_bring_ask(&reach.contact.key, ha_config_member(&leader.config, leader.id),
+					 "SELECT 1 FROM pg_replication_slots WHERE slot_name = '" HA_LOGIN_BACKUP "'", slot, sizeof(slot),
+					 &(HaFault){0}) &&
+		slot[0] != '\0')
+		printf("restart the backup server with " HA_VERSION ", if you have not yet\n");
+}
+
+/* ---- Databases ---- */
+
+static void
+report_database(void *failures, const char *database, const char *version, const HaFault *fault)
+{
+	*(int *) failures += fault != NULL;
+	if (fault != NULL)
+		ha_command_say("database %s: %s", database, fault->text);
+	else
+		printf("database %s: the extension %s updated from %s to " HA_VERSION "\n", database,
+			   dry_run ? "would be" : "was", version);
+}
+
+static bool
+update_databases(HaFault *fault)
+{
+	int failures = 0;
+
+	if (strcmp(leader.software, HA_VERSION) != 0)
+		return puts("the extension would then be updated in every database that has it") >= 0;
+	if (!ha_versions_visit_databases(&reach, &leader, !dry_run, report_database, &failures, fault))
+		return false;
+	if (failures > 0)
+		return ha_fault(fault, "fix the cause shown above, then run this again", "databases not updated: %d", failures);
+
+	/* So that a status right after this names none of them. */
+	for (int i = 0; !dry_run && i < POLLS_MAX; i++)
+	{
+		if (!ha_contact_leader(&reach.contact, &leader, NULL, reach.limit_us, fault))
+			return false;
+		if (leader.outdated_databases == 0 || !ha_process_pause(POLL_US))
+			break;
+	}
+	return true;
+}
+
+static bool
+upgrade(HaFault *fault)
+{
+	HaSet outdated;
+
+	if (!find_outdated_nodes(&outdated, fault) || (outdated != 0 && !restart_nodes(outdated, fault)) ||
+		!update_databases(fault))
+		return false;
+	puts(dry_run ? "nothing was changed" : "all nodes and databases have pg_haops " HA_VERSION);
+	show_other_services();
+	return true;
+}
+
+int
+ha_cmd_upgrade(int argc, char **argv)
+{
+	HaFault fault = {.text = ""};
+	HaExit code;
+	int operand;
+
+	if (!ha_command_read(&command, argc, argv, &operand, &code) ||
+		!(files_only ? ha_reach_locate(&reach.places, &command, &code) : ha_reach_open(&reach, &command, &code)))
+		return code;
+	setvbuf(stdout, NULL, _IOLBF, 0);
+	code = (files_only ? renew_files(&fault) : upgrade(&fault)) ? HA_EXIT_OK : ha_command_fail(&command, &fault);
+	ha_reach_close(&reach);
+	return code;
+}

@@ -1,0 +1,144 @@
+/*
+ * switchover_check.c: see switchover_check.h.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cli/operate/switchover_check.h"
+#include "settings/bring.h"
+#include "common/clock.h"
+#include "pgtools/login.h"
+#include "common/mac.h"
+#include "pgtools/pgconn.h"
+#include "pgtools/pgconn_fault.h"
+#include "common/process.h"
+#include "status/pure/members.h"
+#include "status/pure/verdict.h"
+
+#define LOGINS_SIZE (256 * 1024)
+#define SQL_LIMIT_US (2 * 1000 * HA_US_PER_MS)
+#define ARCHIVE_AGAIN_US (500 * HA_US_PER_MS)
+#define ARCHIVE_LIMIT_US (120 * 1000 * HA_US_PER_MS)
+
+/* The files that wait, beyond two that a command which works may leave. */
+#define BACKLOG_SQL \
+	"SELECT count(*), count(*) - 2 * (SELECT current_setting('archive_library') IN ('', 'pg_haops') AND" \
+	" coalesce(last_failed_time < last_archived_time, last_failed_time IS NULL) FROM pg_stat_archiver)::int" \
+	" FROM pg_ls_archive_statusdir() WHERE name ~ '^[0-9A-F]{24}[.]ready$' AND current_setting('archive_mode') = 'on'"
+
+/* The target looks for itself only from time to time. A question without an answer is no refusal. */
+static bool
+check_clients(HaReach *reach, const HaStatus *leader, const HaMember *target, HaFault *fault)
+{
+	static char logins[LOGINS_SIZE];
+	static char sql[LOGINS_SIZE + sizeof(HA_LOGIN_TRY_SQL)];
+	const HaMember *self = ha_config_member(&leader->config, leader->id);
+	char refusal[HA_EVENT_TEXT_SIZE];
+	HaFault ignored;
+
+	if (self == NULL ||
+		!ha_bring_ask(&reach->contact.key, self, "SHOW pg_haops.shown_logins", logins, sizeof(logins), &ignored) ||
+		logins[strspn(logins, "0123456789abcdef")] != '\0')
+		return true;
+	snprintf(sql, sizeof(sql), HA_LOGIN_TRY_SQL, logins);
+	return !ha_bring_ask(&reach->contact.key, target, sql, refusal, sizeof(refusal), &ignored) || refusal[0] == '\0' ||
+		ha_fault(fault, "mend that there, and reload", "%s could not take over: %s", target->name, refusal);
+}
+
+/* What else hinders a connection from here may concern this machine alone. */
+bool
+ha_switchover_check_target(HaReach *reach, const HaStatus *leader, const HaMember *target, HaFault *fault)
+{
+	char conninfo[HA_LOGIN_CONNINFO_SIZE];
+	char password[HA_LOGIN_PASSWORD_SIZE] = "";
+	char text[16];
+	HaFault said = {.text = ""};
+
+	if (target != NULL && ha_login_conninfo(&reach->contact.key, target, "pg_haops switchover", conninfo) &&
+		ha_login_password(&reach->contact.key, password))
+		(void) ha_pgconn_ask(conninfo, password, "SELECT 1", text, sizeof(text), SQL_LIMIT_US, &said);
+	ha_mac_wipe(password, sizeof(password));
+	if (target != NULL && reach->is_local && ha_reach_wal_refused(reach, target, said.text[0] == '\0', fault))
+		return false;
+	if (target != NULL && said.text[0] == '\0')
+		return check_clients(reach, leader, target, fault);
+	/* One that is down is refused by the leader, in other words. */
+	if (strstr(said.text, "handshake failure") != NULL || strstr(said.text, HA_PGCONN_BROKEN) != NULL ||
+		(reach->is_local && strstr(said.text, "Connection refused") != NULL && ha_members_row(leader, target).well))
+	{
+		ha_login_hint(said.text, target->sql_port, said.hint, sizeof(said.hint));
+		return ha_fault(fault, said.hint, "nobody could follow %s: %s", target->name, said.text);
+	}
+	return strstr(said.text, "does not support SSL") == NULL ||
+		ha_fault(fault, "set ssl = on in its postgresql.conf, and reload it",
+				 "ssl is off on %s: nobody could follow it", target->name);
+}
+
+bool
+ha_switchover_check_majority(HaReach *reach, const HaStatus *leader, HaFault *fault)
+{
+	const HaConfig *config = &leader->config;
+	const HaMember *self = ha_config_member(config, leader->id);
+	HaSet others = ha_verdict(leader, (HaVerdictFacts){0}).heard & ~ha_set_of(leader->id);
+	char names[128];
+	HaFault ignored;
+	/* Two members have no other way. */
+	bool majority = ha_majority_joint(others, config->voters, config->voters_previous) ||
+		(config->voters & ~others) == ha_set_of(leader->id);
+	bool standbys = ha_set_count(others & ha_config_data_voters(config)) - 1 >= (int) config->k_min;
+
+	if ((majority && standbys) ||
+		!ha_bring_ask(&reach->contact.key, self, HA_BRING_PENDING_SQL, names, sizeof(names), &ignored) ||
+		names[0] == '\0')
+		return true;
+	return ha_fault(fault,
+					majority ? "lower --at-least of pg_haops sync for the time, or take the setting back" :
+							   "start the members that are away, or take the setting back",
+					"there %s without %s, and it would restart with an untried %s",
+					majority ? "are too few synchronous standbys" : "is no majority", self->name, names);
+}
+
+bool
+ha_switchover_check_archive(HaReach *reach, const HaStatus *leader, HaFault *fault)
+{
+	const HaMember *self = ha_config_member(&leader->config, leader->id);
+	HaUs began_us = ha_clock_now().mono_us;
+	HaUs fewer_us = began_us;
+	long fewest = 0;
+	long waiting;
+	long beyond;
+	char answer[64];
+	HaFault ignored;
+
+	while (!reach->skips_archive &&
+		   ha_bring_ask(&reach->contact.key, self, BACKLOG_SQL, answer, sizeof(answer), &ignored) &&
+		   sscanf(answer, "%ld %ld", &waiting, &beyond) == 2 && beyond > 0)
+	{
+		HaUs now_us = ha_clock_now().mono_us;
+
+		if (fewest == 0)
+			ha_command_say("waiting for the archive; WAL files that it lacks: %ld", waiting);
+		fewer_us = waiting < fewest ? now_us : fewer_us;
+		fewest = fewest == 0 || waiting < fewest ? waiting : fewest;
+		if (now_us - fewer_us >= reach->limit_us || now_us - began_us >= ARCHIVE_LIMIT_US)
+			return ha_fault(
+				fault,
+				"see haops.wal_archiving; or give switchover or restart --skip-archive, and then take a base backup",
+				"the archive could keep a gap; WAL files that %s has yet to archive: %ld", self->name, waiting);
+		if (!ha_process_pause(ARCHIVE_AGAIN_US))
+			return ha_fault(fault, NULL, "interrupted; nothing was changed");
+	}
+	return true;
+}
+
+void
+ha_switchover_tell_backlog(HaReach *reach, const HaMember *member)
+{
+	char answer[64];
+	HaFault ignored;
+
+	if (ha_bring_ask(&reach->contact.key, member, BACKLOG_SQL, answer, sizeof(answer), &ignored) && atol(answer) > 0)
+		ha_command_say("take a base backup afterwards: the archive lacks WAL files of %s, and will not get them",
+					   member->name);
+}

@@ -1,0 +1,26 @@
+/*
+ * switchover_check.h: what is asked before a leader gives the lead up on purpose, by switchover, restart or drill.
+ *
+ * Each function returns false with a fault when it should not. A question without an answer is no refusal.
+ */
+#ifndef HA_CLI_OPERATE_SWITCHOVER_CHECK_H
+#define HA_CLI_OPERATE_SWITCHOVER_CHECK_H
+
+#include "cli/reach.h"
+
+/* Would `target`, which may be NULL, let the members in, by TLS, and the leader's clients? */
+extern bool ha_switchover_check_target(HaReach *reach, const HaStatus *leader, const HaMember *target, HaFault *fault);
+
+/* The leader restarts. If the cluster takes no writes without it, no setting may wait that could keep it down. */
+extern bool ha_switchover_check_majority(HaReach *reach, const HaStatus *leader, HaFault *fault);
+
+/*
+ * Waits, while it goes on, until the archive lacks no more than the old leader can make up for
+ * (replication/server/backlog.h).
+ */
+extern bool ha_switchover_check_archive(HaReach *reach, const HaStatus *leader, HaFault *fault);
+
+/* Before a former leader is copied anew: says so if it still has files to archive, which are lost by that. */
+extern void ha_switchover_tell_backlog(HaReach *reach, const HaMember *member);
+
+#endif

@@ -1,0 +1,62 @@
+/*
+ * turn.c: see turn.h.
+ */
+#include "cli/operate/turn.h"
+#include "settings/bring.h"
+#include "pgtools/login.h"
+#include "pgtools/pgconn.h"
+#include "status/pure/members.h"
+#include "status/pure/verdict.h"
+
+#define TURN_NAME "pg_haops restart"
+
+bool
+ha_turn_take(const HaReach *reach, const HaMember *leader, HaFault *fault)
+{
+	static struct pg_conn *session;
+	char other[128];
+
+	if (!ha_pgconn_ask_on(session, "SELECT 1 WHERE NOT pg_is_in_recovery()", other, sizeof(other), reach->limit_us,
+						  fault) ||
+		other[0] == '\0')
+	{
+		ha_pgconn_close(session);
+		session = ha_bring_open(&reach->contact.key, leader, fault);
+	}
+	if (!ha_pgconn_ask_on(
+			session,
+			"SET application_name = '" TURN_NAME "'; SET tcp_keepalives_idle = 20; SET idle_session_timeout = 0;"
+			" SELECT format('%s, in process %s of the leader', host(client_addr), pid) FROM pg_stat_activity"
+			" WHERE application_name = '" TURN_NAME "' AND pid <> pg_backend_pid()"
+			" AND usename IN ('" HA_LOGIN_ROLE "', '" HA_LOGIN_ROLE_2 "') LIMIT 1",
+			other, sizeof(other), reach->limit_us, fault))
+		return false;
+	ha_fault_clean(other);
+	return other[0] == '\0' || ha_fault(fault, "wait for its end", "another restart or reinit runs, from %s", other);
+}
+
+bool
+ha_turn_can_spare(const HaStatus *leader, const HaMember *member, HaFault *fault)
+{
+	static HaStatus without;
+	const HaConfig *config = &leader->config;
+
+	without = *leader;
+	for (uint32_t i = 0; i < without.summary_count; i++)
+		without.summary[i].seen_ms = without.summary[i].id == member->id ? UINT32_MAX : without.summary[i].seen_ms;
+	if (member->id == leader->id)
+		return ha_fault(fault, "pg_haops switchover makes it a standby, by a restart", "%s leads", member->name);
+	for (const HaSummary *other = leader->summary; other < leader->summary + leader->summary_count; other++)
+	{
+		if (other->id != member->id && ha_set_has(config->voters, other->id) && (other->blocks & HA_BLOCK_BEING_COPIED))
+			return ha_fault(fault, "wait for that", "%s is being copied", ha_members_name(leader, other->id));
+	}
+	if ((member->flags & HA_MEMBER_DATA) == 0)
+		return ha_fault(fault, NULL, "%s is a witness", member->name);
+	if (!ha_majority_joint(ha_verdict(&without, (HaVerdictFacts){0}).heard, config->voters, config->voters_previous))
+		return ha_fault(fault, "start the other members, or add a witness",
+						"without %s there is no majority, and no writes", member->name);
+	return !ha_verdict_lacks_standbys(&without) ||
+		ha_fault(fault, "lower --at-least of pg_haops sync for the time",
+				 "without %s there are too few synchronous standbys, and no writes", member->name);
+}

@@ -1,0 +1,245 @@
+/*
+ * cmd_address.c: `pg_haops address`: members have new addresses.
+ *
+ * The members know each other's addresses by the configuration, which only a leader can change; and nobody finds a
+ * leader when all addresses have changed. So a stopped member takes them into its state by itself. That decides
+ * nothing: voters, terms and history stay as they are, and the next leader writes its configuration anew (R25).
+ */
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "cli/commands.h"
+#include "cli/reach.h"
+#include "settings/bring.h"
+#include "member/moved.h"
+#include "member/engine/seal.h"
+#include "settings/settings.h"
+#include "peer/address.h"
+
+#define LEADER_US (3 * 1000 * HA_US_PER_MS)
+
+static struct
+{
+	HaReach reach;
+	HaOptionList members;
+	HaOptionList addresses;
+	HaOptionList peers;
+} given = {.reach = {.timeout_s = HA_REACH_TIMEOUT_S}};
+
+static const HaOption options[] =
+	{HA_REACH_OPTIONS(given.reach),
+	 {"member", HA_OPTION_LIST, &given.members, "NAME=ADDRESS", "the new address of a member; may be repeated", 0, 0},
+	 {"address", HA_OPTION_LIST, &given.addresses, "NAME=ADDRESS", "or only that of its PostgreSQL", 0, 0},
+	 {"peer", HA_OPTION_LIST, &given.peers, "NAME=ADDRESS", "or only that for messages between members", 0, 0},
+	 {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
+
+static const HaCommand command =
+	{"address", "--data DIR --member NAME=ADDRESS [--member NAME=ADDRESS]... [OPTION]...",
+	 "Tells the cluster that members have new addresses; their ports stay as they are. While a member leads, say it\n"
+	 "once, anywhere. Otherwise stop all members, and say it on each machine with data, with all new addresses;\n"
+	 "then start them. Witnesses hear it from the others.",
+	 options, false};
+
+/* NULL with a fault. */
+static HaMember *
+read_move(HaConfig *config, const char *word, char host[HA_HOST_SIZE], HaFault *fault)
+{
+	const char *equals = strchr(word, '=');
+	char name[HA_NAME_SIZE];
+	uint16_t port = 1;
+	const HaMember *named;
+
+	if (equals == NULL || (size_t) (equals - word) >= sizeof(name) || !ha_address_split(equals + 1, host, &port) ||
+		port != 1 || ha_address_is_any(host))
+	{
+		ha_fault(fault, "the address is numeric: --member n1=10.0.0.1", "\"%.100s\" is no NAME=ADDRESS", word);
+		return NULL;
+	}
+	snprintf(name, sizeof(name), "%.*s", (int) (equals - word), word);
+	named = ha_reach_named(config, name, fault);
+	return named != NULL ? ha_config_member_mut(config, named->id) : NULL;
+}
+
+static bool
+take(HaConfig *config, const HaOptionList *list, HaSet *moved, HaFault *fault)
+{
+	for (int i = 0; i < list->count; i++)
+	{
+		char host[HA_HOST_SIZE] = "";
+		HaMember *member = read_move(config, list->item[i], host, fault);
+		bool has_data = member != NULL && (member->flags & HA_MEMBER_DATA) != 0;
+
+		if (member == NULL)
+			return false;
+		if (list == &given.addresses && !has_data)
+			return ha_fault(fault, "use --member", "%s is a witness, and has no PostgreSQL", member->name);
+		if (list == &given.members && has_data && strcmp(member->sql_host, member->peer_host) != 0)
+			return ha_fault(fault, "say which of them moves: --address NAME=ADDRESS, --peer NAME=ADDRESS, or both",
+							"%s has two addresses: %s for its PostgreSQL, and %s for messages", member->name,
+							member->sql_host, member->peer_host);
+		*moved |= ha_set_of(member->id);
+		if (list != &given.addresses)
+			memcpy(member->peer_host, host, sizeof(host));
+		if (list != &given.peers && has_data)
+			memcpy(member->sql_host, host, sizeof(host));
+	}
+	return true;
+}
+
+/* Takes the given addresses into the configuration, and adds their members to the set. */
+static bool
+change(HaConfig *config, HaSet *moved, HaFault *fault)
+{
+	return take(config, &given.members, moved, fault) && take(config, &given.addresses, moved, fault) &&
+		take(config, &given.peers, moved, fault) &&
+		(ha_config_valid(config) || ha_fault(fault, NULL, "two members would have one address and port"));
+}
+
+static bool
+lets_in(const HaReach *reach, const HaMember *member)
+{
+	char answer[8];
+
+	return ha_bring_ask(&reach->contact.key, member, "SELECT 1", answer, sizeof(answer), &(HaFault){0});
+}
+
+/*
+ * A member that is moved to where it is not goes on by the connections that it has opened. So all would look well,
+ * until the others need to find it. One that is stopped can't be asked; the leader must be found in any case.
+ */
+static bool
+is_found(HaReach *reach, const HaStatus *leader, const HaMember *next, HaFault *fault)
+{
+	const HaMember *present = ha_config_member(&leader->config, next->id);
+	HaStatus there;
+	HaFault ignored;
+
+	if (ha_contact_member(&reach->contact, next, &there, HA_CONTACT_ONE_US, &ignored))
+		return strcmp(next->sql_host, present->sql_host) == 0 || lets_in(reach, next) || !lets_in(reach, present) ||
+			ha_fault(fault, "check the address; to move a server that listens on the old one only, stop it first",
+					 "the PostgreSQL of %s answers at %s, and not at %s", next->name, present->sql_host,
+					 next->sql_host);
+	if (next->id == leader->id)
+		return ha_fault(fault, "to move the leader, run pg_haops switchover first",
+						"%s leads, and does not answer at %s", next->name, next->peer_host);
+	return !ha_contact_member(&reach->contact, present, &there, HA_CONTACT_ONE_US, &ignored) ||
+		ha_fault(fault, "check the address; to move a member that listens on the old one only, stop it first",
+				 "%s answers at %s, and not at %s", next->name, present->peer_host, next->peer_host);
+}
+
+static bool
+moves(const HaStatus *leader, const HaConfig *next, uint32_t i)
+{
+	return memcmp(&next->member[i], &leader->config.member[i], sizeof(HaMember)) != 0;
+}
+
+/* One request for each member. */
+static bool
+tell_leader(HaReach *reach, const HaStatus *leader, HaFault *fault)
+{
+	HaConfig next = leader->config;
+
+	if (!change(&next, &(HaSet){0}, fault))
+		return false;
+	for (uint32_t i = 0; i < next.member_count; i++)
+	{
+		if (moves(leader, &next, i) && !is_found(reach, leader, &next.member[i], fault))
+			return false;
+	}
+	for (uint32_t i = 0; i < next.member_count; i++)
+	{
+		const HaRequest request = {.kind = HA_REQUEST_SET_ADDRESS, .member = next.member[i]};
+		HaReply reply;
+
+		if (moves(leader, &next, i) &&
+			!ha_contact_request(&reach->contact, 0, &request, &reply, reach->limit_us, fault))
+			return false;
+	}
+	return true;
+}
+
+static bool
+note_moves(const HaLocal *local, const HaConfig *config, HaSet moved, HaFault *fault)
+{
+	for (uint32_t i = 0; i < config->member_count; i++)
+	{
+		const HaMember *member = &config->member[i];
+		char what[HA_EVENT_TEXT_SIZE];
+
+		snprintf(what, sizeof(what), "address %s for member \"%s\"",
+				 given.addresses.count > 0 && member->sql_host[0] != '\0' ? member->sql_host : member->peer_host,
+				 member->name);
+		if (ha_set_has(moved, member->id) && !ha_local_note_request(local, what, fault))
+			return false;
+	}
+	return true;
+}
+
+/* Of a stopped member. `led`: a leader has them already. */
+static bool
+change_state(HaReach *reach, bool led, HaFault *fault)
+{
+	const HaMember *self = ha_config_member(&reach->hard.config, reach->hard.id);
+	HaLocal local;
+	HaStore store;
+	HaStoreError error;
+	HaHard hard;
+	HaSet moved = 0;
+	bool ok;
+
+	if (self == NULL || (self->flags & HA_MEMBER_DATA) == 0)
+		return ha_fault(fault, NULL, "a witness hears of new addresses from the members with data");
+	if (!ha_local_open(&local, &reach->places, fault))
+		return false;
+	error = ha_store_open(&store, local.state, NULL);
+	if (error != HA_STORE_OK)
+		return ha_local_store_fault(&local, error, fault);
+	hard = store.hard;
+	ok = change(&hard.config, &moved, fault) && (led || note_moves(&local, &hard.config, moved, fault)) &&
+		(led || ha_moved_add(local.state, &hard, moved) ||
+		 ha_fault(fault, NULL, "\"%s\" can't be written to: %s", local.state, strerror(errno))) &&
+		(ha_seal_make(&reach->contact.key, &hard.config) || ha_fault(fault, NULL, "OpenSSL fails")) &&
+		ha_settings_move_address(&local, self, ha_config_member(&hard.config, hard.id), ha_command_teller(), fault);
+	if (ok)
+		error = ha_store_save(&store, &hard);
+	ha_store_close(&store);
+	return ok && (error == HA_STORE_OK || ha_local_store_fault(&local, error, fault));
+}
+
+int
+ha_cmd_address(int argc, char **argv)
+{
+	HaFault fault = {.text = ""};
+	HaStatus leader;
+	HaExit code;
+	int operand;
+	bool stopped;
+	bool led;
+	bool ok;
+
+	if (!ha_command_read(&command, argc, argv, &operand, &code))
+		return code;
+	if (given.members.count + given.addresses.count + given.peers.count == 0)
+		return ha_command_misuse(&command, "--member is missing");
+	if (!ha_reach_open(&given.reach, &command, &code))
+		return code;
+	led = ha_contact_leader(&given.reach.contact, &leader, NULL, LEADER_US, &fault);
+	ok = !led || tell_leader(&given.reach, &leader, &fault);
+	if (ok && led)
+		printf("the cluster knows the new addresses\n");
+	stopped = ok && given.reach.is_local && !ha_pgdata_in_use(given.reach.local.data, &(pid_t){0});
+	if (stopped)
+		ok = change_state(&given.reach, led, &fault);
+	if (ok && stopped)
+		printf("this member knows them, and can be started\n");
+	if (ok && stopped && !led)
+		printf("no member leads: say it on the other machines with data, too, while their servers are stopped\n");
+	else if (ok && !stopped && led)
+		printf("listen_addresses must allow them: say this on each member that moves, too, while it is stopped\n");
+	else if (ok && !led)
+		ok = ha_fault(&fault, "stop all members, and say it on each machine with data",
+					  "no member leads, and this one can't change the configuration while it runs");
+	ha_reach_close(&given.reach);
+	return ok ? HA_EXIT_OK : ha_command_fail(&command, &fault);
+}

@@ -1,0 +1,454 @@
+/*
+ * cmd_create.c: `pg_haops create`: the first member of a new cluster, on a new or a stopped data directory.
+ *
+ * Everything is looked at before anything is written, and what was written is taken back when a later step fails.
+ */
+#include <errno.h>
+#include <glob.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "cli/commands.h"
+#include "cli/launch.h"
+#include "cli/machine.h"
+#include "cli/reach.h"
+#include "cli/unlogged_warning.h"
+#include "member/archived.h"
+#include "settings/bring.h"
+#include "backup/repository.h"
+#include "settings/settings.h"
+#include "settings/setup.h"
+#include "member/stamps.h"
+#include "pgtools/conffile.h"
+#include "common/files.h"
+#include "common/private.h"
+#include "common/mac.h"
+#include "common/process.h"
+
+#define INITDB_LIMIT_US (600 * 1000 * HA_US_PER_MS)
+#define START_US (60 * 1000 * HA_US_PER_MS)
+#define PRIORITY 100
+#define PORT_OF_THE_CONFIGURATION 1 /* --address names none; nobody's PostgreSQL listens on port 1 */
+
+static struct
+{
+	HaLocalPlaces places;
+	const char *name;
+	const char *cluster;
+	const char *address;
+	const char *peer;
+	const char *web;
+	const char *network;
+	const char *log;
+	long sync;
+	bool initdb;
+	bool lose_unlogged;
+	bool start;
+	bool dry_run;
+	HaOptionList settings;
+	HaOptionList initdb_options;
+} given = {.sync = -1};
+
+static const HaOption options[] =
+	{{"data", HA_OPTION_TEXT, &given.places.data, "DIR", "data directory; default: this machine's server", 0, 0},
+	 {"name", HA_OPTION_TEXT, &given.name, "NAME", "the member's name: up to 31 letters, digits, - or _", 0, 0},
+	 {"cluster", HA_OPTION_TEXT, &given.cluster, "NAME", "the cluster's name", 0, 0},
+	 {"address", HA_OPTION_TEXT, &given.address, "HOST[:PORT]",
+	  "numeric address of its PostgreSQL for clients and members;\ndefault port: the one in its configuration", 0, 0},
+	 {"peer", HA_OPTION_TEXT, &given.peer, "HOST:PORT", "numeric address for messages between members", 0, 0},
+	 {"web", HA_OPTION_TEXT, &given.web, "HOST:PORT", "numeric address for health checks and metrics", 0, 0},
+	 {"initdb", HA_OPTION_FLAG, &given.initdb, NULL, "create the data directory, with checksums", 0, 0},
+	 {"initdb-option", HA_OPTION_LIST, &given.initdb_options, "OPTION", "an option for initdb; can be repeated", 0, 0},
+	 {"sync", HA_OPTION_NUMBER, &given.sync, "K",
+	  "synchronous mode: commits wait for K standbys, as soon as\nthere are some; default 0, asynchronous", 0,
+	  HA_MEMBERS_MAX - 1},
+	 {"set", HA_OPTION_LIST, &given.settings, "NAME=VALUE", "a setting for postgresql.conf; can be repeated", 0, 0},
+	 {"network", HA_OPTION_TEXT, &given.network, "CIDR", "networks of the members, with commas (all)", 0, 0},
+	 {"key", HA_OPTION_TEXT, &given.places.key, "FILE", "use this key instead of a new one", 0, 0},
+	 {"lose-unlogged", HA_OPTION_FLAG, &given.lose_unlogged, NULL,
+	  "go on although unlogged tables have rows:\nevery change of leader empties them", 0, 0},
+	 {"dry-run", HA_OPTION_FLAG, &given.dry_run, NULL, "say what changes or is in the way; the server may run", 0, 0},
+	 {"start", HA_OPTION_FLAG, &given.start, NULL, "start the server, and wait until it leads", 0, 0},
+	 {"log", HA_OPTION_TEXT, &given.log, "FILE", "with --start: log file of the server", 0, 0},
+	 {"config", HA_OPTION_TEXT, &given.places.config, "DIR", "directory of postgresql.conf, if not the data directory",
+	  0, 0},
+	 {"programs", HA_OPTION_TEXT, &given.places.programs, "DIR", "directory of PostgreSQL's programs", 0, 0},
+	 {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
+
+static const HaCommand command =
+	{"create", "--name NAME --cluster NAME --address HOST[:PORT] --peer HOST:PORT [OPTION]...",
+	 "Creates a cluster. Its first member is a new data directory (--initdb) or that of a stopped\n"
+	 "server. If anything is wrong, nothing is changed.",
+	 options, false};
+
+/* ---- What was given ---- */
+
+typedef struct Plan
+{
+	HaLocal local;
+	HaSettingsWishes wishes;
+	HaMember member;
+	HaControl control;
+	HaKey key;
+	bool slots_unlimited; /* until now */
+} Plan;
+
+static bool
+check_names(HaExit *code)
+{
+	*code = HA_EXIT_USAGE;
+	if (given.name == NULL || given.cluster == NULL || given.address == NULL || given.peer == NULL)
+		ha_command_misuse(&command, "--name, --cluster, --address and --peer are needed");
+	else if (given.dry_run && given.initdb)
+		ha_command_misuse(&command, "--dry-run looks at a server that is there: it goes without --initdb");
+	else if (!ha_name_valid(given.name) || !ha_name_valid(given.cluster))
+		ha_command_misuse(&command,
+						  "\"%.40s\" is not a valid name: use 1 to 31 letters, digits, - or _, and do not begin with -",
+						  ha_name_valid(given.name) ? given.cluster : given.name);
+	else
+		return ha_reach_locate(&given.places, &command, code);
+	return false;
+}
+
+static bool
+read_given(Plan *plan, HaExit *code)
+{
+	HaFault fault = {.text = ""};
+	HaMember *member = &plan->member;
+	char host[HA_HOST_SIZE];
+	uint16_t port;
+
+	memset(plan, 0, sizeof(*plan));
+	if (!check_names(code))
+		return false;
+	member->sql_port = 0;
+	if (!ha_reach_address(&command, "peer", given.peer, 0, member->peer_host, &member->peer_port) ||
+		!ha_reach_address(&command, "address", given.address, PORT_OF_THE_CONFIGURATION, member->sql_host,
+						  &member->sql_port))
+		return false;
+	if (given.web != NULL && !ha_reach_address(&command, "web", given.web, 0, host, &port))
+		return false;
+	plan->wishes.web = given.web != NULL ? given.web : "";
+	for (int i = 0; i < given.settings.count; i++)
+	{
+		if (!ha_settings_valid(given.settings.item[i], &fault))
+		{
+			ha_command_misuse(&command, "--set: %s; %s", fault.text, fault.hint);
+			return false;
+		}
+		plan->wishes.setting[plan->wishes.setting_count++] = given.settings.item[i];
+	}
+	member->id = 1;
+	member->flags = HA_MEMBER_DATA;
+	member->priority = PRIORITY;
+	snprintf(member->name, sizeof(member->name), "%s", given.name);
+	plan->wishes.cluster = given.cluster;
+	plan->wishes.network = given.network;
+	return true;
+}
+
+/* ---- The data directory ---- */
+
+static bool
+run_initdb(const HaLocal *local, HaFault *fault)
+{
+	char program[PATH_MAX];
+	char why[HA_PROCESS_TAIL_SIZE + 64];
+	const char *argv[8 + HA_OPTION_LIST_MAX] =
+		{program, "-D", local->data, "--data-checksums", "--auth-local=peer", "--auth-host=scram-sha-256"};
+	/* It takes the server's locale from our environment; only what it says itself is not translated. */
+	const char *const environment[] = {"LANGUAGE=C", NULL};
+	const HaProcessJob job = {.argv = argv,
+							  .environment = environment,
+							  .keep_environment = true,
+							  .limit_us = INITDB_LIMIT_US};
+	HaProcessEnd end;
+
+	for (int i = 0; i < given.initdb_options.count; i++)
+		argv[6 + i] = given.initdb_options.item[i];
+	if (ha_files_path(program, local->programs, "initdb") && ha_process_run(&job, &end))
+		return true;
+	ha_process_end_text(&end, why, sizeof(why));
+	return ha_fault(fault, NULL, "the data directory can't be made: initdb %s", why);
+}
+
+/* A table's init fork is empty; that of an index or a sequence is not. */
+static int
+count_unlogged(const char *data, bool with_rows)
+{
+	glob_t found = {0};
+	int count = 0;
+
+	glob(ha_path("%s/base/*/*_init", data).text, GLOB_NOSORT, NULL, &found);
+	glob(ha_path("%s/pg_tblspc/*/*/*/*_init", data).text, GLOB_NOSORT | GLOB_APPEND, NULL, &found);
+	for (size_t i = 0; i < found.gl_pathc; i++)
+	{
+		const char *init = found.gl_pathv[i];
+		struct stat about;
+
+		count += !with_rows ||
+			(stat(init, &about) == 0 && about.st_size == 0 &&
+			 stat(ha_path("%.*s", (int) (strlen(init) - strlen("_init")), init).text, &about) == 0 &&
+			 about.st_size > 0);
+	}
+	globfree(&found);
+	return count;
+}
+
+/* What a plain server has and a member has not is given up only on request. */
+static bool
+check_losses(Plan *plan, HaFault *fault)
+{
+	const HaLocal *local = &plan->local;
+	char value[HA_PGDATA_VALUE_SIZE];
+
+	if (!ha_pgdata_setting(local->programs, local->config, "synchronous_standby_names", value, fault))
+		return false;
+	if (value[0] != '\0' && given.sync < 0)
+		return ha_fault(fault, "give --sync K for K synchronous standbys among the members, or --sync 0 for none",
+						"it has synchronous_standby_names, which the cluster will replace");
+	if (!ha_pgdata_setting(local->programs, local->config, "archive_cleanup_command", value, fault))
+		return false;
+	if (value[0] != '\0')
+		return ha_fault(
+			fault, "take it out of the configuration",
+			"it has an archive_cleanup_command: a primary ignores that, but every standby would empty the archive");
+	if (!given.lose_unlogged && count_unlogged(local->data, true) > 0)
+		return ha_fault(fault, "make them LOGGED or dump them (pg_class.relpersistence = 'u'), or give --lose-unlogged",
+						"it has unlogged tables with rows; " HA_UNLOGGED_WARNING);
+	if (!ha_pgdata_setting(local->programs, local->config, "max_slot_wal_keep_size", value, fault))
+		return false;
+	plan->slots_unlimited = !given.initdb && strcmp(value, "-1") == 0;
+	return true;
+}
+
+/* It must be stopped cleanly, be no member already, and be able to lead. */
+static bool
+check_data(Plan *plan, HaFault *fault)
+{
+	const HaLocal *local = &plan->local;
+	pid_t pid;
+
+	if (ha_local_is_member(local) && !ha_files_exists(local->state) &&
+		ha_files_exists(ha_path("%s/backup_label", local->data).text))
+		return ha_fault(fault, "start it, which makes it a server of its own, and stop it with pg_ctl stop -m fast",
+						"\"%s\" is a base backup of a member, and has never run", local->data);
+	if (ha_local_is_member(local))
+		return ha_fault(fault, "when it has left its cluster, or that is gone, pg_haops uninstall makes it plain again",
+						"\"%s\" is already a member of a cluster", local->data);
+	if (!given.dry_run && ha_pgdata_in_use(local->data, &pid))
+		return ha_fault(fault,
+						ha_machine_log() != NULL ? "stop it with pg_ctlcluster" : "stop it with pg_ctl stop -m fast",
+						"a server (process %d) runs in \"%s\"", (int) pid, local->data);
+	if (!ha_pgdata_control(local->programs, local->data, &plan->control, fault))
+		return false;
+	if (plan->control.state == HA_CONTROL_SHUT_DOWN_STANDBY || plan->control.state == HA_CONTROL_FOLLOWING)
+		return ha_fault(
+			fault, "create the cluster on the primary, and let standbys join with --adopt; if none is left, promote it",
+			"\"%s\" is a standby", local->data);
+	if (plan->control.state != HA_CONTROL_SHUT_DOWN && !given.dry_run)
+		return ha_fault(fault, "start it, and stop it with pg_ctl stop -m fast",
+						"\"%s\" was not shut down cleanly: it is \"%s\"", local->data, plan->control.state_text);
+	return (strcmp(local->config, local->data) == 0 ||
+			ha_bring_check(&(HaLocalPlaces){.data = local->data, .config = local->config, .programs = local->programs},
+						   fault)) &&
+		ha_settings_check_last_start(local, &plan->wishes, given.start, fault) &&
+		ha_settings_check(local, true, fault) && check_losses(plan, fault) &&
+		ha_settings_check_hooks(local, &plan->wishes, fault) &&
+		(given.initdb || ha_settings_check_address(local, &plan->wishes, ha_command_teller(), fault));
+}
+
+/* Without a port in --address it is the configuration's. */
+static bool
+settle_port(Plan *plan, HaFault *fault)
+{
+	long port;
+
+	if (plan->member.sql_port == PORT_OF_THE_CONFIGURATION)
+	{
+		if (!ha_pgdata_setting_number(plan->local.programs, plan->local.config, "port", &port, fault))
+			return false;
+		plan->member.sql_port = (uint16_t) port;
+	}
+	memcpy(plan->wishes.sql_host, plan->member.sql_host, sizeof(plan->wishes.sql_host));
+	plan->wishes.sql_port = plan->member.sql_port;
+	return ha_reach_can_listen(&plan->member, &plan->wishes, given.start, fault);
+}
+
+/* ---- Writing ---- */
+
+static bool
+make_key(Plan *plan, HaFault *fault)
+{
+	if (given.places.key != NULL)
+		return true;
+	if (!ha_mac_random(plan->key.byte, sizeof(plan->key.byte)))
+		return ha_fault(fault, NULL, "the operating system gave no random numbers");
+	plan->key.byte[0] &= 0xFE; /* the first key belongs to the first role (pgtools/login.h) */
+	return true;
+}
+
+/* Version {0, 1}: this member alone, as it is. It has confirmed no heartbeat. */
+static bool
+make_hard(Plan *plan, HaHard *hard, HaFault *fault)
+{
+	HaTli tli = ha_pgdata_control_tli(&plan->control);
+	HaConfig *config = &hard->config;
+
+	memset(hard, 0, sizeof(*hard));
+	if (!ha_mac_random(&hard->cluster, sizeof(hard->cluster)) ||
+		!ha_mac_random(&plan->member.incarnation, sizeof(plan->member.incarnation)))
+		return ha_fault(fault, NULL, "the operating system gave no random numbers");
+	hard->system_id = plan->control.system_id;
+	hard->id = plan->member.id;
+	hard->incarnation = plan->member.incarnation;
+	ha_history_append(&hard->history, (HaHistoryEntry){0, tli, 0});
+	config->version = (HaVersion){0, 1};
+	config->leader = plan->member.id;
+	config->member_count = 1;
+	config->member[0] = plan->member;
+	config->voters = ha_set_of(plan->member.id);
+	config->rule.sync = given.sync > 0;
+	config->rule.sync_set = given.sync > 0 ? ha_set_of(plan->member.id) : 0;
+	config->k_wanted = given.sync > 0 ? (uint32_t) given.sync : 0;
+	config->history = hard->history;
+	config->tli_max = ha_archived_tli_max(&plan->local, ha_pgdata_tli_max(plan->local.data, tli));
+	return true;
+}
+
+static bool
+write_all(Plan *plan, HaFault *fault)
+{
+	HaSetup setup;
+	HaHard hard;
+	bool ok;
+
+	if (!make_key(plan, fault) || !make_hard(plan, &hard, fault) || !ha_setup_begin(&setup, &plan->local, fault))
+		return false;
+	if (ha_conffile_includes(ha_path("%s/postgresql.conf", plan->local.config).text, HA_LEDGER_FILE))
+		ha_archived_offer_histories(plan->local.data);
+	ok = ha_setup_role(&plan->local, &plan->key, fault) &&
+		ha_pgdata_control(plan->local.programs, plan->local.data, &plan->control, fault) &&
+		ha_setup_secrets(&plan->local, &plan->key, fault) && ha_settings_hba(&plan->local, &plan->wishes, fault) &&
+		ha_settings_write(&plan->local, &plan->control, &plan->wishes, fault) &&
+		ha_settings_end_silence(&plan->local, false, false, fault) &&
+		ha_settings_try_start(&plan->local, "as a member, with ssl on, the server would not start",
+							  "mend that setting, and try again", fault) &&
+		ha_stamps_keep(plan->local.data, plan->local.major, HA_STAMPS_TAKE, fault) &&
+		ha_setup_state(&plan->local, &hard, fault);
+	if (ok)
+		ha_setup_keep(&setup);
+	else
+		ha_setup_undo(&setup);
+	return ok;
+}
+
+/* Takes back an initdb that was for nothing. */
+static void
+take_back(const Plan *plan, bool existed)
+{
+	if (existed)
+		ha_files_empty(plan->local.data);
+	else
+		ha_files_remove_tree(plan->local.data);
+}
+
+static bool
+make_member(Plan *plan, HaFault *fault)
+{
+	HaLocalPlaces places = given.places;
+	bool existed = ha_files_exists(given.places.data);
+	bool ok;
+
+	places.key = NULL; /* where the server will look for it, not where it comes from */
+	if (!given.initdb)
+		return ha_local_open_plain(&plan->local, &places, fault) && settle_port(plan, fault) &&
+			check_data(plan, fault) && (given.dry_run || write_all(plan, fault));
+	if (!ha_local_open_new(&plan->local, &places, fault) || !ha_private_claim(plan->local.data, fault))
+		return false;
+	ok = run_initdb(&plan->local, fault) && ha_local_settle(&plan->local, &places, fault) && settle_port(plan, fault) &&
+		check_data(plan, fault) && write_all(plan, fault);
+	if (!ok)
+		take_back(plan, existed);
+	return ok;
+}
+
+/* ---- After ---- */
+
+static void
+tell_settings(const Plan *plan)
+{
+	const HaLocal *local = &plan->local;
+	char *altered = ha_files_read(ha_path("%s/postgresql.auto.conf", local->data).text, 1000000, NULL);
+	long limit_mb;
+	HaFault ignored;
+
+	ha_settings_tell_overridden(local, &plan->wishes, ha_command_teller());
+	if (plan->slots_unlimited &&
+		ha_pgdata_setting_number(local->programs, local->config, "max_slot_wal_keep_size", &limit_mb, &ignored) &&
+		limit_mb >= 0)
+		ha_command_say("max_slot_wal_keep_size is %ld MB now: a slot that is further behind is lost, yours too",
+					   limit_mb);
+	if (altered != NULL && strstr(altered, HA_SETTINGS_NO_ARCHIVE) != NULL)
+		ha_command_say("ALTER SYSTEM has archive_mode off, as in every copy of a member: give it an archive of its own "
+					   "(archive_command or pg_haops.archive_command, and restore_command), and only then turn it on");
+	if (altered != NULL && strstr(altered, HA_SETTINGS_NO_SUBSCRIBER) != NULL)
+		ha_command_say("ALTER SYSTEM has max_logical_replication_workers 0: no subscription runs until you reset that");
+	if (count_unlogged(local->data, false) > 0)
+		ha_command_say(HA_UNLOGGED_WARNING);
+	free(altered);
+}
+
+static HaExit
+start_it(Plan *plan)
+{
+	HaContact contact = {.key = plan->key};
+	HaFault fault = {.text = ""};
+	bool ok;
+
+	ha_contact_add(&contact, plan->member.peer_host, plan->member.peer_port);
+	ok = ha_launch_server(&plan->local, given.log, &fault) &&
+		ha_launch_await(&plan->local, &contact, plan->member.id, true, START_US, &fault);
+	ha_contact_end(&contact);
+	return ok ? HA_EXIT_OK : ha_command_fail(&command, &fault);
+}
+
+int
+ha_cmd_create(int argc, char **argv)
+{
+	static Plan plan;
+	HaFault fault = {.text = ""};
+	HaExit code;
+	int operand;
+
+	if (!ha_command_read(&command, argc, argv, &operand, &code) || !read_given(&plan, &code))
+		return code;
+	ha_process_catch_signals();
+	if (!ha_reach_become_with_key(&given.places, &plan.key, &fault) || !make_member(&plan, &fault))
+	{
+		ha_key_wipe(&plan.key);
+		return ha_command_fail(&command, &fault);
+	}
+	if (given.dry_run)
+	{
+		ha_settings_foretell(&plan.local, &plan.control, &plan.wishes, ha_command_teller());
+		ha_settings_tell_last_start(&plan.local, ha_command_teller());
+		return puts("nothing was found in the way; stop the server, and run this without --dry-run") < 0;
+	}
+	ha_command_say("\"%s\" is the first member of the cluster %s; its key is in \"%s\"", plan.member.name,
+				   given.cluster, plan.local.key_file);
+	tell_settings(&plan);
+	code = given.start ? start_it(&plan) : HA_EXIT_OK;
+	ha_key_wipe(&plan.key);
+	if (code != HA_EXIT_OK)
+		return code;
+	if (given.start)
+		ha_command_say("it leads and takes writes");
+	else
+		ha_command_say("start the server as usual; it takes writes as soon as it leads");
+	ha_command_say(
+		"next: add members with pg_haops join and pg_haops witness; CREATE EXTENSION pg_haops adds the views");
+	return HA_EXIT_OK;
+}

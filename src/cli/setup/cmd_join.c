@@ -1,0 +1,193 @@
+/*
+ * cmd_join.c: `pg_haops join` and `replace`: another data node, by a copy of the leader or an adopted standby.
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "cli/commands.h"
+#include "cli/setup/join.h"
+#include "cli/launch.h"
+#include "cli/setup/leave.h"
+#include "common/process.h"
+
+#define START_US (300 * 1000 * HA_US_PER_MS)
+
+static HaJoinGiven given = {.priority = -1};
+
+static const HaOption options[] = {
+	{"data", HA_OPTION_TEXT, &given.places.data, "DIR",
+	 "data directory: missing or empty, or with --adopt a\nstandby's; default: this machine's server", 0, 0},
+	{"name", HA_OPTION_TEXT, &given.name, "NAME", "the member's name: up to 31 letters, digits, - or _", 0, 0},
+	{"key", HA_OPTION_TEXT, &given.places.key, "FILE", "the cluster's key file; copied into the state directory", 0, 0},
+	{"through", HA_OPTION_TEXT, &given.through, "HOST:PORT", "peer address of any member", 0, 0},
+	{"address", HA_OPTION_TEXT, &given.address, "HOST[:PORT]",
+	 "numeric address of its PostgreSQL for clients and members;\ndefault port: the old server's, else the leader's", 0,
+	 0},
+	{"peer", HA_OPTION_TEXT, &given.peer, "HOST:PORT", "numeric address for messages between members", 0, 0},
+	{"web", HA_OPTION_TEXT, &given.web, "HOST:PORT",
+	 "numeric address for health checks and metrics;\ndefault: as on the leader, at this member's address", 0, 0},
+	{"adopt", HA_OPTION_FLAG, &given.adopt, NULL, "the directory is a stopped standby of this cluster's system", 0, 0},
+	{"replace", HA_OPTION_FLAG, &given.replace, NULL,
+	 "another server is there: keep its directory as\nDIR.before-join; one of pg_lsclusters is stopped", 0, 0},
+	{"priority", HA_OPTION_NUMBER, &given.priority, "N", "preference as a leader, higher first; 0 = never (100)", 0,
+	 1000},
+	{"set", HA_OPTION_LIST, &given.settings, "NAME=VALUE", "a setting for postgresql.conf; can be repeated", 0, 0},
+	{"tablespace-mapping", HA_OPTION_LIST, &given.mappings, "OLD=NEW", "new place of a tablespace; can be repeated", 0,
+	 0},
+	{"wal-directory", HA_OPTION_TEXT, &given.wal, "DIR", "place of pg_wal: missing or empty", 0, 0},
+	{"network", HA_OPTION_TEXT, &given.network, "CIDR",
+	 "network of the members, as in pg_hba.conf;\ndefault: the leader's", 0, 0},
+	{"start", HA_OPTION_FLAG, &given.start, NULL, "start the server, and wait until it follows and votes", 0, 0},
+	{"log", HA_OPTION_TEXT, &given.log, "FILE", "with --start: log file of the server", 0, 0},
+	{"config", HA_OPTION_TEXT, &given.places.config, "DIR", "directory of postgresql.conf, if not the data directory",
+	 0, 0},
+	{"programs", HA_OPTION_TEXT, &given.places.programs, "DIR", "directory of PostgreSQL's programs", 0, 0},
+	{NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
+
+static HaCommand command =
+	{"join", "--name NAME --key FILE --through HOST:PORT --address HOST[:PORT] --peer HOST:PORT [OPTION]...",
+	 "Adds a data node to a cluster: copies the leader with pg_basebackup, or adopts a stopped standby.\n"
+	 "If this fails, the member is removed from the cluster and the copy is deleted.",
+	 options, false};
+
+static const HaCommand replace_command =
+	{"replace",
+	 "MEMBER --key FILE --through HOST:PORT --address HOST[:PORT] --peer HOST:PORT [OPTION]...",
+	 "Run on a new machine: joins and starts it in the place of a member that is lost for good, removes that\n"
+	 "one, and changes the cluster's key. Name and priority are the lost member's unless you give others.",
+	 options,
+	 false,
+	 1};
+
+/* ---- What was given ---- */
+
+static const char *
+misuse(void)
+{
+	if (given.name == NULL || given.places.key == NULL || given.through == NULL || given.address == NULL ||
+		given.peer == NULL)
+		return given.dead != NULL ? "--key, --through, --address and --peer are needed" :
+									"--name, --key, --through, --address and --peer are needed";
+	if (given.adopt && (given.replace || given.wal != NULL))
+		return "--adopt keeps the data as it lies: it goes without --replace and --wal-directory";
+	for (int i = 0; i < given.mappings.count; i++)
+	{
+		if (given.mappings.item[i][0] != '/' || strstr(given.mappings.item[i], "=/") == NULL)
+			return "--tablespace-mapping takes two absolute paths, OLD=NEW";
+	}
+	return given.wal != NULL && given.wal[0] != '/' ? "--wal-directory takes an absolute path" : NULL;
+}
+
+static bool
+read_given(HaJoin *join, HaExit *code)
+{
+	HaFault fault = {.text = ""};
+	HaMember *member = &join->member;
+	char host[HA_HOST_SIZE];
+	uint16_t port;
+
+	*code = HA_EXIT_USAGE;
+	if (misuse() != NULL)
+	{
+		ha_command_misuse(&command, "%s", misuse());
+		return false;
+	}
+	if (!ha_name_valid(given.name))
+	{
+		ha_command_misuse(&command,
+						  "\"%.40s\" is not a valid name: use 1 to 31 letters, digits, - or _, and do not begin with -",
+						  given.name);
+		return false;
+	}
+	if (!ha_reach_address(&command, "through", given.through, 0, host, &port) ||
+		!ha_reach_address(&command, "peer", given.peer, 0, member->peer_host, &member->peer_port) ||
+		!ha_reach_address(&command, "address", given.address, HA_JOIN_NO_PORT, member->sql_host, &member->sql_port))
+		return false;
+	ha_contact_add(&join->contact, host, port);
+	if (given.web != NULL && !ha_reach_address(&command, "web", given.web, 0, host, &port))
+		return false;
+	join->wishes.web = given.web != NULL ? given.web : "";
+	for (int i = 0; i < given.settings.count; i++)
+	{
+		if (!ha_settings_valid(given.settings.item[i], &fault))
+		{
+			ha_command_misuse(&command, "--set: %s; %s", fault.text, fault.hint);
+			return false;
+		}
+		join->wishes.setting[join->wishes.setting_count++] = given.settings.item[i];
+	}
+	member->flags = HA_MEMBER_DATA;
+	snprintf(member->name, sizeof(member->name), "%s", given.name);
+	join->wishes.network = given.network;
+	return ha_reach_locate(&given.places, &command, code);
+}
+
+/* ---- The commands ---- */
+
+static int
+run(void)
+{
+	static HaJoin join = {.given = &given};
+	HaFault fault = {.text = ""};
+	HaExit code;
+	bool made;
+
+	if (!read_given(&join, &code))
+		return code;
+	ha_process_catch_signals();
+	made = ha_join_make(&join, &fault);
+	if (!made)
+		code = ha_command_fail(&command, &fault);
+	else if (!given.start)
+	{
+		ha_command_say("\"%s\" is a member; start its server as usual: it follows, and votes once it has caught up",
+					   join.member.name);
+		code = HA_EXIT_OK;
+	}
+	else if (!ha_launch_server(&join.local, given.log, &fault) ||
+			 !ha_launch_await(&join.local, &join.contact, join.member.id, false, START_US, &fault))
+		code = ha_command_fail(&command, &fault);
+	else
+	{
+		ha_command_say("\"%s\" follows the leader and votes", join.member.name);
+		code = HA_EXIT_OK;
+	}
+	if (made && given.dead == NULL && join.leader.config.member_count == 2)
+		ha_command_say("next: add a witness or a third node; until then the loss of either member stops the writes");
+	ha_contact_end(&join.contact);
+	if (given.dead != NULL && code == HA_EXIT_OK)
+		return ha_leave_replaced(&command, &join.places, &join.dead, !join.dead_dropped);
+	if (made && given.dead != NULL)
+		ha_command_say("when this member's server runs, pg_haops %s%s does the rest",
+					   join.dead_dropped ? "rotate-key" : "leave --member ", join.dead_dropped ? "" : given.dead);
+	else if (join.dead_dropped)
+		ha_command_say("%s stays removed: go on with pg_haops join --priority %u, then %s%srotate-key", given.dead,
+					   join.member.priority,
+					   join.dead.flags & HA_MEMBER_NEVER_SYNC ? "tag NAME never-synchronous, " : "",
+					   join.dead.flags & HA_MEMBER_CLONE_FROM ? "tag NAME clone-from, " : "");
+	return code;
+}
+
+int
+ha_cmd_join(int argc, char **argv)
+{
+	HaExit code;
+	int operand;
+
+	return ha_command_read(&command, argc, argv, &operand, &code) ? run() : (int) code;
+}
+
+int
+ha_cmd_replace(int argc, char **argv)
+{
+	HaExit code;
+	int operand;
+
+	command = replace_command;
+	if (!ha_command_read(&command, argc, argv, &operand, &code))
+		return code;
+	given.dead = argv[operand];
+	given.name = given.name != NULL ? given.name : given.dead;
+	given.start = true;
+	return run();
+}

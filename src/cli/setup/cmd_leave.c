@@ -1,0 +1,192 @@
+/*
+ * cmd_leave.c: `pg_haops leave`: takes the member on this machine, or another one by its name, out of the cluster.
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "cli/commands.h"
+#include "cli/setup/leave.h"
+#include "cli/setup/rotate.h"
+
+static struct
+{
+	HaReach reach;
+	const char *member;
+} given = {.reach = {.timeout_s = HA_REACH_TIMEOUT_S}};
+
+static const HaOption options[] = {HA_REACH_OPTIONS(given.reach),
+								   {"member", HA_OPTION_TEXT, &given.member, "NAME",
+									"another member, which is gone for good", 0, 0},
+								   {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
+
+static const HaCommand command =
+	{"leave", "[--data DIR] [--member NAME] [OPTION]...",
+	 "Removes a member from the cluster: that of the data directory, or the named one. It no longer votes, and\n"
+	 "its slots are dropped. Its data directory stays as it is, but its server accepts no more writes.",
+	 options, false};
+
+/* Who is to go. */
+static const HaMember *
+find_member(const HaReach *reach, const HaStatus *leader, HaFault *fault)
+{
+	const HaMember *self;
+
+	if (given.member != NULL)
+		return ha_reach_named(&leader->config, given.member, fault);
+	if (!reach->is_local)
+	{
+		ha_fault(fault, NULL, "name the member with --member, or its data directory with --data");
+		return NULL;
+	}
+	self = ha_config_member(&leader->config, reach->hard.id);
+	if (self != NULL && ha_uuid_equal(&self->incarnation, &reach->hard.incarnation))
+		return self;
+	ha_fault(fault, NULL, "the cluster does not know the member of this data directory any more");
+	return NULL;
+}
+
+/* Its state is of no use any more; a running server holds it and keeps it. */
+static void
+put_state_away(const HaReach *reach)
+{
+	HaStoreError error = ha_store_set_aside(reach->local.state);
+
+	printf("to use its directory without a cluster, stop its server and run pg_haops uninstall\n");
+	if (error == HA_STORE_BUSY)
+		printf("its server still runs, takes no writes, and can be stopped\n");
+	else if (error != HA_STORE_OK)
+	{
+		HaFault fault = {.text = ""};
+
+		ha_local_store_fault(&reach->local, error, &fault);
+		ha_command_warn(&fault);
+	}
+}
+
+/* What it knows of the cluster is worth nothing any more. Its own machine can't see to that: it has no say now. */
+static bool
+end_access(HaReach *reach, const HaConfig *config, const HaMember *member, bool own, HaFault *fault)
+{
+	bool can = !own && reach->is_local;
+
+	/* R42: those who were left behind are a majority of their own until they hear this member, by the key. */
+	if (config->forced_term != 0 && !ha_set_has(config->voters, member->id))
+	{
+		printf("the key stays: without it %s could not hear of the forced failover, and might lead again\n"
+			   "erase its data directory, then run pg_haops rotate-key\n",
+			   member->name);
+		return true;
+	}
+	if (can && ha_rotate(reach, fault))
+	{
+		printf("the cluster has a new key: %s has no access any more\n"
+			   "a backup server needs a new one, too: see pg_haops backup-key\n",
+			   member->name);
+		return true;
+	}
+	printf("%s still knows the cluster's key: run pg_haops rotate-key on a member with data\n", member->name);
+	return !can;
+}
+
+bool
+ha_leave_drop(HaContact *contact, const HaMember *member, HaUs limit_us, HaFault *fault)
+{
+	HaRequest request = {.kind = HA_REQUEST_DROP_MEMBER, .member = *member};
+	HaReply reply;
+
+	if (!ha_contact_request(contact, 0, &request, &reply, limit_us, fault) && reply.answer != HA_ANSWER_NO_SUCH_MEMBER)
+		return false;
+	printf("%s is no member of the cluster any more\n", member->name);
+	return true;
+}
+
+void
+ha_leave_take_back(HaContact *contact, const HaMember *member, HaUs limit_us)
+{
+	HaRequest request = {.kind = HA_REQUEST_DROP_MEMBER, .member = *member};
+	HaReply reply;
+	HaFault fault = {.text = ""};
+
+	if (ha_contact_request(contact, 0, &request, &reply, limit_us, &fault) || reply.answer == HA_ANSWER_NO_SUCH_MEMBER)
+		return;
+	ha_fault_prefix(&fault, "the member \"%s\" could not be taken out again: ", member->name);
+	snprintf(fault.hint, sizeof(fault.hint), "pg_haops leave --member %s, on another member, does it", member->name);
+	ha_command_warn(&fault);
+}
+
+static bool
+leave(HaReach *reach, HaFault *fault)
+{
+	HaStatus leader;
+	const HaMember *member;
+	bool own;
+
+	if (!ha_contact_leader(&reach->contact, &leader, NULL, reach->limit_us, fault))
+		return false;
+	member = find_member(reach, &leader, fault);
+	if (member == NULL)
+		return false;
+	if (member->id == leader.id)
+		return ha_fault(fault, "hand over first: pg_haops switchover", "%s leads", member->name);
+	if (!ha_leave_drop(&reach->contact, member, reach->limit_us, fault))
+		return false;
+	if (leader.config.k_wanted > 0 && (member->flags & HA_MEMBER_DATA) &&
+		(ha_config_data(&leader.config) & ~ha_config_never_sync(&leader.config) & ~ha_set_of(member->id) &
+		 ~ha_set_of(leader.id)) == 0)
+		printf("no standby is left that commits may wait for: they are on the leader alone\n");
+	reach->contact.barred = ha_operator_place(member); /* it could pass for the leader, and get the new key */
+	own = reach->is_local && member->id == reach->hard.id &&
+		ha_uuid_equal(&member->incarnation, &reach->hard.incarnation);
+	if (own)
+		put_state_away(reach);
+	return (member->flags & HA_MEMBER_DATA) == 0 || end_access(reach, &leader.config, member, own, fault);
+}
+
+HaExit
+ha_leave_replaced(const HaCommand *as, const HaLocalPlaces *places, const HaMember *dead, bool drop)
+{
+	static HaStatus leader;
+	HaReach *reach = &given.reach;
+	HaFault fault = {.text = ""};
+	HaMember former = *dead;
+	const HaMember *self;
+	HaExit code;
+	bool ok;
+
+	reach->places = *places;
+	if (!ha_reach_open(reach, as, &code))
+		return code;
+	self = ha_config_member(&reach->hard.config, reach->hard.id);
+	reach->contact.barred = ha_operator_place(dead);
+	for (const HaMember *m = reach->hard.config.member; m < reach->hard.config.member + reach->hard.config.member_count;
+		 m++)
+	{
+		if (!ha_uuid_equal(&m->incarnation, &dead->incarnation) && strcmp(m->peer_host, dead->peer_host) == 0 &&
+			m->peer_port == dead->peer_port)
+			reach->contact.barred = (HaPlace){0}; /* the address is another one's now */
+	}
+	if (self != NULL && strcmp(self->name, dead->name) == 0)
+		snprintf(former.name, sizeof(former.name), "the lost machine");
+	ok = ha_contact_leader(&reach->contact, &leader, NULL, reach->limit_us, &fault) &&
+		(!drop || ha_leave_drop(&reach->contact, dead, reach->limit_us, &fault));
+	if (!ok)
+		snprintf(fault.hint, sizeof(fault.hint), "the new member runs; pg_haops %s%s does the rest",
+				 drop ? "leave --member " : "rotate-key", drop ? dead->name : "");
+	ok = ok && end_access(reach, &leader.config, &former, false, &fault);
+	ha_reach_close(reach);
+	return ok ? HA_EXIT_OK : ha_command_fail(as, &fault);
+}
+
+int
+ha_cmd_leave(int argc, char **argv)
+{
+	HaFault fault = {.text = ""};
+	HaExit code;
+	int operand;
+
+	if (!ha_command_read(&command, argc, argv, &operand, &code) || !ha_reach_open(&given.reach, &command, &code))
+		return code;
+	code = leave(&given.reach, &fault) ? HA_EXIT_OK : ha_command_fail(&command, &fault);
+	ha_reach_close(&given.reach);
+	return code;
+}

@@ -1,0 +1,68 @@
+/*
+ * cmd_relocate.c: `pg_haops relocate`: a member's directory was moved.
+ *
+ * A state file counts only at the place where it was made (R2), and no program can tell a move from a copy. The
+ * operator can. It needs no leader: all members may have been moved at once.
+ */
+#include <stdio.h>
+
+#include "cli/commands.h"
+#include "cli/reach.h"
+#include "settings/settings.h"
+
+static HaReach reach = {.timeout_s = HA_REACH_TIMEOUT_S, .moved = true};
+
+static const HaOption options[] = {HA_REACH_OPTIONS(reach), {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
+
+static const HaCommand command =
+	{"relocate", "--data DIR [OPTION]...",
+	 "Tells a stopped member that its directory was moved to this disk, path or machine. It must have been moved\n"
+	 "after its last stop, and the original must never be started again. Not for a backup: an older copy would\n"
+	 "vote without commits that the member has confirmed. Use \"pg_haops leave\" and \"pg_haops join\" then.",
+	 options, false};
+
+static bool
+relocate(HaFault *fault)
+{
+	const HaMember *self = ha_config_member(&reach.hard.config, reach.hard.id);
+	static HaLocal local;
+	HaStatus status;
+	HaFault silent;
+	HaStore store;
+	HaStoreError error;
+
+	if (ha_pgdata_in_use(reach.local.data, &(pid_t){0}))
+		return ha_fault(fault, "stop it first", "the server of this member runs");
+	if (self != NULL && ha_contact_member(&reach.contact, self, &status, HA_CONTACT_ONE_US, &silent))
+		return ha_fault(fault, "to add a node, run pg_haops join", "%s answers at %s: this directory is a copy of it",
+						self->name, self->peer_host);
+	if (self != NULL && (self->flags & HA_MEMBER_DATA) &&
+		!(ha_local_open(&local, &reach.places, fault) && ha_settings_move_directory(&local, fault)))
+		return false;
+	error = ha_store_relocate(&store, reach.local.state, NULL);
+	if (error != HA_STORE_OK)
+		return ha_local_store_fault(&reach.local, error, fault);
+	ha_store_close(&store);
+	if (!ha_local_note_request(&reach.local, "a new place for its directory", fault))
+		return ha_fault_prefix(fault, "it is done, but missing in the audit trail: ");
+	printf("the member is at home in \"%s\", and can be started\n", reach.local.state);
+	return true;
+}
+
+int
+ha_cmd_relocate(int argc, char **argv)
+{
+	HaFault fault = {.text = ""};
+	HaExit code;
+	int operand;
+
+	if (!ha_command_read(&command, argc, argv, &operand, &code))
+		return code;
+	if (reach.through != NULL)
+		return ha_command_misuse(&command, "it works on a directory of this machine: give --data");
+	if (!ha_reach_open(&reach, &command, &code))
+		return code;
+	code = relocate(&fault) ? HA_EXIT_OK : ha_command_fail(&command, &fault);
+	ha_reach_close(&reach);
+	return code;
+}

@@ -1,0 +1,375 @@
+/*
+ * cmd_rotate_key.c: `pg_haops rotate-key`; see rotate.h, too.
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "cli/commands.h"
+#include "cli/setup/rotate.h"
+#include "member/keyring.h"
+#include "common/clock.h"
+#include "pgtools/login.h"
+#include "common/mac.h"
+#include "pgtools/pgconn.h"
+#include "common/process.h"
+#include "status/pure/members.h"
+
+#define LOGIN_US (30 * 1000 * HA_US_PER_MS)
+#define CONNECT_US (15 * 1000 * HA_US_PER_MS)
+#define ASK_US (2 * 1000 * HA_US_PER_MS)
+#define AGAIN_US (100 * HA_US_PER_MS)
+
+static struct
+{
+	HaReach reach;
+} given = {.reach = {.timeout_s = HA_REACH_TIMEOUT_S}};
+
+static const HaOption options[] = {HA_REACH_OPTIONS(given.reach), {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
+
+static const HaCommand command =
+	{"rotate-key", "[--data DIR] [OPTION]...",
+	 "Gives the cluster a new key, and its replication role a new password. Who knows the old ones has no access any\n"
+	 "more: a member that was removed, or whoever copied its files. All members must run. Nothing restarts.",
+	 options, false};
+
+/* Whom to ask, and by which keys: a member may have taken a step that others have not, or have joined meanwhile. */
+typedef struct Change
+{
+	HaReach *reach;
+	HaStatus leader;
+	HaKey next;
+	HaKey old;
+	bool begun; /* some members use the next one already */
+	bool drawn; /* the new key is of this run */
+} Change;
+
+/* ---- The steps of member/keyring.h ---- */
+
+static HaOperator *
+call(const Change *change, const HaMember *member, const HaKey *key, HaFault *fault)
+{
+	HaPlace place = ha_operator_place(member);
+	HaContact contact = change->reach->contact;
+
+	contact.key = *key;
+	return ha_contact_open(&contact, &place, HA_CONTACT_ONE_US, fault);
+}
+
+/* One step on one member. A witness gets a key of its own. */
+static bool
+step_once(const Change *change, const HaMember *member, HaKeyStep step, HaFault *fault)
+{
+	HaKey key = change->next;
+	HaFault ignored;
+	HaOperator *op;
+	bool ok = (member->flags & HA_MEMBER_DATA) != 0 || ha_key_derive(&change->next, &member->incarnation, &key);
+
+	op = ok ? call(change, member, &change->old, fault) : NULL;
+	if (ok && op == NULL)
+		op = call(change, member, &change->next, &ignored);
+	ok = op != NULL && ha_operator_key(op, (uint8_t) step, &key, HA_CONTACT_ONE_US, fault);
+	ha_operator_close(op);
+	ha_key_wipe(&key);
+	return ok || ha_fault_prefix(fault, "%s: ", member->name);
+}
+
+static bool
+step_member(const Change *change, const HaMember *member, HaKeyStep step, HaFault *fault)
+{
+	HaUs until_us = ha_clock_now().mono_us + CONNECT_US;
+
+	while (!step_once(change, member, step, fault))
+	{
+		if (strstr(fault->text, HA_KEY_NOT_CONNECTED) == NULL || ha_clock_now().mono_us >= until_us ||
+			!ha_process_pause(AGAIN_US))
+			return false;
+	}
+	return true;
+}
+
+/* On this machine last: as long as it has not taken the step, its files say that there is something left to do. The
+ * last step ends with the leader, whose status says so. */
+static bool
+step_all(const Change *change, HaKeyStep step, HaFault *fault)
+{
+	const HaConfig *config = &change->leader.config;
+	const HaMember *last = ha_config_member(config, step == HA_KEY_FORGET ? change->leader.id : change->reach->hard.id);
+
+	for (uint32_t i = 0; i < config->member_count; i++)
+	{
+		if (&config->member[i] != last && !step_member(change, &config->member[i], step, fault))
+			return false;
+	}
+	return step_member(change, last, step, fault);
+}
+
+/* What an earlier change has left with other members. None forgets the old key while another may still use it. */
+static void
+end_earlier(Change *change, const HaKey *present)
+{
+	HaFault ignored;
+
+	change->next = change->old = *present;
+	if (step_all(change, HA_KEY_USE, &ignored))
+		(void) step_all(change, HA_KEY_FORGET, &ignored);
+}
+
+/* A change that has begun keeps new members out until it ends: none begins that is known to fail. */
+static bool
+all_answer(const Change *change, const HaKey *present, HaFault *fault)
+{
+	const HaConfig *config = &change->leader.config;
+
+	for (uint32_t i = 0; i < config->member_count; i++)
+	{
+		HaOperator *op = call(change, &config->member[i], present, fault);
+
+		if (op == NULL)
+		{
+			snprintf(fault->hint, sizeof(fault->hint),
+					 "nothing was changed; try again when that member follows, or remove it (pg_haops leave)");
+			return ha_fault_prefix(fault, "%s: ", config->member[i].name);
+		}
+		ha_operator_close(op);
+	}
+	return true;
+}
+
+/* ---- Logging in by a key ---- */
+
+static bool
+ask_as(const HaKey *key, const HaMember *member, const char *query, char text[16], HaFault *fault)
+{
+	char conninfo[HA_LOGIN_CONNINFO_SIZE];
+	char password[HA_LOGIN_PASSWORD_SIZE] = "";
+	bool ok = ha_login_conninfo(key, member, "pg_haops rotate-key", conninfo) && ha_login_password(key, password) &&
+		ha_pgconn_ask(conninfo, password, query, text, 16, ASK_US, fault);
+
+	ha_mac_wipe(password, sizeof(password));
+	return ok;
+}
+
+/* Why does a member not take the new password? It gets the role by its replay. */
+static bool
+not_let_in(const Change *change, const HaMember *member, HaFault *fault)
+{
+	HaFault ignored;
+	char query[128];
+	char text[16];
+
+	snprintf(query, sizeof(query), "SELECT count(*) FROM pg_roles WHERE rolname = '%s' AND rolcanlogin",
+			 ha_login_role(&change->next));
+	if (ask_as(&change->old, member, query, text, &ignored) && strcmp(text, "0") == 0)
+		return ha_fault(fault,
+						"the old key is still in use; a standby must replay (a pause, recovery_min_apply_delay), the "
+						"leader needs a free place in max_worker_processes; then run pg_haops rotate-key again",
+						"%s does not have the new password yet", member->name);
+	ha_login_hint(fault->text, member->sql_port, fault->hint, sizeof(fault->hint));
+	return ha_fault_prefix(fault, "%s does not take the new password: ", member->name);
+}
+
+/* A standby that is delayed on purpose gets roles and passwords by its replay, which nothing waits for. */
+static bool
+is_awaited(const Change *change, const HaMember *member)
+{
+	return (member->flags & HA_MEMBER_DATA) != 0 && !ha_members_row(&change->leader, member).delayed;
+}
+
+/* Until each server with data lets the new key in, or the old one not any more. */
+static bool
+await_login(const Change *change, bool in, HaFault *fault)
+{
+	const HaConfig *config = &change->leader.config;
+	const HaKey *key = in ? &change->next : &change->old;
+	HaUs until_us = ha_clock_now().mono_us + LOGIN_US;
+	char text[16];
+
+	for (uint32_t i = 0; i < config->member_count; i++)
+	{
+		const HaMember *member = &config->member[i];
+
+		while (is_awaited(change, member) && ask_as(key, member, "SELECT 1", text, fault) != in)
+		{
+			if (ha_clock_now().mono_us >= until_us || !ha_process_pause(AGAIN_US))
+			{
+				return in ? not_let_in(change, member, fault) :
+							ha_fault(fault, NULL, "%s still takes the old password", member->name);
+			}
+		}
+	}
+	memset(fault, 0, sizeof(*fault));
+	return true;
+}
+
+/* Until nobody is logged in by the old role on this server, `limit_us` at the most. */
+static bool
+await_end(const Change *change, const HaMember *member, HaUs limit_us, HaFault *fault)
+{
+	HaUs until_us = ha_clock_now().mono_us + limit_us;
+	char query[128];
+	char text[16];
+
+	snprintf(query, sizeof(query), "SELECT count(*) FROM pg_stat_activity WHERE usename = '%s'",
+			 ha_login_role(&change->old));
+	while (!ask_as(&change->next, member, query, text, fault) || strcmp(text, "0") != 0)
+	{
+		if (ha_clock_now().mono_us >= until_us || !ha_process_pause(AGAIN_US))
+			return ha_fault(fault, NULL, "somebody is still logged in on %s by the old password", member->name);
+	}
+	return true;
+}
+
+/*
+ * The new key takes the role of the one before the present. A session of that one, which the last change could not end,
+ * would count as a member's again.
+ */
+static bool
+none_left_over(const Change *change, HaFault *fault)
+{
+	const HaConfig *config = &change->leader.config;
+	Change back = {.reach = change->reach, .next = change->old, .old = change->next};
+	bool ok = true;
+
+	for (uint32_t i = 0; ok && i < config->member_count; i++)
+	{
+		const HaMember *member = &config->member[i];
+		HaFault ignored;
+
+		ok = !is_awaited(change, member) || await_end(&back, member, LOGIN_US / 3, &ignored) ||
+			ha_fault(fault, "the old key is still in use; end such sessions, or run pg_haops doctor",
+					 "%s does not confirm that no session of the retired role %s is left", member->name,
+					 ha_login_role(&change->next));
+	}
+	ha_mac_wipe(&back, sizeof(back));
+	return ok;
+}
+
+/* ---- All of it ---- */
+
+static bool
+again(HaFault *fault)
+{
+	snprintf(
+		fault->hint, sizeof(fault->hint),
+		"the change is not complete, and the old key may still count: mend that, and run pg_haops rotate-key again");
+	return false;
+}
+
+/* Members receive WAL by the new role first, so that nobody is cut off. Then the old one is closed everywhere. */
+static bool
+forget(const Change *change, HaFault *fault)
+{
+	const HaConfig *config = &change->leader.config;
+
+	(void) await_end(change, ha_config_member(config, change->leader.id), LOGIN_US / 3, fault);
+	if (!step_all(change, HA_KEY_FORGET, fault) || !await_login(change, false, fault))
+		return false;
+	for (uint32_t i = 0; i < config->member_count; i++)
+	{
+		if (ha_members_row(&change->leader, &config->member[i]).delayed)
+			ha_command_say("the PostgreSQL of %s takes the old key in the new one's place until its delay is over",
+						   config->member[i].name);
+		if (is_awaited(change, &config->member[i]) && !await_end(change, &config->member[i], LOGIN_US, fault))
+			return false;
+	}
+	return true;
+}
+
+static bool
+carry_out(Change *change, HaFault *fault)
+{
+	static HaStatus now;
+	HaReach *reach = change->reach;
+	const HaConfig *config = &change->leader.config;
+
+	/* The leader decides between two who begin at the same time. */
+	if (!step_member(change, ha_config_member(config, change->leader.id), HA_KEY_CLAIM, fault) ||
+		!step_all(change, HA_KEY_KEEP, fault))
+	{
+		if (strstr(fault->text, "another change") == NULL)
+			snprintf(fault->hint, sizeof(fault->hint),
+					 "%s still in use; try again when that member follows, or remove it (pg_haops leave)",
+					 change->begun ? "both keys are" : "the old key is");
+		return false;
+	}
+	/* Once more, now that none can begin: one may have come in by a planted key, and not heed its end. */
+	if ((change->drawn && !none_left_over(change, fault)) || !await_login(change, true, fault))
+		return false;
+	if (!step_all(change, HA_KEY_USE, fault))
+		return again(fault);
+	reach->contact.key = change->next;
+	if (!ha_contact_leader(&reach->contact, &now, NULL, reach->limit_us, fault))
+		return again(fault);
+	if (now.config.member_count != config->member_count || now.id != change->leader.id)
+		return ha_fault(fault, NULL, "the leader or the members changed meanwhile") || again(fault);
+	return forget(change, fault) || again(fault);
+}
+
+/* `earlier`: it was one that had been cut off. */
+static bool
+rotate_once(HaReach *reach, bool *earlier, HaFault *fault)
+{
+	static const char from_data[] = "run it on a member with data, and name its data directory with --data";
+	static Change change;
+	const HaMember *self;
+	HaKeyring ring;
+	bool ok;
+
+	*earlier = false;
+	change.reach = reach;
+	if (!reach->is_local)
+		return ha_fault(fault, from_data, "the new key has to be kept on this machine");
+	if (!ha_contact_leader(&reach->contact, &change.leader, NULL, reach->limit_us, fault))
+		return false;
+	if (!ha_contact_leads(&change.leader))
+		return ha_contact_tell_opening(&change.leader, fault);
+	self = ha_config_member(&change.leader.config, reach->hard.id);
+	if (self == NULL || !(self->flags & HA_MEMBER_DATA))
+		return ha_fault(fault, from_data, "this machine has no member with data");
+	if (ha_keyring_read(reach->local.key_file, &ring) != HA_KEY_OK)
+		return ha_fault(fault, NULL, "the key file \"%s\" can't be used", reach->local.key_file);
+	*earlier = ring.two;
+	ok = ring.two || all_answer(&change, &ring.key, fault);
+	if (ok && !ring.two)
+		end_earlier(&change, &ring.key);
+	change.begun = ring.begun;
+	change.drawn = !ring.two;
+	change.old = ring.begun ? ring.also : ring.key;
+	ok = ok && (ha_keyring_next(&ring, &change.next) || ha_fault(fault, NULL, "there are no random numbers")) &&
+		(ring.two || none_left_over(&change, fault)) && carry_out(&change, fault);
+	ha_keyring_wipe(&ring);
+	ha_mac_wipe(&change, sizeof(change));
+	return ok;
+}
+
+/* The key of a change that was cut off is known to whoever had it then, perhaps a member that was removed since. */
+bool
+ha_rotate(HaReach *reach, HaFault *fault)
+{
+	bool earlier;
+
+	if (!rotate_once(reach, &earlier, fault) || (earlier && !rotate_once(reach, &earlier, fault)))
+		return false;
+	/* Only a key that this process has drawn is a new one. */
+	return !earlier ||
+		ha_fault(fault, "close the peers' ports to all but the members, and run pg_haops rotate-key again",
+				 "somebody else has chosen the new key, and knows it");
+}
+
+int
+ha_cmd_rotate_key(int argc, char **argv)
+{
+	HaFault fault = {.text = ""};
+	HaExit code;
+	int operand;
+
+	if (!ha_command_read(&command, argc, argv, &operand, &code) || !ha_reach_open(&given.reach, &command, &code))
+		return code;
+	code = ha_rotate(&given.reach, &fault) ? HA_EXIT_OK : ha_command_fail(&command, &fault);
+	if (code == HA_EXIT_OK)
+		printf("the cluster has a new key; for members that join from now on, copy it from \"%s\"\n"
+			   "a backup server needs a new one, too: see pg_haops backup-key\n",
+			   given.reach.local.key_file);
+	ha_reach_close(&given.reach);
+	return code;
+}

@@ -1,0 +1,289 @@
+/*
+ * cmd_uninstall.c: `pg_haops uninstall`: makes a stopped member a plain PostgreSQL server again.
+ *
+ * It never makes a second primary: only the last member of a cluster takes writes afterwards. One that has left, and a
+ * copy, stay standbys until somebody promotes them. Each step can be repeated, and the member's folder goes last, so a
+ * run that was cut short is ended by the next one.
+ */
+#include <errno.h>
+#include <glob.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "cli/commands.h"
+#include "cli/machine.h"
+#include "cli/reach.h"
+#include "member/archived.h"
+#include "rejoin/marker.h"
+#include "backup/repository.h"
+#include "settings/settings.h"
+#include "settings/setup.h"
+#include "pgtools/conffile.h"
+#include "common/files.h"
+#include "pgtools/login.h"
+#include "common/process.h"
+#include "pgtools/pure/ledger.h"
+
+#define REMOVED "pgsql_tmp.uninstalled"
+
+static HaLocalPlaces places;
+
+static const HaOption options[] =
+	{{"data", HA_OPTION_TEXT, &places.data, "DIR", "data directory; default: this machine's server", 0, 0},
+	 {"config", HA_OPTION_TEXT, &places.config, "DIR", "directory of postgresql.conf, if it is another", 0, 0},
+	 {"programs", HA_OPTION_TEXT, &places.programs, "DIR", "directory of PostgreSQL's programs", 0, 0},
+	 {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
+
+static const HaCommand command = {"uninstall", "[OPTION]...",
+								  "Makes a stopped server plain PostgreSQL again: no library, no slots, no key.\n"
+								  "It must have left its cluster, be its last member, or be a copy of a member.",
+								  options, false};
+
+/* Whoever ends a whole cluster promotes one member afterwards, and the state that says which is about to go. */
+static void
+tell_last_leader(const HaHard *hard)
+{
+	const HaMember *led = ha_config_member(&hard->config, hard->config.leader);
+
+	if (led != NULL && led->id == hard->id)
+		ha_command_say("it was the last leader that it knows of, and may have commits that no other member has");
+	else if (led != NULL)
+		ha_command_say("the last leader that it knows of is %s, which may have commits that it lacks", led->name);
+}
+
+/* One that was removed is not told so. Where nobody answers it may go: as a standby it does no harm. */
+static bool
+is_released(const HaLocal *local, const HaHard *hard, HaFault *fault)
+{
+	static HaStatus status;
+	HaContact contact = {0};
+	const HaMember *self = NULL;
+	HaFault silent;
+
+	ha_contact_add_config(&contact, &hard->config);
+	if (!ha_local_read_key(local->key_file, &contact.key, &silent) ||
+		!(ha_contact_leader(&contact, &status, NULL, HA_CONTACT_ONE_US, &silent) ||
+		  ha_contact_any(&contact, &status, HA_CONTACT_ONE_US, &silent)))
+	{
+		ha_command_say("its cluster does not answer it; if that still lists it, run pg_haops leave --member there");
+		tell_last_leader(hard);
+	}
+	else if (status.has_config)
+		self = ha_config_member(&status.config, hard->id);
+	ha_contact_end(&contact);
+	return self == NULL || !ha_uuid_equal(&self->incarnation, &hard->incarnation) ||
+		ha_fault(fault, "run pg_haops leave on each standby, and leave --member for a witness; the leader is last",
+				 "it is one of %u members of a cluster", status.config.member_count);
+}
+
+/* *last: the cluster ends with it. */
+static bool
+may_go(const HaLocal *local, bool *last, HaFault *fault)
+{
+	static HaHard hard;
+	HaControl control;
+	pid_t pid;
+
+	*last = false;
+	if (ha_pgdata_in_use(local->data, &pid))
+		return ha_fault(fault, "stop it first", "a server (process %d) runs in \"%s\"", (int) pid, local->data);
+	if (ha_files_exists(ha_path("%s/" HA_MARKER_FILE, local->state).text))
+		return ha_fault(fault, "pg_haops rejoin ends it", "\"%s\" holds an unfinished rewind or clone", local->data);
+	if (!ha_pgdata_control(local->programs, local->data, &control, fault))
+		return false;
+	if (!ha_files_exists(ha_path("%s/" HA_STORE_FILE, local->state).text) ||
+		ha_store_peek(local->state, &hard) == HA_STORE_FOREIGN)
+		return true;
+	if (!ha_local_peek(local, &hard, fault))
+		return false;
+	if (ha_config_member(&hard.config, hard.id) == NULL)
+		return true;
+	*last = hard.config.member_count == 1;
+	if (!*last)
+		return is_released(local, &hard, fault);
+	return control.state == HA_CONTROL_SHUT_DOWN ||
+		ha_fault(fault, "start it, wait until it leads, and stop it cleanly",
+				 "it was not stopped as the leader: it is \"%s\"", control.state_text);
+}
+
+static bool
+remove_slots(const HaLocal *local)
+{
+	glob_t found;
+	bool ok = ha_files_remove_tree(ha_path("%s/pg_replslot/" HA_LOGIN_BACKUP, local->data).text);
+
+	if (glob(ha_path("%s/pg_replslot/pg_haops_*", local->data).text, 0, NULL, &found) == 0)
+	{
+		for (size_t i = 0; ok && i < found.gl_pathc; i++)
+			ok = ha_files_remove_tree(found.gl_pathv[i]);
+	}
+	globfree(&found);
+	return ok;
+}
+
+/* They were kept in step with the leader's. They are of use if it is promoted, so they stay. */
+static void
+tell_leftovers(const HaLocal *local)
+{
+	glob_t found = {0};
+	long delay_ms;
+
+	if (ha_pgdata_setting_number(local->programs, local->config, "recovery_min_apply_delay", &delay_ms,
+								 &(HaFault){0}) &&
+		delay_ms > 0)
+		printf("it still has its recovery_min_apply_delay, and so replays late\n");
+	glob(ha_path("%s/pg_replslot/*", local->data).text, 0, NULL, &found);
+	for (size_t i = 0; i < found.gl_pathc; i++)
+		printf("it still has the slot %s, which keeps WAL until you drop it\n", strrchr(found.gl_pathv[i], '/') + 1);
+	globfree(&found);
+	printf("pg_hba.conf rejects the roles haops_*; if you promote it, take LOGIN from them\n");
+}
+
+/* What the DBA's included files set stays, and without the library nothing keeps it from ordinary roles. */
+static void
+tell_exposed(const HaLocal *local)
+{
+	static const char *const names[] = {"archive_command", "on_opening", "on_promote",		"on_fence",
+										"on_demote",	   "on_rejoin",	 "on_leader_change"};
+
+	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+	{
+		char value[HA_PGDATA_VALUE_SIZE];
+		HaFault unset;
+
+		if (ha_pgdata_setting(local->programs, local->config, ha_path("pg_haops.%s", names[i]).text, value, &unset) &&
+			value[0] != '\0')
+			printf("take pg_haops.%s out of your included files: now every role can SHOW it\n", names[i]);
+	}
+}
+
+/* A folder of the state that is the DBA's: beside the data directory, or in it under a name that no backup copies. */
+static bool
+keep(const HaLocal *local, const char *name, const char *what, HaFault *fault)
+{
+	HaPath folder = ha_path("%s/" HA_LOCAL_STATE "/%s", local->data, name);
+	HaPath places_to_try[] = {ha_path("%s.%s", local->data, name),
+							  ha_path("%s.%s.%d", local->data, name, (int) getpid()),
+							  ha_path("%s/pgsql_tmp.%s", local->data, name)};
+
+	if (ha_files_is_empty(folder.text))
+		return true;
+	for (int i = 0; i < 3; i++)
+	{
+		if (rename(folder.text, places_to_try[i].text) == 0)
+			return printf("%s kept in \"%s\"\n", what, places_to_try[i].text) > 0;
+	}
+	return ha_fault(fault, "move it away yourself", "\"%s\" can't be moved: %s", folder.text, strerror(errno));
+}
+
+/* At one moment: without its state the next run would take the last member for a copy. */
+static bool
+remove_folder(const HaLocal *local)
+{
+	HaPath removed = ha_path("%s/" REMOVED, local->data);
+
+	return ha_files_remove_tree(removed.text) &&
+		rename(ha_path("%s/" HA_LOCAL_FOLDER, local->data).text, removed.text) == 0 &&
+		ha_files_remove_tree(removed.text) && ha_files_sync_directory(local->data);
+}
+
+/* Two primaries in one archive stop each other's archiving, and mislead a restore; two subscribers share a slot. */
+static bool
+leave_archive(const HaLocal *local, HaFault *fault)
+{
+	bool archived;
+
+	if (!ha_settings_silence(local, &archived, fault))
+		return false;
+	if (archived)
+		printf("archive_mode is off, so that it never writes into the cluster's archive; when\n"
+			   "it is the only primary: ALTER SYSTEM SET archive_mode = on, and restart it\n");
+	printf("no subscription runs, for it would take the cluster's changes; when it is the\n"
+		   "only primary: ALTER SYSTEM RESET max_logical_replication_workers, and restart it\n");
+	return true;
+}
+
+/* A base backup that has run is a server of its own (settings/server/copy.h), but has the member's lines and roles. */
+static bool
+uninstall_copy(const HaLocal *local, HaFault *fault)
+{
+	HaControl control;
+	pid_t pid;
+
+	if (!ha_conffile_includes(ha_path("%s/postgresql.conf", local->config).text, HA_LEDGER_FILE))
+		return ha_fault(fault, NULL, "\"%s\" is no member of a cluster, and no copy of one", local->data);
+	if (ha_pgdata_in_use(local->data, &pid))
+		return ha_fault(fault, "stop it first", "a server (process %d) runs in \"%s\"", (int) pid, local->data);
+	if (!ha_pgdata_control(local->programs, local->data, &control, fault) ||
+		(control.state == HA_CONTROL_SHUT_DOWN && !ha_setup_drop_roles(local, fault)) ||
+		!ha_settings_remove(local, fault))
+		return false;
+	ha_archived_offer_histories(local->data);
+	printf("\"%s\" is plain PostgreSQL again\n", local->data);
+	tell_exposed(local);
+	if (control.state != HA_CONTROL_SHUT_DOWN)
+		printf("pg_hba.conf rejects the roles haops_*; when it takes writes, take LOGIN from them\n");
+	return true;
+}
+
+static bool
+uninstall(HaFault *fault)
+{
+	static HaLocal local;
+	char web[HA_PGDATA_VALUE_SIZE];
+	char library[HA_PGDATA_VALUE_SIZE];
+	bool last;
+
+	if (!ha_machine_become_owner(&places, false, fault) || !ha_local_open(&local, &places, fault))
+		return false;
+	if (!ha_local_is_member(&local))
+		return uninstall_copy(&local, fault);
+	if (!ha_local_owns_state(local.data, local.state, fault) || !may_go(&local, &last, fault) ||
+		!ha_local_setting_if_known(&local, "pg_haops.web_address", web, fault) ||
+		!ha_local_setting_if_known(&local, "archive_library", library, fault) ||
+		!keep(&local, "channels", "the channels of alerts are", fault) ||
+		!keep(&local, "lost", "the WAL that rewinds have discarded is", fault))
+		return false;
+	if (last ? !ha_files_remove(local.data, HA_PGDATA_SIGNAL_STANDBY) :
+			   !ha_files_write(ha_path("%s/" HA_PGDATA_SIGNAL_STANDBY, local.data).text, "", 0, 0600))
+		return ha_fault(fault, NULL, "\"%s\" can't be written: %s", local.data, strerror(errno));
+	if (!ha_settings_remove(&local, fault) ||
+		!(last ? ha_setup_drop_roles(&local, fault) : leave_archive(&local, fault)))
+		return false;
+	if (!remove_slots(&local) || !remove_folder(&local))
+		return ha_fault(fault, NULL, "\"%s\" can't be written: %s", local.data, strerror(errno));
+	printf("\"%s\" is a plain %s\n", local.data,
+		   last ? "server again, and takes writes when it is started" :
+				  "standby; give it a primary_conninfo, or promote it");
+	tell_exposed(&local);
+	if (strcmp(library, "pg_haops") == 0)
+		printf("its archive_command stands in postgresql.auto.conf now, which counts more than postgresql.conf;\n"
+			   "every role can SHOW it, so keep passwords out of it\n");
+	if (web[0] != '\0')
+		printf("it answers no health checks any more: a proxy that asks for them sends it no client\n");
+	if (!local.state_inside)
+		printf("\"%s\" is not needed any more\n", local.state);
+	if (ha_files_exists(local.key_file))
+		printf("the key stays in \"%s\": remove it, unless another member here uses it\n", local.key_file);
+	if (last)
+		printf("where the extension was created, DROP EXTENSION pg_haops removes the views;\n"
+			   "DROP ROLE haops_alerts, haops_operator, haops_worker then removes its roles;\n"
+			   "so for haops_backup, if it was left for its rights in another database\n");
+	else
+		tell_leftovers(&local);
+	return true;
+}
+
+int
+ha_cmd_uninstall(int argc, char **argv)
+{
+	HaFault fault = {.text = ""};
+	HaExit code;
+	int operand;
+
+	if (!ha_command_read(&command, argc, argv, &operand, &code) || !ha_reach_locate(&places, &command, &code))
+		return code;
+	ha_process_hold_signals();
+	return uninstall(&fault) ? HA_EXIT_OK : ha_command_fail(&command, &fault);
+}

@@ -1,0 +1,317 @@
+/*
+ * join.c: see join.h.
+ */
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "cli/setup/join.h"
+#include "cli/setup/leave.h"
+#include "cli/setup/newcomer.h"
+#include "settings/alike.h"
+#include "member/archived.h"
+#include "rejoin/clone/clone_source.h"
+#include "rejoin/clone/places.h"
+#include "settings/setup.h"
+#include "settings/suitable.h"
+#include "pgtools/waldump.h"
+#include "common/files.h"
+#include "common/mac.h"
+#include "pgtools/pgconn_pool.h"
+#include "common/process.h"
+
+#define CLUSTER_US (30 * 1000 * HA_US_PER_MS)
+#define SLOT_US (30 * 1000 * HA_US_PER_MS)
+#define PRIORITY 100
+
+/* ---- Before anything is changed ---- */
+
+/* Its clients, and the other servers of the machine, know that of the server that is there. */
+static uint16_t
+usual_port(const HaLocalPlaces *places, const HaMember *leader)
+{
+	const char *config = places->config != NULL ? places->config : places->data;
+	char programs[PATH_MAX];
+	HaFault ignored;
+	long port;
+
+	if (!ha_files_exists(ha_path("%s/postgresql.conf", config).text) ||
+		!ha_pgdata_find_programs(places->programs, programs, &ignored) ||
+		!ha_pgdata_setting_number(programs, config, "port", &port, &ignored) || port == leader->sql_port)
+		return leader->sql_port;
+	ha_command_say("its port stays %ld, and %s has %u: clients must name both", port, leader->name, leader->sql_port);
+	return (uint16_t) port;
+}
+
+static bool
+check_config(HaJoin *join, HaFault *fault)
+{
+	const HaMember *leader = ha_config_member(&join->leader.config, join->leader.id);
+	HaMember *member = &join->member;
+
+	if (leader == NULL)
+		return ha_fault(fault, NULL, "the leader is not in its own configuration");
+	if (member->sql_port == HA_JOIN_NO_PORT)
+		member->sql_port = usual_port(&join->places, leader);
+	memcpy(join->wishes.sql_host, member->sql_host, sizeof(join->wishes.sql_host));
+	join->wishes.sql_port = member->sql_port;
+	if (join->given->dead != NULL &&
+		!ha_newcomer_replaces(&join->contact, &join->leader, join->given->dead, &join->dead, fault))
+		return false;
+	member->priority = join->given->priority >= 0 ? (uint32_t) join->given->priority :
+		join->given->dead != NULL				  ? join->dead.priority :
+													PRIORITY;
+	member->flags |= join->dead.flags;
+	return ha_newcomer_is_unique(&join->leader.config, member, join->dead.id, fault);
+}
+
+static HaClone
+clone_job(HaJoin *join)
+{
+	HaClone clone = {
+		.programs = join->local.programs,
+		.major = join->local.major,
+		.target = join->local.data,
+		.member = join->member.name,
+		.receiver = {join->leader.term, join->member.incarnation, true},
+		.leader = ha_config_member(&join->leader.config, join->leader.id),
+		.key = &join->contact.key,
+		.contact = &join->contact,
+		.mapping_count = join->given->mappings.count,
+		.wal = join->given->wal != NULL && strcmp(join->given->wal, ha_path("%s/pg_wal", join->local.data).text) != 0 ?
+			join->given->wal :
+			NULL,
+		.teller = ha_command_teller(),
+	};
+
+	memcpy(clone.mapping, join->given->mappings.item, sizeof(join->given->mappings.item));
+	return clone;
+}
+
+/* Nothing is stopped or moved for a cluster that can't be reached, or that refuses the name. */
+static bool
+look(HaJoin *join, HaFault *fault)
+{
+	HaClone clone;
+
+	if (!ha_reach_become_with_key(&join->given->places, &join->contact.key, fault))
+		return false;
+	join->places = join->given->places;
+	join->places.key = NULL; /* where the server will look for it */
+	if (join->given->adopt ? !ha_local_open_plain(&join->local, &join->places, fault) :
+							 !join->given->replace && !ha_vacate_open(&join->local, &join->places, fault))
+		return false;
+	if (!ha_contact_leader(&join->contact, &join->leader, NULL, CLUSTER_US, fault) || !check_config(join, fault) ||
+		!ha_reach_can_listen(&join->member, &join->wishes, join->given->start, fault) ||
+		!ha_settings_try_wishes(join->given->places.programs, &join->wishes, fault))
+		return false;
+	clone = clone_job(join);
+	if (!ha_clone_cluster_name(&clone, join->cluster, fault) || !ha_suitable_locales(&clone, fault))
+		return false;
+	if (join->cluster[0] != '\0')
+		join->wishes.cluster = join->cluster;
+	if (!ha_bring_read(clone.key, clone.leader, false, &join->shown, fault))
+		return false;
+	if (join->given->network == NULL && join->shown.network[0] != '\0')
+		join->wishes.network = join->shown.network;
+	if (join->given->adopt)
+		return ha_settings_check_last_start(&join->local, &join->wishes, join->given->start, fault) &&
+			ha_settings_check_address(&join->local, &join->wishes, ha_command_teller(), fault) &&
+			ha_newcomer_can_be_adopted(&join->local, &join->leader, clone.key, join->member.priority > 0,
+									   &join->control, fault) &&
+			ha_bring_ask(clone.key, clone.leader, HA_SETTINGS_DOES_SQL, join->does, sizeof(join->does), fault);
+	if (!ha_bring_check(&join->places, fault) ||
+		(join->given->replace &&
+		 !(ha_vacate(&join->vacated, &join->places, join->given->wal != NULL, fault) &&
+		   ha_local_open_new(&join->local, &join->places, fault))))
+		return false;
+	if (join->shown.issuer[0] != '\0')
+		ha_command_say("the leader has a certificate of an authority: name one for this member at the end of its "
+					   "postgresql.conf");
+	clone = clone_job(join);
+	return ha_clone_list_tablespaces(&clone, fault) && ha_clone_check(&clone, fault) &&
+		ha_suitable_settings(&clone, &join->wishes, fault);
+}
+
+/* ---- The cluster ---- */
+
+static bool
+ask_to_add(HaJoin *join, HaFault *fault)
+{
+	HaRequest request = {.kind = HA_REQUEST_ADD_MEMBER};
+	HaReply reply;
+	HaTerm term = join->leader.term;
+
+	if (join->given->dead != NULL && ha_newcomer_clashes(&join->member, &join->dead, &(HaFault){0}))
+	{
+		join->dead_dropped = ha_leave_drop(&join->contact, &join->dead, CLUSTER_US, fault);
+		if (!join->dead_dropped)
+		{
+			snprintf(fault->hint, sizeof(fault->hint), "with another --name and other addresses it is removed last");
+			return false;
+		}
+	}
+	if (!ha_mac_random(&join->member.incarnation, sizeof(join->member.incarnation)))
+		return ha_fault(fault, NULL, "the operating system gave no random numbers");
+	request.member = join->member;
+	if (!ha_contact_request(&join->contact, 0, &request, &reply, CLUSTER_US, fault))
+		return false;
+	join->member.id = reply.id;
+	join->added = true;
+	return ha_contact_leader(&join->contact, &join->leader, NULL, CLUSTER_US, fault) &&
+		(join->leader.term == term || ha_fault(fault, "try again", "the leader changed meanwhile"));
+}
+
+/* ---- The data directory ---- */
+
+static bool
+bring_configuration(HaJoin *join, HaFault *fault)
+{
+	if (!ha_bring_into_copy(&join->shown, &join->local, join->places.config, ha_command_teller(), fault))
+		return false;
+	return join->places.config != NULL || ha_settings_drop_paths(&join->local, fault);
+}
+
+static bool
+copy_leader(HaJoin *join, HaFault *fault)
+{
+	HaClone clone = clone_job(join);
+	HaStatus after;
+	bool ready;
+
+	ha_command_say("copying %s, which leads", clone.leader->name);
+	join->existed = ha_files_exists(join->local.data);
+	ha_pgconn_pool_begin();
+	ready = ha_clone_await_slot(&clone, SLOT_US, fault) && ha_clone_list_tablespaces(&clone, fault) &&
+		ha_clone_check(&clone, fault);
+	ha_pgconn_pool_end();
+	if (!ready)
+		return false;
+	join->copy = clone;
+	join->copied = ha_clone_source_run(&clone, fault);
+	if (!join->copied || !ha_places_settle_copy(&clone, fault) ||
+		!ha_contact_leader(&join->contact, &after, NULL, CLUSTER_US, fault))
+		return false;
+	if (after.id != join->leader.id || after.term != join->leader.term)
+		return ha_fault(fault, "try again", "the leader changed during the copy");
+	join->leader = after;
+	return bring_configuration(join, fault) && ha_local_settle(&join->local, &join->places, fault) &&
+		ha_pgdata_control(join->local.programs, join->local.data, &join->control, fault);
+}
+
+/* The state of a member that has not voted and confirmed no heartbeat, and whose WAL is the leader's. */
+static bool
+write_state(HaJoin *join, HaFault *fault)
+{
+	HaHard hard;
+
+	memset(&hard, 0, sizeof(hard));
+	hard.cluster = join->leader.cluster;
+	hard.system_id = join->leader.system_id;
+	hard.id = join->member.id;
+	hard.incarnation = join->member.incarnation;
+	hard.term = join->leader.term;
+	hard.election_timeout_ms = join->leader.election_timeout_ms;
+	hard.config = join->leader.config;
+	hard.history = join->leader.config.history;
+	/* A copy is not consistent before it has streamed, so nothing can be compared before; the copying was the joining.
+	 */
+	hard.joined_term = join->given->adopt ? 0 : join->leader.term;
+	if (ha_files_exists(join->local.state) && ha_store_set_aside(join->local.state) == HA_STORE_FAILED)
+		return ha_fault(fault, NULL, "an old state in \"%s\" can't be moved aside: %s", join->local.state,
+						strerror(errno));
+	ha_files_remove(join->local.state, HA_LOCAL_NEEDS_CLONE);
+	return ha_setup_state(&join->local, &hard, fault);
+}
+
+/* Later names are those of files that wait to be used again. */
+static bool
+mark_adopted(const HaJoin *join, HaFault *fault)
+{
+	const HaControl *control = &join->control;
+	HaLsn end = control->min_recovery > control->checkpoint ? control->min_recovery : control->checkpoint;
+	char next[HA_WALDUMP_NAME_SIZE];
+
+	ha_waldump_name(ha_pgdata_control_tli(control), end + control->segment_bytes, control->segment_bytes, next);
+	return ha_archived_mark(join->local.data, next, fault);
+}
+
+static bool
+drop_addresses(HaJoin *join, HaFault *fault)
+{
+	char of_leader[HA_PGDATA_VALUE_SIZE];
+
+	return ha_bring_ask(&join->contact.key, ha_config_member(&join->leader.config, join->leader.id),
+						"SHOW listen_addresses", of_leader, sizeof(of_leader), fault) &&
+		ha_settings_drop_addresses(&join->local, &join->wishes, of_leader, ha_command_teller(), fault);
+}
+
+static void
+tell_kept(const HaJoin *join)
+{
+	char mode[HA_PGDATA_VALUE_SIZE];
+
+	ha_newcomer_tell_slots(&join->local);
+	if (join->does[0] == 't' && ha_local_setting_if_known(&join->local, "archive_mode", mode, &(HaFault){0}) &&
+		strcmp(mode, "off") == 0)
+		ha_command_say("the leader archives its WAL, and this server would not when it leads: set that up here");
+	ha_command_say("it keeps its own settings: pg_haops config diff compares them with the leader's");
+}
+
+static bool
+write_all(HaJoin *join, HaFault *fault)
+{
+	const HaAlike alike = {&join->contact.key, &join->leader, &join->member, &join->local, ha_command_teller()};
+	HaSetup setup;
+	bool ok;
+
+	if (!ha_setup_begin(&setup, &join->local, fault))
+		return false;
+	ok = (join->given->adopt ? mark_adopted(join, fault) :
+							   ha_settings_drop_copied(&join->local, ha_command_teller(), fault)) &&
+		ha_setup_secrets(&join->local, &join->contact.key, fault) && write_state(join, fault) &&
+		ha_settings_hba(&join->local, &join->wishes, fault) && ha_alike_web(&alike, &join->wishes, fault) &&
+		ha_alike_channels(&alike, fault) &&
+		(join->given->adopt || ha_alike_sockets(&alike, &join->shown, &join->wishes, fault)) &&
+		ha_settings_write(&join->local, &join->control, &join->wishes, fault) &&
+		(join->given->adopt || drop_addresses(join, fault)) &&
+		(!join->given->adopt ||
+		 ha_settings_end_silence(&join->local, join->does[0] == 't', join->does[2] == 't', fault));
+	ha_settings_tell_overridden(&join->local, &join->wishes, ha_command_teller());
+	if (ok && join->given->adopt)
+		tell_kept(join);
+	if (ok)
+		ha_setup_keep(&setup);
+	else
+		ha_setup_undo(&setup);
+	return ok;
+}
+
+/* Not around the copy: a firewall may drop a connection that is idle for hours. */
+static bool
+with_pool(bool (*step)(HaJoin *, HaFault *), HaJoin *join, HaFault *fault)
+{
+	bool ok;
+
+	ha_pgconn_pool_begin();
+	ok = step(join, fault);
+	ha_pgconn_pool_end();
+	return ok;
+}
+
+bool
+ha_join_make(HaJoin *join, HaFault *fault)
+{
+	if (with_pool(look, join, fault) && ask_to_add(join, fault) && (join->given->adopt || copy_leader(join, fault)) &&
+		with_pool(write_all, join, fault))
+		return true;
+	if (join->copied)
+		ha_clone_remove(&join->copy, join->existed);
+	if (join->places.config != NULL)
+		ha_bring_undo(join->places.config);
+	ha_process_clear_interrupt();
+	if (join->added)
+		ha_leave_take_back(&join->contact, &join->member, CLUSTER_US);
+	ha_vacate_undo(&join->vacated);
+	return false;
+}

@@ -1,0 +1,64 @@
+/*
+ * join.h: makes a data directory a member.
+ *
+ * The order: everything that can be looked at is looked at; the leader adds the member as a learner, so that it makes
+ * the slot that the copy needs; the copy; the files of the state. What fails after the leader has added the member
+ * takes it out again. A member that is replaced is removed here only if its name or address is needed.
+ */
+#ifndef HA_CLI_SETUP_JOIN_H
+#define HA_CLI_SETUP_JOIN_H
+
+#include "cli/reach.h"
+#include "cli/setup/vacate.h"
+#include "settings/bring.h"
+
+#define HA_JOIN_NO_PORT 1 /* --address names none; nobody's PostgreSQL listens on port 1 */
+
+/* The command line. */
+typedef struct HaJoinGiven
+{
+	HaLocalPlaces places;
+	const char *name;
+	const char *dead; /* who is replaced */
+	const char *through;
+	const char *address;
+	const char *peer;
+	const char *web;
+	const char *network;
+	const char *log;
+	const char *wal;
+	long priority;
+	bool adopt;
+	bool replace;
+	bool start;
+	HaOptionList settings;
+	HaOptionList mappings;
+} HaJoinGiven;
+
+/* The caller fills in given, wishes, member and contact. */
+typedef struct HaJoin
+{
+	HaJoinGiven *given;
+	HaLocal local;
+	HaLocalPlaces places;
+	HaSettingsWishes wishes;
+	HaMember member;
+	HaMember dead; /* id 0 = none */
+	bool dead_dropped;
+	HaContact contact;
+	HaStatus leader; /* before; then after the member was added */
+	HaControl control;
+	HaShown shown; /* the leader's configuration */
+	HaVacated vacated;
+	bool added;
+	char cluster[HA_NAME_SIZE]; /* its name */
+	char does[8];				/* the answer to HA_SETTINGS_DOES_SQL */
+	HaClone copy;				/* the one that was made */
+	bool existed;				/* the directory, empty, before it */
+	bool copied;
+} HaJoin;
+
+/* The server is not started. False with a fault. */
+extern bool ha_join_make(HaJoin *join, HaFault *fault);
+
+#endif

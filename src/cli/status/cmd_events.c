@@ -1,0 +1,74 @@
+/*
+ * cmd_events.c: `pg_haops events`: what has happened in the cluster, as any member knows it.
+ */
+#include <stdio.h>
+
+#include "cli/commands.h"
+#include "cli/status/status_view.h"
+#include "backup/repository.h"
+#include "common/clock.h"
+#include "common/moment.h"
+
+static HaReach reach = {.timeout_s = HA_REACH_TIMEOUT_S};
+static const char *since;
+static bool json;
+
+static const HaOption options[] = {HA_REACH_OPTIONS(reach),
+								   {"since", HA_OPTION_TEXT, &since, "WHEN",
+									"'2026-12-24 18:30', or so long ago: 10min, 2h, 1d", 0, 0},
+								   {"json", HA_OPTION_FLAG, &json, NULL, "a JSON object on a line for each", 0, 0},
+								   {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
+
+static const HaCommand command = {"events", "[--since WHEN] [OPTION]...",
+								  "Shows what has happened, oldest first. The newest 256 events are kept.", options,
+								  false};
+
+static bool
+show(int64_t since_us, HaFault *fault)
+{
+	static HaStatusView view;
+	HaOperator *op = NULL;
+	bool ok = ha_contact_any(&reach.contact, &view.told, reach.limit_us, fault) &&
+		(op = ha_contact_open(&reach.contact, &reach.contact.address[0], reach.limit_us, fault)) != NULL &&
+		ha_operator_events(op, view.event, &view.event_count, reach.limit_us, fault);
+
+	ha_operator_close(op);
+	if (ok && since != NULL && view.event_count == HA_EVENTS_KEPT && view.event[0].key.wall_us > since_us)
+		ha_command_say("events before %s are in the members' logs only",
+					   ha_moment_text(view.event[0].key.wall_us).text);
+	for (uint32_t i = 0; ok && i < view.event_count; i++)
+	{
+		const HaEventRecord *event = &view.event[i];
+		const char *origin = ha_members_name(&view.told, event->key.origin);
+
+		if (event->key.wall_us >= since_us && json)
+			ha_status_show_event_json(&view, event);
+		else if (event->key.wall_us >= since_us)
+			printf("%s  %s  %s: %s\n", ha_moment_text(event->key.wall_us).text, origin != NULL ? origin : "?",
+				   ha_event_name(event->kind), event->text);
+	}
+	return ok;
+}
+
+int
+ha_cmd_events(int argc, char **argv)
+{
+	HaFault fault = {.text = ""};
+	int64_t since_us = 0;
+	HaUs ago_us;
+	HaExit code;
+	int operand;
+
+	if (!ha_command_read(&command, argc, argv, &operand, &code))
+		return code;
+	if (since != NULL && ha_moment_parse_length(since, &ago_us))
+		since_us = ha_clock_wall_us() - ago_us;
+	else if (since != NULL && !ha_moment_parse(ha_path("%.40s 00:00", since).text, &since_us, &fault) &&
+			 !ha_moment_parse(since, &since_us, &fault))
+		return ha_command_misuse(&command, "--since: %s", fault.text);
+	if (!ha_reach_open(&reach, &command, &code))
+		return code;
+	code = show(since_us, &fault) ? HA_EXIT_OK : ha_command_fail(&command, &fault);
+	ha_reach_close(&reach);
+	return code;
+}

@@ -1,0 +1,418 @@
+/*
+ * doctor_cluster.c: what doctor asks the members; see findings.h.
+ */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "cli/compare.h"
+#include "cli/status/findings.h"
+#include "cli/versions.h"
+#include "settings/bring.h"
+#include "backup/repository.h"
+#include "common/clock.h"
+#include "status/pure/members.h"
+#include "status/pure/verdict.h"
+
+#define CLOCK_WARN_US (1000 * HA_US_PER_MS)
+#define CHANNELS_SIZE 512
+
+typedef struct Answers
+{
+	HaStatus cluster; /* the configuration that all is compared with */
+	HaSet answered;
+	HaSet other_key;
+	HaVersions versions;
+	HaStatus of[HA_ID_MAX + 1];
+	int64_t clock_us[HA_ID_MAX + 1]; /* ahead of ours */
+} Answers;
+
+static const char *
+name_of(const Answers *answers, HaId id)
+{
+	const char *name = ha_members_name(&answers->cluster, id);
+
+	return name != NULL ? name : "?";
+}
+
+static void
+ask_member(HaReach *reach, Answers *answers, const HaMember *member, HaFindings *findings)
+{
+	HaFault fault = {.text = ""};
+	int64_t before_us = ha_clock_wall_us();
+	HaStatus *status = &answers->of[member->id];
+
+	if (!ha_contact_member(&reach->contact, member, status, HA_CONTACT_ONE_US, &fault))
+	{
+		ha_fault_prefix(&fault, "%s: ", member->name);
+		if (fault.code == HA_FAULT_PEER_PROTOCOL)
+			answers->versions.incompatible |= ha_set_of(member->id);
+		if (strstr(fault.hint, "key file") != NULL)
+		{
+			answers->other_key |= ha_set_of(member->id);
+			snprintf(fault.hint, sizeof(fault.hint), "one of the two may have been removed while it was away");
+		}
+		if (fault.hint[0] == '\0')
+			snprintf(fault.hint, sizeof(fault.hint), "is it running, and may this machine reach port %u of %s?",
+					 member->peer_port, member->peer_host);
+		ha_findings_add_fault(findings, HA_FINDING_BAD, &fault);
+		return;
+	}
+	answers->answered |= ha_set_of(member->id);
+	memcpy(answers->versions.of[member->id], status->software, sizeof(status->software));
+	answers->clock_us[member->id] = status->wall_us - (before_us + ha_clock_wall_us()) / 2;
+}
+
+/* ---- Comparing ---- */
+
+/* A witness and a deputy have none. They take the leader's election timeout, and send no heartbeats. */
+static bool
+has_server(const HaStatus *status)
+{
+	return status->pg.state != HA_PG_NONE;
+}
+
+static void
+check_times(const Answers *answers, HaFindings *findings)
+{
+	const HaStatus *first = NULL;
+
+	for (HaSet s = answers->answered; s != 0; s &= s - 1)
+	{
+		const HaStatus *status = &answers->of[ha_set_first(s)];
+
+		if (!has_server(status))
+			continue;
+		if (first == NULL)
+			first = status;
+		if (status->election_timeout_ms != first->election_timeout_ms ||
+			status->heartbeat_interval_ms != first->heartbeat_interval_ms)
+			ha_findings_add(
+				findings, HA_FINDING_WARN,
+				"set pg_haops.election_timeout and pg_haops.heartbeat_interval to the same on all members",
+				"election timeout and heartbeat interval are %u ms and %u ms on %s, but %u ms and %u ms on %s",
+				status->election_timeout_ms, status->heartbeat_interval_ms, name_of(answers, status->id),
+				first->election_timeout_ms, first->heartbeat_interval_ms, name_of(answers, first->id));
+	}
+}
+
+static void
+check_versions(const Answers *answers, HaFindings *findings)
+{
+	char list[400];
+
+	if (ha_versions_are_mixed(&answers->versions, &answers->cluster.config, list, sizeof(list)))
+		ha_findings_add(findings, HA_FINDING_WARN, HA_VERSIONS_MIXED_HINT, "mixed versions of pg_haops: %s", list);
+	else if (strverscmp(answers->cluster.software, HA_VERSION) < 0)
+		ha_findings_add(findings, HA_FINDING_WARN, HA_VERSIONS_MIXED_HINT,
+						"this program is pg_haops " HA_VERSION ", but the members run %s", answers->cluster.software);
+	else if (answers->versions.incompatible == 0)
+		ha_findings_add(findings, HA_FINDING_GOOD, NULL, "all that answer run pg_haops %s", answers->cluster.software);
+}
+
+static void
+add_outdated_database(void *self, const char *database, const char *version, const HaFault *fault)
+{
+	HaFindings *findings = self;
+	HaPath name = ha_path("%s", database);
+
+	ha_fault_clean(name.text);
+	if (fault == NULL && findings->count < HA_FINDINGS_MAX / 2)
+		ha_findings_add(findings, HA_FINDING_WARN, "run pg_haops upgrade",
+						"the extension is outdated in database %s: it has version %s", name.text, version);
+}
+
+static void
+check_clocks(const Answers *answers, HaFindings *findings)
+{
+	bool good = true;
+
+	for (HaSet s = answers->answered; s != 0; s &= s - 1)
+	{
+		HaId id = ha_set_first(s);
+		int64_t ahead_us = answers->clock_us[id];
+
+		if (ahead_us < CLOCK_WARN_US && ahead_us > -CLOCK_WARN_US)
+			continue;
+		good = false;
+		ha_findings_add(findings, HA_FINDING_WARN, "let chrony or systemd-timesyncd keep the time",
+						"the clock of %s is %" PRId64
+						" ms %s; nothing is decided by it, but the times of events are wrong",
+						name_of(answers, id), (ahead_us < 0 ? -ahead_us : ahead_us) / HA_US_PER_MS,
+						ahead_us < 0 ? "behind" : "ahead");
+	}
+	if (good && answers->answered != 0)
+		ha_findings_add(findings, HA_FINDING_GOOD, NULL, "the clocks agree within a second");
+}
+
+/* Each member must reach each other one, so both directions are asked for. Witnesses have no key in common. */
+static void
+check_reach(const Answers *answers, HaFindings *findings)
+{
+	bool good = true;
+
+	for (HaSet s = answers->answered; s != 0; s &= s - 1)
+	{
+		const HaStatus *status = &answers->of[ha_set_first(s)];
+		const HaConfig *config = &answers->cluster.config;
+		bool data = ha_set_has(ha_config_data(config), status->id);
+		HaSet missing = (data ? ha_config_members(config) : ha_config_data(config)) & ~status->reaches &
+			~ha_set_of(status->id);
+
+		for (; missing != 0; missing &= missing - 1)
+		{
+			HaId id = ha_set_first(missing);
+			const HaMember *other = ha_config_member(&answers->cluster.config, id);
+			char remedy[256];
+
+			if (!ha_set_has(answers->answered, id))
+				continue; /* that it does not answer is said already */
+			good = false;
+			snprintf(remedy, sizeof(remedy), "let %s reach port %u of %s", name_of(answers, status->id),
+					 other->peer_port, other->peer_host);
+			ha_findings_add(findings, HA_FINDING_WARN, remedy, "%s can't open a connection to %s",
+							name_of(answers, status->id), other->name);
+		}
+	}
+	if (good && ha_set_count(answers->answered) > 1)
+		ha_findings_add(findings, HA_FINDING_GOOD, NULL, "all that answer reach each other, both ways");
+}
+
+typedef struct Differences
+{
+	int count[HA_SHOWN_COUNT];
+	char first[HA_SHOWN_COUNT][400];
+} Differences;
+
+static void
+count_difference(void *self, HaShownFile file, const char *sentence)
+{
+	Differences *found = self;
+
+	/* Of all settings that one goes unnoticed longest. */
+	if (found->count[file]++ == 0 || strstr(sentence, " archive_mode = ") != NULL)
+		snprintf(found->first[file], sizeof(found->first[file]), "%s", sentence);
+}
+
+/* That a server does not answer is said elsewhere. */
+static void
+check_files(HaReach *reach, const Answers *answers, const HaMember *member, HaFindings *findings)
+{
+	const HaMember *leader = ha_config_member(&answers->cluster.config, answers->cluster.id);
+	Differences found = {0};
+	HaFault fault;
+	int count;
+
+	if (!ha_contact_leads(&answers->cluster) || leader == NULL || leader == member)
+		return;
+	if (!ha_compare(&reach->contact.key, leader, member, count_difference, &found, &count, &fault))
+	{
+		if (strstr(fault.text, "has an error") != NULL)
+			ha_findings_add_fault(findings, HA_FINDING_WARN, &fault);
+		return;
+	}
+	for (int file = 0; file < HA_SHOWN_COUNT; file++)
+	{
+		if (found.count[file] > 0)
+			ha_findings_add(
+				findings, HA_FINDING_WARN,
+				file == HA_SHOWN_SETTINGS ?
+					"pg_haops config diff shows all differences" :
+					"after a failover clients may be locked out; pg_haops config diff shows all differences",
+				"%s: %s%s", ha_shown_names[file], found.first[file], found.count[file] > 1 ? "; and more" : "");
+	}
+	if (count == 0)
+		ha_findings_add(findings, HA_FINDING_GOOD, NULL, "%s has the settings and the login rules of %s", member->name,
+						leader->name);
+}
+
+/* Whoever leads sends, so each needs all channels. `all` holds " NAME=STATE" of each member. */
+static void
+check_channels(const HaConfig *config, char all[][CHANNELS_SIZE], HaSet asked, HaFindings *findings)
+{
+	for (uint32_t i = 0; i < config->member_count; i++)
+	{
+		const char *rest = all[i];
+		char name[64], state[16];
+
+		for (int length; sscanf(rest, " %63[^=]=%15s%n", name, state, &length) == 2; rest += length)
+		{
+			HaPath word = ha_path(" %s=", name);
+			uint32_t first = 0;
+
+			if (strcmp(state, "working") != 0 && strcmp(state, "held") != 0)
+				ha_findings_add(findings, HA_FINDING_WARN, "haops.alert_channel there says why",
+								"the channel %s of %s is %s", name, config->member[i].name, state);
+			while (strstr(all[first], word.text) == NULL && first < i)
+				first++;
+			for (uint32_t j = 0; first == i && strcmp(state, "unusable") != 0 && j < config->member_count; j++)
+			{
+				if (ha_set_has(asked, config->member[j].id) && strstr(all[j], word.text) == NULL)
+					ha_findings_add(findings, HA_FINDING_WARN, "copy its file there: the leader sends the alerts",
+									"%s lacks the channel %s of %s", config->member[j].name, name,
+									config->member[i].name);
+			}
+		}
+	}
+}
+
+static void
+ask_channels(HaReach *reach, const Answers *answers, HaFindings *findings)
+{
+	const HaConfig *config = &answers->cluster.config;
+	char all[HA_MEMBERS_MAX][CHANNELS_SIZE] = {""};
+	HaSet asked = 0;
+	HaFault ignored;
+
+	for (uint32_t i = 0; i < config->member_count; i++)
+	{
+		const HaMember *member = &config->member[i];
+
+		if (ha_set_has(answers->answered, member->id) && has_server(&answers->of[member->id]) &&
+			ha_bring_ask(&reach->contact.key, member, "SHOW pg_haops.shown_channels", all[i], CHANNELS_SIZE, &ignored))
+			asked |= ha_set_of(member->id);
+		else
+			all[i][0] = '\0';
+	}
+	check_channels(config, all, asked, findings);
+}
+
+static void
+check_members(HaReach *reach, const Answers *answers, HaFindings *findings)
+{
+	static HaEventRecord event[HA_EVENTS_KEPT];
+	HaEventLog log = {.record = event};
+	HaFault ignored;
+	HaOperator *op = ha_contact_open(&reach->contact, &reach->contact.address[0], HA_CONTACT_ONE_US, &ignored);
+
+	if (op != NULL && !ha_operator_events(op, event, &log.count, HA_CONTACT_ONE_US, &ignored))
+		log.count = 0;
+	ha_operator_close(op);
+	for (uint32_t i = 0; i < answers->cluster.config.member_count; i++)
+	{
+		const HaMember *member = &answers->cluster.config.member[i];
+		HaMemberRow row = ha_members_row(&answers->cluster, member);
+		const char *remedy = row.summary != NULL ? ha_members_remedy(row.summary->blocks) : NULL;
+		const char *reason = row.summary != NULL ? ha_members_reason(row.summary, log) : NULL;
+		const char *block;
+		int bit = 0;
+
+		if (strcmp(row.state, "silent") == 0 && (row.summary->blocks & HA_BLOCK_BEING_COPIED))
+			continue; /* that it does not answer has been said */
+		if (remedy != NULL && (row.summary->blocks & HA_BLOCK_BEING_COPIED) && answers->cluster.leader == 0)
+			remedy = "no copy goes on without a leader: pg_haops status says how to get one";
+		while (row.summary != NULL && !row.delayed &&
+			   (block = ha_members_next_block(row.summary->blocks, &bit)) != NULL)
+		{
+			bool told = (UINT32_C(1) << (bit - 1) & (HA_BLOCK_REJOIN_FAILED | HA_BLOCK_MISCONFIGURED)) &&
+				reason != block;
+
+			ha_findings_add(findings, HA_FINDING_BAD, remedy != NULL ? remedy : "mend it on that member",
+							"%s may not lead: %s%s%s", member->name, block, told ? "; " : "", told ? reason : "");
+		}
+		if (!row.well && ha_set_has(answers->answered, member->id))
+			ha_findings_add(findings, HA_FINDING_WARN, NULL, "the state of %s is \"%s\"%s", member->name, row.state,
+							row.votes ? "" : ", and it does not vote");
+	}
+}
+
+static void
+check_readiness(const Answers *answers, const HaFault *no_leader, HaFindings *findings)
+{
+	HaId candidate;
+	HaReadiness readiness = ha_readiness(&answers->cluster, &candidate);
+	HaFault why = {.text = ""};
+
+	if (ha_contact_opens(&answers->cluster) && !ha_contact_tell_opening(&answers->cluster, &why))
+		ha_findings_add_fault(findings, HA_FINDING_BAD, &why);
+	else if (!ha_contact_leads(&answers->cluster) && answers->versions.incompatible != 0)
+		ha_findings_add(findings, HA_FINDING_BAD, HA_OPERATOR_PROTOCOL_HINT,
+						"members with an incompatible peer protocol may have a leader");
+	else if (!ha_contact_leads(&answers->cluster) && answers->cluster.config.paused)
+		ha_findings_add_fault(findings, HA_FINDING_BAD, no_leader);
+	else if (!ha_contact_leads(&answers->cluster) && answers->other_key != 0)
+		ha_findings_add(findings, HA_FINDING_BAD,
+						"run pg_haops status there; if this member was removed, stop it, and run pg_haops uninstall",
+						"others hold another key, and may be well without this member");
+	else if (ha_readiness_least_loss(&answers->cluster, answers->answered) != NULL)
+		ha_findings_add(findings, HA_FINDING_BAD, "start the last leader; pg_haops status shows the other ways out",
+						"no member leads: a failover would lose more than pg_haops.max_failover_loss allows");
+	else if (!ha_contact_leads(&answers->cluster))
+		ha_findings_add(findings, HA_FINDING_BAD,
+						"a majority of the voters must run and reach each other; if they are lost for good, run "
+						"pg_haops failover --force on a survivor",
+						"no member leads at the moment");
+	else if (readiness == HA_READINESS_READY && !ha_verdict_is_well(findings->verdict))
+		ha_findings_add(findings, HA_FINDING_BAD, "pg_haops status says more",
+						"not all members are well, though %s, to %s", ha_readiness_text(readiness, false),
+						name_of(answers, candidate));
+	else if (readiness == HA_READINESS_READY)
+		ha_findings_add(findings, HA_FINDING_GOOD, NULL, "%s, to %s", ha_readiness_text(readiness, false),
+						name_of(answers, candidate));
+	else
+		ha_findings_add(findings, ha_verdict_is_well(findings->verdict) ? HA_FINDING_WARN : HA_FINDING_BAD,
+						readiness == HA_READINESS_PAUSED ? "pg_haops resume ends that" : NULL, "%s",
+						ha_readiness_text(readiness, false));
+}
+
+/* By its own word only: one whose files have hot_standby = off tells the leader, too. */
+static bool
+is_closed_for_restart(const Answers *answers, HaId id)
+{
+	const HaSummary *told = ha_status_summary(&answers->cluster, id);
+
+	return told != NULL && (answers->of[id].pg.blocks & ~told->blocks & HA_BLOCK_CLOSED) != 0;
+}
+
+void
+ha_doctor_cluster(HaReach *reach, HaFindings *findings)
+{
+	static Answers answers;
+	HaFault fault = {.text = ""};
+	HaFault no_leader = {.text = ""};
+	const HaConfig *config = &answers.cluster.config;
+	const HaUuid none = {{0}};
+	bool with_own_key = !ha_uuid_equal(&reach->contact.witness, &none);
+
+	if (!ha_contact_leader(&reach->contact, &answers.cluster, NULL, HA_CONTACT_ONE_US, &no_leader) &&
+		!ha_contact_any(&reach->contact, &answers.cluster, reach->limit_us, &fault))
+	{
+		ha_findings_add_fault(findings, HA_FINDING_BAD, &fault);
+		return;
+	}
+	if (!answers.cluster.has_config)
+		return;
+	findings->verdict = ha_verdict(&answers.cluster, (HaVerdictFacts){0}).code;
+	findings->has_verdict = true;
+	for (uint32_t i = 0; i < config->member_count; i++)
+		ask_member(reach, &answers, &config->member[i], findings);
+	check_versions(&answers, findings);
+	check_times(&answers, findings);
+	check_clocks(&answers, findings);
+	check_reach(&answers, findings);
+	/* A witness's key opens no PostgreSQL. */
+	for (uint32_t i = 0; i < config->member_count && !with_own_key; i++)
+	{
+		const HaMember *member = &config->member[i];
+		bool answered = ha_set_has(answers.answered, member->id);
+
+		if (ha_set_has(answers.other_key | answers.versions.incompatible, member->id))
+			continue;
+		if (answered && is_closed_for_restart(&answers, member->id))
+			ha_findings_add(findings, HA_FINDING_WARN, "it opens when it leads, or by itself within a minute",
+							"a rolling restart has closed %s to clients", member->name);
+		else if (answered ? has_server(&answers.of[member->id]) : (member->flags & HA_MEMBER_DATA) != 0)
+			ha_doctor_server(reach, member, answered, findings);
+		if (answered && has_server(&answers.of[member->id]))
+			check_files(reach, &answers, member, findings);
+	}
+	if (!with_own_key)
+	{
+		ask_channels(reach, &answers, findings);
+		ha_doctor_health_checks(reach, config, answers.answered, findings);
+		check_members(reach, &answers, findings);
+		if (answers.cluster.outdated_databases > 0)
+			(void) ha_versions_visit_databases(reach, &answers.cluster, false, add_outdated_database, findings, &fault);
+	}
+	check_readiness(&answers, &no_leader, findings);
+}

@@ -1,0 +1,361 @@
+/*
+ * doctor_local.c: what doctor looks at on this machine; see findings.h.
+ */
+#include <errno.h>
+#include <glob.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "cli/status/findings.h"
+#include "rejoin/aside.h"
+#include "rejoin/marker.h"
+#include "backup/repository.h"
+#include "settings/settings.h"
+#include "pgtools/conffile.h"
+#include "common/files.h"
+#include "common/process.h"
+#include "pgtools/pure/conf.h"
+
+#define ASK_LIMIT_US (5 * 1000 * HA_US_PER_MS)
+#define SPACE_WARN_BYTES ((uint64_t) 4 * 1024 * 1024 * 1024)
+
+/* ---- Files ---- */
+
+/* The line that a rejoin left in the state directory, to be freed; NULL = none. */
+static char *
+read_line(const HaReach *reach, const char *name)
+{
+	char path[PATH_MAX];
+	char *text = ha_files_path(path, reach->local.state, name) ? ha_files_read(path, 4096, NULL) : NULL;
+
+	if (text == NULL)
+		return NULL;
+	text[strcspn(text, "\n")] = '\0';
+	ha_fault_clean(text);
+	return text;
+}
+
+static void
+check_files(const HaReach *reach, HaFindings *findings)
+{
+	char *text;
+	HaMarker marker;
+	bool marked;
+	HaFault fault = {.text = ""};
+
+	ha_findings_add(findings, HA_FINDING_GOOD, NULL, "state and key of member %u can be read",
+					(unsigned) reach->hard.id);
+	if (ha_config_member(&reach->hard.config, reach->hard.id) == NULL)
+		ha_findings_add(findings, HA_FINDING_BAD, "join it anew with pg_haops join --adopt",
+						"this member's configuration does not name it: it takes no part");
+	if (!ha_marker_read(reach->local.state, &marker, &marked, &fault))
+		ha_findings_add_fault(findings, HA_FINDING_BAD, &fault);
+	text = read_line(reach, HA_LOCAL_NEEDS_CLONE);
+	if (marked && text == NULL && fault.text[0] == '\0' && !ha_store_busy(reach->local.state))
+		ha_findings_add(findings, HA_FINDING_BAD, "pg_haops rejoin finishes it; so does a start of the server",
+						"a rewind or clone of this data directory was cut off");
+	if (text != NULL)
+		ha_findings_add(findings, HA_FINDING_BAD, "stop the server and run pg_haops rejoin --clone",
+						"this member needs a clone: %.300s", text);
+	free(text);
+	text = read_line(reach, HA_LOCAL_REJOIN_FAILED);
+	if (text != NULL)
+		ha_findings_add(
+			findings, HA_FINDING_BAD,
+			"remove the cause (a restart tries at once), or stop the server and run pg_haops rejoin --clone", "%.400s",
+			text + strspn(text, "0123456789 "));
+	free(text);
+}
+
+/* When too little is left for a promotion, the member says so itself. */
+static void
+check_space(const char *path, const char *what, HaFindings *findings)
+{
+	uint64_t bytes;
+
+	errno = 0;
+	bytes = ha_files_space(path);
+	if (bytes == 0 && errno != 0)
+		ha_findings_add(findings, HA_FINDING_WARN, NULL, "the space left for %s can't be told: %s", what,
+						strerror(errno));
+	else if (bytes < SPACE_WARN_BYTES)
+		ha_findings_add(findings, HA_FINDING_WARN,
+						"make room: a full disk stops PostgreSQL, and a rewind wants room for the WAL that it keeps",
+						"%llu MB are left for %s", (unsigned long long) (bytes >> 20), what);
+	else
+		ha_findings_add(findings, HA_FINDING_GOOD, NULL, "%llu MB are left for %s", (unsigned long long) (bytes >> 20),
+						what);
+}
+
+/* ---- Settings ---- */
+
+static bool
+value_of(const HaReach *reach, const char *name, char value[HA_PGDATA_VALUE_SIZE], HaFindings *findings)
+{
+	HaFault fault = {.text = ""};
+
+	if (ha_pgdata_setting(reach->local.programs, reach->local.config, name, value, &fault))
+		return true;
+	ha_findings_add_fault(findings, HA_FINDING_BAD, &fault);
+	return false;
+}
+
+/* Of a server that runs, the command line counts more than the files. */
+static bool
+check_command_line(const HaReach *reach, HaFindings *findings)
+{
+	static const char *const names[] = {"shared_preload_libraries", "synchronous_standby_names"};
+	char lines[4096];
+	pid_t pid;
+
+	ha_settings_of_last_start(&reach->local, lines, sizeof(lines));
+	for (int i = 0; i < 2 && ha_pgdata_in_use(reach->local.data, &pid); i++)
+	{
+		HaSpan line = ha_conf_find(lines, (HaSpan){names[i], (int) strlen(names[i])});
+
+		if (line.length == 0 || (i == 0 && memmem(line.at, (size_t) line.length, "pg_haops", 8) != NULL))
+			continue;
+		ha_findings_add(findings, HA_FINDING_BAD, "start it without that, and keep your settings in postgresql.conf",
+						"its command line overrides the %s of pg_haops", names[i]);
+		return false;
+	}
+	return true;
+}
+
+static bool
+check_library(const HaReach *reach, HaFindings *findings)
+{
+	char value[HA_PGDATA_VALUE_SIZE];
+
+	if (!check_command_line(reach, findings) || !value_of(reach, "shared_preload_libraries", value, findings))
+		return false;
+	if (strstr(value, "pg_haops") != NULL)
+		ha_findings_add(findings, HA_FINDING_GOOD, NULL, "the library is preloaded");
+	else
+		ha_findings_add(findings, HA_FINDING_BAD,
+						"name it in the last line of postgresql.conf that sets shared_preload_libraries, and restart",
+						"shared_preload_libraries does not hold pg_haops: nothing is fenced, and nobody fails over");
+	return true;
+}
+
+static void
+check_rewindable(const HaReach *reach, HaFindings *findings)
+{
+	HaControl control;
+	HaFault fault = {.text = ""};
+
+	if (!ha_pgdata_control(reach->local.programs, reach->local.data, &control, &fault))
+		ha_findings_add_fault(findings, HA_FINDING_BAD, &fault);
+	else if (control.checksums || control.wal_log_hints)
+		ha_findings_add(findings, HA_FINDING_GOOD, NULL, "it can be rewound: %s",
+						control.checksums ? "data checksums are on" : "wal_log_hints is on");
+	else
+		ha_findings_add(findings, HA_FINDING_WARN, "set wal_log_hints = on, and restart",
+						"there are neither data checksums nor wal_log_hints: a diverged member must be cloned");
+}
+
+static void
+check_numbers(const HaReach *reach, HaFindings *findings)
+{
+	static const char *const names[] = {"max_wal_senders", "max_replication_slots", NULL};
+	long members = ha_set_count(ha_config_data(&reach->hard.config));
+
+	for (int i = 0; names[i] != NULL; i++)
+	{
+		HaFault fault = {.text = ""};
+		char remedy[128];
+		long value;
+
+		snprintf(remedy, sizeof(remedy), "set %s = 20 and restart", names[i]);
+		if (!ha_pgdata_setting_number(reach->local.programs, reach->local.config, names[i], &value, &fault))
+			ha_findings_add_fault(findings, HA_FINDING_BAD, &fault);
+		else if (value < 2 * members)
+			ha_findings_add(findings, HA_FINDING_WARN, remedy, "%s is %ld: it should be twice the number of data nodes",
+							names[i], value);
+	}
+}
+
+/* A primary that is deposed without noticing archives on, unless the library is asked for each file (R39). */
+static void
+check_archiving(const HaReach *reach, HaFindings *findings)
+{
+	char mode[HA_PGDATA_VALUE_SIZE];
+	char library[HA_PGDATA_VALUE_SIZE];
+	char command[HA_PGDATA_VALUE_SIZE];
+
+	if (!value_of(reach, "archive_mode", mode, findings) || strcmp(mode, "off") == 0 ||
+		!value_of(reach, "archive_library", library, findings))
+		return;
+	if (strcmp(library, "pg_haops") != 0)
+		ha_findings_add(findings, HA_FINDING_WARN,
+						"set archive_library = 'pg_haops', and move archive_command to pg_haops.archive_command, "
+						"in each member's postgresql.conf",
+						"WAL is archived without a look at the lease");
+	else if (!ha_pgdata_setting(reach->local.programs, reach->local.config, "pg_haops.archive_command", command,
+								&(HaFault){0}) ||
+			 command[0] == '\0')
+		ha_findings_add(findings, HA_FINDING_WARN, "set pg_haops.archive_command, or archive_mode = off",
+						"no WAL is archived, and all is kept: there is no command");
+}
+
+static void
+check_settings(const HaReach *reach, HaFindings *findings)
+{
+	const HaMember *self = ha_config_member(&reach->hard.config, reach->hard.id);
+	char value[HA_PGDATA_VALUE_SIZE];
+	HaFault fault = {.text = ""};
+	long port;
+
+	if (!check_library(reach, findings))
+		return;
+	if (ha_settings_check(&reach->local, self == NULL || self->priority > 0, &fault))
+		ha_findings_add(findings, HA_FINDING_GOOD, NULL,
+						self == NULL || self->priority > 0 ? "its settings allow it to lead" :
+															 "its settings are those of a member");
+	else if (ha_settings_check_sockets(&reach->local, &(HaFault){0}))
+		ha_findings_add_fault(findings, HA_FINDING_WARN, &fault); /* what it prevents, the member tells itself */
+	if (!ha_settings_check_sockets(&reach->local, &fault))
+		ha_findings_add_fault(findings, HA_FINDING_BAD, &fault);
+	if (value_of(reach, "wal_level", value, findings) && strcmp(value, "minimal") == 0)
+		ha_findings_add(findings, HA_FINDING_BAD, "set wal_level = replica and restart", "wal_level is minimal");
+	if (value_of(reach, "hot_standby", value, findings) && strcmp(value, "on") != 0)
+		ha_findings_add(findings, HA_FINDING_BAD, "set hot_standby = on and restart", "hot_standby is off");
+	if (value_of(reach, "max_slot_wal_keep_size", value, findings) && strcmp(value, "-1") == 0)
+		ha_findings_add(findings, HA_FINDING_WARN, "set max_slot_wal_keep_size to what the disk can spare",
+						"max_slot_wal_keep_size is unlimited: a member that stays away fills the disk with WAL");
+	if (self != NULL && ha_pgdata_setting_number(reach->local.programs, reach->local.config, "port", &port, &fault) &&
+		port != self->sql_port)
+		ha_findings_add(findings, HA_FINDING_BAD, "set port to what the cluster knows",
+						"its port is %ld, but the cluster knows %u", port, self->sql_port);
+	check_archiving(reach, findings);
+	check_numbers(reach, findings);
+	check_rewindable(reach, findings);
+}
+
+/* ---- Who starts it again ---- */
+
+typedef struct Unit
+{
+	char name[256];
+	char restart[64];
+} Unit;
+
+static void
+keep_restart(void *self, const char *line)
+{
+	Unit *unit = self;
+
+	snprintf(unit->restart, sizeof(unit->restart), "%.*s", (int) sizeof(unit->restart) - 1, line);
+}
+
+/* The systemd service that the process belongs to. */
+static bool
+find_unit(pid_t pid, Unit *unit)
+{
+	char path[64];
+	FILE *file;
+	char line[1024];
+
+	unit->name[0] = '\0';
+	snprintf(path, sizeof(path), "/proc/%d/cgroup", (int) pid);
+	file = fopen(path, "re");
+	while (file != NULL && fgets(line, sizeof(line), file) != NULL)
+	{
+		const char *end = strstr(line, ".service\n");
+		const char *from = end;
+
+		while (from != NULL && from > line && from[-1] != '/')
+			from--;
+		if (from != NULL)
+			snprintf(unit->name, sizeof(unit->name), "%.*s.service", (int) (end - from), from);
+	}
+	if (file != NULL)
+		fclose(file);
+	return unit->name[0] != '\0';
+}
+
+static void
+check_supervisor(const HaReach *reach, HaFindings *findings)
+{
+	static const char remedy[] = "put Restart=on-failure into a drop-in of the unit: systemctl edit";
+	HaPostmaster postmaster;
+	Unit unit = {{0}, {0}};
+	const char *const argv[] = {"/usr/bin/systemctl", "show", "-p", "Restart", "--value", unit.name, NULL};
+	const HaProcessJob job = {.argv = argv, .limit_us = ASK_LIMIT_US, .line = keep_restart, .self = &unit};
+	HaProcessEnd end;
+	char way_out[64];
+	pid_t left;
+
+	ha_pgdata_postmaster(reach->local.data, &postmaster);
+	if (!postmaster.alive && ha_pgdata_in_use(reach->local.data, &left))
+	{
+		snprintf(way_out, sizeof(way_out), "end it (kill %d), and start the server", (int) left);
+		ha_findings_add(findings, HA_FINDING_BAD, way_out,
+						"process %d has outlived the server of this member: it can't be started", (int) left);
+	}
+	else if (!postmaster.alive)
+		ha_findings_add(findings, HA_FINDING_BAD,
+						"start it; if it has ended by itself, or does not start, its log says why",
+						"the server of this member does not run");
+	else if (!find_unit(postmaster.pid, &unit) || access(argv[0], X_OK) != 0 || !ha_process_run(&job, &end))
+		ha_findings_add(findings, HA_FINDING_WARN,
+						"let systemd (Restart=on-failure) or a container's restart policy do it",
+						"nothing is known to start the server again when it was killed");
+	else if (strcmp(unit.restart, "no") == 0)
+		ha_findings_add(findings, HA_FINDING_WARN, remedy, "%s does not start the server again when it was killed",
+						unit.name);
+	else
+		ha_findings_add(findings, HA_FINDING_GOOD, NULL, "%s starts the server again: Restart=%s", unit.name,
+						unit.restart);
+}
+
+/* Such as root's copy of a configuration file, or lost+found. The folders of databases are PostgreSQL's alone. */
+static void
+check_readable(const HaReach *reach, HaFindings *findings)
+{
+	static const char *const below[] = {"*", "pg_wal/*", "pg_tblspc/*/*"};
+
+	for (size_t i = 0; i < sizeof(below) / sizeof(below[0]); i++)
+	{
+		char pattern[PATH_MAX];
+		glob_t found;
+
+		if (!ha_files_path(pattern, reach->local.data, below[i]) || glob(pattern, 0, NULL, &found) != 0)
+			continue;
+		for (size_t k = 0; k < found.gl_pathc; k++)
+		{
+			if (access(found.gl_pathv[k], R_OK) != 0 && errno == EACCES)
+				ha_findings_add(findings, HA_FINDING_BAD, "remove it, or give it to the server's user",
+								"\"%s\" can't be read: no member could be rewound from this one", found.gl_pathv[k]);
+		}
+		globfree(&found);
+	}
+}
+
+void
+ha_doctor_local(HaReach *reach, HaFindings *findings)
+{
+	HaFault fault = {.text = ""};
+
+	check_files(reach, findings);
+	if (reach->local.data[0] == '\0')
+		return; /* a witness */
+	if (!ha_local_open(&reach->local, &reach->places, &fault))
+	{
+		ha_findings_add_fault(findings, HA_FINDING_BAD, &fault);
+		return;
+	}
+	check_settings(reach, findings);
+	check_readable(reach, findings);
+	if (!ha_aside_possible(reach->local.data, &fault))
+	{
+		ha_fault_prefix(&fault, "this member could not be rewound or cloned: ");
+		ha_findings_add_fault(findings, HA_FINDING_BAD, &fault);
+	}
+	check_space(reach->local.data, "the data directory", findings);
+	if (ha_files_is_apart(ha_path("%s/pg_wal", reach->local.data).text))
+		check_space(ha_path("%s/pg_wal", reach->local.data).text, "pg_wal", findings);
+	check_supervisor(reach, findings);
+}

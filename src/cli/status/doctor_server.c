@@ -1,0 +1,133 @@
+/*
+ * doctor_server.c: what doctor asks the PostgreSQL of a member; see findings.h.
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "cli/status/findings.h"
+#include "cli/unlogged_warning.h"
+#include "settings/bring.h"
+#include "pgtools/login.h"
+#include "common/mac.h"
+#include "pgtools/pgconn.h"
+
+#define SQL_LIMIT_US (5 * 1000 * HA_US_PER_MS)
+
+#define UNARCHIVED_SQL \
+	"SELECT last_failed_wal FROM pg_stat_archiver WHERE NOT pg_is_in_recovery() AND last_failed_wal !~ 'partial'" \
+	" AND last_failed_time > coalesce(last_archived_time, '-infinity') AND current_setting('archive_mode') <> 'off'"
+
+/* The C library or ICU of its machine, against those that the indexes were built with. */
+#define COLLATION_SQL \
+	"SELECT string_agg(datname, ', ' ORDER BY oid) FROM pg_database WHERE datallowconn" \
+	" AND datcollversion <> pg_database_collation_actual_version(oid)"
+
+/* Such as repmgr and Patroni leave behind. On a standby the copies of the leader's slots are never active. */
+#define IDLE_SLOTS_SQL \
+	"SELECT string_agg(slot_name, ', ' ORDER BY slot_name) FROM pg_replication_slots WHERE NOT pg_is_in_recovery()" \
+	" AND slot_type = 'physical' AND NOT active AND restart_lsn IS NOT NULL" \
+	" AND slot_name !~ '^(pg_haops|haops_backup$)'"
+
+/* An answer that is not empty is a warning: the member's name, `words`, and the answer. */
+static const struct
+{
+	const char *query;
+	const char *words;
+	const char *remedy;
+} questions[] = {
+	{HA_BRING_PENDING_SQL, "needs a restart for", "pg_haops restart --rolling --pending"},
+	{COLLATION_SQL, "may sort text otherwise than the indexes of the database",
+	 "queries there may miss rows: see \"A newer operating system\" in the runbooks"},
+	{UNARCHIVED_SQL, "fails to archive",
+	 "its log says why; if the archive has that name, compare the two, and move the one there away"},
+	{"SELECT name FROM pg_settings WHERE name = 'archive_cleanup_command' AND setting <> ''",
+	 "removes WAL from the archive as a standby, by", "take it out if your backups need that archive"},
+	{"SELECT name FROM pg_settings WHERE name = 'default_transaction_read_only' AND reset_val = 'on'"
+	 " AND NOT pg_is_in_recovery()",
+	 "leads, but refuses the writes of clients, by", "turn it off, unless the cluster is meant to be read only"},
+	{IDLE_SLOTS_SQL, "keeps WAL, as all members do, for slots that nobody reads now:",
+	 "if one is left from repmgr, Patroni or a server that is gone: pg_drop_replication_slot() on the leader"},
+	{HA_UNLOGGED_DATABASES_SQL, "has unlogged tables or sequences in the database",
+	 "make those LOGGED that must last: " HA_UNLOGGED_WARNING},
+};
+
+static void
+ask_questions(HaReach *reach, const HaMember *member, HaFindings *findings)
+{
+	for (size_t i = 0; i < sizeof(questions) / sizeof(questions[0]); i++)
+	{
+		char answer[256];
+		HaFault ignored;
+
+		if (ha_bring_ask(&reach->contact.key, member, questions[i].query, answer, sizeof(answer), &ignored) &&
+			answer[0] != '\0')
+			ha_findings_add(findings, HA_FINDING_WARN, questions[i].remedy, "%s %s %s", member->name,
+							questions[i].words, answer);
+	}
+}
+
+void
+ha_doctor_server(HaReach *reach, const HaMember *member, bool answered, HaFindings *findings)
+{
+	char conninfo[HA_LOGIN_CONNINFO_SIZE];
+	char password[HA_LOGIN_PASSWORD_SIZE] = "";
+	char text[256];
+	HaFault fault = {.text = ""};
+	struct pg_conn *conn = NULL; /* not from the pool: this checks a new login */
+	bool ok = ha_login_conninfo(&reach->contact.key, member, "pg_haops doctor", conninfo) &&
+		ha_login_password(&reach->contact.key, password) &&
+		(conn = ha_pgconn_open(conninfo, password, SQL_LIMIT_US, &fault)) != NULL &&
+		ha_pgconn_ask_on(conn, "SHOW server_version", text, sizeof(text), SQL_LIMIT_US, &fault);
+
+	ha_pgconn_close(conn);
+	ha_mac_wipe(password, sizeof(password));
+	if (!answered)
+	{
+		if (strstr(fault.text, "certificate verify failed") != NULL ||
+			strstr(fault.text, "does not support SSL") != NULL)
+			ha_findings_add(findings, HA_FINDING_BAD,
+							"if it is a copy, it may take writes: stop it now, and join it anew; else look for the "
+							"lines of pg_haops in its postgresql.conf, and restart it; do not promote it",
+							"at the address of %s a PostgreSQL runs without pg_haops, or without the cluster's key",
+							member->name);
+		return;
+	}
+	if (ok && ha_reach_wal_refused(reach, member, true, &fault))
+	{
+		ha_findings_add_fault(findings, HA_FINDING_BAD, &fault);
+		return;
+	}
+	if (ok)
+	{
+		ha_findings_add(findings, HA_FINDING_GOOD, NULL, "%s lets the replication role in from here; PostgreSQL %.40s",
+						member->name, text);
+		ask_questions(reach, member, findings);
+		return;
+	}
+	ha_login_hint(fault.text, member->sql_port, fault.hint, sizeof(fault.hint));
+	ha_fault_prefix(&fault, "the PostgreSQL of %s does not let the replication role in from here: ", member->name);
+	ha_findings_add_fault(findings, HA_FINDING_BAD, &fault);
+}
+
+void
+ha_doctor_health_checks(HaReach *reach, const HaConfig *config, HaSet answered, HaFindings *findings)
+{
+	const HaMember *serves = NULL;
+	HaSet lacking = 0;
+
+	for (const HaMember *member = config->member; member < config->member + config->member_count; member++)
+	{
+		char address[256];
+		HaFault ignored;
+
+		if (!(member->flags & HA_MEMBER_DATA) || !ha_set_has(answered, member->id) ||
+			!ha_bring_ask(&reach->contact.key, member, "SHOW pg_haops.web_address", address, sizeof(address), &ignored))
+			continue;
+		serves = address[0] != '\0' ? member : serves;
+		lacking |= address[0] == '\0' && member->priority > 0 ? ha_set_of(member->id) : 0;
+	}
+	for (; serves != NULL && lacking != 0; lacking &= lacking - 1)
+		ha_findings_add(findings, HA_FINDING_WARN, "set pg_haops.web_address in its postgresql.conf",
+						"%s answers no health checks, unlike %s: a proxy would not find it as the leader",
+						ha_config_member(config, ha_set_first(lacking))->name, serves->name);
+}

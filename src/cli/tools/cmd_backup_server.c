@@ -1,0 +1,174 @@
+/*
+ * cmd_backup_server.c: `pg_haops backup-server`, and `pg_haops backup-key`, which prints its key on a member.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "cli/commands.h"
+#include "cli/machine.h"
+#include "cli/reach.h"
+#include "cli/reach.h"
+#include "backup/daemon/backup.h"
+#include "common/clock.h"
+#include "common/files.h"
+#include "pgtools/login.h"
+#include "common/mac.h"
+#include "common/moment.h"
+#include "common/process.h"
+
+#define POSTGRES_PORT 5432
+#define LENGTH_MIN_US (100 * HA_US_PER_MS)
+
+static HaBackupOrder order;
+
+static struct
+{
+	const char *join;
+	const char *full_every;
+	const char *incremental_every;
+	const char *drill_every;
+	const char *keep;
+	const char *report_every;
+	bool remove;
+	HaLocalPlaces places;
+} given;
+
+static const HaOption options[] =
+	{{"dir", HA_OPTION_TEXT, &order.directory, "DIR", "the repository; made when it is missing", 0, 0},
+	 {"key", HA_OPTION_TEXT, &order.key_file, "FILE", "what pg_haops backup-key has printed", 0, 0},
+	 {"join", HA_OPTION_TEXT, &given.join, "HOST[:PORT]",
+	  "numeric address of any member's PostgreSQL;\nneeded at the first start", 0, 0},
+	 {"at", HA_OPTION_TEXT, &order.at, "'DAY HH:MM'", "when the schedule begins (Sun 01:00)", 0, 0},
+	 {"full-every", HA_OPTION_TEXT, &given.full_every, "TIME", "between full backups, in s, min, h or d (7d)", 0, 0},
+	 {"incremental-every", HA_OPTION_TEXT, &given.incremental_every, "TIME",
+	  "between incremental ones, which need PostgreSQL 17\nand summarize_wal (1d)", 0, 0},
+	 {"drill-every", HA_OPTION_TEXT, &given.drill_every, "TIME", "between restore drills, or never (7d)", 0, 0},
+	 {"keep", HA_OPTION_TEXT, &given.keep, "TIME", "how far back every moment can be restored (14d)", 0, 0},
+	 {"report-every", HA_OPTION_TEXT, &given.report_every, "TIME", "between reports to the leader (10s)", 0, 0},
+	 {"max-rate", HA_OPTION_NUMBER, &order.max_rate_mb, "MB",
+	  "limit of a backup, each second (none from a standby,\n32 from the leader)", 1, 1024},
+	 {"drill-dir", HA_OPTION_TEXT, &order.drill_directory, "DIR", "where drills restore (the repository)", 0, 0},
+	 {"preload", HA_OPTION_TEXT, &order.preload, "LIBRARIES", "shared_preload_libraries of drills (none)", 0, 0},
+	 {"restore-command", HA_OPTION_TEXT, &order.restore_command, "COMMAND",
+	  "reads the file %f of your own archive into %p; then\nthat archive is watched", 0, 0},
+	 {"remove", HA_OPTION_FLAG, &given.remove, NULL, "take this backup server out of the cluster, and end", 0, 0},
+	 {"programs", HA_OPTION_TEXT, &order.programs, "DIR", "directory of PostgreSQL's programs", 0, 0},
+	 {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
+
+static const HaCommand command = {"backup-server", "--dir DIR --key FILE [OPTION]...",
+								  "Receives the cluster's WAL, takes backups, and proves them by restore drills.\n"
+								  "It runs until SIGTERM or SIGINT, and logs to standard error.",
+								  options, false};
+
+static void
+log_line(void *self, const char *text)
+{
+	char stamp[HA_COMMAND_STAMP_SIZE];
+	char clean[2048];
+
+	(void) self;
+	ha_command_stamp(stamp);
+	snprintf(clean, sizeof(clean), "%s", text);
+	ha_fault_clean(clean);
+	fprintf(stderr, "%s %s\n", stamp, clean);
+}
+
+static bool
+read_length(const char *option, const char *text, const char *otherwise, HaUs *us)
+{
+	if (ha_moment_parse_length(text != NULL ? text : otherwise, us) && *us >= LENGTH_MIN_US)
+		return true;
+	ha_command_misuse(&command, "--%s: \"%.40s\" is no length of time, such as 30s, 10min, 12h or 7d", option, text);
+	return false;
+}
+
+static bool
+read_order(void)
+{
+	int64_t ignored;
+
+	order.at = order.at != NULL ? order.at : "Sun 01:00";
+	if (order.directory == NULL || order.key_file == NULL)
+		ha_command_misuse(&command, "--dir and --key are needed");
+	else if (!ha_moment_parse_weekly(order.at, ha_clock_wall_us(), &ignored))
+		ha_command_misuse(&command, "--at: \"%.40s\" is not like 'Sun 01:00' or 01:00", order.at);
+	else if (order.drill_directory != NULL &&
+			 (order.drill_directory[0] != '/' || !ha_files_is_directory(order.drill_directory)))
+		ha_command_misuse(&command, "--drill-dir: \"%.200s\" is not the absolute path of a directory",
+						  order.drill_directory);
+	else
+		return (given.join == NULL ||
+				ha_reach_address(&command, "join", given.join, POSTGRES_PORT, order.join_host, &order.join_port)) &&
+			read_length("full-every", given.full_every, "7d", &order.full_every_us) &&
+			read_length("incremental-every", given.incremental_every, "1d", &order.incremental_every_us) &&
+			((given.drill_every != NULL && strcmp(given.drill_every, "never") == 0) ||
+			 read_length("drill-every", given.drill_every, "7d", &order.drill_every_us)) &&
+			read_length("keep", given.keep, "14d", &order.keep_us) &&
+			read_length("report-every", given.report_every, "10s", &order.report_every_us);
+	return false;
+}
+
+int
+ha_cmd_backup_server(int argc, char **argv)
+{
+	HaTeller teller = {log_line, NULL};
+	HaFault fault = {.text = ""};
+	HaExit code;
+	int operand;
+
+	if (!ha_command_read(&command, argc, argv, &operand, &code))
+		return code;
+	if (!read_order())
+		return HA_EXIT_USAGE;
+	unsetenv("PGPASSWORD"); /* libpq would prefer it to the file of passwords */
+	ha_process_catch_signals();
+	if (!(given.remove ? ha_backup_remove : ha_backup_run)(&order, teller, &fault))
+		return ha_command_fail(&command, &fault);
+	if (given.remove)
+		ha_command_say("the cluster keeps no WAL for this backup server any more; the backups are still here");
+	return HA_EXIT_OK;
+}
+
+/* ---- backup-key ---- */
+
+static const HaOption key_options[] =
+	{{"data", HA_OPTION_TEXT, &given.places.data, "DIR", "data directory of a member on this machine", 0, 0},
+	 {"key", HA_OPTION_TEXT, &given.places.key, "FILE", "or the cluster's key file", 0, 0},
+	 {"config", HA_OPTION_TEXT, &given.places.config, "DIR", "directory of postgresql.conf, if it is another", 0, 0},
+	 {"programs", HA_OPTION_TEXT, &given.places.programs, "DIR", "directory of PostgreSQL's programs", 0, 0},
+	 {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
+
+static const HaCommand key_command = {"backup-key", "--data DIR >FILE",
+									  "Prints the key for a backup server. Who has it can read all data, but can't\n"
+									  "command the cluster. It is valid until the next pg_haops rotate-key.",
+									  key_options, false};
+
+int
+ha_cmd_backup_key(int argc, char **argv)
+{
+	static HaLocal local;
+	char text[HA_LOGIN_BACKUP_KEY_SIZE];
+	HaFault fault = {.text = ""};
+	struct stat output;
+	HaExit code;
+	HaKey key;
+	int operand;
+	bool ok;
+
+	if (!ha_command_read(&key_command, argc, argv, &operand, &code))
+		return code;
+	if ((given.places.data != NULL || given.places.key == NULL) && !ha_reach_locate(&given.places, &key_command, &code))
+		return code;
+	if (fstat(STDOUT_FILENO, &output) == 0 && S_ISREG(output.st_mode))
+		(void) !fchmod(STDOUT_FILENO, 0600);
+	ok = (given.places.data == NULL ||
+		  (ha_machine_become_owner(&given.places, false, &fault) && ha_local_look(&local, &given.places, &fault))) &&
+		ha_local_read_key(given.places.data == NULL ? given.places.key : local.key_file, &key, &fault) &&
+		((ha_login_backup_key(&key, text) && fputs(text, stdout) >= 0 && fflush(stdout) == 0) ||
+		 ha_fault(&fault, NULL, "the key can't be written"));
+	ha_key_wipe(&key);
+	ha_mac_wipe(text, sizeof(text));
+	return ok ? HA_EXIT_OK : ha_command_fail(&key_command, &fault);
+}

@@ -1,0 +1,315 @@
+/*
+ * cmd_backups.c: `pg_haops backups` and `pg_haops drill`. They need the repository only.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "cli/command.h"
+#include "cli/commands.h"
+#include "backup/drill.h"
+#include "backup/plan.h"
+#include "backup/verify.h"
+#include "common/files.h"
+#include "common/clock.h"
+#include "common/moment.h"
+#include "backup/pure/retention.h"
+
+#define DRILLS_SHOWN 5
+
+static struct
+{
+	const char *directory;
+	const char *programs;
+	const char *commits;
+	const char *until;
+	const char *aside;
+	bool json;
+	bool verify;
+} given;
+
+static HaRepository repository;
+
+static const HaOption options[] =
+	{{"dir", HA_OPTION_TEXT, &given.directory, "DIR", "the repository", 0, 0},
+	 {"json", HA_OPTION_FLAG, &given.json, NULL, "print JSON", 0, 0},
+	 {"verify", HA_OPTION_FLAG, &given.verify, NULL, "first read and check all backups and all WAL", 0, 0},
+	 {"commits", HA_OPTION_TEXT, &given.commits, "TIME", "instead, list the commits from this time on", 0, 0},
+	 {"aside", HA_OPTION_TEXT, &given.aside, "NAME", "as it was before the WAL in aside/NAME was put there", 0, 0},
+	 {"until", HA_OPTION_TEXT, &given.until, "TIME", "and up to this one", 0, 0},
+	 {"programs", HA_OPTION_TEXT, &given.programs, "DIR", "directory of PostgreSQL's programs", 0, 0},
+	 {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
+
+static const HaCommand command = {"backups", "--dir DIR [OPTION]...",
+								  "Shows the backups, the times that can be restored, and the last drills. Exit\n"
+								  "code 3: the newest WAL can't be restored, or a backup is damaged.",
+								  options, false};
+
+/* ---- The catalog ---- */
+
+static HaWords
+time_of(const json_t *row, const char *name)
+{
+	return ha_json_time(row, name) != 0 ? ha_moment_text(ha_json_time(row, name)) : (HaWords){"-"};
+}
+
+static HaWords
+duration_of(const json_t *row)
+{
+	return ha_moment_length((HaUs) (json_number_value(json_object_get(row, "duration_s")) * HA_SECOND_US));
+}
+
+static void
+show_reason(const json_t *row, const char *name)
+{
+	if (ha_json_text(row, name)[0] != '\0')
+		printf("    %s\n", ha_json_text(row, name));
+}
+
+static void
+show(const json_t *backups, const json_t *windows, const json_t *drills)
+{
+	const json_t *row;
+	size_t i;
+
+	printf("cluster %s, PostgreSQL %d; %s free\n\nbackups:%s\n", repository.name, repository.major,
+		   ha_moment_size(ha_files_space(repository.directory)).text, json_array_size(backups) == 0 ? " none" : "");
+	json_array_foreach(backups, i, row)
+	{
+		printf("  %s  %-11s %-11s %9s %9s  %s%s\n", ha_json_text(row, "backup"), ha_json_text(row, "kind"),
+			   ha_json_text(row, "state"),
+			   ha_moment_size((uint64_t) json_integer_value(json_object_get(row, "size_bytes"))).text,
+			   duration_of(row).text, ha_json_text(row, "source")[0] != '\0' ? "from " : "",
+			   ha_json_text(row, "source"));
+		show_reason(row, "reason");
+	}
+	printf("\ncan be restored:%s\n", json_array_size(windows) == 0 ? " nothing" : "");
+	json_array_foreach(windows, i, row)
+	{
+		printf("  %s to %s  (%s to %s)\n", ha_moment_text(ha_json_time(row, "from_time") + HA_SECOND_US - 1).text,
+			   time_of(row, "to_time").text, ha_json_text(row, "from_lsn"), ha_json_text(row, "to_lsn"));
+		show_reason(row, "end_reason");
+	}
+	printf("\ndrills:%s\n", json_array_size(drills) == 0 ? " none" : "");
+	json_array_foreach(drills, i, row)
+	{
+		if (i + DRILLS_SHOWN < json_array_size(drills))
+			continue;
+		printf("  %s  %-9s %9s  %s%s\n", time_of(row, "started").text, ha_json_text(row, "verdict"),
+			   duration_of(row).text, ha_json_text(row, "backup")[0] != '\0' ? "backup " : "",
+			   ha_json_text(row, "backup"));
+		show_reason(row, "reason");
+	}
+}
+
+static HaExit
+show_catalog(const HaCatalog *catalog)
+{
+	json_t *backups = ha_catalog_backups(catalog);
+	json_t *windows = ha_catalog_windows(catalog);
+	json_t *all = json_pack("{ss so so sO}", "cluster", repository.name, "backups", backups, "restore_windows", windows,
+							"drills", catalog->drills);
+	size_t count = json_array_size(windows);
+	bool well = count > 0 && ha_json_text(json_array_get(windows, count - 1), "end_reason")[0] == '\0';
+
+	for (int i = 0; i < catalog->count; i++)
+		well = well && catalog->backup[i].state != HA_BACKUP_DAMAGED;
+	if (given.json && json_dumpf(all, stdout, JSON_INDENT(2) | JSON_REAL_PRECISION(12)) == 0)
+		putchar('\n');
+	else
+		show(backups, windows, catalog->drills);
+	json_decref(all);
+	return well ? HA_EXIT_OK : HA_EXIT_UNHEALTHY;
+}
+
+/* ---- Checking all of it ---- */
+
+/* What is found is noted, and so shown by the catalog afterwards; it is said, too, for a repository that is read-only.
+ */
+static bool
+verify_all(const HaCatalog *catalog, bool *well, HaFault *fault)
+{
+	HaScan scan = {.wal = &catalog->wal};
+
+	for (int i = 0; i < catalog->count; i++)
+	{
+		const HaBackup *backup = &catalog->backup[i];
+		HaLsn from = backup->end_lsn - backup->end_lsn % repository.segment_bytes;
+		bool ok = backup->state <= HA_BACKUP_FAILED || ha_verify(&repository, backup, fault);
+
+		if (ok && ha_backup_is_usable(backup) && from > scan.segment &&
+			ha_scan_run(&scan, from, fault) == HA_WAL_DAMAGED)
+		{
+			ok = false;
+			ha_catalog_note_damage(&repository, scan.segment);
+		}
+		if (!ok && !fault->lasting)
+			return false;
+		if (!ok)
+			ha_command_warn(fault);
+		*well = *well && ok;
+	}
+	return true;
+}
+
+/* ---- Commits ---- */
+
+#define WRITERS 4096
+
+typedef struct Listing
+{
+	int64_t from_us;
+	int64_t until_us;
+	HaLsn until;
+	HaLsn marked;
+	struct
+	{
+		uint32_t xid;
+		uint64_t bytes;
+		HaLsn marked; /* the last mark before its first record */
+		bool drops;
+	} writer[WRITERS];
+} Listing;
+
+/* The amount of WAL tells the accident from the daily work. That of subtransactions is not counted. */
+static bool
+list_commit(void *self, const HaWalRecord *record)
+{
+	Listing *listing = self;
+	size_t slot = record->xid % WRITERS;
+	bool drops;
+
+	if (record->xid != 0 && listing->writer[slot].xid != record->xid)
+	{
+		listing->writer[slot].xid = record->xid;
+		listing->writer[slot].bytes = 0;
+		listing->writer[slot].drops = false;
+		listing->writer[slot].marked = listing->marked;
+	}
+	if (record->kind == HA_WAL_DATABASE_MARK && !listing->writer[slot].drops)
+		listing->marked = listing->writer[slot].marked = record->start;
+	if (record->kind == HA_WAL_DATABASE_DROP && listing->writer[slot].marked != 0)
+		listing->writer[slot].drops = true;
+	listing->writer[slot].bytes += record->xid != 0 ? record->end - record->start : 0;
+	if (record->kind != HA_WAL_COMMIT || record->wall_us < listing->from_us || record->wall_us > listing->until_us)
+		return record->end < listing->until;
+	drops = record->xid != 0 && listing->writer[slot].drops;
+	return printf("%-31s %10u %13s  " HA_LSN_FORMAT "\n", ha_moment_exact(record->wall_us).text, (unsigned) record->xid,
+				  drops ? "DROP DATABASE" : ha_moment_size(record->xid != 0 ? listing->writer[slot].bytes : 0).text,
+				  HA_LSN_ARGS(drops ? listing->writer[slot].marked : record->start)) > 0;
+}
+
+static bool
+list_commits(const HaCatalog *catalog, HaFault *fault)
+{
+	static Listing listing = {.until_us = INT64_MAX};
+	HaScan scan = {.wal = &catalog->wal, .visit = list_commit, .self = &listing};
+	const HaBackup *from = NULL;
+
+	if (!ha_moment_parse(given.commits, &listing.from_us, fault) ||
+		(given.until != NULL && !ha_moment_parse(given.until, &listing.until_us, fault)))
+		return false;
+	for (int i = 0; i < catalog->count; i++)
+	{
+		if (ha_backup_is_usable(&catalog->backup[i]) &&
+			(from == NULL || catalog->backup[i].ended_us <= listing.from_us))
+			from = &catalog->backup[i];
+	}
+	if (from == NULL)
+		return ha_fault(fault, NULL, "there is no usable backup");
+	if (listing.until_us < listing.from_us)
+		return ha_fault(fault, NULL, "--until is before --commits");
+	if (listing.from_us < from->ended_us)
+		ha_command_say("nothing before %s can be restored, or is listed for sure", ha_moment_text(from->ended_us).text);
+	if (listing.from_us > ha_clock_wall_us())
+		ha_command_say("%s is in the future", ha_moment_text(listing.from_us).text);
+	listing.until = ha_plan_horizon(catalog, from->end_lsn, listing.until_us);
+	printf("%-31s %10s %13s  %s\n", "committed", "xid", "WAL", "undone by --to");
+	return ha_scan_run(&scan, from->end_lsn - from->end_lsn % repository.segment_bytes, fault) != HA_WAL_DAMAGED;
+}
+
+int
+ha_cmd_backups(int argc, char **argv)
+{
+	HaFault fault = {.text = ""};
+	HaCatalog catalog = {0};
+	HaExit code;
+	int operand;
+	bool well = true;
+	bool ok;
+
+	if (!ha_command_read(&command, argc, argv, &operand, &code))
+		return code;
+	if (given.directory == NULL || (given.until != NULL && given.commits == NULL))
+		return ha_command_misuse(&command, given.directory == NULL ? "--dir is needed" : "--until needs --commits");
+	ok = ha_repository_open(&repository, given.directory, false, ha_command_teller(), &fault) &&
+		ha_repository_look_aside(&repository, given.aside, &fault);
+	if (ok && (given.verify || given.commits != NULL))
+		ha_repository_lock(&repository, HA_LOCK_READ, HA_DAY_US);
+	if (ok && given.verify)
+	{
+		ok = ha_repository_find_programs(&repository, given.programs, &fault) &&
+			ha_catalog_open(&catalog, &repository, &fault) && verify_all(&catalog, &well, &fault);
+		ha_catalog_close(&catalog);
+	}
+	ok = ok && ha_catalog_open(&catalog, &repository, &fault) &&
+		(given.commits == NULL || list_commits(&catalog, &fault));
+	code = !ok ? ha_command_fail(&command, &fault) : given.commits != NULL ? HA_EXIT_OK : show_catalog(&catalog);
+	ha_catalog_close(&catalog);
+	return code == HA_EXIT_OK && !well ? HA_EXIT_UNHEALTHY : code;
+}
+
+/* ---- drill ---- */
+
+static HaDrill drill = {.repository = &repository};
+
+static const HaOption drill_options[] =
+	{{"dir", HA_OPTION_TEXT, &given.directory, "DIR", "the repository", 0, 0},
+	 {"to", HA_OPTION_TEXT, &drill.target, "TARGET", "random, or what restore --to takes (latest)", 0, 0},
+	 {"drill-dir", HA_OPTION_TEXT, &drill.directory, "DIR", "where it restores (the repository)", 0, 0},
+	 {"preload", HA_OPTION_TEXT, &drill.preload, "LIBRARIES", "its shared_preload_libraries (none)", 0, 0},
+	 {"json", HA_OPTION_FLAG, &given.json, NULL, "print the result as JSON", 0, 0},
+	 {"programs", HA_OPTION_TEXT, &given.programs, "DIR", "directory of PostgreSQL's programs", 0, 0},
+	 {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
+
+static const HaCommand drill_command = {"drill", "--dir DIR [OPTION]...",
+										"Runs a restore drill now. Exit code 0: passed, 1: not tried, 3: failed.\n"
+										"For a failover drill see pg_haops drill --fault kill --help.",
+										drill_options, false};
+
+int
+ha_cmd_drill(int argc, char **argv)
+{
+	HaFault fault = {.text = ""};
+	const char *verdict;
+	json_t *note;
+	HaExit code;
+	int operand;
+
+	for (int i = 1; i < argc; i++)
+	{
+		if (strncmp(argv[i], "--fault", strlen("--fault")) == 0 || strncmp(argv[i], "--data", strlen("--data")) == 0 ||
+			strncmp(argv[i], "--at", strlen("--at")) == 0)
+			return ha_cmd_failover_drill(argc, argv);
+	}
+	if (!ha_command_read(&drill_command, argc, argv, &operand, &code))
+		return code;
+	if (given.directory == NULL)
+		return ha_command_misuse(&drill_command, "--dir is needed, or --fault for a failover drill");
+	if (drill.directory != NULL && (drill.directory[0] != '/' || !ha_files_is_directory(drill.directory)))
+		return ha_command_misuse(&drill_command, "--drill-dir is not the absolute path of a directory");
+	drill.target = drill.target != NULL ? drill.target : "latest";
+	ha_process_catch_signals();
+	if (!ha_repository_open(&repository, given.directory, false, ha_command_teller(), &fault) ||
+		!ha_repository_find_programs(&repository, given.programs, &fault))
+		return ha_command_fail(&drill_command, &fault);
+	note = ha_drill_run(&drill);
+	verdict = ha_json_text(note, "verdict");
+	code = strcmp(verdict, "passed") == 0 ? HA_EXIT_OK :
+		strcmp(verdict, "failed") == 0	  ? HA_EXIT_UNHEALTHY :
+											HA_EXIT_FAILED;
+	if (given.json && json_dumpf(note, stdout, JSON_INDENT(2) | JSON_REAL_PRECISION(12)) == 0)
+		putchar('\n');
+	json_decref(note);
+	return code;
+}

@@ -1,0 +1,118 @@
+/*
+ * auto_switchover.c: see auto_switchover.h.
+ */
+#include "runtime/server/compat.h"
+
+#include "cluster/server/auto_switchover.h"
+
+#include "common/clock.h"
+#include "status/pure/cluster_event.h"
+#include "status/pure/members.h"
+#include "status/pure/readiness.h"
+#include "runtime/server/shmem.h"
+
+#define WAIT_MIN_MS 5000 /* standbys need this long to test themselves */
+#define HOLD_US (600 * 1000 * HA_US_PER_MS)
+
+static struct
+{
+	HaUs since_us; /* start of the fault; 0 = there is none */
+	HaUs retry_us;
+	HaUs promoted_us;
+	bool reported;			  /* the fault */
+	bool announced;			  /* the switchover */
+	uint32_t previous_blocks; /* of the leader that this member followed last */
+	HaUs hold_until_us;
+} state;
+
+static void
+remember_leader(const HaNode *node, HaUs now_us)
+{
+	for (uint32_t i = 0; i < node->summary_count; i++)
+	{
+		if (node->summary[i].id != node->leader || node->leader == node->hard.id)
+			continue;
+		state.previous_blocks = node->summary[i].blocks;
+		state.hold_until_us = now_us + HOLD_US;
+	}
+}
+
+/* 0 = none. A fault that came along with the lead is probably caused by the workload, and would move again. */
+static HaId
+choose_target(const HaEngine *engine, uint32_t blocks, HaUs now_us)
+{
+	static HaStatus status;
+
+	if ((blocks & ~state.previous_blocks) == 0 && now_us < state.hold_until_us)
+		return 0;
+	ha_engine_status(engine, &status);
+	return ha_readiness(&status, NULL) == HA_READINESS_READY ? ha_readiness_successor(&status) : 0;
+}
+
+static void
+report(HaEngine *engine, const char *prefix, uint32_t blocks)
+{
+	char text[HA_EVENT_TEXT_SIZE];
+	int bit = 0;
+
+	snprintf(text, sizeof(text), "%s%s", prefix, ha_members_next_block(blocks, &bit));
+	ha_engine_say(engine, 0, HA_EVENT_KIND_SERVER, HA_SEVERITY_CRITICAL, text);
+	state.reported = true;
+}
+
+static bool
+start_switchover(HaEngine *engine, HaPg pg, HaId target)
+{
+	HaRequest request = {.kind = HA_REQUEST_TRANSFER, .member.id = target};
+
+	/* The core refuses if this server would not start again. That is no reason to keep an unusable leader. */
+	pg.told_blocks &= ~HA_BLOCK_MISCONFIGURED;
+	ha_engine_facts(engine, &pg);
+	if (ha_engine_node(engine)->role == HA_ROLE_LEADER) /* any other role would forward the request */
+		ha_engine_request(engine, &request);
+	return ha_engine_node(engine)->role == HA_ROLE_TRANSFERRING;
+}
+
+void
+ha_auto_switchover_check(HaEngine *engine, const HaPg *pg)
+{
+	const HaNode *node = ha_engine_node(engine);
+	uint32_t blocks = pg->told_blocks & HA_BLOCKS_UNUSABLE;
+	uint32_t limit_ms = pg_atomic_read_u32(&ha_shmem->stall_limit_ms);
+	HaUs wait_us = Max(limit_ms, WAIT_MIN_MS) * HA_US_PER_MS;
+	HaUs now_us = ha_clock_boot_us();
+	bool lasted;
+	bool urgent;
+	HaId target;
+
+	if (pg->state != HA_PG_PRIMARY)
+		state.promoted_us = now_us;
+	if (node->role == HA_ROLE_FOLLOWER)
+		remember_leader(node, now_us);
+	if (blocks == 0 && state.reported && node->role == HA_ROLE_LEADER)
+		ha_engine_say(engine, 0, HA_EVENT_KIND_SERVER, HA_SEVERITY_INFO, HA_CLUSTER_EVENT_UNSTUCK);
+	if (blocks == 0 || !ha_role_leads(node->role))
+	{
+		state.since_us = 0;
+		state.reported = state.announced = false;
+		return;
+	}
+	if (state.since_us == 0)
+		state.since_us = now_us;
+	lasted = now_us - state.since_us >= wait_us;
+
+	/* A leader that is back from a PANIC with its disk still full may crash again before the wait ends. */
+	urgent = (blocks & HA_BLOCK_DISK_FULL) != 0 && now_us - state.promoted_us < wait_us;
+	if (node->role != HA_ROLE_LEADER || now_us < state.retry_us || !(lasted || urgent))
+		return;
+	target = limit_ms != 0 ? choose_target(engine, blocks, now_us) : 0;
+	if (target != 0 && start_switchover(engine, *pg, target))
+	{
+		if (!state.announced)
+			report(engine, HA_CLUSTER_EVENT_STUCK, blocks);
+		state.announced = true;
+		state.retry_us = now_us + wait_us; /* each attempt holds up commits */
+	}
+	else if (lasted && !state.reported)
+		report(engine, "the leader is unusable, and no standby takes over: ", blocks);
+}

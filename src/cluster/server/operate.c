@@ -1,0 +1,236 @@
+/*
+ * operate.c: SQL functions that change the cluster.
+ *
+ * The ha worker sends each request to the leader (runtime/server/requests.h), and an event says who asked. The function
+ * returns when the request is done, or fails with the reason.
+ */
+#include "status/pure/readiness.h"
+#include "runtime/server/compat.h"
+
+#include "fmgr.h"
+#include "common/string.h"
+#include "common/clock.h"
+#include "libpq/libpq-be.h"
+#include "cluster/server/preflight.h"
+#include "runtime/server/requests.h"
+#include "runtime/server/shmem.h"
+#include "storage/latch.h"
+#include "utils/builtins.h"
+
+PG_FUNCTION_INFO_V1(ha_api_switchover);
+PG_FUNCTION_INFO_V1(ha_api_pause);
+PG_FUNCTION_INFO_V1(ha_api_resume);
+PG_FUNCTION_INFO_V1(ha_api_set_priority);
+PG_FUNCTION_INFO_V1(ha_api_set_sync);
+
+#define ANSWER_TIMEOUT_MS 10000
+#define AGAIN_MS 100
+#define RULE_TIMEOUT_MS 5000
+#define RULE_POLL_MS 20
+
+/* The cluster as this server knows it, or an error. */
+static HaStatus *
+known_cluster(void)
+{
+	HaStatus *status = palloc(sizeof(HaStatus));
+
+	ha_shmem_require();
+	if (!ha_preflight_member)
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE), errmsg("this server is not a member of a cluster"),
+				 errhint("Make it the first member with \"pg_haops create\", or add it with \"pg_haops join\".")));
+	if (!ha_shmem_status(status) || !status->has_config)
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("this server does not take part in its cluster"), errhint("The server's log says why.")));
+	return status;
+}
+
+static HaId
+member_id(const HaStatus *status, const char *name)
+{
+	for (uint32 i = 0; i < status->config.member_count; i++)
+	{
+		if (strcmp(status->config.member[i].name, name) == 0)
+			return status->config.member[i].id;
+	}
+	ereport(ERROR, (errcode(ERRCODE_UNDEFINED_OBJECT), errmsg("the cluster has no member \"%s\"", name)));
+	return 0;
+}
+
+static void
+refuse(const HaStatus *status, const HaReply *reply)
+{
+	const HaMember *leader = ha_config_member(&status->config, reply->leader);
+	const HaMember *paused = status->config.paused ? ha_config_member(&status->config, status->config.leader) : NULL;
+
+	if (leader == NULL && paused != NULL && reply->answer == HA_ANSWER_NOT_LEADER)
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("no member leads: member \"%s\" led when automatic failover was paused, and does not lead yet",
+						paused->name),
+				 errhint("It leads again as soon as it can. If it is lost, make sure that it is stopped, and run "
+						 "\"pg_haops failover --force\" on another member.")));
+	ereport(ERROR,
+			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			 errmsg("the cluster refused: %s", ha_answer_text(reply->answer)),
+			 leader != NULL && reply->answer == HA_ANSWER_NOT_LEADER ?
+				 errhint("The leader is member \"%s\" at %s, port %u.", leader->name, leader->sql_host,
+						 leader->sql_port) :
+				 paused != NULL && reply->answer == HA_ANSWER_NOT_READY ?
+				 errhint("Automatic failover is paused. End the pause first, with haops.resume().") :
+				 reply->answer == HA_ANSWER_BUSY ?
+				 errhint("Try again when it has ended; haops.cluster and haops.events show its result.") :
+				 0));
+}
+
+/* The end of a pause is for the leader to do, which may be on its way back: after a restart it needs a fresh lease. */
+static bool
+ask_until_led(const HaRequest *request, HaReply *reply)
+{
+	HaUs until_us = ha_clock_now().mono_us + ANSWER_TIMEOUT_MS * HA_US_PER_MS;
+
+	while (ha_request_ask(request, ANSWER_TIMEOUT_MS, reply))
+	{
+		if (request->kind != HA_REQUEST_RESUME || ha_clock_now().mono_us >= until_us ||
+			(reply->answer != HA_ANSWER_NOT_LEADER && reply->answer != HA_ANSWER_BUSY))
+			return true;
+		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, AGAIN_MS, PG_WAIT_EXTENSION);
+		ResetLatch(MyLatch);
+		CHECK_FOR_INTERRUPTS();
+	}
+	return false;
+}
+
+/* Events are in ASCII, because databases have different encodings. */
+static const char *
+role_in_ascii(void)
+{
+	const char *name = quote_identifier(GetUserNameFromId(GetSessionUserId(), false));
+	bool plain = strlen(name) < NAMEDATALEN;
+
+	for (const char *c = name; *c != '\0'; c++)
+		plain = plain && *c >= ' ' && *c <= '~';
+	return plain ? name : psprintf("with OID %u", GetSessionUserId());
+}
+
+static text *
+ask(const HaStatus *status, HaRequest *request)
+{
+	const HaMember *member = ha_config_member(&status->config, request->member.id);
+	const char *host = MyProcPort != NULL ? MyProcPort->remote_host : NULL;
+	char what[HA_EVENT_TEXT_SIZE];
+	HaReply reply;
+
+	if (InSecurityRestrictedOperation()) /* the trail would name whoever's session this is */
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+			 errmsg("the cluster can't be changed by an alert rule, or within another security-restricted operation")));
+	snprintf(request->asker, sizeof(request->asker), "role %.63s from %.50s", role_in_ascii(),
+			 host != NULL ? host : "this server");
+	/* Here, too: the ha worker's lines are dropped when they come faster than they are written. */
+	ha_request_text(request, member != NULL ? member->name : "", what, sizeof(what));
+	ereport(LOG, errmsg("pg_haops: %s is about to ask for: %s", request->asker, what));
+	if (!ask_until_led(request, &reply))
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("the cluster did not answer within %d seconds", ANSWER_TIMEOUT_MS / 1000),
+				 errdetail("The cluster may still carry out the request."),
+				 errhint("Look at haops.cluster and haops.events.")));
+	if (reply.answer != HA_ANSWER_DONE)
+		refuse(status, &reply);
+	ereport(LOG, errmsg("pg_haops: the request of role %s is carried out", role_in_ascii()));
+	return cstring_to_text(what);
+}
+
+Datum
+ha_api_switchover(PG_FUNCTION_ARGS)
+{
+	HaStatus *status = known_cluster();
+	HaRequest request = {.kind = HA_REQUEST_TRANSFER, .member.id = ha_readiness_successor(status)};
+
+	if (!PG_ARGISNULL(0))
+		request.member.id = member_id(status, text_to_cstring(PG_GETARG_TEXT_PP(0)));
+	PG_RETURN_TEXT_P(ask(status, &request));
+}
+
+Datum
+ha_api_pause(PG_FUNCTION_ARGS)
+{
+	HaRequest request = {.kind = HA_REQUEST_PAUSE};
+
+	PG_RETURN_TEXT_P(ask(known_cluster(), &request));
+}
+
+Datum
+ha_api_resume(PG_FUNCTION_ARGS)
+{
+	HaRequest request = {.kind = HA_REQUEST_RESUME};
+
+	PG_RETURN_TEXT_P(ask(known_cluster(), &request));
+}
+
+Datum
+ha_api_set_priority(PG_FUNCTION_ARGS)
+{
+	HaStatus *status = known_cluster();
+	int32 priority = PG_GETARG_INT32(1);
+	HaRequest request = {.kind = HA_REQUEST_SET_PRIORITY};
+
+	if (priority < 0)
+		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE), errmsg("the priority must be zero or greater")));
+	request.member.id = member_id(status, text_to_cstring(PG_GETARG_TEXT_PP(0)));
+	request.member.priority = (uint32) priority;
+	PG_RETURN_TEXT_P(ask(status, &request));
+}
+
+/*
+ * The leader has stored the numbers; the rule that follows from them is a change of its own. Before that is stored,
+ * too, the next leader may be one that the old rule allows.
+ */
+static void
+await_rule(const HaRequest *request)
+{
+	HaStatus *status = palloc(sizeof(HaStatus));
+	HaUs until_us = ha_clock_now().mono_us + RULE_TIMEOUT_MS * HA_US_PER_MS;
+
+	while (ha_shmem_status(status))
+	{
+		if (ha_status_has_rule(status, request->k_wanted, request->k_min))
+			break;
+		if (ha_clock_now().mono_us >= until_us)
+		{
+			ereport(WARNING,
+					(errmsg("the new rule is not in force yet"),
+					 errdetail(
+						 "Too few members hold the present WAL. Commits wait for them, and the leader goes on trying."
+						 " Until then a failover goes by the old rule.")));
+			break;
+		}
+		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, RULE_POLL_MS, PG_WAIT_EXTENSION);
+		ResetLatch(MyLatch);
+		CHECK_FOR_INTERRUPTS();
+	}
+	pfree(status);
+}
+
+Datum
+ha_api_set_sync(PG_FUNCTION_ARGS)
+{
+	text *answer;
+
+	int32 wanted = PG_GETARG_INT32(0);
+	int32 minimum = PG_GETARG_INT32(1);
+	HaRequest request = {.kind = HA_REQUEST_SET_SYNC};
+
+	if (wanted < 0 || minimum < 0 || minimum > wanted)
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("the numbers must be zero or greater, and the minimum not above the wanted number")));
+	request.k_wanted = (uint32) wanted;
+	request.k_min = (uint32) minimum;
+	answer = ask(known_cluster(), &request);
+	await_rule(&request);
+	PG_RETURN_TEXT_P(answer);
+}

@@ -1,0 +1,152 @@
+/*
+ * watchdog.c: see watchdog.h.
+ */
+#include "runtime/server/compat.h"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <sys/ioctl.h>
+#include <unistd.h>
+
+#include "fence/server/gate.h"
+#include "runtime/server/shmem.h"
+#include "cluster/server/watchdog.h"
+
+#define LOOK_US (200 * HA_US_PER_MS)
+#define STANDBY_LOG_US (2000 * HA_US_PER_MS)
+#define PAUSE_US (2000 * HA_US_PER_MS)
+
+/* The kernel's letter for what a process does; 0 when it can't be told. /proc is no disk. */
+static char
+state_of(pid_t pid)
+{
+	char path[32];
+	char text[128];
+	char *name_end;
+	ssize_t length;
+	int fd;
+
+	snprintf(path, sizeof(path), "/proc/%d/stat", (int) pid);
+	fd = open(path, O_RDONLY | O_CLOEXEC);
+	if (fd < 0)
+		return 0;
+	length = read(fd, text, sizeof(text) - 1);
+	close(fd);
+	text[Max(length, 0)] = '\0';
+	name_end = strrchr(text, ')');
+	return name_end != NULL && name_end[1] == ' ' ? name_end[2] : 0;
+}
+
+static bool
+postmaster_stopped(void)
+{
+	char state = state_of(PostmasterPid);
+
+	return state == 'T' || state == 't';
+}
+
+/*
+ * Is there WAL that is not on the disk, and has none reached it since the last look? Only then the WAL writer is woken:
+ * on a busy server its flush would be one more that commits wait behind.
+ */
+static bool
+wal_stands_still(void)
+{
+	static HaLsn last = 0;
+	HaLsn flushed = GetFlushRecPtr(NULL);
+	bool still = flushed == last && flushed < ha_gate_wal_end();
+
+	last = flushed;
+	return still;
+}
+
+/* How much waits in the pipe or socket to which standard error leads. */
+static int
+log_waiting_bytes(void)
+{
+	int bytes = 0;
+
+	if (ioctl(STDERR_FILENO, TIOCOUTQ, &bytes) != 0)
+		(void) ioctl(STDERR_FILENO, FIONREAD, &bytes);
+	return bytes;
+}
+
+/*
+ * Does nobody read the log any more? Each process that writes to it would hang, and with log_statement that is every
+ * one. The log collector reads a pipe, to which the standard error of all processes leads. Any role can keep that pipe
+ * full; so a line of our own is sent after the others. The log is only slow when that gets in, and no more is waiting
+ * than before: a pipe that is called full may have room for a short line.
+ */
+static bool
+log_stands_still(HaUs now_us, HaUs since_us, HaUs limit_us)
+{
+	static uint32 last_written = 0;
+	static int last_bytes = 0;
+	static HaUs tried_us = 0;
+	struct pollfd log = {.fd = STDERR_FILENO, .events = POLLOUT};
+	uint32 written = pg_atomic_read_u32(&ha_shmem->log_written);
+	bool full = poll(&log, 1, 0) == 0;
+	int bytes = full ? log_waiting_bytes() : 0;
+	bool still = full && bytes >= last_bytes && (written == last_written || bytes > last_bytes);
+
+	last_written = written;
+	last_bytes = bytes;
+	if (still && since_us > tried_us && now_us - since_us >= limit_us / 4)
+	{
+		ha_shmem_log(HA_SEVERITY_INFO, "the log is written more slowly than its lines come");
+		tried_us = now_us;
+	}
+	return still;
+}
+
+/* True when the sign has been there at every look since limit_us ago. */
+static bool
+lasts(bool sign, HaUs *since_us, HaUs now_us, HaUs limit_us)
+{
+	if (!sign)
+		*since_us = 0;
+	else if (*since_us == 0)
+		*since_us = now_us;
+	return sign && now_us - *since_us >= limit_us;
+}
+
+const char *
+ha_watchdog_trouble(HaUs now_us, uint32_t limit_ms)
+{
+	static HaUs looked_us = 0;
+	static HaUs wal_since_us = 0;
+	static HaUs stopped_since_us = 0;
+	static HaUs log_since_us = 0;
+	static const char *trouble = NULL;
+	HaUs limit_us = limit_ms * HA_US_PER_MS;
+
+	if (limit_ms == 0)
+		return NULL;
+	if (now_us - looked_us < LOOK_US)
+		return trouble;
+	if (now_us - looked_us > PAUSE_US)
+		wal_since_us = stopped_since_us = log_since_us = 0;
+	looked_us = now_us;
+	trouble = NULL;
+	if (lasts(wal_stands_still(), &wal_since_us, now_us, limit_us))
+		trouble = "the write-ahead log can't be written";
+	if (lasts(postmaster_stopped(), &stopped_since_us, now_us, limit_us))
+		trouble = "the postmaster is stopped";
+	if (lasts(log_stands_still(now_us, log_since_us, limit_us), &log_since_us, now_us, limit_us))
+		trouble = "the log can't be written";
+	return trouble;
+}
+
+bool
+ha_watchdog_log_hangs(HaUs now_us)
+{
+	static HaUs looked_us = 0;
+	static HaUs since_us = 0;
+	static bool hangs = false;
+
+	if (now_us - looked_us < LOOK_US)
+		return hangs;
+	looked_us = now_us;
+	hangs = lasts(log_stands_still(now_us, since_us, STANDBY_LOG_US), &since_us, now_us, STANDBY_LOG_US);
+	return hangs;
+}

@@ -1,0 +1,465 @@
+/*
+ * world.c: see world.h.
+ */
+#include "runtime/server/compat.h"
+
+#include "cluster/server/world.h"
+
+#include "access/xlogrecovery.h"
+#include "consensus/pure/loss_bound.h"
+#include "common/clock.h"
+#include "pgtools/login.h"
+#include "status/pure/cluster_event.h"
+#include "status/pure/readiness.h"
+#include "cluster/server/auto_switchover.h"
+#include "settings/server/configuration.h"
+#include "cluster/server/control.h"
+#include "cluster/server/facts.h"
+#include "cluster/server/faults.h"
+#include "fence/server/gate.h"
+#include "runtime/server/guc.h"
+#include "fence/server/holders.h"
+#include "replication/server/lagring.h"
+#include "replication/server/orders.h"
+#include "cluster/server/watchdog.h"
+#include "replication/server/replay.h"
+#include "runtime/server/requests.h"
+#include "cluster/server/restart.h"
+#include "fence/server/sessions.h"
+#include "replication/server/timelines.h"
+#include "cluster/server/views.h"
+
+/* How often PostgreSQL is looked at while a decision waits for it. */
+#define POLL_FAST_US (2 * HA_US_PER_MS)
+#define POLL_JOINING_US (10 * HA_US_PER_MS)
+
+/* Longer than this no commit is waited for that is not being judged (gate.h); and in a switchover. */
+#define DRAIN_US (200 * HA_US_PER_MS)
+#define DRAIN_PLANNED_US (500 * HA_US_PER_MS)
+
+static struct
+{
+	bool gate_published;
+	uint64 gate_generation; /* the core's, of the last gate */
+	bool draining;
+	bool silent; /* no session may go on */
+	HaUs drain_since_us;
+	HaLsn drained_lsn; /* the end of the WAL when no commit was in flight any more; 0 = not yet */
+	bool hurry;
+	bool events_new;
+	HaUs control_us; /* when control wants to be called */
+} world;
+
+/* ---- What the engine asks for ---- */
+
+static HaAnswer
+world_restart(void *self, const HaNode *node, HaRequestKind kind)
+{
+	return kind >= HA_REQUEST_KILL ? ha_faults_ask(node, kind) : ha_restart_ask(node, kind);
+}
+
+/*
+ * The files lie beside the state, which this worker writes, too. The roles are changed by another one (worker_login.c).
+ * While receivers are locked out the passfile must stay away (replay.h).
+ */
+static bool
+world_take_key(void *self, HaKeyStep step, const HaKey *key, HaKeyring *keys, HaFault *fault)
+{
+	char path[MAXPGPATH];
+	char state[MAXPGPATH];
+
+	ha_guc_key_path(path);
+	ha_guc_state_path(NULL, state);
+	if (pg_atomic_read_u32(&ha_shmem->receivers_locked) != 0)
+		return ha_fault(fault, NULL, "this member waits for an election");
+	if (!ha_keyring_may_follow(keys, key))
+		return ha_fault(fault, NULL, "this key belongs to the same role as the one in use");
+	if (!ha_keyring_step(path, step, key, keys, fault) ||
+		!ha_login_write_authority(state, &keys->key, keys->two ? &keys->also : NULL, fault) ||
+		!ha_login_write_passfile(state, &keys->key, keys->two ? &keys->also : NULL, fault))
+		return false;
+	ha_orders_log_in(keys);
+	pg_atomic_fetch_add_u32(&ha_shmem->login_asked, 1);
+	ha_shmem_wake(&ha_shmem->maintenance_proc);
+	return true;
+}
+
+static void
+world_close_lease(void *self)
+{
+	ha_gate_close_lease();
+}
+
+static void
+world_publish_lease(void *self, const HaNode *node)
+{
+	ha_gate_publish_lease(node->hard.term, node->lease_until_us, node->role == HA_ROLE_LEADER);
+}
+
+static void
+world_publish_gate(void *self, const HaNode *node)
+{
+	bool fresh = !world.gate_published || node->gate.generation != world.gate_generation;
+
+	ha_gate_publish_owners(&node->hard.config);
+	ha_gate_publish(&node->gate, node->hard.id, fresh);
+	world.gate_published = true;
+	world.gate_generation = node->gate.generation;
+	world.silent = node->gate.silent;
+	if (fresh)
+	{
+		world.draining = true;
+		world.drained_lsn = 0;
+		world.drain_since_us = ha_clock_now().boot_us;
+		pg_atomic_write_u32(&ha_shmem->drain_wanted, 1);
+		pg_memory_barrier();
+	}
+	ha_control_order(node, node->upstream);
+}
+
+static void
+world_upstream(void *self, const HaNode *node, HaId id)
+{
+	ha_control_order(node, id);
+}
+
+static void
+world_members(void *self, const HaNode *node)
+{
+	ha_gate_publish_owners(&node->hard.config);
+	ha_control_order(node, node->upstream);
+	ha_shmem_wake(&ha_shmem->maintenance_proc);
+}
+
+static void
+world_promote(void *self, const HaNode *node)
+{
+	ha_control_promote(node->hard.config.tli_max - 1);
+}
+
+static void
+world_checkpoint(void *self, const HaNode *node)
+{
+	ha_control_checkpoint();
+}
+
+static void
+world_rejoin(void *self, const HaNode *node, HaComparison comparison, HaId leader)
+{
+	ha_control_rejoin(comparison, leader);
+}
+
+static void
+world_event(void *self, const HaEventRecord *record, bool own)
+{
+	char line[HA_LOG_LINE_SIZE];
+
+	world.events_new = true;
+	if (!own)
+		return;
+	snprintf(line, sizeof(line), "term " UINT64_FORMAT ": %s", record->term, record->text);
+	ha_shmem_log(record->severity, line);
+}
+
+static void
+world_log(void *self, HaSeverity severity, const char *text)
+{
+	ha_shmem_log(severity, text);
+}
+
+static void
+world_reply(void *self, const HaReply *reply)
+{
+	ha_request_answer(reply);
+}
+
+static void
+world_fatal(void *self, const char *text)
+{
+	ha_gate_close_lease();
+	ha_shmem_log_drain();
+	ereport(FATAL, (errmsg("pg_haops: %s", text)));
+}
+
+const HaWorld ha_world = {
+	.close_lease = world_close_lease,
+	.publish_lease = world_publish_lease,
+	.publish_gate = world_publish_gate,
+	.upstream = world_upstream,
+	.members = world_members,
+	.promote = world_promote,
+	.checkpoint = world_checkpoint,
+	.rejoin = world_rejoin,
+	.event = world_event,
+	.log = world_log,
+	.reply = world_reply,
+	.describe = ha_facts_describe,
+	.take_key = world_take_key,
+	.restart = world_restart,
+	.fatal = world_fatal,
+};
+
+/* ---- Turns ---- */
+
+void
+ha_world_begin(void)
+{
+	HaGate closed = {0};
+
+	ha_gate_close_lease();
+	ha_gate_publish(&closed, 0, true);
+	ha_request_forget();
+}
+
+void
+ha_world_hurry(void)
+{
+	world.hurry = true;
+}
+
+/* Behind a gate that stays open an answer can leave later, too. For a deposed leader nobody waits. */
+static HaPatience
+patience(const HaNode *node, HaUs waited_us)
+{
+	bool planned = node->role == HA_ROLE_TRANSFERRING;
+
+	if (world.hurry || world.silent || waited_us >= (planned ? DRAIN_PLANNED_US : DRAIN_US))
+		return HA_PATIENCE_NONE;
+	if (planned || node->role == HA_ROLE_RESIGNING)
+		return HA_PATIENCE_ANSWERS;
+	return node->gate.open ? HA_PATIENCE_WRITING : HA_PATIENCE_NONE;
+}
+
+/* A leader that resigns waits for no flush: its disk may be the reason. */
+static HaLsn
+end_of_wal(const HaNode *node)
+{
+	if (RecoveryInProgress())
+		return GetXLogReplayRecPtr(NULL);
+	return ha_role_leads(node->role) ? ha_control_flush() : ha_gate_wal_end();
+}
+
+/* R46: a resignation must name the commits that ended after this turn's facts were read, too. */
+static void
+read_last_commits(HaEngine *engine)
+{
+	HaPg pg = ha_engine_node(engine)->pg;
+
+	if (ha_engine_node(engine)->role != HA_ROLE_RESIGNING || pg.state != HA_PG_PRIMARY)
+		return;
+	pg.commit_lsn = ha_gate_commit_lsn();
+	if (pg.commit_lsn > pg.flush_lsn)
+		pg.flush_lsn = GetFlushRecPtr(NULL);
+	ha_engine_facts(engine, &pg);
+}
+
+static void
+look_at_commits_in_flight(HaEngine *engine)
+{
+	HaUs waited_us = ha_clock_now().boot_us - world.drain_since_us;
+
+	if (!world.draining || !ha_gate_drained(patience(ha_engine_node(engine), waited_us)))
+		return;
+	if (world.silent && !ha_sessions_end_all(waited_us))
+		return;
+	if (world.drained_lsn == 0)
+		world.drained_lsn = end_of_wal(ha_engine_node(engine));
+	if (ha_holders_await_own_flush(ha_engine_node(engine), world.drained_lsn))
+		return;
+	world.draining = false;
+	pg_atomic_write_u32(&ha_shmem->drain_wanted, 0);
+	read_last_commits(engine);
+	ha_engine_drained(engine, world.gate_generation, world.drained_lsn);
+}
+
+void
+ha_world_resign_in_crash(HaEngine *engine, HaUs limit_us)
+{
+	HaUs until_us = ha_clock_now().boot_us + limit_us;
+
+	ha_gate_close_lease();
+	ha_engine_resign(engine, HA_RESIGN_POSTMASTER_DIED);
+	while (!ha_gate_drained(HA_PATIENCE_NONE))
+	{
+		if (ha_clock_now().boot_us >= until_us)
+			return; /* a commit may still be acknowledged: the others wait for the election timeout */
+	}
+	read_last_commits(engine);
+	ha_engine_drained(engine, world.gate_generation, ha_engine_node(engine)->pg.flush_lsn);
+}
+
+/* Could another member lead, without this one? */
+static bool
+replaceable(const HaEngine *engine)
+{
+	static HaStatus status;
+
+	ha_engine_status(engine, &status);
+	for (uint32_t i = 0; i < status.summary_count; i++)
+		status.summary[i].blocks &= ~HA_BLOCKS_DRAWBACK;
+	return ha_readiness(&status, NULL) == HA_READINESS_READY;
+}
+
+/*
+ * A leader whose server stands still resigns (S3, S7). If nobody takes over, it leads again when the core
+ * lets it; while the trouble lasts it resigns again only when another member could take over.
+ */
+static void
+check_watchdog(HaEngine *engine)
+{
+	static HaUs seen_us = 0;
+	HaRole role = ha_engine_node(engine)->role;
+	uint32_t limit_ms = pg_atomic_read_u32(&ha_shmem->stall_limit_ms);
+	HaUs now_us = ha_clock_now().boot_us;
+	HaUs same_us = (limit_ms + 4 * ha_engine_node(engine)->times.election_timeout_ms) * HA_US_PER_MS;
+	const char *trouble;
+	bool again;
+	char text[HA_EVENT_TEXT_SIZE];
+
+	if (role != HA_ROLE_LEADER && role != HA_ROLE_OPENING)
+		return;
+	trouble = ha_watchdog_trouble(now_us, limit_ms);
+	/* It is not looked for during a resignation, which takes two election timeouts, and must last anew then. */
+	again = seen_us != 0 && now_us - seen_us < same_us;
+	if (trouble == NULL && seen_us != 0 && now_us - seen_us > 2 * same_us)
+	{
+		ha_engine_say(engine, 0, HA_EVENT_KIND_SERVER, HA_SEVERITY_INFO, HA_CLUSTER_EVENT_UNSTUCK);
+		seen_us = 0;
+	}
+	if (trouble == NULL)
+		return;
+	seen_us = now_us;
+	if (again && !replaceable(engine))
+		return;
+	snprintf(text, sizeof(text), HA_CLUSTER_EVENT_STUCK "%s", trouble);
+	ha_engine_say(engine, 0, HA_EVENT_KIND_SERVER, HA_SEVERITY_CRITICAL, text);
+	ha_engine_resign(engine, HA_RESIGN_WAL_BROKEN);
+}
+
+static void
+take_times(HaEngine *engine)
+{
+	const HaNode *node = ha_engine_node(engine);
+	HaTimes times;
+	int32 loss_ms;
+
+	times.election_timeout_ms = pg_atomic_read_u32(&ha_shmem->election_timeout_ms);
+	times.heartbeat_interval_ms = pg_atomic_read_u32(&ha_shmem->heartbeat_interval_ms);
+	pg_read_barrier();
+	loss_ms = (int32) pg_atomic_read_u32(&ha_shmem->max_failover_loss_ms);
+	times.loss_bounded = loss_ms >= 0;
+	times.max_failover_loss_ms = (uint32_t) Max(loss_ms, 0);
+	if (times.election_timeout_ms != 0 && times.heartbeat_interval_ms != 0 &&
+		(times.election_timeout_ms != node->times.election_timeout_ms ||
+		 times.heartbeat_interval_ms != node->times.heartbeat_interval_ms ||
+		 times.loss_bounded != node->times.loss_bounded ||
+		 times.max_failover_loss_ms != node->times.max_failover_loss_ms))
+		ha_engine_set_times(engine, times);
+}
+
+/* Has the operator a command that is to end before this member takes writes, and has it still time? */
+static bool
+held_shut(const HaNode *node, const HaPg *pg)
+{
+	static HaUs since_us = 0;
+	HaUs limit_us = pg_atomic_read_u32(&ha_shmem->opening_limit_ms) * HA_US_PER_MS;
+	HaUs now_us = ha_clock_now().boot_us;
+
+	if ((node->role != HA_ROLE_PROMOTING && node->role != HA_ROLE_OPENING) || pg->state != HA_PG_PRIMARY)
+	{
+		since_us = 0;
+		return false;
+	}
+	if (since_us == 0)
+		since_us = now_us;
+	return pg_atomic_read_u64(&ha_shmem->opening_done_term) < node->hard.term && now_us - since_us < limit_us;
+}
+
+static void
+take_restored(HaEngine *engine)
+{
+	if (pg_atomic_read_u32(&ha_shmem->restored_state) != HA_RESTORED_READY)
+		return;
+	pg_read_barrier();
+	for (uint32 i = 0; i < ha_shmem->restored.count; i++)
+		ha_engine_restore(engine, &ha_shmem->restored.record[i]);
+	pg_atomic_write_u32(&ha_shmem->restored_state, HA_RESTORED_TAKEN);
+}
+
+static void
+take_from_others(HaEngine *engine)
+{
+	HaRequest request;
+	HaId member;
+	uint32_t kind;
+	HaSeverity severity;
+	char text[HA_EVENT_TEXT_SIZE];
+
+	while (ha_request_take(&request))
+		ha_engine_request(engine, &request);
+	while (ha_shmem_hear(&member, &kind, &severity, text))
+		ha_engine_say(engine, member, kind, severity, text);
+}
+
+/* It has a vote to give, or campaigns (R14), or would if its replay were not paused. One that is delayed on purpose
+ * stays unjoined for as long as its delay after each change of the leader: a pause is what it is there for. */
+static bool
+waits_for_replay(const HaNode *node)
+{
+	bool delayed = (node->pg.blocks & HA_BLOCK_APPLY_DELAY) != 0 &&
+		!ha_config_may_lead(&node->hard.config, node->hard.id);
+	bool paused = (node->pg.blocks & HA_BLOCK_PAUSED_REPLAY) != 0 && node->role == HA_ROLE_FOLLOWER &&
+		(node->leader == 0 || (node->hard.joined_term != node->hard.term && !delayed));
+
+	return paused || node->vote_pending || node->campaign_at_end ||
+		(node->role == HA_ROLE_CANDIDATE && node->phase == HA_PHASE_MEASURE);
+}
+
+void
+ha_world_turn(HaEngine *engine)
+{
+	HaPg pg;
+
+	ha_faults_progress(ha_engine_node(engine));
+	take_times(engine);
+	ha_facts_read(&pg, ha_control_orders(), ha_engine_node(engine));
+	pg.told_blocks |= ha_control_rejoin_blocks() | (ha_configuration_prevents_start() ? HA_BLOCK_MISCONFIGURED : 0);
+	pg.unreached = pg.state == HA_PG_STANDBY && ha_watchdog_log_hangs(ha_clock_now().boot_us);
+	pg.held_shut = held_shut(ha_engine_node(engine), &pg);
+	ha_engine_facts(engine, &pg);
+	ha_auto_switchover_check(engine, &pg);
+	take_restored(engine);
+	ha_engine_serve(engine);
+	take_from_others(engine);
+	check_watchdog(engine);
+	look_at_commits_in_flight(engine);
+	ha_restart_progress(ha_engine_node(engine));
+	world.control_us = ha_control_progress(ha_engine_node(engine), ha_clock_now().boot_us);
+	ha_replay_want(waits_for_replay(ha_engine_node(engine)) || ha_facts_missed(ha_engine_node(engine)));
+	ha_holders_publish_blocked(ha_engine_node(engine));
+	pg_atomic_write_u64(&ha_shmem->required_lsn, ha_loss_required_lsn(ha_engine_node(engine)));
+	ha_views_publish(engine, world.events_new);
+	world.events_new = false;
+	ha_lagring_follow(ha_engine_node(engine));
+	ha_sessions_follow(ha_engine_node(engine));
+}
+
+/* After how long PostgreSQL has to be looked at again, HA_US_NEVER: with the next turn, whenever that is. */
+static HaUs
+poll_us(const HaNode *node)
+{
+	bool joining = node->role == HA_ROLE_FOLLOWER && node->leader != 0 && node->hard.joined_term != node->hard.term;
+
+	if (waits_for_replay(node) || node->role == HA_ROLE_PROMOTING || world.draining || ha_loss_awaits_wal(node))
+		return POLL_FAST_US;
+	return joining ? POLL_JOINING_US : HA_US_NEVER;
+}
+
+HaUs
+ha_world_wake_us(const HaEngine *engine)
+{
+	HaUs wake_us = Min(ha_engine_wake_us(engine), world.control_us);
+	HaUs poll = poll_us(ha_engine_node(engine));
+
+	return poll == HA_US_NEVER ? wake_us : Min(wake_us, ha_clock_now().boot_us + poll);
+}

@@ -1,0 +1,178 @@
+/*
+ * private.c: see private.h.
+ */
+#include "common/private.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "common/files.h"
+
+/* Keeps errno. */
+static void
+close_kept(int fd)
+{
+	int saved = errno;
+
+	close(fd);
+	errno = saved;
+}
+
+HaPrivate
+ha_private_open_directory(const char *path, int *fd, const char **name)
+{
+	char directory[PATH_MAX] = ".";
+	const char *slash = strrchr(path, '/');
+	size_t length = slash == NULL ? 0 : (size_t) (slash - path) + 1;
+	struct stat about;
+
+	*fd = -1;
+	*name = path + length;
+	if (length >= sizeof(directory))
+	{
+		errno = ENAMETOOLONG;
+		return HA_PRIVATE_FAILED;
+	}
+	if (length > 0)
+	{
+		memcpy(directory, path, length);
+		directory[length] = '\0';
+	}
+	*fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (*fd < 0)
+		return errno == ENOENT ? HA_PRIVATE_MISSING : HA_PRIVATE_FAILED;
+	if (fstat(*fd, &about) == 0 && (about.st_mode & S_IWOTH) == 0)
+		return HA_PRIVATE_OK;
+	close(*fd);
+	*fd = -1;
+	return HA_PRIVATE_DIRECTORY;
+}
+
+/* What it means that the file could not be opened. */
+static HaPrivate
+open_error(int error_number)
+{
+	switch (error_number)
+	{
+		case ENOENT:
+			return HA_PRIVATE_MISSING;
+		case ELOOP:
+			return HA_PRIVATE_LINK;
+		case ENXIO:
+			return HA_PRIVATE_NOT_A_FILE;
+		default:
+			return HA_PRIVATE_FAILED;
+	}
+}
+
+static HaPrivate
+check_file(int fd)
+{
+	struct stat about;
+
+	if (fstat(fd, &about) != 0)
+		return HA_PRIVATE_FAILED;
+	if (!S_ISREG(about.st_mode))
+		return HA_PRIVATE_NOT_A_FILE;
+	if (about.st_uid != geteuid() && about.st_uid != 0)
+		return HA_PRIVATE_OWNER;
+	return (about.st_mode & 0077) != 0 ? HA_PRIVATE_RIGHTS : HA_PRIVATE_OK;
+}
+
+HaPrivate
+ha_private_open(const char *path, int *fd)
+{
+	const char *name;
+	int directory;
+	HaPrivate found = ha_private_open_directory(path, &directory, &name);
+
+	*fd = -1;
+	if (found != HA_PRIVATE_OK)
+		return found;
+	*fd = openat(directory, name, O_RDONLY | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
+	found = *fd < 0 ? open_error(errno) : check_file(*fd);
+	close_kept(directory);
+	if (found != HA_PRIVATE_OK && *fd >= 0)
+	{
+		close_kept(*fd);
+		*fd = -1;
+	}
+	return found;
+}
+
+bool
+ha_private_may_claim(const char *directory, HaFault *fault)
+{
+	char name[PATH_MAX];
+	size_t length = strnlen(directory, sizeof(name) - 1);
+	struct stat link;
+	struct stat about;
+
+	while (length > 1 && (directory[length - 1] == '/' || memcmp(directory + length - 2, "/.", 2) == 0))
+		length--; /* lstat() would follow the link */
+	snprintf(name, sizeof(name), "%.*s", (int) length, directory);
+	if (lstat(name, &link) != 0)
+		return errno == ENOENT || ha_fault(fault, NULL, "\"%s\" can't be looked at: %s", name, strerror(errno));
+	if ((link.st_uid == geteuid() || link.st_uid == 0) && (stat(name, &about) != 0 || about.st_uid == geteuid()))
+		return true;
+	return ha_fault(fault, "give it to the account that is to run the member, and run pg_haops as that one",
+					"\"%s\" belongs to another account", name);
+}
+
+/* What another account has put there while it was open to him. */
+static bool
+holds_ours_only(const char *directory, HaFault *fault)
+{
+	DIR *dir = opendir(directory);
+	const struct dirent *entry;
+	struct stat about;
+	bool ok = dir != NULL || ha_fault(fault, NULL, "\"%s\" can't be read: %s", directory, strerror(errno));
+
+	while (ok && (entry = readdir(dir)) != NULL)
+	{
+		if (strcmp(entry->d_name, "..") != 0 && fstatat(dirfd(dir), entry->d_name, &about, AT_SYMLINK_NOFOLLOW) == 0 &&
+			about.st_uid != geteuid() && about.st_uid != 0)
+			ok = ha_fault(fault, "look at them with ls -la, and remove them", "\"%s\" holds files of another account",
+						  directory);
+	}
+	if (dir != NULL)
+		closedir(dir);
+	return ok;
+}
+
+bool
+ha_private_claim(const char *directory, HaFault *fault)
+{
+	struct stat about;
+
+	if (!ha_files_make_directory(directory, 0700))
+		return ha_fault(fault, NULL, "the directory \"%s\" can't be made: %s", directory, strerror(errno));
+	if (!ha_private_may_claim(directory, fault))
+		return false;
+	if (stat(directory, &about) == 0 && ((about.st_mode & 0022) == 0 || chmod(directory, about.st_mode & 07755) == 0))
+		return holds_ours_only(directory, fault);
+	return ha_fault(fault, NULL, "\"%s\" can't be closed to others: %s", directory, strerror(errno));
+}
+
+bool
+ha_private_claim_if_there(const char *directory, HaFault *fault)
+{
+	return !ha_files_exists(directory) || ha_private_claim(directory, fault);
+}
+
+bool
+ha_private_is_ours(const char *directory, HaFault *fault)
+{
+	struct stat about;
+
+	if (stat(directory, &about) == 0 && (about.st_mode & S_IWOTH) != 0)
+		return ha_fault(fault, "look at what is in it, and close it with chmod o-w", "everybody may write to \"%s\"",
+						directory);
+	return holds_ours_only(directory, fault);
+}

@@ -1,0 +1,91 @@
+/*
+ * process.h: runs another program to its end, without a shell, and reads its output line by line.
+ *
+ * The program has its own process group, our environment without PG... variables and with LC_ALL=C, no descriptors but
+ * the standard three, and default signal handling except for SIGHUP, which it ignores, so that a reload or a closed
+ * terminal does not interrupt a copy (S62). It gets SIGTERM when this process ends. At its deadline, or when this
+ * process is told to end, the group gets SIGTERM, and SIGKILL two seconds later. It is always reaped.
+ *
+ * Used by the program `pg_haops`. The server uses common/child, which never waits.
+ */
+#ifndef HA_COMMON_PROCESS_H
+#define HA_COMMON_PROCESS_H
+
+#include <sys/types.h>
+
+#include "common/pure/types.h"
+#include "common/cell.h"
+
+#define HA_PROCESS_LINE_MAX 1024 /* what is longer is cut */
+#define HA_PROCESS_TAIL_SIZE 512
+
+typedef struct HaProcessJob
+{
+	const char *const *argv;		/* [0] is an absolute path; ends with NULL */
+	const char *const *environment; /* NAME=VALUE to be added, ends with NULL; may be NULL */
+	bool keep_environment;			/* it gets ours but for these: for what makes or starts a server */
+	bool errors_apart;				/* `line` gets its output only; its error output goes to the end's tail alone */
+	const char *input;				/* its standard input; NULL = nothing */
+	const char *directory;			/* in which it begins; NULL = ours */
+	const HaCell *cell;				/* NULL = it is not confined */
+	HaUs limit_us;					/* > 0 */
+
+	/* Each line of its output and error output, without the line's end; \r ends a line too. May be NULL. */
+	void (*line)(void *self, const char *line);
+
+	/* Asked every two seconds; false ends the program like the deadline does. May take its time. May be NULL. */
+	bool (*go_on)(void *self);
+	void *self;
+} HaProcessJob;
+
+typedef struct HaProcessEnd
+{
+	int exit_code; /* -1 = ended by a signal or not started */
+	int signal;	   /* 0 = none */
+	bool timed_out;
+	bool given_up;					 /* by go_on */
+	bool interrupted;				 /* by a signal to us */
+	char tail[HA_PROCESS_TAIL_SIZE]; /* its last lines, cleaned, joined by "; ": what it said before it failed */
+} HaProcessEnd;
+
+/* True when it ended with exit code 0. */
+extern bool ha_process_run(const HaProcessJob *job, HaProcessEnd *end);
+
+/* A descriptor that gives the text; /dev/null for NULL. */
+extern int ha_process_input(const char *text);
+
+/* Only starts it, with these three descriptors; for common/task. Returns its pid, or -1 with errno. */
+extern pid_t ha_process_spawn(const HaProcessJob *job, int input, int output, int errors);
+
+/* One sentence without a stop about an end that was not good: "ended with exit code 1: ...". */
+extern void ha_process_end_text(const HaProcessEnd *end, char *text, size_t size);
+
+/*
+ * From now on SIGINT, SIGTERM, SIGQUIT and SIGHUP do not end this process; ha_process_run() and ha_process_pause() see
+ * them. Once, at the beginning.
+ */
+extern bool ha_process_catch_signals(void);
+
+/* In its place, for short work that must not be cut off half done: nobody sees those signals. */
+extern bool ha_process_hold_signals(void);
+
+/* Has one of them come, other than SIGHUP? */
+extern bool ha_process_interrupted(void);
+
+/* Forgets it: for taking back what was begun. The next signal counts again. */
+extern void ha_process_clear_interrupt(void);
+
+/* Waits so long, less when interrupted; false then. */
+extern bool ha_process_pause(HaUs us);
+
+/*
+ * Before this process becomes another program: resets all signals and closes descriptors above the first three. No
+ * signal stays blocked; with `hold` those do that ha_process_catch_signals() names: when one comes during the exec, it
+ * waits until the next program looks for it.
+ */
+extern void ha_process_before_exec(bool hold);
+
+/* True when a process with this number lives; a zombie does not. */
+extern bool ha_process_alive(pid_t pid);
+
+#endif

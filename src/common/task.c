@@ -1,0 +1,153 @@
+/*
+ * task.c: see task.h.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <sys/mman.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "common/clock.h"
+#include "common/files.h"
+#include "common/task.h"
+
+#define ARGUMENTS_MAX 1024
+#define TURN_MS 10
+#define FLUSH_EVERY_US (1000 * HA_US_PER_MS)
+#define GRACE_US (2000 * HA_US_PER_MS)
+
+void
+ha_task_begin(HaTask *task, const char *programs, const HaProcessJob *job, int output)
+{
+	const char *argv[ARGUMENTS_MAX + 1] = {NULL};
+	char program[PATH_MAX];
+	HaProcessJob resolved = *job;
+	int input = ha_process_input(job->input);
+
+	*task = (HaTask){.name = job->argv[0], .began_us = ha_clock_now().mono_us, .end.exit_code = -1};
+	for (int i = 0; i < ARGUMENTS_MAX && job->argv[i] != NULL; i++)
+		argv[i] = job->argv[i];
+	if (argv[0][0] != '/' && ha_files_path(program, programs, argv[0]))
+		argv[0] = program;
+	resolved.argv = argv;
+	task->output = memfd_create("output", MFD_CLOEXEC);
+	if (input >= 0 && task->output >= 0 && fcntl(task->output, F_SETFL, O_APPEND) == 0)
+		task->pid = ha_process_spawn(&resolved, input, output >= 0 ? output : task->output, task->output);
+	if (task->pid <= 0)
+	{
+		task->pid = 0;
+		snprintf(task->end.tail, sizeof(task->end.tail), "%s", strerror(errno));
+		close(task->output);
+	}
+	close(input);
+}
+
+uint64_t
+ha_task_listen(HaTask *task)
+{
+	char *tail = task->end.tail;
+	char bytes[sizeof(task->end.tail)];
+	off_t size = lseek(task->output, 0, SEEK_END);
+	off_t from = size >= (off_t) sizeof(bytes) ? size - (off_t) sizeof(bytes) + 1 : 0;
+	ssize_t count = pread(task->output, bytes, sizeof(bytes) - 1, from);
+	char *rest = bytes;
+	char *line;
+
+	bytes[count > 0 ? count : 0] = '\0';
+	tail[0] = '\0';
+	if (from > 0 && strcspn(bytes, "\r\n") + 1 < strlen(bytes))
+		strsep(&rest, "\r\n");
+	while ((line = strsep(&rest, "\r\n")) != NULL)
+	{
+		size_t used = strlen(tail);
+
+		if (line[0] != '\0')
+			snprintf(tail + used, sizeof(task->end.tail) - used, "%s%s", used > 0 ? "; " : "",
+					 line + strspn(line, " \t"));
+	}
+	ha_fault_clean(tail);
+	return size > 0 ? (uint64_t) size : 0;
+}
+
+/* What it has left behind in its group ends with it, while its number can't be anybody else's yet. */
+static bool
+reap(HaTask *task)
+{
+	siginfo_t info = {0};
+
+	if (task->pid == 0)
+		return true;
+	if (waitid(P_PID, (id_t) task->pid, &info, WEXITED | WNOHANG | WNOWAIT) == 0 && info.si_pid == 0)
+		return false;
+	kill(-task->pid, SIGKILL);
+	waitpid(task->pid, NULL, 0);
+	task->end.exit_code = info.si_code == CLD_EXITED ? info.si_status : -1;
+	task->end.signal = info.si_code == CLD_EXITED ? 0 : info.si_status;
+	task->took_us = ha_clock_now().mono_us - task->began_us;
+	ha_task_listen(task);
+	close(task->output);
+	task->pid = 0;
+	return true;
+}
+
+bool
+ha_task_runs(HaTask *task, HaUs us)
+{
+	HaUs until_us = ha_clock_now().mono_us + us;
+
+	while (!reap(task))
+	{
+		if (ha_clock_now().mono_us >= until_us || !ha_process_pause(TURN_MS * HA_US_PER_MS))
+			return true;
+	}
+	return false;
+}
+
+void
+ha_task_stop(HaTask *task, int signal, HaUs grace_us)
+{
+	HaUs until_us = ha_clock_now().mono_us + grace_us;
+
+	if (reap(task))
+		return;
+	kill(task->pid, signal);
+	while (!reap(task))
+	{
+		if (ha_clock_now().mono_us >= until_us)
+			kill(-task->pid, SIGKILL);
+		poll(NULL, 0, TURN_MS / 5);
+	}
+}
+
+bool
+ha_task_await(HaTask *task, HaFault *fault)
+{
+	while (ha_task_runs(task, GRACE_US))
+	{
+		task->end.interrupted = ha_process_interrupted();
+		if (task->end.interrupted)
+			ha_task_stop(task, SIGTERM, GRACE_US);
+	}
+	return ha_task_succeeded(task, fault);
+}
+
+bool
+ha_task_succeeded(const HaTask *task, HaFault *fault)
+{
+	char why[HA_PROCESS_TAIL_SIZE + 64];
+
+	if (task->end.exit_code == 0 && !task->end.interrupted)
+		return true;
+	ha_process_end_text(&task->end, why, sizeof(why));
+	return ha_fault(fault, NULL, "%s %s", task->name, why);
+}
+
+void
+ha_task_flush(HaTask *task, const char *path)
+{
+	if (reap(task) && ha_clock_now().mono_us - task->began_us >= FLUSH_EVERY_US)
+		ha_task_begin(task, NULL, &(HaProcessJob){.argv = (const char *const[]){"/bin/sync", "-f", path, NULL}}, -1);
+}

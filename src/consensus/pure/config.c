@@ -1,0 +1,197 @@
+/*
+ * config.c: see config.h.
+ */
+#include "consensus/pure/config.h"
+
+bool
+ha_name_valid(const char *name)
+{
+	size_t n = 0;
+
+	for (; name[n] != '\0'; n++)
+	{
+		char c = name[n];
+		bool letter = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_';
+		bool other = (c >= '0' && c <= '9') || (c == '-' && n > 0);
+
+		if (n == HA_NAME_SIZE - 1 || !(letter || other))
+			return false;
+	}
+	return n > 0;
+}
+
+/* A string that came from outside: it ends inside its array, and is printable without spaces. */
+static bool
+text_valid(const char *text, size_t size)
+{
+	for (size_t i = 0; i < size; i++)
+	{
+		if (text[i] == '\0')
+			return true;
+		if (text[i] <= ' ' || text[i] > '~')
+			return false;
+	}
+	return false;
+}
+
+/* Are the fields of the member within their bounds? */
+static bool
+member_valid(const HaMember *member)
+{
+	return member->id >= 1 && member->id <= HA_ID_MAX && member->priority <= 1000 &&
+		(member->flags & ~(uint32_t) (HA_MEMBER_DATA | HA_MEMBER_TAGS)) == 0 &&
+		text_valid(member->name, sizeof(member->name)) && ha_name_valid(member->name) &&
+		text_valid(member->peer_host, sizeof(member->peer_host)) &&
+		text_valid(member->sql_host, sizeof(member->sql_host));
+}
+
+bool
+ha_config_valid(const HaConfig *config)
+{
+	HaSet members = 0;
+
+	if (config->member_count > HA_MEMBERS_MAX || config->version.term >= HA_TERM_MAX)
+		return false;
+	for (uint32_t i = 0; i < config->member_count; i++)
+	{
+		const HaMember *member = &config->member[i];
+
+		if (!member_valid(member) || ha_set_has(members, member->id))
+			return false;
+		for (uint32_t j = 0; j < i; j++)
+		{
+			if (strcmp(config->member[j].name, member->name) == 0)
+				return false;
+		}
+		members |= ha_set_of(member->id);
+	}
+	if (config->voters == 0 || (config->voters & ~members) != 0)
+		return false;
+	if ((config->voters_previous & ~members) != 0)
+		return false;
+	if ((config->rule.sync_set & ~ha_config_data(config)) != 0)
+		return false;
+	if (config->rule.k > HA_MEMBERS_MAX || config->k_wanted > HA_MEMBERS_MAX || config->k_min > config->k_wanted)
+		return false;
+	return ha_history_valid(&config->history) && config->tli_max >= ha_history_tli_max(&config->history);
+}
+
+HaMember *
+ha_config_member_mut(HaConfig *config, HaId id)
+{
+	for (uint32_t i = 0; i < config->member_count; i++)
+	{
+		if (config->member[i].id == id)
+			return &config->member[i];
+	}
+	return NULL;
+}
+
+const HaMember *
+ha_config_member(const HaConfig *config, HaId id)
+{
+	/* Ids are given from 1 on: as long as no member was dropped, each one is found at the place of its id. */
+	if (id - 1 < config->member_count && config->member[id - 1].id == id)
+		return &config->member[id - 1];
+	for (uint32_t i = 0; i < config->member_count; i++)
+	{
+		if (config->member[i].id == id)
+			return &config->member[i];
+	}
+	return NULL;
+}
+
+HaSet
+ha_config_members(const HaConfig *config)
+{
+	HaSet set = 0;
+
+	for (uint32_t i = 0; i < config->member_count; i++)
+		set |= ha_set_of(config->member[i].id);
+	return set;
+}
+
+HaSet
+ha_config_data(const HaConfig *config)
+{
+	HaSet set = 0;
+
+	for (uint32_t i = 0; i < config->member_count; i++)
+	{
+		if (config->member[i].flags & HA_MEMBER_DATA)
+			set |= ha_set_of(config->member[i].id);
+	}
+	return set;
+}
+
+HaSet
+ha_config_data_voters(const HaConfig *config)
+{
+	return ha_config_data(config) & config->voters;
+}
+
+static bool
+has_priority(const HaConfig *config, HaSet members)
+{
+	for (uint32_t i = 0; i < config->member_count; i++)
+	{
+		if (ha_set_has(members, config->member[i].id) && config->member[i].priority > 0)
+			return true;
+	}
+	return false;
+}
+
+bool
+ha_config_may_lead(const HaConfig *config, HaId id)
+{
+	const HaMember *member = ha_config_member(config, id);
+
+	return member != NULL && (member->flags & HA_MEMBER_DATA) && ha_set_has(config->voters, id) &&
+		(member->priority > 0 || (id == config->leader && !has_priority(config, ha_config_data_voters(config))));
+}
+
+bool
+ha_config_electable(const HaConfig *config, HaId id)
+{
+	if (!config->paused)
+		return ha_config_may_lead(config, id);
+	return id == config->leader;
+}
+
+void
+ha_config_drop(HaConfig *config, HaId id)
+{
+	for (uint32_t i = 0; i < config->member_count; i++)
+	{
+		if (config->member[i].id != id)
+			continue;
+		memmove(&config->member[i], &config->member[i + 1], sizeof(HaMember) * (config->member_count - i - 1));
+		config->member_count--;
+		memset(&config->member[config->member_count], 0, sizeof(HaMember));
+		break;
+	}
+	config->rule.sync_set &= ~ha_set_of(id);
+}
+
+HaId
+ha_config_free_id(const HaConfig *config)
+{
+	HaSet free = ~ha_config_members(config) & ~(HaSet) 1;
+
+	for (HaId id = HA_ID_MAX; config->forced_term != 0 && id > 0; id--)
+	{
+		if (ha_set_has(free, id))
+			return id;
+	}
+	return ha_set_first(free);
+}
+
+HaSet
+ha_config_never_sync(const HaConfig *config)
+{
+	HaSet set = 0;
+
+	for (uint32_t i = 0; i < config->member_count; i++)
+		set |= (config->member[i].flags & HA_MEMBER_NEVER_SYNC) != 0 ? ha_set_of(config->member[i].id) : 0;
+	return set;
+}

@@ -1,0 +1,52 @@
+/*
+ * loss_bound.h: limits what an automatic failover can lose in asynchronous mode.
+ *
+ *	R45	Heartbeats name the end of the commits that are nearly pg_haops.max_failover_loss old. Every member stores it,
+ *		and no candidate below it gets a vote, not even its own.
+ *	R46	A resignation names the end of all acknowledged commits. A candidate below it gets no vote while that WAL may
+ *		still arrive or the old leader may recover. If its server has ended without one,
+ *		the last heartbeat stands in.
+ */
+#ifndef HA_CONSENSUS_PURE_LOSS_BOUND_H
+#define HA_CONSENSUS_PURE_LOSS_BOUND_H
+
+#include "consensus/pure/node.h"
+
+/* ---- The leader ---- */
+
+/* Brings node->bound up to date with the commits; called in every step of a leader that has opened. */
+extern void ha_loss_advance(HaNode *node);
+
+/* The position that a resignation asks the others to wait for; zero = none. */
+extern HaPosition ha_loss_resignation(const HaNode *node);
+
+/*
+ * The LSN that a majority requires of every successor. 0 = none is known yet; HA_LSN_MAX = there is no bound, because
+ * it is off or commits are synchronous. A voter of a release without the bound counts as if it had confirmed it.
+ */
+extern HaLsn ha_loss_required_lsn(const HaNode *node);
+
+/* ---- The others ---- */
+
+extern void ha_loss_heartbeat(HaNode *node, const HaMessage *m);
+extern void ha_loss_resigned(HaNode *node, const HaMessage *m);
+
+/* Follows the wait of R46, and reports a failover that R45 blocks; called in every step, with HaEvent.stopped. */
+extern void ha_loss_progress(HaNode *node, HaEffects *fx, HaSet stopped);
+
+/* May this voter elect the sender of a pre-vote or vote? */
+extern bool ha_loss_accepts(const HaNode *node, const HaMessage *m);
+
+/* May this member elect itself? */
+extern bool ha_loss_accepts_self(const HaNode *node);
+
+/* True while the resigned leader's last commits may still arrive through this member's WAL receiver. */
+extern bool ha_loss_awaits_wal(const HaNode *node);
+
+/* How much acknowledged WAL a member at this position lacks, if R45 bars it; otherwise 0. */
+extern uint64_t ha_loss_missing_bytes(const HaNode *node, HaPosition position);
+
+/* The same for this member, also by what voters have told it. */
+extern uint64_t ha_loss_own_missing_bytes(const HaNode *node);
+
+#endif

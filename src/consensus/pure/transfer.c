@@ -1,0 +1,186 @@
+/*
+ * transfer.c: see transfer.h.
+ */
+#include "consensus/pure/transfer.h"
+
+#include "consensus/pure/leadership.h"
+#include "consensus/pure/loss_bound.h"
+
+#define TRANSFER_TIMEOUT_US (1000 * HA_US_PER_MS)
+#define TRANSFER_SENT_TIMEOUT_US (500 * HA_US_PER_MS)
+
+/* Can the member take over now? It is alive, receives this term's WAL, and nothing prevents it from leading. */
+static bool
+fit(const HaNode *node, HaId id, uint32_t accepted)
+{
+	const HaPeer *peer = &node->peer[id];
+
+	return id != node->hard.id && ha_config_may_lead(&node->hard.config, id) && ha_node_alive(node, id) &&
+		peer->joined_term == node->hard.term && (peer->blocks & ~accepted) == 0 && !peer->primary;
+}
+
+/* The member with the most WAL, then with the highest priority; 0 = none can take over. */
+static HaId
+best_target(const HaNode *node, uint32_t accepted)
+{
+	const HaConfig *config = &node->hard.config;
+	HaId best = 0;
+
+	for (HaSet s = ha_config_data_voters(config); s != 0; s &= s - 1)
+	{
+		HaId id = ha_set_first(s);
+		int ahead;
+
+		if (!fit(node, id, accepted))
+			continue;
+		if (best == 0)
+		{
+			best = id;
+			continue;
+		}
+		ahead = ha_position_compare(node->peer[id].position, node->peer[best].position);
+		if (ahead > 0 ||
+			(ahead == 0 && ha_config_member(config, id)->priority > ha_config_member(config, best)->priority))
+			best = id;
+	}
+	return best;
+}
+
+HaAnswer
+ha_transfer_begin(HaNode *node, HaEffects *fx, HaId target, uint32_t accepted)
+{
+	bool leads = node->role == HA_ROLE_LEADER || node->role == HA_ROLE_OPENING;
+
+	if (target == 0)
+		target = best_target(node, accepted);
+	else if (ha_config_member(&node->hard.config, target) == NULL)
+		return HA_ANSWER_NO_SUCH_MEMBER;
+	if (!leads || target == 0 || !fit(node, target, accepted) || node->hard.config.paused ||
+		node->shift != HA_SHIFT_NONE)
+		return HA_ANSWER_NOT_READY;
+
+	if (node->pg.told_blocks & HA_BLOCK_MISCONFIGURED & ~accepted)
+		return HA_ANSWER_MISCONFIGURED;
+
+	node->target = target;
+	node->transfer_lsn = 0;
+	node->transfer_sent = false;
+	ha_node_move(node, fx, HA_TRIGGER_TRANSFER);
+	node->role_until_us = node->now.boot_us + TRANSFER_TIMEOUT_US;
+	node->next_heartbeat_us = node->now.boot_us;
+	node->opened = node->gate.open;
+	node->gate.open = true; /* closing an open gate tells when the last commit has ended */
+	ha_node_close(node, fx);
+	ha_node_note(node, fx, HA_NOTE_HANDING_OVER, target);
+	return HA_ANSWER_DONE;
+}
+
+/* The target did not take over in time: this member goes on leading, with new rounds. */
+static void
+take_back(HaNode *node, HaEffects *fx)
+{
+	ha_node_note(node, fx, HA_NOTE_TRANSFER_ABORTED, node->target);
+	ha_node_move(node, fx, node->opened ? HA_TRIGGER_TAKEN_BACK : HA_TRIGGER_WITHHELD);
+	node->target = 0;
+	node->transfer_sent = false;
+	node->floor_us = node->round_us + 1;
+	node->next_heartbeat_us = node->majority_us = node->now.boot_us;
+	node->lull_us = 0; /* no heartbeats were sent meanwhile */
+	node->gate.open = node->opened;
+	node->gate.silent = false;
+	ha_node_publish_gate(node, fx);
+}
+
+/* Tells all members that no commit is in flight any more; lsn: the end of the WAL. */
+static void
+send_resignation(HaNode *node, HaEffects *fx, HaLsn lsn)
+{
+	HaMessage *m = ha_node_send(node, fx, ha_config_members(&node->hard.config), HA_MESSAGE_RESIGN);
+
+	m->round_us = node->round_us;
+	m->position = (HaPosition){node->hard.term, lsn};
+	m->stopping = node->stopping;
+	m->awaited = ha_loss_resignation(node);
+}
+
+void
+ha_transfer_drained(HaNode *node, HaEffects *fx, HaLsn lsn)
+{
+	if (node->role == HA_ROLE_TRANSFERRING && !node->transfer_sent)
+		node->transfer_lsn = lsn;
+	if (node->role != HA_ROLE_RESIGNING)
+		return;
+	send_resignation(node, fx, lsn);
+	ha_node_move(node, fx, HA_TRIGGER_DRAINED);
+}
+
+void
+ha_transfer_resign(HaNode *node, HaEffects *fx, HaResignReason reason)
+{
+	node->stopping = reason == HA_RESIGN_STOPPING;
+	if (node->role == HA_ROLE_RESIGNING || node->role == HA_ROLE_RESIGNED || node->role == HA_ROLE_REJOINING ||
+		node->role == HA_ROLE_HELD)
+		return;
+	if (ha_role_leads(node->role))
+	{
+		/* Closing an open gate makes a new generation, which tells when the last commit of the old one has ended. */
+		node->gate.open = true;
+		ha_leadership_end(node, fx, HA_TRIGGER_RESIGN);
+		return;
+	}
+	ha_node_close(node, fx);
+	node->phase = HA_PHASE_NONE;
+	node->vote_pending = false;
+	ha_node_move(node, fx, HA_TRIGGER_RESIGN);
+}
+
+/*
+ * Lets the target campaign when it holds all WAL. First it must hold what was written until the last commit ended. Then
+ * this server has to stop writing WAL: it would have to be rewound for whatever the target does not have.
+ */
+static void
+hand_over(HaNode *node, HaEffects *fx)
+{
+	HaMessage *m;
+
+	if (node->transfer_sent || node->transfer_lsn == 0 || !ha_node_peer_holds(node, node->target, node->transfer_lsn))
+		return;
+	if (!node->gate.silent)
+	{
+		node->gate.silent = true;
+		node->transfer_lsn = 0;
+		node->role_until_us = node->now.boot_us + TRANSFER_TIMEOUT_US;
+		ha_node_publish_gate(node, fx);
+		return;
+	}
+	m = ha_node_send(node, fx, ha_set_of(node->target), HA_MESSAGE_TIMEOUT_NOW);
+	m->round_us = node->round_us;
+	m->position = (HaPosition){node->hard.term, node->transfer_lsn};
+	node->transfer_sent = true;
+	node->role_until_us = node->now.boot_us + TRANSFER_SENT_TIMEOUT_US;
+}
+
+void
+ha_transfer_progress(HaNode *node, HaEffects *fx)
+{
+	bool late = node->now.boot_us >= node->role_until_us;
+
+	if (node->role == HA_ROLE_RESIGNING || node->role == HA_ROLE_RESIGNED)
+	{
+		/* A commit that never ends must not exclude this member for ever. The others have heard of no resignation then.
+		 */
+		if (late)
+			ha_node_move(node, fx, node->role == HA_ROLE_RESIGNED ? HA_TRIGGER_DROPPED : HA_TRIGGER_DRAINED);
+		ha_node_wake(node, node->role_until_us);
+		return;
+	}
+	if (node->role != HA_ROLE_TRANSFERRING)
+		return;
+	if (late)
+	{
+		take_back(node, fx);
+		return;
+	}
+	hand_over(node, fx);
+	ha_node_wake(node, node->role_until_us);
+}

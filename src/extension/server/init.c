@@ -1,0 +1,118 @@
+/*
+ * init.c: what happens when the server loads the library.
+ *
+ * In the postmaster, in this order: the settings; the preflight, which may turn the process into the pg_haops
+ * program; shared memory, the fence and the workers. Everywhere else (a backend that loads it by a function call,
+ * single-user and bootstrap mode, pg_upgrade) nothing at all.
+ */
+#include "runtime/server/compat.h"
+
+#include <unistd.h>
+
+#include "access/xlog.h"
+#include "common/controldata_utils.h"
+#include "status/pure/cluster_event.h"
+#include "fmgr.h"
+#include "cluster/server/admission.h"
+#include "replication/server/consumers.h"
+#include "settings/server/copy.h"
+#include "replication/server/demands.h"
+#include "cluster/server/event_spool.h"
+#include "upgrade/server/extension_update.h"
+#include "fence/server/fence.h"
+#include "settings/server/guard.h"
+#include "runtime/server/guc.h"
+#include "cluster/server/identity.h"
+#include "runtime/server/guc_monitor.h"
+#include "notify/server/guc_sender.h"
+#include "settings/server/ledger_record.h"
+#include "upgrade/server/legacy.h"
+#include "settings/server/logins.h"
+#include "replication/server/orders.h"
+#include "cluster/server/preflight.h"
+#include "replication/server/receiver.h"
+#include "fence/server/sessions.h"
+#include "runtime/server/shmem.h"
+#include "settings/server/shown.h"
+#include "replication/server/slot_record.h"
+#include "replication/server/standby.h"
+#include "replication/server/tablespace.h"
+#include "replication/server/volumes.h"
+#include "web/server/web.h"
+#include "runtime/server/workers.h"
+#include "utils/guc.h"
+
+PG_MODULE_MAGIC;
+
+extern PGDLLEXPORT void _PG_init(void);
+
+/* A base backup has the control file of a running primary, too; and so has one that has stopped for a switchover. */
+static void
+say_crash(void)
+{
+	bool whole;
+	ControlFileData *control = get_controlfile(DataDir, &whole);
+
+	if (whole && control->state == DB_IN_PRODUCTION && !ha_preflight_rejoined && access(BACKUP_LABEL_FILE, F_OK) != 0)
+		(void) ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING, HA_CLUSTER_EVENT_CRASHED);
+	pfree(control);
+}
+
+/* Shared memory is there, and no other process yet. */
+static void
+before_recovery(void)
+{
+	ha_preflight_before_recovery();
+	if (ha_preflight_member && !IsUnderPostmaster)
+	{
+		ha_event_spool_restore();
+		ha_logins_restore();
+		say_crash();
+	}
+}
+
+void
+_PG_init(void)
+{
+	ProcessUtility_hook_type others = ProcessUtility_hook;
+
+	if (!process_shared_preload_libraries_in_progress || !IsPostmasterEnvironment || IsUnderPostmaster ||
+		IsBinaryUpgrade)
+		return;
+
+	ha_guc_define();
+	ha_legacy_define_settings();
+	ha_guc_sender_define();
+	ha_guc_monitor_define();
+	ha_identity_define();
+	ha_shown_define();
+	ha_ledger_define();
+	ha_logins_define();
+	ha_orders_define();
+	ha_web_define();
+	MarkGUCPrefixReserved("pg_haops");
+	ha_preflight_install();
+	ha_shmem_install(before_recovery);
+	ha_standby_install(ha_preflight_member);
+	if (!ha_preflight_member)
+	{
+		ha_copy_install();
+		ha_workers_register(false);
+		return;
+	}
+	ha_demands_hold();
+	ha_demands_meet();
+	ha_workers_register(true); /* now there is room for them */
+	ha_guard_install();
+	ha_ledger_install();
+	ha_extension_update_install();
+	ha_tablespace_install();
+	ha_volumes_install(); /* before the fence, which is asked first then */
+	ha_fence_install(others);
+	ha_identity_install();
+	ha_admission_install();
+	ha_receiver_install();
+	ha_sessions_install();
+	ha_slot_replay_install();
+	ha_consumers_install();
+}

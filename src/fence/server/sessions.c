@@ -1,0 +1,355 @@
+/*
+ * sessions.c: see sessions.h.
+ */
+#include "runtime/server/compat.h"
+
+#include "fence/server/sessions.h"
+
+#include <signal.h>
+#include <sys/socket.h>
+
+#include "access/xact.h"
+#include "consensus/pure/round.h"
+#include "common/clock.h"
+#include "libpq/libpq-be.h"
+#include "replication/logicalworker.h"
+#include "fence/server/gate.h"
+#include "replication/server/slot_record.h"
+#include "storage/ipc.h"
+
+/* In an entry beside the pid: the client knows that the session can't write. */
+#define TOLD 0x80000000u
+/* The same: only a switchover ends it. */
+#define SPARED 0x40000000u
+
+/* The others elect a fifth of an election timeout after the end of the lease, and need a moment for it. */
+#define PATIENCE_US_MIN (1200 * HA_US_PER_MS)
+
+#define SILENCE_US (700 * HA_US_PER_MS) /* then a switchover goes on, at the price of a rewind */
+
+/* A primary that takes no writes, and is not about to: its lease is out, or it leads no more. */
+static bool
+is_fenced(void)
+{
+	HaGateView view;
+	HaVerdictOfGate verdict;
+
+	if (ha_shmem == NULL || RecoveryInProgress())
+		return false;
+	verdict = ha_gate_look(&view);
+	return verdict == HA_GATE_NO_LEASE ||
+		(verdict == HA_GATE_CLOSED && (uint64) ha_clock_boot_us() >= pg_atomic_read_u64(&ha_shmem->majority_until_us));
+}
+
+/* ---- Of a backend ---- */
+
+static pg_atomic_uint32 *
+entry(void)
+{
+	return &ha_shmem->in_flight[ha_my_proc_number()].session;
+}
+
+static void
+leave(int code, Datum arg)
+{
+	ha_gate_leave(); /* an answer may never have left */
+	pg_atomic_write_u32(entry(), 0);
+}
+
+static bool
+is_silent(void)
+{
+	HaGateView view;
+
+	return ha_shmem != NULL && ha_gate_read(&view) && view.gate.silent;
+}
+
+/*
+ * From now on this process can be ended from outside, until it has taken its number away: after its transaction was
+ * rolled back, which writes WAL, too. False when a switchover may have counted the processes before this one came.
+ */
+static bool
+enlist(uint32 marks)
+{
+	on_shmem_exit(leave, (Datum) 0);
+	pg_atomic_write_u32(entry(), (uint32) MyProcPid | marks);
+	pg_memory_barrier();
+	return !is_silent();
+}
+
+static void
+turn_away(void)
+{
+	ereport(FATAL,
+			(errcode(ERRCODE_CANNOT_CONNECT_NOW), errmsg("this server hands the leadership over to another member"),
+			 errhint("Connect again.")));
+}
+
+static void see_transaction(XactEvent event, void *arg);
+
+void
+ha_sessions_begin(void)
+{
+	bool recovers = RecoveryInProgress();
+
+	if (!enlist(recovers || is_fenced() ? TOLD : 0) && !recovers)
+		turn_away();
+	if (recovers && (uint64) ha_clock_boot_us() < pg_atomic_read_u64(&ha_shmem->no_readers_until_us))
+		ereport(FATAL,
+				(errcode(ERRCODE_CANNOT_CONNECT_NOW), errmsg("the cluster waits for this server to replay its WAL"),
+				 errhint("Connect again.")));
+	UnregisterXactCallback(see_transaction, NULL); /* it has nothing to do here, and would cost each commit */
+}
+
+void
+ha_sessions_begin_sender(void)
+{
+	if (!enlist(SPARED))
+		turn_away();
+}
+
+void
+ha_sessions_enlist_worker(void)
+{
+	if (!enlist(SPARED))
+		proc_exit(1);
+}
+
+void
+ha_sessions_see_drop(void)
+{
+	if (proc_exit_inprogress && is_silent())
+		ereport(FATAL,
+				(errcode(ERRCODE_ADMIN_SHUTDOWN), errmsg("this server hands the leadership over to another member"),
+				 errdetail("The session's temporary objects are left to the next leader's autovacuum.")));
+}
+
+static struct sigaction terminate; /* PostgreSQL's handler */
+
+static void
+on_terminate(int number, siginfo_t *info, void *context)
+{
+	int saved = errno;
+
+	if (MyProc != NULL && MyProc->wait_event_info == WAIT_EVENT_CLIENT_WRITE)
+		shutdown(MyProcPort->sock, SHUT_RDWR);
+	errno = saved;
+	ha_call_handler(&terminate, number, info, context);
+}
+
+void
+ha_sessions_make_endable(void)
+{
+	struct sigaction action;
+
+	sigaction(SIGTERM, NULL, &terminate);
+	action = terminate;
+	action.sa_sigaction = on_terminate;
+	action.sa_flags |= SA_SIGINFO;
+	sigaction(SIGTERM, &action, NULL);
+}
+
+/*
+ * No hook is called when an autovacuum worker begins. Its first transaction ends before it looks for tables. The same
+ * for a subscription's worker, which would confirm changes to its publisher: before it connects.
+ */
+static void
+see_transaction(XactEvent event, void *arg)
+{
+	static bool seen = false;
+
+	if (seen)
+		return;
+	seen = true;
+	if ((MyBackendType != B_AUTOVAC_WORKER && !IsLogicalWorker()) || ha_shmem == NULL)
+		return;
+	if (!enlist(0) && event == XACT_EVENT_PRE_COMMIT)
+		turn_away();
+}
+
+static emit_log_hook_type prev_emit_log_hook = NULL;
+
+/*
+ * A session that a switchover ends is told where to go. The client is sent the error as this hook leaves it
+ * (EmitErrorReport(), 15 to 19); 069_own_workers.pl watches it.
+ */
+static void
+name_the_next_leader(ErrorData *error)
+{
+	static HaStatus status;
+	const HaMember *next = NULL;
+
+	if (error->elevel == FATAL && error->sqlerrcode == ERRCODE_ADMIN_SHUTDOWN && error->detail == NULL &&
+		MyProcPort != NULL && is_silent() && ha_shmem_status(&status))
+		next = ha_config_member(&status.config, status.target);
+	if (next != NULL)
+		error->detail = psprintf("This server hands the leadership over to member \"%s\" at %s, port %u.", next->name,
+								 next->sql_host, next->sql_port);
+	if (prev_emit_log_hook != NULL)
+		prev_emit_log_hook(error);
+}
+
+static const char *
+show_read_only(void)
+{
+	return XactReadOnly || (MyProcPort != NULL && is_fenced()) ? "on" : "off";
+}
+
+/* The greeting takes its value from here, too (ReportGUCOption(), 15 to 19; 068_clients_move.pl). */
+static const char *
+show_default_read_only(void)
+{
+	return DefaultXactReadOnly || (MyProcPort != NULL && is_fenced()) ? "on" : "off";
+}
+
+void
+ha_sessions_install(void)
+{
+	*ha_bool_show_hook("transaction_read_only") = show_read_only;
+	*ha_bool_show_hook("default_transaction_read_only") = show_default_read_only;
+	RegisterXactCallback(see_transaction, NULL);
+	prev_emit_log_hook = emit_log_hook;
+	emit_log_hook = name_the_next_leader;
+}
+
+/* ---- Of the ha worker ---- */
+
+void
+ha_sessions_follow(const HaNode *node)
+{
+	pg_atomic_write_u64(&ha_shmem->majority_until_us, ha_role_leads(node->role) ? (uint64) ha_round_lease(node) : 0);
+}
+
+/* Ends the processes that have enlisted, `all` or the clients' that were not told, with their children; how many. */
+static int
+end_sessions(bool all)
+{
+	int count = 0;
+
+	for (uint32 i = 0; i < ha_shmem->in_flight_count; i++)
+	{
+		uint32 session = pg_atomic_read_u32(&ha_shmem->in_flight[i].session);
+
+		if (session != 0 && (all || (session & (TOLD | SPARED)) == 0) &&
+			kill(-(pid_t) (session & ~(TOLD | SPARED)), SIGTERM) == 0)
+			count++;
+	}
+	return count;
+}
+
+/*
+ * Workers of extensions are not ended, because some would never start again. But their commits would be refused, so
+ * what they are writing is cancelled. Returns how many still write.
+ */
+static int
+cancel_writers(void)
+{
+	int count = 0;
+
+	for (int i = 0; i < MaxBackends; i++)
+	{
+		volatile PGPROC *proc = &ProcGlobal->allProcs[i];
+		pid_t pid = proc->pid;
+
+		if (pid != 0 && TransactionIdIsValid(proc->xid) && pg_atomic_read_u32(&ha_shmem->in_flight[i].session) == 0 &&
+			kill(pid, SIGINT) == 0)
+			count++;
+	}
+	return count;
+}
+
+bool
+ha_sessions_end_all(HaUs waited_us)
+{
+	if (waited_us < SILENCE_US && !ha_slot_record_last(end_sessions(true) + cancel_writers() == 0))
+		return false;
+	(void) ha_slot_record_last(false);
+	return true;
+}
+
+/* ---- Of the maintenance worker ---- */
+
+/* Of the sessions that were told to be read-only, those that read at this moment, or the others; how many. */
+static int
+end_readers(bool reading)
+{
+	int count = 0;
+
+	for (int i = 0; i < MaxBackends; i++)
+	{
+		volatile PGPROC *proc = &ProcGlobal->allProcs[i];
+		uint32 session = pg_atomic_read_u32(&ha_shmem->in_flight[i].session);
+
+		if ((session & (TOLD | SPARED)) == TOLD && TransactionIdIsValid(proc->xmin) == reading &&
+			!TransactionIdIsValid(proc->xid) && kill(-(pid_t) (session & ~TOLD), SIGTERM) == 0)
+			count++;
+	}
+	return count;
+}
+
+/* The readers of a standby stay over its promotion, and would keep the writers out. */
+static void
+make_room(void)
+{
+	int wanted = MaxConnections / 10;
+	int count;
+
+	if (ha_has_free_procs(ha_reserved_connections() + HA_SESSIONS_FOR_MEMBERS + wanted))
+		return;
+	count = end_readers(false);
+	count += count < wanted ? end_readers(true) : 0;
+	if (count > 0)
+		ereport(LOG, errmsg("pg_haops: %d sessions that began read-only are ended to make room for writers", count),
+				errdetail("This server takes writes now, and nine tenths of its connections were used."));
+}
+
+/* What clients were told on a standby, or without the lease, is over once this server takes writes. */
+static void
+forget_told(void)
+{
+	for (uint32 i = 0; i < ha_shmem->in_flight_count; i++)
+	{
+		uint32 session = pg_atomic_read_u32(&ha_shmem->in_flight[i].session);
+
+		if (session & TOLD)
+			(void) pg_atomic_compare_exchange_u32(&ha_shmem->in_flight[i].session, &session, session & ~TOLD);
+	}
+}
+
+bool
+ha_sessions_look(void)
+{
+	static HaUs since_us = 0;
+	static bool ended = false;
+	HaGateView view;
+	HaUs now_us = ha_clock_boot_us();
+	HaUs lease_us = (HaUs) pg_atomic_read_u64(&ha_shmem->lease_until_us);
+	HaUs timeout_us = pg_atomic_read_u32(&ha_shmem->election_timeout_ms) * HA_US_PER_MS;
+	int count;
+
+	if (!is_fenced())
+	{
+		if (ha_gate_look(&view) == HA_GATE_OPEN)
+		{
+			make_room();
+			forget_told();
+		}
+		since_us = 0;
+		ended = false;
+		return false;
+	}
+	/* An ha worker that was restarted has closed the gate, and may open it again. */
+	if (since_us == 0 && ha_gate_look(&view) == HA_GATE_CLOSED)
+		since_us = now_us + timeout_us;
+	if (since_us == 0)
+		since_us = lease_us != 0 ? Min(lease_us, now_us) : now_us;
+	if (!ended && now_us - since_us >= Max(timeout_us / 3, PATIENCE_US_MIN))
+	{
+		ended = true;
+		count = end_sessions(false);
+		if (count > 0)
+			ereport(LOG, errmsg("pg_haops: %d sessions are ended: there may be another leader", count),
+					errdetail("No majority has answered this server for more than an election timeout."));
+	}
+	return !ended;
+}

@@ -1,0 +1,315 @@
+/*
+ * health.c: information that SQL cannot read without waiting: file systems, values of locked sequences; and the samples
+ * of a standby.
+ */
+#include "runtime/server/compat.h"
+
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+
+#include "access/relation.h"
+#include "runtime/server/row.h"
+#include "catalog/pg_class.h"
+#include "commands/sequence.h"
+#include "commands/tablespace.h"
+#include "common/relpath.h"
+#include "funcapi.h"
+#include "pgtools/pure/conf.h"
+#include "replication/walsender.h"
+#include "inspect/server/monitor/samples.h"
+#include "storage/bufmgr.h"
+#include "storage/fd.h"
+#include "storage/lmgr.h"
+#include "storage/proc.h"
+#include "storage/procarray.h"
+#include "utils/builtins.h"
+#include "utils/rel.h"
+#include "utils/syscache.h"
+#include "utils/timestamp.h"
+
+PG_FUNCTION_INFO_V1(ha_api_sequence_value);
+PG_FUNCTION_INFO_V1(ha_api_filesystems);
+PG_FUNCTION_INFO_V1(ha_api_temp_files_in);
+PG_FUNCTION_INFO_V1(ha_api_setting_is_own);
+PG_FUNCTION_INFO_V1(ha_api_standby_samples);
+PG_FUNCTION_INFO_V1(ha_api_connections_taken);
+PG_FUNCTION_INFO_V1(ha_api_connections_of);
+PG_FUNCTION_INFO_V1(ha_api_horizon_ignores);
+
+/* ---- Connections ---- */
+
+/*
+ * A socket that has sent nothing has a process, but no PGPROC, and only the kernel shows it (150_health.pl). The count
+ * includes the server's own processes, so it is true a few sockets early.
+ */
+static bool
+is_full_of_sockets(void)
+{
+	FILE *file = AllocateFile(psprintf("/proc/%d/task/%d/children", (int) PostmasterPid, (int) PostmasterPid), "r");
+	int children = 0;
+
+	if (file == NULL)
+		return false;
+	for (int c; (c = getc(file)) != EOF;)
+		children += c == ' ';
+	FreeFile(file);
+	return children >= ha_children_max() && children > MaxBackends;
+}
+
+/*
+ * A backend takes one of max_connections PGPROCs before its login, and is in pg_stat_activity only after it
+ * (InitProcess(), 15 to 19). PostgreSQL counts the free ones only up to a number. 150_health.pl watches it.
+ */
+Datum
+ha_api_connections_taken(PG_FUNCTION_ARGS)
+{
+	int free = 0;
+
+	if (is_full_of_sockets())
+		PG_RETURN_INT32(MaxConnections);
+	for (int step = 1 << 18; step > 0; step /= 2)
+		free += free + step <= MaxConnections && ha_has_free_procs(free + step) ? step : 0;
+	PG_RETURN_INT32(MaxConnections - free);
+}
+
+/* haops_internal.connections_of(oid, boolean) */
+Datum
+ha_api_connections_of(PG_FUNCTION_ARGS)
+{
+	PG_RETURN_INT32(PG_GETARG_BOOL(1) ? CountUserBackends(PG_GETARG_OID(0)) : CountDBConnections(PG_GETARG_OID(0)));
+}
+
+/* As ComputeXidHorizons() does (15 to 19; 158_advice.pl). Without a lock: the answer is of a moment anyway. */
+Datum
+ha_api_horizon_ignores(PG_FUNCTION_ARGS)
+{
+	InitMaterializedSRF(fcinfo, MAT_SRF_USE_EXPECTED_DESC);
+	for (int i = 0; i < MaxBackends; i++)
+	{
+		volatile PGPROC *proc = &ProcGlobal->allProcs[i];
+		HaRow row = {0};
+
+		if ((proc->statusFlags & (PROC_IN_VACUUM | PROC_IN_LOGICAL_DECODING)) == 0)
+			continue;
+		ha_row_add(&row, Int32GetDatum(proc->pid));
+		ha_row_put(fcinfo, &row);
+	}
+	return (Datum) 0;
+}
+
+/* ---- Sequences ---- */
+
+/* NULL: the value is in *value. */
+static const char *
+read_sequence(Relation rel, int64 *value)
+{
+	const char *reason = NULL;
+	Buffer buffer;
+	Page page;
+
+	if (rel->rd_rel->relkind != RELKIND_SEQUENCE)
+		return "no sequence";
+	if (RELATION_IS_OTHER_TEMP(rel))
+		return "another session's";
+	if (rel->rd_rel->relpersistence == RELPERSISTENCE_UNLOGGED && RecoveryInProgress())
+		return "unlogged: it has no value on a standby";
+	if (RelationGetNumberOfBlocks(rel) == 0)
+		return "damaged";
+	buffer = ReadBuffer(rel, 0);
+	LockBuffer(buffer, BUFFER_LOCK_SHARE);
+	page = BufferGetPage(buffer);
+	if (PageIsNew(page) || PageGetMaxOffsetNumber(page) < FirstOffsetNumber ||
+		!ItemIdIsNormal(PageGetItemId(page, FirstOffsetNumber)))
+		reason = "damaged";
+	else
+	{
+		HeapTupleHeader tuple = (HeapTupleHeader) PageGetItem(page, PageGetItemId(page, FirstOffsetNumber));
+		Form_pg_sequence_data data = (Form_pg_sequence_data) ((char *) tuple + tuple->t_hoff);
+
+		*value = data->last_value;
+		/* After RESTART WITH it is as far as that says. */
+		reason = data->is_called || *value > 1 || *value < -1 ? NULL : "never called";
+	}
+	UnlockReleaseBuffer(buffer);
+	return reason;
+}
+
+/* haops_internal.sequence_value(oid) */
+Datum
+ha_api_sequence_value(PG_FUNCTION_ARGS)
+{
+	Oid relid = PG_GETARG_OID(0);
+	const char *reason;
+	int64 value = 0;
+	TupleDesc desc;
+	Datum values[2];
+	bool nulls[2] = {true, false};
+
+	if (get_call_result_type(fcinfo, NULL, &desc) != TYPEFUNC_COMPOSITE)
+		elog(ERROR, "a row is expected");
+	if (!ConditionalLockRelationOid(relid, AccessShareLock))
+		reason = "locked by another session";
+	else
+	{
+		Relation rel = SearchSysCacheExists1(RELOID, ObjectIdGetDatum(relid)) ? try_relation_open(relid, NoLock) : NULL;
+
+		reason = rel != NULL ? read_sequence(rel, &value) : "gone";
+		if (rel != NULL)
+			relation_close(rel, NoLock);
+		UnlockRelationOid(relid, AccessShareLock);
+	}
+	values[0] = Int64GetDatum(value);
+	nulls[0] = reason != NULL;
+	values[1] = CStringGetTextDatum(reason != NULL ? reason : "");
+	nulls[1] = reason == NULL;
+	PG_RETURN_DATUM(HeapTupleGetDatum(heap_form_tuple(BlessTupleDesc(desc), values, nulls)));
+}
+
+/* ---- Settings ---- */
+
+/* haops_internal.setting_is_own(text) */
+Datum
+ha_api_setting_is_own(PG_FUNCTION_ARGS)
+{
+	const char *line = psprintf("%s = ''", text_to_cstring(PG_GETARG_TEXT_PP(0)));
+
+	PG_RETURN_BOOL(ha_conf_is_own((HaSpan){line, (int) strlen(line)}));
+}
+
+/* ---- File systems ---- */
+
+/* NULLs for what can't be asked: a mount that is gone. */
+static void
+put_place(FunctionCallInfo fcinfo, const char *place, const char *name, const char *path)
+{
+	struct statvfs space;
+	struct stat st;
+	HaRow row = {0};
+
+	ha_row_add_text(&row, place);
+	ha_row_add_text(&row, name);
+	ha_row_add_text(&row, path);
+	if (statvfs(path, &space) == 0 && stat(path, &st) == 0)
+	{
+		ha_row_add_int8(&row, (int64) space.f_blocks * (int64) space.f_frsize);
+		ha_row_add_int8(&row, (int64) space.f_bavail * (int64) space.f_frsize);
+		ha_row_add_int8(&row, (int64) st.st_dev);
+	}
+	else
+	{
+		for (int i = 0; i < 3; i++)
+			ha_row_add_null(&row);
+	}
+	ha_row_put(fcinfo, &row);
+}
+
+/* haops_internal.filesystems() */
+Datum
+ha_api_filesystems(PG_FUNCTION_ARGS)
+{
+	char path[MAXPGPATH];
+	DIR *tablespaces;
+	struct dirent *entry;
+
+	InitMaterializedSRF(fcinfo, 0);
+	put_place(fcinfo, "data directory", NULL, DataDir);
+	join_path_components(path, DataDir, "pg_wal");
+	put_place(fcinfo, "wal", NULL, path);
+	tablespaces = AllocateDir("pg_tblspc");
+	while ((entry = ReadDir(tablespaces, "pg_tblspc")) != NULL)
+	{
+		Oid tablespace = (Oid) strtoul(entry->d_name, NULL, 10);
+		char *name;
+
+		CHECK_FOR_INTERRUPTS();
+		name = tablespace != InvalidOid ? get_tablespace_name(tablespace) : NULL;
+		if (name == NULL)
+			continue;
+		snprintf(path, sizeof(path), "%s/pg_tblspc/%u", DataDir, tablespace);
+		put_place(fcinfo, "tablespace", name, path);
+	}
+	FreeDir(tablespaces);
+	return (Datum) 0;
+}
+
+/* Files that processes share lie one folder deeper (fileset.c, 15 to 19; 161_advice_corners.pl). All may vanish. */
+static void
+put_temp_files(FunctionCallInfo fcinfo, const char *folder, bool with_shared)
+{
+	DIR *files = AllocateDir(folder);
+	struct dirent *entry;
+
+	if (files == NULL && errno == ENOENT)
+		return;
+	while ((entry = ReadDir(files, folder)) != NULL)
+	{
+		char path[MAXPGPATH];
+		struct stat st;
+		HaRow row = {0};
+
+		CHECK_FOR_INTERRUPTS();
+		join_path_components(path, folder, entry->d_name);
+		if (entry->d_name[0] == '.' || lstat(path, &st) != 0)
+			continue;
+		if (S_ISDIR(st.st_mode) && with_shared)
+			put_temp_files(fcinfo, path, false);
+		if (!S_ISREG(st.st_mode))
+			continue;
+		ha_row_add_int8(&row, st.st_size);
+		ha_row_add(&row, TimestampTzGetDatum(time_t_to_timestamptz(st.st_mtime)));
+		ha_row_put(fcinfo, &row);
+	}
+	FreeDir(files);
+}
+
+/* haops_internal.temp_files_in(oid) */
+Datum
+ha_api_temp_files_in(PG_FUNCTION_ARGS)
+{
+	char folder[MAXPGPATH];
+
+	InitMaterializedSRF(fcinfo, 0);
+	TempTablespacePath(folder, PG_GETARG_OID(0));
+	put_temp_files(fcinfo, folder, true);
+	return (Datum) 0;
+}
+
+/* ---- Samples ---- */
+
+/* haops_internal.standby_samples() */
+Datum
+ha_api_standby_samples(PG_FUNCTION_ARGS)
+{
+	HaSamples *samples;
+
+	InitMaterializedSRF(fcinfo, 0);
+	if (!RecoveryInProgress())
+		return (Datum) 0;
+	samples = ha_samples_read();
+	for (uint32 i = 0; i < samples->count; i++)
+	{
+		const HaSample *sample = &samples->sample[i];
+
+		for (uint32 k = 0; k < sample->count; k++)
+		{
+			const HaSampleEntry *entry = &sample->entry[k];
+			HaRow row = {0};
+
+			ha_row_add(&row, TimestampTzGetDatum(sample->taken_at));
+			ha_row_add(&row, ObjectIdGetDatum(entry->database));
+			if (entry->counted_since != 0)
+				ha_row_add(&row, TimestampTzGetDatum(entry->counted_since));
+			else
+				ha_row_add_null(&row);
+			ha_row_add_int8(&row, entry->blocks_hit);
+			ha_row_add_int8(&row, entry->blocks_read);
+			ha_row_add_int8(&row, entry->temp_bytes);
+			ha_row_add_int8(&row, entry->temp_files);
+			ha_row_add_int8(&row, entry->deadlocks);
+			ha_row_add_int8(&row, entry->commits);
+			ha_row_add_int8(&row, entry->rollbacks);
+			ha_row_put(fcinfo, &row);
+		}
+	}
+	return (Datum) 0;
+}

@@ -1,0 +1,62 @@
+/*
+ * monitor.c: SQL functions that show the last runs of the monitor, or that there is none.
+ *
+ * It reads shared memory. There are no rows if the library is not preloaded, or before the first sample.
+ */
+#include "runtime/server/compat.h"
+
+#include "runtime/server/row.h"
+#include "commands/dbcommands.h"
+#include "funcapi.h"
+#include "inspect/server/monitor/monitor.h"
+#include "runtime/server/shmem.h"
+#include "utils/lsyscache.h" /* get_database_name(), since 19 */
+#include "utils/timestamp.h"
+
+PG_FUNCTION_INFO_V1(ha_api_monitor);
+PG_FUNCTION_INFO_V1(ha_api_needs_samples);
+
+static void
+tell_unloaded(int level)
+{
+	if (ha_shmem == NULL)
+		ereport(level, errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("pg_haops is not in shared_preload_libraries: no samples are taken"),
+				errhint("Add it there, and restart the server."));
+}
+
+Datum
+ha_api_needs_samples(PG_FUNCTION_ARGS)
+{
+	tell_unloaded(PG_GETARG_BOOL(0) ? ERROR : WARNING);
+	PG_RETURN_BOOL(true);
+}
+
+Datum
+ha_api_monitor(PG_FUNCTION_ARGS)
+{
+	static const char *const outcome[] = {"done", "failed", "no extension"};
+	HaDutyRuns *runs = palloc(sizeof(HaDutyRuns));
+
+	InitMaterializedSRF(fcinfo, 0);
+	tell_unloaded(WARNING);
+	if (ha_shmem == NULL || !ha_box_read(&ha_shmem->duties_box, ha_shmem->duties, runs, sizeof(*runs)))
+		return (Datum) 0;
+	for (uint32 i = 0; i < runs->count; i++)
+	{
+		const HaDutyRun *run = &runs->run[i];
+		char *database = get_database_name(run->database);
+		HaRow row = {0};
+
+		if (database == NULL)
+			continue;
+		ha_row_add_text(&row, database);
+		ha_row_add_text(&row, ha_duty_name[run->duty]);
+		ha_row_add_text(&row, outcome[run->outcome]);
+		ha_row_add(&row, TimestampTzGetDatum(run->began));
+		ha_row_add_interval(&row, (int64) run->took_ms * 1000);
+		ha_row_add_text(&row, run->text);
+		ha_row_put(fcinfo, &row);
+	}
+	return (Datum) 0;
+}

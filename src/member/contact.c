@@ -1,0 +1,387 @@
+/*
+ * contact.c: see contact.h.
+ */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "member/contact.h"
+#include "common/clock.h"
+#include "common/process.h"
+#include "status/pure/members.h"
+
+#define AGAIN_US (100 * HA_US_PER_MS)
+
+static bool
+find_address(const HaContact *contact, const char *host, uint16_t port, uint32_t *index)
+{
+	for (*index = 0; *index < contact->count; (*index)++)
+	{
+		if (contact->address[*index].port == port && strcmp(contact->address[*index].host, host) == 0)
+			return true;
+	}
+	return false;
+}
+
+void
+ha_contact_add_place(HaContact *contact, const HaPlace *place)
+{
+	HaPlace kept = *place;
+	uint32_t index;
+
+	if (!find_address(contact, kept.host, kept.port, &index))
+		index = contact->count < HA_CONTACT_ADDRESSES_MAX ? contact->count++ : HA_CONTACT_ADDRESSES_MAX - 1;
+	memmove(&contact->address[1], &contact->address[0], index * sizeof(contact->address[0]));
+	contact->address[0] = kept;
+}
+
+void
+ha_contact_add(HaContact *contact, const char *host, uint16_t port)
+{
+	HaPlace place = {.port = port};
+
+	snprintf(place.host, sizeof(place.host), "%s", host);
+	ha_contact_add_place(contact, &place);
+}
+
+static void
+add_members(HaContact *contact, const HaConfig *config, bool replace)
+{
+	for (uint32_t i = 0; i < config->member_count; i++)
+	{
+		const HaMember *member = &config->member[i];
+		uint32_t index;
+
+		if (!find_address(contact, member->peer_host, member->peer_port, &index))
+		{
+			if (contact->count == HA_CONTACT_ADDRESSES_MAX)
+				continue;
+			index = contact->count++;
+		}
+		else if (!replace)
+			continue;
+		contact->address[index] = ha_operator_place(member);
+		contact->address[index].member = (HaUuid){{0}}; /* this may be old: whoever is there can tell the way */
+	}
+}
+
+void
+ha_contact_add_config(HaContact *contact, const HaConfig *config)
+{
+	add_members(contact, config, true);
+}
+
+/* What a witness says does not replace what is known of an address. */
+static void
+learn_members(HaContact *contact, uint32_t asked, const HaStatus *status)
+{
+	if (status->has_config)
+		add_members(contact, &status->config, ha_uuid_equal(&contact->address[asked].witness, &(HaUuid){{0}}));
+}
+
+static HaUs
+left_of(HaUs until_us)
+{
+	HaUs left_us = until_us - ha_clock_now().mono_us;
+
+	return left_us < HA_CONTACT_ONE_US ? left_us : HA_CONTACT_ONE_US;
+}
+
+HaOperator *
+ha_contact_open(const HaContact *contact, const HaPlace *place, HaUs limit_us, HaFault *fault)
+{
+	HaPlace to = *place;
+
+	if (to.port == contact->barred.port && strcmp(to.host, contact->barred.host) == 0)
+	{
+		ha_fault(fault, NULL, "the member at %s, port %u was removed", to.host, to.port);
+		return NULL;
+	}
+	to.caller = contact->witness;
+	return ha_operator_open(&contact->key, &to, limit_us, fault);
+}
+
+/* Asks one address; *op is open when true is returned. */
+static bool
+ask_one(HaContact *contact, const HaPlace *place, HaStatus *status, HaOperator **op, HaUs limit_us, HaFault *fault)
+{
+	*op = limit_us > 0 ? ha_contact_open(contact, place, limit_us, fault) : NULL;
+	if (*op != NULL && ha_operator_status(*op, status, limit_us, fault))
+		return true;
+	ha_operator_close(*op);
+	*op = NULL;
+	return false;
+}
+
+bool
+ha_contact_any(HaContact *contact, HaStatus *status, HaUs limit_us, HaFault *fault)
+{
+	HaUs each_us = limit_us < HA_CONTACT_ONE_US ? limit_us : HA_CONTACT_ONE_US;
+	HaFault first = {.text = ""};
+
+	for (uint32_t i = 0; i < contact->count; i++)
+	{
+		HaOperator *op;
+
+		if (ask_one(contact, &contact->address[i], status, &op, each_us, fault))
+		{
+			ha_operator_close(op);
+			learn_members(contact, i, status);
+			return true;
+		}
+		if (i == 0 || fault->code == HA_FAULT_PEER_PROTOCOL)
+			first = *fault;
+	}
+	*fault = first;
+	return false;
+}
+
+bool
+ha_contact_leads(const HaStatus *status)
+{
+	return (status->role == HA_ROLE_LEADER || status->role == HA_ROLE_TRANSFERRING) && status->has_config &&
+		status->lease_left_us > 0;
+}
+
+bool
+ha_contact_opens(const HaStatus *status)
+{
+	HaSet heard = 0;
+
+	for (uint32_t i = 0; i < status->summary_count; i++)
+	{
+		if (status->summary[i].seen_ms <= status->election_timeout_ms)
+			heard |= ha_set_of(status->summary[i].id);
+	}
+	return status->role == HA_ROLE_OPENING && status->has_config && !status->write_pending &&
+		ha_majority(heard, status->config.voters);
+}
+
+bool
+ha_contact_tell_opening(const HaStatus *status, HaFault *fault)
+{
+	const HaMember *leader = ha_config_member(&status->config, status->id);
+	bool may_lead = ha_config_may_lead(&status->config, status->id);
+	char hint[sizeof(fault->hint)];
+
+	if (leader == NULL || (may_lead && status->config.k_min == 0))
+		return ha_fault(fault, "ask again in a moment", "the leader takes no writes yet");
+	/* It was elected because nobody else could be, to hand over what it holds (leader.c). */
+	if (!may_lead)
+	{
+		snprintf(hint, sizeof(hint),
+				 "mend the other members, or let it lead: SELECT haops.set_priority('%s', 100) there", leader->name);
+		return ha_fault(fault, hint, "%s takes no writes: its priority is 0, and nobody else can take over",
+						leader->name);
+	}
+	for (uint32_t i = 0; i < status->summary_count; i++)
+	{
+		const HaSummary *standby = &status->summary[i];
+
+		if (standby->blocks != HA_BLOCK_NO_WAL || standby->seen_ms > status->election_timeout_ms)
+			continue;
+		snprintf(hint, sizeof(hint),
+				 "pg_haops doctor tells why; if the cause lies with %s, and the others are a majority, stop its server",
+				 leader->name);
+		return ha_fault(fault, hint,
+						"%s takes no writes: it waits for synchronous standbys, and %s gets no WAL from it",
+						leader->name, ha_members_name(status, standby->id));
+	}
+	snprintf(hint, sizeof(hint), "start or join a standby, or let it go on alone: SELECT haops.set_sync(%u, 0) there",
+			 status->config.k_wanted);
+	return ha_fault(fault, hint, "%s takes no writes: it waits for synchronous standbys", leader->name);
+}
+
+/* What was heard from members that don't lead. */
+typedef struct Answers
+{
+	HaSet answered;
+	uint32_t blocks[HA_ID_MAX + 1]; /* of each that answered */
+	HaConfig config;				/* the newest; member_count 0 = none */
+} Answers;
+
+static void
+keep_answer(Answers *answers, const HaStatus *status)
+{
+	answers->answered |= ha_set_of(status->id);
+	if (status->id <= HA_ID_MAX)
+		answers->blocks[status->id] = status->pg.blocks;
+	if (status->has_config && ha_version_compare(status->config.version, answers->config.version) > 0)
+		answers->config = status->config;
+}
+
+/* Under a pause one member alone can lead (R29): who it is, why it does not lead, and the way out when it is lost. */
+static bool
+tell_nobody_leads(const Answers *answers, HaFault *fault)
+{
+	const HaConfig *config = &answers->config;
+	const HaMember *leader = config->paused ? ha_config_member(config, config->leader) : NULL;
+	const char *block;
+	char hint[512];
+	int bit = 0;
+
+	if (leader == NULL && config->member_count > 0 && !ha_majority(answers->answered, config->voters))
+		return ha_fault(fault, "start the others; if they run, pg_haops doctor says why they do not answer",
+						"no member leads at the moment, and no majority of the voters answers");
+	if (leader == NULL)
+		return ha_fault(fault, "pg_haops status shows what each member sees", "no member leads at the moment");
+	snprintf(hint, sizeof(hint),
+			 "%s leads again as soon as it can; if it is lost, make sure that it is stopped, and "
+			 "run pg_haops failover --force on another member",
+			 leader->name);
+	if (!ha_set_has(answers->answered, leader->id))
+		return ha_fault(fault, hint, "no member leads: %s led when automatic failover was paused, and does not answer",
+						leader->name);
+	block = ha_members_next_block(answers->blocks[leader->id], &bit);
+	return ha_fault(fault, hint, "no member leads: %s led when automatic failover was paused, and %s%s", leader->name,
+					block != NULL ? "may not lead now: " : "does not lead yet", block != NULL ? block : "");
+}
+
+/*
+ * Asks everybody once, who leads by the last answer first. What is found when the time is over does not replace what an
+ * earlier round found: the members may have had no time to answer.
+ */
+static bool
+look_once(HaContact *contact, HaStatus *status, HaOperator **op, HaUs until_us, HaFault *fault)
+{
+	bool asked[HA_CONTACT_ADDRESSES_MAX] = {false};
+	HaContact all = *contact; /* by its own order, while `contact` is reordered */
+	Answers answers = {.answered = 0};
+	HaUs each_us = left_of(until_us);
+	uint32_t known = all.count;
+	uint32_t next = 0;
+	bool lasting = true; /* nobody who was asked could answer another time */
+	HaFault found = {.text = ""};
+
+	for (uint32_t asks = 0; asks < HA_CONTACT_ADDRESSES_MAX; asks++)
+	{
+		const HaMember *leader;
+		HaFault why = {.text = ""};
+
+		while (next < all.count && asked[next])
+			next++;
+		/* Addresses that were learned just now may be a hostile witness's: they don't stretch the time. */
+		if (next >= all.count || (next >= known && ha_clock_now().mono_us > until_us + HA_CONTACT_ONE_US))
+			break;
+		asked[next] = true;
+		if (!ask_one(&all, &all.address[next], status, op, each_us, &why))
+		{
+			lasting = lasting && why.lasting;
+			if (found.code != HA_FAULT_PEER_PROTOCOL &&
+				(why.code == HA_FAULT_PEER_PROTOCOL || (answers.answered == 0 && why.text[0] != '\0')))
+				found = why;
+			next = 0;
+			continue;
+		}
+		lasting = false;
+		if (ha_contact_leads(status) || (ha_contact_opens(status) && !contact->writable))
+		{
+			ha_contact_add_place(contact, &all.address[next]);
+			ha_contact_add_config(contact, &status->config);
+			return true;
+		}
+		ha_operator_close(*op);
+		*op = NULL;
+		keep_answer(&answers, status);
+		ha_contact_add_place(contact, &all.address[next]); /* before the silent ones, the next time */
+		learn_members(&all, next, status);
+		leader = status->has_config ? ha_config_member(&status->config, status->leader) : NULL;
+		if (leader == NULL || !find_address(&all, leader->peer_host, leader->peer_port, &next) || asked[next])
+			next = 0;
+	}
+	ha_contact_end(&all);
+	if (answers.answered != 0 && found.code != HA_FAULT_PEER_PROTOCOL)
+		tell_nobody_leads(&answers, &found);
+	if (found.text[0] == '\0')
+		ha_fault(&found, NULL, "no member has answered in time");
+	found.lasting = lasting;
+	if (fault->text[0] == '\0' || ha_clock_now().mono_us < until_us)
+		*fault = found;
+	return false;
+}
+
+bool
+ha_contact_leader(HaContact *contact, HaStatus *status, HaOperator **op, HaUs limit_us, HaFault *fault)
+{
+	HaUs until_us = ha_clock_now().mono_us + limit_us;
+	HaOperator *found = NULL;
+
+	*fault = (HaFault){.text = ""};
+	for (;;)
+	{
+		if (look_once(contact, status, &found, until_us, fault))
+		{
+			if (op != NULL)
+				*op = found;
+			else
+				ha_operator_close(found);
+			return true;
+		}
+		if (ha_process_interrupted())
+			return ha_fault(fault, NULL, "interrupted");
+		if (fault->lasting || ha_clock_now().mono_us + AGAIN_US >= until_us || !ha_process_pause(AGAIN_US))
+			return false;
+	}
+}
+
+bool
+ha_contact_member(HaContact *contact, const HaMember *member, HaStatus *status, HaUs limit_us, HaFault *fault)
+{
+	HaPlace place = ha_operator_place(member);
+	HaOperator *op;
+
+	if (!ask_one(contact, &place, status, &op, limit_us, fault))
+		return false;
+	ha_operator_close(op);
+	return true;
+}
+
+bool
+ha_contact_request(HaContact *contact, HaTerm term, const HaRequest *request, HaReply *reply, HaUs limit_us,
+				   HaFault *fault)
+{
+	HaUs until_us = ha_clock_now().mono_us + limit_us;
+
+	memset(reply, 0, sizeof(*reply));
+	for (;;)
+	{
+		HaOperator *op = NULL;
+		HaStatus status;
+		HaUs left_us = until_us - ha_clock_now().mono_us;
+		bool again = false;
+
+		if (!ha_contact_leader(contact, &status, &op, left_us, fault))
+			return false;
+		if (term != 0 && status.term != term)
+		{
+			ha_operator_close(op);
+			return ha_fault(fault, "pg_haops status shows the members; ask again if it is still wanted",
+							"the leadership has changed meanwhile: %s leads, in term %" PRIu64,
+							ha_members_name(&status, status.id), status.term);
+		}
+		left_us = until_us - ha_clock_now().mono_us;
+		if (!ha_operator_request(op, request, reply, left_us > 0 ? left_us : 1, fault))
+		{
+			ha_operator_close(op);
+			return ha_fault_prefix(fault, "the outcome is unknown: ");
+		}
+		ha_operator_close(op);
+		if (reply->answer == HA_ANSWER_DONE)
+			return true;
+		again = reply->answer == HA_ANSWER_BUSY || reply->answer == HA_ANSWER_NOT_LEADER;
+		if (!again || ha_clock_now().mono_us + AGAIN_US >= until_us || !ha_process_pause(AGAIN_US))
+			return ha_fault(fault,
+							reply->answer == HA_ANSWER_BUSY ? "ask again when it is over" :
+								reply->answer == HA_ANSWER_NOT_READY ?
+															  "pg_haops status shows the state of each member" :
+															  NULL,
+							"the leader refuses: %s", ha_answer_text(reply->answer));
+	}
+}
+
+void
+ha_contact_end(HaContact *contact)
+{
+	ha_key_wipe(&contact->key);
+	contact->count = 0;
+}

@@ -1,0 +1,228 @@
+/*
+ * effects.c: the one place where decisions reach the world, in the one order that consensus/pure/effects.h gives: close
+ * the lease, persist, send, act. Each step's effects are carried out to their end before the next step begins.
+ */
+#include "member/engine/engine_parts.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "common/clock.h"
+
+#define TELL_AGAIN_US (600 * 1000 * HA_US_PER_MS)
+
+/* Never returns, whatever the world does: what is not durable must not be spoken of (R4). */
+static _Noreturn void
+give_up(HaEngine *engine, HaStoreError error)
+{
+	char text[HA_EVENT_TEXT_SIZE];
+
+	snprintf(text, sizeof(text), "the state can not be saved: %s (%s)", ha_store_text(error), strerror(errno));
+	if (engine->world.close_lease != NULL)
+		engine->world.close_lease(engine->world.self);
+	engine->world.fatal(engine->world.self, text);
+	abort();
+}
+
+static void
+send_messages(HaEngine *engine)
+{
+	for (uint32_t i = 0; engine->peers != NULL && i < engine->effects.send_count; i++)
+	{
+		HaSend *send = &engine->effects.send[i];
+		HaId to;
+
+		send->message.unreachable = ha_config_members(&engine->node.hard.config) &
+			~(ha_set_of(engine->node.hard.id) | ha_peers_reaches(engine->peers) | ha_peers_reached_by(engine->peers));
+		for (HaSet rest = send->to; (to = ha_set_first(rest)) != 0; rest &= rest - 1)
+		{
+			HaWriter *writer = ha_peers_begin(engine->peers, to, HA_FRAME_MESSAGE);
+
+			if (writer == NULL)
+				continue;
+			send->message.to = to;
+			ha_put_message(writer, &send->message);
+			if (writer->bad && engine->world.log != NULL)
+				engine->world.log(engine->world.self, HA_SEVERITY_WARNING,
+								  "a message was not sent: it breaks its own rules");
+			(void) ha_peers_end(engine->peers);
+		}
+	}
+}
+
+void
+ha_effects_put_events(const HaEngine *engine, HaWriter *writer, HaEventBatch *batch, bool to_witness)
+{
+	batch->sealed = engine->is_witness || to_witness;
+	for (uint32_t i = 0; to_witness && !engine->is_witness && i < batch->count; i++)
+		(void) ha_seal_event(&engine->keyring.key, &batch->record[i]);
+	ha_put_event_batch(writer, batch);
+}
+
+void
+ha_effects_event(HaEngine *engine, HaEventRecord *record)
+{
+	const HaConfig *config = &engine->node.hard.config;
+	HaId to;
+
+	ha_gossip_own(&engine->gossip, record, ha_clock_wall_us());
+	if (engine->world.event != NULL)
+		engine->world.event(engine->world.self, record, true);
+	if (engine->peers == NULL || engine->is_witness)
+		return;
+	engine->own.count = 1;
+	engine->own.record[0] = *record;
+	for (HaSet rest = ha_config_members(config); (to = ha_set_first(rest)) != 0; rest &= rest - 1)
+	{
+		HaWriter *writer = ha_peers_begin(engine->peers, to, HA_FRAME_EVENTS);
+
+		if (writer == NULL)
+			continue;
+		ha_effects_put_events(engine, writer, &engine->own, !ha_set_has(ha_config_data(config), to));
+		(void) ha_peers_end(engine->peers);
+	}
+}
+
+void
+ha_effects_trail(HaEngine *engine, const HaRequest *request)
+{
+	HaEventRecord record = {.term = engine->node.hard.term, .kind = HA_EVENT_KIND_REQUEST};
+	char what[96];
+	char text[HA_EVENT_TEXT_SIZE];
+
+	ha_request_text(request, request->member.name, what, sizeof(what));
+	snprintf(text, sizeof(text), "%s, asked for by %s", what, request->asker);
+	record.member = request->member.id;
+	record.severity = HA_SEVERITY_INFO;
+	ha_event_set_text(&record, text);
+	ha_effects_event(engine, &record);
+}
+
+/* Another member can cause this note as often as it likes, and would push all other events out by it. */
+static bool
+is_repeated(HaEngine *engine, const HaEventRecord *record)
+{
+	HaUs *until_us = &engine->went_back_us[record->member];
+
+	if (record->kind != HA_NOTE_WENT_BACK)
+		return false;
+	if (engine->node.now.boot_us < *until_us)
+		return true;
+	*until_us = engine->node.now.boot_us + TELL_AGAIN_US;
+	return false;
+}
+
+static void
+tell_notes(HaEngine *engine)
+{
+	for (uint32_t i = 0; i < engine->effects.note_count; i++)
+	{
+		const HaNote *note = &engine->effects.note[i];
+		const HaMember *member = ha_config_member(&engine->node.hard.config, note->member);
+		char text[HA_EVENT_TEXT_SIZE];
+		HaEventRecord record = {
+			.term = note->term < HA_TERM_MAX ? note->term : 0,
+			.kind = note->kind,
+			.severity = ha_note_severity(note->kind),
+			.member = note->member <= HA_ID_MAX ? note->member : 0,
+			.lsn = note->lsn,
+			.value = note->value,
+		};
+
+		if (note->kind == HA_NOTE_ELECTED)
+			engine->witness_term_us = engine->node.now.boot_us;
+		if (is_repeated(engine, &record))
+			continue;
+		ha_note_text(note, member != NULL ? member->name : NULL, text, sizeof(text));
+		ha_event_set_text(&record, text);
+		ha_effects_event(engine, &record);
+	}
+}
+
+/* What the node declares rather than asks for: told when it has changed. */
+static void
+tell_declared(HaEngine *engine)
+{
+	const HaWorld *world = &engine->world;
+
+	if (ha_version_compare(engine->members, engine->node.hard.config.version) != 0)
+	{
+		engine->members = engine->node.hard.config.version;
+		if (engine->peers != NULL)
+			ha_peers_set_members(engine->peers, &engine->node.hard.config);
+		if (world->members != NULL)
+			world->members(world->self, &engine->node);
+	}
+	if (!engine->upstream_told || engine->upstream != engine->node.upstream)
+	{
+		engine->upstream_told = true;
+		engine->upstream = engine->node.upstream;
+		if (world->upstream != NULL)
+			world->upstream(world->self, &engine->node, engine->upstream);
+	}
+}
+
+static void
+act(HaEngine *engine)
+{
+	const HaWorld *world = &engine->world;
+	uint32_t acts = engine->effects.acts;
+
+	if ((acts & HA_ACT_GATE) && world->publish_gate != NULL)
+		world->publish_gate(world->self, &engine->node);
+	tell_declared(engine);
+	if ((acts & HA_ACT_PROMOTE) && world->promote != NULL)
+		world->promote(world->self, &engine->node);
+	if ((acts & HA_ACT_CHECKPOINT) && world->checkpoint != NULL)
+		world->checkpoint(world->self, &engine->node);
+	if ((acts & HA_ACT_REJOIN) && world->rejoin != NULL)
+		world->rejoin(world->self, &engine->node, engine->effects.rejoin, engine->effects.rejoin_leader);
+	if (acts & HA_ACT_REPLY)
+		ha_answer_give(engine, engine->effects.request_number, engine->effects.answer, engine->effects.answer_id);
+	tell_notes(engine);
+}
+
+/* What the leader has written anew gets its seal before it is stored or sent. */
+static void
+seal_config(HaEngine *engine)
+{
+	HaConfig *config = &engine->node.hard.config;
+
+	if (config->leader != engine->node.hard.id || ha_version_compare(config->version, engine->sealed) == 0)
+		return;
+	if (!ha_seal_make(&engine->keyring.key, config))
+		engine->world.fatal(engine->world.self, "no HMAC is to be had");
+	engine->sealed = config->version;
+}
+
+void
+ha_effects_run(HaEngine *engine)
+{
+	if (engine->effects.close_lease && engine->world.close_lease != NULL)
+		engine->world.close_lease(engine->world.self);
+	seal_config(engine);
+	if (engine->effects.persist)
+	{
+		HaStoreError error = ha_store_save(engine->store, &engine->node.hard);
+
+		if (error != HA_STORE_OK)
+			give_up(engine, error);
+	}
+	if ((engine->effects.acts & HA_ACT_LEASE) && engine->world.publish_lease != NULL)
+		engine->world.publish_lease(engine->world.self, &engine->node);
+	send_messages(engine);
+	act(engine);
+}
+
+void
+ha_effects_step(HaEngine *engine, HaEvent *event)
+{
+	assert(!engine->stepping);
+	engine->stepping = true;
+	event->now = ha_clock_now();
+	event->stopped = ha_peers_stopped(engine->peers);
+	ha_step(&engine->node, event, &engine->effects);
+	ha_effects_run(engine);
+	engine->stepping = false;
+}

@@ -1,0 +1,25 @@
+/*
+ * feishu.h: the custom bot of Feishu and Lark.
+ *
+ * It answers HTTP 200 even when it refuses a message; only the code in its JSON says so.
+ */
+#ifndef HA_NOTIFY_FEISHU_H
+#define HA_NOTIFY_FEISHU_H
+
+#include "notify/channel.h"
+
+/* The robot takes at most 20 KB. */
+#define HA_FEISHU_BODY_MAX 20000
+
+/*
+ * base64(HMAC-SHA-256(key = timestamp "\n" secret, message = "")): the vendor uses the string as the key, and an empty
+ * message. False when the cryptography library fails.
+ */
+extern bool ha_feishu_sign(const char *secret, int64_t timestamp_s, char sign[HA_CHANNEL_SIGN_SIZE]);
+
+/* A card of version 1.0, or the same as a text when `plain`; signed when the channel has a secret. */
+extern size_t ha_feishu_layout(HaLayout *layout);
+
+extern HaVerdict ha_feishu_judge(const HaWebhookAnswer *answer, int64_t wall_s, char *reason, size_t size);
+
+#endif

@@ -1,0 +1,476 @@
+/*
+ * card_event.c: the words and the card of an event of the cluster (see card.h).
+ */
+#include <assert.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "notify/pure/alert.h"
+#include "notify/pure/amount.h"
+#include "notify/pure/card.h"
+#include "status/pure/readiness.h"
+
+#define LATE_US (INT64_C(60) * 1000 * 1000)
+#define STATUS "pg_haops status"
+
+/*
+ * Placeholders: %o the member where it happened, %m the member that it is about, %p the previous leader, %n what the
+ * cluster lacks without the member that is away, %z that failover is paused, if it is, %a who does not answer,
+ * %b the record's value as a size, %c the number of discarded commits.
+ */
+typedef struct Words
+{
+	const char *title[2];
+	const char *sentence[2];
+	const char *command;
+} Words;
+
+static const Words words[HA_CLUSTER_EVENT_COUNT] = {
+	[HA_CLUSTER_EVENT_FIRST_LEADER] = {{"%o leads and takes writes", "%o 成为主库，开始接受写入"},
+									   {"Clients can connect and write.", "客户端可以连接并写入。"},
+									   NULL},
+	[HA_CLUSTER_EVENT_FAILOVER] =
+		{{"%p is down, %o took over: repair %p", "%p 已宕机，%o 已接管：请修复 %p"},
+		 {"%p has failed, was stopped or is cut off. %o takes writes. Start %p again: it rejoins by itself.%n",
+		  "%p 故障、被停止或失联。%o 已接受写入。重新启动 %p 后，它会自动重新加入。%n"},
+		 STATUS},
+	[HA_CLUSTER_EVENT_SWITCHOVER] = {{"%p handed over to %o, as planned", "%p 已按计划切换到 %o"},
+									 {"%o takes writes, and %p restarts as a standby.",
+									  "%o 已接受写入，%p 将重启为备库。"},
+									 NULL},
+	[HA_CLUSTER_EVENT_FENCED] = {{"%o is fenced: commits are refused", "%o 已被隔离：拒绝提交"},
+								 {"%o leads, but too few members answer.%a Start them, or mend the network.",
+								  "%o 是主库，但应答的成员不足多数。%a请启动其他成员或修复网络。"},
+								 STATUS},
+	[HA_CLUSTER_EVENT_UNFENCED] = {{"%o takes writes again", "%o 重新接受写入"},
+								   {"A majority answers %o again.", "多数成员重新应答 %o。"},
+								   NULL},
+	[HA_CLUSTER_EVENT_NO_LEADER] = {{"no leader: the cluster takes no writes", "没有主库：集群暂不可写"},
+									{"%o hears no leader, and none has taken over.%a%z The status says why.",
+									 "%o 联系不到主库，且没有节点接管。%a%z原因见下面的命令。"},
+									STATUS},
+	[HA_CLUSTER_EVENT_LEADER_BACK] = {{"%m is heard again, and leads", "%m 已恢复联系，仍是主库"},
+									  {"%o hears it again.", "%o 重新联系到了它。"},
+									  NULL},
+	[HA_CLUSTER_EVENT_DOWN] = {{"%m is down: repair it", "%m 已宕机：请修复"},
+							   {"Running without %m: it has failed, was stopped or is cut off.%n",
+								"运行中，缺少 %m：它故障、被停止或失联。%n"},
+							   STATUS},
+	[HA_CLUSTER_EVENT_UP] = {{"%m is back", "%m 已恢复"}, {"%m answers again.", "%m 已重新应答。"}, NULL},
+	[HA_CLUSTER_EVENT_REJOINED] = {{"%o is back and follows %m", "%o 已恢复，跟随 %m"},
+								   {"%o is a standby of %m now.", "%o 现在是 %m 的备库。"},
+								   NULL},
+	[HA_CLUSTER_EVENT_LEFT] = {{"%m was removed from the cluster", "%m 已从集群移除"},
+							   {"It is not missed any more.", "集群不再等待该节点。"},
+							   NULL},
+	[HA_CLUSTER_EVENT_UNREADY] = {{"%o runs, but a failure would not fail over", "%o 运行中，但故障时无法自动切换"},
+								  {"If %o failed now, no member would be ready to take over.",
+								   "如果 %o 现在故障，没有节点能够正常接管。"},
+								  STATUS},
+	[HA_CLUSTER_EVENT_READY] = {{"a failure of %o would fail over again", "%o 故障时又可以自动切换了"},
+								{"If %o failed now, another member could take over.",
+								 "如果 %o 现在故障，已有节点能够接管。"},
+								NULL},
+	[HA_CLUSTER_EVENT_PAUSED] = {{"automatic failover is paused", "自动切换已暂停"},
+								 {"Until it is resumed, nobody takes over when the leader fails.",
+								  "恢复之前，主库故障时不会自动切换。"},
+								 "pg_haops resume"},
+	[HA_CLUSTER_EVENT_RESUMED] = {{"automatic failover is on again", "自动切换已恢复"},
+								  {"The pause has ended.", "暂停已结束。"},
+								  NULL},
+	[HA_CLUSTER_EVENT_MUST_CLONE] = {{"%o must be cloned anew", "%o 需要重新克隆"},
+									 {"%o has no common history with the leader and can't come back by itself.",
+									  "%o 与主库没有共同历史，无法自动恢复。"},
+									 STATUS},
+	[HA_CLUSTER_EVENT_ROGUE] = {{"%o was promoted by hand", "%o 被手工提升"},
+								{"PostgreSQL of %o was promoted without an election; it is stopped and rewound.",
+								 "%o 未经选举被提升为主库，正在停止并回退。"},
+								NULL},
+	[HA_CLUSTER_EVENT_FORCED] =
+		{{"%o was forced into the lead", "%o 被强制成为主库"},
+		 {"%o was forced to lead without an election: commits may have been lost. "
+		  "If it subscribes to a publisher, copy the subscribed tables again.",
+		  "操作员未经选举强制 %o 成为主库，可能丢失已提交的事务。如果它有逻辑订阅，请重新复制所订阅的表。"},
+		 NULL},
+	[HA_CLUSTER_EVENT_DISCARDED] =
+		{{"a failover discarded %c of %o", "故障切换丢弃了 %o 的 %c"},
+		 {"The new leader never received that WAL, and clients may have seen those commits succeed. "
+		  "Copy the kept WAL from %o, and read it with pg_waldump.",
+		  "新主库没有收到这段 WAL，而客户端可能已收到提交成功的应答。请从 %o 复制保留的 WAL，并用 pg_waldump 查看。"},
+		 "pg_haops events"},
+	[HA_CLUSTER_EVENT_TROUBLE] = {{"%o needs attention", "%o 需要人工处理"},
+								  {"Something happened on %o that it can't mend by itself.",
+								   "%o 发生了无法自行恢复的问题。"},
+								  STATUS},
+	[HA_CLUSTER_EVENT_HOOK_FAILED] = {{"a hook of %o failed", "%o 的钩子命令失败"},
+									  {"A command that %o runs at a change of its role did not end well.",
+									   "%o 在角色变化时执行的命令没有正常结束。"},
+									  "pg_haops events"},
+	[HA_CLUSTER_EVENT_DRILL] = {{"the restore drill has passed", "恢复演练通过"},
+								{"A backup was restored, started and checked.", "备份已成功恢复、启动并通过检查。"},
+								NULL},
+	[HA_CLUSTER_EVENT_FAILOVER_DRILL] = {{"the failover drill has passed", "容灾演练通过"},
+										 {"The leader was broken on purpose, and all members are back.",
+										  "已人为制造主库故障，切换成功，所有成员均已恢复。"},
+										 NULL},
+};
+
+static const Words failover_over = {{"%p was down, %o took over", "%p 曾宕机，%o 已接管"},
+									{"%p had failed, was stopped or was cut off. %o took the writes over.",
+									 "%p 曾故障、被停止或失联。当时由 %o 接管写入。"},
+									NULL};
+static const Words failover_drilled =
+	{{"drill: %p was broken on purpose, %o took over", "演练：已人为制造 %p 故障，%o 已接管"},
+	 {"%o takes writes. %p comes back by itself; if the drill's verdict does not follow, look after it.",
+	  "%o 已接受写入。%p 会自动恢复；如果随后没有收到演练结果，请检查该节点。"},
+	 STATUS};
+static const Words fence_over = {{"%o refused commits for a while, and takes writes again",
+								  "%o 曾拒绝提交，现已重新接受写入"},
+								 {"Too few members answered it. The events say for how long.",
+								  "当时应答的成员不足多数。持续时间见事件记录。"},
+								 "pg_haops events"};
+static const Words outage_over = {{"the cluster had no leader for a while; %o takes writes",
+								   "集群曾没有主库，%o 现已接受写入"},
+								  {"Nobody took writes for more than 10 s. The events say for how long.",
+								   "集群有 10 秒以上不可写。持续时间见事件记录。"},
+								  "pg_haops events"};
+static const Words crashed =
+	{{"%o has crashed, and leads again", "%o 曾崩溃，现已重新担任主库"},
+	 {"A process of %o, or its machine, has failed or was killed, and all sessions were ended. "
+	  "It takes writes again. Its log says why.",
+	  "%o 的进程或主机发生故障或被终止，所有会话均已断开。现已重新接受写入。原因见其日志。"},
+	 NULL};
+static const Words still_stuck =
+	{{"%o leads again, but may still be stuck", "%o 重新担任主库，但可能仍然卡住"},
+	 {"Nobody has taken over. Try a write; if it hangs, mend that machine, or let another member lead. "
+	  "No message says when it works again.",
+	  "没有其他节点接管。请尝试写入；如果卡住，请修复该主机，或让其他成员担任主库。恢复时不会再有通知。"},
+	 "pg_haops events"};
+static const Words stalled =
+	{{"no writes: the new leader lacks a synchronous standby", "集群暂不可写：新主库缺少同步备库"},
+	 {"A leader was elected, but too few standbys follow it.%a Start them, or lower N by pg_haops sync K --at-least N.",
+	  "已选出新主库，但跟随它的备库不足。%a请启动它们，或用 pg_haops sync K --at-least N 调低 N。"},
+	 STATUS};
+static const Words failover_blocked =
+	{{"no leader: a failover would lose commits of %m", "没有主库：切换会丢失 %m 的提交"},
+	 {"The cluster takes no writes: %o lacks commits of the last leader. Start %m, which loses nothing, or run "
+	  "pg_haops failover --force on %o, which loses at least %b of WAL.",
+	  "集群暂不可写：%o 缺少上一任主库的提交。请启动 %m（不丢失数据），"
+	  "或在 %o 上运行 pg_haops failover --force（至少丢失 %b 的 WAL）。"},
+	 STATUS};
+
+/* The fact of a trouble, for the first line: by the kind of its record, and by how its text begins. */
+static const struct
+{
+	uint32_t kind;
+	const char *part;
+	const char *title[2];
+	const char *sentence[2]; /* NULL: that of all troubles */
+} troubles[] = {
+	{HA_EVENT_KIND_SERVER,
+	 HA_CLUSTER_EVENT_NO_ALERTS,
+	 {"%o can't keep alerts: none are sent", "%o 无法保存告警：告警不会发出"},
+	 {NULL}},
+	{HA_EVENT_KIND_SERVER, HA_CLUSTER_EVENT_NO_RULES, {"%o can't evaluate alert rules", "%o 无法执行告警规则"}, {NULL}},
+	{HA_EVENT_KIND_SERVER, HA_CLUSTER_EVENT_NO_HEALTH, {"%o answers no health checks", "%o 不应答健康检查"}, {NULL}},
+	{HA_EVENT_KIND_SERVER,
+	 HA_CLUSTER_EVENT_LOCKS_OUT,
+	 {"since %o took over, your clients or their writes may be refused", "%o 接管之后，客户端的连接或写入可能被拒绝"},
+	 {"As a standby it differed from the leader. Try your application, and mend all members. No message follows.",
+	  "它作为备库时的配置与主库不同。请用应用验证，并在所有成员上修复。之后不会再有通知。"}},
+	{HA_EVENT_KIND_SERVER,
+	 HA_CLUSTER_EVENT_ARCHIVE_GAP,
+	 {"%o could not archive the last WAL of its time as the leader", "%o 未能归档它担任主库时的最后一段 WAL"},
+	 {"If the archive still lacks that file, mend the command there, and take a base backup. No message follows.",
+	  "如果归档中仍缺少该文件，请修复该节点的归档命令，并做一次基础备份。之后不会再有通知。"}},
+	{HA_EVENT_KIND_SERVER,
+	 HA_CLUSTER_EVENT_NO_SLOT,
+	 {"a failover of %o can break logical slots", "%o 故障切换时可能损坏逻辑复制槽"},
+	 {NULL}},
+	{HA_EVENT_KIND_SERVER,
+	 HA_CLUSTER_EVENT_DATA_OLDER,
+	 {"the data of %o is older than it was", "%o 的数据比之前更旧"},
+	 {"It was restored, or has lost WAL. It does not lead until it has caught up with a leader.",
+	  "它的数据被还原过，或丢失了 WAL。在追上主库之前，它不会担任主库。"}},
+	{HA_EVENT_KIND_SERVER,
+	 HA_CLUSTER_EVENT_STUCK,
+	 {"%o is stuck, and gives up the lead", "%o 已卡住，放弃主库身份"},
+	 {NULL}},
+	{HA_EVENT_KIND_FAILOVER_DRILL, "", {"the failover drill has failed", "容灾演练失败"}, {NULL}},
+	{HA_NOTE_PROMOTION_BAD, "", {"the promotion of %o has failed", "%o 提升为主库失败"}, {NULL}},
+	{HA_NOTE_PROMOTION_LATE, "", {"%o was not promoted in time", "%o 未能及时提升为主库"}, {NULL}},
+	{HA_NOTE_WENT_BACK,
+	 "",
+	 {"%m came back with an older state, and is ignored", "%m 的状态发生了回退，已被忽略"},
+	 {NULL}},
+	{HA_NOTE_SET_BACK,
+	 "",
+	 {"the machine of %o was set back: it must not lead", "%o 的机器被回滚：不能担任主库"},
+	 {NULL}},
+	{HA_NOTE_ASSERTION, "", {"%o has an internal error: restart it", "%o 发生内部错误：请重启"}, {NULL}},
+};
+
+static const Words *
+words_of(const HaClusterEvent *event)
+{
+	if (event->record->kind == HA_NOTE_FAILOVER_BLOCKED)
+		return &failover_blocked;
+	if (event->drilled)
+		return &failover_drilled;
+	if (event->over && event->kind == HA_CLUSTER_EVENT_FAILOVER)
+		return &failover_over;
+	if (event->over && event->kind == HA_CLUSTER_EVENT_UNFENCED)
+		return &fence_over;
+	if (event->over && event->kind == HA_CLUSTER_EVENT_FIRST_LEADER)
+		return &outage_over;
+	if (!event->mended && event->kind == HA_CLUSTER_EVENT_FIRST_LEADER)
+		return event->severity == HA_SEVERITY_CRITICAL ? &still_stuck : &crashed;
+	return event->stalls && event->kind == HA_CLUSTER_EVENT_NO_LEADER ? &stalled : &words[event->kind];
+}
+
+static Words
+own_words_of(const HaClusterEvent *event)
+{
+	const HaEventRecord *record = event->record;
+	Words own = *words_of(event);
+
+	for (size_t i = 0; event->kind == HA_CLUSTER_EVENT_TROUBLE && i < sizeof(troubles) / sizeof(troubles[0]); i++)
+	{
+		if (troubles[i].kind != record->kind || strstr(record->text, troubles[i].part) != record->text)
+			continue;
+		memcpy(own.title, troubles[i].title, sizeof(own.title));
+		if (troubles[i].sentence[0] != NULL)
+			memcpy(own.sentence, troubles[i].sentence, sizeof(own.sentence));
+		break;
+	}
+	return own;
+}
+
+static const struct
+{
+	const char *needed;
+	const char *stalls;
+	const char *paused;
+	const char *quote;
+	const char *time;
+	const char *late;
+	const char *note;
+	const char *lasted;
+} labels[2] = {
+	{" Until it is back, the next failure would not fail over.",
+	 " Commits wait now: too few synchronous standbys are left. Start it, or lower N by pg_haops sync K --at-least N.",
+	 " Automatic failover is paused: start the leader again.", "", "Time", " (late, now %s)", "event %s, sent by %s",
+	 " The trouble lasted %s."},
+	{"在它恢复之前，下一次故障将无法自动切换。",
+	 "同步备库不足，提交正在等待。请启动它，或用 pg_haops sync K --at-least N 调低 N。",
+	 "自动切换已暂停：请重新启动主库。", "日志原文：", "时间", "（延迟送达，现在 %s）", "事件 %s，由 %s 发送",
+	 "此次异常持续了 %s。"},
+};
+
+/* A server without a cluster has no terms, and the name of its machine in the place of the cluster's. */
+static bool
+is_alone(const HaClusterEvent *event, const HaCardContext *context)
+{
+	return context->config == NULL && event->record->term == 0 && context->cluster[0] != '\0';
+}
+
+/* The configuration does not know one that has left. */
+static void
+name_member(const HaClusterEvent *event, const HaCardContext *context, HaId id, char name[64])
+{
+	if (id == ha_cluster_event_about(event) && event->name[0] != '\0')
+		snprintf(name, 64, "%s", event->name);
+	else if (is_alone(event, context))
+		snprintf(name, 64, "%s", context->cluster);
+	else
+		ha_card_member(context->config, id, name, 64);
+}
+
+static void
+add_unheard(HaText *text, const HaClusterEvent *event, const HaCardContext *context)
+{
+	bool chinese = context->language == HA_LANGUAGE_ZH;
+
+	for (HaSet s = event->unheard; s != 0; s &= s - 1)
+	{
+		char name[64];
+
+		name_member(event, context, ha_set_first(s), name);
+		ha_text_add(text, s != event->unheard ? ", " : chinese ? "无应答：" : " No answer from ");
+		ha_text_add_foreign(text, name, strlen(name));
+		ha_text_add(text, (s & (s - 1)) != 0 ? "" : chinese ? "。" : ".");
+	}
+}
+
+static void
+add_commits(HaText *text, long commits, HaLanguage language)
+{
+	if (commits <= 0)
+		ha_text_add(text, language == HA_LANGUAGE_ZH ? "WAL，提交数量未知" : "an unknown number of commits");
+	else if (language == HA_LANGUAGE_ZH)
+		ha_text_format(text, "%ld 个提交", commits);
+	else
+		ha_text_format(text, "%ld commit%s", commits, commits == 1 ? "" : "s");
+}
+
+static void
+expand(char *bytes, size_t size, const char *pattern, const HaClusterEvent *event, const HaCardContext *context)
+{
+	HaText text = ha_text(bytes, size);
+
+	for (const char *mark; (mark = strchr(pattern, '%')) != NULL; pattern = mark + 2)
+	{
+		char name[64];
+
+		assert(mark[1] != '\0' && strchr("ompnzabc", mark[1]) != NULL);
+		ha_text_add_foreign(&text, pattern, (size_t) (mark - pattern));
+		name_member(event, context,
+					mark[1] == 'o'	   ? event->record->key.origin :
+						mark[1] == 'm' ? event->record->member :
+										 event->previous,
+					name);
+		if (mark[1] == 'a')
+			add_unheard(&text, event, context);
+		else if (mark[1] == 'b')
+			ha_amount_add(&text, (double) event->record->value, HA_UNIT_BYTES, context->language);
+		else if (mark[1] == 'c')
+			add_commits(&text, ha_cluster_event_discarded_commits(event->record), context->language);
+		else if (mark[1] == 'z')
+			ha_text_add(&text,
+						context->config != NULL && context->config->paused ? labels[context->language].paused : "");
+		else if (mark[1] != 'n')
+			ha_text_add_foreign(&text, name, strlen(name));
+		else if (event->stalls)
+			ha_text_add(&text, labels[context->language].stalls);
+		else if (context->config != NULL && ha_cluster_event_needs(context->config, ha_cluster_event_about(event)))
+			ha_text_add(&text, labels[context->language].needed);
+	}
+	ha_text_add(&text, pattern);
+}
+
+/* Adds the event's own text where the sentence does not contain it; not a hook's output, which may have a secret. */
+static void
+write_detail(char *detail, size_t size, const HaClusterEvent *event, HaLanguage language)
+{
+	HaText text = ha_text(detail, size);
+	HaReadiness reason = ha_readiness_of_text(event->record->text);
+
+	if (event->kind == HA_CLUSTER_EVENT_UNREADY && reason != HA_READINESS_COUNT)
+		ha_text_add(&text, ha_readiness_text(reason, language == HA_LANGUAGE_ZH));
+	else if (event->kind == HA_CLUSTER_EVENT_UNREADY || event->kind >= HA_CLUSTER_EVENT_TROUBLE ||
+			 event->kind == HA_CLUSTER_EVENT_MUST_CLONE || event->kind == HA_CLUSTER_EVENT_DISCARDED)
+	{
+		ha_text_add(&text, labels[language].quote);
+		ha_text_add_foreign(&text, event->record->text,
+							strcspn(event->record->text, event->kind == HA_CLUSTER_EVENT_HOOK_FAILED ? ":" : ""));
+	}
+}
+
+/* From when the trouble was noticed. The clocks of two members may differ. */
+static void
+add_length(HaText *text, const HaClusterEvent *event, HaLanguage language)
+{
+	int64_t length_us = 0;
+	char bytes[64];
+	HaText amount = ha_text(bytes, sizeof(bytes));
+
+	for (uint32_t i = 0; event->mended && i < event->ended_count; i++)
+		if (event->record->key.wall_us - event->ended[i].since_us > length_us)
+			length_us = event->record->key.wall_us - event->ended[i].since_us;
+	if (length_us < 1000000 || event->kind == HA_CLUSTER_EVENT_SWITCHOVER)
+		return;
+	ha_amount_add(&amount, (double) length_us / 1e6, HA_UNIT_SECONDS, language);
+	ha_text_format(text, labels[language].lasted, bytes);
+}
+
+static void
+add_time(HaCard *card, int64_t wall_us, const HaCardContext *context)
+{
+	char bytes[160];
+	HaText text = ha_text(bytes, sizeof(bytes));
+
+	ha_text_add(&text, ha_card_moment(wall_us, context->utc_offset_s).text);
+	if (context->wall_us - wall_us > LATE_US)
+		ha_text_format(&text, labels[card->language].late,
+					   ha_card_moment(context->wall_us, context->utc_offset_s).text);
+	ha_card_add_field(card, labels[card->language].time, bytes);
+}
+
+void
+ha_card_make(HaCard *card, const HaClusterEvent *event, const HaCardContext *context)
+{
+	const HaEventKey *key = &event->record->key;
+	HaNotification notification;
+	char number[72], sender[64];
+	HaText text;
+
+	ha_notification_of_event(&notification, event, context);
+	memset(card, 0, sizeof(*card));
+	card->language = context->language;
+	card->calls = event->severity == HA_SEVERITY_CRITICAL;
+	ha_card_set_title(card, &notification, context->cluster, 0);
+	text = ha_text(card->sentence, sizeof(card->sentence));
+	/* The second line is the detail, which has its own place on a card. */
+	notification.description[strcspn(notification.description, "\n")] = '\0';
+	ha_text_add(&text, notification.description);
+	add_length(&text, event, card->language);
+	write_detail(card->detail, sizeof(card->detail), event, card->language);
+	ha_card_blunt(card->detail);
+	add_time(card, key->wall_us, context);
+	ha_card_add_remedy(card, notification.remedy);
+	snprintf(number, sizeof(number), "%" PRIu32 "/%" PRIu64 "/%" PRIu64, key->origin, key->run, key->number);
+	ha_card_member(context->config, context->sender, sender, sizeof(sender));
+	if (is_alone(event, context))
+		snprintf(sender, sizeof(sender), "%s", context->cluster);
+	text = ha_text(card->note, sizeof(card->note));
+	ha_text_format(&text, labels[context->language].note, number, sender);
+}
+
+/* ---- As data ---- */
+
+static void
+add_label(HaNotification *notification, const char *name, const char *value)
+{
+	HaNotificationLabel *label = &notification->label[notification->label_count++];
+
+	snprintf(label->name, sizeof(label->name), "%s", name);
+	snprintf(label->value, sizeof(label->value), "%s", value);
+}
+
+void
+ha_notification_of_event(HaNotification *notification, const HaClusterEvent *event, const HaCardContext *context)
+{
+	const HaEventKey *key = &event->record->key;
+	Words own = own_words_of(event);
+	uint64_t origin = key->origin;
+	char detail[HA_EVENT_TEXT_SIZE + 32];
+	char name[64];
+
+	for (const char *c = context->cluster; *c != '\0'; c++) /* clusters may share a receiver */
+		origin = ha_alert_id(origin, *c);
+	memset(notification, 0, sizeof(*notification));
+	snprintf(notification->id, sizeof(notification->id), "%016" PRIx64 "-1",
+			 ha_alert_id(ha_alert_id(origin, (int64_t) key->run), (int64_t) key->number));
+	notification->kind = HA_NOTIFICATION_EVENT;
+	notification->severity = event->severity;
+	notification->mended = event->mended;
+	snprintf(notification->rule, sizeof(notification->rule), "%s", ha_cluster_event_name(event->kind));
+	expand(notification->summary, sizeof(notification->summary), own.title[context->language], event, context);
+	expand(notification->description, sizeof(notification->description), own.sentence[context->language], event,
+		   context);
+	write_detail(detail, sizeof(detail), event, context->language);
+	if (detail[0] != '\0')
+	{
+		size_t used = strlen(notification->description);
+
+		snprintf(notification->description + used, sizeof(notification->description) - used, "\n%s", detail);
+	}
+	if (own.command != NULL && !is_alone(event, context))
+		snprintf(notification->remedy, sizeof(notification->remedy), "%s", own.command);
+	notification->starts_us = key->wall_us;
+	name_member(event, context, ha_cluster_event_about(event), name);
+	add_label(notification, "node", name);
+	notification->ended_count = event->ended_count;
+	memcpy(notification->ended, event->ended, sizeof(notification->ended));
+}

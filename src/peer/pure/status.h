@@ -1,0 +1,77 @@
+/*
+ * status.h: one member's view of itself and of the cluster, as `pg_haops status` and haops.cluster show it.
+ *
+ * It is a snapshot. Nothing may be decided by it.
+ */
+#ifndef HA_PEER_PURE_STATUS_H
+#define HA_PEER_PURE_STATUS_H
+
+#include "consensus/pure/node.h"
+#include "peer/pure/codec.h"
+
+#define HA_STATUS_SOFTWARE_SIZE 32
+
+typedef struct HaStatus
+{
+	/* Who answers */
+	HaUuid cluster;
+	uint64_t system_id; /* 0 = not known yet (a witness) */
+	HaId id;
+	HaUuid incarnation;
+	uint64_t run;
+	char software[HA_STATUS_SOFTWARE_SIZE]; /* version of pg_haops */
+	int64_t wall_us; /* its wall clock, microseconds since 1970: for doctor, which compares clocks */
+
+	/* Its part in the cluster */
+	HaRole role;
+	HaTerm term;
+	HaId leader; /* of term, 0 = unknown */
+	HaId voted_for;
+	HaTerm joined_term; /* whose WAL it may receive */
+	HaPosition position;
+	uint32_t election_timeout_ms;
+	uint32_t heartbeat_interval_ms;
+	int64_t lease_left_us;	 /* a leader's; 0 = none: commits are refused */
+	int64_t timeout_left_us; /* a follower's; 0 = over */
+	int64_t lockout_left_us; /* after a start (R10) */
+	HaVersion committed;	 /* newest configuration version known to be on a majority */
+	bool write_pending;
+	HaShift shift; /* where a change of the synchronous rule stands */
+	HaGate gate;
+	HaId target; /* of a switchover under way */
+
+	/* What an operator should know besides */
+	bool two_keys;					 /* a change of the cluster's key has begun, and not ended */
+	bool lag_limited;				 /* a leader refuses commits, by pg_haops.async_lag_limit */
+	uint32_t pause_left_s;			 /* until a leader ends the pause by itself; 0 = never, or not known */
+	uint32_t outdated_databases;	 /* of a leader: where the extension is older than the library; protocol 3 */
+	char raised[HA_NAME_SIZE];		 /* a setting that is higher than configured, for its WAL's sake; empty = none */
+	char cluster_name[HA_NAME_SIZE]; /* empty = not known */
+
+	/* Its PostgreSQL; state HA_PG_NONE on a witness */
+	HaPg pg;
+	HaId upstream; /* wanted source of WAL */
+
+	/* Whom it reaches: connections that it opened, and those that were opened to it, authenticated and alive */
+	HaSet reaches;
+	HaSet reached_by;
+
+	/* All members, as the leader last said (or as the leader knows) */
+	uint32_t summary_count;
+	HaSummary summary[HA_MEMBERS_MAX];
+
+	HaConfig config; /* its newest; not valid when has_config is false */
+	bool has_config;
+	HaHistory history; /* of the WAL that this member holds */
+} HaStatus;
+
+extern void ha_put_status(HaWriter *writer, const HaStatus *status);
+extern void ha_get_status(HaReader *reader, HaStatus *status);
+
+/* The leader's summary of a member, NULL when it says nothing of it. */
+extern const HaSummary *ha_status_summary(const HaStatus *status, HaId id);
+
+/* Is the rule that follows from these numbers of synchronous standbys in force, and stored on a majority? */
+extern bool ha_status_has_rule(const HaStatus *status, uint32_t k_wanted, uint32_t k_min);
+
+#endif

@@ -1,0 +1,278 @@
+/*
+ * login.c: see login.h.
+ */
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include "pgtools/certificate.h"
+#include "common/files.h"
+#include "pgtools/login.h"
+#include "common/mac.h"
+#include "pgtools/pgconn_fault.h"
+
+const char *
+ha_login_role(const HaKey *key)
+{
+	return key->byte[0] & 1 ? HA_LOGIN_ROLE_2 : HA_LOGIN_ROLE;
+}
+
+bool
+ha_login_is_role(const char *name)
+{
+	return strcmp(name, HA_LOGIN_ROLE) == 0 || strcmp(name, HA_LOGIN_ROLE_2) == 0;
+}
+
+static bool
+derive(const HaKey *key, const char *purpose, char password[HA_LOGIN_PASSWORD_SIZE])
+{
+	uint8_t mac[HA_MAC_BYTES];
+	bool ok = ha_mac(key->byte, purpose, strlen(purpose), mac);
+
+	for (size_t i = 0; i < sizeof(mac); i++)
+		snprintf(password + 2 * i, 3, "%02x", mac[i]);
+	ha_mac_wipe(mac, sizeof(mac));
+	return ok;
+}
+
+bool
+ha_login_password(const HaKey *key, char password[HA_LOGIN_PASSWORD_SIZE])
+{
+	return derive(key, HA_LOGIN_ROLE, password);
+}
+
+bool
+ha_login_backup_password(const HaKey *key, char password[HA_LOGIN_PASSWORD_SIZE])
+{
+	return derive(key, HA_LOGIN_BACKUP, password);
+}
+
+bool
+ha_login_backup_key(const HaKey *key, char text[HA_LOGIN_BACKUP_KEY_SIZE])
+{
+	char password[HA_LOGIN_PASSWORD_SIZE] = "";
+	char pem[HA_CERTIFICATE_PEM_SIZE] = "";
+	bool ok = ha_login_backup_password(key, password) && ha_certificate_authority(key, pem);
+
+	snprintf(text, HA_LOGIN_BACKUP_KEY_SIZE, "*:*:*:" HA_LOGIN_BACKUP ":%s\n%s", password, pem);
+	ha_mac_wipe(password, sizeof(password));
+	return ok;
+}
+
+static bool
+print_line(const HaKey *key, char *line, size_t size)
+{
+	char password[HA_LOGIN_PASSWORD_SIZE];
+	bool ok = ha_login_password(key, password);
+
+	snprintf(line, size, "*:*:*:%s:%s\n", ha_login_role(key), password);
+	ha_mac_wipe(password, sizeof(password));
+	return ok;
+}
+
+bool
+ha_login_write_passfile(const char *state_directory, const HaKey *key, const HaKey *also, HaFault *fault)
+{
+	char path[PATH_MAX];
+	char lines[2 * (HA_LOGIN_PASSWORD_SIZE + 64)];
+	bool ok = ha_files_path(path, state_directory, HA_LOGIN_PASSFILE) && print_line(key, lines, sizeof(lines) / 2);
+
+	if (ok && also != NULL)
+		ok = print_line(also, lines + strlen(lines), sizeof(lines) / 2);
+	ok = ok && ha_files_write(path, lines, strlen(lines), 0600);
+	ha_mac_wipe(lines, sizeof(lines));
+	return ok || ha_fault(fault, NULL, "\"%s\" can't be written: %s", path, strerror(errno));
+}
+
+bool
+ha_login_write_authority(const char *state_directory, const HaKey *key, const HaKey *also, HaFault *fault)
+{
+	char path[PATH_MAX];
+	char pem[2 * HA_CERTIFICATE_PEM_SIZE];
+
+	if (!ha_certificate_authority(key, pem) || (also != NULL && !ha_certificate_authority(also, pem + strlen(pem))))
+		return ha_fault(fault, NULL, "OpenSSL makes no certificate");
+	return (ha_files_path(path, state_directory, HA_LOGIN_AUTHORITY) && ha_files_write(path, pem, strlen(pem), 0600)) ||
+		ha_fault(fault, NULL, "\"%s\" can't be written: %s", path, strerror(errno));
+}
+
+void
+ha_login_server_name(const char *member, const char *role, char name[HA_LOGIN_SERVER_NAME_SIZE])
+{
+	snprintf(name, HA_LOGIN_SERVER_NAME_SIZE, "%s.%s", member, role);
+}
+
+/* Adds ` key='value'`, escaped; false when it does not fit. */
+static bool
+add_value(char *conninfo, const char *key, const char *value)
+{
+	size_t used = strlen(conninfo);
+	size_t limit = HA_LOGIN_CONNINFO_SIZE - 3; /* for an escape, a quote and the end */
+	int head = snprintf(conninfo + used, HA_LOGIN_CONNINFO_SIZE - used, "%s%s='", used > 0 ? " " : "", key);
+
+	used += (size_t) head;
+	for (const char *c = value; *c != '\0' && used < limit; c++)
+	{
+		if (*c == '\'' || *c == '\\')
+			conninfo[used++] = '\\';
+		conninfo[used++] = *c;
+	}
+	if (used >= limit)
+		return false;
+	conninfo[used++] = '\'';
+	conninfo[used] = '\0';
+	return true;
+}
+
+static bool
+add_text(char *conninfo, const char *text)
+{
+	size_t used = strlen(conninfo);
+
+	return snprintf(conninfo + used, HA_LOGIN_CONNINFO_SIZE - used, "%s", text) < (int) (HA_LOGIN_CONNINFO_SIZE - used);
+}
+
+/*
+ * libpq reads an authority from a file only, and the caller may have no directory yet, or a full disk. So it is a file
+ * in memory, one for each role, by a path that the caller's children can open, too.
+ */
+static bool
+add_authority(char *conninfo, const HaKey *key)
+{
+	static int file[2] = {-1, -1};
+	int *fd = &file[key->byte[0] & 1];
+	char pem[HA_CERTIFICATE_PEM_SIZE];
+	char pid[16] = "";
+	char path[64];
+
+	if (*fd < 0)
+		*fd = memfd_create(HA_LOGIN_AUTHORITY, MFD_CLOEXEC);
+	if (*fd < 0 || !ha_certificate_authority(key, pem) || ftruncate(*fd, 0) != 0 ||
+		pwrite(*fd, pem, strlen(pem), 0) != (ssize_t) strlen(pem) || readlink("/proc/self", pid, sizeof(pid) - 1) < 0)
+		return false;
+	snprintf(path, sizeof(path), "/proc/%s/fd/%d", pid, *fd);
+	return add_value(conninfo, "sslrootcert", path);
+}
+
+bool
+ha_login_conninfo(const HaKey *key, const HaMember *member, const char *who, char conninfo[HA_LOGIN_CONNINFO_SIZE])
+{
+	char name[HA_LOGIN_SERVER_NAME_SIZE];
+	char number[8];
+
+	conninfo[0] = '\0';
+	snprintf(number, sizeof(number), "%u", (unsigned) member->sql_port);
+	ha_login_server_name(member->name, ha_login_role(key), name);
+	return add_value(conninfo, "hostaddr", member->sql_host) && add_value(conninfo, "host", name) &&
+		add_authority(conninfo, key) && add_value(conninfo, "port", number) &&
+		add_value(conninfo, "user", ha_login_role(key)) && add_value(conninfo, "dbname", HA_LOGIN_DATABASE) &&
+		add_value(conninfo, "application_name", who) && add_value(conninfo, "connect_timeout", "5") &&
+		add_value(conninfo, "tcp_user_timeout", "10000") &&
+		add_text(conninfo, " target_session_attrs=any " HA_LOGIN_PROTECTION);
+}
+
+bool
+ha_login_backup_conninfo(const char *key_file, const char *host, uint16_t port, const char *database,
+						 char conninfo[HA_LOGIN_CONNINFO_SIZE])
+{
+	snprintf(conninfo, HA_LOGIN_CONNINFO_SIZE,
+			 "port=%u host=" HA_LOGIN_BACKUP " user=" HA_LOGIN_BACKUP " application_name=" HA_LOGIN_BACKUP
+			 " connect_timeout=5 tcp_user_timeout=10000 keepalives_idle=10 client_encoding=UTF8 " HA_LOGIN_PROTECTION,
+			 (unsigned) port);
+	return add_value(conninfo, "hostaddr", host) && add_value(conninfo, "dbname", database) &&
+		add_value(conninfo, "passfile", key_file) && add_value(conninfo, "sslrootcert", key_file);
+}
+
+/* Of two values libpq takes the last one. */
+bool
+ha_login_set_database(const char *database, char conninfo[HA_LOGIN_CONNINFO_SIZE])
+{
+	return add_value(conninfo, "dbname", database);
+}
+
+bool
+ha_login_add_receiver(const HaReceiver *receiver, char conninfo[HA_LOGIN_CONNINFO_SIZE])
+{
+	char option[HA_RECEIVER_SIZE];
+
+	ha_receiver_print(receiver, option);
+	return add_value(conninfo, "options", option);
+}
+
+void
+ha_login_hint(const char *said, uint16_t port, char *hint, size_t size)
+{
+	static const char *const known[][2] =
+		{{"password authentication failed",
+		  "its password has expired or was changed: the leader mends that within ten minutes, and when it restarts; "
+		  "a delayed standby learns of it after its delay"},
+		 {"database \"" HA_LOGIN_DATABASE "\" does not exist",
+		  "run CREATE DATABASE " HA_LOGIN_DATABASE " on the leader: members connect to it"},
+		 {"database \"" HA_LOGIN_DATABASE "\" is not currently accepting",
+		  "run ALTER DATABASE " HA_LOGIN_DATABASE " ALLOW_CONNECTIONS true on the leader: members connect to it"},
+		 {"permission denied for function",
+		  "the database " HA_LOGIN_DATABASE " was made anew: the leader renews the rights within ten minutes"},
+		 {"does not support SSL", "set ssl = on in that server's postgresql.conf, and reload it"},
+		 {"certificate verify failed",
+		  "what listens there is not that member, has another key, or runs without pg_haops"},
+		 {"handshake failure", "that server must allow TLS 1.3, or have ECDSA among its ssl_ciphers"},
+		 {"pg_hba.conf", "pg_hba.conf of that server must let " HA_LOGIN_ROLE " and " HA_LOGIN_ROLE_2 " in from here"},
+		 {"is not permitted to log in",
+		  "that role was changed: the leader mends that within ten minutes, and when it restarts"},
+		 {"not accepting connections", "it runs with hot_standby = off: set it on, and restart it"},
+		 {HA_PGCONN_BROKEN,
+		  "if its disk is full, free space; else restart that server; "
+		  "if its log speaks of damaged data, run pg_haops reinit for it"},
+		 {"too many connections for database",
+		  "run ALTER DATABASE " HA_LOGIN_DATABASE " CONNECTION LIMIT -1 on the leader"},
+		 {"too many c", "end sessions there, or raise max_connections"},
+		 {"connection slots are reserved", "end sessions there, or raise max_connections"}};
+
+	for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++)
+	{
+		if (strstr(said, known[i][0]) != NULL)
+		{
+			snprintf(hint, size, "%s", known[i][1]);
+			return;
+		}
+	}
+	snprintf(hint, size,
+			 "that server must run, its firewall let port %u in from here, its pg_hba.conf the role " HA_LOGIN_ROLE
+			 ", whose password must not have expired",
+			 port);
+}
+
+bool
+ha_login_environment(const HaKey *key, char variable[HA_LOGIN_ENVIRONMENT_SIZE])
+{
+	char password[HA_LOGIN_PASSWORD_SIZE];
+	bool ok = ha_login_password(key, password);
+
+	snprintf(variable, HA_LOGIN_ENVIRONMENT_SIZE, "PGPASSWORD=%s", password);
+	ha_mac_wipe(password, sizeof(password));
+	return ok;
+}
+
+bool
+ha_login_sql(const char *role, const char *password, char *sql, size_t size)
+{
+	const char *quote = password[0] != '\0' ? "'" : ""; /* passwordcheck refuses an empty one */
+	int length = snprintf(sql, size,
+						  "DO $$ BEGIN IF NOT EXISTS (SELECT FROM pg_catalog.pg_roles WHERE rolname = '%s')"
+						  " THEN CREATE ROLE %s; END IF; END $$;\n\n"
+						  "ALTER ROLE %s WITH LOGIN REPLICATION INHERIT NOSUPERUSER NOCREATEDB NOCREATEROLE"
+						  " NOBYPASSRLS CONNECTION LIMIT -1 PASSWORD %s%s%s VALID UNTIL 'infinity';\n\n"
+						  "ALTER ROLE %s RESET ALL;\n\n"
+						  "GRANT pg_monitor, pg_checkpoint TO %s;\n\n"
+						  "GRANT CONNECT ON DATABASE " HA_LOGIN_DATABASE " TO %s;\n\n"
+						  "GRANT SELECT ON pg_catalog.pg_tablespace TO %s;\n\n"
+						  "GRANT EXECUTE ON FUNCTION pg_catalog.pg_ls_dir(text, boolean, boolean),"
+						  " pg_catalog.pg_stat_file(text, boolean), pg_catalog.pg_read_binary_file(text),"
+						  " pg_catalog.pg_read_binary_file(text, bigint, bigint, boolean) TO %s;\n\n",
+						  role, role, role, quote, password[0] != '\0' ? password : "NULL", quote, role, role, role,
+						  role, role);
+
+	return length > 0 && (size_t) length < size;
+}

@@ -1,0 +1,38 @@
+/*
+ * ledger.h: the file of the cluster's settings, with their history. Pure.
+ *
+ * It is an ordinary configuration file, the same on every member. Its history stands in comments, a line for each
+ * setting of each change: "#", and then version, time and account, the new line and the old one, with tabs between
+ * them. Where a setting has no value, its name stands alone. "Changes" are such lines, too.
+ */
+#ifndef HA_PGTOOLS_PURE_LEDGER_H
+#define HA_PGTOOLS_PURE_LEDGER_H
+
+#include "pgtools/pure/conf.h"
+
+#define HA_LEDGER_FILE "pg_haops.conf" /* in the data directory */
+#define HA_LEDGER_VERSION "pg_haops.settings_version"
+#define HA_LEDGER_SIZE 65536 /* with the closing zero; the oldest history gives way */
+
+typedef struct HaLedgerEntry
+{
+	int version;
+	HaSpan stamp;
+	HaSpan after;
+	HaSpan before;
+} HaLedgerEntry;
+
+/* -1 for an empty text: there is no such file yet. */
+extern int ha_ledger_version(const char *ledger);
+
+/* The next setting, or the next line of history, the newest first. False when there is none. */
+extern bool ha_ledger_next_setting(const char **ledger, HaSpan *line);
+extern bool ha_ledger_next_entry(const char **ledger, HaLedgerEntry *entry);
+
+/*
+ * The next version. Returns how many settings it changes, or -1 when they don't fit. Of two changes of one name the
+ * last counts. No line, and not the stamp, may hold a tab.
+ */
+extern int ha_ledger_change(const char *ledger, const char *changes, const char *stamp, char next[HA_LEDGER_SIZE]);
+
+#endif

@@ -1,0 +1,306 @@
+/*
+ * wal_reader.c: see wal_reader.h.
+ */
+#include "pgtools/pure/wal_reader.h"
+
+#define ALIGNED(bytes) (((bytes) + 7) & ~(uint64_t) 7)
+#define POSTGRES_EPOCH_US INT64_C(946684800000000)
+#define TIME_MAX_US INT64_C(250000000000000000) /* before the year 10000 */
+
+typedef struct Page
+{
+	uint16_t magic;
+	uint16_t info;
+	uint32_t tli;
+	uint64_t address;
+	uint32_t remaining_bytes;
+	/* On the first page of a segment only */
+	uint64_t system_id;
+	uint32_t segment_bytes;
+	uint32_t page_bytes;
+} Page;
+
+#define PAGE_SHORT_BYTES 24
+#define PAGE_CONTINUES 0x1
+#define PAGE_LONG 0x2
+#define PAGE_OVERWRITES 0x8
+#define PAGE_FLAGS 0xF
+
+typedef struct Header
+{
+	uint32_t total;
+	uint32_t xid;
+	uint64_t previous;
+	uint8_t info;
+	uint8_t manager;
+	uint32_t crc;
+} Header;
+
+#define MANAGER_XLOG 0
+#define MANAGER_TRANSACTION 1
+#define MANAGER_DATABASE 4
+#define MANAGER_TABLESPACE 5
+#define MANAGER_HEAP 10
+#define INFO_DATABASE_DROP 0x20
+#define INFO_IN_PLACE 0x70
+#define INFO_NOOP 0x20
+#define INFO_SWITCH 0x40
+#define INFO_RESTORE_POINT 0x70
+#define INFO_COMMIT_PREPARED 0x30
+#define ID_TOP_XID 252
+#define ID_ORIGIN 253
+#define ID_DATA_LONG 254
+#define ID_DATA_SHORT 255
+
+/* ---- CRC-32C, eight bytes at a time: all WAL of a restore goes through here ---- */
+
+static void
+fill_table(uint32_t table[8][256])
+{
+	for (uint32_t i = 0; i < 256; i++)
+	{
+		table[0][i] = i;
+		for (int bit = 0; bit < 8; bit++)
+			table[0][i] = (table[0][i] >> 1) ^ (table[0][i] & 1 ? 0x82F63B78 : 0);
+	}
+	for (int slice = 1; slice < 8; slice++)
+	{
+		for (int i = 0; i < 256; i++)
+			table[slice][i] = (table[slice - 1][i] >> 8) ^ table[0][table[slice - 1][i] & 0xFF];
+	}
+}
+
+static void
+add_crc(HaWalReader *reader, const uint8_t *b, size_t count)
+{
+	uint32_t(*t)[256] = reader->table;
+	uint32_t crc = reader->crc;
+
+	for (; count >= 8; count -= 8, b += 8)
+		crc = t[7][(crc ^ b[0]) & 0xFF] ^ t[6][((crc >> 8) ^ b[1]) & 0xFF] ^ t[5][((crc >> 16) ^ b[2]) & 0xFF] ^
+			t[4][(crc >> 24) ^ b[3]] ^ t[3][b[4]] ^ t[2][b[5]] ^ t[1][b[6]] ^ t[0][b[7]];
+	for (; count > 0; count--, b++)
+		crc = (crc >> 8) ^ t[0][(crc ^ *b) & 0xFF];
+	reader->crc = crc;
+}
+
+/* ---- Records ---- */
+
+/* Of a record that changes no page. What is not there reads as zeros. */
+static const uint8_t *
+main_data(HaWalReader *reader)
+{
+	size_t kept = reader->total < sizeof(reader->head) ? reader->total : sizeof(reader->head) - 1;
+	const uint8_t *at = reader->head + sizeof(Header);
+
+	memset(reader->head + kept, 0, sizeof(reader->head) - kept);
+	at += *at == ID_ORIGIN ? 3 : 0;
+	at += *at == ID_TOP_XID ? 5 : 0;
+	return at + (*at == ID_DATA_LONG ? 5 : 2);
+}
+
+static int64_t
+wall_time(const uint8_t *data)
+{
+	int64_t us;
+
+	memcpy(&us, data, sizeof(us));
+	return us > -POSTGRES_EPOCH_US && us < TIME_MAX_US ? us + POSTGRES_EPOCH_US : 1;
+}
+
+/* Is the first page that it changes in pg_global? What stands before that depends on whether it has an image. */
+static bool
+is_shared(const HaWalReader *reader)
+{
+	static const uint32_t global[] = {1664, 0};
+	bool shared = false;
+
+	for (size_t at = sizeof(Header) + 4; at < sizeof(Header) + 12 && at + sizeof(global) <= reader->total; at++)
+		shared = shared || memcmp(reader->head + at, global, sizeof(global)) == 0;
+	return shared;
+}
+
+static void
+describe(HaWalReader *reader, const Header *header, HaWalRecord *record)
+{
+	uint8_t info = header->info & 0xF0;
+
+	if (header->manager == MANAGER_TRANSACTION && ((info & 0x70) == 0 || (info & 0x70) == INFO_COMMIT_PREPARED))
+	{
+		record->kind = HA_WAL_COMMIT;
+		record->wall_us = wall_time(main_data(reader));
+	}
+	else if (header->manager == MANAGER_XLOG && info == INFO_RESTORE_POINT)
+	{
+		record->kind = HA_WAL_RESTORE_POINT;
+		record->wall_us = wall_time(main_data(reader));
+		record->name = (const char *) main_data(reader) + sizeof(int64_t);
+	}
+	else if (header->manager == MANAGER_XLOG && info == INFO_NOOP &&
+			 strcmp((const char *) main_data(reader), HA_WAL_INTERNAL_TEXT) == 0)
+		record->kind = HA_WAL_INTERNAL;
+	else if (header->manager == MANAGER_TABLESPACE && info == 0)
+	{
+		record->kind = HA_WAL_TABLESPACE;
+		record->name = (const char *) main_data(reader) + sizeof(uint32_t);
+	}
+	else if (header->manager == MANAGER_DATABASE && info == INFO_DATABASE_DROP)
+		record->kind = HA_WAL_DATABASE_DROP;
+	else if (header->manager == MANAGER_HEAP && (info & 0x70) == INFO_IN_PLACE && is_shared(reader))
+		record->kind = HA_WAL_DATABASE_MARK;
+}
+
+/* All bytes of the record are there. */
+static HaWalEnd
+end_record(HaWalReader *reader, HaWalVisit visit, void *self)
+{
+	HaWalRecord record = {.start = reader->start, .name = ""};
+	Header header;
+
+	reader->done = 0;
+	reader->position = ALIGNED(reader->position);
+	if (reader->skipped)
+		return HA_WAL_MORE;
+	memcpy(&header, reader->head, sizeof(header));
+	add_crc(reader, reader->head, offsetof(Header, crc));
+	if (~reader->crc != header.crc || (reader->last != 0 && header.previous != reader->last))
+		return HA_WAL_DAMAGED;
+	if (header.manager == MANAGER_XLOG && (header.info & 0xF0) == INFO_SWITCH)
+		reader->position += -reader->position % reader->segment_bytes;
+	reader->last = reader->start;
+	record.end = reader->position;
+	record.xid = header.xid;
+	describe(reader, &header, &record);
+	return visit == NULL || visit(self, &record) ? HA_WAL_MORE : HA_WAL_STOPPED;
+}
+
+static void
+take_bytes(HaWalReader *reader, const uint8_t *bytes, uint32_t count)
+{
+	size_t of_header = reader->done < sizeof(Header) ? sizeof(Header) - reader->done : 0;
+	size_t room = reader->done < sizeof(reader->head) ? sizeof(reader->head) - reader->done : 0;
+
+	if (room > 0)
+		memcpy(reader->head + reader->done, bytes, count < room ? count : room);
+	if (count > of_header)
+		add_crc(reader, bytes + of_header, count - of_header);
+	reader->done += count;
+	reader->position += count;
+}
+
+/* ---- Pages ---- */
+
+static bool
+enter_page(HaWalReader *reader, const uint8_t *bytes)
+{
+	bool first = reader->position % reader->segment_bytes == 0;
+	Page page;
+
+	memcpy(&page, bytes, sizeof(page));
+	if (page.address != reader->position || (reader->magic != 0 && page.magic != reader->magic) ||
+		page.tli < reader->tli || (page.info & ~PAGE_FLAGS) != 0 || first != ((page.info & PAGE_LONG) != 0))
+		return false;
+	reader->position += first ? sizeof(page) : PAGE_SHORT_BYTES;
+	if (page.info & PAGE_OVERWRITES)
+		reader->done = 0; /* a crash has cut the record off */
+	if (reader->start == 0 && reader->magic == 0 && (page.info & PAGE_CONTINUES) && page.remaining_bytes < UINT32_MAX)
+	{
+		reader->skipped = true;
+		reader->done = 1;
+		reader->total = page.remaining_bytes + 1;
+	}
+	reader->magic = page.magic;
+	reader->tli = page.tli;
+	if (reader->done == 0)
+		return (page.info & PAGE_CONTINUES) == 0;
+	return (page.info & PAGE_CONTINUES) && page.remaining_bytes == reader->total - reader->done;
+}
+
+/* 0 when the segment is not one of this system. */
+static uint32_t
+page_size(const HaWalReader *reader, const uint8_t *bytes)
+{
+	Page page;
+
+	memcpy(&page, bytes, sizeof(page));
+	return page.system_id == reader->system_id && page.segment_bytes == reader->segment_bytes &&
+			page.page_bytes >= 1024 && page.page_bytes <= 65536 && (page.page_bytes & (page.page_bytes - 1)) == 0 ?
+		page.page_bytes :
+		0;
+}
+
+void
+ha_wal_reader_begin(HaWalReader *reader, uint32_t segment_bytes, uint64_t system_id, HaLsn from)
+{
+	memset(reader, 0, sizeof(*reader));
+	reader->segment_bytes = segment_bytes;
+	reader->system_id = system_id;
+	reader->position = ALIGNED(from);
+	fill_table(reader->table);
+}
+
+uint32_t
+ha_wal_reader_written(const uint8_t *bytes, uint32_t segment_bytes)
+{
+	static const uint8_t zeros[256];
+	uint32_t written = segment_bytes;
+
+	while (written >= sizeof(zeros) && memcmp(bytes + written - sizeof(zeros), zeros, sizeof(zeros)) == 0)
+		written -= sizeof(zeros);
+	while (written > 0 && bytes[written - 1] == 0)
+		written--;
+	return written;
+}
+
+/* Does a record link to the one that seems not to have come whole? Then that one's length is damaged. */
+static bool
+has_successor(const HaWalReader *reader, const uint8_t *bytes, HaLsn base, uint32_t written)
+{
+	if (reader->done == 0 || reader->skipped || reader->start < base)
+		return false;
+	for (HaLsn at = reader->start - base + sizeof(Header); at < written; at += sizeof(HaLsn))
+	{
+		if (memcmp(bytes + at, &reader->start, sizeof(HaLsn)) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* A sender stops at the end of a record or of a page only (XLogSendPhysical(), 15 to 19). */
+HaWalEnd
+ha_wal_reader_read(HaWalReader *reader, const uint8_t *bytes, bool partial, HaWalVisit visit, void *self)
+{
+	HaLsn base = reader->position - reader->position % reader->segment_bytes;
+	uint32_t written = partial ? ha_wal_reader_written(bytes, reader->segment_bytes) : reader->segment_bytes;
+	uint32_t page_bytes = page_size(reader, bytes);
+	HaWalEnd end = HA_WAL_MORE;
+
+	if (page_bytes == 0)
+		return written == 0 ? HA_WAL_END : HA_WAL_DAMAGED;
+	while (end == HA_WAL_MORE && reader->position - base < reader->segment_bytes)
+	{
+		uint32_t offset = (uint32_t) (reader->position - base);
+		uint32_t room = page_bytes - offset % page_bytes;
+
+		if (offset >= written && (room == page_bytes || reader->done == 0))
+			return has_successor(reader, bytes, base, written) ? HA_WAL_DAMAGED : HA_WAL_END;
+		if (room == page_bytes)
+		{
+			end = enter_page(reader, bytes + offset) ? HA_WAL_MORE : HA_WAL_DAMAGED;
+			continue;
+		}
+		if (reader->done == 0)
+		{
+			memcpy(&reader->total, bytes + offset, sizeof(reader->total));
+			if (reader->total < sizeof(Header))
+				return HA_WAL_DAMAGED;
+			reader->start = reader->position;
+			reader->skipped = false;
+			reader->crc = UINT32_MAX;
+		}
+		take_bytes(reader, bytes + offset, reader->total - reader->done < room ? reader->total - reader->done : room);
+		if (reader->done == reader->total)
+			end = end_record(reader, visit, self);
+	}
+	return end;
+}

@@ -1,0 +1,87 @@
+/*
+ * wal_reader.h: reads WAL record by record, checks each one, and tells commits, restore points and new tablespaces.
+ *
+ * PostgreSQL takes a damaged record for the end of the WAL, and so does pg_waldump. A backup must tell the two apart,
+ * and needs an opinion of its own with which the end of a recovery can be compared.
+ *
+ * E46: the headers of pages and records, and the beginnings of these kinds of records, are the same from 15 to 19
+ * (xlogrecord.h, xlog_internal.h). The WAL is of a machine with our byte order and an alignment of 8.
+ * 500_backup_restore.pl compares the reader with pg_waldump.
+ */
+#ifndef HA_PGTOOLS_PURE_WAL_READER_H
+#define HA_PGTOOLS_PURE_WAL_READER_H
+
+#include "common/pure/types.h"
+
+#define HA_WAL_NAME_SIZE 1024
+
+/* The content of an XLOG_NOOP record that precedes a commit which no client asked for, in the same transaction. */
+#define HA_WAL_INTERNAL_TEXT "pg_haops internal"
+
+typedef enum HaWalKind
+{
+	HA_WAL_OTHER,
+	HA_WAL_COMMIT,
+	HA_WAL_INTERNAL, /* see HA_WAL_INTERNAL_TEXT */
+	HA_WAL_RESTORE_POINT,
+	HA_WAL_TABLESPACE,
+	HA_WAL_DATABASE_MARK, /* a shared catalog is changed in place: DROP DATABASE begins so, outside of its transaction
+						   */
+	HA_WAL_DATABASE_DROP
+} HaWalKind;
+
+typedef struct HaWalRecord
+{
+	HaLsn start;
+	HaLsn end; /* where recovery stands when it has replayed the record */
+	HaWalKind kind;
+	uint32_t xid;
+	int64_t wall_us;  /* of a commit or a restore point, since 1970 */
+	const char *name; /* of a restore point; the location of a tablespace. Foreign, and valid during the visit only */
+} HaWalRecord;
+
+typedef enum HaWalEnd
+{
+	HA_WAL_MORE,	/* the segment is read: the next one is wanted */
+	HA_WAL_STOPPED, /* by the visitor */
+	HA_WAL_END,		/* of a partial segment: no more has been received */
+	HA_WAL_DAMAGED
+} HaWalEnd;
+
+typedef struct HaWalReader
+{
+	uint32_t segment_bytes;
+	uint64_t system_id;
+	HaLsn position; /* of the next byte */
+	HaLsn last;		/* start of the last whole record; 0 = none yet */
+	uint16_t magic;
+	HaTli tli;
+
+	/* The record that is being read; done = 0: none */
+	HaLsn start;
+	uint32_t total;
+	uint32_t done;
+	bool skipped; /* it began before the reader did */
+	uint32_t crc;
+	uint8_t head[HA_WAL_NAME_SIZE + 64];
+
+	uint32_t table[8][256];
+} HaWalReader;
+
+/* False stops the reader. */
+typedef bool (*HaWalVisit)(void *self, const HaWalRecord *record);
+
+/* `from` is the beginning of a record or of a segment. `segment_bytes` is a power of two, 1 MB at least. */
+extern void ha_wal_reader_begin(HaWalReader *reader, uint32_t segment_bytes, uint64_t system_id, HaLsn from);
+
+/*
+ * Reads the segment in which reader->position lies; `bytes` is all of it. A `partial` one has zeros where nothing was
+ * received yet. `visit` may be NULL. Only after HA_WAL_MORE the reader can go on.
+ */
+extern HaWalEnd
+ha_wal_reader_read(HaWalReader *reader, const uint8_t *bytes, bool partial, HaWalVisit visit, void *self);
+
+/* The bytes of a segment up to the last one that is not zero. */
+extern uint32_t ha_wal_reader_written(const uint8_t *bytes, uint32_t segment_bytes);
+
+#endif

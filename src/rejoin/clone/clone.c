@@ -1,0 +1,434 @@
+/*
+ * clone.c: see clone.h.
+ */
+#include <ctype.h>
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <openssl/evp.h>
+
+#include "member/archived.h"
+#include "rejoin/clone/clone.h"
+#include "member/local.h"
+#include "rejoin/clone/room.h"
+#include "pgtools/waldump.h"
+#include "common/clock.h"
+#include "common/files.h"
+#include "common/private.h"
+#include "pgtools/login.h"
+#include "common/mac.h"
+#include "pgtools/pgconn.h"
+#include "common/process.h"
+
+#define ASK_LIMIT_US (10 * 1000 * HA_US_PER_MS)
+#define SLOW_LIMIT_US (300 * 1000 * HA_US_PER_MS) /* for what takes longer with many files or a slow link */
+#define RUN_LIMIT_US ((HaUs) 30 * 24 * 3600 * 1000 * HA_US_PER_MS)
+#define SPARE_BYTES ((uint64_t) 256 * 1024 * 1024) /* for WAL that comes meanwhile */
+#define USERS_SLOTS "slot_name !~ '^(pg_haops|local)_'"
+#define SILENT_MS 10000
+#define ARGUMENTS_MAX (22 + 2 * HA_CLONE_TABLESPACES_MAX)
+
+_Static_assert(HA_CLONE_TABLESPACES_MAX + 2 <= HA_ROOM_PLACES_MAX, "with the WAL and the logs");
+
+void
+ha_clone_slot_name(const char *member, char slot[HA_NAME_SIZE + 16])
+{
+	snprintf(slot, HA_NAME_SIZE + 16, "pg_haops_%s", member);
+	for (char *c = slot; *c != '\0'; c++)
+		*c = *c == '-' ? '_' : (char) tolower((unsigned char) *c);
+}
+
+/* ---- Questions to the leader ---- */
+
+static bool
+ask_within(const HaClone *clone, const char *sql, char *text, size_t size, HaUs limit_us, HaFault *fault)
+{
+	char conninfo[HA_LOGIN_CONNINFO_SIZE];
+	char password[HA_LOGIN_PASSWORD_SIZE];
+	bool ok = ha_login_conninfo(clone->key, clone->leader, "pg_haops", conninfo) &&
+		ha_login_password(clone->key, password) && ha_pgconn_ask(conninfo, password, sql, text, size, limit_us, fault);
+
+	ha_mac_wipe(password, sizeof(password));
+	if (ok)
+		return true;
+	if (!ha_process_interrupted())
+		ha_login_hint(fault->text, clone->leader->sql_port, fault->hint, sizeof(fault->hint));
+	return ha_fault_prefix(fault, "the PostgreSQL of %s at %s: ", clone->leader->name, clone->leader->sql_host);
+}
+
+static bool
+ask(const HaClone *clone, const char *sql, char *text, size_t size, HaFault *fault)
+{
+	return ask_within(clone, sql, text, size, ASK_LIMIT_US, fault);
+}
+
+static bool
+check_version(const HaClone *clone, HaFault *fault)
+{
+	char text[64];
+	long version;
+
+	if (!ask(clone, "SHOW server_version_num", text, sizeof(text), fault))
+		return false;
+	version = strtol(text, NULL, 10) / 10000;
+	return version == clone->major ||
+		ha_fault(fault, "name the programs of the right version with --programs",
+				 "the leader runs PostgreSQL %ld, the programs here are of %d", version, clone->major);
+}
+
+/* Where the tablespace would be put: by the mapping, or where it is on the leader. */
+static const char *
+place_of(const HaClone *clone, const char *location)
+{
+	for (int i = 0; i < clone->mapping_count; i++)
+	{
+		const char *equals = strchr(clone->mapping[i], '=');
+		size_t length = equals != NULL ? (size_t) (equals - clone->mapping[i]) : 0;
+
+		while (length > 1 && clone->mapping[i][length - 1] == '/')
+			length--;
+		if (length > 0 && strncmp(clone->mapping[i], location, length) == 0 && location[length] == '\0')
+			return equals + 1;
+	}
+	return location;
+}
+
+static bool
+ask_for_tablespaces(const HaClone *clone, bool sizes, char *text, size_t size, HaFault *fault)
+{
+	char sql[256];
+
+	snprintf(sql, sizeof(sql),
+			 "SELECT pg_catalog.concat_ws(' ', oid, %s, pg_catalog.pg_tablespace_location(oid))"
+			 " FROM pg_catalog.pg_tablespace",
+			 sizes ? "COALESCE(pg_catalog.pg_tablespace_size(oid), 0)" : "0");
+	return ask_within(clone, sql, text, size, SLOW_LIMIT_US, fault);
+}
+
+/* The sizes are for an estimate only: with a million files on a slow disk the copy goes without. */
+bool
+ha_clone_list_tablespaces(HaClone *clone, HaFault *fault)
+{
+	static char text[HA_CLONE_TABLESPACES_MAX * 256];
+	char *rest = text;
+	HaUs late_us = ha_clock_now().mono_us + SLOW_LIMIT_US;
+	HaFault ignored;
+	bool ok = ask_for_tablespaces(clone, true, text, sizeof(text), fault);
+
+	if (!ok && ha_clock_now().mono_us >= late_us && ask_for_tablespaces(clone, false, text, sizeof(text), &ignored))
+	{
+		memset(fault, 0, sizeof(*fault));
+		ok = true;
+	}
+	for (clone->tablespace_count = 0; ok && rest != NULL; clone->tablespace_count++)
+	{
+		HaCloneTablespace *tablespace = &clone->tablespace[clone->tablespace_count];
+		char *line = strsep(&rest, "\n");
+
+		if (clone->tablespace_count == HA_CLONE_TABLESPACES_MAX)
+			return ha_fault(fault, NULL, "more than %d tablespaces can't be copied", HA_CLONE_TABLESPACES_MAX);
+		tablespace->oid = (uint32_t) strtoul(line, &line, 10);
+		tablespace->bytes = strtoull(line, &line, 10);
+		tablespace->location = strncmp(line, " /", 2) == 0 ? line + 1 : NULL;
+	}
+	return ok;
+}
+
+static bool
+check_tablespace(const HaClone *clone, const HaCloneTablespace *tablespace, HaRoom *room, HaFault *fault)
+{
+	const char *place = tablespace->location != NULL ? place_of(clone, tablespace->location) : NULL;
+
+	if (place != NULL && !ha_private_may_claim(place, fault))
+		return false;
+	if (place != NULL && !ha_files_is_empty(place))
+		return ha_fault(fault, "put it elsewhere with --tablespace-mapping OLD=NEW",
+						"a tablespace of the leader would come to \"%s\", which is not empty", place);
+	return ha_room_take(room, place != NULL ? place : clone->target, tablespace->bytes, fault);
+}
+
+/* For an estimate: 0 when the leader does not say. */
+static uint64_t
+ask_bytes(const HaClone *clone, const char *sql)
+{
+	char text[32];
+	HaFault ignored;
+
+	return ask(clone, sql, text, sizeof(text), &ignored) ? strtoull(text, NULL, 10) : 0;
+}
+
+bool
+ha_clone_check(const HaClone *clone, HaFault *fault)
+{
+	static const char backlog[] = "SELECT greatest(pg_current_wal_lsn() - min(restart_lsn), 0)"
+								  " FROM pg_replication_slots WHERE NOT temporary AND " USERS_SLOTS;
+	static const char logs[] = "SELECT sum(size) FROM pg_ls_logdir()";
+	static const char logs_inside[] = "SELECT (current_setting('logging_collector')::bool"
+									  " AND current_setting('log_directory') !~ '^[/.]')::int";
+	const char *wal = clone->wal != NULL ? clone->wal : clone->target;
+	HaRoom room = {.count = 0};
+	bool ok = check_version(clone, fault) && ha_room_take(&room, wal, SPARE_BYTES + ask_bytes(clone, backlog), fault) &&
+		(ask_bytes(clone, logs_inside) == 0 || ha_room_take(&room, clone->target, ask_bytes(clone, logs), fault));
+
+	if (ok && clone->wal != NULL && !ha_files_is_empty(wal))
+		return ha_fault(fault, "name a new directory in it", "\"%s\" is to hold the WAL, and is not empty", wal);
+	for (int i = 0; ok && i < clone->tablespace_count; i++)
+		ok = check_tablespace(clone, &clone->tablespace[i], &room, fault);
+	return ok;
+}
+
+bool
+ha_clone_cluster_name(const HaClone *clone, char name[HA_NAME_SIZE], HaFault *fault)
+{
+	char text[256];
+
+	if (!ask(clone, "SHOW cluster_name", text, sizeof(text), fault))
+		return false;
+	snprintf(name, HA_NAME_SIZE, "%.*s", HA_NAME_SIZE - 1, ha_name_valid(text) ? text : "");
+	return true;
+}
+
+bool
+ha_clone_await_slot(const HaClone *clone, HaUs limit_us, HaFault *fault)
+{
+	HaUs until_us = ha_clock_now().mono_us + limit_us;
+	char slot[HA_NAME_SIZE + 16];
+	char sql[256];
+	char text[32];
+
+	ha_clone_slot_name(clone->member, slot);
+	snprintf(sql, sizeof(sql), "SELECT 1 FROM pg_catalog.pg_replication_slots WHERE slot_name = '%s'", slot);
+	do
+	{
+		if (!ask(clone, sql, text, sizeof(text), fault))
+			return false;
+		if (strcmp(text, "1") == 0)
+			return true;
+	} while (ha_clock_now().mono_us < until_us && ha_process_pause(100 * HA_US_PER_MS));
+	return ha_fault(fault, "pg_haops status may say why; it needs a free place in max_replication_slots",
+					"the leader %s has not made the slot %s", clone->leader->name, slot);
+}
+
+/* ---- The WAL from before the copy that slots still need ---- */
+
+#define PIECE_BYTES (18 * 1024 * 1024) /* a login for each: a usual file is one. A multiple of 3, for base 64 */
+#define TEXT_BYTES ((size_t) PIECE_BYTES / 3 * 4 + 16)
+#define TLI_DIGITS 8
+#define LINE_BYTES 25 /* with a WAL file's name */
+#define BACKLOG_SPARE_BYTES ((uint64_t) 1024 * 1024 * 1024)
+
+/*
+ * A file that is gone meanwhile is needed no more. A ".partial" one gets its plain name, as on a standby: the WAL
+ * summarizer (from 17 on) reads each timeline to its end.
+ */
+static bool
+fetch_file(const HaClone *clone, const char *name, uint32_t size, HaFault *fault)
+{
+	unsigned char *bytes = malloc((size_t) size + TEXT_BYTES);
+	char *text = malloc(TEXT_BYTES);
+	char path[PATH_MAX];
+	char done[PATH_MAX];
+	bool ok = (bytes != NULL && text != NULL) || ha_fault(fault, NULL, "out of memory");
+	bool wanted;
+
+	snprintf(path, sizeof(path), "%s/pg_wal/%.24s", clone->target, name);
+	snprintf(done, sizeof(done), "%s/pg_wal/archive_status/%.24s.done", clone->target, name);
+	wanted = !ha_files_exists(path);
+	for (uint32_t at = 0; ok && wanted && at < size; at += PIECE_BYTES)
+	{
+		char sql[192];
+
+		snprintf(sql, sizeof(sql),
+				 "SELECT replace(encode(pg_read_binary_file('pg_wal/%.32s', %u, %d, true), 'base64'), chr(10), '')",
+				 name, at, PIECE_BYTES);
+		ok = ask_within(clone, sql, text, TEXT_BYTES, SLOW_LIMIT_US, fault);
+		wanted = ok && EVP_DecodeBlock(bytes + at, (unsigned char *) text, (int) strlen(text)) > 0;
+	}
+	if (ok && wanted && (!ha_files_write(done, "", 0, 0600) || !ha_files_write(path, bytes, size, 0600)))
+		ok = ha_fault(fault, NULL, "\"%s\" can't be written: %s", path, strerror(errno));
+	free(text);
+	free(bytes);
+	return ok;
+}
+
+/* The leader's files, a line each, from the oldest one that some `slots` need, a condition, up to the copy's own. */
+static bool
+list_backlog(const HaClone *clone, const HaControl *control, const char *slots, char names[TEXT_BYTES], HaFault *fault)
+{
+	char last[HA_WALDUMP_NAME_SIZE];
+	char sql[640];
+
+	ha_waldump_name(0, control->checkpoint, control->segment_bytes, last);
+	snprintf(sql, sizeof(sql),
+			 "SELECT name FROM pg_ls_waldir() WHERE name ~ '^[0-9A-F]{24}([.]partial)?$'"
+			 " AND substr(name, 9, 16) COLLATE \"C\" BETWEEN (SELECT right(pg_walfile_name(min(restart_lsn)), 16)"
+			 " FROM pg_replication_slots WHERE NOT temporary AND %s) AND '%s'"
+			 " ORDER BY substr(name, 9, 16) COLLATE \"C\" DESC, length(name)",
+			 slots, last + TLI_DIGITS);
+	return ask(clone, sql, names, TEXT_BYTES, fault);
+}
+
+static bool
+fetch_files(const HaClone *clone, char *names, uint32_t size, HaFault *fault)
+{
+	bool ok = true;
+
+	while (ok && names != NULL && names[0] != '\0')
+		ok = fetch_file(clone, strsep(&names, "\n"), size, fault);
+	return ok;
+}
+
+/*
+ * Without it this member, as the leader, would serve no consumer that lags (replication/server/slot_record.h) and no
+ * member that is away (replication/server/slots.h). The files are read by SQL, as pg_rewind does, so that timelines do
+ * not matter. An absent member's WAL is not worth a failed copy or a full disk: it may never come back.
+ */
+static bool
+fetch_backlog(const HaClone *clone, HaFault *fault)
+{
+	static char names[TEXT_BYTES];
+	char slot[HA_NAME_SIZE + 16];
+	char others[2 * sizeof(slot)];
+	char wal[PATH_MAX];
+	HaControl control;
+	HaFault ignored;
+
+	if (!ha_pgdata_control(clone->programs, clone->target, &control, fault) ||
+		!list_backlog(clone, &control, USERS_SLOTS, names, fault) ||
+		!fetch_files(clone, names, control.segment_bytes, fault))
+		return false;
+	ha_clone_slot_name(clone->member, slot);
+	snprintf(others, sizeof(others), "slot_name ~ '^pg_haops_' AND slot_name <> '%s'", slot);
+	if (ha_files_path(wal, clone->target, "pg_wal") && list_backlog(clone, &control, others, names, &ignored) &&
+		ha_room_has(wal, 2 * (strlen(names) / LINE_BYTES + 1) * control.segment_bytes + BACKLOG_SPARE_BYTES))
+		(void) fetch_files(clone, names, control.segment_bytes, &ignored);
+	return true;
+}
+
+/* ---- The copy ---- */
+
+/* A source that hangs would keep the copy for days. That no leader answers for a moment is no reason to give up. */
+static bool
+go_on(void *self)
+{
+	const HaClone *clone = ((HaCloneProgress *) self)->owner;
+	const HaSummary *source;
+	HaStatus now;
+	HaFault ignored;
+
+	if (clone->contact == NULL || !ha_contact_leader(clone->contact, &now, NULL, HA_CONTACT_ONE_US, &ignored))
+		return true;
+	source = ha_status_summary(&now, clone->standby != NULL ? clone->standby->id : 0);
+	return now.term <= clone->receiver.joined_term && (source == NULL || source->seen_ms < SILENT_MS);
+}
+
+static bool
+run_basebackup(const HaClone *clone, const char *conninfo, const char *const *environment, HaFault *fault)
+{
+	char program[PATH_MAX];
+	char slot[HA_NAME_SIZE + 16];
+	char why[HA_PROCESS_TAIL_SIZE + 64];
+	const char *argv[ARGUMENTS_MAX + 1] =
+		{program, "-D", clone->target,		 "-d", conninfo, "-X", "stream", "-c", "fast", "-P",
+		 "-w",	  "-l", HA_LOCAL_CLONE_LABEL};
+	HaCloneProgress progress = ha_clone_progress(clone->teller, clone);
+	HaProcessJob job = {.argv = argv,
+						.environment = environment,
+						.limit_us = RUN_LIMIT_US,
+						.line = ha_clone_hear,
+						.go_on = go_on,
+						.self = &progress};
+	HaProcessEnd end = {.exit_code = -1};
+	size_t count = 0;
+
+	ha_clone_slot_name(clone->member, slot);
+	while (argv[count] != NULL)
+		count++;
+	if (clone->standby == NULL) /* a standby moves the member's slot by the leader's word */
+	{
+		argv[count++] = "-S";
+		argv[count++] = slot;
+	}
+	for (int i = 0; i < clone->mapping_count; i++)
+	{
+		argv[count++] = "-T";
+		argv[count++] = clone->mapping[i];
+	}
+	if (clone->wal != NULL)
+	{
+		argv[count++] = "--waldir";
+		argv[count++] = clone->wal;
+	}
+	if (ha_files_path(program, clone->programs, "pg_basebackup") && ha_process_run(&job, &end))
+		return true;
+	if (end.given_up)
+		return ha_fault(fault, "try again", "%sthe leader changed during the copy",
+						clone->standby != NULL ? "it fell silent, or " : "");
+	ha_process_end_text(&end, why, sizeof(why));
+	return ha_fault(fault, NULL, "the copy failed: pg_basebackup %s",
+					strstr(why, "error: ") != NULL ? strstr(why, "error: ") : why);
+}
+
+/* The target, the WAL, the tablespaces. NULL = that one has no place of its own. */
+static const char *
+place_at(const HaClone *clone, int index)
+{
+	const char *location = index < 2 ? NULL : clone->tablespace[index - 2].location;
+
+	return index == 0 ? clone->target : index == 1 ? clone->wal : location != NULL ? place_of(clone, location) : NULL;
+}
+
+static bool
+claim_places(const HaClone *clone, HaFault *fault)
+{
+	bool ok = true;
+
+	for (int i = 0; ok && i < 2 + clone->tablespace_count; i++)
+		ok = place_at(clone, i) == NULL || ha_private_claim_if_there(place_at(clone, i), fault);
+	return ok;
+}
+
+bool
+ha_clone_run(const HaClone *clone, HaFault *fault)
+{
+	char conninfo[HA_LOGIN_CONNINFO_SIZE];
+	char password[HA_LOGIN_ENVIRONMENT_SIZE];
+	const char *const environment[] = {password, NULL};
+	bool was_empty[2 + HA_CLONE_TABLESPACES_MAX];
+	bool existed = ha_files_exists(clone->target);
+	bool ok;
+
+	for (int i = 0; i < 2 + clone->tablespace_count; i++)
+		was_empty[i] = place_at(clone, i) != NULL && ha_files_is_empty(place_at(clone, i));
+	if (!claim_places(clone, fault))
+		return false;
+	ok = ha_login_environment(clone->key, password) &&
+		ha_login_conninfo(clone->key, clone->standby != NULL ? clone->standby : clone->leader, clone->member,
+						  conninfo) &&
+		ha_login_add_receiver(&clone->receiver, conninfo) && run_basebackup(clone, conninfo, environment, fault) &&
+		claim_places(clone, fault) /* those that were missing */ && fetch_backlog(clone, fault) &&
+		ha_archived_mark(clone->target, NULL, fault) && (clone->finish == NULL || clone->finish(clone, fault));
+	ha_mac_wipe(password, sizeof(password));
+	for (int i = 0; !ok && i < 2 + clone->tablespace_count; i++)
+	{
+		if (was_empty[i])
+			ha_files_empty(place_at(clone, i));
+	}
+	if (!ok && !existed)
+		ha_files_remove_tree(clone->target);
+	return ok;
+}
+
+void
+ha_clone_remove(const HaClone *clone, bool existed)
+{
+	for (int i = 0; i < 2 + clone->tablespace_count; i++)
+	{
+		if (place_at(clone, i) != NULL)
+			ha_files_empty(place_at(clone, i));
+	}
+	if (!existed)
+		ha_files_remove_tree(clone->target);
+}

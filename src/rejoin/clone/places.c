@@ -1,0 +1,401 @@
+/*
+ * places.c: see places.h.
+ */
+#include <dirent.h>
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "rejoin/clone/places.h"
+#include "member/stamps.h"
+#include "common/files.h"
+#include "common/private.h"
+
+#define WAL "pg_wal"
+#define SPACES "pg_tblspc"
+#define NEW "haops_new"
+#define OLD "haops_old"
+
+/* Is called for each place: `link` is what leads there, `place` where it lies. */
+typedef bool (*Act)(const char *link, const char *place, void *self);
+
+static bool
+failed(const char *path, HaFault *fault)
+{
+	return ha_fault(fault, NULL, "\"%s\" can't be exchanged: %s", path, strerror(errno));
+}
+
+/* Without the folder of a copy that has not come in yet. */
+static bool
+read_place(const char *link, char place[PATH_MAX])
+{
+	char *name;
+
+	if (realpath(link, place) == NULL)
+	{
+		ssize_t length = readlink(link, place, PATH_MAX - 1); /* the folder is gone already */
+
+		if (length <= 0)
+			return false;
+		place[length] = '\0';
+	}
+	name = strrchr(place, '/');
+	if (name != NULL && name != place && strcmp(name + 1, NEW) == 0)
+		*name = '\0';
+	return true;
+}
+
+static bool
+for_each(const char *directory, Act act, void *self, HaFault *fault)
+{
+	char path[PATH_MAX];
+	char link[PATH_MAX];
+	char place[PATH_MAX];
+	DIR *dir;
+	struct dirent *entry;
+	bool ok = true;
+
+	if (ha_files_path(path, directory, WAL) && ha_files_is_apart(path))
+		ok = (read_place(path, place) && act(path, place, self)) || failed(path, fault);
+	dir = ok && ha_files_path(path, directory, SPACES) ? opendir(path) : NULL;
+	while (ok && dir != NULL && (entry = readdir(dir)) != NULL)
+	{
+		if (entry->d_name[0] != '.' && ha_files_path(link, path, entry->d_name) && ha_files_is_apart(link))
+			ok = (read_place(link, place) && act(link, place, self)) || failed(link, fault);
+	}
+	if (dir != NULL)
+		closedir(dir);
+	return ok;
+}
+
+/* ---- For the copy ---- */
+
+static bool
+is_wal(const char *link)
+{
+	const char *name = strrchr(link, '/');
+
+	return name != NULL && strcmp(name + 1, WAL) == 0;
+}
+
+/* How many versions of PostgreSQL have their folders there. */
+static int
+count_versions(const char *place)
+{
+	DIR *dir = opendir(place);
+	const struct dirent *entry;
+	int count = 0;
+
+	while (dir != NULL && (entry = readdir(dir)) != NULL)
+		count += strncmp(entry->d_name, "PG_", 3) == 0;
+	if (dir != NULL)
+		closedir(dir);
+	return count;
+}
+
+static bool
+find_shared(const char *link, const char *place, void *shared)
+{
+	if (!is_wal(link) && count_versions(place) > 1)
+		snprintf(shared, PATH_MAX, "%s", place);
+	return true;
+}
+
+bool
+ha_places_are_own(const char *directory, HaFault *fault)
+{
+	char shared[PATH_MAX] = "";
+
+	return for_each(directory, find_shared, shared, fault) &&
+		(shared[0] == '\0' ||
+		 ha_fault(fault, NULL, "another version of PostgreSQL has data in \"%s\", which would be lost: move it away",
+				  shared));
+}
+
+static bool
+find_blank(const char *link, const char *place, void *blank)
+{
+	char new[PATH_MAX];
+
+	if (!is_wal(link) && count_versions(place) == 0 && !(ha_files_path(new, place, NEW) && count_versions(new) > 0))
+		snprintf(blank, PATH_MAX, "%s", place);
+	return true;
+}
+
+bool
+ha_places_are_there(const char *directory, HaFault *fault)
+{
+	char blank[PATH_MAX] = "";
+
+	return for_each(directory, find_blank, blank, fault) &&
+		(blank[0] == '\0' ||
+		 ha_fault(fault, "mount its volume; if that is lost for good, run pg_haops rejoin --clone",
+				  "the tablespace in \"%s\" is not there", blank));
+}
+
+static bool
+drop_if_new(const char *link, const char *place, void *since)
+{
+	char blank[PATH_MAX] = "";
+	struct stat about;
+
+	find_blank(link, place, blank);
+	return blank[0] == '\0' || lstat(link, &about) != 0 || about.st_mtime < *(const time_t *) since ||
+		unlink(link) == 0;
+}
+
+void
+ha_places_drop_new(const char *directory, time_t since)
+{
+	HaFault ignored;
+
+	(void) for_each(directory, drop_if_new, &since, &ignored);
+}
+
+static bool
+drop_if_unlisted(const char *link, const char *place, void *self)
+{
+	const HaClone *clone = self;
+	time_t ever = 0;
+
+	for (int i = 0; i < clone->tablespace_count; i++)
+	{
+		if (strtoul(strrchr(link, '/') + 1, NULL, 10) == clone->tablespace[i].oid)
+			return true;
+	}
+	return drop_if_new(link, place, &ever);
+}
+
+bool
+ha_places_settle_copy(HaClone *clone, HaFault *fault)
+{
+	struct stat about;
+
+	/* pg_basebackup leaves the mode of a directory that was there, and PostgreSQL takes only two. */
+	if (stat(clone->target, &about) == 0 && (about.st_mode & S_IRWXO) != 0)
+		(void) chmod(clone->target, 0700);
+	return for_each(clone->target, drop_if_unlisted, clone, fault) && ha_places_are_there(clone->target, fault) &&
+		ha_stamps_keep(clone->target, clone->major, HA_STAMPS_FILL, fault);
+}
+
+/* pg_basebackup wants an equals sign escaped. */
+static void
+append_escaped(char *text, size_t size, const char *path)
+{
+	size_t used = strlen(text);
+
+	for (; *path != '\0' && used + 2 < size; path++)
+	{
+		if (*path == '=')
+			text[used++] = '\\';
+		text[used++] = *path;
+	}
+	text[used] = '\0';
+}
+
+static bool
+map_wal(const char *link, const char *place, void *self)
+{
+	HaClone *clone = self;
+	char path[PATH_MAX];
+
+	if (!is_wal(link) || clone->wal != NULL)
+		return true;
+	return ha_files_path(path, place, NEW) && (clone->wal = strdup(path)) != NULL;
+}
+
+typedef struct Mapping
+{
+	const char *data; /* one of the two has the links */
+	const char *work;
+	uint32_t oid;		  /* of the leader's tablespace at hand */
+	char place[PATH_MAX]; /* where it is to lie */
+	bool own;			  /* this member has a tablespace there, which will make room */
+} Mapping;
+
+static bool
+find_by_oid(const char *link, const char *place, void *self)
+{
+	Mapping *mapping = self;
+
+	if (strtoul(strrchr(link, '/') + 1, NULL, 10) == mapping->oid)
+		snprintf(mapping->place, PATH_MAX, "%s", place);
+	return true;
+}
+
+static bool
+find_by_place(const char *link, const char *place, void *self)
+{
+	Mapping *mapping = self;
+
+	mapping->own = mapping->own || (!is_wal(link) && strcmp(place, mapping->place) == 0);
+	return true;
+}
+
+static bool
+for_each_own(Act act, Mapping *mapping, HaFault *fault)
+{
+	return for_each(mapping->data, act, mapping, fault) && for_each(mapping->work, act, mapping, fault);
+}
+
+/* To where this member has it, under whatever path; a new one to where the leader has it. */
+static bool
+map_tablespace(const char *data, const char *work, HaClone *clone, const HaCloneTablespace *tablespace, HaFault *fault)
+{
+	Mapping mapping = {.data = data, .work = work, .oid = tablespace->oid};
+	char text[4 * PATH_MAX] = "";
+	char new[PATH_MAX];
+	char hint[sizeof(fault->hint)];
+	size_t equals;
+
+	if (tablespace->location == NULL)
+		return true;
+	if (realpath(tablespace->location, mapping.place) == NULL)
+		snprintf(mapping.place, PATH_MAX, "%s", tablespace->location);
+	if (!for_each_own(find_by_oid, &mapping, fault) || !for_each_own(find_by_place, &mapping, fault))
+		return false;
+	append_escaped(text, sizeof(text), tablespace->location);
+	equals = strlen(text);
+	strncat(text, "=", 2);
+	if (!ha_files_path(new, mapping.place, NEW))
+		return failed(mapping.place, fault);
+	append_escaped(text, sizeof(text), new);
+	for (int i = 0; i < clone->mapping_count; i++)
+		mapping.own = mapping.own && strcmp(strrchr(clone->mapping[i], '='), text + equals) != 0;
+	snprintf(hint, sizeof(hint), "empty it, or say where it is to lie by a link pg_tblspc/%u in the data directory",
+			 tablespace->oid);
+	if (!mapping.own && count_versions(mapping.place) > 0)
+		return ha_fault(fault, hint, "a tablespace of the leader would come to \"%s\", which holds another one",
+						mapping.place);
+
+	if (!ha_private_claim_if_there(mapping.place, fault))
+		return false;
+
+	/* A copy that was cut off has left no link to it: pg_basebackup makes those last. */
+	if (!ha_files_remove_tree(new) || (clone->mapping[clone->mapping_count] = strdup(text)) == NULL)
+		return failed(new, fault);
+	clone->mapping_count++;
+	return true;
+}
+
+bool
+ha_places_map(const char *data, const char *work, HaClone *clone, HaFault *fault)
+{
+	bool ok = ha_places_are_own(data, fault) && ha_places_are_own(work, fault) &&
+		for_each(data, map_wal, clone, fault) && for_each(work, map_wal, clone, fault);
+
+	if (ok && clone->wal != NULL)
+	{
+		char place[PATH_MAX];
+
+		snprintf(place, sizeof(place), "%.*s", (int) (strrchr(clone->wal, '/') - clone->wal), clone->wal);
+		ok = ha_private_claim_if_there(place, fault);
+	}
+	for (int i = 0; ok && i < clone->tablespace_count; i++)
+		ok = map_tablespace(data, work, clone, &clone->tablespace[i], fault);
+	return ok;
+}
+
+void
+ha_places_forget(HaClone *clone)
+{
+	while (clone->mapping_count > 0)
+		free((void *) (uintptr_t) clone->mapping[--clone->mapping_count]);
+	free((void *) (uintptr_t) clone->wal);
+	clone->wal = NULL;
+}
+
+/* ---- Changing places ---- */
+
+/* A mounted folder also holds what belongs to the file system. */
+static bool
+belongs(const char *link, const char *name)
+{
+	return is_wal(link) ?
+		name[0] != '.' && strcmp(name, NEW) != 0 && strcmp(name, OLD) != 0 && strcmp(name, "lost+found") != 0 :
+		strncmp(name, "PG_", 3) == 0;
+}
+
+static bool
+move_all(const char *link, const char *from, const char *to)
+{
+	char source[PATH_MAX];
+	char target[PATH_MAX];
+	DIR *dir = opendir(from);
+	struct dirent *entry;
+	bool ok = dir != NULL;
+
+	while (ok && (entry = readdir(dir)) != NULL)
+	{
+		if (belongs(link, entry->d_name))
+			ok = ha_files_path(source, from, entry->d_name) && ha_files_path(target, to, entry->d_name) &&
+				rename(source, target) == 0;
+	}
+	if (dir != NULL)
+		closedir(dir);
+	return ok && ha_files_sync_directory(from) && ha_files_sync_directory(to);
+}
+
+static bool
+out(const char *link, const char *place, void *self)
+{
+	char old[PATH_MAX];
+
+	(void) self;
+	return ha_files_path(old, place, OLD) && ha_files_make_directory(old, 0700) && move_all(link, place, old);
+}
+
+bool
+ha_places_out(const char *directory, HaFault *fault)
+{
+	return for_each(directory, out, NULL, fault);
+}
+
+/* A link is replaced in one step. */
+static bool
+lead_to(const char *link, const char *place)
+{
+	char between[PATH_MAX];
+
+	return snprintf(between, sizeof(between), "%s.new", link) < (int) sizeof(between) &&
+		(unlink(between) == 0 || errno == ENOENT) && symlink(place, between) == 0 && rename(between, link) == 0;
+}
+
+static bool
+in(const char *link, const char *place, void *self)
+{
+	char new[PATH_MAX];
+
+	(void) self;
+	if (!ha_files_path(new, place, NEW))
+		return false;
+	if (ha_files_exists(new) && (!move_all(link, new, place) || !ha_files_remove_tree(new)))
+		return false;
+	return lead_to(link, place);
+}
+
+bool
+ha_places_in(const char *directory, HaFault *fault)
+{
+	return for_each(directory, in, NULL, fault);
+}
+
+static bool
+clear(const char *link, const char *place, void *self)
+{
+	char path[PATH_MAX];
+
+	(void) link;
+	(void) self;
+	return ha_files_path(path, place, OLD) && ha_files_remove_tree(path) && ha_files_path(path, place, NEW) &&
+		ha_files_remove_tree(path);
+}
+
+bool
+ha_places_clear(const char *directory, HaFault *fault)
+{
+	return for_each(directory, clear, NULL, fault);
+}

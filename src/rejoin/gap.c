@@ -1,0 +1,206 @@
+/*
+ * gap.c: see gap.h.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "rejoin/gap.h"
+#include "pgtools/waldump.h"
+#include "member/watermark.h"
+#include "common/files.h"
+#include "pgtools/login.h"
+#include "common/mac.h"
+#include "pgtools/pgconn.h"
+
+#define ASK_LIMIT_US (10 * 1000 * HA_US_PER_MS)
+#define PAGE_BYTES 8192
+#define HEADER_BYTES 24 /* of a record: its length, the link to the one before, its checksum. And of a page */
+#define HEADER_HEX_SIZE (4 * HEADER_BYTES + 1)
+
+/* pg_waldump ends with an error that names the last record that is whole. */
+static void
+keep_end(void *self, const char *line)
+{
+	const char *at = strstr(line, "error in WAL record at ");
+	unsigned high;
+	unsigned low;
+
+	if (at != NULL && sscanf(at, "error in WAL record at %8X/%8X", &high, &low) == 2)
+		*(HaLsn *) self = (HaLsn) high << 32 | low;
+}
+
+/* The control file knows the end from below only: WAL may have come that was not replayed. */
+static HaLsn
+find_end(const HaLocal *local, const HaControl *control)
+{
+	HaLsn end = control->min_recovery > control->checkpoint ? control->min_recovery : control->checkpoint;
+	const HaWaldump dump = {local->programs, local->data, control->segment_bytes, keep_end, &end};
+	HaFault ignored;
+
+	(void) ha_waldump_read(&dump, ha_pgdata_control_tli(control), end, "--quiet", &ignored);
+	return end;
+}
+
+/* The last orders of the stopped server hide its restore_command. It writes new ones when it starts. */
+static bool
+may_restore(const HaLocal *local)
+{
+	char command[HA_PGDATA_VALUE_SIZE];
+	HaFault ignored;
+
+	ha_files_write_line(local->state, HA_LOCAL_SERVER_CONF, "");
+	return !ha_pgdata_setting(local->programs, local->config, "restore_command", command, &ignored) ||
+		command[0] != '\0';
+}
+
+static bool
+ask(const HaMember *leader, const HaKey *key, const char *sql, char *text, size_t size, HaFault *fault)
+{
+	char conninfo[HA_LOGIN_CONNINFO_SIZE];
+	char password[HA_LOGIN_PASSWORD_SIZE] = "";
+	bool asked = ha_login_conninfo(key, leader, "pg_haops rejoin", conninfo) && ha_login_password(key, password) &&
+		ha_pgconn_ask(conninfo, password, sql, text, size, ASK_LIMIT_US, fault);
+
+	ha_mac_wipe(password, sizeof(password));
+	return asked;
+}
+
+bool
+ha_gap_check(const HaLocal *local, const HaControl *control, HaLsn fork, const HaMember *leader, const HaKey *key,
+			 HaFault *fault)
+{
+	uint64_t per_id = UINT64_C(0x100000000) / control->segment_bytes;
+	uint64_t segment = (fork != 0 ? fork : find_end(local, control)) / control->segment_bytes;
+	uint64_t next = fork != 0 ? segment : segment + 1;
+	char sql[512];
+	char text[64] = "";
+	HaFault why = {.text = ""};
+
+	/* Whatever timeline they are on. The next one will do when the last record ends with its segment. */
+	snprintf(sql, sizeof(sql),
+			 "SELECT pg_catalog.count(*) FROM pg_catalog.pg_ls_waldir() WHERE pg_catalog.substr(name, 9) IN "
+			 "('%08" PRIX64 "%08" PRIX64 "', '%08" PRIX64 "%08" PRIX64 "')",
+			 segment / per_id, segment % per_id, next / per_id, next % per_id);
+	if (!ask(leader, key, sql, text, sizeof(text), &why))
+		return fork == 0 || ha_fault(fault, why.hint, "%s", why.text);
+	return strcmp(text, "0") != 0 || (fork == 0 && may_restore(local)) ||
+		ha_fault_lasting(fault, NULL, "the leader %s no longer has the WAL that this member needs", leader->name);
+}
+
+/* Where the record at `start` ends, at the most: with the headers of its pages, and its padding. */
+typedef struct Reach
+{
+	HaLsn start;
+	HaLsn end;
+	uint32_t segment_bytes;
+} Reach;
+
+static void
+keep_reach(void *self, const char *line)
+{
+	Reach *reach = self;
+	const char *at = strstr(line, "len (rec/tot):");
+	unsigned bytes;
+
+	if (at == NULL || sscanf(at, "len (rec/tot): %*u/%u", &bytes) != 1)
+		return;
+	reach->end = reach->start + bytes + bytes / 128 + 3 * HEADER_BYTES;
+	if (strstr(line, "desc: SWITCH") != NULL)
+		reach->end += reach->segment_bytes - reach->end % reach->segment_bytes;
+}
+
+bool
+ha_gap_check_watermark(const HaLocal *local, const HaControl *control, const HaHard *hard, HaFault *fault)
+{
+	HaWatermark watermark = ha_watermark_read(local->state);
+	const HaHistoryEntry *entry = ha_history_at(&hard->history, watermark.lsn);
+	Reach reach = {.segment_bytes = control->segment_bytes};
+	const HaWaldump all = {local->programs, local->data, control->segment_bytes, keep_end, &reach.start};
+	const HaWaldump last = {local->programs, local->data, control->segment_bytes, keep_reach, &reach};
+
+	if (entry == NULL || entry->term != hard->led_term || control->tli != watermark.tli ||
+		control->checkpoint >= watermark.lsn)
+		return true;
+	if (!ha_waldump_read(&all, control->tli, control->checkpoint, "--quiet", fault) ||
+		(reach.start != 0 && !ha_waldump_read(&last, control->tli, reach.start, "--limit=1", fault)))
+		return false;
+	if (reach.start == 0) /* no error: it has read all files */
+		reach.end = ha_waldump_files_end(&all, control->tli, control->checkpoint);
+	return reach.end >= watermark.lsn ||
+		ha_fault_lasting(fault, NULL, "its WAL ends earlier than it did, so nobody can tell which pages to rewind");
+}
+
+/* The header of the record at `lsn` in hexadecimal, with the header of a page if one is in between. */
+static bool
+read_header(const char *data, const char *name, uint32_t segment_bytes, HaLsn lsn, char hex[HEADER_HEX_SIZE])
+{
+	uint8_t bytes[2 * HEADER_BYTES];
+	size_t count = lsn % PAGE_BYTES + HEADER_BYTES > PAGE_BYTES ? sizeof(bytes) : HEADER_BYTES;
+	char path[PATH_MAX];
+	int fd = ha_files_path(path, data, name) ? open(path, O_RDONLY | O_CLOEXEC) : -1;
+	ssize_t got = fd < 0 ? -1 : pread(fd, bytes, count, (off_t) (lsn % segment_bytes));
+
+	for (ssize_t i = 0; i < got; i++)
+		snprintf(hex + 2 * i, 3, "%02x", bytes[i]);
+	if (fd >= 0)
+		close(fd);
+	return got > 0;
+}
+
+bool
+ha_gap_check_foreign(const HaLocal *local, const HaControl *control, const HaStatus *leader, const HaKey *key,
+					 HaFault *fault)
+{
+	const HaHistory *history = &leader->config.history;
+	HaLsn last = control->checkpoint;
+	const HaWaldump dump = {local->programs, local->data, control->segment_bytes, keep_end, &last};
+	const HaHistoryEntry *entry;
+	char name[sizeof("pg_wal/") + HA_WALDUMP_NAME_SIZE] = "pg_wal/";
+	char own[HEADER_HEX_SIZE];
+	char theirs[HEADER_HEX_SIZE];
+	char sql[512];
+
+	if (!ha_waldump_follow(&dump, history, control->checkpoint, 0, "--quiet", fault))
+		return false;
+	entry = ha_history_at(history, last - last % control->segment_bytes + control->segment_bytes);
+	ha_waldump_name(entry != NULL ? entry->tli : control->tli, last, control->segment_bytes, name + strlen(name));
+	if (!read_header(local->data, name, control->segment_bytes, last, own))
+		return ha_fault(fault, NULL, "\"%s/%s\" can't be read: %s", local->data, name, strerror(errno));
+	snprintf(sql, sizeof(sql),
+			 "SELECT COALESCE(pg_catalog.encode(pg_catalog.pg_read_binary_file('%s', %" PRIu64
+			 ", %zu, true), 'hex'), '')",
+			 name, last % control->segment_bytes, strlen(own) / 2);
+	if (!ask(ha_config_member(&leader->config, leader->id), key, sql, theirs, sizeof(theirs), fault))
+		return false;
+	return strcmp(own, theirs) == 0 || (theirs[0] == '\0' && last < leader->pg.flush_lsn) ||
+		ha_fault(fault, "join with an empty directory: it is copied",
+				 "\"%s\" has run as a server of its own: its WAL at %X/%X is not the leader's", local->data,
+				 (unsigned) (last >> 32), (unsigned) last);
+}
+
+bool
+ha_gap_cut(const char *directory, uint32_t segment_bytes, HaTli tli, const HaHistory *leader, HaFault *fault)
+{
+	HaLsn end = 0;
+	char name[sizeof("pg_wal/") + HA_WALDUMP_NAME_SIZE] = "pg_wal/";
+	char path[PATH_MAX];
+	int fd;
+	bool ok;
+
+	for (uint32_t i = leader->count; i-- > 0 && leader->entry[i].tli > tli;)
+		end = leader->entry[i].start;
+	ha_waldump_name(tli, end, segment_bytes, name + strlen(name));
+	fd = ha_files_path(path, directory, name) ? open(path, O_WRONLY | O_CLOEXEC) : -1;
+	ok = fd < 0 ?
+		errno == ENOENT :
+		ftruncate(fd, (off_t) (end % segment_bytes)) == 0 && ftruncate(fd, segment_bytes) == 0 && fsync(fd) == 0;
+	if (!ok)
+		ha_fault(fault, NULL, "\"%s\" can't be cut at the fork: %s", name, strerror(errno));
+	if (fd >= 0)
+		close(fd);
+	return ok;
+}

@@ -1,0 +1,309 @@
+/*
+ * lost.c: see lost.h.
+ */
+#include <dirent.h>
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "rejoin/lost.h"
+#include "pgtools/waldump.h"
+#include "common/files.h"
+#include "pgtools/pure/wal_reader.h"
+
+#define FOLDER "lost"
+#define KEPT_MAX 2
+#define FOLDERS_MAX 64
+#define INTERNAL_XIDS_MAX 64 /* internal transactions that commit at the same time */
+#define KEEP_BYTES_MAX ((uint64_t) 2 * 1024 * 1024 * 1024)
+#define SPARE_BYTES ((uint64_t) 256 * 1024 * 1024) /* that stay free on the disk */
+
+static bool
+is_history(const char *name)
+{
+	return strlen(name) == 16 && strspn(name, "0123456789ABCDEF") == 8 && strcmp(name + 8, ".history") == 0;
+}
+
+/* Segments and histories that are to be kept. */
+static bool
+wanted(const HaLost *lost, const char *name)
+{
+	HaTli tli;
+	HaLsn start;
+
+	if (is_history(name))
+		return true;
+	return ha_pgdata_segment(name, lost->segment_bytes, &tli, &start) && tli <= lost->tli &&
+		start + lost->segment_bytes > lost->checkpoint && start <= lost->end;
+}
+
+/* Calls `each` for each wanted file of the directory (all files when `lost` is NULL). */
+static bool
+for_each(const HaLost *lost, const char *directory, bool (*each)(void *self, const char *name), void *self)
+{
+	DIR *dir = opendir(directory);
+	struct dirent *entry;
+	bool ok = dir != NULL;
+
+	while (ok && (entry = readdir(dir)) != NULL)
+	{
+		if (entry->d_name[0] != '.' && (lost == NULL || wanted(lost, entry->d_name)))
+			ok = each(self, entry->d_name);
+	}
+	if (dir != NULL)
+	{
+		int error = errno;
+
+		closedir(dir);
+		errno = error;
+	}
+	return ok;
+}
+
+typedef struct Copying
+{
+	const char *from;
+	const char *to;
+	uint64_t bytes; /* counted */
+} Copying;
+
+static bool
+count_one(void *self, const char *name)
+{
+	Copying *copying = self;
+	char path[PATH_MAX];
+	struct stat about;
+
+	if (ha_files_path(path, copying->from, name) && stat(path, &about) == 0)
+		copying->bytes += (uint64_t) about.st_size;
+	return true;
+}
+
+static bool
+copy_one(void *self, const char *name)
+{
+	Copying *copying = self;
+	char from[PATH_MAX];
+	char to[PATH_MAX];
+
+	return ha_files_path(from, copying->from, name) && ha_files_path(to, copying->to, name) &&
+		(unlink(to) == 0 || errno == ENOENT) && ha_files_copy(from, to);
+}
+
+bool
+ha_lost_keep(HaLost *lost, const char *data, HaFault *fault)
+{
+	char from[PATH_MAX];
+	char folder[PATH_MAX];
+	char to[PATH_MAX];
+	char name[HA_LOST_NAME_SIZE];
+	Copying copying = {from, to, 0};
+
+	lost->name[0] = '\0';
+	snprintf(name, sizeof(name), "%u-%08X%08X", lost->tli, (unsigned) (lost->fork >> 32), (unsigned) lost->fork);
+	if (!ha_files_path(from, data, "pg_wal") || !ha_files_path(folder, lost->state, FOLDER) ||
+		!ha_files_path(to, folder, name))
+		return ha_fault(fault, NULL, "the path of the state directory is too long");
+	for_each(lost, from, count_one, &copying);
+	if (copying.bytes > KEEP_BYTES_MAX || copying.bytes + SPARE_BYTES > ha_files_space(lost->state))
+		return true;
+	if (!ha_files_remove_tree(to) || !ha_files_make_directory(to, 0700) || !for_each(lost, from, copy_one, &copying) ||
+		!ha_files_sync_directory(to) || !ha_files_sync_directory(folder))
+		return ha_fault(fault, NULL, "the diverged WAL can't be kept in \"%s\": %s", to, strerror(errno));
+	memcpy(lost->name, name, sizeof(name));
+	return true;
+}
+
+static bool
+copy_missing(void *self, const char *name)
+{
+	char to[PATH_MAX];
+
+	return (ha_files_path(to, ((Copying *) self)->to, name) && ha_files_exists(to)) || is_history(name) ||
+		copy_one(self, name);
+}
+
+/* All files, or those that are `missing` of these. */
+static bool
+put_back(const char *state, const char *name, const char *directory, const HaLost *missing, HaFault *fault)
+{
+	char folder[PATH_MAX];
+	char from[PATH_MAX];
+	char to[PATH_MAX];
+	Copying copying = {from, to, 0};
+
+	if (ha_files_path(folder, state, FOLDER) && ha_files_path(from, folder, name) &&
+		ha_files_path(to, directory, "pg_wal") &&
+		for_each(missing, from, missing != NULL ? copy_missing : copy_one, &copying) && ha_files_sync_directory(to))
+		return true;
+	return ha_fault(fault, NULL, "the WAL that was kept in \"%s\" can't be put back: %s", from, strerror(errno));
+}
+
+bool
+ha_lost_restore(const char *state, const char *name, const char *directory, HaFault *fault)
+{
+	return put_back(state, name, directory, NULL, fault);
+}
+
+bool
+ha_lost_complete(const HaLost *lost, const char *directory, HaFault *fault)
+{
+	HaLost common = *lost;
+
+	common.checkpoint = 0;
+	common.end = lost->fork;
+	return lost->name[0] == '\0' || put_back(lost->state, lost->name, directory, &common, fault);
+}
+
+static void
+keep_redo(void *self, const char *line)
+{
+	const char *at = strstr(line, "desc: CHECKPOINT_");
+	unsigned high;
+	unsigned low;
+
+	if (at != NULL && sscanf(at, "desc: %*s redo %8X/%8X", &high, &low) == 2)
+		*(HaLsn *) self = (HaLsn) high << 32 | low;
+}
+
+HaLsn
+ha_lost_redo(const HaLost *lost, const char *data, HaTli tli)
+{
+	HaLsn redo = lost->checkpoint;
+	const HaWaldump dump = {lost->programs, data, lost->segment_bytes, keep_redo, &redo};
+	HaFault ignored;
+
+	(void) ha_waldump_read(&dump, tli, lost->checkpoint, "--limit=1", &ignored);
+	return redo;
+}
+
+/* ---- Counting ---- */
+
+typedef struct CommitCount
+{
+	HaLsn fork;
+	HaLsn end; /* of the last record after the fork */
+	long commits;
+	uint32_t internal_xid[INTERNAL_XIDS_MAX]; /* a ring */
+	unsigned internal_count;
+} CommitCount;
+
+static bool
+is_internal(const CommitCount *count, uint32_t xid)
+{
+	for (unsigned i = 0; i < count->internal_count && i < INTERNAL_XIDS_MAX; i++)
+		if (count->internal_xid[i] == xid)
+			return true;
+	return false;
+}
+
+static bool
+count_record(void *self, const HaWalRecord *record)
+{
+	CommitCount *count = self;
+
+	if (record->kind == HA_WAL_INTERNAL)
+		count->internal_xid[count->internal_count++ % INTERNAL_XIDS_MAX] = record->xid;
+	if (record->end > count->fork)
+	{
+		count->end = record->end;
+		count->commits += record->kind == HA_WAL_COMMIT && !is_internal(count, record->xid);
+	}
+	return true;
+}
+
+/* The segment that contains `lsn`, from the newest timeline that has it, as in recovery. To be freed; NULL = none. */
+static char *
+read_segment(const HaLost *lost, const char *data, HaLsn lsn)
+{
+	for (HaTli tli = lost->tli; tli > 0; tli--)
+	{
+		char name[sizeof("pg_wal/") + HA_WALDUMP_NAME_SIZE] = "pg_wal/";
+		char path[PATH_MAX];
+		size_t size;
+		char *bytes;
+
+		ha_waldump_name(tli, lsn, lost->segment_bytes, name + strlen(name));
+		bytes = ha_files_path(path, data, name) ? ha_files_read(path, lost->segment_bytes, &size) : NULL;
+		if (bytes != NULL && size == lost->segment_bytes)
+			return bytes;
+		free(bytes);
+	}
+	return NULL;
+}
+
+void
+ha_lost_count(HaLost *lost, const char *data)
+{
+	CommitCount count = {.fork = lost->fork, .end = lost->fork};
+	HaWalEnd state = HA_WAL_MORE;
+	HaWalReader reader;
+	char *bytes;
+
+	ha_wal_reader_begin(&reader, lost->segment_bytes, lost->system_id, lost->fork - lost->fork % lost->segment_bytes);
+	while (state == HA_WAL_MORE && (bytes = read_segment(lost, data, reader.position)) != NULL)
+	{
+		state = ha_wal_reader_read(&reader, (const uint8_t *) bytes, false, count_record, &count);
+		free(bytes);
+	}
+	lost->commits = count.end >= lost->end ? count.commits : -1;
+	if (count.end > lost->end)
+		lost->end = count.end;
+}
+
+/* ---- Bounding ---- */
+
+typedef struct Folders
+{
+	const char *folder;
+	const char *keep;
+	int count;
+	char name[FOLDERS_MAX][HA_LOST_NAME_SIZE];
+	time_t changed[FOLDERS_MAX];
+} Folders;
+
+static bool
+note_folder(void *self, const char *name)
+{
+	Folders *folders = self;
+	char path[PATH_MAX];
+	struct stat about;
+
+	if (folders->count == FOLDERS_MAX || strlen(name) >= HA_LOST_NAME_SIZE || strcmp(name, folders->keep) == 0 ||
+		!ha_files_path(path, folders->folder, name) || lstat(path, &about) != 0 || !S_ISDIR(about.st_mode))
+		return true;
+	snprintf(folders->name[folders->count], HA_LOST_NAME_SIZE, "%s", name);
+	folders->changed[folders->count++] = about.st_mtime;
+	return true;
+}
+
+void
+ha_lost_prune(const char *state, const char *name)
+{
+	char folder[PATH_MAX];
+	Folders folders = {.folder = folder, .keep = name};
+	int left;
+
+	if (!ha_files_path(folder, state, FOLDER) || !for_each(NULL, folder, note_folder, &folders))
+		return;
+	left = folders.count + (name[0] != '\0' ? 1 : 0);
+	for (; left > KEPT_MAX; left--)
+	{
+		char path[PATH_MAX];
+		int oldest = -1;
+
+		for (int i = 0; i < folders.count; i++)
+		{
+			if (folders.name[i][0] != '\0' && (oldest < 0 || folders.changed[i] < folders.changed[oldest]))
+				oldest = i;
+		}
+		if (oldest < 0)
+			return;
+		if (ha_files_path(path, folder, folders.name[oldest]))
+			ha_files_remove_tree(path);
+		folders.name[oldest][0] = '\0';
+	}
+}

@@ -1,0 +1,450 @@
+/*
+ * rewind.c: see rewind.h.
+ */
+#include <stdio.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/utsname.h>
+#include <unistd.h>
+
+#include "rejoin/aside.h"
+#include "pgtools/durable.h"
+#include "rejoin/clone/clone_progress.h"
+#include "rejoin/rewind/rewind.h"
+#include "common/files.h"
+#include "pgtools/login.h"
+#include "common/mac.h"
+#include "common/process.h"
+
+/* Recovery and copying take as long as they take; these only end what hangs. */
+#define RECOVERY_LIMIT_US ((HaUs) 24 * 3600 * 1000 * HA_US_PER_MS)
+#define RUN_LIMIT_US ((HaUs) 24 * 3600 * 1000 * HA_US_PER_MS)
+#define TELL_PERCENT 20
+
+/*
+ * The source would compile pg_rewind's list of files for a second, to run it for some milliseconds. The rest is for
+ * what the owner of the source's database may have set.
+ */
+#define OPTIONS \
+	"PGOPTIONS=-c jit=off -c role=none -c search_path=pg_catalog,pg_temp -c default_transaction_read_only=off" \
+	" -c statement_timeout=0 -c lock_timeout=0 -c idle_session_timeout=0 -c default_transaction_deferrable=off" \
+	" -c default_transaction_isolation=read\\ committed -c work_mem=64MB"
+
+/*
+ * The rewind may be given up, and the member lead with this data: it must be on the disk. The library, which sees to
+ * that, and to what the WAL and the slots demand, does not act in these servers. Their checkpoints remove no WAL:
+ * pg_rewind reads it.
+ */
+#define DURABLY(prepared) \
+	"-c", "fsync=on", "-c", "full_page_writes=on", "-c", (prepared), "-c", "wal_keep_size=1TB", "-c", \
+		"wal_level=logical", "-c", "max_replication_slots=5000", "-c", "huge_pages=off", "-c", \
+		"log_error_verbosity=terse"
+#define PREPARED_SIZE 48
+#define PREPARED_MAX 100000
+
+/* What a restore may have left behind: all of the WAL is recovered. */
+#define ALL_WAL \
+	"-c", "recovery_target=", "-c", "recovery_target_lsn=", "-c", "recovery_target_name=", "-c", \
+		"recovery_target_time=", "-c", "recovery_target_xid="
+
+/* How all files are flushed before the recovery, see pgtools/durable.h and cluster/server/preflight.c. */
+static const char *
+sync_method(const HaLocal *local)
+{
+	struct utsname system;
+	bool once = uname(&system) == 0 && ha_durable_release_tells(system.release) && !ha_durable_has_mounts(local->data);
+
+	return once ? "recovery_init_sync_method=syncfs" : "recovery_init_sync_method=fsync";
+}
+
+/* A server takes the lock file of its parent over, and removes it. pg_ctl finds a rejoin in place by that file. */
+static bool
+run_server(const HaLocal *local, const HaProcessJob *job, HaProcessEnd *end)
+{
+	char path[PATH_MAX];
+	size_t bytes = 0;
+	char *lock = ha_files_path(path, local->data, "postmaster.pid") ? ha_files_read(path, 4096, &bytes) : NULL;
+	bool ok = ha_process_run(job, end);
+
+	if (lock != NULL && strtol(lock, NULL, 10) == getpid())
+		(void) ha_files_write(path, lock, bytes, 0600);
+	free(lock);
+	return ok;
+}
+
+/*
+ * With places for as many prepared transactions as the control file names. Each brings memory for locks, so there are
+ * more only if the WAL needs the places, or the locks. `prepared` is one of the job's arguments.
+ */
+static bool
+run_with_room(const HaLocal *local, const HaProcessJob *job, char prepared[PREPARED_SIZE], HaProcessEnd *end)
+{
+	HaControl control;
+	HaFault ignored;
+	uint32_t count = ha_pgdata_control(local->programs, local->data, &control, &ignored) ? control.max_prepared : 0;
+
+	for (;; count = 4 * count + 16)
+	{
+		snprintf(prepared, PREPARED_SIZE, "max_prepared_transactions=%u", count);
+		if (strcmp(job->argv[1], "--single") == 0) /* which refuses to be a standby (E20) */
+			ha_files_remove(local->data, HA_PGDATA_SIGNAL_STANDBY);
+		if (run_server(local, job, end))
+			return true;
+		if (count > PREPARED_MAX ||
+			(strstr(end->tail, "maximum number of prepared transactions") == NULL &&
+			 strstr(end->tail, "out of shared memory") == NULL))
+			return false;
+	}
+}
+
+static void
+put_signal(const char *data)
+{
+	char path[PATH_MAX];
+
+	if (ha_files_path(path, data, HA_PGDATA_SIGNAL_STANDBY) && !ha_files_exists(path))
+		(void) ha_files_write(path, "", 0, 0600);
+}
+
+/* It has looked for standby.signal before it says so, and does not look again (InitWalRecovery(), 15 to 19). */
+static void
+recovery_begun(void *self, const char *line)
+{
+	if (strstr(line, "automatic recovery in progress") != NULL)
+		put_signal(self);
+}
+
+bool
+ha_rewind_recover(const HaLocal *local, HaFault *fault)
+{
+	char program[PATH_MAX];
+	char prepared[PREPARED_SIZE];
+	char why[HA_PROCESS_TAIL_SIZE + 64];
+	const char *const argv[] = {program,
+								"--single",
+								"-D",
+								local->config,
+								DURABLY(prepared),
+								"-c",
+								sync_method(local),
+								"-c",
+								"log_destination=stderr",
+								"-c",
+								"logging_collector=off",
+								"-c",
+								"lc_messages=C",
+								"-c",
+								"synchronous_standby_names=",
+								"-c",
+								"log_min_messages=log",
+								"template1",
+								NULL};
+	const HaProcessJob job = {.argv = argv,
+							  .limit_us = RECOVERY_LIMIT_US,
+							  .line = recovery_begun,
+							  .self = (char *) local->data};
+	HaProcessEnd end;
+	bool ok;
+
+	ha_files_remove(local->data, HA_PGDATA_SIGNAL_RECOVERY);
+	ok = ha_files_path(program, local->programs, "postgres") && run_with_room(local, &job, prepared, &end);
+	put_signal(local->data);
+	if (ok)
+		return true;
+	ha_process_end_text(&end, why, sizeof(why));
+	return ha_fault(fault, NULL, "crash recovery of \"%s\" failed: %s", local->data, ha_rewind_cause(why));
+}
+
+/* It says that it begins, and is told to end: a fast shutdown. */
+static void
+stop_begun(void *self, const char *line)
+{
+	const char *data = self;
+	HaPostmaster postmaster;
+
+	if (strstr(line, "entering standby mode") == NULL)
+		return;
+	ha_pgdata_postmaster(data, &postmaster);
+	if (postmaster.alive)
+		kill(postmaster.pid, SIGINT);
+}
+
+bool
+ha_rewind_stop_standby(const HaLocal *local, HaTli tli, HaFault *fault)
+{
+	char program[PATH_MAX];
+	char data[PATH_MAX];
+	char timeline[48];
+	char prepared[PREPARED_SIZE];
+	char why[HA_PROCESS_TAIL_SIZE + 64];
+	const char *const argv[] = {program,
+								"-D",
+								local->config,
+								DURABLY(prepared),
+								ALL_WAL,
+								"-c",
+								sync_method(local),
+								"-c",
+								timeline,
+								"-c",
+								"hot_standby=off", /* it demands nothing of max_connections then */
+								"-c",
+								"shared_preload_libraries=",
+								"-c",
+								"primary_conninfo=",
+								"-c",
+								"restore_command=",
+								"-c",
+								"listen_addresses=",
+								"-c",
+								"unix_socket_directories=pg_haops",
+								"-c",
+								"log_destination=stderr",
+								"-c",
+								"logging_collector=off",
+								"-c",
+								"log_min_messages=log",
+								"-c",
+								"lc_messages=C",
+								NULL};
+	const HaProcessJob job = {.argv = argv, .limit_us = RECOVERY_LIMIT_US, .line = stop_begun, .self = data};
+	HaProcessEnd end;
+
+	/* From 16 on a logical slot needs hot_standby. The rewind would remove all slots, and they are made again. */
+	if (ha_files_path(data, local->data, "pg_replslot"))
+		(void) ha_files_empty(data);
+	snprintf(data, sizeof(data), "%s", local->data);
+	snprintf(timeline, sizeof(timeline), "recovery_target_timeline=%u", tli);
+	if (ha_files_path(program, local->programs, "postgres") && run_with_room(local, &job, prepared, &end))
+		return true;
+	ha_process_end_text(&end, why, sizeof(why));
+	return ha_fault(fault, NULL, "the standby in \"%s\" can't be stopped: %s", local->data, ha_rewind_cause(why));
+}
+
+/* "...at WAL location 0/3018048 on timeline 1": what stands after the words. */
+static bool
+read_place(const char *line, const char *words, HaLsn *lsn, HaTli *tli)
+{
+	const char *at = strstr(line, words);
+	unsigned high;
+	unsigned low;
+	unsigned timeline;
+
+	if (at == NULL || sscanf(at + strlen(words), "%8X/%8X on timeline %u", &high, &low, &timeline) != 3)
+		return false;
+	*lsn = (HaLsn) high << 32 | low;
+	*tli = timeline;
+	return true;
+}
+
+void
+ha_rewind_line(HaDivergence *divergence, const char *line)
+{
+	HaTli tli;
+
+	if (read_place(line, "servers diverged at WAL location ", &divergence->fork, &divergence->tli))
+		return;
+	if (read_place(line, "rewinding from last common checkpoint at ", &divergence->checkpoint, &tli))
+		divergence->needed = true;
+	else if (strstr(line, "source and target cluster are on the same timeline") != NULL)
+		divergence->same_timeline = true;
+	else if (strstr(line, "need to copy ") != NULL)
+		divergence->copying = true;
+}
+
+bool
+ha_rewind_hopeless(const char *said)
+{
+	/* Should a later version say one of them otherwise, the rewind is tried again: nothing is given up by mistake. */
+	static const char *const hopeless[] = {
+		"source and target clusters are from different systems",
+		"clusters are not compatible with this version of pg_rewind",
+		"could not find common ancestor of the source and target cluster's timelines",
+		"could not find previous WAL record at ",
+		"could not read WAL record at ",
+		"WAL record modifies a relation, but record type is not recognized",
+		"is of different type in source and target",
+	};
+	const char *unopened = strstr(said, "could not open file \"");
+
+	/* WAL that is there, but can't be opened now, is not gone. */
+	if (unopened != NULL && strstr(unopened, "No such file or directory") == NULL)
+		return false;
+	for (size_t i = 0; i < sizeof(hopeless) / sizeof(hopeless[0]); i++)
+	{
+		if (strstr(said, hopeless[i]) != NULL)
+			return true;
+	}
+	return false;
+}
+
+const char *
+ha_rewind_cause(const char *said)
+{
+	static const char *const before[] = {": fatal: ", ": error: ", "FATAL:  ", "ERROR:  "};
+
+	for (size_t i = 0; i < sizeof(before) / sizeof(before[0]); i++)
+	{
+		const char *at = strstr(said, before[i]);
+
+		if (at != NULL)
+			said = at + strlen(before[i]);
+	}
+	return said;
+}
+
+typedef struct Hearing
+{
+	const HaRewind *rewind;
+	HaDivergence divergence;
+	HaTeller teller;
+	int told;
+} Hearing;
+
+static void
+hear(void *self, const char *line)
+{
+	Hearing *hearing = self;
+	int percent = ha_clone_percent(line);
+	char text[64];
+
+	ha_rewind_line(&hearing->divergence, line);
+	if (percent < 0 || hearing->teller.tell == NULL || percent < hearing->told + TELL_PERCENT)
+		return;
+	hearing->told = percent;
+	snprintf(text, sizeof(text), "rewound %d %%", percent);
+	hearing->teller.tell(hearing->teller.self, text);
+}
+
+static bool
+go_on(void *self)
+{
+	const HaRewind *rewind = ((Hearing *) self)->rewind;
+
+	return rewind->go_on == NULL || rewind->go_on(rewind->self);
+}
+
+/* All that it said goes to the log; the fault tells the cause and what to do. */
+static bool
+fail(const HaRewind *rewind, const HaProcessEnd *end, HaFault *fault)
+{
+	const char *name = rewind->leader->name;
+	const char *cause = ha_rewind_cause(end->tail);
+	char why[HA_PROCESS_TAIL_SIZE + 64];
+	char text[sizeof(why) + 64];
+	char hint[sizeof(fault->hint)] = "";
+
+	ha_process_end_text(end, why, sizeof(why));
+	snprintf(text, sizeof(text), "pg_rewind against %s %s", name, why);
+	if (rewind->teller.tell != NULL)
+		rewind->teller.tell(rewind->teller.self, text);
+	if (end->exit_code <= 0 || cause[0] == '\0')
+		return ha_fault(fault, NULL, "%s", text);
+	if (strstr(end->tail, "could not open file \".s.PGSQL.") != NULL)
+	{
+		snprintf(hint, sizeof(hint),
+				 "set unix_socket_directories of %s to a directory outside of its data directory and restart it, or "
+				 "stop this member and run pg_haops rejoin --clone",
+				 name);
+		return ha_fault(fault, hint, "the sockets of %s are in its data directory: pg_rewind can't copy it", name);
+	}
+	if (strstr(end->tail, "ERROR:  could not open") != NULL && strstr(end->tail, "Permission denied") != NULL)
+		return ha_fault(fault, NULL, "%s: on %s, give it to the server's user", cause, name);
+	if (strstr(cause, "could not") != NULL && strstr(cause, "/pg_tblspc/") != NULL &&
+		strstr(cause, "directory \"") != NULL)
+		return ha_fault(fault, NULL, "each tablespace of %s (\\db in psql) needs its directory here: %s", name, cause);
+	if (ha_rewind_hopeless(end->tail))
+		return ha_fault_lasting(fault, NULL, "%s (pg_rewind against %s)", cause, name);
+	if (strstr(end->tail, "connection to server") != NULL)
+		ha_login_hint(end->tail, rewind->leader->sql_port, hint, sizeof(hint));
+	return ha_fault(fault, hint, "%s (pg_rewind against %s)", cause, name);
+}
+
+/* pg_rewind takes the source's links for what they lead to. It objects last of all, and the real one does not see them.
+ */
+static bool
+objects_to_link(const char *said)
+{
+	char name[NAME_MAX + 1];
+
+	return strstr(said, "is of different type in source and target") != NULL &&
+		sscanf(ha_rewind_cause(said), "file \"%255[^/\"]", name) == 1 && !ha_aside_moves(name);
+}
+
+static bool
+run_pg_rewind(const HaRewind *rewind, const char *directory, const char *option, Hearing *hearing, HaFault *fault)
+{
+	char program[PATH_MAX];
+	char conninfo[HA_LOGIN_CONNINFO_SIZE];
+	char password[HA_LOGIN_ENVIRONMENT_SIZE] = "";
+	char receiver[HA_RECEIVER_SIZE];
+	char options[sizeof(OPTIONS) + HA_RECEIVER_SIZE + 96];
+	const char *const environment[] = {password, options, NULL};
+	/* Its own sync goes file by file, through the whole directory. */
+	const char *const argv[] = {program,  "--target-pgdata", directory, "--source-server",
+								conninfo, "--no-sync",		 option,	NULL};
+	const HaProcessJob job = {.argv = argv,
+							  .environment = environment,
+							  .limit_us = RUN_LIMIT_US,
+							  .line = hear,
+							  .go_on = go_on,
+							  .self = hearing};
+	HaProcessEnd end = {.exit_code = -1};
+	bool ok;
+
+	ha_receiver_print(&rewind->receiver, receiver);
+	snprintf(options, sizeof(options), OPTIONS " %s -c " HA_RECEIVER_WAL_SETTING "=%llu-%llu", receiver,
+			 (unsigned long long) rewind->has_wal_from, (unsigned long long) rewind->has_wal_until);
+	ok = ha_files_path(program, rewind->local->programs, "pg_rewind") && ha_login_environment(rewind->key, password) &&
+		ha_login_conninfo(rewind->key, rewind->leader, "pg_haops rejoin", conninfo) && ha_process_run(&job, &end);
+	ha_mac_wipe(password, sizeof(password));
+	return ok || (strcmp(directory, rewind->local->data) == 0 && objects_to_link(end.tail)) ||
+		fail(rewind, &end, fault);
+}
+
+bool
+ha_rewind_check(const HaRewind *rewind, const char *directory, HaDivergence *divergence, HaFault *fault)
+{
+	HaRewind without_wal = *rewind;
+	Hearing hearing = {.rewind = rewind};
+	bool ok;
+
+	/* E41: a dry run fetches what a real one would, and throws it away. It reads no WAL but the target's. */
+	without_wal.has_wal_from = 0;
+	without_wal.has_wal_until = UINT64_MAX;
+	ok = run_pg_rewind(&without_wal, directory, "--dry-run", &hearing, fault);
+	*divergence = hearing.divergence;
+	return ok;
+}
+
+/* Makes all files below the directory durable, one after the other. */
+static bool
+sync_files(const HaRewind *rewind, const char *directory, HaFault *fault)
+{
+	char program[PATH_MAX];
+	char why[HA_PROCESS_TAIL_SIZE + 64];
+	const char *const argv[] = {program, "--sync-only", "-D", directory, NULL};
+	const HaProcessJob job = {.argv = argv, .limit_us = RUN_LIMIT_US};
+	HaProcessEnd end;
+
+	if (ha_files_path(program, rewind->local->programs, "initdb") && ha_process_run(&job, &end))
+		return true;
+	ha_process_end_text(&end, why, sizeof(why));
+	return ha_fault(fault, NULL, "\"%s\" can't be made durable: initdb --sync-only %s", directory, why);
+}
+
+bool
+ha_rewind_run(const HaRewind *rewind, const char *directory, HaDivergence *divergence, HaFault *fault)
+{
+	Hearing hearing = {.rewind = rewind, .teller = rewind->teller};
+	HaDurable durable;
+	bool rewound;
+	bool synced;
+
+	ha_durable_begin(&durable, directory);
+	rewound = run_pg_rewind(rewind, directory, "--progress", &hearing, fault);
+	synced = ha_durable_end(&durable, directory);
+	*divergence = hearing.divergence;
+	return rewound && (synced || sync_files(rewind, directory, fault));
+}

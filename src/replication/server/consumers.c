@@ -1,0 +1,163 @@
+/*
+ * consumers.c: see consumers.h.
+ */
+#include "runtime/server/compat.h"
+
+#include "replication/server/consumers.h"
+
+#include <signal.h>
+
+#include "access/xlog_internal.h"
+#include "libpq/libpq.h"
+#include "port/pg_bswap.h"
+#include "replication/decode.h"
+#include "replication/walsender.h"
+#include "fence/server/gate.h"
+#include "fence/server/holders.h"
+#include "replication/server/slot_record.h"
+
+#define POLL_MS_MAX 16
+
+static void (*decode_usually[RM_N_BUILTIN_IDS])(LogicalDecodingContext *context, XLogRecordBuffer *buffer);
+
+/* Waits for as long as a commit would. Returns how far the WAL is safe, at least `lsn`: a guess saves asking again. */
+static XLogRecPtr
+await_standbys(XLogRecPtr lsn)
+{
+	for (long poll_ms = 1;; poll_ms = Min(poll_ms * 2, POLL_MS_MAX))
+	{
+		XLogRecPtr flushed = GetFlushRecPtr(NULL);
+		uint64 ahead = flushed > lsn ? flushed - lsn : 0;
+		HaGateView view;
+
+		if (ha_gate_look(&view) != HA_GATE_OPEN)
+			ereport(ERROR,
+					(errcode(ERRCODE_CANNOT_CONNECT_NOW),
+					 errmsg("this server does not hold the lease of the leader: its slots give no WAL"),
+					 errhint("haops.cluster says who leads.")));
+		if (ha_holders_keep(&view, lsn))
+		{
+			while (ahead > 0 && !ha_holders_keep(&view, lsn + ahead))
+				ahead /= 4;
+			return lsn + ahead;
+		}
+		if (am_walsender)
+			(void) pq_flush_if_writable();
+		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, poll_ms, PG_WAIT_EXTENSION);
+		ResetLatch(MyLatch);
+		CHECK_FOR_INTERRUPTS();
+	}
+}
+
+/* Of a standby. The leader's slot would stand still and keep all WAL, and the copy could not follow it. */
+static void
+refuse_copy(void)
+{
+	static HaSlotEntry own; /* was looked at */
+
+	if (MyReplicationSlot == NULL || strcmp(NameStr(own.data.name), NameStr(MyReplicationSlot->data.name)) == 0)
+		return;
+	if (ha_slot_record_marked(NameStr(MyReplicationSlot->data.name)))
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			 errmsg("replication slot \"%s\" is a copy of the leader's", NameStr(MyReplicationSlot->data.name)),
+			 errhint(
+				 "Name all nodes and target_session_attrs=read-write, or use a slot whose name begins with local_.")));
+	own.data = MyReplicationSlot->data;
+}
+
+/* Records that yield no change wait, too: a consumer learns their position. As LogicalDecodingProcessRecord(). */
+static void
+decode(LogicalDecodingContext *context, XLogRecordBuffer *buffer)
+{
+	static XLogRecPtr safe = InvalidXLogRecPtr;
+	static bool told = false;
+	RmgrId kind = XLogRecGetRmid(buffer->record);
+
+	if (RecoveryInProgress())
+		refuse_copy();
+	else if (buffer->endptr > safe)
+	{
+		safe = await_standbys(buffer->endptr);
+		if (context->slot->data.persistency == RS_EPHEMERAL && !told)
+			ha_shmem_wake(&ha_shmem->maintenance_proc); /* it is being made: slot_record.h */
+		told = context->slot->data.persistency == RS_EPHEMERAL;
+	}
+	if (decode_usually[kind] != NULL)
+		decode_usually[kind](context, buffer);
+	else
+		ReorderBufferProcessXid(context->reorder, XLogRecGetXid(buffer->record), buffer->origptr);
+}
+
+void
+ha_consumers_install(void)
+{
+	for (int kind = 0; kind < RM_N_BUILTIN_IDS; kind++)
+	{
+		decode_usually[kind] = RmgrTable[kind].rm_decode;
+		RmgrTable[kind].rm_decode = decode;
+	}
+}
+
+/* ---- Physical slots ---- */
+
+#define XLOG_DATA_HEAD_BYTES 25 /* 'w', where it begins, the end of the server's WAL, the time */
+
+static const PQcommMethods *usual;
+static PQcommMethods waiting;
+
+static void
+put_when_safe(char type, const char *text, size_t length)
+{
+	uint64 start;
+
+	if (RecoveryInProgress())
+		refuse_copy();
+	else if (type == 'd' && length > XLOG_DATA_HEAD_BYTES && text[0] == 'w' && MyReplicationSlot != NULL &&
+			 ha_slot_record_copies(MyReplicationSlot))
+	{
+		memcpy(&start, text + 1, sizeof(start));
+		(void) await_standbys(pg_ntoh64(start) + length - XLOG_DATA_HEAD_BYTES);
+	}
+	usual->putmessage_noblock(type, text, length);
+}
+
+void
+ha_consumers_begin_physical(void)
+{
+	usual = PqCommMethods;
+	waiting = *usual;
+	waiting.putmessage_noblock = put_when_safe;
+	PqCommMethods = &waiting;
+}
+
+/* ---- Without the lease ---- */
+
+void
+ha_consumers_end_without_lease(void)
+{
+	HaGateView view;
+
+	if (RecoveryInProgress() || ha_gate_look(&view) == HA_GATE_OPEN)
+		return;
+	LWLockAcquire(ReplicationSlotControlLock, LW_SHARED);
+	for (int i = 0; i < max_replication_slots; i++)
+	{
+		ReplicationSlot *slot = &ReplicationSlotCtl->replication_slots[i];
+		pid_t user = 0;
+
+		if (!slot->in_use || !(SlotIsLogical(slot) || ha_slot_record_copies(slot)))
+			continue;
+		SpinLockAcquire(&slot->mutex);
+		user = ha_slot_user(slot);
+		SpinLockRelease(&slot->mutex);
+		if (user == 0)
+			continue;
+		ereport(LOG,
+				(errmsg("pg_haops: process %d reads the slot \"%s\" without a lease and is ended", (int) user,
+						NameStr(slot->data.name))));
+		kill(user, SIGTERM);
+	}
+	LWLockRelease(ReplicationSlotControlLock);
+}

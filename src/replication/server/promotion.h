@@ -1,0 +1,32 @@
+/*
+ * promotion.h: only an election promotes the PostgreSQL of a member.
+ *
+ * pg_ctl promote, and pg_promote() in SQL, are what operators know from other clusters. Here they would make a second
+ * primary. It would be fenced, stopped and rewound; and if the leader is lost at that moment, nobody else may hold the
+ * last commits. So the startup process passes over a request that does not come from the ha worker.
+ *
+ * It learns of one by a signal (StartupProcTriggerHandler(), 15 to 19; test/t/cluster/022_standstill.pl), whose
+ * handler is replaced as soon as our code runs there: when it logs something, or reads its first orders.
+ */
+#ifndef HA_REPLICATION_SERVER_PROMOTION_H
+#define HA_REPLICATION_SERVER_PROMOTION_H
+
+#include "runtime/server/compat.h"
+
+#include "common/pure/types.h"
+
+/* Of the startup process of a member; more than once is all right. */
+extern void ha_promotion_guard(void);
+
+/* E20: puts standby.signal back. The startup process does so when it ends, and so does the postmaster. */
+extern void ha_promotion_leave_signal(int code, Datum arg);
+
+/* Of the ha worker: asks PostgreSQL for the promotion to a timeline above `tli`; false when that can't be done. And
+ * when it is over. */
+extern bool ha_promotion_ask(HaTli tli);
+extern void ha_promotion_end(void);
+
+/* Of the maintenance worker, every turn: tells of what was passed over. */
+extern void ha_promotion_look(void);
+
+#endif

@@ -1,0 +1,66 @@
+/*
+ * catalog_version.c: see catalog_version.h.
+ */
+#include "runtime/server/compat.h"
+
+#include "runtime/server/catalog_version.h"
+
+#include "access/genam.h"
+#include "access/table.h"
+#include "catalog/dependency.h"
+#include "catalog/namespace.h"
+#include "catalog/pg_extension.h"
+#include "catalog/pg_namespace.h"
+#include "commands/extension.h"
+#include "utils/builtins.h"
+#include "utils/fmgroids.h"
+#include "utils/rel.h"
+
+char *
+ha_catalog_version(void)
+{
+	Relation relation = table_open(ExtensionRelationId, AccessShareLock);
+	ScanKeyData key;
+	SysScanDesc scan;
+	HeapTuple tuple;
+	char *version = NULL;
+	bool is_null;
+
+	ScanKeyInit(&key, Anum_pg_extension_extname, BTEqualStrategyNumber, F_NAMEEQ, CStringGetDatum("pg_haops"));
+	scan = systable_beginscan(relation, ExtensionNameIndexId, true, NULL, 1, &key);
+	tuple = systable_getnext(scan);
+	if (HeapTupleIsValid(tuple))
+		version = TextDatumGetCString(
+			heap_getattr(tuple, Anum_pg_extension_extversion, RelationGetDescr(relation), &is_null));
+	systable_endscan(scan);
+	table_close(relation, AccessShareLock);
+	return version;
+}
+
+bool
+ha_catalog_is_outdated(void)
+{
+	const char *version = ha_catalog_version();
+
+	return version != NULL && strverscmp(version, HA_VERSION) < 0;
+}
+
+void
+ha_catalog_require_supported(void)
+{
+	const char *version = ha_catalog_version();
+
+	if (version == NULL || strcmp(version, HA_VERSION) == 0)
+		return;
+	if (strverscmp(version, HA_VERSION) > 0)
+		ereport(ERROR, errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("extension pg_haops has version %s, but this server runs pg_haops %s", version, HA_VERSION),
+				errhint("Install pg_haops %s on this machine and restart the server.", version));
+
+	/* Both releases call themselves 1.0. Workers pass on only the message, so it names the command. */
+	if (getExtensionOfObject(NamespaceRelationId, get_namespace_oid("haops_internal", true)) !=
+		get_extension_oid("pg_haops", false))
+		ereport(ERROR, errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("extension pg_haops is outdated: run ALTER EXTENSION pg_haops UPDATE"),
+				errhint("\"pg_haops upgrade\" does that in every database."));
+}

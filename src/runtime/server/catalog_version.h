@@ -1,0 +1,19 @@
+/*
+ * catalog_version.h: which version of the extension's SQL objects the current database has.
+ *
+ * The library is upgraded first, so it must cope with older ones. All of this needs a transaction.
+ */
+#ifndef HA_RUNTIME_SERVER_CATALOG_VERSION_H
+#define HA_RUNTIME_SERVER_CATALOG_VERSION_H
+
+#include "runtime/server/compat.h"
+
+/* NULL if the extension is not installed. */
+extern char *ha_catalog_version(void);
+
+extern bool ha_catalog_is_outdated(void);
+
+/* Raises an error that names the remedy if the objects are of the first 1.0 release, or newer than the library. */
+extern void ha_catalog_require_supported(void);
+
+#endif

@@ -1,0 +1,28 @@
+/*
+ * intervals.h: the workers' long rescan and hold intervals, which tests can shorten.
+ *
+ * PG_HAOPS_TEST_<NAME>_MS in the postmaster's environment replaces one. Leases and deadlines do not belong here.
+ */
+#ifndef HA_RUNTIME_SERVER_INTERVALS_H
+#define HA_RUNTIME_SERVER_INTERVALS_H
+
+#include "common/pure/types.h"
+
+/* Name and milliseconds. */
+#define HA_INTERVALS(X) \
+	X(EXTENSION_SCAN, 10000) /* has the extension been created? */ \
+	X(DATABASE_SCAN, 10000)	 /* the monitor's list of databases */ \
+	X(CHANNEL_SCAN, 5000)	 /* the directory of channels */ \
+	X(LOGIN_CHECK, 15000)	 /* would this standby admit the leader's clients? */ \
+	X(STABLE_LEADER, 30000)	 /* after this, a leader itself reports that it is fenced */
+
+typedef enum HaInterval
+{
+#define X(name, ms) HA_INTERVAL_##name,
+	HA_INTERVALS(X)
+#undef X
+} HaInterval;
+
+extern HaUs ha_interval_us(HaInterval interval);
+
+#endif

@@ -1,0 +1,23 @@
+/*
+ * monitor_query.h: runs one query of the monitor's jobs in a transaction of its own.
+ */
+#ifndef HA_RUNTIME_SERVER_MONITOR_QUERY_H
+#define HA_RUNTIME_SERVER_MONITOR_QUERY_H
+
+#include "runtime/server/compat.h"
+
+/*
+ * Raises an error unless the schemas belong to the extension, and keeps them until the transaction ends
+ * (pgtools/schema.h). To be called first in every transaction of a worker that uses them, with an active snapshot. The
+ * rest of that transaction has the rights of the role haops_worker.
+ */
+extern void ha_monitor_enter_schema(void);
+
+/*
+ * The first column of the first row as text, palloc'd in the caller's context; NULL when there is none. All values are
+ * texts. A query on the extension's schemas enters them first. Raises an error after limit_ms, and whatever else the
+ * query raises: then the transaction is the caller's to abort.
+ */
+extern char *ha_monitor_query(const char *query, int count, const char *const *value, int32 limit_ms);
+
+#endif

@@ -1,0 +1,30 @@
+/*
+ * turns.h: the loop of a worker that works in the database pg_haops.database, turn by turn.
+ *
+ * An error ends the turn, not the worker: it is logged once, until it changes or a turn succeeds, and the next turn
+ * comes some seconds later. When the setting names another database, the process ends, and is started again in that
+ * one.
+ */
+#ifndef HA_RUNTIME_SERVER_TURNS_H
+#define HA_RUNTIME_SERVER_TURNS_H
+
+#include "runtime/server/compat.h"
+
+#include "port/atomics.h"
+
+typedef struct HaTurns
+{
+	const char *name;				/* application_name */
+	const char *trouble;			/* what an error means, for the log */
+	bool critical;					/* when it lasts; else it is a warning */
+	int (*turn)(void);				/* one turn; returns the milliseconds until the next one at the latest */
+	void (*failed)(void);			/* after an error: what is in memory may be wrong */
+	int (*always)(void);			/* after each turn, whatever came of it; returns milliseconds, too. May be NULL */
+	pg_atomic_uint32 *database_bad; /* in shared memory: 1 = the last process could not connect */
+} HaTurns;
+
+/* Of a background worker, as soon as it has begun; does not return. The memory context of a turn lives as long as it.
+ */
+extern void ha_turns_run(const HaTurns *turns);
+
+#endif

@@ -1,0 +1,48 @@
+/*
+ * workers.h: the background workers of pg_haops, each with one duty.
+ */
+#ifndef HA_RUNTIME_SERVER_WORKERS_H
+#define HA_RUNTIME_SERVER_WORKERS_H
+
+#include "runtime/server/compat.h"
+
+/* Seven that always run; rules, login, a job of the monitor; logical replication's launcher. */
+#define HA_WORKERS_KEPT 11
+
+/*
+ * Registers them with the postmaster; called once, in _PG_init. On a server that is no member only the monitor, which
+ * has its uses there too.
+ */
+extern void ha_workers_register(bool member);
+
+/* The one way for a worker to connect: to a database by name or by OID, or with neither to the shared catalogs. */
+extern void ha_workers_connect(const char *database, Oid oid);
+
+/* Before a worker, or a member, connects to a database: its owner may have set an encoding that ends each session. */
+extern void ha_workers_keep_encoding(void);
+
+/*
+ * The settings of a worker's session in a database, whatever the database has: its owner chooses that, and could have
+ * the worker be another role, write nothing, or end all it does by a time limit.
+ */
+extern void ha_workers_begin_session(const char *name);
+
+/* A setting that the query names, and of which such a session has a value of its own; NULL: none. */
+extern const char *ha_workers_own_setting(const char *query);
+
+/* The path of the program pg_haops: it stands beside the server's own. */
+extern void ha_workers_program(char path[MAXPGPATH]);
+
+/* Their entry points, found by name. */
+extern PGDLLEXPORT void ha_worker_ha_main(Datum arg);
+extern PGDLLEXPORT void ha_worker_maintenance_main(Datum arg);
+extern PGDLLEXPORT void ha_worker_volumes_main(Datum arg);
+extern PGDLLEXPORT void ha_worker_sender_main(Datum arg);
+extern PGDLLEXPORT void ha_worker_monitor_main(Datum arg);
+extern PGDLLEXPORT void ha_worker_job_main(Datum arg);
+extern PGDLLEXPORT void ha_worker_login_main(Datum arg);
+extern PGDLLEXPORT void ha_worker_alerts_main(Datum arg);
+extern PGDLLEXPORT void ha_worker_rules_main(Datum arg);
+extern PGDLLEXPORT void ha_worker_sampler_main(Datum arg);
+
+#endif

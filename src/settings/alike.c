@@ -1,0 +1,220 @@
+/*
+ * alike.c: see alike.h.
+ */
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "settings/alike.h"
+#include "backup/repository.h"
+#include "peer/address.h"
+#include "common/clock.h"
+#include "common/files.h"
+#include "common/mac.h"
+#include "common/process.h"
+
+#define WEB_ADDRESS "pg_haops.web_address"
+#define DIRECTORIES "unix_socket_directories"
+#define PERMISSIONS "unix_socket_permissions"
+#define GUARDS_SQL \
+	"SELECT name FROM pg_settings WHERE name ~ '^pg_haops[.]web_(password_file|cert_file|parts)$'" \
+	" AND setting <> boot_val"
+#define CHANNELS_BYTES ((size_t) 1024 * 1024)
+#define CHANNELS_READ_US (7000 * HA_US_PER_MS) /* the leader reads its directory every five seconds */
+#define CHANNEL_FILES \
+	" FROM pg_ls_dir('" HA_LOCAL_STATE "/channels', true, false) f WHERE f ~ '^[a-z0-9_-]{1,31}[.]conf$'"
+#define IS_USED "current_setting('pg_haops.shown_channels') ~ (' ' || left(f, -5) || '=')"
+#define UNUSED_SQL "SELECT string_agg(f, ', ')" CHANNEL_FILES " AND NOT " IS_USED
+#define CHANNELS_SQL \
+	"SELECT f, encode(pg_read_binary_file('" HA_LOCAL_STATE "/channels/' || f), 'hex')" CHANNEL_FILES " AND " IS_USED
+
+static bool
+ask(const HaAlike *alike, const char *sql, char *text, size_t size, HaFault *fault)
+{
+	return ha_bring_ask(alike->key, ha_config_member(&alike->leader->config, alike->leader->id), sql, text, size,
+						fault);
+}
+
+static void
+tell(const HaAlike *alike, HaPath words)
+{
+	alike->teller.tell(alike->teller.self, words.text);
+}
+
+/* NULL = it was not given. */
+static const char *
+wish_for(const HaSettingsWishes *wishes, const char *name)
+{
+	for (int i = wishes->setting_count; i-- > 0;)
+	{
+		if (ha_conf_find(wishes->setting[i], (HaSpan){name, (int) strlen(name)}).length > 0)
+			return strchr(wishes->setting[i], '=') + 1;
+	}
+	return NULL;
+}
+
+/* ---- Health checks ---- */
+
+/* What is to this member as `host` is to the leader. NULL: not known, or they share a machine, and so the port. */
+static const char *
+own_host(const HaAlike *alike, const char *host)
+{
+	const HaMember *leader = ha_config_member(&alike->leader->config, alike->leader->id);
+	const HaMember *self = alike->member;
+
+	if (strcmp(self->sql_host, leader->sql_host) == 0)
+		return NULL;
+	if (strcmp(host, leader->sql_host) == 0)
+		return self->sql_host;
+	if (strcmp(host, leader->peer_host) == 0)
+		return self->peer_host;
+	return ha_address_is_any(host) || strcmp(host, "127.0.0.1") == 0 || strcmp(host, "::1") == 0 ? host : NULL;
+}
+
+/* The first setting that protects the leader's port, and that this server has not; empty = none. */
+static bool
+find_lacking_guard(const HaAlike *alike, const HaSettingsWishes *wishes, HaPath *lacking, HaFault *fault)
+{
+	char names[256];
+	char *rest = names;
+
+	*lacking = (HaPath){""};
+	if (!ask(alike, GUARDS_SQL, names, sizeof(names), fault))
+		return false;
+	for (const char *name; lacking->text[0] == '\0' && (name = strsep(&rest, "\n")) != NULL && name[0] != '\0';)
+	{
+		char own[HA_PGDATA_VALUE_SIZE];
+
+		if (!ha_local_setting_if_known(alike->local, name, own, fault))
+			return false;
+		if (own[0] == '\0' && wish_for(wishes, name) == NULL)
+			*lacking = ha_path("%s", name);
+	}
+	return true;
+}
+
+bool
+ha_alike_web(const HaAlike *alike, HaSettingsWishes *wishes, HaFault *fault)
+{
+	static char web[HA_HOST_SIZE + 16];
+	char leaders[HA_PGDATA_VALUE_SIZE];
+	char own[HA_PGDATA_VALUE_SIZE];
+	char host[HA_HOST_SIZE];
+	const char *mine;
+	HaPath lacking;
+	uint16_t port = 0;
+
+	if (wishes->web[0] != '\0' || wish_for(wishes, WEB_ADDRESS) != NULL)
+		return true;
+	if (!ask(alike, "SHOW " WEB_ADDRESS, leaders, sizeof(leaders), fault))
+		return false;
+	if (!ha_address_split(leaders, host, &port))
+		return true;
+	if (!ha_local_setting_if_known(alike->local, WEB_ADDRESS, own, fault) ||
+		!find_lacking_guard(alike, wishes, &lacking, fault))
+		return false;
+	if (own[0] == '\0' && lacking.text[0] != '\0')
+	{
+		tell(alike,
+			 ha_path("NO health checks and metrics here: set %s as on the leader, then " WEB_ADDRESS, lacking.text));
+		return true;
+	}
+	mine = own_host(alike, host);
+	if (own[0] != '\0' && strcmp(own, leaders) != 0)
+		snprintf(web, sizeof(web), "%.*s", (int) sizeof(web) - 1, own);
+	else if (mine != NULL)
+	{
+		snprintf(web, sizeof(web), strchr(mine, ':') != NULL ? "[%s]:%u" : "%s:%u", mine, port);
+		tell(alike, ha_path("as on the leader: health checks and metrics, at %s", web));
+	}
+	else
+		tell(alike, ha_path("NOT as on the leader: it answers no health checks until you set " WEB_ADDRESS));
+	wishes->web = web;
+	return true;
+}
+
+/* ---- Channels ---- */
+
+/* `line` is "NAME<tab>HEX", and is overwritten. */
+static bool
+write_channel(const HaAlike *alike, char *line, HaFault *fault)
+{
+	HaPath folder = ha_path("%s/channels", alike->local->state);
+	const char *name = strsep(&line, "\t");
+	HaPath path = ha_path("%s/%s", folder.text, name);
+	size_t count = 0;
+
+	if (line == NULL || strchr(name, '/') != NULL || ha_files_exists(path.text))
+		return true;
+	for (unsigned char byte; sscanf(line + 2 * count, "%2hhx", &byte) == 1;)
+		line[count++] = (char) byte;
+	if (!(ha_files_is_directory(folder.text) || ha_files_make_directory(folder.text, 0700)) ||
+		!ha_files_write(path.text, line, count, 0600))
+		return ha_fault(fault, NULL, "\"%s\" can't be written: %s", path.text, strerror(errno));
+	tell(alike, ha_path("as on the leader: the channel of alerts %s", name));
+	return true;
+}
+
+/* Only what the leader has accepted is copied, and a script may have written a file a moment ago. */
+static void
+await_channels(const HaAlike *alike)
+{
+	HaUs until_us = ha_clock_now().mono_us + CHANNELS_READ_US;
+	char unused[256];
+
+	while (ask(alike, UNUSED_SQL, unused, sizeof(unused), &(HaFault){0}) && unused[0] != '\0')
+	{
+		if (ha_clock_now().mono_us < until_us && ha_process_pause(500 * HA_US_PER_MS))
+			continue;
+		tell(alike, ha_path("NOT copied: %s of the leader's channels, which it does not use", unused));
+		return;
+	}
+}
+
+bool
+ha_alike_channels(const HaAlike *alike, HaFault *fault)
+{
+	static char text[CHANNELS_BYTES];
+	char names[512];
+	char *rest = text;
+	bool ok;
+
+	await_channels(alike);
+	ok = ask(alike, "SHOW pg_haops.shown_channels", names, sizeof(names), fault);
+	if (!ok || names[0] == '\0')
+		return ok;
+	if (!ask(alike, CHANNELS_SQL, text, sizeof(text), &(HaFault){0}) || text[0] == '\0')
+	{
+		tell(alike,
+			 ha_path("NOT copied: the leader's channels of alerts; this member needs them, see pg_haops doctor"));
+		return true;
+	}
+	while (ok && rest != NULL)
+		ok = write_channel(alike, strsep(&rest, "\n"), fault);
+	ha_mac_wipe(text, sizeof(text));
+	return ok;
+}
+
+/* ---- Sockets ---- */
+
+bool
+ha_alike_sockets(const HaAlike *alike, const HaShown *shown, HaSettingsWishes *wishes, HaFault *fault)
+{
+	const HaLocal *local = alike->local;
+	const char *given = wish_for(wishes, DIRECTORIES);
+	char directories[HA_PGDATA_VALUE_SIZE];
+	long mode;
+
+	if (strstr(shown->places, "trusts") == NULL || wish_for(wishes, PERMISSIONS) != NULL)
+		return true;
+	if (!ha_pgdata_setting(local->programs, local->config, DIRECTORIES, directories, fault) ||
+		!ha_pgdata_setting_number(local->programs, local->config, PERMISSIONS, &mode, fault))
+		return false;
+	if ((mode & S_IWOTH) == 0 || !ha_files_lets_others_in(given != NULL ? given : directories))
+		return true;
+	wishes->setting[wishes->setting_count++] = PERMISSIONS "=0700";
+	tell(alike, ha_path(PERMISSIONS " = 0700: pg_hba.conf trusts local users, whom the leader's socket keeps out"));
+	return true;
+}

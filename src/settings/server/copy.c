@@ -1,0 +1,158 @@
+/*
+ * copy.c: see copy.h.
+ */
+#include "runtime/server/compat.h"
+
+#include "settings/server/copy.h"
+
+#include <unistd.h>
+
+#include "access/xlogrecovery.h"
+#include "member/archived.h"
+#include "member/local.h"
+#include "settings/settings.h"
+#include "pgtools/conffile.h"
+#include "common/files.h"
+#include "pgtools/login.h"
+#include "libpq/auth.h"
+#include "pgtools/pure/ledger.h"
+#include "runtime/server/guc.h"
+#include "settings/server/shown.h"
+#include "utils/guc.h"
+
+#define ALTERED_BYTES_MAX (4 << 20)
+
+static bool
+lacks_state(char directory[MAXPGPATH])
+{
+	ha_guc_state_path(NULL, directory);
+	return access(directory, F_OK) != 0 && errno == ENOENT;
+}
+
+static const char *const silence[][3] = {{HA_SETTINGS_NO_ARCHIVE, "archive_mode", "off"},
+										 {HA_SETTINGS_NO_SUBSCRIBER, "max_logical_replication_workers", "0"},
+										 {HA_SETTINGS_NO_MONITOR, "pg_haops.monitor", "off"}};
+
+/*
+ * Some backup tools leave the state directory empty, not out. A volume that is not mounted looks the same: so not when
+ * the label is that of a join, a clone or a rewind.
+ */
+static void
+drop_empty_state(void)
+{
+	char *label = ha_files_read(BACKUP_LABEL_FILE, ALTERED_BYTES_MAX, NULL);
+
+	if (label != NULL && strstr(label, "LABEL: " HA_LOCAL_CLONE_LABEL "\n") == NULL &&
+		strstr(label, "BACKUP METHOD: pg_rewind") == NULL)
+		(void) rmdir(HA_LOCAL_STATE);
+	free(label);
+}
+
+/* With a primary or an archive to follow it may be meant as a standby, and stays one. */
+static void
+release(void)
+{
+	bool archived = recoveryRestoreCommand != NULL && recoveryRestoreCommand[0] != '\0';
+	bool standby = (PrimaryConnInfo != NULL && PrimaryConnInfo[0] != '\0') ||
+		(archived && ha_files_exists(STANDBY_SIGNAL_FILE) && !ha_files_exists(RECOVERY_SIGNAL_FILE));
+	char directory[MAXPGPATH];
+	HaFault fault;
+
+	if (!ha_local_is_of_member(DataDir, ConfigFileName) || !ha_files_exists(BACKUP_LABEL_FILE) ||
+		!lacks_state(directory) || !ha_files_is_empty(HA_LOCAL_FOLDER))
+		return;
+	if (ha_shown_member_file() != NULL)
+		ereport(FATAL,
+				(errmsg("pg_haops: this is a base backup, but its configuration includes \"%s\" of a member",
+						ha_shown_member_file()),
+				 errhint("Let the two include_if_exists at the end of postgresql.conf name this data directory.")));
+	for (size_t i = 0; i < lengthof(silence); i++)
+	{
+		if (!ha_conffile_keep_line(PG_AUTOCONF_FILENAME, silence[i][0], &fault))
+			ereport(FATAL, (errmsg("pg_haops: %s", fault.text)));
+		SetConfigOption(silence[i][1], silence[i][2], PGC_POSTMASTER, PGC_S_FILE);
+	}
+	if ((!standby && !ha_files_remove(DataDir, STANDBY_SIGNAL_FILE)) || rmdir(HA_LOCAL_FOLDER) != 0 ||
+		!ha_files_sync_directory(DataDir))
+		ereport(FATAL, (errcode_for_file_access(), errmsg("pg_haops: could not change \"%s\": %m", DataDir)));
+	ereport(WARNING,
+			(errmsg("pg_haops: this is a base backup of a member: it starts as a %s",
+					standby ? "plain standby" : "server of its own, which takes writes"),
+			 errdetail("Archiving, subscriptions and alerts are off: it shares archive and slots with its origin."),
+			 errhint("Keep the cluster's clients away from it, and stop jobs that it runs itself.")));
+}
+
+/* A copy is started as its origin is, and the command line counts more than those lines. */
+static void
+keep_silent(void)
+{
+	char *altered = ha_files_read(PG_AUTOCONF_FILENAME, ALTERED_BYTES_MAX, NULL);
+
+	for (size_t i = 0; altered != NULL && i < lengthof(silence); i++)
+	{
+		HaSpan line = ha_conf_find(altered, (HaSpan){silence[i][1], (int) strlen(silence[i][1])});
+
+		if (line.length > 0 && strncmp(line.at, silence[i][0], strlen(silence[i][0])) == 0 &&
+			ha_setting(silence[i][1])->source == PGC_S_ARGV)
+			SetConfigOption(silence[i][1], silence[i][2], PGC_POSTMASTER, PGC_S_OVERRIDE);
+	}
+	free(altered);
+}
+
+static void
+claim_outside_state(void)
+{
+	char directory[MAXPGPATH];
+	HaFault fault;
+
+	if (!ha_files_exists(HA_LOCAL_FOLDER) || lacks_state(directory) || !is_absolute_path(ha_guc_state_directory) ||
+		path_is_prefix_of_path(DataDir, directory))
+		return;
+	if (!ha_local_owns_state(DataDir, directory, &fault))
+		ereport(FATAL, (errmsg("pg_haops: %s", fault.text), errhint("%s", fault.hint)));
+	(void) ha_files_write_line(directory, HA_LOCAL_OWNER, DataDir);
+}
+
+void
+ha_copy_release(void)
+{
+	claim_outside_state();
+	drop_empty_state();
+	release();
+	if (!ha_files_exists(HA_LOCAL_FOLDER) && ha_conffile_includes(ConfigFileName, HA_LEDGER_FILE))
+	{
+		keep_silent();
+		ha_archived_offer_histories(DataDir);
+	}
+}
+
+void
+ha_copy_require_state(void)
+{
+	char directory[MAXPGPATH];
+
+	if (lacks_state(directory))
+		ereport(FATAL,
+				(errmsg("pg_haops: there is no state directory \"%s\"", directory),
+				 errhint("If it is a volume, mount it. \"pg_haops uninstall\" makes this a plain standby.")));
+}
+
+static ClientAuthentication_hook_type prev_authentication;
+
+static void
+refuse_members(Port *port, int status)
+{
+	if (prev_authentication != NULL)
+		prev_authentication(port, status);
+	if (status == STATUS_OK && (ha_login_is_role(port->user_name) || strcmp(port->user_name, HA_LOGIN_BACKUP) == 0))
+		ereport(FATAL,
+				(errcode(ERRCODE_INVALID_AUTHORIZATION_SPECIFICATION),
+				 errmsg("this server is no member of a cluster: the role \"%s\" does not log in", port->user_name)));
+}
+
+void
+ha_copy_install(void)
+{
+	prev_authentication = ClientAuthentication_hook;
+	ClientAuthentication_hook = refuse_members;
+}

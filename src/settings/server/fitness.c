@@ -1,0 +1,284 @@
+/*
+ * fitness.c: see fitness.h.
+ */
+#include "runtime/server/compat.h"
+
+#include "settings/server/fitness.h"
+
+#include <unistd.h>
+
+#include "access/xlog.h"
+#include "common/clock.h"
+#include "common/files.h"
+#include "pgtools/login.h"
+#include "pgtools/pure/conf.h"
+#include "status/pure/members.h"
+#include "postmaster/postmaster.h"
+#include "runtime/server/shmem.h"
+#include "utils/guc.h"
+
+#define AGAIN_US (900 * HA_US_PER_MS)
+#define HBA_BYTES_MAX (1 << 20)
+#define PROMOTION_SEGMENTS 2 /* the first one of its timeline is a copy */
+#define SMALL_FILES_BYTES (1 << 20)
+#define HBA_FIELDS 4 /* type, database, user, address */
+
+/* ---- postgresql.conf ---- */
+
+/* What the files would make of a setting, NULL = they don't decide it. The last line counts. */
+static const char *
+next_value(const ConfigVariable *line, const char *name, const char *usual)
+{
+	const char *value = usual;
+
+	if (ha_setting(name)->source > PGC_S_FILE)
+		return NULL;
+	for (; line != NULL; line = line->next)
+	{
+		if (line->name != NULL && pg_strcasecmp(line->name, name) == 0)
+			value = line->value;
+	}
+	return value;
+}
+
+static void
+say_nothing(ErrorData *error)
+{
+	error->output_to_server = error->elevel >= ERROR;
+}
+
+/* NULL when they have errors. PostgreSQL would log each optional file that is missing, each time. */
+static const ConfigVariable *
+read_lines(void)
+{
+	emit_log_hook_type usual = emit_log_hook;
+	ConfigVariable *head = NULL;
+	ConfigVariable *tail = NULL;
+
+	emit_log_hook = say_nothing;
+	PG_TRY();
+	{
+		if (!ParseConfigFile(ConfigFileName, true, NULL, 0, 0, DEBUG1, &head, &tail) ||
+			!ParseConfigFile(PG_AUTOCONF_FILENAME, false, NULL, 0, 0, DEBUG1, &head, &tail))
+			head = NULL;
+	}
+	PG_FINALLY();
+	{
+		emit_log_hook = usual;
+	}
+	PG_END_TRY();
+	return head;
+}
+
+static const char *
+why_no_start(const ConfigVariable *lines)
+{
+	const char *libraries = next_value(lines, "shared_preload_libraries", "");
+	const char *level = next_value(lines, "wal_level", "replica");
+
+	if (lines == NULL)
+		return NULL;
+	if (libraries != NULL && strstr(libraries, "pg_haops") == NULL)
+		return "shared_preload_libraries would not hold pg_haops at its next start";
+	if (level != NULL && pg_strcasecmp(level, "minimal") == 0)
+		return "it would not start again with wal_level = minimal";
+	return NULL;
+}
+
+/* ---- Its address ---- */
+
+static const HaMember *
+find_self(void)
+{
+	static HaStatus status;
+
+	return ha_shmem_status(&status) ? ha_config_member(&status.config, status.id) : NULL;
+}
+
+/* Nothing is sure of a name, nor of another spelling of an IPv6 address, nor of a member behind NAT. */
+static bool
+surely_lacks(const char *addresses, const char *host)
+{
+	char *rest = pstrdup(addresses);
+
+	for (const char *item; (item = strsep(&rest, ", ")) != NULL;)
+	{
+		if (item[strspn(item, "0123456789.")] != '\0' && strcmp(item, "localhost") != 0 && strcmp(item, "::1") != 0)
+			return false;
+		if (GetConfigOption("pg_haops.listen_address", false, false)[0] != '\0' && isdigit((unsigned char) item[0]) &&
+			strncmp(item, "127.", 4) != 0)
+			return false;
+	}
+	return !ha_conf_listens_on(addresses, host);
+}
+
+/* A start may come at any time, by a switchover or a rewind. */
+static const char *
+why_unreachable_next(const ConfigVariable *lines)
+{
+	const HaMember *self = find_self();
+	const char *addresses = next_value(lines, "listen_addresses", "localhost");
+	const char *port = next_value(lines, "port", NULL);
+	int number;
+
+	if (self == NULL)
+		return NULL;
+	if (lines != NULL && addresses != NULL && surely_lacks(addresses, self->sql_host))
+		return psprintf("listen_addresses would lack its address %s at its next start", self->sql_host);
+	if (port != NULL && PostPortNumber == self->sql_port && parse_int(port, &number, 0, NULL) &&
+		number != PostPortNumber)
+		return psprintf("its port would be %d at its next start, and the cluster knows %d", number, PostPortNumber);
+	return NULL;
+}
+
+static const char *
+why_unreachable(void)
+{
+	const HaMember *self = find_self();
+
+	return self != NULL && surely_lacks(ListenAddresses, self->sql_host) ?
+		psprintf("listen_addresses lacks its address %s: add it, and restart", self->sql_host) :
+		NULL;
+}
+
+const char *
+ha_fitness_why_unreachable_next(void)
+{
+	return why_unreachable_next(read_lines());
+}
+
+/* ---- pg_hba.conf ---- */
+
+static bool
+is_loopback(const char *address)
+{
+	return strncmp(address, "127.", 4) == 0 || strcmp(address, "::1") == 0 || strcmp(address, "::1/128") == 0 ||
+		strcmp(address, "localhost") == 0;
+}
+
+typedef enum Rule
+{
+	RULE_OTHER,	 /* surely, it lets no member in */
+	RULE_ADMITS, /* it may */
+	RULE_REJECTS /* all of them: no later line counts */
+} Rule;
+
+/* The database "all" does not mean replication. */
+static Rule
+judge_line(char *line, bool replication, bool on_loopback)
+{
+	const char *field[HBA_FIELDS];
+	char *rest = NULL;
+
+	line[strcspn(line, "#")] = '\0';
+	if (strpbrk(line, "@\\\"") != NULL || strstr(line, ", ") != NULL || strstr(line, ",\t") != NULL ||
+		strstr(line, "include") != NULL)
+		return RULE_ADMITS;
+	for (int i = 0; i < HBA_FIELDS; i++)
+	{
+		field[i] = strtok_r(i == 0 ? line : NULL, " \t\r", &rest);
+		if (field[i] == NULL)
+			return RULE_OTHER;
+	}
+	if ((strcmp(field[0], "host") != 0 && strcmp(field[0], "hostssl") != 0 && strcmp(field[0], "hostnogssenc") != 0) ||
+		(replication ? strstr(field[1], "replication") == NULL :
+					   strstr(field[1], "all") == NULL && strstr(field[1], HA_LOGIN_DATABASE) == NULL &&
+				 strchr(field[1], '/') == NULL))
+		return RULE_OTHER;
+	if (strstr(rest, "reject") != NULL)
+		return strstr(field[2], HA_LOGIN_ROLE "," HA_LOGIN_ROLE_2) != NULL && strcmp(field[3], "all") == 0 ?
+			RULE_REJECTS :
+			RULE_OTHER;
+	return (strstr(field[2], "all") != NULL || strstr(field[2], HA_LOGIN_ROLE) != NULL ||
+			strpbrk(field[2], "+/") != NULL) &&
+			(on_loopback || !is_loopback(field[3])) ?
+		RULE_ADMITS :
+		RULE_OTHER;
+}
+
+static bool
+may_admit_members(bool replication)
+{
+	const HaMember *self = find_self();
+	char *text = self != NULL ? ha_files_read(HbaFileName, HBA_BYTES_MAX, NULL) : NULL;
+	Rule rule = text == NULL ? RULE_ADMITS : RULE_OTHER;
+
+	for (char *rest = text; rest != NULL && rule == RULE_OTHER;)
+		rule = judge_line(strsep(&rest, "\n"), replication, is_loopback(self->sql_host));
+	free(text);
+	return rule == RULE_ADMITS;
+}
+
+static const char *
+why_no_followers(void)
+{
+	return may_admit_members(true) ?
+		NULL :
+		"pg_hba.conf lets no member stream WAL from it; copy the lines of pg_haops from another";
+}
+
+/* Nobody could be rewound to it, nor compare the logins of clients with it. */
+static const char *
+why_no_questions(void)
+{
+	return may_admit_members(false) ? NULL :
+									  "pg_hba.conf lets no member log in; copy the lines of pg_haops from another";
+}
+
+/* The leader tells of its own disks by rules. */
+static bool
+is_short_of(const char *path, uint64 bytes)
+{
+	errno = 0;
+	return RecoveryInProgress() && ha_files_space(path) < bytes && errno == 0;
+}
+
+/* A standby may write on for long in files that it has; a promotion needs new ones. */
+static const char *
+why_no_promotion(void)
+{
+	if (access("pg_wal", W_OK) != 0)
+		return psprintf("it can't make files in pg_wal, as a promotion does: %m");
+	if (is_short_of("pg_wal", PROMOTION_SEGMENTS * (uint64) wal_segment_size))
+		return "the disk of its pg_wal is full, and a promotion needs new files";
+	if (is_short_of(".", SMALL_FILES_BYTES))
+		return "the disk of its data directory is full, and a promotion needs new files";
+	return access(".", W_OK) != 0 ? psprintf("it can't make files in its data directory, as a promotion does: %m") :
+									NULL;
+}
+
+static void
+look(void)
+{
+	const ConfigVariable *lines = read_lines();
+	const char *no_start = why_no_start(lines);
+	const char *no_promotion = why_no_promotion();
+	const char *no_followers = why_no_followers();
+	const char *no_service = why_no_questions();
+	const char *no_lead = no_promotion != NULL ? no_promotion : no_followers;
+	uint32 unfit;
+
+	no_service = no_service != NULL ? no_service : why_unreachable();
+	no_lead = no_lead != NULL ? no_lead : no_service != NULL ? no_service : why_unreachable_next(lines);
+	unfit = (no_start != NULL ? HA_UNFIT_TO_START : 0) | (no_lead != NULL ? HA_UNFIT_TO_LEAD : 0) |
+		(no_followers != NULL ? HA_UNFIT_TO_FEED : 0) |
+		(no_followers == NULL && no_service != NULL ? HA_UNFIT_TO_SERVE : 0);
+	if (pg_atomic_exchange_u32(&ha_shmem->unfit, unfit) == unfit)
+		return;
+	if (unfit != 0)
+		ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING,
+					 psprintf(HA_MEMBERS_MISCONFIGURED "%s", no_start != NULL ? no_start : no_lead));
+	else
+		ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_INFO, "its configuration files are those of a member again");
+}
+
+void
+ha_fitness_look(void)
+{
+	static HaUs next_us = 0;
+
+	if (ha_clock_boot_us() < next_us)
+		return;
+	next_us = ha_clock_boot_us() + AGAIN_US;
+	look();
+}

@@ -1,0 +1,367 @@
+/*
+ * ledger_record.c: see ledger_record.h.
+ */
+#include "runtime/server/compat.h"
+
+#include "settings/server/ledger_record.h"
+
+#include <signal.h>
+#include <unistd.h>
+
+#include "access/genam.h"
+#include "access/table.h"
+#include "access/xlog_internal.h"
+#include "access/xloginsert.h"
+#include "catalog/pg_control.h"
+#include "catalog/pg_database.h"
+#include "catalog/pg_replication_origin.h"
+#include "commands/dbcommands.h"
+#include "commands/defrem.h"
+#include "common/files.h"
+#include "pgtools/login.h"
+#include "libpq/libpq-be.h"
+#include "pgtools/pure/ledger.h"
+#include "replication/slot.h"
+#include "fence/server/gate.h"
+#include "settings/server/guard.h"
+#include "runtime/server/guc.h"
+#include "runtime/server/shmem.h"
+#include "settings/server/trial_start.h"
+#include "runtime/server/wal_format.h"
+#include "tcop/utility.h"
+#include "utils/backend_status.h"
+#include "utils/builtins.h"
+#include "utils/guc.h"
+#include "utils/varlena.h"
+
+#define RECORD_HEAD "pg_haops settings 1" /* with its zero; then the file, with its zero */
+
+static ProcessUtility_hook_type utility_usually;
+static void (*redo_usually)(XLogReaderState *record);
+
+static const char *
+read_file(void)
+{
+	char *text = ha_files_read(HA_LEDGER_FILE, HA_LEDGER_SIZE - 1, NULL);
+	const char *copy = pstrdup(text != NULL ? text : "");
+
+	free(text);
+	return copy;
+}
+
+static void
+write_file(const char *text, int level)
+{
+	char *present = ha_files_read(HA_LEDGER_FILE, HA_LEDGER_SIZE - 1, NULL);
+	bool same = present != NULL && strcmp(present, text) == 0;
+
+	free(present);
+	if (same)
+		return;
+	if (!ha_files_write(HA_LEDGER_FILE, text, strlen(text), 0600))
+		ereport(level, (errcode_for_file_access(), errmsg("pg_haops: could not write \"%s\": %m", HA_LEDGER_FILE)));
+	kill(PostmasterPid, SIGHUP);
+}
+
+/* ---- Would this server take it, and start with it? ---- */
+
+/* A library that sessions can't load keeps everybody out. */
+static void
+try_libraries(const char *value, bool local)
+{
+	List *names;
+
+	if (!SplitDirectoriesString(pstrdup(value), ',', &names))
+		ereport(ERROR, (errmsg("\"%s\" is no list of libraries", value)));
+	for (int i = 0; i < list_length(names); i++)
+	{
+		const char *name = list_nth(names, i);
+
+		load_file(local && first_dir_separator(name) == NULL ? psprintf("$libdir/plugins/%s", name) : name, local);
+	}
+}
+
+/* StartupReplicationOrigin() panics when it has no room for them. The setting is another one from 18 on. */
+static void
+refuse_no_room_for_origins(const char *name, int number)
+{
+	const char *limit = "max_active_replication_origins";
+	Relation origins;
+	SysScanDesc scan;
+	int count = 0;
+
+	if (pg_strcasecmp(name, GetConfigOption(limit, true, false) != NULL ? limit : "max_replication_slots") != 0)
+		return;
+	origins = table_open(ReplicationOriginRelationId, AccessShareLock);
+	for (scan = systable_beginscan(origins, InvalidOid, false, NULL, 0, NULL); systable_getnext(scan) != NULL;)
+		count++;
+	systable_endscan(scan);
+	table_close(origins, AccessShareLock);
+	if (number < count)
+		ereport(ERROR, (errmsg("members need %s = %d at least, for their replication origins", name, count)));
+}
+
+static void
+refuse_no_room_for_slots(int number)
+{
+	int count = 0;
+
+	for (int i = 0; i < max_replication_slots; i++)
+		count += ReplicationSlotCtl->replication_slots[i].in_use;
+	if (number < count)
+		ereport(ERROR, (errmsg("members need max_replication_slots = %d at least, for their slots", count)));
+}
+
+static void
+refuse_logical_slots(void)
+{
+	for (int i = 0; i < max_replication_slots; i++)
+	{
+		const ReplicationSlot *slot = &ReplicationSlotCtl->replication_slots[i];
+
+		if (slot->in_use && SlotIsLogical(slot))
+			ereport(ERROR, (errmsg("the slot \"%s\" needs wal_level = logical", NameStr(slot->data.name))));
+	}
+}
+
+/* With such a value everywhere nobody could lead, or follow; and the change that ends it might not arrive. */
+static void
+refuse_unfit(const char *name, const char *value)
+{
+	static const struct
+	{
+		const char *name;
+		int least; /* 1 = on */
+	} needed[] = {{"fsync", 1},
+				  {"full_page_writes", 1},
+				  {"restart_after_crash", 1},
+				  {"hot_standby", 1},
+				  {"max_wal_senders", 10},
+				  {"max_replication_slots", 10},
+				  {"max_worker_processes", 12},
+				  {"max_connections", 20}};
+	int number;
+	bool on;
+
+	for (size_t i = 0; i < lengthof(needed); i++)
+	{
+		if (pg_strcasecmp(name, needed[i].name) != 0)
+			continue;
+		if (needed[i].least == 1 && parse_bool(value, &on) && !on)
+			ereport(ERROR, (errmsg("members need %s = on", needed[i].name)));
+		if (needed[i].least > 1 && parse_int(value, &number, 0, NULL) && number < needed[i].least)
+			ereport(ERROR, (errmsg("members need %s = %d at least", needed[i].name, needed[i].least)));
+	}
+	if (parse_int(value, &number, 0, NULL))
+		refuse_no_room_for_origins(name, number);
+	if (pg_strcasecmp(name, "max_replication_slots") == 0 && parse_int(value, &number, 0, NULL))
+		refuse_no_room_for_slots(number);
+	if ((pg_strcasecmp(name, "wal_sender_timeout") == 0 || pg_strcasecmp(name, "wal_receiver_timeout") == 0 ||
+		 pg_strcasecmp(name, "pg_haops.stall_limit") == 0) &&
+		parse_int(value, &number, GUC_UNIT_MS, NULL) && number > 0 && number < 1000)
+		ereport(ERROR, (errmsg("members need %s = 1s at least; a number without a unit means milliseconds", name)));
+	if (pg_strcasecmp(name, "wal_level") == 0 && pg_strcasecmp(value, "logical") != 0)
+		refuse_logical_slots();
+	if (pg_strcasecmp(name, "wal_log_hints") == 0 && parse_bool(value, &on) && !on && !DataChecksumsEnabled())
+		ereport(ERROR, (errmsg("without checksums, members need wal_log_hints = on to be rewound")));
+	if (pg_strcasecmp(name, "archive_cleanup_command") == 0 && value[0] != '\0')
+		ereport(ERROR, (errmsg("with an archive_cleanup_command every standby would empty the archive")));
+	if (pg_strcasecmp(name, "recovery_min_apply_delay") == 0 || pg_strncasecmp(name, "recovery_target", 15) == 0 ||
+		pg_strncasecmp(name, "unix_socket_", 12) == 0 || pg_strcasecmp(name, "log_directory") == 0)
+		ereport(ERROR, (errmsg("\"%s\" belongs to one machine", name)));
+}
+
+static void
+try_setting(const char *name, const char *value)
+{
+	int blocks;
+
+	if (GetConfigOptionFlags(name, true) & (GUC_DISALLOW_IN_FILE | GUC_DISALLOW_IN_AUTO_FILE))
+		ereport(ERROR, (errmsg("\"%s\" can't be set for the whole cluster", name)));
+	ha_guard_setting(name, value);
+	(void) set_config_option(name, value, PGC_POSTMASTER, PGC_S_TEST, GUC_ACTION_SET, false, ERROR, false);
+	refuse_unfit(name, value);
+	if (pg_strcasecmp(name, "pg_haops.database") == 0)
+		(void) get_database_oid(value, false);
+	if (pg_strcasecmp(name, "log_filename") == 0 && strchr(value, '/') != NULL)
+		ereport(ERROR, (errmsg("log_filename is a name in log_directory, without a slash")));
+	if (pg_strcasecmp(name, "local_preload_libraries") == 0 || pg_strcasecmp(name, "session_preload_libraries") == 0)
+		try_libraries(value, pg_tolower(name[0]) == 'l');
+	if (pg_strcasecmp(name, "archive_library") == 0 && strcmp(value, "pg_haops") == 0 &&
+		strcmp(GetConfigOption(name, false, false), value) != 0 && ha_guc_archive_command[0] == '\0')
+		ereport(ERROR,
+				(errmsg("nothing would be archived: first set pg_haops.archive_command in its postgresql.conf")));
+	if (pg_strcasecmp(name, "archive_library") == 0)
+		try_libraries(value, false);
+	if (pg_strcasecmp(name, "shared_buffers") == 0 && parse_int(value, &blocks, GUC_UNIT_BLOCKS, NULL) &&
+		(double) blocks * BLCKSZ > (double) sysconf(_SC_PHYS_PAGES) * sysconf(_SC_PAGESIZE))
+		ereport(ERROR, (errmsg("shared_buffers = %s is more than the memory of this machine", value)));
+}
+
+/* The names come first: the parser would follow an include. */
+static const ConfigVariable *
+try_text(const char *text)
+{
+	const char *rest = text;
+	ConfigVariable *head = NULL;
+	ConfigVariable *tail = NULL;
+	FILE *file;
+
+	if (strlen(text) >= HA_LEDGER_SIZE || ha_ledger_version(text) < 0)
+		ereport(ERROR, (errmsg("that is no file of the cluster's settings")));
+	for (HaSpan line; ha_ledger_next_setting(&rest, &line);)
+	{
+		HaSpan name = ha_conf_name(line);
+
+		if (ha_conf_is_own(line) || ha_conf_is(name, "listen_addresses"))
+			ereport(ERROR, (errmsg("\"%.*s\" belongs to one machine, or is set by pg_haops", name.length, name.at)));
+	}
+	file = fmemopen(unconstify(char *, text), strlen(text), "r");
+	if (file == NULL)
+		ereport(ERROR, (errmsg("out of memory")));
+	PG_TRY();
+	{
+		(void) ParseConfigFp(file, HA_LEDGER_FILE, 0, ERROR, &head, &tail);
+	}
+	PG_FINALLY();
+	{
+		fclose(file);
+	}
+	PG_END_TRY();
+	for (const ConfigVariable *line = head; line != NULL; line = line->next)
+		try_setting(line->name, line->value);
+	return head;
+}
+
+/* ---- The record ---- */
+
+/* Under AutoFileLock, so that the last record is that of the file. False without the lease. */
+static bool
+write_record(const char *text)
+{
+	HaGateView view;
+	bool open = !RecoveryInProgress() && ha_gate_enter(HA_IN_FLIGHT_WRITING) && ha_gate_look(&view) == HA_GATE_OPEN;
+
+	if (open)
+	{
+		XLogBeginInsert();
+		XLogRegisterData(RECORD_HEAD, sizeof(RECORD_HEAD));
+		XLogRegisterData(unconstify(char *, text), (int) strlen(text) + 1);
+		XLogSetRecordFlags(XLOG_MARK_UNIMPORTANT);
+		XLogFlush(XLogInsert(RM_XLOG_ID, XLOG_NOOP));
+	}
+	ha_gate_leave();
+	return open;
+}
+
+static void
+tell_change(const char *text)
+{
+	HaLedgerEntry entry;
+
+	if (ha_ledger_next_entry(&text, &entry))
+		(void) ha_shmem_say(HA_EVENT_KIND_REQUEST, HA_SEVERITY_INFO,
+							psprintf("version %d of the cluster's settings, asked for at %.*s from %s", entry.version,
+									 entry.stamp.length, entry.stamp.at, MyProcPort->remote_host));
+}
+
+static void
+store(const char *text)
+{
+	LWLockAcquire(AutoFileLock, LW_EXCLUSIVE);
+	if (ha_ledger_version(text) != ha_ledger_version(read_file()) + 1)
+		ereport(ERROR, (errmsg("somebody else has changed the cluster's settings meanwhile")));
+	if (!write_record(text))
+		ereport(ERROR, (errmsg("this server takes no writes at the moment")));
+	write_file(text, ERROR);
+	LWLockRelease(AutoFileLock);
+	ereport(LOG, (errmsg("pg_haops: the cluster's settings have version %d", ha_ledger_version(text))));
+	tell_change(text);
+}
+
+/* Carries the statement out, if it is one of ours and a member says it. */
+static bool
+carry_out(const DoStmt *statement)
+{
+	const char *language = "";
+	const char *text = "";
+	const ConfigVariable *settings;
+
+	if (MyProcPort == NULL || MyProcPort->user_name == NULL || !ha_login_is_role(MyProcPort->user_name))
+		return false;
+	for (int i = 0; i < list_length(statement->args); i++)
+	{
+		DefElem *part = list_nth(statement->args, i);
+
+		*(strcmp(part->defname, "language") == 0 ? &language : &text) = defGetString(part);
+	}
+	if (strcmp(language, "pg_haops_try") != 0 && strcmp(language, "pg_haops_store") != 0)
+		return false;
+	SetConfigOption("log_min_error_statement", "panic", PGC_SUSET, PGC_S_OVERRIDE); /* settings may be secrets */
+	SetConfigOption("log_min_duration_statement", "-1", PGC_SUSET, PGC_S_OVERRIDE);
+	SetConfigOption("log_min_duration_sample", "-1", PGC_SUSET, PGC_S_OVERRIDE);
+	pgstat_report_activity(STATE_RUNNING, "a change of the cluster's settings");
+	settings = try_text(text);
+	if (strcmp(language, "pg_haops_store") == 0)
+		store(text);
+	else
+		ha_trial_start(settings);
+	return true;
+}
+
+static void
+process_utility(PlannedStmt *pstmt, const char *query, bool read_only_tree, ProcessUtilityContext context,
+				ParamListInfo params, QueryEnvironment *environment, DestReceiver *dest, QueryCompletion *completion)
+{
+	if (context != PROCESS_UTILITY_TOPLEVEL || !IsA(pstmt->utilityStmt, DoStmt) ||
+		!carry_out((const DoStmt *) pstmt->utilityStmt))
+		utility_usually(pstmt, query, read_only_tree, context, params, environment, dest, completion);
+}
+
+void
+ha_ledger_repeat(void)
+{
+	static XLogRecPtr written_for = InvalidXLogRecPtr;
+	XLogRecPtr checkpoint;
+	const char *text;
+
+	if (RecoveryInProgress())
+		return;
+	checkpoint = GetRedoRecPtr();
+	if (checkpoint == written_for || !LWLockConditionalAcquire(AutoFileLock, LW_EXCLUSIVE))
+		return;
+	text = read_file();
+	if (text[0] == '\0' || write_record(text))
+		written_for = checkpoint;
+	LWLockRelease(AutoFileLock);
+}
+
+static void
+redo(XLogReaderState *record)
+{
+	static bool reported;
+	const char *data = XLogRecGetData(record);
+	size_t bytes = XLogRecGetDataLen(record);
+
+	redo_usually(record);
+	if (ha_wal_format_matches(record, RECORD_HEAD, &reported) && bytes > sizeof(RECORD_HEAD) && data[bytes - 1] == '\0')
+		write_file(data + sizeof(RECORD_HEAD), WARNING);
+}
+
+void
+ha_ledger_define(void)
+{
+	static int version;
+
+	DefineCustomIntVariable(HA_LEDGER_VERSION, "Shows which version of the cluster's settings is in force.", NULL,
+							&version, -1, -1, INT_MAX, PGC_SIGHUP, GUC_NOT_IN_SAMPLE, NULL, NULL, NULL);
+}
+
+void
+ha_ledger_install(void)
+{
+	utility_usually = ProcessUtility_hook != NULL ? ProcessUtility_hook : standard_ProcessUtility;
+	ProcessUtility_hook = process_utility;
+	redo_usually = RmgrTable[RM_XLOG_ID].rm_redo;
+	RmgrTable[RM_XLOG_ID].rm_redo = redo;
+}

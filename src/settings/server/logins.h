@@ -1,0 +1,38 @@
+/*
+ * logins.h: would a standby let in whom the leader lets in?
+ *
+ * Files that differ say little: each machine may have lines of its own. So the leader remembers who has logged in
+ * (role, database, address, TLS, the authority of a certificate), and each standby puts these to PostgreSQL's own check
+ * of its pg_hba.conf, and keeps them for the day when it leads. One that would refuse somebody, ask for another kind of
+ * proof, or make his transactions read-only is the last choice in an election, and no member calls it ready.
+ *
+ * Only a session has the rules, so both sides ask by one: pg_haops.shown_logins on the leader, and
+ * pg_haops.shown_refusal at home. Given no logins, the second says whether pg_hba.conf could be loaded. To every role
+ * but that of the members both are empty.
+ */
+#ifndef HA_SETTINGS_SERVER_LOGINS_H
+#define HA_SETTINGS_SERVER_LOGINS_H
+
+#include "runtime/server/compat.h"
+
+#include "libpq/libpq-be.h"
+
+extern void ha_logins_define(void);
+
+/* Is it one by which the roles of pg_haops log in? With their secrets, md5 means SCRAM. */
+static inline bool
+ha_logins_proves_key(UserAuth method)
+{
+	return method == uaSCRAM || method == uaMD5;
+}
+
+/* Of a backend whose client has proved who he is. */
+extern void ha_logins_note(Port *port);
+
+/* Of the postmaster: the last finding stands after a restart, until the next look. */
+extern void ha_logins_restore(void);
+
+/* Of the monitor worker, every turn. A standby asks every 15 s and after a reload; tells ha_shmem->locks_out. */
+extern void ha_logins_look(void);
+
+#endif

@@ -1,0 +1,321 @@
+/*
+ * logins_look.c: of logins.h, the standby that asks.
+ */
+#include "runtime/server/compat.h"
+
+#include "settings/server/logins.h"
+
+#include <unistd.h>
+
+#include "common/clock.h"
+#include "common/fault.h"
+#include "common/files.h"
+#include "pgtools/login.h"
+#include "status/pure/cluster_event.h"
+#include "status/pure/members.h"
+#include "runtime/server/guc.h"
+#include "runtime/server/intervals.h"
+#include "runtime/server/monitor_ask.h"
+#include "runtime/server/shmem.h"
+#include "settings/server/shown.h"
+#include "utils/builtins.h"
+#include "utils/timestamp.h"
+#include "utils/varlena.h"
+
+#define FAILING_US (15000 * HA_US_PER_MS)
+#define SILENT_US (40000 * HA_US_PER_MS) /* four looks in a row */
+#define FIRST_US (3000 * HA_US_PER_MS)
+#define ASK_LIMIT_MS 3000
+#define LIBDIR_WORD "$libdir"
+#define OF_ROLES "session_preload_libraries="
+#define OF_ROLES_SQL \
+	"SELECT string_agg(DISTINCT substr(s, length('" OF_ROLES \
+	"') + 1), ',') FROM pg_db_role_setting, unnest(setconfig) s" \
+	" WHERE setrole NOT IN (SELECT oid FROM pg_roles WHERE NOT rolcanlogin)" \
+	" AND starts_with(s, '" OF_ROLES "') AND s !~ '=(\"\")?$'"
+/* Behind a lock on a catalog a login would wait, and no time limit ends that. */
+#define LOCKED_SQL \
+	"SELECT database FROM pg_locks WHERE relation < 16384 AND mode = 'AccessExclusiveLock' AND database IS NOT NULL"
+#define DATABASES_SQL \
+	"SELECT oid, datname FROM pg_database WHERE datallowconn AND NOT datistemplate AND datconnlimit NOT IN (-2, 0)" \
+	" AND oid NOT IN (" LOCKED_SQL ")" \
+	" AND has_database_privilege(oid, 'CONNECT') AND datname !~ '\\n' ORDER BY oid < %u, oid LIMIT 4"
+#define LACKING_SQL \
+	"SELECT extname FROM pg_extension WHERE extname NOT IN (SELECT name FROM pg_available_extensions) ORDER BY 1"
+#define LOGINS_SQL "SET " HA_LOGIN_GIVEN " = '%s'; SHOW pg_haops.shown_logins"
+#define FINDING_FILE "locks_out"
+
+static char why[256]; /* of the last question without an answer */
+
+static char *
+ask(const HaMember *member, const char *query)
+{
+	why[0] = '\0';
+	return member != NULL ? ha_monitor_ask(member, HA_LOGIN_DATABASE, query, ASK_LIMIT_MS, why, sizeof(why)) : NULL;
+}
+
+static void
+tell(char *refusal)
+{
+	static char told[HA_EVENT_TEXT_SIZE];
+	bool refuses = refusal[0] != '\0';
+	char state[MAXPGPATH];
+
+	ha_fault_clean(refusal);
+	if (pg_atomic_exchange_u32(&ha_shmem->locks_out, refuses) == refuses &&
+		strncmp(told, refusal, sizeof(told) - 1) == 0)
+		return;
+	strlcpy(told, refusal, sizeof(told));
+	ha_guc_state_path(NULL, state);
+	(void) (refuses ? ha_files_write_line(state, FINDING_FILE, refusal) : ha_files_remove(state, FINDING_FILE));
+	if (refuses)
+		ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING, psprintf(HA_MEMBERS_LOCKS_OUT "%s", refusal));
+	else
+		ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_INFO, "it would admit the leader's clients again");
+}
+
+/* The words are in any language; the library's name is among them. */
+static char *
+refusal_by_library(void)
+{
+	List *names;
+
+	if (!SplitDirectoriesString(pstrdup(session_preload_libraries_string), ',', &names))
+		return NULL;
+	for (int i = 0; i < list_length(names); i++)
+	{
+		if (strstr(why, list_nth(names, i)) != NULL)
+			return psprintf("nobody can log in: session_preload_libraries has %s", (char *) list_nth(names, i));
+	}
+	return NULL;
+}
+
+static bool
+is_library(const char *path)
+{
+	return access(path, R_OK) == 0 || access(psprintf("%s" DLSUFFIX, path), R_OK) == 0;
+}
+
+/*
+ * Of libraries that no session of ours has loaded, as load_libraries() and expand_dynamic_library_name() look for them.
+ * `below` is their folder in $libdir.
+ */
+static char *
+refusal_by_file(const char *setting, const char *value, const char *below)
+{
+	List *names;
+
+	if (!SplitDirectoriesString(pstrdup(value != NULL ? value : ha_shown_after_reload(setting)), ',', &names))
+		return NULL;
+	for (int i = 0; i < list_length(names); i++)
+	{
+		const char *name = list_nth(names, i);
+		bool bare = strchr(name, '/') == NULL;
+
+		if (bare && below[0] == '\0' && strcmp(ha_shown_after_reload("dynamic_library_path"), LIBDIR_WORD) != 0)
+			continue;
+		if (!is_library(bare ? psprintf("%s/%s%s", pkglib_path, below, name) :
+							strncmp(name, LIBDIR_WORD, strlen(LIBDIR_WORD)) == 0 ?
+							   psprintf("%s%s", pkglib_path, name + strlen(LIBDIR_WORD)) :
+							   name))
+			return psprintf("nobody can log in: %s has %s", setting, name);
+	}
+	return NULL;
+}
+
+/* It may be what brings the clients here, by moving an address. */
+static char *
+refusal_by_hook(const char *setting)
+{
+	const char *command = ha_shown_after_reload(setting);
+	char *program = pnstrdup(command, strcspn(command, " \t"));
+
+	return program[0] == '/' && strpbrk(program, "\\'\"") == NULL && access(program, X_OK) != 0 ?
+		psprintf("%s can't be run: \"%s\": %m", setting, program) :
+		NULL;
+}
+
+static char *
+own_logins(void)
+{
+	HaSeenLogins *all = &ha_shmem->logins;
+	char *text = palloc0(2 * sizeof(all->login) + 1);
+	char *to = text;
+
+	for (int i = 0; i < HA_LOGINS_MAX; i++)
+	{
+		HaSeenLogin login;
+
+		SpinLockAcquire(&all->lock);
+		login = all->login[i];
+		SpinLockRelease(&all->lock);
+		if (login.role[0] != '\0')
+			to += hex_encode((const char *) &login, sizeof(login), to);
+	}
+	return text;
+}
+
+/* Puts the leader's logins to its own server. NULL without an answer; *asked = false when that is the leader's. */
+static char *
+try_logins(const HaStatus *status, bool *asked)
+{
+	static HaTerm reminded = 0; /* the leader of that term has got those that this member has kept */
+	char *logins = ask(ha_config_member(&status->config, status->leader),
+					   psprintf(LOGINS_SQL, reminded != status->term ? own_logins() : ""));
+
+	reminded = logins != NULL && logins[0] != '\0' ? status->term : reminded;
+	*asked = logins != NULL && logins[0] != '\0' && logins[strspn(logins, "0123456789abcdef")] == '\0';
+	return *asked ? ask(ha_config_member(&status->config, status->id), psprintf(HA_LOGIN_TRY_SQL, logins)) : NULL;
+}
+
+/* The server's words may be in any language: so its places are counted, too. */
+static bool
+is_for_load(void)
+{
+	return strstr(why, "not answer in time") || strstr(why, "too many clients") || strstr(why, "connection slots") ||
+		!ha_has_free_procs(ha_reserved_connections() + Max(5, MaxConnections / 10));
+}
+
+/* Only a superuser gives that to a role or a database. */
+static char *
+refusal_by_role(const HaStatus *status)
+{
+	char *value = ask(ha_config_member(&status->config, status->id), OF_ROLES_SQL);
+	char *text = value != NULL ? refusal_by_file("session_preload_libraries", value, "") : NULL;
+
+	return text != NULL ? psprintf("as a role or to a database of pg_db_role_setting %s", text) : NULL;
+}
+
+/* One whose files the leader has, and this member has not; NULL = none is known. */
+static char *
+lacking_extension(const HaStatus *status, const char *database)
+{
+	const HaMember *self = ha_config_member(&status->config, status->id);
+	const HaMember *leader = ha_config_member(&status->config, status->leader);
+	char *here = ha_monitor_ask(self, database, LACKING_SQL, ASK_LIMIT_MS, why, sizeof(why));
+	char *there = here != NULL && here[0] != '\0' ?
+		ha_monitor_ask(leader, database, LACKING_SQL, ASK_LIMIT_MS, why, sizeof(why)) :
+		NULL;
+
+	if (here != NULL && there == NULL)
+		pfree(here); /* it has room for a long answer */
+	for (char *name; there != NULL && (name = strsep(&here, "\n")) != NULL;)
+	{
+		if (strstr(psprintf("\n%s\n", there), psprintf("\n%s\n", name)) == NULL)
+			return name;
+	}
+	return NULL;
+}
+
+/* A few databases at each look, in turns. One with a finding is the first at the next. */
+static char *
+refusal_by_extension(const HaStatus *status)
+{
+	static Oid next = InvalidOid;
+	char *rows = ask(ha_config_member(&status->config, status->id), psprintf(DATABASES_SQL, next));
+
+	for (char *row; (row = strsep(&rows, "\n")) != NULL && strchr(row, '\t') != NULL; next++)
+	{
+		const char *database = strchr(row, '\t') + 1;
+		const char *name = lacking_extension(status, database);
+
+		next = atooid(row);
+		if (name != NULL)
+			return psprintf("its machine lacks the extension %s of the database %s: install it", name, database);
+	}
+	return NULL;
+}
+
+/* NULL: it is not known. A line that rejects everybody rejects the question, too: if that lasts, it is the finding. */
+static char *
+find_refusal(const HaStatus *status)
+{
+	static HaUs failing_us = 0; /* since when its own server does not answer */
+	static HaUs silent_us = 0;	/* the same, without a word */
+	char *text = ha_shown_will_be_on("ssl") ? refusal_by_file("local_preload_libraries", NULL, "plugins/") :
+											  pstrdup("ssl is off: no member could follow it");
+	bool asked;
+
+	text = text != NULL ? text : refusal_by_file("session_preload_libraries", NULL, "");
+	text = text != NULL ? text : refusal_by_hook("pg_haops.on_opening");
+	text = text != NULL ? text : refusal_by_hook("pg_haops.on_promote");
+	if (text != NULL)
+		return text;
+	text = try_logins(status, &asked);
+	silent_us = !asked || strstr(why, "not answer in time") == NULL ? 0 :
+		silent_us != 0												? silent_us :
+																	  ha_clock_boot_us();
+	if (silent_us != 0 && ha_clock_boot_us() - silent_us >= SILENT_US)
+		return pstrdup(
+			"its server has answered no login for 40 s: its postmaster may hang, or the machine is overloaded");
+	if (!asked || (text == NULL && is_for_load()))
+		return NULL;
+	failing_us = text != NULL ? 0 : failing_us != 0 ? failing_us : ha_clock_boot_us();
+	if (text != NULL && text[0] == '\0')
+	{
+		text = refusal_by_role(status);
+		text = text != NULL ? text : refusal_by_extension(status);
+		return text != NULL ? text : pstrdup("");
+	}
+	text = text != NULL ? text : refusal_by_library();
+	if (text == NULL && strstr(why, strerror(ECONNREFUSED)) != NULL)
+		return psprintf("listen_addresses or port lacks its address %s: add it, and restart",
+						ha_config_member(&status->config, status->id)->sql_host);
+	if (text == NULL && ha_clock_boot_us() - failing_us >= FAILING_US)
+		return psprintf("logins can't be tried there: %s", why);
+	return text;
+}
+
+void
+ha_logins_restore(void)
+{
+	char path[MAXPGPATH];
+
+	ha_guc_state_path(FINDING_FILE, path);
+	pg_atomic_write_u32(&ha_shmem->locks_out, ha_files_exists(path));
+}
+
+/* It was elected for want of a better one, and the others now compare themselves with it. */
+static bool
+warn_of_leader(HaId before)
+{
+	char path[MAXPGPATH];
+	char *finding;
+
+	ha_guc_state_path(FINDING_FILE, path);
+	finding = ha_files_read(path, MAXPGPATH, NULL);
+	if (finding != NULL)
+		ha_shmem_say_of(before, HA_EVENT_KIND_SERVER, HA_SEVERITY_CRITICAL,
+						psprintf(HA_CLUSTER_EVENT_LOCKS_OUT "%.*s", (int) strcspn(finding, "\n"), finding));
+	free(finding);
+	(void) unlink(path);
+	return true;
+}
+
+/* Without an answer the last finding stands. */
+void
+ha_logins_look(void)
+{
+	static HaStatus status;
+	static HaUs due_us = 0;
+	static bool warned = false;
+	static HaId compared_with = 0;
+	static TimestampTz reloaded_at = 0;
+	HaUs now_us = ha_clock_boot_us();
+	char *text;
+
+	if (!RecoveryInProgress() && !warned && pg_atomic_read_u32(&ha_shmem->locks_out) != 0)
+		warned = warn_of_leader(compared_with);
+	due_us = due_us != 0 ? due_us : now_us + FIRST_US;
+	if ((now_us < due_us && (reloaded_at == 0 || reloaded_at == PgReloadTime)) || !ha_shmem_status(&status) ||
+		!status.has_config || status.role != HA_ROLE_FOLLOWER || status.leader == 0 ||
+		status.joined_term != status.term)
+		return;
+	due_us = now_us + ha_interval_us(HA_INTERVAL_LOGIN_CHECK);
+	reloaded_at = PgReloadTime;
+	compared_with = status.leader;
+	text = find_refusal(&status);
+	if (text != NULL)
+		tell(text);
+	pg_atomic_write_u32(&ha_shmem->logins_tried, 1);
+}

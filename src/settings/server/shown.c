@@ -1,0 +1,351 @@
+/*
+ * shown.c: see shown.h.
+ */
+#include "runtime/server/compat.h"
+
+#include "settings/server/shown.h"
+
+#include <sys/stat.h>
+
+#include "member/local.h"
+#include "pgtools/certificate.h"
+#include "common/files.h"
+#include "pgtools/login.h"
+#include "libpq/libpq-be.h"
+#include "pgtools/pure/ledger.h"
+#include "postmaster/postmaster.h"
+#include "settings/server/configuration.h"
+#include "settings/server/fitness.h"
+#include "runtime/server/guc.h"
+#include "runtime/server/shmem.h"
+#include "settings/server/trial_start.h"
+#include "tcop/tcopprot.h"
+#include "utils/builtins.h"
+#include "utils/guc.h"
+
+#define FINE "ok\n"
+#define FAULTY "error"
+
+/* PostgreSQL 15 calls the show hooks of hidden settings for every read of pg_settings, and discards the results. */
+static bool
+member_asks_for(const char *name)
+{
+	return MyProcPort != NULL && MyProcPort->user_name != NULL && ha_login_is_role(MyProcPort->user_name) &&
+		debug_query_string != NULL &&
+		(strcasestr(debug_query_string, name) != NULL || strstr(debug_query_string, "pg_settings") == NULL);
+}
+
+static bool
+is_in(const ConfigVariable *line, const char *name)
+{
+	const char *file = last_dir_separator(line->filename);
+
+	return file != NULL && strcmp(file + 1, name) == 0 && strstr(line->filename, "pg_haops") != NULL;
+}
+
+/* In the order in which the server reads them. */
+static bool
+read_settings(bool altered, ConfigVariable **head)
+{
+	ConfigVariable *tail = NULL;
+
+	*head = NULL;
+	return ParseConfigFile(ConfigFileName, true, NULL, 0, 0, DEBUG3, head, &tail) &&
+		(!altered ||
+		 ParseConfigFile(psprintf("%s/" PG_AUTOCONF_FILENAME, DataDir), false, NULL, 0, 0, DEBUG3, head, &tail));
+}
+
+static void
+add_command_line(StringInfo text, bool places)
+{
+	for (const ConfigVariable *line = ha_configuration_command_line(); line != NULL; line = line->next)
+	{
+		if (places)
+			appendStringInfo(text, "%s on its command line\n", line->name);
+		else
+			ha_configuration_add_setting(text, line->name, line->value);
+	}
+}
+
+typedef enum Part
+{
+	OWN_FILES,
+	ALL_FILES,
+	LATER_PLACES
+} Part;
+
+static const char *
+show_part(const char *name, Part part)
+{
+	ConfigVariable *head;
+	StringInfoData text;
+	bool later = false;
+
+	if (!member_asks_for(name))
+		return "";
+	if (!read_settings(part != OWN_FILES, &head))
+		return FAULTY;
+	initStringInfo(&text);
+	appendStringInfoString(&text, FINE);
+	for (const ConfigVariable *line = head; line != NULL; line = line->next)
+	{
+		later = later || is_in(line, HA_LEDGER_FILE);
+		if (is_in(line, HA_LOCAL_SERVER_CONF) || (part != ALL_FILES && is_in(line, HA_LEDGER_FILE)))
+			continue;
+		if (part != LATER_PLACES)
+			ha_configuration_add_setting(&text, line->name, line->value);
+		else if (later)
+			appendStringInfo(&text, "%s in line %d of \"%s\"\n", line->name, line->sourceline, line->filename);
+	}
+	if (part != OWN_FILES)
+		add_command_line(&text, part == LATER_PLACES);
+	return text.data;
+}
+
+static const char *
+show_settings(void)
+{
+	return show_part("shown_settings", OWN_FILES);
+}
+
+static const char *
+show_all(void)
+{
+	return show_part("shown_all", ALL_FILES);
+}
+
+static const char *
+show_later(void)
+{
+	return show_part("shown_later", LATER_PLACES);
+}
+
+/* A word means something else when it begins with a quote: "all" is a name. So other quotes begin later. */
+static void
+add_token(StringInfo text, const AuthToken *token)
+{
+	const char *word = token->string;
+	size_t plain = token->quoted ? 0 : strcspn(word, " \t\r,#\"\\");
+
+	if (!token->quoted && word[plain] != '\0' && strcspn(word, "=") < plain)
+		plain = strcspn(word, "=") + 1;
+	appendBinaryStringInfo(text, word, (int) plain);
+	if (plain > 0 && word[plain] == '\0')
+		return;
+	appendStringInfoChar(text, '"');
+	for (const char *c = word + plain; *c != '\0'; c++)
+		appendBinaryStringInfo(text, *c == '"' ? "\"\"" : c, *c == '"' ? 2 : 1);
+	appendStringInfoChar(text, '"');
+}
+
+static bool
+add_rule(StringInfo text, const TokenizedAuthLine *line)
+{
+	for (int f = 0; f < list_length(line->fields); f++)
+	{
+		const List *field = list_nth(line->fields, f);
+
+		for (int t = 0; t < list_length(field); t++)
+		{
+			appendStringInfoString(text, t > 0 ? "," : f > 0 ? " " : "");
+			add_token(text, list_nth(field, t));
+		}
+	}
+	appendStringInfoChar(text, '\n');
+	return line->err_msg == NULL;
+}
+
+static const char *
+show_rules(const char *name, const char *path)
+{
+	HaAuthFile file = {0};
+	StringInfoData text;
+	bool ok = true;
+
+	if (!member_asks_for(name))
+		return "";
+	if (!ha_auth_file_read(path, &file))
+		return errno == ENOENT ? FINE : FAULTY;
+	initStringInfo(&text);
+	appendStringInfoString(&text, FINE);
+	for (int i = 0; ok && i < list_length(file.lines); i++)
+		ok = add_rule(&text, list_nth(file.lines, i));
+	ha_auth_file_free(&file);
+	return ok ? text.data : FAULTY;
+}
+
+static const char *
+show_hba(void)
+{
+	return show_rules("shown_hba", HbaFileName);
+}
+
+static const char *
+show_ident(void)
+{
+	return show_rules("shown_ident", IdentFileName);
+}
+
+static const char *
+show_issuer(void)
+{
+	static char issuer[128];
+
+	if (!member_asks_for("shown_issuer"))
+		return "";
+	ha_certificate_issuer(GetConfigOption("ssl_cert_file", false, false), issuer, sizeof(issuer));
+	return issuer;
+}
+
+/* Can every account read the file, as far as its own mode and those of the directories above it tell? */
+static bool
+is_public(const char *path)
+{
+	char *directory = pstrdup(path);
+	struct stat about;
+
+	get_parent_directory(directory);
+	return stat(path, &about) == 0 && (about.st_mode & S_IROTH) != 0 && ha_files_lets_others_in(directory);
+}
+
+/* A copy leaves out what a link leads to. */
+static bool
+lies_inside(const char *path)
+{
+	char real[PATH_MAX];
+	char data[PATH_MAX];
+
+	return realpath(path, real) != NULL && realpath(DataDir, data) != NULL && path_is_prefix_of_path(data, real);
+}
+
+/* Is nothing but the mode of the socket, or of its directory, between other accounts and a rule that trusts them? */
+static bool
+trusts_behind_socket(void)
+{
+	char *text = ha_files_read(HbaFileName, 1 << 20, NULL);
+	bool trusts = false;
+
+	for (char *rest = text, *line; (line = strsep(&rest, "\n")) != NULL;)
+	{
+		line[strcspn(line, "#")] = '\0';
+		trusts |= strncmp(line + strspn(line, " \t"), "local", strlen("local")) == 0 && strstr(line, "trust") != NULL;
+	}
+	free(text);
+	return trusts &&
+		((Unix_socket_permissions & S_IWOTH) == 0 ||
+		 !ha_files_lets_others_in(ha_shown_after_reload("unix_socket_directories")));
+}
+
+static const char *
+show_places(void)
+{
+	const char *const name[] = {"postgresql.conf", "pg_hba.conf", "pg_ident.conf"};
+	const char *const path[] = {ConfigFileName, HbaFileName, IdentFileName};
+	const char *text = "";
+	ConfigVariable *head;
+	bool private = false;
+	bool outside = false;
+
+	if (!member_asks_for("shown_places") || !read_settings(false, &head))
+		return "";
+	for (size_t i = 0; i < lengthof(name); i++)
+	{
+		struct stat inside;
+		struct stat used;
+
+		if (lstat(name[i], &inside) == 0 && stat(path[i], &used) == 0 && inside.st_dev == used.st_dev &&
+			inside.st_ino == used.st_ino)
+			text = psprintf("%s %s", text, name[i]);
+	}
+	for (const ConfigVariable *line = head; line != NULL; line = line->next)
+	{
+		char *words = psprintf("%s = %s", line->name, line->value);
+		HaSpan span = {words, (int) strlen(words)};
+
+		if (ha_conf_is_own(span) || is_in(line, HA_LEDGER_FILE) || is_in(line, HA_LOCAL_SERVER_CONF))
+			continue;
+		private = private || (line->value[0] != '\0' && ha_conf_may_be_secret(span) && !is_public(line->filename));
+		outside = outside || !lies_inside(line->filename);
+	}
+	return psprintf("%s%s%s%s", text, private ? " private" : "", outside ? " includes" : "",
+					trusts_behind_socket() ? " trusts" : "");
+}
+
+const char *
+ha_shown_member_file(void)
+{
+	ConfigVariable *head;
+
+	if (!read_settings(false, &head))
+		return NULL;
+	while (head != NULL && !is_in(head, HA_LOCAL_SERVER_CONF))
+		head = head->next;
+	return head != NULL ? head->filename : NULL;
+}
+
+static const char *
+show_start(void)
+{
+	const char *cause;
+
+	if (!member_asks_for("shown_start") || ha_shmem == NULL)
+		return "";
+	ha_configuration_refresh();
+	if (ha_configuration_prevents_start())
+		return FAULTY;
+	cause = ha_fitness_why_unreachable_next();
+	cause = cause != NULL ? cause : ha_trial_start_again();
+	return cause != NULL ? psprintf(FAULTY ": %s", cause) : FINE;
+}
+
+static const char *
+show_channels(void)
+{
+	HaChannelViews *views = palloc0(sizeof(HaChannelViews));
+	char *text = "";
+
+	if (!member_asks_for("shown_channels") || ha_shmem == NULL ||
+		!ha_box_read(&ha_shmem->channels_box, ha_shmem->channels, views, sizeof(*views)))
+		return "";
+	for (const HaChannelView *channel = views->channel; channel < views->channel + views->count; channel++)
+		text = psprintf("%s %s=%s", text, channel->name,
+						channel->usable ? ha_queue_state_name(channel->state) : "unusable");
+	return text;
+}
+
+const char *
+ha_shown_after_reload(const char *name)
+{
+	const char *value = GetConfigOption(name, false, false);
+	ConfigVariable *head;
+
+	if (!read_settings(true, &head))
+		return value;
+	for (const ConfigVariable *line = head; line != NULL; line = line->next)
+		value = pg_strcasecmp(line->name, name) == 0 ? line->value : value;
+	return value;
+}
+
+bool
+ha_shown_will_be_on(const char *name)
+{
+	bool on;
+
+	return parse_bool(ha_shown_after_reload(name), &on) && on;
+}
+
+void
+ha_shown_define(void)
+{
+	static const char *const name[] = {"pg_haops.shown_settings", "pg_haops.shown_hba",		 "pg_haops.shown_ident",
+									   "pg_haops.shown_start",	  "pg_haops.shown_channels", "pg_haops.shown_all",
+									   "pg_haops.shown_later",	  "pg_haops.shown_issuer",	 "pg_haops.shown_places"};
+	static const GucShowHook show[] = {show_settings, show_hba,	  show_ident,  show_start, show_channels,
+									   show_all,	  show_later, show_issuer, show_places};
+	static char *unused[lengthof(name)];
+
+	for (size_t i = 0; i < lengthof(name); i++)
+		DefineCustomStringVariable(name[i], "Shows a configuration file to the other members.", NULL, &unused[i], "",
+								   PGC_INTERNAL, GUC_NO_SHOW_ALL | GUC_NOT_IN_SAMPLE | GUC_DISALLOW_IN_FILE, NULL, NULL,
+								   show[i]);
+}

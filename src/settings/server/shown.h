@@ -1,0 +1,31 @@
+/*
+ * shown.h: shows this server's configuration files to the other members, wherever they lie and whatever they include.
+ *
+ * The replication role may read the data directory only, and on Debian the files are not there. So three read-only
+ * settings hold what PostgreSQL's own readers make of them, without comments, one rule or setting a line:
+ * pg_haops.shown_settings (without ALTER SYSTEM, and without what the ha worker writes), pg_haops.shown_hba and
+ * pg_haops.shown_ident. Each begins with the line "ok", or is "error" when the files have one. They can hold passwords:
+ * to every role but that of the members they are empty.
+ *
+ * pg_haops.shown_all has the cluster's settings, ALTER SYSTEM and the command line too, in the server's order;
+ * pg_haops.shown_later says where the lines stand that count more than the cluster's settings.
+ * pg_haops.shown_issuer is the authority of the certificate for clients, if it has one.
+ * pg_haops.shown_places names those of the three files that lie in the data directory, and then has the word "private"
+ * if what may be a password stands in a file that other accounts can't read, and "includes" if settings stand
+ * outside of the data directory; "trusts" if a local rule does, and other accounts can't reach the socket.
+ * pg_haops.shown_start has the files tried afresh (configuration.h), and then a start: "error: CAUSE" if that fails.
+ * pg_haops.shown_channels is " NAME=STATE" for each.
+ */
+#ifndef HA_SETTINGS_SERVER_SHOWN_H
+#define HA_SETTINGS_SERVER_SHOWN_H
+
+extern void ha_shown_define(void);
+
+/* What the files say of a setting, which a promotion reloads; else its present value. */
+extern const char *ha_shown_after_reload(const char *name);
+extern bool ha_shown_will_be_on(const char *name);
+
+/* The file of a member's ha worker that the configuration includes; NULL = none. */
+extern const char *ha_shown_member_file(void);
+
+#endif

@@ -1,0 +1,174 @@
+/*
+ * settings_check.c: of settings.h, what must not stand in a member's files, or be given for them.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "settings/settings.h"
+#include "pgtools/conffile.h"
+#include "common/files.h"
+
+const char *const ha_settings_ruled[] = {"primary_conninfo",
+										 "primary_slot_name",
+										 "synchronous_standby_names",
+										 "recovery_target_action",
+										 "recovery_target_timeline",
+										 "restore_command",
+										 "wal_retrieve_retry_interval",
+										 "port",
+										 "listen_addresses",
+										 "cluster_name",
+										 "shared_preload_libraries",
+										 "hot_standby",
+										 "wal_level",
+										 "max_wal_senders",
+										 "max_replication_slots",
+										 "wal_log_hints",
+										 NULL};
+
+static bool
+check_auto_conf(const HaLocal *local, HaFault *fault)
+{
+	char *text = ha_settings_read(local->data, "postgresql.auto.conf");
+	char *rest = text;
+	char *line;
+	char names[512] = "";
+
+	while ((line = strsep(&rest, "\n")) != NULL)
+	{
+		size_t length;
+		int workers;
+
+		line += strspn(line, " \t");
+		length = strcmp(line, HA_CONFFILE_NO_TARGET) != 0 ? strcspn(line, " =") : 0;
+		for (int i = 0; ha_settings_ruled[i] != NULL; i++)
+		{
+			if (strlen(ha_settings_ruled[i]) == length && strncasecmp(line, ha_settings_ruled[i], length) == 0)
+				snprintf(names + strlen(names), sizeof(names) - strlen(names), "%s, ", ha_settings_ruled[i]);
+		}
+		if (strcmp(line, "ssl = 'off'") == 0 ||
+			(sscanf(line, "max_worker_processes = '%3d", &workers) == 1 && workers < HA_SETTINGS_WORKERS_MIN))
+			snprintf(names + strlen(names), sizeof(names) - strlen(names), "%.*s, ", (int) length, line);
+	}
+	free(text);
+	return names[0] == '\0' ||
+		ha_fault(fault,
+				 strstr(names, "primary_") != NULL ?
+					 "delete the lines primary_..., and move others to the end of postgresql.conf" :
+					 "move those lines to the end of postgresql.conf, which keeps their values",
+				 "\"%s/postgresql.auto.conf\" sets %swhich the cluster must rule", local->data, names);
+}
+
+static bool
+check_setting(const HaLocal *local, const char *name, const char *wanted, const char *why, HaFault *fault)
+{
+	char value[HA_PGDATA_VALUE_SIZE];
+	char hint[160];
+
+	if (!ha_pgdata_setting(local->programs, local->config, name, value, fault))
+		return false;
+	if (strcmp(value, wanted) == 0)
+		return true;
+	snprintf(hint, sizeof(hint), "set %s = '%s' in postgresql.conf; if ALTER SYSTEM has set it, reset that", name,
+			 wanted);
+	ha_fault_clean(value);
+	return ha_fault(fault, hint, "%s is \"%.64s\": %s", name, value, why);
+}
+
+static bool
+check_hba_place(const HaLocal *local, HaFault *fault)
+{
+	char value[HA_PGDATA_VALUE_SIZE];
+	char usual[PATH_MAX];
+	struct stat named;
+	struct stat beside;
+
+	if (!ha_pgdata_setting(local->programs, local->config, "hba_file", value, fault))
+		return false;
+	return (ha_files_path(usual, local->config, "pg_hba.conf") && stat(usual, &beside) == 0 &&
+			stat(value, &named) == 0 && named.st_dev == beside.st_dev && named.st_ino == beside.st_ino) ||
+		ha_fault(fault, "move pg_hba.conf beside postgresql.conf, or link it there",
+				 "hba_file is \"%s\", and \"%s\" is missing or another file", value, usual);
+}
+
+bool
+ha_settings_check_sockets(const HaLocal *local, HaFault *fault)
+{
+	char value[HA_PGDATA_VALUE_SIZE];
+	char *rest = value;
+	char *item;
+
+	if (!ha_pgdata_setting(local->programs, local->config, "unix_socket_directories", value, fault))
+		return false;
+	while ((item = strsep(&rest, ",")) != NULL)
+	{
+		size_t length = strlen(local->data);
+		char path[PATH_MAX];
+		char real[PATH_MAX];
+
+		item += strspn(item, " \"");
+		item[strcspn(item, " \"")] = '\0';
+		if (item[0] == '\0' || item[0] == '@' || !ha_files_path(path, item[0] == '/' ? "" : local->data, item) ||
+			realpath(path, real) == NULL || strncmp(real, local->data, length) != 0 ||
+			(real[length] != '/' && real[length] != '\0') || strstr(real + length, "/pgsql_tmp") != NULL)
+			continue;
+		return ha_fault(fault, "set unix_socket_directories to a directory outside of the data directory, and restart",
+						"its sockets are in the data directory: when it leads, no other member can be rewound to it");
+	}
+	return true;
+}
+
+bool
+ha_settings_check(const HaLocal *local, bool may_lead, HaFault *fault)
+{
+	static const char lost[] = "a member has it on all the same, so that what it acknowledges is not lost";
+	static const char late[] = "a member that replays late never leads; if that is meant, give it priority 0";
+
+	if (ha_settings_path(local->data, local->key_file) != local->key_file &&
+		strstr(local->key_file, "/pgsql_tmp") == NULL)
+		return ha_fault(fault, "let pg_haops.key_file and pg_haops.state_directory lie outside of the data directory",
+						"the key \"%s\" would be in every base backup", local->key_file);
+	return check_auto_conf(local, fault) && ha_settings_check_sockets(local, fault) && check_hba_place(local, fault) &&
+		ha_settings_check_dormant_rules(local, fault) && check_setting(local, "fsync", "on", lost, fault) &&
+		check_setting(local, "full_page_writes", "on", lost, fault) &&
+		(!may_lead || check_setting(local, "recovery_min_apply_delay", "0", late, fault)) &&
+		check_setting(local, "restart_after_crash", "on",
+					  "a member comes back by itself after a crash of one of its processes", fault);
+}
+
+/* The block's later line would count, after the files have been checked. */
+static bool
+check_wish(const char *setting, HaFault *fault)
+{
+	static const char *const needed[] = {"fsync=", "full_page_writes=", "restart_after_crash=", "hot_standby=", "ssl="};
+	static const char cleanup[] = "archive_cleanup_command=";
+
+	for (size_t i = 0; i < sizeof(needed) / sizeof(needed[0]); i++)
+	{
+		size_t length = strlen(needed[i]);
+
+		if (strncasecmp(setting, needed[i], length) == 0 && strcasecmp(setting + length, "on") != 0)
+			return ha_fault(fault, "leave it out", "members need %son", needed[i]);
+	}
+	return strncasecmp(setting, cleanup, strlen(cleanup)) != 0 || setting[strlen(cleanup)] == '\0' ||
+		ha_fault(fault, "leave it out", "with an archive_cleanup_command every standby would empty the archive");
+}
+
+bool
+ha_settings_valid(const char *setting, HaFault *fault)
+{
+	const char *equals = strchr(setting, '=');
+
+	if (strncasecmp(setting, "shared_preload_libraries=", 25) == 0 && strstr(setting, "pg_haops") == NULL)
+		return ha_fault(fault, "add it to the list", "shared_preload_libraries needs pg_haops");
+	if (strncasecmp(setting, "pg_haops.state_directory=", 25) == 0 ||
+		strncasecmp(setting, "pg_haops.key_file=", 18) == 0)
+		return ha_fault(fault, "put it into postgresql.conf first, or move the files afterwards",
+						"that place can't be given so");
+	if (equals != NULL && ha_conffile_name_valid(setting, (size_t) (equals - setting)) &&
+		strpbrk(equals, "\r\n") == NULL && strlen(equals) < 512)
+		return check_wish(setting, fault);
+	return ha_fault(fault, "write it as name=value", "\"%.64s\" is no setting", setting);
+}

@@ -1,0 +1,241 @@
+/*
+ * settings_copy.c: of settings.h, the settings that come with a copy of the leader's data directory, or are given.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "settings/bring.h"
+#include "backup/repository.h"
+#include "settings/settings.h"
+#include "pgtools/conffile.h"
+#include "common/files.h"
+#include "pgtools/login.h"
+#include "common/process.h"
+#include "pgtools/pure/ledger.h"
+
+#define CONF_BYTES_MAX ((size_t) 4 * 1024 * 1024)
+#define TRY_LIMIT_US (60 * 1000 * HA_US_PER_MS)
+#define AUTO_CONF "postgresql.auto.conf"
+
+static char *
+read_conf(const char *directory, const char *name)
+{
+	return ha_files_read(ha_path("%s/%s", directory, name).text, CONF_BYTES_MAX, NULL);
+}
+
+/* To the end of our block, where ha_settings_write() keeps it. */
+static bool
+add_to_block(const HaLocal *local, HaSpan line, HaFault *fault)
+{
+	char *text = read_conf(local->config, "postgresql.conf");
+	char *block = text != NULL ? ha_conffile_block(text) : NULL;
+	char *lines = NULL;
+	bool ok = asprintf(&lines, "%s%.*s\n", block != NULL ? block : "", line.length, line.at) > 0 &&
+		ha_conffile_set_block(ha_path("%s/postgresql.conf", local->config).text, lines, HA_CONF_END, fault);
+
+	free(lines);
+	free(block);
+	free(text);
+	return ok;
+}
+
+bool
+ha_settings_drop_copied(const HaLocal *local, HaTeller teller, HaFault *fault)
+{
+	static const char *const of_machine[] = {"ssl",
+											 "ssl_cert_file",
+											 "ssl_key_file",
+											 "ssl_passphrase_command",
+											 "unix_socket_directories",
+											 "pg_haops.listen_address",
+											 "pg_haops.web_address",
+											 NULL};
+	HaPath path = ha_path("%s/" AUTO_CONF, local->data);
+	char *text = read_conf(local->data, AUTO_CONF);
+	int count;
+	bool ok = ha_conffile_unset(path.text, ha_settings_ruled, &count, fault);
+
+	for (const char *const *name = ha_settings_ruled; ok && text != NULL && *name != NULL; name++)
+	{
+		HaSpan line = ha_conf_find(text, (HaSpan){*name, (int) strlen(*name)});
+
+		if (line.length == 0 || strncmp(*name, "recovery_target", strlen("recovery_target")) == 0)
+			continue;
+		if (ha_conf_is_own(line) || strcmp(*name, "restore_command") == 0)
+			teller.tell(teller.self, ha_path("left out: the leader's own ALTER SYSTEM SET %s", *name).text);
+		else
+			ok = add_to_block(local, line, fault);
+	}
+	/* A server with files of its own has these there. */
+	if (ok && strcmp(local->config, local->data) != 0 &&
+		(ok = ha_conffile_unset(path.text, of_machine, &count, fault)) && count > 0)
+		teller.tell(teller.self, "left out: the leader's own ALTER SYSTEM SET of certificates, sockets and addresses");
+	if (ok && text != NULL && strstr(text, HA_CONFFILE_NO_TARGET) != NULL)
+		ok = ha_conffile_keep_line(path.text, HA_CONFFILE_NO_TARGET, fault);
+	free(text);
+	return ok;
+}
+
+bool
+ha_settings_drop_paths(const HaLocal *local, HaFault *fault)
+{
+	static const char *const names[] = {"data_directory", "hba_file", "ident_file", "external_pid_file", NULL};
+	const HaLocalPlaces places = {.data = local->data, .config = local->data, .programs = local->programs};
+	int count;
+
+	/* An included file may name them, too. */
+	return ha_conffile_unset(ha_path("%s/postgresql.conf", local->data).text, names, &count, fault) &&
+		ha_conffile_unset(ha_path("%s/" AUTO_CONF, local->data).text, names, &count, fault) &&
+		ha_bring_check(&places, fault);
+}
+
+bool
+ha_settings_check_hooks(const HaLocal *local, const HaSettingsWishes *wishes, HaFault *fault)
+{
+	static const char *const hooks[] = {"opening", "promote", "fence", "demote", "rejoin", "leader_change"};
+	char *altered = read_conf(local->data, AUTO_CONF);
+	bool is_copy = altered != NULL &&
+		(strstr(altered, HA_SETTINGS_NO_MONITOR) || strstr(altered, HA_SETTINGS_NO_ARCHIVE));
+	bool ok = true;
+
+	for (size_t i = 0; is_copy && ok && i < sizeof(hooks) / sizeof(hooks[0]); i++)
+	{
+		HaPath name = ha_path("pg_haops.on_%s", hooks[i]);
+		HaSpan span = {name.text, (int) strlen(name.text)};
+		char value[HA_PGDATA_VALUE_SIZE];
+		HaFault unset;
+
+		ok = !ha_pgdata_setting(local->programs, local->config, name.text, value, &unset) || value[0] == '\0';
+		for (int j = 0; !ok && j < wishes->setting_count; j++)
+			ok = strncmp(wishes->setting[j], name.text, strlen(name.text)) == 0 &&
+				ha_conf_find(altered, span).length == 0;
+		if (!ok)
+			ha_fault(fault, "take it out of its files; if it is to run here, give it by --set",
+					 "this is a copy of a member, and has that one's hook %s", name.text);
+	}
+	free(altered);
+	return ok;
+}
+
+/* Debian keeps postgresql.conf where every account can read it. */
+static void
+tell_public(const HaLocal *local, const HaSettingsWishes *wishes, HaTeller teller)
+{
+	struct stat about;
+
+	if (stat(ha_path("%s/postgresql.conf", local->config).text, &about) != 0 || (about.st_mode & S_IROTH) == 0 ||
+		strcmp(local->config, local->data) == 0)
+		return;
+	for (int i = 0; i < wishes->setting_count; i++)
+	{
+		HaSpan line = {wishes->setting[i], (int) strlen(wishes->setting[i])};
+
+		if (ha_conf_may_be_secret(line))
+			teller.tell(teller.self,
+						ha_path("every account can read %.*s in postgresql.conf: keep passwords out of it",
+								(int) strcspn(line.at, "="), line.at)
+							.text);
+	}
+}
+
+void
+ha_settings_tell_overridden(const HaLocal *local, const HaSettingsWishes *wishes, HaTeller teller)
+{
+	static const char *const later[][2] = {{HA_LEDGER_FILE, "the cluster has a value; use ALTER SYSTEM here"},
+										   {AUTO_CONF, "ALTER SYSTEM has a value; reset it here"}};
+
+	for (size_t file = 0; file < sizeof(later) / sizeof(later[0]); file++)
+	{
+		char *text = read_conf(local->data, later[file][0]);
+
+		for (int i = 0; text != NULL && i < wishes->setting_count; i++)
+		{
+			HaSpan name = {wishes->setting[i], (int) strcspn(wishes->setting[i], "=")};
+
+			if (ha_conf_find(text, name).length > 0)
+				teller.tell(teller.self,
+							ha_path("--set %.*s has NO effect: %s", name.length, name.at, later[file][1]).text);
+		}
+		free(text);
+	}
+	tell_public(local, wishes, teller);
+	ha_settings_tell_last_start(local, teller);
+}
+
+static bool
+try_postgres(const char *const argv[], const char *what, const char *hint, HaFault *fault)
+{
+	const HaProcessJob job = {.argv = argv, .errors_apart = true, .limit_us = TRY_LIMIT_US};
+	char why[HA_PROCESS_TAIL_SIZE + 64];
+	HaProcessEnd end;
+
+	if (ha_process_run(&job, &end))
+		return true;
+	ha_process_end_text(&end, why, sizeof(why));
+	if (strstr(why, "undefined symbol") != NULL)
+		hint = "that library was built for another release: install the newest minor release, or build it here";
+	return ha_fault(fault, hint, "%s: postgres %s", what, why);
+}
+
+bool
+ha_settings_try_wishes(const char *programs, const HaSettingsWishes *wishes, HaFault *fault)
+{
+	char found[PATH_MAX];
+	bool ok = ha_pgdata_find_programs(programs, found, fault);
+	HaPath postgres = ha_path("%s/postgres", found);
+
+	for (int i = 0; ok && i < wishes->setting_count; i++)
+	{
+		const char *const argv[] =
+			{postgres.text,		 "-C", "port", "-D/", "-cconfig_file=/dev/null", "-clc_messages=C", "-c",
+			 wishes->setting[i], NULL};
+
+		ok = strncasecmp(wishes->setting[i], "include", strlen("include")) == 0 ||
+			try_postgres(argv, "--set", NULL, fault);
+	}
+	return ok;
+}
+
+/* See settings/server/trial_start.h. */
+bool
+ha_settings_try_start(const HaLocal *local, const char *what, const char *hint, HaFault *fault)
+{
+	HaPath postgres = ha_path("%s/postgres", local->programs);
+	const char *const argv[] = {postgres.text,
+								"-D",
+								local->config,
+								"-C",
+								"shared_memory_size",
+								"-clc_messages=C",
+								"-clog_destination=stderr",
+								"-clog_line_prefix=",
+								NULL};
+
+	return try_postgres(argv, what, hint, fault);
+}
+
+bool
+ha_settings_check_dormant_rules(const HaLocal *local, HaFault *fault)
+{
+	char *text = read_conf(local->config, "pg_hba.conf");
+	const char *rest = text != NULL ? text : "";
+	char ssl[HA_PGDATA_VALUE_SIZE];
+	int number = 0;
+	bool found = false;
+
+	for (HaSpan line; !found && ha_conf_next(&rest, &line); number++)
+	{
+		const char *type = line.at + strspn(line.at, " \t\"");
+
+		found = (strncmp(type, "hostssl", 7) == 0 || strncmp(type, "hostnossl", 9) == 0) &&
+			memmem(line.at, (size_t) line.length, HA_LOGIN_ROLE, strlen(HA_LOGIN_ROLE)) == NULL;
+	}
+	free(text);
+	if (!found || !ha_pgdata_setting(local->programs, local->config, "ssl", ssl, fault))
+		return !found;
+	return strcmp(ssl, "on") == 0 ||
+		ha_fault(fault, "make each hostnossl a host, and take hostssl lines out; or turn ssl on yourself",
+				 "members need ssl, and with it line %d of pg_hba.conf would change who can log in", number);
+}

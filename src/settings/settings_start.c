@@ -1,0 +1,190 @@
+/*
+ * settings_start.c: of settings.h, what the command line of the server's last start had.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "backup/repository.h"
+#include "settings/settings.h"
+#include "pgtools/conffile.h"
+#include "common/files.h"
+#include "pgtools/pure/conf.h"
+
+#define OPTIONS_BYTES_MAX 65536
+#define LINES_SIZE 4096
+
+/* Of the one-letter options, those that decide who gets in. Without a value here, it is the option's argument. */
+static const struct
+{
+	char letter;
+	const char *name;
+	const char *value;
+} letters[] = {{'k', "unix_socket_directories", NULL},
+			   {'h', "listen_addresses", NULL},
+			   {'i', "listen_addresses", "*"},
+			   {'l', "ssl", "on"}};
+
+typedef struct Options
+{
+	char *text;
+	char *rest;
+	const char *name;
+	const char *value;
+} Options;
+
+/* Not those of pg_upgrade's start. */
+static Options
+read_options(const HaLocal *local)
+{
+	char *text = ha_files_read(ha_path("%s/postmaster.opts", local->data).text, OPTIONS_BYTES_MAX, NULL);
+
+	return (Options){.text = text, .rest = text != NULL && strstr(text, " \"-b\"") == NULL ? text : NULL};
+}
+
+static char *
+next_word(Options *options)
+{
+	return strsep(&options->rest, "\"") != NULL ? strsep(&options->rest, "\"") : NULL;
+}
+
+static bool
+take_setting(Options *options, char *setting)
+{
+	char *equals = setting != NULL ? strchr(setting, '=') : NULL;
+
+	if (equals == NULL)
+		return false;
+	*equals = '\0';
+	for (char *c = setting; *c != '\0'; c++)
+		*c = *c == '-' ? '_' : *c;
+	options->name = setting;
+	options->value = equals + 1;
+	return true;
+}
+
+static bool
+next_setting(Options *options)
+{
+	for (char *word; (word = next_word(options)) != NULL;)
+	{
+		if (word[0] != '-' || word[1] == '\0')
+			continue;
+		if ((word[1] == 'c' || word[1] == '-') &&
+			take_setting(options, word[2] != '\0' ? word + 2 : next_word(options)))
+			return true;
+		for (size_t i = 0; i < sizeof(letters) / sizeof(letters[0]); i++)
+		{
+			if (word[1] != letters[i].letter)
+				continue;
+			options->name = letters[i].name;
+			options->value = letters[i].value != NULL ? letters[i].value :
+				word[2] != '\0'						  ? word + 2 :
+														next_word(options);
+			return options->value != NULL;
+		}
+	}
+	return false;
+}
+
+static bool
+is_among(const char *name, const char *names)
+{
+	return strstr(names, ha_path(" %s ", name).text) != NULL;
+}
+
+void
+ha_settings_of_last_start(const HaLocal *local, char *lines, size_t size)
+{
+	Options options = read_options(local);
+
+	lines[0] = '\0';
+	while (next_setting(&options))
+	{
+		if (!is_among(options.name, " config_file data_directory hba_file ident_file "))
+			(void) ha_conffile_add(lines, size, options.name, options.value);
+	}
+	free(options.text);
+}
+
+void
+ha_settings_tell_last_start(const HaLocal *local, HaTeller teller)
+{
+	char lines[LINES_SIZE];
+	char names[400] = "";
+	const char *rest = lines;
+
+	ha_settings_of_last_start(local, lines, sizeof(lines));
+	for (HaSpan line; ha_conf_next(&rest, &line);)
+		snprintf(names + strlen(names), sizeof(names) - strlen(names), " %.*s", ha_conf_name(line).length, line.at);
+	if (names[0] == '\0')
+		return;
+	teller.tell(teller.self, ha_path("its last start had on the command line:%s", names).text);
+	teller.tell(teller.self,
+				"move these into postgresql.conf: --start does not give them, other members do not get them, and "
+				"on the command line they override what pg_haops sets");
+	if (strstr(names, " shared_preload_libraries") != NULL)
+		teller.tell(teller.self,
+					"with shared_preload_libraries there, and no pg_haops in it, the server takes NO writes");
+}
+
+/* A file that is gone was moved to its new place. */
+static bool
+is_same_file(const char *then, const char *now)
+{
+	struct stat first;
+	struct stat second;
+
+	if (stat(then, &first) != 0)
+		return then[0] == '/';
+	return stat(now, &second) == 0 && first.st_dev == second.st_dev && first.st_ino == second.st_ino;
+}
+
+bool
+ha_settings_is_wished(const HaSettingsWishes *wishes, const char *name)
+{
+	for (int i = 0; i < wishes->setting_count; i++)
+	{
+		if (strncasecmp(wishes->setting[i], ha_path("%s=", name).text, strlen(name) + 1) == 0)
+			return true;
+	}
+	return false;
+}
+
+static bool
+check_option(const HaLocal *local, const HaSettingsWishes *wishes, bool starts, const Options *option, HaFault *fault)
+{
+	bool is_file = is_among(option->name, " config_file hba_file ident_file ");
+	bool is_door = is_among(option->name,
+							" unix_socket_directories unix_socket_group unix_socket_permissions listen_addresses ssl ");
+	char value[HA_PGDATA_VALUE_SIZE];
+
+	if (!is_file && !(is_door && starts && !ha_settings_is_wished(wishes, option->name)))
+		return true;
+	if (!ha_pgdata_setting(local->programs, local->config, option->name, value, fault))
+		return false;
+	if (is_file)
+		return is_same_file(option->value, value) ||
+			ha_fault(fault,
+					 "give --config, and let that postgresql.conf name data_directory, hba_file and ident_file; if"
+					 " that start was a mistake, delete postmaster.opts",
+					 "the server's last start had %s = \"%s\", but \"%s\" would count", option->name, option->value,
+					 value);
+	return strcmp(option->value, value) == 0 ||
+		ha_fault(fault, "give that setting by --set; or leave out --start, and start the server as you always do",
+				 "the server's last start had %s = \"%s\" on its command line; --start would use \"%s\"", option->name,
+				 option->value, value);
+}
+
+bool
+ha_settings_check_last_start(const HaLocal *local, const HaSettingsWishes *wishes, bool starts, HaFault *fault)
+{
+	Options options = read_options(local);
+	bool ok = true;
+
+	while (ok && next_setting(&options))
+		ok = check_option(local, wishes, starts, &options, fault);
+	free(options.text);
+	return ok;
+}

@@ -1,0 +1,141 @@
+/*
+ * suitable.c: see suitable.h.
+ */
+#include <errno.h>
+#include <locale.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "settings/bring.h"
+#include "backup/repository.h"
+#include "settings/suitable.h"
+#include "common/files.h"
+#include "common/process.h"
+
+#define CONTROL_BYTES 8192
+#define HINT "give this machine what is missing, or the setting another value by --set"
+
+/* The server writes that file in place: what was read twice alike is whole. */
+#define CONTROL_SQL \
+	"SELECT encode(a, 'hex') FROM (SELECT pg_read_binary_file('global/pg_control') FROM generate_series(1, 5)) f (a)" \
+	" GROUP BY a ORDER BY count(*) DESC LIMIT 1"
+
+#define LOCALES_SQL \
+	"SELECT DISTINCT ON (l) l, regexp_replace(datname, '[[:cntrl:]]', '?', 'g')" \
+	" FROM pg_database, unnest(ARRAY[datcollate, datctype]) l WHERE datallowconn"
+
+static bool
+cant_write(const char *folder, HaFault *fault)
+{
+	return ha_fault(fault, "set TMPDIR", "\"%s\" can't be written: %s", folder, strerror(errno));
+}
+
+static bool
+write_control(const HaClone *clone, const char *folder, HaFault *fault)
+{
+	char hex[2 * CONTROL_BYTES + 2];
+	unsigned char bytes[CONTROL_BYTES];
+	size_t count = 0;
+
+	if (!ha_bring_ask(clone->key, clone->leader, CONTROL_SQL, hex, sizeof(hex), fault))
+		return false;
+	while (count < sizeof(bytes) && sscanf(hex + 2 * count, "%2hhx", &bytes[count]) == 1)
+		count++;
+	return (ha_files_make_directory(ha_path("%s/global", folder).text, 0700) &&
+			ha_files_write(ha_path("%s/global/pg_control", folder).text, bytes, count, 0600) &&
+			ha_files_write_line(folder, "PG_VERSION", ha_path("%d", clone->major).text)) ||
+		cant_write(folder, fault);
+}
+
+/* Without what belongs to the leader's machine; so TLS is off. */
+static bool
+write_settings(const HaClone *clone, const HaSettingsWishes *wishes, const char *folder, HaFault *fault)
+{
+	HaShown shown;
+	bool ok = ha_bring_read(clone->key, clone->leader, true, &shown, fault);
+	FILE *file = ok ? fopen(ha_path("%s/postgresql.conf", folder).text, "we") : NULL;
+	const char *rest = shown.text[HA_SHOWN_SETTINGS];
+
+	for (HaSpan line; file != NULL && ha_conf_next(&rest, &line);)
+	{
+		HaSpan name = ha_conf_name(line);
+		bool given = false;
+
+		for (int i = 0; i < wishes->setting_count; i++)
+			given = given || ha_conf_find(wishes->setting[i], name).length > 0;
+		if (!given && !ha_conf_is_own(line) && ha_conf_find(rest, name).length == 0)
+			fprintf(file, "%.*s\n", line.length, line.at);
+	}
+	ha_bring_free(&shown);
+	return ok && ((file != NULL && fclose(file) == 0) || cant_write(folder, fault));
+}
+
+/* A trial ends before the server opens its log, and has TLS off. What is relative comes with the copy. */
+static bool
+has_files(const HaLocal *trial, HaFault *fault)
+{
+	static const char *const names[] = {"log_directory",		  "ssl_ca_file",
+										"ssl_crl_file",			  "ssl_dh_params_file",
+										"pg_haops.web_cert_file", "pg_haops.web_key_file"};
+	char collects[HA_PGDATA_VALUE_SIZE];
+	char path[HA_PGDATA_VALUE_SIZE];
+
+	if (!ha_pgdata_setting(trial->programs, trial->config, "logging_collector", collects, fault))
+		return false;
+	for (size_t i = strcmp(collects, "on") == 0 ? 0 : 1; i < sizeof(names) / sizeof(names[0]); i++)
+	{
+		if (!ha_local_setting_if_known(trial, names[i], path, fault))
+			return false;
+		if (path[0] == '/' && !(i == 0 ? ha_files_can_fill(path) : access(path, R_OK) == 0))
+			return ha_fault(fault, HINT, "the leader's %s \"%s\" can't be %s here: %s", names[i], path,
+							i == 0 ? "written" : "read", strerror(errno));
+	}
+	return true;
+}
+
+bool
+ha_suitable_settings(const HaClone *clone, const HaSettingsWishes *wishes, HaFault *fault)
+{
+	static HaLocal trial;
+	const char *temporary = getenv("TMPDIR");
+	bool ok;
+
+	snprintf(trial.programs, sizeof(trial.programs), "%s", clone->programs);
+	snprintf(trial.config, sizeof(trial.config), "%s/pg_haops-join.XXXXXX", temporary != NULL ? temporary : "/tmp");
+	if (mkdtemp(trial.config) == NULL)
+	{
+		snprintf(trial.config, sizeof(trial.config), "/tmp/pg_haops-join.XXXXXX"); /* root's may be closed to us */
+		if (mkdtemp(trial.config) == NULL)
+			return cant_write("/tmp", fault);
+	}
+	ok = write_control(clone, trial.config, fault) && write_settings(clone, wishes, trial.config, fault) &&
+		ha_settings_try_start(&trial, "with the leader's settings the server would not start here", HINT, fault) &&
+		has_files(&trial, fault);
+	(void) ha_files_remove_tree(trial.config);
+	return ha_process_interrupted() ? ha_fault(fault, NULL, "interrupted") : ok;
+}
+
+bool
+ha_suitable_locales(const HaClone *clone, HaFault *fault)
+{
+	static char text[1 << 16];
+	const char *rest = text;
+
+	if (!ha_bring_ask(clone->key, clone->leader, LOCALES_SQL, text, sizeof(text), fault))
+		return false;
+	for (HaSpan line; ha_conf_next(&rest, &line);)
+	{
+		int length = (int) strcspn(line.at, "\t\n");
+		HaPath name = ha_path("%.*s", length, line.at);
+		bool lacks = length < line.length && setlocale(LC_COLLATE, name.text) == NULL; /* as a login does */
+
+		(void) setlocale(LC_COLLATE, "C");
+		if (lacks)
+			return ha_fault(fault, "install it; on Debian: dpkg-reconfigure locales",
+							"this machine lacks the locale %s, so nobody could use the database %.*s here", name.text,
+							line.length - length - 1, line.at + length + 1);
+	}
+	return true;
+}

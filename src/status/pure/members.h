@@ -1,0 +1,84 @@
+/*
+ * members.h: what is shown of a member, in the words that SQL, the program and the documentation share.
+ *
+ * Pure; by the status of any member, best by the leader's.
+ */
+#ifndef HA_STATUS_PURE_MEMBERS_H
+#define HA_STATUS_PURE_MEMBERS_H
+
+#include "status/pure/cluster_event.h"
+#include "peer/pure/status.h"
+
+typedef struct HaMemberRow
+{
+	const HaMember *member;
+	const HaSummary *summary; /* NULL = nothing is known of it */
+	const char *kind;		  /* data, witness */
+	const char *role;		  /* leader, standby, learner, witness */
+	const char *state;		  /* one word or two: what is to be said of it first */
+	const char *sync;		  /* quorum, async; NULL for the leader and witnesses */
+	bool votes;
+	bool well;		   /* it is where it should be, and answers */
+	bool delayed;	   /* on purpose: nothing waits for its replay */
+	HaLsn lsn;		   /* 0 = unknown */
+	HaTli tli;		   /* the same */
+	int64_t lag_bytes; /* behind the leader; -1 = unknown */
+	int64_t seen_ms;   /* since the leader heard it, at the least; -1 = nobody leads */
+	int64_t lease_ms;  /* of the leader, by its own word; -1 = unknown, or another member */
+
+	int64_t replay_lag_bytes; /* as lag_bytes, of what it has replayed */
+} HaMemberRow;
+
+/* The row points into the status. */
+extern HaMemberRow ha_members_row(const HaStatus *status, const HaMember *member);
+
+/* Name of a member, NULL when the status knows none of this number. */
+extern const char *ha_members_name(const HaStatus *status, HaId id);
+
+/*
+ * How long a voter must be silent before it is an event, and for an election timeout at least. A learner, and one that
+ * has said that it restarts, get more time.
+ */
+#define HA_MEMBERS_SILENT_MS 3500
+#define HA_MEMBERS_RESTART_MS 20000
+
+/*
+ * By the leader's status: a member whose silence, or the end of it, is still to be told as an event of kind
+ * HA_EVENT_KIND_MEMBER; NULL = none. All members hold the same events: each is told once, whoever leads.
+ */
+extern const HaMember *ha_members_untold(const HaStatus *status, HaEventLog log, bool *silent);
+
+/* True for this member, and on the leader for one that it hears now. */
+extern bool ha_members_is_back(const HaStatus *status, HaId id);
+
+/* How the events begin by which a member says why it does not come back; the cause follows. */
+#define HA_MEMBERS_CANT_REJOIN "can't rejoin: "
+#define HA_MEMBERS_NEEDS_CLONE "needs a clone: "
+#define HA_MEMBERS_MISCONFIGURED "its configuration files have errors: "
+#define HA_MEMBERS_LOCKS_OUT "it would not serve as the leader does: "
+
+/* How the event begins by which a member tells where its page is; "http://" or "https://" and HOST:PORT follow. */
+#define HA_MEMBERS_PAGE "its page is at "
+
+/* What the member told so last, unchecked; empty = it has none any more, NULL = it has told nothing. */
+#define HA_MEMBERS_NO_PAGE "it serves no page any more"
+extern const char *ha_members_page(HaEventLog log, HaId id);
+
+/* Why a member does not come back, by its own last word, or else what blocks it; NULL = nothing is known. */
+extern const char *ha_members_reason(const HaSummary *summary, HaEventLog log);
+
+/* What to do about the blocks, NULL = it depends. */
+extern const char *ha_members_remedy(uint32_t blocks);
+
+/*
+ * May the member whose status this is begin a clone? Not while the leader is being copied for another one. Two that
+ * need one must not both find it so: each waits until the leader's summary shows its own need, so that at least one
+ * sees the other; and who sees others gives them time to begin, the longer the more of them have a lower number.
+ * *since_us is kept from call to call, 0 at first.
+ */
+extern bool ha_members_may_clone(const HaStatus *status, HaUs now_us, HaUs *since_us);
+
+/* Names of the blocks that are set (R18), one by one: bit by bit, NULL when there are no more. *bit is 0 at first. */
+extern const char *ha_members_next_block(uint32_t blocks, int *bit);
+
+#endif

@@ -1,0 +1,196 @@
+/*
+ * readiness.c: see readiness.h.
+ */
+#include <assert.h>
+#include <string.h>
+
+#include "status/pure/readiness.h"
+
+#define NEAR_BYTES (4 * 1024 * 1024) /* made up for in a small part of the second that a switchover may take */
+
+static const struct
+{
+	const char *english;
+	const char *chinese;
+} reasons[HA_READINESS_COUNT] = {
+#define HA_READINESS_ROW(reason, english, chinese) {english, chinese},
+	HA_READINESS_LIST(HA_READINESS_ROW)
+#undef HA_READINESS_ROW
+};
+
+const char *
+ha_readiness_text(HaReadiness readiness, bool chinese)
+{
+	assert((unsigned) readiness < HA_READINESS_COUNT);
+	return chinese ? reasons[readiness].chinese : reasons[readiness].english;
+}
+
+HaReadiness
+ha_readiness_of_text(const char *text)
+{
+	size_t length = strlen(text);
+
+	for (int i = 0; i < HA_READINESS_COUNT; i++)
+	{
+		size_t tail = strlen(reasons[i].english);
+
+		if (tail <= length && strcmp(text + length - tail, reasons[i].english) == 0)
+			return (HaReadiness) i;
+	}
+	return HA_READINESS_COUNT;
+}
+
+/* The members that answered the leader within the election timeout, without itself. */
+static HaSet
+alive(const HaStatus *status)
+{
+	HaSet set = 0;
+
+	for (uint32_t i = 0; i < status->summary_count; i++)
+	{
+		const HaSummary *member = &status->summary[i];
+
+		if (member->id != status->id && member->seen_ms <= status->election_timeout_ms)
+			set |= ha_set_of(member->id);
+	}
+	return set;
+}
+
+/* True when the member could be promoted now: it holds this term's WAL and nothing blocks it (R18). */
+static bool
+could_lead(const HaStatus *status, const HaSummary *member)
+{
+	return ha_config_may_lead(&status->config, member->id) && member->joined_term == status->term &&
+		member->blocks == 0 && !member->primary;
+}
+
+/* Would the members that it can reach elect it? */
+static bool
+would_win(const HaStatus *status, const HaSummary *member)
+{
+	const HaConfig *config = &status->config;
+	HaSet voters = alive(status) & ~member->unreachable;
+
+	return member->missing_bytes == 0 && ha_majority_joint(voters, config->voters, config->voters_previous) &&
+		ha_data_quorum(&config->rule, status->id, voters & ha_config_data_voters(config));
+}
+
+HaSet
+ha_readiness_heirs(const HaStatus *status)
+{
+	HaSet heirs = 0;
+
+	for (const HaSummary *member = status->summary; member < status->summary + status->summary_count; member++)
+		heirs |= could_lead(status, member) && member->missing_bytes == 0 ? ha_set_of(member->id) : 0;
+	return heirs & alive(status);
+}
+
+static bool
+has_backlog(const HaSummary *member)
+{
+	return member->position.lsn > member->replay_lsn + HA_BACKLOG_BYTES;
+}
+
+/* Of two that could lead, which one would win? */
+static bool
+comes_first(const HaStatus *status, const HaSummary *a, const HaSummary *b)
+{
+	int order = ha_position_compare(a->position, b->position);
+	const HaMember *member_a = ha_config_member(&status->config, a->id);
+	const HaMember *member_b = ha_config_member(&status->config, b->id);
+
+	if (would_win(status, a) != would_win(status, b))
+		return would_win(status, a);
+	if (order != 0)
+		return order > 0;
+	if (has_backlog(a) != has_backlog(b))
+		return has_backlog(b);
+	if (member_a->priority != member_b->priority)
+		return member_a->priority > member_b->priority;
+	return a->id < b->id;
+}
+
+HaReadiness
+ha_readiness(const HaStatus *status, HaId *best)
+{
+	const HaConfig *config = &status->config;
+	HaSet left = alive(status);
+	HaSet others = 0;
+	const HaSummary *first = NULL;
+
+	if (best != NULL)
+		*best = 0;
+	if (!status->has_config || !ha_role_leads(status->role))
+		return HA_READINESS_UNKNOWN;
+	for (uint32_t i = 0; i < config->member_count; i++)
+		if (config->member[i].id != status->id && ha_config_may_lead(config, config->member[i].id))
+			others |= ha_set_of(config->member[i].id);
+	for (uint32_t i = 0; i < status->summary_count; i++)
+	{
+		const HaSummary *member = &status->summary[i];
+
+		if (ha_set_has(left, member->id) && could_lead(status, member) &&
+			(first == NULL || comes_first(status, member, first)))
+			first = member;
+	}
+	if (best != NULL && first != NULL)
+		*best = first->id;
+	if (config->paused)
+		return HA_READINESS_PAUSED;
+	if (others == 0)
+		return HA_READINESS_NO_STANDBY;
+	if (!ha_majority_joint(left, config->voters, config->voters_previous))
+		return HA_READINESS_NO_MAJORITY;
+	if (first == NULL)
+		return HA_READINESS_NONE_READY;
+	if (!ha_data_quorum(&config->rule, status->id, left & ha_config_data_voters(config)))
+		return HA_READINESS_NO_DATA_QUORUM;
+	if (!would_win(status, first))
+		return first->missing_bytes != 0 ? HA_READINESS_LAGGING : HA_READINESS_DISCONNECTED;
+	return HA_READINESS_READY;
+}
+
+const HaSummary *
+ha_readiness_least_loss(const HaStatus *status, HaSet heard)
+{
+	const HaSummary *best = NULL;
+
+	for (const HaSummary *member = status->summary; member < status->summary + status->summary_count; member++)
+	{
+		if (!ha_set_has(heard & ha_config_data_voters(&status->config), member->id))
+			continue;
+		if (member->missing_bytes == 0 && (member->blocks == 0 || member->id == status->config.leader))
+			return NULL;
+		if (best == NULL || ha_position_compare(member->position, best->position) > 0)
+			best = member;
+	}
+	return status->leader == 0 && best != NULL && best->missing_bytes != 0 ? best : NULL;
+}
+
+/* One that is never synchronous is mostly far away, so it is the second choice among equals. */
+static uint64_t
+preference(const HaConfig *config, HaId id)
+{
+	return UINT64_C(2) * ha_config_member(config, id)->priority +
+		(ha_set_has(ha_config_never_sync(config), id) ? 0 : 1);
+}
+
+HaId
+ha_readiness_successor(const HaStatus *status)
+{
+	HaSet heirs = ha_readiness_heirs(status);
+	HaId best;
+	HaLsn replay_lsn;
+
+	(void) ha_readiness(status, &best);
+	if (best == 0)
+		return 0;
+	replay_lsn = ha_status_summary(status, best)->replay_lsn;
+	for (const HaSummary *other = status->summary; other < status->summary + status->summary_count; other++)
+	{
+		if (ha_set_has(heirs, other->id) && other->replay_lsn + NEAR_BYTES >= replay_lsn &&
+			preference(&status->config, other->id) > preference(&status->config, best))
+			best = other->id;
+	}
+	return best;
+}

@@ -1,0 +1,226 @@
+/*
+ * extension_update.c: see extension_update.h.
+ */
+#include "runtime/server/compat.h"
+
+#include "upgrade/server/extension_update.h"
+
+#include "access/xact.h"
+#include "commands/defrem.h"
+#include "commands/extension.h"
+#include "executor/spi.h"
+#include "pgtools/login.h"
+#include "pgtools/schema.h"
+#include "libpq/libpq-be.h"
+#include "postmaster/bgworker.h"
+#include "runtime/server/catalog_version.h"
+#include "runtime/server/shmem.h"
+#include "runtime/server/workers.h"
+#include "storage/dsm.h"
+#include "storage/ipc.h"
+#include "tcop/utility.h"
+#include "utils/builtins.h"
+#include "utils/guc.h"
+#include "utils/snapmgr.h"
+#include "utils/timeout.h"
+
+typedef struct UpdateJob
+{
+	Oid database;
+	bool update; /* or only read the version */
+	bool done;
+	char version[NAMEDATALEN]; /* before the update; empty = not installed */
+	char error[1024];
+	char warnings[HA_SCHEMA_RESULT_SIZE / 2];
+} UpdateJob;
+
+static ProcessUtility_hook_type prev_process_utility;
+static emit_log_hook_type prev_emit_log;
+static UpdateJob *own_job;
+
+static void
+execute(const char *statement)
+{
+	SPI_connect();
+	if (SPI_execute(statement, false, 0) < 0)
+		elog(ERROR, "could not execute \"%s\"", statement);
+	SPI_finish();
+}
+
+/* ---- For the update script ---- */
+
+PG_FUNCTION_INFO_V1(ha_api_update_run_as);
+
+/* haops_update.run_as(oid, text): runs a statement of the DBA's, which must not be recorded as the extension's. */
+Datum
+ha_api_update_run_as(PG_FUNCTION_ARGS)
+{
+	Oid user;
+	int context;
+	int guc_level;
+
+	if (!creating_extension || !superuser())
+		elog(ERROR, "only the update script of pg_haops can call this function");
+	GetUserIdAndSecContext(&user, &context);
+	SetUserIdAndSecContext(PG_GETARG_OID(0), context | SECURITY_LOCAL_USERID_CHANGE | SECURITY_RESTRICTED_OPERATION);
+	guc_level = NewGUCNestLevel();
+	creating_extension = false;
+	PG_TRY();
+	{
+		execute(text_to_cstring(PG_GETARG_TEXT_PP(1)));
+	}
+	PG_FINALLY();
+	{
+		creating_extension = true;
+	}
+	PG_END_TRY();
+	AtEOXact_GUC(false, guc_level);
+	SetUserIdAndSecContext(user, context);
+	PG_RETURN_VOID();
+}
+
+/* ---- The worker ---- */
+
+static void
+collect_message(ErrorData *error)
+{
+	char line[sizeof(own_job->error)];
+
+	if (prev_emit_log != NULL)
+		prev_emit_log(error);
+	if (error->elevel < WARNING || error->message == NULL)
+		return;
+	snprintf(line, sizeof(line), "%s%s%s%s%s", error->message, error->detail ? ": " : "",
+			 error->detail ? error->detail : "", error->hint ? ". " : "", error->hint ? error->hint : "");
+	ha_fault_clean(line); /* the reader's database may have another encoding */
+	if (error->elevel >= ERROR)
+		strlcpy(own_job->error, line, sizeof(own_job->error));
+	else
+		strlcat(own_job->warnings, psprintf("\n%s", line), sizeof(own_job->warnings));
+}
+
+static void
+stop_collecting(int code, Datum arg)
+{
+	emit_log_hook = prev_emit_log;
+}
+
+void
+ha_extension_update_main(Datum arg)
+{
+	dsm_segment *segment = dsm_attach(DatumGetUInt32(arg));
+	const char *version;
+
+	if (segment == NULL)
+		return;
+	own_job = dsm_segment_address(segment);
+	prev_emit_log = emit_log_hook;
+	emit_log_hook = collect_message;
+	before_shmem_exit(stop_collecting, 0);
+	pqsignal(SIGTERM, die);
+	BackgroundWorkerUnblockSignals();
+	ha_workers_connect(NULL, own_job->database);
+	ha_workers_begin_session("pg_haops upgrade");
+	SetConfigOption("lock_timeout", "10s", PGC_SUSET, PGC_S_SESSION);
+	SetConfigOption("log_min_messages", "warning", PGC_SUSET, PGC_S_SESSION);
+	SetCurrentStatementStartTimestamp();
+	StartTransactionCommand();
+	enable_timeout_after(STATEMENT_TIMEOUT, HA_SCHEMA_UPDATE_LIMIT_MS);
+	PushActiveSnapshot(GetTransactionSnapshot());
+	version = ha_catalog_version();
+	strlcpy(own_job->version, version != NULL ? version : "", sizeof(own_job->version));
+	if (own_job->update && ha_catalog_is_outdated())
+		execute("ALTER EXTENSION pg_haops UPDATE TO '" HA_VERSION "'");
+	PopActiveSnapshot();
+	CommitTransactionCommand();
+	own_job->done = true;
+}
+
+/* ---- The request ---- */
+
+static void
+run_job(Oid database, bool update)
+{
+	dsm_segment *segment = dsm_create(sizeof(UpdateJob), 0);
+	UpdateJob *job = dsm_segment_address(segment);
+	BackgroundWorkerHandle *handle;
+	BackgroundWorker worker = {.bgw_name = "pg_haops upgrade",
+							   .bgw_type = "pg_haops upgrade",
+							   .bgw_flags = BGWORKER_SHMEM_ACCESS | BGWORKER_BACKEND_DATABASE_CONNECTION,
+							   .bgw_start_time = BgWorkerStart_ConsistentState,
+							   .bgw_restart_time = BGW_NEVER_RESTART,
+							   .bgw_library_name = "pg_haops",
+							   .bgw_function_name = "ha_extension_update_main",
+							   .bgw_main_arg = UInt32GetDatum(dsm_segment_handle(segment)),
+							   .bgw_notify_pid = MyProcPid};
+
+	*job = (UpdateJob){.database = database, .update = update, .error = "the background worker ended early"};
+	if (!RegisterDynamicBackgroundWorker(&worker, &handle))
+		ereport(ERROR, errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED), errmsg("no background worker is free"),
+				errhint("Try again, or raise max_worker_processes."));
+	(void) WaitForBackgroundWorkerShutdown(handle);
+	if (!job->done)
+		ereport(ERROR, errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE), errmsg("%s", job->error));
+	SetConfigOption(HA_SCHEMA_RESULT, psprintf("%s%s", job->version, job->warnings), PGC_USERSET, PGC_S_SESSION);
+	dsm_detach(segment);
+}
+
+static bool
+handle_request(const DoStmt *statement)
+{
+	const char *language = "";
+	const char *database = "";
+
+	if (MyProcPort == NULL || MyProcPort->user_name == NULL || !ha_login_is_role(MyProcPort->user_name))
+		return false;
+	for (int i = 0; i < list_length(statement->args); i++)
+	{
+		DefElem *part = list_nth(statement->args, i);
+
+		*(strcmp(part->defname, "language") == 0 ? &language : &database) = defGetString(part);
+	}
+	if (strcmp(language, HA_SCHEMA_CHECK) != 0 && strcmp(language, HA_SCHEMA_UPDATE) != 0)
+		return false;
+	run_job(atooid(database), strcmp(language, HA_SCHEMA_UPDATE) == 0);
+	return true;
+}
+
+/* The monitor checks the outdated databases again once the update is visible. */
+static void
+count_update(XactEvent event, void *pending)
+{
+	if (event == XACT_EVENT_COMMIT && *(bool *) pending)
+	{
+		pg_atomic_fetch_add_u32(&ha_shmem->extension_updates, 1);
+		*(bool *) pending = false;
+	}
+}
+
+static void
+count_update_at_commit(void)
+{
+	static bool registered;
+	static bool pending;
+
+	if (!registered)
+		RegisterXactCallback(count_update, &pending);
+	registered = pending = true;
+}
+
+static void
+process_utility(PlannedStmt *pstmt, const char *query, bool read_only_tree, ProcessUtilityContext context,
+				ParamListInfo params, QueryEnvironment *environment, DestReceiver *dest, QueryCompletion *completion)
+{
+	if (IsA(pstmt->utilityStmt, AlterExtensionStmt))
+		count_update_at_commit();
+	if (context != PROCESS_UTILITY_TOPLEVEL || !IsA(pstmt->utilityStmt, DoStmt) ||
+		!handle_request((const DoStmt *) pstmt->utilityStmt))
+		prev_process_utility(pstmt, query, read_only_tree, context, params, environment, dest, completion);
+}
+
+void
+ha_extension_update_install(void)
+{
+	prev_process_utility = ProcessUtility_hook != NULL ? ProcessUtility_hook : standard_ProcessUtility;
+	ProcessUtility_hook = process_utility;
+}

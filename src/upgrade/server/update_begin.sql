@@ -1,0 +1,76 @@
+-- update_begin.sql: the start of the update script.
+--
+-- The update runs the install script again, as update.sed rewrites it: functions, views and triggers are replaced in
+-- place, missing tables are created, and the default rules go into haops_update.default_rule. What that cannot do, such
+-- as a new column of a table or another result type of a function, needs a statement in update_changes.sql.
+
+CREATE SCHEMA haops_update;
+
+CREATE UNLOGGED TABLE haops_update.context AS
+	SELECT current_setting('role') AS caller, e.extowner AS owner, e.oid AS extension
+	FROM pg_extension e WHERE e.extname = 'pg_haops';
+
+-- New objects belong to the extension's owner, whichever superuser runs this.
+SELECT set_config('role', r.rolname, true) FROM haops_update.context c JOIN pg_roles r ON r.oid = c.owner
+WHERE r.rolsuper AND r.rolname <> current_user;
+
+CREATE FUNCTION haops_update.run_as(role oid, statement text) RETURNS void
+LANGUAGE c STRICT AS 'MODULE_PATHNAME', 'ha_api_update_run_as';
+
+CREATE VIEW haops_update.object AS
+	SELECT o.*, (pg_identify_object(o.classid, o.objid, 0)).identity
+	FROM (SELECT tableoid, oid, 0, 'SCHEMA', oid::regnamespace::text, nspname, NULL::name, nspowner, nspacl, 'n'
+		FROM pg_namespace
+		UNION ALL
+		SELECT tableoid, oid, 0, CASE relkind WHEN 'S' THEN 'SEQUENCE' ELSE 'TABLE' END,
+			relnamespace::regnamespace::text,
+			relname, NULL, relowner, relacl, CASE relkind WHEN 'S' THEN 's' ELSE 'r' END FROM pg_class
+		UNION ALL
+		SELECT c.tableoid, c.oid, a.attnum, 'TABLE', c.relnamespace::regnamespace::text, c.relname, a.attname,
+			c.relowner,
+			a.attacl, 'c' FROM pg_class c JOIN pg_attribute a ON a.attrelid = c.oid AND NOT a.attisdropped
+				AND a.attnum > 0
+		UNION ALL
+		SELECT tableoid, oid, 0, 'FUNCTION', pronamespace::regnamespace::text, proname, NULL, proowner, proacl, 'f'
+		FROM pg_proc) AS o (classid, objid, objsubid, kind, schema, name, "column", owner, acl, acl_kind)
+	JOIN pg_depend d ON d.classid = o.classid AND d.objid = o.objid AND d.deptype = 'e'
+		AND d.refclassid = 'pg_extension'::regclass AND d.refobjid = (SELECT extension FROM haops_update.context)
+	WHERE o.schema <> 'haops_update';
+
+-- Every worker locks this table first (pgtools/schema.h), so none can deadlock with the update.
+DO $$
+BEGIN
+	EXECUTE 'LOCK TABLE ' || identity FROM haops_update.object WHERE name = 'statement_run' AND objsubid = 0;
+END
+$$;
+
+-- What the DBA has granted and revoked. A GRANT in this script would record it as the extension's own, and pg_dump
+-- would leave it out from then on. So it is taken back here, and repeated at the end.
+CREATE UNLOGGED TABLE haops_update.privilege AS
+	SELECT o.kind, o.schema, o.name, o."column", o.identity, a.grantor, a.is_grantable, a.privilege_type, a.place,
+		CASE a.grantee WHEN 0 THEN 'PUBLIC' ELSE a.grantee::regrole::text END AS grantee, side.granted
+	FROM haops_update.object o
+	LEFT JOIN pg_init_privs i ON (i.classoid, i.objoid, i.objsubid) = (o.classid, o.objid, o.objsubid),
+		LATERAL (SELECT CASE o.objsubid WHEN 0 THEN acldefault(o.acl_kind::"char", o.owner) END) AS d (acl),
+		LATERAL (VALUES (true, o.acl, i.initprivs), (false, i.initprivs, o.acl)) AS side (granted, acl, other),
+		aclexplode(nullif(coalesce(side.acl, d.acl), '{}'))
+			WITH ORDINALITY AS a (grantor, grantee, privilege_type, is_grantable, place)
+	WHERE a.grantee <> o.owner AND (a.grantee = 0 OR a.grantee IN (SELECT oid FROM pg_roles)) AND NOT EXISTS (
+		SELECT FROM aclexplode(nullif(coalesce(side.other, d.acl), '{}')) b
+		WHERE (b.grantee, b.privilege_type) = (a.grantee, a.privilege_type) AND b.is_grantable >= a.is_grantable);
+
+SELECT haops_update.run_as(c.owner, format('REVOKE %s %s ON %s %s FROM %s CASCADE', p.privilege_type,
+	'(' || quote_ident(p."column") || ')', p.kind, p.identity, p.grantee))
+FROM haops_update.privilege p, haops_update.context c WHERE p.granted;
+
+-- The default rules of the second 1.0 release. One that is missing was deleted, and does not come back.
+CREATE UNLOGGED TABLE haops_update.shipped_rule AS SELECT unnest('{
+	archive_failing, archive_unreadable, backup_damaged, backup_disk_full, backup_failing, backup_hole,
+	backup_old, backup_server_behind, backup_server_silent, backup_server_stalled, cache_hit, channel_failing,
+	channel_unusable, checkpoints_requested, checksum_failure, commit_hangs, commits_wait, connection_limit,
+	connections_over_200, connections_refused, connections_used, deadlocks, disk_used, drill_failed,
+	drill_not_tried, drill_old, forced_vacuum, idle_in_transaction, invalid_index, lag_bytes, lag_seconds,
+	local_slot_lost, local_slot_unread, lock_wait, long_transaction, member_down, member_still_down,
+	prepared_transaction, recipient_refused, replay_paused, rollbacks, rule_not_evaluated, samples_stale,
+	sequence_ends, setting_pending, settings_drift, slot_in_danger, slot_lost, slot_unread, standby_needs_clone,
+	standby_no_wal, table_bloat, temp_bytes, volume_lost, xid_age}'::text[]) AS name;

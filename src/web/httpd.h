@@ -1,0 +1,53 @@
+/*
+ * httpd.h: an HTTP server for GET, HEAD and OPTIONS, by libmicrohttpd, in the caller's thread.
+ *
+ * All is bounded: connections, the size of a request's head, and idle time; a request with a body is refused. When all
+ * places are taken, the connection that has gone longest without a request gives way, so slow clients can't keep a
+ * health check out.
+ */
+#ifndef HA_WEB_HTTPD_H
+#define HA_WEB_HTTPD_H
+
+#include <stddef.h>
+
+#include "common/fault.h"
+
+#define HA_HTTPD_BODY_SIZE (512 * 1024)
+
+typedef struct HaHttpRequest
+{
+	const char *from; /* the client's numeric address, or "?" */
+	const char *path;
+	const char *lag;	  /* the argument of that name; NULL = none */
+	const char *name;	  /* of basic authentication; NULL = none */
+	const char *password; /* likewise */
+	bool browser;		  /* it asks for HTML */
+} HaHttpRequest;
+
+typedef struct HaHttpAnswer
+{
+	unsigned code;	  /* 401 asks for a password */
+	const char *type; /* Content-Type */
+	char body[HA_HTTPD_BODY_SIZE];
+} HaHttpAnswer;
+
+typedef struct HaHttpdOptions
+{
+	int listener;	  /* stays the caller's */
+	const char *cert; /* PEM; NULL = no TLS */
+	const char *key;
+	void (*answer)(void *self, const HaHttpRequest *request, HaHttpAnswer *answer);
+	void *self;
+} HaHttpdOptions;
+
+typedef struct HaHttpd HaHttpd;
+
+/* Keeps no pointer to the certificate or the key. NULL with a fault. */
+extern HaHttpd *ha_httpd_start(const HaHttpdOptions *options, HaFault *fault);
+
+/* Waits for `wait_ms` at the most, and answers what has come. False when the server is broken. */
+extern bool ha_httpd_serve(HaHttpd *httpd, int wait_ms);
+
+extern void ha_httpd_stop(HaHttpd *httpd);
+
+#endif

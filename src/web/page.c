@@ -1,0 +1,159 @@
+/*
+ * page.c: what the page shows of the cluster now, and its files; see page.h.
+ */
+#include <string.h>
+
+#include "web/page_parts.h"
+
+/* ---- Files ---- */
+
+/* symbol, path, file, type */
+#define FILES(X) \
+	X(html, "/", "web/index.html", "text/html") \
+	X(style, "/style.css", "web/style.css", "text/css") \
+	X(words, "/words.js", "web/words.js", "text/javascript") \
+	X(draw, "/draw.js", "web/draw.js", "text/javascript") \
+	X(parts, "/parts.js", "web/parts.js", "text/javascript") \
+	X(page, "/page.js", "web/page.js", "text/javascript")
+
+#define FILE_BYTES(symbol, path, file, type) \
+	__asm__(".pushsection .rodata\n.globl ha_page_" #symbol "\n.hidden ha_page_" #symbol "\nha_page_" #symbol \
+			": .incbin \"" file "\"\n.byte 0\n.popsection"); \
+	extern const char ha_page_##symbol[];
+FILES(FILE_BYTES)
+
+const char *
+ha_page_file(const char *path, const char **type)
+{
+#define FILE_FOUND(symbol, its_path, file, its_type) \
+	if (strcmp(path, its_path) == 0) \
+	{ \
+		*type = its_type "; charset=utf-8"; \
+		return ha_page_##symbol; \
+	}
+	FILES(FILE_FOUND)
+	return NULL;
+}
+
+/* ---- The cluster ---- */
+
+static json_t *
+names(const HaPage *page, HaSet set)
+{
+	json_t *list = json_array();
+
+	for (; set != 0; set &= set - 1)
+		json_array_append_new(list, ha_page_name(page, ha_set_first(set)));
+	return list;
+}
+
+static json_t *
+of_verdict(const HaPage *page, const HaClusterVerdict *verdict)
+{
+	const HaStatus *status = &page->snapshot.status;
+	HaSet voters = status->config.voters;
+	HaSet gone = ha_config_members(&status->config) & ~verdict->heard;
+	uint32_t critical = ha_page_alerts(page, "critical");
+	HaUs for_us = page->snapshot.now_us - (page->led_us != 0 ? page->led_us : page->began_us);
+	const HaSummary *barred = ha_readiness_least_loss(status, verdict->heard);
+
+	return json_pack("{ss ss so so so si si si sI si si si so sI}", "code", ha_verdict_word(verdict->code), "level",
+					 critical > 0 && verdict->code >= HA_VERDICT_GONE ? "critical" : ha_verdict_level(verdict->code),
+					 "member",
+					 ha_page_name(page, verdict->code == HA_VERDICT_FAILOVER ? page->led : status->config.leader),
+					 "members", names(page, verdict->code == HA_VERDICT_UNWELL ? verdict->unwell : gone), "missing",
+					 names(page, gone & voters), "heard", ha_set_count(verdict->heard & voters), "voters",
+					 ha_set_count(voters), "needed", ha_majority_of(ha_set_count(voters)), "for_ms",
+					 (json_int_t) (for_us / 1000), "normal_ms", (int) status->election_timeout_ms, "critical",
+					 (int) critical, "count", (int) (critical + ha_page_alerts(page, "warning")), "force_member",
+					 ha_page_name(page, barred != NULL ? barred->id : 0), "force_loss_bytes",
+					 (json_int_t) (barred != NULL ? barred->missing_bytes : 0));
+}
+
+static json_t *
+forecast(const HaPage *page, const HaClusterVerdict *verdict)
+{
+	int64_t loss_bytes = 0;
+
+	for (int i = 0; !verdict->lossless && i < HA_PAGE_LOSSES; i++)
+		loss_bytes = page->loss_bytes[i] > loss_bytes ? page->loss_bytes[i] : loss_bytes;
+	return json_pack("{sb so sb sI s{ss ss}}", "ready", verdict->readiness == HA_READINESS_READY, "members",
+					 names(page, verdict->heirs), "lossless", verdict->lossless, "loss_bytes", (json_int_t) loss_bytes,
+					 "why", "en", ha_readiness_text(verdict->readiness, false), "zh",
+					 ha_readiness_text(verdict->readiness, true));
+}
+
+/* Any member can say anything in an event, and this becomes a link. */
+static json_t *
+page_of(const HaPage *page, HaId id)
+{
+	static const char allowed[] = "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ.-:[]";
+	const char *told = ha_members_page(ha_page_log(page), id);
+	const char *place = told == NULL	  ? NULL :
+		strncmp(told, "http://", 7) == 0  ? told + 7 :
+		strncmp(told, "https://", 8) == 0 ? told + 8 :
+											NULL;
+
+	return place != NULL && place[strspn(place, allowed)] == '\0' ? json_string(told) : json_null();
+}
+
+static const char *
+state_of(const HaPage *page, const HaClusterVerdict *verdict, const HaMemberRow *row)
+{
+	const HaStatus *status = &page->snapshot.status;
+	HaId id = row->member->id;
+
+	if (id == status->id && status->pg.state == HA_PG_NONE)
+		return "rejoining";
+	if (!ha_set_has(verdict->heard, id))
+		return strcmp(row->state, "joining") == 0 ? "joining" : "gone";
+	if (id == verdict->leader)
+		return status->config.member_count == 1 ? "alone" : "leader";
+	if (verdict->code == HA_VERDICT_FENCED && id == status->leader)
+		return "fenced";
+	if ((row->member->flags & HA_MEMBER_DATA) == 0)
+		return "voting";
+	if (verdict->leader == 0)
+		return id == status->leader ? "promoting" : "waiting";
+	return row->votes ? row->state : "learner";
+}
+
+static json_t *
+of_member(const HaPage *page, const HaClusterVerdict *verdict, const HaMember *member)
+{
+	const HaStatus *status = &page->snapshot.status;
+	HaMemberRow row = ha_members_row(status, member);
+	bool self = member->id == status->id;
+	bool follows = verdict->leader != 0 && member->id != verdict->leader && ha_set_has(verdict->heard, member->id);
+	bool told = row.summary != NULL && !row.well && (follows || self);
+	const char *reason = told ? ha_members_reason(row.summary, ha_page_log(page)) : NULL;
+
+	return json_pack("{ss ss ss sb so so so so so so so}", "name", member->name, "kind", row.kind, "state",
+					 state_of(page, verdict, &row), "votes", row.votes, "seen_ms",
+					 ha_page_number(verdict->leader != 0 ? (double) row.seen_ms : -1), "lag_bytes",
+					 ha_page_number(follows ? (double) row.lag_bytes : -1), "lag_ms",
+					 ha_page_number(follows ? ha_page_lag_ms(page, member->name) : -1), "disk",
+					 self ? ha_page_disk(page) : json_null(), "page", page_of(page, member->id), "reason",
+					 ha_page_text(self && page->progress[0] != '\0' ? page->progress : reason), "remedy",
+					 ha_page_text(reason != NULL ? ha_members_remedy(row.summary->blocks) : NULL));
+}
+
+json_t *
+ha_page_now(const HaPage *page, const char *cluster, int64_t wall_us, bool trusted)
+{
+	const HaStatus *status = &page->snapshot.status;
+	const HaSyncRule *rule = &status->config.rule;
+	HaClusterVerdict verdict = ha_page_verdict(page);
+	json_t *members = json_array();
+	json_t *now;
+
+	for (uint32_t i = 0; i < status->config.member_count; i++)
+		json_array_append_new(members, of_member(page, &verdict, &status->config.member[i]));
+	now = json_pack("{si sI so s{so sI so si ss} so so so so}", "schema", 1, "at", (json_int_t) (wall_us / 1000), "by",
+					ha_page_name(page, status->id), "cluster", "name", ha_page_text(cluster), "term",
+					(json_int_t) status->term, "leader", ha_page_name(page, verdict.leader), "sync_k",
+					rule->sync ? (int) rule->k : 0, "version", HA_VERSION, "verdict", of_verdict(page, &verdict),
+					"next", forecast(page, &verdict), "members", members, "changes", ha_page_changes(page));
+	ha_page_add_samples(page, trusted, now);
+	return now;
+}

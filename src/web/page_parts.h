@@ -1,0 +1,57 @@
+/*
+ * page_parts.h: what the parts of the page's documents share (page.c, page_past.c, page_samples.c); for nobody else.
+ */
+#ifndef HA_WEB_PAGE_PARTS_H
+#define HA_WEB_PAGE_PARTS_H
+
+#include "web/page.h"
+#include "status/pure/members.h"
+#include "status/pure/verdict.h"
+
+static inline HaEventLog
+ha_page_log(const HaPage *page)
+{
+	return (HaEventLog){.count = page->events.count, .record = page->events.record};
+}
+
+static inline json_t *
+ha_page_name(const HaPage *page, HaId id)
+{
+	const char *name = ha_members_name(&page->snapshot.status, id);
+
+	return name != NULL ? json_string(name) : json_null();
+}
+
+/* Null for a negative one. */
+static inline json_t *
+ha_page_number(double number)
+{
+	if (!(number >= 0 && number < 1e15))
+		return json_null();
+	return number >= 100 || number == (int) number ? json_integer((json_int_t) (number + 0.5)) : json_real(number);
+}
+
+/* ---- page_samples.c ---- */
+
+/* Null for NULL and for an empty one. */
+extern json_t *ha_page_text(const char *foreign);
+
+/* The verdict by the fence's own lease, and with the alerts. */
+extern HaClusterVerdict ha_page_verdict(const HaPage *page);
+
+extern uint32_t ha_page_alerts(const HaPage *page, const char *severity);
+
+/* Negative = not known. A `member` of NULL: the greatest. */
+extern double ha_page_lag_ms(const HaPage *page, const char *member);
+
+/* Of this server. */
+extern json_t *ha_page_disk(const HaPage *page);
+
+/* Sets alerts, load, locks, statements and ends. */
+extern void ha_page_add_samples(const HaPage *page, bool trusted, json_t *now);
+
+/* ---- page_past.c ---- */
+
+extern json_t *ha_page_changes(const HaPage *page);
+
+#endif

@@ -1,0 +1,305 @@
+/*
+ * page_samples.c: what the page shows of this server's samples; see page.h.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "web/page_parts.h"
+
+#define FAILOVER_US (10 * 1000 * HA_US_PER_MS) /* after that, nobody leads */
+#define XIDS 2144483648.0					   /* until the server refuses new ones */
+#define FIRST_SAMPLE_US (10 * 1000 * HA_US_PER_MS)
+#define ALERTS_LAG_MS 30000
+#define SLOTS_SHOWN 3
+
+/* A reader of the rows of one sample; there are none when it is too old. */
+typedef struct Rows
+{
+	const HaPage *page;
+	HaSampleId id;
+	HaSheetRow row;
+} Rows;
+
+static bool
+next(Rows *rows)
+{
+	const HaSheet *sheet = &rows->page->sheet[rows->id];
+
+	return ha_sheet_is_current(sheet, rows->page->snapshot.now_us) && ha_sheet_next(sheet, &rows->row);
+}
+
+static const char *
+cell(const Rows *rows, const char *name)
+{
+	return ha_sampling_cell(rows->id, &rows->row, name);
+}
+
+/* -1 for NULL. */
+static double
+number(const Rows *rows, const char *name)
+{
+	return cell(rows, name)[0] != '\0' ? strtod(cell(rows, name), NULL) : -1;
+}
+
+json_t *
+ha_page_text(const char *foreign)
+{
+	char bytes[4 * HA_SHEET_CELL_BYTES_MAX + 1];
+	HaText text = ha_text(bytes, sizeof(bytes));
+
+	if (foreign == NULL || foreign[0] == '\0')
+		return json_null();
+	ha_text_add_foreign(&text, foreign, strlen(foreign));
+	return json_string(bytes);
+}
+
+static json_t *
+text_if(bool shown, const Rows *rows, const char *name)
+{
+	return ha_page_text(shown ? cell(rows, name) : NULL);
+}
+
+/* ---- Single figures ---- */
+
+uint32_t
+ha_page_alerts(const HaPage *page, const char *severity)
+{
+	for (Rows rows = {.page = page, .id = HA_SAMPLE_ALERTS}; next(&rows);)
+	{
+		if (strcmp(cell(&rows, "severity"), severity) == 0)
+			return (uint32_t) number(&rows, "haops_alerts_firing");
+	}
+	return 0;
+}
+
+/* The first sample after a start may take a moment. A standby reads the alerts as far as it has replayed. */
+static bool
+alerts_unknown(const HaPage *page)
+{
+	const HaSheet *sheet = &page->sheet[HA_SAMPLE_ALERTS];
+	const char *own = ha_members_name(&page->snapshot.status, page->snapshot.status.id);
+	HaUs now_us = page->snapshot.now_us;
+
+	if (own != NULL && ha_page_lag_ms(page, own) > ALERTS_LAG_MS)
+		return true;
+	return !ha_sheet_is_current(sheet, now_us) && page->began_us != 0 && now_us - page->began_us > FIRST_SAMPLE_US;
+}
+
+HaClusterVerdict
+ha_page_verdict(const HaPage *page)
+{
+	HaStatus status = page->snapshot.status;
+	HaVerdictFacts facts = {page->led_us != 0 && page->snapshot.now_us - page->led_us < FAILOVER_US,
+							ha_page_alerts(page, "critical") + ha_page_alerts(page, "warning"), alerts_unknown(page)};
+
+	if (!ha_snapshot_leads(&page->snapshot))
+		status.lease_left_us = 0;
+	return ha_verdict(&status, facts);
+}
+
+double
+ha_page_lag_ms(const HaPage *page, const char *member)
+{
+	double most = -1;
+
+	for (Rows rows = {.page = page, .id = HA_SAMPLE_LAG}; next(&rows);)
+	{
+		double lag_ms = 1000 * number(&rows, "haops_member_lag_seconds");
+
+		if ((member == NULL || strcmp(cell(&rows, "member"), member) == 0) && lag_ms > most)
+			most = lag_ms;
+	}
+	return most;
+}
+
+/* Of the fullest file system; negative = not known. */
+static double
+disk_used(const HaPage *page)
+{
+	Rows rows = {.page = page, .id = HA_SAMPLE_DISK};
+
+	if (!next(&rows) || number(&rows, "haops_disk_size_bytes") <= 0)
+		return -1;
+	return 1 - number(&rows, "haops_disk_free_bytes") / number(&rows, "haops_disk_size_bytes");
+}
+
+json_t *
+ha_page_disk(const HaPage *page)
+{
+	return ha_page_number(disk_used(page));
+}
+
+/* ---- Remembering ---- */
+
+static void
+remember_load(HaPage *page)
+{
+	static const char *const name[] = {NULL, "connections", "running", "standby", "io", "lock", "other"};
+	Rows rows = {.page = page, .id = HA_SAMPLE_LOAD};
+	HaUs taken_us = page->sheet[HA_SAMPLE_LOAD].taken_us;
+	bool known = next(&rows);
+	double transactions = known ? number(&rows, "transactions") : -1;
+
+	for (int series = HA_TREND_CONNECTIONS; series <= HA_TREND_OTHER; series++)
+		page->load[series] = known ? number(&rows, name[series]) : -1;
+	if (!known || page->load_us == 0)
+		page->load[HA_TREND_TPS] = -1;
+	else if (taken_us > page->load_us)
+		page->load[HA_TREND_TPS] = (transactions - page->transactions) * 1e6 / (double) (taken_us - page->load_us);
+	page->load[HA_TREND_LAG_MS] = ha_page_lag_ms(page, NULL);
+	page->load_us = known ? taken_us : 0;
+	page->transactions = transactions;
+	for (int i = 0; i < HA_TREND_SERIES; i++)
+		page->calm[i] = page->calm[i] < 0.05 || page->load[i] < 0 ? page->load[i] :
+																	0.8 * page->calm[i] + 0.2 * page->load[i];
+}
+
+void
+ha_page_remember(HaPage *page, int64_t wall_us)
+{
+	const HaStatus *status = &page->snapshot.status;
+	int64_t now_s = wall_us / 1000000;
+	int64_t *loss_bytes = &page->loss_bytes[now_s % HA_PAGE_LOSSES];
+	HaClusterVerdict verdict;
+
+	if (page->began_us == 0)
+		page->began_us = page->snapshot.now_us;
+	remember_load(page);
+	ha_trend_add(&page->trend, now_s, page->load);
+	*loss_bytes = 0;
+	if (!ha_snapshot_is_fresh(&page->snapshot) || !status->has_config)
+		return;
+	verdict = ha_page_verdict(page);
+	for (HaSet s = verdict.heard ^ page->heard; s != 0; s &= s - 1)
+		page->heard_since_us[ha_set_first(s)] = page->snapshot.now_us;
+	page->heard = verdict.heard;
+	if (verdict.leader != 0)
+	{
+		page->led = verdict.leader;
+		page->led_us = page->snapshot.now_us;
+	}
+	for (HaSet s = verdict.heirs; s != 0; s &= s - 1)
+	{
+		int64_t lag_bytes = ha_members_row(status, ha_config_member(&status->config, ha_set_first(s))).lag_bytes;
+
+		if (s == verdict.heirs || lag_bytes < *loss_bytes)
+			*loss_bytes = lag_bytes;
+	}
+}
+
+/* ---- Parts of the document ---- */
+
+static json_t *
+alerts(const HaPage *page, bool trusted)
+{
+	json_t *list = json_array();
+
+	for (Rows rows = {.page = page, .id = HA_SAMPLE_ALERT_LIST}; next(&rows);)
+		json_array_append_new(list,
+							  json_pack("{so so so so so}", "id", text_if(true, &rows, "id"), "level",
+										text_if(true, &rows, "level"), "since",
+										ha_page_number(1000 * number(&rows, "since")), "text",
+										text_if(true, &rows, trusted ? "summary" : "rule"), "help",
+										text_if(trusted, &rows, "description")));
+	return list;
+}
+
+static json_t *
+locks(const HaPage *page, bool trusted)
+{
+	json_t *list = json_array();
+
+	for (Rows rows = {.page = page, .id = HA_SAMPLE_LOCK_TREE}; next(&rows);)
+		json_array_append_new(list,
+							  json_pack("{so so so so so so so}", "pid", ha_page_number(number(&rows, "pid")), "depth",
+										ha_page_number(number(&rows, "depth")), "held_up",
+										ha_page_number(number(&rows, "blocked")), "app", text_if(trusted, &rows, "app"),
+										"user", text_if(trusted, &rows, "user"), "on",
+										text_if(true, &rows, trusted ? "on" : "on_public"), "for_ms",
+										ha_page_number(1000 * number(&rows, "for"))));
+	return list;
+}
+
+static json_t *
+statements(const HaPage *page, bool trusted)
+{
+	json_t *list = json_array();
+
+	for (Rows rows = {.page = page, .id = HA_SAMPLE_STATEMENTS}; next(&rows);)
+		json_array_append_new(list,
+							  json_pack("{so so so so so so}", "id", text_if(true, &rows, "id"), "user",
+										text_if(trusted, &rows, "user"), "db", text_if(true, &rows, "db"), "mean_ms",
+										ha_page_number(number(&rows, "mean_ms")), "calls_s",
+										ha_page_number(number(&rows, "calls_s")), "share",
+										ha_page_number(number(&rows, "share"))));
+	return list;
+}
+
+static void
+add_end(json_t *list, const char *what, double used)
+{
+	const char *level = used > 0.9 ? "critical" : used > 0.8 ? "warning" : "ok";
+
+	if (used >= 0)
+		json_array_append_new(list,
+							  json_pack("{ss so ss}", "what", what, "used", ha_page_number(used), "level", level));
+}
+
+static json_t *
+ends(const HaPage *page)
+{
+	json_t *list = json_array();
+	Rows load = {.page = page, .id = HA_SAMPLE_LOAD};
+	Rows age = {.page = page, .id = HA_SAMPLE_DATABASE_AGE};
+	int shown = 0;
+
+	add_end(list, "disk", disk_used(page));
+	if (next(&load))
+		add_end(list, "connections", number(&load, "connections") / number(&load, "limit"));
+	if (next(&age))
+		add_end(list, "xid", number(&age, "pg_database_wraparound_age_datfrozenxid_seconds") / XIDS);
+	for (Rows rows = {.page = page, .id = HA_SAMPLE_SLOTS}; shown < SLOTS_SHOWN && next(&rows);)
+	{
+		double left_s = number(&rows, "haops_slot_time_to_loss_seconds");
+
+		if (number(&rows, "used") < 0 || (left_s < 0 && strcmp(cell(&rows, "level"), "ok") == 0))
+			continue;
+		shown++;
+		json_array_append_new(list,
+							  json_pack("{ss so so so so}", "what", "wal", "name", text_if(true, &rows, "slot_name"),
+										"used", ha_page_number(number(&rows, "used")), "left_ms",
+										ha_page_number(left_s < 30 * 86400 ? 1000 * left_s : -1), "level",
+										text_if(true, &rows, "level")));
+	}
+	return list;
+}
+
+static json_t *
+load_now(const HaPage *page)
+{
+	Rows rows = {.page = page, .id = HA_SAMPLE_LOAD};
+	const double *load = page->calm;
+
+	if (!next(&rows) || load[HA_TREND_CONNECTIONS] < 0)
+		return json_null();
+	return json_pack("{so so s[oo] s{so so so so so}}", "tps", ha_page_number(load[HA_TREND_TPS]), "lag_ms",
+					 ha_page_number(page->load[HA_TREND_LAG_MS]), "connections",
+					 ha_page_number(page->load[HA_TREND_CONNECTIONS]), ha_page_number(number(&rows, "limit")),
+					 "sessions", "running", ha_page_number(load[HA_TREND_RUNNING]), "standby",
+					 ha_page_number(load[HA_TREND_STANDBY]), "io", ha_page_number(load[HA_TREND_IO]), "lock",
+					 ha_page_number(load[HA_TREND_LOCK]), "other", ha_page_number(load[HA_TREND_OTHER]));
+}
+
+void
+ha_page_add_samples(const HaPage *page, bool trusted, json_t *now)
+{
+	HaUs taken_us = page->sheet[HA_SAMPLE_LOAD].taken_us;
+
+	json_object_set_new(now, "sampled_ms",
+						ha_page_number(taken_us != 0 ? (double) (page->snapshot.now_us - taken_us) / 1000 : -1));
+	json_object_set_new(now, "alerts", alerts(page, trusted));
+	json_object_set_new(now, "load", load_now(page));
+	json_object_set_new(now, "locks", locks(page, trusted));
+	json_object_set_new(now, "statements", statements(page, trusted));
+	json_object_set_new(now, "ends", ends(page));
+}

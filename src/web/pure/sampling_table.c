@@ -1,0 +1,233 @@
+/*
+ * sampling_table.c: the table of sampling.h. Names that begin with pg_ are those of postgres_exporter.
+ */
+#include "web/pure/sampling.h"
+
+/* clang-format off */
+#define LABEL(name, expression) {HA_COLUMN_LABEL, name, expression, NULL}
+#define GAUGE(name, expression, help) {HA_COLUMN_GAUGE, name, expression, help}
+#define COUNTER(name, expression, help) {HA_COLUMN_COUNTER, name, expression, help}
+#define UNTYPED(name, expression, help) {HA_COLUMN_UNTYPED, name, expression, help}
+#define PAGE(name, expression) {HA_COLUMN_PAGE, name, expression, NULL}
+#define COLUMNS(...) (const HaColumn[]){__VA_ARGS__, {HA_COLUMN_PAGE, NULL, NULL, NULL}}
+
+/* The column of a view, under the view's name. */
+#define OF(view, column, help) UNTYPED(view "_" column, column, help)
+#define DATABASE(column, help) OF("pg_stat_database", column, help)
+#define TABLES(column, help) UNTYPED("pg_stat_user_tables_" column, "sum(" column ")", help)
+#define INDEXES(column, help) UNTYPED("pg_stat_user_indexes_" column, "sum(" column ")", help)
+
+/* The revisions of the dashboards differ in the spelling. */
+#define WRITERS(column, help) OF("pg_stat_bgwriter", column, help), \
+	COUNTER("pg_stat_bgwriter_" column "_total", column, help)
+
+#define SETTING(name) UNTYPED("pg_settings_" name, "current_setting('" name "')", "The setting.")
+#define SETTING_BYTES(name) \
+	UNTYPED("pg_settings_" name "_bytes", "pg_size_bytes(current_setting('" name "'))", "The setting.")
+
+#define ACTIVE(condition) "count(*) FILTER (WHERE state = 'active' AND " condition ")"
+#define WAL_END "CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_lsn() END"
+
+/* The 20 with the greatest `weight`; the rest is summed up as "other", in no schema. */
+#define TOP(select, weight) \
+	"(SELECT *, CASE WHEN row_number() OVER (ORDER BY " weight " DESC, oid) <= 20 THEN oid END AS top" \
+	" FROM (" select " AND c.relpersistence <> 't' AND c.oid >= 16384 AND c.relnamespace <> 99 OFFSET 0) r) r"
+#define NAMES_OF(relation) \
+	" LEFT JOIN pg_class c ON c.oid = " relation " LEFT JOIN pg_namespace n ON n.oid = c.relnamespace"
+
+const HaSampling ha_sampling[HA_SAMPLE_COUNT] = {
+[HA_SAMPLE_LOAD] = {"load", 1, COLUMNS(
+	PAGE("transactions",
+		 "(SELECT sum(pg_stat_get_db_xact_commit(oid) + pg_stat_get_db_xact_rollback(oid)) FROM pg_database)"),
+	PAGE("connections", "count(*)"),
+	PAGE("limit", "current_setting('max_connections')::int - current_setting('superuser_reserved_connections')::int"
+		 " - coalesce(current_setting('reserved_connections', true), '0')::int"),
+	PAGE("running", ACTIVE("wait_event IS NULL")),
+	PAGE("standby", ACTIVE("wait_event = 'SyncRep'")),
+	PAGE("io", ACTIVE("wait_event_type = 'IO'")),
+	PAGE("lock", ACTIVE("wait_event_type = 'Lock'")),
+	PAGE("other", ACTIVE("wait_event_type NOT IN ('IO', 'Lock') AND wait_event <> 'SyncRep'"))),
+	"pg_stat_get_activity(NULL) WHERE backend_type = 'client backend'", NULL},
+
+[HA_SAMPLE_VERSION] = {"version", 30, COLUMNS(
+	LABEL("version", "version()"),
+	LABEL("short_version", "n / 10000 || '.' || n % 100 || '.0'"),
+	UNTYPED("pg_static", "1", "The version of PostgreSQL.")),
+	"CAST(current_setting('server_version_num') AS int) n", NULL},
+
+[HA_SAMPLE_SERVER] = {"server", 10, COLUMNS(
+	GAUGE("pg_postmaster_start_time_seconds", "extract(epoch FROM pg_postmaster_start_time())", "Start of the server."),
+	GAUGE("pg_replication_is_replica", "pg_is_in_recovery()::int", "1 on a standby."),
+	GAUGE("pg_replication_lag_seconds",
+		  "CASE WHEN NOT pg_is_in_recovery() OR pg_last_wal_receive_lsn() <= pg_last_wal_replay_lsn() THEN 0"
+		  " ELSE greatest(0, extract(epoch FROM now() - pg_last_xact_replay_timestamp())) END",
+		  "Age of the last replayed commit while WAL waits. Prefer haops_member_lag_seconds."),
+	OF("pg_stat_archiver", "archived_count", "WAL files that were archived."),
+	OF("pg_stat_archiver", "failed_count", "Failed tries to archive one."),
+	UNTYPED("pg_stat_archiver_last_archive_age", "extract(epoch FROM now() - last_archived_time)",
+			"Seconds since the last one was archived."),
+	GAUGE("pg_wal_segments", "segments", "WAL files in pg_wal."),
+	GAUGE("pg_wal_size_bytes", "size", "Their size."),
+	SETTING("max_connections"), SETTING("superuser_reserved_connections"), SETTING("max_locks_per_transaction"),
+	SETTING("max_worker_processes"), SETTING("max_parallel_workers"), SETTING("max_wal_senders"),
+	SETTING("max_replication_slots"), SETTING("random_page_cost"), SETTING("seq_page_cost"),
+	SETTING("autovacuum_freeze_max_age"), SETTING("autovacuum_vacuum_threshold"),
+	SETTING("autovacuum_vacuum_scale_factor"), SETTING("autovacuum_analyze_threshold"),
+	SETTING("autovacuum_analyze_scale_factor"), SETTING_BYTES("shared_buffers"), SETTING_BYTES("effective_cache_size"),
+	SETTING_BYTES("maintenance_work_mem"), SETTING_BYTES("work_mem"), SETTING_BYTES("max_wal_size")),
+	"pg_stat_archiver, (SELECT count(*) AS segments, sum(size) AS size FROM pg_ls_waldir() WHERE length(name) = 24) w",
+	NULL},
+
+[HA_SAMPLE_DATABASE] = {"database", 2, COLUMNS(
+	LABEL("datid", "datid"), LABEL("datname", "datname"),
+	DATABASE("numbackends", "Processes that are connected."),
+	DATABASE("xact_commit", "Transactions that were committed."),
+	DATABASE("xact_rollback", "Transactions that were rolled back."),
+	DATABASE("blks_read", "Blocks that were read."),
+	DATABASE("blks_hit", "Blocks that were found in shared buffers."),
+	DATABASE("tup_returned", "Rows that scans returned."),
+	DATABASE("tup_fetched", "Rows that index scans fetched."),
+	DATABASE("tup_inserted", "Rows that were inserted."),
+	DATABASE("tup_updated", "Rows that were updated."),
+	DATABASE("tup_deleted", "Rows that were deleted."),
+	DATABASE("conflicts", "Queries that recovery cancelled."),
+	DATABASE("deadlocks", "Deadlocks."),
+	DATABASE("temp_files", "Temporary files that were made."),
+	DATABASE("temp_bytes", "Bytes that were written to them."),
+	DATABASE("checksum_failures", "Pages with a wrong checksum."),
+	DATABASE("blk_read_time", "Milliseconds of reading blocks."),
+	DATABASE("blk_write_time", "Milliseconds of writing blocks.")),
+	"pg_stat_database WHERE datname IS NOT NULL ORDER BY datid", NULL},
+
+[HA_SAMPLE_DATABASE_AGE] = {"database_age", 30, COLUMNS(
+	LABEL("datname", "datname"),
+	GAUGE("pg_database_connection_limit", "datconnlimit", "-1 = none."),
+	GAUGE("pg_database_wraparound_age_datfrozenxid_seconds", "age(datfrozenxid)",
+		  "Age of the oldest transaction ID that is not frozen, in transactions."),
+	GAUGE("pg_database_wraparound_age_datminmxid_seconds", "mxid_age(datminmxid)", "The same of multixacts.")),
+	"pg_database ORDER BY greatest(age(datfrozenxid), mxid_age(datminmxid)) DESC", NULL},
+
+[HA_SAMPLE_ACTIVITY] = {"activity", 5, COLUMNS(
+	LABEL("datname", "d.datname"), LABEL("state", "s.state"),
+	UNTYPED("pg_stat_activity_count", "coalesce(a.count, 0)", "Sessions in this state."),
+	UNTYPED("pg_stat_activity_max_tx_duration", "coalesce(a.longest, 0)", "Seconds of their oldest transaction.")),
+	"pg_database d"
+	" CROSS JOIN unnest('{active,idle,idle in transaction,idle in transaction (aborted)}'::text[]) s(state)"
+	" LEFT JOIN (SELECT datid, state, count(*), extract(epoch FROM clock_timestamp() - min(xact_start)) AS longest"
+	" FROM pg_stat_get_activity(NULL) WHERE backend_type = 'client backend' GROUP BY 1, 2) a"
+	" ON a.datid = d.oid AND a.state = s.state WHERE NOT d.datistemplate ORDER BY a.count IS NULL", NULL},
+
+[HA_SAMPLE_LOCKS] = {"locks", 10, COLUMNS(
+	LABEL("datname", "d.datname"), LABEL("mode", "m || 'lock'"),
+	UNTYPED("pg_locks_count", "coalesce(l.count, 0)", "Locks that are held or waited for.")),
+	"pg_database d CROSS JOIN unnest('{accessshare,rowshare,rowexclusive,shareupdateexclusive,share,sharerowexclusive,"
+	"exclusive,accessexclusive,siread}'::text[]) m"
+	" LEFT JOIN (SELECT database, lower(mode COLLATE \"C\") AS mode, count(*)"
+	" FROM pg_locks WHERE pid IS DISTINCT FROM pg_backend_pid() GROUP BY 1, 2) l"
+	" ON l.database = d.oid AND l.mode = m || 'lock' WHERE NOT d.datistemplate ORDER BY l.count IS NULL", NULL},
+
+[HA_SAMPLE_WRITERS] = {"writers", 10, COLUMNS(
+	WRITERS("checkpoints_timed", "Checkpoints by time."),
+	WRITERS("checkpoints_req", "Checkpoints that were asked for."),
+	WRITERS("checkpoint_write_time", "Milliseconds in which checkpoints wrote."),
+	WRITERS("checkpoint_sync_time", "Milliseconds in which checkpoints synced."),
+	WRITERS("buffers_checkpoint", "Buffers that checkpoints wrote."),
+	WRITERS("buffers_clean", "Buffers that the background writer wrote."),
+	WRITERS("maxwritten_clean", "Rounds that it ended because it had written too many."),
+	WRITERS("buffers_backend", "Buffers that other processes wrote; from 17 on by pg_stat_io."),
+	WRITERS("buffers_backend_fsync", "Their own calls of fsync; from 17 on by pg_stat_io."),
+	WRITERS("buffers_alloc", "Buffers that were allocated.")),
+	"pg_stat_bgwriter",
+	"pg_stat_bgwriter, (SELECT num_timed AS checkpoints_timed, num_requested AS checkpoints_req,"
+	" write_time AS checkpoint_write_time, sync_time AS checkpoint_sync_time, buffers_written AS buffers_checkpoint"
+	" FROM pg_stat_checkpointer) c, (SELECT sum(writes) + sum(extends) AS buffers_backend,"
+	" sum(fsyncs) AS buffers_backend_fsync FROM pg_stat_io"
+	" WHERE object = 'relation' AND backend_type NOT IN ('checkpointer', 'background writer')) i"},
+
+[HA_SAMPLE_SENDERS] = {"senders", 10, COLUMNS(
+	LABEL("application_name", "coalesce(application_name, '')"),
+	LABEL("client_addr", "coalesce(host(client_addr), '')"),
+	LABEL("state", "coalesce(state, '')"),
+	UNTYPED("pg_stat_replication_pg_wal_lsn_diff", "max(" WAL_END " - replay_lsn)",
+			"Bytes of WAL that the receiver has not replayed.")),
+	"pg_stat_replication GROUP BY 1, 2, 3", NULL},
+
+[HA_SAMPLE_SLOTS] = {"slots", 10, COLUMNS(
+	LABEL("slot_name", "slot"),
+	GAUGE("pg_replication_slots_active", "active::int", "1 while the slot is used."),
+	UNTYPED("pg_replication_slots_pg_wal_lsn_diff", "retained_bytes", "Bytes of WAL that it keeps."),
+	GAUGE("haops_slot_time_to_loss_seconds", "extract(epoch FROM time_to_loss)",
+		  "Time until it loses WAL that it needs. None while it keeps up."),
+	PAGE("used", "least(retained_bytes::float8 / nullif(retained_bytes + safe_bytes, 0), 1)"),
+	PAGE("level", "severity")),
+	"haops.replication_slots ORDER BY severity = 'ok', time_to_loss, slot", NULL},
+
+[HA_SAMPLE_LAG] = {"lag", 5, COLUMNS(
+	LABEL("member", "standby"),
+	GAUGE("haops_member_lag_seconds", "extract(epoch FROM max(lag))",
+		  "Time since the leader wrote WAL that the standby has not replayed.")),
+	"haops.replication_lag WHERE standby IS NOT NULL GROUP BY 1", NULL},
+
+[HA_SAMPLE_DISK] = {"disk", 15, COLUMNS(
+	LABEL("place", "place"), LABEL("tablespace", "name"),
+	GAUGE("haops_disk_size_bytes", "total_bytes", "Size of the file system."),
+	GAUGE("haops_disk_free_bytes", "free_bytes", "Its space that the server can still use.")),
+	"haops.disk_space ORDER BY used_percent DESC NULLS LAST", NULL},
+
+[HA_SAMPLE_ALERTS] = {"alerts", 5, COLUMNS(
+	LABEL("severity", "s"),
+	GAUGE("haops_alerts_firing", "count(a.rule)", "Alerts that fire, and are not suppressed; as far as replayed.")),
+	"unnest('{critical,warning,info}'::text[]) s LEFT JOIN haops.alerts a"
+	" ON a.severity = s AND a.fired_at IS NOT NULL AND a.suppressed_by IS NULL GROUP BY s", NULL},
+
+[HA_SAMPLE_ALERT_LIST] = {"alert_list", 5, COLUMNS(
+	PAGE("id", "alert_id"), PAGE("level", "severity"), PAGE("since", "extract(epoch FROM starts_at)"),
+	PAGE("rule", "rule"), PAGE("summary", "summary"), PAGE("description", "description")),
+	"haops.alerts WHERE fired_at IS NOT NULL AND suppressed_by IS NULL"
+	" ORDER BY severity <> 'critical', severity <> 'warning', starts_at LIMIT 20", NULL},
+
+/* What is over in a moment needs nobody. */
+[HA_SAMPLE_LOCK_TREE] = {"lock_tree", 5, COLUMNS(
+	PAGE("pid", "g.party"), PAGE("depth", "depth"), PAGE("blocked", "blocked"), PAGE("app", "a.application_name"),
+	PAGE("user", "pg_get_userbyid(a.usesysid)"), PAGE("on", "target || ', ' || mode"),
+	PAGE("on_public", "CASE WHEN lock_type IN ('object', 'advisory') THEN lock_type ELSE target END || ', ' || mode"),
+	PAGE("for", "extract(epoch FROM clock_timestamp() - coalesce(wait_start, a.xact_start))")),
+	"(SELECT *, min(wait_start) OVER (PARTITION BY root) AS oldest FROM haops_internal.lock_graph()) g"
+	" LEFT JOIN LATERAL (SELECT * FROM pg_stat_get_activity(greatest(g.party, 0)::int)) a ON true"
+	" WHERE oldest < clock_timestamp() - interval '1 s' ORDER BY position LIMIT 8", NULL},
+
+[HA_SAMPLE_STATEMENTS] = {"statements", 60, COLUMNS(
+	PAGE("id", "queryid"), PAGE("user", "\"user\""), PAGE("db", "current_database()"), PAGE("mean_ms", "mean_ms"),
+	PAGE("calls_s", "calls_per_s"), PAGE("share", "share_percent / 100")),
+	"haops.statement_activity('1 hour') WHERE toplevel ORDER BY total_ms DESC LIMIT 5", NULL},
+
+[HA_SAMPLE_SIZE] = {"size", 60, COLUMNS(
+	LABEL("datname", "datname"),
+	GAUGE("pg_database_size_bytes", "pg_database_size(oid)", "Size of the database.")),
+	"pg_database", NULL},
+
+[HA_SAMPLE_TABLES] = {"tables", 60, COLUMNS(
+	LABEL("datname", "current_database()"), LABEL("schemaname", "n.nspname"),
+	LABEL("relname", "coalesce(c.relname, 'other')"),
+	TABLES("seq_scan", "Sequential scans of the table."),
+	TABLES("seq_tup_read", "Rows that they read."),
+	TABLES("n_tup_ins", "Rows that were inserted."),
+	TABLES("n_tup_upd", "Rows that were updated."),
+	TABLES("n_tup_del", "Rows that were deleted."),
+	TABLES("n_live_tup", "Live rows, estimated."),
+	TABLES("n_dead_tup", "Dead rows, estimated.")),
+	TOP("SELECT oid, pg_stat_get_numscans(oid) AS seq_scan, pg_stat_get_tuples_returned(oid) AS seq_tup_read,"
+		" pg_stat_get_tuples_inserted(oid) AS n_tup_ins, pg_stat_get_tuples_updated(oid) AS n_tup_upd,"
+		" pg_stat_get_tuples_deleted(oid) AS n_tup_del, pg_stat_get_live_tuples(oid) AS n_live_tup,"
+		" pg_stat_get_dead_tuples(oid) AS n_dead_tup FROM pg_class c WHERE relkind IN ('r', 'm')",
+		"seq_tup_read + n_tup_ins + n_tup_upd + n_tup_del") NAMES_OF("top") " GROUP BY 2, 3", NULL},
+
+[HA_SAMPLE_INDEXES] = {"indexes", 60, COLUMNS(
+	LABEL("datname", "current_database()"), LABEL("schemaname", "n.nspname"),
+	LABEL("indexrelname", "coalesce(c.relname, 'other')"),
+	INDEXES("idx_scan", "Scans of the index."),
+	INDEXES("idx_tup_read", "Entries that they read.")),
+	TOP("SELECT oid, pg_stat_get_numscans(oid) AS idx_scan, pg_stat_get_tuples_returned(oid) AS idx_tup_read"
+		" FROM pg_class c WHERE relkind = 'i'", "idx_scan") NAMES_OF("top") " GROUP BY 2, 3", NULL},
+};
+/* clang-format on */

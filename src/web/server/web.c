@@ -1,0 +1,183 @@
+/*
+ * web.c: see web.h.
+ */
+#include "runtime/server/compat.h"
+
+#include "web/server/web.h"
+
+#include "access/xlog.h"
+#include "peer/address.h"
+#include "common/helper.h"
+#include "web/passwords.h"
+#include "common/secret.h"
+#include "status/pure/members.h"
+#include "runtime/server/guc.h"
+#include "runtime/server/shmem.h"
+#include "web/server/web_board.h"
+#include "runtime/server/workers.h"
+#include "utils/guc.h"
+
+#define ANNOUNCE_AGAIN_US (10 * 1000 * HA_US_PER_MS)
+#define SURE_US (3 * 1000 * HA_US_PER_MS) /* more than the pause before the next start */
+#define SAY_AGAIN_US (60 * 1000 * HA_US_PER_MS)
+
+static char *address;
+static char *parts;
+static char *cert_file;
+static char *key_file;
+static char *password_file;
+
+/* ---- Settings ---- */
+
+/* Only the address is checked here. A value that is refused leaves the default, and these defaults protect nothing. */
+void
+ha_web_define(void)
+{
+	int flags = GUC_DISALLOW_IN_AUTO_FILE | GUC_SUPERUSER_ONLY;
+
+	DefineCustomStringVariable("pg_haops.web_address",
+							   "Numeric address and port for health checks, metrics and the page.",
+							   "Empty: none are served.", &address, "", PGC_SIGHUP, flags, ha_guc_check_address, NULL,
+							   NULL);
+	DefineCustomStringVariable("pg_haops.web_parts", "What is served at pg_haops.web_address.", NULL, &parts,
+							   HA_WEB_PARTS_DEFAULT, PGC_SIGHUP, flags, NULL, NULL, NULL);
+	DefineCustomStringVariable("pg_haops.web_cert_file", "Certificate for TLS at pg_haops.web_address.",
+							   "Empty: no TLS.", &cert_file, "", PGC_SIGHUP, flags, NULL, NULL, NULL);
+	DefineCustomStringVariable("pg_haops.web_key_file", "Private key of that certificate.",
+							   "Empty: it is in the certificate's file.", &key_file, "", PGC_SIGHUP, flags, NULL, NULL,
+							   NULL);
+	DefineCustomStringVariable("pg_haops.web_password_file", "Names and hashed passwords for all but health checks.",
+							   "Empty: nobody is asked for a password.", &password_file, "", PGC_SIGHUP, flags, NULL,
+							   NULL, NULL);
+}
+
+static void
+read_settings(HaWebSettings *settings)
+{
+	const HaWebTexts texts = {address, parts, cert_file, key_file, password_file, cluster_name};
+
+	ha_web_settings_read(&texts, DataDir, settings);
+}
+
+bool
+ha_web_wants_samples(void)
+{
+	static HaWebSettings settings;
+
+	read_settings(&settings);
+	return (settings.parts & (HA_WEB_METRICS | HA_WEB_PAGE)) != 0;
+}
+
+void
+ha_web_announce(const HaStatus *status, HaEventLog log, HaNow now)
+{
+	static HaWebSettings settings;
+	static HaUs again_us;
+	const HaMember *self = status->has_config ? ha_config_member(&status->config, status->id) : NULL;
+	const char *told = ha_members_page(log, status->id);
+	const char *page = "";
+
+	if (self == NULL || now.mono_us < again_us)
+		return;
+	read_settings(&settings);
+	if (settings.parts & HA_WEB_PAGE)
+	{
+		const char *host = ha_address_is_any(settings.host) ? self->sql_host : settings.host;
+
+		page = psprintf(strchr(host, ':') != NULL ? "http%s://[%s]:%u" : "http%s://%s:%u",
+						settings.cert_file[0] != '\0' ? "s" : "", host, settings.port);
+	}
+	if (strcmp(told != NULL ? told : "", page) == 0)
+		return;
+	again_us = now.mono_us + ANNOUNCE_AGAIN_US;
+	ha_shmem_say(HA_EVENT_KIND_PAGE, HA_SEVERITY_INFO,
+				 page[0] != '\0' ? psprintf(HA_MEMBERS_PAGE "%s", page) : HA_MEMBERS_NO_PAGE);
+}
+
+/* ---- The process ---- */
+
+static void
+warn_of(const HaWebSettings *settings)
+{
+	static char text[HA_PASSWORDS_FILE_SIZE];
+	bool loopback = strncmp(settings->host, "127.", 4) == 0 || strcmp(settings->host, "::1") == 0;
+	bool asks = settings->password_file[0] != '\0';
+	size_t length;
+	const char *wrong = asks ? ha_secret_read_bytes(settings->password_file, text, sizeof(text), &length) : NULL;
+
+	if (wrong == HA_SECRET_FAILED)
+		wrong = strerror(errno);
+	if (wrong != NULL)
+		ereport(WARNING, (errmsg("pg_haops: nobody is let in by \"%s\": %s", settings->password_file, wrong)));
+	if (settings->unknown_part)
+		ereport(
+			WARNING,
+			(errmsg(
+				"pg_haops: pg_haops.web_parts is not a list of \"health\", \"metrics\", \"cluster\" and \"page\"")));
+	if (!loopback && settings->parts != HA_WEB_HEALTH && (!asks || settings->cert_file[0] == '\0'))
+		ereport(WARNING,
+				(errmsg("pg_haops: metrics and members are told to the network at %s without %s", address,
+						asks ? "TLS" : "a password"),
+				 errhint("Set pg_haops.web_cert_file and pg_haops.web_password_file, or pg_haops.web_parts = "
+						 "'health'.")));
+}
+
+/* A proxy would not find this member as the leader. `error`: why the process has just given up; NULL = it has not. */
+static void
+judge(const char *error, HaNow now)
+{
+	static HaUs first_us; /* of failures in a row */
+	static HaUs last_us;
+	uint32 fails = pg_atomic_read_u32(&ha_shmem->web_fails);
+	HaSeverity severity = RecoveryInProgress() ? HA_SEVERITY_WARNING : HA_SEVERITY_CRITICAL;
+
+	first_us = last_us == 0 || now.mono_us - last_us >= SURE_US ? now.mono_us : first_us;
+	last_us = error != NULL || last_us == 0 ? now.mono_us : last_us;
+	if (error != NULL && last_us - first_us >= SURE_US && fails != severity)
+	{
+		pg_atomic_write_u32(&ha_shmem->web_fails, severity);
+		ha_shmem_say(HA_EVENT_KIND_SERVER, severity, psprintf(HA_CLUSTER_EVENT_NO_HEALTH "%s", error));
+	}
+	else if (fails != 0 && now.mono_us - last_us >= SURE_US)
+	{
+		pg_atomic_write_u32(&ha_shmem->web_fails, 0);
+		ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_INFO, "its health checks fail no more");
+	}
+}
+
+int
+ha_web_serve(HaNow now)
+{
+	static char program[MAXPGPATH];
+	static HaWebSettings in_force;
+	static HaWebSettings wanted;
+	static HaHelper helper;
+	static char said[HA_HELPER_ERROR_SIZE];
+	static HaUs again_us;
+	bool serves;
+	bool ended;
+
+	read_settings(&wanted);
+	if (memcmp(&wanted, &in_force, sizeof(wanted)) != 0)
+	{
+		if (in_force.port != 0)
+			ha_helper_stop(&helper);
+		in_force = wanted;
+		ha_workers_program(program);
+		ha_helper_init_reader(&helper, program, "serve", ha_web_board_lend(&in_force));
+		if (in_force.port != 0)
+			warn_of(&in_force);
+	}
+	serves = in_force.port != 0 && helper.input >= 0;
+	ended = serves && ha_helper_serve(&helper, now);
+	judge(ended && helper.child.exit_code == 1 && (in_force.parts & HA_WEB_HEALTH) ? helper.error : NULL, now);
+	if (!serves)
+		return -1;
+	if (ended && (strcmp(said, helper.error) != 0 || now.mono_us >= again_us))
+	{
+		strlcpy(said, helper.error, sizeof(said));
+		again_us = now.mono_us + SAY_AGAIN_US;
+		ereport(WARNING, (errmsg("pg_haops: %s", helper.error), errdetail("It is started again.")));
+	}
+	return ha_helper_wait_ms(&helper, now);
+}
