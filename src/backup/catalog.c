@@ -4,6 +4,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -368,6 +369,127 @@ ha_catalog_backups(const HaCatalog *catalog)
 		ha_json_set_lsn(row, "start_lsn", backup->start_lsn);
 		ha_json_set_lsn(row, "end_lsn", backup->end_lsn);
 		ha_json_set_time(row, "proven", backup->proven_us);
+		json_array_append_new(rows, row);
+	}
+	return rows;
+}
+
+/* ---- Restore windows ---- */
+
+/*
+ * The windows. They are told from names; only their last segments are read, and those
+ * that somebody has found damaged.
+ */
+
+#define DAMAGED "damaged-"
+#define LOOK_BACK_SEGMENTS 16 /* for a commit */
+
+typedef struct Tail
+{
+	HaLsn until;
+	HaLsn end;
+	int64_t commit_us;
+} Tail;
+
+void
+ha_catalog_note_damage(const HaRepository *repository, HaLsn segment)
+{
+	ha_files_write(ha_repository_path(repository, "notes/" DAMAGED "%016" PRIX64, segment).text, "", 0, 0600);
+}
+
+/* The first segment from `from` on that is not whole, or is noted as damaged. */
+static HaLsn
+first_doubt(const HaCatalog *catalog, HaLsn from)
+{
+	HaLsn doubt = ha_windows_reach(&catalog->wal.files, catalog->wal.line, from);
+	DIR *dir = opendir(ha_repository_path(catalog->repository, "notes").text);
+	const struct dirent *entry;
+
+	while (dir != NULL && (entry = readdir(dir)) != NULL)
+	{
+		HaLsn noted = strncmp(entry->d_name, DAMAGED, strlen(DAMAGED)) == 0 ?
+			strtoull(strchr(entry->d_name, '-') + 1, NULL, 16) :
+			0;
+
+		if (noted >= from && noted < doubt)
+			doubt = noted;
+	}
+	if (dir != NULL)
+		closedir(dir);
+	return doubt;
+}
+
+static bool
+see_record(void *self, const HaWalRecord *record)
+{
+	Tail *tail = self;
+
+	tail->end = record->end;
+	if (record->kind == HA_WAL_COMMIT && record->start < tail->until)
+		tail->commit_us = record->wall_us;
+	return record->start < tail->until;
+}
+
+int64_t
+ha_catalog_commit_before(const HaWalFolder *wal, HaLsn lsn)
+{
+	uint32_t size = wal->files.segment_bytes;
+	Tail tail = {.until = lsn};
+	HaScan scan = {.wal = wal, .visit = see_record, .self = &tail};
+	HaFault ignored;
+
+	for (HaLsn back = 0; tail.commit_us == 0 && back <= (HaLsn) LOOK_BACK_SEGMENTS * size && back < lsn;
+		 back = 2 * back + size)
+		ha_scan_run(&scan, lsn - lsn % size - back, &ignored);
+	return tail.commit_us;
+}
+
+/* Where the WAL ends that follows the backup. False when that is not the present: the fault says why. */
+static bool
+find_tail(const HaCatalog *catalog, const HaBackup *backup, Tail *tail, HaFault *fault)
+{
+	uint32_t size = catalog->repository->segment_bytes;
+	HaLsn first = backup->end_lsn - backup->end_lsn % size;
+	HaScan scan = {.wal = &catalog->wal, .visit = see_record, .self = tail};
+	HaWalEnd end = HA_WAL_STOPPED;
+
+	for (HaLsn from = first; end == HA_WAL_STOPPED; from = tail->until)
+	{
+		HaLsn doubt = first_doubt(catalog, from);
+
+		*tail = (Tail){.until = doubt + size};
+		for (HaLsn back = size; tail->commit_us == 0 && back <= (HaLsn) LOOK_BACK_SEGMENTS * size; back *= 4)
+		{
+			end = ha_scan_run(&scan, doubt - first > back ? doubt - back : first, fault);
+			if (doubt - first <= back)
+				break;
+		}
+	}
+	return end == HA_WAL_END;
+}
+
+json_t *
+ha_catalog_windows(const HaCatalog *catalog)
+{
+	json_t *rows = json_array();
+	HaLsn covered = 0;
+
+	for (int i = 0; i < catalog->count; i++)
+	{
+		const HaBackup *backup = &catalog->backup[i];
+		HaFault fault = {.text = ""};
+		json_t *row;
+		Tail tail;
+
+		if (!ha_backup_is_usable(backup) || backup->end_lsn <= covered)
+			continue;
+		row = json_pack("{ss}", "backup", backup->id);
+		covered = find_tail(catalog, backup, &tail, &fault) ? UINT64_MAX : tail.end;
+		ha_json_set_time(row, "from_time", backup->ended_us);
+		ha_json_set_time(row, "to_time", tail.commit_us > backup->ended_us ? tail.commit_us : backup->ended_us);
+		ha_json_set_lsn(row, "from_lsn", backup->end_lsn);
+		ha_json_set_lsn(row, "to_lsn", tail.end > backup->end_lsn ? tail.end : backup->end_lsn);
+		ha_json_set_text(row, "end_reason", covered == UINT64_MAX ? "" : fault.text);
 		json_array_append_new(rows, row);
 	}
 	return rows;

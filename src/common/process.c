@@ -436,3 +436,29 @@ ha_process_end_text(const HaProcessEnd *end, char *text, size_t size)
 	else
 		snprintf(text, size, "ended with exit code %d%s%s", end->exit_code, colon, end->tail);
 }
+
+/* ---- Other processes ---- */
+
+bool
+ha_process_alive(pid_t pid)
+{
+	char path[64];
+	char bytes[512];
+	const char *after;
+	ssize_t count;
+	int fd;
+
+	if (pid <= 0 || (kill(pid, 0) != 0 && errno != EPERM))
+		return false;
+	snprintf(path, sizeof(path), "/proc/%d/stat", (int) pid);
+	fd = open(path, O_RDONLY | O_CLOEXEC);
+	if (fd < 0)
+		return errno != ENOENT;
+	count = read(fd, bytes, sizeof(bytes) - 1);
+	close(fd);
+	if (count <= 0)
+		return false;
+	bytes[count] = '\0';
+	after = strrchr(bytes, ')'); /* the state comes after the name, which may hold anything */
+	return after == NULL || after[1] == '\0' || (after[2] != 'Z' && after[2] != 'X');
+}

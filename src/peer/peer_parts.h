@@ -4,7 +4,7 @@
  *	peer.c			 opening, settings, timers and reconnecting, the turn
  *	peer_listen.c	 the listener, and room for strangers
  *	peer_link.c		 the life of a connection, and what is said about it
- *	peer_greet.c	 the handshake, and who is who behind the connections
+ *				 and the handshake, and who is who behind the connections
  *	peer_send.c		 which connection a frame takes; flushing; looking
  */
 #ifndef HA_PEER_PEER_PARTS_H
@@ -131,7 +131,7 @@ extern void ha_peer_say(HaPeers *peers, uint32_t topic, HaSeverity severity, con
 /* Asks epoll for what the connection now waits for. */
 extern void ha_peer_watch(HaPeers *peers, HaLinkData *link);
 
-/* ---- peer_greet.c ---- */
+/* ---- peer_link.c: the handshake ---- */
 
 /* The other end has proved its key: the one that connected says HELLO. */
 extern void ha_peer_greet(HaPeers *peers, HaLinkData *link);

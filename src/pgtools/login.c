@@ -11,7 +11,7 @@
 #include "common/files.h"
 #include "pgtools/login.h"
 #include "common/mac.h"
-#include "pgtools/pgconn_fault.h"
+#include "pgtools/pgconn.h"
 
 const char *
 ha_login_role(const HaKey *key)

@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "common/clock.h"
+#include "common/pure/text.h"
 #include "pgtools/pgconn.h"
-#include "pgtools/pgconn_fault.h"
 #include "pgtools/pgconn_pool.h"
 #include "common/process.h"
 
@@ -408,4 +408,131 @@ ha_pgconn_verifier(const char *password, char *verifier, size_t size)
 	PQfreemem(made);
 	PQfinish(none);
 	return ok;
+}
+
+/* ---- Errors ---- */
+
+/* libpq's words on one line. */
+static bool
+words_fault(const char *message, const char *what, HaFault *fault)
+{
+	char text[512];
+	size_t length = 0;
+
+	/* Its line ends and tabs become one space each time. */
+	for (const char *c = message; *c != '\0' && length < sizeof(text) - 1; c++)
+	{
+		if (*c != '\n' && *c != '\t')
+			text[length++] = *c;
+		else if (length > 0 && text[length - 1] != ' ')
+			text[length++] = ' ';
+	}
+	while (length > 0 && text[length - 1] == ' ')
+		length--;
+	text[length] = '\0';
+	ha_fault_clean(text);
+	return ha_fault(fault, NULL, "%s: %s", what, text);
+}
+
+bool
+ha_pgconn_fault(const PGconn *conn, const char *what, HaFault *fault)
+{
+	return words_fault(conn != NULL ? PQerrorMessage(conn) : "no memory", what, fault);
+}
+
+/* In "FATAL:  58P01: ...", where it begins; NULL = the line has none. */
+static char *
+find_sqlstate(char *line)
+{
+	char *code = strstr(line, ":  ");
+
+	return code != NULL && strspn(code + 3, "0123456789ABCDEFHPXZ") == 5 && strncmp(code + 8, ": ", 2) == 0 ? code + 3 :
+																											  NULL;
+}
+
+/* Only libpq's verbose message has the SQLSTATE of a failed login. That, and the place in the source, are taken out. */
+bool
+ha_pgconn_login_fault(const PGconn *conn, HaFault *fault)
+{
+	char verbose[1024];
+	char plain[sizeof(verbose) + 1] = "";
+	char *rest = verbose;
+	bool broken = false;
+	bool full;
+
+	snprintf(verbose, sizeof(verbose), "%s", conn != NULL ? PQerrorMessage(conn) : "no memory");
+	/* The limits of a database and of a role have the same code; the function's name is not translated. */
+	full = strstr(verbose, " 53300: ") != NULL && strstr(verbose, "CheckMyDatabase") == NULL &&
+		strstr(verbose, "InitializeSessionUserId") == NULL;
+	for (char *line; (line = strsep(&rest, "\n")) != NULL;)
+	{
+		char *code = find_sqlstate(line);
+		const char *source = strstr(line, ".c:");
+
+		if (code != NULL)
+		{
+			broken |= strncmp(code, "58", 2) == 0 || strncmp(code, "XX", 2) == 0 ||
+				(strncmp(code, "53", 2) == 0 && strncmp(code, "53300", 5) != 0);
+			memmove(code, code + 7, strlen(code + 7) + 1);
+		}
+		if (code != NULL || source == NULL || source[3 + strspn(source + 3, "0123456789")] != '\0')
+			snprintf(plain + strlen(plain), sizeof(plain) - strlen(plain), "%s\n", line);
+	}
+	return words_fault(plain, broken ? HA_PGCONN_BROKEN : full ? HA_PGCONN_FULL : "no connection", fault);
+}
+
+/* ---- Connection strings ---- */
+
+bool
+ha_pgconn_add(char *conninfo, size_t size, const char *name, const char *value)
+{
+	size_t used = strlen(conninfo);
+	HaText text = ha_text(conninfo + used, size - used);
+
+	if (value == NULL || value[0] == '\0')
+		return true;
+	ha_text_format(&text, " %s='", name);
+	for (; *value != '\0'; value++)
+		ha_text_format(&text, *value == '\'' || *value == '\\' ? "\\%c" : "%c", *value);
+	ha_text_add(&text, "'");
+	return !text.cut;
+}
+
+bool
+ha_pgconn_add_server(char *conninfo, size_t size, const PGconn *conn)
+{
+	return ha_pgconn_add(conninfo, size, "host", PQhost(conn)) &&
+		ha_pgconn_add(conninfo, size, "hostaddr", PQhostaddr(conn)) &&
+		ha_pgconn_add(conninfo, size, "port", PQport(conn)) && ha_pgconn_add(conninfo, size, "user", PQuser(conn));
+}
+
+static bool
+is_per_host(const PQconninfoOption *option)
+{
+	return option->val != NULL && strchr(option->val, ',') != NULL &&
+		(strcmp(option->keyword, "host") == 0 || strcmp(option->keyword, "hostaddr") == 0 ||
+		 strcmp(option->keyword, "port") == 0);
+}
+
+int
+ha_pgconn_later_hosts(PGconn *conn, char *conninfo, size_t size)
+{
+	PQconninfoOption *options = PQconninfo(conn);
+	const char *list = "";
+	int count = 0;
+
+	for (const PQconninfoOption *option = options; option != NULL && option->keyword != NULL; option++)
+		list = is_per_host(option) ? option->val : list;
+	for (; *list != '\0'; list++)
+		count += *list == ',';
+	conninfo[0] = '\0';
+	for (const PQconninfoOption *option = options; count > 0 && option->keyword != NULL; option++)
+	{
+		const char *value = is_per_host(option) ? strchr(option->val, ',') + 1 : option->val;
+
+		if (!ha_pgconn_add(conninfo, size, option->keyword, value))
+			count = 0;
+	}
+	PQconninfoFree(options);
+	return count;
 }

@@ -71,7 +71,7 @@ extern void ha_book_move(int64 from_us, int64 by_us);
  */
 extern int ha_book_round(List *rules, List *results, const HaStatus *status, int64 now_us);
 
-/* ---- Of its parts (book.c, round.c, alert_page.c) ---- */
+/* ---- Of its parts (book.c, round.c) ---- */
 
 /* Enters what the rules have found. */
 extern void ha_book_note(List *results, const HaStatus *status);

@@ -118,7 +118,7 @@ extern void ha_rule_evaluate(const HaRule *rule, SPIPlanPtr *plan, HaOutcome *ou
  */
 extern void ha_rule_check(const char *query, bool compares, HaWords identified_by);
 
-/* ---- What the rows of a query say, and the words for them (alert_finding.c) ---- */
+/* ---- What the rows of a query say, and the words for them ---- */
 
 #define HA_FINDING_ROWS_READ_MAX 10000
 

@@ -118,7 +118,7 @@ extern HaLsn ha_backup_save_partial(const HaRepository *repository);
 /* When the receiver has passed that position, or has ended. */
 extern void ha_backup_check_partial(const HaRepository *repository);
 
-/* ---- backup_source.c ---- */
+/* ---- take.c: the source ---- */
 
 typedef struct HaBackupSource
 {

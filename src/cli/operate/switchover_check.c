@@ -11,7 +11,6 @@
 #include "pgtools/login.h"
 #include "common/mac.h"
 #include "pgtools/pgconn.h"
-#include "pgtools/pgconn_fault.h"
 #include "common/process.h"
 #include "status/pure/members.h"
 #include "status/pure/verdict.h"

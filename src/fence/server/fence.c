@@ -36,7 +36,6 @@
 #include "fence/server/holders.h"
 #include "runtime/server/guc.h"
 #include "fence/server/publisher.h"
-#include "fence/server/refusal.h"
 #include "fence/server/writes.h"
 #include "storage/ipc.h"
 #include "tcop/dest.h"
@@ -66,6 +65,50 @@ static struct sigaction cancel_saved; /* while current.cancel_ignored */
 static bool keeps_records = false; /* see ha_fence_keeps_records() */
 static ProcessUtility_hook_type prev_process_utility_hook = NULL;
 static ProcessUtility_hook_type others_process_utility_hook = NULL;
+
+/* ---- Refusals ---- */
+
+/*
+ * The errors of a transaction that the fence does not let commit. Nothing has been committed on this
+ * server then. Of others they say nothing: postgres_fdw commits there before the fence is asked for the last time.
+ */
+
+/* Raises the error of a server without the lease; it names the leader, if one is known. */
+static void
+ha_refusal_for_lease(const HaGateView *view)
+{
+	HaStatus *status = palloc(sizeof(HaStatus));
+	const HaMember *leader = NULL;
+
+	pg_atomic_fetch_add_u64(&ha_shmem->refused, 1);
+	if (ha_shmem_status(status) && status->leader != status->id)
+		leader = ha_config_member(&status->config, status->leader);
+	ereport(ERROR,
+			(errcode(ERRCODE_READ_ONLY_SQL_TRANSACTION),
+			 errmsg("the transaction is refused: this server does not hold the lease of the leader"),
+			 leader != NULL ?
+				 errdetail("The leader of term %llu is member \"%s\" at %s, port %u.",
+						   (unsigned long long) status->term, leader->name, leader->sql_host, leader->sql_port) :
+				 view->gate.open ? errdetail("This server leads term %llu, but no majority of the members answers it.",
+											 (unsigned long long) view->gate.term) :
+								   errdetail("No leader is known in term %llu.", (unsigned long long) status->term),
+			 errhint("Nothing was committed on this server. Send the transaction again to the leader.")));
+}
+
+/* Raises the error of pg_haops.async_lag_limit. */
+static void
+ha_refusal_for_lag(void)
+{
+	pg_atomic_fetch_add_u64(&ha_shmem->refused, 1);
+	ereport(ERROR,
+			(errcode(ERRCODE_READ_ONLY_SQL_TRANSACTION),
+			 errmsg("the transaction is refused: no standby that could take over is near enough"),
+			 errdetail("Each is blocked, or lags by more than pg_haops.async_lag_limit (%d kB).",
+					   ha_guc_async_lag_limit_kb),
+			 errhint("Nothing was committed on this server. pg_stat_replication tells how far the standbys are.")));
+}
+
+/* ---- The checks ---- */
 
 /* A background worker may send its output to a queue in shared memory instead, which can't be held back. */
 static bool

@@ -3,16 +3,19 @@
  */
 #include <ctype.h>
 #include <errno.h>
+#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include <openssl/evp.h>
+#include <sys/stat.h>
+#include <sys/types.h>
 
+#include "common/fault.h"
 #include "member/archived.h"
 #include "rejoin/clone/clone.h"
 #include "member/local.h"
-#include "rejoin/clone/room.h"
 #include "pgtools/waldump.h"
 #include "common/clock.h"
 #include "common/files.h"
@@ -30,7 +33,56 @@
 #define SILENT_MS 10000
 #define ARGUMENTS_MAX (22 + 2 * HA_CLONE_TABLESPACES_MAX)
 
+/* ---- Free space ---- */
+
+#define HA_ROOM_PLACES_MAX 258
 _Static_assert(HA_CLONE_TABLESPACES_MAX + 2 <= HA_ROOM_PLACES_MAX, "with the WAL and the logs");
+
+/* What the copy takes of each file system; all zero at first. */
+typedef struct HaRoom
+{
+	int count;
+	dev_t device[HA_ROOM_PLACES_MAX];
+	uint64_t bytes[HA_ROOM_PLACES_MAX];
+} HaRoom;
+
+static bool
+ha_room_has(const char *path, uint64_t bytes)
+{
+	errno = 0;
+	return ha_files_space(path) >= bytes || errno != 0;
+}
+
+/* Adds `bytes` at `place`, which need not exist yet. False, with a fault, when its file system can't hold the sum. */
+static bool
+ha_room_take(HaRoom *room, const char *place, uint64_t bytes, HaFault *fault)
+{
+	char path[PATH_MAX];
+	struct stat about;
+	int i = 0;
+
+	snprintf(path, sizeof(path), "%s", place);
+	while (stat(path, &about) != 0)
+	{
+		char *slash = strrchr(path, '/');
+
+		if (slash == NULL || strcmp(path, "/") == 0)
+			return true;
+		slash[slash == path] = '\0';
+	}
+	while (i < room->count && room->device[i] != about.st_dev)
+		i++;
+	room->count += i == room->count;
+	room->device[i] = about.st_dev;
+	room->bytes[i] += bytes;
+	return ha_room_has(path, room->bytes[i]) ||
+		ha_fault(fault,
+				 "make room; a member without room for a second copy must leave, and join with empty directories",
+				 "the copy needs %llu MB, and there are only %llu MB for \"%s\"",
+				 (unsigned long long) (room->bytes[i] >> 20), (unsigned long long) (ha_files_space(path) >> 20), place);
+}
+
+/* ---- The copy ---- */
 
 void
 ha_clone_slot_name(const char *member, char slot[HA_NAME_SIZE + 16])

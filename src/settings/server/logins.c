@@ -5,22 +5,30 @@
 
 #include "settings/server/logins.h"
 
+#include <locale.h>
 #include <netdb.h>
 
+#include "access/htup_details.h"
 #include "access/xact.h"
+#include "catalog/pg_auth_members.h"
+#include "catalog/pg_authid.h"
+#include "catalog/pg_database.h"
 #include "commands/dbcommands.h"
+#include "common/hashfn.h"
 #include "peer/address.h"
 #include "pgtools/certificate.h"
 #include "pgtools/login.h"
 #include "libpq/crypt.h"
 #include "replication/walsender.h"
-#include "settings/server/entry.h"
 #include "runtime/server/shmem.h"
 #include "settings/server/shown.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
+#include "utils/catcache.h"
 #include "utils/guc.h"
 #include "utils/memutils.h"
+#include "utils/pg_locale.h"
+#include "utils/syscache.h"
 #include "utils/varlena.h"
 
 #define TLS_MIN "ssl_min_protocol_version"
@@ -28,6 +36,63 @@
 
 static char door[INET6_ADDRSTRLEN]; /* this server's end of the session */
 static bool has_rules = false;		/* this is a member's session */
+
+/* ---- What the catalogs say about a login ---- */
+
+static bool
+ha_entry_may_log_in(const char *role)
+{
+	HeapTuple row = SearchSysCache1(AUTHNAME, CStringGetDatum(role));
+	bool may = HeapTupleIsValid(row) && ((Form_pg_authid) GETSTRUCT(row))->rolcanlogin;
+
+	if (HeapTupleIsValid(row))
+		ReleaseSysCache(row);
+	return may;
+}
+
+/* A hash of the roles that he belongs to. */
+static uint32
+ha_entry_groups(const char *role)
+{
+	List *roles = list_make1_oid(get_role_oid(role, true));
+	uint32 sum = 0;
+
+	for (int i = 0; i < list_length(roles); i++)
+	{
+		CatCList *grants = SearchSysCacheList1(AUTHMEMMEMROLE, ObjectIdGetDatum(list_nth_oid(roles, i)));
+
+		sum += hash_bytes_uint32(list_nth_oid(roles, i));
+		for (int j = 0; j < grants->n_members; j++)
+			roles = list_append_unique_oid(roles,
+										   ((Form_pg_auth_members) GETSTRUCT(&grants->members[j]->tuple))->roleid);
+		ReleaseSysCacheList(grants);
+	}
+	return sum;
+}
+
+/* As CheckMyDatabase() tries it; NULL = none. One that was installed after the server's start may still be lacking. */
+static const char *
+ha_entry_lacking_locale(const char *database)
+{
+	HeapTuple row = SearchSysCache1(DATABASEOID, ObjectIdGetDatum(get_database_oid(database, true)));
+	const AttrNumber column[] = {Anum_pg_database_datcollate, Anum_pg_database_datctype};
+	const char *lacking = NULL;
+
+	for (size_t i = 0; HeapTupleIsValid(row) && i < lengthof(column); i++)
+	{
+		bool null;
+		Datum value = SysCacheGetAttr(DATABASEOID, row, column[i], &null);
+		const char *name = null ? "C" : TextDatumGetCString(value);
+
+		if (!check_locale(i == 0 ? LC_COLLATE : LC_CTYPE, name, NULL)) /* by setlocale(), as a login does */
+			lacking = name;
+	}
+	if (HeapTupleIsValid(row))
+		ReleaseSysCache(row);
+	return lacking;
+}
+
+/* ---- Logins ---- */
 
 static bool
 is_localhost(const char *address)

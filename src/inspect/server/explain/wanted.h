@@ -47,7 +47,7 @@ extern bool ha_wanted_is_equal(const HaWanted *wanted, AttrNumber column);
 /* From 0 to 1: how far the rows of the table lie in the order of the index; 0 when that is unknown. */
 extern double ha_wanted_correlation(const HaWanted *wanted);
 
-/* False when a value could be too long for the index (explain_method.c). */
+/* False when a value could be too long for the index. */
 extern bool ha_wanted_takes_all(const HaWanted *wanted);
 
 #endif
