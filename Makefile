@@ -106,7 +106,7 @@ all:
 EXTENSION = pg_haops
 MODULE_big = pg_haops
 # What each commit runs lies together, and calls itself directly: its time is that of the cache misses.
-COMMIT = $(addprefix fence/server/,sessions writes fence acknowledge gate holders) runtime/server/shmem
+COMMIT = $(addprefix fence/server/,sessions writes fence acknowledge gate holders shmem) runtime/server/shmem
 OBJS = $(patsubst %,build/server/%.o,$(COMMIT) $(filter-out $(COMMIT),$(SERVER_UNITS)))
 DATA_built = pg_haops--$(HA_VERSION).sql pg_haops--1.0--$(HA_VERSION).sql
 DOCS = systemd/pg_haops.conf systemd/pg_haops-notify.service systemd/pg_haops-witness.service \
@@ -341,7 +341,8 @@ tidy:
 # Tests on real servers, and the rest
 # --------------------------------------------------------------------------------------------------
 
-.PHONY: installcheck check-tap test test-long deb demo demo-stop format help list-domains list-sources list-tests version FORCE
+.PHONY: installcheck check-tap test test-long deb demo demo-stop format help
+.PHONY: list-domains list-sources list-tests version FORCE
 FORCE:
 
 # Both install into a private copy of PostgreSQL and touch nothing of the system's.

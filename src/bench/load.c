@@ -18,7 +18,6 @@
 #include "pgtools/pgconn.h"
 #include "pgtools/schema.h"
 #include "common/task.h"
-#include "backup/pure/retention.h"
 
 #define LEADER "target_session_attrs=primary application_name='pg_haops bench'"
 #define STANDBY "target_session_attrs=standby application_name='pg_haops bench'"

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "bench/load.h"
-#include "backup/repository.h"
+#include "common/path.h"
 
 #define TABLES 10
 #define ROWS_A_SCALE 6000 /* in each table: as much data as pgbench's */

@@ -10,7 +10,6 @@
 #include "common/clock.h"
 #include "pgtools/pgconn.h"
 #include "common/process.h"
-#include "backup/pure/retention.h"
 
 #define ASK_US (600 * HA_SECOND_US) /* a checkpoint may take long */
 #define CONNECT_US (2 * HA_SECOND_US)

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "cli/compare.h"
-#include "backup/repository.h"
+#include "common/path.h"
 #include "pgtools/pure/conf.h"
 
 #define WORDS_SIZE 180

@@ -17,9 +17,9 @@
 #include <unistd.h>
 
 #include "cli/machine.h"
-#include "backup/repository.h"
 #include "common/clock.h"
 #include "common/files.h"
+#include "common/path.h"
 #include "common/process.h"
 
 #define LIST_US (30 * 1000 * HA_US_PER_MS)

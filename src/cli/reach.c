@@ -11,8 +11,8 @@
 
 #include "cli/machine.h"
 #include "cli/reach.h"
+#include "common/path.h"
 #include "settings/bring.h"
-#include "backup/repository.h"
 #include "member/witness.h"
 #include "peer/address.h"
 #include "common/files.h"

@@ -24,6 +24,13 @@ typedef struct HaFault
 	HaFaultCode code;
 } HaFault;
 
+/* One sentence about what goes on; may be called often. */
+typedef struct HaTeller
+{
+	void (*tell)(void *self, const char *text);
+	void *self;
+} HaTeller;
+
 /* Sets both (hint may be NULL) and returns false, so that `return ha_fault(...)` reads as "fail". */
 extern bool ha_fault(HaFault *fault, const char *hint, const char *format, ...) __attribute__((format(printf, 3, 4)));
 

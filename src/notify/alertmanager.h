@@ -13,7 +13,4 @@
  */
 extern bool ha_alertmanager_splits(const HaChannel *channel);
 
-extern size_t ha_alertmanager_layout(HaLayout *layout);
-extern HaVerdict ha_alertmanager_judge(const HaWebhookAnswer *answer, int64_t wall_s, char *reason, size_t size);
-
 #endif

@@ -139,7 +139,7 @@ take_word(HaChannel *channel, const char *key, const char *value)
 			if (strcmp(ha_channel_type_name((HaChannelType) word), value) == 0)
 				break;
 		channel->type = (HaChannelType) word;
-		return word == HA_CHANNEL_TYPE_COUNT ? "it must be feishu, dingtalk, wecom, slack, webhook or mail" : NULL;
+		return word == HA_CHANNEL_TYPE_COUNT ? "it must be one of:" HA_CHANNEL_TYPE_NAMES : NULL;
 	}
 	if (strcmp(key, "severity") == 0)
 	{
@@ -219,7 +219,7 @@ static const char *
 check(const HaChannel *channel)
 {
 	if (channel->type == HA_CHANNEL_TYPE_COUNT)
-		return "\"type\" is missing: feishu, dingtalk, wecom, slack, webhook or mail";
+		return "\"type\" is missing; it is one of:" HA_CHANNEL_TYPE_NAMES;
 	if (channel->url[0] == '\0')
 		return "\"url\" is missing";
 	if (channel->ca_file[0] != '\0' && channel->ca_file[0] != '/')

@@ -109,6 +109,11 @@ typedef struct HaLayout
 /* Makes the body and returns its length; 0 when it failed, HA_LAYOUT_TOO_LONG when it needs fewer lines. */
 typedef size_t (*HaLayOut)(HaLayout *layout);
 
+#define HA_CHANNEL_TYPE_FUNCTIONS(id, name, code, ...) \
+	extern size_t ha_##code##_layout(HaLayout *layout); \
+	extern HaVerdict ha_##code##_judge(const HaWebhookAnswer *answer, int64_t wall_s, char *reason, size_t size);
+HA_CHANNEL_TYPES(HA_CHANNEL_TYPE_FUNCTIONS)
+
 /* Sets the verdict when the HTTP status is enough for it. False: look at the body. */
 extern bool ha_channel_judge_status(const HaWebhookAnswer *answer, HaVerdict *verdict, char *reason, size_t size);
 

@@ -1,31 +1,27 @@
 /*
  * channel_send.c: a batch on its way through a channel, and what comes back (see channel.h).
  */
-#include <assert.h>
-#include <inttypes.h>
-#include <jansson.h>
-#include <openssl/evp.h>
-#include <openssl/hmac.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "notify/alertmanager.h"
 #include "notify/channel.h"
-#include "notify/dingtalk.h"
-#include "notify/feishu.h"
-#include "notify/mail.h"
 #include "common/secret.h"
-#include "notify/slack.h"
-#include "notify/wecom.h"
 
 #define BODY_MAX (256 * 1024)
 #define JSON_TYPE "application/json; charset=utf-8"
 
-static const HaLayOut lay_out[HA_CHANNEL_TYPE_COUNT] = {
-	[HA_CHANNEL_FEISHU] = ha_feishu_layout,		   [HA_CHANNEL_DINGTALK] = ha_dingtalk_layout,
-	[HA_CHANNEL_WECOM] = ha_wecom_layout,		   [HA_CHANNEL_SLACK] = ha_slack_layout,
-	[HA_CHANNEL_WEBHOOK] = ha_alertmanager_layout, [HA_CHANNEL_MAIL] = ha_mail_layout,
+static const struct
+{
+	HaLayOut lay_out;
+	HaVerdict (*judge)(const HaWebhookAnswer *answer, int64_t wall_s, char *reason, size_t size);
+	const char *altered[2]; /* in a card, and in plain text */
+} types[] = {
+#define ROW(id, name, code, gap_ms, beside_ms, narrow, hold_s, in_card, in_text) \
+	{ha_##code##_layout, ha_##code##_judge, {in_card, in_text}},
+	HA_CHANNEL_TYPES(ROW)
+#undef ROW
 };
 
 /* ---- The request ---- */
@@ -38,7 +34,7 @@ fit(HaLayout *layout, size_t *length)
 	while (layout->lines > 0)
 	{
 		layout->query[0] = '\0';
-		*length = lay_out[layout->channel->type](layout);
+		*length = types[layout->channel->type].lay_out(layout);
 		if (*length != HA_LAYOUT_TOO_LONG)
 			return *length > 0 ? layout->lines : 0;
 		layout->lines = layout->lines * 3 / 4;
@@ -81,17 +77,6 @@ begin(HaWebhook *hook, const HaLayout *layout, size_t length, HaNow now, char *r
 	return begun;
 }
 
-/* What the layout writes otherwise, lest it be taken for a mention or markup; NULL = nothing. */
-static const char *
-altered_by(HaChannelType type, bool plain)
-{
-	if (type == HA_CHANNEL_DINGTALK || type == HA_CHANNEL_WECOM)
-		return "<@>`*\\#";
-	if (type == HA_CHANNEL_WEBHOOK || (type == HA_CHANNEL_FEISHU && !plain))
-		return NULL;
-	return type == HA_CHANNEL_SLACK && !plain ? "@" : "<@";
-}
-
 uint32_t
 ha_channel_send(HaWebhook *hook, const HaChannel *channel, const HaNotificationBatch *batch, const HaCard *card,
 				bool plain, int64_t wall_us, HaNow now, char *reason, size_t size)
@@ -111,8 +96,8 @@ ha_channel_send(HaWebhook *hook, const HaChannel *channel, const HaNotificationB
 	size_t length = 0;
 	uint32_t told;
 
-	if (altered_by(channel->type, plain) != NULL)
-		ha_card_keep_exact(&exact, altered_by(channel->type, plain));
+	if (types[channel->type].altered[plain] != NULL)
+		ha_card_keep_exact(&exact, types[channel->type].altered[plain]);
 	told = body != NULL ? fit(&layout, &length) : 0;
 	if (told == 0)
 		snprintf(reason, size, "the message could not be laid out");
@@ -124,113 +109,11 @@ ha_channel_send(HaWebhook *hook, const HaChannel *channel, const HaNotificationB
 	return told;
 }
 
-bool
-ha_channel_sign(const char *key, const char *text, char sign[HA_CHANNEL_SIGN_SIZE])
-{
-	unsigned char mac[32];
-	unsigned int mac_bytes = sizeof(mac);
-
-	sign[0] = '\0';
-	if (HMAC(EVP_sha256(), key, (int) strlen(key), (const unsigned char *) text, strlen(text), mac, &mac_bytes) == NULL)
-		return false;
-	EVP_EncodeBlock((unsigned char *) sign, mac, sizeof(mac));
-	return true;
-}
-
-/* ---- The answer ---- */
-
-bool
-ha_channel_judge_status(const HaWebhookAnswer *answer, HaVerdict *verdict, char *reason, size_t size)
-{
-	if (!answer->arrived)
-	{
-		snprintf(reason, size, "no answer: %s", answer->error);
-		*verdict = HA_VERDICT_RETRY;
-	}
-	else if (answer->status == 429)
-	{
-		snprintf(reason, size, "the receiver's rate limit is reached (HTTP 429)");
-		*verdict = HA_VERDICT_THROTTLE;
-	}
-	else if (answer->status == 408 || answer->status == 425 || answer->status >= 500 || answer->status < 200)
-	{
-		snprintf(reason, size, "the receiver has a temporary error (HTTP %d)", answer->status);
-		*verdict = HA_VERDICT_RETRY;
-	}
-	else if (answer->status >= 300)
-	{
-		snprintf(reason, size, "the receiver refuses the request (HTTP %d)", answer->status);
-		*verdict = HA_VERDICT_BROKEN;
-	}
-	else
-		return false;
-	return true;
-}
-
-bool
-ha_channel_code(const HaWebhookAnswer *answer, const char *key, const char *other_key, const char *text_key,
-				int64_t *code, char *text, size_t size)
-{
-	json_t *root = json_loadb(answer->body, answer->body_bytes, JSON_REJECT_DUPLICATES, NULL);
-	json_t *value = json_object_get(root, key);
-	const char *said = json_string_value(json_object_get(root, text_key));
-	bool found;
-
-	if (value == NULL && other_key != NULL)
-		value = json_object_get(root, other_key);
-	found = json_is_integer(value);
-	*code = found ? (int64_t) json_integer_value(value) : -1;
-	snprintf(text, size, "%s", said != NULL ? said : "");
-	json_decref(root);
-	return found;
-}
-
-bool
-ha_channel_clocks_differ(const HaWebhookAnswer *answer, int64_t wall_s, char *reason, size_t size)
-{
-	int64_t skew_s = wall_s - answer->date_s;
-
-	if (answer->date_s == 0 || (skew_s > -3000 && skew_s < 3000))
-		return false;
-	snprintf(reason, size,
-			 "clock skew: this machine's clock is %" PRId64 " seconds %s the robot's, so it refuses the signature",
-			 skew_s < 0 ? -skew_s : skew_s, skew_s < 0 ? "behind" : "ahead of");
-	return true;
-}
-
-HaVerdict
-ha_channel_verdict(const HaCode *codes, size_t count, int64_t code, char *reason, size_t size)
-{
-	for (size_t i = 0; i < count; i++)
-		if (codes[i].code == code)
-		{
-			snprintf(reason, size, "%s (code %" PRId64 ")", codes[i].reason, code);
-			return codes[i].verdict;
-		}
-	snprintf(reason, size, "the robot refuses the message (code %" PRId64 ")", code);
-	return HA_VERDICT_BROKEN;
-}
-
 HaVerdict
 ha_channel_judge(HaChannelType type, const HaWebhookAnswer *answer, int64_t wall_s, char *reason, size_t size)
 {
-	switch (type)
-	{
-		case HA_CHANNEL_FEISHU:
-			return ha_feishu_judge(answer, wall_s, reason, size);
-		case HA_CHANNEL_DINGTALK:
-			return ha_dingtalk_judge(answer, wall_s, reason, size);
-		case HA_CHANNEL_WECOM:
-			return ha_wecom_judge(answer, wall_s, reason, size);
-		case HA_CHANNEL_SLACK:
-			return ha_slack_judge(answer, wall_s, reason, size);
-		case HA_CHANNEL_WEBHOOK:
-			return ha_alertmanager_judge(answer, wall_s, reason, size);
-		case HA_CHANNEL_MAIL:
-			return ha_mail_judge(answer, wall_s, reason, size);
-		case HA_CHANNEL_TYPE_COUNT:
-			break;
-	}
+	if (type < HA_CHANNEL_TYPE_COUNT)
+		return types[type].judge(answer, wall_s, reason, size);
 	snprintf(reason, size, "the channel has an unknown type");
 	return HA_VERDICT_BROKEN;
 }

@@ -112,6 +112,7 @@ calls_of(HaText *text, const HaLayout *layout)
 	return json_pack("{s:o, s:b}", "atMobiles", mobiles, "isAtAll", all);
 }
 
+/* Markdown, or a text when `plain`; the signature goes into layout->query. */
 size_t
 ha_dingtalk_layout(HaLayout *layout)
 {

@@ -15,9 +15,4 @@
  */
 extern bool ha_dingtalk_sign(const char *secret, int64_t timestamp_ms, char sign[HA_CHANNEL_SIGN_SIZE]);
 
-/* Markdown, or a text when `plain`; the signature goes into layout->query. */
-extern size_t ha_dingtalk_layout(HaLayout *layout);
-
-extern HaVerdict ha_dingtalk_judge(const HaWebhookAnswer *answer, int64_t wall_s, char *reason, size_t size);
-
 #endif

@@ -135,6 +135,7 @@ sign_message(json_t *message, const char *secret, int64_t wall_s)
 		json_object_set_new(message, "sign", json_string(sign)) == 0;
 }
 
+/* A card of version 1.0, or the same as a text when `plain`; signed when the channel has a secret. */
 size_t
 ha_feishu_layout(HaLayout *layout)
 {

@@ -17,9 +17,4 @@
  */
 extern bool ha_feishu_sign(const char *secret, int64_t timestamp_s, char sign[HA_CHANNEL_SIGN_SIZE]);
 
-/* A card of version 1.0, or the same as a text when `plain`; signed when the channel has a secret. */
-extern size_t ha_feishu_layout(HaLayout *layout);
-
-extern HaVerdict ha_feishu_judge(const HaWebhookAnswer *answer, int64_t wall_s, char *reason, size_t size);
-
 #endif

@@ -1,5 +1,7 @@
 /*
- * mail.c: see mail.h.
+ * mail.c: mails (RFC 5322, 2045, 2047).
+ *
+ * All texts are encoded in base64, so that none can add a header or end the mail.
  */
 #include <inttypes.h>
 #include <openssl/evp.h>
@@ -7,7 +9,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "notify/mail.h"
+#include "notify/channel.h"
 #include "common/pure/text.h"
 
 #define TEXT_MAX 32768

@@ -1,12 +1,10 @@
-/*
- * slack.c: see slack.h.
- */
+/* slack.c: incoming webhooks of Slack and compatible receivers (Mattermost, Rocket.Chat, Discord's /slack). */
 #include <inttypes.h>
 #include <jansson.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "notify/slack.h"
+#include "notify/channel.h"
 #include "common/pure/text.h"
 
 #define TEXT_MAX 12000

@@ -1,12 +1,14 @@
 /*
- * wecom.c: see wecom.h.
+ * wecom.c: the group robot of WeCom.
+ *
+ * It answers HTTP 200 even when it refuses a message. Markdown can have 4,096 bytes, a text 2,048.
  */
 #include <inttypes.h>
 #include <jansson.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "notify/wecom.h"
+#include "notify/channel.h"
 #include "common/pure/text.h"
 
 #define MARKDOWN_MAX 4096

@@ -58,6 +58,13 @@ extern HaLost ha_rejoin_count_lost(const HaRejoin *r, HaTli tli, HaLsn fork);
 /* Logs what is discarded and where it is kept, and leaves that for the server to record as an event. */
 extern void ha_rejoin_report_lost(HaRejoin *r, const HaLost *lost);
 
+/* Removes what an earlier rewind or clone has left, and its marker. */
+extern bool ha_rejoin_clear(HaRejoin *r);
+
+/* A clone from its beginning, and from where the copy is whole. */
+extern HaRejoinResult ha_rejoin_clone(HaRejoin *r);
+extern HaRejoinResult ha_rejoin_clone_swap(HaRejoin *r);
+
 /* The end: what is new comes in. */
 extern HaRejoinResult ha_rejoin_come_in(HaRejoin *r);
 

@@ -7,8 +7,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "common/path.h"
 #include "settings/alike.h"
-#include "backup/repository.h"
 #include "peer/address.h"
 #include "common/clock.h"
 #include "common/files.h"

@@ -9,8 +9,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/path.h"
 #include "settings/bring.h"
-#include "backup/repository.h"
 #include "pgtools/conffile.h"
 #include "common/files.h"
 #include "pgtools/login.h"

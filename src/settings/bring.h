@@ -7,7 +7,6 @@
 #ifndef HA_SETTINGS_BRING_H
 #define HA_SETTINGS_BRING_H
 
-#include "rejoin/clone/clone.h"
 #include "member/local.h"
 #include "pgtools/pure/ledger.h"
 

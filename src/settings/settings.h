@@ -7,7 +7,6 @@
 #ifndef HA_SETTINGS_SETTINGS_H
 #define HA_SETTINGS_SETTINGS_H
 
-#include "rejoin/clone/clone_progress.h"
 #include "member/local.h"
 
 #define HA_SETTINGS_BLOCK_SIZE 8192

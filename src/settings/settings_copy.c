@@ -6,8 +6,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "common/path.h"
 #include "settings/bring.h"
-#include "backup/repository.h"
 #include "settings/settings.h"
 #include "pgtools/conffile.h"
 #include "common/files.h"

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "backup/repository.h"
+#include "common/path.h"
 #include "settings/settings.h"
 #include "peer/address.h"
 #include "pgtools/conffile.h"

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "backup/repository.h"
+#include "common/path.h"
 #include "settings/settings.h"
 #include "pgtools/conffile.h"
 #include "common/files.h"

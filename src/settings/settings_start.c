@@ -6,7 +6,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "backup/repository.h"
+#include "common/path.h"
 #include "settings/settings.h"
 #include "pgtools/conffile.h"
 #include "common/files.h"

@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/path.h"
 #include "member/keyring.h"
-#include "backup/repository.h"
 #include "settings/setup.h"
 #include "member/watermark.h"
 #include "common/files.h"

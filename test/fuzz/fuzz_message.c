@@ -12,10 +12,7 @@
 #include "notify/channel.h"
 #include "notify/dingtalk.h"
 #include "notify/feishu.h"
-#include "notify/mail.h"
 #include "notify/message.h"
-#include "notify/slack.h"
-#include "notify/wecom.h"
 
 #define CHECK(claim) ((claim) ? (void) 0 : abort())
 

@@ -6,6 +6,8 @@
 #include "runtime/server/compat.h"
 
 #include "access/htup_details.h"
+#include "alerts/server/shmem.h"
+#include "notify/server/shmem.h"
 #include "runtime/server/row.h"
 #include "commands/extension.h"
 #include "funcapi.h"
@@ -248,7 +250,8 @@ warn_of_dead_rules(void)
 	if (ha_shmem != NULL && ha_guc_monitor && get_database_oid(ha_guc_database, true) != MyDatabaseId)
 		ereport(WARNING, errmsg("the rules of this database are not evaluated: those of \"%s\" are", ha_guc_database),
 				errhint("Create the extension there, or change pg_haops.database."));
-	if (ha_shmem != NULL && ha_guc_monitor && !RecoveryInProgress() && pg_atomic_read_u32(&ha_shmem->run_lacking) != 0)
+	if (ha_shmem != NULL && ha_guc_monitor && !RecoveryInProgress() &&
+		pg_atomic_read_u32(&ha_alerts_shmem->run_lacking) != 0)
 		ereport(WARNING, errmsg("no alert rule is evaluated: no background worker is free for them"),
 				errhint("Add 6 to max_worker_processes, and restart the server."));
 }
@@ -264,7 +267,8 @@ ha_api_alert_channels(PG_FUNCTION_ARGS)
 				(errmsg("pg_haops is not loaded: no alerts are sent"),
 				 errhint("Add \"pg_haops\" to shared_preload_libraries and 6 to max_worker_processes, and restart.")));
 	warn_of_dead_rules();
-	if (ha_shmem == NULL || !ha_box_read(&ha_shmem->channels_box, ha_shmem->channels, views, sizeof(*views)))
+	if (ha_shmem == NULL ||
+		!ha_box_read(&ha_notify_shmem->channels_box, ha_notify_shmem->channels, views, sizeof(*views)))
 		return (Datum) 0;
 	for (uint32 i = 0; i < views->count; i++)
 		put_channel(fcinfo, &views->channel[i]);
@@ -277,7 +281,7 @@ ha_api_alert_observed(PG_FUNCTION_ARGS)
 {
 	HaObserved *observed = palloc0(sizeof(HaObserved));
 	bool any = ha_shmem != NULL &&
-		ha_box_read(&ha_shmem->observed_box, ha_shmem->observed, observed, sizeof(*observed));
+		ha_box_read(&ha_alerts_shmem->observed_box, ha_alerts_shmem->observed, observed, sizeof(*observed));
 
 	PG_RETURN_TEXT_P(cstring_to_text(
 		psprintf("{\"now_us\":" INT64_FORMAT ",\"results\":%s}", ha_clock_boot_us(), any ? observed->json : "[]")));
@@ -289,8 +293,8 @@ ha_api_alert_observed(PG_FUNCTION_ARGS)
 static void
 end_test(int code, Datum arg)
 {
-	pg_atomic_write_u32(&ha_shmem->test_asker, 0);
-	pg_atomic_write_u32(&ha_shmem->test.state, HA_OUTGOING_FREE);
+	pg_atomic_write_u32(&ha_notify_shmem->test_asker, 0);
+	pg_atomic_write_u32(&ha_notify_shmem->test.state, HA_OUTGOING_FREE);
 }
 
 static void
@@ -298,17 +302,17 @@ begin_test(const char *channel)
 {
 	uint32 expected = HA_OUTGOING_FREE;
 
-	if (!pg_atomic_compare_exchange_u32(&ha_shmem->test.state, &expected, HA_OUTGOING_FILLING))
+	if (!pg_atomic_compare_exchange_u32(&ha_notify_shmem->test.state, &expected, HA_OUTGOING_FILLING))
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_IN_USE), errmsg("another channel is being tested"),
 				 errhint("Try again in a few seconds.")));
-	pg_atomic_write_u32(&ha_shmem->test_asker, (uint32) ha_my_proc_number() + 1);
-	strlcpy(ha_shmem->test.channel, channel, sizeof(ha_shmem->test.channel));
-	ha_shmem->test.number = GetCurrentTimestamp();
-	ha_shmem->test.length = 0;
-	ha_shmem->test.answer[0] = '\0';
+	pg_atomic_write_u32(&ha_notify_shmem->test_asker, (uint32) ha_my_proc_number() + 1);
+	strlcpy(ha_notify_shmem->test.channel, channel, sizeof(ha_notify_shmem->test.channel));
+	ha_notify_shmem->test.number = GetCurrentTimestamp();
+	ha_notify_shmem->test.length = 0;
+	ha_notify_shmem->test.answer[0] = '\0';
 	pg_write_barrier();
-	pg_atomic_write_u32(&ha_shmem->test.state, HA_OUTGOING_READY);
+	pg_atomic_write_u32(&ha_notify_shmem->test.state, HA_OUTGOING_READY);
 	ha_shmem_wake(&ha_shmem->sender_proc);
 }
 
@@ -318,7 +322,7 @@ wait_for_test(void)
 {
 	HaUs limit_us = ha_clock_now().boot_us + (HaUs) TEST_LIMIT_MS * HA_US_PER_MS;
 
-	while (pg_atomic_read_u32(&ha_shmem->test.state) != HA_OUTGOING_DONE)
+	while (pg_atomic_read_u32(&ha_notify_shmem->test.state) != HA_OUTGOING_DONE)
 	{
 		if (ha_clock_now().boot_us > limit_us)
 			return false;
@@ -350,8 +354,8 @@ ha_api_test_alert(PG_FUNCTION_ARGS)
 	PG_ENSURE_ERROR_CLEANUP(end_test, (Datum) 0);
 	{
 		answered = wait_for_test();
-		value[0] = BoolGetDatum(answered && ha_shmem->test.verdict == HA_VERDICT_DELIVERED);
-		value[1] = CStringGetTextDatum(answered ? pnstrdup(ha_shmem->test.answer, HA_OUTGOING_ANSWER_SIZE) :
+		value[0] = BoolGetDatum(answered && ha_notify_shmem->test.verdict == HA_VERDICT_DELIVERED);
+		value[1] = CStringGetTextDatum(answered ? pnstrdup(ha_notify_shmem->test.answer, HA_OUTGOING_ANSWER_SIZE) :
 												  "the sender did not answer in time");
 	}
 	PG_END_ENSURE_ERROR_CLEANUP(end_test, (Datum) 0);

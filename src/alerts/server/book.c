@@ -11,6 +11,7 @@
 #include "catalog/pg_type_d.h"
 #include "common/hashfn.h"
 #include "notify/server/guc_sender.h"
+#include "notify/server/shmem.h"
 #include "runtime/server/shmem.h"
 #include "utils/builtins.h"
 #include "utils/json.h"
@@ -425,7 +426,7 @@ void
 ha_book_page_begin(HaBookPage *page, const char *node, int64 now_us)
 {
 	*page = (HaBookPage){node, now_us, ha_silences_now(), palloc0(sizeof(HaChannelViews))};
-	if (!ha_box_read(&ha_shmem->channels_box, ha_shmem->channels, page->channels, sizeof(HaChannelViews)))
+	if (!ha_box_read(&ha_notify_shmem->channels_box, ha_notify_shmem->channels, page->channels, sizeof(HaChannelViews)))
 		page->channels->count = 0;
 	initStringInfo(&page->alerts);
 	initStringInfo(&page->notifications);

@@ -11,6 +11,7 @@
 #include "common/clock.h"
 #include "lib/stringinfo.h"
 #include "mb/pg_wchar.h"
+#include "notify/server/shmem.h"
 #include "runtime/server/monitor_query.h"
 #include "notify/server/outgoing.h"
 #include "runtime/server/shmem.h"
@@ -27,9 +28,9 @@ outgoing_of(const char *channel)
 {
 	for (int i = 0; i < HA_CHANNELS_MAX; i++)
 	{
-		if (pg_atomic_read_u32(&ha_shmem->outgoing[i].state) != HA_OUTGOING_FREE &&
-			strcmp(ha_shmem->outgoing[i].channel, channel) == 0)
-			return &ha_shmem->outgoing[i];
+		if (pg_atomic_read_u32(&ha_notify_shmem->outgoing[i].state) != HA_OUTGOING_FREE &&
+			strcmp(ha_notify_shmem->outgoing[i].channel, channel) == 0)
+			return &ha_notify_shmem->outgoing[i];
 	}
 	return NULL;
 }
@@ -39,8 +40,8 @@ free_outgoing(void)
 {
 	for (int i = 0; i < HA_CHANNELS_MAX; i++)
 	{
-		if (pg_atomic_read_u32(&ha_shmem->outgoing[i].state) == HA_OUTGOING_FREE)
-			return &ha_shmem->outgoing[i];
+		if (pg_atomic_read_u32(&ha_notify_shmem->outgoing[i].state) == HA_OUTGOING_FREE)
+			return &ha_notify_shmem->outgoing[i];
 	}
 	return NULL;
 }
@@ -53,7 +54,7 @@ ha_alert_reclaim(void)
 	initStringInfo(&numbers);
 	for (int i = 0; i < HA_CHANNELS_MAX; i++)
 	{
-		HaOutgoing *outgoing = &ha_shmem->outgoing[i];
+		HaOutgoing *outgoing = &ha_notify_shmem->outgoing[i];
 
 		if (pg_atomic_read_u32(&outgoing->state) != HA_OUTGOING_FREE)
 			appendStringInfo(&numbers, "%s" INT64_FORMAT, numbers.len > 0 ? "," : "", outgoing->number);
@@ -220,7 +221,7 @@ record_answers(const char *node)
 {
 	for (int i = 0; i < HA_CHANNELS_MAX; i++)
 	{
-		HaOutgoing *outgoing = &ha_shmem->outgoing[i];
+		HaOutgoing *outgoing = &ha_notify_shmem->outgoing[i];
 
 		if (pg_atomic_read_u32(&outgoing->state) != HA_OUTGOING_DONE)
 			continue;
@@ -241,7 +242,7 @@ ha_alert_claim(const char *node)
 	if (channels_waiting() == NULL)
 		return -1;
 	await_standby();
-	(void) ha_box_read(&ha_shmem->channels_box, ha_shmem->channels, views, sizeof(*views));
+	(void) ha_box_read(&ha_notify_shmem->channels_box, ha_notify_shmem->channels, views, sizeof(*views));
 	for (uint32 i = 0; i < views->count; i++)
 	{
 		const HaChannelView *channel = &views->channel[i];

@@ -6,6 +6,7 @@
 #include "alerts/server/eval.h"
 
 #include "access/xact.h"
+#include "alerts/server/shmem.h"
 #include "common/clock.h"
 #include "alerts/server/book.h"
 #include "alerts/server/runs.h"
@@ -309,7 +310,7 @@ ha_eval_publish(void)
 	if ((size_t) json.len >= sizeof(observed->json))
 		elog(ERROR, "there are too many rules");
 	observed->length = (uint32) strlcpy(observed->json, json.data, sizeof(observed->json));
-	ha_box_write(&ha_shmem->observed_box, ha_shmem->observed, observed, sizeof(*observed));
+	ha_box_write(&ha_alerts_shmem->observed_box, ha_alerts_shmem->observed, observed, sizeof(*observed));
 	pfree(json.data);
 	pfree(entries);
 	pfree(observed);

@@ -6,12 +6,12 @@
 #include "alerts/server/results.h"
 
 #include "access/xact.h"
+#include "alerts/server/shmem.h"
 #include "catalog/pg_type_d.h"
 #include "alerts/server/book.h"
 #include "alerts/server/part.h"
 #include "runtime/server/monitor_ask.h"
 #include "runtime/server/monitor_query.h"
-#include "runtime/server/shmem.h"
 #include "utils/builtins.h"
 #include "utils/snapmgr.h"
 
@@ -217,13 +217,13 @@ answered_of(List *results)
 List *
 ha_results_own(List *rules, const HaStatus *status, bool complete)
 {
-	uint64 version = pg_atomic_read_u64(&ha_shmem->observed_box.version);
+	uint64 version = pg_atomic_read_u64(&ha_alerts_shmem->observed_box.version);
 	List *results;
 
 	if (version == own_version && !complete)
 		return NIL;
 	results = expected_of(rules, ha_alert_node(status), true,
-						  complete && pg_atomic_read_u32(&ha_shmem->run_lacking) != 0 ? NO_WORKER : NOT_YET);
+						  complete && pg_atomic_read_u32(&ha_alerts_shmem->run_lacking) != 0 ? NO_WORKER : NOT_YET);
 	own_version = version;
 	results = take_answer(rules, results, ha_monitor_query(ASK, 0, NULL, ASK_LIMIT_MS), &seen_us[status->id]);
 	return complete ? results : answered_of(results);

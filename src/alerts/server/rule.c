@@ -45,6 +45,19 @@ ha_rule_severity_name(HaSeverity severity)
 
 /* ---- Reading the table ---- */
 
+uint32
+ha_words_labels(HeapTuple tuple, TupleDesc form, int names, int values, HaLabelText *labels, uint32 most)
+{
+	HaWords name = ha_words_of(tuple, form, names);
+	HaWords value = ha_words_of(tuple, form, values);
+	uint32 count = (uint32) Min(name.count, value.count);
+
+	count = Min(count, most);
+	for (uint32 i = 0; i < count; i++)
+		labels[i] = (HaLabelText){name.word[i], value.word[i]};
+	return count;
+}
+
 static int64
 us_of(HeapTuple tuple, TupleDesc form, int column)
 {

@@ -118,6 +118,9 @@ extern void ha_rule_evaluate(const HaRule *rule, SPIPlanPtr *plan, HaOutcome *ou
  */
 extern void ha_rule_check(const char *query, bool compares, HaWords identified_by);
 
+/* Names and values of two columns of type text[] as labels: at most `most` of them. Returns how many. */
+extern uint32 ha_words_labels(HeapTuple tuple, TupleDesc form, int names, int values, HaLabelText *labels, uint32 most);
+
 /* ---- What the rows of a query say, and the words for them ---- */
 
 #define HA_FINDING_ROWS_READ_MAX 10000

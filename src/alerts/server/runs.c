@@ -5,6 +5,7 @@
 
 #include "alerts/server/runs.h"
 
+#include "alerts/server/shmem.h"
 #include "common/clock.h"
 #include "status/pure/cluster_event.h"
 #include "postmaster/bgworker.h"
@@ -23,7 +24,7 @@ static uint32 own_number;
 static HaRun *
 run_of(uint32 number)
 {
-	return &ha_shmem->run[number % HA_RUNS_MAX];
+	return &ha_alerts_shmem->run[number % HA_RUNS_MAX];
 }
 
 /* ---- The alerts worker ---- */
@@ -54,12 +55,12 @@ start(uint32 number)
 static void
 bar(const char *rule)
 {
-	HaBarred *barred = &ha_shmem->barred[0];
+	HaBarred *barred = &ha_alerts_shmem->barred[0];
 
 	for (int i = 1; i < HA_RUNS_MAX; i++)
 	{
-		if (pg_atomic_read_u64(&ha_shmem->barred[i].until_us) < pg_atomic_read_u64(&barred->until_us))
-			barred = &ha_shmem->barred[i];
+		if (pg_atomic_read_u64(&ha_alerts_shmem->barred[i].until_us) < pg_atomic_read_u64(&barred->until_us))
+			barred = &ha_alerts_shmem->barred[i];
 	}
 	pg_atomic_write_u64(&barred->until_us, 0);
 	strlcpy(barred->rule, rule, sizeof(barred->rule));
@@ -118,7 +119,7 @@ ha_runs_watch(void)
 	static BackgroundWorkerHandle *handle = NULL;
 	static HaUs started_us = 0;
 	static HaUs again_us = 0;
-	uint32 number = pg_atomic_read_u32(&ha_shmem->run_number);
+	uint32 number = pg_atomic_read_u32(&ha_alerts_shmem->run_number);
 	HaUs now_us = ha_clock_boot_us();
 	uint32 next;
 	pid_t pid;
@@ -144,7 +145,7 @@ ha_runs_watch(void)
 	if (next != number)
 	{
 		pg_atomic_write_u64(&run_of(next)->since_us, 0);
-		pg_atomic_write_u32(&ha_shmem->run_number, next);
+		pg_atomic_write_u32(&ha_alerts_shmem->run_number, next);
 		handle = start(next);
 	}
 	if (handle != NULL)
@@ -157,7 +158,7 @@ ha_runs_watch(void)
 							": no background worker can be started for them; see "
 							"max_worker_processes, and end what keeps the processes \"pg_haops rules\" busy");
 	}
-	pg_atomic_write_u32(&ha_shmem->run_lacking, handle == NULL);
+	pg_atomic_write_u32(&ha_alerts_shmem->run_lacking, handle == NULL);
 	return handle != NULL;
 }
 
@@ -180,7 +181,7 @@ ha_runs_enter(uint32 number)
 bool
 ha_runs_newest(void)
 {
-	return pg_atomic_read_u32(&ha_shmem->run_number) == own_number;
+	return pg_atomic_read_u32(&ha_alerts_shmem->run_number) == own_number;
 }
 
 void
@@ -207,7 +208,7 @@ ha_runs_stuck(const char *rule)
 	strlcpy(name, rule, sizeof(name));
 	for (uint32 i = 0; i < HA_RUNS_MAX; i++)
 	{
-		HaRun *run = &ha_shmem->run[i];
+		HaRun *run = &ha_alerts_shmem->run[i];
 		HaUs since_us = (HaUs) pg_atomic_read_u64(&run->since_us);
 		uint32 pid = pg_atomic_read_u32(&run->pid);
 
@@ -218,10 +219,10 @@ ha_runs_stuck(const char *rule)
 	}
 	for (uint32 i = 0; i < HA_RUNS_MAX; i++)
 	{
-		HaUs left_us = (HaUs) pg_atomic_read_u64(&ha_shmem->barred[i].until_us) - ha_clock_boot_us();
+		HaUs left_us = (HaUs) pg_atomic_read_u64(&ha_alerts_shmem->barred[i].until_us) - ha_clock_boot_us();
 
 		pg_read_barrier();
-		if (left_us > 0 && strcmp(ha_shmem->barred[i].rule, name) == 0)
+		if (left_us > 0 && strcmp(ha_alerts_shmem->barred[i].rule, name) == 0)
 			return psprintf("it could not be ended, or has ended its process; it is tried again in " INT64_FORMAT " s",
 							left_us / (1000 * HA_US_PER_MS));
 	}

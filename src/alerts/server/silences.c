@@ -8,6 +8,7 @@
 #include "access/xlog.h"
 #include "executor/spi.h"
 #include "common/clock.h"
+#include "notify/server/shmem.h"
 #include "runtime/server/guc_monitor.h"
 #include "runtime/server/monitor_ask.h"
 #include "runtime/server/monitor_query.h"
@@ -150,7 +151,7 @@ ha_silences_publish(const HaStatus *status)
 		for (int i = 0; i < 3; i++)
 			strlcpy(all->silence[all->count].pattern[i], field[2 + i], HA_NOTIFICATION_NAME_SIZE);
 	}
-	ha_box_write(&ha_shmem->silences_box, ha_shmem->silences, all, sizeof(*all));
+	ha_box_write(&ha_notify_shmem->silences_box, ha_notify_shmem->silences, all, sizeof(*all));
 	pfree(all);
 }
 
@@ -159,5 +160,5 @@ ha_silences_withdraw(void)
 {
 	static const HaOutboxSilences none;
 
-	ha_box_write(&ha_shmem->silences_box, ha_shmem->silences, &none, sizeof(none));
+	ha_box_write(&ha_notify_shmem->silences_box, ha_notify_shmem->silences, &none, sizeof(none));
 }

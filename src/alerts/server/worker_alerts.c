@@ -11,7 +11,10 @@
 #include "runtime/server/workers.h"
 
 #include "access/xact.h"
+#include "alerts/server/shmem.h"
 #include "common/clock.h"
+#include "inspect/server/monitor/guc_samples.h"
+#include "notify/server/shmem.h"
 #include "status/pure/cluster_event.h"
 #include "alerts/server/book.h"
 #include "alerts/server/claim.h"
@@ -22,7 +25,6 @@
 #include "runtime/server/guc_monitor.h"
 #include "runtime/server/intervals.h"
 #include "runtime/server/monitor_query.h"
-#include "cluster/server/preflight.h"
 #include "runtime/server/guc.h"
 #include "runtime/server/shmem.h"
 #include "runtime/server/turns.h"
@@ -115,7 +117,7 @@ publish_waiting(void)
 						 " AND d.channel IN (SELECT name FROM haops_internal.alert_channels())",
 						 0, NULL, QUERY_LIMIT_MS);
 
-	pg_atomic_write_u64(&ha_shmem->alerts_waiting_us, waiting != NULL ? strtou64(waiting, NULL, 10) : 0);
+	pg_atomic_write_u64(&ha_notify_shmem->alerts_waiting_us, waiting != NULL ? strtou64(waiting, NULL, 10) : 0);
 }
 
 /* One rule tells when others can't be evaluated. When that one can't either, an event must, and no heartbeat comes. */
@@ -152,7 +154,7 @@ lead(bool evaluated)
 		round_of(rules, results);
 	publish_waiting();
 	if (evaluated && !is_blind())
-		pg_atomic_write_u64(&ha_shmem->alerts_round_us, (uint64) ha_clock_boot_us());
+		pg_atomic_write_u64(&ha_notify_shmem->alerts_round_us, (uint64) ha_clock_boot_us());
 	next_ms = ha_alert_claim(ha_alert_node(&status));
 	expire();
 	return next_ms >= 0 ? Min(next_ms, TURN_MS) : TURN_MS;
@@ -180,7 +182,7 @@ change_part(HaAlertPart to)
 	if (to == HA_ALERT_LEAD)
 		ha_alert_reclaim();
 	else
-		pg_atomic_write_u64(&ha_shmem->alerts_round_us, 0);
+		pg_atomic_write_u64(&ha_notify_shmem->alerts_round_us, 0);
 	part = to;
 }
 
@@ -221,7 +223,7 @@ ha_worker_alerts_main(Datum arg)
 						   .turn = turn,
 						   .failed = forget,
 						   .always = ha_preflight_member ? ha_event_spool_keep : NULL,
-						   .database_bad = &ha_shmem->alerts_database_bad};
+						   .database_bad = &ha_alerts_shmem->alerts_database_bad};
 
 	ha_shmem_attach(&ha_shmem->alerts_proc);
 	if (ha_preflight_member)

@@ -9,6 +9,7 @@
 #include "runtime/server/workers.h"
 
 #include "access/xlogrecovery.h"
+#include "alerts/server/shmem.h"
 #include "common/clock.h"
 #include "status/pure/cluster_event.h"
 #include "replication/walreceiver.h"
@@ -91,7 +92,7 @@ ha_worker_rules_main(Datum arg)
 						   .trouble = HA_CLUSTER_EVENT_NO_RULES,
 						   .turn = turn,
 						   .failed = forget,
-						   .database_bad = &ha_shmem->alerts_database_bad};
+						   .database_bad = &ha_alerts_shmem->alerts_database_bad};
 
 	ha_runs_enter(DatumGetUInt32(arg));
 	ha_turns_run(&turns);

@@ -6,9 +6,6 @@
 
 #include "common/pure/types.h"
 
-#define HA_SECOND_US (1000 * HA_US_PER_MS)
-#define HA_DAY_US (86400 * HA_SECOND_US)
-
 /* What a failover has left behind a fork, WAL or a backup, is kept at least so long. */
 #define HA_RETENTION_ASIDE_US (30 * HA_DAY_US)
 

@@ -10,6 +10,7 @@
 #include "access/xlogarchive.h"
 #include "access/xlogrecovery.h"
 #include "common/file_perm.h"
+#include "fence/server/shmem.h"
 #include "member/keyring.h"
 #include "fmgr.h"
 #include "common/files.h"

@@ -10,8 +10,8 @@
 #include <unistd.h>
 
 #include "cli/operate/change.h"
+#include "common/path.h"
 #include "settings/bring.h"
-#include "backup/repository.h"
 #include "common/clock.h"
 #include "common/files.h"
 #include "common/moment.h"

@@ -13,8 +13,8 @@
 #include "cli/commands.h"
 #include "cli/operate/switchover.h"
 #include "cli/operate/switchover_check.h"
+#include "common/path.h"
 #include "settings/bring.h"
-#include "backup/repository.h"
 #include "common/clock.h"
 #include "pgtools/login.h"
 #include "common/mac.h"
@@ -23,7 +23,6 @@
 #include "common/process.h"
 #include "pgtools/schema.h"
 #include "status/pure/members.h"
-#include "backup/pure/retention.h"
 #include "status/pure/verdict.h"
 
 #define COMMIT_US (10 * HA_US_PER_MS)

@@ -21,7 +21,6 @@
 #include "common/moment.h"
 #include "common/process.h"
 #include "status/pure/members.h"
-#include "backup/pure/retention.h"
 #include "status/pure/verdict.h"
 
 #define AGAIN_US (100 * HA_US_PER_MS)

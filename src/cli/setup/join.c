@@ -6,17 +6,17 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "backup/repository.h"
 #include "cli/reach.h"
 #include "cli/setup/join.h"
 #include "cli/setup/leave.h"
+#include "common/path.h"
 #include "rejoin/gap.h"
 #include "settings/alike.h"
 #include "member/archived.h"
 #include "rejoin/clone/clone_source.h"
 #include "rejoin/clone/places.h"
 #include "settings/setup.h"
-#include "settings/suitable.h"
+#include "rejoin/clone/suitable.h"
 #include "pgtools/waldump.h"
 #include "common/files.h"
 #include "common/mac.h"

@@ -6,7 +6,7 @@
 #ifndef HA_CLI_SETUP_VACATE_H
 #define HA_CLI_SETUP_VACATE_H
 
-#include "backup/repository.h"
+#include "common/path.h"
 #include "member/local.h"
 
 typedef struct HaVacated

@@ -5,9 +5,9 @@
 
 #include "cli/commands.h"
 #include "cli/status/status_view.h"
-#include "backup/repository.h"
 #include "common/clock.h"
 #include "common/moment.h"
+#include "common/path.h"
 
 static HaReach reach = {.timeout_s = HA_REACH_TIMEOUT_S};
 static const char *since;

@@ -9,9 +9,9 @@
 #include <unistd.h>
 
 #include "cli/status/findings.h"
+#include "common/path.h"
 #include "rejoin/aside.h"
 #include "rejoin/marker.h"
-#include "backup/repository.h"
 #include "settings/settings.h"
 #include "pgtools/conffile.h"
 #include "common/files.h"

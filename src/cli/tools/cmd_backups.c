@@ -13,7 +13,6 @@
 #include "common/files.h"
 #include "common/clock.h"
 #include "common/moment.h"
-#include "backup/pure/retention.h"
 
 #define DRILLS_SHOWN 5
 

@@ -18,7 +18,6 @@
 #include "common/mac.h"
 #include "pgtools/pgconn.h"
 #include "pgtools/schema.h"
-#include "backup/pure/retention.h"
 #include "common/pure/text.h"
 
 #define TEXT_BYTES_MAX ((size_t) 16 << 20)

@@ -17,7 +17,6 @@
 #include "common/moment.h"
 #include "common/private.h"
 #include "common/socket.h"
-#include "backup/pure/retention.h"
 
 /* Bytes a second, until a drill has measured them. */
 #define COPY_RATE 150e6

@@ -22,6 +22,7 @@
 #include "notify/message.h"
 #include "notify/notifier.h"
 #include "common/pure/text.h"
+#include "status/pure/members.h"
 
 #define SECRET_BYTES_MIN 4
 #define US_PER_S INT64_C(1000000)
@@ -163,7 +164,7 @@ fill_in(HaNotificationBatch *batch, const HaNotifierRequest *request, const HaCa
 	}
 	memcpy(batch->channel, request->channel, sizeof(batch->channel));
 	memcpy(batch->cluster, request->cluster, sizeof(batch->cluster));
-	ha_card_member(context->config, context->sender, batch->sender, sizeof(batch->sender));
+	ha_members_label(context->config, context->sender, batch->sender, sizeof(batch->sender));
 	if (context->sender == 0 || (context->config == NULL && batch->cluster[0] != '\0'))
 		memcpy(batch->sender, batch->cluster, sizeof(batch->sender));
 	return batch->count > 0;

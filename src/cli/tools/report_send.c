@@ -12,7 +12,6 @@
 #include "notify/channel.h"
 #include "common/clock.h"
 #include "common/process.h"
-#include "backup/pure/retention.h"
 #include "common/pure/text.h"
 
 #define TRIES 3

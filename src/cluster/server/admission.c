@@ -5,12 +5,14 @@
 
 #include "access/xact.h"
 #include "catalog/objectaccess.h"
+#include "fence/server/shmem.h"
 #include "member/keyring.h"
 #include "pgtools/login.h"
 #include "common/mac.h"
 #include "libpq/auth.h"
 #include "libpq/crypt.h"
 #include "libpq/libpq-be.h"
+#include "replication/server/shmem.h"
 #include "replication/walsender.h"
 #include "replication/walsender_private.h"
 #include "fence/server/acknowledge.h"
@@ -145,8 +147,8 @@ keep_connections_for_members(const char *user)
 static void
 refuse_old_login(const char *role)
 {
-	uint32 roles = pg_atomic_read_u32(&ha_shmem->login_roles);
-	TimestampTz since = (TimestampTz) pg_atomic_read_u64(&ha_shmem->login_since);
+	uint32 roles = pg_atomic_read_u32(&ha_replication_shmem->login_roles);
+	TimestampTz since = (TimestampTz) pg_atomic_read_u64(&ha_replication_shmem->login_since);
 
 	if (MyStartTimestamp < since && since <= GetCurrentTimestamp()) /* a clock that was set back locks nobody out */
 		ereport(FATAL,

@@ -5,11 +5,11 @@
 
 #include "cluster/server/auto_switchover.h"
 
+#include "cluster/server/shmem.h"
 #include "common/clock.h"
 #include "status/pure/cluster_event.h"
 #include "status/pure/members.h"
 #include "status/pure/readiness.h"
-#include "runtime/server/shmem.h"
 
 #define WAIT_MIN_MS 5000 /* standbys need this long to test themselves */
 #define HOLD_US (600 * 1000 * HA_US_PER_MS)
@@ -78,7 +78,7 @@ ha_auto_switchover_check(HaEngine *engine, const HaPg *pg)
 {
 	const HaNode *node = ha_engine_node(engine);
 	uint32_t blocks = pg->told_blocks & HA_BLOCKS_UNUSABLE;
-	uint32_t limit_ms = pg_atomic_read_u32(&ha_shmem->stall_limit_ms);
+	uint32_t limit_ms = pg_atomic_read_u32(&ha_cluster_shmem->stall_limit_ms);
 	HaUs wait_us = Max(limit_ms, WAIT_MIN_MS) * HA_US_PER_MS;
 	HaUs now_us = ha_clock_boot_us();
 	bool lasted;

@@ -6,15 +6,16 @@
  */
 #include "runtime/server/compat.h"
 
+#include "fence/server/shmem.h"
 #include "runtime/server/row.h"
 #include "consensus/pure/roles.h"
 #include "fmgr.h"
 #include "funcapi.h"
 #include "common/clock.h"
+#include "runtime/server/workers.h"
 #include "status/pure/members.h"
 #include "status/pure/verdict.h"
 #include "fence/server/gate.h"
-#include "cluster/server/preflight.h"
 #include "runtime/server/shmem.h"
 #include "utils/array.h"
 #include "utils/builtins.h"
@@ -188,7 +189,7 @@ ha_api_fence(PG_FUNCTION_ARGS)
 	InitMaterializedSRF(fcinfo, 0);
 	known = ha_shmem_status(status);
 	verdict = ha_gate_look(&view);
-	left_us = (int64) pg_atomic_read_u64(&ha_shmem->lease_until_us) - ha_clock_now().boot_us;
+	left_us = (int64) pg_atomic_read_u64(&ha_fence_shmem->lease_until_us) - ha_clock_now().boot_us;
 
 	ha_row_add_bool(&row, ha_preflight_member);
 	ha_row_add_text(&row, known ? ha_role_name(status->role) : NULL);
@@ -202,8 +203,8 @@ ha_api_fence(PG_FUNCTION_ARGS)
 		ha_row_add_interval(&row, Min(left_us, INT64CONST(1000000) * 86400));
 	else
 		ha_row_add_null(&row);
-	ha_row_add_int8(&row, (int64) pg_atomic_read_u64(&ha_shmem->refused));
-	ha_row_add_int8(&row, (int64) pg_atomic_read_u64(&ha_shmem->unacknowledged));
+	ha_row_add_int8(&row, (int64) pg_atomic_read_u64(&ha_fence_shmem->refused));
+	ha_row_add_int8(&row, (int64) pg_atomic_read_u64(&ha_fence_shmem->unacknowledged));
 	ha_row_put(fcinfo, &row);
 	return (Datum) 0;
 }

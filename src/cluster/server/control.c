@@ -10,7 +10,10 @@
 #include <unistd.h>
 
 #include "access/xlogrecovery.h"
+#include "cluster/server/shmem.h"
 #include "common/clock.h"
+#include "rejoin/server/shmem.h"
+#include "replication/server/shmem.h"
 #include "status/pure/members.h"
 #include "replication/walreceiver.h"
 #include "replication/walsender_private.h"
@@ -72,7 +75,7 @@ issue_orders(void)
 		ha_shmem_log(HA_SEVERITY_CRITICAL, "server.conf in the state directory can't be written");
 		return;
 	}
-	ha_box_write(&ha_shmem->orders_box, ha_shmem->orders, &wanted, sizeof(wanted));
+	ha_box_write(&ha_replication_shmem->orders_box, ha_replication_shmem->orders, &wanted, sizeof(wanted));
 	kill(PostmasterPid, SIGHUP);
 }
 
@@ -97,7 +100,7 @@ ha_control_order(const HaNode *node, HaId upstream)
 		HaOrders last;
 
 		/* Numbers go on when only the ha worker was restarted. */
-		ha_box_read(&ha_shmem->orders_box, ha_shmem->orders, &last, sizeof(last));
+		ha_box_read(&ha_replication_shmem->orders_box, ha_replication_shmem->orders, &last, sizeof(last));
 		wanted.number = last.number;
 	}
 	orders.number = wanted.number + 1;
@@ -155,7 +158,7 @@ ha_control_promote(HaTli last)
 void
 ha_control_checkpoint(void)
 {
-	pg_atomic_fetch_add_u32(&ha_shmem->checkpoint_asked, 1);
+	pg_atomic_fetch_add_u32(&ha_cluster_shmem->checkpoint_asked, 1);
 	ha_shmem_wake(&ha_shmem->maintenance_proc);
 }
 
@@ -164,7 +167,7 @@ ha_control_flush(void)
 {
 	HaLsn lsn = ha_gate_wal_end();
 
-	pg_atomic_write_u64(&ha_shmem->flush_wanted, lsn);
+	pg_atomic_write_u64(&ha_cluster_shmem->flush_wanted, lsn);
 	ha_shmem_wake(&ha_shmem->maintenance_proc);
 	return lsn;
 }
@@ -202,7 +205,7 @@ may_clone(void)
 	static HaStatus status;
 	static HaUs since_us = 0;
 
-	return pg_atomic_read_u32(&ha_shmem->auto_clone) != 0 && !ha_configuration_prevents_start() &&
+	return pg_atomic_read_u32(&ha_cluster_shmem->auto_clone) != 0 && !ha_configuration_prevents_start() &&
 		RecoveryInProgress() && ha_shmem_status(&status) &&
 		ha_members_may_clone(&status, ha_clock_boot_us(), &since_us);
 }
@@ -211,7 +214,7 @@ void
 ha_control_stop(bool in_good_order)
 {
 	pg_memory_barrier();
-	pg_atomic_write_u32(&ha_shmem->rejoin_asked, 1);
+	pg_atomic_write_u32(&ha_rejoin_shmem->rejoin_asked, 1);
 	if (in_good_order)
 	{
 		stop_until_us = ha_clock_now().boot_us + STOP_FAST_US;
@@ -224,7 +227,7 @@ ha_control_stop(bool in_good_order)
 static void
 stop_to_rejoin(void)
 {
-	bool in_good_order = ha_shmem->rejoin.lineage != HA_LINEAGE_STREAM;
+	bool in_good_order = ha_rejoin_shmem->rejoin.lineage != HA_LINEAGE_STREAM;
 	HaUs now_us = ha_clock_boot_us();
 
 	rejoin_us = ha_configuration_prevents_start() ? now_us + CONF_AGAIN_US : 0;
@@ -251,9 +254,9 @@ ha_control_rejoin(HaComparison comparison, HaId leader)
 		}
 		comparison.lineage = HA_LINEAGE_CLONE;
 	}
-	ha_shmem->rejoin = comparison;
-	ha_shmem->rejoin_leader = leader;
-	ha_shmem->rejoin_clones = comparison.lineage == HA_LINEAGE_CLONE && may_clone();
+	ha_rejoin_shmem->rejoin = comparison;
+	ha_rejoin_shmem->rejoin_leader = leader;
+	ha_rejoin_shmem->rejoin_clones = comparison.lineage == HA_LINEAGE_CLONE && may_clone();
 	/* A standby serves reads while it waits for its next try; a primary must stop at once. */
 	pause_us = comparison.lineage != HA_LINEAGE_STREAM && RecoveryInProgress() ? ha_retry_left_us() : 0;
 	if (pause_us == 0)
@@ -307,11 +310,11 @@ static bool
 receiver_unwanted(void)
 {
 	bool read = ha_facts_orders_read(wanted.number);
-	bool misconfigured = pg_atomic_read_u32(&ha_shmem->misconfigured) != 0;
+	bool misconfigured = pg_atomic_read_u32(&ha_replication_shmem->misconfigured) != 0;
 
 	if (wanted.upstream != 0)
 		return misconfigured && !read && !WalRcv->ready_to_display; /* it is not connected */
-	return read || misconfigured || pg_atomic_read_u32(&ha_shmem->receivers_locked) != 0;
+	return read || misconfigured || pg_atomic_read_u32(&ha_replication_shmem->receivers_locked) != 0;
 }
 
 static HaUs
@@ -341,7 +344,7 @@ stop_unless_needed(const HaNode *node)
 		rejoin_us = node->now.boot_us + LEADER_AGAIN_US;
 	else if (rejoin_blocks != 0 && node->role != HA_ROLE_REJOINING)
 		rejoin_blocks = 0; /* clone_when_allowed() has asked, and looks again: the WAL may have come meanwhile */
-	else if (!ha_shmem->rejoin_clones || may_clone())
+	else if (!ha_rejoin_shmem->rejoin_clones || may_clone())
 		stop_to_rejoin();
 	else
 		rejoin_blocks = HA_BLOCK_NEEDS_CLONE;
@@ -368,7 +371,7 @@ clone_when_allowed(const HaNode *node)
 	bool needed = rejoin_blocks == HA_BLOCK_NEEDS_CLONE || (node->pg.told_blocks & HA_BLOCK_NEEDS_CLONE) != 0 ||
 		((node->pg.told_blocks & HA_BLOCK_WAL_REMOVED) != 0 && ha_source_stays_dry(node));
 
-	if (needed && rejoin_us == 0 && pg_atomic_read_u32(&ha_shmem->rejoin_asked) == 0 && node->leader != 0 &&
+	if (needed && rejoin_us == 0 && pg_atomic_read_u32(&ha_rejoin_shmem->rejoin_asked) == 0 && node->leader != 0 &&
 		may_clone())
 		ha_control_rejoin((HaComparison){HA_LINEAGE_CLONE, 0}, node->leader);
 }
@@ -377,8 +380,9 @@ clone_when_allowed(const HaNode *node)
 static void
 restart_for_demands(const HaNode *node)
 {
-	if ((node->pg.blocks & HA_BLOCK_PAUSED_REPLAY) != 0 && pg_atomic_read_u32(&ha_shmem->demands_unmet) != 0 &&
-		pg_atomic_read_u32(&ha_shmem->rejoin_asked) == 0 && rejoin_us == 0)
+	if ((node->pg.blocks & HA_BLOCK_PAUSED_REPLAY) != 0 &&
+		pg_atomic_read_u32(&ha_replication_shmem->demands_unmet) != 0 &&
+		pg_atomic_read_u32(&ha_rejoin_shmem->rejoin_asked) == 0 && rejoin_us == 0)
 	{
 		ha_shmem_log(HA_SEVERITY_WARNING, "the server restarts, because replay needs higher settings");
 		ha_control_rejoin((HaComparison){HA_LINEAGE_STREAM, 0}, node->leader);
@@ -399,7 +403,7 @@ restart_to_campaign(const HaNode *node, HaUs now_us)
 		heard_us = now_us;
 	if (now_us - heard_us < LEADERLESS_TIMEOUTS * (HaUs) node->times.election_timeout_ms * HA_US_PER_MS ||
 		node->role != HA_ROLE_REJOINING || ha_configuration_prevents_start() ||
-		pg_atomic_read_u32(&ha_shmem->rejoin_asked) != 0)
+		pg_atomic_read_u32(&ha_rejoin_shmem->rejoin_asked) != 0)
 		return;
 	ha_shmem_log(HA_SEVERITY_WARNING, "the server restarts, to campaign: there is no leader to be copied");
 	ha_control_rejoin((HaComparison){HA_LINEAGE_STREAM, 0}, 0);

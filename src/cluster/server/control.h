@@ -6,7 +6,7 @@
 #ifndef HA_CLUSTER_SERVER_CONTROL_H
 #define HA_CLUSTER_SERVER_CONTROL_H
 
-#include "runtime/server/shmem.h"
+#include "replication/server/shmem.h"
 
 /* ---- Settings ---- */
 
@@ -50,7 +50,7 @@ extern HaLsn ha_control_flush(void);
  */
 extern void ha_control_rejoin(HaComparison comparison, HaId leader);
 
-/* The stop itself, for what stands in ha_shmem->rejoin. */
+/* The stop itself, for what stands in ha_rejoin_shmem->rejoin. */
 extern void ha_control_stop(bool in_good_order);
 
 /* Why the last one came to nothing: HA_BLOCK_NEEDS_CLONE, HA_BLOCK_REJOIN_FAILED, 0. */

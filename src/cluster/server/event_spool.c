@@ -5,6 +5,7 @@
 
 #include "cluster/server/event_spool.h"
 
+#include "cluster/server/shmem.h"
 #include "common/clock.h"
 #include "member/spool.h"
 #include "runtime/server/guc.h"
@@ -35,12 +36,12 @@ ha_event_spool_restore(void)
 	int count;
 
 	ha_guc_state_path("events", path);
-	count = ha_spool_read(path, ha_shmem->restored.record, &fault);
+	count = ha_spool_read(path, ha_cluster_shmem->restored.record, &fault);
 	if (count < 0)
 		tell(&fault);
-	ha_shmem->restored.count = Max(count, 0);
+	ha_cluster_shmem->restored.count = Max(count, 0);
 	pg_write_barrier();
-	pg_atomic_write_u32(&ha_shmem->restored_state, HA_RESTORED_READY);
+	pg_atomic_write_u32(&ha_cluster_shmem->restored_state, HA_RESTORED_READY);
 }
 
 int
@@ -52,7 +53,7 @@ ha_event_spool_keep(void)
 	HaUs now_us = ha_clock_now().mono_us;
 	HaFault fault = {0};
 
-	if (pg_atomic_read_u32(&ha_shmem->restored_state) != HA_RESTORED_TAKEN || version == kept_version)
+	if (pg_atomic_read_u32(&ha_cluster_shmem->restored_state) != HA_RESTORED_TAKEN || version == kept_version)
 		return REST_MS;
 	if (kept_us != 0 && now_us - kept_us < PAUSE_US)
 		return (int) ((kept_us + PAUSE_US - now_us) / HA_US_PER_MS) + 1;

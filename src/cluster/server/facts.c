@@ -6,8 +6,12 @@
 #include <signal.h>
 
 #include "access/xlogrecovery.h"
+#include "cluster/server/shmem.h"
 #include "common/clock.h"
 #include "common/process.h"
+#include "fence/server/shmem.h"
+#include "replication/server/shmem.h"
+#include "settings/server/shmem.h"
 #include "status/pure/members.h"
 #include "replication/walreceiver.h"
 #include "replication/server/demands.h"
@@ -17,11 +21,11 @@
 #include "settings/server/fitness.h"
 #include "fence/server/gate.h"
 #include "fence/server/holders.h"
-#include "runtime/server/shmem.h"
 #include "rejoin/server/source.h"
 #include "replication/server/standby.h"
 #include "storage/spin.h"
 #include "utils/wait_event.h"
+#include "web/server/shmem.h"
 
 /*
  * Without WAL for so long: longer than any receiver takes to connect again (S25, S49); than one needs to be told that
@@ -82,7 +86,7 @@ ha_facts_missed(const HaNode *node)
 		return false;
 	for (HaSet s = data; s != 0; s &= s - 1)
 		heirs |= ha_config_may_lead(config, ha_set_first(s)) ? ha_set_of(ha_set_first(s)) : 0;
-	heir_needed = pg_atomic_read_u32(&ha_shmem->has_lag_limit) != 0 || !ha_set_has(heirs, config->leader);
+	heir_needed = pg_atomic_read_u32(&ha_cluster_shmem->has_lag_limit) != 0 || !ha_set_has(heirs, config->leader);
 	return count_fed(node, data) < config->k_min ||
 		(heir_needed && ha_set_has(heirs, node->hard.id) && count_fed(node, heirs) == 0);
 }
@@ -107,7 +111,7 @@ receiver_alive(bool locked)
 bool
 ha_facts_orders_read(uint32_t orders_number)
 {
-	return pg_atomic_read_u32(&ha_shmem->startup_number) == orders_number;
+	return pg_atomic_read_u32(&ha_replication_shmem->startup_number) == orders_number;
 }
 
 /*
@@ -132,9 +136,9 @@ read_to_the_end(bool dry, uint32 orders_number)
 	static uint32 told_number; /* by other orders in between a receiver may have come and gone unseen */
 	static uint32 reads_before;
 	static HaUs again_us = 0;
-	uint32 proc = pg_atomic_read_u32(&ha_shmem->startup_proc);
+	uint32 proc = pg_atomic_read_u32(&ha_replication_shmem->startup_proc);
 	const PGPROC *startup = proc != 0 ? &ProcGlobal->allProcs[proc - 1] : NULL;
-	uint32 reads = pg_atomic_read_u32(&ha_shmem->startup_reads);
+	uint32 reads = pg_atomic_read_u32(&ha_replication_shmem->startup_reads);
 
 	pg_memory_barrier();
 	if (!dry || startup == NULL || !startup_waits(startup))
@@ -151,7 +155,7 @@ read_to_the_end(bool dry, uint32 orders_number)
 	}
 	if (reads == reads_before)
 		return false;
-	if (pg_atomic_read_u64(&ha_shmem->startup_tail) == GetXLogReplayRecPtr(NULL))
+	if (pg_atomic_read_u64(&ha_replication_shmem->startup_tail) == GetXLogReplayRecPtr(NULL))
 		return true;
 	if (ha_clock_boot_us() >= again_us)
 	{
@@ -193,14 +197,14 @@ recovery_target(void)
 {
 	static HaUs told_us = 0;
 	HaUs now_us = ha_clock_now().boot_us;
-	uint32 proc = pg_atomic_read_u32(&ha_shmem->startup_proc);
+	uint32 proc = pg_atomic_read_u32(&ha_replication_shmem->startup_proc);
 
 	if (proc != 0 && now_us - told_us >= MISLED_US)
 	{
 		kill(ProcGlobal->allProcs[proc - 1].pid, SIGHUP);
 		told_us = now_us;
 	}
-	return pg_atomic_read_u32(&ha_shmem->startup_target);
+	return pg_atomic_read_u32(&ha_replication_shmem->startup_target);
 }
 
 /*
@@ -210,7 +214,7 @@ recovery_target(void)
 static bool
 is_consistent(void)
 {
-	return HotStandbyActive() || pg_atomic_read_u32(&ha_shmem->consistent) != 0;
+	return HotStandbyActive() || pg_atomic_read_u32(&ha_replication_shmem->consistent) != 0;
 }
 
 /*
@@ -240,7 +244,7 @@ stands_still(const HaNode *node, const HaPg *pg)
 static bool
 is_held_up(void)
 {
-	uint32 proc = pg_atomic_read_u32(&ha_shmem->startup_proc);
+	uint32 proc = pg_atomic_read_u32(&ha_replication_shmem->startup_proc);
 
 	return proc != 0 && ha_replay_is_held_up(&ProcGlobal->allProcs[proc - 1]);
 }
@@ -253,7 +257,7 @@ replay_stands(const HaPg *pg)
 	static HaUs since_us = 0;
 
 	if (pg->replay_lsn != last_lsn || pg->flush_lsn < pg->replay_lsn + WHOLE_BYTES || pg->blocks != 0 || pg->no_wal ||
-		pg->gap || pg_atomic_read_u32(&ha_shmem->startup_proc) == 0 || is_held_up())
+		pg->gap || pg_atomic_read_u32(&ha_replication_shmem->startup_proc) == 0 || is_held_up())
 		since_us = ha_clock_boot_us();
 	last_lsn = pg->replay_lsn;
 	return ha_clock_boot_us() - since_us >= NO_WAL_US;
@@ -270,7 +274,7 @@ patience_us(const HaNode *node, HaUs heard_us)
 	const HaPeer *last = &node->peer[node->hard.config.leader];
 	HaUs timeout_us = node->times.election_timeout_ms * HA_US_PER_MS;
 
-	if (pg_atomic_read_u32(&ha_shmem->locks_out) != 0 && (last->gone || last->spoke_us > heard_us))
+	if (pg_atomic_read_u32(&ha_settings_shmem->locks_out) != 0 && (last->gone || last->spoke_us > heard_us))
 		return HA_MEMBERS_RESTART_MS * HA_US_PER_MS + 2 * timeout_us;
 	return timeout_us / 2;
 }
@@ -280,16 +284,18 @@ read_drawbacks(HaPg *pg, const HaNode *node)
 {
 	static HaUs heard_us = 0;
 	HaUs now_us = ha_clock_boot_us();
-	uint32_t drawbacks = pg_atomic_read_u32(&ha_shmem->unusable_blocks);
+	uint32_t drawbacks = pg_atomic_read_u32(&ha_cluster_shmem->unusable_blocks);
 
 	if (!ha_until_over(ha_until_later(node->timeout_until, node->lockout_until), node->now))
 		heard_us = now_us;
-	if (pg_atomic_read_u32(&ha_shmem->slot_copy_failed) != 0 || pg_atomic_read_u32(&ha_shmem->slot_copy_useless) != 0)
+	if (pg_atomic_read_u32(&ha_replication_shmem->slot_copy_failed) != 0 ||
+		pg_atomic_read_u32(&ha_replication_shmem->slot_copy_useless) != 0)
 		drawbacks |= HA_BLOCK_LACKS_SLOT;
-	if (pg_atomic_read_u32(&ha_shmem->slots_full) != 0)
+	if (pg_atomic_read_u32(&ha_replication_shmem->slots_full) != 0)
 		drawbacks |= HA_BLOCK_SLOTS_FULL;
-	if (pg_atomic_read_u32(&ha_shmem->misconfigured) != 0 || pg_atomic_read_u32(&ha_shmem->unfit) != 0 ||
-		pg_atomic_read_u32(&ha_shmem->locks_out) != 0 || pg_atomic_read_u32(&ha_shmem->web_fails) != 0)
+	if (pg_atomic_read_u32(&ha_replication_shmem->misconfigured) != 0 ||
+		pg_atomic_read_u32(&ha_settings_shmem->unfit) != 0 || pg_atomic_read_u32(&ha_settings_shmem->locks_out) != 0 ||
+		pg_atomic_read_u32(&ha_web_shmem->web_fails) != 0)
 		drawbacks |= HA_BLOCK_MISCONFIGURED;
 	if (!EnableHotStandby && !ha_demands_closed())
 		drawbacks |= HA_BLOCK_CLOSED;
@@ -305,7 +311,7 @@ read_untried(const HaNode *node)
 
 	if (untried_until_us == 0 && node->hard.joined_term == node->hard.term && node->leader != 0)
 		untried_until_us = now_us + TRIED_US;
-	if (pg_atomic_read_u32(&ha_shmem->logins_tried) != 0)
+	if (pg_atomic_read_u32(&ha_settings_shmem->logins_tried) != 0)
 		untried_until_us = Min(untried_until_us, now_us + 2 * node->times.heartbeat_interval_ms * HA_US_PER_MS);
 }
 
@@ -316,10 +322,10 @@ read_untried(const HaNode *node)
 static bool
 is_stuck_at_damage(const HaPg *pg)
 {
-	uint32 proc = pg_atomic_read_u32(&ha_shmem->startup_proc);
+	uint32 proc = pg_atomic_read_u32(&ha_replication_shmem->startup_proc);
 
-	return proc != 0 && pg_atomic_read_u32(&ha_shmem->startup_restores) == 0 &&
-		pg_atomic_read_u64(&ha_shmem->startup_tail) == pg->replay_lsn && ha_extent_unreplayed(pg) &&
+	return proc != 0 && pg_atomic_read_u32(&ha_replication_shmem->startup_restores) == 0 &&
+		pg_atomic_read_u64(&ha_replication_shmem->startup_tail) == pg->replay_lsn && ha_extent_unreplayed(pg) &&
 		startup_waits(&ProcGlobal->allProcs[proc - 1]);
 }
 
@@ -333,13 +339,13 @@ backup_may_come(const HaPg *pg, bool removed)
 	if (!removed || pg->replay_lsn != replay_lsn)
 		since_us = ha_clock_boot_us();
 	replay_lsn = pg->replay_lsn;
-	return pg_atomic_read_u32(&ha_shmem->backup_slot) != 0 && ha_clock_boot_us() - since_us < BACKUP_US;
+	return pg_atomic_read_u32(&ha_replication_shmem->backup_slot) != 0 && ha_clock_boot_us() - since_us < BACKUP_US;
 }
 
 static void
 read_standby(HaPg *pg, const HaOrders *orders, const HaNode *node)
 {
-	bool locked = pg_atomic_read_u32(&ha_shmem->receivers_locked) != 0;
+	bool locked = pg_atomic_read_u32(&ha_replication_shmem->receivers_locked) != 0;
 	bool alive = receiver_alive(locked);
 	bool in_force = ha_facts_orders_read(orders->number);
 	HaUs without_us = without_wal_us(orders->upstream);
@@ -349,20 +355,21 @@ read_standby(HaPg *pg, const HaOrders *orders, const HaNode *node)
 	pg_memory_barrier();
 	pg->receiver_running = alive;
 	pg->receiving = alive || orders->upstream != 0 || !(in_force || locked);
-	pg_atomic_write_u32(&ha_shmem->orders_in_force, in_force);
+	pg_atomic_write_u32(&ha_replication_shmem->orders_in_force, in_force);
 	at_end = read_to_the_end(!alive && in_force && (orders->upstream == 0 || orders->archive), orders->number);
 	pg->settled = !pg->receiving && at_end;
 	pg_memory_barrier();
 	pg->flush_lsn = ha_standby_flushed(&node->hard.history);
 	pg->whole_lsn = ha_extent_end().lsn;
 	pg->replay_lsn = GetXLogReplayRecPtr(&pg->tli);
-	pg->gap = pg_atomic_read_u32(&ha_shmem->gap) != 0 ||
+	pg->gap = pg_atomic_read_u32(&ha_replication_shmem->gap) != 0 ||
 		((pg->settled || without_us >= REMOVED_US) && is_stuck_at_damage(pg));
 	pg->state = is_consistent() ? HA_PG_STANDBY : HA_PG_STARTING;
-	if (pg_atomic_read_u32(&ha_shmem->history_tli) == pg->tli)
-		pg->tli_start = pg_atomic_read_u64(&ha_shmem->history_start);
+	if (pg_atomic_read_u32(&ha_replication_shmem->history_tli) == pg->tli)
+		pg->tli_start = pg_atomic_read_u64(&ha_replication_shmem->history_start);
 	pg->promoting = PromoteIsTriggered();
-	pg->blocks = pg_atomic_read_u32(&ha_shmem->config_blocks) | pg_atomic_read_u32(&ha_shmem->tablespace_blocks);
+	pg->blocks = pg_atomic_read_u32(&ha_cluster_shmem->config_blocks) |
+		pg_atomic_read_u32(&ha_replication_shmem->tablespace_blocks);
 	pg->no_wal = removed || without_us >= NO_WAL_US || stands_still(node, pg);
 	pg->target_tli = without_us >= MISLED_US ? recovery_target() : 0;
 	if (!backup_may_come(pg, removed) && removed && ha_source_is_dry())
@@ -383,21 +390,23 @@ static void
 read_primary(HaPg *pg, const HaNode *node)
 {
 	pg->commit_lsn = ha_gate_commit_lsn();
-	pg_atomic_write_u64(&ha_shmem->seen_commit_lsn, pg->commit_lsn);
+	pg_atomic_write_u64(&ha_fence_shmem->seen_commit_lsn, pg->commit_lsn);
 	pg->flush_lsn = GetFlushRecPtr(&pg->tli);
 	pg->replay_lsn = GetXLogReplayRecPtr(NULL);
 	pg->tli_start = pg->replay_lsn;
 	pg->state = HA_PG_PRIMARY;
-	pg->checkpointed = pg_atomic_read_u32(&ha_shmem->checkpoint_tli) == pg->tli;
+	pg->checkpointed = pg_atomic_read_u32(&ha_cluster_shmem->checkpoint_tli) == pg->tli;
 	pg->copies = ha_holders_copies();
-	pg->told_blocks = pg_atomic_read_u32(&ha_shmem->config_blocks) & (HA_BLOCK_NOT_IN_CHARGE | HA_BLOCK_NO_RELOAD);
-	pg->told_blocks |= pg_atomic_read_u32(&ha_shmem->tablespace_blocks);
-	pg->told_blocks |= pg_atomic_read_u32(&ha_shmem->unusable_blocks);
-	pg->told_blocks |= pg_atomic_read_u32(&ha_shmem->slots_full) != 0 ? HA_BLOCK_SLOTS_FULL : 0;
-	if ((pg_atomic_read_u32(&ha_shmem->unfit) & HA_UNFIT_TO_FEED) &&
+	pg->told_blocks = pg_atomic_read_u32(&ha_cluster_shmem->config_blocks) &
+		(HA_BLOCK_NOT_IN_CHARGE | HA_BLOCK_NO_RELOAD);
+	pg->told_blocks |= pg_atomic_read_u32(&ha_replication_shmem->tablespace_blocks);
+	pg->told_blocks |= pg_atomic_read_u32(&ha_cluster_shmem->unusable_blocks);
+	pg->told_blocks |= pg_atomic_read_u32(&ha_replication_shmem->slots_full) != 0 ? HA_BLOCK_SLOTS_FULL : 0;
+	if ((pg_atomic_read_u32(&ha_settings_shmem->unfit) & HA_UNFIT_TO_FEED) &&
 		ha_set_count(ha_config_data(&node->hard.config)) > 1)
 		pg->told_blocks |= HA_BLOCK_NO_FOLLOWERS;
-	if ((pg_atomic_read_u32(&ha_shmem->unfit) & HA_UNFIT_TO_SERVE) || pg_atomic_read_u32(&ha_shmem->web_fails) != 0)
+	if ((pg_atomic_read_u32(&ha_settings_shmem->unfit) & HA_UNFIT_TO_SERVE) ||
+		pg_atomic_read_u32(&ha_web_shmem->web_fails) != 0)
 		pg->told_blocks |= HA_BLOCK_MISCONFIGURED;
 }
 
@@ -431,15 +440,15 @@ ha_facts_config_blocks(void)
 void
 ha_facts_describe(void *self, HaStatus *status)
 {
-	status->lag_limited = pg_atomic_read_u32(&ha_shmem->lag_limited) != 0;
+	status->lag_limited = pg_atomic_read_u32(&ha_cluster_shmem->lag_limited) != 0;
 	/* For doctor. The leader is not told: such a member is about to take over. */
 	status->pg.blocks |= ha_demands_closed() && status->pg.state == HA_PG_STANDBY ? HA_BLOCK_CLOSED : 0;
 	if (status->pg.state == HA_PG_STANDBY && !(WalRcv->walRcvState == WALRCV_STREAMING && WalRcv->ready_to_display))
 		status->pg.blocks |= HA_BLOCK_UNCONNECTED;
 	if (status->pg.state == HA_PG_STANDBY && ha_clock_boot_us() < untried_until_us && EnableHotStandby)
 		status->pg.blocks |= HA_BLOCK_UNTRIED;
-	status->outdated_databases = pg_atomic_read_u32(&ha_shmem->outdated_databases);
-	status->pause_left_s = pg_atomic_read_u32(&ha_shmem->pause_left_s);
+	status->outdated_databases = pg_atomic_read_u32(&ha_cluster_shmem->outdated_databases);
+	status->pause_left_s = pg_atomic_read_u32(&ha_cluster_shmem->pause_left_s);
 	strlcpy(status->raised, ha_demands_raised(), sizeof(status->raised));
 	strlcpy(status->cluster_name, cluster_name, sizeof(status->cluster_name));
 }

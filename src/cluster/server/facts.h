@@ -7,7 +7,7 @@
 #ifndef HA_CLUSTER_SERVER_FACTS_H
 #define HA_CLUSTER_SERVER_FACTS_H
 
-#include "runtime/server/shmem.h"
+#include "replication/server/shmem.h"
 
 /*
  * `orders` are the last that were written (control.h): as long as the startup process has not read them, or as they

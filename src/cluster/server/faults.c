@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "common/clock.h"
+#include "rejoin/server/shmem.h"
 #include "settings/server/configuration.h"
 #include "replication/server/backlog.h"
 #include "cluster/server/control.h"
@@ -104,9 +105,9 @@ ha_faults_progress(const HaNode *node)
 		stand_still(node);
 	else
 	{
-		ha_shmem->rejoin = (HaComparison){HA_LINEAGE_STREAM, 0};
-		ha_shmem->rejoin_leader = 0;
-		ha_shmem->rejoin_clones = ha_shmem->rejoin_closed = false;
+		ha_rejoin_shmem->rejoin = (HaComparison){HA_LINEAGE_STREAM, 0};
+		ha_rejoin_shmem->rejoin_leader = 0;
+		ha_rejoin_shmem->rejoin_clones = ha_rejoin_shmem->rejoin_closed = false;
 		ha_control_stop(false);
 	}
 }

@@ -3,14 +3,15 @@
  */
 #include "runtime/server/compat.h"
 
+#include "cluster/server/guc_hooks.h"
+#include "cluster/server/shmem.h"
 #include "common/child.h"
 #include "common/clock.h"
 #include "common/pure/argv.h"
-#include "notify/pure/card.h"
 #include "common/pure/text.h"
-#include "notify/server/guc_sender.h"
 #include "cluster/server/hooks.h"
 #include "runtime/server/shmem.h"
+#include "status/pure/members.h"
 
 #define QUEUE_MAX 8
 #define ENVIRONMENT_MAX 14
@@ -64,13 +65,13 @@ member_name(const HaStatus *status, HaId id, char name[HA_NAME_SIZE])
 {
 	name[0] = '\0';
 	if (id != 0)
-		ha_card_member(status->has_config ? &status->config : NULL, id, name, HA_NAME_SIZE);
+		ha_members_label(status->has_config ? &status->config : NULL, id, name, HA_NAME_SIZE);
 }
 
 static void
 take_facts(const HaStatus *status, const char *cluster)
 {
-	const HaHookState *state = &ha_shmem->hook_state;
+	const HaHookState *state = &ha_cluster_shmem->hook_state;
 	const HaMember *leader = status->has_config ? ha_config_member(&status->config, state->leader) : NULL;
 
 	memset(&last, 0, sizeof(last));
@@ -109,7 +110,7 @@ enqueue(uint32_t hooks)
 void
 ha_hooks_look(const HaStatus *status, HaEventLog log, const char *cluster)
 {
-	uint32_t hooks = ha_hook_step(&ha_shmem->hook_state, status, log);
+	uint32_t hooks = ha_hook_step(&ha_cluster_shmem->hook_state, status, log);
 
 	take_facts(status, cluster);
 	enqueue(hooks);
@@ -172,7 +173,7 @@ let_open(HaHook hook, HaTerm term)
 {
 	if (hook != HA_HOOK_OPENING)
 		return;
-	pg_atomic_write_u64(&ha_shmem->opening_done_term, term);
+	pg_atomic_write_u64(&ha_cluster_shmem->opening_done_term, term);
 	ha_shmem_wake(&ha_shmem->ha_proc);
 }
 
@@ -258,7 +259,7 @@ ha_hooks_stop(int limit_ms)
 	HaUs until_us = now.mono_us + limit_ms * HA_US_PER_MS;
 
 	stopping = true;
-	enqueue(ha_hook_stop(&ha_shmem->hook_state));
+	enqueue(ha_hook_stop(&ha_cluster_shmem->hook_state));
 	while (ha_child_runs(&child) || queue_count > 0)
 	{
 		HaUs left_us = until_us - now.mono_us;
@@ -286,7 +287,7 @@ ha_hooks_resignation(void)
 {
 	ha_child_abandon(&child);
 	queue_count = 0;
-	enqueue(ha_hook_stop(&ha_shmem->hook_state));
+	enqueue(ha_hook_stop(&ha_cluster_shmem->hook_state));
 	while (queue_count > 0)
 	{
 		Job job = queue[--queue_count];

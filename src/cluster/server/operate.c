@@ -11,9 +11,9 @@
 #include "common/string.h"
 #include "common/clock.h"
 #include "libpq/libpq-be.h"
-#include "cluster/server/preflight.h"
 #include "runtime/server/requests.h"
 #include "runtime/server/shmem.h"
+#include "runtime/server/workers.h"
 #include "storage/latch.h"
 #include "utils/builtins.h"
 

@@ -19,11 +19,12 @@
 #include "common/process.h"
 #include "postmaster/syslogger.h"
 #include "cluster/server/control.h"
+#include "rejoin/server/shmem.h"
+#include "replication/server/shmem.h"
 #include "settings/server/copy.h"
 #include "replication/server/demands.h"
 #include "replication/server/extent.h"
 #include "runtime/server/guc.h"
-#include "upgrade/server/legacy.h"
 #include "rejoin/server/retry.h"
 #include "cluster/server/preflight.h"
 #include "cluster/server/arguments.h"
@@ -59,7 +60,6 @@ typedef struct Wish
 } Wish;
 
 static bool recovers = false; /* this server has come as far as that */
-bool ha_preflight_member = false;
 bool ha_preflight_rejoined = false;
 
 static char *arguments[HA_ARGUMENTS_MAX + 1]; /* the postmaster's own */
@@ -186,14 +186,14 @@ take_wish(char lineage[16], HaId *leader)
 static void
 keep_from_shmem(int code, Datum arg)
 {
-	misconfigured = pg_atomic_read_u32(&ha_shmem->misconfigured);
-	if (pg_atomic_read_u32(&ha_shmem->rejoin_asked) == 0)
+	misconfigured = pg_atomic_read_u32(&ha_replication_shmem->misconfigured);
+	if (pg_atomic_read_u32(&ha_rejoin_shmem->rejoin_asked) == 0)
 		return;
-	wish.comparison = ha_shmem->rejoin;
-	wish.leader = ha_shmem->rejoin_leader;
-	wish.clones = ha_shmem->rejoin_clones;
+	wish.comparison = ha_rejoin_shmem->rejoin;
+	wish.leader = ha_rejoin_shmem->rejoin_leader;
+	wish.clones = ha_rejoin_shmem->rejoin_clones;
 	wish.there = true;
-	if (ha_shmem->rejoin_closed && !ha_stops_asked())
+	if (ha_rejoin_shmem->rejoin_closed && !ha_stops_asked())
 		ha_demands_close_next();
 }
 
@@ -323,7 +323,7 @@ refuse_newer_format(void)
 }
 
 void
-ha_preflight_install(void)
+ha_preflight_install(void (*renew_files)(char *const *arguments, char *config_directory))
 {
 	/* First in, last out: at the end everything of the server is gone but its lock file. */
 	on_proc_exit(at_the_end, (Datum) 0);
@@ -343,7 +343,7 @@ ha_preflight_install(void)
 		refuse_in_backups(ha_guc_state_directory);
 		refuse_two_keys();
 		refuse_second();
-		ha_legacy_renew_files(arguments, config_directory);
+		renew_files(arguments, config_directory);
 		finish_what_was_begun();
 		ha_extent_refuse_own_wal();
 	}
@@ -409,7 +409,7 @@ ha_preflight_before_recovery(void)
 	ha_guc_state_path(NULL, directory);
 	ha_copy_require_state();
 	ha_volumes_before_recovery();
-	pg_atomic_write_u32(&ha_shmem->misconfigured, misconfigured);
+	pg_atomic_write_u32(&ha_replication_shmem->misconfigured, misconfigured);
 	ha_extent_read(directory);
 
 	fd = open(STANDBY_SIGNAL_FILE, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, pg_file_create_mode);

@@ -16,14 +16,11 @@
 
 #include "postgres.h"
 
-/* This data directory belongs to a cluster: it has a folder pg_haops. Known from _PG_init on, in every process. */
-extern bool ha_preflight_member;
-
 /* The server had stopped itself to rejoin, and the program has started it again. Known in the postmaster. */
 extern bool ha_preflight_rejoined;
 
-/* First of all in _PG_init, in the postmaster only. May not return. */
-extern void ha_preflight_install(void);
+/* First of all in _PG_init, in the postmaster only. May not return, nor may `renew_files` of a member. */
+extern void ha_preflight_install(void (*renew_files)(char *const *arguments, char *config_directory));
 
 /*
  * From the set-up of shared memory, at each start and each restart of the backends: writes standby.signal and a

@@ -6,6 +6,7 @@
 #include "cluster/server/restart.h"
 
 #include "common/clock.h"
+#include "rejoin/server/shmem.h"
 #include "settings/server/configuration.h"
 #include "cluster/server/control.h"
 #include "replication/server/demands.h"
@@ -24,7 +25,7 @@ judge(const HaNode *node)
 	if (!RecoveryInProgress() || node->leader == 0 ||
 		(node->role != HA_ROLE_FOLLOWER && node->role != HA_ROLE_REJOINING))
 		return HA_ANSWER_NEEDED;
-	return pg_atomic_read_u32(&ha_shmem->rejoin_asked) != 0 ? HA_ANSWER_BUSY : HA_ANSWER_DONE;
+	return pg_atomic_read_u32(&ha_rejoin_shmem->rejoin_asked) != 0 ? HA_ANSWER_BUSY : HA_ANSWER_DONE;
 }
 
 HaAnswer
@@ -68,9 +69,9 @@ ha_restart_progress(const HaNode *node)
 		ha_shmem_log(HA_SEVERITY_WARNING, "the server does not restart as it was asked to: things have changed");
 		return;
 	}
-	ha_shmem->rejoin = (HaComparison){asked == HA_REQUEST_CLONE ? HA_LINEAGE_CLONE : HA_LINEAGE_STREAM, 0};
-	ha_shmem->rejoin_leader = node->leader;
-	ha_shmem->rejoin_clones = asked == HA_REQUEST_CLONE;
-	ha_shmem->rejoin_closed = asked == HA_REQUEST_RESTART_CLOSED;
+	ha_rejoin_shmem->rejoin = (HaComparison){asked == HA_REQUEST_CLONE ? HA_LINEAGE_CLONE : HA_LINEAGE_STREAM, 0};
+	ha_rejoin_shmem->rejoin_leader = node->leader;
+	ha_rejoin_shmem->rejoin_clones = asked == HA_REQUEST_CLONE;
+	ha_rejoin_shmem->rejoin_closed = asked == HA_REQUEST_RESTART_CLOSED;
 	ha_control_stop(true);
 }

@@ -8,6 +8,7 @@
 #include <sys/statvfs.h>
 
 #include "access/xact.h"
+#include "cluster/server/shmem.h"
 #include "common/clock.h"
 #include "pgtools/login.h"
 #include "common/mac.h"
@@ -42,13 +43,13 @@ note_failed_login(ErrorData *error)
 	if (error->elevel == FATAL && MyProcPort != NULL && ha_shmem != NULL && !login_complete() &&
 		(category == ERRCODE_SYSTEM_ERROR || category == ERRCODE_INTERNAL_ERROR))
 	{
-		uint32 token = pg_atomic_read_u32(&ha_shmem->login_test_token);
+		uint32 token = pg_atomic_read_u32(&ha_cluster_shmem->login_test_token);
 		char name[NAMEDATALEN];
 
 		snprintf(name, sizeof(name), TEST_NAME, token);
 		if (MyProcPort->application_name != NULL && strcmp(MyProcPort->application_name, name) == 0)
-			(void) pg_atomic_compare_exchange_u32(&ha_shmem->login_test_token, &token, 0);
-		pg_atomic_write_u32(&ha_shmem->login_failed, 1);
+			(void) pg_atomic_compare_exchange_u32(&ha_cluster_shmem->login_test_token, &token, 0);
+		pg_atomic_write_u32(&ha_cluster_shmem->login_failed, 1);
 	}
 	if (prev_emit_log_hook != NULL)
 		prev_emit_log_hook(error);
@@ -63,7 +64,7 @@ note_successful_login(XactEvent event, void *arg)
 	if (noted || MyBackendType != B_BACKEND || !login_complete())
 		return;
 	noted = true;
-	pg_atomic_write_u32(&ha_shmem->login_succeeded, 1);
+	pg_atomic_write_u32(&ha_cluster_shmem->login_succeeded, 1);
 }
 
 void
@@ -80,9 +81,9 @@ static void
 set_block(uint32 block, bool on)
 {
 	if (on)
-		pg_atomic_fetch_or_u32(&ha_shmem->unusable_blocks, block);
+		pg_atomic_fetch_or_u32(&ha_cluster_shmem->unusable_blocks, block);
 	else
-		pg_atomic_fetch_and_u32(&ha_shmem->unusable_blocks, ~block);
+		pg_atomic_fetch_and_u32(&ha_cluster_shmem->unusable_blocks, ~block);
 }
 
 /* A total of zero means that the file system does not keep that count. */
@@ -101,9 +102,9 @@ static bool
 login_test_needed(const HaStatus *status)
 {
 	const HaSummary *leader = ha_status_summary(status, status->leader);
-	uint32 blocks = pg_atomic_read_u32(&ha_shmem->unusable_blocks) | (leader != NULL ? leader->blocks : 0);
+	uint32 blocks = pg_atomic_read_u32(&ha_cluster_shmem->unusable_blocks) | (leader != NULL ? leader->blocks : 0);
 
-	return pg_atomic_exchange_u32(&ha_shmem->login_failed, 0) != 0 || (blocks & HA_BLOCK_LOGINS_FAIL) != 0;
+	return pg_atomic_exchange_u32(&ha_cluster_shmem->login_failed, 0) != 0 || (blocks & HA_BLOCK_LOGINS_FAIL) != 0;
 }
 
 static bool
@@ -120,7 +121,7 @@ start_login_test(HaPgWatch *test, const HaMember *self)
 	if (self == NULL || !pg_strong_random(&token, sizeof(token)) || ha_key_read(path, &key) != HA_KEY_OK)
 		return false;
 	token |= 1;
-	pg_atomic_write_u32(&ha_shmem->login_test_token, token);
+	pg_atomic_write_u32(&ha_cluster_shmem->login_test_token, token);
 	ok = ha_login_password(&key, password) && ha_login_conninfo(&key, self, psprintf(TEST_NAME, token), conninfo) &&
 		ha_pgconn_add(conninfo, sizeof(conninfo), "password", password);
 	if (ok)
@@ -148,15 +149,16 @@ check_logins(HaUs now_us)
 		started = start_login_test(&test, ha_config_member(&status.config, status.id));
 	else
 	{
-		pg_atomic_write_u32(&ha_shmem->login_succeeded, 0); /* logins before a fault say nothing about it */
+		pg_atomic_write_u32(&ha_cluster_shmem->login_succeeded, 0); /* logins before a fault say nothing about it */
 		return false;
 	}
 	if (test.conn != NULL && test.answer_us == 0)
 		return true;
 	ha_pgconn_unwatch(&test);
 	due_us = now_us + TEST_INTERVAL_US;
-	succeeded = pg_atomic_exchange_u32(&ha_shmem->login_succeeded, 0) != 0;
-	set_block(HA_BLOCK_LOGINS_FAIL, started && !succeeded && pg_atomic_read_u32(&ha_shmem->login_test_token) == 0);
+	succeeded = pg_atomic_exchange_u32(&ha_cluster_shmem->login_succeeded, 0) != 0;
+	set_block(HA_BLOCK_LOGINS_FAIL,
+			  started && !succeeded && pg_atomic_read_u32(&ha_cluster_shmem->login_test_token) == 0);
 	return false;
 }
 

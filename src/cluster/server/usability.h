@@ -17,7 +17,8 @@
 /* Once, in the postmaster of a member. */
 extern void ha_usability_install(void);
 
-/* Every turn of the maintenance worker; sets ha_shmem->unusable_blocks. True while a test login is in progress. */
+/* Every turn of the maintenance worker; sets ha_cluster_shmem->unusable_blocks. True while a test login is in progress.
+ */
 extern bool ha_usability_check(void);
 
 #endif

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "common/clock.h"
+#include "fence/server/shmem.h"
 #include "libpq/libpq.h"
 #include "replication/walsender_private.h"
 #include "fence/server/gate.h"
@@ -36,11 +37,11 @@ has_commits_to_send(void)
 	HaGateView view;
 
 	if (self == NULL || self->state == WALSNDSTATE_STARTUP || !ha_gate_read(&view) || ha_gate_waits(&view.gate) ||
-		(HaUs) pg_atomic_read_u64(&ha_shmem->permits_until_us) < ha_clock_boot_us())
+		(HaUs) pg_atomic_read_u64(&ha_fence_shmem->permits_until_us) < ha_clock_boot_us())
 		return false;
 
 	/* Until the ha worker has closed and drained the gate, more commits can be acknowledged. */
-	if (!backends_ended && (view.gate.open || pg_atomic_read_u64(&ha_shmem->permits_from) < view.generation))
+	if (!backends_ended && (view.gate.open || pg_atomic_read_u64(&ha_fence_shmem->permits_from) < view.generation))
 		return true;
 	return self->flush < ha_gate_commit_lsn();
 }

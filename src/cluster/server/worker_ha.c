@@ -16,12 +16,15 @@
 #include <unistd.h>
 
 #include "access/xlogrecovery.h"
+#include "fence/server/shmem.h"
 #include "member/engine/engine.h"
 #include "common/clock.h"
 #include "postmaster/bgworker.h"
 #include "postmaster/interrupt.h"
 #include "cluster/server/control.h"
 #include "fence/server/gate.h"
+#include "rejoin/server/shmem.h"
+#include "replication/server/shmem.h"
 #include "runtime/server/guc.h"
 #include "cluster/server/identity.h"
 #include "replication/server/orders.h"
@@ -218,14 +221,15 @@ end(HaResignReason reason)
 {
 	HaGateView view;
 
-	pg_atomic_write_u32(&ha_shmem->stopped_with_lease, ha_gate_look(&view) == HA_GATE_OPEN);
+	pg_atomic_write_u32(&ha_replication_shmem->stopped_with_lease, ha_gate_look(&view) == HA_GATE_OPEN);
 	if (engine != NULL)
 	{
 		make_resignation(reason);
 
 		/* The successor waits for commits with synchronous_commit = off; the shutdown checkpoint may come much later.
 		 */
-		if (reason == HA_RESIGN_STOPPING && !RecoveryInProgress() && pg_atomic_read_u32(&ha_shmem->rejoin_asked) == 0)
+		if (reason == HA_RESIGN_STOPPING && !RecoveryInProgress() &&
+			pg_atomic_read_u32(&ha_rejoin_shmem->rejoin_asked) == 0)
 			XLogFlush(ha_gate_commit_lsn());
 		if (reason == HA_RESIGN_STOPPING)
 			see_the_others_off();

@@ -13,6 +13,7 @@
 #include <sys/stat.h>
 
 #include "access/xact.h"
+#include "cluster/server/shmem.h"
 #include "common/scram-common.h"
 #include "member/keyring.h"
 #include "executor/spi.h"
@@ -21,8 +22,8 @@
 #include "common/mac.h"
 #include "libpq/crypt.h"
 #include "postmaster/bgworker.h"
+#include "replication/server/shmem.h"
 #include "runtime/server/guc.h"
-#include "runtime/server/shmem.h"
 #include "tcop/tcopprot.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
@@ -172,7 +173,7 @@ end_backup_sessions(void)
 static void
 end_sessions(const HaKeyring *ring)
 {
-	TimestampTz since = (TimestampTz) pg_atomic_read_u64(&ha_shmem->login_since);
+	TimestampTz since = (TimestampTz) pg_atomic_read_u64(&ha_replication_shmem->login_since);
 
 	for (size_t i = 0; i < lengthof(roles); i++)
 	{
@@ -257,5 +258,5 @@ ha_worker_login_main(Datum arg)
 	if (!RecoveryInProgress())
 		in_transaction(let_backup_server_in, &ring); /* last: the members must not wait for it */
 	ha_keyring_wipe(&ring);
-	pg_atomic_write_u32(&ha_shmem->login_done, 1);
+	pg_atomic_write_u32(&ha_cluster_shmem->login_done, 1);
 }

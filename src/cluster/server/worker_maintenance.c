@@ -12,16 +12,18 @@
 #include <signal.h>
 #include <unistd.h>
 
-#include "access/timeline.h"
 #include "access/xlogrecovery.h"
 #include "catalog/pg_control.h"
+#include "cluster/server/guc_hooks.h"
+#include "cluster/server/shmem.h"
 #include "common/controldata_utils.h"
-#include "common/file_perm.h"
 #include "common/clock.h"
 #include "common/files.h"
+#include "fence/server/shmem.h"
 #include "postmaster/bgworker.h"
 #include "postmaster/bgwriter.h"
 #include "postmaster/interrupt.h"
+#include "replication/server/shmem.h"
 #include "replication/syncrep.h"
 #include "replication/server/backlog.h"
 #include "fence/server/catalog_locks.h"
@@ -32,7 +34,6 @@
 #include "cluster/server/facts.h"
 #include "fence/server/gate.h"
 #include "runtime/server/guc.h"
-#include "notify/server/guc_sender.h"
 #include "fence/server/holders.h"
 #include "rejoin/server/horizon.h"
 #include "settings/server/ledger_record.h"
@@ -74,21 +75,21 @@ publish_settings(void)
 	bool fits;
 
 	fits = ha_guc_times(&times);
-	pg_atomic_exchange_u32(&ha_shmem->max_failover_loss_ms, (uint32) ha_guc_max_failover_loss_ms);
-	pg_atomic_write_u32(&ha_shmem->election_timeout_ms, times.election_timeout_ms);
-	pg_atomic_write_u32(&ha_shmem->heartbeat_interval_ms, times.heartbeat_interval_ms);
+	pg_atomic_exchange_u32(&ha_cluster_shmem->max_failover_loss_ms, (uint32) ha_guc_max_failover_loss_ms);
+	pg_atomic_write_u32(&ha_fence_shmem->election_timeout_ms, times.election_timeout_ms);
+	pg_atomic_write_u32(&ha_cluster_shmem->heartbeat_interval_ms, times.heartbeat_interval_ms);
 	if (!fits && !said)
 		ereport(WARNING,
 				(errmsg("pg_haops.heartbeat_interval is longer than a third of pg_haops.election_timeout"),
 				 errdetail("Heartbeats are sent every %u ms instead.", times.heartbeat_interval_ms)));
 	said = !fits;
-	pg_atomic_write_u32(&ha_shmem->stall_limit_ms, (uint32) ha_guc_stall_limit_ms);
-	pg_atomic_write_u32(&ha_shmem->has_lag_limit, ha_guc_async_lag_limit_kb != 0);
-	pg_atomic_write_u32(&ha_shmem->auto_clone, ha_guc_auto_clone ? 1 : 0);
-	pg_atomic_write_u32(&ha_shmem->opening_limit_ms,
+	pg_atomic_write_u32(&ha_cluster_shmem->stall_limit_ms, (uint32) ha_guc_stall_limit_ms);
+	pg_atomic_write_u32(&ha_cluster_shmem->has_lag_limit, ha_guc_async_lag_limit_kb != 0);
+	pg_atomic_write_u32(&ha_cluster_shmem->auto_clone, ha_guc_auto_clone ? 1 : 0);
+	pg_atomic_write_u32(&ha_cluster_shmem->opening_limit_ms,
 						ha_guc_hook[HA_HOOK_OPENING][0] == '\0' ? 0 :
 																  (uint32) ha_guc_hook_timeout_ms + OPENING_SPARE_MS);
-	pg_atomic_write_u32(&ha_shmem->config_blocks, ha_facts_config_blocks() | ha_configuration_order_blocks());
+	pg_atomic_write_u32(&ha_cluster_shmem->config_blocks, ha_facts_config_blocks() | ha_configuration_order_blocks());
 }
 
 /*
@@ -100,7 +101,7 @@ wake_commits(void)
 {
 	char *names = SyncRepStandbyNames;
 
-	if (ha_configuration_lacks_orders() && pg_atomic_read_u32(&ha_shmem->misconfigured) != 0)
+	if (ha_configuration_lacks_orders() && pg_atomic_read_u32(&ha_replication_shmem->misconfigured) != 0)
 		SyncRepStandbyNames = NULL;
 	SyncRepUpdateSyncStandbysDefined();
 	SyncRepStandbyNames = names;
@@ -127,7 +128,7 @@ look_at_checkpoints(void)
 	static uint32 served = 0;
 	static bool waiting = false;
 	static HaUs again_us = 0;
-	uint32 asked = pg_atomic_read_u32(&ha_shmem->checkpoint_asked);
+	uint32 asked = pg_atomic_read_u32(&ha_cluster_shmem->checkpoint_asked);
 	bool whole;
 	ControlFileData *control;
 
@@ -143,8 +144,8 @@ look_at_checkpoints(void)
 	control = get_controlfile(DataDir, &whole);
 	if (whole)
 	{
-		pg_atomic_write_u32(&ha_shmem->checkpoint_tli, control->checkPointCopy.ThisTimeLineID);
-		pg_atomic_write_u32(&ha_shmem->demands_unmet, ha_demands_unmet(control));
+		pg_atomic_write_u32(&ha_cluster_shmem->checkpoint_tli, control->checkPointCopy.ThisTimeLineID);
+		pg_atomic_write_u32(&ha_replication_shmem->demands_unmet, ha_demands_unmet(control));
 		ha_horizon_look(control);
 		ha_rewindable_look(control);
 		ha_standby_look(control);
@@ -191,9 +192,9 @@ look_at_login(void)
 	static uint32 asked = 0;
 	static HaTerm term = 0;
 	static HaUs began_us = 0;
-	HaUs every_us = pg_atomic_read_u32(&ha_shmem->login_done) != 0 ? LOGIN_EVERY_US : LOGIN_AGAIN_US;
+	HaUs every_us = pg_atomic_read_u32(&ha_cluster_shmem->login_done) != 0 ? LOGIN_EVERY_US : LOGIN_AGAIN_US;
 	HaUs now_us = ha_clock_now().boot_us;
-	uint32 now_asked = pg_atomic_read_u32(&ha_shmem->login_asked);
+	uint32 now_asked = pg_atomic_read_u32(&ha_cluster_shmem->login_asked);
 	HaGateView view = {.gate.term = 0};
 	bool leads;
 	bool news;
@@ -207,12 +208,12 @@ look_at_login(void)
 		handle = NULL;
 	}
 	leads = !RecoveryInProgress() && ha_gate_look(&view) == HA_GATE_OPEN;
-	if (!leads && (!RecoveryInProgress() || pg_atomic_read_u32(&ha_shmem->consistent) == 0))
+	if (!leads && (!RecoveryInProgress() || pg_atomic_read_u32(&ha_replication_shmem->consistent) == 0))
 		return false;
 	news = asked != now_asked || (leads && term != view.gate.term);
 	if (!news && now_us - began_us < every_us)
 		return false;
-	pg_atomic_write_u32(&ha_shmem->login_done, 0);
+	pg_atomic_write_u32(&ha_cluster_shmem->login_done, 0);
 	handle = begin_login();
 	if (handle == NULL)
 		return true; /* other workers have all places: soon again */
@@ -220,52 +221,6 @@ look_at_login(void)
 	term = leads ? view.gate.term : 0;
 	began_us = now_us;
 	return true;
-}
-
-/* ---- Timelines ---- */
-
-/* Where a standby's timeline began, from its history file: read once for each timeline. */
-static void
-look_at_history(void)
-{
-	TimeLineID tli;
-	List *history;
-
-	if (!RecoveryInProgress())
-		return;
-	(void) GetXLogReplayRecPtr(&tli);
-	if (tli == 0 || tli == pg_atomic_read_u32(&ha_shmem->history_tli))
-		return;
-	history = readTimeLineHistory(tli);
-	pg_atomic_write_u32(&ha_shmem->history_tli, 0);
-	pg_write_barrier();
-	pg_atomic_write_u64(&ha_shmem->history_start, ((TimeLineHistoryEntry *) linitial(history))->begin);
-	pg_write_barrier();
-	pg_atomic_write_u32(&ha_shmem->history_tli, tli);
-}
-
-/*
- * E20: PostgreSQL removes standby.signal when it is promoted, and reads it only at a start. A server that is started
- * without this library, because its configuration was replaced, would open as a primary that nobody elected. So the
- * file is there again while the server runs. On a standby too: a promotion that finds none ends the server.
- */
-static void
-keep_standby_signal(void)
-{
-	static bool complained = false;
-	int fd;
-	bool ok;
-
-	if (access(STANDBY_SIGNAL_FILE, F_OK) == 0)
-		return;
-	fd = open(STANDBY_SIGNAL_FILE, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, pg_file_create_mode);
-	ok = fd >= 0 && close(fd) == 0;
-	if (ok)
-		fsync_fname(".", true);
-	else if (!complained)
-		ereport(WARNING,
-				(errcode_for_file_access(), errmsg("pg_haops: could not create \"%s\": %m", STANDBY_SIGNAL_FILE)));
-	complained = !ok;
 }
 
 /* ---- A pause that somebody forgot (S57) ---- */
@@ -289,7 +244,7 @@ look_at_pause(void)
 		since_us = now_us;
 	else if (ha_guc_pause_limit_s != 0 && now_us - since_us >= (HaUs) ha_guc_pause_limit_s * 1000 * HA_US_PER_MS)
 		(void) ha_request_ask(&request, RESUME_LIMIT_MS, &reply); /* when it fails: again in a second */
-	pg_atomic_write_u32(&ha_shmem->pause_left_s,
+	pg_atomic_write_u32(&ha_cluster_shmem->pause_left_s,
 						since_us == 0 ? 0 : Max(0, ha_guc_pause_limit_s - (now_us - since_us) / (1000 * HA_US_PER_MS)));
 }
 
@@ -300,7 +255,8 @@ static const HaStatus *
 status_for_slots(void)
 {
 	static HaStatus status;
-	bool read = pg_atomic_read_u32(&ha_shmem->consistent) != 0 || HotStandbyActive() || !RecoveryInProgress();
+	bool read = pg_atomic_read_u32(&ha_replication_shmem->consistent) != 0 || HotStandbyActive() ||
+		!RecoveryInProgress();
 
 	return read && ha_shmem_status(&status) ? &status : NULL;
 }
@@ -326,7 +282,7 @@ look_at_lag(void)
 {
 	HaGateView view;
 
-	pg_atomic_write_u32(&ha_shmem->lag_limited,
+	pg_atomic_write_u32(&ha_cluster_shmem->lag_limited,
 						!RecoveryInProgress() && ha_gate_look(&view) == HA_GATE_OPEN &&
 							!ha_holders_within_lag(&view, GetXLogInsertRecPtr() + HA_HOLDERS_COMMIT_BYTES));
 }
@@ -353,6 +309,41 @@ tell_lines(const char *name, uint32_t kind, HaSeverity severity)
 	unlink(path);
 }
 
+static void
+flush_wanted_wal(void)
+{
+	if (!RecoveryInProgress())
+		XLogFlush(pg_atomic_read_u64(&ha_cluster_shmem->flush_wanted));
+}
+
+/* Each turn, in this order. */
+static const struct
+{
+	void (*run)(void);
+	bool (*poll)(void); /* true: the next turn comes soon */
+} duties[] = {
+	{.run = publish_settings},
+	{.run = wake_commits},
+	{.poll = ha_usability_check},
+	{.poll = look_at_checkpoints},
+	{.run = ha_timelines_publish_start},
+	{.run = look_at_lag},
+	{.run = ha_catalog_locks_look},
+	{.run = ha_extent_raise_watermark},
+	{.run = ha_promotion_keep_standby_signal},
+	{.run = ha_demands_outlast},
+	{.run = ha_ledger_repeat},
+	{.run = look_at_pause},
+	{.run = ha_promotion_look},
+	{.run = ha_backlog_look},
+	{.poll = look_at_login},
+	{.poll = ha_sessions_look},
+	{.poll = ha_replay_look},
+	{.poll = ha_slot_record_expected},
+	{.run = flush_wanted_wal},
+	{.run = look_at_slots}, /* last: users have a hand in slots, and an error here must not starve the rest */
+};
+
 void
 ha_worker_maintenance_main(Datum arg)
 {
@@ -375,7 +366,7 @@ ha_worker_maintenance_main(Datum arg)
 	while (!ShutdownRequestPending)
 	{
 		bool reload = ConfigReloadPending;
-		bool hurry;
+		bool hurry = false;
 
 		MemoryContextReset(turn);
 		CHECK_FOR_INTERRUPTS();
@@ -386,26 +377,13 @@ ha_worker_maintenance_main(Datum arg)
 			ProcessConfigFile(PGC_SIGHUP);
 		}
 		ha_configuration_look(reload);
-		publish_settings();
-		wake_commits();
-		hurry = ha_usability_check();
-		hurry = look_at_checkpoints() || hurry;
-		look_at_history();
-		look_at_lag();
-		ha_catalog_locks_look();
-		ha_extent_raise_watermark();
-		keep_standby_signal();
-		ha_demands_outlast();
-		ha_ledger_repeat();
-		look_at_pause();
-		ha_promotion_look();
-		ha_backlog_look();
-		hurry = look_at_login() || hurry;
-		hurry = ha_sessions_look() || hurry;
-		hurry = ha_replay_look() || ha_slot_record_expected() || hurry;
-		if (!RecoveryInProgress())
-			XLogFlush(pg_atomic_read_u64(&ha_shmem->flush_wanted));
-		look_at_slots(); /* last: users have a hand in slots, and an error here must not starve the rest */
+		for (size_t i = 0; i < lengthof(duties); i++)
+		{
+			if (duties[i].run != NULL)
+				duties[i].run();
+			else if (duties[i].poll())
+				hurry = true;
+		}
 		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, hurry ? CHECKPOINT_POLL_MS : REST_MS,
 						 PG_WAIT_EXTENSION);
 		ResetLatch(MyLatch);

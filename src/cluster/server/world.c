@@ -6,9 +6,13 @@
 #include "cluster/server/world.h"
 
 #include "access/xlogrecovery.h"
+#include "cluster/server/shmem.h"
 #include "consensus/pure/loss_bound.h"
 #include "common/clock.h"
+#include "fence/server/shmem.h"
 #include "pgtools/login.h"
+#include "replication/server/shmem.h"
+#include "replication/server/slot_record.h"
 #include "status/pure/cluster_event.h"
 #include "status/pure/readiness.h"
 #include "cluster/server/auto_switchover.h"
@@ -30,6 +34,7 @@
 #include "cluster/server/views.h"
 
 /* How often PostgreSQL is looked at while a decision waits for it. */
+#define SILENCE_US (700 * HA_US_PER_MS) /* then a switchover goes on, at the price of a rewind */
 #define POLL_FAST_US (2 * HA_US_PER_MS)
 #define POLL_JOINING_US (10 * HA_US_PER_MS)
 
@@ -70,7 +75,7 @@ world_take_key(void *self, HaKeyStep step, const HaKey *key, HaKeyring *keys, Ha
 
 	ha_guc_key_path(path);
 	ha_guc_state_path(NULL, state);
-	if (pg_atomic_read_u32(&ha_shmem->receivers_locked) != 0)
+	if (pg_atomic_read_u32(&ha_replication_shmem->receivers_locked) != 0)
 		return ha_fault(fault, NULL, "this member waits for an election");
 	if (!ha_keyring_may_follow(keys, key))
 		return ha_fault(fault, NULL, "this key belongs to the same role as the one in use");
@@ -79,7 +84,7 @@ world_take_key(void *self, HaKeyStep step, const HaKey *key, HaKeyring *keys, Ha
 		!ha_login_write_passfile(state, &keys->key, keys->two ? &keys->also : NULL, fault))
 		return false;
 	ha_orders_log_in(keys);
-	pg_atomic_fetch_add_u32(&ha_shmem->login_asked, 1);
+	pg_atomic_fetch_add_u32(&ha_cluster_shmem->login_asked, 1);
 	ha_shmem_wake(&ha_shmem->maintenance_proc);
 	return true;
 }
@@ -111,7 +116,7 @@ world_publish_gate(void *self, const HaNode *node)
 		world.draining = true;
 		world.drained_lsn = 0;
 		world.drain_since_us = ha_clock_now().boot_us;
-		pg_atomic_write_u32(&ha_shmem->drain_wanted, 1);
+		pg_atomic_write_u32(&ha_fence_shmem->drain_wanted, 1);
 		pg_memory_barrier();
 	}
 	ha_control_order(node, node->upstream);
@@ -253,6 +258,16 @@ read_last_commits(HaEngine *engine)
 	ha_engine_facts(engine, &pg);
 }
 
+/* The slots are recorded as the last session has left them. True when that is done, or has taken too long. */
+static bool
+end_sessions_and_record_slots(HaUs waited_us)
+{
+	if (waited_us < SILENCE_US && !ha_slot_record_last(ha_sessions_end_all()))
+		return false;
+	(void) ha_slot_record_last(false);
+	return true;
+}
+
 static void
 look_at_commits_in_flight(HaEngine *engine)
 {
@@ -260,14 +275,14 @@ look_at_commits_in_flight(HaEngine *engine)
 
 	if (!world.draining || !ha_gate_drained(patience(ha_engine_node(engine), waited_us)))
 		return;
-	if (world.silent && !ha_sessions_end_all(waited_us))
+	if (world.silent && !end_sessions_and_record_slots(waited_us))
 		return;
 	if (world.drained_lsn == 0)
 		world.drained_lsn = end_of_wal(ha_engine_node(engine));
 	if (ha_holders_await_own_flush(ha_engine_node(engine), world.drained_lsn))
 		return;
 	world.draining = false;
-	pg_atomic_write_u32(&ha_shmem->drain_wanted, 0);
+	pg_atomic_write_u32(&ha_fence_shmem->drain_wanted, 0);
 	read_last_commits(engine);
 	ha_engine_drained(engine, world.gate_generation, world.drained_lsn);
 }
@@ -309,7 +324,7 @@ check_watchdog(HaEngine *engine)
 {
 	static HaUs seen_us = 0;
 	HaRole role = ha_engine_node(engine)->role;
-	uint32_t limit_ms = pg_atomic_read_u32(&ha_shmem->stall_limit_ms);
+	uint32_t limit_ms = pg_atomic_read_u32(&ha_cluster_shmem->stall_limit_ms);
 	HaUs now_us = ha_clock_now().boot_us;
 	HaUs same_us = (limit_ms + 4 * ha_engine_node(engine)->times.election_timeout_ms) * HA_US_PER_MS;
 	const char *trouble;
@@ -343,10 +358,10 @@ take_times(HaEngine *engine)
 	HaTimes times;
 	int32 loss_ms;
 
-	times.election_timeout_ms = pg_atomic_read_u32(&ha_shmem->election_timeout_ms);
-	times.heartbeat_interval_ms = pg_atomic_read_u32(&ha_shmem->heartbeat_interval_ms);
+	times.election_timeout_ms = pg_atomic_read_u32(&ha_fence_shmem->election_timeout_ms);
+	times.heartbeat_interval_ms = pg_atomic_read_u32(&ha_cluster_shmem->heartbeat_interval_ms);
 	pg_read_barrier();
-	loss_ms = (int32) pg_atomic_read_u32(&ha_shmem->max_failover_loss_ms);
+	loss_ms = (int32) pg_atomic_read_u32(&ha_cluster_shmem->max_failover_loss_ms);
 	times.loss_bounded = loss_ms >= 0;
 	times.max_failover_loss_ms = (uint32_t) Max(loss_ms, 0);
 	if (times.election_timeout_ms != 0 && times.heartbeat_interval_ms != 0 &&
@@ -362,7 +377,7 @@ static bool
 held_shut(const HaNode *node, const HaPg *pg)
 {
 	static HaUs since_us = 0;
-	HaUs limit_us = pg_atomic_read_u32(&ha_shmem->opening_limit_ms) * HA_US_PER_MS;
+	HaUs limit_us = pg_atomic_read_u32(&ha_cluster_shmem->opening_limit_ms) * HA_US_PER_MS;
 	HaUs now_us = ha_clock_now().boot_us;
 
 	if ((node->role != HA_ROLE_PROMOTING && node->role != HA_ROLE_OPENING) || pg->state != HA_PG_PRIMARY)
@@ -372,18 +387,18 @@ held_shut(const HaNode *node, const HaPg *pg)
 	}
 	if (since_us == 0)
 		since_us = now_us;
-	return pg_atomic_read_u64(&ha_shmem->opening_done_term) < node->hard.term && now_us - since_us < limit_us;
+	return pg_atomic_read_u64(&ha_cluster_shmem->opening_done_term) < node->hard.term && now_us - since_us < limit_us;
 }
 
 static void
 take_restored(HaEngine *engine)
 {
-	if (pg_atomic_read_u32(&ha_shmem->restored_state) != HA_RESTORED_READY)
+	if (pg_atomic_read_u32(&ha_cluster_shmem->restored_state) != HA_RESTORED_READY)
 		return;
 	pg_read_barrier();
-	for (uint32 i = 0; i < ha_shmem->restored.count; i++)
-		ha_engine_restore(engine, &ha_shmem->restored.record[i]);
-	pg_atomic_write_u32(&ha_shmem->restored_state, HA_RESTORED_TAKEN);
+	for (uint32 i = 0; i < ha_cluster_shmem->restored.count; i++)
+		ha_engine_restore(engine, &ha_cluster_shmem->restored.record[i]);
+	pg_atomic_write_u32(&ha_cluster_shmem->restored_state, HA_RESTORED_TAKEN);
 }
 
 static void
@@ -437,7 +452,7 @@ ha_world_turn(HaEngine *engine)
 	world.control_us = ha_control_progress(ha_engine_node(engine), ha_clock_now().boot_us);
 	ha_replay_want(waits_for_replay(ha_engine_node(engine)) || ha_facts_missed(ha_engine_node(engine)));
 	ha_holders_publish_blocked(ha_engine_node(engine));
-	pg_atomic_write_u64(&ha_shmem->required_lsn, ha_loss_required_lsn(ha_engine_node(engine)));
+	pg_atomic_write_u64(&ha_fence_shmem->required_lsn, ha_loss_required_lsn(ha_engine_node(engine)));
 	ha_views_publish(engine, world.events_new);
 	world.events_new = false;
 	ha_lagring_follow(ha_engine_node(engine));

@@ -27,6 +27,8 @@ typedef uint32_t HaTli;
 typedef int64_t HaUs;
 
 #define HA_US_PER_MS ((HaUs) 1000)
+#define HA_SECOND_US (1000 * HA_US_PER_MS)
+#define HA_DAY_US (86400 * HA_SECOND_US)
 #define HA_US_NEVER INT64_MAX
 
 /*

@@ -10,7 +10,19 @@
 #include <unistd.h>
 
 #include "access/xlog.h"
+#include "alerts/server/shmem.h"
+#include "cluster/server/guc_hooks.h"
+#include "cluster/server/shmem.h"
 #include "common/controldata_utils.h"
+#include "extension/server/register.h"
+#include "fence/server/gate.h"
+#include "fence/server/shmem.h"
+#include "inspect/server/monitor/guc_samples.h"
+#include "inspect/server/shmem.h"
+#include "notify/server/shmem.h"
+#include "rejoin/server/shmem.h"
+#include "replication/server/shmem.h"
+#include "settings/server/shmem.h"
 #include "status/pure/cluster_event.h"
 #include "fmgr.h"
 #include "cluster/server/admission.h"
@@ -38,13 +50,29 @@
 #include "replication/server/standby.h"
 #include "replication/server/tablespace.h"
 #include "replication/server/volumes.h"
+#include "web/server/shmem.h"
 #include "web/server/web.h"
 #include "runtime/server/workers.h"
 #include "utils/guc.h"
+#include "web/server/web_board.h"
 
 PG_MODULE_MAGIC;
 
 extern PGDLLEXPORT void _PG_init(void);
+
+static const HaShmemPart *const shmem_parts[] = {
+	&ha_runtime_shmem_part,
+	&ha_fence_shmem_part,
+	&ha_replication_shmem_part,
+	&ha_settings_shmem_part,
+	&ha_web_shmem_part,
+	&ha_rejoin_shmem_part,
+	&ha_cluster_shmem_part,
+	&ha_notify_shmem_part,
+	&ha_inspect_shmem_part,
+	&ha_alerts_shmem_part,
+	NULL,
+};
 
 /* A base backup has the control file of a running primary, too; and so has one that has stopped for a switchover. */
 static void
@@ -84,6 +112,8 @@ _PG_init(void)
 	ha_legacy_define_settings();
 	ha_guc_sender_define();
 	ha_guc_monitor_define();
+	ha_guc_samples_define();
+	ha_guc_hooks_define();
 	ha_identity_define();
 	ha_shown_define();
 	ha_ledger_define();
@@ -91,8 +121,10 @@ _PG_init(void)
 	ha_orders_define();
 	ha_web_define();
 	MarkGUCPrefixReserved("pg_haops");
-	ha_preflight_install();
-	ha_shmem_install(before_recovery);
+	ha_gate_lease_callback = ha_web_board_lease;
+	ha_workers_callbacks = (HaWorkerCallbacks){ha_sessions_enlist_worker, ha_fence_keeps_records};
+	ha_preflight_install(ha_legacy_renew_files);
+	ha_shmem_install(shmem_parts, before_recovery);
 	ha_standby_install(ha_preflight_member);
 	if (!ha_preflight_member)
 	{

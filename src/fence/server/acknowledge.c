@@ -8,6 +8,7 @@
 #include <sys/socket.h>
 
 #include "common/clock.h"
+#include "fence/server/shmem.h"
 #include "libpq/libpq.h"
 #include "libpq/libpq-be.h"
 #include "fence/server/gate.h"
@@ -132,7 +133,7 @@ static const PQcommMethods muted = {
 static void
 tell(void)
 {
-	pg_atomic_fetch_add_u64(&ha_shmem->unacknowledged, 1);
+	pg_atomic_fetch_add_u64(&ha_fence_shmem->unacknowledged, 1);
 	ereport(WARNING,
 			(errcode(ERRCODE_TRANSACTION_RESOLUTION_UNKNOWN),
 			 errmsg("the connection is closed without an acknowledgement of the commit"),
@@ -166,7 +167,7 @@ ha_acknowledge_refuse(bool told, bool client)
 	if (MyProcPort != NULL && pq_is_send_pending())
 		close_connection(client); /* first: what is waiting in the buffer would leave with the warning */
 	if (told)
-		pg_atomic_fetch_add_u64(&ha_shmem->unacknowledged, 1);
+		pg_atomic_fetch_add_u64(&ha_fence_shmem->unacknowledged, 1);
 	else
 		tell();
 	close_connection(client);

@@ -25,6 +25,7 @@
 #include "catalog/pg_control.h"
 #include "executor/spi.h"
 #include "common/clock.h"
+#include "fence/server/shmem.h"
 #include "pgtools/login.h"
 #include "libpq/libpq-be.h"
 #include "nodes/parsenodes.h"
@@ -80,7 +81,7 @@ ha_refusal_for_lease(const HaGateView *view)
 	HaStatus *status = palloc(sizeof(HaStatus));
 	const HaMember *leader = NULL;
 
-	pg_atomic_fetch_add_u64(&ha_shmem->refused, 1);
+	pg_atomic_fetch_add_u64(&ha_fence_shmem->refused, 1);
 	if (ha_shmem_status(status) && status->leader != status->id)
 		leader = ha_config_member(&status->config, status->leader);
 	ereport(ERROR,
@@ -99,7 +100,7 @@ ha_refusal_for_lease(const HaGateView *view)
 static void
 ha_refusal_for_lag(void)
 {
-	pg_atomic_fetch_add_u64(&ha_shmem->refused, 1);
+	pg_atomic_fetch_add_u64(&ha_fence_shmem->refused, 1);
 	ereport(ERROR,
 			(errcode(ERRCODE_READ_ONLY_SQL_TRANSACTION),
 			 errmsg("the transaction is refused: no standby that could take over is near enough"),
@@ -383,7 +384,7 @@ after_commit(bool prepared)
 		return;
 	if (!current.admitted)
 	{
-		current.permit.term = pg_atomic_read_u64(&ha_shmem->lease_term);
+		current.permit.term = pg_atomic_read_u64(&ha_fence_shmem->lease_term);
 		current.wrote = true;		/* perhaps in another extension's callback, after ours */
 		current.synchronous = true; /* it was not hardened */
 		XLogFlush(XactLastCommitEnd);
@@ -416,7 +417,7 @@ forget(void)
 static void
 on_transaction(XactEvent event, void *arg)
 {
-	if (ha_shmem == NULL)
+	if (ha_fence_shmem == NULL)
 		return;
 	switch (event)
 	{
@@ -477,10 +478,10 @@ process_utility(PlannedStmt *pstmt, const char *query, bool read_only_tree, Proc
 {
 	bool ends = is_kind(pstmt->utilityStmt, TRANS_STMT_COMMIT);
 	bool frequent = ends || is_kind(pstmt->utilityStmt, TRANS_STMT_BEGIN);
-	bool commits = ends && ha_shmem != NULL && !IsAbortedTransactionBlockState();
+	bool commits = ends && ha_fence_shmem != NULL && !IsAbortedTransactionBlockState();
 	ProcessUtility_hook_type next = frequent ? others_process_utility_hook : prev_process_utility_hook;
 
-	if (!frequent && ha_shmem != NULL)
+	if (!frequent && ha_fence_shmem != NULL)
 		before_statement(pstmt->utilityStmt);
 	if (next)
 		next(pstmt, query, read_only_tree, context, params, environment, dest, completion);

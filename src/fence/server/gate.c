@@ -9,9 +9,9 @@
 
 #include "access/xlog_internal.h"
 #include "common/clock.h"
+#include "fence/server/shmem.h"
 #include "replication/syncrep.h"
 #include "runtime/server/guc.h"
-#include "web/server/web_board.h"
 #include "storage/pmsignal.h"
 
 /* A commit in flight is one word: generation * IN_FLIGHT_UNIT + HaInFlightKind, 0 = none. */
@@ -19,27 +19,29 @@
 
 /* ---- Publishing: the ha worker ---- */
 
+void (*ha_gate_lease_callback)(HaUs until_us);
+
 void
 ha_gate_close_lease(void)
 {
-	pg_atomic_write_u64(&ha_shmem->lease_until_us, 0);
+	pg_atomic_write_u64(&ha_fence_shmem->lease_until_us, 0);
 	pg_memory_barrier();
-	ha_web_board_lease(0);
+	ha_gate_lease_callback(0);
 }
 
 void
 ha_gate_publish_lease(HaTerm term, HaUs until_us, bool leads)
 {
 	if (leads)
-		pg_atomic_exchange_u64(&ha_shmem->permits_until_us, (uint64) until_us);
-	if (pg_atomic_read_u64(&ha_shmem->lease_term) != term)
+		pg_atomic_exchange_u64(&ha_fence_shmem->permits_until_us, (uint64) until_us);
+	if (pg_atomic_read_u64(&ha_fence_shmem->lease_term) != term)
 	{
 		ha_gate_close_lease();
-		pg_atomic_write_u64(&ha_shmem->lease_term, term);
+		pg_atomic_write_u64(&ha_fence_shmem->lease_term, term);
 		pg_memory_barrier();
 	}
-	pg_atomic_write_u64(&ha_shmem->lease_until_us, (uint64) until_us);
-	ha_web_board_lease(until_us);
+	pg_atomic_write_u64(&ha_fence_shmem->lease_until_us, (uint64) until_us);
+	ha_gate_lease_callback(until_us);
 }
 
 void
@@ -60,7 +62,7 @@ ha_gate_publish_owners(const HaConfig *config)
 {
 	HaOwners owners;
 
-	ha_box_read(&ha_shmem->owners_box, ha_shmem->owners, &owners, sizeof(owners));
+	ha_box_read(&ha_fence_shmem->owners_box, ha_fence_shmem->owners, &owners, sizeof(owners));
 	for (HaId id = 1; id <= HA_ID_MAX; id++)
 	{
 		const HaMember *member = ha_config_member(config, id);
@@ -75,7 +77,7 @@ ha_gate_publish_owners(const HaConfig *config)
 			owner->life++;
 		owner->incarnation = member->incarnation;
 	}
-	ha_box_write(&ha_shmem->owners_box, ha_shmem->owners, &owners, sizeof(owners));
+	ha_box_write(&ha_fence_shmem->owners_box, ha_fence_shmem->owners, &owners, sizeof(owners));
 }
 
 void
@@ -83,12 +85,12 @@ ha_gate_publish(const HaGate *gate, HaId self, bool fresh)
 {
 	HaGateView view = {.gate = *gate, .self = self};
 
-	view.generation = pg_atomic_read_u64(&ha_shmem->generation) + (fresh ? 1 : 0);
-	ha_box_write(&ha_shmem->gate_box, ha_shmem->gate, &view, sizeof(view));
+	view.generation = pg_atomic_read_u64(&ha_fence_shmem->generation) + (fresh ? 1 : 0);
+	ha_box_write(&ha_fence_shmem->gate_box, ha_fence_shmem->gate, &view, sizeof(view));
 
 	/* Whoever still enters with the older generation has it written down before it looks again. */
 	pg_memory_barrier();
-	pg_atomic_write_u64(&ha_shmem->generation, view.generation);
+	pg_atomic_write_u64(&ha_fence_shmem->generation, view.generation);
 	pg_memory_barrier();
 }
 
@@ -105,9 +107,9 @@ lives(const PGPROC *proc)
 static bool
 in_flight_before(uint64 generation, HaPatience patience)
 {
-	for (uint32 i = 0; i < ha_shmem->in_flight_count; i++)
+	for (uint32 i = 0; i < ha_fence_shmem->in_flight_count; i++)
 	{
-		uint64 in_flight = pg_atomic_read_u64(&ha_shmem->in_flight[i].word);
+		uint64 in_flight = pg_atomic_read_u64(&ha_fence_shmem->in_flight[i].word);
 		const PGPROC *proc = &ProcGlobal->allProcs[i];
 		bool writes;
 
@@ -125,13 +127,13 @@ in_flight_before(uint64 generation, HaPatience patience)
 bool
 ha_gate_drained(HaPatience patience)
 {
-	uint64 generation = pg_atomic_read_u64(&ha_shmem->generation);
+	uint64 generation = pg_atomic_read_u64(&ha_fence_shmem->generation);
 
 	if (patience != HA_PATIENCE_NONE && in_flight_before(generation, patience))
 		return false;
 
 	/* Revoked first, then looked at: who uses an older permit is seen here, or sees this. */
-	pg_atomic_write_u64(&ha_shmem->permits_from, generation);
+	pg_atomic_write_u64(&ha_fence_shmem->permits_from, generation);
 	pg_memory_barrier();
 	return !in_flight_before(generation, HA_PATIENCE_NONE);
 }
@@ -155,7 +157,7 @@ ha_gate_wal_end(void)
 bool
 ha_gate_read(HaGateView *view)
 {
-	return ha_box_read(&ha_shmem->gate_box, ha_shmem->gate, view, sizeof(*view));
+	return ha_box_read(&ha_fence_shmem->gate_box, ha_fence_shmem->gate, view, sizeof(*view));
 }
 
 HaVerdictOfGate
@@ -167,9 +169,9 @@ ha_gate_look(HaGateView *view)
 	view->lease_until_us = 0;
 	if (!ha_gate_read(view) || !view->gate.open)
 		return HA_GATE_CLOSED;
-	until_us = pg_atomic_read_u64(&ha_shmem->lease_until_us);
+	until_us = pg_atomic_read_u64(&ha_fence_shmem->lease_until_us);
 	pg_read_barrier();
-	term = pg_atomic_read_u64(&ha_shmem->lease_term);
+	term = pg_atomic_read_u64(&ha_fence_shmem->lease_term);
 	pg_memory_barrier();
 	if (term != view->gate.term)
 		return HA_GATE_NO_LEASE;
@@ -188,7 +190,7 @@ my_in_flight(void)
 {
 	int number = MyProc == NULL ? -1 : ha_my_proc_number();
 
-	return number >= 0 && (uint32) number < ha_shmem->in_flight_count ? &ha_shmem->in_flight[number] : NULL;
+	return number >= 0 && (uint32) number < ha_fence_shmem->in_flight_count ? &ha_fence_shmem->in_flight[number] : NULL;
 }
 
 bool
@@ -203,9 +205,9 @@ ha_gate_enter(HaInFlightKind kind)
 	/* Written down first, then looked at again: the ha worker sees one of the two. */
 	do
 	{
-		generation = pg_atomic_read_u64(&ha_shmem->generation);
+		generation = pg_atomic_read_u64(&ha_fence_shmem->generation);
 		pg_atomic_exchange_u64(&in_flight->word, generation * IN_FLIGHT_UNIT + kind);
-	} while (pg_atomic_read_u64(&ha_shmem->generation) != generation);
+	} while (pg_atomic_read_u64(&ha_fence_shmem->generation) != generation);
 	return true;
 }
 
@@ -217,7 +219,7 @@ ha_gate_leave(void)
 	if (in_flight == NULL)
 		return;
 	pg_atomic_exchange_u64(&in_flight->word, 0);
-	if (pg_atomic_read_u32(&ha_shmem->drain_wanted) != 0)
+	if (pg_atomic_read_u32(&ha_fence_shmem->drain_wanted) != 0)
 		ha_shmem_wake(&ha_shmem->ha_proc);
 }
 
@@ -228,7 +230,7 @@ ha_gate_record_commit(HaLsn lsn)
 
 	if (in_flight != NULL)
 		pg_atomic_write_u64(&in_flight->commit_lsn, lsn);
-	if (lsn > pg_atomic_read_u64(&ha_shmem->seen_commit_lsn) + HA_BACKLOG_BYTES)
+	if (lsn > pg_atomic_read_u64(&ha_fence_shmem->seen_commit_lsn) + HA_BACKLOG_BYTES)
 		ha_shmem_wake(&ha_shmem->ha_proc); /* for an early heartbeat */
 }
 
@@ -238,9 +240,9 @@ ha_gate_commit_lsn(void)
 	HaLsn newest = 0;
 
 	pg_read_barrier();
-	for (uint32 i = 0; i < ha_shmem->in_flight_count; i++)
+	for (uint32 i = 0; i < ha_fence_shmem->in_flight_count; i++)
 	{
-		HaLsn lsn = pg_atomic_read_u64(&ha_shmem->in_flight[i].commit_lsn);
+		HaLsn lsn = pg_atomic_read_u64(&ha_fence_shmem->in_flight[i].commit_lsn);
 
 		newest = Max(newest, lsn);
 	}
@@ -269,7 +271,8 @@ ha_gate_holds_up(const PGPROC *proc)
 	size_t number = proc - ProcGlobal->allProcs;
 
 	return proc->syncRepState == SYNC_REP_WAITING ||
-		(number < ha_shmem->in_flight_count && pg_atomic_read_u32(&ha_shmem->in_flight[number].asleep) != 0);
+		(number < ha_fence_shmem->in_flight_count &&
+		 pg_atomic_read_u32(&ha_fence_shmem->in_flight[number].asleep) != 0);
 }
 
 HaPermit
@@ -301,9 +304,9 @@ ha_gate_may_answer(const HaPermit *permit)
 
 	/* Judging again first, then looking: the ha worker waits for it, or it sees what the ha worker wrote. */
 	resume(permit, HA_IN_FLIGHT_JUDGING);
-	until_us = (HaUs) pg_atomic_read_u64(&ha_shmem->permits_until_us);
+	until_us = (HaUs) pg_atomic_read_u64(&ha_fence_shmem->permits_until_us);
 	until_us = Min(until_us, permit->lease_until_us);
-	return permit->generation >= pg_atomic_read_u64(&ha_shmem->permits_from) && ha_clock_boot_us() < until_us;
+	return permit->generation >= pg_atomic_read_u64(&ha_fence_shmem->permits_from) && ha_clock_boot_us() < until_us;
 }
 
 bool

@@ -14,9 +14,12 @@
 #ifndef HA_FENCE_SERVER_GATE_H
 #define HA_FENCE_SERVER_GATE_H
 
-#include "runtime/server/shmem.h"
+#include "fence/server/shmem.h"
 
 /* ---- Of the ha worker ---- */
+
+/* Called with each new end of the lease, before the functions below return. Set in _PG_init. */
+extern void (*ha_gate_lease_callback)(HaUs until_us);
 
 /* The lease, now zero: no commit is acknowledged that is judged from this moment on (R7). */
 extern void ha_gate_close_lease(void);

@@ -6,6 +6,7 @@
 #include "fence/server/holders.h"
 
 #include "common/clock.h"
+#include "fence/server/shmem.h"
 #include "replication/walsender_private.h"
 #include "fence/server/gate.h"
 #include "runtime/server/guc.h"
@@ -31,7 +32,7 @@ sender_word(const HaOwner *owner, int pid)
 static void
 sender_gone(int code, Datum id)
 {
-	pg_atomic_uint64 *sender = &ha_shmem->sender[DatumGetUInt32(id)];
+	pg_atomic_uint64 *sender = &ha_fence_shmem->sender[DatumGetUInt32(id)];
 	uint64 word = pg_atomic_read_u64(sender);
 
 	if ((uint32) (word & ~SENDS_COPY) == (uint32) MyProcPid)
@@ -42,7 +43,7 @@ sender_gone(int code, Datum id)
 static HaId
 find_owner(HaOwners *owners, const HaUuid *incarnation)
 {
-	ha_box_read(&ha_shmem->owners_box, ha_shmem->owners, owners, sizeof(*owners));
+	ha_box_read(&ha_fence_shmem->owners_box, ha_fence_shmem->owners, owners, sizeof(*owners));
 	for (HaId id = 1; id <= HA_ID_MAX; id++)
 	{
 		if (owners->owner[id].slot[0] != '\0' && ha_uuid_equal(&owners->owner[id].incarnation, incarnation))
@@ -57,7 +58,7 @@ ha_holders_count(void)
 	HaOwners owners;
 	int count = 0;
 
-	ha_box_read(&ha_shmem->owners_box, ha_shmem->owners, &owners, sizeof(owners));
+	ha_box_read(&ha_fence_shmem->owners_box, ha_fence_shmem->owners, &owners, sizeof(owners));
 	for (HaId id = 1; id <= HA_ID_MAX; id++)
 		count += owners.owner[id].slot[0] != '\0' ? 1 : 0;
 	return count;
@@ -72,7 +73,8 @@ ha_holders_admit(const HaUuid *incarnation, bool copies)
 	if (id == 0)
 		return false;
 	before_shmem_exit(sender_gone, UInt32GetDatum(id));
-	pg_atomic_write_u64(&ha_shmem->sender[id], sender_word(&owners.owner[id], MyProcPid) | (copies ? SENDS_COPY : 0));
+	pg_atomic_write_u64(&ha_fence_shmem->sender[id],
+						sender_word(&owners.owner[id], MyProcPid) | (copies ? SENDS_COPY : 0));
 	return true;
 }
 
@@ -81,8 +83,8 @@ ha_holders_is_sender(HaId id, pid_t pid)
 {
 	HaOwners owners;
 
-	return ha_box_read(&ha_shmem->owners_box, ha_shmem->owners, &owners, sizeof(owners)) &&
-		(pg_atomic_read_u64(&ha_shmem->sender[id]) & ~SENDS_COPY) == sender_word(&owners.owner[id], pid);
+	return ha_box_read(&ha_fence_shmem->owners_box, ha_fence_shmem->owners, &owners, sizeof(owners)) &&
+		(pg_atomic_read_u64(&ha_fence_shmem->sender[id]) & ~SENDS_COPY) == sender_word(&owners.owner[id], pid);
 }
 
 /* ---- Who is being made a copy ---- */
@@ -94,7 +96,7 @@ copy_ended(int code, Datum id)
 {
 	uint64 since_us = own_copy_us;
 
-	pg_atomic_compare_exchange_u64(&ha_shmem->copy_since_us[DatumGetUInt32(id)], &since_us, 0);
+	pg_atomic_compare_exchange_u64(&ha_fence_shmem->copy_since_us[DatumGetUInt32(id)], &since_us, 0);
 }
 
 void
@@ -107,7 +109,7 @@ ha_holders_begin_copy(const HaUuid *incarnation)
 		return;
 	own_copy_us = (uint64) ha_clock_now().boot_us;
 	before_shmem_exit(copy_ended, UInt32GetDatum(id));
-	pg_atomic_write_u64(&ha_shmem->copy_since_us[id], own_copy_us);
+	pg_atomic_write_u64(&ha_fence_shmem->copy_since_us[id], own_copy_us);
 	ha_shmem_wake(&ha_shmem->maintenance_proc); /* slot_record.h */
 }
 
@@ -119,7 +121,7 @@ ha_holders_copies(void)
 
 	for (HaId id = 1; id <= HA_ID_MAX; id++)
 	{
-		HaUs since_us = (HaUs) pg_atomic_read_u64(&ha_shmem->copy_since_us[id]);
+		HaUs since_us = (HaUs) pg_atomic_read_u64(&ha_fence_shmem->copy_since_us[id]);
 
 		if (since_us != 0 && now_us - since_us < COPY_LIMIT_US)
 			set |= ha_set_of(id);
@@ -155,7 +157,7 @@ holders(HaSet wanted, HaLsn lsn)
 	HaSet set = 0;
 	HaId id;
 
-	if (!ha_box_read(&ha_shmem->owners_box, ha_shmem->owners, &owners, sizeof(owners)))
+	if (!ha_box_read(&ha_fence_shmem->owners_box, ha_fence_shmem->owners, &owners, sizeof(owners)))
 		return 0;
 
 	LWLockAcquire(ReplicationSlotControlLock, LW_SHARED);
@@ -181,7 +183,7 @@ holders(HaSet wanted, HaLsn lsn)
 	for (HaSet s = wanted; (id = ha_set_first(s)) != 0; s &= s - 1)
 	{
 		if (pid[id] != 0 && flushed_by(pid[id]) >= lsn &&
-			pg_atomic_read_u64(&ha_shmem->sender[id]) == sender_word(&owners.owner[id], pid[id]))
+			pg_atomic_read_u64(&ha_fence_shmem->sender[id]) == sender_word(&owners.owner[id], pid[id]))
 			set |= ha_set_of(id);
 	}
 	return set;
@@ -234,8 +236,8 @@ ha_holders_publish_blocked(const HaNode *node)
 		blocked |= (summary->blocks & ~HA_BLOCKS_DRAWBACK) != 0 ? ha_set_of(summary->id) : 0;
 		silent |= summary->seen_ms > node->times.election_timeout_ms ? ha_set_of(summary->id) : 0;
 	}
-	pg_atomic_write_u32(&ha_shmem->blocked, blocked);
-	pg_atomic_write_u32(&ha_shmem->silent, silent);
+	pg_atomic_write_u32(&ha_fence_shmem->blocked, blocked);
+	pg_atomic_write_u32(&ha_fence_shmem->silent, silent);
 }
 
 /* The other members that the configuration lets lead. */
@@ -245,7 +247,7 @@ heirs_of(const HaGateView *view)
 	HaOwners owners;
 	HaSet heirs = 0;
 
-	if (!ha_box_read(&ha_shmem->owners_box, ha_shmem->owners, &owners, sizeof(owners)))
+	if (!ha_box_read(&ha_fence_shmem->owners_box, ha_fence_shmem->owners, &owners, sizeof(owners)))
 		return 0;
 	for (HaId id = 1; id <= HA_ID_MAX; id++)
 	{
@@ -262,7 +264,8 @@ ha_holders_keep(const HaGateView *view, HaLsn lsn)
 
 	if (ha_gate_waits(&view->gate))
 		return ha_holders_satisfy(view, lsn);
-	able = heirs_of(view) & ~pg_atomic_read_u32(&ha_shmem->blocked) & ~pg_atomic_read_u32(&ha_shmem->silent);
+	able = heirs_of(view) & ~pg_atomic_read_u32(&ha_fence_shmem->blocked) &
+		~pg_atomic_read_u32(&ha_fence_shmem->silent);
 	return able == 0 || holders(able & view->gate.joined, lsn) != 0;
 }
 
@@ -284,6 +287,6 @@ ha_holders_within_lag(const HaGateView *view, HaLsn lsn)
 	if (limit == 0 || lsn <= limit || ha_gate_waits(&view->gate))
 		return true;
 	heirs = heirs_of(view);
-	able = heirs & view->gate.joined & ~pg_atomic_read_u32(&ha_shmem->blocked);
+	able = heirs & view->gate.joined & ~pg_atomic_read_u32(&ha_fence_shmem->blocked);
 	return heirs == 0 || holders(able, lsn - limit) != 0;
 }

@@ -9,7 +9,7 @@
 #ifndef HA_FENCE_SERVER_HOLDERS_H
 #define HA_FENCE_SERVER_HOLDERS_H
 
-#include "runtime/server/shmem.h"
+#include "fence/server/shmem.h"
 
 #define HA_HOLDERS_COMMIT_BYTES 8192 /* what a commit has still to write: more than a usual record */
 

@@ -5,6 +5,7 @@
 
 #include "access/xact.h"
 #include "common/clock.h"
+#include "fence/server/shmem.h"
 #include "port/pg_bswap.h"
 #include "replication/walreceiver.h"
 #include "fence/server/gate.h"
@@ -46,7 +47,7 @@ refused_are_held(const HaGateView *view)
 {
 	static uint64 seen;
 	static HaLsn end; /* of those that are not known to be held; 0 = none */
-	uint64 count = pg_atomic_read_u64(&ha_shmem->unacknowledged);
+	uint64 count = pg_atomic_read_u64(&ha_fence_shmem->unacknowledged);
 
 	if (count != seen)
 		end = GetFlushRecPtr(NULL);
@@ -67,7 +68,7 @@ may_confirm(const HaGateView *view, const FlushPosition *position)
 {
 	static bool warned = false;
 	const HaGate *gate = &view->gate;
-	uint64 required = pg_atomic_read_u64(&ha_shmem->required_lsn);
+	uint64 required = pg_atomic_read_u64(&ha_fence_shmem->required_lsn);
 	bool bounded = required != 0 && required != PG_UINT64_MAX;
 
 	/* A synchronous commit has waited for the standbys already. */

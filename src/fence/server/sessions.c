@@ -11,10 +11,10 @@
 #include "access/xact.h"
 #include "consensus/pure/round.h"
 #include "common/clock.h"
+#include "fence/server/shmem.h"
 #include "libpq/libpq-be.h"
 #include "replication/logicalworker.h"
 #include "fence/server/gate.h"
-#include "replication/server/slot_record.h"
 #include "storage/ipc.h"
 
 /* In an entry beside the pid: the client knows that the session can't write. */
@@ -25,8 +25,6 @@
 /* The others elect a fifth of an election timeout after the end of the lease, and need a moment for it. */
 #define PATIENCE_US_MIN (1200 * HA_US_PER_MS)
 
-#define SILENCE_US (700 * HA_US_PER_MS) /* then a switchover goes on, at the price of a rewind */
-
 /* A primary that takes no writes, and is not about to: its lease is out, or it leads no more. */
 static bool
 is_fenced(void)
@@ -34,11 +32,12 @@ is_fenced(void)
 	HaGateView view;
 	HaVerdictOfGate verdict;
 
-	if (ha_shmem == NULL || RecoveryInProgress())
+	if (ha_fence_shmem == NULL || RecoveryInProgress())
 		return false;
 	verdict = ha_gate_look(&view);
 	return verdict == HA_GATE_NO_LEASE ||
-		(verdict == HA_GATE_CLOSED && (uint64) ha_clock_boot_us() >= pg_atomic_read_u64(&ha_shmem->majority_until_us));
+		(verdict == HA_GATE_CLOSED &&
+		 (uint64) ha_clock_boot_us() >= pg_atomic_read_u64(&ha_fence_shmem->majority_until_us));
 }
 
 /* ---- Of a backend ---- */
@@ -46,7 +45,7 @@ is_fenced(void)
 static pg_atomic_uint32 *
 entry(void)
 {
-	return &ha_shmem->in_flight[ha_my_proc_number()].session;
+	return &ha_fence_shmem->in_flight[ha_my_proc_number()].session;
 }
 
 static void
@@ -61,7 +60,7 @@ is_silent(void)
 {
 	HaGateView view;
 
-	return ha_shmem != NULL && ha_gate_read(&view) && view.gate.silent;
+	return ha_fence_shmem != NULL && ha_gate_read(&view) && view.gate.silent;
 }
 
 /*
@@ -94,7 +93,7 @@ ha_sessions_begin(void)
 
 	if (!enlist(recovers || is_fenced() ? TOLD : 0) && !recovers)
 		turn_away();
-	if (recovers && (uint64) ha_clock_boot_us() < pg_atomic_read_u64(&ha_shmem->no_readers_until_us))
+	if (recovers && (uint64) ha_clock_boot_us() < pg_atomic_read_u64(&ha_fence_shmem->no_readers_until_us))
 		ereport(FATAL,
 				(errcode(ERRCODE_CANNOT_CONNECT_NOW), errmsg("the cluster waits for this server to replay its WAL"),
 				 errhint("Connect again.")));
@@ -161,7 +160,7 @@ see_transaction(XactEvent event, void *arg)
 	if (seen)
 		return;
 	seen = true;
-	if ((MyBackendType != B_AUTOVAC_WORKER && !IsLogicalWorker()) || ha_shmem == NULL)
+	if ((MyBackendType != B_AUTOVAC_WORKER && !IsLogicalWorker()) || ha_fence_shmem == NULL)
 		return;
 	if (!enlist(0) && event == XACT_EVENT_PRE_COMMIT)
 		turn_away();
@@ -217,7 +216,8 @@ ha_sessions_install(void)
 void
 ha_sessions_follow(const HaNode *node)
 {
-	pg_atomic_write_u64(&ha_shmem->majority_until_us, ha_role_leads(node->role) ? (uint64) ha_round_lease(node) : 0);
+	pg_atomic_write_u64(&ha_fence_shmem->majority_until_us,
+						ha_role_leads(node->role) ? (uint64) ha_round_lease(node) : 0);
 }
 
 /* Ends the processes that have enlisted, `all` or the clients' that were not told, with their children; how many. */
@@ -226,9 +226,9 @@ end_sessions(bool all)
 {
 	int count = 0;
 
-	for (uint32 i = 0; i < ha_shmem->in_flight_count; i++)
+	for (uint32 i = 0; i < ha_fence_shmem->in_flight_count; i++)
 	{
-		uint32 session = pg_atomic_read_u32(&ha_shmem->in_flight[i].session);
+		uint32 session = pg_atomic_read_u32(&ha_fence_shmem->in_flight[i].session);
 
 		if (session != 0 && (all || (session & (TOLD | SPARED)) == 0) &&
 			kill(-(pid_t) (session & ~(TOLD | SPARED)), SIGTERM) == 0)
@@ -251,20 +251,17 @@ cancel_writers(void)
 		volatile PGPROC *proc = &ProcGlobal->allProcs[i];
 		pid_t pid = proc->pid;
 
-		if (pid != 0 && TransactionIdIsValid(proc->xid) && pg_atomic_read_u32(&ha_shmem->in_flight[i].session) == 0 &&
-			kill(pid, SIGINT) == 0)
+		if (pid != 0 && TransactionIdIsValid(proc->xid) &&
+			pg_atomic_read_u32(&ha_fence_shmem->in_flight[i].session) == 0 && kill(pid, SIGINT) == 0)
 			count++;
 	}
 	return count;
 }
 
 bool
-ha_sessions_end_all(HaUs waited_us)
+ha_sessions_end_all(void)
 {
-	if (waited_us < SILENCE_US && !ha_slot_record_last(end_sessions(true) + cancel_writers() == 0))
-		return false;
-	(void) ha_slot_record_last(false);
-	return true;
+	return end_sessions(true) + cancel_writers() == 0;
 }
 
 /* ---- Of the maintenance worker ---- */
@@ -278,7 +275,7 @@ end_readers(bool reading)
 	for (int i = 0; i < MaxBackends; i++)
 	{
 		volatile PGPROC *proc = &ProcGlobal->allProcs[i];
-		uint32 session = pg_atomic_read_u32(&ha_shmem->in_flight[i].session);
+		uint32 session = pg_atomic_read_u32(&ha_fence_shmem->in_flight[i].session);
 
 		if ((session & (TOLD | SPARED)) == TOLD && TransactionIdIsValid(proc->xmin) == reading &&
 			!TransactionIdIsValid(proc->xid) && kill(-(pid_t) (session & ~TOLD), SIGTERM) == 0)
@@ -307,12 +304,12 @@ make_room(void)
 static void
 forget_told(void)
 {
-	for (uint32 i = 0; i < ha_shmem->in_flight_count; i++)
+	for (uint32 i = 0; i < ha_fence_shmem->in_flight_count; i++)
 	{
-		uint32 session = pg_atomic_read_u32(&ha_shmem->in_flight[i].session);
+		uint32 session = pg_atomic_read_u32(&ha_fence_shmem->in_flight[i].session);
 
 		if (session & TOLD)
-			(void) pg_atomic_compare_exchange_u32(&ha_shmem->in_flight[i].session, &session, session & ~TOLD);
+			(void) pg_atomic_compare_exchange_u32(&ha_fence_shmem->in_flight[i].session, &session, session & ~TOLD);
 	}
 }
 
@@ -323,8 +320,8 @@ ha_sessions_look(void)
 	static bool ended = false;
 	HaGateView view;
 	HaUs now_us = ha_clock_boot_us();
-	HaUs lease_us = (HaUs) pg_atomic_read_u64(&ha_shmem->lease_until_us);
-	HaUs timeout_us = pg_atomic_read_u32(&ha_shmem->election_timeout_ms) * HA_US_PER_MS;
+	HaUs lease_us = (HaUs) pg_atomic_read_u64(&ha_fence_shmem->lease_until_us);
+	HaUs timeout_us = pg_atomic_read_u32(&ha_fence_shmem->election_timeout_ms) * HA_US_PER_MS;
 	int count;
 
 	if (!is_fenced())

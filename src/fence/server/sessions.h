@@ -51,10 +51,10 @@ extern void ha_sessions_install(void);
 
 /*
  * Of the ha worker: ends clients' sessions and autovacuum's workers, as any of them may write WAL: a query sets hint
- * bits. Other workers' writes are cancelled. True when none is left and the slots are recorded as they have left them,
- * or it has taken too long. No client is let in as long as the gate is silent.
+ * bits. Other workers' writes are cancelled. True when none is left. No client is let in as long as the gate is
+ * silent.
  */
-extern bool ha_sessions_end_all(HaUs waited_us);
+extern bool ha_sessions_end_all(void);
 
 /* Of the ha worker, every turn. */
 extern void ha_sessions_follow(const HaNode *node);

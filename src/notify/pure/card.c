@@ -9,19 +9,6 @@
 
 /* ---- Small words ---- */
 
-void
-ha_card_member(const HaConfig *config, HaId id, char *name, size_t size)
-{
-	const HaMember *member = config != NULL ? ha_config_member(config, id) : NULL;
-
-	if (id == 0)
-		snprintf(name, size, "-");
-	else if (member != NULL && member->name[0] != '\0')
-		snprintf(name, size, "%s", member->name);
-	else
-		snprintf(name, size, "member %" PRIu32, id);
-}
-
 /* Days since 1970-01-01 as a date of the Gregorian calendar. */
 static void
 civil_date(int64_t days, int64_t *year, int *month, int *day)

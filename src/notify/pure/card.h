@@ -76,9 +76,6 @@ ha_notification_of_event(HaNotification *notification, const HaClusterEvent *eve
  */
 extern void ha_card_text(const HaCard *card, uint32_t lines, char *text, size_t size);
 
-/* The name of a member by the configuration; "member 7" when it knows none; "-" for 0. */
-extern void ha_card_member(const HaConfig *config, HaId id, char *name, size_t size);
-
 /* "2026-11-22 10:31:07.123 +08:00" of a wall time in microseconds. */
 extern void ha_card_time(int64_t wall_us, int utc_offset_s, char *text, size_t size);
 

@@ -9,6 +9,7 @@
 #include "notify/pure/alert.h"
 #include "notify/pure/amount.h"
 #include "notify/pure/card.h"
+#include "status/pure/members.h"
 #include "status/pure/readiness.h"
 
 #define LATE_US (INT64_C(60) * 1000 * 1000)
@@ -284,7 +285,7 @@ name_member(const HaClusterEvent *event, const HaCardContext *context, HaId id, 
 	else if (is_alone(event, context))
 		snprintf(name, 64, "%s", context->cluster);
 	else
-		ha_card_member(context->config, id, name, 64);
+		ha_members_label(context->config, id, name, 64);
 }
 
 static void
@@ -420,7 +421,7 @@ ha_card_make(HaCard *card, const HaClusterEvent *event, const HaCardContext *con
 	add_time(card, key->wall_us, context);
 	ha_card_add_remedy(card, notification.remedy);
 	snprintf(number, sizeof(number), "%" PRIu32 "/%" PRIu64 "/%" PRIu64, key->origin, key->run, key->number);
-	ha_card_member(context->config, context->sender, sender, sizeof(sender));
+	ha_members_label(context->config, context->sender, sender, sizeof(sender));
 	if (is_alone(event, context))
 		snprintf(sender, sizeof(sender), "%s", context->cluster);
 	text = ha_text(card->note, sizeof(card->note));

@@ -8,15 +8,31 @@
 
 #define HA_CHANNELS_MAX 8 /* of a node */
 
+/*
+ * A row for each type. New ones go last: the server passes the number to a program that may be newer.
+ *
+ * X(id, name, code, gap_ms, beside_ms, narrow, hold_s, in_card, in_text)
+ *
+ *	code				its file defines ha_CODE_layout() and ha_CODE_judge() (notify/channel.h)
+ *	gap_ms ... hold_s	see the functions below; a little below what the receiver allows: feishu 5/s and 100/min,
+ *						dingtalk and wecom 20/min, slack one a second
+ *	in_card, in_text	what the layout writes otherwise, lest it be taken for a mention or markup; NULL = nothing
+ */
+#define HA_CHANNEL_TYPES(X) \
+	X(FEISHU, "feishu", feishu, 750, 5000, false, 0, NULL, "<@") \
+	X(DINGTALK, "dingtalk", dingtalk, 6000, 15000, true, 600, "<@>`*\\#", "<@>`*\\#") \
+	X(WECOM, "wecom", wecom, 6000, 15000, true, 60, "<@>`*\\#", "<@>`*\\#") \
+	X(SLACK, "slack", slack, 1500, 5000, true, 0, "@", "<@") \
+	X(WEBHOOK, "webhook", alertmanager, 100, 0, false, 0, NULL, NULL) \
+	X(MAIL, "mail", mail, 1000, 0, false, 0, "<@", "<@")
+
+#define HA_CHANNEL_TYPE_ID(id, ...) HA_CHANNEL_##id,
+#define HA_CHANNEL_TYPE_WORD(id, name, ...) " " name
+#define HA_CHANNEL_TYPE_NAMES HA_CHANNEL_TYPES(HA_CHANNEL_TYPE_WORD)
+
 typedef enum HaChannelType
 {
-	HA_CHANNEL_FEISHU,
-	HA_CHANNEL_DINGTALK,
-	HA_CHANNEL_WECOM,
-	HA_CHANNEL_SLACK,
-	HA_CHANNEL_WEBHOOK,
-	HA_CHANNEL_MAIL,
-	HA_CHANNEL_TYPE_COUNT
+	HA_CHANNEL_TYPES(HA_CHANNEL_TYPE_ID) HA_CHANNEL_TYPE_COUNT
 } HaChannelType;
 
 extern const char *ha_channel_type_name(HaChannelType type);

@@ -66,30 +66,4 @@ typedef struct HaChannelViews
 	HaChannelView channel[HA_CHANNELS_MAX];
 } HaChannelViews;
 
-/* The results of the rules on this node, as JSON, see eval.h. */
-#define HA_OBSERVED_JSON_SIZE (512 * 1024)
-
-typedef struct HaObserved
-{
-	uint32 length;
-	char json[HA_OBSERVED_JSON_SIZE];
-} HaObserved;
-
-/* What a rules worker does, see runs.h: the newest one, and those that are left to themselves. */
-#define HA_RUNS_MAX 4
-
-typedef struct HaRun
-{
-	pg_atomic_uint32 pid;	   /* 0 = the place is free */
-	pg_atomic_uint64 since_us; /* BOOTTIME when it began with the rule; 0 = with none */
-	char rule[NAMEDATALEN];	   /* while since_us is not 0 */
-} HaRun;
-
-/* A rule that had to be left to itself: it is passed over for a while, also when its process has ended. */
-typedef struct HaBarred
-{
-	pg_atomic_uint64 until_us; /* BOOTTIME */
-	char rule[NAMEDATALEN];
-} HaBarred;
-
 #endif

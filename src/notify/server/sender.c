@@ -6,12 +6,14 @@
 #include "notify/server/sender.h"
 
 #include "common/clock.h"
+#include "fence/server/shmem.h"
+#include "notify/server/shmem.h"
 #include "runtime/server/intervals.h"
 #include "notify/server/notifier.h"
 #include "notify/server/sender_send.h"
 #include "fence/server/gate.h"
-#include "cluster/server/preflight.h"
 #include "runtime/server/shmem.h"
+#include "runtime/server/workers.h"
 
 #define US_PER_S INT64CONST(1000000)
 #define REST_MS 5000
@@ -49,8 +51,8 @@ void
 ha_sender_start(uint64_t seed)
 {
 	for (int i = 0; i < HA_CHANNELS_MAX; i++)
-		give_back(&ha_shmem->outgoing[i]);
-	give_back(&ha_shmem->test);
+		give_back(&ha_notify_shmem->outgoing[i]);
+	give_back(&ha_notify_shmem->test);
 	ha_notifier_start();
 	ha_sender_channels_start(seed);
 }
@@ -106,7 +108,7 @@ ready_outgoing(const HaSenderChannel *channel)
 		return NULL;
 	for (int i = 0; i < HA_CHANNELS_MAX; i++)
 	{
-		HaOutgoing *outgoing = &ha_shmem->outgoing[i];
+		HaOutgoing *outgoing = &ha_notify_shmem->outgoing[i];
 
 		if (pg_atomic_read_u32(&outgoing->state) != HA_OUTGOING_READY)
 			continue;
@@ -121,8 +123,8 @@ ready_outgoing(const HaSenderChannel *channel)
 static void
 next_heartbeat(HaSenderChannel *channel, const HaSenderTurn *turn)
 {
-	uint64 round_us = pg_atomic_read_u64(&ha_shmem->alerts_round_us);
-	uint64 waiting_us = pg_atomic_read_u64(&ha_shmem->alerts_waiting_us);
+	uint64 round_us = pg_atomic_read_u64(&ha_notify_shmem->alerts_round_us);
+	uint64 waiting_us = pg_atomic_read_u64(&ha_notify_shmem->alerts_waiting_us);
 	HaUs interval_us = (HaUs) channel->heartbeat_s * 1000 * HA_US_PER_MS;
 
 	if (channel->heartbeat_s == 0 || round_us == 0 ||
@@ -160,7 +162,7 @@ next_work(HaSenderChannel *channel, HaSenderTurn *turn)
 static bool
 next_test(HaSenderChannel *channel, HaUs queue_wait_us, const HaSenderTurn *turn)
 {
-	HaOutgoing *test = &ha_shmem->test;
+	HaOutgoing *test = &ha_notify_shmem->test;
 	char reason[HA_OUTGOING_ANSWER_SIZE];
 
 	if (pg_atomic_read_u32(&test->state) != HA_OUTGOING_READY)
@@ -249,7 +251,7 @@ serve_helper(const HaSenderTurn *turn)
 static void
 refuse_test(void)
 {
-	HaOutgoing *test = &ha_shmem->test;
+	HaOutgoing *test = &ha_notify_shmem->test;
 	const char *why = "this node has no such channel: see haops.alert_channel; a new file is read within five seconds";
 
 	if (pg_atomic_read_u32(&test->state) != HA_OUTGOING_READY ||
@@ -279,7 +281,7 @@ give_back_late(HaNow now)
 {
 	for (int i = 0; i < HA_CHANNELS_MAX; i++)
 	{
-		HaOutgoing *outgoing = &ha_shmem->outgoing[i];
+		HaOutgoing *outgoing = &ha_notify_shmem->outgoing[i];
 		bool waits = false;
 
 		if (pg_atomic_read_u32(&outgoing->state) != HA_OUTGOING_READY)
@@ -343,7 +345,7 @@ ha_sender_serve(const HaStatus *status, HaEventLog log, const char *cluster, HaN
 	turn.wall_us = ha_clock_wall_us();
 	began_us = began_us != 0 ? began_us : turn.wall_us;
 	turn.wait_us = (HaUs) REST_MS * HA_US_PER_MS;
-	if (!ha_box_read(&ha_shmem->silences_box, ha_shmem->silences, &silences, sizeof(silences)))
+	if (!ha_box_read(&ha_notify_shmem->silences_box, ha_notify_shmem->silences, &silences, sizeof(silences)))
 		silences.unread_since_us = began_us;
 	serve_helper(&turn);
 	ha_sender_channels_look(now, reload);

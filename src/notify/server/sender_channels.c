@@ -6,6 +6,7 @@
 #include "notify/server/sender_channels.h"
 
 #include "common/clock.h"
+#include "notify/server/shmem.h"
 #include "runtime/server/intervals.h"
 #include "notify/server/notifier.h"
 #include "runtime/server/shmem.h"
@@ -225,8 +226,9 @@ ha_sender_channels_publish(HaNow now)
 		if (llabs(views.channel[i].not_before_us - published.channel[i].not_before_us) < 1000)
 			views.channel[i].not_before_us = published.channel[i].not_before_us;
 	}
-	if (memcmp(&views, &published, sizeof(views)) == 0 && pg_atomic_read_u64(&ha_shmem->channels_box.version) != 0)
+	if (memcmp(&views, &published, sizeof(views)) == 0 &&
+		pg_atomic_read_u64(&ha_notify_shmem->channels_box.version) != 0)
 		return;
 	published = views;
-	ha_box_write(&ha_shmem->channels_box, ha_shmem->channels, &views, sizeof(views));
+	ha_box_write(&ha_notify_shmem->channels_box, ha_notify_shmem->channels, &views, sizeof(views));
 }

@@ -5,6 +5,7 @@
 
 #include "notify/server/sender_send.h"
 
+#include "notify/server/shmem.h"
 #include "notify/webhook.h"
 #include "pgtime.h"
 #include "notify/server/guc_sender.h"
@@ -68,10 +69,10 @@ tell_channel(const HaSenderChannel *channel, HaVerdict verdict, const char *reas
 void
 ha_sender_wake_asker(void)
 {
-	uint32 asker = pg_atomic_read_u32(&ha_shmem->test_asker);
+	uint32 asker = pg_atomic_read_u32(&ha_notify_shmem->test_asker);
 
 	if (asker != 0)
-		ha_shmem_wake(&ha_shmem->test_asker);
+		ha_shmem_wake(&ha_notify_shmem->test_asker);
 }
 
 static HaEventRecord

@@ -13,14 +13,11 @@
 #include <signal.h>
 #include <unistd.h>
 
+#include "cluster/server/observe.h"
 #include "common/clock.h"
-#include "status/pure/members.h"
-#include "status/pure/readiness.h"
 #include "postmaster/bgworker.h"
 #include "postmaster/interrupt.h"
-#include "notify/server/guc_sender.h"
 #include "cluster/server/hooks.h"
-#include "cluster/server/preflight.h"
 #include "notify/server/sender.h"
 #include "runtime/server/shmem.h"
 #include "web/server/web.h"
@@ -32,20 +29,8 @@
 /* Longest time between two turns; changes set the latch. */
 #define REST_MS 1000
 
-/* How long the core may take to say that this member has joined. */
-#define RETURNED_US (500 * HA_US_PER_MS)
-
 /* How long hooks may still run when the server stops. */
 #define STOP_MS 3500
-
-/* How long the readiness for a failover must have changed before an event says so. */
-#define UNREADY_HOLD_US (20 * 1000 * HA_US_PER_MS)
-#define READY_HOLD_US (5 * 1000 * HA_US_PER_MS)
-
-#define LEADERLESS_US (5 * 1000 * HA_US_PER_MS) /* beyond two election timeouts */
-
-/* After an event about a member; by then the log contains it. */
-#define MEMBERS_AGAIN_US (2000 * HA_US_PER_MS)
 
 /* Copies from shared memory; too large for the stack. */
 static HaStatus status;
@@ -71,143 +56,6 @@ cluster_text(void)
 	if (!ha_preflight_member && cluster_name[0] == '\0' && host[0] == '\0')
 		(void) gethostname(host, sizeof(host) - 1);
 	return cluster_name[0] != '\0' ? cluster_name : host;
-}
-
-/* Does the last event say so? Without one the cluster was ready. */
-static bool
-is_told(HaEventLog log, bool ready, HaId cause)
-{
-	for (uint32_t i = log.count; i-- > 0;)
-		if (log.record[i].kind == HA_EVENT_KIND_READINESS)
-			return (log.record[i].severity == HA_SEVERITY_INFO) == ready && (log.record[i].member == 0 || cause != 0);
-	return ready;
-}
-
-/* A member whose absence explains that the cluster is not ready; 0 = none. */
-static HaId
-missed_member(void)
-{
-	for (uint32_t i = 0; i < status.summary_count; i++)
-		if (status.summary[i].seen_ms > status.election_timeout_ms &&
-			ha_cluster_event_needs(&status.config, status.summary[i].id))
-			return status.summary[i].id;
-	return 0;
-}
-
-/* The leader writes an event when a failover would not succeed any more, and when it would again. */
-static void
-watch_readiness(HaEventLog log, HaNow now)
-{
-	static HaUs differs_since_us = 0;
-	static bool was_ready = true;
-	char text[HA_EVENT_TEXT_SIZE];
-	HaReadiness readiness = ha_readiness(&status, NULL);
-	bool alone = status.has_config && status.config.member_count == 1;
-	bool ready = readiness == HA_READINESS_READY || alone;
-	HaId cause = ready ? 0 : missed_member();
-
-	if (!status.gate.open || status.lease_left_us <= 0 || readiness == HA_READINESS_UNKNOWN ||
-		readiness == HA_READINESS_PAUSED || is_told(log, ready, cause))
-	{
-		differs_since_us = 0;
-		return;
-	}
-	if (differs_since_us == 0 || ready != was_ready)
-		differs_since_us = now.mono_us;
-	was_ready = ready;
-	if (now.mono_us - differs_since_us < (ready ? READY_HOLD_US : UNREADY_HOLD_US))
-		return;
-	differs_since_us = 0;
-	snprintf(text, sizeof(text), "%s%s",
-			 ready ? "" : "the next failure will not fail over: ", ha_readiness_text(readiness, false));
-	ha_shmem_say_of(cause, HA_EVENT_KIND_READINESS, ready ? HA_SEVERITY_INFO : HA_SEVERITY_WARNING, text);
-}
-
-/* The leader writes an event when a member does not answer, and when it answers again. */
-static void
-watch_members(HaEventLog log, HaNow now)
-{
-	static HaUs next_us = 0;
-	char text[HA_EVENT_TEXT_SIZE];
-	const HaMember *member;
-	bool silent;
-
-	/* What it knows of the others is old when it has just got its lease. */
-	if (!status.gate.open || status.lease_left_us <= 0)
-		next_us = now.mono_us + MEMBERS_AGAIN_US;
-	if (now.mono_us < next_us)
-		return;
-	member = ha_members_untold(&status, log, &silent);
-	if (member == NULL)
-		return;
-	next_us = now.mono_us + MEMBERS_AGAIN_US;
-	if (silent)
-		snprintf(text, sizeof(text), "member \"%s\" has not been heard for %u s", member->name,
-				 ha_status_summary(&status, member->id)->seen_ms / 1000);
-	else
-		snprintf(text, sizeof(text), "member \"%s\" answers again", member->name);
-	ha_shmem_say_of(member->id, HA_EVENT_KIND_MEMBER, silent ? HA_SEVERITY_WARNING : HA_SEVERITY_INFO, text);
-}
-
-/*
- * The core tells when a member joins a term. One that was rewound or cloned has joined before its start. And one that
- * ended fenced says it once more, for the others learn only now who was told of the fence (notify/pure/outbox.c).
- */
-static void
-watch_return(HaEventLog log, HaNow now)
-{
-	static HaUs since_us = 0;
-	static bool over = false;
-	char text[HA_EVENT_TEXT_SIZE];
-	bool said = false;
-	bool fenced = false;
-	bool follows = status.role == HA_ROLE_FOLLOWER && status.pg.state == HA_PG_STANDBY && status.timeout_left_us > 0 &&
-		status.joined_term == status.term && ha_members_name(&status, status.leader) != NULL;
-
-	since_us = since_us != 0 && follows ? since_us : now.mono_us;
-	if (over || now.mono_us - since_us < RETURNED_US)
-		return;
-	for (const HaEventRecord *record = log.record; record < log.record + log.count; record++)
-	{
-		if (record->key.origin != status.id)
-			continue;
-		said |= record->key.run == status.run && (record->kind == HA_NOTE_JOINED || record->kind == HA_NOTE_OPENED);
-		fenced = record->kind == HA_NOTE_FENCED || (fenced && record->kind != HA_NOTE_UNFENCED);
-	}
-	over = said && !fenced;
-	if (over)
-		return;
-	snprintf(text, sizeof(text), "this member follows \"%s\" in term " UINT64_FORMAT,
-			 ha_members_name(&status, status.leader), (uint64) status.term);
-	over = ha_shmem_say_of(status.leader, HA_NOTE_JOINED, HA_SEVERITY_INFO, text);
-}
-
-/* A removal changes the key, so who was away then never hears of it. It knows nothing of the cluster any more. */
-static bool
-is_shut_out(void)
-{
-	for (const HaEventRecord *record = events.record; record < events.record + events.count; record++)
-		if (record->kind == HA_EVENT_KIND_PEER && record->key.origin == status.id && record->key.run == status.run &&
-			strstr(record->text, ha_frame_error_text(HA_FRAME_BAD_KEY)))
-			return true;
-	return false;
-}
-
-/* The core tells of a leader that is lost. After a start there may never have been one. */
-static void
-watch_start(HaNow now)
-{
-	static HaUs since_us = 0;
-	static bool over = false;
-
-	over = over || status.leader != 0;
-	since_us = since_us != 0 && status.has_config && status.role != HA_ROLE_HELD ? since_us : now.mono_us;
-	if (!over && now.mono_us - since_us > LEADERLESS_US + 2 * status.election_timeout_ms * HA_US_PER_MS &&
-		ha_config_member(&status.config, status.id) != NULL)
-		over = ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING,
-							is_shut_out() ?
-								"others hold another key: this member may have been removed while it was away" :
-								HA_CLUSTER_EVENT_LEADERLESS);
 }
 
 /* Without a cluster there is no ha worker to keep what the other workers say. This one does, in its memory only. */
@@ -261,10 +109,7 @@ turn(void)
 
 	ha_hooks_look(&status, log, cluster_text());
 	ha_hooks_serve(now);
-	watch_readiness(log, now);
-	watch_members(log, now);
-	watch_return(log, now);
-	watch_start(now);
+	ha_observe_cluster(&status, log, now);
 	ha_web_announce(&status, log, now);
 	wait_ms = Min(wait_ms, ha_sender_serve(&status, log, cluster_text(), now));
 	next_ms = ha_hooks_wait_ms();

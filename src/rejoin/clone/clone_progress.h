@@ -5,13 +5,7 @@
 #define HA_REJOIN_CLONE_CLONE_PROGRESS_H
 
 #include "common/clock.h"
-
-/* One sentence about what goes on; may be called often. */
-typedef struct HaTeller
-{
-	void (*tell)(void *self, const char *text);
-	void *self;
-} HaTeller;
+#include "common/fault.h"
 
 typedef struct HaCloneProgress
 {

@@ -9,9 +9,9 @@
 
 #include <openssl/evp.h>
 
+#include "common/path.h"
 #include "settings/bring.h"
 #include "rejoin/clone/clone_source.h"
-#include "backup/repository.h"
 #include "common/clock.h"
 #include "common/files.h"
 #include "pgtools/pgconn.h"

@@ -5,7 +5,7 @@
 
 #include "rejoin/server/horizon.h"
 
-#include "runtime/server/shmem.h"
+#include "replication/server/shmem.h"
 #include "storage/proc.h"
 
 /* As a WAL sender does for the feedback of its standby (InitWalSender()). */
@@ -20,7 +20,7 @@ void
 ha_horizon_look(const ControlFileData *control)
 {
 	const CheckPoint *last = &control->checkPointCopy;
-	bool asked = pg_atomic_read_u32(&ha_shmem->promotion_asked) != 0;
+	bool asked = pg_atomic_read_u32(&ha_replication_shmem->promotion_asked) != 0;
 
 	if (RecoveryInProgress() ? !asked : last->ThisTimeLineID == GetWALInsertionTimeLine())
 		MyProc->xmin = InvalidTransactionId;

@@ -9,7 +9,8 @@
 #include "access/xlogrecovery.h"
 #include "common/clock.h"
 #include "fence/server/gate.h"
-#include "runtime/server/shmem.h"
+#include "fence/server/shmem.h"
+#include "rejoin/server/shmem.h"
 #include "replication/server/slots.h"
 #include "storage/lwlock.h"
 #include "storage/spin.h"
@@ -104,8 +105,8 @@ void
 ha_rewindable_keep(const HaStatus *status, bool ending)
 {
 	HaUs now_us = ha_clock_boot_us();
-	bool rewinds = ending && pg_atomic_read_u32(&ha_shmem->rejoin_asked) != 0 &&
-		ha_shmem->rejoin.lineage != HA_LINEAGE_STREAM;
+	bool rewinds = ending && pg_atomic_read_u32(&ha_rejoin_shmem->rejoin_asked) != 0 &&
+		ha_rejoin_shmem->rejoin.lineage != HA_LINEAGE_STREAM;
 	bool doubt = max_replication_slots > 0 && (rewinds || may_diverge(status));
 
 	doubt_since_us = !doubt ? 0 : doubt_since_us != 0 ? doubt_since_us : now_us;

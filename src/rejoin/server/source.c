@@ -6,6 +6,7 @@
 #include "rejoin/server/source.h"
 
 #include "rejoin/server/retry.h"
+#include "replication/server/shmem.h"
 #include "replication/server/standby.h"
 
 #define NO_ARCHIVE_AGAIN_US (60 * 1000 * HA_US_PER_MS)
@@ -25,7 +26,7 @@ ha_source_changes(const HaOrders *orders, bool at_end, HaUs now_us)
 		dry_since_us = 0;
 	if (orders->archive)
 	{
-		no_archive = pg_atomic_read_u32(&ha_shmem->startup_restores) == 0;
+		no_archive = pg_atomic_read_u32(&ha_replication_shmem->startup_restores) == 0;
 		changes = no_archive || (now_us >= chosen_us + HA_SOURCE_TURN_US && at_end);
 		if (changes && removed && dry_since_us == 0)
 			dry_since_us = now_us;

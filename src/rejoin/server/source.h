@@ -10,7 +10,7 @@
 #ifndef HA_REJOIN_SERVER_SOURCE_H
 #define HA_REJOIN_SERVER_SOURCE_H
 
-#include "runtime/server/shmem.h"
+#include "replication/server/shmem.h"
 
 #define HA_SOURCE_TURN_US (3000 * HA_US_PER_MS) /* one source of WAL is tried for at least so long */
 

@@ -11,9 +11,10 @@
 #include "postmaster/pgarch.h"
 #include "replication/server/archive.h"
 #include "fence/server/gate.h"
+#include "replication/server/shmem.h"
 #include "runtime/server/guc.h"
-#include "cluster/server/preflight.h"
 #include "replication/server/timelines.h"
+#include "runtime/server/workers.h"
 
 static bool
 holds_lease(void)
@@ -39,7 +40,7 @@ static bool
 configured(HA_ARCHIVE_NO_ARGS)
 {
 	static bool waits = false;
-	bool may = holds_lease() || (pg_atomic_read_u32(&ha_shmem->stopped_with_lease) != 0 && is_shut_down());
+	bool may = holds_lease() || (pg_atomic_read_u32(&ha_replication_shmem->stopped_with_lease) != 0 && is_shut_down());
 
 	if (ha_guc_archive_command == NULL || ha_guc_archive_command[0] == '\0')
 	{

@@ -11,6 +11,7 @@
 #include "member/outside.h"
 #include "common/files.h"
 #include "member/store.h"
+#include "replication/server/shmem.h"
 #include "status/pure/cluster_event.h"
 #include "replication/walreceiver.h"
 #include "fence/server/gate.h"
@@ -33,10 +34,10 @@ ha_extent_end(void)
 
 	replayed.lsn = GetXLogReplayRecPtr(&replayed.tli);
 	known = higher(known, replayed);
-	if (pg_atomic_read_u64(&ha_shmem->startup_tail) == replayed.lsn)
+	if (pg_atomic_read_u64(&ha_replication_shmem->startup_tail) == replayed.lsn)
 	{
 		pg_read_barrier();
-		known = higher(known, (HaWatermark){replayed.tli, pg_atomic_read_u64(&ha_shmem->startup_damaged)});
+		known = higher(known, (HaWatermark){replayed.tli, pg_atomic_read_u64(&ha_replication_shmem->startup_damaged)});
 	}
 	if (RecoveryInProgress())
 		flushed.lsn = GetWalRcvFlushRecPtr(NULL, &flushed.tli);
@@ -98,8 +99,8 @@ is_below_watermark(const HaPg *pg, const HaNode *node, HaWatermark watermark)
 													  node->caught_up || reaches(pg, node, watermark);
 
 	if (pg->state == HA_PG_PRIMARY || reached)
-		pg_atomic_write_u32(&ha_shmem->watermark_reached, 1);
-	if (pg_atomic_read_u32(&ha_shmem->watermark_reached) != 0)
+		pg_atomic_write_u32(&ha_replication_shmem->watermark_reached, 1);
+	if (pg_atomic_read_u32(&ha_replication_shmem->watermark_reached) != 0)
 		return false;
 
 	/* It must be known where the WAL ends, and where its timeline began. */
@@ -111,8 +112,8 @@ ha_extent_read(const char *directory)
 {
 	char path[PATH_MAX];
 
-	ha_shmem->watermark = ha_watermark_read(directory);
-	pg_atomic_write_u32(&ha_shmem->given_up,
+	ha_replication_shmem->watermark = ha_watermark_read(directory);
+	pg_atomic_write_u32(&ha_replication_shmem->given_up,
 						ha_files_path(path, directory, HA_LOCAL_GIVEN_UP) && ha_files_exists(path));
 }
 
@@ -126,7 +127,7 @@ void
 ha_extent_compare(HaPg *pg, const HaNode *node)
 {
 	static bool said = false;
-	HaWatermark before = ha_shmem->watermark;
+	HaWatermark before = ha_replication_shmem->watermark;
 	bool shorter = is_below_watermark(pg, node, before);
 	char text[HA_EVENT_TEXT_SIZE];
 
@@ -140,8 +141,8 @@ ha_extent_compare(HaPg *pg, const HaNode *node)
 	if (shorter || (node->set_back && !node->caught_up)) /* the watermark was set back, too; another member has told */
 		pg->blocks |= HA_BLOCK_INCONSISTENT | HA_BLOCK_DATA_OLDER;
 	if (node->caught_up || pg->state == HA_PG_PRIMARY)
-		pg_atomic_write_u32(&ha_shmem->given_up, 0);
-	if (pg_atomic_read_u32(&ha_shmem->given_up) != 0)
+		pg_atomic_write_u32(&ha_replication_shmem->given_up, 0);
+	if (pg_atomic_read_u32(&ha_replication_shmem->given_up) != 0)
 		pg->blocks |= HA_BLOCK_INCONSISTENT | HA_BLOCK_DATA_OLDER;
 	if (!shorter && pg->receiver_running)
 		said = false;
@@ -162,12 +163,12 @@ ha_extent_raise_watermark(void)
 	char directory[MAXPGPATH];
 
 	ha_guc_state_path(NULL, directory);
-	if (!trusted && pg_atomic_read_u32(&ha_shmem->given_up) == 0)
+	if (!trusted && pg_atomic_read_u32(&ha_replication_shmem->given_up) == 0)
 	{
 		(void) ha_files_remove(directory, HA_LOCAL_GIVEN_UP);
 		trusted = true;
 	}
-	if (pg_atomic_read_u32(&ha_shmem->watermark_reached) == 0 || !ha_watermark_below(written, now))
+	if (pg_atomic_read_u32(&ha_replication_shmem->watermark_reached) == 0 || !ha_watermark_below(written, now))
 		return;
 	written = now;
 	ha_watermark_write(directory, now);

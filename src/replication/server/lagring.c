@@ -6,8 +6,9 @@
 #include "replication/server/lagring.h"
 
 #include "common/clock.h"
-#include "cluster/server/preflight.h"
+#include "replication/server/shmem.h"
 #include "runtime/server/shmem.h"
+#include "runtime/server/workers.h"
 
 #define LEADER_SPACING_US (50 * HA_US_PER_MS) /* turns of the ha worker may come much faster */
 
@@ -19,10 +20,10 @@ add(HaLsn lsn, HaUs now_us)
 
 	/* What was there before this worker was restarted goes on. */
 	if (!begun)
-		(void) ha_box_read(&ha_shmem->lag_box, ha_shmem->lag, &ring, sizeof(ring));
+		(void) ha_box_read(&ha_replication_shmem->lag_box, ha_replication_shmem->lag, &ring, sizeof(ring));
 	begun = true;
 	ha_lag_add(&ring, lsn, now_us);
-	ha_box_write(&ha_shmem->lag_box, ha_shmem->lag, &ring, sizeof(ring));
+	ha_box_write(&ha_replication_shmem->lag_box, ha_replication_shmem->lag, &ring, sizeof(ring));
 }
 
 void
@@ -66,6 +67,6 @@ ha_lagring_read(void)
 	HaLagRing *ring = palloc0(sizeof(HaLagRing));
 
 	if (ha_shmem != NULL)
-		(void) ha_box_read(&ha_shmem->lag_box, ha_shmem->lag, ring, sizeof(*ring));
+		(void) ha_box_read(&ha_replication_shmem->lag_box, ha_replication_shmem->lag, ring, sizeof(*ring));
 	return ring;
 }

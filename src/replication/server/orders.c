@@ -13,6 +13,7 @@
 #include "pgtools/login.h"
 #include "port.h"
 #include "fence/server/gate.h"
+#include "replication/server/shmem.h"
 #include "runtime/server/guc.h"
 #include "replication/server/promotion.h"
 #include "replication/server/tail.h"
@@ -50,7 +51,7 @@ void
 ha_orders_log_in(const HaKeyring *keys)
 {
 	static HaKey next; /* as it was the last time: a new key can take the place of another one */
-	uint32 before = pg_atomic_read_u32(&ha_shmem->login_roles);
+	uint32 before = pg_atomic_read_u32(&ha_replication_shmem->login_roles);
 	uint32 roles = keys->key.byte[0] & 1 ? 2 : 1;
 
 	if (keys->two)
@@ -58,12 +59,12 @@ ha_orders_log_in(const HaKeyring *keys)
 	login_role = ha_login_role(&keys->key);
 	if (before != 0 &&
 		((roles & ~before) != 0 || (keys->two && !keys->begun && memcmp(&next, &keys->also, sizeof(next)) != 0)))
-		pg_atomic_write_u64(&ha_shmem->login_since, (uint64) GetCurrentTimestamp());
+		pg_atomic_write_u64(&ha_replication_shmem->login_since, (uint64) GetCurrentTimestamp());
 	if (keys->two && !keys->begun)
 		next = keys->also;
 	else
 		ha_key_wipe(&next);
-	pg_atomic_exchange_u32(&ha_shmem->login_roles, roles);
+	pg_atomic_exchange_u32(&ha_replication_shmem->login_roles, roles);
 }
 
 /* PostgreSQL cuts primary_conninfo at 1023 bytes. The receiver runs in the data directory. */
@@ -253,23 +254,24 @@ ha_orders_obey(void)
 	HaLsn tail;
 	bool restores;
 
-	(void) ha_box_read(&ha_shmem->orders_box, ha_shmem->orders, &orders, sizeof(orders)); /* else: none */
+	(void) ha_box_read(&ha_replication_shmem->orders_box, ha_replication_shmem->orders, &orders,
+					   sizeof(orders)); /* else: none */
 	set_source(&orders, set_in_process, &source);
 	restores = recoveryRestoreCommand != NULL && recoveryRestoreCommand[0] != '\0';
 	ha_promotion_guard();
 	ha_tail_aim_at_latest();
-	pg_atomic_write_u32(&ha_shmem->startup_proc, (uint32) ha_my_proc_number() + 1);
-	pg_atomic_write_u32(&ha_shmem->startup_restores, restores);
+	pg_atomic_write_u32(&ha_replication_shmem->startup_proc, (uint32) ha_my_proc_number() + 1);
+	pg_atomic_write_u32(&ha_replication_shmem->startup_restores, restores);
 	tail = restores ? GetXLogReplayRecPtr(NULL) : ha_tail_find(&received);
-	pg_atomic_exchange_u64(&ha_shmem->startup_damaged, received);
-	pg_atomic_write_u64(&ha_shmem->startup_tail, tail);
-	pg_atomic_write_u32(&ha_shmem->startup_target, recoveryTargetTLI);
+	pg_atomic_exchange_u64(&ha_replication_shmem->startup_damaged, received);
+	pg_atomic_write_u64(&ha_replication_shmem->startup_tail, tail);
+	pg_atomic_write_u32(&ha_replication_shmem->startup_target, recoveryTargetTLI);
 	if (!restores && orders.number != 0 && PrimaryConnInfo[0] == '\0')
 		ha_tail_aim_at_own();
 	pg_memory_barrier();
-	if (pg_atomic_exchange_u32(&ha_shmem->startup_number, orders.number) != orders.number)
+	if (pg_atomic_exchange_u32(&ha_replication_shmem->startup_number, orders.number) != orders.number)
 		WakeupRecovery();
-	pg_atomic_fetch_add_u32(&ha_shmem->startup_reads, 1);
+	pg_atomic_fetch_add_u32(&ha_replication_shmem->startup_reads, 1);
 	ha_shmem_wake(&ha_shmem->ha_proc);
 }
 

@@ -12,7 +12,7 @@
 #define HA_REPLICATION_SERVER_ORDERS_H
 
 #include "member/keyring.h"
-#include "runtime/server/shmem.h"
+#include "replication/server/shmem.h"
 
 extern int ha_orders_number; /* pg_haops.orders_number: of the server.conf that this process has read */
 

@@ -14,7 +14,9 @@
 #include "access/transam.h"
 #include "common/file_perm.h"
 #include "common/files.h"
+#include "replication/server/shmem.h"
 #include "runtime/server/shmem.h"
+#include "storage/fd.h"
 #include "storage/ipc.h"
 
 static struct sigaction promote; /* PostgreSQL's handler */
@@ -24,12 +26,12 @@ on_signal(int signal_number, siginfo_t *info, void *context)
 {
 	int saved = errno;
 
-	if (pg_atomic_read_u32(&ha_shmem->promotion_asked) != 0)
+	if (pg_atomic_read_u32(&ha_replication_shmem->promotion_asked) != 0)
 		ha_call_handler(&promote, signal_number, info, context);
 	else
 	{
 		unlink(PROMOTE_SIGNAL_FILE);
-		pg_atomic_write_u32(&ha_shmem->promotion_refused, 1);
+		pg_atomic_write_u32(&ha_replication_shmem->promotion_refused, 1);
 	}
 	errno = saved;
 }
@@ -76,9 +78,9 @@ ha_promotion_ask(HaTli tli)
 {
 	int fd;
 
-	if (pg_atomic_read_u32(&ha_shmem->promotion_asked) == 0 && RecoveryInProgress())
+	if (pg_atomic_read_u32(&ha_replication_shmem->promotion_asked) == 0 && RecoveryInProgress())
 		skip_oids(tli);
-	pg_atomic_write_u32(&ha_shmem->promotion_asked, 1);
+	pg_atomic_write_u32(&ha_replication_shmem->promotion_asked, 1);
 	ha_shmem_wake(&ha_shmem->maintenance_proc); /* horizon.h */
 	fd = open(PROMOTE_SIGNAL_FILE, O_WRONLY | O_CREAT | O_CLOEXEC, S_IRUSR | S_IWUSR);
 	if (fd >= 0)
@@ -91,14 +93,14 @@ void
 ha_promotion_end(void)
 {
 	unlink(PROMOTE_SIGNAL_FILE);
-	pg_atomic_write_u32(&ha_shmem->promotion_asked, 0);
+	pg_atomic_write_u32(&ha_replication_shmem->promotion_asked, 0);
 }
 
 void
 ha_promotion_look(void)
 {
 	/* After the end of recovery it was a late signal of our own. */
-	if (pg_atomic_exchange_u32(&ha_shmem->promotion_refused, 0) == 0 || !RecoveryInProgress())
+	if (pg_atomic_exchange_u32(&ha_replication_shmem->promotion_refused, 0) == 0 || !RecoveryInProgress())
 		return;
 	ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING, "a promotion by hand was passed over");
 	ereport(WARNING,
@@ -106,4 +108,23 @@ ha_promotion_look(void)
 			 errhint(
 				 "\"pg_haops switchover --to\" makes this member the leader; without a majority, \"pg_haops failover "
 				 "--force\" does.")));
+}
+
+void
+ha_promotion_keep_standby_signal(void)
+{
+	static bool complained = false;
+	int fd;
+	bool ok;
+
+	if (access(STANDBY_SIGNAL_FILE, F_OK) == 0)
+		return;
+	fd = open(STANDBY_SIGNAL_FILE, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, pg_file_create_mode);
+	ok = fd >= 0 && close(fd) == 0;
+	if (ok)
+		fsync_fname(".", true);
+	else if (!complained)
+		ereport(WARNING,
+				(errcode_for_file_access(), errmsg("pg_haops: could not create \"%s\": %m", STANDBY_SIGNAL_FILE)));
+	complained = !ok;
 }

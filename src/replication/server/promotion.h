@@ -29,4 +29,11 @@ extern void ha_promotion_end(void);
 /* Of the maintenance worker, every turn: tells of what was passed over. */
 extern void ha_promotion_look(void);
 
+/*
+ * E20: PostgreSQL removes standby.signal when it is promoted, and reads it only at a start. A server that is started
+ * without this library, because its configuration was replaced, would open as a primary that nobody elected. So the
+ * file is there again while the server runs. On a standby too: a promotion that finds none ends the server.
+ */
+extern void ha_promotion_keep_standby_signal(void);
+
 #endif

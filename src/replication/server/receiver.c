@@ -8,6 +8,7 @@
 #include "access/timeline.h"
 #include "access/xlogrecovery.h"
 #include "fmgr.h"
+#include "replication/server/shmem.h"
 #include "replication/walreceiver.h"
 #include "runtime/server/shmem.h"
 #include "replication/server/tail.h"
@@ -33,7 +34,7 @@ prepare(TimeLineID tli, XLogRecPtr start)
 		return replay_lsn - replay_lsn % XLOG_BLCKSZ;
 	if (start <= replay_lsn)
 		return start;
-	pg_atomic_write_u32(&ha_shmem->gap, 1);
+	pg_atomic_write_u32(&ha_replication_shmem->gap, 1);
 	ha_shmem_wake(&ha_shmem->ha_proc);
 	ereport(ERROR,
 			(errmsg("pg_haops: timeline %u is not received from %X/%X: this server's WAL ends at %X/%X", tli,

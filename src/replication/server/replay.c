@@ -11,7 +11,9 @@
 #include "access/transam.h"
 #include "access/xlogrecovery.h"
 #include "common/clock.h"
+#include "fence/server/shmem.h"
 #include "pgtools/login.h"
+#include "replication/server/shmem.h"
 #include "replication/walreceiver.h"
 #include "runtime/server/guc.h"
 #include "runtime/server/shmem.h"
@@ -71,18 +73,18 @@ static void
 look_at_receivers(bool wanted, HaUs now_us)
 {
 	static HaUs since_us = 0;
-	bool in_force = !RecoveryInProgress() || pg_atomic_read_u32(&ha_shmem->orders_in_force) != 0;
-	bool locked = pg_atomic_read_u32(&ha_shmem->receivers_locked) != 0;
+	bool in_force = !RecoveryInProgress() || pg_atomic_read_u32(&ha_replication_shmem->orders_in_force) != 0;
+	bool locked = pg_atomic_read_u32(&ha_replication_shmem->receivers_locked) != 0;
 
 	if (in_force)
 		since_us = 0;
 	else if (since_us == 0)
 		since_us = now_us;
 	if (locked && in_force && move_passfile(false))
-		pg_atomic_write_u32(&ha_shmem->receivers_locked, 0);
+		pg_atomic_write_u32(&ha_replication_shmem->receivers_locked, 0);
 	else if (!locked && wanted && !in_force && now_us - since_us >= PATIENCE_US && move_passfile(true))
 	{
-		pg_atomic_write_u32(&ha_shmem->receivers_locked, 1);
+		pg_atomic_write_u32(&ha_replication_shmem->receivers_locked, 1);
 		ha_shmem_log(HA_SEVERITY_INFO, "recovery does not read its configuration: WAL receivers are locked out");
 	}
 }
@@ -99,7 +101,7 @@ end_hanging_receiver(HaUs now_us)
 	pid = WalRcv->pid;
 	stopping = WalRcv->walRcvState == WALRCV_STOPPING;
 	SpinLockRelease(&WalRcv->mutex);
-	if ((!stopping && pg_atomic_read_u32(&ha_shmem->receivers_locked) == 0) || pid <= 0 || since_us == 0)
+	if ((!stopping && pg_atomic_read_u32(&ha_replication_shmem->receivers_locked) == 0) || pid <= 0 || since_us == 0)
 		since_us = now_us;
 	if (now_us - since_us < RECEIVER_END_US || kill(pid, SIGKILL) != 0)
 		return;
@@ -112,7 +114,7 @@ ha_replay_want(bool wanted)
 {
 	look_at_receivers(wanted, ha_clock_now().boot_us);
 	end_hanging_receiver(ha_clock_now().boot_us);
-	if (pg_atomic_exchange_u32(&ha_shmem->replay_wanted, wanted) == 0 && wanted)
+	if (pg_atomic_exchange_u32(&ha_replication_shmem->replay_wanted, wanted) == 0 && wanted)
 		ha_shmem_wake(&ha_shmem->maintenance_proc);
 }
 
@@ -128,7 +130,7 @@ end_pause(bool wanted, HaUs now_us)
 	static HaUs since_us = 0;
 
 	if (!wanted || since_us == 0 || GetRecoveryPauseState() == RECOVERY_NOT_PAUSED ||
-		pg_atomic_read_u32(&ha_shmem->demands_unmet) != 0)
+		pg_atomic_read_u32(&ha_replication_shmem->demands_unmet) != 0)
 		since_us = now_us;
 	if (now_us - since_us < PAUSE_PATIENCE_US)
 		return;
@@ -280,7 +282,7 @@ keep_readers_out(HaUs now_us)
 		last_lsn = lsn;
 		last_us = now_us;
 		if (places > PLACES_MAX)
-			pg_atomic_write_u64(&ha_shmem->no_readers_until_us, now_us + KEEP_OUT_US);
+			pg_atomic_write_u64(&ha_fence_shmem->no_readers_until_us, now_us + KEEP_OUT_US);
 	}
 	return places > PLACES_MAX;
 }
@@ -289,7 +291,7 @@ bool
 ha_replay_look(void)
 {
 	static HaUs since_us = 0;
-	uint32 proc = pg_atomic_read_u32(&ha_shmem->startup_proc);
+	uint32 proc = pg_atomic_read_u32(&ha_replication_shmem->startup_proc);
 	const PGPROC *startup = proc != 0 ? &ProcGlobal->allProcs[proc - 1] : NULL;
 	HaUs now_us = ha_clock_boot_us();
 	VirtualTransactionId *blocker;
@@ -297,8 +299,8 @@ ha_replay_look(void)
 	bool out;
 
 	if (RecoveryInProgress())
-		end_pause(pg_atomic_read_u32(&ha_shmem->replay_wanted) != 0, now_us);
-	if (pg_atomic_read_u32(&ha_shmem->replay_wanted) == 0 || startup == NULL || !RecoveryInProgress())
+		end_pause(pg_atomic_read_u32(&ha_replication_shmem->replay_wanted) != 0, now_us);
+	if (pg_atomic_read_u32(&ha_replication_shmem->replay_wanted) == 0 || startup == NULL || !RecoveryInProgress())
 	{
 		since_us = 0;
 		return false;

@@ -11,6 +11,7 @@
 #include "catalog/pg_control.h"
 #include "common/clock.h"
 #include "common/files.h"
+#include "replication/server/shmem.h"
 #include "status/pure/cluster_event.h"
 #include "postmaster/interrupt.h"
 #include "fence/server/gate.h"
@@ -169,7 +170,7 @@ set_horizon(TransactionId xmin)
 
 /* ---- The record ---- */
 
-/* HaShmem.last_slot_record */
+/* HaReplicationShmem.last_slot_record */
 enum
 {
 	LAST_NOT_ASKED,
@@ -221,7 +222,7 @@ is_missed(void)
 static bool
 is_due(const HaSlotEntry *entry, int count, XLogRecPtr redo)
 {
-	bool ends = ShutdownRequestPending || pg_atomic_read_u32(&ha_shmem->last_slot_record) == LAST_ASKED;
+	bool ends = ShutdownRequestPending || pg_atomic_read_u32(&ha_replication_shmem->last_slot_record) == LAST_ASKED;
 	bool due = last.entry == NULL || count != last.count || (last.ever && (redo != last.redo || ends));
 
 	for (int i = 0; i < count && !due; i++)
@@ -273,7 +274,7 @@ may_write(void)
 	HaGateView view = {.gate.silent = false};
 
 	return (ha_gate_enter(HA_IN_FLIGHT_WRITING) && ha_gate_look(&view) == HA_GATE_OPEN) ||
-		(view.gate.silent ? pg_atomic_read_u32(&ha_shmem->last_slot_record) == LAST_ASKED :
+		(view.gate.silent ? pg_atomic_read_u32(&ha_replication_shmem->last_slot_record) == LAST_ASKED :
 							(ShutdownRequestPending && last.entry != NULL) || is_opening());
 }
 
@@ -335,10 +336,11 @@ look(void)
 void
 ha_slot_record_look(void)
 {
-	uint32 state = pg_atomic_read_u32(&ha_shmem->last_slot_record);
+	uint32 state = pg_atomic_read_u32(&ha_replication_shmem->last_slot_record);
 
 	look();
-	if (state == LAST_ASKED && pg_atomic_compare_exchange_u32(&ha_shmem->last_slot_record, &state, LAST_WRITTEN))
+	if (state == LAST_ASKED &&
+		pg_atomic_compare_exchange_u32(&ha_replication_shmem->last_slot_record, &state, LAST_WRITTEN))
 		ha_shmem_wake(&ha_shmem->ha_proc);
 }
 
@@ -348,8 +350,8 @@ ha_slot_record_last(bool wanted)
 	uint32 state = LAST_NOT_ASKED;
 
 	if (!wanted)
-		pg_atomic_write_u32(&ha_shmem->last_slot_record, LAST_NOT_ASKED);
-	else if (pg_atomic_compare_exchange_u32(&ha_shmem->last_slot_record, &state, LAST_ASKED))
+		pg_atomic_write_u32(&ha_replication_shmem->last_slot_record, LAST_NOT_ASKED);
+	else if (pg_atomic_compare_exchange_u32(&ha_replication_shmem->last_slot_record, &state, LAST_ASKED))
 		ha_shmem_wake(&ha_shmem->maintenance_proc);
 	return state == LAST_WRITTEN;
 }

@@ -14,6 +14,7 @@
 #include "commands/dbcommands_xlog.h"
 #include "common/clock.h"
 #include "common/files.h"
+#include "replication/server/shmem.h"
 #include "replication/walreceiver.h"
 #include "fence/server/holders.h"
 #include "runtime/server/shmem.h"
@@ -216,7 +217,7 @@ replay(const char *begin, const char *end)
 	uint32 usable = 0;
 	int count = ha_slot_record_list(&own);
 
-	pg_atomic_exchange_u32(&ha_shmem->leaders_slots, 0);
+	pg_atomic_exchange_u32(&ha_replication_shmem->leaders_slots, 0);
 	for (int i = 0; i < count; i++)
 	{
 		if (must_go(&own[i], begin, end))
@@ -232,8 +233,8 @@ replay(const char *begin, const char *end)
 		if (!try_to_follow(&change, NameStr(wanted.data.name)))
 			failed = true;
 	}
-	pg_atomic_write_u32(&ha_shmem->leaders_slots, usable);
-	pg_atomic_write_u32(&ha_shmem->slot_copy_failed, failed);
+	pg_atomic_write_u32(&ha_replication_shmem->leaders_slots, usable);
+	pg_atomic_write_u32(&ha_replication_shmem->slot_copy_failed, failed);
 }
 
 /*
@@ -352,7 +353,8 @@ ha_slot_replay_look(void)
 {
 	XLogRecPtr oldest = InvalidXLogRecPtr;
 	HaSlotEntry *own;
-	uint32 wanted = pg_atomic_read_u32(&ha_shmem->leaders_slots); /* again below: replay goes on meanwhile */
+	uint32 wanted = pg_atomic_read_u32(
+		&ha_replication_shmem->leaders_slots); /* again below: replay goes on meanwhile */
 	int count = ha_slot_record_list(&own);
 	uint32 usable = 0;
 
@@ -366,7 +368,7 @@ ha_slot_replay_look(void)
 		if (!XLogRecPtrIsInvalid(lsn) && (XLogRecPtrIsInvalid(oldest) || lsn < oldest))
 			oldest = lsn;
 	}
-	pg_atomic_write_u32(&ha_shmem->slot_copy_useless,
-						(usable < wanted && wanted == pg_atomic_read_u32(&ha_shmem->leaders_slots)) ||
+	pg_atomic_write_u32(&ha_replication_shmem->slot_copy_useless,
+						(usable < wanted && wanted == pg_atomic_read_u32(&ha_replication_shmem->leaders_slots)) ||
 							!has_wal(oldest) || exceeds_limit(oldest));
 }

@@ -10,6 +10,7 @@
 #include "pgtools/login.h"
 #include "fence/server/gate.h"
 #include "fence/server/holders.h"
+#include "replication/server/shmem.h"
 #include "replication/server/slots.h"
 #include "storage/fd.h"
 #include "storage/lwlock.h"
@@ -194,7 +195,7 @@ static void
 make_missing(const HaStatus *status, const Found *found, int count, int room)
 {
 	static bool first = true; /* a rewind or a clone leaves no slots */
-	bool complained = pg_atomic_read_u32(&ha_shmem->slots_full) != 0;
+	bool complained = pg_atomic_read_u32(&ha_replication_shmem->slots_full) != 0;
 
 	for (uint32 i = 0; i < status->config.member_count; i++)
 	{
@@ -216,7 +217,7 @@ make_missing(const HaStatus *status, const Found *found, int count, int room)
 					(errmsg("pg_haops: there is no room for the replication slot \"%s\"", name),
 					 errhint("Drop another slot, or raise max_replication_slots.")));
 	}
-	pg_atomic_write_u32(&ha_shmem->slots_full, room < 0);
+	pg_atomic_write_u32(&ha_replication_shmem->slots_full, room < 0);
 	first = false;
 }
 
@@ -231,7 +232,7 @@ ha_slots_keep(const HaStatus *status)
 		return;
 	found = palloc0(sizeof(Found) * max_replication_slots);
 	count = find_slots(found, &room);
-	pg_atomic_write_u32(&ha_shmem->backup_slot, SearchNamedReplicationSlot(HA_LOGIN_BACKUP, true) != NULL);
+	pg_atomic_write_u32(&ha_replication_shmem->backup_slot, SearchNamedReplicationSlot(HA_LOGIN_BACKUP, true) != NULL);
 	for (int i = 0; i < count; i++)
 	{
 		const HaMember *member = owner_of(status, found[i].name);

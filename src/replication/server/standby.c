@@ -7,6 +7,7 @@
 
 #include "access/xlogrecovery.h"
 #include "mb/pg_wchar.h"
+#include "replication/server/shmem.h"
 #include "replication/walreceiver.h"
 #include "replication/server/demands.h"
 #include "replication/server/orders.h"
@@ -86,7 +87,7 @@ keep_error(const ErrorData *error)
 		if (*c == '\n' || *c == '\t')
 			*c = ' ';
 	}
-	ha_box_write(&ha_shmem->receiver_error_box, ha_shmem->receiver_error, &kept, sizeof(kept));
+	ha_box_write(&ha_replication_shmem->receiver_error_box, ha_replication_shmem->receiver_error, &kept, sizeof(kept));
 }
 
 /*
@@ -119,7 +120,7 @@ static void
 emit_log(ErrorData *error)
 {
 	if (MyBackendType == B_STARTUP && reachedConsistency && ha_shmem != NULL)
-		pg_atomic_write_u32(&ha_shmem->consistent, 1);
+		pg_atomic_write_u32(&ha_replication_shmem->consistent, 1);
 	if (MyBackendType == B_WAL_RECEIVER && error->elevel >= FATAL && error->sqlerrcode != ERRCODE_ADMIN_SHUTDOWN &&
 		error->message != NULL && ha_shmem != NULL)
 		keep_error(error);
@@ -129,7 +130,7 @@ emit_log(ErrorData *error)
 		ha_promotion_guard();
 		ha_demands_note(error);
 		ha_unlogged_on_log(error);
-		if (begins_to_wait(error) && pg_atomic_read_u32(&ha_shmem->misconfigured) != 0)
+		if (begins_to_wait(error) && pg_atomic_read_u32(&ha_replication_shmem->misconfigured) != 0)
 			ha_orders_obey();
 	}
 	if (prev_emit_log_hook)
@@ -145,7 +146,7 @@ ha_standby_look(const ControlFileData *control)
 	if (!XLogRecPtrIsInvalid(control->minRecoveryPoint) && XLogRecPtrIsInvalid(control->backupStartPoint) &&
 		!control->backupEndRequired && control->state == DB_IN_ARCHIVE_RECOVERY &&
 		GetXLogReplayRecPtr(NULL) >= control->minRecoveryPoint)
-		pg_atomic_write_u32(&ha_shmem->consistent, 1);
+		pg_atomic_write_u32(&ha_replication_shmem->consistent, 1);
 }
 
 void
@@ -196,7 +197,8 @@ ha_standby_wal_removed(void)
 {
 	HaReceiverError error;
 
-	return ha_box_read(&ha_shmem->receiver_error_box, ha_shmem->receiver_error, &error, sizeof(error)) &&
+	return ha_box_read(&ha_replication_shmem->receiver_error_box, ha_replication_shmem->receiver_error, &error,
+					   sizeof(error)) &&
 		error.wal_missing && error.lsn == held();
 }
 
@@ -209,7 +211,8 @@ ha_standby_read(HaStandby *standby)
 	standby->replay_lsn = GetXLogReplayRecPtr(&standby->replay_tli);
 	standby->flush_lsn = held();
 	if (ha_shmem == NULL ||
-		!ha_box_read(&ha_shmem->receiver_error_box, ha_shmem->receiver_error, &standby->error, sizeof(standby->error)))
+		!ha_box_read(&ha_replication_shmem->receiver_error_box, ha_replication_shmem->receiver_error, &standby->error,
+					 sizeof(standby->error)))
 		return;
 	standby->has_error = standby->error.lsn == standby->flush_lsn;
 	if (!standby->error.wal_missing && standby->receiver == HA_LAG_RECEIVER_STREAMING)

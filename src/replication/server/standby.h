@@ -13,7 +13,7 @@
 
 #include "catalog/pg_control.h"
 #include "datatype/timestamp.h"
-#include "runtime/server/shmem.h"
+#include "replication/server/shmem.h"
 
 typedef struct HaStandby
 {

@@ -18,8 +18,8 @@
 #include "common/controldata_utils.h"
 #include "common/file_perm.h"
 #include "member/store.h"
+#include "replication/server/shmem.h"
 #include "runtime/server/guc.h"
-#include "runtime/server/shmem.h"
 #include "replication/server/timelines.h"
 #include "storage/fd.h"
 
@@ -287,4 +287,23 @@ ha_timelines_tidy(void)
 	FreeDir(dir);
 	pfree(control);
 	pfree(hard);
+}
+
+void
+ha_timelines_publish_start(void)
+{
+	TimeLineID tli;
+	List *history;
+
+	if (!RecoveryInProgress())
+		return;
+	(void) GetXLogReplayRecPtr(&tli);
+	if (tli == 0 || tli == pg_atomic_read_u32(&ha_replication_shmem->history_tli))
+		return;
+	history = readTimeLineHistory(tli);
+	pg_atomic_write_u32(&ha_replication_shmem->history_tli, 0);
+	pg_write_barrier();
+	pg_atomic_write_u64(&ha_replication_shmem->history_start, ((TimeLineHistoryEntry *) linitial(history))->begin);
+	pg_write_barrier();
+	pg_atomic_write_u32(&ha_replication_shmem->history_tli, tli);
 }

@@ -56,4 +56,7 @@ extern bool ha_timelines_placeholder(const char *path);
  */
 extern void ha_timelines_tidy(void);
 
+/* Where a standby's timeline began, from its history file: read once for each timeline. */
+extern void ha_timelines_publish_start(void);
+
 #endif

@@ -18,7 +18,7 @@
 #include "member/stamps.h"
 #include "libpq/libpq.h"
 #include "miscadmin.h"
-#include "runtime/server/shmem.h"
+#include "replication/server/shmem.h"
 #include "storage/fd.h"
 #include "storage/ipc.h"
 #include "storage/lwlock.h"
@@ -111,7 +111,7 @@ ha_volumes_begin_drop(void)
 	HaFault ignored;
 
 	LWLockAcquire(TablespaceCreateLock, LW_EXCLUSIVE);
-	pg_atomic_fetch_add_u32(&ha_shmem->tablespace_drops, 1);
+	pg_atomic_fetch_add_u32(&ha_replication_shmem->tablespace_drops, 1);
 	(void) keep_stamps(HA_STAMPS_OPEN, &ignored);
 	LWLockRelease(TablespaceCreateLock);
 }
@@ -119,7 +119,7 @@ ha_volumes_begin_drop(void)
 void
 ha_volumes_end_drop(int code, Datum arg)
 {
-	pg_atomic_fetch_sub_u32(&ha_shmem->tablespace_drops, 1);
+	pg_atomic_fetch_sub_u32(&ha_replication_shmem->tablespace_drops, 1);
 }
 
 void
@@ -138,7 +138,8 @@ ha_volumes_look(bool renew)
 	renew = renew || was_blank || memcmp(now, stamped, sizeof(now)) != 0;
 	if (LWLockConditionalAcquire(TablespaceCreateLock, LW_SHARED))
 	{
-		if (pg_atomic_read_u32(&ha_shmem->tablespace_drops) == 0 && (!wrong || keep_stamps(HA_STAMPS_CHECK, &fault)))
+		if (pg_atomic_read_u32(&ha_replication_shmem->tablespace_drops) == 0 &&
+			(!wrong || keep_stamps(HA_STAMPS_CHECK, &fault)))
 		{
 			wrong = !keep_stamps(renew ? HA_STAMPS_RENEW : HA_STAMPS_FILL, &fault);
 			memcpy(stamped, now, sizeof(now));
@@ -148,7 +149,8 @@ ha_volumes_look(bool renew)
 	}
 	if (tell)
 		ereport(WARNING, (errmsg("pg_haops: %s", fault.text), errhint("What to do: %s.", fault.hint)));
-	pg_atomic_write_u32(&ha_shmem->tablespace_blocks, wrong || (blank && was_blank) ? HA_BLOCK_BLANK_TABLESPACE : 0);
+	pg_atomic_write_u32(&ha_replication_shmem->tablespace_blocks,
+						wrong || (blank && was_blank) ? HA_BLOCK_BLANK_TABLESPACE : 0);
 	was_blank = blank;
 }
 
@@ -162,7 +164,7 @@ refuse_copy(void)
 {
 	Oid blank = find_blank();
 
-	if (blank == InvalidOid && pg_atomic_read_u32(&ha_shmem->tablespace_blocks) == 0)
+	if (blank == InvalidOid && pg_atomic_read_u32(&ha_replication_shmem->tablespace_blocks) == 0)
 		return;
 	PqCommMethods = plain;
 	if (blank == InvalidOid)

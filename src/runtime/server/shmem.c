@@ -9,6 +9,11 @@
 #include "storage/lwlock.h"
 #include "storage/shmem.h"
 
+/* Zero bytes are a valid atomic variable only if it needs no semaphore. */
+#ifdef PG_HAVE_ATOMIC_U32_SIMULATION
+#error "pg_haops needs native atomic operations"
+#endif
+
 /* How often a reader tries again before it gives up; each time the writer was faster than a copy. */
 #define BOX_TRIES_MAX 1000
 
@@ -23,6 +28,7 @@ HaShmem *ha_shmem = NULL;
 
 static shmem_request_hook_type prev_shmem_request_hook = NULL;
 static shmem_startup_hook_type prev_shmem_startup_hook = NULL;
+static const HaShmemPart *const *all_parts = NULL;
 static void (*when_started)(void) = NULL;
 
 /* ---- Boxes ---- */
@@ -77,16 +83,24 @@ ha_shmem_events(HaEventList *list)
 
 /* ---- Set-up ---- */
 
-static uint32
-in_flight_count(void)
+uint32
+ha_shmem_process_count(void)
 {
 	return (uint32) MaxBackends + NUM_AUXILIARY_PROCS;
 }
 
-static Size
-shmem_size(void)
+static void
+init(void *memory)
 {
-	return add_size(offsetof(HaShmem, in_flight), mul_size(in_flight_count(), sizeof(HaInFlight)));
+	ha_shmem = memory;
+}
+
+const HaShmemPart ha_runtime_shmem_part = {"pg_haops", init, sizeof(HaShmem)};
+
+static Size
+size_of(const HaShmemPart *part)
+{
+	return add_size(part->size, mul_size(ha_shmem_process_count(), part->size_per_process));
 }
 
 static void
@@ -94,184 +108,32 @@ request_shmem(void)
 {
 	if (prev_shmem_request_hook)
 		prev_shmem_request_hook();
-	RequestAddinShmemSpace(shmem_size());
-}
-
-static void
-init_arrays(void)
-{
-	HaShmem *s = ha_shmem;
-
-	pg_atomic_init_u32(&ha_shmem->login_roles, 0);
-	pg_atomic_init_u32(&ha_shmem->blocked, 0);
-	pg_atomic_init_u32(&ha_shmem->lag_limited, 0);
-	pg_atomic_init_u32(&ha_shmem->pause_left_s, 0);
-	pg_atomic_init_u32(&ha_shmem->silent, 0);
-	for (int i = 0; i <= HA_ID_MAX; i++)
-	{
-		pg_atomic_init_u64(&s->sender[i], 0);
-		pg_atomic_init_u64(&s->copy_since_us[i], 0);
-	}
-	for (int i = 0; i < HA_RUNS_MAX; i++)
-	{
-		pg_atomic_init_u32(&s->run[i].pid, 0);
-		pg_atomic_init_u64(&s->run[i].since_us, 0);
-		pg_atomic_init_u64(&s->barred[i].until_us, 0);
-	}
-	for (int i = 0; i < HA_REQUESTS_MAX; i++)
-		pg_atomic_init_u32(&s->request[i].state, 0);
-	for (int i = 0; i < HA_CHANNELS_MAX; i++)
-		pg_atomic_init_u32(&s->outgoing[i].state, HA_OUTGOING_FREE);
-	for (int i = 0; i < HA_SAYS_MAX; i++)
-		pg_atomic_init_u32(&s->say[i].state, SAY_FREE);
-	for (uint32 i = 0; i < s->in_flight_count; i++)
-	{
-		pg_atomic_init_u64(&s->in_flight[i].word, 0);
-		pg_atomic_init_u64(&s->in_flight[i].commit_lsn, 0);
-		pg_atomic_init_u32(&s->in_flight[i].session, 0);
-		pg_atomic_init_u32(&s->in_flight[i].asleep, 0);
-	}
-}
-
-static void
-init_wide(HaShmem *s)
-{
-	pg_atomic_uint64 *wide[] = {
-		&s->lease_until_us,		  &s->permits_until_us,
-		&s->majority_until_us,	  &s->login_since,
-		&s->lease_term,			  &s->generation,
-		&s->gate_box.version,	  &s->owners_box.version,
-		&s->status_box.version,	  &s->events_box.version,
-		&s->orders_box.version,	  &s->changes,
-		&s->history_start,		  &s->refused,
-		&s->unacknowledged,		  &s->opening_done_term,
-		&s->lag_box.version,	  &s->receiver_error_box.version,
-		&s->channels_box.version, &s->silences_box.version,
-		&s->observed_box.version, &s->permits_from,
-		&s->startup_tail,		  &s->startup_damaged,
-		&s->flush_wanted,		  &s->required_lsn,
-		&s->seen_commit_lsn,	  &s->alerts_round_us,
-		&s->alerts_waiting_us,	  &s->no_readers_until_us,
-	};
-
-	for (size_t i = 0; i < lengthof(wide); i++)
-		pg_atomic_init_u64(wide[i], 0);
-}
-
-static void
-init_logins(HaShmem *s)
-{
-	pg_atomic_init_u32(&s->login_asked, 0);
-	pg_atomic_init_u32(&s->login_done, 0);
-	pg_atomic_init_u32(&s->login_roles, 0);
-	pg_atomic_init_u32(&s->logins_tried, 0);
-	pg_atomic_init_u32(&s->login_failed, 0);
-	pg_atomic_init_u32(&s->login_succeeded, 0);
-	pg_atomic_init_u32(&s->login_test_token, 0);
-}
-
-static void
-init_narrow(HaShmem *s)
-{
-	pg_atomic_uint32 *narrow[] = {
-		&s->drain_wanted,
-		&s->checkpoint_asked,
-		&s->stopped_with_lease,
-		&s->log_head,
-		&s->log_tail,
-		&s->log_written,
-		&s->startup_proc,
-		&s->startup_number,
-		&s->startup_reads,
-		&s->startup_restores,
-		&s->startup_target,
-		&s->election_timeout_ms,
-		&s->heartbeat_interval_ms,
-		&s->max_failover_loss_ms,
-		&s->stall_limit_ms,
-		&s->auto_clone,
-		&s->has_lag_limit,
-		&s->gap,
-		&s->watermark_reached,
-		&s->given_up,
-		&s->demands_unmet,
-		&s->replay_wanted,
-		&s->orders_in_force,
-		&s->receivers_locked,
-		&s->config_blocks,
-		&s->tablespace_blocks,
-		&s->tablespace_drops,
-		&s->configuration_wishes,
-		&s->configuration_answers,
-		&s->misconfigured,
-		&s->unfit,
-		&s->unusable_blocks,
-		&s->locks_out,
-		&s->web_fails,
-		&s->promotion_asked,
-		&s->promotion_refused,
-		&s->checkpoint_tli,
-		&s->history_tli,
-		&s->ha_proc,
-		&s->maintenance_proc,
-		&s->sender_proc,
-		&s->rejoin_asked,
-		&s->opening_limit_ms,
-		&s->alerts_proc,
-		&s->alerts_database_bad,
-		&s->sampler_database_bad,
-		&s->run_number,
-		&s->run_lacking,
-		&s->test.state,
-		&s->test_asker,
-		&s->restored_state,
-		&s->consistent,
-		&s->blocked,
-		&s->silent,
-		&s->lag_limited,
-		&s->outdated_databases,
-		&s->extension_updates,
-		&s->pause_left_s,
-		&s->last_slot_record,
-		&s->leaders_slots,
-		&s->slot_copy_failed,
-		&s->slots_full,
-		&s->backup_slot,
-		&s->slot_copy_useless,
-	};
-
-	for (size_t i = 0; i < lengthof(narrow); i++)
-		pg_atomic_init_u32(narrow[i], 0);
+	for (const HaShmemPart *const *part = all_parts; *part != NULL; part++)
+		RequestAddinShmemSpace(CACHELINEALIGN(size_of(*part)));
 }
 
 /* Runs at each start of the server, and again when the backends are restarted after a crash. */
 static void
 start_shmem(void)
 {
-	bool found;
-
 	if (prev_shmem_startup_hook)
 		prev_shmem_startup_hook();
 
 	LWLockAcquire(AddinShmemInitLock, LW_EXCLUSIVE);
-	ha_shmem = ShmemInitStruct("pg_haops", shmem_size(), &found);
-	if (!found)
+	for (const HaShmemPart *const *part = all_parts; *part != NULL; part++)
 	{
-		memset(ha_shmem, 0, shmem_size());
-		SpinLockInit(&ha_shmem->logins.lock);
-		ha_shmem->in_flight_count = in_flight_count();
-		init_logins(ha_shmem);
-		init_narrow(ha_shmem);
-		init_wide(ha_shmem);
-		init_arrays();
+		bool found; /* never: processes are forked */
+
+		(*part)->init(memset(ShmemInitStruct((*part)->name, size_of(*part), &found), 0, size_of(*part)));
 	}
 	LWLockRelease(AddinShmemInitLock);
 	when_started();
 }
 
 void
-ha_shmem_install(void (*started)(void))
+ha_shmem_install(const HaShmemPart *const *parts, void (*started)(void))
 {
+	all_parts = parts;
 	when_started = started;
 	prev_shmem_request_hook = shmem_request_hook;
 	shmem_request_hook = request_shmem;

@@ -34,19 +34,6 @@ ha_words_of(HeapTuple tuple, TupleDesc form, int column)
 	return null ? (HaWords){0} : ha_words_of_array(array);
 }
 
-uint32
-ha_words_labels(HeapTuple tuple, TupleDesc form, int names, int values, HaLabelText *labels, uint32 most)
-{
-	HaWords name = ha_words_of(tuple, form, names);
-	HaWords value = ha_words_of(tuple, form, values);
-	uint32 count = (uint32) Min(name.count, value.count);
-
-	count = Min(count, most);
-	for (uint32 i = 0; i < count; i++)
-		labels[i] = (HaLabelText){name.word[i], value.word[i]};
-	return count;
-}
-
 char *
 ha_words_cut(char *text, size_t size)
 {

@@ -8,7 +8,6 @@
 
 #include "access/htup.h"
 #include "access/tupdesc.h"
-#include "notify/pure/alert.h"
 
 typedef struct HaWords
 {
@@ -19,9 +18,6 @@ typedef struct HaWords
 /* None when the column is null. All is palloc'd in the current memory context. */
 extern HaWords ha_words_of(HeapTuple tuple, TupleDesc form, int column);
 extern HaWords ha_words_of_array(Datum array);
-
-/* Names and values of two such columns as labels: at most `most` of them. Returns how many. */
-extern uint32 ha_words_labels(HeapTuple tuple, TupleDesc form, int names, int values, HaLabelText *labels, uint32 most);
 
 /*
  * Cuts the text in place to `size` bytes with the closing zero, between characters. Invalid bytes become "?": names of

@@ -6,14 +6,20 @@
 
 #include "runtime/server/compat.h"
 
+/* This data directory belongs to a cluster: it has a folder pg_haops. Known from _PG_init on, in every process. */
+extern bool ha_preflight_member;
+
 /* Seven that always run; rules, login, a job of the monitor; logical replication's launcher. */
 #define HA_WORKERS_KEPT 11
 
-/*
- * Registers them with the postmaster; called once, in _PG_init. On a server that is no member only the monitor, which
- * has its uses there too.
- */
-extern void ha_workers_register(bool member);
+/* How the fence learns of a worker. Set in _PG_init. */
+typedef struct HaWorkerCallbacks
+{
+	void (*connecting)(void);
+	void (*session_begun)(void);
+} HaWorkerCallbacks;
+
+extern HaWorkerCallbacks ha_workers_callbacks;
 
 /* The one way for a worker to connect: to a database by name or by OID, or with neither to the shared catalogs. */
 extern void ha_workers_connect(const char *database, Oid oid);

@@ -12,6 +12,8 @@
 #include "common/clock.h"
 #include "common/fault.h"
 #include "common/files.h"
+#include "replication/server/shmem.h"
+#include "settings/server/shmem.h"
 #include "status/pure/members.h"
 #include "settings/server/fitness.h"
 #include "replication/syncrep.h"
@@ -139,17 +141,18 @@ tell(char *output)
 bool
 ha_configuration_prevents_start(void)
 {
-	return pg_atomic_read_u32(&ha_shmem->misconfigured) != 0 ||
-		(pg_atomic_read_u32(&ha_shmem->unfit) & HA_UNFIT_TO_START) != 0;
+	return pg_atomic_read_u32(&ha_replication_shmem->misconfigured) != 0 ||
+		(pg_atomic_read_u32(&ha_settings_shmem->unfit) & HA_UNFIT_TO_START) != 0;
 }
 
 void
 ha_configuration_refresh(void)
 {
-	uint32 wish = pg_atomic_add_fetch_u32(&ha_shmem->configuration_wishes, 1);
+	uint32 wish = pg_atomic_add_fetch_u32(&ha_settings_shmem->configuration_wishes, 1);
 	HaUs until_us = ha_clock_boot_us() + REFRESH_US;
 
-	while ((int32) (wish - pg_atomic_read_u32(&ha_shmem->configuration_answers)) > 0 && ha_clock_boot_us() < until_us)
+	while ((int32) (wish - pg_atomic_read_u32(&ha_settings_shmem->configuration_answers)) > 0 &&
+		   ha_clock_boot_us() < until_us)
 	{
 		ha_shmem_wake(&ha_shmem->maintenance_proc);
 		(void) WaitLatch(NULL, WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, REFRESH_POLL_MS, PG_WAIT_EXTENSION);
@@ -162,7 +165,7 @@ ha_configuration_lacks_orders(void)
 {
 	static HaOrders orders;
 
-	return ha_box_read(&ha_shmem->orders_box, ha_shmem->orders, &orders, sizeof(orders)) &&
+	return ha_box_read(&ha_replication_shmem->orders_box, ha_replication_shmem->orders, &orders, sizeof(orders)) &&
 		ha_orders_number != (int) orders.number;
 }
 
@@ -177,7 +180,7 @@ judge(HaChild *child)
 		return;
 	if (!bad && ha_configuration_lacks_orders())
 		kill(PostmasterPid, SIGHUP); /* the one that came with them was refused */
-	if (pg_atomic_exchange_u32(&ha_shmem->misconfigured, bad) == bad)
+	if (pg_atomic_exchange_u32(&ha_replication_shmem->misconfigured, bad) == bad)
 		return;
 	WakeupRecovery();
 	if (bad)
@@ -194,10 +197,10 @@ ha_configuration_look(bool reloaded)
 	static TimestampTz taken_at = 0;
 	static bool refused = false;
 	static uint32 answers = 0; /* the wishes that the child will answer */
-	uint32 wishes = pg_atomic_read_u32(&ha_shmem->configuration_wishes);
+	uint32 wishes = pg_atomic_read_u32(&ha_settings_shmem->configuration_wishes);
 	static HaUs tried_us = 0;
 	HaUs now_us = ha_clock_now().boot_us;
-	HaUs again_us = pg_atomic_read_u32(&ha_shmem->misconfigured) != 0 ? AGAIN_BAD_US : AGAIN_US;
+	HaUs again_us = pg_atomic_read_u32(&ha_replication_shmem->misconfigured) != 0 ? AGAIN_BAD_US : AGAIN_US;
 	int64 changed = changed_at();
 
 	ha_fitness_look();
@@ -211,7 +214,7 @@ ha_configuration_look(bool reloaded)
 			judge(&child);
 		return;
 	}
-	pg_atomic_write_u32(&ha_shmem->configuration_answers, answers);
+	pg_atomic_write_u32(&ha_settings_shmem->configuration_answers, answers);
 	if (changed == tried && !refused && now_us - tried_us < again_us && wishes == answers)
 		return;
 	answers = wishes;
@@ -237,12 +240,12 @@ find_order_blocks(void)
 	static TimestampTz reloaded_last_turn = 0;
 	static TimestampTz reloaded_before_orders = 0;
 	uint32 number = orders.number;
-	bool known = ha_box_read(&ha_shmem->orders_box, ha_shmem->orders, &orders, sizeof(orders));
+	bool known = ha_box_read(&ha_replication_shmem->orders_box, ha_replication_shmem->orders, &orders, sizeof(orders));
 	bool read = ha_orders_number == (int) orders.number;
 
 	reloaded_before_orders = orders.number != number ? reloaded_last_turn : reloaded_before_orders;
 	reloaded_last_turn = PgReloadTime;
-	if (!known || pg_atomic_read_u32(&ha_shmem->misconfigured) != 0 ||
+	if (!known || pg_atomic_read_u32(&ha_replication_shmem->misconfigured) != 0 ||
 		(read && strcmp(SyncRepStandbyNames, orders.sync_names) == 0))
 		wrong_since_us = 0;
 	else if (wrong_since_us == 0)

@@ -17,7 +17,7 @@
 
 /*
  * Of the maintenance worker, every turn; `reloaded`: it has just read the files, or has tried to. Tells
- * ha_shmem->misconfigured, and an event when that changes.
+ * ha_replication_shmem->misconfigured, and an event when that changes.
  */
 extern void ha_configuration_look(bool reloaded);
 

@@ -12,6 +12,7 @@
 #include "common/files.h"
 #include "pgtools/login.h"
 #include "pgtools/pure/conf.h"
+#include "settings/server/shmem.h"
 #include "status/pure/members.h"
 #include "postmaster/postmaster.h"
 #include "runtime/server/shmem.h"
@@ -263,7 +264,7 @@ look(void)
 	unfit = (no_start != NULL ? HA_UNFIT_TO_START : 0) | (no_lead != NULL ? HA_UNFIT_TO_LEAD : 0) |
 		(no_followers != NULL ? HA_UNFIT_TO_FEED : 0) |
 		(no_followers == NULL && no_service != NULL ? HA_UNFIT_TO_SERVE : 0);
-	if (pg_atomic_exchange_u32(&ha_shmem->unfit, unfit) == unfit)
+	if (pg_atomic_exchange_u32(&ha_settings_shmem->unfit, unfit) == unfit)
 		return;
 	if (unfit != 0)
 		ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING,

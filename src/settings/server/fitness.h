@@ -15,7 +15,7 @@
 
 /*
  * Of the maintenance worker, every turn; reads the files with all that they include, about once a second. Tells
- * ha_shmem->unfit, and an event when that changes.
+ * ha_settings_shmem->unfit, and an event when that changes.
  */
 extern void ha_fitness_look(void);
 

@@ -18,6 +18,7 @@
 #include "commands/dbcommands.h"
 #include "commands/defrem.h"
 #include "common/files.h"
+#include "fence/server/shmem.h"
 #include "pgtools/login.h"
 #include "libpq/libpq-be.h"
 #include "pgtools/pure/ledger.h"

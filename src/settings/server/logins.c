@@ -21,6 +21,7 @@
 #include "libpq/crypt.h"
 #include "replication/walsender.h"
 #include "runtime/server/shmem.h"
+#include "settings/server/shmem.h"
 #include "settings/server/shown.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
@@ -117,7 +118,7 @@ static void
 at_commit(XactEvent event, void *login)
 {
 	if (event == XACT_EVENT_COMMIT && IsInitProcessingMode() && OidIsValid(MyDatabaseId))
-		ha_seen_logins_add(&ha_shmem->logins, login, GetSessionUserId(), door);
+		ha_seen_logins_add(&ha_settings_shmem->logins, login, GetSessionUserId(), door);
 }
 
 /* Of "TLSv1.2" and its like. */
@@ -266,7 +267,7 @@ keep_for_later(const char *hex)
 		login.method = 0;
 		login.groups = 0;
 		if (login.role[0] != '\0')
-			ha_seen_logins_add(&ha_shmem->logins, &login, get_role_oid(login.role, true), "");
+			ha_seen_logins_add(&ha_settings_shmem->logins, &login, get_role_oid(login.role, true), "");
 	}
 }
 
@@ -275,7 +276,7 @@ keep_for_later(const char *hex)
 static const char *
 show_logins(void)
 {
-	char *text = palloc0(2 * (sizeof(ha_shmem->logins.login) + sizeof(HaSeenLogin)) + 1);
+	char *text = palloc0(2 * (sizeof(ha_settings_shmem->logins.login) + sizeof(HaSeenLogin)) + 1);
 	char *to = text;
 	static HaSeenLogin anybody;
 
@@ -288,9 +289,9 @@ show_logins(void)
 	anybody.address[0] = '\0';
 	for (int i = 0; i < HA_DOORS_MAX; i++)
 	{
-		SpinLockAcquire(&ha_shmem->logins.lock);
-		memcpy(door, ha_shmem->logins.door[i], sizeof(door));
-		SpinLockRelease(&ha_shmem->logins.lock);
+		SpinLockAcquire(&ha_settings_shmem->logins.lock);
+		memcpy(door, ha_settings_shmem->logins.door[i], sizeof(door));
+		SpinLockRelease(&ha_settings_shmem->logins.lock);
 		if (is_side_door(door))
 			memcpy(anybody.address, door, sizeof(door));
 	}
@@ -300,9 +301,9 @@ show_logins(void)
 		HaSeenLogin login;
 		UserAuth method;
 
-		SpinLockAcquire(&ha_shmem->logins.lock);
-		login = ha_shmem->logins.login[i];
-		SpinLockRelease(&ha_shmem->logins.lock);
+		SpinLockAcquire(&ha_settings_shmem->logins.lock);
+		login = ha_settings_shmem->logins.login[i];
+		SpinLockRelease(&ha_settings_shmem->logins.lock);
 		if (login.role[0] == '\0' || !ha_entry_may_log_in(login.role) ||
 			!OidIsValid(get_database_oid(login.database, true)))
 			continue;

@@ -11,6 +11,7 @@
 #include "common/fault.h"
 #include "common/files.h"
 #include "pgtools/login.h"
+#include "settings/server/shmem.h"
 #include "status/pure/cluster_event.h"
 #include "status/pure/members.h"
 #include "runtime/server/guc.h"
@@ -62,7 +63,7 @@ tell(char *refusal)
 	char state[MAXPGPATH];
 
 	ha_fault_clean(refusal);
-	if (pg_atomic_exchange_u32(&ha_shmem->locks_out, refuses) == refuses &&
+	if (pg_atomic_exchange_u32(&ha_settings_shmem->locks_out, refuses) == refuses &&
 		strncmp(told, refusal, sizeof(told) - 1) == 0)
 		return;
 	strlcpy(told, refusal, sizeof(told));
@@ -138,7 +139,7 @@ refusal_by_hook(const char *setting)
 static char *
 own_logins(void)
 {
-	HaSeenLogins *all = &ha_shmem->logins;
+	HaSeenLogins *all = &ha_settings_shmem->logins;
 	char *text = palloc0(2 * sizeof(all->login) + 1);
 	char *to = text;
 
@@ -272,7 +273,7 @@ ha_logins_restore(void)
 	char path[MAXPGPATH];
 
 	ha_guc_state_path(FINDING_FILE, path);
-	pg_atomic_write_u32(&ha_shmem->locks_out, ha_files_exists(path));
+	pg_atomic_write_u32(&ha_settings_shmem->locks_out, ha_files_exists(path));
 }
 
 /* It was elected for want of a better one, and the others now compare themselves with it. */
@@ -304,7 +305,7 @@ ha_logins_look(void)
 	HaUs now_us = ha_clock_boot_us();
 	char *text;
 
-	if (!RecoveryInProgress() && !warned && pg_atomic_read_u32(&ha_shmem->locks_out) != 0)
+	if (!RecoveryInProgress() && !warned && pg_atomic_read_u32(&ha_settings_shmem->locks_out) != 0)
 		warned = warn_of_leader(compared_with);
 	due_us = due_us != 0 ? due_us : now_us + FIRST_US;
 	if ((now_us < due_us && (reloaded_at == 0 || reloaded_at == PgReloadTime)) || !ha_shmem_status(&status) ||
@@ -317,5 +318,5 @@ ha_logins_look(void)
 	text = find_refusal(&status);
 	if (text != NULL)
 		tell(text);
-	pg_atomic_write_u32(&ha_shmem->logins_tried, 1);
+	pg_atomic_write_u32(&ha_settings_shmem->logins_tried, 1);
 }

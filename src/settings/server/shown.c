@@ -27,8 +27,8 @@
 #define FAULTY "error"
 
 /* PostgreSQL 15 calls the show hooks of hidden settings for every read of pg_settings, and discards the results. */
-static bool
-member_asks_for(const char *name)
+bool
+ha_shown_is_asked(const char *name)
 {
 	return MyProcPort != NULL && MyProcPort->user_name != NULL && ha_login_is_role(MyProcPort->user_name) &&
 		debug_query_string != NULL &&
@@ -81,7 +81,7 @@ show_part(const char *name, Part part)
 	StringInfoData text;
 	bool later = false;
 
-	if (!member_asks_for(name))
+	if (!ha_shown_is_asked(name))
 		return "";
 	if (!read_settings(part != OWN_FILES, &head))
 		return FAULTY;
@@ -162,7 +162,7 @@ show_rules(const char *name, const char *path)
 	StringInfoData text;
 	bool ok = true;
 
-	if (!member_asks_for(name))
+	if (!ha_shown_is_asked(name))
 		return "";
 	if (!ha_auth_file_read(path, &file))
 		return errno == ENOENT ? FINE : FAULTY;
@@ -191,7 +191,7 @@ show_issuer(void)
 {
 	static char issuer[128];
 
-	if (!member_asks_for("shown_issuer"))
+	if (!ha_shown_is_asked("shown_issuer"))
 		return "";
 	ha_certificate_issuer(GetConfigOption("ssl_cert_file", false, false), issuer, sizeof(issuer));
 	return issuer;
@@ -246,7 +246,7 @@ show_places(void)
 	bool private = false;
 	bool outside = false;
 
-	if (!member_asks_for("shown_places") || !read_settings(false, &head))
+	if (!ha_shown_is_asked("shown_places") || !read_settings(false, &head))
 		return "";
 	for (size_t i = 0; i < lengthof(name); i++)
 	{
@@ -288,7 +288,7 @@ show_start(void)
 {
 	const char *cause;
 
-	if (!member_asks_for("shown_start") || ha_shmem == NULL)
+	if (!ha_shown_is_asked("shown_start") || ha_shmem == NULL)
 		return "";
 	ha_configuration_refresh();
 	if (ha_configuration_prevents_start())
@@ -296,21 +296,6 @@ show_start(void)
 	cause = ha_fitness_why_unreachable_next();
 	cause = cause != NULL ? cause : ha_trial_start_again();
 	return cause != NULL ? psprintf(FAULTY ": %s", cause) : FINE;
-}
-
-static const char *
-show_channels(void)
-{
-	HaChannelViews *views = palloc0(sizeof(HaChannelViews));
-	char *text = "";
-
-	if (!member_asks_for("shown_channels") || ha_shmem == NULL ||
-		!ha_box_read(&ha_shmem->channels_box, ha_shmem->channels, views, sizeof(*views)))
-		return "";
-	for (const HaChannelView *channel = views->channel; channel < views->channel + views->count; channel++)
-		text = psprintf("%s %s=%s", text, channel->name,
-						channel->usable ? ha_queue_state_name(channel->state) : "unusable");
-	return text;
 }
 
 const char *
@@ -337,10 +322,10 @@ ha_shown_will_be_on(const char *name)
 void
 ha_shown_define(void)
 {
-	static const char *const name[] = {"pg_haops.shown_settings", "pg_haops.shown_hba",		 "pg_haops.shown_ident",
-									   "pg_haops.shown_start",	  "pg_haops.shown_channels", "pg_haops.shown_all",
-									   "pg_haops.shown_later",	  "pg_haops.shown_issuer",	 "pg_haops.shown_places"};
-	static const GucShowHook show[] = {show_settings, show_hba,	  show_ident,  show_start, show_channels,
+	static const char *const name[] = {"pg_haops.shown_settings", "pg_haops.shown_hba",	  "pg_haops.shown_ident",
+									   "pg_haops.shown_start",	  "pg_haops.shown_all",	  "pg_haops.shown_later",
+									   "pg_haops.shown_issuer",	  "pg_haops.shown_places"};
+	static const GucShowHook show[] = {show_settings, show_hba,	  show_ident,  show_start,
 									   show_all,	  show_later, show_issuer, show_places};
 	static char *unused[lengthof(name)];
 

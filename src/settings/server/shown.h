@@ -14,12 +14,14 @@
  * if what may be a password stands in a file that other accounts can't read, and "includes" if settings stand
  * outside of the data directory; "trusts" if a local rule does, and other accounts can't reach the socket.
  * pg_haops.shown_start has the files tried afresh (configuration.h), and then a start: "error: CAUSE" if that fails.
- * pg_haops.shown_channels is " NAME=STATE" for each.
  */
 #ifndef HA_SETTINGS_SERVER_SHOWN_H
 #define HA_SETTINGS_SERVER_SHOWN_H
 
 extern void ha_shown_define(void);
+
+/* For the show hook of such a setting: does a member want its value? */
+extern bool ha_shown_is_asked(const char *name);
 
 /* What the files say of a setting, which a promotion reloads; else its present value. */
 extern const char *ha_shown_after_reload(const char *name);

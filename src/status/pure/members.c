@@ -3,6 +3,9 @@
  */
 #include "status/pure/members.h"
 
+#include <inttypes.h>
+#include <stdio.h>
+
 static const char *
 role_of(const HaStatus *status, const HaMember *member)
 {
@@ -353,4 +356,17 @@ ha_members_next_block(uint32_t blocks, int *bit)
 			return name[(*bit)++];
 	}
 	return NULL;
+}
+
+void
+ha_members_label(const HaConfig *config, HaId id, char *name, size_t size)
+{
+	const HaMember *member = config != NULL ? ha_config_member(config, id) : NULL;
+
+	if (id == 0)
+		snprintf(name, size, "-");
+	else if (member != NULL && member->name[0] != '\0')
+		snprintf(name, size, "%s", member->name);
+	else
+		snprintf(name, size, "member %" PRIu32, id);
 }

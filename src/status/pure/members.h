@@ -81,4 +81,7 @@ extern bool ha_members_may_clone(const HaStatus *status, HaUs now_us, HaUs *sinc
 /* Names of the blocks that are set (R18), one by one: bit by bit, NULL when there are no more. *bit is 0 at first. */
 extern const char *ha_members_next_block(uint32_t blocks, int *bit);
 
+/* The name of a member by the configuration; "member 7" when it knows none; "-" for 0. */
+extern void ha_members_label(const HaConfig *config, HaId id, char *name, size_t size);
+
 #endif

@@ -9,12 +9,12 @@
 #include "commands/defrem.h"
 #include "commands/extension.h"
 #include "executor/spi.h"
+#include "inspect/server/shmem.h"
 #include "pgtools/login.h"
 #include "pgtools/schema.h"
 #include "libpq/libpq-be.h"
 #include "postmaster/bgworker.h"
 #include "runtime/server/catalog_version.h"
-#include "runtime/server/shmem.h"
 #include "runtime/server/workers.h"
 #include "storage/dsm.h"
 #include "storage/ipc.h"
@@ -191,7 +191,7 @@ count_update(XactEvent event, void *pending)
 {
 	if (event == XACT_EVENT_COMMIT && *(bool *) pending)
 	{
-		pg_atomic_fetch_add_u32(&ha_shmem->extension_updates, 1);
+		pg_atomic_fetch_add_u32(&ha_inspect_shmem->extension_updates, 1);
 		*(bool *) pending = false;
 	}
 }

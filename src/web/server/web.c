@@ -13,6 +13,7 @@
 #include "status/pure/members.h"
 #include "runtime/server/guc.h"
 #include "runtime/server/shmem.h"
+#include "web/server/shmem.h"
 #include "web/server/web_board.h"
 #include "runtime/server/workers.h"
 #include "utils/guc.h"
@@ -128,19 +129,19 @@ judge(const char *error, HaNow now)
 {
 	static HaUs first_us; /* of failures in a row */
 	static HaUs last_us;
-	uint32 fails = pg_atomic_read_u32(&ha_shmem->web_fails);
+	uint32 fails = pg_atomic_read_u32(&ha_web_shmem->web_fails);
 	HaSeverity severity = RecoveryInProgress() ? HA_SEVERITY_WARNING : HA_SEVERITY_CRITICAL;
 
 	first_us = last_us == 0 || now.mono_us - last_us >= SURE_US ? now.mono_us : first_us;
 	last_us = error != NULL || last_us == 0 ? now.mono_us : last_us;
 	if (error != NULL && last_us - first_us >= SURE_US && fails != severity)
 	{
-		pg_atomic_write_u32(&ha_shmem->web_fails, severity);
+		pg_atomic_write_u32(&ha_web_shmem->web_fails, severity);
 		ha_shmem_say(HA_EVENT_KIND_SERVER, severity, psprintf(HA_CLUSTER_EVENT_NO_HEALTH "%s", error));
 	}
 	else if (fails != 0 && now.mono_us - last_us >= SURE_US)
 	{
-		pg_atomic_write_u32(&ha_shmem->web_fails, 0);
+		pg_atomic_write_u32(&ha_web_shmem->web_fails, 0);
 		ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_INFO, "its health checks fail no more");
 	}
 }

@@ -7,7 +7,7 @@
 
 #include "access/xlogrecovery.h"
 #include "common/clock.h"
-#include "runtime/server/shmem.h"
+#include "fence/server/shmem.h"
 
 static HaBoard *board; /* NULL = it could not be made */
 static int board_fd = -1;
@@ -38,11 +38,11 @@ ha_web_board_status(const HaStatus *status)
 	if (board == NULL)
 		return;
 	snapshot.status = *status;
-	snapshot.refused = pg_atomic_read_u64(&ha_shmem->refused);
-	snapshot.unacknowledged = pg_atomic_read_u64(&ha_shmem->unacknowledged);
+	snapshot.refused = pg_atomic_read_u64(&ha_fence_shmem->refused);
+	snapshot.unacknowledged = pg_atomic_read_u64(&ha_fence_shmem->unacknowledged);
 	snapshot.taken_us = ha_clock_boot_us();
 	snapshot.no_readers = status->pg.state == HA_PG_STANDBY &&
-		(!HotStandbyActive() || (uint64) snapshot.taken_us < pg_atomic_read_u64(&ha_shmem->no_readers_until_us));
+		(!HotStandbyActive() || (uint64) snapshot.taken_us < pg_atomic_read_u64(&ha_fence_shmem->no_readers_until_us));
 	ha_board_put_snapshot(board, &snapshot);
 }
 

@@ -21,9 +21,9 @@
 #include "postmaster/interrupt.h"
 #include "runtime/server/sandbox.h"
 #include "runtime/server/monitor_query.h"
-#include "cluster/server/preflight.h"
 #include "runtime/server/shmem.h"
 #include "runtime/server/turns.h"
+#include "web/server/shmem.h"
 #include "web/server/web.h"
 #include "web/server/web_board.h"
 #include "storage/ipc.h"
@@ -203,7 +203,7 @@ ha_worker_sampler_main(Datum arg)
 						   .turn = turn,
 						   .failed = note_failure,
 						   .always = soon_again,
-						   .database_bad = &ha_shmem->sampler_database_bad};
+						   .database_bad = &ha_web_shmem->sampler_database_bad};
 
 	pqsignal(SIGHUP, SignalHandlerForConfigReload);
 	pqsignal(SIGTERM, SignalHandlerForShutdownRequest);

@@ -14,8 +14,6 @@
 #include "notify/channel.h"
 #include "notify/dingtalk.h"
 #include "notify/feishu.h"
-#include "notify/slack.h"
-#include "notify/wecom.h"
 
 static HaChannel channel;
 static HaFault fault;

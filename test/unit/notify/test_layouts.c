@@ -14,11 +14,9 @@
 #include <cmocka.h>
 
 #include "notify/alertmanager.h"
+#include "notify/channel.h"
 #include "notify/dingtalk.h"
 #include "notify/feishu.h"
-#include "notify/mail.h"
-#include "notify/slack.h"
-#include "notify/wecom.h"
 #include "common/pure/text.h"
 
 #define NOW_US (INT64_C(1599360473) * 1000000)

@@ -10,12 +10,12 @@
 
 #include "access/xact.h"
 #include "common/clock.h"
+#include "inspect/server/shmem.h"
 #include "postmaster/bgworker.h"
 #include "runtime/server/sandbox.h"
 #include "runtime/server/catalog_version.h"
 #include "inspect/server/monitor/monitor_collect.h"
 #include "runtime/server/monitor_query.h"
-#include "runtime/server/shmem.h"
 #include "runtime/server/workers.h"
 #include "storage/ipc.h"
 #include "tcop/tcopprot.h"
@@ -109,7 +109,7 @@ run(HaJob *job, HaDuty duty)
 void
 ha_worker_job_main(Datum arg)
 {
-	HaJob *job = &ha_shmem->job;
+	HaJob *job = &ha_inspect_shmem->job;
 
 	pqsignal(SIGTERM, die);
 	BackgroundWorkerUnblockSignals();

@@ -11,6 +11,7 @@
 #include "access/tableam.h"
 #include "access/xact.h"
 #include "catalog/pg_database.h"
+#include "inspect/server/shmem.h"
 #include "runtime/server/shmem.h"
 #include "utils/fmgrprotos.h"
 #include "utils/memutils.h"
@@ -87,13 +88,13 @@ ha_samples_take(void)
 	if (samples == NULL)
 	{
 		samples = MemoryContextAllocZero(TopMemoryContext, sizeof(HaSamples));
-		(void) ha_box_read(&ha_shmem->samples_box, ha_shmem->samples, samples, sizeof(*samples));
+		(void) ha_box_read(&ha_inspect_shmem->samples_box, ha_inspect_shmem->samples, samples, sizeof(*samples));
 	}
 	sample = &samples->sample[samples->next];
 	read_counters(sample);
 	samples->next = (samples->next + 1) % HA_SAMPLES_KEPT;
 	samples->count = Min(samples->count + 1, HA_SAMPLES_KEPT);
-	ha_box_write(&ha_shmem->samples_box, ha_shmem->samples, samples, sizeof(*samples));
+	ha_box_write(&ha_inspect_shmem->samples_box, ha_inspect_shmem->samples, samples, sizeof(*samples));
 }
 
 HaSamples *
@@ -102,6 +103,6 @@ ha_samples_read(void)
 	HaSamples *samples = palloc0(sizeof(HaSamples));
 
 	if (ha_shmem != NULL)
-		(void) ha_box_read(&ha_shmem->samples_box, ha_shmem->samples, samples, sizeof(*samples));
+		(void) ha_box_read(&ha_inspect_shmem->samples_box, ha_inspect_shmem->samples, samples, sizeof(*samples));
 	return samples;
 }

@@ -15,7 +15,11 @@
 #include "access/tableam.h"
 #include "access/xact.h"
 #include "catalog/pg_database.h"
+#include "cluster/server/shmem.h"
 #include "common/clock.h"
+#include "fence/server/shmem.h"
+#include "inspect/server/monitor/guc_samples.h"
+#include "inspect/server/shmem.h"
 #include "postmaster/bgworker.h"
 #include "postmaster/interrupt.h"
 #include "replication/server/archive.h"
@@ -24,7 +28,6 @@
 #include "runtime/server/intervals.h"
 #include "replication/server/lagring.h"
 #include "settings/server/logins.h"
-#include "cluster/server/preflight.h"
 #include "inspect/server/monitor/samples.h"
 #include "runtime/server/shmem.h"
 #include "runtime/server/workers.h"
@@ -208,7 +211,7 @@ let_work(Oid database)
 static void
 serve(Place *place)
 {
-	HaJob *job = &ha_shmem->job;
+	HaJob *job = &ha_inspect_shmem->job;
 	HaUs now_us = ha_clock_now().boot_us;
 	bool any = false;
 	bool ran;
@@ -251,7 +254,7 @@ serve(Place *place)
 		complain(place, report);
 		note(report);
 	}
-	ha_box_write(&ha_shmem->duties_box, ha_shmem->duties, runs, sizeof(*runs));
+	ha_box_write(&ha_inspect_shmem->duties_box, ha_inspect_shmem->duties, runs, sizeof(*runs));
 }
 
 static void
@@ -259,7 +262,7 @@ serve_all(void)
 {
 	static HaUs looked_us = 0;
 	static uint32 updates_seen = 0;
-	uint32 updates = pg_atomic_read_u32(&ha_shmem->extension_updates);
+	uint32 updates = pg_atomic_read_u32(&ha_inspect_shmem->extension_updates);
 	uint32 outdated = 0;
 	HaUs now_us = ha_clock_now().boot_us;
 	HASH_SEQ_STATUS seq;
@@ -280,7 +283,7 @@ serve_all(void)
 		outdated += place->outdated;
 	}
 	updates_seen = updates;
-	pg_atomic_write_u32(&ha_shmem->outdated_databases, outdated);
+	pg_atomic_write_u32(&ha_cluster_shmem->outdated_databases, outdated);
 }
 
 /* What a standby can do: no tables, no jobs. */
@@ -330,7 +333,7 @@ ha_worker_monitor_main(Datum arg)
 		else if (may_write())
 			serve_all();
 		else if (!ha_guc_monitor)
-			pg_atomic_write_u32(&ha_shmem->outdated_databases, 0);
+			pg_atomic_write_u32(&ha_cluster_shmem->outdated_databases, 0);
 		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, TURN_MS, PG_WAIT_EXTENSION);
 		ResetLatch(MyLatch);
 	}

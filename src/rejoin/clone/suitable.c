@@ -8,9 +8,9 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/path.h"
 #include "settings/bring.h"
-#include "backup/repository.h"
-#include "settings/suitable.h"
+#include "rejoin/clone/suitable.h"
 #include "common/files.h"
 #include "common/process.h"
 

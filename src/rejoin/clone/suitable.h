@@ -5,8 +5,8 @@
  * that lacks one of the first does not start. One that lacks a database's locale starts, follows, could be elected, and
  * lets nobody into that database.
  */
-#ifndef HA_SETTINGS_SUITABLE_H
-#define HA_SETTINGS_SUITABLE_H
+#ifndef HA_REJOIN_CLONE_SUITABLE_H
+#define HA_REJOIN_CLONE_SUITABLE_H
 
 #include "rejoin/clone/clone.h"
 #include "settings/settings.h"

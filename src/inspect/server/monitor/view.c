@@ -1,10 +1,11 @@
 /*
- * monitor.c: SQL functions that show the last runs of the monitor, or that there is none.
+ * view.c: SQL functions that show the last runs of the monitor, or that there is none.
  *
  * It reads shared memory. There are no rows if the library is not preloaded, or before the first sample.
  */
 #include "runtime/server/compat.h"
 
+#include "inspect/server/shmem.h"
 #include "runtime/server/row.h"
 #include "commands/dbcommands.h"
 #include "funcapi.h"
@@ -40,7 +41,7 @@ ha_api_monitor(PG_FUNCTION_ARGS)
 
 	InitMaterializedSRF(fcinfo, 0);
 	tell_unloaded(WARNING);
-	if (ha_shmem == NULL || !ha_box_read(&ha_shmem->duties_box, ha_shmem->duties, runs, sizeof(*runs)))
+	if (ha_shmem == NULL || !ha_box_read(&ha_inspect_shmem->duties_box, ha_inspect_shmem->duties, runs, sizeof(*runs)))
 		return (Datum) 0;
 	for (uint32 i = 0; i < runs->count; i++)
 	{

@@ -1,0 +1,53 @@
+/*
+ * guc_hooks.c: see guc_hooks.h.
+ */
+#include "runtime/server/compat.h"
+
+#include "cluster/server/guc_hooks.h"
+
+#include "common/pure/argv.h"
+#include "utils/guc.h"
+
+char *ha_guc_hook[HA_HOOK_COUNT];
+int ha_guc_hook_timeout_ms = 10000;
+
+/* What each setting says of itself; in the order of HA_HOOK_LIST. */
+static const struct
+{
+	const char *name;
+	const char *description;
+} hooks[HA_HOOK_COUNT] = {
+	{"pg_haops.on_opening", "Command that runs before this member takes writes, and is waited for."},
+	{"pg_haops.on_promote", "Command that runs when this member became the leader and takes writes."},
+	{"pg_haops.on_fence", "Command that runs when this member leads, but its lease ran out."},
+	{"pg_haops.on_demote", "Command that runs when this member leads no more, or stops while it leads."},
+	{"pg_haops.on_rejoin", "Command that runs when this member came back and follows the leader."},
+	{"pg_haops.on_leader_change", "Command that runs when this member learned of another leader than before."},
+};
+
+static bool
+check_command(char **value, void **extra, GucSource source)
+{
+	HaArgv argv;
+	const char *wrong = ha_argv_split(*value, &argv);
+
+	if (wrong == NULL)
+		return true;
+	GUC_check_errdetail("%s", wrong);
+	GUC_check_errhint("Give the absolute path of a program and its arguments; the facts stand in its environment.");
+	return false;
+}
+
+void
+ha_guc_hooks_define(void)
+{
+	int flags = GUC_DISALLOW_IN_AUTO_FILE | GUC_SUPERUSER_ONLY;
+
+	for (int i = 0; i < HA_HOOK_COUNT; i++)
+		DefineCustomStringVariable(hooks[i].name, hooks[i].description,
+								   "The absolute path of a program and its arguments; no shell runs it.",
+								   &ha_guc_hook[i], "", PGC_SIGHUP, flags, check_command, NULL, NULL);
+	DefineCustomIntVariable("pg_haops.hook_timeout",
+							"For how long a command of pg_haops.on_... may run before it is ended.", NULL,
+							&ha_guc_hook_timeout_ms, 10000, 100, 600000, PGC_SIGHUP, GUC_UNIT_MS, NULL, NULL, NULL);
+}

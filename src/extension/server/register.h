@@ -1,0 +1,15 @@
+/*
+ * register.h: the list of the background workers that always run.
+ */
+#ifndef HA_EXTENSION_SERVER_REGISTER_H
+#define HA_EXTENSION_SERVER_REGISTER_H
+
+#include "runtime/server/compat.h"
+
+/*
+ * Registers them with the postmaster; called once, in _PG_init. On a server that is no member only the monitor, which
+ * has its uses there too.
+ */
+extern void ha_workers_register(bool member);
+
+#endif

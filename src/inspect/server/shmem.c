@@ -1,0 +1,16 @@
+/*
+ * shmem.c: see shmem.h.
+ */
+#include "runtime/server/compat.h"
+
+#include "inspect/server/shmem.h"
+
+HaInspectShmem *ha_inspect_shmem;
+
+static void
+init(void *memory)
+{
+	ha_inspect_shmem = memory;
+}
+
+const HaShmemPart ha_inspect_shmem_part = {"pg_haops inspect", init, sizeof(HaInspectShmem)};

@@ -1,0 +1,306 @@
+/*
+ * rejoin_steps.c: the steps that change the data directory: marker, discarded WAL, clone and the final exchange.
+ */
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/files.h"
+#include "common/process.h"
+#include "common/pure/text.h"
+#include "member/watermark.h"
+#include "rejoin/aside.h"
+#include "rejoin/clone/clone_source.h"
+#include "rejoin/clone/places.h"
+#include "rejoin/deputy.h"
+#include "rejoin/rejoin_parts.h"
+#include "rejoin/rewind/lengths.h"
+#include "status/pure/cluster_event.h"
+#include "status/pure/members.h"
+
+/* ---- State ---- */
+
+bool
+ha_rejoin_save(HaRejoin *r)
+{
+	HaHard hard;
+	HaStoreError error;
+
+	ha_deputy_end(&r->deputy);
+	error = ha_store_reload(&r->store);
+	if (error != HA_STORE_OK)
+		return ha_local_store_fault(r->local, error, r->fault);
+	hard = r->store.hard;
+	hard.history = r->leader.config.history;
+	if (r->leader.term > hard.term)
+	{
+		hard.term = r->leader.term;
+		hard.voted_for = 0;
+	}
+	hard.joined_term = r->leader.term;
+	error = ha_store_save(&r->store, &hard);
+	if (error != HA_STORE_OK)
+		return ha_local_store_fault(r->local, error, r->fault);
+	r->deputy = ha_deputy_begin(r->local, &r->store, &r->interim); /* it takes time to remove the old files */
+	return true;
+}
+
+bool
+ha_rejoin_mark(HaRejoin *r, HaMarkerMethod method, HaMarkerPhase phase)
+{
+	r->marker.method = method;
+	r->marker.phase = phase;
+	if (r->leader.id != 0)
+	{
+		r->marker.leader = r->leader.id;
+		r->marker.term = r->leader.term;
+	}
+	/* The WAL may end earlier from now on. A deputy needs the watermark until the history is the leader's. */
+	if (phase != HA_MARKER_ALTERED && !ha_watermark_beyond(r->local->state, &r->store.hard.history) &&
+		!ha_watermark_remove(r->local->state))
+		return ha_fault(r->fault, NULL, "the watermark can't be removed: %s", strerror(errno));
+	if (!ha_marker_write(r->local->state, &r->marker, r->fault))
+		return false;
+	r->marked = true;
+	return true;
+}
+
+/* ---- Discarded WAL ---- */
+
+HaLost
+ha_rejoin_count_lost(const HaRejoin *r, HaTli tli, HaLsn fork)
+{
+	HaWatermark watermark = ha_watermark_read(r->local->state);
+	HaLost lost = {
+		.programs = r->local->programs,
+		.state = r->local->state,
+		.system_id = r->control.system_id,
+		.segment_bytes = r->control.segment_bytes,
+		.tli = tli,
+		.checkpoint = fork,
+		.fork = fork,
+		.end = r->control.checkpoint > r->control.min_recovery ? r->control.checkpoint : r->control.min_recovery,
+	};
+
+	if (watermark.tli == tli && watermark.lsn > lost.end)
+		lost.end = watermark.lsn;
+	ha_lost_count(&lost, r->local->data);
+	return lost;
+}
+
+void
+ha_rejoin_report_lost(HaRejoin *r, const HaLost *lost)
+{
+	char text[HA_EVENT_TEXT_SIZE];
+	char commits[32] = "an unknown number of commits";
+	char state[PATH_MAX];
+	HaText line = ha_text(text, sizeof(text));
+
+	if (lost->commits >= 0)
+		snprintf(commits, sizeof(commits), "%ld commit%s", lost->commits, lost->commits == 1 ? "" : "s");
+	ha_text_format(&line, HA_CLUSTER_EVENT_WAL "%X/%X to %X/%X on timeline %u" HA_CLUSTER_EVENT_COMMITS "%s; %s",
+				   (unsigned) (lost->fork >> 32), (unsigned) lost->fork, (unsigned) (lost->end >> 32),
+				   (unsigned) lost->end, lost->tli, commits,
+				   lost->name[0] != '\0' ? "it is kept in " : "there was no room to keep it");
+	if (lost->name[0] != '\0')
+	{
+		if (realpath(lost->state, state) != NULL &&
+			strlen(text) + strlen(state) + strlen("/lost/") + strlen(lost->name) < sizeof(text))
+			ha_text_format(&line, "%s/lost/%s", state, lost->name);
+		else
+			ha_text_format(&line, "lost/%s of the state directory", lost->name);
+	}
+	ha_rejoin_tell(r, "%s", text);
+	ha_files_write_line(r->local->state, HA_LOCAL_REJOINED, text);
+	memcpy(r->marker.lost, lost->name, sizeof(lost->name));
+}
+
+/* Where the first of the two histories leaves their last common timeline; UINT64_MAX = nowhere, or none is common. */
+static HaLsn
+find_fork(const HaHistory *own, const HaHistory *leader)
+{
+	for (uint32_t i = own->count; i-- > 0;)
+	{
+		for (uint32_t j = 0; j < leader->count; j++)
+		{
+			HaLsn own_end = i + 1 < own->count ? own->entry[i + 1].start : UINT64_MAX;
+			HaLsn leader_end = j + 1 < leader->count ? leader->entry[j + 1].start : UINT64_MAX;
+
+			if (own->entry[i].term == leader->entry[j].term && own->entry[i].tli == leader->entry[j].tli &&
+				own->entry[i].start == leader->entry[j].start)
+				return own_end < leader_end ? own_end : leader_end;
+		}
+	}
+	return UINT64_MAX;
+}
+
+/* A clone is the way out of any damage, so no failure here stops it. */
+static void
+keep_lost_before_clone(HaRejoin *r)
+{
+	const HaHistory *own = &r->store.hard.history;
+	HaLsn fork = find_fork(own, &r->leader.config.history);
+	HaFault fault;
+	HaLost lost;
+
+	if (r->marked && r->marker.phase != HA_MARKER_ALTERED)
+		return;											 /* the interrupted rewind or clone has done it */
+	ha_files_remove(r->local->state, HA_LOCAL_REJOINED); /* why it needed a clone is no news any more */
+	if (fork == UINT64_MAX || !ha_pgdata_control(r->local->programs, r->local->data, &r->control, &fault) ||
+		ha_pgdata_control_tli(&r->control) > ha_history_last(own)->tli) /* the history does not describe this data */
+		return;
+	lost = ha_rejoin_count_lost(r, ha_history_last(own)->tli, fork);
+	if (lost.commits == 0)
+		return;
+	if (!ha_lost_keep(&lost, r->local->data, &fault))
+		ha_rejoin_tell(r, "%s", fault.text);
+	ha_rejoin_report_lost(r, &lost);
+}
+
+/* ---- The end: what is new comes in ---- */
+
+/* What a copy or an exchange has left in the places of the data directory, wherever the links to them are. */
+static bool
+clear_copy(const HaRejoin *r, HaFault *fault)
+{
+	return ha_places_clear(r->local->data, fault) && ha_places_clear(r->work, fault) &&
+		ha_places_clear(r->clone, fault) &&
+		(ha_files_remove_tree(r->clone) ||
+		 ha_fault(fault, "remove it", "\"%s\" can't be removed: %s", r->clone, strerror(errno)));
+}
+
+/* The marker goes last: what is left would be in the way of the next rewind, and fill the disk until then. */
+bool
+ha_rejoin_clear(HaRejoin *r)
+{
+	if (!clear_copy(r, r->fault))
+		return false;
+	if (!ha_files_remove_tree(r->common_wal))
+		return ha_fault(r->fault, "remove it", "\"%s\" can't be removed: %s", r->common_wal, strerror(errno));
+	if (!ha_files_remove_tree(r->work))
+		return ha_fault(r->fault, "remove it", "\"%s\" can't be removed: %s", r->work, strerror(errno));
+	r->marked = r->marked && !ha_marker_remove(r->local->state, r->fault);
+	return !r->marked;
+}
+
+HaRejoinResult
+ha_rejoin_come_in(HaRejoin *r)
+{
+	const char *from = r->marker.method == HA_MARKER_REWIND ? r->work : r->clone;
+	char standby[PATH_MAX];
+
+	if ((r->marker.method == HA_MARKER_CLONE && !ha_places_in(r->clone, r->fault)) ||
+		!ha_aside_in(from, r->local->data, r->fault))
+		return HA_REJOIN_FAILED;
+	if (!ha_files_path(standby, r->local->data, HA_PGDATA_SIGNAL_STANDBY) || !ha_files_write(standby, "", 0, 0600))
+	{
+		ha_fault(r->fault, NULL, "\"%s\" can't be written: %s", standby, strerror(errno));
+		return HA_REJOIN_FAILED;
+	}
+	ha_files_remove(r->local->state, HA_LOCAL_NEEDS_CLONE);
+	ha_files_remove(r->local->state, HA_LOCAL_GIVEN_UP);
+	if (!ha_rejoin_mark(r, r->marker.method, HA_MARKER_DONE) || !ha_rejoin_clear(r))
+		return HA_REJOIN_FAILED;
+	ha_files_remove(r->local->state, HA_LENGTHS_FILE);
+	ha_lost_prune(r->local->state, r->marker.lost);
+	ha_rejoin_tell(r, "the data directory is a standby's of member %u, term %llu", (unsigned) r->marker.leader,
+				   (unsigned long long) r->marker.term);
+	return HA_REJOIN_START;
+}
+
+/* ---- Clone ---- */
+
+HaRejoinResult
+ha_rejoin_clone_swap(HaRejoin *r)
+{
+	if (r->marker.phase == HA_MARKER_WORK &&
+		(!ha_places_out(r->local->data, r->fault) || !ha_places_out(r->work, r->fault) ||
+		 !ha_aside_give_up(r->clone, r->local->data, r->work, r->fault) ||
+		 !ha_aside_out(r->local->data, r->work, r->fault) || !ha_rejoin_mark(r, HA_MARKER_CLONE, HA_MARKER_IN)))
+		return HA_REJOIN_FAILED;
+	return ha_rejoin_come_in(r);
+}
+
+/*
+ * The copy is of the term of the leader that was found, whoever leads when it ends: that server lets this receiver in
+ * as the primary of that term only, and a restart would end the copy. The member compares when it is started.
+ */
+static bool
+clone_copy(HaRejoin *r)
+{
+	const HaMember *self = ha_config_member(&r->leader.config, r->store.hard.id);
+	HaClone clone = {
+		.programs = r->local->programs,
+		.major = r->local->major,
+		.target = r->clone,
+		.member = self != NULL ? self->name : "",
+		.receiver = {r->leader.term, r->store.hard.incarnation, true},
+		.leader = ha_rejoin_leader(r),
+		.key = &r->contact.key,
+		.contact = &r->contact,
+		.teller = r->teller,
+	};
+	HaControl control;
+	bool ok;
+
+	if (self == NULL || !ha_uuid_equal(&self->incarnation, &r->store.hard.incarnation))
+		return ha_fault(r->fault, "join it anew with pg_haops join", "this member is not in the cluster any more");
+	if (!ha_aside_possible(r->local->data, r->fault) || !clear_copy(r, r->fault))
+		return false;
+	ok = ha_clone_list_tablespaces(&clone, r->fault) && ha_places_map(r->local->data, r->work, &clone, r->fault) &&
+		ha_clone_check(&clone, r->fault) && ha_clone_source_run(&clone, r->fault) &&
+		ha_places_settle_copy(&clone, r->fault) && ha_pgdata_control(r->local->programs, r->clone, &control, r->fault);
+	ha_places_forget(&clone);
+	if (!ok)
+		return false;
+	return control.system_id == r->store.hard.system_id ||
+		ha_fault(r->fault, NULL, "what was copied is of another PostgreSQL system");
+}
+
+HaRejoinResult
+ha_rejoin_clone(HaRejoin *r)
+{
+	ha_files_remove(r->local->state, HA_LOCAL_NEEDS_CLONE);
+	if (!r->leader.config.rule.sync) /* else the data quorum keeps old data from being elected */
+		ha_files_write_line(r->local->state, HA_LOCAL_GIVEN_UP, "a clone has begun");
+	ha_rejoin_tell(r, "cloning from %s", ha_rejoin_leader(r)->name);
+	if (!clone_copy(r))
+	{
+		HaFault ignored;
+
+		clear_copy(r, &ignored);
+		r->again = !r->marked && !ha_process_interrupted() && !ha_rejoin_leader_stays(r);
+		return r->marked ? HA_REJOIN_FAILED : HA_REJOIN_START;
+	}
+	keep_lost_before_clone(r);
+	if (!ha_rejoin_mark(r, HA_MARKER_CLONE, HA_MARKER_COPIED) || !ha_rejoin_save(r) ||
+		!ha_rejoin_mark(r, HA_MARKER_CLONE, HA_MARKER_WORK))
+		return HA_REJOIN_FAILED;
+	return ha_rejoin_clone_swap(r);
+}
+
+HaRejoinResult
+ha_rejoin_clone_or_hold(HaRejoin *r)
+{
+	char why[sizeof(r->fault->text)];
+	char event[HA_EVENT_TEXT_SIZE];
+
+	memcpy(why, r->fault->text, sizeof(why));
+	if (ha_process_interrupted())
+		return HA_REJOIN_FAILED;
+	if (!r->fault->lasting && (!r->marked || r->marker.phase == HA_MARKER_ALTERED))
+		return HA_REJOIN_START;
+	if (r->order->allow_clone || (r->order->auto_clone && r->marked))
+	{
+		ha_rejoin_tell(r, "%s", why);
+		memset(r->fault, 0, sizeof(*r->fault));
+		return ha_rejoin_clone(r);
+	}
+	ha_files_write_line(r->local->state, HA_LOCAL_NEEDS_CLONE, why);
+	snprintf(event, sizeof(event), HA_MEMBERS_NEEDS_CLONE "%.200s", why);
+	if (!r->marked)
+		ha_files_write_line(r->local->state, HA_LOCAL_REJOINED, event);
+	ha_fault(r->fault, "stop the server and run pg_haops rejoin --clone", "this member needs a clone: %.900s", why);
+	return r->marked ? HA_REJOIN_FAILED : HA_REJOIN_HOLD;
+}

@@ -1,0 +1,25 @@
+/*
+ * shmem.h: the shared memory of this domain, by the rules of runtime/server/shmem.h.
+ */
+#ifndef HA_SETTINGS_SERVER_SHMEM_H
+#define HA_SETTINGS_SERVER_SHMEM_H
+
+#include "runtime/server/shmem.h"
+#include "settings/server/seen_logins.h"
+
+typedef struct HaSettingsShmem
+{
+	/* Mostly written by the maintenance worker. */
+	pg_atomic_uint32 configuration_wishes;	/* how often a try was asked for, */
+	pg_atomic_uint32 configuration_answers; /* and up to which one that is done */
+	pg_atomic_uint32 logins_tried;			/* once since the start: logins.h */
+	pg_atomic_uint32 locks_out;				/* this standby would refuse a client of the leader */
+
+	HaSeenLogins logins;
+	pg_atomic_uint32 unfit; /* HA_UNFIT_... (fitness.h) */
+} HaSettingsShmem;
+
+extern HaSettingsShmem *ha_settings_shmem;
+extern const HaShmemPart ha_settings_shmem_part;
+
+#endif
