@@ -3,6 +3,11 @@ SELECT count(*) FROM haops.cluster;
 SELECT count(*) FROM haops.events;
 SELECT count(*) FROM haops.readiness;
 SELECT * FROM haops.fence;
+SELECT count(*) FROM haops_internal.cluster_problems('zh');
+SELECT count(*) FROM haops_internal.localized_events('fr');
+SELECT w, haops_internal.cluster_word(w, 'en') = w AS same_in_english,
+	(haops_internal.cluster_word(w, 'zh') <> w) = (getdatabaseencoding() = 'UTF8' AND w <> 'n1') AS translated_if_known
+FROM unnest('{witness,needs a clone,replay paused,automatic failover is paused,n1}'::text[]) w;
 
 SELECT haops.switchover();
 SELECT haops.switchover('n2');

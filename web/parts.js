@@ -44,16 +44,25 @@ function verdict(stale) {
 /* ---- What needs me now? ---- */
 
 function alerts() {
+	const local = (object, key) => object[`${key}_${lang}`] || object[key];
+	/* A failover under way needs nobody. */
+	const problems = (now.verdict.code === 'failover' ? [] : now.problems || []).map(p => ({
+		id: p.reason,
+		level: 'critical',
+		text: local(p, 'reason'),
+		help: local(p, 'remedy'),
+	}));
 	/* What keeps a member from its place comes with the alerts: it may need somebody, too. */
 	const reasons = now.members
 		.filter(m => m.reason)
 		.map(m => ({
 			id: m.name,
 			level: m.state === 'rejoining' || m.state === 'joining' ? 'busy' : 'warning',
-			text: `${m.name}: ${m.reason}`,
-			help: m.remedy,
+			text: `${m.name}: ${local(m, 'reason')}`,
+			help: local(m, 'remedy'),
 		}));
 	const rows = [
+		...problems,
 		...now.alerts.filter(a => a.level === 'critical'),
 		...reasons,
 		...now.alerts.filter(a => a.level !== 'critical'),
@@ -306,7 +315,9 @@ function load(f) {
 /* ---- What changed? ---- */
 
 function changes() {
-	const rows = now.changes || [];
+	const names = new Map(Object.entries(now[`names_${lang}`] || {})),
+		named = name => names.get(name) || name;
+	const rows = (now.changes || []).map(c => ({ ...c, member: named(c.member), about: named(c.about) }));
 	const line = c =>
 		h(
 			'div',
@@ -344,13 +355,13 @@ function changes() {
 										h(
 											'ol',
 											{ class: 'steps' },
-											c.steps.map(([ms, member, text]) =>
+											c.steps.map(([ms, member, en, zh]) =>
 												h(
 													'li',
 													null,
 													h('span', null, `${number(ms)} ms`),
-													h('b', null, clean(member)),
-													h('span', null, clean(text)),
+													h('b', null, clean(named(member))),
+													h('span', null, clean({ en, zh }[lang] || en)),
 												),
 											),
 										),

@@ -179,7 +179,7 @@ ha_launch_await(const HaLocal *local, HaContact *contact, HaId id, bool lead, Ha
 		if (left_us <= 0)
 			break;
 		led = ha_contact_leader(contact, &status, NULL, left_us < LOCK_US ? left_us : LOCK_US, fault) &&
-			ha_contact_leads(&status);
+			ha_status_leads(&status);
 		if (led && in_place(&status, id, lead))
 			return true;
 		if (!led || !needs_clone(&status, id))

@@ -9,6 +9,8 @@
 #include "common/clock.h"
 #include "common/process.h"
 #include "status/pure/members.h"
+#include "status/pure/event_decode.h"
+#include "status/pure/diagnosis.h"
 
 #define AGAIN_US (100 * HA_US_PER_MS)
 
@@ -137,59 +139,26 @@ ha_contact_any(HaContact *contact, HaStatus *status, HaUs limit_us, HaFault *fau
 }
 
 bool
-ha_contact_leads(const HaStatus *status)
+ha_contact_events(const HaContact *contact, const HaPlace *place, HaEventRecord record[HA_EVENTS_KEPT], uint32_t *count,
+				  HaUs limit_us, HaFault *fault)
 {
-	return (status->role == HA_ROLE_LEADER || status->role == HA_ROLE_TRANSFERRING) && status->has_config &&
-		status->lease_left_us > 0;
-}
+	HaOperator *op = ha_contact_open(contact, place, limit_us, fault);
+	bool ok = op != NULL && ha_operator_events(op, record, count, limit_us, fault);
 
-bool
-ha_contact_opens(const HaStatus *status)
-{
-	HaSet heard = 0;
-
-	for (uint32_t i = 0; i < status->summary_count; i++)
-	{
-		if (status->summary[i].seen_ms <= status->election_timeout_ms)
-			heard |= ha_set_of(status->summary[i].id);
-	}
-	return status->role == HA_ROLE_OPENING && status->has_config && !status->write_pending &&
-		ha_majority(heard, status->config.voters);
+	ha_operator_close(op);
+	if (!ok)
+		*count = 0;
+	for (uint32_t i = 0; i < *count; i++)
+		ha_event_decode(&record[i]);
+	return ok;
 }
 
 bool
 ha_contact_tell_opening(const HaStatus *status, HaFault *fault)
 {
-	const HaMember *leader = ha_config_member(&status->config, status->id);
-	bool may_lead = ha_config_may_lead(&status->config, status->id);
-	char hint[sizeof(fault->hint)];
+	HaProblem problem = ha_diagnose_opening(status, HA_LANGUAGE_EN);
 
-	if (leader == NULL || (may_lead && status->config.k_min == 0))
-		return ha_fault(fault, "ask again in a moment", "the leader takes no writes yet");
-	/* It was elected because nobody else could be, to hand over what it holds (leader.c). */
-	if (!may_lead)
-	{
-		snprintf(hint, sizeof(hint),
-				 "mend the other members, or let it lead: SELECT haops.set_priority('%s', 100) there", leader->name);
-		return ha_fault(fault, hint, "%s takes no writes: its priority is 0, and nobody else can take over",
-						leader->name);
-	}
-	for (uint32_t i = 0; i < status->summary_count; i++)
-	{
-		const HaSummary *standby = &status->summary[i];
-
-		if (standby->blocks != HA_BLOCK_NO_WAL || standby->seen_ms > status->election_timeout_ms)
-			continue;
-		snprintf(hint, sizeof(hint),
-				 "pg_haops doctor tells why; if the cause lies with %s, and the others are a majority, stop its server",
-				 leader->name);
-		return ha_fault(fault, hint,
-						"%s takes no writes: it waits for synchronous standbys, and %s gets no WAL from it",
-						leader->name, ha_members_name(status, standby->id));
-	}
-	snprintf(hint, sizeof(hint), "start or join a standby, or let it go on alone: SELECT haops.set_sync(%u, 0) there",
-			 status->config.k_wanted);
-	return ha_fault(fault, hint, "%s takes no writes: it waits for synchronous standbys", leader->name);
+	return ha_fault(fault, problem.remedy, "%s", problem.reason);
 }
 
 /* What was heard from members that don't lead. */
@@ -274,7 +243,7 @@ look_once(HaContact *contact, HaStatus *status, HaOperator **op, HaUs until_us, 
 			continue;
 		}
 		lasting = false;
-		if (ha_contact_leads(status) || (ha_contact_opens(status) && !contact->writable))
+		if (ha_status_leads(status) || (ha_status_opens(status) && !contact->writable))
 		{
 			ha_contact_add_place(contact, &all.address[next]);
 			ha_contact_add_config(contact, &status->config);

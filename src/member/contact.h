@@ -37,16 +37,11 @@ extern HaOperator *ha_contact_open(const HaContact *contact, const HaPlace *plac
 /* The status of the first member that answers. */
 extern bool ha_contact_any(HaContact *contact, HaStatus *status, HaUs limit_us, HaFault *fault);
 
-/* True when the member that gave this status may take writes now. */
-extern bool ha_contact_leads(const HaStatus *status);
+/* The events that the member at this place holds, decoded; none after a failure. */
+extern bool ha_contact_events(const HaContact *contact, const HaPlace *place, HaEventRecord record[HA_EVENTS_KEPT],
+							  uint32_t *count, HaUs limit_us, HaFault *fault);
 
-/*
- * True when it is elected and a majority answers it, but it takes no writes yet. That can last until a standby has
- * joined or was rewound (R37), so it takes requests and gives copies.
- */
-extern bool ha_contact_opens(const HaStatus *status);
-
-/* Of such a leader: what it waits for, and what can be done. Returns false. */
+/* Of a leader for which ha_status_opens() holds: what it waits for, and what can be done. Returns false. */
 extern bool ha_contact_tell_opening(const HaStatus *status, HaFault *fault);
 
 /*

@@ -347,7 +347,7 @@ ha_local_make_state(const HaLocal *local, HaFault *fault)
 }
 
 bool
-ha_local_note_request(const HaLocal *local, const char *what, HaFault *fault)
+ha_local_note_request(const HaLocal *local, HaEventCode what, const char *host, const char *member, HaFault *fault)
 {
 	char path[PATH_MAX];
 	char asker[HA_ASKER_SIZE];
@@ -361,9 +361,8 @@ ha_local_note_request(const HaLocal *local, const char *what, HaFault *fault)
 	ha_operator_account(asker);
 	asker[strcspn(asker, "\n")] = '\0';
 	strftime(when, sizeof(when), "%Y-%m-%d %H:%M:%S UTC", gmtime(&now));
-	ok = fd >= 0 &&
-		dprintf(fd, "%.100s, asked for by %s at %s, while this member was stopped\n", what, asker, when) > 0 &&
-		fsync(fd) == 0 && ha_files_sync_directory(local->state);
+	ok = fd >= 0 && dprintf(fd, "%s\n", HA_EVENT(what, asker, when, host, member).text) > 0 && fsync(fd) == 0 &&
+		ha_files_sync_directory(local->state);
 	if (!ok)
 		(void) ha_fault(fault, NULL, "\"%s\" can't be written: %s", path, strerror(errno));
 	if (fd >= 0)

@@ -10,6 +10,7 @@
 #include "peer/key.h"
 #include "pgtools/pgdata.h"
 #include "member/store.h"
+#include "status/pure/event_catalog.h"
 
 #define HA_LOCAL_CLONE_LABEL "pg_haops member" /* of the base backup that makes one (settings/server/copy.h) */
 #define HA_LOCAL_FOLDER "pg_haops"			   /* in the data directory; its being there makes it a member's */
@@ -82,8 +83,12 @@ extern bool ha_local_store_fault(const HaLocal *local, HaStoreError error, HaFau
 /* Makes the folder and the state directory in it, 0700, durable. */
 extern bool ha_local_make_state(const HaLocal *local, HaFault *fault);
 
-/* For the audit trail, when a stopped member is changed: its server tells `what`, who and when at its next start. */
-extern bool ha_local_note_request(const HaLocal *local, const char *what, HaFault *fault);
+/*
+ * For the audit trail, when a stopped member is changed: its server tells `what`, who and when at its next start.
+ * `host` and `member` are NULL except for HA_EV_OFFLINE_ADDRESS.
+ */
+extern bool
+ha_local_note_request(const HaLocal *local, HaEventCode what, const char *host, const char *member, HaFault *fault);
 
 /* A setting that may be unknown as long as the library is not loaded: empty then. */
 extern bool

@@ -10,6 +10,7 @@
 #include "common/files.h"
 #include "member/spool.h"
 #include "common/pure/checksum.h"
+#include "status/pure/event_decode.h"
 
 #define FORMAT 1
 #define HEAD_BYTES 16
@@ -61,6 +62,7 @@ decode(const uint8_t *bytes, size_t size, HaEventRecord record[HA_EVENTS_KEPT])
 	for (uint32_t i = 0; i < count; i++)
 	{
 		ha_get_event(&reader, &record[i]);
+		ha_event_decode(&record[i]);
 		reader.bad |= i > 0 && ha_event_compare(&record[i - 1].key, &record[i].key) >= 0;
 	}
 	return ha_reader_done(&reader) ? (int) count : -1;

@@ -318,7 +318,7 @@ static void
 on_event(void *self, const HaEventRecord *record, bool own)
 {
 	if (own)
-		((Witness *) self)->log(record->severity, record->text);
+		((Witness *) self)->log(record->severity, ha_event_message(record, HA_LANGUAGE_EN).text);
 }
 
 static void

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "notify/notifier.h"
-#include "peer/pure/event.h"
+#include "status/pure/event_decode.h"
 
 /* Grows with each change of what follows: the program on disk may be newer than the server that runs. */
 #define LAYOUT 2
@@ -48,6 +48,7 @@ get_event(HaReader *reader, HaClusterEvent *event, HaEventRecord *record)
 	event->previous = ha_get_id(reader);
 	event->record = record;
 	ha_get_event(reader, record);
+	ha_event_decode(record);
 	ha_get_text(reader, event->name, sizeof(event->name));
 	event->stalls = ha_get_bool(reader);
 	bits = ha_get_u8(reader);

@@ -47,6 +47,9 @@ typedef struct HaPeersHandlers
 
 	/* One sentence, in printable ASCII, already rate-limited. */
 	void (*log)(void *self, HaSeverity severity, const char *text);
+
+	/* Called instead of log() when a member holds another key. May be NULL. */
+	void (*wrong_key)(void *self, const char *member, const char *address);
 } HaPeersHandlers;
 
 typedef struct HaPeersOptions

@@ -18,23 +18,32 @@
 
 /* ---- Saying ---- */
 
+static bool
+passes_limit(HaPeers *peers, uint32_t topic)
+{
+	HaPeerLimit *limit = &peers->limit[topic];
+	HaUs again_us = topic == HA_TOPIC_DUPLICATE ? SAY_DUPLICATE_AGAIN_US : SAY_AGAIN_US;
+
+	if (limit->last_us != 0 && peers->now_us - limit->last_us < again_us)
+	{
+		limit->left_out++;
+		return false;
+	}
+	limit->last_us = peers->now_us;
+	return true;
+}
+
 void
 ha_peer_say(HaPeers *peers, uint32_t topic, HaSeverity severity, const char *format, ...)
 {
 	HaPeerLimit *limit = &peers->limit[topic];
-	HaUs again_us = topic == HA_TOPIC_DUPLICATE ? SAY_DUPLICATE_AGAIN_US : SAY_AGAIN_US;
 	char text[TEXT_SIZE];
 	size_t used;
 	va_list args;
 
 	assert(topic < HA_TOPIC_COUNT);
-	if (peers->handlers.log == NULL)
+	if (peers->handlers.log == NULL || !passes_limit(peers, topic))
 		return;
-	if (limit->last_us != 0 && peers->now_us - limit->last_us < again_us)
-	{
-		limit->left_out++;
-		return;
-	}
 	va_start(args, format);
 	vsnprintf(text, sizeof(text), format, args);
 	va_end(args);
@@ -46,7 +55,6 @@ ha_peer_say(HaPeers *peers, uint32_t topic, HaSeverity severity, const char *for
 		if (*c < ' ' || *c > '~')
 			*c = '?';
 	}
-	limit->last_us = peers->now_us;
 	limit->left_out = 0;
 	peers->handlers.log(peers->handlers.self, severity, text);
 }
@@ -156,9 +164,12 @@ say_refusal(HaPeers *peers, const HaLinkData *link, HaFrameError error)
 		ha_peer_say_target(peers, link, ha_frame_error_text(error));
 	else if (target->refused != error)
 	{
-		ha_peer_say(peers, HA_TOPIC_REFUSED + link->member, HA_SEVERITY_WARNING,
-					"member %s can not be reached at %s: %s; trying again", target->name, link->address,
-					ha_frame_error_text(error));
+		if (error != HA_FRAME_BAD_KEY || peers->handlers.wrong_key == NULL)
+			ha_peer_say(peers, HA_TOPIC_REFUSED + link->member, HA_SEVERITY_WARNING,
+						"member %s can not be reached at %s: %s; trying again", target->name, link->address,
+						ha_frame_error_text(error));
+		else if (passes_limit(peers, HA_TOPIC_REFUSED + link->member))
+			peers->handlers.wrong_key(peers->handlers.self, target->name, link->address);
 		target->refused = error;
 		target->complained = true;
 	}

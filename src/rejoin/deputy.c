@@ -30,7 +30,7 @@ static void
 on_event(void *self, const HaEventRecord *record, bool own)
 {
 	if (own && record->severity != HA_SEVERITY_INFO)
-		tell(self, record->text);
+		tell(self, ha_event_message(record, HA_LANGUAGE_EN).text);
 }
 
 /* The copy logs in with the present key. */

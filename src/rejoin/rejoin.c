@@ -179,17 +179,19 @@ static void
 remember_failure(const HaLocal *local, const char *why)
 {
 	unsigned failures = ha_rejoin_failures(local->state) + 1;
-	char text[HA_EVENT_TEXT_SIZE];
+	HaEventRecord event;
+	char text[HA_EVENT_TEXT_SIZE + 16];
 	char number[16];
 
 	snprintf(number, sizeof(number), "%u", failures);
-	snprintf(text, sizeof(text), "%u " HA_MEMBERS_CANT_REJOIN "%.160s; tried again in %d s, if it can't follow",
-			 failures, why, (int) (ha_rejoin_pause_us(failures) / (1000 * HA_US_PER_MS)));
+	snprintf(text, sizeof(text), "%.160s", why);
+	event = HA_EVENT(HA_EV_CANT_REJOIN, text, HA_ARG_INT(ha_rejoin_pause_us(failures) / (1000 * HA_US_PER_MS)));
+	snprintf(text, sizeof(text), "%u %s", failures, event.text);
 	if (ha_files_write_line(local->state, HA_LOCAL_REJOIN_FAILED, text))
 		unsetenv(HA_REJOIN_FAILURES_VARIABLE);
 	else
 		setenv(HA_REJOIN_FAILURES_VARIABLE, number, 1);
-	ha_files_write_line(local->state, HA_LOCAL_REJOINED, strchr(text, ' ') + 1);
+	ha_files_write_line(local->state, HA_LOCAL_REJOINED, event.text);
 }
 
 HaRejoinResult

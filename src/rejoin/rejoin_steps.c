@@ -18,6 +18,7 @@
 #include "rejoin/rewind/lengths.h"
 #include "status/pure/cluster_event.h"
 #include "status/pure/members.h"
+#include "common/path.h"
 
 /* ---- State ---- */
 
@@ -89,30 +90,31 @@ ha_rejoin_count_lost(const HaRejoin *r, HaTli tli, HaLsn fork)
 	return lost;
 }
 
+static HaEventRecord
+discarded_event(const HaLost *lost, HaWalKept kept, const char *where)
+{
+	return HA_EVENT_WITH(kept, lost->commits >= 0 ? HA_EV_DISCARDED : HA_EV_DISCARDED_UNCOUNTED, HA_ARG_LSN(lost->fork),
+						 HA_ARG_LSN(lost->end), HA_ARG_INT(lost->tli), HA_ARG_INT(lost->commits),
+						 lost->commits == 1 ? "" : "s", where);
+}
+
 void
 ha_rejoin_report_lost(HaRejoin *r, const HaLost *lost)
 {
-	char text[HA_EVENT_TEXT_SIZE];
-	char commits[32] = "an unknown number of commits";
+	HaEventRecord event = discarded_event(lost, lost->name[0] != '\0' ? HA_WAL_KEPT_IN_STATE : HA_WAL_NOT_KEPT,
+										  lost->name);
 	char state[PATH_MAX];
-	HaText line = ha_text(text, sizeof(text));
 
-	if (lost->commits >= 0)
-		snprintf(commits, sizeof(commits), "%ld commit%s", lost->commits, lost->commits == 1 ? "" : "s");
-	ha_text_format(&line, HA_CLUSTER_EVENT_WAL "%X/%X to %X/%X on timeline %u" HA_CLUSTER_EVENT_COMMITS "%s; %s",
-				   (unsigned) (lost->fork >> 32), (unsigned) lost->fork, (unsigned) (lost->end >> 32),
-				   (unsigned) lost->end, lost->tli, commits,
-				   lost->name[0] != '\0' ? "it is kept in " : "there was no room to keep it");
-	if (lost->name[0] != '\0')
+	if (lost->name[0] != '\0' && realpath(lost->state, state) != NULL)
 	{
-		if (realpath(lost->state, state) != NULL &&
-			strlen(text) + strlen(state) + strlen("/lost/") + strlen(lost->name) < sizeof(text))
-			ha_text_format(&line, "%s/lost/%s", state, lost->name);
-		else
-			ha_text_format(&line, "lost/%s of the state directory", lost->name);
+		HaEventRecord with_path = discarded_event(lost, HA_WAL_KEPT_AT_PATH,
+												  ha_path("%s/lost/%s", state, lost->name).text);
+
+		if (strlen(with_path.text) < HA_EVENT_TEXT_SIZE - 1) /* not cut */
+			event = with_path;
 	}
-	ha_rejoin_tell(r, "%s", text);
-	ha_files_write_line(r->local->state, HA_LOCAL_REJOINED, text);
+	ha_rejoin_tell(r, "%s", ha_event_message(&event, HA_LANGUAGE_EN).text);
+	ha_files_write_line(r->local->state, HA_LOCAL_REJOINED, event.text);
 	memcpy(r->marker.lost, lost->name, sizeof(lost->name));
 }
 
@@ -284,7 +286,6 @@ HaRejoinResult
 ha_rejoin_clone_or_hold(HaRejoin *r)
 {
 	char why[sizeof(r->fault->text)];
-	char event[HA_EVENT_TEXT_SIZE];
 
 	memcpy(why, r->fault->text, sizeof(why));
 	if (ha_process_interrupted())
@@ -298,9 +299,8 @@ ha_rejoin_clone_or_hold(HaRejoin *r)
 		return ha_rejoin_clone(r);
 	}
 	ha_files_write_line(r->local->state, HA_LOCAL_NEEDS_CLONE, why);
-	snprintf(event, sizeof(event), HA_MEMBERS_NEEDS_CLONE "%.200s", why);
 	if (!r->marked)
-		ha_files_write_line(r->local->state, HA_LOCAL_REJOINED, event);
+		ha_files_write_line(r->local->state, HA_LOCAL_REJOINED, HA_EVENT(HA_EV_NEEDS_CLONE, why).text);
 	ha_fault(r->fault, "stop the server and run pg_haops rejoin --clone", "this member needs a clone: %.900s", why);
 	return r->marked ? HA_REJOIN_FAILED : HA_REJOIN_HOLD;
 }

@@ -48,14 +48,13 @@ names(const HaPage *page, HaSet set)
 }
 
 static json_t *
-of_verdict(const HaPage *page, const HaClusterVerdict *verdict)
+of_verdict(const HaPage *page, const HaClusterVerdict *verdict, const HaDiagnosis *diagnosis)
 {
 	const HaStatus *status = &page->snapshot.status;
 	HaSet voters = status->config.voters;
 	HaSet gone = ha_config_members(&status->config) & ~verdict->heard;
 	uint32_t critical = ha_page_alerts(page, "critical");
 	HaUs for_us = page->snapshot.now_us - (page->led_us != 0 ? page->led_us : page->began_us);
-	const HaSummary *barred = ha_readiness_least_loss(status, verdict->heard);
 
 	return json_pack("{ss ss so so so si si si sI si si si so sI}", "code", ha_verdict_word(verdict->code), "level",
 					 critical > 0 && verdict->code >= HA_VERDICT_GONE ? "critical" : ha_verdict_level(verdict->code),
@@ -66,8 +65,8 @@ of_verdict(const HaPage *page, const HaClusterVerdict *verdict)
 					 ha_set_count(voters), "needed", ha_majority_of(ha_set_count(voters)), "for_ms",
 					 (json_int_t) (for_us / 1000), "normal_ms", (int) status->election_timeout_ms, "critical",
 					 (int) critical, "count", (int) (critical + ha_page_alerts(page, "warning")), "force_member",
-					 ha_page_name(page, barred != NULL ? barred->id : 0), "force_loss_bytes",
-					 (json_int_t) (barred != NULL ? barred->missing_bytes : 0));
+					 ha_page_name(page, diagnosis->force_member), "force_loss_bytes",
+					 (json_int_t) diagnosis->force_loss_bytes);
 }
 
 static json_t *
@@ -79,8 +78,8 @@ forecast(const HaPage *page, const HaClusterVerdict *verdict)
 		loss_bytes = page->loss_bytes[i] > loss_bytes ? page->loss_bytes[i] : loss_bytes;
 	return json_pack("{sb so sb sI s{ss ss}}", "ready", verdict->readiness == HA_READINESS_READY, "members",
 					 names(page, verdict->heirs), "lossless", verdict->lossless, "loss_bytes", (json_int_t) loss_bytes,
-					 "why", "en", ha_readiness_text(verdict->readiness, false), "zh",
-					 ha_readiness_text(verdict->readiness, true));
+					 "why", "en", ha_readiness_text(verdict->readiness, HA_LANGUAGE_EN), "zh",
+					 ha_readiness_text(verdict->readiness, HA_LANGUAGE_ZH));
 }
 
 /* Any member can say anything in an event, and this becomes a link. */
@@ -88,11 +87,11 @@ static json_t *
 page_of(const HaPage *page, HaId id)
 {
 	static const char allowed[] = "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ.-:[]";
-	const char *told = ha_members_page(ha_page_log(page), id);
-	const char *place = told == NULL	  ? NULL :
-		strncmp(told, "http://", 7) == 0  ? told + 7 :
-		strncmp(told, "https://", 8) == 0 ? told + 8 :
-											NULL;
+	HaEventText address = ha_members_page(ha_page_log(page), id);
+	const char *told = address.text;
+	const char *place = strncmp(told, "http://", 7) == 0 ? told + 7 :
+		strncmp(told, "https://", 8) == 0				 ? told + 8 :
+														   NULL;
 
 	return place != NULL && place[strspn(place, allowed)] == '\0' ? json_string(told) : json_null();
 }
@@ -106,7 +105,7 @@ state_of(const HaPage *page, const HaClusterVerdict *verdict, const HaMemberRow 
 	if (id == status->id && status->pg.state == HA_PG_NONE)
 		return "rejoining";
 	if (!ha_set_has(verdict->heard, id))
-		return strcmp(row->state, "joining") == 0 ? "joining" : "gone";
+		return row->state == HA_STATE_JOINING ? "joining" : "gone";
 	if (id == verdict->leader)
 		return status->config.member_count == 1 ? "alone" : "leader";
 	if (verdict->code == HA_VERDICT_FENCED && id == status->leader)
@@ -115,45 +114,92 @@ state_of(const HaPage *page, const HaClusterVerdict *verdict, const HaMemberRow 
 		return "voting";
 	if (verdict->leader == 0)
 		return id == status->leader ? "promoting" : "waiting";
-	return row->votes ? row->state : "learner";
+	return row->votes ? ha_state_name(row->state, HA_LANGUAGE_EN) : "learner";
+}
+
+/* The keys of English texts have no suffix. */
+static void
+set_advice(json_t *object, HaLanguage language, const char *reason, const HaProblem *problem)
+{
+	bool chinese = language == HA_LANGUAGE_ZH;
+
+	json_object_set_new(object, chinese ? "reason_zh" : "reason", ha_page_text(reason));
+	json_object_set_new(object, chinese ? "remedy_zh" : "remedy",
+						problem != NULL ? ha_page_text(ha_problem_remedy_line(problem, language).text) : json_null());
+}
+
+/* Why nobody takes writes. `diagnosis` has one for each language. */
+static json_t *
+of_problems(const HaDiagnosis *diagnosis)
+{
+	json_t *list = json_array();
+
+	for (uint32_t i = 0; i < diagnosis->count && diagnosis->problem[i].member == 0; i++)
+	{
+		json_t *object;
+
+		if (diagnosis->problem[i].severity != HA_SEVERITY_CRITICAL)
+			continue;
+		object = json_pack("{ss}", "code", diagnosis->problem[i].name);
+		for (HaLanguage language = 0; language < HA_LANGUAGE_COUNT; language++)
+			set_advice(object, language, diagnosis[language].problem[i].reason, &diagnosis[language].problem[i]);
+		json_array_append_new(list, object);
+	}
+	return list;
 }
 
 static json_t *
-of_member(const HaPage *page, const HaClusterVerdict *verdict, const HaMember *member)
+of_member(const HaPage *page, const HaClusterVerdict *verdict, const HaDiagnosis *diagnosis, const HaMember *member)
 {
 	const HaStatus *status = &page->snapshot.status;
 	HaMemberRow row = ha_members_row(status, member);
 	bool self = member->id == status->id;
 	bool follows = verdict->leader != 0 && member->id != verdict->leader && ha_set_has(verdict->heard, member->id);
-	bool told = row.summary != NULL && !row.well && (follows || self);
-	const char *reason = told ? ha_members_reason(row.summary, ha_page_log(page)) : NULL;
+	json_t *object = json_pack("{ss ss ss sb so so so so so}", "name", member->name, "kind", row.kind, "state",
+							   state_of(page, verdict, &row), "votes", row.votes, "seen_ms",
+							   ha_page_number(verdict->leader != 0 ? (double) row.seen_ms : -1), "lag_bytes",
+							   ha_page_number(follows ? (double) row.lag_bytes : -1), "lag_ms",
+							   ha_page_number(follows ? ha_page_lag_ms(page, member->name) : -1), "disk",
+							   self ? ha_page_disk(page) : json_null(), "page", page_of(page, member->id));
 
-	return json_pack("{ss ss ss sb so so so so so so so}", "name", member->name, "kind", row.kind, "state",
-					 state_of(page, verdict, &row), "votes", row.votes, "seen_ms",
-					 ha_page_number(verdict->leader != 0 ? (double) row.seen_ms : -1), "lag_bytes",
-					 ha_page_number(follows ? (double) row.lag_bytes : -1), "lag_ms",
-					 ha_page_number(follows ? ha_page_lag_ms(page, member->name) : -1), "disk",
-					 self ? ha_page_disk(page) : json_null(), "page", page_of(page, member->id), "reason",
-					 ha_page_text(self && page->progress[0] != '\0' ? page->progress : reason), "remedy",
-					 ha_page_text(reason != NULL ? ha_members_remedy(row.summary->blocks) : NULL));
+	for (HaLanguage language = 0; language < HA_LANGUAGE_COUNT; language++)
+	{
+		const HaProblem *problem = ha_set_has(verdict->heard, member->id) || self ?
+			ha_diagnosis_cause(&diagnosis[language], member->id) :
+			NULL;
+		const char *reason = problem != NULL ? problem->cause.text : NULL;
+		char progress[HA_BOARD_PROGRESS_SIZE + 64];
+
+		snprintf(progress, sizeof(progress), "%s%s", language == HA_LANGUAGE_ZH ? "正在重新加入，日志原文：" : "",
+				 page->progress);
+		set_advice(object, language, self && page->progress[0] != '\0' ? progress : reason, problem);
+	}
+	return object;
 }
 
 json_t *
 ha_page_now(const HaPage *page, const char *cluster, int64_t wall_us, bool trusted)
 {
-	const HaStatus *status = &page->snapshot.status;
+	static HaDiagnosis diagnosis[HA_LANGUAGE_COUNT];
+	const HaStatus current = ha_page_status(page);
+	const HaStatus *status = &current;
 	const HaSyncRule *rule = &status->config.rule;
 	HaClusterVerdict verdict = ha_page_verdict(page);
 	json_t *members = json_array();
 	json_t *now;
 
+	for (HaLanguage language = 0; language < HA_LANGUAGE_COUNT; language++)
+		ha_diagnose(&(HaDiagnosisInput){.status = status, .log = ha_page_log(page)}, language, &diagnosis[language]);
 	for (uint32_t i = 0; i < status->config.member_count; i++)
-		json_array_append_new(members, of_member(page, &verdict, &status->config.member[i]));
+		json_array_append_new(members, of_member(page, &verdict, diagnosis, &status->config.member[i]));
 	now = json_pack("{si sI so s{so sI so si ss} so so so so}", "schema", 1, "at", (json_int_t) (wall_us / 1000), "by",
 					ha_page_name(page, status->id), "cluster", "name", ha_page_text(cluster), "term",
 					(json_int_t) status->term, "leader", ha_page_name(page, verdict.leader), "sync_k",
-					rule->sync ? (int) rule->k : 0, "version", HA_VERSION, "verdict", of_verdict(page, &verdict),
-					"next", forecast(page, &verdict), "members", members, "changes", ha_page_changes(page));
+					rule->sync ? (int) rule->k : 0, "version", HA_VERSION, "verdict",
+					of_verdict(page, &verdict, diagnosis), "next", forecast(page, &verdict), "members", members,
+					"changes", ha_page_changes(page));
+	json_object_set_new(now, "problems", of_problems(diagnosis));
+	json_object_set_new(now, "names_zh", ha_page_former_names(page));
 	ha_page_add_samples(page, trusted, now);
 	return now;
 }

@@ -5,8 +5,7 @@
 #define HA_WEB_PAGE_PARTS_H
 
 #include "web/page.h"
-#include "status/pure/members.h"
-#include "status/pure/verdict.h"
+#include "status/pure/diagnosis.h"
 
 static inline HaEventLog
 ha_page_log(const HaPage *page)
@@ -36,7 +35,8 @@ ha_page_number(double number)
 /* Null for NULL and for an empty one. */
 extern json_t *ha_page_text(const char *foreign);
 
-/* The verdict by the fence's own lease, and with the alerts. */
+/* The status with the fence's own lease, and the verdict by that and the alerts. */
+extern HaStatus ha_page_status(const HaPage *page);
 extern HaClusterVerdict ha_page_verdict(const HaPage *page);
 
 extern uint32_t ha_page_alerts(const HaPage *page, const char *severity);
@@ -53,5 +53,8 @@ extern void ha_page_add_samples(const HaPage *page, bool trusted, json_t *now);
 /* ---- page_past.c ---- */
 
 extern json_t *ha_page_changes(const HaPage *page);
+
+/* The Chinese for the names that changes give to removed members. */
+extern json_t *ha_page_former_names(const HaPage *page);
 
 #endif

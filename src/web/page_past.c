@@ -25,6 +25,24 @@ name_then(const HaPage *page, HaId id)
 	return name != NULL ? json_string(name) : json_sprintf("former member %u", id);
 }
 
+json_t *
+ha_page_former_names(const HaPage *page)
+{
+	json_t *names = json_pack("{}");
+	HaSet named = 0;
+
+	for (const HaEventRecord *record = page->events.record; record < page->events.record + page->events.count; record++)
+		named |= ha_set_of(record->key.origin) | (record->member != 0 ? ha_set_of(record->member) : 0);
+	for (HaSet s = named & ~ha_config_members(&page->snapshot.status.config); s != 0; s &= s - 1)
+	{
+		json_t *english = name_then(page, ha_set_first(s));
+
+		json_object_set_new(names, json_string_value(english), json_sprintf("原成员 %u", ha_set_first(s)));
+		json_decref(english);
+	}
+	return names;
+}
+
 static bool
 is(const HaPastChange *change, const char *code)
 {
@@ -48,8 +66,10 @@ steps(const HaPage *page, uint32_t index, const HaPastChange *change)
 		if (record->kind < HA_EVENT_KIND_OTHER &&
 			(record->key.origin == change->member || record->key.origin == change->previous))
 			json_array_insert_new(list, 0,
-								  json_pack("[Ioo]", (json_int_t) ((record->key.wall_us - change->stopped_us) / 1000),
-											name_then(page, record->key.origin), ha_page_text(record->text)));
+								  json_pack("[Iooo]", (json_int_t) ((record->key.wall_us - change->stopped_us) / 1000),
+											name_then(page, record->key.origin),
+											ha_page_text(ha_event_message(record, HA_LANGUAGE_EN).text),
+											ha_page_text(ha_event_message(record, HA_LANGUAGE_ZH).text)));
 	}
 	return list;
 }

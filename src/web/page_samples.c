@@ -85,15 +85,23 @@ alerts_unknown(const HaPage *page)
 	return !ha_sheet_is_current(sheet, now_us) && page->began_us != 0 && now_us - page->began_us > FIRST_SAMPLE_US;
 }
 
-HaClusterVerdict
-ha_page_verdict(const HaPage *page)
+HaStatus
+ha_page_status(const HaPage *page)
 {
 	HaStatus status = page->snapshot.status;
-	HaVerdictFacts facts = {page->led_us != 0 && page->snapshot.now_us - page->led_us < FAILOVER_US,
-							ha_page_alerts(page, "critical") + ha_page_alerts(page, "warning"), alerts_unknown(page)};
 
 	if (!ha_snapshot_leads(&page->snapshot))
 		status.lease_left_us = 0;
+	return status;
+}
+
+HaClusterVerdict
+ha_page_verdict(const HaPage *page)
+{
+	HaStatus status = ha_page_status(page);
+	HaVerdictFacts facts = {page->led_us != 0 && page->snapshot.now_us - page->led_us < FAILOVER_US,
+							ha_page_alerts(page, "critical") + ha_page_alerts(page, "warning"), alerts_unknown(page)};
+
 	return ha_verdict(&status, facts);
 }
 

@@ -25,10 +25,10 @@ of_member(const HaStatus *status, const HaMember *member)
 {
 	HaMemberRow row = ha_members_row(status, member);
 	bool leads = member->id == status->leader;
-	const char *role = row.sync == NULL ? row.role : strcmp(row.sync, "quorum") == 0 ? "quorum_standby" : "replica";
-	const char *state = strcmp(row.state, "following") == 0 ? "streaming" :
-		strcmp(row.state, "leader") == 0					? "running" :
-															  row.state;
+	const char *role = row.sync == NULL ? row.role : row.quorum ? "quorum_standby" : "replica";
+	const char *state = row.state == HA_STATE_FOLLOWING ? "streaming" :
+		row.state == HA_STATE_LEADER					? "running" :
+														  ha_state_name(row.state, HA_LANGUAGE_EN);
 	json_t *object = json_pack("{ss ss ss}", "name", member->name, "role", role, "state", state);
 
 	if ((member->flags & HA_MEMBER_DATA) == 0)

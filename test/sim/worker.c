@@ -2,6 +2,7 @@
  * worker.c: the ha worker's process on a host: its turns, and the effects of a step in their one order; see world.h.
  */
 #include "test/sim/world.h"
+#include "status/pure/event_catalog.h"
 
 /* ---- The process ---- */
 

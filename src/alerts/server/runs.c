@@ -72,14 +72,10 @@ bar(const char *rule)
 static void
 leave(BackgroundWorkerHandle *handle, const HaRun *run, HaUs since_us)
 {
-	char text[HA_EVENT_TEXT_SIZE];
+	HaUs took_s = (ha_clock_boot_us() - since_us) / (1000 * HA_US_PER_MS);
+	uint32 pid = pg_atomic_read_u32(unconstify(pg_atomic_uint32 *, &run->pid));
 
-	snprintf(text, sizeof(text),
-			 "alert rule \"%s\" can't be ended: process %u has been evaluating it for " INT64_FORMAT
-			 " s; the other rules go on",
-			 run->rule, pg_atomic_read_u32(unconstify(pg_atomic_uint32 *, &run->pid)),
-			 (ha_clock_boot_us() - since_us) / (1000 * HA_US_PER_MS));
-	(void) ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING, text);
+	(void) ha_shmem_say(HA_EVENT(HA_EV_RULE_HANGS, run->rule, HA_ARG_INT(pid), HA_ARG_INT(took_s)));
 	bar(run->rule);
 	TerminateBackgroundWorker(handle);
 }
@@ -93,9 +89,7 @@ bury(HaRun *run)
 
 	if (rule[0] != '\0' && strcmp(rule, last) == 0)
 	{
-		(void) ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING,
-							psprintf("alert rule \"%s\" ends the process that evaluates it; the other rules go on",
-									 rule));
+		(void) ha_shmem_say(HA_EVENT(HA_EV_RULE_FATAL, rule));
 		bar(rule);
 	}
 	strlcpy(last, rule, sizeof(last));
@@ -153,10 +147,7 @@ ha_runs_watch(void)
 	else if (now_us >= again_us)
 	{
 		again_us = now_us + HA_CLUSTER_EVENT_AGAIN_US;
-		(void) ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING,
-							HA_CLUSTER_EVENT_NO_RULES
-							": no background worker can be started for them; see "
-							"max_worker_processes, and end what keeps the processes \"pg_haops rules\" busy");
+		(void) ha_shmem_say(HA_EVENT(HA_EV_NO_RULES_WORKER));
 	}
 	pg_atomic_write_u32(&ha_alerts_shmem->run_lacking, handle == NULL);
 	return handle != NULL;

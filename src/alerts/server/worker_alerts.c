@@ -135,8 +135,7 @@ is_blind(void)
 	else if (ha_clock_boot_us() >= again_us)
 	{
 		again_us = ha_clock_boot_us() + HA_CLUSTER_EVENT_AGAIN_US;
-		(void) ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_CRITICAL,
-							psprintf(HA_CLUSTER_EVENT_NO_RULES ": see haops.alert_evaluation: %s", why));
+		(void) ha_shmem_say(HA_EVENT(HA_EV_RULES_UNKNOWN, why));
 	}
 	return why != NULL;
 }
@@ -218,8 +217,7 @@ void
 ha_worker_alerts_main(Datum arg)
 {
 	const HaTurns turns = {.name = "pg_haops alerts",
-						   .trouble = HA_CLUSTER_EVENT_NO_ALERTS,
-						   .critical = true,
+						   .trouble = HA_EV_NO_ALERTS,
 						   .turn = turn,
 						   .failed = forget,
 						   .always = ha_preflight_member ? ha_event_spool_keep : NULL,

@@ -89,7 +89,7 @@ void
 ha_worker_rules_main(Datum arg)
 {
 	const HaTurns turns = {.name = "pg_haops rules",
-						   .trouble = HA_CLUSTER_EVENT_NO_RULES,
+						   .trouble = HA_EV_NO_RULES,
 						   .turn = turn,
 						   .failed = forget,
 						   .database_bad = &ha_alerts_shmem->alerts_database_bad};

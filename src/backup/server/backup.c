@@ -21,6 +21,7 @@
 #include "replication/server/standby.h"
 #include "storage/fd.h"
 #include "utils/builtins.h"
+#include "status/pure/event_decode.h"
 
 PG_FUNCTION_INFO_V1(ha_api_seal_wal);
 PG_FUNCTION_INFO_V1(ha_api_take_wal);
@@ -131,7 +132,7 @@ Datum
 ha_api_tell_drill(PG_FUNCTION_ARGS)
 {
 	if (ha_shmem != NULL)
-		ha_shmem_say(HA_EVENT_KIND_DRILL, HA_SEVERITY_INFO, text_to_cstring(PG_GETARG_TEXT_PP(0)));
+		ha_shmem_say(ha_event_from_text(HA_EVENT_KIND_DRILL, HA_SEVERITY_INFO, text_to_cstring(PG_GETARG_TEXT_PP(0))));
 	PG_RETURN_VOID();
 }
 
@@ -143,9 +144,8 @@ ha_api_tell_failover_drill(PG_FUNCTION_ARGS)
 
 	ha_shmem_require();
 	if (PG_GETARG_BOOL(1))
-		ha_shmem_say(HA_EVENT_KIND_FAILOVER_DRILL, HA_SEVERITY_INFO, sentence);
+		ha_shmem_say(ha_event_from_text(HA_EVENT_KIND_FAILOVER_DRILL, HA_SEVERITY_INFO, sentence));
 	else
-		ha_shmem_say(HA_EVENT_KIND_FAILOVER_DRILL, HA_SEVERITY_CRITICAL,
-					 psprintf("a failover drill has failed: %s", sentence));
+		ha_shmem_say(HA_EVENT(HA_EV_DRILL_FAILED, sentence));
 	PG_RETURN_VOID();
 }

@@ -222,7 +222,7 @@ check_lost(HaReach *reach, const HaStatus *self, HaFault *fault)
 	if (ha_role_leads(self->role) && self->lease_left_us > 0)
 		return ha_fault(fault, "pg_haops status shows what it waits for", "%s leads already: nothing has to be forced",
 						ha_members_name(self, self->id));
-	if (ha_contact_opens(self))
+	if (ha_status_opens(self))
 		return ha_contact_tell_opening(self, fault);
 	if (self->pg.blocks & HA_BLOCK_BEING_COPIED)
 		return ha_fault(fault, "run this command on a member whose server runs",

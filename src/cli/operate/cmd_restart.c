@@ -150,7 +150,8 @@ tell_waiting(const HaMember *member, HaUs began_us)
 		return;
 	told_us = now_us;
 	ha_command_say("%s is not back after %s: %s; pg_haops status and its log say more", member->name,
-				   ha_moment_length(now_us - began_us).text, ha_members_row(&leader, member).state);
+				   ha_moment_length(now_us - began_us).text,
+				   ha_state_name(ha_members_row(&leader, member).state, HA_LANGUAGE_EN));
 }
 
 /* What it had against it before, a restart or a copy may not end. */
@@ -159,7 +160,7 @@ follows(const HaMember *member)
 {
 	HaMemberRow row = ha_members_row(&leader, member);
 
-	return row.well || (strcmp(row.state, "blocked") == 0 && (row.summary->blocks & ~HA_BLOCKS_DRAWBACK) == 0);
+	return row.well || (row.state == HA_STATE_BLOCKED && (row.summary->blocks & ~HA_BLOCKS_DRAWBACK) == 0);
 }
 
 /* Others may be away. While it is cloned it answers, and is not well. */
@@ -184,7 +185,7 @@ await_back(const HaMember *member, uint64_t run, bool cloned, HaFault *fault)
 		if (leader.role == HA_ROLE_LEADER && ha_config_member(&leader.config, member->id) == NULL)
 			return ha_fault(fault, NULL, "%s was removed from the cluster meanwhile", member->name);
 		tell_waiting(member, began_us);
-		heard_us = strcmp(ha_members_row(&leader, member).state, "silent") != 0 ? now_us : heard_us;
+		heard_us = ha_members_row(&leader, member).state != HA_STATE_SILENT ? now_us : heard_us;
 		if (!ha_process_pause(AGAIN_US))
 			return ha_fault(fault, NULL, "interrupted; %s goes on by itself", member->name);
 		if (now_us - began_us >= wait_s * HA_SECOND_US || (cloned && now_us - heard_us >= SILENT_US))

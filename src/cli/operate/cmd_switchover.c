@@ -166,10 +166,10 @@ refusal_passes(const HaStatus *leader, HaId target)
 	for (uint32_t i = 0; i < leader->config.member_count && leader->shift == HA_SHIFT_NONE; i++)
 	{
 		const HaMember *member = &leader->config.member[i];
-		const char *state = ha_members_row(leader, member).state;
+		HaMemberState state = ha_members_row(leader, member).state;
 
 		if ((given.to == NULL || member->id == target) && ha_config_may_lead(&leader->config, member->id) &&
-			(strcmp(state, "joining") == 0 || strcmp(state, "following") == 0))
+			(state == HA_STATE_JOINING || state == HA_STATE_FOLLOWING))
 			return true;
 	}
 	return leader->shift != HA_SHIFT_NONE;
@@ -186,13 +186,13 @@ could_take_over(const HaStatus *leader, HaId target, HaFault *fault)
 
 	if (member == NULL)
 		return ha_fault(fault, "pg_haops status says more", "%s",
-						ha_readiness_text(ha_readiness(leader, &target), false));
+						ha_readiness_text(ha_readiness(leader, &target), HA_LANGUAGE_EN));
 	if (!ha_config_may_lead(&leader->config, target))
 		return ha_fault(fault, NULL, "%s may not lead: it is a witness, has no vote yet, or has priority 0",
 						member->name);
 	return (block == NULL && row.well) ||
 		ha_fault(fault, "pg_haops status says more", "%s could not take over: %s%s", member->name,
-				 block != NULL ? "" : "it is ", block != NULL ? block : row.state);
+				 block != NULL ? "" : "it is ", block != NULL ? block : ha_state_name(row.state, HA_LANGUAGE_EN));
 }
 
 /* Asks until the leader has begun. `before` is what it said last. */
@@ -240,10 +240,8 @@ was_failover(HaReach *reach, const HaStatus *after, HaTerm term)
 	static HaEventList events;
 	HaPlace place = ha_operator_place(ha_config_member(&after->config, after->id));
 	HaFault ignored;
-	HaOperator *op = ha_contact_open(&reach->contact, &place, HA_CONTACT_ONE_US, &ignored);
-	bool known = op != NULL && ha_operator_events(op, events.record, &events.count, HA_CONTACT_ONE_US, &ignored);
+	bool known = ha_contact_events(&reach->contact, &place, events.record, &events.count, HA_CONTACT_ONE_US, &ignored);
 
-	ha_operator_close(op);
 	return known && ha_cluster_event_lost_leader((HaEventLog){events.count, events.record, NULL}, term, after->id);
 }
 

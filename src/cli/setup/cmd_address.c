@@ -165,12 +165,11 @@ note_moves(const HaLocal *local, const HaConfig *config, HaSet moved, HaFault *f
 	for (uint32_t i = 0; i < config->member_count; i++)
 	{
 		const HaMember *member = &config->member[i];
-		char what[HA_EVENT_TEXT_SIZE];
+		const char *host = given.addresses.count > 0 && member->sql_host[0] != '\0' ? member->sql_host :
+																					  member->peer_host;
 
-		snprintf(what, sizeof(what), "address %s for member \"%s\"",
-				 given.addresses.count > 0 && member->sql_host[0] != '\0' ? member->sql_host : member->peer_host,
-				 member->name);
-		if (ha_set_has(moved, member->id) && !ha_local_note_request(local, what, fault))
+		if (ha_set_has(moved, member->id) &&
+			!ha_local_note_request(local, HA_EV_OFFLINE_ADDRESS, host, member->name, fault))
 			return false;
 	}
 	return true;

@@ -166,7 +166,7 @@ by_hand(const HaLocal *local, HaRejoinOrder *order)
 	}
 	result = ha_rejoin_run(local, order, ha_command_teller(), &fault);
 	if (result == HA_REJOIN_START && fault.text[0] == '\0' &&
-		!ha_local_note_request(local, given.clone ? "a clone" : "a rejoin", &fault))
+		!ha_local_note_request(local, given.clone ? HA_EV_OFFLINE_CLONE : HA_EV_OFFLINE_REJOIN, NULL, NULL, &fault))
 		ha_fault_prefix(&fault, "it is done, but missing in the audit trail: ");
 	if (result != HA_REJOIN_START || fault.text[0] != '\0' ||
 		!ha_stamps_keep(local->data, local->major, HA_STAMPS_CHECK, &fault))

@@ -43,7 +43,7 @@ relocate(HaFault *fault)
 	if (error != HA_STORE_OK)
 		return ha_local_store_fault(&reach.local, error, fault);
 	ha_store_close(&store);
-	if (!ha_local_note_request(&reach.local, "a new place for its directory", fault))
+	if (!ha_local_note_request(&reach.local, HA_EV_OFFLINE_RELOCATE, NULL, NULL, fault))
 		return ha_fault_prefix(fault, "it is done, but missing in the audit trail: ");
 	printf("the member is at home in \"%s\", and can be started\n", reach.local.state);
 	return true;

@@ -321,7 +321,7 @@ rotate_once(HaReach *reach, bool *earlier, HaFault *fault)
 		return ha_fault(fault, from_data, "the new key has to be kept on this machine");
 	if (!ha_contact_leader(&reach->contact, &change.leader, NULL, reach->limit_us, fault))
 		return false;
-	if (!ha_contact_leads(&change.leader))
+	if (!ha_status_leads(&change.leader))
 		return ha_contact_tell_opening(&change.leader, fault);
 	self = ha_config_member(&change.leader.config, reach->hard.id);
 	if (self == NULL || !(self->flags & HA_MEMBER_DATA))

@@ -27,12 +27,10 @@ static bool
 show(int64_t since_us, HaFault *fault)
 {
 	static HaStatusView view;
-	HaOperator *op = NULL;
 	bool ok = ha_contact_any(&reach.contact, &view.told, reach.limit_us, fault) &&
-		(op = ha_contact_open(&reach.contact, &reach.contact.address[0], reach.limit_us, fault)) != NULL &&
-		ha_operator_events(op, view.event, &view.event_count, reach.limit_us, fault);
+		ha_contact_events(&reach.contact, &reach.contact.address[0], view.event, &view.event_count, reach.limit_us,
+						  fault);
 
-	ha_operator_close(op);
 	if (ok && since != NULL && view.event_count == HA_EVENTS_KEPT && view.event[0].key.wall_us > since_us)
 		ha_command_say("events before %s are in the members' logs only",
 					   ha_moment_text(view.event[0].key.wall_us).text);
@@ -45,7 +43,7 @@ show(int64_t since_us, HaFault *fault)
 			ha_status_show_event_json(&view, event);
 		else if (event->key.wall_us >= since_us)
 			printf("%s  %s  %s: %s\n", ha_moment_text(event->key.wall_us).text, origin != NULL ? origin : "?",
-				   ha_event_name(event->kind), event->text);
+				   ha_event_name(event->kind), ha_event_message(event, HA_LANGUAGE_EN).text);
 	}
 	return ok;
 }

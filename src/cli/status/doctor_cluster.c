@@ -11,8 +11,7 @@
 #include "common/path.h"
 #include "settings/bring.h"
 #include "common/clock.h"
-#include "status/pure/members.h"
-#include "status/pure/verdict.h"
+#include "status/pure/diagnosis.h"
 
 #define CLOCK_WARN_US (1000 * HA_US_PER_MS)
 #define CHANNELS_SIZE 512
@@ -203,7 +202,7 @@ check_files(HaReach *reach, const Answers *answers, const HaMember *member, HaFi
 	HaFault fault;
 	int count;
 
-	if (!ha_contact_leads(&answers->cluster) || leader == NULL || leader == member)
+	if (!ha_status_leads(&answers->cluster) || leader == NULL || leader == member)
 		return;
 	if (!ha_compare(&reach->contact.key, leader, member, count_difference, &found, &count, &fault))
 	{
@@ -278,81 +277,35 @@ ask_channels(HaReach *reach, const Answers *answers, HaFindings *findings)
 }
 
 static void
-check_members(HaReach *reach, const Answers *answers, HaFindings *findings)
+add_problem(HaFindings *findings, const HaProblem *problem)
 {
-	static HaEventRecord event[HA_EVENTS_KEPT];
-	HaEventLog log = {.record = event};
-	HaFault ignored;
-	HaOperator *op = ha_contact_open(&reach->contact, &reach->contact.address[0], HA_CONTACT_ONE_US, &ignored);
+	static const HaFindingLevel levels[] = {HA_FINDING_GOOD, HA_FINDING_WARN, HA_FINDING_BAD};
 
-	if (op != NULL && !ha_operator_events(op, event, &log.count, HA_CONTACT_ONE_US, &ignored))
-		log.count = 0;
-	ha_operator_close(op);
-	for (uint32_t i = 0; i < answers->cluster.config.member_count; i++)
-	{
-		const HaMember *member = &answers->cluster.config.member[i];
-		HaMemberRow row = ha_members_row(&answers->cluster, member);
-		const char *remedy = row.summary != NULL ? ha_members_remedy(row.summary->blocks) : NULL;
-		const char *reason = row.summary != NULL ? ha_members_reason(row.summary, log) : NULL;
-		const char *block;
-		int bit = 0;
-
-		if (strcmp(row.state, "silent") == 0 && (row.summary->blocks & HA_BLOCK_BEING_COPIED))
-			continue; /* that it does not answer has been said */
-		if (remedy != NULL && (row.summary->blocks & HA_BLOCK_BEING_COPIED) && answers->cluster.leader == 0)
-			remedy = "no copy goes on without a leader: pg_haops status says how to get one";
-		while (row.summary != NULL && !row.delayed &&
-			   (block = ha_members_next_block(row.summary->blocks, &bit)) != NULL)
-		{
-			bool told = (UINT32_C(1) << (bit - 1) & (HA_BLOCK_REJOIN_FAILED | HA_BLOCK_MISCONFIGURED)) &&
-				reason != block;
-
-			ha_findings_add(findings, HA_FINDING_BAD, remedy != NULL ? remedy : "mend it on that member",
-							"%s may not lead: %s%s%s", member->name, block, told ? "; " : "", told ? reason : "");
-		}
-		if (!row.well && ha_set_has(answers->answered, member->id))
-			ha_findings_add(findings, HA_FINDING_WARN, NULL, "the state of %s is \"%s\"%s", member->name, row.state,
-							row.votes ? "" : ", and it does not vote");
-	}
+	ha_findings_add(findings, levels[problem->severity], ha_problem_remedy_line(problem, HA_LANGUAGE_EN).text, "%s",
+					problem->reason);
 }
 
 static void
-check_readiness(const Answers *answers, const HaFault *no_leader, HaFindings *findings)
+add_diagnosis(HaReach *reach, Answers *answers, HaFindings *findings)
 {
-	HaId candidate;
-	HaReadiness readiness = ha_readiness(&answers->cluster, &candidate);
-	HaFault why = {.text = ""};
+	static HaEventRecord event[HA_EVENTS_KEPT];
+	static HaDiagnosis diagnosis;
+	HaStatus *status = &answers->cluster;
+	HaDiagnosisInput input = {.status = status,
+							  .log = {.record = event},
+							  .answered = answers->answered | ha_set_of(status->id),
+							  .incompatible = answers->versions.incompatible,
+							  .other_key = answers->other_key};
+	HaFault ignored;
 
-	if (ha_contact_opens(&answers->cluster) && !ha_contact_tell_opening(&answers->cluster, &why))
-		ha_findings_add_fault(findings, HA_FINDING_BAD, &why);
-	else if (!ha_contact_leads(&answers->cluster) && answers->versions.incompatible != 0)
-		ha_findings_add(findings, HA_FINDING_BAD, HA_OPERATOR_PROTOCOL_HINT,
-						"members with an incompatible peer protocol may have a leader");
-	else if (!ha_contact_leads(&answers->cluster) && answers->cluster.config.paused)
-		ha_findings_add_fault(findings, HA_FINDING_BAD, no_leader);
-	else if (!ha_contact_leads(&answers->cluster) && answers->other_key != 0)
-		ha_findings_add(findings, HA_FINDING_BAD,
-						"run pg_haops status there; if this member was removed, stop it, and run pg_haops uninstall",
-						"others hold another key, and may be well without this member");
-	else if (ha_readiness_least_loss(&answers->cluster, answers->answered) != NULL)
-		ha_findings_add(findings, HA_FINDING_BAD, "start the last leader; pg_haops status shows the other ways out",
-						"no member leads: a failover would lose more than pg_haops.max_failover_loss allows");
-	else if (!ha_contact_leads(&answers->cluster))
-		ha_findings_add(findings, HA_FINDING_BAD,
-						"a majority of the voters must run and reach each other; if they are lost for good, run "
-						"pg_haops failover --force on a survivor",
-						"no member leads at the moment");
-	else if (readiness == HA_READINESS_READY && !ha_verdict_is_well(findings->verdict))
-		ha_findings_add(findings, HA_FINDING_BAD, "pg_haops status says more",
-						"not all members are well, though %s, to %s", ha_readiness_text(readiness, false),
-						name_of(answers, candidate));
-	else if (readiness == HA_READINESS_READY)
-		ha_findings_add(findings, HA_FINDING_GOOD, NULL, "%s, to %s", ha_readiness_text(readiness, false),
-						name_of(answers, candidate));
-	else
-		ha_findings_add(findings, ha_verdict_is_well(findings->verdict) ? HA_FINDING_WARN : HA_FINDING_BAD,
-						readiness == HA_READINESS_PAUSED ? "pg_haops resume ends that" : NULL, "%s",
-						ha_readiness_text(readiness, false));
+	(void) ha_contact_events(&reach->contact, &reach->contact.address[0], event, &input.log.count, HA_CONTACT_ONE_US,
+							 &ignored);
+	for (HaSet s = ha_status_leads(status) || ha_status_opens(status) ? 0 : answers->answered; s != 0; s &= s - 1)
+		(void) ha_status_take_summary(status, &answers->of[ha_set_first(s)]);
+	ha_diagnose(&input, HA_LANGUAGE_EN, &diagnosis);
+	for (uint32_t i = 0; i < diagnosis.count; i++)
+		add_problem(findings, &diagnosis.problem[i]);
+	add_problem(findings, &diagnosis.summary);
 }
 
 /* By its own word only: one whose files have hot_standby = off tells the leader, too. */
@@ -410,9 +363,8 @@ ha_doctor_cluster(HaReach *reach, HaFindings *findings)
 	{
 		ask_channels(reach, &answers, findings);
 		ha_doctor_health_checks(reach, config, answers.answered, findings);
-		check_members(reach, &answers, findings);
 		if (answers.cluster.outdated_databases > 0)
 			(void) ha_versions_visit_databases(reach, &answers.cluster, false, add_outdated_database, findings, &fault);
 	}
-	check_readiness(&answers, &no_leader, findings);
+	add_diagnosis(reach, &answers, findings);
 }

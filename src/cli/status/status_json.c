@@ -44,6 +44,7 @@ static json_t *
 member_json(const HaStatusView *view, const HaMember *member)
 {
 	HaMemberRow row = ha_members_row(&view->told, member);
+	const HaProblem *problem = ha_diagnosis_cause(&view->diagnosis, member->id);
 	const char *software = view->versions.of[member->id];
 	bool data = (member->flags & HA_MEMBER_DATA) != 0;
 	json_t *object = json_pack("{}");
@@ -53,7 +54,7 @@ member_json(const HaStatusView *view, const HaMember *member)
 	json_object_set_new(object, "id", json_integer(member->id));
 	json_object_set_new(object, "kind", json_string(row.kind));
 	json_object_set_new(object, "role", json_string(row.role));
-	json_object_set_new(object, "state", json_string(row.state));
+	json_object_set_new(object, "state", json_string(ha_state_name(row.state, HA_LANGUAGE_EN)));
 	json_object_set_new(object, "voter", json_boolean(row.votes));
 	json_object_set_new(object, "well", json_boolean(row.well));
 	json_object_set_new(object, "priority", json_integer(member->priority));
@@ -72,7 +73,7 @@ member_json(const HaStatusView *view, const HaMember *member)
 						number_or_null(row.lsn != 0 ? (int64_t) row.summary->missing_bytes : 0, row.lsn != 0));
 	json_object_set_new(object, "seen_ms", number_or_null(row.seen_ms, row.seen_ms >= 0));
 	json_object_set_new(object, "blocks", blocks_json(row.summary != NULL ? row.summary->blocks : 0));
-	json_object_set_new(object, "reason", text_or_null(ha_status_reason(view, member, &row)));
+	json_object_set_new(object, "reason", text_or_null(problem != NULL ? problem->cause.text : NULL));
 	ha_status_address_text(member->sql_host, member->sql_port, text);
 	json_object_set_new(object, "address", data ? json_string(text) : json_null());
 	ha_status_address_text(member->peer_host, member->peer_port, text);
@@ -93,7 +94,7 @@ event_json(const HaStatusView *view, const HaEventRecord *event)
 	json_object_set_new(object, "term", json_integer((json_int_t) event->term));
 	json_object_set_new(object, "kind", json_string(ha_event_name(event->kind)));
 	json_object_set_new(object, "severity", json_string(severity[event->severity]));
-	json_object_set_new(object, "text", json_string(event->text));
+	json_object_set_new(object, "text", json_string(ha_event_message(event, HA_LANGUAGE_EN).text));
 	return object;
 }
 
@@ -138,7 +139,7 @@ ha_status_show_json(const HaStatusView *view, const HaReach *reach, bool events)
 	json_object_set_new(object, "well", json_boolean(view->well));
 	json_object_set_new(object, "ready", json_boolean(view->readiness == HA_READINESS_READY));
 	json_object_set_new(object, "candidate", text_or_null(ha_members_name(&view->told, view->candidate)));
-	json_object_set_new(object, "readiness", json_string(ha_readiness_text(view->readiness, false)));
+	json_object_set_new(object, "readiness", json_string(ha_readiness_text(view->readiness, HA_LANGUAGE_EN)));
 	json_object_set_new(object, "outdated_databases", json_integer(view->told.outdated_databases));
 	json_object_set_new(object, "paused", json_boolean(config->paused));
 	json_object_set_new(object, "sync", json_boolean(config->rule.sync));

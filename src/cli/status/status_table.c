@@ -113,15 +113,15 @@ fill_row(const HaStatusView *view, const HaMember *member, char cell[COLUMNS][CE
 
 	snprintf(cell[MEMBER], CELL_SIZE, "%s", member->name);
 	snprintf(cell[ROLE], CELL_SIZE, "%s", row.role);
-	snprintf(cell[STATE], CELL_SIZE, "%s", row.state);
+	snprintf(cell[STATE], CELL_SIZE, "%s", ha_state_name(row.state, HA_LANGUAGE_EN));
 	snprintf(cell[TIMELINE], CELL_SIZE, row.tli != 0 ? "%u" : "-", row.tli);
 	ha_status_lsn_text(row.lsn, cell[LSN]);
 	ha_status_bytes_text(member->id == view->told.leader ? -1 : row.lag_bytes, cell[LAG]);
 	ha_status_bytes_text(member->id == view->told.leader ? -1 : row.replay_lag_bytes, cell[REPLAY]);
 	snprintf(cell[SYNC], CELL_SIZE, "%s",
-			 row.sync == NULL															  ? "-" :
-				 (member->flags & HA_MEMBER_NEVER_SYNC) && strcmp(row.sync, "async") == 0 ? "never" :
-																							row.sync);
+			 row.sync == NULL										   ? "-" :
+				 (member->flags & HA_MEMBER_NEVER_SYNC) && !row.quorum ? "never" :
+																		 row.sync);
 	snprintf(cell[PRIORITY], CELL_SIZE, member->flags & HA_MEMBER_DATA ? "%u" : "-", member->priority);
 	snprintf(cell[TAGS], CELL_SIZE, "%s", tags[(member->flags & HA_MEMBER_TAGS) / HA_MEMBER_NEVER_SYNC]);
 	ms_text(member->id == view->told.id ? -1 : row.seen_ms, cell[SEEN]);

@@ -7,8 +7,7 @@
 
 #include "cli/reach.h"
 #include "cli/versions.h"
-#include "status/pure/members.h"
-#include "status/pure/verdict.h"
+#include "status/pure/diagnosis.h"
 
 typedef struct HaStatusView
 {
@@ -22,12 +21,10 @@ typedef struct HaStatusView
 	HaVerdictCode verdict;
 	bool well;
 	HaVersions versions;
+	HaDiagnosis diagnosis;
 	uint32_t event_count;
 	HaEventRecord event[HA_EVENTS_KEPT];
 } HaStatusView;
-
-/* Why the member is not well, NULL when it is, or nobody says. */
-extern const char *ha_status_reason(const HaStatusView *view, const HaMember *member, const HaMemberRow *row);
 
 /* "-" for what is not known. */
 extern void ha_status_lsn_text(HaLsn lsn, char text[32]);

@@ -50,13 +50,9 @@ choose_target(const HaEngine *engine, uint32_t blocks, HaUs now_us)
 }
 
 static void
-report(HaEngine *engine, const char *prefix, uint32_t blocks)
+report(HaEngine *engine, HaEventCode code, uint32_t blocks)
 {
-	char text[HA_EVENT_TEXT_SIZE];
-	int bit = 0;
-
-	snprintf(text, sizeof(text), "%s%s", prefix, ha_members_next_block(blocks, &bit));
-	ha_engine_say(engine, 0, HA_EVENT_KIND_SERVER, HA_SEVERITY_CRITICAL, text);
+	ha_engine_say(engine, HA_EVENT_WITH(ha_blocks_first(blocks), code));
 	state.reported = true;
 }
 
@@ -90,7 +86,7 @@ ha_auto_switchover_check(HaEngine *engine, const HaPg *pg)
 	if (node->role == HA_ROLE_FOLLOWER)
 		remember_leader(node, now_us);
 	if (blocks == 0 && state.reported && node->role == HA_ROLE_LEADER)
-		ha_engine_say(engine, 0, HA_EVENT_KIND_SERVER, HA_SEVERITY_INFO, HA_CLUSTER_EVENT_UNSTUCK);
+		ha_engine_say(engine, HA_EVENT(HA_EV_UNSTUCK));
 	if (blocks == 0 || !ha_role_leads(node->role))
 	{
 		state.since_us = 0;
@@ -109,10 +105,10 @@ ha_auto_switchover_check(HaEngine *engine, const HaPg *pg)
 	if (target != 0 && start_switchover(engine, *pg, target))
 	{
 		if (!state.announced)
-			report(engine, HA_CLUSTER_EVENT_STUCK, blocks);
+			report(engine, HA_EV_STUCK, blocks);
 		state.announced = true;
 		state.retry_us = now_us + wait_us; /* each attempt holds up commits */
 	}
 	else if (lasted && !state.reported)
-		report(engine, "the leader is unusable, and no standby takes over: ", blocks);
+		report(engine, HA_EV_UNUSABLE, blocks);
 }

@@ -11,14 +11,16 @@
 #include "consensus/pure/roles.h"
 #include "fmgr.h"
 #include "funcapi.h"
+#include "mb/pg_wchar.h"
 #include "common/clock.h"
 #include "runtime/server/workers.h"
-#include "status/pure/members.h"
-#include "status/pure/verdict.h"
+#include "status/pure/diagnosis.h"
+#include "status/pure/glossary.h"
 #include "fence/server/gate.h"
 #include "runtime/server/shmem.h"
 #include "utils/array.h"
 #include "utils/builtins.h"
+#include "utils/formatting.h"
 #include "utils/timestamp.h"
 
 PG_FUNCTION_INFO_V1(ha_api_cluster_members);
@@ -26,6 +28,33 @@ PG_FUNCTION_INFO_V1(ha_api_events);
 PG_FUNCTION_INFO_V1(ha_api_readiness);
 PG_FUNCTION_INFO_V1(ha_api_fence);
 PG_FUNCTION_INFO_V1(ha_api_roles);
+PG_FUNCTION_INFO_V1(ha_api_member_blocks);
+PG_FUNCTION_INFO_V1(ha_api_localized_events);
+PG_FUNCTION_INFO_V1(ha_api_cluster_problems);
+PG_FUNCTION_INFO_V1(ha_api_cluster_word);
+
+static const char *const severity[] = {"info", "warning", "critical"};
+
+/* English in a database whose encoding is not that of the Chinese texts. */
+static HaLanguage
+language_arg(FunctionCallInfo fcinfo, int position)
+{
+	const char *name = text_to_cstring(PG_GETARG_TEXT_PP(position));
+	bool chinese = strcmp(name, "zh") == 0;
+
+	if (!chinese && strcmp(name, "en") != 0)
+		ereport(ERROR, errcode(ERRCODE_INVALID_PARAMETER_VALUE), errmsg("unrecognized language \"%s\"", name),
+				errhint("Valid languages are \"en\" and \"zh\"."));
+	return chinese && GetDatabaseEncoding() == PG_UTF8 ? HA_LANGUAGE_ZH : HA_LANGUAGE_EN;
+}
+
+Datum
+ha_api_cluster_word(PG_FUNCTION_ARGS)
+{
+	const char *word = text_to_cstring(PG_GETARG_TEXT_PP(0));
+
+	PG_RETURN_TEXT_P(cstring_to_text(ha_glossary_translate(word, language_arg(fcinfo, 1))));
+}
 
 /* ---- Members ---- */
 
@@ -55,7 +84,7 @@ put_member(FunctionCallInfo fcinfo, const HaStatus *status, const HaMember *memb
 	ha_row_add(&row, Int32GetDatum((int32) member->id));
 	ha_row_add_text(&row, shown.kind);
 	ha_row_add_text(&row, shown.role);
-	ha_row_add_text(&row, shown.state);
+	ha_row_add_text(&row, ha_state_name(shown.state, HA_LANGUAGE_EN));
 	ha_row_add_bool(&row, shown.votes);
 	ha_row_add(&row, Int32GetDatum((int32) member->priority));
 	ha_row_add_text(&row, shown.sync);
@@ -103,12 +132,38 @@ ha_api_cluster_members(PG_FUNCTION_ARGS)
 	return (Datum) 0;
 }
 
+Datum
+ha_api_member_blocks(PG_FUNCTION_ARGS)
+{
+	HaStatus *status = palloc(sizeof(HaStatus));
+
+	ha_shmem_require();
+	InitMaterializedSRF(fcinfo, 0);
+	if (!ha_shmem_status(status))
+		return (Datum) 0;
+	for (const HaSummary *member = status->summary; member < status->summary + status->summary_count; member++)
+	{
+		const char *name = ha_members_name(status, member->id);
+
+		for (uint32 rest = ha_blocks_shown(member->blocks); name != NULL && rest != 0; rest &= rest - 1)
+		{
+			HaRow row = {0};
+
+			ha_row_add_text(&row, name);
+			ha_row_add_text(&row, ha_block_code(ha_blocks_first(rest)));
+			ha_row_put(fcinfo, &row);
+		}
+	}
+	return (Datum) 0;
+}
+
 /* ---- Events ---- */
 
 static void
-put_event(FunctionCallInfo fcinfo, const HaStatus *status, const HaEventRecord *record)
+put_event(FunctionCallInfo fcinfo, const HaStatus *status, const HaEventRecord *record, HaLanguage language,
+		  bool with_code)
 {
-	static const char *const severity[] = {"info", "warning", "critical"};
+	const char *code = ha_event_type(record->code)->name;
 	HaRow row = {0};
 
 	ha_row_add(&row,
@@ -120,12 +175,18 @@ put_event(FunctionCallInfo fcinfo, const HaStatus *status, const HaEventRecord *
 	ha_row_add_text(&row, ha_members_name(status, record->member));
 	ha_row_add_lsn(&row, record->lsn);
 	ha_row_add_int8(&row, record->value);
-	ha_row_add_text(&row, record->text);
+	ha_row_add_text(&row, ha_event_message(record, language).text);
+	if (with_code)
+	{
+		ha_row_add_text(&row, asc_tolower(code, strlen(code)));
+		ha_row_add_text(&row, ha_event_brief(record, language).text);
+		ha_row_add_int8(&row, ha_cluster_event_discarded_commits(record));
+	}
 	ha_row_put(fcinfo, &row);
 }
 
-Datum
-ha_api_events(PG_FUNCTION_ARGS)
+static Datum
+list_events(FunctionCallInfo fcinfo, HaLanguage language, bool with_code)
 {
 	HaStatus *status = palloc(sizeof(HaStatus));
 	HaEventList *list = palloc(sizeof(HaEventList));
@@ -136,8 +197,57 @@ ha_api_events(PG_FUNCTION_ARGS)
 	if (ha_shmem_events(list))
 	{
 		for (uint32 i = 0; i < list->count; i++)
-			put_event(fcinfo, status, &list->record[i]);
+			put_event(fcinfo, status, &list->record[i], language, with_code);
 	}
+	return (Datum) 0;
+}
+
+Datum
+ha_api_events(PG_FUNCTION_ARGS)
+{
+	return list_events(fcinfo, HA_LANGUAGE_EN, false);
+}
+
+Datum
+ha_api_localized_events(PG_FUNCTION_ARGS)
+{
+	return list_events(fcinfo, language_arg(fcinfo, 0), true);
+}
+
+/* ---- Problems ---- */
+
+static void
+put_problem(FunctionCallInfo fcinfo, const HaStatus *status, const HaProblem *problem, HaLanguage language)
+{
+	HaRow row = {0};
+
+	ha_row_add_text(&row, problem->name);
+	ha_row_add_text(&row, ha_members_name(status, problem->member));
+	ha_row_add_text(&row, severity[problem->severity]);
+	ha_row_add_text(&row, problem->reason);
+	ha_row_add_text(&row, ha_problem_remedy_line(problem, language).text);
+	ha_row_put(fcinfo, &row);
+}
+
+Datum
+ha_api_cluster_problems(PG_FUNCTION_ARGS)
+{
+	HaLanguage language = language_arg(fcinfo, 0);
+	HaStatus *status = palloc(sizeof(HaStatus));
+	HaEventList *events = palloc(sizeof(HaEventList));
+	HaDiagnosis *diagnosis = palloc(sizeof(HaDiagnosis));
+	HaDiagnosisInput input = {.status = status, .log.record = events->record};
+
+	ha_shmem_require();
+	InitMaterializedSRF(fcinfo, 0);
+	if (!ha_shmem_status(status) || !status->has_config)
+		return (Datum) 0;
+	input.log.count = ha_shmem_events(events) ? events->count : 0;
+	ha_diagnose(&input, language, diagnosis);
+	if (!diagnosis->ready)
+		put_problem(fcinfo, status, &diagnosis->summary, language);
+	for (uint32 i = 0; i < diagnosis->count; i++)
+		put_problem(fcinfo, status, &diagnosis->problem[i], language);
 	return (Datum) 0;
 }
 
@@ -167,7 +277,7 @@ ha_api_readiness(PG_FUNCTION_ARGS)
 		ha_row_add_int8(&row, 0); /* whoever is elected holds every acknowledged commit */
 	else
 		ha_row_add_int8(&row, Max((int64) (status->pg.flush_lsn - candidate->position.lsn), 0));
-	ha_row_add_text(&row, ha_readiness_text(readiness, false));
+	ha_row_add_text(&row, ha_readiness_text(readiness, HA_LANGUAGE_EN));
 	ha_row_add_text(&row, ha_verdict_word(ha_verdict(status, (HaVerdictFacts){0}).code));
 	ha_row_put(fcinfo, &row);
 	return (Datum) 0;

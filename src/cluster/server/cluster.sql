@@ -103,8 +103,41 @@ LANGUAGE C IMMUTABLE STRICT PARALLEL SAFE
 AS 'MODULE_PATHNAME', 'ha_api_roles';
 COMMENT ON FUNCTION haops_internal.role_table() IS 'roles of a member and the transitions between them';
 
+CREATE FUNCTION haops_internal.member_blocks(OUT member text, OUT code text)
+RETURNS SETOF record
+LANGUAGE C STABLE STRICT PARALLEL RESTRICTED
+AS 'MODULE_PATHNAME', 'ha_api_member_blocks';
+COMMENT ON FUNCTION haops_internal.member_blocks() IS
+'the elements of haops.cluster.blocks as codes';
+
+CREATE FUNCTION haops_internal.localized_events(language text,
+	OUT "time" timestamptz, OUT member text, OUT term bigint, OUT kind text, OUT severity text, OUT about text,
+	OUT lsn pg_lsn, OUT value bigint, OUT message text, OUT code text, OUT brief text, OUT discarded_commits bigint)
+RETURNS SETOF record
+LANGUAGE C STABLE STRICT PARALLEL RESTRICTED
+AS 'MODULE_PATHNAME', 'ha_api_localized_events';
+COMMENT ON FUNCTION haops_internal.localized_events(text) IS
+'events in en or zh, oldest first; brief omits the output of hooks; discarded_commits is -1 if they were not counted';
+
+CREATE FUNCTION haops_internal.cluster_problems(language text,
+	OUT code text, OUT member text, OUT severity text, OUT reason text, OUT remedy text)
+RETURNS SETOF record
+LANGUAGE C STABLE STRICT PARALLEL RESTRICTED
+AS 'MODULE_PATHNAME', 'ha_api_cluster_problems';
+COMMENT ON FUNCTION haops_internal.cluster_problems(text) IS
+'what is wrong with the cluster, in en or zh';
+
+CREATE FUNCTION haops_internal.cluster_word(word text, language text)
+RETURNS text
+LANGUAGE C STABLE STRICT PARALLEL RESTRICTED
+AS 'MODULE_PATHNAME', 'ha_api_cluster_word';
+COMMENT ON FUNCTION haops_internal.cluster_word(text, text) IS
+'a fixed value of the views of the cluster, in en or zh';
+
 GRANT SELECT ON haops.cluster, haops.events, haops.readiness, haops.fence TO pg_monitor, haops_operator;
 GRANT EXECUTE ON FUNCTION
 	haops_internal.cluster_members(), haops_internal.event_list(), haops_internal.readiness_now(),
-	haops_internal.fence_now(), haops_internal.role_table()
+	haops_internal.fence_now(), haops_internal.role_table(), haops_internal.member_blocks(),
+	haops_internal.localized_events(text), haops_internal.cluster_problems(text),
+	haops_internal.cluster_word(text, text)
 	TO pg_monitor, haops_operator;

@@ -50,12 +50,13 @@ ha_hooks_start(void)
 }
 
 static void
-say(HaSeverity severity, const char *text)
+say(HaEventRecord event)
 {
 	if (stopping)
-		ereport(severity == HA_SEVERITY_INFO ? LOG : WARNING, (errmsg("pg_haops: %s", text)));
+		ereport(event.severity == HA_SEVERITY_INFO ? LOG : WARNING,
+				errmsg("pg_haops: %s", ha_event_message(&event, HA_LANGUAGE_EN).text));
 	else
-		(void) ha_shmem_say(HA_EVENT_KIND_HOOK, severity, text);
+		(void) ha_shmem_say(event);
 }
 
 /* ---- Facts ---- */
@@ -100,7 +101,7 @@ enqueue(uint32_t hooks)
 			/* Keep the newest: they describe the present state. */
 			memmove(&queue[0], &queue[1], sizeof(queue[0]) * (QUEUE_MAX - 1));
 			queue_count--;
-			say(HA_SEVERITY_WARNING, "too many hooks wait: the oldest was dropped");
+			say(HA_EVENT(HA_EV_HOOK_DROPPED));
 		}
 		queue[queue_count] = last;
 		queue[queue_count++].hook = (HaHook) i;
@@ -183,7 +184,6 @@ start(const Job *job, HaNow now)
 {
 	HaArgv argv;
 	Environment environment;
-	char text[HA_EVENT_TEXT_SIZE];
 
 	/* The setting may have changed since it was queued. */
 	if (ha_guc_hook[job->hook] == NULL || ha_argv_split(ha_guc_hook[job->hook], &argv) != NULL || argv.count == 0)
@@ -193,8 +193,7 @@ start(const Job *job, HaNow now)
 	running_term = job->term;
 	if (ha_child_start(&child, argv.word, environment.entry, (uint32_t) ha_guc_hook_timeout_ms, now))
 		return true;
-	snprintf(text, sizeof(text), "hook %s could not be started: %s", ha_hook_name(job->hook), strerror(errno));
-	say(HA_SEVERITY_WARNING, text);
+	say(HA_EVENT(HA_EV_HOOK_NOT_STARTED, ha_hook_name(job->hook), strerror(errno)));
 	return false;
 }
 
@@ -204,18 +203,9 @@ tell(void)
 {
 	char bytes[HA_EVENT_TEXT_SIZE];
 	HaText text = ha_text(bytes, sizeof(bytes));
-	bool good = child.exit_code == 0 && !child.terminated;
+	const char *name = ha_hook_name(running);
+	HaEventRecord event;
 
-	ha_text_format(&text, "hook %s ", ha_hook_name(running));
-	if (child.terminated && stopping)
-		ha_text_add(&text, "was ended because the server stops");
-	else if (child.terminated)
-		ha_text_format(&text, "was ended at its deadline of %d ms", ha_guc_hook_timeout_ms);
-	else if (child.signal != 0)
-		ha_text_format(&text, "was ended by signal %d", child.signal);
-	else
-		ha_text_format(&text, "ended with status %d after %d ms", child.exit_code,
-					   (int) (child.took_us / HA_US_PER_MS));
 	while (child.output_bytes > 0 && child.output[child.output_bytes - 1] == '\n')
 		child.output_bytes--;
 	if (child.output_bytes > 0)
@@ -223,7 +213,17 @@ tell(void)
 		ha_text_add(&text, ": ");
 		ha_text_add_foreign(&text, child.output, child.output_bytes);
 	}
-	say(good ? HA_SEVERITY_INFO : HA_SEVERITY_WARNING, bytes);
+	if (child.terminated)
+		event = HA_EVENT(stopping ? HA_EV_HOOK_STOPPED : HA_EV_HOOK_TIMED_OUT, name, HA_ARG_INT(ha_guc_hook_timeout_ms),
+						 NULL, bytes);
+	else if (child.signal != 0)
+		event = HA_EVENT(HA_EV_HOOK_KILLED, name, HA_ARG_INT(child.signal), NULL, bytes);
+	else
+		event = HA_EVENT(HA_EV_HOOK_EXITED, name, HA_ARG_INT(child.exit_code), HA_ARG_INT(child.took_us / HA_US_PER_MS),
+						 bytes);
+	if (child.exit_code == 0 && !child.terminated)
+		event.severity = HA_SEVERITY_INFO;
+	say(event);
 }
 
 void

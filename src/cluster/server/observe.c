@@ -48,7 +48,6 @@ watch_readiness(const HaStatus *status, HaEventLog log, HaNow now)
 {
 	static HaUs differs_since_us = 0;
 	static bool was_ready = true;
-	char text[HA_EVENT_TEXT_SIZE];
 	HaReadiness readiness = ha_readiness(status, NULL);
 	bool alone = status->has_config && status->config.member_count == 1;
 	bool ready = readiness == HA_READINESS_READY || alone;
@@ -66,9 +65,7 @@ watch_readiness(const HaStatus *status, HaEventLog log, HaNow now)
 	if (now.mono_us - differs_since_us < (ready ? READY_HOLD_US : UNREADY_HOLD_US))
 		return;
 	differs_since_us = 0;
-	snprintf(text, sizeof(text), "%s%s",
-			 ready ? "" : "the next failure will not fail over: ", ha_readiness_text(readiness, false));
-	ha_shmem_say_of(cause, HA_EVENT_KIND_READINESS, ready ? HA_SEVERITY_INFO : HA_SEVERITY_WARNING, text);
+	ha_shmem_say_of(cause, HA_EVENT_WITH(readiness, ready ? HA_EV_READY : HA_EV_NOT_READY));
 }
 
 /* The leader writes an event when a member does not answer, and when it answers again. */
@@ -76,7 +73,6 @@ static void
 watch_members(const HaStatus *status, HaEventLog log, HaNow now)
 {
 	static HaUs next_us = 0;
-	char text[HA_EVENT_TEXT_SIZE];
 	const HaMember *member;
 	bool silent;
 
@@ -89,12 +85,9 @@ watch_members(const HaStatus *status, HaEventLog log, HaNow now)
 	if (member == NULL)
 		return;
 	next_us = now.mono_us + MEMBERS_AGAIN_US;
-	if (silent)
-		snprintf(text, sizeof(text), "member \"%s\" has not been heard for %u s", member->name,
-				 ha_status_summary(status, member->id)->seen_ms / 1000);
-	else
-		snprintf(text, sizeof(text), "member \"%s\" answers again", member->name);
-	ha_shmem_say_of(member->id, HA_EVENT_KIND_MEMBER, silent ? HA_SEVERITY_WARNING : HA_SEVERITY_INFO, text);
+	ha_shmem_say_of(member->id,
+					HA_EVENT(silent ? HA_EV_MEMBER_SILENT : HA_EV_MEMBER_BACK, member->name,
+							 HA_ARG_INT(ha_status_summary(status, member->id)->seen_ms / 1000)));
 }
 
 /*
@@ -106,7 +99,6 @@ watch_return(const HaStatus *status, HaEventLog log, HaNow now)
 {
 	static HaUs since_us = 0;
 	static bool over = false;
-	char text[HA_EVENT_TEXT_SIZE];
 	bool said = false;
 	bool fenced = false;
 	bool follows = status->role == HA_ROLE_FOLLOWER && status->pg.state == HA_PG_STANDBY &&
@@ -126,9 +118,8 @@ watch_return(const HaStatus *status, HaEventLog log, HaNow now)
 	over = said && !fenced;
 	if (over)
 		return;
-	snprintf(text, sizeof(text), "this member follows \"%s\" in term " UINT64_FORMAT,
-			 ha_members_name(status, status->leader), (uint64) status->term);
-	over = ha_shmem_say_of(status->leader, HA_NOTE_JOINED, HA_SEVERITY_INFO, text);
+	over = ha_shmem_say_of(status->leader,
+						   HA_EVENT(HA_EV_RETURNED, ha_members_name(status, status->leader), HA_ARG_INT(status->term)));
 }
 
 /* A removal changes the key, so who was away then never hears of it. It knows nothing of the cluster any more. */
@@ -136,8 +127,7 @@ static bool
 is_shut_out(const HaStatus *status, HaEventLog log)
 {
 	for (const HaEventRecord *record = log.record; record < log.record + log.count; record++)
-		if (record->kind == HA_EVENT_KIND_PEER && record->key.origin == status->id && record->key.run == status->run &&
-			strstr(record->text, ha_frame_error_text(HA_FRAME_BAD_KEY)))
+		if (record->code == HA_EV_WRONG_KEY && record->key.origin == status->id && record->key.run == status->run)
 			return true;
 	return false;
 }
@@ -153,10 +143,7 @@ watch_start(const HaStatus *status, HaEventLog log, HaNow now)
 	since_us = since_us != 0 && status->has_config && status->role != HA_ROLE_HELD ? since_us : now.mono_us;
 	if (!over && now.mono_us - since_us > LEADERLESS_US + 2 * status->election_timeout_ms * HA_US_PER_MS &&
 		ha_config_member(&status->config, status->id) != NULL)
-		over = ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING,
-							is_shut_out(status, log) ?
-								"others hold another key: this member may have been removed while it was away" :
-								HA_CLUSTER_EVENT_LEADERLESS);
+		over = ha_shmem_say(HA_EVENT(is_shut_out(status, log) ? HA_EV_SHUT_OUT : HA_EV_LEADERLESS));
 }
 
 void

@@ -119,7 +119,7 @@ ask(const HaStatus *status, HaRequest *request)
 {
 	const HaMember *member = ha_config_member(&status->config, request->member.id);
 	const char *host = MyProcPort != NULL ? MyProcPort->remote_host : NULL;
-	char what[HA_EVENT_TEXT_SIZE];
+	HaEventRecord event;
 	HaReply reply;
 
 	if (InSecurityRestrictedOperation()) /* the trail would name whoever's session this is */
@@ -130,8 +130,10 @@ ask(const HaStatus *status, HaRequest *request)
 	snprintf(request->asker, sizeof(request->asker), "role %.63s from %.50s", role_in_ascii(),
 			 host != NULL ? host : "this server");
 	/* Here, too: the ha worker's lines are dropped when they come faster than they are written. */
-	ha_request_text(request, member != NULL ? member->name : "", what, sizeof(what));
-	ereport(LOG, errmsg("pg_haops: %s is about to ask for: %s", request->asker, what));
+	event = ha_event_of_request(request, member != NULL ? member->name : "");
+	ereport(LOG,
+			errmsg("pg_haops: %s is about to ask for: %s", request->asker,
+				   ha_event_brief(&event, HA_LANGUAGE_EN).text));
 	if (!ask_until_led(request, &reply))
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
@@ -141,7 +143,7 @@ ask(const HaStatus *status, HaRequest *request)
 	if (reply.answer != HA_ANSWER_DONE)
 		refuse(status, &reply);
 	ereport(LOG, errmsg("pg_haops: the request of role %s is carried out", role_in_ascii()));
-	return cstring_to_text(what);
+	return cstring_to_text(ha_event_brief(&event, HA_LANGUAGE_EN).text);
 }
 
 Datum

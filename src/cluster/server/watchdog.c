@@ -110,30 +110,30 @@ lasts(bool sign, HaUs *since_us, HaUs now_us, HaUs limit_us)
 	return sign && now_us - *since_us >= limit_us;
 }
 
-const char *
+HaStall
 ha_watchdog_trouble(HaUs now_us, uint32_t limit_ms)
 {
 	static HaUs looked_us = 0;
 	static HaUs wal_since_us = 0;
 	static HaUs stopped_since_us = 0;
 	static HaUs log_since_us = 0;
-	static const char *trouble = NULL;
+	static HaStall trouble = HA_STALL_NONE;
 	HaUs limit_us = limit_ms * HA_US_PER_MS;
 
 	if (limit_ms == 0)
-		return NULL;
+		return HA_STALL_NONE;
 	if (now_us - looked_us < LOOK_US)
 		return trouble;
 	if (now_us - looked_us > PAUSE_US)
 		wal_since_us = stopped_since_us = log_since_us = 0;
 	looked_us = now_us;
-	trouble = NULL;
+	trouble = HA_STALL_NONE;
 	if (lasts(wal_stands_still(), &wal_since_us, now_us, limit_us))
-		trouble = "the write-ahead log can't be written";
+		trouble = HA_STALL_WAL;
 	if (lasts(postmaster_stopped(), &stopped_since_us, now_us, limit_us))
-		trouble = "the postmaster is stopped";
+		trouble = HA_STALL_POSTMASTER;
 	if (lasts(log_stands_still(now_us, log_since_us, limit_us), &log_since_us, now_us, limit_us))
-		trouble = "the log can't be written";
+		trouble = HA_STALL_LOG;
 	return trouble;
 }
 

@@ -8,13 +8,13 @@
 #ifndef HA_CLUSTER_SERVER_WATCHDOG_H
 #define HA_CLUSTER_SERVER_WATCHDOG_H
 
-#include "common/pure/types.h"
+#include "status/pure/event_catalog.h"
 
 /*
- * Looks, at most a few times a second. What has been wrong for limit_ms, as a sentence; NULL when nothing has, or when
+ * Looks, at most a few times a second. What has been wrong for limit_ms; HA_STALL_NONE when nothing has, or when
  * limit_ms is 0. To be called at every turn of a primary; a pause in the calls is counted as a pause.
  */
-extern const char *ha_watchdog_trouble(HaUs now_us, uint32_t limit_ms);
+extern HaStall ha_watchdog_trouble(HaUs now_us, uint32_t limit_ms);
 
 /* Of a standby, at every turn: has its log taken nothing for two seconds? Its promotion would hang. */
 extern bool ha_watchdog_log_hangs(HaUs now_us);

@@ -53,6 +53,7 @@
 #include "storage/ipc.h"
 #include "utils/guc.h"
 #include "utils/memutils.h"
+#include "status/pure/event_decode.h"
 
 #define REJOINED_FILE "rejoined"
 #define REQUESTS_FILE "requests"
@@ -302,7 +303,7 @@ tell_lines(const char *name, uint32_t kind, HaSeverity severity)
 	{
 		const char *line = strsep(&rest, "\n");
 
-		if (line[0] != '\0' && !ha_shmem_say(kind, severity, line)) /* more than there is room for at once */
+		if (line[0] != '\0' && !ha_shmem_say(ha_event_from_text(kind, severity, line))) /* the queue is full */
 			ereport(LOG, errmsg("pg_haops: %s", line));
 	}
 	free(text);

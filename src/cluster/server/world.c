@@ -162,7 +162,8 @@ world_event(void *self, const HaEventRecord *record, bool own)
 	world.events_new = true;
 	if (!own)
 		return;
-	snprintf(line, sizeof(line), "term " UINT64_FORMAT ": %s", record->term, record->text);
+	snprintf(line, sizeof(line), "term " UINT64_FORMAT ": %s", record->term,
+			 ha_event_message(record, HA_LANGUAGE_EN).text);
 	ha_shmem_log(record->severity, line);
 }
 
@@ -327,27 +328,25 @@ check_watchdog(HaEngine *engine)
 	uint32_t limit_ms = pg_atomic_read_u32(&ha_cluster_shmem->stall_limit_ms);
 	HaUs now_us = ha_clock_now().boot_us;
 	HaUs same_us = (limit_ms + 4 * ha_engine_node(engine)->times.election_timeout_ms) * HA_US_PER_MS;
-	const char *trouble;
+	HaStall trouble;
 	bool again;
-	char text[HA_EVENT_TEXT_SIZE];
 
 	if (role != HA_ROLE_LEADER && role != HA_ROLE_OPENING)
 		return;
 	trouble = ha_watchdog_trouble(now_us, limit_ms);
 	/* It is not looked for during a resignation, which takes two election timeouts, and must last anew then. */
 	again = seen_us != 0 && now_us - seen_us < same_us;
-	if (trouble == NULL && seen_us != 0 && now_us - seen_us > 2 * same_us)
+	if (trouble == HA_STALL_NONE && seen_us != 0 && now_us - seen_us > 2 * same_us)
 	{
-		ha_engine_say(engine, 0, HA_EVENT_KIND_SERVER, HA_SEVERITY_INFO, HA_CLUSTER_EVENT_UNSTUCK);
+		ha_engine_say(engine, HA_EVENT(HA_EV_UNSTUCK));
 		seen_us = 0;
 	}
-	if (trouble == NULL)
+	if (trouble == HA_STALL_NONE)
 		return;
 	seen_us = now_us;
 	if (again && !replaceable(engine))
 		return;
-	snprintf(text, sizeof(text), HA_CLUSTER_EVENT_STUCK "%s", trouble);
-	ha_engine_say(engine, 0, HA_EVENT_KIND_SERVER, HA_SEVERITY_CRITICAL, text);
+	ha_engine_say(engine, HA_EVENT_WITH(trouble, HA_EV_STUCK));
 	ha_engine_resign(engine, HA_RESIGN_WAL_BROKEN);
 }
 
@@ -405,15 +404,12 @@ static void
 take_from_others(HaEngine *engine)
 {
 	HaRequest request;
-	HaId member;
-	uint32_t kind;
-	HaSeverity severity;
-	char text[HA_EVENT_TEXT_SIZE];
+	HaEventRecord event;
 
 	while (ha_request_take(&request))
 		ha_engine_request(engine, &request);
-	while (ha_shmem_hear(&member, &kind, &severity, text))
-		ha_engine_say(engine, member, kind, severity, text);
+	while (ha_shmem_hear(&event))
+		ha_engine_say(engine, event);
 }
 
 /* It has a vote to give, or campaigns (R14), or would if its replay were not paused. One that is delayed on purpose

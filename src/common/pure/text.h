@@ -11,6 +11,13 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+typedef enum HaLanguage
+{
+	HA_LANGUAGE_EN,
+	HA_LANGUAGE_ZH,
+	HA_LANGUAGE_COUNT
+} HaLanguage;
+
 typedef struct HaText
 {
 	char *bytes;   /* the caller's */

@@ -57,6 +57,7 @@ typedef struct HaTransition
 	HaTrigger trigger;
 	HaRole to;
 	const char *sentence; /* for the log */
+	const char *sentence_zh;
 } HaTransition;
 
 extern const HaTransition ha_roles_table[];

@@ -82,7 +82,7 @@ say_crash(void)
 	ControlFileData *control = get_controlfile(DataDir, &whole);
 
 	if (whole && control->state == DB_IN_PRODUCTION && !ha_preflight_rejoined && access(BACKUP_LABEL_FILE, F_OK) != 0)
-		(void) ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING, HA_CLUSTER_EVENT_CRASHED);
+		(void) ha_shmem_say(HA_EVENT(HA_EV_CRASHED));
 	pfree(control);
 }
 

@@ -83,10 +83,7 @@ may_confirm(const HaGateView *view, const FlushPosition *position)
 	if (held_ms(position) - HOLD_MS < ha_guc_max_failover_loss_ms)
 		return false;
 	if (!bounded && !warned)
-		warned =
-			ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_CRITICAL,
-						 "a subscription has waited a minute for a standby, and pg_haops.max_failover_loss is not in "
-						 "force: a failover to that standby before it catches up can skip rows of the publisher");
+		warned = ha_shmem_say(HA_EVENT(HA_EV_SUBSCRIPTION_UNSAFE));
 	return true;
 }
 

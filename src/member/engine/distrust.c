@@ -55,6 +55,8 @@ ha_distrust_events(const HaEngine *engine, HaEventBatch *batch)
 			batch->record[kept++] = *record;
 	}
 	batch->count = kept;
+	for (uint32_t i = 0; i < kept; i++)
+		batch->record[i].code = HA_EV_UNKNOWN; /* the seal covers only the stored form */
 }
 
 static bool

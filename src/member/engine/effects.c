@@ -85,18 +85,19 @@ ha_effects_event(HaEngine *engine, HaEventRecord *record)
 }
 
 void
+ha_engine_say(HaEngine *engine, HaEventRecord event)
+{
+	event.term = engine->node.hard.term;
+	ha_effects_event(engine, &event);
+}
+
+void
 ha_effects_trail(HaEngine *engine, const HaRequest *request)
 {
-	HaEventRecord record = {.term = engine->node.hard.term, .kind = HA_EVENT_KIND_REQUEST};
-	char what[96];
-	char text[HA_EVENT_TEXT_SIZE];
+	HaEventRecord event = ha_event_of_request(request, request->member.name);
 
-	ha_request_text(request, request->member.name, what, sizeof(what));
-	snprintf(text, sizeof(text), "%s, asked for by %s", what, request->asker);
-	record.member = request->member.id;
-	record.severity = HA_SEVERITY_INFO;
-	ha_event_set_text(&record, text);
-	ha_effects_event(engine, &record);
+	event.member = request->member.id;
+	ha_engine_say(engine, event);
 }
 
 /* Another member can cause this note as often as it likes, and would push all other events out by it. */
@@ -120,22 +121,12 @@ tell_notes(HaEngine *engine)
 	{
 		const HaNote *note = &engine->effects.note[i];
 		const HaMember *member = ha_config_member(&engine->node.hard.config, note->member);
-		char text[HA_EVENT_TEXT_SIZE];
-		HaEventRecord record = {
-			.term = note->term < HA_TERM_MAX ? note->term : 0,
-			.kind = note->kind,
-			.severity = ha_note_severity(note->kind),
-			.member = note->member <= HA_ID_MAX ? note->member : 0,
-			.lsn = note->lsn,
-			.value = note->value,
-		};
+		HaEventRecord record = ha_event_of_note(note, member != NULL ? member->name : NULL);
 
 		if (note->kind == HA_NOTE_ELECTED)
 			engine->witness_term_us = engine->node.now.boot_us;
 		if (is_repeated(engine, &record))
 			continue;
-		ha_note_text(note, member != NULL ? member->name : NULL, text, sizeof(text));
-		ha_event_set_text(&record, text);
 		ha_effects_event(engine, &record);
 	}
 }

@@ -23,19 +23,20 @@ on_up(void *self, HaId id)
 	ha_frames_ask_events(self, id);
 }
 
-/* Connections that fail because somebody tampers with them, or because a member has another key, are events. */
+static void
+on_wrong_key(void *self, const char *member, const char *address)
+{
+	ha_engine_say(self, HA_EVENT(HA_EV_WRONG_KEY, member, address));
+}
+
+/* Connections that fail because somebody tampers with them are events. */
 static void
 on_log(void *self, HaSeverity severity, const char *text)
 {
 	HaEngine *engine = self;
-	HaEventRecord record = {.term = engine->node.hard.term, .kind = HA_EVENT_KIND_PEER, .severity = severity};
 
-	if (severity == HA_SEVERITY_CRITICAL ||
-		(strncmp(text, "member ", strlen("member ")) == 0 && strstr(text, ha_frame_error_text(HA_FRAME_BAD_KEY))))
-	{
-		ha_event_set_text(&record, text);
-		ha_effects_event(engine, &record);
-	}
+	if (severity == HA_SEVERITY_CRITICAL)
+		ha_engine_say(engine, HA_EVENT(HA_EV_PEER_FAULT, text));
 	else if (engine->world.log != NULL)
 		engine->world.log(engine->world.self, severity, text);
 }
@@ -45,7 +46,7 @@ open_peers(HaEngine *engine, const HaEngineOptions *options, char *error, size_t
 {
 	const HaHard *hard = &engine->node.hard;
 	const HaMember *self = ha_config_member(&hard->config, hard->id);
-	const HaPeersHandlers handlers = {engine, ha_frames_take, on_up, on_log};
+	const HaPeersHandlers handlers = {engine, ha_frames_take, on_up, on_log, on_wrong_key};
 	HaPeersOptions peers = {
 		.self = {.cluster = hard->cluster,
 				 .system_id = hard->system_id,
@@ -158,18 +159,13 @@ serve_gossip(HaEngine *engine, HaUs now_us)
 static void
 store_bound(HaEngine *engine)
 {
-	char text[HA_EVENT_TEXT_SIZE];
-
 	ha_bound_file_update(&engine->bound_file, &engine->node.bound);
 	if (engine->bound_file.error == engine->bound_error)
 		return;
 	engine->bound_error = engine->bound_file.error;
 	if (engine->bound_error == 0)
 		return;
-	snprintf(text, sizeof(text),
-			 "could not write \"%s\" in the state directory: %s; after a restart this member may elect a stale standby",
-			 HA_BOUND_FILE, strerror(engine->bound_error));
-	ha_engine_say(engine, 0, HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING, text);
+	ha_engine_say(engine, HA_EVENT(HA_EV_BOUND_UNWRITTEN, HA_BOUND_FILE, strerror(engine->bound_error)));
 }
 
 void
@@ -263,15 +259,6 @@ const HaEventRecord *
 ha_engine_event(const HaEngine *engine, uint32_t index)
 {
 	return index < engine->gossip.count ? &engine->gossip.record[index] : NULL;
-}
-
-void
-ha_engine_say(HaEngine *engine, HaId member, uint32_t kind, HaSeverity severity, const char *text)
-{
-	HaEventRecord record = {.term = engine->node.hard.term, .kind = kind, .severity = severity, .member = member};
-
-	ha_event_set_text(&record, text);
-	ha_effects_event(engine, &record);
 }
 
 void

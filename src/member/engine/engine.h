@@ -26,6 +26,7 @@
 #include "peer/pure/event.h"
 #include "peer/pure/frame.h"
 #include "peer/pure/status.h"
+#include "status/pure/event_catalog.h"
 
 typedef struct HaEngine HaEngine;
 
@@ -152,10 +153,10 @@ extern const HaEventRecord *ha_engine_event(const HaEngine *engine, uint32_t ind
 extern void ha_engine_events(const HaEngine *engine, HaEventList *list);
 
 /*
- * Adds an event of this member that the core does not know of: kind HA_EVENT_KIND_... Passed on to the others, and
+ * Adds an event of this member that the core does not know of, made by HA_EVENT(). Passed on to the others, and
  * told to world.event(), from within which it must not be called.
  */
-extern void ha_engine_say(HaEngine *engine, HaId member, uint32_t kind, HaSeverity severity, const char *text);
+extern void ha_engine_say(HaEngine *engine, HaEventRecord event);
 
 /* Takes back an event of any member that was known before this start. Told to world.event() unless it is known. */
 extern void ha_engine_restore(HaEngine *engine, const HaEventRecord *record);

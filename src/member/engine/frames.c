@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "member/engine/engine_parts.h"
+#include "status/pure/event_decode.h"
 
 /* Of a witness's message. Members with data were told themselves, and may know of a later move. */
 static void
@@ -55,7 +56,10 @@ take_events(HaEngine *engine, HaLink link, const HaFrameHead *head, HaReader *bo
 		ha_distrust_events(engine, &engine->batch);
 	engine->gossip.catches_up = engine->batch.count == HA_EVENTS_PER_FRAME;
 	for (uint32_t i = 0; i < engine->batch.count; i++)
+	{
+		ha_event_decode(&engine->batch.record[i]);
 		ha_frames_take_event(engine, &engine->batch.record[i]);
+	}
 	engine->gossip.catches_up = false;
 	return true;
 }
@@ -116,21 +120,6 @@ take_request(HaEngine *engine, HaLink link, HaReader *body)
 	return true;
 }
 
-/* Says on all members who had the key changed. */
-static void
-tell_new_key(HaEngine *engine, HaLink link, const char *asker)
-{
-	HaEventRecord record = {.term = engine->node.hard.term,
-							.kind = HA_EVENT_KIND_REQUEST,
-							.severity = HA_SEVERITY_INFO};
-	char text[HA_EVENT_TEXT_SIZE];
-
-	snprintf(text, sizeof(text), "a new key for the cluster, asked for by %s from %s", asker,
-			 ha_peers_address(engine->peers, link));
-	ha_event_set_text(&record, text);
-	ha_effects_event(engine, &record);
-}
-
 /* One step of a change of the cluster's key (keyring.h). */
 static bool
 take_key(HaEngine *engine, HaLink link, const HaFrameHead *head, HaReader *body)
@@ -156,7 +145,7 @@ take_key(HaEngine *engine, HaLink link, const HaFrameHead *head, HaReader *body)
 		engine->upstream_told = false; /* its orders name the role that belongs to the key */
 		ha_peers_set_keys(engine->peers, &engine->keyring.key, &engine->keyring.also, link);
 		if (step == HA_KEY_USE && engine->keyring.begun && ha_role_leads(engine->node.role))
-			tell_new_key(engine, link, asker);
+			ha_engine_say(engine, HA_EVENT(HA_EV_ASK_KEY, asker, ha_peers_address(engine->peers, link)));
 	}
 	ha_key_wipe(&key);
 	writer = ha_peers_begin_link(engine->peers, link, HA_FRAME_KEY_R);

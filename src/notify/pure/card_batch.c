@@ -8,6 +8,7 @@
 
 #include "notify/pure/amount.h"
 #include "notify/pure/card.h"
+#include "notify/pure/rule_traits.h"
 
 #define US_PER_S 1e6
 #define PLAIN "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-./:+$ "
@@ -105,8 +106,7 @@ add_silence(HaCard *card, const HaNotification *alert)
 	char bytes[sizeof(card->field[0].value)];
 	HaText text = ha_text(bytes, sizeof(bytes));
 
-	/* For these two the commit of the silence would wait, too. */
-	if (!is_plain(alert->rule) || strcmp(alert->rule, "commits_wait") == 0 || strcmp(alert->rule, "commit_hangs") == 0)
+	if (!is_plain(alert->rule) || ha_rule_has(alert->rule, HA_RULE_COMMITS_WAIT))
 		return;
 	ha_text_format(&text, "SELECT haops.silence('2 h', '%s', '{\"rule\": \"%s\"", labels[card->language].why,
 				   alert->rule);

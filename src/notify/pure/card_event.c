@@ -161,57 +161,6 @@ static const Words failover_blocked =
 	  "或在 %o 上运行 pg_haops failover --force（至少丢失 %b 的 WAL）。"},
 	 STATUS};
 
-/* The fact of a trouble, for the first line: by the kind of its record, and by how its text begins. */
-static const struct
-{
-	uint32_t kind;
-	const char *part;
-	const char *title[2];
-	const char *sentence[2]; /* NULL: that of all troubles */
-} troubles[] = {
-	{HA_EVENT_KIND_SERVER,
-	 HA_CLUSTER_EVENT_NO_ALERTS,
-	 {"%o can't keep alerts: none are sent", "%o 无法保存告警：告警不会发出"},
-	 {NULL}},
-	{HA_EVENT_KIND_SERVER, HA_CLUSTER_EVENT_NO_RULES, {"%o can't evaluate alert rules", "%o 无法执行告警规则"}, {NULL}},
-	{HA_EVENT_KIND_SERVER, HA_CLUSTER_EVENT_NO_HEALTH, {"%o answers no health checks", "%o 不应答健康检查"}, {NULL}},
-	{HA_EVENT_KIND_SERVER,
-	 HA_CLUSTER_EVENT_LOCKS_OUT,
-	 {"since %o took over, your clients or their writes may be refused", "%o 接管之后，客户端的连接或写入可能被拒绝"},
-	 {"As a standby it differed from the leader. Try your application, and mend all members. No message follows.",
-	  "它作为备库时的配置与主库不同。请用应用验证，并在所有成员上修复。之后不会再有通知。"}},
-	{HA_EVENT_KIND_SERVER,
-	 HA_CLUSTER_EVENT_ARCHIVE_GAP,
-	 {"%o could not archive the last WAL of its time as the leader", "%o 未能归档它担任主库时的最后一段 WAL"},
-	 {"If the archive still lacks that file, mend the command there, and take a base backup. No message follows.",
-	  "如果归档中仍缺少该文件，请修复该节点的归档命令，并做一次基础备份。之后不会再有通知。"}},
-	{HA_EVENT_KIND_SERVER,
-	 HA_CLUSTER_EVENT_NO_SLOT,
-	 {"a failover of %o can break logical slots", "%o 故障切换时可能损坏逻辑复制槽"},
-	 {NULL}},
-	{HA_EVENT_KIND_SERVER,
-	 HA_CLUSTER_EVENT_DATA_OLDER,
-	 {"the data of %o is older than it was", "%o 的数据比之前更旧"},
-	 {"It was restored, or has lost WAL. It does not lead until it has caught up with a leader.",
-	  "它的数据被还原过，或丢失了 WAL。在追上主库之前，它不会担任主库。"}},
-	{HA_EVENT_KIND_SERVER,
-	 HA_CLUSTER_EVENT_STUCK,
-	 {"%o is stuck, and gives up the lead", "%o 已卡住，放弃主库身份"},
-	 {NULL}},
-	{HA_EVENT_KIND_FAILOVER_DRILL, "", {"the failover drill has failed", "容灾演练失败"}, {NULL}},
-	{HA_NOTE_PROMOTION_BAD, "", {"the promotion of %o has failed", "%o 提升为主库失败"}, {NULL}},
-	{HA_NOTE_PROMOTION_LATE, "", {"%o was not promoted in time", "%o 未能及时提升为主库"}, {NULL}},
-	{HA_NOTE_WENT_BACK,
-	 "",
-	 {"%m came back with an older state, and is ignored", "%m 的状态发生了回退，已被忽略"},
-	 {NULL}},
-	{HA_NOTE_SET_BACK,
-	 "",
-	 {"the machine of %o was set back: it must not lead", "%o 的机器被回滚：不能担任主库"},
-	 {NULL}},
-	{HA_NOTE_ASSERTION, "", {"%o has an internal error: restart it", "%o 发生内部错误：请重启"}, {NULL}},
-};
-
 static const Words *
 words_of(const HaClusterEvent *event)
 {
@@ -233,18 +182,13 @@ words_of(const HaClusterEvent *event)
 static Words
 own_words_of(const HaClusterEvent *event)
 {
-	const HaEventRecord *record = event->record;
+	const HaEventType *type = ha_event_type(event->record->code);
 	Words own = *words_of(event);
 
-	for (size_t i = 0; event->kind == HA_CLUSTER_EVENT_TROUBLE && i < sizeof(troubles) / sizeof(troubles[0]); i++)
-	{
-		if (troubles[i].kind != record->kind || strstr(record->text, troubles[i].part) != record->text)
-			continue;
-		memcpy(own.title, troubles[i].title, sizeof(own.title));
-		if (troubles[i].sentence[0] != NULL)
-			memcpy(own.sentence, troubles[i].sentence, sizeof(own.sentence));
-		break;
-	}
+	if (type->title[0] != NULL)
+		memcpy(own.title, type->title, sizeof(own.title));
+	if (type->advice[0] != NULL)
+		memcpy(own.sentence, type->advice, sizeof(own.sentence));
 	return own;
 }
 
@@ -253,7 +197,6 @@ static const struct
 	const char *needed;
 	const char *stalls;
 	const char *paused;
-	const char *quote;
 	const char *time;
 	const char *late;
 	const char *note;
@@ -261,12 +204,11 @@ static const struct
 } labels[2] = {
 	{" Until it is back, the next failure would not fail over.",
 	 " Commits wait now: too few synchronous standbys are left. Start it, or lower N by pg_haops sync K --at-least N.",
-	 " Automatic failover is paused: start the leader again.", "", "Time", " (late, now %s)", "event %s, sent by %s",
+	 " Automatic failover is paused: start the leader again.", "Time", " (late, now %s)", "event %s, sent by %s",
 	 " The trouble lasted %s."},
 	{"在它恢复之前，下一次故障将无法自动切换。",
 	 "同步备库不足，提交正在等待。请启动它，或用 pg_haops sync K --at-least N 调低 N。",
-	 "自动切换已暂停：请重新启动主库。", "日志原文：", "时间", "（延迟送达，现在 %s）", "事件 %s，由 %s 发送",
-	 "此次异常持续了 %s。"},
+	 "自动切换已暂停：请重新启动主库。", "时间", "（延迟送达，现在 %s）", "事件 %s，由 %s 发送", "此次异常持续了 %s。"},
 };
 
 /* A server without a cluster has no terms, and the name of its machine in the place of the cluster's. */
@@ -355,17 +297,15 @@ static void
 write_detail(char *detail, size_t size, const HaClusterEvent *event, HaLanguage language)
 {
 	HaText text = ha_text(detail, size);
-	HaReadiness reason = ha_readiness_of_text(event->record->text);
+	const HaEventRecord *record = event->record;
+	HaEventText message = event->kind == HA_CLUSTER_EVENT_HOOK_FAILED ? ha_event_brief(record, language) :
+																		ha_event_message(record, language);
 
-	if (event->kind == HA_CLUSTER_EVENT_UNREADY && reason != HA_READINESS_COUNT)
-		ha_text_add(&text, ha_readiness_text(reason, language == HA_LANGUAGE_ZH));
+	if (record->code == HA_EV_NOT_READY)
+		ha_text_add(&text, ha_readiness_text((HaReadiness) record->detail, language));
 	else if (event->kind == HA_CLUSTER_EVENT_UNREADY || event->kind >= HA_CLUSTER_EVENT_TROUBLE ||
 			 event->kind == HA_CLUSTER_EVENT_MUST_CLONE || event->kind == HA_CLUSTER_EVENT_DISCARDED)
-	{
-		ha_text_add(&text, labels[language].quote);
-		ha_text_add_foreign(&text, event->record->text,
-							strcspn(event->record->text, event->kind == HA_CLUSTER_EVENT_HOOK_FAILED ? ":" : ""));
-	}
+		ha_text_add_foreign(&text, message.text, strlen(message.text));
 }
 
 /* From when the trouble was noticed. The clocks of two members may differ. */
@@ -445,7 +385,7 @@ ha_notification_of_event(HaNotification *notification, const HaClusterEvent *eve
 	const HaEventKey *key = &event->record->key;
 	Words own = own_words_of(event);
 	uint64_t origin = key->origin;
-	char detail[HA_EVENT_TEXT_SIZE + 32];
+	char detail[sizeof(HaEventText)];
 	char name[64];
 
 	for (const char *c = context->cluster; *c != '\0'; c++) /* clusters may share a receiver */

@@ -11,13 +11,6 @@
 
 #include "status/pure/cluster_event.h"
 
-typedef enum HaLanguage
-{
-	HA_LANGUAGE_EN,
-	HA_LANGUAGE_ZH,
-	HA_LANGUAGE_COUNT
-} HaLanguage;
-
 typedef enum HaNotificationKind
 {
 	HA_NOTIFICATION_FIRING, /* the alert began to fire, or became critical */

@@ -8,6 +8,7 @@
 #include "notify/pure/outbox.h"
 #include "notify/pure/suppress.h"
 #include "status/pure/verdict.h"
+#include "notify/pure/rule_traits.h"
 
 #define DRILL_TIMEOUTS 3 /* for so many election timeouts the fault of a drill lasts */
 #define DRILL_SLACK_US (INT64_C(5) * 1000 * 1000)
@@ -121,12 +122,13 @@ below(const HaClusterEvent *event, HaSeverity least)
 	return event->severity < least && !(event->mended && least < HA_SEVERITY_CRITICAL);
 }
 
-/* Who names the rule member_down means this event: a pattern must fit one of its names, a negation both. */
+/* Who names a rule means its event, too: a pattern must fit one of its names, a negation both. */
 static bool
 fits_name(const char *pattern, const HaClusterEvent *event)
 {
 	bool fits = ha_suppress_fits(pattern, ha_cluster_event_name(event->kind));
-	bool as_rule = event->kind == HA_CLUSTER_EVENT_DOWN ? ha_suppress_fits(pattern, "member_down") : fits;
+	const char *rule = ha_rule_of_event(event->kind);
+	bool as_rule = rule != NULL ? ha_suppress_fits(pattern, rule) : fits;
 
 	return pattern[0] == '!' ? fits && as_rule : fits || as_rule;
 }
@@ -223,8 +225,7 @@ follows_crash(HaEventLog log, const HaEventRecord *opening)
 
 	for (const HaEventRecord *record = log.record; record < opening; record++)
 		if (record->key.origin == opening->key.origin)
-			crashed = strcmp(record->text, HA_CLUSTER_EVENT_CRASHED) == 0 ||
-				(crashed && record->kind != HA_NOTE_OPENED);
+			crashed = record->code == HA_EV_CRASHED || (crashed && record->kind != HA_NOTE_OPENED);
 	return crashed;
 }
 
@@ -255,9 +256,8 @@ is_drilled(HaEventLog log, const HaClusterEvent *event, const HaStatus *status)
 	int64_t within_us = INT64_C(1000) * DRILL_TIMEOUTS * status->election_timeout_ms + DRILL_SLACK_US;
 
 	for (const HaEventRecord *record = log.record; record < log.record + log.count; record++)
-		if (record->kind == HA_EVENT_KIND_REQUEST && record->key.origin == event->previous &&
-			record->term == event->previous_term && strstr(record->text, HA_EVENT_DRILL_WORDS) == record->text &&
-			event->record->key.wall_us - record->key.wall_us < within_us)
+		if (record->code == HA_EV_ASK_DRILL && record->key.origin == event->previous &&
+			record->term == event->previous_term && event->record->key.wall_us - record->key.wall_us < within_us)
 			return true;
 	return false;
 }

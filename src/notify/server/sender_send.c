@@ -32,12 +32,6 @@ utc_offset_s(int64_t wall_us)
 	return local != NULL ? (int) local->tm_gmtoff : 0;
 }
 
-static void
-say(HaSeverity severity, const char *text)
-{
-	(void) ha_shmem_say(HA_EVENT_KIND_ALERT, severity, text);
-}
-
 /* ---- What came of it ---- */
 
 void
@@ -54,18 +48,6 @@ ha_sender_answer(HaOutgoing *outgoing, int64 number, HaVerdict verdict, uint32 t
 	(void) pg_atomic_compare_exchange_u32(&outgoing->state, &expected, HA_OUTGOING_DONE);
 }
 
-static void
-tell_channel(const HaSenderChannel *channel, HaVerdict verdict, const char *reason)
-{
-	char text[HA_EVENT_TEXT_SIZE];
-
-	if (verdict == HA_VERDICT_DELIVERED)
-		snprintf(text, sizeof(text), "notifications are sent to channel %s again", channel->view.name);
-	else
-		snprintf(text, sizeof(text), "notifications can't be sent to channel %s: %s", channel->view.name, reason);
-	say(verdict == HA_VERDICT_DELIVERED ? HA_SEVERITY_INFO : HA_SEVERITY_WARNING, text);
-}
-
 void
 ha_sender_wake_asker(void)
 {
@@ -73,15 +55,6 @@ ha_sender_wake_asker(void)
 
 	if (asker != 0)
 		ha_shmem_wake(&ha_notify_shmem->test_asker);
-}
-
-static HaEventRecord
-mark_of(const HaSenderChannel *channel, const HaClusterEvent *event)
-{
-	HaEventRecord mark = {.kind = HA_EVENT_KIND_ALERT, .severity = HA_SEVERITY_INFO};
-
-	ha_cluster_event_mark_text(event, channel->view.name, mark.text);
-	return mark;
 }
 
 static void
@@ -92,8 +65,8 @@ mark_events(HaSenderChannel *channel, uint32 count, const HaSenderTurn *turn)
 	for (uint32 i = 0; i < count; i++)
 	{
 		ha_outbox_done(&channel->outbox, &channel->record[i].key);
-		channel->mark[i] = mark_of(channel, &channel->event[i]);
-		say(HA_SEVERITY_INFO, channel->mark[i].text);
+		channel->mark[i] = ha_cluster_event_mark(&channel->event[i], channel->view.name);
+		(void) ha_shmem_say(channel->mark[i]);
 	}
 }
 
@@ -107,7 +80,8 @@ ha_sender_conclude(HaSenderChannel *channel, const HaNotifierAnswer *answer, con
 	channel->view.tried_us = turn->wall_us;
 	strlcpy(channel->view.answer, answer->reason, sizeof(channel->view.answer));
 	if (tell)
-		tell_channel(channel, verdict, answer->reason);
+		(void) ha_shmem_say(HA_EVENT(verdict == HA_VERDICT_DELIVERED ? HA_EV_CHANNEL_BACK : HA_EV_CHANNEL_FAILS,
+									 channel->view.name, answer->reason));
 	switch (channel->work)
 	{
 		case HA_NOTIFIER_EVENTS:
@@ -190,7 +164,7 @@ ha_sender_take_events(HaSenderChannel *channel, HaSenderTurn *turn)
 		channel->record[channel->event_count] = *event->record;
 		event->record = &channel->record[channel->event_count];
 		ha_outbox_done(&outbox, &event->record->key);
-		record[log.count++] = mark_of(channel, event);
+		record[log.count++] = ha_cluster_event_mark(event, channel->view.name);
 	}
 	turn->wait_us = Min(turn->wait_us, wait_us);
 	if (channel->event_count <= EVENTS_ALONE)

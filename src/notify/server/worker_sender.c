@@ -63,22 +63,20 @@ static int
 turn_alone(HaNow now)
 {
 	static uint64 number = 0;
-	HaEventRecord record = {0};
-	char text[HA_EVENT_TEXT_SIZE];
+	HaEventRecord record;
 
 	status.id = 1;
 	status.role = HA_ROLE_LEADER;
 	status.gate.open = true; /* nobody else sends */
 	status.lease_left_us = 1;
-	while (ha_shmem_hear(&record.member, &record.kind, &record.severity, text))
+	while (ha_shmem_hear(&record))
 	{
 		record.key = (HaEventKey){status.id, (uint64) MyStartTime, ++number, ha_clock_wall_us()};
-		ha_event_set_text(&record, text);
 		if (events.count == HA_EVENTS_KEPT)
 			memmove(events.record, events.record + 1, --events.count * sizeof(record));
 		events.record[events.count++] = record;
 		if (record.severity != HA_SEVERITY_INFO)
-			ereport(WARNING, errmsg("pg_haops: %s", record.text));
+			ereport(WARNING, errmsg("pg_haops: %s", ha_event_message(&record, HA_LANGUAGE_EN).text));
 	}
 	return ha_sender_serve(&status, (HaEventLog){.count = events.count, .record = events.record}, cluster_text(), now);
 }

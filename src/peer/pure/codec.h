@@ -36,7 +36,7 @@ typedef struct HaReader
 	uint16_t version; /* as in HaWriter */
 } HaReader;
 
-/* Protocol 3 appends fields to summaries, messages and the status. */
+/* Protocol 3 appends fields to summaries, messages, batches of events and the status. */
 static inline bool
 ha_before_protocol_3(uint16_t version)
 {

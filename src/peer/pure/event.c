@@ -3,7 +3,9 @@
  */
 #include "peer/pure/event.h"
 
-static_assert(HA_EVENTS_PER_FRAME * (4 + 8 + 8 + 8 + 8 + 4 + 1 + 4 + 8 + 8 + 2 + HA_EVENT_TEXT_SIZE + HA_SEAL_SIZE) <
+static_assert(HA_EVENTS_PER_FRAME *
+					  (4 + 8 + 8 + 8 + 8 + 4 + 1 + 4 + 8 + 8 + 2 + 8 + 2 * HA_EVENT_ARGS_MAX + HA_EVENT_TEXT_SIZE +
+					   HA_SEAL_SIZE) <
 				  60000,
 			  "a batch fits into a frame");
 
@@ -126,6 +128,24 @@ ha_get_event(HaReader *reader, HaEventRecord *record)
 		memset(record, 0, sizeof(*record));
 }
 
+static void
+put_code(HaWriter *writer, const HaEventRecord *record)
+{
+	ha_put_u32(writer, record->code);
+	ha_put_u32(writer, record->detail);
+	ha_put_bytes(writer, record->arg, sizeof(record->arg));
+}
+
+static void
+get_code(HaReader *reader, HaEventRecord *record)
+{
+	record->code = ha_get_u32(reader);
+	record->detail = ha_get_u32(reader);
+	ha_get_bytes(reader, record->arg, sizeof(record->arg));
+	for (int i = 0; i < HA_EVENT_ARGS_MAX; i++)
+		reader->bad |= (size_t) record->arg[i].start + record->arg[i].length > strlen(record->text);
+}
+
 void
 ha_put_event_batch(HaWriter *writer, const HaEventBatch *batch)
 {
@@ -134,6 +154,8 @@ ha_put_event_batch(HaWriter *writer, const HaEventBatch *batch)
 	ha_put_u32(writer, batch->count);
 	for (uint32_t i = 0; !writer->bad && i < batch->count; i++)
 		ha_put_event(writer, &batch->record[i]);
+	for (uint32_t i = 0; !ha_before_protocol_3(writer->version) && !writer->bad && i < batch->count; i++)
+		put_code(writer, &batch->record[i]);
 	for (uint32_t i = 0; batch->sealed && !writer->bad && i < batch->count; i++)
 		ha_put_bytes(writer, batch->record[i].seal, HA_SEAL_SIZE);
 }
@@ -145,6 +167,8 @@ ha_get_event_batch(HaReader *reader, HaEventBatch *batch)
 	batch->count = ha_get_u32_max(reader, HA_EVENTS_PER_FRAME);
 	for (uint32_t i = 0; i < batch->count; i++)
 		ha_get_event(reader, &batch->record[i]);
+	for (uint32_t i = 0; !ha_before_protocol_3(reader->version) && i < batch->count; i++)
+		get_code(reader, &batch->record[i]);
 	batch->sealed = !reader->bad && !ha_reader_done(reader);
 	for (uint32_t i = 0; batch->sealed && i < batch->count; i++)
 		ha_get_bytes(reader, batch->record[i].seal, HA_SEAL_SIZE);

@@ -29,8 +29,14 @@
 #define HA_EVENT_KIND_FAILOVER_DRILL 1009 /* one has passed (info), or failed */
 #define HA_EVENT_KIND_MAX 65535
 
-/* How the text of a request begins that breaks a leader on purpose. */
-#define HA_EVENT_DRILL_WORDS "a failover drill on member"
+#define HA_EVENT_ARGS_MAX 8
+
+/* Where an argument lies in the text of its record. */
+typedef struct HaEventArg
+{
+	uint8_t start;
+	uint8_t length;
+} HaEventArg;
 
 typedef struct HaEventKey
 {
@@ -49,7 +55,10 @@ typedef struct HaEventRecord
 	HaId member; /* that it speaks of, 0 = none or the origin */
 	HaLsn lsn;
 	int64_t value;
-	char text[HA_EVENT_TEXT_SIZE]; /* a sentence in printable ASCII */
+	uint32_t code;	 /* HaEventCode (status/pure/event_catalog.h); 0 = not known */
+	uint32_t detail; /* a value of the enum that the code calls for */
+	HaEventArg arg[HA_EVENT_ARGS_MAX];
+	char text[HA_EVENT_TEXT_SIZE]; /* the stored form, in printable ASCII; people get ha_event_message() */
 	uint8_t seal[HA_SEAL_SIZE];	   /* only on the way to and from a witness, and there (member/engine/seal.h) */
 } HaEventRecord;
 
@@ -69,6 +78,7 @@ typedef struct HaEventList
 	HaEventRecord record[HA_EVENTS_KEPT];
 } HaEventList;
 
+/* The stored form, without code and arguments. From protocol 3 on, a batch adds them. */
 extern void ha_put_event(HaWriter *writer, const HaEventRecord *record);
 extern void ha_get_event(HaReader *reader, HaEventRecord *record);
 

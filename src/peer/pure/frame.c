@@ -77,59 +77,6 @@ ha_answer_text(HaAnswer answer)
 	return "an answer that this release does not know";
 }
 
-void
-ha_request_text(const HaRequest *request, const char *member, char *text, size_t size)
-{
-	switch (request->kind)
-	{
-		case HA_REQUEST_ADD_MEMBER:
-			snprintf(text, size, "a new member, \"%s\"", member);
-			return;
-		case HA_REQUEST_DROP_MEMBER:
-			snprintf(text, size, "removal of member \"%s\"", member);
-			return;
-		case HA_REQUEST_SET_PRIORITY:
-			snprintf(text, size, "priority %u for member \"%s\"", request->member.priority, member);
-			return;
-		case HA_REQUEST_SET_ADDRESS:
-			snprintf(text, size, "another address for member \"%s\"", member);
-			return;
-		case HA_REQUEST_SET_SYNC:
-			snprintf(text, size, "commits wait for %u members, at least %u", request->k_wanted, request->k_min);
-			return;
-		case HA_REQUEST_PAUSE:
-			snprintf(text, size, "pause of automatic failover");
-			return;
-		case HA_REQUEST_RESUME:
-			snprintf(text, size, "end of the pause of automatic failover");
-			return;
-		case HA_REQUEST_TRANSFER:
-			if (member[0] != '\0')
-				snprintf(text, size, "switchover to member \"%s\"", member);
-			else
-				snprintf(text, size, "switchover to the best member");
-			return;
-		case HA_REQUEST_FORCE:
-			snprintf(text, size, "failover without a majority");
-			return;
-		case HA_REQUEST_SET_TAGS:
-			snprintf(text, size, "other tags for member \"%s\"", member);
-			return;
-		case HA_REQUEST_KILL:
-		case HA_REQUEST_FREEZE:
-		case HA_REQUEST_PARTITION:
-			snprintf(text, size, HA_EVENT_DRILL_WORDS " \"%s\"", member);
-			return;
-		case HA_REQUEST_RESTART:
-		case HA_REQUEST_RESTART_CLOSED:
-		case HA_REQUEST_CLONE:
-			snprintf(text, size, "%s of member \"%s\"", request->kind == HA_REQUEST_CLONE ? "clone" : "restart",
-					 member);
-			return;
-	}
-	snprintf(text, size, "a change that this release does not know");
-}
-
 /* ---- Envelope ---- */
 
 HaFrameError

@@ -176,7 +176,4 @@ extern void ha_get_reply(HaReader *reader, HaReply *reply);
 /* One word or a short sentence for people; never NULL. */
 extern const char *ha_answer_text(HaAnswer answer);
 
-/* What is asked for, in a few words; `member` is the name of the one that it concerns, empty when there is none. */
-extern void ha_request_text(const HaRequest *request, const char *member, char *text, size_t size);
-
 #endif

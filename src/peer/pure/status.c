@@ -208,3 +208,39 @@ ha_status_has_rule(const HaStatus *status, uint32_t k_wanted, uint32_t k_min)
 	return config->k_wanted == k_wanted && config->k_min == k_min && config->rule.sync == (k_wanted > 0) &&
 		config->rule.k >= k_min && ha_version_compare(status->committed, config->version) >= 0;
 }
+
+bool
+ha_status_leads(const HaStatus *status)
+{
+	return (status->role == HA_ROLE_LEADER || status->role == HA_ROLE_TRANSFERRING) && status->has_config &&
+		status->lease_left_us > 0;
+}
+
+bool
+ha_status_opens(const HaStatus *status)
+{
+	HaSet heard = 0;
+
+	for (uint32_t i = 0; i < status->summary_count; i++)
+	{
+		if (status->summary[i].seen_ms <= status->election_timeout_ms)
+			heard |= ha_set_of(status->summary[i].id);
+	}
+	return status->role == HA_ROLE_OPENING && status->has_config && !status->write_pending &&
+		ha_majority(heard, status->config.voters);
+}
+
+bool
+ha_status_take_summary(HaStatus *status, const HaStatus *other)
+{
+	const HaSummary *own = ha_status_summary(other, other->id);
+	uint32_t at = 0;
+
+	while (at < status->summary_count && status->summary[at].id != other->id)
+		at++;
+	if (own == NULL || at == HA_MEMBERS_MAX)
+		return false;
+	status->summary[at] = *own;
+	status->summary_count += at == status->summary_count ? 1 : 0;
+	return true;
+}

@@ -74,4 +74,16 @@ extern const HaSummary *ha_status_summary(const HaStatus *status, HaId id);
 /* Is the rule that follows from these numbers of synchronous standbys in force, and stored on a majority? */
 extern bool ha_status_has_rule(const HaStatus *status, uint32_t k_wanted, uint32_t k_min);
 
+/* True when the member that gave this status may take writes now. */
+extern bool ha_status_leads(const HaStatus *status);
+
+/*
+ * True when it is elected and a majority answers it, but it takes no writes yet. That can last until a standby has
+ * joined or was rewound (R37), so it takes requests and gives copies.
+ */
+extern bool ha_status_opens(const HaStatus *status);
+
+/* Copies what the other member says of itself; without a leader nobody else knows. False if it says nothing. */
+extern bool ha_status_take_summary(HaStatus *status, const HaStatus *other);
+
 #endif

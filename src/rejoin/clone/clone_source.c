@@ -169,20 +169,17 @@ ha_clone_source_run(HaClone *clone, HaFault *fault)
 }
 
 /* The member's last word on a rejoin that has failed. */
-static const char *
+static HaEventText
 failure_of(HaContact *contact, const HaMember *member)
 {
 	static HaEventRecord record[HA_EVENTS_KEPT];
 	HaPlace place = ha_operator_place(member);
 	HaSummary failed = {.id = member->id, .blocks = HA_BLOCK_REJOIN_FAILED};
 	HaFault ignored;
-	HaOperator *op = ha_contact_open(contact, &place, HA_CONTACT_ONE_US, &ignored);
-	uint32_t count = 0;
+	uint32_t count;
 
-	if (op != NULL)
-		(void) ha_operator_events(op, record, &count, HA_CONTACT_ONE_US, &ignored);
-	ha_operator_close(op);
-	return ha_members_reason(&failed, (HaEventLog){.record = record, .count = count});
+	(void) ha_contact_events(contact, &place, record, &count, HA_CONTACT_ONE_US, &ignored);
+	return ha_members_reason(&failed, (HaEventLog){.record = record, .count = count}, HA_LANGUAGE_EN);
 }
 
 bool
@@ -201,5 +198,5 @@ ha_clone_source_came(HaContact *contact, const HaMember *member, HaLsn since_lsn
 	}
 	return (ha_pgdata_lsn(said, &lsn) && lsn >= since_lsn) ||
 		ha_fault(fault, "mend that, and run this again", "%s was NOT copied, and runs with its old data: %s",
-				 member->name, failure_of(contact, member));
+				 member->name, failure_of(contact, member).text);
 }

@@ -120,17 +120,14 @@ end(void)
 	{
 		XLogArchiveForceDone(file);
 		ereport(LOG, errmsg("pg_haops: \"%s\" was left from its time as the leader, and is archived now", file));
-		if (strcmp(file, refused) == 0 &&
-			ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_INFO, HA_CLUSTER_EVENT_ARCHIVED))
+		if (strcmp(file, refused) == 0 && ha_shmem_say(HA_EVENT(HA_EV_ARCHIVED)))
 			refused[0] = '\0';
 	}
 	else if (refused[0] == '\0')
 	{
 		/* The event goes to the channels, and the output may have a secret. */
 		ereport(WARNING, errmsg("pg_haops: the archive command has failed for \"%s\": %s", file, child.output));
-		if (ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING,
-						 psprintf(HA_CLUSTER_EVENT_ARCHIVE_GAP "it does not take %s (exit code %d); see the log", file,
-								  child.exit_code)))
+		if (ha_shmem_say(HA_EVENT(HA_EV_ARCHIVE_GAP, file, HA_ARG_INT(child.exit_code))))
 			strlcpy(refused, file, sizeof(refused));
 	}
 }

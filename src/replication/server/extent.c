@@ -129,7 +129,6 @@ ha_extent_compare(HaPg *pg, const HaNode *node)
 	static bool said = false;
 	HaWatermark before = ha_replication_shmem->watermark;
 	bool shorter = is_below_watermark(pg, node, before);
-	char text[HA_EVENT_TEXT_SIZE];
 
 	if (shorter && wrote_discarded(node, before))
 		pg->told_blocks |= HA_BLOCK_NEEDS_CLONE;
@@ -148,10 +147,8 @@ ha_extent_compare(HaPg *pg, const HaNode *node)
 		said = false;
 	if (!shorter || said)
 		return;
-	snprintf(text, sizeof(text),
-			 HA_CLUSTER_EVENT_DATA_OLDER "the WAL ends at %X/%X on timeline %u, and went to %X/%X on timeline %u",
-			 LSN_FORMAT_ARGS(pg->replay_lsn), pg->tli, LSN_FORMAT_ARGS(before.lsn), before.tli);
-	said = ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_CRITICAL, text);
+	said = ha_shmem_say(HA_EVENT(HA_EV_DATA_OLDER, HA_ARG_LSN(pg->replay_lsn), HA_ARG_INT(pg->tli),
+								 HA_ARG_LSN(before.lsn), HA_ARG_INT(before.tli)));
 }
 
 void

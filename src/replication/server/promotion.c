@@ -102,7 +102,7 @@ ha_promotion_look(void)
 	/* After the end of recovery it was a late signal of our own. */
 	if (pg_atomic_exchange_u32(&ha_replication_shmem->promotion_refused, 0) == 0 || !RecoveryInProgress())
 		return;
-	ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING, "a promotion by hand was passed over");
+	ha_shmem_say(HA_EVENT(HA_EV_PROMOTION_IGNORED));
 	ereport(WARNING,
 			(errmsg("pg_haops: a promotion by hand is passed over: only the cluster makes a leader"),
 			 errhint(

@@ -136,8 +136,7 @@ end_pause(bool wanted, HaUs now_us)
 		return;
 	since_us = 0;
 	SetRecoveryPause(false);
-	ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING,
-				 "replay was paused, and goes on: the member could neither lead nor follow");
+	ha_shmem_say(HA_EVENT(HA_EV_REPLAY_RESUMED));
 }
 
 /* The oldest snapshot that anybody has. */

@@ -139,8 +139,7 @@ has_room(void)
 		room = room || !ReplicationSlotCtl->replication_slots[i].in_use;
 	room = room && SearchNamedReplicationSlot(HORIZON_SLOT, true) == NULL;
 	if (!room && !complained)
-		ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING,
-					 HA_CLUSTER_EVENT_NO_SLOT "the slot " HORIZON_SLOT " can't be made; raise max_replication_slots");
+		ha_shmem_say(HA_EVENT(HA_EV_NO_SLOT, HORIZON_SLOT));
 	complained = !room;
 	return room;
 }

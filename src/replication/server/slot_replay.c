@@ -140,8 +140,7 @@ complain(const char *name, const char *why)
 	if (!reachedConsistency || ha_clock_boot_us() < next_us)
 		return;
 	next_us = ha_clock_boot_us() + COMPLAIN_EVERY_US;
-	ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING,
-				 psprintf("slot %s does not follow the leader: %s", name, why));
+	ha_shmem_say(HA_EVENT(HA_EV_SLOT_BEHIND, name, why));
 }
 
 /* No lock or buffer is held while a record of this kind is replayed, so an error leaves only ours behind. */

@@ -177,13 +177,13 @@ ha_shmem_wake(pg_atomic_uint32 *field)
 /* ---- Events from other processes ---- */
 
 bool
-ha_shmem_say(uint32_t kind, HaSeverity severity, const char *text)
+ha_shmem_say(HaEventRecord event)
 {
-	return ha_shmem_say_of(0, kind, severity, text);
+	return ha_shmem_say_of(0, event);
 }
 
 bool
-ha_shmem_say_of(HaId member, uint32_t kind, HaSeverity severity, const char *text)
+ha_shmem_say_of(HaId member, HaEventRecord event)
 {
 	for (int i = 0; i < HA_SAYS_MAX; i++)
 	{
@@ -192,10 +192,8 @@ ha_shmem_say_of(HaId member, uint32_t kind, HaSeverity severity, const char *tex
 
 		if (!pg_atomic_compare_exchange_u32(&slot->state, &expected, SAY_CLAIMED))
 			continue;
-		slot->kind = kind;
-		slot->severity = severity;
-		slot->member = member;
-		strlcpy(slot->text, text, sizeof(slot->text));
+		slot->event = event;
+		slot->event.member = member;
 		pg_write_barrier();
 		pg_atomic_write_u32(&slot->state, SAY_POSTED);
 		ha_shmem_wake(&ha_shmem->ha_proc);
@@ -205,7 +203,7 @@ ha_shmem_say_of(HaId member, uint32_t kind, HaSeverity severity, const char *tex
 }
 
 bool
-ha_shmem_hear(HaId *member, uint32_t *kind, HaSeverity *severity, char text[HA_EVENT_TEXT_SIZE])
+ha_shmem_hear(HaEventRecord *event)
 {
 	for (int i = 0; i < HA_SAYS_MAX; i++)
 	{
@@ -214,11 +212,7 @@ ha_shmem_hear(HaId *member, uint32_t *kind, HaSeverity *severity, char text[HA_E
 		if (pg_atomic_read_u32(&slot->state) != SAY_POSTED)
 			continue;
 		pg_read_barrier();
-		*kind = slot->kind;
-		*severity = slot->severity;
-		*member = slot->member;
-		memcpy(text, slot->text, HA_EVENT_TEXT_SIZE);
-		text[HA_EVENT_TEXT_SIZE - 1] = '\0';
+		*event = slot->event;
 		pg_memory_barrier();
 		pg_atomic_write_u32(&slot->state, SAY_FREE);
 		return true;

@@ -16,7 +16,7 @@
 
 #include "consensus/pure/node.h"
 #include "port/atomics.h"
-#include "peer/pure/event.h"
+#include "status/pure/event_catalog.h"
 #include "peer/pure/frame.h"
 #include "peer/pure/status.h"
 
@@ -51,10 +51,7 @@ typedef struct HaRequestSlot
 typedef struct HaSaySlot
 {
 	pg_atomic_uint32 state;
-	uint32_t kind;
-	HaSeverity severity;
-	HaId member;
-	char text[HA_EVENT_TEXT_SIZE];
+	HaEventRecord event;
 } HaSaySlot;
 
 /* One writer (the ha worker), one reader (the maintenance worker, who may wait for the log). */
@@ -133,16 +130,16 @@ extern void ha_shmem_wake(pg_atomic_uint32 *field);
 /* ---- Queues ---- */
 
 /*
- * From any process but the ha worker: an event of this member that the core does not know of (HA_EVENT_KIND_...); it
+ * From any process but the ha worker: an event of this member that the core does not know of (see HA_EVENT()); it
  * is passed on to the other members. False when the queue is full.
  */
-extern bool ha_shmem_say(uint32_t kind, HaSeverity severity, const char *text);
+extern bool ha_shmem_say(HaEventRecord event);
 
 /* The same, about a member. */
-extern bool ha_shmem_say_of(HaId member, uint32_t kind, HaSeverity severity, const char *text);
+extern bool ha_shmem_say_of(HaId member, HaEventRecord event);
 
 /* Of the ha worker: takes one of them. */
-extern bool ha_shmem_hear(HaId *member, uint32_t *kind, HaSeverity *severity, char text[HA_EVENT_TEXT_SIZE]);
+extern bool ha_shmem_hear(HaEventRecord *event);
 
 /* Of the ha worker: a line for the server's log, written by the maintenance worker. When there is no room the line is
  * lost. */

@@ -41,6 +41,7 @@ complain(const HaTurns *turns, const char *text)
 	static uint64 failures = 0;
 	static HaUs failed_us = 0;
 	static HaUs counted_us = 0; /* a worker that is woken often fails often */
+	HaEventRecord event = HA_EVENT(turns->trouble, text);
 	bool counts = text != NULL && ha_clock_boot_us() - counted_us >= FAILED_MS * HA_US_PER_MS * 9 / 10;
 
 	if (text != NULL)
@@ -48,16 +49,17 @@ complain(const HaTurns *turns, const char *text)
 	else if (ha_clock_boot_us() - failed_us > CALM_US)
 		failures = 0;
 	counted_us = counts ? failed_us : counted_us;
-	if (counts && ++failures % FAILURES_AGAIN == FAILURES_TOLD && (turns->critical || failures == FAILURES_TOLD))
-		(void) ha_shmem_say(HA_EVENT_KIND_SERVER, turns->critical ? HA_SEVERITY_CRITICAL : HA_SEVERITY_WARNING,
-							psprintf("%s: %s", turns->trouble, text));
+	if (counts && ++failures % FAILURES_AGAIN == FAILURES_TOLD &&
+		(event.severity == HA_SEVERITY_CRITICAL || failures == FAILURES_TOLD))
+		(void) ha_shmem_say(event);
 	if (text == NULL)
 		told[0] = '\0';
 	else if (strncmp(told, text, sizeof(told) - 1) != 0)
 	{
 		strlcpy(told, text, sizeof(told));
 		ereport(WARNING,
-				(errmsg("pg_haops: %s in database \"%s\": %s", turns->trouble, ha_guc_database, text),
+				(errmsg("pg_haops: %s in database \"%s\": %s", ha_event_brief(&event, HA_LANGUAGE_EN).text,
+						ha_guc_database, text),
 				 errhint("It is tried again every few seconds.")));
 	}
 }

@@ -11,12 +11,12 @@
 #include "runtime/server/compat.h"
 
 #include "port/atomics.h"
+#include "status/pure/event_catalog.h"
 
 typedef struct HaTurns
 {
 	const char *name;				/* application_name */
-	const char *trouble;			/* what an error means, for the log */
-	bool critical;					/* when it lasts; else it is a warning */
+	HaEventCode trouble;			/* reports an error that lasts, with its message as the argument */
 	int (*turn)(void);				/* one turn; returns the milliseconds until the next one at the latest */
 	void (*failed)(void);			/* after an error: what is in memory may be wrong */
 	int (*always)(void);			/* after each turn, whatever came of it; returns milliseconds, too. May be NULL */

@@ -125,7 +125,6 @@ static void
 tell(char *output)
 {
 	char *cause = strstr(output, "LOG:  ");
-	char text[HA_EVENT_TEXT_SIZE];
 
 	while (cause != NULL && strstr(cause, "LOG:  skipping missing") == cause)
 		cause = strstr(cause + 1, "LOG:  ");
@@ -134,8 +133,7 @@ tell(char *output)
 	if (strstr(cause, ", near token") != NULL) /* it may be a password that has lost its quotes */
 		*strstr(cause, ", near token") = '\0';
 	ha_fault_clean(cause);
-	snprintf(text, sizeof(text), HA_MEMBERS_MISCONFIGURED "%.200s", cause);
-	ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING, text);
+	ha_shmem_say(HA_EVENT(HA_EV_MISCONFIGURED, cause));
 }
 
 bool
@@ -186,7 +184,7 @@ judge(HaChild *child)
 	if (bad)
 		tell(child->output);
 	else
-		ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_INFO, "its configuration files can be read again");
+		ha_shmem_say(HA_EVENT(HA_EV_CONFIG_READABLE));
 }
 
 void
@@ -265,14 +263,12 @@ ha_configuration_order_blocks(void)
 		return blocks;
 	told = blocks;
 	if (blocks == 0)
-		ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_INFO, "the settings that pg_haops keeps are in force again");
+		ha_shmem_say(HA_EVENT(HA_EV_SETTINGS_IN_FORCE));
 	else if (blocks & HA_BLOCK_NO_RELOAD)
-		ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING,
-					 "its postmaster passes no reload on: this member can't become the leader");
+		ha_shmem_say(HA_EVENT(HA_EV_NO_RELOAD));
 	else
 	{
-		ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING,
-					 "settings that pg_haops keeps are overridden: this member can't become the leader");
+		ha_shmem_say(HA_EVENT(HA_EV_OVERRIDDEN));
 		ereport(WARNING,
 				errmsg("pg_haops: server.conf is not included, or synchronous_standby_names is not as it stands there"),
 				errdetail("This member can't become the leader."),

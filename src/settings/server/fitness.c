@@ -267,10 +267,9 @@ look(void)
 	if (pg_atomic_exchange_u32(&ha_settings_shmem->unfit, unfit) == unfit)
 		return;
 	if (unfit != 0)
-		ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING,
-					 psprintf(HA_MEMBERS_MISCONFIGURED "%s", no_start != NULL ? no_start : no_lead));
+		ha_shmem_say(HA_EVENT(HA_EV_MISCONFIGURED, no_start != NULL ? no_start : no_lead));
 	else
-		ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_INFO, "its configuration files are those of a member again");
+		ha_shmem_say(HA_EVENT(HA_EV_CONFIG_FIT));
 }
 
 void

@@ -261,9 +261,8 @@ tell_change(const char *text)
 	HaLedgerEntry entry;
 
 	if (ha_ledger_next_entry(&text, &entry))
-		(void) ha_shmem_say(HA_EVENT_KIND_REQUEST, HA_SEVERITY_INFO,
-							psprintf("version %d of the cluster's settings, asked for at %.*s from %s", entry.version,
-									 entry.stamp.length, entry.stamp.at, MyProcPort->remote_host));
+		(void) ha_shmem_say(HA_EVENT(HA_EV_ASK_SETTINGS, HA_ARG_INT(entry.version),
+									 pnstrdup(entry.stamp.at, entry.stamp.length), MyProcPort->remote_host));
 }
 
 static void

@@ -70,9 +70,9 @@ tell(char *refusal)
 	ha_guc_state_path(NULL, state);
 	(void) (refuses ? ha_files_write_line(state, FINDING_FILE, refusal) : ha_files_remove(state, FINDING_FILE));
 	if (refuses)
-		ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING, psprintf(HA_MEMBERS_LOCKS_OUT "%s", refusal));
+		ha_shmem_say(HA_EVENT(HA_EV_WOULD_LOCK_OUT, refusal));
 	else
-		ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_INFO, "it would admit the leader's clients again");
+		ha_shmem_say(HA_EVENT(HA_EV_WOULD_ADMIT));
 }
 
 /* The words are in any language; the library's name is among them. */
@@ -286,8 +286,7 @@ warn_of_leader(HaId before)
 	ha_guc_state_path(FINDING_FILE, path);
 	finding = ha_files_read(path, MAXPGPATH, NULL);
 	if (finding != NULL)
-		ha_shmem_say_of(before, HA_EVENT_KIND_SERVER, HA_SEVERITY_CRITICAL,
-						psprintf(HA_CLUSTER_EVENT_LOCKS_OUT "%.*s", (int) strcspn(finding, "\n"), finding));
+		ha_shmem_say_of(before, HA_EVENT(HA_EV_LOCKS_OUT, pnstrdup(finding, strcspn(finding, "\n"))));
 	free(finding);
 	(void) unlink(path);
 	return true;

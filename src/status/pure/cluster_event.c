@@ -396,10 +396,7 @@ kind_of_unfenced(HaEventLog log, HaClusterEvent *event)
 static HaClusterEventKind
 kind_of_server(const HaEventRecord *record)
 {
-	if (record->severity == HA_SEVERITY_CRITICAL || ha_cluster_event_begins(record, HA_CLUSTER_EVENT_NO_RULES) ||
-		ha_cluster_event_begins(record, HA_CLUSTER_EVENT_NO_ALERTS) ||
-		ha_cluster_event_begins(record, HA_CLUSTER_EVENT_ARCHIVE_GAP) ||
-		ha_cluster_event_begins(record, HA_CLUSTER_EVENT_NO_SLOT))
+	if (record->severity == HA_SEVERITY_CRITICAL || ha_event_type(record->code)->sent)
 		return HA_CLUSTER_EVENT_TROUBLE;
 	if (ha_cluster_event_discarded_commits(record) != 0)
 		return HA_CLUSTER_EVENT_DISCARDED;

@@ -2,7 +2,7 @@
  * cluster_event.h: which events of the cluster people are notified of.
  *
  * They are derived from the log of events, which is the same on all members. That an event was sent to a channel is
- * also recorded there, as a mark (see ha_cluster_event_mark_text()). So every member knows what is still to be sent,
+ * also recorded there, as a mark (see ha_cluster_event_mark()). So every member knows what is still to be sent,
  * and a new leader continues where the old one stopped.
  *
  * One cause has one message at its beginning and one at its end: a leader that is down is told by the failover, and a
@@ -15,7 +15,7 @@
 #define HA_STATUS_PURE_CLUSTER_EVENT_H
 
 #include "consensus/pure/config.h"
-#include "peer/pure/event.h"
+#include "status/pure/event_catalog.h"
 
 /* kind, short name, how long the record must stand before it is sent (ms), shown as good news */
 #define HA_CLUSTER_EVENT_LIST(X) \
@@ -51,34 +51,8 @@ typedef enum HaClusterEventKind
 	HA_CLUSTER_EVENT_COUNT
 } HaClusterEventKind;
 
-/* The text of a record of the server, for a member that has never had a leader to lose. */
-#define HA_CLUSTER_EVENT_LEADERLESS "this member has heard no leader since its start"
-
-/* How the record of a rewind begins, and what stands before the number of commits that it has discarded. */
-#define HA_CLUSTER_EVENT_WAL "WAL from "
-#define HA_CLUSTER_EVENT_COMMITS " was discarded, with "
-
-/* How the text of a record of the server begins, when no rule can tell of it. */
-#define HA_CLUSTER_EVENT_NO_ALERTS "alerts can't be kept"
-#define HA_CLUSTER_EVENT_NO_HEALTH "it answers no health checks: "
-#define HA_CLUSTER_EVENT_NO_RULES "alert rules can't be evaluated"
-#define HA_CLUSTER_EVENT_ARCHIVE_GAP "the archive may have a gap: "
-#define HA_CLUSTER_EVENT_NO_SLOT "a failover can break logical slots: "
-
-/* And of some that are critical; all critical ones are sent. Only a beginning counts: others' names may follow it. */
-#define HA_CLUSTER_EVENT_LOCKS_OUT "it leads, and may lock clients out: "
-#define HA_CLUSTER_EVENT_DATA_OLDER "its data is older than it was: "
-#define HA_CLUSTER_EVENT_STUCK "the leader resigns: "
-
-/* The texts by which it says that one of those is over. They are not sent. */
-#define HA_CLUSTER_EVENT_ARCHIVED "the archive has taken the WAL that it had refused"
-#define HA_CLUSTER_EVENT_UNSTUCK "the leader is not stuck any more"
-
 /* While alerts do not work that is said so often: a silence may have covered it, or a channel be new. */
 #define HA_CLUSTER_EVENT_AGAIN_US (INT64_C(1800) * 1000 * 1000)
-
-/* The text of a record of a server that was a primary when it ended without a shutdown. */
-#define HA_CLUSTER_EVENT_CRASHED "it has crashed as a primary, and was started again"
 
 /* Older events are not sent, unless their trouble lasts; haops.events still shows them. */
 #define HA_CLUSTER_EVENT_AGE_MAX_US (INT64_C(86400) * 1000 * 1000)
@@ -131,9 +105,6 @@ extern bool ha_cluster_event_of(HaEventLog log, uint32_t index, HaClusterEvent *
 
 /* Does the record say that its member has no leader: that it is silent, has resigned or was never heard? */
 extern bool ha_cluster_event_misses_leader(const HaEventRecord *record);
-
-/* Is it a record of the server whose text begins so? */
-extern bool ha_cluster_event_begins(const HaEventRecord *record, const char *beginning);
 
 /* How many commits the record says were discarded: 0 = none, or it is not about that; -1 = an unknown number. */
 extern long ha_cluster_event_discarded_commits(const HaEventRecord *record);
@@ -200,12 +171,25 @@ extern int64_t ha_cluster_event_from_us(const HaClusterEvent *event);
  */
 extern bool ha_cluster_event_marked(HaEventLog log, uint32_t index);
 
+/* The arguments of a mark. */
+enum
+{
+	HA_MARK_CHANNEL = 1,
+	HA_MARK_KIND,
+	HA_MARK_SEVERITY,
+	HA_MARK_NAME,
+	HA_MARK_MEMBER,
+	HA_MARK_ORIGIN,
+	HA_MARK_RUN,
+	HA_MARK_NUMBER
+};
+
 /*
  * A mark is a record of kind HA_EVENT_KIND_ALERT and severity INFO: the receiver of the channel confirmed the event.
- * ha_cluster_event_mark_key() reads the text that ha_cluster_event_mark_text() wrote. It returns false for any other
- * text, and for a mark of another channel than `channel` (NULL = any).
+ * ha_cluster_event_mark_key() gives the key of that event. It returns false for any other record, and for a mark of
+ * another channel than `channel` (NULL = any).
  */
-extern void ha_cluster_event_mark_text(const HaClusterEvent *event, const char *channel, char text[HA_EVENT_TEXT_SIZE]);
+extern HaEventRecord ha_cluster_event_mark(const HaClusterEvent *event, const char *channel);
 extern bool ha_cluster_event_mark_key(const HaEventRecord *record, const char *channel, HaEventKey *key);
 
 /*

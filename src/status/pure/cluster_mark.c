@@ -1,52 +1,32 @@
 /*
- * cluster_mark.c: of cluster_event.h, the marks of what was sent, and what else is read from the texts of records.
+ * cluster_mark.c: of cluster_event.h, the marks of what was sent, and what follows from the types of events.
  */
 #include <string.h>
 
 #include "status/pure/cluster_event.h"
 
-/* Reads digits and the character after them. */
-static bool
-read_number(const char **from, char closing, uint64_t *number)
-{
-	int digits = 0;
-
-	for (*number = 0; **from >= '0' && **from <= '9' && digits < 19; digits++)
-		*number = *number * 10 + (uint64_t) (*(*from)++ - '0');
-	return digits > 0 && *(*from)++ == closing;
-}
-
 bool
 ha_cluster_event_mark_key(const HaEventRecord *record, const char *channel, HaEventKey *key)
 {
-	static const char head[] = "sent to ";
-	static const char middle[] = ", event ";
-	const char *from;
 	uint64_t origin;
 
 	memset(key, 0, sizeof(*key));
 	if (record->kind != HA_EVENT_KIND_ALERT || record->severity != HA_SEVERITY_INFO ||
-		strncmp(record->text, head, sizeof(head) - 1) != 0)
+		(record->code != HA_EV_SENT && record->code != HA_EV_SENT_FENCE_END && record->code != HA_EV_SENT_UNNAMED) ||
+		(channel != NULL && !ha_event_arg_is(record, HA_MARK_CHANNEL, channel)))
 		return false;
-	from = record->text + sizeof(head) - 1;
-	if (channel != NULL && (strncmp(from, channel, strlen(channel)) != 0 || from[strlen(channel)] != ':'))
+	origin = ha_event_number(record, HA_MARK_ORIGIN);
+	if (origin == 0 || origin > HA_ID_MAX)
 		return false;
-	from = strstr(from, middle);
-	if (from == NULL)
-		return false;
-	from += sizeof(middle) - 1;
-	if (!read_number(&from, '/', &origin) || origin == 0 || origin > HA_ID_MAX || !read_number(&from, '/', &key->run) ||
-		!read_number(&from, '\0', &key->number))
-		return false;
-	key->origin = (HaId) origin;
+	*key = (HaEventKey){(HaId) origin, ha_event_number(record, HA_MARK_RUN), ha_event_number(record, HA_MARK_NUMBER),
+						0};
 	return true;
 }
 
 bool
 ha_cluster_event_misses_leader(const HaEventRecord *record)
 {
-	return record->kind == HA_NOTE_LEADER_LOST || record->kind == HA_NOTE_RESIGNED ||
-		(record->kind == HA_EVENT_KIND_SERVER && strcmp(record->text, HA_CLUSTER_EVENT_LEADERLESS) == 0);
+	return record->kind == HA_NOTE_LEADER_LOST || record->kind == HA_NOTE_RESIGNED || record->code == HA_EV_LEADERLESS;
 }
 
 static bool
@@ -115,22 +95,12 @@ ha_cluster_event_marked(HaEventLog log, uint32_t index)
 	return false;
 }
 
-bool
-ha_cluster_event_begins(const HaEventRecord *record, const char *beginning)
-{
-	return record->kind == HA_EVENT_KIND_SERVER && strncmp(record->text, beginning, strlen(beginning)) == 0;
-}
-
 long
 ha_cluster_event_discarded_commits(const HaEventRecord *record)
 {
-	const char *count = strstr(record->text, HA_CLUSTER_EVENT_COMMITS);
-	uint64_t commits;
-
-	if (!ha_cluster_event_begins(record, HA_CLUSTER_EVENT_WAL) || count == NULL)
-		return 0;
-	count += strlen(HA_CLUSTER_EVENT_COMMITS);
-	return read_number(&count, ' ', &commits) ? (long) commits : -1;
+	if (record->code == HA_EV_DISCARDED_UNCOUNTED)
+		return -1;
+	return record->code == HA_EV_DISCARDED ? (long) ha_event_number(record, 4) : 0;
 }
 
 bool
@@ -150,11 +120,10 @@ bool
 ha_cluster_event_stays(HaEventLog log, const HaClusterEvent *event)
 {
 	const HaEventRecord *record = event->record;
-	bool gap = ha_cluster_event_begins(record, HA_CLUSTER_EVENT_ARCHIVE_GAP);
-	bool locks_out = ha_cluster_event_begins(record, HA_CLUSTER_EVENT_LOCKS_OUT);
-	bool stays = gap || locks_out || is_still_stuck(event) || ha_cluster_event_begins(record, HA_CLUSTER_EVENT_NO_SLOT);
+	const HaEventType *type = ha_event_type(is_still_stuck(event) ? HA_EV_STUCK : record->code);
+	bool stays = type->lasts != HA_MOMENTARY || is_still_stuck(event);
 
-	/* All but a gap are troubles of a leader. One that locks clients out becomes the measure for the others, and
+	/* A leader that locks clients out becomes the measure for the others, and
 	 * neither it nor they say it again: only the leader before it, the record's member, is known to admit the clients.
 	 */
 	for (const HaEventRecord *next = log.record; stays && next < log.record + log.count; next++)
@@ -162,9 +131,10 @@ ha_cluster_event_stays(HaEventLog log, const HaClusterEvent *event)
 		bool own = next->key.origin == record->key.origin;
 
 		if (next->kind == HA_NOTE_OPENED && next->term > record->term)
-			stays = gap || (locks_out && next->key.origin != record->member);
-		else if (own && next > record && (gap || is_still_stuck(event)))
-			stays = !ha_cluster_event_begins(next, gap ? HA_CLUSTER_EVENT_ARCHIVED : HA_CLUSTER_EVENT_UNSTUCK);
+			stays = type->lasts == HA_UNTIL_ENDED ||
+				(type->lasts == HA_UNTIL_MEMBER_LEADS && next->key.origin != record->member);
+		else if (own && next > record && type->ended_by != HA_EV_UNKNOWN)
+			stays = next->code != type->ended_by;
 	}
 	return stays;
 }
@@ -173,8 +143,7 @@ bool
 ha_cluster_event_concerns_all(const HaClusterEvent *event)
 {
 	if (event->kind == HA_CLUSTER_EVENT_TROUBLE)
-		return !ha_cluster_event_begins(event->record, HA_CLUSTER_EVENT_NO_HEALTH) &&
-			!ha_cluster_event_begins(event->record, HA_CLUSTER_EVENT_DATA_OLDER);
+		return !ha_event_type(event->record->code)->local;
 	return (ha_cluster_event_lasts(event) && event->kind != HA_CLUSTER_EVENT_DOWN) || event->stalls ||
 		event->kind == HA_CLUSTER_EVENT_PAUSED || event->kind == HA_CLUSTER_EVENT_FAILOVER ||
 		event->kind == HA_CLUSTER_EVENT_DISCARDED || event->kind == HA_CLUSTER_EVENT_FORCED ||
@@ -188,8 +157,7 @@ ha_cluster_event_follows_stall(HaEventLog log, const HaEventRecord *opening)
 
 	for (const HaEventRecord *record = log.record; record < opening; record++)
 		if (record->key.origin == opening->key.origin && record->key.run == opening->key.run)
-			stuck = ha_cluster_event_begins(record, HA_CLUSTER_EVENT_STUCK) ||
-				(stuck && record->kind != HA_NOTE_OPENED);
+			stuck = record->code == HA_EV_STUCK || (stuck && record->kind != HA_NOTE_OPENED);
 	return stuck;
 }
 

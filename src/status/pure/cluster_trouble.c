@@ -1,7 +1,6 @@
 /*
  * cluster_trouble.c: of cluster_event.h, the troubles that a channel was told of, by its marks, and what ends them.
  */
-#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -9,10 +8,6 @@
 
 #define OPEN_MAX 32
 #define NEW_RECORDS 64
-
-/* That a fence was told is known only to the one who was cut off, until it is back. So a mark says if it has ended it.
- */
-#define ENDS_FENCE ", ending a fence"
 
 static const char *const severities[] = {"info", "warning", "critical"};
 
@@ -34,35 +29,32 @@ ha_cluster_event_ends_fence(const HaClusterEvent *event)
 	return ends;
 }
 
-void
-ha_cluster_event_mark_text(const HaClusterEvent *event, const char *channel, char text[HA_EVENT_TEXT_SIZE])
+/* Only the member that was cut off knows that its fence was sent, until it is back. So a mark says if it ends one. */
+HaEventRecord
+ha_cluster_event_mark(const HaClusterEvent *event, const char *channel)
 {
 	const HaEventKey *key = &event->record->key;
 
-	snprintf(text, HA_EVENT_TEXT_SIZE,
-			 "sent to %s: %s (%s) of %s (member %" PRIu32 ")%s, event %" PRIu32 "/%" PRIu64 "/%" PRIu64, channel,
-			 ha_cluster_event_name(event->kind), severities[event->severity],
-			 event->name[0] != '\0' ? event->name : "-", ha_cluster_event_about(event),
-			 ha_cluster_event_ends_fence(event) ? ENDS_FENCE : "", key->origin, key->run, key->number);
+	return HA_EVENT(ha_cluster_event_ends_fence(event) ? HA_EV_SENT_FENCE_END : HA_EV_SENT, channel,
+					ha_cluster_event_name(event->kind), severities[event->severity],
+					event->name[0] != '\0' ? event->name : "-", HA_ARG_INT(ha_cluster_event_about(event)),
+					HA_ARG_INT(key->origin), HA_ARG_INT(key->run), HA_ARG_INT(key->number));
 }
 
-/* "sent to ops: down (warning) of n3 (member 3), event 1/2/3". False for a mark that names no kind. */
+/* False for a mark that names no kind. */
 static bool
 read_mark(const HaEventRecord *mark, HaClusterTrouble *told)
 {
-	char kind[24];
-	char severity[12];
-	unsigned member;
-
 	*told = (HaClusterTrouble){.kind = HA_CLUSTER_EVENT_COUNT, .since_us = mark->key.wall_us};
-	if (sscanf(mark->text, "sent to %*[^:]: %23s (%11[a-z]) of %31s (member %2u)", kind, severity, told->name,
-			   &member) != 4)
+	if (mark->code == HA_EV_SENT_UNNAMED)
 		return false;
-	told->member = member;
+	snprintf(told->name, sizeof(told->name), "%.*s", HA_NAME_SIZE - 1, ha_event_arg(mark, HA_MARK_NAME).text);
+	told->member = (HaId) ha_event_number(mark, HA_MARK_MEMBER);
 	for (int i = 0; i < HA_CLUSTER_EVENT_COUNT; i++)
-		told->kind = strcmp(kind, ha_cluster_event_name(i)) == 0 ? (HaClusterEventKind) i : told->kind;
+		told->kind = ha_event_arg_is(mark, HA_MARK_KIND, ha_cluster_event_name(i)) ? (HaClusterEventKind) i :
+																					 told->kind;
 	for (int i = 0; i <= HA_SEVERITY_CRITICAL; i++)
-		told->severity = strcmp(severity, severities[i]) == 0 ? (HaSeverity) i : told->severity;
+		told->severity = ha_event_arg_is(mark, HA_MARK_SEVERITY, severities[i]) ? (HaSeverity) i : told->severity;
 	return told->kind != HA_CLUSTER_EVENT_COUNT;
 }
 
@@ -181,7 +173,7 @@ find_open(HaEventLog log)
 			continue;
 		record = find_record(log, &key);
 		told.since_us = record != NULL ? record->key.wall_us : told.since_us;
-		note_told(&open, &told, record, strstr(log.record[i].text, ENDS_FENCE) != NULL);
+		note_told(&open, &told, record, log.record[i].code == HA_EV_SENT_FENCE_END);
 	}
 	return open;
 }

@@ -6,6 +6,39 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+static const struct
+{
+	const char *name[HA_LANGUAGE_COUNT]; /* a role has its English from ha_role_name() */
+	HaSeverity severity;
+} states[HA_STATE_COUNT] = {[HA_ROLE_HELD] = {{NULL, "未参与集群"}, HA_SEVERITY_WARNING},
+							[HA_ROLE_FOLLOWER] = {{NULL, "跟随者"}, HA_SEVERITY_WARNING},
+							[HA_ROLE_CANDIDATE] = {{NULL, "候选者"}, HA_SEVERITY_WARNING},
+							[HA_ROLE_ELECTED] = {{NULL, "已当选"}, HA_SEVERITY_WARNING},
+							[HA_ROLE_PROMOTING] = {{NULL, "正在提升"}, HA_SEVERITY_WARNING},
+							[HA_ROLE_OPENING] = {{NULL, "准备接受写入"}, HA_SEVERITY_WARNING},
+							[HA_ROLE_LEADER] = {{NULL, "主库"}, HA_SEVERITY_INFO},
+							[HA_ROLE_TRANSFERRING] = {{NULL, "正在切换"}, HA_SEVERITY_WARNING},
+							[HA_ROLE_RESIGNING] = {{NULL, "正在卸任"}, HA_SEVERITY_WARNING},
+							[HA_ROLE_RESIGNED] = {{NULL, "已卸任"}, HA_SEVERITY_WARNING},
+							[HA_ROLE_REJOINING] = {{NULL, "正在重新加入"}, HA_SEVERITY_WARNING},
+#define HA_STATE_ROW(state, english, chinese, severity) \
+	[HA_STATE_##state] = {{english, chinese}, HA_SEVERITY_##severity},
+							HA_STATE_LIST(HA_STATE_ROW)
+#undef HA_STATE_ROW
+};
+
+const char *
+ha_state_name(HaMemberState state, HaLanguage language)
+{
+	return states[state].name[language] != NULL ? states[state].name[language] : ha_role_name((HaRole) state);
+}
+
+HaSeverity
+ha_state_severity(HaMemberState state)
+{
+	return states[state].severity;
+}
+
 static const char *
 role_of(const HaStatus *status, const HaMember *member)
 {
@@ -30,38 +63,40 @@ is_delayed(const HaMember *member, const HaSummary *summary)
 		(summary->blocks & ~(uint32_t) (HA_BLOCK_NO_WAL | HA_BLOCK_HELD_UP)) == HA_BLOCK_APPLY_DELAY;
 }
 
-static const char *
+static HaMemberState
 state_of(const HaStatus *status, const HaMember *member, const HaSummary *summary)
 {
 	if (is_itself_leader(status, member))
-		return status->role == HA_ROLE_LEADER && status->lease_left_us == 0 ? "fenced" : ha_role_name(status->role);
+		return status->role == HA_ROLE_LEADER && status->lease_left_us == 0 ? HA_STATE_FENCED :
+																			  (HaMemberState) status->role;
 	/* Without a leader nobody tells of the others any more: what is known of them is old. */
 	if (status->leader == 0 && member->id == status->id)
-		return ha_role_name(status->role);
+		return (HaMemberState) status->role;
 	if (status->leader == 0)
-		return ha_set_has(status->reaches & status->reached_by, member->id) ? "running" : "unknown";
+		return ha_set_has(status->reaches & status->reached_by, member->id) ? HA_STATE_RUNNING : HA_STATE_UNKNOWN;
 	if (summary == NULL)
-		return "unknown";
+		return HA_STATE_UNKNOWN;
 	if (summary->seen_ms > status->election_timeout_ms)
-		return (summary->blocks & HA_BLOCK_BEING_COPIED) && !ha_set_has(status->config.voters, member->id) ? "joining" :
-																											 "silent";
+		return (summary->blocks & HA_BLOCK_BEING_COPIED) && !ha_set_has(status->config.voters, member->id) ?
+			HA_STATE_JOINING :
+			HA_STATE_SILENT;
 	if (member->id == status->leader)
-		return "leader";
+		return HA_STATE_LEADER;
 	if ((member->flags & HA_MEMBER_DATA) == 0)
-		return "voting";
+		return HA_STATE_VOTING;
 	if (summary->blocks & HA_BLOCKS_CLONE)
-		return "needs a clone";
+		return HA_STATE_NEEDS_CLONE;
 	if (summary->blocks & HA_BLOCK_REJOIN_FAILED)
-		return "can't rejoin";
+		return HA_STATE_CANT_REJOIN;
 	if (summary->blocks & HA_BLOCK_BEING_COPIED)
-		return "joining";
+		return HA_STATE_JOINING;
 	if (summary->primary)
-		return "deposed primary";
+		return HA_STATE_DEPOSED;
 	if (is_delayed(member, summary))
-		return "delayed";
+		return HA_STATE_DELAYED;
 	if (summary->joined_term != status->term)
-		return "joining";
-	return summary->blocks != 0 ? "blocked" : "following";
+		return HA_STATE_JOINING;
+	return summary->blocks != 0 ? HA_STATE_BLOCKED : HA_STATE_FOLLOWING;
 }
 
 static bool
@@ -72,8 +107,7 @@ is_well(const HaMemberRow *row)
 		 !(row->summary->blocks &
 		   (HA_BLOCK_MISCONFIGURED | HA_BLOCK_NOT_IN_CHARGE | HA_BLOCK_BLANK_TABLESPACE | HA_BLOCK_SLOTS_FULL |
 			HA_BLOCK_NO_FOLLOWERS | HA_BLOCKS_UNUSABLE))) &&
-		(strcmp(row->state, "leader") == 0 || strcmp(row->state, "voting") == 0 ||
-		 strcmp(row->state, "following") == 0 || row->delayed);
+		ha_state_severity(row->state) == HA_SEVERITY_INFO;
 }
 
 HaMemberRow
@@ -91,8 +125,11 @@ ha_members_row(const HaStatus *status, const HaMember *member)
 	row.state = state_of(status, member, row.summary);
 	row.votes = ha_set_has(status->config.voters, member->id);
 	if (data && member->id != status->leader)
-		row.sync = rule->sync && rule->k > 0 && ha_set_has(rule->sync_set, member->id) ? "quorum" : "async";
-	row.delayed = strcmp(row.state, "delayed") == 0;
+	{
+		row.quorum = rule->sync && rule->k > 0 && ha_set_has(rule->sync_set, member->id);
+		row.sync = row.quorum ? "quorum" : "async";
+	}
+	row.delayed = row.state == HA_STATE_DELAYED;
 	row.well = is_well(&row);
 	if (is_itself_leader(status, member))
 		row.lease_ms = status->lease_left_us / HA_US_PER_MS;
@@ -138,14 +175,6 @@ told_silent(HaEventLog log, HaId id)
 	return silent;
 }
 
-static bool
-announces_restart(const HaEventRecord *record)
-{
-	return record->kind == HA_NOTE_HANDING_OVER || record->kind == HA_NOTE_RESTART ||
-		(record->kind == HA_EVENT_KIND_REQUEST &&
-		 (strncmp(record->text, "restart", 7) == 0 || strncmp(record->text, "clone", 5) == 0));
-}
-
 static uint32_t
 silence_allowed_ms(const HaStatus *status, HaEventLog log, HaId id)
 {
@@ -157,7 +186,7 @@ silence_allowed_ms(const HaStatus *status, HaEventLog log, HaId id)
 	{
 		if (record->key.origin != id)
 			continue;
-		if (announces_restart(record))
+		if (ha_event_type(record->code)->restarts)
 			restarts = true;
 		else if (record->kind == HA_NOTE_TRANSFER_ABORTED)
 			restarts = false;
@@ -195,99 +224,41 @@ ha_members_untold(const HaStatus *status, HaEventLog log, bool *silent)
 	return NULL;
 }
 
-const char *
+HaEventText
 ha_members_page(HaEventLog log, HaId id)
 {
-	size_t length = strlen(HA_MEMBERS_PAGE);
-
 	for (uint32_t i = log.count; i-- > 0;)
-	{
 		if (log.record[i].kind == HA_EVENT_KIND_PAGE && log.record[i].key.origin == id)
-			return strncmp(log.record[i].text, HA_MEMBERS_PAGE, length) == 0 ? log.record[i].text + length : "";
-	}
+			return ha_event_arg(&log.record[i], 1);
+	return (HaEventText){""};
+}
+
+const HaEventRecord *
+ha_members_explanation(HaId id, uint32_t blocks, HaEventLog log)
+{
+	bool told = (blocks & (HA_BLOCK_NEEDS_CLONE | HA_BLOCK_REJOIN_FAILED | HA_BLOCK_MISCONFIGURED)) != 0;
+
+	for (uint32_t i = log.count; told && i-- > 0;)
+		if (log.record[i].key.origin == id && ha_event_type(log.record[i].code)->explains)
+			return &log.record[i];
 	return NULL;
 }
 
-const char *
-ha_members_reason(const HaSummary *summary, HaEventLog log)
+HaEventText
+ha_members_reason(const HaSummary *summary, HaEventLog log, HaLanguage language)
 {
-	bool told = (summary->blocks & (HA_BLOCK_NEEDS_CLONE | HA_BLOCK_REJOIN_FAILED | HA_BLOCK_MISCONFIGURED)) != 0;
-	int bit = 0;
+	/* A full disk is the likely cause of its other blocks. */
+	uint32_t blocks = summary->blocks & HA_BLOCK_DISK_FULL ? HA_BLOCK_DISK_FULL : ha_blocks_shown(summary->blocks);
+	const HaEventRecord *event = ha_members_explanation(summary->id, blocks, log);
+	HaEventText reason = {""};
 
-	if (summary->blocks & HA_BLOCK_DISK_FULL) /* the likely cause of its other blocks */
-		return ha_members_next_block(HA_BLOCK_DISK_FULL, &bit);
-	for (uint32_t i = log.count; told && i-- > 0;)
-	{
-		const HaEventRecord *event = &log.record[i];
-
-		if (event->key.origin == summary->id &&
-			(strncmp(event->text, HA_MEMBERS_CANT_REJOIN, strlen(HA_MEMBERS_CANT_REJOIN)) == 0 ||
-			 strncmp(event->text, HA_MEMBERS_NEEDS_CLONE, strlen(HA_MEMBERS_NEEDS_CLONE)) == 0 ||
-			 strncmp(event->text, HA_CLUSTER_EVENT_NO_HEALTH, strlen(HA_CLUSTER_EVENT_NO_HEALTH)) == 0 ||
-			 strncmp(event->text, HA_MEMBERS_LOCKS_OUT, strlen(HA_MEMBERS_LOCKS_OUT)) == 0 ||
-			 strncmp(event->text, HA_MEMBERS_MISCONFIGURED, strlen(HA_MEMBERS_MISCONFIGURED)) == 0))
-			return event->text;
-	}
-	return ha_members_next_block(summary->blocks & (HA_BLOCK_BEING_COPIED | HA_BLOCK_DATA_OLDER) ?
-									 summary->blocks & ~(uint32_t) HA_BLOCK_INCONSISTENT :
-									 summary->blocks,
-								 &bit);
-}
-
-const char *
-ha_members_remedy(uint32_t blocks)
-{
-	if (blocks & HA_BLOCK_DISK_FULL)
-		return "free or add space for its data directory and pg_wal; never delete WAL files by hand";
-	if (blocks & HA_BLOCK_WENT_BACK)
-		return "remove it with pg_haops leave, and join it anew";
-	if (blocks & HA_BLOCK_NO_RELOAD)
-		return "look at the state of its postmaster with ps; if that hangs, kill it, and start the server";
-	if (blocks & HA_BLOCK_NOT_IN_CHARGE)
-		return "let its postgresql.conf end with the lines of pg_haops (the last one includes server.conf of its "
-			   "state directory), take synchronous_standby_names out of postgresql.auto.conf, and reload";
-	if (blocks & HA_BLOCK_BLANK_TABLESPACE)
-		return "mount its volume; if that is lost for good, or its log says that another one has come, stop its "
-			   "server, and run pg_haops rejoin --clone there; the log also says how to accept a volume as it is";
-	if (blocks & HA_BLOCK_WAL_REMOVED)
-		return "stop its server, and run pg_haops rejoin --clone there; if it was just copied, first raise the "
-			   "leader's max_slot_wal_keep_size";
-	if (blocks & HA_BLOCKS_CLONE)
-		return "stop its server, and run pg_haops rejoin --clone there";
-	if (blocks & HA_BLOCK_BEING_COPIED)
-		return blocks & HA_BLOCK_REJOIN_FAILED ?
-			"it tries again, and pg_haops doctor there names the cause; if that lasts, stop its server, and run "
-			"pg_haops rejoin --clone there" :
-			"wait; its log tells how far it is";
-	if ((blocks & HA_BLOCK_DATA_OLDER) && (blocks & HA_BLOCK_NO_WAL))
-		return "with a leader, stop its server, and run pg_haops rejoin --clone there; without one, run pg_haops "
-			   "failover --force on the member with the most WAL";
-	if (blocks & HA_BLOCK_DATA_OLDER)
-		return "it catches up when another member leads; if none is elected, run pg_haops failover --force on the "
-			   "member with the most WAL";
-	if (blocks & HA_BLOCK_MISCONFIGURED)
-		return "mend that there; reload for a changed file, and restart it for a setting that needs that";
-	if (blocks & HA_BLOCK_LOGINS_FAIL)
-		return "its log has the error; if shared memory is missing, set RemoveIPC=no in logind.conf and restart it";
-	if (blocks & HA_BLOCK_NO_FOLLOWERS)
-		return "copy the lines of pg_haops from another member's, and reload";
-	if (blocks & HA_BLOCK_PAUSED_REPLAY)
-		return "SELECT pg_wal_replay_resume() there ends the pause";
-	if (blocks & HA_BLOCK_APPLY_DELAY)
-		return "if the delay is meant, say so by pg_haops priority NAME 0; else set recovery_min_apply_delay = 0 there";
-	if (blocks & HA_BLOCK_REPLAY_STANDS)
-		return "look at its disks, its log, and its startup process in pg_stat_activity; a long record takes time";
-	if (blocks & HA_BLOCK_SLOTS_FULL)
-		return "drop one of its slots with pg_drop_replication_slot(), or raise max_replication_slots";
-	if (blocks & HA_BLOCK_LACKS_SLOT)
-		return "pg_haops doctor names it: let its consumer catch up, or drop it; a copy needs room in "
-			   "max_replication_slots, and the leader's max_slot_wal_keep_size";
-	if (blocks & HA_BLOCK_HELD_UP)
-		return "it goes on when that ends: see haops.long_transactions there, and its max_standby_archive_delay";
-	if (blocks & HA_BLOCK_NO_WAL)
-		return "its log says why; if a record of the leader's WAL is invalid, stop its server, and run pg_haops rejoin "
-			   "--clone there";
-	return blocks & HA_BLOCK_CLOSED ? "set hot_standby = on there, and restart it" : NULL;
+	if (event != NULL)
+		return ha_event_message(event, language);
+	if (blocks & (HA_BLOCK_BEING_COPIED | HA_BLOCK_DATA_OLDER))
+		blocks &= ~(uint32_t) HA_BLOCK_INCONSISTENT;
+	if (blocks != 0)
+		snprintf(reason.text, sizeof(reason.text), "%s", ha_block_text(ha_blocks_first(blocks), language));
+	return reason;
 }
 
 bool
@@ -322,39 +293,9 @@ ha_members_may_clone(const HaStatus *status, HaUs now_us, HaUs *since_us)
 const char *
 ha_members_next_block(uint32_t blocks, int *bit)
 {
-	static const char *const name[] = {"replay paused",
-									   "recovery_min_apply_delay",
-									   "not consistent",
-									   "settings overridden",
-									   "no WAL comes",
-									   "the leader no longer has the WAL that it needs",
-									   "its WAL can't be rewound",
-									   "its last rejoin failed",
-									   "being copied",
-									   "it is not configured to take over",
-									   "still recovering",
-									   "it lacks a replication slot of the leader",
-									   "its data is older than it was, or is left from a failed copy",
-									   "its state is older than it was, and it is ignored",
-									   "the volume of a tablespace is blank or old",
-									   "it has no room for the replication slot of a member",
-									   "its replay stands still",
-									   "hot_standby is off, so logins can't be tried",
-									   "its postmaster passes no reload on",
-									   "a query holds up its replay, so no WAL comes",
-									   "its pg_hba.conf lets no standby connect again",
-									   NULL, /* HA_BLOCKS_UNPROVEN are not shown */
-									   NULL,
-									   "logins fail with a server error",
-									   "its disk is full"};
-
-	blocks &= blocks & HA_BLOCK_NO_RELOAD ? ~(uint32_t) HA_BLOCK_NOT_IN_CHARGE : blocks;
-	blocks &= blocks & HA_BLOCK_HELD_UP ? ~(uint32_t) HA_BLOCK_NO_WAL : blocks;
-	for (; *bit < (int) (sizeof(name) / sizeof(name[0])); (*bit)++)
-	{
-		if ((blocks & (UINT32_C(1) << *bit)) != 0 && name[*bit] != NULL)
-			return name[(*bit)++];
-	}
+	for (blocks = ha_blocks_shown(blocks); *bit < HA_BLOCK_BITS; (*bit)++)
+		if (blocks >> *bit & 1)
+			return ha_block_text((uint32_t) (*bit)++, HA_LANGUAGE_EN);
 	return NULL;
 }
 

@@ -8,6 +8,36 @@
 
 #include "status/pure/cluster_event.h"
 #include "peer/pure/status.h"
+#include "status/pure/blocks.h"
+
+/* state, its name in haops.cluster, in Chinese, severity (INFO: the member can be well) */
+#define HA_STATE_LIST(X) \
+	X(FENCED, "fenced", "已隔离", CRITICAL) \
+	X(UNKNOWN, "unknown", "状态未知", WARNING) \
+	X(RUNNING, "running", "运行中", WARNING) \
+	X(SILENT, "silent", "无应答", CRITICAL) \
+	X(VOTING, "voting", "参与投票", INFO) \
+	X(NEEDS_CLONE, "needs a clone", "需要重新克隆", CRITICAL) \
+	X(CANT_REJOIN, "can't rejoin", "无法重新加入", CRITICAL) \
+	X(JOINING, "joining", "正在加入", WARNING) \
+	X(DEPOSED, "deposed primary", "已被取代的主库", CRITICAL) \
+	X(DELAYED, "delayed", "延迟回放", INFO) \
+	X(BLOCKED, "blocked", "不能成为主库", CRITICAL) \
+	X(FOLLOWING, "following", "跟随中", INFO)
+
+/* A member that leads, or has no leader, shows its own HaRole. The other states follow those values. */
+typedef enum HaMemberState
+{
+	HA_STATE_LEADER = HA_ROLE_LEADER,
+	HA_STATE_LAST_ROLE = HA_ROLE_COUNT - 1,
+#define HA_STATE_ENUM(state, ...) HA_STATE_##state,
+	HA_STATE_LIST(HA_STATE_ENUM)
+#undef HA_STATE_ENUM
+	HA_STATE_COUNT
+} HaMemberState;
+
+extern const char *ha_state_name(HaMemberState state, HaLanguage language);
+extern HaSeverity ha_state_severity(HaMemberState state);
 
 typedef struct HaMemberRow
 {
@@ -15,8 +45,9 @@ typedef struct HaMemberRow
 	const HaSummary *summary; /* NULL = nothing is known of it */
 	const char *kind;		  /* data, witness */
 	const char *role;		  /* leader, standby, learner, witness */
-	const char *state;		  /* one word or two: what is to be said of it first */
 	const char *sync;		  /* quorum, async; NULL for the leader and witnesses */
+	HaMemberState state;
+	bool quorum; /* commits may wait for it */
 	bool votes;
 	bool well;		   /* it is where it should be, and answers */
 	bool delayed;	   /* on purpose: nothing waits for its replay */
@@ -51,24 +82,14 @@ extern const HaMember *ha_members_untold(const HaStatus *status, HaEventLog log,
 /* True for this member, and on the leader for one that it hears now. */
 extern bool ha_members_is_back(const HaStatus *status, HaId id);
 
-/* How the events begin by which a member says why it does not come back; the cause follows. */
-#define HA_MEMBERS_CANT_REJOIN "can't rejoin: "
-#define HA_MEMBERS_NEEDS_CLONE "needs a clone: "
-#define HA_MEMBERS_MISCONFIGURED "its configuration files have errors: "
-#define HA_MEMBERS_LOCKS_OUT "it would not serve as the leader does: "
+/* The address that the member last announced for its page, unchecked; empty = none. */
+extern HaEventText ha_members_page(HaEventLog log, HaId id);
 
-/* How the event begins by which a member tells where its page is; "http://" or "https://" and HOST:PORT follow. */
-#define HA_MEMBERS_PAGE "its page is at "
+/* The member's last event that says more about one of these blocks; NULL = none. */
+extern const HaEventRecord *ha_members_explanation(HaId id, uint32_t blocks, HaEventLog log);
 
-/* What the member told so last, unchecked; empty = it has none any more, NULL = it has told nothing. */
-#define HA_MEMBERS_NO_PAGE "it serves no page any more"
-extern const char *ha_members_page(HaEventLog log, HaId id);
-
-/* Why a member does not come back, by its own last word, or else what blocks it; NULL = nothing is known. */
-extern const char *ha_members_reason(const HaSummary *summary, HaEventLog log);
-
-/* What to do about the blocks, NULL = it depends. */
-extern const char *ha_members_remedy(uint32_t blocks);
+/* Why a member does not come back, by its own last word, or else what blocks it; empty = nothing is known. */
+extern HaEventText ha_members_reason(const HaSummary *summary, HaEventLog log, HaLanguage language);
 
 /*
  * May the member whose status this is begin a clone? Not while the leader is being copied for another one. Two that

@@ -1,18 +1,15 @@
 /*
  * past.c: see past.h.
  */
-#include <stdio.h>
-
 #include "status/pure/members.h"
 #include "status/pure/past.h"
 
-/* 'member "n3" has not been heard for 4 s' */
 static int64_t
 silent_us(const HaEventRecord *record)
 {
-	unsigned seconds = HA_MEMBERS_SILENT_MS / 1000;
+	uint32_t seconds = record->code == HA_EV_MEMBER_SILENT ? (uint32_t) ha_event_number(record, 2) :
+															 HA_MEMBERS_SILENT_MS / 1000;
 
-	(void) sscanf(record->text, "member %*s has not been heard for %5u", &seconds);
 	return (int64_t) seconds * 1000 * HA_US_PER_MS;
 }
 

@@ -10,34 +10,25 @@
 
 static const struct
 {
-	const char *english;
-	const char *chinese;
+	const char *reason[HA_LANGUAGE_COUNT];
+	const char *remedy[HA_LANGUAGE_COUNT];
 } reasons[HA_READINESS_COUNT] = {
-#define HA_READINESS_ROW(reason, english, chinese) {english, chinese},
+#define HA_READINESS_ROW(code, reason, reason_zh, remedy, remedy_zh) {{reason, reason_zh}, {remedy, remedy_zh}},
 	HA_READINESS_LIST(HA_READINESS_ROW)
 #undef HA_READINESS_ROW
 };
 
 const char *
-ha_readiness_text(HaReadiness readiness, bool chinese)
+ha_readiness_text(HaReadiness readiness, HaLanguage language)
 {
 	assert((unsigned) readiness < HA_READINESS_COUNT);
-	return chinese ? reasons[readiness].chinese : reasons[readiness].english;
+	return reasons[readiness].reason[language];
 }
 
-HaReadiness
-ha_readiness_of_text(const char *text)
+const char *
+ha_readiness_remedy(HaReadiness readiness, HaLanguage language)
 {
-	size_t length = strlen(text);
-
-	for (int i = 0; i < HA_READINESS_COUNT; i++)
-	{
-		size_t tail = strlen(reasons[i].english);
-
-		if (tail <= length && strcmp(text + length - tail, reasons[i].english) == 0)
-			return (HaReadiness) i;
-	}
-	return HA_READINESS_COUNT;
+	return reasons[readiness].remedy[language];
 }
 
 /* The members that answered the leader within the election timeout, without itself. */

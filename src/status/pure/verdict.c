@@ -59,9 +59,8 @@ heard_by(const HaStatus *leader)
 	return heard;
 }
 
-/* The status that the leader would give, as far as a follower can tell. False when no primary is known to lead. */
-static bool
-as_the_leader(const HaStatus *status, HaStatus *leader)
+bool
+ha_verdict_as_leader(const HaStatus *status, HaStatus *leader)
 {
 	const HaSummary *summary = ha_status_summary(status, status->leader);
 
@@ -105,7 +104,7 @@ ha_verdict(const HaStatus *status, HaVerdictFacts facts)
 {
 	const HaConfig *config = &status->config;
 	HaStatus leader;
-	bool known = as_the_leader(status, &leader);
+	bool known = ha_verdict_as_leader(status, &leader);
 	HaClusterVerdict verdict = {.readiness = HA_READINESS_UNKNOWN};
 
 	verdict.heard = known ? heard_by(&leader) : ha_set_of(status->id) | (status->reaches & status->reached_by);

@@ -69,4 +69,7 @@ extern const char *ha_verdict_level(HaVerdictCode code);
 /* Of a leader's status: do too few members follow it, while it may not go on without them? */
 extern bool ha_verdict_lacks_standbys(const HaStatus *leader);
 
+/* The status that the leader would give, as far as a follower can tell. False when no primary is known to lead. */
+extern bool ha_verdict_as_leader(const HaStatus *status, HaStatus *leader);
+
 #endif

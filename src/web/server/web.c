@@ -75,7 +75,6 @@ ha_web_announce(const HaStatus *status, HaEventLog log, HaNow now)
 	static HaWebSettings settings;
 	static HaUs again_us;
 	const HaMember *self = status->has_config ? ha_config_member(&status->config, status->id) : NULL;
-	const char *told = ha_members_page(log, status->id);
 	const char *page = "";
 
 	if (self == NULL || now.mono_us < again_us)
@@ -88,11 +87,10 @@ ha_web_announce(const HaStatus *status, HaEventLog log, HaNow now)
 		page = psprintf(strchr(host, ':') != NULL ? "http%s://[%s]:%u" : "http%s://%s:%u",
 						settings.cert_file[0] != '\0' ? "s" : "", host, settings.port);
 	}
-	if (strcmp(told != NULL ? told : "", page) == 0)
+	if (strcmp(ha_members_page(log, status->id).text, page) == 0)
 		return;
 	again_us = now.mono_us + ANNOUNCE_AGAIN_US;
-	ha_shmem_say(HA_EVENT_KIND_PAGE, HA_SEVERITY_INFO,
-				 page[0] != '\0' ? psprintf(HA_MEMBERS_PAGE "%s", page) : HA_MEMBERS_NO_PAGE);
+	ha_shmem_say(HA_EVENT(page[0] != '\0' ? HA_EV_PAGE : HA_EV_NO_PAGE, page));
 }
 
 /* ---- The process ---- */
@@ -136,13 +134,16 @@ judge(const char *error, HaNow now)
 	last_us = error != NULL || last_us == 0 ? now.mono_us : last_us;
 	if (error != NULL && last_us - first_us >= SURE_US && fails != severity)
 	{
+		HaEventRecord event = HA_EVENT(HA_EV_NO_HEALTH, error);
+
+		event.severity = severity;
 		pg_atomic_write_u32(&ha_web_shmem->web_fails, severity);
-		ha_shmem_say(HA_EVENT_KIND_SERVER, severity, psprintf(HA_CLUSTER_EVENT_NO_HEALTH "%s", error));
+		ha_shmem_say(event);
 	}
 	else if (fails != 0 && now.mono_us - last_us >= SURE_US)
 	{
 		pg_atomic_write_u32(&ha_web_shmem->web_fails, 0);
-		ha_shmem_say(HA_EVENT_KIND_SERVER, HA_SEVERITY_INFO, "its health checks fail no more");
+		ha_shmem_say(HA_EVENT(HA_EV_HEALTH_BACK));
 	}
 }
 

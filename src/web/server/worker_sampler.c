@@ -199,7 +199,7 @@ void
 ha_worker_sampler_main(Datum arg)
 {
 	const HaTurns turns = {.name = "pg_haops sampler",
-						   .trouble = "a sample for the metrics or the page can't be taken",
+						   .trouble = HA_EV_NO_SAMPLE,
 						   .turn = turn,
 						   .failed = note_failure,
 						   .always = soon_again,

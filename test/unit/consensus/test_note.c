@@ -7,6 +7,7 @@
 #include <cmocka.h>
 
 #include "consensus/pure/note.h"
+#include "status/pure/event_catalog.h"
 
 /* As long as an event's text may be. */
 #define TEXT_SIZE 256
@@ -41,7 +42,7 @@ test_sentences(void **state)
 		char text[2 * TEXT_SIZE];
 
 		ha_note_text(&note, "abcdefghijklmnopqrstuvwxyz01234", text, sizeof(text));
-		assert_in_range(strlen(text), 10, TEXT_SIZE - 1);
+		assert_in_range(strlen(text), 10, TEXT_SIZE - 2);
 		assert_null(strchr(text, '%'));
 		assert_true(text[strlen(text) - 1] != '.');
 	}

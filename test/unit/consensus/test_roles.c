@@ -8,6 +8,7 @@
 
 #include "consensus/pure/note.h"
 #include "consensus/pure/roles.h"
+#include "status/pure/event_catalog.h"
 
 /*
  * The roles that can be reached from this one, itself included, as bits. That an assertion may fail (HOLD) is no way

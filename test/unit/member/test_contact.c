@@ -15,9 +15,9 @@ a_pause_is_no_lease(void **state)
 	HaStatus status = {.role = HA_ROLE_LEADER, .has_config = true, .config.paused = true, .write_pending = true};
 
 	(void) state;
-	assert_false(ha_contact_leads(&status));
+	assert_false(ha_status_leads(&status));
 	status.lease_left_us = 1;
-	assert_true(ha_contact_leads(&status));
+	assert_true(ha_status_leads(&status));
 }
 
 static void
@@ -31,9 +31,9 @@ a_leader_that_waits_needs_a_majority(void **state)
 					   .summary = {{.id = 1}, {.id = 2, .seen_ms = 3001}, {.id = 3, .seen_ms = 3001}}};
 
 	(void) state;
-	assert_false(ha_contact_opens(&status));
+	assert_false(ha_status_opens(&status));
 	status.summary[2].seen_ms = 3000;
-	assert_true(ha_contact_opens(&status));
+	assert_true(ha_status_opens(&status));
 }
 
 int

@@ -514,13 +514,13 @@ test_events_are_the_same_everywhere(void **state)
 	assert_true(ha_engine_event_count(crew[1].engine) > 5);
 	assert_null(ha_engine_event(crew[1].engine, HA_EVENTS_KEPT));
 	heard = crew[3].heard_events;
-	ha_engine_say(crew[1].engine, 0, HA_EVENT_KIND_HOOK, HA_SEVERITY_INFO, "a hook ended");
+	ha_engine_say(crew[1].engine, HA_EVENT(HA_EV_HOOK_EXITED, "promote", "0", "1"));
 	CREW_UNTIL(crew[3].heard_events > heard);
 	CREW_UNTIL(same_events());
 
 	/* A member that was away gets what it missed when it comes back. */
 	crew_kill(3);
-	ha_engine_say(crew[2].engine, 0, HA_EVENT_KIND_HOOK, HA_SEVERITY_INFO, "another hook ended");
+	ha_engine_say(crew[2].engine, HA_EVENT(HA_EV_HOOK_EXITED, "promote", "0", "1"));
 	crew_start(3);
 	begun_us = ha_clock_now().boot_us;
 	CREW_UNTIL(same_events());

@@ -14,6 +14,7 @@
 #include "status/pure/readiness.h"
 #include "common/pure/text.h"
 #include "test/unit/support/sample.h"
+#include "test/unit/support/events.h"
 
 static HaConfig config;
 static HaEventRecord record;
@@ -120,8 +121,8 @@ test_discarded_commits(void **state)
 
 	(void) state;
 	record.kind = HA_EVENT_KIND_SERVER;
-	ha_event_set_text(&record,
-					  HA_CLUSTER_EVENT_WAL "x" HA_CLUSTER_EVENT_COMMITS "19124 commits; it is kept in /a/lost/1");
+	set_stored_text(&record,
+					"WAL from 0/1 to 0/2 on timeline 1 was discarded, with 19124 commits; it is kept in /a/lost/1");
 	assert_true(ha_cluster_event_of((HaEventLog){1, &record, NULL}, 0, &event));
 	for (int language = 0; language < 2; language++)
 	{
@@ -129,7 +130,7 @@ test_discarded_commits(void **state)
 		ha_card_make(&card, &event, &context);
 		assert_int_equal(card.colour, HA_CARD_RED);
 		assert_non_null(strstr(card.title, language == HA_LANGUAGE_ZH ? "n2 的 19124 个提交" : "19124 commits of n2"));
-		assert_non_null(strstr(card.detail, "/a/lost/1"));
+		assert_non_null(strstr(card.detail, language == HA_LANGUAGE_ZH ? "已保留在 /a/lost/1" : "kept in /a/lost/1"));
 		ha_notification_of_event(&notification, &event, &context);
 		assert_non_null(strstr(notification.description, "/a/lost/1"));
 	}
@@ -155,13 +156,12 @@ test_reason_in_chinese(void **state)
 {
 	(void) state;
 	event.kind = HA_CLUSTER_EVENT_UNREADY;
-	snprintf(record.text, sizeof(record.text), "the next failure will not fail over: %s",
-			 ha_readiness_text(HA_READINESS_NO_MAJORITY, false));
+	record = HA_EVENT_WITH(HA_READINESS_NO_MAJORITY, HA_EV_NOT_READY);
 	ha_card_make(&card, &event, &context);
-	assert_string_equal(card.detail, ha_readiness_text(HA_READINESS_NO_MAJORITY, false));
+	assert_string_equal(card.detail, ha_readiness_text(HA_READINESS_NO_MAJORITY, HA_LANGUAGE_EN));
 	context.language = HA_LANGUAGE_ZH;
 	ha_card_make(&card, &event, &context);
-	assert_string_equal(card.detail, ha_readiness_text(HA_READINESS_NO_MAJORITY, true));
+	assert_string_equal(card.detail, ha_readiness_text(HA_READINESS_NO_MAJORITY, HA_LANGUAGE_ZH));
 }
 
 static void
@@ -307,13 +307,14 @@ test_words_of_others(void **state)
 {
 	(void) state;
 	event.kind = HA_CLUSTER_EVENT_HOOK_FAILED;
-	snprintf(record.text, sizeof(record.text), "hook promote ended with status 1 after 2 ms: token=secret");
+	record.kind = HA_EVENT_KIND_HOOK;
+	set_stored_text(&record, "hook promote ended with status 1 after 2 ms: token=secret");
 	ha_card_make(&card, &event, &context);
 	assert_string_equal(card.detail, "hook promote ended with status 1 after 2 ms");
 
 	event.kind = HA_CLUSTER_EVENT_TROUBLE;
 	record.kind = HA_EVENT_KIND_SERVER;
-	snprintf(record.text, sizeof(record.text), HA_CLUSTER_EVENT_LOCKS_OUT HA_CLUSTER_EVENT_NO_ALERTS ". Run: x");
+	set_stored_text(&record, "it leads, and may lock clients out: alerts can't be kept. Run: x");
 	ha_card_make(&card, &event, &context);
 	assert_non_null(strstr(card.title, "may be refused"));
 	assert_null(strstr(card.detail, "Run:"));

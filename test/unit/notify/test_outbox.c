@@ -11,6 +11,7 @@
 
 #include "notify/pure/outbox.h"
 #include "test/unit/support/sample.h"
+#include "test/unit/support/events.h"
 
 #define SECOND_US (INT64_C(1000) * 1000)
 #define HAPPENED_US (1000 * SECOND_US)
@@ -100,7 +101,7 @@ test_silence_only_puts_off_what_stays(void **state)
 	outbox.silences = &silences;
 	record[0].kind = HA_EVENT_KIND_SERVER;
 	record[0].severity = HA_SEVERITY_CRITICAL;
-	snprintf(record[0].text, sizeof(record[0].text), HA_CLUSTER_EVENT_LOCKS_OUT "x");
+	set_stored_text(&record[0], "it leads, and may lock clients out: x");
 	assert_int_equal(posts_after_s(), 0);
 	snprintf(silences.silence[0].pattern[1], sizeof(silences.silence[0].pattern[1]), "*");
 	assert_false(ha_outbox_next(&outbox, log, HA_SEVERITY_INFO, &status, HAPPENED_US + SECOND_US, &event, &wait_us));
@@ -144,16 +145,14 @@ test_stuck_leader_is_no_good_news(void **state)
 	record[0].key.wall_us -= 2 * HA_CLUSTER_EVENT_AGE_MAX_US; /* so that only the opening is due */
 	record[0].kind = HA_EVENT_KIND_SERVER;
 	record[0].severity = HA_SEVERITY_CRITICAL;
-	snprintf(record[0].text, sizeof(record[0].text), HA_CLUSTER_EVENT_STUCK "the postmaster is stopped");
+	set_stored_text(&record[0], "the leader resigns: the postmaster is stopped");
 	log.count = 2;
 	assert_true(ha_outbox_next(&outbox, log, HA_SEVERITY_CRITICAL, &status, HAPPENED_US, &event, &wait_us));
 	assert_int_equal(event.kind, HA_CLUSTER_EVENT_FIRST_LEADER);
 	assert_false(event.mended);
 	assert_true(ha_cluster_event_concerns_all(&event));
 	assert_true(ha_cluster_event_stays(log, &event));
-	record[2] = (HaEventRecord){.key = {2, 1, 3, HAPPENED_US},
-								.kind = HA_EVENT_KIND_SERVER,
-								.text = HA_CLUSTER_EVENT_UNSTUCK};
+	record[2] = (HaEventRecord){.key = {2, 1, 3, HAPPENED_US}, .kind = HA_EVENT_KIND_SERVER, .code = HA_EV_UNSTUCK};
 	log.count = 3;
 	assert_false(ha_cluster_event_stays(log, &event));
 }
@@ -199,7 +198,7 @@ test_leaves_a_leader_that_posts_alone(void **state)
 	record[0].key.origin = 1;
 	record[1].key = (HaEventKey){1, 1, 2, HAPPENED_US + 50 * SECOND_US};
 	record[1].kind = HA_EVENT_KIND_ALERT;
-	snprintf(record[1].text, sizeof(record[1].text), "sent to ops: failover, event 3/1/1");
+	set_stored_text(&record[1], "sent to ops: failover, event 3/1/1");
 	log.count = 2;
 	assert_int_equal(posts_after_s(), 120);
 	log.channel = "another";
@@ -296,7 +295,7 @@ test_each_channel_has_its_own_marks(void **state)
 	assert_true(ha_outbox_next(&outbox, log, HA_SEVERITY_INFO, &status, HAPPENED_US, &event, &wait_us));
 	record[1].key = (HaEventKey){2, 1, 2, HAPPENED_US};
 	record[1].kind = HA_EVENT_KIND_ALERT;
-	ha_cluster_event_mark_text(&event, "ops", record[1].text);
+	set_stored_text(&record[1], ha_cluster_event_mark(&event, "ops").text);
 	log.count = 2;
 	assert_false(ha_outbox_next(&outbox, log, HA_SEVERITY_INFO, &status, HAPPENED_US, &event, &wait_us));
 	log.channel = "dba";
@@ -354,7 +353,7 @@ test_who_heard_of_no_leader_hears_of_the_next(void **state)
 	record[0].term = 9;
 	record[1] = (HaEventRecord){.key = {2, 1, 7, HAPPENED_US}, .kind = HA_NOTE_LEADER_LOST, .term = 8, .member = 3};
 	record[2] = (HaEventRecord){.key = {2, 1, 8, HAPPENED_US}, .kind = HA_EVENT_KIND_ALERT};
-	ha_cluster_event_mark_text(&lost, log.channel, record[2].text);
+	set_stored_text(&record[2], ha_cluster_event_mark(&lost, log.channel).text);
 	log.count = 2;
 	assert_false(ha_outbox_next(&outbox, log, HA_SEVERITY_CRITICAL, &status, HAPPENED_US, &event, &wait_us));
 	log.count = 3;
@@ -383,7 +382,7 @@ send_next(HaId member)
 	status.id = member;
 	if (!ha_outbox_next(&outbox, log, HA_SEVERITY_CRITICAL, &status, HAPPENED_US + 50 * SECOND_US, &event, &wait_us))
 		return (HaClusterEvent){0};
-	ha_cluster_event_mark_text(&event, log.channel, append(member, HA_EVENT_KIND_ALERT, 8)->text);
+	set_stored_text(append(member, HA_EVENT_KIND_ALERT, 8), ha_cluster_event_mark(&event, log.channel).text);
 	return event;
 }
 

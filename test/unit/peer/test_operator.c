@@ -127,7 +127,7 @@ find_leader(void)
 	ha_contact_add(&contact, "127.0.0.1", nobody);
 	CLAIM(contact.count == 3);
 	CLAIM(ha_contact_leader(&contact, &status, NULL, LIMIT_US, &fault));
-	CLAIM(ha_contact_leads(&status));
+	CLAIM(ha_status_leads(&status));
 	CLAIM(ha_contact_request(&contact, 0, &request, &reply, LIMIT_US, &fault));
 	CLAIM(ha_contact_leader(&contact, &status, NULL, LIMIT_US, &fault));
 	CLAIM(ha_config_member(&status.config, 2)->priority == 7);

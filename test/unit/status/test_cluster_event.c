@@ -11,6 +11,7 @@
 
 #include "status/pure/cluster_event.h"
 #include "status/pure/past.h"
+#include "test/unit/support/events.h"
 
 #define SECOND_US (INT64_C(1000) * 1000)
 
@@ -48,7 +49,7 @@ mark(uint32_t number)
 
 	assert_true(ha_cluster_event_of(log, number - 1, &event));
 	r = say(1, 1, HA_EVENT_KIND_ALERT, 0);
-	ha_cluster_event_mark_text(&event, "ops", r->text);
+	set_stored_text(r, ha_cluster_event_mark(&event, "ops").text);
 }
 
 /* Says which alerts the log makes now, as one text. */
@@ -376,10 +377,10 @@ test_marks(void **state)
 	(void) state;
 	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++)
 	{
-		snprintf(r->text, sizeof(r->text), "%s", bad[i]);
+		set_stored_text(r, bad[i]);
 		assert_false(ha_cluster_event_mark_key(r, NULL, &key));
 	}
-	snprintf(r->text, sizeof(r->text), "sent to ops: failover, event 31/18446744073709/7");
+	set_stored_text(r, "sent to ops: failover, event 31/18446744073709/7");
 	assert_false(ha_cluster_event_mark_key(r, "op", &key));
 	assert_false(ha_cluster_event_mark_key(r, "ops2", &key));
 	assert_true(ha_cluster_event_mark_key(r, NULL, &key));
@@ -403,13 +404,15 @@ test_what_no_rule_tells(void **state)
 		const char *text;
 		bool sent;
 	} all[] = {
-		{HA_SEVERITY_CRITICAL, HA_CLUSTER_EVENT_LOCKS_OUT "x", true},
+		{HA_SEVERITY_CRITICAL, "it leads, and may lock clients out: x", true},
 		{HA_SEVERITY_CRITICAL, "whatever is critical", true},
-		{HA_SEVERITY_WARNING, HA_CLUSTER_EVENT_ARCHIVE_GAP "x", true},
-		{HA_SEVERITY_WARNING, HA_CLUSTER_EVENT_NO_SLOT "x", true},
-		{HA_SEVERITY_WARNING, HA_CLUSTER_EVENT_NO_HEALTH "x", false},
-		{HA_SEVERITY_WARNING, HA_CLUSTER_EVENT_WAL "x" HA_CLUSTER_EVENT_COMMITS "3 commits", true},
-		{HA_SEVERITY_WARNING, "a database named x" HA_CLUSTER_EVENT_COMMITS "3 commits", false},
+		{HA_SEVERITY_WARNING, "the archive may have a gap: it does not take x (exit code 1); see the log", true},
+		{HA_SEVERITY_WARNING,
+		 "a failover can break logical slots: the slot x can't be made; raise max_replication_slots", true},
+		{HA_SEVERITY_WARNING, "it answers no health checks: x", false},
+		{HA_SEVERITY_WARNING, "WAL from 0/1 to 0/2 on timeline 1 was discarded, with 3 commits; it is kept in lost/1",
+		 true},
+		{HA_SEVERITY_WARNING, "a database named x was discarded, with 3 commits; it is kept in lost/1", false},
 	};
 
 	(void) state;
@@ -419,7 +422,7 @@ test_what_no_rule_tells(void **state)
 		HaClusterEvent event;
 
 		r->severity = all[i].severity;
-		snprintf(r->text, sizeof(r->text), "%s", all[i].text);
+		set_stored_text(r, all[i].text);
 		assert_int_equal(ha_cluster_event_of(log, i, &event), all[i].sent);
 	}
 }

@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 #include "status/pure/members.h"
+#include "test/unit/support/events.h"
 
 static HaStatus status;
 
@@ -56,7 +57,7 @@ is(HaId id, const char *role, const char *state, bool well)
 	HaMemberRow r = row(id);
 
 	assert_string_equal(r.role, role);
-	assert_string_equal(r.state, state);
+	assert_string_equal(ha_state_name(r.state, HA_LANGUAGE_EN), state);
 	assert_int_equal(r.well, well);
 }
 
@@ -113,30 +114,33 @@ test_states(void **state)
 static void
 test_does_not_come_back(void **state)
 {
-	HaEventRecord events[] = {{.key = {.origin = 2}, .text = HA_MEMBERS_CANT_REJOIN "no room"},
-							  {.key = {.origin = 2}, .text = HA_MEMBERS_NEEDS_CLONE "no common history"},
-							  {.key = {.origin = 2}, .text = "something else"},
-							  {.key = {.origin = 1}, .text = HA_MEMBERS_CANT_REJOIN "another one"}};
+	HaEventRecord events[] = {HA_EVENT(HA_EV_CANT_REJOIN, "no room", "5"),
+							  HA_EVENT(HA_EV_NEEDS_CLONE, "no common history"), HA_EVENT(HA_EV_CRASHED),
+							  HA_EVENT(HA_EV_CANT_REJOIN, "another one", "5")};
 
 	(void) state;
+	for (int i = 0; i < 4; i++)
+		events[i].key.origin = i < 3 ? 2 : 1;
 	status.summary[1].joined_term = 4;
 	status.summary[1].blocks = HA_BLOCK_REJOIN_FAILED;
 	is(2, "standby", "can't rejoin", false);
-	assert_null(ha_members_remedy(status.summary[1].blocks));
+	assert_null(ha_blocks_remedy(status.summary[1].blocks, HA_LANGUAGE_EN));
 	status.summary[1].blocks = HA_BLOCK_NEEDS_CLONE;
 	is(2, "standby", "needs a clone", false);
-	assert_non_null(strstr(ha_members_remedy(status.summary[1].blocks), "rejoin --clone"));
+	assert_non_null(strstr(ha_blocks_remedy(status.summary[1].blocks, HA_LANGUAGE_EN), "rejoin --clone"));
 	status.summary[1].blocks = HA_BLOCK_WAL_REMOVED;
 	is(2, "standby", "needs a clone", false);
-	assert_string_equal(ha_members_reason(&status.summary[1], (HaEventLog){4, events, NULL}),
+	assert_string_equal(ha_members_reason(&status.summary[1], (HaEventLog){4, events, NULL}, HA_LANGUAGE_EN).text,
 						"the leader no longer has the WAL that it needs");
 	status.summary[1].blocks = HA_BLOCK_REJOIN_FAILED;
-	assert_string_equal(ha_members_reason(&status.summary[1], (HaEventLog){4, events, NULL}),
+	assert_string_equal(ha_members_reason(&status.summary[1], (HaEventLog){4, events, NULL}, HA_LANGUAGE_EN).text,
 						"needs a clone: no common history");
-	assert_string_equal(ha_members_reason(&status.summary[1], (HaEventLog){1, events, NULL}), "can't rejoin: no room");
-	assert_string_equal(ha_members_reason(&status.summary[1], (HaEventLog){.count = 0}), "its last rejoin failed");
+	assert_string_equal(ha_members_reason(&status.summary[1], (HaEventLog){1, events, NULL}, HA_LANGUAGE_EN).text,
+						"can't rejoin: no room; tried again in 5 s, if it can't follow");
+	assert_string_equal(ha_members_reason(&status.summary[1], (HaEventLog){.count = 0}, HA_LANGUAGE_EN).text,
+						"its last rejoin failed");
 	status.summary[1].blocks = 0;
-	assert_null(ha_members_reason(&status.summary[1], (HaEventLog){4, events, NULL}));
+	assert_string_equal("", ha_members_reason(&status.summary[1], (HaEventLog){4, events, NULL}, HA_LANGUAGE_EN).text);
 }
 
 static void

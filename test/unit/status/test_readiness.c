@@ -10,6 +10,7 @@
 
 #include "status/pure/readiness.h"
 #include "test/unit/support/sample.h"
+#include "test/unit/support/events.h"
 
 static HaStatus status;
 static HaSummary *n2;
@@ -160,17 +161,25 @@ test_the_furthest_wins(void **state)
 	assert_int_equal(ha_readiness_successor(&status), 3);
 }
 
+static HaReadiness
+decoded(const char *text)
+{
+	HaEventRecord record = ha_event_from_text(HA_EVENT_KIND_READINESS, HA_SEVERITY_INFO, text);
+
+	return record.code != HA_EV_UNKNOWN ? (HaReadiness) record.detail : HA_READINESS_COUNT;
+}
+
 static void
 test_texts(void **state)
 {
 	(void) state;
 	for (int i = 0; i < HA_READINESS_COUNT; i++)
 	{
-		assert_int_equal(ha_readiness_of_text(ha_readiness_text((HaReadiness) i, false)), i);
-		assert_true(strlen(ha_readiness_text((HaReadiness) i, true)) > 0);
+		assert_int_equal(decoded(ha_readiness_text((HaReadiness) i, HA_LANGUAGE_EN)), i);
+		assert_true(strlen(ha_readiness_text((HaReadiness) i, HA_LANGUAGE_ZH)) > 0);
 	}
-	assert_int_equal(ha_readiness_of_text("something else"), HA_READINESS_COUNT);
-	assert_int_equal(ha_readiness_of_text(""), HA_READINESS_COUNT);
+	assert_int_equal(decoded("something else"), HA_READINESS_COUNT);
+	assert_int_equal(decoded(""), HA_READINESS_COUNT);
 }
 
 int

@@ -61,7 +61,7 @@ place_self(HaId id, uint64_t run)
 void
 place_open_at(int at, HaSelf self, uint16_t port)
 {
-	HaPeersHandlers handlers = {&place[at], on_frame, on_up, on_log};
+	HaPeersHandlers handlers = {&place[at], on_frame, on_up, on_log, NULL};
 	HaPeersOptions options = {.self = self,
 							  .listen_host = "127.0.0.1",
 							  .listen_port = port,

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 
 #include "trace.h"
+#include "status/pure/event_catalog.h"
 
 static const char *const message_name[HA_MESSAGE_TYPE_MAX + 1] = {
 	[HA_MESSAGE_PREVOTE] = "prevote",

@@ -1,0 +1,197 @@
+/*
+ * blocks.c: see blocks.h.
+ */
+#include "status/pure/blocks.h"
+
+typedef struct Block
+{
+	uint32_t mask;
+	const char *code;
+	const char *reason[HA_LANGUAGE_COUNT];
+	const char *remedy[HA_LANGUAGE_COUNT];
+} Block;
+
+/* The first row whose bits are all set gives the remedy. A row of several bits has nothing else. */
+static const Block table[] = {
+	{HA_BLOCK_DISK_FULL,
+	 "disk_full",
+	 {"its disk is full", "磁盘已满"},
+	 {"free or add space for its data directory and pg_wal; never delete WAL files by hand",
+	  "为数据目录和 pg_wal 释放或增加空间；切勿手工删除 WAL 文件"}},
+	{HA_BLOCK_WENT_BACK,
+	 "went_back",
+	 {"its state is older than it was, and it is ignored", "状态比之前更旧，已被忽略"},
+	 {"remove it with pg_haops leave, and join it anew", "用 pg_haops leave 移除它，再重新加入"}},
+	{HA_BLOCK_NO_RELOAD,
+	 "no_reload",
+	 {"its postmaster passes no reload on", "postmaster 没有处理配置重载"},
+	 {"look at the state of its postmaster with ps; if that hangs, kill it, and start the server",
+	  "用 ps 查看 postmaster 的状态；如果已卡住，请终止它并启动服务器"}},
+	{HA_BLOCK_NOT_IN_CHARGE,
+	 "not_in_charge",
+	 {"settings overridden", "参数被覆盖"},
+	 {"let its postgresql.conf end with the lines of pg_haops (the last one includes server.conf of its "
+	  "state directory), take synchronous_standby_names out of postgresql.auto.conf, and reload",
+	  "把 pg_haops 的配置行放在 postgresql.conf 末尾（最后一行包含状态目录的 server.conf），从 "
+	  "postgresql.auto.conf 删除 synchronous_standby_names，然后重载配置"}},
+	{HA_BLOCK_BLANK_TABLESPACE,
+	 "volume_lost",
+	 {"the volume of a tablespace is blank or old", "表空间所在的卷为空或过旧"},
+	 {"mount its volume; if that is lost for good, or its log says that another one has come, stop its "
+	  "server, and run pg_haops rejoin --clone there; the log also says how to accept a volume as it is",
+	  "挂载该卷；如果卷已永久丢失，或日志显示卷被更换，请停止其服务器，并在该节点运行 pg_haops rejoin "
+	  "--clone；日志也说明了如何接受现有的卷"}},
+	{HA_BLOCK_WAL_REMOVED,
+	 "wal_removed",
+	 {"the leader no longer has the WAL that it needs", "主库已没有它需要的 WAL"},
+	 {"stop its server, and run pg_haops rejoin --clone there; if it was just copied, first raise the "
+	  "leader's max_slot_wal_keep_size",
+	  "停止其服务器，并在该节点运行 pg_haops rejoin --clone；如果它刚克隆过，请先调大主库的 "
+	  "max_slot_wal_keep_size"}},
+	{HA_BLOCK_NEEDS_CLONE,
+	 "needs_clone",
+	 {"its WAL can't be rewound", "WAL 无法回退"},
+	 {"stop its server, and run pg_haops rejoin --clone there",
+	  "停止其服务器，并在该节点运行 pg_haops rejoin --clone"}},
+	{HA_BLOCK_BEING_COPIED | HA_BLOCK_REJOIN_FAILED,
+	 NULL,
+	 {NULL},
+	 {"it tries again, and pg_haops doctor there names the cause; if that lasts, stop its server, and "
+	  "run pg_haops rejoin --clone there",
+	  "它会重试，在该节点运行 pg_haops doctor 可查看原因；如果一直失败，请停止其服务器，并在该节点运行 "
+	  "pg_haops rejoin --clone"}},
+	{HA_BLOCK_BEING_COPIED,
+	 "copying",
+	 {"being copied", "正在复制数据"},
+	 {"wait; its log tells how far it is", "请等待；进度见其日志"}},
+	{HA_BLOCK_DATA_OLDER | HA_BLOCK_NO_WAL,
+	 NULL,
+	 {NULL},
+	 {"with a leader, stop its server, and run pg_haops rejoin --clone there; without one, run pg_haops "
+	  "failover --force on the member with the most WAL",
+	  "有主库时，停止其服务器，并在该节点运行 pg_haops rejoin --clone；没有主库时，在 WAL "
+	  "最多的成员上运行 pg_haops failover --force"}},
+	{HA_BLOCK_DATA_OLDER,
+	 "data_older",
+	 {"its data is older than it was, or is left from a failed copy", "数据比之前更旧，或是复制失败后的残留"},
+	 {"it catches up when another member leads; if none is elected, run pg_haops failover --force on the "
+	  "member with the most WAL",
+	  "其他成员担任主库后它会追上；如果无人当选，在 WAL 最多的成员上运行 pg_haops failover --force"}},
+	{HA_BLOCK_MISCONFIGURED,
+	 "misconfigured",
+	 {"it is not configured to take over", "配置不满足接管条件"},
+	 {"fix that there; reload for a changed file, and restart it for a setting that needs that",
+	  "在该节点修复配置并重载；需要重启的参数请重启生效"}},
+	{HA_BLOCK_LOGINS_FAIL,
+	 "logins_fail",
+	 {"logins fail with a server error", "登录因服务器错误而失败"},
+	 {"its log has the error; if shared memory is missing, set RemoveIPC=no in logind.conf and restart it",
+	  "错误见其日志；如果缺少共享内存，请在 logind.conf 中设置 RemoveIPC=no 并重启它"}},
+	{HA_BLOCK_NO_FOLLOWERS,
+	 "no_followers",
+	 {"its pg_hba.conf lets no standby connect again", "pg_hba.conf 不允许备库重新连接"},
+	 {"copy the lines of pg_haops from another member's, and reload",
+	  "从其他成员复制 pg_haops 的配置行，然后重载配置"}},
+	{HA_BLOCK_PAUSED_REPLAY,
+	 "paused_replay",
+	 {"replay paused", "回放已暂停"},
+	 {"SELECT pg_wal_replay_resume() there ends the pause", "在该节点执行 SELECT pg_wal_replay_resume()"}},
+	{HA_BLOCK_APPLY_DELAY,
+	 "apply_delay",
+	 {"recovery_min_apply_delay", "设置了 recovery_min_apply_delay"},
+	 {"if the delay is meant, say so by pg_haops priority NAME 0; else set recovery_min_apply_delay = 0 "
+	  "there",
+	  "如果是有意延迟，请运行 pg_haops priority NAME 0；否则在该节点设置 recovery_min_apply_delay = 0"}},
+	{HA_BLOCK_REPLAY_STANDS,
+	 "replay_stands",
+	 {"its replay stands still", "回放停滞"},
+	 {"look at its disks, its log, and its startup process in pg_stat_activity; a long record takes time",
+	  "检查其磁盘、日志，以及 pg_stat_activity 中的 startup 进程；回放大的记录需要时间"}},
+	{HA_BLOCK_SLOTS_FULL,
+	 "slots_full",
+	 {"it has no room for the replication slot of a member", "没有空位为其他成员创建复制槽"},
+	 {"drop one of its slots with pg_drop_replication_slot(), or raise max_replication_slots",
+	  "用 pg_drop_replication_slot() 删除一个复制槽，或调大 max_replication_slots"}},
+	{HA_BLOCK_LACKS_SLOT,
+	 "lacks_slot",
+	 {"it lacks a replication slot of the leader", "缺少主库上的某个复制槽"},
+	 {"pg_haops doctor names it: let its consumer catch up, or drop it; a copy needs room in "
+	  "max_replication_slots, and the leader's max_slot_wal_keep_size",
+	  "pg_haops doctor 会给出槽名：让其消费者追上，或删除该槽；槽的副本需要 max_replication_slots "
+	  "有空位，且 max_slot_wal_keep_size 与主库相同"}},
+	{HA_BLOCK_HELD_UP,
+	 "held_up",
+	 {"a query holds up its replay, so no WAL comes", "查询阻塞了回放，因此收不到 WAL"},
+	 {"it goes on when that ends: see haops.long_transactions there, and its max_standby_archive_delay",
+	  "查询结束后会继续：查看该节点的 haops.long_transactions 和 max_standby_archive_delay"}},
+	{HA_BLOCK_NO_WAL,
+	 "no_wal",
+	 {"no WAL comes", "收不到 WAL"},
+	 {"its log says why; if a record of the leader's WAL is invalid, stop its server, and run pg_haops "
+	  "rejoin --clone there",
+	  "原因见其日志；如果主库的 WAL 记录无效，请停止其服务器，并在该节点运行 pg_haops rejoin --clone"}},
+	{HA_BLOCK_CLOSED,
+	 "closed",
+	 {"hot_standby is off, so logins can't be tried", "hot_standby 已关闭，无法测试登录"},
+	 {"set hot_standby = on there, and restart it", "在该节点设置 hot_standby = on 并重启"}},
+	{HA_BLOCK_INCONSISTENT, "inconsistent", {"not consistent", "尚未达到一致状态"}, {NULL}},
+	{HA_BLOCK_REJOIN_FAILED, "rejoin_failed", {"its last rejoin failed", "上次重新加入失败"}, {NULL}},
+	{HA_BLOCK_RECOVERING, "recovering", {"still recovering", "仍在恢复中"}, {NULL}},
+	{0, NULL, {NULL}, {NULL}},
+};
+
+static const Block *
+find(uint32_t bit)
+{
+	const Block *block = table;
+
+	while (block->mask != 0 && (bit >= HA_BLOCK_BITS || block->mask != UINT32_C(1) << bit))
+		block++;
+	return block;
+}
+
+uint32_t
+ha_blocks_shown(uint32_t blocks)
+{
+	uint32_t shown = 0;
+
+	for (const Block *block = table; block->mask != 0; block++)
+		shown |= blocks & block->mask;
+	if (blocks & HA_BLOCK_NO_RELOAD)
+		shown &= ~(uint32_t) HA_BLOCK_NOT_IN_CHARGE;
+	if (blocks & HA_BLOCK_HELD_UP)
+		shown &= ~(uint32_t) HA_BLOCK_NO_WAL;
+	return shown;
+}
+
+uint32_t
+ha_blocks_first(uint32_t blocks)
+{
+	uint32_t bit = 0;
+
+	while (bit < HA_BLOCK_BITS && (blocks >> bit & 1) == 0)
+		bit++;
+	return bit;
+}
+
+const char *
+ha_block_text(uint32_t bit, HaLanguage language)
+{
+	return find(bit)->reason[language];
+}
+
+const char *
+ha_block_code(uint32_t bit)
+{
+	return find(bit)->code;
+}
+
+const char *
+ha_blocks_remedy(uint32_t blocks, HaLanguage language)
+{
+	const Block *block = table;
+
+	while ((blocks & block->mask) != block->mask)
+		block++;
+	return block->remedy[language];
+}

@@ -1,0 +1,289 @@
+/*
+ * event_list.h: the catalog of events.
+ *
+ * A row has the code, the kind that haops.events shows, the severity, the English and Chinese text, and any other
+ * fields of HaEventType (event_catalog.h). Members exchange the number of a row, so add new rows at the end.
+ *
+ * In a text, %1 to %8 are arguments. The English marks a number as #1 and a single word as $1. %d is the detail, and |
+ * ends the brief form. The English is also the stored form: to reword it, keep the released one as `.stored`.
+ *
+ * Notes of the core have the arguments member, term, LSN, value, value as a size, and rule. Requests have asker,
+ * member, priority, and the wanted and least number of synchronous standbys.
+ */
+#ifndef HA_STATUS_PURE_EVENT_LIST_H
+#define HA_STATUS_PURE_EVENT_LIST_H
+
+#define HA_EVENT_LIST(X) \
+	X(ROLE, HA_NOTE_ROLE, INFO, "%d", "%d", .detail = transition_text) \
+	X(LEADER_FOUND, HA_NOTE_LEADER_FOUND, INFO, "member $1 leads in term #2", "成员 %1 在任期 %2 担任主库") \
+	X(LEADER_LOST, HA_NOTE_LEADER_LOST, WARNING, "the leader $1 has not been heard for one election timeout", \
+	  "主库 %1 在一个选举超时内没有应答") \
+	X(ELECTED, HA_NOTE_ELECTED, INFO, "this member was elected in term #2 at $3", "本节点在任期 %2 当选，位置 %3") \
+	X(PROMOTED, HA_NOTE_PROMOTED, WARNING, "this member's PostgreSQL was promoted in term #2 at $3, timeline #4", \
+	  "本节点的 PostgreSQL 已在任期 %2 提升为主库，位置 %3，时间线 %4") \
+	X(OPENED, HA_NOTE_OPENED, INFO, "this member takes writes as the leader of term #2", \
+	  "本节点作为任期 %2 的主库开始接受写入") \
+	X(FENCED, HA_NOTE_FENCED, CRITICAL, "the lease has expired: commits are refused until a majority answers", \
+	  "租约已过期：在多数成员应答之前拒绝提交") \
+	X(UNFENCED, HA_NOTE_UNFENCED, INFO, "a majority answers again: commits are acknowledged", \
+	  "多数成员重新应答：恢复确认提交") \
+	X(DEPOSED, HA_NOTE_DEPOSED, WARNING, "a higher term has begun: this member no longer leads term #2", \
+	  "更高的任期已开始：本节点不再是任期 %2 的主库") \
+	X(RESIGNED, HA_NOTE_RESIGNED, WARNING, "the leader $1 resigned in term #2 at $3", \
+	  "主库 %1 已在任期 %2 卸任，位置 %3") \
+	X(JOINED, HA_NOTE_JOINED, INFO, "this member follows $1 in term #2 from $3", "本节点在任期 %2 从 %3 开始跟随 %1") \
+	X(DIVERGED, HA_NOTE_DIVERGED, WARNING, \
+	  "this member's WAL after $3 differs from that of the leader of term #2: it is rewound", \
+	  "本节点 %3 之后的 WAL 与任期 %2 的主库不同：将被回退") \
+	X(MUST_CLONE, HA_NOTE_MUST_CLONE, CRITICAL, \
+	  "this member's WAL has no common history with that of the leader of term #2: it must be cloned", \
+	  "本节点的 WAL 与任期 %2 的主库没有共同历史：必须重新克隆") \
+	X(RESTART, HA_NOTE_RESTART, WARNING, "this member's PostgreSQL restarts as a standby", \
+	  "本节点的 PostgreSQL 重启为备库", .restarts = true) \
+	X(VOTER_ADDED, HA_NOTE_VOTER_ADDED, INFO, "member $1 votes from now on", "成员 %1 开始参与投票") \
+	X(MEMBER_ADDED, HA_NOTE_MEMBER_ADDED, INFO, "member $1 was added", "已添加成员 %1") \
+	X(MEMBER_DROPPED, HA_NOTE_MEMBER_DROPPED, WARNING, "member $1 was removed from the cluster", \
+	  "成员 %1 已从集群移除") \
+	X(SYNC_CHANGED, HA_NOTE_SYNC_CHANGED, INFO, "commits wait for #4 members from now on", "此后提交需等待 %4 个成员") \
+	X(SYNC_DEGRADED, HA_NOTE_SYNC_DEGRADED, WARNING, \
+	  "too few synchronous standbys are available: commits wait for #4 members from now on", \
+	  "可用的同步备库不足：此后提交需等待 %4 个成员") \
+	X(PAUSED, HA_NOTE_PAUSED, WARNING, "automatic failover is paused", "自动切换已暂停") \
+	X(RESUMED, HA_NOTE_RESUMED, INFO, "automatic failover is on again", "自动切换已恢复") \
+	X(HANDING_OVER, HA_NOTE_HANDING_OVER, INFO, "a switchover to $1 has begun", "开始计划切换到 %1", .restarts = true) \
+	X(TRANSFER_ABORTED, HA_NOTE_TRANSFER_ABORTED, WARNING, \
+	  "$1 did not take over in time: this member goes on leading", "%1 未能及时接管：本节点继续担任主库") \
+	X(PROMOTION_BAD, HA_NOTE_PROMOTION_BAD, CRITICAL, \
+	  "the promotion to timeline #4 at $3 does not fit the election: this member can not lead", \
+	  "在 %3 提升到时间线 %4 与选举结果不符：本节点不能担任主库", \
+	  .title = {"the promotion of %o has failed", "%o 提升为主库失败"}) \
+	X(PROMOTION_LATE, HA_NOTE_PROMOTION_LATE, CRITICAL, \
+	  "this member's PostgreSQL was not promoted in time, and its log tells why: others may lead instead", \
+	  "本节点的 PostgreSQL 未能及时提升，原因见其日志：其他成员可以接任", \
+	  .title = {"%o was not promoted in time", "%o 未能及时提升为主库"}) \
+	X(WENT_BACK, HA_NOTE_WENT_BACK, CRITICAL, \
+	  "member $1 came back with an older state than it had: its messages are ignored", \
+	  "成员 %1 恢复后的状态比之前更旧：其消息将被忽略", \
+	  .title = {"%m came back with an older state, and is ignored", "%m 的状态发生了回退，已被忽略"}) \
+	X(STRANGER, HA_NOTE_STRANGER, WARNING, \
+	  "a server that says it is $1 has another identity: its messages are ignored until it joins", \
+	  "自称 %1 的服务器身份不符：在它加入集群之前，其消息将被忽略") \
+	X(NOT_ADOPTED, HA_NOTE_NOT_ADOPTED, CRITICAL, \
+	  "the configuration does not name this member: it takes no part until it joins", \
+	  "集群配置中没有本节点：加入之前不参与集群") \
+	X(ROGUE, HA_NOTE_ROGUE, CRITICAL, "PostgreSQL was promoted by hand, not by an election: it is rewound", \
+	  "PostgreSQL 未经选举被手工提升：将被回退") \
+	X(FORCED, HA_NOTE_FORCED, CRITICAL, "an operator made this member the leader without a majority, in term #2", \
+	  "操作员在没有多数派的情况下强制本节点成为任期 %2 的主库") \
+	X(ASSERTION, HA_NOTE_ASSERTION, CRITICAL, \
+	  "internal error, violated rule: %6; this member takes no part until it is restarted", \
+	  "内部错误，违反的规则：%6；本节点在重启之前不参与集群", \
+	  .title = {"%o has an internal error: restart it", "%o 发生内部错误：请重启"}) \
+	X(STRAYED, HA_NOTE_STRAYED, WARNING, \
+	  "this standby has replayed WAL up to $3 that is not part of the cluster's history: it is compared " \
+	  "again", \
+	  "本备库回放到 %3 的 WAL 不属于集群的历史：将重新比较") \
+	X(SET_BACK, HA_NOTE_SET_BACK, CRITICAL, \
+	  "$1 holds WAL up to $3 that this member wrote and no longer has: its machine was set back, and it " \
+	  "must not lead", \
+	  "%1 持有本节点写入但已丢失的 WAL（到 %3）：本节点的机器被回滚过，不能担任主库", \
+	  .title = {"the machine of %o was set back: it must not lead", "%o 的机器被回滚：不能担任主库"}) \
+	X(FAILOVER_BLOCKED, HA_NOTE_FAILOVER_BLOCKED, CRITICAL, \
+	  "no automatic failover: this member lacks commits of the last leader $1; start that server, or run " \
+	  "\"pg_haops failover --force\", which loses at least %5 of WAL", \
+	  "无法自动切换：本节点缺少上一任主库 %1 的提交；请启动该服务器，或运行 \"pg_haops failover " \
+	  "--force\"（至少丢失 %5 的 WAL）") \
+	X(RETURNED, HA_NOTE_JOINED, INFO, "this member follows \"$1\" in term #2", "本节点在任期 %2 跟随 \"%1\"") \
+	X(MEMBER_SILENT, HA_EVENT_KIND_MEMBER, WARNING, "member \"$1\" has not been heard for #2 s", \
+	  "成员 \"%1\" 已有 %2 秒没有应答") \
+	X(MEMBER_BACK, HA_EVENT_KIND_MEMBER, INFO, "member \"$1\" answers again", "成员 \"%1\" 已重新应答") \
+	X(NOT_READY, HA_EVENT_KIND_READINESS, WARNING, "the next failure will not fail over: %d", \
+	  "下一次故障将无法自动切换：%d", .detail = readiness_text) \
+	X(READY, HA_EVENT_KIND_READINESS, INFO, "%d", "%d", .detail = readiness_text) \
+	X(LEADERLESS, HA_EVENT_KIND_SERVER, WARNING, "this member has heard no leader since its start", \
+	  "本节点自启动以来没有联系到主库") \
+	X(SHUT_OUT, HA_EVENT_KIND_SERVER, WARNING, \
+	  "others hold another key: this member may have been removed while it was away", \
+	  "其他成员使用不同的密钥：本节点可能在离线期间已被移除") \
+	X(CRASHED, HA_EVENT_KIND_SERVER, WARNING, "it has crashed as a primary, and was started again", \
+	  "它作为主库时崩溃，已重新启动") \
+	X(STUCK, HA_EVENT_KIND_SERVER, CRITICAL, "the leader resigns: %d", "主库卸任：%d", .detail = stall_text, \
+	  .ended_by = HA_EV_UNSTUCK, .title = {"%o is stuck, and gives up the lead", "%o 已卡住，放弃主库身份"}) \
+	X(UNUSABLE, HA_EVENT_KIND_SERVER, CRITICAL, "the leader is unusable, and no standby takes over: %d", \
+	  "主库不可用，且没有备库接管：%d", .detail = ha_block_text) \
+	X(UNSTUCK, HA_EVENT_KIND_SERVER, INFO, "the leader is not stuck any more", "主库已不再卡住") \
+	X(DISCARDED, HA_EVENT_KIND_SERVER, WARNING, \
+	  "WAL from $1 to $2 on timeline #3 was discarded, with #4 commit$5; %d", \
+	  "时间线 %3 上从 %1 到 %2 的 WAL 已被丢弃，含 %4 个提交；%d", .detail = kept_text) \
+	X(DISCARDED_UNCOUNTED, HA_EVENT_KIND_SERVER, WARNING, \
+	  "WAL from $1 to $2 on timeline #3 was discarded, with an unknown number of commits; %d", \
+	  "时间线 %3 上从 %1 到 %2 的 WAL 已被丢弃，提交数量未知；%d", .detail = kept_text) \
+	X(CANT_REJOIN, HA_EVENT_KIND_SERVER, WARNING, "can't rejoin: %1; tried again in #2 s, if it can't follow", \
+	  "无法重新加入：%1；如果仍不能跟随主库，将在 %2 秒后重试", .explains = true) \
+	X(NEEDS_CLONE, HA_EVENT_KIND_SERVER, WARNING, "needs a clone: %1", "需要重新克隆：%1", .explains = true) \
+	X(DATA_OLDER, HA_EVENT_KIND_SERVER, CRITICAL, \
+	  "its data is older than it was: the WAL ends at $1 on timeline #2, and went to $3 on timeline #4", \
+	  "数据比之前更旧：WAL 止于时间线 %2 的 %1，而之前已到时间线 %4 的 %3", .local = true, \
+	  .title = {"the data of %o is older than it was", "%o 的数据比之前更旧"}, \
+	  .advice = {"It was restored, or has lost WAL. It does not lead until it has caught up with a leader.", \
+				 "它的数据被还原过，或丢失了 WAL。在追上主库之前，它不会担任主库。"}) \
+	X(MISCONFIGURED, HA_EVENT_KIND_SERVER, WARNING, "its configuration files have errors: %1", "配置文件有错误：%1", \
+	  .explains = true) \
+	X(CONFIG_READABLE, HA_EVENT_KIND_SERVER, INFO, "its configuration files can be read again", \
+	  "配置文件已可以正常读取") \
+	X(CONFIG_FIT, HA_EVENT_KIND_SERVER, INFO, "its configuration files are those of a member again", \
+	  "配置文件已重新满足集群成员的要求") \
+	X(OVERRIDDEN, HA_EVENT_KIND_SERVER, WARNING, \
+	  "settings that pg_haops keeps are overridden: this member can't become the leader", \
+	  "pg_haops 管理的参数被覆盖：本节点不能成为主库") \
+	X(NO_RELOAD, HA_EVENT_KIND_SERVER, WARNING, \
+	  "its postmaster passes no reload on: this member can't become the leader", \
+	  "postmaster 没有处理配置重载：本节点不能成为主库") \
+	X(SETTINGS_IN_FORCE, HA_EVENT_KIND_SERVER, INFO, "the settings that pg_haops keeps are in force again", \
+	  "pg_haops 管理的参数已重新生效") \
+	X(WOULD_LOCK_OUT, HA_EVENT_KIND_SERVER, WARNING, "it would not serve as the leader does: %1", \
+	  "它无法像主库一样提供服务：%1", .explains = true) \
+	X(WOULD_ADMIT, HA_EVENT_KIND_SERVER, INFO, "it would admit the leader's clients again", "它已能接受主库的客户端") \
+	X(LOCKS_OUT, HA_EVENT_KIND_SERVER, CRITICAL, "it leads, and may lock clients out: %1", \
+	  "它已成为主库，可能拒绝客户端：%1", .lasts = HA_UNTIL_MEMBER_LEADS, \
+	  .title = {"since %o took over, your clients or their writes may be refused", \
+				"%o 接管之后，客户端的连接或写入可能被拒绝"}, \
+	  .advice = {"As a standby it differed from the leader. Try your application, and mend all members. No message " \
+				 "follows.", \
+				 "它作为备库时的配置与主库不同。请用应用验证，并在所有成员上修复。之后不会再有通知。"}) \
+	X(NO_HEALTH, HA_EVENT_KIND_SERVER, WARNING, "it answers no health checks: %1", "不应答健康检查：%1", \
+	  .explains = true, .local = true, .title = {"%o answers no health checks", "%o 不应答健康检查"}) \
+	X(HEALTH_BACK, HA_EVENT_KIND_SERVER, INFO, "health checks are answered again", "健康检查已恢复", \
+	  .stored = "its health checks fail no more") \
+	X(ARCHIVE_GAP, HA_EVENT_KIND_SERVER, WARNING, \
+	  "the archive may have a gap: it does not take $1 (exit code #2); see the log", \
+	  "归档可能有缺口：无法归档 %1（退出码 %2）；详见日志", .sent = true, .lasts = HA_UNTIL_ENDED, \
+	  .ended_by = HA_EV_ARCHIVED, \
+	  .title = {"%o could not archive the last WAL of its time as the leader", \
+				"%o 未能归档它担任主库时的最后一段 WAL"}, \
+	  .advice = {"If the archive still lacks that file, mend the command there, and take a base backup. No message " \
+				 "follows.", \
+				 "如果归档中仍缺少该文件，请修复该节点的归档命令，并做一次基础备份。之后不会再有通知。"}) \
+	X(ARCHIVED, HA_EVENT_KIND_SERVER, INFO, "the archive has taken the WAL that it had refused", \
+	  "之前归档失败的 WAL 已成功归档") \
+	X(NO_SLOT, HA_EVENT_KIND_SERVER, WARNING, \
+	  "a failover can break logical slots: the slot $1 can't be made; raise max_replication_slots", \
+	  "故障切换可能损坏逻辑复制槽：无法创建复制槽 %1；请调大 max_replication_slots", .sent = true, \
+	  .lasts = HA_UNTIL_NEW_LEADER, \
+	  .title = {"a failover of %o can break logical slots", "%o 故障切换时可能损坏逻辑复制槽"}) \
+	X(SLOT_BEHIND, HA_EVENT_KIND_SERVER, WARNING, "slot $1 does not follow the leader: %2", \
+	  "复制槽 %1 未能跟随主库：%2") \
+	X(SUBSCRIPTION_UNSAFE, HA_EVENT_KIND_SERVER, CRITICAL, \
+	  "a subscription has waited a minute for a standby, and pg_haops.max_failover_loss is not in force: " \
+	  "a failover to that standby before it catches up can skip rows of the publisher", \
+	  "订阅已等待备库一分钟，且 pg_haops.max_failover_loss 未生效：在该备库追上之前切换到它，" \
+	  "可能漏掉发布端的行") \
+	X(PROMOTION_IGNORED, HA_EVENT_KIND_SERVER, WARNING, "a promotion by hand was passed over", "已忽略手工提升请求") \
+	X(REPLAY_RESUMED, HA_EVENT_KIND_SERVER, WARNING, \
+	  "replay was paused, and goes on: the member could neither lead nor follow", \
+	  "暂停的回放已继续：否则本节点既不能担任主库，也不能跟随主库") \
+	X(BOUND_UNWRITTEN, HA_EVENT_KIND_SERVER, WARNING, \
+	  "could not write \"$1\" in the state directory: %2; after a restart this member may elect a stale " \
+	  "standby", \
+	  "无法写入状态目录中的 \"%1\"：%2；重启后本节点可能选出数据过旧的备库") \
+	X(NO_ALERTS, HA_EVENT_KIND_SERVER, CRITICAL, "alerts can't be kept|: %1", "无法保存告警|：%1", .sent = true, \
+	  .title = {"%o can't keep alerts: none are sent", "%o 无法保存告警：告警不会发出"}) \
+	X(NO_RULES_WORKER, HA_EVENT_KIND_SERVER, WARNING, \
+	  "alert rules can't be evaluated: no background worker can be started for them; see " \
+	  "max_worker_processes, and end what keeps the processes \"pg_haops rules\" busy", \
+	  "无法执行告警规则：不能启动后台进程；请检查 max_worker_processes，并结束占用 \"pg_haops rules\" " \
+	  "进程的操作", \
+	  .sent = true, .title = {"%o can't evaluate alert rules", "%o 无法执行告警规则"}) \
+	X(RULES_UNKNOWN, HA_EVENT_KIND_SERVER, CRITICAL, "alert rules can't be evaluated: see haops.alert_evaluation: %1", \
+	  "无法执行告警规则，见 haops.alert_evaluation：%1", \
+	  .title = {"%o can't evaluate alert rules", "%o 无法执行告警规则"}) \
+	X(NO_RULES, HA_EVENT_KIND_SERVER, WARNING, "alert rules can't be evaluated|: %1", "无法执行告警规则|：%1", \
+	  .sent = true, .title = {"%o can't evaluate alert rules", "%o 无法执行告警规则"}) \
+	X(RULE_HANGS, HA_EVENT_KIND_SERVER, WARNING, \
+	  "alert rule \"%1\" can't be ended: process #2 has been evaluating it for #3 s; the other rules go " \
+	  "on", \
+	  "告警规则 \"%1\" 无法终止：进程 %2 已执行它 %3 秒；其他规则继续执行") \
+	X(RULE_FATAL, HA_EVENT_KIND_SERVER, WARNING, \
+	  "alert rule \"%1\" ends the process that evaluates it; the other rules go on", \
+	  "告警规则 \"%1\" 导致执行它的进程退出；其他规则继续执行") \
+	X(NO_SAMPLE, HA_EVENT_KIND_SERVER, WARNING, "a sample for the metrics or the page can't be taken|: %1", \
+	  "无法为指标或页面采样|：%1") \
+	X(WRONG_KEY, HA_EVENT_KIND_PEER, WARNING, \
+	  "member $1 can not be reached at $2: it holds another key; trying again%3", \
+	  "无法连接 %2 上的成员 %1：它使用不同的密钥；正在重试") \
+	X(PEER_FAULT, HA_EVENT_KIND_PEER, CRITICAL, "%1", "成员之间的连接异常：%1") \
+	X(HOOK_EXITED, HA_EVENT_KIND_HOOK, WARNING, "hook $1 ended with status #2 after #3 ms|%4", \
+	  "钩子 %1 在 %3 毫秒后结束，退出码 %2|%4") \
+	X(HOOK_KILLED, HA_EVENT_KIND_HOOK, WARNING, "hook $1 was ended by signal #2|%4", "钩子 %1 被信号 %2 终止|%4") \
+	X(HOOK_TIMED_OUT, HA_EVENT_KIND_HOOK, WARNING, "hook $1 was ended at its deadline of #2 ms|%4", \
+	  "钩子 %1 超过 %2 毫秒的时限，已被终止|%4") \
+	X(HOOK_STOPPED, HA_EVENT_KIND_HOOK, WARNING, "hook $1 was ended because the server stops|%4", \
+	  "钩子 %1 因服务器停止而被终止|%4") \
+	X(HOOK_NOT_STARTED, HA_EVENT_KIND_HOOK, WARNING, "hook $1 could not be started|: %2", "无法启动钩子 %1|：%2") \
+	X(HOOK_DROPPED, HA_EVENT_KIND_HOOK, WARNING, "too many hooks wait|: the oldest was dropped", \
+	  "等待执行的钩子过多|：已丢弃最早的一个") \
+	X(SENT, HA_EVENT_KIND_ALERT, INFO, "sent to %1: $2 ($3) of $4 (member #5), event #6/#7/#8", \
+	  "已发送到 %1：关于 %4（成员 %5）的事件 %6/%7/%8") \
+	X(SENT_FENCE_END, HA_EVENT_KIND_ALERT, INFO, \
+	  "sent to %1: $2 ($3) of $4 (member #5), ending a fence, event #6/#7/#8", \
+	  "已发送到 %1：关于 %4（成员 %5）的事件 %6/%7/%8，隔离已结束") \
+	X(SENT_UNNAMED, HA_EVENT_KIND_ALERT, INFO, "sent to %1: %2, event #6/#7/#8", "已发送到 %1：事件 %6/%7/%8") \
+	X(CHANNEL_FAILS, HA_EVENT_KIND_ALERT, WARNING, "notifications can't be sent to channel %1: %2", \
+	  "无法向渠道 %1 发送通知：%2") \
+	X(CHANNEL_BACK, HA_EVENT_KIND_ALERT, INFO, "notifications are sent to channel %1 again", \
+	  "已恢复向渠道 %1 发送通知") \
+	X(PAGE, HA_EVENT_KIND_PAGE, INFO, "its page is at %1", "页面地址为 %1") \
+	X(NO_PAGE, HA_EVENT_KIND_PAGE, INFO, "it serves no page any more", "不再提供页面") \
+	X(ASK_ADD, HA_EVENT_KIND_REQUEST, INFO, "a new member, \"%2\"|, asked for by %1", "添加成员 \"%2\"|，请求者 %1") \
+	X(ASK_DROP, HA_EVENT_KIND_REQUEST, INFO, "removal of member \"%2\"|, asked for by %1", \
+	  "移除成员 \"%2\"|，请求者 %1") \
+	X(ASK_PRIORITY, HA_EVENT_KIND_REQUEST, INFO, "priority #3 for member \"%2\"|, asked for by %1", \
+	  "将成员 \"%2\" 的优先级设为 %3|，请求者 %1") \
+	X(ASK_ADDRESS, HA_EVENT_KIND_REQUEST, INFO, "another address for member \"%2\"|, asked for by %1", \
+	  "更改成员 \"%2\" 的地址|，请求者 %1") \
+	X(ASK_TAGS, HA_EVENT_KIND_REQUEST, INFO, "other tags for member \"%2\"|, asked for by %1", \
+	  "更改成员 \"%2\" 的标签|，请求者 %1") \
+	X(ASK_SYNC, HA_EVENT_KIND_REQUEST, INFO, "commits wait for #4 members, at least #5|, asked for by %1", \
+	  "提交等待 %4 个成员，至少 %5 个|，请求者 %1") \
+	X(ASK_PAUSE, HA_EVENT_KIND_REQUEST, INFO, "pause of automatic failover|, asked for by %1", \
+	  "暂停自动切换|，请求者 %1") \
+	X(ASK_RESUME, HA_EVENT_KIND_REQUEST, INFO, "end of the pause of automatic failover|, asked for by %1", \
+	  "恢复自动切换|，请求者 %1") \
+	X(ASK_SWITCHOVER, HA_EVENT_KIND_REQUEST, INFO, "switchover to member \"%2\"|, asked for by %1", \
+	  "计划切换到成员 \"%2\"|，请求者 %1") \
+	X(ASK_SWITCHOVER_ANY, HA_EVENT_KIND_REQUEST, INFO, "switchover to the best member|, asked for by %1", \
+	  "计划切换到最合适的成员|，请求者 %1") \
+	X(ASK_FORCE, HA_EVENT_KIND_REQUEST, INFO, "failover without a majority|, asked for by %1", \
+	  "在没有多数派时强制切换|，请求者 %1") \
+	X(ASK_DRILL, HA_EVENT_KIND_REQUEST, INFO, "a failover drill on member \"%2\"|, asked for by %1", \
+	  "对成员 \"%2\" 进行容灾演练|，请求者 %1") \
+	X(ASK_RESTART, HA_EVENT_KIND_REQUEST, INFO, "restart of member \"%2\"|, asked for by %1", \
+	  "重启成员 \"%2\"|，请求者 %1", .restarts = true) \
+	X(ASK_CLONE, HA_EVENT_KIND_REQUEST, INFO, "clone of member \"%2\"|, asked for by %1", \
+	  "克隆成员 \"%2\"|，请求者 %1", .restarts = true) \
+	X(ASK_UNKNOWN, HA_EVENT_KIND_REQUEST, INFO, "a change that this release does not know|, asked for by %1", \
+	  "本版本无法识别的变更|，请求者 %1") \
+	X(ASK_KEY, HA_EVENT_KIND_REQUEST, INFO, "a new key for the cluster|, asked for by %1 from %2", \
+	  "更换集群密钥|，请求者 %1，来自 %2") \
+	X(ASK_SETTINGS, HA_EVENT_KIND_REQUEST, INFO, "version #1 of the cluster's settings|, asked for at %2 from %3", \
+	  "集群参数的第 %1 版|，请求于 %2，来自 %3") \
+	X(OFFLINE_ADDRESS, HA_EVENT_KIND_REQUEST, INFO, \
+	  "address $3 for member \"$4\"|, asked for by %1 at %2, while this member was stopped", \
+	  "将成员 \"%4\" 的地址设为 %3|，请求者 %1，时间 %2，当时本节点已停止") \
+	X(OFFLINE_CLONE, HA_EVENT_KIND_REQUEST, INFO, "a clone|, asked for by %1 at %2, while this member was stopped", \
+	  "克隆|，请求者 %1，时间 %2，当时本节点已停止") \
+	X(OFFLINE_REJOIN, HA_EVENT_KIND_REQUEST, INFO, "a rejoin|, asked for by %1 at %2, while this member was stopped", \
+	  "重新加入|，请求者 %1，时间 %2，当时本节点已停止") \
+	X(OFFLINE_RELOCATE, HA_EVENT_KIND_REQUEST, INFO, \
+	  "a new place for its directory|, asked for by %1 at %2, while this member was stopped", \
+	  "迁移目录|，请求者 %1，时间 %2，当时本节点已停止") \
+	X(RESTORE_DRILL, HA_EVENT_KIND_DRILL, INFO, \
+	  "backup %1 was restored up to %2 in %3: copy %4, verify %5, recover %6, ask %7; own questions: #8", \
+	  "备份 %1 已恢复到 %2，用时 %3：复制 %4，校验 %5，恢复 %6，查询 %7；自定义检查 %8 项") \
+	X(DRILL_FAILED, HA_EVENT_KIND_FAILOVER_DRILL, CRITICAL, "a failover drill has failed: %1", "容灾演练失败：%1", \
+	  .title = {"the failover drill has failed", "容灾演练失败"}) \
+	X(DRILL_PASSED, HA_EVENT_KIND_FAILOVER_DRILL, INFO, \
+	  "$1 of $2; $3 took over, no writes for #4 ms, #5 commits lost%6", \
+	  "对 %2 注入 %1 故障；%3 已接管，中断写入 %4 毫秒，丢失 %5 个提交%6")
+
+#endif

@@ -1,0 +1,107 @@
+/*
+ * problem_list.h: the problems that ha_diagnose() can find.
+ *
+ * A row has the code, its name in SQL and JSON, the usual severity, and the reason and the remedy in English and
+ * Chinese. %1 to %8 are arguments. A remedy has one line for each alternative.
+ */
+#ifndef HA_STATUS_PURE_PROBLEM_LIST_H
+#define HA_STATUS_PURE_PROBLEM_LIST_H
+
+#define HA_PROBLEM_LIST(X) \
+	X(READY, "ready", INFO, "%1, to %2", "%1，由 %2 接管", "", "") \
+	X(UNWELL, "unwell", CRITICAL, "%1, to %2; not all members are well", "%1，由 %2 接管；但有成员状态异常", "", "") \
+	X(NOT_READY, "not_ready", CRITICAL, "%1", "%1", "%2", "%2") \
+	X(NO_LEADER, "no_leader", CRITICAL, "no leader answers", "没有主库应答", "", "") \
+	X(LEADER_UNKNOWN, "leader_unknown", CRITICAL, "members cannot talk to each other; the others may have a leader", \
+	  "成员之间无法通信；其他成员可能已有主库", "", "") \
+	X(MEMBER_STATE, "member_state", WARNING, "the state of %1 is \"%2\"%3", "%1 的状态为“%2”%3", "%4", "%4") \
+	X(MEMBER_BLOCKED, "member_blocked", CRITICAL, "%1 may not lead: %2%3%4", "%1 不能成为主库：%2%3%4", "%5", "%5") \
+	X(TWO_MEMBERS, "two_members", WARNING, "one of two is no majority, so the loss of either stops the writes", \
+	  "两个成员中的一个不构成多数派，任何一个故障都会中断写入", "add a witness, or a third node", \
+	  "添加见证节点或第三个数据节点") \
+	X(NEVER_SYNCHRONOUS, "never_synchronous", WARNING, "never-synchronous standbys do not count", \
+	  "标记为 never-synchronous 的备库不计入同步备库", "pg_haops tag NAME none, or sync 0", \
+	  "运行 pg_haops tag NAME none，或 pg_haops sync 0") \
+	X(DISCONNECTED, "disconnected", WARNING, "%1 and %2 cannot reach each other", "%1 与 %2 无法互相连接", \
+	  "open the peer ports between %1 and %2", "开放 %1 与 %2 之间的成员通信端口") \
+	X(DELAYED_HOLDER, "delayed_holder", CRITICAL, "%1 holds commits that %2 lacks, but cannot be elected", \
+	  "%1 持有 %2 缺少的提交，但不能当选", "to keep them, set recovery_min_apply_delay = 0 there and reload", \
+	  "要保留这些提交，请在该节点设置 recovery_min_apply_delay = 0 并重载配置") \
+	X(BLOCKED_HOLDER, "blocked_holder", CRITICAL, "%1 holds commits that %2 lacks, but cannot be elected", \
+	  "%1 持有 %2 缺少的提交，但不能当选", "to keep them, fix what blocks it, or wait for its recovery", \
+	  "要保留这些提交，请排除它受阻的原因，或等待它完成恢复") \
+	X(OPENING, "opening", CRITICAL, "the leader takes no writes yet", "主库尚未接受写入", "ask again in a moment", \
+	  "请稍后再试") \
+	X(PRIORITY_ZERO, "priority_zero", CRITICAL, \
+	  "%1 takes no writes: its priority is 0, and nobody else can take over", \
+	  "%1 不接受写入：其优先级为 0，且没有其他成员可以接管", \
+	  "fix the other members, or let it lead: SELECT haops.set_priority('%1', 100) there", \
+	  "修复其他成员，或让它担任主库：在该节点执行 SELECT haops.set_priority('%1', 100)") \
+	X(STANDBY_WITHOUT_WAL, "standby_without_wal", CRITICAL, \
+	  "%1 takes no writes: it waits for synchronous standbys, and %2 gets no WAL from it", \
+	  "%1 不接受写入：它在等待同步备库，而 %2 收不到它的 WAL", \
+	  "pg_haops doctor tells why; if the cause lies with %1, and the others are a majority, stop its " \
+	  "server", \
+	  "用 pg_haops doctor 查看原因；如果问题在 %1，且其他成员构成多数派，请停止其服务器") \
+	X(LACKS_STANDBYS, "lacks_standbys", CRITICAL, "%1 takes no writes: it waits for synchronous standbys", \
+	  "%1 不接受写入：它在等待同步备库", \
+	  "start or join a standby, or let it go on alone: SELECT haops.set_sync(%2, 0) there", \
+	  "启动或添加备库，或允许它单独运行：在该节点执行 SELECT haops.set_sync(%2, 0)") \
+	X(LAG_LIMIT, "lag_limit", CRITICAL, "%1 takes no writes: no standby is within pg_haops.async_lag_limit", \
+	  "%1 不接受写入：所有备库的延迟都超过 pg_haops.async_lag_limit", \
+	  "start a standby and let it catch up, or raise that limit on %1 and reload", \
+	  "启动备库并等待它追上，或在 %1 上调大该限制并重载配置") \
+	X(SYNC_CHANGE_WAITS, "sync_change_waits", CRITICAL, \
+	  "commits on %1 still wait for standbys: only a majority can change that", \
+	  "%1 上的提交仍在等待备库：只有多数派才能更改同步规则", "start the others", "启动其他成员") \
+	X(OTHER_KEY, "other_key", CRITICAL, "others hold another key, and may be well without this member", \
+	  "其他成员使用不同的密钥，可能已在没有本节点的情况下正常运行", \
+	  "run pg_haops status there; if this member was removed, stop it, and run pg_haops uninstall", \
+	  "在其他成员上运行 pg_haops status；如果本节点已被移除，请停止它并运行 pg_haops uninstall") \
+	X(FAILOVER_BLOCKED, "failover_blocked", CRITICAL, \
+	  "no automatic failover: it would lose more than pg_haops.max_failover_loss allows", \
+	  "无法自动切换：丢失的数据会超过 pg_haops.max_failover_loss", \
+	  "start %1, which led last: then nothing is lost\n" \
+	  "if it is lost for good: pg_haops failover --force on %2 loses at least %3 of WAL", \
+	  "启动上一任主库 %1：不会丢失数据\n" \
+	  "如果它无法恢复：在 %2 上运行 pg_haops failover --force，至少丢失 %3 的 WAL") \
+	X(FENCED, "fenced", CRITICAL, "%1 takes no writes: no majority answers it", "%1 不接受写入：应答的成员不足多数", \
+	  "start the others; if they are lost for good: pg_haops failover --force", \
+	  "启动其他成员；如果它们无法恢复，运行 pg_haops failover --force") \
+	X(LEADER_UNREACHABLE, "leader_unreachable", CRITICAL, \
+	  "%1 leads, and can't be reached at %2: only its own connections work", \
+	  "%1 是主库，但无法通过 %2 访问：只有它主动建立的连接可用", \
+	  "open the way to it; if it has moved: stop its server, and run pg_haops address there\n" \
+	  "%3", \
+	  "恢复到它的网络；如果地址已变，请停止其服务器，并在该节点运行 pg_haops address\n" \
+	  "%3") \
+	X(PAUSED_WITHOUT_LEADER, "paused_without_leader", CRITICAL, \
+	  "no member leads: %1 led when automatic failover was paused%2", "没有主库：暂停自动切换时的主库是 %1%2", \
+	  "%1 leads again as soon as it can; if it is lost, make sure that it is stopped, and run pg_haops " \
+	  "failover --force on another member", \
+	  "%1 恢复后会继续担任主库；如果它无法恢复，请确认它已停止，再在其他成员上运行 pg_haops failover " \
+	  "--force") \
+	X(LEADER_DOWN, "leader_down", CRITICAL, "%1 led last, and does not answer%2", "上一任主库 %1 没有应答%2", \
+	  "start it; if it is lost for good and nobody is elected: pg_haops failover --force\n" \
+	  "but if the others run, see pg_haops doctor first: this member may have been removed", \
+	  "启动它；如果它无法恢复且无人当选，运行 pg_haops failover --force\n" \
+	  "如果其他成员正在运行，请先运行 pg_haops doctor：本节点可能已被移除") \
+	X(NOT_ELECTED, "not_elected", CRITICAL, "%1 led last and answers, but %2", "上一任主库 %1 有应答，但%2", \
+	  "if the others run, see pg_haops doctor: this member may have been removed while it was away\n" \
+	  "else start the other members; if none is elected: pg_haops failover --force where most WAL is", \
+	  "如果其他成员正在运行，请运行 pg_haops doctor：本节点可能在离线期间已被移除\n" \
+	  "否则启动其他成员；如果无人当选，在 WAL 最多的成员上运行 pg_haops failover --force") \
+	X(INCOMPATIBLE, "incompatible", CRITICAL, "%1 runs a version of pg_haops with an incompatible peer protocol", \
+	  "%1 运行的 pg_haops 版本使用不兼容的通信协议", \
+	  "stop all members, install one version of pg_haops, and start them; see docs/upgrade.md", \
+	  "停止所有成员，安装同一版本的 pg_haops 后再启动；见 docs/upgrade.md") \
+	X(OUTDATED, "outdated", WARNING, "the extension is outdated in %1 database%2", "%1 个数据库中的扩展版本过旧", \
+	  "pg_haops upgrade", "运行 pg_haops upgrade") \
+	X(SETTING_RAISED, "setting_raised", WARNING, \
+	  "%1 runs with a higher %2 than is configured, because its WAL demands that", \
+	  "%1 的 %2 高于配置值，因为其 WAL 有此要求", "pg_haops restart --rolling --pending", \
+	  "运行 pg_haops restart --rolling --pending") \
+	X(TWO_KEYS, "two_keys", WARNING, "a change of the key has not ended: the old key still counts", \
+	  "密钥更换尚未完成：旧密钥仍然有效", "pg_haops rotate-key", "运行 pg_haops rotate-key")
+
+#endif

@@ -1,0 +1,18 @@
+/*
+ * events.h: fills in the records that tests lay out by hand.
+ */
+#ifndef HA_TEST_UNIT_SUPPORT_EVENTS_H
+#define HA_TEST_UNIT_SUPPORT_EVENTS_H
+
+#include "status/pure/event_decode.h"
+
+/* As if a member of release 1.0 had sent this text. The record's kind must be set. */
+static inline void
+set_stored_text(HaEventRecord *record, const char *text)
+{
+	record->code = HA_EV_UNKNOWN;
+	ha_event_set_text(record, text);
+	ha_event_decode(record);
+}
+
+#endif
