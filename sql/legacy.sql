@@ -17,13 +17,13 @@ TABLE rules;
 -- Each severity is turned off and on by itself.
 UPDATE haops.alert_rule SET enabled = false WHERE name = 'sequence_ends_warning';
 TABLE rules LIMIT 1;
-DELETE FROM haops.alert_rule WHERE name = 'sequence_ends_critical';
+UPDATE haops.alert_rule SET enabled = false WHERE name = 'sequence_ends_critical';
 TABLE rules LIMIT 1;
 UPDATE haops.alert_rule SET enabled = true WHERE name LIKE 'sequence\_ends\_%';
 TABLE rules;
 
 -- Statements over many rules do not mean the old names.
-DELETE FROM haops.alert_rule WHERE NOT enabled;
+DELETE FROM haops.alert_rule WHERE name LIKE 'sequence_ends_%';
 UPDATE haops.alert_rule SET enabled = false WHERE name <> 'sequence_ends';
 TABLE rules;
 
@@ -41,6 +41,8 @@ SELECT matchers FROM haops.alert_silence WHERE comment = 'old' ORDER BY id;
 INSERT INTO haops.alert_rule (name, query, inhibited_by)
 VALUES ('lock_wait_warning', 'SELECT 1 AS value', '{member_down_warning}');
 SELECT query, inhibited_by FROM haops.alert_rule WHERE name = 'lock_wait_warning';
+INSERT INTO haops.alert_rule (name, query) VALUES ('witness_down', 'SELECT 1 AS value') RETURNING enabled;
+UPDATE haops.alert_rule SET enabled = false WHERE name IN ('witness_down', 'sequence_ends_warning');
 SELECT count(*) AS previewed FROM haops.preview_alert('xid_age_warning');
 
 -- Other channels for one severity need a separate rule.

@@ -17,7 +17,7 @@
 /* Names may be in any encoding, and may have line ends. A limit of -2 marks an interrupted DROP DATABASE. */
 #define DATABASES_SQL \
 	"SET client_encoding = 'SQL_ASCII'; SELECT oid, encode(namesend(datname), 'hex')" \
-	" FROM pg_database WHERE datallowconn AND datconnlimit <> -2 ORDER BY datname"
+	" FROM pg_database WHERE datname <> 'template0' AND datconnlimit <> -2 ORDER BY datname"
 
 void
 ha_versions_ask(HaReach *reach, const HaStatus *status, HaSet which, HaUs limit_us, HaVersions *versions)

@@ -16,6 +16,7 @@
 
 #define INSTALLED_SQL "SELECT default_version FROM pg_available_extensions WHERE name = 'pg_haops'"
 #define POLL_US (100 * HA_US_PER_MS)
+#define OPENING_S 60
 #define POLLS_MAX 50
 
 static HaReach reach = {.timeout_s = HA_REACH_TIMEOUT_S, .needs_sql = true};
@@ -129,7 +130,7 @@ static bool
 restart_nodes(HaSet outdated, HaFault *fault)
 {
 	if (ha_set_count(leader.config.voters) < 3 || ha_set_count(ha_config_data(&leader.config)) < 2)
-		return ha_fault(fault, "restart the servers yourself, the leader last, then run this again",
+		return ha_fault(fault, "restart the servers yourself, then run this again",
 						"a rolling upgrade needs at least two nodes and a witness");
 	show_plan(outdated);
 	if (!ha_restart_members(&reach, outdated, wait_s, dry_run, fault))
@@ -176,6 +177,26 @@ report_database(void *failures, const char *database, const char *version, const
 			   dry_run ? "would be" : "was", version);
 }
 
+/* Just after all members were started, the leader may still wait for a standby, and has yet to create our role. */
+static bool
+await_login(HaFault *fault)
+{
+	char answer[8];
+
+	for (int waited_s = 0; ha_contact_leader(&reach.contact, &leader, NULL, reach.limit_us, fault); waited_s++)
+	{
+		if (ha_contact_opens(&leader) ? ha_contact_tell_opening(&leader, fault) :
+										ha_bring_ask(&reach.contact.key, ha_config_member(&leader.config, leader.id),
+													 "SELECT 1", answer, sizeof(answer), fault))
+			return true;
+		if (waited_s == 0)
+			ha_command_say("waiting for the leader to take writes and logins");
+		if (waited_s == OPENING_S || !ha_process_pause(HA_SECOND_US))
+			break;
+	}
+	return false;
+}
+
 static bool
 update_databases(HaFault *fault)
 {
@@ -183,7 +204,8 @@ update_databases(HaFault *fault)
 
 	if (strcmp(leader.software, HA_VERSION) != 0)
 		return puts("the extension would then be updated in every database that has it") >= 0;
-	if (!ha_versions_visit_databases(&reach, &leader, !dry_run, report_database, &failures, fault))
+	if (!await_login(fault) ||
+		!ha_versions_visit_databases(&reach, &leader, !dry_run, report_database, &failures, fault))
 		return false;
 	if (failures > 0)
 		return ha_fault(fault, "fix the cause shown above, then run this again", "databases not updated: %d", failures);

@@ -1,46 +1,49 @@
 -- 99_grants.sql: PUBLIC has no rights. Each part ends with the grants on its own objects.
 
-REVOKE ALL ON ALL FUNCTIONS IN SCHEMA haops, haops_internal FROM PUBLIC;
-REVOKE ALL ON ALL TABLES IN SCHEMA haops, haops_internal FROM PUBLIC;
-
--- The default privileges of whoever runs this are meant for his applications. A trigger of theirs here would run with
--- his rights. They may read, as a role for backups must.
+-- Not ON ALL ... IN SCHEMA: at an update our schemas may also hold objects of the DBA's.
 DO $$
 DECLARE
-	other pg_catalog.text;
+	own pg_catalog.record;
+	others pg_catalog.text := (SELECT string_agg(DISTINCT a.grantee::regrole::text, ', ')
+		FROM pg_default_acl d, aclexplode(d.defaclacl) a WHERE a.grantee <> 0
+			AND pg_get_userbyid(a.grantee) NOT IN (current_user, 'pg_monitor', 'haops_operator', 'haops_worker'));
 BEGIN
-	FOR other IN SELECT DISTINCT CASE a.grantee WHEN 0 THEN 'PUBLIC' ELSE a.grantee::regrole::text END
-		FROM pg_default_acl d, aclexplode(d.defaclacl) a
-		WHERE pg_get_userbyid(a.grantee) NOT IN (current_user, 'pg_monitor', 'haops_operator', 'haops_worker')
+	FOR own IN SELECT d.objid, o.type, o.schema, replace(o.type, 'view', 'table') || ' ' || o.identity AS object
+		FROM pg_extension e JOIN pg_depend d ON (d.refclassid, d.refobjid, d.deptype) = (e.tableoid, e.oid, 'e'),
+			pg_identify_object(d.classid, d.objid, 0) o
+		WHERE e.extname = 'pg_haops' AND o.type IN ('schema', 'table', 'view', 'sequence', 'function')
+			AND coalesce(o.schema, o.identity) <> 'haops_update'
 	LOOP
-		EXECUTE format('REVOKE CREATE ON SCHEMA haops, haops_internal FROM %1$s;'
-			'REVOKE ALL ON ALL FUNCTIONS IN SCHEMA haops, haops_internal FROM %1$s;'
-			'REVOKE USAGE, UPDATE ON ALL SEQUENCES IN SCHEMA haops, haops_internal FROM %1$s;'
-			'REVOKE INSERT, UPDATE, DELETE, TRUNCATE, REFERENCES, TRIGGER '
-			'ON ALL TABLES IN SCHEMA haops, haops_internal FROM %1$s', other);
+		EXECUTE format('REVOKE ALL ON %s FROM PUBLIC', own.object);
+
+		-- The default privileges of whoever runs this are meant for his applications. A trigger of theirs here would
+		-- run
+		-- with his rights. They may read, as a role for backups must.
+		IF others IS NOT NULL THEN
+			EXECUTE format('REVOKE %s ON %s FROM %s',
+				CASE own.type WHEN 'schema' THEN 'CREATE' WHEN 'function' THEN 'ALL'
+				WHEN 'sequence' THEN 'USAGE, UPDATE' ELSE 'INSERT, UPDATE, DELETE, TRUNCATE, REFERENCES, TRIGGER' END,
+				own.object, others);
+		END IF;
+
+		-- What the workers do beyond reading.
+		IF own.schema = 'haops_internal' OR own.type = 'sequence' THEN
+			EXECUTE format('GRANT %s ON %s TO haops_worker', CASE own.type WHEN 'function' THEN 'EXECUTE'
+				WHEN 'sequence' THEN 'USAGE' ELSE 'SELECT, INSERT, UPDATE, DELETE' END, own.object);
+		ELSIF own.schema = 'haops_brief' THEN
+			EXECUTE format('GRANT SELECT ON %s TO pg_monitor, haops_operator', own.object);
+		END IF;
+
+		-- A publication of all tables may come later, and would forbid UPDATE and DELETE on those without a key.
+		IF own.type = 'table' AND NOT EXISTS (SELECT FROM pg_index i WHERE i.indrelid = own.objid
+			AND i.indisprimary) THEN
+			EXECUTE format('ALTER %s REPLICA IDENTITY FULL', own.object);
+		END IF;
 	END LOOP;
 END
 $$;
 
--- A publication of all tables may come later, and would forbid UPDATE and DELETE on those without a key.
-DO $$
-DECLARE
-	keyless pg_catalog.regclass;
-BEGIN
-	FOR keyless IN SELECT c.oid FROM pg_class c WHERE c.relkind = 'r'
-		AND c.relnamespace IN ('haops'::regnamespace, 'haops_internal'::regnamespace)
-		AND NOT EXISTS (SELECT FROM pg_index i WHERE i.indrelid = c.oid AND i.indisprimary)
-	LOOP
-		EXECUTE format('ALTER TABLE %s REPLICA IDENTITY FULL', keyless);
-	END LOOP;
-END
-$$;
-
--- What the workers do beyond reading.
-GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA haops_internal TO haops_worker;
 GRANT INSERT, UPDATE, DELETE ON haops.alert_evaluation, haops.alert_notification, haops.alert_silence TO haops_worker;
-GRANT USAGE ON ALL SEQUENCES IN SCHEMA haops, haops_internal TO haops_worker;
-GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA haops_internal TO haops_worker;
 
 -- pg_dump reads the rules and the silences, and the owner of a database must still be able to dump it.
 GRANT USAGE ON SCHEMA haops TO pg_database_owner;

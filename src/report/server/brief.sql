@@ -237,7 +237,5 @@ CREATE VIEW haops_brief.wraparound WITH (security_invoker) AS
 	FROM haops.wraparound;
 COMMENT ON VIEW haops_brief.wraparound IS 'haops.wraparound, in short';
 
-REVOKE ALL ON ALL TABLES IN SCHEMA haops_brief FROM PUBLIC;
 GRANT USAGE ON SCHEMA haops_brief TO pg_monitor, haops_operator;
-GRANT SELECT ON ALL TABLES IN SCHEMA haops_brief TO pg_monitor, haops_operator;
 GRANT EXECUTE ON FUNCTION haops_internal.short(text, integer) TO pg_monitor, haops_operator;

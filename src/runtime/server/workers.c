@@ -20,14 +20,20 @@ ha_workers_keep_encoding(void)
 }
 
 void
-ha_workers_connect(const char *database, Oid oid)
+ha_workers_connect_with(const char *database, Oid oid, uint32 flags)
 {
 	ha_workers_callbacks.connecting();
 	ha_workers_keep_encoding();
 	if (OidIsValid(oid))
-		BackgroundWorkerInitializeConnectionByOid(oid, InvalidOid, 0);
+		BackgroundWorkerInitializeConnectionByOid(oid, InvalidOid, flags);
 	else
-		BackgroundWorkerInitializeConnection(database, NULL, 0);
+		BackgroundWorkerInitializeConnection(database, NULL, flags);
+}
+
+void
+ha_workers_connect(const char *database, Oid oid)
+{
+	ha_workers_connect_with(database, oid, 0);
 }
 
 static const char *const setting[][2] = {

@@ -23,6 +23,7 @@ extern HaWorkerCallbacks ha_workers_callbacks;
 
 /* The one way for a worker to connect: to a database by name or by OID, or with neither to the shared catalogs. */
 extern void ha_workers_connect(const char *database, Oid oid);
+extern void ha_workers_connect_with(const char *database, Oid oid, uint32 flags); /* BGWORKER_BYPASS_... */
 
 /* Before a worker, or a member, connects to a database: its owner may have set an encoding that ends each session. */
 extern void ha_workers_keep_encoding(void);

@@ -119,7 +119,7 @@ ha_extension_update_main(Datum arg)
 	before_shmem_exit(stop_collecting, 0);
 	pqsignal(SIGTERM, die);
 	BackgroundWorkerUnblockSignals();
-	ha_workers_connect(NULL, own_job->database);
+	ha_workers_connect_with(NULL, own_job->database, BGWORKER_BYPASS_ALLOWCONN);
 	ha_workers_begin_session("pg_haops upgrade");
 	SetConfigOption("lock_timeout", "10s", PGC_SUSET, PGC_S_SESSION);
 	SetConfigOption("log_min_messages", "warning", PGC_SUSET, PGC_S_SESSION);

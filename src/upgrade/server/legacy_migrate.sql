@@ -18,7 +18,10 @@ $$;
 
 CREATE PROCEDURE haops_update.copy_alerts() LANGUAGE plpgsql AS $$
 BEGIN
-	INSERT INTO haops_internal.alert TABLE haops_update.alert_episode;
+	-- Names and labels change, so what still holds fires anew. A "resolved" for the old alert would contradict that.
+	INSERT INTO haops_internal.alert SELECT * FROM haops_update.alert_episode WHERE fired_at IS NOT NULL;
+	UPDATE haops_internal.alert SET state = 'resolved', ended_at = now(), reason = 'pg_haops was upgraded'
+	WHERE ended_at IS NULL;
 	INSERT INTO haops.alert_evaluation TABLE haops_update.alert_evaluation;
 	INSERT INTO haops.alert_delivery TABLE haops_update.alert_delivery;
 	UPDATE haops.alert_notification SET content = content || jsonb_build_object('zh', content); -- it had one language
@@ -90,8 +93,16 @@ $$;
 CREATE PROCEDURE haops_update.drop_old() LANGUAGE plpgsql AS $$
 DECLARE
 	detail pg_catalog.text;
+	other pg_catalog.record;
 BEGIN
-	PERFORM haops_update.run_as(owner, definition) FROM haops_update.dependent;
+	FOR other IN TABLE haops_update.dependent LOOP
+		BEGIN
+			PERFORM haops_update.run_as(other.owner, other.definition);
+		EXCEPTION WHEN syntax_error_or_access_rule_violation THEN
+			RAISE dependent_objects_still_exist
+				USING DETAIL = format('The owner of %s cannot define it again: %s.', other.name, SQLERRM);
+		END;
+	END LOOP;
 	EXECUTE format('DROP VIEW %s; DROP TABLE %s', string_agg(c.oid::regclass::text, ', ') FILTER (WHERE relkind = 'v'),
 		string_agg(c.oid::regclass::text, ', ') FILTER (WHERE relkind = 'r'))
 	FROM haops_update.old_object o JOIN pg_class c ON (c.tableoid, c.oid) = (o.classid, o.objid);
@@ -110,7 +121,6 @@ BEGIN
 		CALL haops_update.copy_samples();
 		CALL haops_update.copy_rules();
 		CALL haops_update.copy_alerts();
-		CALL haops_update.drop_old();
 
 		-- Privileges follow an object into the schema haops_internal, and to its new name.
 		INSERT INTO haops_update.privilege
@@ -119,6 +129,8 @@ BEGIN
 				WHEN 'haops' THEN 'haops_internal' ELSE name END,
 			"column", '', grantor, is_grantable, privilege_type, place, grantee, granted
 		FROM haops_update.privilege WHERE privilege_type <> 'CREATE';
+		CALL haops_update.restore_privileges(); -- the owners of views need theirs
+		CALL haops_update.drop_old();
 	END IF;
 END
 $$;

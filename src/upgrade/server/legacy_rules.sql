@@ -69,6 +69,9 @@ BEGIN
 	END IF;
 	levels[own] := CASE WHEN coalesce(is_on, levels[own] IS NOT NULL)
 		THEN coalesce(new_threshold, levels[own], old.threshold) END;
+	IF new_threshold IS NOT NULL AND levels[own] IS NULL THEN
+		RAISE WARNING 'rule % is disabled, and does not keep the threshold %', old.name, new_threshold;
+	END IF;
 	IF coalesce(levels[1], levels[2]) IS NULL THEN
 		r.enabled := false;
 		RETURN r;
@@ -133,7 +136,8 @@ END
 $$;
 COMMENT ON FUNCTION haops_internal.legacy_rule_switched() IS 'marks an old name whose column enabled is assigned';
 
--- A statement over many rules, such as WHERE name <> 'disk_used' or WHERE NOT enabled, does not mean the old names.
+-- A statement that also matches a successor or an own rule may match old names by accident, and must not turn a default
+-- rule off through them. Neither must one that removes rules.
 CREATE FUNCTION haops_internal.legacy_rules_forward() RETURNS trigger
 LANGUAGE plpgsql VOLATILE PARALLEL UNSAFE
 SET search_path = pg_catalog, pg_temp
@@ -145,20 +149,25 @@ DECLARE
 	changed haops.alert_rule[];
 	separate pg_catalog.text[];
 BEGIN
-	IF names = '{}' OR TG_OP = 'DELETE' AND cardinality(names) > 2
-		OR TG_OP = 'UPDATE' AND cardinality(names) = (
-			SELECT count(*) FROM haops.alert_rule r WHERE r.tableoid <> TG_RELID)
-		OR EXISTS (SELECT FROM old_rows o JOIN haops_internal.legacy_rule_name n ON n.successor = o.name)
+	IF names = '{}' OR cardinality(names) = (SELECT count(*) FROM haops.alert_rule r WHERE r.tableoid <> TG_RELID)
+		AND TG_OP = 'UPDATE'
 	THEN
 		RETURN NULL;
-	ELSIF TG_OP = 'DELETE' THEN
-		changes := jsonb_object_agg(name, '{"enabled": false}'::jsonb) FROM unnest(names) name;
-	ELSE
-		changes := jsonb_object_agg(o.name, (
-			SELECT coalesce(jsonb_object_agg(c.key, c.value), '{}') FROM jsonb_each(to_jsonb(r) - 'changed_at') c
-			WHERE c.value <> to_jsonb(o) -> c.key OR c.key = 'enabled' AND r.changed_at IS NOT NULL))
-		FROM old_rows o JOIN haops.alert_rule r USING (name) WHERE o.name = ANY (names);
+	ELSIF TG_OP = 'DELETE' OR EXISTS (SELECT FROM old_rows o
+		WHERE NOT o.is_default OR o.name IN (SELECT n.successor FROM haops_internal.legacy_rule_name n))
+	THEN
+		names := ARRAY(SELECT n.name FROM haops_internal.legacy_rule_name n
+			WHERE n.name = ANY (names) AND n.successor NOT IN (SELECT o.name FROM old_rows o) ORDER BY 1);
+		IF names <> '{}' THEN
+			RAISE WARNING 'deprecated rule names were not changed: %', array_to_string(names, ', ')
+				USING HINT = 'If you mean them, update them in a statement of their own. To remove one, disable it.';
+		END IF;
+		RETURN NULL;
 	END IF;
+	changes := jsonb_object_agg(o.name, (
+		SELECT coalesce(jsonb_object_agg(c.key, c.value), '{}') FROM jsonb_each(to_jsonb(r) - 'changed_at') c
+		WHERE c.value <> to_jsonb(o) -> c.key OR c.key = 'enabled' AND r.changed_at IS NOT NULL))
+	FROM old_rows o JOIN haops.alert_rule r USING (name) WHERE o.name = ANY (names);
 	changed := ARRAY(SELECT haops_internal.legacy_rule_row(c.key, c.value || '{"is_default": false}')
 		FROM jsonb_each(changes) c);
 	separate := ARRAY(SELECT haops_internal.legacy_rules_apply(changes));
@@ -227,6 +236,20 @@ CREATE TRIGGER switched BEFORE UPDATE OF enabled ON haops_internal.legacy_rule
 FOR EACH ROW EXECUTE FUNCTION haops_internal.legacy_rule_switched();
 CREATE TRIGGER legacy_rule BEFORE INSERT ON haops.alert_silence
 FOR EACH ROW WHEN (NEW.matchers ? 'rule') EXECUTE FUNCTION haops_internal.legacy_rule_silenced();
+
+CREATE FUNCTION haops_internal.legacy_rule_yield() RETURNS trigger
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER PARALLEL UNSAFE
+SET search_path = pg_catalog, pg_temp
+AS $$
+BEGIN
+	DELETE FROM ONLY haops.alert_rule r WHERE r.name = NEW.name AND r.is_default AND r.changed_at IS NULL;
+	RETURN NEW;
+END
+$$;
+COMMENT ON FUNCTION haops_internal.legacy_rule_yield() IS 'frees a name for an own rule: the second release allowed it';
+CREATE TRIGGER legacy_yield BEFORE INSERT ON haops.alert_rule
+FOR EACH ROW WHEN (NEW.name IN ('witness_down', 'archive_slow', 'blocks_many') AND NOT NEW.is_default)
+EXECUTE FUNCTION haops_internal.legacy_rule_yield();
 
 -- Each of these three covered a part of what another rule reports now, so it cannot stand for that rule.
 INSERT INTO haops.alert_rule (is_default, enabled, name, severity, comparison, threshold, unit, pending_for, every,

@@ -63,6 +63,38 @@ SELECT haops_update.run_as(c.owner, format('REVOKE %s %s ON %s %s FROM %s CASCAD
 	'(' || quote_ident(p."column") || ')', p.kind, p.identity, p.grantee))
 FROM haops_update.privilege p, haops_update.context c WHERE p.granted;
 
+CREATE PROCEDURE haops_update.restore_privileges() LANGUAGE plpgsql AS $$
+DECLARE
+	p pg_catalog.record;
+BEGIN
+	FOR p IN SELECT s.granted, s.grantor, s.grantee, s.is_grantable, o.owner, format('%s %s ON %s %s',
+			s.privilege_type, '(' || quote_ident(o."column") || ')', o.kind, o.identity) AS what
+		FROM haops_update.privilege s JOIN haops_update.object o USING (kind, schema, name)
+		WHERE o."column" IS NOT DISTINCT FROM s."column" AND (o.identity = s.identity
+			OR s.identity NOT IN (SELECT identity FROM haops_update.object WHERE kind = 'FUNCTION'))
+		ORDER BY s.granted, s.kind <> 'SCHEMA', s."column" IS NOT NULL, s.place
+	LOOP
+		IF NOT p.granted THEN
+			PERFORM haops_update.run_as(p.owner, format('REVOKE %s FROM %s', p.what, p.grantee));
+			CONTINUE;
+		END IF;
+		p.what := format('GRANT %s TO %s %s', p.what, p.grantee, CASE WHEN p.is_grantable THEN 'WITH GRANT OPTION' END);
+		BEGIN
+			PERFORM haops_update.run_as(p.grantor, p.what);
+		EXCEPTION WHEN insufficient_privilege THEN -- the grantor can no longer use the schema
+			PERFORM haops_update.run_as(p.owner, p.what);
+		END;
+	END LOOP;
+	DELETE FROM haops_update.privilege;
+END
+$$;
+
+-- Replacing a view resets its options, such as security_invoker.
+CREATE UNLOGGED TABLE haops_update.relation_option AS
+	SELECT o.identity, c.reloptions FROM haops_update.object o JOIN pg_class c ON (c.tableoid, c.oid) = (o.classid,
+		o.objid)
+	WHERE o.objsubid = 0 AND c.reloptions IS NOT NULL;
+
 -- The default rules of the second 1.0 release. One that is missing was deleted, and does not come back.
 CREATE UNLOGGED TABLE haops_update.shipped_rule AS SELECT unnest('{
 	archive_failing, archive_unreadable, backup_damaged, backup_disk_full, backup_failing, backup_hole,

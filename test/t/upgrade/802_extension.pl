@@ -7,7 +7,7 @@ use HaRelease;
 use Test::More;
 
 my $server = HaRelease->plain(options => "shared_preload_libraries = 'pg_haops, pg_stat_statements'\n"
-	  . "pg_haops.monitor = off\njit = off");
+	  . "pg_haops.monitor = off\njit = off\npg_haops.promise = 8s\npg_haops.election_timeout = 3s\npg_haops.beat = 1s");
 my $update = 'ALTER EXTENSION pg_haops UPDATE';
 
 sub database
@@ -51,6 +51,7 @@ sub errors
 	  "relation_bloat('pg_class')", "statement_activity('1 h')";
 }
 
+is($server->sql('n1', 'SHOW pg_haops.promise; SHOW pg_haops.heartbeat_interval'), "3s\n1s", 'old names of settings');
 $server->sql('n1', 'CREATE ROLE other SUPERUSER; CREATE ROLE app; CREATE ROLE guest');
 my $fresh = catalog('fresh', database('fresh', ''));
 cmp_ok(scalar @$fresh, '>', 2000, 'the description of a catalog is complete');
@@ -86,10 +87,14 @@ for my $release ([ first => '8d271808' ], [ second => 'eb54adda' ])
 		SET ROLE app; GRANT SELECT ON haops.alerts TO guest; RESET ROLE;
 		GRANT SELECT (name) ON haops.alert_rule TO guest; GRANT EXECUTE ON FUNCTION haops.silence TO PUBLIC;
 		REVOKE SELECT ON haops.slow_statements FROM pg_monitor;
-		CREATE VIEW my_history AS TABLE haops.alert_history; CREATE MATERIALIZED VIEW frozen AS TABLE haops.alerts});
+		CREATE VIEW my_history AS TABLE haops.alert_history; CREATE SCHEMA app AUTHORIZATION app CREATE VIEW v AS
+			TABLE haops.alerts; CREATE TABLE haops.mine (); GRANT INSERT ON haops.mine TO guest;
+		CREATE FUNCTION haops.mine() RETURNS int RETURN 1; ALTER VIEW haops.events SET (security_invoker);
+		ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO guest; CREATE MATERIALIZED VIEW frozen
+			AS TABLE haops.alerts});
 	my $privileges = sub
 	{
-		return [ sort map { s/[(]for_time.*[)]//r } grep { !/haops_internal/ }
+		return [ sort map { s/[(]for_time.*[)]//r } grep { !/haops_internal|^REVOKE.* guest/ }
 			  dump_of("${name}_used", '-s') =~ /^((?:GRANT|REVOKE|SET SESSION) .*)/mg ];
 	};
 	my $dumped = $privileges->();
@@ -109,8 +114,11 @@ for my $release ([ first => '8d271808' ], [ second => 'eb54adda' ])
 		'and silences');
 	is($db->do('TABLE haops_internal.health_sample'), $samples || 'some', 'and samples');
 	is($db->do('SELECT rule FROM my_history'), 'mine', 'and the history, behind a view of the DBA');
-	is(scalar @$dumped, 7, 'pg_dump had the grants');
+	is(scalar @$dumped, 8, 'pg_dump had the grants');
 	is_deeply($privileges->(), $dumped, 'and still has them');
+	is($db->do(q{SELECT has_table_privilege('guest', oid, 'SELECT'), has_function_privilege('guest', 'haops.mine()',
+		'EXECUTE'), reloptions FROM pg_class WHERE oid = 'haops.events'::regclass}), 'f|t|{security_invoker=true}',
+		'nobody has gained or lost a right');
 	is_deeply([ errors($db) ], [], 'all works');
 	$db->do("UPDATE pg_extension SET extversion = '9.0' WHERE extname = 'pg_haops'");
 	like($db->error('SELECT haops.inspect()'), qr/has version 9.0, but this server runs/, 'a newer catalog is named');

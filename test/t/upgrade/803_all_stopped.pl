@@ -53,6 +53,8 @@ ok($cluster->until_logged('n1', qr/ssl is turned off.*pg_haops upgrade --files/s
 HaBackup::write_file($cluster->data('n1') . '/postgresql.auto.conf', '');
 $cluster->start($_) for qw(n1 n2);
 $cluster->start_witness('w1');
+ok($cluster->until_logged('n2', qr/run ALTER EXTENSION pg_haops UPDATE/), 'the log asks for the update');
+like($cluster->command('n1', 'upgrade'), qr/^0 .*was updated.*GRANT SELECT ON public.kept/s, 'which names a grant');
 my $leader = $cluster->until_writable;
 my ($standby) = $cluster->others($leader);
 $cluster->until_streaming($standby, $leader);
@@ -60,8 +62,6 @@ is($cluster->sql($leader, 'SELECT usename FROM pg_stat_replication'), 'haops_rep
 is($cluster->sql($leader,
 	'SHOW pg_haops.election_timeout; SHOW pg_haops.heartbeat_interval; SHOW max_worker_processes'),
 	"4s\n700ms\n21", 'with the old settings, and enough workers');
-ok($cluster->until_logged($leader, qr/run ALTER EXTENSION pg_haops UPDATE/), 'the log asks for the update');
-like($cluster->command($leader, 'upgrade'), qr/^0 .*was updated.*GRANT SELECT ON public.kept/s, 'which names a grant');
 like($cluster->command($leader, qw(config set work_mem=5MB)), qr/^0/, 'the cluster has common settings');
 is($cluster->sql($leader, "SELECT threshold FROM haops.alert_rule WHERE name = 'disk_used'"), 85,
 	'a threshold is kept');
