@@ -67,8 +67,8 @@ static void
 attend_copy(const HaRestore *restore, HaTask *copy, uint64_t space_before)
 {
 	uint64_t total = ha_plan_bytes(restore->plan);
-	HaTask flush = {.began_us = copy->began_us};
-	HaUs told_us = copy->began_us;
+	HaTask flush = {.child.began_us = copy->child.began_us};
+	HaUs told_us = copy->child.began_us;
 
 	while (!restore->quiet && ha_task_runs(copy, TURN_US) && !ha_process_interrupted())
 	{
@@ -106,7 +106,7 @@ copy_and_verify(HaRestore *restore, HaFault *fault)
 		attend_copy(restore, &copy, space);
 		ok = ha_restore_await(restore, &verify, began_us, fault) &&
 			ha_verify_end_noted(catalog->repository, &catalog->backup[i], &verify, fault);
-		restore->verify_us += verify.took_us;
+		restore->verify_us += verify.child.took_us;
 		restore->plan->damaged = !ok && fault->lasting ? &catalog->backup[i] : NULL;
 	}
 	if (ok)

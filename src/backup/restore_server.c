@@ -222,8 +222,9 @@ ha_restore_recover(HaRestore *restore, HaFault *fault)
 
 	restore->key_file = ha_path("%s", ha_json_text(cluster, "key"));
 	json_decref(cluster);
-	ok = write_settings(restore, fault) && start(restore, began_us, fault) && kill(restore->server.pid, SIGINT) == 0 &&
-		ha_restore_await(restore, &restore->server, began_us, fault) && ha_task_succeeded(&restore->server, fault);
+	ok = write_settings(restore, fault) && start(restore, began_us, fault) &&
+		kill(restore->server.child.pid, SIGINT) == 0 && ha_restore_await(restore, &restore->server, began_us, fault) &&
+		ha_task_succeeded(&restore->server, fault);
 
 	restore->recover_us = ha_clock_now().mono_us - began_us;
 	return ok;
@@ -305,7 +306,7 @@ ha_restore_client(HaRestore *restore, const HaQuestion *question, int output, Ha
 	bool ended;
 
 	ha_task_begin(&task, restore->plan->catalog->repository->programs, &job, output);
-	ended = ha_restore_await(restore, &task, task.began_us, fault);
+	ended = ha_restore_await(restore, &task, task.child.began_us, fault);
 	restore->client_exit_code = task.end.exit_code;
 	if (!ended || ha_task_succeeded(&task, fault))
 		return ended;

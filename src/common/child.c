@@ -15,101 +15,105 @@
 #include "common/clock.h"
 #include "common/process.h"
 
+#define STOP_TURN_MS 2
+
 /* ---- In the child, between fork and exec: only what is safe there ---- */
 
-/* How it is started; `input` < 0: /dev/null; `limit_ms` 0: it lives as long as `parent`. */
-typedef struct Birth
-{
-	char *const *argv;
-	char *const *environment;
-	uint32_t limit_ms;
-	int input;
-	pid_t parent;
-} Birth;
-
 static void
-become(const Birth *birth, int output)
+give_up(const char *why)
 {
-	int input = birth->input >= 0 ? birth->input : open("/dev/null", O_RDONLY);
-	const char *why;
-
-	setpgid(0, 0);
-	if (input < 0 || dup2(input, STDIN_FILENO) < 0 || dup2(output, STDOUT_FILENO) < 0 ||
-		dup2(output, STDERR_FILENO) < 0)
-		_exit(127);
-	ha_process_before_exec(false);
-	if (birth->limit_ms > 0)
-		alarm((birth->limit_ms + 999) / 1000 + (unsigned) (HA_CHILD_GRACE_US / (1000 * HA_US_PER_MS)) + 1);
-	else
-	{
-		signal(SIGHUP, SIG_IGN);
-		prctl(PR_SET_PDEATHSIG, SIGKILL);
-		if (getppid() != birth->parent)
-			_exit(127);
-	}
-	execve(birth->argv[0], birth->argv, birth->environment);
-	why = errno == ENOENT ? "there is no such program" : errno == EACCES ? "it may not be run" : "it can't be run";
 	(void) !write(STDERR_FILENO, why, strlen(why));
 	_exit(127);
 }
 
+static void
+become(const HaChildOptions *options, int output, pid_t parent)
+{
+	int input = options->input >= 0 ? options->input : open("/dev/null", O_RDONLY);
+
+	setpgid(0, 0);
+	if (input < 0 || dup2(input, STDIN_FILENO) < 0 || dup2(output, STDOUT_FILENO) < 0 ||
+		dup2(options->errors >= 0 ? options->errors : output, STDERR_FILENO) < 0)
+		_exit(127);
+	ha_process_before_exec(false);
+	if (options->parent_death_signal == 0)
+		alarm((unsigned) ((options->limit_us + options->grace_us + HA_SECOND_US - 1) / HA_SECOND_US) + 1);
+	else
+	{
+		signal(SIGHUP, SIG_IGN);
+		prctl(PR_SET_PDEATHSIG, options->parent_death_signal);
+		if (getppid() != parent)
+			_exit(127);
+	}
+	if ((options->directory != NULL && chdir(options->directory) != 0) ||
+		(options->cell != NULL && !ha_cell_enter(options->cell)))
+		give_up(strerror(errno));
+	execve(options->argv[0], options->argv, options->environment);
+	give_up(errno == ENOENT ? "there is no such program" : errno == EACCES ? "it may not be run" : strerror(errno));
+}
+
 /* ---- In the parent ---- */
 
-static bool
-start(HaChild *child, const Birth *birth, HaNow now)
+bool
+ha_child_spawn(HaChild *child, const HaChildOptions *options, HaNow now)
 {
 	sigset_t all, before;
-	int output[2];
+	int output[2] = {-1, options->output};
+	pid_t parent = getpid();
 	pid_t pid;
+	int saved;
 
-	assert(birth->argv[0] != NULL && birth->argv[0][0] == '/');
-	memset(child, 0, sizeof(*child));
-	child->output_fd = -1;
-	if (pipe2(output, O_CLOEXEC) != 0)
+	assert(options->limit_us > 0 || options->parent_death_signal != 0);
+	*child = (HaChild){.output_fd = -1,
+					   .began_us = now.mono_us,
+					   .grace_us = options->grace_us,
+					   .ends_group = options->ends_group};
+	if (options->output < 0 && pipe2(output, O_CLOEXEC) != 0)
 		return false;
 	fflush(NULL);
 	sigfillset(&all);
 	sigprocmask(SIG_SETMASK, &all, &before); /* none of our handlers may run in the child */
 	pid = fork();
 	if (pid == 0)
-		become(birth, output[1]);
+		become(options, output[1], parent);
+	saved = errno;
 	sigprocmask(SIG_SETMASK, &before, NULL);
-	close(output[1]);
-	if (pid < 0)
+	if (output[0] >= 0)
 	{
-		int saved = errno;
-
-		close(output[0]);
-		errno = saved;
-		return false;
+		close(output[1]);
+		(void) (pid < 0 ? close(output[0]) : fcntl(output[0], F_SETFL, O_NONBLOCK));
 	}
+	errno = saved;
+	if (pid < 0)
+		return false;
 	setpgid(pid, pid); /* as the child does: whoever comes first */
-	fcntl(output[0], F_SETFL, O_NONBLOCK);
 	child->pid = pid;
 	child->output_fd = output[0];
-	child->began_us = now.mono_us;
-	child->deadline_us = HA_US_NEVER;
+	child->deadline_us = options->limit_us > 0 ? now.mono_us + options->limit_us : HA_US_NEVER;
 	return true;
 }
 
 bool
 ha_child_start(HaChild *child, char *const argv[], char *const environment[], uint32_t limit_ms, HaNow now)
 {
-	Birth birth = {argv, environment, limit_ms, -1, getpid()};
+	const HaChildOptions options = {argv,
+									environment,
+									HA_CHILD_DEFAULT_FD,
+									HA_CHILD_DEFAULT_FD,
+									HA_CHILD_DEFAULT_FD,
+									.limit_us = (HaUs) limit_ms * HA_US_PER_MS,
+									.grace_us = HA_CHILD_GRACE_US};
 
-	assert(limit_ms > 0);
-	if (!start(child, &birth, now))
-		return false;
-	child->deadline_us = now.mono_us + (HaUs) limit_ms * HA_US_PER_MS;
-	return true;
+	return ha_child_spawn(child, &options, now);
 }
 
 bool
 ha_child_keep(HaChild *child, char *const argv[], char *const environment[], int input, HaNow now)
 {
-	Birth birth = {argv, environment, 0, input, getpid()};
+	const HaChildOptions options =
+		{argv, environment, input, HA_CHILD_DEFAULT_FD, HA_CHILD_DEFAULT_FD, .parent_death_signal = SIGKILL};
 
-	return start(child, &birth, now);
+	return ha_child_spawn(child, &options, now);
 }
 
 static void
@@ -118,7 +122,7 @@ read_output(HaChild *child)
 	char bytes[4096];
 	ssize_t count;
 
-	while ((count = read(child->output_fd, bytes, sizeof(bytes))) > 0)
+	while (child->output_fd >= 0 && (count = read(child->output_fd, bytes, sizeof(bytes))) > 0)
 	{
 		size_t room = sizeof(child->output) - child->output_bytes;
 		size_t kept = (size_t) count < room ? (size_t) count : room;
@@ -137,72 +141,79 @@ signal_group(const HaChild *child, int number)
 		kill(child->pid, number);
 }
 
-static void
-end(HaChild *child, int status, HaNow now)
+/* The group is killed before its leader is reaped: until then its number can't be anybody else's. */
+static bool
+reap(HaChild *child, HaNow now)
 {
+	siginfo_t info = {0};
+	bool found = waitid(P_PID, (id_t) child->pid, &info, WEXITED | WNOHANG | WNOWAIT) == 0;
+	bool signalled = found && info.si_code != CLD_EXITED;
+
+	if (found ? info.si_pid == 0 : errno != ECHILD)
+		return false;
+	if (child->terminated || child->ends_group)
+		kill(-child->pid, SIGKILL);
+	waitpid(child->pid, NULL, WNOHANG);
 	read_output(child);
-	close(child->output_fd);
+	if (child->output_fd >= 0)
+		close(child->output_fd);
 	child->output_fd = -1;
-	child->exit_code = WIFEXITED(status) ? WEXITSTATUS(status) : -1;
-	child->signal = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
+	child->exit_code = signalled ? -1 : info.si_status;
+	child->signal = signalled ? info.si_status : 0;
 	child->took_us = now.mono_us - child->began_us;
 	child->pid = 0;
+	return true;
 }
 
 bool
 ha_child_serve(HaChild *child, HaNow now)
 {
-	int status;
-	pid_t ended;
-
 	if (child->pid == 0)
 		return false;
 	read_output(child);
-	ended = waitpid(child->pid, &status, WNOHANG);
-	if (ended == child->pid || (ended < 0 && errno == ECHILD))
-	{
-		/* What it left behind in its group after the deadline ends with it. */
-		if (child->terminated)
-			kill(-child->pid, SIGKILL);
-		end(child, ended > 0 ? status : 0, now);
+	if (reap(child, now))
 		return true;
-	}
-	if (!child->terminated && now.mono_us >= child->deadline_us)
+	if (!child->killed && now.mono_us >= child->deadline_us)
 	{
-		signal_group(child, SIGTERM);
+		signal_group(child, child->terminated ? SIGKILL : SIGTERM);
+		child->killed = child->terminated;
 		child->terminated = true;
-	}
-	if (child->terminated && !child->killed && now.mono_us >= child->deadline_us + HA_CHILD_GRACE_US)
-	{
-		signal_group(child, SIGKILL);
-		child->killed = true;
+		child->deadline_us = now.mono_us + child->grace_us;
 	}
 	return false;
+}
+
+static void
+await_end(HaChild *child, HaUs grace_us)
+{
+	child->terminated = true;
+	child->deadline_us = ha_clock_now().mono_us + grace_us;
+	while (!ha_child_serve(child, ha_clock_now()))
+		poll(&(struct pollfd){child->output_fd, POLLIN, 0}, 1, STOP_TURN_MS);
 }
 
 void
 ha_child_stop(HaChild *child, HaUs grace_us)
 {
-	HaNow now = ha_clock_now();
-
 	if (child->pid == 0)
 		return;
 	signal_group(child, SIGTERM);
-	child->terminated = true;
-	child->deadline_us = now.mono_us + grace_us - HA_CHILD_GRACE_US;
-	while (!ha_child_serve(child, now))
-	{
-		struct pollfd output = {child->output_fd, POLLIN, 0};
+	await_end(child, grace_us);
+}
 
-		poll(&output, 1, 10);
-		now = ha_clock_now();
-	}
+void
+ha_child_shut_down(HaChild *child, int number, HaUs grace_us)
+{
+	if (child->pid == 0)
+		return;
+	kill(child->pid, number);
+	await_end(child, grace_us);
 }
 
 void
 ha_child_abandon(HaChild *child)
 {
-	if (child->pid != 0)
+	if (child->pid != 0 && child->output_fd >= 0)
 		close(child->output_fd);
 	memset(child, 0, sizeof(*child));
 	child->output_fd = -1;

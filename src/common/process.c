@@ -8,10 +8,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/mman.h>
-#include <sys/prctl.h>
 #include <sys/signalfd.h>
 #include <sys/syscall.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "common/clock.h"
@@ -141,24 +139,6 @@ ha_process_before_exec(bool hold)
 	signals_fd = -1;
 }
 
-static void
-become(const HaProcessJob *job, char *const *environment, int input, int output, int errors, pid_t parent)
-{
-	const char *why;
-
-	setpgid(0, 0);
-	if (dup2(input, STDIN_FILENO) < 0 || dup2(output, STDOUT_FILENO) < 0 || dup2(errors, STDERR_FILENO) < 0)
-		_exit(127);
-	ha_process_before_exec(false);
-	signal(SIGHUP, SIG_IGN);
-	if (prctl(PR_SET_PDEATHSIG, SIGTERM) == 0 && getppid() == parent &&
-		(job->directory == NULL || chdir(job->directory) == 0) && (job->cell == NULL || ha_cell_enter(job->cell)))
-		execve(job->argv[0], (char *const *) job->argv, environment);
-	why = strerror(errno);
-	(void) !write(STDERR_FILENO, why, strlen(why));
-	_exit(127);
-}
-
 /* ---- Output, line by line ---- */
 
 typedef struct Lines
@@ -270,8 +250,8 @@ make_environment(const HaProcessJob *job, char *environment[ENVIRONMENT_MAX])
 }
 
 /* A memory file takes any text without a second process. */
-int
-ha_process_input(const char *text)
+static int
+open_input(const char *text)
 {
 	size_t length;
 	int fd;
@@ -298,101 +278,76 @@ open_pipe(int ends[2])
 	return true;
 }
 
-pid_t
-ha_process_spawn(const HaProcessJob *job, int input, int output, int errors)
+bool
+ha_process_spawn(const HaProcessJob *job, int output, int errors, HaChild *child)
 {
 	char *environment[ENVIRONMENT_MAX];
-	pid_t parent = getpid();
-	pid_t pid;
+	const HaChildOptions options = {.argv = (char *const *) job->argv,
+									.environment = environment,
+									.input = open_input(job->input),
+									.output = output,
+									.errors = errors,
+									.directory = job->directory,
+									.cell = job->cell,
+									.limit_us = job->limit_us,
+									.grace_us = GRACE_US,
+									.ends_group = job->limit_us == 0,
+									.parent_death_signal = SIGTERM};
+	bool started;
 
+	if (options.input < 0)
+		return false;
 	make_environment(job, environment);
-	fflush(NULL);
-	pid = fork();
-	if (pid == 0)
-		become(job, environment, input, output, errors, parent);
-	if (pid > 0)
-		setpgid(pid, pid); /* as the child does: whoever comes first */
-	return pid;
+	started = ha_child_spawn(child, &options, ha_clock_now());
+	close(options.input);
+	return started;
 }
 
-static pid_t
-start(const HaProcessJob *job, Lines *output, Lines *errors)
+static bool
+start(const HaProcessJob *job, Lines *output, Lines *errors, HaChild *child)
 {
 	int out[2] = {-1, -1};
-	int err[2] = {-1, -1};
-	int input = ha_process_input(job->input);
-	pid_t pid = -1;
+	int err[2] = {-1, HA_CHILD_DEFAULT_FD};
+	bool started = open_pipe(out) && (!job->errors_apart || open_pipe(err)) &&
+		ha_process_spawn(job, out[1], err[1], child);
 
-	if (input >= 0 && open_pipe(out) && (!job->errors_apart || open_pipe(err)))
-		pid = ha_process_spawn(job, input, out[1], job->errors_apart ? err[1] : out[1]);
-	if (input >= 0)
-		close(input);
 	if (out[1] >= 0)
 		close(out[1]);
 	if (err[1] >= 0)
 		close(err[1]);
 	output->fd = out[0];
 	errors->fd = err[0];
-	return pid;
+	return started;
 }
 
-/* Ends the group when its time is over or we are told to end; says it at most once for each signal. */
+/* Reads and waits until it has ended. To give it up, its deadline is moved to now. */
 static void
-look_after(const HaProcessJob *job, pid_t pid, HaUs *deadline_us, HaUs *ask_us, int *said, HaProcessEnd *end)
+await_end(const HaProcessJob *job, HaChild *child, Lines *output, Lines *errors, HaProcessEnd *end)
 {
-	HaUs now_us = ha_clock_now().mono_us;
+	HaUs ask_us = child->began_us + ASK_AGAIN_US;
 
-	if (*said == 0 && job->go_on != NULL && now_us >= *ask_us)
-	{
-		end->given_up = !job->go_on(job->self);
-		now_us = ha_clock_now().mono_us;
-		*ask_us = now_us + ASK_AGAIN_US;
-		if (end->given_up)
-			*deadline_us = now_us;
-	}
-	if (*said == 0 && ha_process_interrupted())
-	{
-		end->interrupted = true;
-		*deadline_us = now_us;
-	}
-	if (now_us < *deadline_us || *said == SIGKILL)
-		return;
-	if (*said == 0 && !end->interrupted && !end->given_up)
-		end->timed_out = true;
-	*said = *said == 0 ? SIGTERM : SIGKILL;
-	*deadline_us = now_us + GRACE_US;
-	if (kill(-pid, *said) != 0)
-		kill(pid, *said);
-}
-
-/* Reads and waits until it has ended. */
-static int
-await_end(const HaProcessJob *job, pid_t pid, Lines *output, Lines *errors, HaProcessEnd *end)
-{
-	HaUs began_us = ha_clock_now().mono_us;
-	HaUs deadline_us = began_us + job->limit_us;
-	HaUs ask_us = began_us + ASK_AGAIN_US;
-	int status = 0;
-	int said = 0;
-
-	for (;;)
+	while (!ha_child_serve(child, ha_clock_now()))
 	{
 		struct pollfd wait[3] = {{output->fd, POLLIN, 0},
 								 {errors->fd, POLLIN, 0},
-								 {said == 0 ? signals_fd : -1, POLLIN, 0}};
-		pid_t ended;
+								 {child->terminated ? -1 : signals_fd, POLLIN, 0}};
 
-		poll(wait, 3, output->fd >= 0 || errors->fd >= 0 ? TURN_MS : TURN_CLOSED_MS);
+		if (!child->terminated && job->go_on != NULL && ha_clock_now().mono_us >= ask_us)
+		{
+			end->given_up = !job->go_on(job->self);
+			ask_us = ha_clock_now().mono_us + ASK_AGAIN_US;
+		}
+		end->interrupted |= !child->terminated && ha_process_interrupted();
+		if (!child->terminated && (end->given_up || end->interrupted))
+			child->deadline_us = 0;
+		else
+			poll(wait, 3, output->fd >= 0 || errors->fd >= 0 ? TURN_MS : TURN_CLOSED_MS);
 		read_lines(output);
 		read_lines(errors);
-		ended = waitpid(pid, &status, WNOHANG);
-		if (ended == pid || (ended < 0 && errno != EINTR))
-			break;
-		look_after(job, pid, &deadline_us, &ask_us, &said, end);
 	}
-	if (said != 0)
-		kill(-pid, SIGKILL); /* what it left behind in its group ends with it */
-	return status;
+	end->timed_out = child->terminated && !end->given_up && !end->interrupted;
+	end->exit_code = child->exit_code;
+	end->signal = child->signal;
 }
 
 bool
@@ -400,23 +355,16 @@ ha_process_run(const HaProcessJob *job, HaProcessEnd *end)
 {
 	Lines output = {.fd = -1, .hear = job->line, .self = job->self, .end = end};
 	Lines errors = {.fd = -1, .end = end};
-	int status = 0;
-	pid_t pid;
+	HaChild child;
 
 	assert(job->argv[0][0] == '/' && job->limit_us > 0);
-	memset(end, 0, sizeof(*end));
-	end->exit_code = -1;
-	pid = start(job, &output, &errors);
-	if (pid < 0)
-		snprintf(end->tail, sizeof(end->tail), "%s", strerror(errno));
+	*end = (HaProcessEnd){.exit_code = -1};
+	if (start(job, &output, &errors, &child))
+		await_end(job, &child, &output, &errors, end);
 	else
-		status = await_end(job, pid, &output, &errors, end);
+		snprintf(end->tail, sizeof(end->tail), "%s", strerror(errno));
 	finish_lines(&output);
 	finish_lines(&errors);
-	if (pid < 0)
-		return false;
-	end->exit_code = WIFEXITED(status) ? WEXITSTATUS(status) : -1;
-	end->signal = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
 	return end->exit_code == 0 && !end->timed_out && !end->given_up && !end->interrupted;
 }
 

@@ -14,7 +14,7 @@
 #include <sys/types.h>
 
 #include "common/pure/types.h"
-#include "common/cell.h"
+#include "common/child.h"
 
 #define HA_PROCESS_LINE_MAX 1024 /* what is longer is cut */
 #define HA_PROCESS_TAIL_SIZE 512
@@ -51,11 +51,8 @@ typedef struct HaProcessEnd
 /* True when it ended with exit code 0. */
 extern bool ha_process_run(const HaProcessJob *job, HaProcessEnd *end);
 
-/* A descriptor that gives the text; /dev/null for NULL. */
-extern int ha_process_input(const char *text);
-
-/* Only starts it, with these three descriptors; for common/task. Returns its pid, or -1 with errno. */
-extern pid_t ha_process_spawn(const HaProcessJob *job, int input, int output, int errors);
+/* Only starts it, with these descriptors; for common/task. False with errno. */
+extern bool ha_process_spawn(const HaProcessJob *job, int output, int errors, HaChild *child);
 
 /* One sentence without a stop about an end that was not good: "ended with exit code 1: ...". */
 extern void ha_process_end_text(const HaProcessEnd *end, char *text, size_t size);

@@ -3,11 +3,9 @@
  */
 #include <errno.h>
 #include <fcntl.h>
-#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <sys/mman.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "common/clock.h"
@@ -25,24 +23,21 @@ ha_task_begin(HaTask *task, const char *programs, const HaProcessJob *job, int o
 	const char *argv[ARGUMENTS_MAX + 1] = {NULL};
 	char program[PATH_MAX];
 	HaProcessJob resolved = *job;
-	int input = ha_process_input(job->input);
 
-	*task = (HaTask){.name = job->argv[0], .began_us = ha_clock_now().mono_us, .end.exit_code = -1};
+	*task = (HaTask){.name = job->argv[0], .child.began_us = ha_clock_now().mono_us, .end.exit_code = -1};
 	for (int i = 0; i < ARGUMENTS_MAX && job->argv[i] != NULL; i++)
 		argv[i] = job->argv[i];
 	if (argv[0][0] != '/' && ha_files_path(program, programs, argv[0]))
 		argv[0] = program;
 	resolved.argv = argv;
+	resolved.limit_us = 0;
 	task->output = memfd_create("output", MFD_CLOEXEC);
-	if (input >= 0 && task->output >= 0 && fcntl(task->output, F_SETFL, O_APPEND) == 0)
-		task->pid = ha_process_spawn(&resolved, input, output >= 0 ? output : task->output, task->output);
-	if (task->pid <= 0)
+	if (task->output < 0 || fcntl(task->output, F_SETFL, O_APPEND) != 0 ||
+		!ha_process_spawn(&resolved, output >= 0 ? output : task->output, task->output, &task->child))
 	{
-		task->pid = 0;
 		snprintf(task->end.tail, sizeof(task->end.tail), "%s", strerror(errno));
 		close(task->output);
 	}
-	close(input);
 }
 
 uint64_t
@@ -72,25 +67,21 @@ ha_task_listen(HaTask *task)
 	return size > 0 ? (uint64_t) size : 0;
 }
 
-/* What it has left behind in its group ends with it, while its number can't be anybody else's yet. */
+static void
+collect_end(HaTask *task)
+{
+	task->end.exit_code = task->child.exit_code;
+	task->end.signal = task->child.signal;
+	ha_task_listen(task);
+	close(task->output);
+}
+
 static bool
 reap(HaTask *task)
 {
-	siginfo_t info = {0};
-
-	if (task->pid == 0)
-		return true;
-	if (waitid(P_PID, (id_t) task->pid, &info, WEXITED | WNOHANG | WNOWAIT) == 0 && info.si_pid == 0)
-		return false;
-	kill(-task->pid, SIGKILL);
-	waitpid(task->pid, NULL, 0);
-	task->end.exit_code = info.si_code == CLD_EXITED ? info.si_status : -1;
-	task->end.signal = info.si_code == CLD_EXITED ? 0 : info.si_status;
-	task->took_us = ha_clock_now().mono_us - task->began_us;
-	ha_task_listen(task);
-	close(task->output);
-	task->pid = 0;
-	return true;
+	if (ha_child_serve(&task->child, ha_clock_now()))
+		collect_end(task);
+	return !ha_child_runs(&task->child);
 }
 
 bool
@@ -109,17 +100,10 @@ ha_task_runs(HaTask *task, HaUs us)
 void
 ha_task_stop(HaTask *task, int signal, HaUs grace_us)
 {
-	HaUs until_us = ha_clock_now().mono_us + grace_us;
-
 	if (reap(task))
 		return;
-	kill(task->pid, signal);
-	while (!reap(task))
-	{
-		if (ha_clock_now().mono_us >= until_us)
-			kill(-task->pid, SIGKILL);
-		poll(NULL, 0, TURN_MS / 5);
-	}
+	ha_child_shut_down(&task->child, signal, grace_us);
+	collect_end(task);
 }
 
 bool
@@ -148,6 +132,6 @@ ha_task_succeeded(const HaTask *task, HaFault *fault)
 void
 ha_task_flush(HaTask *task, const char *path)
 {
-	if (reap(task) && ha_clock_now().mono_us - task->began_us >= FLUSH_EVERY_US)
+	if (reap(task) && ha_clock_now().mono_us - task->child.began_us >= FLUSH_EVERY_US)
 		ha_task_begin(task, NULL, &(HaProcessJob){.argv = (const char *const[]){"/bin/sync", "-f", path, NULL}}, -1);
 }

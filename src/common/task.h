@@ -11,11 +11,9 @@
 
 typedef struct HaTask
 {
-	pid_t pid; /* 0 = nothing runs */
+	HaChild child;
 	int output;
 	const char *name;
-	HaUs began_us;
-	HaUs took_us; /* once it has ended, as `end` */
 	HaProcessEnd end;
 } HaTask;
 

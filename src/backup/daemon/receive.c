@@ -181,7 +181,7 @@ begin(Receiver *r, HaUs now_us)
 	r->has_received = false;
 	r->progress_us = now_us;
 	ha_task_begin(&r->task, server->repository.programs, &(HaProcessJob){.argv = argv}, -1);
-	if (r->task.pid == 0 && !ha_task_succeeded(&r->task, &fault))
+	if (r->task.child.pid == 0 && !ha_task_succeeded(&r->task, &fault))
 		fail(r, &fault, now_us);
 }
 
@@ -195,11 +195,11 @@ look_after(Receiver *r, HaUs now_us)
 	{
 		if (ha_task_succeeded(&r->task, &fault))
 			ha_fault(&fault, NULL, "the leader has ended the stream");
-		r->failures = r->has_received && r->task.took_us > 2 * HA_SECOND_US ? -1 : r->failures;
+		r->failures = r->has_received && r->task.child.took_us > 2 * HA_SECOND_US ? -1 : r->failures;
 		fail(r, &fault, r->failures < 0 ? 0 : now_us);
 		return;
 	}
-	if (leader->tli == 0 || leader->at_us < r->task.began_us)
+	if (leader->tli == 0 || leader->at_us < r->task.child.began_us)
 		return;
 	if (leader->tli != r->source.tli || !is_same(leader->member, r->source.member))
 	{
@@ -272,13 +272,13 @@ ha_backup_receive(const HaBackupServer *server, void (*turn)(const HaBackupServe
 		HaUs now_us = ha_clock_now().mono_us;
 
 		look_at_room(&r, now_us);
-		if (r.task.pid != 0)
+		if (r.task.child.pid != 0)
 			look_after(&r, now_us);
-		if (r.task.pid == 0 && !r.full && found && now_us >= r.again_us && now_us - r.leader.at_us < FRESH_US)
+		if (r.task.child.pid == 0 && !r.full && found && now_us >= r.again_us && now_us - r.leader.at_us < FRESH_US)
 			begin(&r, now_us);
-		if (!found && !r.full && r.task.pid == 0 && now_us - r.calm_us > ANSWER_US)
+		if (!found && !r.full && r.task.child.pid == 0 && now_us - r.calm_us > ANSWER_US)
 			set_state(&r, why.lasting ? HA_RECEIVER_FOREIGN : HA_RECEIVER_ASKING, &why);
-		if (found && r.task.pid != 0 && r.has_received && now_us - r.leader.at_us < LATE_US)
+		if (found && r.task.child.pid != 0 && r.has_received && now_us - r.leader.at_us < LATE_US)
 			r.calm_us = now_us;
 		hurry = r.calm_us != now_us && now_us - r.calm_us < HURRY_FOR_US;
 		turn(server);

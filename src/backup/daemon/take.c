@@ -166,8 +166,8 @@ static bool
 watch_copy(const Take *take, HaTask *task, const HaConninfo *conninfo, HaFault *fault)
 {
 	HaPgWatch watch = {0};
-	HaUs heard_us = task->began_us;
-	FILE *output = task->pid != 0 ? fdopen(fcntl(task->output, F_DUPFD_CLOEXEC, 0), "r") : NULL;
+	HaUs heard_us = task->child.began_us;
+	FILE *output = task->child.pid != 0 ? fdopen(fcntl(task->output, F_DUPFD_CLOEXEC, 0), "r") : NULL;
 	uint64_t said = 0;
 	bool ok = true;
 

@@ -126,7 +126,7 @@ test_not_there(void **state)
 	(void) state;
 	assert_false(ha_process_run(&job, &end));
 	assert_int_equal(end.exit_code, 127);
-	assert_string_equal(end.tail, "No such file or directory");
+	assert_string_equal(end.tail, "there is no such program");
 }
 
 /* At the deadline it ends, and so does what it started; whoever ignores SIGTERM too. */
