@@ -19,6 +19,7 @@
 #include "common/format.h"
 #include "peer/operator.h"
 #include "common/private.h"
+#include "pgtools/postmaster_opts.h"
 #include "pgtools/pure/ledger.h"
 
 /* ---- Who runs us ---- */
@@ -148,25 +149,24 @@ static void
 place_config(HaLocal *local)
 {
 	char path[PATH_MAX];
-	char *options = ha_files_path(path, local->data, "postmaster.opts") ? ha_files_read(path, 65536, NULL) : NULL;
-	char *file = options != NULL ?
-		strstr(options, strstr(options, "config-file=/") ? "config-file=/" : "config_file=/") :
-		NULL;
-	char *directory = options != NULL ? strstr(options, "\"-D\" \"/") : NULL;
-	char *named = file != NULL ? strchr(file, '/') : directory != NULL ? strchr(directory, '/') : NULL;
+	HaPostmasterOpts options = ha_postmaster_opts_open(local->data);
+	char named[PATH_MAX] = "";
 	char value[HA_PGDATA_VALUE_SIZE];
 	HaFault ignored;
 
 	memcpy(local->config, local->data, sizeof(local->data));
-	if (named != NULL)
-		named[strcspn(named, "\"")] = '\0';
-	if (file != NULL)
-		*strrchr(named, '/') = '\0';
-	if (named != NULL && realpath(named, path) != NULL && strcmp(path, local->data) != 0 &&
+	while (ha_postmaster_opts_next(&options))
+	{
+		if (strcmp(options.name, "config_file") == 0 && options.value[0] == '/')
+			snprintf(named, sizeof(named), "%.*s", (int) (strrchr(options.value, '/') - options.value), options.value);
+	}
+	if (named[0] == '\0' && options.directory != NULL)
+		snprintf(named, sizeof(named), "%s", options.directory);
+	if (named[0] == '/' && realpath(named, path) != NULL && strcmp(path, local->data) != 0 &&
 		ha_pgdata_setting(local->programs, named, "data_directory", value, &ignored) && realpath(value, path) != NULL &&
 		strcmp(path, local->data) == 0)
 		snprintf(local->config, sizeof(local->config), "%s", named);
-	free(options);
+	ha_postmaster_opts_close(&options);
 }
 
 bool

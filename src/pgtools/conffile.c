@@ -7,10 +7,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 #include "pgtools/conffile.h"
 #include "common/files.h"
+#include "pgtools/pure/conf.h"
 
 #define FILE_BYTES_MAX ((size_t) 4 * 1024 * 1024)
 
@@ -147,18 +147,10 @@ ha_conffile_name_valid(const char *name, size_t length)
 	return length > 0 && length < 64 && dots <= 1;
 }
 
-static bool
-sets_one_of(const char *line, const char *const *names)
+static HaSpan
+name_at(const char *line)
 {
-	line += strspn(line, " \t");
-	for (size_t i = 0; names[i] != NULL; i++)
-	{
-		size_t length = strlen(names[i]);
-
-		if (strncasecmp(line, names[i], length) == 0 && (line[length] == ' ' || line[length] == '='))
-			return true;
-	}
-	return false;
+	return ha_conf_name((HaSpan){line, (int) strcspn(line, "\n")});
 }
 
 bool
@@ -178,7 +170,7 @@ ha_conffile_unset(const char *path, const char *const *names, int *count, HaFaul
 		size_t length = strcspn(line, "\n");
 
 		length += line[length] == '\n' ? 1 : 0;
-		if (sets_one_of(line, names))
+		if (ha_conf_is_one_of(name_at(line), names))
 			(*count)++;
 		else
 		{
@@ -232,7 +224,7 @@ ha_conffile_replace(const char *path, const char *name, const char *part, const 
 
 	for (const char *at = text; at != NULL && *at != '\0'; at = next_line(at))
 	{
-		if (sets_one_of(at, (const char *const[]){name, NULL}) && memmem(at, strcspn(at, "\n"), part, strlen(part)))
+		if (ha_conf_is(name_at(at), name) && memmem(at, strcspn(at, "\n"), part, strlen(part)))
 			last = at;
 	}
 	*found = last != NULL;
@@ -255,14 +247,13 @@ ha_conffile_keep_line(const char *path, const char *line, HaFault *fault)
 	char *all = NULL;
 	bool ok = (text != NULL || errno == ENOENT) &&
 		asprintf(&all, "%s%s%s\n", count > 0 ? text : "", count > 0 && text[count - 1] != '\n' ? "\n" : "", line) > 0;
-	size_t name_length = strcspn(line, " ");
+	const char *rest = text != NULL ? text : "";
 	bool counts = false;
 
-	for (char *rest = text, *other; ok && (other = strsep(&rest, "\n")) != NULL;)
+	for (HaSpan other; ha_conf_next(&rest, &other);)
 	{
-		other += strspn(other, " \t");
-		if (strncasecmp(other, line, name_length) == 0 || strncasecmp(other, "include", 7) == 0)
-			counts = strcmp(other, line) == 0;
+		if (ha_conf_find(line, ha_conf_name(other)).length > 0 || ha_conf_is_include(ha_conf_name(other)))
+			counts = (size_t) other.length == strlen(line) && memcmp(other.at, line, strlen(line)) == 0;
 	}
 	ok = ok && (counts || ha_files_edit(path, all, strlen(all)));
 	if (!ok)
@@ -276,10 +267,12 @@ bool
 ha_conffile_includes(const char *path, const char *name)
 {
 	char *text = ha_files_read(path, FILE_BYTES_MAX, NULL);
+	const char *rest = text != NULL ? text : "";
 	bool found = false;
 
-	for (char *rest = text, *line; !found && (line = strsep(&rest, "\n")) != NULL;)
-		found = strncmp(line, "include_if_exists", strlen("include_if_exists")) == 0 && strstr(line, name) != NULL;
+	for (HaSpan line; !found && ha_conf_next(&rest, &line);)
+		found = ha_conf_is(ha_conf_name(line), "include_if_exists") &&
+			memmem(line.at, (size_t) line.length, name, strlen(name)) != NULL;
 	free(text);
 	return found;
 }

@@ -160,15 +160,14 @@ read_includes(const char *text, const char *directory, HaTeller teller)
 
 	for (HaSpan line; all != NULL && ha_conf_next(&text, &line);)
 	{
-		const char *quote = memchr(line.at, '\'', (size_t) line.length);
+		HaSpan file = ha_conf_value(line);
 		HaSpan name = ha_conf_name(line);
 		glob_t found = {0};
 
-		if (quote == NULL || strncasecmp(name.at, "include", strlen("include")) != 0 ||
-			strncmp(quote + 1, HA_LOCAL_PRIVATE, strlen(HA_LOCAL_PRIVATE)) == 0)
+		if (!ha_conf_is_include(name) || strncmp(file.at, HA_LOCAL_PRIVATE, strlen(HA_LOCAL_PRIVATE)) == 0)
 			continue;
-		if (glob(ha_path("%s%s%.*s%s", quote[1] == '/' ? "" : directory, quote[1] == '/' ? "" : "/",
-						 (int) strcspn(quote + 1, "'\n"), quote + 1, ha_conf_is(name, "include_dir") ? "/*.conf" : "")
+		if (glob(ha_path("%s%s%.*s%s", file.at[0] == '/' ? "" : directory, file.at[0] == '/' ? "" : "/", file.length,
+						 file.at, ha_conf_is(name, "include_dir") ? "/*.conf" : "")
 					 .text,
 				 0, NULL, &found) == 0)
 			teller.tell(teller.self,
@@ -198,12 +197,12 @@ without_missing_includes(char *text, const char *directory, HaTeller teller)
 	for (HaSpan line; kept != NULL && ha_conf_next(&rest, &line);)
 	{
 		HaSpan name = ha_conf_name(line);
-		const char *quote = memchr(line.at, '\'', (size_t) line.length);
+		HaSpan file = ha_conf_value(line);
 
-		if (quote != NULL && (ha_conf_is(name, "include") || ha_conf_is(name, "include_dir")))
+		if (ha_conf_is(name, "include") || ha_conf_is(name, "include_dir"))
 		{
-			HaPath path = ha_path("%s%s%.*s", quote[1] == '/' ? "" : directory, quote[1] == '/' ? "" : "/",
-								  (int) strcspn(quote + 1, "'\n"), quote + 1);
+			HaPath path = ha_path("%s%s%.*s", file.at[0] == '/' ? "" : directory, file.at[0] == '/' ? "" : "/",
+								  file.length, file.at);
 
 			if (!ha_files_exists(path.text) && strstr(path.text, HA_LOCAL_PRIVATE) == NULL)
 			{
@@ -333,7 +332,7 @@ came_along(const HaShown *shown, HaShownFile file, const char *data)
 		HaPath words = ha_path("%.*s", (int) strcspn(line.at, "#\n"), line.at);
 
 		came = strstr(words.text, "@/") == NULL && strstr(words.text, "@..") == NULL &&
-			!(strncmp(ha_conf_name(line).at, "include", strlen("include")) == 0 && strchr(words.text, '/') != NULL);
+			!(ha_conf_is_include(ha_conf_name(line)) && strchr(words.text, '/') != NULL);
 	}
 	free(text);
 	return came;

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "pgtools/pure/conf.h"
 #include "settings/settings.h"
 #include "pgtools/conffile.h"
 #include "common/files.h"
@@ -29,28 +30,31 @@ const char *const ha_settings_ruled[] = {"primary_conninfo",
 										 NULL};
 
 static bool
+overrides_cluster(HaSpan line)
+{
+	HaSpan name = ha_conf_name(line);
+	HaSpan value = ha_conf_value(line);
+
+	if (ha_conf_is(name, "ssl"))
+		return ha_conf_is_one_of(value, (const char *const[]){"off", "false", "no", "0", NULL});
+	if (ha_conf_is(name, "max_worker_processes"))
+		return strtol(value.at, NULL, 0) < HA_SETTINGS_WORKERS_MIN;
+	return ha_conf_is_one_of(name, ha_settings_ruled) && !ha_conf_equals(line, HA_CONFFILE_NO_TARGET);
+}
+
+static bool
 check_auto_conf(const HaLocal *local, HaFault *fault)
 {
 	char *text = ha_settings_read(local->data, "postgresql.auto.conf");
-	char *rest = text;
-	char *line;
+	const char *rest = text != NULL ? text : "";
 	char names[512] = "";
 
-	while ((line = strsep(&rest, "\n")) != NULL)
+	for (HaSpan line; ha_conf_next(&rest, &line);)
 	{
-		size_t length;
-		int workers;
+		HaSpan name = ha_conf_name(line);
 
-		line += strspn(line, " \t");
-		length = strcmp(line, HA_CONFFILE_NO_TARGET) != 0 ? strcspn(line, " =") : 0;
-		for (int i = 0; ha_settings_ruled[i] != NULL; i++)
-		{
-			if (strlen(ha_settings_ruled[i]) == length && strncasecmp(line, ha_settings_ruled[i], length) == 0)
-				snprintf(names + strlen(names), sizeof(names) - strlen(names), "%s, ", ha_settings_ruled[i]);
-		}
-		if (strcmp(line, "ssl = 'off'") == 0 ||
-			(sscanf(line, "max_worker_processes = '%3d", &workers) == 1 && workers < HA_SETTINGS_WORKERS_MIN))
-			snprintf(names + strlen(names), sizeof(names) - strlen(names), "%.*s, ", (int) length, line);
+		if (overrides_cluster(line))
+			snprintf(names + strlen(names), sizeof(names) - strlen(names), "%.*s, ", name.length, name.at);
 	}
 	free(text);
 	return names[0] == '\0' ||

@@ -7,85 +7,19 @@
 #include <sys/stat.h>
 
 #include "common/path.h"
+#include "pgtools/postmaster_opts.h"
 #include "settings/settings.h"
 #include "pgtools/conffile.h"
 #include "common/files.h"
 #include "pgtools/pure/conf.h"
 
-#define OPTIONS_BYTES_MAX 65536
 #define LINES_SIZE 4096
 
-/* Of the one-letter options, those that decide who gets in. Without a value here, it is the option's argument. */
-static const struct
-{
-	char letter;
-	const char *name;
-	const char *value;
-} letters[] = {{'k', "unix_socket_directories", NULL},
-			   {'h', "listen_addresses", NULL},
-			   {'i', "listen_addresses", "*"},
-			   {'l', "ssl", "on"}};
-
-typedef struct Options
-{
-	char *text;
-	char *rest;
-	const char *name;
-	const char *value;
-} Options;
-
 /* Not those of pg_upgrade's start. */
-static Options
-read_options(const HaLocal *local)
-{
-	char *text = ha_files_read(ha_path("%s/postmaster.opts", local->data).text, OPTIONS_BYTES_MAX, NULL);
-
-	return (Options){.text = text, .rest = text != NULL && strstr(text, " \"-b\"") == NULL ? text : NULL};
-}
-
-static char *
-next_word(Options *options)
-{
-	return strsep(&options->rest, "\"") != NULL ? strsep(&options->rest, "\"") : NULL;
-}
-
 static bool
-take_setting(Options *options, char *setting)
+next_setting(HaPostmasterOpts *options)
 {
-	char *equals = setting != NULL ? strchr(setting, '=') : NULL;
-
-	if (equals == NULL)
-		return false;
-	*equals = '\0';
-	for (char *c = setting; *c != '\0'; c++)
-		*c = *c == '-' ? '_' : *c;
-	options->name = setting;
-	options->value = equals + 1;
-	return true;
-}
-
-static bool
-next_setting(Options *options)
-{
-	for (char *word; (word = next_word(options)) != NULL;)
-	{
-		if (word[0] != '-' || word[1] == '\0')
-			continue;
-		if ((word[1] == 'c' || word[1] == '-') &&
-			take_setting(options, word[2] != '\0' ? word + 2 : next_word(options)))
-			return true;
-		for (size_t i = 0; i < sizeof(letters) / sizeof(letters[0]); i++)
-		{
-			if (word[1] != letters[i].letter)
-				continue;
-			options->name = letters[i].name;
-			options->value = letters[i].value != NULL ? letters[i].value :
-				word[2] != '\0'						  ? word + 2 :
-														next_word(options);
-			return options->value != NULL;
-		}
-	}
-	return false;
+	return !options->binary_upgrade && ha_postmaster_opts_next(options);
 }
 
 static bool
@@ -97,7 +31,7 @@ is_among(const char *name, const char *names)
 void
 ha_settings_of_last_start(const HaLocal *local, char *lines, size_t size)
 {
-	Options options = read_options(local);
+	HaPostmasterOpts options = ha_postmaster_opts_open(local->data);
 
 	lines[0] = '\0';
 	while (next_setting(&options))
@@ -105,7 +39,7 @@ ha_settings_of_last_start(const HaLocal *local, char *lines, size_t size)
 		if (!is_among(options.name, " config_file data_directory hba_file ident_file "))
 			(void) ha_conffile_add(lines, size, options.name, options.value);
 	}
-	free(options.text);
+	ha_postmaster_opts_close(&options);
 }
 
 void
@@ -153,7 +87,8 @@ ha_settings_is_wished(const HaSettingsWishes *wishes, const char *name)
 }
 
 static bool
-check_option(const HaLocal *local, const HaSettingsWishes *wishes, bool starts, const Options *option, HaFault *fault)
+check_option(const HaLocal *local, const HaSettingsWishes *wishes, bool starts, const HaPostmasterOpts *option,
+			 HaFault *fault)
 {
 	bool is_file = is_among(option->name, " config_file hba_file ident_file ");
 	bool is_door = is_among(option->name,
@@ -180,11 +115,11 @@ check_option(const HaLocal *local, const HaSettingsWishes *wishes, bool starts, 
 bool
 ha_settings_check_last_start(const HaLocal *local, const HaSettingsWishes *wishes, bool starts, HaFault *fault)
 {
-	Options options = read_options(local);
+	HaPostmasterOpts options = ha_postmaster_opts_open(local->data);
 	bool ok = true;
 
 	while (ok && next_setting(&options))
 		ok = check_option(local, wishes, starts, &options, fault);
-	free(options.text);
+	ha_postmaster_opts_close(&options);
 	return ok;
 }

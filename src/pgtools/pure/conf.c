@@ -82,6 +82,20 @@ ha_conf_is(HaSpan name, const char *word)
 	return same_name(name, (HaSpan){word, (int) strlen(word)});
 }
 
+bool
+ha_conf_is_one_of(HaSpan name, const char *const *names)
+{
+	while (*names != NULL && !ha_conf_is(name, *names))
+		names++;
+	return *names != NULL;
+}
+
+bool
+ha_conf_is_include(HaSpan name)
+{
+	return ha_conf_is_one_of(name, (const char *const[]){"include", "include_dir", "include_if_exists", NULL});
+}
+
 HaSpan
 ha_conf_find(const char *text, HaSpan name)
 {
@@ -110,9 +124,8 @@ ha_conf_may_be_secret(HaSpan line)
 	return found && !ha_conf_is(name, "password_encryption");
 }
 
-/* Without its quotes, or up to the comment. */
-static HaSpan
-value_of(HaSpan line)
+HaSpan
+ha_conf_value(HaSpan line)
 {
 	HaSpan name = ha_conf_name(line);
 	const char *end = line.at + line.length;
@@ -125,6 +138,14 @@ value_of(HaSpan line)
 	for (c = ++at; c < end && (*c != '\'' || c[1] == '\''); c++)
 		c += (*c == '\'' || *c == '\\') && c + 1 < end ? 1 : 0;
 	return (HaSpan){at, (int) (c - at)};
+}
+
+bool
+ha_conf_equals(HaSpan line, const char *setting)
+{
+	HaSpan other = {setting, (int) strlen(setting)};
+
+	return same_name(ha_conf_name(line), ha_conf_name(other)) && same(ha_conf_value(line), ha_conf_value(other));
 }
 
 /* Of the addresses that a server listens on, only "all of them" means the same on another machine. */
@@ -144,12 +165,8 @@ ha_conf_is_own(HaSpan line)
 {
 	HaSpan name = ha_conf_name(line);
 
-	for (int i = 0; own[i] != NULL; i++)
-	{
-		if (ha_conf_is(name, own[i]))
-			return true;
-	}
-	return ha_conf_is(name, "listen_addresses") && !is_everywhere(value_of(line));
+	return ha_conf_is_one_of(name, own) ||
+		(ha_conf_is(name, "listen_addresses") && !is_everywhere(ha_conf_value(line)));
 }
 
 /* ---- Merging ---- */
@@ -184,7 +201,7 @@ ha_conf_merge(const char *file, const char *included, const char *shown, char *m
 		HaSpan wanted = ha_conf_find(shown, name);
 		bool own_line = wanted.length > 0 ? ha_conf_is_own(wanted) : ha_conf_is_own(line);
 		bool stays = name.length == 0 || own_line || ha_conf_find(rest, name).length > 0 ||
-			(wanted.length > 0 && same(value_of(wanted), value_of(line)));
+			(wanted.length > 0 && same(ha_conf_value(wanted), ha_conf_value(line)));
 
 		if (name.length > 0 && !own_line && wanted.length == 0)
 			to = put(to, "#", line);
@@ -199,7 +216,7 @@ ha_conf_merge(const char *file, const char *included, const char *shown, char *m
 		HaSpan there = ha_conf_find(included, name);
 
 		if (ha_conf_is_own(line) || ha_conf_find(rest, name).length > 0 || ha_conf_find(file, name).length > 0 ||
-			(there.length > 0 && same(value_of(there), value_of(line))))
+			(there.length > 0 && same(ha_conf_value(there), ha_conf_value(line))))
 			continue;
 		to = put(to, heading, line);
 		heading = "";
@@ -225,7 +242,7 @@ ha_conf_compare_settings(const char *first, const char *second, HaConfDifference
 
 			if (name.length == 0 || ha_conf_is_own(line) || ha_conf_find(rest, name).length > 0 ||
 				strncmp(name.at, "recovery_target", strlen("recovery_target")) == 0 || /* a member ignores them */
-				(other.length > 0 && (side == 1 || same(value_of(line), value_of(other)))))
+				(other.length > 0 && (side == 1 || same(ha_conf_value(line), ha_conf_value(other)))))
 				continue;
 			tell(self, side == 0 ? line : other, side == 0 ? other : line);
 			count++;

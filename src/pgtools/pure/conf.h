@@ -1,5 +1,5 @@
 /*
- * conf.h: the configuration of one member beside that of another: what differs, and how to make it the same. Pure.
+ * conf.h: the tokenizer of configuration files outside the server; what differs between two, and how to merge them.
  *
  * "Shown" texts are those of settings/server/shown.h, without their first line: each line ends with a line end, and a
  * setting is written as name = 'value'.
@@ -23,8 +23,16 @@ extern bool ha_conf_next(const char **text, HaSpan *line);
 /* The name that a line of postgresql.conf begins with; empty for a comment. */
 extern HaSpan ha_conf_name(HaSpan line);
 
+/* Its value: without the quotes, or up to the comment. Escapes stay as they are. */
+extern HaSpan ha_conf_value(HaSpan line);
+
+/* Does the line give the same name the same value as `setting` does, however it is spaced and quoted? */
+extern bool ha_conf_equals(HaSpan line, const char *setting);
+
 /* Is that the name, in whatever case? */
 extern bool ha_conf_is(HaSpan name, const char *word);
+extern bool ha_conf_is_one_of(HaSpan name, const char *const *names);
+extern bool ha_conf_is_include(HaSpan name);
 
 /* The line that counts for a name: the last one. Empty when there is none. */
 extern HaSpan ha_conf_find(const char *text, HaSpan name);

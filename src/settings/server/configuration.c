@@ -12,6 +12,7 @@
 #include "common/clock.h"
 #include "common/fault.h"
 #include "common/files.h"
+#include "pgtools/postmaster_opts.h"
 #include "replication/server/shmem.h"
 #include "settings/server/shmem.h"
 #include "status/pure/members.h"
@@ -24,7 +25,6 @@
 #include "utils/timestamp.h"
 
 #define LIMIT_MS 10000
-#define OPTIONS_BYTES_MAX 65536
 #define REFRESH_US (4000 * HA_US_PER_MS)
 #define REFRESH_POLL_MS 10
 #define AGAIN_US (60 * 1000 * HA_US_PER_MS)	   /* for errors in included files that nobody has reloaded */
@@ -43,28 +43,23 @@ ha_configuration_add_setting(StringInfo text, const char *name, const char *valu
 	appendStringInfoString(text, "'\n");
 }
 
-/* PostgreSQL notes its arguments in postmaster.opts, each in double quotes. */
 const ConfigVariable *
 ha_configuration_command_line(void)
 {
-	char *options = ha_files_read("postmaster.opts", OPTIONS_BYTES_MAX, NULL);
-	char *rest = pstrdup(options != NULL ? options : "");
+	HaPostmasterOpts options = ha_postmaster_opts_open(DataDir);
 	ConfigVariable *head = NULL;
 	ConfigVariable **tail = &head;
-	bool follows = false;
 
-	free(options);
-	for (char *word; strsep(&rest, "\"") != NULL && (word = strsep(&rest, "\"")) != NULL;)
+	while (ha_postmaster_opts_next(&options))
 	{
-		char *setting = follows ? word : strncmp(word, "-c", 2) == 0 || strncmp(word, "--", 2) == 0 ? word + 2 : "";
-
-		follows = strcmp(word, "-c") == 0;
-		if (strchr(setting, '=') == NULL)
+		if (options.by_letter)
 			continue;
 		*tail = palloc0(sizeof(ConfigVariable));
-		ParseLongOption(setting, &(*tail)->name, &(*tail)->value);
+		(*tail)->name = pstrdup(options.name);
+		(*tail)->value = pstrdup(options.value);
 		tail = &(*tail)->next;
 	}
+	ha_postmaster_opts_close(&options);
 	return head;
 }
 

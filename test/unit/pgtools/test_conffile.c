@@ -148,7 +148,8 @@ static void
 test_unset(void **state)
 {
 	const char *const names[] = {"port", "primary_conninfo", NULL};
-	static const char lines[] = "# port\nPort = '1'\nport_x = 2\nprimary_conninfo = 'port=1'\nwork_mem=1";
+	static const char lines[] =
+		"# port\nPort = '1'\nport\t= 3\n\tport'4'\r\nport_x = 2\nprimary_conninfo = 'port=1'\nwork_mem=1";
 	Folder folder;
 	HaFault fault = {.text = ""};
 	char path[PATH_MAX];
@@ -162,7 +163,7 @@ test_unset(void **state)
 	assert_int_equal(count, 0);
 	folder_write(path, lines, strlen(lines), 0600);
 	assert_true(ha_conffile_unset(path, names, &count, &fault));
-	assert_int_equal(count, 2);
+	assert_int_equal(count, 4);
 	text = ha_files_read(path, 1024, NULL);
 	assert_string_equal(text, "# port\nport_x = 2\nwork_mem=1");
 	free(text);
