@@ -11,6 +11,7 @@
 
 #include "backup/restore.h"
 #include "common/clock.h"
+#include "common/pure/foreign_message.h"
 #include "pgtools/conffile.h"
 #include "common/files.h"
 #include "pgtools/login.h"
@@ -164,7 +165,7 @@ has_room(const HaRestore *restore)
 static bool
 was_killed(const HaTask *task)
 {
-	return task->end.exit_code != 1 || strstr(task->end.tail, "terminated by signal 9") != NULL;
+	return task->end.exit_code != 1 || ha_foreign_says(task->end.tail, HA_FOREIGN_KILLED);
 }
 
 /* A server that had no room, or was killed, says nothing about the backup. */
@@ -176,7 +177,7 @@ blame_end(const HaRestore *restore, const HaTask *task, HaFault *fault)
 	if (was_killed(task) || !has_room(restore))
 		return ha_task_succeeded(task, fault) ? ha_fault(fault, NULL, "the restored server was stopped") : false;
 	return ha_fault_lasting(fault,
-							strstr(task->end.tail, "resource manager") != NULL ?
+							ha_foreign_says(task->end.tail, HA_FOREIGN_UNKNOWN_RESOURCE_MANAGER) ?
 								"a library that has WAL of its own is named with --preload" :
 								NULL,
 							"the restored server has ended: %s", fatal != NULL ? fatal : task->end.tail);

@@ -11,6 +11,7 @@
 #include "common/clock.h"
 #include "common/files.h"
 #include "common/pure/checksum.h"
+#include "common/pure/foreign_message.h"
 
 #define AUTO_CONF_LINE "{ \"Path\": \"postgresql.auto.conf\","
 
@@ -85,7 +86,7 @@ ha_verify_end(const HaRepository *repository, const char *folder, HaTask *task, 
 
 	if (!ha_task_await(task, fault))
 		return task->end.exit_code == 1 && !task->end.interrupted &&
-				strstr(task->end.tail, ": Permission denied") == NULL ?
+				!ha_foreign_says(task->end.tail, HA_FOREIGN_PERMISSION_DENIED) ?
 			ha_fault_lasting(fault, NULL, "%s", task->end.tail) :
 			false;
 	if (!ha_pgdata_control(repository->programs, ha_repository_path(repository, "base/%s", folder).text, &control,

@@ -71,7 +71,7 @@ drop_database(HaLoad *load, HaFault *fault)
 		return false;
 	/* Only a superuser's FORCE ends an autovacuum worker; without FORCE anybody's does (15 to 18). */
 	if (ha_load_ask(load, fault, "DROP DATABASE " HA_LOAD_DATABASE " WITH (FORCE)") == NULL &&
-		(strstr(fault->text, "terminate") == NULL ||
+		(!ha_fault_has_sqlstate(fault, HA_SQLSTATE_INSUFFICIENT_PRIVILEGE) ||
 		 ha_load_ask(load, fault, "DROP DATABASE " HA_LOAD_DATABASE) == NULL))
 		return ha_fault_prefix(fault, "it was not dropped (if by a timeout, the server's log says who held that up): ");
 	return ha_load_ask(load, fault, "SET statement_timeout = 0") != NULL;

@@ -12,6 +12,7 @@
 #include "common/clock.h"
 #include "common/files.h"
 #include "common/process.h"
+#include "common/pure/foreign_message.h"
 #include "common/pure/text.h"
 
 #define START_LIMIT_US (60 * 1000 * HA_US_PER_MS)
@@ -78,7 +79,7 @@ ha_launch_complaint(char *log, bool ended, char *complaint, size_t size)
 
 		if (found == NULL)
 			found = strstr(line, "PANIC:  ");
-		if (found == NULL || strstr(found, "the database system is ") != NULL)
+		if (found == NULL || ha_foreign_says(found, HA_FOREIGN_NOT_READY))
 			continue;
 		text = ha_text(complaint, size);
 		ha_text_add_foreign(&text, found, strlen(found));

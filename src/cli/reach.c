@@ -12,13 +12,14 @@
 #include "cli/machine.h"
 #include "cli/reach.h"
 #include "common/path.h"
+#include "common/pure/foreign_message.h"
+#include "pgtools/member_query.h"
 #include "settings/bring.h"
 #include "member/witness.h"
 #include "peer/address.h"
 #include "common/files.h"
 #include "common/format.h"
 #include "pgtools/login.h"
-#include "common/mac.h"
 #include "pgtools/pgconn.h"
 #include "common/process.h"
 #include "common/socket.h"
@@ -237,23 +238,18 @@ ha_reach_all_proven(HaReach *reach, const HaStatus *leader)
 bool
 ha_reach_wal_refused(const HaReach *reach, const HaMember *member, bool logs_in, HaFault *fault)
 {
-	static const char *const harmless[] = {"does not lead the cluster", "does not say which one", "in time",
-										   "max_wal_senders"};
-	char login[HA_LOGIN_CONNINFO_SIZE];
-	char conninfo[HA_LOGIN_CONNINFO_SIZE + 32];
-	char password[HA_LOGIN_PASSWORD_SIZE] = "";
+	const HaMemberLogin login = {&reach->contact.key, member, "pg_haops", .limit_us = HA_CONTACT_ONE_US,
+								 .replication = true};
 	HaFault said = {.text = ""};
+	bool harmless;
 
-	if (ha_login_conninfo(&reach->contact.key, member, "pg_haops", login) &&
-		ha_login_password(&reach->contact.key, password))
-	{
-		snprintf(conninfo, sizeof(conninfo), "%s replication=true", login);
-		ha_pgconn_close(ha_pgconn_open(conninfo, password, HA_CONTACT_ONE_US, &said));
-	}
-	ha_mac_wipe(password, sizeof(password));
-	for (size_t i = 0; i < sizeof(harmless) / sizeof(harmless[0]); i++)
-		logs_in = logs_in && strstr(said.text, harmless[i]) == NULL;
-	if (!logs_in && strstr(said.text, "pg_hba.conf") == NULL)
+	ha_pgconn_close(ha_member_connect(&login, &said));
+
+	/* The first two are cluster/server/admission.c's: it does not lead, or we do not say which member we are. */
+	harmless = ha_fault_has_sqlstate(&said, HA_SQLSTATE_CANNOT_CONNECT_NOW) ||
+		ha_fault_has_sqlstate(&said, HA_SQLSTATE_INSUFFICIENT_PRIVILEGE) ||
+		ha_fault_has_sqlstate(&said, HA_SQLSTATE_TOO_MANY_CONNECTIONS) || said.code == HA_FAULT_TIMEOUT;
+	if ((!logs_in || harmless) && !ha_foreign_says(said.text, HA_FOREIGN_HBA_REJECTS))
 		return false;
 	ha_fault(fault, "put the lines of pg_haops at the top of its pg_hba.conf, as on the other members, and reload",
 			 "nobody here could follow %s: %s", member->name, said.text);

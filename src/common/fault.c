@@ -11,6 +11,7 @@ static void
 fill(HaFault *fault, const char *hint, const char *format, va_list args)
 {
 	fault->code = HA_FAULT_OTHER;
+	fault->sqlstate[0] = '\0';
 	vsnprintf(fault->text, sizeof(fault->text), format, args);
 	snprintf(fault->hint, sizeof(fault->hint), "%s", hint != NULL ? hint : "");
 }
@@ -37,6 +38,25 @@ ha_fault_lasting(HaFault *fault, const char *hint, const char *format, ...)
 	va_end(args);
 	fault->lasting = true;
 	return false;
+}
+
+bool
+ha_fault_coded(HaFault *fault, HaFaultCode code, const char *hint, const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	fill(fault, hint, format, args);
+	va_end(args);
+	fault->lasting = false;
+	fault->code = code;
+	return false;
+}
+
+bool
+ha_fault_has_sqlstate(const HaFault *fault, const char *sqlstate)
+{
+	return strcmp(fault->sqlstate, sqlstate) == 0;
 }
 
 bool

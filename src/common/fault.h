@@ -13,7 +13,14 @@
 typedef enum HaFaultCode
 {
 	HA_FAULT_OTHER,
-	HA_FAULT_PEER_PROTOCOL /* no version of it in common */
+	HA_FAULT_PEER_PROTOCOL, /* no version of it in common */
+	HA_FAULT_KEY_REFUSED,	/* by a peer */
+	HA_FAULT_TIMEOUT,		/* of a PostgreSQL connection */
+	HA_FAULT_SERVER_BROKEN, /* no login: its files, memory or data have failed */
+	HA_FAULT_SERVER_FULL,	/* no login: all its connections are used */
+	HA_FAULT_UNKNOWN_SETTING,
+	HA_FAULT_INVALID_CONFIGURATION,
+	HA_FAULT_DIRECTORY_NOT_EMPTY
 } HaFaultCode;
 
 typedef struct HaFault
@@ -22,6 +29,7 @@ typedef struct HaFault
 	char hint[512];	 /* empty = none */
 	bool lasting;	 /* trying again changes nothing */
 	HaFaultCode code;
+	char sqlstate[6]; /* of a server's error; else empty */
 } HaFault;
 
 /* One sentence about what goes on; may be called often. */
@@ -37,6 +45,12 @@ extern bool ha_fault(HaFault *fault, const char *hint, const char *format, ...) 
 /* The same, for what no new try will mend. */
 extern bool
 ha_fault_lasting(HaFault *fault, const char *hint, const char *format, ...) __attribute__((format(printf, 3, 4)));
+
+/* The same, with a code. */
+extern bool ha_fault_coded(HaFault *fault, HaFaultCode code, const char *hint, const char *format, ...)
+	__attribute__((format(printf, 4, 5)));
+
+extern bool ha_fault_has_sqlstate(const HaFault *fault, const char *sqlstate);
 
 /* Puts words before what the fault says: "cloning: ..."; returns false. */
 extern bool ha_fault_prefix(HaFault *fault, const char *format, ...) __attribute__((format(printf, 2, 3)));

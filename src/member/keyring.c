@@ -13,6 +13,7 @@
 
 #include "common/clock.h"
 #include "common/files.h"
+#include "common/pure/foreign_message.h"
 #include "pgtools/login.h"
 #include "common/mac.h"
 
@@ -146,7 +147,7 @@ is_young(const char *path)
 bool
 ha_keyring_step(const char *path, HaKeyStep step, const HaKey *key, HaKeyring *ring, HaFault *fault)
 {
-	static const char other[] = "another change of the key has not ended: run pg_haops rotate-key on this member";
+	static const char other[] = HA_KEY_OTHER_CHANGE " has not ended: run pg_haops rotate-key on this member";
 	bool used = memcmp(ring->key.byte, key->byte, HA_KEY_SIZE) == 0;
 	bool kept = ring->two && memcmp(ring->also.byte, key->byte, HA_KEY_SIZE) == 0;
 	static const HaKey none;
@@ -166,7 +167,7 @@ ha_keyring_step(const char *path, HaKeyStep step, const HaKey *key, HaKeyring *r
 		return use(path, key, ring, fault);
 	if (step == HA_KEY_CLAIM && ring->two && !kept && is_young(path))
 		return ha_fault(fault, NULL,
-						"another change of the key began a moment ago: wait for its end, or a minute if it has failed");
+						HA_KEY_OTHER_CHANGE " began a moment ago: wait for its end, or a minute if it has failed");
 	if (!other_path(next, path, NEXT) || !ha_key_write(next, key))
 		return write_failed(next, fault);
 	ring->also = *key;

@@ -29,9 +29,6 @@ typedef enum HaKeyStep
 	HA_KEY_CLAIM /* KEEP, on the leader, before all others: refused while another new key is younger than a minute */
 } HaKeyStep;
 
-/* Begins the refusal of FORGET by a member that still needs the old key to reach another. It passes. */
-#define HA_KEY_NOT_CONNECTED "it has no connection by the new key with"
-
 typedef struct HaKeyring
 {
 	HaKey key;	/* in use */

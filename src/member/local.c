@@ -80,7 +80,7 @@ ha_local_setting_if_known(const HaLocal *local, const char *name, char value[HA_
 	if (ha_pgdata_setting(local->programs, local->config, name, value, fault))
 		return true;
 	value[0] = '\0';
-	if (strstr(fault->text, "unrecognized configuration parameter") == NULL)
+	if (fault->code != HA_FAULT_UNKNOWN_SETTING)
 		return false;
 	memset(fault, 0, sizeof(*fault));
 	return true;
@@ -249,8 +249,9 @@ ha_local_open_new(HaLocal *local, const HaLocalPlaces *places, HaFault *fault)
 	if (!ha_private_may_claim(local->data, fault))
 		return false;
 	if (!ha_files_is_empty(local->data))
-		return ha_fault(fault, "name a directory that is empty or does not exist",
-						errno == ENOTEMPTY ? "\"%s\" is not empty" : "\"%s\" can't be used", local->data);
+		return ha_fault_coded(fault, errno == ENOTEMPTY ? HA_FAULT_DIRECTORY_NOT_EMPTY : HA_FAULT_OTHER,
+							  "name a directory that is empty or does not exist",
+							  errno == ENOTEMPTY ? "\"%s\" is not empty" : "\"%s\" can't be used", local->data);
 	return places->config == NULL ||
 		(absolute(places->config, local->config, fault) && has_configuration(local, fault) &&
 		 ha_private_is_ours(local->config, fault));

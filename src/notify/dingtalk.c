@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/pure/foreign_message.h"
 #include "notify/dingtalk.h"
 #include "common/pure/text.h"
 
@@ -169,34 +170,22 @@ static const HaCode codes[] = {
 static HaVerdict
 refused_by_rule(const char *message, const HaWebhookAnswer *answer, int64_t wall_s, char *reason, size_t size)
 {
-	if (strstr(message, "sign") != NULL || strstr(message, "签名") != NULL || strstr(message, "timestamp") != NULL)
+	if (ha_foreign_says(message, HA_FOREIGN_ROBOT_SIGNATURE))
 	{
 		if (!ha_channel_clocks_differ(answer, wall_s, reason, size))
 			snprintf(reason, size,
 					 "the signature does not match: wrong secret, or clocks that differ by an hour"
 					 " (code 310000)");
 	}
-	else if (strstr(message, "keyword") != NULL || strstr(message, "关键词") != NULL)
+	else if (ha_foreign_says(message, HA_FOREIGN_ROBOT_KEYWORD))
 		snprintf(reason, size,
 				 "the robot requires a keyword: set keyword = ... in the channel's file"
 				 " (code 310000)");
-	else if (strstr(message, "whitelist") != NULL || strstr(message, "ip") != NULL)
+	else if (ha_foreign_says(message, HA_FOREIGN_ROBOT_ADDRESS))
 		snprintf(reason, size, "the robot does not accept this machine's address (code 310000)");
 	else
 		snprintf(reason, size, "one of the robot's rules refuses the message (code 310000)");
 	return HA_VERDICT_BROKEN;
-}
-
-/* Codes are renumbered now and then; the words for too fast stay. */
-static bool
-says_too_fast(const char *message)
-{
-	static const char *const words[] = {"too fast", "frequency", "exceed 20 times", "限流", "send too"};
-
-	for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++)
-		if (strstr(message, words[i]) != NULL)
-			return true;
-	return false;
 }
 
 HaVerdict
@@ -218,7 +207,7 @@ ha_dingtalk_judge(const HaWebhookAnswer *answer, int64_t wall_s, char *reason, s
 	}
 	if (code == 310000)
 		return refused_by_rule(message, answer, wall_s, reason, size);
-	if (code != 0 && says_too_fast(message))
+	if (code != 0 && ha_foreign_says(message, HA_FOREIGN_ROBOT_TOO_FAST))
 		code = 130101;
 	return ha_channel_verdict(codes, sizeof(codes) / sizeof(codes[0]), code, reason, size);
 }

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/pure/foreign_message.h"
 #include "notify/feishu.h"
 
 /* ---- The request ---- */
@@ -181,7 +182,7 @@ ha_feishu_judge(const HaWebhookAnswer *answer, int64_t wall_s, char *reason, siz
 		return HA_VERDICT_RETRY;
 	}
 	/* 9499 was seen for a refusal by frequency, too. */
-	if (code == 9499 && strstr(message, "frequen") != NULL)
+	if (code == 9499 && ha_foreign_says(message, HA_FOREIGN_ROBOT_TOO_FAST))
 		code = 11232;
 	if (code == 19021 && ha_channel_clocks_differ(answer, wall_s, reason, size))
 		return HA_VERDICT_BROKEN;

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/pure/foreign_message.h"
 #include "notify/channel.h"
 #include "common/pure/text.h"
 
@@ -160,7 +161,7 @@ ha_wecom_judge(const HaWebhookAnswer *answer, int64_t wall_s, char *reason, size
 		snprintf(reason, size, "the answer is not that of a robot (HTTP %d)", answer->status);
 		return HA_VERDICT_RETRY;
 	}
-	if (code != 0 && strstr(message, "freq out of limit") != NULL)
+	if (code != 0 && ha_foreign_says(message, HA_FOREIGN_ROBOT_TOO_FAST))
 		code = 45009;
 	return ha_channel_verdict(codes, sizeof(codes) / sizeof(codes[0]), code, reason, size);
 }

@@ -75,9 +75,12 @@ again(HaOperator *op, ssize_t result, short events, HaFault *fault)
 	if (errno == EAGAIN)
 		return wait_for(op, events, fault);
 	if (errno == EKEYREJECTED)
-		return ha_fault_lasting(fault, "use the key file of this cluster, and the address of a member with data",
-								"%s refuses the key: it is no member of this cluster, or the key is another",
-								op->address);
+	{
+		ha_fault_lasting(fault, "use the key file of this cluster, and the address of a member with data",
+						 "%s refuses the key: it is no member of this cluster, or the key is another", op->address);
+		fault->code = HA_FAULT_KEY_REFUSED;
+		return false;
+	}
 	return ha_fault(fault, NULL, "the connection to %s broke: %s", op->address, ha_tls_error_text(errno));
 }
 

@@ -7,11 +7,11 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "common/pure/foreign_message.h"
 #include "pgtools/certificate.h"
 #include "common/files.h"
 #include "pgtools/login.h"
 #include "common/mac.h"
-#include "pgtools/pgconn.h"
 
 const char *
 ha_login_role(const HaKey *key)
@@ -201,47 +201,50 @@ ha_login_add_receiver(const HaReceiver *receiver, char conninfo[HA_LOGIN_CONNINF
 	return add_value(conninfo, "options", option);
 }
 
+#define FULL_HINT "end sessions there, or raise max_connections"
+#define BROKEN_HINT \
+	"if its disk is full, free space; else restart that server; " \
+	"if its log speaks of damaged data, run pg_haops reinit for it"
+
 void
-ha_login_hint(const char *said, uint16_t port, char *hint, size_t size)
+ha_login_hint(HaFault *fault, uint16_t port)
 {
-	static const char *const known[][2] =
-		{{"password authentication failed",
+	static const struct
+	{
+		HaForeignMessage message;
+		const char *hint;
+	} known[] =
+		{{HA_FOREIGN_BAD_PASSWORD,
 		  "its password has expired or was changed: the leader mends that within ten minutes, and when it restarts; "
 		  "a delayed standby learns of it after its delay"},
-		 {"database \"" HA_LOGIN_DATABASE "\" does not exist",
-		  "run CREATE DATABASE " HA_LOGIN_DATABASE " on the leader: members connect to it"},
-		 {"database \"" HA_LOGIN_DATABASE "\" is not currently accepting",
+		 {HA_FOREIGN_NO_DATABASE, "run CREATE DATABASE " HA_LOGIN_DATABASE " on the leader: members connect to it"},
+		 {HA_FOREIGN_DATABASE_CLOSED,
 		  "run ALTER DATABASE " HA_LOGIN_DATABASE " ALLOW_CONNECTIONS true on the leader: members connect to it"},
-		 {"permission denied for function",
+		 {HA_FOREIGN_FUNCTION_DENIED,
 		  "the database " HA_LOGIN_DATABASE " was made anew: the leader renews the rights within ten minutes"},
-		 {"does not support SSL", "set ssl = on in that server's postgresql.conf, and reload it"},
-		 {"certificate verify failed",
+		 {HA_FOREIGN_NO_SSL, "set ssl = on in that server's postgresql.conf, and reload it"},
+		 {HA_FOREIGN_BAD_CERTIFICATE,
 		  "what listens there is not that member, has another key, or runs without pg_haops"},
-		 {"handshake failure", "that server must allow TLS 1.3, or have ECDSA among its ssl_ciphers"},
-		 {"pg_hba.conf", "pg_hba.conf of that server must let " HA_LOGIN_ROLE " and " HA_LOGIN_ROLE_2 " in from here"},
-		 {"is not permitted to log in",
-		  "that role was changed: the leader mends that within ten minutes, and when it restarts"},
-		 {"not accepting connections", "it runs with hot_standby = off: set it on, and restart it"},
-		 {HA_PGCONN_BROKEN,
-		  "if its disk is full, free space; else restart that server; "
-		  "if its log speaks of damaged data, run pg_haops reinit for it"},
-		 {"too many connections for database",
-		  "run ALTER DATABASE " HA_LOGIN_DATABASE " CONNECTION LIMIT -1 on the leader"},
-		 {"too many c", "end sessions there, or raise max_connections"},
-		 {"connection slots are reserved", "end sessions there, or raise max_connections"}};
+		 {HA_FOREIGN_HANDSHAKE_FAILURE, "that server must allow TLS 1.3, or have ECDSA among its ssl_ciphers"},
+		 {HA_FOREIGN_HBA_REJECTS,
+		  "pg_hba.conf of that server must let " HA_LOGIN_ROLE " and " HA_LOGIN_ROLE_2 " in from here"},
+		 {HA_FOREIGN_NO_LOGIN, "that role was changed: the leader mends that within ten minutes, and when it restarts"},
+		 {HA_FOREIGN_NO_HOT_STANDBY, "it runs with hot_standby = off: set it on, and restart it"},
+		 {HA_FOREIGN_DATABASE_FULL, "run ALTER DATABASE " HA_LOGIN_DATABASE " CONNECTION LIMIT -1 on the leader"},
+		 {HA_FOREIGN_TOO_MANY_CONNECTIONS, FULL_HINT}};
+	const char *hint = fault->code == HA_FAULT_SERVER_BROKEN ? BROKEN_HINT :
+		fault->code == HA_FAULT_SERVER_FULL					 ? FULL_HINT :
+															   NULL;
 
-	for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++)
-	{
-		if (strstr(said, known[i][0]) != NULL)
-		{
-			snprintf(hint, size, "%s", known[i][1]);
-			return;
-		}
-	}
-	snprintf(hint, size,
-			 "that server must run, its firewall let port %u in from here, its pg_hba.conf the role " HA_LOGIN_ROLE
-			 ", whose password must not have expired",
-			 port);
+	for (size_t i = 0; hint == NULL && i < sizeof(known) / sizeof(known[0]); i++)
+		hint = ha_foreign_says(fault->text, known[i].message) ? known[i].hint : NULL;
+	if (hint != NULL)
+		snprintf(fault->hint, sizeof(fault->hint), "%s", hint);
+	else
+		snprintf(fault->hint, sizeof(fault->hint),
+				 "that server must run, its firewall let port %u in from here, its pg_hba.conf the role " HA_LOGIN_ROLE
+				 ", whose password must not have expired",
+				 port);
 }
 
 bool

@@ -92,10 +92,10 @@ extern bool ha_login_set_database(const char *database, char conninfo[HA_LOGIN_C
 extern bool ha_login_add_receiver(const HaReceiver *receiver, char conninfo[HA_LOGIN_CONNINFO_SIZE]);
 
 /*
- * What to do when a program could not connect to a member as this role, by what the program or the server said. Servers
+ * Sets the hint of a failed connection to a member as this role, by what the program or the server said. Servers
  * that speak another language than English get the hint that names all causes.
  */
-extern void ha_login_hint(const char *said, uint16_t port, char *hint, size_t size);
+extern void ha_login_hint(HaFault *fault, uint16_t port);
 
 /* "PGPASSWORD=..."; to be wiped. */
 #define HA_LOGIN_ENVIRONMENT_SIZE (HA_LOGIN_PASSWORD_SIZE + 16)

@@ -43,7 +43,7 @@ wait_for(PGconn *conn, short events, HaUs until_us, HaFault *fault)
 		if (ha_pgconn_interrupted())
 			return ha_fault(fault, NULL, "interrupted");
 		if (left_us <= 0)
-			return ha_fault(fault, NULL, "the server does not answer in time");
+			return ha_fault_coded(fault, HA_FAULT_TIMEOUT, NULL, "the server does not answer in time");
 		if (poll(&wait, 1, left_us / 1000 < TURN_MS ? (int) (left_us / 1000) + 1 : TURN_MS) > 0)
 			return true;
 	}
@@ -87,6 +87,16 @@ take_rows(const PGresult *result, char *text, size_t size, HaFault *fault)
 }
 
 static bool
+query_fault(const PGconn *conn, const PGresult *result, HaFault *fault)
+{
+	const char *sqlstate = PQresultErrorField(result, PG_DIAG_SQLSTATE);
+
+	ha_pgconn_fault(conn, "a query failed", fault);
+	snprintf(fault->sqlstate, sizeof(fault->sqlstate), "%s", sqlstate != NULL ? sqlstate : "");
+	return false;
+}
+
+static bool
 await_rows(PGconn *conn, char *text, size_t size, HaUs until_us, HaFault *fault)
 {
 	bool ok = true;
@@ -105,7 +115,7 @@ await_rows(PGconn *conn, char *text, size_t size, HaUs until_us, HaFault *fault)
 		if (result != NULL && PQresultStatus(result) == PGRES_TUPLES_OK)
 			ok = ok && take_rows(result, text, size, fault);
 		else if (result != NULL && PQresultStatus(result) != PGRES_COMMAND_OK)
-			ok = ok && ha_pgconn_fault(conn, "a query failed", fault);
+			ok = ok && query_fault(conn, result, fault);
 		PQclear(result);
 	} while (result != NULL);
 	return ok;
@@ -384,7 +394,7 @@ ha_pgconn_watch(HaPgWatch *watch, const char *conninfo, const char *sql, HaUs ev
 	else if (ok && watch->conn != NULL)
 		ok = watch_read(watch, sql, now_us);
 	if (ok && watch->step != WATCH_RESTS && now_us - watch->asked_us > limit_us)
-		ok = ha_fault(&watch->fault, NULL, "the server does not answer in time");
+		ok = ha_fault_coded(&watch->fault, HA_FAULT_TIMEOUT, NULL, "the server does not answer in time");
 	if (!ok)
 		ha_pgconn_unwatch(watch);
 }
@@ -457,6 +467,7 @@ ha_pgconn_login_fault(const PGconn *conn, HaFault *fault)
 	char verbose[1024];
 	char plain[sizeof(verbose) + 1] = "";
 	char *rest = verbose;
+	char sqlstate[sizeof(fault->sqlstate)] = "";
 	bool broken = false;
 	bool full;
 
@@ -473,12 +484,20 @@ ha_pgconn_login_fault(const PGconn *conn, HaFault *fault)
 		{
 			broken |= strncmp(code, "58", 2) == 0 || strncmp(code, "XX", 2) == 0 ||
 				(strncmp(code, "53", 2) == 0 && strncmp(code, "53300", 5) != 0);
+			memcpy(sqlstate, code, sizeof(sqlstate) - 1);
 			memmove(code, code + 7, strlen(code + 7) + 1);
 		}
 		if (code != NULL || source == NULL || source[3 + strspn(source + 3, "0123456789")] != '\0')
 			snprintf(plain + strlen(plain), sizeof(plain) - strlen(plain), "%s\n", line);
 	}
-	return words_fault(plain, broken ? HA_PGCONN_BROKEN : full ? HA_PGCONN_FULL : "no connection", fault);
+	words_fault(plain,
+				broken	 ? "no connection, for the server has an error" :
+					full ? HA_PGCONN_FULL :
+						   "no connection",
+				fault);
+	fault->code = broken ? HA_FAULT_SERVER_BROKEN : full ? HA_FAULT_SERVER_FULL : HA_FAULT_OTHER;
+	memcpy(fault->sqlstate, sqlstate, sizeof(sqlstate));
+	return false;
 }
 
 /* ---- Connection strings ---- */

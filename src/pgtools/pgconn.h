@@ -83,17 +83,19 @@ extern bool ha_pgconn_verifier(const char *password, char *verifier, size_t size
 
 /* ---- libpq's last error as a fault, on one line. Both functions return false; `conn` may be NULL ---- */
 
-/* Begins a fault when the server itself has failed: its files, memory or data, by the SQLSTATE in any language. */
-#define HA_PGCONN_BROKEN "no connection, for the server has an error"
+#define HA_SQLSTATE_INSUFFICIENT_PRIVILEGE "42501"
+#define HA_SQLSTATE_TOO_MANY_CONNECTIONS "53300"
+#define HA_SQLSTATE_OBJECT_IN_USE "55006"
+#define HA_SQLSTATE_CANNOT_CONNECT_NOW "57P03"
 
-/* The same when all its connections are used. The rule connections_refused looks for these words. */
+/* Begins a fault of HA_FAULT_SERVER_FULL. Copies of 1.0's rule connections_refused look for these words. */
 #define HA_PGCONN_FULL "no connection, for the server has too many clients"
 
 struct pg_conn;
 
 extern bool ha_pgconn_fault(const struct pg_conn *conn, const char *what, HaFault *fault);
 
-/* Of a connection that has failed under PQERRORS_VERBOSE. It may begin with one of the two. */
+/* Of a connection that has failed under PQERRORS_VERBOSE. */
 extern bool ha_pgconn_login_fault(const struct pg_conn *conn, HaFault *fault);
 
 #endif

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "common/files.h"
+#include "common/pure/foreign_message.h"
 #include "pgtools/pgdata.h"
 #include "common/process.h"
 
@@ -293,7 +294,7 @@ ha_pgdata_setting(const char *programs, const char *config, const char *name, ch
 {
 	char path[PATH_MAX];
 	char why[HA_PROCESS_TAIL_SIZE + 64];
-	/* Our callers look at its last words: these are neither drowned by a log for debugging, nor translated. */
+	/* We look at its last words: these are neither drowned by a log for debugging, nor translated. */
 	const char *const argv[] = {path, "-D", config, "-C", name, "-clog_min_messages=warning", "-clc_messages=C", NULL};
 	const HaProcessJob job = {.argv = argv,
 							  .errors_apart = true,
@@ -308,8 +309,10 @@ ha_pgdata_setting(const char *programs, const char *config, const char *name, ch
 	if (ha_process_run(&job, &end))
 		return true;
 	ha_process_end_text(&end, why, sizeof(why));
-	return ha_fault(fault, ha_process_interrupted() ? NULL : "the server reads it in the same way: mend that",
-					"the setting %s can't be read from \"%s\": postgres %s", name, config, why);
+	return ha_fault_coded(fault,
+						  ha_foreign_says(why, HA_FOREIGN_UNKNOWN_SETTING) ? HA_FAULT_UNKNOWN_SETTING : HA_FAULT_OTHER,
+						  ha_process_interrupted() ? NULL : "the server reads it in the same way: mend that",
+						  "the setting %s can't be read from \"%s\": postgres %s", name, config, why);
 }
 
 bool

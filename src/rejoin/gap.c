@@ -8,12 +8,13 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/pure/foreign_message.h"
+#include "pgtools/member_query.h"
 #include "rejoin/gap.h"
 #include "pgtools/waldump.h"
 #include "member/watermark.h"
 #include "common/files.h"
 #include "pgtools/login.h"
-#include "common/mac.h"
 #include "pgtools/pgconn.h"
 
 #define ASK_LIMIT_US (10 * 1000 * HA_US_PER_MS)
@@ -25,11 +26,11 @@
 static void
 keep_end(void *self, const char *line)
 {
-	const char *at = strstr(line, "error in WAL record at ");
+	const char *at = ha_foreign_after(line, HA_FOREIGN_BAD_RECORD_AT);
 	unsigned high;
 	unsigned low;
 
-	if (at != NULL && sscanf(at, "error in WAL record at %8X/%8X", &high, &low) == 2)
+	if (at != NULL && sscanf(at, "%8X/%8X", &high, &low) == 2)
 		*(HaLsn *) self = (HaLsn) high << 32 | low;
 }
 
@@ -60,13 +61,9 @@ may_restore(const HaLocal *local)
 static bool
 ask(const HaMember *leader, const HaKey *key, const char *sql, char *text, size_t size, HaFault *fault)
 {
-	char conninfo[HA_LOGIN_CONNINFO_SIZE];
-	char password[HA_LOGIN_PASSWORD_SIZE] = "";
-	bool asked = ha_login_conninfo(key, leader, "pg_haops rejoin", conninfo) && ha_login_password(key, password) &&
-		ha_pgconn_ask(conninfo, password, sql, text, size, ASK_LIMIT_US, fault);
+	const HaMemberLogin login = {key, leader, "pg_haops rejoin", .limit_us = ASK_LIMIT_US};
 
-	ha_mac_wipe(password, sizeof(password));
-	return asked;
+	return ha_member_query(&login, sql, text, size, fault);
 }
 
 bool

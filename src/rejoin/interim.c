@@ -43,7 +43,7 @@ read_settings(const HaLocal *local, HaWebSettings *settings)
 	{
 		if (!ha_pgdata_setting(local->programs, local->config, name[i], value[i], &fault))
 		{
-			if (strstr(fault.text, "unrecognized configuration parameter") == NULL)
+			if (fault.code != HA_FAULT_UNKNOWN_SETTING)
 				return false;
 			snprintf(value[i], sizeof(value[i]), "%s", value[i] == texts.parts ? HA_WEB_PARTS_DEFAULT : "");
 		}

@@ -10,11 +10,11 @@
 #include <unistd.h>
 
 #include "common/path.h"
+#include "pgtools/member_query.h"
 #include "settings/bring.h"
 #include "pgtools/conffile.h"
 #include "common/files.h"
 #include "pgtools/login.h"
-#include "common/mac.h"
 #include "pgtools/pgconn.h"
 #include "pgtools/pgconn_pool.h"
 #include "pgtools/pure/ledger.h"
@@ -39,28 +39,18 @@ static struct
 struct pg_conn *
 ha_bring_open(const HaKey *key, const HaMember *member, HaFault *fault)
 {
-	char conninfo[HA_LOGIN_CONNINFO_SIZE];
-	char password[HA_LOGIN_PASSWORD_SIZE];
-	struct pg_conn *conn = ha_login_conninfo(key, member, "pg_haops", conninfo) && ha_login_password(key, password) ?
-		ha_pgconn_open(conninfo, password, ASK_US, fault) :
-		NULL;
+	const HaMemberLogin login = {key, member, "pg_haops", .limit_us = ASK_US};
 
-	ha_mac_wipe(password, sizeof(password));
-	return conn;
+	return ha_member_connect(&login, fault);
 }
 
 bool
 ha_bring_ask(const HaKey *key, const HaMember *member, const char *sql, char *text, size_t size, HaFault *fault)
 {
-	char conninfo[HA_LOGIN_CONNINFO_SIZE];
-	char password[HA_LOGIN_PASSWORD_SIZE];
-	bool ok;
+	const HaMemberLogin login = {key, member, "pg_haops", .limit_us = ASK_US};
 
-	text[0] = '\0';
-	ok = ha_login_conninfo(key, member, "pg_haops", conninfo) && ha_login_password(key, password) &&
-		ha_pgconn_ask(conninfo, password, sql, text, size, ASK_US, fault);
-	ha_mac_wipe(password, sizeof(password));
-	return ok || ha_fault_prefix(fault, "the PostgreSQL of %s at %s: ", member->name, member->sql_host);
+	return ha_member_query(&login, sql, text, size, fault) ||
+		ha_fault_prefix(fault, "the PostgreSQL of %s at %s: ", member->name, member->sql_host);
 }
 
 /* Leaves the lines that count: not the first one, no comments, and not the rules of our own block. */
@@ -102,8 +92,8 @@ read_shown(const HaKey *key, const HaMember *member, bool altered, HaShown *show
 		if (!ha_bring_ask(key, member, sql.text, shown->text[file], TEXT_BYTES, fault))
 			return false;
 		if (strncmp(shown->text[file], "ok", 2) != 0)
-			return ha_fault(fault, "its log names the line after a reload", "%s of %s has an error",
-							ha_shown_names[file], member->name);
+			return ha_fault_coded(fault, HA_FAULT_INVALID_CONFIGURATION, "its log names the line after a reload",
+								  "%s of %s has an error", ha_shown_names[file], member->name);
 		tidy(shown, file);
 	}
 	return ha_bring_ask(key, member, "SHOW pg_haops.shown_places", shown->places, sizeof(shown->places), fault) &&

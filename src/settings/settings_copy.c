@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 
 #include "common/path.h"
+#include "common/pure/foreign_message.h"
 #include "settings/bring.h"
 #include "settings/settings.h"
 #include "pgtools/conffile.h"
@@ -174,7 +175,7 @@ try_postgres(const char *const argv[], const char *what, const char *hint, HaFau
 	if (ha_process_run(&job, &end))
 		return true;
 	ha_process_end_text(&end, why, sizeof(why));
-	if (strstr(why, "undefined symbol") != NULL)
+	if (ha_foreign_says(why, HA_FOREIGN_UNDEFINED_SYMBOL))
 		hint = "that library was built for another release: install the newest minor release, or build it here";
 	return ha_fault(fault, hint, "%s: postgres %s", what, why);
 }

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "common/path.h"
+#include "common/pure/foreign_message.h"
 #include "member/keyring.h"
 #include "settings/setup.h"
 #include "member/watermark.h"
@@ -180,7 +181,8 @@ run_alone(const HaLocal *local, const char *input, const char *what, HaFault *fa
 		return true;
 	ha_process_end_text(&end, why, sizeof(why));
 	return ha_fault(fault,
-					strstr(why, "does not exist") == NULL ? NULL : "the database \"" HA_LOGIN_DATABASE "\" must exist",
+					!ha_foreign_says(why, HA_FOREIGN_NO_DATABASE) ? NULL :
+																	"the database \"" HA_LOGIN_DATABASE "\" must exist",
 					"%s: postgres --single %s", what, why);
 }
 

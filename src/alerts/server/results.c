@@ -233,15 +233,15 @@ static List *
 ask(List *rules, const HaMember *member, bool reached, const char *database)
 {
 	char *node = pstrdup(member->name);
-	char why[WHY_SIZE] = "the leader does not reach it";
+	HaFault why = {.text = "the leader does not reach it"};
 	char *answer = NULL;
 	List *results;
 
 	if (reached)
-		answer = ha_monitor_ask(member, database, ASK, ASK_LIMIT_MS, why, sizeof(why));
+		answer = ha_monitor_ask(member, database, ASK, ASK_LIMIT_MS, &why);
 	if (answer == NULL)
 		seen_us[member->id] = 0; /* all are unknown now, so its last results will be news again */
-	results = expected_of(rules, node, false, answer != NULL ? NOT_YET : why);
+	results = expected_of(rules, node, false, answer != NULL ? NOT_YET : pnstrdup(why.text, WHY_SIZE - 1));
 	return answer != NULL ? take_answer(rules, results, answer, &seen_us[member->id]) : results;
 }
 

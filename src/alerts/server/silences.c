@@ -103,12 +103,12 @@ lines_of_leader(const HaStatus *status)
 	const HaMember *member = ha_config_member(&status->config, status->leader);
 	bool current = !RecoveryInProgress() || (leader != NULL && !is_behind(status, leader, now_us));
 	char *answer = NULL;
-	char why[64];
+	HaFault ignored;
 
 	if (!current && leader != NULL && member != NULL && now_us - asked_us >= ASK_US)
 	{
 		asked_us = now_us;
-		answer = ha_monitor_ask(member, ha_guc_database, events_query, ASK_LIMIT_MS, why, sizeof(why));
+		answer = ha_monitor_ask(member, ha_guc_database, events_query, ASK_LIMIT_MS, &ignored);
 	}
 	if (lines != NULL && (current || answer != NULL))
 		pfree(lines);

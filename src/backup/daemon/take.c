@@ -19,6 +19,7 @@
 #include "common/files.h"
 #include "common/moment.h"
 #include "common/process.h"
+#include "common/pure/foreign_message.h"
 #include "pgtools/pgconn.h"
 
 #define TRIES 3
@@ -154,7 +155,7 @@ tell_warnings(const Take *take, FILE *output)
 	while (strlen(told) + sizeof(line) < sizeof(told) && fgets(line, sizeof(line), output) != NULL)
 	{
 		line[strcspn(line, "\r\n")] = '\0';
-		if (strchr(" 0123456789", line[0]) != NULL || strcmp(line, "waiting for checkpoint") == 0 ||
+		if (strchr(" 0123456789", line[0]) != NULL || ha_foreign_says(line, HA_FOREIGN_WAITS_FOR_CHECKPOINT) ||
 			strstr(told, line) != NULL)
 			continue;
 		ha_repository_say(take->repository, "backup %s: %s says: %s", take->backup.id, take->backup.source, line);

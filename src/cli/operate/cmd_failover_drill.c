@@ -34,7 +34,6 @@
 #define STALL_US (2 * HA_SECOND_US)
 #define COMMITS_BEFORE 10
 #define DATABASE_SIZE 64
-#define UNDER_WAY "another drill is under way, or was a moment ago" /* backup/server/drills.sql */
 
 static const struct
 {
@@ -145,7 +144,8 @@ record(const char *verdict, const char *reason, const char *figures, HaFault *fa
 			 drill.name.text, given.fault, verdict, quoted, figures);
 	if (ask_leader(sql, answer, sizeof(answer), fault))
 		return true;
-	return strstr(fault->text, UNDER_WAY) != NULL && ha_fault(fault, "try again in ten seconds", UNDER_WAY);
+	return ha_fault_has_sqlstate(fault, HA_SQLSTATE_OBJECT_IN_USE) &&
+		ha_fault(fault, "try again in ten seconds", "another drill is under way, or was a moment ago");
 }
 
 /* ---- The clients ---- */

@@ -6,10 +6,11 @@
 #include <string.h>
 
 #include "cli/operate/switchover_check.h"
+#include "common/pure/foreign_message.h"
+#include "pgtools/member_query.h"
 #include "settings/bring.h"
 #include "common/clock.h"
 #include "pgtools/login.h"
-#include "common/mac.h"
 #include "pgtools/pgconn.h"
 #include "common/process.h"
 #include "status/pure/members.h"
@@ -49,27 +50,25 @@ check_clients(HaReach *reach, const HaStatus *leader, const HaMember *target, Ha
 bool
 ha_switchover_check_target(HaReach *reach, const HaStatus *leader, const HaMember *target, HaFault *fault)
 {
-	char conninfo[HA_LOGIN_CONNINFO_SIZE];
-	char password[HA_LOGIN_PASSWORD_SIZE] = "";
+	const HaMemberLogin login = {&reach->contact.key, target, "pg_haops switchover", .limit_us = SQL_LIMIT_US};
 	char text[16];
 	HaFault said = {.text = ""};
 
-	if (target != NULL && ha_login_conninfo(&reach->contact.key, target, "pg_haops switchover", conninfo) &&
-		ha_login_password(&reach->contact.key, password))
-		(void) ha_pgconn_ask(conninfo, password, "SELECT 1", text, sizeof(text), SQL_LIMIT_US, &said);
-	ha_mac_wipe(password, sizeof(password));
+	if (target != NULL)
+		(void) ha_member_query(&login, "SELECT 1", text, sizeof(text), &said);
 	if (target != NULL && reach->is_local && ha_reach_wal_refused(reach, target, said.text[0] == '\0', fault))
 		return false;
 	if (target != NULL && said.text[0] == '\0')
 		return check_clients(reach, leader, target, fault);
 	/* One that is down is refused by the leader, in other words. */
-	if (strstr(said.text, "handshake failure") != NULL || strstr(said.text, HA_PGCONN_BROKEN) != NULL ||
-		(reach->is_local && strstr(said.text, "Connection refused") != NULL && ha_members_row(leader, target).well))
+	if (ha_foreign_says(said.text, HA_FOREIGN_HANDSHAKE_FAILURE) || said.code == HA_FAULT_SERVER_BROKEN ||
+		(reach->is_local && ha_foreign_says(said.text, HA_FOREIGN_CONNECTION_REFUSED) &&
+		 ha_members_row(leader, target).well))
 	{
-		ha_login_hint(said.text, target->sql_port, said.hint, sizeof(said.hint));
+		ha_login_hint(&said, target->sql_port);
 		return ha_fault(fault, said.hint, "nobody could follow %s: %s", target->name, said.text);
 	}
-	return strstr(said.text, "does not support SSL") == NULL ||
+	return !ha_foreign_says(said.text, HA_FOREIGN_NO_SSL) ||
 		ha_fault(fault, "set ssl = on in its postgresql.conf, and reload it",
 				 "ssl is off on %s: nobody could follow it", target->name);
 }

@@ -6,10 +6,12 @@
 
 #include "cli/commands.h"
 #include "cli/setup/rotate.h"
+#include "common/pure/foreign_message.h"
 #include "member/keyring.h"
 #include "common/clock.h"
 #include "pgtools/login.h"
 #include "common/mac.h"
+#include "pgtools/member_query.h"
 #include "pgtools/pgconn.h"
 #include "common/process.h"
 #include "status/pure/members.h"
@@ -80,7 +82,7 @@ step_member(const Change *change, const HaMember *member, HaKeyStep step, HaFaul
 
 	while (!step_once(change, member, step, fault))
 	{
-		if (strstr(fault->text, HA_KEY_NOT_CONNECTED) == NULL || ha_clock_now().mono_us >= until_us ||
+		if (!ha_foreign_says(fault->text, HA_FOREIGN_KEY_NOT_CONNECTED) || ha_clock_now().mono_us >= until_us ||
 			!ha_process_pause(AGAIN_US))
 			return false;
 	}
@@ -140,13 +142,9 @@ all_answer(const Change *change, const HaKey *present, HaFault *fault)
 static bool
 ask_as(const HaKey *key, const HaMember *member, const char *query, char text[16], HaFault *fault)
 {
-	char conninfo[HA_LOGIN_CONNINFO_SIZE];
-	char password[HA_LOGIN_PASSWORD_SIZE] = "";
-	bool ok = ha_login_conninfo(key, member, "pg_haops rotate-key", conninfo) && ha_login_password(key, password) &&
-		ha_pgconn_ask(conninfo, password, query, text, 16, ASK_US, fault);
+	const HaMemberLogin login = {key, member, "pg_haops rotate-key", .limit_us = ASK_US};
 
-	ha_mac_wipe(password, sizeof(password));
-	return ok;
+	return ha_member_query(&login, query, text, 16, fault);
 }
 
 /* Why does a member not take the new password? It gets the role by its replay. */
@@ -164,7 +162,7 @@ not_let_in(const Change *change, const HaMember *member, HaFault *fault)
 						"the old key is still in use; a standby must replay (a pause, recovery_min_apply_delay), the "
 						"leader needs a free place in max_worker_processes; then run pg_haops rotate-key again",
 						"%s does not have the new password yet", member->name);
-	ha_login_hint(fault->text, member->sql_port, fault->hint, sizeof(fault->hint));
+	ha_login_hint(fault, member->sql_port);
 	return ha_fault_prefix(fault, "%s does not take the new password: ", member->name);
 }
 
@@ -286,7 +284,7 @@ carry_out(Change *change, HaFault *fault)
 	if (!step_member(change, ha_config_member(config, change->leader.id), HA_KEY_CLAIM, fault) ||
 		!step_all(change, HA_KEY_KEEP, fault))
 	{
-		if (strstr(fault->text, "another change") == NULL)
+		if (!ha_foreign_says(fault->text, HA_FOREIGN_KEY_OTHER_CHANGE))
 			snprintf(fault->hint, sizeof(fault->hint),
 					 "%s still in use; try again when that member follows, or remove it (pg_haops leave)",
 					 change->begun ? "both keys are" : "the old key is");

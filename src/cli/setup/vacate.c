@@ -24,7 +24,7 @@ ha_vacate_open(HaLocal *local, const HaLocalPlaces *places, HaFault *fault)
 {
 	if (ha_local_open_new(local, places, fault))
 		return true;
-	if (holds_server(places->data) && strstr(fault->text, "is not empty") != NULL)
+	if (holds_server(places->data) && fault->code == HA_FAULT_DIRECTORY_NOT_EMPTY)
 		snprintf(fault->hint, sizeof(fault->hint),
 				 "it holds a server: --replace moves it aside, --adopt takes a standby as it is");
 	return false;

@@ -46,7 +46,7 @@ ask_member(HaReach *reach, Answers *answers, const HaMember *member, HaFindings 
 		ha_fault_prefix(&fault, "%s: ", member->name);
 		if (fault.code == HA_FAULT_PEER_PROTOCOL)
 			answers->versions.incompatible |= ha_set_of(member->id);
-		if (strstr(fault.hint, "key file") != NULL)
+		if (fault.code == HA_FAULT_KEY_REFUSED)
 		{
 			answers->other_key |= ha_set_of(member->id);
 			snprintf(fault.hint, sizeof(fault.hint), "one of the two may have been removed while it was away");
@@ -206,7 +206,7 @@ check_files(HaReach *reach, const Answers *answers, const HaMember *member, HaFi
 		return;
 	if (!ha_compare(&reach->contact.key, leader, member, count_difference, &found, &count, &fault))
 	{
-		if (strstr(fault.text, "has an error") != NULL)
+		if (fault.code == HA_FAULT_INVALID_CONFIGURATION)
 			ha_findings_add_fault(findings, HA_FINDING_WARN, &fault);
 		return;
 	}

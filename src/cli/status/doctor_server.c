@@ -6,9 +6,10 @@
 
 #include "cli/status/findings.h"
 #include "cli/unlogged_warning.h"
+#include "common/pure/foreign_message.h"
+#include "pgtools/member_query.h"
 #include "settings/bring.h"
 #include "pgtools/login.h"
-#include "common/mac.h"
 #include "pgtools/pgconn.h"
 
 #define SQL_LIMIT_US (5 * 1000 * HA_US_PER_MS)
@@ -69,22 +70,16 @@ ask_questions(HaReach *reach, const HaMember *member, HaFindings *findings)
 void
 ha_doctor_server(HaReach *reach, const HaMember *member, bool answered, HaFindings *findings)
 {
-	char conninfo[HA_LOGIN_CONNINFO_SIZE];
-	char password[HA_LOGIN_PASSWORD_SIZE] = "";
+	const HaMemberLogin login = {&reach->contact.key, member, "pg_haops doctor", .limit_us = SQL_LIMIT_US};
 	char text[256];
 	HaFault fault = {.text = ""};
-	struct pg_conn *conn = NULL; /* not from the pool: this checks a new login */
-	bool ok = ha_login_conninfo(&reach->contact.key, member, "pg_haops doctor", conninfo) &&
-		ha_login_password(&reach->contact.key, password) &&
-		(conn = ha_pgconn_open(conninfo, password, SQL_LIMIT_US, &fault)) != NULL &&
-		ha_pgconn_ask_on(conn, "SHOW server_version", text, sizeof(text), SQL_LIMIT_US, &fault);
+	struct pg_conn *conn = ha_member_connect(&login, &fault); /* not from the pool: this checks a new login */
+	bool ok = ha_pgconn_ask_on(conn, "SHOW server_version", text, sizeof(text), SQL_LIMIT_US, &fault);
 
 	ha_pgconn_close(conn);
-	ha_mac_wipe(password, sizeof(password));
 	if (!answered)
 	{
-		if (strstr(fault.text, "certificate verify failed") != NULL ||
-			strstr(fault.text, "does not support SSL") != NULL)
+		if (ha_foreign_says(fault.text, HA_FOREIGN_BAD_CERTIFICATE) || ha_foreign_says(fault.text, HA_FOREIGN_NO_SSL))
 			ha_findings_add(findings, HA_FINDING_BAD,
 							"if it is a copy, it may take writes: stop it now, and join it anew; else look for the "
 							"lines of pg_haops in its postgresql.conf, and restart it; do not promote it",
@@ -104,7 +99,7 @@ ha_doctor_server(HaReach *reach, const HaMember *member, bool answered, HaFindin
 		ask_questions(reach, member, findings);
 		return;
 	}
-	ha_login_hint(fault.text, member->sql_port, fault.hint, sizeof(fault.hint));
+	ha_login_hint(&fault, member->sql_port);
 	ha_fault_prefix(&fault, "the PostgreSQL of %s does not let the replication role in from here: ", member->name);
 	ha_findings_add_fault(findings, HA_FINDING_BAD, &fault);
 }

@@ -11,11 +11,11 @@
 #include "cli/commands.h"
 #include "cli/reach.h"
 #include "cli/tools/report_send.h"
+#include "pgtools/member_query.h"
 #include "settings/bring.h"
 #include "backup/repository.h"
 #include "common/files.h"
 #include "pgtools/login.h"
-#include "common/mac.h"
 #include "pgtools/pgconn.h"
 #include "pgtools/schema.h"
 #include "common/pure/text.h"
@@ -67,14 +67,10 @@ static char home[64]; /* pg_haops.database */
 static bool
 ask(const HaMember *member, const char *in, const char *sql, const json_t *argument, HaFault *fault)
 {
-	const HaKey *key = &given.reach.contact.key;
-	char conninfo[HA_LOGIN_CONNINFO_SIZE];
-	char password[HA_LOGIN_PASSWORD_SIZE];
+	const HaMemberLogin login = {&given.reach.contact.key, member, "pg_haops report", .limit_us = given.reach.limit_us,
+								 .database = in};
 	char *text = json_dumps(argument, JSON_COMPACT);
-	struct pg_conn *conn = text != NULL && ha_login_conninfo(key, member, "pg_haops report", conninfo) &&
-			ha_login_set_database(in, conninfo) && ha_login_password(key, password) ?
-		ha_pgconn_open(conninfo, password, given.reach.limit_us, fault) :
-		NULL;
+	struct pg_conn *conn = text != NULL ? ha_member_connect(&login, fault) : NULL;
 	bool ok = ha_pgconn_ask_on(conn, BEGIN, answer, sizeof(answer), given.reach.limit_us, fault) &&
 		ha_pgconn_ask_on_with(conn, sql, &(HaPgParameters){1, {text}, {(int) strlen(text)}}, answer, sizeof(answer),
 							  ASK_US, fault);
@@ -82,7 +78,6 @@ ask(const HaMember *member, const char *in, const char *sql, const json_t *argum
 	/* A database in SQL_ASCII may have any bytes. */
 	for (char *c = answer, *end = answer + strlen(answer); c < end; c += ha_text_char_bytes(c, (size_t) (end - c)))
 		*c = ha_text_char_bytes(c, (size_t) (end - c)) > 0 ? *c : '?';
-	ha_mac_wipe(password, sizeof(password));
 	ha_pgconn_close(conn);
 	free(text);
 	return ok;

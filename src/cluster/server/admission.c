@@ -5,6 +5,7 @@
 
 #include "access/xact.h"
 #include "catalog/objectaccess.h"
+#include "common/pure/foreign_message.h"
 #include "fence/server/shmem.h"
 #include "member/keyring.h"
 #include "pgtools/login.h"
@@ -311,7 +312,7 @@ watch_skipped(ErrorData *report)
 
 	if (prev_log != NULL)
 		prev_log(report);
-	if (report->message_id == NULL || strcmp(report->message_id, "skipping special file \"%s\"") != 0)
+	if (!ha_foreign_says(report->message_id, HA_FOREIGN_SPECIAL_FILE))
 		return;
 	for (size_t i = 0; i < lengthof(data); i++)
 	{

@@ -3,6 +3,7 @@
  */
 #include <stdio.h>
 
+#include "common/pure/foreign_message.h"
 #include "member/engine/engine_parts.h"
 #include "status/pure/event_decode.h"
 

@@ -14,6 +14,7 @@
 
 #include "common/fault.h"
 #include "member/archived.h"
+#include "pgtools/member_query.h"
 #include "rejoin/clone/clone.h"
 #include "member/local.h"
 #include "pgtools/waldump.h"
@@ -97,16 +98,12 @@ ha_clone_slot_name(const char *member, char slot[HA_NAME_SIZE + 16])
 static bool
 ask_within(const HaClone *clone, const char *sql, char *text, size_t size, HaUs limit_us, HaFault *fault)
 {
-	char conninfo[HA_LOGIN_CONNINFO_SIZE];
-	char password[HA_LOGIN_PASSWORD_SIZE];
-	bool ok = ha_login_conninfo(clone->key, clone->leader, "pg_haops", conninfo) &&
-		ha_login_password(clone->key, password) && ha_pgconn_ask(conninfo, password, sql, text, size, limit_us, fault);
+	const HaMemberLogin login = {clone->key, clone->leader, "pg_haops", .limit_us = limit_us};
 
-	ha_mac_wipe(password, sizeof(password));
-	if (ok)
+	if (ha_member_query(&login, sql, text, size, fault))
 		return true;
 	if (!ha_process_interrupted())
-		ha_login_hint(fault->text, clone->leader->sql_port, fault->hint, sizeof(fault->hint));
+		ha_login_hint(fault, clone->leader->sql_port);
 	return ha_fault_prefix(fault, "the PostgreSQL of %s at %s: ", clone->leader->name, clone->leader->sql_host);
 }
 

@@ -7,10 +7,10 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "pgtools/member_query.h"
 #include "pgtools/waldump.h"
 #include "common/files.h"
 #include "pgtools/login.h"
-#include "common/mac.h"
 #include "pgtools/pgconn.h"
 
 #define ASK_LIMIT_US (10 * 1000 * HA_US_PER_MS)
@@ -67,15 +67,11 @@ bool
 ha_mismatch_check(const HaHints *own, const HaRewind *rewind, HaLsn checkpoint, HaFault *fault)
 {
 	static char answer[256 * 1024];
-	char conninfo[HA_LOGIN_CONNINFO_SIZE];
-	char password[HA_LOGIN_PASSWORD_SIZE] = "";
+	const HaMemberLogin login = {rewind->key, rewind->leader, "pg_haops rejoin", .limit_us = ASK_LIMIT_US};
 	bool untracked = false;
 	const HaWaldump dump = {own->local->programs, own->directory, own->segment_bytes, hear_checkpoint, &untracked};
-	bool ok = ha_login_conninfo(rewind->key, rewind->leader, "pg_haops rejoin", conninfo) &&
-		ha_login_password(rewind->key, password) &&
-		ha_pgconn_ask(conninfo, password, QUESTION, answer, sizeof(answer), ASK_LIMIT_US, fault);
+	bool ok = ha_member_query(&login, QUESTION, answer, sizeof(answer), fault);
 
-	ha_mac_wipe(password, sizeof(password));
 	if (!ok || !check_tablespaces(own->directory, answer, fault) || !check_checksums(own, answer, fault) ||
 		(strncmp(answer, "on", 2) == 0 &&
 		 !ha_waldump_follow(&dump, &own->hard->history, checkpoint, 0, "--limit=1", fault)))

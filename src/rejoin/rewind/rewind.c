@@ -8,6 +8,7 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
+#include "common/pure/foreign_message.h"
 #include "rejoin/aside.h"
 #include "pgtools/durable.h"
 #include "rejoin/clone/clone_progress.h"
@@ -92,8 +93,8 @@ run_with_room(const HaLocal *local, const HaProcessJob *job, char prepared[PREPA
 		if (run_server(local, job, end))
 			return true;
 		if (count > PREPARED_MAX ||
-			(strstr(end->tail, "maximum number of prepared transactions") == NULL &&
-			 strstr(end->tail, "out of shared memory") == NULL))
+			(!ha_foreign_says(end->tail, HA_FOREIGN_TOO_MANY_PREPARED) &&
+			 !ha_foreign_says(end->tail, HA_FOREIGN_OUT_OF_SHARED_MEMORY)))
 			return false;
 	}
 }
@@ -111,7 +112,7 @@ put_signal(const char *data)
 static void
 recovery_begun(void *self, const char *line)
 {
-	if (strstr(line, "automatic recovery in progress") != NULL)
+	if (ha_foreign_says(line, HA_FOREIGN_CRASH_RECOVERY))
 		put_signal(self);
 }
 
@@ -163,7 +164,7 @@ stop_begun(void *self, const char *line)
 	const char *data = self;
 	HaPostmaster postmaster;
 
-	if (strstr(line, "entering standby mode") == NULL)
+	if (!ha_foreign_says(line, HA_FOREIGN_STANDBY_MODE))
 		return;
 	ha_pgdata_postmaster(data, &postmaster);
 	if (postmaster.alive)
@@ -224,14 +225,14 @@ ha_rewind_stop_standby(const HaLocal *local, HaTli tli, HaFault *fault)
 
 /* "...at WAL location 0/3018048 on timeline 1": what stands after the words. */
 static bool
-read_place(const char *line, const char *words, HaLsn *lsn, HaTli *tli)
+read_place(const char *line, HaForeignMessage message, HaLsn *lsn, HaTli *tli)
 {
-	const char *at = strstr(line, words);
+	const char *at = ha_foreign_after(line, message);
 	unsigned high;
 	unsigned low;
 	unsigned timeline;
 
-	if (at == NULL || sscanf(at + strlen(words), "%8X/%8X on timeline %u", &high, &low, &timeline) != 3)
+	if (at == NULL || sscanf(at, "%8X/%8X on timeline %u", &high, &low, &timeline) != 3)
 		return false;
 	*lsn = (HaLsn) high << 32 | low;
 	*tli = timeline;
@@ -243,40 +244,24 @@ ha_rewind_line(HaDivergence *divergence, const char *line)
 {
 	HaTli tli;
 
-	if (read_place(line, "servers diverged at WAL location ", &divergence->fork, &divergence->tli))
+	if (read_place(line, HA_FOREIGN_DIVERGED_AT, &divergence->fork, &divergence->tli))
 		return;
-	if (read_place(line, "rewinding from last common checkpoint at ", &divergence->checkpoint, &tli))
+	if (read_place(line, HA_FOREIGN_COMMON_CHECKPOINT_AT, &divergence->checkpoint, &tli))
 		divergence->needed = true;
-	else if (strstr(line, "source and target cluster are on the same timeline") != NULL)
+	else if (ha_foreign_says(line, HA_FOREIGN_SAME_TIMELINE))
 		divergence->same_timeline = true;
-	else if (strstr(line, "need to copy ") != NULL)
+	else if (ha_foreign_says(line, HA_FOREIGN_REWIND_COPIES))
 		divergence->copying = true;
 }
 
+/* Should a later version say it otherwise, the rewind is tried again: nothing is given up by mistake. */
 bool
 ha_rewind_hopeless(const char *said)
 {
-	/* Should a later version say one of them otherwise, the rewind is tried again: nothing is given up by mistake. */
-	static const char *const hopeless[] = {
-		"source and target clusters are from different systems",
-		"clusters are not compatible with this version of pg_rewind",
-		"could not find common ancestor of the source and target cluster's timelines",
-		"could not find previous WAL record at ",
-		"could not read WAL record at ",
-		"WAL record modifies a relation, but record type is not recognized",
-		"is of different type in source and target",
-	};
-	const char *unopened = strstr(said, "could not open file \"");
-
 	/* WAL that is there, but can't be opened now, is not gone. */
-	if (unopened != NULL && strstr(unopened, "No such file or directory") == NULL)
+	if (ha_foreign_says(said, HA_FOREIGN_FILE_NOT_OPENED) && !ha_foreign_says(said, HA_FOREIGN_FILE_MISSING))
 		return false;
-	for (size_t i = 0; i < sizeof(hopeless) / sizeof(hopeless[0]); i++)
-	{
-		if (strstr(said, hopeless[i]) != NULL)
-			return true;
-	}
-	return false;
+	return ha_foreign_says(said, HA_FOREIGN_REWIND_IMPOSSIBLE) || ha_foreign_says(said, HA_FOREIGN_FILE_TYPE_DIFFERS);
 }
 
 const char *
@@ -341,7 +326,7 @@ fail(const HaRewind *rewind, const HaProcessEnd *end, HaFault *fault)
 		rewind->teller.tell(rewind->teller.self, text);
 	if (end->exit_code <= 0 || cause[0] == '\0')
 		return ha_fault(fault, NULL, "%s", text);
-	if (strstr(end->tail, "could not open file \".s.PGSQL.") != NULL)
+	if (ha_foreign_says(end->tail, HA_FOREIGN_SOCKET_NOT_COPIED))
 	{
 		snprintf(hint, sizeof(hint),
 				 "set unix_socket_directories of %s to a directory outside of its data directory and restart it, or "
@@ -349,16 +334,16 @@ fail(const HaRewind *rewind, const HaProcessEnd *end, HaFault *fault)
 				 name);
 		return ha_fault(fault, hint, "the sockets of %s are in its data directory: pg_rewind can't copy it", name);
 	}
-	if (strstr(end->tail, "ERROR:  could not open") != NULL && strstr(end->tail, "Permission denied") != NULL)
+	if (ha_foreign_says(end->tail, HA_FOREIGN_SOURCE_FILE_DENIED))
 		return ha_fault(fault, NULL, "%s: on %s, give it to the server's user", cause, name);
-	if (strstr(cause, "could not") != NULL && strstr(cause, "/pg_tblspc/") != NULL &&
-		strstr(cause, "directory \"") != NULL)
+	if (ha_foreign_says(cause, HA_FOREIGN_TABLESPACE_DIRECTORY))
 		return ha_fault(fault, NULL, "each tablespace of %s (\\db in psql) needs its directory here: %s", name, cause);
 	if (ha_rewind_hopeless(end->tail))
 		return ha_fault_lasting(fault, NULL, "%s (pg_rewind against %s)", cause, name);
-	if (strstr(end->tail, "connection to server") != NULL)
-		ha_login_hint(end->tail, rewind->leader->sql_port, hint, sizeof(hint));
-	return ha_fault(fault, hint, "%s (pg_rewind against %s)", cause, name);
+	ha_fault(fault, NULL, "%s (pg_rewind against %s)", cause, name);
+	if (ha_foreign_says(end->tail, HA_FOREIGN_CONNECTION_FAILED))
+		ha_login_hint(fault, rewind->leader->sql_port);
+	return false;
 }
 
 /* pg_rewind takes the source's links for what they lead to. It objects last of all, and the real one does not see them.
@@ -368,7 +353,7 @@ objects_to_link(const char *said)
 {
 	char name[NAME_MAX + 1];
 
-	return strstr(said, "is of different type in source and target") != NULL &&
+	return ha_foreign_says(said, HA_FOREIGN_FILE_TYPE_DIFFERS) &&
 		sscanf(ha_rewind_cause(said), "file \"%255[^/\"]", name) == 1 && !ha_aside_moves(name);
 }
 

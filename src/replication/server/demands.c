@@ -12,6 +12,7 @@
 #include "access/twophase.h"
 #include "access/xlog.h"
 #include "common/controldata_utils.h"
+#include "common/pure/foreign_message.h"
 #include "pgtools/conffile.h"
 #include "common/files.h"
 #include "member/store.h"
@@ -178,7 +179,7 @@ ha_demands_note(const ErrorData *error)
 	char state[MAXPGPATH];
 	char text[16];
 
-	if (error->elevel < FATAL || error->message_id == NULL || strcmp(error->message_id, "out of shared memory") != 0 ||
+	if (error->elevel < FATAL || !ha_foreign_says(error->message_id, HA_FOREIGN_OUT_OF_SHARED_MEMORY) ||
 		max_locks_per_xact > LOCKS_MAX)
 		return;
 	ha_guc_state_path(NULL, state);

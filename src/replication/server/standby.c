@@ -6,6 +6,7 @@
 #include "replication/server/standby.h"
 
 #include "access/xlogrecovery.h"
+#include "common/pure/foreign_message.h"
 #include "mb/pg_wchar.h"
 #include "replication/server/shmem.h"
 #include "replication/walreceiver.h"
@@ -44,8 +45,7 @@ static bool
 tells_missing_wal(const ErrorData *error)
 {
 	return error->sqlerrcode == ERRCODE_PROTOCOL_VIOLATION &&
-		(names_segment(error->message) || strstr(error->message, "wal_removed") != NULL ||
-		 strstr(error->message, "idle_timeout") != NULL);
+		(names_segment(error->message) || ha_foreign_says(error->message, HA_FOREIGN_SLOT_INVALIDATED));
 }
 
 HaLsn
@@ -109,7 +109,7 @@ ask_for_workers(void)
 static bool
 begins_to_wait(const ErrorData *error)
 {
-	return error->message_id != NULL && strstr(error->message_id, "waiting for WAL to become available") != NULL;
+	return ha_foreign_says(error->message_id, HA_FOREIGN_WAITS_FOR_WAL);
 }
 
 /*

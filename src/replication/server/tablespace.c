@@ -61,15 +61,16 @@ static void
 ask_member(const HaMember *member, const char *location)
 {
 	char *statement = psprintf("CREATE TABLESPACE pg_haops LOCATION %s", quote_literal_cstr(location));
-	char why[512];
+	HaFault why;
 	const char *fault;
 
-	if (ha_monitor_ask(member, HA_LOGIN_DATABASE, statement, ASK_LIMIT_MS, why, sizeof(why)) != NULL)
+	if (ha_monitor_ask(member, HA_LOGIN_DATABASE, statement, ASK_LIMIT_MS, &why) != NULL)
 		return;
-	fault = strstr(why, ANSWER);
+	fault = strstr(why.text, ANSWER);
 	if (fault == NULL)
 		ereport(WARNING,
-				(errmsg("member \"%s\" could not be asked for the directory \"%s\": %s", member->name, location, why),
+				(errmsg("member \"%s\" could not be asked for the directory \"%s\": %s", member->name, location,
+						why.text),
 				 errhint("Make sure that it exists there: without it the member's server ends.")));
 	else
 		ereport(ERROR,

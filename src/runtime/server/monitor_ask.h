@@ -6,6 +6,7 @@
 
 #include "runtime/server/compat.h"
 
+#include "common/fault.h"
 #include "consensus/pure/node.h"
 
 /*
@@ -13,7 +14,7 @@
  * to be reached within the limit, says an error or too much: then `why`, one line, says so. Gives up when the process
  * is interrupted, and takes that interrupt.
  */
-extern char *ha_monitor_ask(const HaMember *member, const char *database, const char *query, int32 limit_ms, char *why,
-							size_t why_size);
+extern char *
+ha_monitor_ask(const HaMember *member, const char *database, const char *query, int32 limit_ms, HaFault *why);
 
 #endif

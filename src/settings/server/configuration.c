@@ -12,6 +12,7 @@
 #include "common/clock.h"
 #include "common/fault.h"
 #include "common/files.h"
+#include "common/pure/foreign_message.h"
 #include "pgtools/postmaster_opts.h"
 #include "replication/server/shmem.h"
 #include "settings/server/shmem.h"
@@ -121,12 +122,12 @@ tell(char *output)
 {
 	char *cause = strstr(output, "LOG:  ");
 
-	while (cause != NULL && strstr(cause, "LOG:  skipping missing") == cause)
+	while (cause != NULL && ha_foreign_find(cause, HA_FOREIGN_MISSING_INCLUDE) == cause + strlen("LOG:  "))
 		cause = strstr(cause + 1, "LOG:  ");
 	cause = cause != NULL ? cause + strlen("LOG:  ") : output;
 	cause[strcspn(cause, "\n")] = '\0';
-	if (strstr(cause, ", near token") != NULL) /* it may be a password that has lost its quotes */
-		*strstr(cause, ", near token") = '\0';
+	if (ha_foreign_says(cause, HA_FOREIGN_NEAR_TOKEN)) /* it may be a password that has lost its quotes */
+		cause[ha_foreign_find(cause, HA_FOREIGN_NEAR_TOKEN) - cause] = '\0';
 	ha_fault_clean(cause);
 	ha_shmem_say(HA_EVENT(HA_EV_MISCONFIGURED, cause));
 }

@@ -46,13 +46,13 @@
 #define LOGINS_SQL "SET " HA_LOGIN_GIVEN " = '%s'; SHOW pg_haops.shown_logins"
 #define FINDING_FILE "locks_out"
 
-static char why[256]; /* of the last question without an answer */
+static HaFault why; /* of the last question without an answer */
 
 static char *
 ask(const HaMember *member, const char *query)
 {
-	why[0] = '\0';
-	return member != NULL ? ha_monitor_ask(member, HA_LOGIN_DATABASE, query, ASK_LIMIT_MS, why, sizeof(why)) : NULL;
+	memset(&why, 0, sizeof(why));
+	return member != NULL ? ha_monitor_ask(member, HA_LOGIN_DATABASE, query, ASK_LIMIT_MS, &why) : NULL;
 }
 
 static void
@@ -85,7 +85,7 @@ refusal_by_library(void)
 		return NULL;
 	for (int i = 0; i < list_length(names); i++)
 	{
-		if (strstr(why, list_nth(names, i)) != NULL)
+		if (strstr(why.text, list_nth(names, i)) != NULL)
 			return psprintf("nobody can log in: session_preload_libraries has %s", (char *) list_nth(names, i));
 	}
 	return NULL;
@@ -169,11 +169,11 @@ try_logins(const HaStatus *status, bool *asked)
 	return *asked ? ask(ha_config_member(&status->config, status->id), psprintf(HA_LOGIN_TRY_SQL, logins)) : NULL;
 }
 
-/* The server's words may be in any language: so its places are counted, too. */
+/* A postmaster that has no place left may refuse without a code: so its places are counted, too. */
 static bool
 is_for_load(void)
 {
-	return strstr(why, "not answer in time") || strstr(why, "too many clients") || strstr(why, "connection slots") ||
+	return why.code == HA_FAULT_TIMEOUT || why.code == HA_FAULT_SERVER_FULL ||
 		!ha_has_free_procs(ha_reserved_connections() + Max(5, MaxConnections / 10));
 }
 
@@ -193,10 +193,9 @@ lacking_extension(const HaStatus *status, const char *database)
 {
 	const HaMember *self = ha_config_member(&status->config, status->id);
 	const HaMember *leader = ha_config_member(&status->config, status->leader);
-	char *here = ha_monitor_ask(self, database, LACKING_SQL, ASK_LIMIT_MS, why, sizeof(why));
-	char *there = here != NULL && here[0] != '\0' ?
-		ha_monitor_ask(leader, database, LACKING_SQL, ASK_LIMIT_MS, why, sizeof(why)) :
-		NULL;
+	char *here = ha_monitor_ask(self, database, LACKING_SQL, ASK_LIMIT_MS, &why);
+	char *there = here != NULL && here[0] != '\0' ? ha_monitor_ask(leader, database, LACKING_SQL, ASK_LIMIT_MS, &why) :
+													NULL;
 
 	if (here != NULL && there == NULL)
 		pfree(here); /* it has room for a long answer */
@@ -243,9 +242,7 @@ find_refusal(const HaStatus *status)
 	if (text != NULL)
 		return text;
 	text = try_logins(status, &asked);
-	silent_us = !asked || strstr(why, "not answer in time") == NULL ? 0 :
-		silent_us != 0												? silent_us :
-																	  ha_clock_boot_us();
+	silent_us = !asked || why.code != HA_FAULT_TIMEOUT ? 0 : silent_us != 0 ? silent_us : ha_clock_boot_us();
 	if (silent_us != 0 && ha_clock_boot_us() - silent_us >= SILENT_US)
 		return pstrdup(
 			"its server has answered no login for 40 s: its postmaster may hang, or the machine is overloaded");
@@ -259,11 +256,11 @@ find_refusal(const HaStatus *status)
 		return text != NULL ? text : pstrdup("");
 	}
 	text = text != NULL ? text : refusal_by_library();
-	if (text == NULL && strstr(why, strerror(ECONNREFUSED)) != NULL)
+	if (text == NULL && strstr(why.text, strerror(ECONNREFUSED)) != NULL)
 		return psprintf("listen_addresses or port lacks its address %s: add it, and restart",
 						ha_config_member(&status->config, status->id)->sql_host);
 	if (text == NULL && ha_clock_boot_us() - failing_us >= FAILING_US)
-		return psprintf("logins can't be tried there: %s", why);
+		return psprintf("logins can't be tried there: %s", why.text);
 	return text;
 }
 

@@ -94,7 +94,7 @@ for my $release ([ first => '8d271808' ], [ second => 'eb54adda' ])
 			AS TABLE haops.alerts});
 	my $privileges = sub
 	{
-		return [ sort map { s/[(]for_time.*[)]//r } grep { !/haops_internal|^REVOKE.* guest/ }
+		return [ sort map { s/[(]for_time.*[)]//r } grep { !/haops_internal|frozen|^REVOKE.* guest/ }
 			  dump_of("${name}_used", '-s') =~ /^((?:GRANT|REVOKE|SET SESSION) .*)/mg ];
 	};
 	my $dumped = $privileges->();

@@ -57,11 +57,12 @@ test_hint(void **state)
 	(void) state;
 	for (size_t i = 0; i < sizeof(said) / sizeof(said[0]); i++)
 	{
-		char hint[512];
+		HaFault fault;
 
-		ha_login_hint(said[i][0], 5432, hint, sizeof(hint));
-		assert_non_null(strstr(hint, said[i][1]));
-		assert_true(i == 7 || strstr(hint, "firewall") == NULL);
+		ha_fault(&fault, NULL, "%s", said[i][0]);
+		ha_login_hint(&fault, 5432);
+		assert_non_null(strstr(fault.hint, said[i][1]));
+		assert_true(i == 7 || strstr(fault.hint, "firewall") == NULL);
 	}
 }
 

@@ -16,13 +16,16 @@
 static void
 collect_from(const HaMember *member, const char *domain, const char *database, const char *query, int32 limit_ms)
 {
-	char why[WHY_SIZE];
-	char *answer = ha_monitor_ask(member, database, query, ASK_LIMIT_MS, why, sizeof(why));
+	HaFault why;
+	char *answer = ha_monitor_ask(member, database, query, ASK_LIMIT_MS, &why);
 	char *store = psprintf(answer != NULL ? "SELECT haops_internal.%s_store($1, $2::pg_catalog.json)" :
 											"SELECT haops_internal.%s_missed($1, $2)",
 						   domain);
 
-	(void) ha_monitor_query(store, 2, (const char *const[]){member->name, answer != NULL ? answer : why}, limit_ms);
+	(void) ha_monitor_query(store, 2,
+							(const char *const[]){member->name,
+												  answer != NULL ? answer : pnstrdup(why.text, WHY_SIZE - 1)},
+							limit_ms);
 	pfree(store);
 	if (answer != NULL)
 		pfree(answer);
