@@ -287,7 +287,7 @@ ha_pgconn_read_wal(const char *conninfo, HaTli tli, HaLsn lsn, uint8_t *bytes, s
 	bool ok;
 
 	*count = 0;
-	snprintf(command, sizeof(command), "START_REPLICATION %X/%X TIMELINE %u", (unsigned) (lsn >> 32), (unsigned) lsn,
+	snprintf(command, sizeof(command), "START_REPLICATION " HA_LSN_FORMAT " TIMELINE %u", HA_LSN_ARGS(lsn),
 			 (unsigned) tli);
 	ok = connect_until(conn, until_us, fault) &&
 		(PQsendQuery(conn, command) == 1 || ha_pgconn_fault(conn, "a query failed", fault));

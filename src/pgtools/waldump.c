@@ -17,7 +17,7 @@
 void
 ha_waldump_name(HaTli tli, HaLsn lsn, uint32_t segment_bytes, char name[HA_WALDUMP_NAME_SIZE])
 {
-	snprintf(name, HA_WALDUMP_NAME_SIZE, "%08X%08X%08X", tli, (unsigned) (lsn >> 32), (unsigned) lsn / segment_bytes);
+	snprintf(name, HA_WALDUMP_NAME_SIZE, "%08X%08X%08X", tli, HA_LSN_ARGS(lsn) / segment_bytes);
 }
 
 HaLsn
@@ -50,7 +50,7 @@ ha_waldump_read(const HaWaldump *dump, HaTli tli, HaLsn from, const char *option
 
 	if (!ha_files_path(program, dump->programs, "pg_waldump") || !ha_files_path(wal, dump->directory, "pg_wal"))
 		return ha_fault(fault, NULL, "the path \"%s\" is too long", dump->directory);
-	snprintf(start, sizeof(start), "%X/%X", (unsigned) (from >> 32), (unsigned) from);
+	snprintf(start, sizeof(start), HA_LSN_FORMAT, HA_LSN_ARGS(from));
 	ha_waldump_name(tli, from, dump->segment_bytes, first);
 	if (until <= from)
 		return ha_fault_lasting(fault, NULL, "there is no WAL file \"%s\"", first);
@@ -127,8 +127,9 @@ ha_waldump_follow(const HaWaldump *dump, const HaHistory *history, HaLsn from, H
 		if (!link_timeline(dump, history, i, &reached, links))
 			ok = ha_fault(fault, NULL, "\"%s\" can't be written: %s", links, strerror(errno));
 		else if (reached < end && reached < needed)
-			ok = ha_fault_lasting(fault, NULL, "the WAL at %X/%X is gone, so nobody can tell whether a rewind is safe",
-								  (unsigned) (reached >> 32), (unsigned) reached);
+			ok = ha_fault_lasting(fault, NULL,
+								  "the WAL at " HA_LSN_FORMAT " is gone, so nobody can tell whether a rewind is safe",
+								  HA_LSN_ARGS(reached));
 		else if (reached > from)
 			ok = ha_waldump_read(&linked, history->entry[i].tli, from, option, fault);
 		from = end;

@@ -175,8 +175,8 @@ ha_gap_check_foreign(const HaLocal *local, const HaControl *control, const HaSta
 		return false;
 	return strcmp(own, theirs) == 0 || (theirs[0] == '\0' && last < leader->pg.flush_lsn) ||
 		ha_fault(fault, "join with an empty directory: it is copied",
-				 "\"%s\" has run as a server of its own: its WAL at %X/%X is not the leader's", local->data,
-				 (unsigned) (last >> 32), (unsigned) last);
+				 "\"%s\" has run as a server of its own: its WAL at " HA_LSN_FORMAT " is not the leader's", local->data,
+				 HA_LSN_ARGS(last));
 }
 
 bool

@@ -60,10 +60,9 @@ ha_marker_parse(const char *text, HaMarker *marker)
 void
 ha_marker_text(const HaMarker *marker, char *text, size_t size)
 {
-	snprintf(text, size, "method=%s phase=%s leader=%u term=%llu tries=%u checkpoint=%X/%X lost=%s\n",
+	snprintf(text, size, "method=%s phase=%s leader=%u term=%llu tries=%u checkpoint=" HA_LSN_FORMAT " lost=%s\n",
 			 methods[marker->method], phases[marker->phase], (unsigned) marker->leader,
-			 (unsigned long long) marker->term, marker->tries, (unsigned) (marker->checkpoint >> 32),
-			 (unsigned) marker->checkpoint, marker->lost);
+			 (unsigned long long) marker->term, marker->tries, HA_LSN_ARGS(marker->checkpoint), marker->lost);
 }
 
 bool

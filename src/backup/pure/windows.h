@@ -12,9 +12,6 @@
 #define HA_LINE_TIMELINES_MAX 16384
 #define HA_WAL_FILE_NAME_SIZE 40
 
-#define HA_LSN_FORMAT "%X/%X"
-#define HA_LSN_ARGS(lsn) (unsigned) ((lsn) >> 32), (unsigned) (lsn)
-
 /* A timeline and its ancestors, as PostgreSQL's history file names them; the oldest first. */
 typedef struct HaLine
 {

@@ -51,8 +51,8 @@ show_loss(const HaStatus *self)
 	const HaSummary *barred = ha_readiness_least_loss(self, ha_set_of(self->id));
 	char amount[32];
 
-	printf("This member, %s, holds WAL up to %X/%X of term %" PRIu64 ".\n", ha_members_name(self, self->id),
-		   (unsigned) (self->position.lsn >> 32), (unsigned) self->position.lsn, self->position.wal_term);
+	printf("This member, %s, holds WAL up to " HA_LSN_FORMAT " of term %" PRIu64 ".\n", ha_members_name(self, self->id),
+		   HA_LSN_ARGS(self->position.lsn), self->position.wal_term);
 	for (uint32_t i = 0; i < self->config.member_count; i++)
 	{
 		const HaMember *member = &self->config.member[i];
@@ -65,9 +65,8 @@ show_loss(const HaStatus *self)
 		else if (summary == NULL || summary->position.lsn == 0)
 			printf("  %-16s what it holds is not known\n", member->name);
 		else if (ha_position_compare(summary->position, self->position) > 0)
-			printf("  %-16s held MORE when last heard of: up to %X/%X of term %" PRIu64 "\n", member->name,
-				   (unsigned) (summary->position.lsn >> 32), (unsigned) summary->position.lsn,
-				   summary->position.wal_term);
+			printf("  %-16s held MORE when last heard of: up to " HA_LSN_FORMAT " of term %" PRIu64 "\n", member->name,
+				   HA_LSN_ARGS(summary->position.lsn), summary->position.wal_term);
 		else
 			printf("  %-16s held no more than this one when last heard of\n", member->name);
 	}

@@ -4,7 +4,6 @@
 #include "cli/setup/cmd_witness.h"
 
 #include <errno.h>
-#include <getopt.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,6 +11,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "cli/command.h"
 #include "cli/reach.h"
 #include "member/witness.h"
 #include "peer/address.h"
@@ -20,32 +20,6 @@
 #include "peer/operator.h"
 
 #define JOIN_US (60 * 1000 * HA_US_PER_MS)
-
-enum
-{
-	EXIT_OK = 0,
-	EXIT_FAILED = 1,
-	EXIT_USAGE = 2
-};
-
-static const char usage[] =
-	"pg_haops witness: a member that votes and keeps the configuration, and has no data\n"
-	"\n"
-	"First start, which joins the cluster:\n"
-	"  pg_haops witness --name NAME --key FILE --listen HOST:PORT --join HOST:PORT\n"
-	"Later starts:\n"
-	"  pg_haops witness\n"
-	"\n"
-	"  --state DIR         its state directory, made when it is missing; default:\n"
-	"                      " HA_WITNESS_STATE "\n"
-	"  --service           as root: join, then let systemd run pg_haops-witness\n"
-	"  --name NAME         its name in the cluster\n"
-	"  --key FILE          the cluster's key file; the witness gets a key of its own and does not keep this one\n"
-	"  --listen HOST:PORT  where it listens; numeric\n"
-	"  --address HOST:PORT where the others reach it, when that is not where it listens; numeric\n"
-	"  --join HOST:PORT    peer address of any member with data; numeric\n"
-	"\n"
-	"It runs until SIGTERM or SIGINT and logs to standard error.\n";
 
 /* What the command line says; NULL = not given. */
 typedef struct Options
@@ -59,6 +33,29 @@ typedef struct Options
 	bool service;
 	HaKey *read; /* by root, for the user whom it becomes */
 } Options;
+
+static Options given;
+
+static const HaOption known[] =
+	{{"state", HA_OPTION_TEXT, &given.state, "DIR",
+	  "its state directory, made when it is missing; default:\n" HA_WITNESS_STATE, 0, 0},
+	 {"service", HA_OPTION_FLAG, &given.service, NULL, "as root: join, then let systemd run pg_haops-witness", 0, 0},
+	 {"name", HA_OPTION_TEXT, &given.name, "NAME", "its name in the cluster", 0, 0},
+	 {"key", HA_OPTION_TEXT, &given.key, "FILE",
+	  "the cluster's key file; the witness gets a key of its own\nand does not keep this one", 0, 0},
+	 {"listen", HA_OPTION_TEXT, &given.listen, "HOST:PORT", "where it listens; numeric", 0, 0},
+	 {"address", HA_OPTION_TEXT, &given.address, "HOST:PORT",
+	  "where the others reach it, when that is not where it listens; numeric", 0, 0},
+	 {"join", HA_OPTION_TEXT, &given.join, "HOST:PORT", "peer address of any member with data; numeric", 0, 0},
+	 {0}};
+
+static const HaCommand command =
+	{.name = "witness",
+	 .synopsis = "[--name NAME --key FILE --listen HOST:PORT --join HOST:PORT]",
+	 .help = "Runs a member that votes and keeps the configuration, and has no data.\n"
+			 "The first start joins the cluster and needs those four options; later starts need none.\n"
+			 "It runs until SIGTERM or SIGINT and logs to standard error.",
+	 .options = known};
 
 /* One line: time, severity, text. */
 static void
@@ -74,83 +71,6 @@ log_line(HaSeverity severity, const char *text)
 		(void) strftime(when, sizeof(when), "%Y-%m-%d %H:%M:%S", &parts);
 	fprintf(stderr, "%s.%03d UTC [%d] %s:  %s\n", when, (int) (wall_us / 1000 % 1000), (int) getpid(), word[severity],
 			text);
-}
-
-static int
-fail(const HaFault *fault)
-{
-	fprintf(stderr, "pg_haops witness: %s\n", fault->text);
-	if (fault->hint[0] != '\0')
-		fprintf(stderr, "Hint: %s\n", fault->hint);
-	return EXIT_FAILED;
-}
-
-static int
-misused(const char *why)
-{
-	fprintf(stderr, "pg_haops witness: %s\nTry \"pg_haops witness --help\".\n", why);
-	return EXIT_USAGE;
-}
-
-/* Returns an exit code when there is nothing more to do, else -1. */
-static int
-read_options(int argc, char **argv, Options *options)
-{
-	static const struct option known[] = {
-		{"state", required_argument, NULL, 's'},
-		{"name", required_argument, NULL, 'n'},
-		{"key", required_argument, NULL, 'k'},
-		{"listen", required_argument, NULL, 'l'},
-		{"address", required_argument, NULL, 'a'},
-		{"join", required_argument, NULL, 'j'},
-		{"help", no_argument, NULL, 'h'},
-		{"service", no_argument, NULL, 'v'},
-		{NULL, 0, NULL, 0},
-	};
-	int letter;
-
-	memset(options, 0, sizeof(*options));
-	optind = 1;
-	while ((letter = getopt_long(argc, argv, "h", known, NULL)) != -1)
-	{
-		switch (letter)
-		{
-			case 's':
-				options->state = optarg;
-				break;
-			case 'n':
-				options->name = optarg;
-				break;
-			case 'k':
-				options->key = optarg;
-				break;
-			case 'l':
-				options->listen = optarg;
-				break;
-			case 'a':
-				options->address = optarg;
-				break;
-			case 'j':
-				options->join = optarg;
-				break;
-			case 'v':
-				options->service = true;
-				break;
-			case 'h':
-				fputs(usage, stdout);
-				return EXIT_OK;
-			default:
-				return misused("the command line is not understood");
-		}
-	}
-	if (optind < argc)
-		return misused("it takes options only");
-	if (options->service && (options->state != NULL || options->address != NULL || geteuid() != 0))
-		return misused("--service is for root, and takes neither --state nor --address");
-	if (options->state == NULL && !ha_files_is_directory(HA_WITNESS_HOME))
-		return misused("--state is missing");
-	options->state = options->state != NULL ? options->state : HA_WITNESS_STATE;
-	return -1;
 }
 
 /* An address of the command line; `what` names the option in the fault. */
@@ -223,35 +143,40 @@ become_service(void)
 	if (child == 0)
 		return;
 	if (child < 0 || waitpid(child, &status, 0) != child || status != 0)
-		exit(EXIT_FAILED);
+		exit(HA_EXIT_FAILED);
 	execlp("systemctl", "systemctl", "enable", "--now", "pg_haops-witness", (char *) NULL);
 	ha_fault(&fault, "the witness has joined; pg_haops witness runs it", "systemctl can't be started: %s",
 			 strerror(errno));
-	exit(fail(&fault));
+	exit(ha_command_fail(&command, &fault));
 }
 
 int
 ha_cmd_witness(int argc, char **argv)
 {
-	Options options;
 	HaFault fault = {0};
 	char listen_host[HA_HOST_SIZE] = "";
 	uint16_t listen_port = 0;
-	int code = read_options(argc, argv, &options);
+	HaExit code;
+	int operand;
 
-	if (code >= 0)
+	if (!ha_command_read(&command, argc, argv, &operand, &code))
 		return code;
-	if (options.listen != NULL && !read_address(options.listen, "--listen", listen_host, &listen_port, &fault))
-		return fail(&fault);
-	if (options.service)
+	if (given.service && (given.state != NULL || given.address != NULL || geteuid() != 0))
+		return ha_command_misuse(&command, "--service is for root, and takes neither --state nor --address");
+	if (given.state == NULL && !ha_files_is_directory(HA_WITNESS_HOME))
+		return ha_command_misuse(&command, "--state is missing");
+	given.state = given.state != NULL ? given.state : HA_WITNESS_STATE;
+	if (given.listen != NULL && !read_address(given.listen, "--listen", listen_host, &listen_port, &fault))
+		return ha_command_fail(&command, &fault);
+	if (given.service)
 		become_service();
-	if (!become_owner(&options, &fault) || !join(&options, listen_host, listen_port, &fault))
-		return fail(&fault);
-	if (options.read != NULL)
-		ha_key_wipe(options.read);
-	if (options.service)
-		return EXIT_OK;
-	if (!ha_witness_run(options.state, listen_host, listen_port, log_line, &fault))
-		return fail(&fault);
-	return EXIT_OK;
+	if (!become_owner(&given, &fault) || !join(&given, listen_host, listen_port, &fault))
+		return ha_command_fail(&command, &fault);
+	if (given.read != NULL)
+		ha_key_wipe(given.read);
+	if (given.service)
+		return HA_EXIT_OK;
+	if (!ha_witness_run(given.state, listen_host, listen_port, log_line, &fault))
+		return ha_command_fail(&command, &fault);
+	return HA_EXIT_OK;
 }

@@ -13,7 +13,7 @@ ha_status_lsn_text(HaLsn lsn, char text[32])
 	if (lsn == 0)
 		snprintf(text, 32, "-");
 	else
-		snprintf(text, 32, "%X/%X", (unsigned) (lsn >> 32), (unsigned) lsn);
+		snprintf(text, 32, HA_LSN_FORMAT, HA_LSN_ARGS(lsn));
 }
 
 void

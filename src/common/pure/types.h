@@ -18,6 +18,9 @@ typedef uint64_t HaTerm;
 /* A position in the write-ahead log, in bytes, as PostgreSQL counts them. 0 = unknown. */
 typedef uint64_t HaLsn;
 
+#define HA_LSN_FORMAT "%X/%X"
+#define HA_LSN_ARGS(lsn) (unsigned) ((lsn) >> 32), (unsigned) (lsn)
+
 #define HA_LSN_MAX UINT64_MAX
 
 /* PostgreSQL's timeline number. Not unique between members that were promoted apart (E9). 0 = unknown. */

@@ -76,7 +76,7 @@ receive(const HaRewind *rewind, const char *arrivals, HaLsn until, HaFault *faul
 	if (ok)
 		make_flush(conninfo, strchr(password, '=') + 1);
 	/* It ends when it has more than the position that it is told. */
-	snprintf(end, sizeof(end), "%X/%X", (unsigned) ((until - 1) >> 32), (unsigned) (until - 1));
+	snprintf(end, sizeof(end), HA_LSN_FORMAT, HA_LSN_ARGS(until - 1));
 	ok = ok && ha_login_add_receiver(&rewind->receiver, conninfo) &&
 		ha_files_path(program, rewind->local->programs, "pg_receivewal") && ha_process_run(&job, &ended);
 	ha_mac_wipe(password, sizeof(password));
