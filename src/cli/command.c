@@ -150,7 +150,7 @@ take_option(const HaCommand *command, const HaOption *option, const char *text)
 			list->item[list->count++] = text;
 			return true;
 		default:
-			if (*(const char **) option->value != NULL)
+			if (*(const char **) option->value != NULL && !command->last_wins)
 			{
 				ha_command_misuse(command, "--%s was given twice", option->name);
 				return false;

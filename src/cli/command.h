@@ -58,6 +58,7 @@ typedef struct HaCommand
 	const HaOption *options;
 	bool operands; /* words that are no options may follow "--" */
 	int words;	   /* or: so many must be there, before, between or after the options; with both, at least */
+	bool last_wins; /* an option may be given twice */
 } HaCommand;
 
 /*

@@ -13,7 +13,7 @@
 
 #include "common/child.h"
 #include "common/clock.h"
-#include "common/process.h"
+#include "common/signals.h"
 
 #define STOP_TURN_MS 2
 

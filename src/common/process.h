@@ -15,6 +15,7 @@
 
 #include "common/pure/types.h"
 #include "common/child.h"
+#include "common/signals.h"
 
 #define HA_PROCESS_LINE_MAX 1024 /* what is longer is cut */
 #define HA_PROCESS_TAIL_SIZE 512
@@ -56,31 +57,6 @@ extern bool ha_process_spawn(const HaProcessJob *job, int output, int errors, Ha
 
 /* One sentence without a stop about an end that was not good: "ended with exit code 1: ...". */
 extern void ha_process_end_text(const HaProcessEnd *end, char *text, size_t size);
-
-/*
- * From now on SIGINT, SIGTERM, SIGQUIT and SIGHUP do not end this process; ha_process_run() and ha_process_pause() see
- * them. Once, at the beginning.
- */
-extern bool ha_process_catch_signals(void);
-
-/* In its place, for short work that must not be cut off half done: nobody sees those signals. */
-extern bool ha_process_hold_signals(void);
-
-/* Has one of them come, other than SIGHUP? */
-extern bool ha_process_interrupted(void);
-
-/* Forgets it: for taking back what was begun. The next signal counts again. */
-extern void ha_process_clear_interrupt(void);
-
-/* Waits so long, less when interrupted; false then. */
-extern bool ha_process_pause(HaUs us);
-
-/*
- * Before this process becomes another program: resets all signals and closes descriptors above the first three. No
- * signal stays blocked; with `hold` those do that ha_process_catch_signals() names: when one comes during the exec, it
- * waits until the next program looks for it.
- */
-extern void ha_process_before_exec(bool hold);
 
 /* True when a process with this number lives; a zombie does not. */
 extern bool ha_process_alive(pid_t pid);

@@ -55,7 +55,8 @@ static const HaCommand command =
 	 .help = "Runs a member that votes and keeps the configuration, and has no data.\n"
 			 "The first start joins the cluster and needs those four options; later starts need none.\n"
 			 "It runs until SIGTERM or SIGINT and logs to standard error.",
-	 .options = known};
+	 .options = known,
+	 .last_wins = true};
 
 /* One line: time, severity, text. */
 static void

@@ -5,11 +5,6 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/stat.h>
-#include <libpq-fe.h>
 #include <cmocka.h>
 
 #include "common/pure/foreign_message.h"
