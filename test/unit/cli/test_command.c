@@ -31,8 +31,9 @@ static const HaOption options_of_test[] = {{"text", HA_OPTION_TEXT, &given.text,
 										   {"list", HA_OPTION_LIST, &given.list, "ITEM", "a list", 0, 0},
 										   {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
-static const HaCommand closed = {"test", "[OPTION]...", "For the test.", options_of_test, false, 0};
-static const HaCommand open_ended = {"test", "[OPTION]... -- WORD...", "For the test.", options_of_test, true, 0};
+static const HaCommand closed = {"test", "[OPTION]...", "For the test.", options_of_test, .operands = false};
+static const HaCommand open_ended = {"test", "[OPTION]... -- WORD...", "For the test.", options_of_test,
+									 .operands = true};
 
 static Folder folder;
 static int kept_error;
@@ -224,8 +225,8 @@ test_help(void **state)
 static void
 test_faults(void **state)
 {
-	const HaFault fault = {"it failed", "do this", false};
-	const HaFault bare = {"it failed again", "", false};
+	const HaFault fault = {"it failed", .hint = "do this"};
+	const HaFault bare = {.text = "it failed again"};
 
 	(void) state;
 	assert_int_equal(ha_command_fail(&closed, &fault), HA_EXIT_FAILED);
