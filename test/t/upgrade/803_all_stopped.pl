@@ -12,13 +12,14 @@ $HaRelease::COMMIT = '8d271808';
 sub HaRelease::run_ok
 {
 	my ($self, @command) = @_;
+	my $out = HaOps::run_ok($self, @command);
 
-	while (1)
+	while ($command[1] eq 'create' && HaBackup::read_file($self->key) !~ /^.[13579bdf]/)
 	{
-		my $out = HaOps::run_ok($self, @command);
-		return $out if $command[1] ne 'create' || HaBackup::read_file($self->key) =~ /^.[13579bdf]/;
 		File::Path::remove_tree($self->data('n1'));
+		$out = HaOps::run_ok($self, @command);
 	}
+	return $out;
 }
 
 my $cluster = do
