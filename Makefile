@@ -20,22 +20,23 @@ LIB_UNITS := $(filter-out $(SERVER_UNITS) $(CLI_UNITS),$(call units,$(DOMAINS)))
 
 # The parts of the install script, in the order of installation.
 API_SQL = runtime/server/00_header runtime/server/10_schema cluster/server/cluster cluster/server/operate \
+	inspect/server/message_catalog inspect/server/message \
 	inspect/server/monitor/monitor inspect/server/settings inspect/server/remedy inspect/server/locks/locks \
 	inspect/server/bloat/bloat inspect/server/indexes/indexes inspect/server/indexes/foreign_keys \
 	inspect/server/indexes/index_usage inspect/server/replication inspect/server/statements \
 	inspect/server/explain/explain inspect/server/tables inspect/server/health inspect/server/sequences \
 	inspect/server/monitor/samples inspect/server/vacuum inspect/server/inspect_objects \
 	inspect/server/inspect_checks inspect/server/inspect backup/server/backup backup/server/drills \
-	alerts/server/alerts alerts/server/silences alerts/server/flow alerts/server/channels \
+	alerts/server/classify alerts/server/alerts alerts/server/silences alerts/server/flow alerts/server/channels \
 	alerts/server/sessions alerts/server/rules alerts/server/rules_data alerts/server/rules_backup \
-	report/server/report_parts report/server/report_chinese report/server/report report/server/brief \
+	report/server/report_parts report/server/report report/server/brief \
 	upgrade/server/legacy_views upgrade/server/legacy_rules extension/server/99_grants
 # The update script has these around the parts of the install script.
 UPDATE_BEFORE = $(addprefix upgrade/server/,update_begin legacy_detach update_changes)
 UPDATE_AFTER = $(addprefix upgrade/server/,update_rules legacy_migrate update_end)
 # Regression tests (sql/, expected/), in the order in which they run, one after the other.
 REGRESS = roles settings cluster locks bloat indexes replication statements tables health inspect \
-	alerts legacy privileges objects
+	messages alerts legacy privileges objects
 
 # How long the tests take: make check-sim SEEDS=1000000, make check-fuzz SECONDS=600.
 SEEDS ?= 20000

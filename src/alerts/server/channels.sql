@@ -26,44 +26,6 @@ COMMENT ON COLUMN haops.alert_channel.answer IS 'result of the last request, or 
 COMMENT ON COLUMN haops.alert_channel.waiting IS 'notifications that the receiver has not confirmed yet';
 COMMENT ON COLUMN haops.alert_channel.oldest IS 'when the oldest of them was written';
 
--- The first row that fits is used. What follows a colon may be a stranger's text, and decides nothing.
-CREATE FUNCTION haops_internal.answer_zh(answer text) RETURNS text
-LANGUAGE sql IMMUTABLE STRICT PARALLEL SAFE
-SET search_path = pg_catalog, pg_temp
-AS $$
-	SELECT w.chinese || coalesce('（' || replace(substring(answer FROM '^[^(]*[(]((?:HTTP|SMTP|code) -?[0-9]+)[)]'),
-		'code', '错误码') || '）', '') FROM (VALUES
-		('^[^:]*(signature|clock skew)', '签名不匹配，密钥有误或两边的时钟不一致'),
-		('^[^:]*keyword', '机器人要求关键词，请在通道文件中设置 keyword'),
-		('^[^:]*this machine.s address', '机器人不接受本机的地址'),
-		('^[^:]*(address is|not that of|robot was|dissolved)', '地址有误，或机器人已被停用、移除'),
-		('^[^:]*rate limit|^held$', '已达到接收方的频率限制'),
-		('^[^:]*refuses the login', '邮件服务器拒绝登录'),
-		('^[^:]*(temporary error|is busy)', '接收方暂时出错'),
-		('^no answer.*is not public', '地址不是公网地址，而通道文件中没有 local = on'),
-		('^no answer', '连接不上接收方，或它没有及时应答'),
-		('^the (robot|receiver|mail server|message is too)|^one of the robot', '接收方拒绝了消息'),
-		('', '见 haops.alert_channel')) AS w (english, chinese)
-	WHERE answer ~ w.english LIMIT 1
-$$;
-COMMENT ON FUNCTION haops_internal.answer_zh(text) IS 'the kind of a channel''s answer, in Chinese';
-
-CREATE FUNCTION haops_internal.error_zh(error text, view text) RETURNS text
-LANGUAGE sql IMMUTABLE STRICT PARALLEL SAFE
-SET search_path = pg_catalog, pg_temp
-AS $$
-	SELECT w.chinese || '见 ' || view FROM (VALUES
-		('No space left on device', '磁盘已满，详'),
-		('[Pp]ermission denied', '权限不足，详'),
-		('" does not exist', '用到的对象不存在，详'),
-		('too many clients', '连接已用尽，详'),
-		('^only the first ', '查询返回的行太多，详'),
-		('', '')) AS w (english, chinese)
-	WHERE error ~ w.english LIMIT 1
-$$;
-COMMENT ON FUNCTION haops_internal.error_zh(text, text) IS 'the kind of an error in Chinese, and the view that has it';
-GRANT EXECUTE ON FUNCTION haops_internal.answer_zh(text), haops_internal.error_zh(text, text) TO pg_monitor;
-
 -- A dump may be restored before the channels are there.
 CREATE FUNCTION haops_internal.alert_channels_check(channels text[], restored boolean) RETURNS void
 LANGUAGE plpgsql VOLATILE STRICT PARALLEL UNSAFE

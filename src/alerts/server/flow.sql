@@ -152,8 +152,7 @@ BEGIN
 	-- and then without its words. Not when the answer blames the address or the login (222_one_behind_another.pl).
 	singly := waiting <= crowd AND EXISTS (
 		SELECT FROM haops_internal.alert_channels() c WHERE c.name = through AND c.state = 'broken' AND c.failures > 0
-			AND c.answer !~ '[^0-9](130101|410100|45009|11232)[^0-9]' -- a robot's rate limit, behind a relay
-			AND c.answer !~ '^[^:]*(address|signature|clock|keyword|login|robot was|dissolved|HTTP (3..|40[145]|410))');
+			AND haops_internal.classify('refusal', c.answer) = 'content');
 
 	-- An alert that has come again waits for a message of its own: the end of the last one must not be the last word.
 	WITH due AS (

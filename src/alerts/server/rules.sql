@@ -15,14 +15,17 @@ COMMENT ON VIEW haops_internal.alert_slot IS 'slots that were told as those of o
 GRANT SELECT ON haops_internal.alert_slot TO pg_monitor;
 
 -- Of WAL from before the primary's start only a least age is known. That can begin an alert, and lowers or ends none.
+-- lag_note only spares the call for a standby without a note.
 CREATE FUNCTION haops_internal.lag_at_least(standby text, lag_note text) RETURNS interval
 LANGUAGE sql VOLATILE STRICT PARALLEL RESTRICTED
 SET search_path = pg_catalog, pg_temp
 AS $$
-	SELECT make_interval(secs => s) FROM haops.alert_rule r,
-		CAST(substring(lag_note FROM 'behind for longer than ([0-9]+) s') AS double precision) s
-	WHERE r.name = 'lag_seconds' AND s > greatest(r.threshold, (SELECT r.critical_threshold FROM haops.alerts a
-		WHERE a.rule = r.name AND a.labels ->> 'node' = standby AND a.severity = 'critical' LIMIT 1))
+	SELECT make_interval(secs => s) FROM haops.alert_rule r, haops_internal.replication_lag_rows() l,
+		jsonb_array_elements(l.note::jsonb) AS part,
+		CAST(CASE part ->> 0 WHEN 'lag.at_least' THEN part ->> 1 END AS double precision) s
+	WHERE l.standby = $1 AND r.name = 'lag_seconds'
+		AND s > greatest(r.threshold, (SELECT r.critical_threshold FROM haops.alerts a
+		WHERE a.rule = r.name AND a.labels ->> 'node' = $1 AND a.severity = 'critical' LIMIT 1))
 $$;
 COMMENT ON FUNCTION haops_internal.lag_at_least(text, text) IS
 'the least lag in a note of haops.replication_lag; NULL: none, or too little to judge by';
@@ -61,7 +64,8 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 		l.last_seen IS NOT NULL) THEN CASE WHEN l.state <> 'paused' OR l.pid IS NULL
 			THEN (l.state IN ('no_receiver', 'stalled', 'wal_missing', 'paused'))::int END
 		WHEN l.standby IN (SELECT c.member FROM haops.cluster c WHERE c.state IN ('can''t rejoin', 'deposed primary')
-			OR c.state = 'joining' AND c.blocks <> '{}' AND NOT c.blocks && '{being copied, not consistent}')
+			OR c.state = 'joining' AND c.blocks <> '{}' AND c.member NOT IN (
+				SELECT member FROM haops_internal.member_blocks() WHERE code IN ('copying', 'inconsistent')))
 		THEN 1 END AS value
 		FROM haops.replication_lag l$$,
 	'{node} runs, but takes no WAL',
@@ -71,7 +75,8 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'pg_haops status'),
 (true, 'volume_lost', 'critical', '>', 0, NULL, NULL, NULL,
 	'15 s', '1 min', '15 s', 'leader', '{node}', '{member_down}', '{node}',
-	$$SELECT c.member AS node, CASE WHEN 'the volume of a tablespace is blank or old' = ANY (c.blocks) THEN 1
+	$$SELECT c.member AS node,
+		CASE WHEN c.member IN (SELECT member FROM haops_internal.member_blocks() WHERE code = 'volume_lost') THEN 1
 		WHEN c.this_server OR c.last_seen < '10 s' AND c.state <> 'unknown' THEN 0 END AS value FROM haops.cluster c$$,
 	'{node}: the volume of a tablespace is blank or old',
 	'Queries of its tables fail there, or get old rows. If it leads, run pg_haops switchover. Then mount the right '
@@ -273,9 +278,12 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 (true, 'recipient_refused', 'warning', '>', 0, NULL, NULL, NULL,
 	'0', '5 min', '15 s', 'leader', '{channel}', '{}', '{}',
 	$$SELECT (SELECT m.member FROM haops.cluster m WHERE m.this_server) AS leader, c.name AS channel,
-		CASE WHEN c.answer LIKE 'taken, but %' OR EXISTS (SELECT FROM haops.alert_notification n
-			WHERE n.channel = c.name AND n.tried_at > now() - interval '30 s' AND n.answer LIKE 'taken, but %') THEN 1
-		WHEN c.answer LIKE 'taken %' THEN 0 END AS value FROM haops.alert_channel c WHERE c.type = 'mail'$$,
+		CASE WHEN haops_internal.classify('delivery', c.answer) = 'partial'
+			OR EXISTS (SELECT FROM haops.alert_notification n
+			WHERE n.channel = c.name AND n.tried_at > now() - interval '30 s'
+				AND haops_internal.classify('delivery', n.answer) = 'partial') THEN 1
+		WHEN haops_internal.classify('delivery', c.answer) = 'complete' THEN 0 END AS value
+		FROM haops.alert_channel c WHERE c.type = 'mail'$$,
 	'{node}: channel {channel} has not reached all its recipients',
 	'The mail server has taken a mail for the others, so it is not sent again. Its log names who was refused.',
 	'{node}：通道 {channel} 的邮件未送达所有收件人',
@@ -283,9 +291,8 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'TABLE haops.alert_notification;'),
 (true, 'channel_unusable', 'warning', NULL, NULL, NULL, NULL, NULL,
 	'1 min', '1 min', '15 s', 'every node', '{channel}', '{}', '{}',
-	$$SELECT c.name AS channel, c.answer, coalesce('第 ' || substring(c.answer FROM '^[^ ]*, line ([0-9]+)') ||
-		' 行有误，详', '') || '见 haops.alert_channel' AS answer_zh FROM haops.alert_channel c
-		WHERE c.state = 'unusable'$$,
+	$$SELECT c.name AS channel, c.answer, haops_internal.channel_error_zh(c.answer) AS answer_zh
+		FROM haops.alert_channel c WHERE c.state = 'unusable'$$,
 	'{node}: the file of channel {channel} has an error',
 	'This node can''t send to it, now or after a failover. The cause: {answer}',
 	'{node}：通道 {channel} 的配置文件有错误',
@@ -306,7 +313,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 -- That the leader gets in again does not say that clients do.
 (true, 'connections_refused', 'critical', '>', 0, NULL, NULL, NULL,
 	'1 min', '2 min', '15 s', 'leader', '{node}', '{}', '{}',
-	$$SELECT e.node, e.since, CASE WHEN e.why ~ '^[^:"]*too many clients' AND NOT EXISTS (
+	$$SELECT e.node, e.since, CASE WHEN haops_internal.classify('evaluation', e.why) = 'no_connection' AND NOT EXISTS (
 			SELECT FROM haops.alerts a
 			WHERE a.rule = e.rule AND a.labels ->> 'node' = e.node AND a.severity = 'critical'
 				AND a.fired_at IS NOT NULL)
@@ -324,12 +331,13 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 		min(e.why) FILTER (WHERE seen) AS why, min(e.since) FILTER (WHERE seen AND NOT e.known) AS since,
 		haops_internal.error_zh(min(e.why) FILTER (WHERE seen), 'haops.alert_evaluation') AS why_zh,
 		max(1) FILTER (WHERE seen) AS value FROM haops.alert_evaluation e,
-		LATERAL (SELECT e.why <> 'the leader does not reach it'
-			AND NOT (e.why ~ '^[^:"]*too many clients' AND e.node <> 'leader' AND 2 = (
+		LATERAL (SELECT haops_internal.classify('evaluation', e.why) <> 'unreachable'
+			AND NOT (haops_internal.classify('evaluation', e.why) = 'no_connection' AND e.node <> 'leader' AND 2 = (
 				SELECT count(*) FROM haops.alert_rule r
 				WHERE r.enabled AND r.name IN ('connections_used', 'connections_refused')))
 			AND e.node NOT IN (SELECT c.member FROM haops.cluster c WHERE c.last_seen > '10 s')) s (seen)
-		WHERE (NOT e.known OR e.why LIKE 'only the first %') AND e.rule <> 'rule_not_evaluated' GROUP BY e.node$$,
+		WHERE (NOT e.known OR haops_internal.classify('evaluation', e.why) = 'too_many_rows')
+			AND e.rule <> 'rule_not_evaluated' GROUP BY e.node$$,
 	'{node}: rules can''t be evaluated: {names}',
 	'Their alerts may be missed, or not end. The cause: {why}',
 	'{node}：规则无法评估：{names}',

@@ -67,10 +67,10 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 (true, 'backup_damaged', 'warning', '>', 0, NULL, NULL, NULL, -- one that expires is without its folder for a moment
 	'2 min', '2 min', '1 min', 'leader', '{backup}', '{drill_failed}', '{backup}',
 	$$SELECT b.backup, b.reason, haops_internal.error_zh(coalesce(b.reason, ''), 'haops.backups') AS reason_zh,
-		CASE WHEN b.state IN ('good', 'proven') THEN 0 WHEN b.reason = 'its folder is gone'
-			OR b.state = 'damaged' AND coalesce(b.reason, '') <> 'the backup on which it builds is damaged'
+		CASE WHEN b.state IN ('good', 'proven') THEN 0 WHEN haops_internal.classify('backup', b.reason) = 'gone'
+			OR b.state = 'damaged' AND haops_internal.classify('backup', coalesce(b.reason, '')) <> 'parent_damaged'
 		THEN 1 END AS value FROM haops.backups b WHERE b.state IN ('damaged', 'unchecked')
-			OR b.reason = 'its folder is gone'
+			OR haops_internal.classify('backup', b.reason) = 'gone'
 			OR b.backup IN (SELECT labels ->> 'backup' FROM haops.alerts WHERE rule = 'backup_damaged')
 		UNION ALL SELECT NULL, NULL, NULL, value FROM haops_internal.backups_unseen$$,
 	'backup {backup} can not be restored',
@@ -85,7 +85,8 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	$$SELECT 1 AS value, coalesce(b.reason, b.state) AS reason,
 		haops_internal.error_zh(coalesce(b.reason, ''), 'haops.backups') AS reason_zh
 		FROM (SELECT * FROM haops.backups WHERE state NOT IN
-		('copying', 'waiting', 'checking') AND reason IS DISTINCT FROM 'its folder is gone' LIMIT 1) b
+		('copying', 'waiting', 'checking')
+			AND haops_internal.classify('backup', reason) IS DISTINCT FROM 'gone' LIMIT 1) b
 		WHERE b.state = 'failed'
 		UNION ALL SELECT value, NULL, NULL FROM haops_internal.backups_unseen$$,
 	'backups fail',

@@ -129,8 +129,8 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'TABLE haops.horizon;'),
 (true, 'sequence_ends', 'warning', '>', 75, 90, NULL, 'percent',
 	'0', '0', '30 min', 'leader', '{schema, sequence}', '{}', '{}',
-	$$SELECT s.schema, s."sequence", max(s.percent) AS value FROM haops.sequences s WHERE s.note LIKE 'locked%'
-		OR s.note = 'cycles into a unique column'
+	$$SELECT s.schema, s."sequence", max(s.percent) AS value FROM haops_internal.sequences s
+		WHERE s.note ->> 0 = 'sequence.locked' OR s.note ->> 0 = 'sequence.cycles_unique'
 			AND s."sequence" IN (SELECT labels ->> 'sequence' FROM haops.alerts WHERE rule = 'sequence_ends')
 		OR s.percent >= (SELECT least(r.threshold, r.end_threshold, 50) FROM haops.alert_rule r
 			WHERE r.name = 'sequence_ends') GROUP BY 1, 2 ORDER BY 3 DESC NULLS LAST$$,
@@ -146,8 +146,8 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'6 h', '1 min', '1 h', 'leader', '{schema, table}', '{}', '{}',
 	$$SELECT b.schema, b."table", pg_size_pretty(b.reclaimable_bytes) AS size,
 		CASE WHEN b.verdict <> 'uncertain' AND b.reclaimable_bytes > 1073741824 THEN b.reclaimable_percent END AS value
-		FROM haops.table_bloat b WHERE b.reclaimable_bytes > 1073741824
-			OR b.bytes > 1073741824 AND (b.verdict IS NULL OR b.note LIKE '%not estimated')$$,
+		FROM haops_internal.table_bloat b WHERE b.reclaimable_bytes > 1073741824
+			OR b.bytes > 1073741824 AND (b.verdict IS NULL OR b.unknown_partitions > 0)$$,
 	'{node}: {value} of table {schema}.{table} is bloat, {size}',
 	'That is an estimate; haops.relation_bloat() measures it.',
 	'{node}：表 {schema}.{table} 膨胀 {value}，约 {size}',

@@ -142,9 +142,9 @@ ask_parts(const HaStatus *status, json_t *previous, json_t *parts, HaFault *faul
 		if (part == NULL)
 			ha_command_say("%s is not checked: %s", member->name, fault->text);
 		json_array_append_new(parts,
-							  part != NULL ?
-								  part :
-								  json_pack("{ss ss}", "member", member->name, "error", "it gives no answer"));
+							  part != NULL ? part :
+											 json_pack("{ss ss ss}", "member", member->name, "code", "report.no_answer",
+													   "error", "it gives no answer"));
 	}
 	if (writer == NULL)
 		ha_fault(fault,

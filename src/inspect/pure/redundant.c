@@ -267,11 +267,11 @@ ha_redundant_why(HaCover cover)
 	switch (cover)
 	{
 		case HA_COVER_TWIN:
-			return "the same key";
+			return "index.same_key";
 		case HA_COVER_LONGER:
-			return "it begins with the same columns";
+			return "index.same_prefix";
 		case HA_COVER_WIDER:
-			return "it has the same columns and more";
+			return "index.more_columns";
 		case HA_COVER_NONE:
 			break;
 	}

@@ -81,7 +81,7 @@ typedef struct HaIndex
 /* All indexes of one table; order[count] is working space. */
 extern void ha_redundant_find(HaIndex *index, int32_t count, int32_t *order);
 
-/* "the same key" and so on; NULL for HA_COVER_NONE. */
+/* The code of its message; NULL for HA_COVER_NONE. */
 extern const char *ha_redundant_why(HaCover cover);
 
 #endif

@@ -8,6 +8,7 @@
 #include <sys/statvfs.h>
 
 #include "access/relation.h"
+#include "inspect/server/message.h"
 #include "runtime/server/row.h"
 #include "catalog/pg_class.h"
 #include "commands/sequence.h"
@@ -108,19 +109,19 @@ read_sequence(Relation rel, int64 *value)
 	Page page;
 
 	if (rel->rd_rel->relkind != RELKIND_SEQUENCE)
-		return "no sequence";
+		return "sequence.wrong_kind";
 	if (RELATION_IS_OTHER_TEMP(rel))
-		return "another session's";
+		return "sequence.other_session";
 	if (rel->rd_rel->relpersistence == RELPERSISTENCE_UNLOGGED && RecoveryInProgress())
-		return "unlogged: it has no value on a standby";
+		return "sequence.unlogged";
 	if (RelationGetNumberOfBlocks(rel) == 0)
-		return "damaged";
+		return "sequence.damaged";
 	buffer = ReadBuffer(rel, 0);
 	LockBuffer(buffer, BUFFER_LOCK_SHARE);
 	page = BufferGetPage(buffer);
 	if (PageIsNew(page) || PageGetMaxOffsetNumber(page) < FirstOffsetNumber ||
 		!ItemIdIsNormal(PageGetItemId(page, FirstOffsetNumber)))
-		reason = "damaged";
+		reason = "sequence.damaged";
 	else
 	{
 		HeapTupleHeader tuple = (HeapTupleHeader) PageGetItem(page, PageGetItemId(page, FirstOffsetNumber));
@@ -128,7 +129,7 @@ read_sequence(Relation rel, int64 *value)
 
 		*value = data->last_value;
 		/* After RESTART WITH it is as far as that says. */
-		reason = data->is_called || *value > 1 || *value < -1 ? NULL : "never called";
+		reason = data->is_called || *value > 1 || *value < -1 ? NULL : "sequence.never_called";
 	}
 	UnlockReleaseBuffer(buffer);
 	return reason;
@@ -148,19 +149,19 @@ ha_api_sequence_value(PG_FUNCTION_ARGS)
 	if (get_call_result_type(fcinfo, NULL, &desc) != TYPEFUNC_COMPOSITE)
 		elog(ERROR, "a row is expected");
 	if (!ConditionalLockRelationOid(relid, AccessShareLock))
-		reason = "locked by another session";
+		reason = "sequence.locked";
 	else
 	{
 		Relation rel = SearchSysCacheExists1(RELOID, ObjectIdGetDatum(relid)) ? try_relation_open(relid, NoLock) : NULL;
 
-		reason = rel != NULL ? read_sequence(rel, &value) : "gone";
+		reason = rel != NULL ? read_sequence(rel, &value) : "sequence.gone";
 		if (rel != NULL)
 			relation_close(rel, NoLock);
 		UnlockRelationOid(relid, AccessShareLock);
 	}
 	values[0] = Int64GetDatum(value);
 	nulls[0] = reason != NULL;
-	values[1] = CStringGetTextDatum(reason != NULL ? reason : "");
+	values[1] = CStringGetTextDatum(reason != NULL ? ha_msg_code(reason) : "");
 	nulls[1] = reason == NULL;
 	PG_RETURN_DATUM(HeapTupleGetDatum(heap_form_tuple(BlessTupleDesc(desc), values, nulls)));
 }

@@ -118,7 +118,7 @@ GRANT EXECUTE ON FUNCTION haops_internal.horizon_ignores() TO pg_monitor, haops_
 -- A transaction that has written, in whatever database, enters every snapshot and the feedback of standbys. A WAL
 -- sender that has a database serves no standby, and counts like a session. A snapshot counts only in its database.
 -- A lost slot still shows its xmin, which counts no more (157_remedies.pl).
-CREATE VIEW haops.horizon AS
+CREATE VIEW haops_internal.horizon AS
 	WITH passed AS MATERIALIZED (
 		SELECT backend_xmin AS xid FROM pg_catalog.pg_stat_activity WHERE pid <> pg_backend_pid()
 			AND (datname = current_database() OR backend_type = 'walsender' AND datid IS NULL)
@@ -127,7 +127,7 @@ CREATE VIEW haops.horizon AS
 	SELECT h.kind, h.pid, h.name, h.database, h.username, h.application, h.client, h.state, h.xmin,
 		age(h.xmin) AS xid_age, h.since, h.keeps,
 		h.keeps = 'rows' AND age(h.xmin) = max(age(h.xmin)) OVER (PARTITION BY h.keeps) AS is_oldest,
-		r.statement AS remedy, r.note AS remedy_note
+		r.statement AS remedy, haops_internal.msg(r.note) AS remedy_note
 	FROM (
 		SELECT CASE WHEN a.backend_type = 'walsender' AND a.datid IS NULL THEN 'standby' ELSE 'session' END AS kind,
 			a.pid, NULL::text AS name, a.datname::text AS database, a.usename::text AS username,
@@ -162,6 +162,13 @@ CREATE VIEW haops.horizon AS
 	CROSS JOIN LATERAL haops_internal.remedy(h.holder, h.pid, h.name, h.state, h.wait_event, h.idle) AS r
 	WHERE haops_internal.needs_monitor()
 	ORDER BY h.keeps <> 'rows', age(h.xmin) DESC, h.since;
+COMMENT ON VIEW haops_internal.horizon IS 'source of haops.horizon';
+GRANT SELECT ON haops_internal.horizon TO pg_monitor, haops_operator;
+
+CREATE VIEW haops.horizon AS
+	SELECT kind, pid, name, database, username, application, client, state, xmin, xid_age, since, keeps, is_oldest,
+		remedy, haops_internal.format_message(remedy_note) AS remedy_note
+	FROM haops_internal.horizon;
 COMMENT ON VIEW haops.horizon IS
 'sessions, prepared transactions, slots and standbys that keep VACUUM from removing dead rows';
 COMMENT ON COLUMN haops.horizon.kind IS
@@ -361,7 +368,7 @@ COMMENT ON FUNCTION haops_internal.waits_for_restart(text) IS 'whether a restart
 
 CREATE VIEW haops.settings_pending AS
 	SELECT s.name, s.setting, s.unit, s.context, f.setting AS file_setting, f.sourcefile AS file, f.sourceline AS line,
-		'needs a restart' AS reason
+		haops_internal.format_message(haops_internal.msg('setting.needs_restart')) AS reason
 	FROM pg_catalog.pg_settings s
 	LEFT JOIN LATERAL (
 		SELECT p.setting, p.sourcefile, p.sourceline FROM haops_internal.file_settings() p
@@ -408,11 +415,11 @@ COMMENT ON COLUMN haops.disk_space.filesystem IS
 'number of the file system; the same number means the same file system';
 
 -- All may share a disk, and who has no figures has no room.
-CREATE FUNCTION haops_internal.lack_of_space(bytes numeric) RETURNS text
+CREATE FUNCTION haops_internal.lack_of_space(bytes numeric) RETURNS jsonb
 LANGUAGE sql VOLATILE PARALLEL RESTRICTED
 SET search_path = pg_catalog, pg_temp
 AS $$
-	SELECT format('it takes up to %s for the new one, its WAL and the sorting, and %s are free: make room first',
+	SELECT haops_internal.msg('disk.no_room',
 		pg_size_pretty(3 * bytes), pg_size_pretty(coalesce(min(d.free_bytes), 0)))
 	FROM haops.disk_space d HAVING coalesce(min(d.free_bytes), 0) < 3 * bytes
 $$;

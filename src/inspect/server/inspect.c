@@ -6,12 +6,13 @@
  * of each severity, and how many more there are (RT1, RT3, RT5). Only a cancel, the statement_timeout or the end of the
  * session stops the inspection.
  *
- * A check is a query with the columns severity, object, finding, fix, undo (text) and weight (numeric, the largest
- * first); see inspect_checks.sql. It runs with the rights of the caller, in a read-only subtransaction.
+ * A check is a query with the columns that inspect_checks.sql describes. It runs with the rights of the caller, in a
+ * read-only subtransaction.
  */
 #include "runtime/server/compat.h"
 
 #include "runtime/server/limit.h"
+#include "inspect/server/message.h"
 #include "runtime/server/row.h"
 
 #include "access/xact.h"
@@ -40,11 +41,20 @@
 	" CASE WHEN pg_catalog.length(fix) <= 600 AND (undo IS NULL OR pg_catalog.length(undo) <= 600" \
 	" AND haops_internal.printable(undo) IS NOT NULL) THEN haops_internal.printable(fix) END," \
 	" CASE WHEN pg_catalog.length(undo) <= 600 AND (pg_catalog.length(fix) > 600) IS NOT true" \
-	" THEN haops_internal.printable(undo) END, place, total" \
-	" FROM (SELECT f.*," \
+	" THEN haops_internal.printable(undo) END, place, total, messages" \
+	" FROM (SELECT %s FROM (SELECT f.*," \
 	" pg_catalog.row_number() OVER (PARTITION BY severity ORDER BY weight DESC NULLS LAST, object) AS place," \
-	" pg_catalog.count(*) OVER (PARTITION BY severity) AS total FROM (%s) AS f) AS f WHERE place <= %d" \
+	" pg_catalog.count(*) OVER (PARTITION BY severity) AS total FROM (%s) AS f) AS f WHERE place <= %d) AS f" \
 	" ORDER BY pg_catalog.array_position(ARRAY['critical', 'warning', 'info'], severity), place"
+
+/* The columns of a check, with and without the catalog of messages. */
+#define COLUMNS \
+	"severity, haops_internal.format_message(to_jsonb(object)) AS object," \
+	" haops_internal.format_message(to_jsonb(finding)) AS finding, fix, undo, place, total, to_jsonb(f) AS messages"
+#define COLUMNS_1_0 "f.*, NULL AS messages"
+
+/* Of haops_internal.inspect_rows(); inspect_messages() has one more. */
+#define TEXT_COLUMNS 9
 
 typedef struct Check
 {
@@ -56,12 +66,13 @@ typedef struct Check
 } Check;
 
 PG_FUNCTION_INFO_V1(ha_api_inspect_rows);
+PG_FUNCTION_INFO_V1(ha_api_inspect_messages);
 
 /* ---- Rows ---- */
 
 static void
 put_row(FunctionCallInfo fcinfo, const Check *check, const char *severity, const char *object, const char *finding,
-		const char *fix, const char *undo, int64 findings)
+		const char *fix, const char *undo, int64 findings, const char *messages)
 {
 	HaRow row = {0};
 
@@ -74,16 +85,23 @@ put_row(FunctionCallInfo fcinfo, const Check *check, const char *severity, const
 	ha_row_add_text(&row, fix);
 	ha_row_add_text(&row, undo);
 	ha_row_add_int8(&row, findings);
+	if (((ReturnSetInfo *) fcinfo->resultinfo)->setDesc->natts > TEXT_COLUMNS)
+		ha_row_add(&row, DirectFunctionCall1(jsonb_in, CStringGetDatum(messages)));
 	ha_row_put(fcinfo, &row);
 }
 
+/* A row about the check itself. A server's message in it may hold a name of any length, or several lines. */
 static void
-put_not_checked(FunctionCallInfo fcinfo, const Check *check, const char *because)
+put_message(FunctionCallInfo fcinfo, const Check *check, const char *severity, const char *message, int64 findings)
 {
-	char *finding = psprintf("not checked because %s", because);
+	put_row(fcinfo, check, severity, NULL, ha_words_cut(ha_msg_english(message), 300), NULL, NULL, findings,
+			psprintf("{\"finding\": %s}", message));
+}
 
-	/* A server's message may hold a name of any length, or several lines. */
-	put_row(fcinfo, check, NOT_CHECKED, NULL, ha_words_cut(finding, 300), NULL, NULL, 1);
+static void
+put_not_checked(FunctionCallInfo fcinfo, const Check *check, const char *message)
+{
+	put_message(fcinfo, check, NOT_CHECKED, message, 1);
 }
 
 static int64
@@ -109,13 +127,13 @@ put_findings(FunctionCallInfo fcinfo, const Check *check)
 		bool last = i + 1 == SPI_processed || count_of(i + 1, 6) == 1;
 
 		put_row(fcinfo, check, severity, SPI_getvalue(tuple, tupdesc, 2), SPI_getvalue(tuple, tupdesc, 3),
-				SPI_getvalue(tuple, tupdesc, 4), SPI_getvalue(tuple, tupdesc, 5), 1);
+				SPI_getvalue(tuple, tupdesc, 4), SPI_getvalue(tuple, tupdesc, 5), 1, SPI_getvalue(tuple, tupdesc, 8));
 		if (last && place < total)
-			put_row(fcinfo, check, severity, NULL, psprintf("and " INT64_FORMAT " more", total - place), NULL, NULL,
-					total - place);
+			put_message(fcinfo, check, severity, ha_msg("check.more", psprintf(INT64_FORMAT, total - place), NULL),
+						total - place);
 	}
 	if (SPI_processed == 0)
-		put_row(fcinfo, check, "ok", NULL, NULL, NULL, NULL, 0);
+		put_row(fcinfo, check, "ok", NULL, NULL, NULL, NULL, 0, "{}");
 }
 
 /* ---- One check ---- */
@@ -130,7 +148,11 @@ put_error(FunctionCallInfo fcinfo, const Check *check, ErrorData *error, const c
 	if (ha_limit_was(error))
 		put_not_checked(fcinfo, check, late);
 	else
-		put_not_checked(fcinfo, check, error->message != NULL ? error->message : "of an error without a message");
+		put_not_checked(fcinfo, check,
+						ha_msg("check.failed",
+							   error->message != NULL ? ha_words_cut(error->message, 300) :
+														unpack_sql_state(error->sqlerrcode),
+							   NULL));
 }
 
 static void
@@ -147,7 +169,8 @@ run_check(FunctionCallInfo fcinfo, const Check *check, int32 limit_ms, const cha
 	{
 		XactReadOnly = true; /* until the subtransaction ends, which brings the old value back */
 		ha_limit_begin(limit_ms);
-		if (SPI_execute(psprintf(FINDINGS, check->query, rows_limit), true, 0) != SPI_OK_SELECT)
+		if (SPI_execute(psprintf(FINDINGS, ha_msg_has_catalog() ? COLUMNS : COLUMNS_1_0, check->query, rows_limit),
+						true, 0) != SPI_OK_SELECT)
 			elog(ERROR, "the check is not a query");
 		ha_limit_end(limits);
 		if (ha_limit_passed())
@@ -225,8 +248,8 @@ ha_api_inspect_rows(PG_FUNCTION_ARGS)
 	int32 total_limit_ms = limit_argument(fcinfo, 1, "the limit in milliseconds", 24 * 3600 * 1000);
 	int32 rows_limit = limit_argument(fcinfo, 2, "the limit of rows", 10000);
 	int64 start_us = ha_clock_now().boot_us;
-	char *late = psprintf("it took longer than its limit of %g s", check_limit_ms / 1000.0);
-	char *over = psprintf("the inspection reached its limit of %g s", total_limit_ms / 1000.0);
+	char *late = ha_msg("check.timeout", psprintf("%g", check_limit_ms / 1000.0), NULL);
+	char *over = ha_msg("check.total_timeout", psprintf("%g", total_limit_ms / 1000.0), NULL);
 	bool standby = RecoveryInProgress();
 	Check *checks;
 	uint64 count;
@@ -242,11 +265,9 @@ ha_api_inspect_rows(PG_FUNCTION_ARGS)
 
 		CHECK_FOR_INTERRUPTS();
 		if (!sees_all())
-			put_not_checked(fcinfo, check, "this role lacks pg_monitor");
+			put_not_checked(fcinfo, check, ha_msg("check.no_privilege", NULL, NULL));
 		else if (check->only_on != NULL && strcmp(check->only_on, standby ? "standby" : "primary") != 0)
-			put_not_checked(fcinfo, check,
-							standby ? "this server is a standby: run it on the primary" :
-									  "this server is a primary: run it on the standbys");
+			put_not_checked(fcinfo, check, ha_msg(standby ? "check.primary_only" : "check.standby_only", NULL, NULL));
 		else if (left_ms <= 0)
 			put_not_checked(fcinfo, check, over);
 		else if (left_ms < check_limit_ms)
@@ -256,4 +277,10 @@ ha_api_inspect_rows(PG_FUNCTION_ARGS)
 	}
 	SPI_finish();
 	return (Datum) 0;
+}
+
+Datum
+ha_api_inspect_messages(PG_FUNCTION_ARGS)
+{
+	return ha_api_inspect_rows(fcinfo);
 }

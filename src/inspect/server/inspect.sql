@@ -17,7 +17,45 @@ SET jit = off
 SET max_parallel_workers_per_gather = 0
 AS 'MODULE_PATHNAME', 'ha_api_inspect_rows';
 COMMENT ON FUNCTION haops_internal.inspect_rows(integer, integer, integer) IS
-'source of haops.inspect(), with the checks that found nothing';
+'source of haops.inspect_summary, with the checks that found nothing';
+
+CREATE FUNCTION haops_internal.inspect_messages(
+	check_limit_ms integer, total_limit_ms integer, rows_limit integer,
+	OUT number integer, OUT "check" text, OUT severity text, OUT object text, OUT finding text, OUT why text,
+	OUT fix text, OUT undo text, OUT findings bigint, OUT messages jsonb)
+RETURNS SETOF record
+LANGUAGE C VOLATILE STRICT PARALLEL UNSAFE COST 1000000 ROWS 100
+SET search_path = pg_catalog, pg_temp
+SET standard_conforming_strings = on
+SET lock_timeout = '100ms'
+SET intervalstyle = 'postgres'
+SET datestyle = 'ISO'
+SET quote_all_identifiers = off
+SET jit = off
+SET max_parallel_workers_per_gather = 0
+AS 'MODULE_PATHNAME', 'ha_api_inspect_messages';
+COMMENT ON FUNCTION haops_internal.inspect_messages(integer, integer, integer) IS
+'the same, and the columns of each finding as its check has returned them';
+
+CREATE FUNCTION haops_internal.inspect_findings(check_limit interval, total_limit interval, rows_limit integer,
+	OUT "check" text, OUT severity text, OUT object text, OUT finding text, OUT why text, OUT fix text, OUT undo text,
+	OUT findings bigint, OUT messages jsonb, OUT hint jsonb)
+RETURNS SETOF record
+LANGUAGE SQL VOLATILE STRICT PARALLEL UNSAFE ROWS 100
+SET search_path = pg_catalog, pg_temp
+AS $$
+	SELECT r."check", r.severity, r.object, r.finding, r.why, CASE WHEN h.possible THEN r.fix END,
+		CASE WHEN h.possible THEN r.undo END, r.findings, r.messages,
+		CASE WHEN NOT h.possible THEN haops_internal.msg('check.fix_on_primary') END
+	FROM haops_internal.inspect_messages(least(1000 * extract(epoch FROM check_limit), 2147483647)::integer,
+		least(1000 * extract(epoch FROM total_limit), 2147483647)::integer, rows_limit) WITH ORDINALITY AS r
+	-- A standby changes nothing but its own settings and slots; and its catalog may be hours old.
+	CROSS JOIN LATERAL (SELECT NOT pg_is_in_recovery() OR r.fix ~ '^(ALTER SYSTEM|SELECT) ' AS possible) AS h
+	WHERE r.severity <> 'ok'
+	ORDER BY array_position(ARRAY['critical', 'warning', 'info', 'not checked'], r.severity), r.ordinality
+$$;
+COMMENT ON FUNCTION haops_internal.inspect_findings(interval, interval, integer) IS
+'source of haops.inspect() and of the report';
 
 CREATE FUNCTION haops.inspect(
 	check_limit interval DEFAULT '5 seconds', total_limit interval DEFAULT '60 seconds', rows_limit integer DEFAULT 20,
@@ -26,15 +64,8 @@ RETURNS SETOF record
 LANGUAGE SQL VOLATILE STRICT PARALLEL UNSAFE ROWS 100
 SET search_path = pg_catalog, pg_temp
 AS $$
-	SELECT r."check", r.severity, r.object,
-		concat_ws('; ', r.finding, CASE WHEN NOT h.possible THEN 'for the fix, run this on the primary' END), r.why,
-		CASE WHEN h.possible THEN r.fix END, CASE WHEN h.possible THEN r.undo END
-	FROM haops_internal.inspect_rows(least(1000 * extract(epoch FROM check_limit), 2147483647)::integer,
-		least(1000 * extract(epoch FROM total_limit), 2147483647)::integer, rows_limit) WITH ORDINALITY AS r
-	-- A standby changes nothing but its own settings and slots; and its catalog may be hours old.
-	CROSS JOIN LATERAL (SELECT NOT pg_is_in_recovery() OR r.fix ~ '^(ALTER SYSTEM|SELECT) ' AS possible) AS h
-	WHERE r.severity <> 'ok'
-	ORDER BY array_position(ARRAY['critical', 'warning', 'info', 'not checked'], r.severity), r.ordinality
+	SELECT "check", severity, object, concat_ws('; ', finding, haops_internal.format_message(hint)), why, fix, undo
+	FROM haops_internal.inspect_findings(check_limit, total_limit, rows_limit)
 $$;
 COMMENT ON FUNCTION haops.inspect(interval, interval, integer) IS
 'checks this server and this database, and lists the findings with the statements that fix them';
@@ -59,6 +90,6 @@ COMMENT ON COLUMN haops.inspect_summary.checks_named IS 'names of these checks';
 GRANT SELECT ON haops.inspect_summary TO pg_monitor, haops_operator;
 GRANT EXECUTE ON FUNCTION
 	haops_internal.inspect_checks(), haops_internal.inspect_objects(),
-	haops_internal.inspect_rows(integer, integer, integer),
-	haops.inspect(interval, interval, integer)
+	haops_internal.inspect_rows(integer, integer, integer), haops_internal.inspect_messages(integer, integer, integer),
+	haops_internal.inspect_findings(interval, interval, integer), haops.inspect(interval, interval, integer)
 	TO pg_monitor, haops_operator;

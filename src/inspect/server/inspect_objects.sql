@@ -1,36 +1,30 @@
 -- inspect_objects.sql: the checks of haops.inspect() for indexes, constraints and collations; see inspect_checks.sql.
 
 -- An index that goes is locked on standbys, where every query on its table holds it; CONCURRENTLY does not help there.
-CREATE FUNCTION haops_internal.standbys_wait() RETURNS text
+CREATE FUNCTION haops_internal.standbys_wait() RETURNS jsonb
 LANGUAGE sql VOLATILE PARALLEL RESTRICTED
 SET search_path = pg_catalog, pg_temp
 AS $$
-	SELECT 'first see that no long query reads the table on a standby: replay would wait for it, and then cancel it'
+	SELECT haops_internal.msg('index.standbys_wait')
 	WHERE pg_is_in_recovery() OR EXISTS (SELECT FROM pg_stat_get_wal_senders())
 $$;
 COMMENT ON FUNCTION haops_internal.standbys_wait() IS 'what to know before an index is dropped; NULL: no standby';
 GRANT EXECUTE ON FUNCTION haops_internal.standbys_wait() TO pg_monitor, haops_operator;
 
-CREATE FUNCTION haops_internal.rebuild_locks() RETURNS text
-LANGUAGE sql IMMUTABLE PARALLEL SAFE
-SET search_path = pg_catalog, pg_temp
-AS $$ SELECT 'a REINDEX without CONCURRENTLY stops all who use the table: choose a quiet time, and set lock_timeout' $$;
-COMMENT ON FUNCTION haops_internal.rebuild_locks() IS 'what to know before an exclusion constraint''s index is rebuilt';
-GRANT EXECUTE ON FUNCTION haops_internal.rebuild_locks() TO pg_monitor, haops_operator;
-
 CREATE FUNCTION haops_internal.inspect_objects(
-	OUT number integer, OUT "check" text, OUT only_on text, OUT why text, OUT query text)
+	OUT number integer, OUT "check" text, OUT only_on text, OUT query text)
 RETURNS SETOF record
 LANGUAGE SQL IMMUTABLE PARALLEL SAFE ROWS 10
 SET search_path = pg_catalog, pg_temp
 AS $checks$ VALUES
-(500, 'invalid_indexes', NULL, 'An invalid index slows down writes, and no query can use it.', $q$
+(500, 'invalid_indexes', NULL, $q$
 	SELECT CASE state WHEN 'incomplete' THEN 'info' WHEN 'in progress' THEN 'not checked'
 		ELSE 'warning' END AS severity,
 		format('%I.%I', schema, index) AS object,
-		concat_ws('; ', format('%s, %s, on %I: %s', state, pg_size_pretty(bytes), "table", why),
+		haops_internal.msg_join('; ', haops_internal.msg('index.invalid', haops_internal.msg(state),
+			concat(pg_size_pretty(bytes)), "table", why),
 			CASE WHEN state = 'failed' THEN lack END,
-			CASE WHEN state = 'failed' AND costs_writes THEN 'haops.invalid_indexes has the statements' END,
+			CASE WHEN state = 'failed' AND costs_writes THEN haops_internal.msg('index.see_invalid') END,
 			CASE WHEN state IN ('failed', 'leftover', 'half dropped')
 				THEN haops_internal.standbys_wait() END) AS finding,
 		CASE WHEN repair_statement IS NULL THEN drop_statement
@@ -39,27 +33,29 @@ AS $checks$ VALUES
 				AND NOT indisready AND NOT EXISTS (SELECT FROM pg_attribute WHERE attrelid = indexrelid AND attlen < 0))
 			THEN repair_statement END AS fix, -- the others may fail again on the same rows, or were to be dropped
 		NULL AS undo, bytes AS weight
-	FROM haops.invalid_indexes CROSS JOIN LATERAL coalesce(haops_internal.lack_of_space(greatest(bytes, (
+	FROM haops_internal.invalid_indexes CROSS JOIN LATERAL coalesce(haops_internal.lack_of_space(greatest(bytes, (
 		SELECT haops_internal.index_bytes_to_come(i.indrelid, ARRAY(SELECT coalesce(a.attname, '')
 			FROM unnest(i.indkey) k LEFT JOIN pg_attribute a ON a.attrelid = i.indrelid AND a.attnum = k))
 		FROM pg_index i WHERE i.indexrelid = index_relation AND state = 'failed'))),
 		haops_internal.emptied_note(index_relation)) AS l (lack)
 	WHERE state <> 'building' $q$),
-(502, 'redundant_indexes', NULL, 'A redundant index slows down writes, and another index does its work.', $q$
+(502, 'redundant_indexes', NULL, $q$
 	SELECT 'info' AS severity, format('%I.%I', schema, index) AS object,
-		concat_ws('; ', format('%s, on %I: %s as %I', pg_size_pretty(bytes), "table", why, covered_by),
-			array_to_string(warnings, '; '), haops_internal.standbys_wait()) AS finding,
+		haops_internal.msg_join('; ', haops_internal.msg('index.redundant', pg_size_pretty(bytes), "table", why,
+			covered_by),
+			haops_internal.msg_list(warnings), haops_internal.standbys_wait()) AS finding,
 		CASE WHEN warnings IS NULL AND drop_statement LIKE 'DROP INDEX CONCURRENTLY %'
 			AND create_statement IS NOT NULL THEN drop_statement END AS fix,
 		CASE WHEN warnings IS NULL AND drop_statement LIKE 'DROP INDEX CONCURRENTLY %' THEN create_statement END
 			AS undo,
 		bytes AS weight
-	FROM haops.redundant_indexes WHERE verdict = 'redundant' AND bytes > 1048576 $q$),
-(504, 'unused_indexes', NULL, 'An unused index slows down writes.', $q$
-	WITH u AS MATERIALIZED (SELECT * FROM haops.unused_indexes WHERE bytes > 1048576)
+	FROM haops_internal.redundant_indexes WHERE verdict = 'redundant' AND bytes > 1048576 $q$),
+(504, 'unused_indexes', NULL, $q$
+	WITH u AS MATERIALIZED (SELECT * FROM haops_internal.unused_indexes WHERE bytes > 1048576)
 	SELECT 'info' AS severity, format('%I.%I', schema, index) AS object,
-		format('%s, on %I: %s', pg_size_pretty(bytes), "table",
-			array_to_string(why || warnings || haops_internal.standbys_wait(), '; ')) AS finding,
+		haops_internal.msg('index.on_table', pg_size_pretty(bytes), "table",
+			haops_internal.msg_join('; ', why, haops_internal.msg_list(warnings), haops_internal.standbys_wait()))
+				AS finding,
 		CASE WHEN warnings IS NULL AND drop_statement LIKE 'DROP INDEX CONCURRENTLY %'
 			AND create_statement IS NOT NULL THEN drop_statement END AS fix,
 		CASE WHEN warnings IS NULL AND drop_statement LIKE 'DROP INDEX CONCURRENTLY %' THEN create_statement END
@@ -67,32 +63,30 @@ AS $checks$ VALUES
 		bytes AS weight
 	FROM u WHERE verdict = 'unused'
 		AND (EXISTS (TABLE haops_internal.index_usage_member) OR haops_internal.needs_samples(true))
-		AND index_relation NOT IN (SELECT index_relation FROM haops.redundant_indexes WHERE verdict = 'redundant')
+		AND index_relation NOT IN (SELECT index_relation FROM haops_internal.redundant_indexes
+			WHERE verdict = 'redundant')
 	UNION ALL
-	SELECT 'not checked', NULL, 'not scanned, but not yet watched for long enough: ' || count(*),
-		NULL, NULL, 0
+	SELECT 'not checked', NULL, haops_internal.msg('index.short_history', count(*)), NULL, NULL, 0
 	FROM u WHERE verdict IN ('insufficient history', 'unknown') HAVING count(*) > 0 $q$),
-(506, 'unindexed_foreign_keys', NULL, 'Each DELETE or UPDATE of a referenced row may read the whole table.', $q$
-	WITH k AS MATERIALIZED (SELECT *, (partly_by NOT LIKE '% (invalid)') IS true AS partly
-		FROM haops.unindexed_foreign_keys WHERE rows_estimated > 10000)
+(506, 'unindexed_foreign_keys', NULL, $q$
+	WITH k AS MATERIALIZED (SELECT *, partly_by IS NOT NULL AND NOT unfinished AS partly
+		FROM haops_internal.unindexed_foreign_keys WHERE rows_estimated > 10000)
 	SELECT CASE WHEN referenced_changes > 0 AND NOT partly THEN 'warning' ELSE 'info' END AS severity,
 		format('%I.%I', schema, "table") AS object,
-		concat_ws('; ', format('no index %s the foreign key %I: about %s rows, and %s deletions of referenced rows '
-				'so far', CASE WHEN partly THEN 'has all columns of' ELSE 'serves' END, "constraint", rows_estimated,
-				referenced_changes),
-			CASE WHEN partly THEN format('%I may be enough; haops.unindexed_foreign_keys has the statements', partly_by)
-				WHEN create_statement IS NULL AND partly_by LIKE '% (invalid)'
-				THEN 'one was begun: finish or drop it, see haops.invalid_indexes'
+		haops_internal.msg_join('; ',
+			haops_internal.msg(CASE WHEN partly THEN 'key.partly_indexed' ELSE 'key.unindexed' END,
+				"constraint", rows_estimated, referenced_changes),
+			CASE WHEN partly THEN haops_internal.msg('key.may_suffice', partly_by)
+				WHEN unfinished THEN haops_internal.msg('key.unfinished')
 				WHEN haops_internal.printable(format('%I.%I', schema, "table")) IS NULL THEN NULL
-				WHEN create_statement IS NULL THEN 'first give its columns the types of the referenced ones; '
-					'log in as the owner for it: his code may run'
+				WHEN create_statement IS NULL THEN haops_internal.msg('key.types_differ')
 				WHEN length(create_statement) > 600 OR lack IS NOT NULL
-				THEN 'haops.unindexed_foreign_keys has the statements' END,
+				THEN haops_internal.msg('key.see_view') END,
 			lack, CASE WHEN offered AND create_statement IS NOT NULL AND drop_statement IS NOT NULL
-				THEN 'before the undo, ' || haops_internal.standbys_wait() END) AS finding,
+				THEN haops_internal.msg('key.before_undo', haops_internal.standbys_wait()) END) AS finding,
 		CASE WHEN offered THEN create_statement END AS fix,
 		CASE WHEN offered AND create_statement IS NOT NULL THEN drop_statement END AS undo,
-		rows_estimated::numeric * (1 + referenced_changes) AS weight
+		rows_estimated::numeric * (1 + referenced_changes) AS weight, quote_ident("constraint") AS about
 	FROM (SELECT *, lack IS NULL AND NOT partly AND row_number() OVER (PARTITION BY create_statement) = 1
 			AND NOT EXISTS (SELECT FROM k AS wider WHERE (wider.schema, wider."table") = (k.schema, k."table")
 				AND (cardinality(wider.columns), k.create_statement) > (cardinality(k.columns),
@@ -104,16 +98,16 @@ AS $checks$ VALUES
 		coalesce(haops_internal.lack_of_space(haops_internal.index_bytes_to_come(t.oid, columns)),
 			haops_internal.emptied_note(t.oid)) AS l (lack)) AS f $q$),
 -- Even for a foreign key the planner computes the expressions of checks, indexes and statistics of both tables.
-(510, 'constraints_not_valid', NULL, 'Older rows may violate the constraint, and the planner does not use it.', $q$
+(510, 'constraints_not_valid', NULL, $q$
 	SELECT 'info' AS severity, format('%I.%I', n.nspname, t.relname) AS object,
-		format('constraint %I was never validated; VALIDATE CONSTRAINT runs its code with your rights: '
-			'log in as the owner for it', c.conname) AS finding, NULL AS fix, NULL AS undo, t.relpages AS weight
+		haops_internal.msg('table.not_validated', c.conname) AS finding, NULL AS fix, NULL AS undo,
+		t.relpages AS weight, quote_ident(c.conname) AS about
 	FROM pg_constraint c JOIN pg_class t ON t.oid = c.conrelid
 	JOIN pg_namespace n ON n.oid = t.relnamespace
 	WHERE NOT c.convalidated AND c.conparentid = 0 AND c.contype IN ('c', 'f', 'n') AND t.relpersistence <> 't'
 		AND c.coninhcount = 0
 		AND coalesce((to_jsonb(c) ->> 'conenforced')::boolean, true) $q$),
-(520, 'no_primary_key', NULL, 'Without a primary key UPDATE and DELETE cannot be replicated logically.', $q$
+(520, 'no_primary_key', NULL, $q$
 	WITH RECURSIVE published (relid, name) AS (
 		SELECT t.relid, u.pubname FROM pg_publication u, LATERAL (
 			SELECT prrelid FROM pg_publication_rel WHERE prpubid = u.oid
@@ -131,13 +125,12 @@ AS $checks$ VALUES
 				AND (i.indisreplident OR c.relreplident = 'd' AND i.indisprimary AND i.indimmediate))
 		GROUP BY 1, 2, 3, 4)
 	SELECT 'warning' AS severity, format('%s.%I', relnamespace::regnamespace, relname) AS object,
-		'no replica identity: UPDATE or DELETE fails, because of publication ' || name AS finding,
+		haops_internal.msg('table.no_identity', name) AS finding,
 		NULL AS fix, NULL AS undo, relpages AS weight
 	FROM failing
 	UNION ALL
 	SELECT 'warning', format('%s.%I', c.relnamespace::regnamespace, c.relname),
-		'the columns or the WHERE that are published do not fit the replica identity: UPDATE or DELETE fails, '
-		'because of publication ' || min(quote_ident(u.pubname)), NULL, NULL, min(c.relpages)
+		haops_internal.msg('table.wrong_identity', min(quote_ident(u.pubname))), NULL, NULL, min(c.relpages)
 	FROM pg_publication_rel r JOIN pg_publication u ON u.oid = r.prpubid AND (u.pubupdate OR u.pubdelete)
 	JOIN pg_class c ON c.oid = r.prrelid AND NOT (c.relispartition AND u.pubviaroot)
 		AND (c.relkind = 'r' OR (c.oid, c.relreplident) IN ( -- it stands for the partitions that are like it
@@ -150,8 +143,8 @@ AS $checks$ VALUES
 	GROUP BY 2
 	UNION ALL
 	SELECT 'info', format('%I.%I', n.nspname, c.relname),
-		'no primary key, and no unique one that could serve' || CASE WHEN c.relpages > 0
-			THEN ', ' || pg_size_pretty(c.relpages * current_setting('block_size')::bigint) ELSE '' END,
+		haops_internal.msg_join(', ', haops_internal.msg('table.no_primary_key'), CASE WHEN c.relpages > 0
+			THEN pg_size_pretty(c.relpages * current_setting('block_size')::bigint) END),
 		NULL, NULL, c.relpages
 	FROM pg_class c
 	JOIN pg_namespace n ON n.oid = c.relnamespace
@@ -166,14 +159,15 @@ AS $checks$ VALUES
 				AND a.attnotnull AND a.attnum = ANY (i.indkey[0:i.indnkeyatts - 1])))
 		AND NOT EXISTS (SELECT FROM pg_depend d WHERE d.classid = 'pg_class'::regclass AND d.objid = c.oid
 			AND d.objsubid = 0 AND d.deptype = 'e') $q$),
-(530, 'disabled_triggers', NULL, 'A disabled trigger does not enforce its rule.', $q$
+(530, 'disabled_triggers', NULL, $q$
 	SELECT DISTINCT CASE WHEN g.tgisinternal THEN 'warning' ELSE 'info' END AS severity,
 		format('%I.%I', n.nspname, c.relname) AS object,
-		CASE WHEN k.contype <> 'f' AND g.tgisinternal THEN format('the trigger of constraint %I is disabled', k.conname)
-			WHEN g.tgisinternal THEN format('the trigger of foreign key %I is disabled', k.conname)
-			ELSE format('trigger %I is disabled', g.tgname) END
-			|| '; ask who disabled it, and why: when something else does its work now, it would be done twice'
-			AS finding, NULL AS fix, NULL AS undo, 0 AS weight
+		haops_internal.msg_join('; ',
+			CASE WHEN k.contype <> 'f' AND g.tgisinternal THEN haops_internal.msg('trigger.of_constraint', k.conname)
+			WHEN g.tgisinternal THEN haops_internal.msg('trigger.of_key', k.conname)
+			ELSE haops_internal.msg('trigger.disabled', g.tgname) END,
+			haops_internal.msg('trigger.ask_why')) AS finding, NULL AS fix, NULL AS undo, 0 AS weight,
+		quote_ident(CASE WHEN g.tgisinternal THEN k.conname ELSE g.tgname END) AS about
 	FROM pg_trigger g
 	JOIN pg_class c ON c.oid = g.tgrelid
 	JOIN pg_namespace n ON n.oid = c.relnamespace
@@ -181,16 +175,15 @@ AS $checks$ VALUES
 	WHERE (g.tgenabled = 'D' OR g.tgenabled = 'R' AND g.tgisinternal)
 		AND c.relpersistence <> 't' AND (NOT g.tgisinternal OR k.conname IS NOT NULL)
 		AND NOT EXISTS (SELECT FROM pg_trigger p WHERE p.oid = g.tgparentid AND p.tgenabled = 'D') $q$),
-(540, 'collation_versions', NULL, 'The sort order of text has changed: indexes may miss rows.', $q$
-	SELECT 'critical' AS severity, format('database %I', d.datname) AS object,
-		concat_ws('; ', format('its indexes were built with version %s of the collation, the system has %s: first '
-			'REINDEX in it, and only then ALTER DATABASE %s REFRESH COLLATION VERSION',
+(540, 'collation_versions', NULL, $q$
+	SELECT 'critical' AS severity, haops_internal.msg('object.database', d.datname) AS object,
+		haops_internal.msg_join('; ', haops_internal.msg('collation.database',
 			regexp_replace(d.datcollversion, '[^0-9.]', '?', 'g'), v.actual,
 			coalesce(haops_internal.printable(quote_ident(d.datname)), '...')),
-			'if it fails on duplicates, find them with index scans off, and run it again',
-			'CONCURRENTLY leaves out the indexes of exclusion constraints: rebuild those without it',
-			haops_internal.rebuild_locks(),
-			'no REINDEX moves the rows of a table that is partitioned by a range of text: copy it anew',
+			haops_internal.msg('collation.duplicates'),
+			haops_internal.msg('collation.exclusion'),
+			haops_internal.msg('collation.rebuild_locks'),
+			haops_internal.msg('collation.partitions'),
 			CASE WHEN d.datname = current_database() THEN l.lack END, haops_internal.standbys_wait()) AS finding,
 		CASE WHEN d.datname = current_database() AND l.lack IS NULL
 			THEN format('REINDEX DATABASE CONCURRENTLY %I', d.datname) END AS fix,
@@ -200,18 +193,17 @@ AS $checks$ VALUES
 		FROM haops_internal.table_sizes() s) AS l
 	WHERE d.datcollversion <> v.actual AND NOT pg_is_in_recovery()
 	UNION ALL
-	SELECT 'warning', format('collation %I.%I', n.nspname, c.collname),
-		concat_ws('; ', format('version %s in the catalog, %s in the system: first REINDEX what uses it, and only then '
-			'ALTER COLLATION %s REFRESH VERSION', regexp_replace(c.collversion, '[^0-9.]', '?', 'g'), v.actual,
+	SELECT 'warning', haops_internal.msg('object.collation', quote_ident(n.nspname), c.collname),
+		haops_internal.msg_join('; ',
+			haops_internal.msg('collation.changed', regexp_replace(c.collversion, '[^0-9.]', '?', 'g'), v.actual,
 			coalesce(haops_internal.printable(format('%I.%I', n.nspname, c.collname)), '...')),
 			CASE WHEN length(i.statements) > 400 OR haops_internal.printable(i.statements) IS NULL AND i.count > 0
-				THEN format('%s indexes use it: REINDEX DATABASE CONCURRENTLY rebuilds all but those of exclusion '
-					'constraints', i.count)
+				THEN haops_internal.msg('collation.many_indexes', i.count)
 				WHEN i.count > 1 OR i.locks OR t.hidden OR p.tables IS NOT NULL
-				THEN 'one after the other: ' || i.statements END,
-			CASE WHEN i.locks THEN haops_internal.rebuild_locks() END, i.lack,
-			CASE WHEN t.hidden THEN 'composite or range types use it: find and rebuild their indexes, too' END,
-			'no REINDEX moves the rows of ' || p.tables || ', which it partitions: copy them anew'),
+				THEN haops_internal.msg('collation.statements', i.statements) END,
+			CASE WHEN i.locks THEN haops_internal.msg('collation.rebuild_locks') END, i.lack,
+			CASE WHEN t.hidden THEN haops_internal.msg('collation.in_types') END,
+			haops_internal.msg('collation.partitioned_tables', p.tables)),
 		CASE WHEN i.lack IS NULL AND i.count = 1 AND NOT (i.locks OR t.hidden) AND p.tables IS NULL
 			THEN i.statements END, NULL, 1
 	FROM pg_collation c
@@ -237,23 +229,24 @@ AS $checks$ VALUES
 		WHERE d.refclassid = 'pg_collation'::regclass AND d.refobjid = c.oid)
 	UNION ALL
 	SELECT v.severity, v.object,
-		format('its indexes were built with version %s of the collation, the system has %s: if the primary does not '
-			'have this finding, a REINDEX there does not help: give all members the same operating system, and let '
-			'no client read here until then', regexp_replace(v.built, '[^0-9.]', '?', 'g'), v.actual), NULL, NULL, 1
-	FROM (SELECT 'critical', format('database %I', datname), datcollversion, pg_database_collation_actual_version(oid)
+		haops_internal.msg('collation.standby', regexp_replace(v.built, '[^0-9.]', '?', 'g'), v.actual), NULL, NULL, 1
+	FROM (SELECT 'critical', haops_internal.msg('object.database', datname), datcollversion,
+		pg_database_collation_actual_version(oid)
 		FROM pg_database
 		UNION ALL
-		SELECT 'warning', format('collation %s.%I', c.collnamespace::regnamespace, c.collname), c.collversion,
+		SELECT 'warning', haops_internal.msg('object.collation', c.collnamespace::regnamespace, c.collname),
+			c.collversion,
 			pg_collation_actual_version(c.oid)
 		FROM pg_collation c WHERE c.collversion IS NOT NULL AND EXISTS (SELECT FROM pg_depend d
 			WHERE d.refclassid = 'pg_collation'::regclass AND d.refobjid = c.oid) OFFSET 0)
 		AS v (severity, object, built, actual)
 	WHERE pg_is_in_recovery() AND v.built <> v.actual $q$),
-(550, 'extensions_outdated', NULL, 'The version of the files differs from the version in the database.', $q$
+(550, 'extensions_outdated', NULL, $q$
 	SELECT CASE WHEN available IS NULL THEN 'warning' ELSE 'info' END AS severity,
-		format('extension %I', extension) AS object,
-		format('version %s, the files have %s', installed, coalesce(available::text, 'none')) || coalesce(
-			'; there is no way back: read its notes, and then ' || remedy, '') AS finding,
+		haops_internal.msg('object.extension', extension) AS object,
+		haops_internal.msg_join('; ', coalesce(haops_internal.msg('extension.outdated', installed, available),
+				haops_internal.msg('extension.no_files', installed)),
+			haops_internal.msg('extension.update', remedy)) AS finding,
 		NULL AS fix, NULL AS undo, 0 AS weight
 	FROM haops.extensions_outdated $q$)
 $checks$;

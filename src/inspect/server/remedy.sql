@@ -13,51 +13,42 @@ CREATE FUNCTION haops_internal.remedy(kind text, pid bigint, name text, state te
 LANGUAGE sql STABLE PARALLEL RESTRICTED
 SET search_path = pg_catalog, pg_temp
 AS $$
-	SELECT CASE WHEN NOT p.misleads THEN r.statement END, r.note || CASE WHEN p.misleads AND r.statement IS NOT NULL
-		THEN '; a database has a search_path that hides pg_catalog' ELSE '' END
+	SELECT CASE WHEN NOT p.misleads THEN r.statement END,
+		CASE WHEN p.misleads AND r.statement IS NOT NULL THEN 'remedy.unsafe_path' ELSE r.note END
 	FROM (SELECT EXISTS (SELECT FROM pg_db_role_setting s, -- what is too long to be read counts as bad
 		unnest(CASE WHEN pg_column_size(s.setconfig) > 8000 OR pg_column_compression(s.setconfig) IS NOT NULL
 			THEN '{-}' ELSE s.setconfig END) AS c (line)
 		WHERE idle >= '5 minutes' AND s.setrole = 0
 			AND c.line ~* '^-$|^search_path=.*,.*pg_catalog')) AS p (misleads), (VALUES
-		(kind = 'deadlock', NULL, 'a deadlock: PostgreSQL ends one of them after deadlock_timeout'),
-		(wait_event = 'SyncRep', NULL, 'its COMMIT waits for a synchronous standby: bring one back; '
-			'with remote_apply it must replay, too; to end the session does not take the commit back'),
-		(kind = 'prepared transaction', NULL, 'ask its transaction manager for the outcome, then run COMMIT PREPARED '
-			'or ROLLBACK PREPARED in its database'),
-		(kind = 'startup', NULL, 'it replays a lock of the primary and goes on by itself, unless replay is paused: ask '
-			'who paused it, and why, before pg_wal_replay_resume()'),
+		(kind = 'deadlock', NULL, 'remedy.deadlock'),
+		(wait_event = 'SyncRep', NULL, 'remedy.sync_rep'),
+		(kind = 'prepared transaction', NULL, 'remedy.prepared'),
+		(kind = 'startup', NULL, 'remedy.startup'),
 		(CASE WHEN kind = 'walsender' THEN EXISTS (SELECT FROM pg_stat_get_activity($2::integer) a WHERE a.datid <> 0)
-			END, NULL, 'a subscriber copies a table, or makes its slot: let it end, or it begins anew'),
-		(kind = 'walsender', NULL, 'queries on the standby hold it: see haops.horizon there'),
-		(kind = 'lost physical slot', NULL,
-			'its standby goes on only with WAL from an archive, and then uses it again; '
-			'if there is none, drop it and copy the standby anew'),
-		(kind = 'lost logical slot', NULL,
-			'its consumer has missed changes: let it copy all tables again, and drop the '
-			'slot only then'),
-		(kind = 'logical slot', NULL, 'let its consumer read and confirm; without the slot the consumer loses the '
-			'changes that it has not read, and must copy all tables again'),
-		(kind = 'own physical slot', NULL, 'pg_haops keeps by it what the logical slots need: look at those'),
-		(kind = 'physical slot', NULL, 'start its standby, or end long queries there; without the slot the standby may '
-			'have to be made again'),
-		(kind = 'autovacuum worker (to prevent wraparound)', NULL, 'let it end: it would be started anew at once'),
-		(kind = 'autovacuum worker', NULL, 'let it end: to whoever waits for its lock it gives way by itself'),
+			END, NULL, 'remedy.subscriber'),
+		(kind = 'walsender', NULL, 'remedy.standby_queries'),
+		(kind = 'lost physical slot', NULL, 'remedy.lost_physical_slot'),
+		(kind = 'lost logical slot', NULL, 'remedy.lost_logical_slot'),
+		(kind = 'logical slot', NULL, 'remedy.logical_slot'),
+		(kind = 'own physical slot', NULL, 'remedy.own_slot'),
+		(kind = 'physical slot', NULL, 'remedy.physical_slot'),
+		(kind = 'autovacuum worker (to prevent wraparound)', NULL, 'remedy.wraparound_vacuum'),
+		(kind = 'autovacuum worker', NULL, 'remedy.autovacuum'),
 		(CASE WHEN idle >= '5 minutes' THEN EXISTS (SELECT FROM pg_stat_get_activity($2::integer) a
 			WHERE a.application_name ~ '^(postgres_fdw|citus)') END, NULL,
-			'it is part of a transaction on another server, which may be at work: look there'),
+			'remedy.remote_transaction'),
 		(CASE WHEN idle >= '5 minutes' THEN EXISTS (SELECT FROM pg_stat_get_activity($2::integer) a
 			WHERE a.query ~* 'skip[[:space:]]+locked') END, NULL,
-			'it has taken a job from a queue, and may be at work on it: ask whose it is'),
+			'remedy.queue_job'),
 		(CASE WHEN idle >= '5 minutes' THEN EXISTS (SELECT FROM pg_stat_get_activity($2::integer) a
-			WHERE a.query ~* 'pg_backup_start') END, NULL, 'it keeps a base backup open, which would end with it'),
+			WHERE a.query ~* 'pg_backup_start') END, NULL, 'remedy.base_backup'),
 		-- What it has locked in another database can't be looked up from here: a key, a sequence, a temporary table?
 		(CASE WHEN kind = 'client backend' AND idle >= '5 minutes' THEN (
 			SELECT a.backend_xmin IS NOT NULL OR EXISTS (SELECT FROM pg_lock_status() l
 				WHERE l.pid = $2 AND l.mode = 'RowShareLock')
 			FROM pg_stat_get_activity($2::integer) a
 			WHERE a.datid <> (SELECT oid FROM pg_database WHERE datname = current_database())) END, NULL,
-			'it may keep a snapshot or locked rows on purpose: ask whose it is, or look again in its database'),
+			'remedy.other_database'),
 		-- Its locks say more than its last statement, which may be cut. A foreign key locks rows, too.
 		(CASE WHEN idle >= '5 minutes' THEN (WITH held AS MATERIALIZED (
 				SELECT l.relation, l.mode FROM pg_lock_status() l WHERE l.pid = $2 AND l.locktype = 'relation')
@@ -71,11 +62,10 @@ AS $$
 						OR EXISTS (SELECT FROM pg_constraint k, held w WHERE w.mode = 'RowExclusiveLock'
 							AND (h.relation, w.relation) IN ((k.conrelid, k.confrelid), (k.confrelid, k.conrelid))))))
 			FROM pg_stat_get_activity($2::integer) a) END,
-			NULL, 'it has asked for its lock, and may be at work elsewhere, as in a migration: ask whose it is'),
+			NULL, 'remedy.explicit_lock'),
 		(kind = 'advisory lock' OR CASE WHEN idle >= '5 minutes' THEN EXISTS (SELECT FROM pg_lock_status() l
 			WHERE l.pid = $2 AND l.locktype = 'advisory') END, NULL,
-			'it holds an advisory lock: its application lets the others wait, perhaps on '
-			'purpose, as those that stand by for a leader'),
+			'remedy.advisory_lock'),
 		-- A transaction id is no proof of a write: the reader of a snapshot may have asked for one.
 		(CASE WHEN kind = 'client backend' AND idle >= '5 minutes' THEN EXISTS (SELECT FROM pg_lock_status() l
 			WHERE l.pid = $2 AND l.mode = 'RowExclusiveLock'
@@ -83,17 +73,15 @@ AS $$
 					AND (c.relpersistence = 't' OR c.relkind = 'S'))) END,
 			format('SELECT pg_terminate_backend(pid) FROM pg_stat_get_activity(%s) WHERE state_change = %L', pid,
 				(SELECT to_json(a.state_change) #>> '{}' FROM pg_stat_get_activity($2::integer) a)),
-			'its client does not go on: to end the session rolls back what it has not committed'),
-		(kind = 'client backend' AND state LIKE 'idle%', NULL, 'idle in a transaction, but it may go on: ask whose it '
-			'is; a parallel pg_dump keeps its snapshot so'),
-		(state IS NULL AND NOT pg_has_role('pg_read_all_stats', 'USAGE'), NULL, 'only pg_monitor sees what it does'),
-		(true, NULL, 'it is at work: ask whose it is; a dump, a report, COPY, VACUUM or CREATE INDEX would have to '
-			'begin anew'))
+			'remedy.terminate'),
+		(kind = 'client backend' AND state LIKE 'idle%', NULL, 'remedy.idle'),
+		(state IS NULL AND NOT pg_has_role('pg_read_all_stats', 'USAGE'), NULL, 'remedy.hidden'),
+		(true, NULL, 'remedy.active'))
 		AS r (applies, statement, note)
 	WHERE r.applies LIMIT 1
 $$;
 COMMENT ON FUNCTION haops_internal.remedy(text, bigint, text, text, text, interval) IS
-'statement that ends a session, a prepared transaction or a slot that blocks others, and what to know about it';
+'statement that ends a session, a prepared transaction or a slot that blocks others, and the code of a note on it';
 
 GRANT EXECUTE ON FUNCTION haops_internal.remedy(text, bigint, text, text, text, interval) TO pg_monitor, haops_operator;
 

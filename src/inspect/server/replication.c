@@ -8,6 +8,7 @@
 #include "runtime/server/compat.h"
 
 #include "inspect/server/replication_parts.h"
+#include "inspect/server/message.h"
 #include "runtime/server/row.h"
 #include "access/xlogrecovery.h"
 #include "funcapi.h"
@@ -57,9 +58,25 @@ begin_line(Line *line, const HaReplication *replication)
 }
 
 static void
-add_note(Line *line, const char *text)
+add_note_with(Line *line, const char *code, const char *first, const char *second)
 {
-	appendStringInfo(&line->note, "%s%s", line->note.len > 0 ? "; " : "", text);
+	appendStringInfo(&line->note, ",%s", ha_msg(code, first, second));
+}
+
+static void
+add_note(Line *line, const char *code)
+{
+	add_note_with(line, code, NULL, NULL);
+}
+
+static const char *
+note_of(const Line *line)
+{
+	const char *list = psprintf("[\"; \"%s]", line->note.data);
+
+	if (line->note.len == 0)
+		return NULL;
+	return ha_msg_has_catalog() ? list : ha_msg_english(list);
 }
 
 /* What is not known, and why. */
@@ -69,17 +86,16 @@ explain(Line *line, const HaReplication *replication, const HaLag *lag)
 	const HaLagFacts *facts = &line->facts;
 
 	if (line->tli != 0 && replication->primary_tli != 0 && line->tli != replication->primary_tli)
-		add_note(line, psprintf("it is on timeline %u, the primary on %u", line->tli, replication->primary_tli));
+		add_note_with(line, "lag.timeline", psprintf("%u", line->tli), psprintf("%u", replication->primary_tli));
 	if (!facts->heard || !facts->joined)
 		return;
 	if (facts->flush_lsn != 0 && !facts->primary_heard)
 		add_note(line, replication->primary_note);
 	else if (lag->at_least_us >= 0)
-		add_note(line,
-				 psprintf("behind for longer than " INT64_FORMAT " s, the longest time that is measured",
-						  (int64) (lag->at_least_us / (1000 * HA_US_PER_MS))));
+		add_note_with(line, "lag.at_least", psprintf(INT64_FORMAT, (int64) (lag->at_least_us / (1000 * HA_US_PER_MS))),
+					  NULL);
 	else if (lag->bytes > 0 && lag->time_us < 0)
-		add_note(line, "the lag in time needs pg_haops in shared_preload_libraries");
+		add_note(line, "lag.not_preloaded");
 }
 
 static void
@@ -132,7 +148,7 @@ put_line(FunctionCallInfo fcinfo, const HaReplication *replication, Line *line)
 	ha_row_add_text(&row, line->slot);
 	add_number(&row, (uint32) line->pid);
 	ha_row_add_bool(&row, line->self);
-	ha_row_add_text(&row, line->note.data);
+	ha_row_add_text(&row, note_of(line));
 	ha_row_put(fcinfo, &row);
 }
 
@@ -213,9 +229,9 @@ put_self(FunctionCallInfo fcinfo, const HaReplication *replication)
 	line.slot = standby->slot[0] != '\0' ? standby->slot : PrimarySlotName;
 	line.pid = standby->receiver_pid;
 	if (standby->has_error)
-		add_note(&line, psprintf("the WAL receiver ended with: %s", standby->error.text));
+		add_note_with(&line, "lag.receiver_error", standby->error.text, NULL);
 	if (recovery_min_apply_delay > 0)
-		add_note(&line, psprintf("recovery_min_apply_delay is %d ms", recovery_min_apply_delay));
+		add_note_with(&line, "lag.delay", psprintf("%d", recovery_min_apply_delay), NULL);
 	put_line(fcinfo, replication, &line);
 }
 
@@ -265,13 +281,11 @@ take_summary(Line *line, const HaReplication *replication, const HaSummary *summ
 	if (entry != NULL && entry->term == summary->position.wal_term)
 		line->tli = entry->tli;
 	if (summary->primary)
-		add_note(line, "it is not in recovery, and not the leader");
+		add_note(line, "lag.not_in_recovery");
 	if (summary->blocks & HA_BLOCK_NO_WAL)
-		add_note(line,
-				 summary->blocks & HA_BLOCK_HELD_UP ? "a query holds up its replay, so it receives no WAL" :
-													  "it receives no WAL from the leader");
+		add_note(line, summary->blocks & HA_BLOCK_HELD_UP ? "lag.held_up" : "lag.no_wal");
 	if (summary->blocks & HA_BLOCK_APPLY_DELAY)
-		add_note(line, "recovery_min_apply_delay is set");
+		add_note(line, "lag.delayed");
 }
 
 /* What its receiver said; a sender is there only for a member that has joined. */
@@ -315,7 +329,7 @@ put_member(FunctionCallInfo fcinfo, const HaReplication *replication, const HaMe
 	line.facts.heard = within_timeout(replication, line.heard_us);
 	line.facts.wal_missing |= removed_here(line.facts.flush_lsn, sender);
 	if (!line.facts.heard)
-		add_note(&line, "it does not answer");
+		add_note(&line, "lag.no_answer");
 	if (line.facts.heard && line.facts.replay_lsn != 0)
 		line.upstream_bytes = Max((int64) (replication->own_lsn - line.facts.replay_lsn), 0);
 	put_line(fcinfo, replication, &line);
@@ -377,7 +391,7 @@ put_sender(FunctionCallInfo fcinfo, const HaReplication *replication, const HaSe
 	{
 		/* pg_receivewal may answer only when it is asked, after half of the timeout; the time is by its own clock. */
 		line.facts.silent_us = Max(line.facts.silent_us - (HaUs) wal_sender_timeout * HA_US_PER_MS / 2, 0);
-		add_note(&line, "it receives WAL but does not replay it");
+		add_note(&line, "lag.no_replay");
 	}
 	if (sender->apply_lsn != 0)
 		line.upstream_bytes = Max((int64) (replication->own_lsn - sender->apply_lsn), 0);
@@ -400,10 +414,7 @@ put_slot(FunctionCallInfo fcinfo, const HaReplication *replication, const HaSlot
 	line.upstream = name_of_self(replication);
 	line.facts.receiver = HA_LAG_RECEIVER_NONE;
 	line.facts.wal_missing = slot->lost;
-	add_note(&line,
-			 slot->lost					? "its slot has lost WAL that it needs" :
-				 slot->restart_lsn == 0 ? "its slot was never used" :
-										  "its slot is not in use: see haops.replication_slots");
+	add_note(&line, slot->lost ? "lag.slot_lost" : slot->restart_lsn == 0 ? "lag.slot_unused" : "lag.slot_inactive");
 	put_line(fcinfo, replication, &line);
 }
 

@@ -10,9 +10,13 @@ CREATE FUNCTION haops_internal.replication_lag_rows(
 RETURNS SETOF record
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED
 AS 'MODULE_PATHNAME', 'ha_api_replication_lag';
-COMMENT ON FUNCTION haops_internal.replication_lag_rows() IS 'source of haops.replication_lag';
+COMMENT ON FUNCTION haops_internal.replication_lag_rows() IS 'source of haops.replication_lag; note is a message';
 
-CREATE VIEW haops.replication_lag AS SELECT * FROM haops_internal.replication_lag_rows();
+CREATE VIEW haops.replication_lag AS
+	SELECT standby, state, lag_bytes, lag, flush_lag_bytes, upstream, upstream_lag_bytes, flush_lsn, replay_lsn,
+		primary_lsn, timeline, primary_timeline, last_seen, slot, pid, this_server,
+		haops_internal.format_message(note::jsonb) AS note
+	FROM haops_internal.replication_lag_rows();
 COMMENT ON VIEW haops.replication_lag IS 'how far each standby is behind the primary, in bytes and in time';
 COMMENT ON COLUMN haops.replication_lag.standby IS
 'name of the member, or application_name, or name of the standby''s slot';
@@ -56,7 +60,7 @@ LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED
 AS 'MODULE_PATHNAME', 'ha_api_slot_is_copied';
 COMMENT ON FUNCTION haops_internal.slot_is_copied(name) IS 'whether all members have this slot';
 
-CREATE VIEW haops.replication_slots AS
+CREATE VIEW haops_internal.replication_slots AS
 	WITH here AS MATERIALIZED (
 		SELECT r.standby, haops_internal.wal_rate() AS rate,
 			pg_catalog.pg_size_bytes(pg_catalog.current_setting('max_slot_wal_keep_size')) AS limit_bytes,
@@ -102,16 +106,25 @@ CREATE VIEW haops.replication_slots AS
 		CASE WHEN verdict <> 'lost' THEN pg_catalog.age(catalog_xmin) END AS catalog_xmin_age,
 		(j ->> 'inactive_since')::timestamptz AS inactive_since, temporary,
 		CASE
-			WHEN verdict = 'lost' THEN coalesce('invalidated: ' || (j ->> 'invalidation_reason'),
-				CASE WHEN (j ->> 'conflicting')::boolean THEN 'invalidated by a conflict with recovery' END,
-				'the WAL that it needs was removed') || '; its standby or subscription must be created again'
-			WHEN verdict = 'losing' THEN 'the next checkpoint may remove WAL that it needs'
-			WHEN standby THEN 'the limit is not known on a standby'
+			WHEN verdict = 'lost' THEN coalesce(haops_internal.msg('slot.invalidated', j ->> 'invalidation_reason'),
+				CASE WHEN (j ->> 'conflicting')::boolean THEN haops_internal.msg('slot.conflict') END,
+				haops_internal.msg('slot.wal_removed'))
+			WHEN verdict = 'losing' THEN haops_internal.msg('slot.losing')
+			WHEN standby THEN haops_internal.msg('slot.limit_unknown')
 			WHEN limit_bytes < 0 AND verdict = 'inactive' THEN
-				'max_slot_wal_keep_size sets no limit: the slot keeps WAL until the disk is full'
-			WHEN limit_bytes >= 0 AND rate IS NULL THEN 'the rate of WAL is not known'
+				haops_internal.msg('slot.no_limit')
+			WHEN limit_bytes >= 0 AND rate IS NULL THEN haops_internal.msg('slot.rate_unknown')
 		END AS note
 	FROM told;
+COMMENT ON VIEW haops_internal.replication_slots IS 'source of haops.replication_slots';
+GRANT SELECT ON haops_internal.replication_slots TO pg_monitor, haops_operator;
+
+CREATE VIEW haops.replication_slots AS
+	SELECT slot, kind, database, active, pid, state, severity, wal_status, retained_bytes, safe_bytes, time_to_loss,
+		confirmed_lsn, confirmed_lag_bytes, restart_lsn, xmin_age, catalog_xmin_age, inactive_since, temporary,
+		haops_internal.format_message(CASE state WHEN 'lost' THEN haops_internal.msg('slot.create_again', note)
+			ELSE note END) AS note
+	FROM haops_internal.replication_slots;
 COMMENT ON VIEW haops.replication_slots IS
 'replication slots with the WAL that they keep, and whether they lose WAL that is still needed';
 COMMENT ON COLUMN haops.replication_slots.slot IS 'name of the slot';
@@ -208,7 +221,7 @@ COMMENT ON COLUMN haops.wal_archiving.stats_reset IS 'time of the last reset of 
 
 -- ---- Conflicts with recovery ----
 
-CREATE VIEW haops.recovery_conflicts AS
+CREATE VIEW haops_internal.recovery_conflicts AS
 	WITH here AS MATERIALIZED (SELECT pg_catalog.pg_is_in_recovery() AS standby),
 	counted AS (
 		SELECT c.*, h.standby, (pg_catalog.to_jsonb(c) ->> 'confl_active_logicalslot')::bigint AS logical_slots
@@ -224,11 +237,18 @@ CREATE VIEW haops.recovery_conflicts AS
 		CASE WHEN standby THEN logical_slots END AS by_logical_slot,
 		pg_catalog.pg_stat_get_db_stat_reset_time(datid) AS stats_reset,
 		CASE
-			WHEN NOT standby THEN 'only standbys count conflicts: query this view there'
+			WHEN NOT standby THEN haops_internal.msg('conflict.primary')
 			WHEN confl_snapshot > 0 AND NOT pg_catalog.current_setting('hot_standby_feedback')::boolean THEN
-				'hot_standby_feedback is off: VACUUM on the primary removes rows that queries here still need'
+				haops_internal.msg('conflict.no_feedback')
 		END AS note
 	FROM counted;
+COMMENT ON VIEW haops_internal.recovery_conflicts IS 'source of haops.recovery_conflicts';
+GRANT SELECT ON haops_internal.recovery_conflicts TO pg_monitor, haops_operator;
+
+CREATE VIEW haops.recovery_conflicts AS
+	SELECT database, canceled, by_snapshot, by_lock, by_bufferpin, by_deadlock, by_tablespace, by_logical_slot,
+		stats_reset, haops_internal.format_message(note) AS note
+	FROM haops_internal.recovery_conflicts;
 COMMENT ON VIEW haops.recovery_conflicts IS
 'queries that this standby canceled because they conflicted with recovery, for each database';
 COMMENT ON COLUMN haops.recovery_conflicts.database IS 'name of the database';

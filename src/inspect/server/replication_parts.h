@@ -48,7 +48,7 @@ typedef struct HaReplication
 	HaTli primary_tli;
 	bool primary_heard; /* that is of now, or nearly */
 	HaUs primary_age_us;
-	const char *primary_note; /* why it is not heard */
+	const char *primary_note; /* why it is not heard: the code of a message */
 
 	int sender_count;
 	HaSender *sender;

@@ -126,7 +126,7 @@ look_at_self(HaReplication *replication)
 	replication->own_lsn = GetFlushRecPtr(&replication->primary_tli);
 	replication->primary_lsn = replication->own_lsn;
 	replication->primary_heard = !ha_preflight_member || ha_gate_look(&view) == HA_GATE_OPEN;
-	replication->primary_note = "this server has no lease, so another may be the leader: the lag is not known";
+	replication->primary_note = "lag.no_lease";
 }
 
 static void
@@ -136,10 +136,10 @@ look_at_leader(HaReplication *replication)
 	const HaHistoryEntry *entry;
 
 	replication->own_lsn = Max(ha_standby_flushed(NULL), GetXLogReplayRecPtr(NULL));
-	replication->primary_note = "the position of the primary is not known here: see upstream_lag_bytes";
+	replication->primary_note = "lag.primary_unknown";
 	if (replication->status == NULL)
 		return;
-	replication->primary_note = "there is no recent message from the leader: the lag is not known";
+	replication->primary_note = "lag.leader_silent";
 	entry = ha_history_last(&replication->status->config.history);
 	replication->primary_tli = entry != NULL ? entry->tli : 0;
 	if (last == NULL)

@@ -4,7 +4,7 @@ CREATE FUNCTION haops_internal.sequence_value(sequence oid, OUT last_value bigin
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED
 AS 'MODULE_PATHNAME', 'ha_api_sequence_value';
 COMMENT ON FUNCTION haops_internal.sequence_value(oid) IS
-'last value of a sequence; NULL with the reason if there is none, or if the sequence is locked';
+'last value of a sequence; NULL with the code of a message if there is none, or if the sequence is locked';
 
 CREATE FUNCTION haops_internal.column_in_children(parent oid, parent_attnum integer,
 	OUT child oid, OUT child_attnum integer)
@@ -25,7 +25,7 @@ COMMENT ON FUNCTION haops_internal.column_in_children(oid, integer) IS
 'a column in those partitions and children of its table that a foreign key may reference';
 GRANT EXECUTE ON FUNCTION haops_internal.column_in_children(oid, integer) TO pg_monitor, haops_operator;
 
-CREATE VIEW haops.sequences AS
+CREATE VIEW haops_internal.sequences AS
 	SELECT n.nspname AS schema, c.relname AS "sequence", c.oid AS relation,
 		CASE WHEN a.attnum IS NOT NULL THEN format('%I.%I.%I', tn.nspname, t.relname, a.attname) END AS "column",
 		v.last_value, l.largest AS "limit", s.seqincrement AS increment, s.seqcycle AS cycles,
@@ -35,27 +35,27 @@ CREATE VIEW haops.sequences AS
 			WHEN r.restarted AND v.last_value < l.start THEN 100 -- below what its column takes
 			ELSE round(100 * (v.last_value::numeric - l.start) / nullif(l.largest::numeric - l.start, 0), 2)
 		END AS percent,
-		CASE WHEN v.last_value IS NULL THEN v.reason
-			WHEN s.seqcycle AND l.largest = CASE WHEN s.seqincrement > 0 THEN s.seqmax ELSE s.seqmin END THEN 'cycles'
-				|| CASE WHEN EXISTS (SELECT FROM pg_catalog.pg_index i WHERE i.indrelid = a.attrelid AND i.indisunique
+		CASE WHEN v.last_value IS NULL THEN haops_internal.msg(v.reason)
+			WHEN s.seqcycle AND l.largest = CASE WHEN s.seqincrement > 0 THEN s.seqmax ELSE s.seqmin END
+				THEN CASE WHEN EXISTS (SELECT FROM pg_catalog.pg_index i WHERE i.indrelid = a.attrelid AND i.indisunique
 					AND i.indnkeyatts = 1 AND i.indkey[0] = a.attnum AND i.indpred IS NULL)
-					THEN ' into a unique column' ELSE '' END
-			WHEN o.retired THEN 'its column takes its values from elsewhere now'
+					THEN haops_internal.msg('sequence.cycles_unique') ELSE haops_internal.msg('sequence.cycles') END
+			WHEN o.retired THEN haops_internal.msg('sequence.retired')
 			WHEN a.attnum IS NULL AND s.seqmax > 2147483647 AND s.seqincrement > 0
 				AND v.last_value BETWEEN 1610612736 AND 2200000000
-				THEN 'its column is not known: if that is an integer, it ends at 2147483647'
-			WHEN r.restarted THEN 'it was restarted below zero: the values from its start on may be taken'
+				THEN haops_internal.msg('sequence.unknown_column')
+			WHEN r.restarted THEN haops_internal.msg('sequence.restarted')
 			WHEN s.seqincrement > 0 AND s.seqstart < -30000 AND v.last_value BETWEEN s.seqstart / 4 AND 0
-				THEN 'it nears zero: the values above may be taken'
+				THEN haops_internal.msg('sequence.nears_zero')
 			WHEN l.largest <> CASE WHEN s.seqincrement > 0 THEN s.seqmax ELSE s.seqmin END
-				THEN 'the type of the column ends before the sequence' || CASE WHEN a.atthasdef AND used.fed
+				THEN haops_internal.msg_join('; ', haops_internal.msg('sequence.narrow_column'),
+					CASE WHEN a.atthasdef AND used.fed
 					AND a.attrelid <> (SELECT min(d.refobjid) FROM pg_catalog.pg_depend d
 						WHERE (d.classid, d.objid, d.refclassid, d.deptype) = (c.tableoid, c.oid, c.tableoid, 'a'))
-					THEN '; the sequence belongs to another table: if nobody inserts into this one, DROP DEFAULT'
-					ELSE '' END
+					THEN haops_internal.msg('sequence.other_table') END)
 			WHEN 20 IN (a.atttypid, (SELECT t.typbasetype FROM pg_catalog.pg_type t WHERE t.oid = a.atttypid))
 				AND (s.seqtypid <> 20 OR s.seqincrement > 0 AND s.seqmax < 9223372036854775807)
-				THEN 'the sequence ends before the column: ALTER SEQUENCE can widen it' END AS note
+				THEN haops_internal.msg('sequence.narrow_sequence') END AS note
 	FROM pg_catalog.pg_sequence s
 	JOIN pg_catalog.pg_class c ON c.oid = s.seqrelid
 		AND (c.relpersistence <> 't' OR c.relnamespace = pg_catalog.pg_my_temp_schema())
@@ -153,6 +153,13 @@ CREATE VIEW haops.sequences AS
 				ELSE greatest(s.seqmin, -w.most - 1)
 			END AS largest) AS l
 	ORDER BY percent DESC NULLS LAST;
+COMMENT ON VIEW haops_internal.sequences IS 'source of haops.sequences';
+GRANT SELECT ON haops_internal.sequences TO pg_monitor, haops_operator;
+
+CREATE VIEW haops.sequences AS
+	SELECT schema, sequence, relation, "column", last_value, "limit", increment, cycles, percent,
+		haops_internal.format_message(note) AS note
+	FROM haops_internal.sequences;
 COMMENT ON VIEW haops.sequences IS 'how much of each sequence is used, with respect to the type of its column';
 COMMENT ON COLUMN haops.sequences.schema IS 'schema of the sequence';
 COMMENT ON COLUMN haops.sequences."sequence" IS 'name of the sequence';

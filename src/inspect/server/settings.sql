@@ -64,19 +64,17 @@ COMMENT ON FUNCTION haops_internal.settings_take() IS
 'stores the settings of this server; the monitor then asks the other members';
 
 CREATE VIEW haops_internal.settings_not_compared AS
-	SELECT text 'the settings of the members have not been compared in the last hour: pg_haops config diff shows them'
-		AS why
+	SELECT haops_internal.msg('setting.not_compared') AS why
 	WHERE (SELECT pg_catalog.count(*) FROM haops_internal.data_members()) > 1 AND NOT EXISTS (
 		SELECT FROM haops_internal.member_settings WHERE taken_at > pg_catalog.now() - interval '1 h')
 	UNION ALL
-	SELECT pg_catalog.string_agg(member, ' ') || ' gave no settings at the last sample: '
-		'pg_haops config diff compares them now'
+	SELECT haops_internal.msg('setting.no_answer', pg_catalog.string_agg(member, ' '))
 	FROM haops_internal.member_settings WHERE fault IS NOT NULL HAVING pg_catalog.count(*) > 0;
 COMMENT ON VIEW haops_internal.settings_not_compared IS 'has a row when an empty haops.settings_drift means nothing';
 COMMENT ON COLUMN haops_internal.settings_not_compared.why IS 'the reason, and what to do';
 GRANT SELECT ON haops_internal.settings_not_compared TO pg_monitor, haops_operator;
 
-CREATE VIEW haops.settings_drift WITH (security_barrier) AS
+CREATE VIEW haops_internal.settings_drift WITH (security_barrier) AS
 	WITH heard AS (		-- what a silent member has said is old
 		SELECT * FROM haops_internal.member_settings m WHERE m.fault IS NULL),
 	named AS (
@@ -92,15 +90,21 @@ CREATE VIEW haops.settings_drift WITH (security_barrier) AS
 		HAVING pg_catalog.count(DISTINCT n.value) > 1 OR n.name !~ '\.'
 			AND pg_catalog.count(*) < (SELECT pg_catalog.count(m.settings) FROM heard m))
 	SELECT d.name, s.unit, d.values, s.context,
-		CASE WHEN d.not_everywhere THEN 'some members do not have this setting: their versions differ'
+		CASE WHEN d.not_everywhere THEN haops_internal.msg('setting.not_everywhere')
 			WHEN d.name IN ('max_connections', 'max_worker_processes', 'max_wal_senders',
 				'max_prepared_transactions', 'max_locks_per_transaction', 'wal_level') THEN
-				'replay pauses on a standby with a lower value than the primary''s'
-			ELSE 'a failover changes it for all clients' END AS note,
+				haops_internal.msg('setting.pauses_replay')
+			ELSE haops_internal.msg('setting.changes_on_failover') END AS note,
 		(SELECT pg_catalog.min(m.taken_at) FROM heard m) AS taken_at
 	FROM differing d LEFT JOIN pg_catalog.pg_settings s ON s.name = d.name
 	-- pg_settings shows a user what SHOW tells him.
 	WHERE s.name IS NOT NULL OR pg_catalog.pg_has_role('pg_read_all_settings', 'USAGE');
+COMMENT ON VIEW haops_internal.settings_drift IS 'source of haops.settings_drift';
+GRANT SELECT ON haops_internal.settings_drift TO pg_monitor, haops_operator;
+
+CREATE VIEW haops.settings_drift WITH (security_barrier) AS
+	SELECT name, unit, "values", context, haops_internal.format_message(note) AS note, taken_at
+	FROM haops_internal.settings_drift;
 COMMENT ON VIEW haops.settings_drift IS 'settings that differ between the members that answer';
 COMMENT ON COLUMN haops.settings_drift.name IS 'name of the setting';
 COMMENT ON COLUMN haops.settings_drift.unit IS 'unit of the values';

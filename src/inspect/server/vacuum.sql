@@ -61,11 +61,11 @@ LANGUAGE C STABLE STRICT PARALLEL RESTRICTED COST 1000 AS 'MODULE_PATHNAME', 'ha
 COMMENT ON FUNCTION haops_internal.seems_emptied(oid) IS
 'whether the table, or one of its partitions, is empty or tiny for now, by a sample';
 
-CREATE FUNCTION haops_internal.emptied_note(relation oid) RETURNS text
+CREATE FUNCTION haops_internal.emptied_note(relation oid) RETURNS jsonb
 LANGUAGE sql STABLE STRICT PARALLEL RESTRICTED
 SET search_path = pg_catalog, pg_temp
 AS $$
-	SELECT 'it or a partition is locked, or seems tiny, which the planner would learn: wait if it is to be filled'
+	SELECT haops_internal.msg('vacuum.emptied')
 	WHERE haops_internal.seems_emptied(relation)
 $$;
 COMMENT ON FUNCTION haops_internal.emptied_note(oid) IS 'why a finding has no ANALYZE, VACUUM or index as its fix';
@@ -89,7 +89,7 @@ CREATE VIEW haops_internal.uncounted_table AS
 COMMENT ON VIEW haops_internal.uncounted_table IS 'the largest tables that only look new: a sample finds rows in them';
 GRANT SELECT ON haops_internal.new_table, haops_internal.uncounted_table TO pg_monitor, haops_operator;
 
-CREATE VIEW haops.autovacuum_queue AS
+CREATE VIEW haops_internal.autovacuum_queue AS
 	SELECT q.schema, q."table", q.relation, q.due, q.enabled, q.dead_rows, q.dead_limit::bigint AS dead_limit,
 		round(q.dead_rows / nullif(round(q.dead_limit::numeric, 2), 0), 2) AS dead_ratio,
 		q.last_vacuum, q.last_analyze,
@@ -106,12 +106,12 @@ CREATE VIEW haops.autovacuum_queue AS
 				CASE WHEN c.relkind = 'p' AND s.last_analyze IS NULL AND c.reltuples < 0 AND c.relhassubclass
 					THEN 'analyze by hand' END],
 				NULL) AS due,
-			CASE WHEN c.relkind = 'p' THEN 'autovacuum does not analyze partitioned tables'
+			CASE WHEN c.relkind = 'p' THEN haops_internal.msg('vacuum.partitioned')
 				WHEN s.dead_rows IS NULL AND c.oid >= 16384
-					THEN 'statistics were lost in a crash or by a reset: not known until the next VACUUM'
-				WHEN c.relkind = 't' AND NOT l.enabled THEN 'autovacuum is off for its TOAST table'
-				WHEN c.relkind = 't' THEN 'its TOAST table'
-				WHEN NOT l.enabled THEN 'autovacuum is off' END AS note
+					THEN haops_internal.msg('vacuum.statistics_lost')
+				WHEN c.relkind = 't' AND NOT l.enabled THEN haops_internal.msg('vacuum.toast_disabled')
+				WHEN c.relkind = 't' THEN haops_internal.msg('vacuum.toast')
+				WHEN NOT l.enabled THEN haops_internal.msg('vacuum.disabled') END AS note
 		FROM pg_catalog.pg_class c
 		JOIN haops_internal.autovacuum_limits() l ON l.relation = c.oid
 		LEFT JOIN pg_catalog.pg_class m ON c.relkind = 't' AND m.reltoastrelid = c.oid
@@ -134,7 +134,14 @@ CREATE VIEW haops.autovacuum_queue AS
 		WHERE c.relpersistence <> 't') AS q
 	LEFT JOIN pg_catalog.pg_stat_progress_vacuum p ON p.relid = q.relation
 		AND p.datname = pg_catalog.current_database()
-	WHERE q.due <> '{}' OR p.pid IS NOT NULL OR (q.dead_rows IS NULL AND q.note LIKE 'statistics%');
+	WHERE q.due <> '{}' OR p.pid IS NOT NULL OR (q.dead_rows IS NULL AND q.note ->> 0 = 'vacuum.statistics_lost');
+COMMENT ON VIEW haops_internal.autovacuum_queue IS 'source of haops.autovacuum_queue';
+GRANT SELECT ON haops_internal.autovacuum_queue TO pg_monitor, haops_operator;
+
+CREATE VIEW haops.autovacuum_queue AS
+	SELECT schema, "table", relation, due, enabled, dead_rows, dead_limit, dead_ratio, last_vacuum, last_analyze, pid,
+		phase, scanned_percent, haops_internal.format_message(note) AS note
+	FROM haops_internal.autovacuum_queue;
 COMMENT ON VIEW haops.autovacuum_queue IS 'tables that need a VACUUM or ANALYZE by the rules of autovacuum';
 COMMENT ON COLUMN haops.autovacuum_queue.schema IS 'schema of the table';
 COMMENT ON COLUMN haops.autovacuum_queue."table" IS 'name of the table; for a TOAST table, the one that it belongs to';

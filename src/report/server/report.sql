@@ -14,30 +14,17 @@ $$;
 COMMENT ON FUNCTION haops_internal.report_text(text, boolean) IS 'a text in which nothing is HTML, or Markdown';
 
 CREATE FUNCTION haops_internal.report_word(word text, zh boolean) RETURNS text
-LANGUAGE sql IMMUTABLE PARALLEL SAFE
+LANGUAGE sql STABLE PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp
 AS $$
-	SELECT coalesce(CASE WHEN zh THEN '{"member": "成员", "role": "角色", "state": "状态", "sync": "同步", "address": "地址",
-		"time": "时间", "message": "说明", "severity": "级别", "duration": "时长", "lag": "延迟", "name": "名称",
-		"kind": "类型", "size": "大小", "used": "已用", "limit": "上限", "active": "活动", "idle": "空闲", "pid": "进程",
-		"application": "应用", "blocked": "阻塞数", "statement": "语句", "calls": "次数", "mean_ms": "平均毫秒",
-		"plan": "计划", "path": "路径", "free": "剩余", "full_in_days": "预计写满（天）", "rows": "行数",
-		"reclaimable": "可回收", "dead_rows": "死行", "last_vacuum": "上次清理", "age": "年龄", "archive": "归档",
-		"waiting": "等待", "checkpoints": "检查点", "early": "提前触发", "critical": "严重", "warning": "警告",
-		"info": "提示", "not checked": "未检查", "new": "新增", "gone": "已消失", "fix": "修复", "undo": "撤销",
-		"None.": "无。", "Findings": "发现的问题", "Not checked": "未能检查的项目", "Inspection report": "巡检报告",
-		"Gone since the last report": "自上次报告以来已消失", "Something needs attention now": "有问题需要立即处理",
-		"Running, with warnings": "运行中，有警告", "All is well": "一切正常", "database": "数据库",
-		"Nothing was found, but not all was checked": "未发现问题，但有项目未能检查",
-		"idle_in_transaction": "事务中空闲", "share": "占比",
-		"last report": "上次报告", "curve": "数值", "highest": "最高"}'::json ->> word END, replace(word, '_', ' '))
+	SELECT haops_internal.format_message(haops_internal.msg(word), zh)
 $$;
-COMMENT ON FUNCTION haops_internal.report_word(text, boolean) IS 'a word of the report in its language';
+COMMENT ON FUNCTION haops_internal.report_word(text, boolean) IS 'the text of a message without arguments';
 
 -- ---- Sections ----
 
 CREATE FUNCTION haops_internal.report_curve(points json, zh boolean) RETURNS text
-LANGUAGE sql IMMUTABLE PARALLEL SAFE
+LANGUAGE sql STABLE PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp
 AS $$
 	SELECT format('<figure><svg viewBox="0 0 %s 100" preserveAspectRatio="none"><polyline points="%s"/></svg>'
@@ -63,11 +50,12 @@ $$;
 COMMENT ON FUNCTION haops_internal.report_cell(text, text, boolean) IS 'one cell of a table';
 
 CREATE FUNCTION haops_internal.report_table(lines json, html boolean, zh boolean) RETURNS text
-LANGUAGE sql IMMUTABLE PARALLEL SAFE
+LANGUAGE sql STABLE PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp
 AS $$
 	SELECT CASE WHEN json_array_length(lines) = 0 THEN
-			format(CASE WHEN html THEN '<p class="none">%s</p>' ELSE E'%s\n' END, haops_internal.report_word('None.',
+			format(CASE WHEN html THEN '<p class="none">%s</p>' ELSE E'%s\n' END,
+				haops_internal.report_word('report.none',
 				zh))
 		WHEN html AND lines -> 1 -> 'curve' IS NOT NULL THEN haops_internal.report_curve(lines, zh)
 		WHEN NOT html AND lines -> 0 -> 'plan' IS NOT NULL THEN ( -- a cell of Markdown has one line
@@ -77,11 +65,12 @@ AS $$
 		WHEN html THEN format('<div class="table"><table><tr>%s</tr>%s</table></div>', head.cells, body.cells)
 		ELSE format(E'|%s\n|%s\n%s', head.cells, repeat('---|', head.count::integer), body.cells) END
 	FROM (SELECT count(*), string_agg(format(CASE WHEN html THEN '<th>%s</th>' ELSE ' %s |' END,
-			haops_internal.report_text(haops_internal.report_word(CASE WHEN k <> 'share' OR NOT html THEN k END, zh),
-				html)), '' ORDER BY n) AS cells
+			haops_internal.report_text(haops_internal.report_word(
+				CASE WHEN k <> 'share' OR NOT html THEN replace(k, '_', ' ') END, zh), html)), '' ORDER BY n) AS cells
 		FROM json_object_keys(lines -> 0) WITH ORDINALITY AS e (k, n)) AS head,
 		(SELECT string_agg(format(CASE WHEN html THEN E'<tr>%s</tr>\n' ELSE E'|%s\n' END,
-			(SELECT string_agg(haops_internal.report_cell(k, v, html), '' ORDER BY m)
+			(SELECT string_agg(haops_internal.report_cell(k, CASE WHEN (k, v) = ('member', 'this server')
+					THEN haops_internal.report_word(v, zh) ELSE v END, html), '' ORDER BY m)
 				FROM json_each_text(line) WITH ORDINALITY AS c (k, v, m))), '' ORDER BY n) AS cells
 		FROM json_array_elements(lines) WITH ORDINALITY AS e (line, n)) AS body
 $$;
@@ -100,8 +89,9 @@ COMMENT ON FUNCTION haops_internal.report_panel(text, text, boolean) IS
 -- ---- The members' parts as one ----
 
 -- What the leader finds in the data, its standbys find too: a finding is listed once, with the members that have it.
--- A finding is gone only when its check was made this time, on all members.
-CREATE FUNCTION haops_internal.report_merge(parts json, previous json) RETURNS json
+-- A finding is gone only when its check was made this time, on all members. The English name of its object is its
+-- key in either language; in Chinese, `label` is shown instead.
+CREATE FUNCTION haops_internal.report_merge(parts json, previous json, zh boolean DEFAULT false) RETURNS json
 LANGUAGE sql STABLE STRICT PARALLEL RESTRICTED
 SET search_path = pg_catalog, pg_temp
 SET datestyle = 'ISO'
@@ -114,32 +104,31 @@ AS $$
 			row_number() OVER (PARTITION BY part.n, "check", severity, object ORDER BY ordinality) AS nth,
 			CASE WHEN "check" IN ('replication_lag', 'fence', 'disk_space', 'disk_growth', 'connections',
 				 'checksum_failures',
-				'recovery_conflicts', 'temporary_files', 'settings_pending') THEN finding END AS own, -- of one server
-			-- One object can have several findings of a check.
-			coalesce(f.about, CASE WHEN "check" = 'activity'
-					THEN substring(finding FROM 'deadlocks|shared buffers|rolled back|temporary files')
-				WHEN "check" IN ('unindexed_foreign_keys', 'constraints_not_valid', 'disabled_triggers')
-					THEN substring(finding
-						FROM '(?:key|^constraint|of constraint|^trigger(?! of )) ((?:"[^"]*")+|[^ :]+)') END) AS which
-		FROM part, LATERAL (SELECT (p -> 'sections' ->> '35')::jsonb) AS kept (lines),
-			ROWS FROM (jsonb_to_recordset((p -> 'findings')::jsonb
-				|| CASE jsonb_typeof(lines) WHEN 'array' THEN lines ELSE '[]' END) AS ("check" text, severity text,
-					object text,
-			finding text, why text, fix text, undo text, about text)) WITH ORDINALITY AS f),
+				'recovery_conflicts', 'temporary_files', 'settings_pending') THEN finding END AS own -- of one server
+		FROM part, LATERAL (SELECT jsonb_agg(line || jsonb_build_object('chinese', lines_zh -> (m::int - 1)) ORDER BY m)
+				FROM CAST(p -> 'sections' ->> '35_zh' AS jsonb) AS lines_zh,
+					jsonb_path_query((p -> 'sections' ->> '35')::jsonb, 'strict $[*]', silent => true)
+					WITH ORDINALITY AS e (line, m)) AS kept (lines),
+			ROWS FROM (jsonb_to_recordset((p -> 'findings')::jsonb || coalesce(lines, '[]')) AS ("check" text,
+				severity text, object text, finding text, why text, fix text, undo text, about text, rule text,
+				more bigint, chinese jsonb)) WITH ORDINALITY AS f),
 	earlier AS (
 		SELECT * FROM json_to_recordset(previous -> 'findings')
-			AS ("check" text, object text, about text, members text)),
+			AS ("check" text, object text, about text, members text, label text)),
 	finding AS (
 		SELECT DISTINCT ON ("check", severity, object, nth, own) "check", severity, object, finding, why,
 			-- It is read hours later. And a member may have used an index since the last sample.
 			CASE WHEN fix !~ '^SELECT pg_terminate_backend' AND ("check" <> 'unused_indexes'
 				OR count(*) OVER (PARTITION BY "check", object) = (SELECT count(*) FROM part)) THEN fix END AS fix,
-			undo, which AS about, n, ordinality,
+			undo, about, n, ordinality,
+			jsonb_strip_nulls(jsonb_build_object('more', more) || CASE WHEN zh THEN jsonb_build_object(
+				'label', chinese -> 'object', 'finding', chinese -> 'finding', 'why', chinese -> 'why')
+				ELSE '{}' END) AS shown,
 			string_agg(member, ', ') OVER (PARTITION BY "check", severity, object, nth, own ORDER BY n
 				ROWS BETWEEN UNBOUNDED PRECEDING AND UNBOUNDED FOLLOWING) AS members,
 			previous ->> 'time' IS NOT NULL AND bool_or(NOT EXISTS (SELECT FROM earlier o
 				WHERE o."check" = seen."check" AND (o.object IS NULL -- that list was cut
-					OR o.object = seen.object AND (o.about <> which) IS NOT true
+					OR o.object = seen.object AND (o.about <> seen.about) IS NOT true
 					AND (own IS NULL OR member = ANY (string_to_array(o.members, ', ')) IS NOT false))))
 				OVER (PARTITION BY "check", severity, object, nth, own) AS new
 		-- Of these a standby has other figures, or an older catalog.
@@ -148,27 +137,31 @@ AS $$
 				'constraints_not_valid', 'disabled_triggers')
 			OR NOT EXISTS (SELECT FROM part WHERE (p ->> 'leads')::boolean))
 			AND CASE WHEN "check" = 'alerts' THEN NOT EXISTS (SELECT FROM seen s
-				WHERE s."check" = haops_internal.report_check_of(substr(seen.object, length('alert ') + 1))
+				WHERE s."check" = haops_internal.report_check_of(seen.rule)
 					AND s.leads AND s.severity IN ('critical', seen.severity)) ELSE true END
 		ORDER BY "check", severity, object, nth, own, leads DESC, n),
 	section AS (
-		SELECT s.*, part.member, part.n, (p -> 'sections' ->> s.number::text)::json AS lines
+		SELECT s.*, part.member, part.n, coalesce(CASE WHEN zh THEN p -> 'sections' ->> (s.number || '_zh') END,
+			p -> 'sections' ->> s.number::text)::json AS lines
 		FROM haops_internal.report_sections() s JOIN part ON p -> 'sections' ->> s.number::text IS NOT NULL),
 	unchecked AS (
-		SELECT member, NULL AS name, p ->> 'error' AS message FROM part WHERE p ->> 'error' IS NOT NULL
+		SELECT member, NULL AS name, coalesce(haops_internal.report_word(p ->> 'code', zh), p ->> 'error') AS message,
+			NULL::integer AS section
+		FROM part WHERE coalesce(p ->> 'code', p ->> 'error') IS NOT NULL
 		UNION ALL
-		SELECT NULL, NULL, 'no leader was asked: all that it alone tells is missing'
+		SELECT NULL, NULL, haops_internal.report_word('report.no_leader', zh), NULL
 		WHERE NOT EXISTS (SELECT FROM part WHERE (p ->> 'leads')::boolean)
 		UNION ALL
-		SELECT string_agg(member, ', '), "check", concat_ws(': ', object, finding) FROM seen
-		WHERE severity = 'not checked'
-			AND finding !~ '^not checked because this server is a [a-z]+: run it on the' GROUP BY 2, 3
+		SELECT string_agg(member, ', '), "check", CASE WHEN zh AND chinese IS NOT NULL
+			THEN concat_ws('：', chinese ->> 'object', chinese ->> 'finding') ELSE concat_ws(': ', object, finding) END,
+				NULL
+		FROM seen WHERE severity = 'not checked' GROUP BY 2, 3
 		UNION ALL
-		SELECT string_agg(member, ', '), title, lines #>> '{}' FROM section WHERE json_typeof(lines) = 'string'
-			GROUP BY 2, 3
+		SELECT string_agg(member, ', '), haops_internal.report_word(title, zh), lines #>> '{}', number
+		FROM section WHERE json_typeof(lines) = 'string' GROUP BY 2, 3, 4
 		UNION ALL
-		SELECT NULL, 'other_databases', left(haops_internal.readable(string_agg(datname, ', ' ORDER BY datname)), 1000)
-			|| ': their tables, indexes and sequences; pg_haops report --database NAME looks at one'
+		SELECT NULL, 'other_databases', haops_internal.format_message(haops_internal.msg('report.other_databases',
+			left(haops_internal.readable(string_agg(datname, ', ' ORDER BY datname)), 1000)), zh), NULL
 		FROM pg_database WHERE datallowconn AND datname NOT IN (current_database(), 'postgres', 'template1',
 			coalesce(current_setting('pg_haops.database', true), ''), 'haops_bench') HAVING count(*) > 0)
 	SELECT json_build_object('cluster', current_setting('cluster_name'), 'database', current_database(),
@@ -179,14 +172,16 @@ AS $$
 				to_char(now() AT TIME ZONE 'UTC' - interval '7 days', 'YYYY-MM-DD HH24:MI:SS+00'))
 			FROM section WHERE number IN (20, 30) AND json_typeof(lines) = 'array' HAVING count(*) < 2),
 		'leader', (SELECT min(member) FROM part WHERE (p ->> 'leads')::boolean),
-		'complete', NOT EXISTS (SELECT FROM unchecked WHERE name IS NULL OR name ~ '^([a-z]|Alerts,)'
+		'complete', NOT EXISTS (SELECT FROM unchecked WHERE name IS NULL OR section = 35 OR section IS NULL
 			AND name <> 'client_authentication') AND EXISTS (SELECT FROM part
 			WHERE (p ->> 'leads')::boolean),
-		'findings', (SELECT coalesce(json_agg(to_jsonb(f) - '{n,ordinality}'::text[]
+		'findings', (SELECT coalesce(json_agg(to_jsonb(f) - '{n,ordinality,shown}'::text[] || shown
 			ORDER BY array_position('{critical,warning,info}', severity), n, ordinality), '[]') FROM finding f),
 		'gone', (SELECT coalesce(json_agg(json_build_object('name', o."check",
-				'message', concat_ws(': ', o.object, o.about))), '[]')
-			FROM (SELECT DISTINCT "check", object, CASE WHEN "check" <> 'alerts' THEN about END AS about FROM earlier) o
+				'message', concat_ws(': ', coalesce(o.label, o.object),
+					haops_internal.report_word(o.about, zh AND o."check" = 'activity')))), '[]')
+			FROM (SELECT DISTINCT "check", object, CASE WHEN "check" <> 'alerts' THEN about END AS about,
+				CASE WHEN zh THEN label END AS label FROM earlier) o
 			WHERE NOT EXISTS (SELECT FROM finding f WHERE f."check" = o."check"
 					AND (f.object = o.object AND (f.about <> o.about) IS NOT true OR f.object IS NULL))
 				AND (o."check" NOT IN ('autovacuum', 'unused_indexes', 'checkpoints') -- its counters may be new
@@ -205,53 +200,52 @@ AS $$
 						WHERE relkind = 'r' AND reltuples < 0) -- it is not sampled while somebody writes
 					WHEN 'autovacuum' THEN o.object NOT IN (SELECT format('%I.%I', schema, "table")
 						FROM haops.autovacuum_queue WHERE pid IS NOT NULL) -- that VACUUM may yet be canceled
-					WHEN 'replication_lag' THEN o.object !~ '^standby ' -- one that has left is no less behind
-						OR o.object IN (SELECT format('standby %I', standby) FROM haops.replication_lag) ELSE true END
+					WHEN 'replication_lag' THEN o.object = 'this server' -- one that has left is no less behind
+						OR o.object IN (SELECT haops_internal.format_message(haops_internal.msg('object.standby',
+							standby))
+							FROM haops.replication_lag) ELSE true END
 				AND NOT EXISTS (SELECT FROM seen s WHERE o."check" = 'alerts' AND s.object = o.object)
 				AND o."check" NOT IN ('checksum_failures', 'discarded') -- to forget them mends nothing
 				AND o.object IS NOT NULL AND NOT EXISTS (SELECT FROM unchecked u WHERE coalesce(u.name,
-					o."check") = o."check" OR u.name ~ '^Alerts,' AND o."check" IN ('alerts', 'backups'))),
+					o."check") = o."check" OR u.section = 35 AND o."check" IN ('alerts', 'backups'))),
 		'sections', (SELECT json_agg(s ORDER BY number) FROM (
-			SELECT number, title, CASE WHEN getdatabaseencoding() IN ('UTF8', 'SQL_ASCII')
-				THEN title_zh END AS title_zh,
+			SELECT number, haops_internal.report_word(title, false) AS title,
+				CASE WHEN getdatabaseencoding() IN ('UTF8', 'SQL_ASCII')
+					THEN haops_internal.report_word(title, true) END AS title_zh,
 				coalesce(json_agg(CASE WHEN each
 				THEN ('{"member":' || to_json(member) || ',' || substr(line::text, 2))::json ELSE line END ORDER BY n,
 					m)
 				FILTER (WHERE line IS NOT NULL), '[]') AS rows
 			FROM (SELECT * FROM section WHERE json_typeof(lines) = 'array' AND number <> 35) a
 			LEFT JOIN LATERAL json_array_elements(lines) WITH ORDINALITY AS e (line, m) ON true GROUP BY 1, 2, 3) s),
-		'not_checked', (SELECT coalesce(json_agg(u), '[]') FROM (TABLE unchecked UNION ALL
-			SELECT DISTINCT NULL, "check", 'its list is cut: what is new or gone is not known'
+		'not_checked', (SELECT coalesce(json_agg(u), '[]') FROM (SELECT member, name, message FROM unchecked UNION ALL
+			SELECT DISTINCT NULL, "check", haops_internal.report_word('report.list_cut', zh)
 			FROM (SELECT "check", object FROM finding UNION ALL SELECT "check", object FROM earlier) c
 			WHERE object IS NULL AND previous ->> 'time' IS NOT NULL) u),
 		'free', (SELECT json_object_agg(member, p -> 'free') FROM part))
 $$;
-COMMENT ON FUNCTION haops_internal.report_merge(json, json) IS 'the report as JSON';
+COMMENT ON FUNCTION haops_internal.report_merge(json, json, boolean) IS 'the report as JSON';
 
 -- ---- The document ----
 
-CREATE FUNCTION haops_internal.report_finding(finding text, zh boolean) RETURNS text
-LANGUAGE sql IMMUTABLE PARALLEL SAFE
-SET search_path = pg_catalog, pg_temp
-AS $$ SELECT CASE WHEN zh THEN haops_internal.report_chinese(finding) ELSE finding END $$;
-COMMENT ON FUNCTION haops_internal.report_finding(text, boolean) IS 'the words of a finding in the report''s language';
-
 CREATE FUNCTION haops_internal.report_findings(findings json, html boolean, zh boolean) RETURNS text
-LANGUAGE sql IMMUTABLE PARALLEL SAFE
+LANGUAGE sql STABLE PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp
 SET standard_conforming_strings = on
 AS $$
 	SELECT string_agg(format(CASE WHEN html
 			THEN E'<div class="finding"><b class="%1$s">%2$s</b> <b>%3$s</b> <small>%4$s</small><p>%5$s</p>'
 				'<p class="soft">%6$s</p>%7$s</div>\n'
+			WHEN zh THEN E'- **%2$s** %3$s (%4$s)：%5$s。%6$s%7$s\n'
 			ELSE E'- **%2$s** %3$s (%4$s): %5$s. %6$s%7$s\n' END,
 		CASE WHEN severity IN ('critical', 'warning') THEN severity ELSE 'info' END,
 		haops_internal.report_text(haops_internal.report_word(severity, zh), html),
-		haops_internal.report_text(haops_internal.report_finding(object, zh), html),
-		haops_internal.report_text(concat_ws(', ', "check", members,
+		haops_internal.report_text(coalesce(label, object), html),
+		haops_internal.report_text(concat_ws(', ', "check",
+			haops_internal.report_word(members, zh AND members = 'this server'),
 			CASE WHEN new THEN haops_internal.report_word('new', zh) END), html),
-		haops_internal.report_text(haops_internal.report_finding(finding, zh), html),
-		haops_internal.report_text(haops_internal.report_finding(why, zh), html),
+		haops_internal.report_text(finding, html),
+		haops_internal.report_text(why, html),
 		(SELECT string_agg(format(CASE WHEN html THEN '<code>-- %s&#10;%s;</code>'
 				ELSE E'\n\n  %s:\n\n      %s;' END, haops_internal.report_word(w, zh),
 			CASE WHEN html THEN haops_internal.report_text(rtrim(s, ';'), true)
@@ -260,7 +254,7 @@ AS $$
 				AND (html OR concat(fix, undo) !~ '\r' AND concat(fix, undo) !~ '^[^"]*("[^"\n]*"[^"]*)*"[^"]*\n'))),
 		'' ORDER BY ordinality)
 	FROM ROWS FROM (json_to_recordset(findings) AS ("check" text, severity text, object text, finding text, why text,
-		fix text, undo text, members text, new boolean)) WITH ORDINALITY AS f
+		fix text, undo text, members text, new boolean, label text)) WITH ORDINALITY AS f
 $$;
 COMMENT ON FUNCTION haops_internal.report_findings(json, boolean, boolean) IS 'each with its figure, why, fix and undo';
 
@@ -279,25 +273,36 @@ $$;
 COMMENT ON FUNCTION haops_internal.report_frame(text, text, boolean) IS
 'the page around it, with the style of the web page';
 
-CREATE FUNCTION haops_internal.report_head(report json, html boolean, zh boolean) RETURNS text
+CREATE FUNCTION haops_internal.report_lights(report json, OUT s text, OUT n bigint, OUT count numeric)
+RETURNS SETOF record
+LANGUAGE sql IMMUTABLE PARALLEL SAFE ROWS 4
+SET search_path = pg_catalog, pg_temp
+AS $$
+	SELECT s, n, (SELECT coalesce(sum(coalesce((f ->> 'more')::bigint, 1)), 0)
+		FROM json_array_elements(report -> 'findings') f WHERE f ->> 'severity' = s)
+	FROM unnest('{critical,warning,info}'::text[]) WITH ORDINALITY AS e (s, n)
+	UNION ALL
+	SELECT 'not checked', 4, json_array_length(report -> 'not_checked')
+$$;
+COMMENT ON FUNCTION haops_internal.report_lights(json) IS 'each severity, its rank and its number of findings';
+
+CREATE FUNCTION haops_internal.report_verdict(report json, OUT level text, OUT mark text, OUT words text)
 LANGUAGE sql IMMUTABLE PARALLEL SAFE
+SET search_path = pg_catalog, pg_temp
+AS $$
+	SELECT level, mark, words FROM (VALUES
+		(1, 'critical', '&#9632;', 'report.critical'), (2, 'warning', '&#9650;', 'report.warning'),
+		(3, 'warning', '&#9650;', 'report.incomplete'), (4, 'ok', '&#9679;', 'report.ok')) AS v (n, level, mark, words)
+	WHERE n = coalesce((SELECT min(n) FROM haops_internal.report_lights(report) WHERE n < 3 AND count > 0),
+		3 + (report ->> 'complete')::boolean::int)
+$$;
+COMMENT ON FUNCTION haops_internal.report_verdict(json) IS 'the style, the symbol and the code of the headline';
+
+CREATE FUNCTION haops_internal.report_head(report json, html boolean, zh boolean) RETURNS text
+LANGUAGE sql STABLE PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp
 SET standard_conforming_strings = on
 AS $$
-	WITH light AS (
-		SELECT s, n, (SELECT coalesce(sum(CASE WHEN f ->> 'object' IS NULL
-				THEN substring(f ->> 'finding' FROM '^and (\d+) more$')::bigint ELSE 1 END), 0)
-			FROM json_array_elements(report -> 'findings') f WHERE f ->> 'severity' = s) AS count
-		FROM unnest('{critical,warning,info}'::text[]) WITH ORDINALITY AS e (s, n)
-		UNION ALL
-		SELECT 'not checked', 4, json_array_length(report -> 'not_checked')),
-	verdict AS (
-		SELECT * FROM (VALUES (1, 'critical', '&#9632;', 'Something needs attention now'),
-			(2, 'warning', '&#9650;', 'Running, with warnings'),
-			(3, 'warning', '&#9650;', 'Nothing was found, but not all was checked'),
-			(4, 'ok', '&#9679;', 'All is well')) AS v (n, level, mark, words)
-		WHERE n = coalesce((SELECT min(n) FROM light WHERE n < 3 AND count > 0),
-			3 + (report ->> 'complete')::boolean::int))
 	SELECT format(CASE WHEN html THEN E'<div class="verdict"><span class="%1$s">%2$s</span><h1>%3$s</h1>'
 			'<p>%4$s</p></div>\n'
 			'<section class="panel lights">%5$s</section>\n' ELSE E'**%3$s.** %4$s\n\n%5$s' END,
@@ -308,8 +313,8 @@ AS $$
 		(SELECT string_agg(format(CASE WHEN html THEN '<span class="%s"><b>%s</b>%s</span>' ELSE E'- %2$s %3$s\n' END,
 			CASE WHEN n < 3 AND count > 0 THEN s ELSE 'soft' END, count, haops_internal.report_word(s, zh)), ''
 				ORDER BY n)
-			FROM light))
-	FROM verdict
+			FROM haops_internal.report_lights(report)))
+	FROM haops_internal.report_verdict(report)
 $$;
 COMMENT ON FUNCTION haops_internal.report_head(json, boolean, boolean) IS 'the verdict and the traffic lights';
 
@@ -320,11 +325,11 @@ SET search_path = pg_catalog, pg_temp
 SET standard_conforming_strings = on
 AS $$
 DECLARE
-	report pg_catalog.json := haops_internal.report_merge(parts, previous);
+	report pg_catalog.json := haops_internal.report_merge(parts, previous, language = 'zh' AND format <> 'json');
 	html boolean := format = 'html';
 	zh boolean := language = 'zh';
 	title pg_catalog.text := haops_internal.report_text(concat_ws(': ', nullif(report ->> 'cluster', ''),
-		haops_internal.report_word('Inspection report', zh)), html);
+		haops_internal.report_word('report.title', zh)), html);
 	body pg_catalog.text;
 BEGIN
 	IF format NOT IN ('html', 'markdown', 'json') OR language NOT IN ('en', 'zh') THEN
@@ -337,23 +342,24 @@ BEGIN
 		RETURN report::text || E'\n';
 	END IF;
 	SELECT concat(haops_internal.report_head(report, html, zh),
-		haops_internal.report_panel(haops_internal.report_word('Findings', zh),
+		haops_internal.report_panel(haops_internal.report_word('report.findings', zh),
 			haops_internal.report_findings(report -> 'findings', html, zh), html),
 		string_agg(haops_internal.report_panel(s.title, haops_internal.report_table(s.lines, html, zh), html), ''
 			ORDER BY s.n)) INTO body
-	FROM (SELECT haops_internal.report_word('Gone since the last report', zh), report -> 'gone', 0
+	FROM (SELECT haops_internal.report_word('report.gone', zh), report -> 'gone', 0
 			WHERE report ->> 'last_report' IS NOT NULL
 		UNION ALL
 		SELECT e ->> CASE WHEN zh THEN 'title_zh' ELSE 'title' END, e -> 'rows', (e ->> 'number')::integer
 		FROM json_array_elements(nullif((report -> 'sections')::text, 'null')::json) e
 		UNION ALL
-		SELECT haops_internal.report_word('Not checked', zh), report -> 'not_checked', 1000) AS s (title, lines, n);
+		SELECT haops_internal.report_word('report.not_checked', zh), report -> 'not_checked', 1000) AS s (title, lines,
+			n);
 	RETURN CASE WHEN html THEN haops_internal.report_frame(title, body, zh) ELSE '# ' || title || E'\n\n' || body END
 		|| E'\n<!-- pg_haops ' || replace(replace(replace(json_build_object('time', report -> 'time', 'free',
 			report -> 'free', 'database', report -> 'database', 'leader', report -> 'leader',
 			'unread_since', report -> 'unread_since',
 			'findings', (SELECT coalesce(json_agg(json_build_object('check', f -> 'check', 'object', f -> 'object',
-				'about', f -> 'about', 'members', f -> 'members')), '[]')
+				'about', f -> 'about', 'members', f -> 'members', 'label', f -> 'label')), '[]')
 				FROM json_array_elements(report -> 'findings') f))::jsonb::text, '<', '\u003c'), '>', '\u003e'), '--',
 					'-\u002d')
 		|| E' -->\n';
@@ -368,15 +374,16 @@ SET search_path = pg_catalog, pg_temp
 SET standard_conforming_strings = on
 AS $$
 	SELECT json_build_object('cluster', report -> 'cluster',
-		'verdict', format('%s: %s (%s)', haops_internal.report_word('Inspection report', zh),
-			substring(head FROM '^\*\*(.*)\.\*\*'),
-			(SELECT string_agg(m[1], ', ') FROM regexp_matches(head, '^- ([1-9].*)', 'gn') m)),
+		'verdict', format('%s: %s (%s)', haops_internal.report_word('report.title', zh),
+			haops_internal.report_word(verdict.words, zh),
+			(SELECT string_agg(count || ' ' || haops_internal.report_word(s, zh), ', ' ORDER BY n)
+				FROM haops_internal.report_lights(report) WHERE count > 0)),
 		'findings', (SELECT json_agg(json_build_object('severity', f -> 'severity',
-				'object', haops_internal.report_finding(f ->> 'object', zh),
-				'finding', haops_internal.report_finding(f ->> 'finding', zh)))
+				'object', coalesce(f ->> 'label', f ->> 'object'),
+				'finding', f ->> 'finding'))
 			FROM (SELECT json_array_elements(report -> 'findings') LIMIT 10) AS first (f)))
-	FROM haops_internal.report_merge(parts, previous) report, LATERAL (SELECT language = 'zh') l (zh),
-		haops_internal.report_head(report, false, zh) head
+	FROM (SELECT language = 'zh') l (zh), haops_internal.report_merge(parts, previous, zh) report,
+		haops_internal.report_verdict(report) verdict
 $$;
 COMMENT ON FUNCTION haops_internal.report_brief(json, json,
 	text) IS 'the verdict and the first findings, for a channel';
@@ -388,7 +395,7 @@ SET search_path = pg_catalog, pg_temp
 SET standard_conforming_strings = on
 AS $$
 	SELECT haops_internal.report_write((SELECT json_agg(CASE WHEN m.this_server THEN haops_internal.report_part(p.kept)
-			ELSE json_build_object('member', m.member, 'error', 'only "pg_haops report" asks the other members') END)
+			ELSE json_build_object('member', m.member, 'code', 'report.not_asked') END)
 		FROM haops_internal.data_members() m), p.kept, format, language)
 	FROM (SELECT coalesce(substring(previous FROM '<!-- pg_haops (\{[^\n]*\}) -->\s*$'), substring(previous
 		FROM '^\{.*'),
@@ -404,8 +411,9 @@ GRANT EXECUTE ON FUNCTION haops.report(text, text, text), haops_internal.report_
 		boolean),
 	haops_internal.report_curve(json, boolean), haops_internal.report_cell(text, text, boolean),
 	haops_internal.report_table(json, boolean, boolean), haops_internal.report_panel(text, text, boolean),
-	haops_internal.report_merge(json, json), haops_internal.report_findings(json, boolean, boolean),
+	haops_internal.report_merge(json, json, boolean), haops_internal.report_findings(json, boolean, boolean),
 	haops_internal.report_frame(text, text, boolean), haops_internal.report_head(json, boolean, boolean),
-	haops_internal.report_write(json, json, text, text), haops_internal.report_finding(text, boolean),
+	haops_internal.report_write(json, json, text, text), haops_internal.report_format(json, boolean),
+	haops_internal.report_lights(json), haops_internal.report_verdict(json), haops_internal.report_alert(text, text),
 	haops_internal.report_brief(json, json, text)
 	TO pg_monitor, haops_operator;

@@ -1,87 +1,119 @@
 -- report_parts.sql: what one server gives to the inspection report. Each figure is read from a view.
 --
--- A section has a title in both languages, and a query. `each`: every member is asked, else the leader alone. Some
--- names of columns are drawn: share (0 to 1) as a bar, curve (the only one beside time) as a line, plan as it is. The
--- rows of section 35 become findings. $1: time of the last report; $2: free bytes then; $3: the inspected database;
--- $4: time up to which a report has told events and alerts.
+-- A section has the code of its title, and a query; a column of type jsonb is a message. `each`: every member is asked,
+-- else the leader alone. Some names of columns are drawn: share (0 to 1) as a bar, curve (the only one beside time) as
+-- a line, plan as it is. The rows of section 35 become findings. $1: time of the last report; $2: free bytes then;
+-- $3: the inspected database; $4: time up to which a report has told events and alerts.
+--
+-- A part has its texts in both languages, not codes: the database that merges the parts may have another version.
+
+CREATE VIEW haops_internal.report_event AS
+	SELECT "time", member, e.kind, e.severity, e.discarded_commits,
+		pg_catalog.jsonb_build_object('en', e.message, 'zh', zh.message) AS message
+	FROM haops_internal.localized_events('en') WITH ORDINALITY AS e
+	LEFT JOIN haops_internal.localized_events('zh') WITH ORDINALITY AS zh USING (ordinality, "time", member)
+	ORDER BY ordinality DESC;
+COMMENT ON VIEW haops_internal.report_event IS 'haops.events, with messages in place of text';
+GRANT SELECT ON haops_internal.report_event TO pg_monitor, haops_operator;
+
+CREATE FUNCTION haops_internal.report_alert(id text, summary text) RETURNS jsonb
+LANGUAGE sql STABLE STRICT PARALLEL SAFE
+SET search_path = pg_catalog, pg_temp
+AS $$
+	SELECT jsonb_build_object('en', summary, 'zh', (SELECT content #> '{zh, summary}' FROM haops.alert_notification
+		WHERE alert_id = id ORDER BY transition DESC LIMIT 1))
+$$;
+COMMENT ON FUNCTION haops_internal.report_alert(text, text) IS
+'the summary of an alert as a message; only notifications are stored in both languages';
 
 CREATE FUNCTION haops_internal.report_sections(
-	OUT number integer, OUT title text, OUT title_zh text, OUT each boolean, OUT query text)
+	OUT number integer, OUT title text, OUT each boolean, OUT query text)
 RETURNS SETOF record
 LANGUAGE sql IMMUTABLE PARALLEL SAFE ROWS 30
 SET search_path = pg_catalog, pg_temp
 SET standard_conforming_strings = on
 AS $sections$ VALUES
-(10, 'Members', '成员', false, $q$
-	SELECT member, role, state, sync, address FROM haops.cluster $q$),
-(20, 'Changes of the leader, and trouble', '主库变更与故障', false, $q$
+(10, 'section.members', false, $q$
+	SELECT member, haops_internal.msg_cluster(role) AS role, haops_internal.msg_cluster(state) AS state,
+		haops_internal.msg_cluster(sync) AS sync, address FROM haops.cluster $q$),
+(20, 'section.events', false, $q$
 	SELECT "time", member, message FROM (SELECT date_trunc('second', "time")::text AS "time", member,
-		CASE WHEN kind <> 'open' THEN ''
-		WHEN lag(kind) OVER w = 'switchover' THEN 'switchover: ' WHEN lag(member) OVER w <> member THEN 'failover: '
-		ELSE '' END || CASE kind WHEN 'hook' THEN 'a hook has failed: see haops.events' -- its output may have a secret
+		CASE WHEN kind = 'hook' THEN haops_internal.msg('report.hook_failed') -- its output may have a secret
+			WHEN kind <> 'open' THEN message
+			WHEN lag(kind) OVER w = 'switchover' THEN haops_internal.msg('report.switchover', message)
+			WHEN lag(member) OVER w <> member THEN haops_internal.msg('report.failover', message)
 			ELSE message END AS message, "time" AS at
-	FROM haops.events WHERE kind IN ('open', 'switchover', 'switchover-aborted', 'member', 'readiness')
+	FROM haops_internal.report_event AS events
+	WHERE kind IN ('open', 'switchover', 'switchover-aborted', 'member', 'readiness')
 		OR severity = 'critical' OR severity = 'warning' AND kind IN ('server', 'hook')
 	WINDOW w AS (PARTITION BY kind ~ '^(open|switchover)' ORDER BY events."time") ORDER BY at DESC) e WHERE at > $4
 	UNION ALL		-- HA_EVENTS_KEPT
-	SELECT date_trunc('second', min("time"))::text, NULL, 'older events are not kept: see the logs of the members'
+	SELECT date_trunc('second', min("time"))::text, NULL, haops_internal.msg('report.events_dropped')
 	FROM haops.events HAVING count(*) >= 256 AND min("time") > $4 $q$),
-(30, 'Alerts that fired', '已触发的告警', false, $q$
-	SELECT date_trunc('second', starts_at)::text AS "time", severity, summary AS message,
-		date_trunc('second', lasted)::text AS duration
+(30, 'section.alerts', false, $q$
+	SELECT date_trunc('second', starts_at)::text AS "time", haops_internal.msg(severity) AS severity,
+		haops_internal.report_alert(alert_id, summary) AS message, date_trunc('second', lasted)::text AS duration
 	FROM haops.alert_history WHERE coalesce(ended_at, now()) > $4 ORDER BY starts_at DESC $q$),
-(35, 'Alerts, backups and drills', '告警、备份与演练', false, $q$
-	SELECT 'alerts' AS "check", severity, 'alert ' || rule AS object, summary AS finding,
-		CASE state WHEN 'resolving' THEN 'This alert is about to end.' ELSE 'This alert fires now.' END AS why,
-		alert_id::text AS about
+(35, 'section.findings', false, $q$
+	SELECT 'alerts' AS "check", severity, haops_internal.msg('object.alert', rule) AS object,
+		haops_internal.report_alert(alert_id, summary) AS finding,
+		CASE state WHEN 'resolving' THEN haops_internal.msg('why.alert_resolving')
+			ELSE haops_internal.msg('why.alert_firing') END AS why,
+		alert_id::text AS about, rule
 	FROM haops.alerts WHERE fired_at IS NOT NULL
-	UNION ALL SELECT *, NULL FROM (
-	SELECT 'alerts', 'warning', 'pg_haops.monitor', 'no rule is evaluated', 'Trouble is told to nobody.'
+	UNION ALL SELECT *, NULL, NULL FROM (
+	SELECT 'alerts', 'warning', to_jsonb(text 'pg_haops.monitor'), haops_internal.msg('report.no_rules'),
+		haops_internal.msg('why.no_alerts')
 	WHERE current_setting('pg_haops.monitor', true) = 'off'
 	UNION ALL
-	SELECT 'discarded', 'warning', format('member %I', member), date_trunc('second', "time") || ': ' || message,
-		'In asynchronous mode clients may have been told that these commits had succeeded.'
-	FROM haops.events WHERE kind = 'server' AND message ~ '^WAL from .* was discarded, with [^0]'
+	SELECT 'discarded', 'warning', haops_internal.msg('object.member', member),
+		haops_internal.msg_join(': ', date_trunc('second', "time"), message),
+		haops_internal.msg('why.discarded')
+	FROM haops_internal.report_event WHERE discarded_commits <> 0
 		AND "time" > least($4, now() - interval '7 days')
 	UNION ALL
-	SELECT 'backups', f.*, 'What cannot be restored is lost with the servers.' FROM (
-		SELECT 'critical', 'backups', concat_ws(': ', 'the last backup is ' || state, reason)
+	SELECT 'backups', f.*, haops_internal.msg('why.backups') FROM (
+		SELECT 'critical', haops_internal.msg('backups'),
+			haops_internal.msg_join(': ', haops_internal.msg('report.last_backup', haops_internal.msg(state)), reason)
 		FROM (SELECT * FROM haops.backups WHERE state NOT IN ('copying', 'waiting', 'checking') LIMIT 1) b
 		WHERE state IN ('failed', 'damaged')
 		UNION ALL
-		SELECT 'critical', 'drill ' || kind, concat_ws(': ', 'the last drill has failed', reason)
+		SELECT 'critical', haops_internal.msg('object.drill', haops_internal.msg(kind)),
+			haops_internal.msg_join(': ', haops_internal.msg('report.drill_failed'), reason)
 		FROM (SELECT DISTINCT ON (kind) * FROM haops.drills WHERE verdict IN ('passed', 'failed')
 			ORDER BY kind, started DESC) d WHERE verdict = 'failed'
 		UNION ALL
-		SELECT 'info', 'backups', 'neither a backup server nor an archive is known'
+		SELECT 'info', haops_internal.msg('backups'), haops_internal.msg('report.no_backups')
 		WHERE current_setting('archive_mode') = 'off' AND NOT EXISTS (SELECT FROM haops.backup_server)) f) AS rest $q$),
-(40, 'Replication', '复制', false, $q$
-	SELECT standby AS member, state, pg_size_pretty(lag_bytes) AS lag, date_trunc('milliseconds', lag)::text AS duration
+(40, 'section.replication', false, $q$
+	SELECT standby AS member, haops_internal.msg(state) AS state, pg_size_pretty(lag_bytes) AS lag,
+		date_trunc('milliseconds', lag)::text AS duration
 	FROM haops.replication_lag $q$),
-(50, 'Slots', '复制槽', true, $q$
-	SELECT slot AS name, kind, state, pg_size_pretty(retained_bytes) AS size FROM haops.replication_slots
+(50, 'section.slots', true, $q$
+	SELECT slot AS name, haops_internal.msg(kind) AS kind, haops_internal.msg(state) AS state,
+		pg_size_pretty(retained_bytes) AS size FROM haops.replication_slots
 	ORDER BY retained_bytes DESC NULLS LAST $q$),
-(60, 'Commits a second', '每秒提交数', false, $q$
+(60, 'section.commits', false, $q$
 	SELECT date_trunc('minute', min(taken_at))::text AS "time", round(avg(rate), 1) AS curve
 	FROM (SELECT taken_at, rate, ntile(200) OVER (ORDER BY taken_at) AS step FROM (
 		SELECT taken_at, (commits - lag(commits) OVER w) / extract(epoch FROM taken_at - lag(taken_at) OVER w) AS rate
 		FROM haops_internal.health_sample WHERE datid = (SELECT oid FROM pg_database WHERE datname = $3)
 		WINDOW w AS (PARTITION BY started_at ORDER BY taken_at)) r WHERE rate >= 0) s
 	GROUP BY step ORDER BY step $q$),
-(70, 'Connections', '连接', true, $q$
+(70, 'section.connections', true, $q$
 	SELECT used, "limit", active, idle, idle_in_transaction, percent / 100 AS share
 	FROM haops.connections WHERE scope = 'server' $q$),
-(80, 'Sessions that block others', '阻塞其他会话的会话', true, $q$
+(80, 'section.blockers', true, $q$
 	SELECT pid, application, blocked, date_trunc('second', longest_wait)::text AS duration,
 		left(haops_internal.without_strings(query),
 		300) AS statement
 	FROM haops.blockers $q$),
-(90, 'Statements that take the most time', '耗时最多的语句', false, $q$
+(90, 'section.statements', false, $q$
 	SELECT left(haops_internal.without_strings(query), 300) AS statement, database, calls,
 		round(mean_ms::numeric, 2) AS mean_ms, share_percent / 100 AS share
 	FROM haops.slow_statements WHERE "user" !~ '^haops_(alerts|worker|replicator|backup)$'
 		AND database IS NOT NULL ORDER BY total_ms DESC LIMIT 10 $q$),
-(100, 'Their plans for unknown values', '执行计划（按参数值未知估算）', false, $q$
+(100, 'section.plans', false, $q$
 	SELECT left(haops_internal.without_strings(s.query), 300) AS statement,
 		left(coalesce(replace(replace( -- a name may have an apostrophe
 			regexp_replace(e.plan, '("[^"]*")|''(?:[^'']|'''')*''', chr(92) || '1' || chr(1), 'g'),
@@ -99,7 +131,7 @@ AS $sections$ VALUES
 				AND (x.plan ~ '(?n)^ *(CTE |Conflict Arbiter).*["'']') IS NOT true -- names that are not quoted
 			ORDER BY plan IS NULL LIMIT 1) e
 	ORDER BY s.total_ms DESC $q$),
-(110, 'Disks', '磁盘', true, $q$
+(110, 'section.disks', true, $q$
 	SELECT DISTINCT ON (d.filesystem) d.path, pg_size_pretty(d.total_bytes) AS size,
 		pg_size_pretty(d.free_bytes) AS free,
 		d.used_percent || ' %' AS used, CASE WHEN g.bytes > 0 AND now() - $1 >= '1 h'
@@ -107,50 +139,54 @@ AS $sections$ VALUES
 		d.used_percent / 100 AS share
 	FROM haops.disk_space d, LATERAL (SELECT ($2 ->> d.path)::numeric - d.free_bytes) g (bytes)
 	ORDER BY d.filesystem, length(d.path) $q$),
-(120, 'The largest tables', '最大的表', false, $q$
+(120, 'section.tables', false, $q$
 	SELECT format('%I.%I', schema, "table") AS name, rows_estimated AS rows, pg_size_pretty(total_bytes) AS size,
 		total_bytes::numeric / nullif(sum(total_bytes) OVER (), 0) AS share
 	FROM haops.table_stats WHERE schema !~ '^haops(_internal)?$'
 	ORDER BY total_bytes DESC NULLS LAST LIMIT 10 $q$),
-(130, 'Bloat, estimated', '膨胀（估算）', false, $q$
-	SELECT format('%I.%I%s', schema, "table", CASE WHEN part = 'toast' THEN ' (TOAST)'
-			WHEN relation IN (SELECT partrelid FROM pg_partitioned_table) THEN ' (all partitions)' END) AS name,
+(130, 'section.bloat', false, $q$
+	SELECT haops_internal.msg_join(' ', format('%I.%I', schema, "table"),
+			CASE WHEN part = 'toast' THEN to_jsonb(text '(TOAST)')
+			WHEN relation IN (SELECT partrelid FROM pg_partitioned_table)
+				THEN haops_internal.msg('report.all_partitions') END) AS name,
 		pg_size_pretty(bytes) AS size,
-		pg_size_pretty(reclaimable_bytes) AS reclaimable, coalesce(verdict, method) AS state,
+		pg_size_pretty(reclaimable_bytes) AS reclaimable, haops_internal.msg(coalesce(verdict, method)) AS state,
 		reclaimable_percent / 100 AS share
 	FROM (SELECT * FROM haops_internal.bloat_by_part WHERE verdict IN ('bloated', 'uncertain') OR verdict IS NULL
 		AND bytes > 104857600 ORDER BY reclaimable_bytes DESC NULLS LAST LIMIT 10) AS b
 	WHERE CASE verdict WHEN 'bloated' THEN NOT haops_internal.is_measured_sound(relation, part) ELSE true END $q$),
-(140, 'Indexes that could go', '可删除的索引', false, $q$
+(140, 'section.indexes', false, $q$
 	SELECT format('%I.%I', schema, index) AS name, pg_size_pretty(bytes) AS size,
-		array_to_string(why || warnings, '; ') AS message FROM (
-		SELECT schema, index, bytes, why, warnings FROM haops.redundant_indexes WHERE verdict = 'redundant'
-		UNION ALL SELECT schema, index, bytes, why, warnings FROM haops.unused_indexes WHERE verdict = 'unused'
+		haops_internal.msg_join('; ', why, haops_internal.msg_list(warnings)) AS message FROM (
+		SELECT schema, index, bytes, why, warnings FROM haops_internal.redundant_indexes WHERE verdict = 'redundant'
+		UNION ALL SELECT schema, index, bytes, why, warnings FROM haops_internal.unused_indexes WHERE verdict = 'unused'
 			AND index_relation NOT IN (SELECT index_relation FROM haops.redundant_indexes
 				WHERE verdict = 'redundant')) i
 	WHERE NOT pg_is_in_recovery() -- its catalog may be old
 	ORDER BY bytes DESC NULLS LAST LIMIT 10 $q$),
-(150, 'Tables that wait for VACUUM', '等待清理的表', false, $q$
+(150, 'section.vacuum', false, $q$
 	SELECT format('%I.%I', schema, "table") AS name, dead_rows, date_trunc('second', last_vacuum)::text AS last_vacuum
 	FROM haops.autovacuum_queue WHERE due <> '{}' AND dead_rows > 1000 ORDER BY dead_rows DESC LIMIT 10 $q$),
-(160, 'Transactions until wraparound', '事务回卷', false, $q$
+(160, 'section.wraparound', false, $q$
 	SELECT database AS name, xid_age AS age, xid_percent || ' %' AS used, xid_percent / 100 AS share
 	FROM haops.wraparound LIMIT 10 $q$),
-(170, 'WAL', 'WAL', false, $q$
-	SELECT a.state AS archive, a.ready_files AS waiting, CASE WHEN c.restartpoints IS NOT NULL
+(170, 'section.wal', false, $q$
+	SELECT haops_internal.msg(a.state) AS archive, a.ready_files AS waiting, CASE WHEN c.restartpoints IS NOT NULL
 		OR pg_last_wal_receive_lsn() IS NULL THEN c.timed + c.requested END AS checkpoints,
 		CASE WHEN c.by_wal_percent > 0 THEN '<= ' ELSE '' END || c.by_wal_percent || ' %' AS early
 	FROM haops.wal_archiving a, haops.checkpoints c $q$),
-(180, 'Backups', '备份', false, $q$
-	SELECT date_trunc('second', started)::text AS "time", kind, state, pg_size_pretty(size_bytes) AS size,
+(180, 'section.backups', false, $q$
+	SELECT date_trunc('second', started)::text AS "time", haops_internal.msg(kind) AS kind,
+		haops_internal.msg(state) AS state, pg_size_pretty(size_bytes) AS size,
 		date_trunc('second',
 		duration)::text AS duration
 	FROM haops.backups LIMIT 10 $q$),
-(190, 'Drills', '演练', false, $q$
-	SELECT date_trunc('second', started)::text AS "time", kind, verdict AS state,
+(190, 'section.drills', false, $q$
+	SELECT date_trunc('second', started)::text AS "time", haops_internal.msg(kind) AS kind,
+		haops_internal.msg(verdict) AS state,
 		date_trunc('milliseconds', coalesce(outage, duration))::text AS duration, reason AS message
 	FROM haops.drills ORDER BY started DESC LIMIT 10 $q$),
-(200, 'Settings that differ', '不一致的参数', false, $q$
+(200, 'section.settings', false, $q$
 	SELECT name || coalesce(' (' || unit || ')', '') AS name,
 		(SELECT jsonb_object_agg(key, haops_internal.without_secret(name, value))::text
 		FROM jsonb_each_text("values")) AS message FROM haops.settings_drift ORDER BY name $q$)
@@ -172,6 +208,17 @@ $$;
 COMMENT ON FUNCTION haops_internal.report_check_of(text) IS
 'the check that looks at the same as a rule: what it finds is not counted once more as an alert';
 
+CREATE FUNCTION haops_internal.report_format(lines json, zh boolean) RETURNS json
+LANGUAGE sql STABLE STRICT PARALLEL SAFE
+SET search_path = pg_catalog, pg_temp
+AS $$
+	SELECT coalesce(json_agg((SELECT json_object_agg(k, CASE WHEN json_typeof(v) IN ('array', 'object')
+			THEN to_json(haops_internal.format_message(v::jsonb, zh)) ELSE v END ORDER BY m)
+		FROM json_each(line) WITH ORDINALITY AS c (k, v, m)) ORDER BY n), '[]')
+	FROM json_array_elements(lines) WITH ORDINALITY AS e (line, n)
+$$;
+COMMENT ON FUNCTION haops_internal.report_format(json, boolean) IS 'the rows, with text in place of messages';
+
 -- `previous` is what the last report has kept of itself, see report.sql. A section that fails says why. Alerts,
 -- samples, backups and drills are kept in pg_haops.database: that gives them to the report of another one.
 CREATE FUNCTION haops_internal.report_rows(previous json, of_database text) RETURNS jsonb
@@ -190,40 +237,46 @@ DECLARE
 	kept constant integer[] := '{30,35,60,180,190}';
 	section pg_catalog.record;
 	found_rows pg_catalog.json;
+	obstacle pg_catalog.jsonb;
 	sections pg_catalog.jsonb := '{}';
 BEGIN
 	FOR section IN SELECT * FROM haops_internal.report_sections() s WHERE (s.each OR NOT pg_is_in_recovery())
 		AND (of_database = current_database() OR s.number = ANY (kept))
 	LOOP
+		obstacle := NULL;
 		BEGIN
 			IF section.number = ANY (kept) AND home <> current_database() THEN
-				RAISE EXCEPTION 'it is kept in the database %', home;
+				obstacle := haops_internal.msg('report.other_database', home);
 			ELSIF NOT pg_has_role('pg_read_all_stats', 'USAGE') THEN
-				RAISE EXCEPTION 'this role lacks pg_monitor';
+				obstacle := haops_internal.msg('report.no_privilege');
 			ELSIF section.query ~ 'settings_drift' AND EXISTS (TABLE haops_internal.settings_not_compared)
 				AND NOT EXISTS (TABLE haops.settings_drift) THEN
-				RAISE EXCEPTION '%', (TABLE haops_internal.settings_not_compared LIMIT 1);
+				obstacle := (TABLE haops_internal.settings_not_compared LIMIT 1);
 			ELSIF section.query ~ 'slow_statements' AND NOT EXISTS (
 				SELECT FROM pg_extension WHERE extname = 'pg_stat_statements') THEN
-				RAISE EXCEPTION 'this database lacks the extension pg_stat_statements';
+				obstacle := haops_internal.msg('report.no_statements');
 			ELSIF section.query ~ 'slow_statements' AND NOT EXISTS (
 				SELECT FROM pg_settings WHERE name = 'pg_stat_statements.max') THEN
-				RAISE EXCEPTION 'pg_stat_statements is not in shared_preload_libraries';
+				obstacle := haops_internal.msg('report.statements_not_loaded');
 			ELSIF section.query ~ 'slow_statements' AND (SELECT bool_and(query IS NULL) FROM haops.slow_statements
 				WHERE section.query ~ 'slow_statements') THEN
-				RAISE EXCEPTION 'pg_stat_statements has a text in another encoding, and gives none until it is reset';
+				obstacle := haops_internal.msg('report.statements_encoding');
+			ELSE
+				EXECUTE format('SELECT coalesce(json_agg(r), ''[]'') FROM (SELECT * FROM (%s) q LIMIT 200) r',
+					section.query)
+				INTO found_rows USING coalesce((previous ->> 'time')::timestamptz, now() - interval '7 days'),
+					previous -> 'free' -> own, of_database,
+					coalesce(coalesce(previous ->> 'unread_since', previous ->> 'time')::timestamptz,
+						now() - interval '7 days');
 			END IF;
-			EXECUTE format('SELECT coalesce(json_agg(r), ''[]'') FROM (SELECT * FROM (%s) q LIMIT 200) r',
-				section.query)
-			INTO found_rows USING coalesce((previous ->> 'time')::timestamptz, now() - interval '7 days'),
-				previous -> 'free' -> own, of_database,
-				coalesce(coalesce(previous ->> 'unread_since', previous ->> 'time')::timestamptz,
-					now() - interval '7 days');
 		EXCEPTION WHEN OTHERS THEN
-			found_rows := to_json(left(SQLERRM, 300));
+			obstacle := to_jsonb(left(SQLERRM, 300));
 		END;
 		-- As text, because jsonb forgets the order of the columns.
-		sections := sections || jsonb_build_object(section.number, haops_internal.readable(found_rows::text));
+		sections := sections || jsonb_object_agg(section.number || suffix, haops_internal.readable(coalesce(
+				to_json(haops_internal.format_message(obstacle, zh)),
+					haops_internal.report_format(found_rows, zh))::text))
+			FROM (VALUES ('', false), ('_zh', true)) AS l (suffix, zh);
 	END LOOP;
 	RETURN sections;
 END
@@ -243,24 +296,34 @@ AS $$
 		'leads', NOT pg_is_in_recovery(), 'sections', r.sections,
 		'free', (SELECT json_object_agg(d.path, d.free_bytes) FROM haops.disk_space d),
 		'findings', (SELECT haops_internal.readable(coalesce(json_agg(i), '[]')::text)::json FROM (
-			SELECT "check", severity, object, finding, why, CASE WHEN whole THEN fix END AS fix, undo
-			FROM haops.inspect('20 s', '3 min'), LATERAL (SELECT concat(fix, undo)) AS b (statements),
+			SELECT "check", severity, object, concat_ws('; ', finding, haops_internal.format_message(hint)) AS finding,
+				why, CASE WHEN whole THEN fix END AS fix, undo, messages ->> 'about' AS about,
+				CASE WHEN object IS NULL THEN findings END AS more,
+				CASE WHEN octet_length((messages - '{fix,undo}'::text[])::text) < 8000 -- only the English text is cut
+				THEN haops_internal.report_format(json_build_array(json_build_object('object', messages -> 'object',
+					'finding', haops_internal.msg_join('; ', messages -> 'finding', hint),
+					'why', haops_internal.msg('why.' || "check"))), true) -> 0 END AS chinese
+			FROM haops_internal.inspect_findings('20 s', '3 min', 20),
+				LATERAL (SELECT concat(fix, undo)) AS b (statements),
 				LATERAL (SELECT haops_internal.from_utf8(convert_to(haops_internal.readable(statements),
 					CASE getdatabaseencoding() WHEN 'SQL_ASCII' THEN 'SQL_ASCII' ELSE 'UTF8' END)) = statements)
 					AS w (whole) -- with a question mark for a byte it would name something else
+			WHERE (messages #>> '{finding, 0}' IN ('check.primary_only', 'check.standby_only')) IS NOT true
 			UNION ALL
-			SELECT 'disk_growth', 'warning', d ->> 'path', format('full in %s days at the rate since the last report',
-				d ->> 'full_in_days'), 'The server stops when the disk with the WAL is full.', NULL, NULL
-			FROM jsonb_path_query((r.sections ->> '110')::jsonb, '$[*] ? (@.full_in_days <= 14)') d
-			UNION ALL
-			SELECT DISTINCT 'disk_growth', 'warning', o.object,
-				'it was filling at the last report, which is too new to '
-				'measure again', 'The server stops when the disk with the WAL is full.', NULL, NULL
-			FROM json_to_recordset(previous -> 'findings') AS o ("check" text, object text, members text)
-			WHERE (SELECT m.member = ANY (string_to_array(o.members, ', ')) FROM haops_internal.data_members() m
-					WHERE m.this_server) IS NOT false
-				AND o."check" = 'disk_growth' AND now() - (previous ->> 'time')::timestamptz < '1 h'
-				AND o.object IN (SELECT path FROM haops.disk_space)) i))
+			SELECT 'disk_growth', 'warning', path, haops_internal.format_message(finding),
+				haops_internal.format_message(why), NULL, NULL, NULL, NULL,
+				haops_internal.report_format(json_build_array(json_build_object('finding', finding, 'why', why)),
+					true) -> 0
+			FROM haops_internal.msg('why.disk_space') AS why, (
+				SELECT d ->> 'path', haops_internal.msg('disk.full_in', d ->> 'full_in_days')
+				FROM jsonb_path_query((r.sections ->> '110')::jsonb, '$[*] ? (@.full_in_days <= 14)') d
+				UNION ALL
+				SELECT DISTINCT o.object, haops_internal.msg('disk.was_filling')
+				FROM json_to_recordset(previous -> 'findings') AS o ("check" text, object text, members text)
+				WHERE (SELECT m.member = ANY (string_to_array(o.members, ', ')) FROM haops_internal.data_members() m
+						WHERE m.this_server) IS NOT false
+					AND o."check" = 'disk_growth' AND now() - (previous ->> 'time')::timestamptz < '1 h'
+					AND o.object IN (SELECT path FROM haops.disk_space)) AS g (path, finding)) i))
 	FROM haops_internal.report_rows(previous, current_database()) AS r (sections)
 $$;
 COMMENT ON FUNCTION haops_internal.report_part(json) IS 'the figures and findings of this server';

@@ -2,3 +2,10 @@
 --
 -- They run before it, on the second 1.0 catalog. The objects of the first one are out of the way by then, so write
 -- ALTER TABLE IF EXISTS and DROP ... IF EXISTS.
+
+-- Messages have replaced text.
+DROP VIEW IF EXISTS haops_internal.settings_not_compared;
+DROP FUNCTION IF EXISTS haops_internal.emptied_note(oid), haops_internal.inspect_objects(),
+	haops_internal.lack_of_space(numeric), haops_internal.rebuild_locks(), haops_internal.report_chinese(text),
+	haops_internal.report_clauses(), haops_internal.report_finding(text, boolean),
+	haops_internal.report_merge(json, json), haops_internal.report_sections(), haops_internal.standbys_wait();

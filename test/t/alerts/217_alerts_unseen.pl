@@ -51,7 +51,8 @@ $story->sql("BEGIN; SELECT haops_internal.settings_take();
 	SELECT haops_internal.settings_store('n1', '{\"work_mem\": \"1\"}');
 	SELECT haops_internal.settings_missed('n1', 'down');
 	CREATE TABLE drift AS SELECT name FROM haops.settings_drift WHERE \"values\" ? 'n1';
-	CREATE TABLE missed AS TABLE haops_internal.settings_not_compared; COMMIT");
+	CREATE TABLE missed AS SELECT haops_internal.format_message(why) FROM haops_internal.settings_not_compared;
+	COMMIT");
 like($story->sql('TABLE missed'), qr/n1.* gave no settings/, 'the inspection says who was not compared');
 is($story->sql('TABLE drift'), '', 'the old settings of a member that is down differ from nobody');
 

@@ -15,7 +15,9 @@ sub found
 	my ($check, $columns) = @_;
 	my $query = sql("SELECT regexp_replace(query, 'interval ''[^'']+''|10000(000)?', '''0''', 'g')
 		FROM haops_internal.inspect_checks() WHERE \"check\" = '$check'");
-	return sql("SET search_path = pg_catalog; SELECT $columns FROM ($query) AS f");
+	return sql("SET search_path = pg_catalog; SELECT $columns
+		FROM (SELECT haops_internal.format_message(to_jsonb(object)) AS object, fix, undo, severity,
+		haops_internal.format_message(to_jsonb(finding)) AS finding FROM ($query) AS f) AS f");
 }
 
 sql("CREATE EXTENSION pg_haops; CREATE TABLE t (i int PRIMARY KEY, n text COLLATE \"de-x-icu\" UNIQUE);
@@ -110,11 +112,12 @@ is(found('collation_versions', 'count(*)'), '0', 'RM4 ... and all is well');
 
 # A disk without room: nothing is offered that writes an index anew.
 sql("UPDATE pg_collation SET collversion = '1' WHERE collname = 'de-x-icu'");
-is(sql("SELECT haops_internal.lack_of_space(1) IS NULL, haops_internal.lack_of_space(1e15)
-	LIKE 'it takes up to 2728 TB%'"), 't|t',
+is(sql("SELECT haops_internal.lack_of_space(1) IS NULL,
+	haops_internal.format_message(haops_internal.lack_of_space(1e15)) LIKE 'it takes up to 2728 TB%'"), 't|t',
 	'RM4 room is looked for');
-is(sql("BEGIN; CREATE OR REPLACE FUNCTION haops_internal.lack_of_space(bytes numeric) RETURNS text LANGUAGE sql
-		AS \$\$ SELECT 'full' \$\$; SELECT concat_ws('|', count(*), count(fix), bool_and(finding LIKE '%; full'))
+is(sql("BEGIN; CREATE OR REPLACE FUNCTION haops_internal.lack_of_space(bytes numeric) RETURNS jsonb LANGUAGE sql
+		AS \$\$ SELECT to_jsonb(text 'full') \$\$;
+		SELECT concat_ws('|', count(*), count(fix), bool_and(finding LIKE '%; full'))
 		FROM haops.inspect() WHERE \"check\" = 'collation_versions'; ROLLBACK"), '1|0|t',
 	'RM4 ... without it there is no fix');
 
@@ -128,8 +131,8 @@ is(sql("SELECT haops_internal.index_bytes_to_come('wide'::regclass, '{$_}') / pg
 	BETWEEN 0.99 AND 1.3"), 't', "RM4 ... with them as much as it will take ($_)") for 'i', 'sha';
 sql("DROP INDEX wide_i, wide_sha; CREATE INDEX failed ON wide (i) WHERE false; UPDATE pg_index SET indpred = NULL,
 	indisvalid = false, indisready = false WHERE indexrelid = 'failed'::regclass");
-is(sql("BEGIN; CREATE OR REPLACE FUNCTION haops_internal.lack_of_space(bytes numeric) RETURNS text LANGUAGE sql
-		AS \$\$ SELECT 'full' WHERE bytes > 100000 \$\$; SELECT concat_ws('|', count(*), count(fix))
+is(sql("BEGIN; CREATE OR REPLACE FUNCTION haops_internal.lack_of_space(bytes numeric) RETURNS jsonb LANGUAGE sql
+		AS \$\$ SELECT to_jsonb(text 'full') WHERE bytes > 100000 \$\$; SELECT concat_ws('|', count(*), count(fix))
 		FROM haops.inspect() WHERE object = 'public.failed'; ROLLBACK"), '1|0',
 	'RM4 ... also when it has failed before it wrote anything');
 sql('DROP TABLE wide');

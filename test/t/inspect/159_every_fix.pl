@@ -35,7 +35,10 @@ sub found
 	$query =~ s/> (?:2 \^ 30|104857600|450000000|500000000|10000000|125)\b/>= 0/g;
 	$query =~ s/TABLE haops_internal.table_left_alone/0/g;
 	$query =~ s/enough_to_judge AND by_wal_percent > 50/true/;
-	return sql("SET search_path = pg_catalog; SELECT $column FROM ($query) f WHERE object ~ '$object' LIMIT 1");
+	return sql("SET search_path = pg_catalog; SELECT $column
+		FROM (SELECT haops_internal.format_message(to_jsonb(object)) AS object, fix, undo, severity,
+		haops_internal.format_message(to_jsonb(finding)) AS finding FROM ($query) AS f) f
+		WHERE object ~ '$object' LIMIT 1");
 }
 
 # `state` is a query whose answer the fix changes, and the undo brings back.

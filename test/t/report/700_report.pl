@@ -98,8 +98,12 @@ my @english = grep { /\b[a-z]+ [a-z]+ [a-z]+\b/ } $page =~ /<div class="finding"
 	class="soft">(.*?)</g;
 is("@english", '', 'its findings, too');
 is(sql(q{SELECT string_agg(why, ' ') FROM haops_internal.inspect_checks()
-	WHERE haops_internal.report_chinese(why) ~ '[a-z] [a-z]'}),
+	WHERE haops_internal.format_message(haops_internal.msg('why.' || "check"), true) ~ '[a-z][ .][a-z]'}),
 	'', 'and the reasons of all checks');
+my $chinese = report(qw(--format markdown --language zh));
+like($chinese, qr/^\| n2 \| [^a-z|]+ \| [^a-z|]+ \|.*计划切换：/ms, 'roles, states and the history of failovers');
+unlike($chinese =~ s/^## 已触发的告警.*^## 未能检查的项目|permission denied[^|]*|<!--.*//msgr,
+	qr/\b[a-z]+ [a-z]+ [a-z]+\b/, 'no English but an error of PostgreSQL');
 HaBackup::write_file("$ENV{HA_REPORT}/report_zh.html", $page) if $ENV{HA_REPORT};
 like(report(qw(--format markdown)),
 	qr/&lt;script&gt;--&gt;&lt;\/script&gt;\\\|x.*^\| n1 \| standby \|/ms, 'as Markdown');

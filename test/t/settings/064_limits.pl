@@ -114,6 +114,9 @@ $cluster->until_streaming($other, $leader);
 		sub {
 			$cluster->sql($leader, "SELECT state FROM haops.cluster WHERE member = '$other'") eq 'needs a clone';
 		}, 'the leader knows');
+	like($cluster->sql($leader, q{SELECT severity, object, finding FROM haops.inspect()
+		WHERE "check" = 'cluster_members'}), qr/^critical\|member $other\|.*rejoin --clone/m,
+		'the inspection reports a member that needs a clone, with the remedy');
 	for my $name ($leader, $other)
 	{
 		like(($cluster->run('pg_haops', 'status', '--data', $cluster->data($name)))[1],

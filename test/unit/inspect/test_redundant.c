@@ -116,7 +116,7 @@ test_ix1_prefix(void **state)
 	expect(a, ab, 0);
 	expect(b, NULL, 0);
 	expect(ab, NULL, 0);
-	assert_string_equal(ha_redundant_why(a->cover), "it begins with the same columns");
+	assert_string_equal(ha_redundant_why(a->cover), "index.same_prefix");
 }
 
 static void
@@ -169,7 +169,7 @@ test_ix5_backwards(void **state)
 	expect(desc, a, 0);
 	expect(both, bc, 0);
 	expect(a, NULL, 0);
-	assert_string_equal(ha_redundant_why(desc->cover), "the same key");
+	assert_string_equal(ha_redundant_why(desc->cover), "index.same_key");
 }
 
 static void

@@ -38,7 +38,7 @@ COMMENT ON VIEW haops_internal.old_statistics IS 'tables whose statistics may be
 COMMENT ON COLUMN haops_internal.old_statistics.relation IS 'OID of the table';
 
 -- OFFSET 0 keeps the planner from evaluating the expressions of a step again in later steps.
-CREATE VIEW haops.table_bloat AS
+CREATE VIEW haops_internal.table_bloat AS
 	WITH leaf AS (
 		SELECT c.oid, c.relnamespace, c.relname, c.relispartition, c.relpages::bigint * b.size AS bytes,
 			b.size, c.reltuples,
@@ -70,17 +70,18 @@ CREATE VIEW haops.table_bloat AS
 			CASE WHEN known THEN (reserve * expected / size)::bigint END AS fillfactor_reserve_bytes,
 			CASE WHEN known THEN (padding_bytes * reltuples)::bigint END AS padding_bytes,
 			columns_dropped, 1::bigint AS tables, known,
-			CASE WHEN reltuples < 0 OR bytes = 0 THEN 'never vacuumed or analyzed, or empty at that time'
-				WHEN columns_unknown > 0 THEN 'columns without statistics: ' || columns_unknown
+			CASE WHEN reltuples < 0 OR bytes = 0 THEN haops_internal.msg('bloat.never_analyzed')
+				WHEN columns_unknown > 0 THEN haops_internal.msg('bloat.unknown_columns', columns_unknown)
 				WHEN old AND expected < 0.7 * bytes AND reltuples * size >= 0.7 * bytes -- no row is larger than a page
-					THEN 'old statistics: all rows may have changed; ANALYZE or measure it'
-				WHEN columns_dropped > 0 THEN 'dropped columns that older rows still contain: ' || columns_dropped
-					|| CASE WHEN toast_bytes >= 1048576 THEN '; their part of TOAST is unknown: measure it' ELSE '' END
-				WHEN columns_added > 0 THEN 'added columns that older rows do not contain: ' || columns_added
+					THEN haops_internal.msg('bloat.rows_changed')
+				WHEN columns_dropped > 0 THEN haops_internal.msg_join('; ',
+					haops_internal.msg('bloat.dropped_columns', columns_dropped),
+					CASE WHEN toast_bytes >= 1048576 THEN haops_internal.msg('bloat.dropped_toast') END)
+				WHEN columns_added > 0 THEN haops_internal.msg('bloat.added_columns', columns_added)
 				WHEN expected < 0.7 * bytes AND pg_catalog.pg_stat_get_mod_since_analyze(oid) > 0
 					AND pg_catalog.pg_stat_get_tuples_inserted(oid) BETWEEN 0.9 * reltuples AND 1.1 * reltuples
 					AND pg_catalog.pg_stat_get_tuples_updated(oid) + pg_catalog.pg_stat_get_tuples_deleted(oid) = 0
-					THEN 'old statistics: rows were only added, perhaps wider ones; ANALYZE or measure it'
+					THEN haops_internal.msg('bloat.rows_added')
 			END AS note
 		FROM estimate),
 	part AS (
@@ -91,18 +92,19 @@ CREATE VIEW haops.table_bloat AS
 			sum(fillfactor_reserve_bytes)::bigint AS fillfactor_reserve_bytes,
 			sum(padding_bytes)::bigint AS padding_bytes, max(columns_dropped) AS columns_dropped, count(*) AS tables,
 			bool_or(known) AS known, count(*) FILTER (WHERE NOT known) AS unknown,
-			sum(reclaimable_bytes) FILTER (WHERE note LIKE 'old statistics%') AS uncertain_bytes
+			sum(reclaimable_bytes) FILTER (WHERE note ->> 0 IN ('bloat.rows_changed', 'bloat.rows_added'))
+				AS uncertain_bytes
 		FROM one WHERE relispartition GROUP BY 1),
 	every AS (
-		SELECT * FROM one
+		SELECT *, 0 AS unknown FROM one
 		UNION ALL
 		SELECT p.oid, c.relnamespace, c.relname, false, p.bytes, p.toast_bytes, p.expected_bytes, p.reclaimable_bytes,
 			p.toast_reclaimable_bytes, p.fillfactor_reserve_bytes, p.padding_bytes, p.columns_dropped, p.tables,
 			p.known,
-			CASE WHEN (p.reclaimable_bytes - p.uncertain_bytes) * 10 < p.bytes * 3
-				THEN 'old statistics in some partitions; ' ELSE '' END ||
-			'sum of ' || p.tables || ' partitions' ||
-				CASE WHEN p.unknown > 0 THEN ', ' || p.unknown || ' of which are not estimated' ELSE '' END
+			haops_internal.msg(CASE WHEN (p.reclaimable_bytes - p.uncertain_bytes) * 10 < p.bytes * 3
+				THEN 'bloat.partitions_changed' ELSE 'bloat.sum' END,
+				CASE WHEN p.unknown > 0 THEN haops_internal.msg('bloat.some_partitions', p.tables, p.unknown)
+					ELSE haops_internal.msg('bloat.partitions', p.tables) END), p.unknown
 		FROM part p JOIN pg_catalog.pg_class c ON c.oid = p.oid)
 	SELECT n.nspname AS schema, e.relname AS "table", e.oid AS relation, e.bytes, e.toast_bytes, e.expected_bytes,
 		e.reclaimable_bytes,
@@ -111,15 +113,24 @@ CREATE VIEW haops.table_bloat AS
 		CASE WHEN e.reclaimable_bytes > 0 OR in_toast THEN 'rewrite' END AS reclaimable_by,
 		CASE WHEN in_toast THEN 'bloated' ELSE own END AS verdict,
 		CASE WHEN e.known THEN 'estimate' ELSE 'not estimated' END AS method,
-		CASE WHEN in_toast THEN 'in its TOAST table: ' || pg_catalog.pg_size_pretty(e.toast_reclaimable_bytes)
-			ELSE e.note END AS note
+		CASE WHEN in_toast THEN haops_internal.msg('bloat.toast_size',
+			pg_catalog.pg_size_pretty(e.toast_reclaimable_bytes))
+			ELSE e.note END AS note, in_toast, e.unknown AS unknown_partitions
 	FROM every e JOIN pg_catalog.pg_namespace n ON n.oid = e.relnamespace,
 		LATERAL (SELECT CASE WHEN NOT e.known THEN NULL WHEN e.bytes < 1048576 THEN 'small'
-			WHEN e.note LIKE 'old statistics%' THEN 'uncertain'
+			WHEN e.note ->> 0 IN ('bloat.rows_changed', 'bloat.rows_added', 'bloat.partitions_changed') THEN 'uncertain'
 			WHEN e.reclaimable_bytes * 10 >= e.bytes * 3 THEN 'bloated' ELSE 'ok' END) AS v (own),
 		LATERAL (SELECT own IN ('small', 'ok') AND e.toast_bytes >= 1048576
 			AND e.toast_reclaimable_bytes * 10 >= (e.bytes + e.toast_bytes) * 3) AS t (in_toast)
 	ORDER BY e.reclaimable_bytes + coalesce(e.toast_reclaimable_bytes, 0) DESC NULLS LAST;
+COMMENT ON VIEW haops_internal.table_bloat IS 'source of haops.table_bloat';
+GRANT SELECT ON haops_internal.table_bloat TO pg_monitor, haops_operator;
+
+CREATE VIEW haops.table_bloat AS
+	SELECT schema, "table", relation, bytes, toast_bytes, expected_bytes, reclaimable_bytes, reclaimable_percent,
+		toast_reclaimable_bytes, fillfactor_reserve_bytes, padding_bytes, dropped_columns, reclaimable_by, verdict,
+		method, haops_internal.format_message(note) AS note
+	FROM haops_internal.table_bloat;
 COMMENT ON VIEW haops.table_bloat IS
 'estimated bloat of each table and materialized view; haops.relation_bloat() measures one of them';
 COMMENT ON COLUMN haops.table_bloat.schema IS 'schema of the table';
@@ -148,9 +159,9 @@ COMMENT ON COLUMN haops.table_bloat.note IS 'why there is no estimate, or what m
 
 CREATE VIEW haops_internal.bloat_by_part AS
 	SELECT b.schema, b."table", b.relation, b.method, p.*
-	FROM haops.table_bloat b, LATERAL (
+	FROM haops_internal.table_bloat b, LATERAL (
 		SELECT 'table', b.bytes, b.reclaimable_bytes, b.reclaimable_percent, b.verdict
-		WHERE (b.note LIKE 'in its TOAST%') IS NOT true
+		WHERE b.in_toast IS NOT true
 		UNION ALL
 		SELECT 'toast', b.toast_bytes, b.toast_reclaimable_bytes,
 			round(1000 * b.toast_reclaimable_bytes::double precision / b.toast_bytes) / 10, 'bloated'
@@ -216,14 +227,14 @@ CREATE VIEW haops.index_bloat AS
 			WHEN o.leaf_bytes > o.bytes * 0.49::double precision OR o.expected_bytes > o.bytes * 0.7 THEN 'ok'
 			WHEN o.old OR o.doubtful THEN 'uncertain' ELSE 'bloated' END AS verdict,
 		CASE WHEN o.known THEN 'estimate' ELSE 'not estimated' END AS method,
-		CASE WHEN o.relam <> 403 THEN 'only a btree can be estimated: see haops.relation_bloat()'
-			WHEN o.entries < 0 OR o.bytes = 0 THEN 'never vacuumed or analyzed, or empty at that time'
-			WHEN o.columns_unknown > 0 THEN 'columns without statistics, or of type name: ' || o.columns_unknown
+		haops_internal.format_message(CASE WHEN o.relam <> 403 THEN haops_internal.msg('bloat.not_btree')
+			WHEN o.entries < 0 OR o.bytes = 0 THEN haops_internal.msg('bloat.never_analyzed')
+			WHEN o.columns_unknown > 0 THEN haops_internal.msg('bloat.unknown_keys', o.columns_unknown)
 			WHEN o.old AND o.leaf_bytes <= o.bytes * 0.49::double precision
-				THEN 'old statistics: all rows may have changed; ANALYZE or measure it'
+				THEN haops_internal.msg('bloat.rows_changed')
 			WHEN o.doubtful AND o.leaf_bytes <= o.bytes * 0.49::double precision
-				THEN 'partial, or with wide or repeated keys, NULLs or TOAST: statistics say too little; measure it'
-		END AS note
+				THEN haops_internal.msg('bloat.doubtful')
+		END) AS note
 	FROM one o
 	JOIN pg_catalog.pg_namespace n ON n.oid = o.relnamespace
 	JOIN pg_catalog.pg_am a ON a.oid = o.relam

@@ -454,6 +454,7 @@ spill(const char *kind, const char *node, double rows, int width, double bytes, 
 	double mb = ceil(bytes * (work_mem * 1024.0 / limit) * 2 / (1024 * 1024)); /* allocations are rounded up */
 
 	finding->finding = kind;
+	finding->spills = true;
 	finding->severity = bytes > 10 * limit ? "warning" : "info";
 	finding->node = pstrdup(node);
 	finding->figure = psprintf("estimated: %.0f rows of %d bytes, %.0f kB, against %.0f kB", rows, width, bytes / 1024,

@@ -114,6 +114,7 @@ typedef struct HaFinding
 	int more;			/* others of the same kind, on other partitions for example */
 	double pages;		/* that the plan reads for it, at least */
 	bool if_uneven;		/* it holds only if the rows are spread unevenly: shown when the calls have read `pages` */
+	bool spills;		/* the plan expects temporary files */
 } HaFinding;
 
 /*

@@ -116,7 +116,7 @@ ha_explain_index_by_values(Scan *scan, Oid relation)
 void
 ha_explain_by_calls(const HaStatement *statement, HaFinding *finding)
 {
-	if (strncmp(finding->finding, "spilling", strlen("spilling")) == 0 && !statement->spilled)
+	if (finding->spills && !statement->spilled)
 	{
 		finding->severity = "info";
 		finding->figure = psprintf("%s; but no call has written a temporary file so far", finding->figure);

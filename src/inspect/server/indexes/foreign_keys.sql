@@ -76,7 +76,7 @@ $$;
 COMMENT ON FUNCTION haops_internal.unfinished_index(oid, smallint[]) IS
 'an index on these columns that somebody has begun: beside it a new one would be a duplicate';
 
-CREATE VIEW haops.unindexed_foreign_keys AS
+CREATE VIEW haops_internal.unindexed_foreign_keys AS
 	-- Keys of partitioned tables without an index of their own, with the keys of their partitions.
 	WITH RECURSIVE part AS (
 		SELECT k.oid AS root, k.oid FROM pg_catalog.pg_constraint k
@@ -141,7 +141,7 @@ CREATE VIEW haops.unindexed_foreign_keys AS
 		CASE WHEN NOT key.converted AND u.unfinished IS NULL AND l.takes_over IS NOT true
 			THEN haops_internal.briefly(pg_catalog.format('DROP INDEX %s%I.%s',
 				CASE WHEN t.relkind <> 'p' THEN 'CONCURRENTLY ' END, n.nspname, x.name))
-		END AS drop_statement
+		END AS drop_statement, u.unfinished IS NOT NULL AS unfinished
 	FROM pg_catalog.pg_constraint k
 	JOIN pg_catalog.pg_class t ON t.oid = k.conrelid
 	JOIN pg_catalog.pg_namespace n ON n.oid = t.relnamespace
@@ -174,6 +174,13 @@ CREATE VIEW haops.unindexed_foreign_keys AS
 					i.indisunique AND (i.indkey::smallint[])[0:i.indnkeyatts - 1] <@ k.conkey))
 		AND (t.relkind <> 'p' OR l.root IS NOT NULL)
 	ORDER BY rows_estimated DESC NULLS LAST;
+COMMENT ON VIEW haops_internal.unindexed_foreign_keys IS 'source of haops.unindexed_foreign_keys';
+GRANT SELECT ON haops_internal.unindexed_foreign_keys TO pg_monitor, haops_operator;
+
+CREATE VIEW haops.unindexed_foreign_keys AS
+	SELECT schema, "table", "constraint", columns, referenced_schema, referenced_table, rows_estimated,
+		referenced_changes, partly_by, create_statement, drop_statement
+	FROM haops_internal.unindexed_foreign_keys;
 COMMENT ON VIEW haops.unindexed_foreign_keys IS 'foreign keys without an index on the referencing columns';
 COMMENT ON COLUMN haops.unindexed_foreign_keys.schema IS 'schema of the referencing table';
 COMMENT ON COLUMN haops.unindexed_foreign_keys."table" IS 'referencing table';

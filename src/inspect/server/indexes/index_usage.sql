@@ -130,7 +130,7 @@ COMMENT ON FUNCTION haops_internal.index_usage_take() IS
 
 -- ---- The verdicts ----
 
-CREATE VIEW haops.unused_indexes AS
+CREATE VIEW haops_internal.unused_indexes AS
 	WITH RECURSIVE up AS (		-- partitions of an index are judged with it
 		SELECT h.inhrelid AS leaf, h.inhparent AS top
 		FROM pg_catalog.pg_inherits h JOIN pg_catalog.pg_index i ON i.indexrelid = h.inhrelid
@@ -151,11 +151,12 @@ CREATE VIEW haops.unused_indexes AS
 	heard AS (
 		SELECT pg_catalog.max(m.counted_since) AS counted_since, pg_catalog.max(m.fed_other_at) AS fed_other_at,
 			pg_catalog.string_agg(m.member, ', ' ORDER BY m.counted_since DESC NULLS LAST, m.member) AS members,
-			pg_catalog.string_agg(pg_catalog.format('%s was not heard %s', m.member, CASE WHEN m.fault IS NULL
-					THEN pg_catalog.format('since %s', pg_catalog.date_trunc('second', m.taken_at))
-					ELSE pg_catalog.format('the last time: %s', m.fault) END), '; ' ORDER BY m.member)
+			haops_internal.msg_join('; ', VARIADIC pg_catalog.array_agg(coalesce(
+					haops_internal.msg('index.sample_failed', m.member, m.fault),
+					haops_internal.msg('index.sample_old', m.member,
+						pg_catalog.concat(pg_catalog.date_trunc('second', m.taken_at)))) ORDER BY m.member)
 				FILTER (WHERE m.fault IS NOT NULL OR m.taken_at IS NULL OR m.counted_since IS NULL
-					OR m.taken_at < pg_catalog.clock_timestamp() - interval '1 hour') AS unheard,
+					OR m.taken_at < pg_catalog.clock_timestamp() - interval '1 hour')) AS unheard,
 			-- The owner of a database is not to have others' indexes dropped; and his value hides the server's.
 			coalesce((SELECT CASE p.source WHEN 'database' THEN greatest(p.setting::bigint, 366 * 86400)
 				ELSE p.setting::bigint END FROM pg_catalog.pg_settings p WHERE p.name = 'pg_haops.unused_index_after'),
@@ -202,52 +203,51 @@ CREATE VIEW haops.unused_indexes AS
 			WHEN j.serves IS NOT NULL THEN 'serves a foreign key'
 			WHEN j.scans > 0 THEN 'hardly scanned'
 			WHEN j.of_partition THEN 'of a partition'
-			WHEN j.indexrelid IN (SELECT coalesce(p.top, r.covering_relation) FROM haops.redundant_indexes r
+			WHEN j.indexrelid IN (SELECT coalesce(p.top, r.covering_relation) FROM haops_internal.redundant_indexes r
 				LEFT JOIN up p ON p.leaf = r.covering_relation) THEN 'replaces another'
 			ELSE 'unused' END AS verdict
 		FROM judged j)
 	SELECT v.nspname AS schema, v.table_name AS "table", v.relname AS index, v.verdict,
 		CASE v.verdict
-			WHEN 'used on standbys only' THEN 'queries on standbys use it'
+			WHEN 'used on standbys only' THEN haops_internal.msg('index.standbys_only')
 			WHEN 'unknown' THEN v.unheard
 			WHEN 'insufficient history' THEN CASE
-				WHEN NOT v.sampled THEN 'not in any sample yet: see haops.monitor'
-				WHEN v.woken THEN 'scanned here since the last sample'
-				WHEN v.young THEN pg_catalog.format('known since %s', pg_catalog.date_trunc('second', v.counted_since))
-				ELSE pg_catalog.format('the counters of a member start at %s, after a crash, a reset, a new copy or '
-					'track_counts = off',
+				WHEN NOT v.sampled THEN haops_internal.msg('index.not_sampled')
+				WHEN v.woken THEN haops_internal.msg('index.scanned_since')
+				WHEN v.young THEN haops_internal.msg('index.known_since',
+					pg_catalog.date_trunc('second', v.counted_since))
+				ELSE haops_internal.msg('index.counters_reset',
 					pg_catalog.date_trunc('second', v.counted_since)) END
-			WHEN 'replaces another' THEN 'haops.redundant_indexes counts on it: drop only one of the two'
-			WHEN 'of a partition' THEN 'not scanned, but the time of its partition may be yet to come'
+			WHEN 'replaces another' THEN haops_internal.msg('index.replaces_another')
+			WHEN 'of a partition' THEN haops_internal.msg('index.of_partition')
 			WHEN 'hardly scanned' THEN
-				'at most one row per scan: probably the planner, which looks up the ends of an index'
-			WHEN 'serves a foreign key' THEN pg_catalog.format(
-				'without it, a DELETE or UPDATE of a row that %I references reads the whole table', v.serves)
-			ELSE pg_catalog.format('not scanned on any member since %s',
+				haops_internal.msg('index.hardly_scanned')
+			WHEN 'serves a foreign key' THEN haops_internal.msg('index.serves_key', v.serves)
+			ELSE haops_internal.msg('index.unused',
 				pg_catalog.date_trunc('second', v.counted_since)) END AS why,
 		v.scans, v.tuples_read, v.last_scan, v.scans_by_member, v.counted_since,
 		haops_internal.index_bytes(v.indexrelid) AS bytes,
 		NULLIF(pg_catalog.array_remove(ARRAY[(SELECT haops_internal.collation_warning()),
-			CASE WHEN v.on_expression THEN 'the statistics of its expressions are dropped with it' END,
+			CASE WHEN v.on_expression THEN 'index.expression_statistics' END,
 			CASE WHEN v.verdict = 'unused' AND (v.on_expression OR v.partial
 					OR EXISTS (SELECT FROM pg_catalog.pg_description d WHERE d.objoid = v.indexrelid))
 				AND haops_internal.index_undo(v.indexrelid) IS NULL
-				THEN 'no statement to make it again is offered: keep its definition' END,
+				THEN 'index.no_undo' END,
 			CASE WHEN EXISTS (SELECT FROM pg_catalog.pg_stat_activity a WHERE a.datname = pg_catalog.current_database()
 					AND a.state <> 'idle' AND a.backend_type !~ '^(walsender|autovacuum|pg_haops)'
 					AND a.pid <> pg_catalog.pg_backend_pid()
 					AND (a.query_start < pg_catalog.now() - greatest(least(v.needed, '1 day'), '5 s')
 						OR a.query ~* 'and[[:space:]]+chain'))
-				THEN 'a session that is never idle has not reported its scans' END,
-			CASE WHEN v.of_parent THEN 'new children of its table may be made after it' END,
-			CASE WHEN v.indisclustered THEN 'CLUSTER sorts the table by it' END,
+				THEN 'index.unreported_scans' END,
+			CASE WHEN v.of_parent THEN 'index.template' END,
+			CASE WHEN v.indisclustered THEN 'index.clustered' END,
 			CASE WHEN EXISTS (SELECT FROM pg_catalog.pg_replication_slots s WHERE s.slot_type = 'physical'
 					AND s.slot_name !~ '^(pg_haops|haops_backup$)')
 				OR EXISTS (SELECT FROM pg_catalog.pg_stat_activity a WHERE a.backend_type = 'walsender'
 					AND a.datid IS NULL AND a.usename !~ '^haops_')
 				OR v.fed_other_at > pg_catalog.clock_timestamp() - greatest(v.needed, interval '1 hour')
-				THEN 'a standby that is no member was not asked, and may use it' END,
-			CASE WHEN v.partial THEN 'partial index: its queries may be rare' END], NULL), '{}') AS warnings,
+				THEN 'index.other_standby' END,
+			CASE WHEN v.partial THEN 'index.partial' END], NULL), '{}') AS warnings,
 		CASE v.verdict WHEN 'unused' THEN haops_internal.briefly(pg_catalog.format('DROP INDEX %s%I.%I',
 			CASE v.relkind WHEN 'i' THEN 'CONCURRENTLY ' ELSE '' END, v.nspname, v.relname)) END AS drop_statement,
 		CASE v.verdict WHEN 'unused' THEN
@@ -255,6 +255,15 @@ CREATE VIEW haops.unused_indexes AS
 		v.indexrelid AS index_relation
 	FROM verdicts v
 	ORDER BY v.verdict <> 'unused', bytes DESC NULLS LAST;
+COMMENT ON VIEW haops_internal.unused_indexes IS 'source of haops.unused_indexes';
+GRANT SELECT ON haops_internal.unused_indexes TO pg_monitor, haops_operator;
+
+CREATE VIEW haops.unused_indexes AS
+	SELECT schema, "table", index, verdict, haops_internal.format_message(why) COLLATE "C" AS why, scans, tuples_read,
+		last_scan, scans_by_member, counted_since, bytes, CASE WHEN warnings IS NOT NULL
+			THEN ARRAY(SELECT haops_internal.format_message(haops_internal.msg(pg_catalog.unnest(warnings))))
+		END AS warnings, drop_statement, create_statement, index_relation
+	FROM haops_internal.unused_indexes;
 COMMENT ON VIEW haops.unused_indexes IS
 'indexes that no query uses on any member; unique, exclusion and replica identity indexes are left out';
 COMMENT ON COLUMN haops.unused_indexes.schema IS 'schema of the table and its indexes';

@@ -4,6 +4,7 @@
 #include "runtime/server/compat.h"
 
 #include "inspect/server/indexes/parts.h"
+#include "inspect/server/message.h"
 #include "runtime/server/row.h"
 
 #include "access/genam.h"
@@ -48,20 +49,17 @@ warnings_of(const HaIndex *index, const char *create)
 	Datum text[8];
 	int count = 0;
 
-#define WARN(condition, words) \
+#define WARN(condition, code) \
 	do \
 	{ \
 		if (condition) \
-			text[count++] = CStringGetTextDatum(words); \
+			text[count++] = CStringGetTextDatum(ha_msg_code(code)); \
 	} while (0)
-	WARN(has_expression(index),
-		 "the statistics of its expressions are dropped with it: run ANALYZE afterwards, and compare plans");
-	WARN(index->doubts & HA_DOUBT_CLUSTERED,
-		 "the table is clustered on it: ALTER TABLE ... CLUSTER ON the other index first");
-	WARN(index->doubts & HA_DOUBT_NULLS,
-		 "the order of NULLs differs; the columns contain none, but an ORDER BY with NULLS FIRST or LAST may need it");
-	WARN(index->doubts & HA_DOUBT_METHOD, "searches by its columns alone may be slower in the larger index");
-	WARN(create == NULL, "the table is locked: the statement that creates the index again is not available now");
+	WARN(has_expression(index), "index.analyze_afterwards");
+	WARN(index->doubts & HA_DOUBT_CLUSTERED, "index.cluster_other");
+	WARN(index->doubts & HA_DOUBT_NULLS, "index.nulls_order");
+	WARN(index->doubts & HA_DOUBT_METHOD, "index.other_slower");
+	WARN(create == NULL, "index.locked");
 #undef WARN
 	return count == 0 ? NULL : construct_array(text, count, TEXTOID, -1, false, TYPALIGN_INT);
 }
@@ -82,7 +80,7 @@ put(const Batch *batch, const HaIndex *index, HeapTuple tuple, HeapTuple class, 
 	ha_row_add(&row, ObjectIdGetDatum(((Form_pg_class) GETSTRUCT(cover))->oid));
 	ha_row_add(&row, NameGetDatum(&((Form_pg_class) GETSTRUCT(cover))->relname));
 	ha_row_add_text(&row, index->doubts == 0 ? "redundant" : "information");
-	ha_row_add_text(&row, ha_redundant_why(index->cover));
+	ha_row_add_text(&row, ha_msg_code(ha_redundant_why(index->cover)));
 	ha_row_add_int8(&row, ha_index_bytes(batch->texts, class));
 	ha_row_add_text(&row, ha_index_drop(class));
 	if (warnings != NULL)

@@ -108,7 +108,7 @@ CREATE FUNCTION haops_internal.collation_warning() RETURNS text
 LANGUAGE sql VOLATILE PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp
 AS $$
-	SELECT 'a collation has changed: this may be the only sound index, so drop none before all are rebuilt'
+	SELECT 'index.collation_changed'
 	WHERE EXISTS (SELECT FROM pg_database d WHERE CASE WHEN d.datname = current_database()
 			THEN d.datcollversion <> pg_database_collation_actual_version(d.oid) END)
 		OR EXISTS (SELECT FROM pg_collation c WHERE CASE WHEN c.oid = ANY (ARRAY(
@@ -116,7 +116,7 @@ AS $$
 			AND NOT pg_is_other_temp_schema(c.collnamespace)
 			THEN c.collversion <> pg_collation_actual_version(c.oid) END)
 $$;
-COMMENT ON FUNCTION haops_internal.collation_warning() IS 'why no index is to be dropped for now; NULL: no such reason';
+COMMENT ON FUNCTION haops_internal.collation_warning() IS 'code of the reason to drop no index for now, or NULL';
 
 -- ---- Redundant ----
 
@@ -129,25 +129,35 @@ LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED ROWS 1000
 AS 'MODULE_PATHNAME', 'ha_api_redundant_indexes';
 COMMENT ON FUNCTION haops_internal.find_redundant_indexes() IS 'source of haops.redundant_indexes';
 
-CREATE VIEW haops.redundant_indexes AS
+CREATE VIEW haops_internal.redundant_indexes AS
 	SELECT n.nspname AS schema, r.table_name AS "table", r.index_name AS index, r.covering_name AS covered_by,
-		r.verdict, r.why, r.bytes, haops_internal.briefly(r.drop_statement) AS drop_statement,
+		r.verdict, haops_internal.msg(r.why) AS why, r.bytes,
+		haops_internal.briefly(r.drop_statement) AS drop_statement,
 		haops_internal.index_undo(r.index_relation) AS create_statement,
 		nullif(pg_catalog.array_remove(r.warnings || ARRAY[(SELECT haops_internal.collation_warning()),
 			CASE WHEN haops_internal.index_bytes(r.covering_relation) > greatest(2 * r.bytes, 8388608)
-				THEN 'the other index is more than twice as large: queries will read more'
+				THEN 'index.other_larger'
 				WHEN r.bytes > 1048576 AND 2 = (SELECT count(DISTINCT indnkeyatts)
 					FROM pg_catalog.pg_index WHERE indexrelid IN (index_relation, covering_relation))
-				THEN 'the other one has its rows in another order: queries that use this one may read more' END,
+				THEN 'index.other_order' END,
 			CASE WHEN (SELECT c.relam IN (783, 3580, 4000) FROM pg_catalog.pg_class c -- GiST, BRIN, SP-GiST
 					WHERE c.oid = r.covering_relation)
-				THEN 'the other index is of a kind that may have worn out: rebuild it first' END,
+				THEN 'index.other_degraded' END,
 			CASE WHEN (SELECT i.indisunique FROM pg_catalog.pg_index i WHERE i.indexrelid = r.index_relation)
-				THEN 'an INSERT with ON CONFLICT may fail at that moment' END,
-			CASE WHEN pg_catalog.pg_is_in_recovery() THEN 'this standby may be behind: ask the primary' END], NULL),
+				THEN 'index.on_conflict' END,
+			CASE WHEN pg_catalog.pg_is_in_recovery() THEN 'index.standby_behind' END], NULL),
 				'{}') AS warnings, r.index_relation, r.covering_relation
 	FROM haops_internal.find_redundant_indexes() r
 	JOIN pg_catalog.pg_namespace n ON n.oid = r.namespace ORDER BY r.bytes DESC NULLS LAST;
+COMMENT ON VIEW haops_internal.redundant_indexes IS 'source of haops.redundant_indexes';
+GRANT SELECT ON haops_internal.redundant_indexes TO pg_monitor, haops_operator;
+
+CREATE VIEW haops.redundant_indexes AS
+	SELECT schema, "table", index, covered_by, verdict, haops_internal.format_message(why) AS why, bytes,
+		drop_statement, create_statement, CASE WHEN warnings IS NOT NULL
+			THEN ARRAY(SELECT haops_internal.format_message(haops_internal.msg(pg_catalog.unnest(warnings))))
+		END AS warnings, index_relation, covering_relation
+	FROM haops_internal.redundant_indexes;
 COMMENT ON VIEW haops.redundant_indexes IS 'indexes that another index of the same table can replace';
 COMMENT ON COLUMN haops.redundant_indexes.schema IS 'schema of the table and its indexes';
 COMMENT ON COLUMN haops.redundant_indexes."table" IS 'name of the table';
@@ -168,7 +178,7 @@ COMMENT ON COLUMN haops.redundant_indexes.covering_relation IS 'OID of the index
 -- ---- Invalid ----
 
 -- REINDEX CONCURRENTLY leaves an index with a special name beside the original one.
-CREATE VIEW haops.invalid_indexes AS
+CREATE VIEW haops_internal.invalid_indexes AS
 	WITH broken AS (
 		SELECT i.*, c.relname, c.relkind, c.relnamespace, c.relispartition, i.indisunique AND i.indisready AS enforces,
 			pg_catalog.substring(c.relname::text, '^(.*)_cc(?:new|old)\d*$') AS origin,
@@ -224,21 +234,20 @@ CREATE VIEW haops.invalid_indexes AS
 			ELSE 'failed' END AS state
 		FROM named x)
 	SELECT j.nspname AS schema, j.table_name AS "table", j.relname AS index, j.state,
-		CASE j.state WHEN 'building' THEN 'CREATE INDEX or REINDEX is at work: ' || j.phase
-			WHEN 'in progress' THEN 'its table is locked, perhaps by CREATE or DROP INDEX CONCURRENTLY'
-			WHEN 'unknown' THEN 'being built or left over: only the primary knows'
-			WHEN 'incomplete' THEN pg_catalog.format(CASE WHEN j.lacking = 0
-				THEN 'all partitions have theirs: ALTER INDEX ... ATTACH PARTITION one of them once more' ELSE
-				'%s partitions have no valid index attached: it was created ON ONLY the parent; create them '
-				'CONCURRENTLY, and ALTER INDEX ... ATTACH PARTITION each' END
-				|| '; log in as the owner for it: his code may run', j.lacking)
-			WHEN 'half dropped' THEN 'DROP INDEX CONCURRENTLY did not finish'
-			WHEN 'leftover' THEN pg_catalog.format(CASE j.suffix
-				WHEN 'ccnew' THEN 'REINDEX CONCURRENTLY failed while it built this; %I is as it was'
-				ELSE 'REINDEX CONCURRENTLY did not finish; %I has taken its place' END, j.twin)
-			ELSE CASE WHEN j.indisready THEN 'CREATE or DROP'
-				ELSE 'CREATE' END || ' INDEX CONCURRENTLY failed' || CASE WHEN j.indisunique THEN
-				', perhaps because of duplicates: remove these first' ELSE '' END END AS why,
+		CASE j.state WHEN 'building' THEN haops_internal.msg('index.building', j.phase)
+			WHEN 'in progress' THEN haops_internal.msg('index.in_progress')
+			WHEN 'unknown' THEN haops_internal.msg('index.unknown_on_standby')
+			WHEN 'incomplete' THEN haops_internal.msg_join('; ',
+				CASE WHEN j.lacking = 0 THEN haops_internal.msg('index.attach_again')
+					ELSE haops_internal.msg('index.not_attached', j.lacking) END,
+				haops_internal.msg('remedy.as_owner'))
+			WHEN 'half dropped' THEN haops_internal.msg('index.half_dropped')
+			WHEN 'leftover' THEN haops_internal.msg(CASE j.suffix
+				WHEN 'ccnew' THEN 'index.leftover_new'
+				ELSE 'index.leftover_old' END, j.twin)
+			ELSE haops_internal.msg_join(', ',
+				haops_internal.msg(CASE WHEN j.indisready THEN 'index.failed_ready' ELSE 'index.failed' END),
+				CASE WHEN j.indisunique THEN haops_internal.msg('index.duplicates') END) END AS why,
 		j.indisready AS costs_writes,
 		haops_internal.index_bytes(j.indexrelid) AS bytes,
 		CASE WHEN j.state IN ('half dropped', 'leftover', 'failed') AND NOT j.relispartition AND NOT EXISTS (
@@ -250,6 +259,13 @@ CREATE VIEW haops.invalid_indexes AS
 			END AS repair_statement,
 		j.indexrelid AS index_relation
 	FROM judged j;
+COMMENT ON VIEW haops_internal.invalid_indexes IS 'source of haops.invalid_indexes';
+GRANT SELECT ON haops_internal.invalid_indexes TO pg_monitor, haops_operator;
+
+CREATE VIEW haops.invalid_indexes AS
+	SELECT schema, "table", index, state, haops_internal.format_message(why) COLLATE "C" AS why, costs_writes, bytes,
+		drop_statement, repair_statement, index_relation
+	FROM haops_internal.invalid_indexes;
 COMMENT ON VIEW haops.invalid_indexes IS
 'indexes that queries cannot use: being built, failed, left over or incomplete';
 COMMENT ON COLUMN haops.invalid_indexes.schema IS 'schema of the table and its indexes';

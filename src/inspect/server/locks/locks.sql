@@ -112,7 +112,7 @@ COMMENT ON COLUMN haops.lock_tree.xact_age IS 'time since the transaction starte
 COMMENT ON COLUMN haops.lock_tree.blocked IS 'how many processes wait for it, at any distance';
 COMMENT ON COLUMN haops.lock_tree.query IS 'current statement, or the last one if the session is idle';
 
-CREATE VIEW haops.blockers AS
+CREATE VIEW haops_internal.blockers AS
 	WITH graph AS MATERIALIZED (SELECT * FROM haops_internal.lock_graph()),
 	party AS MATERIALIZED (SELECT * FROM haops_internal.lock_parties()),
 	victims AS (
@@ -124,7 +124,7 @@ CREATE VIEW haops.blockers AS
 		k.kind, p.database, p.username, p.application, p.client, p.state,
 		pg_catalog.clock_timestamp() - p.xact_start AS xact_age, p.query, g.blocked, v.longest AS longest_wait,
 		v.total AS waits_total,
-		r.statement AS remedy, r.note AS remedy_note
+		r.statement AS remedy, haops_internal.msg(r.note) AS remedy_note
 	FROM (SELECT *, row_number() OVER (ORDER BY blocked DESC, party) AS rank FROM graph WHERE depth = 0
 		AND blocked > 0) g
 	LEFT JOIN party p ON p.party = g.party
@@ -134,6 +134,13 @@ CREATE VIEW haops.blockers AS
 	CROSS JOIN LATERAL haops_internal.remedy(CASE WHEN g.deadlock THEN 'deadlock' WHEN v.advisory THEN 'advisory lock'
 		ELSE k.kind END, g.party, p.gid, p.state, p.wait_event, CASE WHEN g.rank <= 5 THEN p.idle END) AS r
 	ORDER BY g.blocked DESC, v.longest DESC;
+COMMENT ON VIEW haops_internal.blockers IS 'source of haops.blockers';
+GRANT SELECT ON haops_internal.blockers TO pg_monitor, haops_operator;
+
+CREATE VIEW haops.blockers AS
+	SELECT pid, gid, kind, database, username, application, client, state, xact_age, query, blocked, longest_wait,
+		waits_total, remedy, haops_internal.format_message(remedy_note) AS remedy_note
+	FROM haops_internal.blockers;
 COMMENT ON VIEW haops.blockers IS
 'sessions and prepared transactions that block others and wait for nobody, with the statement that ends them';
 COMMENT ON COLUMN haops.blockers.pid IS 'blocking process; NULL: a prepared transaction';
