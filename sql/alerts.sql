@@ -1,3 +1,8 @@
+-- The properties of built-in rules name only rules and checks that exist.
+SELECT count(*) > 0 AS listed, array_agg(rule) FILTER (WHERE rule NOT IN (SELECT name FROM haops.alert_rule)
+	OR "check" NOT IN (SELECT c."check" FROM haops_internal.inspect_checks() c)) AS unknown
+FROM haops_internal.rule_traits();
+
 -- Rules: the default ones, what is refused, who may write one and whose rights it has; silences.
 SELECT name, severity, comparison AS is, threshold, critical_threshold AS critical, end_threshold AS ends, pending_for,
 	keep_firing_for AS keep, every, evaluate_on

@@ -17,6 +17,7 @@
 #include "alerts/server/book.h"
 #include "alerts/server/doubt.h"
 #include "alerts/server/part.h"
+#include "notify/pure/rule_traits.h"
 #include "runtime/server/catalog_version.h"
 #include "notify/server/guc_sender.h"
 #include "notify/server/outgoing.h"
@@ -39,6 +40,7 @@ PG_FUNCTION_INFO_V1(ha_api_test_alert);
 PG_FUNCTION_INFO_V1(ha_api_preview_alert);
 PG_FUNCTION_INFO_V1(ha_api_silence_fits);
 PG_FUNCTION_INFO_V1(ha_api_silence_names);
+PG_FUNCTION_INFO_V1(ha_api_rule_traits);
 
 #define TEST_LIMIT_MS 20000
 #define TEST_POLL_MS 200
@@ -364,4 +366,22 @@ ha_api_test_alert(PG_FUNCTION_ARGS)
 								   Int32GetDatum(0), Int32GetDatum(0), Int32GetDatum(0),
 								   Float8GetDatum((double) (ha_clock_now().boot_us - began_us) / 1e6));
 	PG_RETURN_DATUM(HeapTupleGetDatum(heap_form_tuple(BlessTupleDesc(form), value, null)));
+}
+
+/* haops_internal.rule_traits() */
+Datum
+ha_api_rule_traits(PG_FUNCTION_ARGS)
+{
+	InitMaterializedSRF(fcinfo, 0);
+	for (const HaRuleTraits *rule = ha_rule_traits; rule->name != NULL; rule++)
+	{
+		HaRow row = {0};
+
+		ha_row_add_text(&row, rule->name);
+		ha_row_add_text(&row, rule->check);
+		ha_row_add_bool(&row, (rule->traits & HA_RULE_ONE_DATABASE) != 0);
+		ha_row_add_bool(&row, (rule->traits & HA_RULE_MEMBER_DOWN) != 0);
+		ha_row_put(fcinfo, &row);
+	}
+	return (Datum) 0;
 }

@@ -404,3 +404,11 @@ COMMENT ON COLUMN haops.alert_history.reason IS 'why it ended, when its conditio
 COMMENT ON COLUMN haops.alert_history.notifications IS 'its notifications, one for each channel';
 COMMENT ON COLUMN haops.alert_history.sent IS 'notifications that the receivers confirmed';
 COMMENT ON COLUMN haops.alert_history.last_sent_at IS 'when the last one was confirmed';
+
+CREATE FUNCTION haops_internal.rule_traits(
+	OUT rule text, OUT "check" text, OUT one_database boolean, OUT covers_event boolean) RETURNS SETOF record
+LANGUAGE c IMMUTABLE STRICT PARALLEL SAFE ROWS 30
+SET search_path = pg_catalog, pg_temp
+AS 'MODULE_PATHNAME', 'ha_api_rule_traits';
+COMMENT ON FUNCTION haops_internal.rule_traits() IS 'properties of the built-in rules; see rule_traits.h';
+GRANT EXECUTE ON FUNCTION haops_internal.rule_traits() TO pg_monitor, haops_operator;

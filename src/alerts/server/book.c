@@ -6,6 +6,7 @@
 #include <inttypes.h>
 
 #include "alerts/server/book.h"
+#include "notify/pure/rule_traits.h"
 
 #include "alerts/server/part.h"
 #include "catalog/pg_type_d.h"
@@ -586,7 +587,7 @@ ha_book_page_end(HaBookPage *page, const HaAlertEntry *entry, const HaRule *rule
 	StringInfo json = begin_notification(page, entry, "resolved");
 	bool shows_value = rule != NULL && (rule->unit != HA_UNIT_NONE || strstr(rule->summary[0], "{value}") != NULL);
 
-	shows_value &= strcmp(entry->rule, "member_still_down") != 0; /* "now it is 1 s" would read as down again */
+	shows_value &= !ha_rule_has(entry->rule, HA_RULE_NO_END_VALUE);
 	appendStringInfoString(json, ",\"but\":[");
 	for (uint32 i = 0; i < page->channels->count; i++)
 	{

@@ -9,6 +9,7 @@
 
 #include "common/hashfn.h"
 #include "alerts/server/part.h"
+#include "notify/pure/rule_traits.h"
 
 #define SILENCE "silence "
 
@@ -33,7 +34,7 @@ reaches(const HaRule *source, HaSeverity severity, const HaRule *target, const H
 {
 	int shared = 0;
 
-	if (source == NULL || strcmp(source->name, "member_down") == 0)
+	if (source == NULL || ha_rule_has(source->name, HA_RULE_MEMBER_DOWN))
 		return source != NULL;
 	/* A channel that a rule names gets its alerts of any severity. */
 	for (uint32 i = 0; source->all_channels && i < views->count; i++)
@@ -183,22 +184,22 @@ reason_of_end(const HaAlertEntry *entry, const HaRule *rule, const char *leader)
 
 	if (entry->value_now == NULL && slot_on[0] != '\0' && strcmp(slot_on, leader) != 0)
 		return HA_END_SLOT_GONE;
-	if (strcmp(rule->name, "backup_hole") == 0 || strcmp(rule->name, "archive_unreadable") == 0)
+	if (ha_rule_has(rule->name, HA_RULE_LEAVES_GAP))
 		return HA_END_GAP_STAYS;
-	if (strcmp(rule->name, "checksum_failure") == 0)
+	if (ha_rule_has(rule->name, HA_RULE_ENDS_BY_RESET))
 		return HA_END_COUNT_RESET;
 	if (rule->comparison == NULL || entry->value_now != NULL)
 		return HA_END_RESOLVED;
-	if (strcmp(rule->name, "archive_failing") == 0)
+	if (ha_rule_has(rule->name, HA_RULE_ROW_IS_ARCHIVE))
 		return HA_END_GAP_STAYS;
-	if (strcmp(rule->name, "backup_damaged") == 0)
+	if (ha_rule_has(rule->name, HA_RULE_ROW_IS_BACKUP))
 		return HA_END_BACKUP_GONE;
 	if (!entry->of_member && ha_book_label(entry, "node")[0] != '\0' &&
 		strstr(rule->query, "haops.replication_lag") != NULL)
 		return HA_END_STANDBY_GONE;
-	if (strcmp(rule->name, "channel_failing") == 0 || strcmp(rule->name, "recipient_refused") == 0)
+	if (ha_rule_has(rule->name, HA_RULE_ROW_IS_CHANNEL))
 		return HA_END_CHANNEL_GONE;
-	if (strcmp(rule->name, "disk_used") == 0 && strstr(ha_book_label(entry, "path"), "/pg_tblspc/") != NULL)
+	if (ha_rule_has(rule->name, HA_RULE_ROW_IS_PATH) && strstr(ha_book_label(entry, "path"), "/pg_tblspc/") != NULL)
 		return HA_END_PATH_GONE;
 	return HA_END_RESOLVED;
 }
@@ -287,7 +288,8 @@ tell(HaBookPage *page, HaAlertEntry *entry, const HaRule *rule, HaNotify notify)
 static bool
 is_relapse(const HaAlertEntry *entry, const HaRule *rule, int64 now_us)
 {
-	return strcmp(rule->name, "lock_wait") == 0 && entry->seen == HA_SEEN_TRUE && entry->alert.unknown_since_us != 0 &&
+	return ha_rule_has(rule->name, HA_RULE_RELAPSES) && entry->seen == HA_SEEN_TRUE &&
+		entry->alert.unknown_since_us != 0 &&
 		now_us - entry->alert.unknown_since_us > rule->times.keep_us + rule->every_us / 2;
 }
 

@@ -4,6 +4,7 @@
 #include "runtime/server/compat.h"
 
 #include "alerts/server/silences.h"
+#include "notify/pure/rule_traits.h"
 
 #include "access/xlog.h"
 #include "executor/spi.h"
@@ -28,16 +29,22 @@ static const char now_query[] = "SELECT s.id, ARRAY(SELECT m.key FROM jsonb_each
 								" FROM haops.silences s WHERE s.active";
 
 /* A line for each, the nearest first. */
-static const char events_query[] =
-	"SELECT string_agg(line, E'\\n') FROM (SELECT concat_ws(E'\\t', (extract(epoch FROM s.starts_at) * 1e6)::bigint,"
-	" (extract(epoch FROM least(s.ends_at, now() + '1 year')) * 1e6)::bigint, coalesce(s.matchers ->> 'rule', '*'),"
-	" coalesce(s.matchers ->> 'node', '*'), coalesce(s.matchers ->> 'severity', '*')) AS line"
-	" FROM haops.silences s WHERE s.matchers - '{rule,node,severity}'::text[] = '{}'"
-	" AND EXISTS (SELECT FROM (SELECT haops_internal.silence_names('rule') UNION ALL"
-	" SELECT 'member_down') e (name) WHERE haops_internal.silence_fits(coalesce(s.matchers ->> 'rule', '*'), e.name))"
-	" AND s.matchers::text !~ '\\\\[nt]|[^\"]{64}' AND s.starts_at < now() + '1 day'"
-	" ORDER BY greatest(s.starts_at - now(), now() - least(s.ends_at, now()))"
-	" LIMIT " CppAsString2(HA_OUTBOX_SILENCES_MAX) ") l";
+static const char *
+events_query(void)
+{
+	return psprintf(
+		"SELECT string_agg(line, E'\\n') FROM (SELECT concat_ws(E'\\t',"
+		" (extract(epoch FROM s.starts_at) * 1e6)::bigint,"
+		" (extract(epoch FROM least(s.ends_at, now() + '1 year')) * 1e6)::bigint, coalesce(s.matchers ->> 'rule', '*'),"
+		" coalesce(s.matchers ->> 'node', '*'), coalesce(s.matchers ->> 'severity', '*')) AS line"
+		" FROM haops.silences s WHERE s.matchers - '{rule,node,severity}'::text[] = '{}'"
+		" AND EXISTS (SELECT FROM (SELECT haops_internal.silence_names('rule') UNION ALL"
+		" SELECT '%s') e (name) WHERE haops_internal.silence_fits(coalesce(s.matchers ->> 'rule', '*'), e.name))"
+		" AND s.matchers::text !~ '\\\\[nt]|[^\"]{64}' AND s.starts_at < now() + '1 day'"
+		" ORDER BY greatest(s.starts_at - now(), now() - least(s.ends_at, now()))"
+		" LIMIT " CppAsString2(HA_OUTBOX_SILENCES_MAX) ") l",
+		ha_rule_with(HA_RULE_MEMBER_DOWN));
+}
 
 static HaSilenceNow *
 silence_of(HeapTuple tuple, TupleDesc form)
@@ -108,7 +115,7 @@ lines_of_leader(const HaStatus *status)
 	if (!current && leader != NULL && member != NULL && now_us - asked_us >= ASK_US)
 	{
 		asked_us = now_us;
-		answer = ha_monitor_ask(member, ha_guc_database, events_query, ASK_LIMIT_MS, &ignored);
+		answer = ha_monitor_ask(member, ha_guc_database, events_query(), ASK_LIMIT_MS, &ignored);
 	}
 	if (lines != NULL && (current || answer != NULL))
 		pfree(lines);
@@ -121,7 +128,7 @@ static char *
 own_lines(void)
 {
 	return ha_monitor_query("SELECT 1 FROM haops.alert_silence LIMIT 1", 0, NULL, QUERY_LIMIT_MS) != NULL ?
-		ha_monitor_query(events_query, 0, NULL, QUERY_LIMIT_MS) :
+		ha_monitor_query(events_query(), 0, NULL, QUERY_LIMIT_MS) :
 		NULL;
 }
 

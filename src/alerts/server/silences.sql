@@ -113,10 +113,12 @@ BEGIN
 	THEN
 		RAISE WARNING 'this silences nothing: the rule "%" is about the whole cluster, not a node', matchers ->> 'rule';
 	END IF;
-	IF EXISTS (SELECT FROM haops.alert_rule r WHERE r.name = matchers ->> 'rule' AND r.name <> 'member_down'
+	IF EXISTS (SELECT FROM haops.alert_rule r WHERE r.name = matchers ->> 'rule'
+		AND r.name NOT IN (SELECT t.rule FROM haops_internal.rule_traits() t WHERE t.covers_event)
 		AND matchers ->> 'severity' IN ('info', 'warning', 'critical') AND matchers ->> 'severity' <> r.severity
 		AND (matchers ->> 'severity' <> 'critical' OR r.critical_threshold IS NULL))
-		OR matchers ->> 'rule' IN ('down', 'member_down', 'failover') AND matchers ->> 'severity' = 'info'
+		OR matchers ->> 'severity' = 'info' AND matchers ->> 'rule' IN (VALUES ('down'), ('failover')
+			UNION ALL SELECT t.rule FROM haops_internal.rule_traits() t WHERE t.covers_event)
 	THEN
 		RAISE WARNING 'this silences nothing: the rule "%" is never %', matchers ->> 'rule', matchers ->> 'severity';
 	END IF;

@@ -17,6 +17,7 @@
 #include "notify/server/shmem.h"
 #include "status/pure/cluster_event.h"
 #include "alerts/server/book.h"
+#include "notify/pure/rule_traits.h"
 #include "alerts/server/claim.h"
 #include "alerts/server/part.h"
 #include "alerts/server/results.h"
@@ -125,10 +126,11 @@ static bool
 is_blind(void)
 {
 	static HaUs again_us = 0;
+	const char *rule = ha_rule_with(HA_RULE_WATCHES_RULES);
 	char *why = ha_monitor_query("SELECT coalesce(e.why, '') FROM haops.alert_evaluation e"
-								 " JOIN haops.alert_rule r ON r.name = e.rule WHERE e.rule = 'rule_not_evaluated'"
+								 " JOIN haops.alert_rule r ON r.name = e.rule WHERE e.rule = $1"
 								 " AND r.enabled AND NOT e.known AND e.since < now() - greatest(3 * r.every, '15 s')",
-								 0, NULL, QUERY_LIMIT_MS);
+								 1, &rule, QUERY_LIMIT_MS);
 
 	if (why == NULL)
 		again_us = 0;

@@ -10,7 +10,34 @@ typedef enum HaRuleTrait
 {
 	HA_RULE_COMMITS_WAIT = 1 << 0, /* while it fires, the commit of a silence would wait, too */
 	HA_RULE_MEMBER_DOWN = 1 << 1,  /* its silences also cover the event "down" */
+	HA_RULE_WATCHES_RULES = 1 << 2, /* it fires when other rules cannot be evaluated */
+	HA_RULE_RELAPSES = 1 << 3,		/* notify again when it is true after a time of being unknown */
+	HA_RULE_ONE_DATABASE = 1 << 4,	/* it sees only the objects of pg_haops.database */
+
+	/* What the end of its alert means. */
+	HA_RULE_NO_END_VALUE = 1 << 5,	/* the last value would read as new trouble */
+	HA_RULE_LEAVES_GAP = 1 << 6,	/* the WAL is still missing */
+	HA_RULE_ENDS_BY_RESET = 1 << 7, /* a counter was reset */
+
+	/* What a row stands for. If the row vanishes, that object is gone, not repaired. */
+	HA_RULE_ROW_IS_ARCHIVE = 1 << 8,
+	HA_RULE_ROW_IS_BACKUP = 1 << 9,
+	HA_RULE_ROW_IS_CHANNEL = 1 << 10,
+	HA_RULE_ROW_IS_PATH = 1 << 11,
 } HaRuleTrait;
+
+typedef struct HaRuleTraits
+{
+	const char *name;
+	unsigned traits;
+	const char *check; /* the check of haops.inspect() that finds the same; NULL = none */
+} HaRuleTraits;
+
+/* Ends with a NULL name. */
+extern const HaRuleTraits ha_rule_traits[];
+
+/* The first rule with this trait; NULL = none. */
+extern const char *ha_rule_with(HaRuleTrait trait);
 
 /* False for a rule that is not built in. */
 extern bool ha_rule_has(const char *rule, HaRuleTrait trait);

@@ -197,13 +197,8 @@ CREATE FUNCTION haops_internal.report_check_of(rule text) RETURNS text
 LANGUAGE sql STABLE STRICT PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp
 AS $$
-	SELECT CASE WHEN current_setting('pg_haops.database', true) = current_database() THEN
-		'{"sequence_ends": "sequences", "invalid_index": "invalid_indexes", "table_bloat": "table_bloat"}'::jsonb
-		ELSE '{}' END || '{"checkpoints_requested": "checkpoints", "xid_age": "wraparound",
-		"prepared_transaction": "prepared_transactions", "settings_drift": "settings_drift",
-		"archive_failing": "wal_archiving", "slot_unread": "replication_slots", "slot_in_danger": "replication_slots",
-		"slot_lost": "replication_slots", "lock_wait": "blockers", "idle_in_transaction": "long_transactions",
-		"long_transaction": "long_transactions"}' ->> rule
+	SELECT t."check" FROM haops_internal.rule_traits() t
+	WHERE t.rule = $1 AND (NOT t.one_database OR current_setting('pg_haops.database', true) = current_database())
 $$;
 COMMENT ON FUNCTION haops_internal.report_check_of(text) IS
 'the check that looks at the same as a rule: what it finds is not counted once more as an alert';
