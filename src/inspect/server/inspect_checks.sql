@@ -24,10 +24,10 @@ FROM (SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 (100, 'cluster_members', NULL, $q$
 	SELECT CASE WHEN bool_or(p.severity = 'critical') THEN 'critical' ELSE 'warning' END AS severity,
 		haops_internal.msg('object.member', member) AS object,
-		haops_internal.msg_join('; ', VARIADIC array_agg(haops_internal.msg_join(': ',
-			jsonb_build_object('en', p.reason, 'zh', zh.reason),
-			CASE WHEN p.remedy IS NOT NULL THEN jsonb_build_object('en', p.remedy, 'zh', zh.remedy) END)
-			ORDER BY ordinality)) AS finding,
+		haops_internal.msg_join('; ', VARIADIC
+			array_agg(jsonb_build_object('en', p.reason, 'zh', zh.reason) ORDER BY ordinality)
+			|| array_agg(DISTINCT jsonb_build_object('en', p.remedy, 'zh', zh.remedy))
+				FILTER (WHERE p.remedy IS NOT NULL)) AS finding,
 		NULL AS fix, NULL AS undo, -min(ordinality) AS weight
 	FROM haops_internal.cluster_problems('en') WITH ORDINALITY AS p
 	LEFT JOIN haops_internal.cluster_problems('zh') WITH ORDINALITY AS zh USING (ordinality, code, member)
