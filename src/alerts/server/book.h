@@ -24,6 +24,7 @@ typedef struct HaResult
 	const HaRule *rule;
 	const char *node;
 	HaOutcome outcome;
+	bool answered; /* the node has reported on this rule */
 } HaResult;
 
 typedef struct HaAlertEntry

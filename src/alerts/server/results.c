@@ -121,6 +121,7 @@ take_row(List *results, HeapTuple tuple, TupleDesc form, int64 after_us)
 
 	if (result == NULL || !is_of(result->rule, tuple, form))
 		return results;
+	result->answered = true;
 	if (number_of(tuple, form, 4) > Max(result->rule->every_us * FRESH_INTERVALS, FRESH_MIN_US))
 	{
 		result->outcome.why = pstrdup("it was not evaluated there for a while");
@@ -208,7 +209,7 @@ answered_of(List *results)
 	{
 		const HaResult *result = lfirst(cell);
 
-		if (!result->outcome.known && result->outcome.why != NULL && strcmp(result->outcome.why, NOT_YET) == 0)
+		if (!result->answered)
 			results = foreach_delete_current(results, cell);
 	}
 	return results;

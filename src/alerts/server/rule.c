@@ -13,6 +13,7 @@
 #include "catalog/pg_class.h"
 #include "catalog/pg_type.h"
 #include "common/clock.h"
+#include "common/pure/foreign_message.h"
 #include "mb/pg_wchar.h"
 #include "alerts/server/doubt.h"
 #include "notify/pure/card.h"
@@ -344,7 +345,7 @@ reason_of(ErrorData *error)
 	if (ha_limit_was(error))
 		return psprintf("it took longer than %d ms", HA_RULE_LIMIT_MS);
 	/* It has no code of its own; 211_alerts_truth.pl watches its words. */
-	if (error->message_id != NULL && strstr(error->message_id, "affected by row-level security") != NULL)
+	if (ha_foreign_says(error->message_id, HA_FOREIGN_ROW_SECURITY))
 		return psprintf("%s; let the rule read a view of it that a superuser owns", message);
 	return message;
 }
