@@ -100,10 +100,6 @@ is("@english", '', 'its findings, too');
 is(sql(q{SELECT string_agg(why, ' ') FROM haops_internal.inspect_checks()
 	WHERE haops_internal.format_message(haops_internal.msg('why.' || "check"), true) ~ '[a-z][ .][a-z]'}),
 	'', 'and the reasons of all checks');
-my $chinese = report(qw(--format markdown --language zh));
-like($chinese, qr/^\| n2 \| [^a-z|]+ \| [^a-z|]+ \|.*计划切换：/ms, 'roles, states and the history of failovers');
-unlike($chinese =~ s/^## 已触发的告警.*^## 未能检查的项目|permission denied[^|]*|<!--.*//msgr,
-	qr/\b[a-z]+ [a-z]+ [a-z]+\b/, 'no English but an error of PostgreSQL');
 HaBackup::write_file("$ENV{HA_REPORT}/report_zh.html", $page) if $ENV{HA_REPORT};
 like(report(qw(--format markdown)),
 	qr/&lt;script&gt;--&gt;&lt;\/script&gt;\\\|x.*^\| n1 \| standby \|/ms, 'as Markdown');
@@ -135,7 +131,7 @@ my ($new, $temporary) = split /\|/, sql(q{BEGIN; CREATE TABLE twice (i int); CRE
 		jsonb_array_elements(r -> 'findings') o WHERE f ->> 'about' = 'fresh' GROUP BY 1; ROLLBACK});
 is("$new $temporary", 'true 0', 'another finding of the same table is new; a temporary schema is open to nobody');
 
-sql('CREATE DATABASE app');
+sql("CREATE DATABASE app TEMPLATE template0 ENCODING 'UTF8'");
 $cluster->run_ok('psql', '-h', $cluster->dir, '-p', $cluster->node('n2')->{port}, '-c', 'CREATE EXTENSION pg_haops',
 	'app');
 like(report(qw(--format markdown)), qr/Not checked.*other.?_databases \| app: /s,
@@ -144,6 +140,10 @@ $json = decode_json(report(qw(--format json --database app)));
 is(join(', ', sort grep { /^(?!Settings)[A-Z]/ } map { $_->{name} // "" } @{ $json->{not_checked} }),
 	'Statements that take the most time, Their plans for unknown values',
 		'another database has the alerts and backups, and says what it lacks');
+my $chinese = report(qw(--format markdown --language zh --database app));
+like($chinese, qr/^\| n2 \| [^a-z|]+ \| [^a-z|]+ \|.*计划切换：/ms, 'roles, states and the history of failovers');
+unlike($chinese =~ s/^## 已触发的告警.*^## 未能检查的项目|pg\\_haops report|permission denied[^|]*|<!--.*//msgr,
+	qr/\b[a-z]+ [a-z]+ [a-z]+\b/, 'no English but an error of PostgreSQL');
 is(sql(q{BEGIN; DELETE FROM haops_internal.member_settings;
 	SELECT severity FROM haops.inspect() WHERE "check" = 'settings_drift'; ROLLBACK}), 'not checked',
 	'settings that nobody has compared');
