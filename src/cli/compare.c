@@ -19,6 +19,8 @@ typedef struct Pair
 	void *self;
 } Pair;
 
+static const HaSpan no_setting = {"", 0};
+
 static void
 tell_difference(void *self, HaSpan of_leader, HaSpan of_member)
 {
@@ -36,7 +38,10 @@ tell_difference(void *self, HaSpan of_leader, HaSpan of_member)
 	else
 		snprintf(sentence, sizeof(sentence), "%s has %s where %s has %s", pair->member, second, pair->leader, first);
 	ha_fault_clean(sentence);
-	pair->tell(pair->self, pair->file, sentence);
+	pair->tell(pair->self, pair->file,
+			   pair->file == HA_SHOWN_SETTINGS ? ha_conf_name(of_leader.length > 0 ? of_leader : of_member) :
+												 no_setting,
+			   sentence);
 }
 
 bool
@@ -59,13 +64,13 @@ ha_compare(const HaKey *key, const HaMember *leader, const HaMember *member, HaC
 
 		(*count)++;
 		ha_fault_clean(sentence.text);
-		tell(self, HA_SHOWN_HBA, sentence.text);
+		tell(self, HA_SHOWN_HBA, no_setting, sentence.text);
 	}
 	if (ok && first.issuer[0] != '\0' && strcmp(first.issuer, second.issuer) != 0)
 	{
 		(*count)++;
 		ha_fault_clean(first.issuer);
-		tell(self, HA_SHOWN_HBA,
+		tell(self, HA_SHOWN_HBA, no_setting,
 			 ha_path("%s has no certificate of %s, as %s has: clients that verify it will refuse", member->name,
 					 first.issuer, leader->name)
 				 .text);

@@ -5,9 +5,11 @@
 #define HA_CLI_COMPARE_H
 
 #include "cli/reach.h"
+#include "pgtools/pure/conf.h"
 #include "settings/bring.h"
 
-typedef void (*HaCompareTell)(void *self, HaShownFile file, const char *sentence);
+/* `setting`: its name; empty for other differences. */
+typedef void (*HaCompareTell)(void *self, HaShownFile file, HaSpan setting, const char *sentence);
 
 /* Asks the PostgreSQL of both. *count: how many differences were told. No sentence holds a password. */
 extern bool ha_compare(const HaKey *key, const HaMember *leader, const HaMember *member, HaCompareTell tell, void *self,

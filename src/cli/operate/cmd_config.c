@@ -58,9 +58,10 @@ show(const HaMember *member, HaFault *fault)
 }
 
 static void
-print_difference(void *self, HaShownFile file, const char *sentence)
+print_difference(void *self, HaShownFile file, HaSpan setting, const char *sentence)
 {
 	(void) self;
+	(void) setting;
 	printf("%s: %s\n", ha_shown_names[file], sentence);
 }
 

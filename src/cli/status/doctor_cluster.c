@@ -184,12 +184,12 @@ typedef struct Differences
 } Differences;
 
 static void
-count_difference(void *self, HaShownFile file, const char *sentence)
+count_difference(void *self, HaShownFile file, HaSpan setting, const char *sentence)
 {
 	Differences *found = self;
 
 	/* Of all settings that one goes unnoticed longest. */
-	if (found->count[file]++ == 0 || strstr(sentence, " archive_mode = ") != NULL)
+	if (found->count[file]++ == 0 || ha_conf_is(setting, "archive_mode"))
 		snprintf(found->first[file], sizeof(found->first[file]), "%s", sentence);
 }
 
