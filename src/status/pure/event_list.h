@@ -40,7 +40,8 @@
 	  "本节点的 WAL 与任期 %2 的主库没有共同历史：必须重新克隆") \
 	X(RESTART, HA_NOTE_RESTART, WARNING, "this member's PostgreSQL restarts as a standby", \
 	  "本节点的 PostgreSQL 重启为备库", .restarts = true) \
-	X(VOTER_ADDED, HA_NOTE_VOTER_ADDED, INFO, "member $1 votes from now on", "成员 %1 开始参与投票") \
+	X(VOTER_ADDED, HA_NOTE_VOTER_ADDED, INFO, "member $1 is now a voter", "成员 %1 开始参与投票", \
+	  .stored = "member $1 votes from now on") \
 	X(MEMBER_ADDED, HA_NOTE_MEMBER_ADDED, INFO, "member $1 was added", "已添加成员 %1") \
 	X(MEMBER_DROPPED, HA_NOTE_MEMBER_DROPPED, WARNING, "member $1 was removed from the cluster", \
 	  "成员 %1 已从集群移除") \
@@ -52,15 +53,18 @@
 	X(RESUMED, HA_NOTE_RESUMED, INFO, "automatic failover is on again", "自动切换已恢复") \
 	X(HANDING_OVER, HA_NOTE_HANDING_OVER, INFO, "a switchover to $1 has begun", "开始计划切换到 %1", .restarts = true) \
 	X(TRANSFER_ABORTED, HA_NOTE_TRANSFER_ABORTED, WARNING, \
-	  "$1 did not take over in time: this member goes on leading", "%1 未能及时接管：本节点继续担任主库") \
+	  "$1 did not take over in time: this member remains the leader", "%1 未能及时接管：本节点继续担任主库", \
+	  .stored = "$1 did not take over in time: this member goes on leading") \
 	X(PROMOTION_BAD, HA_NOTE_PROMOTION_BAD, CRITICAL, \
-	  "the promotion to timeline #4 at $3 does not fit the election: this member can not lead", \
+	  "the promotion to timeline #4 at $3 does not match the election: this member cannot lead", \
 	  "在 %3 提升到时间线 %4 与选举结果不符：本节点不能担任主库", \
-	  .title = {"the promotion of %o has failed", "%o 提升为主库失败"}) \
+	  .title = {"the promotion of %o has failed", "%o 提升为主库失败"}, \
+	  .stored = "the promotion to timeline #4 at $3 does not fit the election: this member can not lead") \
 	X(PROMOTION_LATE, HA_NOTE_PROMOTION_LATE, CRITICAL, \
-	  "this member's PostgreSQL was not promoted in time, and its log tells why: others may lead instead", \
+	  "this member's PostgreSQL was not promoted in time (see its log): another member may be elected", \
 	  "本节点的 PostgreSQL 未能及时提升，原因见其日志：其他成员可以接任", \
-	  .title = {"%o was not promoted in time", "%o 未能及时提升为主库"}) \
+	  .title = {"%o was not promoted in time", "%o 未能及时提升为主库"}, \
+	  .stored = "this member's PostgreSQL was not promoted in time, and its log tells why: others may lead instead") \
 	X(WENT_BACK, HA_NOTE_WENT_BACK, CRITICAL, \
 	  "member $1 came back with an older state than it had: its messages are ignored", \
 	  "成员 %1 恢复后的状态比之前更旧：其消息将被忽略", \
@@ -105,13 +109,14 @@
 	X(SHUT_OUT, HA_EVENT_KIND_SERVER, WARNING, \
 	  "others hold another key: this member may have been removed while it was away", \
 	  "其他成员使用不同的密钥：本节点可能在离线期间已被移除") \
-	X(CRASHED, HA_EVENT_KIND_SERVER, WARNING, "it has crashed as a primary, and was started again", \
-	  "它作为主库时崩溃，已重新启动") \
+	X(CRASHED, HA_EVENT_KIND_SERVER, WARNING, "server crashed as a primary and was restarted", \
+	  "它作为主库时崩溃，已重新启动", .stored = "it has crashed as a primary, and was started again") \
 	X(STUCK, HA_EVENT_KIND_SERVER, CRITICAL, "the leader resigns: %d", "主库卸任：%d", .detail = stall_text, \
 	  .ended_by = HA_EV_UNSTUCK, .title = {"%o is stuck, and gives up the lead", "%o 已卡住，放弃主库身份"}) \
 	X(UNUSABLE, HA_EVENT_KIND_SERVER, CRITICAL, "the leader is unusable, and no standby takes over: %d", \
 	  "主库不可用，且没有备库接管：%d", .detail = ha_block_text) \
-	X(UNSTUCK, HA_EVENT_KIND_SERVER, INFO, "the leader is not stuck any more", "主库已不再卡住") \
+	X(UNSTUCK, HA_EVENT_KIND_SERVER, INFO, "the leader is no longer stuck", "主库已不再卡住", \
+	  .stored = "the leader is not stuck any more") \
 	X(DISCARDED, HA_EVENT_KIND_SERVER, WARNING, \
 	  "WAL from $1 to $2 on timeline #3 was discarded, with #4 commit$5; %d", \
 	  "时间线 %3 上从 %1 到 %2 的 WAL 已被丢弃，含 %4 个提交；%d", .detail = kept_text) \
@@ -131,46 +136,51 @@
 	  .explains = true) \
 	X(CONFIG_READABLE, HA_EVENT_KIND_SERVER, INFO, "its configuration files can be read again", \
 	  "配置文件已可以正常读取") \
-	X(CONFIG_FIT, HA_EVENT_KIND_SERVER, INFO, "its configuration files are those of a member again", \
-	  "配置文件已重新满足集群成员的要求") \
+	X(CONFIG_FIT, HA_EVENT_KIND_SERVER, INFO, "configuration files meet the cluster's requirements again", \
+	  "配置文件已重新满足集群成员的要求", .stored = "its configuration files are those of a member again") \
 	X(OVERRIDDEN, HA_EVENT_KIND_SERVER, WARNING, \
-	  "settings that pg_haops keeps are overridden: this member can't become the leader", \
-	  "pg_haops 管理的参数被覆盖：本节点不能成为主库") \
+	  "settings managed by pg_haops are overridden: this member cannot become the leader", \
+	  "pg_haops 管理的参数被覆盖：本节点不能成为主库", \
+	  .stored = "settings that pg_haops keeps are overridden: this member can't become the leader") \
 	X(NO_RELOAD, HA_EVENT_KIND_SERVER, WARNING, \
-	  "its postmaster passes no reload on: this member can't become the leader", \
-	  "postmaster 没有处理配置重载：本节点不能成为主库") \
-	X(SETTINGS_IN_FORCE, HA_EVENT_KIND_SERVER, INFO, "the settings that pg_haops keeps are in force again", \
-	  "pg_haops 管理的参数已重新生效") \
+	  "postmaster has not processed the configuration reload: this member cannot become the leader", \
+	  "postmaster 没有处理配置重载：本节点不能成为主库", \
+	  .stored = "its postmaster passes no reload on: this member can't become the leader") \
+	X(SETTINGS_IN_FORCE, HA_EVENT_KIND_SERVER, INFO, "settings managed by pg_haops are in force again", \
+	  "pg_haops 管理的参数已重新生效", .stored = "the settings that pg_haops keeps are in force again") \
 	X(WOULD_LOCK_OUT, HA_EVENT_KIND_SERVER, WARNING, "it would not serve as the leader does: %1", \
 	  "它无法像主库一样提供服务：%1", .explains = true) \
 	X(WOULD_ADMIT, HA_EVENT_KIND_SERVER, INFO, "it would admit the leader's clients again", "它已能接受主库的客户端") \
-	X(LOCKS_OUT, HA_EVENT_KIND_SERVER, CRITICAL, "it leads, and may lock clients out: %1", \
+	X(LOCKS_OUT, HA_EVENT_KIND_SERVER, CRITICAL, "new leader may lock clients out: %1", \
 	  "它已成为主库，可能拒绝客户端：%1", .lasts = HA_UNTIL_MEMBER_LEADS, \
 	  .title = {"since %o took over, your clients or their writes may be refused", \
 				"%o 接管之后，客户端的连接或写入可能被拒绝"}, \
-	  .advice = {"As a standby it differed from the leader. Try your application, and mend all members. No message " \
+	  .advice = {"As a standby it differed from the leader. Try your application, and fix all members. No message " \
 				 "follows.", \
-				 "它作为备库时的配置与主库不同。请用应用验证，并在所有成员上修复。之后不会再有通知。"}) \
+				 "它作为备库时的配置与主库不同。请用应用验证，并在所有成员上修复。之后不会再有通知。"}, \
+	  .stored = "it leads, and may lock clients out: %1") \
 	X(NO_HEALTH, HA_EVENT_KIND_SERVER, WARNING, "it answers no health checks: %1", "不应答健康检查：%1", \
 	  .explains = true, .local = true, .title = {"%o answers no health checks", "%o 不应答健康检查"}) \
 	X(HEALTH_BACK, HA_EVENT_KIND_SERVER, INFO, "health checks are answered again", "健康检查已恢复", \
 	  .stored = "its health checks fail no more") \
 	X(ARCHIVE_GAP, HA_EVENT_KIND_SERVER, WARNING, \
-	  "the archive may have a gap: it does not take $1 (exit code #2); see the log", \
+	  "the archive may have a gap: could not archive $1 (exit code #2); see the log", \
 	  "归档可能有缺口：无法归档 %1（退出码 %2）；详见日志", .sent = true, .lasts = HA_UNTIL_ENDED, \
 	  .ended_by = HA_EV_ARCHIVED, \
 	  .title = {"%o could not archive the last WAL of its time as the leader", \
 				"%o 未能归档它担任主库时的最后一段 WAL"}, \
-	  .advice = {"If the archive still lacks that file, mend the command there, and take a base backup. No message " \
+	  .advice = {"If the archive still lacks that file, fix the command there, and take a base backup. No message " \
 				 "follows.", \
-				 "如果归档中仍缺少该文件，请修复该节点的归档命令，并做一次基础备份。之后不会再有通知。"}) \
-	X(ARCHIVED, HA_EVENT_KIND_SERVER, INFO, "the archive has taken the WAL that it had refused", \
-	  "之前归档失败的 WAL 已成功归档") \
+				 "如果归档中仍缺少该文件，请修复该节点的归档命令，并做一次基础备份。之后不会再有通知。"}, \
+	  .stored = "the archive may have a gap: it does not take $1 (exit code #2); see the log") \
+	X(ARCHIVED, HA_EVENT_KIND_SERVER, INFO, "archived the WAL that had failed before", \
+	  "之前归档失败的 WAL 已成功归档", .stored = "the archive has taken the WAL that it had refused") \
 	X(NO_SLOT, HA_EVENT_KIND_SERVER, WARNING, \
-	  "a failover can break logical slots: the slot $1 can't be made; raise max_replication_slots", \
+	  "a failover can break logical slots: could not create slot $1; raise max_replication_slots", \
 	  "故障切换可能损坏逻辑复制槽：无法创建复制槽 %1；请调大 max_replication_slots", .sent = true, \
 	  .lasts = HA_UNTIL_NEW_LEADER, \
-	  .title = {"a failover of %o can break logical slots", "%o 故障切换时可能损坏逻辑复制槽"}) \
+	  .title = {"a failover of %o can break logical slots", "%o 故障切换时可能损坏逻辑复制槽"}, \
+	  .stored = "a failover can break logical slots: the slot $1 can't be made; raise max_replication_slots") \
 	X(SLOT_BEHIND, HA_EVENT_KIND_SERVER, WARNING, "slot $1 does not follow the leader: %2", \
 	  "复制槽 %1 未能跟随主库：%2") \
 	X(SUBSCRIPTION_UNSAFE, HA_EVENT_KIND_SERVER, CRITICAL, \
@@ -178,62 +188,70 @@
 	  "a failover to that standby before it catches up can skip rows of the publisher", \
 	  "订阅已等待备库一分钟，且 pg_haops.max_failover_loss 未生效：在该备库追上之前切换到它，" \
 	  "可能漏掉发布端的行") \
-	X(PROMOTION_IGNORED, HA_EVENT_KIND_SERVER, WARNING, "a promotion by hand was passed over", "已忽略手工提升请求") \
+	X(PROMOTION_IGNORED, HA_EVENT_KIND_SERVER, WARNING, "ignored a manual promotion request", "已忽略手工提升请求", \
+	  .stored = "a promotion by hand was passed over") \
 	X(REPLAY_RESUMED, HA_EVENT_KIND_SERVER, WARNING, \
-	  "replay was paused, and goes on: the member could neither lead nor follow", \
-	  "暂停的回放已继续：否则本节点既不能担任主库，也不能跟随主库") \
+	  "resumed paused replay: the member could neither lead nor follow", \
+	  "暂停的回放已继续：否则本节点既不能担任主库，也不能跟随主库", \
+	  .stored = "replay was paused, and goes on: the member could neither lead nor follow") \
 	X(BOUND_UNWRITTEN, HA_EVENT_KIND_SERVER, WARNING, \
 	  "could not write \"$1\" in the state directory: %2; after a restart this member may elect a stale " \
 	  "standby", \
 	  "无法写入状态目录中的 \"%1\"：%2；重启后本节点可能选出数据过旧的备库") \
-	X(NO_ALERTS, HA_EVENT_KIND_SERVER, CRITICAL, "alerts can't be kept|: %1", "无法保存告警|：%1", .sent = true, \
-	  .title = {"%o can't keep alerts: none are sent", "%o 无法保存告警：告警不会发出"}) \
+	X(NO_ALERTS, HA_EVENT_KIND_SERVER, CRITICAL, "could not store alerts|: %1", "无法保存告警|：%1", .sent = true, \
+	  .title = {"%o can't keep alerts: none are sent", "%o 无法保存告警：告警不会发出"}, \
+	  .stored = "alerts can't be kept|: %1") \
 	X(NO_RULES_WORKER, HA_EVENT_KIND_SERVER, WARNING, \
-	  "alert rules can't be evaluated: no background worker can be started for them; see " \
-	  "max_worker_processes, and end what keeps the processes \"pg_haops rules\" busy", \
+	  "could not evaluate alert rules: no background worker can be started for them; see max_worker_processes, and end what keeps the processes \"pg_haops rules\" busy", \
 	  "无法执行告警规则：不能启动后台进程；请检查 max_worker_processes，并结束占用 \"pg_haops rules\" " \
 	  "进程的操作", \
-	  .sent = true, .title = {"%o can't evaluate alert rules", "%o 无法执行告警规则"}) \
-	X(RULES_UNKNOWN, HA_EVENT_KIND_SERVER, CRITICAL, "alert rules can't be evaluated: see haops.alert_evaluation: %1", \
+	  .sent = true, .title = {"%o can't evaluate alert rules", "%o 无法执行告警规则"}, \
+	  .stored = \
+		  "alert rules can't be evaluated: no background worker can be started for them; see max_worker_processes, and end what keeps the processes \"pg_haops rules\" busy") \
+	X(RULES_UNKNOWN, HA_EVENT_KIND_SERVER, CRITICAL, "could not evaluate alert rules: see haops.alert_evaluation: %1", \
 	  "无法执行告警规则，见 haops.alert_evaluation：%1", \
-	  .title = {"%o can't evaluate alert rules", "%o 无法执行告警规则"}) \
-	X(NO_RULES, HA_EVENT_KIND_SERVER, WARNING, "alert rules can't be evaluated|: %1", "无法执行告警规则|：%1", \
-	  .sent = true, .title = {"%o can't evaluate alert rules", "%o 无法执行告警规则"}) \
+	  .title = {"%o can't evaluate alert rules", "%o 无法执行告警规则"}, \
+	  .stored = "alert rules can't be evaluated: see haops.alert_evaluation: %1") \
+	X(NO_RULES, HA_EVENT_KIND_SERVER, WARNING, "could not evaluate alert rules|: %1", "无法执行告警规则|：%1", \
+	  .sent = true, .title = {"%o can't evaluate alert rules", "%o 无法执行告警规则"}, \
+	  .stored = "alert rules can't be evaluated|: %1") \
 	X(RULE_HANGS, HA_EVENT_KIND_SERVER, WARNING, \
-	  "alert rule \"%1\" can't be ended: process #2 has been evaluating it for #3 s; the other rules go " \
-	  "on", \
-	  "告警规则 \"%1\" 无法终止：进程 %2 已执行它 %3 秒；其他规则继续执行") \
+	  "alert rule \"%1\" could not be canceled: process #2 has been evaluating it for #3 s; the other rules go on", \
+	  "告警规则 \"%1\" 无法终止：进程 %2 已执行它 %3 秒；其他规则继续执行", \
+	  .stored = "alert rule \"%1\" can't be ended: process #2 has been evaluating it for #3 s; the other rules go on") \
 	X(RULE_FATAL, HA_EVENT_KIND_SERVER, WARNING, \
 	  "alert rule \"%1\" ends the process that evaluates it; the other rules go on", \
 	  "告警规则 \"%1\" 导致执行它的进程退出；其他规则继续执行") \
-	X(NO_SAMPLE, HA_EVENT_KIND_SERVER, WARNING, "a sample for the metrics or the page can't be taken|: %1", \
-	  "无法为指标或页面采样|：%1") \
+	X(NO_SAMPLE, HA_EVENT_KIND_SERVER, WARNING, "could not take a sample for the metrics or the page|: %1", \
+	  "无法为指标或页面采样|：%1", .stored = "a sample for the metrics or the page can't be taken|: %1") \
 	X(WRONG_KEY, HA_EVENT_KIND_PEER, WARNING, \
 	  "member $1 can not be reached at $2: it holds another key; trying again%3", \
 	  "无法连接 %2 上的成员 %1：它使用不同的密钥；正在重试") \
 	X(PEER_FAULT, HA_EVENT_KIND_PEER, CRITICAL, "%1", "成员之间的连接异常：%1") \
 	X(HOOK_EXITED, HA_EVENT_KIND_HOOK, WARNING, "hook $1 ended with status #2 after #3 ms|%4", \
 	  "钩子 %1 在 %3 毫秒后结束，退出码 %2|%4") \
-	X(HOOK_KILLED, HA_EVENT_KIND_HOOK, WARNING, "hook $1 was ended by signal #2|%4", "钩子 %1 被信号 %2 终止|%4") \
+	X(HOOK_KILLED, HA_EVENT_KIND_HOOK, WARNING, "hook $1 was terminated by signal #2|%4", "钩子 %1 被信号 %2 终止|%4", \
+	  .stored = "hook $1 was ended by signal #2|%4") \
 	X(HOOK_TIMED_OUT, HA_EVENT_KIND_HOOK, WARNING, "hook $1 was ended at its deadline of #2 ms|%4", \
 	  "钩子 %1 超过 %2 毫秒的时限，已被终止|%4") \
-	X(HOOK_STOPPED, HA_EVENT_KIND_HOOK, WARNING, "hook $1 was ended because the server stops|%4", \
-	  "钩子 %1 因服务器停止而被终止|%4") \
+	X(HOOK_STOPPED, HA_EVENT_KIND_HOOK, WARNING, "hook $1 was terminated by server shutdown|%4", \
+	  "钩子 %1 因服务器停止而被终止|%4", .stored = "hook $1 was ended because the server stops|%4") \
 	X(HOOK_NOT_STARTED, HA_EVENT_KIND_HOOK, WARNING, "hook $1 could not be started|: %2", "无法启动钩子 %1|：%2") \
-	X(HOOK_DROPPED, HA_EVENT_KIND_HOOK, WARNING, "too many hooks wait|: the oldest was dropped", \
-	  "等待执行的钩子过多|：已丢弃最早的一个") \
+	X(HOOK_DROPPED, HA_EVENT_KIND_HOOK, WARNING, "too many pending hooks|: the oldest was dropped", \
+	  "等待执行的钩子过多|：已丢弃最早的一个", .stored = "too many hooks wait|: the oldest was dropped") \
 	X(SENT, HA_EVENT_KIND_ALERT, INFO, "sent to %1: $2 ($3) of $4 (member #5), event #6/#7/#8", \
 	  "已发送到 %1：关于 %4（成员 %5）的事件 %6/%7/%8") \
 	X(SENT_FENCE_END, HA_EVENT_KIND_ALERT, INFO, \
 	  "sent to %1: $2 ($3) of $4 (member #5), ending a fence, event #6/#7/#8", \
 	  "已发送到 %1：关于 %4（成员 %5）的事件 %6/%7/%8，隔离已结束") \
 	X(SENT_UNNAMED, HA_EVENT_KIND_ALERT, INFO, "sent to %1: %2, event #6/#7/#8", "已发送到 %1：事件 %6/%7/%8") \
-	X(CHANNEL_FAILS, HA_EVENT_KIND_ALERT, WARNING, "notifications can't be sent to channel %1: %2", \
-	  "无法向渠道 %1 发送通知：%2") \
+	X(CHANNEL_FAILS, HA_EVENT_KIND_ALERT, WARNING, "could not send notifications to channel %1: %2", \
+	  "无法向渠道 %1 发送通知：%2", .stored = "notifications can't be sent to channel %1: %2") \
 	X(CHANNEL_BACK, HA_EVENT_KIND_ALERT, INFO, "notifications are sent to channel %1 again", \
 	  "已恢复向渠道 %1 发送通知") \
 	X(PAGE, HA_EVENT_KIND_PAGE, INFO, "its page is at %1", "页面地址为 %1") \
-	X(NO_PAGE, HA_EVENT_KIND_PAGE, INFO, "it serves no page any more", "不再提供页面") \
+	X(NO_PAGE, HA_EVENT_KIND_PAGE, INFO, "web page is no longer served", "不再提供页面", \
+	  .stored = "it serves no page any more") \
 	X(ASK_ADD, HA_EVENT_KIND_REQUEST, INFO, "a new member, \"%2\"|, asked for by %1", "添加成员 \"%2\"|，请求者 %1") \
 	X(ASK_DROP, HA_EVENT_KIND_REQUEST, INFO, "removal of member \"%2\"|, asked for by %1", \
 	  "移除成员 \"%2\"|，请求者 %1") \

@@ -124,7 +124,8 @@ my $locker = $cluster->session('n2');
 $story->rule('late', summary => 'late news');
 $locker->do('BEGIN; LOCK haops.alert_notification');
 $story->wrong('late', x => 95);
-ok($story->until_taken('feishu:ops', qr/critical.*alerts can't be kept/s), "alerts that can't be stored are an event");
+ok($story->until_taken('feishu:ops', qr/critical.*could not store alerts/s),
+	"alerts that can't be stored are an event");
 $locker->close;
 ok($story->until_taken('feishu:ops', qr/late news/), 'and come afterwards');
 done_testing();

@@ -112,6 +112,6 @@ program(qw(switchover --to n2));
 comes(qr/closed: [^\n]*slot cdc/, 'is not called mended by the next one');
 comes(qr/closed: .*channel pager/, 'and is not called mended by a leader that lacks it');
 $cluster->until_streaming('n1', 'n2');
-is($cluster->sql('n1', "SELECT count(*) FROM haops.events WHERE message ~ 'has crashed as a primary'"), 1,
+is($cluster->sql('n1', "SELECT count(*) FROM haops.events WHERE message ~ 'crashed as a primary'"), 1,
 	'a switchover is no crash');
 done_testing();

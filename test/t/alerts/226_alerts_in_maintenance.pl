@@ -53,7 +53,7 @@ $story->rule('late');
 $locker->do('BEGIN; LOCK haops.alert_notification');
 $story->wrong('late', x => 95);
 $story->sql("UPDATE haops.alert_rule SET enabled = false WHERE name = 'lag_bytes'");
-ok($story->until_taken('feishu:ops', qr/critical.*alerts can't be kept/s),
+ok($story->until_taken('feishu:ops', qr/critical.*could not store alerts/s),
 	"a node's silence does not hide that all fail");
 $locker->close;
 done_testing();

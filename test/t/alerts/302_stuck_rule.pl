@@ -89,7 +89,7 @@ until_others_fire('a function that catches its cancel');
 sql("SET ROLE author; INSERT INTO haops.alert_rule (name, query, every) VALUES ('hard', \$\$SELECT $hard\$\$, '1 s')");
 $cluster->until_true(sub { state_of('hard') =~ /^f\|process \d+ has been evaluating it for \d+ s and can't be ended$/ },
 	'the state of the rule names the process');
-like(sql("SELECT string_agg(message, ' ') FROM haops.events"), qr/alert rule "hard" can't be ended: process \d+/,
+like(sql("SELECT string_agg(message, ' ') FROM haops.events"), qr/alert rule "hard" could not be canceled: process \d+/,
 	'an event tells of it');
 until_others_fire('what looks for no cancel');
 for my $time (1 .. 5)

@@ -25,13 +25,13 @@ unlike($cluster->log_of('n1'), qr/WARNING|ERROR/, 'the log is quiet');
 my $locker = $cluster->session('n1');
 $locker->do('BEGIN; LOCK haops.alert_notification');
 $story->wrong('disk', b => 95);
-ok($story->until_taken('feishu', qr/alerts can't be kept/, 1, 120), 'tables that take no alert, as on a full disk');
+ok($story->until_taken('feishu', qr/could not store alerts/, 1, 120), 'tables that take no alert, as on a full disk');
 $locker->close;
 
 $cluster->sql('n1', 'ALTER SYSTEM SET max_worker_processes = 5');
 $cluster->stop('n1');
 $cluster->start('n1');
-ok($cluster->until_logged('n1', qr/alert rules can't be evaluated/), 'without a free worker the log says so');
+ok($cluster->until_logged('n1', qr/could not evaluate alert rules/), 'without a free worker the log says so');
 unlike(($story->until_taken('feishu', qr/no background worker/))[0]{text}, qr/member 1|pg_haops status/,
 	'the channel is told, in words for a server alone');
 like(join('', $cluster->run(qw(psql -X -d postgres -h), $cluster->dir, '-p', $cluster->node('n1')->{port}, '-c',

@@ -42,7 +42,7 @@ my ($ahead, $behind) = $cluster->others($leader);
 $cluster->sql($ahead, 'SELECT pg_wal_replay_pause()');
 lose_leader($ahead, $behind);
 is($cluster->until_writable(20, $ahead), $ahead, 'the pause of the replay ends, and the member leads');
-like($cluster->sql($ahead, "SELECT string_agg(message, ' ') FROM haops.events"), qr/replay was paused, and goes on/,
+like($cluster->sql($ahead, "SELECT string_agg(message, ' ') FROM haops.events"), qr/resumed paused replay/,
 	'which an event tells');
 
 ($ahead, $behind) = all_back($ahead);

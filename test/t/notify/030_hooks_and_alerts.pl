@@ -150,7 +150,7 @@ $cluster->run_ok('pg_haops', 'resume', '--data', $cluster->data('n2'));
 my $stopped = Time::HiRes::time();
 $cluster->stop('n2');
 cmp_ok(Time::HiRes::time() - $stopped, '<', 5, 'a stop takes less than 5 s whatever hangs');
-like(read_file("$cluster->{dir}/n2.log"), qr/hook demote was ended because the server stops/,
+like(read_file("$cluster->{dir}/n2.log"), qr/hook demote was terminated by server shutdown/,
 	'the log says what was ended');
 is($cluster->until_writable(30, 'n1'), 'n1', 'n1 leads and takes writes');
 

@@ -83,5 +83,5 @@ told('resume');
 $cluster->run_ok(qw(psql -X -c), 'SELECT 1', $app =~ s/127.0.0.1/127.0.0.21/r . $cluster->node('n1')->{port});
 until_told(qr/second address 127.0.0.21.*NOT ready/s, 'an address for clients that only the leader has');
 $cluster->stop('n1');
-ok($cluster->until_logged('n2', qr/it leads, and may lock clients out: clients use/), 'the last choice says so');
+ok($cluster->until_logged('n2', qr/new leader may lock clients out: clients use/), 'the last choice says so');
 done_testing();
