@@ -3,7 +3,7 @@ CREATE ROLE regress_nobody;
 CREATE ROLE regress_monitor IN ROLE pg_monitor;
 CREATE ROLE regress_operator IN ROLE haops_operator;
 
--- Nothing is for everybody.
+-- Only what views need, and what reveals nothing, is for everybody.
 SELECT p.oid::regprocedure AS open_to_all FROM pg_proc p
 WHERE p.pronamespace IN ('haops'::regnamespace, 'haops_internal'::regnamespace)
 	AND has_function_privilege('regress_nobody', p.oid, 'EXECUTE')

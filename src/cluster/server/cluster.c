@@ -45,7 +45,8 @@ language_arg(FunctionCallInfo fcinfo, int position)
 	if (!chinese && strcmp(name, "en") != 0)
 		ereport(ERROR, errcode(ERRCODE_INVALID_PARAMETER_VALUE), errmsg("unrecognized language \"%s\"", name),
 				errhint("Valid languages are \"en\" and \"zh\"."));
-	return chinese && GetDatabaseEncoding() == PG_UTF8 ? HA_LANGUAGE_ZH : HA_LANGUAGE_EN;
+	return chinese && (GetDatabaseEncoding() == PG_UTF8 || GetDatabaseEncoding() == PG_SQL_ASCII) ? HA_LANGUAGE_ZH :
+																									HA_LANGUAGE_EN;
 }
 
 Datum

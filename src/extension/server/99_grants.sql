@@ -1,4 +1,4 @@
--- 99_grants.sql: PUBLIC has no rights. Each part ends with the grants on its own objects.
+-- 99_grants.sql: PUBLIC may read and change nothing. Each part ends with the grants on its own objects.
 
 -- Not ON ALL ... IN SCHEMA: at an update our schemas may also hold objects of the DBA's.
 DO $$
@@ -17,8 +17,7 @@ BEGIN
 		EXECUTE format('REVOKE ALL ON %s FROM PUBLIC', own.object);
 
 		-- The default privileges of whoever runs this are meant for his applications. A trigger of theirs here would
-		-- run
-		-- with his rights. They may read, as a role for backups must.
+		-- run with his rights. They may read, as a role for backups must.
 		IF others IS NOT NULL THEN
 			EXECUTE format('REVOKE %s ON %s FROM %s',
 				CASE own.type WHEN 'schema' THEN 'CREATE' WHEN 'function' THEN 'ALL'
@@ -42,6 +41,10 @@ BEGIN
 	END LOOP;
 END
 $$;
+
+-- A view calls functions with its reader's rights. These only format their arguments.
+GRANT EXECUTE ON FUNCTION haops_internal.msg(text), haops_internal.msg(text, "any"), haops_internal.msg_list(text[]),
+	haops_internal.msg_join(text, "any"), haops_internal.format_message(jsonb, boolean) TO PUBLIC;
 
 GRANT INSERT, UPDATE, DELETE ON haops.alert_evaluation, haops.alert_notification, haops.alert_silence TO haops_worker;
 

@@ -24,7 +24,7 @@ COMMENT ON FUNCTION haops_internal.msg_join(text, "any") IS 'a list of the parts
 CREATE FUNCTION haops_internal.msg_list(codes text[]) RETURNS jsonb
 LANGUAGE sql STABLE STRICT PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp
-AS $$ SELECT haops_internal.msg_join('; ', VARIADIC ARRAY(SELECT haops_internal.msg(unnest(codes)))) $$;
+RETURN haops_internal.msg_join('; ', VARIADIC ARRAY(SELECT haops_internal.msg(pg_catalog.unnest(codes))));
 COMMENT ON FUNCTION haops_internal.msg_list(text[]) IS 'a list of messages without arguments';
 
 CREATE FUNCTION haops_internal.msg_cluster(word text) RETURNS jsonb

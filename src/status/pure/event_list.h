@@ -202,12 +202,13 @@
 	  .title = {"%o can't keep alerts: none are sent", "%o 无法保存告警：告警不会发出"}, \
 	  .stored = "alerts can't be kept|: %1") \
 	X(NO_RULES_WORKER, HA_EVENT_KIND_SERVER, WARNING, \
-	  "could not evaluate alert rules: no background worker can be started for them; see max_worker_processes, and end what keeps the processes \"pg_haops rules\" busy", \
+	  "could not evaluate alert rules: no background worker can be started for them; " \
+	  "see max_worker_processes, and end what keeps the processes \"pg_haops rules\" busy", \
 	  "无法执行告警规则：不能启动后台进程；请检查 max_worker_processes，并结束占用 \"pg_haops rules\" " \
 	  "进程的操作", \
 	  .sent = true, .title = {"%o can't evaluate alert rules", "%o 无法执行告警规则"}, \
-	  .stored = \
-		  "alert rules can't be evaluated: no background worker can be started for them; see max_worker_processes, and end what keeps the processes \"pg_haops rules\" busy") \
+	  .stored = "alert rules can't be evaluated: no background worker can be started for them; " \
+				"see max_worker_processes, and end what keeps the processes \"pg_haops rules\" busy") \
 	X(RULES_UNKNOWN, HA_EVENT_KIND_SERVER, CRITICAL, "could not evaluate alert rules: see haops.alert_evaluation: %1", \
 	  "无法执行告警规则，见 haops.alert_evaluation：%1", \
 	  .title = {"%o can't evaluate alert rules", "%o 无法执行告警规则"}, \

@@ -51,8 +51,20 @@ sub errors
 	  "relation_bloat('pg_class')", "statement_activity('1 h')";
 }
 
+sub readable
+{
+	my ($session) = @_;
+	my @views = split /\n/, $session->do("SELECT viewname FROM pg_views WHERE schemaname = 'haops'");
+
+	$session->do('SET ROLE reader');
+	my %error = map { $_ => scalar $session->error("TABLE haops.$_") } @views;
+	$session->do('RESET ROLE');
+	return \%error;
+}
+
 is($server->sql('n1', 'SHOW pg_haops.promise; SHOW pg_haops.heartbeat_interval'), "3s\n1s", 'old names of settings');
-$server->sql('n1', 'CREATE ROLE other SUPERUSER; CREATE ROLE app; CREATE ROLE guest');
+$server->sql('n1', 'CREATE ROLE other SUPERUSER; CREATE ROLE app; CREATE ROLE guest; CREATE ROLE reader');
+$server->sql('n1', 'GRANT pg_read_all_data TO reader');
 my $fresh = catalog('fresh', database('fresh', ''));
 cmp_ok(scalar @$fresh, '>', 2000, 'the description of a catalog is complete');
 
@@ -104,7 +116,12 @@ for my $release ([ first => '8d271808' ], [ second => 'eb54adda' ])
 		like($db->error($update), qr/materialized view public.frozen depends/, 'what cannot be kept is named');
 		$db->do('DROP MATERIALIZED VIEW frozen');
 	}
+	$db->do('GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA haops_internal TO reader') if !$first;
+	my $before = readable($db);
 	$db->do($update);
+	my $after = readable($db);
+	is(join('', grep { /denied/ } @$after{ grep { $after->{$_} && $before->{$_} !~ /ERROR/ } keys %$before }), '',
+		'a role outside pg_monitor still reads its views') if !$first;
 	is($db->do(q{SELECT name, severity, threshold, critical_threshold, channels FROM haops.alert_rule
 			WHERE changed_at IS NOT NULL OR name = 'rollbacks' ORDER BY 1}),
 		join("\n", 'cache_hit|info|3||', 'disk_used|warning|85|90|',
