@@ -17,9 +17,11 @@ WHERE r.rolsuper AND r.rolname <> current_user;
 CREATE FUNCTION haops_update.run_as(role oid, statement text) RETURNS void
 LANGUAGE c STRICT AS 'MODULE_PATHNAME', 'ha_api_update_run_as';
 
+-- OFFSET 0 forces index lookups: the catalog's statistics know nothing of what this script creates.
 CREATE VIEW haops_update.object AS
 	SELECT o.*, (pg_identify_object(o.classid, o.objid, 0)).identity
-	FROM (SELECT tableoid, oid, 0, 'SCHEMA', oid::regnamespace::text, nspname, NULL::name, nspowner, nspacl, 'n'
+	FROM pg_depend d, LATERAL (SELECT * FROM (
+		SELECT tableoid, oid, 0, 'SCHEMA', oid::regnamespace::text, nspname, NULL::name, nspowner, nspacl, 'n'
 		FROM pg_namespace
 		UNION ALL
 		SELECT tableoid, oid, 0, CASE relkind WHEN 'S' THEN 'SEQUENCE' ELSE 'TABLE' END,
@@ -33,9 +35,9 @@ CREATE VIEW haops_update.object AS
 		UNION ALL
 		SELECT tableoid, oid, 0, 'FUNCTION', pronamespace::regnamespace::text, proname, NULL, proowner, proacl, 'f'
 		FROM pg_proc) AS o (classid, objid, objsubid, kind, schema, name, "column", owner, acl, acl_kind)
-	JOIN pg_depend d ON d.classid = o.classid AND d.objid = o.objid AND d.deptype = 'e'
-		AND d.refclassid = 'pg_extension'::regclass AND d.refobjid = (SELECT extension FROM haops_update.context)
-	WHERE o.schema <> 'haops_update';
+		WHERE o.classid = d.classid AND o.objid = d.objid OFFSET 0) o
+	WHERE d.deptype = 'e' AND o.schema <> 'haops_update'
+		AND d.refclassid = 'pg_extension'::regclass AND d.refobjid = (SELECT extension FROM haops_update.context);
 
 -- Every worker locks this table first (pgtools/schema.h), so none can deadlock with the update.
 DO $$
@@ -91,9 +93,8 @@ $$;
 
 -- Replacing a view resets its options, such as security_invoker.
 CREATE UNLOGGED TABLE haops_update.relation_option AS
-	SELECT o.identity, c.reloptions FROM haops_update.object o JOIN pg_class c ON (c.tableoid, c.oid) = (o.classid,
-		o.objid)
-	WHERE o.objsubid = 0 AND c.reloptions IS NOT NULL;
+	SELECT identity, (SELECT reloptions FROM pg_class WHERE oid = objid) FROM haops_update.object
+	WHERE kind = 'TABLE' AND objsubid = 0;
 
 -- The default rules of the second 1.0 release. One that is missing was deleted, and does not come back.
 CREATE UNLOGGED TABLE haops_update.shipped_rule AS SELECT unnest('{
