@@ -48,7 +48,7 @@ function alerts() {
 	/* A failover under way needs nobody. */
 	const problems = (now.verdict.code === 'failover' ? [] : now.problems || []).map(p => ({
 		id: p.reason,
-		level: 'critical',
+		level: p.level,
 		text: local(p, 'reason'),
 		help: local(p, 'remedy'),
 	}));
@@ -62,10 +62,9 @@ function alerts() {
 			help: local(m, 'remedy'),
 		}));
 	const rows = [
-		...problems,
-		...now.alerts.filter(a => a.level === 'critical'),
+		...[...problems, ...now.alerts].filter(a => a.level === 'critical'),
 		...reasons,
-		...now.alerts.filter(a => a.level !== 'critical'),
+		...[...problems, ...now.alerts].filter(a => a.level !== 'critical'),
 	];
 	if (!rows.length) return null;
 	const row = a =>

@@ -128,19 +128,22 @@ set_advice(json_t *object, HaLanguage language, const char *reason, const HaProb
 						problem != NULL ? ha_page_text(ha_problem_remedy_line(problem, language).text) : json_null());
 }
 
-/* Why nobody takes writes. `diagnosis` has one for each language. */
+/* Those that no member's entry explains. `diagnosis` has one for each language. */
 static json_t *
 of_problems(const HaDiagnosis *diagnosis)
 {
 	json_t *list = json_array();
 
-	for (uint32_t i = 0; i < diagnosis->count && diagnosis->problem[i].member == 0; i++)
+	for (uint32_t i = 0; i < diagnosis->count; i++)
 	{
+		const HaProblem *problem = &diagnosis->problem[i];
 		json_t *object;
 
-		if (diagnosis->problem[i].severity != HA_SEVERITY_CRITICAL)
+		if (problem->member != 0 &&
+			(problem->remedy[0] == '\0' || ha_diagnosis_cause(diagnosis, problem->member) != NULL))
 			continue;
-		object = json_pack("{ss}", "code", diagnosis->problem[i].name);
+		object = json_pack("{ss ss}", "code", problem->name, "level",
+						   problem->severity == HA_SEVERITY_CRITICAL ? "critical" : "warning");
 		for (HaLanguage language = 0; language < HA_LANGUAGE_COUNT; language++)
 			set_advice(object, language, diagnosis[language].problem[i].reason, &diagnosis[language].problem[i]);
 		json_array_append_new(list, object);

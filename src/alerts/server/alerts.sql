@@ -254,7 +254,8 @@ CREATE TABLE haops_internal.alert (
 	description text,
 	suppressed_by text,
 	definition text,
-	reason text);
+	reason text,
+	summary_zh text);
 CREATE INDEX alert_present ON haops_internal.alert (rule) WHERE ended_at IS NULL;
 CREATE INDEX alert_past ON haops_internal.alert (ended_at) WHERE ended_at IS NOT NULL;
 COMMENT ON TABLE haops_internal.alert IS
@@ -279,6 +280,7 @@ COMMENT ON COLUMN haops_internal.alert.unknown_since IS
 COMMENT ON COLUMN haops_internal.alert.transition IS 'number of its last notification';
 COMMENT ON COLUMN haops_internal.alert.value IS 'last measured value';
 COMMENT ON COLUMN haops_internal.alert.summary IS 'with labels and value filled in';
+COMMENT ON COLUMN haops_internal.alert.summary_zh IS 'the same in Chinese, for reports';
 COMMENT ON COLUMN haops_internal.alert.description IS 'with labels and value filled in';
 COMMENT ON COLUMN haops_internal.alert.suppressed_by IS
 'the silence, or the alert that inhibits it; NULL: it is not suppressed';

@@ -262,6 +262,9 @@ take_finding(HaAlertEntry *entry, const HaResult *result, HaFinding finding, con
 	entry->changed |= ha_book_replace(entry, &entry->summary,
 									  ha_finding_words(rule, &finding, leader, rule->summary[language], language,
 													   HA_FINDING_SIZE(summary)));
+	entry->changed |= ha_book_replace(entry, &entry->summary_zh,
+									  ha_finding_words(rule, &finding, leader, rule->summary[HA_LANGUAGE_ZH],
+													   HA_LANGUAGE_ZH, HA_FINDING_SIZE(summary)));
 	entry->changed |= ha_book_replace(entry, &entry->description,
 									  ha_finding_words(rule, &finding, leader, rule->description[language], language,
 													   HA_FINDING_SIZE(description)));
@@ -449,6 +452,7 @@ ha_book_page_alert(HaBookPage *page, const HaAlertEntry *entry, int64 ended_us, 
 	ha_book_json(json, "state", ha_alert_state_name(entry->alert.state, false));
 	ha_book_json(json, "value", entry->finding.value);
 	ha_book_json(json, "summary", entry->summary);
+	ha_book_json(json, "summary_zh", entry->summary_zh);
 	ha_book_json(json, "description", entry->description);
 	ha_book_json(json, "suppressed_by", entry->suppressed);
 	ha_book_json(json, "definition", entry->definition);

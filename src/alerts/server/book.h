@@ -44,6 +44,7 @@ typedef struct HaAlertEntry
 	uint32 causes;			  /* how often that has changed */
 	HaFinding finding;		  /* the last one that was an alert, with the label node */
 	char *value_now;		  /* of a row that is none any more; NULL = there is no such row */
+	char *summary_zh;		  /* NULL until this worker has evaluated it */
 	char *summary;			  /* in pg_haops.language */
 	char *description;
 	char *suppressed;

@@ -12,19 +12,20 @@ BEGIN
 
 	INSERT INTO haops_internal.alert AS e (alert_id, fingerprint, rule, labels, severity, state, since, starts_at,
 		fired_at, ended_at, notified_at, unknown_since, transition, value, summary, description, suppressed_by,
-		definition, reason)
+		definition, reason, summary_zh)
 	SELECT r.alert_id, r.fingerprint, r.rule, r.labels, r.severity, r.state, haops_internal.alert_time(r.since_us),
 		haops_internal.alert_time(r.starts_us), haops_internal.alert_time(r.fired_us),
 		haops_internal.alert_time(r.ended_us), haops_internal.alert_time(r.notified_us),
 		haops_internal.alert_time(r.unknown_since_us), r.transition, r.value, r.summary, r.description,
-		r.suppressed_by, r.definition, r.reason
+		r.suppressed_by, r.definition, r.reason,
+		coalesce(r.summary_zh, (SELECT a.summary_zh FROM haops_internal.alert a WHERE a.alert_id = r.alert_id))
 	FROM jsonb_to_recordset(round -> 'alerts') AS r (alert_id text, fingerprint text, rule text, labels jsonb,
 		severity text, state text, since_us bigint, starts_us bigint, fired_us bigint, ended_us bigint,
 		notified_us bigint, unknown_since_us bigint, transition integer, value text, summary text, description text,
-		suppressed_by text, definition text, reason text)
+		suppressed_by text, definition text, reason text, summary_zh text)
 	ON CONFLICT (alert_id) DO UPDATE SET (alert_id, fingerprint, rule, labels, severity, state, since, starts_at,
 		fired_at, ended_at, notified_at, unknown_since, transition, value, summary, description, suppressed_by,
-		definition, reason) = ROW(excluded.*);
+		definition, reason, summary_zh) = ROW(excluded.*);
 
 	-- A channel is told when it has a notification of the present severity.
 	-- To one that has none, the alert begins; to those that have, the end

@@ -304,7 +304,8 @@ add_diagnosis(HaReach *reach, Answers *answers, HaFindings *findings)
 		(void) ha_status_take_summary(status, &answers->of[ha_set_first(s)]);
 	ha_diagnose(&input, HA_LANGUAGE_EN, &diagnosis);
 	for (uint32_t i = 0; i < diagnosis.count; i++)
-		add_problem(findings, &diagnosis.problem[i]);
+		if (!diagnosis.problem[i].redundant)
+			add_problem(findings, &diagnosis.problem[i]);
 	add_problem(findings, &diagnosis.summary);
 }
 

@@ -248,7 +248,8 @@ ha_api_cluster_problems(PG_FUNCTION_ARGS)
 	if (!diagnosis->ready)
 		put_problem(fcinfo, status, &diagnosis->summary, language);
 	for (uint32 i = 0; i < diagnosis->count; i++)
-		put_problem(fcinfo, status, &diagnosis->problem[i], language);
+		if (!diagnosis->problem[i].redundant)
+			put_problem(fcinfo, status, &diagnosis->problem[i], language);
 	return (Datum) 0;
 }
 

@@ -22,16 +22,19 @@ FROM (SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 -- ---- Availability ----
 
 (100, 'cluster_members', NULL, $q$
-	SELECT CASE WHEN bool_or(p.severity = 'critical') THEN 'critical' ELSE 'warning' END AS severity,
-		haops_internal.msg('object.member', member) AS object,
+	SELECT CASE WHEN bool_or(p.severity = 'critical' AND code <> 'member_blocked') THEN 'critical'
+			ELSE 'warning' END AS severity,
+		coalesce(haops_internal.msg('object.member', member), haops_internal.msg('cluster')) AS object,
 		haops_internal.msg_join('; ', VARIADIC
 			array_agg(jsonb_build_object('en', p.reason, 'zh', zh.reason) ORDER BY ordinality)
 			|| array_agg(DISTINCT jsonb_build_object('en', p.remedy, 'zh', zh.remedy))
 				FILTER (WHERE p.remedy IS NOT NULL)) AS finding,
 		NULL AS fix, NULL AS undo, -min(ordinality) AS weight
 	FROM haops_internal.cluster_problems('en') WITH ORDINALITY AS p
-	LEFT JOIN haops_internal.cluster_problems('zh') WITH ORDINALITY AS zh USING (ordinality, code, member)
-	WHERE member IS NOT NULL GROUP BY member $q$),
+	LEFT JOIN (SELECT ordinality, code, reason, remedy FROM haops_internal.cluster_problems('zh') WITH ORDINALITY) zh
+		USING (ordinality, code)
+	WHERE code NOT IN ('not_ready', 'no_leader') -- the next two checks
+	GROUP BY member $q$),
 (105, 'cluster_writes', NULL, $q$
 	SELECT 'critical' AS severity, haops_internal.msg('cluster') AS object,
 		haops_internal.msg('cluster.no_writes') AS finding,
@@ -39,7 +42,9 @@ FROM (SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 	FROM haops.readiness WHERE verdict IN ('fenced', 'no_majority', 'no_leader', 'stalled') $q$),
 (110, 'failover_readiness', 'primary', $q$
 	SELECT 'critical' AS severity, haops_internal.msg('cluster') AS object,
-		haops_internal.msg('cluster.not_ready', haops_internal.msg_cluster(reason)) AS finding,
+		haops_internal.msg_join('; ', haops_internal.msg('cluster.not_ready', haops_internal.msg_cluster(reason)),
+			(SELECT jsonb_object_agg(l, p.remedy) FROM unnest('{en,zh}'::text[]) l, haops_internal.cluster_problems(l) p
+			WHERE p.code = 'not_ready' AND p.remedy IS NOT NULL)) AS finding,
 		NULL AS fix, NULL AS undo, 1 AS weight
 	FROM haops.readiness WHERE NOT ready $q$),
 (120, 'fence', NULL, $q$

@@ -383,6 +383,7 @@ AS $catalog$ SELECT jsonb_object_agg(code, jsonb_build_object('en', en, 'zh', zh
 
 ('report.hook_failed', 'a hook has failed: see haops.events', '钩子执行失败：见 haops.events'),
 ('report.switchover', 'switchover: %s', '计划切换：%s'),
+('report.full_stop', '.', '。'),
 ('report.failover', 'failover: %s', '故障切换：%s'),
 ('report.last_backup', 'the last backup is %s', '最近一次备份的状态为 %s'),
 ('report.all_partitions', '(all partitions)', '（所有分区）'),

@@ -305,7 +305,8 @@ SET standard_conforming_strings = on
 AS $$
 	SELECT format(CASE WHEN html THEN E'<div class="verdict"><span class="%1$s">%2$s</span><h1>%3$s</h1>'
 			'<p>%4$s</p></div>\n'
-			'<section class="panel lights">%5$s</section>\n' ELSE E'**%3$s.** %4$s\n\n%5$s' END,
+			'<section class="panel lights">%5$s</section>\n' ELSE
+			'**%3$s' || haops_internal.report_word('report.full_stop', zh) || E'** %4$s\n\n%5$s' END,
 		level, mark, haops_internal.report_word(words, zh),
 		haops_internal.report_text(concat_ws('; ', report ->> 'time',
 			haops_internal.report_word('database', zh) || ' ' || (report ->> 'database'),

@@ -8,7 +8,7 @@
 -- A part has its texts in both languages, not codes: the database that merges the parts may have another version.
 
 CREATE VIEW haops_internal.report_event AS
-	SELECT "time", member, e.kind, e.severity, e.discarded_commits,
+	SELECT "time", member, e.kind, e.severity, e.code, e.discarded_commits,
 		pg_catalog.jsonb_build_object('en', e.message, 'zh', zh.message) AS message
 	FROM haops_internal.localized_events('en') WITH ORDINALITY AS e
 	LEFT JOIN haops_internal.localized_events('zh') WITH ORDINALITY AS zh USING (ordinality, "time", member)
@@ -20,11 +20,9 @@ CREATE FUNCTION haops_internal.report_alert(id text, summary text) RETURNS jsonb
 LANGUAGE sql STABLE STRICT PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp
 AS $$
-	SELECT jsonb_build_object('en', summary, 'zh', (SELECT content #> '{zh, summary}' FROM haops.alert_notification
-		WHERE alert_id = id ORDER BY transition DESC LIMIT 1))
+	SELECT jsonb_build_object('en', summary, 'zh', (SELECT summary_zh FROM haops_internal.alert WHERE alert_id = id))
 $$;
-COMMENT ON FUNCTION haops_internal.report_alert(text, text) IS
-'the summary of an alert as a message; only notifications are stored in both languages';
+COMMENT ON FUNCTION haops_internal.report_alert(text, text) IS 'the summary of an alert as a message';
 
 CREATE FUNCTION haops_internal.report_sections(
 	OUT number integer, OUT title text, OUT each boolean, OUT query text)
@@ -45,6 +43,8 @@ AS $sections$ VALUES
 			ELSE message END AS message, "time" AS at
 	FROM haops_internal.report_event AS events
 	WHERE kind IN ('open', 'switchover', 'switchover-aborted', 'member', 'readiness')
+		OR code IN ('paused', 'resumed', 'config_readable', 'config_fit',
+			'settings_in_force', 'unstuck', 'archived', 'health_back')
 		OR severity = 'critical' OR severity = 'warning' AND kind IN ('server', 'hook')
 	WINDOW w AS (PARTITION BY kind ~ '^(open|switchover)' ORDER BY events."time") ORDER BY at DESC) e WHERE at > $4
 	UNION ALL		-- HA_EVENTS_KEPT

@@ -267,6 +267,8 @@ remedy_of(const Context *c, uint32_t blocks)
 	return ha_blocks_remedy(blocks, c->language);
 }
 
+#define LONG_SILENCE_MS 600000 /* longer than a reboot */
+
 static void
 check_state(const Context *c, HaMemberRow row)
 {
@@ -279,8 +281,10 @@ check_state(const Context *c, HaMemberRow row)
 	problem = PROBLEM(c, MEMBER_STATE, row.member->name, ha_state_name(row.state, c->language),
 					  row.votes ? "" : no_vote[c->language], remedy);
 	problem.member = row.member->id;
-	if (ha_state_severity(row.state) == HA_SEVERITY_CRITICAL)
+	if (ha_state_severity(row.state) == HA_SEVERITY_CRITICAL || row.seen_ms > LONG_SILENCE_MS)
 		problem.severity = HA_SEVERITY_CRITICAL;
+	problem.redundant = ha_blocks_shown(blocks) != 0 && row.votes &&
+		(row.state == HA_STATE_BLOCKED || row.state == HA_STATE_LEADER);
 	if (blocks != 0)
 		problem.cause = ha_members_reason(row.summary, c->input->log, c->language);
 	add(c, problem);

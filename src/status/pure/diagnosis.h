@@ -26,6 +26,7 @@ typedef struct HaProblem
 	char reason[512];
 	char remedy[512];  /* one line for each alternative; may be empty */
 	HaEventText cause; /* of HA_PROBLEM_MEMBER_STATE; empty = not known */
+	bool redundant;	   /* a state that says no more than the member's HA_PROBLEM_MEMBER_BLOCKED; lists leave it out */
 } HaProblem;
 
 typedef struct HaDiagnosisInput

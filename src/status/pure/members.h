@@ -15,14 +15,14 @@
 	X(FENCED, "fenced", "已隔离", CRITICAL) \
 	X(UNKNOWN, "unknown", "状态未知", WARNING) \
 	X(RUNNING, "running", "运行中", WARNING) \
-	X(SILENT, "silent", "无应答", CRITICAL) \
+	X(SILENT, "silent", "无应答", WARNING) \
 	X(VOTING, "voting", "参与投票", INFO) \
 	X(NEEDS_CLONE, "needs a clone", "需要重新克隆", CRITICAL) \
 	X(CANT_REJOIN, "can't rejoin", "无法重新加入", CRITICAL) \
 	X(JOINING, "joining", "正在加入", WARNING) \
 	X(DEPOSED, "deposed primary", "已被取代的主库", CRITICAL) \
 	X(DELAYED, "delayed", "延迟回放", INFO) \
-	X(BLOCKED, "blocked", "不能成为主库", CRITICAL) \
+	X(BLOCKED, "blocked", "不能成为主库", WARNING) \
 	X(FOLLOWING, "following", "跟随中", INFO)
 
 /* A member that leads, or has no leader, shows its own HaRole. The other states follow those values. */

@@ -9,3 +9,5 @@ DROP FUNCTION IF EXISTS haops_internal.emptied_note(oid), haops_internal.inspect
 	haops_internal.lack_of_space(numeric), haops_internal.rebuild_locks(), haops_internal.report_chinese(text),
 	haops_internal.report_clauses(), haops_internal.report_finding(text, boolean),
 	haops_internal.report_merge(json, json), haops_internal.report_sections(), haops_internal.standbys_wait();
+
+ALTER TABLE IF EXISTS haops_internal.alert ADD summary_zh text;

@@ -32,9 +32,9 @@ is($cluster->sql($_, "SELECT verdict FROM haops.table_bloat WHERE \"table\" = 't
   for $leader, $standby;
 
 $cluster->kill_postmaster($other);
-$cluster->until_true(sub { found($leader) =~ /cluster_members (?:warning|critical) member $other/ },
+$cluster->until_true(sub { found($leader) =~ /cluster_members warning member $other/ },
 	'the leader finds the lost member');
-$cluster->until_true(sub { found($standby) =~ /cluster_members (?:warning|critical) member $other/ },
+$cluster->until_true(sub { found($standby) =~ /cluster_members warning member $other/ },
 	'so does the standby');
 pass('a member that is lost is found on every node');
 $cluster->until_true(sub { found($leader) =~ /replication_lag (?:warning|critical) standby $other/ },
@@ -42,10 +42,13 @@ $cluster->until_true(sub { found($leader) =~ /replication_lag (?:warning|critica
 pass('its replication, too');
 like(found($leader), qr/failover_readiness critical cluster/,
 	'two of three: no failover is possible any more');
+like($cluster->sql($leader, q{SELECT finding FROM haops.inspect() WHERE "check" = 'failover_readiness'}),
+	qr/add a witness/, 'with the remedy that status gives');
 
 $cluster->kill_postmaster($standby);
 $cluster->until_true(sub { found($leader) =~ /fence critical this server/ }, 'the leader without a majority');
 pass('the leader that lost its majority says that it refuses commits, and can be inspected');
+like(found($leader), qr/cluster_members critical cluster/, 'problems of the whole cluster are listed');
 is($cluster->sql($leader, 'SELECT count(*) FROM haops.inspect_summary'), '5', '... by the summary, too');
 
 done_testing();

@@ -81,6 +81,8 @@ sql("DELETE FROM haops.alert_rule WHERE name = 'own'; CREATE SEQUENCE spent AS i
 	UPDATE haops.alert_rule SET every = '1 s' WHERE name = 'sequence_ends'");
 $cluster->until_true(sub { sql("SELECT count(fired_at) FROM haops.alerts WHERE rule = 'sequence_ends'") }, 'another');
 is(scalar(() = sql("SELECT haops.report('markdown')") =~ /critical\*\*.*spent/g), 1, 'but not beside the same finding');
+like(sql("SELECT haops_internal.report_alert(alert_id, summary) ->> 'zh' FROM haops.alerts WHERE rule ~ '^seq'"),
+	qr/[^[:ascii:]]/, 'an alert that went to no channel has its Chinese summary');
 sql("DROP SEQUENCE spent");
 $cluster->until_true(sub { !sql("SELECT count(*) FROM haops.alerts WHERE rule IN ('own', 'sequence_ends')") },
 	'they have ended');

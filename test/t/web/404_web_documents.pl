@@ -57,7 +57,7 @@ like(document('n2')->{members}[2]{remedy_zh}, qr/^\P{ASCII}+ SELECT pg_wal_repla
 is( $cluster->sql('n2', q{SELECT string_agg(p.code || ' ' || b.code, ', ' ORDER BY p.code)
 		FROM haops_internal.cluster_problems('zh') p JOIN haops_internal.member_blocks() b USING (member)
 		WHERE member = 'n3'}),
-	'member_blocked paused_replay, member_state paused_replay', 'SQL has the same diagnosis');
+	'member_blocked paused_replay', 'SQL has the same diagnosis');
 is($cluster->sql('n2', q{SELECT bool_and(code <> 'unknown') FROM haops_internal.localized_events('zh')}),
 	't', 'every event has a code');
 $cluster->sql('n3', 'SELECT pg_wal_replay_resume()');

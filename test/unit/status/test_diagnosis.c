@@ -122,7 +122,12 @@ test_causes(void **state)
 	assert_int_equal(english.problem[0].severity, HA_SEVERITY_CRITICAL);
 	assert_string_equal(chinese.problem[0].cause.text, "需要重新克隆：x");
 	assert_string_equal(english.problem[1].reason, "n2 may not lead: its WAL can't be rewound; needs a clone: x");
-	status.summary[1].blocks |= HA_BLOCK_DISK_FULL;
+	assert_false(english.problem[0].redundant);
+	status.summary[1].blocks = HA_BLOCK_DISK_FULL;
+	diagnose();
+	assert_true(english.problem[0].redundant);
+	assert_int_equal(english.problem[0].severity, HA_SEVERITY_WARNING);
+	status.summary[1].blocks |= HA_BLOCK_NEEDS_CLONE;
 	diagnose();
 	assert_string_equal(english.problem[0].cause.text, "its disk is full");
 	status.summary[1].blocks = HA_BLOCK_APPLY_DELAY;
