@@ -22,6 +22,7 @@
 #include "notify/server/shmem.h"
 #include "rejoin/server/shmem.h"
 #include "replication/server/shmem.h"
+#include "runtime/server/no_jit.h"
 #include "settings/server/shmem.h"
 #include "status/pure/cluster_event.h"
 #include "fmgr.h"
@@ -125,6 +126,7 @@ _PG_init(void)
 	ha_workers_callbacks = (HaWorkerCallbacks){ha_sessions_enlist_worker, ha_fence_keeps_records};
 	ha_preflight_install(ha_legacy_renew_files);
 	ha_shmem_install(shmem_parts, before_recovery);
+	ha_no_jit_install();
 	ha_standby_install(ha_preflight_member);
 	if (!ha_preflight_member)
 	{

@@ -72,6 +72,10 @@ my @views = split /\n/, sql("SELECT relname FROM pg_class WHERE relnamespace = '
 	ORDER BY 1");
 cmp_ok(scalar @views, '>=', 5, 'there are views: ' . scalar @views);
 
+unlike(sql('SET jit_above_cost = 0; EXPLAIN TABLE haops.sequences'), qr/JIT/, 'a view is not compiled');
+is(sql('SET jit_above_cost = 0; EXPLAIN SELECT i + 1 FROM broken') =~ /JIT/ ? 't' : 'f',
+	sql('SELECT pg_jit_available()'), 'other queries are');
+
 # ---- Every view, on both, by both ----
 
 sub every_view
