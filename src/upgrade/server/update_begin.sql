@@ -39,10 +39,28 @@ CREATE VIEW haops_update.object AS
 	WHERE d.deptype = 'e' AND o.schema <> 'haops_update'
 		AND d.refclassid = 'pg_extension'::regclass AND d.refobjid = (SELECT extension FROM haops_update.context);
 
--- Every worker locks this table first (pgtools/schema.h), so none can deadlock with the update.
+-- Takes all locks or none, so that no reader deadlocks with the update. Workers lock statement_run first
+-- (pgtools/schema.h). Setting the same owner locks a view; LOCK would also lock the system catalogs that it reads.
 DO $$
+DECLARE
+	timeout pg_catalog.text := current_setting('lock_timeout');
+	deadline pg_catalog.timestamptz := clock_timestamp() + coalesce(nullif(timeout, '0'), '1 min')::interval;
+	locks pg_catalog.text[] := ARRAY(SELECT format('ALTER TABLE %s OWNER TO %s', identity, owner::regrole)
+		FROM haops_update.object WHERE kind = 'TABLE' AND objsubid = 0 ORDER BY name <> 'statement_run');
 BEGIN
-	EXECUTE 'LOCK TABLE ' || identity FROM haops_update.object WHERE name = 'statement_run' AND objsubid = 0;
+	LOOP
+		BEGIN
+			EXECUTE locks[1];
+			PERFORM set_config('lock_timeout', '200ms', true);
+			EXECUTE array_to_string(locks[2:], '; ');
+			PERFORM set_config('lock_timeout', timeout, true);
+			EXIT;
+		EXCEPTION WHEN lock_not_available OR deadlock_detected THEN
+			IF clock_timestamp() >= deadline THEN
+				RAISE;
+			END IF;
+		END;
+	END LOOP;
 END
 $$;
 

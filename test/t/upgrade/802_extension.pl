@@ -118,7 +118,12 @@ for my $release ([ first => '8d271808' ], [ second => 'eb54adda' ])
 	}
 	$db->do('GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA haops_internal TO reader') if !$first;
 	my $before = readable($db);
-	$db->do($update);
+	my $reader = $server->session('n1', dbname => "${name}_used");
+	$reader->do('BEGIN; TABLE haops.alert_history');
+	$db->begin($update);
+	$db->until_waiting;
+	unlike($reader->error("TABLE $internal.statement_run; COMMIT"), qr/ERROR/, 'a reader goes on during the update');
+	$db->finish;
 	my $after = readable($db);
 	is(join('', grep { /denied/ } @$after{ grep { $after->{$_} && $before->{$_} !~ /ERROR/ } keys %$before }), '',
 		'a role outside pg_monitor still reads its views') if !$first;
