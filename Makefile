@@ -9,7 +9,7 @@
 # `make help` lists the targets. PG_CONFIG chooses the PostgreSQL to build against, WERROR= turns errors back
 # into warnings.
 
-# The folders of src. Each may use those before it (docs/architecture.md).
+# The folders of src. Each may use those before it (docs/internals/architecture.md).
 DOMAINS = common consensus peer pgtools status member runtime fence replication settings web rejoin cluster notify \
 	inspect backup alerts report bench upgrade extension cli
 

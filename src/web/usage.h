@@ -9,7 +9,7 @@
 /* What the kernel does not tell is left out. */
 extern void ha_usage_write(HaText *text);
 
-/* Their part of docs/metrics.md. */
+/* Their part of docs/reference/metrics.md. */
 extern void ha_usage_describe(HaText *text);
 
 #endif

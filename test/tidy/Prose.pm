@@ -8,9 +8,9 @@ use warnings;
 
 # Where each kind of citation is defined, and how a definition looks there.
 my @citation = (
-	[ 'R', 'docs/protocol.md', qr/^- \*\*(R\d+)\.\*\*/, qr/\b(R[1-9]\d?)\b(?!:\w)/ ],
-	[ 'E', 'docs/protocol.md', qr/^\| (E[\db, E]+) \|/, qr/\b(E[1-9]\d?b?)\b(?![\/+-])/ ],
-	[ 'S', 'docs/failure-modes.md', qr/^\| (S\d+) \|/, qr/\b(S[1-9]\d?)\b/ ]);
+	[ 'R', 'docs/internals/protocol.md', qr/^- \*\*(R\d+)\.\*\*/, qr/\b(R[1-9]\d?)\b(?!:\w)/ ],
+	[ 'E', 'docs/internals/protocol.md', qr/^\| (E[\db, E]+) \|/, qr/\b(E[1-9]\d?b?)\b(?![\/+-])/ ],
+	[ 'S', 'docs/internals/failure-modes.md', qr/^\| (S\d+) \|/, qr/\b(S[1-9]\d?)\b/ ]);
 
 # Word as it must not be written any more => what is written instead.
 my @replaced = (

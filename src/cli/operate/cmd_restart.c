@@ -189,8 +189,9 @@ await_back(const HaMember *member, uint64_t run, bool cloned, HaFault *fault)
 		if (!ha_process_pause(AGAIN_US))
 			return ha_fault(fault, NULL, "interrupted; %s goes on by itself", member->name);
 		if (now_us - began_us >= wait_s * HA_SECOND_US || (cloned && now_us - heard_us >= SILENT_US))
-			return ha_fault(fault, "its log says why; if a setting of the cluster is the cause, see docs/settings.md",
-							"%s is not back yet; no further member is stopped", member->name);
+			return ha_fault(
+				fault, "its log says why; if a setting of the cluster is the cause, see docs/reference/settings.md",
+				"%s is not back yet; no further member is stopped", member->name);
 	}
 	return true;
 }

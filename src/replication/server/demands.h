@@ -9,8 +9,8 @@
  * PostgreSQL starts no standby whose max_connections, or one of its four relatives, is lower than on the primary that
  * wrote its WAL; and every member of a cluster starts as a standby. If an operator lowered one of them on all members,
  * none would start. So a member starts with the higher value, and says so. The lower value comes into force with a
- * primary that runs with it: docs/settings.md says how. The same holds for the wal_level and the room that its slots
- * need.
+ * primary that runs with it: docs/reference/settings.md says how. The same holds for the wal_level and the room that
+ * its slots need.
  */
 #ifndef HA_REPLICATION_SERVER_DEMANDS_H
 #define HA_REPLICATION_SERVER_DEMANDS_H

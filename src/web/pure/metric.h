@@ -13,7 +13,7 @@
 
 extern void ha_metric_write(const HaSnapshot *snapshot, HaText *text);
 
-/* docs/metrics.md. */
+/* docs/reference/metrics.md. */
 extern void ha_metric_describe(HaText *text);
 
 #endif

@@ -12,7 +12,7 @@
 /* Writes whole lines only; what has no room is left out, and counted in haops_series_dropped. */
 extern void ha_sheet_metric_write(const HaSheet sheet[HA_SAMPLE_COUNT], HaUs now_us, HaText *text);
 
-/* Their part of docs/metrics.md. */
+/* Their part of docs/reference/metrics.md. */
 extern void ha_sheet_metric_describe(HaText *text);
 
 #endif

@@ -112,9 +112,9 @@ every_view('n2', 'watcher', 'standby, pg_monitor');
 
 {
 	my %is = map { $_ => 1 } split /\n/, sql("SELECT name FROM pg_settings WHERE name LIKE 'pg\\_haops.%'");
-	open(my $page, '<', 'docs/settings.md') or die $!;
+	open(my $page, '<', 'docs/reference/settings.md') or die $!;
 	my %told = map { $_ => 1 } join('', <$page>) =~ /`(pg_haops\.[a-z_]+)`/g;
-	is(join(' ', grep { !$told{$_} } sort keys %is), '', 'docs/settings.md describes every setting');
+	is(join(' ', grep { !$told{$_} } sort keys %is), '', 'docs/reference/settings.md describes every setting');
 	# These are not to be set by people, and not shown
 	delete $told{'pg_haops.conf'};    # a file
 	delete @told{ map { "pg_haops.$_" } qw(orders_number cluster_id shown_settings shown_hba shown_ident shown_logins

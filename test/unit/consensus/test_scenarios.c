@@ -1,5 +1,6 @@
 /*
- * test_scenarios.c: failure scenarios of docs/failure-modes.md, told step by step on the real core; see support/town.h.
+ * test_scenarios.c: failure scenarios of docs/internals/failure-modes.md, told step by step on the real core; see
+ * support/town.h.
  *
  * Each test bears the number of its scenario. TRACE=1 prints what every member does.
  */
