@@ -147,7 +147,7 @@ types(n1 => qq{[ -d $etc/conf.d ] || { mkdir $etc/conf.d; echo "include_dir 'con
 
 # What must hold after a section, beyond the exit codes of its commands.
 my %after = (
-	'First cluster' => sub {
+	'Choose the commit mode' => sub {
 		is(sql(n2 => "SELECT current_setting('shop.motto'), current_setting('shared_buffers'),
 			current_setting('listen_addresses')"),
 			"it's #1|40MB|*", 'n2 has the settings of n1');
@@ -232,10 +232,25 @@ sub for_this_release
 	return $command =~ s/\b1[57]\b/$major/gr;
 }
 
-open(my $page, '<', 'docs/runbooks.md') or die $!;
-for my $section (split /^## /m, do { local $/ = undef; <$page> })
+# Each section starts from the state that the previous one leaves.
+my @order = (
+	'Create the cluster', 'Add a standby', 'Add a witness', 'Check the cluster', 'Choose the commit mode', 'Clients',
+	'Change settings', 'Change client authentication', 'Minor upgrade', 'Test a failover', 'Jobs on the leader only',
+	'Replace a node', 'Change an address', 'Back to plain PostgreSQL', 'From repmgr or Patroni', 'Major upgrade');
+my %sections;
+
+for my $name (qw(first-cluster applications failover runbooks upgrade migration))
 {
-	my ($title) = $section =~ /(.*)/;
+	open(my $page, '<', "docs/$name.md") or die "docs/$name.md: $!";
+	my $text = do { local $/ = undef; <$page> };
+
+	$sections{ (/(.*)/)[0] } .= $_ for grep { /^\w\d# /m } split /^## /m, $text;
+}
+is_deeply([ sort keys %sections ], [ sort @order ], 'every section with commands is run') or finish();
+
+for my $title (@order)
+{
+	my $section = $sections{$title};
 	my $began = time;
 
 	while ($section =~ /^(\w\d)# (.*)/mg)
