@@ -239,9 +239,9 @@ my @order = (
 	'Replace a node', 'Change an address', 'Back to plain PostgreSQL', 'From repmgr or Patroni', 'Major upgrade');
 my %sections;
 
-for my $name (qw(first-cluster applications failover runbooks upgrade migration))
+for my $name (qw(first-cluster.md applications.md failover.md runbooks.md upgrade.md migration.md))
 {
-	open(my $page, '<', "docs/$name.md") or die "docs/$name.md: $!";
+	open(my $page, '<', "docs/$name") or die "docs/$name: $!";
 	my $text = do { local $/ = undef; <$page> };
 
 	$sections{ (/(.*)/)[0] } .= $_ for grep { /^\w\d# /m } split /^## /m, $text;
