@@ -216,12 +216,13 @@ sub flip_byte
 	return;
 }
 
-# The blocks of commands below a heading of docs/backup.md, with the examples' words replaced.
+# The blocks of commands below a heading of docs/backup.md or its reference, with the examples' words replaced.
 sub runbook
 {
 	my ($heading, @replace) = @_;
-	my ($part) = read_file(File::Basename::dirname(__FILE__) . '/../../docs/backup.md')
-		=~ /^## \Q$heading\E\n(.*?)^## /ms;
+	my $root = File::Basename::dirname(__FILE__) . '/../..';
+	my $pages = read_file("$root/docs/backup.md") . read_file("$root/docs/reference/backup.md");
+	my ($part) = $pages =~ /^## \Q$heading\E\n(.*?)^## /ms or croak "no backup page has the section $heading";
 	my %by = @replace;
 	my $words = join('|', map { quotemeta } sort { length $b <=> length $a } keys %by);
 

@@ -1,4 +1,4 @@
-# "Who may do what" in docs/security.md: each cell of its table is tried. The attempts of a row stand below by the row's
+# "Grant access" in docs/security.md: each cell of its table is tried. The attempts of a row stand below by the row's
 # first words. "yes": every one of them succeeds; "no": each is refused for want of a right, not for another reason.
 use strict;
 use warnings;
