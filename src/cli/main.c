@@ -20,33 +20,33 @@ static const struct
 	{"witness", ha_cmd_witness, "run a member that votes and has no data"},
 	{"status", ha_cmd_status, "show the cluster as its members see it"},
 	{"doctor", ha_cmd_doctor, "find what would prevent a failover, and say what to do"},
-	{"events", ha_cmd_events, "show what has happened"},
+	{"events", ha_cmd_events, "show the cluster's events"},
 	{"config", ha_cmd_config, "show and change settings, on all members"},
-	{"restart", ha_cmd_restart, "restart all members in turns, or one"},
+	{"restart", ha_cmd_restart, "restart one standby, or all members one at a time"},
 	{"upgrade", ha_cmd_upgrade, "put a newly installed version of pg_haops into use"},
 	{"reinit", ha_cmd_reinit, "replace a standby's data by a new copy"},
-	{"sync", ha_cmd_sync, "set for how many standbys commits wait"},
-	{"priority", ha_cmd_priority, "set who is preferred as the leader"},
-	{"tag", ha_cmd_tag, "make a member never synchronous, or the one that is copied"},
+	{"sync", ha_cmd_sync, "set the number of synchronous standbys"},
+	{"priority", ha_cmd_priority, "set a member's election priority"},
+	{"tag", ha_cmd_tag, "tag a member as never-synchronous or clone-from"},
 	{"switchover", ha_cmd_switchover, "make another member the leader"},
 	{"pause", ha_cmd_pause, "turn automatic failover off"},
 	{"resume", ha_cmd_resume, "turn automatic failover on again"},
-	{"address", ha_cmd_address, "tell the cluster new addresses of its members"},
+	{"address", ha_cmd_address, "change the addresses of members"},
 	{"move", ha_cmd_address, NULL},
-	{"relocate", ha_cmd_relocate, "tell a stopped member that its directory was moved"},
-	{"replace", ha_cmd_replace, "join this machine in the place of a lost member"},
+	{"relocate", ha_cmd_relocate, "record that a stopped member's directory was moved"},
+	{"replace", ha_cmd_replace, "replace a lost member with this machine"},
 	{"leave", ha_cmd_leave, "remove a member from the cluster"},
 	{"uninstall", ha_cmd_uninstall, "make a stopped member plain PostgreSQL again"},
 	{"rotate-key", ha_cmd_rotate_key, "give the cluster a new key, and its role a new password"},
 	{"failover", ha_cmd_failover, "with --force: make this member the leader without a majority"},
 	{"rejoin", ha_cmd_rejoin, "rewind or clone a stopped member, so that it can follow"},
-	{"backup-server", ha_cmd_backup_server, "keep backups and WAL, and prove them by drills"},
+	{"backup-server", ha_cmd_backup_server, "store backups and WAL, and run restore drills"},
 	{"backup-key", ha_cmd_backup_key, "print the key for a backup server"},
 	{"backups", ha_cmd_backups, "show the backups, and what can be restored"},
-	{"restore", ha_cmd_restore, "bring a server, a cluster or a table back as it was"},
-	{"drill", ha_cmd_drill, "try now whether a restore, or a failover, works"},
-	{"report", ha_cmd_report, "write an inspection report over all members"},
-	{"bench", ha_cmd_bench, "find how much load the cluster takes"},
+	{"restore", ha_cmd_restore, "restore a server, a cluster or a table"},
+	{"drill", ha_cmd_drill, "test a restore or a failover"},
+	{"report", ha_cmd_report, "write an inspection report for all members"},
+	{"bench", ha_cmd_bench, "measure throughput and latency under load"},
 	{"send", ha_cmd_send, NULL},
 	{"serve", ha_cmd_serve, NULL},
 };
@@ -99,7 +99,7 @@ show_help(void)
 		if (commands[i].help != NULL)
 			printf("  %-15s%s\n", commands[i].name, commands[i].help);
 	}
-	printf("\npg_haops help COMMAND shows what a command takes, pg_haops --version the version.\n");
+	printf("\npg_haops help COMMAND shows a command's options, pg_haops --version the version.\n");
 }
 
 /* NULL when nothing is near. */

@@ -48,9 +48,9 @@ typedef struct HaReach
 		 "where postgresql.conf is, when not in the data directory", \
 		 0, \
 		 0}, \
-		{"programs", HA_OPTION_TEXT, &(reach).places.programs, "DIR", "where PostgreSQL's programs are", 0, 0}, \
+		{"programs", HA_OPTION_TEXT, &(reach).places.programs, "DIR", "directory of PostgreSQL's programs", 0, 0}, \
 	{ \
-		"timeout", HA_OPTION_NUMBER, &(reach).timeout_s, "SECONDS", "how long to wait at the most (10)", 1, 3600 \
+		"timeout", HA_OPTION_NUMBER, &(reach).timeout_s, "SECONDS", "maximum time to wait (10)", 1, 3600 \
 	}
 
 /* Completes `places` by what this machine has (cli/machine.h). False with an exit code, after telling why. */

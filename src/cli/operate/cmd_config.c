@@ -18,18 +18,18 @@ static long undone;
 static const HaOption options[] = {HA_REACH_OPTIONS(reach),
 								   {"member", HA_OPTION_TEXT, &of_member, "NAME", "show, diff: only this member", 0, 0},
 								   {"force", HA_OPTION_FLAG, &change.force, NULL,
-									"change although a member does not answer", 0, 0},
+									"apply the change even if a member does not answer", 0, 0},
 								   {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
 static const HaCommand command = {"config",
 								  "WHAT [OPTION]...",
 								  "  set NAME=VALUE...  gives every member these settings, if each accepts them\n"
-								  "  reset NAME...      takes them out: each member's own files count again\n"
-								  "  edit               both, in your editor\n"
+								  "  reset NAME...      removes them, so each member's own files apply again\n"
+								  "  edit               sets and resets them in your editor\n"
 								  "  history            the changes, and who made them\n"
-								  "  undo [VERSION]     takes a change back; by default the last one\n"
-								  "  show               what the leader's files say; ... for what may be secret\n"
-								  "  diff               where others differ from it; exit code 3 if one does",
+								  "  undo [VERSION]     reverts a change; by default the last one\n"
+								  "  show               the settings in the leader's files, with secrets masked\n"
+								  "  diff               differences from the leader; exit code 3 if there are any",
 								  options,
 								  true,
 								  1};

@@ -26,23 +26,26 @@ static struct
 } given = {.reach = {.timeout_s = 60}};
 
 static const HaOption options[] =
-	{{"force", HA_OPTION_FLAG, &given.force, NULL, "yes, without a majority", 0, 0},
-	 {"data", HA_OPTION_TEXT, &given.reach.places.data, "DIR", "data directory of the member that is to lead", 0, 0},
-	 {"yes-i-accept-loss", HA_OPTION_TEXT, &given.accept, "CLUSTER", "the cluster's name, instead of typing it", 0, 0},
+	{{"force", HA_OPTION_FLAG, &given.force, NULL, "required: promote without a majority", 0, 0},
+	 {"data", HA_OPTION_TEXT, &given.reach.places.data, "DIR", "data directory of the member to promote", 0, 0},
+	 {"yes-i-accept-loss", HA_OPTION_TEXT, &given.accept, "CLUSTER",
+	  "the cluster's name, to skip the confirmation prompt", 0, 0},
 	 {"config", HA_OPTION_TEXT, &given.reach.places.config, "DIR",
 	  "where postgresql.conf is, when not in the data directory", 0, 0},
-	 {"programs", HA_OPTION_TEXT, &given.reach.places.programs, "DIR", "where PostgreSQL's programs are", 0, 0},
-	 {"timeout", HA_OPTION_NUMBER, &given.reach.timeout_s, "SECONDS", "how long to wait for it to lead (60)", 1, 3600},
+	 {"programs", HA_OPTION_TEXT, &given.reach.places.programs, "DIR", "directory of PostgreSQL's programs", 0, 0},
+	 {"timeout", HA_OPTION_NUMBER, &given.reach.timeout_s, "SECONDS", "how long to wait for the promotion (60)", 1,
+	  3600},
 	 {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
-static const HaCommand command =
-	{"failover", "--force --data DIR [OPTION]...",
-	 "Makes the member on this machine the leader without a majority, because the others are lost for good; or\n"
-	 "because the leader is, during a pause or when pg_haops.max_failover_loss blocks the failover.\n"
-	 "Commits that they acknowledged and this member did not receive are\n"
-	 "lost. If one of them still runs and is only cut off, both accept writes until it hears of this. Until the\n"
-	 "others have rejoined, do not start them while this member is down or cut off: what they commit then is lost.",
-	 options, false};
+static const HaCommand command = {"failover", "--force --data DIR [OPTION]...",
+								  "Makes the member on this machine the leader without a majority. Use it when the\n"
+								  "other members are permanently lost, or when the leader is lost and a pause or\n"
+								  "pg_haops.max_failover_loss blocks the failover.\n"
+								  "Commits that this member did not receive are lost. If the old leader is only\n"
+								  "cut off, both accept writes until it learns of the new leader. Until the others\n"
+								  "have rejoined, do not start them while this member is down or cut off: anything\n"
+								  "they commit then is lost.",
+								  options, false};
 
 /* Who else is there, and what each was last known to hold. */
 static void

@@ -55,18 +55,18 @@ static struct
 	long wait_s;
 } given = {.reach = {.timeout_s = HA_REACH_TIMEOUT_S, .needs_sql = true}, .wait_s = 600};
 
-static const HaOption options[] =
-	{{"fault", HA_OPTION_TEXT, &given.fault, "WHAT", "switchover, kill, freeze or partition", 0, 0},
-	 {"at", HA_OPTION_TEXT, &given.at, "TIME", "wait until then: '2026-12-24 02:00'", 0, 0},
-	 {"accept-loss", HA_OPTION_FLAG, &given.accept_loss, NULL, "also where commits are asynchronous", 0, 0},
-	 {"stay", HA_OPTION_FLAG, &given.stay, NULL, "leave the lead with the new leader", 0, 0},
-	 {"wait", HA_OPTION_NUMBER, &given.wait_s, "SECONDS", "how long the old one may take to be back (600)", 1, 864000},
-	 HA_REACH_OPTIONS(given.reach),
-	 {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
+static const HaOption options[] = {
+	{"fault", HA_OPTION_TEXT, &given.fault, "WHAT", "switchover, kill, freeze or partition", 0, 0},
+	{"at", HA_OPTION_TEXT, &given.at, "TIME", "start at this time: '2026-12-24 02:00'", 0, 0},
+	{"accept-loss", HA_OPTION_FLAG, &given.accept_loss, NULL, "run even if commits are asynchronous", 0, 0},
+	{"stay", HA_OPTION_FLAG, &given.stay, NULL, "do not switch back to the old leader", 0, 0},
+	{"wait", HA_OPTION_NUMBER, &given.wait_s, "SECONDS", "how long the old leader may take to rejoin (600)", 1, 864000},
+	HA_REACH_OPTIONS(given.reach),
+	{NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
 static const HaCommand command = {"drill", "--fault WHAT [OPTION]...",
-								  "Breaks the leader on purpose, measures the outage, and brings all back. Your\n"
-								  "clients lose their connections. Exit code 0: passed, 1: not tried, 3: failed.",
+								  "Makes the leader fail, measures the outage, and restores normal operation.\n"
+								  "Clients lose their connections. Exit code 0: passed, 1: not tried, 3: failed.",
 								  options, false};
 
 typedef struct Client

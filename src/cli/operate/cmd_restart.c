@@ -41,15 +41,14 @@ static HaStatus leader; /* its last word */
 		"wait", HA_OPTION_NUMBER, &wait_s, "SECONDS", "how long a member may take to come back (" usual ")", 1, 864000 \
 	}
 
-static const HaOption restart_options[] = {HA_REACH_OPTIONS(reach),
-										   {"rolling", HA_OPTION_FLAG, &rolling, NULL, "all members, in turns", 0, 0},
-										   {"member", HA_OPTION_TEXT, &only, "NAME", "or this standby", 0, 0},
-										   {"pending", HA_OPTION_FLAG, &pending, NULL,
-											"only where a setting waits for a restart", 0, 0},
-										   {"skip-archive", HA_OPTION_FLAG, &reach.skips_archive, NULL,
-											"also when the archive lacks WAL files", 0, 0},
-										   WAIT_OPTION("600"),
-										   {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
+static const HaOption restart_options[] =
+	{HA_REACH_OPTIONS(reach),
+	 {"rolling", HA_OPTION_FLAG, &rolling, NULL, "restart all members, one at a time", 0, 0},
+	 {"member", HA_OPTION_TEXT, &only, "NAME", "restart only this standby", 0, 0},
+	 {"pending", HA_OPTION_FLAG, &pending, NULL, "only members with a setting pending restart", 0, 0},
+	 {"skip-archive", HA_OPTION_FLAG, &reach.skips_archive, NULL, "proceed even if the archive lacks WAL files", 0, 0},
+	 WAIT_OPTION("600"),
+	 {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
 static const HaOption reinit_options[] = {HA_REACH_OPTIONS(reach),
 										  WAIT_OPTION("86400"),
@@ -57,20 +56,19 @@ static const HaOption reinit_options[] = {HA_REACH_OPTIONS(reach),
 
 static const HaCommand restart_command = {"restart",
 										  "--rolling | --member NAME [OPTION]...",
-										  "Restarts the standbys one by one, and then hands over, by which the leader\n"
-										  "restarts. It refuses when the cluster can't spare a member.",
+										  "Restarts the standbys one at a time, then the leader by a switchover.\n"
+										  "Refuses if the cluster cannot spare a member.",
 										  restart_options,
 										  false,
 										  0};
 
-static const HaCommand reinit_command =
-	{"reinit",
-	 "MEMBER [OPTION]...",
-	 "Replaces the data of a running standby by a new copy: of the member with the\n"
-	 "tag clone-from, or else of the leader.",
-	 reinit_options,
-	 false,
-	 1};
+static const HaCommand reinit_command = {"reinit",
+										 "MEMBER [OPTION]...",
+										 "Replaces the data of a running standby with a new copy of the member tagged\n"
+										 "clone-from, or else of the leader.",
+										 reinit_options,
+										 false,
+										 1};
 
 /* ---- Waiting ---- */
 

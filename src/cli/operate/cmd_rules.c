@@ -18,33 +18,35 @@ static long least;
 
 static const HaOption sync_options[] = {HA_REACH_OPTIONS(reach),
 										{"at-least", HA_OPTION_NUMBER, &least, "N",
-										 "take no writes with fewer standbys than this (0)", 0, HA_MEMBERS_MAX - 1},
+										 "stop writes with fewer standbys than this (0)", 0, HA_MEMBERS_MAX - 1},
 										{NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
 static const HaOption priority_options[] = {HA_REACH_OPTIONS(reach), {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
-static const HaCommand sync_command =
-	{"sync",
-	 "K [--at-least N] [OPTION]...",
-	 "Lets commits wait for K standbys, or for as many as there are. 0: asynchronous.",
-	 sync_options,
-	 false,
-	 1};
+static const HaCommand sync_command = {"sync",
+									   "K [--at-least N] [OPTION]...",
+									   "Makes commits wait for K standbys, or for all available ones if there are\n"
+									   "fewer. 0 means asynchronous replication.",
+									   sync_options,
+									   false,
+									   1};
 
 static const HaCommand priority_command =
 	{"priority",
 	 "MEMBER N [OPTION]...",
-	 "Of equally complete standbys the one with the highest priority is elected.\n"
-	 "New members have 100; one with 0 never leads.",
+	 "Among standbys with equally complete WAL, the highest priority is elected.\n"
+	 "The default is 100. A member with priority 0 never leads.",
 	 priority_options,
 	 false,
 	 2};
 
 static const HaCommand tag_command = {"tag",
 									  "MEMBER never-synchronous|clone-from|none [OPTION]...",
-									  "never-synchronous: commits do not wait for it, unless --at-least of pg_haops\n"
-									  "sync would stop the writes otherwise. clone-from: join and reinit copy this\n"
-									  "standby, and spare the leader. none takes both off.",
+									  "never-synchronous: commits do not wait for this standby, unless pg_haops "
+									  "sync\n"
+									  "--at-least would otherwise stop writes. clone-from: join and reinit copy "
+									  "this\n"
+									  "standby instead of the leader. none: removes both tags.",
 									  priority_options,
 									  false,
 									  2};

@@ -30,12 +30,13 @@ static struct
 
 static const HaOption switchover_options[] =
 	{HA_REACH_OPTIONS(given.reach),
-	 {"to", HA_OPTION_TEXT, &given.to, "NAME", "to this member; without it: to the best", 0, 0},
-	 {"at", HA_OPTION_TEXT, &given.at, "TIME", "wait until then: '2026-12-24 02:00'", 0, 0},
-	 {"resume-replay", HA_OPTION_FLAG, &given.ends_pauses, NULL, "also when that ends a standby's pause of replay", 0,
-	  0},
-	 {"skip-archive", HA_OPTION_FLAG, &given.reach.skips_archive, NULL, "also when the archive lacks WAL files", 0, 0},
-	 {"dry-run", HA_OPTION_FLAG, &given.dry_run, NULL, "only say whether it would work now, and to whom", 0, 0},
+	 {"to", HA_OPTION_TEXT, &given.to, "NAME", "the new leader; default: the best standby", 0, 0},
+	 {"at", HA_OPTION_TEXT, &given.at, "TIME", "start at this time: '2026-12-24 02:00'", 0, 0},
+	 {"resume-replay", HA_OPTION_FLAG, &given.ends_pauses, NULL,
+	  "proceed even if this resumes a standby's paused replay", 0, 0},
+	 {"skip-archive", HA_OPTION_FLAG, &given.reach.skips_archive, NULL, "proceed even if the archive lacks WAL files",
+	  0, 0},
+	 {"dry-run", HA_OPTION_FLAG, &given.dry_run, NULL, "only check, and show which member would take over", 0, 0},
 	 {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
 static const HaOption pause_options[] = {HA_REACH_OPTIONS(given.reach), {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};

@@ -29,14 +29,14 @@ static HaVersions versions;
 static const HaOption options[] =
 	{HA_REACH_OPTIONS(reach),
 	 {"dry-run", HA_OPTION_FLAG, &dry_run, NULL, "only check, and show what would be done", 0, 0},
-	 {"files", HA_OPTION_FLAG, &files_only, NULL, "only renew this stopped member's files", 0, 0},
-	 {"skip-archive", HA_OPTION_FLAG, &reach.skips_archive, NULL, "also when the archive lacks WAL files", 0, 0},
+	 {"files", HA_OPTION_FLAG, &files_only, NULL, "only update this stopped member's files", 0, 0},
+	 {"skip-archive", HA_OPTION_FLAG, &reach.skips_archive, NULL, "proceed even if the archive lacks WAL files", 0, 0},
 	 {"wait", HA_OPTION_NUMBER, &wait_s, "SECONDS", "how long a member may take to come back (600)", 1, 864000},
 	 {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
 static const HaCommand command = {"upgrade",
 								  "[--dry-run] [OPTION]...",
-								  "Run it once, after installing a new version of pg_haops on all machines. It\n"
+								  "Run this once, after installing a new version of pg_haops on all machines. It\n"
 								  "restarts the nodes that run an older one, the leader last and by a switchover.\n"
 								  "Then it updates the extension in every database that has it.",
 								  options,

@@ -30,16 +30,16 @@ static struct
 static const HaOption options[] =
 	{HA_REACH_OPTIONS(given.reach),
 	 {"member", HA_OPTION_LIST, &given.members, "NAME=ADDRESS", "the new address of a member; may be repeated", 0, 0},
-	 {"address", HA_OPTION_LIST, &given.addresses, "NAME=ADDRESS", "or only that of its PostgreSQL", 0, 0},
-	 {"peer", HA_OPTION_LIST, &given.peers, "NAME=ADDRESS", "or only that for messages between members", 0, 0},
+	 {"address", HA_OPTION_LIST, &given.addresses, "NAME=ADDRESS", "change only the PostgreSQL address", 0, 0},
+	 {"peer", HA_OPTION_LIST, &given.peers, "NAME=ADDRESS", "change only the peer address", 0, 0},
 	 {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
-static const HaCommand command =
-	{"address", "--data DIR --member NAME=ADDRESS [--member NAME=ADDRESS]... [OPTION]...",
-	 "Tells the cluster that members have new addresses; their ports stay as they are. While a member leads, say it\n"
-	 "once, anywhere. Otherwise stop all members, and say it on each machine with data, with all new addresses;\n"
-	 "then start them. Witnesses hear it from the others.",
-	 options, false};
+static const HaCommand command = {"address", "--data DIR --member NAME=ADDRESS [--member NAME=ADDRESS]... [OPTION]...",
+								  "Changes the addresses of members, but not their ports. If the cluster has a\n"
+								  "leader, run this once, on any member. Otherwise stop all members, run it on\n"
+								  "each data node with all new addresses, and start them again. Witnesses learn\n"
+								  "the addresses from the other members.",
+								  options, false};
 
 /* NULL with a fault. */
 static HaMember *

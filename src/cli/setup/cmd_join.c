@@ -21,20 +21,19 @@ static const HaOption options[] = {
 	{"key", HA_OPTION_TEXT, &given.places.key, "FILE", "the cluster's key file; copied into the state directory", 0, 0},
 	{"through", HA_OPTION_TEXT, &given.through, "HOST:PORT", "peer address of any member", 0, 0},
 	{"address", HA_OPTION_TEXT, &given.address, "HOST[:PORT]",
-	 "numeric address of its PostgreSQL for clients and members;\ndefault port: the old server's, else the leader's", 0,
-	 0},
+	 "numeric address of PostgreSQL for clients and members;\ndefault port: the old server's, else the leader's", 0, 0},
 	{"peer", HA_OPTION_TEXT, &given.peer, "HOST:PORT", "numeric address for messages between members", 0, 0},
 	{"web", HA_OPTION_TEXT, &given.web, "HOST:PORT",
 	 "numeric address for health checks and metrics;\ndefault: as on the leader, at this member's address", 0, 0},
-	{"adopt", HA_OPTION_FLAG, &given.adopt, NULL, "the directory is a stopped standby of this cluster's system", 0, 0},
+	{"adopt", HA_OPTION_FLAG, &given.adopt, NULL, "use a stopped standby of this cluster instead of copying", 0, 0},
 	{"replace", HA_OPTION_FLAG, &given.replace, NULL,
-	 "another server is there: keep its directory as\nDIR.before-join; one of pg_lsclusters is stopped", 0, 0},
+	 "move an existing data directory to DIR.before-join;\nstops its server if pg_lsclusters lists it", 0, 0},
 	{"priority", HA_OPTION_NUMBER, &given.priority, "N", "preference as a leader, higher first; 0 = never (100)", 0,
 	 1000},
 	{"set", HA_OPTION_LIST, &given.settings, "NAME=VALUE", "a setting for postgresql.conf; can be repeated", 0, 0},
-	{"tablespace-mapping", HA_OPTION_LIST, &given.mappings, "OLD=NEW", "new place of a tablespace; can be repeated", 0,
-	 0},
-	{"wal-directory", HA_OPTION_TEXT, &given.wal, "DIR", "place of pg_wal: missing or empty", 0, 0},
+	{"tablespace-mapping", HA_OPTION_LIST, &given.mappings, "OLD=NEW", "new location of a tablespace; can be repeated",
+	 0, 0},
+	{"wal-directory", HA_OPTION_TEXT, &given.wal, "DIR", "directory for pg_wal: missing or empty", 0, 0},
 	{"network", HA_OPTION_TEXT, &given.network, "CIDR",
 	 "network of the members, as in pg_hba.conf;\ndefault: the leader's", 0, 0},
 	{"start", HA_OPTION_FLAG, &given.start, NULL, "start the server, and wait until it follows and votes", 0, 0},
@@ -53,8 +52,9 @@ static HaCommand command =
 static const HaCommand replace_command =
 	{"replace",
 	 "MEMBER --key FILE --through HOST:PORT --address HOST[:PORT] --peer HOST:PORT [OPTION]...",
-	 "Run on a new machine: joins and starts it in the place of a member that is lost for good, removes that\n"
-	 "one, and changes the cluster's key. Name and priority are the lost member's unless you give others.",
+	 "Replaces a permanently lost member. Run this on the new machine: it joins and\n"
+	 "starts a node, removes the lost member, and rotates the cluster's key. Name and\n"
+	 "priority default to those of the lost member.",
 	 options,
 	 false,
 	 1};

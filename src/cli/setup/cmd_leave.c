@@ -16,7 +16,7 @@ static struct
 
 static const HaOption options[] = {HA_REACH_OPTIONS(given.reach),
 								   {"member", HA_OPTION_TEXT, &given.member, "NAME",
-									"another member, which is gone for good", 0, 0},
+									"remove this permanently lost member instead", 0, 0},
 								   {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
 static const HaCommand command =

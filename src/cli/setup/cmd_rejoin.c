@@ -35,26 +35,26 @@ static struct
 
 static const HaOption options[] =
 	{{"data", HA_OPTION_TEXT, &given.places.data, "DIR", "data directory of the stopped member", 0, 0},
-	 {"clone", HA_OPTION_FLAG, &given.clone, NULL, "copy the leader into it; what it holds is removed", 0, 0},
-	 {"allow-clone", HA_OPTION_FLAG, &given.allow_clone, NULL, "the same, when it can't be rewound", 0, 0},
-	 {"patience", HA_OPTION_NUMBER, &given.patience_s, "SECONDS", "how long a leader is waited for (30)", 1, 86400},
+	 {"clone", HA_OPTION_FLAG, &given.clone, NULL, "replace the member's data with a copy of the leader", 0, 0},
+	 {"allow-clone", HA_OPTION_FLAG, &given.allow_clone, NULL, "clone only if a rewind is not possible", 0, 0},
+	 {"patience", HA_OPTION_NUMBER, &given.patience_s, "SECONDS", "how long to wait for a leader (30)", 1, 86400},
 	 {"config", HA_OPTION_TEXT, &given.places.config, "DIR", "where postgresql.conf is, when not in the data directory",
 	  0, 0},
-	 {"state", HA_OPTION_TEXT, &given.places.state, "DIR", "its state directory, when it is elsewhere", 0, 0},
-	 {"key", HA_OPTION_TEXT, &given.places.key, "FILE", "its key file, when it is elsewhere", 0, 0},
-	 {"programs", HA_OPTION_TEXT, &given.places.programs, "DIR", "where PostgreSQL's programs are", 0, 0},
-	 {"in-place", HA_OPTION_FLAG, &given.in_place, NULL, "for the library: become the server given after --", 0, 0},
-	 {"resume", HA_OPTION_FLAG, &given.resume, NULL, "for the library: go on with what was begun", 0, 0},
-	 {"auto-clone", HA_OPTION_FLAG, &given.auto_clone, NULL, "for the library: pg_haops.auto_clone is on", 0, 0},
-	 {"lineage", HA_OPTION_TEXT, &given.lineage, "HOW", "for the library: stream, rewind, clone or clone-now", 0, 0},
-	 {"leader", HA_OPTION_TEXT, &given.leader, "ID", "for the library: who leads", 0, 0},
+	 {"state", HA_OPTION_TEXT, &given.places.state, "DIR", "state directory, if not the default", 0, 0},
+	 {"key", HA_OPTION_TEXT, &given.places.key, "FILE", "key file, if not the default", 0, 0},
+	 {"programs", HA_OPTION_TEXT, &given.places.programs, "DIR", "directory of PostgreSQL's programs", 0, 0},
+	 {"in-place", HA_OPTION_FLAG, &given.in_place, NULL, "internal: execute the server command given after --", 0, 0},
+	 {"resume", HA_OPTION_FLAG, &given.resume, NULL, "internal: continue an interrupted rejoin", 0, 0},
+	 {"auto-clone", HA_OPTION_FLAG, &given.auto_clone, NULL, "internal: pg_haops.auto_clone is on", 0, 0},
+	 {"lineage", HA_OPTION_TEXT, &given.lineage, "HOW", "internal: stream, rewind, clone or clone-now", 0, 0},
+	 {"leader", HA_OPTION_TEXT, &given.leader, "ID", "internal: the current leader", 0, 0},
 	 {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
-static const HaCommand command =
-	{"rejoin", "--data DIR [--clone] [OPTION]...",
-	 "Rewinds a stopped member whose WAL is not the leader's, finishes a rewind or clone that was cut off, or\n"
-	 "clones it anew. A member that is started does what it needs by itself, all but the clone.",
-	 options, true};
+static const HaCommand command = {"rejoin", "--data DIR [--clone] [OPTION]...",
+								  "Rewinds a stopped member whose WAL has diverged from the leader's, finishes an\n"
+								  "interrupted rewind or clone, or clones the member. Except for the clone, a\n"
+								  "member does this automatically when it starts.",
+								  options, true};
 
 /* ---- In the place of the postmaster ---- */
 

@@ -16,7 +16,7 @@ static const HaOption options[] = {HA_REACH_OPTIONS(reach), {NULL, HA_OPTION_FLA
 
 static const HaCommand command =
 	{"relocate", "--data DIR [OPTION]...",
-	 "Tells a stopped member that its directory was moved to this disk, path or machine. It must have been moved\n"
+	 "Records that a stopped member's directory was moved to this disk, path or machine. It must have been moved\n"
 	 "after its last stop, and the original must never be started again. Not for a backup: an older copy would\n"
 	 "vote without commits that the member has confirmed. Use \"pg_haops leave\" and \"pg_haops join\" then.",
 	 options, false};

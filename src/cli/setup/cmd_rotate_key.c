@@ -28,11 +28,11 @@ static struct
 
 static const HaOption options[] = {HA_REACH_OPTIONS(given.reach), {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
-static const HaCommand command =
-	{"rotate-key", "[--data DIR] [OPTION]...",
-	 "Gives the cluster a new key, and its replication role a new password. Who knows the old ones has no access any\n"
-	 "more: a member that was removed, or whoever copied its files. All members must run. Nothing restarts.",
-	 options, false};
+static const HaCommand command = {"rotate-key", "[--data DIR] [OPTION]...",
+								  "Changes the cluster's key and the replication role's password. Removed members\n"
+								  "and anyone who copied their files lose access. All members must be running.\n"
+								  "No restart is needed.",
+								  options, false};
 
 /* Whom to ask, and by which keys: a member may have taken a step that others have not, or have joined meanwhile. */
 typedef struct Change

@@ -31,7 +31,7 @@ static HaLocalPlaces places;
 
 static const HaOption options[] =
 	{{"data", HA_OPTION_TEXT, &places.data, "DIR", "data directory; default: this machine's server", 0, 0},
-	 {"config", HA_OPTION_TEXT, &places.config, "DIR", "directory of postgresql.conf, if it is another", 0, 0},
+	 {"config", HA_OPTION_TEXT, &places.config, "DIR", "directory of postgresql.conf, if not the data directory", 0, 0},
 	 {"programs", HA_OPTION_TEXT, &places.programs, "DIR", "directory of PostgreSQL's programs", 0, 0},
 	 {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 

@@ -37,15 +37,15 @@ typedef struct Options
 static Options given;
 
 static const HaOption known[] =
-	{{"state", HA_OPTION_TEXT, &given.state, "DIR",
-	  "its state directory, made when it is missing; default:\n" HA_WITNESS_STATE, 0, 0},
+	{{"state", HA_OPTION_TEXT, &given.state, "DIR", "state directory, created if missing; default:\n" HA_WITNESS_STATE,
+	  0, 0},
 	 {"service", HA_OPTION_FLAG, &given.service, NULL, "as root: join, then let systemd run pg_haops-witness", 0, 0},
-	 {"name", HA_OPTION_TEXT, &given.name, "NAME", "its name in the cluster", 0, 0},
+	 {"name", HA_OPTION_TEXT, &given.name, "NAME", "the witness's member name", 0, 0},
 	 {"key", HA_OPTION_TEXT, &given.key, "FILE",
 	  "the cluster's key file; the witness gets a key of its own\nand does not keep this one", 0, 0},
-	 {"listen", HA_OPTION_TEXT, &given.listen, "HOST:PORT", "where it listens; numeric", 0, 0},
+	 {"listen", HA_OPTION_TEXT, &given.listen, "HOST:PORT", "numeric address to listen on", 0, 0},
 	 {"address", HA_OPTION_TEXT, &given.address, "HOST:PORT",
-	  "where the others reach it, when that is not where it listens; numeric", 0, 0},
+	  "numeric address that other members connect to; default: --listen", 0, 0},
 	 {"join", HA_OPTION_TEXT, &given.join, "HOST:PORT", "peer address of any member with data; numeric", 0, 0},
 	 {0}};
 

@@ -18,15 +18,14 @@ static struct
 } given = {.reach = {.timeout_s = HA_REACH_TIMEOUT_S}};
 
 static const HaOption options[] = {HA_REACH_OPTIONS(given.reach),
-								   {"json", HA_OPTION_FLAG, &given.json, NULL, "one JSON object", 0, 0},
+								   {"json", HA_OPTION_FLAG, &given.json, NULL, "print one JSON object", 0, 0},
 								   {"quiet", HA_OPTION_FLAG, &given.quiet, NULL, "show only problems", 0, 0},
 								   {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
-static const HaCommand command =
-	{"doctor", "[--data DIR | --through HOST:PORT --key FILE] [OPTION]...",
-	 "Checks the member on this machine and all others, and says what would prevent a failover and what to do\n"
-	 "about it. Exit code 3: something would.",
-	 options, false};
+static const HaCommand command = {"doctor", "[--data DIR | --through HOST:PORT --key FILE] [OPTION]...",
+								  "Checks all members, and reports what would prevent a failover and how to fix\n"
+								  "it. Exit code 3: such a problem was found.",
+								  options, false};
 
 static const char *const words[] = {"good", "warning", "BAD"};
 

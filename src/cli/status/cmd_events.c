@@ -15,12 +15,12 @@ static bool json;
 
 static const HaOption options[] = {HA_REACH_OPTIONS(reach),
 								   {"since", HA_OPTION_TEXT, &since, "WHEN",
-									"'2026-12-24 18:30', or so long ago: 10min, 2h, 1d", 0, 0},
-								   {"json", HA_OPTION_FLAG, &json, NULL, "a JSON object on a line for each", 0, 0},
+									"'2026-12-24 18:30', or an age: 10min, 2h, 1d", 0, 0},
+								   {"json", HA_OPTION_FLAG, &json, NULL, "print one JSON object per line", 0, 0},
 								   {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
 static const HaCommand command = {"events", "[--since WHEN] [OPTION]...",
-								  "Shows what has happened, oldest first. The newest 256 events are kept.", options,
+								  "Shows the cluster's events, oldest first. The newest 256 events are kept.", options,
 								  false};
 
 static bool

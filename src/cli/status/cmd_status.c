@@ -30,18 +30,18 @@ static struct
 
 static const HaOption options[] =
 	{HA_REACH_OPTIONS(given.reach),
-	 {"json", HA_OPTION_FLAG, &given.json, NULL, "one JSON object", 0, 0},
-	 {"wide", HA_OPTION_FLAG, &given.wide, NULL, "timelines, positions, priorities and peer addresses, too", 0, 0},
-	 {"watch", HA_OPTION_FLAG, &given.watch, NULL, "anew every second, until Ctrl-C", 0, 0},
-	 {"events", HA_OPTION_FLAG, &given.events, NULL, "what happened, too: the newest events, oldest first", 0, 0},
-	 {"wait", HA_OPTION_NUMBER, &given.wait_s, "SECONDS", "wait until all is well, so long at the most", 0, 86400},
+	 {"json", HA_OPTION_FLAG, &given.json, NULL, "print one JSON object", 0, 0},
+	 {"wide", HA_OPTION_FLAG, &given.wide, NULL, "also show timelines, LSNs, priorities and peer addresses", 0, 0},
+	 {"watch", HA_OPTION_FLAG, &given.watch, NULL, "refresh every second, until Ctrl-C", 0, 0},
+	 {"events", HA_OPTION_FLAG, &given.events, NULL, "also show recent events, oldest first", 0, 0},
+	 {"wait", HA_OPTION_NUMBER, &given.wait_s, "SECONDS", "wait up to this long for the cluster to be healthy", 0,
+	  86400},
 	 {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
-static const HaCommand command =
-	{"status", "[--data DIR | --through HOST:PORT --key FILE] [OPTION]...",
-	 "Shows who leads, and what each member is and holds. Exit code 3: there is no leader, or a member\n"
-	 "is not where it should be, or the next failure would not fail over.",
-	 options, false};
+static const HaCommand command = {"status", "[--data DIR | --through HOST:PORT --key FILE] [OPTION]...",
+								  "Shows the leader, and the role, state and lag of each member. Exit code 3:\n"
+								  "there is no leader, a member is unhealthy, or a failover would not work.",
+								  options, false};
 
 /* ---- Asking ---- */
 

@@ -36,29 +36,30 @@ static struct
 } given;
 
 static const HaOption options[] =
-	{{"dir", HA_OPTION_TEXT, &order.directory, "DIR", "the repository; made when it is missing", 0, 0},
-	 {"key", HA_OPTION_TEXT, &order.key_file, "FILE", "what pg_haops backup-key has printed", 0, 0},
+	{{"dir", HA_OPTION_TEXT, &order.directory, "DIR", "the repository; created if missing", 0, 0},
+	 {"key", HA_OPTION_TEXT, &order.key_file, "FILE", "file with the output of pg_haops backup-key", 0, 0},
 	 {"join", HA_OPTION_TEXT, &given.join, "HOST[:PORT]",
 	  "numeric address of any member's PostgreSQL;\nneeded at the first start", 0, 0},
 	 {"at", HA_OPTION_TEXT, &order.at, "'DAY HH:MM'", "when the schedule begins (Sun 01:00)", 0, 0},
-	 {"full-every", HA_OPTION_TEXT, &given.full_every, "TIME", "between full backups, in s, min, h or d (7d)", 0, 0},
+	 {"full-every", HA_OPTION_TEXT, &given.full_every, "TIME", "time between full backups, in s, min, h or d (7d)", 0,
+	  0},
 	 {"incremental-every", HA_OPTION_TEXT, &given.incremental_every, "TIME",
-	  "between incremental ones, which need PostgreSQL 17\nand summarize_wal (1d)", 0, 0},
-	 {"drill-every", HA_OPTION_TEXT, &given.drill_every, "TIME", "between restore drills, or never (7d)", 0, 0},
-	 {"keep", HA_OPTION_TEXT, &given.keep, "TIME", "how far back every moment can be restored (14d)", 0, 0},
-	 {"report-every", HA_OPTION_TEXT, &given.report_every, "TIME", "between reports to the leader (10s)", 0, 0},
+	  "time between incremental backups, which need\nPostgreSQL 17 and summarize_wal (1d)", 0, 0},
+	 {"drill-every", HA_OPTION_TEXT, &given.drill_every, "TIME", "time between restore drills, or never (7d)", 0, 0},
+	 {"keep", HA_OPTION_TEXT, &given.keep, "TIME", "retention period for point-in-time recovery (14d)", 0, 0},
+	 {"report-every", HA_OPTION_TEXT, &given.report_every, "TIME", "time between reports to the leader (10s)", 0, 0},
 	 {"max-rate", HA_OPTION_NUMBER, &order.max_rate_mb, "MB",
-	  "limit of a backup, each second (none from a standby,\n32 from the leader)", 1, 1024},
+	  "transfer limit per second (none from a standby,\n32 from the leader)", 1, 1024},
 	 {"drill-dir", HA_OPTION_TEXT, &order.drill_directory, "DIR", "where drills restore (the repository)", 0, 0},
 	 {"preload", HA_OPTION_TEXT, &order.preload, "LIBRARIES", "shared_preload_libraries of drills (none)", 0, 0},
 	 {"restore-command", HA_OPTION_TEXT, &order.restore_command, "COMMAND",
-	  "reads the file %f of your own archive into %p; then\nthat archive is watched", 0, 0},
-	 {"remove", HA_OPTION_FLAG, &given.remove, NULL, "take this backup server out of the cluster, and end", 0, 0},
+	  "command that copies file %f from your own archive\nto %p; enables checks of that archive", 0, 0},
+	 {"remove", HA_OPTION_FLAG, &given.remove, NULL, "remove this backup server from the cluster, and exit", 0, 0},
 	 {"programs", HA_OPTION_TEXT, &order.programs, "DIR", "directory of PostgreSQL's programs", 0, 0},
 	 {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
 static const HaCommand command = {"backup-server", "--dir DIR --key FILE [OPTION]...",
-								  "Receives the cluster's WAL, takes backups, and proves them by restore drills.\n"
+								  "Receives the cluster's WAL, takes backups, and tests them with restore drills.\n"
 								  "It runs until SIGTERM or SIGINT, and logs to standard error.",
 								  options, false};
 
@@ -136,13 +137,14 @@ ha_cmd_backup_server(int argc, char **argv)
 static const HaOption key_options[] =
 	{{"data", HA_OPTION_TEXT, &given.places.data, "DIR", "data directory of a member on this machine", 0, 0},
 	 {"key", HA_OPTION_TEXT, &given.places.key, "FILE", "or the cluster's key file", 0, 0},
-	 {"config", HA_OPTION_TEXT, &given.places.config, "DIR", "directory of postgresql.conf, if it is another", 0, 0},
+	 {"config", HA_OPTION_TEXT, &given.places.config, "DIR", "directory of postgresql.conf, if not the data directory",
+	  0, 0},
 	 {"programs", HA_OPTION_TEXT, &given.places.programs, "DIR", "directory of PostgreSQL's programs", 0, 0},
 	 {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
 static const HaCommand key_command = {"backup-key", "--data DIR >FILE",
-									  "Prints the key for a backup server. Who has it can read all data, but can't\n"
-									  "command the cluster. It is valid until the next pg_haops rotate-key.",
+									  "Prints the key for a backup server. The key can read all data, but cannot\n"
+									  "control the cluster. It is valid until the next pg_haops rotate-key.",
 									  key_options, false};
 
 int

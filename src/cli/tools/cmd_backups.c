@@ -34,8 +34,8 @@ static const HaOption options[] =
 	 {"json", HA_OPTION_FLAG, &given.json, NULL, "print JSON", 0, 0},
 	 {"verify", HA_OPTION_FLAG, &given.verify, NULL, "first read and check all backups and all WAL", 0, 0},
 	 {"commits", HA_OPTION_TEXT, &given.commits, "TIME", "instead, list the commits from this time on", 0, 0},
-	 {"aside", HA_OPTION_TEXT, &given.aside, "NAME", "as it was before the WAL in aside/NAME was put there", 0, 0},
-	 {"until", HA_OPTION_TEXT, &given.until, "TIME", "and up to this one", 0, 0},
+	 {"aside", HA_OPTION_TEXT, &given.aside, "NAME", "use the WAL that was set aside in aside/NAME", 0, 0},
+	 {"until", HA_OPTION_TEXT, &given.until, "TIME", "list commits up to this time", 0, 0},
 	 {"programs", HA_OPTION_TEXT, &given.programs, "DIR", "directory of PostgreSQL's programs", 0, 0},
 	 {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
@@ -264,9 +264,9 @@ static HaDrill drill = {.repository = &repository};
 
 static const HaOption drill_options[] =
 	{{"dir", HA_OPTION_TEXT, &given.directory, "DIR", "the repository", 0, 0},
-	 {"to", HA_OPTION_TEXT, &drill.target, "TARGET", "random, or what restore --to takes (latest)", 0, 0},
-	 {"drill-dir", HA_OPTION_TEXT, &drill.directory, "DIR", "where it restores (the repository)", 0, 0},
-	 {"preload", HA_OPTION_TEXT, &drill.preload, "LIBRARIES", "its shared_preload_libraries (none)", 0, 0},
+	 {"to", HA_OPTION_TEXT, &drill.target, "TARGET", "random, or a target as for restore --to (latest)", 0, 0},
+	 {"drill-dir", HA_OPTION_TEXT, &drill.directory, "DIR", "directory to restore in (the repository)", 0, 0},
+	 {"preload", HA_OPTION_TEXT, &drill.preload, "LIBRARIES", "shared_preload_libraries of the drill (none)", 0, 0},
 	 {"json", HA_OPTION_FLAG, &given.json, NULL, "print the result as JSON", 0, 0},
 	 {"programs", HA_OPTION_TEXT, &given.programs, "DIR", "directory of PostgreSQL's programs", 0, 0},
 	 {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};

@@ -41,22 +41,22 @@ static struct
 	bool on_leader;
 } given = {.reach = {.timeout_s = HA_REACH_TIMEOUT_S}};
 
-static const HaOption options[] = {
-	{"output", HA_OPTION_TEXT, &given.output, "FILE", "where it goes; default: the standard output", 0, 0},
-	{"format", HA_OPTION_TEXT, &given.format, "WHICH", "html, markdown or json; default: by the file's name", 0, 0},
-	{"language", HA_OPTION_TEXT, &given.language, "WHICH", "en (default) or zh", 0, 0},
-	{"database", HA_OPTION_TEXT, &given.database, "NAME", "whose tables it looks at; default: pg_haops.database", 0, 0},
-	{"previous", HA_OPTION_TEXT, &given.previous, "FILE", "the report to compare with; default: --output", 0, 0},
-	{"send", HA_OPTION_TEXT, &given.send, "FILE", "of a channel: it gets the verdict, and a mail the\nwhole report", 0,
-	 0},
-	{"on-leader", HA_OPTION_FLAG, &given.on_leader, NULL,
-	 "do nothing unless this machine's member leads: for\na timer on every node", 0, 0},
-	HA_REACH_OPTIONS(given.reach),
-	{NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
+static const HaOption options[] =
+	{{"output", HA_OPTION_TEXT, &given.output, "FILE", "output file; default: standard output", 0, 0},
+	 {"format", HA_OPTION_TEXT, &given.format, "WHICH", "html, markdown or json; default: by the file's name", 0, 0},
+	 {"language", HA_OPTION_TEXT, &given.language, "WHICH", "en (default) or zh", 0, 0},
+	 {"database", HA_OPTION_TEXT, &given.database, "NAME", "database to inspect; default: pg_haops.database", 0, 0},
+	 {"previous", HA_OPTION_TEXT, &given.previous, "FILE", "the report to compare with; default: --output", 0, 0},
+	 {"send", HA_OPTION_TEXT, &given.send, "FILE",
+	  "channel file: send the verdict to that channel;\na mail channel gets the whole report", 0, 0},
+	 {"on-leader", HA_OPTION_FLAG, &given.on_leader, NULL,
+	  "do nothing unless this machine's member leads: for\na timer on every node", 0, 0},
+	 HA_REACH_OPTIONS(given.reach),
+	 {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
 static const HaCommand command = {"report", "[--output FILE] [OPTION]...",
-								  "Writes an inspection report over all members, as one file that needs no other.\n"
-								  "Exit code 0 says that it was written, whatever it has found.",
+								  "Writes an inspection report for all members as one self-contained file.\n"
+								  "Exit code 0 means that the report was written, regardless of its findings.",
 								  options, false};
 
 static char answer[TEXT_BYTES_MAX];

@@ -17,12 +17,12 @@ static const struct
 	const char *name;
 	const char *description;
 } hooks[HA_HOOK_COUNT] = {
-	{"pg_haops.on_opening", "Command that runs before this member takes writes, and is waited for."},
-	{"pg_haops.on_promote", "Command that runs when this member became the leader and takes writes."},
-	{"pg_haops.on_fence", "Command that runs when this member leads, but its lease ran out."},
-	{"pg_haops.on_demote", "Command that runs when this member leads no more, or stops while it leads."},
-	{"pg_haops.on_rejoin", "Command that runs when this member came back and follows the leader."},
-	{"pg_haops.on_leader_change", "Command that runs when this member learned of another leader than before."},
+	{"pg_haops.on_opening", "Command that must finish before this member accepts writes."},
+	{"pg_haops.on_promote", "Command that runs when this member becomes the leader and accepts writes."},
+	{"pg_haops.on_fence", "Command that runs when this member's lease as the leader expires."},
+	{"pg_haops.on_demote", "Command that runs when this member steps down or is stopped as the leader."},
+	{"pg_haops.on_rejoin", "Command that runs when this member has rejoined and follows the leader."},
+	{"pg_haops.on_leader_change", "Command that runs when this member learns of a new leader."},
 };
 
 static bool
@@ -34,7 +34,8 @@ check_command(char **value, void **extra, GucSource source)
 	if (wrong == NULL)
 		return true;
 	GUC_check_errdetail("%s", wrong);
-	GUC_check_errhint("Give the absolute path of a program and its arguments; the facts stand in its environment.");
+	GUC_check_errhint("Give the absolute path of a program and its arguments; details are passed in environment "
+					  "variables.");
 	return false;
 }
 
@@ -47,7 +48,6 @@ ha_guc_hooks_define(void)
 		DefineCustomStringVariable(hooks[i].name, hooks[i].description,
 								   "The absolute path of a program and its arguments; no shell runs it.",
 								   &ha_guc_hook[i], "", PGC_SIGHUP, flags, check_command, NULL, NULL);
-	DefineCustomIntVariable("pg_haops.hook_timeout",
-							"For how long a command of pg_haops.on_... may run before it is ended.", NULL,
+	DefineCustomIntVariable("pg_haops.hook_timeout", "Maximum run time of a pg_haops.on_... command.", NULL,
 							&ha_guc_hook_timeout_ms, 10000, 100, 600000, PGC_SIGHUP, GUC_UNIT_MS, NULL, NULL, NULL);
 }

@@ -286,7 +286,7 @@ void
 ha_orders_define(void)
 {
 	DefineCustomIntVariable("pg_haops.orders_number",
-							"Number of the settings that the ha worker wrote last; not to be set by people.", NULL,
+							"Internal: sequence number of the settings that the ha worker wrote last.", NULL,
 							&ha_orders_number, 0, 0, INT_MAX, PGC_SIGHUP,
 							GUC_NO_SHOW_ALL | GUC_NOT_IN_SAMPLE | GUC_DISALLOW_IN_AUTO_FILE, NULL, assign_number, NULL);
 }

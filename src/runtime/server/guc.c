@@ -127,7 +127,7 @@ check_replication_options(char **value, void **extra, GucSource source)
 	}
 	if (strstr(*value, "options") != NULL)
 	{
-		GUC_check_errdetail("\"options\" is what pg_haops itself brings along.");
+		GUC_check_errdetail("\"options\" is reserved for pg_haops.");
 		return false;
 	}
 	if (strpbrk(*value, "\n\r") != NULL || strlen(*value) > 256)
@@ -145,21 +145,22 @@ define_times(void)
 {
 	DefineCustomIntVariable("pg_haops.election_timeout",
 							"How long the members wait for a silent leader before they elect another one.",
-							"The leader's lease is 0.8 of it. At least three times pg_haops.heartbeat_interval.",
+							"The leader's lease is 0.8 times this value. Must be at least three times "
+							"pg_haops.heartbeat_interval.",
 							&ha_guc_election_timeout_ms, HA_GUC_ELECTION_TIMEOUT_MS, HA_ELECTION_TIMEOUT_MS_MIN,
 							HA_ELECTION_TIMEOUT_MS_MAX, PGC_SIGHUP, GUC_UNIT_MS, NULL, NULL, NULL);
 	DefineCustomIntVariable("pg_haops.heartbeat_interval", "Time between two heartbeats of the leader.", NULL,
 							&ha_guc_heartbeat_interval_ms, HA_GUC_HEARTBEAT_INTERVAL_MS, 20,
 							HA_ELECTION_TIMEOUT_MS_MAX / 3, PGC_SIGHUP, GUC_UNIT_MS, NULL, NULL, NULL);
-	DefineCustomIntVariable("pg_haops.fence_wait", "For how long a commit waits for the lease before it is refused.",
+	DefineCustomIntVariable("pg_haops.fence_wait", "How long a commit waits for the lease before it is refused.",
 							"Zero refuses at once.", &ha_guc_fence_wait_ms, 1000, 0, 60000, PGC_SIGHUP, GUC_UNIT_MS,
 							NULL, NULL, NULL);
 	DefineCustomIntVariable("pg_haops.max_failover_loss",
 							"A standby that lacks commits older than this is not elected automatically.",
-							"The leader's value counts. -1 allows any loss.", &ha_guc_max_failover_loss_ms, 5000, -1,
+							"The leader's value applies. -1 allows any loss.", &ha_guc_max_failover_loss_ms, 5000, -1,
 							INT_MAX, PGC_SIGHUP, GUC_UNIT_MS, NULL, NULL, NULL);
 	DefineCustomIntVariable("pg_haops.stall_limit",
-							"The leader resigns when its WAL or its postmaster has stood still for this long.",
+							"The leader resigns when its WAL or its postmaster has stalled for this long.",
 							"Zero turns this off.", &ha_guc_stall_limit_ms, 10000, 0, 3600000, PGC_SIGHUP, GUC_UNIT_MS,
 							NULL, NULL, NULL);
 }
@@ -177,16 +178,17 @@ define_limits(void)
 {
 	DefineCustomIntVariable("pg_haops.async_lag_limit",
 							"Asynchronous mode: how much WAL the best standby may lack when a commit is acknowledged.",
-							"What a failover can lose at the most. Commits wait, then are refused. Zero: no limit.",
+							"Limits the WAL that a failover can lose. Beyond it, commits wait and are then refused. "
+							"Zero means no limit.",
 							&ha_guc_async_lag_limit_kb, 0, 0, INT_MAX, PGC_SIGHUP, GUC_UNIT_KB, check_lag_limit, NULL,
 							NULL);
 	DefineCustomIntVariable("pg_haops.pause_limit", "The leader ends a pause of automatic failover after this time.",
 							"Zero: a pause lasts until somebody ends it.", &ha_guc_pause_limit_s, 8 * 3600, 0, INT_MAX,
 							PGC_SIGHUP, GUC_UNIT_S, NULL, NULL, NULL);
 	DefineCustomBoolVariable("pg_haops.auto_clone",
-							 "This member is cloned from the leader by itself when nothing else brings it back.",
-							 "Not while another member is being copied.", &ha_guc_auto_clone, false, PGC_SIGHUP, 0,
-							 NULL, NULL, NULL);
+							 "Clones this member automatically when it cannot rejoin in any other way.",
+							 "The clone waits while another member is being copied.", &ha_guc_auto_clone, false,
+							 PGC_SIGHUP, 0, NULL, NULL, NULL);
 }
 
 static void
@@ -195,12 +197,12 @@ define_places(void)
 	int flags = GUC_DISALLOW_IN_AUTO_FILE | GUC_SUPERUSER_ONLY;
 
 	DefineCustomStringVariable("pg_haops.state_directory", "Directory of this member's state.",
-							   "Empty: pg_haops/pgsql_tmp in the data directory, which no copy of it contains.",
+							   "Empty: pg_haops/pgsql_tmp in the data directory, which base backups skip.",
 							   &ha_guc_state_directory, "", PGC_POSTMASTER, flags, check_absolute, NULL, NULL);
 	DefineCustomStringVariable("pg_haops.key_file", "File with the cluster's secret.",
 							   "Empty: \"key\" in the state directory.", &ha_guc_key_file, "", PGC_POSTMASTER, flags,
 							   check_absolute, NULL, NULL);
-	DefineCustomStringVariable("pg_haops.listen_address", "Numeric address and port on which other members are heard.",
+	DefineCustomStringVariable("pg_haops.listen_address", "Numeric address and port to listen on for other members.",
 							   "Empty: this member's own peer address in the configuration.", &ha_guc_listen_address,
 							   "", PGC_POSTMASTER, flags, ha_guc_check_address, NULL, NULL);
 	DefineCustomStringVariable("pg_haops.replication_options", "Options of libpq that are added to primary_conninfo.",
@@ -225,10 +227,10 @@ ha_guc_define(void)
 	define_places();
 	DefineCustomStringVariable("pg_haops.version", "Shows the version of pg_haops that this server runs.", NULL,
 							   &version, HA_VERSION, PGC_INTERNAL, hidden, NULL, NULL, NULL);
-	DefineCustomStringVariable(HA_RECEIVER_SETTING, "Which member asks for WAL; not to be set by people.", NULL,
-							   &receiver, "", PGC_BACKEND, hidden, NULL, NULL, NULL);
-	DefineCustomStringVariable(HA_RECEIVER_WAL_SETTING, "The WAL that a rewind has; not to be set by people.", NULL,
-							   &common_wal, "", PGC_BACKEND, hidden, NULL, NULL, NULL);
+	DefineCustomStringVariable(HA_RECEIVER_SETTING, "Internal: the member that requests WAL.", NULL, &receiver, "",
+							   PGC_BACKEND, hidden, NULL, NULL, NULL);
+	DefineCustomStringVariable(HA_RECEIVER_WAL_SETTING, "Internal: the WAL available to a rewind.", NULL, &common_wal,
+							   "", PGC_BACKEND, hidden, NULL, NULL, NULL);
 }
 
 TimestampTz

@@ -451,6 +451,7 @@ ha_logins_define(void)
 	static char *unused[lengthof(name)];
 
 	for (size_t i = 0; i < lengthof(name); i++)
-		DefineCustomStringVariable(name[i], "Lets members compare whom they admit.", NULL, &unused[i], "", PGC_INTERNAL,
-								   GUC_NO_SHOW_ALL | GUC_NOT_IN_SAMPLE | GUC_DISALLOW_IN_FILE, NULL, NULL, show[i]);
+		DefineCustomStringVariable(name[i], "Lets members compare their client authentication rules.", NULL, &unused[i],
+								   "", PGC_INTERNAL, GUC_NO_SHOW_ALL | GUC_NOT_IN_SAMPLE | GUC_DISALLOW_IN_FILE, NULL,
+								   NULL, show[i]);
 }

@@ -25,7 +25,7 @@ typedef enum Source
 	X(up, gauge, FENCE, ha_snapshot_is_fresh(snapshot), "1 while this member's ha worker runs.") \
 	X(snapshot_age_seconds, gauge, FENCE, \
 	  snapshot->taken_us != 0 ? (snapshot->now_us - snapshot->taken_us) / US_PER_S : UNKNOWN, \
-	  "Time since the ha worker last told its state.") \
+	  "Time since the ha worker last reported its state.") \
 	X(leader, gauge, FENCE, ha_snapshot_leads(snapshot), "1 while this server leads, and has the lease.") \
 	X(fenced, gauge, FENCE, status->pg.state == HA_PG_PRIMARY && !ha_snapshot_leads(snapshot), \
 	  "1 while this server is a primary without the lease.") \

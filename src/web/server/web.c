@@ -44,12 +44,13 @@ ha_web_define(void)
 							   HA_WEB_PARTS_DEFAULT, PGC_SIGHUP, flags, NULL, NULL, NULL);
 	DefineCustomStringVariable("pg_haops.web_cert_file", "Certificate for TLS at pg_haops.web_address.",
 							   "Empty: no TLS.", &cert_file, "", PGC_SIGHUP, flags, NULL, NULL, NULL);
-	DefineCustomStringVariable("pg_haops.web_key_file", "Private key of that certificate.",
-							   "Empty: it is in the certificate's file.", &key_file, "", PGC_SIGHUP, flags, NULL, NULL,
+	DefineCustomStringVariable("pg_haops.web_key_file", "Private key for pg_haops.web_cert_file.",
+							   "Empty: the key is read from the certificate file.", &key_file, "", PGC_SIGHUP, flags,
+							   NULL, NULL, NULL);
+	DefineCustomStringVariable("pg_haops.web_password_file",
+							   "File of user names and password hashes; health checks need no password.",
+							   "Empty: no password is required.", &password_file, "", PGC_SIGHUP, flags, NULL, NULL,
 							   NULL);
-	DefineCustomStringVariable("pg_haops.web_password_file", "Names and hashed passwords for all but health checks.",
-							   "Empty: nobody is asked for a password.", &password_file, "", PGC_SIGHUP, flags, NULL,
-							   NULL, NULL);
 }
 
 static void

@@ -18,15 +18,15 @@ ha_guc_samples_define(void)
 {
 #define DEFINE(duty, name, domain, collects, seconds) \
 	DefineCustomIntVariable("pg_haops." name "_interval", "Time between two samples of " name ".", \
-							"Zero: none are taken.", &ha_guc_duty_s[HA_DUTY_##duty], seconds, 0, DAY_S, PGC_SIGHUP, \
+							"Zero turns sampling off.", &ha_guc_duty_s[HA_DUTY_##duty], seconds, 0, DAY_S, PGC_SIGHUP, \
 							GUC_UNIT_S, NULL, NULL, NULL);
 	HA_DUTY_LIST(DEFINE)
 #undef DEFINE
-	DefineCustomIntVariable("pg_haops.sample_retention", "For how long samples are kept.", NULL,
-							&ha_guc_sample_retention_s, 7 * DAY_S, 3600, 400 * DAY_S, PGC_SIGHUP, GUC_UNIT_S, NULL,
-							NULL, NULL);
+	DefineCustomIntVariable("pg_haops.sample_retention", "How long samples are kept.", NULL, &ha_guc_sample_retention_s,
+							7 * DAY_S, 3600, 400 * DAY_S, PGC_SIGHUP, GUC_UNIT_S, NULL, NULL, NULL);
 	DefineCustomIntVariable("pg_haops.unused_index_after",
-							"How long an index must not have been used to be called unused.",
-							"Until all counters go back so far: insufficient history.", &unused_index_after_s,
-							30 * DAY_S, 0, 400 * DAY_S, PGC_USERSET, GUC_UNIT_S, NULL, NULL, NULL);
+							"Time without scans after which an index is reported as unused.",
+							"Until all counters cover this period, the verdict is insufficient history.",
+							&unused_index_after_s, 30 * DAY_S, 0, 400 * DAY_S, PGC_USERSET, GUC_UNIT_S, NULL, NULL,
+							NULL);
 }
