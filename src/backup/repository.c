@@ -77,7 +77,8 @@ read_cluster(HaRepository *repository, HaFault *fault)
 	if (!ha_format_check("backup repository", repository->directory, format, HA_FORMAT_REPOSITORY, fault))
 		return false;
 	if (repository->system_id == 0 || bytes < 1 << 20 || bytes > 1 << 30 || (bytes & (bytes - 1)) != 0)
-		return ha_fault(fault, "docs/backup.md says what it contains", "\"%s\" is damaged", path.text);
+		return ha_fault(fault, "see docs/reference/backup.md for the repository's layout", "\"%s\" is damaged",
+						path.text);
 	return true;
 }
 
@@ -155,7 +156,7 @@ ha_repository_find_programs(HaRepository *repository, const char *wanted, HaFaul
 		!ha_pgdata_programs_major(repository->programs, &major, fault))
 		return false;
 	return major == repository->major ||
-		ha_fault(fault, "name the right ones with --programs",
+		ha_fault(fault, "specify the matching PostgreSQL programs with --programs",
 				 "the programs in \"%s\" are of PostgreSQL %d, the cluster is of %d", repository->programs, major,
 				 repository->major);
 }

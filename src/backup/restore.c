@@ -276,8 +276,8 @@ check_new_tablespaces(const HaRestore *restore, HaFault *fault)
 			named = named || strcmp(*given, location) == 0;
 		if (!named || !ha_files_is_directory(location) || !ha_files_is_empty(location) || access(location, W_OK) != 0)
 			return ha_fault(fault,
-							"make that directory, empty and yours, and name it with --location; or choose a "
-							"target after the next backup",
+							"create that directory, empty and owned by you, and name it with --location; or choose "
+							"a target after the next backup",
 							"a tablespace in \"%.300s\" is created between the backup and the target", location);
 	}
 	return true;

@@ -75,7 +75,7 @@ find_database(HaRestore *restore, HaQuestion *question, char *all, char kind[4],
 		if (answer == NULL && !fault->lasting)
 			return false;
 		if (answer == NULL)
-			ha_repository_say(restore->plan->catalog->repository, "the database \"%s\" is passed over: %s",
+			ha_repository_say(restore->plan->catalog->repository, "the database \"%s\" is skipped: %s",
 							  question->database, fault->text);
 		if (has)
 			snprintf(kind, 4, "%s", answer);

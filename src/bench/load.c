@@ -49,7 +49,7 @@ lock(HaLoad *load, HaFault *fault)
 								"another load test runs");
 	return answer != NULL &&
 		(answer[2] == 't' ||
-		 ha_fault_lasting(fault, "name that one by --dbname: the load gets its own",
+		 ha_fault_lasting(fault, "specify that database with --dbname; the load runs in a separate one",
 						  "it needs the database of pg_haops.database"));
 }
 
@@ -139,7 +139,7 @@ may_begin(HaLoad *load, long clients_max, json_t *about, HaFault *fault)
 	json_int_t room = json_integer_value(json_object_get(server, "free_connections"));
 
 	if (answer != NULL && server == NULL)
-		return ha_fault(fault, "GRANT pg_monitor, pg_checkpoint to it",
+		return ha_fault(fault, "GRANT pg_monitor, pg_checkpoint to this role",
 						"this role would not see whether others work, or may make no checkpoint");
 	if (server == NULL)
 		return ha_fault_prefix(fault, "it needs CREATE EXTENSION pg_haops, and the rights of pg_monitor: ");
@@ -154,8 +154,8 @@ may_begin(HaLoad *load, long clients_max, json_t *about, HaFault *fault)
 	ha_load_watch_standbys(load);
 	room -= SPARE_CONNECTIONS;
 	if (clients_max > room)
-		return ha_fault(fault, "raise max_connections, or say --clients", "there is room for %ld clients, not for %ld",
-						(long) room, clients_max);
+		return ha_fault(fault, "raise max_connections, or lower --clients",
+						"there is room for %ld clients, not for %ld", (long) room, clients_max);
 	return ha_load_is_safe(load, (double) load->scale * BYTES_A_SCALE, fault) && ha_load_is_alone(load, fault);
 }
 

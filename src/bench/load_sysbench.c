@@ -69,7 +69,7 @@ ha_load_sysbench_read(const HaLoad *load, const char *path, HaLoadStep *step, Ha
 		fclose(file);
 	step->conflicts += (uint64_t) conflicts;
 	if (transactions <= 0)
-		return ha_fault(fault, NULL, "sysbench has told of no transaction");
+		return ha_fault(fault, NULL, "sysbench has reported no transaction");
 	if (statements < (each - 0.5) * transactions || statements > (each + 0.5) * transactions + each * conflicts)
 		return ha_fault(fault, NULL, "it had %.1f statements a transaction, not %.0f", statements / transactions, each);
 	step->tps.value[step->tps.count++] = tps;

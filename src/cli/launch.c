@@ -129,7 +129,7 @@ ha_launch_server(const HaLocal *local, const char *log, HaFault *fault)
 	if (ha_files_path(program, local->programs, "pg_ctl") && ha_process_run(&job, &end))
 		return true;
 	ha_process_end_text(&end, why, sizeof(why));
-	return ha_fault(fault, "its log says why", "the server could not be started: pg_ctl %s (log: %s)", why, path);
+	return ha_fault(fault, "check the server log", "the server could not be started: pg_ctl %s (log: %s)", why, path);
 }
 
 /* Has the member the place that is waited for? */
@@ -186,7 +186,7 @@ ha_launch_await(const HaLocal *local, HaContact *contact, HaId id, bool lead, Ha
 		if (!led || !needs_clone(&status, id))
 			hopeful_us = ha_clock_now().mono_us;
 		else if (ha_clock_now().mono_us > hopeful_us + HOPELESS_US)
-			return ha_fault(fault, "pg_haops status says why; pg_haops reinit makes one",
+			return ha_fault(fault, "pg_haops status says why; pg_haops reinit makes a new copy",
 							"the server runs, but can't follow the leader without a new copy");
 		if (has_ended(local, began_us))
 			return fault_with_log(fault, true, "the member is set up, and can be started again",

@@ -302,6 +302,6 @@ ha_reach_would_start(const HaReach *reach, const HaMember *member, HaFault *faul
 		snprintf(answer, sizeof(answer), "%s%s", failed, rules);
 	ha_fault_clean(answer);
 	return strncmp(answer, failed, strlen(failed)) != 0 ||
-		ha_fault(fault, "mend that there; it runs on meanwhile", "%s would not start again: %s", member->name,
-				 answer + strlen(failed));
+		ha_fault(fault, "fix the configuration on that member; its server is still running",
+				 "%s would not start again: %s", member->name, answer + strlen(failed));
 }

@@ -16,8 +16,8 @@ bool
 ha_format_check(const char *what, const char *path, long long found, int supported, HaFault *fault)
 {
 	if (found < 1)
-		return ha_fault_lasting(fault, "docs/upgrade.md describes it", "%s \"%s\" has an invalid format marker", what,
-								path);
+		return ha_fault_lasting(fault, "see docs/reference/compatibility.md", "%s \"%s\" has an invalid format marker",
+								what, path);
 	return found <= supported ||
 		ha_fault_lasting(fault, "install the newer version of pg_haops that wrote it",
 						 "%s \"%s\" has format %lld, but pg_haops %s supports only formats up to %d", what, path, found,

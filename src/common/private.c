@@ -121,7 +121,7 @@ ha_private_may_claim(const char *directory, HaFault *fault)
 		return errno == ENOENT || ha_fault(fault, NULL, "\"%s\" can't be looked at: %s", name, strerror(errno));
 	if ((link.st_uid == geteuid() || link.st_uid == 0) && (stat(name, &about) != 0 || about.st_uid == geteuid()))
 		return true;
-	return ha_fault(fault, "give it to the account that is to run the member, and run pg_haops as that one",
+	return ha_fault(fault, "change its owner to the account that runs the member, and run pg_haops as that account",
 					"\"%s\" belongs to another account", name);
 }
 
@@ -172,7 +172,7 @@ ha_private_is_ours(const char *directory, HaFault *fault)
 	struct stat about;
 
 	if (stat(directory, &about) == 0 && (about.st_mode & S_IWOTH) != 0)
-		return ha_fault(fault, "look at what is in it, and close it with chmod o-w", "everybody may write to \"%s\"",
-						directory);
+		return ha_fault(fault, "check the directory's contents, then run chmod o-w on it",
+						"everybody may write to \"%s\"", directory);
 	return holds_ours_only(directory, fault);
 }

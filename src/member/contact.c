@@ -324,7 +324,7 @@ ha_contact_request(HaContact *contact, HaTerm term, const HaRequest *request, Ha
 		if (term != 0 && status.term != term)
 		{
 			ha_operator_close(op);
-			return ha_fault(fault, "pg_haops status shows the members; ask again if it is still wanted",
+			return ha_fault(fault, "pg_haops status shows the members; try again if needed",
 							"the leadership has changed meanwhile: %s leads, in term %" PRIu64,
 							ha_members_name(&status, status.id), status.term);
 		}
@@ -340,7 +340,7 @@ ha_contact_request(HaContact *contact, HaTerm term, const HaRequest *request, Ha
 		again = reply->answer == HA_ANSWER_BUSY || reply->answer == HA_ANSWER_NOT_LEADER;
 		if (!again || ha_clock_now().mono_us + AGAIN_US >= until_us || !ha_process_pause(AGAIN_US))
 			return ha_fault(fault,
-							reply->answer == HA_ANSWER_BUSY ? "ask again when it is over" :
+							reply->answer == HA_ANSWER_BUSY ? "try again when that operation has finished" :
 								reply->answer == HA_ANSWER_NOT_READY ?
 															  "pg_haops status shows the state of each member" :
 															  NULL,

@@ -316,7 +316,7 @@ ha_local_peek(const HaLocal *local, HaHard *hard, HaFault *fault)
 	HaStoreError error;
 
 	if (!ha_local_is_member(local) && local->state_inside)
-		return ha_fault(fault, "name a member by --data, or make this one with pg_haops create or join",
+		return ha_fault(fault, "specify a member with --data, or set one up with pg_haops create or join",
 						"\"%s\" is no member of a cluster", local->data);
 	error = ha_store_peek(local->state, hard);
 	return error == HA_STORE_OK || ha_local_store_fault(local, error, fault);

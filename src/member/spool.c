@@ -36,7 +36,7 @@ ha_spool_write(const char *path, const HaEventRecord *record, uint32_t count, Ha
 	ha_put_u32(&writer, ha_checksum_crc32c(bytes, writer.used));
 	written = !writer.bad && ha_files_write(path, bytes, writer.used, 0600);
 	if (!written)
-		(void) ha_fault(fault, "Look at the disk, and at the rights of the directory.",
+		(void) ha_fault(fault, "Check the disk and the directory's permissions.",
 						"the events of the cluster can't be written to \"%s\": %s", path,
 						writer.bad ? "one of them breaks its own rules" : strerror(errno));
 	free(bytes);
@@ -71,7 +71,7 @@ decode(const uint8_t *bytes, size_t size, HaEventRecord record[HA_EVENTS_KEPT])
 int
 ha_spool_read(const char *path, HaEventRecord record[HA_EVENTS_KEPT], HaFault *fault)
 {
-	static const char hint[] = "What was not told before the last stop is lost; the file is written anew.";
+	static const char hint[] = "Events not delivered before the last stop are lost; the file is recreated.";
 	size_t size;
 	int count;
 	char *bytes = ha_files_read(path, FILE_BYTES_MAX, &size);

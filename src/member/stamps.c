@@ -255,7 +255,7 @@ keep_lonely(const Space *any, HaStampsWork work, HaFault *fault)
 			continue;
 		if (strstr(name, OPEN) == NULL && work != HA_STAMPS_TAKE)
 		{
-			snprintf(hint, sizeof(hint), "make it again; if the tablespace was dropped, remove base/%s", name);
+			snprintf(hint, sizeof(hint), "recreate it; if the tablespace was dropped, remove base/%s", name);
 			return ha_fault(fault, hint, "the link \"%s\" to a tablespace is missing", link);
 		}
 		if (work >= HA_STAMPS_TAKE)

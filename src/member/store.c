@@ -27,7 +27,7 @@ static const struct
 	[HA_STORE_NO_DIRECTORY] = {"the state directory could not be opened", NULL},
 	[HA_STORE_UNSAFE_DIRECTORY] = {"the state directory belongs to another user, or others may write in it",
 								   "make the server's user its owner and set its mode to 0700"},
-	[HA_STORE_MISSING] = {"there is no state file", "a member that lost it joins anew with: pg_haops join --adopt"},
+	[HA_STORE_MISSING] = {"there is no state file", "a member that lost it joins again with: pg_haops join --adopt"},
 	[HA_STORE_EXISTS] = {"there is a state file already",
 						 "this directory belongs to a cluster; let it leave that one first"},
 	[HA_STORE_UNSAFE] = {"the state file belongs to another user, is no regular file, or others have rights on it",
@@ -38,7 +38,7 @@ static const struct
 		 "it takes no part; if it was moved, run pg_haops relocate; if it is a copy, pg_haops uninstall; if it is "
 		 "to replace the member, remove the member with pg_haops leave, then run: pg_haops join --adopt"},
 	[HA_STORE_BROKEN] = {"the state file is damaged",
-						 "a member that lost its state joins anew with: pg_haops join --adopt"},
+						 "a member that lost its state joins again with: pg_haops join --adopt"},
 	[HA_STORE_NEWER] = {"the state file was written by a newer release of pg_haops", "install that release"},
 	[HA_STORE_IMPOSSIBLE] = {"the state to be saved holds values that cannot be", NULL},
 	[HA_STORE_BACKWARDS] = {"the state to be saved goes back behind what is on the disk", NULL},

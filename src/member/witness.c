@@ -160,7 +160,7 @@ judge(Quest *quest, const HaReply *reply, const char *name, HaFault *fault)
 			(void) ha_fault(fault, NULL, "%s", ha_answer_text(reply->answer));
 			return OUTCOME_AGAIN;
 		case HA_ANSWER_TAKEN:
-			(void) ha_fault(fault, "take that member out first (pg_haops leave), or choose another name",
+			(void) ha_fault(fault, "remove that member first (pg_haops leave), or choose another name",
 							"the cluster has a member named \"%s\" already", name);
 			return OUTCOME_NO;
 		default:
@@ -301,7 +301,7 @@ ha_witness_is_known(const HaWitnessPlan *plan, HaFault *fault)
 	self = ha_config_member(&status.config, hard.id);
 	return (self != NULL && ha_uuid_equal(&self->incarnation, &hard.incarnation)) ||
 		ha_version_compare(status.config.version, hard.config.version) < 0 ||
-		ha_fault(fault, "to let it join anew, stop it, delete the directory, and run this again",
+		ha_fault(fault, "to join again, stop the witness, delete the directory, and run this again",
 				 "\"%s\" holds a witness that was removed from the cluster", plan->state);
 }
 

@@ -203,8 +203,8 @@ ha_login_add_receiver(const HaReceiver *receiver, char conninfo[HA_LOGIN_CONNINF
 
 #define FULL_HINT "end sessions there, or raise max_connections"
 #define BROKEN_HINT \
-	"if its disk is full, free space; else restart that server; " \
-	"if its log speaks of damaged data, run pg_haops reinit for it"
+	"if its disk is full, free space; else restart that server; if its log reports damaged data, run pg_haops " \
+	"reinit for it"
 
 void
 ha_login_hint(HaFault *fault, uint16_t port)
@@ -215,7 +215,7 @@ ha_login_hint(HaFault *fault, uint16_t port)
 		const char *hint;
 	} known[] =
 		{{HA_FOREIGN_BAD_PASSWORD,
-		  "its password has expired or was changed: the leader mends that within ten minutes, and when it restarts; "
+		  "its password has expired or was changed: the leader fixes that within ten minutes, and when it restarts; "
 		  "a delayed standby learns of it after its delay"},
 		 {HA_FOREIGN_NO_DATABASE, "run CREATE DATABASE " HA_LOGIN_DATABASE " on the leader: members connect to it"},
 		 {HA_FOREIGN_DATABASE_CLOSED,
@@ -228,7 +228,7 @@ ha_login_hint(HaFault *fault, uint16_t port)
 		 {HA_FOREIGN_HANDSHAKE_FAILURE, "that server must allow TLS 1.3, or have ECDSA among its ssl_ciphers"},
 		 {HA_FOREIGN_HBA_REJECTS,
 		  "pg_hba.conf of that server must let " HA_LOGIN_ROLE " and " HA_LOGIN_ROLE_2 " in from here"},
-		 {HA_FOREIGN_NO_LOGIN, "that role was changed: the leader mends that within ten minutes, and when it restarts"},
+		 {HA_FOREIGN_NO_LOGIN, "that role was changed: the leader fixes that within ten minutes, and when it restarts"},
 		 {HA_FOREIGN_NO_HOT_STANDBY, "it runs with hot_standby = off: set it on, and restart it"},
 		 {HA_FOREIGN_DATABASE_FULL, "run ALTER DATABASE " HA_LOGIN_DATABASE " CONNECTION LIMIT -1 on the leader"},
 		 {HA_FOREIGN_TOO_MANY_CONNECTIONS, FULL_HINT}};

@@ -311,7 +311,8 @@ ha_pgdata_setting(const char *programs, const char *config, const char *name, ch
 	ha_process_end_text(&end, why, sizeof(why));
 	return ha_fault_coded(fault,
 						  ha_foreign_says(why, HA_FOREIGN_UNKNOWN_SETTING) ? HA_FAULT_UNKNOWN_SETTING : HA_FAULT_OTHER,
-						  ha_process_interrupted() ? NULL : "the server reads it in the same way: mend that",
+						  ha_process_interrupted() ? NULL :
+													 "fix the configuration: the server would fail with the same error",
 						  "the setting %s can't be read from \"%s\": postgres %s", name, config, why);
 }
 

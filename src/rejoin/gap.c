@@ -174,7 +174,7 @@ ha_gap_check_foreign(const HaLocal *local, const HaControl *control, const HaSta
 	if (!ask(ha_config_member(&leader->config, leader->id), key, sql, theirs, sizeof(theirs), fault))
 		return false;
 	return strcmp(own, theirs) == 0 || (theirs[0] == '\0' && last < leader->pg.flush_lsn) ||
-		ha_fault(fault, "join with an empty directory: it is copied",
+		ha_fault(fault, "join with an empty directory to copy the leader",
 				 "\"%s\" has run as a server of its own: its WAL at " HA_LSN_FORMAT " is not the leader's", local->data,
 				 HA_LSN_ARGS(last));
 }

@@ -80,7 +80,8 @@ ha_marker_read(const char *state, HaMarker *marker, bool *there, HaFault *fault)
 	*there = true;
 	free(text);
 	return ok ||
-		ha_fault(fault, "clone this member anew with pg_haops rejoin --clone", "the marker \"%s\" can't be read", path);
+		ha_fault(fault, "clone this member again with pg_haops rejoin --clone", "the marker \"%s\" can't be read",
+				 path);
 }
 
 bool

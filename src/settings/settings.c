@@ -302,7 +302,8 @@ ha_settings_hba(const HaLocal *local, const HaSettingsWishes *wishes, HaFault *f
 				 length, network, length, network);
 	}
 	if (strlen(lines) + sizeof(HA_SETTINGS_REJECTS) >= sizeof(lines))
-		return ha_fault(fault, "name fewer and wider ones by --network", "there are too many networks of members");
+		return ha_fault(fault, "specify fewer, wider networks with --network",
+						"there are too many networks of members");
 	memcpy(lines + strlen(lines), HA_SETTINGS_REJECTS, sizeof(HA_SETTINGS_REJECTS));
 	return ha_files_path(path, local->config, "pg_hba.conf") && ha_conffile_set_block(path, lines, HA_CONF_TOP, fault);
 }

@@ -132,7 +132,7 @@ ha_settings_check(const HaLocal *local, bool may_lead, HaFault *fault)
 
 	if (ha_settings_path(local->data, local->key_file) != local->key_file &&
 		strstr(local->key_file, "/pgsql_tmp") == NULL)
-		return ha_fault(fault, "let pg_haops.key_file and pg_haops.state_directory lie outside of the data directory",
+		return ha_fault(fault, "move pg_haops.key_file and pg_haops.state_directory outside of the data directory",
 						"the key \"%s\" would be in every base backup", local->key_file);
 	return check_auto_conf(local, fault) && ha_settings_check_sockets(local, fault) && check_hba_place(local, fault) &&
 		ha_settings_check_dormant_rules(local, fault) && check_setting(local, "fsync", "on", lost, fault) &&
@@ -154,10 +154,10 @@ check_wish(const char *setting, HaFault *fault)
 		size_t length = strlen(needed[i]);
 
 		if (strncasecmp(setting, needed[i], length) == 0 && strcasecmp(setting + length, "on") != 0)
-			return ha_fault(fault, "leave it out", "members need %son", needed[i]);
+			return ha_fault(fault, "omit that setting", "members need %son", needed[i]);
 	}
 	return strncasecmp(setting, cleanup, strlen(cleanup)) != 0 || setting[strlen(cleanup)] == '\0' ||
-		ha_fault(fault, "leave it out", "with an archive_cleanup_command every standby would empty the archive");
+		ha_fault(fault, "omit that setting", "with an archive_cleanup_command every standby would empty the archive");
 }
 
 bool

@@ -113,7 +113,7 @@ ha_settings_check_hooks(const HaLocal *local, const HaSettingsWishes *wishes, Ha
 			ok = strncmp(wishes->setting[j], name.text, strlen(name.text)) == 0 &&
 				ha_conf_find(altered, span).length == 0;
 		if (!ok)
-			ha_fault(fault, "take it out of its files; if it is to run here, give it by --set",
+			ha_fault(fault, "remove the hook from the configuration files; to run it here, pass it with --set",
 					 "this is a copy of a member, and has that one's hook %s", name.text);
 	}
 	free(altered);
@@ -237,6 +237,6 @@ ha_settings_check_dormant_rules(const HaLocal *local, HaFault *fault)
 	if (!found || !ha_pgdata_setting(local->programs, local->config, "ssl", ssl, fault))
 		return !found;
 	return strcmp(ssl, "on") == 0 ||
-		ha_fault(fault, "make each hostnossl a host, and take hostssl lines out; or turn ssl on yourself",
+		ha_fault(fault, "change hostnossl to host and remove the hostssl lines; or turn ssl on yourself",
 				 "members need ssl, and with it line %d of pg_hba.conf would change who can log in", number);
 }

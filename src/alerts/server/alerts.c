@@ -177,7 +177,7 @@ ha_api_preview_alert(PG_FUNCTION_ARGS)
 		outcome.finding[0].label_count > (uint32) rule->label_count)
 		ereport(WARNING,
 				(errmsg("all columns of \"%s\" identify its alerts: one whose text changes begins another alert", name),
-				 errhint("Name the lasting ones in identified_by.")));
+				 errhint("List only the stable labels in identified_by.")));
 	return (Datum) 0;
 }
 

@@ -209,7 +209,7 @@ prepare(const HaRule *rule)
 		linitial_node(Query, source->query_list)->hasModifyingCTE)
 		ereport(ERROR,
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE), errmsg("a rule's query must be one SELECT"),
-				 errhint("Each of its rows is an alert; its columns, but for \"value\", are the alert's labels.")));
+				 errhint("Each of its rows is an alert; its columns, except \"value\", are the alert's labels.")));
 	ha_finding_check(rule, source->resultDesc);
 	return plan;
 }
@@ -244,7 +244,7 @@ evaluator_of(const HaRule *rule)
 
 	if (!OidIsValid(owner))
 		ereport(ERROR, errcode(ERRCODE_UNDEFINED_OBJECT), errmsg("its owner does not exist any more"),
-				errhint("Write its query anew, or set another owner as a superuser."));
+				errhint("Set the rule's query again, or set another owner as a superuser."));
 	if (!has_privs_of_role(owner, evaluator))
 		ereport(ERROR,
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
@@ -450,11 +450,11 @@ ha_finding_check(const HaRule *rule, TupleDesc form)
 				 errmsg("a rule with a threshold needs a column \"%s\" that is a number", VALUE_COLUMN),
 				 column > 0 ?
 					 errhint("It is of type %s: cast it, or use extract(epoch FROM ...).", format_type_be(type)) :
-					 errhint("Name it so: SELECT count(*) AS value, ...")));
+					 errhint("Use an alias: SELECT count(*) AS value, ...")));
 	if (column_of(form, SINCE_COLUMN) > 0 && SPI_gettypeid(form, column_of(form, SINCE_COLUMN)) == TIMESTAMPOID)
 		ereport(ERROR,
 				(errcode(ERRCODE_DATATYPE_MISMATCH), errmsg("the column \"%s\" has no time zone", SINCE_COLUMN),
-				 errhint("Say which one it means, by AT TIME ZONE.")));
+				 errhint("Specify the time zone with AT TIME ZONE.")));
 	if (form->natts - (column > 0) - (since_column(form) > 0) > HA_LABELS_MAX - 1)
 		ereport(ERROR,
 				(errcode(ERRCODE_TOO_MANY_COLUMNS),
@@ -466,7 +466,7 @@ ha_finding_check(const HaRule *rule, TupleDesc form)
 		if (column_of(form, name) != i + 1 && strcmp(name, "?column?") != 0)
 			ereport(ERROR,
 					(errcode(ERRCODE_DUPLICATE_COLUMN), errmsg("two columns are named \"%s\"", name),
-					 errhint("Give each label a name of its own, by AS.")));
+					 errhint("Give each label a unique name with AS.")));
 	}
 	for (int i = 0; i < rule->identified_by.count; i++)
 	{

@@ -149,7 +149,7 @@ is_the_only_one(const HaBackupServer *server, HaFault *fault)
 		ha_fault_clean(own.text);
 		if (other != NULL)
 			return other[0] == '\0' || strcmp(other, own.text) == 0 ||
-				ha_fault(fault, "a cluster has one: stop that one, and wait for a minute",
+				ha_fault(fault, "a cluster has only one backup server: stop the other one, and wait for a minute",
 						 "the backup server in %.300s serves this cluster", other);
 	}
 	return true;
@@ -190,7 +190,7 @@ open_server(HaBackupServer *server, const HaBackupOrder *order, bool may_be_new,
 	if (server->board == MAP_FAILED)
 		return ha_fault(fault, NULL, "there is no memory");
 	if (geteuid() == 0)
-		return ha_fault(fault, "run it as a user of its own", "root can't run PostgreSQL's programs");
+		return ha_fault(fault, "run the backup server as an unprivileged user", "root can't run PostgreSQL's programs");
 	if (!find_key(server, fault) || !ha_repository_open(repository, order->directory, may_be_new, teller, fault))
 		return false;
 	if (ha_repository_lock(repository, HA_LOCK_SERVER, LOCK_US) < 0)

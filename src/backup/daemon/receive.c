@@ -252,7 +252,7 @@ look_at_room(Receiver *r, HaUs now_us)
 	if (!r->full)
 		return;
 	ha_task_stop(&r->task, SIGINT, HA_SECOND_US);
-	ha_fault(&fault, "make room, or shorten --keep",
+	ha_fault(&fault, "free disk space, or shorten --keep",
 			 "less than %s are free in the repository: WAL waits on the members", ha_moment_size(reserve).text);
 	set_state(r, HA_RECEIVER_FULL, &fault);
 }

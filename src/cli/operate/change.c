@@ -77,7 +77,7 @@ try_everywhere(const HaChange *change, const char *text, HaSet *asked, HaFault *
 		if (ask(change, member, "SELECT 1", answer, sizeof(answer), fault))
 			*asked |= ha_set_of(member->id);
 		else if (!change->force)
-			return ha_fault(fault, "with --force it gets the change untried, when it is back",
+			return ha_fault(fault, "with --force, that member gets the change unchecked when it returns",
 							"%s can't try the change: its PostgreSQL does not answer, or refuses the login",
 							member->name);
 		if (ha_set_has(*asked, member->id) &&
@@ -248,7 +248,7 @@ tell_effect(const HaChange *change, const char *changes, HaSet asked, HaFault *f
 														  "  -> restart its server\n");
 	fflush(stdout);
 	return kept != asked ||
-		ha_fault(fault, "the change is stored all the same; what is not named above is in force",
+		ha_fault(fault, "the change is stored anyway; settings not listed above are in effect",
 				 "every member keeps a value of its own");
 }
 

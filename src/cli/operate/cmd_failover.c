@@ -121,7 +121,7 @@ check_heard(HaReach *reach, const HaStatus *self, HaSet *answered, HaStatus *fur
 		bool answers = ha_contact_member(&reach->contact, member, &status, HA_CONTACT_ONE_US, &why);
 
 		if (!answers && why.lasting)
-			return ha_fault(fault, "if this member was removed, join it anew; otherwise stop that one first",
+			return ha_fault(fault, "if this member was removed, join it again; otherwise stop the other member first",
 							"%s runs, and may have a leader: %.800s", member->name, why.text);
 		if (!answers)
 			continue;
@@ -129,13 +129,13 @@ check_heard(HaReach *reach, const HaStatus *self, HaSet *answered, HaStatus *fur
 			return ha_fault(
 				fault,
 				member->flags & HA_MEMBER_DATA ?
-					"join it anew with pg_haops join" :
-					"if that is so, join it anew; if not, stop that witness or close its port, and ask again",
+					"join it again with pg_haops join" :
+					"if that is so, join it again; if not, stop that witness or close its port, and try again",
 				"%s says that this member was removed from the cluster", member->name);
 		*answered |= ha_set_of(status.id);
 		if (status.leader != 0 && status.leader != self->id && status.timeout_left_us > 0)
-			return ha_fault(fault, "mend the connection between the two, or stop the leader if it must not lead",
-							"%s hears %s, who leads, and this machine does not reach him",
+			return ha_fault(fault, "fix the connection between the two, or stop the leader if it must not lead",
+							"%s hears %s, the leader, which this machine cannot reach",
 							ha_members_name(&status, status.id), ha_members_name(&status, status.leader));
 		if (status.pg.state == HA_PG_STANDBY && ha_position_compare(status.position, furthest->position) > 0)
 			*furthest = status;
@@ -230,7 +230,7 @@ check_lost(HaReach *reach, const HaStatus *self, HaFault *fault)
 		return ha_fault(fault, "run this command on a member whose server runs",
 						"this member is being rewound or cloned, and can't lead");
 	if (self->pg.blocks & HA_BLOCK_BLANK_TABLESPACE)
-		return ha_fault(fault, "mount the right one, or run this command on another member",
+		return ha_fault(fault, "mount the correct volume, or run this command on another member",
 						"the volume of a tablespace of this member is blank or old");
 	if (self->role == HA_ROLE_REJOINING && self->leader == 0)
 		return ha_fault(fault, "if it is to lead with its old data, restart its server first",
@@ -274,7 +274,7 @@ confirm(const char *cluster, HaFault *fault)
 	}
 	if (strcmp(typed, cluster) == 0)
 		return true;
-	return ha_fault(fault, "it is the setting cluster_name; where that is empty, this member's name",
+	return ha_fault(fault, "the name is the value of cluster_name or, if that is empty, this member's name",
 					"that is not the name of this cluster: nothing was changed");
 }
 
@@ -315,7 +315,7 @@ refused(HaReach *reach, const HaMember *self, HaAnswer answer, HaFault *fault)
 		return ha_fault(fault, "pg_haops status shows the members", "the member refuses: it hears %s, who leads",
 						ha_members_name(&now, now.leader));
 	if (now.pg.state != HA_PG_STANDBY)
-		return ha_fault(fault, "look into the server's log, and ask again when it is a standby",
+		return ha_fault(fault, "check the server log, and try again when the server is a standby",
 						"the member refuses: its PostgreSQL is no standby that can be read");
 	/* As much when it is over by now. */
 	bound_us = now.lockout_left_us > now.timeout_left_us ? now.lockout_left_us : now.timeout_left_us;
@@ -370,7 +370,7 @@ force(HaReach *reach, HaFault *fault)
 	if (!ha_pgdata_setting(reach->local.programs, reach->local.config, "cluster_name", cluster, fault))
 		return false;
 	if (self == NULL)
-		return ha_fault(fault, "join it anew", "this member is not in its own configuration");
+		return ha_fault(fault, "join it again with pg_haops join", "this member is not in its own configuration");
 	if (cluster[0] == '\0')
 		snprintf(cluster, sizeof(cluster), "%s", self->name);
 	if (!ha_contact_member(&reach->contact, self, &status, HA_CONTACT_ONE_US, fault))

@@ -245,7 +245,7 @@ is_ready(HaStatus *leader, HaFault *fault)
 	if (!ha_config_may_lead(&leader->config, leader->id))
 		return ha_fault(fault, "run pg_haops switchover first", "the leader has priority 0, and could not lead again");
 	return drill.kind == HA_REQUEST_TRANSFER || verdict.lossless || given.accept_loss ||
-		ha_fault(fault, "run pg_haops sync 1 first, or say --accept-loss",
+		ha_fault(fault, "run pg_haops sync 1 first, or use --accept-loss",
 				 "commits are asynchronous: this fault can lose the last ones of your applications");
 }
 
@@ -271,7 +271,7 @@ may_begin(HaFault *fault)
 					 "', current_setting('pg_haops.database'), 'CONNECT')",
 					 answer, sizeof(answer), fault) &&
 		(answer[0] == 't' ||
-		 ha_fault(fault, "GRANT CONNECT on it TO " HA_LOGIN_BACKUP,
+		 ha_fault(fault, "GRANT CONNECT on that database TO " HA_LOGIN_BACKUP,
 				  "the drill's clients may not connect to the database %s", drill.database)) &&
 		ask_leader("SELECT 1 FROM pg_extension WHERE extname = 'pg_haops'", answer, sizeof(answer), fault) &&
 		(answer[0] != '\0' ||

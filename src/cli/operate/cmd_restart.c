@@ -122,7 +122,7 @@ await_well(const HaMember *member, HaUs limit_us, HaFault *fault)
 		if (is_settled(member, &checkpointed))
 			return true;
 		if (!ha_process_pause(AGAIN_US))
-			return ha_fault(fault, "pg_haops status shows how far it has come", "interrupted");
+			return ha_fault(fault, "pg_haops status shows the progress", "interrupted");
 		if (leader.config.paused)
 			return ha_fault(fault, "run pg_haops resume first; or restart the servers yourself, standbys first",
 							"automatic failover is paused, so no %smember is stopped",
@@ -130,9 +130,10 @@ await_well(const HaMember *member, HaUs limit_us, HaFault *fault)
 		if (ha_clock_now().mono_us >= until_us)
 			return ha_fault(fault,
 							chosen != 0 ?
-								"fix what pg_haops status names, or restart the servers yourself; then run this again" :
-								"mend what pg_haops status names; or use --member; or pause, "
-								"restart the servers yourself, and resume",
+								"fix what pg_haops status reports, or restart the servers yourself; then run this "
+								"again" :
+								"fix what pg_haops status reports; or use --member; or pause, restart the servers "
+								"yourself, and resume",
 							"the cluster is not ready, so no %smember is stopped", member != NULL ? "further " : "");
 	}
 	return false;
@@ -219,7 +220,7 @@ cycle(const HaMember *member, HaRequestKind kind, HaFault *fault)
 		return false;
 	if (kind == HA_REQUEST_RESTART && ha_status_summary(&leader, member->id) != NULL &&
 		(ha_status_summary(&leader, member->id)->blocks & HA_BLOCK_PAUSED_REPLAY) != 0)
-		return ha_fault(fault, "if nobody needs its data as it is, SELECT pg_wal_replay_resume() there",
+		return ha_fault(fault, "if the pause is no longer needed, run SELECT pg_wal_replay_resume() there",
 						"replay is paused on %s, and a restart would end that", member->name);
 	if (kind == HA_REQUEST_CLONE)
 		ha_switchover_tell_backlog(&reach, member);
@@ -303,13 +304,13 @@ hand_over(const HaConfig *config, HaFault *fault)
 	for (const HaSummary *other = leader.summary; other < leader.summary + leader.summary_count; other++)
 		serving &= other->blocks & HA_BLOCKS_SYNC ? ~ha_set_of(other->id) : serving;
 	if (ha_set_count(serving) - 2 < (int) config->k_min)
-		return ha_fault(fault, "lower --at-least of pg_haops sync for the time",
+		return ha_fault(fault, "lower --at-least of pg_haops sync temporarily",
 						"without %s there are too few synchronous standbys, and no writes", old->name);
 	closed = raised(heir)[0] != '\0';
 	if (closed &&
 		ha_bring_ask(&reach.contact.key, old, "SELECT min(gid) FROM pg_prepared_xacts", gid, sizeof(gid), &ignored) &&
 		gid[0] != '\0')
-		return ha_fault(fault, "run this again when it has ended",
+		return ha_fault(fault, "run this again when that transaction has ended",
 						"a lower limit may have no room for prepared transaction \"%s\"", gid);
 	/* Its start replays the WAL since the last checkpoint, which may have needed the higher limit. */
 	if (closed &&
@@ -386,8 +387,8 @@ roll(HaFault *fault)
 	{
 		if (raised(&config.member[i])[0] != '\0')
 			return ha_fault(fault,
-							"pg_haops config diff shows whether the leader has the lower value, too; "
-							"a value on a server's command line counts more than any file",
+							"pg_haops config diff shows whether the leader has the lower value, too; a value on a "
+							"server's command line overrides any file",
 							"%s still runs with a higher %s than is configured", config.member[i].name,
 							raised(&config.member[i]));
 		if ((config.member[i].flags & HA_MEMBER_DATA) != 0 &&

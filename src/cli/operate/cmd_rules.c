@@ -63,7 +63,8 @@ await_rule(const HaRequest *request, HaStatus *status, HaFault *fault)
 			return true;
 		if (ha_clock_now().mono_us >= until_us || !ha_process_pause(AGAIN_US))
 			return ha_fault(fault,
-							"until it is, writes may wait, and a failover goes by the old rule; lower numbers end that",
+							"until then, writes may wait and a failover uses the old rule; lower the numbers to end "
+							"the wait",
 							"the new rule is stored, but not in force yet: too few members hold the present WAL");
 	}
 	return false;

@@ -129,9 +129,8 @@ transfer_under_way(HaReach *reach, HaFault *fault)
 		return false;
 	if (status.role != HA_ROLE_TRANSFERRING)
 		return false;
-	ha_fault(fault, "pg_haops status shows who leads when it is over; ask again if it is still wanted",
-			 "a switchover from %s to %s is under way", ha_members_name(&status, status.id),
-			 ha_members_name(&status, status.target));
+	ha_fault(fault, "pg_haops status shows the result; try again if needed", "a switchover from %s to %s is under way",
+			 ha_members_name(&status, status.id), ha_members_name(&status, status.target));
 	return true;
 }
 
@@ -254,7 +253,7 @@ check_members(HaReach *reach, const HaStatus *leader, HaId target, HaFault *faul
 	{
 		if (other->id != target && (other->blocks & HA_BLOCK_PAUSED_REPLAY) && !given.ends_pauses &&
 			other->seen_ms <= leader->election_timeout_ms)
-			return ha_fault(fault, "if nobody needs its data as it is, say --resume-replay",
+			return ha_fault(fault, "if the pause is no longer needed, use --resume-replay",
 							"replay is paused on %s, and a new leader would end that",
 							ha_members_name(leader, other->id));
 	}
@@ -295,7 +294,7 @@ transfer(HaReach *reach, HaFault *fault)
 						"in asynchronous mode the last commits may be lost; pg_haops events says when it is back",
 						"%s has failed before it had handed over", ha_members_name(&before, before.id));
 	return given.to == NULL || after.id == target ||
-		ha_fault(fault, "its log says why", "%s has not taken over: another member was elected", given.to);
+		ha_fault(fault, "check the server log", "%s has not taken over: another member was elected", given.to);
 }
 
 bool

@@ -43,7 +43,8 @@ check_clients(HaReach *reach, const HaStatus *leader, const HaMember *target, Ha
 		return true;
 	snprintf(sql, sizeof(sql), HA_LOGIN_TRY_SQL, logins);
 	return !ha_bring_ask(&reach->contact.key, target, sql, refusal, sizeof(refusal), &ignored) || refusal[0] == '\0' ||
-		ha_fault(fault, "mend that there, and reload", "%s could not take over: %s", target->name, refusal);
+		ha_fault(fault, "fix the configuration on that member, then reload it", "%s could not take over: %s",
+				 target->name, refusal);
 }
 
 /* What else hinders a connection from here may concern this machine alone. */
@@ -91,8 +92,8 @@ ha_switchover_check_majority(HaReach *reach, const HaStatus *leader, HaFault *fa
 		names[0] == '\0')
 		return true;
 	return ha_fault(fault,
-					majority ? "lower --at-least of pg_haops sync for the time, or take the setting back" :
-							   "start the members that are away, or take the setting back",
+					majority ? "lower --at-least of pg_haops sync temporarily, or revert the setting" :
+							   "start the members that are down, or revert the setting",
 					"there %s without %s, and it would restart with an untried %s",
 					majority ? "are too few synchronous standbys" : "is no majority", self->name, names);
 }

@@ -32,7 +32,8 @@ ha_turn_take(const HaReach *reach, const HaMember *leader, HaFault *fault)
 			other, sizeof(other), reach->limit_us, fault))
 		return false;
 	ha_fault_clean(other);
-	return other[0] == '\0' || ha_fault(fault, "wait for its end", "another restart or reinit runs, from %s", other);
+	return other[0] == '\0' ||
+		ha_fault(fault, "wait for that operation to finish", "another restart or reinit runs, from %s", other);
 }
 
 bool
@@ -49,7 +50,8 @@ ha_turn_can_spare(const HaStatus *leader, const HaMember *member, HaFault *fault
 	for (const HaSummary *other = leader->summary; other < leader->summary + leader->summary_count; other++)
 	{
 		if (other->id != member->id && ha_set_has(config->voters, other->id) && (other->blocks & HA_BLOCK_BEING_COPIED))
-			return ha_fault(fault, "wait for that", "%s is being copied", ha_members_name(leader, other->id));
+			return ha_fault(fault, "wait for the copy to finish", "%s is being copied",
+							ha_members_name(leader, other->id));
 	}
 	if ((member->flags & HA_MEMBER_DATA) == 0)
 		return ha_fault(fault, NULL, "%s is a witness", member->name);
@@ -57,6 +59,6 @@ ha_turn_can_spare(const HaStatus *leader, const HaMember *member, HaFault *fault
 		return ha_fault(fault, "start the other members, or add a witness",
 						"without %s there is no majority, and no writes", member->name);
 	return !ha_verdict_lacks_standbys(&without) ||
-		ha_fault(fault, "lower --at-least of pg_haops sync for the time",
+		ha_fault(fault, "lower --at-least of pg_haops sync temporarily",
 				 "without %s there are too few synchronous standbys, and no writes", member->name);
 }

@@ -237,7 +237,7 @@ ha_cmd_address(int argc, char **argv)
 	else if (ok && !stopped && led)
 		printf("listen_addresses must allow them: say this on each member that moves, too, while it is stopped\n");
 	else if (ok && !led)
-		ok = ha_fault(&fault, "stop all members, and say it on each machine with data",
+		ok = ha_fault(&fault, "stop all members, and run this command on each data node",
 					  "no member leads, and this one can't change the configuration while it runs");
 	ha_reach_close(&given.reach);
 	return ok ? HA_EXIT_OK : ha_command_fail(&command, &fault);

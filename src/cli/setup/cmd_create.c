@@ -214,7 +214,7 @@ check_losses(Plan *plan, HaFault *fault)
 		return false;
 	if (value[0] != '\0')
 		return ha_fault(
-			fault, "take it out of the configuration",
+			fault, "remove archive_cleanup_command from the configuration",
 			"it has an archive_cleanup_command: a primary ignores that, but every standby would empty the archive");
 	if (!given.lose_unlogged && count_unlogged(local->data, true) > 0)
 		return ha_fault(fault, "make them LOGGED or dump them (pg_class.relpersistence = 'u'), or give --lose-unlogged",
@@ -234,10 +234,11 @@ check_data(Plan *plan, HaFault *fault)
 
 	if (ha_local_is_member(local) && !ha_files_exists(local->state) &&
 		ha_files_exists(ha_path("%s/backup_label", local->data).text))
-		return ha_fault(fault, "start it, which makes it a server of its own, and stop it with pg_ctl stop -m fast",
+		return ha_fault(fault, "start it as a standalone server, then stop it with pg_ctl stop -m fast",
 						"\"%s\" is a base backup of a member, and has never run", local->data);
 	if (ha_local_is_member(local))
-		return ha_fault(fault, "when it has left its cluster, or that is gone, pg_haops uninstall makes it plain again",
+		return ha_fault(fault,
+						"after the member has left its cluster, or if the cluster is gone, run pg_haops uninstall",
 						"\"%s\" is already a member of a cluster", local->data);
 	if (!given.dry_run && ha_pgdata_in_use(local->data, &pid))
 		return ha_fault(fault,
@@ -336,7 +337,7 @@ write_all(Plan *plan, HaFault *fault)
 		ha_settings_write(&plan->local, &plan->control, &plan->wishes, fault) &&
 		ha_settings_end_silence(&plan->local, false, false, fault) &&
 		ha_settings_try_start(&plan->local, "as a member, with ssl on, the server would not start",
-							  "mend that setting, and try again", fault) &&
+							  "fix that setting, and try again", fault) &&
 		ha_stamps_keep(plan->local.data, plan->local.major, HA_STAMPS_TAKE, fault) &&
 		ha_setup_state(&plan->local, &hard, fault);
 	if (ok)

@@ -110,7 +110,7 @@ ha_leave_take_back(HaContact *contact, const HaMember *member, HaUs limit_us)
 	if (ha_contact_request(contact, 0, &request, &reply, limit_us, &fault) || reply.answer == HA_ANSWER_NO_SUCH_MEMBER)
 		return;
 	ha_fault_prefix(&fault, "the member \"%s\" could not be taken out again: ", member->name);
-	snprintf(fault.hint, sizeof(fault.hint), "pg_haops leave --member %s, on another member, does it", member->name);
+	snprintf(fault.hint, sizeof(fault.hint), "run pg_haops leave --member %s on another member", member->name);
 	ha_command_warn(&fault);
 }
 
@@ -127,7 +127,7 @@ leave(HaReach *reach, HaFault *fault)
 	if (member == NULL)
 		return false;
 	if (member->id == leader.id)
-		return ha_fault(fault, "hand over first: pg_haops switchover", "%s leads", member->name);
+		return ha_fault(fault, "change the leader first: pg_haops switchover", "%s leads", member->name);
 	if (!ha_leave_drop(&reach->contact, member, reach->limit_us, fault))
 		return false;
 	if (leader.config.k_wanted > 0 && (member->flags & HA_MEMBER_DATA) &&

@@ -159,8 +159,8 @@ not_let_in(const Change *change, const HaMember *member, HaFault *fault)
 			 ha_login_role(&change->next));
 	if (ask_as(&change->old, member, query, text, &ignored) && strcmp(text, "0") == 0)
 		return ha_fault(fault,
-						"the old key is still in use; a standby must replay (a pause, recovery_min_apply_delay), the "
-						"leader needs a free place in max_worker_processes; then run pg_haops rotate-key again",
+						"the old key is still in use; a standby must replay (a pause, recovery_min_apply_delay), "
+						"the leader needs a free slot in max_worker_processes; then run pg_haops rotate-key again",
 						"%s does not have the new password yet", member->name);
 	ha_login_hint(fault, member->sql_port);
 	return ha_fault_prefix(fault, "%s does not take the new password: ", member->name);
@@ -249,7 +249,8 @@ again(HaFault *fault)
 {
 	snprintf(
 		fault->hint, sizeof(fault->hint),
-		"the change is not complete, and the old key may still count: mend that, and run pg_haops rotate-key again");
+		"the change is not complete, and the old key may still be valid: fix the cause, and run pg_haops rotate-key "
+		"again");
 	return false;
 }
 

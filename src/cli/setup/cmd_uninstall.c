@@ -89,7 +89,8 @@ may_go(const HaLocal *local, bool *last, HaFault *fault)
 	if (ha_pgdata_in_use(local->data, &pid))
 		return ha_fault(fault, "stop it first", "a server (process %d) runs in \"%s\"", (int) pid, local->data);
 	if (ha_files_exists(ha_path("%s/" HA_MARKER_FILE, local->state).text))
-		return ha_fault(fault, "pg_haops rejoin ends it", "\"%s\" holds an unfinished rewind or clone", local->data);
+		return ha_fault(fault, "run pg_haops rejoin to finish it", "\"%s\" holds an unfinished rewind or clone",
+						local->data);
 	if (!ha_pgdata_control(local->programs, local->data, &control, fault))
 		return false;
 	if (!ha_files_exists(ha_path("%s/" HA_STORE_FILE, local->state).text) ||

@@ -109,7 +109,7 @@ join(const Options *options, const char *listen_host, uint16_t listen_port, HaFa
 		!read_address(options->address, "--address", plan.peer_host, &plan.peer_port, fault))
 		return false;
 	if (ha_address_is_any(plan.peer_host))
-		return ha_fault(fault, "say --address HOST:PORT", "the others can not reach a witness at \"%s\"",
+		return ha_fault(fault, "specify --address HOST:PORT", "the others can not reach a witness at \"%s\"",
 						plan.peer_host);
 	if (!read_address(options->join, "--join", plan.through.host, &plan.through.port, fault))
 		return false;

@@ -33,8 +33,8 @@
 static bool
 ha_newcomer_clashes(const HaMember *member, const HaMember *other, HaFault *fault)
 {
-	static const char hint[] = "give another one; pg_haops replace takes the place of a lost member, "
-							   "and leave --member removes one that a broken join has left";
+	static const char hint[] = "choose a different one; pg_haops replace takes the place of a lost member, and leave "
+							   "--member removes one that a failed join left behind";
 	char slot[HA_NAME_SIZE + 16];
 	char other_slot[HA_NAME_SIZE + 16];
 
@@ -84,10 +84,10 @@ ha_newcomer_replaces(HaContact *contact, const HaStatus *leader, const char *nam
 		return ha_fault(fault, "remove it with pg_haops leave --member, and run pg_haops witness", "%s is a witness",
 						name);
 	if (named->id == leader->id || ha_contact_member(contact, named, &own, HA_CONTACT_ONE_US, &ignored))
-		return ha_fault(fault, "pg_haops reinit copies its data anew; if its machine is to go, stop its server first",
+		return ha_fault(fault, "pg_haops reinit copies its data again; to replace the machine, stop its server first",
 						"%s still answers", name);
 	if (told != NULL && told->seen_ms <= leader->election_timeout_ms)
-		return ha_fault(fault, "if it has only just been lost, run this again in some seconds",
+		return ha_fault(fault, "if it has only just been lost, run this again in a few seconds",
 						"%s still answers the leader", name);
 	*dead = *named;
 	return true;
@@ -107,8 +107,8 @@ ha_newcomer_can_be_adopted(const HaLocal *local, const HaStatus *leader, const H
 	if (!ha_pgdata_control(local->programs, local->data, control, fault))
 		return false;
 	if (control->system_id != leader->system_id)
-		return ha_fault(fault, "join with an empty directory: it is copied", "\"%s\" is of another PostgreSQL system",
-						local->data);
+		return ha_fault(fault, "join with an empty directory to copy the leader",
+						"\"%s\" is of another PostgreSQL system", local->data);
 	if (control->state != HA_CONTROL_SHUT_DOWN_STANDBY)
 		return ha_fault(fault,
 						"only a standby that was stopped with pg_ctl stop -m fast can be adopted; else use --replace",
@@ -117,7 +117,7 @@ ha_newcomer_can_be_adopted(const HaLocal *local, const HaStatus *leader, const H
 		return ha_fault(fault, "let it follow the leader first, or join with an empty directory",
 						"\"%s\" is on timeline %u, the leader on %u", local->data, ha_pgdata_control_tli(control), tli);
 	if (control->tli == tli && control->checkpoint < ha_history_last(&leader->config.history)->start)
-		return ha_fault(fault, "join with an empty directory: it is copied",
+		return ha_fault(fault, "join with an empty directory to copy the leader",
 						"\"%s\" has run as a server of its own: its timeline %u began before the leader's", local->data,
 						tli);
 	return ha_gap_check_foreign(local, control, leader, key, fault) && ha_settings_check(local, may_lead, fault);

@@ -44,11 +44,13 @@ ha_vacate(HaVacated *vacated, const HaLocalPlaces *places, bool wal_placed, HaFa
 		return ha_fault(fault, NULL, "\"%s\" belongs to no user who could run PostgreSQL", data);
 	if (ha_files_exists(kept.text))
 		return ha_fault(fault,
-						"move it away, or remove it; only if that join was cut short, empty the data directory instead",
+						"move it away, or remove it; only if that join was interrupted, empty the data directory "
+						"instead",
 						"\"%s\" holds the server that an earlier join has replaced", kept.text);
 	if (ha_local_is_of_member(data, ha_path("%s/postgresql.conf", data).text))
 		return ha_fault(fault,
-						"if it was removed, run pg_haops uninstall first; else pg_haops rejoin --clone copies it anew",
+						"if it was removed, run pg_haops uninstall first; else pg_haops rejoin --clone copies it "
+						"again",
 						"\"%s\" is a member of a cluster, or was one", data);
 	if (!wal_placed && ha_files_is_apart(ha_path("%s/pg_wal", data).text))
 		return ha_fault(fault, "give --wal-directory: an empty directory there, or DATA/pg_wal to have it inside",

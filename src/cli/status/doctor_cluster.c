@@ -134,7 +134,7 @@ check_clocks(const Answers *answers, HaFindings *findings)
 		if (ahead_us < CLOCK_WARN_US && ahead_us > -CLOCK_WARN_US)
 			continue;
 		good = false;
-		ha_findings_add(findings, HA_FINDING_WARN, "let chrony or systemd-timesyncd keep the time",
+		ha_findings_add(findings, HA_FINDING_WARN, "synchronize the clocks with chrony or systemd-timesyncd",
 						"the clock of %s is %" PRId64
 						" ms %s; nothing is decided by it, but the times of events are wrong",
 						name_of(answers, id), (ahead_us < 0 ? -ahead_us : ahead_us) / HA_US_PER_MS,
@@ -247,7 +247,8 @@ check_channels(const HaConfig *config, char all[][CHANNELS_SIZE], HaSet asked, H
 			for (uint32_t j = 0; first == i && strcmp(state, "unusable") != 0 && j < config->member_count; j++)
 			{
 				if (ha_set_has(asked, config->member[j].id) && strstr(all[j], word.text) == NULL)
-					ha_findings_add(findings, HA_FINDING_WARN, "copy its file there: the leader sends the alerts",
+					ha_findings_add(findings, HA_FINDING_WARN,
+									"copy the channel file to that member: the leader sends the alerts",
 									"%s lacks the channel %s of %s", config->member[j].name, name,
 									config->member[i].name);
 			}
@@ -353,7 +354,8 @@ ha_doctor_cluster(HaReach *reach, HaFindings *findings)
 		if (ha_set_has(answers.other_key | answers.versions.incompatible, member->id))
 			continue;
 		if (answered && is_closed_for_restart(&answers, member->id))
-			ha_findings_add(findings, HA_FINDING_WARN, "it opens when it leads, or by itself within a minute",
+			ha_findings_add(findings, HA_FINDING_WARN,
+							"the member accepts clients again when it leads, or within a minute",
 							"a rolling restart has closed %s to clients", member->name);
 		else if (answered ? has_server(&answers.of[member->id]) : (member->flags & HA_MEMBER_DATA) != 0)
 			ha_doctor_server(reach, member, answered, findings);

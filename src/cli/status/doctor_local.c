@@ -48,7 +48,7 @@ check_files(const HaReach *reach, HaFindings *findings)
 	ha_findings_add(findings, HA_FINDING_GOOD, NULL, "state and key of member %u can be read",
 					(unsigned) reach->hard.id);
 	if (ha_config_member(&reach->hard.config, reach->hard.id) == NULL)
-		ha_findings_add(findings, HA_FINDING_BAD, "join it anew with pg_haops join --adopt",
+		ha_findings_add(findings, HA_FINDING_BAD, "add this member again with pg_haops join --adopt",
 						"this member's configuration does not name it: it takes no part");
 	if (!ha_marker_read(reach->local.state, &marker, &marked, &fault))
 		ha_findings_add_fault(findings, HA_FINDING_BAD, &fault);
@@ -78,11 +78,12 @@ check_space(const char *path, const char *what, HaFindings *findings)
 	errno = 0;
 	bytes = ha_files_space(path);
 	if (bytes == 0 && errno != 0)
-		ha_findings_add(findings, HA_FINDING_WARN, NULL, "the space left for %s can't be told: %s", what,
+		ha_findings_add(findings, HA_FINDING_WARN, NULL, "the space left for %s can't be read: %s", what,
 						strerror(errno));
 	else if (bytes < SPACE_WARN_BYTES)
 		ha_findings_add(findings, HA_FINDING_WARN,
-						"make room: a full disk stops PostgreSQL, and a rewind wants room for the WAL that it keeps",
+						"free disk space: a full disk stops PostgreSQL, and a rewind needs space for the WAL that "
+						"it keeps",
 						"%llu MB are left for %s", (unsigned long long) (bytes >> 20), what);
 	else
 		ha_findings_add(findings, HA_FINDING_GOOD, NULL, "%llu MB are left for %s", (unsigned long long) (bytes >> 20),
@@ -117,7 +118,8 @@ check_command_line(const HaReach *reach, HaFindings *findings)
 
 		if (line.length == 0 || (i == 0 && memmem(line.at, (size_t) line.length, "pg_haops", 8) != NULL))
 			continue;
-		ha_findings_add(findings, HA_FINDING_BAD, "start it without that, and keep your settings in postgresql.conf",
+		ha_findings_add(findings, HA_FINDING_BAD,
+						"start the server without that option, and keep your settings in postgresql.conf",
 						"its command line overrides the %s of pg_haops", names[i]);
 		return false;
 	}
@@ -135,7 +137,8 @@ check_library(const HaReach *reach, HaFindings *findings)
 		ha_findings_add(findings, HA_FINDING_GOOD, NULL, "the library is preloaded");
 	else
 		ha_findings_add(findings, HA_FINDING_BAD,
-						"name it in the last line of postgresql.conf that sets shared_preload_libraries, and restart",
+						"add pg_haops to the last line of postgresql.conf that sets shared_preload_libraries, and "
+						"restart",
 						"shared_preload_libraries does not hold pg_haops: nothing is fenced, and nobody fails over");
 	return true;
 }
@@ -227,7 +230,7 @@ check_settings(const HaReach *reach, HaFindings *findings)
 						"max_slot_wal_keep_size is unlimited: a member that stays away fills the disk with WAL");
 	if (self != NULL && ha_pgdata_setting_number(reach->local.programs, reach->local.config, "port", &port, &fault) &&
 		port != self->sql_port)
-		ha_findings_add(findings, HA_FINDING_BAD, "set port to what the cluster knows",
+		ha_findings_add(findings, HA_FINDING_BAD, "set port to the value in the cluster's configuration",
 						"its port is %ld, but the cluster knows %u", port, self->sql_port);
 	check_archiving(reach, findings);
 	check_numbers(reach, findings);
@@ -301,7 +304,7 @@ check_supervisor(const HaReach *reach, HaFindings *findings)
 						"the server of this member does not run");
 	else if (!find_unit(postmaster.pid, &unit) || access(argv[0], X_OK) != 0 || !ha_process_run(&job, &end))
 		ha_findings_add(findings, HA_FINDING_WARN,
-						"let systemd (Restart=on-failure) or a container's restart policy do it",
+						"let systemd (Restart=on-failure) or a container's restart policy restart the server",
 						"nothing is known to start the server again when it was killed");
 	else if (strcmp(unit.restart, "no") == 0)
 		ha_findings_add(findings, HA_FINDING_WARN, remedy, "%s does not start the server again when it was killed",

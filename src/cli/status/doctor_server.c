@@ -38,18 +38,18 @@ static const struct
 } questions[] = {
 	{HA_BRING_PENDING_SQL, "needs a restart for", "pg_haops restart --rolling --pending"},
 	{COLLATION_SQL, "may sort text otherwise than the indexes of the database",
-	 "queries there may miss rows: see \"A newer operating system\" in the runbooks"},
+	 "queries there may miss rows: see \"Operating system upgrade\" in docs/upgrade.md"},
 	{UNARCHIVED_SQL, "fails to archive",
-	 "its log says why; if the archive has that name, compare the two, and move the one there away"},
+	 "check the server log; if the archive has a file of that name, compare the two and move the archived one away"},
 	{"SELECT name FROM pg_settings WHERE name = 'archive_cleanup_command' AND setting <> ''",
-	 "removes WAL from the archive as a standby, by", "take it out if your backups need that archive"},
+	 "removes WAL from the archive as a standby, by", "remove that setting if your backups need that archive"},
 	{"SELECT name FROM pg_settings WHERE name = 'default_transaction_read_only' AND reset_val = 'on'"
 	 " AND NOT pg_is_in_recovery()",
 	 "leads, but refuses the writes of clients, by", "turn it off, unless the cluster is meant to be read only"},
 	{IDLE_SLOTS_SQL, "keeps WAL, as all members do, for slots that nobody reads now:",
 	 "if one is left from repmgr, Patroni or a server that is gone: pg_drop_replication_slot() on the leader"},
 	{HA_UNLOGGED_DATABASES_SQL, "has unlogged tables or sequences in the database",
-	 "make those LOGGED that must last: " HA_UNLOGGED_WARNING},
+	 "make them LOGGED if their data must survive: " HA_UNLOGGED_WARNING},
 };
 
 static void
@@ -81,7 +81,7 @@ ha_doctor_server(HaReach *reach, const HaMember *member, bool answered, HaFindin
 	{
 		if (ha_foreign_says(fault.text, HA_FOREIGN_BAD_CERTIFICATE) || ha_foreign_says(fault.text, HA_FOREIGN_NO_SSL))
 			ha_findings_add(findings, HA_FINDING_BAD,
-							"if it is a copy, it may take writes: stop it now, and join it anew; else look for the "
+							"if it is a copy, it may take writes: stop it now, and join it again; else look for the "
 							"lines of pg_haops in its postgresql.conf, and restart it; do not promote it",
 							"at the address of %s a PostgreSQL runs without pg_haops, or without the cluster's key",
 							member->name);

@@ -84,7 +84,7 @@ refuse_unless_joined(const char *options)
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				 errmsg("role \"%s\" is for members of the cluster, and this connection does not say which one it is",
 						HA_LOGIN_ROLE),
-				 errhint("For backups and other receivers of WAL make a role of their own.")));
+				 errhint("Create a separate role for backups and other WAL receivers.")));
 	if (receiver.joined_term != term)
 		ereport(FATAL,
 				(errcode(ERRCODE_CANNOT_CONNECT_NOW),
@@ -94,7 +94,7 @@ refuse_unless_joined(const char *options)
 	if (!ha_holders_admit(&receiver.incarnation, receiver.copies))
 		ereport(FATAL,
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE), errmsg("this is no member of the cluster, or not any more"),
-				 errhint("\"pg_haops join\" makes it one.")));
+				 errhint("Add it with \"pg_haops join\".")));
 	if (!receiver.copies)
 		ha_walsender_drain_install();
 }
@@ -169,7 +169,7 @@ refuse_unproven(const Port *port)
 		ereport(FATAL,
 				(errcode(ERRCODE_INVALID_AUTHORIZATION_SPECIFICATION),
 				 errmsg("the role \"%s\" logs in only by its password", port->user_name),
-				 errhint("Let the lines of pg_haops be the first ones of pg_hba.conf.")));
+				 errhint("Move the lines of pg_haops to the top of pg_hba.conf.")));
 }
 
 /*

@@ -292,7 +292,7 @@ refuse_in_backups(const char *path)
 	if (ha_guc_is_in_backups(path))
 		ereport(FATAL,
 				(errmsg("pg_haops: \"%s\" holds a secret, and would be in every base backup", path),
-				 errhint("Let pg_haops.key_file and pg_haops.state_directory lie outside of the data directory.")));
+				 errhint("Move pg_haops.key_file and pg_haops.state_directory outside of the data directory.")));
 }
 
 /* The program takes the one in the state directory without asking for the setting, and a new key would not reach it. */

@@ -139,7 +139,7 @@ tell(void)
 			 errmsg("the connection is closed without an acknowledgement of the commit"),
 			 errdetail("The transaction is committed on this server, but the lease or the quorum was lost"
 					   " before that could be acknowledged; it may not survive."),
-			 errhint("Repeat it on the leader in a form that does no harm twice, such as ON CONFLICT DO NOTHING.")));
+			 errhint("Retry the transaction on the leader in an idempotent form, such as ON CONFLICT DO NOTHING.")));
 }
 
 /*

@@ -106,7 +106,7 @@ ha_refusal_for_lag(void)
 			 errmsg("the transaction is refused: no standby that could take over is near enough"),
 			 errdetail("Each is blocked, or lags by more than pg_haops.async_lag_limit (%d kB).",
 					   ha_guc_async_lag_limit_kb),
-			 errhint("Nothing was committed on this server. pg_stat_replication tells how far the standbys are.")));
+			 errhint("Nothing was committed on this server. pg_stat_replication shows the lag of the standbys.")));
 }
 
 /* ---- The checks ---- */

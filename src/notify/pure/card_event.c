@@ -41,7 +41,7 @@ static const Words words[HA_CLUSTER_EVENT_COUNT] = {
 									  "%o 已接受写入，%p 将重启为备库。"},
 									 NULL},
 	[HA_CLUSTER_EVENT_FENCED] = {{"%o is fenced: commits are refused", "%o 已被隔离：拒绝提交"},
-								 {"%o leads, but too few members answer.%a Start them, or mend the network.",
+								 {"%o leads, but too few members answer.%a Start them, or fix the network.",
 								  "%o 是主库，但应答的成员不足多数。%a请启动其他成员或修复网络。"},
 								 STATUS},
 	[HA_CLUSTER_EVENT_UNFENCED] = {{"%o takes writes again", "%o 重新接受写入"},
@@ -101,7 +101,7 @@ static const Words words[HA_CLUSTER_EVENT_COUNT] = {
 		  "新主库没有收到这段 WAL，而客户端可能已收到提交成功的应答。请从 %o 复制保留的 WAL，并用 pg_waldump 查看。"},
 		 "pg_haops events"},
 	[HA_CLUSTER_EVENT_TROUBLE] = {{"%o needs attention", "%o 需要人工处理"},
-								  {"Something happened on %o that it can't mend by itself.",
+								  {"Something happened on %o that it can't fix by itself.",
 								   "%o 发生了无法自行恢复的问题。"},
 								  STATUS},
 	[HA_CLUSTER_EVENT_HOOK_FAILED] = {{"a hook of %o failed", "%o 的钩子命令失败"},
@@ -144,8 +144,8 @@ static const Words crashed =
 	 NULL};
 static const Words still_stuck =
 	{{"%o leads again, but may still be stuck", "%o 重新担任主库，但可能仍然卡住"},
-	 {"Nobody has taken over. Try a write; if it hangs, mend that machine, or let another member lead. "
-	  "No message says when it works again.",
+	 {"Nobody has taken over. Try a write; if it hangs, fix that machine, or let another member lead. No message "
+	  "says when it works again.",
 	  "没有其他节点接管。请尝试写入；如果卡住，请修复该主机，或让其他成员担任主库。恢复时不会再有通知。"},
 	 "pg_haops events"};
 static const Words stalled =

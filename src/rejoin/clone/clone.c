@@ -78,7 +78,8 @@ ha_room_take(HaRoom *room, const char *place, uint64_t bytes, HaFault *fault)
 	room->bytes[i] += bytes;
 	return ha_room_has(path, room->bytes[i]) ||
 		ha_fault(fault,
-				 "make room; a member without room for a second copy must leave, and join with empty directories",
+				 "free disk space; a member without room for a second copy must leave, and join with empty "
+				 "directories",
 				 "the copy needs %llu MB, and there are only %llu MB for \"%s\"",
 				 (unsigned long long) (room->bytes[i] >> 20), (unsigned long long) (ha_files_space(path) >> 20), place);
 }
@@ -256,7 +257,7 @@ ha_clone_await_slot(const HaClone *clone, HaUs limit_us, HaFault *fault)
 		if (strcmp(text, "1") == 0)
 			return true;
 	} while (ha_clock_now().mono_us < until_us && ha_process_pause(100 * HA_US_PER_MS));
-	return ha_fault(fault, "pg_haops status may say why; it needs a free place in max_replication_slots",
+	return ha_fault(fault, "pg_haops status may say why; the copy needs a free slot in max_replication_slots",
 					"the leader %s has not made the slot %s", clone->leader->name, slot);
 }
 

@@ -197,6 +197,6 @@ ha_clone_source_came(HaContact *contact, const HaMember *member, HaLsn since_lsn
 			return ha_fault_prefix(fault, "it is not known whether %s was copied: ", member->name);
 	}
 	return (ha_pgdata_lsn(said, &lsn) && lsn >= since_lsn) ||
-		ha_fault(fault, "mend that, and run this again", "%s was NOT copied, and runs with its old data: %s",
+		ha_fault(fault, "fix the cause, and run this again", "%s was NOT copied, and runs with its old data: %s",
 				 member->name, failure_of(contact, member).text);
 }

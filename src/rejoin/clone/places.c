@@ -265,7 +265,7 @@ map_tablespace(const char *data, const char *work, HaClone *clone, const HaClone
 	append_escaped(text, sizeof(text), new);
 	for (int i = 0; i < clone->mapping_count; i++)
 		mapping.own = mapping.own && strcmp(strrchr(clone->mapping[i], '='), text + equals) != 0;
-	snprintf(hint, sizeof(hint), "empty it, or say where it is to lie by a link pg_tblspc/%u in the data directory",
+	snprintf(hint, sizeof(hint), "empty it, or choose another location with a link pg_tblspc/%u in the data directory",
 			 tablespace->oid);
 	if (!mapping.own && count_versions(mapping.place) > 0)
 		return ha_fault(fault, hint, "a tablespace of the leader would come to \"%s\", which holds another one",

@@ -15,7 +15,7 @@
 #include "common/process.h"
 
 #define CONTROL_BYTES 8192
-#define HINT "give this machine what is missing, or the setting another value by --set"
+#define HINT "install what is missing on this machine, or change the setting with --set"
 
 /* The server writes that file in place: what was read twice alike is whole. */
 #define CONTROL_SQL \

@@ -104,7 +104,7 @@ ha_promotion_look(void)
 		return;
 	ha_shmem_say(HA_EVENT(HA_EV_PROMOTION_IGNORED));
 	ereport(WARNING,
-			(errmsg("pg_haops: a promotion by hand is passed over: only the cluster makes a leader"),
+			(errmsg("pg_haops: ignored a manual promotion request: only the cluster makes a leader"),
 			 errhint(
 				 "\"pg_haops switchover --to\" makes this member the leader; without a majority, \"pg_haops failover "
 				 "--force\" does.")));

@@ -71,7 +71,7 @@ ask_member(const HaMember *member, const char *location)
 		ereport(WARNING,
 				(errmsg("member \"%s\" could not be asked for the directory \"%s\": %s", member->name, location,
 						why.text),
-				 errhint("Make sure that it exists there: without it the member's server ends.")));
+				 errhint("Make sure that the directory exists on that member, or its server will stop.")));
 	else
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),

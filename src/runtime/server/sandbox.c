@@ -389,7 +389,7 @@ refuse_calls(ObjectAccessType access, Oid class_id, Oid object, int sub_id, void
 	if (access == OAT_FUNCTION_EXECUTE && object >= F_PG_ADVISORY_LOCK_INT8 && object <= F_PG_ADVISORY_UNLOCK_ALL)
 		ereport(ERROR, errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("a rule can't take or release advisory locks of the session"),
-				errhint("Those of the transaction are allowed: pg_advisory_xact_lock()."));
+				errhint("Transaction-level locks are allowed: pg_advisory_xact_lock()."));
 	if (saved_object_access != NULL)
 		saved_object_access(access, class_id, object, sub_id, arg);
 }

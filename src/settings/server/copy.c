@@ -65,7 +65,8 @@ release(void)
 		ereport(FATAL,
 				(errmsg("pg_haops: this is a base backup, but its configuration includes \"%s\" of a member",
 						ha_shown_member_file()),
-				 errhint("Let the two include_if_exists at the end of postgresql.conf name this data directory.")));
+				 errhint("Point the two include_if_exists lines at the end of postgresql.conf to this data "
+						 "directory.")));
 	for (size_t i = 0; i < lengthof(silence); i++)
 	{
 		if (!ha_conffile_keep_line(PG_AUTOCONF_FILENAME, silence[i][0], &fault))

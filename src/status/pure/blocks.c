@@ -21,24 +21,24 @@ static const Block table[] = {
 	{HA_BLOCK_WENT_BACK,
 	 "went_back",
 	 {"its state is older than it was, and it is ignored", "状态比之前更旧，已被忽略"},
-	 {"remove it with pg_haops leave, and join it anew", "用 pg_haops leave 移除它，再重新加入"}},
+	 {"remove the member with pg_haops leave, and join it again", "用 pg_haops leave 移除它，再重新加入"}},
 	{HA_BLOCK_NO_RELOAD,
 	 "no_reload",
 	 {"its postmaster passes no reload on", "postmaster 没有处理配置重载"},
-	 {"look at the state of its postmaster with ps; if that hangs, kill it, and start the server",
+	 {"check the postmaster with ps; if it hangs, kill it and start the server",
 	  "用 ps 查看 postmaster 的状态；如果已卡住，请终止它并启动服务器"}},
 	{HA_BLOCK_NOT_IN_CHARGE,
 	 "not_in_charge",
 	 {"settings overridden", "参数被覆盖"},
-	 {"let its postgresql.conf end with the lines of pg_haops (the last one includes server.conf of its "
-	  "state directory), take synchronous_standby_names out of postgresql.auto.conf, and reload",
+	 {"make its postgresql.conf end with the lines of pg_haops (the last one includes server.conf of its state "
+	  "directory), remove synchronous_standby_names from postgresql.auto.conf, and reload",
 	  "把 pg_haops 的配置行放在 postgresql.conf 末尾（最后一行包含状态目录的 server.conf），从 "
 	  "postgresql.auto.conf 删除 synchronous_standby_names，然后重载配置"}},
 	{HA_BLOCK_BLANK_TABLESPACE,
 	 "volume_lost",
 	 {"the volume of a tablespace is blank or old", "表空间所在的卷为空或过旧"},
-	 {"mount its volume; if that is lost for good, or its log says that another one has come, stop its "
-	  "server, and run pg_haops rejoin --clone there; the log also says how to accept a volume as it is",
+	 {"mount its volume; if that is lost for good, or its log says that the volume was replaced, stop its server, "
+	  "and run pg_haops rejoin --clone there; the log also says how to accept a volume as it is",
 	  "挂载该卷；如果卷已永久丢失，或日志显示卷被更换，请停止其服务器，并在该节点运行 pg_haops rejoin "
 	  "--clone；日志也说明了如何接受现有的卷"}},
 	{HA_BLOCK_WAL_REMOVED,
@@ -56,14 +56,14 @@ static const Block table[] = {
 	{HA_BLOCK_BEING_COPIED | HA_BLOCK_REJOIN_FAILED,
 	 NULL,
 	 {NULL},
-	 {"it tries again, and pg_haops doctor there names the cause; if that lasts, stop its server, and "
-	  "run pg_haops rejoin --clone there",
+	 {"the member retries, and pg_haops doctor there names the cause; if it keeps failing, stop its server, and run "
+	  "pg_haops rejoin --clone there",
 	  "它会重试，在该节点运行 pg_haops doctor 可查看原因；如果一直失败，请停止其服务器，并在该节点运行 "
 	  "pg_haops rejoin --clone"}},
 	{HA_BLOCK_BEING_COPIED,
 	 "copying",
 	 {"being copied", "正在复制数据"},
-	 {"wait; its log tells how far it is", "请等待；进度见其日志"}},
+	 {"wait; the member's log shows the progress", "请等待；进度见其日志"}},
 	{HA_BLOCK_DATA_OLDER | HA_BLOCK_NO_WAL,
 	 NULL,
 	 {NULL},
@@ -80,7 +80,7 @@ static const Block table[] = {
 	{HA_BLOCK_MISCONFIGURED,
 	 "misconfigured",
 	 {"it is not configured to take over", "配置不满足接管条件"},
-	 {"fix that there; reload for a changed file, and restart it for a setting that needs that",
+	 {"fix the member's configuration, then reload it, or restart if the setting requires that",
 	  "在该节点修复配置并重载；需要重启的参数请重启生效"}},
 	{HA_BLOCK_LOGINS_FAIL,
 	 "logins_fail",
@@ -90,7 +90,7 @@ static const Block table[] = {
 	{HA_BLOCK_NO_FOLLOWERS,
 	 "no_followers",
 	 {"its pg_hba.conf lets no standby connect again", "pg_hba.conf 不允许备库重新连接"},
-	 {"copy the lines of pg_haops from another member's, and reload",
+	 {"copy the lines of pg_haops from another member's pg_hba.conf, and reload",
 	  "从其他成员复制 pg_haops 的配置行，然后重载配置"}},
 	{HA_BLOCK_PAUSED_REPLAY,
 	 "paused_replay",
@@ -99,8 +99,7 @@ static const Block table[] = {
 	{HA_BLOCK_APPLY_DELAY,
 	 "apply_delay",
 	 {"recovery_min_apply_delay", "设置了 recovery_min_apply_delay"},
-	 {"if the delay is meant, say so by pg_haops priority NAME 0; else set recovery_min_apply_delay = 0 "
-	  "there",
+	 {"if the delay is intended, run pg_haops priority NAME 0; else set recovery_min_apply_delay = 0 there",
 	  "如果是有意延迟，请运行 pg_haops priority NAME 0；否则在该节点设置 recovery_min_apply_delay = 0"}},
 	{HA_BLOCK_REPLAY_STANDS,
 	 "replay_stands",
@@ -115,14 +114,14 @@ static const Block table[] = {
 	{HA_BLOCK_LACKS_SLOT,
 	 "lacks_slot",
 	 {"it lacks a replication slot of the leader", "缺少主库上的某个复制槽"},
-	 {"pg_haops doctor names it: let its consumer catch up, or drop it; a copy needs room in "
+	 {"pg_haops doctor names the slot: let its consumer catch up, or drop it; a copy needs room in "
 	  "max_replication_slots, and the leader's max_slot_wal_keep_size",
 	  "pg_haops doctor 会给出槽名：让其消费者追上，或删除该槽；槽的副本需要 max_replication_slots "
 	  "有空位，且 max_slot_wal_keep_size 与主库相同"}},
 	{HA_BLOCK_HELD_UP,
 	 "held_up",
 	 {"a query holds up its replay, so no WAL comes", "查询阻塞了回放，因此收不到 WAL"},
-	 {"it goes on when that ends: see haops.long_transactions there, and its max_standby_archive_delay",
+	 {"replay continues when the query ends: see haops.long_transactions there, and its max_standby_archive_delay",
 	  "查询结束后会继续：查看该节点的 haops.long_transactions 和 max_standby_archive_delay"}},
 	{HA_BLOCK_NO_WAL,
 	 "no_wal",

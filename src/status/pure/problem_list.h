@@ -30,7 +30,7 @@
 	X(BLOCKED_HOLDER, "blocked_holder", CRITICAL, "%1 holds commits that %2 lacks, but cannot be elected", \
 	  "%1 持有 %2 缺少的提交，但不能当选", "to keep them, fix what blocks it, or wait for its recovery", \
 	  "要保留这些提交，请排除它受阻的原因，或等待它完成恢复") \
-	X(OPENING, "opening", CRITICAL, "the leader takes no writes yet", "主库尚未接受写入", "ask again in a moment", \
+	X(OPENING, "opening", CRITICAL, "the leader takes no writes yet", "主库尚未接受写入", "try again in a moment", \
 	  "请稍后再试") \
 	X(PRIORITY_ZERO, "priority_zero", CRITICAL, \
 	  "%1 takes no writes: its priority is 0, and nobody else can take over", \
@@ -40,8 +40,7 @@
 	X(STANDBY_WITHOUT_WAL, "standby_without_wal", CRITICAL, \
 	  "%1 takes no writes: it waits for synchronous standbys, and %2 gets no WAL from it", \
 	  "%1 不接受写入：它在等待同步备库，而 %2 收不到它的 WAL", \
-	  "pg_haops doctor tells why; if the cause lies with %1, and the others are a majority, stop its " \
-	  "server", \
+	  "pg_haops doctor shows why; if the cause lies with %1, and the others are a majority, stop its server", \
 	  "用 pg_haops doctor 查看原因；如果问题在 %1，且其他成员构成多数派，请停止其服务器") \
 	X(LACKS_STANDBYS, "lacks_standbys", CRITICAL, "%1 takes no writes: it waits for synchronous standbys", \
 	  "%1 不接受写入：它在等待同步备库", \
@@ -71,8 +70,7 @@
 	X(LEADER_UNREACHABLE, "leader_unreachable", CRITICAL, \
 	  "%1 leads, and can't be reached at %2: only its own connections work", \
 	  "%1 是主库，但无法通过 %2 访问：只有它主动建立的连接可用", \
-	  "open the way to it; if it has moved: stop its server, and run pg_haops address there\n" \
-	  "%3", \
+	  "check the network and firewall; if the leader has moved: stop its server, and run pg_haops address there\n%3", \
 	  "恢复到它的网络；如果地址已变，请停止其服务器，并在该节点运行 pg_haops address\n" \
 	  "%3") \
 	X(PAUSED_WITHOUT_LEADER, "paused_without_leader", CRITICAL, \
@@ -88,7 +86,7 @@
 	  "如果其他成员正在运行，请先运行 pg_haops doctor：本节点可能已被移除") \
 	X(NOT_ELECTED, "not_elected", CRITICAL, "%1 led last and answers, but %2", "上一任主库 %1 有应答，但%2", \
 	  "if the others run, see pg_haops doctor: this member may have been removed while it was away\n" \
-	  "else start the other members; if none is elected: pg_haops failover --force where most WAL is", \
+	  "else start the other members; if none is elected: pg_haops failover --force on the member with the most WAL", \
 	  "如果其他成员正在运行，请运行 pg_haops doctor：本节点可能在离线期间已被移除\n" \
 	  "否则启动其他成员；如果无人当选，在 WAL 最多的成员上运行 pg_haops failover --force") \
 	X(INCOMPATIBLE, "incompatible", CRITICAL, "%1 runs a version of pg_haops with an incompatible peer protocol", \

@@ -14,7 +14,8 @@
 #define HA_READINESS_LIST(X) \
 	X(READY, "a failure of the leader would fail over", "主库故障时可以自动切换", NULL, NULL) \
 	X(UNKNOWN, "this member does not lead: it can't know", "本节点不是主库，无法判断", NULL, NULL) \
-	X(PAUSED, "automatic failover is paused", "自动切换已暂停", "pg_haops resume ends that", "运行 pg_haops resume") \
+	X(PAUSED, "automatic failover is paused", "自动切换已暂停", "pg_haops resume ends the pause", \
+	  "运行 pg_haops resume") \
 	X(NO_STANDBY, "no other data member may lead", "没有其他可以成为主库的数据节点", \
 	  "add a standby with pg_haops join, or give one a priority above 0", \
 	  "用 pg_haops join 添加备库，或把某个备库的优先级设为大于 0") \

@@ -116,7 +116,7 @@ warn_of(const HaWebSettings *settings)
 				"pg_haops: pg_haops.web_parts is not a list of \"health\", \"metrics\", \"cluster\" and \"page\"")));
 	if (!loopback && settings->parts != HA_WEB_HEALTH && (!asks || settings->cert_file[0] == '\0'))
 		ereport(WARNING,
-				(errmsg("pg_haops: metrics and members are told to the network at %s without %s", address,
+				(errmsg("pg_haops: metrics and members are exposed to the network at %s without %s", address,
 						asks ? "TLS" : "a password"),
 				 errhint("Set pg_haops.web_cert_file and pg_haops.web_password_file, or pg_haops.web_parts = "
 						 "'health'.")));

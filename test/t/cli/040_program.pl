@@ -107,7 +107,7 @@ like($out, qr/^BAD\s+the server of this member does not run\n\s+-> start it;/m, 
 
 ($status, $out, $err) = pg_haops('leave', '--data', $cluster->data('n2'));
 is($status, 1, 'leave: the leader stays');
-like($err, qr/n2 leads\n.*hint: hand over first/, 'leave: and is told what to do');
+like($err, qr/n2 leads\n.*hint: change the leader first/, 'leave: and is told what to do');
 $cluster->start('n1');
 is((all_well())[0], 0, 'n1 is back');
 ($status, $out, $err) = pg_haops('leave', '--data', $cluster->data('n1'));

@@ -22,7 +22,7 @@ $cluster->until_true(sub { $cluster->sql($reporter, 'SELECT count(*) FROM pg_loc
 	'replay waits');
 $cluster->sql($leader, "SELECT pg_terminate_backend(pid) FROM pg_stat_replication
 	WHERE application_name = '$reporter'");
-ok($cluster->until_true(sub { told('status') =~ /^$reporter: a query holds up its replay.*\n.*when that ends/m },
+ok($cluster->until_true(sub { told('status') =~ /^$reporter: a query holds up its replay.*\n.*when the query ends/m },
 	'status'), 'a report is named');
 $report->do('COMMIT');
 unlike(told(qw(status --wait 60)), qr/holds up|not all/, 'and nothing else was needed');

@@ -44,7 +44,7 @@ my $term = $cluster->sql($next, 'SELECT term FROM haops.fence');
 
 $cluster->until_streaming($rogue, $next);
 is($cluster->sql($rogue, 'SELECT pg_promote(true, 2)'), 'f', 'S34: pg_promote() promotes nobody');
-$cluster->until_logged($rogue, qr/a promotion by hand is passed over/);
+$cluster->until_logged($rogue, qr/ignored a manual promotion request/);
 is($cluster->sql($rogue, 'SELECT pg_is_in_recovery()'), 't', 'S34: a standby stays one');
 is($cluster->sql($next, 'SELECT term FROM haops.fence'), $term, 'S34: the leader went on');
 

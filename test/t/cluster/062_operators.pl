@@ -88,7 +88,7 @@ $cluster->until_streaming($target, $leader);
 		}, 'a second operator came in time with the program');
 	is(code($second), 1, 'S56: the program refuses, too');
 	like($second->{err}, qr/error: a switchover from $leader to $target is under way\n/, 'S56: and says why');
-	like($second->{err}, qr/hint: pg_haops status [^\n]+ ask again/, 'S56: and what to do');
+	like($second->{err}, qr/hint: pg_haops status [^\n]+ try again/, 'S56: and what to do');
 	is(role_of($leader) . ' ' . term($leader), "leader $term", 'S56: and has changed nothing');
 	kill 'CONT', $sender;
 }

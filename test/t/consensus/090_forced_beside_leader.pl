@@ -35,7 +35,7 @@ $cluster->sql($leader, 'INSERT INTO t VALUES (1)');
 my ($status, $out, $err) = $cluster->run($cluster->inside($apart, 'pg_haops', 'failover', '--force', '--data',
 		$cluster->data($apart), '--yes-i-accept-loss', 'story'));
 is($status, 1, 'nothing is forced while a leader has a majority');
-like($err, qr/error: $third hears $leader, who leads, and this machine does not reach him\n.*hint: mend the connection/,
+like($err, qr/error: $third hears $leader, the leader, which this machine cannot reach\n.*hint: fix the connection/,
 	'and it is said who hears him');
 $net->heal($apart);
 $cluster->until_streaming($apart, $leader);

@@ -75,7 +75,7 @@ like(status('n2'), qr/^n1: its data is older than it was.*\n.*--force on the mem
 like(($cluster->run(force_command('n1')))[2], qr/n2 holds more WAL/, 'which is not on that member');
 force('n2');
 is($cluster->sql($cluster->until_writable(20, 'n2'), 'SELECT count(*) FROM kept'), 2, 'no row is lost');
-$cluster->until_true(sub { status('n2') =~ /^n1: .*ignored\n.*join it anew/m }, 'status says why it is not heard');
+$cluster->until_true(sub { status('n2') =~ /^n1: .*ignored\n.*join it again/m }, 'status says why it is not heard');
 
 # Who wants the old data back says so.
 $cluster->stop($_) for qw(n1 n2);

@@ -109,7 +109,7 @@ $cluster->until_streaming($old, $new);
 $cluster->sql($new, "SET allow_system_table_mods = on;
 	UPDATE pg_authid SET rolvaliduntil = '2000-01-01' WHERE rolname = 'haops_replicator'");
 ($status, $out) = $cluster->run('pg_haops', 'doctor', '--data', $cluster->data($new));
-like($out, qr/^BAD .*password authentication failed.*\n\s+-> (?!.*firewall).*the leader mends that/m,
+like($out, qr/^BAD .*password authentication failed.*\n\s+-> (?!.*firewall).*the leader fixes that/m,
 	'an expired password is named, and what to do');
 $cluster->sql($new, "SET allow_system_table_mods = on;
 	UPDATE pg_authid SET rolvaliduntil = 'infinity' WHERE rolname = 'haops_replicator'");

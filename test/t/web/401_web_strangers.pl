@@ -124,7 +124,7 @@ is(served_by(), 'second', 'a broken one is not');
 my $port = $cluster->node($name)->{web};
 $cluster->set($name,
 	"pg_haops.web_address = '192.0.2.1:$port'\npg_haops.web_parts = 'metrics'\npg_haops.web_cert_file = ''");
-ok($cluster->until_logged($name, qr/are told to the network at 192.0.2.1:$port without TLS/),
+ok($cluster->until_logged($name, qr/are exposed to the network at 192.0.2.1:$port without TLS/),
 	'the network is warned of');
 
 undef $cluster;

@@ -45,9 +45,9 @@ static void
 test_hint(void **state)
 {
 	static const char *const said[][2] =
-		{{"FATAL:  password authentication failed for user \"haops_replicator\"", "the leader mends that"},
+		{{"FATAL:  password authentication failed for user \"haops_replicator\"", "the leader fixes that"},
 		 {"FATAL:  no pg_hba.conf entry for host \"10.0.0.2\", user \"haops_replicator\"", "pg_hba.conf"},
-		 {"FATAL:  role \"haops_replicator\" is not permitted to log in", "the leader mends that"},
+		 {"FATAL:  role \"haops_replicator\" is not permitted to log in", "the leader fixes that"},
 		 {"FATAL:  sorry, too many clients already", "max_connections"},
 		 {"server does not support SSL, but SSL was required", "ssl = on"},
 		 {"SSL error: certificate verify failed", "not that member"},
