@@ -54,7 +54,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 		coalesce((SELECT 'pg_haops reinit ' || c.member FROM haops.cluster c WHERE c.member = l.standby),
 			'TABLE haops.replication_lag;') AS remedy FROM haops.replication_lag l$$,
 	'{node} can''t follow, and needs a new copy',
-	'It can''t take over, and its readers see old data. Copy the leader to it anew.',
+	'The standby cannot take over, and its queries return stale data. Clone it from the leader.',
 	'{node} 无法跟随，需要重新克隆',
 	'它无法接管，查询看到的是旧数据。请从主库重新克隆。',
 	'{remedy}'),
@@ -68,8 +68,8 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 				SELECT member FROM haops_internal.member_blocks() WHERE code IN ('copying', 'inconsistent')))
 		THEN 1 END AS value
 		FROM haops.replication_lag l$$,
-	'{node} runs, but takes no WAL',
-	'It falls behind, and a failover to it would lose what it lacks. Its log says why.',
+	'{node} is running, but receives no WAL',
+	'The standby is falling behind, and a failover to it would lose commits. Check its log.',
 	'{node} 在运行，但没有接收 WAL',
 	'它的数据正在落后，切换到它会丢失缺少的部分。原因见其日志。',
 	'pg_haops status'),
@@ -79,8 +79,8 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 		CASE WHEN c.member IN (SELECT member FROM haops_internal.member_blocks() WHERE code = 'volume_lost') THEN 1
 		WHEN c.this_server OR c.last_seen < '10 s' AND c.state <> 'unknown' THEN 0 END AS value FROM haops.cluster c$$,
 	'{node}: the volume of a tablespace is blank or old',
-	'Queries of its tables fail there, or get old rows. If it leads, run pg_haops switchover. Then mount the right '
-	'volume, or copy the member anew.',
+	'Queries on that tablespace fail or return stale rows. If the member is the leader, run pg_haops switchover. Then '
+	'mount the correct volume, or clone the member.',
 	'{node}：某个表空间的存储卷为空或已过时',
 	'在该节点上查询其中的表会失败或读到旧数据。若它是主库，请执行 pg_haops switchover。然后挂载正确的卷，或重新克隆该成员。',
 	'pg_haops doctor'),
@@ -93,7 +93,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 		WHERE (l.flush_lag_bytes <= 1048576) IS NOT true OR l.standby NOT IN (SELECT member FROM haops.cluster
 			WHERE state = 'delayed')$$,
 	'{node} is {value} behind',
-	'Its readers see data that is so old, and a failover to it takes longer. Look at its disk, its long queries and '
+	'Queries on the standby return stale data, and a failover to it takes longer. Check its disk, long queries and '
 	'the network.',
 	'{node} 落后 {value}',
 	'备库查询看到旧数据，切换到它会更慢。请检查其磁盘、长查询和网络。',
@@ -108,8 +108,8 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 		WHERE (l.flush_lag_bytes <= 1048576) IS NOT true OR l.standby NOT IN (SELECT member FROM haops.cluster
 			WHERE state = 'delayed')$$,
 	'{node} is {value} of WAL behind',
-	'Its readers see old data, and a failover to it takes longer. Look at its disk, its long queries and the '
-	'network.',
+	'Queries on the standby return stale data, and a failover to it takes longer. Check its disk, long queries and '
+	'the network.',
 	'{node} 落后 {value} 的 WAL',
 	'备库查询看到旧数据，切换到它会更慢。请检查其磁盘、长查询和网络。',
 	'TABLE haops.replication_lag;'),
@@ -117,8 +117,8 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	$$SELECT l.standby AS node, CASE WHEN l.state NOT IN ('unknown', 'joining', 'wal_missing') AND (l.pid IS NOT NULL OR
 		l.last_seen IS NOT NULL) THEN (l.state = 'paused')::int END AS value FROM haops.replication_lag l$$,
 	'{node}: replay is paused',
-	'Somebody called pg_wal_replay_pause(), perhaps to save what the leader has lost; or a setting is too low (see '
-	'the log there). Ask before pg_wal_replay_resume().',
+	'Somebody called pg_wal_replay_pause(), perhaps to recover lost data, or a setting is too low (see the standby''s '
+	'log). Find the cause before you run pg_wal_replay_resume().',
 	'{node}：回放已暂停',
 	'有人调用了 pg_wal_replay_pause()（可能为了找回主库丢失的数据），或参数过小（见该节点日志）。执行 '
 	'pg_wal_replay_resume() 之前请先确认原因。',
@@ -131,8 +131,8 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 			SELECT slot FROM haops_internal.alert_slot WHERE rule = 'local_slot_unread') OR s.slot IN (
 			SELECT labels ->> 'slot' FROM haops.alerts WHERE rule = 'slot_unread' AND fired_at IS NOT NULL))$$,
 	'{node}: slot {slot} keeps {value} of unread WAL',
-	'The disk fills until it is read. Start its reader, or see why it is behind; a long transaction holds it back, '
-	'too. Drop the slot only if its reader is gone for good: it would have to copy everything again.',
+	'Retained WAL is filling the disk. Start the slot''s consumer, or check why it lags; a long transaction can also '
+	'hold it back. Drop the slot only if it is no longer needed: the consumer would have to copy everything again.',
 	'{node}：复制槽 {slot} 保留了 {value} 未读取的 WAL',
 	'在它被读取之前，磁盘会持续增长。请启动它的读取者，或检查其落后的原因；长事务也会拖住它。'
 	'只有确认不再使用时才能删除该槽，否则读取者需要重新全量同步。',
@@ -143,9 +143,9 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 		s.slot, CASE s.state WHEN 'losing' THEN 100 WHEN 'near' THEN 100.0 * s.retained_bytes /
 		(s.retained_bytes + s.safe_bytes) END AS value FROM haops.replication_slots s WHERE s.slot !~
 		'^(pg_haops(_|$)|local_|haops_backup$)' AND s.state IN ('near', 'losing', 'lost')$$,
-	'{node}: slot {slot} keeps {value} of the WAL that it may keep',
-	'At 100 % it is lost, and its reader must copy everything again. Let it read, or raise max_slot_wal_keep_size '
-	'if the disk has room.',
+	'{node}: slot {slot} keeps {value} of its WAL limit',
+	'At 100 % the slot is lost, and its consumer must copy everything again. Let the consumer catch up, or raise '
+	'max_slot_wal_keep_size if the disk has room.',
 	'{node}：复制槽 {slot} 保留的 WAL 已达上限的 {value}',
 	'达到 100 % 后该槽将失效，读取者需要重新全量同步。请让它尽快读取，或在磁盘允许时调大 max_slot_wal_keep_size。',
 	'TABLE haops.replication_slots;'),
@@ -155,7 +155,8 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 		'lost' AND (s.slot NOT IN (SELECT slot FROM haops_internal.alert_slot WHERE rule = 'local_slot_lost')
 		OR s.slot IN (SELECT labels ->> 'slot' FROM haops.alerts WHERE rule = 'slot_lost' AND fired_at IS NOT NULL))$$,
 	'{node}: slot {slot} is lost',
-	'Its reader must copy everything again with a new slot, unless it is a standby that finds the WAL in an archive.',
+	'The consumer must copy everything again with a new slot, unless it is a standby that finds the WAL in an '
+	'archive.',
 	'{node}：复制槽 {slot} 已失效',
 	'它的读取者需要用新的槽重新全量同步，除非它是能从归档取得所缺 WAL 的备库。',
 	'TABLE haops.replication_slots;'),
@@ -169,8 +170,8 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 			WHERE r.name = 'local_slot_unread') THEN s.retained_bytes END AS value FROM haops.replication_slots s
 		WHERE s.slot !~ '^(pg_haops(_|$)|haops_backup$)' AND s.state <> 'unused'$$,
 	'{node}: slot {slot} keeps {value} of unread WAL',
-	'The disk fills until it is read. Start its reader, or see why it is behind; a long transaction holds it back, '
-	'too. Drop the slot only if its reader is gone for good: it would have to copy everything again.',
+	'Retained WAL is filling the disk. Start the slot''s consumer, or check why it lags; a long transaction can also '
+	'hold it back. Drop the slot only if it is no longer needed: the consumer would have to copy everything again.',
 	'{node}：复制槽 {slot} 保留了 {value} 未读取的 WAL',
 	'在它被读取之前，磁盘会持续增长。请启动它的读取者，或检查其落后的原因；长事务也会拖住它。'
 	'只有确认不再使用时才能删除该槽，否则读取者需要重新全量同步。',
@@ -182,7 +183,8 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 		THEN 1 END AS value FROM haops.replication_slots s
 		WHERE s.slot !~ '^(pg_haops(_|$)|haops_backup$)' AND s.state = 'lost'$$,
 	'{node}: slot {slot} is lost',
-	'Its reader must copy everything again with a new slot, unless it is a standby that finds the WAL in an archive.',
+	'The consumer must copy everything again with a new slot, unless it is a standby that finds the WAL in an '
+	'archive.',
 	'{node}：复制槽 {slot} 已失效',
 	'它的读取者需要用新的槽重新全量同步，除非它是能从归档取得所缺 WAL 的备库。',
 	'TABLE haops.replication_slots;'),
@@ -193,8 +195,9 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 		'ok' OR a.oldest_ready_age > '5 min' THEN 1 WHEN a.last_archived_at IS NOT NULL OR
 		a.ready_files = 0 THEN 0 END AS value FROM haops.wal_archiving a WHERE a.state <> 'off'$$,
 	'{node}: WAL archiving fails, and {size} pile up',
-	'The archive can''t restore the present, and pg_wal grows. The archive command fails (see the log), hangs, is '
-	'too slow or is not set. If the leader changes first, the archive keeps a gap: then take a base backup.',
+	'Recent commits cannot be restored from the archive, and pg_wal grows. The archive command fails (see the log), '
+	'hangs, is too slow or is not set. If the leader changes before this is fixed, the archive has a gap: take a base '
+	'backup.',
 	'{node}：WAL 归档失败，{size} 等待归档',
 	'无法用归档恢复到当前时间点，pg_wal 会持续增长。归档命令失败（见日志）、卡住、太慢或没有设置。'
 	'如果在恢复之前主库发生切换，归档会留下缺口：届时请做一次基础备份。',
@@ -203,8 +206,8 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	$$SELECT DISTINCT ON (d.filesystem) d.path, pg_size_pretty(d.free_bytes) AS free, d.used_percent AS value FROM
 		haops.disk_space d ORDER BY d.filesystem, d.place = 'tablespace', d.place, length(d.path), d.path$$,
 	'{node}: the disk of {path} is {value} full, {free} left',
-	'When it is full, writes fail or PostgreSQL stops. Look for slots and archiving that keep WAL, for temporary '
-	'files and for tables that grow.',
+	'When the disk is full, writes fail or PostgreSQL stops. Check for WAL retained by slots or archiving, temporary '
+	'files and growing tables.',
 	'{node}：{path} 所在磁盘已用 {value}，剩余 {free}',
 	'写满后写入会失败，或 PostgreSQL 会停止。请检查保留 WAL 的复制槽和归档、临时文件以及增长的表。',
 	'TABLE haops.disk_space;'),
@@ -218,9 +221,9 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 		ORDER BY c.datid::text IN (SELECT labels ->> 'datid' FROM haops.alerts WHERE rule = 'checksum_failure') DESC,
 			c.checksum_failures DESC NULLS LAST, c.datid LIMIT 100$$,
 	'{node}: a damaged page was read in database {database}',
-	'Its disk or memory gave back what was not written; the log names the file. Check the machine. In a cluster: '
-	'switch over if it leads, and run pg_haops reinit {node}; else restore a backup. The alert stays until you run '
-	'pg_stat_reset() in that database (OID {datid}) there, after the repair.',
+	'The disk or memory returned corrupt data; the log names the file. Check the machine. In a cluster, switch over '
+	'if this is the leader, and run pg_haops reinit {node}; otherwise restore a backup. After the repair, clear the '
+	'alert with pg_stat_reset() in that database (OID {datid}) there.',
 	'{node}：数据库 {database} 读到了损坏的页面',
 	'磁盘或内存返回了错误的数据，文件名见日志。请检查主机。集群中：如果它是主库请先切换，再执行 pg_haops reinit {node}；'
 	'单机请从备份恢复。告警会一直保留，直到修复后在该节点的该数据库（OID {datid}）中执行 pg_stat_reset()。',
@@ -228,7 +231,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 (true, 'setting_pending', 'info', NULL, NULL, NULL, NULL, NULL, '0', '0', '10 min', 'every node', '{}', '{}', '{}',
 	$$SELECT string_agg(p.name, ', ' ORDER BY p.name) AS names FROM haops.settings_pending p HAVING count(*) > 0$$,
 	'{node}: {names} would change with a restart',
-	'The files say something else than the server does. In a cluster run pg_haops restart --rolling --pending.',
+	'The configuration files differ from the running values. In a cluster run pg_haops restart --rolling --pending.',
 	'{node}：{names} 等待重启生效',
 	'配置文件与运行值不一致。集群中请执行 pg_haops restart --rolling --pending。',
 	'TABLE haops.settings_pending;'),
@@ -238,7 +241,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 		SELECT FROM haops_internal.member_settings m WHERE m.fault IS NOT NULL) THEN 0 END AS value
 		FROM haops.settings_drift d$$,
 	'the members differ in {names}',
-	'A failover would change that for all clients.',
+	'A failover would change these settings for all clients.',
 	'成员之间的参数不一致：{names}',
 	'切换后会改变所有客户端的行为。',
 	'pg_haops config diff'),
@@ -246,8 +249,8 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'15 s', '15 s', '5 s', 'leader', '{}', '{}', '{}',
 	$$SELECT value FROM haops_internal.stall$$,
 	'no writes: commits wait for standbys',
-	'Too few standbys follow the leader. Bring one back, or lower N by pg_haops sync K --at-least N. '
-	'If synchronous_standby_names was set by hand, take that back.',
+	'Too few standbys follow the leader. Bring one back, or lower N with pg_haops sync K --at-least N. If '
+	'synchronous_standby_names was set by hand, revert it.',
 	'集群暂不可写：提交正在等待备库',
 	'跟随主库的备库不足。请恢复备库，或用 pg_haops sync K --at-least N 调低 N。如果手工设置了 synchronous_standby_names，请撤销。',
 	'pg_haops status'),
@@ -255,8 +258,8 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'0', '1 min', '5 s', 'leader', '{}', '{commits_wait}', '{}',
 	$$SELECT seconds AS value, now() - seconds * interval '1 s' AS since FROM haops_internal.commit_wait$$,
 	'standbys have held up commits for {value}',
-	'A synchronous standby does not confirm them. With synchronous_commit = remote_apply, a long query or a paused '
-	'replay there holds up commits: end that. To cancel a commit does not take it back.',
+	'A synchronous standby is not confirming commits. With synchronous_commit = remote_apply, check it for a long '
+	'query or paused replay. Canceling a waiting commit does not roll it back.',
 	'提交被备库阻塞已有 {value}',
 	'同步备库未确认这些提交。若 synchronous_commit = remote_apply，备库上的长查询或暂停的回放会阻塞提交，请将其结束。'
 	'取消提交并不会将其撤销。',
@@ -271,7 +274,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 			THEN 1
 		WHEN c.tried_at IS NOT NULL AND c.state <> 'unusable' THEN 0 END AS value FROM haops.alert_channel c$$,
 	'{node}: channel {channel} gets no messages',
-	'It confirms nothing; what waits is sent again until it does. The cause: {answer}',
+	'Notifications are retried until the receiver confirms them. The cause: {answer}',
 	'{node}：消息无法发送到通道 {channel}',
 	'该通道没有确认任何消息；未确认的消息会一直重发。原因：{answer_zh}。',
 	'SELECT haops.test_alert(''{channel}'');'),
@@ -285,7 +288,8 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 		WHEN haops_internal.classify('delivery', c.answer) = 'complete' THEN 0 END AS value
 		FROM haops.alert_channel c WHERE c.type = 'mail'$$,
 	'{node}: channel {channel} has not reached all its recipients',
-	'The mail server has taken a mail for the others, so it is not sent again. Its log names who was refused.',
+	'The mail server accepted the message for the other recipients, so it is not sent again. The mail server''s log '
+	'lists the refused addresses.',
 	'{node}：通道 {channel} 的邮件未送达所有收件人',
 	'邮件服务器已为其他收件人接收了邮件，因此不会重发。被拒绝的收件人见邮件服务器的日志。',
 	'TABLE haops.alert_notification;'),
@@ -294,7 +298,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	$$SELECT c.name AS channel, c.answer, haops_internal.channel_error_zh(c.answer) AS answer_zh
 		FROM haops.alert_channel c WHERE c.state = 'unusable'$$,
 	'{node}: the file of channel {channel} has an error',
-	'This node can''t send to it, now or after a failover. The cause: {answer}',
+	'This node cannot send to the channel, now or after a failover. The cause: {answer}',
 	'{node}：通道 {channel} 的配置文件有错误',
 	'该节点现在和切换之后都无法向它发送消息。原因：{answer_zh}。',
 	'TABLE haops.alert_channel;'),
@@ -304,7 +308,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 		FROM haops.monitor m WHERE m.sample IN ('health', 'statements') AND m.outcome <> 'no extension' AND
 		m.started_at IS NOT NULL$$,
 	'{node}: no sample of database {database} for {value}',
-	'Rules over rates say nothing as long as this lasts.',
+	'Rules based on rates do not work until sampling resumes.',
 	'{node}：数据库 {database} 已 {value} 没有采样',
 	'在此期间，基于速率的规则不起作用。',
 	'TABLE haops.monitor;'),
@@ -321,7 +325,8 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 			AND (NOT e.known OR e.node IN (SELECT a.labels ->> 'node' FROM haops.alerts a
 				WHERE a.rule = e.rule AND a.severity = 'critical' AND a.state <> 'resolving'))$$,
 	'{node}: all connections are used, clients are refused',
-	'Even the leader gets none, so no other alert of this node begins or ends. Look at who holds them.',
+	'The leader cannot connect either, so no other alert for this node fires or resolves. Check which clients hold '
+	'the connections.',
 	'{node}：连接已用尽，新连接被拒绝',
 	'主库也无法连接它，因此该节点的其他告警既不触发也不恢复。请检查是谁占用了连接。',
 	''),
@@ -339,7 +344,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 		WHERE (NOT e.known OR haops_internal.classify('evaluation', e.why) = 'too_many_rows')
 			AND e.rule <> 'rule_not_evaluated' GROUP BY e.node$$,
 	'{node}: rules can''t be evaluated: {names}',
-	'Their alerts may be missed, or not end. The cause: {why}',
+	'Alerts of these rules may fail to fire or resolve. The cause: {why}',
 	'{node}：规则无法评估：{names}',
 	'这些规则的告警可能漏报或无法恢复。原因：{why_zh}。',
 	'TABLE haops.alert_evaluation;');
@@ -356,7 +361,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 		END FROM haops.events e WHERE e.kind IN ('member', 'member-added') AND e.about = c.member LIMIT 1))) s (since)
 		WHERE NOT c.this_server$$,
 	'{node} is down, for {value}',
-	'It has failed, was stopped or is cut off. Start it again: it rejoins by itself.',
+	'The member has failed, was stopped or is unreachable. Once started, it rejoins automatically.',
 	'{node} 已宕机 {value}',
 	'它故障、被停止或失联。重新启动后，它会自动重新加入。',
 	'pg_haops status', '{}');

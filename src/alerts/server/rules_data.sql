@@ -10,8 +10,8 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 		(c."limit" - c.used) || ' left' END AS rest, CASE WHEN c.used >= c."limit" THEN '新连接被拒绝' ELSE '剩余 ' ||
 		(c."limit" - c.used) END AS rest_zh FROM haops.connections c WHERE c.scope = 'server'$$,
 	'{node}: {used} of {limit} connections used, {rest}',
-	'Look at who holds them: idle ones are a pool that is too large, active ones may wait for a lock, '
-	'and logins for their client or for LDAP.',
+	'Check the state of the sessions: many idle ones suggest an oversized pool, active ones may be waiting for a '
+	'lock, and pending logins for the client or LDAP.',
 	'{node}：{limit} 个连接已用 {used} 个，{rest_zh}',
 	'请查看是谁占用了连接：空闲的多说明连接池过大，活动的多则可能在等锁，登录中的多则是在等客户端或 LDAP。',
 	'TABLE haops.connections;'),
@@ -52,8 +52,8 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 		UNION ALL
 		SELECT database, username, NULL, NULL, NULL, NULL, NULL, NULL, NULL FROM told$$,
 	'{node}: {kind} {session} holds a lock; sessions that wait: {blocked}',
-	'It is of user {username} in database {database}. The others wait until it lets go. haops.blockers '
-	'says what it does, and whether it can be ended without harm.',
+	'It belongs to user {username} in database {database}. haops.blockers shows what the lock holder is doing, and '
+	'whether it can be ended safely.',
 	'{node}：{kind_zh} {session} 持有锁，阻塞了 {blocked} 个会话',
 	'该{kind_zh}属于数据库 {database} 的用户 {username}。其他会话要等到它释放该锁。haops.blockers 显示它在做什么，'
 	'以及能否安全地结束它。',
@@ -70,8 +70,9 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 		haops_internal.remedy('client backend', t.pid, NULL, t.state, NULL,
 			CASE WHEN t.has_written AND t.place <= 5 THEN t.state_age END) r$$,
 	'{node}: session {session} has been idle in a transaction for {value}',
-	'It is of user {username} in database {database}, application {application}. It keeps its locks, and keeps VACUUM '
-	'from removing dead rows. Ending it rolls back what it has not committed; a parallel dump, which waits so, fails.',
+	'The session belongs to user {username} in database {database}, application {application}. It holds its locks, '
+	'and keeps VACUUM from removing dead rows. Ending it rolls back its transaction; if it is part of a parallel '
+	'dump, the dump fails.',
 	'{node}：会话 {session} 在事务中空闲了 {value}',
 	'该会话属于数据库 {database} 的用户 {username}，应用为 {application}。它一直持有锁，并阻止清理死行。'
 	'结束它会回滚尚未提交的修改；并行导出也会这样等待，结束后导出会失败。',
@@ -93,8 +94,8 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 				FROM haops.alert_rule r, haops.alert_rule w
 				WHERE r.name = 'long_transaction' AND w.name = 'lock_wait' AND w.enabled))$$,
 	'{node}: session {session} has had a transaction open for {value}',
-	'It is of user {username} in database {database}. It may keep locks, and keep VACUUM from removing dead rows. '
-	'Ask whose it is: a dump or a report would have to begin anew.',
+	'The session belongs to user {username} in database {database}. It may hold locks, and keep VACUUM from removing '
+	'dead rows. Ask its owner before ending it: a dump or a report would have to start over.',
 	'{node}：会话 {session} 的事务已持续 {value}',
 	'该会话属于数据库 {database} 的用户 {username}。它可能持有锁并阻止清理死行。请先确认是谁的：'
 	'导出或报表被结束后需要重来。',
@@ -104,9 +105,9 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	$$SELECT CASE WHEN t.gid ~ '^[0-9]+$' THEN 'gid ' ELSE '' END || coalesce(nullif(t.gid, ''), '-') AS session,
 		t.database, extract(epoch FROM t.xact_age)::int AS value, now() - t.xact_age AS
 		since FROM haops.long_transactions t WHERE t.gid IS NOT NULL$$,
-	'{node}: prepared transaction {session} in {database} is open, for {value}',
-	'It keeps its locks and dead rows until COMMIT PREPARED or ROLLBACK PREPARED, over restarts too. Ask its '
-	'transaction manager which of the two.',
+	'{node}: prepared transaction {session} in {database} has been open for {value}',
+	'The transaction keeps its locks and dead rows until COMMIT PREPARED or ROLLBACK PREPARED, even across restarts. '
+	'Check its transaction manager to decide which to run.',
 	'{node}：{database} 中的预备事务 {session} 已持续 {value}',
 	'提交或回滚之前，它一直持有锁并阻止清理，重启也不会释放。请向事务管理器确认应提交还是回滚。',
 	'TABLE haops.long_transactions;'),
@@ -114,16 +115,17 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'0', '0', '10 min', 'leader', '{}', '{}', '{}',
 	$$SELECT w.database, greatest(w.xid_age, w.mxid_age) AS value FROM haops.wraparound w$$,
 	'{node}: database {database} is {value} transactions old; at 2.1 billion writes stop',
-	'VACUUM has not frozen its oldest rows. End what holds the horizon, then VACUUM the oldest tables of '
-	'haops.table_age. Other databases may be as old.',
+	'VACUUM has not frozen the oldest rows. End whatever holds back the xmin horizon, then VACUUM the oldest tables '
+	'in haops.table_age. Check the other databases too.',
 	'{node}：数据库 {database} 的事务年龄已达 {value}，到 21 亿时将停止写入',
 	'最老的行还没有被冻结。请先结束阻止清理的事务或复制槽，再清理 haops.table_age 中最老的表。其他数据库可能同样老。',
 	'TABLE haops.horizon;'),
 (true, 'forced_vacuum', 'warning', '>', 125, NULL, 100, 'percent',
 	'0', '0', '10 min', 'leader', '{}', '{xid_age}', '{}',
 	$$SELECT w.database, w.forced_vacuum_percent AS value FROM haops.wraparound w$$,
-	'{node}: the vacuum against wraparound is overdue in database {database}',
-	'Its age is {value} of that at which it begins. Autovacuum can''t keep up, or something holds the horizon.',
+	'{node}: the anti-wraparound vacuum is overdue in database {database}',
+	'The database has reached {value} of the age that forces a vacuum. Autovacuum cannot keep up, or something holds '
+	'back the xmin horizon.',
 	'{node}：数据库 {database} 的防回卷清理已逾期',
 	'事务年龄已达触发值的 {value}。自动清理跟不上，或有事务、复制槽阻止清理。',
 	'TABLE haops.horizon;'),
@@ -135,9 +137,9 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 		OR s.percent >= (SELECT least(r.threshold, r.end_threshold, 50) FROM haops.alert_rule r
 			WHERE r.name = 'sequence_ends') GROUP BY 1, 2 ORDER BY 3 DESC NULLS LAST$$,
 	'{node}: sequence {schema}.{sequence} has used {value}',
-	'When it ends, or the column behind it, inserts fail. Raise a MAXVALUE of its own; else plan the change to bigint '
-	'in time, logged in as the owner: it rewrites the table, which nobody can use meanwhile. The sequence needs '
-	'ALTER SEQUENCE ... AS bigint, too. An old copy of the table counts until you DROP DEFAULT there.',
+	'Inserts fail when the sequence or its column runs out of values. Raise a custom MAXVALUE, or change the column '
+	'to bigint, logged in as the owner; this locks and rewrites the table. The sequence needs ALTER SEQUENCE ... AS '
+	'bigint, too. An old copy of the table counts until you DROP DEFAULT there.',
 	'{node}：序列 {schema}.{sequence} 已使用 {value}',
 	'用尽后插入会失败。若自设了 MAXVALUE 请调大它；否则请以属主身份及时把列改为 bigint：这会重写并锁住整个表。序列本身也要改为 bigint。'
 	'旧表副本在 DROP DEFAULT 之前也会计入。',
@@ -158,7 +160,8 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	$$SELECT i.schema, i.index, CASE WHEN i.state NOT IN ('building', 'in progress') THEN 1 END AS value
 		FROM haops.invalid_indexes i$$,
 	'{node}: index {schema}.{index} is not valid',
-	'No query uses it, and it may cost writes. The view has the statement that mends or drops it.',
+	'Queries cannot use the index, but it may slow down writes. haops.invalid_indexes shows the statement that '
+	'rebuilds or drops it.',
 	'{node}：索引 {schema}.{index} 无效',
 	'查询不会使用它，却可能增加写入成本。视图中有修复或删除它的语句。',
 	'TABLE haops.invalid_indexes;'),
@@ -166,9 +169,9 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'0', '1 min', '10 min', 'leader', '{leader}', '{}', '{}',
 	$$SELECT (SELECT m.member FROM haops.cluster m WHERE m.this_server) AS leader,
 		CASE WHEN c.enough_to_judge THEN c.by_wal_percent END AS value FROM haops.checkpoints c$$,
-	'{node}: {value} of the checkpoints come before their time',
-	'WAL comes faster than max_wal_size allows, and each checkpoint makes more of it. Raise that if the disk has '
-	'room.',
+	'{node}: {value} of the checkpoints are forced by WAL volume',
+	'WAL reaches max_wal_size before a checkpoint is due, and each checkpoint causes more WAL. Raise max_wal_size if '
+	'the disk has room.',
 	'{node}：{value} 的检查点提前触发',
 	'WAL 的产生速度超过了上限，而每次检查点又会产生更多 WAL。请在磁盘允许时调大 max_wal_size。',
 	'TABLE haops.checkpoints;'),
@@ -176,8 +179,8 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'15 min', '15 min', '5 min', 'leader', '{database}', '{}', '{}',
 	$$SELECT c.database, c.hit_percent AS value FROM haops.cache_hit c WHERE c.blocks_hit + c.blocks_read > 100000$$,
 	'{node}: database {database} found {value} of its blocks in memory',
-	'Over the last hour. After a bulk load or a dump that is no trouble; else a new query reads much, or memory is '
-	'short.',
+	'Measured over the last hour. This is normal after a bulk load or a dump; otherwise check for a new query that '
+	'reads a lot, or for too little memory.',
 	'{node}：数据库 {database} 的缓存命中率为 {value}',
 	'统计范围为最近一小时。批量导入或导出之后属于正常；否则可能有新的查询大量读取，或内存不足。',
 	'TABLE haops.slow_statements;'),
@@ -186,7 +189,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	$$SELECT c.database, 100.0 * c.rollbacks / (c.commits + c.rollbacks) AS value FROM haops.cache_hit c WHERE
 		c.commits + c.rollbacks > 10 * extract(epoch FROM c.over) AND c.rollbacks > 0$$,
 	'{node}: database {database} rolls {value} of its transactions back',
-	'Over the last hour. Look for errors in the log.',
+	'Measured over the last hour. Check the log for errors.',
 	'{node}：数据库 {database} 的回滚率为 {value}',
 	'统计范围为最近一小时。请查看日志中的错误。',
 	''),
