@@ -48,12 +48,12 @@ COMMENT ON COLUMN haops.alert_rule.query IS
 trouble began; it runs read only, with the rights of haops_alerts, for at most two seconds; the worst 100 rows count';
 COMMENT ON COLUMN haops.alert_rule.comparison IS 'of value and threshold; NULL: every row is an alert';
 COMMENT ON COLUMN haops.alert_rule.threshold IS 'in the unit of value';
-COMMENT ON COLUMN haops.alert_rule.critical_threshold IS 'beyond this one the same alert is critical; NULL: none';
+COMMENT ON COLUMN haops.alert_rule.critical_threshold IS 'threshold at which the alert becomes critical; NULL: none';
 COMMENT ON COLUMN haops.alert_rule.end_threshold IS
-'an alert that fires goes on while it passes this one; NULL: threshold';
+'a firing alert continues while its value is beyond this threshold; NULL: same as threshold';
 COMMENT ON COLUMN haops.alert_rule.unit IS 'how {value} is written: bytes, seconds, percent or count; NULL: as it is';
 COMMENT ON COLUMN haops.alert_rule.identified_by IS
-'the columns that tell its alerts apart; of rows that agree in them the worst counts; NULL: all columns';
+'columns that identify an alert; among rows with equal values the worst is used; NULL: all columns';
 COMMENT ON COLUMN haops.alert_rule.remedy IS
 'a statement or command to copy; {label} is replaced, and is not quoted; only superusers write it';
 COMMENT ON COLUMN haops.alert_rule.pending_for IS 'how long the condition must hold before the alert fires';
@@ -77,7 +77,7 @@ COMMENT ON COLUMN haops.alert_rule.expect_rows IS
 COMMENT ON COLUMN haops.alert_rule.inhibited_by IS
 'rules whose firing alerts suppress the notifications of this rule';
 COMMENT ON COLUMN haops.alert_rule.equal_labels IS
-'labels that must be equal in both alerts for that; labels that this rule''s alert does not have are ignored';
+'labels that must match for inhibited_by to apply; labels that this rule''s alert lacks are ignored';
 COMMENT ON COLUMN haops.alert_rule.repeat_every IS
 'interval between two notifications while an alert fires; 0: only one';
 COMMENT ON COLUMN haops.alert_rule.page IS 'https address of a page about the rule, linked in notifications';
@@ -328,13 +328,13 @@ COMMENT ON COLUMN haops.alert_notification.state IS
 replaces it';
 COMMENT ON COLUMN haops.alert_notification.created_at IS 'when it was written';
 COMMENT ON COLUMN haops.alert_notification.claim IS 'number of the message that contains it';
-COMMENT ON COLUMN haops.alert_notification.place IS 'its place in that message; NULL: it is only counted there';
+COMMENT ON COLUMN haops.alert_notification.place IS 'position in the message; NULL: only counted there';
 COMMENT ON COLUMN haops.alert_notification.attempts IS 'completed attempts, timeouts included';
 COMMENT ON COLUMN haops.alert_notification.alone IS
-'how often it was tried alone on a channel that refuses; every third time without its words';
+'attempts to send it separately after the channel refused it; every third attempt omits its text';
 COMMENT ON COLUMN haops.alert_notification.tried_at IS 'when the last attempt ended';
 COMMENT ON COLUMN haops.alert_notification.via IS
-'the fallback that has got it meanwhile, in a row of its own';
+'fallback channel that received the notification; that delivery has its own row';
 COMMENT ON COLUMN haops.alert_notification.node IS 'the node that sent it';
 COMMENT ON COLUMN haops.alert_notification.answer IS 'result of the last attempt';
 
@@ -371,13 +371,12 @@ COMMENT ON COLUMN haops.alerts.labels IS 'name: value';
 COMMENT ON COLUMN haops.alerts.value IS 'last measured value';
 COMMENT ON COLUMN haops.alerts.starts_at IS 'when the condition began to hold';
 COMMENT ON COLUMN haops.alerts.fired_at IS 'NULL: it has not fired yet';
-COMMENT ON COLUMN haops.alerts.notified_at IS
-'when the last notification that it fires was written; NULL: none was';
+COMMENT ON COLUMN haops.alerts.notified_at IS 'when the last firing notification was created; NULL: never';
 COMMENT ON COLUMN haops.alerts.suppressed_by IS
 'the silence, or the alert that inhibits it; NULL: notifications are sent';
 COMMENT ON COLUMN haops.alerts.unknown_since IS 'since when its rule can''t be evaluated; NULL: it can';
 COMMENT ON COLUMN haops.alerts.description IS 'what it means and what to do';
-COMMENT ON COLUMN haops.alerts.note IS 'says so when this server has no channel';
+COMMENT ON COLUMN haops.alerts.note IS 'a warning if this server has no channel';
 COMMENT ON COLUMN haops.alerts.alert_id IS 'as in haops.alert_notification';
 
 CREATE VIEW haops.alert_history AS
@@ -402,7 +401,7 @@ COMMENT ON COLUMN haops.alert_history.starts_at IS 'when the condition began to 
 COMMENT ON COLUMN haops.alert_history.fired_at IS 'when it began to fire';
 COMMENT ON COLUMN haops.alert_history.ended_at IS 'NULL: it has not ended';
 COMMENT ON COLUMN haops.alert_history.lasted IS 'time since starts_at, until ended_at';
-COMMENT ON COLUMN haops.alert_history.reason IS 'why it ended, when its condition still held';
+COMMENT ON COLUMN haops.alert_history.reason IS 'why the alert ended although its condition still held';
 COMMENT ON COLUMN haops.alert_history.notifications IS 'its notifications, one for each channel';
 COMMENT ON COLUMN haops.alert_history.sent IS 'notifications that the receivers confirmed';
 COMMENT ON COLUMN haops.alert_history.last_sent_at IS 'when the last one was confirmed';

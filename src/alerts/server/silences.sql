@@ -19,11 +19,10 @@ COMMENT ON TABLE haops.alert_silence IS
 COMMENT ON COLUMN haops.alert_silence.id IS 'argument of haops.unsilence()';
 COMMENT ON COLUMN haops.alert_silence.matchers IS
 'label: pattern; all must match; * matches any characters, ? one character; a leading ! negates; {} matches everything';
-COMMENT ON COLUMN haops.alert_silence.starts_at IS 'when it begins, for the first time';
-COMMENT ON COLUMN haops.alert_silence.ends_at IS 'when it ends, for the first time';
-COMMENT ON COLUMN haops.alert_silence.every IS
-'it comes again after this time: hours, or days in the time zone of the server; NULL: once';
-COMMENT ON COLUMN haops.alert_silence.ended_at IS 'when haops.unsilence() has ended it for good';
+COMMENT ON COLUMN haops.alert_silence.starts_at IS 'start of the first window';
+COMMENT ON COLUMN haops.alert_silence.ends_at IS 'end of the first window';
+COMMENT ON COLUMN haops.alert_silence.every IS 'repeat interval: hours, or days in the server''s time zone; NULL: once';
+COMMENT ON COLUMN haops.alert_silence.ended_at IS 'when haops.unsilence() ended the silence';
 COMMENT ON COLUMN haops.alert_silence.created_by IS 'role';
 COMMENT ON COLUMN haops.alert_silence.comment IS 'why';
 SELECT pg_catalog.pg_extension_config_dump('haops.alert_silence', '');

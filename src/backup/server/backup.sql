@@ -50,7 +50,7 @@ CREATE VIEW haops.backup_server AS
 COMMENT ON VIEW haops.backup_server IS 'the backup server, as it last reported; empty: there is none';
 COMMENT ON COLUMN haops.backup_server.repository IS 'its machine and directory';
 COMMENT ON COLUMN haops.backup_server.state IS
-'receiving; asking: it gets no WAL, and tries again; full: its disk is; silent: no report for a minute';
+'receiving; asking: no WAL arrives, retrying; full: the disk is full; silent: no report for a minute';
 COMMENT ON COLUMN haops.backup_server.reason IS 'why it receives no WAL, or cannot read its repository';
 COMMENT ON COLUMN haops.backup_server.since IS 'since when it is in this state';
 COMMENT ON COLUMN haops.backup_server.received_lsn IS 'end of the WAL that it has received';
@@ -71,21 +71,21 @@ CREATE VIEW haops.backups AS
 		timeline, start_lsn, end_lsn, checked, proven
 	FROM haops_internal.backup ORDER BY started DESC NULLS LAST;
 COMMENT ON VIEW haops.backups IS 'the backups in the repository and the last ones that failed, newest first';
-COMMENT ON COLUMN haops.backups.backup IS 'its name, which is that of its folder';
+COMMENT ON COLUMN haops.backups.backup IS 'name of the backup and of its directory';
 COMMENT ON COLUMN haops.backups.kind IS 'full or incremental';
 COMMENT ON COLUMN haops.backups.parent IS 'the backup on which an incremental one builds';
 COMMENT ON COLUMN haops.backups.state IS
 'copying, waiting, checking; good: verified; proven: a drill passed; unchecked, failed, damaged, behind_fork';
 COMMENT ON COLUMN haops.backups.reason IS 'why it cannot be used';
 COMMENT ON COLUMN haops.backups.source IS 'member from which it was copied';
-COMMENT ON COLUMN haops.backups.started IS 'when it was begun';
+COMMENT ON COLUMN haops.backups.started IS 'start time of the backup';
 COMMENT ON COLUMN haops.backups.duration IS 'how long it took, with its check';
 COMMENT ON COLUMN haops.backups.size_bytes IS 'its size in the repository';
 COMMENT ON COLUMN haops.backups.timeline IS 'timeline of its end';
-COMMENT ON COLUMN haops.backups.start_lsn IS 'from where it needs WAL';
+COMMENT ON COLUMN haops.backups.start_lsn IS 'start of the WAL that the backup needs';
 COMMENT ON COLUMN haops.backups.end_lsn IS 'first position to which it can be restored';
 COMMENT ON COLUMN haops.backups.checked IS 'when its files were last compared with its manifest';
-COMMENT ON COLUMN haops.backups.proven IS 'when the last drill with it began that passed';
+COMMENT ON COLUMN haops.backups.proven IS 'start time of the last successful drill of this backup';
 
 CREATE VIEW haops.restore_windows AS
 	SELECT * FROM haops_internal.restore_window ORDER BY from_lsn DESC;
@@ -96,7 +96,7 @@ COMMENT ON COLUMN haops.restore_windows.to_time IS 'last commit that can be rest
 COMMENT ON COLUMN haops.restore_windows.from_lsn IS 'first position';
 COMMENT ON COLUMN haops.restore_windows.to_lsn IS 'last position';
 COMMENT ON COLUMN haops.restore_windows.backup IS 'the backup with which it begins';
-COMMENT ON COLUMN haops.restore_windows.end_reason IS 'why it ends; NULL: it reaches all that was received';
+COMMENT ON COLUMN haops.restore_windows.end_reason IS 'why the window ends; NULL: it covers all received WAL';
 
 -- ---- For operators ----
 

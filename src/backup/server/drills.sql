@@ -25,23 +25,24 @@ COMMENT ON COLUMN haops.drills.kind IS 'restore; or the fault of a failover dril
 COMMENT ON COLUMN haops.drills.backup IS 'the backup that was restored';
 COMMENT ON COLUMN haops.drills.target IS 'latest, or a moment';
 COMMENT ON COLUMN haops.drills.verdict IS
-'passed; failed: the data or the service does not come back; not_tried: it could not be found out';
+'passed; failed: the data or the service was not recovered; not_tried: the drill could not be run';
 COMMENT ON COLUMN haops.drills.reason IS 'why it did not pass';
-COMMENT ON COLUMN haops.drills.started IS 'when it was begun';
-COMMENT ON COLUMN haops.drills.duration IS 'how long all of it took';
+COMMENT ON COLUMN haops.drills.started IS 'start time of the drill';
+COMMENT ON COLUMN haops.drills.duration IS 'total duration of the drill';
 COMMENT ON COLUMN haops.drills.copy IS 'time for copying, beside which the backup is verified';
 COMMENT ON COLUMN haops.drills.verify IS 'time for verifying the backup';
 COMMENT ON COLUMN haops.drills.recover IS 'time for replaying WAL; with the copy, what a real restore takes';
 COMMENT ON COLUMN haops.drills.ask IS 'time for the canary, pg_amcheck and your questions';
 COMMENT ON COLUMN haops.drills.expected_lsn IS 'where the recovery had to end';
-COMMENT ON COLUMN haops.drills.reached_lsn IS 'where it ended';
+COMMENT ON COLUMN haops.drills.reached_lsn IS 'LSN at which recovery ended';
 COMMENT ON COLUMN haops.drills.newest_commit IS 'time of the last commit that was restored';
 COMMENT ON COLUMN haops.drills.isolation IS
 'namespaces: no network, and nothing to write to but the copy; settings: the kernel refused these';
-COMMENT ON COLUMN haops.drills.old_leader IS 'member that was broken';
+COMMENT ON COLUMN haops.drills.old_leader IS 'leader that the drill made fail';
 COMMENT ON COLUMN haops.drills.new_leader IS 'member that took over';
 COMMENT ON COLUMN haops.drills.outage IS 'longest time without a commit of the drill''s, up to the takeover';
-COMMENT ON COLUMN haops.drills.lost_commits IS 'their acknowledged commits that the new leader did not have';
+COMMENT ON COLUMN haops.drills.lost_commits IS
+'acknowledged commits of the drill''s clients that the new leader did not have';
 
 -- ---- For "pg_haops drill --fault", which logs in as haops_backup ----
 

@@ -185,7 +185,7 @@ COMMENT ON COLUMN haops.horizon.xid_age IS 'age of xmin in transactions';
 COMMENT ON COLUMN haops.horizon.since IS 'start time; NULL: not known';
 COMMENT ON COLUMN haops.horizon.keeps IS
 'rows: of the tables of this database; rows of another database; catalogs: of system tables only';
-COMMENT ON COLUMN haops.horizon.is_oldest IS 'whether VACUUM of the tables of this database depends on this one';
+COMMENT ON COLUMN haops.horizon.is_oldest IS 'whether this entry is what limits VACUUM in the current database';
 COMMENT ON COLUMN haops.horizon.remedy IS 'statement that ends it; NULL: look at remedy_note first';
 COMMENT ON COLUMN haops.horizon.remedy_note IS 'what to find out before you end it';
 

@@ -142,7 +142,7 @@ COMMENT ON COLUMN haops.replication_slots.retained_bytes IS 'WAL that the slot k
 COMMENT ON COLUMN haops.replication_slots.safe_bytes IS
 'WAL that can be written before the slot loses some, in bytes; NULL: no limit, lost, or on a standby';
 COMMENT ON COLUMN haops.replication_slots.time_to_loss IS
-'time until then, at the rate of the last 5 minutes; NULL: it keeps up, there is no limit, or it is not known';
+'time until the slot loses WAL, at the rate of the last 5 minutes; NULL: it keeps up, no limit, or not known';
 COMMENT ON COLUMN haops.replication_slots.confirmed_lsn IS 'position that the consumer of a logical slot has confirmed';
 COMMENT ON COLUMN haops.replication_slots.confirmed_lag_bytes IS 'WAL written since this position, in bytes';
 COMMENT ON COLUMN haops.replication_slots.restart_lsn IS 'start of the WAL that the slot keeps';

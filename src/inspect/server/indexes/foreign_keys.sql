@@ -199,8 +199,8 @@ COMMENT ON COLUMN haops.unindexed_foreign_keys.create_statement IS
 'statement that creates the missing index; for a partitioned table several, to be run one after the other;
 NULL: the types of the two sides differ, so that none would serve; or partly_by names an invalid one';
 COMMENT ON COLUMN haops.unindexed_foreign_keys.drop_statement IS
-'statement that takes that back; on a standby its replay waits for long queries on the table, and then cancels them;
-NULL: it would drop indexes that partitions have today, too';
+'statement that drops the new index; on a standby its replay waits for long queries on the table, then cancels them;
+NULL: it would also drop existing indexes of partitions';
 
 GRANT SELECT ON haops.unindexed_foreign_keys TO pg_monitor, haops_operator;
 GRANT EXECUTE ON FUNCTION haops_internal.rows_estimated(pg_catalog.pg_class),

@@ -169,8 +169,8 @@ COMMENT ON COLUMN haops.redundant_indexes.why IS 'why the other index replaces i
 COMMENT ON COLUMN haops.redundant_indexes.bytes IS 'size on disk, of all partitions';
 COMMENT ON COLUMN haops.redundant_indexes.drop_statement IS 'statement that drops the index';
 COMMENT ON COLUMN haops.redundant_indexes.create_statement IS
-'statements that create the index again, to be run one by one; NULL: its table is locked, or it has a type or function
-of another role, who should make it himself, or needs a search_path: keep pg_get_indexdef()';
+'statements that recreate the index, to be run one by one; NULL: the table is locked, or the index uses another role''s
+type or function (that role should recreate it) or needs a search_path; save pg_get_indexdef() instead';
 COMMENT ON COLUMN haops.redundant_indexes.warnings IS 'what to check before you drop the index; NULL: nothing';
 COMMENT ON COLUMN haops.redundant_indexes.index_relation IS 'OID of the index';
 COMMENT ON COLUMN haops.redundant_indexes.covering_relation IS 'OID of the index that replaces it';

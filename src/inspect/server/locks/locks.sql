@@ -109,7 +109,7 @@ COMMENT ON COLUMN haops.lock_tree.mode IS 'requested lock mode; NULL: the proces
 COMMENT ON COLUMN haops.lock_tree.target IS 'object that the process waits for';
 COMMENT ON COLUMN haops.lock_tree.wait_age IS 'time since the wait started';
 COMMENT ON COLUMN haops.lock_tree.xact_age IS 'time since the transaction started';
-COMMENT ON COLUMN haops.lock_tree.blocked IS 'how many processes wait for it, at any distance';
+COMMENT ON COLUMN haops.lock_tree.blocked IS 'number of processes that it blocks, directly or indirectly';
 COMMENT ON COLUMN haops.lock_tree.query IS 'current statement, or the last one if the session is idle';
 
 CREATE VIEW haops_internal.blockers AS
@@ -153,7 +153,7 @@ COMMENT ON COLUMN haops.blockers.client IS 'client address of the session; local
 COMMENT ON COLUMN haops.blockers.state IS 'state of the session';
 COMMENT ON COLUMN haops.blockers.xact_age IS 'time since the transaction started or was prepared';
 COMMENT ON COLUMN haops.blockers.query IS 'current statement, or the last one if the session is idle';
-COMMENT ON COLUMN haops.blockers.blocked IS 'how many processes wait for it, at any distance';
+COMMENT ON COLUMN haops.blockers.blocked IS 'number of processes that it blocks, directly or indirectly';
 COMMENT ON COLUMN haops.blockers.longest_wait IS 'longest wait among these processes';
 COMMENT ON COLUMN haops.blockers.waits_total IS 'sum of the waits of these processes';
 COMMENT ON COLUMN haops.blockers.remedy IS 'statement that ends it; NULL: look at remedy_note first';
