@@ -342,7 +342,7 @@ tidy:
 # Tests on real servers, and the rest
 # --------------------------------------------------------------------------------------------------
 
-.PHONY: installcheck check-tap test test-long deb demo demo-stop format help
+.PHONY: installcheck check-tap test test-long deb demo demo-stop format reference help
 .PHONY: list-domains list-sources list-tests version FORCE
 FORCE:
 
@@ -352,6 +352,10 @@ installcheck: all
 
 check-tap: all
 	@PG_CONFIG='$(PG_CONFIG)' test/check-tap $(TESTS)
+
+reference: all
+	@PG_CONFIG='$(PG_CONFIG)' PG_HAOPS_REFERENCE=1 test/check-tap 806_reference
+	cp build/log/tap/log/reference/*.md docs/reference
 
 test:
 	@test/run
@@ -407,6 +411,7 @@ help:
 	@echo 'make check-tap TESTS=...   tests on real servers: a domain, a tier, a name or a number'
 	@echo 'make tidy                  the rules of the house'
 	@echo 'make lint                  clang-format, clang-tidy, shellcheck and perlcritic on new files'
+	@echo 'make reference             rewrite the generated blocks of docs/reference'
 	@echo 'make format                clang-format'
 	@echo 'make clean'
 

@@ -67,7 +67,7 @@ sub web
 	my @paths = ('/', map { m{^route (.*)} } listed());
 	my @lines;
 
-	push @paths, HaBackup::read_file('docs/monitoring.md') =~ m{`(/[a-z.-]+)`}g;
+	push @paths, HaBackup::read_file('docs/reference/http.md') =~ m{`(/[a-z.-]+)`}g;
 	for my $row (grep { /^[|] `/ } split /\n/, $metrics)
 	{
 		my (undef, $name, $type, $labels) = split /[ `]*[|][ `]*/, $row;

@@ -9,7 +9,7 @@ use warnings;
 # Where each kind of citation is defined, and how a definition looks there.
 my @citation = (
 	[ 'R', 'docs/internals/protocol.md', qr/^- \*\*(R\d+)\.\*\*/, qr/\b(R[1-9]\d?)\b(?!:\w)/ ],
-	[ 'E', 'docs/internals/protocol.md', qr/^\| (E[\db, E]+) \|/, qr/\b(E[1-9]\d?b?)\b(?![\/+-])/ ],
+	[ 'E', 'docs/internals/protocol.md', qr/^\| (E[\db, E]+) \|/, qr/\b(?<!%)(E[1-9]\d?b?)\b(?![\/+-])/ ],
 	[ 'S', 'docs/internals/failure-modes.md', qr/^\| (S\d+) \|/, qr/\b(S[1-9]\d?)\b/ ]);
 
 # Word as it must not be written any more => what is written instead.
@@ -41,6 +41,13 @@ sub defined_citations
 	return \%defined;
 }
 
+# The codes that a line cites.
+sub citations
+{
+	my ($line) = @_;
+	return map { $line =~ /$_->[3]/g } @citation;
+}
+
 # A path of this tree, as it stands in a text; not one that ends in a wildcard or a variable.
 my $path_named = qr{(?<![\w./\$\{-])((?:src|test|bench|docs)/[\w./-]*\w)(?![\w*%\$-])};
 
@@ -58,7 +65,7 @@ sub complaints
 			push @found, "$path does not define $1" unless $defined->{$letter}{$1};
 		}
 	}
-	while ($line =~ /([\w-]+\.md)\b/g)
+	while ($line =~ /([\w-]+(?:\.zh-CN)?\.md)\b/ag)
 	{
 		push @found, "$1 is no document of this repository" unless $names->{$1};
 	}

@@ -44,8 +44,6 @@ SKIP:
 		diag $text;
 }
 is(join(' ', map { $cluster->metric($_, 'haops_leader') } $leader, $standby), '1 0', 'haops_leader');
-is(($cluster->run(qw(pg_haops serve --describe)))[1], page('docs/reference/metrics.md'),
-	'docs/reference/metrics.md is the table');
 
 # ---- A standby that is behind ----
 
