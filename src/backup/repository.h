@@ -1,5 +1,6 @@
 /*
- * repository.h: the directory in which a backup server keeps backups and WAL, as plain files (docs/backup.md).
+ * repository.h: the directory in which a backup server keeps backups and WAL, as plain files
+ *(docs/reference/backup.md).
  *
  *	cluster			whose they are
  *	wal/			pg_receivewal's folder. It holds no byte that is not of the cluster's history

@@ -6,7 +6,7 @@
 
 #include "common/fault.h"
 
-/* All of a member's files that have no marker of their own; docs/upgrade.md lists them. */
+/* All of a member's files that have no marker of their own; docs/reference/compatibility.md lists them. */
 #define HA_FORMAT_MEMBER 1
 #define HA_FORMAT_MEMBER_FILE "format" /* in the state directory */
 

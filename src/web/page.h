@@ -1,5 +1,5 @@
 /*
- * page.h: the two documents from which the page (web/) is drawn; docs/monitoring.md describes them.
+ * page.h: the two documents from which the page (web/) is drawn; docs/reference/http.md describes them.
  *
  * All comes from the board. Who led and what changed is told by the cluster's events, so it outlives this process; the
  * charts begin with it. Texts from the database are valid UTF-8 on one line here, whatever they were.

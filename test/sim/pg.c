@@ -232,8 +232,8 @@ sim_pg_promote(SimWorld *w, SimHost *h, bool by_hand)
 	if (pg->state != SIM_PG_STANDBY)
 		return;
 	/*
-	 * One case is given up (docs/limits.md): by hand, before the ha worker has seen the timeline of the member's own
-	 * promotion that a crash cut short. Its history would lack that one for ever.
+	 * One case is given up (docs/internals/edge-cases.md): by hand, before the ha worker has seen the timeline of the
+	 * member's own promotion that a crash cut short. Its history would lack that one for ever.
 	 */
 	if (by_hand && !ha_history_names(&h->node.hard.history, end->tli, end->tli_start))
 		return;
@@ -264,8 +264,8 @@ promoted(SimWorld *w, SimHost *h)
 	pg->end_of_recovery = pg->tip;
 	pg->tli = ++pg->tli_newest;
 	/*
-	 * One case is given up (docs/limits.md): by hand, on the number and at the very place of a timeline that the
-	 * history names and that was never received, with a crash before the ha worker has seen it.
+	 * One case is given up (docs/internals/edge-cases.md): by hand, on the number and at the very place of a timeline
+	 * that the history names and that was never received, with a crash before the ha worker has seen it.
 	 */
 	while (rogue &&
 		   (ha_history_names(&h->durable.history, pg->tli, w->wal.record[pg->tip].end) ||

@@ -247,9 +247,9 @@
 	  "已发送到 %1：关于 %4（成员 %5）的事件 %6/%7/%8，隔离已结束") \
 	X(SENT_UNNAMED, HA_EVENT_KIND_ALERT, INFO, "sent to %1: %2, event #6/#7/#8", "已发送到 %1：事件 %6/%7/%8") \
 	X(CHANNEL_FAILS, HA_EVENT_KIND_ALERT, WARNING, "could not send notifications to channel %1: %2", \
-	  "无法向渠道 %1 发送通知：%2", .stored = "notifications can't be sent to channel %1: %2") \
+	  "无法向通道 %1 发送通知：%2", .stored = "notifications can't be sent to channel %1: %2") \
 	X(CHANNEL_BACK, HA_EVENT_KIND_ALERT, INFO, "notifications are sent to channel %1 again", \
-	  "已恢复向渠道 %1 发送通知") \
+	  "已恢复向通道 %1 发送通知") \
 	X(PAGE, HA_EVENT_KIND_PAGE, INFO, "its page is at %1", "页面地址为 %1") \
 	X(NO_PAGE, HA_EVENT_KIND_PAGE, INFO, "web page is no longer served", "不再提供页面", \
 	  .stored = "it serves no page any more") \

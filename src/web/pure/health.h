@@ -1,7 +1,7 @@
 /*
  * health.h: the health checks, by the paths of Patroni's REST API. Pure.
  *
- * docs/monitoring.md says what each means here.
+ * docs/reference/http.md says what each means here.
  */
 #ifndef HA_WEB_PURE_HEALTH_H
 #define HA_WEB_PURE_HEALTH_H

@@ -1,5 +1,5 @@
 # No alert is lost before the queue, and "resolved" is true. The numbers are those of "Telling the truth" in
-# docs/alerting.md.
+# docs/internals/alerts.md.
 use strict;
 use warnings;
 use utf8;
