@@ -186,8 +186,8 @@ await_login(HaFault *fault)
 	for (int waited_s = 0; ha_contact_leader(&reach.contact, &leader, NULL, reach.limit_us, fault); waited_s++)
 	{
 		if (ha_status_opens(&leader) ? ha_contact_tell_opening(&leader, fault) :
-										ha_bring_ask(&reach.contact.key, ha_config_member(&leader.config, leader.id),
-													 "SELECT 1", answer, sizeof(answer), fault))
+									   ha_bring_ask(&reach.contact.key, ha_config_member(&leader.config, leader.id),
+													"SELECT 1", answer, sizeof(answer), fault))
 			return true;
 		if (waited_s == 0)
 			ha_command_say("waiting for the leader to take writes and logins");
