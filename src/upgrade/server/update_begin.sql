@@ -50,6 +50,7 @@ DECLARE
 BEGIN
 	LOOP
 		BEGIN
+			PERFORM set_config('lock_timeout', coalesce(nullif(timeout, '0'), '1min'), true);
 			EXECUTE locks[1];
 			PERFORM set_config('lock_timeout', '200ms', true);
 			EXECUTE array_to_string(locks[2:], '; ');
