@@ -247,14 +247,30 @@ serve_helper(const HaSenderTurn *turn)
 
 /* ---- All channels ---- */
 
+static int64 last_test = 0;
+
+/* A test usually follows an edit of the channel's file, so the files are read again first. */
+static bool
+test_is_new(void)
+{
+	HaOutgoing *test = &ha_notify_shmem->test;
+	int64 before = last_test;
+
+	if (pg_atomic_read_u32(&test->state) != HA_OUTGOING_READY)
+		return false;
+	pg_read_barrier();
+	last_test = test->number;
+	return last_test != before;
+}
+
 /* Answers a test of a channel that does not exist, or whose file has an error. */
 static void
 refuse_test(void)
 {
 	HaOutgoing *test = &ha_notify_shmem->test;
-	const char *why = "this node has no such channel: see haops.alert_channel; a new file is read within five seconds";
+	const char *why = "this node has no such channel: see haops.alert_channel";
 
-	if (pg_atomic_read_u32(&test->state) != HA_OUTGOING_READY ||
+	if (pg_atomic_read_u32(&test->state) != HA_OUTGOING_READY || test->number != last_test ||
 		(!ha_sender_channels_known() && ha_notifier_trouble() == NULL))
 		return;
 	for (int i = 0; i < HA_CHANNELS_MAX; i++)
@@ -348,7 +364,7 @@ ha_sender_serve(const HaStatus *status, HaEventLog log, const char *cluster, HaN
 	if (!ha_box_read(&ha_notify_shmem->silences_box, ha_notify_shmem->silences, &silences, sizeof(silences)))
 		silences.unread_since_us = began_us;
 	serve_helper(&turn);
-	ha_sender_channels_look(now, reload);
+	ha_sender_channels_look(now, test_is_new() || reload);
 	reload = false;
 	keep_distance(status, now);
 	ha_sender_channels_publish(now);

@@ -20,6 +20,10 @@ for my $vendor (@vendors, 'mail')
 }
 like($cluster->sql('n1', "SELECT answer FROM haops.test_alert('nobody')"), qr/no such channel/,
 	'an unknown one is named');
+$story->channel(fresh => 'webhook');
+is($story->sql("SELECT delivered FROM haops.test_alert('fresh')"), 't', 'a new file can be tested at once');
+$story->drop_channel('fresh');
+$story->until_sql('SELECT count(*) = 6 FROM haops.alert_channel', 'the channel is gone');
 
 # ---- Fires and ends ----
 
