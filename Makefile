@@ -25,7 +25,7 @@ API_SQL = runtime/server/00_header runtime/server/10_schema cluster/server/clust
 	inspect/server/bloat/bloat inspect/server/indexes/indexes inspect/server/indexes/foreign_keys \
 	inspect/server/indexes/index_usage inspect/server/replication inspect/server/statements \
 	inspect/server/explain/explain inspect/server/tables inspect/server/health inspect/server/sequences \
-	inspect/server/monitor/samples inspect/server/vacuum inspect/server/inspect_objects \
+	inspect/server/monitor/samples inspect/server/vacuum inspect/server/logical inspect/server/inspect_objects \
 	inspect/server/inspect_checks inspect/server/inspect backup/server/backup backup/server/drills \
 	alerts/server/classify alerts/server/alerts alerts/server/silences alerts/server/flow alerts/server/channels \
 	alerts/server/sessions alerts/server/rules alerts/server/rules_data alerts/server/rules_backup \

@@ -123,7 +123,7 @@ ha_switchover_check_archive(HaReach *reach, const HaStatus *leader, HaFault *fau
 		if (now_us - fewer_us >= reach->limit_us || now_us - began_us >= ARCHIVE_LIMIT_US)
 			return ha_fault(
 				fault,
-				"see haops.wal_archiving; or give switchover or restart --skip-archive, and then take a base backup",
+				"see haops_brief.wal_archiving; or give switchover or restart --skip-archive, then take a base backup",
 				"the archive could keep a gap; WAL files that %s has yet to archive: %ld", self->name, waiting);
 		if (!ha_process_pause(ARCHIVE_AGAIN_US))
 			return ha_fault(fault, NULL, "interrupted; nothing was changed");

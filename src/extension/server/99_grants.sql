@@ -7,6 +7,11 @@ DECLARE
 	others pg_catalog.text := (SELECT string_agg(DISTINCT a.grantee::regrole::text, ', ')
 		FROM pg_default_acl d, aclexplode(d.defaclacl) a WHERE a.grantee <> 0
 			AND pg_get_userbyid(a.grantee) NOT IN (current_user, 'pg_monitor', 'haops_operator', 'haops_worker'));
+	-- The database's owner may use haops_internal, for vacuumdb. That must not open its tables to him.
+	outsiders pg_catalog.text := (SELECT string_agg(DISTINCT a.grantee::regrole::text, ', ')
+		FROM pg_default_acl d, aclexplode(d.defaclacl) a WHERE a.grantee <> 0
+			AND pg_get_userbyid(a.grantee) <> 'haops_worker' AND a.grantee NOT IN (
+				SELECT (aclexplode(nspacl)).grantee FROM pg_namespace WHERE nspname = 'haops_internal'));
 BEGIN
 	FOR own IN SELECT d.objid, o.type, o.schema, replace(o.type, 'view', 'table') || ' ' || o.identity AS object
 		FROM pg_extension e JOIN pg_depend d ON (d.refclassid, d.refobjid, d.deptype) = (e.tableoid, e.oid, 'e'),
@@ -23,6 +28,9 @@ BEGIN
 				CASE own.type WHEN 'schema' THEN 'CREATE' WHEN 'function' THEN 'ALL'
 				WHEN 'sequence' THEN 'USAGE, UPDATE' ELSE 'INSERT, UPDATE, DELETE, TRUNCATE, REFERENCES, TRIGGER' END,
 				own.object, others);
+		END IF;
+		IF outsiders IS NOT NULL AND own.schema = 'haops_internal' THEN
+			EXECUTE format('REVOKE ALL ON %s FROM %s', own.object, outsiders);
 		END IF;
 
 		-- What the workers do beyond reading.
@@ -49,5 +57,6 @@ GRANT EXECUTE ON FUNCTION haops_internal.msg(text), haops_internal.msg(text, "an
 GRANT INSERT, UPDATE, DELETE ON haops.alert_evaluation, haops.alert_notification, haops.alert_silence TO haops_worker;
 
 -- pg_dump reads the rules and the silences, and the owner of a database must still be able to dump it.
-GRANT USAGE ON SCHEMA haops TO pg_database_owner;
+-- His vacuumdb and reindexdb name every table, which takes USAGE on its schema.
+GRANT USAGE ON SCHEMA haops, haops_internal TO pg_database_owner;
 GRANT SELECT ON haops.alert_rule, haops.alert_silence, haops.alert_silence_id_seq TO pg_database_owner, pg_monitor;

@@ -81,6 +81,13 @@ FROM (SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 	CROSS JOIN LATERAL haops_internal.remedy(CASE state WHEN 'lost' THEN 'lost ' ELSE '' END || kind || ' slot',
 		NULL, slot, NULL, NULL, NULL) AS r
 	WHERE severity <> 'ok' $q$),
+(145, 'subscriptions', 'primary', $q$
+	SELECT CASE WHEN apply_errors + sync_errors > 0 AND state = 'failing' THEN 'critical' ELSE 'warning' END AS severity,
+		haops_internal.msg('object.subscription', haops_internal.readable(subscription),
+			haops_internal.readable(database)) AS object,
+		haops_internal.msg('subscription.' || state, apply_errors, sync_errors) AS finding,
+		NULL AS fix, NULL AS undo, apply_errors + sync_errors AS weight
+	FROM haops.subscriptions WHERE state = 'failing' OR state = 'disabled' AND apply_errors + sync_errors > 0 $q$),
 (150, 'wal_archiving', NULL, $q$
 	SELECT severity, haops_internal.msg('archive') AS object,
 		haops_internal.msg_join(', ', haops_internal.msg(state), haops_internal.msg('archive.waiting', ready_files),
@@ -269,7 +276,7 @@ FROM (SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 	WITH lost AS MATERIALIZED (
 		SELECT relation, c.relpages FROM haops_internal.autovacuum_queue JOIN pg_class c ON c.oid = relation
 		WHERE note ->> 0 = 'vacuum.statistics_lost' AND schema <> 'information_schema'
-			AND schema !~ '^(pg_|haops(_internal)?$)' AND c.relkind <> 't') -- ANALYZE leaves those out
+			AND schema !~ '^pg_' AND c.relkind <> 't') -- ANALYZE leaves those out
 	SELECT 'info' AS severity, haops_internal.msg('object.database', current_database()) AS object,
 		haops_internal.msg_join('; ', haops_internal.msg('vacuum.unknown_tables', count(*)),
 			CASE WHEN count(*) > 1 THEN haops_internal.msg('vacuum.worst_first') END,
@@ -296,17 +303,19 @@ FROM (SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 		format('SELECT * FROM haops.relation_bloat(%L)', format('%I.%I', schema, "table")) AS fix, NULL AS undo,
 		coalesce(reclaimable_bytes, 0) AS weight
 	FROM (SELECT *, row_number() OVER (ORDER BY reclaimable_bytes DESC NULLS LAST) AS place
-		FROM haops_internal.bloat_by_part
-		WHERE reclaimable_bytes > 2 ^ 30 AND reclaimable_percent > 30 OR verdict IS NULL AND bytes > 2 ^ 30) AS b
+		FROM haops_internal.bloat_by_part, haops_internal.size_floor('bloat') AS floor
+		WHERE reclaimable_bytes > floor AND reclaimable_percent > 30 AND verdict <> 'small'
+			OR verdict IS NULL AND bytes > greatest(floor, 2 ^ 30)) AS b
 	WHERE CASE WHEN verdict = 'bloated' AND place <= 20 THEN NOT haops_internal.is_measured_sound(relation, part)
 		ELSE true END $q$),
 (430, 'index_bloat', NULL, $q$
 	-- The estimate chooses, a sample judges: statistics know too little of the keys.
-	WITH e AS MATERIALIZED (SELECT schema, "index", relation FROM haops.index_bloat
-		WHERE verdict IN ('bloated', 'uncertain') AND reclaimable_bytes > 104857600
+	WITH e AS MATERIALIZED (SELECT schema, "index", relation FROM haops.index_bloat,
+			haops_internal.size_floor('bloat') AS floor
+		WHERE verdict IN ('bloated', 'uncertain') AND reclaimable_bytes > floor
 			OR CASE WHEN verdict IS NULL AND access_method = 'btree' THEN EXISTS (SELECT FROM pg_index i
 				JOIN pg_class t ON t.oid = i.indrelid WHERE i.indexrelid = relation AND i.indisvalid
-					AND (t.relpages > 1000 OR bytes > 104857600) AND haops_internal.index_bytes(relation) > 104857600)
+					AND (t.relpages > 1000 OR bytes > floor) AND haops_internal.index_bytes(relation) > floor)
 			END)
 	SELECT CASE WHEN verdict IS NULL THEN 'not checked' WHEN reclaimable_bytes > 1073741824 THEN 'warning'
 			ELSE 'info' END AS severity,

@@ -49,9 +49,11 @@ AS $checks$ VALUES
 		CASE WHEN warnings IS NULL AND drop_statement LIKE 'DROP INDEX CONCURRENTLY %' THEN create_statement END
 			AS undo,
 		bytes AS weight
-	FROM haops_internal.redundant_indexes WHERE verdict = 'redundant' AND bytes > 1048576 $q$),
+	FROM haops_internal.redundant_indexes WHERE verdict = 'redundant'
+		AND bytes > (SELECT haops_internal.size_floor('index')) $q$),
 (504, 'unused_indexes', NULL, $q$
-	WITH u AS MATERIALIZED (SELECT * FROM haops_internal.unused_indexes WHERE bytes > 1048576)
+	WITH u AS MATERIALIZED (SELECT * FROM haops_internal.unused_indexes
+		WHERE bytes > (SELECT haops_internal.size_floor('index')))
 	SELECT 'info' AS severity, format('%I.%I', schema, index) AS object,
 		haops_internal.msg('index.on_table', pg_size_pretty(bytes), "table",
 			haops_internal.msg_join('; ', why, haops_internal.msg_list(warnings), haops_internal.standbys_wait()))

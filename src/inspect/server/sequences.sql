@@ -59,7 +59,7 @@ CREATE VIEW haops_internal.sequences AS
 	FROM pg_catalog.pg_sequence s
 	JOIN pg_catalog.pg_class c ON c.oid = s.seqrelid
 		AND (c.relpersistence <> 't' OR c.relnamespace = pg_catalog.pg_my_temp_schema())
-	JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
+	JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace AND n.nspname NOT IN ('haops', 'haops_internal')
 	LEFT JOIN LATERAL (WITH RECURSIVE feeds AS (
 		SELECT d.refobjid AS relid, d.refobjsubid AS attnum
 		FROM pg_catalog.pg_depend d

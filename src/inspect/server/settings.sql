@@ -117,3 +117,15 @@ GRANT SELECT ON haops_internal.member_settings TO pg_monitor;
 GRANT SELECT ON haops.settings_drift TO pg_monitor, haops_operator;
 GRANT EXECUTE ON FUNCTION haops_internal.settings_query(), haops_internal.setting_is_own(text)
 	TO pg_monitor, haops_operator;
+
+-- Without the preloaded library the settings are placeholders: unset, or text as it was typed.
+CREATE FUNCTION haops_internal.size_floor(kind text) RETURNS bigint
+LANGUAGE sql STABLE STRICT PARALLEL SAFE
+SET search_path = pg_catalog, pg_temp
+AS $$
+	SELECT pg_size_bytes(CASE WHEN size ~ '[0-9]$' THEN size || 'kB' ELSE size END)
+	FROM coalesce(nullif(current_setting('pg_haops.min_' || kind || '_size', true), ''),
+		CASE kind WHEN 'bloat' THEN '100MB' WHEN 'index' THEN '1MB' END) AS size
+$$;
+COMMENT ON FUNCTION haops_internal.size_floor(text) IS 'pg_haops.min_bloat_size or pg_haops.min_index_size, in bytes';
+GRANT EXECUTE ON FUNCTION haops_internal.size_floor(text) TO pg_monitor, haops_operator;

@@ -33,7 +33,7 @@ CREATE VIEW haops.table_stats AS
 		OR pg_catalog.pg_stat_get_vacuum_count(c.oid) + pg_catalog.pg_stat_get_autovacuum_count(c.oid)
 			+ pg_catalog.pg_stat_get_analyze_count(c.oid) + pg_catalog.pg_stat_get_autoanalyze_count(c.oid) > 0)
 		AS k (counted)
-	WHERE n.nspname <> 'information_schema' AND n.nspname !~ '^pg_'
+	WHERE n.nspname NOT IN ('information_schema', 'haops', 'haops_internal') AND n.nspname !~ '^pg_'
 		OR c.oid = 'pg_catalog.pg_largeobject'::regclass AND s.table_bytes > 0
 	ORDER BY total_bytes DESC NULLS LAST;
 COMMENT ON VIEW haops.table_stats IS 'size and activity of each table and materialized view, without waiting for locks';

@@ -131,7 +131,7 @@ CREATE VIEW haops_internal.autovacuum_queue AS
 				CASE WHEN c.relkind = 'p' OR c.reltuples > 1.01 * t.inserted AND t.last_vacuum IS NULL
 						AND t.last_analyze IS NULL AND t.dead <= l.dead_limit THEN NULL
 					ELSE t.dead END AS dead_rows) AS s
-		WHERE c.relpersistence <> 't') AS q
+		WHERE c.relpersistence <> 't' AND n.nspname NOT IN ('haops', 'haops_internal')) AS q
 	LEFT JOIN pg_catalog.pg_stat_progress_vacuum p ON p.relid = q.relation
 		AND p.datname = pg_catalog.current_database()
 	WHERE q.due <> '{}' OR p.pid IS NOT NULL OR (q.dead_rows IS NULL AND q.note ->> 0 = 'vacuum.statistics_lost');

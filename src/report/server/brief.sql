@@ -1,4 +1,5 @@
 -- brief.sql: the views as people read them in psql: the same names and order of rows, in 160 columns.
+-- The main ones (inspect, lock_tree, blockers, bloat, redundant_indexes, replication_lag, slow_statements) fit 120.
 --
 -- Those of the schema haops are for rules, metrics and programs: there a size is a number, and a statement is whole.
 
@@ -54,9 +55,10 @@ CREATE VIEW haops_brief.backups WITH (security_invoker) AS
 COMMENT ON VIEW haops_brief.backups IS 'haops.backups, in short';
 
 CREATE VIEW haops_brief.blockers WITH (security_invoker) AS
-	SELECT pid, haops_internal.short(application, 18) AS application, haops_internal.short(username, 14) AS username,
-		haops_internal.short(state, 19) AS state, date_trunc('second', xact_age) AS xact_age, blocked,
-		date_trunc('second', longest_wait) AS longest_wait, haops_internal.short(query, 48) AS query
+	SELECT pid, haops_internal.short(application, 12) AS application, haops_internal.short(username, 10) AS username,
+		haops_internal.short(replace(state, 'transaction', 'xact'), 12) AS state,
+		date_trunc('second', xact_age) AS xact_age, blocked,
+		date_trunc('second', longest_wait) AS longest_wait, haops_internal.short(query, 29) AS query
 	FROM haops.blockers;
 COMMENT ON VIEW haops_brief.blockers IS 'haops.blockers, in short';
 
@@ -105,15 +107,15 @@ CREATE VIEW haops_brief.horizon WITH (security_invoker) AS
 COMMENT ON VIEW haops_brief.horizon IS 'haops.horizon, in short';
 
 CREATE VIEW haops_brief.index_bloat WITH (security_invoker) AS
-	SELECT haops_internal.short(schema, 14) AS schema, haops_internal.short(index, 36) AS index,
+	SELECT haops_internal.short(schema, 12) AS schema, haops_internal.short(index, 28) AS index,
 		pg_size_pretty(bytes) AS size, pg_size_pretty(reclaimable_bytes) AS reclaimable, reclaimable_percent AS percent,
-		verdict, haops_internal.short(note, 50) AS note
+		verdict, haops_internal.short(note, 23) AS note
 	FROM haops.index_bloat;
 COMMENT ON VIEW haops_brief.index_bloat IS 'haops.index_bloat, in short';
 
 CREATE VIEW haops_brief.inspect WITH (security_invoker) AS
-	SELECT severity, haops_internal.short("check", 22) AS "check", haops_internal.short(object, 30) AS object,
-		haops_internal.short(finding, 76) AS finding, fix IS NOT NULL AS has_fix
+	SELECT severity, haops_internal.short("check", 22) AS "check", haops_internal.short(object, 24) AS object,
+		haops_internal.short(finding, 42) AS finding, fix IS NOT NULL AS has_fix
 	FROM haops.inspect();
 COMMENT ON VIEW haops_brief.inspect IS 'haops.inspect(), in short';
 
@@ -129,10 +131,11 @@ CREATE VIEW haops_brief.invalid_indexes WITH (security_invoker) AS
 COMMENT ON VIEW haops_brief.invalid_indexes IS 'haops.invalid_indexes, in short';
 
 CREATE VIEW haops_brief.lock_tree WITH (security_invoker) AS
-	SELECT haops_internal.short(tree, 28) AS tree, haops_internal.short(application, 12) AS application,
-		haops_internal.short(state, 19) AS state, haops_internal.short(mode, 19) AS mode,
-		haops_internal.short(target, 18) AS target, date_trunc('second', wait_age) AS wait_age,
-		haops_internal.short(query, 30) AS query
+	SELECT haops_internal.short(tree, 28) AS tree, haops_internal.short(application, 11) AS application,
+		haops_internal.short(replace(state, 'transaction', 'xact'), 12) AS state,
+		haops_internal.short(replace(mode, 'Lock', ''), 15) AS mode,
+		haops_internal.short(target, 16) AS target, date_trunc('second', wait_age) AS wait_age,
+		haops_internal.short(query, 24) AS query
 	FROM haops.lock_tree;
 COMMENT ON VIEW haops_brief.lock_tree IS 'haops.lock_tree, in short';
 
@@ -157,16 +160,16 @@ CREATE VIEW haops_brief.recovery_conflicts WITH (security_invoker) AS
 COMMENT ON VIEW haops_brief.recovery_conflicts IS 'haops.recovery_conflicts, in short';
 
 CREATE VIEW haops_brief.redundant_indexes WITH (security_invoker) AS
-	SELECT haops_internal.short(schema, 14) AS schema, haops_internal.short(index, 32) AS index,
-		haops_internal.short(covered_by, 32) AS covered_by, pg_size_pretty(bytes) AS size,
-		haops_internal.short(verdict, 12) AS verdict, haops_internal.short(why, 40) AS why
+	SELECT haops_internal.short(schema, 10) AS schema, haops_internal.short(index, 26) AS index,
+		haops_internal.short(covered_by, 26) AS covered_by, pg_size_pretty(bytes) AS size,
+		haops_internal.short(verdict, 12) AS verdict, haops_internal.short(why, 19) AS why
 	FROM haops.redundant_indexes;
 COMMENT ON VIEW haops_brief.redundant_indexes IS 'haops.redundant_indexes, in short';
 
 CREATE VIEW haops_brief.replication_lag WITH (security_invoker) AS
-	SELECT haops_internal.short(standby, 20) AS standby, state, pg_size_pretty(lag_bytes) AS behind,
+	SELECT haops_internal.short(standby, 16) AS standby, state, pg_size_pretty(lag_bytes) AS behind,
 		date_trunc('second', lag) AS lag, date_trunc('second', last_seen) AS last_seen, pid,
-		haops_internal.short(note, 66) AS note
+		haops_internal.short(note, 38) AS note
 	FROM haops.replication_lag;
 COMMENT ON VIEW haops_brief.replication_lag IS 'haops.replication_lag, in short';
 
@@ -185,10 +188,16 @@ COMMENT ON VIEW haops_brief.sequences IS 'haops.sequences, in short';
 
 CREATE VIEW haops_brief.slow_statements WITH (security_invoker) AS
 	SELECT queryid, calls, round((total_ms / 1000)::numeric, 1) AS total_s, round(mean_ms::numeric, 1) AS mean_ms,
-		round(share_percent::numeric, 1) AS percent, haops_internal.short(database, 14) AS database,
-		haops_internal.short(query, 62) AS query
+		round(share_percent::numeric, 1) AS percent, haops_internal.short(database, 10) AS database,
+		haops_internal.short(query, 38) AS query
 	FROM haops.slow_statements;
 COMMENT ON VIEW haops_brief.slow_statements IS 'haops.slow_statements, in short';
+
+CREATE VIEW haops_brief.subscriptions WITH (security_invoker) AS
+	SELECT haops_internal.short(subscription, 30) AS subscription, haops_internal.short(database, 20) AS database,
+		state, apply_errors, sync_errors, last_message_at::timestamp(0) AS last_message_at
+	FROM haops.subscriptions;
+COMMENT ON VIEW haops_brief.subscriptions IS 'haops.subscriptions, in short';
 
 CREATE VIEW haops_brief.table_age WITH (security_invoker) AS
 	SELECT haops_internal.short(schema, 20) AS schema, haops_internal.short("table", 50) AS "table", xid_age, mxid_age,
@@ -197,9 +206,9 @@ CREATE VIEW haops_brief.table_age WITH (security_invoker) AS
 COMMENT ON VIEW haops_brief.table_age IS 'haops.table_age, in short';
 
 CREATE VIEW haops_brief.table_bloat WITH (security_invoker) AS
-	SELECT haops_internal.short(schema, 14) AS schema, haops_internal.short("table", 36) AS "table",
+	SELECT haops_internal.short(schema, 12) AS schema, haops_internal.short("table", 28) AS "table",
 		pg_size_pretty(bytes) AS size, pg_size_pretty(reclaimable_bytes) AS reclaimable, reclaimable_percent AS percent,
-		verdict, haops_internal.short(note, 50) AS note
+		verdict, haops_internal.short(note, 23) AS note
 	FROM haops.table_bloat;
 COMMENT ON VIEW haops_brief.table_bloat IS 'haops.table_bloat, in short';
 

@@ -5,7 +5,14 @@ DO $$
 DECLARE
 	publication pg_catalog.name := (SELECT pg_catalog.min(pubname) FROM pg_catalog.pg_publication WHERE puballtables);
 BEGIN
-	IF publication IS NOT NULL AND pg_catalog.current_setting('haops.published', true) IS DISTINCT FROM 'on' THEN
+	IF publication IS NULL OR pg_catalog.current_setting('haops.published', true) = 'on' THEN
+		RETURN;
+	ELSIF EXISTS (SELECT FROM pg_catalog.pg_depend d JOIN pg_catalog.pg_extension e
+		ON (e.tableoid, e.oid) = (d.refclassid, d.refobjid) WHERE e.extname = 'pg_haops')
+	THEN -- an update: our tables are published already
+		RAISE WARNING 'publication "%" includes the tables of pg_haops, which this update changes', publication
+			USING HINT = 'If its subscribers have the extension, update it there, too.';
+	ELSE
 		RAISE EXCEPTION 'publication "%" would take up the tables of pg_haops, and stop its subscribers', publication
 			USING ERRCODE = 'object_not_in_prerequisite_state', HINT = 'Publish FOR TABLES IN SCHEMA instead. If its '
 				'consumers leave out the schemas haops and haops_internal, first SET haops.published = on.';

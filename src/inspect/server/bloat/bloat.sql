@@ -122,6 +122,7 @@ CREATE VIEW haops_internal.table_bloat AS
 			WHEN e.reclaimable_bytes * 10 >= e.bytes * 3 THEN 'bloated' ELSE 'ok' END) AS v (own),
 		LATERAL (SELECT own IN ('small', 'ok') AND e.toast_bytes >= 1048576
 			AND e.toast_reclaimable_bytes * 10 >= (e.bytes + e.toast_bytes) * 3) AS t (in_toast)
+	WHERE n.nspname NOT IN ('haops', 'haops_internal')
 	ORDER BY e.reclaimable_bytes + coalesce(e.toast_reclaimable_bytes, 0) DESC NULLS LAST;
 COMMENT ON VIEW haops_internal.table_bloat IS 'source of haops.table_bloat';
 GRANT SELECT ON haops_internal.table_bloat TO pg_monitor, haops_operator;
@@ -238,6 +239,7 @@ CREATE VIEW haops.index_bloat AS
 	FROM one o
 	JOIN pg_catalog.pg_namespace n ON n.oid = o.relnamespace
 	JOIN pg_catalog.pg_am a ON a.oid = o.relam
+	WHERE n.nspname NOT IN ('haops', 'haops_internal')
 	ORDER BY reclaimable_bytes DESC NULLS LAST;
 COMMENT ON VIEW haops.index_bloat IS 'estimated bloat of each index; haops.relation_bloat() measures one of them';
 COMMENT ON COLUMN haops.index_bloat.schema IS 'schema of the index';

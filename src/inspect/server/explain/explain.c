@@ -95,8 +95,8 @@ ha_explain_read(int64 queryid, int *count)
 		elog(ERROR, "pg_stat_statements could not be read");
 	if (SPI_processed == 0)
 		ereport(ERROR, errcode(ERRCODE_UNDEFINED_OBJECT), errmsg("no statement has the queryid " INT64_FORMAT, queryid),
-				errhint("See haops.slow_statements. The entry may have been evicted or reset. Statements of other"
-						" roles are visible to members of pg_read_all_stats."));
+				errhint("See haops_brief.slow_statements. The entry may have been evicted or reset. Statements of"
+						" other roles are visible to members of pg_read_all_stats."));
 	*count = (int) SPI_processed;
 	statements = MemoryContextAllocZero(context, sizeof(HaStatement) * SPI_processed);
 	for (int i = 0; i < *count; i++)
