@@ -28,6 +28,8 @@ typedef struct SimTerm
 	int acked;					 /* last record acknowledged under a synchronous rule, -1 = none */
 	uint8_t vote[SIM_HOSTS_MAX]; /* of each host's present life: host + 1 */
 	HaSet voters[SIM_HOSTS_MAX]; /* for each host, in whatever life of theirs */
+	HaId target;				 /* was told to campaign, and no heartbeat was sent since; 0 = nobody */
+	HaPosition handed;			 /* the WAL that it was told of */
 } SimTerm;
 
 /* A value of the configuration that a leader wrote. */
@@ -133,6 +135,7 @@ extern void sim_check_ack(struct SimWorld *w, const struct SimHost *h, const Sim
 extern bool sim_check_electable(struct SimWorld *w, const struct SimHost *x, bool now);
 extern void sim_check_promotion_asked(struct SimWorld *w, const struct SimHost *h);
 extern void sim_check_promoted(struct SimWorld *w, const struct SimHost *h, HaTerm term, int record);
+extern void sim_check_streamed(struct SimWorld *w, const struct SimHost *h, const struct SimHost *from);
 extern void sim_check_received(struct SimWorld *w, const struct SimHost *h, const struct SimHost *from);
 
 /* ---- check_loss.c: what an asynchronous failover may lose ---- */

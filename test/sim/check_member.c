@@ -253,6 +253,40 @@ priority_zero_takes_no_writes(SimWorld *w, const SimHost *h)
 		sim_fail(w, h, "priority_zero_takes_no_writes", "it accepts writes (R18)");
 }
 
+/* The term that this host is handing over, NULL = none. */
+static const SimTerm *
+handing_over(SimWorld *w, const SimHost *h)
+{
+	const SimTerm *t;
+
+	if (w->plan.tainted || !h->running || h->node.role != HA_ROLE_TRANSFERRING || !h->fence.gate.silent)
+		return NULL;
+	t = sim_check_term(w, h, h->node.hard.term);
+	return t->target != 0 ? t : NULL;
+}
+
+void
+sim_check_streamed(SimWorld *w, const SimHost *h, const SimHost *from)
+{
+	const SimTerm *t = handing_over(w, from);
+	const SimHost *target = t != NULL ? sim_host_of(w, &from->durable.config, t->target) : NULL;
+
+	if (target != NULL && target != h && from->pg.slot[target->index].flush < w->wal.record[from->pg.tip].end)
+		sim_fail(w, h, "late_wal_costs_no_vote", "is sent WAL that the target of the switchover may lack (R23)");
+}
+
+static void
+late_wal_costs_no_vote(SimWorld *w, const SimHost *h, const HaMessage *m, const HaEffects *fx)
+{
+	const SimTerm *t = handing_over(w, h);
+
+	if (t == NULL || m->type != HA_MESSAGE_VOTE || m->from != t->target ||
+		ha_position_compare(m->position, t->handed) < 0)
+		return;
+	if (fx->send_count > 0 && fx->send[0].message.refusal == HA_REFUSAL_BEHIND)
+		sim_fail(w, h, "late_wal_costs_no_vote", "refuses the target, which holds all that was handed over (R23)");
+}
+
 void
 sim_check_step(SimWorld *w, SimHost *h, const HaEvent *event, const HaEffects *fx, SimBefore *before)
 {
@@ -262,6 +296,8 @@ sim_check_step(SimWorld *w, SimHost *h, const HaEvent *event, const HaEffects *f
 		return;
 	learned(h, event, before);
 	sim_check_loss_step(w, h, event, fx);
+	if (event->kind == HA_EVENT_MESSAGE)
+		late_wal_costs_no_vote(w, h, event->message, fx);
 	if (node->hard.term < before->term || ha_version_compare(node->hard.config.version, before->version) < 0)
 		sim_fail(w, h, "nothing_goes_back", "term or configuration went back in a running member");
 	if (!fx->persist && !same_hard(&node->hard, &h->durable))
@@ -334,7 +370,15 @@ sim_check_sent(SimWorld *w, const SimHost *h, const HaSend *send)
 	if (!proposal)
 		w->check.term_told[h->index] = m->term > w->check.term_told[h->index] ? m->term : w->check.term_told[h->index];
 	if (m->type == HA_MESSAGE_HEARTBEAT)
+	{
 		one_leader_per_term(w, h);
+		sim_check_term(w, h, m->term)->target = 0;
+	}
+	else if (m->type == HA_MESSAGE_TIMEOUT_NOW)
+	{
+		sim_check_term(w, h, m->term)->target = ha_set_first(send->to);
+		sim_check_term(w, h, m->term)->handed = m->position;
+	}
 	else if (m->type == HA_MESSAGE_VOTE_R && m->refusal == HA_REFUSAL_NONE)
 		voted(w, h, sim_host_at(w, &h->node.hard.config, ha_set_first(send->to)), m->term);
 	else if (m->type == HA_MESSAGE_VOTE)

@@ -190,8 +190,11 @@ void
 sim_fence_publish_gate(SimWorld *w, SimHost *h, const HaGate *gate)
 {
 	bool stalled = w->now < h->fence.stall_until;
+	bool held_back = h->fence.gate.successor != 0;
 
 	h->fence.gate = *gate;
+	if (held_back)
+		sim_stream_push(w, h);
 	h->fence.seq++;
 	if (gate->open)
 		sim_check_gate(w, h);

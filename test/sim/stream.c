@@ -118,6 +118,16 @@ sim_stream_break(SimWorld *w, SimHost *h)
 
 /* ---- WAL on its way ---- */
 
+/* R23: while the gate names a successor, other members get only WAL that it has reported. */
+static bool
+held_back(SimWorld *w, const SimHost *h, const SimHost *up)
+{
+	HaId id = up->fence.gate.successor;
+	const SimHost *successor = id != 0 ? sim_host_of(w, &up->durable.config, id) : NULL;
+
+	return successor != NULL && successor != h && up->pg.slot[successor->index].flush < w->wal.record[up->pg.tip].end;
+}
+
 /* Asks for what comes next, or waits for more. */
 static void
 fetch(SimWorld *w, SimHost *h)
@@ -127,8 +137,9 @@ fetch(SimWorld *w, SimHost *h)
 	SimUs from = up->halted_until > w->now ? up->halted_until : w->now;
 
 	s->state = SIM_STREAM_IDLE;
-	if (w->wal.record[up->pg.tip].end <= w->wal.record[h->pg.tip].end)
+	if (w->wal.record[up->pg.tip].end <= w->wal.record[h->pg.tip].end || held_back(w, h, up))
 		return;
+	sim_check_streamed(w, h, up);
 	s->state = SIM_STREAM_BUSY;
 	s->target = up->pg.tip;
 	sim_timer_set(h, SIM_TIMER_STREAM, from + sim_between(w, w->net.delay_min, w->net.delay_max));
@@ -294,5 +305,7 @@ sim_stream_report(SimWorld *w, SimHost *h, uint32_t from, uint32_t conn, HaLsn l
 		return;
 	if (lsn > slot->flush)
 		slot->flush = lsn;
+	if (h->fence.gate.successor != 0)
+		sim_stream_push(w, h);
 	sim_fence_progress(w, h);
 }

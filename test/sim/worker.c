@@ -112,6 +112,9 @@ sim_worker_effects_rest(SimWorld *w, SimHost *h, const HaEffects *fx)
 	{
 		sim_check_sent(w, h, &fx->send[i]);
 		sim_net_send(w, h, &fx->send[i]);
+		/* Now and then a background process writes WAL just after the transfer. */
+		if (fx->send[i].message.type == HA_MESSAGE_TIMEOUT_NOW && h->pg.state == SIM_PG_PRIMARY && w->now % 4 == 0)
+			sim_pg_write(w, h);
 	}
 	take_notes(w, h, fx);
 	act(w, h, fx);

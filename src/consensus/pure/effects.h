@@ -26,6 +26,7 @@ typedef struct HaGate
 	HaTerm term;
 	bool open;			 /* this member is the leader and accepts writes while its lease runs */
 	bool silent;		 /* it hands the leadership over: no session may go on, because any may write WAL */
+	HaId successor;		 /* while silent: other members get only WAL that this one holds; 0 = no such limit */
 	uint32_t rule_count; /* 1, or 2 while the synchronous rule changes: a commit must satisfy all */
 	HaSyncRule rule[2];
 	HaSet joined; /* members that hold this term's WAL: only their replication slots count */

@@ -49,6 +49,8 @@ ha_invariant_violated(const HaNode *node, bool persist)
 		return "only a leader that has opened has a lease";
 	if (node->gate.open && node->role != HA_ROLE_LEADER)
 		return "only a leader that has opened has an open gate";
+	if (node->gate.successor != 0 && leads && node->role != HA_ROLE_TRANSFERRING)
+		return "a leader holds WAL back only during a switchover";
 	if ((node->phase != HA_PHASE_NONE) != (node->role == HA_ROLE_CANDIDATE))
 		return "only a candidate campaigns";
 	if (node->role == HA_ROLE_HELD)

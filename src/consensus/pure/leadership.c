@@ -50,6 +50,7 @@ ha_leadership_begin(HaNode *node, HaEffects *fx)
 		node->hard.config.tli_max++;
 	node->gate.term = node->hard.term;
 	node->gate.open = node->gate.silent = false;
+	node->gate.successor = 0;
 	node->gate.rule_count = 1;
 	node->gate.rule[0] = node->hard.config.rule;
 	node->gate.joined = 0;

@@ -88,6 +88,7 @@ take_back(HaNode *node, HaEffects *fx)
 	node->lull_us = 0; /* no heartbeats were sent meanwhile */
 	node->gate.open = node->opened;
 	node->gate.silent = false;
+	node->gate.successor = 0;
 	ha_node_publish_gate(node, fx);
 }
 
@@ -125,6 +126,7 @@ ha_transfer_resign(HaNode *node, HaEffects *fx, HaResignReason reason)
 	{
 		/* Closing an open gate makes a new generation, which tells when the last commit of the old one has ended. */
 		node->gate.open = true;
+		node->gate.successor = 0; /* any member may be elected now */
 		ha_leadership_end(node, fx, HA_TRIGGER_RESIGN);
 		return;
 	}
@@ -148,6 +150,7 @@ hand_over(HaNode *node, HaEffects *fx)
 	if (!node->gate.silent)
 	{
 		node->gate.silent = true;
+		node->gate.successor = node->target;
 		node->transfer_lsn = 0;
 		node->role_until_us = node->now.boot_us + TRANSFER_TIMEOUT_US;
 		ha_node_publish_gate(node, fx);

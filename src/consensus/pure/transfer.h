@@ -4,7 +4,8 @@
  *	R23	In a switchover the leader closes its lease, waits for the commits in flight, and waits until the target
  *		holds all WAL. Then it ends all sessions, so that nothing writes WAL any more, waits for the target once
  *		more, and only then tells it to campaign. If it gives up, it needs answers to a new round before it
- *		acknowledges again.
+ *		acknowledges again. WAL that it still writes costs the target no vote: other standbys get only what the target
+ *		holds, and the leader asks of the target only the WAL that it waited for.
  *
  * The message to the target contains a token, which lets a voter vote before its election timeout ends, unless it has
  * answered a later round.

@@ -9,12 +9,18 @@
 #include "consensus/pure/loss_bound.h"
 #include "consensus/pure/round.h"
 
+/* The target was told to campaign, and that was not taken back: no commit is acknowledged any more. */
+static bool
+handed_over(const HaNode *node)
+{
+	return node->role == HA_ROLE_TRANSFERRING && node->transfer_sent;
+}
+
 /* Is it too early to vote: during the vote lockout, its own lease, or the election timeout after a heartbeat? */
 static HaRefusal
 bound_by_time(const HaNode *node, const HaMessage *m)
 {
-	bool handed_over = node->role == HA_ROLE_TRANSFERRING && node->transfer_sent; /* no answer leaves any more */
-	bool own_lease = ha_role_leads(node->role) && !handed_over && node->now.boot_us < ha_round_lease(node);
+	bool own_lease = ha_role_leads(node->role) && !handed_over(node) && node->now.boot_us < ha_round_lease(node);
 
 	if (!ha_until_over(node->lockout_until, node->now))
 		return HA_REFUSAL_LOCKOUT;
@@ -114,12 +120,20 @@ same_tail(const HaNode *node, const HaMessage *m)
 		ha_position_compare(ha_message_received(m), ha_node_position(node)) >= 0;
 }
 
+/* R23: the candidate is the target, and holds all WAL that was handed over. Later WAL has no acknowledged commit. */
+static bool
+takes_over(const HaNode *node, const HaMessage *m)
+{
+	return handed_over(node) && m->from == node->target &&
+		ha_position_compare(m->position, (HaPosition){node->hard.term, node->transfer_lsn}) >= 0;
+}
+
 /* Does the candidate hold less WAL than this member (R12)? A witness has none to compare. */
 static bool
 behind(const HaNode *node, const HaMessage *m)
 {
 	return ha_node_is_data(node) && ha_position_compare(m->position, ha_node_binding_position(node)) < 0 &&
-		!incomplete(node) && !gives_way(node, m) && !same_tail(node, m);
+		!incomplete(node) && !gives_way(node, m) && !same_tail(node, m) && !takes_over(node, m);
 }
 
 /*

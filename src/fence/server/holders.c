@@ -64,6 +64,8 @@ ha_holders_count(void)
 	return count;
 }
 
+void (*ha_holders_admit_callback)(void);
+
 bool
 ha_holders_admit(const HaUuid *incarnation, bool copies)
 {
@@ -75,6 +77,8 @@ ha_holders_admit(const HaUuid *incarnation, bool copies)
 	before_shmem_exit(sender_gone, UInt32GetDatum(id));
 	pg_atomic_write_u64(&ha_fence_shmem->sender[id],
 						sender_word(&owners.owner[id], MyProcPid) | (copies ? SENDS_COPY : 0));
+	if (!copies)
+		ha_holders_admit_callback();
 	return true;
 }
 
@@ -275,6 +279,18 @@ ha_holders_all_successors(const HaGateView *view, HaLsn lsn)
 	HaSet heirs = heirs_of(view);
 
 	return holders(heirs & view->gate.joined, lsn) == heirs;
+}
+
+bool
+ha_holders_successor_lacks(HaLsn lsn)
+{
+	HaGateView view;
+
+	if (!ha_gate_read(&view) || view.gate.successor == 0 || ha_holders_is_sender(view.gate.successor, MyProcPid))
+		return false;
+
+	/* It holds all acknowledged commits, also when its WAL sender is gone. */
+	return lsn > ha_gate_commit_lsn() && holders(ha_set_of(view.gate.successor), lsn) == 0;
 }
 
 bool

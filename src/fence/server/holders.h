@@ -37,6 +37,9 @@ extern bool ha_holders_keep(const HaGateView *view, HaLsn lsn);
 /* Has every other member that may lead flushed the WAL up to lsn? One that is down or cut off has not. */
 extern bool ha_holders_all_successors(const HaGateView *view, HaLsn lsn);
 
+/* R23: must this WAL sender hold back the WAL up to lsn, because the target of a switchover does not have it? */
+extern bool ha_holders_successor_lacks(HaLsn lsn);
+
 /* The members with data, this one too; 0 = not known yet. */
 extern int ha_holders_count(void);
 
@@ -47,6 +50,9 @@ extern int ha_holders_count(void);
  * quorum. False when no data member of the configuration has this incarnation.
  */
 extern bool ha_holders_admit(const HaUuid *incarnation, bool copies);
+
+/* Called in each admitted walsender that serves a standby, not a copy. Set in _PG_init. */
+extern void (*ha_holders_admit_callback)(void);
 
 /* Is that the process which was let in last for the member, and for its present life? */
 extern bool ha_holders_is_sender(HaId id, pid_t pid);

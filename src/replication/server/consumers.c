@@ -17,6 +17,7 @@
 #include "replication/server/slot_record.h"
 
 #define POLL_MS_MAX 16
+#define SUCCESSOR_WAIT_MS 2000 /* by then a switchover has succeeded or was taken back (transfer.c) */
 
 static void (*decode_usually[RM_N_BUILTIN_IDS])(LogicalDecodingContext *context, XLogRecordBuffer *buffer);
 
@@ -90,9 +91,12 @@ decode(LogicalDecodingContext *context, XLogRecordBuffer *buffer)
 		ReorderBufferProcessXid(context->reorder, XLogRecGetXid(buffer->record), buffer->origptr);
 }
 
+static void begin_member(void);
+
 void
 ha_consumers_install(void)
 {
+	ha_holders_admit_callback = begin_member;
 	for (int kind = 0; kind < RM_N_BUILTIN_IDS; kind++)
 	{
 		decode_usually[kind] = RmgrTable[kind].rm_decode;
@@ -107,29 +111,69 @@ ha_consumers_install(void)
 static const PQcommMethods *usual;
 static PQcommMethods waiting;
 
-static void
-put_when_safe(char type, const char *text, size_t length)
+/* Where the WAL in a message ends; invalid if it carries none. */
+static XLogRecPtr
+wal_end(char type, const char *text, size_t length)
 {
 	uint64 start;
 
+	if (type != 'd' || length <= XLOG_DATA_HEAD_BYTES || text[0] != 'w')
+		return InvalidXLogRecPtr;
+	memcpy(&start, text + 1, sizeof(start));
+	return pg_ntoh64(start) + length - XLOG_DATA_HEAD_BYTES;
+}
+
+static void
+put_when_safe(char type, const char *text, size_t length)
+{
+	XLogRecPtr end = wal_end(type, text, length);
+
 	if (RecoveryInProgress())
 		refuse_copy();
-	else if (type == 'd' && length > XLOG_DATA_HEAD_BYTES && text[0] == 'w' && MyReplicationSlot != NULL &&
-			 ha_slot_record_copies(MyReplicationSlot))
+	else if (end != InvalidXLogRecPtr && MyReplicationSlot != NULL && ha_slot_record_copies(MyReplicationSlot))
+		(void) await_standbys(end);
+	usual->putmessage_noblock(type, text, length);
+}
+
+static void
+put_after_successor(char type, const char *text, size_t length)
+{
+	XLogRecPtr end = wal_end(type, text, length);
+
+	for (int waited_ms = 0; end != InvalidXLogRecPtr && ha_holders_successor_lacks(end); waited_ms++)
 	{
-		memcpy(&start, text + 1, sizeof(start));
-		(void) await_standbys(pg_ntoh64(start) + length - XLOG_DATA_HEAD_BYTES);
+		if (waited_ms >= SUCCESSOR_WAIT_MS)
+			ereport(FATAL,
+					(errcode(ERRCODE_CANNOT_CONNECT_NOW),
+					 errmsg("this server hands the leadership over to another member")));
+
+		/* The latch is left to the sender's own loop. After the postmaster's death any member may be elected. */
+		if (WaitLatch(NULL, WL_TIMEOUT | WL_POSTMASTER_DEATH, 1, PG_WAIT_EXTENSION) & WL_POSTMASTER_DEATH)
+			break;
+		CHECK_FOR_INTERRUPTS();
 	}
 	usual->putmessage_noblock(type, text, length);
+}
+
+static void
+intercept(void (*put)(char type, const char *text, size_t length))
+{
+	usual = PqCommMethods;
+	waiting = *usual;
+	waiting.putmessage_noblock = put;
+	PqCommMethods = &waiting;
 }
 
 void
 ha_consumers_begin_physical(void)
 {
-	usual = PqCommMethods;
-	waiting = *usual;
-	waiting.putmessage_noblock = put_when_safe;
-	PqCommMethods = &waiting;
+	intercept(put_when_safe);
+}
+
+static void
+begin_member(void)
+{
+	intercept(put_after_successor);
 }
 
 /* ---- Without the lease ---- */

@@ -6,6 +6,9 @@
  * So each record waits for the standbys (ha_holders_keep()), and needs the lease (R39), in a replication connection
  * and in a function of SQL alike. So does the WAL for a physical slot that follows the leader: pg_receivewal can't go
  * on when it is a segment beyond the fork. 034_slots_follow.pl watches both.
+ *
+ * R23: at the end of a switchover the other standbys get only WAL that the target holds. With more, they would refuse
+ * it their votes, or need a rewind.
  */
 #ifndef HA_REPLICATION_SERVER_CONSUMERS_H
 #define HA_REPLICATION_SERVER_CONSUMERS_H

@@ -151,6 +151,44 @@ a_switchover_waits_for_its_own_drain(void **state)
 	assert_true(leader.transfer_sent);
 }
 
+/* What a copy of the leader answers when the other member asks for its vote. */
+static HaRefusal
+vote_at(HaLsn lsn)
+{
+	HaNode node = leader;
+	HaMessage m = answer_of_other();
+	HaEffects fx;
+
+	m.type = HA_MESSAGE_VOTE;
+	m.token = (HaToken){m.term, m.round_us};
+	m.term++;
+	m.position.lsn = lsn;
+	ha_step(&node, &(HaEvent){.kind = HA_EVENT_MESSAGE, .now = node.now, .message = &m}, &fx);
+	assert_true(fx.send_count > 0 && fx.send[0].message.type == HA_MESSAGE_VOTE_R);
+	return fx.send[0].message.refusal;
+}
+
+/* R23: WAL written after the transfer counts again only when that is taken back. */
+static void
+late_wal_costs_the_target_no_vote(void **state)
+{
+	HaPg pg = leader.pg;
+	HaLsn handed = leader.peer[other].position.lsn;
+
+	a_switchover_waits_for_its_own_drain(state);
+	pg.flush_lsn = handed + 56;
+	(void) step((HaEvent){.kind = HA_EVENT_PG, .pg = &pg});
+	assert_int_equal(leader.gate.successor, other);
+	assert_int_equal(vote_at(handed), HA_REFUSAL_NONE);
+	assert_int_equal(vote_at(handed - 1), HA_REFUSAL_BEHIND);
+
+	leader.now.boot_us = leader.role_until_us + ha_node_timeout_us(&leader);
+	(void) step((HaEvent){.kind = HA_EVENT_TICK});
+	assert_int_equal(leader.role, HA_ROLE_LEADER);
+	assert_int_equal(leader.gate.successor, 0);
+	assert_int_equal(vote_at(handed), HA_REFUSAL_BEHIND);
+}
+
 /* R17: a server that lacks WAL which it claimed in its election does not lead. */
 static void
 a_promotion_with_a_gap_does_not_lead(void **state)
@@ -359,6 +397,7 @@ main(void)
 		cmocka_unit_test_setup_teardown(a_learner_votes_when_it_has_the_wal, setup, teardown),
 		cmocka_unit_test_setup_teardown(a_rewind_waits_for_the_checkpoint, setup, teardown),
 		cmocka_unit_test_setup_teardown(a_switchover_waits_for_its_own_drain, setup, teardown),
+		cmocka_unit_test_setup_teardown(late_wal_costs_the_target_no_vote, setup, teardown),
 		cmocka_unit_test_setup_teardown(a_promotion_with_a_gap_does_not_lead, setup, teardown),
 		cmocka_unit_test_setup_teardown(a_promotion_that_does_not_begin_fails_soon, setup, teardown),
 		cmocka_unit_test_setup_teardown(a_new_member_supports_no_earlier_leader, setup, teardown),
