@@ -163,6 +163,11 @@ ha_api_preview_alert(PG_FUNCTION_ARGS)
 							 rule->owner));
 		return (Datum) 0;
 	}
+	if (rule->databases.count > 0 && !ha_rule_covers(rule, get_database_name(MyDatabaseId)))
+	{
+		put_nothing(fcinfo, "it runs only in other databases: see haops.alerts and haops.alert_evaluation");
+		return (Datum) 0;
+	}
 	ha_rule_evaluate(rule, &plan, &outcome);
 	if (plan != NULL)
 		SPI_freeplan(plan);
@@ -174,7 +179,7 @@ ha_api_preview_alert(PG_FUNCTION_ARGS)
 						outcome.why != NULL ? psprintf("it finds nothing; %s", outcome.why) :
 											  "it finds nothing");
 	if (rule->identified_by.word == NULL && outcome.count > 0 &&
-		outcome.finding[0].label_count > (uint32) rule->label_count)
+		outcome.finding[0].label_count > (uint32) rule->label_count + (rule->databases.count > 0))
 		ereport(WARNING,
 				(errmsg("all columns of \"%s\" identify its alerts: one whose text changes begins another alert", name),
 				 errhint("List only the stable labels in identified_by.")));

@@ -34,6 +34,10 @@ CREATE TABLE haops.alert_rule (
 	owner_id oid,
 	is_default boolean NOT NULL DEFAULT false,
 	changed_at timestamptz CHECK (changed_at BETWEEN '1970-01-01' AND '9999-01-01'),
+	databases text[] CONSTRAINT databases_are_1_to_100_patterns
+		CHECK (cardinality(databases) BETWEEN 1 AND 100 AND octet_length(databases::text) <= 8192
+			AND array_position(databases, NULL) IS NULL),
+	CONSTRAINT only_the_leader_evaluates_other_databases CHECK (databases IS NULL OR evaluate_on = 'leader'),
 	CONSTRAINT texts_and_lists_have_16_kb_in_all CHECK (octet_length(summary) + octet_length(description)
 		+ octet_length(remedy) + coalesce(octet_length(summary_zh), 0) + coalesce(octet_length(description_zh), 0)
 		+ octet_length(concat(labels, identified_by, channels, inhibited_by, equal_labels)) <= 16384),
@@ -88,6 +92,9 @@ COMMENT ON COLUMN haops.alert_rule.owner_id IS
 'the role that had this name when the rule was written; a later role of the same name does not own it';
 COMMENT ON COLUMN haops.alert_rule.is_default IS 'true: the rule came with pg_haops';
 COMMENT ON COLUMN haops.alert_rule.changed_at IS 'when a user changed it last; NULL: never';
+COMMENT ON COLUMN haops.alert_rule.databases IS
+'the watched databases in which the query runs: {*} for all, or names with * and ?; a leading ! excludes; its alerts get
+the label database; NULL: only pg_haops.database';
 
 CREATE FUNCTION haops_internal.alert_rule_check(query text, has_threshold boolean, identified_by text[]) RETURNS void
 LANGUAGE c VOLATILE PARALLEL UNSAFE
@@ -113,6 +120,7 @@ AS $$
 	FROM regexp_matches(replace(concat_ws(' ', r.summary, r.description, r.summary_zh, r.description_zh, r.remedy),
 		'{{', ''), '\{(\w+)\}', 'g') m
 	WHERE m[1] NOT IN ('value', 'node', 'rule') AND NOT r.labels ? m[1]
+		AND (m[1] <> 'database' OR r.databases IS NULL)
 		AND r.query !~* ('\m' || replace(m[1], 'exported_node', 'node') || '\M')
 		AND r.query !~* '(select|distinct|[,.])\s*[*]|\m(table|values)\M'
 	UNION ALL
@@ -124,6 +132,7 @@ AS $$
 	UNION ALL
 	SELECT format('equal_labels names "%s", which is no label of this rule, and does not narrow the inhibition', label)
 	FROM unnest(r.equal_labels) label WHERE label NOT IN ('node', 'severity') AND NOT r.labels ? label
+		AND (label <> 'database' OR r.databases IS NULL)
 		AND strpos(lower(r.query), lower(label)) = 0 AND r.query !~* '(select|distinct|[,.])\s*[*]|\mtable\M'
 	UNION ALL
 	SELECT 'a label does not set the severity: the column severity does' WHERE r.labels ? 'severity'
@@ -149,6 +158,9 @@ AS $$
 DECLARE
 	may_give boolean := (SELECT r.rolsuper FROM pg_roles r WHERE r.rolname = current_user);
 	restored boolean := TG_OP = 'INSERT' AND NEW.changed_at IS NOT NULL;
+	-- In another database the same text reads other data.
+	same_query boolean := TG_OP = 'UPDATE' AND NEW.query = OLD.query
+		AND (NEW.databases IS NOT DISTINCT FROM OLD.databases OR OLD.databases = '{*}');
 	doubt pg_catalog.text;
 BEGIN
 	IF TG_OP = 'UPDATE' AND NEW IS NOT DISTINCT FROM OLD THEN
@@ -159,7 +171,7 @@ BEGIN
 	END IF;
 	IF NOT may_give THEN
 		NEW.is_default := TG_OP = 'UPDATE' AND OLD.is_default;
-		NEW.owner := CASE WHEN TG_OP = 'UPDATE' AND NEW.query = OLD.query THEN OLD.owner ELSE current_user END;
+		NEW.owner := CASE WHEN same_query THEN OLD.owner ELSE current_user END;
 		IF NEW.owner = current_user AND NOT pg_has_role('haops_alerts', 'USAGE') THEN
 			RAISE EXCEPTION 'only members of haops_alerts can write the query of a rule'
 				USING ERRCODE = 'insufficient_privilege', HINT = 'You can change the other columns.';
@@ -207,10 +219,16 @@ BEGIN
 		BEGIN
 			PERFORM haops_internal.alert_rule_check(NEW.query, NEW.comparison IS NOT NULL, NEW.identified_by);
 		EXCEPTION WHEN OTHERS THEN -- one rule whose table is gone must not cost a restore all the others
-			IF NOT (may_give AND restored) THEN
+			IF SQLSTATE IN ('3F000', '42P01', '42703', '42704', '42883') AND ( -- undefined here, where it does not run
+				SELECT NOT (bool_and(fits) FILTER (WHERE p ^@ '!') AND bool_or(fits) FILTER (WHERE NOT p ^@ '!'))
+				FROM unnest(NEW.databases) p, haops_internal.silence_fits(p, current_database()) fits)
+			THEN
+				RAISE NOTICE 'the query is checked when it first runs in its databases: see haops.alert_evaluation';
+			ELSIF may_give AND restored THEN
+				RAISE WARNING 'the rule % can''t be evaluated: %', NEW.name, SQLERRM;
+			ELSE
 				RAISE;
 			END IF;
-			RAISE WARNING 'the rule % can''t be evaluated: %', NEW.name, SQLERRM;
 		END;
 	END IF;
 	PERFORM haops_internal.alert_template_check(NEW.summary), haops_internal.alert_template_check(NEW.description),
@@ -255,7 +273,9 @@ CREATE TABLE haops_internal.alert (
 	suppressed_by text,
 	definition text,
 	reason text,
-	summary_zh text);
+	summary_zh text,
+	summary_en text,
+	worst jsonb);
 CREATE INDEX alert_present ON haops_internal.alert (rule) WHERE ended_at IS NULL;
 CREATE INDEX alert_past ON haops_internal.alert (ended_at) WHERE ended_at IS NOT NULL;
 COMMENT ON TABLE haops_internal.alert IS
@@ -281,6 +301,9 @@ COMMENT ON COLUMN haops_internal.alert.transition IS 'number of its last notific
 COMMENT ON COLUMN haops_internal.alert.value IS 'last measured value';
 COMMENT ON COLUMN haops_internal.alert.summary IS 'with labels and value filled in';
 COMMENT ON COLUMN haops_internal.alert.summary_zh IS 'the same in Chinese, for reports';
+COMMENT ON COLUMN haops_internal.alert.summary_en IS 'the same in English, whatever pg_haops.language is';
+COMMENT ON COLUMN haops_internal.alert.worst IS
+'severity, value, labels, summary and summary_zh at its worst; NULL: the present ones';
 COMMENT ON COLUMN haops_internal.alert.description IS 'with labels and value filled in';
 COMMENT ON COLUMN haops_internal.alert.suppressed_by IS
 'the silence, or the alert that inhibits it; NULL: it is not suppressed';
@@ -380,9 +403,11 @@ COMMENT ON COLUMN haops.alerts.note IS 'a warning if this server has no channel'
 COMMENT ON COLUMN haops.alerts.alert_id IS 'as in haops.alert_notification';
 
 CREATE VIEW haops.alert_history AS
-	SELECT e.alert_id, e.rule, e.severity, e.summary, e.labels, e.value, e.starts_at, e.fired_at, e.ended_at,
+	SELECT e.alert_id, e.rule, coalesce(e.worst ->> 'severity', e.severity) AS severity,
+		coalesce(e.worst ->> 'summary', e.summary) AS summary, coalesce(e.worst -> 'labels', e.labels) AS labels,
+		coalesce(e.worst ->> 'value', e.value) AS value, e.starts_at, e.fired_at, e.ended_at,
 		coalesce(e.ended_at, pg_catalog.clock_timestamp()) - e.starts_at AS lasted,
-		e.reason, d.notifications, d.sent, d.last_sent_at
+		e.reason, d.notifications, d.sent, d.last_sent_at, e.severity AS last_severity, e.value AS last_value
 	FROM haops_internal.alert e
 	CROSS JOIN LATERAL (
 		SELECT pg_catalog.count(*) FILTER (WHERE d.state <> 'merged') AS notifications,
@@ -393,10 +418,10 @@ CREATE VIEW haops.alert_history AS
 COMMENT ON VIEW haops.alert_history IS 'alerts that fired during the last pg_haops.sample_retention';
 COMMENT ON COLUMN haops.alert_history.alert_id IS 'as in haops.alert_notification';
 COMMENT ON COLUMN haops.alert_history.rule IS 'name of the rule';
-COMMENT ON COLUMN haops.alert_history.severity IS 'info, warning or critical';
-COMMENT ON COLUMN haops.alert_history.summary IS 'first line of its notifications';
-COMMENT ON COLUMN haops.alert_history.labels IS 'name: value';
-COMMENT ON COLUMN haops.alert_history.value IS 'last measured value';
+COMMENT ON COLUMN haops.alert_history.severity IS 'worst severity: info, warning or critical';
+COMMENT ON COLUMN haops.alert_history.summary IS 'its summary at the worst value';
+COMMENT ON COLUMN haops.alert_history.labels IS 'its labels at the worst value';
+COMMENT ON COLUMN haops.alert_history.value IS 'worst measured value';
 COMMENT ON COLUMN haops.alert_history.starts_at IS 'when the condition began to hold';
 COMMENT ON COLUMN haops.alert_history.fired_at IS 'when it began to fire';
 COMMENT ON COLUMN haops.alert_history.ended_at IS 'NULL: it has not ended';
@@ -405,6 +430,8 @@ COMMENT ON COLUMN haops.alert_history.reason IS 'why the alert ended although it
 COMMENT ON COLUMN haops.alert_history.notifications IS 'its notifications, one for each channel';
 COMMENT ON COLUMN haops.alert_history.sent IS 'notifications that the receivers confirmed';
 COMMENT ON COLUMN haops.alert_history.last_sent_at IS 'when the last one was confirmed';
+COMMENT ON COLUMN haops.alert_history.last_severity IS 'severity when the condition last held';
+COMMENT ON COLUMN haops.alert_history.last_value IS 'value when the condition last held';
 
 CREATE FUNCTION haops_internal.rule_traits(
 	OUT rule text, OUT "check" text, OUT one_database boolean, OUT covers_event boolean) RETURNS SETOF record

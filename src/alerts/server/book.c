@@ -13,6 +13,7 @@
 #include "common/hashfn.h"
 #include "notify/server/guc_sender.h"
 #include "notify/server/shmem.h"
+#include "runtime/server/guc_monitor.h"
 #include "runtime/server/shmem.h"
 #include "utils/builtins.h"
 #include "utils/json.h"
@@ -262,6 +263,9 @@ take_finding(HaAlertEntry *entry, const HaResult *result, HaFinding finding, con
 	entry->changed |= ha_book_replace(entry, &entry->summary,
 									  ha_finding_words(rule, &finding, leader, rule->summary[language], language,
 													   HA_FINDING_SIZE(summary)));
+	entry->changed |= ha_book_replace(entry, &entry->summary_en,
+									  ha_finding_words(rule, &finding, leader, rule->summary[HA_LANGUAGE_EN],
+													   HA_LANGUAGE_EN, HA_FINDING_SIZE(summary)));
 	entry->changed |= ha_book_replace(entry, &entry->summary_zh,
 									  ha_finding_words(rule, &finding, leader, rule->summary[HA_LANGUAGE_ZH],
 													   HA_LANGUAGE_ZH, HA_FINDING_SIZE(summary)));
@@ -274,7 +278,8 @@ static void
 note_finding(const HaResult *result, const HaFinding *finding, const HaStatus *status)
 {
 	static const uint8 no_cluster[16] = {0}; /* an alert stays the same when its server begins a cluster */
-	HaLabelText identity = {psprintf(UINT64_FORMAT, finding->key), result->node != NULL ? result->node : ""};
+	const char *place = result->node != NULL ? result->node : result->database;
+	HaLabelText identity = {psprintf(UINT64_FORMAT, finding->key), place != NULL ? place : ""};
 	uint64 fingerprint = ha_alert_fingerprint(no_cluster, result->rule->name, &identity, 1);
 	HaAlertEntry *entry = hash_search(book, &fingerprint, HASH_FIND, NULL);
 	HaSeen seen = seen_of(finding, entry);
@@ -304,6 +309,23 @@ ha_book_label(const HaAlertEntry *entry, const char *name)
 	return "";
 }
 
+const char *
+ha_book_database(const HaAlertEntry *entry, const HaRule *rule)
+{
+	const char *label = rule->databases.count > 0 ? ha_book_label(entry, "database") : "";
+
+	return label[0] != '\0' && strcmp(label, ha_guc_database) != 0 ? label : NULL;
+}
+
+static bool
+has_same_database(const HaResult *result, const HaAlertEntry *entry)
+{
+	const char *database = ha_book_database(entry, result->rule);
+
+	return database == NULL || result->database == NULL ? database == result->database :
+														  strcmp(database, result->database) == 0;
+}
+
 /* The result that covers the alert; NULL when it was not evaluated in this round. */
 static const HaResult *
 result_for(List *results, const HaAlertEntry *entry)
@@ -314,7 +336,7 @@ result_for(List *results, const HaAlertEntry *entry)
 	{
 		const HaResult *result = lfirst(cell);
 
-		if (strcmp(result->rule->name, entry->rule) == 0 &&
+		if (strcmp(result->rule->name, entry->rule) == 0 && has_same_database(result, entry) &&
 			(result->node == NULL || strcmp(result->node, ha_book_label(entry, "node")) == 0))
 			return result;
 	}
@@ -363,6 +385,8 @@ static const char *const reasons[][HA_LANGUAGE_COUNT] = {
 	[HA_END_RULE_CHANGED] = {"its rule was changed", "规则已修改"},
 	[HA_END_NODE_GONE] = {"its node has left, or the rule does not apply there any more",
 						  "节点已离开，或规则不再适用于该节点"},
+	[HA_END_DATABASE_GONE] = {"its database was dropped or renamed, or is no longer watched",
+							  "数据库已删除、改名或不再受监控"},
 	[HA_END_LEADER_GONE] = {"another member leads, and does not make up for it", "主库已更换，新主库不会补做"},
 	[HA_END_STANDBY_GONE] = {"that standby is not connected to the leader any more", "该备库已不再连接主库"},
 	[HA_END_CHANNEL_GONE] = {"the file of that channel is gone", "该通道的配置文件已不存在"},
@@ -452,6 +476,7 @@ ha_book_page_alert(HaBookPage *page, const HaAlertEntry *entry, int64 ended_us, 
 	ha_book_json(json, "state", ha_alert_state_name(entry->alert.state, false));
 	ha_book_json(json, "value", entry->finding.value);
 	ha_book_json(json, "summary", entry->summary);
+	ha_book_json(json, "summary_en", entry->summary_en);
 	ha_book_json(json, "summary_zh", entry->summary_zh);
 	ha_book_json(json, "description", entry->description);
 	ha_book_json(json, "suppressed_by", entry->suppressed);

@@ -18,15 +18,6 @@
 
 #define HA_BOOK_ALERTS_MAX 20000
 
-/* The result of a rule on one node; node NULL: on the leader, and the alerts have no label "node". */
-typedef struct HaResult
-{
-	const HaRule *rule;
-	const char *node;
-	HaOutcome outcome;
-	bool answered; /* the node has reported on this rule */
-} HaResult;
-
 typedef struct HaAlertEntry
 {
 	uint64 fingerprint;	  /* the key */
@@ -44,7 +35,8 @@ typedef struct HaAlertEntry
 	uint32 causes;			  /* how often that has changed */
 	HaFinding finding;		  /* the last one that was an alert, with the label node */
 	char *value_now;		  /* of a row that is none any more; NULL = there is no such row */
-	char *summary_zh;		  /* NULL until this worker has evaluated it */
+	char *summary_en;
+	char *summary_zh;		  /* both NULL until this worker has evaluated it */
 	char *summary;			  /* in pg_haops.language */
 	char *description;
 	char *suppressed;
@@ -85,6 +77,9 @@ extern void ha_book_leave(HaAlertEntry *entry);
 /* "" when it has no such label. */
 extern const char *ha_book_label(const HaAlertEntry *entry, const char *name);
 
+/* The database in which the rule found it; NULL: pg_haops.database. */
+extern const char *ha_book_database(const HaAlertEntry *entry, const HaRule *rule);
+
 /* Replaces a text of the entry; false when it is the same. Either may be NULL. */
 extern bool ha_book_replace(HaAlertEntry *entry, char **text, const char *with);
 
@@ -94,6 +89,7 @@ typedef enum HaEndReason
 	HA_END_RULE_GONE,
 	HA_END_RULE_CHANGED,
 	HA_END_NODE_GONE,
+	HA_END_DATABASE_GONE,
 	HA_END_LEADER_GONE,	 /* its label leader names a standby */
 	HA_END_STANDBY_GONE, /* one that is no member */
 	HA_END_CHANNEL_GONE,

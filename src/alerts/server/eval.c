@@ -10,6 +10,7 @@
 #include "common/clock.h"
 #include "alerts/server/book.h"
 #include "alerts/server/runs.h"
+#include "runtime/server/guc_monitor.h"
 #include "runtime/server/shmem.h"
 #include "utils/hsearch.h"
 #include "utils/memutils.h"
@@ -229,7 +230,7 @@ ha_eval_due(List *rules, bool leads, HaUs *wait_us)
 		HaUs now_us = ha_clock_boot_us();
 
 		fit(entry, rule);
-		if (leads ? rule->place == HA_RULE_STANDBYS : rule->place == HA_RULE_LEADER)
+		if (rule->place == (leads ? HA_RULE_STANDBYS : HA_RULE_LEADER) || !ha_rule_covers(rule, ha_guc_database))
 			continue;
 		/* Who is nearly due comes along: a cause must not be seen a moment after what it explains. */
 		if (entry->due_us <= now_us + (any && entry->rested_us <= now_us ? ALONG_US : 0) && now_us < until_us)

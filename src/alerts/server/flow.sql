@@ -1,6 +1,17 @@
 -- flow.sql: functions of the alerts worker: they store alerts, claim notifications for a message and record the
 -- receiver's answer. They are planned at each call: a plan that was kept from a calm day reads a backlog for each row.
 
+CREATE FUNCTION haops_internal.alert_rank(rule text, severity text, value text) RETURNS numeric[]
+LANGUAGE sql STABLE PARALLEL SAFE
+SET search_path = pg_catalog, pg_temp
+AS $$
+	SELECT ARRAY[array_position('{info, warning, critical}', severity),
+		CASE WHEN value ~ '^-?([0-9]+([.][0-9]+)?(e[-+][0-9]{1,3})?|Infinity)$' THEN value::numeric END * (
+			SELECT CASE rtrim(r.comparison, '=') WHEN '>' THEN 1 WHEN '<' THEN -1 END
+			FROM ONLY haops.alert_rule r WHERE r.name = rule)]
+$$;
+COMMENT ON FUNCTION haops_internal.alert_rank(text, text, text) IS 'orders the states of an alert: greater is worse';
+
 CREATE FUNCTION haops_internal.alert_store(round jsonb) RETURNS void
 LANGUAGE plpgsql VOLATILE STRICT PARALLEL UNSAFE
 SET search_path = pg_catalog, pg_temp
@@ -12,20 +23,26 @@ BEGIN
 
 	INSERT INTO haops_internal.alert AS e (alert_id, fingerprint, rule, labels, severity, state, since, starts_at,
 		fired_at, ended_at, notified_at, unknown_since, transition, value, summary, description, suppressed_by,
-		definition, reason, summary_zh)
+		definition, reason, summary_zh, summary_en, worst)
 	SELECT r.alert_id, r.fingerprint, r.rule, r.labels, r.severity, r.state, haops_internal.alert_time(r.since_us),
 		haops_internal.alert_time(r.starts_us), haops_internal.alert_time(r.fired_us),
 		haops_internal.alert_time(r.ended_us), haops_internal.alert_time(r.notified_us),
 		haops_internal.alert_time(r.unknown_since_us), r.transition, r.value, r.summary, r.description,
 		r.suppressed_by, r.definition, r.reason,
-		coalesce(r.summary_zh, (SELECT a.summary_zh FROM haops_internal.alert a WHERE a.alert_id = r.alert_id))
+		coalesce(r.summary_zh, a.summary_zh), coalesce(r.summary_en, a.summary_en),
+		CASE WHEN a.alert_id IS NULL THEN NULL WHEN (a.severity, a.value) = (r.severity, r.value) THEN a.worst
+			WHEN haops_internal.alert_rank(r.rule, w.worst ->> 'severity', w.worst ->> 'value')
+				> haops_internal.alert_rank(r.rule, r.severity, r.value) THEN w.worst END
 	FROM jsonb_to_recordset(round -> 'alerts') AS r (alert_id text, fingerprint text, rule text, labels jsonb,
 		severity text, state text, since_us bigint, starts_us bigint, fired_us bigint, ended_us bigint,
 		notified_us bigint, unknown_since_us bigint, transition integer, value text, summary text, description text,
-		suppressed_by text, definition text, reason text, summary_zh text)
+		suppressed_by text, definition text, reason text, summary_zh text, summary_en text)
+	LEFT JOIN LATERAL (SELECT * FROM haops_internal.alert WHERE alert_id = r.alert_id OFFSET 0) a ON true
+	CROSS JOIN LATERAL (SELECT coalesce(a.worst, jsonb_build_object('severity', a.severity, 'value', a.value,
+		'labels', a.labels, 'summary', a.summary, 'summary_zh', a.summary_zh))) AS w (worst)
 	ON CONFLICT (alert_id) DO UPDATE SET (alert_id, fingerprint, rule, labels, severity, state, since, starts_at,
 		fired_at, ended_at, notified_at, unknown_since, transition, value, summary, description, suppressed_by,
-		definition, reason, summary_zh) = ROW(excluded.*);
+		definition, reason, summary_zh, summary_en, worst) = ROW(excluded.*);
 
 	-- A channel is told when it has a notification of the present severity.
 	-- To one that has none, the alert begins; to those that have, the end

@@ -10,6 +10,7 @@
 #include "catalog/pg_type_d.h"
 #include "alerts/server/book.h"
 #include "alerts/server/part.h"
+#include "runtime/server/guc_monitor.h"
 #include "runtime/server/monitor_ask.h"
 #include "runtime/server/monitor_query.h"
 #include "utils/builtins.h"
@@ -188,7 +189,7 @@ expected_of(List *rules, const char *node, bool leads, const char *why)
 		const HaRule *rule = lfirst(cell);
 		HaResult *result;
 
-		if (rule->place == (leads ? HA_RULE_STANDBYS : HA_RULE_LEADER))
+		if (rule->place == (leads ? HA_RULE_STANDBYS : HA_RULE_LEADER) || !ha_rule_covers(rule, ha_guc_database))
 			continue;
 		result = palloc0(sizeof(HaResult));
 		result->rule = rule;

@@ -8,6 +8,7 @@
 #include <inttypes.h>
 
 #include "common/hashfn.h"
+#include "alerts/server/databases.h"
 #include "alerts/server/part.h"
 #include "notify/pure/rule_traits.h"
 
@@ -338,6 +339,8 @@ orphaned(const HaAlertEntry *entry, const HaRule *rule, const HaStatus *status)
 
 	if (rule == NULL)
 		return HA_END_RULE_GONE;
+	if (ha_databases_is_gone(rule, ha_book_database(entry, rule)))
+		return HA_END_DATABASE_GONE;
 	if (entry->displaced)
 		return HA_END_DISPLACED;
 	if (entry->of_member && ha_alert_member(status, node) == NULL && entry->seen != HA_SEEN_TRUE)

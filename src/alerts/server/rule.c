@@ -12,11 +12,13 @@
 #include "catalog/pg_authid.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_type.h"
+#include "commands/dbcommands.h"
 #include "common/clock.h"
 #include "common/pure/foreign_message.h"
 #include "mb/pg_wchar.h"
 #include "alerts/server/doubt.h"
 #include "notify/pure/card.h"
+#include "notify/pure/suppress.h"
 #include "runtime/server/guc_monitor.h"
 #include "runtime/server/sandbox.h"
 #include "runtime/server/limit.h"
@@ -107,7 +109,8 @@ enum
 	OWNER,
 	DEFINITION,
 	CHANGED,
-	KEEPS_PLAN
+	KEEPS_PLAN,
+	DATABASES
 };
 
 static const char rules_query[] =
@@ -122,11 +125,14 @@ static const char rules_query[] =
 	" (extract(epoch FROM r.repeat_every) * 1000000)::bigint, r.page,"
 	" nullif(pg_get_userbyid(r.owner_id)::text, 'unknown (OID=' || r.owner_id || ')')," /* anybody can lock pg_roles */
 	" md5(concat_ws(E'\\x01', r.query, coalesce(r.comparison, '-'), coalesce(r.threshold::text, '-'), r.labels::text,"
-	" r.evaluate_on, ROW(r.critical_threshold, r.end_threshold, r.identified_by))),"
+	" r.evaluate_on, ROW(r.critical_threshold, r.end_threshold, r.identified_by), d.databases)),"
 	" (extract(epoch FROM r.changed_at) * 1000000)::bigint,"
 	" r.is_default AND (r.changed_at IS NULL"
-	" OR r.query !~* '[[:<:]](now(?![(])|today|tomorrow|yesterday|reg(?!exp))')"
-	" FROM haops.alert_rule r WHERE CASE WHEN $1 IS NULL THEN r.enabled AND r.tableoid = 'haops.alert_rule'::regclass"
+	" OR r.query !~* '[[:<:]](now(?![(])|today|tomorrow|yesterday|reg(?!exp))'), d.databases"
+	/* The 1.0 catalog lacks this column; the name then refers to the outer NULL. */
+	" FROM haops.alert_rule r, LATERAL (SELECT (SELECT databases FROM (SELECT r.*) own)"
+	" FROM (SELECT NULL::text[] AS databases) fallback) d"
+	" WHERE CASE WHEN $1 IS NULL THEN r.enabled AND r.tableoid = 'haops.alert_rule'::regclass"
 	" ELSE r.name = $1 END ORDER BY r.name";
 
 static HaRule *
@@ -170,7 +176,29 @@ rule_of(HeapTuple tuple, TupleDesc form)
 	rule->definition = SPI_getvalue(tuple, form, DEFINITION);
 	rule->changed_us = us_of(tuple, form, CHANGED);
 	rule->keeps_plan = DatumGetBool(SPI_getbinval(tuple, form, KEEPS_PLAN, &is_null));
+	rule->databases = ha_words_of(tuple, form, DATABASES);
 	return rule;
+}
+
+bool
+ha_rule_covers(const HaRule *rule, const char *database)
+{
+	bool has_positive = false;
+	bool matches = false;
+
+	if (rule->databases.count == 0)
+		return strcmp(database, ha_guc_database) == 0;
+	for (int i = 0; i < rule->databases.count; i++)
+	{
+		const char *pattern = rule->databases.word[i];
+		bool fits = ha_suppress_fits(pattern, database);
+
+		if (pattern[0] == '!' && !fits)
+			return false;
+		has_positive |= pattern[0] != '!';
+		matches |= pattern[0] != '!' && fits;
+	}
+	return matches || !has_positive;
 }
 
 List *
@@ -505,7 +533,7 @@ ha_finding_identifies(const HaRule *rule, const char *label)
 		named = named || strncmp(rule->identified_by.word[i], label, HA_FINDING_SIZE(label[0].name) - 1) == 0;
 	for (int i = 0; i < rule->label_count; i++)
 		named = named || strcmp(rule->label[i].name, label) == 0;
-	return named;
+	return named || (rule->databases.count > 0 && strcmp(label, "database") == 0);
 }
 
 /* ---- Rows ---- */
@@ -579,6 +607,24 @@ add_label(const HaRule *rule, HaFinding *finding, const char *name, const char *
 	finding->label[finding->label_count++] = (HaLabelText){name, value};
 }
 
+void
+ha_finding_add_labels(const HaRule *rule, HaFinding *finding, const char *database)
+{
+	if (rule->databases.count > 0)
+	{
+		HaFinding of_query = *finding;
+
+		finding->label_count = 0;
+		add_label(rule, finding, "database", database);
+		for (uint32 i = 0; i < of_query.label_count; i++)
+			add_label(rule, finding, of_query.label[i].name, of_query.label[i].value);
+	}
+	for (int i = 0; i < rule->label_count; i++)
+		add_label(rule, finding, ha_words_clip(pstrdup(rule->label[i].name), HA_FINDING_SIZE(label[0].name)),
+				  ha_words_clip(pstrdup(rule->label[i].value), HA_FINDING_SIZE(label[0].value)));
+	qsort(finding->label, finding->label_count, sizeof(HaLabelText), compare_labels);
+}
+
 /* What tells alerts apart must not change with the time zone of the server. */
 static char *
 text_of(const HaRule *rule, HeapTuple tuple, TupleDesc form, int column)
@@ -627,10 +673,7 @@ fill_in(const HaRule *rule, const Row *row, HaFinding *finding)
 			identity[count++] = finding->label[i];
 	}
 	finding->key = ha_alert_fingerprint(no_cluster, rule->name, identity, count);
-	for (int i = 0; i < rule->label_count; i++)
-		add_label(rule, finding, ha_words_clip(pstrdup(rule->label[i].name), HA_FINDING_SIZE(label[0].name)),
-				  ha_words_clip(pstrdup(rule->label[i].value), HA_FINDING_SIZE(label[0].value)));
-	qsort(finding->label, finding->label_count, sizeof(HaLabelText), compare_labels);
+	ha_finding_add_labels(rule, finding, rule->databases.count > 0 ? get_database_name(MyDatabaseId) : NULL);
 	return whole && count > 0;
 }
 
@@ -755,6 +798,15 @@ is_spoiled(const HaRule *rule, const char *name, const char *value)
 	return strlen(value) + MAX_MULTIBYTE_CHAR_LEN >= HA_FINDING_SIZE(label[0].value) || strcmp(bytes, value) != 0;
 }
 
+/* Where the rule did not run, the database's owner may have made a schema of our name. He also chooses its name. */
+static char *
+with_database(const HaRule *rule, const char *remedy, const char *database)
+{
+	if (rule->databases.count > 0 && quote_identifier(database) != database)
+		return psprintf("%s -- in that database", remedy);
+	return psprintf("%s -- psql -d %s", remedy, rule->databases.count > 0 ? database : ha_guc_database);
+}
+
 char *
 ha_finding_remedy(const HaRule *rule, const HaFinding *finding, const char *node)
 {
@@ -766,10 +818,9 @@ ha_finding_remedy(const HaRule *rule, const HaFinding *finding, const char *node
 	{
 		if (is_spoiled(rule, finding->label[i].name, finding->label[i].value))
 			return "";
-		/* There its owner may have made a schema of that name. */
 		if (strcmp(finding->label[i].name, "database") == 0 && strcmp(finding->label[i].value, ha_guc_database) != 0 &&
-			strstr(remedy, "haops.") != NULL)
-			remedy = psprintf("%s -- psql -d %s", remedy, ha_guc_database);
+			(strstr(remedy, "haops.") != NULL || strstr(remedy, "haops_brief.") != NULL))
+			remedy = with_database(rule, remedy, finding->label[i].value);
 	}
 	return strlen(remedy) < HA_FINDING_SIZE(remedy) ? remedy : "";
 }

@@ -51,6 +51,7 @@ typedef struct HaRule
 	bool all_channels;
 	HaWords channels;
 	HaRulePlace place;
+	HaWords databases; /* patterns; none: only pg_haops.database, and its alerts get no label database */
 	bool expect_rows;
 	HaWords inhibited_by;
 	HaWords equal_labels;
@@ -97,6 +98,16 @@ typedef struct HaOutcome
 	HaFinding *finding; /* the worst first, no two with one key */
 } HaOutcome;
 
+/* The result of a rule on one node; node NULL: on the leader, and the alerts have no label "node". */
+typedef struct HaResult
+{
+	const HaRule *rule;
+	const char *node;
+	const char *database; /* its label; NULL: pg_haops.database */
+	HaOutcome outcome;
+	bool answered; /* the node has reported on this rule */
+} HaResult;
+
 extern const char *ha_rule_severity_name(HaSeverity severity);
 extern HaSeverity ha_rule_severity_of(const char *name);
 
@@ -118,6 +129,9 @@ extern void ha_rule_evaluate(const HaRule *rule, SPIPlanPtr *plan, HaOutcome *ou
  */
 extern void ha_rule_check(const char *query, bool compares, HaWords identified_by);
 
+/* Is the rule evaluated in the database of this name? */
+extern bool ha_rule_covers(const HaRule *rule, const char *database);
+
 /* Names and values of two columns of type text[] as labels: at most `most` of them. Returns how many. */
 extern uint32 ha_words_labels(HeapTuple tuple, TupleDesc form, int names, int values, HaLabelText *labels, uint32 most);
 
@@ -130,6 +144,9 @@ extern void ha_finding_check(const HaRule *rule, TupleDesc form);
 
 /* Fills in the outcome from the rows of SPI, in the current memory context. */
 extern void ha_finding_collect(const HaRule *rule, HaOutcome *outcome);
+
+/* Adds the labels that do not come from the query: the rule's own, and the database if the rule names databases. */
+extern void ha_finding_add_labels(const HaRule *rule, HaFinding *finding, const char *database);
 
 /* The name of a label that is likely to change while an alert lasts, palloc'd: a time or a fraction. NULL: none. */
 extern const char *ha_finding_unsteady(TupleDesc form);

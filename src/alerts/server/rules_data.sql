@@ -62,18 +62,22 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'0', '30 s', '30 s', 'leader', '{database, username}', '{lock_wait}', '{session}',
 	$$SELECT t.database, t.told AS username, t.pid::text AS session, extract(epoch FROM t.state_age)::int AS value,
 		coalesce(nullif(t.application, ''), '-') AS application,
-		now() - t.state_age AS since, coalesce(r.statement, 'TABLE haops.horizon') AS remedy
+		CASE t.application WHEN 'pg_dump' THEN 'pg_dump session' ELSE 'session' END AS kind,
+		CASE t.application WHEN 'pg_dump' THEN 'pg_dump 会话' ELSE '会话' END AS kind_zh,
+		now() - t.state_age AS since,
+		coalesce(CASE WHEN t.application IS DISTINCT FROM 'pg_dump' THEN r.statement END,
+			'TABLE haops_brief.horizon') AS remedy
 		FROM (SELECT *, row_number() OVER (ORDER BY state_age DESC) AS place FROM (
 			SELECT DISTINCT ON (database, told) l.*, u.username AS told
 			FROM haops.long_transactions l JOIN haops_internal.alert_user u USING (pid)
 			WHERE state LIKE 'idle in transaction%' AND holds_horizon ORDER BY database, told, state_age DESC) w) t,
 		haops_internal.remedy('client backend', t.pid, NULL, t.state, NULL,
 			CASE WHEN t.has_written AND t.place <= 5 THEN t.state_age END) r$$,
-	'{node}: session {session} has been idle in a transaction for {value}',
+	'{node}: {kind} {session} has been idle in a transaction for {value}',
 	'The session belongs to user {username} in database {database}, application {application}. It holds its locks, '
 	'and keeps VACUUM from removing dead rows. Ending it rolls back its transaction; if it is part of a parallel '
 	'dump, the dump fails.',
-	'{node}：会话 {session} 在事务中空闲了 {value}',
+	'{node}：{kind_zh} {session} 在事务中空闲了 {value}',
 	'该会话属于数据库 {database} 的用户 {username}，应用为 {application}。它一直持有锁，并阻止清理死行。'
 	'结束它会回滚尚未提交的修改；并行导出也会这样等待，结束后导出会失败。',
 	'{remedy};'),
@@ -83,6 +87,8 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'0', '1 min', '1 min', 'leader', '{database, username}',
 	'{lock_wait, idle_in_transaction}', '{session}',
 	$$SELECT t.database, u.username, t.pid::text AS session, now() - t.xact_age AS since,
+		CASE t.application WHEN 'pg_dump' THEN 'pg_dump session' ELSE 'session' END AS kind,
+		CASE t.application WHEN 'pg_dump' THEN 'pg_dump 会话' ELSE '会话' END AS kind_zh,
 		CASE WHEN t.pid NOT IN (TABLE haops_internal.stalled_commit) THEN extract(epoch FROM t.xact_age)::int
 		END AS value
 		FROM haops.long_transactions t JOIN haops_internal.alert_user u USING (pid)
@@ -93,13 +99,13 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 				AND extract(epoch FROM l.waitstart - a.xact_start) < (SELECT least(r.threshold, r.end_threshold)
 				FROM haops.alert_rule r, haops.alert_rule w
 				WHERE r.name = 'long_transaction' AND w.name = 'lock_wait' AND w.enabled))$$,
-	'{node}: session {session} has had a transaction open for {value}',
+	'{node}: {kind} {session} has had a transaction open for {value}',
 	'The session belongs to user {username} in database {database}. It may hold locks, and keep VACUUM from removing '
 	'dead rows. Ask its owner before ending it: a dump or a report would have to start over.',
-	'{node}：会话 {session} 的事务已持续 {value}',
+	'{node}：{kind_zh} {session} 的事务已持续 {value}',
 	'该会话属于数据库 {database} 的用户 {username}。它可能持有锁并阻止清理死行。请先确认是谁的：'
 	'导出或报表被结束后需要重来。',
-	'TABLE haops.long_transactions;'),
+	'TABLE haops_brief.long_transactions;'),
 (true, 'prepared_transaction', 'warning', '>', 300, 3600, NULL, 'seconds',
 	'0', '1 min', '1 min', 'leader', '{session, database}', '{lock_wait}', '{session}',
 	$$SELECT CASE WHEN t.gid ~ '^[0-9]+$' THEN 'gid ' ELSE '' END || coalesce(nullif(t.gid, ''), '-') AS session,
@@ -110,7 +116,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'Check its transaction manager to decide which to run.',
 	'{node}：{database} 中的预备事务 {session} 已持续 {value}',
 	'提交或回滚之前，它一直持有锁并阻止清理，重启也不会释放。请向事务管理器确认应提交还是回滚。',
-	'TABLE haops.long_transactions;'),
+	'TABLE haops_brief.long_transactions;'),
 (true, 'xid_age', 'warning', '>', 500000000, 1200000000, 450000000, 'count',
 	'0', '0', '10 min', 'leader', '{}', '{}', '{}',
 	$$SELECT w.database, greatest(w.xid_age, w.mxid_age) AS value FROM haops.wraparound w$$,
@@ -119,7 +125,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'in haops.table_age. Check the other databases too.',
 	'{node}：数据库 {database} 的事务年龄已达 {value}，到 21 亿时将停止写入',
 	'最老的行还没有被冻结。请先结束阻止清理的事务或复制槽，再清理 haops.table_age 中最老的表。其他数据库可能同样老。',
-	'TABLE haops.horizon;'),
+	'TABLE haops_brief.horizon;'),
 (true, 'forced_vacuum', 'warning', '>', 125, NULL, 100, 'percent',
 	'0', '0', '10 min', 'leader', '{}', '{xid_age}', '{}',
 	$$SELECT w.database, w.forced_vacuum_percent AS value FROM haops.wraparound w$$,
@@ -128,43 +134,35 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'back the xmin horizon.',
 	'{node}：数据库 {database} 的防回卷清理已逾期',
 	'事务年龄已达触发值的 {value}。自动清理跟不上，或有事务、复制槽阻止清理。',
-	'TABLE haops.horizon;'),
-(true, 'sequence_ends', 'warning', '>', 75, 90, NULL, 'percent',
-	'0', '0', '30 min', 'leader', '{schema, sequence}', '{}', '{}',
-	$$SELECT s.schema, s."sequence", max(s.percent) AS value FROM haops_internal.sequences s
-		WHERE s.note ->> 0 = 'sequence.locked' OR s.note ->> 0 = 'sequence.cycles_unique'
-			AND s."sequence" IN (SELECT labels ->> 'sequence' FROM haops.alerts WHERE rule = 'sequence_ends')
-		OR s.percent >= (SELECT least(r.threshold, r.end_threshold, 50) FROM haops.alert_rule r
-			WHERE r.name = 'sequence_ends') GROUP BY 1, 2 ORDER BY 3 DESC NULLS LAST$$,
-	'{node}: sequence {schema}.{sequence} has used {value}',
-	'Inserts fail when the sequence or its column runs out of values. Raise a custom MAXVALUE, or change the column '
-	'to bigint, logged in as the owner; this locks and rewrites the table. The sequence needs ALTER SEQUENCE ... AS '
-	'bigint, too. An old copy of the table counts until you DROP DEFAULT there.',
-	'{node}：序列 {schema}.{sequence} 已使用 {value}',
-	'用尽后插入会失败。若自设了 MAXVALUE 请调大它；否则请以属主身份及时把列改为 bigint：这会重写并锁住整个表。序列本身也要改为 bigint。'
-	'旧表副本在 DROP DEFAULT 之前也会计入。',
-	'TABLE haops.sequences;'),
-(true, 'table_bloat', 'warning', '>', 30, NULL, 25, 'percent',
-	'6 h', '1 min', '1 h', 'leader', '{schema, table}', '{}', '{}',
-	$$SELECT b.schema, b."table", pg_size_pretty(b.reclaimable_bytes) AS size,
-		CASE WHEN b.verdict <> 'uncertain' AND b.reclaimable_bytes > 1073741824 THEN b.reclaimable_percent END AS value
-		FROM haops_internal.table_bloat b WHERE b.reclaimable_bytes > 1073741824
-			OR b.bytes > 1073741824 AND (b.verdict IS NULL OR b.unknown_partitions > 0)$$,
-	'{node}: {value} of table {schema}.{table} is bloat, {size}',
-	'That is an estimate; haops.relation_bloat() measures it.',
-	'{node}：表 {schema}.{table} 膨胀 {value}，约 {size}',
-	'这是估算值；haops.relation_bloat() 可以实测。',
-	'TABLE haops.table_bloat;'),
-(true, 'invalid_index', 'warning', '>', 0, NULL, NULL, NULL,
-	'1 h', '1 min', '10 min', 'leader', '{schema, index}', '{}', '{}',
-	$$SELECT i.schema, i.index, CASE WHEN i.state NOT IN ('building', 'in progress') THEN 1 END AS value
-		FROM haops.invalid_indexes i$$,
-	'{node}: index {schema}.{index} is not valid',
-	'Queries cannot use the index, but it may slow down writes. haops.invalid_indexes shows the statement that '
-	'rebuilds or drops it.',
-	'{node}：索引 {schema}.{index} 无效',
-	'查询不会使用它，却可能增加写入成本。视图中有修复或删除它的语句。',
-	'TABLE haops.invalid_indexes;'),
+	'TABLE haops_brief.horizon;'),
+-- A worker that fails late, or while it copies a table, is usually seen running. So a count of errors that has changed
+-- within a minute counts too: it is younger than this process's first sight of the subscription.
+(true, 'subscription_failing', 'critical', NULL, NULL, NULL, NULL, NULL,
+	'2 min', '1 min', '15 s', 'leader', '{database, subscription}', '{}', '{}',
+	$$SELECT s.database, s.subscription FROM haops.subscriptions s
+		JOIN pg_catalog.pg_database d ON d.datname = s.database
+		JOIN pg_catalog.pg_subscription p ON (p.subdbid, p.subname) = (d.oid, s.subscription),
+		CAST(s.apply_errors + s.sync_errors AS bigint) AS errors,
+		haops_internal.seen_blocking_s(hashoidextended(p.oid, -1), 3600) AS known_s,
+		haops_internal.seen_blocking_s(hashoidextended(p.oid, errors), 3600) AS unchanged_s
+		WHERE s.state = 'failing' OR errors > 0
+			AND CASE s.state WHEN 'disabled' THEN p.subdisableonerr ELSE unchanged_s < least(60, known_s - 0.5) END$$,
+	'{node}: subscription {subscription} in database {database} is failing',
+	'Its tables fall behind, and the publisher retains WAL for it. The server log has the error, such as a duplicate '
+	'key, a missing column or an unreachable publisher.',
+	'{node}：数据库 {database} 的订阅 {subscription} 持续失败',
+	'其表中的数据正在落后，发布端会一直为它保留 WAL。错误见服务器日志，例如主键冲突、缺少列或无法连接发布端。',
+	'TABLE haops_brief.subscriptions;'),
+(true, 'collation_version', 'critical', NULL, NULL, NULL, NULL, NULL,
+	'0', '0', '10 min', 'leader', '{database}', '{}', '{}',
+	$$SELECT d.datname AS database FROM pg_catalog.pg_database d
+		WHERE NOT d.datistemplate AND d.datcollversion <> pg_database_collation_actual_version(d.oid)$$,
+	'{node}: the collation version of database {database} has changed',
+	'Indexes on text may miss rows or admit duplicates. Rebuild them, then run ALTER DATABASE ... REFRESH COLLATION '
+	'VERSION. haops.inspect() lists the steps.',
+	'{node}：数据库 {database} 的排序规则版本已变化',
+	'文本索引可能漏行或允许重复值。请重建索引，再执行 ALTER DATABASE ... REFRESH COLLATION VERSION。步骤见 haops.inspect()。',
+	'TABLE haops_brief.inspect;'),
 (true, 'checkpoints_requested', 'warning', '>', 50, NULL, 40, 'percent',
 	'0', '1 min', '10 min', 'leader', '{leader}', '{}', '{}',
 	$$SELECT (SELECT m.member FROM haops.cluster m WHERE m.this_server) AS leader,
@@ -174,7 +172,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'the disk has room.',
 	'{node}：{value} 的检查点提前触发',
 	'WAL 的产生速度超过了上限，而每次检查点又会产生更多 WAL。请在磁盘允许时调大 max_wal_size。',
-	'TABLE haops.checkpoints;'),
+	'TABLE haops_brief.checkpoints;'),
 (true, 'cache_hit', 'info', '<', 95, NULL, 97, 'percent',
 	'15 min', '15 min', '5 min', 'leader', '{database}', '{}', '{}',
 	$$SELECT c.database, c.hit_percent AS value FROM haops.cache_hit c WHERE c.blocks_hit + c.blocks_read > 100000$$,
@@ -183,14 +181,16 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'reads a lot, or for too little memory.',
 	'{node}：数据库 {database} 的缓存命中率为 {value}',
 	'统计范围为最近一小时。批量导入或导出之后属于正常；否则可能有新的查询大量读取，或内存不足。',
-	'TABLE haops.slow_statements;'),
+	'TABLE haops_brief.slow_statements;'),
 (true, 'rollbacks', 'warning', '>', 10, NULL, 7, 'percent',
 	'10 min', '10 min', '1 min', 'leader', '{database}', '{}', '{}',
-	$$SELECT c.database, 100.0 * c.rollbacks / (c.commits + c.rollbacks) AS value FROM haops.cache_hit c WHERE
-		c.commits + c.rollbacks > 10 * extract(epoch FROM c.over) AND c.rollbacks > 0$$,
-	'{node}: database {database} rolls {value} of its transactions back',
+	$$SELECT c.database,
+		100.0 * least(c.rollbacks, haops_internal.recent_errors(d.oid)) / (c.commits + c.rollbacks) AS value
+		FROM haops.cache_hit c JOIN pg_catalog.pg_database d ON d.datname = c.database
+		WHERE c.commits + c.rollbacks > 10 * extract(epoch FROM c.over) AND c.rollbacks > 0$$,
+	'{node}: database {database} rolls {value} of its transactions back after errors',
 	'Measured over the last hour. Check the log for errors.',
-	'{node}：数据库 {database} 的回滚率为 {value}',
+	'{node}：数据库 {database} 因错误回滚的事务占 {value}',
 	'统计范围为最近一小时。请查看日志中的错误。',
 	''),
 (true, 'deadlocks', 'warning', '>', 5, NULL, 2, NULL, '0', '10 min', '5 min', 'leader', '{database}', '{}', '{}',
@@ -207,7 +207,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'Sorts and hashes do not fit into work_mem.',
 	'{node}：数据库 {database} 一小时内写了 {value} 临时文件',
 	'排序或哈希超出了 work_mem。',
-	'TABLE haops.slow_statements;');
+	'TABLE haops_brief.slow_statements;');
 
 INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold, critical_threshold, end_threshold,
 	unit, pending_for, keep_firing_for, every, evaluate_on, identified_by, inhibited_by, equal_labels, query,
@@ -220,3 +220,45 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'{node}：{value} 个客户端连接',
 	'自定义规则示例：修改阈值后启用。',
 	'TABLE haops.connections;', false, true);
+
+-- These run in every watched database, where haops.alert_rule and haops.alerts are not the ones in use.
+INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold, critical_threshold, end_threshold,
+	unit, pending_for, keep_firing_for, every, evaluate_on, identified_by, inhibited_by, equal_labels, query,
+	summary, description, summary_zh, description_zh, remedy, databases) VALUES
+(true, 'sequence_ends', 'warning', '>', 75, 90, NULL, 'percent',
+	'0', '0', '2 min', 'leader', '{schema, sequence}', '{}', '{}',
+	$$SELECT s.schema, s."sequence", max(s.percent) AS value FROM haops_internal.sequences s
+		WHERE (s.percent > 0 OR s.note ->> 0 IN ('sequence.locked', 'sequence.cycles_unique'))
+			AND s.schema NOT IN ('haops', 'haops_internal')
+		GROUP BY 1, 2 ORDER BY coalesce(max(s.percent), 50) DESC LIMIT 5000$$,
+	'{node}: sequence {schema}.{sequence} has used {value} in database {database}',
+	'Inserts fail when the sequence or its column runs out of values. Raise a custom MAXVALUE, or change the column '
+	'to bigint, logged in as the owner; this locks and rewrites the table. The sequence needs ALTER SEQUENCE ... AS '
+	'bigint, too. An old copy of the table counts until you DROP DEFAULT there.',
+	'{node}：数据库 {database} 的序列 {schema}.{sequence} 已使用 {value}',
+	'用尽后插入会失败。若自设了 MAXVALUE 请调大它；否则请以属主身份及时把列改为 bigint：这会重写并锁住整个表。序列本身也要改为 bigint。'
+	'旧表副本在 DROP DEFAULT 之前也会计入。',
+	'TABLE haops_brief.sequences;', '{*}'),
+(true, 'table_bloat', 'warning', '>', 30, NULL, 25, 'percent',
+	'6 h', '1 min', '1 h', 'leader', '{schema, table}', '{}', '{}',
+	$$SELECT b.schema, b."table", pg_size_pretty(b.reclaimable_bytes) AS size,
+		CASE WHEN b.verdict <> 'uncertain' AND b.reclaimable_bytes > floor_bytes THEN b.reclaimable_percent
+		END AS value
+		FROM haops_internal.table_bloat b, haops_internal.size_floor('bloat') AS floor_bytes
+		WHERE b.schema NOT IN ('haops', 'haops_internal') AND (b.reclaimable_bytes > floor_bytes
+			OR b.bytes > floor_bytes AND (b.verdict IS NULL OR b.unknown_partitions > 0))$$,
+	'{node}: {value} of table {schema}.{table} in database {database} is bloat, {size}',
+	'That is an estimate; haops.relation_bloat() measures it.',
+	'{node}：数据库 {database} 的表 {schema}.{table} 膨胀 {value}，约 {size}',
+	'这是估算值；haops.relation_bloat() 可以实测。',
+	'TABLE haops_brief.table_bloat;', '{*}'),
+(true, 'invalid_index', 'warning', '>', 0, NULL, NULL, NULL,
+	'1 h', '1 min', '2 min', 'leader', '{schema, index}', '{}', '{}',
+	$$SELECT i.schema, i.index, CASE WHEN i.state NOT IN ('building', 'in progress') THEN 1 END AS value
+		FROM haops.invalid_indexes i WHERE i.schema NOT IN ('haops', 'haops_internal')$$,
+	'{node}: index {schema}.{index} in database {database} is not valid',
+	'Queries cannot use the index, but it may slow down writes. haops.invalid_indexes shows the statement that '
+	'rebuilds or drops it.',
+	'{node}：数据库 {database} 的索引 {schema}.{index} 无效',
+	'查询不会使用它，却可能增加写入成本。视图中有修复或删除它的语句。',
+	'TABLE haops_brief.invalid_indexes;', '{*}');

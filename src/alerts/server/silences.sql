@@ -95,6 +95,7 @@ BEGIN
 			RAISE WARNING 'this silences nothing: "%" is no label', m.key;
 		ELSIF (m.names = 0 OR matchers ? 'rule') AND NOT EXISTS (SELECT FROM haops.alert_rule r
 			WHERE haops_internal.silence_fits(coalesce(matchers ->> 'rule', '*'), r.name) AND (r.labels ? m.key
+				OR m.key = 'database' AND r.databases IS NOT NULL
 				OR r.query ~* '(select|[,.])\s*[*]' AND NOT r.is_default OR m.key !~ '^\w+$'
 				OR (replace(m.key, 'exported_node', 'node'))
 					= ANY (regexp_split_to_array(replace(r.query, 'haops.', 'haops_'), '\W+')))) THEN
@@ -125,6 +126,7 @@ BEGIN
 		FROM jsonb_each_text(matchers - '{rule,severity,value,since}'::text[]) e, haops.alert_rule r
 		WHERE r.enabled AND haops_internal.silence_fits(coalesce(matchers ->> 'rule', '*'), r.name)
 			AND e.value <> '*' AND replace(key, 'exported_node', 'node') <> ALL (r.identified_by) AND NOT r.labels ? key
+			AND (key <> 'database' OR r.databases IS NULL)
 			AND (key <> 'node' OR r.evaluate_on = 'leader' AND r.query ~* '\mnode\M' AND NOT r.is_default)
 			AND (strpos(concat(r.summary, r.description), '{' || key || '}') > 0 OR (matchers ? 'rule'
 				OR NOT r.is_default) AND key = ANY (regexp_split_to_array(r.query, '\W+'))

@@ -19,6 +19,7 @@
 #include "alerts/server/book.h"
 #include "notify/pure/rule_traits.h"
 #include "alerts/server/claim.h"
+#include "alerts/server/databases.h"
 #include "alerts/server/part.h"
 #include "alerts/server/results.h"
 #include "alerts/server/runs.h"
@@ -78,7 +79,7 @@ new_results(List *rules)
 }
 
 static void
-round_of(List *rules, List *results)
+round_of(List *rules, List *results, List *evaluations)
 {
 	MemoryContext caller = CurrentMemoryContext;
 
@@ -87,7 +88,7 @@ round_of(List *rules, List *results)
 	ha_monitor_enter_schema();
 	(void) ha_alert_part(&status); /* no older than the results: the row of a member that has left is not resolved */
 	(void) ha_book_round(rules, results, &status, steady_us());
-	ha_results_note(results, &status);
+	ha_results_note(evaluations, &status);
 	PopActiveSnapshot();
 	CommitTransactionCommand();
 	MemoryContextSwitchTo(caller);
@@ -147,12 +148,13 @@ static int
 lead(bool evaluated)
 {
 	List *rules = ha_alert_rules();
-	List *results = new_results(rules);
+	List *results = list_concat(new_results(rules), ha_databases_poll(rules));
+	List *evaluations = ha_databases_summarize(rules, results);
 	int next_ms;
 
 	/* Without results, too: rules, silences, channels and members change. */
-	if (results != NIL || ha_book_has_alerts())
-		round_of(rules, results);
+	if (evaluations != NIL || ha_book_has_alerts())
+		round_of(rules, results, evaluations);
 	publish_waiting();
 	if (evaluated && !is_blind())
 		pg_atomic_write_u64(&ha_notify_shmem->alerts_round_us, (uint64) ha_clock_boot_us());
@@ -169,6 +171,7 @@ forget(void)
 {
 	ha_book_forget();
 	ha_results_forget();
+	ha_databases_forget();
 	ha_alert_forget_rules();
 	installed = false;
 	part = HA_ALERT_REST; /* the next turn on the leader queues again what was claimed */
@@ -200,6 +203,13 @@ turn(void)
 			change_part(HA_ALERT_REST);
 		if (!ha_guc_monitor)
 			ha_silences_withdraw();
+		else if (!ha_preflight_member) /* a standby without a cluster reports a lost upstream */
+		{
+			if (ha_alert_installed())
+				ha_silences_publish(&status);
+			else
+				ha_silences_withdraw();
+		}
 		return TURN_MS;
 	}
 	if (!installed && !ha_alert_installed())

@@ -5,7 +5,10 @@
 #define HA_INSPECT_SERVER_SHMEM_H
 
 #include "runtime/server/shmem.h"
+#include "inspect/server/monitor/errors.h"
 #include "inspect/server/monitor/monitor.h"
+
+#define HA_DATABASE_HASH_SIZE 1021
 
 typedef struct HaInspectShmem
 {
@@ -16,10 +19,22 @@ typedef struct HaInspectShmem
 	HaSamples samples[2];
 	HaJob job;
 
+	/* Written by backends, at the database's OID modulo the size. */
+	pg_atomic_uint32 installs[HA_DATABASE_HASH_SIZE];
+
+	HaErrorCounts errors;
+
 	pg_atomic_uint32 extension_updates; /* counts committed ALTER EXTENSION statements */
 } HaInspectShmem;
 
 extern HaInspectShmem *ha_inspect_shmem;
 extern const HaShmemPart ha_inspect_shmem_part;
+
+/* Grows when the extension is created or updated in the database, or in one that shares the counter. */
+static inline pg_atomic_uint32 *
+ha_monitor_installs(Oid database)
+{
+	return &ha_inspect_shmem->installs[database % HA_DATABASE_HASH_SIZE];
+}
 
 #endif

@@ -12,7 +12,7 @@ typedef enum HaRuleTrait
 	HA_RULE_MEMBER_DOWN = 1 << 1,	/* its silences also cover the event "down" */
 	HA_RULE_WATCHES_RULES = 1 << 2, /* it fires when other rules cannot be evaluated */
 	HA_RULE_RELAPSES = 1 << 3,		/* notify again when it is true after a time of being unknown */
-	HA_RULE_ONE_DATABASE = 1 << 4,	/* it sees only the objects of pg_haops.database */
+	HA_RULE_ONE_DATABASE = 1 << 4,	/* each alert is about the objects of one database */
 
 	/* What the end of its alert means. */
 	HA_RULE_NO_END_VALUE = 1 << 5,	/* the last value would read as new trouble */

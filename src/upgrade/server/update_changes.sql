@@ -11,3 +11,9 @@ DROP FUNCTION IF EXISTS haops_internal.emptied_note(oid), haops_internal.inspect
 	haops_internal.report_merge(json, json), haops_internal.report_sections(), haops_internal.standbys_wait();
 
 ALTER TABLE IF EXISTS haops_internal.alert ADD summary_zh text;
+ALTER TABLE IF EXISTS haops_internal.alert ADD summary_en text, ADD worst jsonb;
+ALTER TABLE IF EXISTS haops.alert_rule
+	ADD databases text[] CONSTRAINT databases_are_1_to_100_patterns
+		CHECK (cardinality(databases) BETWEEN 1 AND 100 AND octet_length(databases::text) <= 8192
+			AND array_position(databases, NULL) IS NULL),
+	ADD CONSTRAINT only_the_leader_evaluates_other_databases CHECK (databases IS NULL OR evaluate_on = 'leader');

@@ -1,4 +1,5 @@
--- update_rules.sql: default rules that nobody has changed get their new definitions, and new ones are added.
+-- update_rules.sql: default rules get their new definitions, except for what a user has changed.
+-- New ones are added.
 
 UPDATE haops_update.default_rule SET owner = pg_get_userbyid(10), owner_id = 10;
 
@@ -6,8 +7,9 @@ UPDATE haops_update.default_rule SET owner = pg_get_userbyid(10), owner_id = 10;
 ALTER TABLE haops.alert_rule DISABLE TRIGGER written;
 DO $$
 BEGIN
-	EXECUTE format('UPDATE ONLY haops.alert_rule r SET (%s) = ROW(d.*) FROM haops_update.default_rule d'
-		' WHERE d.name = r.name AND r.is_default AND r.changed_at IS NULL AND to_jsonb(r) <> to_jsonb(d)',
+	EXECUTE format('UPDATE ONLY haops.alert_rule r SET (%s) = (SELECT * FROM haops_internal.legacy_rule_merge(r,'
+		' ROW(d.*)::haops.alert_rule)) FROM haops_update.default_rule d'
+		' WHERE d.name = r.name AND r.is_default AND to_jsonb(r) <> to_jsonb(d)',
 		string_agg(quote_ident(attname), ', ' ORDER BY attnum))
 	FROM pg_attribute WHERE attrelid = 'haops_update.default_rule'::regclass AND attnum > 0;
 END

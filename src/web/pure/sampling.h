@@ -24,6 +24,8 @@ typedef enum HaSampleId
 	HA_SAMPLE_DISK,
 	HA_SAMPLE_ALERTS,
 	HA_SAMPLE_ALERT_LIST,
+	HA_SAMPLE_FINDINGS,
+	HA_SAMPLE_WATCHED,
 	HA_SAMPLE_LOCK_TREE,
 	HA_SAMPLE_STATEMENTS,
 	HA_SAMPLE_SIZE,
@@ -58,11 +60,15 @@ typedef struct HaSampling
 	const char *name;
 	unsigned period_s; /* between two samples; longer for a query that costs much, see ha_sampling_wait_us() */
 	const HaColumn *column;
-	const char *from;
+	const char *from;	 /* NULL: the sampler makes the rows without a query */
 	const char *from_17; /* for PostgreSQL 17 and later, where it differs */
 } HaSampling;
 
 extern const HaSampling ha_sampling[HA_SAMPLE_COUNT];
+
+/* The samples from this one on are taken in every watched database. $1 of their queries limits the relations named. */
+#define HA_SAMPLE_FIRST_PER_DATABASE HA_SAMPLE_TABLES
+#define HA_SAMPLING_TOP 20
 
 #define HA_SAMPLING_QUERY_SIZE 8192
 

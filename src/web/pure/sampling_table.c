@@ -28,10 +28,12 @@
 #define ACTIVE(condition) "count(*) FILTER (WHERE state = 'active' AND " condition ")"
 #define WAL_END "CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_lsn() END"
 
-/* The 20 with the greatest `weight`; the rest is summed up as "other", in no schema. */
+/* The $1 with the greatest `weight`; the rest is summed up as "other", in no schema. */
 #define TOP(select, weight) \
-	"(SELECT *, CASE WHEN row_number() OVER (ORDER BY " weight " DESC, oid) <= 20 THEN oid END AS top" \
-	" FROM (" select " AND c.relpersistence <> 't' AND c.oid >= 16384 AND c.relnamespace <> 99 OFFSET 0) r) r"
+	"(SELECT *, CASE WHEN row_number() OVER (ORDER BY " weight " DESC, oid) <= $1 THEN oid END AS top" \
+	" FROM (" select " AND c.relpersistence <> 't' AND c.oid >= 16384 AND c.relnamespace <> 99" \
+	" AND c.relnamespace NOT IN (SELECT oid FROM pg_namespace WHERE nspname IN ('haops', 'haops_internal'))" \
+	" OFFSET 0) r) r"
 #define NAMES_OF(relation) \
 	" LEFT JOIN pg_class c ON c.oid = " relation " LEFT JOIN pg_namespace n ON n.oid = c.relnamespace"
 
@@ -186,6 +188,24 @@ const HaSampling ha_sampling[HA_SAMPLE_COUNT] = {
 	"haops.alerts WHERE fired_at IS NOT NULL AND suppressed_by IS NULL"
 	" ORDER BY severity <> 'critical', severity <> 'warning', starts_at LIMIT 20", NULL},
 
+/* Pending alerts too. to_jsonb() reads the columns that the 1.0 catalog lacks. */
+[HA_SAMPLE_FINDINGS] = {"findings", 5, COLUMNS(
+	PAGE("id", "alert_id"), PAGE("level", "severity"), PAGE("database", "labels ->> 'database'"), PAGE("rule", "rule"),
+	PAGE("summary", "coalesce(to_jsonb(a) ->> 'summary_en', summary)"),
+	PAGE("summary_zh", "coalesce(to_jsonb(a) ->> 'summary_zh', summary)"),
+	PAGE("since", "extract(epoch FROM starts_at)"), PAGE("fired", "fired_at IS NOT NULL")),
+	"haops_internal.alert a WHERE ended_at IS NULL AND suppressed_by IS NULL AND severity <> 'info'"
+	" AND (fired_at IS NOT NULL OR unknown_since IS NULL) AND (rule IN ('subscription_failing', 'collation_version')"
+	" OR rule IN (SELECT name FROM ONLY haops.alert_rule r WHERE to_jsonb(r) ->> 'databases' IS NOT NULL))"
+	" ORDER BY severity <> 'critical', starts_at LIMIT 50", NULL},
+
+[HA_SAMPLE_WATCHED] = {"watched", 2, COLUMNS(
+	LABEL("database", NULL),
+	GAUGE("haops_database_watched", NULL,
+		  "1 if rules and metrics cover its tables, 0 if it lacks the current extension."),
+	PAGE("state", NULL)),
+	NULL, NULL},
+
 /* What is over in a moment needs nobody. */
 [HA_SAMPLE_LOCK_TREE] = {"lock_tree", 5, COLUMNS(
 	PAGE("pid", "g.party"), PAGE("depth", "depth"), PAGE("blocked", "blocked"), PAGE("app", "a.application_name"),
@@ -207,7 +227,7 @@ const HaSampling ha_sampling[HA_SAMPLE_COUNT] = {
 	"pg_database", NULL},
 
 [HA_SAMPLE_TABLES] = {"tables", 60, COLUMNS(
-	LABEL("datname", "current_database()"), LABEL("schemaname", "n.nspname"),
+	LABEL("datname", "current_database()"), LABEL("database", "current_database()"), LABEL("schemaname", "n.nspname"),
 	LABEL("relname", "coalesce(c.relname, 'other')"),
 	TABLES("seq_scan", "Sequential scans of the table."),
 	TABLES("seq_tup_read", "Rows that they read."),
@@ -220,14 +240,14 @@ const HaSampling ha_sampling[HA_SAMPLE_COUNT] = {
 		" pg_stat_get_tuples_inserted(oid) AS n_tup_ins, pg_stat_get_tuples_updated(oid) AS n_tup_upd,"
 		" pg_stat_get_tuples_deleted(oid) AS n_tup_del, pg_stat_get_live_tuples(oid) AS n_live_tup,"
 		" pg_stat_get_dead_tuples(oid) AS n_dead_tup FROM pg_class c WHERE relkind IN ('r', 'm')",
-		"seq_tup_read + n_tup_ins + n_tup_upd + n_tup_del") NAMES_OF("top") " GROUP BY 2, 3", NULL},
+		"seq_tup_read + n_tup_ins + n_tup_upd + n_tup_del") NAMES_OF("top") " GROUP BY 3, 4", NULL},
 
 [HA_SAMPLE_INDEXES] = {"indexes", 60, COLUMNS(
-	LABEL("datname", "current_database()"), LABEL("schemaname", "n.nspname"),
+	LABEL("datname", "current_database()"), LABEL("database", "current_database()"), LABEL("schemaname", "n.nspname"),
 	LABEL("indexrelname", "coalesce(c.relname, 'other')"),
 	INDEXES("idx_scan", "Scans of the index."),
 	INDEXES("idx_tup_read", "Entries that they read.")),
 	TOP("SELECT oid, pg_stat_get_numscans(oid) AS idx_scan, pg_stat_get_tuples_returned(oid) AS idx_tup_read"
-		" FROM pg_class c WHERE relkind = 'i'", "idx_scan") NAMES_OF("top") " GROUP BY 2, 3", NULL},
+		" FROM pg_class c WHERE relkind = 'i'", "idx_scan") NAMES_OF("top") " GROUP BY 3, 4", NULL},
 };
 /* clang-format on */

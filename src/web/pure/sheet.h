@@ -6,7 +6,7 @@
 
 #include "common/pure/types.h"
 
-#define HA_SHEET_BYTES (48 * 1024)
+#define HA_SHEET_BYTES (128 * 1024)
 #define HA_SHEET_COLUMNS_MAX 40
 #define HA_SHEET_CELL_BYTES_MAX 1024
 

@@ -9,31 +9,22 @@
 
 #include "runtime/server/workers.h"
 
-#include <sys/resource.h>
-
-#include "access/xact.h"
-#include "catalog/pg_authid.h"
-#include "commands/extension.h"
-#include "executor/spi.h"
 #include "common/clock.h"
-#include "pgtools/schema.h"
 #include "postmaster/bgworker.h"
 #include "postmaster/interrupt.h"
 #include "runtime/server/sandbox.h"
-#include "runtime/server/monitor_query.h"
 #include "runtime/server/shmem.h"
 #include "runtime/server/turns.h"
+#include "runtime/server/jobs.h"
+#include "web/server/database_sheets.h"
+#include "web/server/sheet_query.h"
 #include "web/server/shmem.h"
 #include "web/server/web.h"
 #include "web/server/web_board.h"
 #include "storage/ipc.h"
 #include "tcop/tcopprot.h"
-#include "utils/snapmgr.h"
-#include "utils/timeout.h"
 
 #define TURN_MS 1000
-#define LIMIT_MS 30000 /* of a query */
-#define ROWS_MAX 10000
 #define FAILURES_MAX 3				  /* so often the wait after a failure is doubled */
 #define EARLY_US (200 * HA_US_PER_MS) /* what is due so soon is taken now */
 
@@ -58,91 +49,35 @@ may_read(void)
 		(ha_shmem_status(&status) && (status.role == HA_ROLE_LEADER || status.role == HA_ROLE_OPENING));
 }
 
-static HaUs
-cpu_us(void)
-{
-	struct rusage used;
-
-	getrusage(RUSAGE_SELF, &used);
-	return (used.ru_utime.tv_sec + used.ru_stime.tv_sec) * 1000 * HA_US_PER_MS + used.ru_utime.tv_usec +
-		used.ru_stime.tv_usec;
-}
-
 /* ---- One sample ---- */
 
 static void
-read_rows(Sample *sample, const char *query)
+publish(HaSampleId id)
 {
-	SPI_connect();
-	if (sample->plan == NULL)
-	{
-		SPIPlanPtr plan = SPI_prepare(query, 0, NULL);
-
-		SPI_keepplan(plan);
-		sample->plan = plan;
-	}
-	if (SPI_execute_plan(sample->plan, NULL, NULL, false, ROWS_MAX) != SPI_OK_SELECT)
-		elog(ERROR, "\"%s\" is no query", query);
-	ha_sheet_begin(&sample->sheet, SPI_tuptable->tupdesc->natts);
-	for (uint64 row = 0; row < SPI_processed; row++)
-	{
-		const char *cell[HA_SHEET_COLUMNS_MAX];
-
-		for (uint32 i = 0; i < sample->sheet.columns; i++)
-			cell[i] = SPI_getvalue(SPI_tuptable->vals[row], SPI_tuptable->tupdesc, i + 1);
-		ha_sheet_add(&sample->sheet, cell);
-	}
-	SPI_finish();
-}
-
-/* In a transaction of its own: a standby's replay may wait for its snapshot. */
-static void
-run(Sample *sample, const char *query)
-{
-	MemoryContext caller = CurrentMemoryContext;
-	bool ours = ha_schema_is_used(query);
-
-	SetCurrentStatementStartTimestamp();
-	StartTransactionCommand();
-	enable_timeout_after(STATEMENT_TIMEOUT, LIMIT_MS);
-	PushActiveSnapshot(GetTransactionSnapshot());
-	if (ours && !OidIsValid(get_extension_oid("pg_haops", true)))
-		ha_sheet_begin(&sample->sheet, 1);
-	else
-	{
-		if (ours)
-			ha_monitor_enter_schema();
-		else
-			SetUserIdAndSecContext(ROLE_PG_MONITOR, SECURITY_LOCAL_USERID_CHANGE | SECURITY_RESTRICTED_OPERATION);
-		read_rows(sample, query);
-		SetUserIdAndSecContext(GetOuterUserId(), 0);
-	}
-	PopActiveSnapshot();
-	disable_timeout(STATEMENT_TIMEOUT, false);
-	CommitTransactionCommand();
-	MemoryContextSwitchTo(caller);
+	ha_web_board_sheet(id, ha_database_sheets_merge(id, &samples[id].sheet));
 }
 
 static void
 take(HaSampleId id)
 {
 	Sample *sample = &samples[id];
-	HaText query = ha_text(palloc(HA_SAMPLING_QUERY_SIZE), HA_SAMPLING_QUERY_SIZE);
 	HaUs began_us = ha_clock_boot_us();
-	HaUs used_us = cpu_us();
+	HaUs used_us = ha_job_cpu_us();
 	bool warm = sample->plan != NULL || ha_sampling[id].period_s >= 60; /* else it has to fill the caches */
 
-	ha_sampling_query(&ha_sampling[id], PG_MAJORVERSION_NUM, &query);
 	running = id;
-	run(sample, query.bytes);
+	if (id == HA_SAMPLE_WATCHED)
+		ha_database_sheets_watched(&sample->sheet);
+	else
+		ha_sheet_query(id, HA_SAMPLING_TOP, &sample->plan, &sample->sheet);
 	running = HA_SAMPLE_COUNT;
 	sample->failures = 0;
-	sample->due_us = began_us + ha_sampling_wait_us(&ha_sampling[id], warm ? cpu_us() - used_us : 0);
+	sample->due_us = began_us + ha_sampling_wait_us(&ha_sampling[id], warm ? ha_job_cpu_us() - used_us : 0);
 	sample->sheet.failed = false;
 	sample->sheet.next_us = sample->due_us;
 	sample->sheet.taken_us = ha_clock_boot_us();
 	sample->sheet.took_us = sample->sheet.taken_us - began_us;
-	ha_web_board_sheet(id, &sample->sheet);
+	publish(id);
 }
 
 static void
@@ -155,7 +90,7 @@ note_failure(void)
 	sample->due_us = ha_clock_boot_us() + (ha_sampling_wait_us(&ha_sampling[running], 0) << sample->failures);
 	sample->failures = Min(sample->failures + 1, FAILURES_MAX);
 	sample->sheet.failed = true;
-	ha_web_board_sheet(running, &sample->sheet);
+	publish(running);
 	running = HA_SAMPLE_COUNT;
 }
 
@@ -184,6 +119,11 @@ turn(void)
 		CHECK_FOR_INTERRUPTS();
 		if (ha_clock_boot_us() + EARLY_US >= samples[id].due_us && may_read())
 			take(id);
+	}
+	if (ha_database_sheets_poll())
+	{
+		for (HaSampleId id = HA_SAMPLE_FIRST_PER_DATABASE; id < HA_SAMPLE_COUNT; id++)
+			publish(id);
 	}
 	return TURN_MS;
 }

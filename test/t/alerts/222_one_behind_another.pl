@@ -69,7 +69,7 @@ my $standby = $cluster->spawn('copy', 'postgres', '-D', $copy, '-p', HaOps::free
 $story->until_sql("CREATE TEMP TABLE t (); SELECT count(*) FROM haops.alerts WHERE rule = 'lag_bytes'", 'it lags');
 comes(qr/of WAL behind/, 'a standby that is no member lags');
 $query = $story->sql("SELECT query FROM haops.alert_rule WHERE name = 'standby_needs_clone'");
-is($story->sql("SELECT node, remedy FROM ($query) q"), 'n1 (not the member)|TABLE haops.replication_lag;',
+is($story->sql("SELECT node, remedy FROM ($query) q"), 'n1 (not the member)|TABLE haops_brief.replication_lag;',
 	'it passes for no member, and its name gets into no command');
 kill 'QUIT', $standby;
 waitpid $standby, 0;

@@ -69,7 +69,7 @@ what_has_no_room_is_counted(void **state)
 	assert_int_equal(sizes->dropped, 5);
 	write_at(2 * S, 17 * 1024);
 	assert_non_null(strstr(bytes, "\"} 1\n# HELP pg_up"));
-	assert_non_null(strstr(bytes, "\nhaops_series_dropped 122"));
+	assert_non_null(strstr(bytes, "\nhaops_series_dropped 327"));
 }
 
 static void
@@ -110,7 +110,8 @@ every_query_fits_and_no_name_comes_twice(void **state)
 		HaText text = ha_text(query, sizeof(query));
 		const HaColumn *column = ha_sampling[id].column;
 
-		ha_sampling_query(&ha_sampling[id], 17, &text);
+		if (ha_sampling[id].from != NULL)
+			ha_sampling_query(&ha_sampling[id], 17, &text);
 		assert_false(text.cut);
 		for (; column->name != NULL; column++)
 		{

@@ -5,6 +5,8 @@
 
 #include "inspect/server/monitor/guc_samples.h"
 
+#include <limits.h>
+
 #include "utils/guc.h"
 
 #define DAY_S 86400
@@ -12,6 +14,8 @@
 int ha_guc_duty_s[HA_DUTY_COUNT];
 int ha_guc_sample_retention_s = 7 * DAY_S;
 static int unused_index_after_s = 30 * DAY_S; /* read by haops.unused_indexes */
+static int min_bloat_kb = 102400;			  /* both read by haops_internal.size_floor() */
+static int min_index_kb = 1024;
 
 void
 ha_guc_samples_define(void)
@@ -29,4 +33,9 @@ ha_guc_samples_define(void)
 							"Until all counters cover this period, the verdict is insufficient history.",
 							&unused_index_after_s, 30 * DAY_S, 0, 400 * DAY_S, PGC_USERSET, GUC_UNIT_S, NULL, NULL,
 							NULL);
+	DefineCustomIntVariable("pg_haops.min_bloat_size",
+							"Reclaimable space from which a bloated table or index is reported.", NULL, &min_bloat_kb,
+							102400, 0, INT_MAX, PGC_USERSET, GUC_UNIT_KB, NULL, NULL, NULL);
+	DefineCustomIntVariable("pg_haops.min_index_size", "Size from which a redundant or unused index is reported.", NULL,
+							&min_index_kb, 1024, 0, INT_MAX, PGC_USERSET, GUC_UNIT_KB, NULL, NULL, NULL);
 }

@@ -2,8 +2,8 @@
  * monitor.h: takes the samples that some views need, and records what came of it.
  *
  * The monitor worker (worker_monitor.c) has no database. It knows which duty is due in which database, and starts one
- * short-lived worker at a time there (monitor_job.c). It does nothing while this server may not acknowledge commits.
- * The lease never waits for it.
+ * short-lived worker at a time there (monitor_job.c). Duties need a server that may acknowledge commits; the requests
+ * of other workers (runtime/server/jobs.h) also run on a standby. The lease never waits for it.
  */
 #ifndef HA_INSPECT_SERVER_MONITOR_MONITOR_H
 #define HA_INSPECT_SERVER_MONITOR_MONITOR_H
@@ -11,6 +11,7 @@
 #include "runtime/server/compat.h"
 
 #include "datatype/timestamp.h"
+#include "runtime/server/job_slot.h"
 
 /*
  * Duty, name, the domain of SQL whose haops.<domain>_take() it runs, whether the other members are asked then (see
@@ -50,7 +51,7 @@ typedef struct HaDutyRun
 	char text[HA_DUTY_TEXT_SIZE]; /* of an error */
 } HaDutyRun;
 
-#define HA_DUTY_RUNS_MAX 384
+#define HA_DUTY_RUNS_MAX 2048 /* beyond that, failures replace other runs */
 
 typedef struct HaDutyRuns
 {
@@ -64,7 +65,10 @@ typedef struct HaJob
 	Oid database;
 	int32 limit_ms; /* of each duty */
 	bool due[HA_DUTY_COUNT];
-	bool outdated; /* the extension there is older than the library */
+	HaJobClient client; /* whose request it runs; HA_JOB_CLIENT_COUNT = nobody's */
+	bool replied;
+	HaDatabaseState state;
+	HaUs cpu_us;
 	bool reported[HA_DUTY_COUNT];
 	HaDutyRun report[HA_DUTY_COUNT];
 } HaJob;

@@ -18,6 +18,36 @@ COMMENT ON COLUMN haops.monitor.started_at IS 'start time';
 COMMENT ON COLUMN haops.monitor.took IS 'duration';
 COMMENT ON COLUMN haops.monitor.message IS 'why the sample failed';
 
+CREATE FUNCTION haops_internal.monitor_databases(OUT oid oid, OUT state text) RETURNS SETOF record
+LANGUAGE C STABLE STRICT PARALLEL RESTRICTED
+AS 'MODULE_PATHNAME', 'ha_api_monitor_databases';
+COMMENT ON FUNCTION haops_internal.monitor_databases() IS 'source of haops.databases';
+
+CREATE VIEW haops.databases AS
+	SELECT haops_internal.readable(d.datname)::name AS database,
+		(d.datallowconn AND m.state = 'watched') IS TRUE AS watched,
+		CASE WHEN d.datallowconn THEN coalesce(m.state, 'not checked') ELSE 'no connections' END AS state
+	FROM pg_catalog.pg_database d LEFT JOIN haops_internal.monitor_databases() m USING (oid)
+	WHERE NOT d.datistemplate ORDER BY 1;
+COMMENT ON VIEW haops.databases IS 'whether rules and metrics cover the tables of each database, except templates';
+COMMENT ON COLUMN haops.databases.database IS 'name of the database';
+COMMENT ON COLUMN haops.databases.watched IS 'false: see state';
+COMMENT ON COLUMN haops.databases.state IS
+'watched; no extension: run pg_haops install-extension; outdated: the extension needs an update; no connections: the
+database allows none; not checked: the database is new, or the monitor is not running';
+
+CREATE FUNCTION haops_internal.monitor_installed() RETURNS void
+LANGUAGE C VOLATILE STRICT PARALLEL UNSAFE
+AS 'MODULE_PATHNAME', 'ha_api_monitor_installed';
+COMMENT ON FUNCTION haops_internal.monitor_installed() IS 'makes the monitor check this database after the commit';
+SELECT haops_internal.monitor_installed();
+
+CREATE FUNCTION haops_internal.recent_errors(database oid) RETURNS bigint
+LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED
+AS 'MODULE_PATHNAME', 'ha_api_recent_errors';
+COMMENT ON FUNCTION haops_internal.recent_errors(oid) IS
+'upper bound of the errors that clients of a database got in the last hour; NULL: they are not counted';
+
 CREATE FUNCTION haops_internal.needs_samples(fail boolean) RETURNS boolean
 LANGUAGE C STABLE STRICT PARALLEL RESTRICTED
 AS 'MODULE_PATHNAME', 'ha_api_needs_samples';
@@ -44,6 +74,7 @@ $$;
 COMMENT ON FUNCTION haops_internal.data_members() IS
 'members that the monitor samples; one row "this server" outside a cluster';
 
-GRANT SELECT ON haops.monitor TO pg_monitor, haops_operator;
+GRANT SELECT ON haops.monitor, haops.databases TO pg_monitor, haops_operator;
 GRANT EXECUTE ON FUNCTION haops_internal.monitor_runs(), haops_internal.data_members(),
+	haops_internal.monitor_databases(), haops_internal.recent_errors(oid),
 	haops_internal.needs_samples(boolean) TO pg_monitor, haops_operator;

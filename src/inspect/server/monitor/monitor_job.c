@@ -1,5 +1,5 @@
 /*
- * monitor_job.c: one job of the monitor: the due duties of one database, each in transactions of its own.
+ * monitor_job.c: one job of the monitor: the due duties of one database, or another worker's request.
  *
  * No duty waits: statement_timeout and lock_timeout stand over each. What it does is not counted by pg_stat_statements,
  * whose housekeeping must not be made by us. The extension is asked for its version before anything of it is called.
@@ -8,19 +8,24 @@
 
 #include "inspect/server/monitor/monitor.h"
 
+#include "access/htup_details.h"
 #include "access/xact.h"
+#include "catalog/pg_database.h"
 #include "common/clock.h"
 #include "inspect/server/shmem.h"
 #include "postmaster/bgworker.h"
 #include "runtime/server/sandbox.h"
 #include "runtime/server/catalog_version.h"
 #include "inspect/server/monitor/monitor_collect.h"
+#include "runtime/server/guc_monitor.h"
+#include "runtime/server/jobs.h"
 #include "runtime/server/monitor_query.h"
 #include "runtime/server/workers.h"
 #include "storage/ipc.h"
 #include "tcop/tcopprot.h"
 #include "runtime/server/words.h"
 #include "utils/memutils.h"
+#include "utils/syscache.h"
 #include "utils/timeout.h"
 #include "utils/timestamp.h"
 
@@ -60,12 +65,27 @@ carry_out(HaJob *job, HaDuty duty)
 {
 	char *take = psprintf("%s_take", domain_of[duty]);
 
-	if (!is_here(take, job->limit_ms))
+	if (job->state == HA_DATABASE_NO_EXTENSION || !is_here(take, job->limit_ms))
 		return HA_DUTY_ABSENT;
 	(void) ha_monitor_query(psprintf("SELECT haops_internal.%s()", take), 0, NULL, job->limit_ms);
 	if (collects[duty])
 		ha_monitor_collect(domain_of[duty], job->database, job->limit_ms);
 	return HA_DUTY_DONE;
+}
+
+static char *
+catch_error(MemoryContext caller)
+{
+	ErrorData *error;
+
+	MemoryContextSwitchTo(caller);
+	HOLD_INTERRUPTS();
+	disable_all_timeouts(false);
+	error = CopyErrorData();
+	FlushErrorState();
+	AbortCurrentTransaction();
+	RESUME_INTERRUPTS();
+	return ha_words_cut(error->message, HA_DUTY_TEXT_SIZE);
 }
 
 /* The duty's report, whatever became of it. */
@@ -86,19 +106,8 @@ run(HaJob *job, HaDuty duty)
 	}
 	PG_CATCH();
 	{
-		ErrorData *error;
-
-		MemoryContextSwitchTo(before);
-		HOLD_INTERRUPTS();
-		disable_all_timeouts(false);
-		error = CopyErrorData();
-		FlushErrorState();
-		AbortCurrentTransaction();
-		RESUME_INTERRUPTS();
 		report->outcome = HA_DUTY_FAILED;
-		strlcpy(report->text, error->message, HA_DUTY_TEXT_SIZE);
-		(void) ha_words_cut(report->text, HA_DUTY_TEXT_SIZE);
-		FreeErrorData(error);
+		strlcpy(report->text, catch_error(before), HA_DUTY_TEXT_SIZE);
 	}
 	PG_END_TRY();
 	report->took_ms = (int32) Min((ha_clock_now().mono_us - began_us) / HA_US_PER_MS, PG_INT32_MAX);
@@ -106,18 +115,80 @@ run(HaJob *job, HaDuty duty)
 	job->reported[duty] = true;
 }
 
+static void
+reply(HaJob *job, HaJobState state, const char *data, size_t bytes)
+{
+	HaJobSlot *slot = &ha_shmem->job[job->client];
+
+	QueryCancelPending = false;
+	CHECK_FOR_INTERRUPTS(); /* an abandoned job no longer owns the slot */
+	slot->cpu_us = ha_job_cpu_us();
+	job->replied = true;
+	ha_job_finish(slot, state, data, bytes);
+}
+
+static void
+run_request(HaJob *job, const char *database)
+{
+	const HaJobSlot *slot = &ha_shmem->job[job->client];
+	bool renamed = strcmp(database, NameStr(slot->name)) != 0;
+
+	PG_TRY();
+	{
+		HaJobFunction function = (HaJobFunction) load_external_function("pg_haops", NameStr(slot->function), true,
+																		NULL);
+		StringInfo request = makeStringInfo();
+		StringInfo result = makeStringInfo();
+
+		appendBinaryStringInfo(request, slot->data, (int) slot->bytes);
+		if (!renamed)
+			function(request, result);
+		reply(job, renamed ? HA_JOB_GAVE_WAY : HA_JOB_DONE, result->data, result->len);
+	}
+	PG_CATCH();
+	{
+		const char *message = catch_error(TopMemoryContext);
+
+		reply(job, HA_JOB_FAILED, message, strlen(message));
+	}
+	PG_END_TRY();
+}
+
+static void
+check_database(HaJob *job, Name name)
+{
+	HeapTuple tuple;
+
+	StartTransactionCommand();
+	tuple = SearchSysCacheCopy1(DATABASEOID, ObjectIdGetDatum(MyDatabaseId));
+	if (!HeapTupleIsValid(tuple))
+		elog(ERROR, "cache lookup failed for database %u", MyDatabaseId);
+	*name = ((Form_pg_database) GETSTRUCT(tuple))->datname;
+	/* The owner's DROP DATABASE ... FORCE fails unless he may signal every process there. */
+	if (strcmp(NameStr(*name), ha_guc_database) != 0)
+		MyProc->roleId = ((Form_pg_database) GETSTRUCT(tuple))->datdba;
+	job->state = ha_catalog_version() == NULL ? HA_DATABASE_NO_EXTENSION :
+		ha_catalog_is_outdated()			  ? HA_DATABASE_OUTDATED :
+												HA_DATABASE_WATCHED;
+	CommitTransactionCommand();
+}
+
 void
 ha_worker_job_main(Datum arg)
 {
 	HaJob *job = &ha_inspect_shmem->job;
+	NameData database;
 
 	pqsignal(SIGTERM, die);
 	BackgroundWorkerUnblockSignals();
 	ha_workers_connect(NULL, job->database);
 	ha_workers_begin_session("pg_haops monitor");
-	StartTransactionCommand();
-	job->outdated = ha_catalog_is_outdated();
-	CommitTransactionCommand();
+	check_database(job, &database);
+	if (job->client != HA_JOB_CLIENT_COUNT)
+	{
+		run_request(job, NameStr(database));
+		proc_exit(0);
+	}
 	ha_rights_begin(InvalidOid, NULL); /* no code but that of superusers, until the process ends */
 	for (HaDuty duty = 0; duty < HA_DUTY_COUNT; duty++)
 	{
@@ -125,5 +196,6 @@ ha_worker_job_main(Datum arg)
 		if (job->due[duty])
 			run(job, duty);
 	}
+	job->cpu_us = ha_job_cpu_us();
 	proc_exit(0);
 }

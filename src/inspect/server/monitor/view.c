@@ -1,21 +1,26 @@
 /*
- * view.c: SQL functions that show the last runs of the monitor, or that there is none.
+ * view.c: SQL functions that show the monitor's databases and last runs, and tell it of a new extension.
  *
  * It reads shared memory. There are no rows if the library is not preloaded, or before the first sample.
  */
 #include "runtime/server/compat.h"
 
+#include "access/xact.h"
 #include "inspect/server/shmem.h"
+#include "runtime/server/jobs.h"
 #include "runtime/server/row.h"
 #include "commands/dbcommands.h"
 #include "funcapi.h"
 #include "inspect/server/monitor/monitor.h"
 #include "runtime/server/shmem.h"
+#include "runtime/server/words.h"
 #include "utils/lsyscache.h" /* get_database_name(), since 19 */
 #include "utils/timestamp.h"
 
 PG_FUNCTION_INFO_V1(ha_api_monitor);
 PG_FUNCTION_INFO_V1(ha_api_needs_samples);
+PG_FUNCTION_INFO_V1(ha_api_monitor_databases);
+PG_FUNCTION_INFO_V1(ha_api_monitor_installed);
 
 static void
 tell_unloaded(int level)
@@ -56,8 +61,46 @@ ha_api_monitor(PG_FUNCTION_ARGS)
 		ha_row_add_text(&row, outcome[run->outcome]);
 		ha_row_add(&row, TimestampTzGetDatum(run->began));
 		ha_row_add_interval(&row, (int64) run->took_ms * 1000);
-		ha_row_add_text(&row, run->text);
+		ha_row_add_text(&row, ha_words_cut(pstrdup(run->text), HA_DUTY_TEXT_SIZE));
 		ha_row_put(fcinfo, &row);
 	}
 	return (Datum) 0;
+}
+
+Datum
+ha_api_monitor_databases(PG_FUNCTION_ARGS)
+{
+	const HaDatabaseList *list = ha_job_databases();
+
+	InitMaterializedSRF(fcinfo, 0);
+	for (uint32 i = 0; i < list->count; i++)
+	{
+		HaRow row = {0};
+
+		ha_row_add(&row, ObjectIdGetDatum(list->database[i].oid));
+		ha_row_add_text(&row, ha_database_state_name[list->database[i].state]);
+		ha_row_put(fcinfo, &row);
+	}
+	return (Datum) 0;
+}
+
+static void
+count_install(XactEvent event, void *pending)
+{
+	if (event != XACT_EVENT_COMMIT || !*(bool *) pending)
+		return;
+	*(bool *) pending = false;
+	pg_atomic_fetch_add_u32(ha_monitor_installs(MyDatabaseId), 1);
+}
+
+Datum
+ha_api_monitor_installed(PG_FUNCTION_ARGS)
+{
+	static bool registered;
+	static bool pending;
+
+	if (!registered && ha_shmem != NULL)
+		RegisterXactCallback(count_install, &pending);
+	registered = pending = true;
+	PG_RETURN_VOID();
 }

@@ -21,6 +21,8 @@
 #include "inspect/server/monitor/guc_samples.h"
 #include "inspect/server/shmem.h"
 #include "postmaster/bgworker.h"
+#include "inspect/server/monitor/monitor_launch.h"
+#include "runtime/server/jobs.h"
 #include "postmaster/interrupt.h"
 #include "replication/server/archive.h"
 #include "fence/server/gate.h"
@@ -32,6 +34,7 @@
 #include "runtime/server/shmem.h"
 #include "runtime/server/workers.h"
 #include "storage/ipc.h"
+#include "utils/builtins.h"
 #include "utils/guc.h"
 #include "utils/hsearch.h"
 #include "utils/memutils.h"
@@ -39,12 +42,12 @@
 
 #define TURN_MS 1000
 #define FIRST_LOOK_US (2000 * HA_US_PER_MS)		 /* after the start of the worker */
-#define ABSENT_US (60 * 1000 * HA_US_PER_MS)	 /* until a database is asked again whether it has the extension */
-#define ABSENT_EACH_US (1000 * HA_US_PER_MS)	 /* and so much more for each database: one look a second at the most */
 #define PATIENCE_US (3600 * 1000 * HA_US_PER_MS) /* the longest time between two tries of what fails */
 #define DUTY_LIMIT_MS 10000
-#define JOB_LIMIT_US ((HaUs) 120 * 1000 * HA_US_PER_MS) /* all duties, and all members asked in vain */
-#define JOB_POLL_MS 1000								/* its end sets our latch */
+#define RETRY_US (5000 * HA_US_PER_MS)
+#define CHECK_US (60000 * HA_US_PER_MS)		 /* without any job for so long, one looks for the extension */
+#define CHECK_EACH_US (10000 * HA_US_PER_MS) /* and so much later for each database */
+#define INVALID_DATABASE (-2)				 /* datconnlimit after an interrupted DROP DATABASE */
 
 /* What is known of a database. */
 typedef struct Place
@@ -54,12 +57,18 @@ typedef struct Place
 	HaUs due_us[HA_DUTY_COUNT];
 	int interval_s[HA_DUTY_COUNT]; /* by which that was set */
 	uint32 failures[HA_DUTY_COUNT];
-	bool outdated;
+	NameData name;
+	HaDatabaseState state;
+	uint32 installs; /* see ha_monitor_installs() */
+	HaUs check_us;
+	HaUs rested_us; /* see ha_job_charge() */
+	HaUs not_before_us;
 } Place;
 
 static HTAB *places;
 static HaDutyRuns *runs; /* what is published */
 static uint32 round_number;
+static bool of_primary; /* the list was read after recovery */
 
 /* A member writes only while it may acknowledge commits, and does not begin with samples before that. */
 static bool
@@ -70,12 +79,42 @@ may_write(void)
 	return ha_guc_monitor && !RecoveryInProgress() && (!ha_preflight_member || ha_gate_look(&view) == HA_GATE_OPEN);
 }
 
+static bool
+may_read(void)
+{
+	return !ShutdownRequestPending && (RecoveryInProgress() ? ha_guc_monitor : may_write());
+}
+
 /* ---- The databases ---- */
+
+static void
+publish_databases(void)
+{
+	static HaDatabaseList list;
+	HASH_SEQ_STATUS seq;
+	Place *place;
+
+	list.of_primary = of_primary;
+	list.count = list.installed = 0;
+	hash_seq_init(&seq, places);
+	while ((place = hash_seq_search(&seq)) != NULL)
+	{
+		if (!ha_guc_monitor || list.count == HA_DATABASES_MAX)
+			continue;
+		list.database[list.count++] = (HaDatabase){place->database, place->state, place->name};
+		list.installed += place->state != HA_DATABASE_NO_EXTENSION;
+	}
+	qsort(list.database, list.count, sizeof(HaDatabase), oid_cmp);
+	if (memcmp(&list, ha_job_databases(), offsetof(HaDatabaseList, database) + list.count * sizeof(HaDatabase)) != 0)
+		ha_box_write(&ha_shmem->databases_box, ha_shmem->databases, &list, sizeof(list));
+}
 
 /* All that one can connect to, but templates: a job in one would stand in the way of CREATE DATABASE. */
 static void
 look_at_databases(HaUs now_us)
 {
+	MemoryContext caller = CurrentMemoryContext;
+	bool was_of_primary = of_primary;
 	Relation relation;
 	TableScanDesc scan;
 	HeapTuple tuple;
@@ -83,6 +122,7 @@ look_at_databases(HaUs now_us)
 	Place *place;
 
 	round_number++;
+	of_primary = !RecoveryInProgress();
 	StartTransactionCommand();
 	(void) GetTransactionSnapshot();
 	relation = table_open(DatabaseRelationId, AccessShareLock);
@@ -92,21 +132,18 @@ look_at_databases(HaUs now_us)
 		Form_pg_database database = (Form_pg_database) GETSTRUCT(tuple);
 		bool found;
 
-		if (!database->datallowconn || database->datistemplate)
+		if (!database->datallowconn || database->datistemplate || database->datconnlimit == INVALID_DATABASE)
 			continue;
 		place = hash_search(places, &database->oid, HASH_ENTER, &found);
+		if (!found || of_primary != was_of_primary)
+			*place = (Place){.database = database->oid, .not_before_us = now_us + FIRST_LOOK_US};
 		place->round = round_number;
-		place->outdated = found && place->outdated;
-		for (HaDuty duty = 0; !found && duty < HA_DUTY_COUNT; duty++)
-		{
-			place->due_us[duty] = now_us + FIRST_LOOK_US;
-			place->failures[duty] = 0;
-			place->interval_s[duty] = 0;
-		}
+		place->name = database->datname;
 	}
 	table_endscan(scan);
 	table_close(relation, AccessShareLock);
 	CommitTransactionCommand();
+	MemoryContextSwitchTo(caller);
 
 	hash_seq_init(&seq, places);
 	while ((place = hash_seq_search(&seq)) != NULL)
@@ -114,6 +151,7 @@ look_at_databases(HaUs now_us)
 		if (place->round != round_number)
 			(void) hash_search(places, &place->database, HASH_REMOVE, NULL);
 	}
+	publish_databases();
 }
 
 /* ---- What came of it ---- */
@@ -133,7 +171,8 @@ note(const HaDutyRun *run)
 		i++;
 	for (uint32 old = 0; i == HA_DUTY_RUNS_MAX && old < runs->count; old++)
 	{
-		if (is_gone(runs->run[old].database))
+		if (is_gone(runs->run[old].database) ||
+			(run->outcome == HA_DUTY_FAILED && runs->run[old].outcome != HA_DUTY_FAILED))
 			i = old;
 	}
 	if (i == HA_DUTY_RUNS_MAX)
@@ -149,7 +188,7 @@ wait_after(Place *place, const HaDutyRun *run)
 	HaUs interval_us = (HaUs) ha_guc_duty_s[run->duty] * 1000 * HA_US_PER_MS;
 
 	if (run->outcome == HA_DUTY_ABSENT)
-		return Max(interval_us, Max(ABSENT_US, hash_get_num_entries(places) * ABSENT_EACH_US));
+		return Max(interval_us, CHECK_US + hash_get_num_entries(places) * CHECK_EACH_US);
 	if (run->outcome == HA_DUTY_DONE)
 	{
 		place->failures[run->duty] = 0;
@@ -171,67 +210,101 @@ complain(const Place *place, const HaDutyRun *run)
 
 /* ---- A job ---- */
 
-/* Waits until it has ended; ends it when it takes too long. False when no worker could be had. */
-static bool
-let_work(Oid database)
+static HaJob *
+new_job(Oid database)
 {
-	BackgroundWorker worker = {0};
-	BackgroundWorkerHandle *handle;
-	HaUs limit_us = ha_clock_now().boot_us + JOB_LIMIT_US;
-	bool ended = false;
-	pid_t pid;
+	HaJob *job = &ha_inspect_shmem->job;
 
-	snprintf(worker.bgw_name, BGW_MAXLEN, "pg_haops monitor job");
-	snprintf(worker.bgw_type, BGW_MAXLEN, "pg_haops monitor job");
-	strlcpy(worker.bgw_library_name, "pg_haops", sizeof(worker.bgw_library_name));
-	strlcpy(worker.bgw_function_name, "ha_worker_job_main", sizeof(worker.bgw_function_name));
-	worker.bgw_flags = BGWORKER_SHMEM_ACCESS | BGWORKER_BACKEND_DATABASE_CONNECTION;
-	worker.bgw_start_time = BgWorkerStart_RecoveryFinished;
-	worker.bgw_restart_time = BGW_NEVER_RESTART;
-	worker.bgw_notify_pid = MyProcPid;
-	if (!RegisterDynamicBackgroundWorker(&worker, &handle))
-		return false;
-	while (GetBackgroundWorkerPid(handle, &pid) != BGWH_STOPPED)
+	*job = (HaJob){.database = database, .limit_ms = DUTY_LIMIT_MS, .client = HA_JOB_CLIENT_COUNT};
+	return job;
+}
+
+/* Every job also reports whether its database has the extension. */
+static const char *
+launch(HaJob *job)
+{
+	const char *why = ha_monitor_launch(job);
+	Place *place = hash_search(places, &job->database, HASH_FIND, NULL);
+
+	if (place == NULL)
+		return why;
+	if (job->state != HA_DATABASE_NOT_CHECKED && job->state != place->state)
 	{
-		if (!ended && (ShutdownRequestPending || ha_clock_now().boot_us > limit_us))
-		{
-			TerminateBackgroundWorker(handle);
-			ended = true;
-		}
-		ha_lagring_take();
-		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, JOB_POLL_MS, PG_WAIT_EXTENSION);
-		ResetLatch(MyLatch);
-		CHECK_FOR_INTERRUPTS();
+		place->state = job->state;
+		publish_databases();
 	}
-	pfree(handle);
-	return true;
+	place->check_us = ha_clock_boot_us() + (place->state == HA_DATABASE_NOT_CHECKED ? RETRY_US : CHECK_US) +
+		hash_get_num_entries(places) * CHECK_EACH_US;
+	return why;
+}
+
+/* Runs what other workers have posted (runtime/server/jobs.h). */
+static void
+serve_clients(void)
+{
+	for (HaJobClient client = 0; client < HA_JOB_CLIENT_COUNT; client++)
+	{
+		HaJobSlot *slot = &ha_shmem->job[client];
+		const char *why;
+		HaJob *job;
+
+		if (pg_atomic_read_u32(&slot->state) != HA_JOB_POSTED || !may_read())
+			continue;
+		pg_read_barrier();
+		job = new_job(slot->database);
+		job->client = client;
+		why = launch(job);
+		if (job->replied)
+			continue;
+		slot->cpu_us = job->cpu_us;
+		ha_job_finish(slot, why != NULL ? HA_JOB_FAILED : HA_JOB_GAVE_WAY, why != NULL ? why : "",
+					  why != NULL ? strlen(why) : 0);
+	}
+}
+
+/* Intervals of less than a minute are deliberate, and are kept whatever they cost. So are those of our own database. */
+static bool
+is_due(Place *place, HaDuty duty, HaUs now_us)
+{
+	int interval_s = ha_guc_duty_s[duty];
+
+	if (interval_s > 0 && place->interval_s[duty] > interval_s)
+		place->due_us[duty] = now_us;
+	place->interval_s[duty] = interval_s;
+	return of_primary && interval_s > 0 && now_us >= place->due_us[duty] &&
+		(now_us >= place->rested_us || interval_s < SECS_PER_MINUTE ||
+		 strcmp(NameStr(place->name), ha_guc_database) == 0);
 }
 
 /* Has done what is due in this database. */
 static void
 serve(Place *place)
 {
-	HaJob *job = &ha_inspect_shmem->job;
+	uint32 installs = pg_atomic_read_u32(ha_monitor_installs(place->database));
+	HaJob *job = new_job(place->database);
 	HaUs now_us = ha_clock_now().boot_us;
+	const char *why;
 	bool any = false;
-	bool ran;
 
-	memset(job, 0, sizeof(*job));
-	job->database = place->database;
-	job->limit_ms = DUTY_LIMIT_MS;
+	if (installs != place->installs)
+	{
+		place->installs = installs;
+		place->check_us = place->rested_us = 0;
+		memset(place->due_us, 0, sizeof(place->due_us));
+	}
 	for (HaDuty duty = 0; duty < HA_DUTY_COUNT; duty++)
 	{
-		/* An interval may have been shortened. */
-		if (ha_guc_duty_s[duty] > 0 && place->interval_s[duty] > ha_guc_duty_s[duty])
-			place->due_us[duty] = now_us;
-		place->interval_s[duty] = ha_guc_duty_s[duty];
-		job->due[duty] = ha_guc_duty_s[duty] > 0 && now_us >= place->due_us[duty];
+		job->due[duty] = is_due(place, duty, now_us);
 		any = any || job->due[duty];
 	}
-	if (!any)
+	if (now_us < place->not_before_us || (!any && now_us < place->check_us) || !may_read())
 		return;
-	ran = let_work(place->database);
-	place->outdated = job->outdated;
+	why = launch(job);
+	if (why == NULL)
+		place->not_before_us = place->check_us = now_us + RETRY_US;
+	if (why == NULL || !any)
+		return;
+	ha_job_charge(&place->rested_us, job->cpu_us);
 	for (HaDuty duty = 0; duty < HA_DUTY_COUNT; duty++)
 	{
 		HaDutyRun *report = &job->report[duty];
@@ -245,10 +318,7 @@ serve(Place *place)
 			report->duty = duty;
 			report->outcome = HA_DUTY_FAILED;
 			report->began = GetCurrentTimestamp();
-			strlcpy(report->text,
-					ran ? "its worker ended early; see the server's log" :
-						  "there is no free background worker; raise max_worker_processes",
-					HA_DUTY_TEXT_SIZE);
+			strlcpy(report->text, why, HA_DUTY_TEXT_SIZE);
 		}
 		place->due_us[duty] = now_us + wait_after(place, report);
 		complain(place, report);
@@ -261,14 +331,13 @@ static void
 serve_all(void)
 {
 	static HaUs looked_us = 0;
-	static uint32 updates_seen = 0;
-	uint32 updates = pg_atomic_read_u32(&ha_inspect_shmem->extension_updates);
 	uint32 outdated = 0;
 	HaUs now_us = ha_clock_now().boot_us;
 	HASH_SEQ_STATUS seq;
 	Place *place;
 
-	if (looked_us == 0 || now_us - looked_us > ha_interval_us(HA_INTERVAL_DATABASE_SCAN))
+	if (looked_us == 0 || of_primary == RecoveryInProgress() ||
+		now_us - looked_us > ha_interval_us(HA_INTERVAL_DATABASE_SCAN))
 	{
 		looked_us = now_us;
 		look_at_databases(now_us);
@@ -276,17 +345,14 @@ serve_all(void)
 	hash_seq_init(&seq, places);
 	while ((place = hash_seq_search(&seq)) != NULL)
 	{
-		if (place->outdated && updates != updates_seen)
-			memset(place->due_us, 0, sizeof(place->due_us));
-		if (!ShutdownRequestPending && may_write())
-			serve(place);
-		outdated += place->outdated;
+		serve_clients();
+		serve(place);
+		outdated += of_primary && place->state == HA_DATABASE_OUTDATED;
 	}
-	updates_seen = updates;
 	pg_atomic_write_u32(&ha_cluster_shmem->outdated_databases, outdated);
 }
 
-/* What a standby can do: no tables, no jobs. */
+/* What a standby can do: no tables. */
 static void
 sample_standby(void)
 {
@@ -312,6 +378,7 @@ ha_worker_monitor_main(Datum arg)
 	BackgroundWorkerUnblockSignals();
 	ha_workers_connect(NULL, InvalidOid);
 	SetConfigOption("default_transaction_isolation", "read committed", PGC_USERSET, PGC_S_SESSION);
+	ha_shmem_attach(&ha_shmem->monitor_proc);
 	places = hash_create("pg_haops monitored databases", 32, &control, HASH_ELEM | HASH_BLOBS);
 	runs = MemoryContextAllocZero(TopMemoryContext, sizeof(HaDutyRuns));
 	turn = AllocSetContextCreate(TopMemoryContext, "pg_haops turn", ALLOCSET_SMALL_SIZES);
@@ -330,10 +397,14 @@ ha_worker_monitor_main(Datum arg)
 		ha_archive_look();
 		if (RecoveryInProgress())
 			sample_standby();
-		else if (may_write())
+		if (may_read())
 			serve_all();
 		else if (!ha_guc_monitor)
+		{
+			of_primary = false;
+			publish_databases();
 			pg_atomic_write_u32(&ha_cluster_shmem->outdated_databases, 0);
+		}
 		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, TURN_MS, PG_WAIT_EXTENSION);
 		ResetLatch(MyLatch);
 	}

@@ -1,0 +1,135 @@
+/*
+ * monitor_launch.c: see monitor_launch.h.
+ */
+#include "runtime/server/compat.h"
+
+#include "inspect/server/monitor/monitor_launch.h"
+
+#include "access/genam.h"
+#include "access/table.h"
+#include "access/xact.h"
+#include "catalog/pg_database.h"
+#include "common/clock.h"
+#include "postmaster/bgworker.h"
+#include "postmaster/interrupt.h"
+#include "replication/server/lagring.h"
+#include "storage/lock.h"
+#include "utils/fmgroids.h"
+#include "utils/memutils.h"
+
+#define LIMIT_US (120000 * HA_US_PER_MS) /* all duties, and all members asked in vain */
+#define EXIT_US (10000 * HA_US_PER_MS)
+#define POLL_MS 200
+
+/* A job in a function that ignores signals must not stop all others. It keeps a worker slot, so there is only one. */
+static BackgroundWorkerHandle *abandoned;
+static Oid abandoned_database;
+
+/* These commands lock the database, and then wait five seconds for other backends to leave it. */
+static bool
+is_locked(Oid database)
+{
+	LOCKTAG tag;
+	int count;
+
+	SET_LOCKTAG_OBJECT(tag, InvalidOid, DatabaseRelationId, database, 0);
+	pfree(GetLockConflicts(&tag, RowExclusiveLock, &count));
+	return count > 0;
+}
+
+/* The list of databases is some seconds old, and a job that cannot connect would log a FATAL error. */
+static bool
+is_available(Oid database)
+{
+	MemoryContext caller = CurrentMemoryContext;
+	Relation relation;
+	ScanKeyData key;
+	SysScanDesc scan;
+	bool found;
+
+	if (is_locked(database))
+		return false;
+	StartTransactionCommand();
+	ScanKeyInit(&key, Anum_pg_database_oid, BTEqualStrategyNumber, F_OIDEQ, ObjectIdGetDatum(database));
+	relation = table_open(DatabaseRelationId, AccessShareLock);
+	scan = systable_beginscan(relation, DatabaseOidIndexId, criticalSharedRelcachesBuilt, NULL, 1, &key);
+	found = HeapTupleIsValid(systable_getnext(scan));
+	systable_endscan(scan);
+	table_close(relation, AccessShareLock);
+	CommitTransactionCommand();
+	MemoryContextSwitchTo(caller);
+	return found;
+}
+
+static BackgroundWorkerHandle *
+start(void)
+{
+	MemoryContext caller = MemoryContextSwitchTo(TopMemoryContext);
+	BackgroundWorker worker = {0};
+	BackgroundWorkerHandle *handle;
+
+	snprintf(worker.bgw_name, BGW_MAXLEN, "pg_haops monitor job");
+	snprintf(worker.bgw_type, BGW_MAXLEN, "pg_haops monitor job");
+	strlcpy(worker.bgw_library_name, "pg_haops", sizeof(worker.bgw_library_name));
+	strlcpy(worker.bgw_function_name, "ha_worker_job_main", sizeof(worker.bgw_function_name));
+	worker.bgw_flags = BGWORKER_SHMEM_ACCESS | BGWORKER_BACKEND_DATABASE_CONNECTION;
+	worker.bgw_start_time = BgWorkerStart_ConsistentState;
+	worker.bgw_restart_time = BGW_NEVER_RESTART;
+	worker.bgw_notify_pid = MyProcPid;
+	if (!RegisterDynamicBackgroundWorker(&worker, &handle))
+		handle = NULL;
+	MemoryContextSwitchTo(caller);
+	return handle;
+}
+
+/* Frees the handle once its worker has ended. */
+static bool
+is_running(BackgroundWorkerHandle **handle)
+{
+	pid_t pid;
+
+	if (*handle != NULL && GetBackgroundWorkerPid(*handle, &pid) == BGWH_STOPPED)
+	{
+		pfree(*handle);
+		*handle = NULL;
+	}
+	return *handle != NULL;
+}
+
+const char *
+ha_monitor_launch(HaJob *job)
+{
+	HaUs limit_us = ha_clock_boot_us() + LIMIT_US;
+	BackgroundWorkerHandle *handle;
+	bool gave_way = false;
+
+	if (is_running(&abandoned) && abandoned_database == job->database)
+		return "an earlier job in this database cannot be ended";
+	if (!is_available(job->database))
+		return NULL;
+	handle = start();
+	if (handle == NULL)
+		return "there is no free background worker; raise max_worker_processes";
+	while (is_running(&handle))
+	{
+		gave_way = gave_way || ShutdownRequestPending || is_locked(job->database);
+		if (gave_way || ha_clock_boot_us() > limit_us)
+			TerminateBackgroundWorker(handle);
+		if (ha_clock_boot_us() > limit_us + EXIT_US && !is_running(&abandoned))
+		{
+			abandoned = handle;
+			abandoned_database = job->database;
+			break;
+		}
+		ha_lagring_take();
+		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, POLL_MS, PG_WAIT_EXTENSION);
+		ResetLatch(MyLatch);
+		CHECK_FOR_INTERRUPTS();
+	}
+	if (ha_clock_boot_us() > limit_us)
+	{
+		job->cpu_us = LIMIT_US;
+		return "its worker took too long";
+	}
+	return gave_way || !is_available(job->database) ? NULL : "its worker ended early; see the server's log";
+}

@@ -1,0 +1,46 @@
+/*
+ * jobs.h: how a worker has a function run in another database.
+ *
+ * The monitor publishes the list of databases, and starts one short-lived job at a time (inspect/server/monitor). Each
+ * client has one slot for its request and the reply, and never waits: it polls.
+ */
+#ifndef HA_RUNTIME_SERVER_JOBS_H
+#define HA_RUNTIME_SERVER_JOBS_H
+
+#include "runtime/server/shmem.h"
+
+#include "lib/stringinfo.h"
+
+/*
+ * Runs as a superuser in a database whose owner is not trusted, outside a transaction and the sandbox. It is found by
+ * name, so it must be PGDLLEXPORT. An error fails the job.
+ */
+typedef void (*HaJobFunction)(StringInfo request, StringInfo reply);
+
+/* False while the last request is under way. The job gives way if the database has another name by then. */
+extern bool ha_job_post(HaJobClient client, Oid database, const char *name, const char *function, StringInfo request);
+
+/* The state of the last request. Unless it is under way, `reply` gets a copy of the reply or of the error message. */
+extern HaJobState ha_job_reply(HaJobClient client, StringInfo reply);
+
+/* Stores the outcome, and gives the slot back to its client. */
+extern void ha_job_finish(HaJobSlot *slot, HaJobState state, const char *data, size_t bytes);
+
+/* Strings of requests and replies, in UTF8 on the way; they may be NULL. In a transaction. */
+extern void ha_job_put_text(StringInfo message, const char *text);
+extern char *ha_job_get_text(StringInfo message);
+
+/* The monitor's latest list. It stays unchanged until the next call. */
+extern const HaDatabaseList *ha_job_databases(void);
+extern const char *const ha_database_state_name[];
+
+/* CPU time of this process. */
+extern HaUs ha_job_cpu_us(void);
+
+/*
+ * Charges a job to its database: the next one of its kind must wait until *rested_us, which starts as 0. Each kind gets
+ * 0.25 % of a core, in equal shares, so that an expensive database delays only itself.
+ */
+extern void ha_job_charge(HaUs *rested_us, HaUs cpu_us);
+
+#endif

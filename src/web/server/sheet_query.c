@@ -1,0 +1,76 @@
+/*
+ * sheet_query.c: see sheet_query.h.
+ */
+#include "runtime/server/compat.h"
+
+#include "web/server/sheet_query.h"
+
+#include "access/xact.h"
+#include "catalog/pg_authid.h"
+#include "catalog/pg_type_d.h"
+#include "commands/extension.h"
+#include "pgtools/schema.h"
+#include "runtime/server/monitor_query.h"
+#include "utils/snapmgr.h"
+#include "utils/timeout.h"
+
+#define LIMIT_MS 30000 /* of a query */
+#define ROWS_MAX 10000
+
+static void
+read_rows(const char *query, int top, SPIPlanPtr *kept, HaSheet *sheet)
+{
+	Oid type = INT4OID;
+	Datum value = Int32GetDatum(top);
+
+	SPI_connect();
+	if (*kept == NULL)
+	{
+		SPIPlanPtr plan = SPI_prepare_cursor(query, 1, &type, CURSOR_OPT_GENERIC_PLAN);
+
+		SPI_keepplan(plan);
+		*kept = plan;
+	}
+	if (SPI_execute_plan(*kept, &value, NULL, false, ROWS_MAX) != SPI_OK_SELECT)
+		elog(ERROR, "\"%s\" is no query", query);
+	ha_sheet_begin(sheet, SPI_tuptable->tupdesc->natts);
+	for (uint64 row = 0; row < SPI_processed; row++)
+	{
+		const char *cell[HA_SHEET_COLUMNS_MAX];
+
+		for (uint32 i = 0; i < sheet->columns; i++)
+			cell[i] = SPI_getvalue(SPI_tuptable->vals[row], SPI_tuptable->tupdesc, i + 1);
+		ha_sheet_add(sheet, cell);
+	}
+	SPI_finish();
+}
+
+void
+ha_sheet_query(HaSampleId id, int top, SPIPlanPtr *plan, HaSheet *sheet)
+{
+	MemoryContext caller = CurrentMemoryContext;
+	HaText query = ha_text(palloc(HA_SAMPLING_QUERY_SIZE), HA_SAMPLING_QUERY_SIZE);
+	bool ours;
+
+	ha_sampling_query(&ha_sampling[id], PG_MAJORVERSION_NUM, &query);
+	ours = ha_schema_is_used(query.bytes);
+	SetCurrentStatementStartTimestamp();
+	StartTransactionCommand();
+	enable_timeout_after(STATEMENT_TIMEOUT, LIMIT_MS);
+	PushActiveSnapshot(GetTransactionSnapshot());
+	if (ours && !OidIsValid(get_extension_oid("pg_haops", true)))
+		ha_sheet_begin(sheet, 1);
+	else
+	{
+		if (ours)
+			ha_monitor_enter_schema();
+		else
+			SetUserIdAndSecContext(ROLE_PG_MONITOR, SECURITY_LOCAL_USERID_CHANGE | SECURITY_RESTRICTED_OPERATION);
+		read_rows(query.bytes, top, plan, sheet);
+		SetUserIdAndSecContext(GetOuterUserId(), 0);
+	}
+	PopActiveSnapshot();
+	disable_timeout(STATEMENT_TIMEOUT, false);
+	CommitTransactionCommand();
+	MemoryContextSwitchTo(caller);
+}
