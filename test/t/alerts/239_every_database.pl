@@ -5,7 +5,8 @@ use Test::More;
 use HaAlerts;
 use HaWeb;
 
-my $story = HaAlerts->new(class => 'HaWeb', channels => { ops => 'webhook' }, options => 'pg_haops.health_interval = 1s');
+my $story = HaAlerts->new(class => 'HaWeb', channels => { ops => 'webhook' },
+	options => 'pg_haops.health_interval = 1s');
 my $cluster = $story->cluster;
 
 sub sql_in
@@ -46,8 +47,9 @@ sub drop_rules { return $story->sql('DELETE FROM haops.alert_rule WHERE NOT is_d
 
 sql_in('postgres', 'CREATE ROLE app CREATEDB; CREATE ROLE author IN ROLE haops_operator, haops_alerts',
 	'CREATE DATABASE shop OWNER app', "CREATE DATABASE latin ENCODING LATIN1 LOCALE 'C' TEMPLATE template0");
-sql_in($_, q{CREATE TABLE orders AS SELECT 95 AS value; GRANT SELECT ON orders TO PUBLIC;
-	CREATE SEQUENCE U&"caf\00E9" AS int; SELECT setval(U&'caf\00E9', 900000000)}) for qw(postgres shop latin);
+sql_in($_, 'SET client_encoding = UTF8',
+	q{CREATE TABLE orders AS SELECT 95 AS value; GRANT SELECT ON orders TO PUBLIC;
+	CREATE SEQUENCE "café" AS int; SELECT setval('café', 900000000)}) for qw(postgres shop latin);
 
 subtest 'a database is watched from CREATE EXTENSION on' => sub {
 	until_row("haops.databases WHERE database = 'shop' AND state = 'no extension' AND NOT watched", 'the view');
@@ -55,7 +57,7 @@ subtest 'a database is watched from CREATE EXTENSION on' => sub {
 	enable('sequence_ends', 'threshold = 40');
 	sql_in($_, 'CREATE EXTENSION pg_haops') for qw(shop latin);
 	until_alert('sequence_ends', $_, 'firing') for qw(postgres shop latin);
-	is($story->sql(q{SELECT count(*) FROM haops.alerts WHERE labels ->> 'sequence' = U&'caf\00E9'}), 3,
+	is($story->sql(q{SELECT count(*) FROM haops.alerts WHERE labels ->> 'sequence' = 'café'}), 3,
 		'one alert each, in our encoding');
 	until_row("haops.alert_notification WHERE content ->> 'remedy' = 'TABLE haops_brief.sequences; -- psql -d shop'",
 		'the remedy says where to run it');
@@ -144,6 +146,20 @@ subtest 'default rules' => sub {
 	is($preview->('subscription_failing'), '', 'a disabled subscription is no alert');
 	sql_in('latin', 'ALTER SUBSCRIPTION feed ENABLE');
 	like($preview->('subscription_failing'), qr/feed in database latin/, 'one without its publisher is');
+};
+
+subtest 'a changed default rule of release 1.0 is renewed' => sub {
+	$story->sql(<<'END');
+ALTER TABLE haops.alert_rule DISABLE TRIGGER written;
+UPDATE haops.alert_rule SET changed_at = NULL WHERE name = 'invalid_index';
+ALTER TABLE haops.alert_rule ENABLE ALWAYS TRIGGER written;
+INSERT INTO haops.alert_rule (is_default, changed_at, name, pending_for, remedy, query)
+VALUES (true, now(), 'invalid_index', '3 h', 'TABLE haops.invalid_indexes;',
+	$$SELECT i.schema, i.index, CASE WHEN i.state NOT IN ('building', 'in progress') THEN 1 END AS value
+		FROM haops.invalid_indexes i$$)
+END
+	is($story->sql("SELECT databases, remedy, pending_for FROM haops.alert_rule WHERE name = 'invalid_index'"),
+		'{*}|TABLE haops_brief.invalid_indexes;|03:00:00', 'except for what its user changed');
 };
 
 done_testing();
