@@ -30,6 +30,7 @@ extern int ha_cmd_restore(int argc, char **argv);
 extern int ha_cmd_config(int argc, char **argv);
 extern int ha_cmd_restart(int argc, char **argv);
 extern int ha_cmd_upgrade(int argc, char **argv);
+extern int ha_cmd_install_extension(int argc, char **argv);
 extern int ha_cmd_reinit(int argc, char **argv);
 extern int ha_cmd_events(int argc, char **argv);
 extern int ha_cmd_sync(int argc, char **argv);

@@ -18,6 +18,7 @@ static const struct
 	{"create", ha_cmd_create, "create a cluster with its first member"},
 	{"join", ha_cmd_join, "add a node: copy the leader, or adopt a standby"},
 	{"witness", ha_cmd_witness, "run a member that votes and has no data"},
+	{"install-extension", ha_cmd_install_extension, "create or update the extension in every database"},
 	{"status", ha_cmd_status, "show the cluster as its members see it"},
 	{"doctor", ha_cmd_doctor, "find what would prevent a failover, and say what to do"},
 	{"events", ha_cmd_events, "show the cluster's events"},
@@ -38,7 +39,7 @@ static const struct
 	{"leave", ha_cmd_leave, "remove a member from the cluster"},
 	{"uninstall", ha_cmd_uninstall, "make a stopped member plain PostgreSQL again"},
 	{"rotate-key", ha_cmd_rotate_key, "give the cluster a new key, and its role a new password"},
-	{"failover", ha_cmd_failover, "with --force: make this member the leader without a majority"},
+	{"failover", ha_cmd_failover, "with --force: make this member lead without a majority"},
 	{"rejoin", ha_cmd_rejoin, "rewind or clone a stopped member, so that it can follow"},
 	{"backup-server", ha_cmd_backup_server, "store backups and WAL, and run restore drills"},
 	{"backup-key", ha_cmd_backup_key, "print the key for a backup server"},
@@ -97,7 +98,7 @@ show_help(void)
 	for (size_t i = 0; i < COUNT(commands); i++)
 	{
 		if (commands[i].help != NULL)
-			printf("  %-15s%s\n", commands[i].name, commands[i].help);
+			printf("  %-19s%s\n", commands[i].name, commands[i].help);
 	}
 	printf("\npg_haops help COMMAND shows a command's options, pg_haops --version the version.\n");
 }

@@ -53,6 +53,15 @@ is_witness(const char *directory)
 }
 
 static bool
+is_standalone(const HaLocalPlaces *places)
+{
+	HaPath config = ha_path("%s/postgresql.conf", places->config != NULL ? places->config : places->data);
+
+	return ha_files_exists(ha_path("%s/PG_VERSION", places->data).text) &&
+		!ha_local_is_of_member(places->data, config.text);
+}
+
+static bool
 read_state(HaReach *reach, HaFault *fault)
 {
 	return (reach->moved && ha_store_peek(reach->local.state, &reach->hard) == HA_STORE_FOREIGN) ||
@@ -88,6 +97,9 @@ open_local(HaReach *reach, HaFault *fault)
 
 	if (!ha_machine_become_owner(&reach->places, false, fault))
 		return false;
+	reach->is_standalone = reach->allows_standalone && is_standalone(&reach->places);
+	if (reach->is_standalone)
+		return true;
 	if (is_witness(reach->places.data))
 	{
 		if (!open_witness(reach, fault))

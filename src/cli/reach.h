@@ -18,8 +18,10 @@ typedef struct HaReach
 	bool moved;			/* a state file that was made at another place is no fault (R2) */
 	bool needs_sql;		/* the command logs in to PostgreSQL, which a witness's key can't */
 	bool skips_archive; /* a switchover may leave a gap in the archive */
+	bool allows_standalone; /* the command also works on a server that is no member */
 
 	/* What came of it. */
+	bool is_standalone; /* there is no contact then; see cli/databases.h */
 	bool is_local;
 	HaLocal local; /* when is_local */
 	HaHard hard;   /* the same: the state of the member on this machine */

@@ -9,15 +9,9 @@
 
 #include "settings/bring.h"
 #include "common/path.h"
-#include "pgtools/pgconn.h"
 #include "common/process.h"
 #include "pgtools/schema.h"
 #include "common/pure/text.h"
-
-/* Names may be in any encoding, and may have line ends. A limit of -2 marks an interrupted DROP DATABASE. */
-#define DATABASES_SQL \
-	"SET client_encoding = 'SQL_ASCII'; SELECT oid, encode(namesend(datname), 'hex')" \
-	" FROM pg_database WHERE datname <> 'template0' AND datconnlimit <> -2 ORDER BY datname"
 
 void
 ha_versions_ask(HaReach *reach, const HaStatus *status, HaSet which, HaUs limit_us, HaVersions *versions)
@@ -60,53 +54,48 @@ ha_versions_are_mixed(const HaVersions *versions, const HaConfig *config, char *
 	return mixed;
 }
 
-static void
-decode_name(char *hex)
+static bool
+applies(HaExtensionAction action, const HaDatabase *database)
 {
-	size_t length = strlen(hex) / 2;
-
-	for (size_t i = 0; i < length; i++)
-	{
-		long byte = strtol((char[]){hex[2 * i], hex[2 * i + 1], '\0'}, NULL, 16);
-
-		hex[i] = (char) (byte < ' ' ? '?' : byte);
-	}
-	hex[length] = '\0';
+	if (action == HA_EXTENSION_CHECK_WATCHED)
+		return database->allows_connections && !database->is_template;
+	return action != HA_EXTENSION_INSTALL || database->allows_connections;
 }
 
 bool
-ha_versions_visit_databases(HaReach *reach, const HaStatus *leader, bool update, HaOutdatedDatabase visit, void *self,
-							HaFault *fault)
+ha_versions_visit_databases(HaReach *reach, const HaStatus *leader, HaExtensionAction action, HaDatabaseVisitor visit,
+							void *self, HaFault *fault)
 {
-	static char databases[4 * 1024 * 1024];
+	static const char *const requests[] = {[HA_EXTENSION_CHECK] = HA_SCHEMA_CHECK,
+										   [HA_EXTENSION_CHECK_WATCHED] = HA_SCHEMA_CHECK,
+										   [HA_EXTENSION_UPDATE] = HA_SCHEMA_UPDATE,
+										   [HA_EXTENSION_INSTALL] = HA_SCHEMA_INSTALL};
 	static char result[HA_SCHEMA_RESULT_SIZE];
-	struct pg_conn *conn = ha_bring_open(&reach->contact.key, ha_config_member(&leader->config, leader->id), fault);
-	bool ok = ha_pgconn_ask_on(conn, DATABASES_SQL, databases, sizeof(databases), reach->limit_us, fault);
-	HaUs limit_us = reach->limit_us + (update ? HA_SCHEMA_UPDATE_LIMIT_MS * HA_US_PER_MS : 0);
+	const HaMember *member = ha_config_member(&leader->config, leader->id);
+	HaDatabase *databases = ha_databases_list(reach, member, fault);
+	bool ok = databases != NULL;
+	bool changes = action == HA_EXTENSION_UPDATE || action == HA_EXTENSION_INSTALL;
+	HaUs limit_us = reach->limit_us + (changes ? HA_SCHEMA_UPDATE_LIMIT_MS * HA_US_PER_MS : 0);
 
-	for (char *rest = databases; ok && rest != NULL && *rest != '\0';)
+	for (const HaDatabase *database = databases; ok && database->oid != 0; database++)
 	{
-		char *name = strsep(&rest, "\n");
-		HaPath sql = ha_path("DO LANGUAGE %s '%lu'; SHOW " HA_SCHEMA_RESULT,
-							 update ? HA_SCHEMA_UPDATE : HA_SCHEMA_CHECK, strtoul(name, &name, 10));
+		HaPath sql = ha_path("DO LANGUAGE %s '%lu'; SHOW " HA_SCHEMA_RESULT, requests[action], database->oid);
 		char *warnings = result;
 		HaFault why = {.text = ""};
 
-		name += *name == '\t';
-		decode_name(name);
-		if (!ha_pgconn_ask_on(conn, sql.text, result, sizeof(result), limit_us, &why))
+		if (!applies(action, database))
+			continue;
+		if (!ha_databases_ask(reach, member, sql.text, result, sizeof(result), limit_us, &why))
 		{
-			visit(self, name, NULL, &why);
-			ha_pgconn_close(conn); /* its statement may still run */
-			conn = ha_bring_open(&reach->contact.key, ha_config_member(&leader->config, leader->id), fault);
-			ok = conn != NULL;
+			visit(self, database, NULL, &why);
+			ok = ha_bring_ask(&reach->contact.key, member, "SELECT 1", result, sizeof(result),
+							  fault); /* still there? */
 			continue;
 		}
-		if (*strsep(&warnings, "\n") != '\0' && strverscmp(result, leader->software) < 0)
-			visit(self, name, result, NULL);
-		while (update && warnings != NULL)
-			ha_command_say("warning: database %s: %s", name, strsep(&warnings, "\n"));
+		visit(self, database, strsep(&warnings, "\n"), NULL);
+		while (changes && warnings != NULL)
+			ha_command_say("warning: database %s: %s", database->label, strsep(&warnings, "\n"));
 	}
-	ha_pgconn_close(conn);
+	free(databases);
 	return ok;
 }

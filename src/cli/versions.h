@@ -4,7 +4,7 @@
 #ifndef HA_CLI_VERSIONS_H
 #define HA_CLI_VERSIONS_H
 
-#include "cli/reach.h"
+#include "cli/databases.h"
 
 #define HA_VERSIONS_MIXED_HINT "install the newest one on all machines, then run pg_haops upgrade"
 
@@ -20,11 +20,19 @@ extern void ha_versions_ask(HaReach *reach, const HaStatus *status, HaSet which,
 /* True if they differ; `text` is then like "n1 runs 1.0, n2 runs 1.1". */
 extern bool ha_versions_are_mixed(const HaVersions *versions, const HaConfig *config, char *text, size_t size);
 
-/* For a database with an outdated extension; or, with `fault`, for one that could not be checked or updated. */
-typedef void (*HaOutdatedDatabase)(void *self, const char *database, const char *version, const HaFault *fault);
+typedef enum HaExtensionAction
+{
+	HA_EXTENSION_CHECK,
+	HA_EXTENSION_CHECK_WATCHED, /* only databases that take connections, and are no templates */
+	HA_EXTENSION_UPDATE,
+	HA_EXTENSION_INSTALL /* or update, in the databases that take connections */
+} HaExtensionAction;
+
+/* `version` is the extension's before the action, empty if there was none; NULL with `fault` if the action failed. */
+typedef void (*HaDatabaseVisitor)(void *self, const HaDatabase *database, const char *version, const HaFault *fault);
 
 /* Goes through the databases of a leader that runs 1.1 or later. False if they cannot be listed. */
-extern bool ha_versions_visit_databases(HaReach *reach, const HaStatus *leader, bool update, HaOutdatedDatabase visit,
-										void *self, HaFault *fault);
+extern bool ha_versions_visit_databases(HaReach *reach, const HaStatus *leader, HaExtensionAction action,
+										HaDatabaseVisitor visit, void *self, HaFault *fault);
 
 #endif

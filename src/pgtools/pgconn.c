@@ -186,6 +186,27 @@ ha_pgconn_open(const char *conninfo, const char *password, HaUs limit_us, HaFaul
 	}
 }
 
+PGconn *
+ha_pgconn_open_untracked(const char *conninfo, HaUs limit_us, HaFault *fault)
+{
+	HaUs until_us = ha_clock_now().mono_us + limit_us;
+	PGconn *conn = begin_connection(conninfo, "options", OPTIONS " -c pg_stat_statements.track=none");
+	char text[1] = "";
+
+	if (connect_until(conn, until_us, fault) && settle(conn, text, sizeof(text), until_us, fault))
+		return conn;
+	PQfinish(conn);
+	if (!ha_fault_has_sqlstate(fault, HA_SQLSTATE_INSUFFICIENT_PRIVILEGE))
+		return NULL;
+	return ha_pgconn_open(conninfo, NULL, limit_us, fault);
+}
+
+void
+ha_pgconn_tell_notices(PGconn *conn, HaTeller teller)
+{
+	PQsetNoticeProcessor(conn, teller.tell, teller.self);
+}
+
 bool
 ha_pgconn_ask_on(PGconn *conn, const char *sql, char *text, size_t size, HaUs limit_us, HaFault *fault)
 {

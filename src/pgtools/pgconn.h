@@ -30,6 +30,12 @@ extern bool
 ha_pgconn_ask_on(struct pg_conn *conn, const char *sql, char *text, size_t size, HaUs limit_us, HaFault *fault);
 extern void ha_pgconn_close(struct pg_conn *conn);
 
+/* For one host. pg_stat_statements counts nothing of this session, if the role may turn that off. */
+extern struct pg_conn *ha_pgconn_open_untracked(const char *conninfo, HaUs limit_us, HaFault *fault);
+
+/* Passes on the server's notices and warnings, which are otherwise dropped. They are not cleaned. */
+extern void ha_pgconn_tell_notices(struct pg_conn *conn, HaTeller teller);
+
 /* Adds name='value' to a conninfo; nothing for NULL or "". False when it does not fit. */
 extern bool ha_pgconn_add(char *conninfo, size_t size, const char *name, const char *value);
 

@@ -27,14 +27,24 @@
 	" END $$"
 
 /*
- * As the members' role: DO LANGUAGE (one of these two) 'OID of a database' (upgrade/server/extension_update.h). The
+ * As the members' role: DO LANGUAGE (one of these three) 'OID of a database' (upgrade/server/extension_update.h). The
  * setting then has the extension's former version, and a line for each warning.
  */
 #define HA_SCHEMA_CHECK "pg_haops_check_extension"
 #define HA_SCHEMA_UPDATE "pg_haops_update_extension"
+#define HA_SCHEMA_INSTALL "pg_haops_install_extension"
 #define HA_SCHEMA_RESULT "haops_update.result"
 #define HA_SCHEMA_RESULT_SIZE 65536
 #define HA_SCHEMA_UPDATE_LIMIT_MS 600000
+
+#define HA_SCHEMA_VERSION_SQL "SELECT extversion FROM pg_extension WHERE extname = 'pg_haops'"
+
+/* For a superuser. A database without the schema public still gets pg_haops. */
+#define HA_SCHEMA_INSTALL_SQL \
+	"CREATE EXTENSION IF NOT EXISTS pg_haops; ALTER EXTENSION pg_haops UPDATE;" \
+	" DO $$ BEGIN IF EXISTS (SELECT FROM pg_settings WHERE name = 'pg_stat_statements.max') THEN" \
+	" CREATE EXTENSION IF NOT EXISTS pg_stat_statements SCHEMA public; END IF;" \
+	" EXCEPTION WHEN OTHERS THEN RAISE WARNING 'could not create the extension pg_stat_statements: %', SQLERRM; END $$"
 
 /* True when the query names an object in one of them. The settings pg_haops.* need no extension. */
 static inline bool

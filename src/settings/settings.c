@@ -81,7 +81,7 @@ ha_settings_path(const char *directory, const char *path)
 }
 
 static bool
-add_library(const HaLocal *local, char *block, HaFault *fault)
+add_library(const HaLocal *local, bool statements, char *block, HaFault *fault)
 {
 	char value[HA_PGDATA_VALUE_SIZE];
 	char wanted[HA_PGDATA_VALUE_SIZE + 16];
@@ -89,6 +89,8 @@ add_library(const HaLocal *local, char *block, HaFault *fault)
 
 	if (!ha_pgdata_setting(local->programs, local->config, "shared_preload_libraries", value, fault))
 		return false;
+	if (statements && value[0] == '\0')
+		snprintf(value, sizeof(value), "pg_stat_statements");
 	at = strstr(value, "pg_haops");
 	if (at != NULL)
 		snprintf(wanted, sizeof(wanted), "%s", value);
@@ -216,9 +218,10 @@ add_include(const HaLocal *local, char *block)
 }
 
 static bool
-add_needs(const HaLocal *local, const HaControl *control, const char *host, char *block, HaFault *fault)
+add_needs(const HaLocal *local, const HaControl *control, const HaSettingsWishes *wishes, char *block, HaFault *fault)
 {
-	return add_library(local, block, fault) && add_if(local, "wal_level", "minimal", "replica", block, fault) &&
+	return add_library(local, wishes->statements, block, fault) &&
+		add_if(local, "wal_level", "minimal", "replica", block, fault) &&
 		add_if(local, "hot_standby", "off", "on", block, fault) &&
 		add_at_least(local, "max_wal_senders", SENDERS_MIN, "", block, fault) &&
 		add_at_least(local, "max_replication_slots", SENDERS_MIN, "", block, fault) &&
@@ -226,7 +229,7 @@ add_needs(const HaLocal *local, const HaControl *control, const char *host, char
 		add_at_least(local, "wal_keep_size", KEEP_MB_MIN, "MB", block, fault) &&
 		add_if(local, "max_slot_wal_keep_size", "-1", SLOT_KEEP, block, fault) &&
 		(control->checksums || add_if(local, "wal_log_hints", "off", "on", block, fault)) &&
-		add_listen(local, host, block, fault);
+		add_listen(local, wishes->sql_host, block, fault);
 }
 
 bool
@@ -245,8 +248,7 @@ ha_settings_foretell(const HaLocal *local, const HaControl *control, const HaSet
 	const char *rest = block;
 	HaFault ignored;
 
-	if (!add_needs(local, control, wishes->sql_host, block, &ignored) ||
-		!add_if(local, "ssl", "off", "on", block, &ignored))
+	if (!add_needs(local, control, wishes, block, &ignored) || !add_if(local, "ssl", "off", "on", block, &ignored))
 		return;
 	teller.tell(teller.self, "as a member it has lines for its own roles in pg_hba.conf, and in postgresql.conf:");
 	for (HaSpan line; ha_conf_next(&rest, &line);)
@@ -264,9 +266,9 @@ ha_settings_write(const HaLocal *local, const HaControl *control, const HaSettin
 
 	/* A copy brings the other member's block along: what is asked for below is said with what stays of it. */
 	if (ha_files_path(path, local->config, "postgresql.conf") && keep_others(local, block) &&
-		ha_conffile_set_block(path, block, HA_CONF_END, fault) &&
-		add_needs(local, control, wishes->sql_host, block, fault) && add_tls(local, block, fault) &&
-		add_blanks(local, block, fault) && add_wishes(wishes, block) && add_include(local, block))
+		ha_conffile_set_block(path, block, HA_CONF_END, fault) && add_needs(local, control, wishes, block, fault) &&
+		add_tls(local, block, fault) && add_blanks(local, block, fault) && add_wishes(wishes, block) &&
+		add_include(local, block))
 		return ha_conffile_set_block(path, block, HA_CONF_END, fault) &&
 			ha_pgdata_setting_number(local->programs, local->config, "port", &(long){0},
 									 fault); /* PostgreSQL takes it */

@@ -20,6 +20,7 @@ typedef struct HaSettingsWishes
 	uint16_t sql_port;
 	const char *network; /* from where members connect: pg_hba's address fields, with commas */
 	const char *web;	 /* pg_haops.web_address; "" = none, whatever a copied block says; NULL = leave it */
+	bool statements;	 /* preload pg_stat_statements, unless the libraries are set otherwise */
 	int setting_count;
 	const char *setting[HA_SETTINGS_GIVEN_MAX]; /* "name=value", checked */
 } HaSettingsWishes;
@@ -79,6 +80,9 @@ extern bool ha_settings_check_dormant_rules(const HaLocal *local, HaFault *fault
 
 /* Would the stopped server start with its files? The fault begins with `what`. */
 extern bool ha_settings_try_start(const HaLocal *local, const char *what, const char *hint, HaFault *fault);
+
+/* Does the stopped server load this library? */
+extern bool ha_settings_can_preload(const HaLocal *local, const char *library);
 
 /* Names each of the wishes that a setting of the cluster or ALTER SYSTEM overrides, or that all can read. */
 extern void ha_settings_tell_overridden(const HaLocal *local, const HaSettingsWishes *wishes, HaTeller teller);

@@ -218,6 +218,16 @@ ha_settings_try_start(const HaLocal *local, const char *what, const char *hint, 
 }
 
 bool
+ha_settings_can_preload(const HaLocal *local, const char *library)
+{
+	HaPath postgres = ha_path("%s/postgres", local->programs);
+	HaPath option = ha_path("-cshared_preload_libraries=%s", library);
+	const char *const argv[] = {postgres.text, "-D", local->config, "-C", "shared_memory_size", option.text, NULL};
+
+	return try_postgres(argv, library, NULL, &(HaFault){0});
+}
+
+bool
 ha_settings_check_dormant_rules(const HaLocal *local, HaFault *fault)
 {
 	char *text = read_conf(local->config, "pg_hba.conf");

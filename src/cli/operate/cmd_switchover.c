@@ -88,8 +88,8 @@ await_other(HaReach *reach, HaId old, HaTerm term, HaStatus *now, HaFault *fault
 		if (now->term > term && now->id != old)
 			return true;
 		if (now->id == old && now->target == 0 && passed_us > BEGUN_US)
-			return ha_fault(fault, "its log and haops_brief.events say why", "%s goes on leading: nobody took over in time",
-							ha_members_name(now, old));
+			return ha_fault(fault, "its log and haops_brief.events say why",
+							"%s goes on leading: nobody took over in time", ha_members_name(now, old));
 		if (!ha_process_pause(AGAIN_US))
 			return ha_fault(fault, NULL, "interrupted");
 	}

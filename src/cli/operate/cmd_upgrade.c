@@ -167,13 +167,13 @@ show_other_services(void)
 /* ---- Databases ---- */
 
 static void
-report_database(void *failures, const char *database, const char *version, const HaFault *fault)
+report_database(void *failures, const HaDatabase *database, const char *version, const HaFault *fault)
 {
 	*(int *) failures += fault != NULL;
 	if (fault != NULL)
-		ha_command_say("database %s: %s", database, fault->text);
-	else
-		printf("database %s: the extension %s updated from %s to " HA_VERSION "\n", database,
+		ha_command_say("database %s: %s", database->label, fault->text);
+	else if (version[0] != '\0' && strverscmp(version, leader.software) < 0)
+		printf("database %s: the extension %s updated from %s to " HA_VERSION "\n", database->label,
 			   dry_run ? "would be" : "was", version);
 }
 
@@ -205,7 +205,8 @@ update_databases(HaFault *fault)
 	if (strcmp(leader.software, HA_VERSION) != 0)
 		return puts("the extension would then be updated in every database that has it") >= 0;
 	if (!await_login(fault) ||
-		!ha_versions_visit_databases(&reach, &leader, !dry_run, report_database, &failures, fault))
+		!ha_versions_visit_databases(&reach, &leader, dry_run ? HA_EXTENSION_CHECK : HA_EXTENSION_UPDATE,
+									 report_database, &failures, fault))
 		return false;
 	if (failures > 0)
 		return ha_fault(fault, "fix the cause shown above, then run this again", "databases not updated: %d", failures);

@@ -59,7 +59,8 @@ static const HaOption options[] =
 	  "numeric address of PostgreSQL for clients and members;\ndefault port: the one in its configuration", 0, 0},
 	 {"peer", HA_OPTION_TEXT, &given.peer, "HOST:PORT", "numeric address for messages between members", 0, 0},
 	 {"web", HA_OPTION_TEXT, &given.web, "HOST:PORT", "numeric address for health checks and metrics", 0, 0},
-	 {"initdb", HA_OPTION_FLAG, &given.initdb, NULL, "create the data directory, with checksums", 0, 0},
+	 {"initdb", HA_OPTION_FLAG, &given.initdb, NULL,
+	  "create the data directory, with checksums, and\npreload pg_stat_statements if it is installed", 0, 0},
 	 {"initdb-option", HA_OPTION_LIST, &given.initdb_options, "OPTION", "an option for initdb; can be repeated", 0, 0},
 	 {"sync", HA_OPTION_NUMBER, &given.sync, "K",
 	  "synchronous mode: commits wait for K standbys, as soon as\nthere are some; default 0, asynchronous", 0,
@@ -371,7 +372,9 @@ make_member(Plan *plan, HaFault *fault)
 	if (!ha_local_open_new(&plan->local, &places, fault) || !ha_private_claim(plan->local.data, fault))
 		return false;
 	ok = run_initdb(&plan->local, fault) && ha_local_settle(&plan->local, &places, fault) && settle_port(plan, fault) &&
-		check_data(plan, fault) && write_all(plan, fault);
+		check_data(plan, fault);
+	plan->wishes.statements = ok && ha_settings_can_preload(&plan->local, "pg_stat_statements");
+	ok = ok && write_all(plan, fault);
 	if (!ok)
 		take_back(plan, existed);
 	return ok;
@@ -451,6 +454,6 @@ ha_cmd_create(int argc, char **argv)
 	else
 		ha_command_say("start the server as usual; it takes writes as soon as it leads");
 	ha_command_say(
-		"next: add members with pg_haops join and pg_haops witness; CREATE EXTENSION pg_haops adds the views");
+		"next: add members with pg_haops join and pg_haops witness; pg_haops install-extension adds the views");
 	return HA_EXIT_OK;
 }

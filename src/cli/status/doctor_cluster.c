@@ -110,18 +110,6 @@ check_versions(const Answers *answers, HaFindings *findings)
 }
 
 static void
-add_outdated_database(void *self, const char *database, const char *version, const HaFault *fault)
-{
-	HaFindings *findings = self;
-	HaPath name = ha_path("%s", database);
-
-	ha_fault_clean(name.text);
-	if (fault == NULL && findings->count < HA_FINDINGS_MAX / 2)
-		ha_findings_add(findings, HA_FINDING_WARN, "run pg_haops upgrade",
-						"the extension is outdated in database %s: it has version %s", name.text, version);
-}
-
-static void
 check_clocks(const Answers *answers, HaFindings *findings)
 {
 	bool good = true;
@@ -366,8 +354,7 @@ ha_doctor_cluster(HaReach *reach, HaFindings *findings)
 	{
 		ask_channels(reach, &answers, findings);
 		ha_doctor_health_checks(reach, config, answers.answered, findings);
-		if (answers.cluster.outdated_databases > 0)
-			(void) ha_versions_visit_databases(reach, &answers.cluster, false, add_outdated_database, findings, &fault);
+		ha_doctor_databases(reach, &answers.cluster, findings);
 	}
 	add_diagnosis(reach, &answers, findings);
 }

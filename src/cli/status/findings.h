@@ -54,4 +54,7 @@ extern void ha_doctor_server(HaReach *reach, const HaMember *member, bool answer
 /* The same file: health checks are served by all members that may lead, or by none. */
 extern void ha_doctor_health_checks(HaReach *reach, const HaConfig *config, HaSet answered, HaFindings *findings);
 
+/* doctor_databases.c: databases that lack the extension, or have an old one. */
+extern void ha_doctor_databases(HaReach *reach, const HaStatus *status, HaFindings *findings);
+
 #endif

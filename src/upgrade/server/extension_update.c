@@ -27,7 +27,8 @@
 typedef struct UpdateJob
 {
 	Oid database;
-	bool update; /* or only read the version */
+	bool update;
+	bool install; /* with neither, it only reads the version */
 	bool done;
 	char version[NAMEDATALEN]; /* before the update; empty = not installed */
 	char error[1024];
@@ -129,7 +130,9 @@ ha_extension_update_main(Datum arg)
 	PushActiveSnapshot(GetTransactionSnapshot());
 	version = ha_catalog_version();
 	strlcpy(own_job->version, version != NULL ? version : "", sizeof(own_job->version));
-	if (own_job->update && ha_catalog_is_outdated())
+	if (own_job->install)
+		execute(HA_SCHEMA_INSTALL_SQL);
+	else if (own_job->update && ha_catalog_is_outdated())
 		execute("ALTER EXTENSION pg_haops UPDATE TO '" HA_VERSION "'");
 	PopActiveSnapshot();
 	CommitTransactionCommand();
@@ -139,7 +142,7 @@ ha_extension_update_main(Datum arg)
 /* ---- The request ---- */
 
 static void
-run_job(Oid database, bool update)
+run_job(Oid database, bool update, bool install)
 {
 	dsm_segment *segment = dsm_create(sizeof(UpdateJob), 0);
 	UpdateJob *job = dsm_segment_address(segment);
@@ -154,7 +157,10 @@ run_job(Oid database, bool update)
 							   .bgw_main_arg = UInt32GetDatum(dsm_segment_handle(segment)),
 							   .bgw_notify_pid = MyProcPid};
 
-	*job = (UpdateJob){.database = database, .update = update, .error = "the background worker ended early"};
+	*job = (UpdateJob){.database = database,
+					   .update = update,
+					   .install = install,
+					   .error = "the background worker ended early"};
 	if (!RegisterDynamicBackgroundWorker(&worker, &handle))
 		ereport(ERROR, errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED), errmsg("no background worker is free"),
 				errhint("Try again, or raise max_worker_processes."));
@@ -179,9 +185,10 @@ handle_request(const DoStmt *statement)
 
 		*(strcmp(part->defname, "language") == 0 ? &language : &database) = defGetString(part);
 	}
-	if (strcmp(language, HA_SCHEMA_CHECK) != 0 && strcmp(language, HA_SCHEMA_UPDATE) != 0)
+	if (strcmp(language, HA_SCHEMA_CHECK) != 0 && strcmp(language, HA_SCHEMA_UPDATE) != 0 &&
+		strcmp(language, HA_SCHEMA_INSTALL) != 0)
 		return false;
-	run_job(atooid(database), strcmp(language, HA_SCHEMA_UPDATE) == 0);
+	run_job(atooid(database), strcmp(language, HA_SCHEMA_UPDATE) == 0, strcmp(language, HA_SCHEMA_INSTALL) == 0);
 	return true;
 }
 

@@ -1,8 +1,8 @@
 /*
- * extension_update.h: lets the program check and update the extension in any database.
+ * extension_update.h: lets the program check, install and update the extension in any database.
  *
  * The members' role is no superuser, and may not be allowed to connect to a database. So it asks as pgtools/schema.h
- * says, and a background worker runs the one fixed statement.
+ * says, and a background worker runs fixed statements.
  */
 #ifndef HA_UPGRADE_SERVER_EXTENSION_UPDATE_H
 #define HA_UPGRADE_SERVER_EXTENSION_UPDATE_H

@@ -150,6 +150,7 @@ $conf = "$dir/copy/postgresql.auto.conf";
 HaBackup::write_file($conf, HaBackup::read_file($conf) . "recovery_target_name = 'before'\n");
 like(told('uninstall', '--data', "$dir/copy"), qr/plain PostgreSQL again/, 'a copy that has run');
 like(HaBackup::read_file($conf), qr/^recovery_target_name/m, 'keeps the target of its recovery');
-is($cluster->run_ok('postgres', '-D', "$dir/copy", '-C', 'shared_preload_libraries'), "\n", 'loses the library');
+is($cluster->run_ok('postgres', '-D', "$dir/copy", '-C', 'shared_preload_libraries'), "pg_stat_statements\n",
+	'loses the library');
 like(told('uninstall', '--data', "$dir/copy"), qr/no member of a cluster/, 'once');
 done_testing();

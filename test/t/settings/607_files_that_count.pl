@@ -75,7 +75,7 @@ $cluster->until_streaming('n1', 'n2');
 told(qw(leave --member n1 --data), $cluster->data('n2'));
 $cluster->run('pg_ctl', '-D', "$dir/etc", 'stop');
 like(told('uninstall', '--data', $data), qr/plain standby/, 'without --config');
-is(setting("$dir/etc", 'shared_preload_libraries'), '', 'the files of the last start are meant');
+is(setting("$dir/etc", 'shared_preload_libraries'), 'pg_stat_statements', 'the files of the last start are meant');
 
 # ---- One member alone; and a new cluster where the extension has stayed ----
 

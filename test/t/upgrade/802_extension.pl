@@ -76,8 +76,10 @@ for my $release ([ first => '8d271808' ], [ second => 'eb54adda' ])
 
 	$server->offer_script('n1', $commit);
 	my $db = database($name, "VERSION '1.0'");
+	$db->do('CREATE PUBLICATION everything FOR ALL TABLES');
 	is($db->do("SET ROLE other; BEGIN; $update; SELECT current_user; COMMIT"), 'other',
-		"$name: any superuser updates it");
+		"$name: any superuser updates it, also under a publication of all tables");
+	$db->do('DROP PUBLICATION everything');
 	is_deeply(catalog($name, $db), $fresh, 'to what a fresh install has');
 
 	$db = database("${name}_used", "VERSION '1.0'");

@@ -1,0 +1,37 @@
+/*
+ * databases.h: lists the databases of a member or of a standalone server, and connects to them.
+ */
+#ifndef HA_CLI_DATABASES_H
+#define HA_CLI_DATABASES_H
+
+#include "cli/reach.h"
+
+#define HA_DATABASE_NAME_SIZE 64
+
+typedef struct HaDatabase
+{
+	unsigned long oid;
+	bool is_template;
+	bool allows_connections;
+	char name[HA_DATABASE_NAME_SIZE];  /* in any encoding */
+	char label[HA_DATABASE_NAME_SIZE]; /* the name as printable UTF-8 */
+} HaDatabase;
+
+/*
+ * To a member by the cluster's key. To a standalone server (`member` is then ignored) by its socket, as PGUSER or the
+ * operating system user. `database` NULL = postgres.
+ */
+extern struct pg_conn *ha_databases_connect(const HaReach *reach, const HaMember *member, const char *database,
+											const char *application, HaFault *fault);
+
+/* One query in the database postgres, as ha_pgconn_ask(). */
+extern bool ha_databases_ask(const HaReach *reach, const HaMember *member, const char *sql, char *text, size_t size,
+							 HaUs limit_us, HaFault *fault);
+
+/* All but template0, by name, and then one with the OID 0. To be freed; NULL with a fault. */
+extern HaDatabase *ha_databases_list(const HaReach *reach, const HaMember *member, HaFault *fault);
+
+/* Replaces what is not UTF-8 by '?', in place. */
+extern void ha_databases_clean(char *text);
+
+#endif

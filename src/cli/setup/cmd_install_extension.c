@@ -1,0 +1,161 @@
+/*
+ * cmd_install_extension.c: `pg_haops install-extension` creates or updates the extension in every database.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cli/commands.h"
+#include "cli/versions.h"
+#include "common/path.h"
+#include "common/process.h"
+#include "pgtools/pgconn.h"
+#include "pgtools/schema.h"
+
+#define APPLICATION "pg_haops install-extension"
+#define INSTALL_SQL \
+	"SET exit_on_error = off; SET lock_timeout = '10s'; SET client_min_messages = warning; " HA_SCHEMA_VERSION_SQL \
+	"; " HA_SCHEMA_INSTALL_SQL
+#define SERVER_SQL \
+	"SELECT concat(pg_is_in_recovery(), current_setting('is_superuser')::boolean," \
+	" EXISTS (SELECT FROM pg_settings WHERE name = 'pg_stat_statements.max'))"
+
+/* The letters, t or f, of the answer to SERVER_SQL. */
+enum
+{
+	IS_STANDBY,
+	IS_SUPERUSER,
+	HAS_STATEMENTS
+};
+
+static HaReach reach = {.timeout_s = HA_REACH_TIMEOUT_S, .needs_sql = true, .allows_standalone = true};
+static HaStatus leader;
+
+static const HaOption options[] = {HA_REACH_OPTIONS(reach), {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
+
+static const HaCommand command = {"install-extension",
+								  "[OPTION]...",
+								  "Creates or updates the extension pg_haops in every database, and creates\n"
+								  "pg_stat_statements if it is preloaded. New databases get both from template1.\n"
+								  "It also works on a primary outside a cluster.",
+								  options,
+								  false,
+								  0};
+
+static void
+report_database(void *failures, const HaDatabase *database, const char *version, const HaFault *fault)
+{
+	*(int *) failures += fault != NULL;
+	if (fault != NULL)
+		ha_command_say("database %s: %s", database->label, fault->text);
+	else if (version[0] == '\0')
+		printf("database %s: installed\n", database->label);
+	else if (strcmp(version, HA_VERSION) == 0)
+		printf("database %s: up to date\n", database->label);
+	else
+		printf("database %s: updated from %s\n", database->label, version);
+}
+
+static void
+report_warning(void *label, const char *text)
+{
+	HaPath lines = ha_path("%s", text);
+
+	for (char *rest = lines.text, *line; (line = strsep(&rest, "\n")) != NULL && line[0] != '\0';)
+	{
+		ha_fault_clean(line);
+		ha_command_say("database %s: %s", (const char *) label, line);
+	}
+}
+
+static bool
+install_standalone(int *failures, HaFault *fault)
+{
+	HaDatabase *databases = ha_databases_list(&reach, NULL, fault);
+
+	if (databases == NULL)
+		return false;
+	for (HaDatabase *database = databases; database->oid != 0 && !ha_process_interrupted(); database++)
+	{
+		char version[HA_STATUS_SOFTWARE_SIZE];
+		HaFault why = {.text = ""};
+		struct pg_conn *conn;
+		bool ok;
+
+		if (!database->allows_connections)
+			continue;
+		conn = ha_databases_connect(&reach, NULL, database->name, APPLICATION, &why);
+		ha_pgconn_tell_notices(conn, (HaTeller){report_warning, database->label});
+		ok = ha_pgconn_ask_on(conn, INSTALL_SQL, version, sizeof(version), HA_SCHEMA_UPDATE_LIMIT_MS * HA_US_PER_MS,
+							  &why);
+		ha_pgconn_close(conn);
+		report_database(failures, database, version, ok ? NULL : &why);
+	}
+	free(databases);
+	return !ha_process_interrupted() || ha_fault(fault, NULL, "interrupted");
+}
+
+/* A node with an older library would evaluate no rules over the new extension. */
+static bool
+find_leader(HaFault *fault)
+{
+	static HaVersions versions;
+
+	if (!ha_contact_leader(&reach.contact, &leader, NULL, reach.limit_us, fault))
+		return false;
+	ha_versions_ask(&reach, &leader, ha_config_data(&leader.config), HA_CONTACT_ONE_US, &versions);
+	for (uint32_t i = 0; i < leader.config.member_count; i++)
+	{
+		const HaMember *member = &leader.config.member[i];
+		const char *version = versions.of[member->id];
+
+		if (version[0] != '\0' && strcmp(version, HA_VERSION) != 0)
+			return ha_fault(fault, HA_VERSIONS_MIXED_HINT, "%s runs pg_haops %s, but this program is " HA_VERSION,
+							member->name, version);
+		if (version[0] == '\0' && (member->flags & HA_MEMBER_DATA) != 0 && leader.outdated_databases > 0)
+			return ha_fault(fault, "start it, then run pg_haops upgrade",
+							"%s does not answer, and may run an older version", member->name);
+	}
+	return true;
+}
+
+static bool
+install(HaFault *fault)
+{
+	char facts[4] = "";
+	int failures = 0;
+
+	if (!reach.is_standalone && !find_leader(fault))
+		return false;
+	if (!ha_databases_ask(&reach, ha_config_member(&leader.config, leader.id), SERVER_SQL, facts, sizeof(facts),
+						  reach.limit_us, fault))
+		return false;
+	if (facts[IS_STANDBY] == 't')
+		return ha_fault(fault, "run this on the primary", "the server is a standby");
+	if (reach.is_standalone && facts[IS_SUPERUSER] != 't')
+		return ha_fault(fault, "name one in PGUSER", "only a superuser can create the extension");
+	if (reach.is_standalone ?
+			!install_standalone(&failures, fault) :
+			!ha_versions_visit_databases(&reach, &leader, HA_EXTENSION_INSTALL, report_database, &failures, fault))
+		return false;
+	if (facts[HAS_STATEMENTS] != 't')
+		ha_command_say(
+			"to see statements, add pg_stat_statements to shared_preload_libraries, restart, and run this again");
+	return failures == 0 ||
+		ha_fault(fault, "fix the cause shown above, then run this again", "databases that failed: %d", failures);
+}
+
+int
+ha_cmd_install_extension(int argc, char **argv)
+{
+	HaFault fault = {.text = ""};
+	HaExit code;
+	int operand;
+
+	if (!ha_command_read(&command, argc, argv, &operand, &code) || !ha_reach_open(&reach, &command, &code))
+		return code;
+	setvbuf(stdout, NULL, _IOLBF, 0);
+	code = install(&fault) ? HA_EXIT_OK : ha_command_fail(&command, &fault);
+	ha_reach_close(&reach);
+	return code;
+}
