@@ -10,8 +10,8 @@
 # into warnings.
 
 # The folders of src. Each may use those before it (docs/internals/architecture.md).
-DOMAINS = common consensus peer pgtools status member runtime fence replication settings web rejoin cluster notify \
-	inspect backup alerts report bench upgrade extension cli
+DOMAINS = common consensus peer pgtools status member runtime fence replication settings activity web rejoin \
+	cluster notify inspect backup alerts report bench upgrade extension cli
 
 units = $(sort $(patsubst src/%.c,%,$(wildcard $(1:%=src/%/*.c) $(1:%=src/%/*/*.c))))
 SERVER_UNITS := $(call units,$(DOMAINS:%=%/server))
@@ -24,6 +24,7 @@ API_SQL = runtime/server/00_header runtime/server/10_schema cluster/server/clust
 	inspect/server/monitor/monitor inspect/server/settings inspect/server/remedy inspect/server/locks/locks \
 	inspect/server/bloat/bloat inspect/server/indexes/indexes inspect/server/indexes/foreign_keys \
 	inspect/server/indexes/index_usage inspect/server/replication inspect/server/statements \
+	$(addprefix inspect/server/history/,history statement_history lock_history) \
 	inspect/server/explain/explain inspect/server/tables inspect/server/health inspect/server/sequences \
 	inspect/server/monitor/samples inspect/server/vacuum inspect/server/logical inspect/server/inspect_objects \
 	inspect/server/inspect_checks inspect/server/inspect backup/server/backup backup/server/drills \
@@ -33,7 +34,7 @@ API_SQL = runtime/server/00_header runtime/server/10_schema cluster/server/clust
 	upgrade/server/legacy_views upgrade/server/legacy_rules extension/server/99_grants
 # The update script has these around the parts of the install script.
 UPDATE_BEFORE = $(addprefix upgrade/server/,update_begin legacy_detach update_changes)
-UPDATE_AFTER = $(addprefix upgrade/server/,update_rules legacy_migrate update_end)
+UPDATE_AFTER = $(addprefix upgrade/server/,update_rules update_history legacy_migrate update_end)
 # Regression tests (sql/, expected/), in the order in which they run, one after the other.
 REGRESS = roles settings cluster locks bloat indexes replication statements tables health inspect \
 	messages alerts legacy privileges objects

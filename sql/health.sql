@@ -70,8 +70,6 @@ SELECT tablespace, files >= 0 AS files FROM haops.temp_files;
 SELECT count(*) FROM haops.checksum_failures WHERE failures > 0;
 SELECT count(*) FROM haops.settings_pending;
 SELECT count(*) FROM haops.extensions_outdated WHERE extension = 'pg_haops';
-SELECT haops_internal.health_take();
-SELECT count(*) > 0 AS sampled FROM haops_internal.health_sample;
 SELECT count(*) FROM haops.cache_hit;
 
 DROP TABLE regress_toasted, regress_toast_only, regress_due, regress_own, regress_quiet, regress_parent, regress_fed;

@@ -1,16 +1,12 @@
--- A standby keeps samples of its own counters, where a primary writes them into a table.
+-- A standby shows its own counters, although its history has those of all members.
 SET search_path = public, tap;
-SELECT plan(6);
-SELECT eventually('middle', 'SELECT count(*) >= 2 FROM haops_internal.standby_samples() WHERE datid = (
-	SELECT oid FROM pg_database WHERE datname = ''postgres'')', 't', 'a standby takes samples');
-SELECT is(ask('leader', 'SELECT count(*) FROM haops_internal.standby_samples()'), '0',
-	'the leader has none of that kind');
-SELECT eventually('leader', 'SELECT count(DISTINCT taken_at) >= 2 FROM haops_internal.health_sample', 't',
-	'but in its table');
+SELECT plan(4);
 SELECT eventually('middle', 'SELECT blocks_hit > 0 AND commits > 0 FROM haops.cache_hit
 	WHERE database = ''postgres''', 't', 'the standby says what it did itself');
-SELECT is(ask('middle', 'SELECT c.taken_at = (SELECT max(h.taken_at) FROM haops_internal.standby_samples() h)
-	FROM haops.cache_hit c WHERE c.database = ''postgres'''), 't', 'by its own samples, not the leader''s');
+SELECT eventually('middle', $$SELECT count(DISTINCT member) > 1
+	FROM haops_internal.commit_history('-infinity', 'infinity', '1 day')$$, 't', 'it has the leader''s samples');
+SELECT is(ask('middle', $$SELECT count(*) FROM haops.cache_hit WHERE database = 'postgres'$$), '1',
+	'but does not show them');
 SELECT eventually('other', 'SELECT count(*) FROM haops.cache_hit WHERE taken_at < now() - interval ''1 minute''', '0',
 	'and goes on taking them');
 SELECT * FROM finish();

@@ -306,7 +306,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'0', '1 min', '5 min', 'leader', '{database}', '{}', '{}',
 	$$SELECT m.database, extract(epoch FROM clock_timestamp() - m.started_at)::int AS value, m.started_at AS since
 		FROM haops.monitor m WHERE m.sample IN ('health', 'statements') AND m.outcome <> 'no extension' AND
-		m.started_at IS NOT NULL$$,
+		m.database = current_database()$$,
 	'{node}: no sample of database {database} for {value}',
 	'Rules based on rates do not work until sampling resumes.',
 	'{node}：数据库 {database} 已 {value} 没有采样',

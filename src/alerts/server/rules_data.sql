@@ -27,37 +27,29 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'{node}：{scope_zh} {name} 的 {limit} 个连接已用 {used} 个',
 	'该{scope_zh}设有连接数上限。达到上限后新连接会被拒绝。',
 	'TABLE haops.connections;'),
--- Clients with a timeout give up and come again, so their waits alone would begin and end it while the lock is held.
--- A holder that comes to wait for another one has not let go: his alert is unknown, and that of the other one tells.
 (true, 'lock_wait', 'warning', '>', 60, 300, 15, 'seconds',
 	'0', '30 s', '15 s', 'leader', '{database, username}', '{prepared_transaction}', '{session}',
-	$$WITH told AS MATERIALIZED (TABLE haops_internal.told_holder)
-		SELECT b.database, b.username, b.session, b.blocked,
-		CASE WHEN b.pid IN (TABLE haops_internal.stalled_commit) THEN NULL ELSE v.seconds END AS value,
-		now() - greatest(b.longest_wait, b.seen_for) AS since, b.remedy,
-		CASE WHEN b.gid IS NULL THEN 'session' ELSE 'prepared transaction' END AS kind,
-		CASE WHEN b.gid IS NULL THEN '会话' ELSE '预备事务' END AS kind_zh
-		FROM haops_internal.timed_blocker b, CAST(floor(extract(epoch FROM greatest(b.waits_total, b.seen_for,
-			b.idle_for, CASE WHEN b.xact_age > '60 s' THEN '60 s' ELSE b.xact_age END))) AS integer) AS v (seconds)
-		WHERE haops_internal.needs_monitor() AND CASE WHEN v.seconds > b.threshold
-			THEN haops_internal.seen_blocking_s(~b.transaction, 0) >= 0
-			ELSE b.is_named OR (b.database, b.username) NOT IN (TABLE told) END -- no bystander takes the alert
-		UNION ALL
-		SELECT DISTINCT coalesce(w.blocker_database, '-'), coalesce(u.username, '-'), NULL, NULL::bigint, NULL::int,
-			NULL::timestamptz, NULL, NULL, NULL
-		FROM haops.lock_waits w LEFT JOIN haops_internal.alert_user u ON u.pid = w.blocker_pid
-		WHERE w.blocker_pid <> coalesce(w.root_pid, 0) AND NOT w.blocker_waits_in_front
-			AND extract(epoch FROM w.wait_age) > (SELECT least(r.threshold, r.end_threshold) FROM haops.alert_rule r
-				WHERE r.name = 'lock_wait')
-		UNION ALL
-		SELECT database, username, NULL, NULL, NULL, NULL, NULL, NULL, NULL FROM told$$,
-	'{node}: {kind} {session} holds a lock; sessions that wait: {blocked}',
-	'It belongs to user {username} in database {database}. haops.blockers shows what the lock holder is doing, and '
-	'whether it can be ended safely.',
-	'{node}：{kind_zh} {session} 持有锁，阻塞了 {blocked} 个会话',
-	'该{kind_zh}属于数据库 {database} 的用户 {username}。其他会话要等到它释放该锁。haops.blockers 显示它在做什么，'
-	'以及能否安全地结束它。',
+	$$SELECT database, username, session, application, target, blocked, value, since, remedy,
+		CASE WHEN prepared THEN 'prepared transaction' ELSE 'session' END AS kind,
+		CASE WHEN prepared THEN '预备事务' ELSE '会话' END AS kind_zh
+		FROM haops_internal.lock_alert WHERE haops_internal.needs_monitor()$$,
+	'{node}: {kind} {session} holds a lock on {target} (application {application}); sessions that wait: {blocked}',
+	'It belongs to user {username} in database {database}. haops_brief.blockers shows what the lock holder is doing, '
+	'and haops_brief.lock_history who has waited for it.',
+	'{node}：{kind_zh} {session}（应用 {application}）持有 {target} 上的锁，阻塞了 {blocked} 个会话',
+	'该{kind_zh}属于数据库 {database} 的用户 {username}。haops_brief.blockers 显示它在做什么，'
+	'haops_brief.lock_history 显示谁等待过它。',
 	'{remedy};'),
+(true, 'slow_statement', 'warning', '>', 1, NULL, 0.7, 'seconds',
+	'0', '10 min', '1 min', 'leader', '{database}', '{}', '{}',
+	$$SELECT DISTINCT ON (database) database, username, queryid, calls, round(mean_s::numeric, 2) AS value
+		FROM haops_internal.recent_statement WHERE calls >= 5 ORDER BY database, mean_s DESC$$,
+	'a statement in database {database} takes {value} on average',
+	'User {username} ran it {calls} times in ten minutes. In that database, haops.explain_findings({queryid}) checks '
+	'its plan.',
+	'数据库 {database} 中有一条语句平均耗时 {value}',
+	'用户 {username} 在十分钟内执行了 {calls} 次。可在该数据库中用 haops.explain_findings({queryid}) 检查其执行计划。',
+	'SELECT member, query FROM haops.statement_activity(''yesterday'', ''now'') WHERE queryid = {queryid};'),
 (true, 'idle_in_transaction', 'warning', '>', 300, 900, NULL, 'seconds',
 	'0', '30 s', '30 s', 'leader', '{database, username}', '{lock_wait}', '{session}',
 	$$SELECT t.database, t.told AS username, t.pid::text AS session, extract(epoch FROM t.state_age)::int AS value,

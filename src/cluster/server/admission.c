@@ -343,6 +343,10 @@ authenticated(Port *port, int status)
 		return;
 	ha_sessions_make_endable();
 	ha_logins_note(port);
+	/* Our own queries stay out of the statistics. */
+	if ((ha_login_is_role(port->user_name) || strcmp(port->user_name, HA_LOGIN_BACKUP) == 0) &&
+		GetConfigOption("pg_stat_statements.track", true, false) != NULL)
+		SetConfigOption("pg_stat_statements.track", "none", PGC_SUSET, PGC_S_OVERRIDE);
 	if (am_walsender && (ha_login_is_role(port->user_name) || strcmp(port->user_name, HA_LOGIN_BACKUP) == 0))
 	{
 		prev_log = emit_log_hook;

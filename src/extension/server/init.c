@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "access/xlog.h"
+#include "activity/server/replicate.h"
 #include "alerts/server/shmem.h"
 #include "cluster/server/guc_hooks.h"
 #include "cluster/server/shmem.h"
@@ -17,6 +18,8 @@
 #include "extension/server/register.h"
 #include "fence/server/gate.h"
 #include "fence/server/shmem.h"
+#include "inspect/server/history/recorder.h"
+#include "inspect/server/history/shmem.h"
 #include "inspect/server/monitor/guc_samples.h"
 #include "inspect/server/shmem.h"
 #include "notify/server/shmem.h"
@@ -56,23 +59,16 @@
 #include "runtime/server/workers.h"
 #include "utils/guc.h"
 #include "web/server/web_board.h"
+#include "web/server/worker_sampler.h"
 
 PG_MODULE_MAGIC;
 
 extern PGDLLEXPORT void _PG_init(void);
 
 static const HaShmemPart *const shmem_parts[] = {
-	&ha_runtime_shmem_part,
-	&ha_fence_shmem_part,
-	&ha_replication_shmem_part,
-	&ha_settings_shmem_part,
-	&ha_web_shmem_part,
-	&ha_rejoin_shmem_part,
-	&ha_cluster_shmem_part,
-	&ha_notify_shmem_part,
-	&ha_inspect_shmem_part,
-	&ha_alerts_shmem_part,
-	NULL,
+	&ha_runtime_shmem_part, &ha_fence_shmem_part,	 &ha_replication_shmem_part, &ha_settings_shmem_part,
+	&ha_web_shmem_part,		&ha_rejoin_shmem_part,	 &ha_cluster_shmem_part,	 &ha_notify_shmem_part,
+	&ha_inspect_shmem_part, &ha_recorder_shmem_part, &ha_alerts_shmem_part,		 NULL,
 };
 
 /* A base backup has the control file of a running primary, too; and so has one that has stopped for a switchover. */
@@ -122,11 +118,13 @@ _PG_init(void)
 	ha_orders_define();
 	ha_web_define();
 	MarkGUCPrefixReserved("pg_haops");
+	ha_sampler_history_callback = ha_recorder_turn;
 	ha_gate_lease_callback = ha_web_board_lease;
 	ha_workers_callbacks = (HaWorkerCallbacks){ha_sessions_enlist_worker, ha_fence_keeps_records};
 	ha_preflight_install(ha_legacy_renew_files);
 	ha_shmem_install(shmem_parts, before_recovery);
 	ha_no_jit_install();
+	ha_activity_replay_install();
 	ha_standby_install(ha_preflight_member);
 	if (!ha_preflight_member)
 	{

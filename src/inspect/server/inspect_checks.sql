@@ -373,7 +373,7 @@ FROM (SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 			THEN haops_internal.msg('activity.temporary_files', pg_size_pretty(c.temp_bytes), c.temp_files) END))
 		AS f (place, about, severity, finding)
 	WHERE f.finding IS NOT NULL
-		AND (EXISTS (TABLE haops_internal.health_sample) OR haops_internal.needs_samples(true)) $q$),
+		AND haops_internal.needs_samples(true) $q$),
 
 -- ---- Settings and access ----
 

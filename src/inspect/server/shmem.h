@@ -15,8 +15,6 @@ typedef struct HaInspectShmem
 	/* The monitor's: what came of its duties; and its one job at a time, see monitor.h. */
 	HaBox duties_box;
 	HaDutyRuns duties[2];
-	HaBox samples_box;
-	HaSamples samples[2];
 	HaJob job;
 
 	/* Written by backends, at the database's OID modulo the size. */

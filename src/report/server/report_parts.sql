@@ -96,9 +96,8 @@ AS $sections$ VALUES
 (60, 'section.commits', false, $q$
 	SELECT date_trunc('minute', min(taken_at))::text AS "time", round(avg(rate), 1) AS curve
 	FROM (SELECT taken_at, rate, ntile(200) OVER (ORDER BY taken_at) AS step FROM (
-		SELECT taken_at, (commits - lag(commits) OVER w) / extract(epoch FROM taken_at - lag(taken_at) OVER w) AS rate
-		FROM haops_internal.health_sample WHERE datid = (SELECT oid FROM pg_database WHERE datname = $3)
-		WINDOW w AS (PARTITION BY started_at ORDER BY taken_at)) r WHERE rate >= 0) s
+		SELECT since AS taken_at, sum(commits / nullif(extract(epoch FROM over), 0)) AS rate
+		FROM haops_internal.commit_history('-infinity', 'infinity', '1 s') WHERE database = $3 GROUP BY 1) r WHERE rate >= 0) s
 	GROUP BY step ORDER BY step $q$),
 (70, 'section.connections', true, $q$
 	SELECT used, "limit", active, idle, idle_in_transaction, percent / 100 AS share

@@ -12,6 +12,7 @@
 #define HA_INTERVALS(X) \
 	X(EXTENSION_SCAN, 10000) /* has the extension been created? */ \
 	X(DATABASE_SCAN, 10000)	 /* the monitor's list of databases */ \
+	X(HISTORY_FLUSH, 10000)	 /* the shortest interval of the session history */ \
 	X(CHANNEL_SCAN, 5000)	 /* the directory of channels */ \
 	X(LOGIN_CHECK, 15000)	 /* would this standby admit the leader's clients? */ \
 	X(STABLE_LEADER, 30000)	 /* after this, a leader itself reports that it is fenced */

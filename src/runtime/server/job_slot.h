@@ -15,6 +15,7 @@
 /* Served in this order. */
 typedef enum HaJobClient
 {
+	HA_JOB_NAMES,
 	HA_JOB_RULES,
 	HA_JOB_METRICS,
 	HA_JOB_CLIENT_COUNT

@@ -10,7 +10,7 @@
 #include "common/clock.h"
 #include "libpq/pqformat.h"
 #include "mb/pg_wchar.h"
-#include "runtime/server/words.h"
+#include "runtime/server/encoding.h"
 #include "utils/builtins.h"
 
 #define REST_FACTOR 400
@@ -74,14 +74,14 @@ ha_job_put_text(StringInfo message, const char *text)
 	pq_sendbyte(message, text != NULL);
 	if (text == NULL)
 		return;
-	text = ha_words_convert(text, GetDatabaseEncoding(), PG_UTF8);
+	text = ha_encoding_convert(text, GetDatabaseEncoding(), PG_UTF8);
 	appendBinaryStringInfo(message, text, (int) strlen(text) + 1);
 }
 
 char *
 ha_job_get_text(StringInfo message)
 {
-	return pq_getmsgbyte(message) ? ha_words_convert(pq_getmsgrawstring(message), PG_UTF8, GetDatabaseEncoding()) :
+	return pq_getmsgbyte(message) ? ha_encoding_convert(pq_getmsgrawstring(message), PG_UTF8, GetDatabaseEncoding()) :
 									NULL;
 }
 

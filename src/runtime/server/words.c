@@ -5,7 +5,6 @@
 
 #include "runtime/server/words.h"
 
-#include "catalog/namespace.h"
 #include "catalog/pg_type.h"
 #include "executor/spi.h"
 #include "mb/pg_wchar.h"
@@ -54,24 +53,4 @@ ha_words_clip(char *text, size_t size)
 
 	pfree(text);
 	return part;
-}
-
-char *
-ha_words_convert(const char *text, int from, int to)
-{
-	char *copy = pstrdup(text);
-	int length = (int) strlen(copy);
-	Size room = (Size) length * MAX_CONVERSION_GROWTH + 1;
-	Oid proc = from == to ? InvalidOid : FindDefaultConversionProc(from, to);
-	unsigned char *converted = OidIsValid(proc) ? palloc(room) : NULL;
-
-	for (int at = 0;; copy[at] = '?')
-	{
-		at += converted == NULL ? pg_encoding_verifymbstr(to, copy + at, length - at) :
-								  pg_do_encoding_conversion_buf(proc, from, to, (unsigned char *) copy + at,
-																length - at, converted, (int) room, true);
-		if (at == length)
-			break;
-	}
-	return converted == NULL ? copy : (char *) pg_do_encoding_conversion((unsigned char *) copy, length, from, to);
 }

@@ -28,7 +28,4 @@ extern char *ha_words_cut(char *text, size_t size);
 /* The same as a copy; the text, which may be long, is freed. */
 extern char *ha_words_clip(char *text, size_t size);
 
-/* A copy in another encoding, with "?" for each byte that is invalid or has no equivalent. In a transaction. */
-extern char *ha_words_convert(const char *text, int from, int to);
-
 #endif

@@ -4,8 +4,7 @@ CREATE PROCEDURE haops_update.copy_samples() LANGUAGE plpgsql AS $$
 DECLARE
 	same pg_catalog.text;
 BEGIN
-	FOREACH same IN ARRAY '{member_settings, index_usage, statement_run, statement_last, statement_sample,
-		statement_text, health_sample}'::text[]
+	FOREACH same IN ARRAY '{member_settings, index_usage}'::text[]
 	LOOP
 		EXECUTE format('INSERT INTO haops_internal.%1$I TABLE haops_update.%1$I', same);
 	END LOOP;

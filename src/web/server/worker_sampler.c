@@ -1,6 +1,6 @@
 /*
  * worker_sampler.c: the sampler. It runs the queries of web/pure/sampling.h and puts their rows on the board of the web
- * process, on a primary and on a standby. Without pg_haops.web_address it does not even connect.
+ * process, on a primary and on a standby. Between them it records the history.
  *
  * It reads with the rights of pg_monitor, and the extension's views with those of haops_worker. A query that fails
  * leaves the rows of before, and is tried again later each time. Nobody waits for it.
@@ -12,6 +12,7 @@
 #include "common/clock.h"
 #include "postmaster/bgworker.h"
 #include "postmaster/interrupt.h"
+#include "runtime/server/guc_monitor.h"
 #include "runtime/server/sandbox.h"
 #include "runtime/server/shmem.h"
 #include "runtime/server/turns.h"
@@ -23,6 +24,7 @@
 #include "web/server/web_board.h"
 #include "storage/ipc.h"
 #include "tcop/tcopprot.h"
+#include "web/server/worker_sampler.h"
 
 #define TURN_MS 1000
 #define FAILURES_MAX 3				  /* so often the wait after a failure is doubled */
@@ -35,6 +37,8 @@ typedef struct Sample
 	HaUs due_us;
 	int failures;
 } Sample;
+
+int (*ha_sampler_history_callback)(void);
 
 static Sample samples[HA_SAMPLE_COUNT];
 static HaSampleId running = HA_SAMPLE_COUNT;
@@ -96,6 +100,18 @@ note_failure(void)
 
 /* ---- The process ---- */
 
+static bool
+is_wanted(void)
+{
+	return ha_guc_monitor || ha_web_wants_samples();
+}
+
+static int
+record_history(void)
+{
+	return may_read() ? ha_sampler_history_callback() : TURN_MS;
+}
+
 static int
 turn(void)
 {
@@ -103,7 +119,7 @@ turn(void)
 	static bool recovered = false;
 	bool promoted = recovered && !RecoveryInProgress(); /* what was sampled is a standby's */
 
-	if (!ha_web_wants_samples())
+	if (!is_wanted())
 		proc_exit(1); /* the next one waits without a database */
 	if (!begun)
 	{
@@ -112,20 +128,25 @@ turn(void)
 		ha_rights_begin(InvalidOid, NULL); /* no code but that of superusers, until the process ends */
 	}
 	recovered = RecoveryInProgress();
+	if (!ha_web_wants_samples())
+		return record_history();
 	for (HaSampleId id = 0; promoted && id < HA_SAMPLE_COUNT; id++)
 		samples[id].due_us = ha_sampling[id].period_s < 60 ? 0 : samples[id].due_us;
 	for (HaSampleId id = 0; id < HA_SAMPLE_COUNT; id++)
 	{
 		CHECK_FOR_INTERRUPTS();
 		if (ha_clock_boot_us() + EARLY_US >= samples[id].due_us && may_read())
+		{
+			(void) record_history();
 			take(id);
+		}
 	}
 	if (ha_database_sheets_poll())
 	{
 		for (HaSampleId id = HA_SAMPLE_FIRST_PER_DATABASE; id < HA_SAMPLE_COUNT; id++)
 			publish(id);
 	}
-	return TURN_MS;
+	return record_history();
 }
 
 /* One query's failure does not hold up the others. */
@@ -148,7 +169,7 @@ ha_worker_sampler_main(Datum arg)
 	pqsignal(SIGHUP, SignalHandlerForConfigReload);
 	pqsignal(SIGTERM, SignalHandlerForShutdownRequest);
 	BackgroundWorkerUnblockSignals();
-	while (!ShutdownRequestPending && !(ha_web_wants_samples() && may_read()))
+	while (!ShutdownRequestPending && !(is_wanted() && may_read()))
 	{
 		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, TURN_MS, PG_WAIT_EXTENSION);
 		ResetLatch(MyLatch);

@@ -32,8 +32,7 @@ is(scalar $story->receiver->taken('feishu:ops', qr/resolved/), 0, 'and while its
 $holder->do('COMMIT');
 ok($story->until_taken('feishu:ops', qr/resolved/), 'it ends with the lock');
 
-# Here the first minute, in which the age of a transaction counts, is a second.
-$story->sql("INSERT INTO v SELECT; UPDATE haops.alert_rule SET query = replace(query, '60 s', '1 s'), threshold = 6,
+$story->sql("INSERT INTO v SELECT; UPDATE haops.alert_rule SET threshold = 6,
 	critical_threshold = 10, keep_firing_for = '2 s' WHERE name = 'lock_wait'");
 HaBackup::write_file($cluster->dir . '/tries.sql', "SET lock_timeout = 300;\n" . "TABLE v FOR UPDATE;\n" x 1000);
 for my $lock ('LOCK v', 'DELETE FROM v')
@@ -48,7 +47,7 @@ for my $lock ('LOCK v', 'DELETE FROM v')
 	ok( $cluster->until_true(
 			sub { $holder->do('SELECT'); $story->sql("SELECT count(*) FROM haops.alerts WHERE severity = 'critical'") },
 			'it grows', 40), "very short waits count, too, behind short statements: $lock");
-	is($story->sql("SELECT fired_at - starts_at > '5 s' FROM haops.alerts"), 't', 'from when they were first seen');
+	is($story->sql("SELECT fired_at - starts_at BETWEEN '5 s' AND '11 s' FROM haops.alerts"), 't', 'from when they were first seen');
 	kill 'TERM', @hasty;
 	ok($story->until_sql("SELECT count(*) FROM haops.alerts WHERE state = 'unknown'", 'they have given up'),
 		'that nobody waits does not end it');
@@ -78,7 +77,8 @@ ok( $cluster->until_true(sub {
 			$other->do('BEGIN; LOCK w');
 			$holder->begin('SAVEPOINT s; LOCK w; ROLLBACK TO s');
 			$cluster->sql_or_error('n1', "SET lock_timeout = '3 s'; TABLE v");
-			my $named = $story->sql("SELECT count(*) FROM haops.alerts WHERE labels ->> 'remedy' ~ 'lock_tree'");
+			my $named = $story->sql("SELECT count(*) FROM haops.alerts WHERE state = 'firing'
+				AND labels ->> 'session' = '@{[ $holder->pid ]}'");
 			$other->do('COMMIT');
 			$holder->finish;
 			return $named;
@@ -89,7 +89,8 @@ $cluster->pass_time(8);
 $other->do("BEGIN; LOCK w; PREPARE TRANSACTION 'short'");
 $holder->begin('LOCK w');
 $holder->until_waiting('relation');
-is($story->sql("SELECT pid FROM haops_internal.lock_cause WHERE waits_total > '7 s'"), $holder->pid,
+$cluster->pass_time(5);
+is($story->sql("SELECT pid FROM haops_internal.blockings() WHERE waits_total > '7 s'"), $holder->pid,
 	'who are not blamed for its victims');
 $other->do("COMMIT PREPARED 'short'");
 $holder->finish;
@@ -100,8 +101,6 @@ ok( $cluster->until_true(sub {
 			$cluster->sql_or_error('n1', "SET lock_timeout = '5 s'; SELECT pg_advisory_lock(1)");
 			$story->sql('SELECT count(*) FROM haops.alerts');
 		}, 'it is told', 90), 'the lock that a session of a pool has forgotten');
-is( $story->sql("SELECT haops_internal.seen_blocking_s(1, 9), haops_internal.known_blocking_s(1, 9),
-	pg_sleep(0.1), haops_internal.known_blocking_s(1, 0.05)"), '0|0||', 'a look at what was seen prolongs nothing');
 $holder->do('SELECT pg_advisory_unlock(1)');
 $story->until_sql('SELECT count(*) = 0 FROM haops.alerts', 'it ends');
 
@@ -110,7 +109,7 @@ $story->sql($_) for "BEGIN; INSERT INTO v SELECT; PREPARE TRANSACTION '$gid'",
   "UPDATE haops.alert_rule SET threshold = 1 WHERE name = 'lock_wait'";
 $holder->begin('BEGIN; LOCK v IN SHARE MODE');
 $story->until_taken('feishu:ops', qr/gid 4242/);
-is($story->sql('SELECT count(*) FROM haops_internal.told_holder'), 1, 'a prepared holder is known to hold on, too');
+is($story->sql('SELECT count(*) FROM haops_internal.blockings() WHERE pid = 0'), 1, 'a prepared holder is known to hold on, too');
 $story->sql("ROLLBACK PREPARED '$gid'");
 $holder->finish;
 done_testing();

@@ -72,12 +72,14 @@ ok($story->until_sql("SELECT count(*) FROM haops_internal.alert WHERE reason ~ '
 is($story->sql("SELECT count(*) FROM haops.alerts WHERE rule IN ('backup_old', 'drill_old')"), 2,
 	'an empty repository has no new backup, and no drill');
 
-$story->sql('SELECT haops_internal.health_take()');
+$story->sql($_) for 'ALTER SYSTEM SET pg_haops.health_interval = 1', 'SELECT pg_reload_conf()';
+$story->until_sql('SELECT count(*) FROM haops.cache_hit', 'a sample');
 my $crashes = $server->session('n1');
 kill 'KILL', $crashes->pid;
 $server->until_logged('n1', qr/reinitializing.*ready to accept/s);
-$story->sql('SELECT haops_internal.health_take()') for 1, 2;
-is($story->sql('SELECT count(*) FROM haops.cache_hit WHERE database = current_database()'), 1, 'rates count anew');
+my $commits = 'SELECT commits FROM haops.cache_hit WHERE database = current_database()';
+my $before = $story->sql($commits);
+ok($story->until_sql("$commits AND commits > $before", 'a sample'), 'rates go on counting');
 
 $story->sql("SELECT pg_logical_emit_message(true, '', repeat('x', 4000000)); CHECKPOINT") for 1 .. 12;
 becomes('checkpoints_requested', 'firing', 'many checkpoints');

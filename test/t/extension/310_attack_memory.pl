@@ -5,7 +5,8 @@ use warnings;
 use HaOps;
 use Test::More;
 
-my $cluster = HaOps->new(nodes => 1, options => "shared_preload_libraries = 'pg_haops, pg_stat_statements'");
+my $cluster = HaOps->new(nodes => 1, options => "shared_preload_libraries = 'pg_haops, pg_stat_statements'\n"
+	  . 'pg_haops.statements_interval = 1s');
 my $leader = $cluster->leader;
 
 sub sql { return $cluster->sql($leader, $_[0]) }
@@ -14,21 +15,30 @@ sql('CREATE EXTENSION pg_haops; CREATE EXTENSION pg_stat_statements; SELECT pg_s
 
 # ---- Texts of statements ----
 
+sub until_sampled
+{
+	my ($word) = @_;
+
+	return $cluster->until_true(sub { sql("SELECT count(*) FROM haops.statement_activity() WHERE query ~ '$word'") },
+		'a sample');
+}
+
+until_sampled('');
 sql($_) for "CREATE ROLE bob PASSWORD 'hunter2'", "/* for bob */ ALTER ROLE bob PASSWORD 'hunter2'",
 	"/* /* */ select */ ALTER USER bob PASSWORD 'hunter2'", "-- \rALTER ROLE bob PASSWORD 'hunter2' /*\nselect */",
 	"SELECT 'hunter2' AS c INTO TEMP z", 'CREATE TABLE kept (i int)', 'INSERT INTO kept VALUES (1)',
 	"DO 'BEGIN PERFORM ''hunter2''; END'", "SET application_name = 'hunter2'",
-	"/* a query */ -- and more\n (SELECT 'hunter2' AS found)", "SELECT '" . 'x' x 10 . "' AS " . 'long' x 10 .
+	"/* a query */ -- and more\n (SELECT 'hunter2' AS found)", "SELECT '" . 'x' x 10 . "', 2 AS " . 'long' x 10 .
 	' /*' . 'y' x 100_000 . '*/';
-sql('SELECT haops_internal.statement_take()');
+until_sampled('longlong');
 is(sql("SELECT count(*) FROM pg_stat_statements WHERE query LIKE '%hunter2%'") > 0 ? 1 : 0, 1,
 	'pg_stat_statements itself shows passwords');
-is(sql("SELECT count(*) FROM haops_internal.statement_text WHERE query LIKE '%hunter2%'"), '0', 'none is kept');
-is(sql("SELECT count(*) FROM haops_internal.statement_text WHERE query = 'CREATE ROLE ...'"), '1',
+is(sql("SELECT count(*) FROM haops.statement_activity() WHERE query LIKE '%hunter2%'"), '0', 'none is kept');
+is(sql("SELECT count(*) FROM haops.statement_activity() WHERE query = 'CREATE ROLE bob PASSWORD ?'"), '1',
 	'what it was can be read');
-is(sql("SELECT count(*) FROM haops_internal.statement_text WHERE query ~ 'AS found|INTO kept VAL'"), '2',
+is(sql("SELECT count(*) FROM haops.statement_activity() WHERE query ~ 'AS found|INTO kept VAL'"), '2',
 	'queries are kept, without their constants');
-is(sql('SELECT max(length(query)) <= 4000 FROM haops_internal.statement_text'), 't', 'none is longer than 4000');
+is(sql('SELECT max(length(query)) <= 4000 FROM haops.statement_activity()'), 't', 'none is longer than 4000');
 
 # ---- The owner of a rule ----
 

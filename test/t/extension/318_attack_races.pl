@@ -6,7 +6,7 @@ use HaOps;
 use Test::More;
 
 my $cluster = HaOps->new(nodes => 1, options => "shared_preload_libraries = 'pg_haops, pg_stat_statements'\n"
-	  . "pg_haops.monitor = off\npg_haops.statements_interval = 1s\nmax_prepared_transactions = 2");
+	  . "pg_haops.monitor = off\npg_haops.settings_interval = 1s\nmax_prepared_transactions = 2");
 
 sub sql { return $cluster->sql('n1', $_[0]) }
 sub bob { return sql("SET SESSION AUTHORIZATION bob; $_[0]") }
@@ -45,12 +45,12 @@ end_others();
 
 # ---- Samples: without a superuser's rights, and whatever readers and operators lock ----
 
-sql('ALTER TABLE haops_internal.statement_run ADD taker name DEFAULT current_user');
+sql('ALTER TABLE haops_internal.member_settings ADD taker name DEFAULT current_user');
 my @lockers = (begin_as('pg_monitor', 'BEGIN; PREPARE x AS DELETE FROM haops_internal.statement_run'),
 	begin_as('haops_operator', 'BEGIN; LOCK haops.alert_rule'));
 sql($_) for 'ALTER SYSTEM SET pg_haops.monitor = on', 'SELECT pg_reload_conf()';
-$cluster->until_true(sub { sql('SELECT count(*) FROM haops_internal.statement_run') }, 'a sample is taken');
-is(sql('SELECT taker FROM haops_internal.statement_run'), 'haops_worker', 'by a role of few rights');
+$cluster->until_true(sub { sql('SELECT count(*) FROM haops_internal.member_settings') }, 'a sample is taken');
+is(sql('SELECT taker FROM haops_internal.member_settings'), 'haops_worker', 'by a role of few rights');
 end_others();
 
 # ---- Places for workers ----

@@ -1,124 +1,97 @@
-# The samples of statements, when pg_stat_statements throws entries out, when the server starts anew, and when they are
-# old: what was added is never guessed, and never below nothing.
+# The history of statements: periods, other databases, resets, evictions, restarts, rights and bad input.
 use strict;
 use warnings;
 use HaOps;
 use Test::More;
 
-my $server = HaOps->plain(options => "shared_preload_libraries = 'pg_haops, pg_stat_statements'\n" .
-	"fsync = off\nautovacuum = off\npg_haops.monitor = off\npg_stat_statements.max = 100\n");
+HaOps::shorten(HISTORY_FLUSH => 1000);
+my $server = HaOps->plain(options => "shared_preload_libraries = 'pg_haops, pg_stat_statements'\n"
+	  . "fsync = off\nautovacuum = off\npg_haops.statements_interval = 1s\npg_stat_statements.max = 100\n");
+my $dba = $server->session('n1');
+my $all = "haops.statement_activity('-infinity', 'infinity')";
 
-sub sql { return $server->sql('n1', $_[0]) }
+$dba->do("CREATE EXTENSION pg_haops; CREATE DATABASE shop TEMPLATE template0 ENCODING 'LATIN1' LOCALE 'C'");
+my $app = $server->session('n1', dbname => 'shop', client_encoding => 'UTF8');
 
-sub run_counted { sql('SELECT count(*) FROM counted') for 1 .. $_[0]; return }
-
-sub take { return sql('SET pg_stat_statements.track = none; SELECT haops_internal.statement_take()') }
-
-my $of = "queryid = (SELECT queryid FROM haops_internal.statement_text
-	WHERE query LIKE 'SELECT count(*) FROM counted%')";
-
-# The last sample of the statement.
-sub added { return sql("SELECT calls, partial FROM haops_internal.statement_sample WHERE $of
-	ORDER BY taken_at DESC LIMIT 1") }
-
-sub samples { return sql("SELECT count(*) FROM haops_internal.statement_sample WHERE $of") }
-
-# Other statements, each of another shape, until there is no room for ours.
-sub churn
+# Waits for a sample that begins from now on, and returns its end.
+sub sample
 {
-	my $round = 0;
-	my $shapes = join(";\n", map { 'SELECT ' . join(', ', (1) x $_) } 1 .. 150);
+	my $now = $dba->do('SELECT now()');
+
+	return $server->until_true(sub { $dba->do("SELECT max(until) FROM $all WHERE until > '$now'") }, 'a sample');
+}
+
+# What the period of these statements has of "TABLE counted". The sampler sees all of them at once.
+sub counted
+{
+	my ($statements) = @_;
+	my $from = sample();
+	my $sampler = $dba->do("SELECT pid FROM pg_stat_activity WHERE backend_type = 'pg_haops sampler'");
 
 	$server->until_true(sub {
-			sql("$shapes;\n$shapes") if $round++ < 20;
-			return sql("SET pg_stat_statements.track = none; SELECT count(*) FROM pg_stat_statements WHERE $of") eq '0';
-		}, 'the statement is thrown out');
-	return;
+			kill 'STOP', $sampler;
+			return 1 if $dba->do("SELECT wait_event FROM pg_stat_activity WHERE pid = $sampler") eq 'Extension';
+			kill 'CONT', $sampler;
+			return 0;
+		}, 'the sampler is stopped between two samples');
+	$app->do($statements);
+	kill 'CONT', $sampler;
+	return $dba->do("SELECT database, calls, partial FROM haops.statement_activity('$from', '@{[ sample() ]}')
+		WHERE query = 'TABLE counted'");
 }
 
-sql('CREATE EXTENSION pg_haops; CREATE EXTENSION pg_stat_statements; CREATE TABLE counted AS SELECT 1 AS i');
+my $once = 'TABLE counted;';
+$app->do('CREATE TABLE counted ()');
+is(counted($once x 3), 'shop|3|f', 'ST2 a database without any extension is sampled');
+is(counted($once x 4), 'shop|4|f', 'ST2 a period has only its own calls');
+$app->do('CREATE EXTENSION pg_stat_statements');
+my $entry = "FROM pg_stat_statements WHERE query = 'TABLE counted';";
+is($app->do("SELECT calls $entry"), 7, 'ST1 nothing is reset');
+is(counted("SELECT pg_stat_statements_reset(0, 0, queryid) $entry" . $once x 2), 'shop|2|t', 'ST2 a reset entry');
+is(counted('SELECT pg_stat_statements_reset();' . $once x 5), 'shop|5|t', 'ST2 a reset, though it is outgrown');
+is(counted(join('', map { ('SELECT ' . join(', ', (1) x $_) . ';') x 8 } 1 .. 120) . $once), 'shop|1|t',
+	'ST2 an evicted entry');
 
-# ---- Eviction ----
-
-run_counted(5);
-take();
-run_counted(2);
-take();
-is(added(), '2|f', 'ST2 what was added');
-churn();
-run_counted(3);
-take();
-is(added(), '3|t', 'ST2 thrown out and back, with less than it had: counted from nothing, and partial');
-churn();
-run_counted(9);
-take();
-is(added(), '9|t', 'ST2 with more than it had: counted from nothing where that can be known')
-  if sql("SHOW server_version_num") >= 170000;
-like(added(), qr/^\d+\|t$/, 'ST2 partial in any case');
-is(sql('SELECT count(*) FROM haops_internal.statement_sample WHERE least(calls, rows, exec_ms, plan_ms, blocks_hit,
-	blocks_read, blocks_dirtied, temp_blocks, wal_bytes) < 0'), '0', 'ST2 nothing is negative');
-is(sql("SELECT bool_or(partial) FROM haops.statement_activity('1 hour') WHERE $of"), 't', 'ST2 and the sum says so');
-churn();
-take();
-is(sql("SELECT count(*) FROM haops_internal.statement_last WHERE $of"), '0', 'ST2 what is gone is forgotten');
-
-# ---- A server that starts anew ----
-
-run_counted(6);
-take();
-my $before = samples();
-$server->stop('n1');
-$server->start('n1');
-run_counted(4);
-take();
-is(samples(), $before, 'ST2 after a start the first take is where counting begins');
-run_counted(3);
-take();
-is(added(), '3|f', 'ST2 and the next one says what was added');
-
-# ---- Age ----
-
-sql("UPDATE haops_internal.statement_sample SET taken_at = taken_at - interval '8 days',
-	since = since - interval '8 days'
-	WHERE $of; UPDATE haops_internal.statement_text SET seen_at = seen_at - interval '8 days'");
-run_counted(1);
-take();
-is(samples(), '1', 'ST2 samples are kept for a week');
-is(sql('SELECT count(*) FROM haops_internal.statement_text t
-	WHERE NOT EXISTS (SELECT FROM haops_internal.statement_last l WHERE l.queryid = t.queryid)
-		AND NOT EXISTS (SELECT FROM haops_internal.statement_sample s WHERE s.queryid = t.queryid)'),
-	'0', 'ST2 texts as long as something has them');
-is(sql("SELECT count(*) FROM haops_internal.statement_text WHERE $of"), '1',
-	'ST2 one that is in use stays, however old');
-
-# ---- Texts, which cost much more than counters ----
-
-sql('SET pg_stat_statements.track = none;
-	ALTER EXTENSION pg_stat_statements DROP VIEW pg_stat_statements; DROP VIEW pg_stat_statements;
-	ALTER EXTENSION pg_stat_statements DROP FUNCTION pg_stat_statements(boolean);
-	ALTER FUNCTION pg_stat_statements(boolean) RENAME TO counters;
-	CREATE TABLE shape AS SELECT * FROM counters(false) LIMIT 0; CREATE TABLE asked (texts boolean);
-	CREATE FUNCTION pg_stat_statements(boolean) RETURNS SETOF shape LANGUAGE plpgsql AS
-		$$ BEGIN INSERT INTO public.asked VALUES ($1); RETURN QUERY SELECT * FROM public.counters($1); END $$;
-	ALTER EXTENSION pg_stat_statements ADD FUNCTION pg_stat_statements(boolean)');
-
-sub asked
+$app->do('SELECT pg_stat_statements_reset()');
+my @at = sample();
+for my $seconds (0.01, 0.7)
 {
-	return sql('SET pg_stat_statements.track = none; TRUNCATE asked; SELECT haops_internal.statement_take();
-		SELECT string_agg(texts::text, $$ $$) FROM asked') =~ s/^\n//r;
+	$app->do("SELECT pg_sleep($seconds) AS slower; SELECT 1, pg_sleep(0.8) AS steady");
+	push @at, sample();
 }
+is($dba->do("SELECT query, slowdown > 2 FROM haops.statement_changes('$at[1]', '$at[2]', '$at[0]', '$at[1]')
+	WHERE database = 'shop' LIMIT 1"), 'SELECT pg_sleep($1) AS slower|t', 'what got slower ranks above what is slow');
+is($dba->do("SELECT baseline_mean_ms < 700 OR baseline_calls = 0 FROM haops.statement_changes('$at[1]', '$at[2]')
+	WHERE query ~ 'AS slower'"), 't', 'the default baseline does not overlap');
 
-take();
-run_counted(1);
-is(asked(), 'false', 'ST13 texts are not read where all of them are known');
-sql('SELECT count(*), count(i) FROM counted');
-is(asked(), 'false true', 'ST13 but where one is not');
+$app->do('SELECT true, 1 AS "café <b>" /*' . 'x' x 1_000_000 . '*/;' . 'SELECT 1, 2, pg_sleep(0.2);' x 5);
+$app->close;
+sample();
+like($dba->do("UPDATE haops.alert_rule SET threshold = 0.15 WHERE name = 'slow_statement';
+	SELECT summary FROM haops.preview_alert('slow_statement') WHERE fires"), qr/in database shop/, 'the rule sees it');
+$dba->do('DROP DATABASE shop');
+$server->stop('n1');
+$server->pass_time(2);
+$server->start('n1');
+$dba = $server->session('n1');
+sample();
+is($dba->do("SELECT database, calls FROM $all WHERE query = 'TABLE counted'"), 'shop|15',
+	'it outlives the database and a restart, and nothing counts twice');
+is($dba->do("SELECT octet_length(query) FROM $all WHERE query ~ 'café <b>'"), 4001, 'a text is cut, and converted');
+is($dba->do("SELECT count(*) FROM haops.history_gaps('$at[0]', now())
+	WHERE pg_postmaster_start_time() - interval '1.5 s' BETWEEN since AND until"), 1, 'the downtime is a gap');
+is($dba->do("SELECT count(*) FROM haops.statement_activity() WHERE query = 'TABLE counted'"), 0,
+	'the form with an interval stays with its database');
 
-# ---- Parallel plans ----
+for my $function (qw(statement_activity statement_changes session_history lock_history history_gaps))
+{
+	like($dba->error("SELECT * FROM haops.$function(now(), $_)"), qr/the period must end after it begins/,
+		"$function until $_") for 'now()', "'yesterday'";
+}
+like($dba->error("SELECT haops.session_history(by => 'table')"), qr/cannot group sessions by "table"/, 'a bad group');
 
-sql('CREATE TABLE rows AS SELECT i FROM generate_series(1, 20000) i; ANALYZE rows');
-is(sql('SET parallel_setup_cost = 0; SET parallel_tuple_cost = 0; SET min_parallel_table_scan_size = 0;
-	SELECT count(*) FROM rows WHERE i = 5 AND EXISTS (SELECT FROM haops.slow_statements)'), '1',
-	'ST12 beside a parallel plan, which may catch no error');
-
+$dba->do('SET ROLE haops_operator');
+is($dba->do("SELECT DISTINCT database, query FROM $all UNION SELECT database, query FROM haops.session_history()"),
+	'postgres|', 'ST4 without pg_read_all_stats: no text, and no other database');
+like($dba->error('SELECT haops_internal.history_export(5, 0)'), qr/permission denied/, 'nor the raw blocks');
 done_testing();

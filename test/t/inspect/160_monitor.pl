@@ -6,7 +6,7 @@ use HaOps;
 use Test::More;
 
 my $server = HaOps->plain(options => "shared_preload_libraries = 'pg_haops'\nfsync = off\n" .
-	"pg_haops.health_interval = 1s\npg_haops.statements_interval = 1s\npg_haops.indexes_interval = 0");
+	"pg_haops.health_interval = 1s\npg_haops.settings_interval = 1s\npg_haops.indexes_interval = 0");
 
 sub sql { return $server->sql('n1', $_[0]) }
 
@@ -18,7 +18,7 @@ sub run_of
 	FROM haops.monitor WHERE database = '$database' AND sample = '$duty'");
 }
 
-sub samples { return sql('SELECT count(DISTINCT taken_at) FROM haops_internal.health_sample') }
+sub samples { return sql('SELECT count(*) FROM haops.cache_hit') }
 
 sql('CREATE DATABASE without');
 sql('CREATE EXTENSION pg_haops');
@@ -33,15 +33,15 @@ cmp_ok(sql("SELECT max(took) < interval '5 seconds' FROM haops.monitor"), 'eq', 
 
 # Somebody holds what the sample needs: given up soon, told, tried again.
 my $holder = $server->session('n1');
-$holder->do('BEGIN; LOCK TABLE haops_internal.health_sample IN ACCESS EXCLUSIVE MODE');
-$server->until_true(sub { run_of('postgres', 'health') =~ /^failed/ }, 'a sample that fails');
-like(run_of('postgres', 'health'), qr/^failed: canceling statement due to lock timeout$/,
+$holder->do('BEGIN; LOCK TABLE haops_internal.member_settings IN ACCESS EXCLUSIVE MODE');
+$server->until_true(sub { run_of('postgres', 'settings') =~ /^failed/ }, 'a sample that fails');
+like(run_of('postgres', 'settings'), qr/^failed: canceling statement due to lock timeout$/,
 	'a sample that fails says why');
 my $waits = sql("SELECT count(*) FROM haops.lock_waits WHERE wait_age > interval '2 seconds'");
 is($waits, '0', 'it does not wait for long');
 $holder->do('COMMIT');
-$server->until_true(sub { run_of('postgres', 'health') eq 'done' }, 'it is taken again');
-like($server->log_of('n1'), qr/WARNING:  pg_haops: the monitor could not take its sample of health/,
+$server->until_true(sub { run_of('postgres', 'settings') eq 'done' }, 'it is taken again');
+like($server->log_of('n1'), qr/WARNING:  pg_haops: the monitor could not take its sample of settings/,
 	'the log has it once');
 
 # A database can go although it is looked at, and may come back.
@@ -62,11 +62,6 @@ $server->until_true(sub {
 pass('switched off, it rests');
 is(sql("SELECT sum(size) > 0 FROM pg_ls_waldir()"), 't', 'and the server goes on');
 
-# Old samples go.
-sql("UPDATE haops_internal.health_sample SET taken_at = taken_at - interval '8 days'");
-sql('SELECT haops_internal.health_take()');
-is(samples(), '1', 'what is older than the retention goes with the next sample');
-
 # ---- In a cluster ----
 
 undef $server;
@@ -83,8 +78,8 @@ sub count_of
 }
 $cluster->sql($leader, 'CREATE DATABASE sampled');
 $cluster->session($leader, dbname => 'sampled')->do('CREATE EXTENSION pg_haops');
-$cluster->until_true(sub { count_of($leader, 'haops_internal.health_sample') > 0 }, 'the leader samples');
-$cluster->until_true(sub { count_of($standby, 'haops_internal.health_sample') > 0 }, 'the standby has the samples');
+$cluster->until_true(sub { count_of($leader, 'haops_internal.member_settings') > 0 }, 'the leader samples');
+$cluster->until_true(sub { count_of($standby, 'haops_internal.member_settings') > 0 }, 'the standby has the samples');
 is(count_of($standby, 'haops.monitor'), 0, 'a standby takes none itself');
 $cluster->run_ok('pg_haops', 'switchover', '--data', $cluster->data($leader), '--to', $standby);
 $cluster->until_true(sub { $cluster->leader eq $standby }, 'the other one leads');

@@ -31,7 +31,7 @@ $cluster->until_true(sub {
 		$cluster->run_ok('pgbench', '-h', $cluster->dir, '-p', $cluster->node('n2')->{port},
 			qw(-n -c 2 -R 100 -t 50 postgres));
 		sql('SET ROLE app; SELECT count(*) FROM pgbench_accounts WHERE bid = 1');
-		return sql('SELECT count(DISTINCT taken_at) > 8 FROM haops_internal.health_sample') eq 't';
+		return sql("SELECT bool_or(over > '8 s') FROM haops.cache_hit") eq 't';
 	}, 'there are samples');
 
 my $json = decode_json(report(qw(--format json)));

@@ -112,7 +112,16 @@ for my $release ([ first => '8d271808' ], [ second => 'eb54adda' ])
 			  dump_of("${name}_used", '-s') =~ /^((?:GRANT|REVOKE|SET SESSION) .*)/mg ];
 	};
 	my $dumped = $privileges->();
-	my $samples = $db->do("TABLE $internal.health_sample");
+	my $day = $first ? '2 days' : '1 day';
+	$db->do("INSERT INTO $internal.statement_text VALUES (-7, now(), 'TABLE old');
+		INSERT INTO $internal.statement_sample SELECT at, at - interval '1 min', 10, true, -7, false, 2, 3, 4, 5, 6, 7,
+			8, 9, 10 FROM generate_series(now() - '2 days'::interval, now() - '1 day'::interval, '4 h') at;
+		INSERT INTO $internal.health_sample SELECT now() - interval '$day' + i * interval '1 min', 1, 'epoch', NULL,
+			0, 0, 0, 0, 0, 100 * i, 0 FROM generate_series(1, 3) i");
+	my $old_costs = "SELECT s.user, calls, total_ms, rows, blocks_hit, blocks_read, blocks_dirtied, temp_blocks,
+		wal_bytes, query FROM haops.statement_activity('3 days') s WHERE queryid = -7";
+	my $samples = $db->do($old_costs);
+	$db->do("BEGIN; $update; ROLLBACK") if !$first;
 	if ($first)
 	{
 		like($db->error($update), qr/materialized view public.frozen depends/, 'what cannot be kept is named');
@@ -136,7 +145,9 @@ for my $release ([ first => '8d271808' ], [ second => 'eb54adda' ])
 			'mine|warning|||', 'xid_age|warning|500000000|1200000000|{}'), 'own, changed and deleted rules are kept');
 	is($db->do("SELECT id, matchers ->> 'rule', haops.silence('1 h', 'next') FROM haops.silences"), '1|disk_used|2',
 		'and silences');
-	is($db->do('TABLE haops_internal.health_sample'), $samples || 'some', 'and samples');
+	is($db->do($old_costs), $samples || 'some', 'and samples of statements');
+	is($db->do("SELECT sum(commits) FROM haops_internal.commit_history(now() - interval '$day 1 h',
+		now() - interval '$day -1 h', '1 h')"), 200, 'and of databases');
 	is($db->do('SELECT rule FROM my_history'), 'mine', 'and the history, behind a view of the DBA');
 	is(scalar @$dumped, 8, 'pg_dump had the grants');
 	is_deeply($privileges->(), $dumped, 'and still has them');

@@ -236,6 +236,7 @@ walk(HaLockWaits *all, HTAB *locks)
 		known->pid = proc->pid;
 		known->leader = leader_of(proc);
 		known->xid = proc->xid;
+		GET_VXID_FROM_PGPROC(known->vxid, *proc);
 		known->wraparound = (proc->statusFlags & PROC_VACUUM_FOR_WRAPAROUND) != 0;
 		if (proc->waitLock == NULL)
 			continue;
@@ -337,4 +338,18 @@ ha_locks_collect(void)
 	hash_destroy(locks);
 	look_at_other_waits(result);
 	return result;
+}
+
+bool
+ha_locks_is_held(int proc, const LOCKTAG *tag, LOCKMASK modes)
+{
+	int partition = LockHashPartition(LockTagHashCode(tag));
+	PROCLOCK *held = NULL;
+	bool holds = false;
+
+	LWLockAcquire(LockHashPartitionLockByIndex(partition), LW_SHARED);
+	while (!holds && (held = ha_proc_lock_before(&ProcGlobal->allProcs[proc], partition, held)) != NULL)
+		holds = (held->holdMask & modes) != 0 && memcmp(&held->tag.myLock->tag, tag, sizeof(*tag)) == 0;
+	LWLockRelease(LockHashPartitionLockByIndex(partition));
+	return holds;
 }

@@ -94,38 +94,13 @@ add_party(HaRow *row, const HaLockWaits *waits, int proc)
 		ha_row_add_int8(row, -(int64) waits->proc[proc].xid);
 }
 
-/* The strongest of them. */
-static const char *
-mode_name(const LOCKTAG *tag, LOCKMASK modes)
-{
-	for (LOCKMODE mode = MAX_LOCKMODES - 1; mode > 0; mode--)
-	{
-		if (modes & LOCKBIT_ON(mode))
-			return GetLockmodeName(tag->locktag_lockmethodid, mode);
-	}
-	return NULL;
-}
-
 static void
 add_what(HaRow *row, const HaLockWait *wait)
 {
-	static const char *const words[] = {NULL, "a safe snapshot", "queries that conflict with recovery"};
-	static const char *const type[] = {NULL, "safe snapshot", "recovery conflict"};
-
-	if (wait->kind == HA_WAIT_LOCK)
-	{
-		ha_row_add_text(row, LockTagTypeNames[Min(wait->tag.locktag_type, LOCKTAG_LAST_TYPE)]);
-		ha_row_add_text(row, ha_locks_words(&wait->tag));
-		ha_row_add_text(row, wait->has_row ? ha_locks_words(&wait->row) : NULL);
-		ha_row_add_text(row, mode_name(&wait->tag, LOCKBIT_ON(wait->mode)));
-	}
-	else
-	{
-		ha_row_add_text(row, type[wait->kind]);
-		ha_row_add_text(row, words[wait->kind]);
-		ha_row_add_null(row);
-		ha_row_add_null(row);
-	}
+	ha_row_add_text(row, ha_locks_type(wait));
+	ha_row_add_text(row, ha_locks_target(wait));
+	ha_row_add_text(row, wait->has_row ? ha_locks_words(&wait->row) : NULL);
+	ha_row_add_text(row, ha_locks_mode(&wait->tag, LOCKBIT_ON(wait->mode)));
 	if (wait->since != 0)
 		ha_row_add(row, TimestampTzGetDatum(wait->since));
 	else
@@ -161,8 +136,7 @@ put_node(FunctionCallInfo fcinfo, const Graph *graph, int at, int position)
 			ha_row_add_null(&row);
 	add_party(&row, waits, blocker);
 	ha_row_add_bool(&row, blocker >= 0 && waits->proc[blocker].wraparound);
-	ha_row_add_text(&row,
-					blocker >= 0 && wait->kind == HA_WAIT_LOCK ? mode_name(&wait->tag, wait->blocker_modes) : NULL);
+	ha_row_add_text(&row, blocker >= 0 ? ha_locks_mode(&wait->tag, wait->blocker_modes) : NULL);
 	ha_row_add_bool(&row, wait != NULL && wait->queued);
 	ha_row_add(&row, Int32GetDatum(wait != NULL ? wait->blockers : 0));
 	add_party(&row, waits, root);

@@ -44,6 +44,7 @@ typedef struct HaLockProc
 	int pid;	/* 0 = a prepared transaction */
 	int leader; /* of its parallel group; its own index when there is none */
 	TransactionId xid;
+	VirtualTransactionId vxid;
 	bool wraparound; /* autovacuum that does not yield */
 } HaLockProc;
 
@@ -61,6 +62,16 @@ typedef struct HaLockWaits
  * holders.
  */
 extern HaLockWaits *ha_locks_collect(void);
+
+/* Does the process hold the lock in one of these modes? */
+extern bool ha_locks_is_held(int proc, const LOCKTAG *tag, LOCKMASK modes);
+
+/* The type of the lock, and what is awaited, as the views show them. */
+extern const char *ha_locks_type(const HaLockWait *wait);
+extern const char *ha_locks_target(const HaLockWait *wait);
+
+/* The strongest of the modes; NULL if there is none. */
+extern const char *ha_locks_mode(const LOCKTAG *tag, LOCKMASK modes);
 
 /* "relation public.t", "row (0,7) of public.t", "transaction 742", "advisory lock 42"; palloc'd. Never waits. */
 extern char *ha_locks_words(const LOCKTAG *tag);

@@ -1,8 +1,5 @@
 /*
- * seen.c: since when this process has seen a transaction block others.
- *
- * PostgreSQL does not say since when a lock is held, and clients with a timeout never wait long. So only several looks
- * tell a lock that lasts from a short one at the end of a long transaction. The rules worker takes them.
+ * seen.c: since when this process has seen a condition for which PostgreSQL keeps no time, such as a waiting commit.
  */
 #include "runtime/server/compat.h"
 
@@ -42,7 +39,7 @@ is_recent(const Seen *seen, int64 transaction, double gap_s)
 		(ha_clock_boot_us() - seen->last_us) / 1e6 <= gap_s;
 }
 
-/* haops_internal.known_blocking_s(bigint, double precision) */
+/* haops_internal.known_blocking_s(bigint, double precision), of version 1.0 */
 Datum
 ha_api_known_blocking_s(PG_FUNCTION_ARGS)
 {

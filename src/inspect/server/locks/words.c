@@ -102,3 +102,30 @@ ha_locks_words(const LOCKTAG *tag)
 			return psprintf("%u/%u/%u/%u", a, b, tag->locktag_field3, tag->locktag_field4);
 	}
 }
+
+const char *
+ha_locks_mode(const LOCKTAG *tag, LOCKMASK modes)
+{
+	for (LOCKMODE mode = MAX_LOCKMODES - 1; mode > 0; mode--)
+	{
+		if (modes & LOCKBIT_ON(mode))
+			return GetLockmodeName(tag->locktag_lockmethodid, mode);
+	}
+	return NULL;
+}
+
+const char *
+ha_locks_type(const HaLockWait *wait)
+{
+	if (wait->kind == HA_WAIT_LOCK)
+		return LockTagTypeNames[Min(wait->tag.locktag_type, LOCKTAG_LAST_TYPE)];
+	return wait->kind == HA_WAIT_SNAPSHOT ? "safe snapshot" : "recovery conflict";
+}
+
+const char *
+ha_locks_target(const HaLockWait *wait)
+{
+	if (wait->kind == HA_WAIT_LOCK)
+		return ha_locks_words(&wait->tag);
+	return wait->kind == HA_WAIT_SNAPSHOT ? "a safe snapshot" : "queries that conflict with recovery";
+}

@@ -12,6 +12,7 @@
 #define DAY_S 86400
 
 int ha_guc_duty_s[HA_DUTY_COUNT];
+int ha_guc_history_size_mb = 256;
 int ha_guc_sample_retention_s = 7 * DAY_S;
 static int unused_index_after_s = 30 * DAY_S; /* read by haops.unused_indexes */
 static int min_bloat_kb = 102400;			  /* both read by haops_internal.size_floor() */
@@ -26,6 +27,9 @@ ha_guc_samples_define(void)
 							GUC_UNIT_S, NULL, NULL, NULL);
 	HA_DUTY_LIST(DEFINE)
 #undef DEFINE
+	DefineCustomIntVariable("pg_haops.history_size", "Disk space for the history of sessions, locks and statements.",
+							"Beyond it, the oldest hours are removed.", &ha_guc_history_size_mb, 256, 1, 1024 * 1024,
+							PGC_SIGHUP, GUC_UNIT_MB, NULL, NULL, NULL);
 	DefineCustomIntVariable("pg_haops.sample_retention", "How long samples are kept.", NULL, &ha_guc_sample_retention_s,
 							7 * DAY_S, 3600, 400 * DAY_S, PGC_SIGHUP, GUC_UNIT_S, NULL, NULL, NULL);
 	DefineCustomIntVariable("pg_haops.unused_index_after",

@@ -31,6 +31,13 @@ typedef enum HaDuty
 	HA_DUTY_COUNT
 } HaDuty;
 
+/* The sampler takes these for all databases. Jobs take them only for an extension of version 1.0. */
+static inline bool
+ha_duty_is_recorded(HaDuty duty)
+{
+	return duty == HA_DUTY_HEALTH || duty == HA_DUTY_STATEMENTS;
+}
+
 typedef enum HaDutyOutcome
 {
 	HA_DUTY_DONE,
@@ -72,39 +79,6 @@ typedef struct HaJob
 	bool reported[HA_DUTY_COUNT];
 	HaDutyRun report[HA_DUTY_COUNT];
 } HaJob;
-
-/* ---- What a standby keeps in shared memory (samples.h) ---- */
-
-#define HA_SAMPLES_KEPT 61
-#define HA_SAMPLE_DATABASES 32 /* more are left out */
-
-/* Counters of a database, since counted_since. */
-typedef struct HaSampleEntry
-{
-	Oid database;
-	TimestampTz counted_since; /* 0 = not known */
-	int64 blocks_hit;
-	int64 blocks_read;
-	int64 temp_bytes;
-	int64 temp_files;
-	int64 deadlocks;
-	int64 commits;
-	int64 rollbacks;
-} HaSampleEntry;
-
-typedef struct HaSample
-{
-	TimestampTz taken_at;
-	uint32 count;
-	HaSampleEntry entry[HA_SAMPLE_DATABASES];
-} HaSample;
-
-typedef struct HaSamples
-{
-	uint32 count;
-	uint32 next; /* the oldest one, once all places are taken */
-	HaSample sample[HA_SAMPLES_KEPT];
-} HaSamples;
 
 extern const char *const ha_duty_name[HA_DUTY_COUNT];
 

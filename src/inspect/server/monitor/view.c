@@ -6,6 +6,8 @@
 #include "runtime/server/compat.h"
 
 #include "access/xact.h"
+#include "inspect/server/history/shmem.h"
+#include "inspect/server/monitor/guc_samples.h"
 #include "inspect/server/shmem.h"
 #include "runtime/server/jobs.h"
 #include "runtime/server/row.h"
@@ -38,31 +40,56 @@ ha_api_needs_samples(PG_FUNCTION_ARGS)
 	PG_RETURN_BOOL(true);
 }
 
+static void
+put_run(FunctionCallInfo fcinfo, const HaDutyRun *run)
+{
+	static const char *const outcome[] = {"done", "failed", "no extension"};
+	char *database = get_database_name(run->database);
+	HaRow row = {0};
+
+	if (database == NULL || run->began == 0)
+		return;
+	ha_row_add_text(&row, database);
+	ha_row_add_text(&row, ha_duty_name[run->duty]);
+	ha_row_add_text(&row, outcome[run->outcome]);
+	ha_row_add(&row, TimestampTzGetDatum(run->began));
+	ha_row_add_interval(&row, (int64) run->took_ms * 1000);
+	ha_row_add_text(&row, ha_words_cut(pstrdup(run->text), HA_DUTY_TEXT_SIZE));
+	ha_row_put(fcinfo, &row);
+}
+
+static void
+put_recorded(FunctionCallInfo fcinfo, HaDuty duty)
+{
+	const HaDatabaseList *list = ha_job_databases();
+	HaDutyRun run = {.duty = duty,
+					 .began = (TimestampTz) pg_atomic_read_u64(&ha_recorder_shmem->duty[duty].began),
+					 .took_ms = (int32) (pg_atomic_read_u64(&ha_recorder_shmem->duty[duty].took_us) / 1000)};
+
+	for (uint32 i = 0; list->of_primary && ha_guc_duty_s[duty] > 0 && i < list->count; i++)
+	{
+		run.database = list->database[i].oid;
+		run.outcome = list->database[i].state == HA_DATABASE_NO_EXTENSION ? HA_DUTY_ABSENT : HA_DUTY_DONE;
+		if (list->database[i].state != HA_DATABASE_NOT_CHECKED)
+			put_run(fcinfo, &run);
+	}
+}
+
 Datum
 ha_api_monitor(PG_FUNCTION_ARGS)
 {
-	static const char *const outcome[] = {"done", "failed", "no extension"};
 	HaDutyRuns *runs = palloc(sizeof(HaDutyRuns));
 
 	InitMaterializedSRF(fcinfo, 0);
 	tell_unloaded(WARNING);
+	for (HaDuty duty = 0; ha_shmem != NULL && ha_duty_is_recorded(duty); duty++)
+		put_recorded(fcinfo, duty);
 	if (ha_shmem == NULL || !ha_box_read(&ha_inspect_shmem->duties_box, ha_inspect_shmem->duties, runs, sizeof(*runs)))
 		return (Datum) 0;
 	for (uint32 i = 0; i < runs->count; i++)
 	{
-		const HaDutyRun *run = &runs->run[i];
-		char *database = get_database_name(run->database);
-		HaRow row = {0};
-
-		if (database == NULL)
-			continue;
-		ha_row_add_text(&row, database);
-		ha_row_add_text(&row, ha_duty_name[run->duty]);
-		ha_row_add_text(&row, outcome[run->outcome]);
-		ha_row_add(&row, TimestampTzGetDatum(run->began));
-		ha_row_add_interval(&row, (int64) run->took_ms * 1000);
-		ha_row_add_text(&row, ha_words_cut(pstrdup(run->text), HA_DUTY_TEXT_SIZE));
-		ha_row_put(fcinfo, &row);
+		if (!ha_duty_is_recorded(runs->run[i].duty))
+			put_run(fcinfo, &runs->run[i]);
 	}
 	return (Datum) 0;
 }

@@ -2,7 +2,7 @@
  * worker_monitor.c: the monitor's worker: knows what is due where, and has it done, one job at a time.
  *
  * It reads nothing but the list of databases. A database without the extension is looked at once in a while; a duty
- * that failed is tried again later each time. On a standby it keeps samples of its own in shared memory (samples.h).
+ * that failed is tried again later each time. It also maintains the history.
  */
 #include "runtime/server/compat.h"
 
@@ -30,7 +30,7 @@
 #include "runtime/server/intervals.h"
 #include "replication/server/lagring.h"
 #include "settings/server/logins.h"
-#include "inspect/server/monitor/samples.h"
+#include "inspect/server/history/recorder.h"
 #include "runtime/server/shmem.h"
 #include "runtime/server/workers.h"
 #include "storage/ipc.h"
@@ -268,6 +268,8 @@ is_due(Place *place, HaDuty duty, HaUs now_us)
 {
 	int interval_s = ha_guc_duty_s[duty];
 
+	if (ha_duty_is_recorded(duty) && place->state != HA_DATABASE_OUTDATED)
+		return false;
 	if (interval_s > 0 && place->interval_s[duty] > interval_s)
 		place->due_us[duty] = now_us;
 	place->interval_s[duty] = interval_s;
@@ -352,17 +354,20 @@ serve_all(void)
 	pg_atomic_write_u32(&ha_cluster_shmem->outdated_databases, outdated);
 }
 
-/* What a standby can do: no tables. */
-static void
-sample_standby(void)
+/* The name of one that has this version of the extension, our own if possible; or NULL. */
+static const char *
+any_watched_database(void)
 {
-	static HaUs due_us = 0;
-	HaUs now_us = ha_clock_now().boot_us;
+	const HaDatabaseList *list = ha_job_databases();
+	const char *name = NULL;
 
-	if (!ha_guc_monitor || ha_guc_duty_s[HA_DUTY_HEALTH] == 0 || now_us < due_us)
-		return;
-	due_us = now_us + (HaUs) ha_guc_duty_s[HA_DUTY_HEALTH] * 1000 * HA_US_PER_MS;
-	ha_samples_take();
+	for (const HaDatabase *database = list->database; database < list->database + list->count; database++)
+	{
+		if (database->state == HA_DATABASE_WATCHED &&
+			(name == NULL || strcmp(NameStr(database->name), ha_guc_database) == 0))
+			name = NameStr(database->name);
+	}
+	return name;
 }
 
 /* ---- The process ---- */
@@ -395,8 +400,7 @@ ha_worker_monitor_main(Datum arg)
 		ha_lagring_take();
 		ha_logins_look();
 		ha_archive_look();
-		if (RecoveryInProgress())
-			sample_standby();
+		ha_recorder_maintain(any_watched_database());
 		if (may_read())
 			serve_all();
 		else if (!ha_guc_monitor)

@@ -1,0 +1,159 @@
+# The measurement behind bench/history.
+use strict;
+use warnings;
+use Getopt::Long;
+use HaBackup;
+use HaOps;
+use JSON::PP;
+use List::Util qw(max sum);
+use POSIX qw(sysconf _SC_CLK_TCK);
+use Time::HiRes qw(time);
+
+my ($STATEMENTS, $SESSIONS) = (500, 100);
+my %option = (databases => '10,100', seconds => 600, pairs => 30);
+GetOptions(\%option, 'databases=s', 'seconds=i', 'pairs=i') or exit 2;
+my @counts = split /,/, $option{databases};
+die "bench/history: each number of databases must divide $SESSIONS\n" if grep { !/^[1-9]\d*$/ || $SESSIONS % $_ } @counts;
+my ($server, $dba, @connect);
+
+sub rounded { my ($number) = @_; return 0 + sprintf '%.3f', $number }
+sub quantile { my ($share, @values) = @_; return rounded((sort { $a <=> $b } @values)[ $share * $#values ]) }
+
+sub workers
+{
+	return split /\n/, $dba->do("SELECT pid FROM pg_stat_activity WHERE backend_type ~ '^pg_haops [a-z]+\$'");
+}
+
+# Jobs are children of the postmaster that have ended; nothing else ends meanwhile.
+sub cpu_seconds
+{
+	my $fields = sub { return split ' ', HaBackup::read_file("/proc/$_[0]/stat") =~ s/.*\)//r };
+
+	return sum(($fields->($server->postmaster('n1')))[ 13, 14 ], map { ($fields->($_))[ 11, 12 ] } workers())
+	  / sysconf(_SC_CLK_TCK);
+}
+
+sub start_sessions
+{
+	my ($databases) = @_;
+	my @clients;
+
+	for my $database (1 .. $databases)
+	{
+		my @files = map { $server->dir . "/$database-$_.sql" } 1 .. $STATEMENTS / $databases;
+
+		HaBackup::write_file($files[$_], 'SELECT ' . '1, ' x $_ . 'true, ' x $database . "pg_sleep(1);\n")
+		  for 0 .. $#files;
+		push @clients, $server->spawn('sessions', qw(pgbench -n -T 86400 -c), $SESSIONS / $databases, @connect,
+			map({ ('-f', $_) } @files), "db$database");
+	}
+	return @clients;
+}
+
+# Work that falls due while the workers are stopped is done in their next turn, which counts against them.
+sub throughput_ratios
+{
+	my @workers = workers();
+	my $load = $server->spawn('load', qw(pgbench -n -S -M prepared -c 4 -j 2 -T 86400), @connect, 'postgres');
+	my $calls = 'SELECT max(calls), extract(epoch FROM clock_timestamp()) FROM pg_stat_statements(false)';
+	my @ratios;
+
+	$server->pass_time(3);
+	for my $pair (1 .. $option{pairs})
+	{
+		my %rate;
+
+		for my $signal ($pair % 2 ? qw(STOP CONT) : qw(CONT STOP))
+		{
+			my @from = split /\|/, $dba->do($calls);
+
+			kill $signal, @workers;
+			$server->pass_time(2);
+			my @to = split /\|/, $dba->do($calls);
+			$rate{$signal} = ($to[0] - $from[0]) / ($to[1] - $from[1]) || 1;
+		}
+		push @ratios, $rate{CONT} / $rate{STOP};
+	}
+	kill 'CONT', @workers;
+	kill 'TERM', $load;
+	return [ map { quantile($_, @ratios) } 0.25, 0.5, 0.75 ];
+}
+
+# Each hour in the resolution of its age, an hour before it would be thinned.
+sub generate_week
+{
+	my ($databases) = @_;
+	my $statement = "hashint8extended(s, 0), 'n1', 'db' || s % $databases, 'user' || s % $databases";
+	my $numbers = sub { return join ', ', map { "(1 + random() * $_ * seconds)::bigint" } @_ };
+	my %rows = (
+		load => "0::bigint, 'n1', seconds::bigint, @{[ $numbers->(1e4, (100) x 7, 1e11) ]}",
+		databases => "s::bigint, 'n1', 'db' || s, @{[ $numbers->(1e3, 1e5, 1e3, 1e5, 1, 1, 1e3, 1) ]}
+			FROM generate_series(1, $databases) s",
+		statements => "$statement, 't', @{[ $numbers->(100, 1e8, 1e3, 1e4, 100, 100, 1, 1e5) ]}, 0::bigint
+			FROM generate_series(1, $STATEMENTS) s",
+		sessions => "$statement, 'application', 'IO', 'event' || w, greatest(seconds / 25, 1)::bigint, 0::bigint
+			FROM generate_series(1, $STATEMENTS) s, generate_series(1, 5) w
+			WHERE random() + 0 * (s + w) < seconds / 25.0",
+		texts => "hashint8extended(s, 0), repeat(md5(s::text), 16), 2::bigint FROM generate_series(1, $STATEMENTS) s");
+
+	$dba->do("CREATE FUNCTION import(text, text, text) RETURNS void LANGUAGE c AS 'pg_haops', 'ha_api_history_import'");
+	for my $kind (sort keys %rows)
+	{
+		my $finest = $kind =~ /load|sessions/ ? 10 : 60;
+
+		for ($kind eq 'texts' ? [ 192, 0, 86400 ] : ([ 168, 25, 600 ], [ 25, 7, 60 ], [ 7, 0, $finest ]))
+		{
+			my ($from, $to, $seconds) = @$_;
+
+			$dba->do("SET jit = off; SET enable_memoize = off;
+				SELECT import('$kind', 'week', \$\$SELECT at - interval '$seconds s', at, r.*
+				FROM generate_series(now() - interval '$from h -$seconds s', now() - interval '$to h', '$seconds s') t,
+					LATERAL (SELECT date_bin('$seconds s', t, 'epoch') AS at, $seconds AS seconds OFFSET 0) i,
+					LATERAL (SELECT $rows{$kind} OFFSET 0) r\$\$)");
+		}
+	}
+	return rounded(($server->run_ok(qw(du -sk), $server->data('n1') . '/pg_haops_history') =~ /(\d+)/)[0] / 1024);
+}
+
+sub slowest_hour_ms
+{
+	my ($function) = @_;
+
+	return rounded(max map {
+		my $began = time;
+
+		die "bench/history: no rows $_ hours ago\n" if $STATEMENTS >
+		  $dba->do("SELECT count(h) FROM haops.$function(now() - interval '$_ h', now() - interval '$_ h -60 min') h");
+		(time - $began) * 1000;
+	} 1 .. 167);
+}
+
+for my $databases (@counts)
+{
+	my %result = (databases => 0 + $databases);
+
+	$server = HaOps->plain(options => "shared_preload_libraries = 'pg_haops, pg_stat_statements'\nfsync = off\n"
+		  . "max_connections = 150\nshared_buffers = 256MB\nautovacuum = off\n"
+		  . "pg_haops.web_address = '127.0.0.1:@{[ HaOps::free_port() ]}'");
+	@connect = ('-h', $server->dir, '-p', $server->node('n1')->{port});
+	$server->run_ok(qw(psql -X -c), 'CREATE EXTENSION pg_haops', @connect, $_) for qw(postgres template1);
+	$dba = $server->session('n1');
+	$dba->do($_) for 'CREATE EXTENSION pg_stat_statements',
+	  map { "CREATE DATABASE db$_ STRATEGY file_copy" } 1 .. $databases;
+	$server->run_ok(qw(pgbench -i -s 2), @connect, 'postgres');
+	my @clients = start_sessions($databases);
+
+	$server->pass_time(90);    # the first look at each database
+	my $cpu = cpu_seconds();
+	$server->pass_time($option{seconds});
+	$result{cpu_percent_of_core} = rounded(100 * (cpu_seconds() - $cpu) / $option{seconds});
+	@result{qw(sessions statements)} = map { 0 + $_ } split /\|/, $dba->do("SELECT sum(load), count(DISTINCT queryid)
+		FROM haops.session_history(now() - interval '$option{seconds} s', now())");
+	$result{throughput_ratio_quartiles} = throughput_ratios();
+	kill 'TERM', @clients;
+	$result{week_mb} = generate_week($databases);
+	$result{slowest_hour_ms}{$_} = slowest_hour_ms($_) for qw(session_history statement_activity statement_changes);
+	print JSON::PP->new->canonical->encode(\%result), "\n";
+	$dba->close;
+	$server->end;
+}

@@ -1,0 +1,25 @@
+/*
+ * kind.c: see kind.h.
+ */
+#include "activity/pure/kind.h"
+
+#include <string.h>
+
+const HaActivityLayout ha_activity_layout[HA_ACTIVITY_KINDS] = {
+	[HA_ACTIVITY_LOAD] = {"load", "+++++++++>", HA_HOUR_MS, HA_LABEL_MEMBER + 1, true},
+	[HA_ACTIVITY_SESSIONS] = {"sessions", "+>", HA_HOUR_MS, HA_SESSION_WAIT_EVENT + 1, false},
+	[HA_ACTIVITY_STATEMENTS] = {"statements", "++++++++>", HA_HOUR_MS, HA_STATEMENT_TOPLEVEL + 1, true},
+	[HA_ACTIVITY_LOCKS] = {"locks", "<>>++>", HA_HOUR_MS, HA_LOCK_WAITER_QUERY + 1, false},
+	[HA_ACTIVITY_DATABASES] = {"databases", "++++++++", HA_HOUR_MS, HA_LABEL_DATABASE + 1, true},
+	[HA_ACTIVITY_TEXTS] = {"texts", ">", HA_DAY_MS, 1, false},
+};
+
+HaActivityKind
+ha_activity_kind(const char *name)
+{
+	HaActivityKind kind = 0;
+
+	while (kind < HA_ACTIVITY_KINDS && strcmp(ha_activity_layout[kind].name, name) != 0)
+		kind++;
+	return kind;
+}

@@ -1,0 +1,153 @@
+/*
+ * kind.h: the kinds of rows in the activity history.
+ *
+ * A row has an id, labels and values. Rows with the same id and labels are combined. The order of the columns is a
+ * stored format: add to the end. Labels are UTF-8 and never NULL; times are milliseconds since 1970.
+ */
+#ifndef HA_ACTIVITY_PURE_KIND_H
+#define HA_ACTIVITY_PURE_KIND_H
+
+#include "common/pure/types.h"
+
+#define HA_MINUTE_MS INT64_C(60000)
+#define HA_HOUR_MS (60 * HA_MINUTE_MS)
+#define HA_DAY_MS (24 * HA_HOUR_MS)
+
+#define HA_ACTIVITY_LABELS_MAX 16
+#define HA_ACTIVITY_VALUES_MAX 12
+
+typedef enum HaActivityKind
+{
+	HA_ACTIVITY_LOAD,
+	HA_ACTIVITY_SESSIONS,
+	HA_ACTIVITY_STATEMENTS,
+	HA_ACTIVITY_LOCKS,
+	HA_ACTIVITY_DATABASES,
+	HA_ACTIVITY_TEXTS,
+	HA_ACTIVITY_KINDS
+} HaActivityKind;
+
+/* The first labels of each kind but texts. Load has only the member, databases have no user. */
+enum
+{
+	HA_LABEL_MEMBER,
+	HA_LABEL_DATABASE,
+	HA_LABEL_USER
+};
+
+/* Sums over samples, one a second. Where a member has no row, it took no sample. */
+enum
+{
+	HA_LOAD_SAMPLES,
+	HA_LOAD_TRANSACTIONS,
+	HA_LOAD_CONNECTIONS,
+	HA_LOAD_RUNNING, /* active sessions, by what they wait for */
+	HA_LOAD_STANDBY,
+	HA_LOAD_IO,
+	HA_LOAD_LOCK,
+	HA_LOAD_OTHER,
+	HA_LOAD_PRIMARY, /* samples taken as a primary */
+	HA_LOAD_UNTIL_MS /* time of the last sample */
+};
+
+/* Active sessions. The id is the query id. A session that does not wait has "CPU" as type and event. */
+enum
+{
+	HA_SESSION_APPLICATION = HA_LABEL_USER + 1,
+	HA_SESSION_WAIT_TYPE,
+	HA_SESSION_WAIT_EVENT
+};
+
+enum
+{
+	HA_SESSION_SECONDS,
+	HA_SESSION_NO_QUERY_ID /* 1: the id is a hash of the text */
+};
+
+/* Increase of the counters of pg_stat_statements. The id is the query id. */
+enum
+{
+	HA_STATEMENT_TOPLEVEL = HA_LABEL_USER + 1 /* "t" or "f" */
+};
+
+enum
+{
+	HA_STATEMENT_CALLS,
+	HA_STATEMENT_TOTAL_NS,
+	HA_STATEMENT_ROWS,
+	HA_STATEMENT_BLOCKS_HIT,
+	HA_STATEMENT_BLOCKS_READ,
+	HA_STATEMENT_BLOCKS_DIRTIED,
+	HA_STATEMENT_TEMP_BLOCKS,
+	HA_STATEMENT_WAL_BYTES,
+	HA_STATEMENT_PARTIAL /* 1: calls may be missing, after a reset or an eviction */
+};
+
+/* One blocker, whose transaction the id stands for, and one sort of waiter. Database and user are the blocker's. */
+enum
+{
+	HA_LOCK_APPLICATION = HA_LABEL_USER + 1,
+	HA_LOCK_CLIENT,
+	HA_LOCK_GID,
+	HA_LOCK_STATE,
+	HA_LOCK_QUERY,
+	HA_LOCK_TYPE,
+	HA_LOCK_TARGET, /* the table, if the lock is on a table or a row */
+	HA_LOCK_MODE,
+	HA_LOCK_WAITER_USER,
+	HA_LOCK_WAITER_APPLICATION,
+	HA_LOCK_WAITER_QUERY
+};
+
+enum
+{
+	HA_LOCK_FIRST_MS,
+	HA_LOCK_LAST_MS,
+	HA_LOCK_PID, /* 0 = a prepared transaction */
+	HA_LOCK_WAITS,
+	HA_LOCK_WAITED_MS,
+	HA_LOCK_PEAK /* most sessions that waited for this blocker at once */
+};
+
+/* Increase of the counters of pg_stat_database. The id is the database's OID. */
+enum
+{
+	HA_DATABASE_MS, /* time that the counts cover */
+	HA_DATABASE_BLOCKS_HIT,
+	HA_DATABASE_BLOCKS_READ,
+	HA_DATABASE_TEMP_BYTES,
+	HA_DATABASE_TEMP_FILES,
+	HA_DATABASE_DEADLOCKS,
+	HA_DATABASE_COMMITS,
+	HA_DATABASE_ROLLBACKS
+};
+
+/* Texts have the id of their statement, the text as the only label, and one of these as the only value. */
+typedef enum HaTextSource
+{
+	HA_TEXT_FROM_SESSION = 1,
+	HA_TEXT_FROM_STATEMENTS
+} HaTextSource;
+
+typedef struct HaActivityRow
+{
+	int64_t id;
+	const char *label[HA_ACTIVITY_LABELS_MAX];
+	int64_t value[HA_ACTIVITY_VALUES_MAX]; /* never negative */
+} HaActivityRow;
+
+typedef struct HaActivityLayout
+{
+	const char *name;
+	const char *combine; /* for each value: + is the sum, < the least, > the greatest */
+	int64_t file_ms;	 /* the period of one file */
+	uint32_t labels;
+	bool continuous; /* time without a block is a gap, not idleness */
+} HaActivityLayout;
+
+extern const HaActivityLayout ha_activity_layout[HA_ACTIVITY_KINDS];
+
+/* HA_ACTIVITY_KINDS if none has this name. */
+extern HaActivityKind ha_activity_kind(const char *name);
+
+#endif

@@ -1,0 +1,90 @@
+-- history.sql: the source of all functions on the activity history; its gaps, and the history of sessions.
+
+-- activity/pure/kind.h lists the labels and values of each kind. In sum_over, bit 0 is the id and bit n is label[n].
+CREATE FUNCTION haops_internal.history(kind text, "from" timestamptz, "to" timestamptz, sum_over integer DEFAULT 0,
+	step_ms bigint DEFAULT 0, this_database boolean DEFAULT false,
+	OUT id bigint, OUT label text[], OUT value bigint[], OUT query text, OUT since timestamptz, OUT until timestamptz)
+RETURNS SETOF record
+LANGUAGE C STABLE STRICT PARALLEL RESTRICTED
+AS 'MODULE_PATHNAME', 'ha_api_history';
+COMMENT ON FUNCTION haops_internal.history IS 'sums of the activity history, as far as the caller may see them';
+
+CREATE FUNCTION haops_internal.history_member() RETURNS text
+LANGUAGE C STABLE STRICT PARALLEL RESTRICTED
+AS 'MODULE_PATHNAME', 'ha_api_history_member';
+COMMENT ON FUNCTION haops_internal.history_member() IS 'name of this server in the history';
+
+CREATE FUNCTION haops_internal.history_export(kind integer, after_ms bigint) RETURNS bytea
+LANGUAGE C STABLE STRICT PARALLEL RESTRICTED
+AS 'MODULE_PATHNAME', 'ha_api_history_export';
+COMMENT ON FUNCTION haops_internal.history_export IS 'what this server has recorded since then, for the leader';
+
+CREATE FUNCTION haops_internal.commit_history("from" timestamptz, "to" timestamptz, step interval,
+	OUT database text, OUT member text, OUT since timestamptz, OUT over interval, OUT commits bigint)
+RETURNS SETOF record
+LANGUAGE sql STABLE STRICT PARALLEL RESTRICTED
+SET search_path = pg_catalog, pg_temp
+AS $$
+	SELECT label[2], label[1], to_timestamp(id / 1000.0), value[1] * interval '1 ms', value[7]
+	FROM haops_internal.history('databases', $1, $2, step_ms => greatest(1000 * extract(epoch FROM step), 1)::bigint)
+$$;
+COMMENT ON FUNCTION haops_internal.commit_history IS 'commits of each database and member, step by step';
+
+-- The last minutes may still be on their way, from another member above all.
+CREATE FUNCTION haops.history_gaps("from" timestamptz, "to" timestamptz,
+	OUT member text, OUT since timestamptz, OUT until timestamptz)
+RETURNS SETOF record
+LANGUAGE sql STABLE STRICT PARALLEL RESTRICTED
+SET search_path = pg_catalog, pg_temp
+AS $$
+	WITH covered AS (
+		SELECT label[1] AS member,
+			range_agg(tstzrange(to_timestamp(id / 1000.0), to_timestamp(greatest(id, value[10]) / 1000.0))) AS periods
+		FROM haops_internal.history('load', $1, $2, step_ms => 1) GROUP BY 1)
+	SELECT member, lower(gap), upper(gap)
+	FROM covered FULL JOIN (SELECT CASE WHEN m.this_server THEN haops_internal.history_member() ELSE m.member END
+		FROM haops_internal.data_members() m) AS expected (member) USING (member),
+		unnest(multirange(tstzrange($1, greatest($1, least($2, statement_timestamp())))) - coalesce(periods, '{}')) gap
+	WHERE lower(gap) < statement_timestamp() - interval '2 min' OR upper(gap) < upper(periods)
+	ORDER BY 2, 1
+$$;
+COMMENT ON FUNCTION haops.history_gaps IS 'lists the parts of a period for which a server has no history';
+
+CREATE FUNCTION haops.session_history("from" timestamptz DEFAULT statement_timestamp() - interval '1 hour',
+	"to" timestamptz DEFAULT 'infinity', by text DEFAULT 'wait_event, statement, user, application, database, member',
+	OUT load numeric, OUT seconds bigint, OUT share_percent numeric, OUT wait_event_type text, OUT wait_event text,
+	OUT database text, OUT "user" text, OUT application text, OUT member text, OUT queryid bigint, OUT query text,
+	OUT since timestamptz, OUT until timestamptz)
+RETURNS SETOF record
+LANGUAGE plpgsql STABLE STRICT PARALLEL RESTRICTED
+SET search_path = pg_catalog, pg_temp
+AS $$
+DECLARE
+	bits constant pg_catalog.jsonb := '{"statement": 1, "query": 1, "queryid": 1, "member": 2, "database": 4, "user": 8,
+		"application": 16, "wait_event_type": 32, "wait_event": 96}';
+	kept integer := 0;
+	word pg_catalog.text;
+BEGIN
+	FOREACH word IN ARRAY array_remove(regexp_split_to_array(lower($3 COLLATE "C"), '[[:space:],"{}]+'), '') LOOP
+		IF NOT bits ? word THEN
+			RAISE invalid_parameter_value USING MESSAGE = format('cannot group sessions by "%s"', left(word, 63)),
+				HINT = 'Use wait_event, wait_event_type, statement, user, application, database or member.';
+		END IF;
+		kept := kept | (bits ->> word)::integer;
+	END LOOP;
+	RETURN QUERY
+	SELECT round(h.value[1] / p.seconds, 3), h.value[1], round(100.0 * h.value[1] / sum(h.value[1]) OVER (), 1),
+		h.label[5], h.label[6], h.label[2], h.label[3], h.label[4], h.label[1],
+		CASE h.value[2] WHEN 0 THEN nullif(h.id, 0) END, h.query, p.since, p.until
+	FROM haops_internal.history('sessions', $1, $2, ~kept) h, (
+		SELECT nullif(max(l.value[1]), 0)::numeric, min(l.since), max(l.until)
+		FROM haops_internal.history('load', $1, $2) l) AS p (seconds, since, until)
+	ORDER BY 2 DESC;
+END
+$$;
+COMMENT ON FUNCTION haops.session_history IS
+'shows the load of a period, as average active sessions, by wait event, statement, user, application and database';
+
+GRANT EXECUTE ON FUNCTION haops_internal.history, haops_internal.history_member, haops_internal.commit_history,
+	haops.history_gaps, haops.session_history TO pg_monitor, haops_operator;
+GRANT EXECUTE ON FUNCTION haops_internal.history_export TO pg_monitor;

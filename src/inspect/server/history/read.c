@@ -1,0 +1,241 @@
+/*
+ * read.c: SQL functions that read the activity history, and decide what a role may see of it.
+ */
+#include "runtime/server/compat.h"
+
+#include "activity/query.h"
+#include "activity/server/replicate.h"
+#include "catalog/pg_authid.h"
+#include "catalog/pg_type.h"
+#include "common/clock.h"
+#include "funcapi.h"
+#include "inspect/server/history/counters.h"
+#include "inspect/server/history/shmem.h"
+#include "inspect/server/history/writer.h"
+#include "runtime/server/encoding.h"
+#include "runtime/server/row.h"
+#include "utils/acl.h"
+#include "utils/array.h"
+#include "utils/builtins.h"
+#include "utils/timestamp.h"
+
+#define STALE_US (60000 * HA_US_PER_MS)
+
+PG_FUNCTION_INFO_V1(ha_api_history);
+PG_FUNCTION_INFO_V1(ha_api_history_member);
+PG_FUNCTION_INFO_V1(ha_api_blockings);
+PG_FUNCTION_INFO_V1(ha_api_standby_samples);
+
+static bool
+sees_all(void)
+{
+	return has_privs_of_role(GetUserId(), ROLE_PG_READ_ALL_STATS);
+}
+
+static bool
+is_cancelled(void)
+{
+	return QueryCancelPending || ProcDiePending;
+}
+
+static void
+free_table(void *table)
+{
+	ha_activity_table_free(table);
+}
+
+/* The table goes with the current memory context. Raises the fault if there is no table. */
+static HaActivityTable *
+adopt(HaActivityTable *table, const HaFault *fault)
+{
+	MemoryContextCallback *callback = palloc(sizeof(MemoryContextCallback));
+
+	*callback = (MemoryContextCallback){.func = free_table, .arg = table};
+	MemoryContextRegisterResetCallback(CurrentMemoryContext, callback);
+	CHECK_FOR_INTERRUPTS();
+	if (table == NULL)
+		ereport(ERROR, errcode(ERRCODE_SYSTEM_ERROR), errmsg("%s", fault->text),
+				fault->hint[0] != '\0' ? errhint("%s.", fault->hint) : 0);
+	return table;
+}
+
+static HaActivityResult
+run(HaActivityQuery query)
+{
+	HaActivityResult result;
+	HaFault fault;
+
+	query.directory = HA_ACTIVITY_DIRECTORY;
+	query.cancelled = is_cancelled;
+	(void) ha_activity_query(&query, &result, &fault);
+	(void) adopt(result.table, &fault);
+	return result;
+}
+
+static void
+add_utf8(HaRow *row, const char *string)
+{
+	ha_row_add_text(row, string != NULL ? ha_encoding_from_utf8(string) : NULL);
+}
+
+static void
+add_time(HaRow *row, int64 ms)
+{
+	ha_row_add(row, TimestampTzGetDatum(ha_timestamp_of_ms(ms)));
+}
+
+static HaActivityQuery
+query_of(FunctionCallInfo fcinfo)
+{
+	HaActivityQuery query = {.kind = ha_activity_kind(TextDatumGetCString(PG_GETARG_DATUM(0))),
+							 .from_ms = ha_unix_ms(PG_GETARG_TIMESTAMPTZ(1)),
+							 .to_ms = ha_unix_ms(PG_GETARG_TIMESTAMPTZ(2)),
+							 .ignore_labels = PG_GETARG_UINT32(3) >> 1,
+							 .ignore_id = (PG_GETARG_UINT32(3) & 1) != 0,
+							 .step_ms = PG_GETARG_INT64(4)};
+	bool restricted = !sees_all() && query.kind != HA_ACTIVITY_LOAD && query.kind != HA_ACTIVITY_DATABASES;
+
+	if (query.kind == HA_ACTIVITY_KINDS || query.kind == HA_ACTIVITY_TEXTS)
+		ereport(ERROR, errcode(ERRCODE_INVALID_PARAMETER_VALUE), errmsg("unrecognized kind of history"));
+	if (PG_GETARG_TIMESTAMPTZ(1) >= PG_GETARG_TIMESTAMPTZ(2))
+		ereport(ERROR, errcode(ERRCODE_INVALID_PARAMETER_VALUE), errmsg("the period must end after it begins"),
+				errdetail("It begins at %s and ends at %s.", pstrdup(timestamptz_to_str(PG_GETARG_TIMESTAMPTZ(1))),
+						  pstrdup(timestamptz_to_str(PG_GETARG_TIMESTAMPTZ(2)))));
+	if (restricted || PG_GETARG_BOOL(5))
+		query.database = ha_recorder_database(MyDatabaseId);
+	/* As in pg_stat_activity. */
+	if (restricted && query.kind == HA_ACTIVITY_LOCKS)
+		query.ignore_labels |= 1 << HA_LOCK_CLIENT | 1 << HA_LOCK_STATE | 1 << HA_LOCK_QUERY |
+			1 << HA_LOCK_WAITER_QUERY;
+	return query;
+}
+
+static void
+put_row(FunctionCallInfo fcinfo, const HaActivityResult *result, uint32 index, const HaActivityTable *texts)
+{
+	const HaActivityLayout *layout = &ha_activity_layout[ha_activity_table_kind(result->table)];
+	HaActivityRow stored = ha_activity_table_row(result->table, index);
+	HaRow labels = {0};
+	HaRow values = {0};
+	HaRow row = {0};
+
+	for (uint32 i = 0; i < layout->labels; i++)
+		add_utf8(&labels, stored.label[i]);
+	for (int i = 0; layout->combine[i] != '\0'; i++)
+		ha_row_add_int8(&values, stored.value[i]);
+	ha_row_add_int8(&row, stored.id);
+	ha_row_add(&row,
+			   PointerGetDatum(construct_md_array(labels.value, labels.null, 1, &labels.count, (int[]){1}, TEXTOID, -1,
+												  false, TYPALIGN_INT)));
+	ha_row_add(&row,
+			   PointerGetDatum(construct_array(values.value, values.count, INT8OID, sizeof(int64), FLOAT8PASSBYVAL,
+											   TYPALIGN_DOUBLE)));
+	add_utf8(&row, texts != NULL ? ha_activity_text(texts, stored.id) : NULL);
+	add_time(&row, result->since_ms);
+	add_time(&row, result->until_ms);
+	ha_row_put(fcinfo, &row);
+}
+
+/* haops_internal.history() */
+Datum
+ha_api_history(PG_FUNCTION_ARGS)
+{
+	HaActivityQuery query = query_of(fcinfo);
+	MemoryContext of_call = AllocSetContextCreate(CurrentMemoryContext, "pg_haops history", ALLOCSET_SMALL_SIZES);
+	MemoryContext of_row = AllocSetContextCreate(of_call, "pg_haops row", ALLOCSET_DEFAULT_SIZES);
+	MemoryContext caller = MemoryContextSwitchTo(of_call);
+	HaActivityResult result = run(query);
+	uint32 count = ha_activity_table_count(result.table);
+	const HaActivityTable *texts = NULL;
+	HaFault fault;
+
+	InitMaterializedSRF(fcinfo, 0);
+	if (count == 0 && MyBackendType == B_BACKEND && query.kind != HA_ACTIVITY_LOAD &&
+		(ha_shmem == NULL || (query.kind == HA_ACTIVITY_STATEMENTS && !ha_statements_are_counted())))
+		ereport(WARNING, errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("%s is not in shared_preload_libraries: no samples are taken",
+					   ha_shmem == NULL ? "pg_haops" : "pg_stat_statements"),
+				errhint("Add it there, and restart the server."));
+	if ((query.kind == HA_ACTIVITY_SESSIONS || query.kind == HA_ACTIVITY_STATEMENTS) && !query.ignore_id && count > 0 &&
+		sees_all())
+		texts = adopt(ha_activity_texts(HA_ACTIVITY_DIRECTORY, &result, &fault), &fault);
+	MemoryContextSwitchTo(of_row);
+	for (uint32 i = 0; i < count; i++)
+	{
+		CHECK_FOR_INTERRUPTS();
+		put_row(fcinfo, &result, i, texts);
+		MemoryContextReset(of_row);
+	}
+	MemoryContextSwitchTo(caller);
+	MemoryContextDelete(of_call);
+	return (Datum) 0;
+}
+
+/* haops_internal.history_member() */
+Datum
+ha_api_history_member(PG_FUNCTION_ARGS)
+{
+	if (ha_activity_own_name() == NULL)
+		PG_RETURN_NULL();
+	return CStringGetTextDatum(ha_encoding_from_utf8(ha_activity_own_name()));
+}
+
+/* haops_internal.blockings() */
+Datum
+ha_api_blockings(PG_FUNCTION_ARGS)
+{
+	HaBlockings *all = palloc(sizeof(HaBlockings));
+	HaUs sampled_us = ha_shmem != NULL ? (HaUs) pg_atomic_read_u64(&ha_recorder_shmem->sampled_us) : 0;
+
+	InitMaterializedSRF(fcinfo, 0);
+	if (sampled_us != 0 && ha_clock_boot_us() - sampled_us > STALE_US)
+		ereport(ERROR, errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("lock waits have not been sampled for more than a minute"));
+	if (sampled_us == 0 ||
+		!ha_box_read(&ha_recorder_shmem->blockings_box, ha_recorder_shmem->blockings, all, sizeof(*all)))
+		return (Datum) 0;
+	for (const HaBlocking *blocking = all->blocking; blocking < all->blocking + all->count; blocking++)
+	{
+		HaRow row = {0};
+
+		ha_row_add(&row, Int32GetDatum(blocking->pid));
+		add_utf8(&row, blocking->gid);
+		add_utf8(&row, blocking->database);
+		add_utf8(&row, blocking->user);
+		add_utf8(&row, blocking->application);
+		add_utf8(&row, blocking->target);
+		ha_row_add(&row, Int32GetDatum(blocking->blocked));
+		add_time(&row, blocking->first_ms);
+		add_time(&row, blocking->last_ms);
+		ha_row_add_interval(&row, blocking->waited_ms * 1000);
+		ha_row_put(fcinfo, &row);
+	}
+	return (Datum) 0;
+}
+
+/* For haops.cache_hit of version 1.0 on a standby, which subtracts the first sample of an hour from the last. */
+Datum
+ha_api_standby_samples(PG_FUNCTION_ARGS)
+{
+	int64 now_ms = ha_clock_wall_us() / 1000;
+	HaActivityResult result = run((HaActivityQuery){.kind = HA_ACTIVITY_DATABASES,
+													.from_ms = now_ms - HA_HOUR_MS + HA_MINUTE_MS,
+													.to_ms = now_ms,
+													.member = ha_activity_own_name()});
+
+	InitMaterializedSRF(fcinfo, 0);
+	for (uint32 i = 0; RecoveryInProgress() && i < 2 * ha_activity_table_count(result.table); i++)
+	{
+		HaActivityRow stored = ha_activity_table_row(result.table, i / 2);
+		bool last = i % 2 == 1;
+		HaRow row = {0};
+
+		add_time(&row, last ? result.until_ms : result.since_ms);
+		ha_row_add(&row, ObjectIdGetDatum((Oid) stored.id));
+		ha_row_add_null(&row);
+		for (int value = HA_DATABASE_BLOCKS_HIT; value <= HA_DATABASE_ROLLBACKS; value++)
+			ha_row_add_int8(&row, last ? stored.value[value] : 0);
+		ha_row_put(fcinfo, &row);
+	}
+	return (Datum) 0;
+}

@@ -1,0 +1,142 @@
+/*
+ * recorder.c: see recorder.h.
+ */
+#include "runtime/server/compat.h"
+
+#include "inspect/server/history/recorder.h"
+
+#include "access/xact.h"
+#include "activity/query.h"
+#include "activity/retention.h"
+#include "activity/server/replicate.h"
+#include "common/clock.h"
+#include "inspect/server/history/blockers.h"
+#include "inspect/server/history/counters.h"
+#include "inspect/server/history/shmem.h"
+#include "inspect/server/history/writer.h"
+#include "inspect/server/monitor/guc_samples.h"
+#include "runtime/server/guc_monitor.h"
+#include "runtime/server/intervals.h"
+#include "storage/ipc.h"
+#include "utils/snapmgr.h"
+
+#define LATE_MS 5000 /* a sample that comes later does not stand for the time in between */
+#define RETAIN_US (300000 * HA_US_PER_MS)
+#define THINNING_US (200 * HA_US_PER_MS)
+
+static int64 sampled_ms;  /* 0 = never */
+static int64 interval_ms; /* start of the sessions' present interval; 0 = none */
+
+static void
+flush_sessions(bool all)
+{
+	int64 from_ms = interval_ms;
+
+	interval_ms = sampled_ms;
+	if (from_ms == 0 || from_ms >= sampled_ms)
+		return;
+	ha_recorder_flush(HA_ACTIVITY_SESSIONS, from_ms, sampled_ms);
+	ha_blockers_flush(sampled_ms, all);
+	ha_recorder_flush(HA_ACTIVITY_LOAD, from_ms, sampled_ms);
+}
+
+static void
+flush_at_exit(int code, Datum arg)
+{
+	flush_sessions(true);
+}
+
+static void
+sample_sessions(int64 now_ms)
+{
+	int64 flush_ms = ha_interval_us(HA_INTERVAL_HISTORY_FLUSH) / HA_US_PER_MS;
+	HaBackends backends;
+	int seconds;
+
+	if (now_ms < sampled_ms || now_ms > sampled_ms + LATE_MS)
+	{
+		flush_sessions(false);
+		interval_ms = sampled_ms = now_ms - 1000;
+		ha_recorder_transactions(0);
+	}
+	seconds = (int) ((now_ms - sampled_ms) / 1000);
+	sampled_ms = now_ms;
+	backends = ha_recorder_sessions(now_ms, seconds);
+	ha_blockers_sample(&backends, now_ms, seconds);
+	if (now_ms / flush_ms != interval_ms / flush_ms)
+	{
+		ha_recorder_transactions(now_ms - interval_ms);
+		flush_sessions(false);
+	}
+}
+
+static void
+sample_counters(HaDuty duty, HaActivityKind kind, void (*record)(int64 elapsed_ms), int64 now_ms)
+{
+	static int64 last_ms[HA_DUTY_COUNT];
+	int64 every_ms = ha_guc_duty_s[duty] * INT64CONST(1000);
+	int64 from_ms = last_ms[duty];
+	HaUs began_us = ha_clock_boot_us();
+
+	if (every_ms > 0 && now_ms / every_ms == from_ms / every_ms)
+		return;
+	last_ms[duty] = every_ms > 0 ? now_ms : 0;
+	if (every_ms == 0)
+		return;
+	if (from_ms > now_ms || now_ms - from_ms > every_ms + HA_HOUR_MS)
+		from_ms = now_ms;
+	record(now_ms - from_ms);
+	ha_recorder_flush(kind, from_ms, now_ms);
+	pg_atomic_write_u64(&ha_recorder_shmem->duty[duty].took_us, (uint64) (ha_clock_boot_us() - began_us));
+	pg_atomic_write_u64(&ha_recorder_shmem->duty[duty].began, (uint64) ha_timestamp_of_ms(now_ms));
+}
+
+int
+ha_recorder_turn(void)
+{
+	static bool begun = false;
+	MemoryContext caller = CurrentMemoryContext;
+	int64 now_ms = ha_clock_wall_us() / 1000000 * 1000;
+
+	if (!begun)
+		before_shmem_exit(flush_at_exit, 0);
+	begun = true;
+	if (ha_guc_monitor && now_ms != sampled_ms && ha_activity_own_name() != NULL)
+	{
+		ha_recorder_begin_day(now_ms);
+		SetCurrentStatementStartTimestamp();
+		StartTransactionCommand();
+		(void) GetTransactionSnapshot();
+		sample_sessions(now_ms);
+		sample_counters(HA_DUTY_HEALTH, HA_ACTIVITY_DATABASES, ha_recorder_databases, now_ms);
+		sample_counters(HA_DUTY_STATEMENTS, HA_ACTIVITY_STATEMENTS, ha_recorder_statements, now_ms);
+		CommitTransactionCommand();
+		MemoryContextSwitchTo(caller);
+		ha_recorder_replicate(now_ms);
+	}
+	return (int) (1000 - ha_clock_wall_us() / 1000 % 1000);
+}
+
+void
+ha_recorder_maintain(const char *database)
+{
+	static HaActivityRetention applied;
+	static HaUs fetched_us = 0;
+	HaUs now_us = ha_clock_boot_us();
+	int fetch_s = ha_guc_duty_s[HA_DUTY_STATEMENTS] > 0 ? Min(ha_guc_duty_s[HA_DUTY_STATEMENTS], 60) : 60;
+	const HaActivityRetention retention = {.now_ms = ha_clock_wall_us() / 1000,
+										   .keep_ms = ha_guc_sample_retention_s * INT64CONST(1000),
+										   .max_bytes = (int64) ha_guc_history_size_mb * 1024 * 1024,
+										   .deadline_us = now_us + THINNING_US};
+
+	if ((now_us > applied.deadline_us + RETAIN_US || retention.keep_ms != applied.keep_ms ||
+		 retention.max_bytes != applied.max_bytes) &&
+		ha_activity_retain(HA_ACTIVITY_DIRECTORY, &retention))
+		applied = retention;
+	if (database != NULL && ha_guc_monitor && ha_activity_may_log() &&
+		now_us - fetched_us >= (HaUs) fetch_s * 1000 * HA_US_PER_MS)
+	{
+		fetched_us = now_us;
+		ha_activity_fetch(database);
+	}
+}

@@ -1,0 +1,131 @@
+/*
+ * sessions.c: see sessions.h.
+ */
+#include "runtime/server/compat.h"
+
+#include "inspect/server/history/sessions.h"
+
+#include "common/hashfn.h"
+#include "inspect/server/history/writer.h"
+#include "postmaster/bgworker.h"
+
+#define WAIT_CLASS(event) ((event) &0xFF000000)
+
+static int
+compare_pids(const void *a, const void *b)
+{
+	return (*(const PgBackendStatus *const *) a)->st_procpid - (*(const PgBackendStatus *const *) b)->st_procpid;
+}
+
+const PgBackendStatus *
+ha_backends_find(const HaBackends *backends, int pid)
+{
+	PgBackendStatus wanted;
+	const PgBackendStatus *key = &wanted;
+	const PgBackendStatus **found;
+
+	wanted.st_procpid = pid;
+	found = bsearch(&key, backends->status, backends->count, sizeof(void *), compare_pids);
+	return found != NULL ? *found : NULL;
+}
+
+const char *
+ha_backend_application(const PgBackendStatus *status)
+{
+	const char *worker;
+
+	if (status->st_appname[0] != '\0' || status->st_backendType == B_BACKEND)
+		return status->st_appname;
+	worker = status->st_backendType == B_BG_WORKER ? GetBackgroundWorkerTypeByPid(status->st_procpid) : NULL;
+	return worker != NULL ? pstrdup(worker) : GetBackendTypeDesc(status->st_backendType);
+}
+
+/* An ordinary role cannot hide behind our name. */
+bool
+ha_backend_is_ours(const PgBackendStatus *status)
+{
+	return strncmp(ha_backend_application(status), "pg_haops", strlen("pg_haops")) == 0 &&
+		(!OidIsValid(status->st_userid) || superuser_arg(status->st_userid) || has_rolreplication(status->st_userid));
+}
+
+static bool
+is_active(const PgBackendStatus *status, uint32 event)
+{
+	return (status->st_state == STATE_RUNNING || status->st_state == STATE_FASTPATH) &&
+		status->st_backendType != B_WAL_SENDER && WAIT_CLASS(event) != PG_WAIT_ACTIVITY && !ha_backend_is_ours(status);
+}
+
+static int
+load_of(uint32 event)
+{
+	if (event == 0)
+		return HA_LOAD_RUNNING;
+	if (event == WAIT_EVENT_SYNC_REP)
+		return HA_LOAD_STANDBY;
+	if (WAIT_CLASS(event) == PG_WAIT_IO)
+		return HA_LOAD_IO;
+	return WAIT_CLASS(event) == PG_WAIT_LOCK ? HA_LOAD_LOCK : HA_LOAD_OTHER;
+}
+
+/* A statement has no query id without pg_stat_statements, or while its parser waits for a lock. */
+static void
+record_session(const PgBackendStatus *status, uint32 event, int64 now_ms, int seconds)
+{
+	Oid database = status->st_databaseid;
+	HaActivityRow row = {.id = (int64) status->st_query_id};
+	bool costly = now_ms - ha_unix_ms(status->st_activity_start_timestamp) > 1000;
+
+	if (row.id == 0 || ha_recorder_wants_text(row.id, HA_TEXT_FROM_SESSION, costly))
+	{
+		char *query = ha_recorder_query(status->st_activity_raw, database, HA_TEXT_FROM_SESSION);
+
+		if (row.id == 0)
+			row.id = (int64) hash_bytes_extended((unsigned char *) query, (int) strlen(query), 0);
+		if (ha_recorder_wants_text(row.id, HA_TEXT_FROM_SESSION, costly))
+			ha_recorder_text(row.id, HA_TEXT_FROM_SESSION, query);
+	}
+	row.label[HA_LABEL_DATABASE] = ha_recorder_database(database);
+	row.label[HA_LABEL_USER] = ha_recorder_user(status->st_userid, database);
+	row.label[HA_SESSION_APPLICATION] = ha_backend_application(status);
+	row.label[HA_SESSION_WAIT_TYPE] = event != 0 ? pgstat_get_wait_event_type(event) : "CPU";
+	row.label[HA_SESSION_WAIT_EVENT] = event != 0 ? pgstat_get_wait_event(event) : "CPU";
+	row.value[HA_SESSION_SECONDS] = seconds;
+	row.value[HA_SESSION_NO_QUERY_ID] = status->st_query_id == 0;
+	ha_recorder_row(HA_ACTIVITY_SESSIONS, &row);
+}
+
+HaBackends
+ha_recorder_sessions(int64 now_ms, int seconds)
+{
+	uint32 *events = palloc(sizeof(uint32) * ProcGlobal->allProcCount);
+	HaBackends backends = {.count = pgstat_fetch_stat_numbackends()};
+	HaActivityRow load = {0};
+
+	/* At once, or short statements would be over, and seem to wait for their clients. */
+	for (uint32 i = 0; i < ProcGlobal->allProcCount; i++)
+		events[i] = ProcGlobal->allProcs[i].wait_event_info;
+	backends.status = palloc(sizeof(void *) * backends.count);
+	for (int i = 0; i < backends.count; i++)
+		backends.status[i] = ha_backend_status(i + 1);
+	qsort(backends.status, backends.count, sizeof(void *), compare_pids);
+	for (uint32 i = 0; i < ProcGlobal->allProcCount; i++)
+	{
+		const PgBackendStatus *status = ha_backends_find(&backends, ProcGlobal->allProcs[i].pid);
+		uint32 event = events[i];
+
+		if (status == NULL)
+			continue;
+		backends.any_blocked |= WAIT_CLASS(event) == PG_WAIT_LOCK || event == WAIT_EVENT_SAFE_SNAPSHOT ||
+			event == WAIT_EVENT_RECOVERY_CONFLICT_SNAPSHOT;
+		load.value[HA_LOAD_CONNECTIONS] += status->st_backendType == B_BACKEND ? seconds : 0;
+		if (!is_active(status, event))
+			continue;
+		load.value[load_of(event)] += seconds;
+		record_session(status, event, now_ms, seconds);
+	}
+	load.value[HA_LOAD_SAMPLES] = seconds;
+	load.value[HA_LOAD_PRIMARY] = RecoveryInProgress() ? 0 : seconds;
+	load.value[HA_LOAD_UNTIL_MS] = now_ms;
+	ha_recorder_row(HA_ACTIVITY_LOAD, &load);
+	return backends;
+}

@@ -1,0 +1,54 @@
+/*
+ * shmem.h: what the sampler publishes beside the history, by the rules of runtime/server/shmem.h.
+ */
+#ifndef HA_INSPECT_SERVER_HISTORY_SHMEM_H
+#define HA_INSPECT_SERVER_HISTORY_SHMEM_H
+
+#include "runtime/server/compat.h"
+#include "access/xact.h"
+#include "inspect/server/monitor/monitor.h"
+#include "runtime/server/shmem.h"
+
+#define HA_BLOCKINGS_MAX 128
+#define HA_UTF8_NAME_SIZE (2 * NAMEDATALEN)
+#define HA_TARGET_SIZE (4 * NAMEDATALEN)
+
+/* A session or prepared transaction that has blocked others and still holds the lock. Texts are UTF-8. */
+typedef struct HaBlocking
+{
+	int pid;	 /* 0 = a prepared transaction */
+	int blocked; /* at last_ms */
+	int64 first_ms;
+	int64 last_ms;	 /* when somebody was last seen waiting */
+	int64 waited_ms; /* by all, including those who gave up */
+	char gid[GIDSIZE];
+	char database[HA_UTF8_NAME_SIZE];
+	char user[HA_UTF8_NAME_SIZE];
+	char application[NAMEDATALEN];
+	char target[HA_TARGET_SIZE];
+} HaBlocking;
+
+typedef struct HaBlockings
+{
+	uint32 count;
+	HaBlocking blocking[HA_BLOCKINGS_MAX];
+} HaBlockings;
+
+typedef struct HaRecorderShmem
+{
+	HaBox blockings_box;
+	HaBlockings blockings[2];
+	pg_atomic_uint64 sampled_us; /* BOOTTIME of the last look for blockers */
+
+	/* The last samples of health and statements, for haops.monitor. */
+	struct
+	{
+		pg_atomic_uint64 began; /* TimestampTz; 0 = none */
+		pg_atomic_uint64 took_us;
+	} duty[HA_DUTY_COUNT];
+} HaRecorderShmem;
+
+extern HaRecorderShmem *ha_recorder_shmem;
+extern const HaShmemPart ha_recorder_shmem_part;
+
+#endif

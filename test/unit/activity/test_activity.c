@@ -1,0 +1,188 @@
+/*
+ * test_activity.c: the files of the activity history, and the removal of constants from statements.
+ */
+#include <stdarg.h>
+#include <stddef.h>
+#include <setjmp.h>
+#include <cmocka.h>
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "activity/pure/redact.h"
+#include "activity/query.h"
+#include "activity/retention.h"
+#include "activity/segment.h"
+#include "common/files.h"
+
+#define START_MS (10000 * HA_DAY_MS)
+#define STEP_MS INT64_C(10000)
+
+static HaPath directory;
+static HaActivityResult result;
+
+static int
+set_up(void **state)
+{
+	(void) state;
+	directory = ha_path("%s/activity.XXXXXX", P_tmpdir);
+	return mkdtemp(directory.text) == NULL;
+}
+
+static int
+tear_down(void **state)
+{
+	(void) state;
+	return !ha_files_remove_tree(directory.text);
+}
+
+/* Intervals `first` to `last`, each with `rows` statements of one call. */
+static void
+receive(int first, int last, int rows)
+{
+	for (int step = first; step <= last; step++)
+	{
+		HaActivityBlock block = {.from_ms = START_MS + step * STEP_MS, .to_ms = START_MS + (step + 1) * STEP_MS};
+		HaActivityTable *table = ha_activity_table_new(HA_ACTIVITY_STATEMENTS);
+		void *data;
+
+		for (int i = 0; i < rows; i++)
+			ha_activity_table_add(table,
+								  &(HaActivityRow){.id = i % 2 ? INT64_MAX - i : INT64_MIN + i,
+												   .label = {"n1", i % 2 ? "odd" : "even"},
+												   .value = {1}});
+		data = ha_activity_block_encode(table, &block);
+		assert_true(ha_activity_receive(directory.text, "../n1", data, block.size));
+		free(data);
+		ha_activity_table_free(table);
+	}
+}
+
+static int64_t
+calls(int first, int last, const char *database)
+{
+	const HaActivityQuery query = {.directory = directory.text,
+								   .kind = HA_ACTIVITY_STATEMENTS,
+								   .from_ms = START_MS + first * STEP_MS,
+								   .to_ms = START_MS + (last + 1) * STEP_MS,
+								   .database = database};
+	HaFault fault;
+	int64_t sum = 0;
+
+	assert_true(ha_activity_query(&query, &result, &fault));
+	for (uint32_t i = 0; i < ha_activity_table_count(result.table); i++)
+		sum += ha_activity_table_row(result.table, i).value[HA_STATEMENT_CALLS];
+	ha_activity_table_free(result.table);
+	return sum;
+}
+
+static void
+retain(int hours, int64_t max_bytes)
+{
+	const HaActivityRetention retention = {START_MS + hours * HA_HOUR_MS, 7 * HA_DAY_MS, max_bytes, HA_US_NEVER};
+
+	assert_true(ha_activity_retain(directory.text, &retention));
+}
+
+static void
+replay_adds_nothing_twice(void **state)
+{
+	(void) state;
+	receive(350, 369, 101);
+	receive(355, 379, 101);
+	assert_int_equal(calls(0, 999, NULL), 30 * 101);
+	assert_int_equal(calls(359, 360, "odd"), 2 * 50);
+	assert_int_equal(calls(0, 999, "other"), 0);
+}
+
+static void
+damage_costs_only_its_block(void **state)
+{
+	HaActivitySegment segment = ha_activity_segment("../n1", HA_ACTIVITY_STATEMENTS, START_MS + 1);
+	HaPath path = ha_activity_segment_path(directory.text, &segment);
+	size_t size;
+	uint8_t *data;
+
+	(void) state;
+	receive(0, 2, 1);
+	data = ha_activity_segment_read(directory.text, &segment, &size);
+	for (size_t at = 0; at < size; at += 5)
+	{
+		data[at] ^= 0x10;
+		assert_true(ha_files_write(path.text, data, size, 0600));
+		assert_int_equal(calls(0, 9, NULL), 2);
+		data[at] ^= 0x10;
+
+		assert_int_equal(truncate(path.text, (off_t) at), 0);
+		receive(0, 3, 1);
+		assert_int_equal(calls(0, 9, NULL), 4);
+	}
+	free(data);
+}
+
+static void
+thinning_keeps_sums_and_gaps(void **state)
+{
+	(void) state;
+	receive(0, 99, 3);
+	receive(110, 719, 3);
+	retain(6, INT64_MAX);
+	assert_int_equal(calls(7, 7, NULL), 3);
+	retain(8, INT64_MAX);
+	assert_int_equal(calls(7, 7, NULL), 6 * 3);
+	retain(26, INT64_MAX);
+	assert_int_equal(calls(7, 7, NULL), 60 * 3);
+	assert_int_equal(result.until_ms - result.since_ms, 10 * HA_MINUTE_MS);
+	assert_int_equal(calls(100, 109, NULL), 0);
+	assert_int_equal(calls(0, 999, NULL), 710 * 3);
+}
+
+static void
+the_oldest_goes_first(void **state)
+{
+	(void) state;
+	for (int hour = 0; hour < 4; hour++)
+		receive(hour * 360, hour * 360, 100);
+	retain(4, 5000);
+	assert_int_equal(calls(0, 9999, NULL), 300);
+	assert_int_equal(result.since_ms, START_MS + HA_HOUR_MS);
+	retain(7 * 24 + 3, INT64_MAX);
+	assert_int_equal(calls(0, 9999, NULL), 100);
+}
+
+static void
+constants_are_removed(void **state)
+{
+	static const char *const sample[][2] = {
+		{"ALTER ROLE b2 PASSWORD 'it''s'", "ALTER ROLE b2 PASSWORD ?"},
+		{"/* /* 'x */ pw */ SET\n\ta = 1.5e3 -- pw\r, $2", "SET a = ? , $2"},
+		{"DO $a$ $$ pw $$ $a$; TABLE a$b$c", "DO ?; TABLE a$b$c"},
+		{"SELECT \"it's\", 'cut off", "SELECT \"it's\", ?"},
+		{"SELECT E'a\\' pw', 1", "SELECT E?"},
+	};
+	char text[40];
+
+	(void) state;
+	for (size_t i = 0; i < sizeof(sample) / sizeof(sample[0]); i++)
+	{
+		ha_redact(sample[i][0], false, text, sizeof(text));
+		assert_string_equal(text, sample[i][1]);
+	}
+	ha_redact("/* tag */ (select 'pw' ORDER BY 1) LIMIT $1", true, text, sizeof(text));
+	assert_string_equal(text, "/* tag */ (select ? ORDER BY 1) LIMIT $");
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup_teardown(replay_adds_nothing_twice, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(damage_costs_only_its_block, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(thinning_keeps_sums_and_gaps, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(the_oldest_goes_first, set_up, tear_down),
+		cmocka_unit_test(constants_are_removed),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
