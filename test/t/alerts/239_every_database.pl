@@ -162,4 +162,6 @@ END
 		'{*}|TABLE haops_brief.invalid_indexes;|03:00:00', 'except for what its user changed');
 };
 
+unlike($cluster->log_of('n1'), qr/background worker "pg_haops (?:monitor|alerts|sampler)" .* exited/,
+	'no worker has failed');
 done_testing();

@@ -334,6 +334,7 @@ serve_all(void)
 {
 	static HaUs looked_us = 0;
 	uint32 outdated = 0;
+	List *all = NIL;
 	HaUs now_us = ha_clock_now().boot_us;
 	HASH_SEQ_STATUS seq;
 	Place *place;
@@ -346,7 +347,10 @@ serve_all(void)
 	}
 	hash_seq_init(&seq, places);
 	while ((place = hash_seq_search(&seq)) != NULL)
+		all = lappend(all, place); /* a scan does not survive a commit */
+	for (int i = 0; i < list_length(all); i++)
 	{
+		place = list_nth(all, i);
 		serve_clients();
 		serve(place);
 		outdated += of_primary && place->state == HA_DATABASE_OUTDATED;
