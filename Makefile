@@ -30,7 +30,8 @@ API_SQL = runtime/server/00_header runtime/server/10_schema cluster/server/clust
 	inspect/server/inspect_checks inspect/server/inspect backup/server/backup backup/server/drills \
 	alerts/server/classify alerts/server/alerts alerts/server/silences alerts/server/flow alerts/server/channels \
 	alerts/server/sessions alerts/server/rules alerts/server/rules_data alerts/server/rules_backup \
-	report/server/report_parts report/server/report report/server/brief \
+	report/server/report_statements report/server/report_parts report/server/report_databases \
+	report/server/report report/server/brief \
 	upgrade/server/legacy_views upgrade/server/legacy_rules extension/server/99_grants
 # The update script has these around the parts of the install script.
 UPDATE_BEFORE = $(addprefix upgrade/server/,update_begin legacy_detach update_changes)

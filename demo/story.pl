@@ -28,9 +28,10 @@ sub say_line { print "   $_[0]\n"; return }
 
 sub show
 {
-	my ($node, $statement) = @_;
+	my ($node, $statement, $database) = @_;
+	my $conninfo = $cluster->conninfo($node) . ($database ? " dbname=$database" : '');
 
-	open(my $rows, '-|', "$bin/psql", '-Xq', '-P', 'footer=off', '-d', $cluster->conninfo($node), '-c', $statement)
+	open(my $rows, '-|', "$bin/psql", '-Xq', '-P', 'footer=off', '-d', $conninfo, '-c', $statement)
 		or die "psql: $!\n";
 	while (my $row = <$rows>)
 	{
@@ -173,6 +174,71 @@ sub configure
 	return;
 }
 
+# ---- The application, in the database shop ----
+
+# Runs what is printed to it; closing it waits for the end.
+sub application
+{
+	my ($node, $name) = @_;
+
+	open(my $session, '|-', "$bin/psql", qw(-Xq -o /dev/null -v ON_ERROR_STOP=1 -d),
+		$cluster->conninfo($node) . " dbname=shop application_name=$name options=-crole=app") or die "psql: $!\n";
+	$session->autoflush(1);
+	return $session;
+}
+
+sub show_shop
+{
+	my ($node, $statement) = @_;
+
+	print "\n   shop=# $statement;\n";
+	return show($node, $statement, 'shop');
+}
+
+sub show_lock_wait
+{
+	my ($node) = @_;
+	my ($migration, $checkout) = map { application($node, $_) } qw(migration checkout);
+	my $until = sub { my ($rows) = @_; wait_for($rows, 60, sub { pump(0.2); $cluster->sql($node, "SELECT 1 $rows") }) };
+
+	print $migration "BEGIN; ALTER TABLE carts ADD coupon text;\n";
+	$until->("FROM pg_stat_activity WHERE query ~ '^ALTER TABLE carts' AND state = 'idle in transaction'");
+	print $checkout "SELECT count(*) FROM carts;\n";
+	$until->("FROM haops.lock_waits WHERE wait_age > '3 s'");    # long enough for the history
+	show_shop($node, 'TABLE haops_brief.lock_tree');
+	print $migration "ROLLBACK;\n";
+	close $_ for $migration, $checkout;
+	return;
+}
+
+sub show_application
+{
+	my ($node) = @_;
+	my $shop = application($node, 'shop');
+
+	$cluster->sql($node, "ALTER DATABASE shop SET pg_haops.min_bloat_size = '1MB'");
+	print $shop q{
+		CREATE TABLE carts AS SELECT i AS id, repeat('x', 200) AS items FROM generate_series(1, 30000) i;
+		DELETE FROM carts WHERE id % 10 > 0;
+		CREATE TABLE sales AS SELECT i AS id, i % 20000 AS customer FROM generate_series(1, 200000) i;
+		ALTER TABLE sales ADD PRIMARY KEY (id);
+		CREATE INDEX ON sales (id);
+		SELECT pg_stat_force_next_flush();
+		VACUUM ANALYZE carts, sales;
+	}, map { "SELECT id FROM sales WHERE customer = $_;\n" } 1 .. 100;
+	close $shop or die "the application has failed\n";
+	show_shop($node, "TABLE haops_brief.$_") for 'table_bloat LIMIT 1', 'redundant_indexes';
+	if ($cluster->sql($node, 'SHOW shared_preload_libraries') =~ /pg_stat_statements/)
+	{
+		my $id = $cluster->sql($node,
+			"SELECT queryid FROM haops.slow_statements WHERE query ~ '^SELECT id FROM sales'");
+
+		show_shop($node, "SELECT * FROM haops_brief.slow_statements WHERE database = 'shop' LIMIT 3");
+		show_shop($node, "SELECT finding, statement FROM haops.explain_findings($id)");
+	}
+	return show_lock_wait($node);
+}
+
 # ---- The story ----
 
 headline('Two nodes and a witness');
@@ -180,7 +246,8 @@ my $webhook = start_receiver();
 $cluster->build;
 configure($_, $webhook) for $cluster->nodes;
 my $n1 = $cluster->member('n1');
-$cluster->sql($n1, 'CREATE EXTENSION pg_haops');
+$cluster->sql($n1, $_) for 'CREATE ROLE app', 'CREATE DATABASE shop OWNER app';
+$cluster->program($n1, 'install-extension', '--data', $n1->{dir});
 $cluster->sql($n1, 'CREATE TABLE haops_bench (client text, seq bigint, PRIMARY KEY (client, seq))');
 say_line(sprintf('built in %.1f s with: pg_haops create, pg_haops join, pg_haops witness', now() - $script_began));
 
@@ -268,6 +335,9 @@ show($leader, 'SELECT * FROM haops.readiness');
 print "   SELECT time, member, kind, message FROM haops.events LIMIT 5;\n";
 show($cluster->member($old), "SELECT time::time(0), member, kind, message FROM haops.events LIMIT 5");
 
+headline('An application with bloat, a redundant index, a slow statement and a lock wait');
+show_application($leader);
+
 headline('The alert as the receiver got it (signed; shown as text)');
 say_line(sprintf('http://127.0.0.1:%d/ shows it, too; from the receiver\'s log:', $port + 9));
 if (open(my $log, '<', "$place/work/receiver.log"))
@@ -304,5 +374,6 @@ printf("   http://127.0.0.1:%d/      its page; /metrics for Prometheus\n", $clus
 print "   $bin/psql -d '" . $cluster->conninfo($leader) . "'\n";
 my $as = $ENV{STARTED_BY} ? '' : "runuser -u $ENV{SERVER_USER} -- ";	# the program refuses root
 print "   $as$bin/pg_haops status --data $leader->{dir}\n";
+print "   $as$bin/pg_haops report --data $leader->{dir} --from 10min >report.html\n";
 print "   kill -9 \$(head -1 $leader->{dir}/postmaster.pid)      and look again\n";
 print "   $ENV{STOP}      ends it and removes it\n";

@@ -9,24 +9,16 @@
 #include <string.h>
 
 #include "cli/commands.h"
-#include "cli/reach.h"
+#include "cli/tools/report_collect.h"
 #include "cli/tools/report_send.h"
-#include "pgtools/member_query.h"
-#include "settings/bring.h"
-#include "backup/repository.h"
+#include "common/clock.h"
 #include "common/files.h"
-#include "pgtools/login.h"
-#include "pgtools/pgconn.h"
-#include "pgtools/schema.h"
-#include "common/pure/text.h"
+#include "common/path.h"
+#include "report/period.h"
 
-#define TEXT_BYTES_MAX ((size_t) 16 << 20)
-#define ASK_US (600 * HA_SECOND_US)
-#define BEGIN \
-	"SET exit_on_error = off; SELECT set_config('client_encoding', CASE getdatabaseencoding() WHEN 'SQL_ASCII'" \
-	" THEN 'SQL_ASCII' ELSE 'UTF8' END, false); BEGIN READ ONLY; " HA_SCHEMA_ENTER
-#define GIVEN "haops_internal.from_utf8($1)::json"
-#define OF_ALL " FROM (SELECT " GIVEN " OFFSET 0) AS all_of_it (a)"
+#define BRIEF_SQL "SELECT haops_internal.report_brief(a -> 'parts', a -> 'previous', a ->> 'language')" HA_REPORT_FROM
+#define WRITE_SQL \
+	"SELECT haops_internal.report_write(a -> 'parts', a -> 'previous', a ->> 'format', a ->> 'language')" HA_REPORT_FROM
 #define KEPT "\n<!-- pg_haops "
 
 static struct
@@ -36,16 +28,21 @@ static struct
 	const char *format;
 	const char *language;
 	const char *database;
+	const char *from;
+	const char *to;
 	const char *previous;
 	const char *send;
 	bool on_leader;
-} given = {.reach = {.timeout_s = HA_REACH_TIMEOUT_S}};
+} given = {.reach = {.timeout_s = HA_REACH_TIMEOUT_S, .allows_standalone = true}};
 
 static const HaOption options[] =
 	{{"output", HA_OPTION_TEXT, &given.output, "FILE", "output file; default: standard output", 0, 0},
 	 {"format", HA_OPTION_TEXT, &given.format, "WHICH", "html, markdown or json; default: by the file's name", 0, 0},
 	 {"language", HA_OPTION_TEXT, &given.language, "WHICH", "en (default) or zh", 0, 0},
-	 {"database", HA_OPTION_TEXT, &given.database, "NAME", "database to inspect; default: pg_haops.database", 0, 0},
+	 {"database", HA_OPTION_TEXT, &given.database, "NAME", "inspect only this database; default: all", 0, 0},
+	 {"from", HA_OPTION_TEXT, &given.from, "TIME",
+	  "start of the period: 03:10, \"yesterday 22:00\",\n2h (ago), 2026-12-24 or \"2026-12-24 03:10+08\"", 0, 0},
+	 {"to", HA_OPTION_TEXT, &given.to, "TIME", "end of the period; default: now", 0, 0},
 	 {"previous", HA_OPTION_TEXT, &given.previous, "FILE", "the report to compare with; default: --output", 0, 0},
 	 {"send", HA_OPTION_TEXT, &given.send, "FILE",
 	  "channel file: send the verdict to that channel;\na mail channel gets the whole report", 0, 0},
@@ -55,40 +52,20 @@ static const HaOption options[] =
 	 {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
 static const HaCommand command = {"report", "[--output FILE] [OPTION]...",
-								  "Writes an inspection report for all members as one self-contained file.\n"
+								  "Writes an inspection report for all members and databases as one self-contained\n"
+								  "file. It also works on a server outside a cluster.\n"
 								  "Exit code 0 means that the report was written, regardless of its findings.",
 								  options, false};
 
-static char answer[TEXT_BYTES_MAX];
-static char database[64];
-static char home[64]; /* pg_haops.database */
-
-/* The argument is $1. */
-static bool
-ask(const HaMember *member, const char *in, const char *sql, const json_t *argument, HaFault *fault)
-{
-	const HaMemberLogin login = {&given.reach.contact.key, member, "pg_haops report", .limit_us = given.reach.limit_us,
-								 .database = in};
-	char *text = json_dumps(argument, JSON_COMPACT);
-	struct pg_conn *conn = text != NULL ? ha_member_connect(&login, fault) : NULL;
-	bool ok = ha_pgconn_ask_on(conn, BEGIN, answer, sizeof(answer), given.reach.limit_us, fault) &&
-		ha_pgconn_ask_on_with(conn, sql, &(HaPgParameters){1, {text}, {(int) strlen(text)}}, answer, sizeof(answer),
-							  ASK_US, fault);
-
-	/* A database in SQL_ASCII may have any bytes. */
-	for (char *c = answer, *end = answer + strlen(answer); c < end; c += ha_text_char_bytes(c, (size_t) (end - c)))
-		*c = ha_text_char_bytes(c, (size_t) (end - c)) > 0 ? *c : '?';
-	ha_pgconn_close(conn);
-	free(text);
-	return ok;
-}
+static HaReportSource source = {.reach = &given.reach};
+static HaReportPeriod period;
 
 /* What the last report has kept of itself; empty when there is none. NULL when the file is something else. */
 static json_t *
 read_previous(HaFault *fault)
 {
 	const char *path = given.previous != NULL ? given.previous : given.output;
-	char *text = path != NULL ? ha_files_read(path, TEXT_BYTES_MAX, NULL) : NULL;
+	char *text = path != NULL ? ha_files_read(path, HA_REPORT_BYTES_MAX, NULL) : NULL;
 	const char *kept = text != NULL ? strstr(text, KEPT) : NULL;
 	json_t *previous;
 
@@ -107,68 +84,9 @@ read_previous(HaFault *fault)
 	return previous;
 }
 
-/* Without an answer, the part says where those sections are kept. */
-static void
-add_kept(const HaMember *member, json_t *previous, json_t *part)
-{
-	json_t *question = json_pack("{sO ss}", "previous", previous, "database", database);
-	HaFault ignored;
-
-	if (ask(member, home, "SELECT haops_internal.report_rows(a -> 'previous', a ->> 'database')" OF_ALL, question,
-			&ignored))
-		json_object_update_new(json_object_get(part, "sections"), json_loads(answer, 0, NULL));
-	json_decref(question);
-}
-
-/* A member that does not answer is a line in the report. Returns one that has answered, the leader if it has. */
-static const HaMember *
-ask_parts(const HaStatus *status, json_t *previous, json_t *parts, HaFault *fault)
-{
-	const HaMember *writer = NULL;
-
-	for (uint32_t i = 0; i < status->config.member_count; i++)
-	{
-		const HaMember *member = &status->config.member[i];
-		json_t *part;
-
-		if ((member->flags & HA_MEMBER_DATA) == 0)
-			continue;
-		part = ask(member, database, "SELECT haops_internal.report_part(" GIVEN ")", previous, fault) ?
-			json_loads(answer, 0, NULL) :
-			NULL;
-		if (part != NULL && strcmp(database, home) != 0)
-			add_kept(member, previous, part);
-		writer = part != NULL && (writer == NULL || member->id == status->leader) ? member : writer;
-		if (part == NULL)
-			ha_command_say("%s is not checked: %s", member->name, fault->text);
-		json_array_append_new(parts,
-							  part != NULL ? part :
-											 json_pack("{ss ss ss}", "member", member->name, "code", "report.no_answer",
-													   "error", "it gives no answer"));
-	}
-	if (writer == NULL)
-		ha_fault(fault,
-				 "the lines above say why; a first report needs CREATE EXTENSION pg_haops, and CONNECT for pg_monitor",
-				 "no member has answered in \"%s\"", database);
-	return writer;
-}
-
-static bool
-find_database(const HaStatus *status, HaFault *fault)
-{
-	bool found = false;
-
-	for (uint32_t i = 0; !found && i < status->config.member_count; i++)
-		found = (status->config.member[i].flags & HA_MEMBER_DATA) != 0 &&
-			ha_bring_ask(&given.reach.contact.key, &status->config.member[i], "SHOW pg_haops.database", home,
-						 sizeof(home), fault);
-	snprintf(database, sizeof(database), "%s", given.database != NULL ? given.database : home);
-	return found;
-}
-
 /* Returns false. */
 static bool
-keep_unsent(void)
+keep_unsent(const char *answer)
 {
 	HaPath path = ha_path("%s.unsent", given.output != NULL ? given.output : "");
 
@@ -178,25 +96,19 @@ keep_unsent(void)
 }
 
 static bool
-deliver(const HaMember *writer, const json_t *all, HaFault *fault)
+deliver(const json_t *all, HaFault *fault)
 {
-	json_t *brief = NULL;
-	bool ok = given.send == NULL ||
-		ask(writer, database,
-			"SELECT haops_internal.report_brief(a -> 'parts', a -> 'previous', a ->> 'language')" OF_ALL, all, fault);
+	const char *summary = given.send != NULL ? ha_report_ask(&source, BRIEF_SQL, all, fault) : "{}";
+	json_t *brief = summary != NULL ? json_loads(summary, 0, NULL) : NULL;
+	const char *answer = summary != NULL ? ha_report_ask(&source, WRITE_SQL, all, fault) : NULL;
+	bool ok = answer != NULL;
 
-	brief = ok && given.send != NULL ? json_loads(answer, 0, NULL) : NULL;
-	ok = ok &&
-		ask(writer, database,
-			"SELECT haops_internal.report_write(a -> 'parts', a -> 'previous', a ->> 'format',"
-			" a ->> 'language')" OF_ALL,
-			all, fault);
 	/* The file last: the next report tells what has changed since the one that people have got. */
 	ok = ok &&
 		(given.send == NULL ||
 		 ha_report_send(given.send, brief, strcmp(given.language, "zh") == 0,
 						ha_path("report.%s", given.format[0] == 'm' ? "md" : given.format).text, answer, fault) ||
-		 keep_unsent());
+		 keep_unsent(answer));
 	if (ok &&
 		(given.output != NULL ? !ha_files_write(given.output, answer, strlen(answer), 0600) :
 								given.send == NULL && (fputs(answer, stdout) < 0 || fflush(stdout) != 0)))
@@ -206,21 +118,56 @@ deliver(const HaMember *writer, const json_t *all, HaFault *fault)
 	return ok;
 }
 
+/* While nobody leads each member reports: that is no week to be silent in. */
+static bool
+find_members(bool *another_leads, HaFault *fault)
+{
+	HaStatus *status = &source.status;
+	char standby[2];
+	bool ok;
+
+	if (!given.reach.is_standalone)
+	{
+		ok = ha_contact_any(&given.reach.contact, status, given.reach.limit_us, fault);
+		*another_leads = status->leader != 0 && status->leader != given.reach.hard.id;
+		return ok;
+	}
+	status->config.member[status->config.member_count++] = (HaMember){.id = 1,
+																	  .flags = HA_MEMBER_DATA,
+																	  .name = "this server"};
+	ok = ha_databases_ask(&given.reach, NULL, "SELECT pg_is_in_recovery()", standby, sizeof(standby),
+						  given.reach.limit_us, fault);
+	*another_leads = standby[0] == 't';
+	return ok;
+}
+
+static json_t *
+make_request(void)
+{
+	json_t *request = json_pack("{ss*}", "scope", given.database == NULL ? "all" : NULL);
+
+	if (given.from != NULL)
+	{
+		json_object_set_new(request, "from", json_string(ha_moment_exact(period.from_us).text));
+		json_object_set_new(request, "to", json_string(ha_moment_exact(period.to_us).text));
+	}
+	return request;
+}
+
 static bool
 report(HaFault *fault)
 {
-	static HaStatus status;
 	json_t *previous = read_previous(fault);
 	json_t *all = json_pack("{s[] so* ss ss}", "parts", "previous", previous, "format", given.format, "language",
 							given.language);
-	const HaMember *writer;
-	bool ok = previous != NULL && ha_contact_any(&given.reach.contact, &status, given.reach.limit_us, fault);
+	bool another_leads = false;
+	bool ok = previous != NULL && find_members(&another_leads, fault);
 
-	/* While nobody leads each one reports: that is no week to be silent in. */
-	if (ok && !(given.on_leader && status.leader != 0 && status.leader != given.reach.hard.id))
-		ok = find_database(&status, fault) &&
-			(writer = ask_parts(&status, previous, json_object_get(all, "parts"), fault)) != NULL &&
-			deliver(writer, all, fault);
+	source.only_database = given.database;
+	source.chinese = strcmp(given.language, "zh") == 0 && strcmp(given.format, "json") != 0;
+	json_object_set_new(previous, "request", make_request());
+	if (ok && !(given.on_leader && another_leads))
+		ok = ha_report_collect(&source, previous, json_object_get(all, "parts"), fault) && deliver(all, fault);
 	json_decref(all);
 	return ok;
 }
@@ -250,6 +197,13 @@ ha_cmd_report(int argc, char **argv)
 		return ha_command_misuse(&command, "--language is en or zh");
 	if (given.on_leader && given.reach.through != NULL)
 		return ha_command_misuse(&command, "--on-leader goes with the member of this machine, not with --through");
+	if (given.to != NULL && given.from == NULL)
+		return ha_command_misuse(&command, "--to needs --from");
+	if (given.from != NULL && !ha_report_period_parse(given.from, given.to, ha_clock_wall_us(), &period, &fault))
+	{
+		ha_command_fail(&command, &fault);
+		return HA_EXIT_USAGE;
+	}
 	if (!ha_reach_open(&given.reach, &command, &code))
 		return code;
 	code = report(&fault) ? HA_EXIT_OK : ha_command_fail(&command, &fault);

@@ -23,12 +23,15 @@
 #include "runtime/server/catalog_version.h"
 #include "runtime/server/words.h"
 #include "utils/acl.h"
+#include "utils/array.h"
 #include "utils/builtins.h"
 #include "utils/memutils.h"
 #include "utils/resowner.h"
 
 #define NOT_CHECKED "not checked"
-#define CHECKS "SELECT number, \"check\", only_on, why, query FROM haops_internal.inspect_checks() ORDER BY number"
+#define CHECKS \
+	"SELECT number, \"check\", only_on, why, query FROM haops_internal.inspect_checks()" \
+	" WHERE cardinality($1) = 0 OR \"check\" = ANY ($1) ORDER BY number"
 
 /*
  * What a check found, the worst of each severity first, and how many there are of each. Texts are cut, statements
@@ -197,11 +200,11 @@ run_check(FunctionCallInfo fcinfo, const Check *check, int32 limit_ms, const cha
 /* ---- All of them ---- */
 
 static Check *
-read_checks(uint64 *count)
+read_checks(Datum only, uint64 *count)
 {
 	Check *checks;
 
-	if (SPI_execute(CHECKS, true, 0) != SPI_OK_SELECT)
+	if (SPI_execute_with_args(CHECKS, 1, &(Oid){TEXTARRAYOID}, &only, NULL, true, 0) != SPI_OK_SELECT)
 		elog(ERROR, "the list of checks could not be read");
 	*count = SPI_processed;
 	checks = palloc0(sizeof(Check) * (*count + 1));
@@ -240,7 +243,7 @@ sees_all(void)
 		has_privs_of_role(GetUserId(), ROLE_PG_READ_ALL_SETTINGS);
 }
 
-/* (check_limit_ms, total_limit_ms, rows_limit), all integer */
+/* (check_limit_ms, total_limit_ms, rows_limit), all integer; inspect_messages() adds only_checks text[] */
 Datum
 ha_api_inspect_rows(PG_FUNCTION_ARGS)
 {
@@ -257,7 +260,7 @@ ha_api_inspect_rows(PG_FUNCTION_ARGS)
 	ha_catalog_require_supported();
 	InitMaterializedSRF(fcinfo, 0);
 	SPI_connect();
-	checks = read_checks(&count);
+	checks = read_checks(PG_NARGS() > 3 ? PG_GETARG_DATUM(3) : PointerGetDatum(construct_empty_array(TEXTOID)), &count);
 	for (uint64 i = 0; i < count; i++)
 	{
 		Check *check = &checks[i];

@@ -20,7 +20,7 @@ COMMENT ON FUNCTION haops_internal.inspect_rows(integer, integer, integer) IS
 'source of haops.inspect_summary, with the checks that found nothing';
 
 CREATE FUNCTION haops_internal.inspect_messages(
-	check_limit_ms integer, total_limit_ms integer, rows_limit integer,
+	check_limit_ms integer, total_limit_ms integer, rows_limit integer, only_checks text[] DEFAULT '{}',
 	OUT number integer, OUT "check" text, OUT severity text, OUT object text, OUT finding text, OUT why text,
 	OUT fix text, OUT undo text, OUT findings bigint, OUT messages jsonb)
 RETURNS SETOF record
@@ -34,10 +34,11 @@ SET quote_all_identifiers = off
 SET jit = off
 SET max_parallel_workers_per_gather = 0
 AS 'MODULE_PATHNAME', 'ha_api_inspect_messages';
-COMMENT ON FUNCTION haops_internal.inspect_messages(integer, integer, integer) IS
-'the same, and the columns of each finding as its check has returned them';
+COMMENT ON FUNCTION haops_internal.inspect_messages(integer, integer, integer, text[]) IS
+'the same, and the columns of each finding as its check has returned them; no only_checks: all';
 
 CREATE FUNCTION haops_internal.inspect_findings(check_limit interval, total_limit interval, rows_limit integer,
+	only_checks text[] DEFAULT '{}',
 	OUT "check" text, OUT severity text, OUT object text, OUT finding text, OUT why text, OUT fix text, OUT undo text,
 	OUT findings bigint, OUT messages jsonb, OUT hint jsonb)
 RETURNS SETOF record
@@ -48,13 +49,14 @@ AS $$
 		CASE WHEN h.possible THEN r.undo END, r.findings, r.messages,
 		CASE WHEN NOT h.possible THEN haops_internal.msg('check.fix_on_primary') END
 	FROM haops_internal.inspect_messages(least(1000 * extract(epoch FROM check_limit), 2147483647)::integer,
-		least(1000 * extract(epoch FROM total_limit), 2147483647)::integer, rows_limit) WITH ORDINALITY AS r
+		least(1000 * extract(epoch FROM total_limit), 2147483647)::integer, rows_limit, only_checks)
+		WITH ORDINALITY AS r
 	-- A standby changes nothing but its own settings and slots; and its catalog may be hours old.
 	CROSS JOIN LATERAL (SELECT NOT pg_is_in_recovery() OR r.fix ~ '^(ALTER SYSTEM|SELECT) ' AS possible) AS h
 	WHERE r.severity <> 'ok'
 	ORDER BY array_position(ARRAY['critical', 'warning', 'info', 'not checked'], r.severity), r.ordinality
 $$;
-COMMENT ON FUNCTION haops_internal.inspect_findings(interval, interval, integer) IS
+COMMENT ON FUNCTION haops_internal.inspect_findings(interval, interval, integer, text[]) IS
 'source of haops.inspect() and of the report';
 
 CREATE FUNCTION haops.inspect(
@@ -90,6 +92,7 @@ COMMENT ON COLUMN haops.inspect_summary.checks_named IS 'names of these checks';
 GRANT SELECT ON haops.inspect_summary TO pg_monitor, haops_operator;
 GRANT EXECUTE ON FUNCTION
 	haops_internal.inspect_checks(), haops_internal.inspect_objects(),
-	haops_internal.inspect_rows(integer, integer, integer), haops_internal.inspect_messages(integer, integer, integer),
-	haops_internal.inspect_findings(interval, interval, integer), haops.inspect(interval, interval, integer)
+	haops_internal.inspect_rows(integer, integer, integer),
+	haops_internal.inspect_messages(integer, integer, integer, text[]),
+	haops_internal.inspect_findings(interval, interval, integer, text[]), haops.inspect(interval, interval, integer)
 	TO pg_monitor, haops_operator;

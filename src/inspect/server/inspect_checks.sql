@@ -82,7 +82,8 @@ FROM (SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 		NULL, slot, NULL, NULL, NULL) AS r
 	WHERE severity <> 'ok' $q$),
 (145, 'subscriptions', 'primary', $q$
-	SELECT CASE WHEN apply_errors + sync_errors > 0 AND state = 'failing' THEN 'critical' ELSE 'warning' END AS severity,
+	SELECT CASE WHEN apply_errors + sync_errors > 0 AND state = 'failing' THEN 'critical'
+		ELSE 'warning' END AS severity,
 		haops_internal.msg('object.subscription', haops_internal.readable(subscription),
 			haops_internal.readable(database)) AS object,
 		haops_internal.msg('subscription.' || state, apply_errors, sync_errors) AS finding,

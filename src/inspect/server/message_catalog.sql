@@ -411,8 +411,19 @@ AS $catalog$ SELECT jsonb_object_agg(code, jsonb_build_object('en', en, 'zh', zh
 ('report.incomplete', 'Nothing was found, but not all was checked', '未发现问题，但有项目未能检查'),
 ('report.no_leader', 'no leader was asked: all that it alone tells is missing',
 	'未能询问主库：缺少只有主库才能提供的内容'),
-('report.other_databases', '%s: their tables, indexes and sequences; pg_haops report --database NAME looks at one',
-	'%s：未检查其中的表、索引和序列；可用 pg_haops report --database NAME 逐个检查'),
+('report.other_databases', '%s: their tables, indexes and sequences; pg_haops report without --database covers them',
+	'%s：其中的表、索引和序列；不带 --database 的 pg_haops report 会检查它们'),
+('report.not_watched', 'not watched, because the extension is missing: run pg_haops install-extension',
+	'未安装扩展，因此未被监控：请运行 pg_haops install-extension'),
+('report.outdated', 'the extension is outdated: run pg_haops install-extension',
+	'扩展版本过旧：请运行 pg_haops install-extension'),
+('report.no_connect', 'permission denied: grant CONNECT on the database to pg_monitor',
+	'权限不足：请把该数据库的 CONNECT 权限授予 pg_monitor'),
+('report.database_failed', 'the inspection failed: pg_haops report has printed the error',
+	'检查失败：错误信息见 pg_haops report 的输出'),
+('report.no_history', 'the history needs pg_haops in shared_preload_libraries',
+	'记录历史需要把 pg_haops 加入 shared_preload_libraries'),
+('report.period', 'history from %s to %s, findings as of now', '历史时段为 %s 至 %s，发现的问题为当前状态'),
 ('report.list_cut', 'its list is cut: what is new or gone is not known', '列表已截断：无法确定哪些是新增或已消失的'),
 ('report.not_asked', 'only "pg_haops report" asks the other members', '只有 pg_haops report 命令会询问其他成员'),
 ('report.no_answer', 'it gives no answer', '没有应答'),
@@ -427,6 +438,11 @@ AS $catalog$ SELECT jsonb_object_agg(code, jsonb_build_object('en', en, 'zh', zh
 ('section.connections', 'Connections', '连接'),
 ('section.blockers', 'Sessions that block others', '阻塞其他会话的会话'),
 ('section.statements', 'Statements that take the most time', '耗时最多的语句'),
+('section.gaps', 'Gaps in the history', '历史记录的缺口'),
+('section.waits', 'What sessions spent their time on', '会话的时间花在哪里'),
+('section.lock_history', 'Sessions that blocked others the most', '造成阻塞最多的会话'),
+('section.slower', 'Statements that are slower than in the period before', '比上一时段变慢的语句'),
+('section.index_advice', 'Indexes that would speed up these statements', '可加速这些语句的索引'),
 ('section.plans', 'Their plans for unknown values', '执行计划（按参数值未知估算）'),
 ('section.disks', 'Disks', '磁盘'),
 ('section.tables', 'The largest tables', '最大的表'),
@@ -676,7 +692,8 @@ UNION ALL SELECT word, word, zh FROM (VALUES
 ('sync', '同步'), ('tablespace', '表空间'), ('temporary files', '临时文件'), ('this server', '本服务器'),
 ('time', '时间'), ('uncertain', '不确定'), ('unchecked', '未校验'), ('undo', '撤销'), ('unknown', '未知'),
 ('unused', '未使用'), ('used', '已用'), ('user', '角色'), ('waiting', '等待'), ('wal', 'WAL'),
-('wal_missing', '缺少 WAL'), ('warning', '警告')
+('wal_missing', '缺少 WAL'), ('warning', '警告'), ('databases', '数据库'), ('mean ms before', '此前平均毫秒'),
+('object', '对象'), ('seconds', '秒数'), ('wait event', '等待事件'), ('waits', '等待次数')
 ) AS words (word, zh)) AS messages (code, en, zh)
 $catalog$;
 COMMENT ON FUNCTION haops_internal.message_catalog() IS 'the texts of all messages, by code and language';

@@ -111,10 +111,14 @@ AS $$
 					WITH ORDINALITY AS e (line, m)) AS kept (lines),
 			ROWS FROM (jsonb_to_recordset((p -> 'findings')::jsonb || coalesce(lines, '[]')) AS ("check" text,
 				severity text, object text, finding text, why text, fix text, undo text, about text, rule text,
-				more bigint, chinese jsonb)) WITH ORDINALITY AS f),
+				alert_database text, more bigint, chinese jsonb)) WITH ORDINALITY AS f),
 	earlier AS (
 		SELECT * FROM json_to_recordset(previous -> 'findings')
-			AS ("check" text, object text, about text, members text, label text)),
+			AS ("check" text, object text, about text, members text, label text, database text)
+		WHERE (database <> current_database()) IS NOT true),
+	elsewhere AS (
+		SELECT d ->> 'name' AS database, f ->> 'check' AS "check", f ->> 'severity' AS severity
+		FROM part, json_array_elements(p -> 'databases') d, json_array_elements(d #> '{report,findings}') f),
 	finding AS (
 		SELECT DISTINCT ON ("check", severity, object, nth, own) "check", severity, object, finding, why,
 			-- It is read hours later. And a member may have used an index since the last sample.
@@ -136,9 +140,13 @@ AS $$
 				'redundant_indexes', 'invalid_indexes', 'table_bloat', 'index_bloat', 'no_primary_key',
 				'constraints_not_valid', 'disabled_triggers')
 			OR NOT EXISTS (SELECT FROM part WHERE (p ->> 'leads')::boolean))
-			AND CASE WHEN "check" = 'alerts' THEN NOT EXISTS (SELECT FROM seen s
+			AND CASE WHEN "check" = 'alerts' THEN NOT EXISTS (SELECT FROM (
+					SELECT current_database()::text AS database, s."check", s.severity FROM seen s WHERE s.leads
+					UNION ALL TABLE elsewhere) s
 				WHERE s."check" = haops_internal.report_check_of(seen.rule)
-					AND s.leads AND s.severity IN ('critical', seen.severity)) ELSE true END
+					AND (s.database = seen.alert_database OR s."check" NOT IN (
+						SELECT c."check" FROM haops_internal.report_object_checks() c WHERE NOT sees_server))
+					AND s.severity IN ('critical', seen.severity)) ELSE true END
 		ORDER BY "check", severity, object, nth, own, leads DESC, n),
 	section AS (
 		SELECT s.*, part.member, part.n, coalesce(CASE WHEN zh THEN p -> 'sections' ->> (s.number || '_zh') END,
@@ -163,14 +171,19 @@ AS $$
 		SELECT NULL, 'other_databases', haops_internal.format_message(haops_internal.msg('report.other_databases',
 			left(haops_internal.readable(string_agg(datname, ', ' ORDER BY datname)), 1000)), zh), NULL
 		FROM pg_database WHERE datallowconn AND datname NOT IN (current_database(), 'postgres', 'template1',
-			coalesce(current_setting('pg_haops.database', true), ''), 'haops_bench') HAVING count(*) > 0)
+			coalesce(current_setting('pg_haops.database', true), ''), 'haops_bench')
+			AND previous #>> '{request,scope}' IS DISTINCT FROM 'objects'
+			AND NOT EXISTS (SELECT FROM part WHERE p -> 'databases' IS NOT NULL) HAVING count(*) > 0)
 	SELECT json_build_object('cluster', current_setting('cluster_name'), 'database', current_database(),
 		'time', CASE WHEN abs(extract(timezone FROM now())) <= 15 * 3600 THEN date_trunc('second', now())::text
 			ELSE date_trunc('second', now() AT TIME ZONE 'UTC') || '+00' END, -- the next report must be able to read it
 		'last_report', previous ->> 'time',
+		'from', date_trunc('second', (previous #>> '{request,from}')::timestamptz)::text,
+		'to', date_trunc('second', (previous #>> '{request,to}')::timestamptz)::text,
 		'unread_since', (SELECT coalesce(previous ->> 'unread_since', previous ->> 'time', -- left to the next report
 				to_char(now() AT TIME ZONE 'UTC' - interval '7 days', 'YYYY-MM-DD HH24:MI:SS+00'))
-			FROM section WHERE number IN (20, 30) AND json_typeof(lines) = 'array' HAVING count(*) < 2),
+			FROM section WHERE number IN (20, 30) AND json_typeof(lines) = 'array'
+			HAVING count(*) < 2 OR previous #>> '{request,from}' IS NOT NULL),
 		'leader', (SELECT min(member) FROM part WHERE (p ->> 'leads')::boolean),
 		'complete', NOT EXISTS (SELECT FROM unchecked WHERE name IS NULL OR section = 35 OR section IS NULL
 			AND name <> 'client_authentication') AND EXISTS (SELECT FROM part
@@ -242,6 +255,7 @@ AS $$
 		haops_internal.report_text(haops_internal.report_word(severity, zh), html),
 		haops_internal.report_text(coalesce(label, object), html),
 		haops_internal.report_text(concat_ws(', ', "check",
+			haops_internal.report_word('database', zh) || ' ' || database,
 			haops_internal.report_word(members, zh AND members = 'this server'),
 			CASE WHEN new THEN haops_internal.report_word('new', zh) END), html),
 		haops_internal.report_text(finding, html),
@@ -254,7 +268,7 @@ AS $$
 				AND (html OR concat(fix, undo) !~ '\r' AND concat(fix, undo) !~ '^[^"]*("[^"\n]*"[^"]*)*"[^"]*\n'))),
 		'' ORDER BY ordinality)
 	FROM ROWS FROM (json_to_recordset(findings) AS ("check" text, severity text, object text, finding text, why text,
-		fix text, undo text, members text, new boolean, label text)) WITH ORDINALITY AS f
+		fix text, undo text, members text, new boolean, label text, database text)) WITH ORDINALITY AS f
 $$;
 COMMENT ON FUNCTION haops_internal.report_findings(json, boolean, boolean) IS 'each with its figure, why, fix and undo';
 
@@ -309,7 +323,10 @@ AS $$
 			'**%3$s' || haops_internal.report_word('report.full_stop', zh) || E'** %4$s\n\n%5$s' END,
 		level, mark, haops_internal.report_word(words, zh),
 		haops_internal.report_text(concat_ws('; ', report ->> 'time',
-			haops_internal.report_word('database', zh) || ' ' || (report ->> 'database'),
+			haops_internal.format_message(haops_internal.msg('report.period', report ->> 'from', report ->> 'to'), zh),
+			haops_internal.report_word(CASE WHEN report #> '{databases,1}' IS NULL THEN 'database' ELSE 'databases' END,
+				zh) || ' ' || coalesce((SELECT string_agg(d, ', ')
+					FROM json_array_elements_text(report -> 'databases') d), report ->> 'database'),
 			haops_internal.report_word('last report', zh) || ' ' || (report ->> 'last_report')), html),
 		(SELECT string_agg(format(CASE WHEN html THEN '<span class="%s"><b>%s</b>%s</span>' ELSE E'- %2$s %3$s\n' END,
 			CASE WHEN n < 3 AND count > 0 THEN s ELSE 'soft' END, count, haops_internal.report_word(s, zh)), ''
@@ -326,7 +343,9 @@ SET search_path = pg_catalog, pg_temp
 SET standard_conforming_strings = on
 AS $$
 DECLARE
-	report pg_catalog.json := haops_internal.report_merge(parts, previous, language = 'zh' AND format <> 'json');
+	report pg_catalog.json := haops_internal.report_add_databases(parts,
+		haops_internal.report_merge(parts, previous, language = 'zh' AND format <> 'json'),
+		language = 'zh' AND format <> 'json');
 	html boolean := format = 'html';
 	zh boolean := language = 'zh';
 	title pg_catalog.text := haops_internal.report_text(concat_ws(': ', nullif(report ->> 'cluster', ''),
@@ -351,6 +370,8 @@ BEGIN
 			WHERE report ->> 'last_report' IS NOT NULL
 		UNION ALL
 		SELECT e ->> CASE WHEN zh THEN 'title_zh' ELSE 'title' END, e -> 'rows', (e ->> 'number')::integer
+			- CASE WHEN report ->> 'from' IS NOT NULL AND (e ->> 'number')::integer BETWEEN 82 AND 100
+				THEN 1000 ELSE 0 END -- the history of a period comes first
 		FROM json_array_elements(nullif((report -> 'sections')::text, 'null')::json) e
 		UNION ALL
 		SELECT haops_internal.report_word('report.not_checked', zh), report -> 'not_checked', 1000) AS s (title, lines,
@@ -360,7 +381,8 @@ BEGIN
 			report -> 'free', 'database', report -> 'database', 'leader', report -> 'leader',
 			'unread_since', report -> 'unread_since',
 			'findings', (SELECT coalesce(json_agg(json_build_object('check', f -> 'check', 'object', f -> 'object',
-				'about', f -> 'about', 'members', f -> 'members', 'label', f -> 'label')), '[]')
+				'about', f -> 'about', 'members', f -> 'members', 'label', f -> 'label',
+				'database', f -> 'database')), '[]')
 				FROM json_array_elements(report -> 'findings') f))::jsonb::text, '<', '\u003c'), '>', '\u003e'), '--',
 					'-\u002d')
 		|| E' -->\n';
@@ -380,10 +402,11 @@ AS $$
 			(SELECT string_agg(count || ' ' || haops_internal.report_word(s, zh), ', ' ORDER BY n)
 				FROM haops_internal.report_lights(report) WHERE count > 0)),
 		'findings', (SELECT json_agg(json_build_object('severity', f -> 'severity',
-				'object', coalesce(f ->> 'label', f ->> 'object'),
+				'object', concat_ws(': ', f ->> 'database', coalesce(f ->> 'label', f ->> 'object')),
 				'finding', f ->> 'finding'))
 			FROM (SELECT json_array_elements(report -> 'findings') LIMIT 10) AS first (f)))
-	FROM (SELECT language = 'zh') l (zh), haops_internal.report_merge(parts, previous, zh) report,
+	FROM (SELECT language = 'zh') l (zh),
+		haops_internal.report_add_databases(parts, haops_internal.report_merge(parts, previous, zh), zh) report,
 		haops_internal.report_verdict(report) verdict
 $$;
 COMMENT ON FUNCTION haops_internal.report_brief(json, json,
@@ -416,5 +439,6 @@ GRANT EXECUTE ON FUNCTION haops.report(text, text, text), haops_internal.report_
 	haops_internal.report_frame(text, text, boolean), haops_internal.report_head(json, boolean, boolean),
 	haops_internal.report_write(json, json, text, text), haops_internal.report_format(json, boolean),
 	haops_internal.report_lights(json), haops_internal.report_verdict(json), haops_internal.report_alert(text, text),
-	haops_internal.report_brief(json, json, text)
+	haops_internal.report_brief(json, json, text), haops_internal.report_object_sections(),
+	haops_internal.report_object_checks()
 	TO pg_monitor, haops_operator;

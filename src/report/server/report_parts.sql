@@ -3,7 +3,12 @@
 -- A section has the code of its title, and a query; a column of type jsonb is a message. `each`: every member is asked,
 -- else the leader alone. Some names of columns are drawn: share (0 to 1) as a bar, curve (the only one beside time) as
 -- a line, plan as it is. The rows of section 35 become findings. $1: time of the last report; $2: free bytes then;
--- $3: the inspected database; $4: time up to which a report has told events and alerts.
+-- $3: the inspected database; $4 and $5: the period of events and alerts, by default since a report has told them;
+-- $6: start of the period of the history; $7: the result of report_statements().
+--
+-- `previous` is what the last report has kept of itself, see report.sql. The program adds the object "request", which
+-- a 1.0 catalog ignores: "from" and "to"; "scope": "all" if other databases will be asked, and "objects" in those;
+-- there also "statements", as the main database has chosen them.
 --
 -- A part has its texts in both languages, not codes: the database that merges the parts may have another version.
 
@@ -46,22 +51,23 @@ AS $sections$ VALUES
 		OR code IN ('paused', 'resumed', 'config_readable', 'config_fit',
 			'settings_in_force', 'unstuck', 'archived', 'health_back')
 		OR severity = 'critical' OR severity = 'warning' AND kind IN ('server', 'hook')
-	WINDOW w AS (PARTITION BY kind ~ '^(open|switchover)' ORDER BY events."time") ORDER BY at DESC) e WHERE at > $4
+	WINDOW w AS (PARTITION BY kind ~ '^(open|switchover)' ORDER BY events."time") ORDER BY at DESC) e
+	WHERE at > $4 AND at <= $5
 	UNION ALL		-- HA_EVENTS_KEPT
 	SELECT date_trunc('second', min("time"))::text, NULL, haops_internal.msg('report.events_dropped')
 	FROM haops.events HAVING count(*) >= 256 AND min("time") > $4 $q$),
 (30, 'section.alerts', false, $q$
 	SELECT date_trunc('second', starts_at)::text AS "time", haops_internal.msg(severity) AS severity,
 		haops_internal.report_alert(alert_id, summary) AS message, date_trunc('second', lasted)::text AS duration
-	FROM haops.alert_history WHERE coalesce(ended_at, now()) > $4 ORDER BY starts_at DESC $q$),
+	FROM haops.alert_history WHERE coalesce(ended_at, now()) > $4 AND starts_at <= $5 ORDER BY starts_at DESC $q$),
 (35, 'section.findings', false, $q$
 	SELECT 'alerts' AS "check", severity, haops_internal.msg('object.alert', rule) AS object,
 		haops_internal.report_alert(alert_id, summary) AS finding,
 		CASE state WHEN 'resolving' THEN haops_internal.msg('why.alert_resolving')
 			ELSE haops_internal.msg('why.alert_firing') END AS why,
-		alert_id::text AS about, rule
+		alert_id::text AS about, rule, coalesce(labels ->> 'database', current_database()) AS alert_database
 	FROM haops.alerts WHERE fired_at IS NOT NULL
-	UNION ALL SELECT *, NULL, NULL FROM (
+	UNION ALL SELECT *, NULL, NULL, NULL FROM (
 	SELECT 'alerts', 'warning', to_jsonb(text 'pg_haops.monitor'), haops_internal.msg('report.no_rules'),
 		haops_internal.msg('why.no_alerts')
 	WHERE current_setting('pg_haops.monitor', true) = 'off'
@@ -107,29 +113,45 @@ AS $sections$ VALUES
 		left(haops_internal.without_strings(query),
 		300) AS statement
 	FROM haops.blockers $q$),
+(82, 'section.gaps', false, $q$
+	SELECT member, date_trunc('second', since)::text AS "time", date_trunc('second', until - since)::text AS duration
+	FROM haops.history_gaps($6, $5) ORDER BY until - since DESC LIMIT 10 $q$),
+(84, 'section.waits', false, $q$
+	SELECT concat_ws(': ', wait_event_type, nullif(wait_event, wait_event_type)) AS wait_event,
+		round(seconds::numeric) AS seconds, share_percent / 100 AS share
+	FROM haops.session_history($6, $5, 'wait_event') ORDER BY share_percent DESC LIMIT 10 $q$),
+(86, 'section.lock_history', false, $q$
+	SELECT date_trunc('second', min(started_at))::text AS "time", date_trunc('second', max(lasted))::text AS duration,
+		min(database::text) AS database, left(string_agg(DISTINCT target, ', '), 300) AS object,
+		min(blocker_application) AS application, sum(waits) AS waits,
+		left(haops_internal.without_strings(min(blocker_query)), 300) AS statement
+	FROM haops.lock_history($6, $5) GROUP BY member, blocking_id ORDER BY sum(waits_total) DESC LIMIT 10 $q$),
 (90, 'section.statements', false, $q$
+	SELECT * FROM json_to_recordset($7 -> 'listed')
+		AS (statement text, database text, calls bigint, mean_ms numeric, share float8) $q$),
+(92, 'section.slower', false, $q$
 	SELECT left(haops_internal.without_strings(query), 300) AS statement, database, calls,
-		round(mean_ms::numeric, 2) AS mean_ms, share_percent / 100 AS share
-	FROM haops.slow_statements WHERE "user" !~ '^haops_(alerts|worker|replicator|backup)$'
-		AND database IS NOT NULL ORDER BY total_ms DESC LIMIT 10 $q$),
+		round(mean_ms::numeric, 2) AS mean_ms, round(baseline_mean_ms::numeric, 2) AS mean_ms_before
+	FROM haops.statement_changes($6, $5) WHERE mean_ms > 1.5 * baseline_mean_ms AND added_ms > 100
+	ORDER BY added_ms DESC LIMIT 5 $q$),
+(95, 'section.index_advice', false, $q$
+	SELECT (array_agg(s.statement ORDER BY s.place))[1] AS statement, f.object, coalesce(f.statement, f.advice) AS fix
+	FROM haops_internal.report_planned($7) s, haops.explain_findings(s.queryid) f
+	WHERE f.finding = 'missing index' AND s."user" IN (f."user", quote_ident(f."user"))
+	GROUP BY 2, 3 ORDER BY min(s.place) $q$),
 (100, 'section.plans', false, $q$
-	SELECT left(haops_internal.without_strings(s.query), 300) AS statement,
+	SELECT s.statement,
 		left(coalesce(replace(replace( -- a name may have an apostrophe
 			regexp_replace(e.plan, '("[^"]*")|''(?:[^'']|'''')*''', chr(92) || '1' || chr(1), 'g'),
 			'"' || chr(1), '"'), chr(1), '''...'''),
 			regexp_replace(e.note, '(: |value )".*', chr(92) || '1...')), 4000) AS plan
-	FROM (SELECT * FROM haops.slow_statements WHERE "user" !~ '^haops_(alerts|worker|replicator|backup)$'
-			AND database = current_database()
-			AND query = haops_internal.without_strings(query) -- its plan, or an error, would have the values after it
-			AND query ~* '^([\s(]|/[*].*[*]/|--[^\n]*\n)*(select|with|update|delete|merge|insert.*\mselect)\M'
-		ORDER BY total_ms
-			* CASE WHEN "user" IN (SELECT rolname FROM pg_roles WHERE rolsuper) THEN 1e-9 ELSE 1 END DESC LIMIT 5) s,
+	FROM (SELECT * FROM haops_internal.report_planned($7) WHERE place <= 5) s,
 		LATERAL (SELECT * FROM haops.explain(s.queryid) x -- another role may have another plan, and another text
-			WHERE s."user" IN (x."user", quote_ident(x."user")) AND x.database = s.database
+			WHERE s."user" IN (x."user", quote_ident(x."user")) AND x.database = current_database()
 				AND (x.query <> haops_internal.without_strings(x.query)) IS NOT true
 				AND (x.plan ~ '(?n)^ *(CTE |Conflict Arbiter).*["'']') IS NOT true -- names that are not quoted
 			ORDER BY plan IS NULL LIMIT 1) e
-	ORDER BY s.total_ms DESC $q$),
+	ORDER BY s.place $q$),
 (110, 'section.disks', true, $q$
 	SELECT DISTINCT ON (d.filesystem) d.path, pg_size_pretty(d.total_bytes) AS size,
 		pg_size_pretty(d.free_bytes) AS free,
@@ -141,8 +163,7 @@ AS $sections$ VALUES
 (120, 'section.tables', false, $q$
 	SELECT format('%I.%I', schema, "table") AS name, rows_estimated AS rows, pg_size_pretty(total_bytes) AS size,
 		total_bytes::numeric / nullif(sum(total_bytes) OVER (), 0) AS share
-	FROM haops.table_stats WHERE schema !~ '^haops(_internal)?$'
-	ORDER BY total_bytes DESC NULLS LAST LIMIT 10 $q$),
+	FROM haops.table_stats ORDER BY total_bytes DESC NULLS LAST LIMIT 10 $q$),
 (130, 'section.bloat', false, $q$
 	SELECT haops_internal.msg_join(' ', format('%I.%I', schema, "table"),
 			CASE WHEN part = 'toast' THEN to_jsonb(text '(TOAST)')
@@ -192,12 +213,30 @@ AS $sections$ VALUES
 $sections$;
 COMMENT ON FUNCTION haops_internal.report_sections() IS 'the sections of the report';
 
+CREATE FUNCTION haops_internal.report_object_sections() RETURNS integer[]
+LANGUAGE sql IMMUTABLE PARALLEL SAFE
+SET search_path = pg_catalog, pg_temp
+RETURN '{95, 100, 120, 130, 140, 150}'::integer[];
+COMMENT ON FUNCTION haops_internal.report_object_sections() IS 'the sections that each database gives of itself';
+
+CREATE FUNCTION haops_internal.report_object_checks(OUT "check" text, OUT sees_server boolean) RETURNS SETOF record
+LANGUAGE sql IMMUTABLE PARALLEL SAFE ROWS 20
+SET search_path = pg_catalog, pg_temp
+AS $$
+	SELECT unnest('{unlogged_tables, old_tables, sequences, autovacuum, statistics_lost, table_bloat, index_bloat,
+		invalid_indexes, redundant_indexes, unused_indexes, unindexed_foreign_keys, constraints_not_valid,
+		no_primary_key, disabled_triggers, extensions_outdated, open_schemas, definer_functions}'::text[]), false
+	UNION ALL VALUES ('collation_versions', true), ('subscriptions', true)
+$$;
+COMMENT ON FUNCTION haops_internal.report_object_checks() IS
+'the checks that run in each database; sees_server: some of its findings are the same in all';
+
 CREATE FUNCTION haops_internal.report_check_of(rule text) RETURNS text
 LANGUAGE sql STABLE STRICT PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp
 AS $$
 	SELECT t."check" FROM haops_internal.rule_traits() t
-	WHERE t.rule = $1 AND (NOT t.one_database OR current_setting('pg_haops.database', true) = current_database())
+	WHERE t.rule = $1
 $$;
 COMMENT ON FUNCTION haops_internal.report_check_of(text) IS
 'the check that looks at the same as a rule: what it finds is not counted once more as an alert';
@@ -213,8 +252,8 @@ AS $$
 $$;
 COMMENT ON FUNCTION haops_internal.report_format(json, boolean) IS 'the rows, with text in place of messages';
 
--- `previous` is what the last report has kept of itself, see report.sql. A section that fails says why. Alerts,
--- samples, backups and drills are kept in pg_haops.database: that gives them to the report of another one.
+-- A section that fails says why. Alerts, backups and drills are kept in pg_haops.database: that gives them to the
+-- report of another one.
 CREATE FUNCTION haops_internal.report_rows(previous json, of_database text) RETURNS jsonb
 LANGUAGE plpgsql VOLATILE STRICT PARALLEL UNSAFE
 SET search_path = pg_catalog, pg_temp
@@ -229,6 +268,14 @@ DECLARE
 	own pg_catalog.text := (SELECT m.member FROM haops_internal.data_members() m WHERE m.this_server);
 	home pg_catalog.text := coalesce(current_setting('pg_haops.database', true), current_database());
 	kept constant integer[] := '{30,35,60,180,190}';
+	of_history constant integer[] := '{82,84,86,92}';
+	of_period constant integer[] := '{82,92}';
+	of_statements constant integer[] := '{90,95,100}';
+	scope pg_catalog.text := coalesce(previous #>> '{request,scope}', 'one');
+	period_from pg_catalog.timestamptz := previous #>> '{request,from}';
+	period_to pg_catalog.timestamptz := coalesce((previous #>> '{request,to}')::timestamptz, clock_timestamp());
+	history_from pg_catalog.timestamptz := coalesce(period_from, now() - interval '7 days');
+	statements pg_catalog.json := previous #> '{request,statements}';
 	section pg_catalog.record;
 	found_rows pg_catalog.json;
 	obstacle pg_catalog.jsonb;
@@ -236,6 +283,9 @@ DECLARE
 BEGIN
 	FOR section IN SELECT * FROM haops_internal.report_sections() s WHERE (s.each OR NOT pg_is_in_recovery())
 		AND (of_database = current_database() OR s.number = ANY (kept))
+		AND (period_from IS NOT NULL OR s.number <> ALL (of_period))
+		AND (scope <> 'objects' OR s.number = ANY (haops_internal.report_object_sections())
+			AND (s.number <> ALL (of_statements) OR EXISTS (SELECT FROM haops_internal.report_planned(statements))))
 	LOOP
 		obstacle := NULL;
 		BEGIN
@@ -246,22 +296,22 @@ BEGIN
 			ELSIF section.query ~ 'settings_drift' AND EXISTS (TABLE haops_internal.settings_not_compared)
 				AND NOT EXISTS (TABLE haops.settings_drift) THEN
 				obstacle := (TABLE haops_internal.settings_not_compared LIMIT 1);
-			ELSIF section.query ~ 'slow_statements' AND NOT EXISTS (
-				SELECT FROM pg_extension WHERE extname = 'pg_stat_statements') THEN
-				obstacle := haops_internal.msg('report.no_statements');
-			ELSIF section.query ~ 'slow_statements' AND NOT EXISTS (
-				SELECT FROM pg_settings WHERE name = 'pg_stat_statements.max') THEN
-				obstacle := haops_internal.msg('report.statements_not_loaded');
-			ELSIF section.query ~ 'slow_statements' AND (SELECT bool_and(query IS NULL) FROM haops.slow_statements
-				WHERE section.query ~ 'slow_statements') THEN
-				obstacle := haops_internal.msg('report.statements_encoding');
-			ELSE
+			ELSIF section.number = ANY (of_history)
+				AND NOT EXISTS (SELECT FROM pg_settings WHERE name = 'pg_haops.state_directory') THEN
+				obstacle := haops_internal.msg('report.no_history');
+			ELSIF section.number = ANY (of_statements) THEN
+				statements := coalesce(statements,
+					haops_internal.report_statements(history_from, period_to, period_from IS NULL, scope = 'all'));
+				obstacle := haops_internal.report_statements_obstacle(statements,
+					section.number = ANY (haops_internal.report_object_sections()), period_from IS NULL);
+			END IF;
+			IF obstacle IS NULL THEN
 				EXECUTE format('SELECT coalesce(json_agg(r), ''[]'') FROM (SELECT * FROM (%s) q LIMIT 200) r',
 					section.query)
 				INTO found_rows USING coalesce((previous ->> 'time')::timestamptz, now() - interval '7 days'),
 					previous -> 'free' -> own, of_database,
-					coalesce(coalesce(previous ->> 'unread_since', previous ->> 'time')::timestamptz,
-						now() - interval '7 days');
+					coalesce(period_from, coalesce(previous ->> 'unread_since', previous ->> 'time')::timestamptz,
+						history_from), period_to, history_from, statements;
 			END IF;
 		EXCEPTION WHEN OTHERS THEN
 			obstacle := to_jsonb(left(SQLERRM, 300));
@@ -272,7 +322,8 @@ BEGIN
 					haops_internal.report_format(found_rows, zh))::text))
 			FROM (VALUES ('', false), ('_zh', true)) AS l (suffix, zh);
 	END LOOP;
-	RETURN sections;
+	RETURN sections || jsonb_strip_nulls(jsonb_build_object('statements',
+		CASE scope WHEN 'all' THEN haops_internal.readable(statements::text) END));
 END
 $$;
 COMMENT ON FUNCTION haops_internal.report_rows(json, text) IS 'the sections that this database gives to a report';
@@ -297,7 +348,9 @@ AS $$
 				THEN haops_internal.report_format(json_build_array(json_build_object('object', messages -> 'object',
 					'finding', haops_internal.msg_join('; ', messages -> 'finding', hint),
 					'why', haops_internal.msg('why.' || "check"))), true) -> 0 END AS chinese
-			FROM haops_internal.inspect_findings('20 s', '3 min', 20),
+			FROM haops_internal.inspect_findings('20 s', '3 min', 20, ARRAY(
+					SELECT "check" FROM haops_internal.report_object_checks()
+					WHERE previous #>> '{request,scope}' = 'objects')),
 				LATERAL (SELECT concat(fix, undo)) AS b (statements),
 				LATERAL (SELECT haops_internal.from_utf8(convert_to(haops_internal.readable(statements),
 					CASE getdatabaseencoding() WHEN 'SQL_ASCII' THEN 'SQL_ASCII' ELSE 'UTF8' END)) = statements)

@@ -35,9 +35,21 @@ subtest doctor => sub {
 	like(substr($cluster->log_of('n2'), $logged), qr/application_name=pg_haops doctor/, 'its login check has a name');
 };
 
+subtest 'install-extension' => sub {
+	my $leader = $cluster->until_writable;
+
+	$cluster->sql($leader, $_) for 'CREATE DATABASE shop', 'REVOKE CONNECT ON DATABASE shop FROM PUBLIC';
+	like(command('doctor'), qr/not watched: shop\s+-> run pg_haops install-extension/, 'doctor names the database');
+	like(command('install-extension'), qr/postgres: up to date.*shop: installed.*template1: installed/s, 'it installs');
+	is($cluster->session($leader, dbname => 'shop')->do('SELECT count(*) > 0 FROM haops.slow_statements'),
+		't', 'with pg_stat_statements, which create has preloaded');
+	unlike(command('doctor'), qr/not watched/, 'all are watched');
+};
+
 subtest report => sub {
 	command('report', '--output', "$dir/report.html");
 	like(HaBackup::read_file("$dir/report.html"), qr/orders_id_idx/, 'it names the redundant index');
+	like(HaBackup::read_file("$dir/report.html"), qr/grant CONNECT.*shop/, 'and a database that it may not enter');
 };
 
 subtest 'rotate-key' => sub {

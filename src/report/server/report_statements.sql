@@ -1,0 +1,82 @@
+-- report_statements.sql: chooses the statements that a report lists, and those that it plans.
+
+-- The counters of pg_stat_statements have what is not sampled yet, but know only this server. With with_counters, a
+-- statement has the figures of the source that has seen more of it. plan_all: else only those of this database.
+CREATE FUNCTION haops_internal.report_statements("from" timestamptz, "to" timestamptz, with_counters boolean,
+	plan_all boolean) RETURNS json
+LANGUAGE plpgsql VOLATILE STRICT PARALLEL UNSAFE
+SET search_path = pg_catalog, pg_temp
+SET standard_conforming_strings = on
+AS $$
+DECLARE
+	has_history boolean := EXISTS (SELECT FROM pg_settings WHERE name = 'pg_haops.state_directory');
+	has_counters boolean := with_counters AND EXISTS (SELECT FROM pg_extension WHERE extname = 'pg_stat_statements')
+		AND EXISTS (SELECT FROM pg_settings WHERE name = 'pg_stat_statements.max');
+BEGIN
+	RETURN (WITH counter AS MATERIALIZED (TABLE haops.slow_statements),
+		cost AS (
+			SELECT DISTINCT ON (database, "user", queryid, toplevel) database, "user", queryid, toplevel, calls,
+				total_ms, coalesce(query, max(query) OVER (PARTITION BY database, "user", queryid)) AS query
+			FROM (SELECT database, quote_ident("user") AS "user", queryid, toplevel, sum(calls) AS calls,
+					sum(total_ms) AS total_ms, max(query) AS query
+				FROM haops.statement_activity("from", "to") WHERE has_history GROUP BY 1, 2, 3, 4
+				UNION ALL
+				SELECT database, "user", queryid, toplevel IS NOT false, calls, total_ms, query FROM counter
+				WHERE has_counters AND database IS NOT NULL) AS s
+			WHERE "user" !~ '^haops_(alerts|worker|replicator|backup)$'
+			ORDER BY database, "user", queryid, toplevel, total_ms DESC),
+		listed AS (
+			SELECT left(haops_internal.without_strings(left(query, 4000)), 300) AS statement, database, calls,
+				round((total_ms / nullif(calls, 0))::numeric, 2) AS mean_ms,
+				total_ms / nullif((SELECT sum(total_ms) FROM cost WHERE toplevel), 0) AS share
+			FROM (TABLE cost ORDER BY total_ms DESC LIMIT 10) AS c),
+		planned AS (
+			SELECT left(query, 300) AS statement, datid, "user", queryid
+			FROM (SELECT d.oid AS datid, "user", queryid, max(query) AS query
+				FROM cost JOIN pg_database d ON d.datname = database WHERE plan_all OR database = current_database()
+				GROUP BY 1, 2, 3
+				ORDER BY "user" IN (SELECT oid::regrole::text FROM pg_roles WHERE rolsuper), sum(total_ms) DESC
+				OFFSET 0) AS c
+			WHERE query = haops_internal.without_strings(query) -- its plan, or an error, would have the values after it
+				AND query ~* '^([\s(]|/[*].*[*]/|--[^\n]*\n)*(select|with|update|delete|merge|insert.*\mselect)\M'
+			LIMIT 10)
+		SELECT json_build_object('listed', (SELECT coalesce(json_agg(l), '[]') FROM listed l),
+			'planned', (SELECT coalesce(json_agg(p), '[]') FROM planned p)));
+END
+$$;
+COMMENT ON FUNCTION haops_internal.report_statements(timestamptz, timestamptz, boolean, boolean) IS
+'the costliest statements of all members in a period';
+
+CREATE FUNCTION haops_internal.report_planned(statements json,
+	OUT statement text, OUT "user" text, OUT queryid bigint, OUT place bigint)
+RETURNS SETOF record
+LANGUAGE sql STABLE STRICT PARALLEL SAFE ROWS 10
+SET search_path = pg_catalog, pg_temp
+AS $$
+	SELECT s ->> 'statement', s ->> 'user', (s ->> 'queryid')::bigint, n
+	FROM json_array_elements(statements -> 'planned') WITH ORDINALITY AS e (s, n)
+	WHERE (s ->> 'datid')::oid = (SELECT oid FROM pg_database WHERE datname = current_database())
+$$;
+COMMENT ON FUNCTION haops_internal.report_planned(json) IS 'those of them that are planned in this database';
+
+CREATE FUNCTION haops_internal.report_statements_obstacle(statements json, to_plan boolean, with_counters boolean)
+RETURNS jsonb
+LANGUAGE sql STABLE STRICT PARALLEL RESTRICTED
+SET search_path = pg_catalog, pg_temp
+AS $$
+	SELECT haops_internal.msg(CASE
+		WHEN none_listed AND NOT EXISTS (SELECT FROM pg_settings WHERE name = 'pg_stat_statements.max')
+			THEN 'report.statements_not_loaded'
+		WHEN (none_listed AND with_counters
+				OR to_plan AND EXISTS (SELECT FROM haops_internal.report_planned(statements)))
+			AND NOT EXISTS (SELECT FROM pg_extension WHERE extname = 'pg_stat_statements') THEN 'report.no_statements'
+		WHEN no_texts AND with_counters THEN 'report.statements_encoding' END)
+	FROM (SELECT count(*) = 0, bool_and(s ->> 'statement' IS NULL) FROM json_array_elements(statements -> 'listed') s)
+		AS l (none_listed, no_texts)
+$$;
+COMMENT ON FUNCTION haops_internal.report_statements_obstacle(json, boolean, boolean) IS
+'why they cannot be listed, or planned; NULL: they can';
+
+GRANT EXECUTE ON FUNCTION haops_internal.report_statements(timestamptz, timestamptz, boolean, boolean),
+	haops_internal.report_planned(json), haops_internal.report_statements_obstacle(json, boolean, boolean)
+	TO pg_monitor, haops_operator;
