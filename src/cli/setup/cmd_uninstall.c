@@ -11,6 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "activity/query.h"
 #include "cli/commands.h"
 #include "cli/machine.h"
 #include "cli/reach.h"
@@ -178,6 +179,13 @@ keep(const HaLocal *local, const char *name, const char *what, HaFault *fault)
 	return ha_fault(fault, "move it away yourself", "\"%s\" can't be moved: %s", folder.text, strerror(errno));
 }
 
+/* Without the library nothing would ever expire it. */
+static bool
+remove_history(const HaLocal *local)
+{
+	return ha_files_remove_tree(ha_path("%s/" HA_ACTIVITY_DIRECTORY, local->data).text);
+}
+
 /* At one moment: without its state the next run would take the last member for a copy. */
 static bool
 remove_folder(const HaLocal *local)
@@ -220,6 +228,8 @@ uninstall_copy(const HaLocal *local, HaFault *fault)
 		(control.state == HA_CONTROL_SHUT_DOWN && !ha_setup_drop_roles(local, fault)) ||
 		!ha_settings_remove(local, fault))
 		return false;
+	if (!remove_history(local))
+		return ha_fault(fault, NULL, "\"%s\" can't be written: %s", local->data, strerror(errno));
 	ha_archived_offer_histories(local->data);
 	printf("\"%s\" is plain PostgreSQL again\n", local->data);
 	tell_exposed(local);
@@ -252,7 +262,7 @@ uninstall(HaFault *fault)
 	if (!ha_settings_remove(&local, fault) ||
 		!(last ? ha_setup_drop_roles(&local, fault) : leave_archive(&local, fault)))
 		return false;
-	if (!remove_slots(&local) || !remove_folder(&local))
+	if (!remove_slots(&local) || !remove_history(&local) || !remove_folder(&local))
 		return ha_fault(fault, NULL, "\"%s\" can't be written: %s", local.data, strerror(errno));
 	printf("\"%s\" is a plain %s\n", local.data,
 		   last ? "server again, and takes writes when it is started" :

@@ -130,6 +130,14 @@ CREATE VIEW haops_brief.invalid_indexes WITH (security_invoker) AS
 	FROM haops.invalid_indexes;
 COMMENT ON VIEW haops_brief.invalid_indexes IS 'haops.invalid_indexes, in short';
 
+CREATE VIEW haops_brief.lock_history WITH (security_invoker) AS
+	SELECT started_at::timestamp(0) AS started_at, date_trunc('second', lasted) AS lasted,
+		haops_internal.short(database, 10) AS database, haops_internal.short(target, 18) AS target, waits,
+		haops_internal.short(coalesce(nullif(blocker_application, ''), blocker_gid, blocker_username), 14) AS blocker,
+		haops_internal.short(blocker_query, 26) AS blocker_query
+	FROM haops.lock_history;
+COMMENT ON VIEW haops_brief.lock_history IS 'haops.lock_history, in short';
+
 CREATE VIEW haops_brief.lock_tree WITH (security_invoker) AS
 	SELECT haops_internal.short(tree, 28) AS tree, haops_internal.short(application, 11) AS application,
 		haops_internal.short(replace(state, 'transaction', 'xact'), 12) AS state,

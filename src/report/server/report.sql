@@ -59,7 +59,8 @@ AS $$
 				zh))
 		WHEN html AND lines -> 1 -> 'curve' IS NOT NULL THEN haops_internal.report_curve(lines, zh)
 		WHEN NOT html AND lines -> 0 -> 'plan' IS NOT NULL THEN ( -- a cell of Markdown has one line
-			SELECT string_agg(format(E'> %s\n\n    %s\n\n', haops_internal.report_text(line ->> 'statement', false),
+			SELECT string_agg(format(E'> %s\n\n    %s\n\n',
+				haops_internal.report_text(concat_ws(': ', line ->> 'database', line ->> 'statement'), false),
 				replace(regexp_replace(line ->> 'plan', E'[\x01-\x09\x0b-\x1f\x7f]', ' ', 'g'), E'\n', E'\n    ')), ''
 				ORDER BY n) FROM json_array_elements(lines) WITH ORDINALITY AS e (line, n))
 		WHEN html THEN format('<div class="table"><table><tr>%s</tr>%s</table></div>', head.cells, body.cells)

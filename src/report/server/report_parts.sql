@@ -3,8 +3,8 @@
 -- A section has the code of its title, and a query; a column of type jsonb is a message. `each`: every member is asked,
 -- else the leader alone. Some names of columns are drawn: share (0 to 1) as a bar, curve (the only one beside time) as
 -- a line, plan as it is. The rows of section 35 become findings. $1: time of the last report; $2: free bytes then;
--- $3: the inspected database; $4 and $5: the period of events and alerts, by default since a report has told them;
--- $6: start of the period of the history; $7: the result of report_statements().
+-- $3: the inspected database, NULL for all; $4 and $5: the period of events and alerts, by default since a report has
+-- told them; $6: start of the period of the history; $7: the result of report_statements().
 --
 -- `previous` is what the last report has kept of itself, see report.sql. The program adds the object "request", which
 -- a 1.0 catalog ignores: "from" and "to"; "scope": "all" if other databases will be asked, and "objects" in those;
@@ -25,7 +25,9 @@ CREATE FUNCTION haops_internal.report_alert(id text, summary text) RETURNS jsonb
 LANGUAGE sql STABLE STRICT PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp
 AS $$
-	SELECT jsonb_build_object('en', summary, 'zh', (SELECT summary_zh FROM haops_internal.alert WHERE alert_id = id))
+	SELECT jsonb_build_object('en', summary, 'zh', (
+		SELECT CASE worst ->> 'summary' WHEN $2 THEN worst ->> 'summary_zh' ELSE summary_zh END
+		FROM haops_internal.alert WHERE alert_id = id))
 $$;
 COMMENT ON FUNCTION haops_internal.report_alert(text, text) IS 'the summary of an alert as a message';
 
@@ -103,7 +105,8 @@ AS $sections$ VALUES
 	SELECT date_trunc('minute', min(taken_at))::text AS "time", round(avg(rate), 1) AS curve
 	FROM (SELECT taken_at, rate, ntile(200) OVER (ORDER BY taken_at) AS step FROM (
 		SELECT since AS taken_at, sum(commits / nullif(extract(epoch FROM over), 0)) AS rate
-		FROM haops_internal.commit_history('-infinity', 'infinity', '1 s') WHERE database = $3 GROUP BY 1) r WHERE rate >= 0) s
+		FROM haops_internal.commit_history($6, $5, '1 s')
+		WHERE database = $3 OR $3 IS NULL GROUP BY 1) r WHERE rate >= 0) s
 	GROUP BY step ORDER BY step $q$),
 (70, 'section.connections', true, $q$
 	SELECT used, "limit", active, idle, idle_in_transaction, percent / 100 AS share
@@ -172,8 +175,10 @@ AS $sections$ VALUES
 		pg_size_pretty(bytes) AS size,
 		pg_size_pretty(reclaimable_bytes) AS reclaimable, haops_internal.msg(coalesce(verdict, method)) AS state,
 		reclaimable_percent / 100 AS share
-	FROM (SELECT * FROM haops_internal.bloat_by_part WHERE verdict IN ('bloated', 'uncertain') OR verdict IS NULL
-		AND bytes > 104857600 ORDER BY reclaimable_bytes DESC NULLS LAST LIMIT 10) AS b
+	FROM (SELECT * FROM haops_internal.bloat_by_part
+		WHERE verdict IN ('bloated', 'uncertain') AND schema <> 'pg_catalog' -- CREATE EXTENSION bloats it a little
+			OR (verdict IN ('bloated', 'uncertain')) IS NOT false AND bytes > haops_internal.size_floor('bloat')
+		ORDER BY reclaimable_bytes DESC NULLS LAST LIMIT 10) AS b
 	WHERE CASE verdict WHEN 'bloated' THEN NOT haops_internal.is_measured_sound(relation, part) ELSE true END $q$),
 (140, 'section.indexes', false, $q$
 	SELECT format('%I.%I', schema, index) AS name, pg_size_pretty(bytes) AS size,
@@ -267,8 +272,8 @@ AS $$
 DECLARE
 	own pg_catalog.text := (SELECT m.member FROM haops_internal.data_members() m WHERE m.this_server);
 	home pg_catalog.text := coalesce(current_setting('pg_haops.database', true), current_database());
-	kept constant integer[] := '{30,35,60,180,190}';
-	of_history constant integer[] := '{82,84,86,92}';
+	kept constant integer[] := '{30,35,180,190}';
+	of_history constant integer[] := '{60,82,84,86,92}';
 	of_period constant integer[] := '{82,92}';
 	of_statements constant integer[] := '{90,95,100}';
 	scope pg_catalog.text := coalesce(previous #>> '{request,scope}', 'one');
@@ -309,7 +314,7 @@ BEGIN
 				EXECUTE format('SELECT coalesce(json_agg(r), ''[]'') FROM (SELECT * FROM (%s) q LIMIT 200) r',
 					section.query)
 				INTO found_rows USING coalesce((previous ->> 'time')::timestamptz, now() - interval '7 days'),
-					previous -> 'free' -> own, of_database,
+					previous -> 'free' -> own, CASE WHEN scope <> 'all' THEN of_database END,
 					coalesce(period_from, coalesce(previous ->> 'unread_since', previous ->> 'time')::timestamptz,
 						history_from), period_to, history_from, statements;
 			END IF;

@@ -9,7 +9,6 @@
 #include "commands/defrem.h"
 #include "commands/extension.h"
 #include "executor/spi.h"
-#include "inspect/server/shmem.h"
 #include "pgtools/login.h"
 #include "pgtools/schema.h"
 #include "libpq/libpq-be.h"
@@ -192,34 +191,10 @@ handle_request(const DoStmt *statement)
 	return true;
 }
 
-/* The monitor checks the outdated databases again once the update is visible. */
-static void
-count_update(XactEvent event, void *pending)
-{
-	if (event == XACT_EVENT_COMMIT && *(bool *) pending)
-	{
-		pg_atomic_fetch_add_u32(&ha_inspect_shmem->extension_updates, 1);
-		*(bool *) pending = false;
-	}
-}
-
-static void
-count_update_at_commit(void)
-{
-	static bool registered;
-	static bool pending;
-
-	if (!registered)
-		RegisterXactCallback(count_update, &pending);
-	registered = pending = true;
-}
-
 static void
 process_utility(PlannedStmt *pstmt, const char *query, bool read_only_tree, ProcessUtilityContext context,
 				ParamListInfo params, QueryEnvironment *environment, DestReceiver *dest, QueryCompletion *completion)
 {
-	if (IsA(pstmt->utilityStmt, AlterExtensionStmt))
-		count_update_at_commit();
 	if (context != PROCESS_UTILITY_TOPLEVEL || !IsA(pstmt->utilityStmt, DoStmt) ||
 		!handle_request((const DoStmt *) pstmt->utilityStmt))
 		prev_process_utility(pstmt, query, read_only_tree, context, params, environment, dest, completion);

@@ -152,5 +152,6 @@ like(told('uninstall', '--data', "$dir/copy"), qr/plain PostgreSQL again/, 'a co
 like(HaBackup::read_file($conf), qr/^recovery_target_name/m, 'keeps the target of its recovery');
 is($cluster->run_ok('postgres', '-D', "$dir/copy", '-C', 'shared_preload_libraries'), "pg_stat_statements\n",
 	'loses the library');
+ok(!-e "$dir/copy/pg_haops_history", 'and the history');
 like(told('uninstall', '--data', "$dir/copy"), qr/no member of a cluster/, 'once');
 done_testing();

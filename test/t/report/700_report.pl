@@ -136,12 +136,11 @@ is("$new $temporary", 'true 0', 'another finding of the same table is new; a tem
 sql("CREATE DATABASE app TEMPLATE template0 ENCODING 'UTF8'");
 $cluster->run_ok('psql', '-h', $cluster->dir, '-p', $cluster->node('n2')->{port}, '-c', 'CREATE EXTENSION pg_haops',
 	'app');
-like(report(qw(--format markdown)), qr/Not checked.*other.?_databases \| app: /s,
-	'another database is not called well');
+like(report(qw(--format markdown)), qr/databases postgres, app$/m, 'another database is covered');
+like(sql("SELECT haops.report('markdown')"), qr/Not checked.*other.?_databases \| app: /s, 'or else not called well');
 $json = decode_json(report(qw(--format json --database app)));
-is(join(', ', sort grep { /^(?!Settings)[A-Z]/ } map { $_->{name} // "" } @{ $json->{not_checked} }),
-	'Statements that take the most time, Their plans for unknown values',
-		'another database has the alerts and backups, and says what it lacks');
+is(join(', ', sort grep { /^(?!Settings)[A-Z]/ } map { $_->{name} // "" } @{ $json->{not_checked} }), '',
+	'on its own it has the alerts, backups and statements');
 my $chinese = report(qw(--format markdown --language zh --database app));
 like($chinese, qr/^\| n2 \| [^a-z|]+ \| [^a-z|]+ \|.*计划切换：/ms, 'roles, states and the history of failovers');
 unlike($chinese =~ s/^## 已触发的告警.*^## 未能检查的项目|pg\\_haops report|permission denied[^|]*|<!--.*//msgr,

@@ -64,7 +64,7 @@ psql('shop', 'SET ROLE app', ('SELECT id FROM order_line_items WHERE customer = 
 my ($holder, $waiter) = map { $server->session('n1', dbname => 'shop', application_name => $_) } 'schema-migration',
   'PostgreSQL JDBC Driver';
 $holder->do('BEGIN; ALTER TABLE customer_login_sessions ADD COLUMN last_seen_at timestamptz');
-$waiter->begin('SELECT count(*) AS monthend FROM customer_login_sessions WHERE customer = 12345');
+$waiter->begin('SELECT count(*), pg_sleep(2) AS monthend FROM customer_login_sessions WHERE customer = 12345');
 $waiter->until_waiting;
 
 subtest 'the main brief views fit 120 columns' => sub {

@@ -14,6 +14,7 @@
 #include "access/transam.h"
 #include "catalog/partition.h"
 #include "catalog/pg_aggregate.h"
+#include "catalog/pg_authid.h"
 #include "catalog/pg_type.h"
 #include "commands/dbcommands.h"
 #include "commands/explain.h"
@@ -23,6 +24,7 @@
 #include "nodes/nodeFuncs.h"
 #include "nodes/pg_list.h"
 #include "runtime/server/catalog_version.h"
+#include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 #include "utils/regproc.h"
@@ -34,17 +36,28 @@ PG_FUNCTION_INFO_V1(ha_api_explain);
 
 #define INSTALLED "SELECT FROM pg_catalog.pg_extension AS e WHERE e.extname = 'pg_stat_statements'"
 
-/* A role's own path for a database counts before its path for all, and both before the database's. */
-#define STATEMENTS \
-	"SELECT s.userid, s.dbid, a.rolname, d.datname, coalesce(p.path, '\"$user\", public'), s.query," \
-	" s.blocks, s.spilled FROM (SELECT DISTINCT ON (r.dbid, r.userid) r.userid, r.dbid, r.query," \
+#define FROM_COUNTERS \
+	"SELECT DISTINCT ON (r.dbid, r.userid) r.userid, r.dbid, r.query," \
 	" pg_catalog.max(pg_catalog.float8div(pg_catalog.float8pl(r.shared_blks_hit, r.shared_blks_read)," \
 	" greatest(r.calls, 1))) OVER w AS blocks, pg_catalog.max(r.temp_blks_written) OVER w AS spilled" \
 	" FROM haops_internal.statement_counters(true) AS c(counters)" \
 	" CROSS JOIN LATERAL pg_catalog.jsonb_to_record(c.counters)" \
 	" AS r(userid oid, dbid oid, queryid bigint, query text, calls pg_catalog.float8," \
 	" shared_blks_hit pg_catalog.float8, shared_blks_read pg_catalog.float8, temp_blks_written bigint)" \
-	" WHERE r.queryid = $1 WINDOW w AS (PARTITION BY r.dbid, r.userid) ORDER BY r.dbid, r.userid, r.query) AS s" \
+	" WHERE r.queryid = $1 WINDOW w AS (PARTITION BY r.dbid, r.userid) ORDER BY r.dbid, r.userid, r.query"
+
+/* After a failover, a reset or an eviction. A text near the limit of 4000 bytes may have been cut. */
+#define FROM_HISTORY \
+	"SELECT a.oid AS userid, d.oid AS dbid, max(h.query) FILTER (WHERE octet_length(convert_to(h.query, 'UTF8'))" \
+	" < 3990) AS query, max((h.blocks_hit + h.blocks_read) / greatest(h.calls, 1)) AS blocks," \
+	" max(h.temp_blocks) AS spilled FROM haops_internal.statement_costs('-infinity', 'infinity', false, true) AS h" \
+	" JOIN pg_database AS d ON d.datname = current_database() LEFT JOIN pg_roles AS a ON a.rolname = h.user" \
+	" WHERE h.queryid = $1 GROUP BY 1, 2"
+
+/* A role's own path for a database counts before its path for all, and both before the database's. */
+#define STATEMENTS \
+	"SELECT s.userid, s.dbid, a.rolname, d.datname, coalesce(p.path, '\"$user\", public'), s.query," \
+	" s.blocks, s.spilled FROM (%s) AS s" \
 	" LEFT JOIN pg_catalog.pg_roles AS a ON a.oid = s.userid" \
 	" LEFT JOIN pg_catalog.pg_database AS d ON d.oid = s.dbid" \
 	" LEFT JOIN LATERAL (SELECT pg_catalog.substr(l.line, 13) AS path" \
@@ -76,13 +89,41 @@ fill(HaStatement *statement, HeapTuple tuple, TupleDesc tupdesc, MemoryContext c
 	statement->spilled = value[7] == NULL || strcmp(value[7], "0") != 0;
 }
 
+/* Those of this database come first. */
+static SPITupleTable *
+read_from(const char *source, int64 queryid)
+{
+	Oid type = INT8OID;
+	Datum value = Int64GetDatum(queryid);
+
+	if (SPI_execute_with_args(psprintf(STATEMENTS, source, MyDatabaseId), 1, &type, &value, NULL, true, 0) !=
+		SPI_OK_SELECT)
+		elog(ERROR, "the statement could not be read");
+	return SPI_tuptable;
+}
+
+static SPITupleTable *
+find_statements(int64 queryid)
+{
+	SPITupleTable *counted = read_from(FROM_COUNTERS, queryid);
+	SPITupleTable *recorded;
+	bool isnull;
+
+	if (counted->numvals > 0 &&
+		DatumGetObjectId(SPI_getbinval(counted->vals[0], counted->tupdesc, 2, &isnull)) == MyDatabaseId)
+		return counted;
+	if (ha_catalog_is_outdated() || !has_privs_of_role(GetUserId(), ROLE_PG_READ_ALL_STATS))
+		return counted;
+	recorded = read_from(FROM_HISTORY, queryid);
+	return recorded->numvals > 0 ? recorded : counted;
+}
+
 HaStatement *
 ha_explain_read(int64 queryid, int *count)
 {
 	MemoryContext context = CurrentMemoryContext;
 	HaStatement *statements;
-	Oid type = INT8OID;
-	Datum value = Int64GetDatum(queryid);
+	SPITupleTable *rows;
 
 	ha_catalog_require_supported();
 	SPI_connect();
@@ -91,16 +132,15 @@ ha_explain_read(int64 queryid, int *count)
 				errmsg("pg_stat_statements is not installed in database \"%s\"", get_database_name(MyDatabaseId)),
 				errhint("Add it to shared_preload_libraries, restart the server, and run"
 						" CREATE EXTENSION pg_stat_statements."));
-	if (SPI_execute_with_args(psprintf(STATEMENTS, MyDatabaseId), 1, &type, &value, NULL, true, 0) != SPI_OK_SELECT)
-		elog(ERROR, "pg_stat_statements could not be read");
-	if (SPI_processed == 0)
+	rows = find_statements(queryid);
+	if (rows->numvals == 0)
 		ereport(ERROR, errcode(ERRCODE_UNDEFINED_OBJECT), errmsg("no statement has the queryid " INT64_FORMAT, queryid),
 				errhint("See haops_brief.slow_statements. The entry may have been evicted or reset. Statements of"
 						" other roles are visible to members of pg_read_all_stats."));
-	*count = (int) SPI_processed;
-	statements = MemoryContextAllocZero(context, sizeof(HaStatement) * SPI_processed);
+	*count = (int) rows->numvals;
+	statements = MemoryContextAllocZero(context, sizeof(HaStatement) * rows->numvals);
 	for (int i = 0; i < *count; i++)
-		fill(&statements[i], SPI_tuptable->vals[i], SPI_tuptable->tupdesc, context);
+		fill(&statements[i], rows->vals[i], rows->tupdesc, context);
 	SPI_finish();
 	return statements;
 }
