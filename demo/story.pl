@@ -374,6 +374,6 @@ printf("   http://127.0.0.1:%d/      its page; /metrics for Prometheus\n", $clus
 print "   $bin/psql -d '" . $cluster->conninfo($leader) . "'\n";
 my $as = $ENV{STARTED_BY} ? '' : "runuser -u $ENV{SERVER_USER} -- ";	# the program refuses root
 print "   $as$bin/pg_haops status --data $leader->{dir}\n";
-print "   $as$bin/pg_haops report --data $leader->{dir} --from 10min >report.html\n";
+print "   $as$bin/pg_haops report --data $leader->{dir} >report.html\n";
 print "   kill -9 \$(head -1 $leader->{dir}/postmaster.pid)      and look again\n";
 print "   $ENV{STOP}      ends it and removes it\n";

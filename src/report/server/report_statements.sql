@@ -9,9 +9,10 @@ SET search_path = pg_catalog, pg_temp
 SET standard_conforming_strings = on
 AS $$
 DECLARE
-	has_history boolean := EXISTS (SELECT FROM pg_settings WHERE name = 'pg_haops.state_directory');
-	has_counters boolean := with_counters AND EXISTS (SELECT FROM pg_extension WHERE extname = 'pg_stat_statements')
-		AND EXISTS (SELECT FROM pg_settings WHERE name = 'pg_stat_statements.max');
+	counts boolean := EXISTS (SELECT FROM pg_settings WHERE name = 'pg_stat_statements.max');
+	has_history boolean := counts AND EXISTS (SELECT FROM pg_settings WHERE name = 'pg_haops.state_directory');
+	has_counters boolean := counts AND with_counters
+		AND EXISTS (SELECT FROM pg_extension WHERE extname = 'pg_stat_statements');
 BEGIN
 	RETURN (WITH counter AS MATERIALIZED (TABLE haops.slow_statements),
 		cost AS (

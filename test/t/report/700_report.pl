@@ -59,7 +59,7 @@ $cluster->run_ok(qw(pg_haops config set ignore_checksum_failure=on --data), $clu
 is(join(' ', map { $_->{members} } grep { $_->{object} eq 'ignore_checksum_failure' }
 	@{ decode_json(report(qw(--format json)))->{findings} }), 'n1, n2, n3', 'what all have is one finding');
 $cluster->run_ok(qw(pg_haops config undo --data), $cluster->data('n2'));
-is(join(' ', sort map { $_->{name} } @{ $json->{not_checked} }), 'client_authentication unused_indexes',
+like(join(' ', sort map { $_->{name} } @{ $json->{not_checked} }), qr/^client_authentication( unused_indexes)?$/,
 	'what is not checked is said')
   or diag(explain($json->{not_checked}));
 

@@ -85,6 +85,8 @@ for my $release ([ first => '8d271808' ], [ second => 'eb54adda' ])
 	$db = database("${name}_used", "VERSION '1.0'");
 	$db->do('CREATE EXTENSION pg_stat_statements; CREATE TABLE t (i int UNIQUE); CREATE INDEX ON t (i)');
 	is_deeply([ grep { !$first || !/$update/ } errors($db) ], [], 'before, all works or names the update');
+	like($server->run_ok(qw(pg_haops report --data), $server->data('n1'), '--database', "${name}_used"), qr/t_i_idx/,
+		'and so does the report') if !$first;
 
 	# The old trigger needs the old library.
 	$db->do('ALTER TABLE haops.alert_rule DISABLE TRIGGER written') if $first;
