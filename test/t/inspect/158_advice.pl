@@ -85,7 +85,7 @@ sql('DROP TABLE jobs');
 sql($_) for 'CREATE TABLE sparse AS SELECT CASE WHEN i % 4 = 0 THEN repeat(md5(i::text), 14) END AS url
 	FROM generate_series(1, 40000) i', 'CREATE INDEX sparse_url ON sparse (url) WHERE url IS NOT NULL',
   'VACUUM ANALYZE sparse';
-my $check = sql(q{SELECT query FROM haops_internal.inspect_checks() WHERE "check" = 'index_bloat'}) =~ s/104857600/0/r;
+my $check = sql(q{SELECT query FROM haops_internal.inspect_checks() WHERE "check" = 'index_bloat'}) =~ s/> floor/> 0/r;
 is(sql("SELECT count(*) FROM ($check) f WHERE object ~ 'sparse'"), 0, 'a new partial index is not to be rebuilt');
 sql('DROP TABLE sparse');
 

@@ -32,10 +32,10 @@ sub found
 	my $query = sql("SELECT query FROM haops_internal.inspect_checks() WHERE \"check\" = '$check'");
 
 	$query =~ s/interval '[^']+'/interval '0'/g;
-	$query =~ s/> (?:2 \^ 30|104857600|450000000|500000000|10000000|125)\b/>= 0/g;
+	$query =~ s/> (?:450000000|500000000|10000000|125)\b/>= 0/g;
 	$query =~ s/TABLE haops_internal.table_left_alone/0/g;
 	$query =~ s/enough_to_judge AND by_wal_percent > 50/true/;
-	return sql("SET search_path = pg_catalog; SELECT $column
+	return sql("SET search_path = pg_catalog; SET pg_haops.min_bloat_size = 0; SELECT $column
 		FROM (SELECT haops_internal.format_message(to_jsonb(object)) AS object, fix, undo, severity,
 		haops_internal.format_message(to_jsonb(finding)) AS finding FROM ($query) AS f) f
 		WHERE object ~ '$object' LIMIT 1");
