@@ -11,6 +11,16 @@ my ($lines, $cluster, $backup) = HaSurface::collect();
 my %found = map { $_ => 1 } @$lines;
 my %listed = map { $_ => 1 } HaSurface::listed();
 
+# A function that only an older catalog has must stay in the library.
+my %in_catalog = map { /^symbol (\w+[(].*?[)])/ ? ($1 => 1) : () } @$lines;
+for my $line (keys %listed)
+{
+	my ($signature, $symbol) = $line =~ /^symbol ((\w+)[(].*?[)])/ or next;
+
+	$found{$line} = 1 if !$in_catalog{$signature} && defined $cluster->sql_or_error('n1',
+		"CREATE FUNCTION pg_temp.f() RETURNS void LANGUAGE c AS 'pg_haops', '$symbol'");
+}
+
 HaBackup::write_file("$ENV{TESTLOGDIR}/surface.txt", join '', map { "$_\n" } sort keys %found);
 is(join("\n", grep { !$found{$_} } sort keys %listed), '', 'no line has gone or changed');
 
