@@ -13,7 +13,8 @@ my ($STATEMENTS, $SESSIONS) = (500, 100);
 my %option = (databases => '10,100', seconds => 600, pairs => 30);
 GetOptions(\%option, 'databases=s', 'seconds=i', 'pairs=i') or exit 2;
 my @counts = split /,/, $option{databases};
-die "bench/history: each number of databases must divide $SESSIONS\n" if grep { !/^[1-9]\d*$/ || $SESSIONS % $_ } @counts;
+die "bench/history: each number of databases must divide $SESSIONS\n"
+  if grep { !/^[1-9]\d*$/ || $SESSIONS % $_ } @counts;
 my ($server, $dba, @connect);
 
 sub rounded { my ($number) = @_; return 0 + sprintf '%.3f', $number }

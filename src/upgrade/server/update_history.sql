@@ -5,7 +5,8 @@ LANGUAGE c STRICT AS 'MODULE_PATHNAME', 'ha_api_history_import';
 
 DO $$
 DECLARE
-	old pg_catalog.text := CASE WHEN EXISTS (TABLE haops_update.old_object) THEN 'haops_update' ELSE 'haops_internal' END;
+	old pg_catalog.text :=
+		CASE WHEN EXISTS (TABLE haops_update.old_object) THEN 'haops_update' ELSE 'haops_internal' END;
 	origin pg_catalog.text := (SELECT '1_0-' || oid FROM pg_database WHERE datname = current_database());
 	-- Since the primary has run this library, both have been recorded.
 	cutoff pg_catalog.timestamptz := (SELECT coalesce(to_timestamp(min(id) / 1000.0), 'infinity')

@@ -46,12 +46,14 @@ $cluster->until_ready('n1');
 $cluster->kill_postmaster('n1');
 my $leader = $cluster->until_writable;
 my $blocker = "SELECT member, database, target, blocker_application, blocker_query, mode, query,
-	lasted > '4 s' AND waits > 10 AND blocked > 5 FROM haops.lock_history WHERE lock_type = 'relation' AND query ~ 'i ='";
+	lasted > '4 s' AND waits > 10 AND blocked > 5 FROM haops.lock_history WHERE lock_type = 'relation'
+		AND query ~ 'i ='";
 my $expected = 'n1|shop|public.stock|migration|ALTER TABLE stock ADD j text DEFAULT ?;|AccessExclusiveLock|'
   . 'SELECT i FROM stock WHERE i = ?;|t';
 is($cluster->sql($leader, $blocker) =~ s/ ;/;/gr, $expected, 'the new leader knows who blocked whom');
 is($cluster->sql($leader, "SELECT wait_event_type, wait_event, database, application, member, query, seconds >= 50
-	FROM haops.session_history() LIMIT 1"), 'Lock|relation|shop|psql|n1|SELECT i FROM stock WHERE i = ?;|t', 'and the load');
+	FROM haops.session_history() LIMIT 1"), 'Lock|relation|shop|psql|n1|SELECT i FROM stock WHERE i = ?;|t',
+		'and the load');
 is($cluster->sql($leader, "SELECT s.database, s.query, s.load BETWEEN 5 AND 10 FROM haops.lock_history l,
 	haops.session_history(started_at, ended_at, 'Database') s WHERE l.query ~ 'i =' LIMIT 1"), 'shop||t', 'summed up');
 is($cluster->sql($leader, "SELECT count(*) FROM haops.alert_history WHERE rule ~ 'lock|slow'"), 1, 'it was one alert');

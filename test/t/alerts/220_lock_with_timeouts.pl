@@ -47,7 +47,8 @@ for my $lock ('LOCK v', 'DELETE FROM v')
 	ok( $cluster->until_true(
 			sub { $holder->do('SELECT'); $story->sql("SELECT count(*) FROM haops.alerts WHERE severity = 'critical'") },
 			'it grows', 40), "very short waits count, too, behind short statements: $lock");
-	is($story->sql("SELECT fired_at - starts_at BETWEEN '5 s' AND '11 s' FROM haops.alerts"), 't', 'from when they were first seen');
+	is($story->sql("SELECT fired_at - starts_at BETWEEN '5 s' AND '11 s' FROM haops.alerts"), 't',
+		'from when they were first seen');
 	kill 'TERM', @hasty;
 	ok($story->until_sql("SELECT count(*) FROM haops.alerts WHERE state = 'unknown'", 'they have given up'),
 		'that nobody waits does not end it');
@@ -109,7 +110,8 @@ $story->sql($_) for "BEGIN; INSERT INTO v SELECT; PREPARE TRANSACTION '$gid'",
   "UPDATE haops.alert_rule SET threshold = 1 WHERE name = 'lock_wait'";
 $holder->begin('BEGIN; LOCK v IN SHARE MODE');
 $story->until_taken('feishu:ops', qr/gid 4242/);
-is($story->sql('SELECT count(*) FROM haops_internal.blockings() WHERE pid = 0'), 1, 'a prepared holder is known to hold on, too');
+is($story->sql('SELECT count(*) FROM haops_internal.blockings() WHERE pid = 0'), 1,
+	'a prepared holder is known to hold on, too');
 $story->sql("ROLLBACK PREPARED '$gid'");
 $holder->finish;
 done_testing();

@@ -23,7 +23,8 @@ sub samples { return sql('SELECT count(*) FROM haops.cache_hit') }
 sql('CREATE DATABASE without');
 sql('CREATE EXTENSION pg_haops');
 # Where it found no extension, the monitor looks again after a minute.
-$server->until_true(sub { samples() >= 2 && run_of('postgres', 'health') eq 'done' }, 'samples are taken, again and again', 120);
+$server->until_true(sub { samples() >= 2 && run_of('postgres', 'health') eq 'done' },
+	'samples are taken, again and again', 120);
 is(run_of('postgres', 'statements'), 'done', 'a sample, and that it was taken');
 $server->until_true(sub { run_of('without', 'health') ne '' }, 'the other database is looked at');
 is(run_of('without', 'health'), 'no extension', 'a database without the extension: said');
