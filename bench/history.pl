@@ -144,10 +144,10 @@ for my $databases (@counts)
 	$server->run_ok(qw(pgbench -i -s 2), @connect, 'postgres');
 	my @clients = start_sessions($databases);
 
-	$server->pass_time(90);    # the first look at each database
-	my $cpu = cpu_seconds();
-	$server->pass_time($option{seconds});
-	$result{cpu_percent_of_core} = rounded(100 * (cpu_seconds() - $cpu) / $option{seconds});
+	$server->pass_time(30) for 1 .. 3;    # the first look at each database
+	my ($cpu, $began) = (cpu_seconds(), time);
+	$server->pass_time(1) while time < $began + $option{seconds};
+	$result{cpu_percent_of_core} = rounded(100 * (cpu_seconds() - $cpu) / (time - $began));
 	@result{qw(sessions statements)} = map { 0 + $_ } split /\|/, $dba->do("SELECT sum(load), count(DISTINCT queryid)
 		FROM haops.session_history(now() - interval '$option{seconds} s', now())");
 	$result{throughput_ratio_quartiles} = throughput_ratios();

@@ -126,13 +126,22 @@ ha_activity_block_header(const void *data, HaActivityBlock *block)
 		block->from_ms > 0 && block->from_ms < block->to_ms && block->to_ms < HA_ACTIVITY_TIME_MAX;
 }
 
+/* A torn block may seem to end within the next one, which has the same size. */
+static bool
+is_complete(const HaActivityBlock *block, size_t room)
+{
+	if (block->size > room || u32_at(block->data + block->size - HA_ACTIVITY_TRAILER_BYTES) != block->size)
+		return false;
+	return room - block->size < sizeof(uint32_t) || u32_at(block->data + block->size) == MAGIC ||
+		ha_activity_block_is_intact(block);
+}
+
 bool
 ha_activity_block_next(const void *data, size_t size, size_t *offset, HaActivityBlock *block)
 {
 	for (; *offset + HA_ACTIVITY_HEADER_BYTES < size; ++*offset)
 	{
-		if (ha_activity_block_header((const uint8_t *) data + *offset, block) && block->size <= size - *offset &&
-			u32_at(block->data + block->size - HA_ACTIVITY_TRAILER_BYTES) == block->size)
+		if (ha_activity_block_header((const uint8_t *) data + *offset, block) && is_complete(block, size - *offset))
 		{
 			*offset += block->size;
 			return true;

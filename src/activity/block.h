@@ -45,7 +45,7 @@ extern void *ha_activity_block_encode(HaActivityTable *table, HaActivityBlock *b
 /* Reads HA_ACTIVITY_HEADER_BYTES. */
 extern bool ha_activity_block_header(const void *data, HaActivityBlock *block);
 
-/* Finds the next block from *offset on, past anything that is none. Does not check the sum. */
+/* Finds the next block from *offset on, past anything that is none. Its sum may be wrong. */
 extern bool ha_activity_block_next(const void *data, size_t size, size_t *offset, HaActivityBlock *block);
 
 extern bool ha_activity_block_is_intact(const HaActivityBlock *block);

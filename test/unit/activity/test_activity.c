@@ -107,7 +107,7 @@ damage_costs_only_its_block(void **state)
 	(void) state;
 	receive(0, 2, 1);
 	data = ha_activity_segment_read(directory.text, &segment, &size);
-	for (size_t at = 0; at < size; at += 5)
+	for (size_t at = 0; at < size; at++)
 	{
 		data[at] ^= 0x10;
 		assert_true(ha_files_write(path.text, data, size, 0600));
