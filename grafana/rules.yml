@@ -5,7 +5,9 @@ groups:
     rules:
       - alert: HaopsNoLeader
         # Also when no node answers any more.
-        expr: (sum by (job) (haops_leader) or 0 * count by (job) (max_over_time(haops_up[1h]))) == 0
+        expr: >-
+          (sum by (job) (haops_leader) or 0 * count by (job) (max_over_time(haops_up[1h]))) == 0
+          unless min by (job) (last_over_time(haops_standalone[1h])) == 1
         for: 30s
         labels: {severity: critical}
         annotations: {summary: 'No node of {{ $labels.job }} that answers takes writes'}

@@ -180,8 +180,8 @@ of_member(const HaPage *page, const HaClusterVerdict *verdict, const HaDiagnosis
 	return object;
 }
 
-json_t *
-ha_page_now(const HaPage *page, const char *cluster, int64_t wall_us, bool trusted)
+static json_t *
+of_cluster(const HaPage *page, const char *cluster, int64_t wall_us)
 {
 	static HaDiagnosis diagnosis[HA_LANGUAGE_COUNT];
 	const HaStatus current = ha_page_status(page);
@@ -203,6 +203,15 @@ ha_page_now(const HaPage *page, const char *cluster, int64_t wall_us, bool trust
 					"changes", ha_page_changes(page));
 	json_object_set_new(now, "problems", of_problems(diagnosis));
 	json_object_set_new(now, "names_zh", ha_page_former_names(page));
+	return now;
+}
+
+json_t *
+ha_page_now(const HaPage *page, const char *cluster, int64_t wall_us, bool trusted)
+{
+	json_t *now = page->snapshot.standalone ? ha_page_standalone(page, cluster, wall_us) :
+											  of_cluster(page, cluster, wall_us);
+
 	ha_page_add_samples(page, trusted, now);
 	return now;
 }

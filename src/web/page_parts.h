@@ -1,5 +1,5 @@
 /*
- * page_parts.h: what the parts of the page's documents share (page.c, page_past.c, page_samples.c); for nobody else.
+ * page_parts.h: what the parts of the page's documents share (page*.c); for nobody else.
  */
 #ifndef HA_WEB_PAGE_PARTS_H
 #define HA_WEB_PAGE_PARTS_H
@@ -40,6 +40,7 @@ extern HaStatus ha_page_status(const HaPage *page);
 extern HaClusterVerdict ha_page_verdict(const HaPage *page);
 
 extern uint32_t ha_page_alerts(const HaPage *page, const char *severity);
+extern bool ha_page_alerts_unknown(const HaPage *page);
 
 /* Negative = not known. A `member` of NULL: the greatest. */
 extern double ha_page_lag_ms(const HaPage *page, const char *member);
@@ -49,6 +50,10 @@ extern json_t *ha_page_disk(const HaPage *page);
 
 /* Sets alerts, load, locks, statements and ends. */
 extern void ha_page_add_samples(const HaPage *page, bool trusted, json_t *now);
+
+/* ---- page_standalone.c ---- */
+
+extern json_t *ha_page_standalone(const HaPage *page, const char *cluster, int64_t wall_us);
 
 /* ---- page_past.c ---- */
 

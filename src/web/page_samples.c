@@ -73,8 +73,8 @@ ha_page_alerts(const HaPage *page, const char *severity)
 }
 
 /* The first sample after a start may take a moment. A standby reads the alerts as far as it has replayed. */
-static bool
-alerts_unknown(const HaPage *page)
+bool
+ha_page_alerts_unknown(const HaPage *page)
 {
 	const HaSheet *sheet = &page->sheet[HA_SAMPLE_ALERTS];
 	const char *own = ha_members_name(&page->snapshot.status, page->snapshot.status.id);
@@ -100,7 +100,8 @@ ha_page_verdict(const HaPage *page)
 {
 	HaStatus status = ha_page_status(page);
 	HaVerdictFacts facts = {page->led_us != 0 && page->snapshot.now_us - page->led_us < FAILOVER_US,
-							ha_page_alerts(page, "critical") + ha_page_alerts(page, "warning"), alerts_unknown(page)};
+							ha_page_alerts(page, "critical") + ha_page_alerts(page, "warning"),
+							ha_page_alerts_unknown(page)};
 
 	return ha_verdict(&status, facts);
 }

@@ -119,8 +119,9 @@ document(Web *web, const char *path)
 }
 
 static void
-tell(Web *web, const char *path, HaHttpAnswer *answer)
+tell(Web *web, const char *path, unsigned part, HaHttpAnswer *answer)
 {
+	const HaSnapshot *snapshot = &web->page.snapshot;
 	const char *file = ha_page_file(path, &answer->type);
 
 	if (file != NULL)
@@ -130,7 +131,11 @@ tell(Web *web, const char *path, HaHttpAnswer *answer)
 	}
 	else if (strcmp(path, "/metrics") == 0)
 		tell_metrics(web, answer);
-	else if (!ha_snapshot_is_fresh(&web->page.snapshot) || !web->page.snapshot.status.has_config)
+	else if (snapshot->standalone && part == HA_WEB_CLUSTER)
+		say(answer, 503, "this server is in no cluster");
+	else if (snapshot->standalone && !ha_snapshot_is_fresh(snapshot))
+		say(answer, 503, "the sender worker of this server does not run");
+	else if (!ha_snapshot_is_fresh(snapshot) || !(snapshot->status.has_config || snapshot->standalone))
 		say(answer, 503, "the ha worker of this member does not run");
 	else
 		say_json(answer, 200, document(web, path));
@@ -173,7 +178,7 @@ answer_request(void *self, const HaHttpRequest *request, HaHttpAnswer *answer)
 	else if (part == HA_WEB_HEALTH)
 		say_json(answer, health == HA_HEALTH_YES ? 200 : 503, ha_web_json_health(snapshot));
 	else if (lets_in(web, request, answer))
-		tell(web, request->path, answer);
+		tell(web, request->path, part, answer);
 }
 
 /* ---- Files ---- */

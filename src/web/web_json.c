@@ -13,7 +13,7 @@ ha_web_json_health(const HaSnapshot *snapshot)
 	bool leads = ha_snapshot_leads(snapshot);
 	const char *state = !leads && !ha_snapshot_is_fresh(snapshot) ? "unknown" :
 		leads || pg->state == HA_PG_STANDBY						  ? "running" :
-		pg->state == HA_PG_PRIMARY								  ? "fenced" :
+		pg->state == HA_PG_PRIMARY								  ? (snapshot->standalone ? "running" : "fenced") :
 																	"starting";
 
 	return json_pack("{ss ss sI}", "state", state, "role", leads || pg->state == HA_PG_PRIMARY ? "primary" : "replica",

@@ -88,6 +88,8 @@ static void
 before_recovery(void)
 {
 	ha_preflight_before_recovery();
+	if (!ha_preflight_member && !IsUnderPostmaster)
+		ha_web_board_begin();
 	if (ha_preflight_member && !IsUnderPostmaster)
 	{
 		ha_event_spool_restore();

@@ -304,7 +304,8 @@ write_detail(char *detail, size_t size, const HaClusterEvent *event, HaLanguage 
 	if (record->code == HA_EV_NOT_READY)
 		ha_text_add(&text, ha_readiness_text((HaReadiness) record->detail, language));
 	else if (event->kind == HA_CLUSTER_EVENT_UNREADY || event->kind >= HA_CLUSTER_EVENT_TROUBLE ||
-			 event->kind == HA_CLUSTER_EVENT_MUST_CLONE || event->kind == HA_CLUSTER_EVENT_DISCARDED)
+			 event->kind == HA_CLUSTER_EVENT_MUST_CLONE || event->kind == HA_CLUSTER_EVENT_DISCARDED ||
+			 (record->kind == HA_EVENT_KIND_MEMBER && ha_event_type(record->code)->title[0] != NULL))
 		ha_text_add_foreign(&text, message.text, strlen(message.text));
 }
 

@@ -156,7 +156,9 @@ is_silenced(const HaOutboxSilences *all, HaEventLog log, const HaClusterEvent *e
 {
 	static const char *const severities[] = {"info", "warning", "critical"};
 	bool of_all = ha_cluster_event_concerns_all(event);
-	const char *node = of_all ? NULL : ha_members_name(status, ha_cluster_event_about(event));
+	const char *node = of_all ? NULL :
+		status->has_config	  ? ha_members_name(status, ha_cluster_event_about(event)) :
+								event->name;
 	int64_t at_us = is_present(event, status) || ha_cluster_event_stays(log, event) ? wall_us :
 																					  event->record->key.wall_us;
 
@@ -262,6 +264,17 @@ is_drilled(HaEventLog log, const HaClusterEvent *event, const HaStatus *status)
 	return false;
 }
 
+/* Without a cluster the record has the name (status/pure/streams.h). Long names tend to differ at their end. */
+static void
+name_stream(HaClusterEvent *event)
+{
+	HaEventText name = ha_event_arg(event->record, 1);
+	size_t bytes = strlen(name.text) + 1;
+	size_t kept = bytes < sizeof(event->name) ? bytes : sizeof(event->name);
+
+	memcpy(event->name, name.text + bytes - kept, kept);
+}
+
 /* The event of a record, with what the status and the channel's marks add to it. */
 static bool
 describe(HaEventLog log, uint32_t index, const HaStatus *status, HaClusterEvent *event)
@@ -281,6 +294,8 @@ describe(HaEventLog log, uint32_t index, const HaStatus *status, HaClusterEvent 
 	if (event->kind == HA_CLUSTER_EVENT_LEFT) /* its number may be another one's by now */
 		name = event->ended_count > 0 ? event->ended[0].name : NULL;
 	snprintf(event->name, sizeof(event->name), "%s", name != NULL ? name : "");
+	if (!status->has_config && event->record->kind == HA_EVENT_KIND_MEMBER)
+		name_stream(event);
 	event->drilled = event->kind == HA_CLUSTER_EVENT_FAILOVER && is_drilled(log, event, status);
 	event->stalls = event->kind == HA_CLUSTER_EVENT_DOWN && is_missed(status, event->record->member);
 	event->severity = event->stalls ? HA_SEVERITY_CRITICAL : event->severity;

@@ -12,6 +12,7 @@
 
 int ha_guc_language = HA_LANGUAGE_EN;
 char *ha_guc_channel_directory = NULL;
+int ha_guc_monitor_stream_timeout_s = 30;
 
 static const struct config_enum_entry languages[] = {{"en", HA_LANGUAGE_EN, false},
 													 {"zh", HA_LANGUAGE_ZH, false},
@@ -54,6 +55,10 @@ ha_guc_sender_define(void)
 							   "Directory with a file <name>.conf for each notification channel.",
 							   "Files of mode 0600. By default, the folder channels in the state directory.",
 							   &ha_guc_channel_directory, "", PGC_SIGHUP, flags, check_directory, NULL, NULL);
+	DefineCustomIntVariable("pg_haops.monitor_stream_timeout",
+							"Time after which a disconnected standby or upstream is reported as lost.",
+							"Applies to servers without a cluster.", &ha_guc_monitor_stream_timeout_s, 30, 2, 43200,
+							PGC_SIGHUP, GUC_UNIT_S, NULL, NULL, NULL);
 	DefineCustomStringVariable("pg_haops.shown_channels", "Shows the channels to the other members.", NULL, &unused, "",
 							   PGC_INTERNAL, GUC_NO_SHOW_ALL | GUC_NOT_IN_SAMPLE | GUC_DISALLOW_IN_FILE, NULL, NULL,
 							   show_channels);

@@ -9,6 +9,8 @@
 extern int ha_guc_language;				 /* pg_haops.language, a HaLanguage */
 extern char *ha_guc_channel_directory;	 /* pg_haops.channel_directory; empty: channels in the state directory */
 
+extern int ha_guc_monitor_stream_timeout_s;
+
 /* Defines them all; called once, in _PG_init, while the library is being preloaded. */
 extern void ha_guc_sender_define(void);
 

@@ -19,6 +19,7 @@
 #include "postmaster/interrupt.h"
 #include "cluster/server/hooks.h"
 #include "notify/server/sender.h"
+#include "notify/server/standalone.h"
 #include "runtime/server/shmem.h"
 #include "web/server/web.h"
 #include "storage/ipc.h"
@@ -58,29 +59,6 @@ cluster_text(void)
 	return cluster_name[0] != '\0' ? cluster_name : host;
 }
 
-/* Without a cluster there is no ha worker to keep what the other workers say. This one does, in its memory only. */
-static int
-turn_alone(HaNow now)
-{
-	static uint64 number = 0;
-	HaEventRecord record;
-
-	status.id = 1;
-	status.role = HA_ROLE_LEADER;
-	status.gate.open = true; /* nobody else sends */
-	status.lease_left_us = 1;
-	while (ha_shmem_hear(&record))
-	{
-		record.key = (HaEventKey){status.id, (uint64) MyStartTime, ++number, ha_clock_wall_us()};
-		if (events.count == HA_EVENTS_KEPT)
-			memmove(events.record, events.record + 1, --events.count * sizeof(record));
-		events.record[events.count++] = record;
-		if (record.severity != HA_SEVERITY_INFO)
-			ereport(WARNING, errmsg("pg_haops: %s", ha_event_message(&record, HA_LANGUAGE_EN).text));
-	}
-	return ha_sender_serve(&status, (HaEventLog){.count = events.count, .record = events.record}, cluster_text(), now);
-}
-
 /* One turn; returns the milliseconds until the next one at the latest. */
 static int
 turn(void)
@@ -92,11 +70,14 @@ turn(void)
 	int wait_ms = REST_MS;
 	int next_ms;
 
-	if (!ha_preflight_member)
-		return turn_alone(now);
 	next_ms = ha_web_serve(now);
 	if (next_ms >= 0)
 		wait_ms = Min(wait_ms, next_ms);
+	if (!ha_preflight_member)
+	{
+		next_ms = ha_standalone_turn(cluster_text(), now);
+		return Min(wait_ms, next_ms);
+	}
 	if (!ha_shmem_status(&status))
 		return wait_ms;
 	if (changes != changes_seen && ha_shmem_events(&events))

@@ -303,6 +303,28 @@
 	  .title = {"the failover drill has failed", "容灾演练失败"}) \
 	X(DRILL_PASSED, HA_EVENT_KIND_FAILOVER_DRILL, INFO, \
 	  "$1 of $2; $3 took over, no writes for #4 ms, #5 commits lost%6", \
-	  "对 %2 注入 %1 故障；%3 已接管，中断写入 %4 毫秒，丢失 %5 个提交%6")
+	  "对 %2 注入 %1 故障；%3 已接管，中断写入 %4 毫秒，丢失 %5 个提交%6") \
+	X(STANDBY_SEEN, HA_EVENT_KIND_SERVER, INFO, "standby $1 streams from $2", "备库 %1 正在从 %2 接收 WAL") \
+	X(STANDBY_RELEASED, HA_EVENT_KIND_SERVER, INFO, "standby $1 is not expected, as $2 was demoted", \
+	  "%2 已降为备库，不再等待备库 %1") \
+	X(STANDBY_LOST, HA_EVENT_KIND_MEMBER, WARNING, "standby $1 has not streamed from $2 for #3 s", \
+	  "备库 %1 已有 %3 秒未从 %2 接收 WAL", .title = {"standby %m is lost", "备库 %m 已失联"}, \
+	  .advice = {"It has failed, was stopped or promoted, or is cut off. Check its log.", \
+				 "它可能故障、被停止、被提升或网络中断。请检查其日志。"}) \
+	X(STANDBY_BACK, HA_EVENT_KIND_MEMBER, INFO, "standby $1 has reconnected to $2", "备库 %1 已重新连接到 %2", \
+	  .title = {"standby %m is back", "备库 %m 已恢复"}, .advice = {"It is streaming.", "它正在接收 WAL。"}) \
+	X(STANDBY_FORGOTTEN, HA_EVENT_KIND_MEMBER, INFO, "standby $1 is no longer watched by $2", "%2 不再监控备库 %1", \
+	  .title = {"standby %m is no longer watched", "不再监控备库 %m"}, \
+	  .advice = {"It has not come back. A day has passed, or this server was demoted.", \
+				 "它没有恢复：已失联一天，或本服务器已降为备库。"}) \
+	X(UPSTREAM_LOST, HA_EVENT_KIND_MEMBER, CRITICAL, "server $1 has not streamed from $2 for #3 s", \
+	  "服务器 %1 已有 %3 秒未从 %2 接收 WAL", .title = {"%m has lost its upstream", "%m 与上游失联"}, \
+	  .advice = {"The primary may be down, and queries here return stale data. Check both servers' logs.", \
+				 "主库可能已宕机，此备库的查询看到的是旧数据。请检查两台服务器的日志。"}) \
+	X(UPSTREAM_BACK, HA_EVENT_KIND_MEMBER, INFO, "server $1 has reconnected to $2", "服务器 %1 已重新连接到 %2", \
+	  .title = {"%m receives WAL again", "%m 已恢复接收 WAL"}, .advice = {"Its upstream is back.", "上游已恢复。"}) \
+	X(UPSTREAM_UNNEEDED, HA_EVENT_KIND_MEMBER, INFO, "server $1 is no longer a streaming standby", \
+	  "服务器 %1 不再是流复制备库", .title = {"%m no longer needs an upstream", "%m 不再需要上游"}, \
+	  .advice = {"It was promoted, or primary_conninfo was removed.", "它已提升为主库，或 primary_conninfo 已移除。"})
 
 #endif

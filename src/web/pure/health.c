@@ -91,6 +91,10 @@ what_it_is(const HaSnapshot *snapshot, int64_t limit_bytes)
 		return is;
 	is |= ALIVE | (status->pg.state == HA_PG_STANDBY || status->pg.state == HA_PG_PRIMARY ? RUNS : 0);
 
+	/* A former member or a copy may still be in a load balancer's list. */
+	if (snapshot->standalone)
+		return is;
+
 	/* One that must be rewound shows rows that are lost. */
 	if (status->pg.state != HA_PG_STANDBY || status->role == HA_ROLE_REJOINING || status->role == HA_ROLE_HELD ||
 		snapshot->no_readers || (limit_bytes >= 0 && (lag_bytes < 0 || lag_bytes > limit_bytes)))

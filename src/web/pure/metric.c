@@ -15,15 +15,22 @@
 /* When a metric has samples. */
 typedef enum Source
 {
-	FENCE,	/* always */
+	ALWAYS,
+	SERVER,		/* while haops_up is 1 */
+	STANDALONE, /* the same, without a cluster */
+	FENCE,		/* in a cluster */
 	WORKER, /* while the ha worker turns */
 	MEMBER	/* the same, one for each member, while a leader is heard */
 } Source;
 
 /* name, type, source, value by `snapshot`, `status` and a member's `row`, help */
 #define METRICS(X) \
-	X(up, gauge, FENCE, ha_snapshot_is_fresh(snapshot), "1 while this member's ha worker runs.") \
-	X(snapshot_age_seconds, gauge, FENCE, \
+	X(up, gauge, ALWAYS, ha_snapshot_is_fresh(snapshot), \
+	  "1 while this member's ha worker runs; without a cluster, the sender.") \
+	X(standalone, gauge, ALWAYS, snapshot->standalone, "1 on a server without a cluster.") \
+	X(streams_lost, gauge, STANDALONE, ha_set_count(ha_streams_lost(&snapshot->streams)), \
+	  "Standbys and upstreams that are lost.") \
+	X(snapshot_age_seconds, gauge, ALWAYS, \
 	  snapshot->taken_us != 0 ? (snapshot->now_us - snapshot->taken_us) / US_PER_S : UNKNOWN, \
 	  "Time since the ha worker last reported its state.") \
 	X(leader, gauge, FENCE, ha_snapshot_leads(snapshot), "1 while this server leads, and has the lease.") \
@@ -32,14 +39,16 @@ typedef enum Source
 	X(lease_seconds, gauge, FENCE, lease_s(snapshot), "What is left of this server's lease; +Inf under a pause.") \
 	X(term, gauge, WORKER, status->term, "The newest term that this member knows.") \
 	X(has_leader, gauge, WORKER, has_leader(snapshot), "1 while this member holds the lease, or hears a leader.") \
-	X(in_recovery, gauge, WORKER, status->pg.state != HA_PG_PRIMARY, "1 while this server is a standby.") \
-	X(timeline, gauge, WORKER, status->pg.tli, "The timeline that this server writes or replays.") \
+	X(in_recovery, gauge, SERVER, status->pg.state != HA_PG_PRIMARY, "1 while this server is a standby.") \
+	X(timeline, gauge, SERVER, status->pg.tli, "The timeline that this server writes or replays.") \
 	X(paused, gauge, WORKER, status->config.paused, "1 while automatic failover is paused.") \
 	X(failover_ready, gauge, WORKER, \
 	  ha_snapshot_leads(snapshot) ? ha_readiness(status, NULL) == HA_READINESS_READY : UNKNOWN, \
 	  "1 if a failure of the leader would fail over. On the leader only.") \
-	X(well, gauge, WORKER, ha_verdict_is_well(ha_verdict(status, (HaVerdictFacts){0}).code), \
-	  "1 while the verdict on the cluster is well or single.") \
+	X(well, gauge, SERVER, \
+	  snapshot->standalone ? ha_streams_lost(&snapshot->streams) == 0 : \
+							 ha_verdict_is_well(ha_verdict(status, (HaVerdictFacts){0}).code), \
+	  "1 while the verdict on the cluster is well or single; without a cluster, while no stream is lost.") \
 	X(sync_standbys, gauge, WORKER, status->config.rule.sync ? status->config.rule.k : 0, \
 	  "For how many standbys a commit waits.") \
 	X(sync_standbys_wanted, gauge, WORKER, status->config.k_wanted, \
@@ -119,11 +128,16 @@ ha_metric_write(const HaSnapshot *snapshot, HaText *text)
 {
 	const HaStatus *status = &snapshot->status;
 	bool fresh = ha_snapshot_is_fresh(snapshot);
+	const bool present[MEMBER + 1] = {[ALWAYS] = true,
+									  [SERVER] = fresh,
+									  [STANDALONE] = fresh && snapshot->standalone,
+									  [FENCE] = !snapshot->standalone,
+									  [WORKER] = fresh && !snapshot->standalone};
 
 	for (const Metric *metric = metrics; metric < metrics + sizeof(metrics) / sizeof(metrics[0]); metric++)
 	{
 		ha_text_format(text, "# HELP %s %s\n# TYPE %s %s\n", metric->name, metric->help, metric->name, metric->type);
-		if (metric->source == FENCE || (metric->source == WORKER && fresh))
+		if (present[metric->source])
 			write_sample(metric, snapshot, NULL, text);
 		if (metric->source != MEMBER || !fresh || !has_leader(snapshot))
 			continue;
@@ -139,7 +153,12 @@ ha_metric_write(const HaSnapshot *snapshot, HaText *text)
 void
 ha_metric_describe(HaText *text)
 {
-	static const char *const when[] = {"always", "while `haops_up` is 1", "for each `member`, while a leader is heard"};
+	static const char *const when[] = {"always",
+									   "while `haops_up` is 1",
+									   "without a cluster",
+									   "in a cluster",
+									   "in a cluster, while `haops_up` is 1",
+									   "for each `member`, while a leader is heard"};
 
 	ha_text_add(text,
 				"# Metrics\n\nWhat `/metrics` gives ([monitoring](monitoring.md)). What is not known has no sample.\n"

@@ -5,6 +5,7 @@
 #define HA_WEB_PURE_SNAPSHOT_H
 
 #include "peer/pure/status.h"
+#include "status/pure/streams.h"
 
 typedef struct HaSnapshot
 {
@@ -14,6 +15,10 @@ typedef struct HaSnapshot
 	uint64_t unacknowledged; /* commits that were written, and not acknowledged */
 	bool no_readers;		 /* a standby that lets nobody in, as before hot standby has begun */
 	HaUs taken_us;			 /* BOOTTIME */
+
+	/* Without a cluster the sender worker writes these, `taken_us` and `status.pg`. */
+	bool standalone;
+	HaStreams streams;
 
 	/* Of this moment. */
 	HaUs now_us;		 /* BOOTTIME */
@@ -31,8 +36,9 @@ ha_snapshot_leads(const HaSnapshot *snapshot)
 static inline bool
 ha_snapshot_is_fresh(const HaSnapshot *snapshot)
 {
-	return snapshot->taken_us != 0 &&
-		snapshot->now_us - snapshot->taken_us <= (1000 + snapshot->status.election_timeout_ms) * HA_US_PER_MS;
+	uint32_t slack_ms = snapshot->standalone ? 10000 : snapshot->status.election_timeout_ms;
+
+	return snapshot->taken_us != 0 && snapshot->now_us - snapshot->taken_us <= (1000 + slack_ms) * HA_US_PER_MS;
 }
 
 #endif

@@ -12,6 +12,7 @@
 #include "common/secret.h"
 #include "status/pure/members.h"
 #include "runtime/server/guc.h"
+#include "runtime/server/guc_monitor.h"
 #include "runtime/server/shmem.h"
 #include "web/server/shmem.h"
 #include "web/server/web_board.h"
@@ -56,7 +57,9 @@ ha_web_define(void)
 static void
 read_settings(HaWebSettings *settings)
 {
-	const HaWebTexts texts = {address, parts, cert_file, key_file, password_file, cluster_name};
+	/* A restored copy of a member has the monitor off, and must not take its origin's port. */
+	const HaWebTexts texts =
+		{ha_preflight_member || ha_guc_monitor ? address : "", parts, cert_file, key_file, password_file, cluster_name};
 
 	ha_web_settings_read(&texts, DataDir, settings);
 }
@@ -173,7 +176,8 @@ ha_web_serve(HaNow now)
 	}
 	serves = in_force.port != 0 && helper.input >= 0;
 	ended = serves && ha_helper_serve(&helper, now);
-	judge(ended && helper.child.exit_code == 1 && (in_force.parts & HA_WEB_HEALTH) ? helper.error : NULL, now);
+	if (ha_preflight_member)
+		judge(ended && helper.child.exit_code == 1 && (in_force.parts & HA_WEB_HEALTH) ? helper.error : NULL, now);
 	if (!serves)
 		return -1;
 	if (ended && (strcmp(said, helper.error) != 0 || now.mono_us >= again_us))

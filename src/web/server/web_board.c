@@ -5,6 +5,7 @@
 
 #include "web/server/web_board.h"
 
+#include "access/xlog.h"
 #include "access/xlogrecovery.h"
 #include "common/clock.h"
 #include "fence/server/shmem.h"
@@ -43,6 +44,22 @@ ha_web_board_status(const HaStatus *status)
 	snapshot.taken_us = ha_clock_boot_us();
 	snapshot.no_readers = status->pg.state == HA_PG_STANDBY &&
 		(!HotStandbyActive() || (uint64) snapshot.taken_us < pg_atomic_read_u64(&ha_fence_shmem->no_readers_until_us));
+	ha_board_put_snapshot(board, &snapshot);
+}
+
+void
+ha_web_board_streams(const HaStreams *streams, bool starting)
+{
+	static HaSnapshot snapshot = {.standalone = true};
+	TimeLineID timeline;
+
+	if (board == NULL)
+		return;
+	(void) (streams->standby ? GetXLogReplayRecPtr(&timeline) : GetFlushRecPtr(&timeline));
+	snapshot.streams = *streams;
+	snapshot.status.pg.state = starting ? HA_PG_NONE : streams->standby ? HA_PG_STANDBY : HA_PG_PRIMARY;
+	snapshot.status.pg.tli = timeline;
+	snapshot.taken_us = ha_clock_boot_us();
 	ha_board_put_snapshot(board, &snapshot);
 }
 

@@ -6,13 +6,16 @@
 
 #include "web/board.h"
 
-/* In the postmaster of a member, each time that shared memory has been set up. */
+/* In the postmaster, each time that shared memory has been set up. */
 extern void ha_web_board_begin(void);
 
 /* Of the ha worker. */
 extern void ha_web_board_lease(HaUs until_us);
 extern void ha_web_board_status(const HaStatus *status);
 extern void ha_web_board_events(const HaEventList *events);
+
+/* Of the sender worker without a cluster, which also writes the events. */
+extern void ha_web_board_streams(const HaStreams *streams, bool starting);
 
 /* Of the sampler. */
 extern void ha_web_board_sheet(HaSampleId id, const HaSheet *sheet);

@@ -1,0 +1,97 @@
+# Plain streaming replication, as under repmgr or Patroni: the page, the metrics, and cards about lost servers.
+use strict;
+use warnings;
+use HaAlerts;
+use HaWeb;
+use JSON::PP;
+use Test::More;
+
+my $story = HaAlerts->new(alone => 1, class => 'HaWeb', channels => { webhook => 'webhook' },
+	options => "shared_preload_libraries = 'pg_haops'\nwal_retrieve_retry_interval = 200ms\n");
+my $cluster = $story->cluster;
+
+sub until_page
+{
+	my ($name, $expected) = @_;
+
+	return $cluster->until_true(sub {
+		my $now = eval { decode_json($cluster->ask($name, '/now.json')->{content}) } or return 0;
+		return join(' ', $now->{verdict}{code}, map { $_->{state} } @{ $now->{members} }) eq $expected;
+	}, "the page of $name says: $expected");
+}
+
+sub cards { my @cards = $story->receiver->taken('webhook'); return scalar @cards }
+
+sub until_card
+{
+	my ($pattern, $count) = @_;
+
+	return $cluster->until_true(
+		sub { (grep { $_->{body} =~ $pattern } $story->receiver->taken('webhook'))[ ($count // 1) - 1 ] },
+		"a card: $pattern");
+}
+
+sub set_timeout
+{
+	my ($name, $seconds) = @_;
+
+	return $cluster->set($name, "pg_haops.monitor_stream_timeout = $seconds");
+}
+
+$cluster->set('n1', "pg_haops.web_address = '" . $cluster->web('n1') . "'");
+ok(until_page('n1', 'standalone primary'), 'a single server has a page');
+ok($cluster->until_true(sub { $cluster->metric('n1', 'pg_up') }, 'samples'), 'and metrics');
+is(join(' ', map { $cluster->metric('n1', "haops_$_") // 'none' } qw(up standalone well fenced leader)),
+	'1 1 1 none none', 'none of which misses the cluster');
+is(join(' ', map { $cluster->code('n1', $_) } qw(/health /liveness /primary /replica /cluster)),
+	'200 200 503 503 503', 'without a lease it attracts no clients');
+
+mkdir $cluster->dir . '/wal';
+$cluster->spawn('receiver', qw(pg_receivewal -n -s 1 -h), $cluster->dir, '-p', $cluster->node('n1')->{port},
+	'-D', $cluster->dir . '/wal');
+$cluster->plain_standby('n2', 'n1', "pg_haops.web_address = ''");
+$cluster->set('n2', "pg_haops.web_address = '" . $cluster->web('n2') . "'");
+ok(until_page('n2', 'standalone following upstream'), 'a standby shows its upstream');
+ok(until_page('n1', 'standalone primary following'), 'backup programs are no standbys');
+
+$cluster->stop('n1');
+$cluster->start('n1');
+until_page('n1', 'standalone primary following');
+is(cards(), 0, 'a quick restart sends nothing');
+
+$cluster->stop('n2');
+$cluster->stop('n1');
+$cluster->start('n1');
+set_timeout('n1', 2);
+like(until_card(qr/standby n2 is lost/)->{body}, qr/"firing"/, 'a standby is missed, even across a restart');
+until_page('n1', 'gone primary gone');
+is($cluster->metric('n1', 'haops_streams_lost'), 1, 'the metrics count it');
+$cluster->stop('n1');
+$cluster->start($_) for qw(n1 n2);
+like(until_card(qr/standby n2 is back/)->{body}, qr/"resolved"/, 'its return resolves that, after another restart');
+
+until_page('n2', 'standalone following upstream');
+set_timeout('n1', 30);
+set_timeout('n2', 2);
+$cluster->stop('n1');
+ok(until_card(qr/has lost its upstream/), 'a standby reports its upstream');
+until_page('n2', 'no_upstream following gone');
+$cluster->start('n1');
+ok(until_card(qr/receives WAL again/), 'and its return');
+
+$cluster->stop('n1');
+until_card(qr/has lost its upstream/, 2);
+$cluster->sql('n2', 'SELECT pg_promote()');
+like(until_card(qr/no longer needs an upstream/)->{body}, qr/"resolved"/, 'a promotion ends the loss');
+$cluster->run_ok('touch', $cluster->data('n1') . '/standby.signal');
+$cluster->start('n1');
+$cluster->set('n1', sprintf("primary_conninfo = 'host=127.0.0.1 port=%d user=postgres'", $cluster->node('n2')->{port}));
+until_page('n1', 'standalone following upstream unknown');
+set_timeout('n1', 2);
+ok(until_page('n1', 'standalone following upstream'), 'a demoted primary does not miss its standby');
+until_page('n2', 'standalone primary following');
+$cluster->stop('n1');
+ok(until_card(qr/standby 127.0.0.1 is lost/), 'a standby without a name is known by its address');
+is(cards(), 7, 'nothing else was sent');
+
+done_testing();
