@@ -1,5 +1,5 @@
 /*
- * draw.js: figures, shapes and charts.
+ * draw.js: figures and shapes.
  *
  * Names and texts from the server go into text nodes only, never into markup. What has not changed is not touched, so
  * nothing flickers, and a selection, an open detail or the focus survives each round.
@@ -39,6 +39,10 @@ function span(ms) {
 	return `${few(n)} ${UNITS[lang][i]}`;
 }
 const clock = (ms, seconds) => new Date(ms).toTimeString().slice(0, seconds ? 8 : 5);
+/** @param {number} ms */
+const day = ms => format('DateTimeFormat', lang, { month: 'short', day: 'numeric' }).format(ms);
+/** @param {number} ms Shown with its day, unless that is today. */
+const moment = ms => (day(ms) === day(Date.now()) ? '' : `${day(ms)} `) + clock(ms, true);
 /* A name may hold anything: what is not seen, or turns the direction of writing, is shown as a mark. */
 const clean = text =>
 	String(text).replace(/[\u0000-\u001f\u007f-\u009f\u200b-\u200f\u2028-\u202e\u2060-\u206f\ufeff]/g, '␣');
@@ -81,7 +85,9 @@ function draw(parent, kids, inSvg) {
 			}
 			if (found !== node) parent.insertBefore(found, node);
 			set(found, kid.props);
-			draw(found, kid.kids, svg);
+			/* An element with `render` manages its own content. */
+			if (kid.props.render) kid.props.render(found);
+			else draw(found, kid.kids, svg);
 			node = found;
 		}
 		node = node.nextSibling;
@@ -95,7 +101,7 @@ function draw(parent, kids, inSvg) {
 function set(node, props) {
 	for (const name of Object.keys({ ...node.props, ...props })) {
 		const value = props[name];
-		if (name === 'key' || value === node.props[name]) continue;
+		if (name === 'key' || name === 'render' || value === node.props[name]) continue;
 		if (name.startsWith('on')) node[name] = value;
 		else if (name === 'style') for (const [rule, text] of Object.entries(value)) node.style.setProperty(rule, text);
 		else if (value == null || value === false) node.removeAttribute(name);
@@ -166,128 +172,8 @@ const glyph = state =>
 	h(
 		'svg',
 		{ key: state, class: 'glyph soft', viewBox: '0 0 14 14', 'aria-hidden': 'true' },
-		(GLYPHS[{ alone: 'leader' }[state] || state] || GLYPHS.half)(),
+		(GLYPHS[{ alone: 'leader', primary: 'leader', upstream: 'leader' }[state] || state] || GLYPHS.half)(),
 	);
 
-/* ---- Charts ---- */
-
-/* At most 120 points: what is finer is noise in a chart of this size. A peak of lag must not be averaged away. */
-function calm(values, group, peak) {
-	const out = [];
-	for (let i = 0; i < values.length; i += group) {
-		const here = values.slice(i, i + group).filter(v => v != null);
-		out.push(!here.length ? null : peak ? Math.max(...here) : here.reduce((a, b) => a + b, 0) / here.length);
-	}
-	return out;
-}
-function chart(f, { id, title, values, bands, show: text, limit, peaks, peakText = short, least = 1 }) {
-	const group = Math.ceil(past.tps.length / 120),
-		step = past.step * group;
-	const series = (bands || [{ css: 'a', values }]).map(s => ({ css: s.css, values: calm(s.values, group, peaks) })),
-		n = series[0].values.length;
-	const total = Array.from({ length: n }, (_, i) =>
-		series.every(s => s.values[i] == null) ? null : series.reduce((sum, s) => sum + (s.values[i] || 0), 0),
-	);
-	const peak = Math.max(least, ...total.filter(v => v != null)),
-		top = limit && limit < peak * 3 ? Math.max(limit, peak) : peak;
-	const x = i => f.x((past.from + i * step) * 1000).toFixed(1),
-		y = v => (60 - (v / top) * 56).toFixed(1);
-	/* A gap in the samples is a gap in the line. */
-	const runs = [];
-	let run = null;
-	total.forEach((v, i) => {
-		if (v == null || (past.from + i * step) * 1000 < f.from) run = null;
-		else {
-			if (!run) runs.push((run = []));
-			run.push(i);
-		}
-	});
-	const shapes = [],
-		below = new Array(n).fill(0);
-	for (const s of series) {
-		const above = below.map((v, i) => v + (s.values[i] || 0));
-		for (const r of runs) {
-			const line = r.map((i, k) => `${k ? 'L' : 'M'}${x(i)} ${y(above[i])}`).join('');
-			const back = r
-				.slice()
-				.reverse()
-				.map(i => `L${x(i)} ${y(below[i])}`)
-				.join('');
-			shapes.push(h('path', { class: `${bands ? 'band' : 'fill'} ${s.css}`, d: line + back + 'Z' }));
-			if (!bands) shapes.push(h('path', { class: `curve ${s.css}`, d: line }));
-		}
-		above.forEach((v, i) => {
-			below[i] = v;
-		});
-	}
-	const at =
-		cursor == null
-			? null
-			: Math.max(0, Math.min(n - 1, Math.round((f.from + cursor * f.width - past.from * 1000) / step / 1000)));
-	const turns = (past.leaders || [])
-		.slice(1)
-		.filter(([t, name]) => name && f.x(t * 1000) > 0)
-		.map(([t]) => f.x(t * 1000));
-	const value = at == null ? text(null) : total[at] == null ? '–' : text(total[at], bands && series[3].values[at]);
-	const when = clock(at == null ? now.at : (past.from + at * step) * 1000);
-	const move = event => {
-		const box = event.currentTarget.getBoundingClientRect();
-		cursor = Math.max(0, Math.min(1, (event.clientX - box.left) / box.width));
-		show();
-	};
-	const keys = event => {
-		const step = { ArrowLeft: -1, ArrowRight: 1, PageUp: -10, PageDown: 10 }[event.key];
-		if (event.key === 'Escape') cursor = null;
-		else if (step) {
-			cursor = Math.max(0, Math.min(1, (cursor == null ? 1 : cursor) + step / 100));
-			event.preventDefault();
-		}
-		show();
-	};
-	return h(
-		'figure',
-		{ class: 'chart', key: id },
-		h(
-			'figcaption',
-			null,
-			title,
-			h('small', { class: at == null ? 'optional' : null }, at == null ? W.top(peakText(peak)) : when),
-		),
-		h('div', { class: 'value' }, value),
-		h(
-			'div',
-			{
-				class: 'plot',
-				tabindex: 0,
-				role: 'slider',
-				'aria-label': title,
-				'aria-valuemin': 0,
-				'aria-valuemax': 100,
-				'aria-valuenow': Math.round((cursor == null ? 1 : cursor) * 100),
-				'aria-valuetext': `${when}: ${flat(value)}`,
-				onpointermove: move,
-				onpointerdown: move,
-				onpointerleave: () => {
-					cursor = null;
-					show();
-				},
-				onkeydown: keys,
-				onblur: () => {
-					cursor = null;
-					show();
-				},
-			},
-			h(
-				'svg',
-				{ viewBox: '0 0 1000 64', preserveAspectRatio: 'none', 'aria-hidden': 'true' },
-				h('line', { class: 'grid', x1: 0, x2: 1000, y1: 60, y2: 60 }),
-				shapes,
-				limit && top === limit && h('line', { class: 'limit', x1: 0, x2: 1000, y1: y(limit), y2: y(limit) }),
-				turns.map(t => h('line', { class: 'event', x1: t, x2: t, y1: 0, y2: 60 })),
-				at == null ? null : h('line', { class: 'cursor', x1: x(at), x2: x(at), y1: 0, y2: 60 }),
-			),
-		),
-	);
-}
 const flat = kid =>
 	Array.isArray(kid) ? kid.map(flat).join('') : kid && kid.kids ? flat(kid.kids) : String(kid == null ? '' : kid);

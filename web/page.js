@@ -1,5 +1,5 @@
 /*
- * page.js: asks for now.json each second and for history.json each half minute, and draws them.
+ * page.js: asks for now.json each second and for history.json every ten seconds, and draws them.
  */
 'use strict';
 
@@ -9,11 +9,10 @@ let now = null,
 	past = null,
 	askedPast = 0,
 	heard = 0,
-	cursor = null,
 	said = '';
 const ageOf = () => Date.now() - heard; /* by this machine's clock alone: the server's may differ */
 
-/* The time that is drawn: as much of the last six hours as there is. */
+/* The time of "who led when": as much of the last six hours as there is. */
 function frame() {
 	const first = past ? Math.min(past.from, ...past.leaders.map(([t]) => t)) * 1000 : now.at,
 		have = now.at - first;
@@ -102,19 +101,20 @@ function show() {
 			top,
 			alerts(),
 			members(f),
-			load(f),
+			activity(),
+			statements(),
 			h(
 				'div',
 				{ key: 'columns', class: 'columns' },
-				h('div', { class: 'stack' }, changes(), capacity()),
-				h('div', { class: 'stack' }, work(), statements()),
+				h('div', { class: 'stack' }, changes()),
+				h('div', { class: 'stack' }, work(), capacity()),
 			),
 			h(
 				'footer',
 				{ key: 'foot' },
 				h('span', null, W.seenFrom(clean(now.by))),
 				c.term ? h('span', null, W.term(c.term)) : '',
-				now.members.length > 1 ? h('span', null, c.sync_k ? W.sync(c.sync_k) : W.async) : '',
+				now.members.length > 1 && !now.standalone ? h('span', null, c.sync_k ? W.sync(c.sync_k) : W.async) : '',
 				h('span', null, `pg_haops ${clean(c.version || '')}`),
 				now.sampled_ms > 20000 ? h('span', null, W.sampled(span(now.sampled_ms))) : '',
 			),
@@ -132,21 +132,22 @@ function show() {
 function theme(name, keep) {
 	if (keep) kept.set('theme', name);
 	document.documentElement.dataset.theme = name;
+	show();
 }
 const night = matchMedia('(prefers-color-scheme: dark)');
 const byTheSystem = () => theme(asked.get('theme') || kept.get('theme') || (night.matches ? 'dark' : 'light'));
 night.onchange = byTheSystem;
 byTheSystem();
 
-async function ask(what) {
+async function ask(what, limit = 4000) {
 	const stop = new AbortController(),
-		late = setTimeout(() => stop.abort(), 4000);
+		late = setTimeout(() => stop.abort(), limit);
 	try {
 		const answer = await fetch(new URL(what, location.origin + location.pathname), {
 			signal: stop.signal,
 			cache: 'no-cache',
 		});
-		return answer.ok ? await answer.json() : null;
+		return await answer.json();
 	} catch (e) {
 		return null;
 	} finally {
@@ -159,24 +160,11 @@ function take(answer) {
 	if (now && (answer.cluster.leader !== now.cluster.leader || answer.verdict.code !== now.verdict.code))
 		askedPast = 0; /* the line moves at once */
 	now = answer;
-	if (past && past.step && now.load && now.at / 1000 >= past.from) grow();
-}
-/* What was heard since the history came goes to its end, so that the lines reach the present. */
-function grow() {
-	const i = Math.floor((now.at / 1000 - past.from) / past.step),
-		l = now.load;
-	const put = (list, value) => {
-		while (list.length < i) list.push(i - list.length < 5 ? value : null);
-		list[i] = value;
-	};
-	put(past.tps, l.tps);
-	put(past.connections, l.connections[0]);
-	for (const [name, list] of Object.entries(past.sessions)) put(list, l.sessions[name] || 0);
-	put(past.lag_ms, l.lag_ms);
 }
 async function turn() {
 	if (!document.hidden || !now) {
-		const old = Date.now() - askedPast > 30e3,
+		refreshPeriods();
+		const old = Date.now() - askedPast > 10e3,
 			[answer, history] = await Promise.all([ask('now.json'), old ? ask('history.json') : null]);
 		if (history && history.tps) {
 			past = history;

@@ -10,7 +10,12 @@ function verdict(stale) {
 		? { level: 'unknown', code: 'stale', member: now.by, age: span(ageOf()) }
 		: { ...now.verdict, leader: now.cluster.leader };
 	const next = { ...now.next, leader: now.cluster.leader };
-	const forecast = () => [W.leads(next), now.next.ready ? W.next(next) : W.nextNone(next)];
+	const forecast = () =>
+		now.standalone
+			? W.standaloneText(now.standalone)
+			: now.members.length === 1
+				? W.singleText()
+				: [W.leads(next), now.next.ready ? W.next(next) : W.nextNone(next)];
 	const text = {
 		failover: W.failoverText,
 		no_leader: v.force_member ? W.failoverBlockedText : W.noLeaderText,
@@ -18,7 +23,6 @@ function verdict(stale) {
 		fenced: W.fencedText,
 		stalled: W.stalledText,
 		paused: W.pausedText,
-		single: W.singleText,
 		stale: W.staleText,
 	}[v.code];
 	const others =
@@ -61,10 +65,20 @@ function alerts() {
 			text: `${m.name}: ${local(m, 'reason')}`,
 			help: local(m, 'remedy'),
 		}));
+	/* A finding whose alert has fired is in both lists. */
+	const raised = new Map(now.alerts.map(a => [a.id, a]));
+	for (const f of now.findings) raised.set(f.id, { ...raised.get(f.id), ...f, text: local(f, 'text') });
+	if (now.unwatched.length)
+		problems.push({
+			id: 'unwatched',
+			level: 'warning',
+			text: W.notWatched(list(now.unwatched.slice(0, 20)) + (now.unwatched.length > 20 ? ' …' : '')),
+			help: W.notWatchedHelp,
+		});
 	const rows = [
-		...[...problems, ...now.alerts].filter(a => a.level === 'critical'),
+		...[...problems, ...raised.values()].filter(a => a.level === 'critical'),
 		...reasons,
-		...[...problems, ...now.alerts].filter(a => a.level !== 'critical'),
+		...[...problems, ...raised.values()].filter(a => a.level !== 'critical'),
 	];
 	if (!rows.length) return null;
 	const row = a =>
@@ -72,7 +86,7 @@ function alerts() {
 			'li',
 			{ key: a.id, class: `is-${a.level}` },
 			mark(a.level),
-			h('strong', null, clean(a.text)),
+			h('strong', null, clean(a.text), a.db && h('small', null, ' · ', clean(a.db))),
 			h('span', { class: 'since' }, a.since && W.since(span(Math.max(0, now.at - a.since)))),
 			a.help && h('p', null, clean(a.help)),
 		);
@@ -179,13 +193,15 @@ function members(f) {
 			{
 				class: 'members',
 				role: 'table',
-				style: { 'grid-template-rows': `40px repeat(${now.members.length}, ${rowHeight()}px) 28px` },
+				style: {
+					'grid-template-rows': `40px repeat(${now.members.length}, ${rowHeight()}px) ${now.standalone ? 0 : 28}px`,
+				},
 			},
 			h(
 				'div',
 				{ role: 'row', key: ' ', class: 'titles' },
 				cell(1, 1, '', h('h2', null, W.members)),
-				cell(1, 2, '', wide ? W.ledWhen : h('span', { class: 'unseen' }, W.ledWhen)),
+				cell(1, 2, '', wide && !now.standalone ? W.ledWhen : h('span', { class: 'unseen' }, W.ledWhen)),
 				cell(1, 3, 'figure', wide ? W.behind : h('span', { class: 'unseen' }, W.behind)),
 				cell(1, 4, 'figure wide', W.disk),
 			),
@@ -247,66 +263,7 @@ function members(f) {
 					),
 				);
 			}),
-			lanes(f),
-			hours(f),
-		),
-	);
-}
-
-/* ---- Load ---- */
-
-function load(f) {
-	if (!past || !past.tps.length || !now.load) return null;
-	const unit = text => h('small', null, ' ', text),
-		l = now.load;
-	const active = Object.values(l.sessions).reduce((a, b) => a + b, 0);
-	return h(
-		'section',
-		{ key: 'load', class: 'panel' },
-		h('h2', null, W.loadOf(now.by)),
-		h(
-			'div',
-			{ class: 'charts' },
-			chart(f, {
-				id: 'tps',
-				title: W.tps,
-				values: past.tps,
-				show: v => [(v ?? l.tps) == null ? '–' : short(v ?? l.tps), unit(W.perSecond)],
-			}),
-			chart(f, {
-				id: 'sessions',
-				title: W.sessions,
-				bands: [
-					['a', 'running'],
-					['e', 'standby'],
-					['b', 'io'],
-					['c', 'lock'],
-					['d', 'other'],
-				].map(([css, name]) => ({ css, values: past.sessions[name] || past.tps.map(() => 0) })),
-				least: 4,
-				show: (v, lock) => {
-					if (v == null) lock = l.sessions.lock;
-					return [few(v == null ? active : v), lock >= 3 ? unit(W.waitLock(few(lock))) : ''];
-				},
-			}),
-			now.members.length > 1
-				? chart(f, {
-						id: 'lag',
-						title: W.lag,
-						values: past.lag_ms,
-						least: 10,
-						peaks: true,
-						peakText: span,
-						show: v => ((v ?? l.lag_ms) == null ? '–' : span(v ?? l.lag_ms)),
-					})
-				: null,
-			chart(f, {
-				id: 'connections',
-				title: W.connections,
-				values: past.connections,
-				limit: l.connections[1],
-				show: v => [number(v == null ? l.connections[0] : v), unit(W.of(number(l.connections[1])))],
-			}),
+			!now.standalone && [lanes(f), hours(f)],
 		),
 	);
 }
@@ -330,7 +287,7 @@ function changes() {
 			h(
 				'span',
 				{ class: 'grow' },
-				(W.change[c.code] || (() => clean(c.text || c.code)))(c),
+				(W.change[c.code] || (() => clean(c[`text_${lang}`] || c.text || c.code)))(c),
 				c.steps ? h('span', { class: 'more soft' }) : '',
 			),
 		);
@@ -470,54 +427,6 @@ function work() {
 					? h('p', { class: 'soft' }, W.nobodyWaits)
 					: null,
 		),
-	);
-}
-function statements() {
-	const rows = now.statements || [];
-	return h(
-		'section',
-		{ class: 'panel' },
-		h('div', { class: 'head' }, h('h2', null, W.statements), h('small', null, W.statementsNote)),
-		rows.length
-			? h(
-					'div',
-					{ class: 'table' },
-					h(
-						'table',
-						null,
-						h(
-							'thead',
-							null,
-							h(
-								'tr',
-								null,
-								[W.statement, W.mean, W.calls, W.share].map(t => h('th', { scope: 'col' }, t)),
-							),
-						),
-						h(
-							'tbody',
-							null,
-							rows.map(s =>
-								h(
-									'tr',
-									{ key: s.id },
-									h(
-										'td',
-										null,
-										h('code', null, s.id),
-										' ',
-										h('small', null, [s.user, s.db].filter(Boolean).map(clean).join(' · ')),
-										bar(s.share, 'lead'),
-									),
-									h('td', null, span(s.mean_ms || 0)),
-									h('td', null, short(s.calls_s || 0)),
-									h('td', null, W.percent(Math.round(s.share * 100))),
-								),
-							),
-						),
-					),
-				)
-			: h('p', { class: 'rows soft' }, W.noStatements),
 	);
 }
 

@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <net/if.h>
 #include <netdb.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -12,12 +13,16 @@
 #include <zlib.h>
 
 #include "web/httpd.h"
+#include "common/clock.h"
 #include "common/mac.h"
 
 #define CONNECTIONS_MAX 256
 #define LEAVING_MAX 64 /* connections beyond that, which were told to give way */
 #define CONNECTION_BYTES (16 * 1024)
 #define IDLE_S 90 /* longer than the usual intervals of Prometheus */
+#define DEFERRED_MAX 16
+#define DEFERRED_US (25000 * HA_US_PER_MS)
+#define RETRY_MS 20
 #define GZIP_BYTES_MIN 1024
 #define GZIP_WINDOW (15 + 16)
 #define POLICY \
@@ -30,6 +35,7 @@ typedef struct Place
 	int fd;
 	uint64_t used; /* HaHttpd.uses at its last request, or at its beginning; 0 = free */
 	struct MHD_Connection *connection;
+	HaUs deadline_us; /* of a deferred request; 0 = none */
 } Place;
 
 struct HaHttpd
@@ -38,6 +44,9 @@ struct HaHttpd
 	HaHttpdOptions options;
 	uint64_t uses;
 	Place place[CONNECTIONS_MAX];
+	struct MHD_Connection *suspended[DEFERRED_MAX];
+	int suspended_count;
+	HaUs retry_us;
 	z_stream zip;
 	HaHttpAnswer answer;
 	unsigned char zipped[HA_HTTPD_BODY_SIZE];
@@ -63,7 +72,7 @@ on_connection(void *self, struct MHD_Connection *connection, void **context, enu
 	if (place->used != 0)
 		shutdown(place->fd, SHUT_RDWR);
 	*place = (Place){MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd, ++httpd->uses,
-					 connection};
+					 connection, 0};
 	*context = place;
 }
 
@@ -76,7 +85,52 @@ note_use(HaHttpd *httpd, struct MHD_Connection *connection)
 		place->used = ++httpd->uses;
 }
 
+/* ---- Deferred answers ---- */
+
+/* False if the answer is to be sent now. */
+static bool
+defer(HaHttpd *httpd, struct MHD_Connection *connection)
+{
+	Place *place = MHD_get_connection_info(connection, MHD_CONNECTION_INFO_SOCKET_CONTEXT)->socket_context;
+	bool later = httpd->answer.code == HA_HTTPD_LATER;
+	HaUs now_us = ha_clock_boot_us();
+
+	if (place != NULL && place->connection == connection)
+	{
+		if (place->deadline_us == 0)
+			place->deadline_us = now_us + DEFERRED_US;
+		if (later && now_us < place->deadline_us && httpd->suspended_count < DEFERRED_MAX)
+		{
+			if (httpd->suspended_count == 0)
+				httpd->retry_us = now_us + RETRY_MS * HA_US_PER_MS;
+			httpd->suspended[httpd->suspended_count++] = connection;
+			MHD_suspend_connection(connection);
+			return true;
+		}
+		place->deadline_us = 0;
+	}
+	if (later)
+	{
+		httpd->answer.code = MHD_HTTP_TOO_MANY_REQUESTS;
+		snprintf(httpd->answer.body, sizeof(httpd->answer.body), "too many requests are waiting: try again\n");
+	}
+	return false;
+}
+
+static void
+resume_all(HaHttpd *httpd)
+{
+	while (httpd->suspended_count > 0)
+		MHD_resume_connection(httpd->suspended[--httpd->suspended_count]);
+}
+
 /* ---- Requests ---- */
+
+const char *
+ha_httpd_argument(const HaHttpRequest *request, const char *name)
+{
+	return MHD_lookup_connection_value(request->connection, MHD_GET_ARGUMENT_KIND, name);
+}
 
 static const char *
 header(struct MHD_Connection *connection, const char *name)
@@ -149,7 +203,8 @@ ask_owner(HaHttpd *httpd, struct MHD_Connection *connection, const char *path)
 								   MHD_lookup_connection_value(connection, MHD_GET_ARGUMENT_KIND, "lag"),
 								   name,
 								   password,
-								   strstr(header(connection, "Accept"), "text/html") != NULL};
+								   strstr(header(connection, "Accept"), "text/html") != NULL,
+								   connection};
 	const struct sockaddr *client =
 		MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS)->client_addr;
 
@@ -190,6 +245,8 @@ on_request(void *self, struct MHD_Connection *connection, const char *path, cons
 	{
 		note_use(httpd, connection);
 		ask_owner(httpd, connection, path);
+		if (defer(httpd, connection))
+			return MHD_YES;
 	}
 	if (options)
 		answer->body[0] = '\0';
@@ -218,12 +275,13 @@ ha_httpd_start(const HaHttpdOptions *options, HaFault *fault)
 	if (options->cert == NULL)
 		tls[0].option = MHD_OPTION_END;
 	/* By select(): with epoll, 0.9.75 spins on a handshake that is not finished (401_web_strangers.pl). */
-	httpd->daemon = MHD_start_daemon(options->cert != NULL ? MHD_USE_TLS : 0, 0, NULL, NULL, on_request, httpd,
-									 MHD_OPTION_LISTEN_SOCKET, fcntl(options->listener, F_DUPFD_CLOEXEC, 0),
-									 MHD_OPTION_CONNECTION_LIMIT, (unsigned) (CONNECTIONS_MAX + LEAVING_MAX),
-									 MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t) CONNECTION_BYTES,
-									 MHD_OPTION_CONNECTION_TIMEOUT, (unsigned) IDLE_S, MHD_OPTION_NOTIFY_CONNECTION,
-									 on_connection, httpd, MHD_OPTION_ARRAY, tls, MHD_OPTION_END);
+	httpd->daemon = MHD_start_daemon(MHD_ALLOW_SUSPEND_RESUME | (options->cert != NULL ? MHD_USE_TLS : 0), 0, NULL,
+									 NULL, on_request, httpd, MHD_OPTION_LISTEN_SOCKET,
+									 fcntl(options->listener, F_DUPFD_CLOEXEC, 0), MHD_OPTION_CONNECTION_LIMIT,
+									 (unsigned) (CONNECTIONS_MAX + LEAVING_MAX), MHD_OPTION_CONNECTION_MEMORY_LIMIT,
+									 (size_t) CONNECTION_BYTES, MHD_OPTION_CONNECTION_TIMEOUT, (unsigned) IDLE_S,
+									 MHD_OPTION_NOTIFY_CONNECTION, on_connection, httpd, MHD_OPTION_ARRAY, tls,
+									 MHD_OPTION_END);
 	if (httpd->daemon != NULL)
 		return httpd;
 	ha_httpd_stop(httpd);
@@ -236,12 +294,17 @@ ha_httpd_start(const HaHttpdOptions *options, HaFault *fault)
 bool
 ha_httpd_serve(HaHttpd *httpd, int wait_ms)
 {
+	if (httpd->suspended_count > 0 && wait_ms > RETRY_MS)
+		wait_ms = RETRY_MS;
+	if (ha_clock_boot_us() >= httpd->retry_us)
+		resume_all(httpd);
 	return MHD_run_wait(httpd->daemon, wait_ms) == MHD_YES;
 }
 
 void
 ha_httpd_stop(HaHttpd *httpd)
 {
+	resume_all(httpd);
 	if (httpd->daemon != NULL)
 		MHD_stop_daemon(httpd->daemon);
 	deflateEnd(&httpd->zip);

@@ -12,7 +12,10 @@
 
 #include "common/fault.h"
 
-#define HA_HTTPD_BODY_SIZE (512 * 1024)
+#define HA_HTTPD_BODY_SIZE (4 * 1024 * 1024)
+
+/* As an answer's code: ask again shortly. The client gets 429 if too many wait, or for too long. */
+#define HA_HTTPD_LATER 0
 
 typedef struct HaHttpRequest
 {
@@ -22,6 +25,7 @@ typedef struct HaHttpRequest
 	const char *name;	  /* of basic authentication; NULL = none */
 	const char *password; /* likewise */
 	bool browser;		  /* it asks for HTML */
+	struct MHD_Connection *connection;
 } HaHttpRequest;
 
 typedef struct HaHttpAnswer
@@ -41,6 +45,9 @@ typedef struct HaHttpdOptions
 } HaHttpdOptions;
 
 typedef struct HaHttpd HaHttpd;
+
+/* An argument of the URL; NULL = none. */
+extern const char *ha_httpd_argument(const HaHttpRequest *request, const char *name);
 
 /* Keeps no pointer to the certificate or the key. NULL with a fault. */
 extern HaHttpd *ha_httpd_start(const HaHttpdOptions *options, HaFault *fault);

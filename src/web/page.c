@@ -14,6 +14,12 @@
 	X(words, "/words.js", "web/words.js", "text/javascript") \
 	X(draw, "/draw.js", "web/draw.js", "text/javascript") \
 	X(parts, "/parts.js", "web/parts.js", "text/javascript") \
+	X(uplot, "/vendor/uPlot.iife.min.js", "web/vendor/uPlot.iife.min.js", "text/javascript") \
+	X(uplot_style, "/vendor/uPlot.min.css", "web/vendor/uPlot.min.css", "text/css") \
+	X(chart, "/chart.js", "web/chart.js", "text/javascript") \
+	X(period, "/period.js", "web/period.js", "text/javascript") \
+	X(activity, "/activity.js", "web/activity.js", "text/javascript") \
+	X(activity_style, "/activity.css", "web/activity.css", "text/css") \
 	X(page, "/page.js", "web/page.js", "text/javascript")
 
 #define FILE_BYTES(symbol, path, file, type) \

@@ -1,8 +1,8 @@
 /*
- * page.h: the two documents from which the page (web/) is drawn; docs/reference/http.md describes them.
+ * page.h: /now.json and /history.json, from which the page (web/) is drawn; docs/reference/http.md describes them.
  *
  * All comes from the board. Who led and what changed is told by the cluster's events, so it outlives this process; the
- * charts begin with it. Texts from the database are valid UTF-8 on one line here, whatever they were.
+ * trend begins with it. Texts from the database are valid UTF-8 on one line here, whatever they were.
  */
 #ifndef HA_WEB_PAGE_H
 #define HA_WEB_PAGE_H
@@ -21,6 +21,7 @@ typedef struct HaPage
 	HaEventList events;
 	HaSheet sheet[HA_SAMPLE_COUNT];
 	char progress[HA_BOARD_PROGRESS_SIZE];
+	json_t *statements; /* from the history; may be NULL */
 
 	/* Kept by ha_page_remember(). */
 	HaUs led_us; /* when a leader was last seen to take writes */

@@ -230,18 +230,45 @@ locks(const HaPage *page, bool trusted)
 }
 
 static json_t *
-statements(const HaPage *page, bool trusted)
+findings(const HaPage *page, bool trusted)
 {
 	json_t *list = json_array();
 
-	for (Rows rows = {.page = page, .id = HA_SAMPLE_STATEMENTS}; next(&rows);)
+	for (Rows rows = {.page = page, .id = HA_SAMPLE_FINDINGS}; next(&rows);)
 		json_array_append_new(list,
-							  json_pack("{so so so so so so}", "id", text_if(true, &rows, "id"), "user",
-										text_if(trusted, &rows, "user"), "db", text_if(true, &rows, "db"), "mean_ms",
-										ha_page_number(number(&rows, "mean_ms")), "calls_s",
-										ha_page_number(number(&rows, "calls_s")), "share",
-										ha_page_number(number(&rows, "share"))));
+							  json_pack("{so so so so so so}", "id", text_if(true, &rows, "id"), "level",
+										text_if(true, &rows, "level"), "db", text_if(true, &rows, "database"), "since",
+										ha_page_number(1000 * number(&rows, "since")), "text",
+										text_if(true, &rows, trusted ? "summary" : "rule"), "text_zh",
+										text_if(trusted, &rows, "summary_zh")));
 	return list;
+}
+
+static json_t *
+unwatched(const HaPage *page)
+{
+	json_t *list = json_array();
+
+	for (Rows rows = {.page = page, .id = HA_SAMPLE_WATCHED}; next(&rows);)
+		if (number(&rows, "haops_database_watched") == 0)
+			json_array_append_new(list, text_if(true, &rows, "database"));
+	return list;
+}
+
+/* The cluster may be well while its databases are not, or nobody knows. */
+static void
+qualify_verdict(const HaPage *page, json_t *now)
+{
+	json_t *verdict = json_object_get(now, "verdict");
+	const char *level = json_string_value(json_object_get(verdict, "level"));
+	Rows worst = {.page = page, .id = HA_SAMPLE_FINDINGS};
+	bool found = next(&worst);
+
+	if (level == NULL || strcmp(level, "ok") != 0 ||
+		(!found && json_array_size(json_object_get(now, "unwatched")) == 0))
+		return;
+	json_object_set_new(verdict, "code", json_string(found ? "findings" : "unwatched"));
+	json_object_set_new(verdict, "level", json_string(found ? cell(&worst, "level") : "warning"));
 }
 
 static void
@@ -309,6 +336,9 @@ ha_page_add_samples(const HaPage *page, bool trusted, json_t *now)
 	json_object_set_new(now, "alerts", alerts(page, trusted));
 	json_object_set_new(now, "load", load_now(page));
 	json_object_set_new(now, "locks", locks(page, trusted));
-	json_object_set_new(now, "statements", statements(page, trusted));
+	json_object_set_new(now, "statements", page->statements != NULL ? json_incref(page->statements) : json_array());
 	json_object_set_new(now, "ends", ends(page));
+	json_object_set_new(now, "findings", findings(page, trusted));
+	json_object_set_new(now, "unwatched", unwatched(page));
+	qualify_verdict(page, now);
 }

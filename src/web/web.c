@@ -11,6 +11,7 @@
 #include "web/web_json.h"
 #include "common/clock.h"
 #include "common/files.h"
+#include "web/history_reader.h"
 #include "web/httpd.h"
 #include "web/passwords.h"
 #include "common/secret.h"
@@ -21,6 +22,7 @@
 #include "web/pure/sheet_metric.h"
 
 #define TURN_US (1000 * HA_US_PER_MS)
+#define STATEMENTS_US (60 * TURN_US)
 #define PEM_SIZE (32 * 1024)
 
 _Static_assert(HA_METRIC_TEXT_SIZE <= HA_HTTPD_BODY_SIZE, "the metrics fit into an answer");
@@ -37,6 +39,7 @@ typedef struct Web
 	const HaWebSettings *settings;
 	HaPage page; /* and what was read from the board last */
 	HaPasswords passwords;
+	HaUs statements_due_us;
 	int listener;
 	HaHttpd *httpd;
 	Pem tried; /* last */
@@ -102,6 +105,38 @@ tell_metrics(Web *web, HaHttpAnswer *answer)
 	ha_sheet_metric_write(web->page.sheet, web->page.snapshot.now_us, &text);
 }
 
+static void
+tell_activity(Web *web, const HaHttpRequest *request, HaHttpAnswer *answer)
+{
+	HaPeriod period;
+	HaFault fault;
+	const char *error = ha_period_parse(request, ha_clock_wall_us() / 1000, &period, &fault);
+	json_t *activity = error == NULL ? ha_history_reader_poll(web->settings, &period) : NULL;
+
+	if (error != NULL)
+		say_json(answer, 400, json_pack("{ss ss}", "error", error, "message", fault.text));
+	else if (activity != NULL)
+		say_json(answer, json_object_get(activity, "error") != NULL ? 503 : 200, activity);
+	else
+		answer->code = HA_HTTPD_LATER;
+}
+
+/* /now.json lists the last hour's statements, and must not wait for them. */
+static void
+refresh_statements(Web *web)
+{
+	static const HaPeriod last_hour = {.last_ms = HA_PERIOD_DEFAULT_MS};
+	bool due = (web->settings->parts & HA_WEB_PAGE) && ha_clock_boot_us() >= web->statements_due_us;
+	json_t *activity = due ? ha_history_reader_poll(web->settings, &last_hour) : NULL;
+
+	if (activity == NULL)
+		return;
+	json_decref(web->page.statements);
+	web->page.statements = json_incref(json_object_get(activity, "statements"));
+	web->statements_due_us = ha_clock_boot_us() + STATEMENTS_US;
+	json_decref(activity);
+}
+
 static json_t *
 document(Web *web, const char *path)
 {
@@ -119,8 +154,9 @@ document(Web *web, const char *path)
 }
 
 static void
-tell(Web *web, const char *path, unsigned part, HaHttpAnswer *answer)
+tell(Web *web, const HaHttpRequest *request, unsigned part, HaHttpAnswer *answer)
 {
+	const char *path = request->path;
 	const HaSnapshot *snapshot = &web->page.snapshot;
 	const char *file = ha_page_file(path, &answer->type);
 
@@ -131,6 +167,8 @@ tell(Web *web, const char *path, unsigned part, HaHttpAnswer *answer)
 	}
 	else if (strcmp(path, "/metrics") == 0)
 		tell_metrics(web, answer);
+	else if (strcmp(path, "/activity.json") == 0)
+		tell_activity(web, request, answer);
 	else if (snapshot->standalone && part == HA_WEB_CLUSTER)
 		say(answer, 503, "this server is in no cluster");
 	else if (snapshot->standalone && !ha_snapshot_is_fresh(snapshot))
@@ -155,7 +193,8 @@ part_of(const Web *web, const HaHttpRequest *request, HaHealth health)
 		return HA_WEB_METRICS;
 	if (strcmp(path, "/cluster") == 0 || strcmp(path, "/history") == 0)
 		return HA_WEB_CLUSTER;
-	if (strcmp(path, "/now.json") == 0 || strcmp(path, "/history.json") == 0 || ha_page_file(path, &type) != NULL)
+	if (strcmp(path, "/now.json") == 0 || strcmp(path, "/history.json") == 0 || strcmp(path, "/activity.json") == 0 ||
+		ha_page_file(path, &type) != NULL)
 		return HA_WEB_PAGE;
 	return 0;
 }
@@ -178,7 +217,7 @@ answer_request(void *self, const HaHttpRequest *request, HaHttpAnswer *answer)
 	else if (part == HA_WEB_HEALTH)
 		say_json(answer, health == HA_HEALTH_YES ? 200 : 503, ha_web_json_health(snapshot));
 	else if (lets_in(web, request, answer))
-		tell(web, request->path, part, answer);
+		tell(web, request, part, answer);
 }
 
 /* ---- Files ---- */
@@ -260,6 +299,7 @@ ha_web_run(const HaBoard *board, HaFault *fault)
 		{
 			take_files(&web, fault);
 			read_samples(&web);
+			refresh_statements(&web);
 			ha_page_remember(&web.page, ha_clock_wall_us());
 			again_us = ha_clock_boot_us() + TURN_US -
 				ha_clock_wall_us() % TURN_US; /* each second of a chart gets one */

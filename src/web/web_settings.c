@@ -46,6 +46,7 @@ ha_web_settings_read(const HaWebTexts *texts, const char *data, HaWebSettings *s
 	}
 	read_parts(texts->parts, settings);
 	snprintf(settings->cluster, sizeof(settings->cluster), "%s", texts->cluster_name);
+	snprintf(settings->data, sizeof(settings->data), "%s", data);
 	read_path(texts->cert_file, data, settings->cert_file);
 	read_path(texts->key_file[0] != '\0' ? texts->key_file : texts->cert_file, data, settings->key_file);
 	read_path(texts->password_file, data, settings->password_file);

@@ -34,6 +34,7 @@ typedef struct HaWebSettings
 	unsigned parts;			 /* HA_WEB_... */
 	bool unknown_part;		 /* one more was named */
 	char cluster[64];
+	char data[PATH_MAX];
 	char cert_file[PATH_MAX]; /* empty = no TLS */
 	char key_file[PATH_MAX];
 	char password_file[PATH_MAX]; /* empty = nobody is asked for a password */

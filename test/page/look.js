@@ -1,12 +1,32 @@
 /*
  * Opens the page in Chromium, waits until its text matches, and prints what it saw as one line of JSON.
  *
- *     node look.js URL PATTERN [PICTURE [WIDTH]]
+ *     node look.js URL PATTERN [PICTURE [WIDTH [blocker]]]
+ *
+ * With "blocker" it then clicks the top of the lock waits in the chart, and the first blocker.
  */
 'use strict';
 const { chromium } = require('playwright-core');
 
-async function look(url, pattern, picture, width) {
+/** @param {import('playwright-core').Page} page */
+async function clickToBlocker(page) {
+	const canvas = page.locator('#sessions canvas');
+	const spike = await page.waitForFunction(
+		node => {
+			const color = getComputedStyle(node).getPropertyValue('--c').trim();
+			const pixels = new DataView(node.getContext('2d').getImageData(0, 0, node.width, node.height).data.buffer);
+			for (let i = 0; i < node.width * node.height; i++)
+				if (`#${pixels.getUint32(4 * i).toString(16)}` === `${color}ff`)
+					return { x: (i % node.width) + 2, y: i / node.width + 2 };
+		},
+		await canvas.elementHandle(),
+	);
+	await page.locator('#sessions .plot').click({ position: await spike.jsonValue() });
+	await page.locator('.period button').first().waitFor();
+	await page.locator('.blocker summary').first().click();
+}
+
+async function look(url, pattern, picture, width, action) {
 	const browser = await chromium.launch({ executablePath: '/usr/bin/chromium' });
 	const context = await browser.newContext({
 		viewport: { width: Number(width || 1180), height: 400 },
@@ -41,6 +61,7 @@ async function look(url, pattern, picture, width) {
 		.filter({ hasText: new RegExp(pattern, 's') })
 		.waitFor({ timeout: 25000 })
 		.catch(() => {});
+	if (action === 'blocker') await clickToBlocker(page);
 	if (picture) await page.screenshot({ path: picture, fullPage: true });
 	const seen = await page.evaluate(async () => {
 		const painted = new Promise(done =>
@@ -51,6 +72,8 @@ async function look(url, pattern, picture, width) {
 		);
 		return {
 			text: document.querySelector('main').innerText,
+			url: location.href,
+			blocker: document.querySelector('.blocker[open]')?.innerText,
 			too_wide: document.documentElement.scrollWidth > innerWidth,
 			first_paint_ms: Math.round((await painted).startTime),
 			drawn_ms: await new Promise(done => requestAnimationFrame(() => setTimeout(() => done(window.drawn_ms)))),

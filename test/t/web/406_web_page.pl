@@ -1,13 +1,17 @@
 # The page in Chromium: of a cluster that is well, with alerts and hostile names, in a failover, with a member gone.
 use strict;
 use warnings;
+use utf8;
 use HaWeb;
 use JSON::PP;
+use MIME::Base64;
 use Test::More;
 
 plan skip_all => 'no Playwright: test/setup monitoring' if !-d 'node_modules/playwright-core';
 my $pictures = $ENV{PG_HAOPS_PICTURES};
-my $cluster = HaWeb->new(nodes => 3, sync => 1, options => "cluster_name = 'shop'\npg_haops.hook_timeout = 60s\n"
+HaOps::shorten(HISTORY_FLUSH => 1000) if !$pictures;
+my $cluster = HaWeb->new(nodes => 3, sync => 1, options => ($pictures ? "pg_haops.statement_interval = 10s\n" : '')
+	  . "cluster_name = 'shop'\npg_haops.hook_timeout = 60s\n"
 	  . "shared_preload_libraries = 'pg_haops, pg_stat_statements'");
 my $dir = $cluster->dir;
 local $ENV{HOME} = $dir;
@@ -15,15 +19,15 @@ $HaOps::DEADLINE = 60;
 
 sub look
 {
-	my ($name, $what, $pattern, $query, $width) = @_;
+	my ($name, $what, $pattern, $query, $width, $action) = @_;
 	my ($status, $out, $error) = $cluster->run('node', 'test/page/look.js',
 		'http://' . $cluster->web($name) . '/' . ($query // ''), $pattern,
-		$pictures && $what !~ / / ? "$pictures/$what.png" : '', $width // ());
+		$pictures && $what !~ / / ? "$pictures/$what.png" : '', $width // '', $action // ());
 	my $seen = eval { decode_json($out) } // die "no answer from the browser: $error";
 
 	like($seen->{text}, qr/$pattern/s, "$what: it says so");
 	is("@{ $seen->{errors} }", '', "$what: nothing in the console");
-	ok(!$seen->{too_wide} && $seen->{bytes} <= 100_000,
+	ok(!$seen->{too_wide} && $seen->{bytes} <= 200_000,
 		"$what: it fits, has $seen->{bytes} bytes, is first painted after $seen->{first_paint_ms} ms, "
 		  . "with its figures after $seen->{drawn_ms} ms");
 	return $seen;
@@ -51,7 +55,8 @@ look('n2', 'well', 'All is well.*n1 or n3 would take over and lose nothing.*Tran
 look('n3', 'on a phone, in Chinese', 'n2.*n1.*n3', '?lang=zh&theme=dark', 390);
 
 my @session = map { $cluster->session('n2') } 1 .. 3;
-$session[0]->do("SET application_name = 'nightly-export'; BEGIN; SELECT FROM orders");
+$session[0]->do("SET application_name = 'nightly-export'; BEGIN");
+$session[0]->do('SELECT count(*) FROM orders');
 $session[1]->do("SET application_name = 'migration'");
 $session[1]->begin('ALTER TABLE orders ADD note text');
 $cluster->sql('n2', q{INSERT INTO haops.alert_rule (name, query, severity, summary, description, pending_for)
@@ -64,7 +69,15 @@ $cluster->sql('n2', q{INSERT INTO haops.alert_rule (name, query, severity, summa
 	VALUES ('hostile', 'SELECT 1 AS value', 'warning',
 		E'<script>alert(1)</script>\xE2\x80\xAE' || repeat('W', 150), '0')});
 unlike(look('n2', 'hostile names', '<script>alert.*<img src', '', 390)->{text}, qr/\x{202E}/, 'they turn nothing');
+$cluster->pass_time(20) if $pictures;
 $session[0]->do('ROLLBACK');
+for my $name (qw(n1 n3))
+{
+	$cluster->until_true(sub {
+		$cluster->ask($name, '/activity.json', 'GET', Authorization => 'Basic ' . encode_base64('anna:secret', ''))
+		  ->{content} =~ /<img/
+	}, "$name has the pile-up");
+}
 $cluster->sql('n2', "DELETE FROM haops.alert_rule WHERE enabled");
 
 $cluster->until_true(sub { $cluster->sql($_, 'SELECT count(*) FROM haops.alerts') eq '0' }, 'no alerts') for qw(n1 n3);
@@ -78,7 +91,16 @@ my $next = $cluster->until_true(sub { (grep { $cluster->sql($_, 'SELECT pg_is_in
 	'a promotion');
 look($next, 'failover', '(Failover under way.*n2 no longer leads|No leader).*taking over');
 close $held;
-look($next, 'gone', "Running without n2.*writes would stop.*$next took over from n2, which fell silent", '?theme=dark');
+my $gone = "Running without n2.*writes would stop.*$next took over from n2, which fell silent";
+look($next, 'gone', $gone, '?theme=dark') if $pictures;
+
+my $blocker = qr/nightly-export.*public\.orders.*n2 . pid \d+.*count\(\*\) FROM orders.*migration.*ALTER TABLE/s;
+my $seen = look($next, 'blocker', $gone, '', '', 'blocker');
+like($seen->{blocker}, $blocker, 'two clicks lead from the chart to the blocker on the lost leader');
+like($seen->{text}, qr/Waits\s+Lock . relation.*ran or waited.*ALTER TABLE orders/s, 'with waits and statements');
+like($seen->{url}, qr/pick=\d{4}-/, 'the URL has the period');
+$seen = look($next, 'blocker_zh', 'nightly-export', '?lang=zh&last=15min', '', 'blocker');
+like($seen->{text}, qr/阻塞者.*$blocker/s, 'and so in Chinese');
 
 undef $cluster;
 done_testing();

@@ -1,0 +1,27 @@
+/*
+ * period.h: the arguments of a request for /activity.json.
+ */
+#ifndef HA_WEB_PERIOD_H
+#define HA_WEB_PERIOD_H
+
+#include "common/pure/types.h"
+#include "web/httpd.h"
+
+#define HA_PERIOD_DEFAULT_MS INT64_C(3600000)
+
+/* Unused bytes are zero, so that equal requests compare equal. */
+typedef struct HaPeriod
+{
+	int64_t from_ms;  /* since 1970, unless `last_ms` is set */
+	int64_t to_ms;	  /* 0 = now */
+	int64_t last_ms;  /* the length */
+	char member[128]; /* empty = all */
+} HaPeriod;
+
+/* Returns NULL, or the code of the error that `fault` describes. */
+extern const char *ha_period_parse(const HaHttpRequest *request, int64_t now_ms, HaPeriod *period, HaFault *fault);
+
+/* With both ends set, and not beyond now. */
+extern HaPeriod ha_period_resolve(HaPeriod period, int64_t now_ms);
+
+#endif

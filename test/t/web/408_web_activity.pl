@@ -1,0 +1,95 @@
+# /activity.json: who sees what, bad periods, gaps and many readers. Findings of other databases on the page.
+use strict;
+use warnings;
+use HaWeb;
+use IO::Socket::INET;
+use JSON::PP;
+use MIME::Base64;
+use Test::More;
+
+HaOps::shorten(HISTORY_FLUSH => 1000);
+my $server = HaWeb->plain(
+	options => "shared_preload_libraries = 'pg_haops, pg_stat_statements'\npg_haops.statement_interval = 1s");
+my $dir = $server->dir;
+
+sub until_document
+{
+	my ($path, $what, $holds) = @_;
+
+	return $server->until_true(sub {
+		my $answer = $server->ask('n1', $path, 'GET', Authorization => 'Basic ' . encode_base64('anna:word', ''));
+		local $_ = $answer->{success} && decode_json($answer->{content});
+		return $_ && $holds->() && $_;
+	}, $what);
+}
+
+sub in_shop
+{
+	my ($query) = @_;
+
+	return $server->run_ok(qw(psql -X -d shop -h), $dir, '-p', $server->node('n1')->{port}, '-c', $query);
+}
+
+$server->set('n1', "pg_haops.web_address = '" . $server->web('n1') . "'");
+$server->sql('n1', $_) for 'CREATE DATABASE shop', q{CREATE EXTENSION pg_haops; CREATE TABLE orders (hidden int);
+	UPDATE haops.alert_rule SET enabled = name ~ 'sequence', every = '1 s', pending_for = '1 h'};
+my $now = until_document('/now.json', 'shop is not watched', sub { "@{ $_->{unwatched} }" eq 'shop' });
+is($now->{verdict}{code}, 'unwatched', 'a database without the extension changes the verdict');
+in_shop(q{CREATE TABLE t (id serial); SELECT setval('t_id_seq', 2140000000); CREATE EXTENSION pg_haops});
+$now = until_document('/now.json', 'a finding', sub { @{ $_->{findings} } });
+is("@{ $now->{verdict} }{qw(code level)} $now->{findings}[0]{db}", 'findings critical shop', 'so does a finding');
+
+my @session = map { $server->session('n1') } 1 .. 4;
+$_->do("SET application_name = 'hidden'") for @session;
+$session[0]->do('BEGIN; LOCK orders');
+$session[1]->begin('SELECT hidden FROM orders');
+$session[2]->do('SELECT pg_advisory_lock(987654321)');
+$session[3]->begin('SELECT pg_advisory_lock(987654321)');
+in_shop('SELECT pg_sleep(1) AS hidden');
+my $activity = until_document('/activity.json', 'both blockers, and a statement', sub {
+	join(' ', sort map { $_->{on} } @{ $_->{blockers} }) eq 'advisory public.orders'
+	  && grep { $_->{db} eq 'shop' && $_->{mean_ms} >= 1000 } @{ $_->{statements} };
+});
+cmp_ok($activity->{blockers}[0]{pid}, '>', 0, 'a stranger gets the process and the table');
+unlike(encode_json($activity), qr/hidden|987654321|"(user|query|client)":"/, 'but no text, name or advisory key');
+is($activity->{chart}{gaps}[0][0], $activity->{chart}{from}, 'the time before the first sample is a gap');
+is_deeply(until_document("/activity.json?$_", $_, sub { 1 })->{blockers}, [], "no blockers with $_")
+  for 'member=other', 'from=2020-01-01T00:00Z&to=2020-01-02T00:00Z';
+
+my %errors = (
+	'from=2020-01-02T00:00Z&to=2020-01-01T00:00Z' => 'empty_period',
+	'from=1600000000000&to=1600000000000' => 'empty_period',
+	'from=2999-01-01T00:00Z' => 'future_period',
+	'member=' . 'x' x 200 => 'bad_member',
+	(map { ($_ => 'bad_time') } 'from=', 'to=%3Cb%3E%FF', 'from=-1', 'to=' . 9 x 30),
+	(map { ("last=$_" => 'bad_length') } qw(0s -1h soon 99999999d 1h&from=1600000000000)));
+for my $query (sort keys %errors)
+{
+	my $answer = $server->ask('n1', "/activity.json?$query");
+
+	is("$answer->{status} " . decode_json($answer->{content})->{error}, "400 $errors{$query}", substr($query, 0, 50));
+}
+
+my @clients = map { IO::Socket::INET->new($server->web('n1')) } 1 .. 60;
+my $process = $server->web_process('n1');
+kill 'STOP', $process;    # so that they arrive together
+print { $clients[$_] } "GET /activity.json?last=1${_}d HTTP/1.0\r\n\r\n" for 0 .. $#clients;
+kill 'CONT', $process;
+is($server->code('n1', '/health'), 200, 'a health check passes among many readers');
+my %codes = map { (split ' ', scalar readline $_)[1] => 1 } @clients;
+is(join(' ', sort keys %codes), '200 429', 'of which some are turned away');
+
+open(my $file, '>', "$dir/passwords") or die $!;
+print $file 'anna:' . crypt('word', '$6$salt$') . "\n";
+close $file;
+chmod 0600, "$dir/passwords";
+$server->set('n1', "pg_haops.web_password_file = '$dir/passwords'");
+$server->stop('n1');
+$server->start('n1');
+ok($server->until_code('n1', '/activity.json', 401), 'the history is behind the password');
+$activity = until_document('/activity.json', 'the history', sub { 1 });
+is($activity->{blockers}[0]{app}, 'hidden', 'which reveals names, also after a restart');
+$now = until_document('/now.json', 'statements', sub { @{ $_->{statements} } });
+like(encode_json($now->{statements}), qr/pg_sleep\(\$1\) AS hidden/, 'and the statements of all databases');
+
+done_testing();
