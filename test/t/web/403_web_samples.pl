@@ -42,7 +42,8 @@ $session->do('ROLLBACK');
 is(scalar(() = $text =~ /^pg_stat_user_tables_n_tup_ins/mg), 21, '20 tables, and the rest');
 my $sum = 0;
 $sum += $_ for $text =~ /^pg_stat_user_tables_n_tup_ins\S+ (\d+)$/mg;
-is($sum, $cluster->sql($leader, 'SELECT sum(n_tup_ins) FROM pg_stat_user_tables'), 'which add up');
+is($sum, $cluster->sql($leader, q{SELECT sum(n_tup_ins) FROM pg_stat_user_tables WHERE schemaname !~ '^haops'}),
+	'which add up');
 like($text, qr/^pg_settings_max_connections ${\ $cluster->sql($leader, 'SHOW max_connections')}$/m, 'a setting');
 like($text, qr/^pg_replication_slots_active\{slot_name="idle"\} 0$/m, 'a slot');
 unlike($text, qr/^haops_slot_time_to_loss_seconds\{slot_name="pg_haops/m, 'one that keeps up loses nothing');
