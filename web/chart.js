@@ -56,9 +56,10 @@ function annotate(plot, spec) {
 	ctx.beginPath();
 	ctx.rect(bbox.left, bbox.top, bbox.width, bbox.height);
 	ctx.clip();
+	ctx.globalCompositeOperation = 'destination-over';
 	for (const gap of spec.gaps || []) shade(gap, 'd', 0.2);
 	if (spec.picked) shade(spec.picked, 'lead', 0.16);
-	Object.assign(ctx, { textAlign: 'right', textBaseline: 'top' });
+	Object.assign(ctx, { globalCompositeOperation: 'source-over', textAlign: 'right', textBaseline: 'top' });
 	let free = bbox.left;
 	for (const [time, name] of spec.leaders || []) {
 		const label = `${W.newLeader(name)} `;

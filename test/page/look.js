@@ -3,7 +3,8 @@
  *
  *     node look.js URL PATTERN [PICTURE [WIDTH [blocker]]]
  *
- * With "blocker" it then clicks the top of the lock waits in the chart, and the first blocker.
+ * With "blocker" it then clicks the top of the lock waits in the chart, and the first blocker. Last, it tries the
+ * other ways to choose a period.
  */
 'use strict';
 const { chromium } = require('playwright-core');
@@ -24,6 +25,33 @@ async function clickToBlocker(page) {
 	await page.locator('#sessions .plot').click({ position: await spike.jsonValue() });
 	await page.locator('.period button').first().waitFor();
 	await page.locator('.blocker summary').first().click();
+}
+
+/**
+ * Each step throws unless it has its effect.
+ * @param {import('playwright-core').Page} page
+ * @returns {Promise<string>} The error for a reversed period.
+ */
+async function choosePeriods(page) {
+	const plot = page.locator('#sessions .plot');
+	await page.locator('.period button').first().click();
+	await page.waitForURL(/from=.*to=/);
+	await plot.press('Enter');
+	await page.waitForURL(/pick=/);
+	await page.locator('.range [aria-pressed]').last().click();
+	await page.waitForURL(/last=7d$/);
+	await page.locator('.activity[aria-busy=false]').waitFor();
+	await plot.dragTo(plot, { sourcePosition: { x: 200, y: 80 }, targetPosition: { x: 600, y: 80 } });
+	await page.waitForURL(url => {
+		const [from, to] = String(url.searchParams.get('pick')).split('/').map(Date.parse);
+		return to - from > 86400e3;
+	});
+	await page.locator('[name=to]').fill('2020-01-01T03:10');
+	await page.locator('.range > button').click();
+	const error = await page.getByRole('alert').innerText();
+	await page.goBack();
+	await plot.waitFor();
+	return error;
 }
 
 async function look(url, pattern, picture, width, action) {
@@ -79,7 +107,10 @@ async function look(url, pattern, picture, width, action) {
 			drawn_ms: await new Promise(done => requestAnimationFrame(() => setTimeout(() => done(window.drawn_ms)))),
 		};
 	});
-	console.log(JSON.stringify({ ...seen, errors, bytes: [...bytes.values()].reduce((a, b) => a + b, 0) }));
+	seen.bytes = [...bytes.values()].reduce((a, b) => a + b, 0);
+	page.removeAllListeners('console'); /* the browser logs the refusal */
+	if (action === 'blocker') seen.refusal = await choosePeriods(page);
+	console.log(JSON.stringify({ ...seen, errors }));
 	await browser.close();
 }
 

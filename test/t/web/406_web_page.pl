@@ -99,6 +99,7 @@ my $seen = look($next, 'blocker', $gone, '', '', 'blocker');
 like($seen->{blocker}, $blocker, 'two clicks lead from the chart to the blocker on the lost leader');
 like($seen->{text}, qr/Waits\s+Lock . relation.*ran or waited.*ALTER TABLE orders/s, 'with waits and statements');
 like($seen->{url}, qr/pick=\d{4}-/, 'the URL has the period');
+is($seen->{refusal}, 'The period must start before it ends.', 'a reversed period is refused');
 $seen = look($next, 'blocker_zh', 'nightly-export', '?lang=zh&last=15min', '', 'blocker');
 like($seen->{text}, qr/阻塞者.*$blocker/s, 'and so in Chinese');
 
