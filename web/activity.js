@@ -111,7 +111,7 @@ function blocker(row) {
 		h(
 			'li',
 			null,
-			h('small', null, dotted(w.app, w.user, w.on, w.mode, W.waited(span(w.waited_ms)))),
+			h('small', null, dotted(w.app, w.user, w.on, W.waited(span(w.waited_ms)))),
 			w.query && code(clean(w.query)),
 		);
 	return h(
@@ -135,7 +135,16 @@ function blocker(row) {
 			h(
 				'small',
 				null,
-				dotted(periodText(row.from, row.to), row.member, session, row.gid, row.user, row.client, row.state),
+				dotted(
+					periodText(row.from, row.to),
+					row.member,
+					session,
+					row.gid,
+					row.user,
+					row.client,
+					row.state,
+					row.mode,
+				),
 			),
 			row.query && code(clean(row.query)),
 			h('ul', null, row.waiters.map(waiter)),

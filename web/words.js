@@ -227,7 +227,7 @@ const WORDS = {
 		calls: 'calls/s',
 		share: 'share',
 		noStatements:
-			'No samples of this period. They need pg_stat_statements, and arrive each pg_haops.statement_interval.',
+			'No samples of this period. They need pg_stat_statements, and arrive each pg_haops.statements_interval.',
 		capacity: 'What runs out',
 		full: t => `full in ${t}`,
 		percent: p => `${p} %`,
@@ -447,7 +447,7 @@ const WORDS = {
 		mean: '平均',
 		calls: '次/秒',
 		share: '占比',
-		noStatements: '此时段没有采样。需要 pg_stat_statements，每隔 pg_haops.statement_interval 采样一次。',
+		noStatements: '此时段没有采样。需要 pg_stat_statements，每隔 pg_haops.statements_interval 采样一次。',
 		capacity: '容量',
 		full: t => `${t}后用尽`,
 		percent: p => `${p}%`,

@@ -168,14 +168,15 @@ target_of(const Ranking *ranking, const HaActivityRow *row)
 static json_t *
 of_blocker(const Ranking *ranking, const HaActivityRow *total, const HaActivityRow *row)
 {
-	return json_pack("{so sI sI sI sI sI so so so so so so so so so s[]}", "id",
+	return json_pack("{so sI sI sI sI sI so so so so so so so so so so s[]}", "id",
 					 json_sprintf("%lld", (long long) row->id), "pid", (json_int_t) total->value[HA_LOCK_PID], "from",
 					 (json_int_t) total->value[HA_LOCK_FIRST_MS], "to", (json_int_t) total->value[HA_LOCK_LAST_MS],
 					 "held_up", (json_int_t) total->value[HA_LOCK_PEAK], "waited_ms",
 					 (json_int_t) total->value[HA_LOCK_WAITED_MS], "member", ha_page_text(row->label[HA_LABEL_MEMBER]),
-					 "db", ha_page_text(row->label[HA_LABEL_DATABASE]), "on", target_of(ranking, row), "state",
-					 ha_page_text(row->label[HA_LOCK_STATE]), "user", private_text(ranking, row->label[HA_LABEL_USER]),
-					 "app", private_text(ranking, row->label[HA_LOCK_APPLICATION]), "client",
+					 "db", ha_page_text(row->label[HA_LABEL_DATABASE]), "on", target_of(ranking, row), "mode",
+					 ha_page_text(row->label[HA_LOCK_MODE]), "state", ha_page_text(row->label[HA_LOCK_STATE]), "user",
+					 private_text(ranking, row->label[HA_LABEL_USER]), "app",
+					 private_text(ranking, row->label[HA_LOCK_APPLICATION]), "client",
 					 private_text(ranking, row->label[HA_LOCK_CLIENT]), "gid",
 					 private_text(ranking, row->label[HA_LOCK_GID]), "query",
 					 private_text(ranking, row->label[HA_LOCK_QUERY]), "waiters");
@@ -184,9 +185,8 @@ of_blocker(const Ranking *ranking, const HaActivityRow *total, const HaActivityR
 static json_t *
 of_waiter(const Ranking *ranking, const HaActivityRow *row)
 {
-	return json_pack("{sI so so so so so}", "waited_ms", (json_int_t) row->value[HA_LOCK_WAITED_MS], "on",
-					 target_of(ranking, row), "mode", ha_page_text(row->label[HA_LOCK_MODE]), "user",
-					 private_text(ranking, row->label[HA_LOCK_WAITER_USER]), "app",
+	return json_pack("{sI so so so so}", "waited_ms", (json_int_t) row->value[HA_LOCK_WAITED_MS], "on",
+					 target_of(ranking, row), "user", private_text(ranking, row->label[HA_LOCK_WAITER_USER]), "app",
 					 private_text(ranking, row->label[HA_LOCK_WAITER_APPLICATION]), "query",
 					 private_text(ranking, row->label[HA_LOCK_WAITER_QUERY]));
 }

@@ -10,7 +10,7 @@ use Test::More;
 plan skip_all => 'no Playwright: test/setup monitoring' if !-d 'node_modules/playwright-core';
 my $pictures = $ENV{PG_HAOPS_PICTURES};
 HaOps::shorten(HISTORY_FLUSH => 1000) if !$pictures;
-my $cluster = HaWeb->new(nodes => 3, sync => 1, options => ($pictures ? "pg_haops.statement_interval = 10s\n" : '')
+my $cluster = HaWeb->new(nodes => 3, sync => 1, options => ($pictures ? "pg_haops.statements_interval = 10s\n" : '')
 	  . "cluster_name = 'shop'\npg_haops.hook_timeout = 60s\n"
 	  . "shared_preload_libraries = 'pg_haops, pg_stat_statements'");
 my $dir = $cluster->dir;
@@ -48,8 +48,8 @@ if ($pictures)
 {
 	my @at = ('-h', $dir, '-p', $cluster->node('n2')->{port}, 'postgres');
 	$cluster->run_ok(qw(pgbench -i -s 2), @at);
-	$cluster->spawn('pgbench', qw(pgbench -N -c 8 -R 300 -T 600), @at);
-	$cluster->pass_time(50) for 1 .. 2;
+	$cluster->spawn('pgbench', qw(pgbench -N -c 8 -R 120 -T 600), @at);
+	$cluster->pass_time(40) for 1 .. 2;
 }
 look('n2', 'well', 'All is well.*n1 or n3 would take over and lose nothing.*Transactions.*Switchover from n1 to n2');
 look('n3', 'on a phone, in Chinese', 'n2.*n1.*n3', '?lang=zh&theme=dark', 390);
@@ -63,19 +63,23 @@ $cluster->sql('n2', q{INSERT INTO haops.alert_rule (name, query, severity, summa
 	VALUES ('orders', 'SELECT 1 AS value', 'warning', 'Orders wait for their payment for more than an hour',
 		'The payment provider does not answer. Look at its status first.', '0')});
 look('n2', 'alerts', 'Running, with.*Orders wait.*nightly-export.*migration.*orders');
-$session[2]->do("SET application_name = '<img src=x onerror=alert(1)>'");
+my $waiter = $pictures ? 'checkout' : '<img src=x onerror=alert(1)>';
+$session[2]->do("SET application_name = '$waiter'");
 $session[2]->begin('SELECT FROM orders');
 $cluster->sql('n2', q{INSERT INTO haops.alert_rule (name, query, severity, summary, pending_for)
 	VALUES ('hostile', 'SELECT 1 AS value', 'warning',
 		E'<script>alert(1)</script>\xE2\x80\xAE' || repeat('W', 150), '0')});
-unlike(look('n2', 'hostile names', '<script>alert.*<img src', '', 390)->{text}, qr/\x{202E}/, 'they turn nothing');
+$cluster->sql('n2', 'CREATE DATABASE "<i>crm"');
+unlike(look('n2', 'hostile names', "Not watched: <i>crm.*<script>alert.*\Q$waiter", '', 390)->{text},
+	qr/\x{202E}/, 'they turn nothing');
+$cluster->sql('n2', 'DROP DATABASE "<i>crm"');
 $cluster->pass_time(20) if $pictures;
 $session[0]->do('ROLLBACK');
 for my $name (qw(n1 n3))
 {
 	$cluster->until_true(sub {
 		$cluster->ask($name, '/activity.json', 'GET', Authorization => 'Basic ' . encode_base64('anna:secret', ''))
-		  ->{content} =~ /<img/
+		  ->{content} =~ /\Q$waiter/
 	}, "$name has the pile-up");
 }
 $cluster->sql('n2', "DELETE FROM haops.alert_rule WHERE enabled");

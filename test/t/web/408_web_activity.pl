@@ -9,7 +9,7 @@ use Test::More;
 
 HaOps::shorten(HISTORY_FLUSH => 1000);
 my $server = HaWeb->plain(
-	options => "shared_preload_libraries = 'pg_haops, pg_stat_statements'\npg_haops.statement_interval = 1s");
+	options => "shared_preload_libraries = 'pg_haops, pg_stat_statements'\npg_haops.statements_interval = 1s");
 my $dir = $server->dir;
 
 sub until_document
