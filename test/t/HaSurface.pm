@@ -72,6 +72,8 @@ sub web
 	{
 		my (undef, $name, $type, $labels) = split /[ `]*[|][ `]*/, $row;
 
+		# The first table says in prose when a metric has samples.
+		$labels = $labels =~ /^for each `(\w+)/ ? $1 : '' if $labels =~ /^always$|\w /;
 		push @lines, "metric $name $type", map { "label $name $_" } $labels =~ /(\w+)/g;
 	}
 	return @lines, map { "route $_" } grep { $cluster->code('n1', $_) =~ /^(200|503)$/ } @paths;
