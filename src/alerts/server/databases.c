@@ -206,7 +206,7 @@ read_reply(HaJobTarget *target, StringInfo reply, bool failed)
 			continue;
 		result = palloc(sizeof(HaResult));
 		*result = (HaResult){.rule = state->rule, .database = label_of(target)};
-		if (failed)
+		if (outcomes == NIL)
 			result->outcome.why = ha_words_cut(reply->data, reply->len + 1);
 		else
 			result->outcome = *(HaOutcome *) list_nth(outcomes, state->position - 1);

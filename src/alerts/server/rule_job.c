@@ -30,7 +30,7 @@ ha_rule_job_put_rule(StringInfo request, const HaRule *rule)
 	pq_sendbyte(request, rule->expect_rows);
 	pq_sendbyte(request, rule->identified_by.word != NULL);
 	pq_sendint32(request, rule->identified_by.count);
-	for (int i = 0; i < rule->identified_by.count; i++)
+	for (int i = 0; rule->identified_by.word != NULL && i < rule->identified_by.count; i++)
 		ha_job_put_text(request, rule->identified_by.word[i]);
 }
 

@@ -39,7 +39,7 @@ read_rows(const char *query, int top, SPIPlanPtr *kept, HaSheet *sheet)
 		const char *cell[HA_SHEET_COLUMNS_MAX];
 
 		for (uint32 i = 0; i < sheet->columns; i++)
-			cell[i] = SPI_getvalue(SPI_tuptable->vals[row], SPI_tuptable->tupdesc, i + 1);
+			cell[i] = SPI_getvalue(SPI_tuptable->vals[row], SPI_tuptable->tupdesc, (int) i + 1);
 		ha_sheet_add(sheet, cell);
 	}
 	SPI_finish();
