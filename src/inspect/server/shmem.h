@@ -21,8 +21,6 @@ typedef struct HaInspectShmem
 	pg_atomic_uint32 installs[HA_DATABASE_HASH_SIZE];
 
 	HaErrorCounts errors;
-
-	pg_atomic_uint32 extension_updates; /* counts committed ALTER EXTENSION statements */
 } HaInspectShmem;
 
 extern HaInspectShmem *ha_inspect_shmem;

@@ -216,11 +216,6 @@ const HaSampling ha_sampling[HA_SAMPLE_COUNT] = {
 	" LEFT JOIN LATERAL (SELECT * FROM pg_stat_get_activity(greatest(g.party, 0)::int)) a ON true"
 	" WHERE oldest < clock_timestamp() - interval '1 s' ORDER BY position LIMIT 8", NULL},
 
-[HA_SAMPLE_STATEMENTS] = {"statements", 60, COLUMNS(
-	PAGE("id", "queryid"), PAGE("user", "\"user\""), PAGE("db", "current_database()"), PAGE("mean_ms", "mean_ms"),
-	PAGE("calls_s", "calls_per_s"), PAGE("share", "share_percent / 100")),
-	"haops.statement_activity('1 hour') WHERE toplevel ORDER BY total_ms DESC LIMIT 5", NULL},
-
 [HA_SAMPLE_SIZE] = {"size", 60, COLUMNS(
 	LABEL("datname", "datname"),
 	GAUGE("pg_database_size_bytes", "pg_database_size(oid)", "Size of the database.")),

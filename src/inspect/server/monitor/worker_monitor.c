@@ -39,6 +39,7 @@
 #include "utils/hsearch.h"
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
+#include "web/server/web.h"
 
 #define TURN_MS 1000
 #define FIRST_LOOK_US (2000 * HA_US_PER_MS)		 /* after the start of the worker */
@@ -219,6 +220,17 @@ new_job(Oid database)
 	return job;
 }
 
+/* Nothing tells a standby of a replayed CREATE EXTENSION, and its page should not say "not watched" for long. */
+static HaUs
+check_interval_us(const Place *place)
+{
+	int64 count = hash_get_num_entries(places);
+
+	if (!of_primary && place->state != HA_DATABASE_WATCHED && ha_web_wants_samples())
+		return (1 + count / 4) * ha_interval_us(HA_INTERVAL_DATABASE_SCAN);
+	return (place->state == HA_DATABASE_NOT_CHECKED ? RETRY_US : CHECK_US) + count * CHECK_EACH_US;
+}
+
 /* Every job also reports whether its database has the extension. */
 static const char *
 launch(HaJob *job)
@@ -233,8 +245,7 @@ launch(HaJob *job)
 		place->state = job->state;
 		publish_databases();
 	}
-	place->check_us = ha_clock_boot_us() + (place->state == HA_DATABASE_NOT_CHECKED ? RETRY_US : CHECK_US) +
-		hash_get_num_entries(places) * CHECK_EACH_US;
+	place->check_us = ha_clock_boot_us() + check_interval_us(place);
 	return why;
 }
 
