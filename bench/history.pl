@@ -90,9 +90,11 @@ sub generate_week
 		load => "0::bigint, 'n1', seconds::bigint, @{[ $numbers->(1e4, (100) x 7, 1e11) ]}",
 		databases => "s::bigint, 'n1', 'db' || s, @{[ $numbers->(1e3, 1e5, 1e3, 1e5, 1, 1, 1e3, 1) ]}
 			FROM generate_series(1, $databases) s",
-		statements => "$statement, 't', @{[ $numbers->(100, 1e8, 1e3, 1e4, 100, 100, 1, 1e5) ]}, 0::bigint
+		statements => "$statement, 't', s % $databases,
+			@{[ $numbers->(100, 1e8, 1e3, 1e4, 100, 100, 1, 1e5) ]}, 0::bigint
 			FROM generate_series(1, $STATEMENTS) s",
-		sessions => "$statement, 'application', 'IO', 'event' || w, greatest(seconds / 25, 1)::bigint, 0::bigint
+		sessions => "$statement, 'application', 'IO', 'event' || w, s % $databases,
+			greatest(seconds / 25, 1)::bigint, 0::bigint
 			FROM generate_series(1, $STATEMENTS) s, generate_series(1, 5) w
 			WHERE random() + 0 * (s + w) < seconds / 25.0",
 		texts => "hashint8extended(s, 0), repeat(md5(s::text), 16), 2::bigint FROM generate_series(1, $STATEMENTS) s");

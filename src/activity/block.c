@@ -163,13 +163,16 @@ decode_rows(HaReader *reader, const HaActivityBlock *block, const uint32_t *numb
 {
 	uint32_t labels = ha_activity_layout[block->kind].labels;
 	size_t values = strlen(ha_activity_layout[block->kind].combine);
-	uint32_t wanted[HA_LABEL_DATABASE + 1] = {0};
+	uint32_t oid_label = ha_activity_layout[block->kind].oid_label;
+	uint32_t wanted[UINT8_MAX] = {0};
 	HaActivityEntry entry = {0};
 	uint64_t id = 0;
 	bool ok = true;
 
-	for (int i = 0; i <= HA_LABEL_DATABASE; i++)
-		ok = ok && (filter->label[i] == NULL || ha_activity_table_intern(table, filter->label[i], &wanted[i]));
+	if (filter->member != NULL)
+		ok = ha_activity_table_intern(table, filter->member, &wanted[HA_LABEL_MEMBER]);
+	if (filter->database_oid != NULL)
+		ok = ok && ha_activity_table_intern(table, filter->database_oid, &wanted[oid_label]);
 	for (uint64_t rows = get_number(reader, reader->size); ok && rows > 0 && !reader->bad; rows--)
 	{
 		bool matches = true;
@@ -180,7 +183,7 @@ decode_rows(HaReader *reader, const HaActivityBlock *block, const uint32_t *numb
 		{
 			uint32_t label = number[get_number(reader, strings - 1)];
 
-			matches = matches && (i > HA_LABEL_DATABASE || filter->label[i] == NULL || label == wanted[i]);
+			matches = matches && (wanted[i] == 0 || label == wanted[i]);
 			if (i < labels && (filter->ignore_labels >> i & 1) == 0)
 				entry.label[i] = label;
 		}

@@ -32,7 +32,8 @@ typedef struct HaActivityBlock
 /* Which rows are wanted, and in how much detail; all zero = everything. */
 typedef struct HaActivityFilter
 {
-	const char *label[HA_LABEL_DATABASE + 1];
+	const char *member;
+	const char *database_oid;
 	uint32_t ignore_labels;
 	bool replace_id;
 	int64_t id;

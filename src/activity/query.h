@@ -16,7 +16,7 @@ typedef struct HaActivityQuery
 	int64_t from_ms; /* every stored interval that overlaps the period counts in full */
 	int64_t to_ms;
 	const char *member;	  /* NULL = all */
-	const char *database; /* NULL = all */
+	const char *database_oid; /* in decimal; NULL = all. That label is always summed over */
 
 	/* Columns to sum over; they are empty or 0 in the result. */
 	uint32_t ignore_labels; /* a bit for each */

@@ -6,6 +6,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -193,4 +194,18 @@ ha_activity_receive(const char *directory, const char *origin, const void *block
 			return false;
 	}
 	return true;
+}
+
+void
+ha_activity_adopt(const char *copy, const char *directory)
+{
+	size_t count = 0;
+	HaActivitySegment *list = rename(copy, directory) != 0 ? ha_activity_segment_list(copy, &count) : NULL;
+
+	for (size_t i = 0; list != NULL && i < count; i++)
+	{
+		if (ha_activity_segment_last(copy, &list[i]).to_ms > ha_activity_segment_last(directory, &list[i]).to_ms)
+			(void) rename(ha_activity_segment_path(copy, &list[i]).text, ha_activity_segment_path(directory, &list[i]).text);
+	}
+	free(list);
 }

@@ -40,4 +40,7 @@ extern bool ha_activity_append(const char *directory, const char *origin, const 
 /* Appends those of the blocks that are newer than what their segments have, so it may be repeated. */
 extern bool ha_activity_receive(const char *directory, const char *origin, const void *blocks, size_t size);
 
+/* Moves the segments of a copy that reach further than their namesakes. What cannot be moved is a gap. */
+extern void ha_activity_adopt(const char *copy, const char *directory);
+
 #endif

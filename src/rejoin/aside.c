@@ -9,6 +9,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "activity/query.h"
+#include "activity/segment.h"
 #include "rejoin/aside.h"
 #include "common/files.h"
 
@@ -230,6 +232,7 @@ ha_aside_in(const char *work, const char *data, HaFault *fault)
 
 	if (ha_files_path(real, data, SCRATCH))
 		(void) mkdir(real, 0700); /* of a damaged directory that is cloned */
+	ha_activity_adopt(ha_path("%s/" HA_ACTIVITY_DIRECTORY, work).text, ha_path("%s/" HA_ACTIVITY_DIRECTORY, data).text);
 	if (!wal_in(work, data, fault))
 		return false;
 	for (int i = 0; own[i] != NULL; i++)

@@ -27,7 +27,7 @@ extern bool ha_aside_give_up(const char *whole, const char *data, const char *wo
 /* data -> work; `work` is made, and must be on the same file system. */
 extern bool ha_aside_out(const char *data, const char *work, HaFault *fault);
 
-/* work -> data; what is not PostgreSQL's own stays in work, to be removed by the caller. */
+/* work -> data, with the history; what else is not PostgreSQL's own stays in work, to be removed by the caller. */
 extern bool ha_aside_in(const char *work, const char *data, HaFault *fault);
 
 #endif

@@ -55,7 +55,8 @@ enum
 {
 	HA_SESSION_APPLICATION = HA_LABEL_USER + 1,
 	HA_SESSION_WAIT_TYPE,
-	HA_SESSION_WAIT_EVENT
+	HA_SESSION_WAIT_EVENT,
+	HA_SESSION_DATABASE_OID
 };
 
 enum
@@ -67,7 +68,8 @@ enum
 /* Increase of the counters of pg_stat_statements. The id is the query id. */
 enum
 {
-	HA_STATEMENT_TOPLEVEL = HA_LABEL_USER + 1 /* "t" or "f" */
+	HA_STATEMENT_TOPLEVEL = HA_LABEL_USER + 1, /* "t" or "f" */
+	HA_STATEMENT_DATABASE_OID
 };
 
 enum
@@ -96,7 +98,8 @@ enum
 	HA_LOCK_MODE,
 	HA_LOCK_WAITER_USER,
 	HA_LOCK_WAITER_APPLICATION,
-	HA_LOCK_WAITER_QUERY
+	HA_LOCK_WAITER_QUERY,
+	HA_LOCK_DATABASE_OID
 };
 
 enum
@@ -142,6 +145,7 @@ typedef struct HaActivityLayout
 	const char *combine; /* for each value: + is the sum, < the least, > the greatest */
 	int64_t file_ms;	 /* the period of one file */
 	uint32_t labels;
+	uint32_t oid_label; /* identifies the database across renames; 0 = none */
 	bool continuous; /* time without a block is a gap, not idleness */
 } HaActivityLayout;
 

@@ -158,9 +158,10 @@ AS $$
 DECLARE
 	may_give boolean := (SELECT r.rolsuper FROM pg_roles r WHERE r.rolname = current_user);
 	restored boolean := TG_OP = 'INSERT' AND NEW.changed_at IS NOT NULL;
-	-- In another database the same text reads other data.
+	-- In another database the same text reads other data. The default rules on tables are meant for all.
 	same_query boolean := TG_OP = 'UPDATE' AND NEW.query = OLD.query
-		AND (NEW.databases IS NOT DISTINCT FROM OLD.databases OR OLD.databases = '{*}');
+		AND (NEW.databases IS NOT DISTINCT FROM OLD.databases OR OLD.databases = '{*}'
+			OR OLD.is_default AND OLD.name IN (SELECT rule FROM haops_internal.rule_traits() WHERE one_database));
 	doubt pg_catalog.text;
 BEGIN
 	IF TG_OP = 'UPDATE' AND NEW IS NOT DISTINCT FROM OLD THEN

@@ -6,6 +6,7 @@
 #include "rejoin/server/listing.h"
 
 #include "access/xlog_internal.h"
+#include "activity/query.h"
 #include "catalog/pg_type.h"
 #include "executor/executor.h"
 #include "utils/builtins.h"
@@ -27,6 +28,8 @@ is_needless(const char *path)
 	XLogSegNo segment;
 	XLogRecPtr start;
 
+	if (strncmp(path, HA_ACTIVITY_DIRECTORY "/", strlen(HA_ACTIVITY_DIRECTORY "/")) == 0)
+		return true;
 	if (strncmp(path, XLOGDIR "/", strlen(XLOGDIR "/")) != 0 || !IsXLogFileName(name))
 		return false;
 	XLogFromFileName(name, &tli, &segment, wal_segment_size);

@@ -56,9 +56,9 @@ COMMENT ON VIEW haops_brief.backups IS 'haops.backups, in short';
 
 CREATE VIEW haops_brief.blockers WITH (security_invoker) AS
 	SELECT pid, haops_internal.short(application, 12) AS application, haops_internal.short(username, 10) AS username,
-		haops_internal.short(replace(state, 'transaction', 'xact'), 12) AS state,
+		haops_internal.short(state, 19) AS state,
 		date_trunc('second', xact_age) AS xact_age, blocked,
-		date_trunc('second', longest_wait) AS longest_wait, haops_internal.short(query, 29) AS query
+		date_trunc('second', longest_wait) AS longest_wait, haops_internal.short(query, 22) AS query
 	FROM haops.blockers;
 COMMENT ON VIEW haops_brief.blockers IS 'haops.blockers, in short';
 
@@ -140,10 +140,10 @@ COMMENT ON VIEW haops_brief.lock_history IS 'haops.lock_history, in short';
 
 CREATE VIEW haops_brief.lock_tree WITH (security_invoker) AS
 	SELECT haops_internal.short(tree, 28) AS tree, haops_internal.short(application, 11) AS application,
-		haops_internal.short(replace(state, 'transaction', 'xact'), 12) AS state,
-		haops_internal.short(replace(mode, 'Lock', ''), 15) AS mode,
-		haops_internal.short(target, 16) AS target, date_trunc('second', wait_age) AS wait_age,
-		haops_internal.short(query, 24) AS query
+		haops_internal.short(state, 19) AS state,
+		haops_internal.short(mode, 19) AS mode,
+		haops_internal.short(target, 14) AS target, date_trunc('second', wait_age) AS wait_age,
+		haops_internal.short(query, 15) AS query
 	FROM haops.lock_tree;
 COMMENT ON VIEW haops_brief.lock_tree IS 'haops.lock_tree, in short';
 

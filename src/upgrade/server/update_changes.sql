@@ -17,3 +17,7 @@ ALTER TABLE IF EXISTS haops.alert_rule
 		CHECK (cardinality(databases) BETWEEN 1 AND 100 AND octet_length(databases::text) <= 8192
 			AND array_position(databases, NULL) IS NULL),
 	ADD CONSTRAINT only_the_leader_evaluates_other_databases CHECK (databases IS NULL OR evaluate_on = 'leader');
+
+-- The lock history has replaced these; legacy_rules.sql defines the first two anew.
+DROP VIEW IF EXISTS haops_internal.told_holder, haops_internal.timed_blocker, haops_internal.lock_cause,
+	haops_internal.lock_holder, haops_internal.lasting_holder;

@@ -14,6 +14,7 @@ DECLARE
 BEGIN
 	PERFORM haops_update.import_history('statements', origin, format($q$
 		SELECT since, taken_at, queryid, NULL, current_database(), coalesce(r.rolname::text, userid::text), toplevel,
+			(SELECT oid FROM pg_database WHERE datname = current_database()),
 			calls, ((exec_ms + plan_ms) * 1e6)::bigint, rows, blocks_hit, blocks_read, blocks_dirtied, temp_blocks,
 			wal_bytes::bigint, partial::integer::bigint
 		FROM %I.statement_sample LEFT JOIN pg_roles r ON r.oid = userid WHERE taken_at <= to_timestamp(%L)
@@ -44,8 +45,7 @@ FROM haops_update.privilege, unnest('{history, history_member, statement_costs}'
 WHERE granted AND (schema, name) = ('haops_internal', 'needs_samples');
 
 DELETE FROM haops_internal.statement_run;
-DROP VIEW IF EXISTS haops_internal.statement_texts, haops_internal.told_holder, haops_internal.timed_blocker,
-	haops_internal.lock_cause, haops_internal.lock_holder, haops_internal.lasting_holder;
+DROP VIEW IF EXISTS haops_internal.statement_texts;
 DROP TABLE IF EXISTS haops_internal.statement_last, haops_internal.statement_sample, haops_internal.statement_text,
 	haops_internal.health_sample;
 DROP FUNCTION IF EXISTS haops_internal.statement_take(), haops_internal.statement_kept(text),

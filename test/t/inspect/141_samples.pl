@@ -69,7 +69,12 @@ $app->close;
 sample();
 like($dba->do("UPDATE haops.alert_rule SET threshold = 0.15 WHERE name = 'slow_statement';
 	SELECT summary FROM haops.preview_alert('slow_statement') WHERE fires"), qr/in database shop/, 'the rule sees it');
-$dba->do('DROP DATABASE shop');
+$dba->do('ALTER DATABASE shop RENAME TO store; CREATE DATABASE shop');
+is(join(',', map {
+			$server->session('n1', dbname => $_)->do(
+				"CREATE EXTENSION pg_haops; SELECT calls FROM haops.statement_activity() WHERE query = 'TABLE counted'")
+		} qw(store shop)), '15,', 'the history follows a renamed database, not its name');
+$dba->do('DROP DATABASE store');
 $server->stop('n1');
 $server->pass_time(2);
 $server->start('n1');

@@ -113,6 +113,7 @@ for my $release ([ first => '8d271808' ], [ second => 'eb54adda' ])
 		return [ sort map { s/[(]for_time.*[)]//r } grep { !/haops_internal|frozen|^REVOKE.* guest/ }
 			  dump_of("${name}_used", '-s') =~ /^((?:GRANT|REVOKE|SET SESSION) .*)/mg ];
 	};
+	my $old_query = $db->do("SELECT query FROM haops.alert_rule WHERE name = 'lock_wait'");
 	my $dumped = $privileges->();
 	my $day = $first ? '2 days' : '1 day';
 	$db->do("INSERT INTO $internal.statement_text VALUES (-7, now(), 'TABLE old');
@@ -157,6 +158,7 @@ for my $release ([ first => '8d271808' ], [ second => 'eb54adda' ])
 		'EXECUTE'), reloptions FROM pg_class WHERE oid = 'haops.events'::regclass}), 'f|t|{security_invoker=true}',
 		'nobody has gained or lost a right');
 	is_deeply([ errors($db) ], [], 'all works');
+	is($db->error($old_query), '', 'also a copy of the old rule lock_wait') if !$first;
 	$db->do("UPDATE pg_extension SET extversion = '9.0' WHERE extname = 'pg_haops'");
 	like($db->error('SELECT haops.inspect()'), qr/has version 9.0, but this server runs/, 'a newer catalog is named');
 }

@@ -50,7 +50,7 @@ receive(int first, int last, int rows)
 		for (int i = 0; i < rows; i++)
 			ha_activity_table_add(table,
 								  &(HaActivityRow){.id = i % 2 ? INT64_MAX - i : INT64_MIN + i,
-												   .label = {"n1", i % 2 ? "odd" : "even"},
+												   .label = {"n1", [HA_STATEMENT_DATABASE_OID] = i % 2 ? "1" : "2"},
 												   .value = {1}});
 		data = ha_activity_block_encode(table, &block);
 		assert_true(ha_activity_receive(directory.text, "../n1", data, block.size));
@@ -66,7 +66,7 @@ calls(int first, int last, const char *database)
 								   .kind = HA_ACTIVITY_STATEMENTS,
 								   .from_ms = START_MS + first * STEP_MS,
 								   .to_ms = START_MS + (last + 1) * STEP_MS,
-								   .database = database};
+								   .database_oid = database};
 	HaFault fault;
 	int64_t sum = 0;
 
@@ -92,8 +92,8 @@ replay_adds_nothing_twice(void **state)
 	receive(350, 369, 101);
 	receive(355, 379, 101);
 	assert_int_equal(calls(0, 999, NULL), 30 * 101);
-	assert_int_equal(calls(359, 360, "odd"), 2 * 50);
-	assert_int_equal(calls(0, 999, "other"), 0);
+	assert_int_equal(calls(359, 360, "1"), 2 * 50);
+	assert_int_equal(calls(0, 999, "3"), 0);
 }
 
 static void
@@ -144,11 +144,27 @@ the_oldest_goes_first(void **state)
 	(void) state;
 	for (int hour = 0; hour < 4; hour++)
 		receive(hour * 360, hour * 360, 100);
-	retain(4, 5000);
+	retain(4, 5500);
 	assert_int_equal(calls(0, 9999, NULL), 300);
 	assert_int_equal(result.since_ms, START_MS + HA_HOUR_MS);
 	retain(7 * 24 + 3, INT64_MAX);
 	assert_int_equal(calls(0, 9999, NULL), 100);
+}
+
+static void
+a_clone_fills_in_what_is_missing(void **state)
+{
+	HaPath own = directory;
+
+	(void) state;
+	receive(0, 4, 1);
+	receive(360, 360, 1);
+	directory = ha_path("%s/copy", own.text);
+	receive(0, 1, 1);
+	receive(360, 720, 1);
+	ha_activity_adopt(directory.text, own.text);
+	directory = own;
+	assert_int_equal(calls(0, 999, NULL), 5 + 361);
 }
 
 static void
@@ -181,6 +197,7 @@ main(void)
 		cmocka_unit_test_setup_teardown(damage_costs_only_its_block, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(thinning_keeps_sums_and_gaps, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(the_oldest_goes_first, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(a_clone_fills_in_what_is_missing, set_up, tear_down),
 		cmocka_unit_test(constants_are_removed),
 	};
 

@@ -119,6 +119,7 @@ describe_session(const PgBackendStatus *status, const char **label)
 		(void) pg_getnameinfo_all(&status->st_clientaddr.addr, (int) status->st_clientaddr.salen, host, sizeof(host),
 								  NULL, 0, NI_NUMERICHOST);
 	label[HA_LABEL_DATABASE] = ha_recorder_database(status->st_databaseid);
+	label[HA_LOCK_DATABASE_OID] = psprintf("%u", status->st_databaseid);
 	label[HA_LABEL_USER] = ha_recorder_user(status->st_userid, status->st_databaseid);
 	label[HA_LOCK_APPLICATION] = ha_backend_application(status);
 	label[HA_LOCK_CLIENT] = family != AF_UNSPEC ? pstrdup(host) : NULL;
@@ -145,6 +146,7 @@ describe_prepared(TransactionId xid, const char **label)
 
 		MemoryContextSwitchTo(caller);
 		label[HA_LABEL_DATABASE] = ha_recorder_database(database);
+		label[HA_LOCK_DATABASE_OID] = psprintf("%u", database);
 		label[HA_LABEL_USER] = ha_recorder_user(atooid(SPI_getvalue(tuple, SPI_tuptable->tupdesc, 2)), database);
 		label[HA_LOCK_GID] = ha_encoding_to_utf8(SPI_getvalue(tuple, SPI_tuptable->tupdesc, 3), database);
 	}
@@ -175,7 +177,7 @@ add_blocker(const Sample *sample, const HaLockWait *cause)
 	else
 		describe_prepared(proc->xid, entry.row.label);
 	entry.context = AllocSetContextCreate(TopMemoryContext, "pg_haops blocker", ALLOCSET_SMALL_SIZES);
-	keep_labels(entry.context, &entry.row, HA_LABEL_DATABASE, HA_LOCK_QUERY);
+	keep_labels(entry.context, &entry.row, HA_LABEL_DATABASE, HA_LOCK_DATABASE_OID);
 	entry.row.id = (int64) (hash_bytes_extended((unsigned char *) id, sizeof(id), 0) >> 1);
 	entry.row.value[HA_LOCK_PID] = proc->pid;
 	entry.summary.first_ms = Max(wait_start_ms(sample, cause), Min(ha_unix_ms(previous_sample), sample->now_ms));

@@ -102,7 +102,7 @@ query_of(FunctionCallInfo fcinfo)
 				errdetail("It begins at %s and ends at %s.", pstrdup(timestamptz_to_str(PG_GETARG_TIMESTAMPTZ(1))),
 						  pstrdup(timestamptz_to_str(PG_GETARG_TIMESTAMPTZ(2)))));
 	if (restricted || PG_GETARG_BOOL(5))
-		query.database = ha_recorder_database(MyDatabaseId);
+		query.database_oid = psprintf("%u", MyDatabaseId);
 	/* As in pg_stat_activity. */
 	if (restricted && query.kind == HA_ACTIVITY_LOCKS)
 		query.ignore_labels |= 1 << HA_LOCK_CLIENT | 1 << HA_LOCK_STATE | 1 << HA_LOCK_QUERY |

@@ -85,6 +85,7 @@ record_session(const PgBackendStatus *status, uint32 event, int64 now_ms, int se
 			ha_recorder_text(row.id, HA_TEXT_FROM_SESSION, query);
 	}
 	row.label[HA_LABEL_DATABASE] = ha_recorder_database(database);
+	row.label[HA_SESSION_DATABASE_OID] = psprintf("%u", database);
 	row.label[HA_LABEL_USER] = ha_recorder_user(status->st_userid, database);
 	row.label[HA_SESSION_APPLICATION] = ha_backend_application(status);
 	row.label[HA_SESSION_WAIT_TYPE] = event != 0 ? pgstat_get_wait_event_type(event) : "CPU";

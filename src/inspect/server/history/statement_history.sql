@@ -15,7 +15,8 @@ AS $$
 		100 * ms / nullif(sum(ms) FILTER (WHERE label[4] = 't') OVER (), 0),
 		value[3], value[4], value[5], value[6], value[7], value[8], since, until, value[9] > 0, query
 	FROM (SELECT *, value[2]::float8 / 1e6 AS ms
-		FROM haops_internal.history('statements', $1, $2, CASE WHEN by_member THEN 0 ELSE 2 END, 0, this_database)) h
+		FROM haops_internal.history('statements', $1, $2,
+			CASE WHEN this_database THEN 2 | 4 WHEN by_member THEN 0 ELSE 2 END, 0, this_database)) h
 	ORDER BY ms DESC
 $$;
 COMMENT ON FUNCTION haops_internal.statement_costs IS 'source of haops.statement_activity() and statement_changes()';

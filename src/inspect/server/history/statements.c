@@ -190,6 +190,7 @@ record_increase(const Key *key, const Datum *column, Sample *sample)
 	if (!now.called)
 		return;
 	row.label[HA_LABEL_DATABASE] = ha_recorder_database(key->database);
+	row.label[HA_STATEMENT_DATABASE_OID] = psprintf("%u", key->database);
 	row.label[HA_LABEL_USER] = ha_recorder_user(key->user, key->database);
 	row.label[HA_STATEMENT_TOPLEVEL] = key->toplevel ? "t" : "f";
 	ha_recorder_row(HA_ACTIVITY_STATEMENTS, &row);
