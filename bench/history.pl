@@ -20,18 +20,21 @@ my ($server, $dba, @connect);
 sub rounded { my ($number) = @_; return 0 + sprintf '%.3f', $number }
 sub quantile { my ($share, @values) = @_; return rounded((sort { $a <=> $b } @values)[ $share * $#values ]) }
 
+# Name => pid.
 sub workers
 {
-	return split /\n/, $dba->do("SELECT pid FROM pg_stat_activity WHERE backend_type ~ '^pg_haops [a-z]+\$'");
+	return split /[|\n]/,
+	  $dba->do("SELECT substr(backend_type, 10), pid FROM pg_stat_activity WHERE backend_type ~ '^pg_haops [a-z]+\$'");
 }
 
 # Jobs are children of the postmaster that have ended; nothing else ends meanwhile.
 sub cpu_seconds
 {
 	my $fields = sub { return split ' ', HaBackup::read_file("/proc/$_[0]/stat") =~ s/.*\)//r };
+	my %pid = (workers(), jobs => $server->postmaster('n1'));
 
-	return sum(($fields->($server->postmaster('n1')))[ 13, 14 ], map { ($fields->($_))[ 11, 12 ] } workers())
-	  / sysconf(_SC_CLK_TCK);
+	return { map { $_ => sum(($fields->($pid{$_}))[ $_ eq 'jobs' ? (13, 14) : (11, 12) ]) / sysconf(_SC_CLK_TCK) }
+		  keys %pid };
 }
 
 sub start_sessions
@@ -54,7 +57,7 @@ sub start_sessions
 # Work that falls due while the workers are stopped is done in their next turn, which counts against them.
 sub throughput_ratios
 {
-	my @workers = workers();
+	my @workers = values %{ { workers() } };
 	my $load = $server->spawn('load', qw(pgbench -n -S -M prepared -c 4 -j 2 -T 86400), @connect, 'postgres');
 	my $calls = 'SELECT max(calls), extract(epoch FROM clock_timestamp()) FROM pg_stat_statements(false)';
 	my @ratios;
@@ -87,7 +90,7 @@ sub generate_week
 	my $statement = "hashint8extended(s, 0), 'n1', 'db' || s % $databases, 'user' || s % $databases";
 	my $numbers = sub { return join ', ', map { "(1 + random() * $_ * seconds)::bigint" } @_ };
 	my %rows = (
-		load => "0::bigint, 'n1', seconds::bigint, @{[ $numbers->(1e4, (100) x 7, 1e11) ]}",
+		load => "0::bigint, 'n1', seconds::bigint, @{[ $numbers->(1e4, (100) x 7, 1e11, 1e11) ]}, 0::bigint",
 		databases => "s::bigint, 'n1', 'db' || s, @{[ $numbers->(1e3, 1e5, 1e3, 1e5, 1, 1, 1e3, 1) ]}
 			FROM generate_series(1, $databases) s",
 		statements => "$statement, 't', s % $databases,
@@ -146,10 +149,11 @@ for my $databases (@counts)
 	$server->run_ok(qw(pgbench -i -s 2), @connect, 'postgres');
 	my @clients = start_sessions($databases);
 
-	$server->pass_time(30) for 1 .. 3;    # the first look at each database
+	$server->pass_time(30) for 1 .. 5;    # the first look at each database
 	my ($cpu, $began) = (cpu_seconds(), time);
 	$server->pass_time(1) while time < $began + $option{seconds};
-	$result{cpu_percent_of_core} = rounded(100 * (cpu_seconds() - $cpu) / (time - $began));
+	my $later = cpu_seconds();
+	$result{cpu_percent_of_core}{$_} = rounded(100 * ($later->{$_} - $cpu->{$_}) / (time - $began)) for keys %$cpu;
 	@result{qw(sessions statements)} = map { 0 + $_ } split /\|/, $dba->do("SELECT sum(load), count(DISTINCT queryid)
 		FROM haops.session_history(now() - interval '$option{seconds} s', now())");
 	$result{throughput_ratio_quartiles} = throughput_ratios();

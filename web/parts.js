@@ -9,6 +9,7 @@ function verdict(stale) {
 	const v = stale
 		? { level: 'unknown', code: 'stale', member: now.by, age: span(ageOf()) }
 		: { ...now.verdict, leader: now.cluster.leader };
+	if (v.level === 'ok' && now.unwatched.length) Object.assign(v, { code: 'unwatched', level: 'warning' });
 	const next = { ...now.next, leader: now.cluster.leader };
 	const forecast = () =>
 		now.standalone

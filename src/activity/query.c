@@ -24,7 +24,8 @@ static bool
 add_block(const HaActivityQuery *query, const HaActivityBlock *block, HaActivityResult *result)
 {
 	uint32_t oid_label = ha_activity_layout[query->kind].oid_label;
-	const HaActivityFilter filter = {.member = query->member, .database_oid = query->database_oid,
+	const HaActivityFilter filter = {.member = query->member,
+									 .database_oid = query->database_oid,
 									 .ignore_labels = query->ignore_labels | (oid_label != 0 ? 1U << oid_label : 0),
 									 .replace_id = query->ignore_id || query->step_ms > 0,
 									 .id = query->step_ms > 0 ? block->from_ms - block->from_ms % query->step_ms : 0};

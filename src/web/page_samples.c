@@ -255,20 +255,18 @@ unwatched(const HaPage *page)
 	return list;
 }
 
-/* The cluster may be well while its databases are not, or nobody knows. */
+/* The cluster may be well while its databases are not. */
 static void
 qualify_verdict(const HaPage *page, json_t *now)
 {
 	json_t *verdict = json_object_get(now, "verdict");
 	const char *level = json_string_value(json_object_get(verdict, "level"));
 	Rows worst = {.page = page, .id = HA_SAMPLE_FINDINGS};
-	bool found = next(&worst);
 
-	if (level == NULL || strcmp(level, "ok") != 0 ||
-		(!found && json_array_size(json_object_get(now, "unwatched")) == 0))
+	if (level == NULL || strcmp(level, "ok") != 0 || !next(&worst))
 		return;
-	json_object_set_new(verdict, "code", json_string(found ? "findings" : "unwatched"));
-	json_object_set_new(verdict, "level", json_string(found ? cell(&worst, "level") : "warning"));
+	json_object_set_new(verdict, "code", json_string("findings"));
+	json_object_set_new(verdict, "level", json_string(cell(&worst, "level")));
 }
 
 static void

@@ -6,9 +6,11 @@
 #include <string.h>
 
 const HaActivityLayout ha_activity_layout[HA_ACTIVITY_KINDS] = {
-	[HA_ACTIVITY_LOAD] = {"load", "+++++++++>", HA_HOUR_MS, HA_LABEL_MEMBER + 1, 0, true},
-	[HA_ACTIVITY_SESSIONS] = {"sessions", "+>", HA_HOUR_MS, HA_SESSION_DATABASE_OID + 1, HA_SESSION_DATABASE_OID, false},
-	[HA_ACTIVITY_STATEMENTS] = {"statements", "++++++++>", HA_HOUR_MS, HA_STATEMENT_DATABASE_OID + 1, HA_STATEMENT_DATABASE_OID, true},
+	[HA_ACTIVITY_LOAD] = {"load", "+++++++++>>>", HA_HOUR_MS, HA_LABEL_MEMBER + 1, 0, true},
+	[HA_ACTIVITY_SESSIONS] = {"sessions", "+>", HA_HOUR_MS, HA_SESSION_DATABASE_OID + 1, HA_SESSION_DATABASE_OID,
+							  false},
+	[HA_ACTIVITY_STATEMENTS] = {"statements", "++++++++>", HA_HOUR_MS, HA_STATEMENT_DATABASE_OID + 1,
+								HA_STATEMENT_DATABASE_OID, true},
 	[HA_ACTIVITY_LOCKS] = {"locks", "<>>++>", HA_HOUR_MS, HA_LOCK_DATABASE_OID + 1, HA_LOCK_DATABASE_OID, false},
 	[HA_ACTIVITY_DATABASES] = {"databases", "++++++++", HA_HOUR_MS, HA_LABEL_DATABASE + 1, 0, true},
 	[HA_ACTIVITY_TEXTS] = {"texts", ">", HA_DAY_MS, 1, 0, false},

@@ -47,7 +47,9 @@ enum
 	HA_LOAD_LOCK,
 	HA_LOAD_OTHER,
 	HA_LOAD_PRIMARY, /* samples taken as a primary */
-	HA_LOAD_UNTIL_MS /* time of the last sample */
+	HA_LOAD_UNTIL_MS,	   /* time of the last sample */
+	HA_LOAD_STATEMENTS_MS, /* of the last sample of statements */
+	HA_LOAD_RESET_MS	   /* of the last one before pg_stat_statements was reset; 0 = it was not */
 };
 
 /* Active sessions. The id is the query id. A session that does not wait has "CPU" as type and event. */

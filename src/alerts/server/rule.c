@@ -757,7 +757,8 @@ ha_finding_amount(const HaRule *rule, const char *value, HaLanguage language)
 	if (value == NULL || rule->unit == HA_UNIT_NONE || end == value || *end != '\0')
 		return value != NULL ? value : "";
 	/* Rounded, it would not be seen to pass a threshold like 0.2 s or 99.99 percent. */
-	if ((rule->threshold > floor(rule->threshold) || (number > 0 && number < 1) || (number > 99.9 && number < 100)) &&
+	if ((rule->threshold > floor(rule->threshold) || (number > 0 && number < 1) ||
+		 (rule->unit == HA_UNIT_SECONDS && floor(number) == rule->threshold) || (number > 99.9 && number < 100)) &&
 		(rule->unit == HA_UNIT_PERCENT || (rule->unit == HA_UNIT_SECONDS && fabs(number) < 60)))
 		return psprintf("%.*g %s", number > 99.99 ? 8 : 5, number,
 						rule->unit == HA_UNIT_PERCENT									   ? "%" :

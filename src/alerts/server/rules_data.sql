@@ -33,21 +33,22 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 		CASE WHEN prepared THEN 'prepared transaction' ELSE 'session' END AS kind,
 		CASE WHEN prepared THEN '预备事务' ELSE '会话' END AS kind_zh
 		FROM haops_internal.lock_alert WHERE haops_internal.needs_monitor()$$,
-	'{node}: {kind} {session} holds a lock on {target} (application {application}); sessions that wait: {blocked}',
+	'{node}: {kind} {session} holds a lock on {target} in {database} (application {application}); '
+	'sessions that wait: {blocked}',
 	'It belongs to user {username} in database {database}. haops_brief.blockers shows what the lock holder is doing, '
 	'and haops_brief.lock_history who has waited for it.',
-	'{node}：{kind_zh} {session}（应用 {application}）持有 {target} 上的锁，阻塞了 {blocked} 个会话',
+	'{node}：{kind_zh} {session}（应用 {application}）持有 {database} 中 {target} 上的锁，阻塞了 {blocked} 个会话',
 	'该{kind_zh}属于数据库 {database} 的用户 {username}。haops_brief.blockers 显示它在做什么，'
 	'haops_brief.lock_history 显示谁等待过它。',
 	'{remedy};'),
 (true, 'slow_statement', 'warning', '>', 1, NULL, 0.7, 'seconds',
-	'0', '10 min', '1 min', 'leader', '{database}', '{}', '{}',
-	$$SELECT DISTINCT ON (database) database, username, queryid, calls, round(mean_s::numeric, 2) AS value
-		FROM haops_internal.recent_statement WHERE calls >= 5 ORDER BY database, mean_s DESC$$,
-	'a statement in database {database} takes {value} on average',
+	'0', '10 min', '1 min', 'leader', '{database, queryid}', '{}', '{}',
+	$$SELECT database, username, queryid, calls, round(mean_s::numeric, 2) AS value
+		FROM haops_internal.recent_statement WHERE calls >= 5 ORDER BY mean_s DESC LIMIT 20$$,
+	'statement {queryid} in database {database} takes {value} on average',
 	'User {username} ran it {calls} times in ten minutes. In that database, haops.explain_findings({queryid}) checks '
 	'its plan.',
-	'数据库 {database} 中有一条语句平均耗时 {value}',
+	'数据库 {database} 中的语句 {queryid} 平均耗时 {value}',
 	'用户 {username} 在十分钟内执行了 {calls} 次。可在该数据库中用 haops.explain_findings({queryid}) 检查其执行计划。',
 	'SELECT member, query FROM haops.statement_activity(''yesterday'', ''now'') WHERE queryid = {queryid};'),
 (true, 'idle_in_transaction', 'warning', '>', 300, 900, NULL, 'seconds',

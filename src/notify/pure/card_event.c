@@ -201,14 +201,16 @@ static const struct
 	const char *late;
 	const char *note;
 	const char *lasted;
+	const char *since_alarm;
 } labels[2] = {
 	{" Until it is back, the next failure would not fail over.",
 	 " Commits wait now: too few synchronous standbys are left. Start it, or lower N by pg_haops sync K --at-least N.",
 	 " Automatic failover is paused: start the leader again.", "Time", " (late, now %s)", "event %s, sent by %s",
-	 " The trouble lasted %s."},
+	 " The trouble lasted %s.", " The alarm was %s ago."},
 	{"在它恢复之前，下一次故障将无法自动切换。",
 	 "同步备库不足，提交正在等待。请启动它，或用 pg_haops sync K --at-least N 调低 N。",
-	 "自动切换已暂停：请重新启动主库。", "时间", "（延迟送达，现在 %s）", "事件 %s，由 %s 发送", "此次异常持续了 %s。"},
+	 "自动切换已暂停：请重新启动主库。", "时间", "（延迟送达，现在 %s）", "事件 %s，由 %s 发送", "此次异常持续了 %s。",
+	 "告警发出于 %s前。"},
 };
 
 /* A server without a cluster has no terms, and the name of its machine in the place of the cluster's. */
@@ -323,7 +325,11 @@ add_length(HaText *text, const HaClusterEvent *event, HaLanguage language)
 	if (length_us < 1000000 || event->kind == HA_CLUSTER_EVENT_SWITCHOVER)
 		return;
 	ha_amount_add(&amount, (double) length_us / 1e6, HA_UNIT_SECONDS, language);
-	ha_text_format(text, labels[language].lasted, bytes);
+	/* A lost stream is reported only after a long timeout. */
+	if (event->record->code == HA_EV_STANDBY_BACK || event->record->code == HA_EV_UPSTREAM_BACK)
+		ha_text_format(text, labels[language].since_alarm, bytes);
+	else
+		ha_text_format(text, labels[language].lasted, bytes);
 }
 
 static void

@@ -117,7 +117,8 @@ AS $sections$ VALUES
 		300) AS statement
 	FROM haops.blockers $q$),
 (82, 'section.gaps', false, $q$
-	SELECT member, date_trunc('second', since)::text AS "time", date_trunc('second', until - since)::text AS duration
+	SELECT member, date_trunc('second', since)::text AS "time", date_trunc('second', until - since)::text AS duration,
+		haops_internal.msg('gap.' || replace(missing, ' ', '_')) AS kind
 	FROM haops.history_gaps($6, $5) ORDER BY until - since DESC LIMIT 10 $q$),
 (84, 'section.waits', false, $q$
 	SELECT concat_ws(': ', wait_event_type, nullif(wait_event, wait_event_type)) AS wait_event,

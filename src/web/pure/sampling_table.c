@@ -212,9 +212,12 @@ const HaSampling ha_sampling[HA_SAMPLE_COUNT] = {
 	PAGE("user", "pg_get_userbyid(a.usesysid)"), PAGE("on", "target || ', ' || mode"),
 	PAGE("on_public", "CASE WHEN lock_type IN ('object', 'advisory') THEN lock_type ELSE target END || ', ' || mode"),
 	PAGE("for", "extract(epoch FROM clock_timestamp() - coalesce(wait_start, a.xact_start))")),
-	"(SELECT *, min(wait_start) OVER (PARTITION BY root) AS oldest FROM haops_internal.lock_graph()) g"
+	"(SELECT *, min(wait_start) OVER (PARTITION BY root) AS oldest,"
+	" row_number() OVER (PARTITION BY root ORDER BY position) AS place FROM haops_internal.lock_graph()) g"
 	" LEFT JOIN LATERAL (SELECT * FROM pg_stat_get_activity(greatest(g.party, 0)::int)) a ON true"
-	" WHERE oldest < clock_timestamp() - interval '1 s' ORDER BY position LIMIT 8", NULL},
+	" WHERE place <= 8 AND (oldest < clock_timestamp() - interval '1 s'"
+	" OR root IN (SELECT pid FROM pg_stat_get_activity(NULL) WHERE xact_start < now() - interval '5 s'))"
+	" ORDER BY position LIMIT 24", NULL},
 
 [HA_SAMPLE_SIZE] = {"size", 60, COLUMNS(
 	LABEL("datname", "datname"),

@@ -29,6 +29,7 @@ my @clients = map {
 } 1 .. 10;
 like(answer('n1', "SELECT summary FROM haops.alerts WHERE rule = 'lock_wait'"), qr/public\.stock.*migration/,
 	'short-lived waiters raise an alert, with the table and the application');
+is(answer('n1', 'SELECT DISTINCT target FROM haops.lock_waits'), 'public.stock in database shop', 'the views name it');
 kill 'TERM', @clients;
 $migration->do('COMMIT; BEGIN; UPDATE stock SET i = 2');
 my $writer = $cluster->session('n1', dbname => 'shop');

@@ -79,6 +79,9 @@ subtest 'own rules' => sub {
 	like($cluster->session('n1')->error("SET ROLE haops_operator;
 		UPDATE haops.alert_rule SET databases = '{*}' WHERE name = 'nowhere'"), qr/only members of haops_alerts/,
 		'an operator cannot point a query at other databases');
+	is($cluster->session('n1')->error(join ';', 'BEGIN; SET ROLE haops_operator',
+		map { "UPDATE haops.alert_rule SET databases = '$_' WHERE name = 'table_bloat'" } '{*,!shop}', '{*}'), '',
+		'but can undo an exclusion from a default rule');
 	sql_in('shop', 'DROP TABLE late; SET ROLE app; CREATE VIEW late AS SELECT 1 AS value; GRANT ALL ON late TO PUBLIC');
 	until_alert('late', 'shop', 'unknown');
 	until_row("haops.alert_evaluation WHERE rule = 'late' AND why ~ 'use the view.*database shop'",

@@ -155,7 +155,7 @@ sql('CREATE DATABASE other');
 at('there', 'n1', dbname => 'other')->do('CREATE TABLE of_other (i int); BEGIN; LOCK TABLE of_other');
 at('there too', 'n1', dbname => 'other')->begin('SELECT * FROM of_other');
 at('there too')->until_waiting;
-like(waits('target, database'), qr/^relation \d+ in database other\|other$/,
+like(waits('target, database'), qr/^(?:relation \d+|public\.\w+) in database other\|other$/,
 	'LK13 a lock of another database names it');
 over();
 

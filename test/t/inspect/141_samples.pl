@@ -49,6 +49,7 @@ my $entry = "FROM pg_stat_statements WHERE query = 'TABLE counted';";
 is($app->do("SELECT calls $entry"), 7, 'ST1 nothing is reset');
 is(counted("SELECT pg_stat_statements_reset(0, 0, queryid) $entry" . $once x 2), 'shop|2|t', 'ST2 a reset entry');
 is(counted('SELECT pg_stat_statements_reset();' . $once x 5), 'shop|5|t', 'ST2 a reset, though it is outgrown');
+ok($dba->do("SELECT count(*) FROM haops.history_gaps('yesterday', now()) WHERE missing ~ 'reset'"), 'which is a gap');
 is(counted(join('', map { ('SELECT ' . join(', ', (1) x $_) . ';') x 8 } 1 .. 120) . $once), 'shop|1|t',
 	'ST2 an evicted entry');
 
@@ -63,6 +64,8 @@ is($dba->do("SELECT query, slowdown > 2 FROM haops.statement_changes('$at[1]', '
 	WHERE database = 'shop' LIMIT 1"), 'SELECT pg_sleep($1) AS slower|t', 'what got slower ranks above what is slow');
 is($dba->do("SELECT baseline_mean_ms < 700 OR baseline_calls = 0 FROM haops.statement_changes('$at[1]', '$at[2]')
 	WHERE query ~ 'AS slower'"), 't', 'the default baseline does not overlap');
+is($dba->do("SELECT DISTINCT added_ms, partial FROM haops.statement_changes('$at[1]', '$at[2]', '2000-01-01')"), '|t',
+	'a baseline that was not recorded is unknown');
 
 $app->do('SELECT true, 1 AS "café <b>" /*' . 'x' x 1_000_000 . '*/;' . 'SELECT 1, 2, pg_sleep(0.2);' x 5);
 $app->close;
@@ -76,7 +79,7 @@ is(join(',', map {
 		} qw(store shop)), '15,', 'the history follows a renamed database, not its name');
 $dba->do('DROP DATABASE store');
 $server->stop('n1');
-$server->pass_time(2);
+$server->pass_time(3);
 $server->start('n1');
 $dba = $server->session('n1');
 sample();
@@ -84,7 +87,7 @@ is($dba->do("SELECT database, calls FROM $all WHERE query = 'TABLE counted'"), '
 	'it outlives the database and a restart, and nothing counts twice');
 is($dba->do("SELECT octet_length(query) FROM $all WHERE query ~ 'café <b>'"), 4001, 'a text is cut, and converted');
 is($dba->do("SELECT count(*) FROM haops.history_gaps('$at[0]', now())
-	WHERE pg_postmaster_start_time() - interval '1.5 s' BETWEEN since AND until"), 1, 'the downtime is a gap');
+	WHERE pg_postmaster_start_time() - interval '2.5 s' BETWEEN since AND until"), 1, 'the downtime is a gap');
 is($dba->do("SELECT count(*) FROM haops.statement_activity() WHERE query = 'TABLE counted'"), 0,
 	'the form with an interval stays with its database');
 

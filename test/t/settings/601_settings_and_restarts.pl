@@ -29,7 +29,7 @@ like(told(qw(config set), @$_[ 1 .. $#$_ ]), qr/nothing was changed.*$_->[0]/, "
   ['one machine', 'include=/etc/passwd'], ['not start.*nothing', 'shared_preload_libraries=pg_haops,nothing'],
   ['as a member', 'shared_preload_libraries='], ['memory', 'shared_buffers=7TB'],
   ['whole cluster', 'pg_haops.on_promote=/bin/true'], ['not start.*twice', 'min_wal_size=16MB'],
-  ['not start.*root certificate', 'ssl_ca_file=/nope'], ['not start.*pg_haops', 'dynamic_library_path=/opt/x'],
+  ['not start.*root certificate', 'ssl_ca_file=/nope'], ['not start.*access file', 'dynamic_library_path=/opt/x'],
   ['not start.*cipher', 'ssl_ciphers=bad'], ['members need', 'hot_standby=off'],
   ['does not exist', 'pg_haops.database=postgers'], ['without a slash', 'log_filename=/no/x'],
   ['members need', 'max_wal_senders=0'],

@@ -34,7 +34,7 @@ $server->set('n1', "pg_haops.web_address = '" . $server->web('n1') . "'");
 $server->sql('n1', $_) for 'CREATE DATABASE shop', q{CREATE EXTENSION pg_haops; CREATE TABLE orders (hidden int);
 	UPDATE haops.alert_rule SET enabled = name ~ 'sequence', every = '1 s', pending_for = '1 h'};
 my $now = until_document('/now.json', 'shop is not watched', sub { "@{ $_->{unwatched} }" eq 'shop' });
-is($now->{verdict}{code}, 'unwatched', 'a database without the extension changes the verdict');
+is($now->{verdict}{level}, 'ok', 'for programs, a database without the extension does not change the verdict');
 in_shop(q{CREATE TABLE t (id serial); SELECT setval('t_id_seq', 2140000000); CREATE EXTENSION pg_haops});
 $now = until_document('/now.json', 'a finding', sub { @{ $_->{findings} } });
 is("@{ $now->{verdict} }{qw(code level)} $now->{findings}[0]{db}", 'findings critical shop', 'so does a finding');

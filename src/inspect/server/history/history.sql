@@ -30,25 +30,39 @@ AS $$
 $$;
 COMMENT ON FUNCTION haops_internal.commit_history IS 'commits of each database and member, step by step';
 
--- The last minutes may still be on their way, from another member above all.
+-- The last two minutes of a member that answers may still be on their way.
 CREATE FUNCTION haops.history_gaps("from" timestamptz, "to" timestamptz,
-	OUT member text, OUT since timestamptz, OUT until timestamptz)
+	OUT member text, OUT since timestamptz, OUT until timestamptz, OUT missing text)
 RETURNS SETOF record
 LANGUAGE sql STABLE STRICT PARALLEL RESTRICTED
 SET search_path = pg_catalog, pg_temp
 AS $$
-	WITH covered AS (
-		SELECT label[1] AS member,
-			range_agg(tstzrange(to_timestamp(id / 1000.0), to_timestamp(greatest(id, value[10]) / 1000.0))) AS periods
-		FROM haops_internal.history('load', $1, $2, step_ms => 1) GROUP BY 1)
-	SELECT member, lower(gap), upper(gap)
-	FROM covered FULL JOIN (SELECT CASE WHEN m.this_server THEN haops_internal.history_member() ELSE m.member END
-		FROM haops_internal.data_members() m) AS expected (member) USING (member),
-		unnest(multirange(tstzrange($1, greatest($1, least($2, statement_timestamp())))) - coalesce(periods, '{}')) gap
-	WHERE lower(gap) < statement_timestamp() - interval '2 min' OR upper(gap) < upper(periods)
+	WITH stored AS (
+		SELECT label[1] AS member, to_timestamp(id / 1000.0) AS since,
+			to_timestamp(greatest(id, value[10]) / 1000.0) AS until,
+			to_timestamp(nullif(value[11], 0) / 1000.0) AS counted, to_timestamp(nullif(value[12], 0) / 1000.0) AS reset
+		FROM haops_internal.history('load', $1, $2, step_ms => 1)),
+	expected AS (
+		SELECT CASE WHEN this_server THEN haops_internal.history_member() ELSE member END AS member,
+			CASE WHEN NOT this_server THEN member NOT IN (SELECT member FROM haops.cluster WHERE last_seen < '10 s') END
+				AS silent
+		FROM haops_internal.data_members()),
+	gap AS (
+		SELECT member, lower(g) AS since, upper(g) AS until
+		FROM (SELECT member, range_agg(tstzrange(since, until)) AS periods FROM stored GROUP BY 1) covered
+		FULL JOIN expected USING (member),
+		unnest(multirange(tstzrange($1, greatest($1, least($2, statement_timestamp())))) - coalesce(periods, '{}')) g
+		WHERE silent OR lower(g) < statement_timestamp() - interval '2 min' OR upper(g) < upper(periods))
+	SELECT *, 'everything' FROM gap
+	UNION ALL
+	SELECT s.member, s.counted, s.until, 'statements' FROM stored s
+	JOIN gap g ON (g.member, g.since) = (s.member, s.until)
+	WHERE s.counted < s.until
+	UNION ALL
+	SELECT member, reset, counted, 'statements before a reset' FROM stored WHERE reset < counted
 	ORDER BY 2, 1
 $$;
-COMMENT ON FUNCTION haops.history_gaps IS 'lists the parts of a period for which a server has no history';
+COMMENT ON FUNCTION haops.history_gaps IS 'lists the parts of a period for which a server''s history is incomplete';
 
 CREATE FUNCTION haops.session_history("from" timestamptz DEFAULT statement_timestamp() - interval '1 hour',
 	"to" timestamptz DEFAULT 'infinity', by text DEFAULT 'wait_event, statement, user, application, database, member',

@@ -150,7 +150,7 @@ ha_api_history(PG_FUNCTION_ARGS)
 	HaFault fault;
 
 	InitMaterializedSRF(fcinfo, 0);
-	if (count == 0 && MyBackendType == B_BACKEND && query.kind != HA_ACTIVITY_LOAD &&
+	if (MyBackendType == B_BACKEND && query.kind != HA_ACTIVITY_LOAD &&
 		(ha_shmem == NULL || (query.kind == HA_ACTIVITY_STATEMENTS && !ha_statements_are_counted())))
 		ereport(WARNING, errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("%s is not in shared_preload_libraries: no samples are taken",

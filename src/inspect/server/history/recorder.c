@@ -24,6 +24,7 @@
 #define RETAIN_US (300000 * HA_US_PER_MS)
 #define THINNING_US (200 * HA_US_PER_MS)
 
+static int64 last_ms[HA_DUTY_COUNT];
 static int64 sampled_ms;  /* 0 = never */
 static int64 interval_ms; /* start of the sessions' present interval; 0 = none */
 
@@ -49,7 +50,6 @@ flush_at_exit(int code, Datum arg)
 static void
 sample_sessions(int64 now_ms)
 {
-	int64 flush_ms = ha_interval_us(HA_INTERVAL_HISTORY_FLUSH) / HA_US_PER_MS;
 	HaBackends backends;
 	int seconds;
 
@@ -63,6 +63,16 @@ sample_sessions(int64 now_ms)
 	sampled_ms = now_ms;
 	backends = ha_recorder_sessions(now_ms, seconds);
 	ha_blockers_sample(&backends, now_ms, seconds);
+}
+
+static void
+finish_interval(int64 now_ms)
+{
+	int64 flush_ms = ha_interval_us(HA_INTERVAL_HISTORY_FLUSH) / HA_US_PER_MS;
+
+	if (ha_statements_are_counted())
+		ha_recorder_row(HA_ACTIVITY_LOAD,
+						&(HaActivityRow){.value[HA_LOAD_STATEMENTS_MS] = last_ms[HA_DUTY_STATEMENTS]});
 	if (now_ms / flush_ms != interval_ms / flush_ms)
 	{
 		ha_recorder_transactions(now_ms - interval_ms);
@@ -73,7 +83,6 @@ sample_sessions(int64 now_ms)
 static void
 sample_counters(HaDuty duty, HaActivityKind kind, void (*record)(int64 elapsed_ms), int64 now_ms)
 {
-	static int64 last_ms[HA_DUTY_COUNT];
 	int64 every_ms = ha_guc_duty_s[duty] * INT64CONST(1000);
 	int64 from_ms = last_ms[duty];
 	HaUs began_us = ha_clock_boot_us();
@@ -110,6 +119,7 @@ ha_recorder_turn(void)
 		sample_sessions(now_ms);
 		sample_counters(HA_DUTY_HEALTH, HA_ACTIVITY_DATABASES, ha_recorder_databases, now_ms);
 		sample_counters(HA_DUTY_STATEMENTS, HA_ACTIVITY_STATEMENTS, ha_recorder_statements, now_ms);
+		finish_interval(now_ms);
 		CommitTransactionCommand();
 		MemoryContextSwitchTo(caller);
 		ha_recorder_replicate(now_ms);

@@ -5,25 +5,18 @@
 
 #include "inspect/server/history/relation_name.h"
 
+#include "catalog/pg_authid.h"
 #include "commands/dbcommands.h"
 #include "common/clock.h"
 #include "inspect/server/history/shmem.h"
 #include "libpq/pqformat.h"
 #include "runtime/server/encoding.h"
 #include "runtime/server/jobs.h"
+#include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 
-#define CACHED_MAX 64
-#define CACHE_US (60000 * HA_US_PER_MS)
-
-typedef struct Cached
-{
-	Oid database;
-	Oid relation;
-	HaUs until_us;
-	char name[HA_TARGET_SIZE];
-} Cached;
+#define CACHE_US ((HaUs) 600000 * HA_US_PER_MS)
 
 extern PGDLLEXPORT void ha_job_relation_name(StringInfo request, StringInfo reply);
 
@@ -44,12 +37,35 @@ ha_job_relation_name(StringInfo request, StringInfo reply)
 	CommitTransactionCommand();
 }
 
+static const char *
+find(const HaCachedName *cache, Oid database, Oid relation)
+{
+	for (int i = 0; i < HA_CACHED_NAMES_MAX; i++)
+	{
+		if (cache[i].database == database && cache[i].relation == relation && ha_clock_boot_us() < cache[i].until_us)
+			return cache[i].name;
+	}
+	return NULL;
+}
+
+char *
+ha_relation_name_if_known(Oid database, Oid relation)
+{
+	static HaCachedName cache[HA_CACHED_NAMES_MAX];
+	const char *name = NULL;
+
+	if (ha_shmem != NULL && has_privs_of_role(GetUserId(), ROLE_PG_READ_ALL_STATS) &&
+		ha_box_read(&ha_recorder_shmem->names_box, ha_recorder_shmem->names, cache, sizeof(cache)))
+		name = find(cache, database, relation);
+	return name != NULL && name[0] != '\0' ? ha_encoding_from_utf8(name) : NULL;
+}
+
 const char *
 ha_relation_name(Oid database, Oid relation)
 {
-	static Cached cache[CACHED_MAX];
+	static HaCachedName cache[HA_CACHED_NAMES_MAX];
 	static uint32 requests = 0;
-	static Cached *asked = NULL;
+	static HaCachedName *asked = NULL;
 	const char *name = get_database_name(database);
 	StringInfoData message;
 	HaJobState state;
@@ -61,22 +77,20 @@ ha_relation_name(Oid database, Oid relation)
 	if (asked != NULL && state != HA_JOB_POSTED)
 	{
 		strlcpy(asked->name, state == HA_JOB_DONE ? message.data : "", sizeof(asked->name));
-		asked->until_us = ha_clock_boot_us() + CACHE_US;
+		asked->until_us = ha_clock_boot_us() + (state == HA_JOB_DONE ? CACHE_US : CACHE_US / 60);
 		asked = NULL;
+		ha_box_write(&ha_recorder_shmem->names_box, ha_recorder_shmem->names, cache, sizeof(cache));
 	}
-	for (int i = 0; i < CACHED_MAX; i++)
-	{
-		if (cache[i].database == database && cache[i].relation == relation && ha_clock_boot_us() < cache[i].until_us)
-			return cache[i].name;
-	}
+	if (find(cache, database, relation) != NULL)
+		return find(cache, database, relation);
 	if (name == NULL)
 		return "";
 	resetStringInfo(&message);
 	pq_sendint32(&message, relation);
 	if (asked == NULL && ha_job_post(HA_JOB_NAMES, database, name, "ha_job_relation_name", &message))
 	{
-		asked = &cache[requests++ % CACHED_MAX];
-		*asked = (Cached){.database = database, .relation = relation};
+		asked = &cache[requests++ % HA_CACHED_NAMES_MAX];
+		*asked = (HaCachedName){.database = database, .relation = relation};
 	}
 	return NULL;
 }

@@ -6,7 +6,10 @@
 
 #include "runtime/server/compat.h"
 
-/* In a transaction. In UTF-8; empty if there is none, NULL until the answer has come. */
+/* Of the sampler, in a transaction. In UTF-8; empty if there is none, NULL until the answer has come. */
 extern const char *ha_relation_name(Oid database, Oid relation);
+
+/* What the sampler has learned of late, in this database's encoding; NULL if nothing, or without the right to it. */
+extern char *ha_relation_name_if_known(Oid database, Oid relation);
 
 #endif

@@ -10,6 +10,7 @@
 #include "runtime/server/shmem.h"
 
 #define HA_BLOCKINGS_MAX 128
+#define HA_CACHED_NAMES_MAX 64
 #define HA_UTF8_NAME_SIZE (2 * NAMEDATALEN)
 #define HA_TARGET_SIZE (4 * NAMEDATALEN)
 
@@ -34,8 +35,19 @@ typedef struct HaBlockings
 	HaBlocking blocking[HA_BLOCKINGS_MAX];
 } HaBlockings;
 
+/* A table of another database, as relation_name.h has looked it up. */
+typedef struct HaCachedName
+{
+	Oid database;
+	Oid relation;
+	HaUs until_us;
+	char name[HA_TARGET_SIZE];
+} HaCachedName;
+
 typedef struct HaRecorderShmem
 {
+	HaBox names_box;
+	HaCachedName names[2][HA_CACHED_NAMES_MAX];
 	HaBox blockings_box;
 	HaBlockings blockings[2];
 	pg_atomic_uint64 sampled_us; /* BOOTTIME of the last look for blockers */

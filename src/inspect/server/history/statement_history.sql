@@ -65,11 +65,12 @@ AS $$
 		SELECT c.* FROM (SELECT min(since), max(until) - min(since) FROM period) AS p (since, length),
 			coalesce(baseline_to, baseline_from + p.length, p.since) AS ends,
 			haops_internal.statement_costs(coalesce(baseline_from, ends - p.length), ends, false, false) c)
-	SELECT database, "user", queryid, p.calls, coalesce(b.calls, 0), p.mean_ms, b.mean_ms,
-		p.mean_ms / nullif(b.mean_ms, 0), p.total_ms - p.calls * coalesce(b.mean_ms, 0),
-		p.partial OR coalesce(b.partial, false), p.query
-	FROM period p LEFT JOIN baseline b USING (database, "user", queryid, toplevel)
-	WHERE toplevel ORDER BY 9 DESC
+	SELECT database, "user", queryid, p.calls, coalesce(b.calls, absent), p.mean_ms, b.mean_ms,
+		p.mean_ms / nullif(b.mean_ms, 0), p.total_ms - p.calls * coalesce(b.mean_ms, absent),
+		p.partial OR coalesce(b.partial, absent IS NULL), p.query
+	FROM period p LEFT JOIN baseline b USING (database, "user", queryid, toplevel),
+		(SELECT max(0) FROM baseline) AS z (absent) -- without any baseline nothing is known to be new
+	WHERE toplevel ORDER BY 9 DESC, p.total_ms DESC
 $$;
 COMMENT ON FUNCTION haops.statement_changes IS
 'ranks statements by the time that they lost against a baseline, by default the period before';

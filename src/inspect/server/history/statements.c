@@ -5,6 +5,7 @@
  */
 #include "runtime/server/compat.h"
 
+#include "access/xact.h"
 #include "catalog/pg_type.h"
 #include "executor/executor.h"
 #include "funcapi.h"
@@ -240,6 +241,11 @@ ha_recorder_statements(int64 elapsed_ms)
 		counters = hash_create("pg_haops statement counters", 256, &control, HASH_ELEM | HASH_BLOBS);
 	sample.evicted = info_changed(1, &evictions);
 	sample.reset = info_changed(2, &reset_at);
+	if (sample.reset && !sample.first)
+		ha_recorder_row(HA_ACTIVITY_LOAD,
+						&(HaActivityRow){.value[HA_LOAD_RESET_MS] = ha_unix_ms(GetCurrentStatementStartTimestamp()) /
+												 1000 * 1000 -
+											 elapsed_ms});
 	sample_number++;
 	each_entry(false, record_increase, &sample);
 	hash_seq_init(&seq, counters);

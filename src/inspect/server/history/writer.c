@@ -125,9 +125,9 @@ store(HaActivityKind kind, int64 from_ms, int64 to_ms)
 void
 ha_recorder_flush(HaActivityKind kind, int64 from_ms, int64 to_ms)
 {
-	/* Receivers know a new block by its later end, and sessions are stored before statements. */
+	/* Receivers know a new block by its later end, and statements are stored before sessions. */
 	if (kind == HA_ACTIVITY_SESSIONS || kind == HA_ACTIVITY_STATEMENTS)
-		store(HA_ACTIVITY_TEXTS, to_ms - 2, to_ms - (kind == HA_ACTIVITY_SESSIONS));
+		store(HA_ACTIVITY_TEXTS, to_ms - 2, to_ms - (kind == HA_ACTIVITY_STATEMENTS));
 	store(kind, from_ms, to_ms);
 }
 

@@ -2,10 +2,11 @@
  * words.c: names of locked objects.
  *
  * Names in this database come from the catalog caches. For objects in another database, only the OID and the name of
- * the database are known. An object that was dropped has only its OID.
+ * the database are known, unless the sampler has looked the table up. An object that was dropped has only its OID.
  */
 #include "runtime/server/compat.h"
 
+#include "inspect/server/history/relation_name.h"
 #include "inspect/server/locks/parts.h"
 #include "catalog/pg_authid.h"
 #include "catalog/pg_database.h"
@@ -32,7 +33,10 @@ relation(Oid database, Oid relid)
 {
 	char *name = database == MyDatabaseId || !OidIsValid(database) ? get_rel_name(relid) : NULL;
 	char *schema = name != NULL ? get_namespace_name(get_rel_namespace(relid)) : NULL;
+	char *elsewhere = name == NULL ? ha_relation_name_if_known(database, relid) : NULL;
 
+	if (elsewhere != NULL)
+		return psprintf("%s%s", elsewhere, in_database(database));
 	if (name == NULL)
 		return psprintf("relation %u%s", relid, in_database(database));
 	return quote_qualified_identifier(schema, name);
