@@ -12,6 +12,7 @@
 
 #include "backup/drill_ask.h"
 #include "common/files.h"
+#include "common/pure/bom.h"
 #include "pgtools/login.h"
 #include "common/moment.h"
 #include "backup/pure/retention.h"
@@ -187,12 +188,16 @@ ask_file(HaRestore *restore, const char *name, HaFault *fault)
 {
 	const HaRepository *repository = restore->plan->catalog->repository;
 	char *script = ha_files_read(ha_repository_path(repository, "questions/%s", name).text, 1 << 20, NULL);
-	HaQuestion question = {.database = HA_LOGIN_DATABASE, .by_reader = true, .script = script};
-	char *answer = script != NULL ? ha_restore_ask(restore, &question, fault) : NULL;
+	size_t bom = script != NULL ? ha_bom_length(script, strlen(script)) : 0;
+	HaQuestion question = {.database = HA_LOGIN_DATABASE, .by_reader = true, .script = bom > 0 ? script + bom : script};
+	bool utf16 = script != NULL && ha_bom_is_utf16(script, strlen(script));
+	char *answer = script != NULL && !utf16 ? ha_restore_ask(restore, &question, fault) : NULL;
 	char *rest = answer;
 	const char *line;
 	bool ok = answer != NULL;
 
+	if (utf16)
+		ha_fault(fault, NULL, "questions/%s is in UTF-16: save it as UTF-8", name);
 	if (script == NULL)
 		ha_fault(fault, NULL, "questions/%s can't be read: %s", name, strerror(errno));
 	while (ok && (line = strsep(&rest, "\n")) != NULL)
@@ -233,11 +238,14 @@ ask_files(HaRestore *restore, HaFault *fault)
 	{
 		const char *ending = strrchr(names[i]->d_name, '.');
 
-		if (ok && ending != NULL && strcmp(ending, ".sql") == 0)
+		if (ok && ending != NULL && strcasecmp(ending, ".sql") == 0)
 		{
 			ok = ask_file(restore, names[i]->d_name, fault) && is_reader_unchanged(restore, names[i]->d_name, fault);
 			restore->questions++;
 		}
+		else if (ok && names[i]->d_name[0] != '.')
+			ha_repository_say(restore->plan->catalog->repository,
+							  "questions/%s is skipped: its name does not end in .sql", names[i]->d_name);
 		free(names[i]);
 	}
 	if (count >= 0)

@@ -26,14 +26,14 @@ typedef struct Walk
 bool
 ha_target_parse(const char *text, HaTarget *target, HaFault *fault)
 {
-	size_t digits = strspn(text, "0123456789");
+	size_t digits = strspn(text, " 0123456789");
 
 	*target = (HaTarget){.kind = HA_TARGET_NAME, .text = text};
 	if (strcmp(text, "latest") == 0)
 		target->kind = HA_TARGET_LATEST;
 	else if (ha_pgdata_lsn(text, &target->lsn))
 		target->kind = HA_TARGET_LSN;
-	else if (digits > 0 && (text[digits] == '-' || text[digits] == ':') && strchr(text, ':') != NULL)
+	else if (digits > 0 && strspn(text + digits, "-:/") > 0 && strchr(text, ':') != NULL)
 		target->kind = HA_TARGET_TIME;
 	return target->kind != HA_TARGET_TIME || ha_moment_parse(text, &target->wall_us, fault);
 }

@@ -13,6 +13,8 @@
 
 #include "cli/command.h"
 #include "common/clock.h"
+#include "common/path.h"
+#include "common/pure/quantity.h"
 
 #define OPTIONS_MAX 40
 #define HELP_CODE 1000
@@ -128,10 +130,58 @@ not_understood(const HaCommand *command, const char *word)
 }
 
 static bool
-take_option(const HaCommand *command, const HaOption *option, const char *text)
+take_number(const HaCommand *command, const HaOption *option, const char *text)
+{
+	bool seconds = strcmp(option->argument, "SECONDS") == 0;
+	int64_t unit = seconds ? 1000 : 1024 * 1024;
+	int64_t value = 0;
+	const char *why;
+
+	if (!seconds && strcmp(option->argument, "MB") != 0)
+		return ha_command_number(command, ha_path("--%s", option->name).text, text, option->min, option->max,
+								 option->value);
+	why = seconds ? ha_quantity_duration_ms(text, unit, &value) : ha_quantity_bytes(text, unit, &value);
+	value = (value + unit / 2) / unit;
+	if (why != NULL)
+		ha_command_misuse(command, "--%s: \"%.40s\" %s", option->name, text, why);
+	else if (value < option->min || value > option->max)
+		ha_command_misuse(command, "--%s: \"%.40s\" is not between %ld and %ld %s", option->name, text, option->min,
+						  option->max, seconds ? "seconds" : "MB");
+	else
+	{
+		*(long *) option->value = (long) value;
+		return true;
+	}
+	return false;
+}
+
+char *
+ha_command_setting(char *word)
+{
+	size_t name = strcspn(word, " \t=");
+	const char *value = word + name + strspn(word + name, " \t");
+	size_t length;
+
+	if (word[name] == '=' || *value != '=')
+		return word;
+	value += 1 + strspn(value + 1, " \t");
+	for (length = strlen(value); length > 0 && strchr(" \t\r\n", value[length - 1]) != NULL;)
+		length--;
+	if (length >= 2 && value[0] == '\'' && strcspn(value + 1, "'\\") == length - 2 && value[length - 1] == '\'')
+	{
+		value++;
+		length -= 2;
+	}
+	word[name] = '=';
+	memmove(word + name + 1, value, length);
+	word[name + 1 + length] = '\0';
+	return word;
+}
+
+static bool
+take_option(const HaCommand *command, const HaOption *option, char *text)
 {
 	HaOptionList *list = option->value;
-	char name[64];
 
 	switch (option->kind)
 	{
@@ -139,15 +189,14 @@ take_option(const HaCommand *command, const HaOption *option, const char *text)
 			*(bool *) option->value = true;
 			return true;
 		case HA_OPTION_NUMBER:
-			snprintf(name, sizeof(name), "--%s", option->name);
-			return ha_command_number(command, name, text, option->min, option->max, option->value);
+			return take_number(command, option, text);
 		case HA_OPTION_LIST:
 			if (list->count == HA_OPTION_LIST_MAX)
 			{
 				ha_command_misuse(command, "--%s was given more than %d times", option->name, HA_OPTION_LIST_MAX);
 				return false;
 			}
-			list->item[list->count++] = text;
+			list->item[list->count++] = strcmp(option->argument, "NAME=VALUE") == 0 ? ha_command_setting(text) : text;
 			return true;
 		default:
 			if (*(const char **) option->value != NULL && !command->last_wins)

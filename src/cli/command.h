@@ -27,7 +27,7 @@ typedef enum HaOptionKind
 {
 	HA_OPTION_FLAG,	  /* bool */
 	HA_OPTION_TEXT,	  /* const char *, NULL = not given */
-	HA_OPTION_NUMBER, /* long; the default stands there before */
+	HA_OPTION_NUMBER, /* long; the default stands there before. With the argument SECONDS or MB it takes units */
 	HA_OPTION_LIST	  /* HaOptionList; may be given again */
 } HaOptionKind;
 
@@ -70,6 +70,9 @@ extern bool ha_command_read(const HaCommand *command, int argc, char **argv, int
 /* One of a command's words as a number; false after telling why not. */
 extern bool
 ha_command_number(const HaCommand *command, const char *name, const char *text, long min, long max, long *number);
+
+/* Rewrites "name = 'value'" in place as "name=value". Without a blank before "=", the value stays as typed. */
+extern char *ha_command_setting(char *word);
 
 /* How many letters must be added, dropped, changed or swapped to make one word the other. */
 extern int ha_command_distance(const char *a, const char *b);

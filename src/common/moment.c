@@ -4,11 +4,16 @@
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <strings.h>
 #include <time.h>
 
+#include "common/files.h"
 #include "common/moment.h"
+#include "common/path.h"
+#include "common/pure/quantity.h"
 
 #define SECOND_US INT64_C(1000000)
+#define FORM "write it as 2026-12-24 18:30:00+08, or with a zone such as Asia/Shanghai"
 #define LENGTH_MAX_US (3660 * 86400 * SECOND_US)
 
 static bool
@@ -18,9 +23,9 @@ same_reading(const struct tm *a, const struct tm *b)
 		a->tm_min == b->tm_min;
 }
 
-/* How often this machine's clock has shown it. */
+/* How often this machine's clock has shown it, with that abbreviation unless it is empty. */
 static int
-local_readings(const struct tm *parts, time_t *seconds)
+local_readings(const struct tm *parts, const char *abbreviation, time_t *seconds)
 {
 	int count = 0;
 
@@ -31,7 +36,8 @@ local_readings(const struct tm *parts, time_t *seconds)
 
 		tried.tm_isdst = summer;
 		found = mktime(&tried);
-		if (same_reading(&tried, parts) && (count == 0 || found != *seconds))
+		if (same_reading(&tried, parts) && (count == 0 || found != *seconds) &&
+			(abbreviation[0] == '\0' || strcasecmp(tried.tm_zone, abbreviation) == 0))
 		{
 			*seconds = found;
 			count++;
@@ -44,7 +50,7 @@ local_readings(const struct tm *parts, time_t *seconds)
 static const char *
 read_clock(const char *text, struct tm *parts, int64_t *fraction_us)
 {
-	const char *at = strptime(text, "%Y-%m-%d", parts);
+	const char *at = strptime(text, text[strspn(text, " 0123456789")] == '/' ? " %Y/%m/%d" : " %Y-%m-%d", parts);
 	struct tm checked;
 
 	at = at != NULL && (*at == ' ' || *at == 'T') ? strptime(at + 1, "%H:%M", parts) : NULL;
@@ -59,30 +65,85 @@ read_clock(const char *text, struct tm *parts, int64_t *fraction_us)
 	return at != NULL && timegm(&checked) > 0 && same_reading(&checked, parts) ? at + strspn(at, " ") : NULL;
 }
 
+/* +8, +08, +0530, +5:30 */
+static bool
+read_offset(const char *zone, long *seconds)
+{
+	struct tm parts = {0};
+	bool one_digit = zone[0] != '\0' && strspn(zone + 1, "0123456789") == 1;
+	HaPath padded = ha_path("%c0%s", zone[0], one_digit ? zone + 1 : "");
+	const char *rest = strptime(one_digit ? padded.text : zone, "%z", &parts);
+
+	*seconds = parts.tm_gmtoff;
+	return (rest != NULL && *rest == '\0') || strcasecmp(zone, "UTC") == 0 || strcasecmp(zone, "GMT") == 0;
+}
+
+/* CET and EST are files there, too, but a log means their offsets. */
+static bool
+is_zone_name(const char *zone)
+{
+	HaPath path = ha_path("%s/%s", getenv("TZDIR") != NULL ? getenv("TZDIR") : "/usr/share/zoneinfo", zone);
+
+	return (strlen(zone) > 3 || strcmp(zone, "PRC") == 0) && isupper((unsigned char) zone[0]) &&
+		strchr(zone, '.') == NULL && ha_files_exists(path.text) && !ha_files_is_directory(path.text);
+}
+
+static int
+readings_in(const char *zone, const struct tm *parts, time_t *seconds)
+{
+	const char *own = getenv("TZ");
+	HaPath saved = ha_path("%s", own != NULL ? own : "");
+	int count;
+
+	setenv("TZ", zone, 1);
+	count = local_readings(parts, "", seconds);
+	if (own != NULL)
+		setenv("TZ", saved.text, 1);
+	else
+		unsetenv("TZ");
+	tzset();
+	return count;
+}
+
+static bool
+parse(const char *text, bool zone_names, int64_t *wall_us, HaFault *fault)
+{
+	struct tm parts = {0};
+	int64_t fraction_us = 0;
+	const char *rest = read_clock(text, &parts, &fraction_us);
+	size_t length = rest != NULL ? strcspn(rest, " \t\r\n") : 0;
+	char zone[64];
+	time_t seconds = 0;
+	long offset;
+	int count = 1;
+
+	if (rest == NULL || length >= sizeof(zone) || rest[length + strspn(rest + length, " \t\r\n")] != '\0')
+		return ha_fault(fault, FORM, "\"%.40s\" is no time", text);
+	snprintf(zone, sizeof(zone), "%.*s", (int) length, rest);
+	if (read_offset(zone, &offset))
+		seconds = timegm(&parts) - offset;
+	else if (zone_names && is_zone_name(zone))
+		count = readings_in(zone, &parts, &seconds);
+	else if ((count = local_readings(&parts, zone, &seconds)) == 0 && zone[0] != '\0')
+		return ha_fault(fault, FORM, "time zone \"%s\" is unknown or ambiguous, and is not this machine's at that time",
+						zone);
+	if (count != 1)
+		return ha_fault(fault, FORM, "the clocks of %s showed %.40s %s",
+						zone[0] != '\0' ? zone : "this machine's time zone", text, count == 0 ? "never" : "twice");
+	*wall_us = seconds * SECOND_US + fraction_us;
+	return true;
+}
+
 bool
 ha_moment_parse(const char *text, int64_t *wall_us, HaFault *fault)
 {
-	static const char form[] = "write it as 2026-12-24 18:30:00+08";
-	struct tm parts = {0};
-	struct tm zone = {0};
-	int64_t fraction_us = 0;
-	const char *rest = read_clock(text, &parts, &fraction_us);
-	time_t seconds = 0;
+	return parse(text, true, wall_us, fault);
+}
 
-	if (rest != NULL && *rest == '\0')
-	{
-		int count = local_readings(&parts, &seconds);
-
-		if (count != 1)
-			return ha_fault(fault, form, "the clocks of this machine's time zone showed %.40s %s", text,
-							count == 0 ? "never" : "twice");
-	}
-	else if (rest != NULL && (strcmp(rest, "UTC") == 0 || ((rest = strptime(rest, "%z", &zone)) != NULL && !*rest)))
-		seconds = timegm(&parts) - zone.tm_gmtoff;
-	else
-		return ha_fault(fault, form, "\"%.40s\" is no time", text);
-	*wall_us = seconds * SECOND_US + fraction_us;
-	return true;
+bool
+ha_moment_parse_offset(const char *text, int64_t *wall_us, HaFault *fault)
+{
+	return parse(text, false, wall_us, fault);
 }
 
 static HaWords
@@ -155,27 +216,12 @@ ha_moment_parse_weekly(const char *text, int64_t now_us, int64_t *wall_us)
 bool
 ha_moment_parse_length(const char *text, HaUs *us)
 {
-	static const struct
-	{
-		const char *name;
-		HaUs us;
-	} units[] = {{"ms", 1000},
-				 {"s", SECOND_US},
-				 {"min", 60 * SECOND_US},
-				 {"h", 3600 * SECOND_US},
-				 {"d", 86400 * SECOND_US}};
-	char *unit;
-	long long number = strtoll(text, &unit, 10);
+	int64_t ms = 0;
 
-	for (size_t i = 0; i < sizeof(units) / sizeof(units[0]); i++)
-	{
-		if (number > 0 && number <= LENGTH_MAX_US / units[i].us && strcmp(unit + strspn(unit, " "), units[i].name) == 0)
-		{
-			*us = number * units[i].us;
-			return true;
-		}
-	}
-	return false;
+	if (ha_quantity_duration_ms(text, 0, &ms) != NULL || ms == 0 || ms > LENGTH_MAX_US / HA_US_PER_MS)
+		return false;
+	*us = ms * HA_US_PER_MS;
+	return true;
 }
 
 HaWords

@@ -15,9 +15,13 @@ typedef struct HaWords
 
 /*
  * "2026-12-24 18:30", with seconds and their fraction if wanted, and with "Z", "UTC", "+08" or "+05:30". Without a zone
- * it is this machine's time, and refused when the clocks there showed it twice or never.
+ * it is this machine's time, and refused when the clocks there showed it twice or never. The zone may also be a name
+ * such as Asia/Shanghai, or the abbreviation that this machine's zone had then, as in the server's log.
  */
 extern bool ha_moment_parse(const char *text, int64_t *wall_us, HaFault *fault);
+
+/* The same without names of zones, for which the environment is changed: for a process with threads. */
+extern bool ha_moment_parse_offset(const char *text, int64_t *wall_us, HaFault *fault);
 
 /* In this machine's zone, with the offset: to the second, and to the microsecond. PostgreSQL reads both. */
 extern HaWords ha_moment_text(int64_t wall_us);
@@ -29,7 +33,7 @@ extern HaWords ha_moment_id(int64_t wall_us);
 /* The last moment, up to now_us, at which this machine's clock showed "Sun 01:00" or the like; a day is optional. */
 extern bool ha_moment_parse_weekly(const char *text, int64_t now_us, int64_t *wall_us);
 
-/* A whole number with ms, s, min, h or d; ten years at the most. */
+/* A duration with its unit (common/pure/quantity.h), above zero; ten years at the most. */
 extern bool ha_moment_parse_length(const char *text, HaUs *us);
 
 /* "0.4 s", "12 min"; "331 MB" */

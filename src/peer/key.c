@@ -3,6 +3,7 @@
  */
 #include "peer/key.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
@@ -12,6 +13,7 @@
 #include "common/files.h"
 #include "common/mac.h"
 #include "common/private.h"
+#include "common/pure/bom.h"
 
 enum
 {
@@ -34,7 +36,7 @@ static const struct
 	[HA_KEY_DIRECTORY] = {"the key file lies in a directory that everybody may write to",
 						  "move it into a directory of the server's user"},
 	[HA_KEY_LENGTH] = {"the key file does not hold one line of 64 characters",
-					   "copy it again from another member of the cluster"},
+					   "copy it again from another member of the cluster, as ASCII or UTF-8 text"},
 	[HA_KEY_DIGITS] = {"the key file holds something else than hex digits",
 					   "copy it again from another member of the cluster"},
 	[HA_KEY_FAILED] = {"the key file could not be read or written", NULL},
@@ -104,7 +106,14 @@ digit_value(char digit)
 HaKeyError
 ha_key_parse(const char *line, size_t length, HaKey *key)
 {
-	if (length != DIGITS && !(length == DIGITS + 1 && line[DIGITS] == '\n'))
+	size_t skip = ha_bom_length(line, length);
+
+	while (skip < length && isspace((unsigned char) line[skip]))
+		skip++;
+	while (length > skip && isspace((unsigned char) line[length - 1]))
+		length--;
+	line += skip;
+	if (length - skip != DIGITS)
 	{
 		ha_key_wipe(key);
 		return HA_KEY_LENGTH;
@@ -138,7 +147,7 @@ ha_key_derive(const HaKey *key, const HaUuid *incarnation, HaKey *own)
 static HaKeyError
 read_digits(int fd, HaKey *key)
 {
-	char line[DIGITS + 2];
+	char line[4 * DIGITS];
 	ssize_t length = read(fd, line, sizeof(line));
 	HaKeyError error = length < 0 ? HA_KEY_FAILED : ha_key_parse(line, (size_t) length, key);
 

@@ -35,19 +35,11 @@ parse_on_day(const char *clock, int64_t base_us, int days, int64_t *wall_us)
 static bool
 parse_ago(const char *text, HaUs *us)
 {
-	static const char *const units[][2] = {{"seconds", "s"}, {"minutes", "min"}, {"hours", "h"}, {"days", "d"}};
-	int digits = (int) strspn(text, "0123456789");
-	const char *unit = text + digits + strspn(text + digits, " ");
-	size_t length = strcspn(unit, " ");
+	int length = (int) strlen(text);
 
-	if (length == 0 || (unit[length] != '\0' && strcmp(unit + length, " ago") != 0))
-		return false;
-	for (size_t i = 0; i < sizeof(units) / sizeof(units[0]); i++)
-	{
-		if (strncmp(unit, units[i][0], length) == 0)
-			return ha_moment_parse_length(ha_path("%.*s%s", digits, text, units[i][1]).text, us);
-	}
-	return false;
+	if (length > 4 && strcmp(text + length - 4, " ago") == 0)
+		length -= 4;
+	return ha_moment_parse_length(ha_path("%.*s", length, text).text, us);
 }
 
 static bool

@@ -19,7 +19,7 @@ parse_time(const char *text, int64_t *ms)
 		return true;
 	if (strspn(text, "0123456789") == EPOCH_MS_DIGITS && text[EPOCH_MS_DIGITS] == '\0')
 		*ms = strtoll(text, NULL, 10);
-	else if (ha_moment_parse(text, &us, &ignored))
+	else if (ha_moment_parse_offset(text, &us, &ignored))
 		*ms = us / 1000;
 	return *ms > 0;
 }

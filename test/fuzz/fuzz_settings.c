@@ -204,8 +204,7 @@ try_key(const char *text, size_t length)
 	}
 	for (int i = 0; i < HA_KEY_SIZE; i++)
 		snprintf(again + 2 * i, 3, "%02x", key.byte[i]);
-	for (int i = 0; i < 2 * HA_KEY_SIZE; i++)
-		CHECK((text[i] | 0x20) == again[i]);
+	CHECK(strcasestr(text, again) != NULL);
 }
 
 int

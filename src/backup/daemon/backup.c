@@ -16,6 +16,7 @@
 #include "common/files.h"
 #include "common/private.h"
 #include "common/process.h"
+#include "common/pure/bom.h"
 
 #define LOCK_US (15 * HA_SECOND_US) /* the processes of one that was killed end their programs first */
 #define AGAIN_US (2 * HA_SECOND_US)
@@ -82,11 +83,18 @@ find_key(HaBackupServer *server, HaFault *fault)
 	const char *given = server->order->key_file;
 	char here[PATH_MAX] = "";
 	char *text = ha_files_read(given, HA_LOGIN_BACKUP_KEY_SIZE, NULL);
-	bool fits = text != NULL && strncmp(text, "*:*:*:" HA_LOGIN_BACKUP ":", strlen(HA_LOGIN_BACKUP) + 7) == 0;
+	size_t bom = text != NULL ? ha_bom_length(text, strlen(text)) : 0;
+	bool utf16 = text != NULL && ha_bom_is_utf16(text, strlen(text));
+	bool fits = text != NULL && strncmp(text + bom, "*:*:*:" HA_LOGIN_BACKUP ":", strlen(HA_LOGIN_BACKUP) + 7) == 0;
 	int error = text == NULL ? errno : 0;
+	/* libpq reads the file itself, and would take the mark for a part of the first field. */
+	bool marked = fits && bom > 0 && !ha_files_edit(given, text + bom, strlen(text + bom));
 	struct stat about;
 
 	free(text);
+	if (utf16 || marked)
+		return ha_fault(fault, "save it as plain ASCII text", "the key file \"%s\" %s", given,
+						utf16 ? "is in UTF-16" : "begins with a byte order mark, which could not be removed");
 	if (error != 0 && error != EFBIG)
 		return ha_fault(fault, KEY_HINT, "the key file \"%s\" can't be read: %s", given, strerror(error));
 	if (!fits)

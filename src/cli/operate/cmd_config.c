@@ -7,6 +7,7 @@
 #include "cli/operate/change.h"
 #include "cli/commands.h"
 #include "cli/compare.h"
+#include "common/path.h"
 #include "pgtools/conffile.h"
 
 static HaReach reach = {.timeout_s = HA_REACH_TIMEOUT_S, .needs_sql = true};
@@ -158,7 +159,12 @@ read_words(const char *verb, int count, char **word)
 	if (sets || strcmp(verb, "reset") == 0)
 	{
 		for (int i = 0; ok && i < count; i++)
-			ok = read_change(word[i], sets);
+		{
+			bool apart = sets && i + 2 < count && strcmp(word[i + 1], "=") == 0;
+
+			ok = read_change(apart ? ha_path("%s=%s", word[i], word[i + 2]).text : ha_command_setting(word[i]), sets);
+			i += apart ? 2 : 0;
+		}
 		return ok ? HA_EXIT_OK : ha_command_misuse(&command, sets ? "set takes NAME=VALUE" : "reset takes names");
 	}
 	if (strcmp(verb, "undo") == 0 && count == 1)

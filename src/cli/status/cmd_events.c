@@ -59,7 +59,7 @@ ha_cmd_events(int argc, char **argv)
 
 	if (!ha_command_read(&command, argc, argv, &operand, &code))
 		return code;
-	if (since != NULL && ha_moment_parse_length(since, &ago_us))
+	if (since != NULL && strchr(since, ':') == NULL && ha_moment_parse_length(since, &ago_us))
 		since_us = ha_clock_wall_us() - ago_us;
 	else if (since != NULL && !ha_moment_parse(ha_path("%.40s 00:00", since).text, &since_us, &fault) &&
 			 !ha_moment_parse(since, &since_us, &fault))

@@ -79,6 +79,13 @@ log_line(void *self, const char *text)
 static bool
 read_length(const char *option, const char *text, const char *otherwise, HaUs *us)
 {
+	/* Taken for minutes, "3m" of three months would expire the backups. */
+	if (text != NULL && text[0] != '\0' && (text[strlen(text) - 1] | 0x20) == 'm')
+	{
+		ha_command_misuse(&command, "--%s: \"%.40s\" is ambiguous: write min for minutes, or 30d for a month", option,
+						  text);
+		return false;
+	}
 	if (ha_moment_parse_length(text != NULL ? text : otherwise, us) && *us >= LENGTH_MIN_US)
 		return true;
 	ha_command_misuse(&command, "--%s: \"%.40s\" is no length of time, such as 30s, 10min, 12h or 7d", option, text);

@@ -123,8 +123,10 @@ like($backup->drill('--programs', "$dir/bin")->{reason}, qr/recovery ended at .*
 
 HaBackup::write_file("$repository/questions/rows.sql", "\\connect postgres\nSELECT count(*) = 501 FROM public.t");
 fails(qr{questions/rows.sql is not true}, 'a wrong answer');
-HaBackup::write_file("$repository/questions/rows.sql", 'SELECT true WHERE false');
-fails(qr{questions/rows.sql is not true}, 'no answer');
+HaBackup::write_file("$repository/questions/rows.sql", "\xEF\xBB\xBFSELECT true;\r\n");
+HaBackup::write_file("$repository/questions/upper.SQL", 'SELECT true WHERE false');
+fails(qr{questions/upper.SQL is not true}, 'no answer, after a file from Windows');
+unlink "$repository/questions/upper.SQL";
 HaBackup::write_file("$repository/questions/rows.sql", "SELECT pg_read_file('PG_VERSION') <> ''");
 fails(qr/is not true: see the backup server's log$/, 'a question has no rights of a superuser');
 my $confined = $backup->drill->{isolation} eq 'namespaces';

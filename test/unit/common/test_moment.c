@@ -42,6 +42,13 @@ test_a_time_has_one_meaning(void **state)
 		assert_int_equal(parsed(none[i], &fault), 0);
 	}
 	assert_int_equal(parsed("2026-12-24 12:00:00.25Z", &fault), NOON_US + 250000);
+	assert_int_equal(parsed("2026-12-24 13:00:00.000 CET", &fault), NOON_US);
+	assert_int_equal(parsed(" 2026/12/24 20:00+8 ", &fault), NOON_US);
+	assert_int_equal(parsed("2026-12-24 20:00 UTC+8", &fault), 0);
+	assert_non_null(strstr(fault.text, "ambiguous"));
+	assert_int_equal(parsed("2026-12-24 20:00 Asia/Beijing", &fault), 0);
+	assert_int_equal(parsed("2026-10-25 02:30 CET", &fault) - parsed("2026-10-25 02:30 CEST", &fault), 3600000000);
+	assert_int_equal(parsed("2026-12-24 20:00 Asia/Shanghai", &fault), NOON_US);
 	assert_string_equal(ha_moment_exact(NOON_US + 1).text, "2026-12-24 13:00:00.000001+01");
 	assert_string_equal(ha_moment_id(NOON_US).text, "20261224T120000Z");
 }

@@ -139,11 +139,13 @@ test_content(void **state)
 
 	assert_int_equal(read_text(""), HA_KEY_LENGTH);
 	assert_int_equal(read_text("\n"), HA_KEY_LENGTH);
-	assert_int_equal(read_text(DIGITS "\n\n"), HA_KEY_LENGTH);
+	assert_int_equal(read_text("\xEF\xBB\xBF " DIGITS "\r\n\r\n"), HA_KEY_OK);
+	assert_memory_equal(key.byte + 28, tail, 4);
+	assert_int_equal(read_text(DIGITS "\n" DIGITS), HA_KEY_LENGTH);
 	assert_int_equal(read_text(DIGITS "0"), HA_KEY_LENGTH);
 	assert_int_equal(read_text(DIGITS "00"), HA_KEY_LENGTH);
 	assert_int_equal(read_text(&DIGITS[1]), HA_KEY_LENGTH);
-	assert_int_equal(read_text(&DIGITS "\n"[1]), HA_KEY_DIGITS);
+	assert_int_equal(read_text(&DIGITS "\n"[1]), HA_KEY_LENGTH);
 	for (int at = 0; at < 64; at++)
 	{
 		char line[] = DIGITS "\n";
