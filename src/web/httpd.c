@@ -1,12 +1,14 @@
 /*
  * httpd.c: see httpd.h.
  */
+#include <errno.h>
 #include <fcntl.h>
 #include <net/if.h>
 #include <netdb.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/select.h>
 #include <sys/socket.h>
 
 #include <microhttpd.h>
@@ -29,6 +31,12 @@
 	"default-src 'none'; style-src 'self'; script-src 'self'; img-src data:; connect-src 'self'; base-uri 'none'; " \
 	"form-action 'none'; frame-ancestors 'none'"
 #define METHODS "GET, HEAD, OPTIONS"
+
+#if MHD_VERSION >= 0x00097002
+typedef enum MHD_Result Result;
+#else
+typedef int Result;
+#endif
 
 typedef struct Place
 {
@@ -163,7 +171,7 @@ zip(HaHttpd *httpd, size_t bytes)
 	return deflate(stream, Z_FINISH) == Z_STREAM_END ? stream->total_out : 0;
 }
 
-static enum MHD_Result
+static Result
 send_answer(HaHttpd *httpd, struct MHD_Connection *connection)
 {
 	HaHttpAnswer *answer = &httpd->answer;
@@ -172,7 +180,7 @@ send_answer(HaHttpd *httpd, struct MHD_Connection *connection)
 	struct MHD_Response *response = zipped != 0 ?
 		MHD_create_response_from_buffer(zipped, httpd->zipped, MHD_RESPMEM_MUST_COPY) :
 		MHD_create_response_from_buffer(bytes, answer->body, MHD_RESPMEM_MUST_COPY);
-	enum MHD_Result result;
+	Result result;
 
 	if (response == NULL)
 		return MHD_NO;
@@ -220,7 +228,7 @@ ask_owner(HaHttpd *httpd, struct MHD_Connection *connection, const char *path)
 }
 
 /* It is called when the head has come, and again at the end. An answer at the first call closes the connection. */
-static enum MHD_Result
+static Result
 on_request(void *self, struct MHD_Connection *connection, const char *path, const char *method, const char *version,
 		   const char *body, size_t *body_bytes, void **context)
 {
@@ -291,14 +299,40 @@ ha_httpd_start(const HaHttpdOptions *options, HaFault *fault)
 	return NULL;
 }
 
+/* MHD_run_wait() needs libmicrohttpd 0.9.73. */
+static bool
+wait_and_run(struct MHD_Daemon *daemon, int wait_ms)
+{
+	fd_set readable, writable, failed;
+	MHD_socket last = MHD_INVALID_SOCKET;
+	MHD_UNSIGNED_LONG_LONG due_ms;
+	struct timeval timeout;
+
+	FD_ZERO(&readable);
+	FD_ZERO(&writable);
+	FD_ZERO(&failed);
+	if (MHD_get_fdset(daemon, &readable, &writable, &failed, &last) != MHD_YES)
+		return false;
+	if (MHD_get_timeout(daemon, &due_ms) == MHD_YES && due_ms < (unsigned) wait_ms)
+		wait_ms = (int) due_ms;
+	timeout = (struct timeval){wait_ms / 1000, wait_ms % 1000 * HA_US_PER_MS};
+	if (select(last + 1, &readable, &writable, &failed, &timeout) < 0)
+		return errno == EINTR;
+	return MHD_run_from_select(daemon, &readable, &writable, &failed) == MHD_YES;
+}
+
 bool
 ha_httpd_serve(HaHttpd *httpd, int wait_ms)
 {
 	if (httpd->suspended_count > 0 && wait_ms > RETRY_MS)
 		wait_ms = RETRY_MS;
-	if (ha_clock_boot_us() >= httpd->retry_us)
+	if (httpd->suspended_count > 0 && ha_clock_boot_us() >= httpd->retry_us)
+	{
+		/* select() does not see resumed connections. */
 		resume_all(httpd);
-	return MHD_run_wait(httpd->daemon, wait_ms) == MHD_YES;
+		return MHD_run(httpd->daemon) == MHD_YES;
+	}
+	return wait_and_run(httpd->daemon, wait_ms);
 }
 
 void
