@@ -39,7 +39,7 @@ static bool
 member_valid(const HaMember *member)
 {
 	return member->id >= 1 && member->id <= HA_ID_MAX && member->priority <= 1000 &&
-		(member->flags & ~(uint32_t) (HA_MEMBER_DATA | HA_MEMBER_TAGS)) == 0 &&
+		(member->flags & ~(uint32_t) (HA_MEMBER_DATA | HA_MEMBER_TAGS | HA_MEMBER_NO_VOTE)) == 0 &&
 		text_valid(member->name, sizeof(member->name)) && ha_name_valid(member->name) &&
 		text_valid(member->peer_host, sizeof(member->peer_host)) &&
 		text_valid(member->sql_host, sizeof(member->sql_host));
@@ -186,12 +186,51 @@ ha_config_free_id(const HaConfig *config)
 	return ha_set_first(free);
 }
 
-HaSet
-ha_config_never_sync(const HaConfig *config)
+static HaSet
+with_flag(const HaConfig *config, uint32_t flag)
 {
 	HaSet set = 0;
 
 	for (uint32_t i = 0; i < config->member_count; i++)
-		set |= (config->member[i].flags & HA_MEMBER_NEVER_SYNC) != 0 ? ha_set_of(config->member[i].id) : 0;
+		set |= (config->member[i].flags & flag) != 0 ? ha_set_of(config->member[i].id) : 0;
 	return set;
+}
+
+HaSet
+ha_config_never_sync(const HaConfig *config)
+{
+	return with_flag(config, HA_MEMBER_NEVER_SYNC);
+}
+
+HaSet
+ha_config_no_vote(const HaConfig *config)
+{
+	return with_flag(config, HA_MEMBER_NO_VOTE);
+}
+
+HaSet
+ha_config_wanted_voters(const HaConfig *config)
+{
+	return (ha_config_members(config) & ~ha_config_no_vote(config)) | ha_set_of(config->leader);
+}
+
+bool
+ha_config_manual(const HaConfig *config)
+{
+	return ha_config_wanted_voters(config) == ha_set_of(config->leader) && ha_set_count(ha_config_data(config)) > 1;
+}
+
+bool
+ha_config_may_succeed(const HaConfig *config, HaId id)
+{
+	return ha_config_may_lead(config, id) ||
+		(ha_config_manual(config) && has_priority(config, ha_config_data(config) & ha_set_of(id)));
+}
+
+HaSet
+ha_config_sync_candidates(const HaConfig *config)
+{
+	HaSet wanted = ha_config_wanted_voters(config);
+
+	return wanted == ha_set_of(config->leader) ? ha_config_data(config) : ha_config_data_voters(config) & wanted;
 }

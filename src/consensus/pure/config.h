@@ -21,6 +21,7 @@
 #define HA_MEMBER_DATA 0x1		 /* has a PostgreSQL data directory; without it: a witness */
 #define HA_MEMBER_NEVER_SYNC 0x2 /* it is not taken into the synchronous set */
 #define HA_MEMBER_CLONE_FROM 0x4 /* as a standby it is copied in the leader's place */
+#define HA_MEMBER_NO_VOTE 0x8	 /* it votes only while it leads or takes over (R47); needs protocol 3 */
 #define HA_MEMBER_TAGS (HA_MEMBER_NEVER_SYNC | HA_MEMBER_CLONE_FROM) /* what an operator changes */
 
 typedef struct HaMember
@@ -130,5 +131,23 @@ extern bool ha_name_valid(const char *name);
 
 /* The members with HA_MEMBER_NEVER_SYNC. They are in the synchronous set only while k_min needs them. */
 extern HaSet ha_config_never_sync(const HaConfig *config);
+
+/* The members with HA_MEMBER_NO_VOTE. */
+extern HaSet ha_config_no_vote(const HaConfig *config);
+
+/* The voters that the operator wants: all other members, and the leader (R47). */
+extern HaSet ha_config_wanted_voters(const HaConfig *config);
+
+/* Manual failover: the leader has standbys, and is meant to be the only voter (R48). */
+extern bool ha_config_manual(const HaConfig *config);
+
+/* True when a switchover may go to the member. With manual failover it needs no vote for that. */
+extern bool ha_config_may_succeed(const HaConfig *config, HaId id);
+
+/*
+ * The members that may enter the synchronous set. One without a vote would be missing from the data quorum (R15), which
+ * does not matter with manual failover.
+ */
+extern HaSet ha_config_sync_candidates(const HaConfig *config);
 
 #endif

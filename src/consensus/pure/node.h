@@ -240,6 +240,8 @@ typedef struct HaNode
 	HaLsn transfer_lsn; /* what the target must hold; 0 = commits are still in flight */
 	bool transfer_sent;
 	bool opened;				/* it accepted writes before the switchover */
+	HaId borrower;				/* gets a vote for the switchover that was requested (R48), 0 = nobody */
+	HaUs borrower_us;			/* since when */
 	HaId drop_id;				/* member that is being dropped, 0 = none */
 	HaUs drop_us;				/* since when */
 	HaUs grace_us;				/* until then members that have not joined this term stay in the synchronous set */

@@ -25,7 +25,10 @@ typedef enum HaRequestKind
 	HA_REQUEST_CLONE,
 	HA_REQUEST_KILL, /* the faults of a drill */
 	HA_REQUEST_FREEZE,
-	HA_REQUEST_PARTITION
+	HA_REQUEST_PARTITION,
+
+	/* For the core, from protocol 3 on. */
+	HA_REQUEST_SET_VOTE /* member.id; of member.flags HA_MEMBER_NO_VOTE */
 } HaRequestKind;
 
 #define HA_ASKER_SIZE 128
@@ -55,7 +58,8 @@ typedef enum HaAnswer
 	HA_ANSWER_NEEDED,		 /* without the member to drop there is no majority, or too few synchronous standbys */
 	HA_ANSWER_DENIED,		 /* whoever asks has only a witness's key */
 	HA_ANSWER_MISCONFIGURED, /* a switchover restarts the leader's server, which would not start */
-	HA_ANSWER_TWO_KEYS		 /* a new member would know one of them, and not understand all members */
+	HA_ANSWER_TWO_KEYS,		 /* a new member would know one of them, and not understand all members */
+	HA_ANSWER_TOO_OLD		 /* a member might not be able to read the new configuration */
 } HaAnswer;
 
 /* Why the server ends its part: the reason for a resignation. */

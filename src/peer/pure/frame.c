@@ -58,7 +58,7 @@ ha_answer_text(HaAnswer answer)
 		case HA_ANSWER_FULL:
 			return "the cluster has as many members as it can have";
 		case HA_ANSWER_LEADER_STAYS:
-			return "the leader can not be dropped: hand over the leadership first";
+			return "the leader can not be dropped or lose its vote: hand over the leadership first";
 		case HA_ANSWER_NOT_READY:
 			return "that member can not lead now";
 		case HA_ANSWER_INVALID:
@@ -73,6 +73,8 @@ ha_answer_text(HaAnswer answer)
 			return "the leader's configuration files have errors: its server would not start again";
 		case HA_ANSWER_TWO_KEYS:
 			return "a change of the key has not ended: run pg_haops rotate-key, then copy the new key";
+		case HA_ANSWER_TOO_OLD:
+			return "members without a vote need pg_haops 1.1 or later on all members: upgrade them, and start those that are down";
 	}
 	return "an answer that this release does not know";
 }
@@ -366,7 +368,7 @@ ha_get_message(HaReader *reader, const HaFrameHead *head, HaMessageBox *box)
 static bool
 request_kind_valid(HaRequestKind kind)
 {
-	return (uint32_t) kind >= HA_REQUEST_ADD_MEMBER && (uint32_t) kind <= HA_REQUEST_PARTITION;
+	return (uint32_t) kind >= HA_REQUEST_ADD_MEMBER && (uint32_t) kind <= HA_REQUEST_SET_VOTE;
 }
 
 void
@@ -398,7 +400,7 @@ ha_get_request(HaReader *reader, HaRequest *request)
 void
 ha_put_reply(HaWriter *writer, const HaReply *reply)
 {
-	writer->bad |= reply->answer < HA_ANSWER_DONE || reply->answer > HA_ANSWER_TWO_KEYS;
+	writer->bad |= reply->answer < HA_ANSWER_DONE || reply->answer > HA_ANSWER_TOO_OLD;
 	ha_put_u64(writer, reply->number);
 	ha_put_u8(writer, (uint8_t) reply->answer);
 	ha_put_id(writer, reply->id);
@@ -417,5 +419,5 @@ ha_get_reply(HaReader *reader, HaReply *reply)
 	reply->leader = ha_get_id(reader);
 	ha_get_text(reader, reply->leader_host, sizeof(reply->leader_host));
 	reply->leader_port = ha_get_u16(reader);
-	reader->bad |= reply->answer < HA_ANSWER_DONE || reply->answer > HA_ANSWER_TWO_KEYS;
+	reader->bad |= reply->answer < HA_ANSWER_DONE || reply->answer > HA_ANSWER_TOO_OLD;
 }

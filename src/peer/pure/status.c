@@ -90,6 +90,17 @@ status_valid(const HaStatus *status)
 		text_valid(status->software, sizeof(status->software));
 }
 
+/* An older program, such as a backup server, would refuse the flag. It sees such members as learners. */
+static void
+put_config(HaWriter *writer, const HaConfig *config)
+{
+	HaConfig shown = *config;
+
+	for (uint32_t i = 0; i < HA_MEMBERS_MAX && ha_before_protocol_3(writer->version); i++)
+		shown.member[i].flags &= ~(uint32_t) HA_MEMBER_NO_VOTE;
+	ha_put_config(writer, &shown);
+}
+
 void
 ha_put_status(HaWriter *writer, const HaStatus *status)
 {
@@ -133,7 +144,7 @@ ha_put_status(HaWriter *writer, const HaStatus *status)
 		ha_put_summary(writer, &status->summary[i]);
 	ha_put_bool(writer, status->has_config);
 	if (status->has_config)
-		ha_put_config(writer, &status->config);
+		put_config(writer, &status->config);
 	ha_put_history(writer, &status->history);
 	if (!ha_before_protocol_3(writer->version))
 		ha_put_u32(writer, status->outdated_databases);
@@ -207,6 +218,15 @@ ha_status_has_rule(const HaStatus *status, uint32_t k_wanted, uint32_t k_min)
 
 	return config->k_wanted == k_wanted && config->k_min == k_min && config->rule.sync == (k_wanted > 0) &&
 		config->rule.k >= k_min && ha_version_compare(status->committed, config->version) >= 0;
+}
+
+bool
+ha_status_has_vote(const HaStatus *status, HaId id, bool votes)
+{
+	const HaConfig *config = &status->config;
+
+	return ha_set_has(config->voters, id) == votes && config->voters_previous == 0 &&
+		ha_version_compare(status->committed, config->version) >= 0;
 }
 
 bool

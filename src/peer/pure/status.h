@@ -74,6 +74,9 @@ extern const HaSummary *ha_status_summary(const HaStatus *status, HaId id);
 /* Is the rule that follows from these numbers of synchronous standbys in force, and stored on a majority? */
 extern bool ha_status_has_rule(const HaStatus *status, uint32_t k_wanted, uint32_t k_min);
 
+/* Does the member vote, or not, by a list of voters that is final and stored on a majority? */
+extern bool ha_status_has_vote(const HaStatus *status, HaId id, bool votes);
+
 /* True when the member that gave this status may take writes now. */
 extern bool ha_status_leads(const HaStatus *status);
 

@@ -49,6 +49,7 @@ typedef struct HaMemberRow
 	HaMemberState state;
 	bool quorum; /* commits may wait for it */
 	bool votes;
+	bool no_vote;	   /* on purpose, unlike a learner */
 	bool well;		   /* it is where it should be, and answers */
 	bool delayed;	   /* on purpose: nothing waits for its replay */
 	HaLsn lsn;		   /* 0 = unknown */

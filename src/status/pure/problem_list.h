@@ -17,8 +17,9 @@
 	X(MEMBER_STATE, "member_state", WARNING, "the state of %1 is \"%2\"%3", "%1 的状态为“%2”%3", "%4", "%4") \
 	X(MEMBER_BLOCKED, "member_blocked", CRITICAL, "%1 may not lead: %2%3%4", "%1 不能成为主库：%2%3%4", "%5", "%5") \
 	X(TWO_MEMBERS, "two_members", WARNING, "one of two is no majority, so the loss of either stops the writes", \
-	  "两个成员中的一个不构成多数派，任何一个故障都会中断写入", "add a witness, or a third node", \
-	  "添加见证节点或第三个数据节点") \
+	  "两个成员中的一个不构成多数派，任何一个故障都会中断写入", \
+	  "add a witness, or a third node\nor choose manual failover: pg_haops vote STANDBY off", \
+	  "添加见证节点或第三个数据节点\n或改用手动切换：pg_haops vote STANDBY off") \
 	X(NEVER_SYNCHRONOUS, "never_synchronous", WARNING, "never-synchronous standbys do not count", \
 	  "标记为 never-synchronous 的备库不计入同步备库", "pg_haops tag NAME none, or sync 0", \
 	  "运行 pg_haops tag NAME none，或 pg_haops sync 0") \
@@ -100,6 +101,21 @@
 	  "%1 的 %2 高于配置值，因为其 WAL 有此要求", "pg_haops restart --rolling --pending", \
 	  "运行 pg_haops restart --rolling --pending") \
 	X(TWO_KEYS, "two_keys", WARNING, "a change of the key has not ended: the old key still counts", \
-	  "密钥更换尚未完成：旧密钥仍然有效", "pg_haops rotate-key", "运行 pg_haops rotate-key")
+	  "密钥更换尚未完成：旧密钥仍然有效", "pg_haops rotate-key", "运行 pg_haops rotate-key") \
+	X(MANUAL, "manual", INFO, "only the leader votes; if it fails, run pg_haops failover --force on %1", \
+	  "只有主库参与投票；如果它故障，请在 %1 上运行 pg_haops failover --force", "", "") \
+	X(MANUAL_LEADER_DOWN, "manual_leader_down", CRITICAL, "%1 led last and does not answer, and failover is manual", \
+	  "上一任主库 %1 没有应答，且故障切换需手动执行", \
+	  "start %1; if it is only cut off, it still takes writes\n" \
+	  "or make sure that it is stopped and stays stopped, and run pg_haops failover --force on a standby", \
+	  "启动 %1；如果只是网络中断，它仍在接受写入\n" \
+	  "或确认它已停止且不会自行启动，再在备库上运行 pg_haops failover --force") \
+	X(VOTERS_UNREACHABLE, "voters_unreachable", CRITICAL, \
+	  "no voter answers; if they are only cut off, they still take writes", \
+	  "没有投票成员应答；如果只是网络中断，它们仍在接受写入", \
+	  "check the network; if their site is lost, make sure that they stay stopped, and run pg_haops failover --force", \
+	  "检查网络；如果其站点已损毁，请确认它们不会启动，再运行 pg_haops failover --force") \
+	X(STANDBY_WITHOUT_VOTE, "standby_without_vote", WARNING, "%1 cannot be elected, because it has no vote", \
+	  "%1 没有投票权，不能当选", "pg_haops vote %1 on", "运行 pg_haops vote %1 on")
 
 #endif

@@ -34,7 +34,8 @@
 	  "等待备库追上，或调大 pg_haops.max_failover_loss") \
 	X(DISCONNECTED, "the other members cannot reach each other: without the leader there would be no majority", \
 	  "其他成员之间无法互相连接：失去主库后将没有多数派", "check the network between the members", \
-	  "检查成员之间的网络")
+	  "检查成员之间的网络") \
+	X(MANUAL, "failover is manual, because only the leader votes", "只有主库参与投票，故障切换需手动执行", NULL, NULL)
 
 typedef enum HaReadiness
 {

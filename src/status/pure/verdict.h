@@ -23,6 +23,7 @@
 	X(ALERTS, "alerts", "warning") \
 	X(ALERTS_UNKNOWN, "alerts_unknown", "warning") \
 	X(SINGLE, "single", "ok") \
+	X(MANUAL, "manual", "ok") /* only the leader votes, as the operator chose */ \
 	X(WELL, "well", "ok")
 
 typedef enum HaVerdictCode

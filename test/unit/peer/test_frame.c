@@ -360,7 +360,7 @@ test_requests_and_replies_return(void **state)
 	assert_string_equal(reply_found.leader_host, "10.0.0.2");
 	assert_int_equal(reply_found.leader_port, 7000);
 
-	bytes[0] = HA_REQUEST_PARTITION + 1;
+	bytes[0] = HA_REQUEST_SET_VOTE + 1;
 	reader = ha_reader(bytes, writer.used);
 	ha_get_request(&reader, &request_found);
 	assert_true(reader.bad);
@@ -376,7 +376,7 @@ test_every_word_has_a_text(void **state)
 	(void) state;
 	for (int error = -1; error <= HA_FRAME_ERROR_COUNT; error++)
 		assert_true(strlen(ha_frame_error_text((HaFrameError) error)) > 5);
-	for (int answer = 0; answer <= HA_ANSWER_TWO_KEYS + 1; answer++)
+	for (int answer = 0; answer <= HA_ANSWER_TOO_OLD + 1; answer++)
 		assert_true(strlen(ha_answer_text((HaAnswer) answer)) >= 4);
 }
 
