@@ -78,21 +78,21 @@ $cluster->until_true(sub { $cluster->sql($leader, "SELECT count(*) FROM t WHERE 
 
 # ---- S7 without another that could lead: it resigns once, and again when there is one ----
 {
-	my $trouble = q{SELECT count(*) FROM haops.events WHERE kind = 'server' AND message LIKE '%can''t be written%'};
-	my $before = $cluster->sql($standby, $trouble);
-	my $events = q{SELECT count(*) FROM haops.events};
+	# Not by SQL: even a login may have to write WAL.
+	my $events = sub { $cluster->run_ok(qw(pg_haops events --since 1h --data), $cluster->data($standby)) };
+	my $trouble = sub { scalar(() = $events->() =~ /can't be written/g) };
+	my $before = $trouble->();
 
 	$cluster->sql($standby, 'SELECT haops.set_sync(0, 0)');	# or nobody could lead without it
 	$cluster->stop($leader);
 	$cluster->pass_time(2);
 	$disk->set($standby, 'w');
 	$client = $cluster->client($standby, 'INSERT INTO t VALUES (4) RETURNING i');
-	$cluster->until_true(sub { $cluster->sql($standby, $trouble) > $before }, 'the leader finds its disk to hang');
+	$cluster->until_true(sub { $trouble->() > $before }, 'the leader finds its disk to hang');
 	$cluster->pass_time(4);
-	my $told = $cluster->sql($standby, $events);
+	my $told = $events->();
 	$cluster->pass_time(8);
-	is($cluster->sql($standby, $events), $told, 'S7: what goes on without an end is told once')
-	  or diag $cluster->sql($standby, 'SELECT member, kind, message FROM haops.events LIMIT 40');
+	is($events->(), $told, 'S7: what goes on without an end is told once');
 	$cluster->start($leader);
 	is($cluster->until_writable(30, $leader), $leader, 'S7: as soon as another could lead, it does');
 	$disk->set($standby, '-');
