@@ -745,7 +745,7 @@ sub verdicts
 		my ($verdict) = $out =~ /^  "verdict": "(\w+)"/m;
 
 		return if !$verdict || ($command eq 'status' && $out =~ /^  "leader": null/m);
-		$said{ $code == 0 && $verdict !~ /^(well|single)$/ ? "$verdict, yet $command ends well" : $verdict } = 1;
+		$said{ $code == 0 && $verdict !~ /^(well|single|manual)$/ ? "$verdict, yet $command ends well" : $verdict } = 1;
 	}
 	my $sql = $self->sql_or_error($name, "SET statement_timeout = '1s'; SELECT verdict FROM haops.readiness");
 	$said{$1} = 1 if ($sql // '') =~ /(\w+)$/;
