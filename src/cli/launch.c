@@ -140,7 +140,8 @@ in_place(const HaStatus *status, HaId id, bool lead)
 
 	if (lead)
 		return status->id == id;
-	return ha_set_has(status->config.voters, id) && summary != NULL && summary->joined_term == status->term;
+	return ha_set_has(status->config.voters | ha_config_no_vote(&status->config), id) && summary != NULL &&
+		summary->joined_term == status->term;
 }
 
 /* Waiting does not mend that, unless pg_haops.auto_clone is on. */

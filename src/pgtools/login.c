@@ -3,6 +3,7 @@
  */
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <unistd.h>
@@ -12,6 +13,29 @@
 #include "common/files.h"
 #include "pgtools/login.h"
 #include "common/mac.h"
+
+#define BACKUP_KEY_NO_TLS "# no-tls"
+
+/* The key's last bytes: too many to occur by chance, and 192 random bits remain. */
+static const uint8_t no_tls_mark[] = {0, 0, 'n', 'o', '-', 't', 'l', 's'};
+
+bool
+ha_login_uses_tls(const HaKey *key)
+{
+	return memcmp(key->byte + HA_KEY_SIZE - sizeof(no_tls_mark), no_tls_mark, sizeof(no_tls_mark)) != 0;
+}
+
+void
+ha_login_mark_no_tls(HaKey *key)
+{
+	memcpy(key->byte + HA_KEY_SIZE - sizeof(no_tls_mark), no_tls_mark, sizeof(no_tls_mark));
+}
+
+const char *
+ha_login_protection(bool tls)
+{
+	return tls ? HA_LOGIN_PROTECTION : "gssencmode=disable sslmode=disable channel_binding=disable";
+}
 
 const char *
 ha_login_role(const HaKey *key)
@@ -56,7 +80,8 @@ ha_login_backup_key(const HaKey *key, char text[HA_LOGIN_BACKUP_KEY_SIZE])
 	char pem[HA_CERTIFICATE_PEM_SIZE] = "";
 	bool ok = ha_login_backup_password(key, password) && ha_certificate_authority(key, pem);
 
-	snprintf(text, HA_LOGIN_BACKUP_KEY_SIZE, "*:*:*:" HA_LOGIN_BACKUP ":%s\n%s", password, pem);
+	snprintf(text, HA_LOGIN_BACKUP_KEY_SIZE, "*:*:*:" HA_LOGIN_BACKUP ":%s\n%s", password,
+			 ha_login_uses_tls(key) ? pem : BACKUP_KEY_NO_TLS "\n");
 	ha_mac_wipe(password, sizeof(password));
 	return ok;
 }
@@ -169,8 +194,21 @@ ha_login_conninfo(const HaKey *key, const HaMember *member, const char *who, cha
 		add_authority(conninfo, key) && add_value(conninfo, "port", number) &&
 		add_value(conninfo, "user", ha_login_role(key)) && add_value(conninfo, "dbname", HA_LOGIN_DATABASE) &&
 		add_value(conninfo, "application_name", who) && add_value(conninfo, "connect_timeout", "5") &&
-		add_value(conninfo, "tcp_user_timeout", "10000") &&
-		add_text(conninfo, " target_session_attrs=any " HA_LOGIN_PROTECTION);
+		add_value(conninfo, "tcp_user_timeout", "10000") && add_text(conninfo, " target_session_attrs=any ") &&
+		add_text(conninfo, ha_login_protection(ha_login_uses_tls(key)));
+}
+
+/* A file that is unreadable or cut off must not turn TLS off. */
+static bool
+backup_uses_tls(const char *key_file)
+{
+	char *text = ha_files_read(key_file, HA_LOGIN_BACKUP_KEY_SIZE, NULL);
+	bool tls = text == NULL || strstr(text, "\n" BACKUP_KEY_NO_TLS) == NULL;
+
+	if (text != NULL)
+		ha_mac_wipe(text, strlen(text));
+	free(text);
+	return tls;
 }
 
 bool
@@ -179,8 +217,8 @@ ha_login_backup_conninfo(const char *key_file, const char *host, uint16_t port, 
 {
 	snprintf(conninfo, HA_LOGIN_CONNINFO_SIZE,
 			 "port=%u host=" HA_LOGIN_BACKUP " user=" HA_LOGIN_BACKUP " application_name=" HA_LOGIN_BACKUP
-			 " connect_timeout=5 tcp_user_timeout=10000 keepalives_idle=10 client_encoding=UTF8 " HA_LOGIN_PROTECTION,
-			 (unsigned) port);
+			 " connect_timeout=5 tcp_user_timeout=10000 keepalives_idle=10 client_encoding=UTF8 %s",
+			 (unsigned) port, ha_login_protection(backup_uses_tls(key_file)));
 	return add_value(conninfo, "hostaddr", host) && add_value(conninfo, "dbname", database) &&
 		add_value(conninfo, "passfile", key_file) && add_value(conninfo, "sslrootcert", key_file);
 }

@@ -44,6 +44,16 @@
 	"sslcrl=/dev/null/none sslcrldir=''"
 
 /*
+ * A cluster that was created with --no-tls has a mark in its key. Every member and command has the key before its first
+ * connection, so nothing is negotiated, and no setting or answer from the network can turn TLS off for another cluster.
+ */
+extern bool ha_login_uses_tls(const HaKey *key);
+extern void ha_login_mark_no_tls(HaKey *key);
+
+/* libpq's options for either kind of cluster. */
+extern const char *ha_login_protection(bool tls);
+
+/*
  * libpq's `host`, which is never resolved: it tells the server which certificate to show (cluster/server/identity.h).
  */
 extern void ha_login_server_name(const char *member, const char *role, char name[HA_LOGIN_SERVER_NAME_SIZE]);
@@ -62,7 +72,7 @@ extern bool ha_login_backup_password(const HaKey *key, char password[HA_LOGIN_PA
 
 /*
  * Its key file: a line of a passfile, then the authority's certificate. libpq reads it as both, and passes over what
- * belongs to the other. To be wiped.
+ * belongs to the other. Without TLS, a comment says so in place of the certificate. To be wiped.
  */
 #define HA_LOGIN_BACKUP_KEY_SIZE 1200
 extern bool ha_login_backup_key(const HaKey *key, char text[HA_LOGIN_BACKUP_KEY_SIZE]);

@@ -126,7 +126,7 @@ add_blanks(const HaLocal *local, char *block, HaFault *fault)
 }
 
 /*
- * Members connect to each other by TLS only. Where the administrator has not set it up, this member's own files do.
+ * Members connect to each other by TLS. Where the administrator has not set it up, this member's own files do.
  * They lie where a base backup takes them along: the server that is restored from it does not start without them.
  */
 static bool
@@ -138,11 +138,6 @@ add_tls(const HaLocal *local, char *block, HaFault *fault)
 		return false;
 	if (strcmp(value, "on") == 0)
 		return true;
-	if (!ha_pgdata_setting(local->programs, local->config, "ssl_library", value, fault))
-		return false;
-	if (value[0] == '\0')
-		return ha_fault(fault, "use one that was built --with-ssl=openssl, as all packages are",
-						"this PostgreSQL can't encrypt connections");
 	return ha_certificate_make(local->data, fault) && put(block, "ssl", "on") &&
 		put(block, "ssl_cert_file", HA_CERTIFICATE_KEY) && put(block, "ssl_key_file", HA_CERTIFICATE_KEY);
 }
@@ -248,7 +243,8 @@ ha_settings_foretell(const HaLocal *local, const HaControl *control, const HaSet
 	const char *rest = block;
 	HaFault ignored;
 
-	if (!add_needs(local, control, wishes, block, &ignored) || !add_if(local, "ssl", "off", "on", block, &ignored))
+	if (!add_needs(local, control, wishes, block, &ignored) ||
+		(!wishes->no_tls && !add_if(local, "ssl", "off", "on", block, &ignored)))
 		return;
 	teller.tell(teller.self, "as a member it has lines for its own roles in pg_hba.conf, and in postgresql.conf:");
 	for (HaSpan line; ha_conf_next(&rest, &line);)
@@ -267,8 +263,8 @@ ha_settings_write(const HaLocal *local, const HaControl *control, const HaSettin
 	/* A copy brings the other member's block along: what is asked for below is said with what stays of it. */
 	if (ha_files_path(path, local->config, "postgresql.conf") && keep_others(local, block) &&
 		ha_conffile_set_block(path, block, HA_CONF_END, fault) && add_needs(local, control, wishes, block, fault) &&
-		add_tls(local, block, fault) && add_blanks(local, block, fault) && add_wishes(wishes, block) &&
-		add_include(local, block))
+		(wishes->no_tls || add_tls(local, block, fault)) && add_blanks(local, block, fault) &&
+		add_wishes(wishes, block) && add_include(local, block))
 		return ha_conffile_set_block(path, block, HA_CONF_END, fault) &&
 			ha_pgdata_setting_number(local->programs, local->config, "port", &(long){0},
 									 fault); /* PostgreSQL takes it */
@@ -294,14 +290,15 @@ ha_settings_hba(const HaLocal *local, const HaSettingsWishes *wishes, HaFault *f
 	char lines[BLOCK_SIZE] = "";
 	char present[HA_SETTINGS_NETWORKS_SIZE];
 	const char *network = wishes->network != NULL ? wishes->network : ha_settings_network(local, present);
+	const char *type = wishes->no_tls ? "host" : "hostssl";
 
 	for (int length; *network != '\0'; network += length + (network[length] == ','))
 	{
 		length = (int) strcspn(network, ",");
 		snprintf(lines + strlen(lines), sizeof(lines) - strlen(lines),
-				 "hostssl replication " HA_SETTINGS_ROLES " %.*s scram-sha-256\n"
-				 "hostssl all " HA_SETTINGS_ROLES " %.*s scram-sha-256\n",
-				 length, network, length, network);
+				 "%s replication " HA_SETTINGS_ROLES " %.*s scram-sha-256\n"
+				 "%s all " HA_SETTINGS_ROLES " %.*s scram-sha-256\n",
+				 type, length, network, type, length, network);
 	}
 	if (strlen(lines) + sizeof(HA_SETTINGS_REJECTS) >= sizeof(lines))
 		return ha_fault(fault, "specify fewer, wider networks with --network",

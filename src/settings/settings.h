@@ -21,6 +21,7 @@ typedef struct HaSettingsWishes
 	const char *network; /* from where members connect: pg_hba's address fields, with commas */
 	const char *web;	 /* pg_haops.web_address; "" = none, whatever a copied block says; NULL = leave it */
 	bool statements;	 /* preload pg_stat_statements, unless the libraries are set otherwise */
+	bool no_tls;		 /* as the key says: ha_login_uses_tls() */
 	int setting_count;
 	const char *setting[HA_SETTINGS_GIVEN_MAX]; /* "name=value", checked */
 } HaSettingsWishes;
@@ -72,8 +73,11 @@ ha_settings_check_last_start(const HaLocal *local, const HaSettingsWishes *wishe
 /* Was it given by --set? */
 extern bool ha_settings_is_wished(const HaSettingsWishes *wishes, const char *name);
 
-/* Would PostgreSQL take each of them? Needs no data directory. `programs` may be NULL. */
+/* Would PostgreSQL take each of them, and TLS unless no_tls? Needs no data directory. `programs` may be NULL. */
 extern bool ha_settings_try_wishes(const char *programs, const HaSettingsWishes *wishes, HaFault *fault);
+
+/* Does the configuration let ssl be turned on for the members? */
+extern bool ha_settings_check_tls(const HaLocal *local, HaFault *fault);
 
 /* While ssl is off, hostssl admits nobody and hostnossl concerns everybody. False when there is such a line. */
 extern bool ha_settings_check_dormant_rules(const HaLocal *local, HaFault *fault);

@@ -95,7 +95,7 @@ ha_settings_drop_paths(const HaLocal *local, HaFault *fault)
 bool
 ha_settings_check_hooks(const HaLocal *local, const HaSettingsWishes *wishes, HaFault *fault)
 {
-	static const char *const hooks[] = {"opening", "promote", "fence", "demote", "rejoin", "leader_change"};
+	static const char *const hooks[] = {"opening", "promote", "fence", "unfence", "demote", "rejoin", "leader_change"};
 	char *altered = read_conf(local->data, AUTO_CONF);
 	bool is_copy = altered != NULL &&
 		(strstr(altered, HA_SETTINGS_NO_MONITOR) || strstr(altered, HA_SETTINGS_NO_ARCHIVE));
@@ -180,6 +180,15 @@ try_postgres(const char *const argv[], const char *what, const char *hint, HaFau
 	return ha_fault(fault, hint, "%s: postgres %s", what, why);
 }
 
+static bool
+try_setting(const char *postgres, const char *setting, HaFault *fault)
+{
+	const char *const argv[] = {postgres,		   "-C", "port",  "-D/", "-cconfig_file=/dev/null",
+								"-clc_messages=C", "-c", setting, NULL};
+
+	return try_postgres(argv, "--set", NULL, fault);
+}
+
 bool
 ha_settings_try_wishes(const char *programs, const HaSettingsWishes *wishes, HaFault *fault)
 {
@@ -187,14 +196,15 @@ ha_settings_try_wishes(const char *programs, const HaSettingsWishes *wishes, HaF
 	bool ok = ha_pgdata_find_programs(programs, found, fault);
 	HaPath postgres = ha_path("%s/postgres", found);
 
+	if (ok && !wishes->no_tls && !try_setting(postgres.text, "ssl=on", &(HaFault){0}) &&
+		try_setting(postgres.text, "ssl=off", &(HaFault){0}))
+		return ha_fault(fault,
+						"build it --with-ssl=openssl; or, on an encrypted network, create the cluster with --no-tls",
+						"members replicate over TLS, but this PostgreSQL was built without OpenSSL");
 	for (int i = 0; ok && i < wishes->setting_count; i++)
 	{
-		const char *const argv[] =
-			{postgres.text,		 "-C", "port", "-D/", "-cconfig_file=/dev/null", "-clc_messages=C", "-c",
-			 wishes->setting[i], NULL};
-
 		ok = strncasecmp(wishes->setting[i], "include", strlen("include")) == 0 ||
-			try_postgres(argv, "--set", NULL, fault);
+			try_setting(postgres.text, wishes->setting[i], fault);
 	}
 	return ok;
 }
@@ -249,4 +259,19 @@ ha_settings_check_dormant_rules(const HaLocal *local, HaFault *fault)
 	return strcmp(ssl, "on") == 0 ||
 		ha_fault(fault, "change hostnossl to host and remove the hostssl lines; or turn ssl on yourself",
 				 "members need ssl, and with it line %d of pg_hba.conf would change who can log in", number);
+}
+
+bool
+ha_settings_check_tls(const HaLocal *local, HaFault *fault)
+{
+	char *text = read_conf(local->data, AUTO_CONF);
+	HaSpan line = ha_conf_find(text != NULL ? text : "", (HaSpan){"ssl", 3});
+	bool off = line.length > 0 &&
+		ha_conf_is_one_of(ha_conf_value(line), (const char *const[]){"off", "false", "no", "0", NULL});
+
+	free(text);
+	if (off)
+		return ha_fault(fault, "delete that line", "\"%s/" AUTO_CONF "\" sets ssl, which the cluster must rule",
+						local->data);
+	return ha_settings_check_dormant_rules(local, fault);
 }

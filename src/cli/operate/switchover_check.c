@@ -85,7 +85,7 @@ ha_switchover_check_majority(HaReach *reach, const HaStatus *leader, HaFault *fa
 	/* Two members have no other way. */
 	bool majority = ha_majority_joint(others, config->voters, config->voters_previous) ||
 		(config->voters & ~others) == ha_set_of(leader->id);
-	bool standbys = ha_set_count(others & ha_config_data_voters(config)) - 1 >= (int) config->k_min;
+	bool standbys = ha_set_count(others & ha_config_sync_candidates(config)) - 1 >= (int) config->k_min;
 
 	if ((majority && standbys) ||
 		!ha_bring_ask(&reach->contact.key, self, HA_BRING_PENDING_SQL, names, sizeof(names), &ignored) ||

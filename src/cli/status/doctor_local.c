@@ -16,6 +16,7 @@
 #include "pgtools/conffile.h"
 #include "common/files.h"
 #include "common/process.h"
+#include "pgtools/login.h"
 #include "pgtools/pure/conf.h"
 
 #define ASK_LIMIT_US (5 * 1000 * HA_US_PER_MS)
@@ -213,7 +214,8 @@ check_settings(const HaReach *reach, HaFindings *findings)
 
 	if (!check_library(reach, findings))
 		return;
-	if (ha_settings_check(&reach->local, self == NULL || self->priority > 0, &fault))
+	if (ha_settings_check(&reach->local, self == NULL || self->priority > 0, &fault) &&
+		(!ha_login_uses_tls(&reach->contact.key) || ha_settings_check_tls(&reach->local, &fault)))
 		ha_findings_add(findings, HA_FINDING_GOOD, NULL,
 						self == NULL || self->priority > 0 ? "its settings allow it to lead" :
 															 "its settings are those of a member");
@@ -232,6 +234,8 @@ check_settings(const HaReach *reach, HaFindings *findings)
 		port != self->sql_port)
 		ha_findings_add(findings, HA_FINDING_BAD, "set port to the value in the cluster's configuration",
 						"its port is %ld, but the cluster knows %u", port, self->sql_port);
+	if (!ha_login_uses_tls(&reach->contact.key))
+		ha_findings_add(findings, HA_FINDING_GOOD, NULL, "replication is not encrypted, as chosen by create --no-tls");
 	check_archiving(reach, findings);
 	check_numbers(reach, findings);
 	check_rewindable(reach, findings);

@@ -11,6 +11,7 @@
 #include "common/clock.h"
 #include "common/files.h"
 #include "pgtools/login.h"
+#include "settings/server/logins.h"
 #include "pgtools/pure/conf.h"
 #include "settings/server/shmem.h"
 #include "status/pure/members.h"
@@ -181,7 +182,8 @@ judge_line(char *line, bool replication, bool on_loopback)
 		if (field[i] == NULL)
 			return RULE_OTHER;
 	}
-	if ((strcmp(field[0], "host") != 0 && strcmp(field[0], "hostssl") != 0 && strcmp(field[0], "hostnogssenc") != 0) ||
+	if ((strcmp(field[0], "host") != 0 && strcmp(field[0], ha_logins_use_tls() ? "hostssl" : "hostnossl") != 0 &&
+		 strcmp(field[0], "hostnogssenc") != 0) ||
 		(replication ? strstr(field[1], "replication") == NULL :
 					   strstr(field[1], "all") == NULL && strstr(field[1], HA_LOGIN_DATABASE) == NULL &&
 				 strchr(field[1], '/') == NULL))

@@ -169,11 +169,13 @@ ha_logins_note(Port *port)
 		return;
 	strlcpy(login.role, port->user_name, sizeof(login.role));
 	strlcpy(login.database, port->database_name, sizeof(login.database));
+#ifdef USE_OPENSSL
 	login.tls = port->ssl_in_use ? tls_number(be_tls_get_version(port)) : 0;
 	login.certificate = port->peer_cert_valid;
 	if (port->peer_cert_valid && port->peer_cn != NULL && strcmp(port->peer_cn, port->user_name) == 0)
 		login.certificate = HA_CERTIFICATE_HIS;
 	login.authority = port->peer_cert_valid ? ha_certificate_root(port->ssl) : 0;
+#endif
 	RegisterXactCallback(at_commit, &login);
 }
 
@@ -365,7 +367,7 @@ static bool
 admits_followers(void)
 {
 	static HaStatus status;
-	HaSeenLogin login = {.tls = 1};
+	HaSeenLogin login = {.tls = MyProcPort->ssl_in_use};
 	bool admits = !ha_shmem_status(&status) || !find_address(MyProcPort, login.address);
 
 	strlcpy(login.role, MyProcPort->user_name, sizeof(login.role));
