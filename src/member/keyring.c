@@ -179,7 +179,8 @@ bool
 ha_keyring_may_follow(const HaKeyring *ring, const HaKey *key)
 {
 	return memcmp(ring->key.byte, key->byte, HA_KEY_SIZE) == 0 ||
-		strcmp(ha_login_role(&ring->key), ha_login_role(key)) != 0;
+		(strcmp(ha_login_role(&ring->key), ha_login_role(key)) != 0 &&
+		 ha_login_uses_tls(&ring->key) == ha_login_uses_tls(key));
 }
 
 bool
@@ -192,6 +193,8 @@ ha_keyring_next(const HaKeyring *ring, HaKey *next)
 		return false;
 	/* It belongs to the other role (pgtools/login.h). */
 	next->byte[0] = (uint8_t) ((next->byte[0] & 0xFE) | (~ring->key.byte[0] & 1));
+	if (!ha_login_uses_tls(&ring->key))
+		ha_login_mark_no_tls(next);
 	return true;
 }
 

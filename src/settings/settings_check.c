@@ -35,8 +35,6 @@ overrides_cluster(HaSpan line)
 	HaSpan name = ha_conf_name(line);
 	HaSpan value = ha_conf_value(line);
 
-	if (ha_conf_is(name, "ssl"))
-		return ha_conf_is_one_of(value, (const char *const[]){"off", "false", "no", "0", NULL});
 	if (ha_conf_is(name, "max_worker_processes"))
 		return strtol(value.at, NULL, 0) < HA_SETTINGS_WORKERS_MIN;
 	return ha_conf_is_one_of(name, ha_settings_ruled) && !ha_conf_equals(line, HA_CONFFILE_NO_TARGET);
@@ -135,7 +133,7 @@ ha_settings_check(const HaLocal *local, bool may_lead, HaFault *fault)
 		return ha_fault(fault, "move pg_haops.key_file and pg_haops.state_directory outside of the data directory",
 						"the key \"%s\" would be in every base backup", local->key_file);
 	return check_auto_conf(local, fault) && ha_settings_check_sockets(local, fault) && check_hba_place(local, fault) &&
-		ha_settings_check_dormant_rules(local, fault) && check_setting(local, "fsync", "on", lost, fault) &&
+		check_setting(local, "fsync", "on", lost, fault) &&
 		check_setting(local, "full_page_writes", "on", lost, fault) &&
 		(!may_lead || check_setting(local, "recovery_min_apply_delay", "0", late, fault)) &&
 		check_setting(local, "restart_after_crash", "on",

@@ -26,6 +26,7 @@
 #include "common/private.h"
 #include "common/mac.h"
 #include "common/process.h"
+#include "pgtools/login.h"
 
 #define INITDB_LIMIT_US (600 * 1000 * HA_US_PER_MS)
 #define START_US (60 * 1000 * HA_US_PER_MS)
@@ -44,6 +45,7 @@ static struct
 	const char *log;
 	long sync;
 	bool initdb;
+	bool no_tls;
 	bool lose_unlogged;
 	bool start;
 	bool dry_run;
@@ -67,6 +69,8 @@ static const HaOption options[] =
 	  HA_MEMBERS_MAX - 1},
 	 {"set", HA_OPTION_LIST, &given.settings, "NAME=VALUE", "a setting for postgresql.conf; can be repeated", 0, 0},
 	 {"network", HA_OPTION_TEXT, &given.network, "CIDR", "comma-separated networks of the members (all)", 0, 0},
+	 {"no-tls", HA_OPTION_FLAG, &given.no_tls, NULL,
+	  "replicate without TLS; only for a network that is\nencrypted itself, such as WireGuard", 0, 0},
 	 {"key", HA_OPTION_TEXT, &given.places.key, "FILE", "use this key instead of a new one", 0, 0},
 	 {"lose-unlogged", HA_OPTION_FLAG, &given.lose_unlogged, NULL,
 	  "proceed even if unlogged tables have rows:\nevery change of leader empties them", 0, 0},
@@ -148,6 +152,7 @@ read_given(Plan *plan, HaExit *code)
 	snprintf(member->name, sizeof(member->name), "%s", given.name);
 	plan->wishes.cluster = given.cluster;
 	plan->wishes.network = given.network;
+	plan->wishes.no_tls = given.no_tls;
 	return true;
 }
 
@@ -258,8 +263,8 @@ check_data(Plan *plan, HaFault *fault)
 			ha_bring_check(&(HaLocalPlaces){.data = local->data, .config = local->config, .programs = local->programs},
 						   fault)) &&
 		ha_settings_check_last_start(local, &plan->wishes, given.start, fault) &&
-		ha_settings_check(local, true, fault) && check_losses(plan, fault) &&
-		ha_settings_check_hooks(local, &plan->wishes, fault) &&
+		ha_settings_check(local, true, fault) && (given.no_tls || ha_settings_check_tls(local, fault)) &&
+		check_losses(plan, fault) && ha_settings_check_hooks(local, &plan->wishes, fault) &&
 		(given.initdb || ha_settings_check_address(local, &plan->wishes, ha_command_teller(), fault));
 }
 
@@ -290,6 +295,8 @@ make_key(Plan *plan, HaFault *fault)
 	if (!ha_mac_random(plan->key.byte, sizeof(plan->key.byte)))
 		return ha_fault(fault, NULL, "the operating system gave no random numbers");
 	plan->key.byte[0] &= 0xFE; /* the first key belongs to the first role (pgtools/login.h) */
+	if (given.no_tls)
+		ha_login_mark_no_tls(&plan->key);
 	return true;
 }
 
@@ -337,7 +344,9 @@ write_all(Plan *plan, HaFault *fault)
 		ha_setup_secrets(&plan->local, &plan->key, fault) && ha_settings_hba(&plan->local, &plan->wishes, fault) &&
 		ha_settings_write(&plan->local, &plan->control, &plan->wishes, fault) &&
 		ha_settings_end_silence(&plan->local, false, false, fault) &&
-		ha_settings_try_start(&plan->local, "as a member, with ssl on, the server would not start",
+		ha_settings_try_start(&plan->local,
+							  given.no_tls ? "as a member, the server would not start" :
+											 "as a member, with ssl on, the server would not start",
 							  "fix that setting, and try again", fault) &&
 		ha_stamps_keep(plan->local.data, plan->local.major, HA_STAMPS_TAKE, fault) &&
 		ha_setup_state(&plan->local, &hard, fault);
@@ -365,6 +374,11 @@ make_member(Plan *plan, HaFault *fault)
 	bool existed = ha_files_exists(given.places.data);
 	bool ok;
 
+	if (given.places.key != NULL && ha_login_uses_tls(&plan->key) == given.no_tls)
+		return ha_fault(fault, "omit --key to get a new one", "that key is for a cluster %s --no-tls",
+						given.no_tls ? "without" : "with");
+	if (!ha_settings_try_wishes(places.programs, &(HaSettingsWishes){.no_tls = given.no_tls}, fault))
+		return false;
 	places.key = NULL; /* where the server will look for it, not where it comes from */
 	if (!given.initdb)
 		return ha_local_open_plain(&plan->local, &places, fault) && settle_port(plan, fault) &&

@@ -30,6 +30,7 @@ static const HaOption options[] = {
 	 "move an existing data directory to DIR.before-join;\nstops its server if pg_lsclusters lists it", 0, 0},
 	{"priority", HA_OPTION_NUMBER, &given.priority, "N", "preference as a leader, higher first; 0 = never (100)", 0,
 	 1000},
+	{"no-vote", HA_OPTION_FLAG, &given.no_vote, NULL, "do not count for a majority, and never be elected", 0, 0},
 	{"set", HA_OPTION_LIST, &given.settings, "NAME=VALUE", "a setting for postgresql.conf; can be repeated", 0, 0},
 	{"tablespace-mapping", HA_OPTION_LIST, &given.mappings, "OLD=NEW", "new location of a tablespace; can be repeated",
 	 0, 0},
@@ -116,7 +117,7 @@ read_given(HaJoin *join, HaExit *code)
 		}
 		join->wishes.setting[join->wishes.setting_count++] = given.settings.item[i];
 	}
-	member->flags = HA_MEMBER_DATA;
+	member->flags = HA_MEMBER_DATA | (given.no_vote ? HA_MEMBER_NO_VOTE : 0);
 	snprintf(member->name, sizeof(member->name), "%s", given.name);
 	join->wishes.network = given.network;
 	return ha_reach_locate(&given.places, &command, code);
@@ -131,17 +132,19 @@ run(void)
 	HaFault fault = {.text = ""};
 	HaExit code;
 	bool made;
+	bool votes;
 
 	if (!read_given(&join, &code))
 		return code;
 	ha_process_catch_signals();
 	made = ha_join_make(&join, &fault);
+	votes = (join.member.flags & HA_MEMBER_NO_VOTE) == 0;
 	if (!made)
 		code = ha_command_fail(&command, &fault);
 	else if (!given.start)
 	{
-		ha_command_say("\"%s\" is a member; start its server as usual: it follows, and votes once it has caught up",
-					   join.member.name);
+		ha_command_say("\"%s\" is a member; start its server as usual: it follows, %s", join.member.name,
+					   votes ? "and votes once it has caught up" : "without a vote");
 		code = HA_EXIT_OK;
 	}
 	else if (!ha_launch_server(&join.local, given.log, &fault) ||
@@ -149,10 +152,12 @@ run(void)
 		code = ha_command_fail(&command, &fault);
 	else
 	{
-		ha_command_say("\"%s\" follows the leader and votes", join.member.name);
+		ha_command_say("\"%s\" follows the leader%s", join.member.name, votes ? " and votes" : ", without a vote");
 		code = HA_EXIT_OK;
 	}
-	if (made && given.dead == NULL && join.leader.config.member_count == 2)
+	if (made && ha_config_manual(&join.leader.config))
+		ha_command_say("failover is manual, because only the leader votes");
+	else if (made && given.dead == NULL && join.leader.config.member_count == 2)
 		ha_command_say("next: add a witness or a third node; until then the loss of either member stops the writes");
 	ha_contact_end(&join.contact);
 	if (given.dead != NULL && code == HA_EXIT_OK)
@@ -161,8 +166,8 @@ run(void)
 		ha_command_say("when this member's server runs, pg_haops %s%s does the rest",
 					   join.dead_dropped ? "rotate-key" : "leave --member ", join.dead_dropped ? "" : given.dead);
 	else if (join.dead_dropped)
-		ha_command_say("%s stays removed: go on with pg_haops join --priority %u, then %s%srotate-key", given.dead,
-					   join.member.priority,
+		ha_command_say("%s stays removed: go on with pg_haops join --priority %u%s, then %s%srotate-key", given.dead,
+					   join.member.priority, votes ? "" : " --no-vote",
 					   join.dead.flags & HA_MEMBER_NEVER_SYNC ? "tag NAME never-synchronous, " : "",
 					   join.dead.flags & HA_MEMBER_CLONE_FROM ? "tag NAME clone-from, " : "");
 	return code;

@@ -146,8 +146,8 @@ tell_leftovers(const HaLocal *local)
 static void
 tell_exposed(const HaLocal *local)
 {
-	static const char *const names[] = {"archive_command", "on_opening", "on_promote",		"on_fence",
-										"on_demote",	   "on_rejoin",	 "on_leader_change"};
+	static const char *const names[] = {"archive_command", "on_opening", "on_promote",		 "on_fence",
+										"on_demote",	   "on_rejoin",	 "on_leader_change", "on_unfence"};
 
 	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
 	{

@@ -22,6 +22,7 @@
 #include "common/mac.h"
 #include "pgtools/pgconn_pool.h"
 #include "common/process.h"
+#include "pgtools/login.h"
 
 #define CLUSTER_US (30 * 1000 * HA_US_PER_MS)
 #define SLOT_US (30 * 1000 * HA_US_PER_MS)
@@ -120,7 +121,8 @@ ha_newcomer_can_be_adopted(const HaLocal *local, const HaStatus *leader, const H
 		return ha_fault(fault, "join with an empty directory to copy the leader",
 						"\"%s\" has run as a server of its own: its timeline %u began before the leader's", local->data,
 						tli);
-	return ha_gap_check_foreign(local, control, leader, key, fault) && ha_settings_check(local, may_lead, fault);
+	return ha_gap_check_foreign(local, control, leader, key, fault) && ha_settings_check(local, may_lead, fault) &&
+		(!ha_login_uses_tls(key) || ha_settings_check_tls(local, fault));
 }
 
 /* Names the replication slots of an adopted standby. */
@@ -180,6 +182,8 @@ check_config(HaJoin *join, HaFault *fault)
 		join->given->dead != NULL				  ? join->dead.priority :
 													PRIORITY;
 	member->flags |= join->dead.flags;
+	if ((member->flags & HA_MEMBER_NO_VOTE) && strverscmp(join->leader.software, "1.1") < 0)
+		return ha_fault(fault, NULL, "%s", ha_answer_text(HA_ANSWER_TOO_OLD));
 	return ha_newcomer_is_unique(&join->leader.config, member, join->dead.id, fault);
 }
 
@@ -214,6 +218,7 @@ look(HaJoin *join, HaFault *fault)
 
 	if (!ha_reach_become_with_key(&join->given->places, &join->contact.key, fault))
 		return false;
+	join->wishes.no_tls = !ha_login_uses_tls(&join->contact.key);
 	join->places = join->given->places;
 	join->places.key = NULL; /* where the server will look for it */
 	if (join->given->adopt ? !ha_local_open_plain(&join->local, &join->places, fault) :

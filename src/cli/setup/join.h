@@ -28,6 +28,7 @@ typedef struct HaJoinGiven
 	const char *log;
 	const char *wal;
 	long priority;
+	bool no_vote;
 	bool adopt;
 	bool replace;
 	bool start;

@@ -50,7 +50,7 @@ watch_readiness(const HaStatus *status, HaEventLog log, HaNow now)
 	static bool was_ready = true;
 	HaReadiness readiness = ha_readiness(status, NULL);
 	bool alone = status->has_config && status->config.member_count == 1;
-	bool ready = readiness == HA_READINESS_READY || alone;
+	bool ready = readiness == HA_READINESS_READY || readiness == HA_READINESS_MANUAL || alone;
 	HaId cause = ready ? 0 : missed_member(status);
 
 	if (!status->gate.open || status->lease_left_us <= 0 || readiness == HA_READINESS_UNKNOWN ||

@@ -124,7 +124,9 @@ ha_record_encode(const HaRecord *record, uint8_t slot[HA_RECORD_SIZE])
 		return HA_RECORD_IMPOSSIBLE;
 	}
 	ha_put_bytes(&head, magic, sizeof(magic));
-	ha_put_u32(&head, HA_RECORD_FORMAT);
+	ha_put_u32(&head,
+			   config_held(&record->hard.config) && ha_config_no_vote(&record->hard.config) != 0 ? HA_RECORD_FORMAT :
+																								   1);
 	ha_put_u32(&head, (uint32_t) payload.used);
 	ha_put_u64(&head, record->sequence);
 	ha_put_bytes(&head, record->binding.byte, sizeof(record->binding.byte));
@@ -148,6 +150,7 @@ check_frame(const uint8_t slot[HA_RECORD_SIZE])
 		return HA_RECORD_TORN;
 	switch (ha_get_u32(&format))
 	{
+		case 1:
 		case HA_RECORD_FORMAT:
 			return HA_RECORD_OK;
 		case 0:

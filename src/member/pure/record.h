@@ -5,7 +5,7 @@
  *
  *	offset	bytes
  *	0		8		magic
- *	8		4		format, HA_RECORD_FORMAT
+ *	8		4		format, 1 to HA_RECORD_FORMAT
  *	12		4		length of the payload
  *	16		8		sequence: grows by one with every save; of two valid slots the greater one counts (R5)
  *	24		32		binding: where the state file lies (member/binding.h); what does not match is a copy (R2)
@@ -21,7 +21,7 @@
 #include "consensus/pure/node.h"
 
 #define HA_RECORD_SIZE 8192
-#define HA_RECORD_FORMAT 1
+#define HA_RECORD_FORMAT 2 /* the layout of 1; written only with HA_MEMBER_NO_VOTE, which release 1.0 rejects */
 #define HA_BINDING_SIZE 32
 
 typedef struct HaBinding

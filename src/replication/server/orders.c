@@ -46,6 +46,7 @@ append_value(StringInfo text, const char *key, const char *value)
 }
 
 static const char *login_role = HA_LOGIN_ROLE;
+static bool login_tls = true;
 
 void
 ha_orders_log_in(const HaKeyring *keys)
@@ -57,6 +58,7 @@ ha_orders_log_in(const HaKeyring *keys)
 	if (keys->two)
 		roles |= keys->also.byte[0] & 1 ? 2 : 1;
 	login_role = ha_login_role(&keys->key);
+	login_tls = ha_login_uses_tls(&keys->key);
 	if (before != 0 &&
 		((roles & ~before) != 0 || (keys->two && !keys->begun && memcmp(&next, &keys->also, sizeof(next)) != 0)))
 		pg_atomic_write_u64(&ha_replication_shmem->login_since, (uint64) GetCurrentTimestamp());
@@ -98,7 +100,8 @@ make_upstream(HaOrders *orders, const HaNode *node, const HaMember *upstream)
 	append_value(&text, "passfile", near(passfile));
 	append_value(&text, "sslrootcert", near(authority));
 	appendStringInfo(&text, " connect_timeout=2 tcp_user_timeout=%u", node->times.election_timeout_ms);
-	appendStringInfoString(&text, " keepalives_idle=1 keepalives_interval=1 keepalives_count=3 " HA_LOGIN_PROTECTION);
+	appendStringInfo(&text, " keepalives_idle=1 keepalives_interval=1 keepalives_count=3 %s",
+					 ha_login_protection(login_tls));
 	appendStringInfoString(&text, " password='' target_session_attrs=any"); /* whatever the environment says */
 	if (ha_guc_replication_options[0] != '\0')
 		appendStringInfo(&text, " %s", ha_guc_replication_options);
