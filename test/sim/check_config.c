@@ -50,8 +50,8 @@ same_value(const HaConfig *a, const HaConfig *b)
 	return a->leader == b->leader && a->voters == b->voters && a->voters_previous == b->voters_previous &&
 		a->member_count == b->member_count && a->rule.sync == b->rule.sync && a->rule.k == b->rule.k &&
 		a->rule.sync_set == b->rule.sync_set && a->k_wanted == b->k_wanted && a->k_min == b->k_min &&
-		a->paused == b->paused && a->tli_max == b->tli_max && a->checkpoint_term == b->checkpoint_term &&
-		a->history.count == b->history.count &&
+		a->paused == b->paused && ha_config_no_vote(a) == ha_config_no_vote(b) && a->tli_max == b->tli_max &&
+		a->checkpoint_term == b->checkpoint_term && a->history.count == b->history.count &&
 		memcmp(a->history.entry, b->history.entry, sizeof(HaHistoryEntry) * a->history.count) == 0;
 }
 
@@ -100,6 +100,23 @@ k_min_holds(SimWorld *w, const SimHost *h, const HaConfig *config, const HaConfi
 				 config->k_min);
 }
 
+/* R47, R48: who counts for a majority is the operator's choice, and no change of leader alters it. */
+static void
+votes_as_chosen(SimWorld *w, const SimHost *h, const HaConfig *config, const HaConfig *parent)
+{
+	HaSet no_vote = ha_config_no_vote(config) & ~ha_set_of(h->id);
+	bool manual = (ha_config_members(config) & ~no_vote) == ha_set_of(h->id);
+
+	if (!ha_set_has(config->voters, h->id))
+		sim_fail(w, h, "votes_as_chosen", "the leader has no vote (R47)");
+	if (!manual && (config->voters & ~parent->voters & no_vote) != 0)
+		sim_fail(w, h, "votes_as_chosen", "voters %x, although %x are to have no vote (R47)", config->voters, no_vote);
+	if (!manual && (parent->voters & ~config->voters & config->rule.sync_set & no_vote) != 0)
+		sim_fail(w, h, "votes_as_chosen", "a synchronous standby loses its vote (R47)");
+	if (!manual && config->leader != parent->leader && ha_config_manual(parent))
+		sim_fail(w, h, "votes_as_chosen", "a change of leader has ended manual failover (R48)");
+}
+
 void
 sim_check_written(SimWorld *w, const SimHost *h)
 {
@@ -142,6 +159,7 @@ sim_check_written(SimWorld *w, const SimHost *h)
 	/* Without a rule that asks for others nothing is claimed of what was acknowledged before, either. */
 	for (HaTerm t = 0; !config->rule.sync && t <= c->term_max; t++)
 		c->term[t].acked = -1;
+	votes_as_chosen(w, h, config, &parent->value);
 	if (config->forced_term != config->version.term || config->version.number != 1)
 	{
 		one_change_at_a_time(w, h, config, &parent->value);

@@ -134,6 +134,7 @@ static const char *
 missing(const SimWorld *w, const SimHost *h, const SimHost *leader)
 {
 	const HaNode *node = &h->node;
+	bool votes = ha_set_has(leader->node.hard.config.voters, h->id);
 
 	if (h->out)
 		return "is no member yet";
@@ -141,8 +142,8 @@ missing(const SimWorld *w, const SimHost *h, const SimHost *leader)
 		return "its ha worker does not run";
 	if (node->hard.term != leader->node.hard.term || node->leader != leader->id)
 		return "does not know the leader";
-	if (!ha_set_has(leader->node.hard.config.voters, h->id))
-		return "is no voter";
+	if (votes == ha_set_has(ha_config_no_vote(&leader->node.hard.config), h->id))
+		return votes ? "still votes" : "is no voter";
 	if (h->witness)
 		return NULL;
 	if (h->pg.state != SIM_PG_STANDBY)

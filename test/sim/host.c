@@ -175,6 +175,11 @@ first_config(SimWorld *w, HaConfig *config)
 		member->flags = h->witness ? 0 : HA_MEMBER_DATA;
 		member->priority = h->witness ? 0 : 100;
 		snprintf(member->name, sizeof(member->name), "h%u-%u", h->index, h->life);
+		if (!h->witness && i >= w->setup.data - w->setup.no_vote)
+		{
+			member->flags |= HA_MEMBER_NO_VOTE;
+			continue;
+		}
 		config->voters |= ha_set_of(h->id);
 		data |= h->witness ? 0 : ha_set_of(h->id);
 	}
@@ -187,6 +192,11 @@ first_config(SimWorld *w, HaConfig *config)
 	config->rule.k = sim_chance(w, 300) ? 0 : w->setup.k;
 	config->rule.sync_set = config->rule.k == 0 ? ha_set_of(1) : data;
 	config->k_min = sim_chance(w, 300) ? sim_below(w, w->setup.k + 1) : 0;
+	if (w->setup.no_vote > 0)
+	{
+		config->rule = (HaSyncRule){.sync = true, .sync_set = ha_set_of(1)};
+		config->k_min = config->k_min > 0;
+	}
 }
 
 void

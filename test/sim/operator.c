@@ -76,6 +76,13 @@ sim_operator_ask(SimWorld *w)
 		return;
 	config = &leader->node.hard.config;
 	id = any_member(w, config);
+	if (w->setup.no_vote > 0 && sim_chance(w, 400))
+	{
+		ask(w, leader,
+			(HaRequest){.kind = HA_REQUEST_SET_VOTE,
+						.member = {.id = id, .flags = sim_chance(w, 600) ? HA_MEMBER_NO_VOTE : 0}});
+		return;
+	}
 	switch (sim_below(w, 8))
 	{
 		case 0:
@@ -135,6 +142,8 @@ ask_to_add(SimWorld *w, SimHost *h, SimHost *leader)
 {
 	HaMember member = {.flags = h->witness ? 0 : HA_MEMBER_DATA, .priority = h->witness ? 0 : 100};
 
+	if (w->setup.no_vote > 0 && sim_chance(w, 700))
+		member.flags |= HA_MEMBER_NO_VOTE;
 	member.incarnation = sim_incarnation(h);
 	snprintf(member.name, sizeof(member.name), "h%u-%u", h->index, h->life);
 	w->operator.join_number = w->operator.number + 1;
@@ -270,6 +279,16 @@ tidy_up(SimWorld *w, SimHost *leader)
 	}
 }
 
+/* The operator has asked for more synchronous standbys than have a vote. */
+static void
+lower_k_min(SimWorld *w, SimHost *leader)
+{
+	const HaConfig *config = &leader->node.hard.config;
+
+	if (ha_config_no_vote(config) != 0 && ha_set_count(ha_config_sync_candidates(config)) <= (int) config->k_min)
+		ask(w, leader, (HaRequest){.kind = HA_REQUEST_SET_SYNC, .k_wanted = config->k_wanted});
+}
+
 void
 sim_operator_turn(SimWorld *w)
 {
@@ -281,7 +300,10 @@ sim_operator_turn(SimWorld *w)
 		sim_check_stuck(w))
 		force_somebody(w);
 	if (w->calm_from != SIM_NEVER && leader != NULL)
+	{
 		tidy_up(w, leader);
+		lower_k_min(w, leader);
+	}
 	for (uint32_t i = 0; i < w->host_count && o->join_host == SIM_HOSTS_MAX; i++)
 	{
 		if (wants_to_join(w, &w->host[i]) && (w->calm_from != SIM_NEVER || sim_chance(w, 100)))

@@ -15,7 +15,8 @@
 #define ENOUGH_TO_TELL 500
 
 const SimTopology sim_topologies[] = {
-	{"3", 3, 0}, {"2w", 2, 1}, {"5", 5, 0}, {"4w", 4, 1}, {"7", 7, 0},
+	{"3", 3, 0, 0},	  {"2w", 2, 1, 0},	 {"5", 5, 0, 0}, {"4w", 4, 1, 0},
+	{"1+1", 2, 0, 1}, {"2w+2", 4, 1, 2}, {"7", 7, 0, 0},
 };
 const uint32_t sim_topology_count = sizeof(sim_topologies) / sizeof(sim_topologies[0]);
 
@@ -35,6 +36,7 @@ sim_run_one(SimWorld *w, const SimTopology *topology, bool sync, uint64_t seed, 
 {
 	SimSetup setup = {.data = topology->data,
 					  .witnesses = topology->witnesses,
+					  .no_vote = topology->no_vote,
 					  .sync = sync,
 					  .trace = trace,
 					  .without = sim_run_without};

@@ -11,6 +11,7 @@ typedef struct SimTopology
 	const char *name;
 	uint32_t data;
 	uint32_t witnesses;
+	uint32_t no_vote; /* as in SimSetup */
 } SimTopology;
 
 extern const SimTopology sim_topologies[];

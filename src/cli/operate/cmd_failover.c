@@ -40,7 +40,7 @@ static const HaOption options[] =
 static const HaCommand command = {"failover", "--force --data DIR [OPTION]...",
 								  "Makes the member on this machine the leader without a majority. Use it when the\n"
 								  "other members are permanently lost, or when the leader is lost and a pause or\n"
-								  "pg_haops.max_failover_loss blocks the failover.\n"
+								  "pg_haops.max_failover_loss blocks the failover, or only the leader votes.\n"
 								  "Commits that this member did not receive are lost. If the old leader is only\n"
 								  "cut off, both accept writes until it learns of the new leader. Until the others\n"
 								  "have rejoined, do not start them while this member is down or cut off: anything\n"
@@ -93,8 +93,13 @@ show_loss(const HaStatus *self)
 			"Automatic failover is paused: if the server of %s still runs, cut off, it goes on acknowledging commits.\n"
 			"Make sure that it is stopped.\n",
 			ha_members_name(self, self->config.leader));
+	if (!ha_set_has(ha_config_wanted_voters(&self->config), self->id))
+		printf("This member has no vote: if %s is only cut off, it goes on acknowledging commits.\n"
+			   "Make sure that the voters are stopped, and do not start by themselves.\n",
+			   ha_members_name(self, self->config.leader));
 	printf("Whatever the others did since is lost, too. Afterwards this member votes alone; the others must be\n"
-		   "rewound or cloned, and vote again when they follow it.\n");
+		   "rewound or cloned%s.\n",
+		   ha_config_manual(&self->config) ? "" : ", and vote again when they follow it");
 }
 
 static bool

@@ -291,7 +291,7 @@ hand_over(const HaConfig *config, HaFault *fault)
 {
 	const HaMember *old = ha_config_member(config, leader.id);
 	const HaMember *heir;
-	HaSet serving = ha_config_data_voters(config);
+	HaSet serving = ha_config_sync_candidates(config);
 	HaFault ignored;
 	char gid[64];
 	bool closed;

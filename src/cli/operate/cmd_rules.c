@@ -83,9 +83,10 @@ has_enough(long wanted, HaStatus *status, HaFault *fault)
 	for (const HaMember *member = status->config.member; member < status->config.member + status->config.member_count;
 		 member++)
 		standbys += member->id != status->id && (member->flags & HA_MEMBER_DATA) &&
+			(!(member->flags & HA_MEMBER_NO_VOTE) || ha_config_manual(&status->config)) &&
 			!ha_members_row(status, member).delayed;
 	if (least > standbys)
-		return ha_fault(fault, "the leader does not count, nor does a delayed standby",
+		return ha_fault(fault, "the leader does not count, nor does a delayed standby, or one without a vote",
 						"there are fewer than %ld standbys: all writes would stop", least);
 	tagged = ha_config_never_sync(&status->config);
 	return tagged == 0 || least > 0 ||
@@ -190,7 +191,7 @@ set_tag(const char *name, uint32_t tags, HaFault *fault)
 	if ((member->flags & HA_MEMBER_DATA) == 0)
 		return ha_fault(fault, NULL, "%s is a witness: no commit waits for it, and it has nothing to copy", name);
 	if (tags == HA_MEMBER_NEVER_SYNC && config->k_wanted > 0 &&
-		ha_set_count(ha_config_data_voters(config) & ~ha_config_never_sync(config) & ~ha_set_of(member->id)) <=
+		ha_set_count(ha_config_sync_candidates(config) & ~ha_config_never_sync(config) & ~ha_set_of(member->id)) <=
 			(int) config->k_wanted)
 		return ha_fault(fault, "lower the number with pg_haops sync first",
 						"commits are to wait for %u of the standbys, and too few would be left", config->k_wanted);

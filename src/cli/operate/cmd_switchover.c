@@ -168,7 +168,7 @@ refusal_passes(const HaStatus *leader, HaId target)
 		const HaMember *member = &leader->config.member[i];
 		HaMemberState state = ha_members_row(leader, member).state;
 
-		if ((given.to == NULL || member->id == target) && ha_config_may_lead(&leader->config, member->id) &&
+		if ((given.to == NULL || member->id == target) && ha_config_may_succeed(&leader->config, member->id) &&
 			(state == HA_STATE_JOINING || state == HA_STATE_FOLLOWING))
 			return true;
 	}
@@ -187,7 +187,9 @@ could_take_over(const HaStatus *leader, HaId target, HaFault *fault)
 	if (member == NULL)
 		return ha_fault(fault, "pg_haops status says more", "%s",
 						ha_readiness_text(ha_readiness(leader, &target), HA_LANGUAGE_EN));
-	if (!ha_config_may_lead(&leader->config, target))
+	if (row.no_vote && (member->flags & HA_MEMBER_DATA) && !ha_config_manual(&leader->config))
+		return ha_fault(fault, "pg_haops vote NAME on gives it one", "%s may not lead: it has no vote", member->name);
+	if (!ha_config_may_succeed(&leader->config, target))
 		return ha_fault(fault, NULL, "%s may not lead: it is a witness, has no vote yet, or has priority 0",
 						member->name);
 	return (block == NULL && row.well) ||

@@ -129,7 +129,8 @@ show_plan(HaSet outdated)
 static bool
 restart_nodes(HaSet outdated, HaFault *fault)
 {
-	if (ha_set_count(leader.config.voters) < 3 || ha_set_count(ha_config_data(&leader.config)) < 2)
+	if ((ha_set_count(leader.config.voters) < 3 && !ha_config_manual(&leader.config)) ||
+		ha_set_count(ha_config_data(&leader.config)) < 2)
 		return ha_fault(fault, "restart the servers yourself, then run this again",
 						"a rolling upgrade needs at least two nodes and a witness");
 	show_plan(outdated);

@@ -169,6 +169,7 @@ show_diagnosis(const HaStatusView *view)
 {
 	const HaDiagnosis *diagnosis = &view->diagnosis;
 	const HaProblem *end = diagnosis->problem + diagnosis->count;
+	bool manual = diagnosis->summary.code == HA_PROBLEM_MANUAL;
 
 	for (const HaProblem *problem = diagnosis->problem; problem < end; problem++)
 	{
@@ -177,9 +178,11 @@ show_diagnosis(const HaStatusView *view)
 		ha_command_print(4, "%s: %s\n", ha_members_name(&view->told, problem->member), problem->cause.text);
 		show_remedy(problem);
 	}
-	ha_command_print(4, "%s%s%s: %s\n", ha_status_colour(diagnosis->ready ? HA_STATUS_GOOD : HA_STATUS_BAD),
-					 diagnosis->ready ? "ready" : "NOT ready", ha_status_colour(HA_STATUS_PLAIN),
-					 diagnosis->summary.reason);
+	ha_command_print(4, "%s%s%s: %s\n", ha_status_colour(diagnosis->ready || manual ? HA_STATUS_GOOD : HA_STATUS_BAD),
+					 diagnosis->ready ? "ready" :
+						 manual		  ? "manual failover" :
+										"NOT ready",
+					 ha_status_colour(HA_STATUS_PLAIN), diagnosis->summary.reason);
 	show_remedy(&diagnosis->summary);
 	for (const HaProblem *problem = diagnosis->problem; problem < end && problem->member == 0; problem++)
 	{

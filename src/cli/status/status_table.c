@@ -112,7 +112,7 @@ fill_row(const HaStatusView *view, const HaMember *member, char cell[COLUMNS][CE
 	HaMemberRow row = ha_members_row(&view->told, member);
 
 	snprintf(cell[MEMBER], CELL_SIZE, "%s", member->name);
-	snprintf(cell[ROLE], CELL_SIZE, "%s", row.role);
+	snprintf(cell[ROLE], CELL_SIZE, "%s%s", row.role, row.no_vote ? ", no vote" : "");
 	snprintf(cell[STATE], CELL_SIZE, "%s", ha_state_name(row.state, HA_LANGUAGE_EN));
 	snprintf(cell[TIMELINE], CELL_SIZE, row.tli != 0 ? "%u" : "-", row.tli);
 	ha_status_lsn_text(row.lsn, cell[LSN]);

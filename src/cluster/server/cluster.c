@@ -245,7 +245,7 @@ ha_api_cluster_problems(PG_FUNCTION_ARGS)
 		return (Datum) 0;
 	input.log.count = ha_shmem_events(events) ? events->count : 0;
 	ha_diagnose(&input, language, diagnosis);
-	if (!diagnosis->ready)
+	if (!diagnosis->ready && diagnosis->summary.code != HA_PROBLEM_MANUAL)
 		put_problem(fcinfo, status, &diagnosis->summary, language);
 	for (uint32 i = 0; i < diagnosis->count; i++)
 		if (!diagnosis->problem[i].redundant)

@@ -74,8 +74,8 @@ COMMENT ON COLUMN haops.readiness.loss_bytes IS
 'WAL that this member has not received yet, in bytes; 0 in synchronous mode';
 COMMENT ON COLUMN haops.readiness.reason IS 'what prevents a failover';
 COMMENT ON COLUMN haops.readiness.verdict IS
-'state of the cluster, on any member: well, single, not_ready, unwell, gone, paused, stalled, no_leader, no_majority,
-fenced';
+'state of the cluster, on any member: well, manual, single, not_ready, unwell, gone, paused, stalled, no_leader,
+no_majority, fenced';
 
 CREATE FUNCTION haops_internal.fence_now(
 	OUT member boolean, OUT role text, OUT term bigint, OUT leader text, OUT open boolean, OUT lease interval,

@@ -78,14 +78,14 @@ bool
 ha_facts_missed(const HaNode *node)
 {
 	const HaConfig *config = &node->hard.config;
-	HaSet data = ha_config_data_voters(config);
+	HaSet data = ha_config_sync_candidates(config);
 	HaSet heirs = 0;
 	bool heir_needed;
 
 	if (!node->pg.no_wal && WalRcv->walRcvState != WALRCV_WAITING)
 		return false;
 	for (HaSet s = data; s != 0; s &= s - 1)
-		heirs |= ha_config_may_lead(config, ha_set_first(s)) ? ha_set_of(ha_set_first(s)) : 0;
+		heirs |= ha_config_may_succeed(config, ha_set_first(s)) ? ha_set_of(ha_set_first(s)) : 0;
 	heir_needed = pg_atomic_read_u32(&ha_cluster_shmem->has_lag_limit) != 0 || !ha_set_has(heirs, config->leader);
 	return count_fed(node, data) < config->k_min ||
 		(heir_needed && ha_set_has(heirs, node->hard.id) && count_fed(node, heirs) == 0);

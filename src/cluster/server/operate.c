@@ -22,6 +22,7 @@ PG_FUNCTION_INFO_V1(ha_api_pause);
 PG_FUNCTION_INFO_V1(ha_api_resume);
 PG_FUNCTION_INFO_V1(ha_api_set_priority);
 PG_FUNCTION_INFO_V1(ha_api_set_sync);
+PG_FUNCTION_INFO_V1(ha_api_set_vote);
 
 #define ANSWER_TIMEOUT_MS 10000
 #define AGAIN_MS 100
@@ -187,34 +188,24 @@ ha_api_set_priority(PG_FUNCTION_ARGS)
 	PG_RETURN_TEXT_P(ask(status, &request));
 }
 
-/*
- * The leader has stored the numbers; the rule that follows from them is a change of its own. Before that is stored,
- * too, the next leader may be one that the old rule allows.
- */
-static void
-await_rule(const HaRequest *request)
+/* The leader has stored the request; the rule or the voters that follow from it are a change of their own. */
+static bool
+await_effect(const HaRequest *request)
 {
 	HaStatus *status = palloc(sizeof(HaStatus));
 	HaUs until_us = ha_clock_now().mono_us + RULE_TIMEOUT_MS * HA_US_PER_MS;
 
-	while (ha_shmem_status(status))
+	while (ha_shmem_status(status) && ha_clock_now().mono_us < until_us)
 	{
-		if (ha_status_has_rule(status, request->k_wanted, request->k_min))
-			break;
-		if (ha_clock_now().mono_us >= until_us)
-		{
-			ereport(WARNING,
-					(errmsg("the new rule is not in force yet"),
-					 errdetail(
-						 "Too few members hold the present WAL. Commits wait for them, and the leader goes on trying."
-						 " Until then a failover goes by the old rule.")));
-			break;
-		}
+		if (request->kind == HA_REQUEST_SET_SYNC ?
+				ha_status_has_rule(status, request->k_wanted, request->k_min) :
+				ha_status_has_vote(status, request->member.id, !(request->member.flags & HA_MEMBER_NO_VOTE)))
+			return true;
 		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, RULE_POLL_MS, PG_WAIT_EXTENSION);
 		ResetLatch(MyLatch);
 		CHECK_FOR_INTERRUPTS();
 	}
-	pfree(status);
+	return false;
 }
 
 Datum
@@ -233,6 +224,26 @@ ha_api_set_sync(PG_FUNCTION_ARGS)
 	request.k_wanted = (uint32) wanted;
 	request.k_min = (uint32) minimum;
 	answer = ask(known_cluster(), &request);
-	await_rule(&request);
+	if (!await_effect(&request))
+		ereport(WARNING, errmsg("the new rule is not in force yet"),
+				errdetail("Too few members hold the present WAL. Commits wait for them, and the leader goes on trying."
+						  " Until then a failover goes by the old rule."));
+	PG_RETURN_TEXT_P(answer);
+}
+
+Datum
+ha_api_set_vote(PG_FUNCTION_ARGS)
+{
+	HaStatus *status = known_cluster();
+	bool votes = PG_GETARG_BOOL(1);
+	HaRequest request = {.kind = HA_REQUEST_SET_VOTE, .member.flags = votes ? 0 : HA_MEMBER_NO_VOTE};
+	text *answer;
+
+	request.member.id = member_id(status, text_to_cstring(PG_GETARG_TEXT_PP(0)));
+	answer = ask(status, &request);
+	if (!await_effect(&request))
+		ereport(WARNING, errmsg("the change is stored, but not in force yet"),
+				votes ? errdetail("The member gets its vote when it runs and has caught up.") :
+						errdetail("The member loses its vote when enough of the others answer."));
 	PG_RETURN_TEXT_P(answer);
 }

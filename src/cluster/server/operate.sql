@@ -33,7 +33,14 @@ AS 'MODULE_PATHNAME', 'ha_api_set_sync';
 COMMENT ON FUNCTION haops.set_sync(integer, integer) IS
 'sets how many other members must flush each commit, and the minimum when members fail';
 
+CREATE FUNCTION haops.set_vote(member text, votes boolean)
+RETURNS text
+LANGUAGE C VOLATILE STRICT PARALLEL UNSAFE
+AS 'MODULE_PATHNAME', 'ha_api_set_vote';
+COMMENT ON FUNCTION haops.set_vote(text, boolean) IS
+'sets whether a member counts for a majority and can be elected; if only the leader votes, failover is manual';
+
 GRANT EXECUTE ON FUNCTION
 	haops.switchover(text), haops.pause(), haops.resume(), haops.set_priority(text, integer),
-	haops.set_sync(integer, integer)
+	haops.set_sync(integer, integer), haops.set_vote(text, boolean)
 	TO haops_operator;

@@ -42,13 +42,44 @@ learner_ready(const HaNode *node, HaId id)
 																		   0);
 }
 
+/* The borrower must have answered since the request: with the vote of a dead member this leader would be fenced. */
+static HaSet
+wanted_voters(const HaNode *node)
+{
+	bool answered = node->peer[node->borrower].acked_us >= node->borrower_us;
+
+	return ha_config_wanted_voters(&node->hard.config) | (answered ? ha_set_of(node->borrower) : 0);
+}
+
+/* Takes one vote away that is not wanted (R47). True when it wrote. */
+static bool
+withdraw_vote(HaNode *node, HaEffects *fx)
+{
+	const HaConfig *config = &node->hard.config;
+
+	for (HaSet s = config->voters & ~wanted_voters(node) & ~ha_set_of(node->borrower); s != 0; s &= s - 1)
+	{
+		HaId id = ha_set_first(s);
+		HaSet left = config->voters & ~ha_set_of(id);
+
+		if (ha_set_has(config->rule.sync_set & ~ha_config_sync_candidates(config), id))
+			continue;
+		/* The write needs both majorities, and can't be taken back. */
+		if (!ha_majority_joint(ha_node_living(node, ha_round_stored_by(node)), left, config->voters))
+			continue;
+		change_voters(node, fx, left);
+		return true;
+	}
+	return false;
+}
+
 /* Makes one learner a voter, if one is ready. */
 static void
 admit_learner(HaNode *node, HaEffects *fx)
 {
 	const HaConfig *config = &node->hard.config;
 
-	for (HaSet s = ha_config_members(config) & ~config->voters; s != 0; s &= s - 1)
+	for (HaSet s = wanted_voters(node) & ~config->voters; s != 0; s &= s - 1)
 	{
 		HaId id = ha_set_first(s);
 
@@ -60,11 +91,11 @@ admit_learner(HaNode *node, HaEffects *fx)
 	}
 }
 
-/* Are enough data voters alive for k_min without this member? */
+/* Are enough standbys alive for k_min without this member? */
 static bool
 replaceable(const HaNode *node, HaId id)
 {
-	HaSet others = ha_config_data_voters(&node->hard.config) & ~ha_node_self(node) & ~ha_set_of(id);
+	HaSet others = ha_config_sync_candidates(&node->hard.config) & ~ha_node_self(node) & ~ha_set_of(id);
 
 	return ha_set_count(ha_node_living(node, others)) >= (int) node->hard.config.k_min;
 }
@@ -143,7 +174,7 @@ ha_change_progress(HaNode *node, HaEffects *fx)
 		ha_leadership_write(node, fx);
 		return;
 	}
-	if (!drop_step(node, fx))
+	if (!drop_step(node, fx) && !withdraw_vote(node, fx))
 		admit_learner(node, fx);
 }
 
@@ -208,6 +239,35 @@ drop_member(HaNode *node, const HaRequest *request)
 	node->drop_us = node->next_heartbeat_us = node->now.boot_us;
 	node->request_number = request->number;
 	node->request_id = request->member.id;
+	return 0;
+}
+
+/* Stores whether the member is to vote; withdraw_vote() or admit_learner() goes on. */
+static HaAnswer
+set_vote(HaNode *node, HaEffects *fx, const HaRequest *request)
+{
+	HaConfig next = node->hard.config;
+	HaMember *member = ha_config_member_mut(&next, request->member.id);
+	uint32_t no_vote = request->member.flags & HA_MEMBER_NO_VOTE;
+
+	if (member == NULL)
+		return HA_ANSWER_NO_SUCH_MEMBER;
+	if (no_vote && member->id == node->hard.id)
+		return HA_ANSWER_LEADER_STAYS;
+	member->flags = (member->flags & ~(uint32_t) HA_MEMBER_NO_VOTE) | no_vote;
+	if (no_vote && ha_set_has(next.voters, member->id))
+	{
+		HaSet left = next.voters & ha_config_wanted_voters(&next);
+		bool leaves_set = ha_set_has(next.rule.sync_set & ~ha_config_sync_candidates(&next), member->id);
+
+		if (!ha_majority_joint(ha_node_living(node, next.voters), left, next.voters) ||
+			(leaves_set && !replaceable(node, member->id)))
+			return HA_ANSWER_NEEDED;
+	}
+	node->hard.config = next;
+	node->request_id = member->id;
+	node->request_number = request->number;
+	ha_leadership_write(node, fx);
 	return 0;
 }
 
@@ -309,7 +369,7 @@ static bool
 busy(const HaNode *node)
 {
 	return node->write_pending || node->hard.config.voters_previous != 0 || node->shift == HA_SHIFT_WRITE ||
-		node->request_number != 0 || node->drop_id != 0;
+		node->request_number != 0 || node->drop_id != 0 || node->borrower != 0;
 }
 
 /* Carries a request out, or says why not; 0 = the answer waits for the commit. */
@@ -332,7 +392,9 @@ carry_out(HaNode *node, HaEffects *fx, const HaRequest *request)
 		case HA_REQUEST_DROP_MEMBER:
 			return drop_member(node, request);
 		case HA_REQUEST_TRANSFER:
-			return ha_transfer_begin(node, fx, request->member.id, 0);
+			return ha_transfer_request(node, fx, request);
+		case HA_REQUEST_SET_VOTE:
+			return set_vote(node, fx, request);
 		case HA_REQUEST_RESUME:
 			/* After the pause the lease counts again: it must run before (R29). */
 			if (node->now.boot_us >= ha_round_lease(node))

@@ -9,6 +9,9 @@
  *	R30	A new member is a learner: it votes after it has stored the configuration and, if it is a data node, received
  *		the leader's WAL.
  *	R42	An operator can make a survivor the leader without a majority.
+ *	R47	A member that is to have no vote leaves the synchronous set, then the voters. The leader always votes.
+ *	R48	Where only the leader votes, the target of a switchover gets a vote first, and whoever wins a term keeps the
+ *		only one.
  *
  * A member that is dropped leaves the synchronous set first, then the voters, then the list of members.
  */

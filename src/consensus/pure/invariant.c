@@ -33,6 +33,8 @@ of_leader(const HaNode *node)
 		return "a term has one leader, which voted for itself";
 	if (hard->config.version.term != hard->term || hard->config.leader != hard->id)
 		return "a leader writes the configuration of its term";
+	if (!ha_set_has(hard->config.voters, hard->id))
+		return "a leader votes";
 	if (ha_version_compare(node->committed, hard->config.version) > 0)
 		return "no configuration is newer than the leader's";
 	return NULL;

@@ -40,7 +40,7 @@ look_at_write(HaNode *node, HaEffects *fx)
 	node->committed = config->version;
 	node->pause_committed = config->paused;
 	node->next_heartbeat_us = node->now.boot_us; /* the members learn at once that it is committed */
-	if (node->request_number != 0 && node->drop_id == 0)
+	if (node->request_number != 0 && node->drop_id == 0 && node->borrower == 0)
 	{
 		ha_node_answer(fx, node->request_number, HA_ANSWER_DONE);
 		fx->answer_id = node->request_id;

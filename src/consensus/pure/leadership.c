@@ -3,6 +3,15 @@
  */
 #include "consensus/pure/leadership.h"
 
+/* R48: otherwise the last leader would vote again, and the loss of either would stop the writes. */
+static void
+take_only_vote(HaConfig *config, HaId leader)
+{
+	for (HaMember *member = config->member; member < config->member + config->member_count; member++)
+		member->flags = (member->flags & ~(uint32_t) HA_MEMBER_NO_VOTE) |
+			(member->id != leader ? HA_MEMBER_NO_VOTE : 0);
+}
+
 void
 ha_leadership_begin(HaNode *node, HaEffects *fx)
 {
@@ -40,6 +49,7 @@ ha_leadership_begin(HaNode *node, HaEffects *fx)
 	node->shift = HA_SHIFT_NONE;
 	node->request_number = 0;
 	node->drop_id = 0;
+	node->borrower = 0;
 	node->target = 0;
 	node->fenced = false;
 	node->open_lsn = 0;
@@ -48,6 +58,8 @@ ha_leadership_begin(HaNode *node, HaEffects *fx)
 	/* R17: whatever becomes of this term, no later leader takes the number of its timeline. */
 	if (node->role == HA_ROLE_ELECTED)
 		node->hard.config.tli_max++;
+	if (node->role == HA_ROLE_ELECTED && ha_config_manual(&node->hard.config))
+		take_only_vote(&node->hard.config, node->hard.id);
 	node->gate.term = node->hard.term;
 	node->gate.open = node->gate.silent = false;
 	node->gate.successor = 0;
@@ -63,6 +75,7 @@ ha_leadership_end(HaNode *node, HaEffects *fx, HaTrigger trigger)
 	if (node->request_number != 0)
 		ha_node_answer(fx, node->request_number, HA_ANSWER_LOST);
 	node->request_number = 0;
+	node->borrower = 0;
 	node->drop_id = 0;
 	node->shift = HA_SHIFT_NONE;
 	node->write_pending = false;

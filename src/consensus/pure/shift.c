@@ -55,7 +55,7 @@ wanted_rule(const HaNode *node)
 	if (!rule.sync)
 		return rule;
 	rule.sync_set = ha_node_self(node);
-	for (HaSet s = ha_config_data_voters(config) & ~ha_node_self(node); s != 0; s &= s - 1)
+	for (HaSet s = ha_config_sync_candidates(config) & ~ha_node_self(node); s != 0; s &= s - 1)
 	{
 		if (belongs(node, ha_set_first(s)))
 			rule.sync_set |= ha_set_of(ha_set_first(s));

@@ -15,7 +15,7 @@ fit(const HaNode *node, HaId id, uint32_t accepted)
 {
 	const HaPeer *peer = &node->peer[id];
 
-	return id != node->hard.id && ha_config_may_lead(&node->hard.config, id) && ha_node_alive(node, id) &&
+	return id != node->hard.id && ha_config_may_succeed(&node->hard.config, id) && ha_node_alive(node, id) &&
 		peer->joined_term == node->hard.term && (peer->blocks & ~accepted) == 0 && !peer->primary;
 }
 
@@ -26,7 +26,7 @@ best_target(const HaNode *node, uint32_t accepted)
 	const HaConfig *config = &node->hard.config;
 	HaId best = 0;
 
-	for (HaSet s = ha_config_data_voters(config); s != 0; s &= s - 1)
+	for (HaSet s = ha_config_data(config); s != 0; s &= s - 1)
 	{
 		HaId id = ha_set_first(s);
 		int ahead;
@@ -55,8 +55,8 @@ ha_transfer_begin(HaNode *node, HaEffects *fx, HaId target, uint32_t accepted)
 		target = best_target(node, accepted);
 	else if (ha_config_member(&node->hard.config, target) == NULL)
 		return HA_ANSWER_NO_SUCH_MEMBER;
-	if (!leads || target == 0 || !fit(node, target, accepted) || node->hard.config.paused ||
-		node->shift != HA_SHIFT_NONE)
+	if (!leads || target == 0 || !fit(node, target, accepted) || !ha_set_has(node->hard.config.voters, target) ||
+		node->hard.config.paused || node->shift != HA_SHIFT_NONE)
 		return HA_ANSWER_NOT_READY;
 
 	if (node->pg.told_blocks & HA_BLOCK_MISCONFIGURED & ~accepted)
@@ -73,6 +73,39 @@ ha_transfer_begin(HaNode *node, HaEffects *fx, HaId target, uint32_t accepted)
 	ha_node_close(node, fx);
 	ha_node_note(node, fx, HA_NOTE_HANDING_OVER, target);
 	return HA_ANSWER_DONE;
+}
+
+HaAnswer
+ha_transfer_request(HaNode *node, HaEffects *fx, const HaRequest *request)
+{
+	const HaConfig *config = &node->hard.config;
+	HaId target = request->member.id != 0 ? request->member.id : best_target(node, 0);
+
+	if (ha_set_has(config->voters, target) || !fit(node, target, 0) || config->paused)
+		return ha_transfer_begin(node, fx, target, 0);
+	if (node->pg.told_blocks & HA_BLOCK_MISCONFIGURED)
+		return HA_ANSWER_MISCONFIGURED;
+	node->borrower = target;
+	node->borrower_us = node->next_heartbeat_us = node->now.boot_us;
+	node->request_number = request->number;
+	return 0;
+}
+
+/* Begins the switchover once its target votes. change.c gives that vote, and takes it back if this member stays. */
+static void
+await_borrower(HaNode *node, HaEffects *fx)
+{
+	const HaConfig *config = &node->hard.config;
+	bool votes = ha_set_has(config->voters, node->borrower) && config->voters_previous == 0 && !node->write_pending;
+
+	/* A step has room for one answer. */
+	if ((fx->acts & HA_ACT_REPLY) || (!votes && node->now.boot_us - node->borrower_us < TRANSFER_TIMEOUT_US))
+		return;
+	ha_node_answer(fx, node->request_number,
+				   votes ? ha_transfer_begin(node, fx, node->borrower, 0) : HA_ANSWER_NOT_READY);
+	node->borrower = 0;
+	node->request_number = 0;
+	ha_node_wake(node, node->now.boot_us);
 }
 
 /* The target did not take over in time: this member goes on leading, with new rounds. */
@@ -168,6 +201,8 @@ ha_transfer_progress(HaNode *node, HaEffects *fx)
 {
 	bool late = node->now.boot_us >= node->role_until_us;
 
+	if (node->borrower != 0)
+		await_borrower(node, fx);
 	if (node->role == HA_ROLE_RESIGNING || node->role == HA_ROLE_RESIGNED)
 	{
 		/* A commit that never ends must not exclude this member for ever. The others have heard of no resignation then.

@@ -31,4 +31,7 @@ extern void ha_transfer_drained(HaNode *node, HaEffects *fx, HaLsn lsn);
 
 extern void ha_transfer_progress(HaNode *node, HaEffects *fx);
 
+/* The same for an operator's request. 0 = the answer waits, because the target needs a vote first (R48). */
+extern HaAnswer ha_transfer_request(HaNode *node, HaEffects *fx, const HaRequest *request);
+
 #endif

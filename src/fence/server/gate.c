@@ -69,7 +69,7 @@ ha_gate_publish_owners(const HaConfig *config)
 		HaOwner *owner = &owners.owner[id];
 
 		owner->slot[0] = '\0';
-		owner->may_lead = ha_config_may_lead(config, id);
+		owner->may_lead = ha_config_may_succeed(config, id);
 		if (member == NULL || !(member->flags & HA_MEMBER_DATA))
 			continue;
 		ha_gate_slot_name(member->name, owner->slot);

@@ -46,7 +46,7 @@ FROM (SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 			(SELECT jsonb_object_agg(l, p.remedy) FROM unnest('{en,zh}'::text[]) l, haops_internal.cluster_problems(l) p
 			WHERE p.code = 'not_ready' AND p.remedy IS NOT NULL)) AS finding,
 		NULL AS fix, NULL AS undo, 1 AS weight
-	FROM haops.readiness WHERE NOT ready $q$),
+	FROM haops.readiness WHERE NOT ready AND verdict <> 'manual' $q$),
 (120, 'fence', NULL, $q$
 	SELECT CASE WHEN NOT open THEN 'critical' ELSE 'info' END AS severity, haops_internal.msg('this server') AS object,
 		CASE WHEN NOT open THEN haops_internal.msg('cluster.no_lease')

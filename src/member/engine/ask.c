@@ -39,6 +39,24 @@ ask_server(HaEngine *engine, const HaRequest *request, uint64_t number)
 	ha_answer_give(engine, number, answer, 0);
 }
 
+/*
+ * Protocol 2 has no HA_MEMBER_NO_VOTE. Before its first use the leader must have heard the version of every member
+ * that keeps its vote: an old one could not read the configuration, and would be missing from the majority.
+ */
+static bool
+needs_upgrade(const HaEngine *engine, const HaRequest *request)
+{
+	const HaNode *node = &engine->node;
+	HaSet others = ha_config_members(&node->hard.config) & ~ha_set_of(node->hard.id);
+
+	if (!ha_role_leads(node->role))
+		return request->kind == HA_REQUEST_SET_VOTE && ha_set_has(engine->protocol_2, node->leader);
+	if ((request->kind != HA_REQUEST_SET_VOTE && request->kind != HA_REQUEST_ADD_MEMBER) ||
+		!(request->member.flags & HA_MEMBER_NO_VOTE) || ha_config_no_vote(&node->hard.config) != 0)
+		return false;
+	return (others & (engine->protocol_2 | ~(engine->protocol_3 | ha_set_of(request->member.id)))) != 0;
+}
+
 void
 ha_ask_request(HaEngine *engine, HaLink link, const HaRequest *request)
 {
@@ -65,7 +83,12 @@ ha_ask_request(HaEngine *engine, HaLink link, const HaRequest *request)
 		ha_answer_give(engine, numbered.number, HA_ANSWER_INVALID, 0);
 		return;
 	}
-	if (request->kind >= HA_REQUEST_RESTART)
+	if (needs_upgrade(engine, request))
+	{
+		ha_answer_give(engine, numbered.number, HA_ANSWER_TOO_OLD, 0);
+		return;
+	}
+	if (request->kind >= HA_REQUEST_RESTART && request->kind <= HA_REQUEST_PARTITION)
 	{
 		ask_server(engine, &asked, numbered.number);
 		return;

@@ -88,6 +88,8 @@ check_connections(const Context *c)
 static void
 check_readiness(const Context *c)
 {
+	const HaConfig *config = &c->status->config;
+	HaSet without_vote = ha_config_data(config) & ~ha_config_wanted_voters(config);
 	HaId candidate;
 	HaReadiness readiness = ha_readiness(c->status, &candidate);
 	const char *reason = ha_readiness_text(readiness, c->language);
@@ -104,14 +106,18 @@ check_readiness(const Context *c)
 						  PROBLEM(c, UNWELL, reason, name_of(c, candidate));
 		c->result->ready = true;
 	}
+	else if (readiness == HA_READINESS_MANUAL && well)
+		*summary = PROBLEM(c, MANUAL, name_of(c, candidate));
 	else
 	{
 		*summary = PROBLEM(c, NOT_READY, reason, ha_readiness_remedy(readiness, c->language));
 		if (well) /* a single server */
 			summary->severity = HA_SEVERITY_WARNING;
 	}
-	if (readiness == HA_READINESS_NO_MAJORITY && c->status->config.member_count == 2)
+	if (readiness == HA_READINESS_NO_MAJORITY && ha_set_count(ha_config_wanted_voters(config)) == 2)
 		add(c, PROBLEM(c, TWO_MEMBERS, NULL));
+	if (readiness == HA_READINESS_NO_STANDBY && without_vote != 0 && !ha_config_manual(config))
+		add(c, PROBLEM(c, STANDBY_WITHOUT_VOTE, name_of(c, ha_set_first(without_vote))));
 	if (readiness == HA_READINESS_NO_DATA_QUORUM && ha_config_never_sync(&c->status->config) != 0)
 		add(c, PROBLEM(c, NEVER_SYNCHRONOUS, NULL));
 	if (readiness == HA_READINESS_DISCONNECTED)
@@ -217,6 +223,10 @@ check_missing_leader(const Context *c, const HaMember *last)
 		add(c,
 			PROBLEM(c, LEADER_UNREACHABLE, last->name, last->peer_host,
 					(synchronous ? stop_it : may_write)[c->language]));
+	else if (!answers && ha_config_manual(config))
+		add(c, PROBLEM(c, MANUAL_LEADER_DOWN, last->name));
+	else if ((c->heard & ha_config_wanted_voters(config)) == 0)
+		add(c, PROBLEM(c, VOTERS_UNREACHABLE, NULL));
 	else if (config->paused)
 		add(c, PROBLEM(c, PAUSED_WITHOUT_LEADER, last->name, answers ? "" : no_answer[c->language]));
 	else if (!answers)
@@ -279,11 +289,11 @@ check_state(const Context *c, HaMemberRow row)
 	if (row.well)
 		return;
 	problem = PROBLEM(c, MEMBER_STATE, row.member->name, ha_state_name(row.state, c->language),
-					  row.votes ? "" : no_vote[c->language], remedy);
+					  row.votes || row.no_vote ? "" : no_vote[c->language], remedy);
 	problem.member = row.member->id;
 	if (ha_state_severity(row.state) == HA_SEVERITY_CRITICAL || row.seen_ms > LONG_SILENCE_MS)
 		problem.severity = HA_SEVERITY_CRITICAL;
-	problem.redundant = ha_blocks_shown(blocks) != 0 && row.votes &&
+	problem.redundant = ha_blocks_shown(blocks) != 0 && (row.votes || row.no_vote) &&
 		(row.state == HA_STATE_BLOCKED || row.state == HA_STATE_LEADER);
 	if (blocks != 0)
 		problem.cause = ha_members_reason(row.summary, c->input->log, c->language);

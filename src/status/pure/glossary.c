@@ -26,6 +26,7 @@ static const char *const words[][HA_LANGUAGE_COUNT] = {
 	{"not_ready", "无法自动切换"},
 	{"alerts", "有告警"},
 	{"alerts_unknown", "无法读取告警"},
+	{"manual", "手动切换"},
 	{"single", "单台服务器"},
 	{"well", "正常"},
 	{"role", "角色变化"},

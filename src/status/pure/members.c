@@ -46,7 +46,7 @@ role_of(const HaStatus *status, const HaMember *member)
 		return "leader";
 	if ((member->flags & HA_MEMBER_DATA) == 0)
 		return "witness";
-	return ha_set_has(status->config.voters, member->id) ? "standby" : "learner";
+	return ha_set_has(status->config.voters | ha_config_no_vote(&status->config), member->id) ? "standby" : "learner";
 }
 
 static bool
@@ -83,7 +83,7 @@ state_of(const HaStatus *status, const HaMember *member, const HaSummary *summar
 	if (member->id == status->leader)
 		return HA_STATE_LEADER;
 	if ((member->flags & HA_MEMBER_DATA) == 0)
-		return HA_STATE_VOTING;
+		return member->flags & HA_MEMBER_NO_VOTE ? HA_STATE_FOLLOWING : HA_STATE_VOTING;
 	if (summary->blocks & HA_BLOCKS_CLONE)
 		return HA_STATE_NEEDS_CLONE;
 	if (summary->blocks & HA_BLOCK_REJOIN_FAILED)
@@ -102,7 +102,7 @@ state_of(const HaStatus *status, const HaMember *member, const HaSummary *summar
 static bool
 is_well(const HaMemberRow *row)
 {
-	return row->votes &&
+	return (row->votes || row->no_vote) &&
 		(row->summary == NULL ||
 		 !(row->summary->blocks &
 		   (HA_BLOCK_MISCONFIGURED | HA_BLOCK_NOT_IN_CHARGE | HA_BLOCK_BLANK_TABLESPACE | HA_BLOCK_SLOTS_FULL |
@@ -124,6 +124,7 @@ ha_members_row(const HaStatus *status, const HaMember *member)
 	row.role = role_of(status, member);
 	row.state = state_of(status, member, row.summary);
 	row.votes = ha_set_has(status->config.voters, member->id);
+	row.no_vote = !row.votes && (member->flags & HA_MEMBER_NO_VOTE);
 	if (data && member->id != status->leader)
 	{
 		row.quorum = rule->sync && rule->k > 0 && ha_set_has(rule->sync_set, member->id);

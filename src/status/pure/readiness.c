@@ -51,7 +51,7 @@ alive(const HaStatus *status)
 static bool
 could_lead(const HaStatus *status, const HaSummary *member)
 {
-	return ha_config_may_lead(&status->config, member->id) && member->joined_term == status->term &&
+	return ha_config_may_succeed(&status->config, member->id) && member->joined_term == status->term &&
 		member->blocks == 0 && !member->primary;
 }
 
@@ -114,7 +114,7 @@ ha_readiness(const HaStatus *status, HaId *best)
 	if (!status->has_config || !ha_role_leads(status->role))
 		return HA_READINESS_UNKNOWN;
 	for (uint32_t i = 0; i < config->member_count; i++)
-		if (config->member[i].id != status->id && ha_config_may_lead(config, config->member[i].id))
+		if (config->member[i].id != status->id && ha_config_may_succeed(config, config->member[i].id))
 			others |= ha_set_of(config->member[i].id);
 	for (uint32_t i = 0; i < status->summary_count; i++)
 	{
@@ -130,6 +130,10 @@ ha_readiness(const HaStatus *status, HaId *best)
 		return HA_READINESS_PAUSED;
 	if (others == 0)
 		return HA_READINESS_NO_STANDBY;
+	if (ha_config_manual(config) && (config->voters | config->voters_previous) == ha_set_of(status->id))
+		return first == NULL		  ? HA_READINESS_NONE_READY :
+			first->missing_bytes != 0 ? HA_READINESS_LAGGING :
+										HA_READINESS_MANUAL;
 	if (!ha_majority_joint(left, config->voters, config->voters_previous))
 		return HA_READINESS_NO_MAJORITY;
 	if (first == NULL)

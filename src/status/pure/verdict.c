@@ -30,13 +30,14 @@ bool
 ha_verdict_lacks_standbys(const HaStatus *leader)
 {
 	const HaConfig *config = &leader->config;
+	HaSet counted = config->rule.sync_set | ha_config_sync_candidates(config);
 	uint32_t count = 0;
 
 	for (uint32_t i = 0; i < leader->summary_count; i++)
 	{
 		const HaSummary *member = &leader->summary[i];
 
-		count += member->id != leader->id && ha_set_has(config->voters & leader->gate.joined, member->id) &&
+		count += member->id != leader->id && ha_set_has(counted & leader->gate.joined, member->id) &&
 			member->seen_ms <= leader->election_timeout_ms && (member->blocks & HA_BLOCKS_SYNC) == 0;
 	}
 	return count < config->k_min;
@@ -83,6 +84,7 @@ static HaVerdictCode
 with_leader(const HaStatus *leader, HaVerdictFacts facts, const HaClusterVerdict *verdict)
 {
 	bool alone = leader->config.member_count == 1;
+	bool manual = verdict->readiness == HA_READINESS_MANUAL;
 
 	if (!alone && (leader->lag_limited || ha_verdict_lacks_standbys(leader)))
 		return HA_VERDICT_STALLED;
@@ -92,11 +94,13 @@ with_leader(const HaStatus *leader, HaVerdictFacts facts, const HaClusterVerdict
 		return HA_VERDICT_GONE;
 	if (verdict->unwell != 0)
 		return HA_VERDICT_UNWELL;
-	if (!alone && verdict->readiness != HA_READINESS_READY)
+	if (!alone && !manual && verdict->readiness != HA_READINESS_READY)
 		return HA_VERDICT_NOT_READY;
 	if (facts.alerts_unknown)
 		return HA_VERDICT_ALERTS_UNKNOWN;
-	return facts.alerts > 0 ? HA_VERDICT_ALERTS : alone ? HA_VERDICT_SINGLE : HA_VERDICT_WELL;
+	if (facts.alerts > 0)
+		return HA_VERDICT_ALERTS;
+	return alone ? HA_VERDICT_SINGLE : manual ? HA_VERDICT_MANUAL : HA_VERDICT_WELL;
 }
 
 HaClusterVerdict

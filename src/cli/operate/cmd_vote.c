@@ -1,0 +1,100 @@
+/*
+ * cmd_vote.c: `pg_haops vote`: gives a member a vote, or takes it away (R47).
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "cli/commands.h"
+#include "cli/reach.h"
+#include "common/clock.h"
+#include "common/process.h"
+#include "common/pure/quantity.h"
+
+#define AGAIN_US (50 * HA_US_PER_MS)
+
+static HaReach reach = {.timeout_s = HA_REACH_TIMEOUT_S};
+
+static const HaOption options[] = {HA_REACH_OPTIONS(reach), {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
+
+static const HaCommand command = {"vote",
+								  "MEMBER on|off [OPTION]...",
+								  "Gives a member a vote, or takes it away. A standby without a vote receives WAL,\n"
+								  "but does not count for a majority and is never elected. If only the leader\n"
+								  "votes, failover is manual, and the vote moves with the leadership.",
+								  options,
+								  false,
+								  2};
+
+/* The leader stores the request first, and changes the voters when that is safe. */
+static bool
+await_voters(HaId id, bool votes, HaStatus *status, HaFault *fault)
+{
+	HaUs until_us = ha_clock_now().mono_us + reach.limit_us;
+
+	while (ha_contact_leader(&reach.contact, status, NULL, reach.limit_us, fault))
+	{
+		if (ha_status_has_vote(status, id, votes))
+			return true;
+		if (ha_clock_now().mono_us >= until_us || !ha_process_pause(AGAIN_US))
+			return ha_fault(fault,
+							votes ? "the member gets its vote when it runs and has caught up" :
+									"the member loses its vote when enough of the others answer",
+							"the change is stored, but not in force yet");
+	}
+	return false;
+}
+
+static void
+show_voters(const HaConfig *config)
+{
+	printf("voters:");
+	for (HaSet rest = config->voters; rest != 0; rest &= rest - 1)
+		printf(" %s", ha_config_member(config, ha_set_first(rest))->name);
+	putchar('\n');
+	if (ha_config_manual(config))
+		puts("failover is manual: stop the leader before you run pg_haops failover --force");
+	else if (ha_set_count(config->voters) == 2)
+		puts("with two voters, the loss of either stops the writes");
+}
+
+static bool
+set_vote(const char *name, bool votes, HaFault *fault)
+{
+	static HaStatus status;
+	HaRequest request = {.kind = HA_REQUEST_SET_VOTE, .member.flags = votes ? 0 : HA_MEMBER_NO_VOTE};
+	const HaMember *member;
+	HaReply reply;
+
+	if (!ha_contact_leader(&reach.contact, &status, NULL, reach.limit_us, fault))
+		return false;
+	member = ha_reach_named(&status.config, name, fault);
+	if (member == NULL)
+		return false;
+	if (strverscmp(status.software, "1.1") < 0) /* it would close the connection */
+		return ha_fault(fault, NULL, "%s", ha_answer_text(HA_ANSWER_TOO_OLD));
+	request.member.id = member->id;
+	if (!ha_contact_request(&reach.contact, 0, &request, &reply, reach.limit_us, fault) ||
+		!await_voters(request.member.id, votes, &status, fault))
+		return false;
+	show_voters(&status.config);
+	return true;
+}
+
+int
+ha_cmd_vote(int argc, char **argv)
+{
+	HaFault fault = {.text = ""};
+	HaExit code;
+	int operand;
+	bool votes;
+
+	if (!ha_command_read(&command, argc, argv, &operand, &code))
+		return code;
+	if (ha_quantity_bool(argv[operand + 1], &votes) != NULL)
+		return ha_command_misuse(&command, "expected on or off, not \"%.40s\"", argv[operand + 1]);
+	if (!ha_reach_open(&reach, &command, &code))
+		return code;
+	code = set_vote(argv[operand], votes, &fault) ? HA_EXIT_OK : ha_command_fail(&command, &fault);
+	ha_reach_close(&reach);
+	return code;
+}
