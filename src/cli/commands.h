@@ -26,6 +26,7 @@ extern int ha_cmd_backups(int argc, char **argv);
 extern int ha_cmd_drill(int argc, char **argv);
 extern int ha_cmd_failover_drill(int argc, char **argv); /* drill, with --fault */
 extern int ha_cmd_tag(int argc, char **argv);
+extern int ha_cmd_vote(int argc, char **argv);
 extern int ha_cmd_restore(int argc, char **argv);
 extern int ha_cmd_config(int argc, char **argv);
 extern int ha_cmd_restart(int argc, char **argv);

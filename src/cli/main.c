@@ -29,6 +29,7 @@ static const struct
 	{"sync", ha_cmd_sync, "set the number of synchronous standbys"},
 	{"priority", ha_cmd_priority, "set a member's election priority"},
 	{"tag", ha_cmd_tag, "tag a member as never-synchronous or clone-from"},
+	{"vote", ha_cmd_vote, "give a member a vote, or take it away"},
 	{"switchover", ha_cmd_switchover, "make another member the leader"},
 	{"pause", ha_cmd_pause, "turn automatic failover off"},
 	{"resume", ha_cmd_resume, "turn automatic failover on again"},

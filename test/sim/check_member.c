@@ -247,9 +247,10 @@ elected(SimWorld *w, const SimHost *h, const SimBefore *before)
 static void
 priority_zero_takes_no_writes(SimWorld *w, const SimHost *h)
 {
-	const HaConfig *config = &h->node.hard.config;
+	HaConfig config = h->node.hard.config;
 
-	if (!ha_config_may_lead(config, h->id) && !config->paused && config->forced_term != h->node.hard.term)
+	config.voters = h->durable.config.voters; /* it may have added one in this step, after it opened */
+	if (!ha_config_may_lead(&config, h->id) && !config.paused && config.forced_term != h->node.hard.term)
 		sim_fail(w, h, "priority_zero_takes_no_writes", "it accepts writes (R18)");
 }
 

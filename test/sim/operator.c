@@ -296,6 +296,8 @@ sim_operator_turn(SimWorld *w)
 	SimHost *leader = sim_leader(w);
 
 	o->due = w->now + (SimUs) w->plan.election_timeout_ms * SIM_MS / 4;
+	if (w->setup.no_vote > 0 && w->calm_from == SIM_NEVER && sim_chance(w, 300))
+		sim_operator_ask(w); /* votes change only on request */
 	if (w->calm_from != SIM_NEVER && w->now > w->calm_from + 3 * (SimUs) w->plan.election_timeout_ms * SIM_MS &&
 		sim_check_stuck(w))
 		force_somebody(w);

@@ -232,5 +232,8 @@ ha_config_sync_candidates(const HaConfig *config)
 {
 	HaSet wanted = ha_config_wanted_voters(config);
 
-	return wanted == ha_set_of(config->leader) ? ha_config_data(config) : ha_config_data_voters(config) & wanted;
+	if (wanted == ha_set_of(config->leader))
+		return ha_config_data(config);
+	/* When manual failover ends, a synchronous standby stays one while it waits for its vote. */
+	return (ha_config_data_voters(config) | config->rule.sync_set) & wanted;
 }

@@ -53,8 +53,10 @@ like($cluster->command('n1', 'upgrade'), qr/^1 .*n1 has pg_haops 1.0 installed/s
 like($cluster->command('n1', qw(restart --member n2)), qr/^0/, 'a standby restarts into the new version');
 like($cluster->command('n1', $_), qr/mixed versions of pg_haops: n1 runs 1.0, n2 runs 1.1, w1 runs 1.0/, "$_ says so")
   for qw(status doctor);
+like($cluster->command('n1', qw(vote n2 off)), qr/^1 .*1.1 or later/s, 'votes stay under an old leader');
 
 is(kill_leader('n1'), 'n2', 'a new node replaces an old leader, which rejoins');
+like($cluster->command('n1', qw(vote n1 off)), qr/^1 .*1.1 or later/s, 'and beside old members');
 ok(fires('old catalog'), 'the new library evaluates the rules of the old catalog');
 ok($cluster->until_true(sub { $cluster->command('n1', 'status') =~ /outdated in 2 databases/ }, 'it is known'),
 	'status counts the outdated extensions');
