@@ -31,6 +31,12 @@ COMMENT ON FUNCTION haops_internal.lag_at_least(text, text) IS
 'the least lag in a note of haops.replication_lag; NULL: none, or too little to judge by';
 GRANT EXECUTE ON FUNCTION haops_internal.lag_at_least(text, text) TO pg_monitor, haops_operator;
 
+CREATE FUNCTION haops_internal.failing_hook() RETURNS text
+LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED
+AS 'MODULE_PATHNAME', 'ha_api_failing_hook';
+COMMENT ON FUNCTION haops_internal.failing_hook() IS 'a hook of this server that has failed and is retried; NULL: none';
+GRANT EXECUTE ON FUNCTION haops_internal.failing_hook() TO pg_monitor, haops_operator;
+
 INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold, critical_threshold, end_threshold,
 	unit, pending_for, keep_firing_for, every, evaluate_on, identified_by, inhibited_by, equal_labels, query,
 	summary, description, summary_zh, description_zh, remedy) VALUES
@@ -202,6 +208,13 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'无法用归档恢复到当前时间点，pg_wal 会持续增长。归档命令失败（见日志）、卡住、太慢或没有设置。'
 	'如果在恢复之前主库发生切换，归档会留下缺口：届时请做一次基础备份。',
 	'TABLE haops_brief.wal_archiving;'),
+(true, 'hook_failing', 'critical', '>', 0, NULL, NULL, NULL, '30 s', '0', '15 s', 'every node', '{hook}', '{}', '{}',
+	$$SELECT 'on_' || h AS hook, 1 AS value FROM haops_internal.failing_hook() h WHERE h IS NOT NULL$$,
+	'{node}: the hook {hook} keeps failing',
+	'If it moves an address, clients may not reach the leader. It is retried; the server log has its output.',
+	'{node}：钩子 {hook} 持续失败',
+	'如果它负责切换地址，客户端可能无法连接主库。系统会继续重试，其输出见服务器日志。',
+	'pg_haops events'),
 (true, 'disk_used', 'warning', '>', 80, 90, 75, 'percent', '0', '5 min', '1 min', 'every node', '{path}', '{}', '{}',
 	$$SELECT DISTINCT ON (d.filesystem) d.path, pg_size_pretty(d.free_bytes) AS free, d.used_percent AS value FROM
 		haops.disk_space d ORDER BY d.filesystem, d.place = 'tablespace', d.place, length(d.path), d.path$$,

@@ -20,7 +20,8 @@ static const struct
 	{"pg_haops.on_opening", "Command that must finish before this member accepts writes."},
 	{"pg_haops.on_promote", "Command that runs when this member becomes the leader and accepts writes."},
 	{"pg_haops.on_fence", "Command that runs when this member's lease as the leader expires."},
-	{"pg_haops.on_demote", "Command that runs when this member steps down or is stopped as the leader."},
+	{"pg_haops.on_unfence", "Command that runs when this member regains its lease as the leader."},
+	{"pg_haops.on_demote", "Command that runs when this member steps down, stops or crashes as the leader."},
 	{"pg_haops.on_rejoin", "Command that runs when this member has rejoined and follows the leader."},
 	{"pg_haops.on_leader_change", "Command that runs when this member learns of a new leader."},
 };

@@ -48,6 +48,7 @@ typedef struct HaClusterShmem
 
 	/* The sender's own: what it saw last, kept over its restarts (hooks.h). */
 	HaHookState hook_state;
+	pg_atomic_uint32 failing_hooks; /* ha_hook_failing(), for SQL */
 
 	pg_atomic_uint32 outdated_databases; /* as the monitor has found them */
 

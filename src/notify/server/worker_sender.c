@@ -3,7 +3,7 @@
  * hooks, and keeps the web process running (web.h).
  *
  * It holds no lock and no snapshot, has no database connection, and runs on standbys and during recovery, too. No lease
- * and no failover depends on it. It ends within five seconds.
+ * and no failover depends on it. It ends within five seconds, or after on_demote if the postmaster was killed.
  *
  * The loop: read what changed in shared memory, serve the hooks and the channels, then wait for a latch, a socket or
  * the time that one of them returned.
@@ -37,11 +37,26 @@
 static HaStatus status;
 static HaEventList events;
 
+static volatile sig_atomic_t crashed = false;
+
 static void
 child_ended(SIGNAL_ARGS)
 {
 	int save_errno = errno;
 
+	SetLatch(MyLatch);
+	errno = save_errno;
+}
+
+/* A crash or an immediate shutdown. The server may not come back, so on_demote can't wait for the next start. */
+static void
+on_sigquit(SIGNAL_ARGS)
+{
+	int save_errno = errno;
+
+	if (!ha_hooks_need_stop())
+		_exit(2);
+	crashed = true;
 	SetLatch(MyLatch);
 	errno = save_errno;
 }
@@ -100,9 +115,11 @@ turn(void)
 static void
 stop(void)
 {
-	ha_sender_stop();
-	if (ha_shmem_status(&status))
-		ha_hooks_stop(STOP_MS);
+	if (!crashed)
+		ha_sender_stop();
+	ha_hooks_stop(STOP_MS);
+	if (crashed)
+		_exit(2);
 	proc_exit(1);
 }
 
@@ -118,10 +135,13 @@ loop(WaitEventSet *set)
 
 		(void) WaitEventSetWait(set, turn(), &event, 1, PG_WAIT_EXTENSION);
 		ResetLatch(MyLatch);
+		if (crashed)
+			stop();
 		if (!PostmasterIsAlive())
 		{
-			ha_hooks_resignation();
-			proc_exit(1);
+			if (ha_hooks_need_stop())
+				ha_web_stop();
+			ha_hooks_exit_orphaned();
 		}
 		if (ShutdownRequestPending)
 			stop();
@@ -143,6 +163,7 @@ ha_worker_sender_main(Datum arg)
 
 	pqsignal(SIGHUP, SignalHandlerForConfigReload);
 	pqsignal(SIGTERM, SignalHandlerForShutdownRequest);
+	pqsignal(SIGQUIT, on_sigquit);
 	pqsignal(SIGCHLD, child_ended);
 	BackgroundWorkerUnblockSignals();
 

@@ -29,6 +29,9 @@ static char *cert_file;
 static char *key_file;
 static char *password_file;
 
+static HaWebSettings in_force;
+static HaHelper helper;
+
 /* ---- Settings ---- */
 
 /* Only the address is checked here. A value that is refused leaves the default, and these defaults protect nothing. */
@@ -151,13 +154,19 @@ judge(const char *error, HaNow now)
 	}
 }
 
+void
+ha_web_stop(void)
+{
+	if (in_force.port != 0)
+		ha_helper_stop(&helper);
+	in_force.port = 0;
+}
+
 int
 ha_web_serve(HaNow now)
 {
 	static char program[MAXPGPATH];
-	static HaWebSettings in_force;
 	static HaWebSettings wanted;
-	static HaHelper helper;
 	static char said[HA_HELPER_ERROR_SIZE];
 	static HaUs again_us;
 	bool serves;
@@ -166,8 +175,7 @@ ha_web_serve(HaNow now)
 	read_settings(&wanted);
 	if (memcmp(&wanted, &in_force, sizeof(wanted)) != 0)
 	{
-		if (in_force.port != 0)
-			ha_helper_stop(&helper);
+		ha_web_stop();
 		in_force = wanted;
 		ha_workers_program(program);
 		ha_helper_init_reader(&helper, program, "serve", ha_web_board_lend(&in_force));

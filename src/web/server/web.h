@@ -22,4 +22,7 @@ extern void ha_web_announce(const HaStatus *status, HaEventLog log, HaNow now);
 /* Is anything served that needs the sampler? */
 extern bool ha_web_wants_samples(void);
 
+/* Frees the port before this process exits. */
+extern void ha_web_stop(void);
+
 #endif

@@ -11,6 +11,7 @@
 #include "cluster/pure/hook.h"
 
 static HaHookState state;
+static HaUs now_us;
 static HaStatus status;
 static HaEventRecord record[8];
 static HaEventLog log = {.record = record};
@@ -38,19 +39,20 @@ say(HaId origin, uint64_t run, uint32_t kind)
 	r->kind = kind;
 }
 
-/* The hooks of one look, as a text. */
+/* Runs the hooks that are due, with success. */
 static void
-expect(uint32_t hooks, const char *expected)
+expect(const char *expected)
 {
 	char found[128] = "";
+	HaHook hook;
 
-	for (int i = 0; i < HA_HOOK_COUNT; i++)
+	while ((hook = ha_hook_next(&state, now_us)) != HA_HOOK_NONE)
 	{
-		if ((hooks & HA_HOOK_BIT(i)) == 0)
-			continue;
+		ha_hook_begin(&state, hook);
+		ha_hook_end(&state, hook, HA_HOOK_SUCCEEDED, now_us);
 		if (found[0] != '\0')
 			strncat(found, " ", sizeof(found) - strlen(found) - 1);
-		strncat(found, ha_hook_name((HaHook) i), sizeof(found) - strlen(found) - 1);
+		strncat(found, ha_hook_name(hook), sizeof(found) - strlen(found) - 1);
 	}
 	assert_string_equal(found, expected);
 }
@@ -58,7 +60,17 @@ expect(uint32_t hooks, const char *expected)
 static void
 look(const char *expected)
 {
-	expect(ha_hook_step(&state, &status, log), expected);
+	ha_hook_observe(&state, &status, log, false);
+	expect(expected);
+}
+
+static void
+attempt(HaHook hook, HaHookResult result)
+{
+	ha_hook_observe(&state, &status, log, false);
+	assert_int_equal(ha_hook_next(&state, now_us), hook);
+	ha_hook_begin(&state, hook);
+	ha_hook_end(&state, hook, result, now_us);
 }
 
 static void
@@ -66,6 +78,7 @@ lead(void)
 {
 	status.role = HA_ROLE_LEADER;
 	status.gate.open = true;
+	status.lease_left_us = 1;
 	status.leader = 0;
 }
 
@@ -109,7 +122,8 @@ test_promote_and_demote(void **unused)
 	status.role = HA_ROLE_RESIGNED;
 	look("demote");
 	look("");
-	expect(ha_hook_stop(&state), "");
+	ha_hook_stop(&state);
+	expect("");
 }
 
 /* A flap that nobody saw leaves nothing behind. */
@@ -129,8 +143,10 @@ test_stop_while_leading(void **unused)
 	(void) unused;
 	lead();
 	look("promote leader_change");
-	expect(ha_hook_stop(&state), "demote");
-	expect(ha_hook_stop(&state), "");
+	ha_hook_stop(&state);
+	expect("demote");
+	ha_hook_stop(&state);
+	expect("");
 }
 
 static void
@@ -139,13 +155,53 @@ test_fence_once(void **unused)
 	(void) unused;
 	lead();
 	look("promote leader_change");
-	say(2, 5, HA_NOTE_FENCED);
+	status.lease_left_us = 0;
 	look("fence");
 	look("");
-	say(2, 5, HA_NOTE_UNFENCED);
-	look("");
-	say(2, 5, HA_NOTE_FENCED);
-	look("fence");
+	lead();
+	look("unfence");
+	ha_hook_observe(&state, &status, log, true);
+	expect("fence");
+	status.role = HA_ROLE_RESIGNED;
+	look("demote");
+}
+
+static void
+test_failure_is_repeated_or_undone(void **unused)
+{
+	(void) unused;
+	lead();
+	attempt(HA_HOOK_PROMOTE, HA_HOOK_FAILED);
+	look("leader_change");
+	for (int i = 0; i < 100; i++)
+	{
+		now_us += 32000 * HA_US_PER_MS;
+		attempt(HA_HOOK_PROMOTE, HA_HOOK_FAILED);
+	}
+	assert_int_equal(ha_hook_failing(&state), HA_HOOK_BIT(HA_HOOK_PROMOTE));
+	status.role = HA_ROLE_RESIGNED;
+	attempt(HA_HOOK_DEMOTE, HA_HOOK_FAILED);
+	assert_true(ha_hook_needs_demote(&state));
+	lead();
+	look("promote");
+	assert_int_equal(ha_hook_failing(&state), 0);
+}
+
+static void
+test_interruptions(void **unused)
+{
+	(void) unused;
+	for (HaHook next = 0; next <= HA_HOOK_NONE; next++)
+	{
+		assert_false(ha_hook_interrupts(&state, next, HA_HOOK_DEMOTE));
+		assert_int_equal(ha_hook_interrupts(&state, next, HA_HOOK_PROMOTE), ha_hook_releases(next));
+	}
+	lead();
+	attempt(HA_HOOK_PROMOTE, HA_HOOK_INTERRUPTED);
+	status.lease_left_us = 0;
+	look("fence leader_change");
+	lead();
+	look("unfence promote");
 }
 
 /* Only what happened here, in this run. */
@@ -153,15 +209,11 @@ static void
 test_foreign_and_old_events(void **unused)
 {
 	(void) unused;
-	say(1, 5, HA_NOTE_FENCED);
-	say(2, 4, HA_NOTE_FENCED);
+	say(1, 4, HA_NOTE_OPENED);
+	say(1, 5, HA_NOTE_JOINED);
+	say(2, 3, HA_NOTE_OPENED);
+	say(2, 4, HA_NOTE_JOINED);
 	look("");
-	say(2, 5, HA_NOTE_FENCED);
-	look("fence");
-	status.run = 6;
-	look("");
-	say(2, 6, HA_NOTE_FENCED);
-	look("fence");
 }
 
 static void
@@ -180,10 +232,15 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup(test_follower, start),	cmocka_unit_test_setup(test_promote_and_demote, start),
-		cmocka_unit_test_setup(test_flap, start),		cmocka_unit_test_setup(test_stop_while_leading, start),
-		cmocka_unit_test_setup(test_fence_once, start), cmocka_unit_test_setup(test_foreign_and_old_events, start),
+		cmocka_unit_test_setup(test_follower, start),
+		cmocka_unit_test_setup(test_promote_and_demote, start),
+		cmocka_unit_test_setup(test_flap, start),
+		cmocka_unit_test_setup(test_stop_while_leading, start),
+		cmocka_unit_test_setup(test_fence_once, start),
+		cmocka_unit_test_setup(test_foreign_and_old_events, start),
 		cmocka_unit_test_setup(test_rejoin, start),
+		cmocka_unit_test_setup(test_failure_is_repeated_or_undone, start),
+		cmocka_unit_test_setup(test_interruptions, start),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
