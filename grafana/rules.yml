@@ -4,15 +4,18 @@ groups:
   - name: pg_haops
     rules:
       - alert: HaopsNoLeader
-        # Also when no node answers any more.
+        # Also when no node answers any more. The first two rules read ALERTS to outlast the last sample of haops_up.
         expr: >-
-          (sum by (job) (haops_leader) or 0 * count by (job) (max_over_time(haops_up[1h]))) == 0
+          (sum by (job) (haops_leader) or 0 * count by (job) (max_over_time(haops_up[1h]))
+          or 0 * count by (job) (up and on (job) max_over_time(ALERTS{alertname="HaopsNoLeader"}[1h]))) == 0
           unless min by (job) (last_over_time(haops_standalone[1h])) == 1
         for: 30s
         labels: {severity: critical}
         annotations: {summary: 'No node of {{ $labels.job }} that answers takes writes'}
       - alert: HaopsNodeDown
-        expr: (up == 0 and on (job, instance) max_over_time(haops_up[1d])) or haops_up == 0
+        expr: >-
+          (up == 0 and on (job, instance)
+          (max_over_time(haops_up[1d]) or max_over_time(ALERTS{alertname="HaopsNodeDown"}[1d]))) or haops_up == 0
         for: 1m
         labels: {severity: warning}
         annotations: {summary: '{{ $labels.instance }} does not answer, or its ha worker does not run'}

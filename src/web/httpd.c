@@ -140,6 +140,20 @@ ha_httpd_argument(const HaHttpRequest *request, const char *name)
 	return MHD_lookup_connection_value(request->connection, MHD_GET_ARGUMENT_KIND, name);
 }
 
+static Result
+on_argument(void *query, enum MHD_ValueKind kind, const char *name, const char *value)
+{
+	(void) kind;
+	ha_health_argument(query, name, value);
+	return MHD_YES;
+}
+
+void
+ha_httpd_health_query(const HaHttpRequest *request, HaHealthQuery *query)
+{
+	MHD_get_connection_values(request->connection, MHD_GET_ARGUMENT_KIND, on_argument, query);
+}
+
 static const char *
 header(struct MHD_Connection *connection, const char *name)
 {
@@ -206,13 +220,9 @@ ask_owner(HaHttpd *httpd, struct MHD_Connection *connection, const char *path)
 	char *password = NULL;
 	char *name = MHD_basic_auth_get_username_password(connection, &password);
 	char from[INET6_ADDRSTRLEN + IF_NAMESIZE];
-	const HaHttpRequest request = {from,
-								   path,
-								   MHD_lookup_connection_value(connection, MHD_GET_ARGUMENT_KIND, "lag"),
-								   name,
-								   password,
-								   strstr(header(connection, "Accept"), "text/html") != NULL,
-								   connection};
+	const HaHttpRequest request = {from, path,
+
+								   name, password, header(connection, "Accept"), connection};
 	const struct sockaddr *client =
 		MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS)->client_addr;
 

@@ -11,6 +11,7 @@
 #include <stddef.h>
 
 #include "common/fault.h"
+#include "web/pure/health.h"
 
 #define HA_HTTPD_BODY_SIZE (4 * 1024 * 1024)
 
@@ -21,10 +22,9 @@ typedef struct HaHttpRequest
 {
 	const char *from; /* the client's numeric address, or "?" */
 	const char *path;
-	const char *lag;	  /* the argument of that name; NULL = none */
 	const char *name;	  /* of basic authentication; NULL = none */
 	const char *password; /* likewise */
-	bool browser;		  /* it asks for HTML */
+	const char *accept;	  /* the header; empty = none */
 	struct MHD_Connection *connection;
 } HaHttpRequest;
 
@@ -48,6 +48,9 @@ typedef struct HaHttpd HaHttpd;
 
 /* An argument of the URL; NULL = none. */
 extern const char *ha_httpd_argument(const HaHttpRequest *request, const char *name);
+
+/* Adds all arguments of the URL to the query. */
+extern void ha_httpd_health_query(const HaHttpRequest *request, HaHealthQuery *query);
 
 /* Keeps no pointer to the certificate or the key. NULL with a fault. */
 extern HaHttpd *ha_httpd_start(const HaHttpdOptions *options, HaFault *fault);

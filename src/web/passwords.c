@@ -8,6 +8,7 @@
 #include <openssl/crypto.h>
 
 #include "common/clock.h"
+#include "common/pure/bom.h"
 #include "web/passwords.h"
 #include "common/secret.h"
 
@@ -37,7 +38,8 @@ static bool
 find_hash(const char *text, const char *name, char hash[CRYPT_OUTPUT_SIZE])
 {
 	hash[0] = '\0';
-	for (const char *line = text; *line != '\0'; line += strcspn(line, "\n"), line += *line == '\n')
+	for (const char *line = text + ha_bom_length(text, strlen(text)); *line != '\0';
+		 line += strcspn(line, "\n"), line += *line == '\n')
 	{
 		size_t length = strcspn(line, ":\n");
 		bool found = length == strlen(name) && strncmp(line, name, length) == 0;

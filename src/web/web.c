@@ -92,6 +92,18 @@ read_samples(Web *web)
 	ha_board_read(web->board, &web->page.snapshot); /* its clock is not older than they are */
 }
 
+/* A check needs no password, so it has details only where /cluster is open to all. */
+static void
+tell_health(const Web *web, HaHealth health, HaHttpAnswer *answer)
+{
+	const HaSnapshot *snapshot = &web->page.snapshot;
+	json_t *json = ha_web_json_health(snapshot);
+
+	if (web->settings->password_file[0] == '\0' && (web->settings->parts & HA_WEB_CLUSTER))
+		ha_web_json_add_details(json, snapshot, web->settings->cluster);
+	say_json(answer, health == HA_HEALTH_YES ? 200 : 503, json);
+}
+
 static void
 tell_metrics(Web *web, HaHttpAnswer *answer)
 {
@@ -184,11 +196,11 @@ static unsigned
 part_of(const Web *web, const HaHttpRequest *request, HaHealth health)
 {
 	const char *path = request->path;
+	bool html = strstr(request->accept, "text/html") != NULL;
 	const char *type;
 
 	if (health != HA_HEALTH_UNKNOWN_PATH)
-		return request->browser && strcmp(path, "/") == 0 && (web->settings->parts & HA_WEB_PAGE) ? HA_WEB_PAGE :
-																									HA_WEB_HEALTH;
+		return html && strcmp(path, "/") == 0 && (web->settings->parts & HA_WEB_PAGE) ? HA_WEB_PAGE : HA_WEB_HEALTH;
 	if (strcmp(path, "/metrics") == 0)
 		return HA_WEB_METRICS;
 	if (strcmp(path, "/cluster") == 0 || strcmp(path, "/history") == 0)
@@ -204,20 +216,29 @@ answer_request(void *self, const HaHttpRequest *request, HaHttpAnswer *answer)
 {
 	Web *web = self;
 	HaSnapshot *snapshot = &web->page.snapshot;
+	HaHealthQuery query = {.tags = web->settings->tags};
 	HaHealth health;
 	unsigned part;
 
 	ha_board_read(web->board, snapshot);
-	health = ha_health_check(snapshot, request->path, request->lag);
+	ha_httpd_health_query(request, &query);
+	health = ha_health_check(snapshot, request->path, &query);
 	part = part_of(web, request, health);
 	if ((web->settings->parts & part) == 0)
 		say(answer, 404, part != 0 ? "this is turned off by pg_haops.web_parts" : "there is no such path");
 	else if (health == HA_HEALTH_BAD_LAG)
 		say(answer, 400, "lag must be a number of bytes, or of kB, MB, GB or TB");
 	else if (part == HA_WEB_HEALTH)
-		say_json(answer, health == HA_HEALTH_YES ? 200 : 503, ha_web_json_health(snapshot));
+		tell_health(web, health, answer);
 	else if (lets_in(web, request, answer))
+	{
 		tell(web, request, part, answer);
+
+		/* Some checkers of "/" accept HTML, too. Only browsers also ask for XHTML. */
+		if (health == HA_HEALTH_NO && !snapshot->standalone && (web->settings->parts & HA_WEB_HEALTH) &&
+			strstr(request->accept, "application/xhtml+xml") == NULL)
+			answer->code = 503;
+	}
 }
 
 /* ---- Files ---- */

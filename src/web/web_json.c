@@ -5,6 +5,7 @@
 
 #include "web/web_json.h"
 #include "status/pure/members.h"
+#include "web/pure/health.h"
 
 json_t *
 ha_web_json_health(const HaSnapshot *snapshot)
@@ -18,6 +19,28 @@ ha_web_json_health(const HaSnapshot *snapshot)
 
 	return json_pack("{ss ss sI}", "state", state, "role", leads || pg->state == HA_PG_PRIMARY ? "primary" : "replica",
 					 "timeline", (json_int_t) pg->tli);
+}
+
+void
+ha_web_json_add_details(json_t *health, const HaSnapshot *snapshot, const char *cluster)
+{
+	const HaStatus *status = &snapshot->status;
+	const HaMember *self = status->has_config ? ha_config_member(&status->config, status->id) : NULL;
+	json_int_t flushed = (json_int_t) status->pg.flush_lsn;
+	json_int_t replayed = (json_int_t) status->pg.replay_lsn;
+
+	if (self == NULL || !ha_snapshot_is_fresh(snapshot))
+		return;
+	json_object_set_new(health, "patroni", json_pack("{ss ss}", "scope", cluster, "name", self->name));
+	json_object_set_new(health, "xlog",
+						status->pg.state == HA_PG_PRIMARY ?
+							json_pack("{sI}", "location", flushed) :
+							json_pack("{sI sI}", "received_location", flushed > replayed ? flushed : replayed,
+									  "replayed_location", replayed));
+	if (ha_health_streams(snapshot))
+		json_object_set_new(health, "replication_state", json_string("streaming"));
+	if (status->config.paused)
+		json_object_set_new(health, "pause", json_true());
 }
 
 static json_t *

@@ -10,6 +10,7 @@
 
 /* The body of a health check. It names nobody, as it needs no password. */
 extern json_t *ha_web_json_health(const HaSnapshot *snapshot);
+extern void ha_web_json_add_details(json_t *health, const HaSnapshot *snapshot, const char *cluster);
 
 extern json_t *ha_web_json_cluster(const HaSnapshot *snapshot, const char *cluster);
 

@@ -14,6 +14,7 @@
 #define HA_WEB_CLUSTER 0x4
 #define HA_WEB_PAGE 0x8
 
+#define HA_WEB_TAGS_SIZE 512
 #define HA_WEB_PARTS_DEFAULT "health, metrics, cluster, page"
 
 /* As they are written in postgresql.conf. */
@@ -38,6 +39,7 @@ typedef struct HaWebSettings
 	char cert_file[PATH_MAX]; /* empty = no TLS */
 	char key_file[PATH_MAX];
 	char password_file[PATH_MAX]; /* empty = nobody is asked for a password */
+	char tags[HA_WEB_TAGS_SIZE];  /* set by a server only: no check that takes tags passes during a rejoin */
 } HaWebSettings;
 
 /* All zero without an address. A relative path begins in the data directory, as that of ssl_cert_file does. */

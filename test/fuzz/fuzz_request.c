@@ -24,9 +24,12 @@ answer(void *self, const HaHttpRequest *request, HaHttpAnswer *out)
 	static HaPasswords passwords = {.text = "a:$none\n#b:$1$\nc\n"};
 	static const HaSnapshot snapshot;
 	HaText text = ha_text(out->body, sizeof(out->body));
+	HaHealthQuery query = {.tags = request->accept};
 
 	(void) self;
-	CHECK(ha_health_check(&snapshot, request->path, request->lag) != HA_HEALTH_YES);
+	(void) ha_health_tags_valid(query.tags);
+	ha_httpd_health_query(request, &query);
+	CHECK(ha_health_check(&snapshot, request->path, &query) != HA_HEALTH_YES);
 	if (request->name != NULL && request->password != NULL)
 		CHECK(ha_passwords_check(&passwords, request->from, request->name, request->password) != HA_PASSWORDS_RIGHT);
 	out->code = 200;

@@ -3,9 +3,11 @@
  */
 #include <string.h>
 
+#include "common/pure/quantity.h"
 #include "web/pure/health.h"
 
-#define LAG_DIGITS_MAX 18
+#define READINESS_LAG_BYTES (INT64_C(1024) * 1024) /* Patroni's default */
+#define TAG_PREFIX "tag_"
 
 /* What a server can be; several at once. */
 #define ALIVE 0x01	 /* its ha worker turns */
@@ -28,6 +30,7 @@ static const struct
 	{"/leader", LEADS},
 	{"/read-write", LEADS},
 	{"/standby-leader", 0},
+	{"/standby_leader", 0},
 	{"/replica", STANDBY},
 	{"/synchronous", QUORUM},
 	{"/sync", QUORUM},
@@ -36,33 +39,81 @@ static const struct
 	{"/async", ASYNC},
 	{"/read-only", LEADS | STANDBY},
 	{"/read-only-sync", LEADS | QUORUM},
+	{"/read-only-synchronous", LEADS | QUORUM},
 	{"/read-only-quorum", LEADS | QUORUM},
 	{"/health", LEADS | RUNS},
 	{"/liveness", ALIVE},
 	{"/readiness", LEADS | STREAMS},
 };
 
-/* A number, and a unit as in PostgreSQL's settings. */
-static bool
-read_size(const char *text, int64_t *bytes)
+typedef struct Word
 {
-	static const char *const units[] = {"B", "kB", "MB", "GB", "TB"};
-	size_t digits = strspn(text, "0123456789");
+	const char *text;
+	size_t length;
+} Word;
 
-	if (digits == 0 || digits > LAG_DIGITS_MAX)
-		return false;
-	for (*bytes = 0; digits-- > 0; text++)
-		*bytes = *bytes * 10 + (*text - '0');
-	text += text[0] == ' ' && text[1] != '\0';
-	for (size_t i = 0; *text != '\0' && i < sizeof(units) / sizeof(units[0]); i++)
+static bool
+word_is(Word word, const char *text)
+{
+	return strlen(text) == word.length && strncmp(word.text, text, word.length) == 0;
+}
+
+static const char *
+read_word(const char *text, Word *word)
+{
+	text += strspn(text, " \t");
+	*word = (Word){text, strcspn(text, " \t=,")};
+	return text + word->length + strspn(text + word->length, " \t");
+}
+
+/* Returns the rest of the list; NULL unless it begins with NAME=VALUE. */
+static const char *
+read_tag(const char *text, Word *name, Word *value)
+{
+	text = read_word(text, name);
+	if (name->length == 0 || *text != '=')
+		return NULL;
+	text = read_word(text + 1, value);
+	return value->length > 0 ? text + strspn(text, ", \t") : NULL;
+}
+
+bool
+ha_health_tags_valid(const char *tags)
+{
+	Word name, value;
+
+	while (tags != NULL && *tags != '\0')
+		tags = read_tag(tags, &name, &value);
+	return tags != NULL;
+}
+
+static bool
+has_tag(const char *tags, const char *wanted_name, const char *wanted_value)
+{
+	Word name, value;
+
+	while (tags != NULL && (tags = read_tag(tags, &name, &value)) != NULL)
 	{
-		if (strcmp(text, units[i]) == 0)
-		{
-			*bytes = *bytes > INT64_MAX >> 10 * i ? INT64_MAX : *bytes << 10 * i;
+		if (word_is(name, wanted_name) && word_is(value, wanted_value))
 			return true;
-		}
 	}
-	return *text == '\0';
+	return false;
+}
+
+void
+ha_health_argument(HaHealthQuery *query, const char *name, const char *value)
+{
+	if (value == NULL || value[0] == '\0')
+		return;
+	if (strcmp(name, "lag") == 0)
+		query->lag = value;
+	else if (strcmp(name, "replication_state") == 0)
+		query->replication_state = value;
+	else if (strcmp(name, "mode") == 0)
+		query->received = strcmp(value, "write") == 0;
+	else if (strncmp(name, TAG_PREFIX, strlen(TAG_PREFIX)) == 0 &&
+			 !has_tag(query->tags, name + strlen(TAG_PREFIX), value))
+		query->lacks_tag = true;
 }
 
 int64_t
@@ -77,14 +128,51 @@ ha_health_lag_bytes(const HaSnapshot *snapshot)
 	return leader->position.lsn > status->pg.replay_lsn ? (int64_t) (leader->position.lsn - status->pg.replay_lsn) : 0;
 }
 
+bool
+ha_health_streams(const HaSnapshot *snapshot)
+{
+	return ha_health_lag_bytes(snapshot) >= 0 && !snapshot->status.pg.no_wal;
+}
+
+/* The leader's position, or else the last known one. 0 for an isolated standby: the others may well be writing. */
+static HaLsn
+newest_lsn(const HaSnapshot *snapshot)
+{
+	const HaStatus *status = &snapshot->status;
+	HaLsn newest = 0;
+	bool isolated = true;
+
+	if (ha_health_lag_bytes(snapshot) >= 0)
+		return ha_status_summary(status, status->leader)->position.lsn;
+	for (uint32_t i = 0; i < status->summary_count; i++)
+	{
+		const HaSummary *other = &status->summary[i];
+
+		if (other->id == status->id)
+			continue;
+		isolated = isolated && !ha_set_has(status->reaches, other->id);
+		newest = other->position.lsn > newest ? other->position.lsn : newest;
+	}
+	return isolated ? 0 : newest;
+}
+
+static bool
+is_within(const HaSnapshot *snapshot, bool received, int64_t limit_bytes)
+{
+	const HaPg *pg = &snapshot->status.pg;
+	HaLsn own = received && pg->flush_lsn > pg->replay_lsn ? pg->flush_lsn : pg->replay_lsn;
+	HaLsn newest = newest_lsn(snapshot);
+
+	return newest != 0 && (newest <= own || newest - own <= (uint64_t) limit_bytes);
+}
+
 /* `limit_bytes` < 0: a standby is one however far it is behind. */
 static unsigned
-what_it_is(const HaSnapshot *snapshot, int64_t limit_bytes)
+what_it_is(const HaSnapshot *snapshot, const HaHealthQuery *query, int64_t limit_bytes)
 {
 	const HaStatus *status = &snapshot->status;
 	const HaSyncRule *rule = &status->config.rule;
-	int64_t lag_bytes = ha_health_lag_bytes(snapshot);
-	bool streams = lag_bytes >= 0 && !status->pg.no_wal;
+	bool streams = ha_health_streams(snapshot);
 	unsigned is = ha_snapshot_leads(snapshot) ? LEADS : 0;
 
 	if (!ha_snapshot_is_fresh(snapshot))
@@ -97,24 +185,33 @@ what_it_is(const HaSnapshot *snapshot, int64_t limit_bytes)
 
 	/* One that must be rewound shows rows that are lost. */
 	if (status->pg.state != HA_PG_STANDBY || status->role == HA_ROLE_REJOINING || status->role == HA_ROLE_HELD ||
-		snapshot->no_readers || (limit_bytes >= 0 && (lag_bytes < 0 || lag_bytes > limit_bytes)))
+		snapshot->no_readers || (limit_bytes >= 0 && !is_within(snapshot, query->received, limit_bytes)))
+		return is;
+	if (query->replication_state != NULL && !(streams && strcmp(query->replication_state, "streaming") == 0))
 		return is;
 	return is | (streams ? STREAMS : 0) |
 		(streams && rule->sync && rule->k > 0 && ha_set_has(rule->sync_set, status->id) ? QUORUM : ASYNC);
 }
 
 HaHealth
-ha_health_check(const HaSnapshot *snapshot, const char *path, const char *lag)
+ha_health_check(const HaSnapshot *snapshot, const char *path, const HaHealthQuery *query)
 {
+	Word name = {path, strlen(path)};
+
+	if (name.length > 1 && path[name.length - 1] == '/')
+		name.length--;
 	for (size_t i = 0; i < sizeof(checks) / sizeof(checks[0]); i++)
 	{
-		int64_t limit_bytes = -1;
+		unsigned any = checks[i].any;
+		int64_t limit_bytes = any & STREAMS ? READINESS_LAG_BYTES : -1;
 
-		if (strcmp(path, checks[i].path) != 0)
+		if (!word_is(name, checks[i].path))
 			continue;
-		if (lag != NULL && !read_size(lag, &limit_bytes))
+		if (query->lag != NULL && ha_quantity_bytes(query->lag, 1, &limit_bytes) != NULL)
 			return HA_HEALTH_BAD_LAG;
-		return what_it_is(snapshot, limit_bytes) & checks[i].any ? HA_HEALTH_YES : HA_HEALTH_NO;
+		if (query->lacks_tag && (any & (STANDBY | RUNS)))
+			return HA_HEALTH_NO;
+		return what_it_is(snapshot, query, limit_bytes) & any ? HA_HEALTH_YES : HA_HEALTH_NO;
 	}
 	return HA_HEALTH_UNKNOWN_PATH;
 }

@@ -156,7 +156,10 @@ const HaSampling ha_sampling[HA_SAMPLE_COUNT] = {
 
 [HA_SAMPLE_SLOTS] = {"slots", 10, COLUMNS(
 	LABEL("slot_name", "slot"),
-	GAUGE("pg_replication_slots_active", "active::int", "1 while the slot is used."),
+	GAUGE("pg_replication_slots_active",
+		  "CASE WHEN active OR NOT pg_is_in_recovery() OR starts_with(slot, 'local_') "
+		  "OR NOT EXISTS (SELECT FROM haops.cluster) THEN active::int END",
+		  "1 while the slot is used. None for the idle slots that a standby keeps for a failover."),
 	UNTYPED("pg_replication_slots_pg_wal_lsn_diff", "retained_bytes", "Bytes of WAL that it keeps."),
 	GAUGE("haops_slot_time_to_loss_seconds", "extract(epoch FROM time_to_loss)",
 		  "Time until it loses WAL that it needs. None while it keeps up."),

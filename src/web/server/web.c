@@ -9,6 +9,7 @@
 #include "peer/address.h"
 #include "common/helper.h"
 #include "web/passwords.h"
+#include "web/pure/health.h"
 #include "common/secret.h"
 #include "status/pure/members.h"
 #include "runtime/server/guc.h"
@@ -28,13 +29,23 @@ static char *parts;
 static char *cert_file;
 static char *key_file;
 static char *password_file;
+static char *tags;
 
 static HaWebSettings in_force;
 static HaHelper helper;
 
 /* ---- Settings ---- */
 
-/* Only the address is checked here. A value that is refused leaves the default, and these defaults protect nothing. */
+static bool
+check_tags(char **value, void **extra, GucSource source)
+{
+	if (strlen(*value) < HA_WEB_TAGS_SIZE && ha_health_tags_valid(*value))
+		return true;
+	GUC_check_errdetail("Expected a list such as \"dc=east, rack=4\", shorter than %d bytes.", HA_WEB_TAGS_SIZE);
+	return false;
+}
+
+/* Parts and files are not checked. A value that is refused leaves the default, and these defaults protect nothing. */
 void
 ha_web_define(void)
 {
@@ -46,6 +57,8 @@ ha_web_define(void)
 							   NULL);
 	DefineCustomStringVariable("pg_haops.web_parts", "What is served at pg_haops.web_address.", NULL, &parts,
 							   HA_WEB_PARTS_DEFAULT, PGC_SIGHUP, flags, NULL, NULL, NULL);
+	DefineCustomStringVariable("pg_haops.web_tags", "Tags by which health checks can select this server.",
+							   "A list of NAME=VALUE.", &tags, "", PGC_SIGHUP, flags, check_tags, NULL, NULL);
 	DefineCustomStringVariable("pg_haops.web_cert_file", "Certificate for TLS at pg_haops.web_address.",
 							   "Empty: no TLS.", &cert_file, "", PGC_SIGHUP, flags, NULL, NULL, NULL);
 	DefineCustomStringVariable("pg_haops.web_key_file", "Private key for pg_haops.web_cert_file.",
@@ -65,6 +78,7 @@ read_settings(HaWebSettings *settings)
 		{ha_preflight_member || ha_guc_monitor ? address : "", parts, cert_file, key_file, password_file, cluster_name};
 
 	ha_web_settings_read(&texts, DataDir, settings);
+	strlcpy(settings->tags, tags, sizeof(settings->tags));
 }
 
 bool

@@ -7,7 +7,7 @@ use JSON::PP;
 use Test::More;
 
 my $cluster = HaWeb->new(nodes => 3, sync => 1, options => "pg_haops.election_timeout = 1s\n"
-	  . "pg_haops.heartbeat_interval = 100ms\nmax_connections = 10");
+	  . "pg_haops.heartbeat_interval = 100ms\nmax_connections = 10\npg_haops.web_tags = 'dc=east'");
 my $leader = $cluster->until_writable;
 my ($standby, $third) = $cluster->others($leader);
 my @paths = qw(/ /primary /leader /read-write /replica /replica?lag=1MB /synchronous /asynchronous /read-only /health
@@ -26,6 +26,13 @@ for my $method (qw(GET HEAD OPTIONS))
 }
 is($cluster->code($standby, '/primary'), 503, 'no is 503');
 is($cluster->code($standby, '/replica?lag=soon'), 400, 'a lag that is no size');
+is(join(' ', map { $cluster->code($standby, "/replica?lag=&tag_dc=$_") } qw(east west)), '200 503', 'tags select');
+is($cluster->code($leader, '/primary/?tag_dc=west'), 200, 'but not the leader');
+is(join(' ', map { $cluster->ask($standby, '/', 'GET', Accept => "text/html,$_")->{status} } '*/*',
+	'application/xhtml+xml'), '503 200', 'a checker that accepts HTML does not take a standby for the leader');
+my $body = decode_json($cluster->ask($standby, '/replica')->{content});
+like("$body->{patroni}{name} $body->{replication_state} $body->{xlog}{replayed_location}",
+	qr/^$standby streaming [1-9]/, "the body has Patroni's keys");
 is($cluster->code($leader, '/switchover', 'POST'), 405, 'nothing is changed by HTTP');
 is(join(' ', sort map { "$_->{role}:$_->{state}" } @{ decode_json($cluster->ask($leader,
 	'/cluster')->{content})->{members} }),

@@ -78,7 +78,7 @@ ok($cluster->until_true(sub { as('anna:guess'); as('anna:guess') == 429 }, 'it i
 $cluster->until_true(sub { as('anna:secret') == 200 }, 'the pause is over');
 is($cluster->until_true(sub { as('anna:secret') == 200 && as('anna:guess') == 401 && as('anna:secret') }, 'a guess'),
 	429, 'a password that is remembered does not help with that');
-put("$dir/passwords", 'anna:' . crypt('new', '$6$salt$') . "\n");
+put("$dir/passwords", "\xEF\xBB\xBFanna:" . crypt('new', '$6$salt$') . "\n");
 ok($cluster->until_true(sub { as('anna:secret') == 401 }, 'it is read'), 'a changed password counts without a reload');
 $cluster->until_true(sub { as('anna:new') == 200 }, 'and the new one');
 chmod 0644, "$dir/passwords";

@@ -28,6 +28,7 @@ sub all_have_data
 $cluster->sql('n1', 'CREATE EXTENSION pg_haops; CREATE TABLE t (i int)');
 $cluster->sql('n1', "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE backend_type = 'pg_haops sampler'");
 $cluster->run_ok(qw(promtool check rules grafana/rules.yml));
+is(($cluster->run(qw(promtool test rules test/t/web/rules_test.yml)))[0], 0, 'alerts last through a long outage');
 my ($job) = text_of('docs/monitoring.md') =~ /```yaml\n(.*?)```/s;
 $job =~ s/10\.0\.0\.(\d):8008/$cluster->web("n$1")/ge;
 $job =~ s{- rules.yml}{- $ENV{PWD}/grafana/rules.yml};
@@ -37,6 +38,9 @@ close $conf;
 $cluster->spawn('prometheus', 'prometheus', "--config.file=$dir/prometheus.yml", "--storage.tsdb.path=$dir/tsdb",
 	"--web.listen-address=127.0.0.1:$port");
 all_have_data('three nodes are scraped', 'sum(up) == 3', 'sum(pg_up) == 3', 'sum(haops_leader) == 1');
+
+all_have_data('no slot of a healthy cluster counts as inactive',
+	'count(count by (instance) (pg_replication_slots_pg_wal_lsn_diff)) == 3 and min(pg_replication_slots_active) == 1');
 
 my %variable = (job => 'shop', instance => '.+', __rate_interval => '1m');
 my @ours = map { $_->{expr} =~ s/\$(\w+)/$variable{$1}/gr }

@@ -31,7 +31,43 @@ start(void **state)
 	return 0;
 }
 
-#define EXPECT(path, lag, answer) assert_int_equal(ha_health_check(&snapshot, path, lag), HA_HEALTH_##answer)
+static HaHealth
+check(const char *path, const char *name, const char *value)
+{
+	HaHealthQuery query = {.tags = "dc=east, rack = 4"};
+
+	ha_health_argument(&query, name, value);
+	return ha_health_check(&snapshot, path, &query);
+}
+
+#define EXPECT_WITH(path, name, value, answer) assert_int_equal(check(path, name, value), HA_HEALTH_##answer)
+#define EXPECT(path, lag, answer) EXPECT_WITH(path, "lag", lag, answer)
+
+static void
+patronis_arguments(void **state)
+{
+	(void) state;
+	EXPECT("/replica/", "", YES);
+	EXPECT("/replica", "1.5GB", YES);
+	EXPECT("/replica", "1kb", NO);
+	EXPECT("/standby_leader", NULL, NO);
+	EXPECT("/read-only-synchronous", NULL, NO);
+	EXPECT_WITH("/replica", "tag_rack", "4", YES);
+	EXPECT_WITH("/replica", "tag_dc", "eas", NO);
+	EXPECT_WITH("/replica", "tag_zone", "east", NO);
+	assert_true(ha_health_tags_valid("") && ha_health_tags_valid("a=b, c = d,"));
+	assert_false(ha_health_tags_valid("a") || ha_health_tags_valid("a=") || ha_health_tags_valid("a=b=c"));
+
+	EXPECT("/readiness", NULL, YES);
+	status->pg.flush_lsn = status->summary[0].position.lsn += 25 << 20;
+	EXPECT("/readiness", NULL, NO);
+	EXPECT("/readiness", "26MB", YES);
+	EXPECT_WITH("/readiness", "mode", "write", YES);
+
+	EXPECT_WITH("/replica", "replication_state", "streaming", YES);
+	status->pg.no_wal = true;
+	EXPECT_WITH("/replica", "replication_state", "streaming", NO);
+}
 
 static void
 the_lease_alone_makes_a_primary(void **state)
@@ -53,24 +89,28 @@ the_lease_alone_makes_a_primary(void **state)
 static void
 lags(void **state)
 {
-	static const char *const bad[] = {"", "-1", "1 ", "1kb", "1.5MB", "MB", "9999999999999999999"};
+	static const char *const bad[] = {"-1", "MB", "9999999999999999999"};
 
 	(void) state;
 	EXPECT("/replica", "2047", NO);
 	EXPECT("/replica", "2kB", YES);
 	EXPECT("/async", "1 kB", NO);
-	EXPECT("/async", "999999999999999999TB", YES);
+	EXPECT("/async", "999TB", YES);
 	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++)
 		EXPECT("/replica", bad[i], BAD_LAG);
 }
 
 static void
-without_a_leader_the_lag_is_unknown(void **state)
+without_a_leader_the_last_position_counts(void **state)
 {
 	(void) state;
 	status->timeout_left_us = 0;
 	EXPECT("/replica", NULL, YES);
 	EXPECT("/replica", "1TB", NO);
+	status->summary[status->summary_count++] = (HaSummary){.id = 3};
+	status->reaches = ha_set_of(3);
+	EXPECT("/replica", "2kB", YES);
+	EXPECT("/replica", "1kB", NO);
 	EXPECT("/readiness", NULL, NO);
 }
 
@@ -111,7 +151,8 @@ main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(the_lease_alone_makes_a_primary, start),
 		cmocka_unit_test_setup(lags, start),
-		cmocka_unit_test_setup(without_a_leader_the_lag_is_unknown, start),
+		cmocka_unit_test_setup(patronis_arguments, start),
+		cmocka_unit_test_setup(without_a_leader_the_last_position_counts, start),
 		cmocka_unit_test_setup(no_readers_for_a_standby_that_has_diverged_or_is_unknown, start),
 		cmocka_unit_test_setup(the_largest_cluster_fits, start),
 	};
