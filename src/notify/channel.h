@@ -3,17 +3,13 @@
  *
  * A channel is a file `<name>.conf` with lines `key = value`. It contains secrets, so it must satisfy secret.h (mode
  * 0600, our own, no link). It is neither a table nor a setting: it works before there is a database, during recovery
- * and on a fenced member, and SQL can't change where messages are sent.
+ * and on a fenced member, and only members and superusers can change where messages are sent.
  *
  *     type = feishu                    feishu dingtalk wecom slack webhook mail
  *     url = https://...                mail: smtps://host:465, or smtp://host:587 (STARTTLS is required)
  *     secret = ...                     feishu, dingtalk: the key of the signature
  *
- * Optional keys: severity (lowest that is sent: info warning critical; none: only heartbeats and tests), events (on,
- * off), keyword, fallback (another channel's name), fallback_after (seconds), local (on: http and private addresses are
- * allowed), ca_file, at (feishu: open ids or all; dingtalk: mobile numbers or all; wecom: user ids or @all; for
- * critical alerts only), resolved (off: no notification of ends), language (en zh), heartbeat (seconds), from, to,
- * user, password, auth (mail).
+ * docs/reference/channels.md has the syntax and the other keys.
  */
 #ifndef HA_NOTIFY_CHANNEL_H
 #define HA_NOTIFY_CHANNEL_H
@@ -59,6 +55,9 @@ typedef struct HaChannel
 	char url[HA_WEBHOOK_URL_MAX + 1];
 	char secret[HA_CHANNEL_SECRET_SIZE];
 	char password[HA_CHANNEL_SECRET_SIZE];
+	char literal_password[HA_CHANNEL_SECRET_SIZE]; /* with quotes and comment, as 1.0 read it; empty = the same */
+	char token[4096];
+	char proxy[512];
 } HaChannel;
 
 /*
@@ -88,6 +87,10 @@ extern uint32_t ha_channel_send(HaWebhook *hook, const HaChannel *channel, const
 /* The meaning of a receiver's answer; `reason` is a sentence for people, without secrets. */
 extern HaVerdict
 ha_channel_judge(HaChannelType type, const HaWebhookAnswer *answer, int64_t wall_s, char *reason, size_t size);
+
+/* The same for a message of this channel: hides its secrets where the receiver repeats them. */
+extern HaVerdict
+ha_channel_conclude(const HaChannel *channel, const HaWebhookAnswer *answer, char *reason, size_t size);
 
 /* ---- For the layouts (feishu.h, dingtalk.h, ...) ---- */
 
@@ -138,6 +141,8 @@ typedef struct HaCode
 	const char *reason;
 } HaCode;
 
-extern HaVerdict ha_channel_verdict(const HaCode *codes, size_t count, int64_t code, char *reason, size_t size);
+/* The robot's `message` is quoted for a code that is not in the table. */
+extern HaVerdict
+ha_channel_verdict(const HaCode *codes, size_t count, int64_t code, const char *message, char *reason, size_t size);
 
 #endif

@@ -7,9 +7,11 @@
 
 #include "notify/alertmanager.h"
 #include "notify/channel.h"
+#include "common/clock.h"
 #include "common/secret.h"
 
 #define BODY_MAX (256 * 1024)
+#define SECRET_BYTES_MIN 4
 #define JSON_TYPE "application/json; charset=utf-8"
 
 static const struct
@@ -52,8 +54,7 @@ begin(HaWebhook *hook, const HaLayout *layout, size_t length, HaNow now, char *r
 		.from = channel->from,
 		.to = to,
 		.to_count = channel->to_count,
-		.user = channel->user,
-		.password = channel->password,
+		.second_password = channel->literal_password,
 		.auth = channel->auth,
 	};
 	HaWebhookRequest request = {
@@ -63,6 +64,10 @@ begin(HaWebhook *hook, const HaLayout *layout, size_t length, HaNow now, char *r
 		.body_bytes = length,
 		.local = channel->local,
 		.ca_file = channel->ca_file,
+		.proxy = channel->proxy,
+		.user = channel->type == HA_CHANNEL_MAIL || channel->type == HA_CHANNEL_WEBHOOK ? channel->user : NULL,
+		.password = channel->password,
+		.token = channel->token,
 		.mail = channel->type == HA_CHANNEL_MAIL ? &mail : NULL,
 	};
 	bool begun = false;
@@ -116,4 +121,31 @@ ha_channel_judge(HaChannelType type, const HaWebhookAnswer *answer, int64_t wall
 		return types[type].judge(answer, wall_s, reason, size);
 	snprintf(reason, size, "the channel has an unknown type");
 	return HA_VERDICT_BROKEN;
+}
+
+/* Overwrites in the text each word of the secret. */
+static void
+hide(char *text, const char *secret)
+{
+	for (size_t length; *secret != '\0'; secret += length + (secret[length] != '\0'))
+	{
+		length = strcspn(secret, "/?&=:@");
+		for (char *at = text; length >= SECRET_BYTES_MIN && (at = memmem(at, strlen(at), secret, length)) != NULL;
+			 at += length)
+			memset(at, '.', length);
+	}
+}
+
+HaVerdict
+ha_channel_conclude(const HaChannel *channel, const HaWebhookAnswer *answer, char *reason, size_t size)
+{
+	HaVerdict verdict = ha_channel_judge(channel->type, answer, ha_clock_wall_us() / HA_SECOND_US, reason, size);
+	const char *host = strstr(channel->url, "//") + 2;
+	const char *const secrets[] = {host + strcspn(host, "/?"), channel->secret, channel->password, channel->token,
+								   channel->proxy};
+	char *quoted = strstr(reason, "): ");
+
+	for (size_t i = 0; quoted != NULL && i < sizeof(secrets) / sizeof(secrets[0]); i++)
+		hide(quoted, secrets[i]);
+	return verdict;
 }

@@ -201,7 +201,7 @@ ha_dingtalk_judge(const HaWebhookAnswer *answer, int64_t wall_s, char *reason, s
 	{
 		/* The gateway before the robot, which punishes, has an answer of its own. */
 		if (ha_channel_code(answer, "status", NULL, "punish", &code, message, sizeof(message)) && code == 1111)
-			return ha_channel_verdict(codes, sizeof(codes) / sizeof(codes[0]), 130101, reason, size);
+			return ha_channel_verdict(codes, sizeof(codes) / sizeof(codes[0]), 130101, message, reason, size);
 		snprintf(reason, size, "the answer is not that of a robot (HTTP %d)", answer->status);
 		return HA_VERDICT_RETRY;
 	}
@@ -209,5 +209,5 @@ ha_dingtalk_judge(const HaWebhookAnswer *answer, int64_t wall_s, char *reason, s
 		return refused_by_rule(message, answer, wall_s, reason, size);
 	if (code != 0 && ha_foreign_says(message, HA_FOREIGN_ROBOT_TOO_FAST))
 		code = 130101;
-	return ha_channel_verdict(codes, sizeof(codes) / sizeof(codes[0]), code, reason, size);
+	return ha_channel_verdict(codes, sizeof(codes) / sizeof(codes[0]), code, message, reason, size);
 }

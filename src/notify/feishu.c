@@ -55,14 +55,13 @@ fields_of(const HaCard *card)
 
 /* Who is called by name when it is critical: what the channel's file says, and nobody else. */
 static void
-calls_of(const HaChannel *channel, const HaCard *card, bool plain, char *text, size_t size)
+calls_of(const HaChannel *channel, const HaCard *card, char *text, size_t size)
 {
 	size_t length = 0;
 
 	text[0] = '\0';
 	for (uint32_t i = 0; card->calls && i < channel->at_count && length < size; i++)
-		length += (size_t) snprintf(text + length, size - length,
-									plain ? "<at user_id=\"%s\"></at>" : "<at id=%s></at>", channel->at[i]);
+		length += (size_t) snprintf(text + length, size - length, "<at id=%s></at>", channel->at[i]);
 }
 
 /* A card of version 1.0: every client shows it, and what a client does not know it leaves out. */
@@ -87,7 +86,7 @@ card_of(const HaChannel *channel, const HaCard *card, uint32_t lines)
 	ha_card_more(card, card->more + (card->line_count > lines ? card->line_count - lines : 0), text, sizeof(text));
 	if (text[0] != '\0')
 		json_array_append_new(elements, block(text));
-	calls_of(channel, card, false, text, sizeof(text));
+	calls_of(channel, card, text, sizeof(text));
 	if (text[0] != '\0')
 		json_array_append_new(elements,
 							  json_pack("{s:s, s:{s:s, s:o}}", "tag", "div", "text", "tag", "lark_md", "content",
@@ -108,6 +107,7 @@ card_of(const HaChannel *channel, const HaCard *card, uint32_t lines)
 					 template[card->colour], "title", plain_text(card->title), "elements", elements);
 }
 
+/* Without mentions: they may be why the card was refused. */
 static json_t *
 text_of(const HaChannel *channel, const HaCard *card, uint32_t lines)
 {
@@ -117,8 +117,7 @@ text_of(const HaChannel *channel, const HaCard *card, uint32_t lines)
 	ha_card_text(card, lines, text, sizeof(text) - 2048);
 	length = strlen(text);
 	if (channel->keyword[0] != '\0')
-		length += (size_t) snprintf(text + length, sizeof(text) - length, "\n%s", channel->keyword);
-	calls_of(channel, card, true, text + length, sizeof(text) - length);
+		snprintf(text + length, sizeof(text) - length, "\n%s", channel->keyword);
 	return json_pack("{s:s, s:{s:o}}", "msg_type", "text", "content", "text", json_string(text));
 }
 
@@ -172,11 +171,14 @@ ha_feishu_judge(const HaWebhookAnswer *answer, int64_t wall_s, char *reason, siz
 {
 	HaVerdict verdict;
 	char message[256];
-	int64_t code;
+	int64_t code = 0;
+	bool coded = answer->arrived &&
+		ha_channel_code(answer, "code", "StatusCode", "msg", &code, message, sizeof(message));
 
-	if (ha_channel_judge_status(answer, &verdict, reason, size))
+	/* Some refusals come with HTTP 400. */
+	if (!(coded && code != 0 && answer->status == 400) && ha_channel_judge_status(answer, &verdict, reason, size))
 		return verdict;
-	if (!ha_channel_code(answer, "code", "StatusCode", "msg", &code, message, sizeof(message)))
+	if (!coded)
 	{
 		snprintf(reason, size, "the answer is not that of a robot (HTTP %d)", answer->status);
 		return HA_VERDICT_RETRY;
@@ -186,5 +188,19 @@ ha_feishu_judge(const HaWebhookAnswer *answer, int64_t wall_s, char *reason, siz
 		code = 11232;
 	if (code == 19021 && ha_channel_clocks_differ(answer, wall_s, reason, size))
 		return HA_VERDICT_BROKEN;
-	return ha_channel_verdict(codes, sizeof(codes) / sizeof(codes[0]), code, reason, size);
+	return ha_channel_verdict(codes, sizeof(codes) / sizeof(codes[0]), code, message, reason, size);
+}
+
+bool
+ha_feishu_may_refuse_mentions(const HaWebhookAnswer *answer)
+{
+	char message[1];
+	int64_t code;
+
+	if (!answer->arrived || !ha_channel_code(answer, "code", "StatusCode", "msg", &code, message, sizeof(message)))
+		return false;
+	for (size_t i = 0; i < sizeof(codes) / sizeof(codes[0]); i++)
+		if (codes[i].code == code)
+			return codes[i].verdict == HA_VERDICT_PLAIN;
+	return true;
 }

@@ -17,4 +17,7 @@
  */
 extern bool ha_feishu_sign(const char *secret, int64_t timestamp_s, char sign[HA_CHANNEL_SIGN_SIZE]);
 
+/* Can mentions be the cause of this refusal? A group may forbid them, and the code for that is not documented. */
+extern bool ha_feishu_may_refuse_mentions(const HaWebhookAnswer *answer);
+
 #endif

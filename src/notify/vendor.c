@@ -85,14 +85,17 @@ ha_channel_clocks_differ(const HaWebhookAnswer *answer, int64_t wall_s, char *re
 }
 
 HaVerdict
-ha_channel_verdict(const HaCode *codes, size_t count, int64_t code, char *reason, size_t size)
+ha_channel_verdict(const HaCode *codes, size_t count, int64_t code, const char *message, char *reason, size_t size)
 {
+	HaText text = ha_text(reason, size);
+
 	for (size_t i = 0; i < count; i++)
 		if (codes[i].code == code)
 		{
 			snprintf(reason, size, "%s (code %" PRId64 ")", codes[i].reason, code);
 			return codes[i].verdict;
 		}
-	snprintf(reason, size, "the robot refuses the message (code %" PRId64 ")", code);
+	ha_text_format(&text, "the robot refuses the message (code %" PRId64 ")%s", code, message[0] != '\0' ? ": " : "");
+	ha_text_add_foreign(&text, message, strlen(message));
 	return HA_VERDICT_BROKEN;
 }

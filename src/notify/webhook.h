@@ -1,17 +1,15 @@
 /*
  * webhook.h: sends one request at a time with libcurl, without blocking: a POST by HTTPS, or a mail by SMTP with TLS.
  *
- * One descriptor stands for all sockets of libcurl; it is readable when there is something to do. Times are arguments.
- *
- * Limits: https only (mail: smtps, or smtp with STARTTLS), no redirection, verified certificates, TLS 1.2 or newer, 2 s
- * to connect, 5 s in all (mail: 15 s), 64 KiB of answer, no proxy, no cookie, no netrc. A connection to an address that
- * is not public (loopback, link-local, private, ...) is refused, whatever the name resolved to before. `local` allows
- * http and any address, for a receiver in one's own network.
+ * Limits: https only (mail: smtps, or smtp with STARTTLS), no redirection, verified certificates, TLS 1.2 or newer, 64
+ * KiB of answer, no proxy from the environment, no cookie, no netrc. A connection to an address that is not public
+ * (loopback, link-local, private, ...) is refused, whatever the name resolved to before, unless it is the proxy's.
+ * `local` allows http and any address, for a receiver in one's own network.
  *
  * The URL is a secret: it is kept only during the request, and no text contains it.
  *
- * The caller ignores SIGPIPE and uses the webhook in one thread only. libcurl may resolve names in a thread of its own,
- * and a mail is sent in one; all signals are blocked there.
+ * The caller ignores SIGPIPE and uses the webhook in one thread only. Each request runs in a thread of its own,
+ * because even libcurl's multi interface blocks: in SMTP, and before 7.87 for a name server that does not answer.
  */
 #ifndef HA_NOTIFY_WEBHOOK_H
 #define HA_NOTIFY_WEBHOOK_H
@@ -20,9 +18,10 @@
 
 #define HA_WEBHOOK_URL_MAX 1024
 #define HA_WEBHOOK_ANSWER_MAX 65536
-#define HA_WEBHOOK_TIMEOUT_MS 5000
-#define HA_WEBHOOK_MAIL_TIMEOUT_MS 15000
-#define HA_WEBHOOK_CONNECT_MS 2000
+#define HA_WEBHOOK_CONNECT_MS 12000 /* with TLS and name resolution, where each dead name server costs 5 s */
+#define HA_WEBHOOK_ANSWER_MS 5000	/* from then on */
+#define HA_WEBHOOK_TIMEOUT_MS (HA_WEBHOOK_CONNECT_MS + HA_WEBHOOK_ANSWER_MS)
+#define HA_WEBHOOK_MAIL_TIMEOUT_MS 30000 /* for all of it */
 
 typedef struct HaWebhook HaWebhook;
 
@@ -43,17 +42,11 @@ typedef struct HaWebhookAnswer
 /* NULL when there is no memory or no descriptor. */
 extern HaWebhook *ha_webhook_new(void);
 
-/* Cancels the request without waiting, before ha_webhook_free(): several are then ended at the same time. */
-extern void ha_webhook_cancel(HaWebhook *hook);
-
-/* Cancels the request. Does not wait for a name server; for a mail up to a second. */
+/* Cancels the request, which takes up to a second; before libcurl 7.87 it also waits for the name server. */
 extern void ha_webhook_free(HaWebhook *hook);
 
 /* Readable when ha_webhook_serve() should be called. */
 extern int ha_webhook_fd(const HaWebhook *hook);
-
-/* Milliseconds from `now` until ha_webhook_serve() should be called at the latest; -1 = no need. */
-extern int ha_webhook_wait_ms(const HaWebhook *hook, HaNow now);
 
 /* For a mail: addresses without brackets. */
 typedef struct HaWebhookMail
@@ -61,8 +54,7 @@ typedef struct HaWebhookMail
 	const char *from;
 	const char *const *to;
 	uint32_t to_count;
-	const char *user; /* empty = no login */
-	const char *password;
+	const char *second_password; /* tried when the login is refused; empty = none */
 	const char *auth; /* LOGIN, PLAIN, ...; empty = the best that both know */
 } HaWebhookMail;
 
@@ -74,6 +66,10 @@ typedef struct HaWebhookRequest
 	size_t body_bytes;
 	bool local;
 	const char *ca_file;	   /* empty or NULL = the system's */
+	const char *proxy;		   /* empty or NULL = none, as for the next three */
+	const char *user;		   /* of a mail server, or for HTTP Basic */
+	const char *password;
+	const char *token;		   /* HTTP Bearer */
 	const HaWebhookMail *mail; /* NULL = a POST */
 } HaWebhookRequest;
 
@@ -88,8 +84,8 @@ extern bool ha_webhook_post(HaWebhook *hook, const char *url, const char *type, 
 /* True while a request is under way. */
 extern bool ha_webhook_busy(const HaWebhook *hook);
 
-/* Continues the request. True once, when it has ended: `answer` is filled in. */
-extern bool ha_webhook_serve(HaWebhook *hook, HaNow now, HaWebhookAnswer *answer);
+/* True once, when the request has ended: `answer` is filled in. */
+extern bool ha_webhook_serve(HaWebhook *hook, HaWebhookAnswer *answer);
 
 /*
  * Checks a URL. Returns the error, without the URL; NULL = none. Called when a file is read, so that a mistake is

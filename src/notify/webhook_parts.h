@@ -10,29 +10,34 @@
 
 #include "notify/webhook.h"
 
+/* Until the request's thread is joined, others may use only `ended_fd` and `cancelled`. */
 struct HaWebhook
 {
-	CURLM *multi;
-	int epoll;
 	CURL *easy; /* the request under way, NULL = none */
+	pthread_t thread;
+	int ended_fd; /* readable when the thread has ended */
+	atomic_bool cancelled;
+	CURLcode code;
+	HaUs until_us; /* monotonic */
 	struct curl_slist *headers;
-	struct curl_slist *recipients;
+	int64_t retry_after_s;
+	int64_t date_s;
+
 	char *mail; /* what is still to be read of it is at mail + mail_read */
 	size_t mail_bytes;
 	size_t mail_read;
-	bool mail_carried; /* a thread uses the request: only these flags can be read */
-	pthread_t mail_thread;
-	int mail_fd;		/* readable when the thread has ended */
-	HaUs mail_until_us; /* monotonic */
-	CURLcode mail_code;
-	atomic_bool mail_ended;
-	atomic_bool mail_cancelled;
-	HaUs now_us;   /* of the call that is being served, as its caller says */
-	HaUs timer_us; /* when libcurl wants to be called, HA_US_NEVER = not by time */
+	struct curl_slist *recipients;
+	struct curl_slist *deferred; /* those that were refused temporarily */
+	uint32_t refused_to;
+	uint32_t rcpt_count; /* RCPT commands of this connection */
+	bool in_rcpt;		 /* the last command was one */
+	char rcpt_reply;	 /* first digit of the reply to the last one */
+	char second_password[256];
+
+	bool proxied;
 	bool local;
 	bool refused;			/* the address was not public */
 	bool overflow;			/* the answer was longer than the limit */
-	uint32_t refused_lines; /* mail: lines of the server that begin with 4 or 5 */
 	size_t answer_bytes;
 	char url[HA_WEBHOOK_URL_MAX + 1];
 	char error[CURL_ERROR_SIZE];
@@ -45,13 +50,18 @@ struct HaWebhook
  */
 extern const char *ha_webhook_set_up(HaWebhook *hook, const HaWebhookRequest *request);
 
-/* Starts a thread that sends the mail. Returns what failed, NULL = nothing. */
-extern const char *ha_webhook_mail_begin(HaWebhook *hook);
+extern const char *ha_webhook_set_callbacks(HaWebhook *hook);
 
-/* True when the thread has ended; it is joined then. */
-extern bool ha_webhook_mail_ended(HaWebhook *hook, CURLcode *code);
+/* Frees what ha_webhook_set_up() has made, and hook->easy. */
+extern void ha_webhook_release(HaWebhook *hook);
 
-/* Cancels the mail and joins the thread, within about a second. */
-extern void ha_webhook_mail_join(HaWebhook *hook);
+/* The thread sees no signal. */
+extern bool ha_webhook_start_thread(pthread_t *thread, void *(*run)(void *), HaWebhook *hook);
+
+/* Sends the mail, and waits for that. */
+extern CURLcode ha_webhook_mail_send(HaWebhook *hook);
+
+/* Hands a delivered mail to a thread that tries hook->deferred again, for about 20 minutes. */
+extern void ha_webhook_mail_defer(HaWebhook *hook);
 
 #endif

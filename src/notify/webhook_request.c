@@ -2,12 +2,17 @@
  * webhook_request.c: what libcurl gets for a request, and what it calls; URLs are checked here (see webhook.h).
  */
 #include <assert.h>
+#include <limits.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
+#include "common/clock.h"
+#include "common/secret.h"
 #include "peer/address.h"
 #include "notify/webhook_parts.h"
 
@@ -27,7 +32,7 @@ ha_webhook_check_url(const char *url, bool local)
 		if (*c <= ' ' || *c > '~' || *c == '#')
 			return "The URL contains a character that must be percent-encoded.";
 	if (strstr(url, "//")[2 + strcspn(strstr(url, "//") + 2, "/?@")] == '@')
-		return "The URL has a user or a password, which are not supported: use a token in its path or query.";
+		return "The URL has a user or a password: give them by the keys user and password.";
 	if (http && !local)
 		return "The URL begins with http://, which is allowed for local receivers only (local = on).";
 	return NULL;
@@ -55,7 +60,7 @@ open_socket(void *data, curlsocktype purpose, struct curl_sockaddr *address)
 {
 	HaWebhook *hook = data;
 
-	if (purpose != CURLSOCKTYPE_IPCXN || (!hook->local && !ha_address_public(&address->addr)))
+	if (purpose != CURLSOCKTYPE_IPCXN || (!hook->local && !hook->proxied && !ha_address_public(&address->addr)))
 	{
 		hook->refused = true;
 		return CURL_SOCKET_BAD;
@@ -93,15 +98,54 @@ give_mail(char *bytes, size_t one, size_t count, void *data)
 	return count;
 }
 
-/* What a mail server says, line by line. */
-static size_t
-hear_line(char *bytes, size_t one, size_t count, void *data)
+static int
+watch_recipients(CURL *easy, curl_infotype type, char *bytes, size_t count, void *data)
 {
 	HaWebhook *hook = data;
 
-	if (hook->mail != NULL && count > 3 && (bytes[0] == '4' || bytes[0] == '5') && bytes[3] != '-')
-		hook->refused_lines++;
+	(void) easy;
+	if (type == CURLINFO_HEADER_OUT)
+	{
+		hook->in_rcpt = count > 5 && memcmp(bytes, "RCPT ", 5) == 0;
+		hook->rcpt_count += hook->in_rcpt;
+	}
+	else if (type == CURLINFO_HEADER_IN && hook->in_rcpt && count > 0)
+		hook->rcpt_reply = bytes[0];
+	return 0;
+}
+
+static size_t
+take_header(char *bytes, size_t one, size_t count, void *data)
+{
+	HaWebhook *hook = data;
+	char line[128];
+	char *value = line;
+	const char *name;
+
+	snprintf(line, sizeof(line), "%.*s", (int) count, bytes);
+	line[strcspn(line, "\r\n")] = '\0';
+	name = strsep(&value, ":");
+	if (value != NULL && strcasecmp(name, "Date") == 0)
+		hook->date_s = curl_getdate(value, NULL);
+	else if (value != NULL && strcasecmp(name, "Retry-After") == 0)
+		hook->retry_after_s = strchr(value, ':') != NULL ?
+			curl_getdate(value, NULL) - ha_clock_wall_us() / HA_SECOND_US :
+			strtoll(value, NULL, 10);
 	return one * count;
+}
+
+/* libcurl asks at least once a second. Its own limit does not cover the wait for the answer to QUIT. */
+static int
+must_end(void *data, curl_off_t to_get, curl_off_t got, curl_off_t to_send, curl_off_t sent)
+{
+	HaWebhook *hook = data;
+	HaUs now_us = ha_clock_now().mono_us;
+	HaUs answer_us = now_us + HA_WEBHOOK_ANSWER_MS * HA_US_PER_MS;
+
+	(void) to_get, (void) got, (void) to_send;
+	if (hook->mail == NULL && sent > 0 && answer_us < hook->until_us)
+		hook->until_us = answer_us;
+	return atomic_load(&hook->cancelled) || now_us > hook->until_us;
 }
 
 /* ---- The options ---- */
@@ -114,45 +158,66 @@ hear_line(char *bytes, size_t one, size_t count, void *data)
 			return #option; \
 	} while (0)
 
+static bool
+is_given(const char *text)
+{
+	return text != NULL && text[0] != '\0';
+}
+
 /* What libcurl may do at all. NULL, or the name of the option that it does not know. */
 static const char *
 set_limits(HaWebhook *hook, const HaWebhookRequest *request)
 {
-	if (request->mail != NULL)
-		SET(PROTOCOLS_STR, "smtp,smtps");
-	else
-		SET(PROTOCOLS_STR, hook->local ? "https,http" : "https");
-	SET(REDIR_PROTOCOLS_STR, "https");
+#if LIBCURL_VERSION_NUM >= 0x075500
+	SET(PROTOCOLS_STR, request->mail != NULL ? "smtp,smtps" : hook->local ? "https,http" : "https");
+#else
+	SET(PROTOCOLS,
+		(long) (request->mail != NULL ? CURLPROTO_SMTP | CURLPROTO_SMTPS :
+										CURLPROTO_HTTPS | (hook->local ? CURLPROTO_HTTP : 0)));
+#endif
+#if LIBCURL_VERSION_NUM >= 0x075700
 	SET(QUICK_EXIT, 1L); /* do not wait for a name server at the end */
+#endif
 	SET(FOLLOWLOCATION, 0L);
 	SET(USE_SSL, (long) CURLUSESSL_ALL); /* never in clear text when the other side does not offer TLS */
 	SET(SSL_VERIFYPEER, 1L);
 	SET(SSL_VERIFYHOST, 2L);
 	SET(SSLVERSION, (long) CURL_SSLVERSION_TLSv1_2);
-	if (request->ca_file != NULL && request->ca_file[0] != '\0')
+	if (is_given(request->ca_file))
 		SET(CAINFO, request->ca_file);
 	SET(HTTP_VERSION, (long) CURL_HTTP_VERSION_1_1);
 	SET(NOSIGNAL, 1L); /* threads resolve names and send mails */
-	SET(CONNECTTIMEOUT_MS, (long) HA_WEBHOOK_CONNECT_MS);
+	SET(CONNECTTIMEOUT_MS, (long) (request->mail != NULL ? HA_WEBHOOK_MAIL_TIMEOUT_MS : HA_WEBHOOK_CONNECT_MS));
 	SET(TIMEOUT_MS, (long) (request->mail != NULL ? HA_WEBHOOK_MAIL_TIMEOUT_MS : HA_WEBHOOK_TIMEOUT_MS));
 	SET(MAXFILESIZE, (long) HA_WEBHOOK_ANSWER_MAX);
 	SET(FORBID_REUSE, 1L); /* requests are rare: keep no idle connection */
-	SET(PROXY, "");		   /* not from the environment either */
+	hook->proxied = is_given(request->proxy);
+	SET(PROXY, hook->proxied ? request->proxy : ""); /* neither of the two from the environment */
+	SET(NOPROXY, "");
+	SET(HTTPPROXYTUNNEL, (long) (hook->proxied && request->mail != NULL));
+	SET(SUPPRESS_CONNECT_HEADERS, 1L);
 	SET(NETRC, (long) CURL_NETRC_IGNORED);
 	SET(DISALLOW_USERNAME_IN_URL, 1L);
 	return NULL;
 }
 
-static const char *
-set_callbacks(HaWebhook *hook)
+const char *
+ha_webhook_set_callbacks(HaWebhook *hook)
 {
 	SET(ERRORBUFFER, hook->error);
 	SET(OPENSOCKETFUNCTION, open_socket);
 	SET(OPENSOCKETDATA, hook);
 	SET(WRITEFUNCTION, take_answer);
 	SET(WRITEDATA, hook);
-	SET(HEADERFUNCTION, hear_line);
+	SET(HEADERFUNCTION, take_header);
 	SET(HEADERDATA, hook);
+	SET(READFUNCTION, give_mail);
+	SET(READDATA, hook);
+	SET(DEBUGFUNCTION, watch_recipients);
+	SET(DEBUGDATA, hook);
+	SET(XFERINFOFUNCTION, must_end);
+	SET(XFERINFODATA, hook);
+	SET(NOPROGRESS, 0L);
 	SET(USERAGENT, "pg_haops/" HA_VERSION);
 	SET(URL, hook->url);
 	return NULL;
@@ -185,6 +250,38 @@ set_post(HaWebhook *hook, const HaWebhookRequest *request)
 }
 
 static const char *
+set_login(HaWebhook *hook, const HaWebhookRequest *request)
+{
+	if (is_given(request->token))
+	{
+		SET(HTTPAUTH, (long) CURLAUTH_BEARER);
+		SET(XOAUTH2_BEARER, request->token);
+	}
+	else if (is_given(request->user))
+	{
+		SET(USERNAME, request->user);
+		SET(PASSWORD, request->password);
+	}
+	return NULL;
+}
+
+/* libcurl greets with the URL's path, or else with the bare host name, which strict servers refuse. */
+static void
+add_ehlo_name(HaWebhook *hook, const char *from)
+{
+	const char *server = strstr(hook->url, "//") + 2;
+	size_t length = (size_t) (server - hook->url) + strcspn(server, "/");
+	const char *domain = strrchr(from, '@');
+	char host[HOST_NAME_MAX + 1] = "";
+	bool bare;
+
+	if (strlen(hook->url) > length + 1 || gethostname(host, sizeof(host)) != 0)
+		return;
+	bare = strchr(host, '.') == NULL && domain != NULL;
+	snprintf(hook->url + length, sizeof(hook->url) - length, "/%s%s%s", host, bare ? "." : "", bare ? domain + 1 : "");
+}
+
+static const char *
 set_mail(HaWebhook *hook, const HaWebhookRequest *request)
 {
 	const HaWebhookMail *mail = request->mail;
@@ -195,7 +292,6 @@ set_mail(HaWebhook *hook, const HaWebhookRequest *request)
 		return "memory";
 	memcpy(hook->mail, request->body, request->body_bytes);
 	hook->mail_bytes = request->body_bytes;
-	hook->mail_read = 0;
 	for (uint32_t i = 0; i < mail->to_count; i++)
 	{
 		snprintf(address, sizeof(address), "<%s>", mail->to[i]);
@@ -204,17 +300,12 @@ set_mail(HaWebhook *hook, const HaWebhookRequest *request)
 	}
 	snprintf(address, sizeof(address), "<%s>", mail->from);
 	SET(MAIL_FROM, address);
-	SET(MAIL_RCPT, hook->recipients);
-	SET(MAIL_RCPT_ALLLOWFAILS, 1L); /* one that is refused does not stop the others */
+	add_ehlo_name(hook, mail->from);
+	SET(URL, hook->url);
 	SET(UPLOAD, 1L);
-	SET(READFUNCTION, give_mail);
-	SET(READDATA, hook);
+	SET(VERBOSE, 1L); /* for watch_recipients(); nothing is printed */
 	SET(INFILESIZE_LARGE, (curl_off_t) request->body_bytes);
-	if (mail->user[0] != '\0')
-	{
-		SET(USERNAME, mail->user);
-		SET(PASSWORD, mail->password);
-	}
+	snprintf(hook->second_password, sizeof(hook->second_password), "%s", mail->second_password);
 	if (mail->auth[0] != '\0')
 	{
 		snprintf(address, sizeof(address), "AUTH=%s", mail->auth);
@@ -229,8 +320,39 @@ ha_webhook_set_up(HaWebhook *hook, const HaWebhookRequest *request)
 	const char *wrong = set_limits(hook, request);
 
 	if (wrong == NULL)
-		wrong = set_callbacks(hook);
+		wrong = ha_webhook_set_callbacks(hook);
+	if (wrong == NULL)
+		wrong = set_login(hook, request);
 	if (wrong == NULL)
 		wrong = request->mail != NULL ? set_mail(hook, request) : set_post(hook, request);
 	return wrong;
+}
+
+void
+ha_webhook_release(HaWebhook *hook)
+{
+	curl_easy_cleanup(hook->easy);
+	hook->easy = NULL;
+	curl_slist_free_all(hook->headers);
+	curl_slist_free_all(hook->recipients);
+	curl_slist_free_all(hook->deferred);
+	hook->headers = hook->recipients = hook->deferred = NULL;
+	free(hook->mail);
+	hook->mail = NULL;
+	ha_secret_wipe(hook->url, sizeof(hook->url));
+	ha_secret_wipe(hook->second_password, sizeof(hook->second_password));
+}
+
+bool
+ha_webhook_start_thread(pthread_t *thread, void *(*run)(void *), HaWebhook *hook)
+{
+	sigset_t all;
+	sigset_t before;
+	bool started;
+
+	sigfillset(&all);
+	pthread_sigmask(SIG_SETMASK, &all, &before);
+	started = pthread_create(thread, NULL, run, hook) == 0;
+	pthread_sigmask(SIG_SETMASK, &before, NULL);
+	return started;
 }

@@ -130,6 +130,8 @@ ha_wecom_layout(HaLayout *layout)
 
 	card = *layout->card;
 	less.card = &card;
+	for (uint32_t i = 0; card.calls && i < layout->channel->at_count; i++)
+		less.plain |= strcmp(layout->channel->at[i], "@all") == 0; /* markdown can mention only single users */
 	while ((length = lay_out(&less, &cut)) != HA_LAYOUT_TOO_LONG && cut && card.field_count > 0)
 		card.field_count--;
 	return cut && layout->lines > 1 ? HA_LAYOUT_TOO_LONG : length;
@@ -163,5 +165,5 @@ ha_wecom_judge(const HaWebhookAnswer *answer, int64_t wall_s, char *reason, size
 	}
 	if (code != 0 && ha_foreign_says(message, HA_FOREIGN_ROBOT_TOO_FAST))
 		code = 45009;
-	return ha_channel_verdict(codes, sizeof(codes) / sizeof(codes[0]), code, reason, size);
+	return ha_channel_verdict(codes, sizeof(codes) / sizeof(codes[0]), code, message, reason, size);
 }

@@ -3,7 +3,8 @@ feishu.py: the custom robot of Feishu and Lark, version 2.
 
 	POST /open-apis/bot/v2/hook/<token>
 
-Refuses what the robot refuses, with HTTP 200 and its code. Signed requests hold their timestamp (seconds, as a
+Refuses what the robot refuses, with its code and HTTP 200, or 400 for 9499.
+Signed requests hold their timestamp (seconds, as a
 string) and signature in the body: base64(HMAC-SHA-256(key = timestamp "\\n" secret, message = "")); the string is the
 key, what is signed is empty.
 """
@@ -13,6 +14,7 @@ import hmac
 import re
 
 import feishu_card
+import markup
 import verdict
 from verdict import Refused, Shown, Verdict
 
@@ -44,7 +46,7 @@ def answer(code, words="", shown=None):
 	body = {"code": code, "msg": message, "data": {}}
 	if code == 0:
 		body.update({"StatusCode": 0, "StatusMessage": "success"})
-	return Verdict(code, message, code == 0, body=verdict.to_json(body), shown=shown)
+	return Verdict(code, message, code == 0, 400 if code == 9499 else 200, body=verdict.to_json(body), shown=shown)
 
 
 def check_signature(data, secret, wall_s):
@@ -118,6 +120,8 @@ def check(request, robot, wall_s):
 	shown = read_message(data)
 	if robot.keyword and robot.keyword not in shown.plain():
 		raise Refused(19024)
+	if robot.at_all_code and any("all" in markup.mentions(*text) for text in shown.texts()):
+		raise Refused(robot.at_all_code, "only the owner may mention everybody")
 	return shown
 
 

@@ -87,10 +87,12 @@ class Talk:
 	# ---- The commands ----
 
 	async def do_ehlo(self, rest):
+		if "." not in rest:
+			return await self.say("504 5.5.2 need a fully-qualified host name")
 		self.greeted = rest
 		self.reset()
 		login = "\n250-AUTH PLAIN LOGIN" if self.tls else "\n250-STARTTLS"
-		await self.say("250-receiver greets %s\n250-SIZE %d%s\n250 8BITMIME" % (rest, SIZE_MAX, login))
+		return await self.say("250-receiver greets %s\n250-SIZE %d%s\n250 8BITMIME" % (rest, SIZE_MAX, login))
 
 	async def do_starttls(self, rest):
 		if self.tls or rest:

@@ -16,7 +16,7 @@ ANCHOR = re.compile(r"<a\s+href=['\"]?([^'\">\s]*)['\"]?\s*>(.*?)</a>", re.S)
 MENTION = {
 	"feishu": re.compile(r"<at\s+user_id\s*=\s*[\"']?([^\"'>\s]*)[\"']?\s*>(.*?)</at>", re.S),
 	"lark_md": re.compile(r"<at\s+(?:id|user_id|email|ids)\s*=\s*[\"']?([^\"'>\s]*)[\"']?\s*>(.*?)</at>", re.S),
-	"wecom": re.compile(r"<@([^>\s]+)>()"),
+	"wecom": re.compile(r"<@(?!@?all>)([^>\s]+)>()"),
 	"slack": re.compile(r"<((?:@|!)[^>\s]+)>()"),
 }
 SLACK_LINK = re.compile(r"<((?:https?|mailto|javascript|data|file):[^>|\s]*)(?:\|([^>]*))?>")

@@ -15,7 +15,7 @@ from limits import Limits
 
 VENDORS = {"feishu": feishu, "dingtalk": dingtalk, "wecom": wecom, "slack": slack, "webhook": alertmanager}
 MAIL_LIMITS = ([], 0)
-SETTINGS = ("secret", "keyword", "limits", "punish_s", "known", "clock_s")
+SETTINGS = ("secret", "keyword", "limits", "punish_s", "known", "clock_s", "at_all_code")
 
 
 @dataclass
@@ -26,6 +26,7 @@ class Robot:
 	secret: str = ""
 	keyword: str = ""
 	clock_s: float = 0.0			# by how much its clock is ahead of ours
+	at_all_code: int = 0			# Feishu: refuses a mention of everybody with this code
 	limits: Limits = field(default_factory=lambda: Limits([]))
 
 	@property
@@ -78,7 +79,7 @@ class Robots:
 
 	def apply(self, robot, values):
 		"""Changes a robot; limits are [[requests, seconds], ...], and begin anew."""
-		for name in ("secret", "keyword", "known", "clock_s"):
+		for name in ("secret", "keyword", "known", "clock_s", "at_all_code"):
 			if name in values:
 				setattr(robot, name, values[name])
 		if "limits" in values or "punish_s" in values:

@@ -30,9 +30,9 @@ class Robots(Case):
 	options = ("--no-limits",)
 
 	def code(self, target, message, headers=None, method="POST"):
-		"""The code in the body of an answer that is always HTTP 200."""
+		"""The code in the body of an answer that is HTTP 200, but for Feishu's 9499."""
 		status, body, _ = self.request(method, target, message, headers)
-		self.assertEqual(status, 200)
+		self.assertEqual(status, 400 if b'"code":9499' in body else 200)
 		answer = json.loads(body)
 		return answer["code"] if "code" in answer else answer["errcode"]
 

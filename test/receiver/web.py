@@ -5,6 +5,8 @@ Requests to robots are judged, recorded and answered; the rest is the receiver's
 /counts, GET / (page.py). Connections are kept open, as the vendors keep them.
 """
 import asyncio
+import base64
+import contextlib
 import json
 import time
 from dataclasses import dataclass, field
@@ -184,6 +186,9 @@ class Web:
 				return
 			if request is None:
 				return
+			if request.method == "CONNECT":
+				await self.tunnel(request, reader, writer)
+				return
 			home = robots.address(request)
 			if home is None:
 				writer.write(to_bytes(self.own(request)))
@@ -192,6 +197,21 @@ class Web:
 				return
 			if request.headers.get("connection", "").lower() == "close":
 				return
+
+	async def tunnel(self, request, reader, writer):
+		"""An HTTP proxy, for which every host is this one. The secret of the robot "proxy" is its login."""
+		async def pump(source, sink):
+			with contextlib.closing(sink), contextlib.suppress(ConnectionError):
+				while data := await source.read(65536):
+					sink.write(data)
+
+		login = self.app.robots.find("proxy", "").secret
+		if login and request.headers.get("proxy-authorization") != "Basic " + base64.b64encode(login.encode()).decode():
+			writer.write(to_bytes(Verdict(status=407)))
+			return
+		far = await asyncio.open_connection(writer.get_extra_info("sockname")[0], int(request.target.split(":")[-1]))
+		writer.write(b"HTTP/1.1 200 OK\r\n\r\n")
+		await asyncio.gather(pump(reader, far[1]), pump(far[0], writer))
 
 	async def robot(self, request, home, reader, writer, port):
 		"""Judges, records and answers a request to a robot."""

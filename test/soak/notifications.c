@@ -110,7 +110,7 @@ serve(Queue *one)
 	HaWebhookAnswer answer;
 	char reason[256];
 
-	if (ha_webhook_serve(one->hook, ha_clock_now(), &answer))
+	if (ha_webhook_serve(one->hook, &answer))
 		one->verdicts[ha_channel_judge(one->channel.type, &answer, ha_clock_wall_us() / 1000000, reason,
 									   sizeof(reason))]++;
 }
@@ -134,14 +134,10 @@ main(int argc, char **argv)
 		busy = 0;
 		for (uint32_t i = 0; i < queues; i++)
 		{
-			int next_ms;
-
 			serve(&queue[i]);
 			if (!ha_webhook_busy(queue[i].hook) && begun < wanted)
 				begin(&queue[i], begun++);
 			busy += ha_webhook_busy(queue[i].hook);
-			next_ms = ha_webhook_wait_ms(queue[i].hook, ha_clock_now());
-			wait_ms = next_ms >= 0 && next_ms < wait_ms ? next_ms : wait_ms;
 			polled[i] = (struct pollfd){.fd = ha_webhook_fd(queue[i].hook), .events = POLLIN};
 		}
 		(void) poll(polled, queues, wait_ms);

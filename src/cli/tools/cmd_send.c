@@ -19,21 +19,21 @@
 #include "notify/channel.h"
 #include "common/clock.h"
 #include "common/helper.h"
+#include "notify/feishu.h"
 #include "notify/message.h"
 #include "notify/notifier.h"
 #include "common/pure/text.h"
 #include "status/pure/members.h"
 
-#define SECRET_BYTES_MIN 4
 #define US_PER_S INT64_C(1000000)
 
 typedef struct Attempt
 {
 	HaWebhook *hook; /* NULL = never used */
 	uint64_t number;
-	HaChannelType type;
 	uint32_t told;
-	char url[sizeof(((HaChannel *) NULL)->url)]; /* a secret, which the answer may repeat */
+	bool mentions; /* it is a card of Feishu that has some */
+	HaChannel channel;
 } Attempt;
 
 static const HaCommand command = {"send", "", "Sends notifications for a server, which starts this program itself.",
@@ -178,6 +178,7 @@ begin(Attempt *attempt, const HaNotifierRequest *request, const HaChannel *chann
 {
 	static HaNotificationBatch batch;
 	static HaCard card;
+	bool plain = request->plain && request->work != HA_NOTIFIER_TEST; /* a test is sent as a critical alert is */
 	HaCardContext context = {
 		.language = channel->has_language ? channel->language : request->language,
 		.cluster = request->cluster,
@@ -194,8 +195,9 @@ begin(Attempt *attempt, const HaNotifierRequest *request, const HaChannel *chann
 		ha_card_make(&card, &request->event[0], &context);
 	else
 		ha_card_of_batch(&card, &batch, &context);
-	return ha_channel_send(attempt->hook, channel, &batch, &card, request->plain, context.wall_us, ha_clock_now(),
-						   reason, size);
+	card.calls |= request->work == HA_NOTIFIER_TEST;
+	attempt->mentions = channel->type == HA_CHANNEL_FEISHU && card.calls && channel->at_count > 0 && !plain;
+	return ha_channel_send(attempt->hook, channel, &batch, &card, plain, context.wall_us, ha_clock_now(), reason, size);
 }
 
 static Attempt *
@@ -227,9 +229,9 @@ begin_request(const HaNotifierRequest *request, HaNotifierAnswer *answer)
 		return false;
 	}
 	attempt->number = request->number;
-	attempt->type = channel.type;
-	memcpy(attempt->url, channel.url, sizeof(attempt->url));
 	attempt->told = begin(attempt, request, &channel, answer->reason, sizeof(answer->reason));
+	if (attempt->told > 0)
+		attempt->channel = channel;
 	ha_channel_wipe(&channel);
 	return attempt->told > 0;
 }
@@ -264,19 +266,6 @@ take_requests(void)
 	return bytes < 0 && (errno == EAGAIN || errno == EINTR);
 }
 
-/* Overwrites in the text each word of the address after its host. */
-static void
-hide_address(char *text, char *url)
-{
-	char *rest = strstr(url, "://") != NULL ? strchr(strstr(url, "://") + strlen("://"), '/') : NULL;
-
-	for (const char *word; (word = strsep(&rest, "/?&=")) != NULL;)
-	{
-		for (char *at; strlen(word) >= SECRET_BYTES_MIN && (at = strstr(text, word)) != NULL;)
-			memset(at, word[0] == '.' ? '_' : '.', strlen(word));
-	}
-}
-
 /* Continues a request, and answers when it has ended. False when the worker is gone. */
 static bool
 serve(Attempt *attempt)
@@ -284,38 +273,39 @@ serve(Attempt *attempt)
 	static HaNotifierAnswer answer;
 	HaWebhookAnswer said;
 
-	if (attempt->hook == NULL || !ha_webhook_serve(attempt->hook, ha_clock_now(), &said))
+	if (attempt->hook == NULL || !ha_webhook_serve(attempt->hook, &said))
 		return true;
 	memset(&answer, 0, sizeof(answer));
 	answer.number = attempt->number;
 	answer.told = attempt->told;
 	answer.retry_after_s = said.retry_after_s;
-	answer.verdict = ha_channel_judge(attempt->type, &said, ha_clock_wall_us() / US_PER_S, answer.reason,
-									  sizeof(answer.reason));
-	if (attempt->type == HA_CHANNEL_WEBHOOK && strstr(answer.reason, "): ") != NULL)
-		hide_address(strstr(answer.reason, "): "), attempt->url);
-	memset(attempt->url, 0, sizeof(attempt->url));
+	answer.verdict = ha_channel_conclude(&attempt->channel, &said, answer.reason, sizeof(answer.reason));
+	if (attempt->mentions && (answer.verdict == HA_VERDICT_BROKEN || answer.verdict == HA_VERDICT_PLAIN) &&
+		ha_feishu_may_refuse_mentions(&said))
+	{
+		size_t length = strlen(answer.reason);
+
+		answer.verdict = HA_VERDICT_PLAIN;
+		snprintf(answer.reason + length, sizeof(answer.reason) - length,
+				 "; check that the group allows the mentions in \"at\"");
+	}
+	ha_channel_wipe(&attempt->channel);
 	return answer_with(&answer);
 }
 
-/* Waits for the worker, a receiver or a timeout. */
+/* Waits for the worker, or the end of a request. */
 static void
 rest(void)
 {
 	struct pollfd wait[1 + sizeof(attempts) / sizeof(attempts[0])] = {{STDIN_FILENO, POLLIN, 0}};
-	HaNow now = ha_clock_now();
-	int rest_ms = -1;
 
 	for (size_t i = 0; i < sizeof(attempts) / sizeof(attempts[0]); i++)
 	{
 		const HaWebhook *hook = attempts[i].hook;
-		int wait_ms = hook != NULL ? ha_webhook_wait_ms(hook, now) : -1;
 
 		wait[i + 1] = (struct pollfd){hook != NULL ? ha_webhook_fd(hook) : -1, POLLIN, 0};
-		if (wait_ms >= 0 && (rest_ms < 0 || wait_ms < rest_ms))
-			rest_ms = wait_ms;
 	}
-	poll(wait, sizeof(wait) / sizeof(wait[0]), rest_ms);
+	poll(wait, sizeof(wait) / sizeof(wait[0]), -1);
 }
 
 int
@@ -339,5 +329,5 @@ ha_cmd_send(int argc, char **argv)
 		if (goes_on)
 			rest();
 	}
-	return HA_EXIT_OK;
+	_exit(HA_EXIT_OK); /* OpenSSL must not clean up while threads use it */
 }

@@ -60,18 +60,17 @@ describe(const json_t *report, const HaChannel *channel, const HaCardContext *co
 }
 
 static HaVerdict
-send_once(HaWebhook *hook, const HaChannel *channel, const HaNotificationBatch *batch, const HaCard *card,
+send_once(HaWebhook *hook, const HaChannel *channel, const HaNotificationBatch *batch, const HaCard *card, bool plain,
 		  HaFault *fault)
 {
 	HaWebhookAnswer answer;
 
-	if (ha_channel_send(hook, channel, batch, card, false, ha_clock_wall_us(), ha_clock_now(), fault->text,
+	if (ha_channel_send(hook, channel, batch, card, plain, ha_clock_wall_us(), ha_clock_now(), fault->text,
 						sizeof(fault->text)) == 0)
 		return HA_VERDICT_BROKEN;
-	while (!ha_webhook_serve(hook, ha_clock_now(), &answer))
-		poll(&(struct pollfd){ha_webhook_fd(hook), POLLIN, 0}, 1, ha_webhook_wait_ms(hook, ha_clock_now()));
-	return ha_channel_judge(channel->type, &answer, ha_clock_wall_us() / HA_SECOND_US, fault->text,
-							sizeof(fault->text));
+	while (!ha_webhook_serve(hook, &answer))
+		poll(&(struct pollfd){ha_webhook_fd(hook), POLLIN, 0}, 1, HA_WEBHOOK_TIMEOUT_MS);
+	return ha_channel_conclude(channel, &answer, fault->text, sizeof(fault->text));
 }
 
 bool
@@ -104,7 +103,11 @@ ha_report_send(const char *path, const json_t *report, bool chinese, const char 
 	for (int i = 0; hook != NULL && i < TRIES && (verdict == HA_VERDICT_RETRY || verdict == HA_VERDICT_THROTTLE) &&
 		 (i == 0 || ha_process_pause(AGAIN_US));
 		 i++)
-		verdict = send_once(hook, &channel, &batch, &card, fault);
+	{
+		verdict = send_once(hook, &channel, &batch, &card, false, fault);
+		if (verdict == HA_VERDICT_PLAIN)
+			verdict = send_once(hook, &channel, &batch, &card, true, fault);
+	}
 	ha_channel_wipe(&channel);
 	ha_webhook_free(hook);
 	return verdict == HA_VERDICT_DELIVERED || ha_fault_prefix(fault, "the report was not sent: ");

@@ -72,6 +72,8 @@ static const Phrase phrases[] = {
 	{HA_FOREIGN_ROBOT_ADDRESS, "ip", ""},
 	{HA_FOREIGN_ROBOT_TOO_FAST, "too fast", ""},
 	{HA_FOREIGN_ROBOT_TOO_FAST, "frequen", ""},
+	{HA_FOREIGN_ROBOT_TOO_FAST, "many request", ""},
+	{HA_FOREIGN_ROBOT_TOO_FAST, "Many Request", ""},
 	{HA_FOREIGN_ROBOT_TOO_FAST, "exceed 20 times", ""},
 	{HA_FOREIGN_ROBOT_TOO_FAST, "限流", ""},
 	{HA_FOREIGN_ROBOT_TOO_FAST, "send too", ""},

@@ -247,7 +247,7 @@ is_missed(const HaStatus *status, HaId member)
 	const HaSummary *summary = ha_status_summary(status, member);
 
 	return status->role == HA_ROLE_LEADER && status->has_config &&
-		ha_set_has(ha_config_data_voters(&status->config), member) &&
+		ha_set_has(ha_config_sync_candidates(&status->config), member) &&
 		(summary == NULL || summary->seen_ms > status->election_timeout_ms) && ha_verdict_lacks_standbys(status);
 }
 

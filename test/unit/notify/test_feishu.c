@@ -141,7 +141,7 @@ test_keyword_and_calls(void **state)
 		assert_null(strstr(body, "ou_123"));
 		card.calls = true;
 		body[lay_out(&card, plain, "", sizeof(body) - 1)] = '\0';
-		assert_non_null(strstr(body, plain ? "<at user_id=\\\"ou_123\\\"></at>" : "<at id=ou_123></at>"));
+		assert_true(plain ? strstr(body, "<at") == NULL : strstr(body, "<at id=ou_123></at>") != NULL);
 	}
 }
 
@@ -225,6 +225,9 @@ test_codes(void **state)
 	judges("{\"code\":9499,\"msg\":\"Bad Request DETAIL\"}", 200, HA_VERDICT_PLAIN);
 	judges("{\"code\":9499,\"msg\":\"too frequently DETAIL\"}", 200, HA_VERDICT_THROTTLE);
 	judges("{\"code\":11246,\"msg\":\"parse card json err DETAIL\"}", 200, HA_VERDICT_PLAIN);
+	judges("{\"code\":9499,\"msg\":\"Bad Request\"}", 400, HA_VERDICT_PLAIN);
+	judges("{\"code\":9499,\"msg\":\"too many request\"}", 400, HA_VERDICT_THROTTLE);
+	judges("{\"code\":0}", 400, HA_VERDICT_BROKEN);
 	judges("{\"code\":19001}", 200, HA_VERDICT_BROKEN);
 	judges("{\"code\":19021,\"msg\":\"DETAIL\"}", 200, HA_VERDICT_BROKEN);
 	judges("{\"code\":19022}", 200, HA_VERDICT_BROKEN);

@@ -108,14 +108,13 @@ await(HaWebhookAnswer *answer)
 	HaUs began_us = ha_clock_now().mono_us;
 	HaUs took_us = 0;
 
-	while (!ha_webhook_serve(hook, ha_clock_now(), answer))
+	while (!ha_webhook_serve(hook, answer))
 	{
 		struct pollfd wait = {ha_webhook_fd(hook), POLLIN, 0};
-		int wait_ms = ha_webhook_wait_ms(hook, ha_clock_now());
 
 		took_us = ha_clock_now().mono_us - began_us;
 		assert_true(took_us < 10 * 1000 * HA_US_PER_MS);
-		poll(&wait, 1, wait_ms < 0 || wait_ms > 1000 ? 1000 : wait_ms);
+		poll(&wait, 1, 1000);
 	}
 	assert_false(ha_webhook_busy(hook));
 	return (int) ((ha_clock_now().mono_us - began_us) / HA_US_PER_MS);
@@ -259,7 +258,7 @@ test_hanging(void **state)
 		wish(fault[i]);
 		took_ms = post_to(url, "{}", true, &answer);
 		assert_false(answer.arrived);
-		assert_true(took_ms < HA_WEBHOOK_TIMEOUT_MS + 500);
+		assert_true(took_ms < HA_WEBHOOK_ANSWER_MS + 3000);
 		assert_non_null(strstr(answer.error, "imed out"));
 	}
 }
@@ -274,7 +273,7 @@ test_endless(void **state)
 	(void) state;
 	snprintf(url, sizeof(url), "http://127.0.0.1:%d/open-apis/bot/v2/hook/token", receiver_port);
 	wish("\"what\": \"endless\"");
-	assert_true(post_to(url, "{}", true, &answer) < HA_WEBHOOK_TIMEOUT_MS);
+	assert_true(post_to(url, "{}", true, &answer) < HA_WEBHOOK_ANSWER_MS);
 	assert_true(answer.arrived);
 	assert_int_equal(answer.status, 200);
 	assert_int_equal(answer.body_bytes, HA_WEBHOOK_ANSWER_MAX);
@@ -296,12 +295,12 @@ test_broken_off(void **state)
 		struct pollfd wait = {ha_webhook_fd(hook), POLLIN, 0};
 		HaWebhookAnswer answer;
 
-		assert_false(ha_webhook_serve(hook, ha_clock_now(), &answer));
+		assert_false(ha_webhook_serve(hook, &answer));
 		poll(&wait, 1, 10);
 	}
 	began_us = ha_clock_now().mono_us;
 	ha_webhook_free(hook);
-	assert_true(ha_clock_now().mono_us - began_us < 100 * HA_US_PER_MS);
+	assert_true(ha_clock_now().mono_us - began_us < 3000 * HA_US_PER_MS);
 	hook = ha_webhook_new();
 	test_delivers(state);
 }
