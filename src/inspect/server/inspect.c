@@ -39,7 +39,7 @@
  * more.
  */
 #define FINDINGS \
-	"SELECT severity, pg_catalog.left(object, 200)," \
+	"SELECT severity, pg_catalog.left(object, 180)," \
 	" pg_catalog.left(finding, CASE WHEN undo IS NULL THEN 900 ELSE 350 END)," \
 	" CASE WHEN pg_catalog.length(fix) <= 600 AND (undo IS NULL OR pg_catalog.length(undo) <= 600" \
 	" AND haops_internal.printable(undo) IS NOT NULL) THEN haops_internal.printable(fix) END," \
