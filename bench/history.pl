@@ -16,6 +16,7 @@ my @counts = split /,/, $option{databases};
 die "bench/history: each number of databases must divide $SESSIONS\n"
   if grep { !/^[1-9]\d*$/ || $SESSIONS % $_ } @counts;
 my ($server, $dba, @connect);
+local $HaOps::DEADLINE = 600 + $option{seconds};
 
 sub rounded { my ($number) = @_; return 0 + sprintf '%.3f', $number }
 sub quantile { my ($share, @values) = @_; return rounded((sort { $a <=> $b } @values)[ $share * $#values ]) }
@@ -149,9 +150,9 @@ for my $databases (@counts)
 	$server->run_ok(qw(pgbench -i -s 2), @connect, 'postgres');
 	my @clients = start_sessions($databases);
 
-	$server->pass_time(30) for 1 .. 5;    # the first look at each database
+	$server->pass_time(150);    # the first look at each database
 	my ($cpu, $began) = (cpu_seconds(), time);
-	$server->pass_time(1) while time < $began + $option{seconds};
+	$server->pass_time($option{seconds});
 	my $later = cpu_seconds();
 	$result{cpu_percent_of_core}{$_} = rounded(100 * ($later->{$_} - $cpu->{$_}) / (time - $began)) for keys %$cpu;
 	@result{qw(sessions statements)} = map { 0 + $_ } split /\|/, $dba->do("SELECT sum(load), count(DISTINCT queryid)

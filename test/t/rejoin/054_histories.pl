@@ -95,7 +95,8 @@ pass('S35: they are told from each other: it needs a clone');
 $cluster->until_true(sub { -e $cluster->state_file($old, 'needs_clone') }, 'it says so in a file');
 is($cluster->sql($new, "SELECT count(*) FROM pg_stat_replication WHERE application_name = '$old'"), '0',
 	'S35: it does not stream from the leader');
-$cluster->stop($old) if $cluster->postmaster($old);
+$cluster->until_true(sub { defined $cluster->sql_or_error($old, 'SELECT 1') }, 'it has restarted');
+$cluster->stop($old);
 
 # The clone is cut off when its marker can't be written. The state file does not say yet that the clone is there.
 my $in_the_way = $cluster->state_file($old, 'rewinding.new');
