@@ -48,7 +48,7 @@ test_valid_members(void **state)
 	ASSERT_BREAKS(config.member[0].peer_host[2] = ' ');
 	ASSERT_BREAKS(config.member[0].peer_host[2] = '\x7f');
 	ASSERT_BREAKS(config.member[0].priority = 1001);
-	ASSERT_BREAKS(config.member[0].flags |= 8);
+	ASSERT_BREAKS(config.member[0].flags |= HA_MEMBER_NO_VOTE << 1);
 }
 
 static void
