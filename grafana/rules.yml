@@ -20,7 +20,9 @@ groups:
         labels: {severity: warning}
         annotations: {summary: '{{ $labels.instance }} does not answer, or its ha worker does not run'}
       - alert: HaopsNoFailover
-        expr: haops_failover_ready == 0 and on (job, instance) count by (job, instance) (haops_member_well) > 1
+        expr: >-
+          haops_failover_ready == 0 and on (job, instance) count by (job, instance) (haops_member_well) > 1
+          unless on (job, instance) haops_failover_manual == 1
         for: 5m
         labels: {severity: warning}
         annotations: {summary: 'A failure of {{ $labels.instance }} would not fail over; pg_haops status says why'}

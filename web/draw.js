@@ -168,11 +168,13 @@ const GLYPHS = {
 		h('path', { d: 'M7 2a5 5 0 0 1 0 10z', fill: 'currentColor' }),
 	],
 };
+/** @type {Record<string, string>} */
+const SAME_GLYPH = { alone: 'leader', primary: 'leader', upstream: 'leader', no_vote: 'following' };
 const glyph = state =>
 	h(
 		'svg',
 		{ key: state, class: 'glyph soft', viewBox: '0 0 14 14', 'aria-hidden': 'true' },
-		(GLYPHS[{ alone: 'leader', primary: 'leader', upstream: 'leader' }[state] || state] || GLYPHS.half)(),
+		(GLYPHS[SAME_GLYPH[state] || state] || GLYPHS.half)(),
 	);
 
 const flat = kid =>

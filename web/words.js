@@ -33,6 +33,7 @@ const WORDS = {
 		stalled: () => 'Commits wait for standbys that are not there',
 		unwell: v => `Running, but ${list(v.members)} ${v.members.length === 1 ? 'is' : 'are'} not in place`,
 		not_ready: () => 'Running, but a failure would not fail over',
+		manual: () => 'Running, with manual failover',
 		single: v => `${v.member} is running`,
 		stale: v => `${v.member || 'The server'} does not answer`,
 		leads: v => [bold(v.leader), ' leads. '],
@@ -118,6 +119,7 @@ const WORDS = {
 		role: {
 			leader: 'leader',
 			following: 'standby',
+			no_vote: 'no vote',
 			next: 'ready to lead',
 			voting: 'witness',
 			gone: 'no answer',
@@ -270,6 +272,7 @@ const WORDS = {
 		stalled: () => '提交正在等待不在线的备库',
 		unwell: v => `运行中，但 ${list(v.members)} 未就绪`,
 		not_ready: () => '运行中，但故障时无法自动切换',
+		manual: () => '运行中，故障切换需手动执行',
 		single: v => `${v.member} 运行中`,
 		stale: v => `${v.member || '服务器'} 无应答`,
 		leads: v => ['主库是 ', bold(v.leader), '。'],
@@ -347,6 +350,7 @@ const WORDS = {
 		role: {
 			leader: '主库',
 			following: '备库',
+			no_vote: '不参与投票',
 			next: '可接管',
 			voting: '见证节点',
 			gone: '无应答',

@@ -116,11 +116,13 @@ state_of(const HaPage *page, const HaClusterVerdict *verdict, const HaMemberRow 
 		return status->config.member_count == 1 ? "alone" : "leader";
 	if (verdict->code == HA_VERDICT_FENCED && id == status->leader)
 		return "fenced";
+	if (row->no_vote && row->well)
+		return "no_vote";
 	if ((row->member->flags & HA_MEMBER_DATA) == 0)
 		return "voting";
 	if (verdict->leader == 0)
 		return id == status->leader ? "promoting" : "waiting";
-	return row->votes ? ha_state_name(row->state, HA_LANGUAGE_EN) : "learner";
+	return row->votes || row->no_vote ? ha_state_name(row->state, HA_LANGUAGE_EN) : "learner";
 }
 
 /* The keys of English texts have no suffix. */

@@ -45,6 +45,9 @@ typedef enum Source
 	X(failover_ready, gauge, WORKER, \
 	  ha_snapshot_leads(snapshot) ? ha_readiness(status, NULL) == HA_READINESS_READY : UNKNOWN, \
 	  "1 if a failure of the leader would fail over. On the leader only.") \
+	X(failover_manual, gauge, WORKER, \
+	  ha_snapshot_leads(snapshot) ? ha_readiness(status, NULL) == HA_READINESS_MANUAL : UNKNOWN, \
+	  "1 while only the leader votes, and a standby could take over manually.") \
 	X(well, gauge, SERVER, \
 	  snapshot->standalone ? ha_streams_lost(&snapshot->streams) == 0 : \
 							 ha_verdict_is_well(ha_verdict(status, (HaVerdictFacts){0}).code), \
@@ -59,7 +62,7 @@ typedef enum Source
 	  "Commits that were refused before they were written.") \
 	X(commits_unacknowledged_total, counter, WORKER, snapshot->unacknowledged, \
 	  "Commits that were written, and whose connection was closed without an acknowledgement.") \
-	X(member_well, gauge, MEMBER, row->well, "1 while the member votes, and leads or follows as it should.") \
+	X(member_well, gauge, MEMBER, row->well, "1 while the member leads, follows or votes as it should.") \
 	X(member_lag_bytes, gauge, MEMBER, known(row->lag_bytes), "WAL of the leader that the member does not hold.") \
 	X(member_seen_seconds, gauge, MEMBER, row->seen_ms >= 0 ? row->seen_ms / 1000.0 : UNKNOWN, \
 	  "Time since the leader heard the member.")
