@@ -209,12 +209,3 @@ ha_child_shut_down(HaChild *child, int number, HaUs grace_us)
 	kill(child->pid, number);
 	await_end(child, grace_us);
 }
-
-void
-ha_child_abandon(HaChild *child)
-{
-	if (child->pid != 0 && child->output_fd >= 0)
-		close(child->output_fd);
-	memset(child, 0, sizeof(*child));
-	child->output_fd = -1;
-}

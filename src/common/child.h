@@ -83,7 +83,4 @@ extern void ha_child_stop(HaChild *child, HaUs grace_us);
 /* The same with another signal, sent to the program alone: a server shuts down its own children. */
 extern void ha_child_shut_down(HaChild *child, int number, HaUs grace_us);
 
-/* Leaves it alone: the alarm that it was born with is all that limits it. For a process that is about to exit. */
-extern void ha_child_abandon(HaChild *child);
-
 #endif

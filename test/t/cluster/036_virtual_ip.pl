@@ -23,7 +23,6 @@ my $script = Cwd::abs_path('scripts/pg_haops_vip');
 my $cluster = Networked->new(nodes => 2, witnesses => 1, sync => 1, options => <<"CONF");
 pg_haops.election_timeout = 2s
 pg_haops.heartbeat_interval = 100ms
-listen_addresses = '*'
 pg_haops.on_promote = '$script up $vip eth0'
 pg_haops.on_unfence = '$script up $vip eth0'
 pg_haops.on_fence = '$script down $vip eth0'
@@ -35,9 +34,10 @@ for my $name ($cluster->names)
 	open(my $hba, '>>', $cluster->data($name) . '/pg_hba.conf') or die "pg_hba.conf: $!\n";
 	print $hba 'host postgres app ', HaNet::SWITCH_IP, "/32 trust\n";
 	close $hba;
-	$cluster->sql($name, 'SELECT pg_reload_conf()');
+	$cluster->sql($name, $_) for "ALTER SYSTEM SET listen_addresses = '*'", 'SELECT pg_reload_conf()';
 }
 $cluster->sql('n1', 'CREATE ROLE app LOGIN; CREATE TABLE t (); GRANT INSERT ON t TO app');
+$cluster->run_ok('pg_haops', 'restart', '--rolling', '--data', $cluster->data('n1'));
 
 # The client's ARP entry never expires, so only a gratuitous ARP can redirect it.
 $cluster->run_ok(qw(ip ntable change name arp_cache dev br0 base_reachable 3600000 delay_probe 3600000));

@@ -194,8 +194,7 @@ test_abandoned(void **state)
 	(void) state;
 	assert_true(ha_child_start(&child, argv, environment, 100, ha_clock_now()));
 	pid = child.pid;
-	ha_child_abandon(&child);
-	assert_false(ha_child_runs(&child));
+	close(child.output_fd);
 	for (int i = 0; i < 500 && waitpid(pid, NULL, WNOHANG) == 0; i++)
 		poll(NULL, 0, 10);
 	assert_int_equal(kill(pid, 0), -1);
