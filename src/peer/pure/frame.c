@@ -74,7 +74,8 @@ ha_answer_text(HaAnswer answer)
 		case HA_ANSWER_TWO_KEYS:
 			return "a change of the key has not ended: run pg_haops rotate-key, then copy the new key";
 		case HA_ANSWER_TOO_OLD:
-			return "members without a vote need pg_haops 1.1 or later on all members: upgrade them, and start those that are down";
+			return "host names and members without a vote need pg_haops 1.1 or later on all members: "
+				   "upgrade them, and start those that are down";
 	}
 	return "an answer that this release does not know";
 }

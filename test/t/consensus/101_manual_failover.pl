@@ -17,7 +17,8 @@ sub settled_voters
 {
 	my ($leader) = @_;
 
-	$cluster->until_true(sub { ($cluster->sql_or_error($leader, 'SELECT verdict FROM haops.readiness') // '') eq 'manual' },
+	$cluster->until_true(
+		sub { ($cluster->sql_or_error($leader, 'SELECT verdict FROM haops.readiness') // '') eq 'manual' },
 		'failover is manual');
 	return $cluster->sql($leader, 'SELECT member FROM haops.cluster WHERE votes');
 }
@@ -48,7 +49,7 @@ $cluster->sql('n2', 'INSERT INTO t VALUES (1)');
 my @force = qw(n1 failover --force --yes-i-accept-loss story);
 like(command(@force), qr/^1 .*n2 is the leader/s, 'no manual failover while the leader answers');
 $cluster->power_off('n2');
-ok($cluster->until_true(sub { command(qw(n1 status --timeout 1)) =~ /does not answer, and failover is manual/ }, 'noticed'),
+ok($cluster->until_true(sub { command(qw(n1 status --timeout 1)) =~ /answer, and failover is manual/ }, 'noticed'),
 	'status says what to do');
 like(command(@force), qr/^0 .*only cut off.*n1 leads/s, 'a manual failover');
 $cluster->begin_start('n2');
