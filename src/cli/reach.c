@@ -1,7 +1,6 @@
 /*
  * reach.c: see reach.h.
  */
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -22,10 +21,9 @@
 #include "pgtools/login.h"
 #include "pgtools/pgconn.h"
 #include "common/process.h"
-#include "common/socket.h"
+#include "common/private.h"
 #include "status/pure/members.h"
-
-#define LISTEN_ADDRESS "pg_haops.listen_address"
+#include "peer/resolver.h"
 
 bool
 ha_reach_address(const HaCommand *command, const char *option, const char *text, uint16_t default_port,
@@ -34,10 +32,7 @@ ha_reach_address(const HaCommand *command, const char *option, const char *text,
 	*port = default_port;
 	if (ha_address_split(text, host, port) && !ha_address_is_any(host))
 		return true;
-	ha_command_misuse(
-		command, "--%s: \"%.80s\" is no numeric address%s that others can reach, such as 10.0.0.1:%s or [fd00::1]:%s",
-		option, text, default_port == 0 ? " with a port" : "", default_port == 0 ? "7432" : "5432",
-		default_port == 0 ? "7432" : "5432");
+	ha_command_misuse(command, "--%s: \"%.80s\" %s", option, text, ha_address_error(text));
 	return false;
 }
 
@@ -64,6 +59,8 @@ is_standalone(const HaLocalPlaces *places)
 static bool
 read_state(HaReach *reach, HaFault *fault)
 {
+	if (ha_private_revoke_group(reach->local.state))
+		ha_command_warn(&(HaFault){.text = HA_PRIVATE_REVOKED});
 	return (reach->moved && ha_store_peek(reach->local.state, &reach->hard) == HA_STORE_FOREIGN) ||
 		ha_local_peek(&reach->local, &reach->hard, fault);
 }
@@ -110,6 +107,7 @@ open_local(HaReach *reach, HaFault *fault)
 	if (!ha_local_read_key(reach->local.key_file, &reach->contact.key, fault))
 		return false;
 	reach->is_local = true;
+	ha_resolver_keep_in(reach->local.state);
 	ha_contact_add_config(&reach->contact, &reach->hard.config);
 	self = ha_config_member(&reach->hard.config, reach->hard.id);
 	if (self != NULL)
@@ -266,33 +264,6 @@ ha_reach_wal_refused(const HaReach *reach, const HaMember *member, bool logs_in,
 	ha_fault(fault, "put the lines of pg_haops at the top of its pg_hba.conf, as on the other members, and reload",
 			 "nobody here could follow %s: %s", member->name, said.text);
 	return true;
-}
-
-bool
-ha_reach_can_listen(const HaMember *member, const HaSettingsWishes *wishes, bool here, HaFault *fault)
-{
-	HaSocketAddress address;
-	HaFault why;
-	int fd;
-
-	if (member->sql_port == member->peer_port && strcmp(member->sql_host, member->peer_host) == 0)
-		return ha_fault(fault, NULL, "--address and --peer name the same port: PostgreSQL and the peers need one each");
-	for (int i = 0; i < wishes->setting_count; i++)
-		if (strncmp(wishes->setting[i], LISTEN_ADDRESS "=", strlen(LISTEN_ADDRESS "=")) == 0)
-			return true;
-	if (!ha_socket_address(member->peer_host, member->peer_port, &address))
-		return true;
-	fd = ha_socket_listen(&address);
-	if (fd >= 0)
-	{
-		ha_socket_close(fd);
-		return true;
-	}
-	ha_fault(here ? fault : &why, "give a free port at an address of this machine; behind NAT, --set " LISTEN_ADDRESS,
-			 "--peer %s port %u can't be listened on: %s", member->peer_host, member->peer_port, strerror(errno));
-	if (!here)
-		ha_command_warn(&why);
-	return !here;
 }
 
 bool

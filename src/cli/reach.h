@@ -69,7 +69,7 @@ extern void ha_reach_close(HaReach *reach);
 /* The member of this name in the configuration; NULL with a fault. */
 extern const HaMember *ha_reach_named(const HaConfig *config, const char *name, HaFault *fault);
 
-/* A numeric address of the command line, told of when it is none. default_port 0: the port must be there. */
+/* An address of the command line, told of when it is none. default_port 0: the port must be there. */
 extern bool ha_reach_address(const HaCommand *command, const char *option, const char *text, uint16_t default_port,
 							 char host[HA_HOST_SIZE], uint16_t *port);
 
@@ -82,10 +82,6 @@ extern bool ha_reach_all_proven(HaReach *reach, const HaStatus *leader);
  * log.
  */
 extern bool ha_reach_wal_refused(const HaReach *reach, const HaMember *member, bool logs_in, HaFault *fault);
-
-/* Could the member listen for the others on this machine? Else it would follow, and never be able to elect.
- * Unless it starts `here` and now, that is only a warning: its container may be another one. */
-extern bool ha_reach_can_listen(const HaMember *member, const HaSettingsWishes *wishes, bool here, HaFault *fault);
 
 /*
  * Before a member is told to restart. It looks at its files afresh, and so refuses if they have errors; and it tries a

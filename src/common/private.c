@@ -11,6 +11,8 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include <ftw.h>
+#include <stdlib.h>
 
 #include "common/files.h"
 
@@ -175,4 +177,36 @@ ha_private_is_ours(const char *directory, HaFault *fault)
 		return ha_fault(fault, "check the directory's contents, then run chmod o-w on it",
 						"everybody may write to \"%s\"", directory);
 	return holds_ours_only(directory, fault);
+}
+
+/* By descriptor: the group could still put a link in its place. */
+static int
+revoke_one(const char *path, const struct stat *seen, int type, struct FTW *place)
+{
+	int fd = open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
+	struct stat about;
+
+	(void) type;
+	(void) place;
+	if (fd < 0)
+		return 0;
+	if (fstat(fd, &about) == 0 && about.st_ino == seen->st_ino && about.st_uid == geteuid())
+		(void) fchmod(fd, about.st_mode & 0707);
+	close(fd);
+	return 0;
+}
+
+bool
+ha_private_revoke_group(const char *path)
+{
+	char real[PATH_MAX];
+	struct stat about;
+
+	if (realpath(path, real) == NULL || stat(real, &about) != 0 || about.st_uid != geteuid() ||
+		(about.st_mode & (S_IWGRP | S_IWOTH)) != S_IWGRP ||
+		(S_ISDIR(about.st_mode) && !holds_ours_only(real, &(HaFault){0})))
+		return false;
+	/* The directory comes last, so that an interrupted run is repeated. */
+	(void) nftw(real, revoke_one, 8, FTW_PHYS | FTW_DEPTH);
+	return stat(real, &about) == 0 && (about.st_mode & S_IWGRP) == 0;
 }

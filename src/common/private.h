@@ -43,4 +43,13 @@ extern bool ha_private_claim_if_there(const char *directory, HaFault *fault);
 /* For one that is there and stays as it is: can no other account have put something into it, or do so later? */
 extern bool ha_private_is_ours(const char *directory, HaFault *fault);
 
+/*
+ * Kubernetes' fsGroup lets the group read and write a whole volume at each mount. This undoes that for a file or a
+ * directory tree of ours. It leaves alone, for the checks above to refuse, what everybody may write to and a directory
+ * with another account's files. True when it has changed `path`.
+ */
+extern bool ha_private_revoke_group(const char *path);
+
+#define HA_PRIVATE_REVOKED "removed the group's permissions, as a volume mount adds them, from keys and state"
+
 #endif

@@ -92,8 +92,8 @@ ha_process_pause(HaUs us)
 
 /* ---- In the child, between fork and exec ---- */
 
-static void
-close_from(int first)
+void
+ha_process_close_from(int first)
 {
 	long last = sysconf(_SC_OPEN_MAX);
 
@@ -124,6 +124,6 @@ ha_process_before_exec(bool hold)
 		sigaction(number, &normal, NULL);
 	}
 	sigprocmask(SIG_SETMASK, &held, NULL);
-	close_from(STDERR_FILENO + 1);
+	ha_process_close_from(STDERR_FILENO + 1);
 	signals_fd = -1;
 }

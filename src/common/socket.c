@@ -59,6 +59,17 @@ make_socket(const HaSocketAddress *address)
 	return socket(address->storage.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, IPPROTO_TCP);
 }
 
+const char *
+ha_socket_any_host(void)
+{
+	int fd = socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, IPPROTO_TCP);
+
+	if (fd < 0)
+		return "0.0.0.0";
+	close(fd);
+	return "::";
+}
+
 int
 ha_socket_listen(const HaSocketAddress *address)
 {
@@ -67,6 +78,8 @@ ha_socket_listen(const HaSocketAddress *address)
 
 	if (fd < 0)
 		return -1;
+	if (address->storage.ss_family == AF_INET6)
+		(void) setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &(int){0}, sizeof(int));
 	if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) != 0 ||
 		bind(fd, (const struct sockaddr *) &address->storage, address->length) != 0 || listen(fd, BACKLOG) != 0)
 	{

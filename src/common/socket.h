@@ -25,6 +25,9 @@ extern bool ha_socket_address(const char *host, uint16_t port, HaSocketAddress *
 /* "1.2.3.4:5" or "[::1]:5". */
 extern void ha_socket_text(const HaSocketAddress *address, char text[HA_SOCKET_TEXT_SIZE]);
 
+/* "::", on which a listener takes IPv4 too; "0.0.0.0" if the kernel has no IPv6. */
+extern const char *ha_socket_any_host(void);
+
 /* A listening socket; -1 with errno. */
 extern int ha_socket_listen(const HaSocketAddress *address);
 

@@ -18,6 +18,7 @@
 #include "common/mac.h"
 #include "peer/operator.h"
 #include "common/process.h"
+#include "peer/resolver.h"
 
 #define REQUESTS_BYTES_MAX (1 << 20)
 #define JOINING_FILE "joining"
@@ -379,6 +380,7 @@ ha_witness_run(const char *state, const char *listen_host, uint16_t listen_port,
 		return false;
 	}
 	log_requests(state, &self);
+	ha_resolver_keep_in(state);
 	if (store.repaired)
 		log(HA_SEVERITY_WARNING, "one of the two slots of the state file could not be read; it was written anew");
 	snprintf(options.listen_host, sizeof(options.listen_host), "%s", listen_host);

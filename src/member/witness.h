@@ -21,7 +21,7 @@ typedef struct HaWitnessPlan
 	const char *key;   /* the cluster's key file; not needed after the join */
 	const HaKey *read; /* what it holds, if it was read already; else NULL */
 	char name[HA_NAME_SIZE];
-	char peer_host[HA_HOST_SIZE]; /* numeric: where the others reach it */
+	char peer_host[HA_HOST_SIZE]; /* where the others reach it */
 	uint16_t peer_port;
 	HaPlace through; /* any member with data */
 } HaWitnessPlan;

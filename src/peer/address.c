@@ -35,6 +35,69 @@ numeric(const char *host)
 	return ha_socket_address(host, 1, &address);
 }
 
+#define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_"
+
+bool
+ha_address_is_name(const char *host)
+{
+	const char *label = host;
+
+	for (;;)
+	{
+		size_t length = strspn(label, NAME_CHARACTERS);
+		const char *end = label + length;
+
+		if (length == 0 || label[0] == '-' || end[-1] == '-' || (*end != '.' && *end != '\0'))
+			return false;
+		if (*end == '\0' || end[1] == '\0') /* "10.0.0.256" and "0x7f" are mistyped addresses */
+			return strspn(label, "0123456789") < length && inet_aton(host, &(struct in_addr){0}) == 0;
+		label = end + 1;
+	}
+}
+
+bool
+ha_address_has_name(const HaMember *member)
+{
+	return ha_address_is_name(member->peer_host) || ha_address_is_name(member->sql_host);
+}
+
+bool
+ha_address_can_change(const char *host)
+{
+	return ha_address_is_name(host) && strcmp(host, "localhost") != 0 && strcmp(host, "localhost.") != 0 &&
+		strcmp(host, "localhost.localdomain") != 0;
+}
+
+const char *
+ha_address_listen_host(const char *host)
+{
+	if (!ha_address_is_name(host))
+		return host;
+	return ha_address_can_change(host) ? "*" : "127.0.0.1";
+}
+
+bool
+ha_address_listener(const char *host, uint16_t port, HaSocketAddress *address)
+{
+	host = ha_address_listen_host(host);
+	return ha_socket_address(strcmp(host, "*") == 0 ? ha_socket_any_host() : host, port, address);
+}
+
+const char *
+ha_address_error(const char *text)
+{
+	char host[HA_HOST_SIZE];
+
+	_Static_assert(HA_HOST_SIZE == 64, "the message names the limit");
+	if (strspn(text, NAME_CHARACTERS ".") >= HA_HOST_SIZE)
+		return "has a host name of more than 63 characters: use a shorter alias, or omit the search domain";
+	if (!ha_address_split(text, host, &(uint16_t){1}))
+		return "is not a valid address, such as db1:7432, 10.0.0.1:7432 or [fd00::1]:7432";
+	return ha_address_is_any(host) && ha_address_split(text, host, &(uint16_t){0}) ?
+		"is not a valid address for others to connect to" :
+		"is not a valid address: it needs one host and a port";
+}
+
 bool
 ha_address_split(const char *text, char host[HA_HOST_SIZE], uint16_t *port)
 {
@@ -62,7 +125,16 @@ ha_address_split(const char *text, char host[HA_HOST_SIZE], uint16_t *port)
 		return false;
 	memcpy(host, text, length);
 	host[length] = '\0';
-	return (colon == NULL || read_port(colon + 1, port)) && numeric(host);
+	if (colon != NULL && !read_port(colon + 1, port))
+		return false;
+	if (text[length] == ']' || !ha_address_is_name(host))
+		return numeric(host);
+	for (char *c = host; *c != '\0'; c++)
+	{
+		if (*c >= 'A' && *c <= 'Z')
+			*c += 'a' - 'A';
+	}
+	return true;
 }
 
 bool

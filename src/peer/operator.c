@@ -14,6 +14,7 @@
 #include "peer/operator.h"
 #include "common/process.h"
 #include "common/socket.h"
+#include "peer/resolver.h"
 
 #define TURN_MS 200 /* how soon an interrupt is noticed */
 
@@ -169,13 +170,17 @@ greet(HaOperator *op, HaFault *fault)
 }
 
 static bool
-connect_to(HaOperator *op, const HaPlace *place, HaFault *fault)
+connect_to(HaOperator *op, const HaPlace *place, HaUs limit_us, HaFault *fault)
 {
 	HaSocketAddress address;
+	HaHost host;
 	int error;
 
-	if (!ha_socket_address(place->host, place->port, &address))
-		return ha_fault(fault, NULL, "\"%s\" is no numeric address", place->host);
+	if (!ha_resolver_lookup(place->host, &host, fault))
+		return false;
+	begin_call(op, limit_us);
+	if (!ha_socket_address(host.text, place->port, &address))
+		return ha_fault(fault, NULL, "\"%s\" is not a valid address", place->host);
 	op->peer = address;
 	ha_socket_text(&address, op->address);
 	op->fd = ha_socket_connect(&address);
@@ -226,8 +231,7 @@ ha_operator_open(const HaKey *key, const HaPlace *place, HaUs limit_us, HaFault 
 	op->self.identity.incarnation = place->caller;
 	if (!ha_uuid_equal(&place->caller, &place->witness))
 		op->self.witness[0] = place->witness;
-	begin_call(op, limit_us);
-	if (connect_to(op, place, fault) && greet(op, fault) && is_expected(op, place, fault))
+	if (connect_to(op, place, limit_us, fault) && greet(op, fault) && is_expected(op, place, fault))
 		return op;
 	ha_operator_close(op);
 	return NULL;
@@ -334,6 +338,13 @@ ha_operator_request(HaOperator *op, const HaRequest *request, HaReply *reply, Ha
 	HaReader body;
 	size_t length;
 
+	if (op->session.version < 3 &&
+		(request->kind == HA_REQUEST_ADD_MEMBER || request->kind == HA_REQUEST_SET_ADDRESS) &&
+		ha_address_has_name(&request->member))
+	{
+		*reply = (HaReply){.answer = HA_ANSWER_TOO_OLD}; /* it would store the name, and never resolve it */
+		return true;
+	}
 	numbered.number = ++op->number;
 	ha_operator_account(numbered.asker);
 	ha_put_request(&writer, &numbered);

@@ -20,7 +20,7 @@ typedef struct HaOperator HaOperator;
 /* Whom to ask. */
 typedef struct HaPlace
 {
-	char host[HA_HOST_SIZE]; /* numeric */
+	char host[HA_HOST_SIZE];
 	uint16_t port;
 	HaUuid member;	/* the incarnation that must answer, for a relay could pass one node off as another; zero: any */
 	HaUuid witness; /* a witness's incarnation: it has a key of its own; zero: a member with data */

@@ -35,9 +35,9 @@ ha_peers_open(const HaPeersOptions *options, const HaPeersHandlers *handlers, ch
 	peers->listens_as_member = options->listens_as_member;
 	peers->listen_port = options->listen_port;
 	peers->listens = options->listen_host[0] != '\0';
-	if (peers->listens && !ha_socket_address(options->listen_host, options->listen_port, &peers->listen_address))
+	if (peers->listens && !ha_address_listener(options->listen_host, options->listen_port, &peers->listen_address))
 	{
-		snprintf(error, error_size, "the address to listen on is not a numeric one");
+		snprintf(error, error_size, "the address to listen on is not valid");
 		ha_peers_close(peers);
 		return NULL;
 	}
@@ -102,6 +102,7 @@ set_target(HaPeers *peers, HaId id, const HaMember *member)
 	target->retry_us = 0;
 	target->back_off_us = BACK_OFF_FIRST_US;
 	memcpy(target->name, member->name, sizeof(target->name));
+	memcpy(target->address.text, member->peer_host, sizeof(target->address.text));
 	memcpy(target->host, member->peer_host, sizeof(target->host));
 }
 
@@ -219,6 +220,30 @@ link_deadline_us(const HaPeers *peers, const HaLinkData *link)
 }
 
 static void
+log_lookup(void *self, const char *text)
+{
+	const HaPeersHandlers *handlers = self;
+
+	if (handlers->log != NULL)
+		handlers->log(handlers->self, HA_SEVERITY_INFO, text);
+}
+
+/* A connection that works stays, whatever the name server says. */
+static void
+resolve_target(HaPeers *peers, HaPeerTarget *target)
+{
+	const HaLinkData *link = ha_peer_find(peers, target->link);
+	HaHost address = ha_resolver_try(target->host, link == NULL || link->state != HA_LINK_READY,
+									 (HaTeller){log_lookup, &peers->handlers});
+
+	if (strcmp(address.text, target->address.text) == 0)
+		return;
+	target->address = address;
+	target->retry_us = peers->now_us;
+	target->complained = false;
+}
+
+static void
 connect_target(HaPeers *peers, HaId id)
 {
 	HaPeerTarget *target = &peers->target[id];
@@ -227,13 +252,8 @@ connect_target(HaPeers *peers, HaId id)
 	int fd;
 
 	target->retry_us = peers->now_us + (HaUs) peers->heartbeat_interval_ms * HA_US_PER_MS;
-	if (!ha_socket_address(target->host, target->port, &address))
-	{
-		ha_peer_say(peers, HA_TOPIC_DOWN + id, HA_SEVERITY_WARNING,
-					"the address of member %s is not numeric: it can not be reached", target->name);
-		target->retry_us = HA_US_NEVER;
-		return;
-	}
+	if (!ha_socket_address(target->address.text, target->port, &address))
+		return; /* the resolver logs why */
 	fd = ha_socket_connect(&address);
 	if (fd < 0)
 	{
@@ -272,6 +292,8 @@ serve_timers(HaPeers *peers)
 	}
 	for (HaId id = 1; id <= HA_ID_MAX; id++)
 	{
+		if (peers->target[id].wanted)
+			resolve_target(peers, &peers->target[id]);
 		if (peers->target[id].wanted && peers->target[id].link == 0 && now_us >= peers->target[id].retry_us)
 			connect_target(peers, id);
 	}

@@ -5,11 +5,11 @@
  * one, on a connection that the other member opened. So messages pass as long as a connection can be made in one
  * direction.
  *
- * These functions never block, never resolve a name (R24), and never allocate an amount that a peer chose. Frames that
+ * These functions never block, never wait for DNS (R24), and never allocate an amount that a peer chose. Frames that
  * cannot be sent now wait in a bounded queue; when it is full, the oldest unsent frames are dropped, because the core
  * tolerates lost messages. A connection is closed when it has not proved the key within HA_PEER_PROOF_US, or sends an
  * invalid frame or half a frame for longer than that. Each such case is one line in the log, escaped and rate-limited.
- * Addresses are numeric. A listener that cannot be opened is tried again every second, because the network may come up
+ * Names: see resolver.h. A listener that cannot be opened is tried again every second, because the network may come up
  * later (S41).
  *
  * One thread. ha_peers_serve() calls the handlers; sending may call `log`. Handlers may send and look, but not serve
@@ -56,14 +56,14 @@ typedef struct HaPeersOptions
 {
 	HaSelf self;
 	bool has_own_key;				/* a witness's: other witnesses don't know it, and are not called */
-	char listen_host[HA_HOST_SIZE]; /* numeric; empty: no listener */
+	char listen_host[HA_HOST_SIZE]; /* empty: no listener */
 	uint16_t listen_port;			/* 0: any free one (tests) */
 	bool listens_as_member;			/* the host is the member's own in the configuration, and changes with that */
 	uint32_t election_timeout_ms;
 	uint32_t heartbeat_interval_ms;
 } HaPeersOptions;
 
-/* NULL when there is no memory or no descriptor, or the address is not numeric; `error` says which. */
+/* NULL when there is no memory or no descriptor, or the address is not valid; `error` says which. */
 extern HaPeers *
 ha_peers_open(const HaPeersOptions *options, const HaPeersHandlers *handlers, char *error, size_t error_size);
 

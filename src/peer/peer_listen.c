@@ -63,7 +63,8 @@ is_of_a_member(const HaPeers *peers, const char *from)
 		HaSocketAddress address;
 		char text[HA_SOCKET_TEXT_SIZE];
 
-		if (!peers->target[id].wanted || !ha_socket_address(peers->target[id].host, peers->target[id].port, &address))
+		if (!peers->target[id].wanted ||
+			!ha_socket_address(peers->target[id].address.text, peers->target[id].port, &address))
 			continue;
 		ha_socket_text(&address, text);
 		if (same_host(from, text))
@@ -148,7 +149,7 @@ ha_peer_move_listener(HaPeers *peers, const char *host)
 {
 	HaSocketAddress address;
 
-	if (!ha_socket_address(host, peers->listen_port, &address) ||
+	if (!ha_address_listener(host, peers->listen_port, &address) ||
 		memcmp(&address, &peers->listen_address, sizeof(address)) == 0)
 		return;
 	if (peers->listener >= 0)

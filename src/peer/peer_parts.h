@@ -12,6 +12,7 @@
 
 #include "peer/link.h"
 #include "peer/peer.h"
+#include "peer/resolver.h"
 
 /* Strangers, operators, and two to and from each member: by two keys, or of two runs after its restart. */
 #define LINKS_MAX (HA_PEER_STRANGERS_MAX + 1 + HA_PEER_OPERATORS_MAX + 4 * (HA_ID_MAX + 1))
@@ -48,6 +49,7 @@ typedef struct HaPeerTarget
 	bool wanted;
 	char name[HA_NAME_SIZE];
 	char host[HA_HOST_SIZE];
+	HaHost address; /* of the host */
 	uint16_t port;
 	HaLink link;   /* 0 = none */
 	HaUs retry_us; /* when to try (again) */

@@ -4,11 +4,14 @@
 #include "pgtools/member_query.h"
 
 #include "common/mac.h"
+#include "peer/resolver.h"
 
 static bool
 prepare(const HaMemberLogin *login, char conninfo[HA_LOGIN_CONNINFO_SIZE], char password[HA_LOGIN_PASSWORD_SIZE],
 		HaFault *fault)
 {
+	if (!ha_resolver_lookup(login->member->sql_host, &(HaHost){""}, fault))
+		return false;
 	return (ha_login_conninfo(login->key, login->member, login->application, conninfo) &&
 			ha_pgconn_add(conninfo, HA_LOGIN_CONNINFO_SIZE, "dbname", login->database) &&
 			ha_pgconn_add(conninfo, HA_LOGIN_CONNINFO_SIZE, "replication", login->replication ? "true" : NULL) &&

@@ -23,6 +23,7 @@
 #include "common/process.h"
 #include "status/pure/cluster_event.h"
 #include "status/pure/members.h"
+#include "peer/resolver.h"
 
 #define DECISIONS_MAX 3
 
@@ -43,6 +44,7 @@ open_member(HaRejoin *r)
 						r->local->data);
 	if (!ha_local_read_key(r->local->key_file, &r->contact.key, r->fault))
 		return false;
+	ha_resolver_keep_in(r->local->state);
 	ha_contact_add_config(&r->contact, &r->store.hard.config);
 	leader = ha_config_member(&r->store.hard.config, r->store.hard.config.leader);
 	if (leader != NULL)

@@ -121,7 +121,8 @@ ha_settings_check_address(const HaLocal *local, const HaSettingsWishes *wishes, 
 		return true;
 	line = trusting_line(local,
 						 value[0] == '\0' ||
-							 (is_loopback(wishes->sql_host) && !ha_conf_listens_on(value, "127.0.0.1")));
+							 ((is_loopback(wishes->sql_host) || strcmp(wishes->sql_host, "*") == 0) &&
+							  !ha_conf_listens_on(value, "127.0.0.1")));
 	if (line != 0)
 		return ha_fault(
 			fault, "change that line; if it is meant, add the address to listen_addresses yourself",
@@ -164,6 +165,12 @@ ha_settings_drop_addresses(const HaLocal *local, const HaSettingsWishes *wishes,
 		return true;
 	if (!ha_local_setting_if_known(local, "listen_addresses", value, fault))
 		return false;
+	if (strcmp(wishes->sql_host, "*") == 0)
+		return ha_conf_listens_on(of_leader, "*") ||
+			trusting_line(local, !ha_conf_listens_on(of_leader, "127.0.0.1")) == 0 ||
+			ha_fault(
+				   fault, "change that line, or give --set listen_addresses=...",
+				   "this member would listen on all addresses, unlike the leader, whose pg_hba.conf has a line with trust");
 	for (const char *host; (host = strsep(&rest, ", ")) != NULL;)
 	{
 		const char *why = host[0] != '\0' ? why_dropped(local, wishes, host, of_leader) : NULL;
@@ -185,23 +192,29 @@ ha_settings_move_address(const HaLocal *local, const HaMember *old, const HaMemb
 {
 	char value[HA_PGDATA_VALUE_SIZE];
 	char host[HA_HOST_SIZE];
+	const char *listen_host = ha_address_listen_host(self->sql_host);
 	uint16_t port = 1;
+	bool opens_all = strcmp(listen_host, "*") == 0 && !ha_address_can_change(old->sql_host);
 	HaPath wanted;
 	int line;
 
 	if (!ha_local_setting_if_known(local, "listen_addresses", value, fault))
 		return false;
-	line = ha_conf_listens_on(value, self->sql_host) || is_loopback(self->sql_host) ? 0 : trusting_line(local, false);
+	line = ha_conf_listens_on(value, self->sql_host) || is_loopback(self->sql_host) ?
+		0 :
+		trusting_line(local, opens_all && !ha_conf_listens_on(value, "127.0.0.1"));
 	if (line != 0)
 		teller.tell(teller.self,
 					ha_path("WARNING: line %d of pg_hba.conf may let people in at %s without a password: "
 							"look at it before you start the server",
 							line, self->sql_host)
 						.text);
-	if (!replace_host(value, old->sql_host, self->sql_host, &wanted))
-		wanted = ha_conf_listens_on(value, self->sql_host) ?
+	if (opens_all)
+		wanted = ha_path("*");
+	else if (!replace_host(value, old->sql_host, self->sql_host, &wanted))
+		wanted = ha_address_can_change(self->sql_host) || ha_conf_listens_on(value, listen_host) ?
 			ha_path("%s", value) :
-			ha_path("%s%s%s", value, value[0] != '\0' ? ", " : "", self->sql_host);
+			ha_path("%s%s%s", value, value[0] != '\0' ? ", " : "", listen_host);
 	if ((strcmp(value, wanted.text) != 0 && !set(local, "listen_addresses", wanted.text, teller, fault)) ||
 		!ha_local_setting_if_known(local, "pg_haops.web_address", value, fault))
 		return false;

@@ -43,7 +43,8 @@ ha_checksum_crc32c(const void *bytes, size_t count)
 static void
 frame_it(uint8_t *bytes)
 {
-	const uint8_t head[] = {'p', 'g', 'H', 'A', 's', 't', 'a', 't', HA_RECORD_FORMAT, 0, 0, 0};
+	const uint8_t head[] = {'p', 'g', 'H', 'A', 's', 't', 'a', 't', bytes[8] == HA_RECORD_FORMAT ? HA_RECORD_FORMAT : 1,
+							0,	 0,	  0};
 
 	memcpy(bytes, head, sizeof(head));
 }

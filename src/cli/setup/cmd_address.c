@@ -16,6 +16,7 @@
 #include "member/engine/seal.h"
 #include "settings/settings.h"
 #include "peer/address.h"
+#include "peer/resolver.h"
 
 #define LEADER_US (3 * 1000 * HA_US_PER_MS)
 
@@ -50,10 +51,16 @@ read_move(HaConfig *config, const char *word, char host[HA_HOST_SIZE], HaFault *
 	uint16_t port = 1;
 	const HaMember *named;
 
+	if (equals != NULL && strlen(equals + 1) >= HA_HOST_SIZE)
+	{
+		ha_fault(fault, NULL, "\"%.100s\" %s", word, ha_address_error(equals + 1));
+		return NULL;
+	}
 	if (equals == NULL || (size_t) (equals - word) >= sizeof(name) || !ha_address_split(equals + 1, host, &port) ||
 		port != 1 || ha_address_is_any(host))
 	{
-		ha_fault(fault, "the address is numeric: --member n1=10.0.0.1", "\"%.100s\" is no NAME=ADDRESS", word);
+		ha_fault(fault, "give a host name or IP address without a port: --member n1=10.0.0.1",
+				 "\"%.100s\" is no NAME=ADDRESS", word);
 		return NULL;
 	}
 	snprintf(name, sizeof(name), "%.*s", (int) (equals - word), word);
@@ -70,7 +77,7 @@ take(HaConfig *config, const HaOptionList *list, HaSet *moved, HaFault *fault)
 		HaMember *member = read_move(config, list->item[i], host, fault);
 		bool has_data = member != NULL && (member->flags & HA_MEMBER_DATA) != 0;
 
-		if (member == NULL)
+		if (member == NULL || !ha_resolver_lookup(host, &(HaHost){""}, fault))
 			return false;
 		if (list == &given.addresses && !has_data)
 			return ha_fault(fault, "use --member", "%s is a witness, and has no PostgreSQL", member->name);

@@ -27,6 +27,7 @@
 #include "common/mac.h"
 #include "common/process.h"
 #include "pgtools/login.h"
+#include "cli/setup/advertised.h"
 
 #define INITDB_LIMIT_US (600 * 1000 * HA_US_PER_MS)
 #define START_US (60 * 1000 * HA_US_PER_MS)
@@ -58,9 +59,9 @@ static const HaOption options[] =
 	 {"name", HA_OPTION_TEXT, &given.name, "NAME", "the member's name: up to 31 letters, digits, - or _", 0, 0},
 	 {"cluster", HA_OPTION_TEXT, &given.cluster, "NAME", "the cluster's name", 0, 0},
 	 {"address", HA_OPTION_TEXT, &given.address, "HOST[:PORT]",
-	  "numeric address of PostgreSQL for clients and members;\ndefault port: the one in its configuration", 0, 0},
-	 {"peer", HA_OPTION_TEXT, &given.peer, "HOST:PORT", "numeric address for messages between members", 0, 0},
-	 {"web", HA_OPTION_TEXT, &given.web, "HOST:PORT", "numeric address for health checks and metrics", 0, 0},
+	  "address of PostgreSQL for clients and members;\ndefault port: the one in its configuration", 0, 0},
+	 {"peer", HA_OPTION_TEXT, &given.peer, "HOST:PORT", "address for messages between members", 0, 0},
+	 {"web", HA_OPTION_TEXT, &given.web, "HOST:PORT", "address for health checks and metrics", 0, 0},
 	 {"initdb", HA_OPTION_FLAG, &given.initdb, NULL,
 	  "create the data directory, with checksums, and\npreload pg_stat_statements if it is installed", 0, 0},
 	 {"initdb-option", HA_OPTION_LIST, &given.initdb_options, "OPTION", "an option for initdb; can be repeated", 0, 0},
@@ -231,6 +232,35 @@ check_losses(Plan *plan, HaFault *fault)
 	return true;
 }
 
+static void
+warn_of_manager(const char *manager, const char *sign)
+{
+	HaFault warning;
+
+	ha_fault(&warning, "stop and disable it on all nodes first: two failover managers can leave two primaries",
+			 "%s seems to manage this server: %s", manager, sign);
+	ha_command_warn(&warning);
+}
+
+/* Only a warning, because the signs stay when the manager was stopped. */
+static void
+look_for_managers(const HaLocal *local)
+{
+	char libraries[HA_PGDATA_VALUE_SIZE];
+	glob_t slots = {0};
+
+	if (ha_files_exists(ha_path("%s/patroni.dynamic.json", local->data).text))
+		warn_of_manager("Patroni", "the data directory has patroni.dynamic.json");
+	else if (ha_files_exists(ha_path("%s/postgresql.base.conf", local->config).text))
+		warn_of_manager("Patroni", "there is a postgresql.base.conf");
+	if (glob(ha_path("%s/pg_replslot/repmgr_slot_*", local->data).text, GLOB_NOSORT, NULL, &slots) == 0)
+		warn_of_manager("repmgr", "it has a replication slot of repmgr");
+	else if (ha_pgdata_setting(local->programs, local->config, "shared_preload_libraries", libraries, &(HaFault){0}) &&
+			 strstr(libraries, "repmgr") != NULL)
+		warn_of_manager("repmgr", "it is in shared_preload_libraries");
+	globfree(&slots);
+}
+
 /* It must be stopped cleanly, be no member already, and be able to lead. */
 static bool
 check_data(Plan *plan, HaFault *fault)
@@ -246,6 +276,8 @@ check_data(Plan *plan, HaFault *fault)
 		return ha_fault(fault,
 						"after the member has left its cluster, or if the cluster is gone, run pg_haops uninstall",
 						"\"%s\" is already a member of a cluster", local->data);
+	if (!given.initdb)
+		look_for_managers(local);
 	if (!given.dry_run && ha_pgdata_in_use(local->data, &pid))
 		return ha_fault(fault,
 						ha_machine_log() != NULL ? "stop it with pg_ctlcluster" : "stop it with pg_ctl stop -m fast",
@@ -280,9 +312,7 @@ settle_port(Plan *plan, HaFault *fault)
 			return false;
 		plan->member.sql_port = (uint16_t) port;
 	}
-	memcpy(plan->wishes.sql_host, plan->member.sql_host, sizeof(plan->wishes.sql_host));
-	plan->wishes.sql_port = plan->member.sql_port;
-	return ha_reach_can_listen(&plan->member, &plan->wishes, given.start, fault);
+	return ha_advertised_check(&plan->member, &plan->wishes, given.start, fault);
 }
 
 /* ---- Writing ---- */

@@ -9,6 +9,7 @@
 #include "cli/launch.h"
 #include "cli/setup/leave.h"
 #include "common/process.h"
+#include "cli/setup/advertised.h"
 
 #define START_US (300 * 1000 * HA_US_PER_MS)
 
@@ -21,10 +22,10 @@ static const HaOption options[] = {
 	{"key", HA_OPTION_TEXT, &given.places.key, "FILE", "the cluster's key file; copied into the state directory", 0, 0},
 	{"through", HA_OPTION_TEXT, &given.through, "HOST:PORT", "peer address of any member", 0, 0},
 	{"address", HA_OPTION_TEXT, &given.address, "HOST[:PORT]",
-	 "numeric address of PostgreSQL for clients and members;\ndefault port: the old server's, else the leader's", 0, 0},
-	{"peer", HA_OPTION_TEXT, &given.peer, "HOST:PORT", "numeric address for messages between members", 0, 0},
+	 "address of PostgreSQL for clients and members;\ndefault port: the old server's, else the leader's", 0, 0},
+	{"peer", HA_OPTION_TEXT, &given.peer, "HOST:PORT", "address for messages between members", 0, 0},
 	{"web", HA_OPTION_TEXT, &given.web, "HOST:PORT",
-	 "numeric address for health checks and metrics;\ndefault: as on the leader, at this member's address", 0, 0},
+	 "address for health checks and metrics;\ndefault: as on the leader, at this member's address", 0, 0},
 	{"adopt", HA_OPTION_FLAG, &given.adopt, NULL, "use a stopped standby of this cluster instead of copying", 0, 0},
 	{"replace", HA_OPTION_FLAG, &given.replace, NULL,
 	 "move an existing data directory to DIR.before-join;\nstops its server if pg_lsclusters lists it", 0, 0},
@@ -153,6 +154,7 @@ run(void)
 	else
 	{
 		ha_command_say("\"%s\" follows the leader%s", join.member.name, votes ? " and votes" : ", without a vote");
+		ha_advertised_confirm(&join.contact, &join.member);
 		code = HA_EXIT_OK;
 	}
 	if (made && ha_config_manual(&join.leader.config))

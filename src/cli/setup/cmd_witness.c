@@ -18,6 +18,8 @@
 #include "common/clock.h"
 #include "common/files.h"
 #include "peer/operator.h"
+#include "common/private.h"
+#include "peer/resolver.h"
 
 #define JOIN_US (60 * 1000 * HA_US_PER_MS)
 
@@ -43,10 +45,10 @@ static const HaOption known[] =
 	 {"name", HA_OPTION_TEXT, &given.name, "NAME", "the witness's member name", 0, 0},
 	 {"key", HA_OPTION_TEXT, &given.key, "FILE",
 	  "the cluster's key file; the witness gets a key of its own\nand does not keep this one", 0, 0},
-	 {"listen", HA_OPTION_TEXT, &given.listen, "HOST:PORT", "numeric address to listen on", 0, 0},
+	 {"listen", HA_OPTION_TEXT, &given.listen, "HOST:PORT", "address to listen on", 0, 0},
 	 {"address", HA_OPTION_TEXT, &given.address, "HOST:PORT",
-	  "numeric address that other members connect to; default: --listen", 0, 0},
-	 {"join", HA_OPTION_TEXT, &given.join, "HOST:PORT", "peer address of any member with data; numeric", 0, 0},
+	  "address that other members connect to; default: --listen", 0, 0},
+	 {"join", HA_OPTION_TEXT, &given.join, "HOST:PORT", "peer address of any member with data", 0, 0},
 	 {0}};
 
 static const HaCommand command =
@@ -81,8 +83,7 @@ read_address(const char *text, const char *what, char host[HA_HOST_SIZE], uint16
 	*port = 0;
 	if (ha_address_split(text, host, port))
 		return true;
-	return ha_fault(fault, "write it as 10.0.0.3:7000 or [fd00::3]:7000",
-					"%s: \"%s\" is no numeric address with a port", what, text);
+	return ha_fault(fault, NULL, "%s: \"%.80s\" %s", what, text, ha_address_error(text));
 }
 
 /* The first start: everything must be said. A later one may say it again, as a container's command does. */
@@ -113,7 +114,7 @@ join(const Options *options, const char *listen_host, uint16_t listen_port, HaFa
 						plan.peer_host);
 	if (!read_address(options->join, "--join", plan.through.host, &plan.through.port, fault))
 		return false;
-	if (!ha_witness_join(&plan, JOIN_US, fault))
+	if (!ha_resolver_lookup(plan.peer_host, &(HaHost){""}, fault) || !ha_witness_join(&plan, JOIN_US, fault))
 		return false;
 	log_line(HA_SEVERITY_INFO, "the witness was added to the cluster");
 	return true;
@@ -169,6 +170,8 @@ ha_cmd_witness(int argc, char **argv)
 	given.state = given.state != NULL ? given.state : HA_WITNESS_STATE;
 	if (given.listen != NULL && !read_address(given.listen, "--listen", listen_host, &listen_port, &fault))
 		return ha_command_fail(&command, &fault);
+	if (ha_witness_has_joined(given.state) && ha_private_revoke_group(given.state))
+		log_line(HA_SEVERITY_INFO, HA_PRIVATE_REVOKED);
 	if (given.service)
 		become_service();
 	if (!become_owner(&given, &fault) || !join(&given, listen_host, listen_port, &fault))

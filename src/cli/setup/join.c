@@ -23,6 +23,7 @@
 #include "pgtools/pgconn_pool.h"
 #include "common/process.h"
 #include "pgtools/login.h"
+#include "cli/setup/advertised.h"
 
 #define CLUSTER_US (30 * 1000 * HA_US_PER_MS)
 #define SLOT_US (30 * 1000 * HA_US_PER_MS)
@@ -173,8 +174,6 @@ check_config(HaJoin *join, HaFault *fault)
 		return ha_fault(fault, NULL, "the leader is not in its own configuration");
 	if (member->sql_port == HA_JOIN_NO_PORT)
 		member->sql_port = usual_port(&join->places, leader);
-	memcpy(join->wishes.sql_host, member->sql_host, sizeof(join->wishes.sql_host));
-	join->wishes.sql_port = member->sql_port;
 	if (join->given->dead != NULL &&
 		!ha_newcomer_replaces(&join->contact, &join->leader, join->given->dead, &join->dead, fault))
 		return false;
@@ -225,7 +224,7 @@ look(HaJoin *join, HaFault *fault)
 							 !join->given->replace && !ha_vacate_open(&join->local, &join->places, fault))
 		return false;
 	if (!ha_contact_leader(&join->contact, &join->leader, NULL, CLUSTER_US, fault) || !check_config(join, fault) ||
-		!ha_reach_can_listen(&join->member, &join->wishes, join->given->start, fault) ||
+		!ha_advertised_check(&join->member, &join->wishes, join->given->start, fault) ||
 		!ha_settings_try_wishes(join->given->places.programs, &join->wishes, fault))
 		return false;
 	clone = clone_job(join);

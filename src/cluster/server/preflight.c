@@ -39,6 +39,9 @@
 #include "storage/fd.h"
 #include "storage/ipc.h"
 #include "utils/guc.h"
+#include "common/private.h"
+#include "pgtools/certificate.h"
+#include "replication/server/hosts.h"
 
 #define MARKER_FILE "rewinding"
 #define WISH_FILE "rejoin"
@@ -311,6 +314,23 @@ refuse_two_keys(void)
 				 errhint("Remove the second one, or the setting pg_haops.key_file.")));
 }
 
+/* PostgreSQL loads its TLS key after the libraries, and refuses one that the group may read. */
+static void
+revoke_group_access(void)
+{
+	char directory[MAXPGPATH];
+	char key[MAXPGPATH];
+	bool changed;
+
+	ha_guc_state_path(NULL, directory);
+	ha_guc_key_path(key);
+	changed = ha_private_revoke_group(directory);
+	changed |= ha_private_revoke_group(key);
+	changed |= ha_private_revoke_group(HA_CERTIFICATE_KEY);
+	if (changed)
+		ereport(LOG, errmsg("pg_haops: " HA_PRIVATE_REVOKED));
+}
+
 static void
 refuse_newer_format(void)
 {
@@ -333,12 +353,14 @@ ha_preflight_install(void (*renew_files)(char *const *arguments, char *config_di
 	argument_count = ha_arguments_load(arguments, config_directory);
 	if (only_shows_a_setting())
 		return;
+	revoke_group_access();
 	refuse_newer_format();
 	ha_copy_release();
 	ha_preflight_member = ha_local_is_of_member(DataDir, ConfigFileName);
 	if (ha_preflight_member)
 	{
 		ha_stops_of_member();
+		ha_hosts_install();
 		refuse_in_backups(ha_guc_key_file);
 		refuse_in_backups(ha_guc_state_directory);
 		refuse_two_keys();

@@ -54,6 +54,7 @@
 #include "utils/guc.h"
 #include "utils/memutils.h"
 #include "status/pure/event_decode.h"
+#include "replication/server/hosts.h"
 
 #define REJOINED_FILE "rejoined"
 #define REQUESTS_FILE "requests"
@@ -325,6 +326,7 @@ static const struct
 } duties[] = {
 	{.run = publish_settings},
 	{.run = wake_commits},
+	{.poll = ha_hosts_refresh},
 	{.poll = ha_usability_check},
 	{.poll = look_at_checkpoints},
 	{.run = ha_timelines_publish_start},

@@ -32,6 +32,7 @@
 #include "fence/server/sessions.h"
 #include "replication/server/timelines.h"
 #include "cluster/server/views.h"
+#include "replication/server/hosts.h"
 
 /* How often PostgreSQL is looked at while a decision waits for it. */
 #define SILENCE_US (700 * HA_US_PER_MS) /* then a switchover goes on, at the price of a rewind */
@@ -433,6 +434,8 @@ ha_world_turn(HaEngine *engine)
 
 	ha_faults_progress(ha_engine_node(engine));
 	take_times(engine);
+	if (ha_hosts_changed() && ha_control_orders()->upstream != 0)
+		ha_control_order(ha_engine_node(engine), ha_control_orders()->upstream);
 	ha_facts_read(&pg, ha_control_orders(), ha_engine_node(engine));
 	pg.told_blocks |= ha_control_rejoin_blocks() | (ha_configuration_prevents_start() ? HA_BLOCK_MISCONFIGURED : 0);
 	pg.unreached = pg.state == HA_PG_STANDBY && ha_watchdog_log_hangs(ha_clock_now().boot_us);

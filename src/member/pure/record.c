@@ -39,6 +39,12 @@ config_held(const HaConfig *config)
 	return config->version.term != 0 || config->version.number != 0;
 }
 
+static uint32_t
+format_of(const HaHard *hard)
+{
+	return config_held(&hard->config) && ha_config_no_vote(&hard->config) != 0 ? HA_RECORD_FORMAT : 1;
+}
+
 bool
 ha_record_hard_valid(const HaHard *hard)
 {
@@ -124,9 +130,7 @@ ha_record_encode(const HaRecord *record, uint8_t slot[HA_RECORD_SIZE])
 		return HA_RECORD_IMPOSSIBLE;
 	}
 	ha_put_bytes(&head, magic, sizeof(magic));
-	ha_put_u32(&head,
-			   config_held(&record->hard.config) && ha_config_no_vote(&record->hard.config) != 0 ? HA_RECORD_FORMAT :
-																								   1);
+	ha_put_u32(&head, format_of(&record->hard));
 	ha_put_u32(&head, (uint32_t) payload.used);
 	ha_put_u64(&head, record->sequence);
 	ha_put_bytes(&head, record->binding.byte, sizeof(record->binding.byte));
@@ -177,6 +181,7 @@ ha_record_decode(const uint8_t slot[HA_RECORD_SIZE], HaRecord *record)
 	payload = ha_reader(slot + OFFSET_PAYLOAD, length);
 	get_hard(&payload, &record->hard);
 	if (!ha_reader_done(&head) || !ha_reader_done(&payload) || record->sequence == 0 ||
+		slot[OFFSET_FORMAT] != format_of(&record->hard) ||
 		!all_zero(slot + OFFSET_PAYLOAD + length, PAYLOAD_MAX - length))
 	{
 		memset(record, 0, sizeof(*record));

@@ -93,7 +93,7 @@ make_upstream(HaOrders *orders, const HaNode *node, const HaMember *upstream)
 	ha_guc_state_path(HA_LOGIN_AUTHORITY, authority);
 	ha_login_server_name(upstream->name, login_role, name);
 	initStringInfo(&text);
-	append_value(&text, "hostaddr", upstream->sql_host);
+	append_value(&text, "hostaddr", ha_resolver_address(upstream->sql_host).text);
 	appendStringInfo(&text, " port=%u user=%s", upstream->sql_port, login_role);
 	append_value(&text, "application_name", self->name);
 	append_value(&text, "host", name);

@@ -7,6 +7,7 @@
 #include "runtime/server/shmem.h"
 #include "member/watermark.h"
 #include "status/pure/lag.h"
+#include "peer/resolver.h"
 
 /* The settings that the ha worker wants in force (control.h). */
 #define HA_CONNINFO_SIZE 1024
@@ -33,8 +34,21 @@ typedef struct HaReceiverError
 	HaLsn lsn;		  /* how far the WAL that is held went then */
 } HaReceiverError;
 
+/* See hosts.h. */
+typedef struct HaHostTable
+{
+	uint32 count;
+	HaHost name[2 * HA_MEMBERS_MAX];
+	HaHost address[2 * HA_MEMBERS_MAX];
+} HaHostTable;
+
 typedef struct HaReplicationShmem
 {
+	/* Written by the maintenance worker. */
+	HaBox hosts_box;
+	HaHostTable hosts[2];
+	pg_atomic_uint32 hosts_changes;
+
 	/* Written by the ha worker. */
 	HaBox orders_box;
 	HaOrders orders[2];

@@ -113,7 +113,7 @@ ha_guc_check_address(char **value, void **extra, GucSource source)
 
 	if (**value == '\0' || ha_address_split(*value, host, &port))
 		return true;
-	GUC_check_errdetail("It must be a numeric address and a port, such as \"10.0.0.1:5433\" or \"[fd00::1]:5433\".");
+	GUC_check_errdetail("It %s.", ha_address_error(*value));
 	return false;
 }
 
@@ -202,9 +202,10 @@ define_places(void)
 	DefineCustomStringVariable("pg_haops.key_file", "File with the cluster's secret.",
 							   "Empty: \"key\" in the state directory.", &ha_guc_key_file, "", PGC_POSTMASTER, flags,
 							   check_absolute, NULL, NULL);
-	DefineCustomStringVariable("pg_haops.listen_address", "Numeric address and port to listen on for other members.",
-							   "Empty: this member's own peer address in the configuration.", &ha_guc_listen_address,
-							   "", PGC_POSTMASTER, flags, ha_guc_check_address, NULL, NULL);
+	DefineCustomStringVariable(
+		"pg_haops.listen_address", "Address and port to listen on for other members.",
+		"Empty: this member's own peer address in the configuration. A host name: all addresses.",
+		&ha_guc_listen_address, "", PGC_POSTMASTER, flags, ha_guc_check_address, NULL, NULL);
 	DefineCustomStringVariable("pg_haops.replication_options", "Options of libpq that are added to primary_conninfo.",
 							   NULL, &ha_guc_replication_options, "", PGC_POSTMASTER, flags, check_replication_options,
 							   NULL, NULL);

@@ -49,7 +49,7 @@ extern bool ha_guc_is_in_backups(const char *path);
 /* Splits pg_haops.listen_address; host empty and port 0 when it is not set. The check hook has looked at it. */
 extern void ha_guc_listen(char host[HA_HOST_SIZE], uint16_t *port);
 
-/* Checks a setting that is empty, or a numeric address with a port. */
+/* Checks a setting that is empty, or a host with a port. */
 extern bool ha_guc_check_address(char **value, void **extra, GucSource source);
 
 /* When the key file was last written; 0 when that is not known, or lies in the future. */

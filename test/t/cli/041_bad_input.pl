@@ -54,11 +54,12 @@ refused("name \"$_\"", 2, 'is not a valid name', "$dir/x1", create(name => $_), 
   for '', '-x', 'a b', 'ä', "a'b", '../x', 'x' x 32;
 refused("cluster \"$_\"", 2, 'is not a valid name', "$dir/x1", create(cluster => $_), '--initdb')
   for '', 'a b', 'x' x 32;
-refused("address \"$_\"", 2, 'is no numeric address', "$dir/x1", create(address => $_), '--initdb')
-  for '', 'db1:5432', '127.0.0.1:0', '127.0.0.1:99999', '127.0.0.1:x', '300.1.1.1:5432', '[::1:5432', '0.0.0.0:5432',
+refused("address \"$_\"", 2, 'is not a valid address', "$dir/x1", create(address => $_), '--initdb')
+  for '', 'db 1:5432', '127.0.0.1:0', '127.0.0.1:99999', '127.0.0.1:x', '300.1.1.1:5432', '[::1:5432', '0.0.0.0:5432',
   '[::]:5432';
-refused("peer \"$_\"", 2, 'is no numeric address', "$dir/x1", create(peer => $_), '--initdb')
-  for '127.0.0.1', 'localhost:7000', '127.0.0.1:-1';
+refused("peer \"$_\"", 2, 'is not a valid address', "$dir/x1", create(peer => $_), '--initdb')
+  for '127.0.0.1', 'localhost', '127.0.0.1:-1';
+refused('a long host name', 2, 'more than 63 characters', "$dir/x1", create(address => 'db.' x 21 . 'x'), '--initdb');
 refused('one port for two', 1, 'name the same port', "$dir/x1", create(peer => "127.0.0.1:$free_port"), '--initdb');
 refused("setting \"$_\"", 2, 'is no setting', "$dir/x1", create(), '--initdb', '--set', $_)
   for 'x', '=1', 'a b=1', "work_mem=1\nport=1";

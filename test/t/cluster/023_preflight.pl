@@ -144,11 +144,11 @@ $cluster->start($second);
 
 	# Settings that don't go together.
 	write_file("$dir/copy/postgresql.auto.conf", "pg_haops.election_timeout = 1s\n"
-	  . "pg_haops.heartbeat_interval = 400ms\npg_haops.listen_address = 'localhost:1'\n");
+	  . "pg_haops.heartbeat_interval = 400ms\npg_haops.listen_address = 'no host:1'\n");
 	$cluster->run_ok('pg_ctl', '-D', "$dir/copy", '-l', "$dir/name.log", '-w', 'start');
 	$cluster->until_true(sub { log_of('name') =~ /Heartbeats are sent every 333 ms instead/ },
 		'heartbeats that are too rare for the election timeout are sent more often');
-	like(log_of('name'), qr/numeric address and a port/, 'a name instead of an address is not taken, and that is said');
+	like(log_of('name'), qr/not a valid address/, 'a malformed address is not taken, and that is said');
 	$cluster->run_ok('pg_ctl', '-D', "$dir/copy", '-m', 'immediate', '-w', 'stop');
 	write_file("$dir/copy/postgresql.auto.conf", '');
 

@@ -103,9 +103,9 @@ $cluster->begin_start($last);
 $cluster->until_streaming($last, $first);
 pass('what a witness remembers does not undo the move');
 
-($status, $out, $err) = $cluster->run('pg_haops', 'address', '--data', $cluster->data('n1'), '--member', 'n1=machine');
+($status, $out, $err) = $cluster->run('pg_haops', 'address', '--data', $cluster->data('n1'), '--member', 'n1=10.9.1');
 is($status, 1, 'a name is no address');
-like($err, qr/error: "n1=machine" is no NAME=ADDRESS\n/, 'which is said');
+like($err, qr/error: "n1=10.9.1" is no NAME=ADDRESS\n/, 'which is said');
 {
 	my $leads = $cluster->until_writable;
 

@@ -608,7 +608,7 @@ test_what_can_not_be_opened(void **state)
 {
 	HaWorld world = {.fatal = exit_42};
 	HaEngineOptions options = {.store = &crew[3].store,
-							   .listen_host = "localhost",
+							   .listen_host = "no host",
 							   .times = {.election_timeout_ms = CREW_ELECTION_TIMEOUT_MS,
 										 .heartbeat_interval_ms = CREW_HEARTBEAT_MS}};
 	char error[256] = "";
@@ -617,7 +617,7 @@ test_what_can_not_be_opened(void **state)
 	crew_kill(3);
 	assert_int_equal(ha_store_open(&crew[3].store, crew[3].folder.path, NULL), HA_STORE_OK);
 	assert_null(ha_engine_open(&options, &world, error, sizeof(error)));
-	assert_non_null(strstr(error, "numeric"));
+	assert_non_null(strstr(error, "not valid"));
 	ha_store_close(&crew[3].store);
 }
 

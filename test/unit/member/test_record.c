@@ -231,7 +231,7 @@ test_sealed_nonsense(void **state)
 
 	(void) state;
 	encode(9, slot);
-	slot[8] = 2;
+	slot[8] = HA_RECORD_FORMAT + 1;
 	seal(slot);
 	assert_int_equal(decode(slot), HA_RECORD_NEWER);
 	slot[8] = 0;
@@ -402,7 +402,7 @@ test_no_choice(void **state)
 	{
 		encode(9, slot[1 - odd]);
 		encode(8, slot[odd]);
-		slot[odd][8] = 2;
+		slot[odd][8] = HA_RECORD_FORMAT + 1;
 		seal(slot[odd]);
 		assert_int_equal(ha_record_choose(slot[0], slot[1], &choice), HA_RECORD_NEWER);
 		encode(8, slot[odd]);

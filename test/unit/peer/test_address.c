@@ -133,8 +133,16 @@ test_split(void **state)
 	is_none("1:5432", 0);
 	is_none("::1", 0);
 	is_none("", 1);
-	is_none("db1:5432", 0);
-	is_none("localhost:5432", 0);
+	is_address("DB-1.Example.:5432", 0, "db-1.example.", 5432);
+	is_address("3f2a_db", 5433, "3f2a_db", 5433);
+	is_none("10.0.0.256", 1);
+	is_none("0x7f000001", 1);
+	is_none("a..b", 1);
+	is_none("-a", 1);
+	is_none("a/b", 1);
+	is_none("a'b", 1);
+	is_none("[db1]:5", 1);
+	is_none("*", 1);
 	is_none("127.0.0.1:", 0);
 	is_none("127.0.0.1:0", 0);
 	is_none("127.0.0.1:65536", 0);

@@ -108,8 +108,8 @@ ask_nobody(void)
 {
 	CLAIM(call(crew_key(), "127.0.0.1", nobody, LIMIT_US) == NULL);
 	CLAIM(strstr(fault.text, "Connection refused") != NULL);
-	CLAIM(call(crew_key(), "localhost", port_1, LIMIT_US) == NULL);
-	CLAIM(strstr(fault.text, "no numeric address") != NULL);
+	CLAIM(call(crew_key(), "no host", port_1, LIMIT_US) == NULL);
+	CLAIM(strstr(fault.text, "not a valid address") != NULL);
 	return true;
 }
 

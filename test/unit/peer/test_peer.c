@@ -13,6 +13,7 @@
 #include "common/clock.h"
 #include "test/unit/support/place.h"
 #include "test/unit/support/sample.h"
+#include "peer/resolver.h"
 
 /* ---- Members ---- */
 
@@ -267,12 +268,21 @@ test_idle_operators_give_way(void **state)
 	}
 }
 
-/* A witness of addresses: only numeric ones are tried, and nothing is asked of a resolver. */
+static HaHost published = {"n2.example"};
+
+static HaHost
+published_address(const char *name)
+{
+	assert_string_equal(name, "n2.example");
+	return published;
+}
+
+/* As in the ha worker: a member with a name is called once another process has found its address. */
 static void
-test_addresses_are_numeric(void **state)
+test_host_names(void **state)
 {
 	HaPeersOptions options = {.self = place_self(1, 1),
-							  .listen_host = "localhost",
+							  .listen_host = "no host",
 							  .election_timeout_ms = 600,
 							  .heartbeat_interval_ms = 100};
 	HaPeersHandlers handlers = {0};
@@ -283,18 +293,21 @@ test_addresses_are_numeric(void **state)
 
 	(void) state;
 	assert_null(ha_peers_open(&options, &handlers, error, sizeof(error)));
-	assert_non_null(strstr(error, "numeric"));
+	assert_non_null(strstr(error, "not valid"));
 	assert_true(ha_socket_address("::1", 5, &address));
 	ha_socket_text(&address, text);
 	assert_string_equal(text, "[::1]:5");
 	assert_false(ha_socket_address("", 5, &address));
 	assert_false(ha_socket_address("example.invalid", 5, &address));
 
+	ha_resolver_delegate(published_address);
 	named = place_config;
 	named.version.number += 2000;
 	snprintf(named.member[1].peer_host, sizeof(named.member[1].peer_host), "n2.example");
 	ha_peers_set_members(place[0].peers, &named);
-	WAIT_UNTIL(place_logged(&place[0], "is not numeric"));
+	WAIT_UNTIL(!ha_set_has(ha_peers_reaches(place[0].peers), 2));
+	published = (HaHost){"127.0.0.1"};
+	WAIT_UNTIL(ha_set_has(ha_peers_reaches(place[0].peers), 2));
 }
 
 /* An address that is in use is tried again until it is free. */
@@ -327,7 +340,7 @@ main(void)
 		cmocka_unit_test_setup_teardown(test_operators_are_answered, place_setup, place_teardown),
 		cmocka_unit_test_setup_teardown(test_operators_are_bounded, place_setup, place_teardown),
 		cmocka_unit_test_setup_teardown(test_idle_operators_give_way, place_setup, place_teardown),
-		cmocka_unit_test_setup_teardown(test_addresses_are_numeric, place_setup, place_teardown),
+		cmocka_unit_test_setup_teardown(test_host_names, place_setup, place_teardown),
 		cmocka_unit_test_setup_teardown(test_the_listener_waits_for_its_address, place_setup, place_teardown),
 	};
 
