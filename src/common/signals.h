@@ -31,6 +31,9 @@ extern bool ha_process_pause(HaUs us);
  */
 extern void ha_process_before_exec(bool hold);
 
+/* Closes this descriptor and all higher ones. */
+extern void ha_process_close_from(int first);
+
 /* Readable when one has come; -1 unless they are caught. */
 extern int ha_signals_fd(void);
 

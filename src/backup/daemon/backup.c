@@ -17,6 +17,7 @@
 #include "common/private.h"
 #include "common/process.h"
 #include "common/pure/bom.h"
+#include "peer/resolver.h"
 
 #define LOCK_US (15 * HA_SECOND_US) /* the processes of one that was killed end their programs first */
 #define AGAIN_US (2 * HA_SECOND_US)
@@ -100,6 +101,7 @@ find_key(HaBackupServer *server, HaFault *fault)
 	if (!fits)
 		return ha_fault(fault, KEY_HINT, "\"%s\" is no key for a backup server; the cluster's own must not lie here",
 						given);
+	(void) ha_private_revoke_group(given);
 	if (stat(given, &about) != 0 || (about.st_mode & 077) != 0)
 		return ha_fault(fault, KEY_HINT, "others may read or write the key file \"%s\"", given);
 	server->key_file = ha_path("%s/%s", given[0] == '/' || getcwd(here, sizeof(here)) == NULL ? "" : here, given);
@@ -204,6 +206,10 @@ open_server(HaBackupServer *server, const HaBackupOrder *order, bool may_be_new,
 	if (ha_repository_lock(repository, HA_LOCK_SERVER, LOCK_US) < 0)
 		return ha_fault(fault, "stop it first", "another backup server works in \"%s\"", repository->directory);
 	is_new = repository->system_id == 0;
+	if (!is_new)
+		ha_resolver_keep_in(repository->directory);
+	else if (join.port != 0 && !ha_resolver_lookup(join.host, &(HaHost){""}, fault))
+		return false;
 	if ((is_new && !identify(server, join, fault)) || !ha_repository_find_programs(repository, order->programs, fault))
 		return false;
 	ha_backup_recall(server);
@@ -229,6 +235,7 @@ ha_backup_run(const HaBackupOrder *order, HaTeller teller, HaFault *fault)
 	if (!open_server(&server, order, true, teller, fault) || !is_the_only_one(&server, fault) ||
 		!ha_repository_begin(&server.repository, fault))
 		return false;
+	ha_resolver_keep_in(server.repository.directory);
 	ha_backup_note_cluster(&server);
 	server.board->since_us = ha_clock_wall_us();
 	ha_repository_say(&server.repository, "keeping the backups of the cluster %s in \"%s\"", server.repository.name,

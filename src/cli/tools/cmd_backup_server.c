@@ -39,7 +39,7 @@ static const HaOption options[] =
 	{{"dir", HA_OPTION_TEXT, &order.directory, "DIR", "the repository; created if missing", 0, 0},
 	 {"key", HA_OPTION_TEXT, &order.key_file, "FILE", "file with the output of pg_haops backup-key", 0, 0},
 	 {"join", HA_OPTION_TEXT, &given.join, "HOST[:PORT]",
-	  "numeric address of any member's PostgreSQL;\nneeded at the first start", 0, 0},
+	  "address of any member's PostgreSQL;\nneeded at the first start", 0, 0},
 	 {"at", HA_OPTION_TEXT, &order.at, "'DAY HH:MM'", "when the schedule begins (Sun 01:00)", 0, 0},
 	 {"full-every", HA_OPTION_TEXT, &given.full_every, "TIME", "time between full backups, in s, min, h or d (7d)", 0,
 	  0},
