@@ -16,6 +16,7 @@
 #include "web/passwords.h"
 #include "common/secret.h"
 #include "common/socket.h"
+#include "peer/address.h"
 #include "web/usage.h"
 #include "web/pure/health.h"
 #include "web/pure/metric.h"
@@ -306,8 +307,8 @@ ha_web_run(const HaBoard *board, HaFault *fault)
 
 	web.board = board;
 	web.settings = ha_board_settings(board);
-	web.listener = ha_socket_address(web.settings->host, web.settings->port, &address) ? ha_socket_listen(&address) :
-																						 -1;
+	web.listener = ha_address_listener(web.settings->host, web.settings->port, &address) ? ha_socket_listen(&address) :
+																						   -1;
 	if (web.listener < 0)
 	{
 		ha_fault(fault, NULL, "port %u of %s can't be opened: %s", web.settings->port, web.settings->host,

@@ -30,7 +30,7 @@ typedef struct HaWebTexts
 
 typedef struct HaWebSettings
 {
-	char host[HA_HOST_SIZE]; /* numeric */
+	char host[HA_HOST_SIZE];
 	uint16_t port;			 /* 0 = nothing is served */
 	unsigned parts;			 /* HA_WEB_... */
 	bool unknown_part;		 /* one more was named */

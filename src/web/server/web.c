@@ -51,10 +51,9 @@ ha_web_define(void)
 {
 	int flags = GUC_DISALLOW_IN_AUTO_FILE | GUC_SUPERUSER_ONLY;
 
-	DefineCustomStringVariable("pg_haops.web_address",
-							   "Numeric address and port for health checks, metrics and the page.",
-							   "Empty: none are served.", &address, "", PGC_SIGHUP, flags, ha_guc_check_address, NULL,
-							   NULL);
+	DefineCustomStringVariable("pg_haops.web_address", "Address and port for health checks, metrics and the page.",
+							   "Empty: none are served. A host name listens on all addresses.", &address, "",
+							   PGC_SIGHUP, flags, ha_guc_check_address, NULL, NULL);
 	DefineCustomStringVariable("pg_haops.web_parts", "What is served at pg_haops.web_address.", NULL, &parts,
 							   HA_WEB_PARTS_DEFAULT, PGC_SIGHUP, flags, NULL, NULL, NULL);
 	DefineCustomStringVariable("pg_haops.web_tags", "Tags by which health checks can select this server.",
@@ -120,7 +119,8 @@ static void
 warn_of(const HaWebSettings *settings)
 {
 	static char text[HA_PASSWORDS_FILE_SIZE];
-	bool loopback = strncmp(settings->host, "127.", 4) == 0 || strcmp(settings->host, "::1") == 0;
+	const char *host = ha_address_listen_host(settings->host);
+	bool loopback = strncmp(host, "127.", 4) == 0 || strcmp(host, "::1") == 0;
 	bool asks = settings->password_file[0] != '\0';
 	size_t length;
 	const char *wrong = asks ? ha_secret_read_bytes(settings->password_file, text, sizeof(text), &length) : NULL;
