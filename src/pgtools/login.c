@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "common/pure/foreign_message.h"
+#include "peer/resolver.h"
 #include "pgtools/certificate.h"
 #include "common/files.h"
 #include "pgtools/login.h"
@@ -190,8 +191,8 @@ ha_login_conninfo(const HaKey *key, const HaMember *member, const char *who, cha
 	conninfo[0] = '\0';
 	snprintf(number, sizeof(number), "%u", (unsigned) member->sql_port);
 	ha_login_server_name(member->name, ha_login_role(key), name);
-	return add_value(conninfo, "hostaddr", member->sql_host) && add_value(conninfo, "host", name) &&
-		add_authority(conninfo, key) && add_value(conninfo, "port", number) &&
+	return add_value(conninfo, "hostaddr", ha_resolver_address(member->sql_host).text) &&
+		add_value(conninfo, "host", name) && add_authority(conninfo, key) && add_value(conninfo, "port", number) &&
 		add_value(conninfo, "user", ha_login_role(key)) && add_value(conninfo, "dbname", HA_LOGIN_DATABASE) &&
 		add_value(conninfo, "application_name", who) && add_value(conninfo, "connect_timeout", "5") &&
 		add_value(conninfo, "tcp_user_timeout", "10000") && add_text(conninfo, " target_session_attrs=any ") &&
@@ -219,7 +220,7 @@ ha_login_backup_conninfo(const char *key_file, const char *host, uint16_t port, 
 			 "port=%u host=" HA_LOGIN_BACKUP " user=" HA_LOGIN_BACKUP " application_name=" HA_LOGIN_BACKUP
 			 " connect_timeout=5 tcp_user_timeout=10000 keepalives_idle=10 client_encoding=UTF8 %s",
 			 (unsigned) port, ha_login_protection(backup_uses_tls(key_file)));
-	return add_value(conninfo, "hostaddr", host) && add_value(conninfo, "dbname", database) &&
+	return add_value(conninfo, "hostaddr", ha_resolver_address(host).text) && add_value(conninfo, "dbname", database) &&
 		add_value(conninfo, "passfile", key_file) && add_value(conninfo, "sslrootcert", key_file);
 }
 

@@ -54,6 +54,8 @@ add_listen(const HaLocal *local, const char *host, char *block, HaFault *fault)
 		return false;
 	if (ha_conf_listens_on(value, host))
 		return true;
+	if (strcmp(host, "*") == 0)
+		value[0] = '\0';
 	snprintf(wanted, sizeof(wanted), "%s%s%s", value, value[0] != '\0' ? ", " : "", host);
 	return put(block, "listen_addresses", wanted);
 }

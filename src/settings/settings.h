@@ -16,7 +16,7 @@
 typedef struct HaSettingsWishes
 {
 	const char *cluster; /* its name: becomes cluster_name; NULL = leave it */
-	char sql_host[HA_HOST_SIZE];
+	char sql_host[HA_HOST_SIZE]; /* where to listen: "*" for a name, or behind NAT */
 	uint16_t sql_port;
 	const char *network; /* from where members connect: pg_hba's address fields, with commas */
 	const char *web;	 /* pg_haops.web_address; "" = none, whatever a copied block says; NULL = leave it */

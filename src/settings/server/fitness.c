@@ -10,6 +10,8 @@
 #include "access/xlog.h"
 #include "common/clock.h"
 #include "common/files.h"
+#include "peer/address.h"
+#include "peer/resolver.h"
 #include "pgtools/login.h"
 #include "settings/server/logins.h"
 #include "pgtools/pure/conf.h"
@@ -107,11 +109,11 @@ surely_lacks(const char *addresses, const char *host)
 	{
 		if (item[strspn(item, "0123456789.")] != '\0' && strcmp(item, "localhost") != 0 && strcmp(item, "::1") != 0)
 			return false;
-		if (GetConfigOption("pg_haops.listen_address", false, false)[0] != '\0' && isdigit((unsigned char) item[0]) &&
-			strncmp(item, "127.", 4) != 0)
+		if ((ha_address_can_change(host) || GetConfigOption("pg_haops.listen_address", false, false)[0] != '\0') &&
+			isdigit((unsigned char) item[0]) && strncmp(item, "127.", 4) != 0)
 			return false;
 	}
-	return !ha_conf_listens_on(addresses, host);
+	return !ha_conf_listens_on(addresses, ha_resolver_address(host).text);
 }
 
 /* A start may come at any time, by a switchover or a rewind. */

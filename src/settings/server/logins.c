@@ -16,6 +16,7 @@
 #include "commands/dbcommands.h"
 #include "common/hashfn.h"
 #include "peer/address.h"
+#include "peer/resolver.h"
 #include "pgtools/certificate.h"
 #include "pgtools/login.h"
 #include "libpq/crypt.h"
@@ -108,7 +109,8 @@ is_side_door(const char *address)
 	static HaStatus status;
 	const HaMember *self = ha_shmem_status(&status) ? ha_config_member(&status.config, status.id) : NULL;
 
-	return self != NULL && address[0] != '\0' && !is_localhost(address) && strcmp(address, self->sql_host) != 0;
+	return self != NULL && address[0] != '\0' && !is_localhost(address) &&
+		strcmp(address, ha_resolver_address(self->sql_host).text) != 0;
 }
 
 /* ---- The leader remembers ---- */
@@ -356,9 +358,9 @@ admits_from_home(HaSeenLogin login)
 	const HaMember *leader = ha_shmem_status(&status) ? ha_config_member(&status.config, status.leader) : NULL;
 	const HaMember *self = leader != NULL ? ha_config_member(&status.config, status.id) : NULL;
 
-	if (self == NULL || strcmp(login.address, leader->sql_host) != 0)
+	if (self == NULL || strcmp(login.address, ha_resolver_address(leader->sql_host).text) != 0)
 		return false;
-	strlcpy(login.address, self->sql_host, sizeof(login.address));
+	strlcpy(login.address, ha_resolver_address(self->sql_host).text, sizeof(login.address));
 	return is_enough(login.method, method_for(&login));
 }
 
@@ -377,7 +379,7 @@ admits_followers(void)
 		admits = admits || ha_logins_proves_key(method_for(&login));
 		for (uint32 i = 0; !admits && i < status.config.member_count; i++)
 		{
-			strlcpy(login.address, status.config.member[i].sql_host, sizeof(login.address));
+			strlcpy(login.address, ha_resolver_address(status.config.member[i].sql_host).text, sizeof(login.address));
 			admits = ha_logins_proves_key(method_for(&login));
 		}
 	}
