@@ -13,6 +13,8 @@
 #include "notify/channel.h"
 #include "common/private.h"
 #include "common/secret.h"
+#include "common/pure/bom.h"
+#include "common/pure/quantity.h"
 #include "common/pure/text.h"
 
 /* ---- Values ---- */
@@ -22,7 +24,7 @@ static int
 word_of(const char *value, const char *const *words, int count)
 {
 	for (int i = 0; i < count; i++)
-		if (strcmp(value, words[i]) == 0)
+		if (strcasecmp(value, words[i]) == 0)
 			return i;
 	return -1;
 }
@@ -30,11 +32,7 @@ word_of(const char *value, const char *const *words, int count)
 static const char *
 take_switch(const char *value, bool *on)
 {
-	static const char *const words[] = {"off", "on"};
-	int word = word_of(value, words, 2);
-
-	*on = word == 1;
-	return word < 0 ? "it must be on or off" : NULL;
+	return ha_quantity_bool(value, on) != NULL ? "it must be on or off" : NULL;
 }
 
 static const char *
@@ -49,12 +47,18 @@ take_text(const char *value, char *text, size_t size)
 static const char *
 take_seconds(const char *value, int32_t most, int32_t *seconds)
 {
-	char *end;
-	long number = strtol(value, &end, 10);
+	static char sentence[200];
+	int64_t ms;
+	const char *wrong = ha_quantity_duration_ms(value, 1000, &ms);
 
-	if (*value < '0' || *value > '9' || *end != '\0' || number > most)
-		return "it must be a number of seconds, at most 86400";
-	*seconds = (int32_t) number;
+	if (wrong != NULL)
+	{
+		snprintf(sentence, sizeof(sentence), "it %s (the maximum is 86400 seconds)", wrong);
+		return sentence;
+	}
+	if (ms < 0 || ms > (int64_t) most * 1000)
+		return "it must be between 0 and 86400 seconds";
+	*seconds = (int32_t) ((ms + 999) / 1000);
 	return NULL;
 }
 
@@ -109,21 +113,14 @@ is_mail_address(const char *text)
 	return true;
 }
 
-static bool
-is_name(const char *text)
-{
-	size_t length = strlen(text);
-
-	return length > 0 && length < HA_CHANNEL_NAME_SIZE && text[0] != '-' &&
-		strspn(text, "abcdefghijklmnopqrstuvwxyz0123456789_-") == length;
-}
-
 static const char *
 take_name(const char *value, char name[HA_CHANNEL_NAME_SIZE])
 {
-	if (!is_name(value))
-		return "it must be the name of a channel: a-z, 0-9, _ and -";
-	return take_text(value, name, HA_CHANNEL_NAME_SIZE);
+	const char *wrong = take_text(value, name, HA_CHANNEL_NAME_SIZE);
+
+	for (char *c = name; *c != '\0'; c++)
+		*c = (char) tolower((unsigned char) *c);
+	return wrong != NULL || !ha_channel_is_name(name) ? "it must be the name of a channel: a-z, 0-9, _ and -" : NULL;
 }
 
 static const char *
@@ -133,15 +130,15 @@ take_word(HaChannel *channel, const char *key, const char *value)
 	static const char *const languages[] = {"en", "zh"};
 	int word;
 
-	if (strcmp(key, "type") == 0)
+	if (strcasecmp(key, "type") == 0)
 	{
 		for (word = 0; word < HA_CHANNEL_TYPE_COUNT; word++)
-			if (strcmp(ha_channel_type_name((HaChannelType) word), value) == 0)
+			if (strcasecmp(ha_channel_type_name((HaChannelType) word), value) == 0)
 				break;
 		channel->type = (HaChannelType) word;
 		return word == HA_CHANNEL_TYPE_COUNT ? "it must be one of:" HA_CHANNEL_TYPE_NAMES : NULL;
 	}
-	if (strcmp(key, "severity") == 0)
+	if (strcasecmp(key, "severity") == 0)
 	{
 		word = word_of(value, severities, 4);
 		channel->severity = word < 0 ? HA_SEVERITY_INFO : (HaSeverity) word;
@@ -153,9 +150,8 @@ take_word(HaChannel *channel, const char *key, const char *value)
 	return word < 0 ? "it must be en or zh" : NULL;
 }
 
-/* Sets one key. Returns the error, NULL = none. */
-static const char *
-take(HaChannel *channel, const char *key, const char *value)
+const char *
+ha_channel_set(HaChannel *channel, const char *key, const char *value)
 {
 	const struct
 	{
@@ -171,28 +167,36 @@ take(HaChannel *channel, const char *key, const char *value)
 		{"user", channel->user, sizeof(channel->user)},
 		{"password", channel->password, sizeof(channel->password)},
 		{"auth", channel->auth, sizeof(channel->auth)},
+		{"token", channel->token, sizeof(channel->token)},
+		{"proxy", channel->proxy, sizeof(channel->proxy)},
 	};
 
-	if (strcmp(key, "type") == 0 || strcmp(key, "severity") == 0 || strcmp(key, "language") == 0)
+	for (size_t i = 0, bytes; value[i] != '\0'; i += bytes)
+	{
+		bytes = ha_text_char_bytes(value + i, strlen(value + i));
+		if (bytes == 0 || (unsigned char) value[i] < ' ')
+			return "its value is not valid text in UTF-8";
+	}
+	if (strcasecmp(key, "type") == 0 || strcasecmp(key, "severity") == 0 || strcasecmp(key, "language") == 0)
 		return take_word(channel, key, value);
 	for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++)
-		if (strcmp(key, texts[i].key) == 0)
+		if (strcasecmp(key, texts[i].key) == 0)
 			return take_text(value, texts[i].text, texts[i].size);
-	if (strcmp(key, "events") == 0)
+	if (strcasecmp(key, "events") == 0)
 		return take_switch(value, &channel->events);
-	if (strcmp(key, "resolved") == 0)
+	if (strcasecmp(key, "resolved") == 0)
 		return take_switch(value, &channel->resolved);
-	if (strcmp(key, "local") == 0)
+	if (strcasecmp(key, "local") == 0)
 		return take_switch(value, &channel->local);
-	if (strcmp(key, "fallback") == 0)
+	if (strcasecmp(key, "fallback") == 0)
 		return take_name(value, channel->fallback);
-	if (strcmp(key, "fallback_after") == 0)
+	if (strcasecmp(key, "fallback_after") == 0)
 		return take_seconds(value, 86400, &channel->fallback_after_s);
-	if (strcmp(key, "heartbeat") == 0)
+	if (strcasecmp(key, "heartbeat") == 0)
 		return take_seconds(value, 86400, &channel->heartbeat_s);
-	if (strcmp(key, "at") == 0)
+	if (strcasecmp(key, "at") == 0)
 		return take_calls(channel, value);
-	if (strcmp(key, "to") == 0)
+	if (strcasecmp(key, "to") == 0)
 		return take_list(value, channel->to[0], sizeof(channel->to[0]), HA_CHANNEL_TO_MAX, &channel->to_count);
 	return "there is no key of that name";
 }
@@ -214,6 +218,41 @@ check_mail(const HaChannel *channel)
 	return ha_webhook_check_mail_url(channel->url);
 }
 
+/* Robots make their secrets of letters and digits: anything else has come in by typing or pasting. */
+static bool
+is_bare_word(const char *text)
+{
+	for (; *text != '\0'; text++)
+		if (*text <= ' ' || *text > '~' || strchr("#;,'\"`", *text) != NULL)
+			return false;
+	return true;
+}
+
+static const char *
+check_access(const HaChannel *channel)
+{
+	if ((channel->type == HA_CHANNEL_FEISHU || channel->type == HA_CHANNEL_DINGTALK) && !is_bare_word(channel->secret))
+		return "\"secret\" contains a blank, a stray quote, one of # ; , or a character that is not ASCII; a comment needs a blank before its #";
+	if (channel->token[0] != '\0' && (channel->type != HA_CHANNEL_WEBHOOK || channel->user[0] != '\0'))
+		return "\"token\" is for the type webhook, in place of \"user\" and \"password\"";
+	if (strchr(channel->token, ' ') != NULL)
+		return "\"token\" contains a blank: give it without the word Bearer";
+	if (channel->proxy[0] != '\0' && strncasecmp(channel->proxy, "http://", 7) != 0)
+		return "\"proxy\" must have the form http://HOST:PORT or http://USER:PASSWORD@HOST:PORT";
+	return NULL;
+}
+
+static void
+normalize(HaChannel *channel)
+{
+	for (char *c = channel->auth; *c != '\0'; c++)
+		*c = (char) toupper((unsigned char) *c);
+	for (uint32_t i = 0; i < channel->at_count; i++)
+		if (strcasecmp(channel->at[i] + (channel->at[i][0] == '@'), "all") == 0)
+			(void) take_text(channel->type == HA_CHANNEL_WECOM ? "@all" : "all", channel->at[i],
+							 sizeof(channel->at[i]));
+}
+
 /* Checks the channel as a whole. Returns the error, NULL = none. */
 static const char *
 check(const HaChannel *channel)
@@ -226,6 +265,8 @@ check(const HaChannel *channel)
 		return "\"ca_file\" must be an absolute path";
 	if (strcmp(channel->fallback, channel->name) == 0 && channel->fallback[0] != '\0')
 		return "a channel can't be its own fallback";
+	if (check_access(channel) != NULL)
+		return check_access(channel);
 	if (channel->type == HA_CHANNEL_MAIL)
 		return check_mail(channel);
 	return ha_webhook_check_url(channel->url, channel->local);
@@ -243,11 +284,64 @@ trimmed(char *text)
 	return text;
 }
 
+static void
+cut_comment(char *value, bool free_text)
+{
+	for (char *hash = value; (hash = strchr(hash, '#')) != NULL; hash++)
+	{
+		if ((hash == value || isblank((unsigned char) hash[-1])) && (!free_text || isblank((unsigned char) hash[1])))
+		{
+			*hash = '\0';
+			(void) trimmed(value);
+			return;
+		}
+	}
+}
+
+const char *
+ha_channel_unquote(char *value, bool free_text)
+{
+	char quote = value[0];
+	const char *end = value + 1;
+	char after;
+
+	if (quote != '\'' && quote != '"')
+	{
+		cut_comment(value, free_text);
+		return NULL;
+	}
+	while ((end = strchr(end, quote)) != NULL && end[1] == quote)
+		end += 2;
+	if (end == NULL)
+		return "the closing quote is missing";
+	after = end[1 + strspn(end + 1, " \t")];
+	if (after != '\0' && after != '#')
+		return "text follows the closing quote: quote the whole value, and double a quote inside it";
+	for (const char *c = value + 1; c < end; c += *c == quote ? 2 : 1)
+		*value++ = *c;
+	*value = '\0';
+	return NULL;
+}
+
+/* A password may really contain what looks like quotes or a comment. Only the mail server knows, so both are kept. */
+static const char *
+take_password(HaChannel *channel, char *value)
+{
+	channel->literal_password[0] = '\0';
+	(void) take_text(value, channel->literal_password, sizeof(channel->literal_password));
+	(void) ha_channel_unquote(value, value[0] == '#');
+	if (strcmp(value, channel->literal_password) == 0)
+		ha_secret_wipe(channel->literal_password, sizeof(channel->literal_password));
+	return ha_channel_set(channel, "password", value);
+}
+
 /* Parses a line. Returns the error, NULL = none; `*key` is set to its key. */
 static const char *
 take_line(HaChannel *channel, char *line, const char **key)
 {
+	static const char *const free_texts[] = {"keyword", "ca_file", "user"};
 	char *value = strchr(line, '=');
+	const char *wrong;
 
 	*key = trimmed(line);
 	if (**key == '\0' || **key == '#')
@@ -260,13 +354,10 @@ take_line(HaChannel *channel, char *line, const char **key)
 	*value++ = '\0';
 	*key = trimmed(line);
 	value = trimmed(value);
-	for (size_t i = 0, bytes; value[i] != '\0'; i += bytes)
-	{
-		bytes = ha_text_char_bytes(value + i, strlen(value + i));
-		if (bytes == 0 || (unsigned char) value[i] < ' ')
-			return "its value is not valid text";
-	}
-	return take(channel, *key, value);
+	if (strcasecmp(*key, "password") == 0)
+		return take_password(channel, value);
+	wrong = ha_channel_unquote(value, word_of(*key, free_texts, 3) >= 0);
+	return wrong != NULL ? wrong : ha_channel_set(channel, *key, value);
 }
 
 /* True when the text looks like a key. Otherwise it could be a secret in a malformed line, and is not shown. */
@@ -281,19 +372,20 @@ ha_channel_parse(const char *name, const char *text, size_t length, HaChannel *c
 {
 	const char *wrong = NULL;
 	const char *key = "";
-	char line[2048];
+	char line[8192];
 	int number = 0;
+	char line_end = memchr(text, '\n', length) != NULL ? '\n' : '\r';
 
 	memset(channel, 0, sizeof(*channel));
 	snprintf(channel->name, sizeof(channel->name), "%s", name);
 	channel->type = HA_CHANNEL_TYPE_COUNT;
 	channel->events = channel->resolved = true;
 	channel->fallback_after_s = 60;
-	/* Some editors begin a file with a byte order mark. */
-	for (size_t at = length >= 3 && memcmp(text, "\xEF\xBB\xBF", 3) == 0 ? 3 : 0; at < length && wrong == NULL;
-		 number++)
+	if (ha_bom_is_utf16(text, length))
+		return ha_fault(fault, NULL, "%s.conf: the file is in UTF-16: save it as UTF-8", name);
+	for (size_t at = ha_bom_length(text, length); at < length && wrong == NULL; number++)
 	{
-		const char *end = memchr(text + at, '\n', length - at);
+		const char *end = memchr(text + at, line_end, length - at);
 		size_t bytes = end != NULL ? (size_t) (end - text) - at : length - at;
 
 		key = "";
@@ -307,6 +399,7 @@ ha_channel_parse(const char *name, const char *text, size_t length, HaChannel *c
 		}
 		at += bytes + 1;
 	}
+	normalize(channel);
 	if (wrong != NULL && !may_be_told(key))
 		key = "";
 	if (wrong != NULL)
@@ -330,10 +423,10 @@ name_of(const char *file, char name[HA_CHANNEL_NAME_SIZE])
 {
 	size_t length = strlen(file);
 
-	if (length < 6 || file[0] == '.' || strcmp(file + length - 5, ".conf") != 0)
+	if (length < 6 || file[0] == '.' || strcasecmp(file + length - 5, ".conf") != 0)
 		return false;
 	snprintf(name, HA_CHANNEL_NAME_SIZE, "%.*s", (int) length - 5, file);
-	if (is_name(name))
+	if (ha_channel_is_name(name) && strcmp(file + length - 5, ".conf") == 0)
 		return true;
 	snprintf(name, HA_CHANNEL_NAME_SIZE, "_%.*s", (int) length - 5, file); /* not that of another file */
 	for (char *c = name; *c != '\0'; c++)
@@ -354,7 +447,8 @@ say_missing(const char *directory, const char *name, HaFault *fault)
 	for (struct dirent *entry; dir != NULL && (entry = readdir(dir)) != NULL;)
 	{
 		if (name_of(entry->d_name, similar) && strcmp(similar, name) == 0)
-			ha_fault(fault, NULL, "rename %s: a name has up to 31 of a-z 0-9 _ -", entry->d_name);
+			ha_fault(fault, NULL, "rename %s: a name has up to 31 of a-z 0-9 _ -, and then .conf in lower case",
+					 entry->d_name);
 	}
 	if (dir != NULL)
 		closedir(dir);
@@ -424,14 +518,19 @@ ha_channel_list(const char *directory, char names[HA_CHANNELS_MAX][HA_CHANNEL_NA
 		ha_fault(fault, NULL, "the directory of channels can't be read: %s", strerror(errno));
 		return -1;
 	}
-	while ((entry = readdir(dir)) != NULL)
+	/* A file x.CONF is only reported, so it must not take the place of a channel. */
+	for (int pass = 0; pass < 2; pass++, rewinddir(dir))
 	{
-		char name[HA_CHANNEL_NAME_SIZE];
+		while ((entry = readdir(dir)) != NULL)
+		{
+			char name[HA_CHANNEL_NAME_SIZE];
 
-		if (!name_of(entry->d_name, name))
-			continue;
-		count = insert_name(names, count, name);
-		files++;
+			if (!name_of(entry->d_name, name) || (strcmp(strrchr(entry->d_name, '.'), ".conf") != 0) != pass)
+				continue;
+			if (pass == 0 || count < HA_CHANNELS_MAX)
+				count = insert_name(names, count, name);
+			files++;
+		}
 	}
 	closedir(dir);
 	if (files > count && count == HA_CHANNELS_MAX)

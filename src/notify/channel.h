@@ -17,11 +17,11 @@
 #include "common/fault.h"
 #include "notify/webhook.h"
 #include "notify/pure/card.h"
+#include "notify/pure/channel_admin.h"
 #include "notify/pure/channel_type.h"
 #include "notify/pure/queue.h"
 #include "notify/pure/notification.h"
 
-#define HA_CHANNEL_FILE_MAX 16384
 #define HA_CHANNEL_SECRET_SIZE 256
 #define HA_CHANNEL_AT_MAX 8
 #define HA_CHANNEL_TO_MAX 8
@@ -65,6 +65,15 @@ typedef struct HaChannel
  * error, without the value.
  */
 extern bool ha_channel_parse(const char *name, const char *text, size_t length, HaChannel *channel, HaFault *fault);
+
+/* Sets one key to exactly this value. Returns the error, without the value; NULL = none. */
+extern const char *ha_channel_set(HaChannel *channel, const char *key, const char *value);
+
+/*
+ * Removes the quotes around a value and the comment after it, in place. Returns the error, and leaves the value; NULL =
+ * none. In `free_text`, a word that begins with # is no comment.
+ */
+extern const char *ha_channel_unquote(char *value, bool free_text);
 
 /* Reads and parses a file. Wipe the channel after use. */
 extern bool ha_channel_read(const char *directory, const char *name, HaChannel *channel, HaFault *fault);

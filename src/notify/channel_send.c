@@ -8,6 +8,7 @@
 #include "notify/alertmanager.h"
 #include "notify/channel.h"
 #include "common/clock.h"
+#include "common/path.h"
 #include "common/secret.h"
 
 #define BODY_MAX (256 * 1024)
@@ -123,16 +124,16 @@ ha_channel_judge(HaChannelType type, const HaWebhookAnswer *answer, int64_t wall
 	return HA_VERDICT_BROKEN;
 }
 
-/* Overwrites in the text each word of the secret. */
+/* Overwrites in the text each word of the secret. Words may overlap, so they are searched in the original. */
 static void
-hide(char *text, const char *secret)
+hide(char *text, const char *original, const char *secret)
 {
 	for (size_t length; *secret != '\0'; secret += length + (secret[length] != '\0'))
 	{
 		length = strcspn(secret, "/?&=:@");
-		for (char *at = text; length >= SECRET_BYTES_MIN && (at = memmem(at, strlen(at), secret, length)) != NULL;
-			 at += length)
-			memset(at, '.', length);
+		for (const char *at = original;
+			 length >= SECRET_BYTES_MIN && (at = memmem(at, strlen(at), secret, length)) != NULL; at += length)
+			memset(text + (at - original), '.', length);
 	}
 }
 
@@ -144,8 +145,9 @@ ha_channel_conclude(const HaChannel *channel, const HaWebhookAnswer *answer, cha
 	const char *const secrets[] = {host + strcspn(host, "/?"), channel->secret, channel->password, channel->token,
 								   channel->proxy};
 	char *quoted = strstr(reason, "): ");
+	HaPath original = ha_path("%s", quoted != NULL ? quoted : "");
 
 	for (size_t i = 0; quoted != NULL && i < sizeof(secrets) / sizeof(secrets[0]); i++)
-		hide(quoted, secrets[i]);
+		hide(quoted, original.text, secrets[i]);
 	return verdict;
 }

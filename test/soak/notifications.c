@@ -129,7 +129,6 @@ main(int argc, char **argv)
 	do
 	{
 		struct pollfd polled[HA_CHANNELS_MAX];
-		int wait_ms = 1000;
 
 		busy = 0;
 		for (uint32_t i = 0; i < queues; i++)
@@ -140,7 +139,7 @@ main(int argc, char **argv)
 			busy += ha_webhook_busy(queue[i].hook);
 			polled[i] = (struct pollfd){.fd = ha_webhook_fd(queue[i].hook), .events = POLLIN};
 		}
-		(void) poll(polled, queues, wait_ms);
+		(void) poll(polled, queues, 1000);
 	} while (busy > 0 || begun < wanted);
 	for (uint32_t i = 0; i < queues; i++)
 	{

@@ -1,7 +1,5 @@
 /*
  * alerts.c: SQL functions about channels and rules, and the tests of both.
- *
- * A test message is sent by the sender worker; the backend waits for the answer.
  */
 #include "runtime/server/compat.h"
 
@@ -22,7 +20,8 @@
 #include "notify/server/guc_sender.h"
 #include "notify/server/outgoing.h"
 #include "runtime/server/shmem.h"
-#include "storage/ipc.h"
+#include "notify/server/channel_test.h"
+#include "runtime/server/encoding.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/json.h"
@@ -42,8 +41,7 @@ PG_FUNCTION_INFO_V1(ha_api_silence_fits);
 PG_FUNCTION_INFO_V1(ha_api_silence_names);
 PG_FUNCTION_INFO_V1(ha_api_rule_traits);
 
-#define TEST_LIMIT_MS 20000
-#define TEST_POLL_MS 200
+#define TEST_LIMIT_US (45 * HA_SECOND_US)
 #define LABEL_BYTES_MAX \
 	1024 /* more than any label has; a match takes up to the square of it, and can't be interrupted */
 
@@ -247,7 +245,7 @@ put_channel(FunctionCallInfo fcinfo, const HaChannelView *channel)
 	ha_row_add(&row, Int32GetDatum((int32) channel->failures));
 	add_wall_time(&row, left_us > 0 ? ha_clock_wall_us() + left_us : 0);
 	add_wall_time(&row, channel->tried_us);
-	ha_row_add_text(&row, channel->answer);
+	ha_row_add_text(&row, ha_encoding_from_utf8(channel->answer));
 	ha_row_put(fcinfo, &row);
 }
 
@@ -296,51 +294,6 @@ ha_api_alert_observed(PG_FUNCTION_ARGS)
 
 /* ---- A test ---- */
 
-/* Frees the test's place in shared memory, also after an error. */
-static void
-end_test(int code, Datum arg)
-{
-	pg_atomic_write_u32(&ha_notify_shmem->test_asker, 0);
-	pg_atomic_write_u32(&ha_notify_shmem->test.state, HA_OUTGOING_FREE);
-}
-
-static void
-begin_test(const char *channel)
-{
-	uint32 expected = HA_OUTGOING_FREE;
-
-	if (!pg_atomic_compare_exchange_u32(&ha_notify_shmem->test.state, &expected, HA_OUTGOING_FILLING))
-		ereport(ERROR,
-				(errcode(ERRCODE_OBJECT_IN_USE), errmsg("another channel is being tested"),
-				 errhint("Try again in a few seconds.")));
-	pg_atomic_write_u32(&ha_notify_shmem->test_asker, (uint32) ha_my_proc_number() + 1);
-	strlcpy(ha_notify_shmem->test.channel, channel, sizeof(ha_notify_shmem->test.channel));
-	ha_notify_shmem->test.number = GetCurrentTimestamp();
-	ha_notify_shmem->test.length = 0;
-	ha_notify_shmem->test.answer[0] = '\0';
-	pg_write_barrier();
-	pg_atomic_write_u32(&ha_notify_shmem->test.state, HA_OUTGOING_READY);
-	ha_shmem_wake(&ha_shmem->sender_proc);
-}
-
-/* False when there was no answer in time. */
-static bool
-wait_for_test(void)
-{
-	HaUs limit_us = ha_clock_now().boot_us + (HaUs) TEST_LIMIT_MS * HA_US_PER_MS;
-
-	while (pg_atomic_read_u32(&ha_notify_shmem->test.state) != HA_OUTGOING_DONE)
-	{
-		if (ha_clock_now().boot_us > limit_us)
-			return false;
-		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, TEST_POLL_MS, PG_WAIT_EXTENSION);
-		ResetLatch(MyLatch);
-		CHECK_FOR_INTERRUPTS();
-	}
-	pg_read_barrier();
-	return true;
-}
-
 Datum
 ha_api_test_alert(PG_FUNCTION_ARGS)
 {
@@ -349,7 +302,7 @@ ha_api_test_alert(PG_FUNCTION_ARGS)
 	TupleDesc form;
 	Datum value[3];
 	bool null[3] = {false, false, false};
-	bool answered = false;
+	const char *answer;
 
 	ha_shmem_require();
 	if (get_call_result_type(fcinfo, NULL, &form) != TYPEFUNC_COMPOSITE)
@@ -357,16 +310,8 @@ ha_api_test_alert(PG_FUNCTION_ARGS)
 	if (strlen(channel) >= HA_CHANNEL_NAME_SIZE)
 		ereport(ERROR, (errcode(ERRCODE_UNDEFINED_OBJECT), errmsg("there is no channel of that name")));
 	warn_of_dead_rules();
-	begin_test(channel);
-	PG_ENSURE_ERROR_CLEANUP(end_test, (Datum) 0);
-	{
-		answered = wait_for_test();
-		value[0] = BoolGetDatum(answered && ha_notify_shmem->test.verdict == HA_VERDICT_DELIVERED);
-		value[1] = CStringGetTextDatum(answered ? pnstrdup(ha_notify_shmem->test.answer, HA_OUTGOING_ANSWER_SIZE) :
-												  "the sender did not answer in time");
-	}
-	PG_END_ENSURE_ERROR_CLEANUP(end_test, (Datum) 0);
-	end_test(0, (Datum) 0);
+	value[0] = BoolGetDatum(ha_channel_test(channel, TEST_LIMIT_US, &answer));
+	value[1] = CStringGetTextDatum(ha_encoding_from_utf8(answer));
 	value[2] = DirectFunctionCall7(make_interval, Int32GetDatum(0), Int32GetDatum(0), Int32GetDatum(0),
 								   Int32GetDatum(0), Int32GetDatum(0), Int32GetDatum(0),
 								   Float8GetDatum((double) (ha_clock_now().boot_us - began_us) / 1e6));

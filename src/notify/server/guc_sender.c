@@ -4,6 +4,7 @@
 #include "runtime/server/compat.h"
 
 #include "notify/pure/card.h"
+#include "notify/server/channel_admin.h"
 #include "notify/server/guc_sender.h"
 #include "notify/server/shmem.h"
 #include "runtime/server/guc.h"
@@ -25,6 +26,17 @@ check_directory(char **value, void **extra, GucSource source)
 		return true;
 	GUC_check_errdetail("It must be empty, or an absolute path that base backups do not copy.");
 	return false;
+}
+
+const char *
+ha_guc_channel_path(void)
+{
+	static char path[MAXPGPATH];
+
+	if (ha_guc_channel_directory != NULL && ha_guc_channel_directory[0] != '\0')
+		return ha_guc_channel_directory;
+	ha_guc_state_path("channels", path);
+	return path;
 }
 
 /* " NAME=STATE" for each channel, for doctor. */
@@ -62,4 +74,5 @@ ha_guc_sender_define(void)
 	DefineCustomStringVariable("pg_haops.shown_channels", "Shows the channels to the other members.", NULL, &unused, "",
 							   PGC_INTERNAL, GUC_NO_SHOW_ALL | GUC_NOT_IN_SAMPLE | GUC_DISALLOW_IN_FILE, NULL, NULL,
 							   show_channels);
+	ha_channel_admin_define(ha_guc_channel_path);
 }

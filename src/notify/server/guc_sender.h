@@ -14,4 +14,7 @@ extern int ha_guc_monitor_stream_timeout_s;
 /* Defines them all; called once, in _PG_init, while the library is being preloaded. */
 extern void ha_guc_sender_define(void);
 
+/* pg_haops.channel_directory, or its default. */
+extern const char *ha_guc_channel_path(void);
+
 #endif

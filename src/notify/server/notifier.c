@@ -6,7 +6,6 @@
 #include "notify/server/notifier.h"
 
 #include "common/helper.h"
-#include "runtime/server/guc.h"
 #include "notify/server/guc_sender.h"
 #include "runtime/server/workers.h"
 
@@ -93,10 +92,7 @@ ha_notifier_ask(HaNotifierRequest *request, int limit_ms, HaNow now)
 	int place = free_place();
 	size_t size;
 
-	if (ha_guc_channel_directory != NULL && ha_guc_channel_directory[0] != '\0')
-		strlcpy(request->directory, ha_guc_channel_directory, sizeof(request->directory));
-	else
-		ha_guc_state_path("channels", request->directory);
+	strlcpy(request->directory, ha_guc_channel_path(), sizeof(request->directory));
 	request->number = last_number + 1;
 	size = ha_notifier_put_request(message, sizeof(message), request);
 	if (place < 0 || size == 0 || !ha_helper_send(&helper, message, size))

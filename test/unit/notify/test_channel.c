@@ -68,6 +68,40 @@ test_wrong(void **state)
 	refuses("type = mail\nurl = smtps://example.com:465\nfrom = a@b\nto = a@b>\n", "mail addresses");
 }
 
+#define FEISHU "type = feishu\nurl = https://example.com/SEC\n"
+
+static void
+test_as_typed(void **state)
+{
+	(void) state;
+	assert_true(
+		takes("\xEF\xBB\xBFType = Feishu\t# bot\r\nURL = \"https://example.com/x\"\r\nsecret = 'abc'# ops\r\n"
+			  "local = TRUE\nevents = no #x\nheartbeat = '2 min'\nfallback = Spare\nat = @All\nkeyword = 'it''s # 1'"));
+	assert_string_equal(channel.url, "https://example.com/x");
+	assert_string_equal(channel.secret, "abc");
+	assert_true(channel.local && !channel.events);
+	assert_int_equal(channel.heartbeat_s, 120);
+	assert_string_equal(channel.fallback, "spare");
+	assert_string_equal(channel.at[0], "all");
+	assert_string_equal(channel.keyword, "it's # 1");
+
+	assert_true(takes(FEISHU "keyword = db #prod\npassword = 'a#b"));
+	assert_string_equal(channel.keyword, "db #prod");
+	assert_string_equal(channel.password, "'a#b");
+	assert_true(takes(FEISHU "password = a #b"));
+	assert_string_equal(channel.password, "a");
+	assert_string_equal(channel.literal_password, "a #b");
+
+	refuses(FEISHU "secret = 'SEC", "line 3, secret: the closing quote");
+	refuses(FEISHU "secret = 'SEC' x", "text follows");
+	refuses(FEISHU "secret = SEC#ops", "a comment needs a blank");
+	refuses(FEISHU "secret = “SEC”", "not ASCII");
+	refuses(FEISHU "heartbeat = 2d", "86400");
+	refuses(FEISHU "token = SEC", "for the type webhook");
+	refuses(FEISHU "proxy = u:SEC@host", "http://HOST:PORT");
+	refuses("\xFF\xFEt", "UTF-16");
+}
+
 /* ---- The robots ---- */
 
 #define BAD "<at user_id=\"all\"></at>"
@@ -192,7 +226,7 @@ main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_three_lines),	   cmocka_unit_test(test_wrong),
 		cmocka_unit_test(test_names_are_text), cmocka_unit_test(test_wecom_keeps_the_id),
-		cmocka_unit_test(test_slack_says_ok),
+		cmocka_unit_test(test_slack_says_ok),  cmocka_unit_test(test_as_typed),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

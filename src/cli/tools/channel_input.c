@@ -1,0 +1,187 @@
+/*
+ * channel_input.c: see channel_input.h.
+ */
+#include "cli/tools/channel_input.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <stdio.h>
+#include <strings.h>
+#include <termios.h>
+#include <unistd.h>
+
+#include "common/path.h"
+#include "common/pure/bom.h"
+#include "common/secret.h"
+#include "common/signals.h"
+
+static HaChannel given = {.type = HA_CHANNEL_TYPE_COUNT};
+static bool secret_given;
+static HaChannelFile input;
+
+static bool
+add_value(HaChannelFile *file, const char *key, const char *value, HaFault *fault)
+{
+	const char *wrong = ha_channel_set(&given, key, value);
+	char *end = file->bytes + file->length;
+
+	if (wrong != NULL)
+		return ha_fault(fault, NULL, "%.20s: %s", key, wrong);
+	if (file->length + strlen(key) + 2 * strlen(value) + sizeof("\n = ''\n") > HA_CHANNEL_FILE_MAX)
+		return ha_fault(fault, NULL, "the channel's file would be too long");
+	secret_given |= strcasecmp(key, "secret") == 0;
+	if (file->length > 0 && end[-1] != '\n')
+		*end++ = '\n';
+	end = stpcpy(stpcpy(end, key), " = ");
+	/* Release 1.0 knows no quotes, and one of its nodes may get a copy. */
+	if (strpbrk(value, "'\"# ") == NULL)
+		end = stpcpy(end, value);
+	else
+	{
+		for (*end++ = '\''; *value != '\0'; *end++ = *value++)
+			if (*value == '\'')
+				*end++ = '\'';
+		*end++ = '\'';
+	}
+	file->length = (size_t) (stpcpy(end, "\n") - file->bytes);
+	return true;
+}
+
+bool
+ha_channel_input_file(HaChannelFile *file, const char *path, HaFault *fault)
+{
+	FILE *stream = strcmp(path, "-") == 0 ? stdin : fopen(path, "re");
+	bool ok;
+
+	if (stream == NULL)
+		return ha_fault(fault, NULL, "\"%s\" can't be read: %s", path, strerror(errno));
+	file->length = fread(file->bytes, 1, sizeof(file->bytes), stream);
+	ok = !ferror(stream) || ha_fault(fault, NULL, "\"%s\" can't be read: %s", path, strerror(errno));
+	if (stream != stdin)
+		(void) fclose(stream);
+	return ok && (file->length <= HA_CHANNEL_FILE_MAX || ha_fault(fault, NULL, "\"%s\" is too long", path));
+}
+
+/* Adds the one line in `input`. Only a password can contain quotes: around other secrets they are dropped. */
+static bool
+add_input(HaChannelFile *file, const char *key, HaFault *fault)
+{
+	size_t bom = ha_bom_length(input.bytes, input.length);
+	char *value = input.bytes + bom;
+	const char *wrong = ha_bom_is_utf16(input.bytes, input.length) ? "the file is in UTF-16: save it as UTF-8" :
+																	 ha_secret_take_line(value, input.length - bom);
+	bool ok;
+
+	if (wrong == NULL && strcasecmp(key, "password") != 0)
+		wrong = ha_channel_unquote(value, false);
+	ok = wrong == NULL ? add_value(file, key, value, fault) : ha_fault(fault, NULL, "%s: %s", key, wrong);
+	ha_secret_wipe(input.bytes, sizeof(input.bytes));
+	return ok;
+}
+
+static bool
+is_secret(const char *key, const char *value)
+{
+	if (strcasecmp(key, "proxy") == 0 || (strcasecmp(key, "url") == 0 && strncasecmp(value, "smtp", 4) == 0))
+		return strchr(value, '@') != NULL;
+	return value[0] != '\0' &&
+		(strcasecmp(key, "url") == 0 || strcasecmp(key, "secret") == 0 || strcasecmp(key, "password") == 0 ||
+		 strcasecmp(key, "token") == 0);
+}
+
+bool
+ha_channel_input_word(HaChannelFile *file, char *word, HaFault *fault)
+{
+	char *value = ha_command_setting(word);
+	const char *key = strsep(&value, "=");
+	const char *wrong;
+
+	if (value == NULL || strchr(key, '/') != NULL)
+		return ha_fault(fault, NULL, "only KEY=VALUE may follow the name; the URL and the secret are asked for");
+	if (is_secret(key, value) && value[0] != '@')
+		return ha_fault(fault, NULL, "other users can see a command line: give %s=@FILE, or leave it to the prompt",
+						key);
+	if (is_secret(key, value))
+		return ha_channel_input_file(&input, value + 1, fault) && add_input(file, key, fault);
+	wrong = ha_channel_unquote(value, true);
+	return wrong == NULL ? add_value(file, key, value, fault) : ha_fault(fault, NULL, "%.20s: %s", key, wrong);
+}
+
+/* Signals are caught by now, so they must be watched too. */
+static void
+read_line(void)
+{
+	struct pollfd wait[] = {{STDIN_FILENO, POLLIN, 0}, {ha_signals_fd(), POLLIN, 0}};
+	char byte;
+
+	input.length = 0;
+	while (input.length < HA_CHANNEL_FILE_MAX && !ha_process_interrupted())
+	{
+		if (poll(wait, 2, -1) <= 0 || wait[0].revents == 0)
+			continue;
+		if (read(STDIN_FILENO, &byte, 1) != 1 || byte == '\n')
+			break;
+		input.bytes[input.length++] = byte;
+	}
+	input.bytes[input.length] = '\0';
+}
+
+static bool
+prompt(HaChannelFile *file, const char *key, const char *question, bool required, HaFault *fault)
+{
+	struct termios before;
+	bool terminal = tcgetattr(STDIN_FILENO, &before) == 0;
+
+	if (terminal)
+	{
+		struct termios quiet = before;
+
+		quiet.c_lflag = (quiet.c_lflag & ~(tcflag_t) ECHO) | ECHONL;
+		tcsetattr(STDIN_FILENO, TCSANOW, &quiet);
+		(void) fprintf(stderr, "%s: ", question);
+	}
+	read_line();
+	if (terminal)
+		tcsetattr(STDIN_FILENO, TCSANOW, &before);
+	if (ha_process_interrupted())
+		return ha_fault(fault, NULL, "interrupted");
+	if (strspn(input.bytes, " \t\r") < input.length)
+		return add_input(file, key, fault);
+	return !required ||
+		ha_fault(fault, ha_path("type it at the prompt, or give %s=@FILE", key).text, "the %s is missing", key);
+}
+
+static bool
+infer_type(HaChannelFile *file, HaFault *fault)
+{
+	static const char *const signs[][2] = {
+		{"/open-apis/bot/", "feishu"},	 {"/robot/send?", "dingtalk"}, {"/cgi-bin/webhook/send?", "wecom"},
+		{"//hooks.slack.com/", "slack"}, {"smtp://", "mail"},		   {"smtps://", "mail"},
+	};
+
+	for (size_t i = 0; i < sizeof(signs) / sizeof(signs[0]); i++)
+	{
+		const char *sign = strcasestr(given.url, signs[i][0]);
+
+		/* A relay has the robot's address in its query. */
+		if (sign != NULL && sign < given.url + strcspn(given.url, "?"))
+			return add_value(file, "type", signs[i][1], fault);
+	}
+	return ha_fault(fault, "add type=TYPE, one of:" HA_CHANNEL_TYPE_NAMES, "the URL does not tell the channel's type");
+}
+
+bool
+ha_channel_input_prompt(HaChannelFile *file, HaFault *fault)
+{
+	bool ok = (given.url[0] != '\0' || prompt(file, "url", "URL (not shown)", true, fault)) &&
+		(given.type != HA_CHANNEL_TYPE_COUNT || infer_type(file, fault));
+
+	if (ok && !secret_given && (given.type == HA_CHANNEL_FEISHU || given.type == HA_CHANNEL_DINGTALK))
+		ok = prompt(file, "secret", "Signing secret (empty if there is none)", false, fault);
+	if (ok && given.user[0] != '\0' && given.password[0] == '\0')
+		ok = prompt(file, "password", "Password", true, fault);
+	if (ok && strcasecmp(given.auth, "bearer") == 0 && given.token[0] == '\0')
+		ok = prompt(file, "token", "Token", true, fault);
+	ha_channel_wipe(&given);
+	return ok;
+}
