@@ -39,7 +39,7 @@ sub as { return $cluster->code($name, '/metrics', 'GET', Authorization => 'Basic
 # ---- Bad requests ----
 
 is(raw("OPTIONS / HTTP/1.0\r\n\r\n"), 200, "HAProxy's plainest check");
-is(raw("GET $_ HTTP/1.0\r\n\r\n"), 404, $_) for '/../../etc/passwd', '/primary/', '/%2e%2e/metrics';
+is(raw("GET $_ HTTP/1.0\r\n\r\n"), 404, $_) for '/../../etc/passwd', '/primary/x', '/%2e%2e/metrics';
 like(raw("GET /primary HTTP/1.0\r\nA: " . 'a' x 100000 . "\r\n\r\n"), qr/^(431|closed)$/, 'a giant header');
 is(raw("GET /primary HTTP/1.0\r\nContent-Length: 1000000000\r\n\r\n"), 400, 'a body');
 unlike(raw("\x16\x03\x01\x02\x00\x01\r\n\r\n"), qr/^2/, 'TLS where there is none');
