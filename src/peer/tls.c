@@ -27,6 +27,7 @@ struct HaTls
 	size_t received_bytes;
 	bool closed; /* by the other end */
 	HaKey key;
+	bool found;		/* the client has named `key` */
 	HaTlsKeys keys; /* of the end that accepted */
 	const void *self;
 	bool asked; /* for one of them */
@@ -138,18 +139,32 @@ find_key(SSL *ssl, const char *offered, unsigned char *secret, unsigned size)
 	HaTls *tls = SSL_get_app_data(ssl);
 	char name[NAME_SIZE];
 
+	/* A client that has guessed the wrong group sends its hello again. */
+	if (tls->found && offered != NULL && name_key(&tls->key, name) && strcmp(name, offered) == 0)
+		return make_secret(&tls->key, secret, size);
 	if (tls->asked || offered == NULL)
 		return 0;
 	tls->asked = true;
 	for (uint32_t i = 0; tls->keys(tls->self, i, &tls->key); i++)
 	{
-		if (name_key(&tls->key, name) && strcmp(name, offered) == 0)
+		tls->found = name_key(&tls->key, name) && strcmp(name, offered) == 0;
+		if (tls->found)
 			return make_secret(&tls->key, secret, size);
 	}
 	return 0;
 }
 
 /* ---- Connections ---- */
+
+/* OpenSSL may lack X25519 in FIPS mode. Release 1.0 knows nothing else. */
+static bool
+set_groups(SSL_CTX *made)
+{
+	if (SSL_CTX_set1_groups_list(made, "X25519:P-256"))
+		return true;
+	ERR_clear_error();
+	return SSL_CTX_set1_groups_list(made, "P-256");
+}
 
 bool
 ha_tls_prepare(void)
@@ -164,7 +179,7 @@ ha_tls_prepare(void)
 	if (made == NULL || method == NULL || !BIO_meth_set_read(method, socket_read) ||
 		!BIO_meth_set_write(method, socket_write) || !BIO_meth_set_ctrl(method, socket_control) ||
 		!SSL_CTX_set_min_proto_version(made, TLS1_3_VERSION) || !SSL_CTX_set_max_proto_version(made, TLS1_3_VERSION) ||
-		!SSL_CTX_set_ciphersuites(made, "TLS_AES_128_GCM_SHA256") || !SSL_CTX_set1_groups_list(made, "X25519") ||
+		!SSL_CTX_set_ciphersuites(made, "TLS_AES_128_GCM_SHA256") || !set_groups(made) ||
 		!SSL_CTX_set_num_tickets(made, 0))
 	{
 		SSL_CTX_free(made);
