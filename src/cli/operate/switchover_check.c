@@ -10,6 +10,7 @@
 #include "pgtools/member_query.h"
 #include "settings/bring.h"
 #include "common/clock.h"
+#include "common/path.h"
 #include "pgtools/login.h"
 #include "pgtools/pgconn.h"
 #include "common/process.h"
@@ -26,6 +27,35 @@
 	"SELECT count(*), count(*) - 2 * (SELECT current_setting('archive_library') IN ('', 'pg_haops') AND" \
 	" coalesce(last_failed_time < last_archived_time, last_failed_time IS NULL) FROM pg_stat_archiver)::int" \
 	" FROM pg_ls_archive_statusdir() WHERE name ~ '^[0-9A-F]{24}[.]ready$' AND current_setting('archive_mode') = 'on'"
+
+/* Fails on releases without that setting, which allow every plugin. */
+#define PLUGINS_ALLOWED "regexp_split_to_array(current_setting('output_plugin_libraries'), '[\", ]+')"
+#define PLUGINS_ALLOWED_SQL "SELECT ',' || array_to_string(" PLUGINS_ALLOWED ", ',') || ','"
+#define PLUGINS_USED_SQL \
+	"SELECT string_agg(DISTINCT plugin, ',') FROM pg_replication_slots WHERE NOT temporary AND" \
+	" strpos(coalesce(current_setting('output_plugin_libraries', true), plugin), plugin) > 0"
+
+static bool
+check_plugins(HaReach *reach, const HaStatus *leader, const HaMember *target, HaFault *fault)
+{
+	const HaMember *self = ha_config_member(&leader->config, leader->id);
+	char used[1024];
+	char allowed[4096];
+	HaFault ignored;
+
+	if (self == NULL || !ha_bring_ask(&reach->contact.key, self, PLUGINS_USED_SQL, used, sizeof(used), &ignored) ||
+		used[0] == '\0' ||
+		!ha_bring_ask(&reach->contact.key, target, PLUGINS_ALLOWED_SQL, allowed, sizeof(allowed), &ignored))
+		return true;
+	for (char *rest = used, *plugin; (plugin = strsep(&rest, ",")) != NULL;)
+	{
+		if (strstr(allowed, ha_path(",%s,", plugin).text) == NULL)
+			return ha_fault(fault, "add it on that member, then reload it",
+							"%s could not take over: its output_plugin_libraries lacks %s, which a logical slot uses",
+							target->name, plugin);
+	}
+	return true;
+}
 
 /* The target looks for itself only from time to time. A question without an answer is no refusal. */
 static bool
@@ -60,7 +90,7 @@ ha_switchover_check_target(HaReach *reach, const HaStatus *leader, const HaMembe
 	if (target != NULL && reach->is_local && ha_reach_wal_refused(reach, target, said.text[0] == '\0', fault))
 		return false;
 	if (target != NULL && said.text[0] == '\0')
-		return check_clients(reach, leader, target, fault);
+		return check_clients(reach, leader, target, fault) && check_plugins(reach, leader, target, fault);
 	/* One that is down is refused by the leader, in other words. */
 	if (ha_foreign_says(said.text, HA_FOREIGN_HANDSHAKE_FAILURE) || said.code == HA_FAULT_SERVER_BROKEN ||
 		(reach->is_local && ha_foreign_says(said.text, HA_FOREIGN_CONNECTION_REFUSED) &&

@@ -29,6 +29,12 @@
 	" AND slot_type = 'physical' AND NOT active AND restart_lsn IS NOT NULL" \
 	" AND slot_name !~ '^(pg_haops|haops_backup$)'"
 
+/* From PostgreSQL 17 on. A standby may get the slots of members only when it leads. */
+#define MISSING_SLOTS_SQL \
+	"SELECT string_agg(s, ', ') FROM regexp_split_to_table(lower(current_setting('synchronized_standby_slots', true))," \
+	" '[\", ]+') s WHERE s <> '' AND NOT (pg_is_in_recovery() AND s ~ '^pg_haops')" \
+	" AND s NOT IN (SELECT slot_name FROM pg_replication_slots WHERE slot_type = 'physical')"
+
 /* An answer that is not empty is a warning: the member's name, `words`, and the answer. */
 static const struct
 {
@@ -48,6 +54,8 @@ static const struct
 	 "leads, but refuses the writes of clients, by", "turn it off, unless the cluster is meant to be read only"},
 	{IDLE_SLOTS_SQL, "keeps WAL, as all members do, for slots that nobody reads now:",
 	 "if one is left from repmgr, Patroni or a server that is gone: pg_drop_replication_slot() on the leader"},
+	{MISSING_SLOTS_SQL, "has slots in synchronized_standby_slots that do not exist:",
+	 "remove them from that setting: consumers of logical failover slots would wait for them forever"},
 	{HA_UNLOGGED_DATABASES_SQL, "has unlogged tables or sequences in the database",
 	 "make them LOGGED if their data must survive: " HA_UNLOGGED_WARNING},
 };
