@@ -15,11 +15,10 @@
 #include "settings/settings.h"
 #include "pgtools/conffile.h"
 #include "common/files.h"
-#include "common/process.h"
+#include "pgtools/systemd_unit.h"
 #include "pgtools/login.h"
 #include "pgtools/pure/conf.h"
 
-#define ASK_LIMIT_US (5 * 1000 * HA_US_PER_MS)
 #define SPACE_WARN_BYTES ((uint64_t) 4 * 1024 * 1024 * 1024)
 
 /* ---- Files ---- */
@@ -243,55 +242,12 @@ check_settings(const HaReach *reach, HaFindings *findings)
 
 /* ---- Who starts it again ---- */
 
-typedef struct Unit
-{
-	char name[256];
-	char restart[64];
-} Unit;
-
-static void
-keep_restart(void *self, const char *line)
-{
-	Unit *unit = self;
-
-	snprintf(unit->restart, sizeof(unit->restart), "%.*s", (int) sizeof(unit->restart) - 1, line);
-}
-
-/* The systemd service that the process belongs to. */
-static bool
-find_unit(pid_t pid, Unit *unit)
-{
-	char path[64];
-	FILE *file;
-	char line[1024];
-
-	unit->name[0] = '\0';
-	snprintf(path, sizeof(path), "/proc/%d/cgroup", (int) pid);
-	file = fopen(path, "re");
-	while (file != NULL && fgets(line, sizeof(line), file) != NULL)
-	{
-		const char *end = strstr(line, ".service\n");
-		const char *from = end;
-
-		while (from != NULL && from > line && from[-1] != '/')
-			from--;
-		if (from != NULL)
-			snprintf(unit->name, sizeof(unit->name), "%.*s.service", (int) (end - from), from);
-	}
-	if (file != NULL)
-		fclose(file);
-	return unit->name[0] != '\0';
-}
-
 static void
 check_supervisor(const HaReach *reach, HaFindings *findings)
 {
 	static const char remedy[] = "put Restart=on-failure into a drop-in of the unit: systemctl edit";
 	HaPostmaster postmaster;
-	Unit unit = {{0}, {0}};
-	const char *const argv[] = {"/usr/bin/systemctl", "show", "-p", "Restart", "--value", unit.name, NULL};
-	const HaProcessJob job = {.argv = argv, .limit_us = ASK_LIMIT_US, .line = keep_restart, .self = &unit};
-	HaProcessEnd end;
+	HaSystemdUnit unit;
 	char way_out[64];
 	pid_t left;
 
@@ -306,10 +262,13 @@ check_supervisor(const HaReach *reach, HaFindings *findings)
 		ha_findings_add(findings, HA_FINDING_BAD,
 						"start it; if it has ended by itself, or does not start, its log says why",
 						"the server of this member does not run");
-	else if (!find_unit(postmaster.pid, &unit) || access(argv[0], X_OK) != 0 || !ha_process_run(&job, &end))
+	else if (!ha_systemd_unit_find(postmaster.pid, &unit))
 		ha_findings_add(findings, HA_FINDING_WARN,
 						"let systemd (Restart=on-failure) or a container's restart policy restart the server",
 						"nothing is known to start the server again when it was killed");
+	else if (ha_systemd_unit_prevents_rejoin(&unit))
+		ha_findings_add(findings, HA_FINDING_BAD, remedy, "%s leaves the server down after a switchover or failover",
+						unit.name);
 	else if (strcmp(unit.restart, "no") == 0)
 		ha_findings_add(findings, HA_FINDING_WARN, remedy, "%s does not start the server again when it was killed",
 						unit.name);

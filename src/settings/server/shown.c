@@ -11,6 +11,7 @@
 #include "pgtools/certificate.h"
 #include "common/files.h"
 #include "pgtools/login.h"
+#include "pgtools/systemd_unit.h"
 #include "libpq/libpq-be.h"
 #include "pgtools/pure/ledger.h"
 #include "postmaster/postmaster.h"
@@ -287,12 +288,16 @@ static const char *
 show_start(void)
 {
 	const char *cause;
+	HaSystemdUnit unit;
 
 	if (!ha_shown_is_asked("shown_start") || ha_shmem == NULL)
 		return "";
 	ha_configuration_refresh();
 	if (ha_configuration_prevents_start())
 		return FAULTY;
+	if (getenv("NOTIFY_SOCKET") != NULL && ha_systemd_unit_find(PostmasterPid, &unit) &&
+		ha_systemd_unit_prevents_rejoin(&unit))
+		return psprintf(FAULTY ": %s needs Restart=on-failure; see \"systemd\" in docs/install.md", unit.name);
 	cause = ha_fitness_why_unreachable_next();
 	cause = cause != NULL ? cause : ha_trial_start_again();
 	return cause != NULL ? psprintf(FAULTY ": %s", cause) : FINE;
