@@ -113,7 +113,7 @@ COMMIT = $(addprefix fence/server/,sessions writes fence acknowledge gate holder
 OBJS = $(patsubst %,build/server/%.o,$(COMMIT) $(filter-out $(COMMIT),$(SERVER_UNITS)))
 DATA_built = pg_haops--$(HA_VERSION).sql pg_haops--1.0--$(HA_VERSION).sql
 DOCS = systemd/pg_haops.conf systemd/pg_haops-notify.service systemd/pg_haops-witness.service \
-	systemd/pg_haops-backup.service
+	systemd/pg_haops-backup.service systemd/pg_haops-pgdg.conf
 EXTRA_CLEAN = build pg_haops
 NO_INSTALLCHECK = 1
 SHLIB_LINK = -Wl,-Bsymbolic $(LIBHAOPS) $(SERVER_LIBS)
@@ -144,10 +144,12 @@ build/server/%.o: src/%.c build/server/version
 	@mkdir -p $(@D)
 	$(CC) $(CFLAGS) $(CFLAGS_SL) $(CFLAGS_SL_MODULE) $(CPPFLAGS) -MMD -MP -c $< -o $@
 
-# Changes when another PostgreSQL is built against, and has the server code compiled anew.
+# Changes when another PostgreSQL is built against, and has the server code compiled anew. Two builds of one release
+# can differ in their structs, as with and without OpenSSL.
+BUILT_AGAINST = $(PG_VERSION) $(HA_VERSION) $(shell cksum <'$(PG_SERVER_INCLUDE)/pg_config.h')
 build/server/version: FORCE
 	@mkdir -p $(@D)
-	@echo '$(PG_VERSION) $(HA_VERSION)' | cmp -s - $@ || echo '$(PG_VERSION) $(HA_VERSION)' >$@
+	@echo '$(BUILT_AGAINST)' | cmp -s - $@ || echo '$(BUILT_AGAINST)' >$@
 
 sql_parts = $(1:%=src/%.sql)
 SQL_INPUTS = $(call sql_parts,$(API_SQL)) web/style.css web/report.css Makefile
@@ -214,7 +216,7 @@ build/mutant/libhaops.a: $(MUTATED:%.c=build/mutant/%.o) \
 
 all: $(LIBHAOPS) pg_haops
 
-pg_haops: $(CLI_UNITS:%=build/lib/%.o) $(LIBHAOPS)
+pg_haops: $(CLI_UNITS:%=build/lib/%.o) $(LIBHAOPS) build/server/version
 	$(CC) $(LDFLAGS) -Wl,--as-needed -o $@ $(filter %.o,$^) $(LIBHAOPS) $(HAOPS_LIBS)
 
 ifneq ($(PGXS),)
@@ -223,10 +225,11 @@ install: install-program
 install-program: all
 	$(MKDIR_P) '$(DESTDIR)$(bindir)'
 	$(INSTALL_PROGRAM) pg_haops '$(DESTDIR)$(bindir)/pg_haops'
+	$(INSTALL_SCRIPT) scripts/pg_haops_vip '$(DESTDIR)$(bindir)/pg_haops_vip'
 
 uninstall: uninstall-program
 uninstall-program:
-	rm -f '$(DESTDIR)$(bindir)/pg_haops' \
+	rm -f '$(DESTDIR)$(bindir)/pg_haops' '$(DESTDIR)$(bindir)/pg_haops_vip' \
 		$(addprefix '$(DESTDIR)$(docdir)/$(docmoduledir)'/, $(notdir $(DOCS)))
 endif
 
@@ -338,6 +341,9 @@ check-lint:
 tidy:
 	@test/tidy/selftest
 	@test/tidy/run
+	@grep -q '^Version: *$(HA_VERSION)$$' packaging/rpm/pg_haops.spec && \
+		[ "$$(grep -c '"version": "$(HA_VERSION).0"' META.json)" = 2 ] || \
+		{ echo 'META.json and packaging/rpm/pg_haops.spec must have version $(HA_VERSION)'; exit 1; }
 	@for source in $(MUTATED); do test/sim/mutate src/$$source $(MUTANTS) >/dev/null || exit 1; done
 
 # --------------------------------------------------------------------------------------------------

@@ -19,10 +19,11 @@ matrix_choose()
 	version=${1:-}
 	extra=
 	case $version in
+		15) suite=bullseye ;; # for its old libraries; PostgreSQL is built from source
 		17) suite=trixie ;;
 		18) suite=forky ;;
 		19) suite=sid extra=experimental ;;
-		*) die "say which PostgreSQL: 17, 18 or 19" ;;
+		*) die "say which PostgreSQL: 15, 17, 18 or 19" ;;
 	esac
 	root=$matrix_base/$version
 	[ "$(id -u)" -eq 0 ] || die "this needs root, for chroot and for mounting /proc"
@@ -34,6 +35,20 @@ configured_mirror()
 	apt-get indextargets --format '$(SITE)' 'Created-By: Packages' 'Label: Debian' |
 		sort | uniq -c | sort -rn | awk 'NR == 1 { print $2 }'
 }
+
+# Unpacks Debian 12's source of PostgreSQL 15 into a new folder. apt gets lists of its own, and so needs no deb-src line.
+fetch_postgres()
+(
+	apt=(timeout 5m apt-get -qq -o "Dir::Etc::SourceList=$1/sources.list" -o Dir::Etc::SourceParts=-
+		-o "Dir::State::Lists=$1/lists" -o "Dir::Cache=$1" -o Acquire::Check-Valid-Until=false)
+	rm -rf "$1"
+	mkdir -p "$1/lists/partial"
+	cd "$1"
+	echo "deb-src ${PG_HAOPS_MIRROR:-$(configured_mirror)} bookworm main" >sources.list
+	"${apt[@]}" update
+	"${apt[@]}" source --download-only postgresql-15
+	tar -x --strip-components=1 --no-same-owner -f postgresql-*.orig.tar.bz2
+)
 
 # One matrix command at a time for each version.
 matrix_lock()
