@@ -5,6 +5,8 @@
 
 #include <stdio.h>
 
+#include "peer/address.h"
+
 /* True when the request is on its way to the leader. */
 static bool
 pass_on(HaEngine *engine, const HaRequest *request)
@@ -39,9 +41,18 @@ ask_server(HaEngine *engine, const HaRequest *request, uint64_t number)
 	ha_answer_give(engine, number, answer, 0);
 }
 
+static bool
+has_host_names(const HaConfig *config)
+{
+	for (uint32_t i = 0; i < config->member_count; i++)
+		if (ha_address_has_name(&config->member[i]))
+			return true;
+	return false;
+}
+
 /*
- * Protocol 2 has no HA_MEMBER_NO_VOTE. Before its first use the leader must have heard the version of every member
- * that keeps its vote: an old one could not read the configuration, and would be missing from the majority.
+ * Protocol 2 has neither host names nor HA_MEMBER_NO_VOTE. Before their first use the leader must have heard the
+ * version of every member that keeps its vote: an old one would be missing from the majority.
  */
 static bool
 needs_upgrade(const HaEngine *engine, const HaRequest *request)
@@ -51,6 +62,10 @@ needs_upgrade(const HaEngine *engine, const HaRequest *request)
 
 	if (!ha_role_leads(node->role))
 		return request->kind == HA_REQUEST_SET_VOTE && ha_set_has(engine->protocol_2, node->leader);
+	if ((request->kind == HA_REQUEST_ADD_MEMBER || request->kind == HA_REQUEST_SET_ADDRESS) &&
+		ha_address_has_name(&request->member) &&
+		(others & (has_host_names(&node->hard.config) ? engine->protocol_2 : ~engine->protocol_3)) != 0)
+		return true;
 	if ((request->kind != HA_REQUEST_SET_VOTE && request->kind != HA_REQUEST_ADD_MEMBER) ||
 		!(request->member.flags & HA_MEMBER_NO_VOTE) || ha_config_no_vote(&node->hard.config) != 0)
 		return false;

@@ -54,9 +54,11 @@ like($cluster->command('n1', qw(restart --member n2)), qr/^0/, 'a standby restar
 like($cluster->command('n1', $_), qr/mixed versions of pg_haops: n1 runs 1.0, n2 runs 1.1, w1 runs 1.0/, "$_ says so")
   for qw(status doctor);
 like($cluster->command('n1', qw(vote n2 off)), qr/^1 .*1.1 or later/s, 'votes stay under an old leader');
+like($cluster->command('n1', qw(address --member w1=localhost)), qr/^1 .*1.1 or later/s, 'host names wait, too');
 
 is(kill_leader('n1'), 'n2', 'a new node replaces an old leader, which rejoins');
 like($cluster->command('n1', qw(vote n1 off)), qr/^1 .*1.1 or later/s, 'and beside old members');
+like($cluster->command('n1', qw(address --member w1=localhost)), qr/^1 .*1.1 or later/s, 'host names wait, too');
 ok(fires('old catalog'), 'the new library evaluates the rules of the old catalog');
 ok($cluster->until_true(sub { $cluster->command('n1', 'status') =~ /outdated in 2 databases/ }, 'it is known'),
 	'status counts the outdated extensions');
