@@ -29,6 +29,7 @@ extern int ha_cmd_tag(int argc, char **argv);
 extern int ha_cmd_vote(int argc, char **argv);
 extern int ha_cmd_restore(int argc, char **argv);
 extern int ha_cmd_config(int argc, char **argv);
+extern int ha_cmd_channel(int argc, char **argv);
 extern int ha_cmd_restart(int argc, char **argv);
 extern int ha_cmd_upgrade(int argc, char **argv);
 extern int ha_cmd_install_extension(int argc, char **argv);

@@ -23,6 +23,7 @@ static const struct
 	{"doctor", ha_cmd_doctor, "find what would prevent a failover, and say what to do"},
 	{"events", ha_cmd_events, "show the cluster's events"},
 	{"config", ha_cmd_config, "show and change settings, on all members"},
+	{"channel", ha_cmd_channel, "add, list, test and remove channels for alerts"},
 	{"restart", ha_cmd_restart, "restart one standby, or all members one at a time"},
 	{"upgrade", ha_cmd_upgrade, "put a newly installed version of pg_haops into use"},
 	{"reinit", ha_cmd_reinit, "replace a standby's data by a new copy"},
