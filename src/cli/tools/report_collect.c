@@ -145,9 +145,10 @@ static void
 add_kept(const HaReportSource *source, const HaMember *member, json_t *previous, json_t *part)
 {
 	json_t *question = json_pack("{sO ss}", "previous", previous, "database", source->database);
+	json_t *kept = parse(ask(source, member, source->home, KEPT_SQL, question, &(HaFault){0}));
 
-	json_object_update_new(json_object_get(part, "sections"),
-						   parse(ask(source, member, source->home, KEPT_SQL, question, &(HaFault){0})));
+	json_object_update(json_object_get(part, "sections"), kept);
+	json_decref(kept);
 	json_decref(question);
 }
 
