@@ -232,7 +232,8 @@ static const char *
 check_access(const HaChannel *channel)
 {
 	if ((channel->type == HA_CHANNEL_FEISHU || channel->type == HA_CHANNEL_DINGTALK) && !is_bare_word(channel->secret))
-		return "\"secret\" contains a blank, a stray quote, one of # ; , or a character that is not ASCII; a comment needs a blank before its #";
+		return "\"secret\" contains a blank, a stray quote, one of # ; , or a character that is not ASCII;"
+			   " a comment needs a blank before its #";
 	if (channel->token[0] != '\0' && (channel->type != HA_CHANNEL_WEBHOOK || channel->user[0] != '\0'))
 		return "\"token\" is for the type webhook, in place of \"user\" and \"password\"";
 	if (strchr(channel->token, ' ') != NULL)
@@ -335,6 +336,14 @@ take_password(HaChannel *channel, char *value)
 	return ha_channel_set(channel, "password", value);
 }
 
+static bool
+is_ascii(const char *text)
+{
+	while (*text != '\0' && (unsigned char) *text < 0x80)
+		text++;
+	return *text == '\0';
+}
+
 /* Parses a line. Returns the error, NULL = none; `*key` is set to its key. */
 static const char *
 take_line(HaChannel *channel, char *line, const char **key)
@@ -342,6 +351,7 @@ take_line(HaChannel *channel, char *line, const char **key)
 	static const char *const free_texts[] = {"keyword", "ca_file", "user"};
 	char *value = strchr(line, '=');
 	const char *wrong;
+	bool free_text;
 
 	*key = trimmed(line);
 	if (**key == '\0' || **key == '#')
@@ -356,8 +366,13 @@ take_line(HaChannel *channel, char *line, const char **key)
 	value = trimmed(value);
 	if (strcasecmp(*key, "password") == 0)
 		return take_password(channel, value);
-	wrong = ha_channel_unquote(value, word_of(*key, free_texts, 3) >= 0);
-	return wrong != NULL ? wrong : ha_channel_set(channel, *key, value);
+	free_text = word_of(*key, free_texts, 3) >= 0;
+	wrong = ha_channel_unquote(value, free_text);
+	if (wrong == NULL)
+		wrong = ha_channel_set(channel, *key, value);
+	if (wrong != NULL && (!is_ascii(*key) || (!free_text && !is_ascii(value))))
+		return "it has a character that is not ASCII, such as a no-break space or a full-width letter";
+	return wrong;
 }
 
 /* True when the text looks like a key. Otherwise it could be a secret in a malformed line, and is not shown. */

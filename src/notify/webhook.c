@@ -86,8 +86,8 @@ ha_webhook_begin(HaWebhook *hook, const HaWebhookRequest *request, HaNow now, ch
 
 	assert(hook->easy == NULL);
 	if (wrong == NULL && request->mail != NULL && !has_smtp())
-		wrong =
-			"this machine's libcurl was built without SMTP: install the full one, such as libcurl instead of libcurl-minimal";
+		wrong = "this machine's libcurl was built without SMTP: install the full one,"
+				" such as libcurl instead of libcurl-minimal";
 	if (wrong != NULL)
 	{
 		snprintf(error, error_size, "%s", wrong);

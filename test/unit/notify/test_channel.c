@@ -96,6 +96,7 @@ test_as_typed(void **state)
 	refuses(FEISHU "secret = 'SEC' x", "text follows");
 	refuses(FEISHU "secret = SEC#ops", "a comment needs a blank");
 	refuses(FEISHU "secret = “SEC”", "not ASCII");
+	refuses("type =\xC2\xA0mail", "no-break space");
 	refuses(FEISHU "heartbeat = 2d", "86400");
 	refuses(FEISHU "token = SEC", "for the type webhook");
 	refuses(FEISHU "proxy = u:SEC@host", "http://HOST:PORT");
