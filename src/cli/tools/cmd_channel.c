@@ -9,8 +9,6 @@
 #include "common/secret.h"
 #include "pgtools/pgconn.h"
 
-extern int ha_cmd_channel(int argc, char **argv);
-
 static HaReach reach = {.timeout_s = HA_REACH_TIMEOUT_S, .needs_sql = true, .allows_standalone = true};
 static const char *from_file;
 static const char *of_member;
