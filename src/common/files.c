@@ -17,6 +17,10 @@
 #define COPY_BYTES (256 * 1024)
 #define DEPTH_MAX 64
 
+#ifndef STATX_ATTR_MOUNT_ROOT
+#define STATX_ATTR_MOUNT_ROOT 0x2000
+#endif
+
 bool
 ha_files_path(char path[PATH_MAX], const char *directory, const char *name)
 {
@@ -41,10 +45,18 @@ bool
 ha_files_is_apart(const char *path)
 {
 	struct statx about;
+	struct statx above;
+	char parent[PATH_MAX];
 
 	if (statx(AT_FDCWD, path, AT_SYMLINK_NOFOLLOW, STATX_TYPE, &about) != 0)
 		return false;
-	return S_ISLNK(about.stx_mode) || (about.stx_attributes_mask & about.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0;
+	if (S_ISLNK(about.stx_mode))
+		return true;
+	if (about.stx_attributes_mask & STATX_ATTR_MOUNT_ROOT)
+		return (about.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0;
+	/* Before Linux 5.8 only the device tells. */
+	return ha_files_path(parent, path, "..") && statx(AT_FDCWD, parent, 0, STATX_TYPE, &above) == 0 &&
+		(above.stx_dev_major != about.stx_dev_major || above.stx_dev_minor != about.stx_dev_minor);
 }
 
 bool

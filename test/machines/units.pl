@@ -122,7 +122,8 @@ systemctl start n2 pg_haops-report.timer
 END
 ready('n2 runs under pg_haops-notify.service');
 lead_and_return('pg_haops-notify.service');
-like(property('pg_haops-report.timer', 'NextElapseUSecRealtime'), qr/^Mon .* 07:(?![03]0)/, 'the report avoids the hour');
+like(property('pg_haops-report.timer', 'NextElapseUSecRealtime'), qr/^Mon .* 07:(?![03]0)/,
+	'the report avoids the hour');
 
 done_testing();
 my $failed = grep { !$_ } Test::More->builder->summary;

@@ -36,7 +36,7 @@ configured_mirror()
 		sort | uniq -c | sort -rn | awk 'NR == 1 { print $2 }'
 }
 
-# Unpacks Debian 12's source of PostgreSQL 15 into a new folder. apt gets lists of its own, and so needs no deb-src line.
+# Unpacks Debian 12's source of PostgreSQL 15 into a new folder, without changing apt's own sources.
 fetch_postgres()
 (
 	apt=(timeout 5m apt-get -qq -o "Dir::Etc::SourceList=$1/sources.list" -o Dir::Etc::SourceParts=-

@@ -31,7 +31,8 @@
 
 /* From PostgreSQL 17 on. A standby may get the slots of members only when it leads. */
 #define MISSING_SLOTS_SQL \
-	"SELECT string_agg(s, ', ') FROM regexp_split_to_table(lower(current_setting('synchronized_standby_slots', true))," \
+	"SELECT string_agg(s, ', ') FROM" \
+	" regexp_split_to_table(lower(current_setting('synchronized_standby_slots', true))," \
 	" '[\", ]+') s WHERE s <> '' AND NOT (pg_is_in_recovery() AND s ~ '^pg_haops')" \
 	" AND s NOT IN (SELECT slot_name FROM pg_replication_slots WHERE slot_type = 'physical')"
 

@@ -13,7 +13,7 @@
 #include "peer/address.h"
 #include "peer/resolver.h"
 #include "pgtools/login.h"
-#include "settings/server/logins.h"
+#include "runtime/server/guc.h"
 #include "pgtools/pure/conf.h"
 #include "settings/server/shmem.h"
 #include "status/pure/members.h"
@@ -167,6 +167,19 @@ typedef enum Rule
 	RULE_REJECTS /* all of them: no later line counts */
 } Rule;
 
+bool
+ha_fitness_needs_tls(void)
+{
+	char path[MAXPGPATH];
+	HaKey key;
+	bool tls;
+
+	ha_guc_key_path(path);
+	tls = ha_key_read(path, &key) != HA_KEY_OK || ha_login_uses_tls(&key);
+	ha_key_wipe(&key);
+	return tls;
+}
+
 /* The database "all" does not mean replication. */
 static Rule
 judge_line(char *line, bool replication, bool on_loopback)
@@ -184,7 +197,7 @@ judge_line(char *line, bool replication, bool on_loopback)
 		if (field[i] == NULL)
 			return RULE_OTHER;
 	}
-	if ((strcmp(field[0], "host") != 0 && strcmp(field[0], ha_logins_use_tls() ? "hostssl" : "hostnossl") != 0 &&
+	if ((strcmp(field[0], "host") != 0 && strcmp(field[0], ha_fitness_needs_tls() ? "hostssl" : "hostnossl") != 0 &&
 		 strcmp(field[0], "hostnogssenc") != 0) ||
 		(replication ? strstr(field[1], "replication") == NULL :
 					   strstr(field[1], "all") == NULL && strstr(field[1], HA_LOGIN_DATABASE) == NULL &&

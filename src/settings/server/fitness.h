@@ -22,4 +22,7 @@ extern void ha_fitness_look(void);
 /* Why nobody could connect to the server at its address after its next start; NULL = nothing is known. */
 extern const char *ha_fitness_why_unreachable_next(void);
 
+/* False in a cluster that was created with --no-tls. Reads the key. */
+extern bool ha_fitness_needs_tls(void);
+
 #endif

@@ -26,9 +26,6 @@ ha_logins_proves_key(UserAuth method)
 	return method == uaSCRAM || method == uaMD5;
 }
 
-/* False in a cluster that was created with --no-tls. Reads the key. */
-extern bool ha_logins_use_tls(void);
-
 /* Of a backend whose client has proved who he is. */
 extern void ha_logins_note(Port *port);
 

@@ -11,6 +11,7 @@
 #include "common/fault.h"
 #include "common/files.h"
 #include "pgtools/login.h"
+#include "settings/server/fitness.h"
 #include "settings/server/shmem.h"
 #include "status/pure/cluster_event.h"
 #include "status/pure/members.h"
@@ -226,26 +227,13 @@ refusal_by_extension(const HaStatus *status)
 	return NULL;
 }
 
-bool
-ha_logins_use_tls(void)
-{
-	char path[MAXPGPATH];
-	HaKey key;
-	bool tls;
-
-	ha_guc_key_path(path);
-	tls = ha_key_read(path, &key) != HA_KEY_OK || ha_login_uses_tls(&key);
-	ha_key_wipe(&key);
-	return tls;
-}
-
 /* NULL: it is not known. A line that rejects everybody rejects the question, too: if that lasts, it is the finding. */
 static char *
 find_refusal(const HaStatus *status)
 {
 	static HaUs failing_us = 0; /* since when its own server does not answer */
 	static HaUs silent_us = 0;	/* the same, without a word */
-	char *text = ha_shown_will_be_on("ssl") || !ha_logins_use_tls() ?
+	char *text = ha_shown_will_be_on("ssl") || !ha_fitness_needs_tls() ?
 		refusal_by_file("local_preload_libraries", NULL, "plugins/") :
 		pstrdup("ssl is off: no member could follow it");
 	bool asked;
