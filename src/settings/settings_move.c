@@ -168,9 +168,8 @@ ha_settings_drop_addresses(const HaLocal *local, const HaSettingsWishes *wishes,
 	if (strcmp(wishes->sql_host, "*") == 0)
 		return ha_conf_listens_on(of_leader, "*") ||
 			trusting_line(local, !ha_conf_listens_on(of_leader, "127.0.0.1")) == 0 ||
-			ha_fault(
-				   fault, "change that line, or give --set listen_addresses=...",
-				   "this member would listen on all addresses, unlike the leader, whose pg_hba.conf has a line with trust");
+			ha_fault(fault, "change that line, or give --set listen_addresses=...",
+					 "unlike the leader it would listen on all addresses, and pg_hba.conf has a line with trust");
 	for (const char *host; (host = strsep(&rest, ", ")) != NULL;)
 	{
 		const char *why = host[0] != '\0' ? why_dropped(local, wishes, host, of_leader) : NULL;

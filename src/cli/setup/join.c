@@ -24,6 +24,7 @@
 #include "common/process.h"
 #include "pgtools/login.h"
 #include "cli/setup/advertised.h"
+#include "peer/address.h"
 
 #define CLUSTER_US (30 * 1000 * HA_US_PER_MS)
 #define SLOT_US (30 * 1000 * HA_US_PER_MS)
@@ -380,6 +381,22 @@ tell_kept(const HaJoin *join)
 	ha_command_say("it keeps its own settings: pg_haops config diff compares them with the leader's");
 }
 
+/* Behind NAT the web port cannot be at the advertised address: it listens where PostgreSQL does. */
+static bool
+inherit_web(HaJoin *join, HaAlike alike, HaFault *fault)
+{
+	HaMember local = join->member;
+
+	if (strcmp(join->wishes.sql_host, "*") == 0 && ha_address_is_foreign(local.sql_host, 0))
+	{
+		snprintf(local.sql_host, sizeof(local.sql_host), "%s", strchr(local.sql_host, ':') != NULL ? "::" : "0.0.0.0");
+		if (ha_address_is_foreign(local.peer_host, 0))
+			memcpy(local.peer_host, local.sql_host, sizeof(local.peer_host));
+	}
+	alike.member = &local;
+	return ha_alike_web(&alike, &join->wishes, fault);
+}
+
 static bool
 write_all(HaJoin *join, HaFault *fault)
 {
@@ -392,7 +409,7 @@ write_all(HaJoin *join, HaFault *fault)
 	ok = (join->given->adopt ? mark_adopted(join, fault) :
 							   ha_settings_drop_copied(&join->local, ha_command_teller(), fault)) &&
 		ha_setup_secrets(&join->local, &join->contact.key, fault) && write_state(join, fault) &&
-		ha_settings_hba(&join->local, &join->wishes, fault) && ha_alike_web(&alike, &join->wishes, fault) &&
+		ha_settings_hba(&join->local, &join->wishes, fault) && inherit_web(join, alike, fault) &&
 		ha_alike_channels(&alike, fault) &&
 		(join->given->adopt || ha_alike_sockets(&alike, &join->shown, &join->wishes, fault)) &&
 		ha_settings_write(&join->local, &join->control, &join->wishes, fault) &&

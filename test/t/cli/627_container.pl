@@ -28,6 +28,7 @@ rename "$data/$_.conf", "$dir/etc/$_.conf" for qw(postgresql pg_hba pg_ident);
 HaBackup::write_file($config, HaBackup::read_file($config)
 	  . "data_directory = '$data'\nhba_file = '$dir/etc/pg_hba.conf'\nident_file = '$dir/etc/pg_ident.conf'\n");
 HaBackup::write_file("$data/patroni.dynamic.json", '{}');
+$cluster->node('n1')->{peer} = 7432;
 my $said = told(qw(create --cluster box --name n1 --address DB1 --peer db1:7432 --config), "$dir/etc");
 like($said, qr/^0 .*warning: $_ seems to manage/s, "create warns of $_") for qw(Patroni repmgr);
 start();
