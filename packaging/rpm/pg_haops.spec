@@ -7,6 +7,8 @@
 # PostgreSQL's headers call functions that a minor release has added, so an older server can't load the library.
 %global pgversion %((%{pgconfig} --version 2>/dev/null || echo %{pgmajorversion}) | grep -oE '[0-9.]+' | head -n 1)
 %global dropin %{_unitdir}/postgresql-%{pgmajorversion}.service.d
+# Each package has a copy of the program, and their links would conflict.
+%global _build_id_links none
 
 Name:           %{sname}_%{pgmajorversion}
 Version:        1.1
