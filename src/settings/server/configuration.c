@@ -5,6 +5,8 @@
 
 #include "settings/server/configuration.h"
 
+#include <unistd.h>
+
 #include <sys/stat.h>
 
 #include "access/xlogrecovery.h"
