@@ -188,7 +188,7 @@ ha_alike_channels(const HaAlike *alike, HaFault *fault)
 	if (!ask(alike, CHANNELS_SQL, text, sizeof(text), &(HaFault){0}) || text[0] == '\0')
 	{
 		tell(alike,
-			 ha_path("NOT copied: the leader's channels of alerts; this member needs them, see pg_haops doctor"));
+			 ha_path("NOT copied: the leader's channels of alerts; this member needs them, see pg_haops channel copy"));
 		return true;
 	}
 	while (ok && rest != NULL)

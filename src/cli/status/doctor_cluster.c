@@ -235,8 +235,7 @@ check_channels(const HaConfig *config, char all[][CHANNELS_SIZE], HaSet asked, H
 			for (uint32_t j = 0; first == i && strcmp(state, "unusable") != 0 && j < config->member_count; j++)
 			{
 				if (ha_set_has(asked, config->member[j].id) && strstr(all[j], word.text) == NULL)
-					ha_findings_add(findings, HA_FINDING_WARN,
-									"copy the channel file to that member: the leader sends the alerts",
+					ha_findings_add(findings, HA_FINDING_WARN, "run pg_haops channel copy: the leader sends the alerts",
 									"%s lacks the channel %s of %s", config->member[j].name, name,
 									config->member[i].name);
 			}
