@@ -13,6 +13,10 @@
 #include "web/board.h"
 #include "common/clock.h"
 
+#ifndef F_SEAL_FUTURE_WRITE
+#define F_SEAL_FUTURE_WRITE 0x0010 /* not in the headers of glibc 2.28 */
+#endif
+
 #define TRIES_MAX 1000
 
 /* copy[version & 1] is whole: the writer may be stopped in the other one. Only its first bytes count. */

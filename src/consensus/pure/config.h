@@ -15,7 +15,7 @@
 #include "common/pure/types.h"
 
 #define HA_NAME_SIZE 32 /* of a member or a cluster, with the closing zero */
-#define HA_HOST_SIZE 64 /* a numeric address, with the closing zero: the ha worker resolves no names */
+#define HA_HOST_SIZE 64 /* a host name or IP address, with the closing zero */
 
 /* What a member is. */
 #define HA_MEMBER_DATA 0x1		 /* has a PostgreSQL data directory; without it: a witness */

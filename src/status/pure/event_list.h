@@ -326,7 +326,9 @@
 	X(UPSTREAM_UNNEEDED, HA_EVENT_KIND_MEMBER, INFO, "server $1 is no longer a streaming standby", \
 	  "服务器 %1 不再是流复制备库", .title = {"%m no longer needs an upstream", "%m 不再需要上游"}, \
 	  .advice = {"It was promoted, or primary_conninfo was removed.", "它已提升为主库，或 primary_conninfo 已移除。"}) \
-	X(ASK_VOTE, HA_EVENT_KIND_REQUEST, INFO, "a vote for member \"%2\"|, asked for by %1", "授予成员 \"%2\" 投票权|，请求者 %1") \
-	X(ASK_NO_VOTE, HA_EVENT_KIND_REQUEST, INFO, "no vote for member \"%2\"|, asked for by %1", "取消成员 \"%2\" 的投票权|，请求者 %1")
+	X(ASK_VOTE, HA_EVENT_KIND_REQUEST, INFO, "a vote for member \"%2\"|, asked for by %1", \
+	  "授予成员 \"%2\" 投票权|，请求者 %1") \
+	X(ASK_NO_VOTE, HA_EVENT_KIND_REQUEST, INFO, "no vote for member \"%2\"|, asked for by %1", \
+	  "取消成员 \"%2\" 的投票权|，请求者 %1")
 
 #endif
