@@ -128,6 +128,16 @@ ha_candidate_drop(HaNode *node, HaEffects *fx)
 		ha_prng_below(&node->prng, (uint32_t) (steps * heartbeat_us / 2));
 }
 
+/* R15: where no other data member votes, only those without a vote can show that the last leader was set back. */
+static HaSet
+consulted(const HaNode *node)
+{
+	const HaConfig *config = &node->hard.config;
+	bool alone = ha_config_data_voters(config) == ha_node_self(node) && config->leader == node->hard.id;
+
+	return alone ? ha_config_data(config) & ha_config_no_vote(config) & ~ha_node_self(node) : 0;
+}
+
 /*
  * Asks the voters that have not granted, again and again: messages get lost, and a voter may notice the leader's end a
  * moment later.
@@ -139,7 +149,8 @@ ask(HaNode *node, HaEffects *fx)
 	const HaMember *self = ha_config_member(config, node->hard.id);
 	bool vote = node->phase == HA_PHASE_VOTE;
 	HaSet done = node->granted & (node->vouched | ~ha_config_data(config));
-	HaMessage *m = ha_node_send(node, fx, (config->voters | config->voters_previous) & ~done,
+	HaSet others = vote ? 0 : consulted(node) & ~node->answered;
+	HaMessage *m = ha_node_send(node, fx, (config->voters | config->voters_previous | others) & ~done,
 								vote ? HA_MESSAGE_VOTE : HA_MESSAGE_PREVOTE);
 
 	m->term = node->proposed;
@@ -204,6 +215,8 @@ won(const HaNode *node)
 
 	if (!ha_loss_accepts_self(node))
 		return false;
+	if (consulted(node) != 0 && ha_lineage_lacks_shown(node))
+		return false;
 	return ha_majority_joint(node->granted, config->voters, config->voters_previous) &&
 		has_data_quorum(node, !ha_lineage_lacks_shown(node));
 }
@@ -215,7 +228,7 @@ rivals(const HaNode *node)
 	const HaConfig *config = &node->hard.config;
 	HaSet lost = node->caught_up ? ha_set_of(config->leader) : 0;
 
-	return ha_config_data_voters(config) & ~ha_node_self(node) & ~lost;
+	return (ha_config_data_voters(config) | consulted(node)) & ~ha_node_self(node) & ~lost;
 }
 
 /*
@@ -364,7 +377,7 @@ note_shown(HaNode *node, HaEffects *fx, const HaMessage *m)
 	const HaConfig *config = &node->hard.config;
 	HaPosition shown = {m->position.wal_term, m->replay_lsn < m->position.lsn ? m->replay_lsn : m->position.lsn};
 
-	if (!ha_set_has(ha_config_data_voters(config) & ~ha_set_of(config->leader), m->from) ||
+	if (!ha_set_has((ha_config_data_voters(config) | consulted(node)) & ~ha_set_of(config->leader), m->from) ||
 		!ha_history_has_term(&config->history, shown.wal_term) || ha_position_compare(shown, node->shown) < 0)
 		return;
 	node->shown = shown;

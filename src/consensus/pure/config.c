@@ -234,6 +234,9 @@ ha_config_sync_candidates(const HaConfig *config)
 
 	if (wanted == ha_set_of(config->leader))
 		return ha_config_data(config);
+	/* Until another data member really votes, nobody else can be elected. */
+	if (ha_config_data_voters(config) == ha_set_of(config->leader))
+		return ha_config_data(config) & (ha_config_no_vote(config) | config->voters | config->rule.sync_set);
 	/* When manual failover ends, a synchronous standby stays one while it waits for its vote. */
 	return (ha_config_data_voters(config) | config->rule.sync_set) & wanted;
 }

@@ -126,11 +126,56 @@ a_long_timeout_binds_only_until_it_is_over(void **state)
 	town_free(town);
 }
 
+static void
+set_vote(Town *town, HaId leader, HaId id, uint32_t flags)
+{
+	const HaRequest request = {.kind = HA_REQUEST_SET_VOTE, .member = {.id = id, .flags = flags}};
+
+	assert_int_equal(town_request(town, leader, request), HA_ANSWER_DONE);
+	town_run(town, 10000);
+}
+
+static void
+the_only_voter_does_not_elect_itself(void **state)
+{
+	Town *town = town_new(2, 0, 1, NULL);
+	HaId leader = town_until_leader(town, 20000);
+
+	(void) state;
+	town_run(town, 5000);
+	set_vote(town, leader, 3 - leader, HA_MEMBER_NO_VOTE);
+	set_leader_back(town, leader, 3 - leader, 0);
+	assert_int_equal(town_until_leader(town, 60000), 0);
+	assert_int_equal(town->notes[HA_NOTE_SET_BACK], 1);
+	town_free(town);
+}
+
+static void
+a_pending_vote_keeps_the_synchronous_standby(void **state)
+{
+	Town *town = town_new(3, 0, 1, NULL);
+	HaId leader = town_until_leader(town, 20000);
+	HaId holder = leader == 1 ? 2 : 1;
+	HaId down = 6 - leader - holder;
+
+	(void) state;
+	town_run(town, 5000);
+	set_vote(town, leader, holder, HA_MEMBER_NO_VOTE);
+	set_vote(town, leader, down, HA_MEMBER_NO_VOTE);
+	town_kill(town, down, false);
+	town_run(town, 10000);
+	set_vote(town, leader, down, 0);
+	assert_true(ha_set_has(town->house[leader].node.hard.config.rule.sync_set, holder));
+	town_free(town);
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {cmocka_unit_test(a_witness_does_not_elect_it),
 									   cmocka_unit_test(nor_does_a_standby_that_lags),
+									   cmocka_unit_test(the_only_voter_does_not_elect_itself),
+									   cmocka_unit_test(a_pending_vote_keeps_the_synchronous_standby),
 									   cmocka_unit_test(nor_when_it_has_led_again_since),
 									   cmocka_unit_test(a_restored_standby_vouches_for_nothing),
 									   cmocka_unit_test(a_long_timeout_binds_only_until_it_is_over)};
