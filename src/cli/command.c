@@ -155,19 +155,38 @@ take_number(const HaCommand *command, const HaOption *option, const char *text)
 	return false;
 }
 
+/* The length of a value without the semicolon or comment that was pasted with it. */
+static size_t
+value_length(const char *value)
+{
+	bool quoted = false;
+	size_t length = 0;
+
+	for (size_t at = 0; value[at] != '\0' && (quoted || value[at] != '#' || length == at); at++)
+	{
+		quoted = quoted != (value[at] == '\'');
+		at += quoted && value[at] == '\\' && value[at + 1] != '\0';
+		length = strchr(" \t\r\n;", value[at]) == NULL ? at + 1 : length;
+	}
+	return length;
+}
+
 char *
 ha_command_setting(char *word)
 {
 	size_t name = strcspn(word, " \t=");
 	const char *value = word + name + strspn(word + name, " \t");
 	size_t length;
+	bool quoted;
 
-	if (word[name] == '=' || *value != '=')
+	if (*value != '=')
 		return word;
 	value += 1 + strspn(value + 1, " \t");
-	for (length = strlen(value); length > 0 && strchr(" \t\r\n", value[length - 1]) != NULL;)
-		length--;
-	if (length >= 2 && value[0] == '\'' && strcspn(value + 1, "'\\") == length - 2 && value[length - 1] == '\'')
+	length = value_length(value);
+	quoted = length >= 2 && value[0] == '\'' && value[length - 1] == '\'';
+	if (word[name] == '=' && (!quoted || value[length] == '\0'))
+		return word;
+	if (quoted && strcspn(value + 1, "'\\") == length - 2)
 	{
 		value++;
 		length -= 2;

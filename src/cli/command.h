@@ -71,7 +71,7 @@ extern bool ha_command_read(const HaCommand *command, int argc, char **argv, int
 extern bool
 ha_command_number(const HaCommand *command, const char *name, const char *text, long min, long max, long *number);
 
-/* Rewrites "name = 'value'" in place as "name=value". Without a blank before "=", the value stays as typed. */
+/* Rewrites "name = 'value' # comment" in place as "name=value". An unquoted "name=value" stays as typed. */
 extern char *ha_command_setting(char *word);
 
 /* How many letters must be added, dropped, changed or swapped to make one word the other. */

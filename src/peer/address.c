@@ -215,3 +215,12 @@ ha_address_public(const struct sockaddr *address)
 		return public_ip6(((const struct sockaddr_in6 *) address)->sin6_addr.s6_addr);
 	return false;
 }
+
+bool
+ha_address_any_name(const HaConfig *config)
+{
+	for (uint32_t i = 0; i < config->member_count; i++)
+		if (ha_address_has_name(&config->member[i]))
+			return true;
+	return false;
+}

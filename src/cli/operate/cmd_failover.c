@@ -402,9 +402,8 @@ ha_cmd_failover(int argc, char **argv)
 	if (!ha_command_read(&command, argc, argv, &operand, &code))
 		return code;
 	if (!given.force)
-		return ha_command_misuse(&command,
-								 "a safe failover happens by itself, and pg_haops switchover hands "
-								 "over; one that may lose commits needs --force");
+		return ha_command_misuse(
+			&command, "pg_haops switchover hands over safely; a failover by hand may lose commits, and needs --force");
 	if (!ha_reach_open(&given.reach, &command, &code))
 		return code;
 	/* The programs, for the cluster's name. */

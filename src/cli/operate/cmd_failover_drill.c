@@ -234,6 +234,8 @@ is_ready(HaStatus *leader, HaFault *fault)
 	if (!ha_contact_leader(&given.reach.contact, leader, NULL, given.reach.limit_us, fault))
 		return false;
 	verdict = ha_verdict(leader, (HaVerdictFacts){0});
+	if (ha_config_manual(&leader->config))
+		return ha_fault(fault, "try pg_haops switchover", "failover is manual in this cluster: nobody would take over");
 	if (verdict.code != HA_VERDICT_WELL)
 		return ha_fault(fault, "pg_haops status says why", "the cluster is not ready for a failover (%s)",
 						ha_verdict_word(verdict.code));

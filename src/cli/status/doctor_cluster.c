@@ -244,6 +244,19 @@ check_channels(const HaConfig *config, char all[][CHANNELS_SIZE], HaSet asked, H
 }
 
 static void
+check_hooks(HaReach *reach, const HaMember *member, HaFindings *findings)
+{
+	char hook[64];
+
+	if (ha_bring_ask(&reach->contact.key, member, "SELECT current_setting('pg_haops.shown_failing_hook', true)", hook,
+					 sizeof(hook), &(HaFault){0}) &&
+		hook[0] != '\0')
+		ha_findings_add(findings, HA_FINDING_WARN,
+						"check that member's log, and which node holds what the hook manages",
+						"the hook on_%s of %s fails", hook, member->name);
+}
+
+static void
 ask_channels(HaReach *reach, const Answers *answers, HaFindings *findings)
 {
 	const HaConfig *config = &answers->cluster.config;
@@ -260,6 +273,8 @@ ask_channels(HaReach *reach, const Answers *answers, HaFindings *findings)
 			asked |= ha_set_of(member->id);
 		else
 			all[i][0] = '\0';
+		if (ha_set_has(asked, member->id))
+			check_hooks(reach, member, findings);
 	}
 	check_channels(config, all, asked, findings);
 }

@@ -74,6 +74,8 @@ add_input(HaChannelFile *file, const char *key, HaFault *fault)
 
 	if (wrong == NULL && strcasecmp(key, "password") != 0)
 		wrong = ha_channel_unquote(value, false);
+	if (wrong == NULL && value[0] == '\0')
+		wrong = "the value is empty or a comment: put it in quotes";
 	ok = wrong == NULL ? add_value(file, key, value, fault) : ha_fault(fault, NULL, "%s: %s", key, wrong);
 	ha_secret_wipe(input.bytes, sizeof(input.bytes));
 	return ok;

@@ -7,6 +7,7 @@
 #include "cli/tools/channel_server.h"
 #include "common/path.h"
 #include "common/secret.h"
+#include "common/signals.h"
 #include "pgtools/pgconn.h"
 
 static HaReach reach = {.timeout_s = HA_REACH_TIMEOUT_S, .needs_sql = true, .allows_standalone = true};
@@ -199,6 +200,7 @@ try_out(const char *name, HaFault *fault)
 		return false;
 	if (ha_channel_server_test(&server[0], name, fault))
 		return true;
+	ha_process_clear_interrupt();
 	undone = ha_channel_server_write(&server[0], name, &held[0], &(HaFault){0});
 	snprintf(fault->hint, sizeof(fault->hint), "%s",
 			 undone ? "nothing was changed; correct the channel, or install it anyway with --no-test" :

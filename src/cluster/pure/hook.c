@@ -78,7 +78,8 @@ ha_hook_observe(HaHookState *state, const HaStatus *status, HaEventLog log, bool
 		state->pending[HA_HOOK_REJOIN] = false;
 	else
 		state->pending[HA_HOOK_OPENING] = false;
-	if (status->role == HA_ROLE_OPENING && status->term != state->opening_term)
+	state->opening = status->role == HA_ROLE_OPENING;
+	if (state->opening && status->term != state->opening_term)
 	{
 		state->pending[HA_HOOK_OPENING] = true;
 		state->opening_term = status->term;
@@ -97,6 +98,7 @@ ha_hook_stop(HaHookState *state)
 {
 	state->role = HA_HOOK_ROLE_STANDBY;
 	state->pending[HA_HOOK_OPENING] = false;
+	state->opening = false;
 	state->retry_us[HA_HOOK_DEMOTE] = 0;
 }
 
@@ -104,6 +106,9 @@ static HaHook
 role_hook(const HaHookState *state)
 {
 	if (state->role == state->applied && !state->incomplete)
+		return HA_HOOK_NONE;
+	/* A retry would release what on_opening has acquired. */
+	if (state->opening && state->failures[HA_HOOK_DEMOTE] > 0)
 		return HA_HOOK_NONE;
 	if (state->role == HA_HOOK_ROLE_LEADER)
 		return state->promoted || state->applied == HA_HOOK_ROLE_FENCED ? HA_HOOK_UNFENCE : HA_HOOK_PROMOTE;

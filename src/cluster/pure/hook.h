@@ -44,6 +44,7 @@ typedef struct HaHookState
 {
 	/* The present */
 	HaHookRole role;
+	bool opening;
 	HaTerm opening_term; /* the last one in which this member was about to take writes */
 	HaId leader;
 	HaId leader_before; /* for the command's information */

@@ -5,6 +5,7 @@
 
 #include "cluster/server/guc_hooks.h"
 
+#include "cluster/server/shmem.h"
 #include "common/pure/argv.h"
 #include "utils/guc.h"
 
@@ -40,15 +41,32 @@ check_command(char **value, void **extra, GucSource source)
 	return false;
 }
 
+const char *
+ha_guc_hooks_failing(void)
+{
+	uint32 failing = ha_cluster_shmem != NULL ? pg_atomic_read_u32(&ha_cluster_shmem->failing_hooks) : 0;
+
+	for (HaHook hook = 0; hook < HA_HOOK_COUNT; hook++)
+	{
+		if (failing & HA_HOOK_BIT(hook))
+			return ha_hook_name(hook);
+	}
+	return "";
+}
+
 void
 ha_guc_hooks_define(void)
 {
+	static char *unused;
 	int flags = GUC_DISALLOW_IN_AUTO_FILE | GUC_SUPERUSER_ONLY;
 
 	for (int i = 0; i < HA_HOOK_COUNT; i++)
 		DefineCustomStringVariable(hooks[i].name, hooks[i].description,
 								   "The absolute path of a program and its arguments; no shell runs it.",
 								   &ha_guc_hook[i], "", PGC_SIGHUP, flags, check_command, NULL, NULL);
+	DefineCustomStringVariable("pg_haops.shown_failing_hook", "Shows a failing hook to the other members.", NULL,
+							   &unused, "", PGC_INTERNAL, GUC_NO_SHOW_ALL | GUC_NOT_IN_SAMPLE | GUC_DISALLOW_IN_FILE,
+							   NULL, NULL, ha_guc_hooks_failing);
 	DefineCustomIntVariable("pg_haops.hook_timeout", "Maximum run time of a pg_haops.on_... command.", NULL,
 							&ha_guc_hook_timeout_ms, 10000, 100, 600000, PGC_SIGHUP, GUC_UNIT_MS, NULL, NULL, NULL);
 }

@@ -12,4 +12,7 @@ extern int ha_guc_hook_timeout_ms;		 /* pg_haops.hook_timeout */
 /* In _PG_init. */
 extern void ha_guc_hooks_define(void);
 
+/* The name of a hook that has failed and is retried; empty if there is none. */
+extern const char *ha_guc_hooks_failing(void);
+
 #endif

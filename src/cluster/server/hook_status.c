@@ -3,7 +3,7 @@
  */
 #include "runtime/server/compat.h"
 
-#include "cluster/server/shmem.h"
+#include "cluster/server/guc_hooks.h"
 #include "fmgr.h"
 #include "utils/builtins.h"
 
@@ -12,12 +12,9 @@ PG_FUNCTION_INFO_V1(ha_api_failing_hook);
 Datum
 ha_api_failing_hook(PG_FUNCTION_ARGS)
 {
-	uint32 failing = ha_cluster_shmem != NULL ? pg_atomic_read_u32(&ha_cluster_shmem->failing_hooks) : 0;
+	const char *hook = ha_guc_hooks_failing();
 
-	for (HaHook hook = 0; hook < HA_HOOK_COUNT; hook++)
-	{
-		if (failing & HA_HOOK_BIT(hook))
-			PG_RETURN_TEXT_P(cstring_to_text(ha_hook_name(hook)));
-	}
+	if (hook[0] != '\0')
+		PG_RETURN_TEXT_P(cstring_to_text(hook));
 	PG_RETURN_NULL();
 }

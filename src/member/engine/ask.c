@@ -41,15 +41,6 @@ ask_server(HaEngine *engine, const HaRequest *request, uint64_t number)
 	ha_answer_give(engine, number, answer, 0);
 }
 
-static bool
-has_host_names(const HaConfig *config)
-{
-	for (uint32_t i = 0; i < config->member_count; i++)
-		if (ha_address_has_name(&config->member[i]))
-			return true;
-	return false;
-}
-
 /*
  * Protocol 2 has neither host names nor HA_MEMBER_NO_VOTE. Before their first use the leader must have heard the
  * version of every member that keeps its vote: an old one would be missing from the majority.
@@ -64,11 +55,13 @@ needs_upgrade(const HaEngine *engine, const HaRequest *request)
 		return request->kind == HA_REQUEST_SET_VOTE && ha_set_has(engine->protocol_2, node->leader);
 	if ((request->kind == HA_REQUEST_ADD_MEMBER || request->kind == HA_REQUEST_SET_ADDRESS) &&
 		ha_address_has_name(&request->member) &&
-		(others & (has_host_names(&node->hard.config) ? engine->protocol_2 : ~engine->protocol_3)) != 0)
+		(others & (ha_address_any_name(&node->hard.config) ? engine->protocol_2 : ~engine->protocol_3)) != 0)
 		return true;
 	if ((request->kind != HA_REQUEST_SET_VOTE && request->kind != HA_REQUEST_ADD_MEMBER) ||
-		!(request->member.flags & HA_MEMBER_NO_VOTE) || ha_config_no_vote(&node->hard.config) != 0)
+		!(request->member.flags & HA_MEMBER_NO_VOTE))
 		return false;
+	if (ha_config_no_vote(&node->hard.config) != 0)
+		return (others & engine->protocol_2) != 0;
 	return (others & (engine->protocol_2 | ~(engine->protocol_3 | ha_set_of(request->member.id)))) != 0;
 }
 

@@ -5,6 +5,7 @@
 
 #include "common/pure/foreign_message.h"
 #include "member/engine/engine_parts.h"
+#include "peer/address.h"
 #include "status/pure/event_decode.h"
 
 /* Of a witness's message. Members with data were told themselves, and may know of a later move. */
@@ -117,7 +118,8 @@ take_request(HaEngine *engine, HaLink link, HaReader *body)
 	else if (request.kind == HA_REQUEST_ADD_MEMBER && engine->keyring.two)
 		ha_answer_give(engine, ha_answer_expect(engine, link, &request), HA_ANSWER_TWO_KEYS, 0);
 	else if (request.kind == HA_REQUEST_ADD_MEMBER && ha_before_protocol_3(body->version) &&
-			 ha_config_no_vote(&engine->node.hard.config) != 0) /* it knows no better answer */
+			 (ha_config_no_vote(&engine->node.hard.config) != 0 ||
+			  ha_address_any_name(&engine->node.hard.config))) /* it knows no better answer */
 		ha_answer_give(engine, ha_answer_expect(engine, link, &request), HA_ANSWER_INVALID, 0);
 	else
 		ha_ask_request(engine, link, &request);

@@ -23,8 +23,9 @@
 	  "在线成员不足：失去主库后将没有多数派", "start the members that do not answer, or add a witness", \
 	  "启动没有应答的成员，或添加见证节点") \
 	X(NONE_READY, "no standby that answers is fit to take over: each is behind, blocked or not joined yet", \
-	  "在线的备库都不适合接管：落后、受阻或尚未加入", "fix what blocks a standby, or let it catch up", \
-	  "排除备库受阻的原因，或等待它追上") \
+	  "在线的备库都不适合接管：落后、受阻或尚未加入", \
+	  "start the standbys that are down, fix what blocks them, or let them catch up", \
+	  "启动已宕机的备库，排除备库受阻的原因，或等待它追上") \
 	X(NO_DATA_QUORUM, "too few synchronous standbys answer: one that holds every commit might be missing", \
 	  "在线的同步备库不足：可能缺少持有全部已提交事务的节点", "start the synchronous standbys that do not answer", \
 	  "启动没有应答的同步备库") \

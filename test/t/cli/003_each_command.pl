@@ -17,7 +17,8 @@ $cluster->sql('n1', 'CREATE EXTENSION pg_haops; CREATE TABLE orders (id int PRIM
 $cluster->until_ready('n1');
 
 subtest 'config and restart' => sub {
-	command(qw(config set), "max_connections = '120'", qw(log_connections = on --timeout 1min));
+	command(qw(config set), "max_connections = '120'; # pasted",
+		qw(log_connections = on --timeout 1min));
 	command(qw(restart --rolling));
 	is($cluster->sql($_, 'SHOW max_connections'), 120, "$_ has the setting") for $cluster->names;
 	$cluster->until_ready('n1');

@@ -228,6 +228,21 @@ test_rejoin(void **unused)
 	look("");
 }
 
+static void
+test_no_demote_after_opening(void **unused)
+{
+	(void) unused;
+	ha_hook_begin(&state, HA_HOOK_DEMOTE);
+	ha_hook_end(&state, HA_HOOK_DEMOTE, HA_HOOK_FAILED, now_us);
+	status.role = HA_ROLE_OPENING;
+	status.term = 2;
+	look("opening");
+	now_us += 60000000;
+	look("");
+	status.role = HA_ROLE_FOLLOWER;
+	look("demote");
+}
+
 int
 main(void)
 {
@@ -239,6 +254,7 @@ main(void)
 		cmocka_unit_test_setup(test_fence_once, start),
 		cmocka_unit_test_setup(test_foreign_and_old_events, start),
 		cmocka_unit_test_setup(test_rejoin, start),
+		cmocka_unit_test_setup(test_no_demote_after_opening, start),
 		cmocka_unit_test_setup(test_failure_is_repeated_or_undone, start),
 		cmocka_unit_test_setup(test_interruptions, start),
 	};
