@@ -26,6 +26,8 @@ get_number(HaReader *reader, uint64_t max)
 {
 	uint64_t number = 0;
 
+	if (reader->used < reader->size && reader->data[reader->used] < 0x80 && reader->data[reader->used] <= max)
+		return reader->data[reader->used++];
 	for (int shift = 0; shift < 64 && reader->used < reader->size; shift += 7)
 	{
 		uint8_t byte = reader->data[reader->used++];

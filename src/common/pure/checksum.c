@@ -3,6 +3,25 @@
  */
 #include "common/pure/checksum.h"
 
+#if defined(__x86_64__) && defined(__GNUC__)
+#define HAVE_SSE42_CRC
+
+#include <string.h>
+
+__attribute__((target("sse4.2"))) static uint32_t
+add_words(uint32_t crc, const uint8_t *byte, size_t count)
+{
+	for (size_t i = 0; i < count; i += sizeof(uint64_t))
+	{
+		uint64_t word;
+
+		memcpy(&word, byte + i, sizeof(word));
+		crc = (uint32_t) __builtin_ia32_crc32di(crc, word);
+	}
+	return crc;
+}
+#endif
+
 uint32_t
 ha_checksum_crc32c(const void *bytes, size_t count)
 {
@@ -13,8 +32,16 @@ ha_checksum_crc32c(const void *bytes, size_t count)
 	};
 	const uint8_t *byte = bytes;
 	uint32_t crc = UINT32_MAX;
+	size_t done = 0;
 
-	for (size_t i = 0; i < count; i++)
+#ifdef HAVE_SSE42_CRC
+	if (__builtin_cpu_supports("sse4.2"))
+	{
+		done = count - count % sizeof(uint64_t);
+		crc = add_words(crc, byte, done);
+	}
+#endif
+	for (size_t i = done; i < count; i++)
 	{
 		crc ^= byte[i];
 		crc = (crc >> 4) ^ remainder[crc & 0xF];
