@@ -68,7 +68,7 @@ WARNINGS = -Wall -Wextra -Wmissing-prototypes -Wstrict-prototypes -Wpointer-arit
 COMMON_FLAGS = -std=c11 -Isrc -g -fPIC -fvisibility=hidden -fno-omit-frame-pointer $(WARNINGS)
 WORLD_FLAGS = -D_GNU_SOURCE $(VERSION_FLAG) -I$(PG_CLIENT_INCLUDE)
 is_pure = $(filter %/pure,$(@D))
-KIND_FLAGS = $(if $(is_pure),,$(WORLD_FLAGS)) $(if $(filter src/cli/%,$<),-Wno-missing-field-initializers)
+KIND_FLAGS = $(if $(is_pure),,$(WORLD_FLAGS)) -Wno-missing-field-initializers
 
 # What tells the builds of the same sources apart: VARIANT_x, and the compiler CC_x where it is another one.
 VARIANT_lib = -O2 -fno-plt -fstack-protector-strong -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2
