@@ -61,7 +61,7 @@ VERSION_FLAG = -DHA_VERSION='"$(HA_VERSION)"'
 WERROR ?= -Werror
 CLANG_FUZZ ?= clang
 SERVER_LIBS = -lpq -lssl -lcrypto -lrt
-HAOPS_LIBS = -lmicrohttpd -lz -lcrypt -lcurl -ljansson -lm $(SERVER_LIBS)
+HAOPS_LIBS = -lmicrohttpd -lz -lcrypt -lcurl -ljansson -lm -pthread $(SERVER_LIBS)
 
 # Pure code has nothing but C11. Frontend code sees Linux and libpq, but not the server.
 WARNINGS = -Wall -Wextra -Wmissing-prototypes -Wstrict-prototypes -Wpointer-arith -Wvla $(WERROR)
