@@ -44,7 +44,7 @@ try_address(const char *text)
 
 		if (!ha_address_split(text, host, &port))
 			continue;
-		CHECK(port > 0 && ha_socket_address(host, port, &address));
+		CHECK(port > 0 && (ha_address_is_name(host) || ha_socket_address(host, port, &address)));
 		snprintf(again, sizeof(again), strchr(host, ':') != NULL ? "[%s]:%u" : "%s:%u", host, (unsigned) port);
 		CHECK(ha_address_split(again, again_host, &again_port));
 		CHECK(again_port == port && strcmp(host, again_host) == 0);
