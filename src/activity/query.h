@@ -15,7 +15,7 @@ typedef struct HaActivityQuery
 	HaActivityKind kind;
 	int64_t from_ms; /* every stored interval that overlaps the period counts in full */
 	int64_t to_ms;
-	const char *member;	  /* NULL = all */
+	const char *member;		  /* NULL = all */
 	const char *database_oid; /* in decimal; NULL = all. That label is always summed over */
 
 	/* Columns to sum over; they are empty or 0 in the result. */

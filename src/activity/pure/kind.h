@@ -46,7 +46,7 @@ enum
 	HA_LOAD_IO,
 	HA_LOAD_LOCK,
 	HA_LOAD_OTHER,
-	HA_LOAD_PRIMARY, /* samples taken as a primary */
+	HA_LOAD_PRIMARY,	   /* samples taken as a primary */
 	HA_LOAD_UNTIL_MS,	   /* time of the last sample */
 	HA_LOAD_STATEMENTS_MS, /* of the last sample of statements */
 	HA_LOAD_RESET_MS	   /* of the last one before pg_stat_statements was reset; 0 = it was not */
@@ -148,7 +148,7 @@ typedef struct HaActivityLayout
 	int64_t file_ms;	 /* the period of one file */
 	uint32_t labels;
 	uint32_t oid_label; /* identifies the database across renames; 0 = none */
-	bool continuous; /* time without a block is a gap, not idleness */
+	bool continuous;	/* time without a block is a gap, not idleness */
 } HaActivityLayout;
 
 extern const HaActivityLayout ha_activity_layout[HA_ACTIVITY_KINDS];

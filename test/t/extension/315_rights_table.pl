@@ -29,6 +29,14 @@ my @workers = split /\n/,
 my $key = $cluster->key;
 cmp_ok(scalar @$_, '>', 1, 'there is something to try') for \@views, \@inner, \@workers;
 
+# A worker that visits one database may have ended by now. The call then returns false: it has signalled nobody.
+sub signal
+{
+	my ($call) = @_;
+
+	return "DO 'BEGIN IF NOT $call THEN RAISE insufficient_privilege; END IF; END'";
+}
+
 my %tries = (
 	'read the views' => [map { "SELECT * FROM haops.$_ LIMIT 1" } @views],
 	'switch over' => ["SELECT haops.set_priority('$standby', 60)", 'SELECT haops.pause()', 'SELECT haops.resume()',
@@ -42,7 +50,7 @@ my %tries = (
 		"ALTER ROLE haops_replicator PASSWORD 'a'", 'GRANT haops_replicator TO CURRENT_USER'],
 	'change settings' => ["ALTER SYSTEM SET pg_haops.fence_wait = 1", 'SET pg_haops.fence_wait = 1',
 		'ALTER DATABASE postgres SET pg_haops.fence_wait = 1', 'SELECT pg_reload_conf()', 'SELECT pg_promote()'],
-	'end a process' => [map { ("SELECT pg_terminate_backend($_)", "SELECT pg_cancel_backend($_)") } @workers],
+	'end a process' => [map { (signal("pg_terminate_backend($_)"), signal("pg_cancel_backend($_)")) } @workers],
 	'lock, change or drop' => ['DROP EXTENSION pg_haops', 'DROP SCHEMA haops CASCADE',
 		'CREATE TABLE haops_internal.planted (i int)',
 		map { ("DO 'BEGIN LOCK TABLE haops_internal.$_ IN SHARE MODE; END'", "DELETE FROM haops_internal.$_") } @inner],
