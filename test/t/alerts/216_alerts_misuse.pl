@@ -144,10 +144,13 @@ is($story->sql("CREATE SEQUENCE wide AS int START 100000; SELECT nextval('wide')
 is($story->sql("ALTER SEQUENCE wide MINVALUE -2147483648 RESTART -100000; SELECT WHERE nextval('wide') > 0;
 	CREATE TABLE small (a smallint DEFAULT nextval('wide'));
 	SELECT percent FROM haops.sequences WHERE sequence = 'wide'"), 100, 'a value below the range of its column');
-$story->sql("UPDATE haops.alert_rule SET owner = current_user, pending_for = '0', enabled = true
-	WHERE name = 'rule_not_evaluated'");
 $story->sql("INSERT INTO haops.alert_rule (name, query, identified_by, comparison, threshold, summary)
 	VALUES ('long', 'SELECT i, i AS value FROM pg_catalog.generate_series(1, 20000) i', '{i}', '>', 19000, 'x')");
+
+# Without pending_for, the time before a new rule's first evaluation would be reported instead.
+$story->until_sql("SELECT count(*) FROM haops.alert_evaluation e WHERE e::text ~ 'first 10000 rows'", 'evaluated');
+$story->sql("UPDATE haops.alert_rule SET owner = current_user, pending_for = '0', enabled = true
+	WHERE name = 'rule_not_evaluated'");
 ok($story->until_taken('feishu:ops', qr/can't be evaluated: .*long.*first 10000 rows/s),
 	'rows that are not read are told');
 done_testing();
