@@ -368,7 +368,7 @@ take_line(HaChannel *channel, char *line, const char **key)
 		return take_password(channel, value);
 	free_text = word_of(*key, free_texts, 3) >= 0;
 	wrong = ha_channel_unquote(value, free_text);
-	if (wrong == NULL)
+	if (wrong == NULL || strcasecmp(*key, "keyword") == 0) /* a keyword of 1.0 may begin with a quote */
 		wrong = ha_channel_set(channel, *key, value);
 	if (wrong != NULL && (!is_ascii(*key) || (!free_text && !is_ascii(value))))
 		return "it has a character that is not ASCII, such as a no-break space or a full-width letter";

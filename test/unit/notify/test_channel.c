@@ -88,6 +88,8 @@ test_as_typed(void **state)
 	assert_true(takes(FEISHU "keyword = db #prod\npassword = 'a#b"));
 	assert_string_equal(channel.keyword, "db #prod");
 	assert_string_equal(channel.password, "'a#b");
+	assert_true(takes(FEISHU "keyword = 'prod' db"));
+	assert_string_equal(channel.keyword, "'prod' db");
 	assert_true(takes(FEISHU "password = a #b"));
 	assert_string_equal(channel.password, "a");
 	assert_string_equal(channel.literal_password, "a #b");
