@@ -24,8 +24,18 @@ publish('INSERT INTO t VALUES (0)');
 $cluster->until_true(sub { rows($standby) == 1 }, 'it applies');
 
 my $sender = $cluster->sql($leader, 'SELECT pid FROM pg_stat_replication');
+
+# The worker's start can wait for the standby too, so stop the sender only once the worker is in the transaction.
+publish('CREATE TABLE go ()');
+$publisher->spawn('insert', 'psql', '-X', '-d', $source, '-c', q{DO 'BEGIN
+	INSERT INTO t SELECT generate_series(1, 10000);
+	WHILE NOT EXISTS (TABLE go) LOOP PERFORM pg_sleep(0.05); END LOOP; END'});
+$cluster->until_true(sub {
+		$cluster->sql($leader, "SELECT backend_xid FROM pg_stat_activity"
+			  . " WHERE backend_type = 'logical replication parallel worker'");
+	}, 'the parallel worker applies');
 kill 'STOP', $sender;
-publish('INSERT INTO t SELECT generate_series(1, 10000)');
+publish('INSERT INTO go DEFAULT VALUES');
 $cluster->until_true(sub {
 		$cluster->sql($leader, "SELECT pg_terminate_backend(pid) FROM pg_stat_activity"
 			  . " WHERE backend_type = 'logical replication parallel worker' AND wait_event = 'SyncRep'");
