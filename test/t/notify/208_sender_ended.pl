@@ -13,7 +13,15 @@ my @channels = qw(feishu:team webhook:hook mail);
 $story->rule('r', severity => 'critical', repeat_every => '0');
 $story->until_sql('SELECT count(*) = 3 FROM haops.alert_channel', 'the channels are read');
 my $session = $cluster->session('n1');
-my $workers = join(' ', sort { $a <=> $b } $cluster->pids('n1'));
+
+# Backends, and the workers that visit a database, come and go.
+sub lasting_processes
+{
+	return join ' ', sort { $a <=> $b }
+	  grep { `ps -o args= -p $_` =~ /checkpointer|pg_haops (ha|maintenance|alerts|sender)\b/ } $cluster->pids('n1');
+}
+my $workers = lasting_processes();
+like($workers, qr/^\d+( \d+){4}$/, 'the lasting processes are found');
 
 sub of_process { my ($pid, $what) = @_; return join(' ', split(/\0/, `cat /proc/$pid/$what`)) }
 
@@ -24,7 +32,7 @@ like(of_process($first, 'cmdline'), qr/pg_haops send$/, 'the helper has no argum
 my @open = map { readlink($_) // () } glob "/proc/$first/fd/*";
 is(scalar(grep { m{^/(?!dev/null)} } @open), 0, 'and no file of the server') or diag("@open");
 unlike(`cat /proc/$first/maps`, qr{pg_haops\.so|/dev/zero|SYSV|PostgreSQL}, 'nor its shared memory');
-my %foreign = map { $_ => 1 } map { `cat /proc/$_/maps` =~ /(lib(?:curl|jansson)\S*)/g } split / /, $workers;
+my %foreign = map { $_ => 1 } map { `cat /proc/$_/maps` =~ /(lib(?:curl|jansson)\S*)/g } $cluster->pids('n1');
 is(join(' ', keys %foreign), '', 'no process of the server has the libraries that talk to strangers');
 kill 'HUP', $first;
 
@@ -52,7 +60,7 @@ for my $signal (qw(KILL STOP SEGV))
 # ---- Who noticed ----
 
 is($session->do('SELECT 1'), '1', 'a session goes on');
-is(join(' ', sort { $a <=> $b } $cluster->pids('n1')), $workers, 'the server has the processes that it had');
+is(lasting_processes(), $workers, 'the server has the processes that it had');
 like($cluster->log_of('n1'), qr/pg_haops send was ended by signal 9/, 'the log says what happened');
 $session->close;
 
