@@ -35,49 +35,12 @@ ha_archived_mark(const char *data, const char *below, HaFault *fault)
 
 		snprintf(ready, sizeof(ready), "%s/archive_status/%.24s.ready", wal, name);
 		snprintf(done, sizeof(done), "%s/archive_status/%.24s.done", wal, name);
-		if (strlen(name) == SEGMENT_NAME_LENGTH && (below == NULL || strcmp(name, below) < 0) &&
-			!ha_files_exists(ready))
-			ok = ha_files_exists(done) || mknod(done, S_IFREG | 0600, 0) == 0;
+		if (strlen(name) == SEGMENT_NAME_LENGTH && (below == NULL || strcmp(name, below) < 0))
+			ok = ha_files_exists(ready) || ha_files_exists(done) || mknod(done, S_IFREG | 0600, 0) == 0;
 	}
 	if (dir != NULL)
 		closedir(dir);
 	return ok || ha_fault(fault, NULL, "\"%s/archive_status\" can't be written: %s", wal, strerror(errno));
-}
-
-void
-ha_archived_list_ready(const char *data, glob_t *ready)
-{
-	*ready = (glob_t){0};
-	(void) glob(ha_path("%s/pg_wal/archive_status/????????????????????????.ready", data).text, 0, NULL, ready);
-}
-
-static bool
-ends_before_next_timeline(const char *name, const HaHistory *history, uint32_t segment_bytes)
-{
-	unsigned tli, high, low;
-
-	if (sscanf(name, "%8X%8X%8X", &tli, &high, &low) != 3)
-		return false;
-	for (uint32_t i = 0; i + 1 < history->count; i++)
-	{
-		if (history->entry[i].tli == tli)
-			return ((HaLsn) high << 32) + ((HaLsn) low + 1) * segment_bytes <= history->entry[i + 1].start;
-	}
-	return false;
-}
-
-void
-ha_archived_restore_ready(const glob_t *ready, const HaHistory *history, uint32_t segment_bytes)
-{
-	for (size_t i = 0; i < ready->gl_pathc; i++)
-	{
-		const char *path = ready->gl_pathv[i];
-		const char *name = strrchr(path, '/') + 1;
-
-		/* Each segment that is still there is marked as done now. */
-		if (ends_before_next_timeline(name, history, segment_bytes))
-			(void) rename(ha_path("%.*s.done", (int) (name - path) + SEGMENT_NAME_LENGTH, path).text, path);
-	}
 }
 
 void
@@ -103,31 +66,32 @@ ha_archived_offer_histories(const char *data)
 	globfree(&found);
 }
 
-static bool
-has_history(const HaLocal *local, const char *command, HaTli tli)
+bool
+ha_archived_fetch(const HaLocal *local, const char *command, const char *name, const char *path, HaUs limit_us)
 {
 	char line[4 * HA_PGDATA_VALUE_SIZE] = "";
 	const char *const argv[] = {"/bin/sh", "-c", line, NULL};
-	const HaProcessJob job = {.argv = argv,
-							  .keep_environment = true,
-							  .directory = local->data,
-							  .limit_us = FETCH_LIMIT_US};
+	const HaProcessJob job = {.argv = argv, .keep_environment = true, .directory = local->data, .limit_us = limit_us};
 	HaProcessEnd end;
-	char name[32];
-	char path[PATH_MAX];
-	bool found;
 
-	snprintf(name, sizeof(name), "%08X.history", tli);
 	for (const char *c = command; *c != '\0'; c++)
 	{
 		size_t used = strlen(line);
 		char letter = c[0] == '%' && c[1] != '\0' && strchr("fpr%", c[1]) != NULL ? *++c : '\0';
-		const char *word = letter == 'f' ? name : letter == 'p' ? FETCHED : letter == 'r' ? NO_SEGMENT : NULL;
+		const char *word = letter == 'f' ? name : letter == 'p' ? path : letter == 'r' ? NO_SEGMENT : NULL;
 
 		snprintf(line + used, sizeof(line) - used, "%.*s", word != NULL ? (int) strlen(word) : 1,
 				 word != NULL ? word : c);
 	}
-	found = ha_process_run(&job, &end) && ha_files_path(path, local->data, FETCHED) && ha_files_exists(path);
+	return ha_process_run(&job, &end) &&
+		ha_files_exists(ha_path("%s/%s", path[0] == '/' ? "" : local->data, path).text);
+}
+
+static bool
+has_history(const HaLocal *local, const char *command, HaTli tli)
+{
+	bool found = ha_archived_fetch(local, command, ha_path("%08X.history", tli).text, FETCHED, FETCH_LIMIT_US);
+
 	(void) ha_files_remove(local->data, FETCHED);
 	return found;
 }

@@ -6,8 +6,6 @@
 #ifndef HA_MEMBER_ARCHIVED_H
 #define HA_MEMBER_ARCHIVED_H
 
-#include <glob.h>
-
 #include "member/local.h"
 
 /*
@@ -17,13 +15,9 @@
  */
 extern bool ha_archived_mark(const char *data, const char *below, HaFault *fault);
 
-/*
- * A rewind replaces the archive status by that of its source, which never archives what it received as a standby. So
- * the segments that wait are listed before it, and those that lie whole in `history` are marked as ready again after it
- * (replication/server/backlog.h). The caller frees the list.
- */
-extern void ha_archived_list_ready(const char *data, glob_t *ready);
-extern void ha_archived_restore_ready(const glob_t *ready, const HaHistory *history, uint32_t segment_bytes);
+/* Runs a restore_command in the data directory. True if `path`, absolute or from there, exists afterwards. */
+extern bool
+ha_archived_fetch(const HaLocal *local, const char *command, const char *name, const char *path, HaUs limit_us);
 
 /*
  * Of a restored copy: it was promoted with archiving off (settings/server/copy.h), so the history file of its timeline

@@ -5,6 +5,11 @@
 
 #include "common/mac.h"
 #include "peer/resolver.h"
+#include "common/files.h"
+#include "common/path.h"
+#include <errno.h>
+#include <stdlib.h>
+#include <openssl/evp.h>
 
 static bool
 prepare(const HaMemberLogin *login, char conninfo[HA_LOGIN_CONNINFO_SIZE], char password[HA_LOGIN_PASSWORD_SIZE],
@@ -44,4 +49,32 @@ ha_member_connect(const HaMemberLogin *login, HaFault *fault)
 
 	ha_mac_wipe(password, sizeof(password));
 	return conn;
+}
+
+#define PIECE_BYTES (18 * 1024 * 1024) /* a login for each: a usual segment is one. A multiple of 3, for base 64 */
+#define TEXT_BYTES ((size_t) PIECE_BYTES / 3 * 4 + 16)
+
+bool
+ha_member_copy_file(const HaMemberLogin *login, const char *from, uint32_t size, const char *to, HaFault *fault)
+{
+	unsigned char *bytes = malloc((size_t) size + TEXT_BYTES);
+	char *text = malloc(TEXT_BYTES);
+	bool ok = bytes != NULL && text != NULL;
+	bool there = true;
+
+	if (!ok)
+		ha_fault(fault, NULL, "out of memory");
+	for (uint32_t at = 0; ok && there && at < size; at += PIECE_BYTES)
+	{
+		HaPath sql = ha_path("SELECT replace(encode(pg_read_binary_file('%s', %u, %d, true), 'base64'), chr(10), '')",
+							 from, at, PIECE_BYTES);
+
+		ok = ha_member_query(login, sql.text, text, TEXT_BYTES, fault);
+		there = ok && EVP_DecodeBlock(bytes + at, (unsigned char *) text, (int) strlen(text)) > 0;
+	}
+	if (ok && there && !ha_files_write(to, bytes, size, 0600))
+		ok = ha_fault(fault, NULL, "\"%s\" can't be written: %s", to, strerror(errno));
+	free(text);
+	free(bytes);
+	return ok;
 }

@@ -21,4 +21,8 @@ typedef struct HaMemberLogin
 extern bool ha_member_query(const HaMemberLogin *login, const char *sql, char *text, size_t size, HaFault *fault);
 extern struct pg_conn *ha_member_connect(const HaMemberLogin *login, HaFault *fault);
 
+/* Copies a file of that size from its data directory, durably. One that is missing is no fault, and is not written. */
+extern bool
+ha_member_copy_file(const HaMemberLogin *login, const char *from, uint32_t size, const char *to, HaFault *fault);
+
 #endif

@@ -47,15 +47,21 @@ find_end(const HaLocal *local, const HaControl *control)
 }
 
 /* The last orders of the stopped server hide its restore_command. It writes new ones when it starts. */
+bool
+ha_gap_restore_command(const HaLocal *local, char command[HA_PGDATA_VALUE_SIZE])
+{
+	HaFault ignored;
+
+	ha_files_write_line(local->state, HA_LOCAL_SERVER_CONF, "");
+	return ha_pgdata_setting(local->programs, local->config, "restore_command", command, &ignored);
+}
+
 static bool
 may_restore(const HaLocal *local)
 {
 	char command[HA_PGDATA_VALUE_SIZE];
-	HaFault ignored;
 
-	ha_files_write_line(local->state, HA_LOCAL_SERVER_CONF, "");
-	return !ha_pgdata_setting(local->programs, local->config, "restore_command", command, &ignored) ||
-		command[0] != '\0';
+	return !ha_gap_restore_command(local, command) || command[0] != '\0';
 }
 
 static bool

@@ -8,12 +8,15 @@
 #include "member/local.h"
 #include "peer/pure/status.h"
 
+/* Of a stopped member; empty = none. False if its settings cannot be read. */
+extern bool ha_gap_restore_command(const HaLocal *local, char command[HA_PGDATA_VALUE_SIZE]);
+
 /*
  * False, with a lasting fault, when the leader has removed it and no archive is named that may have it. What can't be
  * found out is no fault: the server asks for itself.
  *
  * `fork`: from where a rewound member needs WAL; 0 = from the end of its own. A rewind has to read that WAL (E31), so
- * an archive will not do, and what can't be found out is a passing fault.
+ * only the leader counts here (see rewind/missing_wal.h), and what can't be found out is a passing fault.
  */
 extern bool ha_gap_check(const HaLocal *local, const HaControl *control, HaLsn fork, const HaMember *leader,
 						 const HaKey *key, HaFault *fault);

@@ -8,8 +8,8 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <stdlib.h>
 
-#include "member/archived.h"
 #include "rejoin/aside.h"
 #include "rejoin/rewind/common_wal.h"
 #include "rejoin/rewind/fetch.h"
@@ -25,6 +25,8 @@
 #include "common/clock.h"
 #include "common/files.h"
 #include "common/process.h"
+#include "rejoin/rewind/missing_wal.h"
+#include "common/path.h"
 
 #define TRIES_MAX 3 /* after so many it is cloned, when that is allowed */
 
@@ -100,15 +102,50 @@ copies_no_database(HaRejoin *r, const char *directory, const HaHistory *history,
 						  "a database was moved or copied file by file, which can't be replayed after a rewind"));
 }
 
-/* What pg_rewind does not look at: has the leader the WAL from the fork on, and are the hint bits harmless? */
+static bool
+check_rewind(HaRejoin *r, const HaRewind *rewind, const char *directory, HaDivergence *divergence)
+{
+	return ha_missing_wal_check_rewind(&(HaMissingWal){rewind, &r->leader, directory, r->control.segment_bytes},
+									   divergence, r->fault);
+}
+
+static bool
+finds_wal(HaRejoin *r, const HaRewind *rewind, const char *directory, HaLsn fork)
+{
+	HaFault why = {.text = ""};
+
+	if (ha_gap_check(r->local, &r->control, fork, rewind->leader, rewind->key, &why) ||
+		(why.lasting &&
+		 ha_missing_wal_is_available(&(HaMissingWal){rewind, &r->leader, directory, r->control.segment_bytes}, fork)))
+		return true;
+	*r->fault = why;
+	return false;
+}
+
+/* Recovery begins where the last common checkpoint did, which pg_rewind writes into the label. */
+static bool
+fill_wal(HaRejoin *r, const HaRewind *rewind, HaLsn checkpoint, HaLsn until)
+{
+	char *label = ha_files_read(ha_path("%s/backup_label", r->work).text, BUFSIZ, NULL);
+	unsigned high;
+	unsigned low;
+	HaLsn from = label != NULL && sscanf(label, "START WAL LOCATION: %8X/%8X", &high, &low) == 2 ?
+		(HaLsn) high << 32 | low :
+		checkpoint;
+
+	free(label);
+	return ha_missing_wal_fill(&(HaMissingWal){rewind, &r->leader, r->work, r->control.segment_bytes}, from, until,
+							   r->fault);
+}
+
+/* What pg_rewind does not look at: is the leader's WAL there from the fork on, and are the hint bits harmless? */
 static bool
 would_repair(HaRejoin *r, const char *directory, const HaDivergence *divergence)
 {
 	const HaHints hints = {r->local, directory, r->control.segment_bytes, &r->store.hard, &r->leader.config.history};
 	const HaRewind rewind = rewind_of(r);
 
-	return ha_gap_check(r->local, &r->control, divergence->fork, ha_rejoin_leader(r), &r->contact.key, r->fault) &&
-		ha_hints_check(&hints, divergence, r->fault) &&
+	return finds_wal(r, &rewind, directory, divergence->fork) && ha_hints_check(&hints, divergence, r->fault) &&
 		ha_mismatch_check(&hints, &rewind, divergence->checkpoint, r->fault) &&
 		copies_no_database(r, directory, &r->store.hard.history, divergence->fork, 0);
 }
@@ -131,7 +168,7 @@ prepare_again(HaRejoin *r, const HaRewind *rewind)
 		return false;
 	if (ha_rejoin_compare(&r->store.hard.history, &r->control, &r->leader.config.history) == HA_LINEAGE_CLONE)
 		return ha_fault_lasting(r->fault, NULL, HA_REJOIN_NOTHING_COMMON);
-	if (!ha_rewind_check(rewind, r->work, &divergence, r->fault))
+	if (!check_rewind(r, rewind, r->work, &divergence))
 		return false;
 	if (!divergence.needed || divergence.checkpoint > r->control.checkpoint ||
 		(touched && divergence.checkpoint > r->marker.checkpoint))
@@ -256,12 +293,13 @@ rewind_once(HaRejoin *r)
 		ha_rejoin_mark(r, HA_MARKER_REWIND, HA_MARKER_WORK);
 	}
 	return ok && ha_common_wal_restore(&common, r->fault) && mend_wal(r, &divergence) && fetch_rest(r, &rewind, from) &&
+		fill_wal(r, &rewind, divergence.checkpoint, from) &&
 		copies_no_database(r, r->work, &r->leader.config.history, divergence.checkpoint, from) &&
 		empty_new_files(r, &divergence, from) && ha_stamps_keep(r->work, r->local->major, HA_STAMPS_FILL, r->fault);
 }
 
 static HaRejoinResult
-rewind_until_done(HaRejoin *r, const glob_t *unarchived)
+rewind_until_done(HaRejoin *r)
 {
 	for (unsigned failures = 1; !rewind_once(r); failures++)
 	{
@@ -276,7 +314,6 @@ rewind_until_done(HaRejoin *r, const glob_t *unarchived)
 		if ((ha_rejoin_leader_stays(r) && !ha_rejoin_pause(r, failures)) || !ha_rejoin_await_leader(r))
 			return HA_REJOIN_FAILED;
 	}
-	ha_archived_restore_ready(unarchived, &r->leader.config.history, r->control.segment_bytes);
 	if (!ha_rejoin_save(r) || !ha_rejoin_mark(r, HA_MARKER_REWIND, HA_MARKER_IN))
 		return HA_REJOIN_FAILED;
 	return ha_rejoin_come_in(r);
@@ -285,15 +322,7 @@ rewind_until_done(HaRejoin *r, const glob_t *unarchived)
 HaRejoinResult
 ha_rejoin_rewind_on(HaRejoin *r)
 {
-	HaRejoinResult result;
-	glob_t unarchived;
-
-	if (!ha_aside_out(r->local->data, r->work, r->fault))
-		return HA_REJOIN_FAILED;
-	ha_archived_list_ready(r->work, &unarchived);
-	result = rewind_until_done(r, &unarchived);
-	globfree(&unarchived);
-	return result;
+	return ha_aside_out(r->local->data, r->work, r->fault) ? rewind_until_done(r) : HA_REJOIN_FAILED;
 }
 
 /*
@@ -411,7 +440,7 @@ begin_rewind(HaRejoin *r)
 		ha_fault_lasting(r->fault, NULL, "the leader is of another PostgreSQL system");
 		return ha_rejoin_clone_or_hold(r);
 	}
-	if (!ha_rewind_check(&rewind, r->local->data, &divergence, r->fault))
+	if (!check_rewind(r, &rewind, r->local->data, &divergence))
 		return source_stays(r) ? ha_rejoin_clone_or_hold(r) : decide_anew(r);
 	if (r->halted && !r->marked && !divergence.needed)
 	{

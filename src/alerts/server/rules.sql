@@ -202,11 +202,22 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 		a.ready_files = 0 THEN 0 END AS value FROM haops.wal_archiving a WHERE a.state <> 'off'$$,
 	'{node}: WAL archiving fails, and {size} pile up',
 	'Recent commits cannot be restored from the archive, and pg_wal grows. The archive command fails (see the log), '
-	'hangs, is too slow or is not set. If the leader changes before this is fixed, the archive has a gap: take a base '
-	'backup.',
+	'hangs, is too slow or is not set.',
 	'{node}：WAL 归档失败，{size} 等待归档',
-	'无法用归档恢复到当前时间点，pg_wal 会持续增长。归档命令失败（见日志）、卡住、太慢或没有设置。'
-	'如果在恢复之前主库发生切换，归档会留下缺口：届时请做一次基础备份。',
+	'无法用归档恢复到当前时间点，pg_wal 会持续增长。归档命令失败（见日志）、卡住、太慢或没有设置。',
+	'TABLE haops_brief.wal_archiving;'),
+(true, 'archive_hole', 'critical', '>', 0, NULL, NULL, NULL, '0', '0', '30 s', 'leader', '{from_lsn}', '{}', '{}',
+	$$SELECT 1 AS value, hole_from AS from_lsn, hole_until AS to_lsn, hole_at AS since,
+		CASE WHEN hole_refused THEN 'The archive refuses these files, and may hold a partial copy. Compare it with '
+			'unarchived/ in the state directory of the member that took over.'
+			ELSE 'The new leader no longer had these files.' END AS cause,
+		CASE WHEN hole_refused THEN '归档拒收这些文件，其中的副本可能不完整。请与接任成员状态目录中的 unarchived/ 比较。'
+			ELSE '新主库已没有这些文件。' END AS cause_zh
+		FROM haops_internal.archive_progress() WHERE hole_at > now() - interval '1 day'$$,
+	'WAL from {from_lsn} to {to_lsn} could not be archived after a change of leader',
+	'A restore from an earlier backup can stop there, so take a base backup now. {cause} This alert ends after a day.',
+	'主库变更后，{from_lsn} 到 {to_lsn} 的 WAL 未能归档',
+	'从更早的备份恢复可能止于此处，请立即做一次基础备份。{cause_zh}此告警在一天后结束。',
 	'TABLE haops_brief.wal_archiving;'),
 (true, 'hook_failing', 'critical', '>', 0, NULL, NULL, NULL, '30 s', '0', '15 s', 'every node', '{hook}', '{}', '{}',
 	$$SELECT 'on_' || h AS hook, 1 AS value FROM haops_internal.failing_hook() h WHERE h IS NOT NULL$$,

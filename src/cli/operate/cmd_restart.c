@@ -222,8 +222,6 @@ cycle(const HaMember *member, HaRequestKind kind, HaFault *fault)
 		(ha_status_summary(&leader, member->id)->blocks & HA_BLOCK_PAUSED_REPLAY) != 0)
 		return ha_fault(fault, "if the pause is no longer needed, run SELECT pg_wal_replay_resume() there",
 						"replay is paused on %s, and a restart would end that", member->name);
-	if (kind == HA_REQUEST_CLONE)
-		ha_switchover_tell_backlog(&reach, member);
 	began_lsn = leader.pg.flush_lsn;
 	op = ha_contact_open(&reach.contact, &place, reach.limit_us, fault);
 	ok = op != NULL && ha_operator_status(op, &own, reach.limit_us, fault) &&

@@ -151,23 +151,11 @@ ha_switchover_check_archive(HaReach *reach, const HaStatus *leader, HaFault *fau
 		fewer_us = waiting < fewest ? now_us : fewer_us;
 		fewest = fewest == 0 || waiting < fewest ? waiting : fewest;
 		if (now_us - fewer_us >= reach->limit_us || now_us - began_us >= ARCHIVE_LIMIT_US)
-			return ha_fault(
-				fault,
-				"see haops_brief.wal_archiving; or give switchover or restart --skip-archive, then take a base backup",
-				"the archive could keep a gap; WAL files that %s has yet to archive: %ld", self->name, waiting);
+			return ha_fault(fault, "see haops_brief.wal_archiving; or give switchover or restart --skip-archive",
+							"the archive could keep a gap; WAL files that %s has yet to archive: %ld", self->name,
+							waiting);
 		if (!ha_process_pause(ARCHIVE_AGAIN_US))
 			return ha_fault(fault, NULL, "interrupted; nothing was changed");
 	}
 	return true;
-}
-
-void
-ha_switchover_tell_backlog(HaReach *reach, const HaMember *member)
-{
-	char answer[64];
-	HaFault ignored;
-
-	if (ha_bring_ask(&reach->contact.key, member, BACKLOG_SQL, answer, sizeof(answer), &ignored) && atol(answer) > 0)
-		ha_command_say("take a base backup afterwards: the archive lacks WAL files of %s, and will not get them",
-					   member->name);
 }

@@ -15,12 +15,9 @@ extern bool ha_switchover_check_target(HaReach *reach, const HaStatus *leader, c
 extern bool ha_switchover_check_majority(HaReach *reach, const HaStatus *leader, HaFault *fault);
 
 /*
- * Waits, while it goes on, until the archive lacks no more than the old leader can make up for
- * (replication/server/backlog.h).
+ * Waits, while the archive makes progress, until it lacks only a few files. The next leader archives those
+ * (replication/server/archive_progress.h), but may no longer have all of a large backlog.
  */
 extern bool ha_switchover_check_archive(HaReach *reach, const HaStatus *leader, HaFault *fault);
-
-/* Before a former leader is copied anew: says so if it still has files to archive, which are lost by that. */
-extern void ha_switchover_tell_backlog(HaReach *reach, const HaMember *member);
 
 #endif

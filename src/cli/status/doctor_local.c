@@ -180,7 +180,7 @@ check_numbers(const HaReach *reach, HaFindings *findings)
 	}
 }
 
-/* A primary that is deposed without noticing archives on, unless the library is asked for each file (R39). */
+/* A primary that is deposed without noticing archives on, if another library is the module (R39). */
 static void
 check_archiving(const HaReach *reach, HaFindings *findings)
 {
@@ -191,10 +191,10 @@ check_archiving(const HaReach *reach, HaFindings *findings)
 	if (!value_of(reach, "archive_mode", mode, findings) || strcmp(mode, "off") == 0 ||
 		!value_of(reach, "archive_library", library, findings))
 		return;
+	if (library[0] == '\0')
+		return;
 	if (strcmp(library, "pg_haops") != 0)
-		ha_findings_add(findings, HA_FINDING_WARN,
-						"set archive_library = 'pg_haops', and move archive_command to pg_haops.archive_command, "
-						"in each member's postgresql.conf",
+		ha_findings_add(findings, HA_FINDING_WARN, "use archive_command instead of archive_library, if you can",
 						"WAL is archived without a look at the lease");
 	else if (!ha_pgdata_setting(reach->local.programs, reach->local.config, "pg_haops.archive_command", command,
 								&(HaFault){0}) ||

@@ -17,7 +17,7 @@
 #include "status/pure/members.h"
 #include "replication/walreceiver.h"
 #include "replication/walsender_private.h"
-#include "replication/server/backlog.h"
+#include "replication/server/archive.h"
 #include "settings/server/configuration.h"
 #include "cluster/server/facts.h"
 #include "fence/server/gate.h"
@@ -231,7 +231,7 @@ stop_to_rejoin(void)
 	HaUs now_us = ha_clock_boot_us();
 
 	rejoin_us = ha_configuration_prevents_start() ? now_us + CONF_AGAIN_US : 0;
-	if (rejoin_us == 0 && !in_good_order && !ha_backlog_archiver_rests(now_us))
+	if (rejoin_us == 0 && !in_good_order && !ha_archiver_rests(now_us))
 		rejoin_us = now_us + RECEIVER_AGAIN_US;
 	if (rejoin_us == 0)
 		ha_control_stop(in_good_order);

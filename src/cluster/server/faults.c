@@ -12,7 +12,7 @@
 #include "common/clock.h"
 #include "rejoin/server/shmem.h"
 #include "settings/server/configuration.h"
-#include "replication/server/backlog.h"
+#include "replication/server/archive.h"
 #include "cluster/server/control.h"
 #include "storage/pmsignal.h"
 
@@ -96,7 +96,7 @@ ha_faults_progress(const HaNode *node)
 {
 	if (begin_us == 0 || ha_clock_boot_us() < begin_us)
 		return;
-	if (asked != HA_REQUEST_FREEZE && asked != HA_REQUEST_PARTITION && !ha_backlog_archiver_rests(ha_clock_boot_us()))
+	if (asked != HA_REQUEST_FREEZE && asked != HA_REQUEST_PARTITION && !ha_archiver_rests(ha_clock_boot_us()))
 		return; /* a drill must not damage the archive */
 	begin_us = 0;
 	if (asked == HA_REQUEST_FREEZE)

@@ -25,7 +25,8 @@
 #include "postmaster/interrupt.h"
 #include "replication/server/shmem.h"
 #include "replication/syncrep.h"
-#include "replication/server/backlog.h"
+#include "replication/server/archive_progress.h"
+#include "replication/server/prefetch.h"
 #include "fence/server/catalog_locks.h"
 #include "settings/server/configuration.h"
 #include "replication/server/consumers.h"
@@ -328,6 +329,7 @@ static const struct
 	{.run = wake_commits},
 	{.poll = ha_hosts_refresh},
 	{.poll = ha_usability_check},
+	{.run = ha_archive_progress_update}, /* before the first checkpoint removes inherited WAL */
 	{.poll = look_at_checkpoints},
 	{.run = ha_timelines_publish_start},
 	{.run = look_at_lag},
@@ -338,7 +340,7 @@ static const struct
 	{.run = ha_ledger_repeat},
 	{.run = look_at_pause},
 	{.run = ha_promotion_look},
-	{.run = ha_backlog_look},
+	{.run = ha_prefetch_look},
 	{.poll = look_at_login},
 	{.poll = ha_sessions_look},
 	{.poll = ha_replay_look},
@@ -397,5 +399,6 @@ ha_worker_maintenance_main(Datum arg)
 		ha_rewindable_keep(status, true);
 	if (!RecoveryInProgress())
 		ha_slot_record_look();
+	ha_archive_progress_update();
 	proc_exit(1); /* 0 would mean: never start again */
 }

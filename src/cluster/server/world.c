@@ -33,6 +33,7 @@
 #include "replication/server/timelines.h"
 #include "cluster/server/views.h"
 #include "replication/server/hosts.h"
+#include "replication/server/prefetch.h"
 
 /* How often PostgreSQL is looked at while a decision waits for it. */
 #define SILENCE_US (700 * HA_US_PER_MS) /* then a switchover goes on, at the price of a rewind */
@@ -433,6 +434,7 @@ ha_world_turn(HaEngine *engine)
 	HaPg pg;
 
 	ha_faults_progress(ha_engine_node(engine));
+	ha_prefetch_order(ha_engine_node(engine));
 	take_times(engine);
 	if (ha_hosts_changed() && ha_control_orders()->upstream != 0)
 		ha_control_order(ha_engine_node(engine), ha_control_orders()->upstream);

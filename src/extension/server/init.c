@@ -60,6 +60,8 @@
 #include "utils/guc.h"
 #include "web/server/web_board.h"
 #include "web/server/worker_sampler.h"
+#include "replication/server/archive.h"
+#include "replication/server/archive_progress.h"
 
 PG_MODULE_MAGIC;
 
@@ -94,6 +96,7 @@ before_recovery(void)
 	{
 		ha_event_spool_restore();
 		ha_logins_restore();
+		ha_archive_progress_restore();
 		say_crash();
 	}
 }
@@ -148,5 +151,7 @@ _PG_init(void)
 	ha_receiver_install();
 	ha_sessions_install();
 	ha_slot_replay_install();
+	ha_archive_install();
+	ha_archive_progress_install();
 	ha_consumers_install();
 }

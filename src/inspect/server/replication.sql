@@ -164,6 +164,15 @@ AS 'MODULE_PATHNAME', 'ha_api_archive_files';
 COMMENT ON FUNCTION haops_internal.archive_files() IS
 'source of haops.wal_archiving: up to a million file names of pg_wal';
 
+CREATE FUNCTION haops_internal.archive_progress(
+	OUT archived_lsn pg_lsn, OUT archived_timeline bigint, OUT hole_from pg_lsn, OUT hole_until pg_lsn,
+	OUT hole_at timestamptz, OUT hole_refused boolean)
+RETURNS SETOF record
+LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED ROWS 1
+AS 'MODULE_PATHNAME', 'ha_api_archive_progress';
+COMMENT ON FUNCTION haops_internal.archive_progress() IS 'how far the leader has archived, and the last hole';
+GRANT EXECUTE ON FUNCTION haops_internal.archive_progress() TO pg_monitor;
+
 CREATE VIEW haops.wal_archiving AS
 	WITH here AS MATERIALIZED (
 		SELECT a.*, f.*, pg_catalog.pg_is_in_recovery() AS standby,

@@ -5,6 +5,7 @@
 
 const HaRuleTraits ha_rule_traits[] = {
 	{"archive_failing", HA_RULE_ROW_IS_ARCHIVE, "wal_archiving"},
+	{"archive_hole", HA_RULE_LEAVES_GAP, NULL},
 	{"archive_unreadable", HA_RULE_LEAVES_GAP, NULL},
 	{"backup_damaged", HA_RULE_ROW_IS_BACKUP, NULL},
 	{"backup_hole", HA_RULE_LEAVES_GAP, NULL},

@@ -8,7 +8,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include <openssl/evp.h>
 #include <sys/stat.h>
 #include <sys/types.h>
 
@@ -25,6 +24,7 @@
 #include "common/mac.h"
 #include "pgtools/pgconn.h"
 #include "common/process.h"
+#include "common/path.h"
 
 #define ASK_LIMIT_US (10 * 1000 * HA_US_PER_MS)
 #define SLOW_LIMIT_US (300 * 1000 * HA_US_PER_MS) /* for what takes longer with many files or a slow link */
@@ -263,8 +263,7 @@ ha_clone_await_slot(const HaClone *clone, HaUs limit_us, HaFault *fault)
 
 /* ---- The WAL from before the copy that slots still need ---- */
 
-#define PIECE_BYTES (18 * 1024 * 1024) /* a login for each: a usual file is one. A multiple of 3, for base 64 */
-#define TEXT_BYTES ((size_t) PIECE_BYTES / 3 * 4 + 16)
+#define TEXT_BYTES ((size_t) 24 << 20)
 #define TLI_DIGITS 8
 #define LINE_BYTES 25 /* with a WAL file's name */
 #define BACKLOG_SPARE_BYTES ((uint64_t) 1024 * 1024 * 1024)
@@ -276,47 +275,30 @@ ha_clone_await_slot(const HaClone *clone, HaUs limit_us, HaFault *fault)
 static bool
 fetch_file(const HaClone *clone, const char *name, uint32_t size, HaFault *fault)
 {
-	unsigned char *bytes = malloc((size_t) size + TEXT_BYTES);
-	char *text = malloc(TEXT_BYTES);
-	char path[PATH_MAX];
-	char done[PATH_MAX];
-	bool ok = (bytes != NULL && text != NULL) || ha_fault(fault, NULL, "out of memory");
-	bool wanted;
+	const HaMemberLogin login = {clone->key, clone->leader, "pg_haops", .limit_us = SLOW_LIMIT_US};
+	HaPath path = ha_path("%s/pg_wal/%.24s", clone->target, name);
 
-	snprintf(path, sizeof(path), "%s/pg_wal/%.24s", clone->target, name);
-	snprintf(done, sizeof(done), "%s/pg_wal/archive_status/%.24s.done", clone->target, name);
-	wanted = !ha_files_exists(path);
-	for (uint32_t at = 0; ok && wanted && at < size; at += PIECE_BYTES)
-	{
-		char sql[192];
-
-		snprintf(sql, sizeof(sql),
-				 "SELECT replace(encode(pg_read_binary_file('pg_wal/%.32s', %u, %d, true), 'base64'), chr(10), '')",
-				 name, at, PIECE_BYTES);
-		ok = ask_within(clone, sql, text, TEXT_BYTES, SLOW_LIMIT_US, fault);
-		wanted = ok && EVP_DecodeBlock(bytes + at, (unsigned char *) text, (int) strlen(text)) > 0;
-	}
-	if (ok && wanted && (!ha_files_write(done, "", 0, 0600) || !ha_files_write(path, bytes, size, 0600)))
-		ok = ha_fault(fault, NULL, "\"%s\" can't be written: %s", path, strerror(errno));
-	free(text);
-	free(bytes);
-	return ok;
+	return ha_files_exists(path.text) ||
+		ha_member_copy_file(&login, ha_path("pg_wal/%.32s", name).text, size, path.text, fault) ||
+		ha_fault_prefix(fault, "copying WAL from %s: ", clone->leader->name);
 }
 
-/* The leader's files, a line each, from the oldest one that some `slots` need, a condition, up to the copy's own. */
+/* The leader's files, a line each, from the oldest one that `slots`, a condition, or the archive need. */
 static bool
-list_backlog(const HaClone *clone, const HaControl *control, const char *slots, char names[TEXT_BYTES], HaFault *fault)
+list_backlog(const HaClone *clone, const HaControl *control, const char *slots, bool unarchived, char names[TEXT_BYTES],
+			 HaFault *fault)
 {
 	char last[HA_WALDUMP_NAME_SIZE];
-	char sql[640];
+	char sql[1024];
 
 	ha_waldump_name(0, control->checkpoint, control->segment_bytes, last);
 	snprintf(sql, sizeof(sql),
 			 "SELECT name FROM pg_ls_waldir() WHERE name ~ '^[0-9A-F]{24}([.]partial)?$'"
-			 " AND substr(name, 9, 16) COLLATE \"C\" BETWEEN (SELECT right(pg_walfile_name(min(restart_lsn)), 16)"
-			 " FROM pg_replication_slots WHERE NOT temporary AND %s) AND '%s'"
+			 " AND substr(name, 9, 16) COLLATE \"C\" BETWEEN least((SELECT right(pg_walfile_name(min(restart_lsn)), 16)"
+			 " FROM pg_replication_slots WHERE NOT temporary AND %s), (SELECT min(substr(name, 9, 16) COLLATE \"C\")"
+			 " FROM pg_ls_archive_statusdir() WHERE name ~ '^.{24}[.]ready$' AND %s)) AND '%s'"
 			 " ORDER BY substr(name, 9, 16) COLLATE \"C\" DESC, length(name)",
-			 slots, last + TLI_DIGITS);
+			 slots, unarchived ? "true" : "false", last + TLI_DIGITS);
 	return ask(clone, sql, names, TEXT_BYTES, fault);
 }
 
@@ -346,12 +328,12 @@ fetch_backlog(const HaClone *clone, HaFault *fault)
 	HaFault ignored;
 
 	if (!ha_pgdata_control(clone->programs, clone->target, &control, fault) ||
-		!list_backlog(clone, &control, USERS_SLOTS, names, fault) ||
+		!list_backlog(clone, &control, USERS_SLOTS, false, names, fault) ||
 		!fetch_files(clone, names, control.segment_bytes, fault))
 		return false;
 	ha_clone_slot_name(clone->member, slot);
 	snprintf(others, sizeof(others), "slot_name ~ '^pg_haops_' AND slot_name <> '%s'", slot);
-	if (ha_files_path(wal, clone->target, "pg_wal") && list_backlog(clone, &control, others, names, &ignored) &&
+	if (ha_files_path(wal, clone->target, "pg_wal") && list_backlog(clone, &control, others, true, names, &ignored) &&
 		ha_room_has(wal, 2 * (strlen(names) / LINE_BYTES + 1) * control.segment_bytes + BACKLOG_SPARE_BYTES))
 		(void) fetch_files(clone, names, control.segment_bytes, &ignored);
 	return true;

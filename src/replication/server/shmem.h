@@ -8,6 +8,7 @@
 #include "member/watermark.h"
 #include "status/pure/lag.h"
 #include "peer/resolver.h"
+#include "storage/spin.h"
 
 /* The settings that the ha worker wants in force (control.h). */
 #define HA_CONNINFO_SIZE 1024
@@ -42,8 +43,30 @@ typedef struct HaHostTable
 	HaHost address[2 * HA_MEMBERS_MAX];
 } HaHostTable;
 
+/* See archive_progress.h. Stored as it is, in the WAL and in the state directory. */
+typedef struct HaArchiveProgress
+{
+	HaLsn archived_lsn; /* no segment before it waits; 0 = archiving is off */
+	HaLsn crash_lsn;	/* a leader may have died while it archived a segment before this */
+	HaLsn refused_from; /* the inherited segments that this leader has given up */
+	HaLsn refused_until;
+	HaLsn hole_from; /* the last hole */
+	HaLsn hole_until;
+	TimestampTz hole_at; /* 0 = none */
+	uint32 hole_refused; /* 1 = the archive refused the files; 0 = they were gone */
+	HaTli tli;			 /* of the leader that reports; 0 = nothing is known */
+	HaTli history_tli;	 /* no history file up to this one waits */
+	uint16 leader;
+	uint16 handed_over; /* 1 = it stops in good order, and its archiver ends what it has begun */
+} HaArchiveProgress;
+
 typedef struct HaReplicationShmem
 {
+	slock_t archive_lock; /* never taken by the ha worker */
+	HaArchiveProgress archive;
+	pg_atomic_uint32 archive_failing;		/* 1 = the last command has failed */
+	pg_atomic_uint32 archive_wants_segment; /* 1 = the archiver has no other file to try the command with */
+
 	/* Written by the maintenance worker. */
 	HaBox hosts_box;
 	HaHostTable hosts[2];
@@ -52,6 +75,8 @@ typedef struct HaReplicationShmem
 	/* Written by the ha worker. */
 	HaBox orders_box;
 	HaOrders orders[2];
+	HaBox prefetch_box;
+	HaOrders prefetch[2]; /* how to reach the leader before the orders may say so (prefetch.h) */
 	HaBox lag_box; /* on a primary without a cluster: written by the monitor */
 	HaLagRing lag[2];
 

@@ -19,6 +19,7 @@
 #include "replication/server/slots.h"
 #include "storage/fd.h"
 #include "utils/memutils.h"
+#include "replication/server/archive_progress.h"
 
 #define HORIZON_SLOT "pg_haops"
 #define LOCAL_PREFIX "local_" /* for a consumer that stays with one server, whoever leads */
@@ -337,6 +338,8 @@ ha_slot_record_look(void)
 {
 	uint32 state = pg_atomic_read_u32(&ha_replication_shmem->last_slot_record);
 
+	if (!RecoveryInProgress())
+		ha_archive_progress_log(ShutdownRequestPending || state != LAST_NOT_ASKED, may_write);
 	look();
 	if (state == LAST_ASKED &&
 		pg_atomic_compare_exchange_u32(&ha_replication_shmem->last_slot_record, &state, LAST_WRITTEN))

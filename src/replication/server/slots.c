@@ -15,6 +15,7 @@
 #include "storage/fd.h"
 #include "storage/lwlock.h"
 #include "storage/spin.h"
+#include "replication/server/archive_progress.h"
 
 #define PREFIX "pg_haops_"
 
@@ -145,16 +146,20 @@ safe_position(const HaStatus *status, const HaMember *member)
 	return Min(summary->position.lsn, own);
 }
 
-/* On a primary the walsenders do this. */
+/* On a primary the walsenders do this. A slot goes back only to keep WAL that is not archived yet. */
 static void
 move_slot(const Found *found, XLogRecPtr to)
 {
-	if (found->user != 0 || to == InvalidXLogRecPtr || to <= found->restart_lsn)
+	XLogRecPtr unarchived = ha_archive_progress_keep_from();
+
+	to = Max(to, found->restart_lsn);
+	if (unarchived != InvalidXLogRecPtr)
+		to = Min(to, unarchived);
+	if (found->user != 0 || to == found->restart_lsn)
 		return;
 	ha_slot_acquire(found->name);
 	SpinLockAcquire(&MyReplicationSlot->mutex);
-	if (MyReplicationSlot->data.restart_lsn < to)
-		MyReplicationSlot->data.restart_lsn = to;
+	MyReplicationSlot->data.restart_lsn = to;
 	SpinLockRelease(&MyReplicationSlot->mutex);
 	ReplicationSlotMarkDirty(); /* saved with the next checkpoint; going back a little keeps WAL, no more */
 	ReplicationSlotRelease();

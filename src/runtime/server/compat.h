@@ -216,7 +216,7 @@ ha_proc_lock_before(PGPROC *proc, int partition, PROCLOCK *last)
 #if PG_VERSION_NUM >= 160000
 #define HA_ARCHIVE_ARGS(...) ArchiveModuleState *state, __VA_ARGS__
 #define HA_ARCHIVE_NO_ARGS ArchiveModuleState *state
-#define ha_archive_by_shell(file, path) shell_archive_init()->archive_file_cb(state, (file), (path))
+#define ha_archive_by_shell(file, path) shell_archive_init()->archive_file_cb(NULL, (file), (path))
 #define HA_ARCHIVE_MODULE(configured, archive) \
 	const ArchiveModuleCallbacks *_PG_archive_module_init(void) \
 	{ \
@@ -359,9 +359,11 @@ ha_setting(const char *name)
 #if PG_VERSION_NUM >= 190000
 #define ha_int_check_hook(name) (&ha_setting(name)->_int.check_hook)
 #define ha_bool_show_hook(name) (&ha_setting(name)->_bool.show_hook)
+#define ha_string_setting(name) (&ha_setting(name)->_string)
 #else
 #define ha_int_check_hook(name) (&((struct config_int *) ha_setting(name))->check_hook)
 #define ha_bool_show_hook(name) (&((struct config_bool *) ha_setting(name))->show_hook)
+#define ha_string_setting(name) ((struct config_string *) ha_setting(name))
 #endif
 
 /* Since 16 the hash is named. */

@@ -329,6 +329,11 @@
 	X(ASK_VOTE, HA_EVENT_KIND_REQUEST, INFO, "a vote for member \"%2\"|, asked for by %1", \
 	  "授予成员 \"%2\" 投票权|，请求者 %1") \
 	X(ASK_NO_VOTE, HA_EVENT_KIND_REQUEST, INFO, "no vote for member \"%2\"|, asked for by %1", \
-	  "取消成员 \"%2\" 的投票权|，请求者 %1")
+	  "取消成员 \"%2\" 的投票权|，请求者 %1") \
+	X(ARCHIVE_INTERRUPTED, HA_EVENT_KIND_SERVER, CRITICAL, "the archive may have an incomplete copy of $1", \
+	  "归档中的 %1 可能不完整", .sent = true, \
+	  .title = {"%o was stopped while it archived a WAL file", "%o 在归档 WAL 文件时被停止"}, \
+	  .advice = {"Replace it with the copy in unarchived/ of this member's state directory, or take a base backup.", \
+				 "请用该成员状态目录 unarchived/ 中的副本替换它，或做一次基础备份。"})
 
 #endif

@@ -39,7 +39,7 @@ told(qw(status --wait 60));
 hold();
 my @files = map { segment('n1') } 1, 2;
 like(told(qw(switchover --to n2)), qr/^0/, 'one file is under way, and one waits');
-ok(all_archived(@files), 'the old leader makes up for both');
+ok(all_archived(@files), 'both are archived');
 
 told(qw(status --wait 60));
 hold();
@@ -60,7 +60,7 @@ kill 'KILL', $cluster->pids('n1'), -$archiver;
 unlink "$archive/hold", grep { -s == 9 } glob "$archive/*";
 my $leader = $cluster->until_writable;
 $cluster->start('n1');
-ok(all_archived(@files), 'a rewind keeps what waits for the archive');
+ok(all_archived(@files), 'also after a crash');
 
 told(qw(status --wait 60));
 told(qw(config set max_files_per_process=900));

@@ -11,7 +11,7 @@ my $cluster = HaOps->new(
 	nodes => 3,
 	options => "pg_haops.election_timeout = 1s\npg_haops.heartbeat_interval = 100ms\nwal_level = logical\n"
 	  . "archive_mode = on\n"
-	  . "archive_library = 'pg_haops'\npg_haops.archive_command = 'cp %p $archive/%f'");
+	  . "archive_command = 'cp %p $archive/%f'");
 
 # Ends the present WAL file and names it. What it writes is no transaction, so no commit is asked for.
 sub switch_wal
@@ -55,6 +55,16 @@ for my $path ("$wal/$reserved", "$wal/archive_status/$reserved.ready")
 my $first = switch_wal($old);
 $cluster->until_true(sub { -s "$archive/$first" }, "$first is archived");
 pass('R39: the leader archives');
+is($cluster->sql($old, "SELECT current_setting('archive_library') || current_setting('archive_command')"),
+	"cp %p $archive/%f", 'the settings show what the user wrote');
+
+# The later leaders use the library by name.
+for my $name ($cluster->others($old))
+{
+	$cluster->run_ok('sed', '-i', "s/^archive_command/archive_library = 'pg_haops'\\npg_haops.&/",
+		$cluster->data($name) . '/postgresql.conf');
+	$cluster->sql($name, 'SELECT pg_reload_conf()');
+}
 $cluster->until_true(sub { -e "$wal/archive_status/$reserved.done" }, 'the reserved number is done with');
 ok(!-e "$archive/$reserved", 'and not archived');
 $cluster->sql($old, 'DROP TABLE IF EXISTS nobody_has_it');
@@ -118,10 +128,10 @@ $cluster->until_writable;
 
 # ---- Not asked ----
 
-my $sentence = qr/^warning\s+WAL is archived without a look at the lease\n\s+-> set archive_library = 'pg_haops'/m;
+my $sentence = qr/^warning\s+WAL is archived without a look at the lease\n\s+-> use archive_command/m;
 unlike(doctor($old), $sentence, 'R39: doctor is content');
 open(my $conf, '>>', $cluster->data($old) . '/postgresql.conf') or die $!;
-print $conf "archive_library = ''\narchive_command = 'true'\n";
+print $conf "archive_library = 'basic_archive'\narchive_command = ''\n";
 close $conf;
 like(doctor($old), $sentence, 'R39: and warns when archiving asks nobody');
 
