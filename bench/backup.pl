@@ -1,5 +1,5 @@
 #
-# backup.pl: what bench/backup measures. The three take turns, each from the same idle leader.
+# backup.pl: what bench/backup measures. The tools take turns, each from the same idle leader.
 #
 use strict;
 use warnings;
@@ -56,12 +56,23 @@ my %turn = (
 		$backup->start(qw(--drill-every never --max-rate 1024 --report-every 10s));
 		$cluster->until_logged('backup', qr/is good/, length $backup->log);
 		push @{ $took{backup_ours} }, ($backup->good)[-1]{duration_s};
+		push @{ $took{"${_}_ours"} }, ($backup->good)[-1]{"${_}_s"} for qw(copy verify);
 		printf STDERR "backup_ours: %.1f s\n", $took{backup_ours}[-1];
 		$backup->stop;
 		measure(restore_ours => sub { $cluster->run_ok(qw(pg_haops restore --to latest --dir), $backup->dir, '--data',
 			"$dir/copy") });
+		remove("$dir/copy");
+		my $drill = $backup->drill;
+		die "the drill has not passed: $drill->{reason}" if $drill->{verdict} ne 'passed';
+		push @{ $took{"drill_$_"} }, $drill->{"${_}_s"} for qw(duration heap);
 		$backup->sql('SELECT haops.forget_backup_server()');
-		remove($backup->dir, "$dir/copy");
+		remove($backup->dir);
+	},
+	# The backup server's login. As in its copy phase, nothing is synced yet.
+	tls => sub {
+		measure(copy_tls => sub { $cluster->run_ok(qw(pg_basebackup -c fast --no-sync -D), "$dir/plain", '-d',
+			"hostaddr=127.0.0.1 port=$port user=haops_backup sslmode=require passfile=$backup->{key}") });
+		remove("$dir/plain");
 	},
 	plain => sub {
 		measure(backup_plain => sub { $cluster->run_ok('pg_basebackup', @to_leader, '-c', 'fast', '-D',
@@ -101,6 +112,7 @@ sub speed
 	$result{"${_}_ratio"} = round($result{"${_}_ours_s"}
 		/ (sort { $a <=> $b } @result{ "${_}_plain_s", "${_}_pgbackrest_s" })[0])
 	  for qw(backup restore);
+	$result{copy_ratio} = round($result{copy_ours_s} / $result{copy_tls_s});
 	return;
 }
 

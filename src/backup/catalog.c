@@ -12,6 +12,7 @@
 
 #include "backup/catalog.h"
 #include "common/files.h"
+#include "backup/pgbackrest/listing.h"
 
 #define MANIFEST_TAIL_BYTES 65536
 
@@ -114,6 +115,9 @@ note_of(const HaBackup *backup)
 	ha_json_set_time(note, "ended", backup->ended_us);
 	ha_json_set_time(note, "checked", backup->checked_us);
 	ha_json_set_seconds(note, "duration_s", backup->took_us);
+	ha_json_set_seconds(note, "copy_s", backup->copy_us);
+	ha_json_set_seconds(note, "verify_s", backup->verify_us);
+	ha_json_set_text(note, "bad_pages", backup->bad_pages);
 	if (backup->size_bytes != 0)
 		json_object_set_new(note, "size_bytes", json_integer((json_int_t) backup->size_bytes));
 	return note;
@@ -148,6 +152,9 @@ read_note(const HaRepository *repository, HaBackup *backup)
 	backup->ended_us = ha_json_time(note, "ended");
 	backup->checked_us = ha_json_time(note, "checked");
 	backup->took_us = (HaUs) (json_number_value(json_object_get(note, "duration_s")) * 1e6);
+	backup->copy_us = (HaUs) (json_number_value(json_object_get(note, "copy_s")) * 1e6);
+	backup->verify_us = (HaUs) (json_number_value(json_object_get(note, "verify_s")) * 1e6);
+	snprintf(backup->bad_pages, sizeof(backup->bad_pages), "%s", ha_json_text(note, "bad_pages"));
 	backup->size_bytes = (uint64_t) json_integer_value(json_object_get(note, "size_bytes"));
 	json_decref(note);
 }
@@ -190,25 +197,77 @@ is_id(const char *name, const char *rest)
 		name[15] == 'Z' && strcmp(name + 16, rest) == 0;
 }
 
+static HaBackup *
+append(HaCatalog *catalog, const char *id)
+{
+	HaBackup *more = realloc(catalog->backup, (size_t) (catalog->count + 1) * sizeof(HaBackup));
+
+	if (more == NULL)
+		return NULL;
+	catalog->backup = more;
+	more += catalog->count++;
+	*more = (HaBackup){.parent = -1};
+	snprintf(more->id, sizeof(more->id), "%.*s", (int) strcspn(id, "."), id);
+	return more;
+}
+
 static bool
 add_backup(HaCatalog *catalog, const char *name)
 {
-	HaBackup *more;
+	HaBackup *backup;
 
 	for (int i = 0; i < catalog->count; i++)
 	{
 		if (strncmp(catalog->backup[i].id, name, 16) == 0)
 			return true;
 	}
-	more = realloc(catalog->backup, (size_t) (catalog->count + 1) * sizeof(HaBackup));
-	if (more == NULL)
+	backup = append(catalog, name);
+	if (backup != NULL)
+		read_backup(catalog, backup);
+	return backup != NULL;
+}
+
+static bool
+add_stanza(HaCatalog *catalog, HaFault *fault)
+{
+	const json_t *entry;
+	size_t i;
+
+	catalog->listing = ha_pgbackrest_list(catalog->repository, fault);
+	if (catalog->listing == NULL ||
+		!ha_wal_folder_open_archive(&catalog->wal, catalog->repository, catalog->listing, fault))
 		return false;
-	catalog->backup = more;
-	more += catalog->count++;
-	*more = (HaBackup){.parent = -1};
-	memcpy(more->id, name, 16);
-	read_backup(catalog, more);
+	json_array_foreach(json_object_get(catalog->listing, "backups"), i, entry)
+	{
+		HaBackup *backup = append(catalog, ha_json_text(entry, "label"));
+
+		if (backup == NULL)
+			return ha_fault(fault, NULL, "there is no memory");
+		read_note(catalog->repository, backup);
+		ha_pgbackrest_read_backup(entry, backup);
+		snprintf(backup->prior, sizeof(backup->prior), "%s", ha_json_text(entry, "prior"));
+		if (backup->end_lsn == 0)
+			catalog->count--; /* taken offline, or by a release that notes no positions */
+		else if (backup->end_lsn > ha_windows_end_of(catalog->wal.line, backup->tli))
+			judge(backup, HA_BACKUP_BEHIND_FORK, "it ends in WAL that a failover has discarded");
+		else if (backup->end_lsn <= catalog->wal.received &&
+				 ha_windows_reach(&catalog->wal.files, catalog->wal.line, backup->start_lsn) < backup->end_lsn)
+			judge(backup, HA_BACKUP_DAMAGED, "the archive lacks WAL from the time of the backup");
+		else if (backup->state != HA_BACKUP_DAMAGED)
+			judge(backup, HA_BACKUP_GOOD, "");
+	}
 	return true;
+}
+
+int
+ha_catalog_find(const HaCatalog *catalog, const char *id)
+{
+	for (int i = 0; i < catalog->count; i++)
+	{
+		if (catalog->backup[i].state > HA_BACKUP_FAILED && strcmp(catalog->backup[i].id, id) == 0)
+			return i;
+	}
+	return -1;
 }
 
 static bool
@@ -306,8 +365,9 @@ bool
 ha_catalog_open(HaCatalog *catalog, const HaRepository *repository, HaFault *fault)
 {
 	*catalog = (HaCatalog){.repository = repository, .drills = json_array()};
-	if (!ha_wal_folder_open(&catalog->wal, repository, "wal", fault) || !add_folder(catalog, "base", "", fault) ||
-		!add_folder(catalog, "notes", ".json", fault))
+	if (!(ha_repository_has_stanza(repository) ? add_stanza(catalog, fault) :
+												 ha_wal_folder_open(&catalog->wal, repository, "wal", fault)) ||
+		!add_folder(catalog, "base", "", fault) || !add_folder(catalog, "notes", ".json", fault))
 		return false;
 	if (catalog->count > 0)
 		qsort(catalog->backup, (size_t) catalog->count, sizeof(HaBackup), compare_backups);
@@ -315,6 +375,8 @@ ha_catalog_open(HaCatalog *catalog, const HaRepository *repository, HaFault *fau
 	{
 		if (catalog->backup[i].parent_lsn != 0)
 			find_parent(catalog, i);
+		else if (ha_catalog_find(catalog, catalog->backup[i].prior) < i)
+			catalog->backup[i].parent = ha_catalog_find(catalog, catalog->backup[i].prior);
 		find_proof(catalog, i);
 		if (!check_line(catalog, &catalog->backup[i], fault))
 			return false;
@@ -328,6 +390,7 @@ ha_catalog_close(HaCatalog *catalog)
 	ha_wal_folder_close(&catalog->wal);
 	free(catalog->backup);
 	json_decref(catalog->drills);
+	json_decref(catalog->listing);
 	*catalog = (HaCatalog){0};
 }
 
@@ -364,132 +427,13 @@ ha_catalog_backups(const HaCatalog *catalog)
 
 		if (backup->state == HA_BACKUP_GOOD && backup->proven_us != 0)
 			ha_json_set_text(row, "state", "proven");
+		if (backup->state == HA_BACKUP_GOOD && backup->bad_pages[0] != '\0')
+			ha_json_set_text(row, "reason", ha_path("it has damaged pages: %s", backup->bad_pages).text);
 		ha_json_set_text(row, "parent", backup->parent >= 0 ? catalog->backup[backup->parent].id : "");
 		json_object_set_new(row, "timeline", backup->tli != 0 ? json_integer(backup->tli) : json_null());
 		ha_json_set_lsn(row, "start_lsn", backup->start_lsn);
 		ha_json_set_lsn(row, "end_lsn", backup->end_lsn);
 		ha_json_set_time(row, "proven", backup->proven_us);
-		json_array_append_new(rows, row);
-	}
-	return rows;
-}
-
-/* ---- Restore windows ---- */
-
-/*
- * The windows. They are told from names; only their last segments are read, and those
- * that somebody has found damaged.
- */
-
-#define DAMAGED "damaged-"
-#define LOOK_BACK_SEGMENTS 16 /* for a commit */
-
-typedef struct Tail
-{
-	HaLsn until;
-	HaLsn end;
-	int64_t commit_us;
-} Tail;
-
-void
-ha_catalog_note_damage(const HaRepository *repository, HaLsn segment)
-{
-	ha_files_write(ha_repository_path(repository, "notes/" DAMAGED "%016" PRIX64, segment).text, "", 0, 0600);
-}
-
-/* The first segment from `from` on that is not whole, or is noted as damaged. */
-static HaLsn
-first_doubt(const HaCatalog *catalog, HaLsn from)
-{
-	HaLsn doubt = ha_windows_reach(&catalog->wal.files, catalog->wal.line, from);
-	DIR *dir = opendir(ha_repository_path(catalog->repository, "notes").text);
-	const struct dirent *entry;
-
-	while (dir != NULL && (entry = readdir(dir)) != NULL)
-	{
-		HaLsn noted = strncmp(entry->d_name, DAMAGED, strlen(DAMAGED)) == 0 ?
-			strtoull(strchr(entry->d_name, '-') + 1, NULL, 16) :
-			0;
-
-		if (noted >= from && noted < doubt)
-			doubt = noted;
-	}
-	if (dir != NULL)
-		closedir(dir);
-	return doubt;
-}
-
-static bool
-see_record(void *self, const HaWalRecord *record)
-{
-	Tail *tail = self;
-
-	tail->end = record->end;
-	if (record->kind == HA_WAL_COMMIT && record->start < tail->until)
-		tail->commit_us = record->wall_us;
-	return record->start < tail->until;
-}
-
-int64_t
-ha_catalog_commit_before(const HaWalFolder *wal, HaLsn lsn)
-{
-	uint32_t size = wal->files.segment_bytes;
-	Tail tail = {.until = lsn};
-	HaScan scan = {.wal = wal, .visit = see_record, .self = &tail};
-	HaFault ignored;
-
-	for (HaLsn back = 0; tail.commit_us == 0 && back <= (HaLsn) LOOK_BACK_SEGMENTS * size && back < lsn;
-		 back = 2 * back + size)
-		ha_scan_run(&scan, lsn - lsn % size - back, &ignored);
-	return tail.commit_us;
-}
-
-/* Where the WAL ends that follows the backup. False when that is not the present: the fault says why. */
-static bool
-find_tail(const HaCatalog *catalog, const HaBackup *backup, Tail *tail, HaFault *fault)
-{
-	uint32_t size = catalog->repository->segment_bytes;
-	HaLsn first = backup->end_lsn - backup->end_lsn % size;
-	HaScan scan = {.wal = &catalog->wal, .visit = see_record, .self = tail};
-	HaWalEnd end = HA_WAL_STOPPED;
-
-	for (HaLsn from = first; end == HA_WAL_STOPPED; from = tail->until)
-	{
-		HaLsn doubt = first_doubt(catalog, from);
-
-		*tail = (Tail){.until = doubt + size};
-		for (HaLsn back = size; tail->commit_us == 0 && back <= (HaLsn) LOOK_BACK_SEGMENTS * size; back *= 4)
-		{
-			end = ha_scan_run(&scan, doubt - first > back ? doubt - back : first, fault);
-			if (doubt - first <= back)
-				break;
-		}
-	}
-	return end == HA_WAL_END;
-}
-
-json_t *
-ha_catalog_windows(const HaCatalog *catalog)
-{
-	json_t *rows = json_array();
-	HaLsn covered = 0;
-
-	for (int i = 0; i < catalog->count; i++)
-	{
-		const HaBackup *backup = &catalog->backup[i];
-		HaFault fault = {.text = ""};
-		json_t *row;
-		Tail tail;
-
-		if (!ha_backup_is_usable(backup) || backup->end_lsn <= covered)
-			continue;
-		row = json_pack("{ss}", "backup", backup->id);
-		covered = find_tail(catalog, backup, &tail, &fault) ? UINT64_MAX : tail.end;
-		ha_json_set_time(row, "from_time", backup->ended_us);
-		ha_json_set_time(row, "to_time", tail.commit_us > backup->ended_us ? tail.commit_us : backup->ended_us);
-		ha_json_set_lsn(row, "from_lsn", backup->end_lsn);
-		ha_json_set_lsn(row, "to_lsn", tail.end > backup->end_lsn ? tail.end : backup->end_lsn);
-		ha_json_set_text(row, "end_reason", covered == UINT64_MAX ? "" : fault.text);
 		json_array_append_new(rows, row);
 	}
 	return rows;

@@ -9,7 +9,7 @@
 
 #include "backup/wal_folder.h"
 
-#define HA_BACKUP_ID_SIZE 20
+#define HA_BACKUP_ID_SIZE 40
 #define HA_BACKUP_FIRST_RECORD "pg_wal/first_record" /* in a backup: the bytes of its timeline's HaFirstRecord */
 
 typedef enum HaBackupState
@@ -38,12 +38,17 @@ typedef struct HaBackup
 	int64_t ended_us;	/* by the cluster's: it contains no later commit */
 	int64_t checked_us;
 	HaUs took_us;
+	HaUs copy_us;
+	HaUs verify_us;
+	char bad_pages[512];	 /* where the source had wrong checksums; empty = nowhere */
+	uint64_t restored_bytes; /* 0 = the sum of its chain */
 	uint64_t size_bytes;
 	char tablespaces[40]; /* a digest of their list */
 
 	/* Derived */
 	int parent; /* index; -1 = none */
 	HaLsn parent_lsn;
+	char prior[HA_BACKUP_ID_SIZE]; /* how pgBackRest names the parent */
 	HaLsn start_lsn;
 	HaLsn end_lsn;
 	HaTli start_tli;
@@ -60,6 +65,8 @@ typedef struct HaCatalog
 	int count;
 	HaBackup *backup; /* by their ends in the WAL; those without a folder first */
 	json_t *drills;	  /* their notes, the oldest first */
+	bool sound_only;  /* plans pass over backups with bad pages */
+	json_t *listing;  /* of its stanza; NULL = it has none */
 } HaCatalog;
 
 /* To be closed in either case. */
@@ -75,11 +82,17 @@ ha_backup_is_usable(const HaBackup *backup)
 /* The newest usable backup, or full one; NULL = none. */
 extern const HaBackup *ha_catalog_newest(const HaCatalog *catalog, bool full);
 
+/* The index of a backup that has data; -1 = none. */
+extern int ha_catalog_find(const HaCatalog *catalog, const char *id);
+
 /* Takes it, and those that build on it, for damaged as long as the catalog is open. */
 extern void ha_catalog_distrust(HaCatalog *catalog, const HaBackup *backup);
 
 /* Sets positions, kind and parent_lsn from the files in base/FOLDER. */
 extern bool ha_backup_read(const HaRepository *repository, const char *folder, HaBackup *backup, HaFault *fault);
+
+/* Completes a backup from its entry in the listing of a stanza. */
+extern void ha_pgbackrest_read_backup(const json_t *entry, HaBackup *backup);
 
 /* Is it on this history? */
 extern bool
@@ -100,5 +113,8 @@ extern int64_t ha_catalog_commit_before(const HaWalFolder *wal, HaLsn lsn);
 
 extern json_t *ha_catalog_backups(const HaCatalog *catalog);
 extern json_t *ha_catalog_windows(const HaCatalog *catalog);
+
+/* Never from a stored listing. `passing` says if a window ends only because WAL cannot be read now, or is emptied. */
+extern json_t *ha_catalog_read_windows(const HaCatalog *catalog, HaFault *passing);
 
 #endif

@@ -114,6 +114,8 @@ restore_and_ask(const HaDrill *drill, HaPlan *plan, const HaTarget *target, int6
 	{
 		ok = ha_restore_open(&restore, fault) && ha_drill_ask(&restore, target, canary_us, fault);
 		json_object_set_new(note, "questions", json_integer(restore.questions));
+		json_object_set_new(note, "unindexed_tables", json_integer(restore.unindexed));
+		ha_json_set_seconds(note, "heap_s", restore.heap_us);
 		ha_json_set_seconds(note, "ask_s", ha_clock_now().mono_us - began_us);
 	}
 	ha_restore_close(&restore);

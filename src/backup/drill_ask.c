@@ -16,6 +16,7 @@
 #include "pgtools/login.h"
 #include "common/moment.h"
 #include "backup/pure/retention.h"
+#include "backup/drill_heap.h"
 
 #define MINUTE_US (60 * HA_SECOND_US)
 #define CANARY_AGE_MAX_US (2 * MINUTE_US) /* more than an asynchronous failover loses */
@@ -43,6 +44,7 @@ ha_drill_noted_canary(const HaCatalog *catalog, int64_t until_us)
 							   CANARY_LINES * CANARY_LINE_BYTES, &count);
 	int64_t newest_us = 0;
 	HaLsn newest = 0;
+	HaLsn stored = ha_repository_has_stanza(catalog->repository) ? catalog->wal.received : UINT64_MAX;
 
 	for (size_t at = 0; text != NULL && at + CANARY_LINE_BYTES <= count; at += CANARY_LINE_BYTES)
 	{
@@ -50,7 +52,7 @@ ha_drill_noted_canary(const HaCatalog *catalog, int64_t until_us)
 		HaLsn lsn = strtoull(text + at + 26, NULL, 16);
 
 		/* The position says which is the newest: the leader's clock may have jumped. */
-		if (wall_us != 0 && wall_us <= until_us && lsn > newest &&
+		if (wall_us != 0 && wall_us <= until_us && lsn > newest && lsn < stored &&
 			lsn < ha_windows_end_of(catalog->wal.line, (HaTli) strtoul(text + at + 17, NULL, 16)))
 		{
 			newest_us = wall_us;
@@ -94,7 +96,9 @@ ask_canary(HaRestore *restore, const HaTarget *target, int64_t noted_us, HaFault
 static const char install[] =
 	"UPDATE pg_event_trigger SET evtenabled = 'D';"
 	" CREATE EXTENSION IF NOT EXISTS amcheck SCHEMA pg_catalog; ALTER EXTENSION amcheck SET SCHEMA pg_catalog;"
-	" ALTER EXTENSION amcheck UPDATE; CREATE EXTENSION IF NOT EXISTS plpgsql";
+	" ALTER EXTENSION amcheck UPDATE; CREATE EXTENSION IF NOT EXISTS plpgsql;"
+	" CREATE EXTENSION IF NOT EXISTS pageinspect SCHEMA pg_catalog; ALTER EXTENSION pageinspect SET SCHEMA pg_catalog;"
+	" ALTER EXTENSION pageinspect UPDATE";
 
 /*
  * Index expressions are computed without a search_path; a function that needs one is no damage. That is told by the
@@ -167,16 +171,18 @@ ask_amcheck(HaRestore *restore, HaFault *fault)
 {
 	HaQuestion question = {.database = HA_LOGIN_DATABASE,
 						   .script = "SELECT datname FROM pg_database WHERE datallowconn AND datconnlimit <> -2"
-									 " AND EXISTS (SELECT FROM pg_available_extensions WHERE name = 'amcheck')"};
+									 " AND 2 = (SELECT count(*) FROM pg_available_extensions"
+									 " WHERE name IN ('amcheck', 'pageinspect'))"};
 	json_t *cluster = ha_repository_note(restore->plan->catalog->repository, "cluster");
 	HaPath formats = ha_path("formats=%s", ha_json_text(cluster, "formats"));
 	char *all = ha_restore_ask(restore, &question, fault);
 	char *rest = all;
 	bool ok = all != NULL &&
-		(all[0] != '\0' || ha_fault(fault, NULL, "PostgreSQL's extension amcheck is not installed on this machine"));
+		(all[0] != '\0' ||
+		 ha_fault(fault, NULL, "PostgreSQL's extension amcheck or pageinspect is not installed on this machine"));
 
 	for (const char *database; ok && (database = strsep(&rest, "\n")) != NULL;)
-		ok = ask_indexes(restore, database, formats.text, fault);
+		ok = ask_indexes(restore, database, formats.text, fault) && ha_drill_check_heap(restore, database, fault);
 	json_decref(cluster);
 	free(all);
 	return ok && ask_tables(restore, fault);

@@ -3,6 +3,7 @@
  */
 #include <ctype.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "backup/plan.h"
 #include "backup/verify.h"
@@ -21,6 +22,7 @@ typedef struct Walk
 	int tablespaces;
 	HaLsn named; /* end of the last restore point of that name; 0 = none */
 	int times;
+	char *settings; /* read, but not yet known to lie before the target */
 } Walk;
 
 bool
@@ -52,9 +54,21 @@ take_record(void *self, const HaWalRecord *record)
 	if (record->kind == HA_WAL_TABLESPACE && record->name[0] != '\0' && walk->tablespaces++ < HA_PLAN_TABLESPACES_MAX)
 		snprintf(plan->tablespace[walk->tablespaces - 1], HA_WAL_NAME_SIZE, "%s", record->name);
 
+	if (record->kind == HA_WAL_SETTINGS)
+	{
+		free(walk->settings);
+		walk->settings = strdup(record->name);
+	}
+
 	/* What follows the last commit before a time has no time, and DROP DATABASE does its harm before its commit. */
 	if (target->kind == HA_TARGET_TIME && record->kind != HA_WAL_COMMIT && plan->expected_lsn >= plan->backup->end_lsn)
 		return true;
+	if (walk->settings != NULL)
+	{
+		free(plan->settings);
+		plan->settings = walk->settings;
+		walk->settings = NULL;
+	}
 	plan->last_lsn = record->start;
 	plan->expected_lsn = record->end;
 	plan->tablespace_count = walk->tablespaces;
@@ -73,6 +87,8 @@ take_record(void *self, const HaWalRecord *record)
 HaScan
 ha_plan_scan(const HaPlan *plan)
 {
+	if (ha_repository_has_stanza(plan->catalog->repository))
+		return (HaScan){.wal = &plan->catalog->wal};
 	return (HaScan){.wal = &plan->catalog->wal,
 					.own = &plan->own,
 					.own_end = plan->backup->end_lsn,
@@ -96,11 +112,14 @@ walk_from(Walk *walk, const HaBackup *backup, HaFault *fault)
 	scan = ha_plan_scan(plan);
 	scan.visit = take_record;
 	scan.self = walk;
-	if (ha_wal_folder_list(&plan->own, catalog->repository, ha_path("base/%s/pg_wal", backup->id).text, fault))
+	if (ha_repository_has_stanza(catalog->repository) ||
+		ha_wal_folder_list(&plan->own, catalog->repository, ha_path("base/%s/pg_wal", backup->id).text, fault))
 		end = ha_scan_run(&scan, backup->start_lsn, fault);
+	free(walk->settings);
+	walk->settings = NULL;
 	if (end != HA_WAL_DAMAGED || !fault->lasting)
 		return end;
-	if (plan->expected_lsn < backup->end_lsn && !ha_verify(catalog->repository, backup, &own))
+	if (plan->expected_lsn < backup->end_lsn && scan.own != NULL && !ha_verify(catalog->repository, backup, &own))
 	{
 		plan->damaged = own.lasting ? backup : NULL;
 		*fault = own;
@@ -226,7 +245,7 @@ ha_plan_make(HaPlan *plan, const HaCatalog *catalog, const HaTarget *target, HaF
 		const HaBackup *backup = &catalog->backup[i];
 		HaWalEnd end;
 
-		if (!is_before(backup, &walk.target))
+		if (!is_before(backup, &walk.target) || (catalog->sound_only && backup->bad_pages[0] != '\0'))
 			continue;
 		end = walk_from(&walk, backup, fault);
 		walk.until = backup->end_lsn;
@@ -265,6 +284,8 @@ void
 ha_plan_close(HaPlan *plan)
 {
 	ha_wal_folder_close(&plan->own);
+	free(plan->settings);
+	plan->settings = NULL;
 }
 
 uint64_t
@@ -272,6 +293,8 @@ ha_plan_bytes(const HaPlan *plan)
 {
 	uint64_t bytes = plan->backup->size_bytes;
 
+	if (plan->backup->restored_bytes != 0)
+		return plan->backup->restored_bytes;
 	for (int i = plan->backup->parent; i >= 0; i = plan->catalog->backup[i].parent)
 		bytes += plan->catalog->backup[i].size_bytes;
 	return bytes;

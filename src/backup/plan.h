@@ -40,6 +40,7 @@ typedef struct HaPlan
 	bool past_end;			 /* no commit follows the target time */
 	int tablespace_count;	 /* that are created on the way */
 	char tablespace[HA_PLAN_TABLESPACES_MAX][HA_WAL_NAME_SIZE];
+	char *settings; /* HA_LEDGER_FILE at the target; NULL = as in the backup */
 } HaPlan;
 
 /* The text must outlive the target. */

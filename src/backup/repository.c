@@ -69,6 +69,10 @@ read_cluster(HaRepository *repository, HaFault *fault)
 	repository->segment_bytes = (uint32_t) bytes;
 	snprintf(repository->name, sizeof(repository->name), "%s", ha_json_text(file, "name"));
 	snprintf(repository->cluster_id, sizeof(repository->cluster_id), "%s", ha_json_text(file, "cluster_id"));
+	snprintf(repository->stanza.name, sizeof(repository->stanza.name), "%s", ha_json_text(file, "stanza"));
+	snprintf(repository->stanza.config, sizeof(repository->stanza.config), "%s",
+			 ha_json_text(file, "pgbackrest_config"));
+	repository->stanza.repo = (int) json_integer_value(json_object_get(file, "pgbackrest_repo"));
 	json_decref(file);
 	if (access(path.text, R_OK) != 0)
 		return ha_fault(fault, "name the directory of a backup server, as its user; a new one must be empty",
@@ -120,20 +124,34 @@ ha_repository_look_aside(HaRepository *repository, const char *name, HaFault *fa
 		ha_fault(fault, NULL, "there is no \"%.40s\" in \"%s/aside\"", name, repository->directory);
 }
 
+static bool
+write_cluster(const HaRepository *repository, const char *path)
+{
+	const HaStanza *stanza = &repository->stanza;
+	json_t *file = json_pack("{ss so si si ss si}", "name", repository->name, "system_identifier",
+							 json_sprintf("%" PRIu64, repository->system_id), "major_version", repository->major,
+							 "segment_bytes", (int) repository->segment_bytes, "cluster_id", repository->cluster_id,
+							 "format", 1);
+	json_t *more = json_pack("{si ss ss si}", "format", HA_FORMAT_REPOSITORY, "stanza", stanza->name,
+							 "pgbackrest_config", stanza->config, "pgbackrest_repo", stanza->repo);
+	bool ok = !ha_repository_has_stanza(repository) || json_object_update(file, more) == 0;
+	char *text = json_dumps(file, JSON_INDENT(2));
+
+	ok = ok && text != NULL && ha_files_write(path, text, strlen(text), 0600);
+	free(text);
+	json_decref(file);
+	json_decref(more);
+	return ok;
+}
+
 bool
 ha_repository_begin(const HaRepository *repository, HaFault *fault)
 {
 	static const char *const folders[] = {"wal", "base", "notes", "notes/seals", "aside", "questions"};
 	HaPath path = ha_repository_path(repository, "cluster");
-	char text[512];
-	bool ok;
+	bool ok = (ha_files_exists(path.text) && !ha_repository_has_stanza(repository)) ||
+		write_cluster(repository, path.text);
 
-	snprintf(text, sizeof(text),
-			 "{\n  \"name\": \"%s\",\n  \"system_identifier\": \"%" PRIu64 "\",\n  \"major_version\": %d,\n"
-			 "  \"segment_bytes\": %u,\n  \"cluster_id\": \"%s\",\n  \"format\": %d\n}\n",
-			 repository->name, repository->system_id, repository->major, (unsigned) repository->segment_bytes,
-			 repository->cluster_id, HA_FORMAT_REPOSITORY);
-	ok = ha_files_exists(path.text) || ha_files_write(path.text, text, strlen(text), 0600);
 	for (size_t i = 0; ok && i < sizeof(folders) / sizeof(folders[0]); i++)
 	{
 		path = ha_repository_path(repository, "%s", folders[i]);
@@ -141,7 +159,9 @@ ha_repository_begin(const HaRepository *repository, HaFault *fault)
 	}
 	if (ok)
 		path = ha_repository_path(repository, "restore-wal");
-	ok = ok && (ha_files_exists(path.text) || ha_files_write(path.text, restore_wal, strlen(restore_wal), 0700));
+	ok = ok &&
+		(ha_files_exists(path.text) || ha_repository_has_stanza(repository) ||
+		 ha_files_write(path.text, restore_wal, strlen(restore_wal), 0700));
 	return ok || ha_fault(fault, NULL, "\"%s\" can't be written: %s", path.text, strerror(errno));
 }
 
@@ -164,7 +184,10 @@ ha_repository_find_programs(HaRepository *repository, const char *wanted, HaFaul
 int
 ha_repository_lock(const HaRepository *repository, HaRepositoryLock lock, HaUs limit_us)
 {
-	const char *folder = lock == HA_LOCK_SERVER ? "." : lock == HA_LOCK_DRILL ? "notes" : "base";
+	const char *folder = lock == HA_LOCK_SERVER ? "." :
+		lock == HA_LOCK_DRILL					? "notes" :
+		lock == HA_LOCK_LIST					? "wal" :
+												  "base";
 	HaUs until_us = ha_clock_now().mono_us + limit_us;
 	int fd;
 
@@ -263,4 +286,18 @@ void
 ha_json_set_seconds(json_t *note, const char *name, HaUs us)
 {
 	json_object_set_new(note, name, us != 0 ? json_real((double) (us / 1000) / 1000) : json_null());
+}
+
+json_t *
+ha_json_last(const json_t *object, const char *name)
+{
+	const json_t *array = json_object_get(object, name);
+
+	return json_array_get(array, json_array_size(array) - 1);
+}
+
+json_int_t
+ha_json_inner_number(const json_t *object, const char *part, const char *name)
+{
+	return json_integer_value(json_object_get(json_object_get(object, part), name));
 }

@@ -16,6 +16,14 @@
 #include "rejoin/clone/clone.h"
 #include "common/path.h"
 
+/* Where pgBackRest keeps backups and WAL in our place (pgbackrest/pgbackrest.h). */
+typedef struct HaStanza
+{
+	char name[64];		   /* empty = the built-in engine */
+	char config[PATH_MAX]; /* empty = pgBackRest's default */
+	int repo;
+} HaStanza;
+
 typedef struct HaRepository
 {
 	char directory[PATH_MAX / 2]; /* real path */
@@ -29,13 +37,23 @@ typedef struct HaRepository
 	char name[64];
 	int major;
 	uint32_t segment_bytes;
+	HaStanza stanza;
+
+	bool listed_only; /* use the last listing of the stanza, and never wait for its storage */
 } HaRepository;
+
+static inline bool
+ha_repository_has_stanza(const HaRepository *repository)
+{
+	return repository->stanza.name[0] != '\0';
+}
 
 /* Who holds what. Locks are on directories, so they can be had in a repository that is read-only. */
 typedef enum HaRepositoryLock
 {
 	HA_LOCK_SERVER, /* one backup server */
 	HA_LOCK_DRILL,	/* one drill */
+	HA_LOCK_LIST,	/* one listing of the stanza */
 	HA_LOCK_READ,	/* restores and drills, together */
 	HA_LOCK_REMOVE	/* retention, while nobody reads */
 } HaRepositoryLock;
@@ -81,6 +99,8 @@ extern bool ha_repository_write_note(const HaRepository *repository, const char 
 /* Values of an object. What is missing reads as "" or 0, and these are written as null. Texts are made ASCII. */
 extern const char *ha_json_text(const json_t *note, const char *name);
 extern int64_t ha_json_time(const json_t *note, const char *name);
+extern json_t *ha_json_last(const json_t *object, const char *name); /* of an array */
+extern json_int_t ha_json_inner_number(const json_t *object, const char *part, const char *name);
 extern void ha_json_set_text(json_t *note, const char *name, const char *text);
 extern void ha_json_set_time(json_t *note, const char *name, int64_t wall_us);
 extern void ha_json_set_lsn(json_t *note, const char *name, HaLsn lsn);

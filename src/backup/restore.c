@@ -33,7 +33,7 @@ static void
 begin_copy(const HaRestore *restore, HaTask *task)
 {
 	const HaCatalog *catalog = restore->plan->catalog;
-	static char folder[CHAIN_MAX][PATH_MAX / 2 + 32];
+	static char folder[CHAIN_MAX][PATH_MAX / 2 + 64];
 	const char *argv[CHAIN_MAX + 8] = {"pg_combinebackup", "--no-sync", "--no-manifest", "-o", restore->data.text};
 	int count = 0;
 	int used = 5;
@@ -163,10 +163,11 @@ lay_out_wal(const HaRestore *restore, const char *work, HaFault *fault)
 	const HaWalFolder *wal = &plan->catalog->wal;
 	uint32_t size = wal->files.segment_bytes;
 	HaScan scan = ha_plan_scan(plan);
+	HaLsn first = scan.own != NULL ? scan.own_end : plan->backup->start_lsn;
 	uint8_t *bytes = malloc(size);
 	bool ok = bytes != NULL || ha_fault(fault, NULL, "there is no memory");
 
-	for (HaLsn start = scan.own_end - scan.own_end % size; ok && start < plan->expected_lsn; start += size)
+	for (HaLsn start = first - first % size; ok && start < plan->expected_lsn; start += size)
 	{
 		HaLsn last = start + size - 1;
 		HaWalFile file = {start, ha_windows_tli_at(wal->line, last < plan->last_lsn ? last : plan->last_lsn), false, 0};
@@ -176,7 +177,7 @@ lay_out_wal(const HaRestore *restore, const char *work, HaFault *fault)
 		ha_windows_file_name(file, size, name);
 		to = ha_path("%s/%s", work, name);
 		file.tli = ha_windows_tli_at(wal->line, last);
-		if (!plan->own_only && ha_windows_is_whole(&wal->files, wal->line, start))
+		if (scan.own != NULL && !plan->own_only && ha_windows_is_whole(&wal->files, wal->line, start))
 			ok = symlink(ha_wal_folder_path(wal, file).text, to.text) == 0 || cant_write(to.text, fault);
 		else
 			ok = ha_scan_load(&scan, start, bytes, &file, fault) &&
@@ -253,8 +254,8 @@ prepare(const HaRestore *restore, HaFault *fault)
 		 errno != ENOENT) ||
 		!ha_files_write_line(data, HA_PGDATA_SIGNAL_RECOVERY, ""))
 		return cant_write(data, fault);
-	return move_tablespaces(restore, fault) && lay_out_wal(restore, work.text, fault) &&
-		lay_out_histories(restore, work.text, fault);
+	return (ha_repository_has_stanza(restore->plan->catalog->repository) || move_tablespaces(restore, fault)) &&
+		lay_out_wal(restore, work.text, fault) && lay_out_histories(restore, work.text, fault);
 }
 
 /* Replay links a new tablespace to the place that the WAL names, and writes there. The operator must have named it. */
@@ -339,13 +340,16 @@ bool
 ha_restore_run(HaRestore *restore, HaFault *fault)
 {
 	const HaPlan *plan = restore->plan;
-	uint64_t needed = ha_plan_bytes(plan) + ha_plan_bytes(plan) / 10;
+	bool fetches = ha_repository_has_stanza(plan->catalog->repository);
+	uint64_t needed = ha_plan_bytes(plan) + ha_plan_bytes(plan) / 10 +
+		(fetches ? plan->expected_lsn - plan->backup->start_lsn : 0);
 	uint64_t space = ha_files_space(restore->data.text);
 
 	restore->confined = ha_cell_possible();
 	if (space < needed && errno != ENOTSUP)
 		return ha_fault(fault, NULL, "%s are needed in \"%s\", and %s are free", ha_moment_size(needed).text,
 						restore->data.text, ha_moment_size(space).text);
-	return check_new_tablespaces(restore, fault) && copy_and_verify(restore, fault) && prepare(restore, fault) &&
+	return check_new_tablespaces(restore, fault) &&
+		(fetches ? ha_pgbackrest_restore : copy_and_verify)(restore, fault) && prepare(restore, fault) &&
 		ha_restore_recover(restore, fault) && check_links(restore, fault) && compare(restore, fault);
 }

@@ -29,6 +29,9 @@ typedef struct HaRestore
 	HaUs verify_us;
 	HaUs recover_us;
 	HaLsn reached_lsn;
+	unsigned max_prepared; /* of the backup */
+	HaUs heap_us;		   /* of a drill's search for lost pages */
+	int unindexed;		   /* tables in which that search cannot be complete */
 	int questions; /* of the operator's own, that a drill has asked */
 
 	HaTask server;
@@ -69,7 +72,10 @@ extern char *ha_restore_ask(HaRestore *restore, const HaQuestion *question, HaFa
 /* restore_table.c: opens it, and prints SQL that makes TABLE_restored. `database` NULL: the one that has the table. */
 extern bool ha_restore_print_table(HaRestore *restore, const char *table, const char *database, HaFault *fault);
 
-/* ---- Shared by restore.c and restore_server.c ---- */
+/* ---- Shared by the files of a restore ---- */
+
+/* The files of the plan's backup, checked, without recovery settings. */
+extern bool ha_pgbackrest_restore(HaRestore *restore, HaFault *fault);
 
 /* Waits for a task, within the limit of a phase that began at began_us. False with a passing fault: it was stopped. */
 extern bool ha_restore_await(const HaRestore *restore, HaTask *task, HaUs began_us, HaFault *fault);

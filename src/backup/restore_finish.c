@@ -7,6 +7,7 @@
 #include "backup/restore.h"
 #include "pgtools/conffile.h"
 #include "common/files.h"
+#include "common/moment.h"
 
 #define LINE_SIZE (PATH_MAX + 64)
 
@@ -29,7 +30,6 @@ write_missing(const HaRestore *restore, HaFault *fault)
 	const char *data = restore->data.text;
 	bool has_conf = ha_files_exists(ha_path("%s/postgresql.conf", data).text);
 	bool has_hba = ha_files_exists(ha_path("%s/pg_hba.conf", data).text);
-	HaControl control;
 
 	if (!has_conf)
 		ha_repository_say(repository, "the backup has no postgresql.conf: the server has PostgreSQL's defaults");
@@ -39,11 +39,25 @@ write_missing(const HaRestore *restore, HaFault *fault)
 		(!ha_files_exists(ha_path("%s/pg_ident.conf", data).text) && !ha_files_write_line(data, "pg_ident.conf", "")))
 		return ha_fault(fault, NULL, "\"%s\" can't be written: %s", data, strerror(errno));
 	return has_conf ||
-		(ha_pgdata_control(repository->programs,
-						   ha_repository_path(repository, "base/%s", restore->plan->backup->id).text, &control,
-						   fault) &&
-		 append(restore, "postgresql.conf", "max_prepared_transactions",
-				ha_path("%u", (unsigned) control.max_prepared).text, fault));
+		(append(restore, "postgresql.conf", "max_prepared_transactions", ha_path("%u", restore->max_prepared).text,
+				fault) &&
+		 append(restore, "postgresql.conf", "include_if_exists", HA_LEDGER_FILE, fault));
+}
+
+/* The recovery ran without the library, which replays them on a member. */
+static bool
+write_cluster_settings(const HaRestore *restore, HaFault *fault)
+{
+	const HaPlan *plan = restore->plan;
+	HaPath path = ha_path("%s/" HA_LEDGER_FILE, restore->data.text);
+
+	ha_repository_say(
+		plan->catalog->repository,
+		"settings of pg_haops config are as at the target; changes by ALTER SYSTEM, or in postgresql.conf and "
+		"pg_hba.conf, after %s are not restored",
+		ha_moment_text(plan->backup->started_us != 0 ? plan->backup->started_us : plan->backup->ended_us).text);
+	return plan->settings == NULL || ha_files_write(path.text, plan->settings, strlen(plan->settings), 0600) ||
+		ha_fault(fault, NULL, "\"%s\" can't be written: %s", path.text, strerror(errno));
 }
 
 /* With data_directory, whoever starts the copy would start the original. An included file may set these, too. */
@@ -84,5 +98,5 @@ ha_restore_finish(HaRestore *restore, HaFault *fault)
 		return ha_fault(fault, NULL, "\"%s\" can't be written: %s", conf.text, strerror(errno));
 	return ha_conffile_unset(conf.text, names, &count, fault) &&
 		append(restore, HA_RESTORE_AUTO_CONF, "archive_mode", "off", fault) && write_missing(restore, fault) &&
-		keep_places_here(restore, fault);
+		write_cluster_settings(restore, fault) && keep_places_here(restore, fault);
 }

@@ -17,6 +17,7 @@
 #include "pgtools/login.h"
 #include "common/mac.h"
 #include "common/moment.h"
+#include "backup/pgbackrest/command.h"
 
 #define TURN_US (20 * HA_US_PER_MS)
 #define TELL_EVERY_US (5000 * HA_US_PER_MS)
@@ -95,7 +96,7 @@ ha_restore_await(const HaRestore *restore, HaTask *task, HaUs began_us, HaFault 
 /* ---- The server ---- */
 
 static bool
-write_settings(const HaRestore *restore, HaFault *fault)
+write_settings(HaRestore *restore, HaFault *fault)
 {
 	const HaPlan *plan = restore->plan;
 	const HaRepository *repository = plan->catalog->repository;
@@ -105,6 +106,7 @@ write_settings(const HaRestore *restore, HaFault *fault)
 
 	if (!ha_pgdata_control(repository->programs, restore->data.text, &control, fault))
 		return false;
+	restore->max_prepared = control.max_prepared;
 	snprintf(text, sizeof(text),
 			 "%s%s%srecovery_target_lsn = '" HA_LSN_FORMAT "'\nrecovery_target_timeline = %u\n"
 			 "max_locks_per_transaction = %u\nmax_prepared_transactions = %u\ntrack_commit_timestamp = %s\n",
@@ -124,12 +126,21 @@ write_settings(const HaRestore *restore, HaFault *fault)
 }
 
 static HaCell
+read_only_cell(const HaRestore *restore)
+{
+	HaCell cell = {.hidden = {restore->key_file.text}};
+
+	ha_pgbackrest_list_secrets(restore->plan->catalog->repository, cell.hidden + 1);
+	return cell;
+}
+
+static HaCell
 cell_of(const HaRestore *restore)
 {
-	HaCell cell = {.hidden = restore->key_file.text[0] != '\0' ? restore->key_file.text : NULL,
-				   .writable = {restore->data.text}};
-	int count = 1;
+	HaCell cell = read_only_cell(restore);
+	int count = 0;
 
+	cell.writable[count++] = restore->data.text;
 	if (ha_files_exists(restore->tablespaces.text))
 		cell.writable[count++] = restore->tablespaces.text;
 	for (int i = 0; i < restore->plan->tablespace_count; i++)
@@ -297,7 +308,7 @@ ha_restore_client(HaRestore *restore, const HaQuestion *question, int output, Ha
 								question->variable != NULL ? "-v" : NULL,
 								question->variable,
 								NULL};
-	HaCell cell = {.hidden = cell_of(restore).hidden};
+	HaCell cell = read_only_cell(restore);
 	HaProcessJob job = {.argv = question->argv != NULL ? question->argv : psql,
 						.environment = environment,
 						.input = question->script,

@@ -12,6 +12,7 @@
 #include "backup/wal_folder.h"
 #include "common/files.h"
 #include "common/process.h"
+#include "backup/pgbackrest/command.h"
 
 #define HISTORY_BYTES_MAX ((size_t) 4 << 20)
 #define LOAD_TRIES 5
@@ -87,7 +88,8 @@ add_aside(HaWalFolder *folder, HaTli *tli, uint16_t *first)
 
 /* Twice: a file that is renamed meanwhile may be seen under neither name. Of two with one name the older one counts. */
 static bool
-list(HaWalFolder *folder, const HaRepository *repository, const char *below, HaTli *tli, uint16_t *of, HaFault *fault)
+list(HaWalFolder *folder, const HaRepository *repository, const char *below, const json_t *archived, HaTli *tli,
+	 uint16_t *of, HaFault *fault)
 {
 	HaWalFiles *files = &folder->files;
 	size_t kept = 0;
@@ -97,6 +99,14 @@ list(HaWalFolder *folder, const HaRepository *repository, const char *below, HaT
 	if (!add_names(folder, 0, tli) || !add_names(folder, 0, tli) ||
 		(repository->aside != NULL && strcmp(below, "wal") == 0 && !add_aside(folder, tli, of)))
 		return ha_fault(fault, NULL, "\"%s\" can't be read: %s", folder->path.text, strerror(errno));
+	for (size_t i = 0; i < json_array_size(archived); i++)
+	{
+		const char *name = json_string_value(json_array_get(archived, i));
+		HaWalFile file = {0};
+
+		if (name != NULL && ha_windows_parse_file(name, files->segment_bytes, &file) && !add_file(files, file))
+			return ha_fault(fault, NULL, "there is no memory");
+	}
 	if (files->count > 0)
 		qsort(files->file, files->count, sizeof(HaWalFile), ha_windows_compare);
 	for (size_t i = 0; i < files->count; i++)
@@ -113,7 +123,7 @@ list(HaWalFolder *folder, const HaRepository *repository, const char *below, HaT
 bool
 ha_wal_folder_list(HaWalFolder *folder, const HaRepository *repository, const char *below, HaFault *fault)
 {
-	return list(folder, repository, below, &(HaTli){0}, &(uint16_t){0}, fault);
+	return list(folder, repository, below, NULL, &(HaTli){0}, &(uint16_t){0}, fault);
 }
 
 bool
@@ -141,10 +151,10 @@ ha_wal_folder_note_received(const HaRepository *repository, HaTli tli, HaLsn lsn
 		unlink(path.text);
 }
 
-bool
-ha_wal_folder_open(HaWalFolder *folder, const HaRepository *repository, const char *below, HaFault *fault)
+static bool
+open_folder(HaWalFolder *folder, const HaRepository *repository, const char *below, const char *received,
+			const json_t *archived, HaFault *fault)
 {
-	char *received = ha_files_read(ha_repository_path(repository, "notes/received").text, 64, NULL);
 	unsigned noted[3] = {0};
 	uint16_t of = 0;
 	HaTli tli = 1;
@@ -152,8 +162,7 @@ ha_wal_folder_open(HaWalFolder *folder, const HaRepository *repository, const ch
 	if (received != NULL && strcmp(below, "wal") == 0 && repository->aside == NULL &&
 		sscanf(received, "%9u %8X/%8X", &noted[0], &noted[1], &noted[2]) != 3)
 		noted[0] = 0;
-	free(received);
-	if (!list(folder, repository, below, &tli, &of, fault))
+	if (!list(folder, repository, below, archived, &tli, &of, fault))
 		return false;
 	for (size_t i = 0; of == 0 && i < folder->files.count; i++)
 		tli = folder->files.file[i].tli > tli ? folder->files.file[i].tli : tli;
@@ -166,6 +175,23 @@ ha_wal_folder_open(HaWalFolder *folder, const HaRepository *repository, const ch
 	if (folder->received > ha_windows_end_of(folder->line, noted[0]))
 		folder->received = ha_windows_end_of(folder->line, noted[0]);
 	return true;
+}
+
+bool
+ha_wal_folder_open(HaWalFolder *folder, const HaRepository *repository, const char *below, HaFault *fault)
+{
+	char *received = ha_files_read(ha_repository_path(repository, "notes/received").text, 64, NULL);
+	bool ok = open_folder(folder, repository, below, received, NULL, fault);
+
+	free(received);
+	return ok;
+}
+
+bool
+ha_wal_folder_open_archive(HaWalFolder *folder, const HaRepository *repository, const json_t *listing, HaFault *fault)
+{
+	return open_folder(folder, repository, "wal", ha_json_text(listing, "received"),
+					   json_object_get(listing, "segments"), fault);
 }
 
 void
@@ -191,6 +217,8 @@ ha_wal_folder_path(const HaWalFolder *folder, HaWalFile file)
 	for (size_t i = ha_windows_find(files, file.start); i < files->count && files->file[i].start == file.start; i++)
 		file.folder = ha_windows_compare(&files->file[i], &file) == 0 ? files->file[i].folder : file.folder;
 	ha_windows_file_name(file, files->segment_bytes, name);
+	if (ha_repository_has_stanza(folder->repository))
+		return ha_path("%s", name);
 	return ha_path("%s/%s", path_of(folder, file.folder).text, name);
 }
 
@@ -227,6 +255,27 @@ typedef struct Best
 	bool own;
 } Best;
 
+/* Scans often begin with the segment that the last one has ended in. */
+static bool
+fetch_archived(const HaWalFolder *folder, HaWalFile file, uint8_t *bytes, HaFault *fault)
+{
+	static HaWalFile last;
+	static char *content;
+	static size_t count;
+	size_t size = folder->files.segment_bytes;
+
+	if (content == NULL || ha_windows_compare(&last, &file) != 0)
+	{
+		free(content);
+		content = ha_pgbackrest_fetch(folder->repository, ha_wal_folder_path(folder, file).text, &count, fault);
+		last = file;
+	}
+	memset(bytes, 0, size);
+	if (content != NULL)
+		memcpy(bytes, content, count < size ? count : size);
+	return content != NULL;
+}
+
 /* Takes the file if it has more than the best so far, and no byte from `end` on. */
 static bool
 try_file(const HaWalFolder *folder, HaWalFile file, HaLsn end, Best *best, HaFault *fault)
@@ -237,7 +286,12 @@ try_file(const HaWalFolder *folder, HaWalFile file, HaLsn end, Best *best, HaFau
 
 	if (end <= file.start || (best->written > 0 && !best->file.partial))
 		return true;
-	if (!ha_wal_folder_read(folder, &file, bytes))
+	if (ha_repository_has_stanza(folder->repository))
+	{
+		if (!fetch_archived(folder, file, bytes, fault))
+			return false;
+	}
+	else if (!ha_wal_folder_read(folder, &file, bytes))
 	{
 		int error = errno;
 

@@ -27,6 +27,10 @@ typedef struct HaWalFolder
  */
 extern bool ha_wal_folder_list(HaWalFolder *folder, const HaRepository *repository, const char *below, HaFault *fault);
 extern bool ha_wal_folder_open(HaWalFolder *folder, const HaRepository *repository, const char *below, HaFault *fault);
+
+/* The archive of a stanza, by its listing (pgbackrest/pgbackrest.h). Only history files lie in wal/ then. */
+extern bool
+ha_wal_folder_open_archive(HaWalFolder *folder, const HaRepository *repository, const json_t *listing, HaFault *fault);
 extern void ha_wal_folder_close(HaWalFolder *folder);
 
 /* Notes how far WAL of this timeline has been received, so that it is missed when it is gone. 0 withdraws that. */

@@ -93,8 +93,10 @@ ha_cell_enter(const HaCell *cell)
 		set_read_only("/", true);
 	for (const char *const *path = cell->writable; ok && *path != NULL; path++)
 		ok = mount(*path, *path, NULL, MS_BIND | MS_REC, NULL) == 0 && set_read_only(*path, false);
-	if (ok && cell->hidden != NULL)
-		ok = mount("/dev/null", cell->hidden, NULL, MS_BIND, NULL) == 0 || errno == ENOENT;
+	for (int i = 0; ok && i < HA_CELL_HIDDEN_MAX; i++)
+		ok = cell->hidden[i] == NULL || access(cell->hidden[i], F_OK) != 0 ||
+			mount("/dev/null", cell->hidden[i], NULL, MS_BIND, NULL) == 0 ||
+			mount("none", cell->hidden[i], "tmpfs", MS_RDONLY, NULL) == 0;
 	return ok && prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 && fork_inside(parent);
 }
 

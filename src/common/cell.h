@@ -11,11 +11,12 @@
 #include <stdbool.h>
 
 #define HA_CELL_WRITABLE_MAX 16
+#define HA_CELL_HIDDEN_MAX 12
 
 typedef struct HaCell
 {
 	bool network;
-	const char *hidden;								/* a file that reads as empty; may be NULL, or missing */
+	const char *hidden[HA_CELL_HIDDEN_MAX];			/* files or folders that read as empty; may be NULL, or missing */
 	const char *writable[HA_CELL_WRITABLE_MAX + 1]; /* absolute, and there; ends with NULL */
 } HaCell;
 

@@ -10,7 +10,7 @@
 #define HA_FORMAT_MEMBER 1
 #define HA_FORMAT_MEMBER_FILE "format" /* in the state directory */
 
-#define HA_FORMAT_REPOSITORY 1
+#define HA_FORMAT_REPOSITORY 2 /* written only with a pgBackRest stanza */
 
 /* `what` and `path` name the thing in the fault. A `found` below 1 stands for a damaged marker. */
 extern bool ha_format_check(const char *what, const char *path, long long found, int supported, HaFault *fault);

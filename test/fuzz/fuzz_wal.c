@@ -5,6 +5,7 @@
 
 #include "pgtools/pure/wal_reader.h"
 #include "backup/pure/windows.h"
+#include "backup/pure/pgbackrest_error.h"
 
 #define CHECK(claim) ((claim) ? (void) 0 : abort())
 #define SEGMENT 4096 /* small, for speed: the reader needs no more than pages that fit */
@@ -13,7 +14,7 @@ static bool
 visit(void *self, const HaWalRecord *record)
 {
 	(void) self;
-	CHECK(record->start < record->end && strlen(record->name) < HA_WAL_NAME_SIZE + 64);
+	CHECK(record->start < record->end && strlen(record->name) < SEGMENT);
 	return true;
 }
 
@@ -22,8 +23,11 @@ read_as_text(const char *text)
 {
 	static HaLine line;
 	char name[HA_WAL_FILE_NAME_SIZE];
+	char cause[100];
 	HaWalFile file;
 
+	ha_pgbackrest_error(text, cause, sizeof(cause));
+	CHECK(strchr(cause, '\n') == NULL);
 	if (ha_windows_parse_file(text, 1 << 24, &file))
 	{
 		ha_windows_file_name(file, 1 << 24, name);

@@ -80,6 +80,15 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'基于它的增量备份同样不可用。修复后请执行 pg_haops backups --verify；若放弃它，'
 	'请删除其目录以及 notes/{backup}.json。原因：{reason_zh}。',
 	'TABLE haops.restore_windows;'),
+(true, 'backup_bad_pages', 'critical', '>', 0, NULL, NULL, NULL, '0', '0', '1 min', 'leader', '{}', '{}', '{}',
+	$$SELECT 1 AS value, b.backup, b.reason, substring(b.reason FROM '[^:]*$') AS files
+		FROM (SELECT * FROM haops.backups WHERE state IN ('good', 'proven') LIMIT 1) b WHERE b.reason IS NOT NULL
+		UNION ALL SELECT value, NULL, NULL, NULL FROM haops_internal.backups_unseen$$,
+	'the database has damaged pages, and so has backup {backup}',
+	'Restore the affected tables from an earlier backup, then take a full backup. The backup was kept, but {reason}',
+	'数据库存在损坏的页面，备份 {backup} 中同样如此',
+	'请从更早的备份恢复受影响的表，然后执行全量备份。校验和错误的文件：{files}。',
+	'TABLE haops_brief.backups;'),
 (true, 'backup_failing', 'warning', '>', 0, NULL, NULL, NULL,
 	'30 min', '2 min', '1 min', 'leader', '{}', '{backup_server_silent, backup_server_stalled}', '{}',
 	$$SELECT 1 AS value, coalesce(b.reason, b.state) AS reason,

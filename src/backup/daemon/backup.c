@@ -18,6 +18,7 @@
 #include "common/process.h"
 #include "common/pure/bom.h"
 #include "peer/resolver.h"
+#include "backup/pgbackrest/listing.h"
 
 #define LOCK_US (15 * HA_SECOND_US) /* the processes of one that was killed end their programs first */
 #define AGAIN_US (2 * HA_SECOND_US)
@@ -30,7 +31,9 @@ static struct
 	const char *name;
 	pid_t pid;
 	HaUs again_us;
-} parts[] = {{ha_backup_schedule, "scheduler", 0, 0}, {ha_backup_report, "reporter", 0, 0}};
+} parts[] = {{ha_backup_schedule, "scheduler", 0, 0},
+			 {ha_backup_report, "reporter", 0, 0},
+			 {ha_backup_list, "lister", 0, 0}};
 
 #define PART_COUNT (sizeof(parts) / sizeof(parts[0]))
 
@@ -41,6 +44,8 @@ keep_parts(const HaBackupServer *server)
 
 	for (size_t i = 0; i < PART_COUNT; i++)
 	{
+		if (parts[i].run == ha_backup_list && !ha_repository_has_stanza(&server->repository))
+			continue;
 		if (parts[i].pid > 0 && waitpid(parts[i].pid, NULL, WNOHANG) != 0)
 		{
 			if (!ha_process_interrupted())
@@ -153,8 +158,8 @@ is_the_only_one(const HaBackupServer *server, HaFault *fault)
 		char *other =
 			ha_backup_ask(server, server->board->member[i], NULL, &ignored,
 						  "SELECT repository FROM haops.backup_server WHERE last_seen > now() - interval '1 min'"
-						  " AND (pg_is_in_recovery() OR EXISTS (SELECT FROM pg_replication_slots"
-						  " WHERE slot_name = '" HA_LOGIN_BACKUP "' AND active))");
+						  " AND (pg_is_in_recovery() OR NOT EXISTS (SELECT FROM pg_replication_slots"
+						  " WHERE slot_name = '" HA_LOGIN_BACKUP "' AND NOT active))");
 
 		ha_fault_clean(own.text);
 		if (other != NULL)
@@ -187,6 +192,15 @@ is_not_lost(const HaBackupServer *server, HaBackupMember join, HaFault *fault)
 }
 
 static bool
+finds_stanza(const HaRepository *repository, HaFault *fault)
+{
+	json_t *info = ha_pgbackrest_info(repository, fault);
+
+	json_decref(info);
+	return info != NULL;
+}
+
+static bool
 open_server(HaBackupServer *server, const HaBackupOrder *order, bool may_be_new, HaTeller teller, HaFault *fault)
 {
 	HaBackupMember join = {.port = order->join_host[0] != '\0' ? order->join_port : 0};
@@ -201,11 +215,16 @@ open_server(HaBackupServer *server, const HaBackupOrder *order, bool may_be_new,
 		return ha_fault(fault, NULL, "there is no memory");
 	if (geteuid() == 0)
 		return ha_fault(fault, "run the backup server as an unprivileged user", "root can't run PostgreSQL's programs");
-	if (!find_key(server, fault) || !ha_repository_open(repository, order->directory, may_be_new, teller, fault))
+	if (!find_key(server, fault) || !ha_repository_open(repository, order->directory, may_be_new, teller, fault) ||
+		!ha_pgbackrest_configure(repository, &order->stanza, fault))
 		return false;
+	repository->listed_only = true;
+	if (ha_repository_has_stanza(repository) && order->builtin_option != NULL)
+		return ha_fault(fault, "set retention and compression in pgBackRest's configuration",
+						"%s is for the built-in engine", order->builtin_option);
 	if (ha_repository_lock(repository, HA_LOCK_SERVER, LOCK_US) < 0)
 		return ha_fault(fault, "stop it first", "another backup server works in \"%s\"", repository->directory);
-	is_new = repository->system_id == 0;
+	is_new = repository->system_id == 0 || (ha_repository_has_stanza(repository) && repository->cluster_id[0] == '\0');
 	if (!is_new)
 		ha_resolver_keep_in(repository->directory);
 	else if (join.port != 0 && !ha_resolver_lookup(join.host, &(HaHost){""}, fault))
@@ -220,7 +239,8 @@ open_server(HaBackupServer *server, const HaBackupOrder *order, bool may_be_new,
 			return false;
 		server->board->member[HA_MEMBERS_MAX - 1] = join;
 	}
-	if (is_new && !is_not_lost(server, join, fault))
+	if (is_new &&
+		!(ha_repository_has_stanza(repository) ? finds_stanza(repository, fault) : is_not_lost(server, join, fault)))
 		return false;
 	return server->board->member[0].port != 0 || join.port != 0 ||
 		ha_fault(fault, "name one with --join", "no member of the cluster is known");
@@ -233,7 +253,7 @@ ha_backup_run(const HaBackupOrder *order, HaTeller teller, HaFault *fault)
 
 	umask(077);
 	if (!open_server(&server, order, true, teller, fault) || !is_the_only_one(&server, fault) ||
-		!ha_repository_begin(&server.repository, fault))
+		!ha_repository_begin(&server.repository, fault) || !ha_pgbackrest_prepare(&server.repository, fault))
 		return false;
 	ha_resolver_keep_in(server.repository.directory);
 	ha_backup_note_cluster(&server);

@@ -8,12 +8,15 @@
  *	the scheduler	takes backups, runs drills, removes what has expired				schedule.c, take.c
  *	the reporter	writes the catalog to the leader, and gives WAL to standbys			report.c, give.c
  *
+ * With pgBackRest as the engine nothing is received, and a fourth process lists its repository (lister.c).
+ *
  * Any of them may be killed at any moment: what counts is on disk, under its final name only when it is whole.
  */
 #ifndef HA_BACKUP_DAEMON_BACKUP_H
 #define HA_BACKUP_DAEMON_BACKUP_H
 
 #include "backup/drill.h"
+#include "backup/pgbackrest/attach.h"
 
 /* NULL = not given. */
 typedef struct HaBackupOrder
@@ -31,6 +34,10 @@ typedef struct HaBackupOrder
 	HaUs keep_us;
 	HaUs report_every_us;
 	long max_rate_mb; /* a second; 0 = no limit, but on the leader */
+
+	bool compress;				/* on the wire */
+	const char *builtin_option; /* one that was given, and that pgBackRest would ignore */
+	HaStanzaOptions stanza;
 
 	const char *drill_directory;
 	const char *preload;

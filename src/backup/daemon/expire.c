@@ -110,6 +110,7 @@ remove_one_chain(HaCatalog *catalog, HaUs keep_us)
 	int *root = calloc((size_t) catalog->count + 1, sizeof(int));
 	int count = 0;
 	int chosen;
+	int sound = -1;
 
 	for (int i = 0; chain != NULL && root != NULL && i < catalog->count; i++)
 	{
@@ -118,10 +119,13 @@ remove_one_chain(HaCatalog *catalog, HaUs keep_us)
 		if (backup->state <= HA_BACKUP_FAILED || backup->state == HA_BACKUP_UNCHECKED || backup->parent >= 0)
 			continue;
 		root[count] = i;
+		sound = backup->state == HA_BACKUP_GOOD && backup->bad_pages[0] == '\0' ? count : sound;
 		chain[count++] = (HaBackupChain){backup->started_us != 0 ? backup->started_us : backup->checked_us,
 										 backup->ended_us, backup->state == HA_BACKUP_GOOD,
 										 backup->state == HA_BACKUP_BEHIND_FORK, backup->proven_us != 0};
 	}
+	if (sound >= 0)
+		chain[sound].last_sound = true;
 	chosen = ha_retention_choose(chain, count, keep_us, ha_clock_wall_us());
 	if (chosen >= 0)
 		remove_chain(catalog, root[chosen]);
@@ -173,7 +177,7 @@ ha_backup_expire_notes(const HaCatalog *catalog)
 		const json_t *drill = json_array_get(catalog->drills, i);
 
 		if (strcmp(ha_json_text(drill, "verdict"), "passed") != 0 ||
-			!ha_files_exists(ha_repository_path(catalog->repository, "base/%s", ha_json_text(drill, "backup")).text))
+			ha_catalog_find(catalog, ha_json_text(drill, "backup")) < 0)
 			remove_note(catalog, "drill-", ha_json_text(drill, "drill"));
 	}
 }
@@ -194,12 +198,24 @@ is_one_away(const HaCatalog *catalog, HaUs keep_us)
 	return false;
 }
 
+/* pgBackRest expires its backups itself. Their labels are like 20261220-010000F. */
+static bool
+is_of_expired_label(const char *name, const char *path, const void *catalog)
+{
+	(void) path;
+	return strspn(name, "0123456789-") == 15 && name[15] == 'F' &&
+		ha_catalog_find(catalog, ha_path("%.*s", (int) strcspn(name, "."), name).text) < 0;
+}
+
 void
 ha_backup_expire(HaCatalog *catalog, HaUs keep_us)
 {
 	if (is_one_away(catalog, keep_us))
 		return;
-	remove_one_chain(catalog, keep_us);
+	if (ha_repository_has_stanza(catalog->repository))
+		remove_entries(catalog->repository, "notes", is_of_expired_label, catalog);
+	else
+		remove_one_chain(catalog, keep_us);
 	remove_wal(catalog);
 }
 

@@ -17,12 +17,17 @@
 #include "common/files.h"
 #include "pgtools/pgconn.h"
 #include "common/task.h"
+#include "rejoin/rewind/missing_wal.h"
 
 #define SEALS_AT_ONCE 16
 #define GIVE_AHEAD_SEGMENTS 8
 #define GIVE_AGAIN_US (5 * HA_SECOND_US)
 #define INSIST_US (900 * HA_SECOND_US)
 #define READ_US (60 * HA_SECOND_US)
+#define REQUEST_SQL \
+	"SELECT (SELECT right(application_name, 24) FROM pg_stat_activity" \
+	" WHERE application_name ^@ '" HA_MISSING_WAL_REQUEST "' AND usename IN ('" HA_LOGIN_ROLE "', '" HA_LOGIN_ROLE_2 \
+	"') ORDER BY backend_start LIMIT 1);"
 
 static HaWalFile
 file_at(const HaWalFolder *wal, HaLsn start, char name[HA_WAL_FILE_NAME_SIZE])
@@ -61,7 +66,7 @@ have_sealed(const HaBackupServer *server, const HaWalFolder *wal, HaLsn from)
 }
 
 static bool
-give_segment(const HaBackupServer *server, const HaWalFolder *wal, HaBackupMember member, HaLsn start, HaFault *fault)
+give_segment(const HaBackupServer *server, const HaWalFolder *wal, struct pg_conn *session, HaLsn start, HaFault *fault)
 {
 	char name[HA_WAL_FILE_NAME_SIZE];
 	HaWalFile file = file_at(wal, start, name);
@@ -75,16 +80,53 @@ give_segment(const HaBackupServer *server, const HaWalFolder *wal, HaBackupMembe
 	else if (seal == NULL || seal[0] == '\n')
 		ok = ha_fault(fault, NULL, "the leader had removed %s before it could seal it", name);
 	else
-		ok = ha_pgconn_ask_with(ha_backup_conninfo(server, member, NULL).text,
-								"SELECT haops_internal.take_wal($1::text, $2::text, $3::bytea)",
-								&(HaPgParameters){3,
-												  {name, seal, (const char *) bytes},
-												  {(int) strlen(name), (int) strcspn(seal, "\n"),
-												   (int) wal->files.segment_bytes}},
-								answer, sizeof(answer), 6 * HA_BACKUP_ASK_US, fault);
+		ok = ha_pgconn_ask_on_with(session, "SELECT haops_internal.take_wal($1::text, $2::text, $3::bytea)",
+								   &(HaPgParameters){3,
+													 {name, seal, (const char *) bytes},
+													 {(int) strlen(name), (int) strcspn(seal, "\n"),
+													  (int) wal->files.segment_bytes}},
+								   answer, sizeof(answer), 6 * HA_BACKUP_ASK_US, fault);
 	free(seal);
 	free(bytes);
 	return ok;
+}
+
+static struct pg_conn *
+connect_to(const HaBackupServer *server, HaBackupMember member, HaFault *fault)
+{
+	return ha_pgconn_open(ha_backup_conninfo(server, member, NULL).text, NULL, HA_BACKUP_ASK_US, fault);
+}
+
+/* The leader has the file for as long as this session lasts. True if a rewind may ask for more. */
+static bool
+give_rewind(const HaBackupServer *server, const HaWalFolder *wal, const char *name)
+{
+	static HaFault said;
+	static HaUs hurry_us = 0; /* until when */
+	HaUs now_us = ha_clock_now().mono_us;
+	char wanted[64];
+	struct pg_conn *session;
+	HaWalFile file;
+	HaFault fault;
+
+	if (!ha_windows_parse_file(name, wal->files.segment_bytes, &file))
+		return now_us < hurry_us;
+	session = connect_to(server, server->board->leader, &fault);
+	if (session == NULL || !give_segment(server, wal, session, file.start, &fault))
+	{
+		ha_fault_prefix(&fault, "a rewind needs WAL that cannot be delivered: ");
+		ha_backup_complain(server, &said, &fault);
+	}
+	else
+	{
+		while (ha_process_pause(20 * HA_US_PER_MS) && ha_clock_now().mono_us - now_us < READ_US / 2 &&
+			   ha_pgconn_ask_on(session, REQUEST_SQL, wanted, sizeof(wanted), HA_BACKUP_ASK_US, &fault) &&
+			   strcmp(wanted, name) == 0)
+			;
+		hurry_us = ha_clock_now().mono_us + GIVE_AGAIN_US;
+	}
+	ha_pgconn_close(session);
+	return now_us < hurry_us;
 }
 
 /* A few segments ahead of what it has replayed, up to `until`. They are given again if it has not moved. */
@@ -115,7 +157,11 @@ give_member(const HaBackupServer *server, const HaWalFolder *wal, HaLsn until, c
 	known[id].held = held;
 	for (; known[id].next < until && known[id].next < held + (HaLsn) GIVE_AHEAD_SEGMENTS * size; known[id].next += size)
 	{
-		if (!give_segment(server, wal, member, known[id].next, &fault))
+		struct pg_conn *session = connect_to(server, member, &fault);
+		bool given = session != NULL && give_segment(server, wal, session, known[id].next, &fault);
+
+		ha_pgconn_close(session);
+		if (!given)
 		{
 			ha_fault_prefix(&fault, "%s lacks WAL that the leader no longer has, and can't get it from here: ", name);
 			ha_backup_complain(server, &known[id].said, &fault);
@@ -132,14 +178,15 @@ static HaUs
 seal_and_give(const HaBackupServer *server, const HaWalFolder *wal)
 {
 	HaFault ignored;
-	const char *answer =
-		ha_backup_ask(server, server->board->leader, NULL, &ignored,
-					  "SELECT '00000001' || min(substr(name, 9)) FROM pg_ls_waldir() WHERE name ~ '^[0-9A-F]{24}$';"
-					  " SELECT min(greatest(lsn, '0/1')) FROM haops.cluster WHERE kind = 'data' AND NOT this_server"
-					  " AND (state <> 'following' OR lag_bytes > 2::bigint * %u);"
-					  " SELECT id, member, address, greatest(lsn, replay_lsn) FROM haops.cluster"
-					  " WHERE kind = 'data' AND state IN ('following', 'blocked', 'delayed')",
-					  (unsigned) wal->files.segment_bytes);
+	const char *answer = ha_backup_ask(
+		server, server->board->leader, NULL, &ignored,
+		"SELECT '00000001' || min(substr(name, 9)) FROM pg_ls_waldir() WHERE name ~ '^[0-9A-F]{24}$';"
+		" SELECT min(greatest(CASE WHEN state IN ('following', 'blocked', 'delayed') THEN lsn END, '0/1'))"
+		" FROM haops.cluster WHERE kind = 'data' AND NOT this_server"
+		" AND (state <> 'following' OR lag_bytes > 2::bigint * %u);" REQUEST_SQL
+		" SELECT id, member, address, greatest(lsn, replay_lsn) FROM haops.cluster"
+		" WHERE kind = 'data' AND state IN ('following', 'blocked', 'delayed')",
+		(unsigned) wal->files.segment_bytes);
 	char *copy = answer != NULL ? strdup(answer) : NULL;
 	char *rest = copy;
 	HaWalFile oldest;
@@ -150,6 +197,7 @@ seal_and_give(const HaBackupServer *server, const HaWalFolder *wal)
 	{
 		behind = ha_backup_next_lsn(&rest);
 		more = behind != 0 && have_sealed(server, wal, behind > oldest.start ? behind : oldest.start);
+		more = give_rewind(server, wal, ha_backup_next(&rest)) || more;
 		while (rest != NULL)
 			more = give_member(server, wal, oldest.start, &rest) || more;
 	}

@@ -12,8 +12,8 @@
 #include "backup/pure/retention.h"
 
 #define HA_BACKUP_ASK_US (10 * HA_SECOND_US)
-#define HA_BACKUP_DIGEST_SQL \
-	"(SELECT md5(string_agg(oid || pg_tablespace_location(oid), '' ORDER BY oid)) FROM pg_tablespace)"
+/* Without the locations, which can differ among the members. */
+#define HA_BACKUP_DIGEST_SQL "(SELECT md5(string_agg(oid::text, '' ORDER BY oid)) FROM pg_tablespace)"
 
 #define HA_BACKUP_IDENTITY_SQL "system_identifier, current_setting('pg_haops.cluster_id', true)"
 
@@ -151,6 +151,10 @@ extern void ha_backup_remove_leftovers(const HaRepository *repository);
 extern void ha_backup_receive(const HaBackupServer *server, void (*turn)(const HaBackupServer *server));
 extern void ha_backup_schedule(const HaBackupServer *server);
 extern void ha_backup_report(const HaBackupServer *server);
+extern void ha_backup_list(const HaBackupServer *server);
+
+/* Of the reporter, with a stanza: notes how far the leader has archived. False if the archive is not the leader's. */
+extern bool ha_backup_follow_archive(const HaBackupServer *server, const HaCatalog *catalog, HaFault *fault);
 
 /*
  * A full backup, or one that builds on `parent` if that can be done. `fresh`: it needs no WAL from before now, at the

@@ -274,7 +274,13 @@ ha_backup_receive(const HaBackupServer *server, void (*turn)(const HaBackupServe
 		look_at_room(&r, now_us);
 		if (r.task.child.pid != 0)
 			look_after(&r, now_us);
-		if (r.task.child.pid == 0 && !r.full && found && now_us >= r.again_us && now_us - r.leader.at_us < FRESH_US)
+		if (ha_repository_has_stanza(&server->repository) && found && !r.full)
+		{
+			set_state(&r, HA_RECEIVER_RECEIVING, NULL); /* the leader's archiver does the work */
+			r.calm_us = now_us;
+		}
+		else if (r.task.child.pid == 0 && !r.full && found && now_us >= r.again_us &&
+				 now_us - r.leader.at_us < FRESH_US)
 			begin(&r, now_us);
 		if (!found && !r.full && r.task.child.pid == 0 && now_us - r.calm_us > ANSWER_US)
 			set_state(&r, why.lasting ? HA_RECEIVER_FOREIGN : HA_RECEIVER_ASKING, &why);

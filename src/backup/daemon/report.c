@@ -152,7 +152,8 @@ turn(const HaBackupServer *server)
 	HaFault trouble = {.text = ""};
 	HaFault fault = {.text = ""};
 	HaCatalog catalog;
-	bool readable = ha_catalog_open(&catalog, &server->repository, &trouble);
+	bool readable = ha_catalog_open(&catalog, &server->repository, &trouble) &&
+		(catalog.listing == NULL || ha_backup_follow_archive(server, &catalog, &trouble));
 	bool ok = ha_backup_learn(server, server->board->leader, &fault);
 	char *text = ok ? compose(server, &catalog, readable ? NULL : &trouble) : NULL;
 
@@ -183,7 +184,8 @@ ha_backup_report(const HaBackupServer *server)
 			learn_from_any(server);
 			learned_us = ha_clock_now().mono_us;
 		}
-		if (board->leader.port != 0 && again_us != 0 && now_us >= give_us)
+		if (board->leader.port != 0 && again_us != 0 && now_us >= give_us &&
+			!ha_repository_has_stanza(&server->repository))
 			give_us = now_us + ha_backup_give(server);
 		if (board->leader.port == 0 || (now_us < again_us && changes == board->changes))
 			continue;

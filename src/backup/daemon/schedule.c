@@ -119,6 +119,8 @@ choose_parent(const Scheduler *s)
 	const HaBackup *parent = ha_catalog_newest(&s->catalog, false);
 	HaFault fault;
 
+	if (ha_repository_has_stanza(s->repository))
+		return parent;
 	if (!s->server->board->summarizes)
 		ha_fault(&fault, NULL, "an incremental one needs PostgreSQL 17, and summarize_wal");
 	else if (parent->start_tli != s->server->board->leader_tli)
@@ -147,7 +149,7 @@ back_up(Scheduler *s, int64_t now_us)
 	const HaBackup *parent = NULL;
 	const char *urgent = urgency(s);
 	int64_t full_us = urgent != NULL ? now_us : due_us(s, full->started_us, order->full_every_us, now_us);
-	int64_t incremental_us = urgent == NULL && board->summarizes ?
+	int64_t incremental_us = urgent == NULL && (board->summarizes || ha_repository_has_stanza(s->repository)) ?
 		due_us(s, ha_catalog_newest(&s->catalog, false)->started_us, order->incremental_every_us, now_us) :
 		INT64_MAX;
 	unsigned requests = board->requests & (HA_REQUEST_FULL | HA_REQUEST_INCREMENTAL);
@@ -266,12 +268,14 @@ void
 ha_backup_schedule(const HaBackupServer *server)
 {
 	const HaBackupOrder *order = server->order;
+	HaRepository live = server->repository;
 	Scheduler s = {.server = server,
 				   .repository = &server->repository,
-				   .drill = {&server->repository, order->drill_directory, order->preload, NULL},
+				   .drill = {&live, order->drill_directory, order->preload, NULL},
 				   .expired_us = ha_clock_now().mono_us};
 	bool drilled = true;
 
+	live.listed_only = false;
 	ha_drill_clear(&s.drill);
 	while (!ha_process_interrupted())
 	{

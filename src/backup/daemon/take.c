@@ -21,6 +21,7 @@
 #include "common/process.h"
 #include "common/pure/foreign_message.h"
 #include "pgtools/pgconn.h"
+#include "backup/pgbackrest/pgbackrest.h"
 
 #define TRIES 3
 #define TURN_US (50 * HA_US_PER_MS)
@@ -39,7 +40,9 @@ typedef struct Take
 	const HaRepository *repository;
 	const HaBackup *parent;
 	bool fresh; /* it is to begin after a new checkpoint */
-	bool plain; /* not compressed on its way: the source can't, or a try has failed */
+	bool plain; /* not compressed on its way: not asked for, the source can't, or a try has failed */
+	char bad_pages[512]; /* of the last try; empty = it did not fail by checksums */
+	bool accepts_bad_pages;
 	HaBackup backup;
 	char folder[HA_BACKUP_ID_SIZE + 8];
 	HaPath path;
@@ -144,9 +147,21 @@ name_promotion(const Take *take, HaFault *fault)
 	return answer != NULL && answer[0] == 'f' && ha_fault(fault, NULL, "%s leads now", take->backup.source);
 }
 
+/* The warning is translated, but the path in it is not. */
+static void
+note_bad_file(Take *take, const char *line)
+{
+	const char *path = strstr(line, "./");
+	size_t used = strlen(take->bad_pages);
+	char file[128];
+
+	if (path != NULL && sscanf(path, "./%127[a-zA-Z0-9_./]", file) == 1 && strstr(take->bad_pages, file) == NULL)
+		snprintf(take->bad_pages + used, sizeof(take->bad_pages) - used, " %s", file);
+}
+
 /* What the source has warned of, in whatever language: a configuration file that is a link is left out, for one. */
 static void
-tell_warnings(const Take *take, FILE *output)
+tell_warnings(Take *take, FILE *output, bool bad_pages)
 {
 	char line[512];
 	char told[4096] = ""; /* each comes twice: the files are counted first */
@@ -160,16 +175,19 @@ tell_warnings(const Take *take, FILE *output)
 			continue;
 		ha_repository_say(take->repository, "backup %s: %s says: %s", take->backup.id, take->backup.source, line);
 		memcpy(told + strlen(told), line, strlen(line) + 1);
+		if (bad_pages)
+			note_bad_file(take, line);
 	}
 }
 
 static bool
-watch_copy(const Take *take, HaTask *task, const HaConninfo *conninfo, HaFault *fault)
+watch_copy(Take *take, HaTask *task, const HaConninfo *conninfo, HaFault *fault)
 {
 	HaPgWatch watch = {0};
 	HaUs heard_us = task->child.began_us;
 	FILE *output = task->child.pid != 0 ? fdopen(fcntl(task->output, F_DUPFD_CLOEXEC, 0), "r") : NULL;
 	uint64_t said = 0;
+	bool bad_pages;
 	bool ok = true;
 
 	while (ok && ha_task_runs(task, TURN_US))
@@ -185,10 +203,15 @@ watch_copy(const Take *take, HaTask *task, const HaConninfo *conninfo, HaFault *
 	}
 	ha_pgconn_unwatch(&watch);
 	ha_task_stop(task, SIGKILL, 0);
-	if (output != NULL && task->end.exit_code == 0)
-		tell_warnings(take, output);
+	bad_pages = ha_foreign_says(task->end.tail, HA_FOREIGN_CHECKSUM_ERROR);
+	if (bad_pages)
+		snprintf(take->bad_pages, sizeof(take->bad_pages), "wrong checksums on %s:", take->backup.source);
+	if (output != NULL && (task->end.exit_code == 0 || bad_pages))
+		tell_warnings(take, output, bad_pages);
 	if (output != NULL)
 		fclose(output);
+	if (ok && bad_pages)
+		return ha_fault(fault, NULL, "%s", take->bad_pages);
 	if (strstr(task->end.tail, "pg_basebackup: ") != NULL) /* without its lines of progress */
 		memmove(task->end.tail, strstr(task->end.tail, "pg_basebackup: "),
 				strlen(strstr(task->end.tail, "pg_basebackup: ")) + 1);
@@ -209,11 +232,13 @@ copy(Take *take, HaFault *fault)
 	HaCell cell = {.network = true, .writable = {take->path.text}};
 	int used = 9;
 	HaTask task;
+	bool ok;
 
-	/* A rate is to spare the source's disk, and would count the compressed bytes. */
 	if (rate_mb != 0 ? rate_mb < RATE_MB_MAX : take->source.leads)
 		argv[used++] = rate.text;
-	else if (!take->plain)
+	if (take->accepts_bad_pages)
+		argv[used++] = "--no-verify-checksums";
+	if (!take->plain)
 		argv[used++] = "--compress=server-zstd:1";
 	if (take->parent != NULL)
 		argv[used++] = manifest.text;
@@ -223,7 +248,9 @@ copy(Take *take, HaFault *fault)
 		return cant_write(take, fault);
 	ha_task_begin(&task, take->repository->programs,
 				  &(HaProcessJob){.argv = argv, .cell = ha_cell_possible() ? &cell : NULL}, -1);
-	return watch_copy(take, &task, &conninfo, fault);
+	ok = watch_copy(take, &task, &conninfo, fault);
+	take->backup.copy_us = task.child.took_us;
+	return ok;
 }
 
 static uint64_t counted_bytes;
@@ -352,6 +379,7 @@ check(Take *take, HaFault *fault)
 	ok = (fd >= 0 && syncfs(fd) == 0) || cant_write(take, fault);
 	ok = ok && ha_verify_end(take->repository, take->folder, &task, fault);
 	ha_task_stop(&task, SIGKILL, 0);
+	take->backup.verify_us = ha_clock_now().mono_us - task.child.began_us;
 	close(fd);
 	fault->lasting = false;
 	return ok;
@@ -366,7 +394,12 @@ try_source(Take *take, HaFault *fault)
 	bool ok;
 
 	take->backup.incremental = take->parent != NULL;
-	if (!name_source(take, fault) || !enter(take, HA_BACKUP_COPYING, fault) ||
+	snprintf(take->backup.bad_pages, sizeof(take->backup.bad_pages), "%s",
+			 take->accepts_bad_pages  ? take->bad_pages :
+				 take->parent != NULL ? take->parent->bad_pages :
+										"");
+	take->bad_pages[0] = '\0';
+	if (!(take->accepts_bad_pages || name_source(take, fault)) || !enter(take, HA_BACKUP_COPYING, fault) ||
 		!ha_backup_await_source(take->server, &take->source, take->fresh, fault) || !look_at_source(take, fault))
 		return false;
 	ha_repository_say(take->repository, "backup %s: copying %s from %s", take->backup.id,
@@ -403,6 +436,13 @@ try_sources(Take *take, HaFault *fault)
 	for (int tries = 1; !try_source(take, fault); tries++)
 	{
 		leader_tried = leader_tried || take->source.leads;
+		if (leader_tried && take->bad_pages[0] != '\0')
+		{
+			ha_repository_say(take->repository, "backup %s: no member gave a sound copy; keeping one with %s",
+							  take->backup.id, take->bad_pages);
+			take->accepts_bad_pages = true;
+			return try_source(take, fault);
+		}
 		if (fault->lasting || tries == HA_MEMBERS_MAX || (tries >= TRIES && leader_tried) ||
 			take->backup.source[0] == '\0')
 			return false;
@@ -410,6 +450,21 @@ try_sources(Take *take, HaFault *fault)
 		snprintf(take->source.tried + strlen(take->source.tried),
 				 sizeof(take->source.tried) - strlen(take->source.tried), "%s,", take->backup.source);
 	}
+	return true;
+}
+
+/* pgBackRest finds the primary itself, and names the backup. Until then the attempt has a name of ours. */
+static bool
+take_with_pgbackrest(Take *take, HaFault *fault)
+{
+	HaBackup *backup = &take->backup;
+	HaPath attempt = ha_repository_path(take->repository, "notes/%s.json", backup->id);
+
+	backup->incremental = take->parent != NULL;
+	memcpy(backup->tablespaces, take->server->board->tablespaces, sizeof(backup->tablespaces));
+	if (!enter(take, HA_BACKUP_COPYING, fault) || !ha_pgbackrest_back_up(take->repository, backup, fault))
+		return false;
+	unlink(attempt.text);
 	return true;
 }
 
@@ -424,7 +479,12 @@ ha_backup_take(const HaBackupServer *server, const HaBackup *parent, bool fresh)
 	int64_t named_us;
 	bool ok;
 
-	take = (Take){.server = server, .repository = repository, .parent = parent, .fresh = fresh, .source.tried = ","};
+	take = (Take){.server = server,
+				  .repository = repository,
+				  .parent = parent,
+				  .fresh = fresh,
+				  .plain = !server->order->compress,
+				  .source.tried = ","};
 	named_us = backup->started_us = ha_clock_wall_us();
 	while (ha_files_exists(ha_repository_path(repository, "notes/%s.json", ha_moment_id(named_us).text).text) ||
 		   ha_files_exists(ha_repository_path(repository, "base/%s", ha_moment_id(named_us).text).text))
@@ -432,10 +492,11 @@ ha_backup_take(const HaBackupServer *server, const HaBackup *parent, bool fresh)
 	snprintf(backup->id, sizeof(backup->id), "%.16s", ha_moment_id(named_us).text);
 	snprintf(take.folder, sizeof(take.folder), "%s.new", backup->id);
 	take.path = ha_repository_path(repository, "base/%s", take.folder);
-	ok = try_sources(&take, &fault) &&
-		((rename(take.path.text, ha_repository_path(repository, "base/%s", backup->id).text) == 0 &&
-		  ha_files_sync_directory(ha_repository_path(repository, "base").text)) ||
-		 cant_write(&take, &fault));
+	ok = ha_repository_has_stanza(repository) ? take_with_pgbackrest(&take, &fault) :
+												try_sources(&take, &fault) &&
+			((rename(take.path.text, ha_repository_path(repository, "base/%s", backup->id).text) == 0 &&
+			  ha_files_sync_directory(ha_repository_path(repository, "base").text)) ||
+			 cant_write(&take, &fault));
 	backup->took_us = ha_clock_now().mono_us - began_us;
 	backup->checked_us = ok ? ha_clock_wall_us() : 0;
 	snprintf(backup->reason, sizeof(backup->reason), "%s", ok ? "" : fault.text);

@@ -31,7 +31,7 @@ may_go(const HaBackupChain *chain, int count, int index, int64_t keep_us, const 
 		replaced = replaced || (i > index && age_us(&chain[i], now) >= keep_us);
 		newer_proven = newer_proven || (i > index && chain[i].proven);
 	}
-	if (usable < CHAINS_MIN || (own->proven && !newer_proven))
+	if (usable < CHAINS_MIN || own->last_sound || (own->proven && !newer_proven))
 		return false;
 	if (own->usable)
 		return replaced;

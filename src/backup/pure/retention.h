@@ -17,6 +17,7 @@ typedef struct HaBackupChain
 	bool usable;
 	bool behind_fork;
 	bool proven; /* a drill of one of its backups has passed */
+	bool last_sound; /* the newest one without damaged pages: it stays */
 } HaBackupChain;
 
 /*

@@ -6,6 +6,8 @@
  */
 #include "runtime/server/compat.h"
 
+#include <unistd.h>
+
 #include "access/xlog_internal.h"
 #include "access/xlogarchive.h"
 #include "access/xlogrecovery.h"
@@ -22,6 +24,8 @@
 #include "storage/fd.h"
 #include "utils/builtins.h"
 #include "status/pure/event_decode.h"
+#include "rejoin/rewind/missing_wal.h"
+#include "storage/ipc.h"
 
 PG_FUNCTION_INFO_V1(ha_api_seal_wal);
 PG_FUNCTION_INFO_V1(ha_api_take_wal);
@@ -99,6 +103,27 @@ ha_api_seal_wal(PG_FUNCTION_ARGS)
 	PG_RETURN_TEXT_P(cstring_to_text(hex));
 }
 
+static char lent[MAXPGPATH];
+
+static void
+remove_lent(int code, Datum arg)
+{
+	unlink(lent);
+}
+
+/* For a member that is being rewound (missing_wal.h). A session lends one file at a time, until it ends. */
+static void
+lend(const char *name, const bytea *content)
+{
+	if (lent[0] == '\0')
+		on_proc_exit(remove_lent, 0);
+	unlink(lent);
+	snprintf(lent, sizeof(lent), HA_MISSING_WAL_FILE "%s", name);
+	(void) MakePGDirectory(HA_MISSING_WAL_FOLDER);
+	if (!ha_files_write(lent, VARDATA_ANY(content), VARSIZE_ANY_EXHDR(content), pg_file_create_mode))
+		ereport(ERROR, (errcode_for_file_access(), errmsg("could not write \"%s\": %m", lent)));
+}
+
 /* Recovery looks into pg_wal between its tries to stream. A file of that name which is half filled must give way. */
 Datum
 ha_api_take_wal(PG_FUNCTION_ARGS)
@@ -109,17 +134,23 @@ ha_api_take_wal(PG_FUNCTION_ARGS)
 	XLogRecPtr end = end_of_segment(name);
 	XLogRecPtr held = Max(ha_standby_flushed(NULL), GetXLogReplayRecPtr(NULL));
 	char *temporary = psprintf(XLOGDIR "/xlogtemp.%d", MyProcPid);
+	bool lends = !RecoveryInProgress() && !ha_files_exists(psprintf(XLOGDIR "/%s", name));
 	uint8_t given[HA_MAC_BYTES] = {0};
 	uint8_t mac[HA_MAC_BYTES];
 
-	if (!RecoveryInProgress() || end > held + (XLogRecPtr) TAKE_AHEAD_SEGMENTS * wal_segment_size)
+	if (!lends && (!RecoveryInProgress() || end > held + (XLogRecPtr) TAKE_AHEAD_SEGMENTS * wal_segment_size))
 		REFUSE("this server does not need the segment %s now", name);
-	if (end <= held)
+	if (!lends && end <= held)
 		PG_RETURN_VOID();
 	if (strlen(hex) == 2 * HA_MAC_BYTES)
 		hex_decode(hex, strlen(hex), (char *) given);
 	if (!seal(name, VARDATA_ANY(content), VARSIZE_ANY_EXHDR(content), mac) || !ha_mac_equal(mac, given))
 		REFUSE("the segment %s is not what a leader has sealed with the cluster's present key", name);
+	if (lends)
+	{
+		lend(name, content);
+		PG_RETURN_VOID();
+	}
 	if (!ha_files_write(temporary, VARDATA_ANY(content), VARSIZE_ANY_EXHDR(content), pg_file_create_mode))
 		ereport(ERROR, (errcode_for_file_access(), errmsg("could not write \"%s\": %m", temporary)));
 	durable_rename(temporary, psprintf(XLOGDIR "/%s", name), ERROR);

@@ -76,7 +76,7 @@ COMMENT ON COLUMN haops.backups.kind IS 'full or incremental';
 COMMENT ON COLUMN haops.backups.parent IS 'the backup on which an incremental one builds';
 COMMENT ON COLUMN haops.backups.state IS
 'copying, waiting, checking; good: verified; proven: a drill passed; unchecked, failed, damaged, behind_fork';
-COMMENT ON COLUMN haops.backups.reason IS 'why it cannot be used';
+COMMENT ON COLUMN haops.backups.reason IS 'why it cannot be used; of a good one, where it has damaged pages';
 COMMENT ON COLUMN haops.backups.source IS 'member from which it was copied';
 COMMENT ON COLUMN haops.backups.started IS 'start time of the backup';
 COMMENT ON COLUMN haops.backups.duration IS 'how long it took, with its check';
@@ -142,7 +142,8 @@ COMMENT ON FUNCTION haops_internal.seal_wal(text) IS 'on the leader: proof that 
 
 CREATE FUNCTION haops_internal.take_wal(name text, seal text, content bytea) RETURNS void
 LANGUAGE C VOLATILE STRICT AS 'MODULE_PATHNAME', 'ha_api_take_wal';
-COMMENT ON FUNCTION haops_internal.take_wal(text, text, bytea) IS 'on a standby: puts a sealed segment into pg_wal';
+COMMENT ON FUNCTION haops_internal.take_wal(text, text, bytea) IS
+'puts a sealed segment into pg_wal of a standby; the leader passes it on to a rewind';
 
 CREATE FUNCTION haops_internal.tell_drill(sentence text) RETURNS void
 LANGUAGE C VOLATILE STRICT AS 'MODULE_PATHNAME', 'ha_api_tell_drill';

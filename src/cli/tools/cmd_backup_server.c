@@ -17,6 +17,7 @@
 #include "common/mac.h"
 #include "common/moment.h"
 #include "common/process.h"
+#include "cli/tools/stanza_options.h"
 
 #define POSTGRES_PORT 5432
 #define LENGTH_MIN_US (100 * HA_US_PER_MS)
@@ -44,7 +45,7 @@ static const HaOption options[] =
 	 {"full-every", HA_OPTION_TEXT, &given.full_every, "TIME", "time between full backups, in s, min, h or d (7d)", 0,
 	  0},
 	 {"incremental-every", HA_OPTION_TEXT, &given.incremental_every, "TIME",
-	  "time between incremental backups, which need\nPostgreSQL 17 and summarize_wal (1d)", 0, 0},
+	  "time between incremental backups, which need\n--stanza, or summarize_wal of PostgreSQL 17 (1d)", 0, 0},
 	 {"drill-every", HA_OPTION_TEXT, &given.drill_every, "TIME", "time between restore drills, or never (7d)", 0, 0},
 	 {"keep", HA_OPTION_TEXT, &given.keep, "TIME", "retention period for point-in-time recovery (14d)", 0, 0},
 	 {"report-every", HA_OPTION_TEXT, &given.report_every, "TIME", "time between reports to the leader (10s)", 0, 0},
@@ -54,6 +55,8 @@ static const HaOption options[] =
 	 {"preload", HA_OPTION_TEXT, &order.preload, "LIBRARIES", "shared_preload_libraries of drills (none)", 0, 0},
 	 {"restore-command", HA_OPTION_TEXT, &order.restore_command, "COMMAND",
 	  "command that copies file %f from your own archive\nto %p; enables checks of that archive", 0, 0},
+	 {"compress", HA_OPTION_FLAG, &order.compress, NULL, "compress backups in transit, for a slow network", 0, 0},
+	 HA_STANZA_OPTIONS(order.stanza),
 	 {"remove", HA_OPTION_FLAG, &given.remove, NULL, "remove this backup server from the cluster, and exit", 0, 0},
 	 {"programs", HA_OPTION_TEXT, &order.programs, "DIR", "directory of PostgreSQL's programs", 0, 0},
 	 {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
@@ -97,6 +100,11 @@ read_order(void)
 {
 	int64_t ignored;
 
+	order.builtin_option = given.keep != NULL ? "--keep" :
+		order.max_rate_mb != 0				  ? "--max-rate" :
+		order.compress						  ? "--compress" :
+		order.restore_command != NULL		  ? "--restore-command" :
+												NULL;
 	order.at = order.at != NULL ? order.at : "Sun 01:00";
 	if (order.directory == NULL || order.key_file == NULL)
 		ha_command_misuse(&command, "--dir and --key are needed");

@@ -13,6 +13,8 @@
 #include "common/files.h"
 #include "common/clock.h"
 #include "common/moment.h"
+#include "cli/tools/stanza_options.h"
+#include "backup/pgbackrest/pgbackrest.h"
 
 #define DRILLS_SHOWN 5
 
@@ -25,6 +27,7 @@ static struct
 	const char *aside;
 	bool json;
 	bool verify;
+	HaStanzaOptions stanza;
 } given;
 
 static HaRepository repository;
@@ -36,6 +39,7 @@ static const HaOption options[] =
 	 {"commits", HA_OPTION_TEXT, &given.commits, "TIME", "instead, list the commits from this time on", 0, 0},
 	 {"aside", HA_OPTION_TEXT, &given.aside, "NAME", "use the WAL that was set aside in aside/NAME", 0, 0},
 	 {"until", HA_OPTION_TEXT, &given.until, "TIME", "list commits up to this time", 0, 0},
+	 HA_STANZA_OPTIONS(given.stanza),
 	 {"programs", HA_OPTION_TEXT, &given.programs, "DIR", "directory of PostgreSQL's programs", 0, 0},
 	 {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
@@ -75,8 +79,8 @@ show(const json_t *backups, const json_t *windows, const json_t *drills)
 		   ha_moment_size(ha_files_space(repository.directory)).text, json_array_size(backups) == 0 ? " none" : "");
 	json_array_foreach(backups, i, row)
 	{
-		printf("  %s  %-11s %-11s %9s %9s  %s%s\n", ha_json_text(row, "backup"), ha_json_text(row, "kind"),
-			   ha_json_text(row, "state"),
+		printf("  %-*s  %-11s %-11s %9s %9s  %s%s\n", ha_repository_has_stanza(&repository) ? 33 : 0,
+			   ha_json_text(row, "backup"), ha_json_text(row, "kind"), ha_json_text(row, "state"),
 			   ha_moment_size((uint64_t) json_integer_value(json_object_get(row, "size_bytes"))).text,
 			   duration_of(row).text, ha_json_text(row, "source")[0] != '\0' ? "from " : "",
 			   ha_json_text(row, "source"));
@@ -130,6 +134,13 @@ verify_all(const HaCatalog *catalog, bool *well, HaFault *fault)
 {
 	HaScan scan = {.wal = &catalog->wal};
 
+	if (catalog->listing != NULL)
+	{
+		*well = ha_pgbackrest_verify(catalog, fault);
+		if (!*well && fault->lasting)
+			ha_command_warn(fault);
+		return *well || fault->lasting;
+	}
 	for (int i = 0; i < catalog->count; i++)
 	{
 		const HaBackup *backup = &catalog->backup[i];
@@ -241,7 +252,7 @@ ha_cmd_backups(int argc, char **argv)
 		return code;
 	if (given.directory == NULL || (given.until != NULL && given.commits == NULL))
 		return ha_command_misuse(&command, given.directory == NULL ? "--dir is needed" : "--until needs --commits");
-	ok = ha_repository_open(&repository, given.directory, false, ha_command_teller(), &fault) &&
+	ok = ha_pgbackrest_open(&repository, given.directory, &given.stanza, given.programs, ha_command_teller(), &fault) &&
 		ha_repository_look_aside(&repository, given.aside, &fault);
 	if (ok && (given.verify || given.commits != NULL))
 		ha_repository_lock(&repository, HA_LOCK_READ, HA_DAY_US);
@@ -268,6 +279,7 @@ static const HaOption drill_options[] =
 	 {"drill-dir", HA_OPTION_TEXT, &drill.directory, "DIR", "directory to restore in (the repository)", 0, 0},
 	 {"preload", HA_OPTION_TEXT, &drill.preload, "LIBRARIES", "shared_preload_libraries of the drill (none)", 0, 0},
 	 {"json", HA_OPTION_FLAG, &given.json, NULL, "print the result as JSON", 0, 0},
+	 HA_STANZA_OPTIONS(given.stanza),
 	 {"programs", HA_OPTION_TEXT, &given.programs, "DIR", "directory of PostgreSQL's programs", 0, 0},
 	 {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
@@ -299,7 +311,7 @@ ha_cmd_drill(int argc, char **argv)
 		return ha_command_misuse(&drill_command, "--drill-dir is not the absolute path of a directory");
 	drill.target = drill.target != NULL ? drill.target : "latest";
 	ha_process_catch_signals();
-	if (!ha_repository_open(&repository, given.directory, false, ha_command_teller(), &fault) ||
+	if (!ha_pgbackrest_open(&repository, given.directory, &given.stanza, given.programs, ha_command_teller(), &fault) ||
 		!ha_repository_find_programs(&repository, given.programs, &fault))
 		return ha_command_fail(&drill_command, &fault);
 	note = ha_drill_run(&drill);

@@ -17,6 +17,7 @@
 #include "common/moment.h"
 #include "common/private.h"
 #include "common/socket.h"
+#include "cli/tools/stanza_options.h"
 
 /* Bytes a second, until a drill has measured them. */
 #define COPY_RATE 150e6
@@ -40,6 +41,7 @@ static struct
 	HaOptionList locations;
 	bool as_cluster;
 	bool dry_run;
+	HaStanzaOptions stanza;
 } given;
 
 static HaRepository repository;
@@ -64,6 +66,7 @@ static const HaOption options[] =
 	 {"peer", HA_OPTION_TEXT, &given.peer, "HOST:PORT", "address for messages between members", 0, 0},
 	 {"cluster", HA_OPTION_TEXT, &given.cluster, "NAME", "the new cluster's name (that of the old one)", 0, 0},
 	 {"preload", HA_OPTION_TEXT, &restore.preload, "LIBRARIES", "libraries that the recovery needs (none)", 0, 0},
+	 HA_STANZA_OPTIONS(given.stanza),
 	 {"programs", HA_OPTION_TEXT, &given.programs, "DIR", "directory of PostgreSQL's programs", 0, 0},
 	 {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
@@ -130,6 +133,11 @@ tell_plan(const HaPlan *plan)
 				   ha_moment_length((HaUs) (seconds * HA_SECOND_US)).text);
 	if (plan->backup->doubt != NULL)
 		ha_command_say("warning: the last drill of this backup has failed: %s", plan->backup->doubt);
+	if (plan->backup->bad_pages[0] != '\0')
+		ha_command_say("warning: this backup has damaged pages: %s", plan->backup->bad_pages);
+	if (ha_repository_has_stanza(&repository) && (plan->past_end || strcmp(given.to, "latest") == 0))
+		ha_command_say(
+			"commits that were not archived yet are not restored; on a running cluster, pg_switch_wal() archives them");
 	if (plan->commit_us != 0)
 		ha_command_say("up to " HA_LSN_FORMAT "; last commit: %s", HA_LSN_ARGS(plan->expected_lsn),
 					   ha_moment_exact(plan->commit_us).text);
@@ -241,6 +249,23 @@ carry_out(HaPlan *plan, HaFault *fault)
 	return ok;
 }
 
+/* An older backup and its WAL give sound pages where a newer one has damaged ones. */
+static bool
+make_plan(HaPlan *plan, HaCatalog *catalog, const HaTarget *target, HaFault *fault)
+{
+	bool ok = ha_plan_make(plan, catalog, target, fault);
+
+	if (!ok || plan->backup->bad_pages[0] == '\0')
+		return ok;
+	ha_plan_close(plan);
+	catalog->sound_only = true;
+	ok = ha_plan_make(plan, catalog, target, &(HaFault){0});
+	catalog->sound_only = false;
+	if (!ok)
+		ha_plan_close(plan);
+	return ok || ha_plan_make(plan, catalog, target, fault);
+}
+
 /* A backup that turns out to be damaged gives way to an older one. */
 static bool
 plan_and_restore(HaCatalog *catalog, const HaTarget *target, HaFault *fault)
@@ -249,7 +274,7 @@ plan_and_restore(HaCatalog *catalog, const HaTarget *target, HaFault *fault)
 
 	for (;;)
 	{
-		bool ok = ha_plan_make(&plan, catalog, target, fault);
+		bool ok = make_plan(&plan, catalog, target, fault);
 
 		if (ok)
 			tell_plan(&plan);
@@ -283,7 +308,7 @@ ha_cmd_restore(int argc, char **argv)
 	ok = (given.data == NULL || is_free(given.data, &fault)) &&
 		(!given.as_cluster || operand < argc /* they may set others to listen on */ ||
 		 (is_here(given.address, &fault) && is_here(given.peer, &fault))) &&
-		ha_repository_open(&repository, given.directory, false, ha_command_teller(), &fault) &&
+		ha_pgbackrest_open(&repository, given.directory, &given.stanza, given.programs, ha_command_teller(), &fault) &&
 		ha_repository_look_aside(&repository, given.aside, &fault) &&
 		ha_repository_find_programs(&repository, given.programs, &fault);
 	if (ok)

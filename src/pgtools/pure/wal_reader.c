@@ -51,6 +51,7 @@ typedef struct Header
 #define ID_ORIGIN 253
 #define ID_DATA_LONG 254
 #define ID_DATA_SHORT 255
+#define ZEROS 64 /* more than is read beyond the shortest record */
 
 /* ---- CRC-32C, eight bytes at a time: all WAL of a restore goes through here ---- */
 
@@ -90,10 +91,10 @@ add_crc(HaWalReader *reader, const uint8_t *b, size_t count)
 static const uint8_t *
 main_data(HaWalReader *reader)
 {
-	size_t kept = reader->total < sizeof(reader->head) ? reader->total : sizeof(reader->head) - 1;
+	size_t kept = reader->total < sizeof(reader->head) - ZEROS ? reader->total : sizeof(reader->head) - ZEROS;
 	const uint8_t *at = reader->head + sizeof(Header);
 
-	memset(reader->head + kept, 0, sizeof(reader->head) - kept);
+	memset(reader->head + kept, 0, ZEROS);
 	at += *at == ID_ORIGIN ? 3 : 0;
 	at += *at == ID_TOP_XID ? 5 : 0;
 	return at + (*at == ID_DATA_LONG ? 5 : 2);
@@ -139,6 +140,12 @@ describe(HaWalReader *reader, const Header *header, HaWalRecord *record)
 	else if (header->manager == MANAGER_XLOG && info == INFO_NOOP &&
 			 strcmp((const char *) main_data(reader), HA_WAL_INTERNAL_TEXT) == 0)
 		record->kind = HA_WAL_INTERNAL;
+	else if (header->manager == MANAGER_XLOG && info == INFO_NOOP &&
+			 strcmp((const char *) main_data(reader), HA_LEDGER_RECORD_HEAD) == 0)
+	{
+		record->kind = HA_WAL_SETTINGS;
+		record->name = (const char *) main_data(reader) + sizeof(HA_LEDGER_RECORD_HEAD);
+	}
 	else if (header->manager == MANAGER_TABLESPACE && info == 0)
 	{
 		record->kind = HA_WAL_TABLESPACE;

@@ -11,6 +11,7 @@
 #ifndef HA_PGTOOLS_PURE_WAL_READER_H
 #define HA_PGTOOLS_PURE_WAL_READER_H
 
+#include "pgtools/pure/ledger.h"
 #include "common/pure/types.h"
 
 #define HA_WAL_NAME_SIZE 1024
@@ -23,6 +24,7 @@ typedef enum HaWalKind
 	HA_WAL_OTHER,
 	HA_WAL_COMMIT,
 	HA_WAL_INTERNAL, /* see HA_WAL_INTERNAL_TEXT */
+	HA_WAL_SETTINGS, /* the name is the text of HA_LEDGER_FILE */
 	HA_WAL_RESTORE_POINT,
 	HA_WAL_TABLESPACE,
 	HA_WAL_DATABASE_MARK, /* a shared catalog is changed in place: DROP DATABASE begins so, outside of its transaction
@@ -63,7 +65,7 @@ typedef struct HaWalReader
 	uint32_t done;
 	bool skipped; /* it began before the reader did */
 	uint32_t crc;
-	uint8_t head[HA_WAL_NAME_SIZE + 64];
+	uint8_t head[HA_LEDGER_SIZE + 128];
 
 	uint32_t table[8][256];
 } HaWalReader;

@@ -35,8 +35,6 @@
 #include "utils/guc.h"
 #include "utils/varlena.h"
 
-#define RECORD_HEAD "pg_haops settings 1" /* with its zero; then the file, with its zero */
-
 static ProcessUtility_hook_type utility_usually;
 static void (*redo_usually)(XLogReaderState *record);
 
@@ -246,7 +244,7 @@ write_record(const char *text)
 	if (open)
 	{
 		XLogBeginInsert();
-		XLogRegisterData(RECORD_HEAD, sizeof(RECORD_HEAD));
+		XLogRegisterData(HA_LEDGER_RECORD_HEAD, sizeof(HA_LEDGER_RECORD_HEAD));
 		XLogRegisterData(unconstify(char *, text), (int) strlen(text) + 1);
 		XLogSetRecordFlags(XLOG_MARK_UNIMPORTANT);
 		XLogFlush(XLogInsert(RM_XLOG_ID, XLOG_NOOP));
@@ -344,8 +342,9 @@ redo(XLogReaderState *record)
 	size_t bytes = XLogRecGetDataLen(record);
 
 	redo_usually(record);
-	if (ha_wal_format_matches(record, RECORD_HEAD, &reported) && bytes > sizeof(RECORD_HEAD) && data[bytes - 1] == '\0')
-		write_file(data + sizeof(RECORD_HEAD), WARNING);
+	if (ha_wal_format_matches(record, HA_LEDGER_RECORD_HEAD, &reported) && bytes > sizeof(HA_LEDGER_RECORD_HEAD) &&
+		data[bytes - 1] == '\0')
+		write_file(data + sizeof(HA_LEDGER_RECORD_HEAD), WARNING);
 }
 
 void

@@ -33,8 +33,8 @@ $backup->stop;
 $cluster->stop('n1');
 my ($member, $repository) = ($cluster->state_file('n1', 'format'), $backup->dir . '/cluster');
 is(HaBackup::read_file($member), "1\n", 'a member has a format');
-HaBackup::write_file($member, "2\n");
-HaBackup::write_file($repository, HaBackup::read_file($repository) =~ s/"format": 1/"format": 2/r);
+HaBackup::write_file($member, "3\n");
+HaBackup::write_file($repository, HaBackup::read_file($repository) =~ s/"format": 1/"format": 3/r);
 my $before = files();
 for my $command (
 	[ 'postgres', '-D', $cluster->data('n1') ], [ 'pg_haops', 'witness', '--state', $cluster->state_file('n1', '') ],
@@ -42,7 +42,7 @@ for my $command (
 	[ $backup->command ], map({ [ 'pg_haops', $_, '--dir', $backup->dir ] } qw(backups drill)),
 	[ qw(pg_haops restore --to latest --dir), $backup->dir, '--data', $cluster->data('copy') ])
 {
-	like(join(' ', $cluster->run(@$command)), qr/^1 .*has format 2, but pg_haops \S+ supports only/s,
+	like(join(' ', $cluster->run(@$command)), qr/^1 .*has format 3, but pg_haops \S+ supports only/s,
 		"@$command[0, 1] refuses a newer format");
 }
 is(files(), $before, 'and nothing was changed');

@@ -1,0 +1,143 @@
+/*
+ * command.c: see command.h.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include "backup/pgbackrest/command.h"
+#include "backup/pure/pgbackrest_error.h"
+#include "common/clock.h"
+#include "common/files.h"
+#include "common/moment.h"
+#include "common/pure/foreign_message.h"
+#include "common/task.h"
+
+#define ARGUMENTS_MAX 32
+#define OUTPUT_BYTES_MAX ((size_t) 1 << 30)
+#define FETCH_US (600 * HA_SECOND_US)
+#define GRACE_US (5 * HA_SECOND_US)
+
+/* Its exit codes */
+#define NOT_ARCHIVED 1
+#define CHECKSUM_ERROR 26
+#define FORMAT_ERROR 29
+#define FILE_MISSING 55
+#define CRYPTO_ERROR 95
+#define NOT_INSTALLED 127
+
+static char *
+take_output(int fd)
+{
+	char *text = ha_files_read(ha_path("/proc/self/fd/%d", fd).text, OUTPUT_BYTES_MAX, NULL);
+
+	close(fd);
+	return text;
+}
+
+static void
+explain(const HaTask *task, const char *command, const char *said, HaFault *fault)
+{
+	int code = task->end.exit_code;
+	char cause[800];
+
+	ha_pgbackrest_error(said != NULL ? said : "", cause, sizeof(cause));
+	ha_fault_clean(cause);
+	if (ha_process_interrupted())
+		ha_fault(fault, NULL, "interrupted");
+	else if (task->end.timed_out)
+		ha_fault(fault, NULL, "pgbackrest %s did not end within %s: is its storage reachable?", command,
+				 ha_moment_length(task->child.took_us).text);
+	else if (code == NOT_INSTALLED)
+		ha_fault(fault, "install it, or add its directory to PATH", "the program pgbackrest was not found");
+	else
+		ha_fault(fault, NULL, "pgbackrest %s failed: %s", command,
+				 code == NOT_ARCHIVED ? "the file is not in the archive" :
+					 code < 0		  ? "it was killed" :
+										cause);
+	fault->lasting = code == NOT_ARCHIVED || code == CHECKSUM_ERROR || code == FORMAT_ERROR || code == FILE_MISSING ||
+		code == CRYPTO_ERROR;
+}
+
+char *
+ha_pgbackrest_run(const HaRepository *repository, const char *const *arguments, HaUs limit_us, HaFault *fault)
+{
+	HaPath stanza = ha_path("--stanza=%s", repository->stanza.name);
+	HaPath repo = ha_path("--repo=%d", repository->stanza.repo);
+	HaPath config = ha_path("--config=%s", repository->stanza.config);
+	const char *argv[ARGUMENTS_MAX + 1] =
+		{"/usr/bin/env", "pgbackrest", stanza.text, repo.text, "--log-level-console=off", "--log-level-stderr=error",
+		 config.text};
+	int used = repository->stanza.config[0] != '\0' ? 7 : 6;
+	int output = memfd_create("pgbackrest", MFD_CLOEXEC);
+	int errors;
+	char *text;
+	char *said;
+	HaTask task;
+
+	for (int i = 0; arguments[i] != NULL && used < ARGUMENTS_MAX; i++)
+		argv[used++] = arguments[i];
+	ha_task_begin(&task, NULL, &(HaProcessJob){.argv = argv, .keep_environment = true}, output);
+	errors = task.child.pid != 0 ? fcntl(task.output, F_DUPFD_CLOEXEC, 0) : -1;
+	task.end.timed_out = ha_task_runs(&task, limit_us);
+	ha_task_stop(&task, SIGTERM, GRACE_US);
+	text = take_output(output);
+	said = take_output(errors);
+	if (task.end.exit_code != 0 || text == NULL)
+	{
+		/* An error in the configuration comes before the log options count. */
+		explain(&task, arguments[0], said != NULL && said[0] != '\0' ? said : text, fault);
+		free(text);
+		text = NULL;
+	}
+	free(said);
+	return text;
+}
+
+bool
+ha_pgbackrest_succeeds(const HaRepository *repository, const char *const *arguments, HaUs limit_us, HaFault *fault)
+{
+	char *output = ha_pgbackrest_run(repository, arguments, limit_us, fault);
+	bool ok = output != NULL;
+
+	free(output);
+	return ok;
+}
+
+void
+ha_pgbackrest_list_secrets(const HaRepository *repository, const char **paths)
+{
+	static HaPath ssh;
+	const char *home = getenv("HOME");
+	const char *const all[] = {repository->stanza.config,
+							   "/etc/pgbackrest.conf",
+							   "/etc/pgbackrest",
+							   getenv("PGBACKREST_CONFIG"),
+							   getenv("PGBACKREST_CONFIG_INCLUDE_PATH"),
+							   getenv("PGBACKREST_CONFIG_PATH"),
+							   ssh.text};
+
+	ssh = ha_path("%s/.ssh", home != NULL ? home : "");
+	memcpy(paths, all, sizeof(all));
+}
+
+char *
+ha_pgbackrest_fetch(const HaRepository *repository, const char *name, size_t *count, HaFault *fault)
+{
+	HaPath data = ha_path("--pg1-path=%s/notes", repository->directory);
+	HaPath path = ha_repository_path(repository, "wal/fetched.%d", (int) getpid());
+	const char *const arguments[] = {"archive-get", data.text, "--reset-pg1-host", "--no-archive-async", name,
+									 path.text,		NULL};
+	char *bytes = NULL;
+
+	if (!ha_pgbackrest_succeeds(repository, arguments, FETCH_US, fault))
+		ha_fault_prefix(fault, "%s: ", name);
+	else if ((bytes = ha_files_read(path.text, OUTPUT_BYTES_MAX, count)) == NULL)
+		ha_fault(fault, NULL, "could not read \"%s\": %s", path.text, strerror(errno));
+	unlink(path.text);
+	return bytes;
+}

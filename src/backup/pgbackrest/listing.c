@@ -1,0 +1,185 @@
+/*
+ * listing.c: see listing.h.
+ */
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "backup/pgbackrest/command.h"
+#include "backup/pgbackrest/listing.h"
+#include "backup/pure/pgbackrest_error.h"
+#include "common/files.h"
+
+#define INFO_US (300 * HA_SECOND_US)
+#define LIST_US (1800 * HA_SECOND_US)
+#define QUICKLY "--io-timeout=10" /* it tries each file for so long before it names a network error */
+#define LABEL_CHARACTERS "0123456789-_FDI"
+
+/* Codes of a stanza's status */
+#define STATUS_NO_PATH 1
+#define STATUS_NO_DATA 3
+#define STATUS_OTHER 99
+
+/* With a wrong passphrase it prints random bytes inside a string. */
+static json_t *
+run_info(const HaRepository *repository, const char *option, HaFault *fault)
+{
+	char *text = ha_pgbackrest_run(repository, (const char *const[]){"info", "--output=json", QUICKLY, option, NULL},
+								   INFO_US, fault);
+	json_t *all;
+	json_t *info;
+
+	fault->lasting = false;
+	if (text == NULL)
+		return NULL;
+	ha_fault_clean(text);
+	all = json_loads(text, JSON_DISABLE_EOF_CHECK, NULL);
+	info = json_incref(json_array_get(all, 0));
+	if (info == NULL)
+		ha_fault(fault, NULL, "the output of pgbackrest info is not understood");
+	json_decref(all);
+	free(text);
+	return info;
+}
+
+static bool
+check_info(const HaRepository *repository, const json_t *info, HaFault *fault)
+{
+	const json_t *repo = ha_json_last(info, "repo") != NULL ? ha_json_last(info, "repo") : info;
+	json_int_t status = ha_json_inner_number(repo, "status", "code");
+	uint64_t system_id = (uint64_t) json_integer_value(json_object_get(ha_json_last(info, "db"), "system-id"));
+	char cause[800];
+
+	ha_pgbackrest_error(ha_json_text(json_object_get(repo, "status"), "message"), cause, sizeof(cause));
+	if (status == STATUS_NO_PATH || status == STATUS_NO_DATA)
+		return ha_fault(fault, "check its name and the repository's path, or run pgbackrest stanza-create",
+						"pgBackRest's repository has no stanza \"%s\"", repository->stanza.name);
+	if (system_id == 0 || status == STATUS_OTHER)
+		return ha_fault(fault, NULL, "pgBackRest cannot read the stanza \"%s\": %s", repository->stanza.name, cause);
+	return repository->system_id == 0 || repository->system_id == system_id ||
+		ha_fault(fault, "give each cluster its own stanza; after pg_upgrade, run pgbackrest stanza-upgrade",
+				 "the stanza \"%s\" belongs to another cluster: its system identifier is %" PRIu64 ", not %" PRIu64,
+				 repository->stanza.name, system_id, repository->system_id);
+}
+
+json_t *
+ha_pgbackrest_info(const HaRepository *repository, HaFault *fault)
+{
+	json_t *info = run_info(repository, NULL, fault);
+
+	if (info == NULL || check_info(repository, info, fault))
+		return info;
+	json_decref(info);
+	return NULL;
+}
+
+/* Those since the last stanza-upgrade. Only a question for one backup names its damaged files. */
+static json_t *
+list_backups(const HaRepository *repository, const json_t *info)
+{
+	json_t *backups = json_array();
+	json_t *entry;
+	size_t i;
+
+	json_array_foreach(json_object_get(info, "backup"), i, entry)
+	{
+		const char *label = ha_json_text(entry, "label");
+		json_t *detail;
+
+		if (ha_json_inner_number(entry, "database", "id") !=
+				json_integer_value(json_object_get(ha_json_last(info, "db"), "id")) ||
+			label[strspn(label, LABEL_CHARACTERS)] != '\0')
+			continue;
+		detail = json_is_true(json_object_get(entry, "error")) && entry == ha_json_last(info, "backup") ?
+			run_info(repository, ha_path("--set=%s", label).text, &(HaFault){0}) :
+			NULL;
+		json_array_append(backups, ha_json_last(detail, "backup") != NULL ? ha_json_last(detail, "backup") : entry);
+		json_decref(detail);
+	}
+	return backups;
+}
+
+static bool
+fetch_history(const HaRepository *repository, HaTli tli, HaFault *fault)
+{
+	HaPath path = ha_repository_path(repository, "wal/%08X.history", (unsigned) tli);
+	size_t count = 0;
+	char *text;
+	bool ok;
+
+	if (tli <= 1 || ha_files_exists(path.text))
+		return true;
+	text = ha_pgbackrest_fetch(repository, strrchr(path.text, '/') + 1, &count, fault);
+	ok = text != NULL &&
+		(count == 0 || ha_files_write(path.text, text, count, 0600) || ha_files_exists(path.text) ||
+		 ha_fault(fault, NULL, "could not write \"%s\": %s", path.text, strerror(errno)));
+	free(text);
+	return ok;
+}
+
+/* "info" names only the first and the last one. A segment is stored as FOLDER/NAME-CHECKSUM.EXTENSION. */
+static json_t *
+list_segments(const HaRepository *repository, const json_t *info, HaFault *fault)
+{
+	HaPath folder = ha_path("archive/%s/%s", repository->stanza.name,
+							ha_json_text(ha_json_last(info, "archive"), "id"));
+	char *text = ha_pgbackrest_run(repository, (const char *const[]){"repo-ls", "--recurse", folder.text, NULL},
+								   LIST_US, fault);
+	json_t *segments = text != NULL ? json_array() : NULL;
+	HaTli newest = 1;
+
+	fault->lasting = false;
+	for (char *rest = text, *line; (line = strsep(&rest, "\n")) != NULL;)
+	{
+		const char *name = strrchr(line, '/');
+		char *ending;
+		HaTli tli = (HaTli) strtoul(line, &ending, 16);
+
+		if (strcmp(ending, ".history") == 0 && tli > newest)
+			newest = tli;
+		else if (name != NULL && strchr(name, '-') != NULL && strstr(name, ".tmp") == NULL)
+			json_array_append_new(segments, json_stringn(name + 1, strcspn(name + 1, "-")));
+	}
+	free(text);
+	if (fetch_history(repository, newest, fault))
+		return segments;
+	json_decref(segments);
+	return NULL;
+}
+
+static json_t *
+read_listing(const HaRepository *repository, HaFault *fault)
+{
+	json_t *listing = ha_repository_note(repository, HA_PGBACKREST_NOTE);
+	const char *error = ha_json_text(listing, "error");
+
+	if (json_object_get(listing, "segments") != NULL)
+		return listing;
+	ha_fault(fault, NULL, "%s", error[0] != '\0' ? error : "pgBackRest's repository has not been read yet");
+	json_decref(listing);
+	return NULL;
+}
+
+/* Each part is older than the next, so the archive must have all WAL that the first two speak of. */
+json_t *
+ha_pgbackrest_list(const HaRepository *repository, HaFault *fault)
+{
+	json_t *listing = NULL;
+	json_t *segments;
+	json_t *info;
+	char *received;
+
+	if (repository->listed_only)
+		return read_listing(repository, fault);
+	received = ha_files_read(ha_repository_path(repository, "notes/received").text, 64, NULL);
+	info = ha_pgbackrest_info(repository, fault);
+	segments = info != NULL ? list_segments(repository, info, fault) : NULL;
+	if (segments != NULL)
+		listing = json_pack("{so* so so}", "received", json_string(received), "backups", list_backups(repository, info),
+							"segments", segments);
+	free(received);
+	json_decref(info);
+	return listing;
+}

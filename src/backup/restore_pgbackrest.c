@@ -1,0 +1,55 @@
+/*
+ * restore_pgbackrest.c: of restore.h, copies a backup out of a pgBackRest stanza.
+ */
+#include <stdio.h>
+#include <unistd.h>
+
+#include "backup/pgbackrest/command.h"
+#include "backup/restore.h"
+#include "common/clock.h"
+#include "common/files.h"
+
+/* Options that are meant for a member would leave databases out, or write to its directories. */
+bool
+ha_pgbackrest_restore(HaRestore *restore, HaFault *fault)
+{
+	const HaRepository *repository = restore->plan->catalog->repository;
+	HaBackup backup = *restore->plan->backup;
+	HaPath set = ha_path("--set=%s", backup.id);
+	HaPath data = ha_path("--pg1-path=%s", restore->data.text);
+	HaPath tablespaces = ha_path("--tablespace-map-all=%s", restore->tablespaces.text);
+	HaPath lock = ha_path("--lock-path=%s/wal/lock.%d", repository->directory, (int) getpid());
+	HaPath spool = ha_path("--spool-path=%s", strchr(lock.text, '/'));
+	const char *const arguments[] = {"restore",
+									 set.text,
+									 data.text,
+									 tablespaces.text,
+									 lock.text,
+									 spool.text,
+									 "--type=none",
+									 "--no-delta",
+									 "--log-level-file=off",
+									 "--reset-pg1-host",
+									 "--reset-link-all",
+									 "--reset-link-map",
+									 "--reset-tablespace-map",
+									 "--reset-db-include",
+									 "--reset-db-exclude",
+									 "--reset-recovery-option",
+									 "--reset-archive-mode",
+									 NULL};
+	HaUs began_us = ha_clock_now().mono_us;
+	bool ok = ha_pgbackrest_succeeds(repository, arguments,
+									 restore->limit_us != 0 ? restore->limit_us : HA_PGBACKREST_COPY_US, fault);
+
+	(void) ha_files_remove_tree(strchr(lock.text, '/'));
+	restore->copy_us = ha_clock_now().mono_us - began_us;
+	if (!ok && !fault->lasting)
+		return false;
+	backup.state = ok ? HA_BACKUP_GOOD : HA_BACKUP_DAMAGED;
+	backup.checked_us = ha_clock_wall_us();
+	snprintf(backup.reason, sizeof(backup.reason), "%s", ok ? "" : fault->text);
+	(void) ha_backup_write_note(repository, &backup, &(HaFault){0});
+	restore->plan->damaged = ok ? NULL : restore->plan->backup;
+	return ok || ha_fault_lasting(fault, NULL, "backup %s is damaged: %s", backup.id, backup.reason);
+}

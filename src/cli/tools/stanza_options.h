@@ -1,0 +1,16 @@
+/*
+ * stanza_options.h: the options that name a pgBackRest stanza, for the backup commands.
+ */
+#ifndef HA_CLI_TOOLS_STANZA_OPTIONS_H
+#define HA_CLI_TOOLS_STANZA_OPTIONS_H
+
+#include "backup/pgbackrest/attach.h"
+
+/* clang-format off */
+#define HA_STANZA_OPTIONS(to) \
+	{"stanza", HA_OPTION_TEXT, &(to).name, "NAME", "use this pgBackRest stanza; needed if DIR is new", 0, 0}, \
+	{"pgbackrest-config", HA_OPTION_TEXT, &(to).config, "FILE", "pgBackRest's configuration (its default)", 0, 0}, \
+	{"pgbackrest-repo", HA_OPTION_NUMBER, &(to).repo, "N", "pgBackRest's repository (1)", 1, 256}
+/* clang-format on */
+
+#endif
