@@ -9,14 +9,15 @@ package Bench;
 use strict;
 use warnings;
 use Exporter 'import';
+use HaEtcd;
 use HaNet;
+use JSON::PP ();
 use POSIX qw(:sys_wait_h setsid);
 use Time::HiRes qw(clock_gettime CLOCK_MONOTONIC);
 
 our @EXPORT_OK = qw(now say_error wait_for run_ok);
 
 my $place = $ENV{PLACE};
-my $bin = $ENV{BIN};
 
 # Seconds of the clock that the prober tells too.
 sub now { return clock_gettime(CLOCK_MONOTONIC) }
@@ -66,18 +67,20 @@ sub run_ok
 # The cluster
 #
 
-# mode: async or sync; topology: 3 or 2w; port: the first of the ports; namespaces: true = one for each member;
+# mode: async or sync; topology: 3, 2w or 2; port: the first of the ports; namespaces: true = one for each member;
 # plain: true = WAL is streamed without TLS; web: true = nodes answer HTTP requests.
+# label: begins the names of its members; bin: other programs than BIN; etcd: true = with an etcd of its own.
 sub new
 {
 	my ($class, %option) = @_;
-	my $self = bless { %option, work => "$place/work", children => {}, owner => $$ }, $class;
+	my $self = bless { bin => $ENV{BIN}, %option, work => "$place/work", children => {}, owner => $$ }, $class;
 	my $data = $option{topology} eq '3' ? 3 : 2;
 
-	for my $i (1 .. 3)
+	for my $i (1 .. ($option{topology} eq '2' ? 2 : 3))
 	{
 		my $witness = $i > $data;
-		my $member = { name => ($option{plain} ? 'plain_' : '') . ($witness ? 'w' : 'n') . $i, witness => $witness };
+		my $member = { name => ($option{label} ? "$option{label}_" : '') . ($witness ? 'w' : 'n') . $i,
+			witness => $witness };
 		$member->{dir} = "$self->{work}/$member->{name}";
 		$member->{log} = "$self->{work}/$member->{name}.log";
 		$member->{host} = $option{namespaces} ? HaNet::ip($i) : '127.0.0.1';
@@ -97,11 +100,18 @@ sub member
 	return $member;
 }
 
+sub as_server_user
+{
+	my @command = @_;
+	return ($> == 0 ? ('setpriv', "--reuid=$ENV{SERVER_USER}", "--regid=$ENV{SERVER_USER}", '--init-groups') : (),
+		@command);
+}
+
 # How a command runs where the member lives, as the user of its server.
 sub inside
 {
 	my ($self, $member, @command) = @_;
-	unshift @command, 'setpriv', "--reuid=$ENV{SERVER_USER}", "--regid=$ENV{SERVER_USER}", '--init-groups' if $> == 0;
+	@command = as_server_user(@command);
 	unshift @command, $self->{net}->inside($member->{name}) if $self->{net};
 	return @command;
 }
@@ -123,7 +133,7 @@ sub conninfo
 sub sql
 {
 	my ($self, $node, $statement) = @_;
-	my @command = $self->outside("$bin/psql", '-XAtq', '-v', 'ON_ERROR_STOP=1', '-d', $self->conninfo($node),
+	my @command = $self->outside("$self->{bin}/psql", '-XAtq', '-v', 'ON_ERROR_STOP=1', '-d', $self->conninfo($node),
 		'-c', $statement);
 
 	my $pid = open(my $handle, '-|') // die "bench: fork: $!\n";
@@ -157,10 +167,39 @@ sub make_namespaces
 	my ($self) = @_;
 
 	die "bench: namespaces need root\n" if $> != 0;
-	$self->{net} = HaNet->new(prefix => "haops$$-", hub => "haops$$-hub",
+	$self->{net} = HaNet->new(prefix => "haops$$-", hub => "haops$$-hub$self->{port}",
 		names => [ map { $_->{name} } @{ $self->{members} } ],
 		run => sub { run_ok("$self->{work}/network.log", @_) });
 	return;
+}
+
+# Where the clients are. Returns its endpoints.
+sub start_etcd
+{
+	my ($self) = @_;
+	my $dir = "$self->{work}/etcd$self->{port}";
+
+	run_ok("$self->{work}/etcd.log", as_server_user('mkdir', $dir));
+	$self->{etcd} = HaEtcd->new(dir => $dir, ports => [ map { $self->{port} + $_ } 14 .. 19 ],
+		host => $self->{net} ? HaNet::SWITCH_IP : '127.0.0.1', prefix => [ $self->outside(as_server_user()) ]);
+	return $self->{etcd}->endpoints;
+}
+
+sub await_ready
+{
+	my ($self, $node) = @_;
+	return $self->program($node, 'status', '--wait', 300, '--data', $node->{dir});
+}
+
+sub events
+{
+	my ($self, $node) = @_;
+
+	open(my $handle, '-|', $self->inside($node, "$self->{bin}/pg_haops", qw(events --json --data), $node->{dir}))
+		or die "bench: $!\n";
+	my @events = map { JSON::PP::decode_json($_) } <$handle>;
+	close($handle);
+	return @events;
 }
 
 sub build
@@ -174,7 +213,7 @@ sub build
 
 	$self->make_namespaces if $self->{namespaces};
 	$self->program($first, 'create', '--cluster', $self->{cluster} // 'bench', '--initdb', @sync, @plain,
-		$self->place_of($first), '--start');
+		$self->{etcd} ? ('--etcd', $self->start_etcd) : (), $self->place_of($first), '--start');
 	$self->let_clients_in($first);
 	for my $member (@others)
 	{
@@ -217,7 +256,7 @@ sub place_of
 sub program
 {
 	my ($self, $member, $command, @arguments) = @_;
-	run_ok($member->{log}, $self->inside($member, "$bin/pg_haops", $command, @arguments));
+	run_ok($member->{log}, $self->inside($member, "$self->{bin}/pg_haops", $command, @arguments));
 	return;
 }
 
@@ -234,7 +273,7 @@ sub let_clients_in
 	print $handle "hostnossl replication all 127.0.0.1/32 scram-sha-256\n" if $self->{plain};
 	print $handle map({ "host all postgres $_/32 trust\n" } '127.0.0.1', HaNet::SWITCH_IP), @lines;
 	close($handle);
-	run_ok($node->{log}, $self->inside($node, "$bin/pg_ctl", '-D', $node->{dir}, 'reload'));
+	run_ok($node->{log}, $self->inside($node, "$self->{bin}/pg_ctl", '-D', $node->{dir}, 'reload'));
 	return;
 }
 
@@ -263,7 +302,7 @@ sub spawn
 sub start_witness
 {
 	my ($self, $witness, @first) = @_;
-	$witness->{pid} = $self->spawn($witness, "$bin/pg_haops", 'witness', '--state', $witness->{dir},
+	$witness->{pid} = $self->spawn($witness, "$self->{bin}/pg_haops", 'witness', '--state', $witness->{dir},
 		@first ? ('--listen', "$witness->{host}:$witness->{peer_port}") : (), @first);
 	return;
 }
@@ -289,8 +328,9 @@ sub supervise
 			delete $node->{pid};
 		}
 		next if !$node->{wanted} || $node->{pid} || now() < ($node->{not_before} // 0);
-		$node->{pid} = $self->spawn($node, "$bin/postgres", '-D', $node->{dir});
+		$node->{pid} = $self->spawn($node, "$self->{bin}/postgres", '-D', $node->{dir});
 		$node->{not_before} = now() + 0.1;
+		$node->{starts}++;
 	}
 	return;
 }
@@ -370,15 +410,35 @@ sub thaw
 }
 
 # Cuts the member off from all others; clients still reach it.
-sub cut_off { my ($self, $node) = @_; return $self->{net}->cut_off($node->{name}) }
-sub heal { my ($self, $node) = @_; return $self->{net}->heal($node->{name}) }
+sub cut_off
+{
+	my ($self, $node) = @_;
+
+	$self->filter($node, 'add table etcd; add chain etcd out { type filter hook output priority 0; };'
+		. " add rule etcd out tcp dport { @{[ join(',', @{ $self->{etcd}{ports} }) ]} } drop") if $self->{etcd};
+	return $self->{net}->cut_off($node->{name});
+}
+
+sub heal
+{
+	my ($self, $node) = @_;
+
+	$self->filter($node, 'delete table etcd') if $self->{etcd};
+	return $self->{net}->heal($node->{name});
+}
+
+sub filter
+{
+	my ($self, $node, $rules) = @_;
+	return run_ok("$self->{work}/network.log", $self->{net}->inside($node->{name}), 'nft', $rules);
+}
 
 # Begins a stop by hand; returns the process that does it.
 sub begin_stop
 {
 	my ($self, $node) = @_;
 	$node->{wanted} = 0;
-	return $self->spawn($node, "$bin/pg_ctl", '-D', $node->{dir}, '-m', 'fast', '-w', 'stop');
+	return $self->spawn($node, "$self->{bin}/pg_ctl", '-D', $node->{dir}, '-m', 'fast', '-w', 'stop');
 }
 
 # Ends everything: processes at once, then the namespaces.

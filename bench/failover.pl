@@ -3,36 +3,54 @@
 #
 use strict;
 use warnings;
-use Bench qw(now say_error wait_for);
+use BareCluster;
+use Bench qw(now run_ok say_error wait_for);
 use Clients;
 use Getopt::Long;
 use IO::Handle;
 use JSON::PP;
+use PatroniCluster;
 use POSIX qw(strftime);
 use Prober;
 use Time::HiRes ();
 
 use constant FAILOVER_S => 60;	# how long a run waits for another node to acknowledge
-use constant REJOIN_S => 120;	# and for the old primary to stream again
+use constant REJOIN_S => 300;	# and for the old primary to stream again
 use constant ACKED_S => 3;		# the new primary acknowledges for so long before the fault is undone
+use constant LOAD_S => 5;		# with --scale: of pgbench, between a checkpoint and the fault
 use constant SETTLE_S => 3;		# healed for so long before the next run
 
 my %option = (runs => 1, mode => 'async', topology => '3', port => 26300, 'interval-ms' => 5);
 GetOptions(\%option, 'fault=s', 'runs=i', 'mode=s', 'topology=s', 'json', 'port=i', 'interval-ms=i', 'compare-plain',
-	'client=s', 'load-mb=i', 'away-s=i') or exit 2;
+	'client=s', 'load-mb=i', 'away-s=i', 'consensus=s', 'compare=s', 'scale=i', 'rate=i', 'quiet-s=i', 'set=s@')
+		or exit 2;
+my $with_etcd = ($option{consensus} //= 'builtin') eq 'etcd';
+my @others = (grep({ $_ ne 'none' } split(/,/, $option{compare} // ($with_etcd ? 'witness' : ''))),
+	$option{'compare-plain'} ? 'plain' : ());
 my @kinds = ($option{client} // '') eq 'all' ? @Clients::KINDS : split(/,/, $option{client} // '');
 my $fault = $option{fault} // '';
 my %ends_itself = map { $_ => 1 } qw(kill host switchover);		# nothing has to be undone later
 die "usage: see bench/failover\n"
 	if $fault !~ /^(?:kill|host|power|switchover|freeze|partition|stop)$/ || $option{mode} !~ /^a?sync$/ ||
 	$option{topology} !~ /^(?:3|2w)$/ || $option{runs} < 1 || @ARGV ||
-	($option{'compare-plain'} && ($fault eq 'partition' || @kinds || $option{'load-mb'})) ||
+	$option{consensus} !~ /^(?:builtin|etcd)$/ || (@others && (@kinds || $option{'load-mb'})) ||
+	grep({ !/^(?:witness|plain|[0-9a-f]{8})$/ && !(/^(?:bare|patroni)$/ && $fault eq 'kill') } @others) ||
+	($option{'compare-plain'} && $fault eq 'partition') ||
 	grep { my $kind = $_; !grep { $_ eq $kind } @Clients::KINDS, @Clients::PROXIES } @kinds;
 
-my @clusters = Bench->new(%option{qw(mode topology port)}, namespaces => $fault eq 'partition',
-	web => scalar grep { /haproxy|pooled/ } @kinds);
-push @clusters, Bench->new(%option{qw(mode topology)}, port => $option{port} + 20, plain => 1)
-	if $option{'compare-plain'};
+$option{topology} = '2' if $with_etcd;
+my %common = (%option{qw(mode topology port)}, namespaces => $fault eq 'partition');
+my @clusters = Bench->new(%common, etcd => $with_etcd, web => scalar grep { /haproxy|pooled/ } @kinds);
+for my $label (@others)
+{
+	my %like = (%common, label => $label, port => $option{port} + 40 * @clusters);
+
+	push @clusters, $label eq 'bare' ? BareCluster->new(%like, topology => '2')
+		: $label eq 'patroni' ? PatroniCluster->new(%like, plain => 1)
+		: $label eq 'witness' ? Bench->new(%like, topology => '2w')
+		: $label eq 'plain' ? Bench->new(%like, plain => 1)
+		: Bench->new(%like, bin => $ENV{BIN} =~ s{^\Q$ENV{PLACE}\E/pg}{$ENV{PLACE}/released/$label}r);
+}
 my $cluster;	# whose turn it is
 END { my $status = $?; $_->remove for @clusters; $? = $status }
 $SIG{INT} = $SIG{TERM} = sub { exit 130 };
@@ -161,6 +179,33 @@ sub await_work
 	return pump(0.5);
 }
 
+# pgbench on whoever leads, as fast as it can. Returns the process group.
+sub start_pgbench
+{
+	my @again = ($^X, '-e', 'select(undef, undef, undef, 0.1) while system @ARGV');
+
+	return $cluster->spawn({ log => "$cluster->{work}/load.log", name => ($cluster->nodes)[0]{name} }, @again,
+		"$ENV{BIN}/pgbench", qw(-n -c 8 -T 86400),
+		$option{rate} ? ('-R', $option{rate}) : (), Clients::conninfo($cluster->nodes));
+}
+
+# The seconds from the fault to each step of the new leader, by its events.
+sub phases
+{
+	my ($new, $fault_s) = @_;
+	my %phase;
+
+	for my $event ($cluster->{label} ? () : $cluster->events($new))
+	{
+		my $after = $event->{time_us} / 1e6 - $fault_s;
+
+		next if $after < 0 || $phase{open_s};
+		$phase{"$event->{kind}_s"} //= $after if $event->{kind} =~ /^(?:elected|promote|open)$/;
+		$phase{first_campaign_won} = 0 if $event->{text} =~ /campaign ended without a win/ && !$phase{elected_s};
+	}
+	return %phase ? (first_campaign_won => 1, %phase) : ();
+}
+
 # How often the nodes' logs say that.
 sub count_logged
 {
@@ -190,12 +235,20 @@ sub run
 {
 	my ($number) = @_;
 	my $old = $cluster->member(await_health());
+	my $healthy = now();
 	my %result = (run => $number, old => $old->{name}, failed_over => 0, rejoined => 0);
 
 	die "bench: TLS is not as it was asked for\n" if $cluster->sql($old,
 		'SELECT DISTINCT ssl FROM pg_stat_replication JOIN pg_stat_ssl USING (pid)') ne ($cluster->{plain} ? 'f' : 't');
+	$cluster->sql($old, 'CHECKPOINT') if $option{scale};
+	my $load = $option{scale} && start_pgbench();
+	my $refused = @{ $prober->{refused} };
+	pump($option{'quiet-s'} // ($load ? LOAD_S : 0));
+	die "the leader has changed without a fault\n" if first_by_another($old->{name}, $healthy, $prober);
+	$result{refused_without_fault} = grep { $_->[2] eq $old->{name} } splice(@{ $prober->{refused} }, $refused);
 	await_work($old);
-	my $began = now();
+	$old->{starts} = 0;
+	my ($began, $began_wall) = (now(), Time::HiRes::time());
 	$result{fault_at} = wall_clock();
 	inject($old);
 	my $first = await_another($old, $began, $prober);
@@ -204,6 +257,7 @@ sub run
 	$result{outage_s} = $first->[0] - $began;
 	$result{"${_}_s"} = await_another($old, $began, $client{$_})->[0] - $began for @kinds;
 	stay_away($option{'away-s'} // ACKED_S) if !$ends_itself{$fault};
+	$cluster->follow($old, $cluster->member($result{new})) if $cluster->can('follow');
 	my $undone = $ends_itself{$fault} ? $began : undo($old);
 
 	my $streaming = wait_for("$old->{name} to stream again", REJOIN_S, sub {
@@ -213,6 +267,11 @@ sub run
 	}, \&idle);
 	$result{rejoined} = 1;
 	$result{rejoin_s} = $streaming - $undone;
+	$cluster->await_ready($cluster->member($result{new}));
+	$result{ready_s} = now() - $undone;
+	$result{first_start_failed} = $old->{starts} > 1 ? 1 : 0;
+	kill('KILL', -$load) if $load;
+	%result = (%result, phases($cluster->member($result{new}), $began_wall));
 	pump(1);
 
 	my @acks = @{ $prober->{acks} };
@@ -252,12 +311,16 @@ for my $new (@clusters)
 	$new->build;
 	$new->take_over;
 	my $leader = wait_for('a leader', 30, sub { $new->leader });
-	$new->program($leader, 'status', '--wait', 60, '--data', $leader->{dir});
+	$new->await_ready($leader);
+	$new->program($leader, qw(config set --data), $leader->{dir}, @{ $option{set} }) if $option{set}
+		&& ref $new eq 'Bench';
+	run_ok("$new->{work}/load.log", $new->outside("$ENV{BIN}/pgbench", qw(-i -q -s), $option{scale},
+		$new->conninfo($leader))) if $option{scale};
 	$new->sql($leader, 'CREATE TABLE haops_bench (client text, seq bigint, PRIMARY KEY (client, seq))');
 }
 my %repair = (rewinds => qr/pg_haops rejoin: rewinding to/, clones => qr/pg_haops rejoin: copied 100 %/);
 my %in_setup = map { $_ => count_logged($repair{$_}) } keys %repair;		# which restarts all members at once
-my (@results, @plain_results);
+my (@results, %results_of);
 for my $turn (0 .. $option{runs} * @clusters - 1)
 {
 	my $number = 1 + int($turn / @clusters);
@@ -269,7 +332,7 @@ for my $turn (0 .. $option{runs} * @clusters - 1)
 		say_error("run $number: $@");
 		last;
 	}
-	push @{ $cluster->{plain} ? \@plain_results : \@results }, $result;
+	push @{ $cluster->{label} ? $results_of{ $cluster->{label} } //= [] : \@results }, $result;
 	say_error(sprintf(
 		'run %d: %s: %s -> %s, outage %.3f s (roaming client %.3f s), back after %.3f s, %d acknowledged, %d dual, ' .
 		'%d lost', @$result{qw(run fault_at old new outage_s)}, $result->{roaming_s} // -1,
@@ -279,14 +342,20 @@ $prober->end;
 
 my %summary = (fault => $fault, mode => $option{mode}, topology => $option{topology}, runs => $option{runs},
 	(map { $_ => total($_, @results) } qw(failed_over rejoined dual_acks lost_acks acked)),
+	(map { $_ => total($_, @results) } qw(first_campaign_won first_start_failed refused_without_fault)),
 	map { my $what = $_; $_ => spread(map { $_->{$what} } @results) } qw(outage_s gap_s rejoin_s roaming_s),
+	qw(elected_s promote_s open_s ready_s),
 	map { "${_}_s" } @kinds);
 $summary{$_} = count_logged($repair{$_}) - $in_setup{$_} for keys %repair;
-if (@plain_results)
+for my $label (keys %results_of)
 {
-	$summary{plain_outage_s} = spread(map { $_->{outage_s} } @plain_results);
-	$summary{tls_ratio} = sprintf('%.3f', $summary{outage_s}{median} / $summary{plain_outage_s}{median}) + 0;
+	for my $what ('outage', $label =~ /bare|patroni/ ? () : 'ready')
+	{
+		my $theirs = $summary{"${label}_${what}_s"} = spread(map { $_->{"${what}_s"} } @{ $results_of{$label} });
+		$summary{"${label}_${what}_ratio"} = sprintf('%.3f', $summary{"${what}_s"}{median} / $theirs->{median}) + 0;
+	}
 }
+$summary{tls_ratio} = $summary{plain_outage_ratio} if $results_of{plain};
 if ($option{json})
 {
 	print JSON::PP->new->canonical->encode(\%summary), "\n";
@@ -299,9 +368,9 @@ else
 	printf("%d rows acknowledged, %d dual, %d lost; %d rewinds, %d clones\n",
 		@summary{qw(acked dual_acks lost_acks rewinds clones)});
 	printf("%s: median %.3f max %.3f s\n", $_, map { $_ // -1 } @{ $summary{"${_}_s"} }{qw(median max)})
-		for 'gap', @kinds;
-	printf("without TLS: median %.3f s; with / without %.3f\n", $summary{plain_outage_s}{median}, $summary{tls_ratio})
-		if @plain_results;
+		for qw(gap elected promote open rejoin ready), @kinds;
+	printf("%s: median %.3f s; ours / that %.3f\n", tr/_/ /r, $summary{"${_}_s"}{median}, $summary{"${_}_ratio"})
+		for map { /^(.*_(?:outage|ready))_ratio$/ } sort keys %summary;
 }
 my $good = $summary{failed_over} == $option{runs} && $summary{rejoined} == $option{runs} && $summary{dual_acks} == 0 &&
 	($option{mode} eq 'async' || $summary{lost_acks} == 0);

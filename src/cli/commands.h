@@ -27,6 +27,9 @@ extern int ha_cmd_drill(int argc, char **argv);
 extern int ha_cmd_failover_drill(int argc, char **argv); /* drill, with --fault */
 extern int ha_cmd_tag(int argc, char **argv);
 extern int ha_cmd_vote(int argc, char **argv);
+extern int ha_cmd_consensus(int argc, char **argv);
+extern int ha_cmd_clusters(int argc, char **argv);
+extern int ha_cmd_relay(int argc, char **argv);
 extern int ha_cmd_restore(int argc, char **argv);
 extern int ha_cmd_config(int argc, char **argv);
 extern int ha_cmd_channel(int argc, char **argv);

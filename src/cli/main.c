@@ -31,6 +31,8 @@ static const struct
 	{"priority", ha_cmd_priority, "set a member's election priority"},
 	{"tag", ha_cmd_tag, "tag a member as never-synchronous or clone-from"},
 	{"vote", ha_cmd_vote, "give a member a vote, or take it away"},
+	{"consensus", ha_cmd_consensus, "use an existing etcd as the arbiter, or stop using it"},
+	{"clusters", ha_cmd_clusters, "list the clusters that use an etcd"},
 	{"switchover", ha_cmd_switchover, "make another member the leader"},
 	{"pause", ha_cmd_pause, "turn automatic failover off"},
 	{"resume", ha_cmd_resume, "turn automatic failover on again"},
@@ -50,6 +52,7 @@ static const struct
 	{"drill", ha_cmd_drill, "test a restore or a failover"},
 	{"report", ha_cmd_report, "write an inspection report for all members"},
 	{"bench", ha_cmd_bench, "measure throughput and latency under load"},
+	{"relay", ha_cmd_relay, NULL},
 	{"send", ha_cmd_send, NULL},
 	{"serve", ha_cmd_serve, NULL},
 };

@@ -24,6 +24,7 @@
 #include "common/private.h"
 #include "status/pure/members.h"
 #include "peer/resolver.h"
+#include "common/clock.h"
 
 bool
 ha_reach_address(const HaCommand *command, const char *option, const char *text, uint16_t default_port,
@@ -219,6 +220,11 @@ ha_reach_named(const HaConfig *config, const char *name, HaFault *fault)
 
 	for (uint32_t i = 0; i < config->member_count; i++)
 	{
+		if (strcmp(config->member[i].name, name) == 0 && ha_member_is_arbiter(&config->member[i]))
+		{
+			ha_fault(fault, "pg_haops consensus adds and removes it", "%s is the arbiter, not a server", name);
+			return NULL;
+		}
 		if (strcmp(config->member[i].name, name) == 0)
 			return &config->member[i];
 		used += (size_t) snprintf(names + used, sizeof(names) - used, "%s%s", i > 0 ? ", " : "",
@@ -287,4 +293,23 @@ ha_reach_would_start(const HaReach *reach, const HaMember *member, HaFault *faul
 	return strncmp(answer, failed, strlen(failed)) != 0 ||
 		ha_fault(fault, "fix the configuration on that member; its server is still running",
 				 "%s would not start again: %s", member->name, answer + strlen(failed));
+}
+
+/* The leader stores the request first, and changes the voters when that is safe. */
+bool
+ha_reach_await_vote(HaReach *reach, HaId id, bool votes, HaStatus *status, HaFault *fault)
+{
+	HaUs until_us = ha_clock_now().mono_us + reach->limit_us;
+
+	while (ha_contact_leader(&reach->contact, status, NULL, reach->limit_us, fault))
+	{
+		if (ha_status_has_vote(status, id, votes))
+			return true;
+		if (ha_clock_now().mono_us >= until_us || !ha_process_pause(50 * HA_US_PER_MS))
+			return ha_fault(fault,
+							votes ? "the member gets its vote when it runs and has caught up" :
+									"the member loses its vote when enough of the others answer",
+							"the change is stored, but not in force yet");
+	}
+	return false;
 }

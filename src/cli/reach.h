@@ -66,12 +66,15 @@ extern bool ha_reach_open(HaReach *reach, const HaCommand *command, HaExit *code
 
 extern void ha_reach_close(HaReach *reach);
 
-/* The member of this name in the configuration; NULL with a fault. */
+/* The member of this name in the configuration, but not the arbiter; NULL with a fault. */
 extern const HaMember *ha_reach_named(const HaConfig *config, const char *name, HaFault *fault);
 
 /* An address of the command line, told of when it is none. default_port 0: the port must be there. */
 extern bool ha_reach_address(const HaCommand *command, const char *option, const char *text, uint16_t default_port,
 							 char host[HA_HOST_SIZE], uint16_t *port);
+
+/* Until the member votes, or does not; `status` is the leader's then. */
+extern bool ha_reach_await_vote(HaReach *reach, HaId id, bool votes, HaStatus *status, HaFault *fault);
 
 /* Does each standby that answers stream now, and has it tried the leader's logins? Delayed ones aside. */
 extern bool ha_reach_all_proven(HaReach *reach, const HaStatus *leader);

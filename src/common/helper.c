@@ -50,7 +50,8 @@ ha_helper_fd(const HaHelper *helper)
 static bool
 start(HaHelper *helper, HaNow now)
 {
-	char *argv[] = {(char *) helper->program, (char *) helper->command, NULL};
+	char *plain[] = {(char *) helper->program, (char *) helper->command, NULL};
+	char *const *argv = helper->argv != NULL ? helper->argv : plain;
 	struct epoll_event event = {.events = EPOLLIN};
 	int ends[2];
 	bool started;

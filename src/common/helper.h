@@ -19,6 +19,7 @@ typedef struct HaHelper
 {
 	const char *program; /* absolute path; the caller's */
 	const char *command;
+	char *const *argv; /* NULL = just these two; the caller may set it */
 	HaChild child;
 	int input;						  /* of a reader; else -1 */
 	int socket;						  /* -1 = it does not run */

@@ -7,6 +7,7 @@
 
 #include "common/private.h"
 #include "common/secret.h"
+#include "common/pure/bom.h"
 
 const char HA_SECRET_FAILED[] = "the file could not be read";
 
@@ -35,7 +36,7 @@ blank(char c)
 const char *
 ha_secret_take_line(char *text, size_t length)
 {
-	size_t start = 0;
+	size_t start = ha_bom_length(text, length);
 
 	while (length > 0 && blank(text[length - 1]))
 		length--;

@@ -54,6 +54,8 @@ add_members(HaContact *contact, const HaConfig *config, bool replace)
 		const HaMember *member = &config->member[i];
 		uint32_t index;
 
+		if (ha_member_is_arbiter(member))
+			continue;
 		if (!find_address(contact, member->peer_host, member->peer_port, &index))
 		{
 			if (contact->count == HA_CONTACT_ADDRESSES_MAX)
@@ -172,7 +174,7 @@ typedef struct Answers
 static void
 keep_answer(Answers *answers, const HaStatus *status)
 {
-	answers->answered |= ha_set_of(status->id);
+	answers->answered |= ha_status_answerers(status);
 	if (status->id <= HA_ID_MAX)
 		answers->blocks[status->id] = status->pg.blocks;
 	if (status->has_config && ha_version_compare(status->config.version, answers->config.version) > 0)
@@ -189,7 +191,7 @@ tell_nobody_leads(const Answers *answers, HaFault *fault)
 	char hint[512];
 	int bit = 0;
 
-	if (leader == NULL && config->member_count > 0 && !ha_majority(answers->answered, config->voters))
+	if (leader == NULL && config->member_count > 0 && !ha_quorum(config, answers->answered, config->voters))
 		return ha_fault(fault, "start the others; if they run, pg_haops doctor says why they do not answer",
 						"no member leads at the moment, and no majority of the voters answers");
 	if (leader == NULL)
@@ -299,6 +301,8 @@ ha_contact_member(HaContact *contact, const HaMember *member, HaStatus *status, 
 	HaPlace place = ha_operator_place(member);
 	HaOperator *op;
 
+	if (ha_member_is_arbiter(member))
+		return ha_fault(fault, NULL, "etcd is no server of this cluster");
 	if (!ask_one(contact, &place, status, &op, limit_us, fault))
 		return false;
 	ha_operator_close(op);

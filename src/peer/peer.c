@@ -134,7 +134,9 @@ ha_peers_set_members(HaPeers *peers, const HaConfig *config)
 		ha_peer_move_listener(peers, self->peer_host);
 	for (HaId id = 1; id <= HA_ID_MAX; id++)
 	{
-		const HaMember *member = id == peers->self.identity.id ? NULL : ha_config_member(config, id);
+		const HaMember *member = id == peers->self.identity.id || ha_set_has(ha_config_arbiter(config), id) ?
+			NULL :
+			ha_config_member(config, id);
 		bool witness = member != NULL && !(member->flags & HA_MEMBER_DATA);
 
 		if (witness && peers->has_own_key)

@@ -158,7 +158,8 @@ bool
 ha_gap_check_foreign(const HaLocal *local, const HaControl *control, const HaStatus *leader, const HaKey *key,
 					 HaFault *fault)
 {
-	const HaHistory *history = &leader->config.history;
+	HaHistory known = leader->config.history;
+	const HaHistory *history = &known;
 	HaLsn last = control->checkpoint;
 	const HaWaldump dump = {local->programs, local->data, control->segment_bytes, keep_end, &last};
 	const HaHistoryEntry *entry;
@@ -167,6 +168,8 @@ ha_gap_check_foreign(const HaLocal *local, const HaControl *control, const HaSta
 	char theirs[HEADER_HEX_SIZE];
 	char sql[512];
 
+	while (known.count > 1 && ha_history_last(&known)->tli > ha_pgdata_control_tli(control))
+		known.count--;
 	if (!ha_waldump_follow(&dump, history, control->checkpoint, 0, "--quiet", fault))
 		return false;
 	entry = ha_history_at(history, last - last % control->segment_bytes + control->segment_bytes);

@@ -53,6 +53,16 @@ names(const HaPage *page, HaSet set)
 	return list;
 }
 
+/* R49 */
+static int
+voters_needed(const HaConfig *config, HaSet heard)
+{
+	HaSet arbiter = ha_config_arbiter(config) & config->voters;
+	int count = ha_set_count(config->voters);
+
+	return arbiter == 0 ? ha_majority_of(count) : (arbiter & heard) != 0 ? 2 : count - 1;
+}
+
 static json_t *
 of_verdict(const HaPage *page, const HaClusterVerdict *verdict, const HaDiagnosis *diagnosis)
 {
@@ -68,7 +78,7 @@ of_verdict(const HaPage *page, const HaClusterVerdict *verdict, const HaDiagnosi
 					 ha_page_name(page, verdict->code == HA_VERDICT_FAILOVER ? page->led : status->config.leader),
 					 "members", names(page, verdict->code == HA_VERDICT_UNWELL ? verdict->unwell : gone), "missing",
 					 names(page, gone & voters), "heard", ha_set_count(verdict->heard & voters), "voters",
-					 ha_set_count(voters), "needed", ha_majority_of(ha_set_count(voters)), "for_ms",
+					 ha_set_count(voters), "needed", voters_needed(&status->config, verdict->heard), "for_ms",
 					 (json_int_t) (for_us / 1000), "normal_ms", (int) status->election_timeout_ms, "critical",
 					 (int) critical, "count", (int) (critical + ha_page_alerts(page, "warning")), "force_member",
 					 ha_page_name(page, diagnosis->force_member), "force_loss_bytes",
@@ -113,7 +123,7 @@ state_of(const HaPage *page, const HaClusterVerdict *verdict, const HaMemberRow 
 	if (!ha_set_has(verdict->heard, id))
 		return row->state == HA_STATE_JOINING ? "joining" : "gone";
 	if (id == verdict->leader)
-		return status->config.member_count == 1 ? "alone" : "leader";
+		return ha_config_is_single(&status->config) ? "alone" : "leader";
 	if (verdict->code == HA_VERDICT_FENCED && id == status->leader)
 		return "fenced";
 	if (row->no_vote && row->well)

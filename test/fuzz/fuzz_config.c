@@ -22,7 +22,7 @@ use(HaConfig *config)
 		(void) ha_data_quorum(&config->rule, id, ha_config_data(config));
 		(void) ha_sync_satisfied(&config->rule, id, config->voters);
 	}
-	CHECK(ha_majority_joint(ha_config_members(config), config->voters, config->voters_previous));
+	CHECK(ha_quorum_joint(config, ha_config_members(config), config->voters, config->voters_previous));
 	for (HaId id = 0; id <= HA_ID_MAX; id++)
 		ha_config_drop(config, id);
 	CHECK(config->member_count == 0 && config->rule.sync_set == 0);

@@ -55,6 +55,7 @@ typedef struct SimLossCheck
 	HaUs round_us;
 	HaSet heard;
 	HaSet voters;
+	HaSet arbiter;
 	struct
 	{
 		SimOwed owed; /* R46: by the first resignation that this run of the host's worker has heard */
@@ -153,5 +154,16 @@ extern void sim_check_forced(struct SimWorld *w, const struct SimHost *h);
 /* After the calm began: true when nothing more is to be seen. */
 extern bool sim_check_settled(struct SimWorld *w);
 extern void sim_check_end(struct SimWorld *w);
+
+/* R15 and R49, counted anew. */
+static inline bool
+sim_check_quorum(HaSet arbiter, HaSet yes, HaSet voters)
+{
+	int count = ha_set_count(yes & voters);
+
+	if ((arbiter & voters) == 0)
+		return 2 * count > ha_set_count(voters);
+	return count >= ((arbiter & yes) != 0 ? 2 : ha_set_count(voters) - 1);
+}
 
 #endif

@@ -21,18 +21,17 @@ sim_check_find(const SimCheck *check, HaVersion version)
 static bool
 majority_has(SimWorld *w, const HaConfig *config, HaSet voters, HaVersion version)
 {
-	int have = 0;
-	int all = 0;
+	HaSet have = 0;
 
 	for (HaSet s = voters; s != 0; s &= s - 1)
 	{
 		const SimHost *other = sim_host_of(w, config, ha_set_first(s));
 
 		/* Who lost its state after it had stored the version never votes again under this number. */
-		all++;
-		have += other == NULL || ha_version_compare(other->durable.config.version, version) >= 0;
+		if (other == NULL || ha_version_compare(other->durable.config.version, version) >= 0)
+			have |= ha_set_of(ha_set_first(s));
 	}
-	return 2 * have > all;
+	return sim_check_quorum(ha_config_arbiter(config), have, voters);
 }
 
 bool

@@ -219,10 +219,9 @@ would_elect(const HaConfig *config, HaSet whole, HaSet incomplete)
 	HaSet data = whole & ha_config_data_voters(config);
 	HaSet others = config->rule.sync_set & ~ha_set_of(config->leader);
 
-	if (2 * ha_set_count(set & config->voters) <= ha_set_count(config->voters))
+	if (!sim_check_quorum(ha_config_arbiter(config), set, config->voters))
 		return false;
-	if (config->voters_previous != 0 &&
-		2 * ha_set_count(set & config->voters_previous) <= ha_set_count(config->voters_previous))
+	if (config->voters_previous != 0 && !sim_check_quorum(ha_config_arbiter(config), set, config->voters_previous))
 		return false;
 	return !config->rule.sync || ha_set_has(data, config->leader) ||
 		ha_set_count(data & others) + (int) config->rule.k > ha_set_count(others);

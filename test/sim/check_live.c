@@ -46,15 +46,15 @@ say_all(SimWorld *w)
 static bool
 majority_lost(SimWorld *w, const HaConfig *config, HaSet voters)
 {
-	int left = 0;
+	HaSet left = 0;
 
 	for (HaSet s = voters; s != 0; s &= s - 1)
 	{
 		const SimHost *h = sim_host_of(w, config, ha_set_first(s));
 
-		left += h != NULL && !h->out;
+		left |= h != NULL && !h->out ? ha_set_of(ha_set_first(s)) : 0;
 	}
-	return voters != 0 && 2 * left <= ha_set_count(voters);
+	return voters != 0 && !sim_check_quorum(ha_config_arbiter(config), left, voters);
 }
 
 /* Under a pause the member that its configuration names as the leader, and nobody else (R29). */

@@ -34,6 +34,7 @@ round_sent(SimWorld *w, const SimHost *h, const HaMessage *m)
 	c->round = (SimOwed){m->term, acknowledged_before(w, h, w->now - (SimUs) h->times.max_failover_loss_ms * SIM_MS)};
 	c->round_us = m->round_us;
 	c->heard = ha_set_of(h->id);
+	c->arbiter = ha_config_arbiter(&h->node.hard.config);
 	c->voters = h->node.hard.config.voters_previous == 0 ? h->node.hard.config.voters : 0;
 }
 
@@ -44,7 +45,7 @@ round_heard(SimLossCheck *c, const SimHost *h, const HaMessage *m)
 	if (m->term != c->round.term || m->round_us != c->round_us)
 		return;
 	c->heard |= ha_set_of(h->id);
-	if (2 * ha_set_count(c->heard & c->voters) > ha_set_count(c->voters) && c->round.term >= c->owed.term)
+	if (sim_check_quorum(c->arbiter, c->heard, c->voters) && c->round.term >= c->owed.term)
 		c->owed = c->round;
 }
 

@@ -171,8 +171,8 @@ elected_by_majority(SimWorld *w, const SimHost *h)
 	HaSet now = granted_to(w, h, config->voters);
 	HaSet before = granted_to(w, h, config->voters_previous);
 
-	if (2 * count(now) <= count(config->voters) ||
-		(config->voters_previous != 0 && 2 * count(before) <= count(config->voters_previous)))
+	if (!sim_check_quorum(ha_config_arbiter(config), now, config->voters) ||
+		(config->voters_previous != 0 && !sim_check_quorum(ha_config_arbiter(config), before, config->voters_previous)))
 		sim_fail(w, h, "elected_by_majority", "votes of %d of %d voters (R15)", count(now), count(config->voters));
 }
 
@@ -254,6 +254,17 @@ priority_zero_takes_no_writes(SimWorld *w, const SimHost *h)
 		sim_fail(w, h, "priority_zero_takes_no_writes", "it accepts writes (R18)");
 }
 
+static void
+survivor_waits(SimWorld *w, const SimHost *h)
+{
+	const HaNode *node = &h->node;
+	const HaConfig *config = &node->hard.config;
+
+	if (!config->rule.sync && node->token.term == 0 && node->attempts == 0 && count(node->granted) == 2 &&
+		count(ha_config_data_voters(config)) > 3)
+		sim_fail(w, h, "survivor_waits", "goes on with etcd alone in its first campaign (R52)");
+}
+
 /* The term that this host is handing over, NULL = none. */
 static const SimTerm *
 handing_over(SimWorld *w, const SimHost *h)
@@ -308,6 +319,8 @@ sim_check_step(SimWorld *w, SimHost *h, const HaEvent *event, const HaEffects *f
 		sim_fail(w, h, "sleeps_between_turns", "its wake-up lies in the past, again and again: a busy loop");
 	if (ha_role_leads(node->role) && !ha_role_leads(before->role) && !leads_already(w, h))
 		elected(w, h, before);
+	if (w->setup.etcd && node->phase == HA_PHASE_MEASURE)
+		survivor_waits(w, h);
 	if (node->role == HA_ROLE_LEADER && before->role == HA_ROLE_OPENING)
 		priority_zero_takes_no_writes(w, h);
 	if (node->hard.led_term != before->led_term)

@@ -2,6 +2,7 @@
  * fault.c: what goes wrong; see fault.h.
  */
 #include "test/sim/world.h"
+#include "test/sim/etcd.h"
 
 static const char *const fault_name[SIM_FAULT_COUNT] = {
 #define SIM_FAULT_NAME(name, text) #name,
@@ -313,7 +314,7 @@ restore_snapshot(SimWorld *w, SimHost *h)
 		w->plan.tainted = true;
 		return;
 	}
-	h->saved_ok = !h->out && h->powered;
+	h->saved_ok = !h->out && h->powered && !sim_is_etcd(w, h);
 	h->saved = h->durable;
 	h->saved_tip = h->pg.tip;
 }
@@ -328,6 +329,11 @@ lose_state(SimWorld *w, SimHost *h)
 	/* One at a time: what a majority forgets, nobody can know. */
 	if (out > 0 || h->out)
 		return;
+	if (sim_is_etcd(w, h))
+	{
+		sim_etcd_restore(w, h);
+		return;
+	}
 	sim_say(w, h, "the state file is lost");
 	sim_worker_end(w, h);
 	if (!h->witness)

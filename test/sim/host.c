@@ -2,6 +2,7 @@
  * host.c: machines: their clocks, losing power, standing still, and how a schedule begins; see world.h.
  */
 #include "test/sim/world.h"
+#include "test/sim/etcd.h"
 
 #include <stdio.h>
 
@@ -172,7 +173,7 @@ first_config(SimWorld *w, HaConfig *config)
 		config->member_count++;
 		member->id = h->id;
 		member->incarnation = sim_incarnation(h);
-		member->flags = h->witness ? 0 : HA_MEMBER_DATA;
+		member->flags = sim_is_etcd(w, h) ? HA_MEMBER_ARBITER : h->witness ? 0 : HA_MEMBER_DATA;
 		member->priority = h->witness ? 0 : 100;
 		snprintf(member->name, sizeof(member->name), "h%u-%u", h->index, h->life);
 		if (!h->witness && i >= w->setup.data - w->setup.no_vote)

@@ -2,6 +2,7 @@
  * operator.c: what the human asks for, and joining members anew; see operator.h.
  */
 #include "test/sim/world.h"
+#include "test/sim/etcd.h"
 
 #include <stdio.h>
 
@@ -140,7 +141,10 @@ begin_join(SimWorld *w, SimHost *h)
 static void
 ask_to_add(SimWorld *w, SimHost *h, SimHost *leader)
 {
-	HaMember member = {.flags = h->witness ? 0 : HA_MEMBER_DATA, .priority = h->witness ? 0 : 100};
+	HaMember member = {.flags = sim_is_etcd(w, h) ? HA_MEMBER_ARBITER :
+						   h->witness			  ? 0 :
+													HA_MEMBER_DATA,
+					   .priority = h->witness ? 0 : 100};
 
 	if (w->setup.no_vote > 0 && sim_chance(w, 700))
 		member.flags |= HA_MEMBER_NO_VOTE;
@@ -223,6 +227,8 @@ join_step(SimWorld *w, SimHost *h, SimHost *leader)
 		ask_to_add(w, h, leader);
 	else if (h->witness || sim_net_linked(&w->net, h, leader))
 		start_joined(w, h, leader);
+	if (o->join_number > o->number) /* the leader could not be asked: the number goes to another request */
+		o->join_number = UINT64_MAX;
 }
 
 /* The survivor that holds most; NULL = none that could be forced. */

@@ -15,8 +15,9 @@
 #define ENOUGH_TO_TELL 500
 
 const SimTopology sim_topologies[] = {
-	{"3", 3, 0, 0},	  {"2w", 2, 1, 0},	 {"5", 5, 0, 0}, {"4w", 4, 1, 0},
-	{"1+1", 2, 0, 1}, {"2w+2", 4, 1, 2}, {"7", 7, 0, 0},
+	{"3", 3, 0, 0, false},	 {"2w", 2, 1, 0, false},   {"5", 5, 0, 0, false}, {"4w", 4, 1, 0, false},
+	{"1+1", 2, 0, 1, false}, {"2w+2", 4, 1, 2, false}, {"2e", 2, 1, 0, true}, {"3e", 3, 1, 0, true},
+	{"4e", 4, 1, 0, true},	 {"7", 7, 0, 0, false},
 };
 const uint32_t sim_topology_count = sizeof(sim_topologies) / sizeof(sim_topologies[0]);
 
@@ -37,6 +38,7 @@ sim_run_one(SimWorld *w, const SimTopology *topology, bool sync, uint64_t seed, 
 	SimSetup setup = {.data = topology->data,
 					  .witnesses = topology->witnesses,
 					  .no_vote = topology->no_vote,
+					  .etcd = topology->etcd,
 					  .sync = sync,
 					  .trace = trace,
 					  .without = sim_run_without};

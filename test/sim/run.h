@@ -12,6 +12,7 @@ typedef struct SimTopology
 	uint32_t data;
 	uint32_t witnesses;
 	uint32_t no_vote; /* as in SimSetup */
+	bool etcd;		  /* its witness is an arbiter */
 } SimTopology;
 
 extern const SimTopology sim_topologies[];

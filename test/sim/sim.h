@@ -23,6 +23,7 @@ typedef struct SimSetup
 	uint32_t data; /* data nodes at the start */
 	uint32_t witnesses;
 	uint32_t no_vote; /* data nodes that begin without a vote; if there are any, the operator changes votes */
+	bool etcd;		  /* the witness is an arbiter */
 	bool sync;
 	bool trace;
 	uint64_t without; /* faults that must not happen: bits of SimFault */

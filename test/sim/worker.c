@@ -3,6 +3,7 @@
  */
 #include "test/sim/world.h"
 #include "status/pure/event_catalog.h"
+#include "test/sim/etcd.h"
 
 /* ---- The process ---- */
 
@@ -163,6 +164,13 @@ step(SimWorld *w, SimHost *h, HaEvent *event)
 	SimBefore before = sim_check_before(h);
 
 	w->counts.steps++;
+	if (sim_is_etcd(w, h))
+	{
+		sim_etcd_step(w, h, event);
+		return;
+	}
+	if (w->setup.etcd && event->kind == HA_EVENT_MESSAGE && event->message->type == HA_MESSAGE_RESIGN)
+		sim_etcd_resigned(w, h, event->message);
 	event->stopped = stopped_leader(w, h);
 	ha_step(&h->node, event, &h->fx);
 	h->bound = h->node.bound;
@@ -266,6 +274,11 @@ sim_worker_start(SimWorld *w, SimHost *h)
 	h->runs++;
 	h->told = (HaPg){0};
 	h->facts_at = 0;
+	if (sim_is_etcd(w, h))
+	{
+		sim_etcd_start(w, h);
+		return;
+	}
 	ha_node_start(&h->node, &h->durable, h->times, sim_clock_now(h, w->now), ha_prng_next(&w->prng), &h->fx);
 	h->node.bound = h->bound;
 	sim_say(w, h, "the ha worker starts, run %llu", (unsigned long long) h->node.hard.run);

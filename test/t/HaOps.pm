@@ -119,7 +119,7 @@ sub free_port
 	}
 }
 
-# HaOps->new(nodes => 3, witnesses => 0, sync => 0, options => 'lines for postgresql.conf')
+# HaOps->new(nodes => 3, witnesses => 0, sync => 0, options => 'lines for postgresql.conf', create => [its options])
 # lossy => 1: the test elects a standby that lacks commits on purpose, for instance to cause a rewind.
 sub new
 {
@@ -135,7 +135,7 @@ sub new
 	$ENV{HAOPS_STAND_INS} = $self->{dir};
 	my $began = Time::HiRes::time();
 	local $self->{setting_up} = 1;
-	$self->create($args{sync} // 0);
+	$self->create($args{sync} // 0, @{ $args{create} // [] });
 	$self->join_node("n$_") for 2 .. ($args{nodes} // 3);
 	$self->join_witness("w$_") for 1 .. ($args{witnesses} // 0);
 	$self->until_synchronous($self->others($self->until_true(sub { $self->leader }, 'somebody leads')))
@@ -272,12 +272,12 @@ sub settle_conf
 
 sub create
 {
-	my ($self, $sync) = @_;
+	my ($self, $sync, @options) = @_;
 	my $node = $self->add_node('n1');
 
 	$self->run_ok('pg_haops', 'create', '--data', $self->data('n1'), '--name', 'n1', '--cluster', 'story',
 		'--address', $self->place('n1', 'port'), '--peer', $self->place('n1', 'peer'), '--initdb',
-		($sync ? ('--sync', $sync) : ()), @CACHED);
+		($sync ? ('--sync', $sync) : ()), @options, @CACHED);
 	$self->settle_conf($node);
 	$self->start('n1');
 	$self->until_true(sub { $self->leader eq 'n1' }, 'n1 leads');

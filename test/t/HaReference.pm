@@ -100,6 +100,7 @@ sub setting_group
 	my ($setting) = @_;
 	my $group = first { $setting->{name} =~ $_->[1] } pairs(
 		failover => qr/election|heartbeat|fence_wait|_limit|failover|auto_clone/, http => qr/web_/,
+		etcd => qr/etcd|consensus/,
 		hooks => qr/[.]on_|hook|archive/, alerts => qr/channel|database|language|monitor|_interval|sample|index/);
 
 	return $setting->{short_desc} =~ /^Deprecated/ ? 'deprecated' : $group ? $group->[0] : 'member';

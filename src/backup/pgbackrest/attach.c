@@ -108,10 +108,17 @@ identify(HaRepository *repository, const json_t *info, const char *programs, HaF
 	if (segment[0] == '\0')
 		return ha_fault(fault, NULL, "the stanza \"%s\" has no WAL", repository->stanza.name);
 	if (ha_repository_find_programs(repository, programs, fault) && ha_pgbackrest_prepare(repository, fault))
+	{
 		free(ha_pgbackrest_fetch(repository, segment, &count, fault));
+		if (count == 0) /* one damaged file must not hide the backups */
+			free(ha_pgbackrest_fetch(repository, ha_json_text(ha_json_last(info, "archive"), "min"), &count, fault));
+	}
 	repository->segment_bytes = (uint32_t) count;
 	if (count != 0)
+	{
+		*fault = (HaFault){.text = ""};
 		return ha_repository_begin(repository, fault);
+	}
 	(void) ha_files_remove_tree(ha_repository_path(repository, "notes").text);
 	(void) ha_files_remove_tree(ha_repository_path(repository, "wal").text);
 	return false;

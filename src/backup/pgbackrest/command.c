@@ -26,6 +26,7 @@
 #define NOT_ARCHIVED 1
 #define CHECKSUM_ERROR 26
 #define FORMAT_ERROR 29
+#define FILE_READ_ERROR 42 /* of archive-get, around any cause */
 #define FILE_MISSING 55
 #define CRYPTO_ERROR 95
 #define NOT_INSTALLED 127
@@ -60,7 +61,7 @@ explain(const HaTask *task, const char *command, const char *said, HaFault *faul
 					 code < 0		  ? "it was killed" :
 										cause);
 	fault->lasting = code == NOT_ARCHIVED || code == CHECKSUM_ERROR || code == FORMAT_ERROR || code == FILE_MISSING ||
-		code == CRYPTO_ERROR;
+		code == CRYPTO_ERROR || (code == FILE_READ_ERROR && ha_foreign_says(said, HA_FOREIGN_PGBACKREST_DAMAGED));
 }
 
 char *

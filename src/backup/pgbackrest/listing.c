@@ -119,6 +119,25 @@ fetch_history(const HaRepository *repository, HaTli tli, HaFault *fault)
 	return ok;
 }
 
+/*
+ * PostgreSQL archives a history file once, so an archive that was begun later lacks it. With all WAL on one timeline,
+ * recovery does not need the ancestors.
+ */
+static void
+assume_history(const HaRepository *repository, const json_t *segments, const char *received)
+{
+	const char *first = json_string_value(json_array_get(segments, 0));
+	const char *last = json_string_value(json_array_get(segments, json_array_size(segments) - 1));
+	unsigned long tli = first != NULL ? strtoul(ha_path("%.8s", first).text, NULL, 16) :
+		received != NULL			  ? strtoul(received, NULL, 10) :
+										0;
+	HaPath path = ha_repository_path(repository, "wal/%08lX.history", tli);
+	HaPath line = ha_path("%lu\t0/1\tbefore this archive\n", tli - 1);
+
+	if (tli > 1 && (first == NULL || strncmp(first, last, 8) == 0) && !ha_files_exists(path.text))
+		(void) ha_files_write(path.text, line.text, strlen(line.text), 0600);
+}
+
 /* "info" names only the first and the last one. A segment is stored as FOLDER/NAME-CHECKSUM.EXTENSION. */
 static json_t *
 list_segments(const HaRepository *repository, const json_t *info, HaFault *fault)
@@ -177,8 +196,11 @@ ha_pgbackrest_list(const HaRepository *repository, HaFault *fault)
 	info = ha_pgbackrest_info(repository, fault);
 	segments = info != NULL ? list_segments(repository, info, fault) : NULL;
 	if (segments != NULL)
+	{
+		assume_history(repository, segments, received);
 		listing = json_pack("{so* so so}", "received", json_string(received), "backups", list_backups(repository, info),
 							"segments", segments);
+	}
 	free(received);
 	json_decref(info);
 	return listing;

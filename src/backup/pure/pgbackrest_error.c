@@ -27,6 +27,8 @@ ha_pgbackrest_error(const char *said, char *cause, size_t size)
 		first = end + strspn(end, "\n ");
 		end = first + strcspn(first, "\n");
 	}
+	if (strncmp(first, "repo", strlen("repo")) == 0 && memchr(first, '[', (size_t) (end - first)) != NULL)
+		first = strchr(first, '['); /* after a long path */
 	if (quoted != NULL && quoted < end)
 		end = quoted < first ? first : quoted + strspn(quoted, "0123456789");
 	code = code != NULL ? code + strlen("<Code>") : "";

@@ -137,7 +137,7 @@ check_heard(HaReach *reach, const HaStatus *self, HaSet *answered, HaStatus *fur
 					"join it again with pg_haops join" :
 					"if that is so, join it again; if not, stop that witness or close its port, and try again",
 				"%s says that this member was removed from the cluster", member->name);
-		*answered |= ha_set_of(status.id);
+		*answered |= ha_status_answerers(&status);
 		if (status.leader != 0 && status.leader != self->id && status.timeout_left_us > 0)
 			return ha_fault(fault, "fix the connection between the two, or stop the leader if it must not lead",
 							"%s hears %s, the leader, which this machine cannot reach",
@@ -248,7 +248,7 @@ check_lost(HaReach *reach, const HaStatus *self, HaFault *fault)
 		return false;
 	if (!check_heard(reach, self, &answered, &furthest, fault))
 		return false;
-	if (ha_majority(answered & self->config.voters, self->config.voters) &&
+	if (ha_quorum(&self->config, answered & self->config.voters, self->config.voters) &&
 		!((self->pg.blocks & HA_BLOCK_DATA_OLDER) && furthest.id != self->id) &&
 		!check_majority(reach, self, answered, fault))
 		return false;

@@ -241,7 +241,8 @@ is_ready(HaStatus *leader, HaFault *fault)
 						ha_verdict_word(verdict.code));
 	for (uint32_t i = 0; i < leader->config.member_count; i++)
 	{
-		if (!ha_contact_member(&given.reach.contact, &leader->config.member[i], &own, HA_CONTACT_ONE_US, fault))
+		if (!ha_member_is_arbiter(&leader->config.member[i]) &&
+			!ha_contact_member(&given.reach.contact, &leader->config.member[i], &own, HA_CONTACT_ONE_US, fault))
 			return ha_fault_prefix(fault, "%s does not answer: ", leader->config.member[i].name);
 	}
 	if (!ha_config_may_lead(&leader->config, leader->id))

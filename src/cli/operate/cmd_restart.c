@@ -85,7 +85,8 @@ ask_leader(HaFault *fault)
 	{
 		const HaMember *member = ha_config_member(&leader.config, leader.summary[i].id);
 
-		if (member != NULL && member->id != leader.id && leader.summary[i].seen_ms <= leader.election_timeout_ms &&
+		if (member != NULL && !ha_member_is_arbiter(member) && member->id != leader.id &&
+			leader.summary[i].seen_ms <= leader.election_timeout_ms &&
 			!ha_contact_member(&reach.contact, member, &own, HA_CONTACT_ONE_US, &ignored))
 			leader.summary[i].seen_ms = UINT32_MAX;
 	}

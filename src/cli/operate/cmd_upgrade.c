@@ -154,7 +154,7 @@ show_other_services(void)
 		const HaMember *member = &leader.config.member[i];
 		const char *version = versions.of[member->id];
 
-		if ((member->flags & HA_MEMBER_DATA) == 0 && strcmp(version, HA_VERSION) != 0)
+		if ((member->flags & (HA_MEMBER_DATA | HA_MEMBER_ARBITER)) == 0 && strcmp(version, HA_VERSION) != 0)
 			printf("witness %s %s%s: install " HA_VERSION " there and restart it\n", member->name,
 				   version[0] != '\0' ? "still runs " : "does not answer", version);
 	}

@@ -6,11 +6,7 @@
 
 #include "cli/commands.h"
 #include "cli/reach.h"
-#include "common/clock.h"
-#include "common/process.h"
 #include "common/pure/quantity.h"
-
-#define AGAIN_US (50 * HA_US_PER_MS)
 
 static HaReach reach = {.timeout_s = HA_REACH_TIMEOUT_S};
 
@@ -25,25 +21,6 @@ static const HaCommand command = {"vote",
 								  false,
 								  2};
 
-/* The leader stores the request first, and changes the voters when that is safe. */
-static bool
-await_voters(HaId id, bool votes, HaStatus *status, HaFault *fault)
-{
-	HaUs until_us = ha_clock_now().mono_us + reach.limit_us;
-
-	while (ha_contact_leader(&reach.contact, status, NULL, reach.limit_us, fault))
-	{
-		if (ha_status_has_vote(status, id, votes))
-			return true;
-		if (ha_clock_now().mono_us >= until_us || !ha_process_pause(AGAIN_US))
-			return ha_fault(fault,
-							votes ? "the member gets its vote when it runs and has caught up" :
-									"the member loses its vote when enough of the others answer",
-							"the change is stored, but not in force yet");
-	}
-	return false;
-}
-
 static void
 show_voters(const HaConfig *config)
 {
@@ -53,7 +30,7 @@ show_voters(const HaConfig *config)
 	putchar('\n');
 	if (ha_config_manual(config))
 		puts("failover is manual: stop the leader before you run pg_haops failover --force");
-	else if (ha_set_count(config->voters) == 2)
+	else if (ha_set_count(config->voters) == 2 && ha_config_arbiter(config) == 0)
 		puts("with two voters, the loss of either stops the writes");
 }
 
@@ -74,7 +51,7 @@ set_vote(const char *name, bool votes, HaFault *fault)
 		return ha_fault(fault, NULL, "%s", ha_answer_text(HA_ANSWER_TOO_OLD));
 	request.member.id = member->id;
 	if (!ha_contact_request(&reach.contact, 0, &request, &reply, reach.limit_us, fault) ||
-		!await_voters(request.member.id, votes, &status, fault))
+		!ha_reach_await_vote(&reach, request.member.id, votes, &status, fault))
 		return false;
 	show_voters(&status.config);
 	return true;

@@ -113,7 +113,7 @@ ha_switchover_check_majority(HaReach *reach, const HaStatus *leader, HaFault *fa
 	char names[128];
 	HaFault ignored;
 	/* Two members have no other way. */
-	bool majority = ha_majority_joint(others, config->voters, config->voters_previous) ||
+	bool majority = ha_quorum_joint(config, others, config->voters, config->voters_previous) ||
 		(config->voters & ~others) == ha_set_of(leader->id);
 	bool standbys = ha_set_count(others & ha_config_sync_candidates(config)) - 1 >= (int) config->k_min;
 

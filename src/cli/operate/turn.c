@@ -55,7 +55,8 @@ ha_turn_can_spare(const HaStatus *leader, const HaMember *member, HaFault *fault
 	}
 	if ((member->flags & HA_MEMBER_DATA) == 0)
 		return ha_fault(fault, NULL, "%s is a witness", member->name);
-	if (!ha_majority_joint(ha_verdict(&without, (HaVerdictFacts){0}).heard, config->voters, config->voters_previous))
+	if (!ha_quorum_joint(config, ha_verdict(&without, (HaVerdictFacts){0}).heard, config->voters,
+						 config->voters_previous))
 		return ha_fault(fault, "start the other members, or add a witness",
 						"without %s there is no majority, and no writes", member->name);
 	return !ha_verdict_lacks_standbys(&without) ||

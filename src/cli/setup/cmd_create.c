@@ -28,6 +28,11 @@
 #include "common/process.h"
 #include "pgtools/login.h"
 #include "cli/setup/advertised.h"
+#include "cli/etcd_options.h"
+#include "cli/setup/takeover.h"
+#include "etcd/store.h"
+#include "common/clock.h"
+#include "common/moment.h"
 
 #define INITDB_LIMIT_US (600 * 1000 * HA_US_PER_MS)
 #define START_US (60 * 1000 * HA_US_PER_MS)
@@ -52,7 +57,12 @@ static struct
 	bool dry_run;
 	HaOptionList settings;
 	HaOptionList initdb_options;
+	HaEtcdOptions etcd;
+	bool with_etcd;
 } given = {.sync = -1};
+
+static HaEtcd etcd;
+static HaTakeover takeover = {.etcd = &etcd};
 
 static const HaOption options[] =
 	{{"data", HA_OPTION_TEXT, &given.places.data, "DIR", "data directory; default: this machine's server", 0, 0},
@@ -82,7 +92,9 @@ static const HaOption options[] =
 	 {"config", HA_OPTION_TEXT, &given.places.config, "DIR", "directory of postgresql.conf, if not the data directory",
 	  0, 0},
 	 {"programs", HA_OPTION_TEXT, &given.places.programs, "DIR", "directory of PostgreSQL's programs", 0, 0},
-	 {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
+	 {"from-patroni", HA_OPTION_TEXT, &takeover.scope, "SCOPE",
+	  "with --etcd: take over this Patroni cluster, on its\nprimary; begin with --dry-run", 0, 0},
+	 HA_ETCD_OPTIONS_AND_END(given.etcd)};
 
 static const HaCommand command =
 	{"create", "--name NAME --cluster NAME --address HOST[:PORT] --peer HOST:PORT [OPTION]...",
@@ -99,8 +111,54 @@ typedef struct Plan
 	HaMember member;
 	HaControl control;
 	HaKey key;
+	char etcd_settings[HA_LEDGER_SIZE];
 	bool slots_unlimited; /* until now */
 } Plan;
+
+static const char *
+or_default(const char *value, const HaPath *usual)
+{
+	return value != NULL || usual->text[0] == '\0' ? value : usual->text;
+}
+
+static bool
+read_patroni(HaFault *fault)
+{
+	static HaPath cluster;
+
+	cluster = ha_takeover_name(takeover.scope);
+	given.cluster = or_default(given.cluster, &cluster);
+	if (!ha_etcd_options_open(&etcd, &given.etcd, given.cluster, fault) || !ha_takeover_read(&takeover, fault))
+		return false;
+	given.name = or_default(given.name, &takeover.name);
+	given.address = or_default(given.address, &takeover.address);
+	given.peer = or_default(given.peer, &takeover.peer);
+	if (given.sync < 0 && takeover.patroni.sync > 0)
+		given.sync = takeover.patroni.sync < HA_MEMBERS_MAX ? takeover.patroni.sync : HA_MEMBERS_MAX - 1;
+	given.start = true;
+	return (given.name != NULL && given.address != NULL && given.peer != NULL) ||
+		ha_fault(fault, "give --name, --address and --peer", "etcd no longer says which of Patroni's members leads");
+}
+
+/* Patroni's keys are read as the server's user, who owns the files for etcd. */
+static bool
+read_etcd(Plan *plan, HaExit *code)
+{
+	HaFault fault = {.text = ""};
+
+	given.with_etcd = ha_etcd_options_settle(&given.etcd);
+	if ((given.with_etcd || takeover.scope != NULL) && given.etcd.value[HA_ETCD_ENDPOINTS] == NULL)
+		*code = ha_command_misuse(&command, "--etcd is needed with these options");
+	else if (takeover.scope == NULL)
+		return true;
+	else if (given.initdb)
+		*code = ha_command_misuse(&command, "--from-patroni keeps the data: it goes without --initdb");
+	else if (ha_reach_locate(&given.places, &command, code))
+		*code = ha_reach_become_with_key(&given.places, &plan->key, &fault) && read_patroni(&fault) ?
+			HA_EXIT_OK :
+			ha_command_fail(&command, &fault);
+	return *code == HA_EXIT_OK;
+}
 
 static bool
 check_names(HaExit *code)
@@ -114,8 +172,10 @@ check_names(HaExit *code)
 		ha_command_misuse(&command,
 						  "\"%.40s\" is not a valid name: use 1 to 31 letters, digits, - or _, and do not begin with -",
 						  ha_name_valid(given.name) ? given.cluster : given.name);
+	else if (given.with_etcd && strcmp(given.name, HA_ETCD_MEMBER) == 0)
+		ha_command_misuse(&command, "the name \"" HA_ETCD_MEMBER "\" is taken by the arbiter");
 	else
-		return ha_reach_locate(&given.places, &command, code);
+		return takeover.scope != NULL || ha_reach_locate(&given.places, &command, code);
 	return false;
 }
 
@@ -128,7 +188,7 @@ read_given(Plan *plan, HaExit *code)
 	uint16_t port;
 
 	memset(plan, 0, sizeof(*plan));
-	if (!check_names(code))
+	if (!read_etcd(plan, code) || !check_names(code))
 		return false;
 	member->sql_port = 0;
 	if (!ha_reach_address(&command, "peer", given.peer, 0, member->peer_host, &member->peer_port) ||
@@ -266,6 +326,7 @@ static bool
 check_data(Plan *plan, HaFault *fault)
 {
 	const HaLocal *local = &plan->local;
+	bool may_run = given.dry_run || takeover.scope != NULL;
 	pid_t pid;
 
 	if (ha_local_is_member(local) && !ha_files_exists(local->state) &&
@@ -276,9 +337,9 @@ check_data(Plan *plan, HaFault *fault)
 		return ha_fault(fault,
 						"after the member has left its cluster, or if the cluster is gone, run pg_haops uninstall",
 						"\"%s\" is already a member of a cluster", local->data);
-	if (!given.initdb)
+	if (!given.initdb && takeover.scope == NULL)
 		look_for_managers(local);
-	if (!given.dry_run && ha_pgdata_in_use(local->data, &pid))
+	if (!may_run && ha_pgdata_in_use(local->data, &pid))
 		return ha_fault(fault,
 						ha_machine_log() != NULL ? "stop it with pg_ctlcluster" : "stop it with pg_ctl stop -m fast",
 						"a server (process %d) runs in \"%s\"", (int) pid, local->data);
@@ -288,7 +349,7 @@ check_data(Plan *plan, HaFault *fault)
 		return ha_fault(
 			fault, "create the cluster on the primary, and let standbys join with --adopt; if none is left, promote it",
 			"\"%s\" is a standby", local->data);
-	if (plan->control.state != HA_CONTROL_SHUT_DOWN && !given.dry_run)
+	if (plan->control.state != HA_CONTROL_SHUT_DOWN && !may_run)
 		return ha_fault(fault, "start it, and stop it with pg_ctl stop -m fast",
 						"\"%s\" was not shut down cleanly: it is \"%s\"", local->data, plan->control.state_text);
 	return (strcmp(local->config, local->data) == 0 ||
@@ -355,7 +416,32 @@ make_hard(Plan *plan, HaHard *hard, HaFault *fault)
 	config->k_wanted = given.sync > 0 ? (uint32_t) given.sync : 0;
 	config->history = hard->history;
 	config->tli_max = ha_archived_tli_max(&plan->local, ha_pgdata_tli_max(plan->local.data, tli));
+	if (!given.with_etcd)
+		return true;
+	if (!ha_etcd_new_member(&config->member[config->member_count++], fault))
+		return false;
+	config->member[1].id = plan->member.id + 1; /* a learner at first: a sole voter leads without a wait */
 	return true;
+}
+
+/* As settings of the cluster, so that every later member gets them. */
+static bool
+write_etcd(const Plan *plan, const HaHard *hard, HaFault *fault)
+{
+	static HaStatus status;
+	static char next[HA_LEDGER_SIZE];
+	HaPath path = ha_path("%s/" HA_LEDGER_FILE, plan->local.data);
+	char *ledger = ha_files_read(path.text, HA_LEDGER_SIZE - 1, NULL);
+	int count = ha_ledger_change(ledger != NULL ? ledger : "", plan->etcd_settings,
+								 ha_path("%s, pg_haops create", ha_moment_text(ha_clock_wall_us()).text).text, next);
+
+	free(ledger);
+	status =
+		(HaStatus){.cluster = hard->cluster, .system_id = hard->system_id, .config = hard->config, .has_config = true};
+	snprintf(status.cluster_name, sizeof(status.cluster_name), "%s", given.cluster);
+	return ha_etcd_store_create(&etcd, &status, fault) &&
+		((count >= 0 && ha_files_write(path.text, next, strlen(next), 0600)) ||
+		 ha_fault(fault, NULL, "could not write \"%s\": %s", path.text, strerror(errno)));
 }
 
 static bool
@@ -379,12 +465,36 @@ write_all(Plan *plan, HaFault *fault)
 											 "as a member, with ssl on, the server would not start",
 							  "fix that setting, and try again", fault) &&
 		ha_stamps_keep(plan->local.data, plan->local.major, HA_STAMPS_TAKE, fault) &&
-		ha_setup_state(&plan->local, &hard, fault);
+		(!given.with_etcd || write_etcd(plan, &hard, fault)) && ha_setup_state(&plan->local, &hard, fault);
 	if (ok)
 		ha_setup_keep(&setup);
 	else
 		ha_setup_undo(&setup);
+	if (!ok && given.with_etcd)
+		(void) ha_etcd_store_remove(&etcd, &hard.config.member[1].incarnation, &(HaFault){0});
 	return ok;
+}
+
+static bool
+take_over(Plan *plan, HaFault *fault)
+{
+	const HaLocal *local = &plan->local;
+
+	if (!ha_takeover_check(&takeover, &plan->control, fault))
+		return false;
+	if (given.dry_run)
+		return true;
+	if (!ha_takeover_stop(&takeover, local, fault))
+		return false;
+	if (ha_pgdata_control(local->programs, local->data, &plan->control, fault) &&
+		(plan->control.state == HA_CONTROL_SHUT_DOWN ||
+		 ha_fault(fault, "try again when it has recovered", "the server was not shut down cleanly")) &&
+		write_all(plan, fault))
+		return true;
+	ha_process_clear_interrupt();
+	ha_command_say(ha_launch_server(local, given.log, &(HaFault){0}) ? "the server starts again without pg_haops" :
+																	   "the server is stopped");
+	return false;
 }
 
 /* Takes back an initdb that was for nothing. */
@@ -409,10 +519,16 @@ make_member(Plan *plan, HaFault *fault)
 						given.no_tls ? "without" : "with");
 	if (!ha_settings_try_wishes(places.programs, &(HaSettingsWishes){.no_tls = given.no_tls}, fault))
 		return false;
+	if (given.with_etcd &&
+		!(ha_etcd_options_open(&etcd, &given.etcd, given.cluster, fault) &&
+		  ha_etcd_options_changes(&given.etcd, plan->etcd_settings, fault) &&
+		  ha_etcd_store_check(&etcd, &(HaUuid){{0}}, fault)))
+		return false;
 	places.key = NULL; /* where the server will look for it, not where it comes from */
 	if (!given.initdb)
 		return ha_local_open_plain(&plan->local, &places, fault) && settle_port(plan, fault) &&
-			check_data(plan, fault) && (given.dry_run || write_all(plan, fault));
+			check_data(plan, fault) &&
+			(takeover.scope != NULL ? take_over(plan, fault) : given.dry_run || write_all(plan, fault));
 	if (!ha_local_open_new(&plan->local, &places, fault) || !ha_private_claim(plan->local.data, fault))
 		return false;
 	ok = run_initdb(&plan->local, fault) && ha_local_settle(&plan->local, &places, fault) && settle_port(plan, fault) &&
@@ -475,7 +591,8 @@ ha_cmd_create(int argc, char **argv)
 	if (!ha_command_read(&command, argc, argv, &operand, &code) || !read_given(&plan, &code))
 		return code;
 	ha_process_catch_signals();
-	if (!ha_reach_become_with_key(&given.places, &plan.key, &fault) || !make_member(&plan, &fault))
+	if ((takeover.scope == NULL && !ha_reach_become_with_key(&given.places, &plan.key, &fault)) ||
+		!make_member(&plan, &fault))
 	{
 		ha_key_wipe(&plan.key);
 		return ha_command_fail(&command, &fault);
@@ -483,6 +600,12 @@ ha_cmd_create(int argc, char **argv)
 	if (given.dry_run)
 	{
 		ha_settings_foretell(&plan.local, &plan.control, &plan.wishes, ha_command_teller());
+		if (takeover.scope != NULL)
+		{
+			ha_takeover_tell_first_steps(&takeover, given.name, given.address, given.peer);
+			ha_takeover_tell_standbys(&takeover, &plan.local, given.peer);
+			return HA_EXIT_OK;
+		}
 		ha_settings_tell_last_start(&plan.local, ha_command_teller());
 		return puts("nothing was found in the way; stop the server, and run this without --dry-run") < 0;
 	}
@@ -497,7 +620,9 @@ ha_cmd_create(int argc, char **argv)
 		ha_command_say("it leads and takes writes");
 	else
 		ha_command_say("start the server as usual; it takes writes as soon as it leads");
-	ha_command_say(
-		"next: add members with pg_haops join and pg_haops witness; pg_haops install-extension adds the views");
+	ha_command_say("next: add members with pg_haops join%s; pg_haops install-extension adds the views",
+				   given.with_etcd ? "" : " and pg_haops witness");
+	if (takeover.scope != NULL)
+		ha_takeover_tell_standbys(&takeover, &plan.local, given.peer);
 	return HA_EXIT_OK;
 }

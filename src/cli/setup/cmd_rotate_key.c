@@ -80,7 +80,7 @@ step_member(const Change *change, const HaMember *member, HaKeyStep step, HaFaul
 {
 	HaUs until_us = ha_clock_now().mono_us + CONNECT_US;
 
-	while (!step_once(change, member, step, fault))
+	while (!ha_member_is_arbiter(member) && !step_once(change, member, step, fault))
 	{
 		if (!ha_foreign_says(fault->text, HA_FOREIGN_KEY_NOT_CONNECTED) || ha_clock_now().mono_us >= until_us ||
 			!ha_process_pause(AGAIN_US))
@@ -124,8 +124,11 @@ all_answer(const Change *change, const HaKey *present, HaFault *fault)
 
 	for (uint32_t i = 0; i < config->member_count; i++)
 	{
-		HaOperator *op = call(change, &config->member[i], present, fault);
+		HaOperator *op;
 
+		if (ha_member_is_arbiter(&config->member[i]))
+			continue;
+		op = call(change, &config->member[i], present, fault);
 		if (op == NULL)
 		{
 			snprintf(fault->hint, sizeof(fault->hint),

@@ -101,7 +101,7 @@ may_go(const HaLocal *local, bool *last, HaFault *fault)
 		return false;
 	if (ha_config_member(&hard.config, hard.id) == NULL)
 		return true;
-	*last = hard.config.member_count == 1;
+	*last = ha_config_is_single(&hard.config);
 	if (!*last)
 		return is_released(local, &hard, fault);
 	return control.state == HA_CONTROL_SHUT_DOWN ||

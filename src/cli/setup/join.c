@@ -96,6 +96,14 @@ ha_newcomer_replaces(HaContact *contact, const HaStatus *leader, const char *nam
 	return true;
 }
 
+/* `create` ends the first timeline by a clean shutdown, so no standby has WAL beyond that fork. */
+static bool
+is_before_creation(const HaControl *control, const HaHistory *history)
+{
+	return history->count > 1 && history->entry[0].term == 0 &&
+		ha_pgdata_control_tli(control) == history->entry[0].tli && control->min_recovery <= history->entry[1].start;
+}
+
 /* Is it a stopped standby on the leader's timeline, with the settings of a member? Reads its control file. */
 static bool
 ha_newcomer_can_be_adopted(const HaLocal *local, const HaStatus *leader, const HaKey *key, bool may_lead,
@@ -116,7 +124,7 @@ ha_newcomer_can_be_adopted(const HaLocal *local, const HaStatus *leader, const H
 		return ha_fault(fault,
 						"only a standby that was stopped with pg_ctl stop -m fast can be adopted; else use --replace",
 						"\"%s\" is \"%s\"", local->data, control->state_text);
-	if (ha_pgdata_control_tli(control) != tli)
+	if (ha_pgdata_control_tli(control) != tli && !is_before_creation(control, &leader->config.history))
 		return ha_fault(fault, "let it follow the leader first, or join with an empty directory",
 						"\"%s\" is on timeline %u, the leader on %u", local->data, ha_pgdata_control_tli(control), tli);
 	if (control->tli == tli && control->checkpoint < ha_history_last(&leader->config.history)->start)

@@ -67,7 +67,7 @@ ask_everybody(HaReach *reach, HaStatusView *view)
 
 		if (member->id != told->id && ha_contact_member(&reach->contact, member, &status, ONE_OF_ALL_US, &ignored) &&
 			ha_status_take_summary(told, &status))
-			view->heard |= ha_set_of(member->id);
+			view->heard |= ha_status_answerers(&status);
 	}
 }
 
@@ -97,7 +97,7 @@ ask(HaReach *reach, HaStatusView *view, HaFault *fault)
 		view->told = leader;
 		view->has_leader = ha_status_leads(&leader);
 	}
-	view->heard = ha_set_of(view->told.id);
+	view->heard = ha_status_answerers(&view->told);
 	if (!view->has_leader && !ha_status_opens(&view->told))
 		ask_everybody(reach, view);
 	judge(view);

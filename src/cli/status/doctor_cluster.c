@@ -298,7 +298,8 @@ add_diagnosis(HaReach *reach, Answers *answers, HaFindings *findings)
 							  .log = {.record = event},
 							  .answered = answers->answered | ha_set_of(status->id),
 							  .incompatible = answers->versions.incompatible,
-							  .other_key = answers->other_key};
+							  .other_key = answers->other_key,
+							  .of = answers->of};
 	HaFault ignored;
 
 	(void) ha_contact_events(&reach->contact, &reach->contact.address[0], event, &input.log.count, HA_CONTACT_ONE_US,
@@ -310,6 +311,18 @@ add_diagnosis(HaReach *reach, Answers *answers, HaFindings *findings)
 		if (!diagnosis.problem[i].redundant)
 			add_problem(findings, &diagnosis.problem[i]);
 	add_problem(findings, &diagnosis.summary);
+}
+
+/* What is wrong with it comes from the diagnosis. */
+static void
+check_etcd(const Answers *answers, HaFindings *findings)
+{
+	HaSet arbiter = ha_config_arbiter(&answers->cluster.config);
+
+	for (HaSet s = answers->answered; s != 0; s &= s - 1)
+		arbiter &= answers->of[ha_set_first(s)].reaches;
+	if (arbiter != 0)
+		ha_findings_add(findings, HA_FINDING_GOOD, NULL, "all servers that answer can use etcd");
 }
 
 /* By its own word only: one whose files have hot_standby = off tells the leader, too. */
@@ -342,11 +355,13 @@ ha_doctor_cluster(HaReach *reach, HaFindings *findings)
 	findings->verdict = ha_verdict(&answers.cluster, (HaVerdictFacts){0}).code;
 	findings->has_verdict = true;
 	for (uint32_t i = 0; i < config->member_count; i++)
-		ask_member(reach, &answers, &config->member[i], findings);
+		if (!ha_member_is_arbiter(&config->member[i]))
+			ask_member(reach, &answers, &config->member[i], findings);
 	check_versions(&answers, findings);
 	check_times(&answers, findings);
 	check_clocks(&answers, findings);
 	check_reach(&answers, findings);
+	check_etcd(&answers, findings);
 	/* A witness's key opens no PostgreSQL. */
 	for (uint32_t i = 0; i < config->member_count && !with_own_key; i++)
 	{

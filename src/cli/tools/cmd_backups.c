@@ -229,6 +229,8 @@ list_commits(const HaCatalog *catalog, HaFault *fault)
 		return ha_fault(fault, NULL, "there is no usable backup");
 	if (listing.until_us < listing.from_us)
 		return ha_fault(fault, NULL, "--until is before --commits");
+	if (ha_repository_has_stanza(catalog->repository))
+		ha_command_say("only archived commits are listed; pg_switch_wal() archives the newest");
 	if (listing.from_us < from->ended_us)
 		ha_command_say("nothing before %s can be restored, or is listed for sure", ha_moment_text(from->ended_us).text);
 	if (listing.from_us > ha_clock_wall_us())

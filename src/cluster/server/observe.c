@@ -21,6 +21,8 @@
 /* After an event about a member; by then the log contains it. */
 #define MEMBERS_AGAIN_US (2000 * HA_US_PER_MS)
 
+#define ETCD_HOLD_US (10 * HA_SECOND_US) /* longer than etcd takes to elect */
+
 /* Does the last event say so? Without one the cluster was ready. */
 static bool
 is_told(HaEventLog log, bool ready, HaId cause)
@@ -49,7 +51,7 @@ watch_readiness(const HaStatus *status, HaEventLog log, HaNow now)
 	static HaUs differs_since_us = 0;
 	static bool was_ready = true;
 	HaReadiness readiness = ha_readiness(status, NULL);
-	bool alone = status->has_config && status->config.member_count == 1;
+	bool alone = status->has_config && ha_config_is_single(&status->config);
 	bool ready = readiness == HA_READINESS_READY || readiness == HA_READINESS_MANUAL || alone;
 	HaId cause = ready ? 0 : missed_member(status);
 
@@ -146,11 +148,30 @@ watch_start(const HaStatus *status, HaEventLog log, HaNow now)
 		over = ha_shmem_say(HA_EVENT(is_shut_out(status, log) ? HA_EV_SHUT_OUT : HA_EV_LEADERLESS));
 }
 
+/* A problem that the leader has too is reported by the leader alone. */
+static void
+watch_etcd(const HaStatus *status, HaEventLog log, HaNow now)
+{
+	static HaUs same_us = 0;
+	const HaSummary *seen = ha_status_summary(status, ha_set_first(ha_config_arbiter(&status->config)));
+	bool failing = status->etcd_problem[0] != '\0';
+	bool shared = status->leader != 0 && status->leader != status->id && seen != NULL &&
+		seen->seen_ms > status->election_timeout_ms;
+
+	if (same_us == 0 || failing == (ha_members_etcd_problem(log, status->id).text[0] != '\0') || (failing && shared))
+		same_us = now.mono_us;
+	if (now.mono_us - same_us < ETCD_HOLD_US)
+		return;
+	same_us = now.mono_us;
+	(void) ha_shmem_say(HA_EVENT(failing ? HA_EV_ETCD_PROBLEM : HA_EV_ETCD_FINE, status->etcd_problem));
+}
+
 void
 ha_observe_cluster(const HaStatus *status, HaEventLog log, HaNow now)
 {
 	watch_readiness(status, log, now);
 	watch_members(status, log, now);
+	watch_etcd(status, log, now);
 	watch_return(status, log, now);
 	watch_start(status, log, now);
 }

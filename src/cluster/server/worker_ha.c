@@ -32,6 +32,7 @@
 #include "cluster/server/world.h"
 #include "storage/ipc.h"
 #include "utils/memutils.h"
+#include "etcd/server/relay_process.h"
 
 #define RETRY_MS 1000
 #define RESIGNATION_US (50 * HA_US_PER_MS)
@@ -108,7 +109,7 @@ open_store(void)
 static bool
 open_engine(void)
 {
-	HaEngineOptions options = {.store = &store};
+	HaEngineOptions options = {.store = &store, .has_relay = true, .relay_socket = ha_relay_socket()};
 	char path[MAXPGPATH];
 	char text[256];
 	HaKeyError error;
@@ -145,10 +146,11 @@ open_engine(void)
 static WaitEventSet *
 make_wait_set(bool with_postmaster)
 {
-	WaitEventSet *set = ha_wait_set_create(3);
+	WaitEventSet *set = ha_wait_set_create(4);
 
 	AddWaitEventToSet(set, WL_LATCH_SET, PGINVALID_SOCKET, MyLatch, NULL);
 	AddWaitEventToSet(set, WL_SOCKET_READABLE, ha_engine_fd(engine), NULL, NULL);
+	AddWaitEventToSet(set, WL_SOCKET_READABLE, ha_relay_socket(), NULL, NULL);
 	if (with_postmaster)
 		AddWaitEventToSet(set, WL_POSTMASTER_DEATH, PGINVALID_SOCKET, NULL, NULL);
 	return set;
@@ -158,7 +160,7 @@ make_wait_set(bool with_postmaster)
 static bool
 wait_until(WaitEventSet *set, HaUs until_us)
 {
-	WaitEvent event[3];
+	WaitEvent event[4];
 	HaUs left_us = until_us - ha_clock_now().boot_us;
 	long left_ms = left_us <= 0 ? 0 : (long) Min((left_us + 999) / HA_US_PER_MS, RETRY_MS);
 	int count = WaitEventSetWait(set, left_ms, event, lengthof(event), PG_WAIT_EXTENSION);

@@ -56,6 +56,7 @@
 #include "utils/memutils.h"
 #include "status/pure/event_decode.h"
 #include "replication/server/hosts.h"
+#include "etcd/server/relay_process.h"
 
 #define REJOINED_FILE "rejoined"
 #define REQUESTS_FILE "requests"
@@ -327,6 +328,7 @@ static const struct
 } duties[] = {
 	{.run = publish_settings},
 	{.run = wake_commits},
+	{.poll = ha_relay_keep},
 	{.poll = ha_hosts_refresh},
 	{.poll = ha_usability_check},
 	{.run = ha_archive_progress_update}, /* before the first checkpoint removes inherited WAL */

@@ -24,6 +24,9 @@
  */
 #define FAILED_TIMEOUTS 2
 
+/* R52: for so many campaigns a few members and the arbiter leave time to one that may hold more WAL. */
+#define MAJORITY_ATTEMPTS 10
+
 /* Deadline of a pre-vote, which takes a round trip. */
 static HaUs
 prevote_us(const HaNode *node)
@@ -217,7 +220,7 @@ won(const HaNode *node)
 		return false;
 	if (consulted(node) != 0 && ha_lineage_lacks_shown(node))
 		return false;
-	return ha_majority_joint(node->granted, config->voters, config->voters_previous) &&
+	return ha_quorum_joint(config, node->granted, config->voters, config->voters_previous) &&
 		has_data_quorum(node, !ha_lineage_lacks_shown(node));
 }
 
@@ -229,6 +232,13 @@ rivals(const HaNode *node)
 	HaSet lost = node->caught_up ? ha_set_of(config->leader) : 0;
 
 	return (ha_config_data_voters(config) | consulted(node)) & ~ha_node_self(node) & ~lost;
+}
+
+/* A quorum can be one only with an arbiter. */
+static bool
+is_minority(const HaNode *node)
+{
+	return !ha_majority(node->granted, node->hard.config.voters) && (rivals(node) & ~node->granted) != 0;
 }
 
 /*
@@ -246,6 +256,8 @@ stands_back(HaNode *node)
 		return false;
 	if (node->hard.config.rule.sync)
 		return early && !has_data_quorum(node, false);
+	if (node->attempts < MAJORITY_ATTEMPTS && is_minority(node))
+		return true;
 	if (node->ahead != 0 && node->behind_us == 0)
 		node->behind_us = node->now.boot_us;
 	if (node->ahead != 0)

@@ -65,7 +65,7 @@ withdraw_vote(HaNode *node, HaEffects *fx)
 		if (ha_set_has(config->rule.sync_set & ~ha_config_sync_candidates(config), id))
 			continue;
 		/* The write needs both majorities, and can't be taken back. */
-		if (!ha_majority_joint(ha_node_living(node, ha_round_stored_by(node)), left, config->voters))
+		if (!ha_quorum_joint(&node->hard.config, ha_node_living(node, ha_round_stored_by(node)), left, config->voters))
 			continue;
 		change_voters(node, fx, left);
 		return true;
@@ -111,7 +111,7 @@ confirmed(const HaNode *node, HaSet voters)
 		if (node->peer[ha_set_first(s)].acked_us >= node->drop_us)
 			heard |= ha_set_of(ha_set_first(s));
 	}
-	return ha_majority(heard, voters);
+	return ha_quorum(&node->hard.config, heard, voters);
 }
 
 /* When the others don't take the member's place it is given up, so that another request is possible. Returns false. */
@@ -230,7 +230,7 @@ drop_member(HaNode *node, const HaRequest *request)
 	if (request->member.id == node->hard.id)
 		return HA_ANSWER_LEADER_STAYS;
 	/* The smaller list of voters needs a majority of its own. */
-	if (!ha_majority(ha_node_living(node, left), left))
+	if (!ha_quorum(&node->hard.config, ha_node_living(node, left), left))
 		return HA_ANSWER_NEEDED;
 	/* The synchronous rule must stay satisfiable: lower k_min, or add another member, first. */
 	if (ha_set_has(node->hard.config.rule.sync_set, request->member.id) && !replaceable(node, request->member.id))
@@ -260,7 +260,7 @@ set_vote(HaNode *node, HaEffects *fx, const HaRequest *request)
 		HaSet left = next.voters & ha_config_wanted_voters(&next);
 		bool leaves_set = ha_set_has(next.rule.sync_set & ~ha_config_sync_candidates(&next), member->id);
 
-		if (!ha_majority_joint(ha_node_living(node, next.voters), left, next.voters) ||
+		if (!ha_quorum_joint(&node->hard.config, ha_node_living(node, next.voters), left, next.voters) ||
 			(leaves_set && !replaceable(node, member->id)))
 			return HA_ANSWER_NEEDED;
 	}

@@ -39,7 +39,7 @@ static bool
 member_valid(const HaMember *member)
 {
 	return member->id >= 1 && member->id <= HA_ID_MAX && member->priority <= 1000 &&
-		(member->flags & ~(uint32_t) (HA_MEMBER_DATA | HA_MEMBER_TAGS | HA_MEMBER_NO_VOTE)) == 0 &&
+		(member->flags & ~(uint32_t) (HA_MEMBER_DATA | HA_MEMBER_TAGS | HA_MEMBER_NO_VOTE | HA_MEMBER_ARBITER)) == 0 &&
 		text_valid(member->name, sizeof(member->name)) && ha_name_valid(member->name) &&
 		text_valid(member->peer_host, sizeof(member->peer_host)) &&
 		text_valid(member->sql_host, sizeof(member->sql_host));
@@ -65,6 +65,8 @@ ha_config_valid(const HaConfig *config)
 		}
 		members |= ha_set_of(member->id);
 	}
+	if (ha_set_count(ha_config_arbiter(config)) > 1 || (ha_config_arbiter(config) & ha_config_data(config)) != 0)
+		return false;
 	if (config->voters == 0 || (config->voters & ~members) != 0)
 		return false;
 	if ((config->voters_previous & ~members) != 0)
@@ -206,6 +208,30 @@ HaSet
 ha_config_no_vote(const HaConfig *config)
 {
 	return with_flag(config, HA_MEMBER_NO_VOTE);
+}
+
+HaSet
+ha_config_arbiter(const HaConfig *config)
+{
+	return with_flag(config, HA_MEMBER_ARBITER);
+}
+
+bool
+ha_quorum(const HaConfig *config, HaSet yes, HaSet voters)
+{
+	HaSet others = voters & ~ha_config_arbiter(config);
+
+	if (others == voters || others == 0)
+		return ha_majority(yes, voters);
+	return (yes & others) == others || ((yes & voters & ~others) != 0 && (yes & others) != 0);
+}
+
+bool
+ha_quorum_joint(const HaConfig *config, HaSet yes, HaSet voters, HaSet voters_previous)
+{
+	if (!ha_quorum(config, yes, voters))
+		return false;
+	return voters_previous == 0 || ha_quorum(config, yes, voters_previous);
 }
 
 HaSet

@@ -22,6 +22,7 @@
 #define HA_MEMBER_NEVER_SYNC 0x2 /* it is not taken into the synchronous set */
 #define HA_MEMBER_CLONE_FROM 0x4 /* as a standby it is copied in the leader's place */
 #define HA_MEMBER_NO_VOTE 0x8	 /* it votes only while it leads or takes over (R47); needs protocol 3 */
+#define HA_MEMBER_ARBITER 0x10	 /* a witness whose state lies in etcd (arbiter.h); it has no address */
 #define HA_MEMBER_TAGS (HA_MEMBER_NEVER_SYNC | HA_MEMBER_CLONE_FROM) /* what an operator changes */
 
 typedef struct HaMember
@@ -134,6 +135,39 @@ extern HaSet ha_config_never_sync(const HaConfig *config);
 
 /* The members with HA_MEMBER_NO_VOTE. */
 extern HaSet ha_config_no_vote(const HaConfig *config);
+
+/* The member with HA_MEMBER_ARBITER, as a set; there is at most one. */
+extern HaSet ha_config_arbiter(const HaConfig *config);
+
+/* NULL if there is none. */
+static inline const HaMember *
+ha_config_arbiter_member(const HaConfig *config)
+{
+	return ha_config_member(config, ha_set_first(ha_config_arbiter(config)));
+}
+
+static inline bool
+ha_member_is_arbiter(const HaMember *member)
+{
+	return (member->flags & HA_MEMBER_ARBITER) != 0;
+}
+
+/* Is there one member, not counting the arbiter? */
+static inline bool
+ha_config_is_single(const HaConfig *config)
+{
+	return config->member_count == (ha_config_arbiter(config) != 0 ? 2U : 1U);
+}
+
+/*
+ * Is `yes` a quorum of these voters? Usually that is a majority, and other rules use that word for both.
+ *
+ * R49: if the arbiter votes, a quorum is the arbiter and one other voter, or all other voters.
+ */
+extern bool ha_quorum(const HaConfig *config, HaSet yes, HaSet voters);
+
+/* The same in both lists while a change of voters is uncommitted; previous = 0 means that there is none (R26). */
+extern bool ha_quorum_joint(const HaConfig *config, HaSet yes, HaSet voters, HaSet voters_previous);
 
 /* The voters that the operator wants: all other members, and the leader (R47). */
 extern HaSet ha_config_wanted_voters(const HaConfig *config);

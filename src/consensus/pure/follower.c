@@ -71,7 +71,7 @@ leader_hears_majority(const HaNode *node, uint32_t election_timeout_ms)
 		if (node->summary[i].seen_ms <= election_timeout_ms)
 			heard |= ha_set_of(node->summary[i].id);
 	}
-	return ha_majority_joint(heard, config->voters, config->voters_previous);
+	return ha_quorum_joint(config, heard, config->voters, config->voters_previous);
 }
 
 /* Notes a new leader. One that was lost and is back in the same term is noted when it hears a majority again (S17). */

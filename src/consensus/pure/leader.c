@@ -34,7 +34,7 @@ look_at_write(HaNode *node, HaEffects *fx)
 
 	if (!node->write_pending)
 		return;
-	if (!ha_majority_joint(ha_round_stored_by(node), config->voters, config->voters_previous))
+	if (!ha_quorum_joint(config, ha_round_stored_by(node), config->voters, config->voters_previous))
 		return;
 	node->write_pending = false;
 	node->committed = config->version;
@@ -246,7 +246,7 @@ heard_majority_since(const HaNode *node, HaUs since_us)
 		if (node->peer[ha_set_first(s)].spoke_us > since_us)
 			heard |= ha_set_of(ha_set_first(s));
 	}
-	return ha_majority_joint(heard, config->voters, config->voters_previous);
+	return ha_quorum_joint(config, heard, config->voters, config->voters_previous);
 }
 
 /* Begins and ends the time without heartbeats. */

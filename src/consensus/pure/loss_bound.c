@@ -129,7 +129,7 @@ HaLsn
 ha_loss_required_lsn(const HaNode *node)
 {
 	HaSet voters = node->hard.config.voters;
-	HaLsn best = ha_majority(ha_node_self(node), voters) ? node->ages.old_lsn : 0;
+	HaLsn best = ha_quorum(&node->hard.config, ha_node_self(node), voters) ? node->ages.old_lsn : 0;
 
 	if (!applies(node))
 		return HA_LSN_MAX;
@@ -140,7 +140,7 @@ ha_loss_required_lsn(const HaNode *node)
 
 		for (HaSet t = voters; t != 0; t &= t - 1)
 			requiring |= node->peer[ha_set_first(t)].required_lsn >= lsn ? ha_set_of(ha_set_first(t)) : 0;
-		if (lsn > best && ha_majority(requiring, voters))
+		if (lsn > best && ha_quorum(&node->hard.config, requiring, voters))
 			best = lsn;
 	}
 	return best < node->ages.old_lsn ? best : node->ages.old_lsn;

@@ -161,6 +161,8 @@ typedef struct HaMessage
 	HaPosition awaited; /* of a resignation: what the others wait for (R46) */
 	HaLsn received_lsn; /* of a candidate: ha_node_received() */
 	HaSet unreachable;	/* members to which the sender has no connection; filled in when it is sent */
+
+	bool needs_arbiter; /* of a heartbeat, for the own relay only: the other voters give no lease (R50) */
 } HaMessage;
 
 /* A candidate's position, with the incomplete record at its end. */

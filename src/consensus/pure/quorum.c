@@ -11,14 +11,6 @@ ha_majority(HaSet yes, HaSet voters)
 }
 
 bool
-ha_majority_joint(HaSet yes, HaSet voters, HaSet voters_previous)
-{
-	if (!ha_majority(yes, voters))
-		return false;
-	return voters_previous == 0 || ha_majority(yes, voters_previous);
-}
-
-bool
 ha_sync_satisfied(const HaSyncRule *rule, HaId leader, HaSet holders)
 {
 	HaSet others = rule->sync_set & ~ha_set_of(leader);

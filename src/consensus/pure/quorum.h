@@ -49,9 +49,6 @@ ha_majority_of(int n)
 /* True when `yes` holds a majority of `voters`. An empty list of voters has no majority. */
 extern bool ha_majority(HaSet yes, HaSet voters);
 
-/* The same in both lists while a change of voters is uncommitted; previous = 0 means that there is none (R26). */
-extern bool ha_majority_joint(HaSet yes, HaSet voters, HaSet voters_previous);
-
 /*
  * The rule by which commits are acknowledged: flushed on the leader and on k members of sync_set other than the
  * leader (R31). k = 0 in asynchronous mode, and when the leader was allowed to go on alone.

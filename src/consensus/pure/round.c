@@ -20,6 +20,48 @@ timeout_since(const HaNode *node, HaUs start_us)
 	return before && node->timeout_before_ms < node->timeout_used_ms ? node->timeout_before_ms : node->timeout_used_ms;
 }
 
+/* Those who have answered this round or a later one. */
+static HaSet
+answered_since(const HaNode *node, HaUs round_us)
+{
+	HaSet set = ha_node_self(node);
+
+	for (HaSet s = node->hard.config.voters | node->hard.config.voters_previous; s != 0; s &= s - 1)
+		set |= node->peer[ha_set_first(s)].acked_us >= round_us ? ha_set_of(ha_set_first(s)) : 0;
+	return set;
+}
+
+/* R50. Both lists count: unlike majorities, the quorums before and after the arbiter joins need not overlap. */
+static HaUs
+start_with_arbiter(const HaNode *node)
+{
+	const HaConfig *config = &node->hard.config;
+	HaUs start_us = 0;
+
+	for (HaSet s = config->voters | config->voters_previous; s != 0; s &= s - 1)
+	{
+		HaUs round_us = ha_set_first(s) == node->hard.id ? node->round_us : node->peer[ha_set_first(s)].acked_us;
+		HaSet answered = answered_since(node, round_us);
+
+		if (!ha_quorum_joint(config, answered, config->voters, config->voters_previous))
+			continue;
+		start_us = round_us > start_us && round_us >= node->floor_us ? round_us : start_us;
+	}
+	return start_us;
+}
+
+static bool
+needs_arbiter(const HaNode *node)
+{
+	const HaConfig *config = &node->hard.config;
+	HaUs recent_us = node->now.boot_us - ha_node_heartbeat_us(node) * 3 / 2;
+	HaSet arbiter = ha_config_arbiter(config);
+
+	return arbiter != 0 &&
+		((config->voters | config->voters_previous) & ~arbiter &
+		 ~answered_since(node, recent_us > node->floor_us ? recent_us : node->floor_us)) != 0;
+}
+
 HaUs
 ha_round_lease(const HaNode *node)
 {
@@ -34,7 +76,7 @@ ha_round_lease(const HaNode *node)
 
 		acked_us[id] = round_us >= node->floor_us ? round_us : 0;
 	}
-	start_us = ha_lease_start(acked_us, config->voters);
+	start_us = ha_config_arbiter(config) != 0 ? start_with_arbiter(node) : ha_lease_start(acked_us, config->voters);
 	return start_us == 0 ? 0 : ha_lease_end(start_us, timeout_since(node, start_us));
 }
 
@@ -164,6 +206,7 @@ fill_heartbeat(const HaNode *node, HaMessage *m)
 	m->round_us = node->round_us;
 	m->election_timeout_ms = node->times.election_timeout_ms;
 	m->committed = node->committed;
+	m->needs_arbiter = needs_arbiter(node);
 	m->summary = node->summary;
 	m->summary_count = node->summary_count;
 }

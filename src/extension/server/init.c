@@ -62,6 +62,7 @@
 #include "web/server/worker_sampler.h"
 #include "replication/server/archive.h"
 #include "replication/server/archive_progress.h"
+#include "etcd/server/relay_process.h"
 
 PG_MODULE_MAGIC;
 
@@ -122,6 +123,7 @@ _PG_init(void)
 	ha_logins_define();
 	ha_orders_define();
 	ha_web_define();
+	ha_relay_define();
 	MarkGUCPrefixReserved("pg_haops");
 	ha_sampler_history_callback = ha_recorder_turn;
 	ha_gate_lease_callback = ha_web_board_lease;
@@ -140,6 +142,7 @@ _PG_init(void)
 	ha_demands_hold();
 	ha_demands_meet();
 	ha_workers_register(true); /* now there is room for them */
+	ha_relay_make_socket();
 	ha_guard_install();
 	ha_ledger_install();
 	ha_extension_update_install();

@@ -49,7 +49,8 @@ static bool
 needs_upgrade(const HaEngine *engine, const HaRequest *request)
 {
 	const HaNode *node = &engine->node;
-	HaSet others = ha_config_members(&node->hard.config) & ~ha_set_of(node->hard.id);
+	HaSet others = ha_config_members(&node->hard.config) & ~ha_set_of(node->hard.id) &
+		~ha_config_arbiter(&node->hard.config);
 
 	if (!ha_role_leads(node->role))
 		return request->kind == HA_REQUEST_SET_VOTE && ha_set_has(engine->protocol_2, node->leader);

@@ -34,7 +34,10 @@ send_messages(HaEngine *engine)
 		HaId to;
 
 		send->message.unreachable = ha_config_members(&engine->node.hard.config) &
-			~(ha_set_of(engine->node.hard.id) | ha_peers_reaches(engine->peers) | ha_peers_reached_by(engine->peers));
+			~(ha_set_of(engine->node.hard.id) | ha_peers_reaches(engine->peers) | ha_peers_reached_by(engine->peers) |
+			  ha_relay_link_reaches(engine));
+		if (send->to & ha_config_arbiter(&engine->node.hard.config))
+			ha_relay_link_send(engine, &send->message);
 		for (HaSet rest = send->to; (to = ha_set_first(rest)) != 0; rest &= rest - 1)
 		{
 			HaWriter *writer = ha_peers_begin(engine->peers, to, HA_FRAME_MESSAGE);

@@ -98,6 +98,7 @@ ha_engine_open(const HaEngineOptions *options, const HaWorld *world, char *error
 	memcpy(engine->software, options->software, sizeof(engine->software));
 	engine->keyring = options->keys;
 	engine->moved = options->moved;
+	engine->relay.socket = options->has_relay ? options->relay_socket : -1;
 	ha_node_start(&engine->node, &options->store->hard, options->times, ha_clock_now(), seed, &engine->effects);
 	engine->is_witness = options->has_own_key;
 	ha_gossip_start(&engine->gossip, engine->node.hard.id, engine->node.hard.run);
@@ -175,6 +176,7 @@ ha_engine_serve(HaEngine *engine)
 	HaUs now_us;
 
 	ha_peers_serve(engine->peers, ha_clock_now().boot_us);
+	ha_frames_serve_relay(engine);
 	now_us = ha_clock_now().boot_us;
 	if (now_us >= engine->node.wake_us)
 		ha_effects_step(engine, &tick);
@@ -195,6 +197,8 @@ ha_engine_wake_us(const HaEngine *engine)
 
 	if (engine->node.wake_us < wake_us)
 		wake_us = engine->node.wake_us;
+	if (ha_relay_link_wake_us(engine) < wake_us)
+		wake_us = ha_relay_link_wake_us(engine);
 	return engine->ask_us < wake_us ? engine->ask_us : wake_us;
 }
 

@@ -91,6 +91,8 @@ typedef struct HaEngineOptions
 	bool has_own_key;
 	HaMoved moved; /* of a member with data */
 	const char *state_directory; /* in which the store lies */
+	bool has_relay;
+	int relay_socket; /* the owner waits for it, too */
 	HaTimes times;
 	char listen_host[HA_HOST_SIZE];			/* empty: the own peer address in the configuration */
 	uint16_t listen_port;					/* 0: with an empty host the configuration's; else any free one (tests) */

@@ -9,6 +9,7 @@
  *	effects.c	 what a step of the core asks for, in the one order
  *	answer.c	 answers on their way back
  *	view.c		 status
+ *	relay_link.c the way to etcd
  *	gossip.c	 events
  */
 #ifndef HA_MEMBER_ENGINE_ENGINE_PARTS_H
@@ -20,6 +21,7 @@
 #include "member/engine/seal.h"
 #include "member/bound_file.h"
 #include "peer/peer.h"
+#include "member/relay_packet.h"
 
 /* Requests that wait for an answer; more than that can't: the core takes one at a time. */
 #define PENDING_MAX 16
@@ -31,6 +33,20 @@ typedef struct HaPending
 	HaRequest request; /* as it was asked */
 	HaLink link;	   /* on which it was asked; 0 = by the owner of the engine */
 } HaPending;
+
+typedef struct HaRelayLink
+{
+	int socket;		/* -1 = this process has no relay */
+	HaUuid arbiter; /* whom the rest is about */
+	bool usable;
+	char problem[HA_STATUS_PROBLEM_SIZE];
+	HaUs looked_us;
+	HaUs unanswered_us; /* since when; 0 = the last look was answered */
+	HaUs busy_until_us;
+	HaVersion version;
+	HaRelayPacket sent;
+	HaRelayPacket received;
+} HaRelayLink;
 
 struct HaEngine
 {
@@ -55,6 +71,7 @@ struct HaEngine
 	HaUs witness_term_us;			  /* when a witness's higher term was last believed, or an election won */
 	HaUs went_back_us[HA_ID_MAX + 1]; /* until then it is not told again of that member */
 
+	HaRelayLink relay;
 	HaGossip gossip;
 	HaUs reached_us; /* when another member last had a connection to this one, or none was there */
 	HaUs ask_us;	 /* when to ask a member for events */
@@ -75,6 +92,9 @@ struct HaEngine
 
 /* Handles a frame; false when it breaks the protocol. `engine` is the HaEngine. */
 extern bool ha_frames_take(void *engine, HaLink link, const HaFrameHead *head, HaReader *body);
+
+/* Handles what the relay has sent, and lets it read etcd when that is due. */
+extern void ha_frames_serve_relay(HaEngine *engine);
 
 /* Keeps an event of another member and tells the world, unless it is known. */
 extern void ha_frames_take_event(HaEngine *engine, const HaEventRecord *record);
@@ -123,6 +143,21 @@ extern void ha_answer_give(HaEngine *engine, uint64_t number, HaAnswer answer, H
 
 /* The same with the leader's answer. */
 extern void ha_answer_pass(HaEngine *engine, const HaReply *reply);
+
+/* ---- relay_link.c ---- */
+
+/* Does nothing unless etcd is a member. */
+extern void ha_relay_link_send(HaEngine *engine, const HaMessage *message);
+
+/* The arbiter's next message; NULL = none waits. */
+extern HaMessage *ha_relay_link_receive(HaEngine *engine);
+
+/* True when relay.sent is a LOOK that only lacks the status. */
+extern bool ha_relay_link_look_due(HaEngine *engine);
+extern HaUs ha_relay_link_wake_us(const HaEngine *engine);
+
+/* The arbiter, if this member can use it or never needs to. */
+extern HaSet ha_relay_link_reaches(const HaEngine *engine);
 
 /* ---- view.c ---- */
 extern void ha_view_status(const HaEngine *engine, HaStatus *status);

@@ -10,9 +10,8 @@
 
 /* Of a witness's message. Members with data were told themselves, and may know of a later move. */
 static void
-keep_addresses(HaEngine *engine)
+keep_addresses(HaEngine *engine, HaMessageBox *box)
 {
-	HaMessageBox *box = &engine->box;
 	HaConfig kept;
 
 	if (engine->moved.members == 0 || box->message.config == NULL)
@@ -35,10 +34,28 @@ take_message(HaEngine *engine, HaLink link, const HaFrameHead *head, HaReader *b
 	{
 		if (ha_distrust_message(engine, &engine->box.message))
 			return true;
-		keep_addresses(engine);
+		keep_addresses(engine, &engine->box);
 	}
+	if (event.message->type == HA_MESSAGE_RESIGN)
+		ha_relay_link_send(engine, event.message);
 	ha_effects_step(engine, &event);
 	return true;
+}
+
+void
+ha_frames_serve_relay(HaEngine *engine)
+{
+	HaMessage *message = ha_relay_link_receive(engine);
+
+	if (message != NULL && !ha_distrust_message(engine, message))
+	{
+		keep_addresses(engine, &engine->relay.received.box);
+		ha_effects_step(engine, &(HaEvent){.kind = HA_EVENT_MESSAGE, .message = message});
+	}
+	if (!ha_relay_link_look_due(engine))
+		return;
+	ha_view_status(engine, &engine->relay.sent.status);
+	ha_relay_packet_send(engine->relay.socket, &engine->relay.sent);
 }
 
 void
@@ -118,7 +135,7 @@ take_request(HaEngine *engine, HaLink link, HaReader *body)
 	else if (request.kind == HA_REQUEST_ADD_MEMBER && engine->keyring.two)
 		ha_answer_give(engine, ha_answer_expect(engine, link, &request), HA_ANSWER_TWO_KEYS, 0);
 	else if (request.kind == HA_REQUEST_ADD_MEMBER && ha_before_protocol_3(body->version) &&
-			 (ha_config_no_vote(&engine->node.hard.config) != 0 ||
+			 (ha_config_no_vote(&engine->node.hard.config) != 0 || ha_config_arbiter(&engine->node.hard.config) != 0 ||
 			  ha_address_any_name(&engine->node.hard.config))) /* it knows no better answer */
 		ha_answer_give(engine, ha_answer_expect(engine, link, &request), HA_ANSWER_INVALID, 0);
 	else

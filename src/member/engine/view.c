@@ -72,8 +72,9 @@ ha_view_status(const HaEngine *engine, HaStatus *status)
 	status->target = node->target;
 	status->pg = node->pg;
 	status->upstream = node->upstream;
-	status->reaches = ha_peers_reaches(engine->peers);
-	status->reached_by = ha_peers_reached_by(engine->peers);
+	status->reaches = ha_peers_reaches(engine->peers) | ha_relay_link_reaches(engine);
+	status->reached_by = ha_peers_reached_by(engine->peers) | ha_relay_link_reaches(engine);
+	memcpy(status->etcd_problem, engine->relay.problem, sizeof(status->etcd_problem));
 	status->summary_count = node->summary_count;
 	memcpy(status->summary, node->summary, sizeof(HaSummary) * node->summary_count);
 	tell_own_blocks(node, status);

@@ -42,7 +42,9 @@ config_held(const HaConfig *config)
 static uint32_t
 format_of(const HaHard *hard)
 {
-	return config_held(&hard->config) && ha_config_no_vote(&hard->config) != 0 ? HA_RECORD_FORMAT : 1;
+	return config_held(&hard->config) && (ha_config_no_vote(&hard->config) | ha_config_arbiter(&hard->config)) != 0 ?
+		HA_RECORD_FORMAT :
+		1;
 }
 
 bool

@@ -87,17 +87,18 @@ status_valid(const HaStatus *status)
 		status->summary_count <= HA_MEMBERS_MAX && status->election_timeout_ms <= HA_ELECTION_TIMEOUT_MS_MAX &&
 		status->heartbeat_interval_ms <= HA_ELECTION_TIMEOUT_MS_MAX && status->lease_left_us >= 0 &&
 		status->timeout_left_us >= 0 && status->lockout_left_us >= 0 &&
-		text_valid(status->software, sizeof(status->software));
+		text_valid(status->software, sizeof(status->software)) &&
+		text_valid(status->etcd_problem, sizeof(status->etcd_problem));
 }
 
-/* An older program, such as a backup server, would refuse the flag. It sees such members as learners. */
+/* An older program, such as a backup server, would refuse these flags. It sees learners and a witness. */
 static void
 put_config(HaWriter *writer, const HaConfig *config)
 {
 	HaConfig shown = *config;
 
 	for (uint32_t i = 0; i < HA_MEMBERS_MAX && ha_before_protocol_3(writer->version); i++)
-		shown.member[i].flags &= ~(uint32_t) HA_MEMBER_NO_VOTE;
+		shown.member[i].flags &= ~(uint32_t) (HA_MEMBER_NO_VOTE | HA_MEMBER_ARBITER);
 	ha_put_config(writer, &shown);
 }
 
@@ -147,7 +148,10 @@ ha_put_status(HaWriter *writer, const HaStatus *status)
 		put_config(writer, &status->config);
 	ha_put_history(writer, &status->history);
 	if (!ha_before_protocol_3(writer->version))
+	{
 		ha_put_u32(writer, status->outdated_databases);
+		ha_put_text(writer, status->etcd_problem, sizeof(status->etcd_problem));
+	}
 }
 
 void
@@ -194,7 +198,10 @@ ha_get_status(HaReader *reader, HaStatus *status)
 		ha_get_config(reader, &status->config);
 	ha_get_history(reader, &status->history);
 	if (!ha_before_protocol_3(reader->version))
+	{
 		status->outdated_databases = ha_get_u32(reader);
+		ha_get_text(reader, status->etcd_problem, sizeof(status->etcd_problem));
+	}
 	reader->bad |= !status_valid(status);
 	if (reader->bad)
 		memset(status, 0, sizeof(*status));
@@ -209,6 +216,13 @@ ha_status_summary(const HaStatus *status, HaId id)
 			return &status->summary[i];
 	}
 	return NULL;
+}
+
+HaSet
+ha_status_answerers(const HaStatus *status)
+{
+	return ha_set_of(status->id) |
+		(status->pg.state != HA_PG_NONE ? status->reaches & ha_config_arbiter(&status->config) : 0);
 }
 
 bool
@@ -247,7 +261,7 @@ ha_status_opens(const HaStatus *status)
 			heard |= ha_set_of(status->summary[i].id);
 	}
 	return status->role == HA_ROLE_OPENING && status->has_config && !status->write_pending &&
-		ha_majority(heard, status->config.voters);
+		ha_quorum(&status->config, heard, status->config.voters);
 }
 
 bool

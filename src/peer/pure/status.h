@@ -10,6 +10,7 @@
 #include "peer/pure/codec.h"
 
 #define HA_STATUS_SOFTWARE_SIZE 32
+#define HA_STATUS_PROBLEM_SIZE 200
 
 typedef struct HaStatus
 {
@@ -45,6 +46,7 @@ typedef struct HaStatus
 	bool lag_limited;				 /* a leader refuses commits, by pg_haops.async_lag_limit */
 	uint32_t pause_left_s;			 /* until a leader ends the pause by itself; 0 = never, or not known */
 	uint32_t outdated_databases;	 /* of a leader: where the extension is older than the library; protocol 3 */
+	char etcd_problem[HA_STATUS_PROBLEM_SIZE]; /* as this member sees it; empty = none; protocol 3 */
 	char raised[HA_NAME_SIZE];		 /* a setting that is higher than configured, for its WAL's sake; empty = none */
 	char cluster_name[HA_NAME_SIZE]; /* empty = not known */
 
@@ -70,6 +72,9 @@ extern void ha_get_status(HaReader *reader, HaStatus *status);
 
 /* The leader's summary of a member, NULL when it says nothing of it. */
 extern const HaSummary *ha_status_summary(const HaStatus *status, HaId id);
+
+/* The member that gave this status, and the arbiter if that member can use it: programs do not ask the arbiter. */
+extern HaSet ha_status_answerers(const HaStatus *status);
 
 /* Is the rule that follows from these numbers of synchronous standbys in force, and stored on a majority? */
 extern bool ha_status_has_rule(const HaStatus *status, uint32_t k_wanted, uint32_t k_min);

@@ -32,7 +32,7 @@
 #define SPARE_BYTES ((uint64_t) 256 * 1024 * 1024) /* for WAL that comes meanwhile */
 #define USERS_SLOTS "slot_name !~ '^(pg_haops|local)_'"
 #define SILENT_MS 10000
-#define ARGUMENTS_MAX (22 + 2 * HA_CLONE_TABLESPACES_MAX)
+#define ARGUMENTS_MAX (23 + 2 * HA_CLONE_TABLESPACES_MAX)
 
 /* ---- Free space ---- */
 
@@ -362,9 +362,8 @@ run_basebackup(const HaClone *clone, const char *conninfo, const char *const *en
 	char program[PATH_MAX];
 	char slot[HA_NAME_SIZE + 16];
 	char why[HA_PROCESS_TAIL_SIZE + 64];
-	const char *argv[ARGUMENTS_MAX + 1] =
-		{program, "-D", clone->target,		 "-d", conninfo, "-X", "stream", "-c", "fast", "-P",
-		 "-w",	  "-l", HA_LOCAL_CLONE_LABEL};
+	const char *argv[ARGUMENTS_MAX + 1] = {program, "-D",	clone->target, "-d", conninfo, "-X", "stream",
+										   "-c",	"fast", "-s1",		   "-P", "-w",	   "-l", HA_LOCAL_CLONE_LABEL};
 	HaCloneProgress progress = ha_clone_progress(clone->teller, clone);
 	HaProcessJob job = {.argv = argv,
 						.environment = environment,

@@ -46,7 +46,7 @@ leader_has_majority(const HaStatus *status)
 		return false;
 	for (uint32 i = 0; i < status->summary_count; i++)
 		heard |= status->summary[i].seen_ms <= status->election_timeout_ms ? ha_set_of(status->summary[i].id) : 0;
-	return ha_majority_joint(heard, status->config.voters, status->config.voters_previous);
+	return ha_quorum_joint(&status->config, heard, status->config.voters, status->config.voters_previous);
 }
 
 static bool

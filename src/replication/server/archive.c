@@ -22,6 +22,7 @@
 #include "common/file_perm.h"
 #include "replication/server/archive_progress.h"
 #include "storage/proc.h"
+#include "common/clock.h"
 
 #define COMMAND_US (10 * 1000 * HA_US_PER_MS)
 #define UNSEEN_US (100 * HA_US_PER_MS) /* between two files, or in another library */
@@ -181,6 +182,7 @@ timeline_of(const char *file)
 static bool
 archives_another(const char *file, HaTli tli)
 {
+	static char wanted_for[MAXFNAMELEN];
 	char other[MAXFNAMELEN] = "";
 	glob_t found = {0};
 
@@ -201,7 +203,11 @@ archives_another(const char *file, HaTli tli)
 		XLogArchiveForceDone(other);
 		return true;
 	}
-	pg_atomic_write_u32(&ha_replication_shmem->archive_wants_segment, timeline_of(other) != tli);
+	if (timeline_of(other) != tli && strcmp(wanted_for, file) != 0) /* once: each new segment wakes the archiver */
+	{
+		strlcpy(wanted_for, file, sizeof(wanted_for));
+		pg_atomic_write_u32(&ha_replication_shmem->archive_wants_segment, 1);
+	}
 	return false;
 }
 
@@ -234,10 +240,11 @@ archive(HA_ARCHIVE_ARGS(const char *file, const char *path))
 		(!ha_preflight_member || XLogArchivingAlways() || timeline_of(file) > GetWALInsertionTimeLine() ||
 		 timeline_of(file) <= ha_archive_progress().history_tli))
 		return true;
-	done = run_command(file);
 	if (!ha_preflight_member)
-		return done;
-	done = done || pass_refused(file);
+		return run_command(file);
+	pg_atomic_write_u64(&ha_replication_shmem->archive_began_us, (uint64) ha_clock_boot_us());
+	done = run_command(file) || pass_refused(file);
+	pg_atomic_write_u64(&ha_replication_shmem->archive_began_us, 0);
 	pg_atomic_write_u32(&ha_replication_shmem->archive_failing, !done);
 
 	/* Standbys learn of it at once. PostgreSQL renames the .ready file after this call, and would miss it. */

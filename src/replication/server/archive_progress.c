@@ -21,6 +21,8 @@
 #include "runtime/server/wal_format.h"
 #include "storage/fd.h"
 #include "utils/timestamp.h"
+#include "common/clock.h"
+#include "postmaster/interrupt.h"
 
 #define RECORD_HEAD "pg_haops archive 1"
 #define STATE_FILE "archive_progress"
@@ -28,7 +30,9 @@
 #define STATUS_FOLDER XLOGDIR "/archive_status"
 #define SEGMENT ((HaLsn) wal_segment_size)
 #define UNREPORTED_SEGMENTS 4 /* more than a switchover lets a leader of 1.0 leave behind */
-#define KEPT_SEGMENTS_MAX 16
+#define KEPT_SEGMENTS_MAX 16  /* of a run of refused files; an interrupted command was at its end */
+#define SPARE_SEGMENTS 16
+#define SLOW_COMMAND_US (500 * HA_US_PER_MS)
 
 PG_FUNCTION_INFO_V1(ha_api_archive_progress);
 
@@ -117,9 +121,9 @@ mark_ready(const char *file, bool own)
 	return true;
 }
 
-/* For the operator, who alone can replace a partial copy in the archive. */
+/* For the operator, who alone can repair the archive. `move`: recovery no longer needs the file. */
 static bool
-keep_copy(const char *file)
+keep_copy(const char *file, bool move)
 {
 	char folder[MAXPGPATH];
 	char from[MAXPGPATH];
@@ -128,7 +132,8 @@ keep_copy(const char *file)
 	ha_guc_state_path(KEPT_FOLDER, folder);
 	snprintf(from, sizeof(from), XLOGDIR "/%s", file);
 	return ha_files_make_directory(folder, 0700) && ha_files_remove(folder, file) && ha_files_path(to, folder, file) &&
-		ha_files_space(folder) > 2 * SEGMENT && ha_files_copy(from, to);
+		((move && rename(from, to) == 0) ||
+		 (ha_files_space(folder) > SPARE_SEGMENTS * SEGMENT && ha_files_copy(from, to)));
 }
 
 /* ---- The leader ---- */
@@ -181,7 +186,7 @@ take_over(HaArchiveProgress progress, List *history, const HaStatus *status)
 
 	if (!reported)
 	{
-		bool after_old_release = progress.tli == 0 && status->config.member_count > 1;
+		bool after_old_release = progress.tli == 0 && !ha_config_is_single(&status->config);
 
 		progress.archived_lsn = fork - (after_old_release ? Min(fork - SEGMENT, UNREPORTED_SEGMENTS * SEGMENT) : 0);
 		progress.history_tli = newest->tli - 1;
@@ -191,10 +196,12 @@ take_over(HaArchiveProgress progress, List *history, const HaStatus *status)
 		inherit(&progress, history, progress.leader == status->id);
 	for (List *files = reported ? NIL : waiting_segments(); files != NIL; files = list_delete_last(files))
 		progress.archived_lsn = Min(progress.archived_lsn, segment_start(llast(files)));
-	if (reported && !progress.handed_over)
+	if (reported && progress.handed_over == HA_HANDOVER_NONE)
 		progress.crash_lsn = fork;
+	else if (progress.handed_over == HA_HANDOVER_SLOW)
+		progress.crash_lsn = Max(progress.crash_lsn, progress.archived_lsn + SEGMENT);
 	progress.refused_from = progress.refused_until = 0;
-	progress.handed_over = 0;
+	progress.handed_over = HA_HANDOVER_NONE;
 	progress.leader = status->id;
 	progress.tli = newest->tli;
 	publish(&progress);
@@ -241,13 +248,25 @@ update_primary(void)
 		advance(readTimeLineHistory(tli), flushed);
 }
 
+static HaHandover
+handover(void)
+{
+	HaUs began_us = (HaUs) pg_atomic_read_u64(&ha_replication_shmem->archive_began_us);
+
+	if (pg_atomic_read_u32(&ha_replication_shmem->archive_failing) != 0)
+		return HA_HANDOVER_NONE;
+	return ShutdownRequestPending && began_us != 0 && ha_clock_boot_us() - began_us > SLOW_COMMAND_US ?
+		HA_HANDOVER_SLOW :
+		HA_HANDOVER_CLEAN;
+}
+
 void
 ha_archive_progress_log(bool last, bool (*may_write)(void))
 {
 	static HaArchiveProgress logged;
 	static XLogRecPtr logged_redo;
 	XLogRecPtr redo = GetRedoRecPtr();
-	bool handed_over = last && pg_atomic_read_u32(&ha_replication_shmem->archive_failing) == 0;
+	HaHandover handed_over = last ? handover() : HA_HANDOVER_NONE;
 	bool wants_segment = pg_atomic_exchange_u32(&ha_replication_shmem->archive_wants_segment, 0) != 0;
 	HaArchiveProgress progress;
 
@@ -278,20 +297,30 @@ ha_archive_progress_log(bool last, bool (*may_write)(void))
 bool
 ha_archive_progress_give_up(const char *file)
 {
-	static int kept = 0;
+	static char kept[KEPT_SEGMENTS_MAX][MAXPGPATH];
+	static int count = 0;
 	HaLsn start = segment_start(file);
 	bool after_crash = start < ha_archive_progress().crash_lsn;
 	TimestampTz now = GetCurrentTimestamp();
 	HaArchiveProgress *shared;
 
-	if (after_crash && (kept == KEPT_SEGMENTS_MAX || !keep_copy(file)))
-		return false;
-	kept += after_crash;
+	if (after_crash)
+	{
+		char name[MAXPGPATH];
+
+		if (!keep_copy(file, false))
+			return false;
+		unlink(kept[count % KEPT_SEGMENTS_MAX]);
+		snprintf(name, sizeof(name), KEPT_FOLDER "/%s", file);
+		ha_guc_state_path(name, kept[count++ % KEPT_SEGMENTS_MAX]);
+	}
 	shared = lock();
 	shared->refused_from = shared->refused_until == 0 ? start : shared->refused_from;
 	shared->refused_until = start + SEGMENT;
 	if (after_crash)
 		add_hole(shared, start, true, now);
+	else if (count == 1 && shared->hole_refused && shared->hole_until == start)
+		shared->hole_at = 0; /* the slow command has ended, because the next one ran */
 	unlock();
 	return true;
 }
@@ -313,6 +342,8 @@ redo(XLogReaderState *record)
 static void
 clear_marks(const HaArchiveProgress *progress)
 {
+	int kept = 0;
+
 	for (List *files = waiting_segments(); files != NIL; files = list_delete_last(files))
 	{
 		const char *file = llast(files);
@@ -322,11 +353,15 @@ clear_marks(const HaArchiveProgress *progress)
 			continue;
 		if (start >= Max(progress->refused_from, progress->crash_lsn) && start < progress->refused_until)
 		{
-			(void) keep_copy(file);
+			(void) keep_copy(file, false);
 			(void) ha_shmem_say(HA_EVENT(HA_EV_ARCHIVE_INTERRUPTED, file));
 		}
+		else if (!progress->hole_refused && start >= progress->hole_from && start < progress->hole_until)
+			kept += keep_copy(file, start + SEGMENT <= GetRedoRecPtr());
 		XLogArchiveForceDone(file);
 	}
+	if (kept > 0)
+		(void) ha_shmem_say(HA_EVENT(HA_EV_ARCHIVE_KEPT, HA_ARG_INT(kept)));
 }
 
 /* By the members' slots, which are lost at max_slot_wal_keep_size: a quarter is left to spare. */

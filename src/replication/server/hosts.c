@@ -62,8 +62,9 @@ ha_hosts_refresh(void)
 	for (uint32 i = 0; i < status.config.member_count; i++)
 	{
 		const HaMember *member = &status.config.member[i];
-		bool failing = member->id == status.id ? status.reached_by == 0 && status.config.member_count > 1 :
-												 !ha_set_has(status.reaches, member->id);
+		bool failing = member->id == status.id ?
+			(status.reached_by & ~ha_config_arbiter(&status.config)) == 0 && !ha_config_is_single(&status.config) :
+			!ha_set_has(status.reaches, member->id);
 
 		add_host(&table, member->peer_host, failing);
 		if (strcmp(member->sql_host, member->peer_host) != 0)

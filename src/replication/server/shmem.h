@@ -43,6 +43,13 @@ typedef struct HaHostTable
 	HaHost address[2 * HA_MEMBERS_MAX];
 } HaHostTable;
 
+typedef enum HaHandover
+{
+	HA_HANDOVER_NONE,
+	HA_HANDOVER_CLEAN, /* the leader stops in good order, and its archiver ends what it has begun */
+	HA_HANDOVER_SLOW   /* the same, but the command may hang, and then gets killed */
+} HaHandover;
+
 /* See archive_progress.h. Stored as it is, in the WAL and in the state directory. */
 typedef struct HaArchiveProgress
 {
@@ -57,7 +64,7 @@ typedef struct HaArchiveProgress
 	HaTli tli;			 /* of the leader that reports; 0 = nothing is known */
 	HaTli history_tli;	 /* no history file up to this one waits */
 	uint16 leader;
-	uint16 handed_over; /* 1 = it stops in good order, and its archiver ends what it has begun */
+	uint16 handed_over; /* HaHandover */
 } HaArchiveProgress;
 
 typedef struct HaReplicationShmem
@@ -65,6 +72,7 @@ typedef struct HaReplicationShmem
 	slock_t archive_lock; /* never taken by the ha worker */
 	HaArchiveProgress archive;
 	pg_atomic_uint32 archive_failing;		/* 1 = the last command has failed */
+	pg_atomic_uint64 archive_began_us;		/* of the command that runs; 0 = none */
 	pg_atomic_uint32 archive_wants_segment; /* 1 = the archiver has no other file to try the command with */
 
 	/* Written by the maintenance worker. */

@@ -19,6 +19,7 @@ static const struct
 /* Parts of texts that are passed as arguments. */
 typedef const char *const Phrase[HA_LANGUAGE_COUNT];
 static Phrase separator = {"; ", "；"};
+static Phrase colon = {": ", "："};
 static Phrase no_vote = {", and it does not vote", "，且不参与投票"};
 static Phrase no_answer = {", and does not answer", "，它没有应答"};
 static Phrase sole_holder = {"; it alone holds its last commits", "；只有它持有最后的提交"};
@@ -174,7 +175,7 @@ check_leader(const Context *c)
 	else if (status->lag_limited)
 		add(c, PROBLEM(c, LAG_LIMIT, name_of(c, status->id)));
 	else if (config->paused && status->write_pending && status->shift != HA_SHIFT_NONE &&
-			 !ha_majority_joint(c->verdict.heard, config->voters, config->voters_previous))
+			 !ha_quorum_joint(config, c->verdict.heard, config->voters, config->voters_previous))
 		add(c, PROBLEM(c, SYNC_CHANGE_WAITS, name_of(c, status->id)));
 }
 
@@ -257,6 +258,35 @@ check_maintenance(const Context *c)
 		add(c, PROBLEM(c, TWO_KEYS, NULL));
 }
 
+/* ---- etcd ---- */
+
+static const HaStatus *
+status_of(const HaDiagnosisInput *input, HaId id)
+{
+	if (input->status->id == id)
+		return input->status;
+	if (input->of != NULL && ha_set_has(input->answered, id))
+		return &input->of[id];
+	return input->local != NULL && input->local->id == id ? input->local : NULL;
+}
+
+/* What the member says itself, else what the leader knows of it. */
+static void
+check_etcd_of(const Context *c, HaId id, HaId arbiter)
+{
+	const HaStatus *own = status_of(c->input, id);
+	const HaSummary *summary = ha_status_summary(c->status, id);
+	HaEventText reported = ha_members_etcd_problem(c->input->log, id);
+	const char *cause = own != NULL ? own->etcd_problem : reported.text;
+	bool told = ha_set_has(c->current & c->verdict.heard, id) && summary != NULL &&
+		(id == c->status->leader ? !ha_set_has(c->verdict.heard, arbiter) : ha_set_has(summary->unreachable, arbiter));
+
+	if (told || (own != NULL && !ha_set_has(own->reaches, arbiter)))
+		add(c, PROBLEM(c, ETCD_UNUSABLE, name_of(c, id), cause[0] != '\0' ? colon[c->language] : "", cause));
+	else if (own != NULL && cause[0] != '\0')
+		add(c, PROBLEM(c, ETCD_FILLING, cause));
+}
+
 /* ---- Members ---- */
 
 /* 0 if they are intended, or out of date: a copy that has fallen silent is not going on. */
@@ -286,7 +316,7 @@ check_state(const Context *c, HaMemberRow row)
 	const char *remedy = blocks == 0 && row.state == HA_STATE_SILENT ? start_it[c->language] : remedy_of(c, blocks);
 	HaProblem problem;
 
-	if (row.well)
+	if (row.well || (ha_member_is_arbiter(row.member) && row.state != HA_STATE_VOTING))
 		return;
 	problem = PROBLEM(c, MEMBER_STATE, row.member->name, ha_state_name(row.state, c->language),
 					  row.votes || row.no_vote ? "" : no_vote[c->language], remedy);
@@ -345,6 +375,8 @@ ha_diagnose(const HaDiagnosisInput *input, HaLanguage language, HaDiagnosis *dia
 		check_leader(&c);
 	else if (last != NULL && input->incompatible == 0) /* never advise force while the others may have a leader */
 		check_missing_leader(&c, last);
+	for (HaSet rest = ha_config_arbiter(config) != 0 ? ha_config_data(config) : 0; rest != 0; rest &= rest - 1)
+		check_etcd_of(&c, ha_set_first(rest), ha_set_first(ha_config_arbiter(config)));
 	check_maintenance(&c);
 	for (uint32_t i = 0; i < config->member_count; i++)
 		check_state(&c, ha_members_row(c.status, &config->member[i]));

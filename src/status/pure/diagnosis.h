@@ -41,6 +41,7 @@ typedef struct HaDiagnosisInput
 	HaSet answered;		/* without a leader their summaries are their own; see ha_status_take_summary() */
 	HaSet incompatible; /* no peer protocol in common */
 	HaSet other_key;
+	const HaStatus *of;	   /* by number, of the servers in `answered`; may be NULL */
 	const HaStatus *local; /* of the member that was asked first; may be NULL */
 } HaDiagnosisInput;
 

@@ -334,6 +334,19 @@
 	  "归档中的 %1 可能不完整", .sent = true, \
 	  .title = {"%o was stopped while it archived a WAL file", "%o 在归档 WAL 文件时被停止"}, \
 	  .advice = {"Replace it with the copy in unarchived/ of this member's state directory, or take a base backup.", \
-				 "请用该成员状态目录 unarchived/ 中的副本替换它，或做一次基础备份。"})
+				 "请用该成员状态目录 unarchived/ 中的副本替换它，或做一次基础备份。"}) \
+	X(ARCHIVE_KEPT, HA_EVENT_KIND_SERVER, WARNING, "WAL files that the archive lacks were kept: #1", \
+	  "已保留归档中缺少的 WAL 文件：%1 个", .sent = true, \
+	  .title = {"%o has files for the hole in the archive", "%o 保留了归档缺少的文件"}, \
+	  .advice = {"Archive the files in unarchived/ of this member's state directory, then delete them.", \
+				 "请归档该成员状态目录 unarchived/ 中的文件，然后删除它们。"}) \
+	X(ETCD_PROBLEM, HA_EVENT_KIND_SERVER, WARNING, "a problem with etcd|: %1", "etcd 出现问题|：%1", .sent = true, \
+	  .lasts = HA_UNTIL_ENDED, .ended_by = HA_EV_ETCD_FINE, \
+	  .title = {"%o has a problem with etcd", "%o 使用 etcd 时出现问题"}, \
+	  .advice = {"Without etcd, the loss of any server stops the writes. Fix the cause, and run pg_haops doctor.", \
+				 "没有 etcd 时，任何一台服务器故障都会中断写入。请排除原因后运行 pg_haops doctor。"}) \
+	X(ETCD_FINE, HA_EVENT_KIND_SERVER, INFO, "the problem with etcd is over", "etcd 的问题已解除", .sent = true, \
+	  .title = {"%o no longer has a problem with etcd", "%o 的 etcd 问题已解除"}, \
+	  .advice = {"Nothing to do.", "无需处理。"})
 
 #endif

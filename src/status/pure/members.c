@@ -215,6 +215,8 @@ ha_members_untold(const HaStatus *status, HaEventLog log, bool *silent)
 	{
 		const HaSummary *summary = &status->summary[i];
 
+		if (ha_set_has(ha_config_arbiter(&status->config), summary->id)) /* its events name the cause */
+			continue;
 		*silent = summary->seen_ms > silence_allowed_ms(status, log, summary->id);
 		/* A leader joins nobody: so nothing else says that it is back from a failover. */
 		if (summary->id == status->id && !*silent && ha_cluster_event_is_gone(log, summary->id))
@@ -232,6 +234,21 @@ ha_members_page(HaEventLog log, HaId id)
 		if (log.record[i].kind == HA_EVENT_KIND_PAGE && log.record[i].key.origin == id)
 			return ha_event_arg(&log.record[i], 1);
 	return (HaEventText){""};
+}
+
+HaEventText
+ha_members_etcd_problem(HaEventLog log, HaId id)
+{
+	HaEventText problem = {""};
+
+	for (uint32_t i = 0; i < log.count; i++)
+	{
+		const HaEventRecord *record = &log.record[i];
+
+		if (record->key.origin == id && (record->code == HA_EV_ETCD_PROBLEM || record->code == HA_EV_ETCD_FINE))
+			problem = record->code == HA_EV_ETCD_PROBLEM ? ha_event_arg(record, 1) : (HaEventText){""};
+	}
+	return problem;
 }
 
 const HaEventRecord *

@@ -106,4 +106,7 @@ extern const char *ha_members_next_block(uint32_t blocks, int *bit);
 /* The name of a member by the configuration; "member 7" when it knows none; "-" for 0. */
 extern void ha_members_label(const HaConfig *config, HaId id, char *name, size_t size);
 
+/* The problem with etcd that this member has reported; empty if there is none, or it is over. */
+extern HaEventText ha_members_etcd_problem(HaEventLog log, HaId id);
+
 #endif

@@ -116,6 +116,10 @@
 	  "check the network; if their site is lost, make sure that they stay stopped, and run pg_haops failover --force", \
 	  "检查网络；如果其站点已损毁，请确认它们不会启动，再运行 pg_haops failover --force") \
 	X(STANDBY_WITHOUT_VOTE, "standby_without_vote", WARNING, "%1 cannot be elected, because it has no vote", \
-	  "%1 没有投票权，不能当选", "pg_haops vote %1 on", "运行 pg_haops vote %1 on")
+	  "%1 没有投票权，不能当选", "pg_haops vote %1 on", "运行 pg_haops vote %1 on") \
+	X(ETCD_UNUSABLE, "etcd_unusable", CRITICAL, "%1 cannot use etcd%2%3", "%1 无法使用 etcd%2%3", \
+	  "without etcd, writes need every server", "没有 etcd 时，所有服务器都在线才能写入") \
+	X(ETCD_FILLING, "etcd_filling", WARNING, "etcd: %1", "etcd：%1", "set --auto-compaction-retention in etcd", \
+	  "请为 etcd 设置 --auto-compaction-retention")
 
 #endif

@@ -62,7 +62,7 @@ would_win(const HaStatus *status, const HaSummary *member)
 	const HaConfig *config = &status->config;
 	HaSet voters = alive(status) & ~member->unreachable;
 
-	return member->missing_bytes == 0 && ha_majority_joint(voters, config->voters, config->voters_previous) &&
+	return member->missing_bytes == 0 && ha_quorum_joint(config, voters, config->voters, config->voters_previous) &&
 		ha_data_quorum(&config->rule, status->id, voters & ha_config_data_voters(config));
 }
 
@@ -134,7 +134,9 @@ ha_readiness(const HaStatus *status, HaId *best)
 		return first == NULL		  ? HA_READINESS_NONE_READY :
 			first->missing_bytes != 0 ? HA_READINESS_LAGGING :
 										HA_READINESS_MANUAL;
-	if (!ha_majority_joint(left, config->voters, config->voters_previous))
+	if (ha_config_arbiter(config) & config->voters & (~left | (first != NULL ? first->unreachable : 0)))
+		return HA_READINESS_NO_ETCD;
+	if (!ha_quorum_joint(config, left, config->voters, config->voters_previous))
 		return HA_READINESS_NO_MAJORITY;
 	if (first == NULL)
 		return HA_READINESS_NONE_READY;

@@ -36,7 +36,9 @@
 	X(DISCONNECTED, "the other members cannot reach each other: without the leader there would be no majority", \
 	  "其他成员之间无法互相连接：失去主库后将没有多数派", "check the network between the members", \
 	  "检查成员之间的网络") \
-	X(MANUAL, "failover is manual, because only the leader votes", "只有主库参与投票，故障切换需手动执行", NULL, NULL)
+	X(MANUAL, "failover is manual, because only the leader votes", "只有主库参与投票，故障切换需手动执行", NULL, NULL) \
+	X(NO_ETCD, "no standby could be elected without etcd", "没有 etcd 时无法选出新主库", \
+	  "make etcd available to every server", "请恢复各服务器对 etcd 的访问")
 
 typedef enum HaReadiness
 {

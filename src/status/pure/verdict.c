@@ -46,7 +46,7 @@ ha_verdict_lacks_standbys(const HaStatus *leader)
 static bool
 is_majority(const HaStatus *status, HaSet heard)
 {
-	return ha_majority_joint(heard, status->config.voters, status->config.voters_previous);
+	return ha_quorum_joint(&status->config, heard, status->config.voters, status->config.voters_previous);
 }
 
 /* Whom the leader hears. */
@@ -83,7 +83,7 @@ ha_verdict_as_leader(const HaStatus *status, HaStatus *leader)
 static HaVerdictCode
 with_leader(const HaStatus *leader, HaVerdictFacts facts, const HaClusterVerdict *verdict)
 {
-	bool alone = leader->config.member_count == 1;
+	bool alone = ha_config_is_single(&leader->config);
 	bool manual = verdict->readiness == HA_READINESS_MANUAL;
 
 	if (!alone && (leader->lag_limited || ha_verdict_lacks_standbys(leader)))

@@ -111,7 +111,8 @@ rename $object, "$dir/object" or die "$inherited: $!";
 like(join(' ', @{ $backup->drill }{qw(verdict reason)}), qr/^failed .*hole.*$inherited/, 'a hole fails it');
 rename "$dir/object", $object or die $!;
 $backup->start(qw(--drill-every never));
-ok(take('incremental'), 'an increment from the new leader');
+HaBackup::write_file("$dir/server.conf", $config =~ s/\[global\]\n/$&backup-standby=y\n/r);
+ok(take('incremental'), 'an increment from the new leader, although a standby is asked for');
 is($backup->sql('SELECT count(*), count(end_reason) FROM haops.restore_windows'), '1|0', 'one restore window');
 
 subtest 'bad input' => sub {

@@ -9,7 +9,7 @@ wal_keep_size = 0
 min_wal_size = 32MB
 max_slot_wal_keep_size = 256MB
 archive_mode = on
-archive_command = 'to=$HAOPS_STAND_INS; test ! -e $to/outage -a ! -e $to/%f && cp --sparse=always %p $to/%f'
+archive_command = 'd=$HAOPS_STAND_INS; [ ! -e $d/outage -a ! -e $d/%f ] && { sh $d/hang %f; cp --sparse=always %p $d/%f; }'
 CONF
 my $backup = HaBackup->new($cluster);
 my $dir = $cluster->dir;
@@ -96,9 +96,35 @@ $cluster->run_ok('cp', $cluster->state_file($leader, "unarchived/$cut"), $dir);
 is(restored_rows(), $backup->sql('SELECT count(*) FROM t'), 'that the kept file fills');
 bring_back($old);
 
+if (HaOps::amount(0, 1))
+{
+	HaBackup::write_file("$dir/hang", "rm $dir/hang; echo cut >$dir/\$1; sleep 60");
+	$cut = $backup->fill_segment;
+	$cluster->until_true(sub { -e "$dir/$cut" }, 'the command hangs');
+	$cluster->pass_time(1);
+	$old = fail_over(sub { $cluster->run(qw(pg_ctl stop -t 3 -D), $cluster->data($leader)); $cluster->stop($leader,
+		'immediate') });
+	until_archived();
+	ok(-e $cluster->state_file($leader, "unarchived/$cut"), 'a command that hangs during a stop is suspect, too');
+	bring_back($old);
+
+	$cluster->run_ok(qw(pg_haops config set max_slot_wal_keep_size=2GB --data), $cluster->data($leader));
+	HaBackup::write_file("$dir/outage", '');
+	HaBackup::write_file("$dir/" . $backup->fill_segment, 'archived unnoticed') for 1 .. 18;
+	$cluster->until_replayed($leader, $old);
+	$old = fail_over('power_off');
+	unlink "$dir/outage";
+	$backup->fill_segment for 1 .. 12;
+	ok(until_archived(), 'archiving gets past any number of refused files');
+	bring_back($old);
+}
+
 my ($gone) = lag(2);
 unlink $cluster->data($cluster->others($leader)) . "/pg_wal/$gone" or die "$gone: $!";
-fail_over('power_off');
+$old = fail_over('stop');
 ok($backup->until_sql("SELECT true FROM haops.alerts WHERE rule = 'archive_hole' AND severity = 'critical'"
 	. " AND labels ->> 'cause' ~ 'no longer'", 'the alert fires', 60), 'a segment that is gone is a critical alert');
+bring_back($old);
+ok($cluster->until_true(sub { -e $cluster->state_file($old, "unarchived/$gone") }, 'it is kept'),
+	'the old leader keeps its copy');
 done_testing();

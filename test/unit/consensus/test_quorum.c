@@ -6,7 +6,7 @@
 #include <setjmp.h>
 #include <cmocka.h>
 
-#include "consensus/pure/quorum.h"
+#include "consensus/pure/config.h"
 
 /* Members 1 to 7: every set is a number from 0 to 127, shifted by one, as no member is number 0. */
 #define MEMBERS 7
@@ -86,6 +86,26 @@ test_majorities_intersect(void **state)
 	}
 }
 
+static const HaConfig no_arbiter;
+
+/* R49 */
+static void
+test_quorums_with_arbiter_intersect(void **state)
+{
+	static const HaConfig config = {.member_count = 1, .member = {{.id = 1, .flags = HA_MEMBER_ARBITER}}};
+
+	(void) state;
+	for (unsigned voters = 1; voters < SETS; voters++)
+	{
+		for (unsigned yes = 0; yes < SETS; yes++)
+			assert_false(ha_quorum(&config, SET(yes), SET(voters)) && ha_quorum(&config, ~SET(yes), SET(voters)));
+	}
+	assert_true(ha_quorum(&config, SET(0x03), SET(0x1F)));
+	assert_true(ha_quorum(&config, SET(0x1E), SET(0x1F)));
+	assert_false(ha_quorum(&config, SET(0x0E), SET(0x1F)));
+	assert_false(ha_quorum(&config, SET(0x01), SET(0x1F)));
+}
+
 /* While the list of voters changes, what is decided meets every majority of the old list and of the new one (R26). */
 static void
 test_joint_majority(void **state)
@@ -99,11 +119,11 @@ test_joint_majority(void **state)
 			{
 				bool wanted = ha_majority(SET(yes), SET(now)) && (was == 0 || ha_majority(SET(yes), SET(was)));
 
-				assert_int_equal(ha_majority_joint(SET(yes), SET(now), SET(was)), wanted);
+				assert_int_equal(ha_quorum_joint(&no_arbiter, SET(yes), SET(now), SET(was)), wanted);
 			}
 		}
 	}
-	assert_false(ha_majority_joint(SET(0x7F), 0, SET(1)));
+	assert_false(ha_quorum_joint(&no_arbiter, SET(0x7F), 0, SET(1)));
 }
 
 static void
@@ -188,6 +208,7 @@ main(void)
 		cmocka_unit_test(test_set_loop),
 		cmocka_unit_test(test_majority_of_configured_voters),
 		cmocka_unit_test(test_majorities_intersect),
+		cmocka_unit_test(test_quorums_with_arbiter_intersect),
 		cmocka_unit_test(test_joint_majority),
 		cmocka_unit_test(test_sync_satisfied),
 		cmocka_unit_test(test_data_quorum_meets_every_acknowledgement),

@@ -13,6 +13,7 @@
 #include <cmocka.h>
 
 #include "test/unit/support/town.h"
+#include "consensus/pure/round.h"
 
 /* election timeout + what an election, a promotion and two synced writes may take here */
 #define SILENT_MS_MAX 3500
@@ -1189,6 +1190,26 @@ copy_is_no_sign_of_life(void **state)
 	assert_in_range(seen_ms(first, other), 9000, 11000);
 }
 
+/* R50: two of the three old voters could still elect another leader. */
+static void
+arbiter_gives_no_lease_while_it_joins(void **state)
+{
+	static HaNode node = {.hard = {.id = 1,
+								   .config = {.member_count = 1,
+											  .member = {{.id = 4, .flags = HA_MEMBER_ARBITER}},
+											  .voters = 0x1E,
+											  .voters_previous = 0x0E}},
+						  .round_us = 1000,
+						  .floor_us = 1,
+						  .timeout_used_ms = 3000,
+						  .peer[4].acked_us = 1000};
+
+	(void) state;
+	assert_int_equal(ha_round_lease(&node), 0);
+	node.hard.config.voters_previous = 0;
+	assert_true(ha_round_lease(&node) > 1000);
+}
+
 int
 main(void)
 {
@@ -1228,6 +1249,7 @@ main(void)
 		TEST(s41_old_primary_boots_without_network),
 		TEST(s49_standby_that_gets_no_wal),
 		TEST(s51_two_members_with_one_number),
+		TEST(arbiter_gives_no_lease_while_it_joins),
 		TEST(s52_state_went_back),
 		TEST(s54_switchover_loses_nothing),
 		TEST(s55_target_dies_during_the_switchover),

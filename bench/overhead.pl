@@ -1,0 +1,154 @@
+#
+# The measurement behind bench/overhead.
+#
+use strict;
+use warnings;
+use BareCluster;
+use Bench qw(now);
+use Getopt::Long;
+use HTTP::Tiny;
+use IPC::Run ();
+use JSON::PP;
+use List::Util qw(sum0);
+use POSIX ();
+
+use constant SETTLE_S => 70;    # until each rule has run, and autovacuum has visited the new tables
+use constant SCRAPE_S => 15;
+
+my %option = ('idle-s' => 120, pairs => 30, seconds => 2, port => 26600, consensus => 'builtin');
+die "usage: see bench/overhead\n"
+	if !GetOptions(\%option, qw(json idle-s=i pairs=i seconds=i port=i consensus=s)) || @ARGV ||
+	$option{consensus} !~ /^(?:builtin|etcd)$/;
+my $with_etcd = $option{consensus} eq 'etcd';
+my $ours = Bench->new(mode => 'sync', topology => $with_etcd ? '2' : '2w', etcd => $with_etcd, port => $option{port},
+	web => 1);
+my $plain = BareCluster->new(topology => '2', label => 'plain', port => $option{port} + 40,
+	settings => "synchronous_standby_names = '*'\nshared_preload_libraries = 'pg_stat_statements'");
+my %result;
+
+END { local $? = $?; $_ && $_->remove for $ours, $plain }
+local @SIG{qw(INT TERM)} = (sub { exit 130 }) x 2;
+
+sub rounded { my ($number) = @_; return sprintf('%.3f', $number) + 0 }
+
+sub slurp
+{
+	my ($path) = @_;
+
+	open(my $file, '<', $path) or return '';
+	my $text = join('', <$file>);
+	close($file);
+	return $text;
+}
+
+# CPU seconds and megabytes by kind of process.
+sub usage
+{
+	my ($cluster, $node) = @_;
+	my %usage;
+
+	for my $pid ($cluster->processes($node))
+	{
+		my $kind = (slurp("/proc/$pid/cmdline") =~ /pg_haops[ \0](\w+)/)[0] // 'postgres';
+		my @stat = split(' ', slurp("/proc/$pid/stat") =~ s/.*\) //r) or next;
+
+		$usage{cpu}{$kind} += (slurp($_) =~ /(\d*)/)[0] / 1e9 for glob("/proc/$pid/task/*/schedstat");
+		$usage{cpu}{ended} += ($stat[13] + $stat[14]) / POSIX::sysconf(POSIX::_SC_CLK_TCK());
+		$usage{pss}{$kind} += sum0(slurp("/proc/$pid/smaps_rollup") =~ /^Pss: +(\d+)/m) / 1024;
+	}
+	return \%usage;
+}
+
+sub transactions
+{
+	my ($cluster, $node) = @_;
+	return $cluster->sql($node, 'SELECT sum(xact_commit + xact_rollback) FROM pg_stat_database');
+}
+
+sub measure_idle
+{
+	my %server = map { ("$_->[0]leader" => [ $_->[1], ($_->[1]->nodes)[0] ],
+		"$_->[0]standby" => [ $_->[1], ($_->[1]->nodes)[1] ]) } [ '', $ours ], [ 'plain_', $plain ];
+
+	sleep SETTLE_S;
+	my %count = map { $_ => transactions(@{ $server{$_} }) } keys %server;
+	my %before = map { $_ => usage(@{ $server{$_} }) } keys %server;
+	my $began = now();
+	while (now() - $began < $option{'idle-s'})
+	{
+		for my $port (map { $ours->web_port($_) } $ours->nodes)
+		{
+			HTTP::Tiny->new(no_proxy => '127.0.0.1')->get("http://127.0.0.1:$port/metrics")->{success}
+				or die "bench: no metrics\n";
+		}
+		sleep SCRAPE_S;
+	}
+	for my $name (keys %server)
+	{
+		my ($after, $seconds) = (usage(@{ $server{$name} }), now() - $began);
+		my %cpu = map { $_ => rounded(100 * ($after->{cpu}{$_} - ($before{$name}{cpu}{$_} // 0)) / $seconds) } keys %{ $after->{cpu} };
+
+		$result{$name} = { cpu_percent => rounded(sum0(values %cpu)), cpu_by_process => \%cpu,
+			pss_mb => rounded(sum0(values %{ $after->{pss} })),
+			pss_by_process => { map { $_ => rounded($after->{pss}{$_}) } keys %{ $after->{pss} } },
+			transactions_per_s => rounded((transactions(@{ $server{$name} }) - $count{$name}) / $seconds) };
+	}
+	return;
+}
+
+# Without TLS for clients, which would hide the cost of a new session.
+sub pgbench
+{
+	my ($cluster, @options) = @_;
+
+	IPC::Run::run([ "$ENV{BIN}/pgbench", @options, $cluster->conninfo($cluster->nodes) . ' sslmode=disable' ], '>&',
+		\my $out) or die "bench: pgbench failed\n";
+	return ($out =~ /^tps = ([\d.]+)/m)[0];
+}
+
+sub measure_ratio
+{
+	my @options = @_;
+	my @ratios;
+
+	for my $pair (1 .. $option{pairs})
+	{
+		my %tps = map { $_ => pgbench($_, qw(-n -c 4 -T), $option{seconds}, @options) } $pair % 2 ? ($ours,
+			$plain) : ($plain, $ours);
+		push @ratios, $tps{$ours} / $tps{$plain};
+	}
+	@ratios = sort { $a <=> $b } @ratios;
+	return { median => rounded(($ratios[ @ratios / 2 ] + $ratios[ $#ratios / 2 ]) / 2),
+		quartiles => [ map { rounded($ratios[ @ratios * $_ ]) } 0.25, 0.75 ] };
+}
+
+sub etcd_counters
+{
+	my $page = HTTP::Tiny->new(no_proxy => '127.0.0.1')->get($ours->{etcd}->url(0) . '/metrics')->{content};
+	return (now(), map { $page =~ /^$_ (\S+)/m } qw(etcd_server_proposals_committed_total etcd_mvcc_db_total_size_in_use_in_bytes));
+}
+
+sub measure_etcd
+{
+	sleep 15;
+	my @before = etcd_counters();
+	pgbench($ours, qw(-n -N -R 100 -T), $option{'idle-s'});
+	my ($seconds, $writes, $bytes) = map { $_ - shift @before } etcd_counters();
+	return { writes_per_s => rounded($writes / $seconds), mb_per_day => rounded($bytes / $seconds * 86400 / 2**20) };
+}
+
+$_->build for $ours, $plain;
+my ($leader, $standby) = $ours->nodes;
+$ours->await_ready($leader);
+$ours->program($leader, qw(install-extension --data), $leader->{dir});
+measure_idle() if $option{'idle-s'} && !$with_etcd;
+pgbench($_, qw(-i -s 5)) for $ours, $plain;
+@result{qw(new_connections_ratio updates_ratio)} = (measure_ratio(qw(-S -C)), measure_ratio('-N')) if $option{pairs};
+if ($with_etcd)
+{
+	$ours->program($leader, qw(sync 0 --data), $leader->{dir});
+	$result{etcd} = measure_etcd();
+	$ours->power_off($standby);
+	$result{etcd_without_standby} = measure_etcd();
+}
+print JSON::PP->new->canonical->pretty(!$option{json})->encode(\%result), $option{json} ? "\n" : '';
