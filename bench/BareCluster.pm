@@ -30,7 +30,7 @@ sub follow
 
 	$self->run($node, 'rm', '-rf', $node->{dir});
 	$self->run($node, "$self->{bin}/pg_basebackup", qw(-R -c fast -D), $node->{dir}, '-d', $self->conninfo($leader)
-		. " application_name=$node->{name}");
+		. " application_name=$node->{name} sslmode=require sslcert=/nonexistent");
 	$self->start_with($node, '');
 	open($self->{session}, '|-', "$self->{bin}/psql", qw(-Xq -o /dev/null), $self->conninfo($node))
 		or die "bench: $!\n";

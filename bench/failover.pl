@@ -193,7 +193,7 @@ sub start_pgbench
 sub phases
 {
 	my ($new, $fault_s) = @_;
-	my %phase;
+	my (%phase, $first);
 
 	for my $event ($cluster->{label} ? () : $cluster->events($new))
 	{
@@ -201,9 +201,10 @@ sub phases
 
 		next if $after < 0 || $phase{open_s};
 		$phase{"$event->{kind}_s"} //= $after if $event->{kind} =~ /^(?:elected|promote|open)$/;
-		$phase{first_campaign_won} = 0 if $event->{text} =~ /campaign ended without a win/ && !$phase{elected_s};
+		$first //= $event->{member} if $event->{text} =~ /would vote for it/;
+		$phase{first_campaign_won} //= 0 if $event->{text} =~ /ended without a win/ && $event->{member} eq $first;
 	}
-	return %phase ? (first_campaign_won => 1, %phase) : ();
+	return %phase ? (first_campaign_won => ($first // '') eq $new->{name} ? 1 : 0, %phase) : ();
 }
 
 # How often the nodes' logs say that.

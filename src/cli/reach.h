@@ -76,7 +76,7 @@ extern bool ha_reach_address(const HaCommand *command, const char *option, const
 /* Until the member votes, or does not; `status` is the leader's then. */
 extern bool ha_reach_await_vote(HaReach *reach, HaId id, bool votes, HaStatus *status, HaFault *fault);
 
-/* Does each standby that answers stream now, and has it tried the leader's logins? Delayed ones aside. */
+/* Does each standby that answers stream now, may it vote, and has it tried the leader's logins? Delayed ones aside. */
 extern bool ha_reach_all_proven(HaReach *reach, const HaStatus *leader);
 
 /*

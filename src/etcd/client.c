@@ -76,7 +76,11 @@ collect(char *bytes, size_t one, size_t count, void *self)
 static void
 explain(const HaEtcd *etcd, CURLcode code, const char *detail, HaFault *fault)
 {
-	ha_fault(fault, code == CURLE_PEER_FAILED_VERIFICATION ? "check etcd's certificate, and --etcd-ca" : NULL, "%s",
+	ha_fault(fault,
+			 code == CURLE_PEER_FAILED_VERIFICATION ? "check etcd's certificate, and --etcd-ca" :
+				 code == CURLE_SSL_CONNECT_ERROR	? "if etcd has no TLS, use http://" :
+													  NULL,
+			 "%s",
 			 code == CURLE_OPERATION_TIMEDOUT ? "no answer in time; etcd may be unreachable, slow or without a quorum" :
 				 code == CURLE_COULDNT_CONNECT ? "could not connect" :
 				 code == CURLE_WRITE_ERROR	   ? "the answer is larger than 32 MB" :
@@ -245,7 +249,8 @@ ha_etcd_call(HaEtcd *etcd, const char *path, json_t *request, HaFault *fault)
 			break;
 		if (i == 0 || code != 0) /* a refusal says more than a member that is down */
 			ha_fault(&best,
-					 code == PERMISSION_DENIED		? "grant the user's role access to that prefix" :
+					 code == PERMISSION_DENIED ?
+						 "grant the user's role access to that prefix, or give another with --etcd-prefix" :
 						 code == RESOURCE_EXHAUSTED ? "compact and defragment etcd, then run etcdctl alarm disarm" :
 													  why.hint,
 					 "%s: %s", etcd->endpoints.url[etcd->current], why.text);

@@ -111,8 +111,8 @@ authority_of(const HaKey *key)
 	return authority;
 }
 
-bool
-ha_certificate_authority(const HaKey *key, char pem[HA_CERTIFICATE_PEM_SIZE])
+static bool
+print_authority(const HaKey *key, char pem[HA_CERTIFICATE_PEM_SIZE])
 {
 	Party authority = authority_of(key);
 	X509 *certificate = issue(&authority, &authority);
@@ -126,6 +126,23 @@ ha_certificate_authority(const HaKey *key, char pem[HA_CERTIFICATE_PEM_SIZE])
 	X509_free(certificate);
 	EVP_PKEY_free(authority.key);
 	return ok;
+}
+
+/* Kept, because each login asks for it, and OpenSSL takes milliseconds. */
+bool
+ha_certificate_authority(const HaKey *key, char pem[HA_CERTIFICATE_PEM_SIZE])
+{
+	static const char purpose[] = "pg_haops kept authority";
+	static uint8_t kept_for[HA_MAC_BYTES];
+	static char kept[HA_CERTIFICATE_PEM_SIZE];
+	uint8_t wanted[HA_MAC_BYTES];
+
+	if (!ha_mac(key->byte, purpose, strlen(purpose), wanted) ||
+		((kept[0] == '\0' || memcmp(wanted, kept_for, sizeof(wanted)) != 0) && !print_authority(key, kept)))
+		return false;
+	memcpy(kept_for, wanted, sizeof(wanted));
+	memcpy(pem, kept, sizeof(kept));
+	return true;
 }
 
 bool

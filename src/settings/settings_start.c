@@ -47,11 +47,14 @@ ha_settings_tell_last_start(const HaLocal *local, HaTeller teller)
 {
 	char lines[LINES_SIZE];
 	char names[400] = "";
+	bool by_patroni = ha_files_exists(
+		ha_path("%s/patroni.dynamic.json", local->data).text); /* it writes them there, too */
 	const char *rest = lines;
 
 	ha_settings_of_last_start(local, lines, sizeof(lines));
 	for (HaSpan line; ha_conf_next(&rest, &line);)
-		snprintf(names + strlen(names), sizeof(names) - strlen(names), " %.*s", ha_conf_name(line).length, line.at);
+		if (!by_patroni)
+			snprintf(names + strlen(names), sizeof(names) - strlen(names), " %.*s", ha_conf_name(line).length, line.at);
 	if (names[0] == '\0')
 		return;
 	teller.tell(teller.self, ha_path("its last start had on the command line:%s", names).text);

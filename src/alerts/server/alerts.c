@@ -284,12 +284,12 @@ ha_api_alert_channels(PG_FUNCTION_ARGS)
 Datum
 ha_api_alert_observed(PG_FUNCTION_ARGS)
 {
-	HaObserved *observed = palloc0(sizeof(HaObserved));
-	bool any = ha_shmem != NULL &&
-		ha_box_read(&ha_alerts_shmem->observed_box, ha_alerts_shmem->observed, observed, sizeof(*observed));
+	const char *json = ha_shmem != NULL ?
+		ha_box_read_text(&ha_alerts_shmem->observed_box, ha_alerts_shmem->observed, sizeof(HaObserved)) :
+		NULL;
 
 	PG_RETURN_TEXT_P(cstring_to_text(
-		psprintf("{\"now_us\":" INT64_FORMAT ",\"results\":%s}", ha_clock_boot_us(), any ? observed->json : "[]")));
+		psprintf("{\"now_us\":" INT64_FORMAT ",\"results\":%s}", ha_clock_boot_us(), json != NULL ? json : "[]")));
 }
 
 /* ---- A test ---- */

@@ -96,10 +96,9 @@ in_utf8(char *text)
 	int left = (int) strlen(text);
 	char *converted = palloc((Size) left * MAX_CONVERSION_GROWTH + 1);
 	char *to = converted;
-	MemoryContext caller = CurrentMemoryContext;
 	Oid conversion;
 
-	StartTransactionCommand();
+	ha_monitor_begin();
 	conversion = from != PG_UTF8 && from != PG_SQL_ASCII ? FindDefaultConversionProc(from, PG_UTF8) : InvalidOid;
 	while (left > 0)
 	{
@@ -115,8 +114,7 @@ in_utf8(char *text)
 		text += good + 1;
 		left -= good + 1;
 	}
-	CommitTransactionCommand();
-	MemoryContextSwitchTo(caller);
+	ha_monitor_commit();
 	return converted;
 }
 
@@ -212,8 +210,8 @@ await_standby(void)
 static char *
 channels_waiting(void)
 {
-	return ha_monitor_query("SELECT array_agg(DISTINCT d.channel) FROM haops_internal.alert_due d", 0, NULL,
-							QUERY_LIMIT_MS);
+	return ha_monitor_read("SELECT array_agg(DISTINCT d.channel) FROM haops_internal.alert_due d", 0, NULL,
+						   QUERY_LIMIT_MS);
 }
 
 static void
@@ -229,6 +227,17 @@ record_answers(const char *node)
 		record(outgoing->number, outgoing->told, outgoing->verdict == HA_VERDICT_DELIVERED, outgoing->answer, node);
 		pg_atomic_write_u32(&outgoing->state, HA_OUTGOING_FREE);
 	}
+}
+
+bool
+ha_alert_is_sending(void)
+{
+	for (int i = 0; i < HA_CHANNELS_MAX; i++)
+	{
+		if (pg_atomic_read_u32(&ha_notify_shmem->outgoing[i].state) != HA_OUTGOING_FREE)
+			return true;
+	}
+	return false;
 }
 
 int

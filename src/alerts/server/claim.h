@@ -20,4 +20,7 @@ extern int ha_alert_claim(const char *node);
 /* Called once when this server becomes the leader: queues what the previous leader had claimed. */
 extern void ha_alert_reclaim(void);
 
+/* Is the answer to a message still to be recorded? */
+extern bool ha_alert_is_sending(void);
+
 #endif

@@ -12,6 +12,7 @@
 #include "runtime/server/job_queue.h"
 #include "utils/hsearch.h"
 #include "utils/memutils.h"
+#include "runtime/server/monitor_query.h"
 
 #define RETRY_US (15000 * HA_US_PER_MS)
 #define OVERDUE_US (600000 * HA_US_PER_MS)
@@ -221,7 +222,6 @@ read_reply(HaJobTarget *target, StringInfo reply, bool failed)
 List *
 ha_databases_poll(List *rules)
 {
-	MemoryContext caller = CurrentMemoryContext;
 	List *results = NIL;
 	StringInfoData reply;
 	HaJobTarget *target;
@@ -238,8 +238,8 @@ ha_databases_poll(List *rules)
 	target = ha_job_queue_reply(&queue, &reply, &failed);
 	if (target == NULL && ha_job_queue_next(&queue) == NULL)
 		return NIL;
-	StartTransactionCommand();
-	MemoryContextSwitchTo(caller);
+	ha_monitor_commit();
+	ha_monitor_begin();
 	if (target != NULL)
 	{
 		results = read_reply(target, &reply, failed);
@@ -248,8 +248,6 @@ ha_databases_poll(List *rules)
 	target = ha_job_queue_next(&queue);
 	if (target != NULL)
 		post(target);
-	CommitTransactionCommand();
-	MemoryContextSwitchTo(caller);
 	return results;
 }
 

@@ -15,6 +15,7 @@
 #include "utils/hsearch.h"
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
+#include "runtime/server/monitor_query.h"
 
 /* After so long what was found is published, before the other rules that are due follow. */
 #define ALONG_US (250 * HA_US_PER_MS)
@@ -25,6 +26,9 @@
 
 /* A rule that has failed, perhaps at a passing lock, is tried again after so long, then ever less often. */
 #define RETRY_US (15000 * HA_US_PER_MS)
+
+/* The plan of a rarer rule is not worth its memory. */
+#define KEEP_PLAN_US (60000 * HA_US_PER_MS)
 
 /* The state of a rule between two rounds. */
 typedef struct Kept
@@ -180,27 +184,29 @@ keep(Kept *entry, const HaOutcome *outcome)
 static void
 evaluate(const HaRule *rule, Kept *entry)
 {
-	MemoryContext caller = CurrentMemoryContext;
 	HaOutcome outcome = {.why = ha_runs_stuck(rule->name)};
 
 	if (outcome.why == NULL)
 	{
 		ha_runs_begin(rule->name);
-		SetCurrentStatementStartTimestamp();
-		StartTransactionCommand();
-		MemoryContextSwitchTo(caller);
+		ha_monitor_begin();
 		PushActiveSnapshot(GetTransactionSnapshot());
 		pgstat_report_activity(STATE_RUNNING, rule->query);
 		ha_rule_evaluate(rule, &entry->plan, &outcome);
 		PopActiveSnapshot();
-		CommitTransactionCommand();
+		if (!outcome.known)
+			ha_monitor_commit();
+		ha_monitor_commit_if_old();
 		LockReleaseAll(USER_LOCKMETHOD, true); /* advisory locks, which outlive a transaction */
-		MemoryContextSwitchTo(caller);
-		pgstat_report_activity(STATE_IDLE, NULL);
 		ha_runs_end();
 	}
 	entry->retry_us = outcome.known ? 0 : Min(Max(2 * entry->retry_us, RETRY_US), rule->every_us);
 	keep(entry, &outcome);
+	if (rule->every_us > KEEP_PLAN_US && entry->plan != NULL)
+	{
+		SPI_freeplan(entry->plan);
+		entry->plan = NULL;
+	}
 }
 
 /* Who has been due for longest comes first, so that slow rules don't keep the others out. */
@@ -220,6 +226,7 @@ ha_eval_due(List *rules, bool leads, HaUs *wait_us)
 	bool any = false;
 	ListCell *cell;
 
+	ha_monitor_commit(); /* the rules may have been read with another role */
 	turn_number++;
 	list_sort(rules, by_due);
 	*wait_us = HA_US_NEVER;
@@ -285,7 +292,6 @@ add_entry(StringInfo json, const Kept *entry, size_t room)
 void
 ha_eval_publish(void)
 {
-	HaObserved *observed = palloc0(sizeof(HaObserved));
 	HaUs now_us = ha_clock_now().boot_us;
 	Kept **entries = palloc(sizeof(Kept *) * (hash_get_num_entries(kept) + 1));
 	size_t count = 0;
@@ -306,13 +312,11 @@ ha_eval_publish(void)
 	initStringInfo(&json);
 	appendStringInfoChar(&json, '[');
 	for (size_t i = 0; i < count; i++)
-		add_entry(&json, entries[i], (sizeof(observed->json) - 2 - json.len) / (count - i));
+		add_entry(&json, entries[i], (sizeof(HaObserved) - 2 - json.len) / (count - i));
 	appendStringInfoChar(&json, ']');
-	if ((size_t) json.len >= sizeof(observed->json))
+	if ((size_t) json.len >= sizeof(HaObserved))
 		elog(ERROR, "there are too many rules");
-	observed->length = (uint32) strlcpy(observed->json, json.data, sizeof(observed->json));
-	ha_box_write(&ha_alerts_shmem->observed_box, ha_alerts_shmem->observed, observed, sizeof(*observed));
+	ha_box_write_text(&ha_alerts_shmem->observed_box, ha_alerts_shmem->observed, json.data, sizeof(HaObserved));
 	pfree(json.data);
 	pfree(entries);
-	pfree(observed);
 }

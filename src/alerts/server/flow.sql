@@ -276,15 +276,18 @@ COMMENT ON FUNCTION haops_internal.alert_expire(interval) IS
 
 CREATE FUNCTION haops_internal.alert_evaluated(round jsonb) RETURNS void
 LANGUAGE plpgsql VOLATILE STRICT PARALLEL UNSAFE
+SET plan_cache_mode = force_generic_plan
 SET search_path = pg_catalog, pg_temp
 AS $$
 BEGIN
 	INSERT INTO haops.alert_evaluation AS e (rule, node, known, why, since)
 	SELECT r.rule, r.node, r.known, r.why, clock_timestamp()
 	FROM jsonb_to_recordset(round -> 'rules') AS r (rule text, node text, known boolean, why text)
+	WHERE NOT EXISTS ( -- a conflict would lock the row, and so write WAL
+		SELECT FROM haops.alert_evaluation o
+		WHERE (o.rule, o.node, o.known) = (r.rule, r.node, r.known) AND o.why IS NOT DISTINCT FROM r.why)
 	ON CONFLICT (rule, node) DO UPDATE SET (known, why, since) = (excluded.known, excluded.why,
-		CASE WHEN e.known = excluded.known THEN e.since ELSE excluded.since END)
-	WHERE (e.known, e.why) IS DISTINCT FROM (excluded.known, excluded.why);
+		CASE WHEN e.known = excluded.known THEN e.since ELSE excluded.since END);
 	DELETE FROM haops.alert_evaluation e
 	WHERE NOT EXISTS (SELECT FROM haops.alert_rule r WHERE r.name = e.rule AND r.enabled
 		AND CASE WHEN r.evaluate_on = 'leader' THEN e.node = 'leader'

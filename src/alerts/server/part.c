@@ -20,7 +20,13 @@
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
 
-#define LOAD_US (5000 * HA_US_PER_MS) /* the rules are read again after this time */
+#define LOAD_US (5000 * HA_US_PER_MS) /* the rules are compared again after this time */
+
+/* Changes whenever a row does, or the name of an owner. */
+static const char versions_query[] =
+	"SELECT md5(concat(string_agg(concat(tableoid, ctid, xmin, pg_get_userbyid(owner_id)), ','))) FROM haops.alert_rule";
+
+#define QUIET_LOAD_US (60000 * HA_US_PER_MS) /* while nothing is committed */
 #define QUERY_LIMIT_MS 5000
 
 static List *rules = NIL;
@@ -90,22 +96,30 @@ List *
 ha_alert_rules(void)
 {
 	static MemoryContext context = NULL;
+	static char loaded[33];
+	static uint64 writers;
+	const char *versions;
 	MemoryContext caller = CurrentMemoryContext;
 	HaUs now_us = ha_clock_now().boot_us;
 
-	if (loaded_us != 0 && now_us - loaded_us <= LOAD_US)
+	if (loaded_us != 0 && now_us - loaded_us <= (writers == ha_finished_writers ? QUIET_LOAD_US : LOAD_US))
 		return rules;
+	writers = ha_finished_writers;
+	versions = ha_monitor_read(versions_query, 0, NULL, QUERY_LIMIT_MS);
+	if (loaded_us != 0 && strcmp(versions, loaded) == 0)
+	{
+		loaded_us = now_us;
+		return rules;
+	}
+	strlcpy(loaded, versions, sizeof(loaded));
 	if (context == NULL)
 		context = AllocSetContextCreate(TopMemoryContext, "pg_haops rules", ALLOCSET_DEFAULT_SIZES);
 	rules = NIL;
 	MemoryContextReset(context);
-	StartTransactionCommand();
 	PushActiveSnapshot(GetTransactionSnapshot());
-	ha_monitor_enter_schema();
 	MemoryContextSwitchTo(context);
 	rules = ha_rule_load(NULL);
 	PopActiveSnapshot();
-	CommitTransactionCommand();
 	MemoryContextSwitchTo(caller);
 	loaded_us = now_us;
 	return rules;

@@ -104,9 +104,9 @@ add_finding(HaOutcome *outcome, HeapTuple tuple, TupleDesc form)
 	if (outcome->count == HA_RULE_FINDINGS_MAX)
 		return;
 	if (outcome->finding == NULL)
-		outcome->finding = palloc0(sizeof(HaFinding) * HA_RULE_FINDINGS_MAX);
+		outcome->finding = palloc(sizeof(HaFinding) * HA_RULE_FINDINGS_MAX);
 	finding = &outcome->finding[outcome->count++];
-	finding->value = SPI_getvalue(tuple, form, 5);
+	*finding = (HaFinding){.value = SPI_getvalue(tuple, form, 5)};
 	finding->label_count = ha_words_labels(tuple, form, 6, 7, finding->label, HA_LABELS_MAX - 1);
 	finding->key = (uint64) number_of(tuple, form, 11);
 	finding->level = (HaLevel) number_of(tuple, form, 12);
@@ -144,15 +144,14 @@ take_answer(List *rules, List *results, const char *answer, int64 *seen)
 {
 	bool new = false;
 	MemoryContext caller = CurrentMemoryContext;
-	Oid type = JSONBOID;
 	int64 newest_us = 0;
 	Datum value;
 
-	StartTransactionCommand();
+	ha_monitor_begin();
 	PushActiveSnapshot(GetTransactionSnapshot());
 	value = DirectFunctionCall1(jsonb_in, CStringGetDatum(answer));
 	SPI_connect();
-	if (SPI_execute_with_args(rows_query, 1, &type, &value, NULL, true, 0) != SPI_OK_SELECT)
+	if (SPI_execute_plan(ha_monitor_plan(rows_query, 1, JSONBOID), &value, NULL, true, 0) != SPI_OK_SELECT)
 		elog(ERROR, "a member's answer can't be read");
 	MemoryContextSwitchTo(caller);
 	if (SPI_processed > 0)
@@ -163,7 +162,6 @@ take_answer(List *rules, List *results, const char *answer, int64 *seen)
 		results = take_row(results, SPI_tuptable->vals[i], SPI_tuptable->tupdesc, newest_us < *seen ? 0 : *seen);
 	SPI_finish();
 	PopActiveSnapshot();
-	CommitTransactionCommand();
 	MemoryContextSwitchTo(caller);
 	if (new)
 	{
@@ -227,7 +225,7 @@ ha_results_own(List *rules, const HaStatus *status, bool complete)
 	results = expected_of(rules, ha_alert_node(status), true,
 						  complete && pg_atomic_read_u32(&ha_alerts_shmem->run_lacking) != 0 ? NO_WORKER : NOT_YET);
 	own_version = version;
-	results = take_answer(rules, results, ha_monitor_query(ASK, 0, NULL, ASK_LIMIT_MS), &seen_us[status->id]);
+	results = take_answer(rules, results, ha_monitor_read(ASK, 0, NULL, ASK_LIMIT_MS), &seen_us[status->id]);
 	return complete ? results : answered_of(results);
 }
 
@@ -279,7 +277,6 @@ void
 ha_results_note(List *results, const HaStatus *status)
 {
 	StringInfoData json;
-	Oid type = TEXTOID;
 	Datum value;
 	ListCell *cell;
 
@@ -308,8 +305,8 @@ ha_results_note(List *results, const HaStatus *status)
 	appendStringInfoString(&json, "]}");
 	value = CStringGetTextDatum(json.data);
 	SPI_connect();
-	if (SPI_execute_with_args("SELECT haops_internal.alert_evaluated($1::jsonb)", 1, &type, &value, NULL, false, 1) !=
-		SPI_OK_SELECT)
+	if (SPI_execute_plan(ha_monitor_plan("SELECT haops_internal.alert_evaluated($1::jsonb)", 1, TEXTOID), &value, NULL,
+						 false, 1) != SPI_OK_SELECT)
 		elog(ERROR, "the state of the rules can't be stored");
 	SPI_finish();
 }

@@ -20,10 +20,12 @@ CREATE VIEW haops_internal.stall AS
 	SELECT 1 AS value FROM haops.readiness WHERE verdict = 'stalled'
 	UNION
 	SELECT 1 FROM pg_catalog.pg_settings n, pg_catalog.pg_settings c
-	WHERE n.name = 'synchronous_standby_names' AND n.setting <> '' AND coalesce(n.sourcefile, '') !~ '/server[.]conf$'
+	WHERE n.name = 'synchronous_standby_names' AND coalesce(n.sourcefile, '') !~ '/server[.]conf$'
 		AND c.name = 'synchronous_commit' AND c.reset_val NOT IN ('off', 'local')
+		-- Without a column of pg_settings, these are checked before it is read.
+		AND current_setting('synchronous_standby_names') <> ''
 		AND (SELECT count(*) FROM pg_catalog.pg_stat_replication WHERE sync_state IN ('sync', 'quorum'))
-			< coalesce(substring(n.setting FROM '([0-9]+) *[(]')::numeric, 1);
+			< coalesce(substring(current_setting('synchronous_standby_names') FROM '([0-9]+) *[(]')::numeric, 1);
 COMMENT ON VIEW haops_internal.stall IS 'has a row while commits wait for standbys that are not there';
 GRANT SELECT ON haops_internal.stall TO pg_monitor;
 

@@ -11,7 +11,6 @@
 
 typedef struct HaObserved
 {
-	uint32 length;
 	char json[HA_OBSERVED_JSON_SIZE];
 } HaObserved;
 

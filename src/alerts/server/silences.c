@@ -32,7 +32,11 @@ static const char now_query[] = "SELECT s.id, ARRAY(SELECT m.key FROM jsonb_each
 static const char *
 events_query(void)
 {
-	return psprintf(
+	static const char *query = NULL; /* one address, for the kept plan */
+
+	if (query != NULL)
+		return query;
+	query = psprintf(
 		"SELECT string_agg(line, E'\\n') FROM (SELECT concat_ws(E'\\t',"
 		" (extract(epoch FROM s.starts_at) * 1e6)::bigint,"
 		" (extract(epoch FROM least(s.ends_at, now() + '1 year')) * 1e6)::bigint, coalesce(s.matchers ->> 'rule', '*'),"
@@ -44,6 +48,8 @@ events_query(void)
 		" ORDER BY greatest(s.starts_at - now(), now() - least(s.ends_at, now()))"
 		" LIMIT " CppAsString2(HA_OUTBOX_SILENCES_MAX) ") l",
 		ha_rule_with(HA_RULE_MEMBER_DOWN));
+	query = MemoryContextStrdup(TopMemoryContext, query);
+	return query;
 }
 
 static HaSilenceNow *
@@ -73,7 +79,7 @@ ha_silences_now(void)
 	List *silences = NIL;
 
 	SPI_connect();
-	if (SPI_execute(now_query, true, 0) != SPI_OK_SELECT)
+	if (SPI_execute_plan(ha_monitor_plan(now_query, 0, InvalidOid), NULL, NULL, true, 0) != SPI_OK_SELECT)
 		elog(ERROR, "the silences can't be read");
 	MemoryContextSwitchTo(caller);
 	for (uint64 i = 0; i < SPI_processed; i++)
@@ -127,8 +133,8 @@ lines_of_leader(const HaStatus *status)
 static char *
 own_lines(void)
 {
-	return ha_monitor_query("SELECT 1 FROM haops.alert_silence LIMIT 1", 0, NULL, QUERY_LIMIT_MS) != NULL ?
-		ha_monitor_query(events_query(), 0, NULL, QUERY_LIMIT_MS) :
+	return ha_monitor_read("SELECT 1 FROM haops.alert_silence LIMIT 1", 0, NULL, QUERY_LIMIT_MS) != NULL ?
+		ha_monitor_read(events_query(), 0, NULL, QUERY_LIMIT_MS) :
 		NULL;
 }
 

@@ -35,10 +35,12 @@
 #define TURN_MS 1000
 #define ASK_US (15000 * HA_US_PER_MS) /* interval of questions to the other members */
 #define EXPIRE_US ((HaUs) 3600 * 1000 * HA_US_PER_MS)
+#define QUIET_US (5500 * HA_US_PER_MS) /* a little more than the interval of the fastest default rules */
 #define QUERY_LIMIT_MS 5000
 #define JUMP_US (2000 * HA_US_PER_MS)
 
 static HaUs asked_us = 0;
+static HaUs quiet_until_us = 0;
 static HaUs expired_us = 0;
 static HaAlertPart part = HA_ALERT_REST;
 static bool installed = false;
@@ -64,6 +66,20 @@ steady_us(void)
 	return now_us + offset_us;
 }
 
+/* Without a commit, an event or other `news`, the tables can only have aged: they are then read less often. */
+static bool
+is_due(bool news)
+{
+	static uint64 seen = 0;
+	uint64 changes = ha_finished_writers + pg_atomic_read_u64(&ha_shmem->changes);
+
+	if (!news && changes == seen && ha_clock_boot_us() < quiet_until_us)
+		return false;
+	seen = changes;
+	quiet_until_us = ha_clock_boot_us() + QUIET_US;
+	return true;
+}
+
 /* ---- The leader ---- */
 
 /* What is new on this node; and on all of them, and what is missing, when it is time to ask. */
@@ -81,17 +97,15 @@ new_results(List *rules)
 static void
 round_of(List *rules, List *results, List *evaluations)
 {
-	MemoryContext caller = CurrentMemoryContext;
-
-	StartTransactionCommand();
+	ha_monitor_begin();
 	PushActiveSnapshot(GetTransactionSnapshot());
 	ha_monitor_enter_schema();
 	(void) ha_alert_part(&status); /* no older than the results: the row of a member that has left is not resolved */
 	(void) ha_book_round(rules, results, &status, steady_us());
 	ha_results_note(evaluations, &status);
 	PopActiveSnapshot();
-	CommitTransactionCommand();
-	MemoryContextSwitchTo(caller);
+	if (TransactionIdIsValid(GetTopTransactionIdIfAny()))
+		ha_monitor_commit();
 }
 
 static void
@@ -110,14 +124,13 @@ expire(void)
 static void
 publish_waiting(void)
 {
-	char *waiting =
-		ha_monitor_query("SELECT (extract(epoch FROM min(d.created_at)) * 1000000)::bigint"
-						 " FROM haops.alert_notification d WHERE d.severity = 'critical'"
-						 " AND d.state IN ('queued', 'sending', 'failed') AND (d.via IS NULL OR NOT EXISTS ("
-						 " SELECT FROM haops.alert_notification s WHERE s.alert_id = d.alert_id"
-						 " AND s.transition >= d.transition AND s.state = 'sent' OFFSET 0))"
-						 " AND d.channel IN (SELECT name FROM haops_internal.alert_channels())",
-						 0, NULL, QUERY_LIMIT_MS);
+	char *waiting = ha_monitor_read("SELECT (extract(epoch FROM min(d.created_at)) * 1000000)::bigint"
+									" FROM haops.alert_notification d WHERE d.severity = 'critical'"
+									" AND d.state IN ('queued', 'sending', 'failed') AND (d.via IS NULL OR NOT EXISTS ("
+									" SELECT FROM haops.alert_notification s WHERE s.alert_id = d.alert_id"
+									" AND s.transition >= d.transition AND s.state = 'sent' OFFSET 0))"
+									" AND d.channel IN (SELECT name FROM haops_internal.alert_channels())",
+									0, NULL, QUERY_LIMIT_MS);
 
 	pg_atomic_write_u64(&ha_notify_shmem->alerts_waiting_us, waiting != NULL ? strtou64(waiting, NULL, 10) : 0);
 }
@@ -128,10 +141,10 @@ is_blind(void)
 {
 	static HaUs again_us = 0;
 	const char *rule = ha_rule_with(HA_RULE_WATCHES_RULES);
-	char *why = ha_monitor_query("SELECT coalesce(e.why, '') FROM haops.alert_evaluation e"
-								 " JOIN haops.alert_rule r ON r.name = e.rule WHERE e.rule = $1"
-								 " AND r.enabled AND NOT e.known AND e.since < now() - greatest(3 * r.every, '15 s')",
-								 1, &rule, QUERY_LIMIT_MS);
+	char *why = ha_monitor_read("SELECT coalesce(e.why, '') FROM haops.alert_evaluation e"
+								" JOIN haops.alert_rule r ON r.name = e.rule WHERE e.rule = $1"
+								" AND r.enabled AND NOT e.known AND e.since < now() - greatest(3 * r.every, '15 s')",
+								1, &rule, QUERY_LIMIT_MS);
 
 	if (why == NULL)
 		again_us = 0;
@@ -150,7 +163,11 @@ lead(bool evaluated)
 	List *rules = ha_alert_rules();
 	List *results = list_concat(new_results(rules), ha_databases_poll(rules));
 	List *evaluations = ha_databases_summarize(rules, results);
-	int next_ms;
+	static int next_ms = -1;
+
+	if (!is_due(results != NIL || evaluations != NIL || next_ms >= 0 || ha_alert_is_sending()))
+		return TURN_MS;
+	ha_silences_publish(&status);
 
 	/* Without results, too: rules, silences, channels and members change. */
 	if (evaluations != NIL || ha_book_has_alerts())
@@ -169,6 +186,7 @@ lead(bool evaluated)
 static void
 forget(void)
 {
+	quiet_until_us = 0;
 	ha_book_forget();
 	ha_results_forget();
 	ha_databases_forget();
@@ -220,7 +238,11 @@ turn(void)
 	if (now != part)
 		change_part(now);
 	installed = true;
-	ha_silences_publish(&status);
+	/* After an error, too: silences must not depend on the rules. */
+	if (quiet_until_us == 0 && now == HA_ALERT_LEAD)
+		ha_silences_publish(&status);
+	if (now != HA_ALERT_LEAD && is_due(status.pg.blocks != 0 || status.leader == 0))
+		ha_silences_publish(&status);
 	evaluated = ha_runs_watch();
 	return now == HA_ALERT_LEAD ? lead(evaluated) : TURN_MS;
 }

@@ -77,8 +77,14 @@ drop_arbiter(const HaEtcdOptions *where, HaFault *fault)
 		return true;
 	incarnation = member->incarnation;
 	if (!request(HA_REQUEST_DROP_MEMBER, member, fault))
-		return false;
-	if (!ha_etcd_open(&etcd, where, &left) || !ha_etcd_store_remove(&etcd, &incarnation, &left))
+	{
+		snprintf(fault->hint, sizeof(fault->hint),
+				 "start the servers that are down, or remove them with pg_haops leave --member");
+		return ha_fault_prefix(fault, "could not remove etcd: ");
+	}
+	/* The old login may no longer work. */
+	if (!(ha_etcd_open(&etcd, where, &left) && ha_etcd_store_remove(&etcd, &incarnation, &left)) &&
+		!(ha_etcd_open(&etcd, &given, &(HaFault){0}) && ha_etcd_store_remove(&etcd, &incarnation, &left)))
 	{
 		ha_fault_prefix(&left, "unused keys may be left in etcd: ");
 		ha_command_warn(&left);

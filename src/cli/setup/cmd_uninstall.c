@@ -102,6 +102,8 @@ may_go(const HaLocal *local, bool *last, HaFault *fault)
 	if (ha_config_member(&hard.config, hard.id) == NULL)
 		return true;
 	*last = ha_config_is_single(&hard.config);
+	if (*last && ha_config_arbiter(&hard.config) != 0)
+		ha_command_say("its keys stay in etcd: delete them with etcdctl del --prefix and its pg_haops.etcd_prefix");
 	if (!*last)
 		return is_released(local, &hard, fault);
 	return control.state == HA_CONTROL_SHUT_DOWN ||

@@ -127,6 +127,7 @@ ha_takeover_tell_first_steps(const HaTakeover *takeover, const char *name, const
 		   "Here, repeat this command without --dry-run; it restarts the server. Its options include:\n"
 		   "  --name %s --address %s --peer %s\n",
 		   name, address, peer);
+	puts("Standbys may pause replay until they have joined: move their readers to the primary.");
 	if (takeover->patroni.sync > 0)
 		puts("Commits wait for no standby until the first one has joined.");
 }
@@ -170,8 +171,12 @@ ha_takeover_tell_standbys(const HaTakeover *takeover, const HaLocal *local, cons
 	for (const HaPatroniMember *member = patroni->member; member < patroni->member + patroni->member_count; member++)
 		if (patroni->leader[0] != '\0' && strcmp(member->name, patroni->leader) != 0)
 			tell_standby(member, local, peer);
+	if (patroni->leader[0] == '\0')
+		puts("Patroni's list of members has expired: use the commands of the dry run. Without one, give --priority 0\n"
+			 "for nofailover, set the tags with pg_haops tag, and drop the standbys' old slots here.");
+	puts("Then remove Patroni from every node: if it starts again, it takes pg_haops out of postgresql.conf.");
 	if (patroni->sync > 0 && patroni->sync_strict)
-		printf("Last, for synchronous_mode_strict:\n  pg_haops sync %d --at-least 1\n", patroni->sync);
+		printf("For synchronous_mode_strict:\n  pg_haops sync %d --at-least 1\n", patroni->sync);
 	if (patroni->permanent_slots)
 		puts("Patroni's permanent slots stay on this server; pg_haops doctor says whether they survive a failover.");
 }

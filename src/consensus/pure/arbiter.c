@@ -19,6 +19,8 @@ learn(HaArbiter *arbiter, const HaHard *hard, const HaArbiterRound *round)
 	arbiter->restored |= round->sequence < arbiter->highest || round->sequence == 0;
 	if (arbiter->restored)
 		return;
+	if (round->bound.acknowledged.lsn != known->round.bound.acknowledged.lsn || newer)
+		arbiter->learned_us = arbiter->store.now(arbiter->store.self).boot_us;
 	if (newer)
 		arbiter->timeout_until = ha_until_later(arbiter->timeout_until, until);
 	arbiter->highest = round->sequence;
@@ -62,6 +64,10 @@ step(HaArbiter *arbiter, const HaMessage *m)
 	node->lockout_until = (HaUntil){0, 0};
 	node->ask_us = HA_US_NEVER;
 	node->bound = known->round.bound;
+
+	/* R46: a resignation does not reach the store, so a silent leader may be restarting. */
+	node->wait.awaited = known->round.bound.acknowledged;
+	node->wait.since_us = node->wait.progress_us = arbiter->learned_us;
 	node->last_round_us = known->round.answered.term == known->hard.term ? known->round.answered.round_us : 0;
 	if (arbiter->resigned.term < known->round.answered.term ||
 		(arbiter->resigned.term == known->round.answered.term &&

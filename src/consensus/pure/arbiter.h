@@ -57,6 +57,7 @@ typedef struct HaArbiter
 	HaArbiterState known;
 	HaUntil timeout_until;
 	HaToken resigned;
+	HaUs learned_us; /* of the newest round */
 	HaNode node; /* of the last step */
 	HaEffects effects;
 } HaArbiter;

@@ -196,12 +196,12 @@ take_over(HaArchiveProgress progress, List *history, const HaStatus *status)
 		inherit(&progress, history, progress.leader == status->id);
 	for (List *files = reported ? NIL : waiting_segments(); files != NIL; files = list_delete_last(files))
 		progress.archived_lsn = Min(progress.archived_lsn, segment_start(llast(files)));
-	if (reported && progress.handed_over == HA_HANDOVER_NONE)
+	if (reported && progress.handed_over == HA_ARCHIVE_STOP_NONE)
 		progress.crash_lsn = fork;
-	else if (progress.handed_over == HA_HANDOVER_SLOW)
+	else if (progress.handed_over == HA_ARCHIVE_STOP_SLOW)
 		progress.crash_lsn = Max(progress.crash_lsn, progress.archived_lsn + SEGMENT);
 	progress.refused_from = progress.refused_until = 0;
-	progress.handed_over = HA_HANDOVER_NONE;
+	progress.handed_over = HA_ARCHIVE_STOP_NONE;
 	progress.leader = status->id;
 	progress.tli = newest->tli;
 	publish(&progress);
@@ -248,16 +248,16 @@ update_primary(void)
 		advance(readTimeLineHistory(tli), flushed);
 }
 
-static HaHandover
-handover(void)
+static HaArchiveStop
+kind_of_stop(void)
 {
 	HaUs began_us = (HaUs) pg_atomic_read_u64(&ha_replication_shmem->archive_began_us);
 
 	if (pg_atomic_read_u32(&ha_replication_shmem->archive_failing) != 0)
-		return HA_HANDOVER_NONE;
+		return HA_ARCHIVE_STOP_NONE;
 	return ShutdownRequestPending && began_us != 0 && ha_clock_boot_us() - began_us > SLOW_COMMAND_US ?
-		HA_HANDOVER_SLOW :
-		HA_HANDOVER_CLEAN;
+		HA_ARCHIVE_STOP_SLOW :
+		HA_ARCHIVE_STOP_CLEAN;
 }
 
 void
@@ -266,7 +266,7 @@ ha_archive_progress_log(bool last, bool (*may_write)(void))
 	static HaArchiveProgress logged;
 	static XLogRecPtr logged_redo;
 	XLogRecPtr redo = GetRedoRecPtr();
-	HaHandover handed_over = last ? handover() : HA_HANDOVER_NONE;
+	HaArchiveStop handed_over = last ? kind_of_stop() : HA_ARCHIVE_STOP_NONE;
 	bool wants_segment = pg_atomic_exchange_u32(&ha_replication_shmem->archive_wants_segment, 0) != 0;
 	HaArchiveProgress progress;
 

@@ -43,12 +43,12 @@ typedef struct HaHostTable
 	HaHost address[2 * HA_MEMBERS_MAX];
 } HaHostTable;
 
-typedef enum HaHandover
+typedef enum HaArchiveStop
 {
-	HA_HANDOVER_NONE,
-	HA_HANDOVER_CLEAN, /* the leader stops in good order, and its archiver ends what it has begun */
-	HA_HANDOVER_SLOW   /* the same, but the command may hang, and then gets killed */
-} HaHandover;
+	HA_ARCHIVE_STOP_NONE,
+	HA_ARCHIVE_STOP_CLEAN, /* the leader stops in good order, and its archiver ends what it has begun */
+	HA_ARCHIVE_STOP_SLOW   /* the same, but the command may hang, and then gets killed */
+} HaArchiveStop;
 
 /* See archive_progress.h. Stored as it is, in the WAL and in the state directory. */
 typedef struct HaArchiveProgress
@@ -64,7 +64,7 @@ typedef struct HaArchiveProgress
 	HaTli tli;			 /* of the leader that reports; 0 = nothing is known */
 	HaTli history_tli;	 /* no history file up to this one waits */
 	uint16 leader;
-	uint16 handed_over; /* HaHandover */
+	uint16 handed_over; /* HaArchiveStop */
 } HaArchiveProgress;
 
 typedef struct HaReplicationShmem

@@ -16,23 +16,33 @@
 #include "utils/fmgroids.h"
 #include "utils/rel.h"
 
-char *
-ha_catalog_version(void)
+HeapTuple
+ha_catalog_extension(void)
 {
 	Relation relation = table_open(ExtensionRelationId, AccessShareLock);
 	ScanKeyData key;
 	SysScanDesc scan;
 	HeapTuple tuple;
-	char *version = NULL;
-	bool is_null;
 
 	ScanKeyInit(&key, Anum_pg_extension_extname, BTEqualStrategyNumber, F_NAMEEQ, CStringGetDatum("pg_haops"));
 	scan = systable_beginscan(relation, ExtensionNameIndexId, true, NULL, 1, &key);
-	tuple = systable_getnext(scan);
+	tuple = heap_copytuple(systable_getnext(scan));
+	systable_endscan(scan);
+	table_close(relation, AccessShareLock);
+	return tuple;
+}
+
+char *
+ha_catalog_version(void)
+{
+	Relation relation = table_open(ExtensionRelationId, AccessShareLock);
+	HeapTuple tuple = ha_catalog_extension();
+	char *version = NULL;
+	bool is_null;
+
 	if (HeapTupleIsValid(tuple))
 		version = TextDatumGetCString(
 			heap_getattr(tuple, Anum_pg_extension_extversion, RelationGetDescr(relation), &is_null));
-	systable_endscan(scan);
 	table_close(relation, AccessShareLock);
 	return version;
 }

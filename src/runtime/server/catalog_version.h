@@ -16,4 +16,7 @@ extern bool ha_catalog_is_outdated(void);
 /* Raises an error that names the remedy if the objects are of the first 1.0 release, or newer than the library. */
 extern void ha_catalog_require_supported(void);
 
+/* A copy of our row of pg_extension; NULL if there is none. */
+extern HeapTuple ha_catalog_extension(void);
+
 #endif

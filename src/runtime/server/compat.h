@@ -137,8 +137,10 @@ ha_proc_lock_before(PGPROC *proc, int partition, PROCLOCK *last)
 /* The counter of OIDs. */
 #if PG_VERSION_NUM >= 170000
 #define ha_next_oid (TransamVariables->nextOid)
+#define ha_finished_writers (TransamVariables->xactCompletionCount)
 #else
 #define ha_next_oid (ShmemVariableCache->nextOid)
+#define ha_finished_writers (ShmemVariableCache->xactCompletionCount)
 #endif
 
 /* The index of a process in ProcGlobal->allProcs. */

@@ -11,6 +11,7 @@
 #include "pgtools/pgconn.h"
 #include "pgtools/schema.h"
 #include "runtime/server/guc.h"
+#include "runtime/server/monitor_query.h"
 
 #define WHO "pg_haops monitor"
 #define LATER_MS 1000
@@ -46,6 +47,7 @@ ha_monitor_ask(const HaMember *member, const char *database, const char *query, 
 	char *text = palloc_extended(ANSWER_MAX, MCXT_ALLOC_HUGE);
 	bool ok;
 
+	ha_monitor_commit();
 	if (ha_schema_is_used(query))
 		query = psprintf(HA_SCHEMA_ENTER "; %s", query);
 	query = psprintf("SET statement_timeout = %d; %s", limit_ms + LATER_MS, query); /* else its backend would wait on */

@@ -1,5 +1,5 @@
 /*
- * monitor_ask.h: asks another member of the cluster a query. Called by the monitor's jobs, outside a transaction.
+ * monitor_ask.h: asks another member of the cluster a query. A worker's shared transaction is committed first.
  */
 #ifndef HA_RUNTIME_SERVER_MONITOR_ASK_H
 #define HA_RUNTIME_SERVER_MONITOR_ASK_H

@@ -69,6 +69,36 @@ ha_box_read(const HaBox *box, const void *copies, void *value, size_t size)
 	return false;
 }
 
+void
+ha_box_write_text(HaBox *box, void *copies, const char *text, size_t size)
+{
+	uint64 version = pg_atomic_read_u64(&box->version) + 1;
+
+	pg_write_barrier();
+	strlcpy(box_copy(copies, version, size), text, size);
+	pg_write_barrier();
+	pg_atomic_write_u64(&box->version, version);
+}
+
+char *
+ha_box_read_text(HaBox *box, const void *copies, size_t size)
+{
+	uint64 version;
+
+	for (int i = 0; i < BOX_TRIES_MAX && (version = pg_atomic_read_u64(&box->version)) != 0; i++)
+	{
+		char *text;
+
+		pg_read_barrier();
+		text = pnstrdup(box_copy(copies, version, size), size - 1);
+		pg_read_barrier();
+		if (pg_atomic_read_u64(&box->version) == version)
+			return text;
+		pfree(text);
+	}
+	return NULL;
+}
+
 bool
 ha_shmem_status(HaStatus *status)
 {
@@ -124,7 +154,8 @@ start_shmem(void)
 	{
 		bool found; /* never: processes are forked */
 
-		(*part)->init(memset(ShmemInitStruct((*part)->name, size_of(*part), &found), 0, size_of(*part)));
+		/* A new segment is zero. Most of it stays untouched, and so takes no memory. */
+		(*part)->init(ShmemInitStruct((*part)->name, size_of(*part), &found));
 	}
 	LWLockRelease(AddinShmemInitLock);
 	when_started();

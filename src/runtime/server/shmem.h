@@ -34,6 +34,10 @@ extern void ha_box_write(HaBox *box, void *copies, const void *value, size_t siz
 /* False as long as nothing was written (`value` is all zero then), or when the writer was always faster. */
 extern bool ha_box_read(const HaBox *box, const void *copies, void *value, size_t size);
 
+/* The same for a string, of which only the used bytes are touched. The result is palloc'd; NULL stands for false. */
+extern void ha_box_write_text(HaBox *box, void *copies, const char *text, size_t size);
+extern char *ha_box_read_text(HaBox *box, const void *copies, size_t size);
+
 /* ---- Small queues; many writers, one reader ---- */
 
 #define HA_REQUESTS_MAX 8

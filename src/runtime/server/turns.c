@@ -5,6 +5,8 @@
 
 #include "runtime/server/turns.h"
 
+#include <malloc.h>
+
 #include "access/heapam.h"
 #include "access/table.h"
 #include "access/tableam.h"
@@ -22,11 +24,13 @@
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
 #include "utils/timeout.h"
+#include "runtime/server/monitor_query.h"
 
 #define ABSENT_MS 2000	/* between two checks whether the database exists */
 #define FAILED_MS 5000	/* after an error */
 #define FAILURES_TOLD 6 /* so many are an event, unless a calm lies between them: not every turn has work */
 #define FAILURES_AGAIN (HA_CLUSTER_EVENT_AGAIN_US / (FAILED_MS * HA_US_PER_MS))
+#define TRIM_US (20000 * HA_US_PER_MS)
 #define CALM_US (30000 * HA_US_PER_MS)
 
 static MemoryContext of_turn;
@@ -72,6 +76,7 @@ guarded_turn(const HaTurns *turns)
 	PG_TRY();
 	{
 		wait_ms = turns->turn();
+		ha_monitor_commit();
 		complain(turns, NULL);
 	}
 	PG_CATCH();
@@ -152,6 +157,20 @@ connect_to(const char *database, pg_atomic_uint32 *bad)
 
 /* ---- The loop ---- */
 
+/* Planning leaves megabytes of free heap between the caches' blocks. */
+static void
+return_memory(void)
+{
+#ifdef __GLIBC__
+	static HaUs due_us = 0;
+
+	if (ha_clock_boot_us() < due_us)
+		return;
+	due_us = ha_clock_boot_us() + TRIM_US;
+	(void) malloc_trim(0);
+#endif
+}
+
 void
 ha_turns_run(const HaTurns *turns)
 {
@@ -179,6 +198,7 @@ ha_turns_run(const HaTurns *turns)
 				proc_exit(1); /* it is started again, in the other database */
 		}
 		wait_ms = guarded_turn(turns);
+		return_memory();
 		if (turns->always != NULL)
 			wait_ms = Min(wait_ms, turns->always());
 		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, Max(wait_ms, 1), PG_WAIT_EXTENSION);

@@ -199,7 +199,7 @@ ha_configuration_look(bool reloaded)
 	HaUs again_us = pg_atomic_read_u32(&ha_replication_shmem->misconfigured) != 0 ? AGAIN_BAD_US : AGAIN_US;
 	int64 changed = changed_at();
 
-	ha_fitness_look();
+	ha_fitness_look(reloaded || changed != tried || wishes != answers);
 
 	/* ProcessConfigFile() sets PgReloadTime when it takes something over (15 to 19). */
 	refused = refused || (reloaded && PgReloadTime == taken_at);

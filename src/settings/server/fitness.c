@@ -20,8 +20,10 @@
 #include "postmaster/postmaster.h"
 #include "runtime/server/shmem.h"
 #include "utils/guc.h"
+#include "utils/memutils.h"
 
 #define AGAIN_US (900 * HA_US_PER_MS)
+#define INCLUDES_US (9500 * HA_US_PER_MS) /* an included file may change without a reload */
 #define HBA_BYTES_MAX (1 << 20)
 #define PROMOTION_SEGMENTS 2 /* the first one of its timeline is a copy */
 #define SMALL_FILES_BYTES (1 << 20)
@@ -266,9 +268,8 @@ why_no_promotion(void)
 }
 
 static void
-look(void)
+look(const ConfigVariable *lines)
 {
-	const ConfigVariable *lines = read_lines();
 	const char *no_start = why_no_start(lines);
 	const char *no_promotion = why_no_promotion();
 	const char *no_followers = why_no_followers();
@@ -290,12 +291,29 @@ look(void)
 }
 
 void
-ha_fitness_look(void)
+ha_fitness_look(bool changed)
 {
+	static MemoryContext memory = NULL;
+	static const ConfigVariable *lines;
 	static HaUs next_us = 0;
+	static HaUs read_us = 0;
+	HaUs now_us = ha_clock_boot_us();
 
-	if (ha_clock_boot_us() < next_us)
+	read_us = changed || pg_atomic_read_u32(&ha_settings_shmem->unfit) != 0 ? 0 : read_us;
+	if (now_us < next_us && !changed)
 		return;
-	next_us = ha_clock_boot_us() + AGAIN_US;
-	look();
+	next_us = now_us + AGAIN_US;
+	if (now_us >= read_us)
+	{
+		MemoryContext caller = CurrentMemoryContext;
+
+		memory = memory != NULL ? memory :
+								  AllocSetContextCreate(TopMemoryContext, "pg_haops settings", ALLOCSET_SMALL_SIZES);
+		MemoryContextReset(memory);
+		MemoryContextSwitchTo(memory);
+		lines = read_lines();
+		MemoryContextSwitchTo(caller);
+		read_us = now_us + INCLUDES_US;
+	}
+	look(lines);
 }

@@ -17,7 +17,7 @@
  * Of the maintenance worker, every turn; reads the files with all that they include, about once a second. Tells
  * ha_settings_shmem->unfit, and an event when that changes.
  */
-extern void ha_fitness_look(void);
+extern void ha_fitness_look(bool changed);
 
 /* Why nobody could connect to the server at its address after its next start; NULL = nothing is known. */
 extern const char *ha_fitness_why_unreachable_next(void);

@@ -23,10 +23,11 @@
 #include "utils/builtins.h"
 #include "utils/timestamp.h"
 #include "utils/varlena.h"
+#include "pgtools/pgconn_pool.h"
 
 #define FAILING_US (15000 * HA_US_PER_MS)
 #define SILENT_US (40000 * HA_US_PER_MS) /* four looks in a row */
-#define FIRST_US (3000 * HA_US_PER_MS)
+#define FIRST_US (900 * HA_US_PER_MS)
 #define ASK_LIMIT_MS 3000
 #define LIBDIR_WORD "$libdir"
 #define OF_ROLES "session_preload_libraries="
@@ -313,7 +314,9 @@ ha_logins_look(void)
 	due_us = now_us + ha_interval_us(HA_INTERVAL_LOGIN_CHECK);
 	reloaded_at = PgReloadTime;
 	compared_with = status.leader;
+	ha_pgconn_pool_begin();
 	text = find_refusal(&status);
+	ha_pgconn_pool_end();
 	if (text != NULL)
 		tell(text);
 	pg_atomic_write_u32(&ha_settings_shmem->logins_tried, 1);

@@ -190,12 +190,38 @@ ha_cluster_event_is_open(HaEventLog log, const HaClusterEvent *event)
 	return false;
 }
 
+/* An event of a server that was sent, and whose type names this one as its end. */
+static void
+find_named_end(HaEventLog log, HaClusterEvent *event)
+{
+	for (uint32_t i = 0; i < log.count; i++)
+	{
+		const HaEventRecord *record;
+		HaClusterTrouble told;
+		HaEventKey key;
+
+		if (!ha_cluster_event_mark_key(&log.record[i], log.channel, &key) || !read_mark(&log.record[i], &told))
+			continue;
+		record = find_record(log, &key);
+		if (record == NULL || record >= event->record || key.origin != event->record->key.origin ||
+			ha_event_type(record->code)->ended_by != event->record->code)
+			continue;
+		told.since_us = record->key.wall_us;
+		event->ended[0] = told;
+		event->ended_count = 1;
+		event->mended = true;
+	}
+}
+
 void
 ha_cluster_event_find_ended(HaEventLog log, HaClusterEvent *event)
 {
 	Open open = find_open(log);
 
 	event->ended_count = 0;
+	if (event->kind == HA_CLUSTER_EVENT_TROUBLE && event->severity == HA_SEVERITY_INFO &&
+		event->record->code != HA_EV_UNKNOWN)
+		find_named_end(log, event);
 	for (uint32_t i = 0; i < open.count && event->ended_count < HA_CLUSTER_EVENT_ENDED_MAX; i++)
 	{
 		if (can_end(event->kind, ha_cluster_event_about(event), &open.trouble[i]) &&

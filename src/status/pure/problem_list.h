@@ -118,7 +118,7 @@
 	X(STANDBY_WITHOUT_VOTE, "standby_without_vote", WARNING, "%1 cannot be elected, because it has no vote", \
 	  "%1 没有投票权，不能当选", "pg_haops vote %1 on", "运行 pg_haops vote %1 on") \
 	X(ETCD_UNUSABLE, "etcd_unusable", CRITICAL, "%1 cannot use etcd%2%3", "%1 无法使用 etcd%2%3", \
-	  "without etcd, writes need every server", "没有 etcd 时，所有服务器都在线才能写入") \
+	  "fix it soon: without etcd there is no failover", "请尽快修复：没有 etcd 时无法自动切换") \
 	X(ETCD_FILLING, "etcd_filling", WARNING, "etcd: %1", "etcd：%1", "set --auto-compaction-retention in etcd", \
 	  "请为 etcd 设置 --auto-compaction-retention")
 

@@ -137,7 +137,7 @@ ha_readiness(const HaStatus *status, HaId *best)
 	if (ha_config_arbiter(config) & config->voters & (~left | (first != NULL ? first->unreachable : 0)))
 		return HA_READINESS_NO_ETCD;
 	if (!ha_quorum_joint(config, left, config->voters, config->voters_previous))
-		return HA_READINESS_NO_MAJORITY;
+		return (ha_config_arbiter(config) & config->voters) != 0 ? HA_READINESS_NONE_READY : HA_READINESS_NO_MAJORITY;
 	if (first == NULL)
 		return HA_READINESS_NONE_READY;
 	if (!ha_data_quorum(&config->rule, status->id, left & ha_config_data_voters(config)))

@@ -11,6 +11,7 @@
 #include "runtime/server/sandbox.h"
 #include "utils/guc.h"
 #include "web/server/sheet_query.h"
+#include "runtime/server/monitor_query.h"
 
 #define ROWS_MAX 1000 /* of one sheet, shared by all databases */
 
@@ -40,6 +41,7 @@ ha_database_sheets_job(StringInfo request, StringInfo reply)
 		uint32 count = 0;
 
 		ha_sheet_query(id, top, &plan, sheet);
+		ha_monitor_commit();
 		for (HaSheetRow row = {0}; ha_sheet_next(sheet, &row);)
 			count++;
 		pq_sendint32(reply, count);

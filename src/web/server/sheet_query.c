@@ -48,14 +48,12 @@ read_rows(const char *query, int top, SPIPlanPtr *kept, HaSheet *sheet)
 void
 ha_sheet_query(HaSampleId id, int top, SPIPlanPtr *plan, HaSheet *sheet)
 {
-	MemoryContext caller = CurrentMemoryContext;
 	HaText query = ha_text(palloc(HA_SAMPLING_QUERY_SIZE), HA_SAMPLING_QUERY_SIZE);
 	bool ours;
 
 	ha_sampling_query(&ha_sampling[id], PG_MAJORVERSION_NUM, &query);
 	ours = ha_schema_is_used(query.bytes);
-	SetCurrentStatementStartTimestamp();
-	StartTransactionCommand();
+	ha_monitor_begin();
 	enable_timeout_after(STATEMENT_TIMEOUT, LIMIT_MS);
 	PushActiveSnapshot(GetTransactionSnapshot());
 	if (ours && !OidIsValid(get_extension_oid("pg_haops", true)))
@@ -71,6 +69,5 @@ ha_sheet_query(HaSampleId id, int top, SPIPlanPtr *plan, HaSheet *sheet)
 	}
 	PopActiveSnapshot();
 	disable_timeout(STATEMENT_TIMEOUT, false);
-	CommitTransactionCommand();
-	MemoryContextSwitchTo(caller);
+	ha_monitor_commit_if_old();
 }

@@ -25,8 +25,10 @@
 #include "storage/ipc.h"
 #include "tcop/tcopprot.h"
 #include "web/server/worker_sampler.h"
+#include "runtime/server/monitor_query.h"
 
 #define TURN_MS 1000
+#define REST_US (5000 * HA_US_PER_MS)
 #define FAILURES_MAX 3				  /* so often the wait after a failure is doubled */
 #define EARLY_US (200 * HA_US_PER_MS) /* what is due so soon is taken now */
 
@@ -112,11 +114,38 @@ record_history(void)
 	return may_read() ? ha_sampler_history_callback() : TURN_MS;
 }
 
+/* While no client does anything, samples wait for every fifth second. */
+static bool
+may_rest(void)
+{
+	static uint64 seen = 0;
+	static int64 period = 0;
+	int64 now = ha_clock_wall_us() / REST_US;
+	uint64 state = ha_finished_writers + RecoveryInProgress();
+	bool rests = now == period;
+
+	for (int i = 1; i <= pgstat_fetch_stat_numbackends(); i++)
+	{
+		const PgBackendStatus *status = ha_backend_status(i);
+
+		if (status->st_backendType != B_BACKEND)
+			continue;
+		state += (uint64) status->st_state_start_timestamp;
+		rests &= status->st_state == STATE_IDLE;
+	}
+	pgstat_clear_backend_activity_snapshot();
+	rests &= state == seen;
+	seen = state;
+	period = now;
+	return rests;
+}
+
 static int
 turn(void)
 {
 	static bool begun = false;
 	static bool recovered = false;
+	bool rests;
 	bool promoted = recovered && !RecoveryInProgress(); /* what was sampled is a standby's */
 
 	if (!is_wanted())
@@ -132,10 +161,11 @@ turn(void)
 		return record_history();
 	for (HaSampleId id = 0; promoted && id < HA_SAMPLE_COUNT; id++)
 		samples[id].due_us = ha_sampling[id].period_s < 60 ? 0 : samples[id].due_us;
+	rests = may_rest();
 	for (HaSampleId id = 0; id < HA_SAMPLE_COUNT; id++)
 	{
 		CHECK_FOR_INTERRUPTS();
-		if (ha_clock_boot_us() + EARLY_US >= samples[id].due_us && may_read())
+		if (ha_clock_boot_us() + EARLY_US >= samples[id].due_us && (!rests || samples[id].due_us == 0) && may_read())
 		{
 			(void) record_history();
 			take(id);

@@ -4,6 +4,7 @@ use warnings;
 use Test::More;
 use HaBackup;
 use HaEtcd;
+use HaReceiver;
 use HaWriter;
 
 my $dir = File::Temp::tempdir(CLEANUP => 1);
@@ -63,10 +64,15 @@ $cluster->sql('n2', $_) for 'ALTER SYSTEM RESET ALL', 'SELECT pg_reload_conf()';
 like(consensus(), qr/^0 .*leave --member w1/s, 'etcd is added');
 like(haops(@$_), qr/^0 /, "@$_") for [qw(leave --member w1)], ['rotate-key'], [qw(status --wait 30)];
 
+my $receiver = HaReceiver->new;
+my $url = $receiver->secret_file(url => $receiver->url('webhook', 'hook'));
+like(haops(qw(channel add hook type=webhook local=on), "url=$url"), qr/^0 /, 'a channel');
 $etcd->ctl(split ' ') for 'user delete shop', 'user add shop:SECRET2', 'user grant-role shop haops';
 until_reported('events', 'a problem with etcd: .*invalid user ID or password');
 set_password('SECRET2');
-until_reported('events', 'the problem with etcd is over');
+ok($cluster->until_true(sub { grep { /resolved/
+	&& /no longer has a problem/ } map { JSON::PP::encode_json($_) } $receiver->seen('webhook') }, 'the end is sent'),
+		'its alert is resolved');
 
 certify('client', -1);
 $etcd->stop;

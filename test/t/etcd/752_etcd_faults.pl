@@ -83,6 +83,19 @@ for my $back ('etcd', 'the standby')
 }
 
 heal();
+haops(qw(sync 0));
+$cluster->stop($standby);
+$cluster->pass_time(2);
+$cluster->stop($leader);
+$cluster->start($standby);
+$cluster->pass_time(8);
+is($cluster->sql($standby, 'SELECT pg_is_in_recovery()'), 't',
+	'a standby that was away waits for a leader that restarts');
+$cluster->start($leader);
+$leader = $cluster->until_writable;
+haops(qw(sync 1));
+
+heal();
 $etcd->save;
 $cluster->power_off($standby);
 $cluster->pass_time(3);

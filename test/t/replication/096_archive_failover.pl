@@ -9,7 +9,7 @@ wal_keep_size = 0
 min_wal_size = 32MB
 max_slot_wal_keep_size = 256MB
 archive_mode = on
-archive_command = 'd=$HAOPS_STAND_INS; [ ! -e $d/outage -a ! -e $d/%f ] && { sh $d/hang %f; cp --sparse=always %p $d/%f; }'
+archive_command = 'd=$HAOPS_STAND_INS; [ ! -e $d/outage -a ! -e $d/%f ] && { sh $d/hang %f; cp --sparse=al %p $d/%f; }'
 CONF
 my $backup = HaBackup->new($cluster);
 my $dir = $cluster->dir;

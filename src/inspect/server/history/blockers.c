@@ -16,6 +16,7 @@
 #include "runtime/server/encoding.h"
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
+#include "runtime/server/monitor_query.h"
 
 #define GROUPS_MAX 20	 /* of one blocker; further waiters are counted in a group without names */
 #define PASSING_MS 30000 /* separates a short wait from a long transaction */
@@ -324,7 +325,10 @@ ha_blockers_sample(const HaBackends *backends, int64 now_ms, int seconds)
 	TimestampTz began = GetCurrentTimestamp();
 
 	if (backends->any_blocked || blocker_count > 0)
+	{
+		ha_monitor_begin();
 		count_waits(&sample);
+	}
 	previous_sample = began;
 	current.count = 0;
 	for (int i = blocker_count; --i >= 0;)

@@ -5,7 +5,6 @@
 
 #include "inspect/server/history/recorder.h"
 
-#include "access/xact.h"
 #include "activity/query.h"
 #include "activity/retention.h"
 #include "activity/server/replicate.h"
@@ -18,7 +17,7 @@
 #include "runtime/server/guc_monitor.h"
 #include "runtime/server/intervals.h"
 #include "storage/ipc.h"
-#include "utils/snapmgr.h"
+#include "runtime/server/monitor_query.h"
 
 #define LATE_MS 5000 /* a sample that comes later does not stand for the time in between */
 #define RETAIN_US (300000 * HA_US_PER_MS)
@@ -55,6 +54,7 @@ sample_sessions(int64 now_ms)
 
 	if (now_ms < sampled_ms || now_ms > sampled_ms + LATE_MS)
 	{
+		ha_monitor_begin();
 		flush_sessions(false);
 		interval_ms = sampled_ms = now_ms - 1000;
 		ha_recorder_transactions(0);
@@ -75,6 +75,7 @@ finish_interval(int64 now_ms)
 						&(HaActivityRow){.value[HA_LOAD_STATEMENTS_MS] = last_ms[HA_DUTY_STATEMENTS]});
 	if (now_ms / flush_ms != interval_ms / flush_ms)
 	{
+		ha_monitor_begin();
 		ha_recorder_transactions(now_ms - interval_ms);
 		flush_sessions(false);
 	}
@@ -94,6 +95,7 @@ sample_counters(HaDuty duty, HaActivityKind kind, void (*record)(int64 elapsed_m
 		return;
 	if (from_ms > now_ms || now_ms - from_ms > every_ms + HA_HOUR_MS)
 		from_ms = now_ms;
+	ha_monitor_begin();
 	record(now_ms - from_ms);
 	ha_recorder_flush(kind, from_ms, now_ms);
 	pg_atomic_write_u64(&ha_recorder_shmem->duty[duty].took_us, (uint64) (ha_clock_boot_us() - began_us));
@@ -104,7 +106,6 @@ int
 ha_recorder_turn(void)
 {
 	static bool begun = false;
-	MemoryContext caller = CurrentMemoryContext;
 	int64 now_ms = ha_clock_wall_us() / 1000000 * 1000;
 
 	if (!begun)
@@ -113,15 +114,11 @@ ha_recorder_turn(void)
 	if (ha_guc_monitor && now_ms != sampled_ms && ha_activity_own_name() != NULL)
 	{
 		ha_recorder_begin_day(now_ms);
-		SetCurrentStatementStartTimestamp();
-		StartTransactionCommand();
-		(void) GetTransactionSnapshot();
+		pgstat_clear_backend_activity_snapshot();
 		sample_sessions(now_ms);
 		sample_counters(HA_DUTY_HEALTH, HA_ACTIVITY_DATABASES, ha_recorder_databases, now_ms);
 		sample_counters(HA_DUTY_STATEMENTS, HA_ACTIVITY_STATEMENTS, ha_recorder_statements, now_ms);
 		finish_interval(now_ms);
-		CommitTransactionCommand();
-		MemoryContextSwitchTo(caller);
 		ha_recorder_replicate(now_ms);
 	}
 	return (int) (1000 - ha_clock_wall_us() / 1000 % 1000);

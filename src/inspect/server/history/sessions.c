@@ -8,6 +8,7 @@
 #include "common/hashfn.h"
 #include "inspect/server/history/writer.h"
 #include "postmaster/bgworker.h"
+#include "runtime/server/monitor_query.h"
 
 #define WAIT_CLASS(event) ((event) &0xFF000000)
 
@@ -51,8 +52,11 @@ ha_backend_is_ours(const PgBackendStatus *status)
 static bool
 is_active(const PgBackendStatus *status, uint32 event)
 {
-	return (status->st_state == STATE_RUNNING || status->st_state == STATE_FASTPATH) &&
-		status->st_backendType != B_WAL_SENDER && WAIT_CLASS(event) != PG_WAIT_ACTIVITY && !ha_backend_is_ours(status);
+	if ((status->st_state != STATE_RUNNING && status->st_state != STATE_FASTPATH) ||
+		status->st_backendType == B_WAL_SENDER || WAIT_CLASS(event) == PG_WAIT_ACTIVITY)
+		return false;
+	ha_monitor_begin(); /* only names need the catalogs */
+	return !ha_backend_is_ours(status);
 }
 
 static int
