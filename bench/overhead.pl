@@ -86,7 +86,8 @@ sub measure_idle
 	for my $name (keys %server)
 	{
 		my ($after, $seconds) = (usage(@{ $server{$name} }), now() - $began);
-		my %cpu = map { $_ => rounded(100 * ($after->{cpu}{$_} - ($before{$name}{cpu}{$_} // 0)) / $seconds) } keys %{ $after->{cpu} };
+		my %cpu = map { $_ => rounded(100 * ($after->{cpu}{$_} - ($before{$name}{cpu}{$_} // 0)) / $seconds) }
+			keys %{ $after->{cpu} };
 
 		$result{$name} = { cpu_percent => rounded(sum0(values %cpu)), cpu_by_process => \%cpu,
 			pss_mb => rounded(sum0(values %{ $after->{pss} })),
@@ -125,7 +126,8 @@ sub measure_ratio
 sub etcd_counters
 {
 	my $page = HTTP::Tiny->new(no_proxy => '127.0.0.1')->get($ours->{etcd}->url(0) . '/metrics')->{content};
-	return (now(), map { $page =~ /^$_ (\S+)/m } qw(etcd_server_proposals_committed_total etcd_mvcc_db_total_size_in_use_in_bytes));
+	return (now(), map { $page =~ /^$_ (\S+)/m }
+		qw(etcd_server_proposals_committed_total etcd_mvcc_db_total_size_in_use_in_bytes));
 }
 
 sub measure_etcd

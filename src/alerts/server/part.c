@@ -24,7 +24,8 @@
 
 /* Changes whenever a row does, or the name of an owner. */
 static const char versions_query[] =
-	"SELECT md5(concat(string_agg(concat(tableoid, ctid, xmin, pg_get_userbyid(owner_id)), ','))) FROM haops.alert_rule";
+	"SELECT md5(concat(string_agg(concat(tableoid, ctid, xmin, pg_get_userbyid(owner_id)), ',')))"
+	" FROM haops.alert_rule";
 
 #define QUIET_LOAD_US (60000 * HA_US_PER_MS) /* while nothing is committed */
 #define QUERY_LIMIT_MS 5000

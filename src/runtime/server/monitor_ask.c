@@ -11,7 +11,7 @@
 #include "pgtools/pgconn.h"
 #include "pgtools/schema.h"
 #include "runtime/server/guc.h"
-#include "runtime/server/monitor_query.h"
+#include "runtime/server/monitor_transaction.h"
 
 #define WHO "pg_haops monitor"
 #define LATER_MS 1000

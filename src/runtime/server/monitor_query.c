@@ -22,13 +22,9 @@
 #include "catalog/pg_namespace.h"
 #include "nodes/makefuncs.h"
 #include "utils/syscache.h"
-#include "utils/timestamp.h"
 
 #define VALUES_MAX 5
 #define PLANS_MAX 32
-#define SHARED_MS 100
-
-static bool begun = false; /* a client's transaction is never ours to commit */
 
 /* An abort does this by itself. */
 static void
@@ -76,40 +72,6 @@ ha_monitor_enter_schema(void)
 	SetUserIdAndSecContext(get_role_oid("haops_worker", false),
 						   SECURITY_LOCAL_USERID_CHANGE | SECURITY_RESTRICTED_OPERATION);
 	lock_schemas();
-}
-
-void
-ha_monitor_begin(void)
-{
-	MemoryContext caller = CurrentMemoryContext;
-
-	SetCurrentStatementStartTimestamp();
-	if (IsTransactionState())
-		return;
-	begun = true;
-	StartTransactionCommand();
-	(void) GetTransactionSnapshot();
-	MemoryContextSwitchTo(caller);
-}
-
-void
-ha_monitor_commit(void)
-{
-	MemoryContext caller = CurrentMemoryContext;
-
-	if (!begun || !IsTransactionState())
-		return;
-	begun = false;
-	CommitTransactionCommand();
-	MemoryContextSwitchTo(caller);
-	pgstat_report_activity(STATE_IDLE, NULL);
-}
-
-void
-ha_monitor_commit_if_old(void)
-{
-	if (TimestampDifferenceExceeds(GetCurrentTransactionStartTimestamp(), GetCurrentTimestamp(), SHARED_MS))
-		ha_monitor_commit();
 }
 
 SPIPlanPtr

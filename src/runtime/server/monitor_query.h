@@ -6,6 +6,7 @@
 
 #include "runtime/server/compat.h"
 #include "executor/spi.h"
+#include "runtime/server/monitor_transaction.h"
 
 /*
  * Raises an error unless the schemas belong to the extension, and keeps them until the transaction ends
@@ -23,16 +24,6 @@ extern char *ha_monitor_query(const char *query, int count, const char *const *v
 
 /* The same for a literal that only reads, and runs often: its plan is kept, and the transaction stays open. */
 extern char *ha_monitor_read(const char *query, int count, const char *const *value, int32 limit_ms);
-
-/*
- * The work of one turn shares a transaction, which begins when it is first needed. The end of the turn commits it, and
- * so does whoever is about to wait. Both calls may be repeated, and keep the memory context.
- */
-extern void ha_monitor_begin(void);
-extern void ha_monitor_commit(void);
-
-/* Between queries: they also share now(), and the copy of the statistics. */
-extern void ha_monitor_commit_if_old(void);
 
 /* Inside SPI: the plan of a literal, whose parameters all have this type. Kept for the life of the process. */
 extern SPIPlanPtr ha_monitor_plan(const char *query, int count, Oid type);

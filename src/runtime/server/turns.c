@@ -24,7 +24,7 @@
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
 #include "utils/timeout.h"
-#include "runtime/server/monitor_query.h"
+#include "runtime/server/monitor_transaction.h"
 
 #define ABSENT_MS 2000	/* between two checks whether the database exists */
 #define FAILED_MS 5000	/* after an error */

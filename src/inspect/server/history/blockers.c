@@ -16,7 +16,7 @@
 #include "runtime/server/encoding.h"
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
-#include "runtime/server/monitor_query.h"
+#include "runtime/server/monitor_transaction.h"
 
 #define GROUPS_MAX 20	 /* of one blocker; further waiters are counted in a group without names */
 #define PASSING_MS 30000 /* separates a short wait from a long transaction */

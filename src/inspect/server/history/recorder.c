@@ -17,7 +17,7 @@
 #include "runtime/server/guc_monitor.h"
 #include "runtime/server/intervals.h"
 #include "storage/ipc.h"
-#include "runtime/server/monitor_query.h"
+#include "runtime/server/monitor_transaction.h"
 
 #define LATE_MS 5000 /* a sample that comes later does not stand for the time in between */
 #define RETAIN_US (300000 * HA_US_PER_MS)

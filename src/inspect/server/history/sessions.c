@@ -8,7 +8,7 @@
 #include "common/hashfn.h"
 #include "inspect/server/history/writer.h"
 #include "postmaster/bgworker.h"
-#include "runtime/server/monitor_query.h"
+#include "runtime/server/monitor_transaction.h"
 
 #define WAIT_CLASS(event) ((event) &0xFF000000)
 
