@@ -325,9 +325,9 @@ sub start_witness
 sub spawn
 {
 	my ($self, $name, @command) = @_;
-	my $pid = fork // croak $!;
 
 	@command = $self->inside($name, @command);
+	my $pid = fork // croak $!;
 	if ($pid == 0)
 	{
 		no warnings 'exec';

@@ -58,7 +58,7 @@ typedef struct HaArbiter
 	HaUntil timeout_until;
 	HaToken resigned;
 	HaUs learned_us; /* of the newest round */
-	HaNode node; /* of the last step */
+	HaNode node;	 /* of the last step */
 	HaEffects effects;
 } HaArbiter;
 

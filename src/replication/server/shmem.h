@@ -85,7 +85,7 @@ typedef struct HaReplicationShmem
 	HaOrders orders[2];
 	HaBox prefetch_box;
 	HaOrders prefetch[2]; /* how to reach the leader before the orders may say so (prefetch.h) */
-	HaBox lag_box; /* on a primary without a cluster: written by the monitor */
+	HaBox lag_box;		  /* on a primary without a cluster: written by the monitor */
 	HaLagRing lag[2];
 
 	/* Of before this start, by the postmaster; and 1 when the ha worker has seen the WAL reach it. */
