@@ -14,19 +14,19 @@
 #define DAY(n) ((n) *HA_DAY_US)
 #define GOOD(day) \
 	{ \
-		DAY(day), DAY(day), true, false, false \
+		DAY(day), DAY(day), true, false, false, false \
 	}
 #define PROVEN(day) \
 	{ \
-		DAY(day), DAY(day), true, false, true \
+		DAY(day), DAY(day), true, false, true, false \
 	}
 #define DAMAGED(day) \
 	{ \
-		DAY(day), DAY(day), false, false, false \
+		DAY(day), DAY(day), false, false, false, false \
 	}
 #define FORKED(day) \
 	{ \
-		DAY(day), DAY(day), false, true, false \
+		DAY(day), DAY(day), false, true, false, false \
 	}
 #define CHOOSE(today, ...) \
 	ha_retention_choose((HaBackupChain[]){__VA_ARGS__}, \
@@ -52,7 +52,8 @@ test_two_chains_and_the_proven_one_stay(void **state)
 	assert_int_equal(CHOOSE(99, PROVEN(0), GOOD(50), GOOD(99)), -1);
 	assert_int_equal(CHOOSE(99, PROVEN(0), GOOD(7), GOOD(50), GOOD(99)), 1);
 	assert_int_equal(CHOOSE(99, PROVEN(0), GOOD(50), PROVEN(99)), 0);
-	assert_int_equal(CHOOSE(99, {DAY(0), DAY(0), false, false, true}, GOOD(50), GOOD(99)), -1);
+	assert_int_equal(CHOOSE(99, {DAY(0), DAY(0), true, false, false, true}, GOOD(50), PROVEN(99)), -1);
+	assert_int_equal(CHOOSE(99, {DAY(0), DAY(0), false, false, true, false}, GOOD(50), GOOD(99)), -1);
 	assert_int_equal(CHOOSE(20, FORKED(0), GOOD(13), GOOD(20)), -1);
 	assert_int_equal(CHOOSE(30, FORKED(0), GOOD(23), GOOD(30)), 0);
 }
@@ -63,7 +64,7 @@ test_one_wrong_clock_removes_nothing(void **state)
 	(void) state;
 	assert_int_equal(CHOOSE(365, GOOD(0), GOOD(7), GOOD(14)), -1);
 	assert_int_equal(CHOOSE(14, GOOD(0), GOOD(7), GOOD(365)), -1);
-	assert_int_equal(CHOOSE(14, GOOD(0), {DAY(7), DAY(-9000), true, false, false}, GOOD(14)), -1);
+	assert_int_equal(CHOOSE(14, GOOD(0), {DAY(7), DAY(-9000), true, false, false, false}, GOOD(14)), -1);
 }
 
 static void
