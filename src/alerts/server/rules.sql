@@ -209,7 +209,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 (true, 'archive_hole', 'critical', '>', 0, NULL, NULL, NULL, '0', '0', '30 s', 'leader', '{from_lsn}', '{}', '{}',
 	$$SELECT 1 AS value, hole_from AS from_lsn, hole_until AS to_lsn, hole_at AS since,
 		CASE WHEN hole_refused THEN 'The archive may hold a partial copy: compare it with '
-			'unarchived/ in the state directory of the member that took over.'
+			|| 'unarchived/ in the state directory of the member that took over.'
 			ELSE 'The new leader no longer had these files.' END AS cause,
 		CASE WHEN hole_refused THEN '归档拒收这些文件，其中的副本可能不完整。请与接任成员状态目录中的 unarchived/ 比较。'
 			ELSE '新主库已没有这些文件。' END AS cause_zh
