@@ -5,8 +5,10 @@
 #include <errno.h>
 #include <glob.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "member/archived.h"
 #include "common/files.h"
@@ -17,6 +19,7 @@
 #define NO_SEGMENT "000000000000000000000000"
 #define FETCHED "pg_wal/RECOVERYHISTORY"
 #define FETCH_LIMIT_US (20 * 1000 * HA_US_PER_MS)
+#define SPARE_BYTES ((uint64_t) 4 << 30) /* for the rewind and the server */
 #define TIMELINES_MAX 1000 /* a command that never fails */
 
 bool
@@ -64,6 +67,32 @@ ha_archived_offer_histories(const char *data)
 		(void) mknod(path, S_IFREG | 0600, 0);
 	}
 	globfree(&found);
+}
+
+void
+ha_archived_keep_pending(const HaLocal *local, HaLsn fork, uint32_t segment_bytes)
+{
+	HaPath folder = ha_path("%s/" HA_LOCAL_PENDING_WAL, local->state);
+	struct dirent **marks = NULL;
+	int count = scandir(ha_path("%s/pg_wal/archive_status", local->data).text, &marks, NULL, alphasort);
+
+	for (int i = 0; i < count; free(marks[i++]))
+	{
+		const char *name = marks[i]->d_name;
+		HaPath from = ha_path("%s/pg_wal/%.24s", local->data, name);
+		HaPath to = ha_path("%s/%.24s", folder.text, name);
+		unsigned high;
+		unsigned low;
+
+		if (strlen(name) < SEGMENT_NAME_LENGTH || strcmp(name + SEGMENT_NAME_LENGTH, ".ready") != 0 ||
+			sscanf(name, "%*8X%8X%8X", &high, &low) != 2 || ((HaLsn) high << 32) + (low + 1ULL) * segment_bytes > fork)
+			continue;
+		if (ha_files_make_directory(folder.text, 0700) && link(from.text, to.text) != 0 && errno != EEXIST &&
+			ha_files_space(folder.text) > SPARE_BYTES)
+			(void) ha_files_copy(from.text, to.text);
+	}
+	free(marks);
+	(void) ha_files_sync_directory(folder.text);
 }
 
 bool

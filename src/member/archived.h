@@ -15,6 +15,12 @@
  */
 extern bool ha_archived_mark(const char *data, const char *below, HaFault *fault);
 
+/*
+ * Before a rewind or clone, which would remove them: links the segments that wait for the archive and end by `fork`
+ * into HA_LOCAL_PENDING_WAL, or copies those that fit. The server keeps the ones that the new leader lacked.
+ */
+extern void ha_archived_keep_pending(const HaLocal *local, HaLsn fork, uint32_t segment_bytes);
+
 /* Runs a restore_command in the data directory. True if `path`, absolute or from there, exists afterwards. */
 extern bool
 ha_archived_fetch(const HaLocal *local, const char *command, const char *name, const char *path, HaUs limit_us);

@@ -19,6 +19,7 @@
 #define HA_LOCAL_OWNER "owner" /* in a state directory that lies elsewhere: the data directory that it is for */
 #define HA_LOCAL_PRIVATE "haops_private.conf" /* beside postgresql.conf: what may hold a password */
 #define HA_LOCAL_SERVER_CONF "server.conf"
+#define HA_LOCAL_PENDING_WAL "pending_wal" /* unarchived segments from before a rewind or clone (archived.h) */
 #define HA_LOCAL_NEEDS_CLONE \
 	"needs_clone"					 /* one line: why; the member does not ask for a rejoin as long as it is there */
 #define HA_LOCAL_GIVEN_UP "given_up" /* a clone has begun to replace this data, and has not (extent.h) */

@@ -27,6 +27,7 @@
 #include "common/process.h"
 #include "rejoin/rewind/missing_wal.h"
 #include "common/path.h"
+#include "member/archived.h"
 
 #define TRIES_MAX 3 /* after so many it is cloned, when that is allowed */
 
@@ -409,6 +410,7 @@ keep_diverged(HaRejoin *r, const HaDivergence *d)
 	if (lost.name[0] == '\0' && !ha_lost_keep(&lost, r->local->data, r->fault))
 		return false;
 	ha_rejoin_report_lost(r, &lost);
+	ha_archived_keep_pending(r->local, d->fork, r->control.segment_bytes);
 	r->marker.checkpoint = d->checkpoint;
 	return ha_lengths_keep(r->local->state, r->local->data, r->fault);
 }

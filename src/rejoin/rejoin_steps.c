@@ -19,6 +19,7 @@
 #include "status/pure/cluster_event.h"
 #include "status/pure/members.h"
 #include "common/path.h"
+#include "member/archived.h"
 
 /* ---- State ---- */
 
@@ -152,6 +153,7 @@ keep_lost_before_clone(HaRejoin *r)
 	if (fork == UINT64_MAX || !ha_pgdata_control(r->local->programs, r->local->data, &r->control, &fault) ||
 		ha_pgdata_control_tli(&r->control) > ha_history_last(own)->tli) /* the history does not describe this data */
 		return;
+	ha_archived_keep_pending(r->local, fork, r->control.segment_bytes);
 	lost = ha_rejoin_count_lost(r, ha_history_last(own)->tli, fork);
 	if (lost.commits == 0)
 		return;

@@ -5,6 +5,7 @@
 
 #include "replication/server/archive_progress.h"
 
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "access/timeline.h"
@@ -23,6 +24,7 @@
 #include "utils/timestamp.h"
 #include "common/clock.h"
 #include "postmaster/interrupt.h"
+#include "member/local.h"
 
 #define RECORD_HEAD "pg_haops archive 1"
 #define STATE_FILE "archive_progress"
@@ -123,14 +125,14 @@ mark_ready(const char *file, bool own)
 
 /* For the operator, who alone can repair the archive. `move`: recovery no longer needs the file. */
 static bool
-keep_copy(const char *file, bool move)
+keep_copy(const char *directory, const char *file, bool move)
 {
 	char folder[MAXPGPATH];
 	char from[MAXPGPATH];
 	char to[PATH_MAX];
 
 	ha_guc_state_path(KEPT_FOLDER, folder);
-	snprintf(from, sizeof(from), XLOGDIR "/%s", file);
+	snprintf(from, sizeof(from), "%s/%s", directory, file);
 	return ha_files_make_directory(folder, 0700) && ha_files_remove(folder, file) && ha_files_path(to, folder, file) &&
 		((move && rename(from, to) == 0) ||
 		 (ha_files_space(folder) > SPARE_SEGMENTS * SEGMENT && ha_files_copy(from, to)));
@@ -308,7 +310,7 @@ ha_archive_progress_give_up(const char *file)
 	{
 		char name[MAXPGPATH];
 
-		if (!keep_copy(file, false))
+		if (!keep_copy(XLOGDIR, file, false))
 			return false;
 		unlink(kept[count % KEPT_SEGMENTS_MAX]);
 		snprintf(name, sizeof(name), KEPT_FOLDER "/%s", file);
@@ -338,8 +340,66 @@ redo(XLogReaderState *record)
 		publish(XLogRecGetData(record) + sizeof(RECORD_HEAD));
 }
 
-/* A former leader's marks are out of date. Only it knows of a command that its own stop has cut off. */
-static void
+/* Only the former leader knows of a command that its own stop has cut off. Returns whether it has filled a hole. */
+static bool
+keep_if_needed(const HaArchiveProgress *progress, const char *directory, const char *file, bool move)
+{
+	HaLsn start = segment_start(file);
+
+	if (start >= Max(progress->refused_from, progress->crash_lsn) && start < progress->refused_until)
+	{
+		(void) keep_copy(directory, file, false);
+		(void) ha_shmem_say(HA_EVENT(HA_EV_ARCHIVE_INTERRUPTED, file));
+		return false;
+	}
+	return !progress->hole_refused && start >= progress->hole_from && start < progress->hole_until &&
+		keep_copy(directory, file, move);
+}
+
+/* A second name in pg_wal may have been recycled, which overwrites the first page first. */
+static bool
+holds_segment(const char *path, HaLsn start)
+{
+	XLogPageHeaderData header;
+	FILE *file = AllocateFile(path, PG_BINARY_R);
+	bool holds = file != NULL && fread(&header, sizeof(header), 1, file) == 1 && header.xlp_pageaddr == start;
+
+	if (file != NULL)
+		FreeFile(file);
+	return holds;
+}
+
+/* What a rejoin has set aside. Returns how many files were kept. */
+static int
+clear_pending(const HaArchiveProgress *progress)
+{
+	char folder[MAXPGPATH];
+	const struct dirent *entry;
+	DIR *directory;
+	int kept = 0;
+
+	ha_guc_state_path(HA_LOCAL_PENDING_WAL, folder);
+	if ((directory = AllocateDir(folder)) == NULL)
+		return 0;
+	while ((entry = ReadDirExtended(directory, folder, LOG)) != NULL)
+	{
+		const char *file = entry->d_name;
+		const char *path = psprintf("%s/%s", folder, file);
+		struct stat about;
+
+		if (!IsXLogFileName(file) || (progress->archived_lsn != 0 && segment_start(file) >= progress->archived_lsn))
+			continue;
+		if (holds_segment(path, segment_start(file)) && stat(path, &about) == 0)
+			kept += keep_if_needed(progress, folder, file, about.st_nlink == 1);
+		unlink(path);
+	}
+	FreeDir(directory);
+	rmdir(folder);
+	return kept;
+}
+
+/* A former leader's marks are out of date. Returns how many files were kept. */
+static int
 clear_marks(const HaArchiveProgress *progress)
 {
 	int kept = 0;
@@ -351,17 +411,10 @@ clear_marks(const HaArchiveProgress *progress)
 
 		if (start >= progress->archived_lsn)
 			continue;
-		if (start >= Max(progress->refused_from, progress->crash_lsn) && start < progress->refused_until)
-		{
-			(void) keep_copy(file, false);
-			(void) ha_shmem_say(HA_EVENT(HA_EV_ARCHIVE_INTERRUPTED, file));
-		}
-		else if (!progress->hole_refused && start >= progress->hole_from && start < progress->hole_until)
-			kept += keep_copy(file, start + SEGMENT <= GetRedoRecPtr());
+		kept += keep_if_needed(progress, XLOGDIR, file, start + SEGMENT <= GetRedoRecPtr());
 		XLogArchiveForceDone(file);
 	}
-	if (kept > 0)
-		(void) ha_shmem_say(HA_EVENT(HA_EV_ARCHIVE_KEPT, HA_ARG_INT(kept)));
+	return kept;
 }
 
 /* By the members' slots, which are lost at max_slot_wal_keep_size: a quarter is left to spare. */
@@ -386,14 +439,18 @@ ha_archive_progress_update(void)
 	static HaArchiveProgress saved;
 	HaArchiveProgress progress;
 	char path[MAXPGPATH];
+	int kept;
 
 	if (!RecoveryInProgress())
 		update_primary();
 	progress = ha_archive_progress();
 	if (memcmp(&progress, &saved, sizeof(saved)) == 0)
 		return;
+	kept = clear_pending(&progress);
 	if (RecoveryInProgress() && XLogArchiveMode == ARCHIVE_MODE_ON)
-		clear_marks(&progress);
+		kept += clear_marks(&progress);
+	if (kept > 0)
+		(void) ha_shmem_say(HA_EVENT(HA_EV_ARCHIVE_KEPT, HA_ARG_INT(kept)));
 
 	/* No record follows a shutdown checkpoint. */
 	ha_guc_state_path(STATE_FILE, path);

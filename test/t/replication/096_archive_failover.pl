@@ -124,11 +124,10 @@ unlink $cluster->data($cluster->others($leader)) . "/pg_wal/$gone" or die "$gone
 $old = fail_over('stop');
 ok($backup->until_sql("SELECT true FROM haops.alerts WHERE rule = 'archive_hole' AND severity = 'critical'"
 	. " AND labels ->> 'cause' ~ 'no longer'", 'the alert fires', 60), 'a segment that is gone is a critical alert');
-if (HaOps::amount(0, 1))
-{
-	local $TODO = 'a rewind removes the file first';
-	bring_back($old);
-	$cluster->pass_time(5);
-	ok(-e $cluster->state_file($old, "unarchived/$gone"), 'the old leader keeps its copy');
-}
+bring_back($old);
+ok($cluster->until_true(sub { -e $cluster->state_file($old, "unarchived/$gone") }, 'the copy is kept'),
+	'the old leader keeps its copy through a rewind');
+unlink "$dir/outage";
+until_archived();
+ok($cluster->until_true(sub { !-e $cluster->state_file($old, 'pending_wal') }, 'the rest is removed'), 'and no other');
 done_testing();
