@@ -49,6 +49,17 @@ sub recover
 	return;
 }
 
+sub restore_and_drill
+{
+	measure(restore_ours => sub { $cluster->run_ok(qw(pg_haops restore --to latest --dir), $backup->dir, '--data',
+		"$dir/copy") });
+	remove("$dir/copy");
+	my $drill = $backup->drill;
+	die "the drill has not passed: $drill->{reason}" if $drill->{verdict} ne 'passed';
+	push @{ $took{"drill_$_"} }, $drill->{"${_}_s"} for qw(duration heap);
+	return;
+}
+
 # The time that the backup server notes is from its choice of a source to "good": the check is in it.
 my %turn = (
 	ours => sub {
@@ -57,14 +68,9 @@ my %turn = (
 		$cluster->until_logged('backup', qr/is good/, length $backup->log);
 		push @{ $took{backup_ours} }, ($backup->good)[-1]{duration_s};
 		push @{ $took{"${_}_ours"} }, ($backup->good)[-1]{"${_}_s"} for qw(copy verify);
-		printf STDERR "backup_ours: %.1f s\n", $took{backup_ours}[-1];
+		printf STDERR "$_: %.1f s\n", $took{$_}[-1] for qw(copy_ours backup_ours);
 		$backup->stop;
-		measure(restore_ours => sub { $cluster->run_ok(qw(pg_haops restore --to latest --dir), $backup->dir, '--data',
-			"$dir/copy") });
-		remove("$dir/copy");
-		my $drill = $backup->drill;
-		die "the drill has not passed: $drill->{reason}" if $drill->{verdict} ne 'passed';
-		push @{ $took{"drill_$_"} }, $drill->{"${_}_s"} for qw(duration heap);
+		restore_and_drill() if $only ne 'copy';
 		$backup->sql('SELECT haops.forget_backup_server()');
 		remove($backup->dir);
 	},
@@ -98,7 +104,7 @@ my %turn = (
 
 sub speed
 {
-	my @order = sort keys %turn;
+	my @order = $only eq 'copy' ? qw(ours tls) : sort keys %turn;
 
 	HaBackup::write_file("$dir/rest.conf", "[global]\nrepo1-path=$dir/rest\nlock-path=$dir/lock\nlog-level-file=off\n"
 		  . "compress-type=none\nprocess-max=2\nstart-fast=y\n"
@@ -111,7 +117,7 @@ sub speed
 	$result{"${_}_s"} = round(median(@{ $took{$_} })) for keys %took;
 	$result{"${_}_ratio"} = round($result{"${_}_ours_s"}
 		/ (sort { $a <=> $b } @result{ "${_}_plain_s", "${_}_pgbackrest_s" })[0])
-	  for qw(backup restore);
+	  for $only eq 'copy' ? () : qw(backup restore);
 	$result{copy_ratio} = round($result{copy_ours_s} / $result{copy_tls_s});
 	return;
 }
@@ -187,7 +193,7 @@ if ($only ne 'cost')
 	$backup->sql('CHECKPOINT');
 	$result{size_bytes} = 0 + $backup->sql('SELECT sum(pg_database_size(oid)) FROM pg_database');
 }
-speed() if $only =~ /^(speed)?$/;
+speed() if $only =~ /^(speed|copy)?$/;
 increment() if $only =~ /^(increment)?$/;
 cost() if $only =~ /^(cost)?$/;
 print $json ? JSON::PP->new->canonical->encode(\%result) . "\n" : map { "$_ $result{$_}\n" } sort keys %result;
