@@ -48,7 +48,7 @@ is($writer->lap->{refused}, 0, "to builtin and back, while etcd's leader freezes
 is($cluster->status($leader)->{term}, $term, 'and the leader stays');
 
 my @gaps;
-for my $round (1 .. HaOps::amount(2, 10))
+for my $round (1 .. $rounds)
 {
 	heal();
 	my $victim = $etcd->leader;

@@ -25,7 +25,7 @@ for my $outage (@outages)
 	$cluster->until_ready($leader);
 	$writer->lap;
 	$begin->();
-	$cluster->pass_time(15) for 1 .. HaOps::amount(1, 10);
+	$cluster->pass_time(15) for 1 .. HaOps::amount(1, 40);
 	is($writer->lap->{refused}, 0, "etcd is $name: no write is refused");
 	$cluster->run_ok(qw(pg_haops switchover --data), $cluster->data($leader));
 	isnt($cluster->until_writable, $leader, 'and a switchover works');
