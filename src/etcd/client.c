@@ -13,6 +13,7 @@
 
 #define TIMEOUT_MS 3000
 #define DOUBLINGS_MAX 2
+#define SLOW_HOLD_US (5 * HA_SECOND_US) /* with a slow disk, quick reads come between the slow writes */
 #define LOGIN_PAUSE_US (2 * HA_SECOND_US)
 #define ANSWER_MAX (32 << 20)
 #define PASSWORD_SIZE 512
@@ -261,7 +262,9 @@ ha_etcd_call(HaEtcd *etcd, const char *path, json_t *request, HaFault *fault)
 		ha_fault_clean(fault->text);
 		etcd->doublings = (etcd->doublings + 1) % (DOUBLINGS_MAX + 1);
 	}
-	else if (ha_clock_boot_us() - began_us < etcd->timeout_ms * HA_US_PER_MS / 2)
+	if (answer == NULL || ha_clock_boot_us() - began_us >= etcd->timeout_ms * HA_US_PER_MS / 2)
+		etcd->slow_us = ha_clock_boot_us();
+	else if (ha_clock_boot_us() - etcd->slow_us > SLOW_HOLD_US)
 		etcd->doublings = 0;
 	json_decref(request);
 	free(body);

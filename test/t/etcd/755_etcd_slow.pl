@@ -45,20 +45,37 @@ for my $seconds (3600, -3600, 0)
 $cluster->start($standby);
 $cluster->until_ready($leader);
 
-$etcd->stop;
+sub slow_down
 {
-	local $etcd->{prefix} = [qw(strace -Df --seccomp-bpf -o /dev/null -e fdatasync -e inject=all:delay_enter=500ms)];
-	$etcd->spawn($_) for 0 .. 2;
+	my ($ms) = @_;
+
+	$etcd->stop;
+	{
+		local $etcd->{prefix} =
+			[ qw(strace -Df --seccomp-bpf -o /dev/null -e fdatasync -e), "inject=all:delay_enter=${ms}ms" ];
+		$etcd->spawn($_) for 0 .. 2;
+	}
+	$cluster->until_true(sub { eval { $etcd->ctl(qw(put x 1)) } }, 'etcd is back');
+	my $began = Time::HiRes::time();
+	$etcd->ctl(qw(put x 2));
+	return cmp_ok(Time::HiRes::time() - $began, '>', $ms / 1000, "etcd's disk takes $ms ms");
 }
-$cluster->until_true(sub { eval { $etcd->ctl(qw(put x 1)) } }, 'etcd is back');
-my $began = Time::HiRes::time();
-$etcd->ctl(qw(put x 2));
-cmp_ok(Time::HiRes::time() - $began, '>', 0.5, "etcd's disk is slow");
+
+slow_down(500);
 $cluster->pass_time(15) for 1 .. HaOps::amount(1, 8);
 is($writer->lap->{refused}, 0, 'no write is refused');
 is($cluster->status($leader)->{term}, $term, 'the leader has not changed');
-$cluster->until_ready($leader);
-$cluster->power_off($leader);
-note('failover with that disk: ' . $writer->lap->{gap} . ' s');
-is($writer->lost, 0, 'a failover loses no row');
+
+for my $ms (200, 500)
+{
+	slow_down($ms);
+	$cluster->start($leader);
+	$leader = $cluster->until_writable;
+	$cluster->until_ready($leader);
+	$cluster->until_synchronous($cluster->others($leader));
+	$writer->lap;
+	$cluster->power_off($leader);
+	note('failover with that disk: ' . $writer->lap->{gap} . ' s');
+}
+is($writer->lost, 0, 'failovers lose no row');
 done_testing();
