@@ -60,6 +60,10 @@ resignation_heard(SimWorld *w, const SimHost *h, const HaMessage *m)
 		!h->node.wait.resigned || h->node.wait.since_us != h->node.now.boot_us)
 		return;
 	c->resigned[h->index].owed = (SimOwed){m->term, acknowledged_before(w, leader, SIM_NEVER)};
+
+	/* A term that never opened does not bring back a commit that a leader in between has discarded. */
+	if (!ha_history_has_term(&leader->node.hard.config.history, m->term))
+		c->resigned[h->index].owed.term = w->wal.record[c->resigned[h->index].owed.record].term;
 	c->resigned[h->index].run = h->runs;
 	c->resigned[h->index].until = h->node.now.boot_us + 2 * (SimUs) w->plan.election_timeout_ms * SIM_MS;
 }
