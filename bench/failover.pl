@@ -201,6 +201,7 @@ sub phases
 
 		next if $after < 0 || $phase{open_s};
 		$phase{"$event->{kind}_s"} //= $after if $event->{kind} =~ /^(?:elected|promote|open)$/;
+		$phase{campaign_repeated} = 1 if $event->{text} =~ /ended without a win/ && $event->{member} eq $new->{name};
 		$first //= $event->{member} if $event->{text} =~ /would vote for it/;
 		$phase{first_campaign_won} //= 0 if $event->{text} =~ /ended without a win/ && $event->{member} eq $first;
 	}
@@ -336,14 +337,15 @@ for my $turn (0 .. $option{runs} * @clusters - 1)
 	push @{ $cluster->{label} ? $results_of{ $cluster->{label} } //= [] : \@results }, $result;
 	say_error(sprintf(
 		'run %d: %s: %s -> %s, outage %.3f s (roaming client %.3f s), back after %.3f s, %d acknowledged, %d dual, ' .
-		'%d lost', @$result{qw(run fault_at old new outage_s)}, $result->{roaming_s} // -1,
-		@$result{qw(rejoin_s acked dual_acks lost_acks)}));
+		'%d lost, ready after %.1f s', @$result{qw(run fault_at old new outage_s)}, $result->{roaming_s} // -1,
+		@$result{qw(rejoin_s acked dual_acks lost_acks ready_s)}));
 }
 $prober->end;
 
 my %summary = (fault => $fault, mode => $option{mode}, topology => $option{topology}, runs => $option{runs},
 	(map { $_ => total($_, @results) } qw(failed_over rejoined dual_acks lost_acks acked)),
-	(map { $_ => total($_, @results) } qw(first_campaign_won first_start_failed refused_without_fault)),
+	(map { $_ => total($_, @results) } qw(first_campaign_won campaign_repeated)),
+	(map { $_ => total($_, @results) } qw(first_start_failed refused_without_fault)),
 	map { my $what = $_; $_ => spread(map { $_->{$what} } @results) } qw(outage_s gap_s rejoin_s roaming_s),
 	qw(elected_s promote_s open_s ready_s),
 	map { "${_}_s" } @kinds);

@@ -108,7 +108,10 @@ if (HaOps::amount(0, 1))
 	ok(-e $cluster->state_file($leader, "unarchived/$cut"), 'a command that hangs during a stop is suspect, too');
 	bring_back($old);
 
-	$cluster->run_ok(qw(pg_haops config set max_slot_wal_keep_size=2GB --data), $cluster->data($leader));
+	for my $name ($cluster->names)
+	{
+		$cluster->sql($name, $_) for "ALTER SYSTEM SET max_slot_wal_keep_size = '2GB'", 'SELECT pg_reload_conf()';
+	}
 	HaBackup::write_file("$dir/outage", '');
 	HaBackup::write_file("$dir/" . $backup->fill_segment, 'archived unnoticed') for 1 .. 18;
 	$cluster->until_replayed($leader, $old);
