@@ -212,9 +212,10 @@ answer_waiting(void)
 		HaMessage *message = &relay.waiting[type].message;
 		const HaMessage *answer;
 
-		if (message->type == 0)
+		if (message->type == 0 || relay.look.kind != HA_RELAY_LOOK)
 			continue;
 		needed |= message->needs_arbiter;
+		relay.arbiter.election_timeout_ms = relay.look.status.election_timeout_ms;
 		answer = ha_arbiter_answer(&relay.arbiter, message);
 		if (answer != NULL)
 			send_message(answer);

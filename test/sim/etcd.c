@@ -82,6 +82,7 @@ relay_of(SimWorld *w, SimHost *server)
 
 	if (relay->runs != server->runs || (w->calm_from == SIM_NEVER && sim_chance(w, 2)))
 		*relay = (Relay){w, server, server->runs, relay->seen, {.store = {relay, swap, now}, .highest = relay->seen}};
+	relay->arbiter.election_timeout_ms = server->times.election_timeout_ms;
 	return relay;
 }
 

@@ -60,6 +60,7 @@ step(HaArbiter *arbiter, const HaMessage *m)
 	HaEffects *fx = &arbiter->effects;
 
 	ha_node_start(node, &known->hard, times, event.now, 0, fx);
+	node->times.election_timeout_ms = arbiter->election_timeout_ms;
 	node->hard.run = known->hard.run;
 	node->lockout_until = (HaUntil){0, 0};
 	node->ask_us = HA_US_NEVER;

@@ -47,11 +47,12 @@ typedef struct HaArbiterStore
 	HaNow (*now)(void *self);
 } HaArbiterStore;
 
-/* All zero at first, except for the first two. For one incarnation. */
+/* All zero at first, except for the first three. For one incarnation. */
 typedef struct HaArbiter
 {
 	HaArbiterStore store;
 	uint64_t highest; /* sequence number seen; the caller keeps it across restarts */
+	uint32_t election_timeout_ms; /* of the own member; the wait of R46 is counted in it */
 	bool restored;
 	bool reachable; /* at the last try */
 	HaArbiterState known;

@@ -212,12 +212,10 @@ has_data_quorum(const HaNode *node, bool with_leader)
  * than another member holds was set back, as by a snapshot of its machine, and vouches for nothing.
  */
 static bool
-won(const HaNode *node)
+has_votes(const HaNode *node)
 {
 	const HaConfig *config = &node->hard.config;
 
-	if (!ha_loss_accepts_self(node))
-		return false;
 	if (consulted(node) != 0 && ha_lineage_lacks_shown(node))
 		return false;
 	return ha_quorum_joint(config, node->granted, config->voters, config->voters_previous) &&
@@ -256,10 +254,10 @@ stands_back(HaNode *node)
 		return false;
 	if (node->hard.config.rule.sync)
 		return early && !has_data_quorum(node, false);
-	if (node->attempts < MAJORITY_ATTEMPTS && is_minority(node))
-		return true;
 	if (node->ahead != 0 && node->behind_us == 0)
 		node->behind_us = node->now.boot_us;
+	if (node->attempts < MAJORITY_ATTEMPTS && is_minority(node))
+		return true;
 	if (node->ahead != 0)
 		return node->now.boot_us - node->behind_us < YIELD_TIMEOUTS * ha_node_timeout_us(node);
 	return early;
@@ -309,7 +307,8 @@ ha_candidate_progress(HaNode *node, HaEffects *fx)
 		ha_candidate_drop(node, fx); /* something prevents it from leading meanwhile (R18) */
 		return;
 	}
-	if (node->phase == HA_PHASE_PREVOTE && won(node) && !stands_back(node))
+	/* In this order, so that the waits of R15 and R46 run at the same time. */
+	if (node->phase == HA_PHASE_PREVOTE && has_votes(node) && !stands_back(node) && ha_loss_accepts_self(node))
 	{
 		node->phase = HA_PHASE_MEASURE;
 		node->phase_until_us = node->now.boot_us + vote_us(node);
@@ -317,7 +316,7 @@ ha_candidate_progress(HaNode *node, HaEffects *fx)
 	}
 	if (node->phase == HA_PHASE_MEASURE && stopped)
 		ask_for_votes(node, fx);
-	if (node->phase == HA_PHASE_VOTE && won(node))
+	if (node->phase == HA_PHASE_VOTE && has_votes(node) && ha_loss_accepts_self(node))
 		become_elected(node, fx);
 	else if (node->now.boot_us >= node->phase_until_us)
 		ha_candidate_drop(node, fx);

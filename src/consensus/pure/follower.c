@@ -167,6 +167,8 @@ ha_follower_resign(HaNode *node, HaEffects *fx, const HaMessage *m)
 	bool ours = m->term == node->hard.term && (node->leader == m->from || node->leader == 0) &&
 		m->round_us >= node->last_round_us;
 
+	if (m->term > node->hard.term && !ha_role_leads(node->role))
+		ha_loss_resigned(node, m); /* this member was away during that term */
 	if (!ours)
 		return;
 	node->peer[m->from].gone = true;

@@ -171,7 +171,12 @@ ha_loss_resigned(HaNode *node, const HaMessage *m)
 {
 	HaLossWait *wait = &node->wait;
 
-	adopt(&node->bound, &m->bound);
+	if (m->term < wait->term)
+		return;
+	if (m->term == node->hard.term)
+		adopt(&node->bound, &m->bound);
+	wait->resigned &= m->term == wait->term;
+	wait->term = m->term;
 	if (!wait->resigned || m->position.lsn != wait->leader_lsn)
 		wait->progress_us = node->now.boot_us;
 	if (!wait->resigned || ha_position_compare(m->awaited, wait->awaited) < 0)

@@ -128,6 +128,7 @@ typedef struct HaLossWait
 	bool unfit;				/* this member has told the last leader a reason why it should not lead */
 	HaPosition awaited;		/* the lowest that a resignation has named (R46) */
 	bool resigned;			/* false: `awaited` is from the last heartbeat */
+	HaTerm term;			/* of the resignation */
 	HaUs since_us;			/* start of that wait; 0 = none */
 	HaUs progress_us;		/* when one of the next two last moved */
 	HaLsn leader_lsn;		/* how far the old leader has recovered */
