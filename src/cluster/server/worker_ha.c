@@ -33,6 +33,7 @@
 #include "storage/ipc.h"
 #include "utils/memutils.h"
 #include "etcd/server/relay_process.h"
+#include "fence/server/sessions.h"
 
 #define RETRY_MS 1000
 #define RESIGNATION_US (50 * HA_US_PER_MS)
@@ -236,6 +237,10 @@ end(HaResignReason reason)
 		if (reason == HA_RESIGN_STOPPING)
 			see_the_others_off();
 	}
+
+	/* A busy backend does not notice, and no postmaster can start while it holds the shared memory. */
+	if (reason == HA_RESIGN_POSTMASTER_DIED)
+		(void) ha_sessions_end_all();
 	ha_shmem_log_drain();
 	proc_exit(1); /* 0 would mean: never start again */
 }
