@@ -70,6 +70,13 @@ us_of(HeapTuple tuple, TupleDesc form, int column)
 	return is_null ? 0 : DatumGetInt64(value);
 }
 
+/* An evaluation that comes a moment early must count, or the alert would wait for a whole interval more. */
+static HaUs
+less_jitter(HaUs span_us)
+{
+	return span_us - Min(span_us / 20, 2 * HA_SECOND_US);
+}
+
 HaSeverity
 ha_rule_severity_of(const char *name)
 {
@@ -146,8 +153,8 @@ rule_of(HeapTuple tuple, TupleDesc form)
 	rule->query = SPI_getvalue(tuple, form, QUERY);
 	rule->comparison = SPI_getvalue(tuple, form, COMPARISON);
 	rule->threshold = DatumGetFloat8(SPI_getbinval(tuple, form, THRESHOLD, &is_null));
-	rule->times.pending_us = us_of(tuple, form, PENDING);
-	rule->times.keep_us = us_of(tuple, form, KEEP);
+	rule->times.pending_us = less_jitter(us_of(tuple, form, PENDING));
+	rule->times.keep_us = less_jitter(us_of(tuple, form, KEEP));
 	rule->times.repeat_us = us_of(tuple, form, REPEAT);
 	rule->every_us = us_of(tuple, form, EVERY);
 	rule->severity = ha_rule_severity_of(SPI_getvalue(tuple, form, SEVERITY));
@@ -637,6 +644,20 @@ text_of(const HaRule *rule, HeapTuple tuple, TupleDesc form, int column)
 	return psprintf("%s UTC", DatumGetCString(DirectFunctionCall1(timestamp_out, value)));
 }
 
+/* An error ends with its cause, so a long one loses its middle. */
+static char *
+shorten_reason(char *text)
+{
+	const int room = HA_FINDING_SIZE(label[0].value) - 1;
+	int length = (int) strlen(text);
+	int head = pg_mbcliplen(text, length, room / 3);
+
+	if (length <= room)
+		return text;
+	return psprintf("%.*s...%s", head, text,
+					text + pg_mbcliplen(text, length, length - (room - head - 3) + MAX_MULTIBYTE_CHAR_LEN));
+}
+
 /* False when the row does not say whose it is: a column that identifies it is NULL, or there is none. */
 static bool
 fill_in(const HaRule *rule, const Row *row, HaFinding *finding)
@@ -663,6 +684,8 @@ fill_in(const HaRule *rule, const Row *row, HaFinding *finding)
 
 		whole = whole &&
 			(text != NULL || i == column || i == since || !ha_finding_identifies(rule, SPI_fname(form, i)));
+		if (text != NULL && i == column_of(form, "reason") && !ha_finding_identifies(rule, "reason"))
+			text = shorten_reason(text);
 		if (text != NULL && text[0] != '\0')
 			add_label(rule, finding, ha_words_clip(SPI_fname(form, i), HA_FINDING_SIZE(label[0].name)),
 					  ha_words_clip(text, HA_FINDING_SIZE(label[0].value)));

@@ -6,6 +6,9 @@ use Test::More;
 use HaBackup;
 use IO::Socket::INET;
 
+plan skip_all => 'this pgBackRest is too old for this PostgreSQL'
+	if HaOps->run_ok(qw(pgbackrest version)) =~ /2\.4[0-5]/ && HaOps->run_ok(qw(postgres -V)) !~ /\) 15/;
+
 my $cluster = HaOps->new(nodes => 2, witnesses => 1, options => $HaBackup::QUICK . <<'CONF');
 archive_mode = on
 archive_command = 'test ! -e ../outage && pgbackrest --config=$PWD.conf --stanza=s archive-push %p'
@@ -131,7 +134,7 @@ subtest 'bad input' => sub {
 	alerts('another cluster');
 	kill 'KILL', $storage;
 	HaBackup::write_file("$dir/server.conf", $config);
-	alerts('Connection refused');
+	alerts('Connection refused$');
 	start_storage();
 	ok($backup->until_sql($count, 'the backups are back', 120), 'no backup is lost');
 	unlike($backup->log . $backup->sql('TABLE haops.alert_history') . $cluster->log_of('n2'), qr/SECRET/,
