@@ -281,6 +281,9 @@ check_etcd_of(const Context *c, HaId id, HaId arbiter)
 	bool told = ha_set_has(c->current & c->verdict.heard, id) && summary != NULL &&
 		(id == c->status->leader ? !ha_set_has(c->verdict.heard, arbiter) : ha_set_has(summary->unreachable, arbiter));
 
+	/* A problem that the leader has too is reported by the leader alone. */
+	if (own == NULL && !ha_set_has(c->status->reaches, arbiter) && c->status->etcd_problem[0] != '\0')
+		cause = c->status->etcd_problem;
 	if (told || (own != NULL && !ha_set_has(own->reaches, arbiter)))
 		add(c, PROBLEM(c, ETCD_UNUSABLE, name_of(c, id), cause[0] != '\0' ? colon[c->language] : "", cause));
 	else if (own != NULL && cause[0] != '\0')

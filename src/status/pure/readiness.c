@@ -134,7 +134,8 @@ ha_readiness(const HaStatus *status, HaId *best)
 		return first == NULL		  ? HA_READINESS_NONE_READY :
 			first->missing_bytes != 0 ? HA_READINESS_LAGGING :
 										HA_READINESS_MANUAL;
-	if (ha_config_arbiter(config) & config->voters & (~left | (first != NULL ? first->unreachable : 0)))
+	if (ha_config_arbiter(config) & config->voters &
+		(~left | ~status->reaches | (first != NULL ? first->unreachable : 0)))
 		return HA_READINESS_NO_ETCD;
 	if (!ha_quorum_joint(config, left, config->voters, config->voters_previous))
 		return (ha_config_arbiter(config) & config->voters) != 0 ? HA_READINESS_NONE_READY : HA_READINESS_NO_MAJORITY;
