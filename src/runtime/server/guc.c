@@ -91,7 +91,8 @@ ha_guc_times(HaTimes *times)
 	times->heartbeat_interval_ms = (uint32_t) Min(ha_guc_heartbeat_interval_ms, ha_guc_election_timeout_ms / 3);
 	times->loss_bounded = ha_guc_max_failover_loss_ms >= 0;
 	times->max_failover_loss_ms = (uint32_t) Max(ha_guc_max_failover_loss_ms, 0);
-	return times->heartbeat_interval_ms == (uint32_t) ha_guc_heartbeat_interval_ms;
+	return times->heartbeat_interval_ms == (uint32_t) ha_guc_heartbeat_interval_ms ||
+		ha_guc_heartbeat_interval_ms == HA_GUC_HEARTBEAT_INTERVAL_MS;
 }
 
 /* ---- Checks ---- */
@@ -145,8 +146,8 @@ define_times(void)
 {
 	DefineCustomIntVariable("pg_haops.election_timeout",
 							"How long the members wait for a silent leader before they elect another one.",
-							"The leader's lease is 0.8 times this value. Must be at least three times "
-							"pg_haops.heartbeat_interval.",
+							"The leader's lease is 0.8 times this value. pg_haops.heartbeat_interval is "
+							"limited to a third of it.",
 							&ha_guc_election_timeout_ms, HA_GUC_ELECTION_TIMEOUT_MS, HA_ELECTION_TIMEOUT_MS_MIN,
 							HA_ELECTION_TIMEOUT_MS_MAX, PGC_SIGHUP, GUC_UNIT_MS, NULL, NULL, NULL);
 	DefineCustomIntVariable("pg_haops.heartbeat_interval", "Time between two heartbeats of the leader.", NULL,

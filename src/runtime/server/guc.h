@@ -32,7 +32,7 @@ extern char *ha_guc_archive_command;	 /* pg_haops.archive_command, see archive.h
 extern void ha_guc_define(void);
 
 /*
- * The times in force. The election timeout is at least three heartbeat intervals: false when that setting is longer,
+ * The times in force. The election timeout is at least three heartbeat intervals: false when a longer one was set,
  * and a third of the election timeout is used instead.
  */
 extern bool ha_guc_times(HaTimes *times);

@@ -14,7 +14,7 @@
 #define HA_UNFIT_TO_SERVE 0x8 /* nobody reaches it, or no member can log in: that concerns a leader, too */
 
 /*
- * Of the maintenance worker, every turn; reads the files with all that they include, about once a second. Tells
+ * Of the maintenance worker, every turn; reads the files with all that they include, at least every 10 s. Tells
  * ha_settings_shmem->unfit, and an event when that changes.
  */
 extern void ha_fitness_look(bool changed);
