@@ -189,7 +189,7 @@ ha_candidate_campaign(HaNode *node, HaEffects *fx, HaToken token)
 	node->campaign_us = HA_US_NEVER;
 	node->campaign_at_end = false;
 	node->token = token;
-	node->answered = node->ahead = 0;
+	node->answered = node->ahead = node->want_more = 0;
 	node->granted = node->vouched = ha_node_self(node);
 	node->proposed = next_term(node, node->hard.term > node->term_seen ? node->hard.term : node->term_seen);
 
@@ -212,10 +212,12 @@ has_data_quorum(const HaNode *node, bool with_leader)
  * than another member holds was set back, as by a snapshot of its machine, and vouches for nothing.
  */
 static bool
-has_votes(const HaNode *node)
+won(const HaNode *node)
 {
 	const HaConfig *config = &node->hard.config;
 
+	if (!ha_loss_accepts_self(node))
+		return false;
 	if (consulted(node) != 0 && ha_lineage_lacks_shown(node))
 		return false;
 	return ha_quorum_joint(config, node->granted, config->voters, config->voters_previous) &&
@@ -245,7 +247,7 @@ is_minority(const HaNode *node)
  * get that moment when all rests on the word of the last leader.
  */
 static bool
-stands_back(HaNode *node)
+stands_back(const HaNode *node)
 {
 	bool early = (rivals(node) & ~node->answered) != 0 &&
 		node->now.boot_us < node->phase_until_us - prevote_us(node) / 2;
@@ -254,13 +256,22 @@ stands_back(HaNode *node)
 		return false;
 	if (node->hard.config.rule.sync)
 		return early && !has_data_quorum(node, false);
-	if (node->ahead != 0 && node->behind_us == 0)
-		node->behind_us = node->now.boot_us;
 	if (node->attempts < MAJORITY_ATTEMPTS && is_minority(node))
 		return true;
 	if (node->ahead != 0)
 		return node->now.boot_us - node->behind_us < YIELD_TIMEOUTS * ha_node_timeout_us(node);
 	return early;
+}
+
+/* Its time counts from when a quorum could elect it, so that the wait of R46 is not added to this one. */
+static void
+begin_standing_back(HaNode *node)
+{
+	const HaConfig *config = &node->hard.config;
+
+	if (node->ahead != 0 && node->behind_us == 0 &&
+		ha_quorum_joint(config, node->granted | node->want_more, config->voters, config->voters_previous))
+		node->behind_us = node->now.boot_us;
 }
 
 /* Takes the new term, votes for itself, and asks the others. */
@@ -307,8 +318,9 @@ ha_candidate_progress(HaNode *node, HaEffects *fx)
 		ha_candidate_drop(node, fx); /* something prevents it from leading meanwhile (R18) */
 		return;
 	}
-	/* In this order, so that the waits of R15 and R46 run at the same time. */
-	if (node->phase == HA_PHASE_PREVOTE && has_votes(node) && !stands_back(node) && ha_loss_accepts_self(node))
+	if (node->phase == HA_PHASE_PREVOTE)
+		begin_standing_back(node);
+	if (node->phase == HA_PHASE_PREVOTE && won(node) && !stands_back(node))
 	{
 		node->phase = HA_PHASE_MEASURE;
 		node->phase_until_us = node->now.boot_us + vote_us(node);
@@ -316,7 +328,7 @@ ha_candidate_progress(HaNode *node, HaEffects *fx)
 	}
 	if (node->phase == HA_PHASE_MEASURE && stopped)
 		ask_for_votes(node, fx);
-	if (node->phase == HA_PHASE_VOTE && has_votes(node) && ha_loss_accepts_self(node))
+	if (node->phase == HA_PHASE_VOTE && won(node))
 		become_elected(node, fx);
 	else if (node->now.boot_us >= node->phase_until_us)
 		ha_candidate_drop(node, fx);
@@ -367,6 +379,7 @@ count_answer(HaNode *node, const HaMessage *m)
 	bool recovers = led && (m->blocks & HA_BLOCK_RECOVERING) != 0;
 
 	node->answered |= rival;
+	node->want_more |= m->refusal == HA_REFUSAL_BEHIND ? ha_set_of(m->from) : 0;
 	node->ahead &= ~rival;
 	if (recovers ||
 		(m->refusal != HA_REFUSAL_NONE && (led || ha_position_compare(m->position, ha_node_position(node)) > 0)))

@@ -211,6 +211,7 @@ typedef struct HaNode
 	HaUs ask_us; /* when those who have not granted are asked again; a follower: when it asks around */
 	HaSet granted;
 	HaSet answered;	  /* the pre-vote, in whatever way */
+	HaSet want_more;  /* voters that refused the pre-vote only for its WAL */
 	HaSet ahead;	  /* those of them that refuse, and may hold more WAL */
 	HaSet vouched;	  /* those of them that hold no acknowledged commit which this member lacks (R15) */
 	HaPosition shown; /* the most that a voter was seen to hold of the last leader's history */
