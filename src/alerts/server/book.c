@@ -387,7 +387,7 @@ static const char *const reasons[][HA_LANGUAGE_COUNT] = {
 						  "节点已离开，或规则不再适用于该节点"},
 	[HA_END_DATABASE_GONE] = {"its database was dropped or renamed, or is no longer watched",
 							  "数据库已删除、改名或不再受监控"},
-	[HA_END_LEADER_GONE] = {"another member leads, and does not make up for it", "主库已更换，新主库不会补做"},
+	[HA_END_LEADER_GONE] = {"another member leads now", "主库已更换"},
 	[HA_END_STANDBY_GONE] = {"that standby is not connected to the leader any more", "该备库已不再连接主库"},
 	[HA_END_CHANNEL_GONE] = {"the file of that channel is gone", "该通道的配置文件已不存在"},
 	[HA_END_SLOT_GONE] = {"the leader has changed: see whether the new one has this slot",

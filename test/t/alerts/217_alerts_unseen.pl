@@ -33,7 +33,7 @@ $story->until_sql('SELECT count(unknown_since) = 2 FROM haops_internal.alert WHE
 
 $story->sql("UPDATE haops.alert_rule SET enabled = true, pending_for = '0', every = '1 s'
 	WHERE name = 'archive_failing'; SELECT pg_switch_wal()");
-$story->until_taken('feishu:ops', qr/n1: WAL archiving fails.*take a base backup/s);
+$story->until_taken('feishu:ops', qr/n1: WAL archiving fails.*cannot be restored/s);
 unlike(heard(), qr/the effect/, 'an inhibited alert is not sent when it turns unknown');
 
 told(qw(status --wait 60));
@@ -44,7 +44,7 @@ like(told(qw(switchover --to n2)), qr/replay is paused on n3/, 'a switchover end
 $cluster->sql('n2', $_) for "ALTER SYSTEM SET archive_command = 'true'", 'SELECT pg_reload_conf()';
 like(told(qw(switchover --to n2 --resume-replay --skip-archive --timeout 60)), qr/n2 leads now/,
 	'but when it is told to');
-ok($story->until_taken('feishu:ops', qr/closed: n1: WAL archiving fails.*does not make up/s),
+ok($story->until_taken('feishu:ops', qr/closed: n1: WAL archiving fails.*another member leads/s),
 	'what the old leader has not archived is not called resolved');
 
 $story->sql("BEGIN; SELECT haops_internal.settings_take();
