@@ -201,7 +201,7 @@ look(bool fresh)
 	save_sequence();
 }
 
-/* True if a heartbeat needed etcd. */
+/* True if a message needed etcd. */
 static bool
 answer_waiting(void)
 {
@@ -214,7 +214,7 @@ answer_waiting(void)
 
 		if (message->type == 0 || relay.look.kind != HA_RELAY_LOOK)
 			continue;
-		needed |= message->needs_arbiter;
+		needed |= message->needs_arbiter || type != HA_MESSAGE_HEARTBEAT;
 		relay.arbiter.election_timeout_ms = relay.look.status.election_timeout_ms;
 		answer = ha_arbiter_answer(&relay.arbiter, message);
 		if (answer != NULL)
