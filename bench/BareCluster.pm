@@ -47,7 +47,7 @@ sub build
 	$self->run($first, qw(openssl req -x509 -nodes -subj /CN=bare -newkey ec -pkeyopt ec_paramgen_curve:P-256),
 		'-keyout', "$first->{dir}/server.key", '-out', "$first->{dir}/server.crt");
 	$self->start_with($first, "ssl = on\nwal_keep_size = 256MB\nunix_socket_directories = '$self->{work}'\n"
-		. "wal_retrieve_retry_interval = 10ms\n"    # else a promotion can sleep for 5 s
+		. "wal_retrieve_retry_interval = 10ms\n"    # else a promotion can wait for 5 s
 		. ($self->{settings} // ''));
 	return $self->follow($second, $first);
 }

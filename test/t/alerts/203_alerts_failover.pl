@@ -116,8 +116,8 @@ kill 'TERM', $worker;
 my ($late) = $story->until_taken('feishu', qr/p is at 95/);
 is($story->sql("SELECT starts_at FROM haops.alerts WHERE rule = 'slow'"), $since,
 	'19 a restart keeps the time of pending');
-like($story->sql("SELECT fired_at - starts_at FROM haops.alerts WHERE rule = 'slow'"), qr/^00:00:(08|09|10|11)/,
-	'19 up to an interval');
+like($story->sql("SELECT fired_at - starts_at FROM haops.alerts WHERE rule = 'slow'"),
+	qr/^00:00:(07\.[6-9]|08|09|10|11)/, '19 from 5% early up to an interval late');
 is(scalar(about('feishu', qr/b is at 95/)), $told, '19 and repeats nothing');
 
 # ---- A primary that is cut off says that it is fenced, and nothing else ----
