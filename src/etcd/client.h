@@ -22,7 +22,7 @@ typedef struct HaEtcd
 	int current;
 	long timeout_ms; /* for one endpoint; the caller may change it */
 	int doublings;	 /* of that timeout, while etcd is slow */
-	HaUs slow_us; /* when a call last failed or was slow */
+	HaUs slow_us;	 /* when a call last failed or was slow */
 	char token[2048];
 	HaUs login_us;	 /* no login before: each costs etcd a password hash */
 	HaFault refusal; /* of the last login */

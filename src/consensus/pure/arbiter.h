@@ -51,7 +51,7 @@ typedef struct HaArbiterStore
 typedef struct HaArbiter
 {
 	HaArbiterStore store;
-	uint64_t highest; /* sequence number seen; the caller keeps it across restarts */
+	uint64_t highest;			  /* sequence number seen; the caller keeps it across restarts */
 	uint32_t election_timeout_ms; /* of the own member; the wait of R46 is counted in it */
 	bool restored;
 	bool reachable; /* at the last try */
