@@ -22,6 +22,7 @@
  * (rejoin/server/listing.h).
  */
 #define HA_RECEIVER_WAL_SETTING "pg_haops.common_wal"
+#define HA_RECEIVER_DRY_RUN UINT64_MAX /* as the end of that range: nothing that is fetched is kept */
 
 typedef struct HaReceiver
 {

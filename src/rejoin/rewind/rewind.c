@@ -397,7 +397,7 @@ ha_rewind_check(const HaRewind *rewind, const char *directory, HaDivergence *div
 
 	/* E41: a dry run fetches what a real one would, and throws it away. It reads no WAL but the target's. */
 	without_wal.has_wal_from = 0;
-	without_wal.has_wal_until = UINT64_MAX;
+	without_wal.has_wal_until = HA_RECEIVER_DRY_RUN;
 	ok = run_pg_rewind(&without_wal, directory, "--dry-run", &hearing, fault);
 	*divergence = hearing.divergence;
 	return ok;

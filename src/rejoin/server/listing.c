@@ -14,12 +14,23 @@
 #include "peer/pure/receiver.h"
 
 #define QUERY_BEGINS "WITH RECURSIVE files (path, "
+#define ISDIR_COLUMN 3
 
 static ExecutorStart_hook_type prev_executor_start_hook = NULL;
 static ExecProcNodeMtd next_of_all;
 
+/* The main fork of a relation: "base/5/16384.1". */
 static bool
-is_needless(const char *path)
+is_relation_data(const char *path)
+{
+	const char *slash = strrchr(path, '/');
+
+	return (path_is_prefix_of_path("base", path) || path_is_prefix_of_path("pg_tblspc", path)) && slash != NULL &&
+		slash[strspn(slash, "/0123456789.")] == '\0';
+}
+
+static bool
+is_needless(const char *path, bool is_directory)
 {
 	const char *name = path + strlen(XLOGDIR "/");
 	unsigned long long from = 0;
@@ -30,11 +41,13 @@ is_needless(const char *path)
 
 	if (strncmp(path, HA_ACTIVITY_DIRECTORY "/", strlen(HA_ACTIVITY_DIRECTORY "/")) == 0)
 		return true;
+	(void) sscanf(GetConfigOption(HA_RECEIVER_WAL_SETTING, false, false), "%llu-%llu", &from, &until);
+	if (until == HA_RECEIVER_DRY_RUN && !is_directory && is_relation_data(path))
+		return true;
 	if (strncmp(path, XLOGDIR "/", strlen(XLOGDIR "/")) != 0 || !IsXLogFileName(name))
 		return false;
 	XLogFromFileName(name, &tli, &segment, wal_segment_size);
 	XLogSegNoOffsetToRecPtr(segment, 0, wal_segment_size, start);
-	(void) sscanf(GetConfigOption(HA_RECEIVER_WAL_SETTING, false, false), "%llu-%llu", &from, &until);
 	return (from <= start && start < until) || start > GetXLogInsertRecPtr();
 }
 
@@ -47,7 +60,7 @@ next_needed(PlanState *plan)
 		bool null = true;
 		Datum path = TupIsNull(row) ? 0 : slot_getattr(row, 1, &null);
 		char *name = null ? NULL : TextDatumGetCString(path);
-		bool needless = name != NULL && is_needless(name);
+		bool needless = name != NULL && is_needless(name, DatumGetBool(slot_getattr(row, ISDIR_COLUMN, &null)));
 
 		if (name != NULL)
 			pfree(name);
@@ -66,7 +79,7 @@ executor_start(QueryDesc *query, int flags)
 
 	/* Once: the session may be a thief's, and a second plan of another kind would be run by the first one's method. */
 	if (next_of_all != NULL || RecoveryInProgress() ||
-		strncmp(query->sourceText, QUERY_BEGINS, strlen(QUERY_BEGINS)) != 0 || query->tupDesc->natts == 0 ||
+		strncmp(query->sourceText, QUERY_BEGINS, strlen(QUERY_BEGINS)) != 0 || query->tupDesc->natts < ISDIR_COLUMN ||
 		TupleDescAttr(query->tupDesc, 0)->atttypid != TEXTOID)
 		return;
 	next_of_all = query->planstate->ExecProcNodeReal;

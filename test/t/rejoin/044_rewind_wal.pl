@@ -54,6 +54,7 @@ for my $when (@{ HaOps::amount(['after'], [qw(before after)]) })
 	system('cp', wal($new, $common[0]), wal($new, $recycled)) == 0 or die;
 	cut_off($old, $when);
 	is(fetched_dry($when), '', 'the dry run fetches no WAL');
+	is(`grep -c 'block [0-9]' @{[ $cluster->dir ]}/$when.dry` + 0, 0, 'nor the changed blocks');
 	$cluster->begin_start($old);
 	$cluster->until_streaming($old, $new);
 
