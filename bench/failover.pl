@@ -30,6 +30,7 @@ my @others = (grep({ $_ ne 'none' } split(/,/, $option{compare} // ($with_etcd ?
 my @kinds = ($option{client} // '') eq 'all' ? @Clients::KINDS : split(/,/, $option{client} // '');
 my $fault = $option{fault} // '';
 my %ends_itself = map { $_ => 1 } qw(kill host switchover);		# nothing has to be undone later
+delete $ends_itself{kill} if defined $option{'away-s'};
 die "usage: see bench/failover\n"
 	if $fault !~ /^(?:kill|host|power|switchover|freeze|partition|stop)$/ || $option{mode} !~ /^a?sync$/ ||
 	$option{topology} !~ /^(?:3|2w)$/ || $option{runs} < 1 || @ARGV ||
@@ -111,7 +112,8 @@ sub inject
 
 	$cluster->kill_postmaster($old) if $fault eq 'kill';
 	$cluster->power_off($old) if $fault eq 'host' || $fault eq 'power';
-	$cluster->start($old) if $fault eq 'kill' || $fault eq 'host';
+	$old->{wanted} = 0 if $fault eq 'kill';
+	$cluster->start($old) if $fault eq 'kill' && $ends_itself{kill} || $fault eq 'host';
 	$cluster->program($old, 'switchover', '--data', $old->{dir}) if $fault eq 'switchover';
 	$cluster->freeze($old) if $fault eq 'freeze';
 	$cluster->cut_off($old) if $fault eq 'partition';
@@ -130,7 +132,7 @@ sub undo
 		wait_for("$old->{name} to stop", 60, sub { !$cluster->postmaster($old) }, \&idle);
 	}
 	my $at = now();
-	$cluster->start($old) if $fault eq 'stop' || $fault eq 'power';
+	$cluster->start($old) if $fault =~ /^(?:stop|power|kill)$/;
 	return $at;
 }
 
