@@ -110,7 +110,10 @@ EXTENSION = pg_haops
 MODULE_big = pg_haops
 # What each commit runs lies together, and calls itself directly: its time is that of the cache misses.
 COMMIT = $(addprefix fence/server/,sessions writes fence acknowledge gate holders shmem) runtime/server/shmem
-OBJS = $(patsubst %,build/server/%.o,$(COMMIT) $(filter-out $(COMMIT),$(SERVER_UNITS)))
+# So does what each login runs: a new backend pays a page fault for each 64 kB of code that it touches.
+LOGIN = cluster/server/admission cluster/server/usability settings/server/logins settings/server/seen_logins \
+	runtime/server/no_jit
+OBJS = $(patsubst %,build/server/%.o,$(COMMIT) $(LOGIN) $(filter-out $(COMMIT) $(LOGIN),$(SERVER_UNITS)))
 DATA_built = pg_haops--$(HA_VERSION).sql pg_haops--1.0--$(HA_VERSION).sql
 DOCS = systemd/pg_haops.conf systemd/pg_haops-notify.service systemd/pg_haops-witness.service \
 	systemd/pg_haops-backup.service systemd/pg_haops-pgdg.conf

@@ -107,10 +107,12 @@ static bool
 is_side_door(const char *address)
 {
 	static HaStatus status;
-	const HaMember *self = ha_shmem_status(&status) ? ha_config_member(&status.config, status.id) : NULL;
+	const HaMember *self;
 
-	return self != NULL && address[0] != '\0' && !is_localhost(address) &&
-		strcmp(address, ha_resolver_address(self->sql_host).text) != 0;
+	if (address[0] == '\0' || is_localhost(address) || !ha_shmem_status(&status))
+		return false;
+	self = ha_config_member(&status.config, status.id);
+	return self != NULL && strcmp(address, ha_resolver_address(self->sql_host).text) != 0;
 }
 
 /* ---- The leader remembers ---- */
