@@ -18,6 +18,7 @@ typedef struct Tail
 {
 	List *history;	/* of the timeline that recovery aims at, the newest first */
 	TimeLineID tli; /* of the next record */
+	XLogSegNo open; /* the segment whose file the reader holds */
 	bool unreadable;
 } Tail;
 
@@ -41,20 +42,40 @@ open_segment(const Tail *tail, XLogSegNo segment)
 	return fd;
 }
 
+static void
+close_segment(XLogReaderState *reader)
+{
+	if (reader->seg.ws_file >= 0)
+		close(reader->seg.ws_file);
+	reader->seg.ws_file = -1;
+}
+
 static int
 read_page(XLogReaderState *reader, XLogRecPtr page, int needed, XLogRecPtr record, char *bytes)
 {
 	Tail *tail = reader->private_data;
-	int fd = open_segment(tail, page / wal_segment_size);
+	int fd = reader->seg.ws_file;
 
+	if (fd < 0 || tail->open != page / wal_segment_size)
+	{
+		close_segment(reader);
+		tail->open = page / wal_segment_size;
+		fd = reader->seg.ws_file = open_segment(tail, tail->open);
+	}
 	if (fd < 0)
 	{
 		tail->unreadable = errno != ENOENT;
 		return -1;
 	}
 	tail->unreadable = pg_pread(fd, bytes, XLOG_BLCKSZ, XLogSegmentOffset(page, wal_segment_size)) != XLOG_BLCKSZ;
-	close(fd);
 	return tail->unreadable ? -1 : XLOG_BLCKSZ;
+}
+
+static XLogReaderState *
+make_reader(Tail *tail)
+{
+	return XLogReaderAllocate(wal_segment_size, NULL,
+							  XL_ROUTINE(.page_read = read_page, .segment_close = close_segment), tail);
 }
 
 /*
@@ -102,7 +123,7 @@ ha_tail_find(HaLsn *received)
 	*received = 0;
 	if (replayed == 0)
 		return 0;
-	reader = XLogReaderAllocate(wal_segment_size, NULL, XL_ROUTINE(.page_read = read_page), &tail);
+	reader = make_reader(&tail);
 	if (reader == NULL)
 		return 0;
 	tail.history = readTimeLineHistory(recoveryTargetTLI);
@@ -142,7 +163,7 @@ ha_tail_is_sound(HaTli tli, HaLsn end)
 {
 	TimeLineHistoryEntry only = {.tli = tli};
 	Tail tail = {.history = list_make1(&only), .tli = tli};
-	XLogReaderState *reader = XLogReaderAllocate(wal_segment_size, NULL, XL_ROUTINE(.page_read = read_page), &tail);
+	XLogReaderState *reader = make_reader(&tail);
 	XLogRecPtr reached = reader != NULL ? first_record(reader, end) : 0;
 	char *error;
 
