@@ -36,6 +36,8 @@
 #define PROMOTE_AGAIN_US (30 * HA_US_PER_MS)
 #define RECEIVER_AGAIN_US (10 * HA_US_PER_MS)
 #define CONF_AGAIN_US (200 * HA_US_PER_MS)
+#define RELOAD_DELAY_US (500 * HA_US_PER_MS) /* longer than an election and a promotion */
+#define RELOAD_UNREAD_US (50 * HA_US_PER_MS)
 #define LEADERLESS_TIMEOUTS 2
 #define STOP_FAST_US (5000 * HA_US_PER_MS)
 #define LEADER_AGAIN_US (3000 * HA_US_PER_MS)
@@ -43,6 +45,7 @@
 static HaOrders wanted; /* number 0: nothing was ordered yet */
 static bool written;	/* `wanted` is in the file */
 static HaUs conf_again_us;
+static HaUs reload_owed_us; /* since when only the startup process knows the orders; 0 = all were told */
 static HaUs receiver_again_us;
 static HaUs promote_again_us; /* 0 = no promotion under way */
 static HaTli promote_above;	  /* the timeline numbers up to this one are taken */
@@ -66,7 +69,18 @@ ha_control_write_first(void)
 }
 
 static void
-issue_orders(void)
+reload(void)
+{
+	reload_owed_us = 0;
+	kill(PostmasterPid, SIGHUP);
+}
+
+/*
+ * Only the startup process needs a new source of WAL. A reload has every backend parse the files and the postmaster
+ * rebuild its TLS context, so it waits until the failover is over.
+ */
+static void
+issue_orders(bool source_only)
 {
 	written = ha_orders_write(&wanted);
 	conf_again_us = ha_clock_now().boot_us + CONF_AGAIN_US;
@@ -76,13 +90,28 @@ issue_orders(void)
 		return;
 	}
 	ha_box_write(&ha_replication_shmem->orders_box, ha_replication_shmem->orders, &wanted, sizeof(wanted));
-	kill(PostmasterPid, SIGHUP);
+	if (!source_only || !ha_orders_signal_startup())
+		reload();
+	else if (reload_owed_us == 0)
+		reload_owed_us = ha_clock_boot_us();
+}
+
+/* A new leader runs by its files from the start. Orders may be unread because of an error, which a reload reveals. */
+static HaUs
+reload_when_due(const HaNode *node, HaUs now_us)
+{
+	HaUs due_us = reload_owed_us + (ha_facts_orders_read(wanted.number) ? RELOAD_DELAY_US : RELOAD_UNREAD_US);
+
+	if (reload_owed_us != 0 && (now_us >= due_us || node->pg.promoting || !RecoveryInProgress()))
+		reload();
+	return reload_owed_us != 0 ? due_us : HA_US_NEVER;
 }
 
 void
 ha_control_order(const HaNode *node, HaId upstream)
 {
 	HaOrders orders;
+	bool source_only;
 
 	ha_orders_make(&orders, node, upstream);
 	orders.archive = wanted.archive && orders.upstream == wanted.upstream;
@@ -104,8 +133,9 @@ ha_control_order(const HaNode *node, HaId upstream)
 		wanted.number = last.number;
 	}
 	orders.number = wanted.number + 1;
+	source_only = written && strcmp(orders.sync_names, wanted.sync_names) == 0;
 	wanted = orders;
-	issue_orders();
+	issue_orders(source_only);
 }
 
 const HaOrders *
@@ -123,7 +153,7 @@ choose_source(HaUs now_us)
 	{
 		wanted.archive = !wanted.archive;
 		wanted.number++;
-		issue_orders();
+		issue_orders(false);
 	}
 	return wanted.archive ? now_us + HA_SOURCE_TURN_US / 10 : HA_US_NEVER;
 }
@@ -413,13 +443,14 @@ HaUs
 ha_control_progress(const HaNode *node, HaUs now_us)
 {
 	HaUs next_us = Min(stop_receiver(now_us), choose_source(now_us));
+	HaUs reload_us = reload_when_due(node, now_us);
 	bool promoting = node->role == HA_ROLE_PROMOTING;
 
 	end_retries(node);
 	if (wanted.number != 0 && !written)
 	{
 		if (now_us >= conf_again_us)
-			issue_orders();
+			issue_orders(false);
 		next_us = Min(next_us, conf_again_us);
 	}
 	clone_when_allowed(node);
@@ -443,5 +474,5 @@ ha_control_progress(const HaNode *node, HaUs now_us)
 			ask_for_promotion();
 		next_us = promote_again_us != 0 ? Min(next_us, promote_again_us) : next_us;
 	}
-	return next_us;
+	return Min(next_us, reload_us);
 }

@@ -3,8 +3,6 @@
  */
 #include "runtime/server/compat.h"
 
-#include <signal.h>
-
 #include "access/xlogrecovery.h"
 #include "cluster/server/shmem.h"
 #include "common/clock.h"
@@ -16,6 +14,7 @@
 #include "replication/walreceiver.h"
 #include "replication/server/demands.h"
 #include "replication/server/extent.h"
+#include "replication/server/orders.h"
 #include "replication/server/replay.h"
 #include "cluster/server/facts.h"
 #include "settings/server/fitness.h"
@@ -150,7 +149,7 @@ read_to_the_end(bool dry, uint32 orders_number)
 	{
 		told_number = orders_number;
 		reads_before = reads;
-		told = kill(startup->pid, SIGHUP) == 0;
+		told = ha_orders_signal_startup();
 		return false;
 	}
 	if (reads == reads_before)
@@ -197,13 +196,9 @@ recovery_target(void)
 {
 	static HaUs told_us = 0;
 	HaUs now_us = ha_clock_now().boot_us;
-	uint32 proc = pg_atomic_read_u32(&ha_replication_shmem->startup_proc);
 
-	if (proc != 0 && now_us - told_us >= MISLED_US)
-	{
-		kill(ProcGlobal->allProcs[proc - 1].pid, SIGHUP);
+	if (now_us - told_us >= MISLED_US && ha_orders_signal_startup())
 		told_us = now_us;
-	}
 	return pg_atomic_read_u32(&ha_replication_shmem->startup_target);
 }
 

@@ -6,6 +6,7 @@
 #include "replication/server/orders.h"
 
 #include <fcntl.h>
+#include <signal.h>
 #include <unistd.h>
 
 #include "access/xlogrecovery.h"
@@ -276,6 +277,15 @@ ha_orders_obey(void)
 		WakeupRecovery();
 	pg_atomic_fetch_add_u32(&ha_replication_shmem->startup_reads, 1);
 	ha_shmem_wake(&ha_shmem->ha_proc);
+}
+
+bool
+ha_orders_signal_startup(void)
+{
+	uint32 proc = pg_atomic_read_u32(&ha_replication_shmem->startup_proc);
+	pid_t pid = proc != 0 && RecoveryInProgress() ? ProcGlobal->allProcs[proc - 1].pid : 0;
+
+	return pid > 0 && kill(pid, SIGHUP) == 0;
 }
 
 static void
