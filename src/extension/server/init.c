@@ -25,6 +25,7 @@
 #include "notify/server/shmem.h"
 #include "rejoin/server/shmem.h"
 #include "replication/server/shmem.h"
+#include "runtime/server/fork_heap.h"
 #include "runtime/server/no_jit.h"
 #include "settings/server/shmem.h"
 #include "status/pure/cluster_event.h"
@@ -157,4 +158,5 @@ _PG_init(void)
 	ha_archive_install();
 	ha_archive_progress_install();
 	ha_consumers_install();
+	ha_fork_heap_install();
 }
