@@ -294,7 +294,8 @@ sub spawn
 		open(STDIN, '<', '/dev/null');
 		open(STDOUT, '>>', $member->{log}) or die "bench: $member->{log}: $!\n";
 		open(STDERR, '>&', \*STDOUT);
-		exec($self->inside($member, @command)) or die "bench: $command[0]: $!\n";
+		exec($member->{client} ? $self->outside(@command) : $self->inside($member, @command))
+			or die "bench: $command[0]: $!\n";
 	}
 	return $pid;
 }

@@ -19,6 +19,7 @@ use constant REJOIN_S => 300;	# and for the old primary to stream again
 use constant ACKED_S => 3;		# the new primary acknowledges for so long before the fault is undone
 use constant LOAD_S => 5;		# with --scale: of pgbench, between a checkpoint and the fault
 use constant SETTLE_S => 3;		# healed for so long before the next run
+use constant WAL_MB_SQL => 'SELECT (pg_current_wal_lsn() - redo_lsn) / 1024 ^ 2 FROM pg_control_checkpoint()';
 
 my %option = (runs => 1, mode => 'async', topology => '3', port => 26300, 'interval-ms' => 5);
 GetOptions(\%option, 'fault=s', 'runs=i', 'mode=s', 'topology=s', 'json', 'port=i', 'interval-ms=i', 'compare-plain',
@@ -30,7 +31,6 @@ my @others = (grep({ $_ ne 'none' } split(/,/, $option{compare} // ($with_etcd ?
 my @kinds = ($option{client} // '') eq 'all' ? @Clients::KINDS : split(/,/, $option{client} // '');
 my $fault = $option{fault} // '';
 my %ends_itself = map { $_ => 1 } qw(kill host switchover);		# nothing has to be undone later
-delete $ends_itself{kill} if defined $option{'away-s'};
 die "usage: see bench/failover\n"
 	if $fault !~ /^(?:kill|host|power|switchover|freeze|partition|stop)$/ || $option{mode} !~ /^a?sync$/ ||
 	$option{topology} !~ /^(?:3|2w)$/ || $option{runs} < 1 || @ARGV ||
@@ -112,8 +112,7 @@ sub inject
 
 	$cluster->kill_postmaster($old) if $fault eq 'kill';
 	$cluster->power_off($old) if $fault eq 'host' || $fault eq 'power';
-	$old->{wanted} = 0 if $fault eq 'kill';
-	$cluster->start($old) if $fault eq 'kill' && $ends_itself{kill} || $fault eq 'host';
+	$cluster->start($old) if $fault eq 'kill' || $fault eq 'host';
 	$cluster->program($old, 'switchover', '--data', $old->{dir}) if $fault eq 'switchover';
 	$cluster->freeze($old) if $fault eq 'freeze';
 	$cluster->cut_off($old) if $fault eq 'partition';
@@ -132,7 +131,7 @@ sub undo
 		wait_for("$old->{name} to stop", 60, sub { !$cluster->postmaster($old) }, \&idle);
 	}
 	my $at = now();
-	$cluster->start($old) if $fault =~ /^(?:stop|power|kill)$/;
+	$cluster->start($old) if $fault eq 'stop' || $fault eq 'power';
 	return $at;
 }
 
@@ -173,8 +172,7 @@ sub await_work
 	my ($leader) = @_;
 
 	Clients::renew_load($cluster, $leader) if $option{'load-mb'};
-	wait_for('the load', 600, sub { $cluster->sql($leader,
-		'SELECT (pg_current_wal_lsn() - redo_lsn) / 1024 ^ 2 FROM pg_control_checkpoint()') >= $option{'load-mb'} },
+	wait_for('the load', 600, sub { $cluster->sql($leader, WAL_MB_SQL) >= $option{'load-mb'} },
 		sub { pump(0.5) }) if $option{'load-mb'};
 	$_->{acks} = [] for $prober, values %client;
 	wait_for('the applications', 60, sub { !grep { !@{ $_->{acks} } } values %client }, \&idle);
@@ -186,9 +184,9 @@ sub start_pgbench
 {
 	my @again = ($^X, '-e', 'select(undef, undef, undef, 0.1) while system @ARGV');
 
-	return $cluster->spawn({ log => "$cluster->{work}/load.log", name => ($cluster->nodes)[0]{name} }, @again,
+	return $cluster->spawn({ log => "$cluster->{work}/load.log", client => 1 }, @again,
 		"$ENV{BIN}/pgbench", qw(-n -c 8 -T 86400),
-		$option{rate} ? ('-R', $option{rate}) : (), Clients::conninfo($cluster->nodes));
+		$option{rate} ? ('-R', $option{rate}) : (), Clients::conninfo($cluster->nodes) . ' sslmode=disable');
 }
 
 # The seconds from the fault to each step of the new leader, by its events.
@@ -245,11 +243,15 @@ sub run
 	die "bench: TLS is not as it was asked for\n" if $cluster->sql($old,
 		'SELECT DISTINCT ssl FROM pg_stat_replication JOIN pg_stat_ssl USING (pid)') ne ($cluster->{plain} ? 'f' : 't');
 	$cluster->sql($old, 'CHECKPOINT') if $option{scale};
+	my $history = "SELECT pg_relation_size('pgbench_history')";
+	my $history_before = $option{scale} && $cluster->sql($old, $history);
 	my $load = $option{scale} && start_pgbench();
 	my $refused = @{ $prober->{refused} };
 	pump($option{'quiet-s'} // ($load ? LOAD_S : 0));
 	die "the leader has changed without a fault\n" if first_by_another($old->{name}, $healthy, $prober);
 	$result{refused_without_fault} = grep { $_->[2] eq $old->{name} } splice(@{ $prober->{refused} }, $refused);
+	die "pgbench does not write; see load.log\n" if $load && $cluster->sql($old, $history) == $history_before;
+	$result{wal_mb} = $cluster->sql($old, WAL_MB_SQL) if $load;
 	await_work($old);
 	$old->{starts} = 0;
 	my ($began, $began_wall) = (now(), Time::HiRes::time());
@@ -349,7 +351,7 @@ my %summary = (fault => $fault, mode => $option{mode}, topology => $option{topol
 	(map { $_ => total($_, @results) } qw(first_campaign_won campaign_repeated)),
 	(map { $_ => total($_, @results) } qw(first_start_failed refused_without_fault)),
 	map { my $what = $_; $_ => spread(map { $_->{$what} } @results) } qw(outage_s gap_s rejoin_s roaming_s),
-	qw(elected_s promote_s open_s ready_s),
+	qw(elected_s promote_s open_s ready_s wal_mb),
 	map { "${_}_s" } @kinds);
 $summary{$_} = count_logged($repair{$_}) - $in_setup{$_} for keys %repair;
 for my $label (keys %results_of)
