@@ -189,7 +189,7 @@ ha_candidate_campaign(HaNode *node, HaEffects *fx, HaToken token)
 	node->campaign_us = HA_US_NEVER;
 	node->campaign_at_end = false;
 	node->token = token;
-	node->answered = node->ahead = node->want_more = 0;
+	node->answered = node->ahead = node->want_more = node->voted_away = 0;
 	node->granted = node->vouched = ha_node_self(node);
 	node->proposed = next_term(node, node->hard.term > node->term_seen ? node->hard.term : node->term_seen);
 
@@ -439,6 +439,17 @@ ha_candidate_prevote_r(HaNode *node, HaEffects *fx, const HaMessage *m)
 	}
 }
 
+/* R16: only the lost leader could still complete a majority, so the campaign would just wait for its deadline. */
+static bool
+is_split_vote(const HaNode *node)
+{
+	const HaConfig *config = &node->hard.config;
+	HaSet lost = node->caught_up && node->token.term == 0 ? ha_set_of(config->leader) : 0;
+	HaSet possible = node->granted | ((config->voters | config->voters_previous) & ~node->voted_away & ~lost);
+
+	return !ha_quorum_joint(config, possible, config->voters, config->voters_previous);
+}
+
 void
 ha_candidate_vote_r(HaNode *node, HaEffects *fx, const HaMessage *m)
 {
@@ -459,6 +470,12 @@ ha_candidate_vote_r(HaNode *node, HaEffects *fx, const HaMessage *m)
 	{
 		ha_candidate_drop(node, fx);
 		node->campaign_us = node->now.boot_us;
+	}
+	else if (m->refusal == HA_REFUSAL_TERM && m->term == node->hard.term)
+	{
+		node->voted_away |= ha_set_of(m->from);
+		if (is_split_vote(node))
+			ha_candidate_drop(node, fx);
 	}
 }
 

@@ -386,6 +386,30 @@ a_candidate_gives_up_for_a_new_leader(void **state)
 	assert_int_equal(node.hard.term, leader.hard.term);
 }
 
+/* R16: both standbys have voted for themselves, and the leader is gone. */
+static void
+a_split_vote_is_repeated_soon(void **state)
+{
+	HaId third = 6 - leader.hard.id - other;
+	HaNode node;
+	HaEffects fx;
+	HaMessage m = {.type = HA_MESSAGE_VOTE_R,
+				   .from = third,
+				   .incarnation = ha_config_member(&leader.hard.config, third)->incarnation,
+				   .run = town->house[third].node.hard.run,
+				   .term = leader.hard.term,
+				   .refusal = HA_REFUSAL_TERM};
+
+	(void) state;
+	while_it_measures(&node, &m);
+	ha_step(&node, &(HaEvent){.kind = HA_EVENT_MESSAGE, .now = node.now, .message = &m}, &fx);
+	assert_int_equal(node.phase, HA_PHASE_VOTE); /* a refusal in an older term says nothing */
+	m.term = node.hard.term;
+	ha_step(&node, &(HaEvent){.kind = HA_EVENT_MESSAGE, .now = node.now, .message = &m}, &fx);
+	assert_int_equal(node.role, HA_ROLE_FOLLOWER);
+	assert_in_range(node.campaign_us - node.now.boot_us, 1, ha_node_heartbeat_us(&node));
+}
+
 int
 main(void)
 {
@@ -404,6 +428,7 @@ main(void)
 		cmocka_unit_test_setup_teardown(a_member_that_leaves_to_be_rewound_is_expected, setup, teardown),
 		cmocka_unit_test_setup_teardown(a_candidate_votes_for_who_was_faster, setup, teardown),
 		cmocka_unit_test_setup_teardown(a_candidate_gives_up_for_a_new_leader, setup, teardown),
+		cmocka_unit_test_setup_teardown(a_split_vote_is_repeated_soon, setup, teardown),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
