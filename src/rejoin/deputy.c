@@ -10,6 +10,8 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
+#include <stdlib.h>
+#include <string.h>
 
 #include "member/engine/alone.h"
 #include "member/watermark.h"
@@ -72,6 +74,24 @@ written_ns(const char *path)
 	return stat(path, &about) == 0 ? (int64_t) about.st_mtim.tv_sec * 1000000000 + about.st_mtim.tv_nsec : 0;
 }
 
+/* Makes an event of the line that the rejoin has left in this file, unless it is the same as before. */
+static void
+report_cause(HaEngine *engine, HaEventCode code, const char *path)
+{
+	static HaEventRecord last;
+	char *line = ha_files_read(path, 4096, NULL);
+	HaEventRecord event;
+
+	if (line == NULL)
+		return;
+	line[strcspn(line, "\n")] = '\0';
+	event = HA_EVENT(code, line);
+	free(line);
+	if (strcmp(event.text, last.text) != 0)
+		ha_engine_say(engine, event);
+	last = event;
+}
+
 /* The failure of an earlier run is not told: this one may be copying well, and others must wait for that. */
 static void
 run(const HaLocal *local, HaStore *store, const HaInterim *interim)
@@ -101,6 +121,10 @@ run(const HaLocal *local, HaStore *store, const HaInterim *interim)
 			written_ns(failure) != earlier_ns	  ? HA_BLOCK_REJOIN_FAILED :
 													0;
 		ha_engine_facts(engine, &pg);
+		if (pg.told_blocks == HA_BLOCK_NEEDS_CLONE)
+			report_cause(engine, HA_EV_NEEDS_CLONE, verdict);
+		else if (pg.told_blocks == HA_BLOCK_REJOIN_FAILED)
+			report_cause(engine, HA_EV_COPY_FAILED, failure);
 		ha_interim_show(interim, engine);
 	} while (ha_alone_turn(engine));
 }

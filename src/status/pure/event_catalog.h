@@ -59,7 +59,7 @@ typedef struct HaEventType
 	const char *(*detail)(uint32_t detail, HaLanguage language); /* NULL for a value that has no text */
 	bool sent;	   /* an event of kind server goes to the channels even if it is not critical */
 	bool local;	   /* a silence of its member covers it */
-	bool explains; /* it says why its member is blocked */
+	uint32_t explains; /* the blocks of its member whose cause it names */
 	bool restarts; /* its member is about to restart */
 	HaEventDuration lasts;
 	HaEventCode ended_by;				  /* a later event of the same member */

@@ -13,6 +13,8 @@
 #ifndef HA_STATUS_PURE_EVENT_LIST_H
 #define HA_STATUS_PURE_EVENT_LIST_H
 
+#define HA_BLOCKS_REJOIN (HA_BLOCK_NEEDS_CLONE | HA_BLOCK_REJOIN_FAILED)
+
 #define HA_EVENT_LIST(X) \
 	X(ROLE, HA_NOTE_ROLE, INFO, "%d", "%d", .detail = transition_text) \
 	X(LEADER_FOUND, HA_NOTE_LEADER_FOUND, INFO, "member $1 leads in term #2", "成员 %1 在任期 %2 担任主库") \
@@ -124,8 +126,9 @@
 	  "WAL from $1 to $2 on timeline #3 was discarded, with an unknown number of commits; %d", \
 	  "时间线 %3 上从 %1 到 %2 的 WAL 已被丢弃，提交数量未知；%d", .detail = kept_text) \
 	X(CANT_REJOIN, HA_EVENT_KIND_SERVER, WARNING, "can't rejoin: %1; tried again in #2 s, if it can't follow", \
-	  "无法重新加入：%1；如果仍不能跟随主库，将在 %2 秒后重试", .explains = true) \
-	X(NEEDS_CLONE, HA_EVENT_KIND_SERVER, WARNING, "needs a clone: %1", "需要重新克隆：%1", .explains = true) \
+	  "无法重新加入：%1；如果仍不能跟随主库，将在 %2 秒后重试", .explains = HA_BLOCKS_REJOIN) \
+	X(NEEDS_CLONE, HA_EVENT_KIND_SERVER, WARNING, "needs a clone: %1", "需要重新克隆：%1", \
+	  .explains = HA_BLOCKS_REJOIN) \
 	X(DATA_OLDER, HA_EVENT_KIND_SERVER, CRITICAL, \
 	  "its data is older than it was: the WAL ends at $1 on timeline #2, and went to $3 on timeline #4", \
 	  "数据比之前更旧：WAL 止于时间线 %2 的 %1，而之前已到时间线 %4 的 %3", .local = true, \
@@ -133,7 +136,7 @@
 	  .advice = {"It was restored, or has lost WAL. It does not lead until it has caught up with a leader.", \
 				 "它的数据被还原过，或丢失了 WAL。在追上主库之前，它不会担任主库。"}) \
 	X(MISCONFIGURED, HA_EVENT_KIND_SERVER, WARNING, "its configuration files have errors: %1", "配置文件有错误：%1", \
-	  .explains = true) \
+	  .explains = HA_BLOCK_MISCONFIGURED) \
 	X(CONFIG_READABLE, HA_EVENT_KIND_SERVER, INFO, "its configuration files can be read again", \
 	  "配置文件已可以正常读取") \
 	X(CONFIG_FIT, HA_EVENT_KIND_SERVER, INFO, "configuration files meet the cluster's requirements again", \
@@ -149,7 +152,7 @@
 	X(SETTINGS_IN_FORCE, HA_EVENT_KIND_SERVER, INFO, "settings managed by pg_haops are in force again", \
 	  "pg_haops 管理的参数已重新生效", .stored = "the settings that pg_haops keeps are in force again") \
 	X(WOULD_LOCK_OUT, HA_EVENT_KIND_SERVER, WARNING, "it would not serve as the leader does: %1", \
-	  "它无法像主库一样提供服务：%1", .explains = true) \
+	  "它无法像主库一样提供服务：%1", .explains = HA_BLOCK_MISCONFIGURED) \
 	X(WOULD_ADMIT, HA_EVENT_KIND_SERVER, INFO, "it would admit the leader's clients again", "它已能接受主库的客户端") \
 	X(LOCKS_OUT, HA_EVENT_KIND_SERVER, CRITICAL, "new leader may lock clients out: %1", \
 	  "它已成为主库，可能拒绝客户端：%1", .lasts = HA_UNTIL_MEMBER_LEADS, \
@@ -160,7 +163,8 @@
 				 "它作为备库时的配置与主库不同。请用应用验证，并在所有成员上修复。之后不会再有通知。"}, \
 	  .stored = "it leads, and may lock clients out: %1") \
 	X(NO_HEALTH, HA_EVENT_KIND_SERVER, WARNING, "it answers no health checks: %1", "不应答健康检查：%1", \
-	  .explains = true, .local = true, .title = {"%o answers no health checks", "%o 不应答健康检查"}) \
+	  .explains = HA_BLOCK_MISCONFIGURED, .local = true, \
+	  .title = {"%o answers no health checks", "%o 不应答健康检查"}) \
 	X(HEALTH_BACK, HA_EVENT_KIND_SERVER, INFO, "health checks are answered again", "健康检查已恢复", \
 	  .stored = "its health checks fail no more") \
 	X(ARCHIVE_GAP, HA_EVENT_KIND_SERVER, WARNING, \
@@ -347,6 +351,8 @@
 				 "没有 etcd 时，任何一台服务器故障都会中断写入。请排除原因后运行 pg_haops doctor。"}) \
 	X(ETCD_FINE, HA_EVENT_KIND_SERVER, INFO, "the problem with etcd is over", "etcd 的问题已解除", .sent = true, \
 	  .title = {"%o no longer has a problem with etcd", "%o 的 etcd 问题已解除"}, \
-	  .advice = {"Nothing to do.", "无需处理。"})
+	  .advice = {"Nothing to do.", "无需处理。"}) \
+	X(COPY_FAILED, HA_EVENT_KIND_SERVER, WARNING, "its rewind or clone has failed, and is tried again: %1", \
+	  "回退或克隆失败，正在重试：%1", .explains = HA_BLOCKS_REJOIN)
 
 #endif

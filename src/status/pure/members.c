@@ -254,10 +254,8 @@ ha_members_etcd_problem(HaEventLog log, HaId id)
 const HaEventRecord *
 ha_members_explanation(HaId id, uint32_t blocks, HaEventLog log)
 {
-	bool told = (blocks & (HA_BLOCK_NEEDS_CLONE | HA_BLOCK_REJOIN_FAILED | HA_BLOCK_MISCONFIGURED)) != 0;
-
-	for (uint32_t i = log.count; told && i-- > 0;)
-		if (log.record[i].key.origin == id && ha_event_type(log.record[i].code)->explains)
+	for (uint32_t i = log.count; i-- > 0;)
+		if (log.record[i].key.origin == id && (ha_event_type(log.record[i].code)->explains & blocks) != 0)
 			return &log.record[i];
 	return NULL;
 }

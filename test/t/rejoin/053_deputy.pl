@@ -60,6 +60,9 @@ print $conf "pg_haops.auto_clone = on\n";
 close $conf;
 $cluster->begin_start($leader);
 $cluster->until_true(sub { ($cluster->member($leader)->{state} // '') eq "can't rejoin" }, 'status says that it fails');
+$cluster->until_true(
+	sub { ($cluster->run('pg_haops', 'status', '--data', $cluster->data($member)))[1] =~ /^$leader: .*no space left/m },
+	'and why');
 $cluster->replace_program('pg_basebackup');
 $cluster->start($leader);
 $cluster->until_streaming($leader, $member);

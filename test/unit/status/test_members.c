@@ -139,6 +139,10 @@ test_does_not_come_back(void **state)
 						"can't rejoin: no room; tried again in 5 s, if it can't follow");
 	assert_string_equal(ha_members_reason(&status.summary[1], (HaEventLog){.count = 0}, HA_LANGUAGE_EN).text,
 						"its last rejoin failed");
+	events[0] = HA_EVENT(HA_EV_MISCONFIGURED, "an old typo");
+	events[0].key.origin = 2;
+	assert_string_equal(ha_members_reason(&status.summary[1], (HaEventLog){1, events, NULL}, HA_LANGUAGE_EN).text,
+						"its last rejoin failed");
 	status.summary[1].blocks = 0;
 	assert_string_equal("", ha_members_reason(&status.summary[1], (HaEventLog){4, events, NULL}, HA_LANGUAGE_EN).text);
 }
