@@ -266,7 +266,8 @@ sub start_bare
 $kind{'other max_connections'} = { begin => \&change_limit, harmless => 1 };
 $kind{'start without library'} = { begin => \&start_bare };
 $kind{'rotate-key'} = { begin => sub { program(@_[ 0, 1 ], 'rotate-key'); return }, harmless => 1 };
-$kind{switchover} = { begin => sub { program(@_[ 0, 1 ], 'switchover'); return }, harmless => 1 };
+$kind{switchover} = { harmless => 1,
+	begin => sub { push @{ $_[0]{switchovers} }, program(@_[ 0, 1 ], 'switchover'); return } };
 $kind{clone} = { begin => \&clone, standby => 1 };
 $kind{pause} = { begin => \&pause, all => 1 };
 $kind{set_sync} = { begin => \&set_sync, harmless => 1 };

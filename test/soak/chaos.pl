@@ -324,7 +324,10 @@ sub await_health
 			$asked = now();
 		}
 		pump($run, 0.1);
-		$since = now() if !$prober->healthy;
+
+		# A switchover waits for a healthy target, and would end the judges' sessions.
+		$cluster->{switchovers} = [ grep { $cluster->lives($_) } @{ $cluster->{switchovers} } ];
+		$since = now() if !$prober->healthy || @{ $cluster->{switchovers} };
 		return if now() > $since + 2;
 	}
 	for my $name ($cluster->names)
