@@ -1,5 +1,5 @@
 # E27, S49: members return to a leader that was cloned meanwhile, had no room for their next WAL, and lacks the history
-# files between. An archive does not help the old leader, and it replays nothing of what it has discarded: it is cloned,
+# files between. The old leader replays nothing of what it has discarded: it is rewound with the help of an archive,
 # or says that it needs a clone, stays whole, and can lead when nobody else does.
 use strict;
 use warnings;
@@ -42,7 +42,7 @@ for my $archive (0, 1)
 	{
 		$cluster->until_streaming($old, $leader);
 		is($cluster->sql($old, 'SELECT count(*) FROM t'), '10', 'with an archive it follows, with the right rows');
-		like($cluster->log_of($old), qr/no longer has the WAL/, 'E31: by a clone, because a rewind could not read it');
+		like($cluster->log_of($old), qr/fetched \w{24} from the archive/, 'by a rewind, with WAL from the archive');
 		next;
 	}
 	$cluster->until_true(sub { ($cluster->run('pg_haops', 'status', '--data', $cluster->data($leader)))[1] =~
