@@ -57,10 +57,10 @@ typedef struct HaEventType
 	const char *chinese;
 	const char *stored;											 /* NULL = the English */
 	const char *(*detail)(uint32_t detail, HaLanguage language); /* NULL for a value that has no text */
-	bool sent;	   /* an event of kind server goes to the channels even if it is not critical */
-	bool local;	   /* a silence of its member covers it */
+	bool sent;		   /* an event of kind server goes to the channels even if it is not critical */
+	bool local;		   /* a silence of its member covers it */
 	uint32_t explains; /* the blocks of its member whose cause it names */
-	bool restarts; /* its member is about to restart */
+	bool restarts;	   /* its member is about to restart */
 	HaEventDuration lasts;
 	HaEventCode ended_by;				  /* a later event of the same member */
 	const char *title[HA_LANGUAGE_COUNT]; /* for its card, as in notify/pure/card_event.c; NULL = general words */
