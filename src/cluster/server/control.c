@@ -96,7 +96,7 @@ issue_orders(bool source_only)
 		reload_owed_us = ha_clock_boot_us();
 }
 
-/* A new leader runs by its files from the start. Orders may be unread because of an error, which a reload reveals. */
+/* A promotion reloads at once. Unread orders reload early: that reveals an error in the configuration files. */
 static HaUs
 reload_when_due(const HaNode *node, HaUs now_us)
 {

@@ -213,7 +213,7 @@ typedef struct HaNode
 	HaSet answered;	  /* the pre-vote, in whatever way */
 	HaSet want_more;  /* voters that refused the pre-vote only for its WAL */
 	HaSet voted_away; /* voters that gave their vote in this term to another member */
-	HaSet ahead;	  /* those of them that refuse, and may hold more WAL */
+	HaSet ahead;	  /* data voters that refuse, and may hold more WAL */
 	HaSet vouched;	  /* those of them that hold no acknowledged commit which this member lacks (R15) */
 	HaPosition shown; /* the most that a voter was seen to hold of the last leader's history */
 	bool set_back;	  /* that was more than this member holds, which was that leader */

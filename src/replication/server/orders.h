@@ -46,7 +46,7 @@ extern void ha_orders_inherit_none(void);
  */
 extern void ha_orders_obey(void);
 
-/* Has the startup process alone read its configuration. False when it is gone, or has never obeyed orders. */
+/* Sends SIGHUP to the startup process alone. False when it is gone, or has never obeyed orders. */
 extern bool ha_orders_signal_startup(void);
 
 #endif
